@@ -21,6 +21,7 @@
 #include "cli/setup/report.h"
 #include "cli/status/answers.h"
 #include "cli/volume/peers.h"
+#include "cli/volume/volumes.h"
 #include "common/utf8.h"
 
 /* quorum/daemon/daemon_gather.c says who may ask each of these questions through vrmsd. */
@@ -39,6 +40,7 @@ static const struct {
     {"storage", vrms_peers_answer},
     {"trial", vrms_setup_report_answer},
     {"vm", vrms_requests_answer},
+    {"volume", vrms_volumes_answer},
     {"checkup", vrms_checkup_answer},
     {"facts", vrms_facts_answer},
     {"reboot", vrms_reboot_answer},

@@ -16,6 +16,10 @@
 /* The file exists only in a cluster that has remote hosts. */
 #define VRMS_REMOTE_HOSTS_PATH "/run/vrms/hosts.json"
 
+/* A remote host also keeps the list here, so that at its next boot it can reach the ring and
+ * compare the definitions of VMs before Pacemaker connects to it. */
+#define VRMS_REMOTE_STORED_HOSTS_PATH VRMS_STATEDIR "/hosts.json"
+
 /* vrmsd writes its two settings here, because it may have been started with another file. */
 #define VRMS_REMOTE_IDENTITY_PATH "/run/vrms/remote.conf"
 

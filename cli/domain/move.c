@@ -182,9 +182,12 @@ static int have_all_ended(struct vrms_task *task, struct vrms_managed_vm *first,
 	int departed = find_departed_host(task->cib, moves->online), all = 1;
 
 	(void)first;
-	/* Pacemaker sets "expected" to "down" for a host that is shut down cleanly. */
+	/* Pacemaker sets "expected" to "down" for a ring host that is shut down cleanly.  A remote
+	 * host is also offline while its connection moves. */
 	if (departed >= 0 &&
-	    !vrms_xml_has(vrms_cib_node(task->cib, departed)->state, "expected", "down")) {
+	    (vrms_cib_node(task->cib, departed)->kind == VRMS_CIB_NODE_REMOTE
+		 ? vrms_cib_connection(task->cib, departed).has_failed
+		 : !vrms_xml_has(vrms_cib_node(task->cib, departed)->state, "expected", "down"))) {
 		moves->lost = vrms_task_text(task, "%s", vrms_cib_node(task->cib, departed)->name);
 	}
 	for (int i = 0; i < moves->count; i++) {

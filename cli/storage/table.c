@@ -12,6 +12,7 @@
 #include "cli/volume/volumes.h"
 #include "cli/volume/writer.h"
 #include "cli/vm/disks.h"
+#include "common/remote_hosts.h"
 #include "lvm/call.h"
 #include "lvm/domain.h"
 #include "lvm/group.h"
@@ -163,6 +164,10 @@ static int work_tidy(struct vrms_task *task)
 	}
 	if (task->options.mappings) {
 		(void)!vrms_lv_unmap_all(NULL); /* The mappings of running VMs stay. */
+	}
+	/* vrmsd runs this when a host boots, and hundreds of them must not queue for the lock. */
+	if (task->options.mappings && vrms_remote_is_this_host()) {
+		return 0;
 	}
 	VRMS_EACH (group, groups) {
 		int one = vrms_volumes_reclaim(task, json_string_value(group));

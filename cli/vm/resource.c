@@ -15,6 +15,7 @@
  * stickiness. */
 #define PREFER_SCORE "90"
 #define STICKINESS   "1000" /* as "vrms plan --apply" sets it */
+#include "pacemaker/cib_allowed.h"
 
 enum { MIGRATE_S_MIN = 120, MIGRATE_MIB_PER_S = 100 };
 
@@ -123,7 +124,8 @@ static const char *find_peer(struct vrms_task *task)
 	for (int i = 0; i < vrms_cib_node_count(task->cib); i++) {
 		const struct vrms_cib_node *node = vrms_cib_node(task->cib, i);
 
-		if (node->is_online && node->kind == VRMS_CIB_NODE_MEMBER &&
+		if (node->is_online && node->kind != VRMS_CIB_NODE_GUEST &&
+		    !vrms_cib_only_votes(task->cib, i) &&
 		    strcmp(node->name, vrms_hosts_here(task)) != 0) {
 			return node->name;
 		}

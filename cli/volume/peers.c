@@ -6,6 +6,7 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
+#include "cli/base/cib_query.h"
 #include "cli/volume/writer.h"
 #include "common/child.h"
 #include "lvm/call.h"
@@ -13,6 +14,7 @@
 #include "lvm/group.h"
 #include "lvm/mapping.h"
 #include "common/host.h"
+#include "quorum/api/relay.h"
 
 enum { ASK_MS = 90000 };
 
@@ -206,6 +208,31 @@ int vrms_peers_answer(const json_t *request, json_t **ret_answer, struct vrms_er
 			      vrms_field_text(request, "verb"));
 }
 
+/* vm-watch's list of the remote hosts may be missing or late, so the CIB says who had to answer.  A
+ * cluster without Pacemaker's key has no such hosts. */
+static int check_remote_hosts(const json_t *answers, bool needs_all, struct vrms_error *error)
+{
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+
+	if (access(VRMS_RELAY_KEY_PATH, F_OK) < 0) {
+		return 0;
+	}
+	if (vrms_cib_query_for_display(&cib, error) < 0) {
+		return needs_all
+			   ? vrms_error_wrap(error, -EHOSTDOWN, "the remote hosts are not known")
+			   : 0;
+	}
+	for (int i = 0; i < vrms_cib_node_count(cib); i++) {
+		const struct vrms_cib_node *node = vrms_cib_node(cib, i);
+
+		if (node->kind == VRMS_CIB_NODE_REMOTE && (needs_all || node->is_online) &&
+		    !vrms_field_has(answers, node->name)) {
+			return vrms_error_set(error, -EHOSTDOWN, "%s is away", node->name);
+		}
+	}
+	return 0;
+}
+
 int vrms_peers_ask(struct vrms_task *task, json_t *request, bool needs_all, json_t **ret_answers)
 {
 	json_t *answers = vrms_task_own(task, json_object()), *listed = NULL;
@@ -236,5 +263,5 @@ int vrms_peers_ask(struct vrms_task *task, json_t *request, bool needs_all, json
 					      json_string_value(name));
 		}
 	}
-	return rc;
+	return rc < 0 ? rc : check_remote_hosts(answers, needs_all, task->error);
 }

@@ -20,7 +20,7 @@ vrms_gather_answer_fn vrms_peers_answer;
  * gets {host: answer} of the hosts that have answered, also after a failure.
  *
  * Returns -EREMOTEIO when a member has failed or is silent.  With needs_all it returns -EHOSTDOWN
- * when a host of the node list is not a member. */
+ * when a host of the node list is not a member, or a remote host is off. */
 VRMS_MUST_CHECK int vrms_peers_ask(struct vrms_task *task, json_t *request, bool needs_all,
 				   json_t **ret_answers);
 

@@ -14,6 +14,7 @@
 #include "common/device.h"
 #include "common/file.h"
 #include "common/parse.h"
+#include "common/remote_hosts.h"
 #include "lvm/call.h"
 #include "lvm/domain.h"
 #include "lvm/group.h"
@@ -61,8 +62,13 @@ int vrms_volumes_disk_bytes(struct vrms_task *task, const char *path, const char
 	return 0;
 }
 
-static int create(struct vrms_task *task, const struct vrms_lv *lv, uint64_t bytes)
+static int create(struct vrms_task *task, const struct vrms_lv *lv, const char *path,
+		  uint64_t bytes)
 {
+	if (vrms_remote_is_this_host()) {
+		return vrms_writer_ask_ring(task, json_pack("{ss ss sI}", "verb", "create", "path",
+							    path, "bytes", (json_int_t)bytes));
+	}
 	struct vrms_writer writer VRMS_CLEANUP(vrms_writer_done) = {0};
 	const char *const *argv =
 	    VRMS_ARGV("lvcreate", "--type=linear", "-an", "-Zn", "-Wn", "--setautoactivation=n",
@@ -91,7 +97,7 @@ int vrms_volumes_create(struct vrms_task *task, const char *path, uint64_t disk_
 	if (rc < 0) {
 		return rc;
 	}
-	rc = create(task, &lv, vrms_lv_bytes_for(disk_bytes));
+	rc = create(task, &lv, path, vrms_lv_bytes_for(disk_bytes));
 	if (rc < 0) {
 		return rc;
 	}
@@ -133,6 +139,10 @@ static int check_tag(struct vrms_task *task, const char *path, const char *tag)
 /* Changes the volume's tag.  It must have the tag `from` or, if that is NULL, any tag of VRMS. */
 static int retag(struct vrms_task *task, const char *path, const char *from, const char *to)
 {
+	if (vrms_remote_is_this_host()) {
+		return vrms_writer_ask_ring(task, json_pack("{ss ss ss* ss}", "verb", "retag",
+							    "path", path, "from", from, "to", to));
+	}
 	struct vrms_writer writer VRMS_CLEANUP(vrms_writer_done) = {0};
 	json_auto_t *volume = NULL;
 	struct vrms_lv lv;
@@ -169,6 +179,10 @@ int vrms_volumes_mark_ready(struct vrms_task *task, const char *path)
 
 static int extend(struct vrms_task *task, const char *path, uint64_t bytes)
 {
+	if (vrms_remote_is_this_host()) {
+		return vrms_writer_ask_ring(task, json_pack("{ss ss sI}", "verb", "extend", "path",
+							    path, "bytes", (json_int_t)bytes));
+	}
 	struct vrms_writer writer VRMS_CLEANUP(vrms_writer_done) = {0};
 	json_auto_t *volume = NULL;
 	const char *size = vrms_task_text(task, "%" PRIu64 "b", bytes);
@@ -301,6 +315,10 @@ static int free_reclaimable(struct vrms_task *task, const char *group, struct vr
 
 static int reclaim(struct vrms_task *task, const char *group)
 {
+	if (vrms_remote_is_this_host()) {
+		return vrms_writer_ask_ring(task, json_pack("{ss ss}", "verb", "reclaim", "group",
+							    group));
+	}
 	for (;;) {
 		struct vrms_lv_use dirty VRMS_CLEANUP(vrms_lv_use_done) = {0};
 		int rc = free_reclaimable(task, group, &dirty);
@@ -346,4 +364,56 @@ int vrms_volumes_delete(struct vrms_task *task, const char *path, bool wipes)
 				path, wipes ? "wipes and frees" : "frees", task->error->text);
 	}
 	return rc;
+}
+
+/* ---- the steps that a ring host takes for a remote host */
+
+static bool is_tag(const char *text)
+{
+	return strcmp(text, VRMS_LV_NEW) == 0 || strcmp(text, VRMS_LV_READY) == 0 ||
+	       strcmp(text, VRMS_LV_DIRTY) == 0 || strcmp(text, VRMS_LV_GONE) == 0;
+}
+
+static int take_step(struct vrms_task *task, const json_t *request)
+{
+	const char *path = vrms_field_text(request, "path"), *to = vrms_field_text(request, "to");
+	json_int_t bytes = vrms_field_int(request, "bytes");
+	struct vrms_lv lv;
+
+	if (vrms_field_is(request, "verb", "reclaim")) {
+		return vrms_volumes_reclaim(task, vrms_field_text(request, "group"));
+	}
+	int rc = vrms_lv_read(path, &lv, task->error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	if (vrms_field_is(request, "verb", "create") && bytes > 0) {
+		return create(task, &lv, path, (uint64_t)bytes);
+	}
+	if (vrms_field_is(request, "verb", "extend") && bytes > 0) {
+		return extend(task, path, (uint64_t)bytes);
+	}
+	if (vrms_field_is(request, "verb", "retag") && is_tag(to)) {
+		return retag(task, path, json_string_value(json_object_get(request, "from")), to);
+	}
+	return vrms_error_set(task->error, -EINVAL, "the request cannot be read");
+}
+
+int vrms_volumes_answer(const json_t *request, json_t **ret_answer, struct vrms_error *error)
+{
+	const struct vrms_task_options options = {.timeout_ms = vrms_field_int(request, "lock_ms")};
+	struct vrms_task task VRMS_CLEANUP(vrms_task_done) = {0};
+
+	if (vrms_remote_is_this_host()) {
+		return vrms_error_set(error, -EPERM,
+				      "only a host of the ring writes LVM's metadata");
+	}
+	vrms_task_init(&task, &options, stderr, error);
+	int rc = take_step(&task, request);
+
+	*ret_answer = json_pack("{si so sO*}", "errno", rc < 0 ? -rc : 0, "text",
+				vrms_json_message("%s", rc < 0 ? error->text : ""), "notes",
+				json_object_get(task.report, "notes"));
+	return 0;
 }

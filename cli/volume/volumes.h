@@ -10,6 +10,7 @@
 #ifndef VRMS_CLI_VOLUME_VOLUMES_H
 #define VRMS_CLI_VOLUME_VOLUMES_H
 
+#include "cli/base/gather.h"
 #include "cli/base/task.h"
 #include "lvm/mapping.h"
 
@@ -33,6 +34,9 @@ VRMS_MUST_CHECK int vrms_volumes_reclaim(struct vrms_task *task, const char *gro
 
 /* Makes all members unmap the volume.  Returns -EBUSY when one of them uses it. */
 VRMS_MUST_CHECK int vrms_volumes_check_idle(struct vrms_task *task, const char *path);
+
+/* Answers the question "volume" of vrms_writer_ask_ring(). */
+vrms_gather_answer_fn vrms_volumes_answer;
 
 /* Returns the size that a guest sees of an image on a volume, on another device or in a file. */
 VRMS_MUST_CHECK int vrms_volumes_disk_bytes(struct vrms_task *task, const char *path,

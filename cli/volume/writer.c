@@ -4,6 +4,8 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "cli/base/gather.h"
+#include "common/remote_hosts.h"
 #include "common/shut_out_marks.h"
 #include "common/xml.h"
 #include "lvm/call.h"
@@ -11,7 +13,13 @@
 #include "lvm/host_lock.h"
 #include "quorum/api/ipc.h"
 
-enum { WAIT_MS = 120000, PAUSE_MS_MIN = 5, PAUSE_MS_MAX = 500 };
+enum {
+	WAIT_MS = 120000,
+	STEP_MS = 300000,
+	WIPE_MS = 23 * 3600000,
+	PAUSE_MS_MIN = 5,
+	PAUSE_MS_MAX = 500
+};
 
 static int ask_vrmsd(struct vrms_task *task, json_t *request, json_t **ret_reply)
 {
@@ -19,15 +27,35 @@ static int ask_vrmsd(struct vrms_task *task, json_t *request, json_t **ret_reply
 	int rc = vrms_ipc_ask(json_incref(request), ret_reply, task->error);
 
 	if (rc == -ECONNREFUSED) {
-		return vrms_error_wrap(
-		    task->error, rc,
-		    "volume groups need vrmsd, so hosts under pacemaker_remote cannot take part");
+		return vrms_error_wrap(task->error, rc, "volume groups need vrmsd");
 	}
 	return rc == -EREMOTEIO ? vrms_error_wrap(task->error, rc, "vrmsd's lock") : rc;
 }
 
+/* Returns the names of the ring's hosts as a remote host knows them. */
+static json_t *list_ring(bool must_be_online)
+{
+	json_auto_t *hosts = vrms_remote_hosts();
+	json_t *names = json_array();
+
+	VRMS_EACH (host, hosts) {
+		if (!vrms_field_true(host, "remote") &&
+		    (!must_be_online || vrms_field_true(host, "online"))) {
+			json_array_append(names, json_object_get(host, "name"));
+		}
+	}
+	return names;
+}
+
 int vrms_writer_hosts(struct vrms_task *task, json_t **ret_hosts)
 {
+	if (vrms_remote_is_this_host()) {
+		*ret_hosts = vrms_task_own(task, list_ring(false));
+		return json_array_size(*ret_hosts) > 0
+			   ? 0
+			   : vrms_error_set(task->error, -ENOTCONN,
+					    "this host's vrmsd has not reached the ring");
+	}
 	json_auto_t *request = json_object();
 	json_t *reply = NULL;
 	int rc = ask_vrmsd(task, request, &reply);
@@ -107,10 +135,47 @@ static int try_lock(struct vrms_writer *writer, json_t *request, json_t **reply)
 		   : vrms_error_set(task->error, -EAGAIN, "%s", vrms_field_text(*reply, "why"));
 }
 
+static int64_t lock_limit_ms(const struct vrms_task *task)
+{
+	return (task->is_undoing ? 0 : task->options.timeout_ms) ?: WAIT_MS;
+}
+
+int vrms_writer_ask_ring(struct vrms_task *task, json_t *request)
+{
+	json_auto_t *ring = list_ring(true), *answer = NULL;
+	const char *host = json_string_value(json_array_get(ring, 0));
+	int64_t timeout_ms = vrms_field_is(request, "verb", "reclaim")
+				 ? WIPE_MS
+				 : MIN(lock_limit_ms(task) + STEP_MS, WIPE_MS);
+
+	if (vrms_task_own(task, request) == NULL) {
+		return vrms_error_set(task->error, -EINVAL, "a name is not UTF-8");
+	}
+	if (host == NULL) {
+		return vrms_error_set(task->error, -ENOTCONN,
+				      "this host knows of no host of the ring that is online");
+	}
+	vrms_field_set_int(request, "lock_ms", lock_limit_ms(task));
+	int rc = vrms_gather_one("volume", request, host, timeout_ms, &answer, task->error);
+	json_int_t number = vrms_field_int(answer, "errno");
+
+	VRMS_EACH (note, json_object_get(answer, "notes")) {
+		vrms_task_print(task, "notes", "%s", json_string_value(note) ?: "");
+	}
+	return number <= 0 ? rc
+			   : vrms_error_set(task->error, -(int)MIN(number, EHWPOISON), "%s: %s",
+					    host, vrms_field_text(answer, "text"));
+}
+
 int vrms_writer_begin(struct vrms_writer *writer, struct vrms_task *task)
 {
+	if (vrms_remote_is_this_host()) {
+		return vrms_error_set(
+		    task->error, -EPERM,
+		    "only a host of the ring changes a volume group: run this command there");
+	}
 	int64_t began_ms = vrms_task_elapsed_ms(task);
-	int64_t limit_ms = (task->is_undoing ? 0 : task->options.timeout_ms) ?: WAIT_MS;
+	int64_t limit_ms = lock_limit_ms(task);
 	json_auto_t *request = json_object();
 	json_auto_t *reply = NULL;
 	int rc = vrms_host_lock_open(task->error);

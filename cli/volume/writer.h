@@ -19,9 +19,13 @@ struct vrms_writer {
 
 /* Waits for the lock for two minutes, or for as long as --timeout says.  The task's CIB is left as
  * it is.  Returns the errors of vrms_writer_hosts(), -ENOTCONN without Pacemaker, -ETIMEDOUT with
- * the reason in the message, or -EINTR. */
+ * the reason in the message, -EPERM on a remote host, or -EINTR. */
 VRMS_MUST_CHECK int vrms_writer_begin(struct vrms_writer *writer, struct vrms_task *task);
 void vrms_writer_done(struct vrms_writer *writer); /* Call it after a failure too. */
+
+/* A remote host cannot take the lock, so this has a ring host take one whole step of volumes.c.  It
+ * takes over the request, and returns the step's result or an error of vrms_gather_one(). */
+VRMS_MUST_CHECK int vrms_writer_ask_ring(struct vrms_task *task, json_t *request);
 
 /* Returns -ENODEV when LVM misses one of the group's LUNs on this host, or finds it marked as
  * missing in the metadata. */

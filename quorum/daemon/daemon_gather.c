@@ -79,6 +79,7 @@ static const struct row rows[] = {
     {.name = "storage", .needs_root = true},
     {.name = "trial"},
     {.name = "vm", .needs_root = true},
+    {.name = "volume", .needs_root = true},
 };
 
 /* Returns 0, -ENOENT, or -EPERM if only root may send the request. */

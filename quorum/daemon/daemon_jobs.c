@@ -373,6 +373,18 @@ static const struct {
 
 static struct vrms_child_job jobs[JOB_COUNT];
 
+/* Returns how long the definitions may hold up Pacemaker.  A remote host that has never reached the
+ * ring can find it only through Pacemaker. */
+static int64_t ready_limit_ms(const struct vrms_daemon *daemon)
+{
+	if (vrms_daemon_is_attached(daemon)) {
+		return READY_MS;
+	}
+	return vrms_daemon_is_remote(daemon) && access(VRMS_REMOTE_STORED_HOSTS_PATH, F_OK) == 0
+		   ? ALONE_MS
+		   : COROSYNC_MS;
+}
+
 bool vrms_daemon_jobs_tick(struct vrms_daemon *daemon, int64_t now_ms)
 {
 	compare.first_tick_ms = compare.first_tick_ms ?: now_ms;
@@ -389,9 +401,7 @@ bool vrms_daemon_jobs_tick(struct vrms_daemon *daemon, int64_t now_ms)
 			compare.is_ready = compare.is_ready || i == COMPARE;
 		}
 	}
-	if (now_ms - compare.first_tick_ms >= (vrms_daemon_is_attached(daemon) ? READY_MS
-					       : vrms_daemon_is_remote(daemon) ? ALONE_MS
-									       : COROSYNC_MS)) {
+	if (now_ms - compare.first_tick_ms >= ready_limit_ms(daemon)) {
 		compare.is_ready = true;
 	}
 	bool has_become_ready = compare.is_ready && !compare.was_ready;

@@ -134,7 +134,7 @@ static int ask_for_view(struct follower *follower, const json_t *host, struct vr
 	}
 	if (vrms_field_int(view, "members") != vrms_field_int(follower->view, "members") &&
 	    vrms_file_mkdir_all(VRMS_STATEDIR, 0755, NULL) == 0) {
-		(void)vrms_remote_views_store(VRMS_REMOTE_WATCH_HOSTS_PATH, hosts, 0644);
+		(void)vrms_remote_views_store(VRMS_REMOTE_STORED_HOSTS_PATH, hosts, 0644);
 	}
 	take_hosts(follower, hosts, vrms_field_text(host, "name"));
 	json_decref(follower->view);
@@ -169,7 +169,7 @@ static void *follow(void *context)
 {
 	struct vrms_remote_watch *watch = context;
 	struct follower follower = {.name = watch->name};
-	json_auto_t *stored = json_load_file(VRMS_REMOTE_WATCH_HOSTS_PATH, 0, NULL);
+	json_auto_t *stored = json_load_file(VRMS_REMOTE_STORED_HOSTS_PATH, 0, NULL);
 
 	take_hosts(&follower, stored, "");
 	for (;;) {

@@ -11,10 +11,6 @@
 
 #include "quorum/api/vm_message.h"
 
-/* The list of common/remote_hosts.h is also kept here, so that a host that boots can reach the ring
- * and compare the definitions of VMs before Pacemaker connects to it. */
-#define VRMS_REMOTE_WATCH_HOSTS_PATH VRMS_STATEDIR "/hosts.json"
-
 struct vrms_remote_watch; /* opaque */
 
 /* Begins to follow the view, for as long as the process lives.  `fd` is the socket to vrmsd, and

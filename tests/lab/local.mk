@@ -21,6 +21,7 @@ LAB_TESTS += \
 	tests/lab/self-stop.sh \
 	tests/lab/one-copy.sh \
 	tests/lab/backup-policy.sh \
+	tests/lab/remote-host.sh \
 	tests/lab/backup-files.sh \
 	tests/lab/recover.sh \
 	tests/lab/backup-disks.sh \
@@ -89,6 +90,8 @@ LAB_MORE_TESTS = \
 	tests/lab/import-guest-all.sh \
 	tests/lab/fence-test-and-reboot.sh \
 	tests/lab/lvm-storm.sh \
+	tests/lab/remote-host-all.sh \
+	tests/lab/remote-san.sh \
 	tests/lab/calibrate.sh \
 	tests/lab/trial.sh \
 	tests/lab/systemd-unit.sh \

@@ -192,6 +192,32 @@ START_TEST(of_two_changes_at_once_the_second_is_refused_and_undoes_nothing)
 }
 END_TEST
 
+/* The host c is remote, and gets its changes after the ring of a and b has taken them. */
+static void pass_on_to_c(const json_t *change)
+{
+	json_auto_t *answer = NULL;
+
+	ck_assert_int_eq(vrms_sync_answer(&(struct vrms_sync){"c", "c"}, change, &answer, &error),
+			 0);
+}
+
+START_TEST(a_remote_host_gets_only_the_change_that_the_ring_has_taken)
+{
+	DEFINITION(first, "web");
+	DEFINITION(second, "web");
+	struct vrms_sync ring = among("ab");
+
+	ring.pass_on = pass_on_to_c;
+	ck_assert(settle("abc", &first) == 0 && settle("abc", &second) == 0);
+	ck_assert_int_eq(change("ab", &first, XML("not passed on")), 0);
+	usleep(2000); /* The second change gets the greater number. */
+	ck_assert_int_eq(vrms_change_send(&ring, &second, XML("refused"), &error), -EAGAIN);
+	ck_assert_int_lt(access("c/web.xml", F_OK), 0);
+	ck_assert_int_eq(vrms_change_send(&ring, &first, XML("taken"), &error), 0);
+	ck_assert(all_have(XML("taken")));
+}
+END_TEST
+
 START_TEST(an_edit_of_an_outdated_copy_is_a_conflict_until_it_becomes_the_current_version)
 {
 	ck_assert(put("abc", "web", XML("1")) == 0 && put("ab", "web", XML("2")) == 0);
@@ -358,6 +384,7 @@ UNIT_MAIN("cli_definitions_sync", a_host_that_was_away_gets_changes_and_removals
 	  an_edit_by_hand_spreads_unless_it_is_broken,
 	  a_file_that_was_copied_to_a_new_host_replaces_nothing,
 	  of_two_changes_at_once_the_second_is_refused_and_undoes_nothing,
+	  a_remote_host_gets_only_the_change_that_the_ring_has_taken,
 	  an_edit_of_an_outdated_copy_is_a_conflict_until_it_becomes_the_current_version,
 	  an_edit_is_taken_up_before_a_change_and_of_two_edits_none_is_lost,
 	  a_file_may_be_edited_again_while_its_first_edit_is_taken_up,

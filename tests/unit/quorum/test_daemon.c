@@ -107,6 +107,12 @@ START_TEST(what_is_wrong_in_the_settings_is_named_with_its_line)
 	ck_assert_ptr_nonnull(strstr(error.text, "name = value"));
 	ck_assert_int_eq(load("beat_interval = 1ms\n", &settings, &error), -ERANGE);
 	ck_assert_ptr_nonnull(strstr(error.text, "beat_interval"));
+	ck_assert_int_eq(load("remote_name = far\n", &settings, &error), -EINVAL);
+	ck_assert_ptr_nonnull(strstr(error.text, "both remote_name and cluster_name"));
+	ck_assert_int_eq(load("remote_name = far\ncluster_name = c\nvm_watch = no\n", &settings,
+			      &error),
+			 -EINVAL);
+	ck_assert_ptr_nonnull(strstr(error.text, "needs vm_watch"));
 	ck_assert_int_eq(vrms_settings_load("/nonexistent.conf", &settings, &error), -ENOENT);
 }
 END_TEST

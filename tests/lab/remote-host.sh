@@ -1,0 +1,127 @@
+#!/bin/bash
+# A remote host works as a ring host does: requests, definitions, dead VMs, volumes, backups and the
+# start order.  All of that outlasts the ring host that holds its connection.
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck disable=SC2016 # for jq
+# shellcheck source=tests/lab/helpers/lvm-lib.sh
+. "$(dirname "$0")/helpers/lvm-lib.sh"
+# shellcheck source=tests/lab/helpers/remote-lib.sh
+. "$(dirname "$0")/helpers/remote-lib.sh"
+
+ALL="node1 node2 node3 node4 node5"
+on() { in_node "$1" vrms "${@:2}"; } # HOST WORD...
+records() { journal "$1" | jq -se "map(select($2)) | length > 0"; } # HOST FILTER
+copies() { cat "$DIR"/nodes/node?/etc/vrms/vm/web.xml | grep -c "$1"; } # PATTERN
+answering() { on "$1" status --json | jq -r '[.hosts[] | select(has("cpu")) | .name] | join(" ")'; }
+all_answer() { [ "$(answering "$1")" = "$ALL" ]; }
+is_watched() { # HOST
+	journal "$1" | jq -se 'map(select(.vm == "web" and (.state | IN("managed", "operation", "moving", "not managed"))))
+		| last.state == "managed"'
+}
+runs_anew() { [ "$(qemu_pid web "$1")" -ne "$2" ] && runs web; } # HOST PID
+
+set_up() {
+	make_repository node4 node5
+	wait_until 120 "all hosts answer a ring host" all_answer node1
+	wait_until 120 "all hosts answer a remote host" all_answer node5
+	wait_until 60 "a remote host writes its heartbeat" records node4 '.event == "beats" and .state == "open"'
+	ASK=node4 add_vm web --only node4,node5 --prefer node4
+	same "copies of the definition" 5 "$(copies '<name>web<')"
+	# No monitor operation finds a failure before vrmsd does.
+	in_node node1 cibadmin --delete-all --force --xpath '//primitive[@id="web"]//op[@name="monitor"]'
+}
+
+kill_vm() { # HOST
+	local pid
+	at_rest
+	wait_until 60 "vrmsd watches the VM" is_watched "$1"
+	pid=$(qemu_pid web "$1")
+	in_node "$1" kill -KILL "$pid"
+	wait_until 120 "the VM runs again" runs_anew "$1" "$pid"
+	at_rest
+}
+
+counts_once() { [ "$(fail_count web node4)" = 1 ]; }
+dead_vm() {
+	kill_vm node4
+	wait_until 30 "the failure counts once" counts_once
+	on node5 vm start web
+}
+
+wrong_key() {
+	in_node node5 sh -c 'cp /etc/pacemaker/authkey /run/key && echo >>/etc/pacemaker/authkey'
+	refused "the same on both hosts" storage deactivate --on node5 /dev/san/none
+	in_node node5 sh -c 'cat /run/key >/etc/pacemaker/authkey'
+	on node1 storage deactivate --on node5 /dev/san/none
+}
+
+writers() { grep -lE 'lvcreate|lvextend|lvremove|addtag' "$DIR"/nodes/*/var/log/vrms/journal.jsonl | grep -o 'nodes/node.'; }
+volumes_and_backups() {
+	local disk
+	disk=$(disk_of web)
+	write_live web 1 1M
+	ASK=node4 refused "only a host of the ring" storage add --yes san "${LUN}3"
+	on node5 vm edit web --disk vda=256M
+	write_live web 2 200M
+	on node4 vm migrate --yes web node5
+	wait_until 60 "the source lets go" in_node node4 test ! -e "$disk"
+	printf '%s\n' 'repository = /srv/backup' '[vm web]' 'full = yearly' >"$SAN/backup.conf"
+	on node4 backup schedule run --config /srv/backup.conf
+	on node5 backup schedule run --config /srv/backup.conf
+	same "hosts that took a backup" '["node5"]' "$(on node4 backup list web --json | jq -c 'map(.host)')"
+	on node4 backup restore --disk vda=/dev/san/restored web@1
+	ASK=node4 holds /dev/san/restored "1 1M 1M" "2 200M 1M"
+	on node4 storage delete --yes /dev/san/restored
+	is_freed restored
+	same "hosts that have written metadata" "" "$(writers | grep 'node[45]')"
+	contains "hosts that have written metadata" "$(writers)" node
+	group_is_sound
+}
+
+app_is() { on node1 vm list --json | jq -e --arg s "$1" '.vms[] | select(.name == "app").state == $s'; }
+start_order() {
+	on node4 vm edit web --ready tcp:127.0.0.1:5432 --ready-timeout 1h
+	ASK=node4 add_vm app --only node4 --no-start
+	on node4 vm edit app --after web
+	on node4 vm stop --force web
+	on node4 vm start --no-wait web app
+	wait_until 120 "app waits for web" app_is waiting
+	in_node "$(host_of web)" python3 -c "import socket; socket.create_server(('127.0.0.1', 5432)).accept()" &
+	wait_until 120 "app runs" app_is running
+	on node1 vm stop --force app
+	on node1 vm remove --yes app
+}
+
+edit_by_hand() {
+	in_node node5 sed -i 's,</name>,&<title>by hand</title>,' /etc/vrms/vm/web.xml
+	has_spread() { [ "$(copies 'by hand')" = 5 ]; }
+	wait_until 120 "all hosts have the edit" has_spread
+}
+
+lost_holder() {
+	local host lost
+	host=$(host_of web)
+	lost=$(in_node "$host" jq -r '.[0].name' /run/vrms/hosts.json)
+	ASK=$(node_of_others "$lost")
+	in_node "$ASK" crm configure location hold "$host" 1000: "$lost"
+	at_rest
+	same "the holder" "$lost" "$(holder_of "$host")"
+	lab power off "$lost"
+	has_moved() { [ "$(holder_of "$host")" != "$lost" ] && host_is "$host" online; }
+	wait_until 120 "another host holds the connection" has_moved
+	kill_vm "$host"
+	same "hosts that answer" "${ALL/$lost /}" "$(answering "$host")"
+	! records "$ASK" ".event == \"displaced\" and .name == \"$host\"" || fail "$host counts as lost"
+}
+
+lab_up -n 3 --remotes 2 --san lvm --vrmsd
+run_case set_up "all hosts answer, and a VM that a remote host adds is defined on all"
+run_case dead_vm "a dead VM is reported through the ring"
+run_case wrong_key "a host with another key takes no request"
+run_case edit_by_hand "an edit on a remote host reaches all hosts"
+if [ -n "${WITH_ALL_CASES:-}" ]; then
+	run_case volumes_and_backups "a volume is grown, migrated, backed up and restored, and only the ring writes metadata"
+	run_case start_order "a VM waits for the one before it"
+	run_case lost_holder "a remote host outlasts the ring host that holds its connection and gives it its view"
+fi
+finish
