@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/maintenance/remote_host.h"
 
+#include <errno.h>
 #include <netdb.h>
 #include <sys/socket.h>
 #include <time.h>
@@ -8,12 +9,14 @@
 #include "cli/base/format.h"
 #include "common/alloc.h"
 #include "common/child.h"
+#include "common/clock.h"
 #include "common/field.h"
 #include "common/file.h"
 #include "common/xml.h"
+#include "pacemaker/cib_change.h"
 #include "pacemaker/cib_hold.h"
 
-enum { CALL_MS = 120000 };
+enum { CALL_MS = 120000, DISCONNECT_MS = 300000, POLL_MS = 500 };
 
 /* SO_SNDTIMEO limits connect(2) too; see socket(7). */
 static bool listens(const char *address, json_int_t port)
@@ -37,6 +40,21 @@ static bool listens(const char *address, json_int_t port)
 	}
 	freeaddrinfo(found);
 	return has_accepted;
+}
+
+/* The CIB is out of reach on a remote host once its connection is closed. */
+static int wait_for_disconnection(struct vrms_error *error)
+{
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, DISCONNECT_MS);
+
+	while (vrms_cibadmin_has(CALL_MS, "/cib/configuration/crm_config") != -ENOTCONN) {
+		if (!vrms_deadline_pause(&deadline, POLL_MS)) {
+			return vrms_error_set(
+			    error, -ETIMEDOUT,
+			    "Pacemaker does not close its connection to this host");
+		}
+	}
+	return 0;
 }
 
 /* A patch would be refused whenever another host reports a result, so this uses --modify. */
@@ -63,9 +81,10 @@ int vrms_remote_host_disconnect(const struct vrms_cib *cib, int node, int64_t fo
 	vrms_xml_add(rule, "date_expression", "id", vrms_format("%s-end", id.text).text,
 		     "operation", "lt", "end", end, NULL);
 	char *xml VRMS_CLEANUP(vrms_freep) = VRMS_ALLOCATED(vrms_xml_print(ban->parent, 0));
+	int rc = VRMS_CHILD_CHECK(CALL_MS, error, "cibadmin", "--modify", "--scope", "constraints",
+				  "--xml-text", xml);
 
-	return VRMS_CHILD_CHECK(CALL_MS, error, "cibadmin", "--modify", "--scope", "constraints",
-				"--xml-text", xml);
+	return rc < 0 ? rc : wait_for_disconnection(error);
 }
 
 int vrms_remote_host_reconnect(const struct vrms_cib *cib, int node, struct vrms_error *error)
@@ -77,12 +96,14 @@ int vrms_remote_host_reconnect(const struct vrms_cib *cib, int node, struct vrms
 	}
 	struct vrms_cib_connection connection = vrms_cib_connection(cib, node);
 	struct vrms_format id = vrms_format(VRMS_CIB_OFF_PREFIX "%s", host->name);
-	bool is_banned = vrms_xml_find(vrms_cib_section(cib, "constraints"), "rsc_location", "id",
-				       id.text) != NULL;
+	const xmlNode *ban =
+	    vrms_xml_find(vrms_cib_section(cib, "constraints"), "rsc_location", "id", id.text);
+	const char *end =
+	    vrms_xml_get(vrms_xml_child(vrms_xml_child(ban, "rule"), "date_expression"), "end");
 	/* The failure of an unclean host has to stay, because it calls for the fence. */
 	bool is_delayed = connection.has_failed && !host->is_online && !host->is_unclean;
 
-	if ((!is_banned && !is_delayed) || !listens(connection.address, connection.port)) {
+	if ((end == NULL && !is_delayed) || !listens(connection.address, connection.port)) {
 		return 0;
 	}
 	int rc = !is_delayed
@@ -90,12 +111,15 @@ int vrms_remote_host_reconnect(const struct vrms_cib *cib, int node, struct vrms
 		     : VRMS_CHILD_CHECK(CALL_MS, error, "crm_resource", "--cleanup", "--resource",
 					vrms_cib_resource(cib, host->resource)->id);
 
-	if (rc < 0 || !is_banned) {
+	if (rc < 0 || end == NULL) {
 		return rc;
 	}
-	return VRMS_CHILD_CHECK(CALL_MS, error,
-				VRMS_CIB_HOLD_DELETE(
-				    vrms_format("//rsc_location[@id='%s']", id.text).text));
+	/* The date keeps a late caller from lifting a newer ban. */
+	struct vrms_format xpath =
+	    vrms_format("//rsc_location[@id='%s'][rule/date_expression/@end='%.*s']", id.text,
+			(int)strcspn(end, "'"), end);
+
+	return VRMS_CHILD_CHECK(CALL_MS, error, VRMS_CIB_HOLD_DELETE(xpath.text));
 }
 
 json_t *vrms_remote_host_list(const struct vrms_cib *cib)

@@ -2,8 +2,10 @@
  *
  * Pacemaker connects to a remote host again as soon as that has shut down.  When the start of the
  * connection has failed on every ring host, it fences the host (get_remote_node_state() in
- * pcmk_sched_remote.c), which is within seconds.  So a planned reboot bans the connection.  The ban
- * has an end date, and "vrms undrain" lifts it too.
+ * pcmk_sched_remote.c), which is within seconds.  pacemaker-remoted 2.1.5 even exits at SIGTERM
+ * without waiting for the ring (tls_server_dropped() in remoted_tls.c), which is a failure and a
+ * fence at once.  So a planned reboot or upgrade bans the connection first.  The ban has an end
+ * date, and "vrms undrain" lifts it too.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -14,8 +16,8 @@
 
 #include "pacemaker/cib.h"
 
-/* Bans the host's connection for this time.  It does nothing for a ring host.  A remote host that
- * calls this for itself cannot reach the CIB afterwards. */
+/* Bans the connection of this host, which is `node`, for that time, and waits until it is closed.
+ * The CIB is out of reach afterwards.  It does nothing on a ring host. */
 VRMS_MUST_CHECK int vrms_remote_host_disconnect(const struct vrms_cib *cib, int node, int64_t for_s,
 						struct vrms_error *error);
 

@@ -99,6 +99,14 @@ int vrms_roll_answer(const json_t *arguments, json_t **ret_answer, struct vrms_e
 				has_newer_kernel()    ? "a newer kernel is installed"
 				: runs_deleted_qemu() ? "VMs run a deleted QEMU"
 						      : "");
+	if (vrms_field_has(arguments, "attempt")) {
+		enum vrms_roll_command state =
+		    vrms_roll_command_state(order, vrms_field_int(arguments, "attempt"), NULL);
+
+		json_object_set_new(*ret_answer, "has_run",
+				    json_boolean(state == VRMS_ROLL_COMMAND_DONE ||
+						 state == VRMS_ROLL_COMMAND_FAILED));
+	}
 	return 0;
 }
 

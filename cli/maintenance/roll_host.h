@@ -21,7 +21,8 @@ enum { VRMS_ROLL_CALL_MS = 300000 };
 
 /* Answers the request "roll".  If the arguments have an "id", it stores an order with their
  * "command", in which this host takes part if it is among their "hosts".  The answer is {order: the
- * id of the stored order, need: why this host needs a reboot}; each may be "". */
+ * id of the stored order, need: why this host needs a reboot}; each may be "".  With the
+ * argument "attempt", has_run tells whether the command has ended in that attempt. */
 vrms_gather_answer_fn vrms_roll_answer;
 
 /* Returns this host's order as a new object, or NULL. */

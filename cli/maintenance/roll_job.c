@@ -230,17 +230,21 @@ static int act(struct job *job, enum vrms_roll_action action, struct vrms_error 
 	if (rc < 0) {
 		return -EAGAIN;
 	}
+	if (action == VRMS_ROLL_DO_COMMAND || action == VRMS_ROLL_DO_REBOOT) {
+		rc = vrms_remote_host_disconnect(job->cib,
+						 vrms_cib_find_node(job->cib, job->view.host),
+						 job->view.timeout_s, error);
+	}
+	if (rc < 0) {
+		return rc;
+	}
 	switch (action) {
 	case VRMS_ROLL_DO_DRAIN:
 		return drain(job, error);
 	case VRMS_ROLL_DO_COMMAND:
 		return vrms_roll_command_start(vrms_field_int(job->record, "attempt"), error);
 	case VRMS_ROLL_DO_REBOOT:
-		rc = vrms_remote_host_disconnect(job->cib,
-						 vrms_cib_find_node(job->cib, job->view.host),
-						 job->view.timeout_s, error);
-		return rc < 0 ? rc
-			      : VRMS_CHILD_CHECK(VRMS_ROLL_CALL_MS, error, "systemctl", "reboot");
+		return VRMS_CHILD_CHECK(VRMS_ROLL_CALL_MS, error, "systemctl", "reboot");
 	default:
 		return vrms_relocate_run(&(struct vrms_relocation){.options = &job->turn.options,
 								   .reopen = job->view.host},
@@ -304,20 +308,30 @@ static bool is_remote_bystander(const json_t *order)
 	       strcasecmp(vrms_roll_host(record), vrms_gather_own_name()) != 0;
 }
 
-/* A remote host that has rebooted cannot go on before the ring has connected to it again.  A
- * failure is tried again by the next run. */
-static void connect_rebooted(const struct job *job)
+static bool has_ended_phase(const json_t *record, const char *host)
+{
+	if (vrms_field_is(record, "phase", "reboot")) {
+		int64_t boot = vrms_restart_boot_id(host, NULL);
+
+		return boot != 0 && boot != vrms_field_int(record, "boot");
+	}
+	json_auto_t *arguments = json_pack("{s:I}", "attempt", vrms_field_int(record, "attempt"));
+	json_auto_t *answer = NULL;
+
+	return vrms_field_is(record, "phase", "command") &&
+	       vrms_gather_one("roll", arguments, host, VRMS_ROLL_CALL_MS, &answer, NULL) == 0 &&
+	       vrms_field_true(answer, "has_run");
+}
+
+/* A remote host is disconnected for its command and for its reboot, and cannot go on before the
+ * ring has connected to it again.  The next run repeats an attempt that fails. */
+static void reconnect(const struct job *job)
 {
 	const char *host = vrms_roll_host(job->record);
 	int node = vrms_cib_find_node(job->cib, host);
 
-	if (node < 0 || vrms_cib_node(job->cib, node)->kind != VRMS_CIB_NODE_REMOTE ||
-	    !vrms_field_is(job->record, "phase", "reboot")) {
-		return;
-	}
-	int64_t boot = vrms_restart_boot_id(host, NULL);
-
-	if (boot != 0 && boot != vrms_field_int(job->record, "boot")) {
+	if (node >= 0 && vrms_cib_node(job->cib, node)->kind == VRMS_CIB_NODE_REMOTE &&
+	    !vrms_cib_node(job->cib, node)->is_online && has_ended_phase(job->record, host)) {
 		(void)!vrms_remote_host_reconnect(job->cib, node, NULL);
 	}
 }
@@ -345,7 +359,7 @@ int vrms_command_roll_step(const struct vrms_call *call, struct vrms_error *erro
 		vrms_roll_order_drop(job.order);
 		return VRMS_EXIT_OK;
 	}
-	connect_rebooted(&job);
+	reconnect(&job);
 	if (!vrms_field_is(job.record, "state", "running")) {
 		return VRMS_EXIT_OK;
 	}

@@ -18,7 +18,7 @@ move_to() { [ "$(vm_node "$1")" = "$2" ] || show vrms vm migrate "$1" "$2"; }
 
 set_up() {
 	add_vms
-	show vrms plan --apply --exclusive
+	vrms plan --apply --exclusive >/dev/null
 	move_to vm1 node4
 	move_to vm2 node5
 	settle
@@ -44,13 +44,20 @@ hosts_are_drained() {
 	same "fences" 0 "$(fence_count)"
 }
 
-# The boot takes longer than the starts of the connection on all ring hosts would.
+# The command restarts pacemaker-remoted, as an upgrade does.  The boot takes longer than the starts of
+# the connection on all ring hosts would.
 hosts_are_rolled() {
 	local holder
 	in_node "$ASK" cibadmin --modify --xml-text "<op id='$(in_node "$ASK" cibadmin --query |
 		xmllint --xpath "string(//primitive[@id='node4']//op[@name='start']/@id)" -)' timeout='4s'/>"
 	holder=$(holder_of node5)
-	ASK=node5 roll 0 node4 "$holder" --accept-risk
+	cat >"$SAN/upgrade" <<'END'
+[ "$(hostname)" = node4 ] || exit 0
+pkill -TERM -x pacemaker-remot
+while pgrep -x pacemaker-remot; do sleep 0.2; done
+PCMK_logfile=/var/log/pacemaker/pacemaker.log setsid --fork pacemaker-remoted
+END
+	ASK=node5 roll 0 node4 "$holder" --accept-risk --timeout 5min -- sh /srv/upgrade
 	same "reboots" "node4 $holder" "$(reboots)"
 	wait_until 120 "all hosts are online" all_online
 	same "bans" 0 "$(cib_count "//rsc_location[starts-with(@id, 'vrms-off-')]")"
