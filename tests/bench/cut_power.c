@@ -1,17 +1,20 @@
 /* cut_power.c - cuts the power of a lab's node and times the fail-over by the other nodes' logs.
  *
- * usage: cut_power LAB NODE RESOURCE...
+ * usage: cut_power LAB NODE[,NODE...] RESOURCE...
  *
- * It ends when the node is fenced and every named resource has started again.  Then it prints one
- * JSON object for each event of lab/demo/timeline.h, with the milliseconds since the cut.
+ * It ends when the first node is fenced and every named resource has started again.  Then it prints
+ * one JSON object for each event of lab/demo/timeline.h, with the milliseconds since the cut.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
+#include <unistd.h>
 
 #include "common/clock.h"
+#include "common/fork.h"
 #include "lab/node/lab.h"
 #include "lab/demo/tail.h"
 #include "lab/demo/timeline.h"
@@ -27,7 +30,7 @@ struct logs {
 
 static int open_logs(const struct vrms_lab *lab, struct logs *logs, struct vrms_error *error)
 {
-	for (int node = 0; node < vrms_lab_node_count(lab); node++) {
+	for (int node = 0; node < vrms_lab_ring_count(lab); node++) {
 		for (size_t i = 0; i < VRMS_COUNT_OF(log_names); i++) {
 			int rc = vrms_lab_tail_open(vrms_lab_node_log_path(lab, node, log_names[i]),
 						    &logs->tails[logs->count++], error);
@@ -73,21 +76,36 @@ static int follow(struct logs *logs, struct vrms_timeline *timeline, char **reso
 			      TIMEOUT_MS / 1000);
 }
 
-static int cut(struct vrms_lab *lab, const char *node, struct vrms_timeline *timeline,
+/* Cuts the power of each of these nodes, side by side. */
+static int power_off(struct vrms_lab *lab, const char *node, char *others, struct vrms_error *error)
+{
+	pid_t child = others != NULL ? vrms_fork(0, NULL, error) : 0;
+	int index;
+
+	if (others != NULL && child == 0) {
+		node = strsep(&others, ",");
+		_exit(power_off(lab, node, others, error) < 0);
+	}
+	int rc = child < 0 ? child : vrms_lab_node_index(lab, node, &index, error);
+
+	rc = rc < 0 ? rc : vrms_lab_power(lab, index, VRMS_LAB_POWER_OFF, NULL, error);
+	if (child > 0 && vrms_fork_wait(child, VRMS_FORK_NO_LIMIT) != 0 && rc == 0) {
+		return vrms_error_set(error, -EIO, "one of %s is not off", others);
+	}
+	return rc;
+}
+
+static int cut(struct vrms_lab *lab, char *nodes, struct vrms_timeline *timeline,
 	       struct vrms_error *error)
 {
 	struct timespec now;
 	struct tm local;
-	int index;
-	int rc = vrms_lab_node_index(lab, node, &index, error);
+	const char *node = strsep(&nodes, ",");
 
-	if (rc < 0) {
-		return rc;
-	}
 	clock_gettime(CLOCK_REALTIME, &now);
 	localtime_r(&now.tv_sec, &local);
 	vrms_timeline_init(timeline, &local, (int)(now.tv_nsec / 1000000), node);
-	return vrms_lab_power(lab, index, VRMS_LAB_POWER_OFF, NULL, error);
+	return power_off(lab, node, nodes, error);
 }
 
 int main(int argc, char **argv)
@@ -98,7 +116,7 @@ int main(int argc, char **argv)
 	struct vrms_error error;
 
 	if (argc < 3) {
-		fputs("usage: cut_power LAB NODE RESOURCE...\n", stderr);
+		fputs("usage: cut_power LAB NODE[,NODE...] RESOURCE...\n", stderr);
 		return 2;
 	}
 	if (vrms_lab_open(&(struct vrms_lab_place){.name = argv[1]}, &lab, &error) < 0 ||

@@ -7,6 +7,7 @@
 LAB_TESTS += \
 	tests/lab/demo.sh \
 	tests/lab/verdict.sh \
+	tests/lab/remote.sh \
 	tests/lab/plan.sh \
 	tests/lab/backup.sh \
 	tests/lab/vm-failures.sh \
@@ -100,6 +101,8 @@ LAB_MORE_TESTS = \
 	tests/lab/rebalance.sh \
 	tests/lab/recover-site.sh \
 	tests/lab/remote-maintenance.sh \
+	tests/lab/remote-all.sh \
+	tests/lab/remote-demo.sh \
 	tests/lab/roll-all.sh \
 	tests/lab/start-order-all.sh \
 	tests/lab/site-all.sh \

@@ -1,0 +1,278 @@
+#!/bin/bash
+# remote.sh - faults of remote hosts and of their ring: vrmsd has the dead fenced, and no VM runs twice.
+#
+# A ring of three has VRMS_REMOTES remote hosts (default: 3), and each of those begins with one VM.  The
+# longer cases run only with eight or more.  The lab fences by switching off, so the hosts that are off
+# are the hosts that were cut or fenced.  "vrms-lab observe" watches the VMs from the first case to the last.
+# SPDX-License-Identifier: GPL-2.0-or-later
+REMOTES=${VRMS_REMOTES:-3}
+# The small lab always gets the time-outs that tolerate a busy machine.
+[ "$REMOTES" -ge 8 ] || VRMS_LAB_SHARED=yes
+# shellcheck source=tests/lab/lib.sh
+. "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/lab/helpers/remote-lib.sh
+. "$(dirname "$0")/helpers/remote-lib.sh"
+
+RING=(node1 node2 node3)
+mapfile -t HOSTS < <(seq -f 'node%g' 4 $((3 + REMOTES)))
+mapfile -t VMS < <(seq -f 'vm%g' "$REMOTES")
+
+diagnose() {
+	local host
+	lab status || :
+	for host in "${RING[@]}"; do
+		echo "# --- $host"
+		in_node "$host" vrms events --since 2min 2>&1 | grep -v ' need ' | tail -n 30 | sed 's/^/# /'
+		grep -E 'warning|error|Requesting|Operation|Result' "$DIR/nodes/$host/var/log/pacemaker/pacemaker.log" |
+			grep -v cib_perform_op | tail -n 20 | sed 's/^/# /'
+	done
+}
+
+# ---- what is looked at
+
+placement() { lab vm list --json | jq -c 'map({name, node, state, boot_count})'; }
+all_run() { lab vm list --json | jq -e 'all(.state == "Started" and .tick_count >= 2)'; }
+busy_hosts() { lab vm list --json | jq -r '[.[].node] | unique | .[:$n] | join(" ")' --argjson n "$1"; } # COUNT
+sorted() { printf '%s\n' "$@" | sort -V | xargs; }
+
+# recovered_from HOST...: since $before, the VMs of these hosts have booted once on others, and the rest
+# have neither moved nor booted.
+recovered_from() {
+	placement | jq -e --argjson before "$before" '[., $before] | transpose | all(.[0] as $now | .[1] |
+		if .node | IN($ARGS.positional[])
+		then $now.state == "Started" and $now.boot_count == .boot_count + 1 and ($now.node | IN($ARGS.positional[]) | not)
+		else . == $now end)' --args "$@"
+}
+
+last_fence_by() { # HOST: the program that asked for its latest successful fence
+	in_node "$ASK" stonith_admin --history "$1" --verbose --output-as=xml |
+		grep '<fence_event .*status="success"' | sed 's/.* client="\([^"]*\)".* completed="\([^"]*\)".*/\2 \1/' |
+		sort | sed -n '$s/.* \([^ ]*\)\.[0-9]*$/\1/p'
+}
+journal_has() { # REASON HOST: the DC's vrmsd has written that down since $began_ms
+	in_node "$(dc)" vrms events --json --since "$(($(now_ms) - began_ms))ms" |
+		jq -es --arg reason "$1" --arg name "$2" 'any(.event == "remote" and .reason == $reason and .name == $name)'
+}
+
+# ---- the parts of a case
+
+# Switches on what is off.  Nobody cleans up a connection here, because vrmsd has to do that.
+begin() {
+	local off
+	read -ra off <<<"$(hosts_off)"
+	[ "${#off[@]}" = 0 ] || lab power on "${off[@]}"
+	online 180
+	at_rest
+	QUIET=yes wait_until 60 "every VM runs" all_run
+	QUIET=yes wait_until 60 "vrmsd watches every remote host" all_watched
+	before=$(placement)
+	began_ms=$(now_ms)
+}
+
+cut_power() { # HOST...: all at once
+	local host cuts=()
+	for host; do
+		lab power off "$host" &
+		cuts+=($!)
+	done
+	for host in "${cuts[@]}"; do
+		wait "$host"
+	done
+}
+
+expect_fenced() { # CLIENT HOST...
+	local host
+	wait_until 120 "the VMs of ${*:2} run elsewhere" recovered_from "${@:2}"
+	for host in "${@:2}"; do
+		same "the program that had $host fenced" "$1" "$(last_fence_by "$host")"
+	done
+}
+
+expect_off() { same "hosts that are off" "$(sorted "$@")" "$(hosts_off)"; } # HOST...
+
+# A fence that vrmsd had asked for would be over within these two seconds.
+expect_no_change() {
+	sleep 2
+	expect_off
+	same "the VMs" "$before" "$(placement)"
+}
+
+# ---- the cases
+
+set_up() {
+	local i k hosts
+	# A short token could lose a living host of the ring on a busy machine, which is not the subject here.
+	for i in "${RING[@]}"; do
+		in_node "$i" vrms tune off >/dev/null
+	done
+	# Five hosts each, so that a VM has one left when four are cut.
+	for i in "${!VMS[@]}"; do
+		hosts=()
+		for ((k = 0; k < 5 && k < REMOTES; k++)); do
+			hosts+=(--on "${HOSTS[(i + k) % REMOTES]}")
+		done
+		lab vm add "${VMS[i]}" "${hosts[@]}"
+	done
+	begin
+	same "the hosts of the VMs" "${HOSTS[*]}" "$(jq -r '.[].node' <<<"$before" | xargs)"
+	same "the members of the ring" 3 "$(in_node node1 corosync-cmapctl nodelist.node | grep -c '\.name ')"
+}
+
+san_paused() {
+	begin
+	pause_heartbeats "${RING[@]}" "${HOSTS[@]}"
+	sleep 3
+	resume_heartbeats
+	expect_no_change
+}
+
+san_cut() {
+	begin
+	pause_heartbeats "${HOSTS[0]}"
+	wait_until 30 "vrmsd sees that the silent host answers" journal_has REMOTE_ANSWERS "${HOSTS[0]}"
+	expect_no_change
+	resume_heartbeats
+}
+
+# The cut is longer than vrmsd waits, and shorter than the connection's monitor does.
+network_cut_briefly() {
+	begin
+	lab partition "${HOSTS[0]}"
+	sleep 1.2
+	lab heal
+	expect_no_change
+}
+
+network_cut() {
+	local victim
+	begin
+	victim=$(busy_hosts 1)
+	lab partition "$victim"
+	expect_fenced pacemaker-controld "$victim"
+	lab heal
+	expect_off "$victim"
+}
+
+# A busy machine may stretch the freeze to a length at which a fence is right.  It is then repeated.
+frozen_briefly() {
+	local try
+	for try in 1 2 3; do
+		begin
+		freeze_for "$(busy_hosts 1)" 400
+		say "freeze $try lasted at most $frozen_ms ms"
+		if [ "$frozen_ms" -lt 550 ]; then
+			expect_no_change
+			return
+		fi
+		sleep 2
+	done
+	say "the machine is too busy for so short a freeze"
+	exit 77
+}
+
+# The host would go on after ten seconds, but by then it has to be off.  A busy machine gets longer.
+frozen_long() {
+	local victim limit_s=10
+	[ -z "${VRMS_LAB_SHARED:-}" ] || limit_s=60
+	begin
+	victim=$(busy_hosts 1)
+	lab freeze "$victim"
+	wait_until "$limit_s" "$victim is off" is_off "$victim"
+	expect_fenced stonith_admin.vrmsd "$victim"
+	expect_off "$victim"
+}
+
+lose() { # COUNT: of remote hosts
+	local victims
+	begin
+	read -ra victims <<<"$(busy_hosts "$1")"
+	same "hosts with VMs" "$1" "${#victims[@]}"
+	cut_power "${victims[@]}"
+	expect_fenced stonith_admin.vrmsd "${victims[@]}"
+	expect_off "${victims[@]}"
+}
+one_lost() { lose 1; }
+four_lost() { lose 4; }
+
+# More than half of the hosts fall silent in one moment.  Pacemaker's monitor may give some of them up
+# meanwhile, which is its right.
+many_silent() {
+	local host many=("${HOSTS[@]:0:REMOTES / 2 + 1}")
+	begin
+	pause_heartbeats "${many[@]}"
+	wait_until 30 "vrmsd sees that they answer" journal_has REMOTE_ANSWERS "${many[-1]}"
+	lab partition "${many[@]}"
+	wait_until 30 "vrmsd says that too many are silent" journal_has REMOTE_TOO_MANY "${many[-1]}"
+	lab heal
+	resume_heartbeats
+	sleep 5
+	at_rest
+	for host in "${many[@]}"; do
+		! journal_has REMOTE_ASKED "$host" >/dev/null || fail "vrmsd has asked for the fence of $host"
+	done
+}
+
+connected_elsewhere() { # HOST RING-HOST
+	host_is "$2" offline && host_is "$1" online && [ "$(holder_of "$1")" != "$2" ]
+}
+
+# lose_holder RING-HOST: it loses its power while it holds the connection of a host with VMs.  Those go
+# on running, and the rest of the ring still has that host fenced when it dies.
+lose_holder() {
+	local remote
+	remote=$(busy_hosts 1)
+	if [ "$(holder_of "$remote")" != "$1" ]; then
+		in_node "$ASK" crm_resource --move --resource "$remote" --node "$1" >/dev/null
+		at_rest
+		in_node "$ASK" crm_resource --clear --resource "$remote" >/dev/null
+		at_rest
+	fi
+	same "the holder of $remote" "$1" "$(holder_of "$remote")"
+	ASK=$(node_of_others "$1")
+	cut_power "$1"
+	wait_until 180 "$remote is connected again" connected_elsewhere "$remote" "$1"
+	at_rest
+	expect_off "$1"
+	same "the VMs" "$before" "$(placement)"
+
+	wait_until 60 "vrmsd watches every remote host" all_watched
+	cut_power "$remote"
+	expect_fenced stonith_admin.vrmsd "$remote"
+	expect_off "$1" "$remote"
+}
+holder_lost() { begin && lose_holder "$(node_of_others "$(dc)")"; }
+dc_lost() { begin && lose_holder "$(dc)"; }
+
+# A process that looks like a second QEMU proves that the observer has been watching until now.
+never_twice() {
+	local other
+	same "the observer's output" "Observing $REMOTES VMs." "$(cat "$DIR/observed")"
+	other=$(lab status --json | jq -r 'first(.nodes[] | select(.power == "on") | .name)')
+	in_node "$other" bash -c 'exec -a "qemu-system guest=vm1," sleep 60' &
+	wait_until 30 "the observer sees a second copy" grep "vm1 has a QEMU on" "$DIR/observed"
+	say "$(grep looked "$DIR/observed")"
+}
+
+lab_up -n 3 --remotes "$REMOTES" --vrmsd
+run_case set_up "each remote host runs a VM"
+"$PROGRAM" --lab "$LAB" observe >"$DIR/observed" 2>&1 {name_lock}>&- &
+observer=$!
+trap 'kill "$observer" 2>/dev/null; take_down' EXIT
+recover() { lab heal; }
+
+run_case san_paused "a pause of the SAN fences nobody"
+run_case san_cut "a host that loses the SAN but answers on the network is not fenced"
+run_case network_cut_briefly "a host that loses the network briefly but writes heartbeats is not fenced"
+run_case frozen_briefly "a freeze of 0.4 s is tolerated"
+run_case frozen_long "a host that freezes for 10 s is fenced"
+if [ "$REMOTES" -ge 8 ]; then
+	run_case many_silent "vrmsd asks for no fence when most hosts are silent"
+	run_case one_lost "a host that loses its power is fenced at vrmsd's request"
+	run_case four_lost "so are four at once"
+	run_case network_cut "Pacemaker fences a host that writes heartbeats but stays cut off"
+	run_case holder_lost "VMs outlive the holder of their host's connection"
+fi
+run_case dc_lost "VMs outlive the DC, and the next DC has a dead host fenced"
+run_case never_twice "no VM has run twice"
+kill "$observer" 2>/dev/null
+finish
