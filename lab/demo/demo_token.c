@@ -143,7 +143,7 @@ static int wait_token(struct vrms_demo_run *run, enum vrms_figures_setting setti
 /* Does this host's vrmsd see the heartbeat of every remote host? */
 static bool watches_all(const struct vrms_demo_run *run, int node)
 {
-	const struct vrms_child_spec spec = {.argv = VRMS_ARGV("vrms", "tune", "--json"),
+	const struct vrms_child_spec spec = {.argv = VRMS_ARGV("vrms", "tune", "status", "--json"),
 					     .timeout_ms = ASK_TIMEOUT_MS};
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 	int count = 0;
