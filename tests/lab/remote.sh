@@ -255,6 +255,7 @@ never_twice() {
 
 lab_up -n 3 --remotes "$REMOTES" --vrmsd
 run_case set_up "each remote host runs a VM"
+[ "$failed" = 0 ] || finish
 "$PROGRAM" --lab "$LAB" observe >"$DIR/observed" 2>&1 {name_lock}>&- &
 observer=$!
 trap 'kill "$observer" 2>/dev/null; take_down' EXIT

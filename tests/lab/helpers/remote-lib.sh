@@ -20,7 +20,7 @@ all_watched() {
 	local status host
 	status=$(lab status --json)
 	for host in $(jq -r '.nodes[] | select(.power == "on" and (.remote | not)) | .name' <<<"$status"); do
-		in_node "$host" vrms tune --json | jq -e --argjson lab "$status" '
+		in_node "$host" vrms tune status --json | jq -e --argjson lab "$status" '
 			[$lab.nodes[] | select(.remote and .power == "on") | .name] -
 			[.remotes.hosts[] | select(.reason == "REMOTE_WATCHED") | .name] == []' || return
 	done
