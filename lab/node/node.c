@@ -254,9 +254,9 @@ static int mute_if_remote(const struct vrms_lab *lab, int index, bool is_muted,
 
 int vrms_lab_freeze(struct vrms_lab *lab, int index, struct vrms_error *error)
 {
-	int rc = signal_all(lab, index, SIGSTOP, error);
+	int rc = mute_if_remote(lab, index, true, error);
 
-	return rc < 0 ? rc : mute_if_remote(lab, index, true, error);
+	return rc < 0 ? rc : signal_all(lab, index, SIGSTOP, error);
 }
 
 int vrms_lab_thaw(struct vrms_lab *lab, int index, struct vrms_error *error)
