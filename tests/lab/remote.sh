@@ -47,7 +47,7 @@ recovered_from() {
 last_fence_by() { # HOST: the program that asked for its latest successful fence
 	in_node "$ASK" stonith_admin --history "$1" --verbose --output-as=xml |
 		grep '<fence_event .*status="success"' | sed 's/.* client="\([^"]*\)".* completed="\([^"]*\)".*/\2 \1/' |
-		sort | sed -n '$s/.* \([^ ]*\)\.[0-9]*$/\1/p'
+		sort | sed -n '$s/.*[ .]\([^ .]*\)\.[0-9]*$/\1/p'
 }
 journal_has() { # REASON HOST: the DC's vrmsd has written that down since $began_ms
 	in_node "$(dc)" vrms events --json --since "$(($(now_ms) - began_ms))ms" |
@@ -60,9 +60,11 @@ journal_has() { # REASON HOST: the DC's vrmsd has written that down since $began
 begin() {
 	local off
 	read -ra off <<<"$(hosts_off)"
-	[ "${#off[@]}" = 0 ] || lab power on "${off[@]}"
-	online 180
-	at_rest
+	if [ "${#off[@]}" != 0 ]; then
+		lab power on "${off[@]}"
+		online 180
+		at_rest
+	fi
 	QUIET=yes wait_until 60 "every VM runs" all_run
 	QUIET=yes wait_until 60 "vrmsd watches every remote host" all_watched
 	before=$(placement)
@@ -113,6 +115,7 @@ set_up() {
 		done
 		lab vm add "${VMS[i]}" "${hosts[@]}"
 	done
+	at_rest
 	begin
 	same "the hosts of the VMs" "${HOSTS[*]}" "$(jq -r '.[].node' <<<"$before" | xargs)"
 	same "the members of the ring" 3 "$(in_node node1 corosync-cmapctl nodelist.node | grep -c '\.name ')"
@@ -153,18 +156,20 @@ network_cut() {
 	expect_off "$victim"
 }
 
-# A busy machine may stretch the freeze to a length at which a fence is right.  It is then repeated.
+# A busy machine may stretch the freeze to a length at which a fence is right.  After such a fence the
+# freeze is repeated.
 frozen_briefly() {
 	local try
 	for try in 1 2 3; do
 		begin
 		freeze_for "$(busy_hosts 1)" 400
 		say "freeze $try lasted at most $frozen_ms ms"
-		if [ "$frozen_ms" -lt 550 ]; then
+		sleep 2
+		at_rest
+		if [ "$frozen_ms" -lt 550 ] || [ -z "$(hosts_off)" ]; then
 			expect_no_change
 			return
 		fi
-		sleep 2
 	done
 	say "the machine is too busy for so short a freeze"
 	exit 77
@@ -178,7 +183,7 @@ frozen_long() {
 	victim=$(busy_hosts 1)
 	lab freeze "$victim"
 	wait_until "$limit_s" "$victim is off" is_off "$victim"
-	expect_fenced stonith_admin.vrmsd "$victim"
+	expect_fenced vrmsd "$victim"
 	expect_off "$victim"
 }
 
@@ -188,7 +193,7 @@ lose() { # COUNT: of remote hosts
 	read -ra victims <<<"$(busy_hosts "$1")"
 	same "hosts with VMs" "$1" "${#victims[@]}"
 	cut_power "${victims[@]}"
-	expect_fenced stonith_admin.vrmsd "${victims[@]}"
+	expect_fenced vrmsd "${victims[@]}"
 	expect_off "${victims[@]}"
 }
 one_lost() { lose 1; }
@@ -237,7 +242,7 @@ lose_holder() {
 
 	wait_until 60 "vrmsd watches every remote host" all_watched
 	cut_power "$remote"
-	expect_fenced stonith_admin.vrmsd "$remote"
+	expect_fenced vrmsd "$remote"
 	expect_off "$1" "$remote"
 }
 holder_lost() { begin && lose_holder "$(node_of_others "$(dc)")"; }
