@@ -23,11 +23,11 @@ usage() {
 	exit 2
 }
 while [ $# -gt 0 ]; do
-	case $1=${2:-} in
-	--remotes=@([89]|[12][0-9])) remotes=$2; shift ;;
-	--cuts=[1-9]*([0-9])) cuts=$2; shift ;;
-	--minutes=@(0|[1-9]*([0-9]))) minutes=$2; shift ;;
-	--json=*) json=yes ;;
+	case $1 in
+	--remotes) [ "${2:-0}" -ge 8 ] || usage; remotes=$2; shift ;;
+	--cuts) [ "${2:-0}" -ge 1 ] || usage; cuts=$2; shift ;;
+	--minutes) [ "${2:--1}" -ge 0 ] || usage; minutes=$2; shift ;;
+	--json) json=yes ;;
 	*) usage ;;
 	esac
 	shift
