@@ -328,9 +328,8 @@ static int upgrade(struct vrms_beat_area *san, struct slots *slots, const struct
 
 	vrms_task_init(&task, &(struct vrms_task_options){0}, stdout, error);
 	if (vrms_beat_area_header(san)->version < VRMS_BEAT_VERSION) {
-		rc = lock_area(slots, &task, &writer);
-		rc = rc < 0 ? rc : read_slots(san, slots, error);
-		rc = rc < 0 ? rc : await_readers(san, slots, settings->force, error);
+		rc = await_readers(san, slots, settings->force, error);
+		rc = rc < 0 ? rc : lock_area(slots, &task, &writer);
 		rc = rc < 0 ? rc : vrms_beat_area_upgrade(san, error);
 	}
 	if (rc == 0) {

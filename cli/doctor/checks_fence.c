@@ -7,6 +7,7 @@
 
 #include "cli/doctor/check.h"
 #include "cli/doctor/devices.h"
+#include "cli/doctor/remote_settings.h"
 #include "quorum/fencing/fence_advice.h"
 #include "quorum/fencing/topology.h"
 
@@ -218,13 +219,10 @@ static void race(struct vrms_check_ctx *ctx)
 
 static void one_by_one(struct vrms_check_ctx *ctx)
 {
-	const char *version = vrms_cib_property(ctx->cib, "dc-version");
-	bool by_default = version != NULL && strverscmp(version, "3") >= 0;
 	int hosts =
 	    vrms_cib_node_count(ctx->cib) - vrms_cib_count_nodes(ctx->cib, VRMS_CIB_NODE_GUEST);
 
-	if (hosts >= 4 &&
-	    !vrms_cib_is_true(vrms_cib_property(ctx->cib, "concurrent-fencing"), by_default)) {
+	if (hosts >= 4 && !vrms_remote_fences_at_once(ctx->cib)) {
 		vrms_check_report(ctx, "",
 				  "hosts that are lost together are fenced one after the other");
 		vrms_check_fix_property(ctx, "concurrent-fencing", "true");
@@ -238,7 +236,9 @@ static void verdict(struct vrms_check_ctx *ctx, int node, const char *name)
 			     vrms_check_find_type(ctx->cib, VRMS_DEVICES_VERDICT) >= 0;
 	struct vrms_devices devices = vrms_devices_of(ctx->cib, node);
 
-	if (!is_counted_on || vrms_cib_node(ctx->cib, node)->kind != VRMS_CIB_NODE_MEMBER) {
+	/* remote.without-quorum says when a remote host needs a second opinion. */
+	if (!is_counted_on || (vrms_cib_node(ctx->cib, node)->kind != VRMS_CIB_NODE_MEMBER &&
+			       !devices.has_empty_level)) {
 		return;
 	}
 	if (devices.has_empty_level) {
@@ -295,7 +295,8 @@ static void watchdog_pair(struct vrms_check_ctx *ctx)
 static void action_limit(struct vrms_check_ctx *ctx, int device, const char *id)
 {
 	const char *limit = vrms_cib_param(ctx->cib, device, VRMS_CIB_NONE, "pcmk_action_limit");
-	int others = vrms_cib_count_nodes(ctx->cib, VRMS_CIB_NODE_MEMBER) - 1;
+	int others = vrms_cib_count_nodes(ctx->cib, VRMS_CIB_NODE_MEMBER) +
+		     vrms_cib_count_nodes(ctx->cib, VRMS_CIB_NODE_REMOTE) - 1;
 
 	if (is_pair(ctx)) {
 		if (limit != NULL && !vrms_value_is(limit, "1")) {

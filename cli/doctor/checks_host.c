@@ -8,7 +8,6 @@
 #include "cli/doctor/mentions.h"
 #include "pacemaker/cib_allowed.h"
 
-#define DROP_INS    "/etc/systemd/system/pacemaker.service.d"
 #define NEEDRESTART "/etc/needrestart/conf.d/vrms.conf"
 
 enum { FULL_PCT = 90, UPGRADE_DAYS = 7, THROTTLED_VMS = 5 };
@@ -95,6 +94,9 @@ static void leftover(struct vrms_check_ctx *ctx)
 				    false);
 		}
 	}
+	VRMS_EACH (slot, json_object_get(json_object_get(daemon, "beats"), "remotes")) {
+		add_mention(ctx, left, vrms_field_text(slot, "name"), "a heartbeat slot", false);
+	}
 	VRMS_EACH_MEMBER (host, row, left) {
 		vrms_check_report(ctx, host, "%s is no host of the cluster, but %s still name it",
 				  host, vrms_check_list(ctx, json_object_get(row, "places")));
@@ -127,7 +129,11 @@ static void offline(struct vrms_check_ctx *ctx, int node, const char *name)
 {
 	if (!vrms_cib_node(ctx->cib, node)->is_online) {
 		vrms_check_report(ctx, name, "%s is offline", name);
-		vrms_check_advise(ctx, "on %s: systemctl start pacemaker", name);
+		vrms_check_advise(ctx,
+				  vrms_cib_node(ctx->cib, node)->kind == VRMS_CIB_NODE_REMOTE
+				      ? "on %s: systemctl start pacemaker_remote"
+				      : "on %s: systemctl start pacemaker",
+				  name);
 	}
 }
 
@@ -147,11 +153,19 @@ static bool is_used(const json_t *facts, const char *unit)
 	       vrms_field_is(unit_of(facts, unit), "ActiveState", "active");
 }
 
+/* Debian's packages of the two conflict, but other systems have both. */
+static const char *pacemaker_unit(const json_t *facts)
+{
+	return is_used(facts, "pacemaker_remote.service") && !is_used(facts, "pacemaker.service")
+		   ? "pacemaker_remote.service"
+		   : "pacemaker.service";
+}
+
 /* Returns true if systemd stops the unit after Pacemaker.  The After= that systemd shows for a unit
  * includes the units that name it in Before=. */
 static bool outlasts_pacemaker(const json_t *facts, const char *unit)
 {
-	const char *after = vrms_field_text(unit_of(facts, "pacemaker.service"), "After");
+	const char *after = vrms_field_text(unit_of(facts, pacemaker_unit(facts)), "After");
 
 	return strstr(after, unit) != NULL ||
 	       (strstr(after, "resource-agents-deps.target") != NULL &&
@@ -159,14 +173,17 @@ static bool outlasts_pacemaker(const json_t *facts, const char *unit)
 		       unit) != NULL);
 }
 
-static void fix_order(struct vrms_check_ctx *ctx, const char *host, const char *file,
+static void fix_order(struct vrms_check_ctx *ctx, const json_t *facts, const char *name,
 		      const char *lines)
 {
-	vrms_check_fix(ctx, host,
+	const char *directory =
+	    vrms_check_text(ctx, "/etc/systemd/system/%s.d", pacemaker_unit(facts));
+	const char *file = vrms_check_text(ctx, "%s/%s", directory, name);
+
+	vrms_check_fix(ctx, vrms_field_text(facts, "host"),
 		       vrms_check_shell(ctx,
-					"mkdir -p " DROP_INS
-					" && printf %s >%s && systemctl daemon-reload",
-					lines, file),
+					"mkdir -p %s && printf %s >%s && systemctl daemon-reload",
+					directory, lines, file),
 		       vrms_check_shell(ctx, "rm %s && systemctl daemon-reload", file));
 }
 
@@ -177,7 +194,7 @@ static void shutdown_order(struct vrms_check_ctx *ctx, const json_t *facts, cons
 	const char *daemon =
 	    is_used(facts, "virtqemud.service") ? "virtqemud.service" : "libvirtd.service";
 
-	if (unit_of(facts, "pacemaker.service") == NULL || unit_of(facts, daemon) == NULL ||
+	if (unit_of(facts, pacemaker_unit(facts)) == NULL || unit_of(facts, daemon) == NULL ||
 	    (outlasts_pacemaker(facts, daemon) &&
 	     outlasts_pacemaker(facts, "virt-guest-shutdown.target")) ||
 	    vrms_check_only_votes(ctx, name)) {
@@ -185,28 +202,33 @@ static void shutdown_order(struct vrms_check_ctx *ctx, const json_t *facts, cons
 	}
 	vrms_check_report(ctx, name, "a reboot of %s kills its VMs before Pacemaker moves them",
 			  name);
-	fix_order(ctx, name, DROP_INS "/vrms-order.conf",
+	fix_order(ctx, facts, "vrms-order.conf",
 		  "[Unit]\\nAfter=libvirtd.service virtqemud.service "
 		  "virt-guest-shutdown.target\\nWants=virt-guest-shutdown.target\\n");
 }
 
 static void libvirt_guests(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
 {
-	if (unit_of(facts, "pacemaker.service") != NULL &&
+	if (unit_of(facts, pacemaker_unit(facts)) != NULL &&
 	    is_used(facts, "libvirt-guests.service") &&
 	    !outlasts_pacemaker(facts, "libvirt-guests.service") &&
 	    !vrms_check_only_votes(ctx, name)) {
 		vrms_check_report(ctx, name,
 				  "libvirt-guests of %s shuts VMs down while Pacemaker moves them",
 				  name);
-		fix_order(ctx, name, DROP_INS "/vrms-guests.conf",
+		fix_order(ctx, facts, "vrms-guests.conf",
 			  "[Unit]\\nAfter=libvirt-guests.service\\n");
 	}
 }
 
 static void boot(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
 {
-	if (is_enabled(facts, "corosync.service") && !is_enabled(facts, "pacemaker.service")) {
+	if (is_used(facts, "pacemaker_remote.service") &&
+	    !is_enabled(facts, "pacemaker_remote.service")) {
+		vrms_check_report(ctx, name, "%s does not start pacemaker_remote at boot", name);
+		vrms_check_advise(ctx, "on %s: systemctl enable pacemaker_remote", name);
+	} else if (is_enabled(facts, "corosync.service") &&
+		   !is_enabled(facts, pacemaker_unit(facts))) {
 		vrms_check_report(ctx, name, "%s starts corosync at boot, and not Pacemaker", name);
 		vrms_check_advise(ctx, "on %s: systemctl enable pacemaker   # or disable corosync",
 				  name);
@@ -363,6 +385,7 @@ static void throttle(struct vrms_check_ctx *ctx)
 	    vrms_cib_node_count(ctx->cib) - vrms_cib_count_nodes(ctx->cib, VRMS_CIB_NODE_GUEST);
 
 	if ((threshold == NULL || vrms_value_is(threshold, "80%")) &&
+	    vrms_cib_count_nodes(ctx->cib, VRMS_CIB_NODE_REMOTE) == 0 &&
 	    vrms_check_count_vms(ctx->cib) > THROTTLED_VMS * hosts) {
 		vrms_check_report(ctx, "",
 				  "Pacemaker slows a fail-over down while the first VMs boot");

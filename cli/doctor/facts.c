@@ -9,6 +9,7 @@
 #include "cli/base/cib_query.h"
 #include "common/clock.h"
 #include "common/host.h"
+#include "common/remote_hosts.h"
 #include "common/text.h"
 #include "pacemaker/cib_change.h"
 #include "quorum/corosync/corosync_file.h"
@@ -44,14 +45,15 @@ json_t *vrms_facts_own_name(void)
 int vrms_facts_answer(const json_t *arguments, json_t **ret_answer, struct vrms_error *error)
 {
 	static const struct vrms_probe probes[] = {
-	    {"systemd", vrms_probe_units},     {"kernel", vrms_probe_kernel},
-	    {"luns", vrms_probe_luns},         {"needrestart", vrms_probe_needrestart},
-	    {"versions", vrms_probe_versions}, {"vrmsd", vrms_probe_vrmsd},
-	    {"corosync", vrms_probe_corosync}, {"names", vrms_probe_names},
-	    {"libvirt", vrms_probe_domains},   {"definitions", vrms_probe_definitions},
-	    {"migrations", vrms_probe_paths},  {"quorum device", vrms_probe_qdevice},
-	    {"routes", vrms_probe_routes},     {"reservations", vrms_probe_reservations},
-	    {"mappings", vrms_probe_mappings}, {"lvm.conf", vrms_probe_lvm_settings},
+	    {"systemd", vrms_probe_units},      {"kernel", vrms_probe_kernel},
+	    {"luns", vrms_probe_luns},          {"needrestart", vrms_probe_needrestart},
+	    {"versions", vrms_probe_versions},  {"vrmsd", vrms_probe_vrmsd},
+	    {"corosync", vrms_probe_corosync},  {"names", vrms_probe_names},
+	    {"libvirt", vrms_probe_domains},    {"definitions", vrms_probe_definitions},
+	    {"migrations", vrms_probe_paths},   {"quorum device", vrms_probe_qdevice},
+	    {"routes", vrms_probe_routes},      {"reservations", vrms_probe_reservations},
+	    {"mappings", vrms_probe_mappings},  {"lvm.conf", vrms_probe_lvm_settings},
+	    {"authkey", vrms_probe_remote_key},
 	};
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 	struct vrms_probe_call call = {.node = VRMS_CIB_NONE, .limit_ms = VRMS_PROBE_HOST_MS};
@@ -70,7 +72,8 @@ int vrms_facts_answer(const json_t *arguments, json_t **ret_answer, struct vrms_
 	} else {
 		call.node = vrms_cib_find_node(cib, vrms_field_text(facts, "host"));
 	}
-	if (vrms_probe_read_ring(VRMS_COROSYNC_FILE, &ring, &why) < 0) {
+	if (!vrms_remote_is_this_host() &&
+	    vrms_probe_read_ring(VRMS_COROSYNC_FILE, &ring, &why) < 0) {
 		vrms_probe_unseen(facts, "corosync.conf", why.text);
 	}
 	json_object_set_new(facts, "corosync_conf", ring);

@@ -8,6 +8,7 @@ vrms_SOURCES += \
 	cli/doctor/checks_fence.c \
 	cli/doctor/checks_host.c \
 	cli/doctor/checks_plan.c \
+	cli/doctor/checks_remote.c \
 	cli/doctor/checks_ring.c \
 	cli/doctor/checks_san.c \
 	cli/doctor/checks_vm.c \
@@ -18,6 +19,7 @@ vrms_SOURCES += \
 	cli/doctor/facts.c cli/doctor/facts.h \
 	cli/doctor/facts_folder.c \
 	cli/doctor/fenceable.c cli/doctor/fenceable.h \
+	cli/doctor/remote_settings.c cli/doctor/remote_settings.h \
 	cli/doctor/run_checks.c \
 	cli/doctor/mentions.c cli/doctor/mentions.h \
 	cli/doctor/mute.c cli/doctor/mute.h \

@@ -10,6 +10,7 @@
 #include "common/file.h"
 #include "common/host.h"
 #include "common/nodelist.h"
+#include "common/remote_hosts.h"
 #include "common/parse.h"
 #include "quorum/corosync/corosync_file.h"
 
@@ -155,6 +156,9 @@ static json_t *find_links_down(const json_t *ring, json_t *map)
 
 int vrms_probe_corosync(const struct vrms_probe_call *call)
 {
+	if (vrms_remote_is_this_host()) {
+		return 0;
+	}
 	json_auto_t *map = json_object();
 	int rc = read_map(call, "icmap", map);
 

@@ -4,17 +4,21 @@
  */
 #include <errno.h>
 #include <glob.h>
+#include <grp.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <sys/sysinfo.h>
 #include <sys/timex.h>
 #include <sys/utsname.h>
+#include <zlib.h>
 
 #include "cli/doctor/devices.h"
 #include "cli/doctor/probe.h"
+#include "cli/doctor/remote_settings.h"
 #include "common/device.h"
 #include "common/file.h"
 #include "common/host.h"
+#include "common/remote_hosts.h"
 #include "lvm/group.h"
 #include "quorum/api/ipc.h"
 
@@ -26,6 +30,7 @@ int vrms_probe_units(const struct vrms_probe_call *call)
 	    "show",
 	    "--property=Id,LoadState,ActiveState,UnitFileState,After",
 	    "pacemaker.service",
+	    "pacemaker_remote.service",
 	    "corosync.service",
 	    "vrmsd.service",
 	    "libvirtd.service",
@@ -224,6 +229,34 @@ int vrms_probe_versions(const struct vrms_probe_call *call)
 		}
 	}
 	return 0;
+}
+
+/* Sixteen bits of a checksum tell keys apart, and say nothing useful about one. */
+int vrms_probe_remote_key(const struct vrms_probe_call *call)
+{
+	const struct group *group = getgrnam(VRMS_REMOTE_KEY_GROUP);
+	char *key VRMS_CLEANUP(vrms_freep) = NULL;
+	struct stat status;
+	size_t size;
+
+	if (call->cib == NULL || vrms_cib_count_nodes(call->cib, VRMS_CIB_NODE_REMOTE) == 0) {
+		return 0;
+	}
+	int rc = vrms_file_read(VRMS_REMOTE_KEY, 1 << 20, &key, &size, call->error);
+
+	if (rc < 0 || stat(VRMS_REMOTE_KEY, &status) < 0) {
+		return rc == -ENOENT ? json_object_set_new(call->facts, "remote_key", json_object())
+				     : rc;
+	}
+	/* pacemaker-remoted runs as root, and a key of another user is taken to be hacluster's. */
+	bool is_readable =
+	    vrms_remote_is_this_host() || status.st_uid != 0 || (status.st_mode & S_IROTH) != 0 ||
+	    (group != NULL && status.st_gid == group->gr_gid && (status.st_mode & S_IRGRP) != 0);
+
+	return json_object_set_new(
+	    call->facts, "remote_key",
+	    json_pack("{sisb}", "digest", (int)(crc32(0, (const Bytef *)key, (uInt)size) & 0xffff),
+		      "readable", is_readable));
 }
 
 int vrms_probe_vrmsd(const struct vrms_probe_call *call)

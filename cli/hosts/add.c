@@ -5,6 +5,8 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
+#include "cli/hosts/add.h"
+
 #include <fnmatch.h>
 #include <glob.h>
 #include <inttypes.h>
@@ -12,9 +14,9 @@
 
 #include "cli/base/format.h"
 #include "cli/doctor/devices.h"
+#include "cli/doctor/remote_settings.h"
 #include "cli/doctor/value.h"
 #include "cli/domain/hosts.h"
-#include "cli/hosts/change.h"
 #include "cli/hosts/member.h"
 #include "cli/hosts/migration.h"
 #include "cli/hosts/ring_conf.h"
@@ -259,12 +261,12 @@ static bool sets_two_node(const struct vrms_change *change)
 {
 	json_auto_t *conf = NULL;
 
-	return vrms_ring_conf_find(change->conf, change->host) == NULL &&
+	return !change->is_remote && vrms_ring_conf_find(change->conf, change->host) == NULL &&
 	       vrms_ring_conf_parse(change->conf_text, &conf, NULL) == 0 &&
 	       vrms_field_has(conf, "quorum.two_node");
 }
 
-static int check_fenceable(struct vrms_change *change, const char *after)
+int vrms_add_check_fenceable(struct vrms_change *change, const char *after)
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 	int rc = vrms_cib_read(after, strlen(after), "CIB", &cib, change->task->error);
@@ -331,11 +333,58 @@ static int collect_backup_keys(struct vrms_change *change)
 }
 
 /* The VMs' definitions are not among the files, because vrmsd fetches them. */
+int vrms_add_collect_shared_files(struct vrms_change *change)
+{
+	int rc = collect_backup_keys(change);
+
+	return rc < 0 ? rc
+		      : collect_matches(change,
+					"{" VRMS_SETUP_BACKUP_CONF "," VRMS_VG_FOLDER "/*.json}");
+}
+
+int vrms_add_collect_remote_key(struct vrms_change *change)
+{
+	int rc = vrms_member_add_file(change->files, VRMS_REMOTE_KEY, VRMS_REMOTE_KEY,
+				      change->task->error);
+
+	json_object_update_new(vrms_field_find(change->files, "path", VRMS_REMOTE_KEY),
+			       json_pack("{sssi}", "group", VRMS_REMOTE_KEY_GROUP, "mode", 0640));
+	return rc;
+}
+
+const char *vrms_add_settings_path(struct vrms_change *change)
+{
+	json_t *settings = NULL;
+
+	return vrms_ipc_ask(json_pack("{ss}", "command", "settings"), &settings, NULL) < 0
+		   ? NULL
+		   : vrms_field_text(vrms_task_own(change->task, settings), "path");
+}
+
+void vrms_add_plan_copy(struct vrms_change *change)
+{
+	json_t *paths = vrms_task_own(change->task, json_array());
+
+	VRMS_EACH (file, change->files) {
+		json_array_append(paths, json_object_get(file, "path"));
+	}
+	vrms_change_plan(change, copy_files, paths, "Copy the cluster's files to %s.",
+			 change->host);
+}
+
+void vrms_add_plan_last_steps(struct vrms_change *change)
+{
+	vrms_change_plan_setup(change, false);
+	vrms_change_plan(change, admit, NULL, "Let %s run VMs, unless you have drained it.",
+			 change->host);
+	vrms_change_plan_lists(change);
+}
+
 static int plan_blank_host(struct vrms_change *change, const json_t *look)
 {
 	const char *key = json_string_value(json_object_get(change->conf, "totem.keyfile"))
 			      ?: VRMS_MEMBER_RING_KEY;
-	json_auto_t *settings = NULL;
+	const char *settings = vrms_add_settings_path(change);
 	int rc = check_is_free(change, look);
 
 	rc = rc < 0 ? rc : check_entry(change);
@@ -346,22 +395,17 @@ static int plan_blank_host(struct vrms_change *change, const json_t *look)
 			 "Stop any cluster services on %s, and set its saved CIB aside.",
 			 change->host);
 	rc = vrms_member_add_file(change->files, key, key, change->task->error);
-	if (rc == 0 &&
-	    vrms_ipc_ask(json_pack("{ss}", "command", "settings"), &settings, NULL) == 0) {
-		rc = vrms_member_add_file(change->files, vrms_field_text(settings, "path"),
-					  VRMS_SETTINGS_PATH, change->task->error);
+	if (rc == 0 && settings != NULL) {
+		rc = vrms_member_add_file(change->files, settings, VRMS_SETTINGS_PATH,
+					  change->task->error);
 	}
-	rc = rc < 0 ? rc : collect_backup_keys(change);
-	return rc < 0 ? rc
-		      : collect_matches(change,
-					"{" VRMS_SETUP_BACKUP_CONF "," VRMS_VG_FOLDER "/*.json}");
+	return rc < 0 ? rc : vrms_add_collect_shared_files(change);
 }
 
 /* A host that is in the ring keeps its settings, and gets only what it may have missed. */
 static int plan_host(struct vrms_change *change, const json_t *look)
 {
 	struct vrms_task *task = change->task;
-	json_t *paths = vrms_task_own(task, json_array());
 
 	change->files = vrms_task_own(task, json_pack("[o]", vrms_change_conf_file(change)));
 	int rc = collect_matches(change, VRMS_FENCE_SECRETS "/*.sh");
@@ -370,11 +414,11 @@ static int plan_host(struct vrms_change *change, const json_t *look)
 	    !vrms_cib_hosts_is_in_ring(task->cib, vrms_cib_find_node(task->cib, change->host))) {
 		rc = plan_blank_host(change, look);
 	}
-	VRMS_EACH (file, change->files) {
-		json_array_append(paths, json_object_get(file, "path"));
+	if (rc == 0 && vrms_cib_node_count(task->cib) >
+			   vrms_cib_count_nodes(task->cib, VRMS_CIB_NODE_MEMBER)) {
+		rc = vrms_add_collect_remote_key(change);
 	}
-	vrms_change_plan(change, copy_files, paths, "Copy the cluster's files to %s.",
-			 change->host);
+	vrms_add_plan_copy(change);
 	return rc;
 }
 
@@ -402,24 +446,16 @@ static int plan_cluster(struct vrms_change *change, const json_t *look)
 	vrms_change_plan(change, vrms_change_write_ring, details,
 			 "Write corosync.conf with %s on %s, and reload it.", change->host,
 			 vrms_format_list(change->others, 32).text);
-	return check_fenceable(change, after);
+	return vrms_add_check_fenceable(change, after);
 }
 
-int vrms_node_add_plan(struct vrms_change *change)
+int vrms_node_add_ring_plan(struct vrms_change *change)
 {
 	json_t *look = NULL;
-	int rc = vrms_change_open(change, change->task->args[0]);
 
-	if (rc < 0) {
-		return rc;
-	}
-	if (vrms_value_is(change->host, vrms_hosts_here(change->task))) {
-		return vrms_error_set(change->task->error, -EINVAL,
-				      "this is %s: run the command on another host of the cluster",
-				      change->host);
-	}
 	change->id = change->id ?: next_id(change);
-	rc = look_at_host(change, &look);
+	int rc = look_at_host(change, &look);
+
 	if (rc < 0) {
 		return rc;
 	}
@@ -433,9 +469,6 @@ int vrms_node_add_plan(struct vrms_change *change)
 	}
 	vrms_change_plan(change, start, NULL, "Start Corosync%s and Pacemaker on %s.",
 			 change->daemon != NULL ? ", vrmsd" : "", change->host);
-	vrms_change_plan_setup(change, false);
-	vrms_change_plan(change, admit, NULL, "Let %s run VMs, unless you have drained it.",
-			 change->host);
-	vrms_change_plan_lists(change);
+	vrms_add_plan_last_steps(change);
 	return 0;
 }

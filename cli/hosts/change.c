@@ -16,6 +16,7 @@
 #include "common/alloc.h"
 #include "common/clock.h"
 #include "common/file.h"
+#include "common/remote_hosts.h"
 #include "pacemaker/cib_change.h"
 #include "placement/io/cib_write.h"
 #include "quorum/api/ipc.h"
@@ -160,15 +161,22 @@ int vrms_change_name_host(struct vrms_change *change, const char *host)
 	if (rc < 0) {
 		return rc;
 	}
-	if (node != NULL && node->kind != VRMS_CIB_NODE_MEMBER) {
-		return vrms_error_set(task->error, -EINVAL,
-				      "%s is a remote or guest node, and no member of the ring",
+	if (node != NULL && node->kind == VRMS_CIB_NODE_GUEST) {
+		return vrms_error_set(task->error, -EINVAL, "%s is a guest node, and no host",
 				      host);
+	}
+	change->is_remote =
+	    node != NULL ? node->kind == VRMS_CIB_NODE_REMOTE : change->settings->remote;
+	if (change->settings->remote && (entry != NULL || !change->is_remote)) {
+		return vrms_error_set(task->error, -EEXIST,
+				      "%s is a host of the ring: run \"vrms node remove %s\" first",
+				      host, host);
 	}
 	change->host = vrms_task_text(task, "%s", node != NULL ? node->name : host);
 	change->id = json_string_value(json_object_get(entry, "nodeid"))
-			 ?: node != NULL ? vrms_task_text(task, "%s", node->id)
-					 : NULL;
+			 ?: node != NULL    ? vrms_task_text(task, "%s", node->id)
+			: change->is_remote ? change->host
+					    : NULL;
 	return 0;
 }
 
@@ -178,6 +186,11 @@ int vrms_change_open(struct vrms_change *change, const char *host)
 
 	if (geteuid() != 0) {
 		return vrms_error_set(task->error, -EPERM, "only root can change the cluster");
+	}
+	if (vrms_remote_is_this_host()) {
+		return vrms_error_set(
+		    task->error, -EINVAL,
+		    "this is a remote host: run the command on a host of the ring");
 	}
 	/* The VMs may come from the saved CIB, which does not show that the cluster runs. */
 	int rc = vrms_managed_vms_open(task);
@@ -278,10 +291,17 @@ int vrms_change_check_bare(struct vrms_change *change, const char *host, const j
 			     (json_array_size(nodes) == 1 &&
 			      vrms_ring_conf_has_address(json_array_get(nodes, 0), "127.0.0.1")));
 
-	if (vrms_field_true(look, "is_remote")) {
+	/* On a future remote host, the package or an earlier run has started the daemon. */
+	if (!change->is_remote && vrms_field_true(look, "is_remote")) {
 		return vrms_error_set(change->task->error, -EEXIST,
 				      "%s runs pacemaker_remote, and so belongs to a cluster: if "
 				      "that is over, stop and disable that service",
+				      host);
+	}
+	if (vrms_field_true(look, "is_connected")) {
+		return vrms_error_set(change->task->error, -EEXIST,
+				      "%s is a remote host to which a Pacemaker is connected: "
+				      "remove it from that cluster first",
 				      host);
 	}
 	return is_alone && !vrms_field_true(look, "has_resources")
@@ -313,6 +333,9 @@ int vrms_change_look(struct vrms_change *change, const char *host, json_t *reque
 
 	if (rc < 0) {
 		return rc;
+	}
+	if (change->is_remote && vrms_value_is(change->host, host)) {
+		return vrms_change_check_remote(change, *ret_look);
 	}
 	const char *name = vrms_field_text(*ret_look, "name");
 	bool is_ours = vrms_change_is_ours(change, *ret_look);
@@ -378,7 +401,8 @@ static bool is_migrated(const xmlNode *transition, const char *resource)
 	return false;
 }
 
-/* The instances of a clone on the host itself do not count, because they go with the host. */
+/* The host's connection and the instances of a clone on the host itself do not count, because they
+ * go with the host. */
 static int check_nothing_stops(struct vrms_change *change, const char *after)
 {
 	struct vrms_task *task = change->task;
@@ -394,7 +418,9 @@ static int check_nothing_stops(struct vrms_change *change, const char *after)
 
 		if (vrms_xml_has(action, "op", "stop") && resource >= 0 &&
 		    !vrms_value_is(vrms_cib_resource(task->cib, resource)->class, "stonith") &&
-		    !vrms_xml_has(action, "node", change->host) && !is_migrated(transition, name)) {
+		    !vrms_xml_has(action, "node", change->host) &&
+		    !(change->is_remote && vrms_value_is(change->host, name)) &&
+		    !is_migrated(transition, name)) {
 			return vrms_error_set(task->error, -EBUSY, "Pacemaker would stop %s on %s",
 					      name, vrms_xml_get(action, "node"));
 		}
@@ -433,6 +459,8 @@ int vrms_change_preview(struct vrms_change *change, vrms_host_editor *editor,
 	struct vrms_host_edit host = {.cib = task->cib,
 				      .host = change->host,
 				      .id = change->id,
+				      .is_remote = change->is_remote,
+				      .address = change->address,
 				      .changes = vrms_task_own(task, json_array())};
 	char *after = NULL;
 	int rc = vrms_cib_edit_open(&host.edit, task->cib_text, task->error);
@@ -445,7 +473,9 @@ int vrms_change_preview(struct vrms_change *change, vrms_host_editor *editor,
 	vrms_cib_edit_done(&host.edit);
 	*ret_after = vrms_task_adopt(task, after) ?: task->cib_text;
 	*ret_changes = host.changes;
-	return rc < 0 || after == NULL ? rc : check_nothing_stops(change, after);
+	return rc < 0 || after == NULL || change->skips_scheduler
+		   ? rc
+		   : check_nothing_stops(change, after);
 }
 
 static int try_commit(struct vrms_change *change, vrms_host_editor *editor)
@@ -584,10 +614,11 @@ void vrms_change_plan_lists(struct vrms_change *change)
 {
 	VRMS_XML_FOR_EACH (at, vrms_cib_section(change->task->cib, "constraints"), "rsc_location") {
 		if (vrms_cib_edit_begins(at, VRMS_CIB_PREFIX)) {
-			change->has_exclusive_lists =
+			change->has_exclusive_lists |=
 			    vrms_xml_has(at, "resource-discovery", "exclusive");
 			vrms_change_plan(change, write_lists, NULL,
-					 "Write new fail-over lists with \"vrms plan --apply\".");
+					 "Write new fail-over lists with \"vrms plan --apply%s\".",
+					 change->has_exclusive_lists ? " --exclusive" : "");
 			return;
 		}
 	}

@@ -17,7 +17,7 @@ enum { VRMS_CHANGE_STEPS_MAX = 16 };
 struct vrms_change_settings {
 	struct vrms_task_options task;
 	struct vrms_texts addresses;
-	bool dry_run;
+	bool dry_run, remote;
 };
 
 /* The options that each of the commands has. */
@@ -38,6 +38,8 @@ struct vrms_change {
 	struct vrms_task *task;
 	const struct vrms_change_settings *settings;
 	const char *host, *id; /* the host's name, and its node id or NULL */
+	bool is_remote;        /* A remote host's id is its name. */
+	const char *address;   /* of a new remote host */
 	const json_t *conf;    /* this host's corosync.conf (ring_conf.h) */
 	const char *conf_text; /* the text that all hosts are to have */
 	json_t *others;        /* the names of the other hosts that are online; this one is last */
@@ -46,7 +48,8 @@ struct vrms_change {
 	json_t *daemon;        /* the status of this host's vrmsd, or NULL */
 	json_t *files;         /* what a new host gets (member.h) */
 	bool has_exclusive_lists;
-	const char *closing; /* is printed after the last step, or NULL */
+	bool skips_scheduler; /* in vrms_change_preview() */
+	const char *closing;  /* is printed after the last step, or NULL */
 
 	struct {
 		vrms_change_step *run;
@@ -63,7 +66,7 @@ int vrms_change_run(const struct vrms_call *call, vrms_change_step *plan, struct
  * be NULL. */
 VRMS_MUST_CHECK int vrms_change_open(struct vrms_change *change, const char *host);
 
-/* Sets `host` and `id`, with the name as the CIB spells it. */
+/* Sets `host`, `is_remote` and `id`, with the name as the CIB spells it. */
 VRMS_MUST_CHECK int vrms_change_name_host(struct vrms_change *change, const char *host);
 
 /* Sets `others`, `offline` and `votes` again, after `host` has changed. */
@@ -95,6 +98,10 @@ VRMS_MUST_CHECK int vrms_change_look(struct vrms_change *change, const char *hos
 VRMS_MUST_CHECK int vrms_change_check_entry(struct vrms_change *change, const json_t *conf,
 					    const char *host, bool needs_name, json_t **ret_look);
 
+/* Returns -EEXIST if the answer to "look" is not that of the remote host `host`, or of a new one.
+ */
+VRMS_MUST_CHECK int vrms_change_check_remote(struct vrms_change *change, const json_t *look);
+
 /* Returns -EBUSY if the host's answer to "look" names a running VM of the cluster. */
 VRMS_MUST_CHECK int vrms_change_check_domains(struct vrms_change *change, const json_t *look);
 
@@ -109,6 +116,9 @@ VRMS_MUST_CHECK int vrms_change_check_bare(struct vrms_change *change, const cha
 
 /* Returns true if that corosync.conf is one of this cluster. */
 bool vrms_change_is_ours(struct vrms_change *change, const json_t *look);
+
+/* Returns the path of the cluster's heartbeat area, or NULL. */
+const char *vrms_change_beat_area(struct vrms_change *change);
 
 /* Returns conf_text as a new element of "files" (member.h). */
 json_t *vrms_change_conf_file(const struct vrms_change *change);
@@ -129,7 +139,7 @@ vrms_change_step vrms_change_write_ring;
 void vrms_change_plan_setup(struct vrms_change *change, bool on_this_host);
 void vrms_change_plan_lists(struct vrms_change *change);
 
-/* The plans of the commands. */
-vrms_change_step vrms_node_add_plan, vrms_node_remove_plan;
+/* The plans of the commands.  The first two need vrms_change_open(). */
+vrms_change_step vrms_node_add_ring_plan, vrms_node_add_remote_plan, vrms_node_remove_plan;
 
 #endif

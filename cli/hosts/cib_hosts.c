@@ -34,6 +34,16 @@ static bool has_host(const json_t *mentions, const char *host)
 	return false;
 }
 
+xmlNode *vrms_cib_hosts_find_id(xmlNode *root, const char *id)
+{
+	xmlNode *at = root;
+
+	while (at != NULL && (!vrms_xml_has(at, "id", id) || vrms_xml_is_named(at, "node"))) {
+		at = vrms_xml_walk(root, at);
+	}
+	return at;
+}
+
 /* ---- removal */
 
 static bool refers_to(const xmlNode *element, const char *id)
@@ -216,6 +226,12 @@ int vrms_cib_hosts_remove(struct vrms_host_edit *host, struct vrms_error *error)
 	do {
 		rc = remove_next(host, error);
 	} while (rc > 0);
+	xmlNode *connection = vrms_cib_hosts_find_id(section(host, "resources"), host->host);
+
+	if (rc == 0 && host->is_remote && vrms_xml_has(connection, "type", "remote")) {
+		delete_element(host, connection);
+		vrms_xml_remove(vrms_xml_find(section(host, "nodes"), "node", "id", host->id));
+	}
 	return rc;
 }
 
@@ -264,7 +280,7 @@ static void add_to_list(struct vrms_host_edit *host, xmlNode *pair)
 
 	if (has_host(mentions, host->host) ||
 	    !(has_ids
-		  ? listed > 0
+		  ? listed > 0 && !host->is_remote
 		  : vrms_xml_has(pair, "name", "pcmk_host_list") && goes_by_name(pair, listed))) {
 		return;
 	}
@@ -402,8 +418,9 @@ int vrms_cib_hosts_add(struct vrms_host_edit *host, struct vrms_error *error)
 {
 	xmlNode *resources = section(host, "resources");
 	int known = vrms_cib_find_node(host->cib, host->host);
-	xmlNode *node = known < 0 ? add_node(host)
-				  : vrms_xml_find(section(host, "nodes"), "node", "id", host->id);
+	xmlNode *node = known < 0 && !host->is_remote
+			    ? add_node(host)
+			    : vrms_xml_find(section(host, "nodes"), "node", "id", host->id);
 
 	if (node == NULL) {
 		return vrms_error_set(error, -EINVAL,
@@ -465,6 +482,9 @@ bool vrms_cib_hosts_has_diskless_sbd(const struct vrms_cib *cib)
 /* From Pacemaker 2.1.7 on, in_ccm is the time at which the node has joined, or 0. */
 bool vrms_cib_hosts_is_in_ring(const struct vrms_cib *cib, int node)
 {
+	if (node >= 0 && vrms_cib_node(cib, node)->kind == VRMS_CIB_NODE_REMOTE) {
+		return vrms_cib_node(cib, node)->is_online;
+	}
 	const char *value =
 	    node < 0 ? NULL : vrms_xml_get(vrms_cib_node(cib, node)->state, "in_ccm");
 
@@ -474,9 +494,10 @@ bool vrms_cib_hosts_is_in_ring(const struct vrms_cib *cib, int node)
 int vrms_cib_hosts_check_down(const struct vrms_cib *cib, int node, struct vrms_error *error)
 {
 	const struct vrms_cib_node *host = vrms_cib_node(cib, node);
-	const char *why = vrms_xml_has(host->state, "expected", "down")
-			      ? NULL
-			      : "was neither fenced nor stopped cleanly, so VMs";
+	bool is_down = host->kind == VRMS_CIB_NODE_REMOTE
+			   ? !host->is_online && !host->is_unclean
+			   : vrms_xml_has(host->state, "expected", "down");
+	const char *why = is_down ? NULL : "was neither fenced nor stopped cleanly, so VMs";
 
 	for (int i = 0; why == NULL && i < vrms_cib_resource_count(cib); i++) {
 		if (vrms_cib_is_vm(cib, i) && vrms_cib_run(cib, i, node).is_running) {

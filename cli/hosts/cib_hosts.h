@@ -17,7 +17,9 @@ struct vrms_host_edit {
 	struct vrms_cib_edit edit;
 	const struct vrms_cib *cib; /* the same CIB before the edit */
 	const char *host;
-	const char *id; /* the host's node id in corosync */
+	const char *id; /* the host's node id in corosync, or the name of a remote host */
+	bool is_remote;
+	const char *address; /* of a new remote host */
 	json_t *changes;
 };
 
@@ -29,8 +31,8 @@ struct vrms_host_edit {
 typedef int vrms_host_editor(struct vrms_host_edit *host, struct vrms_error *error);
 
 /* Takes the host out of fencing levels, host lists, constraints and rules, and deletes the fence
- * devices that served only this host.  The node itself is left to "crm_node --remove".
- * Returns -EBUSY when a resource may run only on this host. */
+ * devices that served only this host, and its connection.  The node itself is left to "crm_node
+ * --remove". Returns -EBUSY when a resource may run only on this host. */
 vrms_host_editor vrms_cib_hosts_remove;
 
 /* Adds a node that is down and in standby.  Fence devices that list all other hosts get the new
@@ -47,7 +49,11 @@ bool vrms_cib_hosts_may_pair(const struct vrms_cib *cib, int but);
 /* Returns true if sbd runs, and no fence device shows that it has a disk. */
 bool vrms_cib_hosts_has_diskless_sbd(const struct vrms_cib *cib);
 
-/* Returns true if corosync has the node as a member, whether or not its Pacemaker runs. */
+/* Returns the element below `root` that has this id and is no node, or NULL. */
+xmlNode *vrms_cib_hosts_find_id(xmlNode *root, const char *id);
+
+/* Returns true if corosync has the node as a member, whether or not its Pacemaker runs.  For a
+ * remote host it returns true while Pacemaker is connected to it. */
 bool vrms_cib_hosts_is_in_ring(const struct vrms_cib *cib, int node);
 
 /* Returns 0 if the node has been fenced or has stopped cleanly, and no resource may still be active

@@ -11,6 +11,7 @@
 
 #include "cli/base/format.h"
 #include "cli/doctor/devices.h"
+#include "cli/doctor/remote_settings.h"
 #include "cli/doctor/value.h"
 #include "cli/domain/delta.h"
 #include "cli/hosts/arguments.h"
@@ -161,8 +162,8 @@ static int add_device(struct vrms_host_edit *host, const struct device *device,
 	for (int i = 0; i < vrms_cib_node_count(host->cib); i++) {
 		const struct vrms_cib_node *node = vrms_cib_node(host->cib, i);
 
-		if (node->kind == VRMS_CIB_NODE_MEMBER &&
-		    (device->host == NULL || vrms_value_is(node->name, device->host))) {
+		if (device->host == NULL ? node->kind != VRMS_CIB_NODE_GUEST
+					 : vrms_value_is(node->name, device->host)) {
 			add_level(host, device, node->name);
 		}
 	}
@@ -412,6 +413,12 @@ static int describe_san(struct vrms_change *change, const struct settings *setti
 	VRMS_EACH (entry, json_object_get(change->conf, "nodes")) {
 		hosts = vrms_task_text(task, "%s %s", hosts, vrms_field_text(entry, "name"));
 	}
+	for (int i = 0; i < vrms_cib_node_count(task->cib); i++) {
+		if (vrms_cib_node(task->cib, i)->kind == VRMS_CIB_NODE_REMOTE) {
+			hosts =
+			    vrms_task_text(task, "%s %s", hosts, vrms_cib_node(task->cib, i)->name);
+		}
+	}
 	vrms_field_set_text(device->params, "luns", luns);
 	vrms_field_set_text(device->params, "pcmk_host_list", hosts + 1);
 	return 0;
@@ -491,6 +498,9 @@ static int plan(struct vrms_change *change)
 	/* A target is a host like the others: nothing may stop there. */
 	change->host = NULL;
 	rc = vrms_change_preview(change, edit, &after, &changes);
+	if (rc == 0 && kind->address == NULL) {
+		rc = vrms_remote_check_san(after, NULL, change->task->error);
+	}
 	if (rc < 0) {
 		return rc;
 	}

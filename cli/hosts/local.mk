@@ -1,10 +1,13 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 
 vrms_SOURCES += \
-	cli/hosts/add.c \
+	cli/hosts/add.c cli/hosts/add.h \
+	cli/hosts/add_remote.c \
 	cli/hosts/arguments.c cli/hosts/arguments.h \
 	cli/hosts/change.c cli/hosts/change.h \
+	cli/hosts/change_remote.c \
 	cli/hosts/cib_hosts.c cli/hosts/cib_hosts.h \
+	cli/hosts/cib_remote.c cli/hosts/cib_remote.h \
 	cli/hosts/create.c \
 	cli/hosts/fence_add.c \
 	cli/hosts/member.c cli/hosts/member.h \

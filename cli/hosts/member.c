@@ -3,18 +3,22 @@
 
 #include <fnmatch.h>
 #include <glob.h>
+#include <grp.h>
 #include <libgen.h>
 #include <netdb.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "cli/base/format.h"
+#include "cli/doctor/remote_settings.h"
 #include "cli/domain/hosts.h"
 #include "cli/hosts/services.h"
 #include "cli/status/site_state.h"
 #include "common/alloc.h"
 #include "common/file.h"
 #include "common/host.h"
+#include "common/remote_hosts.h"
+#include "quorum/api/settings.h"
 #include "quorum/corosync/corosync_file.h"
 
 #define SSH   "ssh -o BatchMode=yes -o ConnectTimeout=10 -o ServerAliveInterval=10 -l root"
@@ -25,6 +29,7 @@ enum {
 	CIB_BYTES_MAX = 1 << 28,
 	CONNECT_MS = 60000,
 	RUN_MS = 900000,
+	REMOTE_PORT = 3121,
 	SSH_FAILED = 255
 };
 
@@ -90,6 +95,22 @@ static int write_file(const json_t *file, struct vrms_error *error)
 	return rc < 0 ? rc
 		      : vrms_file_write(path, content, size, vrms_field_int(file, "mode") & 0777,
 					error);
+}
+
+static int set_group(const json_t *file, struct vrms_error *error)
+{
+	const char *path = vrms_field_text(file, "path");
+	const struct group *group = getgrnam(vrms_field_text(file, "group"));
+
+	if (group == NULL) {
+		return vrms_error_set(error, -ENOENT,
+				      "%s needs the group %s, which Pacemaker's package makes",
+				      path, vrms_field_text(file, "group"));
+	}
+	return chown(path, 0, group->gr_gid) < 0 ||
+		       chmod(path, vrms_field_int(file, "mode") & 0777) < 0
+		   ? vrms_error_errno(error, -errno, "%s", path)
+		   : 0;
 }
 
 static int set_aside(const char *path, struct vrms_error *error)
@@ -202,6 +223,40 @@ static json_t *list_domains(void)
 	return names;
 }
 
+/* The kernel lists each socket as "NUMBER: ADDRESS:PORT PEER:PORT STATE" in hexadecimal, and the
+ * state 1 is ESTABLISHED (Documentation/networking/proc_net_tcp.rst). */
+static bool has_remote_connection(const char *table)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	bool is_found = false;
+	unsigned port, state;
+
+	if (vrms_file_read(table, CIB_BYTES_MAX, &text, NULL, NULL) < 0) {
+		return false;
+	}
+	for (char *rest = text, *line; !is_found && (line = strsep(&rest, "\n")) != NULL;) {
+		is_found = sscanf(line, "%*s %*[0-9A-F]:%4x %*s %2x", &port, &state) == 2 &&
+			   port == REMOTE_PORT && state == 1;
+	}
+	return is_found;
+}
+
+static int look_at_remote_role(json_t *answer, struct vrms_error *error)
+{
+	json_auto_t *files = json_array();
+	int rc = vrms_member_add_file(files, VRMS_REMOTE_KEY, VRMS_REMOTE_KEY, error);
+
+	json_object_update_new(answer, json_pack("{sbsbsO*ss*ss*}", "has_remoted",
+						 vrms_services_has_remoted(), "is_connected",
+						 has_remote_connection("/proc/net/tcp") ||
+						     has_remote_connection("/proc/net/tcp6"),
+						 "remote_key",
+						 json_object_get(json_array_get(files, 0), "hex"),
+						 "remote_name", vrms_remote_own_name(),
+						 "cluster_name", vrms_remote_cluster_name()));
+	return rc;
+}
+
 static int look(const json_t *request, json_t *answer, struct vrms_error *error)
 {
 	json_auto_t *files = json_array();
@@ -231,7 +286,7 @@ static int look(const json_t *request, json_t *answer, struct vrms_error *error)
 			json_object_set(answer, "disabled", unit);
 		}
 	}
-	return rc;
+	return rc < 0 ? rc : look_at_remote_role(answer, error);
 }
 
 /* virsh makes the connection, because libvirt's own calls have no time limit.  It must not use the
@@ -299,6 +354,7 @@ static int write_files(const json_t *request, json_t *answer, struct vrms_error 
 	(void)answer;
 	VRMS_EACH (file, json_object_get(request, "files")) {
 		rc = rc < 0 ? rc : write_file(file, error);
+		rc = rc < 0 || !vrms_field_has(file, "group") ? rc : set_group(file, error);
 	}
 	return rc;
 }
@@ -331,6 +387,8 @@ static int leave(const json_t *request, json_t *answer, struct vrms_error *error
 		return rc;
 	}
 	rc = set_aside(VRMS_MEMBER_RING_KEY, error);
+	rc = rc < 0 ? rc : set_aside(VRMS_REMOTE_KEY, error);
+	rc = rc < 0 || !vrms_remote_is_this_host() ? rc : set_aside(VRMS_SETTINGS_PATH, error);
 	return rc < 0 ? rc : set_aside(VRMS_COROSYNC_FILE, error);
 }
 
@@ -338,6 +396,13 @@ static int start(const json_t *request, json_t *answer, struct vrms_error *error
 {
 	(void)answer;
 	return vrms_services_start(vrms_field_true(request, "vrmsd"), error);
+}
+
+static int start_remote(const json_t *request, json_t *answer, struct vrms_error *error)
+{
+	(void)answer;
+	return vrms_services_start_remote(vrms_field_true(request, "vrmsd"),
+					  vrms_field_true(request, "restart"), error);
 }
 
 /* Returns the exit status 0 or 2, or a negative errno. */
@@ -392,9 +457,9 @@ int vrms_member_answer(const json_t *request, json_t **ret_answer, struct vrms_e
 	static const struct {
 		const char *name;
 		int (*run)(const json_t *request, json_t *answer, struct vrms_error *error);
-	} verbs[] = {{"look", look},   {"write", write_files},    {"reset", reset},
-		     {"start", start}, {"leave", leave},          {"setup", setup},
-		     {"undo", undo},   {"libvirt", reach_libvirt}};
+	} verbs[] = {{"look", look},   {"write", write_files},     {"reset", reset},
+		     {"start", start}, {"leave", leave},           {"setup", setup},
+		     {"undo", undo},   {"libvirt", reach_libvirt}, {"start-remote", start_remote}};
 	json_auto_t *answer = json_object();
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(verbs); i++) {

@@ -9,11 +9,12 @@
 #include "cli/doctor/value.h"
 #include "cli/domain/hosts.h"
 #include "cli/hosts/change.h"
+#include "cli/hosts/cib_remote.h"
 #include "cli/hosts/member.h"
 #include "cli/hosts/ring_conf.h"
 #include "cli/planning/votes.h"
-#include "cli/setup/setup.h"
 #include "common/clock.h"
+#include "common/remote_hosts.h"
 #include "quorum/fencing/host_policy.h"
 
 enum { DOWN_MS = 120000, POLL_MS = 500, AGENT_MS = 120000 };
@@ -25,8 +26,10 @@ static int node_of(const struct vrms_change *change)
 
 static const json_t *slot_of(const struct vrms_change *change)
 {
-	return vrms_field_find(json_object_get(json_object_get(change->daemon, "beats"), "slots"),
-			       "name", change->host);
+	const json_t *beats = json_object_get(change->daemon, "beats");
+
+	return vrms_field_find(json_object_get(beats, "slots"), "name", change->host)
+		   ?: vrms_field_find(json_object_get(beats, "remotes"), "name", change->host);
 }
 
 static const char *find_vm(const struct vrms_change *change)
@@ -86,7 +89,7 @@ static int check_may_leave(struct vrms_change *change)
 	}
 	rc = vrms_change_look(change, change->host, VRMS_REQUEST("look"), &look);
 	rc = rc < 0 ? rc : vrms_change_check_domains(change, look);
-	return rc < 0 ? rc : check_quorum_stays(change);
+	return rc < 0 || change->is_remote ? rc : check_quorum_stays(change);
 }
 
 static int check_down(struct vrms_change *change)
@@ -94,21 +97,19 @@ static int check_down(struct vrms_change *change)
 	struct vrms_task *task = change->task;
 
 	if (vrms_cib_hosts_is_in_ring(task->cib, node_of(change))) {
-		return vrms_error_set(task->error, -EBUSY, "%s is still a member of the ring",
-				      change->host);
+		return vrms_error_set(task->error, -EBUSY, "%s is still %s", change->host,
+				      change->is_remote ? "connected" : "a member of the ring");
 	}
 	return node_of(change) < 0
 		   ? 0
 		   : vrms_cib_hosts_check_down(task->cib, node_of(change), task->error);
 }
 
-static int leave(struct vrms_change *change)
+static int await_down(struct vrms_change *change)
 {
 	struct vrms_task *task = change->task;
-	int rc = check_may_leave(change);
-
-	rc = rc < 0 ? rc : vrms_member_ask(task, change->host, VRMS_REQUEST("leave"), NULL);
 	struct vrms_deadline deadline = vrms_deadline_in(NULL, DOWN_MS);
+	int rc = 0;
 
 	while (rc == 0) {
 		rc = vrms_task_refresh(task);
@@ -118,6 +119,26 @@ static int leave(struct vrms_change *change)
 		rc = vrms_deadline_has_passed(&deadline) ? -EBUSY : vrms_task_sleep(task, POLL_MS);
 	}
 	return rc;
+}
+
+static int leave(struct vrms_change *change)
+{
+	int rc = check_may_leave(change);
+
+	rc = rc < 0 ? rc : vrms_member_ask(change->task, change->host, VRMS_REQUEST("leave"), NULL);
+	return rc < 0 ? rc : await_down(change);
+}
+
+/* Pacemaker would fence a remote host whose daemon has stopped while its connection may start. */
+static int disconnect(struct vrms_change *change)
+{
+	int rc = vrms_task_refresh(change->task);
+
+	if (rc == 0 && vrms_cib_hosts_is_in_ring(change->task->cib, node_of(change))) {
+		rc = check_may_leave(change);
+	}
+	rc = rc < 0 ? rc : vrms_change_commit(change, vrms_cib_remote_disconnect);
+	return rc < 0 ? rc : await_down(change);
 }
 
 /* The host may have come back while the administrator read the plan. */
@@ -143,7 +164,10 @@ static const char *storage_input(struct vrms_change *change)
 static int release_keys(struct vrms_change *change)
 {
 	struct vrms_task *task = change->task;
-	const char *nodes = vrms_task_text(task, "%s:%s", change->host, change->id);
+	const char *nodes =
+	    change->is_remote
+		? vrms_task_text(task, "%s:%u", change->host, vrms_remote_id(change->host))
+		: vrms_task_text(task, "%s:%s", change->host, change->id);
 
 	VRMS_EACH (entry, json_object_get(change->conf, "nodes")) {
 		if (entry != vrms_ring_conf_find(change->conf, change->host)) {
@@ -163,14 +187,15 @@ static int release_keys(struct vrms_change *change)
 
 static int free_slot(struct vrms_change *change)
 {
-	return vrms_task_call(change->task,
-			      VRMS_ARGV("vrms", "san", "free",
-					vrms_setup_beats_in(change->task->cib), change->id));
+	return vrms_task_call(change->task, VRMS_ARGV("vrms", "san", "free",
+						      vrms_change_beat_area(change), change->id));
 }
 
 static int edit_cib(struct vrms_change *change)
 {
-	return vrms_change_commit(change, vrms_cib_hosts_remove);
+	int rc = change->is_remote ? await_down(change) : 0;
+
+	return rc < 0 ? rc : vrms_change_commit(change, vrms_cib_hosts_remove);
 }
 
 static int forget_node(struct vrms_change *change)
@@ -280,6 +305,34 @@ static int plan_stop(struct vrms_change *change, const json_t *entry)
 	return is_online ? check_moves_are_live(change) : vrms_change_check_domains(change, look);
 }
 
+/* A remote host that ssh does not reach cannot start VMs by itself, whatever files it keeps. */
+static int plan_remote_stop(struct vrms_change *change)
+{
+	struct vrms_task *task = change->task;
+	bool is_online = vrms_cib_hosts_is_in_ring(task->cib, node_of(change));
+	json_t *look = NULL;
+	int rc = is_online ? 0 : check_down(change);
+
+	rc = rc < 0 ? rc : vrms_change_look(change, change->host, VRMS_REQUEST("look"), &look);
+	if (rc < 0 && (rc != -EHOSTUNREACH || is_online)) {
+		return rc;
+	}
+	if (is_online) {
+		vrms_change_plan(change, drain, NULL,
+				 "Migrate the VMs away with \"vrms drain %s\".", change->host);
+	}
+	vrms_change_plan(change, disconnect, NULL, "Stop the connection to %s.", change->host);
+	if (rc < 0) {
+		return check_stays_out(change, NULL);
+	}
+	if (is_online || vrms_field_has(look, "remote_name")) {
+		vrms_change_plan(change, leave, NULL,
+				 "Stop and disable pacemaker_remote and vrmsd on %s.",
+				 change->host);
+	}
+	return is_online ? check_moves_are_live(change) : vrms_change_check_domains(change, look);
+}
+
 static int plan_ring(struct vrms_change *change, const json_t *entry)
 {
 	struct vrms_task *task = change->task;
@@ -310,7 +363,7 @@ static void plan_storage(struct vrms_change *change)
 		vrms_change_plan(change, release_keys, NULL, "Remove the keys of %s from the LUNs.",
 				 change->host);
 	}
-	if (slot_of(change) != NULL && vrms_setup_beats_in(change->task->cib) != NULL) {
+	if (slot_of(change) != NULL && vrms_change_beat_area(change) != NULL) {
 		vrms_change_plan(change, free_slot, NULL,
 				 "Free the slot of %s in the heartbeat area.", change->host);
 	}
@@ -347,7 +400,17 @@ int vrms_node_remove_plan(struct vrms_change *change)
 	}
 	const json_t *entry = vrms_ring_conf_find(change->conf, change->host);
 
+	/* After an interrupted removal, only its slot shows that the host was a remote one. */
+	if (change->id == NULL && slot_of(change) != NULL &&
+	    !vrms_field_has(slot_of(change), "id")) {
+		change->is_remote = true;
+		change->id = change->host;
+	}
+	/* The scheduler finds no transition for a VM on a host whose connection is deleted, so it
+	 * is asked only after the drain. */
+	change->skips_scheduler = change->is_remote;
 	rc = vrms_change_preview(change, vrms_cib_hosts_remove, &after, &changes);
+	change->skips_scheduler = false;
 	if (rc < 0) {
 		return rc;
 	}
@@ -355,17 +418,23 @@ int vrms_node_remove_plan(struct vrms_change *change)
 	if (rc < 0) {
 		return rc;
 	}
-	rc = plan_stop(change, entry);
-	rc = rc < 0 ? rc : plan_ring(change, entry);
+	rc = change->is_remote ? plan_remote_stop(change) : plan_stop(change, entry);
+	rc = rc < 0 || change->is_remote ? rc : plan_ring(change, entry);
 	if (rc < 0) {
 		return rc;
 	}
-	plan_storage(change);
+	/* fence_vrms_scsi releases the keys of a remote host only when that has left the CIB. */
+	if (!change->is_remote) {
+		plan_storage(change);
+	}
 	vrms_change_plan(change, edit_cib, changes, "Take %s out of Pacemaker's configuration.",
 			 change->host);
 	if (node_of(change) >= 0) {
 		vrms_change_plan(change, forget_node, NULL,
 				 "Delete the node %s with its attributes.", change->host);
+	}
+	if (change->is_remote) {
+		plan_storage(change);
 	}
 	vrms_change_plan_setup(change, true);
 	vrms_change_plan_lists(change);

@@ -16,7 +16,8 @@
 #include "common/host.h"
 #include "common/process.h"
 
-#define NOTIFY_PATH "/run/vrms-node-add.sock"
+#define NOTIFY_PATH  "/run/vrms-node-add.sock"
+#define REMOTED_COMM "pacemaker-remot" /* The kernel keeps 15 characters of a name. */
 
 enum { WAIT_MS = 300000, POLL_MS = 200 };
 
@@ -51,23 +52,30 @@ static int stop_daemon(const char *name, struct vrms_error *error)
 	return 0;
 }
 
+static int stop_service(const char *unit, const char *daemon, bool disables,
+			struct vrms_error *error)
+{
+	int rc = 0;
+
+	if (vrms_host_has_systemd() &&
+	    VRMS_CHILD_CHECK(WAIT_MS, NULL, "systemctl", "cat", unit) == 0) {
+		rc = disables
+			 ? VRMS_CHILD_CHECK(WAIT_MS, error, "systemctl", "disable", "--now", unit)
+			 : VRMS_CHILD_CHECK(WAIT_MS, error, "systemctl", "stop", unit);
+	}
+	return rc < 0 ? rc : stop_daemon(daemon, error);
+}
+
 int vrms_services_stop(bool disables, struct vrms_error *error)
 {
 	static const char *const services[][2] = {{"pacemaker", "pacemakerd"},
+						  {"pacemaker_remote", REMOTED_COMM},
 						  {"vrmsd", "vrmsd"},
 						  {"corosync", "corosync"}};
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < sizeof(services) / sizeof(*services); i++) {
-		const char *unit = services[i][0];
-
-		if (vrms_host_has_systemd() &&
-		    VRMS_CHILD_CHECK(WAIT_MS, NULL, "systemctl", "cat", unit) == 0) {
-			rc = disables ? VRMS_CHILD_CHECK(WAIT_MS, error, "systemctl", "disable",
-							 "--now", unit)
-				      : VRMS_CHILD_CHECK(WAIT_MS, error, "systemctl", "stop", unit);
-		}
-		rc = rc < 0 ? rc : stop_daemon(services[i][1], error);
+		rc = stop_service(services[i][0], services[i][1], disables, error);
 	}
 	return rc;
 }
@@ -123,10 +131,31 @@ int vrms_services_start(bool with_vrmsd, struct vrms_error *error)
 		   : start_daemon(VRMS_ARGV("pacemakerd", "-f"), error);
 }
 
-/* Linux keeps 15 bytes of a program's name, and this program has two names. */
+int vrms_services_start_remote(bool with_vrmsd, bool restarts_vrmsd, struct vrms_error *error)
+{
+	int rc = with_vrmsd && restarts_vrmsd ? stop_service("vrmsd", "vrmsd", false, error) : 0;
+
+	if (rc == 0 && vrms_host_has_systemd()) {
+		return VRMS_CHILD_CHECK(WAIT_MS, error, "systemctl", "enable", "--now",
+					"pacemaker_remote", with_vrmsd ? "vrmsd" : NULL);
+	}
+	if (rc == 0 && with_vrmsd && find_daemon("vrmsd") == 0) {
+		rc = start_vrmsd(error);
+	}
+	return rc < 0 || vrms_services_runs_remote()
+		   ? rc
+		   : start_daemon(VRMS_ARGV("pacemaker-remoted"), error);
+}
+
+bool vrms_services_has_remoted(void)
+{
+	return VRMS_CHILD_CHECK(WAIT_MS, NULL, "sh", "-c", "command -v pacemaker-remoted") == 0;
+}
+
+/* The program has two names. */
 bool vrms_services_runs_remote(void)
 {
-	return find_daemon("pacemaker-remot") != 0 || find_daemon("pacemaker_remot") != 0;
+	return find_daemon(REMOTED_COMM) != 0 || find_daemon("pacemaker_remot") != 0;
 }
 
 bool vrms_services_is_disabled(const char *unit)

@@ -1,4 +1,4 @@
-/* services.h - starts and stops corosync, vrmsd and Pacemaker on this host.
+/* services.h - starts and stops corosync, vrmsd, Pacemaker and pacemaker_remote on this host.
  *
  * A host without systemd gets the daemons started directly, and its own init has to start them at
  * the next boot.
@@ -14,6 +14,13 @@
 
 /* Enables the services, and starts those that do not run. */
 VRMS_MUST_CHECK int vrms_services_start(bool with_vrmsd, struct vrms_error *error);
+
+/* Does the same on a remote host.  With `restarts_vrmsd`, a vrmsd that runs is stopped first. */
+VRMS_MUST_CHECK int vrms_services_start_remote(bool with_vrmsd, bool restarts_vrmsd,
+					       struct vrms_error *error);
+
+/* Returns true if pacemaker-remoted is installed. */
+bool vrms_services_has_remoted(void);
 
 /* Stops the services and returns when they have ended. */
 VRMS_MUST_CHECK int vrms_services_stop(bool disables, struct vrms_error *error);

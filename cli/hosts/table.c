@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The table of vrms node add and vrms node remove. */
+#include "cli/doctor/value.h"
+#include "cli/domain/hosts.h"
 #include "cli/hosts/change.h"
 
 static const struct vrms_param options[] = {
     {"address", VRMS_LIST_IN(struct vrms_change_settings, addresses), .value = "ADDRESS",
      .shortdesc = "the host's address, once for each link (default: found from its routes)"},
+    {"remote", VRMS_FLAG_IN(struct vrms_change_settings, remote),
+     .shortdesc = "run the host under pacemaker_remote, outside Corosync's ring"},
     VRMS_CHANGE_OPTIONS,
 };
 
@@ -12,9 +16,25 @@ static const struct vrms_param options[] = {
 	.options = options, .option_count = VRMS_COUNT_OF(options), \
 	.settings_bytes = sizeof(struct vrms_change_settings), .takes = names
 
+static int plan_add(struct vrms_change *change)
+{
+	int rc = vrms_change_open(change, change->task->args[0]);
+
+	if (rc < 0) {
+		return rc;
+	}
+	if (vrms_value_is(change->host, vrms_hosts_here(change->task))) {
+		return vrms_error_set(change->task->error, -EINVAL,
+				      "this is %s: run the command on another host of the cluster",
+				      change->host);
+	}
+	return change->is_remote ? vrms_node_add_remote_plan(change)
+				 : vrms_node_add_ring_plan(change);
+}
+
 static int run_add(const struct vrms_call *call, struct vrms_error *error)
 {
-	return vrms_change_run(call, vrms_node_add_plan, error);
+	return vrms_change_run(call, plan_add, error);
 }
 
 static int run_remove(const struct vrms_call *call, struct vrms_error *error)
@@ -26,7 +46,7 @@ const struct vrms_command *vrms_node_change_rows(void)
 {
 	static const struct vrms_command rows[] = {
 	    {"add", "HOST", "bring a new or reinstalled host into the cluster", .run = run_add,
-	     .example = "vrms node add node4", OPTIONS("address yes dry-run json")},
+	     .example = "vrms node add node4", OPTIONS("address remote yes dry-run json")},
 	    {"remove", "HOST", "take a running or a dead host out of the cluster",
 	     .run = run_remove, .example = "vrms node remove node3", OPTIONS("yes dry-run json")},
 	    {NULL},

@@ -20,6 +20,7 @@
 #include "common/printable.h"
 #include "cli/base/format.h"
 #include "common/file.h"
+#include "common/remote_hosts.h"
 #include "common/units.h"
 
 struct settings {
@@ -243,8 +244,9 @@ static int note_errors(struct vrms_setup *setup)
 
 	VRMS_EACH (finding, setup->findings) {
 		if (vrms_level_of(finding) == VRMS_ERROR && !vrms_field_true(finding, "mended") &&
-		    !vrms_setup_has_word("fence.verdict fence.pair host.vrmsd ring.no-vrmsd",
-					 vrms_field_text(finding, "id"))) {
+		    !vrms_setup_has_word(
+			"fence.verdict fence.pair host.vrmsd ring.no-vrmsd remote.without-quorum",
+			vrms_field_text(finding, "id"))) {
 			vrms_setup_note(setup,
 					VRMS_SETUP_TEXT("Left to you, see \"vrms doctor\": %s.",
 							vrms_field_text(finding, "text")));
@@ -273,7 +275,7 @@ static void find_left(struct vrms_setup *setup)
 			      vrms_setup_has_word(vrms_cib_property(cib, VRMS_SETUP_HOSTS),
 						  node->name);
 
-		if (is_left && node->kind == VRMS_CIB_NODE_MEMBER &&
+		if (is_left && node->kind != VRMS_CIB_NODE_GUEST &&
 		    strcasecmp(node->name, setup->host) != 0) {
 			json_array_append_new(setup->left, json_string(node->name));
 		}
@@ -445,7 +447,8 @@ static int apply(struct vrms_setup *setup, const struct settings *settings)
 	if (json_array_size(setup->left) > 0) {
 		return 0;
 	}
-	bool offers = setup->tuning_observes && setup->beats != NULL && settings->tuning == NULL;
+	bool offers = setup->tuning_observes && setup->beats != NULL && settings->tuning == NULL &&
+		      !vrms_remote_is_this_host();
 
 	rc = offers ? offer_tuning(setup, settings) : 0;
 	return rc == 0 && vrms_setup_can_change_over(setup->facts.cib)
@@ -501,9 +504,12 @@ static int check_cluster(struct vrms_setup *setup)
 	}
 	int node = vrms_cib_find_node(cib, setup->host);
 
-	if (node < 0 || vrms_cib_node(cib, node)->kind != VRMS_CIB_NODE_MEMBER) {
+	if (node < 0 ||
+	    vrms_cib_node(cib, node)->kind !=
+		(vrms_remote_is_this_host() ? VRMS_CIB_NODE_REMOTE : VRMS_CIB_NODE_MEMBER)) {
 		return vrms_error_set(setup->error, -ENOENT,
-				      "'%s' is no member of the cluster's ring",
+				      "'%s' is no member of the cluster's ring, and no host that "
+				      "\"vrms node add --remote\" has added",
 				      vrms_printable(setup->host).text);
 	}
 	if (!vrms_cib_is_true(vrms_xml_get(vrms_cib_root(cib), "have-quorum"), true)) {

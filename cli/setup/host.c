@@ -432,7 +432,9 @@ static const char *find_problem(struct vrms_setup *setup, bool runs)
 
 	return vrms_field_true(settings, "trial") != setup->observe_only
 		   ? "has not taken its new settings"
-	       : !vrms_field_true(status, "attached") ? "does not reach corosync"
+	       : !vrms_field_true(status, "attached")
+		   ? vrms_field_true(status, "remote") ? "does not reach TCP port 3122 of the ring"
+						       : "does not reach corosync"
 	       : !setup->observe_only && setup->beats != NULL && !vrms_field_true(beats, "open")
 		   ? VRMS_SETUP_TEXT("writes no heartbeats (%s)", vrms_field_text(beats, "text"))
 		   : NULL;

@@ -188,11 +188,11 @@ static int size_vms(struct vrms_editor *editor)
 		}
 		declared = sizes_of(editor, i, VRMS_CIB_NONE);
 		if (json_object_size(declared) == 0) {
-			return vrms_error_set(editor->setup->error, -ENOTSUP,
-					      "%s declares no size %s", node->name,
-					      node->kind == VRMS_CIB_NODE_MEMBER
-						  ? "before its own run"
-						  : "(crm node utilization)");
+			return vrms_error_set(
+			    editor->setup->error, -ENOTSUP, "%s declares no size %s", node->name,
+			    node->kind == VRMS_CIB_NODE_MEMBER
+				? "before its own run"
+				: "(vrms node add --remote, or crm node utilization)");
 		}
 	}
 	editor->why = "The sizes of VMs, from their definitions.";

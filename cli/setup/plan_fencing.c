@@ -210,7 +210,7 @@ static void add_levels_of(struct vrms_editor *editor, int node)
 static int add_levels(struct vrms_editor *editor)
 {
 	for (int node = 0; node < vrms_cib_node_count(editor->cib); node++) {
-		if (vrms_cib_node(editor->cib, node)->kind == VRMS_CIB_NODE_MEMBER) {
+		if (vrms_cib_node(editor->cib, node)->kind != VRMS_CIB_NODE_GUEST) {
 			add_levels_of(editor, node);
 		}
 	}
@@ -227,7 +227,7 @@ static bool needs_verdict(struct vrms_editor *editor, const xmlNode *level)
 	return first >= 0 && !vrms_devices_is_verdict(editor->cib, first) &&
 	       !vrms_cib_edit_begins(level, VRMS_SETUP_SPARE) &&
 	       (target == NULL ||
-		(node >= 0 && vrms_cib_node(editor->cib, node)->kind == VRMS_CIB_NODE_MEMBER));
+		(node >= 0 && vrms_cib_node(editor->cib, node)->kind != VRMS_CIB_NODE_GUEST));
 }
 
 /* A level that has several real devices was remapped to "off" and "on" before, too. */

@@ -5,7 +5,7 @@
 
 #include "common/printable.h"
 
-#define FORCE_HINT "--force goes on without it, if it has a release that reads version 2"
+#define FORCE_HINT "if its release reads version 2, \"vrms san upgrade --force\" goes on without it"
 
 static bool is_writing(const struct vrms_beat_readers *readers, unsigned slot)
 {

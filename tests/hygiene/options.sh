@@ -28,7 +28,7 @@ check() {
 	# An example in --help may use a command that another page describes.
 	grep -v '^    vrms' "$work/help" | options | grep -vxF -e --help -e --version >"$work/helped"
 	# This page names options of vrms plan and stonith_admin.
-	[ "$1" != cli/hosts/vrms-node.8 ] || sed -i 's/--apply//; s/--confirm//' "$work/page"
+	[ "$1" != cli/hosts/vrms-node.8 ] || sed -i 's/--apply//; s/--exclusive//; s/--confirm//' "$work/page"
 	options <"$work/page" >"$work/paged"
 	comm -23 "$work/helped" "$work/paged" | sed "s|^|$program: not in its man page: |" >"$work/found"
 	for command in $commands; do

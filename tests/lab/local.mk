@@ -14,6 +14,7 @@ LAB_TESTS += \
 	tests/lab/vm.sh \
 	tests/lab/doctor.sh \
 	tests/lab/node-add-remove.sh \
+	tests/lab/node-remote.sh \
 	tests/lab/cluster-create.sh \
 	tests/lab/lvm.sh \
 	tests/lab/chaos.sh \
@@ -87,6 +88,7 @@ LAB_MORE_TESTS = \
 	tests/lab/admin-vm.sh \
 	tests/lab/fence-add.sh \
 	tests/lab/node-dead.sh \
+	tests/lab/node-remote-all.sh \
 	tests/lab/import-libvirt.sh \
 	tests/lab/import-guest-all.sh \
 	tests/lab/fence-test-and-reboot.sh \

@@ -37,7 +37,7 @@ hosts_test_libs = $(QUORUM_FENCING_LIBS) $(CLI_VM_LIBS) $(ZLIB_LIBS)
 $(hosts_test): LDADD = $(hosts_test_libs) $(CHECK_LIBS)
 $(hosts_test): $(filter %.a,$(hosts_test_libs))
 tests_unit_cli_test_hosts_SOURCES = tests/unit/cli/test_hosts.c cli/hosts/cib_hosts.c cli/hosts/ring_conf.c \
-	cli/doctor/mentions.c cli/doctor/devices.c cli/base/format.c
+	cli/hosts/cib_remote.c cli/doctor/remote_settings.c cli/doctor/mentions.c cli/doctor/devices.c cli/base/format.c
 
 roll_test = tests/unit/cli/test_roll_rule
 UNIT_TESTS += $(roll_test)

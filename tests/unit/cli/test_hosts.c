@@ -4,7 +4,7 @@
  */
 #include <errno.h>
 
-#include "cli/hosts/cib_hosts.h"
+#include "cli/hosts/cib_remote.h"
 #include "cli/hosts/ring_conf.h"
 #include "common/alloc.h"
 #include "tests/unit/unit.h"
@@ -143,6 +143,10 @@ static int edit(vrms_host_editor *editor, const char *name, const char *before, 
 	ck_assert_int_eq(vrms_cib_read(before, strlen(before), "CIB", &cib, NULL), 0);
 	struct vrms_host_edit host = {.cib = cib, .host = name, .id = name + 1, .changes = changes};
 
+	if (name[0] == 'r') {
+		host.is_remote = true;
+		host.id = host.address = name;
+	}
 	ck_assert_int_eq(vrms_cib_edit_open(&host.edit, before, NULL), 0);
 	int rc = editor(&host, NULL);
 
@@ -283,7 +287,51 @@ START_TEST(a_host_name_selects_the_entry_that_corosync_would_take)
 }
 END_TEST
 
+START_TEST(a_remote_host_is_added_stopped_and_removed_without_a_trace)
+{
+	static const char before[] = CIB(DEVICE("rack", "pcmk_host_list", "n1 n2 n3"), "",
+					 PROPERTY("symmetric-cluster", "false"));
+	char *added VRMS_CLEANUP(vrms_freep) = NULL, *started VRMS_CLEANUP(vrms_freep) = NULL;
+	char *removed VRMS_CLEANUP(vrms_freep) = NULL, *again = NULL;
+
+	ck_assert_int_eq(edit(vrms_cib_remote_add, "rack", before, &again), -EEXIST);
+	ck_assert_int_eq(edit(vrms_cib_remote_add, "r4", before, &added), 0);
+	HAS(added, "name=\"target-role\" value=\"Stopped\"");
+	HAS(added, "name=\"reconnect_interval\" value=\"10min\"");
+	HAS(added, "name=\"load-threshold\" value=\"10000%\"");
+	HAS(added, "name=\"concurrent-fencing\" value=\"true\"");
+	HAS(added, "name=\"standby\" value=\"on\"");
+	HAS(added, "<node_state id=\"r4\"");
+	HAS(added, "value=\"n1 n2 n3 r4\"");
+	HAS(added, "rsc=\"r4\"");
+	ck_assert_int_eq(edit(vrms_cib_remote_add, "r4", added, &again), 0);
+	ck_assert_ptr_null(again);
+	ck_assert_int_eq(edit(vrms_cib_remote_connect, "r4", added, &started), 0);
+	ck_assert_ptr_null(strstr(started, "Stopped"));
+	ck_assert_int_eq(edit(vrms_cib_hosts_remove, "r4", started, &removed), 0);
+	ck_assert_msg(strstr(removed, "r4") > strstr(removed, "<status"), "%s", removed);
+}
+END_TEST
+
+START_TEST(only_a_pacemaker_that_needs_and_knows_the_quorum_option_gets_it)
+{
+	static const char *const texts[] = {CIB("", "", PROPERTY("dc-version", "2.1.10-a")),
+					    CIB("", "", PROPERTY("dc-version", "2.1.5-a")),
+					    CIB("", "", PROPERTY("dc-version", "3.0.0-a")),
+					    CIB("", "", PROPERTY("dc-version", "3.0.1-a"))};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(texts); i++) {
+		char *after VRMS_CLEANUP(vrms_freep) = NULL;
+
+		ck_assert_int_eq(edit(vrms_cib_remote_add, "r4", texts[i], &after), 0);
+		ck_assert_int_eq(strstr(after, "fence-remote-without-quorum") != NULL, i == 0);
+	}
+}
+END_TEST
+
 UNIT_MAIN("cli_hosts", a_host_name_selects_the_entry_that_corosync_would_take,
+	  a_remote_host_is_added_stopped_and_removed_without_a_trace,
+	  only_a_pacemaker_that_needs_and_knows_the_quorum_option_gets_it,
 	  only_a_host_that_is_expected_to_be_down_counts_as_down,
 	  votes_two_node_and_the_version_follow_the_node_list,
 	  a_quorum_device_excludes_two_node_and_a_broken_file_is_refused,

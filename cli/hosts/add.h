@@ -1,0 +1,28 @@
+/* add.h - the parts of "vrms node add" that serve both hosts of the ring and remote hosts.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#ifndef VRMS_CLI_HOSTS_ADD_H
+#define VRMS_CLI_HOSTS_ADD_H
+
+#include "cli/hosts/change.h"
+
+/* Appends the settings of backups, their keys and the lists of volume groups to change->files. */
+VRMS_MUST_CHECK int vrms_add_collect_shared_files(struct vrms_change *change);
+
+/* Appends Pacemaker's key for remote hosts to change->files, if this host has one. */
+VRMS_MUST_CHECK int vrms_add_collect_remote_key(struct vrms_change *change);
+
+/* Returns the path of the settings of this host's vrmsd, or NULL if none runs. */
+const char *vrms_add_settings_path(struct vrms_change *change);
+
+/* Returns -ENODEV if no device of that CIB could fence the host. */
+VRMS_MUST_CHECK int vrms_add_check_fenceable(struct vrms_change *change, const char *cib);
+
+/* Plans the step that copies change->files to the host. */
+void vrms_add_plan_copy(struct vrms_change *change);
+
+/* Plans the steps after the host has joined: its setup, the end of its standby, and the lists. */
+void vrms_add_plan_last_steps(struct vrms_change *change);
+
+#endif
