@@ -154,7 +154,10 @@ static void open_remote(struct reader *reader, const json_t *line)
 	json_t *observation = open_observation(reader, line);
 	json_int_t unchanged_ms = vrms_field_int(line, "unchanged_ms");
 	bool is_asked = vrms_field_is(line, "reason", "REMOTE_ASKED");
-	bool was_silent = is_asked || !vrms_field_is(line, "was", "REMOTE_WATCHED");
+	/* In the other states, the heartbeat may have ended only with the fence. */
+	bool was_silent = is_asked || vrms_field_is(line, "was", "REMOTE_TOO_MANY") ||
+			  vrms_field_is(line, "was", "REMOTE_OWN_NETWORK") ||
+			  vrms_field_is(line, "was", "REMOTE_TRIAL");
 
 	json_object_update_new(observation,
 			       json_pack("{s:b, s:[i, I], s:i}", "remote", true, "ring", 0,

@@ -52,6 +52,9 @@ enum vrms_vm_message_kind {
 	/* The list of remote hosts is sent whole when it changes: each host, and then its end. */
 	VRMS_VM_MESSAGE_REMOTE_HOST, /* remote_host */
 	VRMS_VM_MESSAGE_REMOTE_END,  /* remote_policy */
+	/* An admin's fence of the node `domain` is under way.  A message without a name begins the
+	 * list of them anew. */
+	VRMS_VM_MESSAGE_FENCE_PENDING,
 };
 
 enum vrms_vm_io_policy {

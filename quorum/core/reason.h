@@ -115,6 +115,7 @@
 	X(REMOTE_NO_FENCING, "writes no heartbeat; stonith-enabled or ask_fencer is off")         \
 	X(REMOTE_EXEMPT, "writes no heartbeat; it is in maintenance, is stopping or is not "      \
 			 "monitored, so vrmsd asks for no fence")                                 \
+	X(REMOTE_OTHER_FENCE, "writes no heartbeat, and an admin's fence of it is under way")     \
 	X(REMOTE_TOO_MANY, "writes no heartbeat; with so many silent hosts something else is "    \
 			   "broken, and vrmsd asks for no fence")                                 \
 	X(REMOTE_OWN_NETWORK, "is silent, but the DC reaches no other remote host either, and "   \

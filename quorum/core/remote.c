@@ -162,6 +162,9 @@ static enum vrms_reason find_obstacle(const struct vrms_remote_host *host,
 	if (!ring->may_fence) {
 		return VRMS_REASON_REMOTE_NO_FENCING;
 	}
+	if (host->has_other_fence) {
+		return VRMS_REASON_REMOTE_OTHER_FENCE;
+	}
 	return host->is_exempt ? VRMS_REASON_REMOTE_EXEMPT : VRMS_REASON_NONE;
 }
 

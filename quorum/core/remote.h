@@ -50,11 +50,14 @@ enum vrms_remote_standing {
 	VRMS_REMOTE_RELEASED, /* it is fenced, and its connection is stopped */
 };
 
-/* The caller keeps the first three members current.  The others belong to the rule, and are zero
+/* The caller keeps the first four members current.  The others belong to the rule, and are zero
  * at first. */
 struct vrms_remote_host {
 	enum vrms_remote_standing standing;
 	bool is_exempt; /* see VRMS_REASON_REMOTE_EXEMPT */
+	/* An admin's fence is under way.  The fencer would not merge a request for another action
+	 * with it, and would reboot a host that the admin wants off. */
+	bool has_other_fence;
 	struct vrms_remote_beat {
 		bool is_beating; /* it was seen to change in this boot, and is no clean stop */
 		uint64_t boot;   /* 0: not known */

@@ -378,6 +378,17 @@ void vrms_remote_fencing_take_fence(struct vrms_daemon *daemon, const char *name
 	}
 }
 
+void vrms_remote_fencing_take_pending(struct vrms_daemon *daemon, const char *name)
+{
+	struct vrms_remote_fencing *fencing = daemon->remotes;
+
+	for (int i = 0; fencing != NULL && i < fencing->rule.host_count; i++) {
+		if (name[0] == '\0' || strcasecmp(fencing->rows[i].facts.name, name) == 0) {
+			fencing->hosts[i].has_other_fence = name[0] != '\0';
+		}
+	}
+}
+
 void vrms_remote_fencing_stop(struct vrms_daemon *daemon)
 {
 	struct vrms_remote_fencing *fencing VRMS_CLEANUP(vrms_freep) = VRMS_TAKE(daemon->remotes);

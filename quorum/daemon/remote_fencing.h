@@ -25,6 +25,9 @@ void vrms_remote_fencing_lose_cib(struct vrms_daemon *daemon);
  * are ignored. */
 void vrms_remote_fencing_take_fence(struct vrms_daemon *daemon, const char *name);
 
+/* Takes the target of an admin's fence that is under way.  An empty name forgets all of them. */
+void vrms_remote_fencing_take_pending(struct vrms_daemon *daemon, const char *name);
+
 /* Returns the member "remotes" of vrmsd's status, or NULL if there are no remote hosts. */
 json_t *vrms_remote_fencing_describe(const struct vrms_daemon *daemon);
 

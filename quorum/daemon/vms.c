@@ -305,6 +305,9 @@ void vrms_vms_take_word(struct vrms_daemon *daemon, struct vrms_vm_message *word
 	case VRMS_VM_MESSAGE_REMOTE_END:
 		vrms_remote_fencing_take_end(daemon, &word->remote_policy);
 		break;
+	case VRMS_VM_MESSAGE_FENCE_PENDING:
+		vrms_remote_fencing_take_pending(daemon, word->domain);
+		break;
 	case VRMS_VM_MESSAGE_FENCED:
 		take_fence(daemon, word);
 		break;

@@ -66,3 +66,11 @@ void vrms_remote_facts_read(const struct vrms_cib *cib, const char *node,
 	policy->timeout_ms =
 	    vrms_topology_ms(vrms_cib_property(cib, "stonith-timeout"), VRMS_TOPOLOGY_TIMEOUT_MS);
 }
+
+bool vrms_remote_facts_is_own_client(const char *client)
+{
+	static const char controller[] = "pacemaker-controld.";
+
+	return client != NULL && (strncmp(client, controller, strlen(controller)) == 0 ||
+				  strstr(client, "." VRMS_REMOTE_FACTS_TAG ".") != NULL);
+}

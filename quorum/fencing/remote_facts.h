@@ -9,7 +9,8 @@
 
 #include "quorum/core/remote.h"
 
-/* vrmsd runs stonith_admin with this tag, so its requests come from "stonith_admin.vrmsd.PID". */
+/* vrmsd runs stonith_admin with this tag, so its requests come from "stonith_admin.vrmsd.PID".
+ * Pacemaker 2.1.5 has "(null)" in the place of the program's name. */
 #define VRMS_REMOTE_FACTS_TAG "vrmsd"
 
 /* The heartbeat area has no room for more hosts, or for longer names. */
@@ -43,5 +44,8 @@ struct vrms_remote_facts {
  * is this host's name. */
 void vrms_remote_facts_read(const struct vrms_cib *cib, const char *node,
 			    struct vrms_remote_facts *facts);
+
+/* Returns whether a client of the fencer is Pacemaker's controller or vrmsd.  Accepts NULL. */
+bool vrms_remote_facts_is_own_client(const char *client);
 
 #endif

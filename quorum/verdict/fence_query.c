@@ -13,9 +13,6 @@
 #include "quorum/fencing/remote_facts.h"
 #include "quorum/fencing/topology.h"
 
-#define CONTROLLER "pacemaker-controld."
-#define VRMSD      "stonith_admin." VRMS_REMOTE_FACTS_TAG "."
-
 enum { QUERY_MS = 5000, SCHEDULER_MS = 15000, OUTPUT_BYTES_MAX = 1 << 28 };
 
 /* subject: names the thing that the program was to read. */
@@ -108,11 +105,6 @@ enum vrms_verdict_policy vrms_fence_query_policy(const struct vrms_cib *cib)
 						   : VRMS_VERDICT_POLICY_WAIT;
 }
 
-static bool is_cluster(const char *client)
-{
-	return begins_with(client, CONTROLLER) || begins_with(client, VRMSD);
-}
-
 /* A request that joins a pending one shares its result, so one request of another client is enough.
  * Only the host that got such a request lists it (merge_duplicates() in fenced_remote.c).
  * A node's request for its own fence is relayed, and then has the client pacemaker-fenced. */
@@ -127,14 +119,15 @@ static enum vrms_verdict_client find_client(const xmlNode *root, struct vrms_fen
 			continue;
 		}
 		is_own = is_own || is_word(vrms_xml_get(at, "origin"), query->target);
-		if (client == NULL || is_cluster(client)) {
+		if (client == NULL || vrms_remote_facts_is_own_client(client)) {
 			client = vrms_xml_get(at, "client");
 		}
 	}
 	query->is_from_peer = client != NULL && !is_own;
 	vrms_error_set(&query->detail, 0, "%s has asked for it",
 		       client ?: "no client of the fencer");
-	return is_cluster(client) ? VRMS_VERDICT_CLIENT_CONTROLLER : VRMS_VERDICT_CLIENT_OTHER;
+	return vrms_remote_facts_is_own_client(client) ? VRMS_VERDICT_CLIENT_CONTROLLER
+						       : VRMS_VERDICT_CLIENT_OTHER;
 }
 
 static enum vrms_verdict_client query_client(void *context)

@@ -6,20 +6,27 @@
 #include <glib.h>
 #include <stdbool.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "quorum/watch/pacemaker_versions.h"
 #include "quorum/api/vm_socket.h"
 
-enum { RETRY_MS = 1000 };
+enum { RETRY_MS = 1000, HISTORY_S = 2 };
 
 /* Pacemaker's notifications of fences carry no context, so there can be one only. */
 static int line_fd = -1;
+static guint history_source; /* 0: no query of the history is due */
 
 static gboolean on_connect_time(void *context);
 
 static const char *or_nobody(const char *name)
 {
-	return name != NULL ? name : "somebody";
+	static const char no_program[] = "(null)."; /* see VRMS_REMOTE_FACTS_TAG */
+
+	if (name == NULL) {
+		return "somebody";
+	}
+	return g_str_has_prefix(name, no_program) ? name + strlen(no_program) : name;
 }
 
 static void on_fence(stonith_t *fencer, stonith_event_t *event)
@@ -37,10 +44,40 @@ static void on_fence(stonith_t *fencer, stonith_event_t *event)
 	(void)vrms_vm_socket_send(line_fd, &word);
 }
 
+static gboolean on_history_time(void *context)
+{
+	struct vrms_vm_message word = {.kind = VRMS_VM_MESSAGE_FENCE_PENDING};
+	stonith_t *fencer = context;
+	stonith_history_t *history = NULL;
+
+	history_source = 0;
+	(void)fencer->cmds->history(fencer, st_opt_sync_call, NULL, &history, HISTORY_S);
+	(void)vrms_vm_socket_send(line_fd, &word);
+	for (const stonith_history_t *at = history; at != NULL; at = at->next) {
+		if (at->state != st_done && at->state != st_failed && at->target != NULL &&
+		    !vrms_remote_facts_is_own_client(at->client)) {
+			snprintf(word.domain, sizeof(word.domain), "%s", at->target);
+			(void)vrms_vm_socket_send(line_fd, &word);
+		}
+	}
+	stonith_history_free(history);
+	return G_SOURCE_REMOVE;
+}
+
+/* The fencer sends this when a request begins or ends, and does not say which one. */
+static void on_history(stonith_t *fencer, stonith_event_t *event)
+{
+	(void)event;
+	if (history_source == 0) {
+		history_source = g_idle_add(on_history_time, fencer);
+	}
+}
+
 /* In the callback of a library that is still using it: taken apart at the next attempt. */
 static void on_lost(stonith_t *fencer, stonith_event_t *event)
 {
 	(void)event;
+	g_clear_handle_id(&history_source, g_source_remove);
 	g_timeout_add(RETRY_MS, on_connect_time, fencer);
 }
 
@@ -49,6 +86,8 @@ static bool connect_to(stonith_t *fencer)
 	return fencer->cmds->connect(fencer, "vrmsd", NULL) == pcmk_ok &&
 	       fencer->cmds->register_notification(fencer, VRMS_FENCER_NOTIFY_DISCONNECT,
 						   on_lost) == pcmk_ok &&
+	       fencer->cmds->register_notification(fencer, VRMS_FENCER_NOTIFY_HISTORY,
+						   on_history) == pcmk_ok &&
 	       fencer->cmds->register_notification(fencer, VRMS_FENCER_NOTIFY_FENCE, on_fence) ==
 		   pcmk_ok;
 }
@@ -67,6 +106,8 @@ static gboolean on_connect_time(void *context)
 	}
 	if (fencer == NULL) {
 		g_timeout_add(RETRY_MS, on_connect_time, NULL);
+	} else {
+		on_history(fencer, NULL);
 	}
 	return G_SOURCE_REMOVE;
 }

@@ -11,6 +11,7 @@
 /* These are the names of the fencer's notifications.  Up to 2.1, crm/stonith-ng.h defines them as
  * T_STONITH_NOTIFY_*. Since 3.0 only internal headers do, with the same values on the wire. */
 #define VRMS_FENCER_NOTIFY_FENCE      "st_notify_fence"
+#define VRMS_FENCER_NOTIFY_HISTORY    "st_notify_history"
 #define VRMS_FENCER_NOTIFY_DISCONNECT "st_notify_disconnect"
 
 /* Returns the document that a message carries in a field, or NULL.  It is borrowed from the

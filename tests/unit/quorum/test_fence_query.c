@@ -60,7 +60,7 @@ START_TEST(a_fence_is_the_controllers_only_when_no_other_client_waits_for_it)
 				       EVENT("pacemaker-controld.9", "pending")),
 			 VRMS_VERDICT_CLIENT_CONTROLLER);
 	ck_assert(query.is_from_peer);
-	ck_assert_int_eq(client_of(EVENT("stonith_admin.vrmsd.7", "pending")),
+	ck_assert_int_eq(client_of(EVENT("(null).vrmsd.7", "pending")),
 			 VRMS_VERDICT_CLIENT_CONTROLLER);
 	client_of(
 	    "<fence_event action='off' origin='B' client='stonith_admin.7' status='pending'/>");

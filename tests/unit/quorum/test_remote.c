@@ -252,6 +252,7 @@ START_TEST(each_obstacle_is_named_and_delays_the_request_until_it_is_gone)
 	    {&hosts[0].is_exempt, "REMOTE_EXEMPT"},
 	    {&world.lacks_network, "REMOTE_OWN_NETWORK"},
 	    {&world.lacks_san, "REMOTE_WATCHED"},
+	    {&hosts[0].has_other_fence, "REMOTE_OTHER_FENCE"},
 	};
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(obstacles); i++) {

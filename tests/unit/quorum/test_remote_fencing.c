@@ -155,6 +155,10 @@ START_TEST(a_host_is_fenced_as_the_cib_says_and_reconnected_after_its_boot)
 	pass(500);
 	assert_state("REMOTE_WATCHED", "");
 	is_dead = true;
+	vrms_remote_fencing_take_pending(&vrmsd, "Far");
+	pass(2000);
+	assert_state("REMOTE_OTHER_FENCE", "");
+	vrms_remote_fencing_take_pending(&vrmsd, "");
 	pass(800);
 	ck_assert_str_eq(command, "stonith_admin --tag=vrmsd --timeout=120 --reboot=far");
 	last_job->spec.done(last_job, 1 << 8, (char[]){"no device\n"});
