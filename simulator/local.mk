@@ -40,6 +40,8 @@ SIM_SOURCES = \
 	simulator/scenario/reader.h \
 	simulator/world/rebalance.c \
 	simulator/world/record.c simulator/world/record.h \
+	simulator/world/connection.c simulator/world/connection.h \
+	simulator/world/remote.c simulator/world/remote.h \
 	simulator/world/replay.c simulator/world/replay.h \
 	simulator/world/replay_cluster.c simulator/world/replay_cluster.h \
 	simulator/world/ring.c \
@@ -141,5 +143,6 @@ vrms_sim_planted_LDADD   = $(simulator_libvrms_sim_planted_a_OBJECTS) $(vrms_sim
 dist_man_MANS += simulator/vrms-sim.1 simulator/vrms-sim-scenario.5
 simexampledir = $(datadir)/vrms-sim/examples
 dist_simexample_DATA = doc/examples/sim/lab.sim doc/examples/sim/recorded.jsonl \
+	doc/examples/sim/lab-remote.sim doc/examples/sim/remote-year.sim \
 	doc/examples/sim/outages.csv doc/examples/sim/rules.sim doc/examples/sim/stalls.sim doc/examples/sim/three-nodes.sim doc/examples/sim/tuner.sim
 EXTRA_DIST += tests/cli/sim_lib.sh

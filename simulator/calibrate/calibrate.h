@@ -19,6 +19,7 @@ enum vrms_sim_trial { VRMS_SIM_TRIAL_POWER, VRMS_SIM_TRIAL_FREEZE, VRMS_SIM_TRIA
 #define VRMS_SIM_TRIAL_STEPS(X)     \
 	X(MEMBERSHIP, "membership") \
 	X(NOTICED, "noticed")       \
+	X(ASKED, "fence-asked")     \
 	X(DECIDED, "scheduler")     \
 	X(FENCED, "fenced")         \
 	X(STARTED, "start-ordered") \

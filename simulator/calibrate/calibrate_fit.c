@@ -104,6 +104,9 @@ static void learn(const struct vrms_sim_samples *samples, double wakeups, struct
 	collect(samples, POWER, VRMS_SIM_TRIAL_DECIDED, VRMS_SIM_TRIAL_FENCED, &fenced);
 	/* A frozen host still runs: the switch has to end it. */
 	collect(samples, FREEZE, VRMS_SIM_TRIAL_DECIDED, VRMS_SIM_TRIAL_FENCED, &ended);
+	/* The fence of a remote host begins with vrmsd's request. */
+	collect(samples, POWER, VRMS_SIM_TRIAL_ASKED, VRMS_SIM_TRIAL_FENCED, &fenced);
+	collect(samples, FREEZE, VRMS_SIM_TRIAL_ASKED, VRMS_SIM_TRIAL_FENCED, &ended);
 	collect(samples, KILL, VRMS_SIM_TRIAL_NOTICED, VRMS_SIM_TRIAL_DECIDED, &noticed);
 	collect(samples, KILL, VRMS_SIM_TRIAL_DECIDED, VRMS_SIM_TRIAL_STARTED, &cleaned);
 	collect(samples, KILL, VRMS_SIM_TRIAL_STARTED, VRMS_SIM_TRIAL_RUNNING, &started);

@@ -1,7 +1,8 @@
 /* lab_drive.c - makes the faults of a calibration in a real cluster, through vrms-lab(8).
  *
  * Every VM has a home, to which it moves back when its node does, so that each round begins
- * alike; the victims are never the DC.
+ * alike; the victims are never the DC.  In a cluster with remote hosts, only those run VMs and
+ * fail.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -36,6 +37,7 @@ struct drive {
 	struct vrms_sim_samples *samples;
 	FILE *tell;
 	int vm_count;
+	int ring_count, remote_count;
 };
 
 /* Signals wait until the lab is down; which one has come? */
@@ -95,7 +97,8 @@ static int lab(char **ret_output, struct vrms_error *error, ...)
 
 static int home_of(const struct drive *drive, int vm)
 {
-	return (vm - 1) % drive->scenario->node_count + 1;
+	return drive->remote_count > 0 ? drive->ring_count + (vm - 1) % drive->remote_count + 1
+				       : (vm - 1) % drive->ring_count + 1;
 }
 
 /* Is every VM started at home? */
@@ -162,16 +165,16 @@ static int add_vms(const struct drive *drive, struct vrms_error *error)
 static int bring_up(const struct drive *drive, struct vrms_error *error)
 {
 	const struct vrms_sim_settings *settings = &drive->scenario->settings;
-	char nodes[NAME_BYTES], token[NAME_BYTES];
+	char nodes[NAME_BYTES], remotes[NAME_BYTES], token[NAME_BYTES];
 	int rc;
 
-	snprintf(nodes, sizeof(nodes), "%d", drive->scenario->node_count);
+	snprintf(nodes, sizeof(nodes), "%d", drive->ring_count);
+	snprintf(remotes, sizeof(remotes), "%d", drive->remote_count);
 	snprintf(token, sizeof(token), "%d",
-		 (int)(vrms_sim_token_us(settings, drive->scenario->node_count) / 1000));
-	rc = lab(NULL, error, "up", "-n", nodes, "--token", token,
+		 (int)(vrms_sim_token_us(settings, drive->ring_count) / 1000));
+	rc = lab(NULL, error, "up", "-n", nodes, "--remotes", remotes, "--token", token,
 		 settings->vrmsd ? "--vrmsd" : NULL, NULL);
-	for (int i = 1;
-	     rc == 0 && settings->vrmsd && !settings->tuner && i <= drive->scenario->node_count;
+	for (int i = 1; rc == 0 && settings->vrmsd && !settings->tuner && i <= drive->ring_count;
 	     i++) {
 		char node[NAME_BYTES];
 
@@ -206,8 +209,11 @@ static int pair_of(int round)
 /* One of the nodes that are not the DC: its loss would have an election in it. */
 static int choose_node(const struct drive *drive, int round, struct vrms_error *error)
 {
+	if (drive->remote_count > 0) {
+		return home_of(drive, pair_of(round) + 1);
+	}
 	int dc = find_dc(error);
-	int node = pair_of(round) % (drive->scenario->node_count - 1) + 1;
+	int node = pair_of(round) % (drive->ring_count - 1) + 1;
 
 	return dc < 0 ? dc : node < dc ? node : node + 1;
 }
@@ -364,10 +370,13 @@ static int make_trial(const struct drive *drive, int round, int trial, struct vr
 int vrms_sim_lab_measure(const struct vrms_sim_scenario *scenario, int rounds,
 			 struct vrms_sim_samples *samples, FILE *tell, struct vrms_error *error)
 {
+	int ring_count = vrms_sim_scenario_ring_count(scenario);
 	struct drive drive = {.scenario = scenario,
 			      .samples = samples,
 			      .tell = tell,
-			      .vm_count = scenario->vm_count};
+			      .vm_count = scenario->vm_count,
+			      .ring_count = ring_count,
+			      .remote_count = scenario->node_count - ring_count};
 	struct vrms_error later = {""};
 	sigset_t blocked, before;
 

@@ -28,6 +28,7 @@ enum {
 
 static const struct marker markers[] = {
     {VRMS_SIM_TRIAL_MEMBERSHIP, HOST, "A new membership (", " left:", false},
+    {VRMS_SIM_TRIAL_ASKED, HOST, ".vrmsd.", " wants to fence ", false},
     {VRMS_SIM_TRIAL_DECIDED, HOST, "Requesting peer fencing (", " targeting ", false},
     {VRMS_SIM_TRIAL_FENCED, HOST, "(finalize_op)", ": OK (complete)", false},
     {VRMS_SIM_TRIAL_NOTICED, KILL, "Result of asyncmon operation for ", ": ", true},

@@ -181,6 +181,7 @@ static const char *basis_of(int trial, int step)
 
 	switch (step) {
 	case VRMS_SIM_TRIAL_MEMBERSHIP:
+	case VRMS_SIM_TRIAL_ASKED:
 		return "predicted";
 	case VRMS_SIM_TRIAL_STARTED:
 		return of_vm ? "fitted" : "follows";

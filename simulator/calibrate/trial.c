@@ -18,6 +18,7 @@ static const struct {
 	bool of_hosts, of_vms; /* of which faults it tells */
 } steps[] = {
     {VRMS_SIM_STEP_MEMBERSHIP, VRMS_SIM_TRIAL_MEMBERSHIP, true, false},
+    {VRMS_SIM_STEP_VRMSD_ASKED, VRMS_SIM_TRIAL_ASKED, true, false},
     {VRMS_SIM_STEP_FENCE_ASKED, VRMS_SIM_TRIAL_DECIDED, true, false},
     {VRMS_SIM_STEP_FENCED, VRMS_SIM_TRIAL_FENCED, true, false},
     {VRMS_SIM_STEP_NOTICED, VRMS_SIM_TRIAL_NOTICED, false, true},

@@ -250,6 +250,7 @@ static void read_nodes(const struct import *import)
 		import->scenario->node[node].id =
 		    from->id == NULL ? 0 : strtoll(from->id, NULL, 10);
 		import->scenario->node[node].votes = from->kind == VRMS_CIB_NODE_MEMBER;
+		import->scenario->node[node].remote = from->kind == VRMS_CIB_NODE_REMOTE;
 		if (is_closed || from->is_maintenance) {
 			vrms_sim_scenario_add_fault(import->scenario, &fault);
 		}

@@ -42,8 +42,8 @@ static void add_note(struct vrms_sim_scenario *scenario, const struct group *gro
 static void note_nodes(struct vrms_sim_scenario *scenario, const struct vrms_cib *cib)
 {
 	struct group unsized = {.what = "nodes without a size have host.memory"};
-	struct group remote = {.what = "remote nodes are members of the ring without a vote, so "
-				       "their loss is noticed too soon"};
+	struct group remote = {.what =
+				   "the connections of remote hosts have the times of [remote]"};
 
 	for (int i = 0; i < scenario->node_count; i++) {
 		add(&unsized, scenario->node[i].memory == 0, scenario->node[i].name);

@@ -204,7 +204,8 @@ static void put_device(FILE *out, const struct vrms_sim_device *device)
 static void put_input(const struct vrms_sim_page *page)
 {
 	const struct vrms_sim_scenario *scenario = page->scenario;
-	int64_t token_us = vrms_sim_token_us(&scenario->settings, scenario->node_count);
+	int64_t token_us =
+	    vrms_sim_token_us(&scenario->settings, vrms_sim_scenario_ring_count(scenario));
 	FILE *out = page->out;
 
 	fputs("<section id=\"input\"><h2>Input and settings</h2><p><code>", out);

@@ -374,6 +374,28 @@ static int voter_count(const struct vrms_sim_scenario *scenario)
 	return count;
 }
 
+int vrms_sim_scenario_ring_count(const struct vrms_sim_scenario *scenario)
+{
+	int count = 0;
+
+	for (int i = 0; i < scenario->node_count; i++) {
+		count += !scenario->node[i].remote;
+	}
+	return count;
+}
+
+static void mark_remote_hosts(struct vrms_sim_scenario *scenario)
+{
+	int64_t left = scenario->settings.ring ?: scenario->node_count;
+
+	for (int i = 0; i < scenario->node_count; i++) {
+		struct vrms_sim_node_spec *node = &scenario->node[i];
+
+		node->remote = node->remote || left-- <= 0;
+		node->votes = node->remote ? 0 : node->votes;
+	}
+}
+
 int vrms_sim_scenario_complete(struct vrms_sim_scenario *scenario, struct vrms_error *error)
 {
 	const struct vrms_sim_settings *settings = &scenario->settings;
@@ -386,6 +408,13 @@ int vrms_sim_scenario_complete(struct vrms_sim_scenario *scenario, struct vrms_e
 	index_load(scenario);
 	sort_faults(scenario);
 	vrms_sim_scenario_merge_outages(scenario);
+	mark_remote_hosts(scenario);
+	int ring_count = vrms_sim_scenario_ring_count(scenario);
+
+	if (ring_count == 0) {
+		return vrms_error_set(error, -EINVAL,
+				      "all hosts are remote hosts, so there is no ring");
+	}
 	if (settings->two_node && voter_count(scenario) != 2) {
 		return vrms_error_set(error, -EINVAL, "two_node with %d nodes",
 				      voter_count(scenario));
@@ -396,9 +425,9 @@ int vrms_sim_scenario_complete(struct vrms_sim_scenario *scenario, struct vrms_e
 	if (settings->tuner_always && !settings->tuner) {
 		return vrms_error_set(error, -EINVAL, "vrmsd.tuner_always without vrmsd.tuner");
 	}
-	if (settings->vrmsd && settings->tuner && scenario->node_count > VRMS_SIM_TUNER_NODES) {
+	if (settings->vrmsd && settings->tuner && ring_count > VRMS_SIM_TUNER_NODES) {
 		return vrms_error_set(error, -EINVAL, "vrmsd.tuner with %d nodes: it knows %d",
-				      scenario->node_count, VRMS_SIM_TUNER_NODES);
+				      ring_count, VRMS_SIM_TUNER_NODES);
 	}
 	vrms_sim_scenario_default_device(scenario);
 	fill_in(scenario);

@@ -47,7 +47,7 @@ struct vrms_sim_settings {
 	bool vary;
 
 	/* cluster */
-	int64_t nodes, links;
+	int64_t nodes, ring, links;
 	int64_t token_us, token_coefficient_us, consensus_us, retransmits, merge_us;
 	int64_t latency_us, jitter_us, message_interval_us;
 	double loss_pct;
@@ -68,8 +68,12 @@ struct vrms_sim_settings {
 	int64_t migration_threshold, failure_timeout_us;
 	int64_t monitor_interval_us, start_timeout_us, stop_timeout_us;
 
+	/* remote */
+	int64_t remote_monitor_interval_us, remote_monitor_timeout_us;
+	int64_t remote_reconnect_us, remote_connect_us;
+
 	/* vrmsd */
-	bool vrmsd, verdict, vm_events;
+	bool vrmsd, verdict, vm_events, ask_fencer;
 	int64_t beat_interval_us, grace_us, silent_count, vm_event_us;
 
 	bool tuner, tuner_always;
@@ -132,6 +136,7 @@ struct vrms_sim_node_spec {
 	bool off;   /* not running when the simulation begins */
 	bool joins; /* nor configured: its votes are expected from its first boot on */
 	bool fenceable;
+	bool remote; /* under pacemaker_remote */
 	int64_t votes, fence_delay_us;
 	int64_t id; /* corosync's number for it, while a cluster is imported; 0: not known */
 };
@@ -358,6 +363,9 @@ const char *vrms_sim_fault_word(enum vrms_sim_fault_kind kind);
 const char *vrms_sim_fault_text(enum vrms_sim_fault_kind kind);
 const char *vrms_sim_fault_subject(enum vrms_sim_fault_kind kind);
 int vrms_sim_fault_by_word(const char *word);
+
+/* Returns the number of hosts that are not remote. */
+int vrms_sim_scenario_ring_count(const struct vrms_sim_scenario *scenario);
 
 /* The token in force with this many nodes, coefficient included; and the consensus that follows. */
 int64_t vrms_sim_token_us(const struct vrms_sim_settings *settings, int node_count);

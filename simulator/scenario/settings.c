@@ -35,6 +35,8 @@ static const struct vrms_param settings[] = {
     {INT("cluster", "nodes", nodes), "3", LIMITS(1, VRMS_SIM_NODES_MAX),
      .shortdesc = "the number of hosts, called node1, node2 ... unless [node] sections or a trace "
 		  "name them"},
+    {INT("cluster", "ring", ring), "0", LIMITS(0, VRMS_SIM_NODES_MAX),
+     .shortdesc = "the number of hosts that run Corosync; all later ones are remote hosts; 0: all"},
     {INT("cluster", "links", links), "1", LIMITS(1, VRMS_SIM_LINKS_MAX),
      .shortdesc = "the number of knet links between the hosts"},
     {TIME("cluster", "token", token_us), "3s", LIMITS(30000, LONG_US), .shortdesc = "totem.token"},
@@ -123,6 +125,15 @@ static const struct vrms_param settings[] = {
     {TIME("pacemaker", "stop_timeout", stop_timeout_us), "90s", LIMITS(1000, LONG_US),
      .shortdesc = "the time-out of the VMs' stop operation; a failed stop fences the host"},
 
+    {TIME("remote", "monitor_interval", remote_monitor_interval_us), "10s", LIMITS(1000, LONG_US),
+     .shortdesc = "the interval of the monitor of a remote host's connection"},
+    {TIME("remote", "monitor_timeout", remote_monitor_timeout_us), "3s", LIMITS(1000, LONG_US),
+     .shortdesc = "the time-out of that monitor"},
+    {TIME("remote", "reconnect_interval", remote_reconnect_us), "10min", LIMITS(1000000, LONG_US),
+     .shortdesc = "the time between Pacemaker's own attempts to connect to a host that was down"},
+    {TIME("remote", "connect", remote_connect_us), "2s", ANY_TIME,
+     .shortdesc = "the time to make a connection after a cleanup, or after the loss of its holder"},
+
     {YES_NO("vrmsd", "enabled", vrmsd), "no", .shortdesc = "whether vrmsd runs on every host"},
     {YES_NO("vrmsd", "verdict", verdict), "yes",
      .shortdesc = "whether the second opinion comes before the devices of level 1"},
@@ -132,6 +143,8 @@ static const struct vrms_param settings[] = {
      .shortdesc = "the number of missing heartbeats that counts as silence"},
     {TIME("vrmsd", "grace", grace_us), "2s", LIMITS(0, LONG_US),
      .shortdesc = "the longest time by which the second opinion delays a fence"},
+    {YES_NO("vrmsd", "ask_fencer", ask_fencer), "yes",
+     .shortdesc = "whether vrmsd asks for the fence of a remote host that is silent"},
     {YES_NO("vrmsd", "vm_events", vm_events), "yes",
      .shortdesc = "whether vrmsd reports a VM's failure at once"},
     {TIME("vrmsd", "vm_event", vm_event_us), "10ms", ANY_TIME,
@@ -314,6 +327,8 @@ static const struct vrms_param node_settings[] = {
      ANY_TIME, .shortdesc = "pcmk_delay_base for this target, before the first device"},
     {OF(vrms_sim_node_spec, "fenceable", BOOLEAN, fenceable, bool), .fallback = "yes",
      .shortdesc = "no: no device has it in its list"},
+    {OF(vrms_sim_node_spec, "remote", BOOLEAN, remote, bool), .fallback = "no",
+     .shortdesc = "whether it is a remote host, whatever cluster.ring says"},
 };
 
 static const struct vrms_param vm_settings[] = {

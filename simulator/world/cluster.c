@@ -3,6 +3,7 @@
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include "simulator/world/daemon.h"
+#include "simulator/world/connection.h"
 
 /* A boot of the node that the cluster does not know: whatever ran there has ended. */
 static void see_new_boot(struct vrms_sim_world *world, int node)
@@ -40,6 +41,9 @@ static void compare_members(struct vrms_sim_world *world, int ring)
 	for (int i = 0; i < world->node_count; i++) {
 		struct vrms_sim_node *node = &world->node[i];
 
+		if (vrms_sim_is_remote(world, i)) {
+			continue;
+		}
 		if (node->ring == ring) {
 			welcome(world, i);
 		} else if (node->state == VRMS_SIM_MEMBER || node->state == VRMS_SIM_PENDING) {
@@ -50,7 +54,7 @@ static void compare_members(struct vrms_sim_world *world, int ring)
 
 static void end_mistakes(struct vrms_sim_world *world, const struct vrms_sim_ring *ring)
 {
-	if (ring->count * 2 <= world->node_count) {
+	if (ring->count * 2 <= vrms_sim_scenario_ring_count(world->scenario)) {
 		return;
 	}
 	for (int i = 0; i < ring->count; i++) {
@@ -215,6 +219,7 @@ void vrms_sim_cluster_left(struct vrms_sim_world *world, int index)
 	node->state = VRMS_SIM_OFFLINE;
 	node->confirmed_us = world->now_us;
 	node->known_life = node->life;
+	vrms_sim_connection_stop(world, index, false);
 }
 
 /* A VM has lost its host: it belongs to that host's failure from now on. */

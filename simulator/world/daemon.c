@@ -79,7 +79,9 @@ static void post(struct vrms_sim_world *world, int node, const struct vrms_agree
 	    .life = world->node[node].life,
 	    .step = *step,
 	};
-	vrms_sim_schedule(world, world->now_us + 2 * world->node_count * hop_us + 1000,
+	vrms_sim_schedule(world,
+			  world->now_us +
+			      2 * vrms_sim_scenario_ring_count(world->scenario) * hop_us + 1000,
 			  VRMS_SIM_EVENT_MESSAGE, slot, 0);
 }
 
@@ -239,10 +241,10 @@ static bool is_verdict_first_in_each_level(const struct vrms_sim_scenario *scena
 static struct vrms_preconditions_facts preconditions_of(const struct vrms_sim_scenario *scenario)
 {
 	const struct vrms_sim_settings *settings = &scenario->settings;
-	int64_t token_us = vrms_sim_token_us(settings, scenario->node_count);
+	int64_t token_us = vrms_sim_token_us(settings, vrms_sim_scenario_ring_count(scenario));
 
 	return (struct vrms_preconditions_facts){
-	    .host_count = (unsigned)scenario->node_count,
+	    .host_count = (unsigned)vrms_sim_scenario_ring_count(scenario),
 	    .detection_ms = (token_us + vrms_sim_consensus_us(settings, token_us)) / 1000,
 	    .cluster = {.is_known = true,
 			.freezes = settings->no_quorum == VRMS_SIM_FREEZE,
@@ -464,7 +466,8 @@ void vrms_sim_daemon_boot(struct vrms_sim_world *world, int index)
 					  .step_timeout_ms = STEP_TIMEOUT_MS};
 
 	node->token_us = world->token_us;
-	if (!world->settings->vrmsd || !world->settings->tuner) {
+	if (!world->settings->vrmsd || !world->settings->tuner ||
+	    vrms_sim_is_remote(world, index)) {
 		return;
 	}
 	vrms_sim_daemon_free(node);

@@ -172,6 +172,8 @@ void vrms_sim_handle(struct vrms_sim_world *world, const struct vrms_sim_event *
 	case VRMS_SIM_EVENT_MERGE:
 		vrms_sim_totem_merge(world);
 		break;
+	case VRMS_SIM_EVENT_REMOTE: /* see vrms_sim_remote_handle() */
+		break;
 	case VRMS_SIM_EVENT_MANAGER:
 		vrms_sim_manager_tick(world);
 		break;

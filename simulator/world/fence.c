@@ -3,7 +3,7 @@
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include "simulator/world/injected_bugs.h"
-#include "simulator/world/world.h"
+#include "simulator/world/connection.h"
 
 enum { PHASE_LEVEL, PHASE_VERDICT, PHASE_DEVICE };
 enum { ATTEMPTS_MAX = 10, LOOK_US = 100000, RETRY_US = 1000000 };
@@ -109,6 +109,9 @@ static struct vrms_verdict_look look(struct vrms_sim_world *world, int index)
 	    .is_quorate = vrms_sim_round_decides(world, by->ring),
 	};
 
+	if (vrms_sim_is_remote(world, index)) {
+		seen.member = VRMS_VERDICT_MEMBER_REMOTE;
+	}
 	return seen;
 }
 
@@ -259,6 +262,9 @@ static void confirm(struct vrms_sim_world *world, int index)
 {
 	struct vrms_sim_node *target = &world->node[index];
 	int by = target->fence_by;
+	/* The transition that asked for the fence goes on at once, but vrmsd's request has none. */
+	bool is_external = vrms_sim_is_remote(world, index) && target->state == VRMS_SIM_MEMBER &&
+			   !target->fence_wanted;
 
 	target->fence_busy = false;
 	target->fence_stamp++;
@@ -270,13 +276,15 @@ static void confirm(struct vrms_sim_world *world, int index)
 	if (target->failure >= 0 && world->record.failure[target->failure].fenced_us < 0) {
 		world->record.failure[target->failure].fenced_us = world->now_us;
 	}
+	vrms_sim_connection_stop(world, index, true);
 	vrms_sim_cluster_displace(world, index);
 	if (world->settings->fence_action == VRMS_SIM_REBOOT) {
 		vrms_sim_host_power_on(world, index);
 	}
-	/* The transition that asked for the fence goes on at once. */
 	if (world->node[by].ring >= 0) {
-		vrms_sim_round_ask(world, world->node[by].ring, VRMS_SIM_NEXT_ACTION_US);
+		vrms_sim_round_ask(world, world->node[by].ring,
+				   is_external ? vrms_sim_round_us(world)
+					       : VRMS_SIM_NEXT_ACTION_US);
 	}
 }
 

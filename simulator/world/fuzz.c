@@ -184,6 +184,19 @@ static void add_fault(struct vrms_random *random, struct vrms_sim_scenario *scen
 	vrms_sim_scenario_add_fault(scenario, &fault);
 }
 
+/* Adds remote hosts to a quarter of the clusters.  It has a stream of its own, as the rules have.
+ */
+static void add_remote_hosts(uint64_t seed, struct vrms_sim_settings *settings)
+{
+	struct vrms_random random;
+
+	vrms_random_init(&random, seed ^ UINT64_C(0x7e307e));
+	if (coin(&random, 25)) {
+		settings->ring = settings->nodes;
+		settings->nodes += between(&random, 1, 9);
+	}
+}
+
 /* Somebody changes his mind while a VM moves.  Of a stream of its own, as the rules are. */
 static void add_stops(uint64_t seed, struct vrms_sim_scenario *scenario)
 {
@@ -236,6 +249,7 @@ int vrms_sim_fuzz_make(uint64_t seed, struct vrms_sim_scenario *scenario, struct
 	vrms_sim_scenario_init(scenario);
 	scenario->settings.seed = (int64_t)(seed & INT64_MAX);
 	make_cluster(&random, &scenario->settings);
+	add_remote_hosts(seed, &scenario->settings);
 	make_guests(&random, &scenario->settings);
 	make_devices(&random, scenario);
 	rc = vrms_sim_scenario_populate(scenario, error);

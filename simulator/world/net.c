@@ -196,6 +196,6 @@ bool vrms_sim_is_sound(const struct vrms_sim_world *world, int index, int witnes
 {
 	const struct vrms_sim_node *node = &world->node[index];
 
-	return node->up && node->corosync && (!node->frozen || node->failure < 0) &&
-	       vrms_sim_meets(world, index, witness);
+	return node->up && (node->corosync || vrms_sim_is_remote(world, index)) &&
+	       (!node->frozen || node->failure < 0) && vrms_sim_meets(world, index, witness);
 }

@@ -62,7 +62,10 @@ const char *vrms_sim_rule_text(enum vrms_sim_rule rule);
 	X(TOKEN, "token changed")                                \
 	X(GIVEN, "the input says:")                              \
 	X(ADOPTED, "taken over")                                 \
-	X(MOVE_REFUSED, "cannot migrate or relocate")
+	X(MOVE_REFUSED, "cannot migrate or relocate")            \
+	X(CONNECTION_FAILED, "its connection has failed")        \
+	X(VRMSD_ASKED, "silent on SAN and network")              \
+	X(TOO_MANY, "too many are silent: vrmsd asks nothing")
 
 #define VRMS_SIM_STEP_ENUM(name, text) VRMS_SIM_STEP_##name,
 enum vrms_sim_step_kind { VRMS_SIM_STEPS(VRMS_SIM_STEP_ENUM) VRMS_SIM_STEP_COUNT };

@@ -6,7 +6,7 @@
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include "common/array.h"
-#include "simulator/world/world.h"
+#include "simulator/world/connection.h"
 
 #include <math.h>
 #include <string.h>
@@ -64,6 +64,7 @@ int vrms_sim_ring_new(struct vrms_sim_world *world, const int32_t *member, int c
 		world->node[member[i]].ring = (int32_t)(ring - world->ring);
 		world->node[member[i]].place = i;
 		world->node[member[i]].gathering = false;
+		vrms_sim_connections_follow(world, member[i]);
 	}
 	set_pace(world, ring);
 	return (int)(ring - world->ring);
@@ -79,6 +80,7 @@ void vrms_sim_ring_forget(struct vrms_sim_world *world, int node)
 	struct vrms_sim_ring *ring = &world->ring[index];
 
 	world->node[node].ring = -1;
+	vrms_sim_connections_follow(world, node);
 	ring->believers--;
 	if (ring->believers == 0) {
 		free(ring->member);

@@ -4,6 +4,7 @@
  */
 #include "simulator/world/injected_bugs.h"
 #include "simulator/world/proxmox.h"
+#include "simulator/world/connection.h"
 
 /* Fences whom it must; returns whether somebody is still to be fenced. */
 static bool fence_the_lost(struct vrms_sim_world *world, int index)
@@ -24,6 +25,7 @@ static bool fence_the_lost(struct vrms_sim_world *world, int index)
 		    (world->manager != NULL && !vrms_sim_manager_fences(world, i))) {
 			node->state = VRMS_SIM_OFFLINE;
 			node->known_life = node->life;
+			vrms_sim_connection_stop(world, i, false);
 			vrms_sim_cluster_displace(world, i);
 			continue;
 		}

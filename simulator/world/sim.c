@@ -10,6 +10,7 @@
 #include "common/alloc.h"
 #include "simulator/world/daemon.h"
 #include "simulator/world/proxmox.h"
+#include "simulator/world/remote.h"
 
 static void world_done(struct vrms_sim_world *world)
 {
@@ -24,6 +25,7 @@ static void world_done(struct vrms_sim_world *world)
 	vrms_sim_plan_free(world->plan);
 	vrms_sim_opinion_free(world->opinion);
 	vrms_sim_manager_free(world->manager);
+	vrms_sim_remote_free(world->remotes);
 	vrms_sim_net_done(world);
 	vrms_sim_queue_free(world->queue);
 	free(world->node);
@@ -51,7 +53,7 @@ static void init_node(struct vrms_sim_world *world, int index)
 	    .absent = off && world->scenario->node[index].joins,
 	    .up = !off,
 	    .paths = true,
-	    .corosync = !off,
+	    .corosync = !off && !vrms_sim_is_remote(world, index),
 	    .thaw_us = -1,
 	    .failure = -1,
 	    .guests = empty,
@@ -144,7 +146,7 @@ static void form_first_ring(struct vrms_sim_world *world)
 	int count = 0;
 
 	for (int i = 0; i < world->node_count; i++) {
-		if (world->node[i].up) {
+		if (world->node[i].corosync) {
 			world->scratch[count++] = i;
 		}
 	}
@@ -242,7 +244,8 @@ static int64_t end_of(const struct vrms_sim_scenario *scenario)
 		return settings->duration_us;
 	}
 	/* Hosts boot and guests move before the last word is said. */
-	quiet_us += 2 * settings->boot_us + 3 * vrms_sim_token_us(settings, scenario->node_count);
+	quiet_us += 2 * settings->boot_us +
+		    3 * vrms_sim_token_us(settings, vrms_sim_scenario_ring_count(scenario));
 	if (scenario->fault_count > 0 || scenario->least_us > 0) {
 		int64_t end_us = scenario->least_us;
 
@@ -264,6 +267,7 @@ static void begin(struct vrms_sim_world *world)
 {
 	vrms_sim_record_token(&world->record, 0, world->token_us);
 	form_first_ring(world);
+	vrms_sim_remote_begin(world);
 	start_first(world);
 	judge_beginning(world);
 	vrms_sim_next_fault(world, 0);
@@ -330,7 +334,7 @@ int vrms_sim_run(const struct vrms_sim_scenario *scenario, const struct vrms_sim
 	struct vrms_sim_event event;
 
 	memset(ret_result, 0, sizeof(*ret_result));
-	world.token_us = vrms_sim_token_us(world.settings, world.node_count);
+	world.token_us = vrms_sim_token_us(world.settings, vrms_sim_scenario_ring_count(scenario));
 	vrms_random_init(&world.random, (uint64_t)world.settings->seed);
 	vrms_random_init(&world.sampler, (uint64_t)world.settings->seed ^ UINT64_C(0x5a3b1e));
 	vrms_random_init(&world.lottery, (uint64_t)world.settings->seed ^ UINT64_C(0x10771e));
@@ -343,6 +347,7 @@ int vrms_sim_run(const struct vrms_sim_scenario *scenario, const struct vrms_sim
 		world.now_us = event.at_us;
 		world.events++;
 		vrms_sim_handle(&world, &event);
+		vrms_sim_remote_handle(&world, &event);
 	}
 	if (world.rc == 0) {
 		world.now_us = world.end_us;

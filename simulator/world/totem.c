@@ -6,6 +6,9 @@
 
 void vrms_sim_totem_silent(struct vrms_sim_world *world, int node)
 {
+	if (vrms_sim_is_remote(world, node)) {
+		return;
+	}
 	if (world->node[node].ring >= 0) {
 		vrms_sim_ring_review(world, world->node[node].ring);
 	}
@@ -19,7 +22,7 @@ void vrms_sim_totem_dead(struct vrms_sim_world *world, int node)
 	struct vrms_sim_node *dead = &world->node[node];
 	int ring = dead->ring;
 
-	if (ring >= 0) {
+	if (ring >= 0 && !vrms_sim_is_remote(world, node)) {
 		/* First forgotten: its neighbour sends the token into nothing. */
 		vrms_sim_ring_forget(world, node);
 		vrms_sim_ring_review(world, ring);
@@ -32,6 +35,9 @@ void vrms_sim_totem_back(struct vrms_sim_world *world, int node)
 {
 	struct vrms_sim_node *back = &world->node[node];
 
+	if (vrms_sim_is_remote(world, node)) {
+		return;
+	}
 	if (back->gathering) {
 		vrms_sim_schedule(world, world->now_us, VRMS_SIM_EVENT_GATHER, 0, 0);
 	} else if (back->ring >= 0 && world->ring[back->ring].count > 1) {
@@ -58,6 +64,9 @@ void vrms_sim_totem_start(struct vrms_sim_world *world, int node)
 	int32_t alone = node;
 	int ring;
 
+	if (vrms_sim_is_remote(world, node)) {
+		return;
+	}
 	world->node[node].corosync = true;
 	world->node[node].links_us = world->now_us + world->token_us / 2;
 	ring = vrms_sim_ring_new(world, &alone, 1);

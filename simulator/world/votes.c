@@ -32,7 +32,8 @@ bool vrms_sim_votes_anywhere(const struct vrms_sim_world *world)
 	for (int i = 0; i < world->node_count; i++) {
 		const struct vrms_sim_node *node = &world->node[i];
 
-		if (vrms_sim_is_live(node) && node->ring >= 0 && world->ring[node->ring].quorate) {
+		if (vrms_sim_is_live(node) && !vrms_sim_is_remote(world, i) && node->ring >= 0 &&
+		    world->ring[node->ring].quorate) {
 			return true;
 		}
 	}

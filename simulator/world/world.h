@@ -55,6 +55,7 @@ enum vrms_sim_event_kind {
 	VRMS_SIM_EVENT_MESSAGE,     /* of one vrmsd to all; subject: index of the message */
 	VRMS_SIM_EVENT_MANAGER,     /* a round of Proxmox's manager */
 	VRMS_SIM_EVENT_EXPIRY,      /* "for TIME" is over; subject: index of the fault */
+	VRMS_SIM_EVENT_REMOTE,      /* the remote hosts are looked at */
 	VRMS_SIM_EVENT_COUNT
 };
 
@@ -96,7 +97,7 @@ struct vrms_sim_node {
 	struct vrms_sim_list guests; /* VMs with on == this node */
 
 	/* totem */
-	int32_t ring;             /* -1: none */
+	int32_t ring;             /* -1: none; a remote host has that of its holder */
 	int32_t place;            /* index among the ring's members */
 	bool gathering, seen_all; /* seen_all: since its boot, for wait_for_all */
 	int64_t gather_us;        /* since when */
@@ -224,6 +225,7 @@ struct vrms_sim_cut {
 struct vrms_sim_plan;    /* plan.c */
 struct vrms_sim_opinion; /* cross_check.c */
 struct vrms_sim_manager; /* proxmox.h */
+struct vrms_sim_remotes; /* remote.h */
 
 /* A report or a proposal on its way. */
 struct vrms_sim_message {
@@ -270,8 +272,11 @@ struct vrms_sim_world {
 	struct vrms_sim_plan *plan;                 /* NULL: placement.policy is balanced */
 	const struct vrms_sim_scheduler *scheduler; /* NULL: the model decides alone */
 	struct vrms_sim_opinion *opinion;
-	struct vrms_sim_manager *manager; /* NULL: placement.policy is not proxmox */
-	struct vrms_error *error;         /* of the scheduler */
+	struct vrms_sim_manager *manager;        /* NULL: placement.policy is not proxmox */
+	struct vrms_sim_remotes *remotes;        /* NULL: there is no remote host */
+	struct vrms_sim_connection *connections; /* connection.h */
+	int connection_count;
+	struct vrms_error *error; /* of the scheduler */
 	struct vrms_sim_record record;
 	int64_t events;
 	int rc; /* first error; ends the run */
@@ -296,6 +301,11 @@ void vrms_sim_next_fault(struct vrms_sim_world *world, int32_t index);
 static inline bool vrms_sim_is_live(const struct vrms_sim_node *node)
 {
 	return node->up && !node->frozen;
+}
+
+static inline bool vrms_sim_is_remote(const struct vrms_sim_world *world, int node)
+{
+	return world->scenario->node[node].remote;
 }
 
 /* Does its vrmsd write beats at this moment? */
