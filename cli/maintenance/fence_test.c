@@ -11,6 +11,7 @@
 #include "cli/doctor/devices.h"
 #include "cli/maintenance/fence_luns.h"
 #include "cli/maintenance/host_restart.h"
+#include "cli/maintenance/remote_host.h"
 #include "cli/doctor/print.h"
 #include "common/confirm.h"
 #include "common/printable.h"
@@ -166,7 +167,13 @@ static int prove(struct vrms_restart *restart, struct vrms_error *error)
 	if (vrms_restart_sleep(0, error) < 0) {
 		return -EINTR;
 	}
-	rc = fence(restart, error);
+	/* Pacemaker would fence a connected remote host a second time, when it sees the connection
+	 * break before the device has reported.  Without vrmsd only that break shows the boot. */
+	if (restart->boot != 0) {
+		rc = vrms_remote_host_disconnect(restart->cib, restart->node,
+						 restart->timeout_ms / 1000, error);
+	}
+	rc = rc < 0 ? rc : fence(restart, error);
 	if (rc != 0) {
 		return rc;
 	}

@@ -7,13 +7,14 @@
 #include <time.h>
 
 #include "cli/base/format.h"
+#include "cli/base/gather.h"
+#include "cli/doctor/facts.h"
 #include "common/alloc.h"
 #include "common/child.h"
 #include "common/clock.h"
 #include "common/field.h"
 #include "common/file.h"
 #include "common/xml.h"
-#include "pacemaker/cib_change.h"
 #include "pacemaker/cib_hold.h"
 
 enum { CALL_MS = 120000, DISCONNECT_MS = 300000, POLL_MS = 500 };
@@ -42,16 +43,31 @@ static bool listens(const char *address, json_int_t port)
 	return has_accepted;
 }
 
-/* The CIB is out of reach on a remote host once its connection is closed. */
-static int wait_for_disconnection(struct vrms_error *error)
+/* The CIB is out of reach on a remote host once its own connection is closed. */
+static bool is_disconnected(const char *host)
+{
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+	struct vrms_error why;
+	int rc = vrms_facts_read_cib(NULL, &cib, &why);
+
+	if (rc < 0) {
+		return rc == -ENOTCONN && strcasecmp(host, vrms_gather_own_name()) == 0;
+	}
+	int node = vrms_cib_find_node(cib, host);
+
+	return node < 0 ||
+	       (!vrms_cib_node(cib, node)->is_online && !vrms_cib_node(cib, node)->is_unclean);
+}
+
+static int wait_for_disconnection(const char *host, struct vrms_error *error)
 {
 	struct vrms_deadline deadline = vrms_deadline_in(NULL, DISCONNECT_MS);
 
-	while (vrms_cibadmin_has(CALL_MS, "/cib/configuration/crm_config") != -ENOTCONN) {
+	while (!is_disconnected(host)) {
 		if (!vrms_deadline_pause(&deadline, POLL_MS)) {
-			return vrms_error_set(
-			    error, -ETIMEDOUT,
-			    "Pacemaker does not close its connection to this host");
+			return vrms_error_set(error, -ETIMEDOUT,
+					      "Pacemaker does not close its connection to %s",
+					      host);
 		}
 	}
 	return 0;
@@ -84,7 +100,7 @@ int vrms_remote_host_disconnect(const struct vrms_cib *cib, int node, int64_t fo
 	int rc = VRMS_CHILD_CHECK(CALL_MS, error, "cibadmin", "--modify", "--scope", "constraints",
 				  "--xml-text", xml);
 
-	return rc < 0 ? rc : wait_for_disconnection(error);
+	return rc < 0 ? rc : wait_for_disconnection(host->name, error);
 }
 
 int vrms_remote_host_reconnect(const struct vrms_cib *cib, int node, struct vrms_error *error)

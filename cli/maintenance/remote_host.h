@@ -16,8 +16,8 @@
 
 #include "pacemaker/cib.h"
 
-/* Bans the connection of this host, which is `node`, for that time, and waits until it is closed.
- * The CIB is out of reach afterwards.  It does nothing on a ring host. */
+/* Bans the host's connection for that time, and waits until it is closed.  The host itself cannot
+ * reach the CIB afterwards.  It does nothing for a ring host. */
 VRMS_MUST_CHECK int vrms_remote_host_disconnect(const struct vrms_cib *cib, int node, int64_t for_s,
 						struct vrms_error *error);
 

@@ -20,10 +20,10 @@ schedule() { CIB_shadow_dir=$work crm_simulate --xml-file "$work/cib.xml" --run;
 page() { vrms status --html "$work/page.html" && cat "$work/page.html"; }
 
 "$fakes/cluster.py" 250 1000 "$work" 3
-measure "vrms plan, writing the first lists" 'any 1 host' vrms plan --state "$work/cib.xml" --write "$work/planned.xml"
+measure "vrms plan, writing the first lists" '^Survives' vrms plan --state "$work/cib.xml" --write "$work/planned.xml"
 "$fakes/cluster.py" 250 1000 "$work" 3 "$work/planned.xml"
 measure "Pacemaker's scheduler, one run with these lists" 'Transition Summary' schedule
-measure "vrms plan" 'any 1 host' vrms plan --state "$work/cib.xml"
+measure "vrms plan" '^Survives' vrms plan --state "$work/cib.xml"
 measure "vrms plan --fail of a remote host" 'vm251' vrms plan --state "$work/cib.xml" --fail n1
 stand_in "$work/cib.xml" "$work/answers.json"
 measure "vrms status" '1000 VMs' vrms status

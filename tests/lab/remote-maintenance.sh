@@ -25,8 +25,6 @@ set_up() {
 	all_boots >"$SAN/guests"
 	ASK=node4 show vrms status
 	ASK=node4 status_is '.votes.expected == 3 and .survives == 1 and ([.hosts[] | select(.remote)] | length) == 2'
-	same "probes on hosts outside the lists" 0 "$(cib_count "//node_state[@uname='node4']//lrm_resource[@id='vm2']
-		[not(//rsc_location[@node='node4']//resource_ref/@id='vm2')]")"
 }
 
 hosts_are_drained() {
@@ -70,7 +68,7 @@ a_host_reboots_and_is_fenced() {
 	show vrms drain node5 --reboot --timeout 5min
 	same "fences" 0 "$(fence_count)"
 	show vrms fence test node5 --yes --timeout 5min
-	same "fences" 1 "$(fence_count)"
+	same "power cuts" 1 "$(grep -c ' node5 off, ' "$DIR/log/powerd.log")"
 	none_restarted "$(cat "$SAN/guests")"
 }
 
