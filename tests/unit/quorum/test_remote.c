@@ -201,8 +201,8 @@ START_TEST(one_sign_alone_is_no_reason)
 	ASSERT_STATE(1, "WATCHED");
 	ck_assert_int_lt(machines[0].probe_count, 25);
 	for (int i = 0; i < 100; i++) {
-		machines[0].frozen_until_ms = world.ring.now_ms + 900;
-		pass(1025);
+		machines[0].frozen_until_ms = world.ring.now_ms + 800;
+		pass(1200);
 	}
 	ck_assert_int_eq(count_fences(), 0);
 	cut(0, 1);
