@@ -100,7 +100,8 @@ disturb() {
 		1) pause_san "$(host "$RANDOM")" ;;
 		3) pause_san $(seq -f 'node%g' $((3 + remotes))) ;;
 		*)
-			freeze_for "$(host "$RANDOM")" 400
+			# Real-time priority keeps the load from stretching the freeze.
+			frozen_ms=$(chrt --rr --pid 1 "$BASHPID" && freeze_for "$(host "$RANDOM")" 400 && echo "$frozen_ms")
 			longest_ms=$((frozen_ms > longest_ms ? frozen_ms : longest_ms))
 			;;
 		esac
