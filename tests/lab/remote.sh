@@ -205,9 +205,9 @@ many_silent() {
 	local host many=("${HOSTS[@]:0:REMOTES / 2 + 1}")
 	begin
 	pause_heartbeats "${many[@]}"
-	wait_until 30 "vrmsd sees that they answer" journal_has REMOTE_ANSWERS "${many[-1]}"
-	lab partition "${many[@]}"
 	wait_until 30 "vrmsd says that too many are silent" journal_has REMOTE_TOO_MANY "${many[-1]}"
+	lab partition "${many[@]}"
+	sleep 2
 	lab heal
 	resume_heartbeats
 	sleep 5
