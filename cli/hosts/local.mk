@@ -5,6 +5,7 @@ vrms_SOURCES += \
 	cli/hosts/add_remote.c \
 	cli/hosts/arguments.c cli/hosts/arguments.h \
 	cli/hosts/change.c cli/hosts/change.h \
+	cli/hosts/change_cib.c \
 	cli/hosts/change_remote.c \
 	cli/hosts/cib_hosts.c cli/hosts/cib_hosts.h \
 	cli/hosts/cib_remote.c cli/hosts/cib_remote.h \

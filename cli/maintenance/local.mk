@@ -18,6 +18,7 @@ vrms_SOURCES += \
 	cli/maintenance/site.c \
 	cli/maintenance/site_host.c cli/maintenance/site_host.h \
 	cli/maintenance/site_peers.c \
+	cli/maintenance/site_power_off.c \
 	cli/maintenance/table.c
 
 noinst_LIBRARIES += cli/libvrms-roll-core.a

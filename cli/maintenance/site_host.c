@@ -7,7 +7,6 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "cli/base/cib_query.h"
 #include "cli/base/format.h"
 #include "cli/doctor/facts.h"
 #include "cli/doctor/probe.h"
@@ -23,22 +22,13 @@
 #include "common/printable.h"
 #include "common/process.h"
 #include "common/remote_hosts.h"
-#include "pacemaker/cib_change.h"
-#include "pacemaker/cib_site.h"
 
 /* The detached process holds the lock of this file. */
 #define LOCK VRMS_IPC_FOLDER "/site.lock"
-/* Unlike pacemakerd, which also prints the version, this program runs only as a daemon. */
-#define PACEMAKER "pacemaker-based"
 
 enum {
 	POLL_MS = 1000,
 	MARK_POLL_MS = 100,
-	GOODBYE_MS = 2000, /* lets the command end before its ssh session does */
-	SLACK_MS = 600000, /* for resources other than VMs, a fence, or a slow Pacemaker */
-	FLAG_MS = 45000,   /* upsmon's default POLLFREQ, HOSTSYNC and FINALDELAY add up to 25 s */
-	STATE_MS = 30000,
-	SCOPE_MS = 5000,
 	QUORUM_MS = 120000,    /* how long a booting host without a record waits for quorum */
 	SILENT_MS = 15000,     /* and how long for the vrmsd of a host that is in the ring */
 	ASK_MS_PER_HOST = 500, /* every host asks every other one while they boot */
@@ -103,76 +93,7 @@ int vrms_site_answered_state(const json_t *body)
 	return (int)vrms_field_int(json_object_get(body, "answer"), "state");
 }
 
-static bool is_going_off(int state)
-{
-	return state == VRMS_SITE_STOPPING || state == VRMS_SITE_POWERING_OFF;
-}
-
-/* ---- going off */
-
-static int set_standby(const struct vrms_cib *cib, struct vrms_error *error)
-{
-	int node = vrms_cib_site_find_override(cib);
-
-	if (node >= 0) {
-		return VRMS_CHILD_CHECK(VRMS_SITE_CALL_MS, error, "crm_attribute", "--lifetime",
-					"reboot", "--name", "standby", "--delete", "--node",
-					vrms_cib_node(cib, node)->name);
-	}
-	char *xml VRMS_CLEANUP(vrms_freep) = vrms_cib_site_standby_xml(cib);
-
-	if (xml == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
-	return VRMS_CHILD_CHECK(VRMS_SITE_CALL_MS, error, "cibadmin", "--modify", "--scope",
-				"status", "--xml-text", xml);
-}
-
-/* Returns whether nothing is left to stop.  A host that has joined meanwhile gets its standby. */
-static bool stop_resources(const struct vrms_cib *cib)
-{
-	struct vrms_error error;
-
-	if (!vrms_cib_site_is_written(cib)) {
-		if (!vrms_remote_is_this_host() && set_standby(cib, &error) < 0) {
-			vrms_log(LOG_WARNING, "the hosts are not in standby yet: %s", error.text);
-		}
-		return false;
-	}
-	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
-		if (vrms_cib_site_pending_host(cib, i) >= 0) {
-			return false;
-		}
-	}
-	return true;
-}
-
-/* The time limit endangers no VM, because the host's shutdown waits for Pacemaker as well. */
-static void wait_for_resources(void)
-{
-	int64_t began_ms = vrms_now_ms(), vms_ms = -1;
-
-	for (; vrms_site_state() == VRMS_SITE_STOPPING; vrms_sleep_ms(POLL_MS)) {
-		struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
-
-		if (vrms_cib_query_for_display(&cib, NULL) < 0) {
-			if (vrms_cibadmin_has(VRMS_SITE_CALL_MS, "/cib") == -ENOTCONN &&
-			    !vrms_site_may_others_run_vms()) {
-				return;
-			}
-		} else if (stop_resources(cib)) {
-			return;
-		} else if (vms_ms < 0) {
-			vms_ms = vrms_cib_site_stop_ms(cib, (int)sysconf(_SC_NPROCESSORS_ONLN));
-		}
-		if (vrms_now_ms() - began_ms > vms_ms + SLACK_MS) {
-			vrms_log(LOG_WARNING, "not all resources have stopped in time");
-			return;
-		}
-	}
-}
-
-static bool runs(const char *program)
+bool vrms_site_runs(const char *program)
 {
 	struct vrms_process_walk walk VRMS_CLEANUP(vrms_process_walk_done) = {0};
 
@@ -184,131 +105,19 @@ static bool runs(const char *program)
 	return false;
 }
 
-/* Hosts that have a UPS each must not wait for each other. */
-static bool have_others_gone(void)
+static bool is_going_off(int state)
 {
-	json_auto_t *hosts = NULL;
-
-	if (vrms_site_ask("state", STATE_MS, &hosts, NULL) < 0) {
-		return false;
-	}
-	VRMS_EACH_MEMBER (name, body, hosts) {
-		if (vrms_field_has(body, "alone") ||
-		    (!vrms_field_true(body, "self") &&
-		     !vrms_field_true(json_object_get(body, "answer"), "runs_upsd"))) {
-			return false;
-		}
-	}
-	return true;
+	return state == VRMS_SITE_STOPPING || state == VRMS_SITE_POWERING_OFF;
 }
 
-/* A host that outstays the others does this first, because sbd may reset a host whose Pacemaker
- * sees the loss of quorum. */
-static void stop_pacemaker(void)
-{
-	struct vrms_error error;
-
-	if (runs(PACEMAKER) &&
-	    VRMS_CHILD_CHECK(VRMS_SITE_HOSTS_MS, &error, "pacemakerd", "--shutdown") < 0) {
-		vrms_log(LOG_WARNING, "%s", error.text);
-	}
-}
-
-/* An upgrade that is killed halfway can leave a host that does not boot. */
-static void let_command_end(void)
-{
-	struct vrms_deadline deadline = vrms_deadline_in(NULL, VRMS_SITE_COMMAND_MS);
-
-	vrms_log(LOG_NOTICE, "this host powers off when the command of the roll has ended");
-	stop_pacemaker();
-	while (vrms_roll_command_is_running()) {
-		if (!vrms_deadline_pause(&deadline, POLL_MS)) {
-			vrms_log(LOG_WARNING, "the command of the roll has not ended in time");
-			return;
-		}
-	}
-}
-
-/* The host with the UPS's cable has the UPS cut the power at the end of its shutdown, so it lets
- * the other hosts go first.  It does so only if its upsmon has set the power-down flag, which a
- * primary does after the secondaries have begun their shutdown (upsmon(8)).  Without the cut the
- * hosts would stay off when the mains has returned. */
-static void let_others_go_first(const struct vrms_deadline *for_flag)
-{
-	struct vrms_deadline for_hosts = vrms_deadline_in(NULL, VRMS_SITE_HOSTS_MS);
-
-	vrms_log(LOG_NOTICE, "this host runs upsd and powers off last");
-	stop_pacemaker();
-	while (!have_others_gone() && vrms_deadline_pause(&for_hosts, POLL_MS)) {
-	}
-	while (VRMS_CHILD_CHECK(STATE_MS, NULL, "upsmon", "-K") < 0 &&
-	       vrms_deadline_pause(for_flag, POLL_MS)) {
-	}
-}
-
-/* systemd kills all processes of vrmsd.service when that restarts (systemd.kill(5)), so this one
- * moves into a scope of its own (StartTransientUnit() in org.freedesktop.systemd1(5)). */
-static void leave_service(void)
-{
-	struct vrms_error error;
-
-	if (vrms_host_has_systemd() &&
-	    VRMS_CHILD_CHECK(SCOPE_MS, &error, "busctl", "call", "org.freedesktop.systemd1",
-			     "/org/freedesktop/systemd1", "org.freedesktop.systemd1.Manager",
-			     "StartTransientUnit", "ssa(sv)a(sa(sv))",
-			     vrms_format("vrms-site-off-%d.scope", getpid()).text, "fail", "1",
-			     "PIDs", "au", "1", vrms_format("%d", getpid()).text, "0") < 0) {
-		vrms_log(LOG_WARNING, "a restart of vrmsd would keep this host on: %s", error.text);
-	}
-}
-
-/* Since systemd 257, logind refuses even root while a program holds an inhibitor lock.  A battery
- * does not wait for that, so the second call is the equivalent without logind (systemctl(1)). */
-static int power_off(struct vrms_error *error)
-{
-	if (VRMS_CHILD_CHECK(VRMS_SITE_CALL_MS, error, "systemctl", "poweroff") >= 0) {
-		return 0;
-	}
-	vrms_log(LOG_WARNING, "%s", error->text);
-	return VRMS_CHILD_CHECK(VRMS_SITE_CALL_MS, error, "systemctl", "start", "poweroff.target",
-				"--job-mode=replace-irreversibly", "--no-block");
-}
-
-/* This process renames the mark, and the action "on" removes it, so only one of them succeeds. */
-static void go_off(void)
-{
-	struct vrms_deadline for_flag = vrms_deadline_in(NULL, FLAG_MS);
-	struct vrms_error error;
-
-	vrms_log_open("vrms-site", false);
-	vrms_log(LOG_NOTICE, "the site goes off");
-	leave_service();
-	wait_for_resources();
-	if (vrms_site_state() != VRMS_SITE_POWERING_OFF &&
-	    rename(VRMS_SITE_STOPPING_MARK, VRMS_SITE_POWERING_OFF_MARK) < 0) {
-		vrms_log(LOG_NOTICE, "the site stays on");
-		return;
-	}
-	vrms_sleep_ms(GOODBYE_MS);
-	vrms_site_abandon_fence();
-	if (vrms_roll_command_is_running()) {
-		let_command_end();
-	}
-	if (runs("upsd")) {
-		let_others_go_first(&for_flag);
-	}
-	if (power_off(&error) < 0) {
-		vrms_log(LOG_ERR, "this host does not power off: %s", error.text);
-		(void)remove_file(VRMS_SITE_POWERING_OFF_MARK, NULL);
-	}
-}
+/* ---- going off */
 
 /* A host that has not started Pacemaker since its last record keeps waiting for the same hosts. */
 static int write_record(const json_t *record, struct vrms_error *error)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = json_dumps(record, JSON_COMPACT);
 
-	if (vrms_site_state() != VRMS_SITE_ON && !runs(PACEMAKER)) {
+	if (vrms_site_state() != VRMS_SITE_ON && !vrms_site_runs(VRMS_SITE_PACEMAKER)) {
 		return 0;
 	}
 	if (text == NULL) {
@@ -344,7 +153,7 @@ static int begin_going_off(const json_t *record, struct vrms_error *warning,
 			      &lock, error);
 
 	if (pid == 0) {
-		go_off();
+		vrms_site_go_off();
 		vrms_log_close();
 		_exit(0);
 	}
@@ -391,8 +200,9 @@ int vrms_site_answer(const json_t *arguments, json_t **ret_answer, struct vrms_e
 	if (rc == 0) {
 		*ret_answer =
 		    json_pack("{s:i, s:b, s:b, s:b, s:s, s:o*}", "state", vrms_site_state(),
-			      "runs_pacemaker", runs(PACEMAKER), "runs_upsd", runs("upsd"),
-			      "runs_command", vrms_roll_command_is_running(), "warning",
+			      "runs_pacemaker", vrms_site_runs(VRMS_SITE_PACEMAKER), "runs_upsd",
+			      vrms_site_runs("upsd"), "runs_command",
+			      vrms_roll_command_is_running(), "warning",
 			      vrms_format("%s", warning.text).text, "record", vrms_site_record());
 	}
 	return rc;
@@ -427,7 +237,7 @@ static json_t *list_awaited(const json_t *record, bool *ret_is_one_going_off)
 	json_auto_t *answers = NULL;
 	json_t *awaited = json_array();
 
-	if (vrms_site_ask("state", STATE_MS, &answers, NULL) < 0) {
+	if (vrms_site_ask("state", VRMS_SITE_STATE_MS, &answers, NULL) < 0) {
 		answers = json_object();
 	}
 	VRMS_EACH_MEMBER (name, body, answers) {
@@ -451,7 +261,7 @@ static json_t *list_awaited(const json_t *record, bool *ret_is_one_going_off)
 /* The program exits with 0 only if the partition has quorum (corosync-quorumtool(8)). */
 static bool has_quorum(void)
 {
-	return VRMS_CHILD_CHECK(STATE_MS, NULL, "corosync-quorumtool", "-s", "-i") == 0;
+	return VRMS_CHILD_CHECK(VRMS_SITE_STATE_MS, NULL, "corosync-quorumtool", "-s", "-i") == 0;
 }
 
 /* Returns false as soon as the record has been removed. */
@@ -511,7 +321,7 @@ static bool may_wait_for_quorum(void)
 	char *state VRMS_CLEANUP(vrms_freep) = NULL;
 
 	return vrms_host_has_systemd() &&
-	       vrms_probe_output(&(struct vrms_probe_call){.limit_ms = STATE_MS},
+	       vrms_probe_output(&(struct vrms_probe_call){.limit_ms = VRMS_SITE_STATE_MS},
 				 VRMS_ARGV("systemctl", "is-system-running"), 1, &state) == 0 &&
 	       strcmp(state, "starting\n") == 0 &&
 	       vrms_facts_read_cib(VRMS_SAVED_CIB, &cib, NULL) == 0 &&
@@ -575,7 +385,7 @@ static int wait_and_release(bool is_copy, struct vrms_error *error)
 	}
 	await_hosts(record, is_copy);
 	if (vrms_site_state() == VRMS_SITE_WAITING &&
-	    vrms_site_ask("release", STATE_MS, &answers, error) < 0) {
+	    vrms_site_ask("release", VRMS_SITE_STATE_MS, &answers, error) < 0) {
 		fprintf(stderr, "the other hosts have not been told: %s\n", error->text);
 		vrms_error_clear(error);
 	}
@@ -586,14 +396,14 @@ static int wait_and_release(bool is_copy, struct vrms_error *error)
 int vrms_site_wait_for_hosts(struct vrms_error *error)
 {
 	/* systemd also runs the unit when it restarts a pacemakerd whose daemons still run. */
-	if (runs(PACEMAKER)) {
+	if (vrms_site_runs(VRMS_SITE_PACEMAKER)) {
 		return release(error);
 	}
 	/* An upgrade that starts Pacemaker would wait for this unit, while the host waits for the
 	 * upgrade.  The stop replaces the queued start (--job-mode in systemctl(1)). */
 	if (is_going_off((int)vrms_site_state()) && vrms_roll_command_is_running()) {
-		return VRMS_CHILD_CHECK(STATE_MS, error, "systemctl", "stop", "--no-block",
-					"pacemaker.service");
+		return VRMS_CHILD_CHECK(VRMS_SITE_STATE_MS, error, "systemctl", "stop",
+					"--no-block", "pacemaker.service");
 	}
 	json_auto_t *fetched = vrms_site_state() == VRMS_SITE_ON ? fetch_record() : NULL;
 	int rc = fetched != NULL ? write_record(fetched, error) : 0;

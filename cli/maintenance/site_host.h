@@ -12,7 +12,11 @@
 
 #include "cli/base/gather.h"
 
+/* Unlike pacemakerd, which also prints the version, this program runs only as a daemon. */
+#define VRMS_SITE_PACEMAKER "pacemaker-based"
+
 enum {
+	VRMS_SITE_STATE_MS = 30000,    /* the limit for a question about a state */
 	VRMS_SITE_HOSTS_MS = 120000,   /* the time that is allowed for the hosts' own shutdown */
 	VRMS_SITE_CALL_MS = 120000,    /* the limit for a request or a program */
 	VRMS_SITE_COMMAND_MS = 600000, /* the longest wait for the command of a roll */
@@ -36,6 +40,12 @@ VRMS_MUST_CHECK int vrms_site_ask(const char *action, int64_t timeout_ms, json_t
 
 /* Returns the state in one host's member of the answers, or 0 if the host has not told it. */
 int vrms_site_answered_state(const json_t *body);
+
+/* Returns whether a program of that name runs on this host. */
+bool vrms_site_runs(const char *program);
+
+/* Does the work of the detached process, once the host's state is VRMS_SITE_STOPPING. */
+void vrms_site_go_off(void);
 
 /* Returns whether this host's detached process runs. */
 bool vrms_site_is_at_work(void);

@@ -8,7 +8,7 @@
  * "hosts" are those of the ring, and only they keep the record.  "remotes" may be missing.
  * It is written when the site begins to go off, and removed when Pacemaker may start again.  A
  * host that was down copies it from another one.  The other files are empty and vanish with the
- * next boot.  cli/maintenance/site_host.c writes all of them.
+ * next boot.  The functions of cli/maintenance/site_host.h write all of them.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
