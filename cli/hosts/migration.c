@@ -8,6 +8,8 @@
 
 #define LOCAL_URI "qemu:///system"
 
+enum { REMOTES_TRIED = 3 }; /* for each VM, because a login to each of hundreds takes too long */
+
 /* `paths` has an object for each host, which maps each URI to the host that it leads to.  With
  * no_tty, ssh asks no question, which the agent could not answer either. */
 static void add_path(struct vrms_task *task, json_t *paths, const char *from, const char *to,
@@ -142,17 +144,21 @@ static int add_vm_paths(struct vrms_change *change, json_t *paths, const struct 
 			int resource)
 {
 	struct vrms_task *task = change->task;
-	int rc = 0;
+	int rc = 0, remotes = 0, own = vrms_cib_find_node(task->cib, change->host);
 
-	VRMS_EACH (other, change->others) {
-		const char *name = json_string_value(other);
-		int node = vrms_cib_find_node(task->cib, name);
+	for (int node = 0; rc == 0 && node < vrms_cib_node_count(task->cib); node++) {
+		const struct vrms_cib_node *other = vrms_cib_node(task->cib, node);
+		bool is_remote = other->kind == VRMS_CIB_NODE_REMOTE;
 
-		if (rc == 0 && node >= 0 && !vrms_cib_node(task->cib, node)->is_standby &&
-		    vrms_cib_may_run(task->cib, resource, node)) {
-			rc = add_vm_path(task, paths, vm, name, change->host);
-			rc = rc < 0 ? rc : add_vm_path(task, paths, vm, change->host, name);
+		if (node == own || other->kind == VRMS_CIB_NODE_GUEST || other->is_standby ||
+		    !vrms_cib_hosts_is_in_ring(task->cib, node) ||
+		    (is_remote && remotes == REMOTES_TRIED) ||
+		    !vrms_cib_may_run(task->cib, resource, node)) {
+			continue;
 		}
+		remotes += is_remote;
+		rc = add_vm_path(task, paths, vm, other->name, change->host);
+		rc = rc < 0 ? rc : add_vm_path(task, paths, vm, change->host, other->name);
 	}
 	return rc;
 }
