@@ -155,6 +155,7 @@ quorum_libvrms_quorum_daemon_a_SOURCES = \
 	quorum/daemon/remote_fencing.c quorum/daemon/remote_fencing.h \
 	quorum/daemon/self_stop.c quorum/daemon/self_stop.h \
 	quorum/daemon/stall.c quorum/daemon/stall.h \
+	quorum/daemon/stuck_socket.c quorum/daemon/stuck_socket.h \
 	quorum/daemon/vm_row.c quorum/daemon/vm_row.h \
 	quorum/daemon/vms.c quorum/daemon/vms.h
 quorum_libvrms_quorum_daemon_a_CPPFLAGS = $(AM_CPPFLAGS) -DVRMS_LIBEXECDIR='"$(vrmslibexecdir)"' \

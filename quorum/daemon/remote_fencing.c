@@ -11,6 +11,7 @@
 #include "common/utf8.h"
 #include "quorum/daemon/job.h"
 #include "quorum/daemon/port_probe.h"
+#include "quorum/daemon/stuck_socket.h"
 #include "quorum/fencing/storage_route.h"
 
 #define ONE_SIGN_TEXT                                                                       \
@@ -369,11 +370,32 @@ void vrms_remote_fencing_lose_cib(struct vrms_daemon *daemon)
 	}
 }
 
+/* After a fence, the controller that holds the connection fails its monitor, unless that is just
+ * waiting for an answer (remote_ra_fail() in Pacemaker's controld_remote_ra.c).  Until it times
+ * out, the scheduler sees an online host without a history, and sends probes and starts there.
+ * Their failures, and those that monitor_timeout_cb() adds, restart VMs on living hosts and cause a
+ * second fence.  A broken socket ends the monitor at once and adds none (remote_lrm_op_callback()).
+ */
+static void end_waiting_monitor(const struct row *row)
+{
+	const char *address = vrms_port_probe_address(row->probe);
+	int rc = address[0] == '\0' ? 0 : vrms_stuck_socket_abort(address, row->facts.port);
+
+	if (rc > 0) {
+		vrms_log(LOG_NOTICE, "the connection that waited for the fenced host %s is closed",
+			 row->facts.name);
+	} else if (rc < 0) {
+		vrms_log(LOG_WARNING, "Pacemaker may go on waiting for the fenced host %s: %s",
+			 row->facts.name, strerror(-rc));
+	}
+}
+
 void vrms_remote_fencing_take_fence(struct vrms_daemon *daemon, const char *name)
 {
 	int index = name[0] == '\0' ? -1 : find_row(daemon->remotes, name);
 
 	if (index >= 0) {
+		end_waiting_monitor(&daemon->remotes->rows[index]);
 		vrms_remote_take_fence(&daemon->remotes->hosts[index], vrms_now_ms());
 	}
 }

@@ -21,8 +21,8 @@ void vrms_remote_fencing_take_end(struct vrms_daemon *daemon,
 /* Keeps the rule from asking until the next list has come. */
 void vrms_remote_fencing_lose_cib(struct vrms_daemon *daemon);
 
-/* Takes the fencer's notification of a successful fence.  Other names than those of remote hosts
- * are ignored. */
+/* Takes the fencer's notification of a successful fence, and aborts a connection of this host that
+ * still waits for the target.  Other names than those of remote hosts are ignored. */
 void vrms_remote_fencing_take_fence(struct vrms_daemon *daemon, const char *name);
 
 /* Takes the target of an admin's fence that is under way.  An empty name forgets all of them. */

@@ -199,6 +199,24 @@ lose() { # COUNT: of remote hosts
 one_lost() { lose 1; }
 four_lost() { lose 4; }
 
+is_awaited() { # HOST RING-HOST: the latter has sent something that the former has not acknowledged
+	in_node "$2" ss -Htn state established dst "10.77.0.${1#node}:3121" | awk '$2 > 0 { found = 1 } END { exit !found }'
+}
+
+# Pacemaker by itself would send probes to the fenced host, and fence it again when they fail.
+lost_during_monitor() {
+	local victim holder
+	begin
+	victim=$(busy_hosts 1)
+	holder=$(holder_of "$victim")
+	lab partition "$victim"
+	wait_until 30 "the monitor waits for $victim" is_awaited "$victim" "$holder"
+	cut_power "$victim"
+	lab heal
+	expect_fenced vrmsd "$victim"
+	expect_off "$victim"
+}
+
 # More than half of the hosts fall silent in one moment.  Pacemaker's monitor may give some of them up
 # meanwhile, which is its right.
 many_silent() {
@@ -275,6 +293,7 @@ if [ "$REMOTES" -ge 8 ]; then
 	run_case many_silent "vrmsd asks for no fence when most hosts are silent"
 	run_case one_lost "a host that loses its power is fenced at vrmsd's request"
 	run_case four_lost "so are four at once"
+	run_case lost_during_monitor "so is one for which the monitor of its connection is waiting"
 	run_case network_cut "Pacemaker fences a host that writes heartbeats but stays cut off"
 	run_case holder_lost "VMs outlive the holder of their host's connection"
 fi

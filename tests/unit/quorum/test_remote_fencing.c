@@ -16,6 +16,7 @@
 #include "pacemaker/cib.h"
 #include "quorum/daemon/job.h"
 #include "quorum/daemon/port_probe.h"
+#include "quorum/daemon/stuck_socket.h"
 #include "quorum/fencing/storage_route.h"
 #include "tests/unit/unit.h"
 
@@ -185,6 +186,55 @@ START_TEST(a_host_is_fenced_as_the_cib_says_and_reconnected_after_its_boot)
 }
 END_TEST
 
+/* The listener never reads, so the data of a waiting connection stay unacknowledged. */
+static int connect_to_port(bool waits)
+{
+	static const char filler[1 << 16];
+	const struct sockaddr_in address = {AF_INET, htons(port), {htonl(INADDR_LOOPBACK)}};
+	int fd = socket(AF_INET, SOCK_STREAM, 0);
+
+	ck_assert_int_eq(connect(fd, (const struct sockaddr *)&address, sizeof(address)), 0);
+	while (waits && send(fd, filler, sizeof(filler), MSG_DONTWAIT) > 0) {
+	}
+	return fd;
+}
+
+static int error_of(int fd)
+{
+	return recv(fd, &(char){0}, 1, MSG_DONTWAIT) < 0 ? errno : 0;
+}
+
+START_TEST(a_fence_aborts_only_the_connection_that_waits_for_that_host)
+{
+	int other_listener VRMS_CLEANUP(vrms_closep) = listen_somewhere();
+	int other VRMS_CLEANUP(vrms_closep) = connect_to_port(true);
+	int listener VRMS_CLEANUP(vrms_closep) = listen_somewhere();
+	int trial VRMS_CLEANUP(vrms_closep) = connect_to_port(true);
+	int rc = vrms_stuck_socket_abort("127.0.0.1", port);
+
+	if (rc == -EPERM || rc == -EOPNOTSUPP || rc == -ENOENT) {
+		unit_skip("needs CAP_NET_ADMIN and a kernel with CONFIG_INET_DIAG_DESTROY");
+		return;
+	}
+	ck_assert_int_eq(rc, 1);
+	int waiting VRMS_CLEANUP(vrms_closep) = connect_to_port(true);
+	int idle VRMS_CLEANUP(vrms_closep) = connect_to_port(false);
+
+	vrmsd.loop = qb_loop_create();
+	read_cib("x", "", MONITOR, ONLINE);
+	pass(500);
+	ck_assert_int_eq(vrms_stuck_socket_abort("127.0.0.2", port), 0);
+	vrms_remote_fencing_take_fence(&vrmsd, "near");
+	ck_assert_int_eq(error_of(waiting), EAGAIN);
+	vrms_remote_fencing_take_fence(&vrmsd, "far");
+	ck_assert_int_eq(error_of(waiting), ECONNABORTED);
+	ck_assert_int_eq(error_of(idle), EAGAIN);
+	ck_assert_int_eq(error_of(other), EAGAIN);
+	vrms_remote_fencing_stop(&vrmsd);
+	qb_loop_destroy(vrmsd.loop);
+}
+END_TEST
+
 START_TEST(the_cib_says_which_hosts_pacemaker_would_not_fence)
 {
 	static const char *const exemptions[] = {
@@ -273,6 +323,7 @@ START_TEST(storage_behind_the_same_interface_shares_the_switch)
 END_TEST
 
 UNIT_MAIN("quorum_remote_fencing", a_host_is_fenced_as_the_cib_says_and_reconnected_after_its_boot,
+	  a_fence_aborts_only_the_connection_that_waits_for_that_host,
 	  the_cib_says_which_hosts_pacemaker_would_not_fence,
 	  a_probe_finds_the_address_that_listens_and_tells_a_refusal_from_silence,
 	  storage_behind_the_same_interface_shares_the_switch)
