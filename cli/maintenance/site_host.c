@@ -80,31 +80,6 @@ int vrms_site_join(struct vrms_error *error)
 	return MIN(lock, 0);
 }
 
-int vrms_site_ask(const char *action, int64_t timeout_ms, json_t **ret_hosts,
-		  struct vrms_error *error)
-{
-	json_auto_t *arguments = json_pack("{s:s}", "action", action);
-
-	return vrms_gather("site", arguments, NULL, timeout_ms, ret_hosts, error);
-}
-
-int vrms_site_answered_state(const json_t *body)
-{
-	return (int)vrms_field_int(json_object_get(body, "answer"), "state");
-}
-
-bool vrms_site_runs(const char *program)
-{
-	struct vrms_process_walk walk VRMS_CLEANUP(vrms_process_walk_done) = {0};
-
-	while (vrms_process_next(&walk) > 0) {
-		if (vrms_process_is_named(walk.pid, program)) {
-			return true;
-		}
-	}
-	return false;
-}
-
 static bool is_going_off(int state)
 {
 	return state == VRMS_SITE_STOPPING || state == VRMS_SITE_POWERING_OFF;
