@@ -115,6 +115,8 @@
 	X(REMOTE_NO_FENCING, "writes no heartbeat; stonith-enabled or ask_fencer is off")         \
 	X(REMOTE_EXEMPT, "writes no heartbeat; it is in maintenance, is stopping or is not "      \
 			 "monitored, so vrmsd asks for no fence")                                 \
+	X(REMOTE_WATCHDOG, "writes no heartbeat; its fence may rely on its watchdog, so it is "   \
+			   "left to Pacemaker's monitor")                                         \
 	X(REMOTE_OTHER_FENCE, "writes no heartbeat, and an admin's fence of it is under way")     \
 	X(REMOTE_TOO_MANY, "writes no heartbeat; with so many silent hosts something else is "    \
 			   "broken, and vrmsd asks for no fence")                                 \

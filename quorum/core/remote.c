@@ -194,6 +194,9 @@ static enum vrms_reason decide_late(struct vrms_remote_rule *rule, int index,
 	bool is_silent = has_missed(rule, host, ring->silent_count);
 	enum vrms_reason obstacle = find_obstacle(host, ring);
 
+	if (obstacle == VRMS_REASON_NONE && host->has_watchdog) {
+		obstacle = VRMS_REASON_REMOTE_WATCHDOG;
+	}
 	if (obstacle == VRMS_REASON_NONE &&
 	    rule->silent_count > vrms_remote_limit(rule->configured_count)) {
 		obstacle = VRMS_REASON_REMOTE_TOO_MANY;

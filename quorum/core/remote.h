@@ -12,6 +12,8 @@
  *     remote host answers.
  *   - No more remote hosts are silent than vrms_remote_limit() allows.
  *   - Pacemaker would fence the host itself if the monitor failed.
+ *   - The fencer cannot fall back on the host's watchdog.  It would only wait and then report a
+ *     success (remote_op_watchdog_done()), but sbd resets no host whose connection still works.
  *
  * The rule only ever asks.  It takes a host for fenced when the fencer or the CIB says so, and it
  * reports no failure of a connection, because such a report cannot be taken back.  A wrong
@@ -50,11 +52,12 @@ enum vrms_remote_standing {
 	VRMS_REMOTE_RELEASED, /* it is fenced, and its connection is stopped */
 };
 
-/* The caller keeps the first four members current.  The others belong to the rule, and are zero
+/* The caller keeps the first five members current.  The others belong to the rule, and are zero
  * at first. */
 struct vrms_remote_host {
 	enum vrms_remote_standing standing;
-	bool is_exempt; /* see VRMS_REASON_REMOTE_EXEMPT */
+	bool is_exempt;    /* see VRMS_REASON_REMOTE_EXEMPT */
+	bool has_watchdog; /* see VRMS_REASON_REMOTE_WATCHDOG */
 	/* An admin's fence is under way.  The fencer would not merge a request for another action
 	 * with it, and would reboot a host that the admin wants off. */
 	bool has_other_fence;

@@ -341,6 +341,7 @@ void vrms_remote_fencing_take_host(struct vrms_daemon *daemon,
 		row->facts = *facts;
 		fencing->hosts[index].standing = facts->standing;
 		fencing->hosts[index].is_exempt = facts->is_exempt;
+		fencing->hosts[index].has_watchdog = facts->has_watchdog;
 	}
 }
 

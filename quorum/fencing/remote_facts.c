@@ -20,6 +20,32 @@ static bool is_exempt(const struct vrms_cib *cib, const struct vrms_cib_node *no
 	       vrms_xml_has(monitor, "on-fail", "block");
 }
 
+/* The fencer waits for a watchdog at a level that names it, and without levels whenever it finds no
+ * device (request_peer_fencing() in fenced_remote.c). */
+static bool has_watchdog(const struct vrms_cib *cib, const char *name)
+{
+	const char *wait = vrms_cib_property(cib, "stonith-watchdog-timeout");
+	const xmlNode *cursor = NULL;
+	struct vrms_topology_level level;
+	bool has_level = false;
+
+	if (wait == NULL || vrms_topology_ms(wait, -1) == 0) {
+		return false;
+	}
+	int device = vrms_cib_find_resource(cib, "watchdog");
+
+	while (vrms_topology_next_level(cib, name, &cursor, &level)) {
+		for (int i = 0; i < level.device_count; i++) {
+			level.has_watchdog |= level.devices[i] == device;
+		}
+		if (level.has_watchdog) {
+			return true;
+		}
+		has_level |= level.has_usual_index;
+	}
+	return !has_level;
+}
+
 static void read_host(const struct vrms_cib *cib, int index, struct vrms_remote_host_facts *host)
 {
 	const struct vrms_cib_node *node = vrms_cib_node(cib, index);
@@ -29,6 +55,7 @@ static void read_host(const struct vrms_cib *cib, int index, struct vrms_remote_
 	snprintf(host->server, sizeof(host->server), "%s", connection.address);
 	host->port = (uint16_t)connection.port;
 	host->is_exempt = is_exempt(cib, node);
+	host->has_watchdog = has_watchdog(cib, node->name);
 	if (connection.is_fenced) {
 		host->standing = connection.holder >= 0 ? VRMS_REMOTE_FENCED : VRMS_REMOTE_RELEASED;
 	} else if (node->is_online || node->is_unclean) {

@@ -24,7 +24,7 @@ struct vrms_remote_host_facts {
 	char server[VRMS_REMOTE_FACTS_SERVER_BYTES]; /* a name or an address */
 	uint16_t port;
 	enum vrms_remote_standing standing;
-	bool is_exempt;
+	bool is_exempt, has_watchdog;
 };
 
 struct vrms_remote_policy {

@@ -250,6 +250,7 @@ START_TEST(each_obstacle_is_named_and_delays_the_request_until_it_is_gone)
 	    {&world.ring.may_fence, "REMOTE_NO_FENCING"},
 	    {&world.ring.is_trial, "REMOTE_TRIAL"},
 	    {&hosts[0].is_exempt, "REMOTE_EXEMPT"},
+	    {&hosts[0].has_watchdog, "REMOTE_WATCHDOG"},
 	    {&world.lacks_network, "REMOTE_OWN_NETWORK"},
 	    {&world.lacks_san, "REMOTE_WATCHED"},
 	    {&hosts[0].has_other_fence, "REMOTE_OTHER_FENCE"},

@@ -38,6 +38,7 @@ static uint64_t boot = 1;
 static bool is_dead;
 static uint16_t port;
 static char command[200];
+static const char *devices = "", *sections = ""; /* more resources, and more of the configuration */
 static struct vrms_child_job *last_job;
 
 #define WRAP(type, name, parameters)   \
@@ -113,13 +114,13 @@ static void read_cib(const char *property, const char *value, const char *inside
 		 "<node id='1' uname='near'/></nodes><resources><primitive id='far' class='ocf' "
 		 "provider='pacemaker' type='remote'><instance_attributes id='i'><nvpair id='s' "
 		 "name='server' value='127.0.0.1'/><nvpair id='t' name='port' value='%u'/>"
-		 "</instance_attributes>%s</primitive></resources></configuration><status>"
+		 "</instance_attributes>%s</primitive>%s</resources>%s</configuration><status>"
 		 "<node_state id='1' uname='near' in_ccm='true' crmd='online'><lrm><lrm_resources>"
 		 "<lrm_resource id='far'><lrm_rsc_op id='l' operation='%s' call-id='3' rc-code='0' "
 		 "op-status='0' interval='0'/></lrm_resource></lrm_resources></lrm></node_state>"
 		 "<node_state id='far' uname='far' remote_node='true' %s/></status></cib>",
-		 property, value, port, inside, strcmp(state, ONLINE) == 0 ? "start" : "stop",
-		 state);
+		 property, value, port, inside, devices, sections,
+		 strcmp(state, ONLINE) == 0 ? "start" : "stop", state);
 	ck_assert_int_eq(vrms_cib_read(text, strlen(text), "CIB", &cib, NULL), 0);
 	memset(&facts, 0, sizeof(facts));
 	vrms_remote_facts_read(cib, "near", &facts);
@@ -160,6 +161,10 @@ START_TEST(a_host_is_fenced_as_the_cib_says_and_reconnected_after_its_boot)
 	pass(2000);
 	assert_state("REMOTE_OTHER_FENCE", "");
 	vrms_remote_fencing_take_pending(&vrmsd, "");
+	read_cib("stonith-watchdog-timeout", "10s", MONITOR, ONLINE);
+	pass(2000);
+	assert_state("REMOTE_WATCHDOG", "");
+	read_cib("stonith-timeout", "2min", MONITOR, ONLINE);
 	pass(800);
 	ck_assert_str_eq(command, "stonith_admin --tag=vrmsd --timeout=120 --reboot=far");
 	last_job->spec.done(last_job, 1 << 8, (char[]){"no device\n"});
@@ -258,6 +263,36 @@ START_TEST(the_cib_says_which_hosts_pacemaker_would_not_fence)
 }
 END_TEST
 
+#define LEVEL(target, index, names) \
+	"<fencing-level target='" target "' index='" index "' devices='" names "'/>"
+#define LEVELS(levels) "<fencing-topology>" levels "</fencing-topology>"
+
+START_TEST(the_cib_says_where_the_fencer_may_only_wait_for_a_watchdog)
+{
+	static const struct {
+		const char *wait, *devices, *levels;
+		bool has_watchdog;
+	} rows[] = {
+	    {"0", "", "", false},
+	    {"-1", "", "", true},
+	    {"10s", "", LEVELS(LEVEL("near", "1", "ipmi")), true},
+	    {"10s", "", LEVELS(LEVEL("far", "10", "ipmi")), true},
+	    {"10s", "", LEVELS(LEVEL("far", "1", "ipmi") LEVEL("near", "2", "watchdog")), false},
+	    {"10s", "", LEVELS(LEVEL("far", "1", "ipmi") LEVEL("far", "2", "watchdog")), true},
+	    {"10s", "<primitive id='watchdog' class='stonith' type='fence_watchdog'/>",
+	     LEVELS(LEVEL("far", "1", "watchdog")), true},
+	};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(rows); i++) {
+		devices = rows[i].devices;
+		sections = rows[i].levels;
+		read_cib("stonith-watchdog-timeout", rows[i].wait, MONITOR, ONLINE);
+		ck_assert_msg(facts.hosts[0].has_watchdog == rows[i].has_watchdog, "row %zu", i);
+	}
+	devices = sections = "";
+}
+END_TEST
+
 static enum vrms_port_answer await_answer(struct vrms_port_probe *probe)
 {
 	enum vrms_port_answer answer;
@@ -325,5 +360,6 @@ END_TEST
 UNIT_MAIN("quorum_remote_fencing", a_host_is_fenced_as_the_cib_says_and_reconnected_after_its_boot,
 	  a_fence_aborts_only_the_connection_that_waits_for_that_host,
 	  the_cib_says_which_hosts_pacemaker_would_not_fence,
+	  the_cib_says_where_the_fencer_may_only_wait_for_a_watchdog,
 	  a_probe_finds_the_address_that_listens_and_tells_a_refusal_from_silence,
 	  storage_behind_the_same_interface_shares_the_switch)
