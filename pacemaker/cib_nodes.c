@@ -325,7 +325,9 @@ static void read_remote(const struct vrms_cib *cib, int number, struct vrms_cib_
 	node->is_unclean =
 	    !node->is_online && !is_fenced(node->state) &&
 	    (is_up(vrms_xml_get(node->state, "in_ccm")) || runs_anything(cib, number));
-	node->is_maintenance = !vrms_cib_is_managed(cib, node->resource, VRMS_CIB_NONE);
+	/* The maintenance of the holder makes the connection unmanaged (native_add_running()). */
+	node->is_maintenance =
+	    !vrms_cib_is_managed(cib, node->resource, vrms_cib_host(cib, node->resource));
 	node->is_leaving = node->is_online && vrms_cib_is_stopped(cib, node->resource);
 }
 

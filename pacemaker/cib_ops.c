@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Reads the operations of a resource.  An attribute of the <op> takes precedence over its
  * meta_attributes, and those over op_defaults (Pacemaker Explained, "Resource Operations"). */
+#include "pacemaker/cib_ops.h"
+
+#include <strings.h>
+
 #include "common/parse.h"
 #include "common/xml.h"
 #include "pacemaker/cib_data.h"
@@ -46,22 +50,41 @@ static const xmlNode *find_op(const struct vrms_cib *cib, const xmlNode *element
 	return NULL;
 }
 
+static const char *setting_of(const struct vrms_cib *cib, int resource,
+			      const struct vrms_cib_op *op, const char *name)
+{
+	const struct vrms_cib_scope scope = {VRMS_CIB_NONE, resource, false, op};
+	const xmlNode *const places[] = {op->element, vrms_cib_section(cib, "op_defaults")};
+	const char *value = vrms_xml_get(op->element, name);
+
+	for (size_t i = 0; value == NULL && i < VRMS_COUNT_OF(places); i++) {
+		const xmlNode *pair =
+		    vrms_cib_pair(cib, places[i], NULL, "meta_attributes", name, scope);
+
+		value = vrms_xml_get(pair, "value");
+	}
+	return value;
+}
+
 struct vrms_cib_op vrms_cib_op(const struct vrms_cib *cib, int resource, const char *name)
 {
 	const struct vrms_cib_resource *of = &cib->resource[resource];
 	struct vrms_cib_op op = {.name = name, .element = find_op(cib, of->element, name)};
-	const struct vrms_cib_scope scope = {VRMS_CIB_NONE, resource, false, &op};
 
 	op.element = op.element ?: find_op(cib, of->template, name);
-	const xmlNode *const places[] = {op.element, vrms_cib_section(cib, "op_defaults")};
-	const char *timeout = vrms_xml_get(op.element, "timeout");
-
 	op.interval_ms = ms_of(vrms_xml_get(op.element, "interval"));
-	for (size_t i = 0; timeout == NULL && i < VRMS_COUNT_OF(places); i++) {
-		timeout = vrms_xml_get(vrms_cib_pair(cib, places[i], NULL, "meta_attributes",
-						     "timeout", scope),
-				       "value");
-	}
-	op.timeout_ms = ms_of(timeout) > 0 ? ms_of(timeout) : VRMS_CIB_TIMEOUT_MS;
+	int64_t timeout_ms = ms_of(setting_of(cib, resource, &op, "timeout"));
+
+	op.timeout_ms = timeout_ms > 0 ? timeout_ms : VRMS_CIB_TIMEOUT_MS;
 	return op;
+}
+
+/* Source of the values: unpack_operation() in lib/pengine/pe_actions.c. */
+bool vrms_cib_is_recovered(const struct vrms_cib *cib, int resource)
+{
+	const struct vrms_cib_op monitor = vrms_cib_op(cib, resource, "monitor");
+	const char *on_fail = setting_of(cib, resource, &monitor, "on-fail") ?: "";
+
+	return monitor.element != NULL && strcasecmp(on_fail, "block") != 0 &&
+	       strcasecmp(on_fail, "ignore") != 0 && strcasecmp(on_fail, "nothing") != 0;
 }

@@ -5,6 +5,7 @@
 #include "cli/doctor/check.h"
 #include "cli/doctor/devices.h"
 #include "cli/doctor/remote_settings.h"
+#include "pacemaker/cib_ops.h"
 
 enum { SLOW_MONITOR_MS = 30000, SLOW_START_MS = 20000, PROBED_HOSTS = 32 };
 
@@ -53,10 +54,8 @@ static void connection(struct vrms_check_ctx *ctx, int node, const char *name)
 	}
 	int resource = vrms_cib_node(ctx->cib, node)->resource;
 	struct vrms_cib_op monitor = vrms_cib_op(ctx->cib, resource, "monitor");
-	const char *on_fail = vrms_xml_get(monitor.element, "on-fail");
 
-	if (monitor.element == NULL || vrms_value_is(on_fail, "ignore") ||
-	    vrms_value_is(on_fail, "block")) {
+	if (!vrms_cib_is_recovered(ctx->cib, resource)) {
 		vrms_check_report(ctx, name, "nothing recovers the VMs of %s when it dies", name);
 		vrms_check_set_level(ctx, VRMS_ERROR);
 	} else if (vrms_value_ms(vrms_cib_param(ctx->cib, resource, VRMS_CIB_NONE,

@@ -5,19 +5,15 @@
 #include <string.h>
 #include <strings.h>
 
-#include "common/xml.h"
-#include "pacemaker/cib.h"
+#include "pacemaker/cib_ops.h"
 #include "quorum/fencing/topology.h"
 
 /* Returns whether the admin has asked for something else than a fence at the loss of this host. */
 static bool is_exempt(const struct vrms_cib *cib, const struct vrms_cib_node *node)
 {
-	const xmlNode *monitor = vrms_cib_op(cib, node->resource, "monitor").element;
-
 	return node->is_maintenance || node->is_leaving ||
-	       vrms_cib_is_stopped(cib, node->resource) || monitor == NULL ||
-	       vrms_xml_has(monitor, "on-fail", "ignore") ||
-	       vrms_xml_has(monitor, "on-fail", "block");
+	       vrms_cib_is_stopped(cib, node->resource) ||
+	       !vrms_cib_is_recovered(cib, node->resource);
 }
 
 /* The fencer waits for a watchdog at a level that names it, and without levels whenever it finds no

@@ -38,7 +38,8 @@ static uint64_t boot = 1;
 static bool is_dead;
 static uint16_t port;
 static char command[200];
-static const char *devices = "", *sections = ""; /* more resources, and more of the configuration */
+/* These go into the <node> of the holder, behind the connection, and behind <resources>. */
+static const char *holder = "", *devices = "", *sections = "";
 static struct vrms_child_job *last_job;
 
 #define WRAP(type, name, parameters)   \
@@ -111,15 +112,16 @@ static void read_cib(const char *property, const char *value, const char *inside
 	snprintf(text, sizeof(text),
 		 "<cib dc-uuid='1'><configuration><crm_config><cluster_property_set id='o'>"
 		 "<nvpair id='p' name='%s' value='%s'/></cluster_property_set></crm_config><nodes>"
-		 "<node id='1' uname='near'/></nodes><resources><primitive id='far' class='ocf' "
-		 "provider='pacemaker' type='remote'><instance_attributes id='i'><nvpair id='s' "
-		 "name='server' value='127.0.0.1'/><nvpair id='t' name='port' value='%u'/>"
+		 "<node id='1' uname='near'>%s</node></nodes><resources><primitive id='far' "
+		 "class='ocf' provider='pacemaker' type='remote'><instance_attributes id='i'>"
+		 "<nvpair id='s' name='server' value='127.0.0.1'/>"
+		 "<nvpair id='t' name='port' value='%u'/>"
 		 "</instance_attributes>%s</primitive>%s</resources>%s</configuration><status>"
 		 "<node_state id='1' uname='near' in_ccm='true' crmd='online'><lrm><lrm_resources>"
 		 "<lrm_resource id='far'><lrm_rsc_op id='l' operation='%s' call-id='3' rc-code='0' "
 		 "op-status='0' interval='0'/></lrm_resource></lrm_resources></lrm></node_state>"
 		 "<node_state id='far' uname='far' remote_node='true' %s/></status></cib>",
-		 property, value, port, inside, devices, sections,
+		 property, value, holder, port, inside, devices, sections,
 		 strcmp(state, ONLINE) == 0 ? "start" : "stop", state);
 	ck_assert_int_eq(vrms_cib_read(text, strlen(text), "CIB", &cib, NULL), 0);
 	memset(&facts, 0, sizeof(facts));
@@ -255,6 +257,21 @@ START_TEST(the_cib_says_which_hosts_pacemaker_would_not_fence)
 		read_cib("x", "", exemptions[i], ONLINE);
 		ck_assert(facts.hosts[0].is_exempt);
 	}
+	sections = "<op_defaults><meta_attributes id='d'><nvpair id='e' name='on-fail' "
+		   "value='Block'/></meta_attributes></op_defaults>";
+	read_cib("x", "", MONITOR, ONLINE);
+	ck_assert(facts.hosts[0].is_exempt);
+	read_cib(
+	    "x", "",
+	    "<operations><op id='m' name='monitor' interval='9' on-fail='fence'/></operations>",
+	    ONLINE);
+	ck_assert(!facts.hosts[0].is_exempt);
+	sections = "";
+	holder = "<instance_attributes id='h'><nvpair id='j' name='maintenance' value='true'/>"
+		 "</instance_attributes>";
+	read_cib("x", "", MONITOR, ONLINE);
+	ck_assert(facts.hosts[0].is_exempt);
+	holder = "";
 	read_cib("maintenance-mode", "true", MONITOR, ONLINE);
 	ck_assert(facts.hosts[0].is_exempt && facts.policy.fences);
 	read_cib("stonith-enabled", "false", MONITOR, "in_ccm='false'");

@@ -1,0 +1,14 @@
+/* cib_ops.h - tells whether Pacemaker acts on the failure of a resource.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#ifndef VRMS_PACEMAKER_CIB_OPS_H
+#define VRMS_PACEMAKER_CIB_OPS_H
+
+#include "pacemaker/cib.h"
+
+/* Returns false if the primitive has no monitor, or if on-fail of the monitor or of op_defaults
+ * ignores its failure or blocks the resource. */
+bool vrms_cib_is_recovered(const struct vrms_cib *cib, int resource);
+
+#endif
