@@ -110,9 +110,16 @@ static int find_witness(const struct vrms_remote_rule *rule)
 	return -1;
 }
 
-static int probes_needed(const struct vrms_remote_host *host)
+/* When this host's network returns, a witness can answer a second before the host does, because
+ * Linux repeats an ARP request only that often (retrans_time_ms in arp(7)).  Unless the loss is
+ * sudden, only the probes count that were sent since the network is known to work. */
+static int probes_needed(const struct vrms_remote_rule *rule, const struct vrms_remote_host *host)
 {
-	return host->has_lived ? VRMS_REMOTE_PROBES_ALONE : VRMS_REMOTE_PROBES;
+	if (!host->has_lived && host->state != VRMS_REASON_REMOTE_OWN_NETWORK) {
+		return VRMS_REMOTE_PROBES;
+	}
+	return VRMS_REMOTE_PROBES_ALONE +
+	       (rule->heard_ms >= host->first_probe_ms ? host->unproven_count : 0);
 }
 
 /* Sends the probe that is due, and returns true when enough have gone unanswered.  Probes are
@@ -125,7 +132,7 @@ static bool is_mute(struct vrms_remote_rule *rule, int index, int64_t now_ms, bo
 	if (now_ms < host->next_probe_ms) {
 		return false;
 	}
-	if (is_silent && host->probe_count >= probes_needed(host) &&
+	if (is_silent && host->probe_count >= probes_needed(rule, host) &&
 	    now_ms <= host->next_probe_ms + VRMS_REMOTE_PROBE_MS) {
 		return true;
 	}
@@ -135,6 +142,7 @@ static bool is_mute(struct vrms_remote_rule *rule, int index, int64_t now_ms, bo
 
 	if (witness >= 0) {
 		rule->witness = witness;
+		host->unproven_count = host->probe_count;
 		rule->actions.probe(rule->actions.context, witness);
 	}
 	probe(rule, index, now_ms, VRMS_REMOTE_PROBE_MS);
@@ -143,7 +151,7 @@ static bool is_mute(struct vrms_remote_rule *rule, int index, int64_t now_ms, bo
 
 static void end_probes(struct vrms_remote_host *host, int64_t next_ms)
 {
-	host->probe_count = 0;
+	host->probe_count = host->unproven_count = 0;
 	host->next_probe_ms = next_ms;
 }
 

@@ -78,6 +78,7 @@ struct vrms_remote_host {
 	int64_t probed_beat_ms; /* the heartbeat after which the probes began */
 	bool has_lived;         /* it has answered since that heartbeat */
 	int probe_count;        /* of the probes in a row that have no answer */
+	int unproven_count;     /* of those that were sent before the last probe of a witness */
 	int64_t first_probe_ms, next_probe_ms, answered_ms;
 	bool is_asked;    /* the fencer has not answered yet */
 	int64_t retry_ms; /* no new request is made before this time */

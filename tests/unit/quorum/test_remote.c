@@ -211,6 +211,25 @@ START_TEST(one_sign_alone_is_no_reason)
 }
 END_TEST
 
+/* The host's address takes a second longer to resolve than that of the witness. */
+START_TEST(probes_that_this_hosts_own_network_has_lost_do_not_count)
+{
+	for (int i = 0; i < 2 * 48; i++) {
+		begin_watched(4);
+		machines[0].lacks_san = true;
+		pass(i % 2 * 1000); /* Every second time it has answered without a heartbeat. */
+		world.lacks_network = machines[0].lacks_network = true;
+		pass(3000 + i / 2 * TICK_MS);
+		world.lacks_network = false;
+		pass(900);
+		machines[0].lacks_network = false;
+		pass(3000);
+		ck_assert_int_eq(count_fences(), 0);
+		ASSERT_STATE(0, "ANSWERS");
+	}
+}
+END_TEST
+
 START_TEST(more_silent_hosts_than_the_limit_stop_all_requests_until_some_are_off)
 {
 	begin_watched(12);
@@ -477,7 +496,7 @@ END_TEST
 
 UNIT_MAIN("quorum_remote", the_limit_is_four_or_a_quarter_but_at_most_half_and_at_least_one,
 	  a_dead_host_is_asked_for_once_within_800_ms_and_a_freeze_of_400_ms_never,
-	  one_sign_alone_is_no_reason,
+	  one_sign_alone_is_no_reason, probes_that_this_hosts_own_network_has_lost_do_not_count,
 	  more_silent_hosts_than_the_limit_stop_all_requests_until_some_are_off,
 	  a_single_remote_host_is_asked_for,
 	  each_obstacle_is_named_and_delays_the_request_until_it_is_gone,
