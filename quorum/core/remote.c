@@ -25,11 +25,15 @@ static bool is_reading(const struct vrms_remote_ring *ring)
 	return ring->read_ms != 0 && ring->now_ms - ring->read_ms <= GAP_COUNT * ring->interval_ms;
 }
 
+static bool is_running(const struct vrms_remote_host *host)
+{
+	return host->standing == VRMS_REMOTE_ONLINE && host->fenced_ms == 0;
+}
+
 /* Returns whether the host is online and writes heartbeats whose end would mean something. */
 static bool is_watched(const struct vrms_remote_host *host)
 {
-	return host->standing == VRMS_REMOTE_ONLINE && host->fenced_ms == 0 &&
-	       host->beat.is_beating && host->beat.changed_ms > host->absent_ms;
+	return is_running(host) && host->beat.is_beating && host->beat.changed_ms > host->absent_ms;
 }
 
 /* Reads come once an interval, and each takes a little time.  Half an interval of slack keeps that
@@ -67,7 +71,8 @@ static void follow(struct vrms_remote_host *host, const struct vrms_remote_ring 
 }
 
 /* Hosts that are lost together pass the threshold in different rounds.  The count includes those
- * that are only late, or the first of many would be fenced before the others counted. */
+ * that are only late, or the first of many would be fenced before the others counted.  It also
+ * includes those that were silent already when this vrmsd started. */
 static void count_hosts(struct vrms_remote_rule *rule, const struct vrms_remote_ring *ring)
 {
 	rule->configured_count = rule->silent_count = 0;
@@ -78,7 +83,8 @@ static void count_hosts(struct vrms_remote_rule *rule, const struct vrms_remote_
 			follow(host, ring);
 			rule->configured_count++;
 			rule->silent_count +=
-			    is_watched(host) && has_missed(rule, host, LATE_COUNT);
+			    (is_watched(host) || (is_running(host) && host->beat.is_stale)) &&
+			    has_missed(rule, host, LATE_COUNT);
 		}
 	}
 }

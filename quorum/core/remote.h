@@ -65,6 +65,7 @@ struct vrms_remote_host {
 		bool is_beating; /* it was seen to change in this boot, and is no clean stop */
 		uint64_t boot;   /* 0: not known */
 		int64_t changed_ms, interval_ms;
+		bool is_stale; /* it is no clean stop, but was never seen to change */
 	} beat;
 
 	enum vrms_reason state;

@@ -181,12 +181,15 @@ static void observe(struct vrms_remote_fencing *fencing, int index, int64_t now_
 	    vrms_beater_find_remote(&fencing->beats, row->facts.name);
 	enum vrms_port_answer answer = vrms_port_probe_take(row->probe);
 
-	fencing->hosts[index].beat =
-	    beat == NULL
-		? (struct vrms_remote_beat){0}
-		: (struct vrms_remote_beat){beat->state == VRMS_BEAT_BEATING &&
-						beat->was_seen_changing,
-					    beat->boot, beat->changed_ms, beat->interval_ms};
+	fencing->hosts[index].beat = (struct vrms_remote_beat){0};
+	if (beat != NULL) {
+		fencing->hosts[index].beat = (struct vrms_remote_beat){
+		    .is_beating = beat->state == VRMS_BEAT_BEATING && beat->was_seen_changing,
+		    .is_stale = beat->state == VRMS_BEAT_BEATING && !beat->was_seen_changing,
+		    .boot = beat->boot,
+		    .changed_ms = beat->changed_ms,
+		    .interval_ms = beat->interval_ms};
+	}
 	/* A probe that was not sent must not count as the host's silence. */
 	if (answer != VRMS_PORT_NONE) {
 		vrms_remote_take_answer(&fencing->rule, index, answer == VRMS_PORT_ACCEPTED,

@@ -249,6 +249,25 @@ START_TEST(more_silent_hosts_than_the_limit_stop_all_requests_until_some_are_off
 }
 END_TEST
 
+START_TEST(hosts_that_were_silent_before_vrmsd_started_count_towards_the_limit)
+{
+	begin(12);
+	cut(0, 4);
+	for (int i = 0; i < 4; i++) {
+		hosts[i].beat =
+		    (struct vrms_remote_beat){false, 1, BEGIN_MS, INTERVAL_MS, .is_stale = true};
+	}
+	pass(900);
+	cut(4, 1);
+	pass(10000);
+	ASSERT_STATE(4, "TOO_MANY");
+	hosts[0].standing = VRMS_REMOTE_RELEASED;
+	pass(400);
+	ASSERT_STATE(4, "ASKED");
+	ck_assert_int_eq(count_fences(), 1);
+}
+END_TEST
+
 START_TEST(a_single_remote_host_is_asked_for)
 {
 	begin_watched(1);
@@ -498,6 +517,7 @@ UNIT_MAIN("quorum_remote", the_limit_is_four_or_a_quarter_but_at_most_half_and_a
 	  a_dead_host_is_asked_for_once_within_800_ms_and_a_freeze_of_400_ms_never,
 	  one_sign_alone_is_no_reason, probes_that_this_hosts_own_network_has_lost_do_not_count,
 	  more_silent_hosts_than_the_limit_stop_all_requests_until_some_are_off,
+	  hosts_that_were_silent_before_vrmsd_started_count_towards_the_limit,
 	  a_single_remote_host_is_asked_for,
 	  each_obstacle_is_named_and_delays_the_request_until_it_is_gone,
 	  a_host_that_has_stopped_cleanly_or_was_never_reached_is_left_to_pacemaker,
