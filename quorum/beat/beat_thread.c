@@ -25,6 +25,9 @@ enum { REOPEN_MS = 2000, SLOW_WINDOW_MS = 60000, STACK_BYTES = 256 * 1024 };
  * less than "vrms san free" waits. */
 enum { REMOTE_CHECK_MS = 5000, REMOTE_PAUSE_INTERVALS = 8 };
 
+/* A slot that is broken in more reads in a row than this is damaged, and not just being written. */
+enum { TORN_READS_MAX = 8 };
+
 struct vrms_beater {
 	struct vrms_beater_config config;
 	char *strings[4]; /* what config points to */
@@ -47,6 +50,7 @@ struct vrms_beater {
 	uint32_t version;
 	struct vrms_beat_remotes remote_view;
 	struct vrms_beater_remote remotes[VRMS_BEAT_REMOTE_SLOTS];
+	int broken_counts[VRMS_BEAT_REMOTE_SLOTS];
 	int64_t remotes_read_ms, checked_ms;
 	struct vrms_error remotes_error;
 };
@@ -241,10 +245,13 @@ static void watch_remotes(struct vrms_beater *beater)
 	beater->remotes_read_ms = began_ms;
 	for (unsigned i = 0; i < VRMS_BEAT_REMOTE_SLOTS; i++) {
 		enum vrms_slot_state state = i < view->count ? view->states[i] : VRMS_SLOT_FREE;
+		int *broken_count = &beater->broken_counts[i];
 
+		*broken_count = state == VRMS_SLOT_BROKEN ? *broken_count : 0;
 		if (state == VRMS_SLOT_VALID) {
 			compare_remote(&beater->remotes[i], &view->beats[i], ended_ms);
-		} else if (state == VRMS_SLOT_BROKEN) {
+		} else if (state == VRMS_SLOT_BROKEN && *broken_count < TORN_READS_MAX) {
+			(*broken_count)++;
 			beater->remotes[i].changed_ms = ended_ms;
 		} else {
 			beater->remotes[i] = (struct vrms_beater_remote){0};

@@ -40,7 +40,8 @@ struct vrms_beater_row {
 };
 
 /* What a host of the ring knows of a remote host's slot.  The host has been silent for at least
- * remotes_read_ms - changed_ms.  A slot that cannot be decoded counts as one that has changed. */
+ * remotes_read_ms - changed_ms.  A slot that cannot be decoded counts as one that has changed,
+ * and as a free one if it stays so. */
 struct vrms_beater_remote {
 	char name[VRMS_BEAT_NAME_BYTES]; /* empty in a free slot */
 	enum vrms_beat_state state;

@@ -235,6 +235,22 @@ START_TEST(the_ring_goes_on_through_the_upgrade_and_follows_a_remote_host)
 }
 END_TEST
 
+START_TEST(the_ring_follows_a_host_from_its_damaged_slot_to_a_new_one)
+{
+	make_area(true);
+	ck_assert_int_eq(assign("node4"), 64);
+	struct vrms_beater *ring = start("node1", 1);
+	int fd VRMS_CLEANUP(vrms_closep) = open(path, O_RDWR | O_CLOEXEC);
+
+	AWAIT(ring, vrms_beater_find_remote(&state, "node4") != NULL);
+	ck_assert_int_eq(pwrite(fd, "damage", 6, 65 * BLOCK + 300), 6);
+	ck_assert_int_eq(assign("node4"), 65);
+	AWAIT(ring, vrms_beater_find_remote(&state, "node4") == &state.remotes[1]);
+	vrms_beater_stop(ring, 60000);
+	remove_area();
+}
+END_TEST
+
 START_TEST(a_remote_host_writes_to_no_slot_but_its_own)
 {
 	struct vrms_beat beat;
@@ -304,5 +320,6 @@ UNIT_MAIN("quorum_beat_remote", the_upgrade_changes_only_the_version_and_the_che
 	  hosts_that_are_assigned_at_once_get_different_slots,
 	  an_interrupted_assignment_leaves_no_trace_and_can_be_repeated,
 	  the_ring_goes_on_through_the_upgrade_and_follows_a_remote_host,
+	  the_ring_follows_a_host_from_its_damaged_slot_to_a_new_one,
 	  a_remote_host_writes_to_no_slot_but_its_own,
 	  only_hosts_that_are_seen_to_read_version_2_allow_the_upgrade)
