@@ -8,6 +8,7 @@
 #include "pacemaker/cib_definition.h"
 #include "pacemaker/cib_edit.h"
 #include "pacemaker/cib_start_order.h"
+#include "placement/io/cib_exclusive.h"
 #include "placement/io/cib_moves.h"
 #include "common/array.h"
 
@@ -322,11 +323,13 @@ static void hold(struct vrms_cib_edit *edit, xmlNode *resource, const struct vrm
  * the VM.  So the VM leaves these lists, and gets a new one where it runs afterwards. */
 static void leave_exclusive_lists(struct vrms_cib_edit *edit, const char *resource)
 {
+	const char *listed = vrms_cib_listed_id(edit->configuration, resource);
+
 	VRMS_XML_FOR_EACH (at, vrms_xml_child(edit->configuration, "constraints"), "rsc_location") {
 		if (vrms_cib_edit_begins(at, VRMS_CIB_LIST_PREFIX) &&
 		    vrms_xml_has(at, "resource-discovery", "exclusive")) {
 			drop(edit, vrms_xml_find(vrms_xml_child(at, "resource_set"), "resource_ref",
-						 "id", resource));
+						 "id", listed));
 		}
 	}
 }

@@ -101,8 +101,9 @@ int vrms_planning_open(struct vrms_planning *planning, const struct vrms_plannin
 	}
 	count = (size_t)options->fail_count + (size_t)options->name_count +
 		(size_t)vrms_model_vm_count(planning->model) + 1;
-	planning->is_exclusive = options->exclusive || has_many_hosts(planning) ||
-				 (options->keep && planning->facts.has_exclusive);
+	planning->is_exclusive =
+	    options->exclusive || has_many_hosts(planning) ||
+	    (planning->facts.has_exclusive && (options->keep || planning->notes.has_remote_hosts));
 	planning->ignores_sizes =
 	    has_many_hosts(planning) &&
 	    vrms_cib_is_too_large_for_sizes(vrms_model_node_count(planning->model),

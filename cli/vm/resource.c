@@ -8,6 +8,7 @@
 #include "cli/domain/requests.h"
 #include "cli/status/balancer.h"
 #include "cli/vm/start_order.h"
+#include "pacemaker/cib_allowed.h"
 #include "pacemaker/cib_edit.h"
 #include "common/alloc.h"
 
@@ -15,7 +16,6 @@
  * stickiness. */
 #define PREFER_SCORE "90"
 #define STICKINESS   "1000" /* as "vrms plan --apply" sets it */
-#include "pacemaker/cib_allowed.h"
 
 enum { MIGRATE_S_MIN = 120, MIGRATE_MIB_PER_S = 100 };
 

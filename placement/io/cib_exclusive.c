@@ -5,6 +5,7 @@
 
 #include "common/field.h"
 #include "pacemaker/cib_edit.h"
+#include "pacemaker/cib_hold.h"
 #include "placement/io/cib_write.h"
 
 enum {
@@ -57,8 +58,19 @@ static bool is_kept_from(const json_t *confined, const char *vm, const char *hos
 	return vrms_field_has(confined, vm) && !vrms_field_has(json_object_get(confined, vm), host);
 }
 
-bool vrms_cib_admit(xmlNode *constraints, const char *vm, const char *host)
+const char *vrms_cib_listed_id(const xmlNode *configuration, const char *resource)
 {
+	VRMS_XML_FOR_EACH (group, vrms_xml_child(configuration, "resources"), "group") {
+		if (vrms_xml_find(group, "primitive", "id", resource) != NULL) {
+			return vrms_xml_get(group, "id") ?: resource;
+		}
+	}
+	return resource;
+}
+
+bool vrms_cib_admit(xmlNode *constraints, const char *resource, const char *host)
+{
+	const char *vm = vrms_cib_listed_id(constraints->parent, resource);
 	json_auto_t *confined = read_confined(constraints);
 	char id[ID_BYTES];
 
@@ -76,18 +88,44 @@ bool vrms_cib_admit(xmlNode *constraints, const char *vm, const char *host)
 
 /* ---- the hosts besides a new list */
 
-/* Adds each host on which the resource, or a member of its group, is or may be active. */
+static void add_host(json_t *hosts, const char *name)
+{
+	if (name != NULL) {
+		json_object_set_new(hosts, name, json_true());
+	}
+}
+
+/* Adds the target that a move's constraint names.  See write_move() in cib_moves.c. */
+static void add_target(const struct vrms_cib *cib, int resource, json_t *hosts)
+{
+	char id[ID_BYTES];
+
+	snprintf(id, sizeof(id), VRMS_CIB_MOVE_PREFIX "%s", vrms_cib_resource(cib, resource)->id);
+	xmlNode *move =
+	    vrms_xml_find(vrms_cib_section(cib, "constraints"), "rsc_location", "id", id);
+
+	add_host(hosts,
+		 vrms_xml_get(vrms_xml_child(vrms_xml_child(move, "rule"), "expression"), "value"));
+}
+
+/* Adds each host on which the resource, or a member of its group, is or may be active, or to which
+ * it is on its way.  Pacemaker restarts a VM that arrives on a host where it may not run. */
 static void add_active(const struct vrms_cib *cib, int top, json_t *hosts)
 {
 	int count = vrms_cib_resource_count(cib);
 
 	for (int i = top; i < count && vrms_cib_resource(cib, i)->top == top; i++) {
+		add_target(cib, i, hosts);
 		for (int node = 0; node < vrms_cib_node_count(cib); node++) {
 			struct vrms_cib_run run = vrms_cib_run(cib, i, node);
 
 			if (run.is_running || run.is_busy || run.is_leaving) {
-				json_object_set_new(hosts, vrms_cib_node(cib, node)->name,
-						    json_true());
+				add_host(hosts, vrms_cib_node(cib, node)->name);
+			}
+			VRMS_XML_FOR_EACH (at,
+					   run.is_moving ? vrms_cib_history(cib, i, node) : NULL,
+					   "lrm_rsc_op") {
+				add_host(hosts, vrms_xml_get(at, "migrate_target"));
 			}
 		}
 	}
@@ -109,6 +147,20 @@ static bool runs_online(const struct vrms_cib *cib, int top)
 	return true;
 }
 
+/* Returns true if a colocation draws the resource to a VM of the model.  Pacemaker keeps that VM on
+ * the hosts of its follower even while the follower is stopped (pcmk__primitive_assign()). */
+static bool follows_vm(const struct vrms_cib *cib, int top, const struct vrms_model *model)
+{
+	VRMS_XML_FOR_EACH (at, vrms_cib_section(cib, "constraints"), "rsc_colocation") {
+		if (vrms_xml_has(at, "rsc", vrms_cib_resource(cib, top)->id) &&
+		    (vrms_xml_get(at, "score") ?: "")[0] != '-' &&
+		    vrms_model_find_vm(model, vrms_xml_get(at, "with-rsc") ?: "") >= 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
 /* Returns a new object with the extra hosts of one resource, or NULL if it stays free. */
 static json_t *find_extra(const struct vrms_cib *cib, int top, json_t *old,
 			  const struct vrms_model *model, const struct vrms_failover *lists)
@@ -116,6 +168,10 @@ static json_t *find_extra(const struct vrms_cib *cib, int top, json_t *old,
 	int vm = vrms_model_find_vm(model, vrms_cib_resource(cib, top)->id), count = 0;
 	const int *list = vm < 0 ? NULL : vrms_failover_list(lists, vm, &count);
 	int planned = vm < 0 ? VRMS_NODE_NONE : vrms_failover_host(lists, vm);
+
+	if (vm < 0 && old != NULL && follows_vm(cib, top, model)) {
+		return NULL;
+	}
 	json_t *hosts = count > 0 && runs_online(cib, top) ? json_object() : json_copy(old);
 
 	if (hosts == NULL) {
@@ -123,7 +179,7 @@ static json_t *find_extra(const struct vrms_cib *cib, int top, json_t *old,
 	}
 	add_active(cib, top, hosts);
 	if (planned >= 0) {
-		json_object_set_new(hosts, vrms_model_node_name(model, planned), json_true());
+		add_host(hosts, vrms_model_node_name(model, planned));
 	}
 	for (int i = 0; i < count; i++) {
 		json_object_del(hosts, vrms_model_node_name(model, list[i]));

@@ -20,13 +20,17 @@
  * allows the host with the score 0. */
 xmlNode *vrms_cib_add_rank(xmlNode *constraints, const char *host, int rank, bool is_exclusive);
 
+/* Returns the id under which the lists name a resource: that of its group, if it has one. */
+const char *vrms_cib_listed_id(const xmlNode *configuration, const char *resource);
+
 /* Allows the host to the VM if exclusive lists confine it to others, and returns true then. */
-bool vrms_cib_admit(xmlNode *constraints, const char *vm, const char *host);
+bool vrms_cib_admit(xmlNode *constraints, const char *resource, const char *host);
 
 /* Returns {resource: {host: true}} with the hosts that each VM needs besides its new list.
  *
  * A VM that does not run on an online host keeps all hosts that it has, and so does one that gets
- * no list.  If it is not confined yet, it stays free and is not in the result. */
+ * no list.  If it is not confined yet, it stays free and is not in the result.  A stopped VM that
+ * follows another one becomes free. */
 json_t *vrms_cib_extra_hosts(const struct vrms_cib *cib, const struct vrms_model *model,
 			     const struct vrms_failover *lists);
 

@@ -13,7 +13,7 @@ export PCMK_schema_directory=$work/schemas CIB_shadow_dir=$work
 cib=$work/cib.xml
 
 generate() { "${srcdir:-.}/tests/fakes/cluster.py" "$1" "$2" "$work" 3; } # HOSTS VMS
-write() { "$vrms" plan --state "$cib" --write "$cib" >"$work/output" || [ $? = 2 ]; }
+write() { "$vrms" plan --state "$cib" --write "$cib" "$@" >"$work/output" || [ $? = 2 ]; }
 schedule() {
 	crm_simulate --xml-file "$cib" --simulate --save-output "$work/next.xml" >"$work/scheduled"
 	mv "$work/next.xml" "$cib"
@@ -23,6 +23,7 @@ count() { xmllint --xpath "count($1)" "$cib"; }
 hosts_of() { values "//rsc_location[.//resource_ref/@id='$1']/@node"; }
 delete() { CIB_file=$cib cibadmin --delete-all --force --xpath "$1"; }
 set_attribute() { CIB_file=$cib crm_attribute --node "$1" --name "$2" --update "$3"; }
+add_constraint() { CIB_file=$cib cibadmin --create --scope constraints --xml-text "$1"; }
 same() { [ "$2" = "$3" ] || fail "$1: '$3' instead of '$2'"; }
 scheduled() { grep -E "$1" "$work/scheduled" || fail "no '$1' in: $(cat "$work/scheduled")"; }
 
@@ -106,4 +107,28 @@ CIB_file=$cib crm_resource --resource vm1 --meta --set-parameter target-role --p
 schedule
 write
 same "hosts of the stopped VM" "$listed" "$(hosts_of vm1)"
+
+echo "# New lists keep the target of a move, and that of a migration under way."
+generate 4 4
+sed -i '/<lrm_resource id="vm2"/s/operation="start"\([^>]*\)op-status="0"/operation="migrate_to" migrate_source="n2" migrate_target="n6"\1op-status="-1"/' "$cib"
+add_constraint '<rsc_location id="vrms-move-vm1" rsc="vm1"><rule id="move" score="INFINITY">
+	<expression id="to" attribute="#uname" operation="eq" value="n5"/></rule></rsc_location>'
+write --exclusive
+same "hosts of the VM with a move" "n1 n2 n3 n4 n5" "$(hosts_of vm1)"
+same "hosts of the migrating VM" "n1 n2 n3 n4 n6" "$(hosts_of vm2)"
+
+echo "# A stopped VM does not hold the VM that it follows on its old hosts."
+generate 3 3
+add_constraint '<rsc_colocation id="with" rsc="vm2" with-rsc="vm1" score="INFINITY"/>'
+schedule
+write --exclusive
+same "hosts of the follower" "$(hosts_of vm1)" "$(hosts_of vm2)"
+CIB_file=$cib crm_resource --resource vm2 --meta --set-parameter target-role --parameter-value Stopped >/dev/null
+schedule
+write --exclusive
+same "constraints of the stopped follower" 0 "$(count "//resource_ref[@id='vm2']")"
+
+echo "# With remote hosts, a plain --apply leaves the lists exclusive."
+CIB_file=$cib "$vrms" plan --apply >"$work/output" || [ $? = 2 ]
+same "constraints that are not exclusive" 0 "$(count '//rsc_location[not(@resource-discovery)]')"
 [ "$failures" = 0 ]

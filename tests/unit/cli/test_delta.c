@@ -66,6 +66,30 @@ START_TEST(an_exclusive_list_keeps_no_vm_from_the_host_that_it_is_given)
 }
 END_TEST
 
+START_TEST(a_member_of_a_group_gets_beyond_the_exclusive_list_of_that_group)
+{
+	static const char grouped[] =
+	    "<cib><configuration><nodes><node id='1' uname='n1'/><node id='2' uname='n2'/></nodes>"
+	    "<resources><group id='g'><primitive id='vm'/></group></resources><constraints>"
+	    "<rsc_location id='vrms-plan-n1-host0' node='n1' score='0' "
+	    "resource-discovery='exclusive'><resource_set id='s'><resource_ref id='g'/>"
+	    "</resource_set></rsc_location></constraints></configuration></cib>";
+	struct vrms_delta rows[] = {{VRMS_DELTA_ONLY, "vm", "n2"},
+				    {VRMS_DELTA_MOVE, "vm", "n2", .until = "2001-01-01T00:00:00Z"}};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(rows); i++) {
+		char *after VRMS_CLEANUP(vrms_freep) = NULL;
+		struct vrms_cib *read VRMS_CLEANUP(vrms_cib_freep) = NULL;
+
+		ck_assert_int_eq(vrms_deltas_apply(&(struct vrms_deltas){&rows[i], 1}, grouped,
+						   &after, NULL),
+				 0);
+		ck_assert_int_eq(vrms_cib_read(after, strlen(after), "CIB", &read, NULL), 0);
+		ck_assert(vrms_cib_is_discovered(read, vrms_cib_find_resource(read, "vm"), 1));
+	}
+}
+END_TEST
+
 START_TEST(no_id_is_given_twice)
 {
 	struct vrms_delta create = {VRMS_DELTA_CREATE, "order"};
@@ -167,6 +191,7 @@ END_TEST
 
 UNIT_MAIN("cli_delta", nothing_names_a_deleted_resource_and_the_rest_stays, no_id_is_given_twice,
 	  an_exclusive_list_keeps_no_vm_from_the_host_that_it_is_given,
+	  a_member_of_a_group_gets_beyond_the_exclusive_list_of_that_group,
 	  a_new_timeout_keeps_the_other_settings_of_the_template,
 	  no_timeout_is_set_where_the_operations_are_a_reference,
 	  a_hold_outweighs_the_admins_attribute_until_its_end, bans_are_reasons_while_they_hold,
