@@ -74,6 +74,20 @@ static void connection(struct vrms_check_ctx *ctx, int node, const char *name)
 			  name);
 }
 
+static void health(struct vrms_check_ctx *ctx, int node, const char *name)
+{
+	int resource = vrms_cib_node(ctx->cib, node)->resource;
+
+	if (is_remote(ctx, node) &&
+	    !vrms_value_is(vrms_cib_property(ctx->cib, "node-health-strategy") ?: "none", "none") &&
+	    !vrms_cib_is_true(vrms_cib_meta(ctx->cib, resource, "allow-unhealthy-nodes"), false)) {
+		vrms_check_report(ctx, name,
+				  "the VMs of %s stop when all hosts of the ring are unhealthy",
+				  name);
+		vrms_check_fix_meta(ctx, resource, "allow-unhealthy-nodes", "true");
+	}
+}
+
 static void luns(struct vrms_check_ctx *ctx, int node, const char *name)
 {
 	const char *why = is_remote(ctx, node) ? vrms_remote_san_obstacle(ctx->cib, node) : NULL;
@@ -181,6 +195,11 @@ const struct vrms_check vrms_checks_remote[] = {
      "and 20 s for the start. A connection without a monitor, or whose monitor has on-fail=ignore "
      "or block, is an error.",
      .node = connection},
+    {"remote.health", VRMS_WARNING, "cib",
+     "A node-health-strategy also keeps connections away from unhealthy hosts, unless they have "
+     "allow-unhealthy-nodes=true. When no host of the ring may hold a connection, Pacemaker stops "
+     "the VMs of the remote host, however healthy that is.",
+     .node = health},
     {"remote.luns", VRMS_ERROR, "cib",
      "fence_vrms_scsi fences a remote host, but Pacemaker cannot unfence one. Its VMs can write "
      "only if a clone of ocf:vrms:SanLun registers the host's key. With provides=unfencing they "

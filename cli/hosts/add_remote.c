@@ -7,8 +7,6 @@
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include <fnmatch.h>
-#include <netdb.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #include "cli/base/format.h"
@@ -19,6 +17,7 @@
 #include "cli/hosts/cib_remote.h"
 #include "cli/hosts/member.h"
 #include "cli/hosts/ring_conf.h"
+#include "cli/maintenance/remote_host.h"
 #include "common/clock.h"
 #include "common/file.h"
 #include "common/ini.h"
@@ -97,30 +96,6 @@ static int start(struct vrms_change *change)
 			       NULL);
 }
 
-/* SO_SNDTIMEO limits connect() too (socket(7)). */
-static bool answers(struct vrms_cib_connection connection)
-{
-	const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
-	const struct timeval limit = {.tv_sec = 2};
-	struct addrinfo *found = NULL;
-	bool is_open = false;
-
-	if (getaddrinfo(connection.address, vrms_format("%d", connection.port).text, &hints,
-			&found) != 0) {
-		return false;
-	}
-	for (const struct addrinfo *at = found; at != NULL && !is_open; at = at->ai_next) {
-		int fd VRMS_CLEANUP(vrms_closep) =
-		    socket(at->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-
-		is_open = fd >= 0 &&
-			  setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof(limit)) == 0 &&
-			  connect(fd, at->ai_addr, at->ai_addrlen) == 0;
-	}
-	freeaddrinfo(found);
-	return is_open;
-}
-
 static int await_port(struct vrms_change *change)
 {
 	struct vrms_task *task = change->task;
@@ -128,7 +103,7 @@ static int await_port(struct vrms_change *change)
 	struct vrms_cib_connection connection = vrms_cib_connection(task->cib, node_of(change));
 	int rc = 0;
 
-	while (rc == 0 && !answers(connection)) {
+	while (rc == 0 && !vrms_remote_host_listens(connection.address, connection.port)) {
 		rc = vrms_deadline_has_passed(&deadline)
 			 ? vrms_error_set(task->error, -ETIMEDOUT,
 					  "TCP port %d of %s does not answer: look at the firewall "

@@ -219,6 +219,18 @@ static int remove_next(struct vrms_host_edit *host, struct vrms_error *error)
 	return 0;
 }
 
+/* Nothing else removes the connection from the history of a host that is offline. */
+static void remove_offline_history(struct vrms_host_edit *host)
+{
+	VRMS_XML_FOR_EACH (state, vrms_xml_child(host->edit.root, "status"), "node_state") {
+		xmlNode *list = vrms_xml_child(vrms_xml_child(state, "lrm"), "lrm_resources");
+
+		if (!vrms_cib_state_is_online(state)) {
+			vrms_xml_remove(vrms_xml_find(list, "lrm_resource", "id", host->host));
+		}
+	}
+}
+
 int vrms_cib_hosts_remove(struct vrms_host_edit *host, struct vrms_error *error)
 {
 	int rc;
@@ -230,6 +242,7 @@ int vrms_cib_hosts_remove(struct vrms_host_edit *host, struct vrms_error *error)
 
 	if (rc == 0 && host->is_remote && vrms_xml_has(connection, "type", "remote")) {
 		delete_element(host, connection);
+		remove_offline_history(host);
 		vrms_xml_remove(vrms_xml_find(section(host, "nodes"), "node", "id", host->id));
 	}
 	return rc;
@@ -494,8 +507,9 @@ bool vrms_cib_hosts_is_in_ring(const struct vrms_cib *cib, int node)
 int vrms_cib_hosts_check_down(const struct vrms_cib *cib, int node, struct vrms_error *error)
 {
 	const struct vrms_cib_node *host = vrms_cib_node(cib, node);
+	/* A remote host has no state if the ring has not reached it since the ring was started. */
 	bool is_down = host->kind == VRMS_CIB_NODE_REMOTE
-			   ? !host->is_online && !host->is_unclean
+			   ? host->state != NULL && !host->is_online && !host->is_unclean
 			   : vrms_xml_has(host->state, "expected", "down");
 	const char *why = is_down ? NULL : "was neither fenced nor stopped cleanly, so VMs";
 

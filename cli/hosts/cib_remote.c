@@ -47,7 +47,8 @@ static void allow_on_ring(struct vrms_host_edit *host)
 }
 
 /* The stickiness keeps Pacemaker from moving connections only to balance them, because a move that
- * fails gets the host fenced. */
+ * fails gets the host fenced.  A ring host that is unfit for VMs still holds connections, and the
+ * VMs of all remote hosts would stop if no host of the ring did. */
 static void add_connection(struct vrms_host_edit *host)
 {
 	xmlNode *primitive = vrms_xml_add(vrms_xml_child(host->edit.configuration, "resources"),
@@ -60,6 +61,7 @@ static void add_connection(struct vrms_host_edit *host)
 	vrms_cib_set_nvpair(params, NULL, "server", host->address);
 	vrms_cib_set_nvpair(params, NULL, "reconnect_interval", VRMS_REMOTE_RECONNECT);
 	vrms_cib_set_nvpair(meta, NULL, "resource-stickiness", "100");
+	vrms_cib_set_nvpair(meta, NULL, "allow-unhealthy-nodes", "true");
 	vrms_cib_set_nvpair(meta, NULL, "target-role", "Stopped");
 	add_op(host, operations, "monitor", VRMS_REMOTE_MONITOR, VRMS_REMOTE_MONITOR_TIMEOUT);
 	add_op(host, operations, "start", "0", VRMS_REMOTE_START_TIMEOUT);

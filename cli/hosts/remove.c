@@ -15,6 +15,7 @@
 #include "cli/planning/votes.h"
 #include "common/clock.h"
 #include "common/remote_hosts.h"
+#include "pacemaker/cib_change.h"
 #include "quorum/fencing/host_policy.h"
 
 enum { DOWN_MS = 120000, POLL_MS = 500, AGENT_MS = 120000 };
@@ -198,10 +199,38 @@ static int edit_cib(struct vrms_change *change)
 	return rc < 0 ? rc : vrms_change_commit(change, vrms_cib_hosts_remove);
 }
 
+/* While a history names the deleted connection, the scheduler makes a node of it, and fences that
+ * node if it has no state (create_fake_resource() in lib/pengine/unpack.c).  Pacemaker clears such
+ * a history only on hosts that are not in standby, and crm_resource fails if it has been faster. */
+static int forget_connection(struct vrms_change *change)
+{
+	struct vrms_task *task = change->task;
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, DOWN_MS);
+	int rc;
+
+	while ((rc = vrms_cibadmin_has(AGENT_MS, "//lrm_resource[@id='%s']", change->host)) != 0) {
+		if (vrms_deadline_has_passed(&deadline)) {
+			return vrms_error_set(task->error, -ETIMEDOUT,
+					      "Pacemaker keeps the history of the connection %s",
+					      change->host);
+		}
+		(void)!VRMS_CHILD_CHECK(AGENT_MS, NULL, "crm_resource", "--refresh", "--resource",
+					change->host);
+		rc = vrms_task_sleep(task, POLL_MS);
+		if (rc < 0) {
+			break;
+		}
+	}
+	return rc;
+}
+
 static int forget_node(struct vrms_change *change)
 {
-	return vrms_task_call(change->task,
-			      VRMS_ARGV("crm_node", "--force", "--remove", change->host));
+	int rc = change->is_remote ? forget_connection(change) : 0;
+
+	return rc < 0 ? rc
+		      : vrms_task_call(change->task,
+				       VRMS_ARGV("crm_node", "--force", "--remove", change->host));
 }
 
 /* ---- the plan */

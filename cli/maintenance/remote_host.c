@@ -20,7 +20,7 @@
 enum { CALL_MS = 120000, DISCONNECT_MS = 300000, POLL_MS = 500 };
 
 /* SO_SNDTIMEO limits connect(2) too; see socket(7). */
-static bool listens(const char *address, json_int_t port)
+bool vrms_remote_host_listens(const char *address, json_int_t port)
 {
 	const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
 	const struct timeval limit = {.tv_sec = 1};
@@ -119,7 +119,8 @@ int vrms_remote_host_reconnect(const struct vrms_cib *cib, int node, struct vrms
 	/* The failure of an unclean host has to stay, because it calls for the fence. */
 	bool is_delayed = connection.has_failed && !host->is_online && !host->is_unclean;
 
-	if ((end == NULL && !is_delayed) || !listens(connection.address, connection.port)) {
+	if ((end == NULL && !is_delayed) ||
+	    !vrms_remote_host_listens(connection.address, connection.port)) {
 		return 0;
 	}
 	int rc = !is_delayed
@@ -161,7 +162,8 @@ void vrms_remote_host_find_silent(const json_t *hosts, size_t most, json_t *name
 {
 	VRMS_EACH (host, hosts) {
 		if (json_array_size(names) < most &&
-		    !listens(vrms_field_text(host, "address"), vrms_field_int(host, "port"))) {
+		    !vrms_remote_host_listens(vrms_field_text(host, "address"),
+					      vrms_field_int(host, "port"))) {
 			json_array_append(names, json_object_get(host, "name"));
 		}
 	}

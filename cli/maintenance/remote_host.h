@@ -16,6 +16,9 @@
 
 #include "pacemaker/cib.h"
 
+/* Returns true if the TCP port accepts a connection within a second. */
+bool vrms_remote_host_listens(const char *address, json_int_t port);
+
 /* Bans the host's connection for that time, and waits until it is closed.  The host itself cannot
  * reach the CIB afterwards.  It does nothing for a ring host. */
 VRMS_MUST_CHECK int vrms_remote_host_disconnect(const struct vrms_cib *cib, int node, int64_t for_s,

@@ -298,6 +298,7 @@ START_TEST(a_remote_host_is_added_stopped_and_removed_without_a_trace)
 	ck_assert_int_eq(edit(vrms_cib_remote_add, "r4", before, &added), 0);
 	HAS(added, "name=\"target-role\" value=\"Stopped\"");
 	HAS(added, "name=\"reconnect_interval\" value=\"10min\"");
+	HAS(added, "name=\"allow-unhealthy-nodes\" value=\"true\"");
 	HAS(added, "name=\"load-threshold\" value=\"10000%\"");
 	HAS(added, "name=\"concurrent-fencing\" value=\"true\"");
 	HAS(added, "name=\"standby\" value=\"on\"");
@@ -310,6 +311,25 @@ START_TEST(a_remote_host_is_added_stopped_and_removed_without_a_trace)
 	ck_assert_ptr_null(strstr(started, "Stopped"));
 	ck_assert_int_eq(edit(vrms_cib_hosts_remove, "r4", started, &removed), 0);
 	ck_assert_msg(strstr(removed, "r4") > strstr(removed, "<status"), "%s", removed);
+}
+END_TEST
+
+START_TEST(an_unseen_remote_host_is_not_down_and_leaves_no_history_on_an_offline_host)
+{
+	static const char text[] =
+	    "<cib epoch='1'><configuration><nodes><node id='1' uname='n1'/></nodes><resources>"
+	    "<primitive id='r4' class='ocf' provider='pacemaker' type='remote'/></resources>"
+	    "</configuration><status><node_state id='1' uname='n1' in_ccm='false' crmd='offline'>"
+	    "<lrm><lrm_resources><lrm_resource id='r4'/></lrm_resources></lrm></node_state>"
+	    "</status></cib>";
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+	char *after VRMS_CLEANUP(vrms_freep) = NULL;
+
+	ck_assert_int_eq(vrms_cib_read(text, strlen(text), "CIB", &cib, NULL), 0);
+	ck_assert_int_eq(vrms_cib_hosts_check_down(cib, vrms_cib_find_node(cib, "r4"), NULL),
+			 -EBUSY);
+	ck_assert_int_eq(edit(vrms_cib_hosts_remove, "r4", text, &after), 0);
+	ck_assert_ptr_null(strstr(after, "r4"));
 }
 END_TEST
 
@@ -331,6 +351,7 @@ END_TEST
 
 UNIT_MAIN("cli_hosts", a_host_name_selects_the_entry_that_corosync_would_take,
 	  a_remote_host_is_added_stopped_and_removed_without_a_trace,
+	  an_unseen_remote_host_is_not_down_and_leaves_no_history_on_an_offline_host,
 	  only_a_pacemaker_that_needs_and_knows_the_quorum_option_gets_it,
 	  only_a_host_that_is_expected_to_be_down_counts_as_down,
 	  votes_two_node_and_the_version_follow_the_node_list,
