@@ -66,6 +66,10 @@ static json_t *answer(const json_t *request, struct vrms_error *error)
 	if (vrms_field_is(request, "command", "gather")) {
 		return answer_gather(request, error);
 	}
+	if (!vrms_field_true(request, "root")) {
+		vrms_error_set(error, -EPERM, "only root may send this request");
+		return NULL;
+	}
 	if (vrms_field_is(request, "command", "view")) {
 		return answer_view(request, error);
 	}
@@ -106,7 +110,7 @@ static bool take_connection(int listener, const char *own_name)
 	    fd < 0 ? -1 : vrms_fork(VRMS_FORK_CLOSE_FDS | VRMS_FORK_DIE_WITH_PARENT, &fd, NULL);
 
 	if (pid == 0) {
-		_exit(vrms_relay_answer(fd, VRMS_RELAY_KEY_PATH, own_name, answer, NULL) < 0);
+		_exit(vrms_relay_answer(fd, &vrms_relay_keys, own_name, answer, NULL) < 0);
 	}
 	return pid > 0;
 }

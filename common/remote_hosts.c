@@ -69,9 +69,15 @@ uint32_t vrms_remote_id(const char *name)
 	return hash | 1U << 31;
 }
 
+bool vrms_remote_has_relay_key(void)
+{
+	return access(VRMS_REMOTE_RELAY_KEY_PATH, F_OK) == 0;
+}
+
 json_t *vrms_remote_hosts(void)
 {
-	json_auto_t *hosts = json_load_file(VRMS_REMOTE_HOSTS_PATH, 0, NULL);
+	json_auto_t *hosts =
+	    vrms_remote_has_relay_key() ? json_load_file(VRMS_REMOTE_HOSTS_PATH, 0, NULL) : NULL;
 
 	return json_array_size(hosts) > 0 ? VRMS_TAKE(hosts) : NULL;
 }

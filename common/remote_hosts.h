@@ -13,6 +13,12 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+/* Root's key for the requests between hosts (quorum/api/relay.h), which "vrms node add --remote"
+ * makes.  A cluster without it may have remote nodes of its own, but they take no part in VRMS. */
+#define VRMS_REMOTE_RELAY_KEY_PATH VRMS_CONFDIR "/relay.key"
+
+bool vrms_remote_has_relay_key(void);
+
 /* The file exists only in a cluster that has remote hosts. */
 #define VRMS_REMOTE_HOSTS_PATH "/run/vrms/hosts.json"
 
@@ -39,8 +45,8 @@ static inline bool vrms_remote_is_this_host(void)
 uint32_t vrms_remote_id(const char *name);
 
 /* Returns a new array [{name, address, remote: BOOL, online: BOOL}] of the ring hosts and the
- * remote hosts, or NULL if none are known.  On a remote host, the ring host that has answered last
- * comes first. */
+ * remote hosts, or NULL if none are known or this host has no relay key.  On a remote host, the
+ * ring host that has answered last comes first. */
 json_t *vrms_remote_hosts(void);
 
 /* Returns the element of such an array that has this name in any case, or NULL. */

@@ -46,6 +46,7 @@ static const struct {
     {VRMS_CONFDIR "/backup.conf", SETTINGS},
     {VRMS_CONFDIR "/storage/*", OPEN},
     {VRMS_CONFDIR "/fence/*", SECRET},
+    {VRMS_CONFDIR "/relay.key", SECRET},
     {VRMS_STATEDIR "/notify.json", SECRET},
     {"/etc/libvirt/qemu/networks/*.xml", OPEN},
     {"/etc/libvirt/storage/*.xml", OPEN},

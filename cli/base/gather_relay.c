@@ -53,8 +53,8 @@ static void *make_call(void *context)
 
 	call->is_unreached = fd < 0;
 	if (fd >= 0) {
-		(void)!vrms_relay_ask(fd, VRMS_RELAY_KEY_PATH, call->request, timeout_ms,
-				      &call->reply, &call->error);
+		(void)!vrms_relay_ask(fd, &vrms_relay_keys, geteuid() == 0, call->request,
+				      timeout_ms, &call->reply, &call->error);
 	}
 	return NULL;
 }
@@ -67,7 +67,6 @@ static void begin_call(struct call *call, const json_t *hosts, const json_t *rem
 	*call = (struct call){.hosts = hosts, .remote = remote};
 	call->request = VRMS_ALLOCATED(json_copy((json_t *)request));
 	vrms_field_set_text(call->request, "to", vrms_field_text(remote, "name"));
-	json_object_set_new(call->request, "root", json_boolean(geteuid() == 0));
 	call->has_thread = vrms_thread_start(&job, NULL, &call->thread, &call->error) == 0;
 }
 

@@ -5,6 +5,7 @@
 #include "cli/doctor/check.h"
 #include "cli/doctor/devices.h"
 #include "cli/doctor/remote_settings.h"
+#include "common/remote_hosts.h"
 #include "pacemaker/cib_ops.h"
 
 enum { SLOW_MONITOR_MS = 30000, SLOW_START_MS = 20000, PROBED_HOSTS = 32 };
@@ -121,6 +122,24 @@ static void probes(struct vrms_check_ctx *ctx)
 	}
 }
 
+/* A cluster in which no host has this key keeps its remote nodes out of VRMS. */
+static void relay_key(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
+{
+	const json_t *own = json_object_get(facts, "relay_key");
+	size_t same = 0, all = 0;
+
+	VRMS_EACH (host, ctx->hosts) {
+		all += vrms_field_has(host, "relay_key");
+		same += json_equal(json_object_get(host, "relay_key"), own) ? 1 : 0;
+	}
+	if (all > 0 && 2 * same <= all) {
+		vrms_check_report(ctx, name, VRMS_REMOTE_RELAY_KEY_PATH " of %s %s", name,
+				  own == NULL ? "is missing" : "differs from that of other hosts");
+		vrms_check_advise(ctx, "vrms node add %s   # on a host that has the right key",
+				  name);
+	}
+}
+
 static void key(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
 {
 	const json_t *own = json_object_get(facts, "remote_key");
@@ -145,6 +164,8 @@ static void key(struct vrms_check_ctx *ctx, const json_t *facts, const char *nam
 		    ctx,
 		    "copy the key of a host that holds connections, as root:" VRMS_REMOTE_KEY_GROUP
 		    " with the mode 0640");
+	} else {
+		relay_key(ctx, facts, name);
 	}
 }
 
@@ -218,7 +239,8 @@ const struct vrms_check vrms_checks_remote[] = {
     {"remote.key", VRMS_ERROR, "cib remote_key",
      "All hosts need the same /etc/pacemaker/authkey, but Debian's package makes a different one "
      "on each. A connection fails when it moves to a host with another key, and the remote host is "
-     "then fenced.",
+     "then fenced. The hosts also need the same relay.key, or root's requests do not reach the "
+     "remote hosts.",
      .host = key},
     {"remote.heartbeat", VRMS_WARNING, "cib vrmsd",
      "A remote host is online, but has no slot in the heartbeat area or does not write to it. Only "

@@ -232,6 +232,21 @@ int vrms_probe_versions(const struct vrms_probe_call *call)
 }
 
 /* Sixteen bits of a checksum tell keys apart, and say nothing useful about one. */
+static int digest_of(const char *key, size_t size)
+{
+	return (int)(crc32(0, (const Bytef *)key, (uInt)size) & 0xffff);
+}
+
+static void probe_relay_key(json_t *facts)
+{
+	char *key VRMS_CLEANUP(vrms_freep) = NULL;
+	size_t size;
+
+	if (vrms_file_read(VRMS_REMOTE_RELAY_KEY_PATH, 1 << 20, &key, &size, NULL) == 0) {
+		vrms_field_set_int(facts, "relay_key", digest_of(key, size));
+	}
+}
+
 int vrms_probe_remote_key(const struct vrms_probe_call *call)
 {
 	const struct group *group = getgrnam(VRMS_REMOTE_KEY_GROUP);
@@ -242,6 +257,7 @@ int vrms_probe_remote_key(const struct vrms_probe_call *call)
 	if (call->cib == NULL || vrms_cib_count_nodes(call->cib, VRMS_CIB_NODE_REMOTE) == 0) {
 		return 0;
 	}
+	probe_relay_key(call->facts);
 	int rc = vrms_file_read(VRMS_REMOTE_KEY, 1 << 20, &key, &size, call->error);
 
 	if (rc < 0 || stat(VRMS_REMOTE_KEY, &status) < 0) {
@@ -253,10 +269,9 @@ int vrms_probe_remote_key(const struct vrms_probe_call *call)
 	    vrms_remote_is_this_host() || status.st_uid != 0 || (status.st_mode & S_IROTH) != 0 ||
 	    (group != NULL && status.st_gid == group->gr_gid && (status.st_mode & S_IRGRP) != 0);
 
-	return json_object_set_new(
-	    call->facts, "remote_key",
-	    json_pack("{sisb}", "digest", (int)(crc32(0, (const Bytef *)key, (uInt)size) & 0xffff),
-		      "readable", is_readable));
+	return json_object_set_new(call->facts, "remote_key",
+				   json_pack("{sisb}", "digest", digest_of(key, size), "readable",
+					     is_readable));
 }
 
 int vrms_probe_vrmsd(const struct vrms_probe_call *call)

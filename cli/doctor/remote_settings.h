@@ -10,7 +10,8 @@
 #include "pacemaker/cib.h"
 
 #define VRMS_REMOTE_KEY             "/etc/pacemaker/authkey"
-#define VRMS_REMOTE_KEY_GROUP       "haclient" /* The controller reads the key as hacluster. */
+#define VRMS_REMOTE_KEY_USER        "hacluster" /* The controller reads the key as this user. */
+#define VRMS_REMOTE_KEY_GROUP       "haclient"
 #define VRMS_REMOTE_RECONNECT       "10min"
 #define VRMS_REMOTE_MONITOR         "10s"
 #define VRMS_REMOTE_MONITOR_TIMEOUT "3s"

@@ -11,6 +11,7 @@
 #include <glob.h>
 #include <inttypes.h>
 #include <sys/param.h>
+#include <sys/stat.h>
 
 #include "cli/base/format.h"
 #include "cli/doctor/devices.h"
@@ -22,6 +23,7 @@
 #include "cli/hosts/ring_conf.h"
 #include "cli/setup/setup.h"
 #include "common/ini.h"
+#include "common/remote_hosts.h"
 #include "common/text.h"
 #include "lvm/group.h"
 #include "quorum/api/ipc.h"
@@ -342,14 +344,22 @@ int vrms_add_collect_shared_files(struct vrms_change *change)
 					"{" VRMS_SETUP_BACKUP_CONF "," VRMS_VG_FOLDER "/*.json}");
 }
 
-int vrms_add_collect_remote_key(struct vrms_change *change)
+/* A key that only Pacemaker's user can read stays so, because it gives root on the remote hosts. */
+int vrms_add_collect_remote_keys(struct vrms_change *change)
 {
-	int rc = vrms_member_add_file(change->files, VRMS_REMOTE_KEY, VRMS_REMOTE_KEY,
-				      change->task->error);
+	struct vrms_error *error = change->task->error;
+	struct stat status;
+	bool is_private = stat(VRMS_REMOTE_KEY, &status) == 0 && status.st_uid != 0 &&
+			  (status.st_mode & S_IRGRP) == 0;
+	int rc = vrms_member_add_file(change->files, VRMS_REMOTE_KEY, VRMS_REMOTE_KEY, error);
 
 	json_object_update_new(vrms_field_find(change->files, "path", VRMS_REMOTE_KEY),
-			       json_pack("{sssi}", "group", VRMS_REMOTE_KEY_GROUP, "mode", 0640));
-	return rc;
+			       json_pack("{sssssi}", "owner",
+					 is_private ? VRMS_REMOTE_KEY_USER : "root", "group",
+					 VRMS_REMOTE_KEY_GROUP, "mode", is_private ? 0400 : 0640));
+	return rc < 0 ? rc
+		      : vrms_member_add_file(change->files, VRMS_REMOTE_RELAY_KEY_PATH,
+					     VRMS_REMOTE_RELAY_KEY_PATH, error);
 }
 
 const char *vrms_add_settings_path(struct vrms_change *change)
@@ -416,7 +426,7 @@ static int plan_host(struct vrms_change *change, const json_t *look)
 	}
 	if (rc == 0 && vrms_cib_node_count(task->cib) >
 			   vrms_cib_count_nodes(task->cib, VRMS_CIB_NODE_MEMBER)) {
-		rc = vrms_add_collect_remote_key(change);
+		rc = vrms_add_collect_remote_keys(change);
 	}
 	vrms_add_plan_copy(change);
 	return rc;

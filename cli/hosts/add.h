@@ -10,8 +10,8 @@
 /* Appends the settings of backups, their keys and the lists of volume groups to change->files. */
 VRMS_MUST_CHECK int vrms_add_collect_shared_files(struct vrms_change *change);
 
-/* Appends Pacemaker's key for remote hosts to change->files, if this host has one. */
-VRMS_MUST_CHECK int vrms_add_collect_remote_key(struct vrms_change *change);
+/* Appends Pacemaker's key for remote hosts and the relay key to change->files, if they exist. */
+VRMS_MUST_CHECK int vrms_add_collect_remote_keys(struct vrms_change *change);
 
 /* Returns the path of the settings of this host's vrmsd, or NULL if none runs. */
 const char *vrms_add_settings_path(struct vrms_change *change);

@@ -22,6 +22,7 @@
 #include "common/file.h"
 #include "common/ini.h"
 #include "common/nodelist.h"
+#include "common/remote_hosts.h"
 #include "common/text.h"
 #include "quorum/api/settings.h"
 
@@ -58,9 +59,11 @@ static int assign_slot(struct vrms_change *change)
 
 static int share_key(struct vrms_change *change)
 {
-	return vrms_change_ask_others(change, json_pack("{sss[O]}", "verb", "write", "files",
-							vrms_field_find(change->files, "path",
-									VRMS_REMOTE_KEY)));
+	const json_t *remote = vrms_field_find(change->files, "path", VRMS_REMOTE_KEY);
+	const json_t *relay = vrms_field_find(change->files, "path", VRMS_REMOTE_RELAY_KEY_PATH);
+
+	return vrms_change_ask_others(change, json_pack("{sss[OO]}", "verb", "write", "files",
+							remote, relay));
 }
 
 /* pacemaker-remoted 2.1.5 ends at once on SIGTERM, which gets a connected host fenced.  So the
@@ -213,17 +216,34 @@ static int look_at_host(struct vrms_change *change, json_t **ret_look)
 }
 
 /* The key is text, because some versions of Pacemaker end it at a NUL. */
-static json_t *make_key(void)
+static json_t *make_key(const char *path, mode_t mode)
 {
 	char key[KEY_BYTES];
 
 	for (size_t i = 0; i < sizeof(key); i++) {
 		key[i] = "0123456789abcdef"[arc4random() % 16];
 	}
-	json_t *file = vrms_member_file(VRMS_REMOTE_KEY, key, sizeof(key), 0640);
+	return vrms_member_file(path, key, sizeof(key), mode);
+}
 
-	vrms_field_set_text(file, "group", VRMS_REMOTE_KEY_GROUP);
-	return file;
+/* Any relay key of the ring may be in use, so this host takes it over if it has none. */
+static int take_relay_key(struct vrms_change *change, const char *host, const json_t *look)
+{
+	const json_t *own = vrms_field_find(change->files, "path", VRMS_REMOTE_RELAY_KEY_PATH);
+	json_t *other = json_object_get(look, "relay_key");
+
+	if (other != NULL && own == NULL) {
+		json_array_append_new(change->files,
+				      json_pack("{sssOsi}", "path", VRMS_REMOTE_RELAY_KEY_PATH,
+						"hex", other, "mode", 0600));
+	} else if (other != NULL && !json_equal(other, json_object_get(own, "hex"))) {
+		return vrms_error_set(change->task->error, -EEXIST,
+				      VRMS_REMOTE_RELAY_KEY_PATH
+				      " of %s differs from that of another host: delete the one "
+				      "that the remote hosts do not have",
+				      host);
+	}
+	return 0;
 }
 
 /* Debian's package makes a different key on each host, so all get this host's.  Once connections
@@ -233,7 +253,7 @@ static int plan_key(struct vrms_change *change)
 	struct vrms_task *task = change->task;
 	bool is_used =
 	    vrms_cib_node_count(task->cib) > vrms_cib_count_nodes(task->cib, VRMS_CIB_NODE_MEMBER);
-	int rc = vrms_add_collect_remote_key(change);
+	int rc = vrms_add_collect_remote_keys(change);
 	json_t *own = NULL, *look;
 
 	rc = rc < 0 ? rc : vrms_member_ask(task, vrms_hosts_here(task), VRMS_REQUEST("look"), &own);
@@ -253,12 +273,20 @@ static int plan_key(struct vrms_change *change)
 					    "the remote hosts have",
 					    name);
 		}
+		rc = rc < 0 ? rc : take_relay_key(change, name, look);
 	}
 	if (!vrms_field_has(own, "remote_key")) {
-		json_array_append_new(change->files, make_key());
+		json_t *file = make_key(VRMS_REMOTE_KEY, 0640);
+
+		vrms_field_set_text(file, "group", VRMS_REMOTE_KEY_GROUP);
+		json_array_append_new(change->files, file);
+	}
+	if (vrms_field_find(change->files, "path", VRMS_REMOTE_RELAY_KEY_PATH) == NULL) {
+		json_array_append_new(change->files, make_key(VRMS_REMOTE_RELAY_KEY_PATH, 0600));
 	}
 	vrms_change_plan(change, share_key, vrms_change_name_offline(change),
-			 "Write the same " VRMS_REMOTE_KEY " on %s.",
+			 "Write the same " VRMS_REMOTE_KEY " and " VRMS_REMOTE_RELAY_KEY_PATH
+			 " on %s.",
 			 vrms_format_list(change->others, 32).text);
 	return rc;
 }

@@ -6,6 +6,7 @@
 #include <grp.h>
 #include <libgen.h>
 #include <netdb.h>
+#include <pwd.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -101,13 +102,16 @@ static int set_group(const json_t *file, struct vrms_error *error)
 {
 	const char *path = vrms_field_text(file, "path");
 	const struct group *group = getgrnam(vrms_field_text(file, "group"));
+	const struct passwd *owner =
+	    getpwnam(json_string_value(json_object_get(file, "owner")) ?: "root");
 
-	if (group == NULL) {
-		return vrms_error_set(error, -ENOENT,
-				      "%s needs the group %s, which Pacemaker's package makes",
-				      path, vrms_field_text(file, "group"));
+	if (group == NULL || owner == NULL) {
+		return vrms_error_set(
+		    error, -ENOENT,
+		    "%s needs the group %s and its user, which Pacemaker's package makes", path,
+		    vrms_field_text(file, "group"));
 	}
-	return chown(path, 0, group->gr_gid) < 0 ||
+	return chown(path, owner->pw_uid, group->gr_gid) < 0 ||
 		       chmod(path, vrms_field_int(file, "mode") & 0777) < 0
 		   ? vrms_error_errno(error, -errno, "%s", path)
 		   : 0;
@@ -246,11 +250,16 @@ static int look_at_remote_role(json_t *answer, struct vrms_error *error)
 	json_auto_t *files = json_array();
 	int rc = vrms_member_add_file(files, VRMS_REMOTE_KEY, VRMS_REMOTE_KEY, error);
 
+	json_object_set(answer, "remote_key", json_object_get(json_array_get(files, 0), "hex"));
+	json_array_clear(files);
+	rc = rc < 0 ? rc
+		    : vrms_member_add_file(files, VRMS_REMOTE_RELAY_KEY_PATH,
+					   VRMS_REMOTE_RELAY_KEY_PATH, error);
 	json_object_update_new(answer, json_pack("{sbsbsO*ss*ss*}", "has_remoted",
 						 vrms_services_has_remoted(), "is_connected",
 						 has_remote_connection("/proc/net/tcp") ||
 						     has_remote_connection("/proc/net/tcp6"),
-						 "remote_key",
+						 "relay_key",
 						 json_object_get(json_array_get(files, 0), "hex"),
 						 "remote_name", vrms_remote_own_name(),
 						 "cluster_name", vrms_remote_cluster_name()));
@@ -388,6 +397,7 @@ static int leave(const json_t *request, json_t *answer, struct vrms_error *error
 	}
 	rc = set_aside(VRMS_MEMBER_RING_KEY, error);
 	rc = rc < 0 ? rc : set_aside(VRMS_REMOTE_KEY, error);
+	rc = rc < 0 ? rc : set_aside(VRMS_REMOTE_RELAY_KEY_PATH, error);
 	rc = rc < 0 || !vrms_remote_is_this_host() ? rc : set_aside(VRMS_SETTINGS_PATH, error);
 	return rc < 0 ? rc : set_aside(VRMS_COROSYNC_FILE, error);
 }

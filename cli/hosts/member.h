@@ -25,18 +25,18 @@
  *          "lacks" is one of the request's "own" addresses that the host does not have, and
  *          "disabled" is one of the request's "units" that systemd does not start.
  *          For pacemaker_remote it has "has_remoted", "is_remote" (the daemon runs), "is_connected"
- *          (a Pacemaker is connected to it), "remote_key" (in hexadecimal, if there is one), and
+ *          (a Pacemaker is connected to it), "remote_key" and "relay_key" (in hexadecimal), and
  *          "remote_name" and "cluster_name" if vrmsd.conf has them.
  * libvirt  Connects to the keys of "uris", whose values are hosts.  For each of these, "reached"
  *          has its "uuid", its "name" in libvirt, and whether this host "resolves" that name.
  *          "has_migration_host" says that this host's qemu.conf has that setting.
- * write    Writes the "files".  A file may name its "group".
+ * write    Writes the "files".  A file may name its "group", and with that its "owner".
  * reset    Stops Pacemaker, pacemaker_remote, vrmsd and corosync, sets the saved CIB aside, and
  *          deletes the record of "vrms site off".
  * start    Starts corosync, vrmsd (with "vrmsd": true) and Pacemaker, now and at each boot.
  * start-remote
  *          Does the same with vrmsd and pacemaker_remote.  With "restart", vrmsd is stopped first.
- * leave    Does a reset, disables the services, sets corosync.conf, both keys and the vrmsd.conf of
+ * leave    Does a reset, disables the services, sets corosync.conf, all keys and the vrmsd.conf of
  *          a remote host aside, and deletes the passwords of fence devices and notifications.
  * setup    Runs "vrms setup --yes", with the options "beats", "backups" and "plan" if given.
  *          "is_incomplete" says that it has left something to the administrator.

@@ -14,7 +14,7 @@
 #include "lvm/group.h"
 #include "lvm/mapping.h"
 #include "common/host.h"
-#include "quorum/api/relay.h"
+#include "common/remote_hosts.h"
 
 enum { ASK_MS = 90000 };
 
@@ -192,6 +192,15 @@ static int answer_unconfined(const json_t *request, json_t **ret_answer, struct 
 
 int vrms_peers_answer(const json_t *request, json_t **ret_answer, struct vrms_error *error)
 {
+	json_auto_t *hosts =
+	    vrms_field_true(request, "lacks_relay_key") ? vrms_remote_hosts() : NULL;
+
+	/* That host would free a volume without having asked the remote hosts. */
+	if (hosts != NULL) {
+		return vrms_error_set(error, -ENOKEY,
+				      "the host that asks has no " VRMS_REMOTE_RELAY_KEY_PATH
+				      ": run \"vrms node add\" for it on this host");
+	}
 	if (vrms_peers_is_confined()) {
 		return answer_unconfined(request, ret_answer, error);
 	}
@@ -208,13 +217,12 @@ int vrms_peers_answer(const json_t *request, json_t **ret_answer, struct vrms_er
 			      vrms_field_text(request, "verb"));
 }
 
-/* vm-watch's list of the remote hosts may be missing or late, so the CIB says who had to answer.  A
- * cluster without Pacemaker's key has no such hosts. */
+/* vm-watch's list of the remote hosts may be missing or late, so the CIB says who had to answer. */
 static int check_remote_hosts(const json_t *answers, bool needs_all, struct vrms_error *error)
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 
-	if (access(VRMS_RELAY_KEY_PATH, F_OK) < 0) {
+	if (!vrms_remote_has_relay_key()) {
 		return 0;
 	}
 	if (vrms_cib_query_for_display(&cib, error) < 0) {
@@ -247,6 +255,7 @@ int vrms_peers_ask(struct vrms_task *task, json_t *request, bool needs_all, json
 	if (rc < 0) {
 		return rc;
 	}
+	json_object_set_new(request, "lacks_relay_key", json_boolean(!vrms_remote_has_relay_key()));
 	rc = vrms_gather("storage", request, NULL, ASK_MS, &hosts, task->error);
 	VRMS_EACH_MEMBER (host, body, hosts) {
 		bool is_alone = vrms_field_has(body, "alone");

@@ -71,6 +71,7 @@ static const struct file files[] = {
     {"etc/corosync/corosync.conf", 0644, ROOT, RING, false, vrms_lab_render_corosync},
     {"etc/corosync/authkey", 0400, ROOT, RING, false, vrms_lab_render_authkey},
     {"etc/pacemaker/authkey", 0640, CLUSTER, WITH_REMOTES, false, vrms_lab_render_authkey},
+    {"etc/vrms/relay.key", 0600, ROOT, WITH_REMOTES, false, vrms_lab_render_authkey},
     {"etc/corosync/vrmsd.conf", 0644, ROOT, ALL, false, vrms_lab_render_vrmsd},
     {"etc/hosts", 0644, ROOT, ALL, false, vrms_lab_render_hosts},
     {"etc/hostname", 0644, ROOT, ALL, false, vrms_lab_render_hostname},
@@ -159,6 +160,7 @@ int vrms_lab_disk_lay_blank(const struct vrms_lab *lab, int index, struct vrms_e
 {
 	static const char *const of_cluster[] = {"etc/corosync/corosync.conf",
 						 "etc/corosync/authkey", "etc/pacemaker/authkey",
+						 "etc/vrms/relay.key",
 						 "var/lib/pacemaker/cib/cib.xml"};
 	const char *name = vrms_lab_node_name(lab, index);
 	int rc = vrms_lab_disk_lay(lab, index, error);

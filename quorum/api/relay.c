@@ -15,12 +15,17 @@
 #include "common/clock.h"
 #include "common/field.h"
 #include "common/file.h"
+#include "common/remote_hosts.h"
 #include "common/utf8.h"
 #include "quorum/api/ipc.h"
 
 /* Only the key authenticates, and each connection has a secret of its own. */
 #define PRIORITIES "NORMAL:-VERS-ALL:+VERS-TLS1.3:-KX-ALL:+ECDHE-PSK"
-#define IDENTITY   "vrms"
+#define ROOT       "root"
+#define OTHERS     "haclient"
+
+const struct vrms_relay_keys vrms_relay_keys = {VRMS_REMOTE_RELAY_KEY_PATH,
+						"/etc/pacemaker/authkey"};
 
 enum {
 	KEY_BYTES_MAX = 65536,
@@ -34,6 +39,8 @@ enum {
 
 struct link {
 	int fd;
+	const struct vrms_relay_keys *keys;
+	bool is_root; /* of the client; a server knows it after the handshake */
 	gnutls_session_t session;
 	gnutls_psk_client_credentials_t client;
 	gnutls_psk_server_credentials_t server;
@@ -138,45 +145,67 @@ static bool must_repeat(const struct link *link, ssize_t code)
 	return true;
 }
 
-static int give_key(gnutls_session_t session, const char *identity, gnutls_datum_t *ret_key)
+static const char *key_path(const struct link *link)
 {
-	const gnutls_datum_t *key = gnutls_session_get_ptr(session);
+	return link->is_root ? link->keys->of_root : link->keys->of_others;
+}
 
-	ret_key->data = strcmp(identity, IDENTITY) == 0 ? gnutls_malloc(key->size) : NULL;
-	if (ret_key->data == NULL) {
-		return -1;
+/* GnuTLS may free the key, because it has used malloc() and free() since its version 3.3. */
+static int read_key(const char *path, gnutls_datum_t *ret_key, struct vrms_error *error)
+{
+	char *key VRMS_CLEANUP(vrms_freep) = NULL;
+	size_t bytes = 0;
+
+	if (vrms_file_read(path, KEY_BYTES_MAX, &key, &bytes, error) < 0) {
+		return -ENOTCONN;
 	}
-	memcpy(ret_key->data, key->data, key->size);
-	ret_key->size = key->size;
+	if (bytes == 0) {
+		return vrms_error_set(error, -ENOTCONN, "%s is empty", path);
+	}
+	*ret_key = (gnutls_datum_t){(uint8_t *)VRMS_TAKE(key), (unsigned)bytes};
 	return 0;
 }
 
-/* Returns a code of GnuTLS.  The key must live until the handshake is over. */
-static int set_credentials(struct link *link, unsigned side, gnutls_datum_t *key)
+/* A client may offer several identities, and only one of them is proved.  So all that it offers
+ * must be root's for it to count as root. */
+static int give_key(gnutls_session_t session, const char *identity, gnutls_datum_t *ret_key)
 {
-	int code = side == GNUTLS_SERVER ? gnutls_psk_allocate_server_credentials(&link->server)
-					 : gnutls_psk_allocate_client_credentials(&link->client);
+	struct link *link = gnutls_session_get_ptr(session);
+	bool is_root = strcmp(identity, ROOT) == 0;
+
+	link->is_root = link->is_root && is_root;
+	return read_key(is_root ? link->keys->of_root : link->keys->of_others, ret_key, NULL) < 0
+		   ? -1
+		   : 0;
+}
+
+/* Returns a code of GnuTLS.  Only a client has a key at this point. */
+static int set_credentials(struct link *link, const gnutls_datum_t *key)
+{
+	int code = key == NULL ? gnutls_psk_allocate_server_credentials(&link->server)
+			       : gnutls_psk_allocate_client_credentials(&link->client);
 
 	if (code < 0) {
 		return code;
 	}
-	if (side == GNUTLS_SERVER) {
-		gnutls_session_set_ptr(link->session, key);
+	if (key == NULL) {
+		gnutls_session_set_ptr(link->session, link);
 		gnutls_psk_set_server_credentials_function(link->server, give_key);
 		return gnutls_credentials_set(link->session, GNUTLS_CRD_PSK, link->server);
 	}
-	code = gnutls_psk_set_client_credentials(link->client, IDENTITY, key, GNUTLS_PSK_KEY_RAW);
+	code = gnutls_psk_set_client_credentials(link->client, link->is_root ? ROOT : OTHERS, key,
+						 GNUTLS_PSK_KEY_RAW);
 	return code < 0 ? code
 			: gnutls_credentials_set(link->session, GNUTLS_CRD_PSK, link->client);
 }
 
-static int shake_hands(struct link *link, unsigned side, gnutls_datum_t *key)
+static int shake_hands(struct link *link, unsigned side, const gnutls_datum_t *key)
 {
 	int code = gnutls_init(&link->session,
 			       side | GNUTLS_NONBLOCK | GNUTLS_NO_SIGNAL | GNUTLS_NO_TICKETS);
 
 	code = code < 0 ? code : gnutls_priority_set_direct(link->session, PRIORITIES, NULL);
-	code = code < 0 ? code : set_credentials(link, side, key);
+	code = code < 0 ? code : set_credentials(link, side == GNUTLS_CLIENT ? key : NULL);
 	if (code < 0) {
 		return code;
 	}
@@ -186,21 +215,17 @@ static int shake_hands(struct link *link, unsigned side, gnutls_datum_t *key)
 	return code;
 }
 
-static int open_link(struct link *link, unsigned side, const char *key_path,
-		     struct vrms_error *error)
+static int open_link(struct link *link, unsigned side, struct vrms_error *error)
 {
-	char *key VRMS_CLEANUP(vrms_freep) = NULL;
-	size_t bytes = 0;
+	gnutls_datum_t key = {0};
 
-	if (vrms_file_read(key_path, KEY_BYTES_MAX, &key, &bytes, error) < 0) {
+	if (side == GNUTLS_CLIENT && read_key(key_path(link), &key, error) < 0) {
 		return -ENOTCONN;
 	}
-	if (bytes == 0) {
-		return vrms_error_set(error, -ENOTCONN, "%s is empty", key_path);
-	}
 	prepare_socket(link->fd);
-	int code = shake_hands(link, side, &(gnutls_datum_t){(uint8_t *)key, (unsigned)bytes});
+	int code = shake_hands(link, side, &key);
 
+	free(key.data);
 	if (code == GNUTLS_E_AGAIN) {
 		return vrms_error_set(error, -ENOTCONN, "the host has not answered in time");
 	}
@@ -208,7 +233,7 @@ static int open_link(struct link *link, unsigned side, const char *key_path,
 			 : vrms_error_set(error, -ENOTCONN,
 					  "the TLS handshake has failed; is %s the same on both "
 					  "hosts? (%s)",
-					  key_path, gnutls_strerror(code));
+					  key_path(link), gnutls_strerror(code));
 }
 
 /* ---- messages */
@@ -277,16 +302,18 @@ static int receive_object(struct link *link, size_t bytes_max, json_t **ret_obje
 	return 0;
 }
 
-int vrms_relay_ask(int fd, const char *key_path, const json_t *request, int64_t timeout_ms,
-		   json_t **ret_reply, struct vrms_error *error)
+int vrms_relay_ask(int fd, const struct vrms_relay_keys *keys, bool is_root, const json_t *request,
+		   int64_t timeout_ms, json_t **ret_reply, struct vrms_error *error)
 {
 	const struct vrms_deadline deadline = vrms_deadline_in(NULL, timeout_ms);
 	struct link link VRMS_CLEANUP(link_done) = {
 	    .fd = fd,
+	    .keys = keys,
+	    .is_root = is_root,
 	    .deadline = vrms_deadline_in(NULL, MIN(timeout_ms, HANDSHAKE_MS)),
 	};
 	json_auto_t *reply = NULL;
-	int rc = open_link(&link, GNUTLS_CLIENT, key_path, error);
+	int rc = open_link(&link, GNUTLS_CLIENT, error);
 
 	if (rc < 0) {
 		return rc;
@@ -318,8 +345,8 @@ int vrms_relay_ask_ring(const json_t *hosts, const json_t *request, int64_t time
 				       error);
 
 		rc = fd < 0 ? fd
-			    : vrms_relay_ask(fd, VRMS_RELAY_KEY_PATH, request, timeout_ms,
-					     ret_reply, error);
+			    : vrms_relay_ask(fd, &vrms_relay_keys, geteuid() == 0, request,
+					     timeout_ms, ret_reply, error);
 		if (fd >= 0 && rc != -ENOTCONN && rc != -EREMOTEIO) {
 			break;
 		}
@@ -327,16 +354,18 @@ int vrms_relay_ask_ring(const json_t *hosts, const json_t *request, int64_t time
 	return rc;
 }
 
-int vrms_relay_answer(int fd, const char *key_path, const char *own_name,
+int vrms_relay_answer(int fd, const struct vrms_relay_keys *keys, const char *own_name,
 		      vrms_relay_answer_fn *answer, struct vrms_error *error)
 {
 	struct link link VRMS_CLEANUP(link_done) = {
 	    .fd = fd,
+	    .keys = keys,
+	    .is_root = true, /* until give_key() sees another identity */
 	    .deadline = vrms_deadline_in(NULL, HANDSHAKE_MS),
 	};
 	json_auto_t *request = NULL, *reply = NULL;
 	struct vrms_error why = {"out of memory"};
-	int rc = open_link(&link, GNUTLS_SERVER, key_path, error);
+	int rc = open_link(&link, GNUTLS_SERVER, error);
 
 	rc = rc < 0 ? rc : receive_object(&link, VRMS_IPC_BYTES_MAX, &request, error);
 	if (rc < 0) {
@@ -346,6 +375,7 @@ int vrms_relay_answer(int fd, const char *key_path, const char *own_name,
 	if (poll(&(struct pollfd){.fd = fd, .events = POLLRDHUP}, 1, 0) > 0) {
 		return describe(-ECONNRESET, error);
 	}
+	json_object_set_new(request, "root", json_boolean(link.is_root));
 	if (strcasecmp(vrms_field_text(request, "to"), own_name) == 0) {
 		reply = answer(request, &why);
 	} else {

@@ -280,6 +280,7 @@ static bool is_relay_due(struct vrms_daemon *daemon, int64_t now_ms, bool is_idl
 			 const char **ret_argument)
 {
 	if (!is_idle || now_ms < relay_due_ms || daemon->is_leaving ||
+	    !vrms_remote_has_relay_key() ||
 	    (!vrms_daemon_is_remote(daemon) && access(VRMS_REMOTE_HOSTS_PATH, F_OK) < 0)) {
 		return false;
 	}

@@ -40,6 +40,7 @@ CLI_TESTS = \
 	tests/cli/plan.sh \
 	tests/cli/plan_live.sh \
 	tests/cli/plan_remote.sh \
+	tests/cli/relay.sh \
 	tests/cli/moves.sh \
 	tests/cli/san_reload.sh \
 	tests/cli/setup.sh \

@@ -53,6 +53,7 @@ a_remote_host_is_added_after_a_failure() {
 	same "the area" '[2,[64,"beating"]]' "$(area '[.version, (.slots[] | select(.remote) | [.slot, .state])]')"
 	same "interruptions of node2's heartbeat" "" "$(in_node node2 vrms events --json | jq -c '.. | objects | select(.event == "beats" and .state == "failed")')"
 	same "the key" "root haclient 640" "$(in_node node2 stat -c '%U %G %a' /etc/pacemaker/authkey)"
+	same "the relay key" "root 600" "$(in_node node3 stat -c '%U %a' /etc/vrms/relay.key)"
 	vrms vm migrate vm1 node3
 	undisturbed
 }

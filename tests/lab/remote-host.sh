@@ -49,9 +49,9 @@ dead_vm() {
 }
 
 wrong_key() {
-	in_node node5 sh -c 'cp /etc/pacemaker/authkey /run/key && echo >>/etc/pacemaker/authkey'
+	in_node node5 sh -c 'cp /etc/vrms/relay.key /run/key && echo >>/etc/vrms/relay.key'
 	refused "the same on both hosts" storage deactivate --on node5 /dev/san/none
-	in_node node5 sh -c 'cat /run/key >/etc/pacemaker/authkey'
+	in_node node5 sh -c 'cat /run/key >/etc/vrms/relay.key'
 	on node1 storage deactivate --on node5 /dev/san/none
 }
 

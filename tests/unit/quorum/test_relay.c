@@ -29,7 +29,7 @@ static json_t *echo(const json_t *request, struct vrms_error *error)
 		vrms_error_set(error, -EPERM, "not today");
 		return NULL;
 	}
-	return json_pack("{s:s}", "text", vrms_field_text(request, "text"));
+	return json_deep_copy(request);
 }
 
 /* The keys are binary, and differ only in their last byte. */
@@ -47,32 +47,42 @@ struct outcome {
 	struct vrms_error error;
 };
 
-/* Asks a server that is node4 and has the key 'a'. */
-static struct outcome ask(char key, const char *to, const char *text)
+/* Asks a server that is node4 and has the key 'a' for root and 'o' for others.  The request always
+ * claims to be root's. */
+static struct outcome ask_as(bool is_root, char key, const char *to, const char *text)
 {
-	json_auto_t *request = json_pack("{s:s, s:s}", "to", to, "text", text);
+	json_auto_t *request = json_pack("{s:s, s:s, s:b}", "to", to, "text", text, "root", 1);
 	struct outcome outcome = {0};
-	char server_key[64], client_key[64];
+	char server_key[64], other_key[64], client_key[64];
+	const struct vrms_relay_keys server = {server_key, other_key},
+				     client = {client_key, client_key};
 	int fds[2];
 
 	write_key(server_key, 'a');
+	write_key(other_key, 'o');
 	write_key(client_key, key);
 	ck_assert_int_eq(socketpair(AF_UNIX, SOCK_STREAM, 0, fds), 0);
 	pid_t pid = vrms_fork(0, NULL, NULL);
 
 	if (pid == 0) {
 		close(fds[0]);
-		(void)!vrms_relay_answer(fds[1], server_key, "node4", echo, NULL);
+		(void)!vrms_relay_answer(fds[1], &server, "node4", echo, NULL);
 		_exit(asked);
 	}
 	close(fds[1]);
-	outcome.rc =
-	    vrms_relay_ask(fds[0], client_key, request, WAIT_MS, &outcome.reply, &outcome.error);
+	outcome.rc = vrms_relay_ask(fds[0], &client, is_root, request, WAIT_MS, &outcome.reply,
+				    &outcome.error);
 	close(fds[0]);
 	outcome.asked = vrms_fork_wait(pid, VRMS_FORK_NO_LIMIT);
 	unlink(server_key);
+	unlink(other_key);
 	unlink(client_key);
 	return outcome;
+}
+
+static struct outcome ask(char key, const char *to, const char *text)
+{
+	return ask_as(true, key, to, text);
 }
 
 static char *long_text(size_t bytes)
@@ -98,6 +108,21 @@ START_TEST(a_host_with_another_key_is_not_heard)
 	ck_assert_int_eq(outcome.rc, -ENOTCONN);
 	ck_assert_int_eq(outcome.asked, NOT_ASKED);
 	ck_assert_ptr_nonnull(strstr(outcome.error.text, "the same on both hosts"));
+}
+END_TEST
+
+START_TEST(only_roots_key_makes_a_request_roots)
+{
+	struct outcome root = ask_as(true, 'a', "node4", "hello");
+	struct outcome other = ask_as(false, 'o', "node4", "hello");
+	struct outcome posing = ask_as(true, 'o', "node4", "hello");
+
+	ck_assert(json_is_true(json_object_get(root.reply, "root")));
+	ck_assert(json_is_false(json_object_get(other.reply, "root")));
+	ck_assert_int_eq(posing.rc, -ENOTCONN);
+	ck_assert_int_eq(posing.asked, NOT_ASKED);
+	json_decref(root.reply);
+	json_decref(other.reply);
 }
 END_TEST
 
@@ -145,7 +170,9 @@ START_TEST(a_frozen_host_is_given_up_at_the_time_limit)
 
 	write_key(key, 'a');
 	ck_assert_int_eq(socketpair(AF_UNIX, SOCK_STREAM, 0, fds), 0);
-	ck_assert_int_eq(vrms_relay_ask(fds[0], key, request, 100, &reply, &error), -ENOTCONN);
+	ck_assert_int_eq(vrms_relay_ask(fds[0], &(struct vrms_relay_keys){key, key}, true, request,
+					100, &reply, &error),
+			 -ENOTCONN);
 	ck_assert_str_eq(error.text, "the host has not answered in time");
 	unlink(key);
 }
@@ -160,6 +187,7 @@ START_TEST(the_id_of_a_remote_host_never_changes)
 END_TEST
 
 UNIT_MAIN("quorum_relay", a_long_request_and_its_reply_arrive_whole,
-	  a_host_with_another_key_is_not_heard, a_request_for_another_host_is_not_carried_out,
+	  a_host_with_another_key_is_not_heard, only_roots_key_makes_a_request_roots,
+	  a_request_for_another_host_is_not_carried_out,
 	  a_request_that_is_too_long_is_not_carried_out, a_refusal_differs_from_a_server_that_dies,
 	  a_frozen_host_is_given_up_at_the_time_limit, the_id_of_a_remote_host_never_changes)
