@@ -194,6 +194,13 @@ static bool is_apart(const struct vrms_daemon *daemon)
 		!vrms_corosync_conf(daemon->cluster)->lines.has_quorum_device);
 }
 
+/* A fenced host of the ring is outside the quorate partition.  A fenced remote host still reaches
+ * the ring, so only the CIB shows it that the cluster has given it up. */
+bool vrms_self_stop_confirms_fence(const struct vrms_daemon *daemon)
+{
+	return is_apart(daemon) || daemon->host_policy.is_disconnected;
+}
+
 static void stop_host(struct vrms_daemon *daemon)
 {
 	daemon->self_stop->is_fenced = true;
@@ -223,7 +230,8 @@ static void decide(struct vrms_daemon *daemon)
 	const struct vrms_self_stop *stop = daemon->self_stop;
 
 	if (!stop->is_fenced) {
-		if (reports(stop, "out ") || (reports(stop, "maybe ") && is_apart(daemon))) {
+		if (reports(stop, "out ") ||
+		    (reports(stop, "maybe ") && vrms_self_stop_confirms_fence(daemon))) {
 			stop_host(daemon);
 		}
 	} else if (reports(stop, "in ") || access(VRMS_SHUT_OUT_MARK, F_OK) < 0) {

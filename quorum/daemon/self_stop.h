@@ -22,6 +22,9 @@ void vrms_self_stop_stop(struct vrms_daemon *daemon);
 /* Returns a new array with the problems for "vrms status", each as {level, text, mend}. */
 json_t *vrms_self_stop_problems(const struct vrms_daemon *daemon);
 
+/* Returns true if the host is taken to be fenced when its key is gone for an unknown reason. */
+bool vrms_self_stop_confirms_fence(const struct vrms_daemon *daemon);
+
 /* Returns true if a VM has to be killed.  That applies to a VM of the cluster, to a VM that the
  * resource agent has migrated here, and to a VM with a disk on the fenced LUNs.  The source of a
  * post-copy migration is spared, because its guest runs on the target and still needs its memory.

@@ -25,9 +25,10 @@ struct vrms_host_policy {
 	int64_t watchdog_ms;   /* stonith-watchdog-timeout; 0: none; < 0: twice sbd's own */
 	bool resets_at_once;   /* no-quorum-policy=suicide */
 	uint32_t storage_hash; /* of the file above; 0: no such device */
+	bool is_disconnected;  /* this is a remote host, and the CIB has it offline */
 };
 
-/* Fills all members but storage_hash.  `node` is this host's name, or "" if that is not known. */
+/* Fills all members but the last two.  `node` is this host's name, or "" if that is not known. */
 struct vrms_host_policy vrms_host_policy_read(const struct vrms_cib *cib, const char *node);
 
 /* Returns the standard input with which fence_vrms_scsi watches this host's key.  It has the

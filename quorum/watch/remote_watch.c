@@ -35,10 +35,11 @@ static void take_view(struct vrms_remote_watch *watch, const json_t *view)
 	const char *storage = json_string_value(json_object_get(view, "storage"));
 	struct vrms_cib_vm vm;
 
-	vrms_resources_send_policy(resources,
-				   (struct vrms_host_policy){
-				       .storage_hash =
-					   vrms_resources_keep_storage(resources, storage)});
+	vrms_resources_send_policy(
+	    resources,
+	    (struct vrms_host_policy){.is_disconnected = !watch->is_online,
+				      .storage_hash =
+					  vrms_resources_keep_storage(resources, storage)});
 	vrms_resources_begin(resources);
 	VRMS_EACH (element, json_object_get(view, "vms")) {
 		if (vrms_remote_views_read_vm(element, &vm)) {

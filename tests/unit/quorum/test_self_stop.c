@@ -32,4 +32,17 @@ START_TEST(only_vms_of_the_cluster_or_on_the_luns_are_ended)
 }
 END_TEST
 
-UNIT_MAIN("quorum_self_stop", only_vms_of_the_cluster_or_on_the_luns_are_ended)
+START_TEST(a_remote_host_that_reaches_the_ring_may_have_been_fenced)
+{
+	static char name[] = "node4";
+	static struct vrms_settings settings = {.remote_name = name};
+	static struct vrms_daemon daemon = {.settings = &settings, .quorate = true};
+
+	ck_assert(!vrms_self_stop_confirms_fence(&daemon));
+	daemon.host_policy.is_disconnected = true;
+	ck_assert(vrms_self_stop_confirms_fence(&daemon));
+}
+END_TEST
+
+UNIT_MAIN("quorum_self_stop", a_remote_host_that_reaches_the_ring_may_have_been_fenced,
+	  only_vms_of_the_cluster_or_on_the_luns_are_ended)
