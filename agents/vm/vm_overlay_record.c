@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "common/field.h"
+#include "common/remote_hosts.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
 #include "pacemaker/cib_change.h"
@@ -49,7 +50,8 @@ static json_t *parse(const xmlNode *primitive)
 }
 
 /* Pacemaker passes a resource's meta attributes to no action, so the CIB has to be asked.  An agent
- * that is run by hand may find no cluster. */
+ * that is run by hand may find no cluster.  On a remote host an action also goes on when the host
+ * that holds the connection dies, and the CIB is then out of reach although it has a record. */
 int vrms_vm_overlays_read(const struct vrms_vm *vm, json_t **ret_record, struct vrms_error *error)
 {
 	struct vrms_child_result answer VRMS_CLEANUP(vrms_child_result_done) = {0};
@@ -62,8 +64,9 @@ int vrms_vm_overlays_read(const struct vrms_vm *vm, json_t **ret_record, struct 
 	(void)snprintf(xpath, sizeof(xpath), "/cib/configuration/resources//primitive[@id='%s']",
 		       vm->call->instance);
 	int rc = may_have_device(vm->xml) ? vrms_cibadmin_query(&query, &answer, error) : -ENXIO;
+	bool has_no_cluster = (rc == -ENOTCONN || rc == -ENOENT) && !vrms_remote_is_this_host();
 
-	if (rc < 0 && rc != -ENXIO && rc != -ENOTCONN && rc != -ENOENT) {
+	if (rc < 0 && rc != -ENXIO && !has_no_cluster) {
 		return vrms_error_wrap(error, -EIO, "cannot tell whether a disk has a snapshot");
 	}
 	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = rc < 0 ? NULL : vrms_xml_parse(answer.output);

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/file.h"
+#include "common/remote_hosts.h"
 
 #define CIB_PATH "/var/lib/pacemaker/cib/cib.xml"
 
@@ -45,7 +46,8 @@ static int refuse_on(const struct vrms_cluster *cluster, const char *vm, const c
 }
 
 /* Pacemaker does not answer: there is none, or it is stopped on this host only and the VM runs on
- * another.  The CIB that it left on the disk tells whether the VM is its. */
+ * another.  The CIB that it left on the disk tells whether the VM is its.  A remote host has no
+ * such file, so any VM may be the cluster's. */
 static int refuse_unanswered(const char *vm, struct vrms_error *error)
 {
 	struct vrms_cluster *cluster VRMS_CLEANUP(vrms_cluster_closep) = NULL;
@@ -53,6 +55,11 @@ static int refuse_unanswered(const char *vm, struct vrms_error *error)
 	const char *path = getenv("VRMS_CIB"); /* for tests */
 	const char *resource = NULL;
 
+	if (vrms_remote_is_this_host()) {
+		return vrms_error_set(
+		    error, -ENOTCONN,
+		    "VM '%s' may run elsewhere: Pacemaker is not connected to this remote host", vm);
+	}
 	path = path != NULL ? path : CIB_PATH;
 	if (vrms_file_read(path, CIB_BYTES_MAX, &cib, NULL, NULL) == 0 &&
 	    vrms_cluster_parse(cib, "", &cluster, NULL) == 0) {

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/remote_hosts.h"
+
 void vrms_policy_world_done(struct vrms_policy_world *world)
 {
 	vrms_policies_free(world->policies);
@@ -111,12 +113,14 @@ enum vrms_place vrms_policy_place(const struct vrms_policy_world *world, const c
 	if (node != NULL) {
 		return VRMS_PLACE_ELSEWHERE;
 	}
-	return cluster == NULL || vrms_cluster_is_coordinator(cluster) ? VRMS_PLACE_OFF
-								       : VRMS_PLACE_OFF_OTHERS;
+	return vrms_policy_is_keeper(world) ? VRMS_PLACE_OFF : VRMS_PLACE_OFF_OTHERS;
 }
 
 bool vrms_policy_is_keeper(const struct vrms_policy_world *world)
 {
-	return world->cluster == NULL || (vrms_cluster_has_quorum(world->cluster) &&
-					  vrms_cluster_is_coordinator(world->cluster));
+	if (world->cluster == NULL) {
+		return !vrms_remote_is_this_host();
+	}
+	return vrms_cluster_has_quorum(world->cluster) &&
+	       vrms_cluster_is_coordinator(world->cluster);
 }

@@ -8,6 +8,7 @@
 #include "common/command_parts.h"
 #include "common/file.h"
 #include "common/parse.h"
+#include "common/remote_hosts.h"
 #include "common/text.h"
 #include "pacemaker/cib_hold.h"
 #include "placement/io/cib_write.h"
@@ -142,6 +143,11 @@ int vrms_managed_vms_open(struct vrms_task *task)
 	struct vrms_cib *saved VRMS_CLEANUP(vrms_cib_freep) = NULL;
 	int rc = vrms_task_refresh(task);
 
+	if (rc == -ENOTCONN && vrms_remote_is_this_host()) {
+		return vrms_error_set(task->error, rc,
+				      "Pacemaker is not connected to this remote host, so the "
+				      "cluster's VMs are not known: run the command on another host");
+	}
 	if (rc == -ENOTCONN) {
 		rc = read_saved_cib(&saved, task->error);
 		if (rc < 0) {

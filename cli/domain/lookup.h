@@ -41,7 +41,7 @@ struct vrms_managed_vm {
 
 /* Reads the CIB and adds its VMs to the task.  If Pacemaker does not answer, it adds those of the
  * CIB that Pacemaker has saved on disk.  Looking one of those up fails, because it may run on
- * another host. */
+ * another host.  A remote host has no saved CIB, and gets -ENOTCONN then. */
 VRMS_MUST_CHECK int vrms_managed_vms_open(struct vrms_task *task);
 
 /* Adds the domains of all hosts that are not resources.  Only the first call asks the hosts. */

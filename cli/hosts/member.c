@@ -399,6 +399,7 @@ static int leave(const json_t *request, json_t *answer, struct vrms_error *error
 	rc = rc < 0 ? rc : set_aside(VRMS_REMOTE_KEY, error);
 	rc = rc < 0 ? rc : set_aside(VRMS_REMOTE_RELAY_KEY_PATH, error);
 	rc = rc < 0 || !vrms_remote_is_this_host() ? rc : set_aside(VRMS_SETTINGS_PATH, error);
+	rc = rc < 0 ? rc : remove_matches(VRMS_REMOTE_IDENTITY_PATH, error);
 	return rc < 0 ? rc : set_aside(VRMS_COROSYNC_FILE, error);
 }
 

@@ -12,6 +12,7 @@
 #include "cli/status/rows.h"
 #include "common/field.h"
 #include "common/file.h"
+#include "common/remote_hosts.h"
 #include "pacemaker/cib_allowed.h"
 #include "quorum/api/ipc.h"
 
@@ -131,8 +132,8 @@ static void explain_no_cib(struct vrms_overview *overview)
 {
 	const struct group *group = getgrnam(VRMS_IPC_GROUP);
 
-	overview->hides_cluster =
-	    access(VRMS_COROSYNC_PID_FILE, F_OK) == 0 || access(VRMS_SAVED_CIB, F_OK) == 0;
+	overview->hides_cluster = access(VRMS_COROSYNC_PID_FILE, F_OK) == 0 ||
+				  access(VRMS_SAVED_CIB, F_OK) == 0 || vrms_remote_is_this_host();
 	VRMS_EACH_MEMBER (host, answer, overview->answers) {
 		overview->hides_cluster |=
 		    vrms_field_true(json_object_get(answer, "daemon"), "attached");

@@ -41,6 +41,7 @@ CLI_TESTS = \
 	tests/cli/plan_live.sh \
 	tests/cli/plan_remote.sh \
 	tests/cli/relay.sh \
+	tests/cli/remote_disconnected.sh \
 	tests/cli/moves.sh \
 	tests/cli/san_reload.sh \
 	tests/cli/setup.sh \

@@ -1,0 +1,66 @@
+#!/bin/sh
+# A remote host that Pacemaker is not connected to has no saved CIB, and must not act like a host
+# without a cluster.  The test has its own /run.
+# SPDX-License-Identifier: GPL-2.0-or-later
+set -eu
+# shellcheck source=tests/cli/lib.sh
+. "${srcdir:-.}/tests/cli/lib.sh"
+
+if [ $# = 0 ]; then
+	needs qemu-img qemu-utils
+	if [ "$(id -u)" != 0 ] || ! unshare --mount true 2>/dev/null; then
+		skip "only root can make the namespace"
+	fi
+	exec unshare --mount --propagation private "$0" inside
+fi
+vrms=$PWD/vrms backup=$PWD/vrms-backup agent=$PWD/agents/vm-agent
+mount -t tmpfs none /run
+work=/run/work
+mkdir -p /run/vrms $work/bin
+export PATH="$work/bin:$PATH" VRMS_CIB=$work/none VRMS_BACKUP_REPOSITORY=$work/repository
+export LIBVIRT_DEFAULT_URI=test://$work/node.xml
+for program in cibadmin crm_node; do
+	printf '#!/bin/sh\nexit 102\n' >"$work/bin/$program"
+	chmod +x "$work/bin/$program"
+done
+
+domain() { # NAME DISK_TYPE SOURCE [MORE]
+	echo "<domain type='test' xmlns:test='http://libvirt.org/schemas/domain/test/1.0'>
+		<name>$1</name><memory>8192</memory><os><type>hvm</type></os><devices>
+		<disk type='$2' device='disk'><driver name='qemu' type='raw'/><source $3/>
+		<target dev='vda'/></disk></devices>${4:-}</domain>"
+}
+echo "<node>$(domain vm1 file "file='$work/vda.raw'" "<test:runstate>5</test:runstate>")</node>" \
+	>$work/node.xml
+domain vm2 block "dev='/dev/null'" >$work/vm2.xml
+printf '%s\n' "repository = $work/repository" "prune = daily" "[vm vm1]" "full = daily" \
+	>$work/backup.conf
+restore() { "$backup" restore old --disk "vda=$work/vda.raw" --format raw --overwrite; }
+due() { "$backup" schedule run --dry-run --config $work/backup.conf; }
+start() {
+	OCF_ROOT=/usr/lib/ocf OCF_RESOURCE_INSTANCE=vm2 OCF_RESKEY_config=$work/vm2.xml \
+		OCF_RESKEY_hypervisor=$LIBVIRT_DEFAULT_URI "$agent" start
+}
+truncate -s 1M $work/vda.raw
+"$backup" init >/dev/null
+"$backup" take old --image "vda=$work/vda.raw" >/dev/null
+
+echo "a host without a cluster does all of it"
+expect 0 -- restore
+expect 0 "vm1" "prune is due" -- due
+expect 0 -- "$vrms" vm start vm1
+expect 0 -- start
+
+echo "a remote host leaves the VMs and the repository alone"
+printf '%s\n' "remote_name = node4" "cluster_name = lab" >/run/vrms/remote.conf
+echo "the guest has written this on another host" >$work/vda.raw
+apart="Pacemaker is not connected to this remote host"
+refused "$apart" restore
+refused "$apart" "$backup" take vm1
+refused "$apart" "$vrms" vm start vm1
+refused "$apart" "$vrms" vm remove vm1 --yes
+refused "cannot tell whether a disk has a snapshot" start
+expect 0 "VMs of the cluster may be missing" -- "$vrms" vm list
+[ -z "$(due)" ] || fail "the schedule takes the work of the DC: $(due)"
+grep -q "on another host" $work/vda.raw || fail "the disk is overwritten"
+[ "$failures" = 0 ]
