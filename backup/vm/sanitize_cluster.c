@@ -8,7 +8,9 @@
 #include "common/word_list.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
+#include "pacemaker/cib_allowed.h"
 #include "pacemaker/cib_definition.h"
+#include "pacemaker/cib_edit.h"
 
 #define SAFE_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.,:%@+- "
 
@@ -167,6 +169,9 @@ int vrms_sanitize_cluster_config(const struct vrms_sanitizer *sanitizer, const s
 	 * cluster.
 	 */
 	vrms_cib_definition_forget(root);
+	/* An old fail-over list names other VMs too, and an exclusive one would confine them to a
+	 * host on which they do not run. */
+	vrms_cib_edit_remove(vrms_xml_child(root, "constraints"), VRMS_CIB_LIST_PREFIX);
 	sanitize_children(&context, vrms_xml_child(root, "resources"));
 	VRMS_XML_FOR_EACH (at, vrms_xml_child(root, "constraints"), NULL) {
 		report_constraint(&context, at);

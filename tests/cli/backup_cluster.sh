@@ -30,6 +30,7 @@ PATH=$work/bin:$PATH
 
 primitive='<primitive id="vm1" class="ocf" provider="vrms" type="VirtualMachine"><utilization id="vm1-u"><nvpair id="vm1-u-m" name="hv_memory" value="MEMORY"/></utilization></primitive>'
 constraint='<rsc_location id="likes" rsc="vm1" node="n1" score="50"/>'
+list='<rsc_location id="vrms-plan-n1-rank1" node="n1" score="80" resource-discovery="exclusive"><resource_set id="vrms-plan-n1-rank1-vms"><resource_ref id="vm1"/></resource_set></rsc_location>'
 resources() { # MEMORY
 	cibadmin --empty >"$CIB_file"
 	cibadmin --create --scope nodes --xml-text '<node id="1" uname="n1"/>'
@@ -51,7 +52,7 @@ refused() { # PART COMMAND...
 }
 
 cat >"$work/saved.xml" <<END
-<vrms-cluster-config version="1" vm="vm1" resource="vm1"><resources>$(echo "$primitive" | sed "s/MEMORY/64/")</resources><constraints>$constraint</constraints></vrms-cluster-config>
+<vrms-cluster-config version="1" vm="vm1" resource="vm1"><resources>$(echo "$primitive" | sed "s/MEMORY/64/")</resources><constraints>$constraint$list</constraints></vrms-cluster-config>
 END
 truncate -s 4M "$work/vda.raw"
 dd if=/dev/urandom of="$work/vda.raw" bs=1M count=2 conv=notrunc status=none
@@ -68,6 +69,7 @@ resources 128
 grep -q 'name="is-managed" value="false"' "$work/held.xml" || fail "it was not left alone meanwhile"
 [ "$(memory)" = 64 ] || fail "the resource is not as it was: $(memory)"
 cibadmin --query --scope constraints | grep -q 'id="likes"' || fail "the constraint is not back"
+! grep vrms-plan "$CIB_file" || fail "an old fail-over list is back"
 if grep -q is-managed "$CIB_file"; then
 	fail "it is still unmanaged"
 fi
