@@ -7,12 +7,15 @@
 #include "common/xml.h"
 
 /* Source: send_stonith_update() in daemons/controld/controld_fencing.c.  A node that has shut down
- * keeps its history, and may have left a VM in maintenance running. */
+ * keeps its history, and may have left a VM in maintenance running.  A living remote host has no
+ * history either while Pacemaker connects to it anew (remote_node_up()). */
 bool vrms_cib_is_fenced(const struct vrms_cib *cib, int node)
 {
 	const struct vrms_cib_node *host = vrms_cib_node(cib, node);
 
-	return !host->is_online && vrms_xml_child(host->state, "lrm") == NULL;
+	return !host->is_online &&
+	       (host->kind == VRMS_CIB_NODE_REMOTE ? vrms_cib_connection(cib, node).is_fenced
+						   : vrms_xml_child(host->state, "lrm") == NULL);
 }
 
 static bool is_named(const xmlNode *set, const char *prefix, const char *resource)

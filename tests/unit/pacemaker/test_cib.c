@@ -6,6 +6,7 @@
 
 #include "common/xml.h"
 #include "pacemaker/cib_edit.h"
+#include "pacemaker/cib_hold.h"
 #include "tests/unit/unit.h"
 
 static struct vrms_error error;
@@ -379,6 +380,7 @@ START_TEST(a_remote_host_is_what_its_connection_says)
 			 connection.has_failed ? " failed" : "",
 			 connection.is_fenced ? " fenced" : "");
 		ck_assert_msg(strcmp(found, rows[i].expected) == 0, "row %zu: '%s'", i, found);
+		ck_assert_msg(vrms_cib_is_fenced(cib, node) == connection.is_fenced, "row %zu", i);
 	}
 }
 END_TEST
