@@ -21,6 +21,7 @@
 #include "backup/repository/status_record.h"
 #include "common/local_time.h"
 #include "hypervisor/domain_xml.h"
+#include "pacemaker/cib_allowed.h"
 
 enum { LOCK_WAIT_MS = 3600 * 1000, PRUNE_WAIT_MS = 300 * 1000 };
 
@@ -305,6 +306,15 @@ static int run_for_site(int (*job)(const struct vrms_policy_world *, struct vrms
 	return rc != 0;
 }
 
+/* Where remote hosts run the VMs, every host that can become the DC may be without libvirt. */
+static bool needs_libvirt(const struct vrms_cluster *cluster)
+{
+	const struct vrms_cib *cib = cluster != NULL ? vrms_cluster_cib(cluster) : NULL;
+	int here = cib != NULL ? vrms_cib_find_node(cib, vrms_cluster_node(cluster)) : VRMS_CIB_NONE;
+
+	return here < 0 || !vrms_cib_only_votes(cib, here);
+}
+
 static int run_due(const struct vrms_cli *cli, struct vrms_error *error)
 {
 	struct vrms_policy_world world VRMS_CLEANUP(vrms_policy_world_done) = {0};
@@ -316,7 +326,7 @@ static int run_due(const struct vrms_cli *cli, struct vrms_error *error)
 	if (rc < 0) {
 		return rc;
 	}
-	if (!world.has_libvirt) {
+	if (!world.has_libvirt && needs_libvirt(world.cluster)) {
 		return vrms_error_set(error, -ENOTCONN, "libvirt of this host does not answer");
 	}
 	if (world.cli.lock_wait_ms == 0) {

@@ -172,6 +172,15 @@ cluster 1 1
 is_ours "a VM that is off everywhere, the coordinator here"
 cluster 1 2
 is_not_ours "a VM that is off everywhere, the coordinator elsewhere"
+# A DC without libvirt cares for the repository only if no VM may run on it.
+cluster 1 1
+printf '%s\n' "repository = $work/repository" "connect = test://$work/none" "prune = daily" \
+	>"$work/voter.conf"
+refused "does not answer" "$backup" schedule run --dry-run --config "$work/voter.conf"
+cibadmin --create --scope constraints \
+	--xml-text '<rsc_location id="votes" rsc="vm1" node="n1" score="-INFINITY"/>'
+"$backup" schedule run --dry-run --config "$work/voter.conf" >"$work/out"
+grep -q "prune is due" "$work/out" || fail "the DC does not prune: $(cat "$work/out")"
 # It started elsewhere in the last moment: by hand too nobody reads its disks behind its back.
 vm vm1 5
 cluster 1 1 2
