@@ -8,6 +8,8 @@
 
 #include "common/child.h"
 #include "common/file.h"
+#include "common/host.h"
+#include "common/remote_hosts.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
 #include "pacemaker/cib.h"
@@ -21,6 +23,7 @@ struct vrms_cluster {
 	char *node;
 };
 
+/* Debian has crm_node in the package pacemaker, which a remote host cannot install. */
 static int ask_name(char **ret_name, struct vrms_error *error)
 {
 	const struct vrms_child_spec spec = {
@@ -28,10 +31,12 @@ static int ask_name(char **ret_name, struct vrms_error *error)
 	    .timeout_ms = ASK_MS,
 	};
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	int rc = vrms_child_run(&spec, &result, error);
+	int rc = vrms_remote_is_this_host() ? -ENOENT : vrms_child_run(&spec, &result, error);
 
 	if (rc == -ENOENT) {
-		return vrms_error_set(error, -ENOTCONN, "no crm_node on this host");
+		vrms_error_clear(error);
+		*ret_name = strdup(vrms_remote_own_name() ?: vrms_host_name());
+		return *ret_name != NULL ? 0 : vrms_error_set(error, -ENOMEM, "out of memory");
 	}
 	if (rc == 0 && result.exit_code != 0) {
 		return vrms_error_set(error, -ENOTCONN, "crm_node: exit code %d", result.exit_code);

@@ -6,6 +6,7 @@
 #include "common/child.h"
 #include "common/command_parts.h"
 #include "common/host.h"
+#include "common/remote_hosts.h"
 
 enum { ASK_MS = 90000, NAME_MS = 5000 };
 
@@ -18,7 +19,7 @@ const char *vrms_hosts_here(struct vrms_task *task)
 	if (task->here != NULL) {
 		return task->here;
 	}
-	const char *own = vrms_host_name();
+	const char *own = vrms_remote_own_name() ?: vrms_host_name();
 	int node = task->cib == NULL ? VRMS_CIB_NONE : vrms_cib_find_node(task->cib, own);
 
 	if (task->cib != NULL && node < 0 && vrms_child_run(&spec, &result, NULL) == 0) {

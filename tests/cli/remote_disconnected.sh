@@ -1,6 +1,7 @@
 #!/bin/sh
 # A remote host that Pacemaker is not connected to has no saved CIB, and must not act like a host
-# without a cluster.  The test has its own /run.
+# without a cluster.  Neither must one that is connected and has no crm_node.  The test has its own
+# /run.
 # SPDX-License-Identifier: GPL-2.0-or-later
 set -eu
 # shellcheck source=tests/cli/lib.sh
@@ -63,4 +64,22 @@ refused "cannot tell whether a disk has a snapshot" start
 expect 0 "VMs of the cluster may be missing" -- "$vrms" vm list
 [ -z "$(due)" ] || fail "the schedule takes the work of the DC: $(due)"
 grep -q "on another host" $work/vda.raw || fail "the disk is overwritten"
+
+echo "a connected remote host knows its name without crm_node"
+rm $work/bin/crm_node
+cat >$work/bin/cibadmin <<END
+#!/bin/sh
+echo "<cib have-quorum='1' dc-uuid='1'><configuration><nodes><node id='1' uname='n1'/></nodes>
+<resources><primitive id='node4' class='ocf' provider='pacemaker' type='remote'/>
+<primitive id='old' class='ocf' provider='vrms' type='VirtualMachine'/></resources></configuration>
+<status><node_state id='1' uname='n1' in_ccm='true' crmd='online'><lrm><lrm_resources>
+<lrm_resource id='old'><lrm_rsc_op id='old_last_0' operation='start' interval='0' call-id='5'
+rc-code='0' op-status='0'/></lrm_resource></lrm_resources></lrm></node_state></status></cib>"
+END
+bare() { (PATH=$work/bin && "$@"); }
+refused "VM 'old' runs on host 'n1'" bare restore
+expect 0 '"host": "node4"' -- bare "$vrms" vm start vm1 --json
+echo "one that was made by hand sees the cluster too"
+rm /run/vrms/remote.conf
+refused "VM 'old' runs on host 'n1'" bare restore
 [ "$failures" = 0 ]
