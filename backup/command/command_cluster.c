@@ -58,7 +58,8 @@ static int refuse_unanswered(const char *vm, struct vrms_error *error)
 	if (vrms_remote_is_this_host()) {
 		return vrms_error_set(
 		    error, -ENOTCONN,
-		    "VM '%s' may run elsewhere: Pacemaker is not connected to this remote host", vm);
+		    "VM '%s' may run elsewhere: Pacemaker is not connected to this remote host",
+		    vm);
 	}
 	path = path != NULL ? path : CIB_PATH;
 	if (vrms_file_read(path, CIB_BYTES_MAX, &cib, NULL, NULL) == 0 &&

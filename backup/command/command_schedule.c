@@ -310,7 +310,8 @@ static int run_for_site(int (*job)(const struct vrms_policy_world *, struct vrms
 static bool needs_libvirt(const struct vrms_cluster *cluster)
 {
 	const struct vrms_cib *cib = cluster != NULL ? vrms_cluster_cib(cluster) : NULL;
-	int here = cib != NULL ? vrms_cib_find_node(cib, vrms_cluster_node(cluster)) : VRMS_CIB_NONE;
+	int here =
+	    cib != NULL ? vrms_cib_find_node(cib, vrms_cluster_node(cluster)) : VRMS_CIB_NONE;
 
 	return here < 0 || !vrms_cib_only_votes(cib, here);
 }

@@ -144,9 +144,10 @@ int vrms_managed_vms_open(struct vrms_task *task)
 	int rc = vrms_task_refresh(task);
 
 	if (rc == -ENOTCONN && vrms_remote_is_this_host()) {
-		return vrms_error_set(task->error, rc,
-				      "Pacemaker is not connected to this remote host, so the "
-				      "cluster's VMs are not known: run the command on another host");
+		return vrms_error_set(
+		    task->error, rc,
+		    "Pacemaker is not connected to this remote host, so the "
+		    "cluster's VMs are not known: run the command on another host");
 	}
 	if (rc == -ENOTCONN) {
 		rc = read_saved_cib(&saved, task->error);

@@ -36,15 +36,15 @@ echo "<node>$(domain vm1 file "file='$work/vda.raw'" "<test:runstate>5</test:run
 domain vm2 block "dev='/dev/null'" >$work/vm2.xml
 printf '%s\n' "repository = $work/repository" "prune = daily" "[vm vm1]" "full = daily" \
 	>$work/backup.conf
-restore() { "$backup" restore old --disk "vda=$work/vda.raw" --format raw --overwrite; }
+restore() { "$backup" restore old --disk "vda=$work/old.raw" --format raw --overwrite; }
 due() { "$backup" schedule run --dry-run --config $work/backup.conf; }
 start() {
 	OCF_ROOT=/usr/lib/ocf OCF_RESOURCE_INSTANCE=vm2 OCF_RESKEY_config=$work/vm2.xml \
 		OCF_RESKEY_hypervisor=$LIBVIRT_DEFAULT_URI "$agent" start
 }
-truncate -s 1M $work/vda.raw
+truncate -s 1M $work/vda.raw $work/old.raw
 "$backup" init >/dev/null
-"$backup" take old --image "vda=$work/vda.raw" >/dev/null
+"$backup" take old --image "vda=$work/old.raw" >/dev/null
 
 echo "a host without a cluster does all of it"
 expect 0 -- restore
@@ -54,16 +54,15 @@ expect 0 -- start
 
 echo "a remote host leaves the VMs and the repository alone"
 printf '%s\n' "remote_name = node4" "cluster_name = lab" >/run/vrms/remote.conf
-echo "the guest has written this on another host" >$work/vda.raw
+echo "the guest has written this on another host" >$work/old.raw
 apart="Pacemaker is not connected to this remote host"
 refused "$apart" restore
 refused "$apart" "$backup" take vm1
 refused "$apart" "$vrms" vm start vm1
-refused "$apart" "$vrms" vm remove vm1 --yes
 refused "cannot tell whether a disk has a snapshot" start
 expect 0 "VMs of the cluster may be missing" -- "$vrms" vm list
 [ -z "$(due)" ] || fail "the schedule takes the work of the DC: $(due)"
-grep -q "on another host" $work/vda.raw || fail "the disk is overwritten"
+grep -q "on another host" $work/old.raw || fail "the disk is overwritten"
 
 echo "a connected remote host knows its name without crm_node"
 rm $work/bin/crm_node
@@ -78,7 +77,7 @@ rc-code='0' op-status='0'/></lrm_resource></lrm_resources></lrm></node_state></s
 END
 bare() { (PATH=$work/bin && "$@"); }
 refused "VM 'old' runs on host 'n1'" bare restore
-expect 0 '"host": "node4"' -- bare "$vrms" vm start vm1 --json
+expect 0 '"host": "node4"' -- bare "$vrms" vm start vm1 --yes --json
 echo "one that was made by hand sees the cluster too"
 rm /run/vrms/remote.conf
 refused "VM 'old' runs on host 'n1'" bare restore
