@@ -4,6 +4,7 @@
 # Half of the rounds are learned from, the other half is compared; every median must agree.
 # VRMS_CALIBRATE_ROUNDS: how often each is made (4).  VRMS_SIM: the program (beside the stage's vrms-lab).
 # VRMS_CALIBRATE_SAMPLES: a file that keeps what was measured, and is added to.
+# VRMS_CALIBRATE_SCENARIO: the file in doc/examples/sim that describes the cluster (lab.sim).
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -12,7 +13,7 @@ LAB=calibrate # vrms-sim's name for it
 DIR=/var/lib/vrms-lab/$LAB
 ROUNDS=${VRMS_CALIBRATE_ROUNDS:-4}
 SIM=${VRMS_SIM:-$(dirname "$PROGRAM")/vrms-sim}
-SCENARIO=$(dirname "$0")/../../doc/examples/sim/lab.sim
+SCENARIO=$(dirname "$0")/../../doc/examples/sim/${VRMS_CALIBRATE_SCENARIO:-lab.sim}
 WORK=$(mktemp -d)
 SAMPLES=${VRMS_CALIBRATE_SAMPLES:-$WORK/lab.csv}
 PATH=$(dirname "$PROGRAM"):$PATH

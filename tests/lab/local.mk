@@ -96,6 +96,7 @@ LAB_MORE_TESTS = \
 	tests/lab/remote-host-all.sh \
 	tests/lab/remote-san.sh \
 	tests/lab/calibrate.sh \
+	tests/lab/calibrate-remote.sh \
 	tests/lab/trial.sh \
 	tests/lab/systemd-unit.sh \
 	tests/lab/manual.sh \
