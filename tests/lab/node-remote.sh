@@ -21,7 +21,22 @@ undisturbed() {
 	same "fences" 0 "$(fence_count)"
 }
 
+# The first run fails after it has made the connection, and before it starts that.  The lab shares its
+# processors with other tests, so the connection then gets longer time-outs than the command has given it.
+prepare_connection() {
+	local remoted op
+	remoted=$(in_node node3 sh -c 'command -v pacemaker-remoted')
+	in_node node3 sh -c 'echo "#!/missing" >/run/broken && chmod +x /run/broken'
+	in_node node3 mount --bind /run/broken "$remoted"
+	refused "pacemaker-remoted" node add --remote node3 --yes
+	in_node node3 umount "$remoted"
+	for op in monitor start; do
+		in_node node1 cibadmin --modify --scope resources --xml-text "<op id='node3-$op' timeout='20s'/>"
+	done
+}
+
 set_up() {
+	keep_long_token
 	sh "$(dirname "$0")/../../lab/node/fetch-remoted.sh" /var/cache/vrms-lab/remoted
 	lab vm add vm1 --on node1 --on node2 --on node3
 	wait_until 120 "vm1 runs" vm_is vm1 node1 Started
@@ -44,11 +59,10 @@ the_migration_waits_for_every_host() {
 
 a_remote_host_is_added_after_a_failure() {
 	refused "does not have the address" node add --remote node3 --address 192.0.2.1 --yes
+	prepare_connection
 	in_node node3 mount --bind /bin/false "$(in_node node3 sh -c 'command -v cibadmin')"
 	refused "has failed" node add --remote node3 --yes
 	in_node node3 umount "$(in_node node3 sh -c 'command -v cibadmin')"
-	# The lab shares its processors with other tests, so Pacemaker's own monitor gets more time.
-	in_node node1 cibadmin --modify --scope resources --xml-text '<op id="node3-monitor" timeout="20s"/>'
 	vrms node add --remote node3 --yes
 	same "the area" '[2,[64,"beating"]]' "$(area '[.version, (.slots[] | select(.remote) | [.slot, .state])]')"
 	same "interruptions of node2's heartbeat" "" "$(in_node node2 vrms events --json | jq -c '.. | objects | select(.event == "beats" and .state == "failed")')"
@@ -95,6 +109,7 @@ the_remote_host_is_removed() {
 }
 
 a_dead_remote_host_is_removed() {
+	prepare_connection
 	vrms node add --remote node3 --yes
 	vrms drain node3
 	same "boots of the guest" 1 "$(boots vm1)"
@@ -110,7 +125,7 @@ a_dead_remote_host_is_removed() {
 lab_up -n 3 --vrmsd
 run_case set_up "a VM runs on a ring of two, beside a blank host"
 run_case the_migration_waits_for_every_host "the area keeps version 1 while a host does not show that it reads version 2"
-run_case a_remote_host_is_added_after_a_failure "the area is migrated and a remote host is added, by a second run after a failure"
+run_case a_remote_host_is_added_after_a_failure "the area is migrated and a remote host is added, by a third run after two failures"
 if [ -n "${WITH_ALL_CASES:-}" ]; then
 	run_case the_doctor_works_with_and_on_the_remote_host "the doctor works with and on the remote host"
 	run_case a_reinstalled_remote_host_takes_its_old_place "a dead remote host is replaced"

@@ -21,6 +21,7 @@ is_watched() { # HOST
 runs_anew() { [ "$(qemu_pid web "$1")" -ne "$2" ] && runs web; } # HOST PID
 
 set_up() {
+	keep_long_token
 	make_repository node4 node5
 	wait_until 120 "all hosts answer a ring host" all_answer node1
 	wait_until 120 "all hosts answer a remote host" all_answer node5

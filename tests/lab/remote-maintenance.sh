@@ -1,5 +1,5 @@
 #!/bin/bash
-# Drain, roll, a test of the fence and the site's switch with remote hosts and exclusive lists.
+# Drain, rebalance, roll, a test of the fence and the site's switch with remote hosts and exclusive lists.
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck disable=SC2016 # for jq
 # shellcheck source=tests/lab/helpers/roll-lib.sh
@@ -17,6 +17,7 @@ cib_count() { in_node "$ASK" cibadmin --query | xmllint --xpath "count($1)" -; }
 move_to() { [ "$(vm_node "$1")" = "$2" ] || show vrms vm migrate "$1" "$2"; }
 
 set_up() {
+	keep_long_token
 	add_vms
 	vrms plan --apply --exclusive >/dev/null
 	move_to vm1 node4
@@ -32,7 +33,11 @@ hosts_are_drained() {
 	show vrms drain node4
 	same "VMs on node4" "" "$(vms_on node4)"
 	show vrms undrain node4
+	move_to vm1 node5
+	show vrms rebalance --fill node4 --yes
+	same "VMs that the rebalance has brought to node4" 1 "$(vms_on node4 | wc -l)"
 	move_to vm1 node4
+	move_to vm2 node5
 	holder=$(holder_of node4)
 	ASK=node5 show vrms drain "$holder"
 	same "connections of $holder" "" "$(connections_of "$holder")"
@@ -92,7 +97,7 @@ the_site_goes_off_and_on() {
 
 lab_up -n 3 --remotes 2 --vrmsd --boot-delay 15s
 run_case set_up "two VMs run on remote hosts, and a remote host shows the status"
-run_case hosts_are_drained "a remote host is drained, and a ring host hands its connections over"
+run_case hosts_are_drained "a remote host is drained and filled again, and a ring host hands its connections over"
 run_case hosts_are_rolled "a roll reboots a remote host and a holder without a fence"
 run_case a_host_reboots_and_is_fenced "drain --reboot and fence test connect to a remote host again at once"
 run_case the_site_goes_off_and_on "remote hosts power off with the site, and the ring waits for them"

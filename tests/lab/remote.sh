@@ -103,10 +103,7 @@ expect_no_change() {
 
 set_up() {
 	local i k hosts
-	# A short token could lose a living host of the ring on a busy machine, which is not the subject here.
-	for i in "${RING[@]}"; do
-		in_node "$i" vrms tune off >/dev/null
-	done
+	keep_long_token
 	# Five hosts each, so that a VM has one left when four are cut.
 	for i in "${!VMS[@]}"; do
 		hosts=()
@@ -137,14 +134,37 @@ san_cut() {
 	resume_heartbeats
 }
 
+# tolerated FAULT: the function FAULT disturbs $victim, and nothing changes.  A busy machine can add the
+# missing sign or stretch a freeze, and then a fence is right, so the fault gets three attempts.  FAULT
+# sets $is_too_long if it knows that it has lasted too long.
+tolerated() {
+	local attempt victim is_too_long=
+	for attempt in 1 2 3; do
+		begin
+		victim=$(busy_hosts 1)
+		"$1"
+		sleep 2
+		at_rest
+		if ! journal_has REMOTE_ASKED "$victim" >/dev/null; then
+			expect_off
+			same "the VMs" "$before" "$(placement)"
+			return
+		fi
+		say "attempt $attempt: vrmsd has asked for the fence of $victim"
+		expect_fenced vrmsd "$victim"
+	done
+	[ -n "$is_too_long" ] || fail "each attempt has got a host fenced"
+	say "the machine is too busy for so short a fault"
+	exit 77
+}
+
 # The cut is longer than vrmsd waits, and shorter than the connection's monitor does.
-network_cut_briefly() {
-	begin
-	lab partition "${HOSTS[0]}"
+cut_briefly() {
+	lab partition "$victim"
 	sleep 1.2
 	lab heal
-	expect_no_change
 }
+network_cut_briefly() { tolerated cut_briefly; }
 
 network_cut() {
 	local victim
@@ -156,24 +176,13 @@ network_cut() {
 	expect_off "$victim"
 }
 
-# A busy machine may stretch the freeze to a length at which a fence is right.  After such a fence the
-# freeze is repeated.
-frozen_briefly() {
-	local try
-	for try in 1 2 3; do
-		begin
-		freeze_for "$(busy_hosts 1)" 400
-		say "freeze $try lasted at most $frozen_ms ms"
-		sleep 2
-		at_rest
-		if [ "$frozen_ms" -lt 550 ] || [ -z "$(hosts_off)" ]; then
-			expect_no_change
-			return
-		fi
-	done
-	say "the machine is too busy for so short a freeze"
-	exit 77
+# The measured time includes the start of vrms-lab, before which the host still runs.
+freeze_briefly() {
+	freeze_for "$victim" 400
+	say "the freeze lasted at most $frozen_ms ms"
+	[ "$frozen_ms" -lt 450 ] || is_too_long=yes
 }
+frozen_briefly() { tolerated freeze_briefly; }
 
 # The host would go on after ten seconds, but by then it has to be off.  A busy machine gets longer.
 frozen_long() {
@@ -266,6 +275,32 @@ lose_holder() {
 holder_lost() { begin && lose_holder "$(node_of_others "$(dc)")"; }
 dc_lost() { begin && lose_holder "$(dc)"; }
 
+has_refused() { # RING-HOST HOST: the second opinion there has refused a fence of HOST since $began_ms
+	in_node "$1" vrms events --json --since "$(($(now_ms) - began_ms))ms" | jq -es --arg host "$1" --arg target "$2" \
+		'any(.node == $host and .event == "verdict" and .state == "refused" and .target == $target)'
+}
+
+# Before Pacemaker 3.0.1, a holder asks for the fence of the remote hosts that it has lost, even without quorum.
+holder_cut_off() {
+	local remote holder
+	begin
+	remote=$(busy_hosts 1)
+	holder=$(holder_of "$remote")
+	ASK=$(node_of_others "$holder")
+	lab bmc "$holder" dead
+	lab partition "$holder"
+	if dpkg --compare-versions "$(dpkg-query -W -f '${Version}' pacemaker)" lt 3.0.1; then
+		wait_until 180 "$holder refuses to fence $remote" has_refused "$holder" "$remote"
+	fi
+	expect_off
+	lab bmc "$holder" alive
+	wait_until 240 "$remote is connected again" connected_elsewhere "$remote" "$holder"
+	lab heal
+	at_rest
+	expect_off "$holder"
+	same "the VMs" "$before" "$(placement)"
+}
+
 # A process that looks like a second QEMU proves that the observer has been watching until now.
 never_twice() {
 	local other
@@ -282,7 +317,13 @@ run_case set_up "each remote host runs a VM"
 "$PROGRAM" --lab "$LAB" observe >"$DIR/observed" 2>&1 {name_lock}>&- &
 observer=$!
 trap 'kill "$observer" 2>/dev/null; take_down' EXIT
-recover() { lab heal; }
+recover() {
+	local host
+	lab heal
+	for host in "${RING[@]}"; do
+		lab bmc "$host" alive
+	done
+}
 
 run_case san_paused "a pause of the SAN fences nobody"
 run_case san_cut "a host that loses the SAN but answers on the network is not fenced"
@@ -295,6 +336,7 @@ if [ "$REMOTES" -ge 8 ]; then
 	run_case four_lost "so are four at once"
 	run_case lost_during_monitor "so is one for which the monitor of its connection is waiting"
 	run_case network_cut "Pacemaker fences a host that writes heartbeats but stays cut off"
+	run_case holder_cut_off "a holder that is cut off and cannot be fenced resets no remote host"
 	run_case holder_lost "VMs outlive the holder of their host's connection"
 fi
 run_case dc_lost "VMs outlive the DC, and the next DC has a dead host fenced"

@@ -13,6 +13,14 @@ host_is() { # HOST STATE: online, offline or unclean, as Pacemaker says
 is_off() { [ "$(lab power status "$1")" = "$1 off" ]; }
 at_rest() { in_node "$ASK" crm_resource --wait --timeout 180s; }
 
+# A short token could lose a living host of the ring on a busy machine, which is not the subject here.
+keep_long_token() {
+	local host
+	for host in $(lab status --json | jq -r '.nodes[] | select(.remote | not) | .name'); do
+		in_node "$host" vrms tune off >/dev/null
+	done
+}
+
 hosts_off() { lab status --json | jq -r '[.nodes[] | select(.power == "off") | .name] | join(" ")'; }
 
 # all_watched: the vrmsd of each ring host that has power sees the heartbeat of every remote host that has.
