@@ -21,7 +21,12 @@ is_watched() { # HOST
 runs_anew() { [ "$(qemu_pid web "$1")" -ne "$2" ] && runs web; } # HOST PID
 
 set_up() {
+	local host
 	keep_long_token
+	# Debian has crm_node in the package pacemaker, which a real remote host cannot install.
+	for host in node4 node5; do
+		in_node "$host" mount --bind /dev/null /usr/sbin/crm_node
+	done
 	make_repository node4 node5
 	wait_until 120 "all hosts answer a ring host" all_answer node1
 	wait_until 120 "all hosts answer a remote host" all_answer node5
