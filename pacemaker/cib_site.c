@@ -104,6 +104,45 @@ char *vrms_cib_site_standby_xml(const struct vrms_cib *cib)
 	return vrms_xml_print(status, 0);
 }
 
+/* Returns the member that holds the connection of a remote host, and any other host itself. */
+static int ring_host_of(const struct vrms_cib *cib, int node)
+{
+	return vrms_cib_node(cib, node)->kind == VRMS_CIB_NODE_REMOTE
+		   ? vrms_cib_host(cib, vrms_cib_node(cib, node)->resource)
+		   : node;
+}
+
+static bool has_connection_left(const struct vrms_cib *cib, int remote, int lost)
+{
+	const struct vrms_cib_node *host = vrms_cib_node(cib, remote);
+
+	return host->kind == VRMS_CIB_NODE_REMOTE && host->is_online &&
+	       vrms_cib_node(cib, ring_host_of(cib, remote))->is_online &&
+	       vrms_cib_history(cib, host->resource, lost) != NULL;
+}
+
+char *vrms_cib_site_old_connections(const struct vrms_cib *cib)
+{
+	char *xpath VRMS_CLEANUP(vrms_freep) = NULL;
+	size_t bytes = 0;
+	FILE *out = open_memstream(&xpath, &bytes);
+	const char *separator = "";
+
+	for (int lost = 0; out != NULL && lost < vrms_cib_node_count(cib); lost++) {
+		const struct vrms_cib_node *host = vrms_cib_node(cib, lost);
+
+		for (int node = 0; host->is_unclean && node < vrms_cib_node_count(cib); node++) {
+			if (has_connection_left(cib, node, lost)) {
+				fprintf(out, "%s/cib/status/node_state[@id='%s']/lrm/*/*[@id='%s']",
+					separator, vrms_xml_get(host->state, "id") ?: "",
+					vrms_cib_node(cib, node)->name);
+				separator = "|";
+			}
+		}
+	}
+	return out != NULL && fclose(out) == 0 && bytes > 0 ? VRMS_TAKE(xpath) : NULL;
+}
+
 bool vrms_cib_site_is_left_running(const struct vrms_cib *cib, int resource, int node)
 {
 	char stale[VRMS_CIB_HOLD_XPATH_BYTES];
@@ -159,7 +198,8 @@ int vrms_cib_site_held_by_fence(const struct vrms_cib *cib)
 		}
 	}
 	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
-		online += is_online_host(cib, node);
+		online += is_online_host(cib, node) &&
+			  vrms_cib_node(cib, node)->kind == VRMS_CIB_NODE_MEMBER;
 		lost += vrms_cib_node(cib, node)->is_unclean;
 	}
 	return lost > 0 ? online : 0;
@@ -177,7 +217,8 @@ static int64_t *earliest(int64_t *free_ms, int64_t count)
 }
 
 /* Each VM begins to stop when all VMs that start after it are off and its host can take another
- * action. */
+ * action.  The actions of a remote host count against the limit of the host that holds its
+ * connection (graph_action_allowed() in controld_te_actions.c). */
 int64_t vrms_cib_site_stop_ms(const struct vrms_cib *cib, int cores)
 {
 	int resources = vrms_cib_resource_count(cib);
@@ -204,7 +245,7 @@ int64_t vrms_cib_site_stop_ms(const struct vrms_cib *cib, int cores)
 			continue;
 		}
 		bool *is_earlier VRMS_CLEANUP(vrms_freep) = vrms_cib_earlier(cib, vm);
-		int64_t *off_ms = earliest(free_ms + host * actions, actions);
+		int64_t *off_ms = earliest(free_ms + ring_host_of(cib, host) * actions, actions);
 
 		if (is_earlier == NULL) {
 			return -ENOMEM;

@@ -75,6 +75,12 @@ static json_t *list_hosts(const struct vrms_cib *cib)
 	return names;
 }
 
+static bool has_quorum(const struct vrms_cib *cib)
+{
+	return cib != NULL &&
+	       vrms_cib_is_true(vrms_xml_get(vrms_cib_root(cib), "have-quorum"), false);
+}
+
 /* Returns the hosts to wait for at the return.  A host that is cut off from the majority, or whose
  * Corosync is stopped, does not know which hosts are up, so it takes all.  It would otherwise miss
  * nobody at its boot, and end the wait of the others. */
@@ -83,8 +89,8 @@ static json_t *list_awaited(const struct vrms_cib *live, json_t *hosts)
 	struct vrms_cib *saved VRMS_CLEANUP(vrms_cib_freep) = NULL;
 	json_auto_t *all = json_array();
 
-	if (live != NULL ? vrms_cib_is_true(vrms_xml_get(vrms_cib_root(live), "have-quorum"), false)
-			 : vrms_facts_read_cib(VRMS_SAVED_CIB, &saved, NULL) < 0) {
+	if (has_quorum(live) ||
+	    (live == NULL && vrms_facts_read_cib(VRMS_SAVED_CIB, &saved, NULL) < 0)) {
 		return json_incref(hosts);
 	}
 	const struct vrms_cib *cib = live ?: saved;
@@ -320,7 +326,10 @@ static int run_off(const struct vrms_call *call, struct vrms_error *error)
 		      "boot_wait_ms", (json_int_t)options->boot_wait_ms, "needs_quorum",
 		      cib == NULL || vrms_cib_no_quorum_policy(cib) != VRMS_CIB_NO_QUORUM_IGNORE);
 
-	json_object_set(record, "remotes", remotes);
+	/* In any other CIB, a remote host that is up may be disconnected. */
+	if (has_quorum(cib) && !vrms_cib_site_is_going_off(cib)) {
+		json_object_set(record, "remotes", remotes);
+	}
 	return go_off(record, all, vms, error);
 }
 

@@ -343,6 +343,17 @@ static json_t *fetch_record(void)
 	return NULL;
 }
 
+/* The saved CIB has no status, so all of its remote hosts count as online. */
+static void add_unknown_remotes(json_t *record)
+{
+	struct vrms_cib *saved VRMS_CLEANUP(vrms_cib_freep) = NULL;
+
+	if (!vrms_field_has(record, "remotes") &&
+	    vrms_facts_read_cib(VRMS_SAVED_CIB, &saved, NULL) == 0) {
+		json_object_set_new(record, "remotes", vrms_remote_host_list(saved));
+	}
+}
+
 /* All hosts are released at the same moment, so that the VMs do not crowd onto the first ones. */
 static int wait_and_release(bool is_copy, struct vrms_error *error)
 {
@@ -358,6 +369,7 @@ static int wait_and_release(bool is_copy, struct vrms_error *error)
 	if (rc < 0) {
 		return rc;
 	}
+	add_unknown_remotes(record);
 	await_hosts(record, is_copy);
 	if (vrms_site_state() == VRMS_SITE_WAITING &&
 	    vrms_site_ask("release", VRMS_SITE_STATE_MS, &answers, error) < 0) {

@@ -26,7 +26,7 @@ bool vrms_site_may_others_run_vms(void)
 {
 	json_auto_t *arguments = json_pack("{s:s}", "action", "state"), *hosts = NULL;
 
-	if (vrms_gather("site", arguments, NULL, STATE_MS, &hosts, NULL) < 0) {
+	if (vrms_gather_ring("site", arguments, STATE_MS, &hosts, NULL) < 0) {
 		return false;
 	}
 	VRMS_EACH_MEMBER (name, body, hosts) {

@@ -17,12 +17,14 @@
 #include "common/process.h"
 #include "common/remote_hosts.h"
 #include "pacemaker/cib_change.h"
+#include "pacemaker/cib_hold.h"
 #include "pacemaker/cib_site.h"
 
 enum {
 	POLL_MS = 1000,
-	GOODBYE_MS = 2000, /* lets the command end before its ssh session does */
-	SLACK_MS = 600000, /* for resources other than VMs, a fence, or a slow Pacemaker */
+	POLL_MS_PER_HOST = 100, /* keeps all remote hosts together at ten questions a second */
+	GOODBYE_MS = 2000,      /* lets the command end before its ssh session does */
+	SLACK_MS = 600000,      /* for resources other than VMs, a fence, or a slow Pacemaker */
 	FLAG_MS =
 	    45000, /* upsmon's defaults for POLLFREQ, HOSTSYNC and FINALDELAY add up to 25 s */
 	SCOPE_MS = 5000,
@@ -50,10 +52,16 @@ static int set_standby(const struct vrms_cib *cib, struct vrms_error *error)
  * standby too. */
 static bool stop_resources(const struct vrms_cib *cib)
 {
+	char *old VRMS_CLEANUP(vrms_freep) = vrms_cib_site_old_connections(cib);
 	struct vrms_error error;
 
+	if (old != NULL &&
+	    VRMS_CHILD_CHECK(VRMS_SITE_CALL_MS, &error, VRMS_CIB_HOLD_DELETE(old)) < 0) {
+		vrms_log(LOG_WARNING, "a lost host still seems to hold connections: %s",
+			 error.text);
+	}
 	if (!vrms_cib_site_is_written(cib)) {
-		if (!vrms_remote_is_this_host() && set_standby(cib, &error) < 0) {
+		if (set_standby(cib, &error) < 0) {
 			vrms_log(LOG_WARNING, "the hosts are not in standby yet: %s", error.text);
 		}
 		return false;
@@ -66,23 +74,41 @@ static bool stop_resources(const struct vrms_cib *cib)
 	return true;
 }
 
-/* The time limit endangers no VM, because the host's shutdown waits for Pacemaker as well. */
+/* Returns whether this host need not wait any longer.  `cib` is NULL if it has not been read.
+ *
+ * A remote host leaves the work to the ring.  It stays while its connection answers, because
+ * Pacemaker would take its shutdown for a failure (remote_host.h). */
+static bool is_finished(const struct vrms_cib *cib)
+{
+	if (vrms_remote_is_this_host()) {
+		return !vrms_site_may_others_run_vms() &&
+		       vrms_cibadmin_has(VRMS_SITE_CALL_MS, "/cib/configuration/crm_config") < 0;
+	}
+	return cib != NULL ? stop_resources(cib)
+			   : vrms_cibadmin_has(VRMS_SITE_CALL_MS, "/cib") == -ENOTCONN &&
+				 !vrms_site_may_others_run_vms();
+}
+
+/* The time limit endangers no VM of a ring host, whose shutdown waits for Pacemaker as well.
+ * Hundreds of remote hosts must not overload the ring while it stops their VMs.  So they read the
+ * CIB only once, and take turns with their questions. */
 static void wait_for_resources(void)
 {
+	const char *remote = vrms_remote_own_name();
+	json_auto_t *hosts = remote != NULL ? vrms_remote_hosts() : NULL;
+	int64_t pause_ms = POLL_MS + POLL_MS_PER_HOST * (int64_t)json_array_size(hosts);
 	int64_t began_ms = vrms_now_ms(), vms_ms = -1;
 
-	for (; vrms_site_state() == VRMS_SITE_STOPPING; vrms_sleep_ms(POLL_MS)) {
+	vrms_sleep_ms(remote != NULL ? vrms_remote_id(remote) % pause_ms : 0);
+	for (; vrms_site_state() == VRMS_SITE_STOPPING; vrms_sleep_ms(pause_ms)) {
 		struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 
-		if (vrms_cib_query_for_display(&cib, NULL) < 0) {
-			if (vrms_cibadmin_has(VRMS_SITE_CALL_MS, "/cib") == -ENOTCONN &&
-			    !vrms_site_may_others_run_vms()) {
-				return;
-			}
-		} else if (stop_resources(cib)) {
-			return;
-		} else if (vms_ms < 0) {
+		if ((remote == NULL || vms_ms < 0) && vrms_cib_query_for_display(&cib, NULL) == 0 &&
+		    vms_ms < 0) {
 			vms_ms = vrms_cib_site_stop_ms(cib, (int)sysconf(_SC_NPROCESSORS_ONLN));
+		}
+		if (is_finished(cib)) {
+			return;
 		}
 		if (vrms_now_ms() - began_ms > vms_ms + SLACK_MS) {
 			vrms_log(LOG_WARNING, "not all resources have stopped in time");

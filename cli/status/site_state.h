@@ -5,9 +5,10 @@
  *	{"version": 1, "hosts": [NAME...], "boot_wait_ms": N, "needs_quorum": BOOLEAN,
  *	 "remotes": [{"name": NAME, "address": TEXT, "port": N}...]}
  *
- * "hosts" are those of the ring, and only they keep the record.  "remotes" may be missing.
- * It is written when the site begins to go off, and removed when Pacemaker may start again.  A
- * host that was down copies it from another one.  The other files are empty and vanish with the
+ * "hosts" are those of the ring, and only they keep the record.  "remotes" is missing if the
+ * command could not tell which remote hosts were up, and then all of them are waited for.
+ * The record is written when the site begins to go off, and removed when Pacemaker may start again.
+ * A host that was down copies it from another one.  The other files are empty and vanish with the
  * next boot.  The functions of cli/maintenance/site_host.h write all of them.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later

@@ -39,6 +39,16 @@ vrms site off --yes
 powers_off
 jq -e '.hosts == ["n1", "n2", "n3"]' $RECORD || fail "the record is $(cat $RECORD)"
 
+# It cannot tell which remote hosts were up either, so it waits for all of them.
+rm /run/vrms/site-powering-off
+sed -zi 's|<resources>|&<primitive id="far" class="ocf" provider="pacemaker" type="remote"><instance_attributes id="i">\
+	<nvpair id="s" name="server" value="127.0.0.1"/></instance_attributes></primitive>|; s|<status>.*</status>||' $SAVED_CIB
+vrms site wait >"$work/log" &
+soon grep "waits for .*far;" "$work/log"
+rm $RECORD
+wait $!
+cp "$work/cib.xml" $SAVED_CIB
+
 # A host without Pacemaker stays on while another one stops its VMs, and no longer.
 boot
 peer_is 2
@@ -93,6 +103,17 @@ soon has_lines up 2
 CIB_file=$work/lost.xml request_off
 powers_off
 soon has_lines signalled 2
+
+# A remote host stays on while it is connected, and goes off when its connection no longer answers.
+boot
+printf 'remote_name = far\ncluster_name = test\n' >/run/vrms/remote.conf
+program cibadmin 'echo "$*" | grep crm_config >>$work/asked; [ ! -e $work/hangs ] || exit 124; echo "<crm_config/>"'
+CIB_file=$work/lost.xml request_off
+soon has_lines asked 3
+[ -e /run/vrms/site-stopping ] || fail "the remote host has not waited for the end of its connection"
+touch "$work/hangs"
+powers_off
+rm /run/vrms/remote.conf
 
 # The wait for quorum at a boot is logged while it lasts.
 boot

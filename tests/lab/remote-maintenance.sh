@@ -95,10 +95,39 @@ the_site_goes_off_and_on() {
 	same "fences" "$fences" "$(fence_count)"
 }
 
+# The connection of node4 moves without a fence, and then counts as running on two hosts.
+the_site_goes_off_without_two_hosts() {
+	local holder host boots stops
+	settle
+	move_to vm1 node4
+	move_to vm2 node5
+	holder=$(holder_of node4) boots=$(boots vm1)
+	ASK=$(node_of_others "$holder")
+	for host in "$holder" node5; do
+		lab bmc "$host" dead
+		lab power off "$host"
+	done
+	is_taken_over() { vrms status --json | jq -e --arg old "$holder" 'any(.hosts[]; .name == "node4" and (.holder // $old) != $old)'; }
+	wait_until 120 "another host holds the connection of node4" is_taken_over
+	wait_until 120 "node5 is lost" status_is 'any(.hosts[]; .name == "node5" and .state == "lost")'
+	count_stops() { cat "$DIR"/nodes/*/var/log/pacemaker/pacemaker.log | grep -c 'Result of stop operation for vm1 on node4: ok' || [ $? = 1 ]; }
+	stops=$(count_stops)
+	show in_node "$ASK" timeout 200 vrms site off --yes
+	for host in node1 node2 node3 node4; do
+		wait_until 180 "$host is off" is_off "$host"
+	done
+	same "stops of vm1" $((stops + 1)) "$(count_stops)"
+	lab bmc "$holder" alive
+	lab bmc node5 alive
+	lab power on node1 node2 node3 node4 node5
+	wait_until 300 "vm1 runs again" booted_beyond vm1 "$boots"
+}
+
 lab_up -n 3 --remotes 2 --vrmsd --boot-delay 15s
 run_case set_up "two VMs run on remote hosts, and a remote host shows the status"
 run_case hosts_are_drained "a remote host is drained and filled again, and a ring host hands its connections over"
 run_case hosts_are_rolled "a roll reboots a remote host and a holder without a fence"
 run_case a_host_reboots_and_is_fenced "drain --reboot and fence test connect to a remote host again at once"
 run_case the_site_goes_off_and_on "remote hosts power off with the site, and the ring waits for them"
+run_case the_site_goes_off_without_two_hosts "a remote host's VM shuts down although its former holder and another remote host cannot be fenced"
 finish

@@ -229,9 +229,61 @@ START_TEST(a_fence_holds_the_hosts_only_when_all_resources_have_stopped)
 }
 END_TEST
 
+#define CONNECTION "<primitive id='r' class='ocf' provider='pacemaker' type='remote'/>"
+#define REMOTE(runs)                                                                              \
+	"<node_state id='r' uname='r' remote_node='true' in_ccm='true'><lrm><lrm_resources>" runs \
+	"</lrm_resources></lrm></node_state>"
+
+START_TEST(a_remote_host_shares_the_limit_of_actions_with_its_holder)
+{
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) =
+	    read_cib("<nvpair name='node-action-limit' value='1'/>", SEPARATE CONNECTION,
+		     HOST("1", "online", "", RUNS("a") RUNS("r")) HOST("2", "online", "", RUNS("b"))
+			 REMOTE(RUNS("c")));
+
+	ck_assert_int_eq(vrms_cib_site_stop_ms(cib, 1), 50000);
+}
+END_TEST
+
+START_TEST(only_a_connection_that_has_moved_is_deleted_from_a_lost_host)
+{
+	static const struct {
+		const char *status, *xpath;
+	} rows[] = {
+	    {LOST_WITH("", RUNS("a") RUNS("r")) HOST("2", "online", "", RUNS("r")) REMOTE(""),
+	     "/cib/status/node_state[@id='1']/lrm/*/*[@id='r']"},
+	    {LOST_WITH("", RUNS("r")) HOST("2", "online", "", "") REMOTE(""), NULL},
+	    {LOST("") HOST("2", "online", "", RUNS("r")) REMOTE(""), NULL},
+	    {HOST("1", "online", "", RUNS("r")) HOST("2", "online", "", RUNS("r")) REMOTE(""),
+	     NULL},
+	};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(rows); i++) {
+		struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) =
+		    read_cib("", SEPARATE CONNECTION, rows[i].status);
+		char *xpath VRMS_CLEANUP(vrms_freep) = vrms_cib_site_old_connections(cib);
+
+		ck_assert_pstr_eq(xpath, rows[i].xpath);
+	}
+}
+END_TEST
+
+START_TEST(a_remote_host_does_not_count_among_the_hosts_that_a_fence_holds)
+{
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) =
+	    read_cib("", CONNECTION,
+		     LOST_WITH(MAINTENANCE, RUNS("r")) HOST("2", "online", OURS, "") REMOTE(""));
+
+	ck_assert_int_eq(vrms_cib_site_held_by_fence(cib), 1);
+}
+END_TEST
+
 UNIT_MAIN("cib_site", the_time_follows_the_start_order_and_the_limit_of_actions,
 	  the_site_goes_off_only_when_every_online_host_has_this_standby,
 	  a_vm_in_a_hold_is_waited_for_and_an_unmanaged_one_is_not, an_offline_host_gets_no_standby,
 	  a_lost_host_is_in_maintenance_until_it_returns,
 	  a_resource_that_has_left_a_lost_host_is_not_waited_for,
-	  a_fence_holds_the_hosts_only_when_all_resources_have_stopped)
+	  a_fence_holds_the_hosts_only_when_all_resources_have_stopped,
+	  a_remote_host_shares_the_limit_of_actions_with_its_holder,
+	  only_a_connection_that_has_moved_is_deleted_from_a_lost_host,
+	  a_remote_host_does_not_count_among_the_hosts_that_a_fence_holds)
