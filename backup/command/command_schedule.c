@@ -202,8 +202,10 @@ static bool is_stopped(const struct vrms_cli *cli)
 	return atomic_load(cli->stop);
 }
 
-/* Looks where the VM is now: the backups before it may have taken hours. */
-static int visit_vm(struct vrms_policy_world *world, const char *vm, struct vrms_error *error)
+/* Looks again after each VM of this host, whose backup may have taken hours.  The VMs of other
+ * hosts cost no look, because each look fetches the CIB, and every host visits every VM. */
+static int visit_vm(struct vrms_policy_world *world, const char *vm, bool *is_outdated,
+		    struct vrms_error *error)
 {
 	const struct vrms_policy *policy = vrms_policies_find(world->policies, vm);
 	enum vrms_place place;
@@ -213,12 +215,13 @@ static int visit_vm(struct vrms_policy_world *world, const char *vm, struct vrms
 	if (policy == NULL) {
 		return 0;
 	}
-	rc = vrms_policy_world_look(world, error);
+	rc = *is_outdated ? vrms_policy_world_look(world, error) : 0;
 	policy = vrms_policies_find(world->policies, vm); /* a look may add policies */
 	if (rc < 0 || policy == NULL) {
 		return rc;
 	}
 	place = vrms_policy_place(world, vm, &node);
+	*is_outdated = place == VRMS_PLACE_HERE || place == VRMS_PLACE_OFF;
 	return place == VRMS_PLACE_HERE || place == VRMS_PLACE_OFF
 		   ? run_vm(world, policy, vm, error)
 		   : 0;
@@ -228,13 +231,14 @@ static int visit_vm(struct vrms_policy_world *world, const char *vm, struct vrms
 static int run_vms(struct vrms_policy_world *world)
 {
 	struct vrms_live_list vms VRMS_CLEANUP(vrms_live_list_done) = world->vms;
+	bool is_outdated = true;
 	int failed = 0;
 
-	memset(&world->vms, 0, sizeof(world->vms)); /* each visit looks anew */
+	memset(&world->vms, 0, sizeof(world->vms)); /* the first visit looks anew */
 	for (size_t i = 0; i < vms.count && !is_stopped(&world->cli); i++) {
 		struct vrms_error error = {0};
 
-		if (visit_vm(world, vms.rows[i].name, &error) < 0) {
+		if (visit_vm(world, vms.rows[i].name, &is_outdated, &error) < 0) {
 			fprintf(stderr, "vrms-backup: %s\n", error.text);
 			failed++;
 		}

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/child.h"
 #include "common/file.h"
@@ -134,9 +135,12 @@ static bool config_names(const char *path, const char *vm)
 
 static int find_resource(const struct vrms_cib *cib, const char *vm)
 {
-	int named = VRMS_CIB_NONE;
+	int named = VRMS_CIB_NONE, count = vrms_cib_resource_count(cib);
+	/* The search reads files, so it begins where it most likely ends. */
+	int first = MAX(vrms_cib_find_resource(cib, vm), 0);
 
-	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
+	for (int n = 0; n < count; n++) {
+		int i = (first + n) % count;
 		const struct vrms_cib_resource *resource = vrms_cib_resource(cib, i);
 		const char *path;
 

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "backup/disk/restore.h"
+#include "common/remote_hosts.h"
 
 void vrms_restored_vm_done(struct vrms_restored_vm *restored_vm)
 {
@@ -58,6 +59,12 @@ int vrms_restored_vm_probe(struct vrms_restored_vm *restored_vm, struct vrms_err
 	const struct vrms_cib *cib = vrms_cluster_open(&restored_vm->cluster, NULL) == 0
 					 ? vrms_cluster_cib(restored_vm->cluster)
 					 : NULL;
+
+	if (cib == NULL && restored_vm->is_replacing && vrms_remote_is_this_host()) {
+		return vrms_error_set(error, -EHOSTDOWN,
+				      "--overwrite could hit a disk of any VM: Pacemaker is not "
+				      "connected to this remote host");
+	}
 	int rc = vrms_known_vms_read(restored_vm->connect, cib, restored_vm->vm,
 				     &restored_vm->known, error);
 
