@@ -10,6 +10,7 @@
 
 #include "common/child.h"
 #include "common/cleanup.h"
+#include "common/remote_hosts.h"
 
 #define NAME "--name=vrms-mover"
 
@@ -28,11 +29,14 @@ static bool register_pid(void)
 /* Queries the attribute of a node, or of this node when `node` is NULL.  The output has the form
  * name="..." host="..." value="...".  Returns false when there is no answer.  An attribute that is
  * not set is recognized by the message, because the exit status for it differs between Pacemaker's
- * versions. */
+ * versions.
+ *
+ * Without --node, Pacemaker 2.1.5 lists all nodes.  On a remote host "localhost" is the ring host
+ * that holds the connection (build_query_reply() in daemons/attrd/attrd_ipc.c). */
 static bool query(const char *node, struct vrms_child_result *result)
 {
-	const char *const argv[] = {
-	    "attrd_updater", NAME, "--query", node == NULL ? NULL : "--node", node, NULL};
+	const char *name = node ?: vrms_remote_own_name() ?: "localhost";
+	const char *const argv[] = {"attrd_updater", NAME, "--query", "--node", name, NULL};
 	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = TIMEOUT_MS};
 
 	return vrms_child_run(&spec, result, NULL) == 0 &&

@@ -47,7 +47,7 @@ cat >"$work/bin/crmadmin" <<'END'
 END
 cat >"$work/bin/attrd_updater" <<'END'
 #!/bin/sh
-[ "$3" != --node ] || cat "$CIB.vouched" || { echo "attribute does not exist" >&2; exit 78; }
+[ "$3" != --node ] || [ "$4" = localhost ] || cat "$CIB.vouched" || { echo "attribute does not exist" >&2; exit 78; }
 END
 chmod +x "$work/bin/attrd_updater" "$work/bin/cibadmin" "$work/bin/crmadmin"
 PATH="$work/bin:$PATH"
