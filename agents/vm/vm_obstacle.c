@@ -277,9 +277,11 @@ static const char *find_obstacle(struct subject *vm)
 	const struct vrms_cib_node *source = vrms_cib_node(vm->cib, vm->node);
 	const struct vrms_cib_resource *resource = vrms_cib_resource(vm->cib, vm->resource);
 
-	/* A remote node is probed only while its connection is up, which nothing guarantees. */
-	if (source->kind != VRMS_CIB_NODE_MEMBER) {
-		return "this node is a Pacemaker Remote node";
+	/* A remote host that loses its connection is fenced, or probed after the next connection.
+	 * A planned stop of the connection waits for the probe (apply_remote_ordering() in
+	 * lib/pacemaker/pcmk_sched_remote.c). */
+	if (source->kind == VRMS_CIB_NODE_GUEST) {
+		return "this node is a guest node";
 	}
 	if (source->state == NULL || !source->is_online || source->is_leaving) {
 		return "this node is leaving the cluster";

@@ -45,6 +45,14 @@
 	"<status><node_state id='1' uname='node1' in_ccm='true' crmd='online' join='member' " \
 	"expected='member'>" attributes "<lrm><lrm_resources>" STARTED("store")               \
 	    STARTED("lock") "</lrm_resources></lrm></node_state></status></cib>"
+/* The same VM on node1 as a remote or guest node, which that primitive provides on node2. */
+#define BEYOND_RING(id, primitive)                                                             \
+	"<cib><configuration><nodes><node id='2' uname='node2'/></nodes><resources>" WEB       \
+	"<primitive id='" id "' " primitive "</primitive></resources></configuration><status>" \
+	"<node_state id='node1' uname='node1' remote_node='true' in_ccm='true'/>"              \
+	"<node_state id='2' uname='node2' in_ccm='true' crmd='online' join='member'><lrm>"     \
+	"<lrm_resources>" STARTED(id) "</lrm_resources></lrm></node_state></status></cib>"
+#define CONNECTION   "class='ocf' provider='pacemaker' type='remote'>"
 #define WEB          "<primitive id='web'/>"
 #define STORES(meta) "<clone id='stores'>" meta "<primitive id='store'/></clone>"
 #define ON(attributes, constraints) \
@@ -136,6 +144,9 @@ static const struct {
     {CIB("", "", "", ""), false},
     {ON(STANDBY, ""), true},
     {ON(ATTRIBUTE("shutdown", "1700000000"), ""), false},
+    {BEYOND_RING("node1", CONNECTION), true},
+    {BEYOND_RING("node1", CONNECTION META("target-role", "Stopped")), false},
+    {BEYOND_RING("guest", ">" META("remote-node", "node1")), false},
     /* A probe has to follow. */
     {CIB(PAIR("enable-startup-probes", "false"), WEB, "", ""), false},
     {RULED(DISCOVER("web", "node2", "exclusive")), false},
