@@ -42,7 +42,7 @@ start() {
 	OCF_ROOT=/usr/lib/ocf OCF_RESOURCE_INSTANCE=vm2 OCF_RESKEY_config=$work/vm2.xml \
 		OCF_RESKEY_hypervisor=$LIBVIRT_DEFAULT_URI "$agent" start
 }
-truncate -s 1M $work/vda.raw $work/old.raw
+truncate -s 1M $work/vda.raw $work/old.raw $work/vm3.raw
 "$backup" init >/dev/null
 "$backup" take old --image "vda=$work/old.raw" >/dev/null
 
@@ -57,6 +57,7 @@ printf '%s\n' "remote_name = node4" "cluster_name = lab" >/run/vrms/remote.conf
 echo "the guest has written this on another host" >$work/old.raw
 apart="Pacemaker is not connected to this remote host"
 refused "$apart" restore
+refused "$apart" "$backup" restore old --disk "vda=$work/vm3.raw" --format raw --overwrite
 refused "$apart" "$backup" take vm1
 refused "$apart" "$vrms" vm start vm1
 refused "cannot tell whether a disk has a snapshot" start
@@ -78,6 +79,14 @@ END
 bare() { (PATH=$work/bin && "$@"); }
 refused "VM 'old' runs on host 'n1'" bare restore
 expect 0 '"host": "node4"' -- bare "$vrms" vm start vm1 --yes --json
+echo "the schedule does not fetch the CIB for each VM of another host"
+for vm in 1 2 3 4 5 6 7 8; do
+	domain "far$vm" file "file='$work/vda.raw'" "<test:runstate>5</test:runstate>"
+done | sed '1s/^/<node>/; $s,$,</node>,' >$work/many.xml
+printf '%s\n' "repository = $work/repository" "[vm *]" "full = daily" >$work/backup.conf
+echo "echo >>$work/fetches" >>$work/bin/cibadmin
+expect 0 -- env LIBVIRT_DEFAULT_URI=test://$work/many.xml "$backup" schedule run --config $work/backup.conf
+[ "$(wc -l <$work/fetches)" -lt 8 ] || fail "the CIB is fetched $(wc -l <$work/fetches) times"
 echo "one that was made by hand sees the cluster too"
 rm /run/vrms/remote.conf
 refused "VM 'old' runs on host 'n1'" bare restore

@@ -104,6 +104,68 @@ edit_by_hand() {
 	wait_until 120 "all hosts have the edit" has_spread
 }
 
+slow_down() { # HOST: until speed_up, no migration from it ends
+	in_node "$1" nft 'add table inet slow; add chain inet slow out { type filter hook output priority 0; };
+		add rule inet slow out tcp dport 49152-49215 limit rate over 10 kbytes/second drop'
+}
+speed_up() { in_node "$1" nft delete table inet slow; }
+is_migrating() { in_node "$1" virsh domjobinfo web | grep 'Data processed'; } # HOST
+other_than() { [ "$1" = node4 ] && echo node5 || echo node4; }                # HOST
+is_held() { in_node "$ASK" cibadmin --query --xpath "//*[@id='vrms-abort-web']"; }
+is_released() { ! is_held; }
+
+failed_migration() {
+	local source pid mover
+	source=$(host_of web)
+	pid=$(qemu_pid web "$source")
+	in_node node1 attrd_updater --name vrms-mover --private --update 1 --node "$(holder_of "$source")"
+	slow_down "$source"
+	on "$source" vm migrate --yes web "$(other_than "$source")" &
+	mover=$!
+	wait_until 120 "the migration has begun" is_migrating "$source"
+	contains "the owner of the move" "$(in_node node1 cibadmin --query --scope constraints)" "vrms-mover-0-$source"
+	in_node "$source" virsh domjobabort web
+	! wait "$mover" || fail "the command has succeeded"
+	speed_up "$source"
+	wait_until 180 "Pacemaker manages the VM again" is_released
+	at_rest
+	same "the host" "$source" "$(host_of web)"
+	same "the process" "$pid" "$(qemu_pid web "$source")"
+}
+
+# The agent is paused for the cut, because pacemaker-remoted hangs if its peer dies within a message.
+is_quiet() { ! in_node "$1" pgrep --runstates R,S,D --exact cibadmin; } # HOST
+holder_lost_in_migration() {
+	local source target holder agent
+	source=$(host_of web)
+	target=$(other_than "$source")
+	holder=$(holder_of "$source")
+	ASK=$(node_of_others "$holder")
+	in_node "$ASK" crm configure location apart "$target" 1000: "$ASK"
+	at_rest
+	slow_down "$source"
+	in_node "$ASK" crm_resource --move --resource web --node "$target"
+	wait_until 120 "the migration has begun" is_migrating "$source"
+	agent=$(in_node "$source" pgrep --oldest --full 'migrate_to$')
+	in_node "$source" kill -STOP "$agent"
+	wait_until 60 "no request is under way" is_quiet "$source"
+	lab power off "$holder"
+	in_node "$source" kill -CONT "$agent"
+	speed_up "$source"
+	wait_until 120 "the VM has left" vm_absent_from web "$source"
+	in_node "$ASK" cibadmin --delete-all --force --xpath "//rsc_location[@id='cli-prefer-web' or @id='vrms-prefer-web' or @id='apart']"
+	in_node "$ASK" crm configure location back web 10: "$source"
+	in_node "$ASK" crm_resource --resource web --meta --set-parameter resource-stickiness --parameter-value 1000
+	has_moved() { [ "$(holder_of "$source")" != "$holder" ] && host_is "$source" online; }
+	wait_until 180 "another host holds the connection" has_moved
+	at_rest
+	say "Pacemaker has the VM on $(host_of web)"
+	runs web
+	vm_absent_from web "$(other_than "$(host_of web)")" || fail "the VM runs twice"
+	lab power on "$holder"
+	online 180
+}
+
 lost_holder() {
 	local host lost
 	host=$(host_of web)
@@ -128,6 +190,8 @@ run_case edit_by_hand "an edit on a remote host reaches all hosts"
 if [ -n "${WITH_ALL_CASES:-}" ]; then
 	run_case volumes_and_backups "a volume is grown, migrated, backed up and restored, and only the ring writes metadata"
 	run_case start_order "a VM waits for the one before it"
+	run_case failed_migration "a VM keeps running when its migration from a remote host fails"
+	run_case holder_lost_in_migration "a VM that migrates while its source is disconnected does not run twice"
 	run_case lost_holder "a remote host outlasts the ring host that holds its connection and gives it its view"
 fi
 finish
