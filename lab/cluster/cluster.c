@@ -58,8 +58,8 @@ struct connection {
 /* These are the settings of OpenStack's TripleO, with Pacemaker's default time-outs. */
 static const struct connection usual_connection = {"20s", "20s", "60s", "60s"};
 /* vrmsd notices a loss first, and has Pacemaker connect again as soon as the host is back. */
-static const struct connection vrmsd_connection = {"10s", "3s", "4s", "10min"};
-/* Beside other labs, a living host may need more than three seconds to answer. */
+static const struct connection vrmsd_connection = {"10s", "4s", "4s", "10min"};
+/* Beside other labs, a living host may need more than four seconds to answer. */
 static const struct connection shared_connection = {"10s", "15s", "20s", "10min"};
 
 /* Of each node, under the names that the VM agents' autoset_utilization_* use: a resource with a

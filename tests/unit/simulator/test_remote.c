@@ -53,7 +53,7 @@ END_TEST
 START_TEST(pacemaker_alone_waits_for_its_monitor_and_its_reconnect_interval)
 {
 	run(CLUSTER "vrmsd.enabled=no", VRMS_SIM_FAULT_CRASH, FIRST, 1, 0);
-	assert_between(after_ms(VRMS_SIM_STEP_CONNECTION_FAILED, FIRST), 3000, 13000);
+	assert_between(after_ms(VRMS_SIM_STEP_CONNECTION_FAILED, FIRST), 4000, 14000);
 	ck_assert_int_eq(after_ms(VRMS_SIM_STEP_ONLINE, FIRST) -
 			     after_ms(VRMS_SIM_STEP_FENCED, FIRST),
 			 600000);
