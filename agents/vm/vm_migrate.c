@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "agents/vm/vm.h"
+#include "agents/vm/vm_departure.h"
 #include "agents/vm/vm_devices.h"
 #include "agents/vm/vm_hold.h"
 #include "agents/vm/vm_migration_job.h"
@@ -340,7 +341,7 @@ static int travel(struct vrms_journey *journey, struct vrms_error *error)
 	if (rc < 0) {
 		return rc;
 	}
-	rc = plan(journey, error);
+	rc = plan(journey, error) ?: vrms_vm_departure_note(journey->vm, error);
 	if (rc < 0) {
 		return rc;
 	}

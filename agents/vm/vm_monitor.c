@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "agents/vm/vm.h"
+#include "agents/vm/vm_departure.h"
 #include "agents/vm/vm_devices.h"
 #include "agents/vm/vm_order.h"
 #include "agents/vm/vm_overlay.h"
@@ -283,6 +284,8 @@ int vrms_vm_monitor(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit, struct vrm
 					vrms_vm_share_up_to_ms(vm, ANSWER_PERCENT, WRITES_MS_MAX),
 					error) < 0) {
 		return -EIO; /* No stop would follow a probe that says "not running". */
+	} else if (vm->call->is_probe) {
+		vrms_vm_departure_report(vm);
 	}
 	if (look.source == VRMS_VM_BY_PROCESS) {
 		return judge_process(vm, &look, ret_exit, error);

@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "agents/vm/vm.h"
+#include "agents/vm/vm_departure.h"
 #include "agents/vm/vm_devices.h"
 #include "agents/vm/vm_order.h"
 #include "agents/vm/vm_overlay.h"
@@ -406,6 +407,7 @@ int vrms_vm_stop(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit, struct vrms_e
 		return rc;
 	}
 	vrms_vm_forget(vm);
+	vrms_vm_departure_forget(vm);
 	vrms_vm_unmap_volumes(vm);
 	*ret_exit = VRMS_OCF_SUCCESS;
 	return 0;
