@@ -113,8 +113,8 @@
 	X(REMOTE_NO_QUORUM, "writes no heartbeat; a host without quorum asks for no fence")       \
 	X(REMOTE_NOT_DC, "writes no heartbeat; only the DC may ask for its fence")                \
 	X(REMOTE_NO_FENCING, "writes no heartbeat; stonith-enabled or ask_fencer is off")         \
-	X(REMOTE_EXEMPT, "writes no heartbeat; it is in maintenance, is stopping or is not "      \
-			 "monitored, so vrmsd asks for no fence")                                 \
+	X(REMOTE_EXEMPT, "writes no heartbeat; it is in maintenance, is stopping, has an action " \
+			 "under way or is not monitored, so vrmsd asks for no fence")             \
 	X(REMOTE_WATCHDOG, "writes no heartbeat; its fence may rely on its watchdog, so it is "   \
 			   "left to Pacemaker's monitor")                                         \
 	X(REMOTE_OTHER_FENCE, "writes no heartbeat, and an admin's fence of it is under way")     \

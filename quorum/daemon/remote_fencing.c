@@ -399,7 +399,9 @@ void vrms_remote_fencing_take_fence(struct vrms_daemon *daemon, const char *name
 	int index = name[0] == '\0' ? -1 : find_row(daemon->remotes, name);
 
 	if (index >= 0) {
-		end_waiting_monitor(&daemon->remotes->rows[index]);
+		if (!vrms_daemon_is_trial(daemon)) {
+			end_waiting_monitor(&daemon->remotes->rows[index]);
+		}
 		vrms_remote_take_fence(&daemon->remotes->hosts[index], vrms_now_ms());
 	}
 }

@@ -5,15 +5,40 @@
 #include <string.h>
 #include <strings.h>
 
+#include "common/xml.h"
 #include "pacemaker/cib_ops.h"
 #include "quorum/fencing/topology.h"
 
-/* Returns whether the admin has asked for something else than a fence at the loss of this host. */
-static bool is_exempt(const struct vrms_cib *cib, const struct vrms_cib_node *node)
+/* A fence that the scheduler has not asked for ends no pending operation, so all recovery would
+ * wait for that operation's time-out.  The monitor's time-out ends it (lrm_state_disconnect()).
+ * Such a fence also erases the history, which alone says that a migrating VM may run on its target
+ * already (unpack_migrate_to_failure()), so Pacemaker would start a second copy. */
+static bool has_unfinished_action(const struct vrms_cib *cib, int index)
 {
+	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
+		const struct vrms_cib_run run = vrms_cib_run(cib, i, index);
+
+		if (run.is_leaving || run.is_stuck) {
+			return true;
+		}
+		VRMS_XML_FOR_EACH (operation, vrms_cib_history(cib, i, index), "lrm_rsc_op") {
+			if (vrms_xml_has(operation, "op-status", "-1")) {
+				return true;
+			}
+		}
+	}
+	return false;
+}
+
+/* Returns whether the admin has asked for something else than a fence at the loss of this host, or
+ * only Pacemaker can ask for it safely. */
+static bool is_exempt(const struct vrms_cib *cib, int index)
+{
+	const struct vrms_cib_node *node = vrms_cib_node(cib, index);
+
 	return node->is_maintenance || node->is_leaving ||
 	       vrms_cib_is_stopped(cib, node->resource) ||
-	       !vrms_cib_is_recovered(cib, node->resource);
+	       !vrms_cib_is_recovered(cib, node->resource) || has_unfinished_action(cib, index);
 }
 
 /* The fencer waits for a watchdog at a level that names it, and without levels whenever it finds no
@@ -50,7 +75,7 @@ static void read_host(const struct vrms_cib *cib, int index, struct vrms_remote_
 	snprintf(host->name, sizeof(host->name), "%s", node->name);
 	snprintf(host->server, sizeof(host->server), "%s", connection.address);
 	host->port = (uint16_t)connection.port;
-	host->is_exempt = is_exempt(cib, node);
+	host->is_exempt = is_exempt(cib, index);
 	host->has_watchdog = has_watchdog(cib, node->name);
 	if (connection.is_fenced) {
 		host->standing = connection.holder >= 0 ? VRMS_REMOTE_FENCED : VRMS_REMOTE_RELEASED;

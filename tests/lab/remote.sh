@@ -301,6 +301,57 @@ holder_cut_off() {
 	same "the VMs" "$before" "$(placement)"
 }
 
+# Migrates $vm from $source to the last host of its list, and returns when the guest runs there.  The
+# agent keeps its result back until $SAN/migrated is deleted.  Nothing then makes the VM prefer the target.
+migrate_unreported() {
+	local agent=/usr/lib/ocf/resource.d/vrms/VirtualMachine target
+	begin
+	vm=${VMS[0]}
+	source=$(vm_node "$vm")
+	target=$(printf '%s\n' "${HOSTS[@]:0:3}" | grep -vx "$source" | tail -n 1)
+	cat >"$SAN/slow-agent" <<'END'
+#!/bin/sh
+/run/real-agent "$@" || exit
+[ "$1" != migrate_to ] || touch /srv/migrated
+while [ "$1" = migrate_to ] && [ -e /srv/migrated ]; do sleep 0.1; done
+END
+	chmod +x "$SAN/slow-agent"
+	in_node "$source" sh -ec "touch /run/real-agent; mount --bind $agent /run/real-agent; mount --bind /srv/slow-agent $agent"
+	in_node "$ASK" crm_resource --move --resource "$vm" --node "$target" >/dev/null
+	wait_until 120 "the guest runs on $target" test -e "$SAN/migrated"
+	in_node "$ASK" crm_resource --clear --resource "$vm" >/dev/null
+}
+
+runs_once() {
+	local host
+	host=$(placement | jq -er --arg vm "$vm" '.[] | select(.name == $vm and .state == "Started").node')
+	[ "$(for h in "${HOSTS[@]}"; do is_off "$h" || vm_absent_from "$vm" "$h" || echo "$h"; done)" = "$host" ]
+}
+
+source_lost() {
+	local vm source
+	migrate_unreported
+	cut_power "$source"
+	rm "$SAN/migrated"
+	wait_until 180 "$source is fenced" host_is "$source" offline
+	wait_until 120 "$vm runs where Pacemaker has it, and only there" runs_once
+	same "the program that had $source fenced" pacemaker-controld "$(last_fence_by "$source")"
+}
+
+holder_of_source_lost() {
+	local vm source holder
+	migrate_unreported
+	holder=$(holder_of "$source")
+	ASK=$(node_of_others "$holder")
+	cut_power "$holder"
+	rm "$SAN/migrated"
+	in_node "$source" umount --lazy /usr/lib/ocf/resource.d/vrms/VirtualMachine
+	wait_until 180 "$source is connected again" connected_elsewhere "$source" "$holder"
+	at_rest
+	wait_until 60 "$vm runs where Pacemaker has it, and only there" runs_once
+	expect_off "$holder"
+}
+
 # A process that looks like a second QEMU proves that the observer has been watching until now.
 never_twice() {
 	local other
@@ -337,6 +388,8 @@ if [ "$REMOTES" -ge 8 ]; then
 	run_case lost_during_monitor "so is one for which the monitor of its connection is waiting"
 	run_case network_cut "Pacemaker fences a host that writes heartbeats but stays cut off"
 	run_case holder_cut_off "a holder that is cut off and cannot be fenced resets no remote host"
+	run_case source_lost "a VM runs once when its source dies before it has reported the migration"
+	run_case holder_of_source_lost "so it does when the holder of the source's connection dies"
 	run_case holder_lost "VMs outlive the holder of their host's connection"
 fi
 run_case dc_lost "VMs outlive the DC, and the next DC has a dead host fenced"

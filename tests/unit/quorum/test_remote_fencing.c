@@ -40,6 +40,7 @@ static uint16_t port;
 static char command[200];
 /* These go into the <node> of the holder, behind the connection, and behind <resources>. */
 static const char *holder = "", *devices = "", *sections = "";
+static const char *operations = ""; /* of the resource "web" on the remote host */
 static struct vrms_child_job *last_job;
 
 #define WRAP(type, name, parameters)   \
@@ -120,9 +121,11 @@ static void read_cib(const char *property, const char *value, const char *inside
 		 "<node_state id='1' uname='near' in_ccm='true' crmd='online'><lrm><lrm_resources>"
 		 "<lrm_resource id='far'><lrm_rsc_op id='l' operation='%s' call-id='3' rc-code='0' "
 		 "op-status='0' interval='0'/></lrm_resource></lrm_resources></lrm></node_state>"
-		 "<node_state id='far' uname='far' remote_node='true' %s/></status></cib>",
+		 "<node_state id='far' uname='far' remote_node='true' %s><lrm><lrm_resources>"
+		 "<lrm_resource id='web'>%s</lrm_resource></lrm_resources></lrm></node_state>"
+		 "</status></cib>",
 		 property, value, holder, port, inside, devices, sections,
-		 strcmp(state, ONLINE) == 0 ? "start" : "stop", state);
+		 strcmp(state, ONLINE) == 0 ? "start" : "stop", state, operations);
 	ck_assert_int_eq(vrms_cib_read(text, strlen(text), "CIB", &cib, NULL), 0);
 	memset(&facts, 0, sizeof(facts));
 	vrms_remote_facts_read(cib, "near", &facts);
@@ -232,6 +235,9 @@ START_TEST(a_fence_aborts_only_the_connection_that_waits_for_that_host)
 	pass(500);
 	ck_assert_int_eq(vrms_stuck_socket_abort("127.0.0.2", port), 0);
 	vrms_remote_fencing_take_fence(&vrmsd, "near");
+	settings.trial = true;
+	vrms_remote_fencing_take_fence(&vrmsd, "far");
+	settings.trial = false;
 	ck_assert_int_eq(error_of(waiting), EAGAIN);
 	vrms_remote_fencing_take_fence(&vrmsd, "far");
 	ck_assert_int_eq(error_of(waiting), ECONNABORTED);
@@ -277,6 +283,34 @@ START_TEST(the_cib_says_which_hosts_pacemaker_would_not_fence)
 	read_cib("stonith-enabled", "false", MONITOR, "in_ccm='false'");
 	ck_assert(!facts.hosts[0].is_exempt && !facts.policy.fences);
 	ck_assert_int_eq(facts.hosts[0].standing, VRMS_REMOTE_OFFLINE);
+}
+END_TEST
+
+#define OP(name, call, rc, status)                                                            \
+	"<lrm_rsc_op id='" name "' operation='" name "' call-id='" call "' rc-code='" rc "' " \
+	"op-status='" status "' interval='0'/>"
+
+START_TEST(a_host_with_an_unfinished_action_is_left_to_pacemaker)
+{
+	static const struct {
+		const char *operations;
+		bool is_exempt;
+	} rows[] = {
+	    {OP("start", "1", "0", "0"), false},
+	    {OP("monitor", "-1", "193", "-1"), true},
+	    {OP("start", "1", "0", "0") OP("migrate_to", "-1", "193", "-1"), true},
+	    {OP("start", "1", "0", "0") OP("migrate_to", "2", "0", "0"), true},
+	    {OP("start", "1", "0", "0") OP("migrate_to", "2", "1", "0"), true},
+	    {OP("stop", "3", "0", "0") OP("migrate_to", "2", "0", "0"), false},
+	};
+
+	devices = "<primitive id='web' class='ocf' provider='vrms' type='VirtualMachine'/>";
+	for (size_t i = 0; i < VRMS_COUNT_OF(rows); i++) {
+		operations = rows[i].operations;
+		read_cib("x", "", MONITOR, ONLINE);
+		ck_assert_msg(facts.hosts[0].is_exempt == rows[i].is_exempt, "row %zu", i);
+	}
+	devices = operations = "";
 }
 END_TEST
 
@@ -377,6 +411,7 @@ END_TEST
 UNIT_MAIN("quorum_remote_fencing", a_host_is_fenced_as_the_cib_says_and_reconnected_after_its_boot,
 	  a_fence_aborts_only_the_connection_that_waits_for_that_host,
 	  the_cib_says_which_hosts_pacemaker_would_not_fence,
+	  a_host_with_an_unfinished_action_is_left_to_pacemaker,
 	  the_cib_says_where_the_fencer_may_only_wait_for_a_watchdog,
 	  a_probe_finds_the_address_that_listens_and_tells_a_refusal_from_silence,
 	  storage_behind_the_same_interface_shares_the_switch)
