@@ -14,6 +14,7 @@ pacemaker_libvrms_pacemaker_a_SOURCES = \
 	pacemaker/cib_nodes.c \
 	pacemaker/cib_ops.c pacemaker/cib_ops.h \
 	pacemaker/cib_pairs.c \
+	pacemaker/cib_reprobe.h \
 	pacemaker/cib_resources.c \
 	pacemaker/cib_rules.c \
 	pacemaker/cib_runs.c \

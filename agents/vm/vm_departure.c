@@ -8,14 +8,9 @@
 #include "common/file.h"
 #include "common/log.h"
 #include "common/remote_hosts.h"
+#include "pacemaker/cib_reprobe.h"
 
-/* Selects the history only if nothing is pending and its latest operation has the VM stopped. */
-#define STOPPED_HISTORY                                                                      \
-	"/cib/status/node_state[@uname='%s']/lrm/lrm_resources/lrm_resource[@id='%s']"       \
-	"[not(lrm_rsc_op/@op-status='-1')][lrm_rsc_op[not(../lrm_rsc_op/@call-id>@call-id)]" \
-	"[@rc-code='7' or (@operation='stop' and @rc-code='0')]]"
-
-enum { CIBADMIN_PERCENT = 90, XPATH_BYTES = 1024 };
+enum { CIBADMIN_PERCENT = 50, CIBADMIN_MS_MAX = 20000, XPATH_BYTES = 1024 };
 
 static int make_path(const struct vrms_vm *vm, char path[PATH_MAX])
 {
@@ -26,7 +21,7 @@ int vrms_vm_departure_note(const struct vrms_vm *vm, struct vrms_error *error)
 {
 	char path[PATH_MAX];
 
-	if (!vrms_remote_is_this_host()) {
+	if (!vrms_remote_has_relay_key()) {
 		return 0;
 	}
 	int rc = make_path(vm, path);
@@ -45,9 +40,10 @@ void vrms_vm_departure_report(const struct vrms_vm *vm)
 	    vrms_file_read(path, VRMS_VM_NODE_BYTES, &target, NULL, NULL) < 0) {
 		return;
 	}
-	(void)snprintf(xpath, sizeof(xpath), STOPPED_HISTORY, target, vm->call->instance);
+	(void)snprintf(xpath, sizeof(xpath), VRMS_CIB_STOPPED_HISTORY, target, vm->call->instance);
 	int rc = vrms_vm_run_program(vm, VRMS_ARGV("cibadmin", "--delete", "--xpath", xpath),
-				     vrms_vm_share_ms(vm, CIBADMIN_PERCENT) - vrms_vm_now_ms(vm),
+				     vrms_vm_share_up_to_ms(vm, CIBADMIN_PERCENT, CIBADMIN_MS_MAX) -
+					 vrms_vm_now_ms(vm),
 				     &result, &error);
 
 	if (rc < 0 || result.exit_code != 0) {
@@ -55,16 +51,5 @@ void vrms_vm_departure_report(const struct vrms_vm *vm)
 			 vm->call->instance, target, rc < 0 ? error.text : result.errors);
 		return;
 	}
-	vrms_log(LOG_NOTICE, "%s: may have migrated to node %s, so Pacemaker has to look there",
-		 vm->call->instance, target);
 	(void)unlink(path);
-}
-
-void vrms_vm_departure_forget(const struct vrms_vm *vm)
-{
-	char path[PATH_MAX];
-
-	if (make_path(vm, path) == 0) {
-		(void)unlink(path);
-	}
 }

@@ -1,11 +1,10 @@
-/* vm_departure.h - keeps Pacemaker from losing a VM that has migrated away from a remote host.
+/* vm_departure.h - keeps Pacemaker from losing a VM that migrates in a cluster with remote hosts.
  *
- * Until migrate_from has run, only the source's history says that the VM may run on the target.
- * Pacemaker erases the history of a remote host whenever it connects to it anew, as it does after
- * the loss of the connection's holder (remote_node_up() in its controld_remote_ra.c).  It then
- * probes the source, but trusts its old record of the target, and could start the VM on a third
- * host.  So the source keeps the target's name in HA_RSCTMP until the stop that ends the migration.
- * A probe that comes before that stop deletes the old record, and Pacemaker probes the target too.
+ * When a transition is aborted during migrate_to, Pacemaker may overlook that the VM runs on a
+ * remote target (pacemaker/cib_reprobe.h), and goes on with a stop on the source.  When it connects
+ * to a remote source anew, it erases the record of the migration (remote_node_up()), and goes on
+ * with a probe there.  So the source keeps the target's name in HA_RSCTMP, and that stop or probe
+ * has the target probed, unless migrate_from has run.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -14,13 +13,11 @@
 
 #include "agents/vm/vm.h"
 
-/* Notes the target before a migration begins.  It does nothing on a host of the ring. */
+/* Notes the target before a migration begins.  It does nothing without remote hosts. */
 VRMS_MUST_CHECK int vrms_vm_departure_note(const struct vrms_vm *vm, struct vrms_error *error);
 
-/* Has Pacemaker probe the noted target, if there is one.  Call it before a probe answers that the
- * VM does not run here.  A failure is logged, and the note then stays for the next probe. */
+/* Has Pacemaker probe the noted target, if there is one.  Call it before a stop or a probe answers
+ * that the VM does not run here.  A failure is logged, and the note then stays. */
 void vrms_vm_departure_report(const struct vrms_vm *vm);
-
-void vrms_vm_departure_forget(const struct vrms_vm *vm);
 
 #endif

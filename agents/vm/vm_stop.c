@@ -407,8 +407,8 @@ int vrms_vm_stop(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit, struct vrms_e
 		return rc;
 	}
 	vrms_vm_forget(vm);
-	vrms_vm_departure_forget(vm);
 	vrms_vm_unmap_volumes(vm);
+	vrms_vm_departure_report(vm);
 	*ret_exit = VRMS_OCF_SUCCESS;
 	return 0;
 }

@@ -5,8 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/child.h"
 #include "common/field.h"
 #include "common/xml.h"
+#include "pacemaker/cib_reprobe.h"
 #include "quorum/api/vm_socket.h"
 
 static void send_event(const struct vrms_cib_events *events, enum vrms_vm_message_kind kind,
@@ -116,6 +118,54 @@ void vrms_cib_events_send_losses(struct vrms_cib_events *events, const struct vr
 }
 
 /* ---- remote hosts */
+
+/* Returns the name of the remote host to which the last operation on the node was to migrate the
+ * resource, or NULL. */
+static const char *find_remote_target(const struct vrms_cib *cib, int resource, int node)
+{
+	const struct vrms_cib_run run = vrms_cib_run(cib, resource, node);
+
+	VRMS_XML_FOR_EACH (op, vrms_cib_history(cib, resource, node), "lrm_rsc_op") {
+		int target = vrms_cib_find_node(cib, vrms_xml_get(op, "migrate_target"));
+
+		if ((run.is_leaving || run.is_stuck) && target >= 0 &&
+		    vrms_xml_has(op, "operation", "migrate_to") &&
+		    vrms_cib_node(cib, target)->kind == VRMS_CIB_NODE_REMOTE) {
+			return vrms_cib_node(cib, target)->name;
+		}
+	}
+	return NULL;
+}
+
+/* The fence of the source comes before any start, and takes longer than this cibadmin. */
+void vrms_cib_events_probe_targets(struct vrms_cib_events *events, const struct vrms_cib *cib)
+{
+	json_t *departures = json_object();
+
+	for (int n = 0; n < vrms_cib_node_count(cib); n++) {
+		for (int r = 0;
+		     vrms_cib_node(cib, n)->is_unclean && r < vrms_cib_resource_count(cib); r++) {
+			const char *target = find_remote_target(cib, r, n);
+			json_auto_t *text = target == NULL
+						? NULL
+						: json_sprintf(VRMS_CIB_STOPPED_HISTORY, target,
+							       vrms_cib_resource(cib, r)->id);
+			const char *xpath = json_string_value(text);
+			const struct vrms_child_spec spec = {.argv =
+								 VRMS_ARGV("cibadmin", "--delete",
+									   "--xpath", xpath),
+							     .closes_other_fds = true,
+							     .is_detached = true};
+
+			if (xpath != NULL && (vrms_field_has(events->departures, xpath) ||
+					      vrms_child_start(&spec, NULL) == 0)) {
+				json_object_set_new(departures, xpath, json_true());
+			}
+		}
+	}
+	json_decref(events->departures);
+	events->departures = departures;
+}
 
 void vrms_cib_events_send_remotes(struct vrms_cib_events *events, const struct vrms_cib *cib,
 				  const char *node)

@@ -306,6 +306,7 @@ holder_cut_off() {
 migrate_unreported() {
 	local agent=/usr/lib/ocf/resource.d/vrms/VirtualMachine target
 	begin
+	at_rest
 	vm=${VMS[0]}
 	source=$(vm_node "$vm")
 	target=$(printf '%s\n' "${HOSTS[@]:0:3}" | grep -vx "$source" | tail -n 1)
@@ -322,10 +323,26 @@ END
 	in_node "$ASK" crm_resource --clear --resource "$vm" >/dev/null
 }
 
+# The lock on its disk fails the start of a second copy, after the observer has seen that.
+expect_one_copy() {
+	at_rest
+	wait_until 60 "$vm runs where Pacemaker has it, and only there" runs_once
+	same "the observer's output" "Observing $REMOTES VMs." "$(cat "$DIR/observed")"
+}
+
 runs_once() {
 	local host
 	host=$(placement | jq -er --arg vm "$vm" '.[] | select(.name == $vm and .state == "Started").node')
 	[ "$(for h in "${HOSTS[@]}"; do is_off "$h" || vm_absent_from "$vm" "$h" || echo "$h"; done)" = "$host" ]
+}
+
+# The end of the constraint has aborted the transition, so no migrate_from follows.
+migration_interrupted() {
+	local vm source
+	migrate_unreported
+	rm "$SAN/migrated"
+	in_node "$source" umount --lazy /usr/lib/ocf/resource.d/vrms/VirtualMachine
+	expect_one_copy
 }
 
 source_lost() {
@@ -334,7 +351,7 @@ source_lost() {
 	cut_power "$source"
 	rm "$SAN/migrated"
 	wait_until 180 "$source is fenced" host_is "$source" offline
-	wait_until 120 "$vm runs where Pacemaker has it, and only there" runs_once
+	expect_one_copy
 	same "the program that had $source fenced" pacemaker-controld "$(last_fence_by "$source")"
 }
 
@@ -347,8 +364,7 @@ holder_of_source_lost() {
 	rm "$SAN/migrated"
 	in_node "$source" umount --lazy /usr/lib/ocf/resource.d/vrms/VirtualMachine
 	wait_until 180 "$source is connected again" connected_elsewhere "$source" "$holder"
-	at_rest
-	wait_until 60 "$vm runs where Pacemaker has it, and only there" runs_once
+	expect_one_copy
 	expect_off "$holder"
 }
 
@@ -388,7 +404,8 @@ if [ "$REMOTES" -ge 8 ]; then
 	run_case lost_during_monitor "so is one for which the monitor of its connection is waiting"
 	run_case network_cut "Pacemaker fences a host that writes heartbeats but stays cut off"
 	run_case holder_cut_off "a holder that is cut off and cannot be fenced resets no remote host"
-	run_case source_lost "a VM runs once when its source dies before it has reported the migration"
+	run_case migration_interrupted "a VM runs once when its migration is interrupted after the switch-over"
+	run_case source_lost "so it does when its source dies before it has reported the migration"
 	run_case holder_of_source_lost "so it does when the holder of the source's connection dies"
 	run_case holder_lost "VMs outlive the holder of their host's connection"
 fi

@@ -9,6 +9,7 @@ agents_tests = \
 	tests/unit/agents/test_san_cluster \
 	tests/unit/agents/test_utilization \
 	tests/unit/agents/test_vm_arrive \
+	tests/unit/agents/test_vm_departure \
 	tests/unit/agents/test_vm_devices \
 	tests/unit/agents/test_vm_errors \
 	tests/unit/agents/test_vm_front \
@@ -51,7 +52,8 @@ tests_unit_agents_test_vm_stop_SOURCES = tests/unit/agents/test_vm_stop.c $(VM_W
 tests_unit_agents_test_vm_arrive_SOURCES = tests/unit/agents/test_vm_arrive.c $(VM_WORLD)
 tests_unit_agents_test_vm_hold_SOURCES = tests/unit/agents/test_vm_hold.c $(VM_WORLD)
 tests_unit_agents_test_vm_migrate_SOURCES = tests/unit/agents/test_vm_migrate.c $(VM_WORLD)
-tests_unit_agents_test_vm_migrate_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=vrms_remote_own_name
+tests_unit_agents_test_vm_departure_SOURCES = tests/unit/agents/test_vm_departure.c $(VM_WORLD)
+tests_unit_agents_test_vm_departure_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=vrms_remote_has_relay_key
 tests_unit_agents_test_vm_current_SOURCES = tests/unit/agents/test_vm_current.c $(VM_WORLD)
 tests_unit_agents_test_vm_start_SOURCES = tests/unit/agents/test_vm_start.c $(VM_WORLD)
 tests_unit_agents_test_vm_validate_SOURCES = tests/unit/agents/test_vm_validate.c $(VM_WORLD)

@@ -1,15 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <errno.h>
 #include <libvirt/libvirt.h>
-#include <libxml/xpath.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "agents/vm/vm_record.h"
 #include "agents/vm/vm_peers.h"
-#include "common/remote_hosts.h"
-#include "common/xml.h"
-#include "common/xml_read.h"
 #include "tests/fakes/vm_world.h"
 #include "tests/unit/unit.h"
 
@@ -32,75 +28,6 @@ START_TEST(machine_leaves_for_the_target)
 	ck_assert(!world->local.domains[0].view.present);
 	ck_assert(fake_world_has_called(&world->target, "close_peer"));
 	ck_assert(!fake_world_has_called(&world->local, "set_downtime"));
-}
-END_TEST
-
-static const char *remote_name;
-
-const char *__wrap_vrms_remote_own_name(void);
-const char *__wrap_vrms_remote_own_name(void)
-{
-	return remote_name;
-}
-
-/* Returns the programs that a probe runs. */
-static const char *probe(struct fake_world *world)
-{
-	world->programs[0] = '\0';
-	world->call.interval_ms = 0;
-	ck_assert_int_eq(fake_world_run(world, "monitor", 30000), VRMS_OCF_NOT_RUNNING);
-	return world->programs;
-}
-
-#define OP(name, call, rc, status)                                                                \
-	"<lrm_rsc_op operation='" name "' call-id='" call "' rc-code='" rc "' op-status='" status \
-	"'/>"
-
-static bool selects(const char *xpath, const char *operations)
-{
-	char text[1000];
-
-	snprintf(text, sizeof(text),
-		 "<cib><status><node_state uname='node2'><lrm><lrm_resources><lrm_resource "
-		 "id='web'>%s</lrm_resource></lrm_resources></lrm></node_state></status></cib>",
-		 operations);
-	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_parse(text);
-	xmlXPathContext *context = xmlXPathNewContext(document);
-	xmlXPathObject *found = xmlXPathEval((const xmlChar *)xpath, context);
-	bool is_selected = xmlXPathCastToBoolean(found);
-
-	xmlXPathFreeObject(found);
-	xmlXPathFreeContext(context);
-	return is_selected;
-}
-
-START_TEST(a_probe_on_a_remote_source_has_the_target_probed_until_the_stop)
-{
-	WORLD;
-	char xpath[1000];
-
-	fake_world_boot(world);
-	ck_assert_int_eq(migrate_to(world), VRMS_OCF_SUCCESS);
-	ck_assert_str_eq(probe(world), "");
-	remote_name = "node1";
-	fake_world_boot(world);
-	ck_assert_int_eq(migrate_to(world), VRMS_OCF_SUCCESS);
-	ck_assert_int_eq(fake_world_run(world, "stop", 30000), VRMS_OCF_SUCCESS);
-	ck_assert_str_eq(probe(world), "");
-
-	fake_world_boot(world);
-	ck_assert_int_eq(migrate_to(world), VRMS_OCF_SUCCESS);
-	remote_name = NULL;
-	world->program_rc = -ETIMEDOUT;
-	ck_assert_str_ne(probe(world), "");
-	world->program_rc = 0;
-	ck_assert_int_eq(sscanf(probe(world), "cibadmin --delete --xpath %999[^|]", xpath), 1);
-	ck_assert_str_eq(probe(world), "");
-	ck_assert(selects(xpath, OP("monitor", "5", "7", "0")));
-	ck_assert(selects(xpath, OP("migrate_from", "9", "0", "0") OP("stop", "10", "0", "0")));
-	ck_assert(!selects(xpath, OP("stop", "9", "0", "0") OP("migrate_from", "10", "0", "0")));
-	ck_assert(!selects(xpath, OP("stop", "9", "0", "0") OP("migrate_from", "-1", "193", "-1")));
-	ck_assert(!selects(xpath, OP("stop", "9", "1", "0")));
 }
 END_TEST
 
@@ -641,5 +568,4 @@ UNIT_MAIN("vm_migrate", a_machine_that_was_taken_over_arrives_with_a_tpm_that_ou
 	  plans_that_cannot_be_made_cost_a_restart, an_old_definition_on_the_target_goes_first,
 	  the_mark_stays_only_on_the_way, resources_are_started_on_the_target,
 	  connection_uris_are_those_of_virtualdomain, migration_uris_are_those_of_virtualdomain,
-	  uris_that_do_not_fit_are_errors,
-	  a_probe_on_a_remote_source_has_the_target_probed_until_the_stop)
+	  uris_that_do_not_fit_are_errors)

@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "common/file.h"
+#include "quorum/watch/cib_events.h"
 #include "quorum/watch/hold_watch.h"
 #include "quorum/api/vm_socket.h"
 #include "tests/unit/unit.h"
@@ -411,7 +412,45 @@ START_TEST(the_dc_deletes_a_hold_that_expires_in_a_quiet_cluster)
 }
 END_TEST
 
-UNIT_MAIN("quorum_pacemaker", vrmsd_learns_the_name_of_each_member_once,
+/* Returns what is run after a failed migration from the remote host "a" to the remote host "b". */
+static const char *look_at_migration(struct vrms_cib_events *events, int connection_rc)
+{
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+	g_autofree char *text = g_strdup_printf(
+	    "<cib><configuration><nodes><node id='1' uname='ring'/></nodes><resources>"
+	    "<primitive id='a' class='ocf' provider='pacemaker' type='remote'/>"
+	    "<primitive id='b' class='ocf' provider='pacemaker' type='remote'/>"
+	    "<primitive id='web'/></resources></configuration><status>"
+	    "<node_state id='1' uname='ring' in_ccm='true' crmd='online'><lrm><lrm_resources>"
+	    "<lrm_resource id='a'><lrm_rsc_op id='o' operation='monitor' call-id='3' rc-code='%d'/>"
+	    "</lrm_resource></lrm_resources></lrm></node_state>"
+	    "<node_state id='a' uname='a' remote_node='true' in_ccm='true'><lrm><lrm_resources>"
+	    "<lrm_resource id='web'><lrm_rsc_op id='m' operation='migrate_to' call-id='9' "
+	    "rc-code='1' migrate_target='b'/></lrm_resource></lrm_resources></lrm></node_state>"
+	    "</status></cib>",
+	    connection_rc);
+
+	ck_assert_int_eq(vrms_cib_read(text, strlen(text), "CIB", &cib, NULL), 0);
+	spawned[0] = '\0';
+	vrms_cib_events_probe_targets(events, cib);
+	return spawned;
+}
+
+START_TEST(the_remote_target_of_a_lost_source_is_probed_once)
+{
+	struct vrms_cib_events events = {0};
+
+	ck_assert_str_eq(look_at_migration(&events, 0), "");
+	ck_assert(g_str_has_prefix(look_at_migration(&events, 7),
+				   "cibadmin --delete --xpath /cib/status/node_state[@uname='b']"
+				   "/lrm/lrm_resources/lrm_resource[@id='web']"));
+	ck_assert_str_eq(look_at_migration(&events, 7), "");
+	json_decref(events.departures);
+}
+END_TEST
+
+UNIT_MAIN("quorum_pacemaker", the_remote_target_of_a_lost_source_is_probed_once,
+	  vrmsd_learns_the_name_of_each_member_once,
 	  the_facts_about_fencing_are_withdrawn_while_the_cib_cannot_be_indexed,
 	  the_dc_deletes_a_hold_that_expires_in_a_quiet_cluster,
 	  only_an_action_that_is_pending_at_a_loss_is_reported_when_it_ends,
