@@ -317,7 +317,8 @@ migrate_unreported() {
 while [ "$1" = migrate_to ] && [ -e /srv/migrated ]; do sleep 0.1; done
 END
 	chmod +x "$SAN/slow-agent"
-	in_node "$source" sh -ec "touch /run/real-agent; mount --bind $agent /run/real-agent; mount --bind /srv/slow-agent $agent"
+	in_node "$source" sh -ec "[ -e /run/real-agent ] || touch /run/real-agent
+		mount --bind $agent /run/real-agent; mount --bind /srv/slow-agent $agent"
 	in_node "$ASK" crm_resource --move --resource "$vm" --node "$target" >/dev/null
 	wait_until 120 "the guest runs on $target" test -e "$SAN/migrated"
 	in_node "$ASK" crm_resource --clear --resource "$vm" >/dev/null
