@@ -2,6 +2,7 @@
 #include "cli/base/task.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/wait.h>
@@ -279,8 +280,10 @@ int vrms_task_confirm(struct vrms_task *task, const char *format, ...)
 		return vrms_error_set(task->error, -ECANCELED, "%s; --yes goes on all the same",
 				      warning);
 	}
+	/* A name at the beginning keeps its case. */
+	int first = format[0] == '%' ? warning[0] : toupper((unsigned char)warning[0]);
 	const char *answer =
-	    vrms_task_prompt(task, vrms_task_text(task, "%s. Go on? [y/N]", warning));
+	    vrms_task_prompt(task, vrms_task_text(task, "%c%s. Go on? [y/N]", first, warning + 1));
 
 	return strcasecmp(answer, "y") == 0 || strcasecmp(answer, "yes") == 0
 		   ? 0

@@ -13,8 +13,7 @@
 #include "pacemaker/cib.h"
 
 enum { VRMS_PROBE_MS = 10000, VRMS_PROBE_LONG_MS = 120000 };
-/* All probes of a host run at once, and one of them logs in to the other hosts.  So this limit is
- * above VRMS_LOGIN_MS. */
+/* All probes of a host run at once, and one of them logs in to the other hosts. */
 enum { VRMS_PROBE_HOST_MS = 22000 };
 
 struct vrms_probe_call {

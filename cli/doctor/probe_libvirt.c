@@ -27,6 +27,8 @@
 #include "lvm/domain.h"
 #include "lvm/group.h"
 
+_Static_assert((int)VRMS_LOGIN_MS < VRMS_PROBE_HOST_MS, "a slow login must fit into the probes");
+
 enum { PATHS_MAX = 128 };
 
 /* Connections and domains are not released here, because each probe's process ends with the probe.

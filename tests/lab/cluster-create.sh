@@ -85,18 +85,36 @@ a_second_run_finishes_after_a_failure() {
 	contains "backup.conf" "$(cat "$DIR/nodes/node2/etc/vrms/backup.conf")" /srv/backups
 }
 
+# The host's libvirt accepts no connection for six seconds after the next attempt.
+delay_next_login() { # HOST
+	in_node "$1" nft -f - <<-END
+		table ip slow {
+			set seen { type ipv4_addr; flags dynamic; }
+			set delayed { type ipv4_addr; flags dynamic, timeout; timeout 6s; }
+			chain in {
+				type filter hook input priority 0
+				tcp dport 16509 tcp flags syn ip saddr != @seen add @seen { ip saddr } add @delayed { ip saddr }
+				tcp dport 16509 tcp flags syn ip saddr @delayed drop
+			}
+		}
+	END
+}
+
 a_vm_starts_only_with_fence_devices() {
 	local node domain="<domain type='test'><name>%s</name><memory>8192</memory><os><type>hvm</type></os></domain>"
 	local add=(vm add web1 --memory 64M --disk /srv/web1.qcow2 --yes)
 	qemu-img create -q -f qcow2 "$SAN/web1.qcow2" 1M
 	refused "no fence device" "${add[@]}"
 	echo "<node>${domain/\%s/node1}${domain/\%s/node2}</node>" >"$SAN/outer.xml"
-	vrms fence add libvirt node1 node2 --address test:///srv/outer.xml --yes
+	contains "the question" "$(in_node node1 python3 - y vrms fence add libvirt node1 node2 --address test:///srv/outer.xml \
+		<"$(dirname "$0")/helpers/terminal.py")" "These steps change the cluster. Go on?"
 	for node in node1 node2; do
 		contains "the levels" "$(in_node node1 cibadmin --query --scope fencing-topology)" \
 			"devices=\"vrms-setup-verdict1-fence-libvirt-$node,fence-libvirt-$node\""
 	done
+	delay_next_login node2
 	vrms "${add[@]}"
+	same "the transport after a slow login" tcp "$(in_node node1 crm_resource --resource web1 --get-parameter migration_transport)"
 	wait_until 120 "the VM is protected" is_protected
 	refused "in use already" "${CREATE[@]}" --yes
 	refused "another cluster" cluster create other node1 node2 --yes
