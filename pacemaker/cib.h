@@ -112,6 +112,11 @@ struct vrms_cib_connection {
 /* The node has to be of the kind REMOTE. */
 struct vrms_cib_connection vrms_cib_connection(const struct vrms_cib *cib, int node);
 
+/* Returns whether the node is a remote host whose connection Pacemaker starts elsewhere before it
+ * has fenced a lost holder.  That is the default (unpack_requires() in lib/pengine/complex.c).  If
+ * the holder then returns, its old connection has failed, and Pacemaker fences the remote host. */
+bool vrms_cib_connection_moves_unfenced(const struct vrms_cib *cib, int node);
+
 /* These two read a bare <node_state>, such as one from the answer to an XPath query.  A member is
  * online while it is in the ring and its controller runs.  A remote node has no controller, and
  * counts as online until it is fenced or its connection is stopped. */

@@ -366,6 +366,18 @@ const struct vrms_cib_node *vrms_cib_node(const struct vrms_cib *cib, int node)
 }
 
 /* Source of the parameters: handle_remote_ra_start() in daemons/controld/controld_remote_ra.c. */
+bool vrms_cib_connection_moves_unfenced(const struct vrms_cib *cib, int node)
+{
+	const struct vrms_cib_node *of = vrms_cib_node(cib, node);
+
+	if (of->kind != VRMS_CIB_NODE_REMOTE || of->resource == VRMS_CIB_NONE) {
+		return false;
+	}
+	const char *needs = vrms_cib_meta(cib, of->resource, "requires") ?: "quorum";
+
+	return strcasecmp(needs, "fencing") != 0 && strcasecmp(needs, "unfencing") != 0;
+}
+
 struct vrms_cib_connection vrms_cib_connection(const struct vrms_cib *cib, int node)
 {
 	const struct vrms_cib_node *of = vrms_cib_node(cib, node);

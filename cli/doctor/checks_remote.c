@@ -75,6 +75,17 @@ static void connection(struct vrms_check_ctx *ctx, int node, const char *name)
 			  name);
 }
 
+static void take_over(struct vrms_check_ctx *ctx, int node, const char *name)
+{
+	if (vrms_cib_connection_moves_unfenced(ctx->cib, node)) {
+		vrms_check_report(
+		    ctx, name, "%s is fenced when the holder of its connection is lost and returns",
+		    name);
+		vrms_check_fix_meta(ctx, vrms_cib_node(ctx->cib, node)->resource, "requires",
+				    "fencing");
+	}
+}
+
 static void health(struct vrms_check_ctx *ctx, int node, const char *name)
 {
 	int resource = vrms_cib_node(ctx->cib, node)->resource;
@@ -216,6 +227,11 @@ const struct vrms_check vrms_checks_remote[] = {
      "and 20 s for the start. A connection without a monitor, or whose monitor has on-fail=ignore "
      "or block, is an error.",
      .node = connection},
+    {"remote.take-over", VRMS_WARNING, "cib",
+     "Without requires=fencing, Pacemaker moves a connection as soon as its holder is lost. If the "
+     "second opinion then spares the holder, the old connection has failed there, and Pacemaker "
+     "fences the living remote host. vrmsd keeps the configured token until this is fixed.",
+     .node = take_over},
     {"remote.health", VRMS_WARNING, "cib",
      "A node-health-strategy also keeps connections away from unhealthy hosts, unless they have "
      "allow-unhealthy-nodes=true. When no host of the ring may hold a connection, Pacemaker stops "

@@ -14,7 +14,7 @@
 #define VRMS_REMOTE_KEY_GROUP       "haclient"
 #define VRMS_REMOTE_RECONNECT       "10min"
 #define VRMS_REMOTE_MONITOR         "10s"
-#define VRMS_REMOTE_MONITOR_TIMEOUT "4s"
+#define VRMS_REMOTE_MONITOR_TIMEOUT "20s"
 #define VRMS_REMOTE_START_TIMEOUT   "4s"
 #define VRMS_REMOTE_LOAD_THRESHOLD  "10000%"
 #define VRMS_REMOTE_QUORUM_OPTION   "fence-remote-without-quorum"

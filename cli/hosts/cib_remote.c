@@ -62,6 +62,7 @@ static void add_connection(struct vrms_host_edit *host)
 	vrms_cib_set_nvpair(params, NULL, "reconnect_interval", VRMS_REMOTE_RECONNECT);
 	vrms_cib_set_nvpair(meta, NULL, "resource-stickiness", "100");
 	vrms_cib_set_nvpair(meta, NULL, "allow-unhealthy-nodes", "true");
+	vrms_cib_set_nvpair(meta, NULL, "requires", "fencing");
 	vrms_cib_set_nvpair(meta, NULL, "target-role", "Stopped");
 	add_op(host, operations, "monitor", VRMS_REMOTE_MONITOR, VRMS_REMOTE_MONITOR_TIMEOUT);
 	add_op(host, operations, "start", "0", VRMS_REMOTE_START_TIMEOUT);

@@ -58,9 +58,11 @@ struct connection {
 /* These are the settings of OpenStack's TripleO, with Pacemaker's default time-outs. */
 static const struct connection usual_connection = {"20s", "20s", "60s", "60s"};
 /* vrmsd notices a loss first, and has Pacemaker connect again as soon as the host is back. */
-static const struct connection vrmsd_connection = {"10s", "4s", "4s", "10min"};
-/* Beside other labs, a living host may need more than four seconds to answer. */
-static const struct connection shared_connection = {"10s", "15s", "20s", "10min"};
+static const struct connection vrmsd_connection = {"10s", "20s", "4s", "10min"};
+/* Beside other labs, a living host may need more than four seconds to accept a connection. */
+static const struct connection shared_connection = {"10s", "20s", "20s", "10min"};
+/* The connection stays on a holder that the second opinion spares: vrms-node(8). */
+static const struct setting waits_for_fence = {"requires", "fencing"};
 
 /* Of each node, under the names that the VM agents' autoset_utilization_* use: a resource with a
  * utilization that its node does not declare cannot run there. */
@@ -383,6 +385,10 @@ static void add_connection(xmlNode *parent, const struct vrms_lab *lab, int inde
 	snprintf(address, sizeof(address), "10.77.0.%d", index + 1);
 	snprintf(id, sizeof(id), "%s-params", name);
 	add_settings(primitive, "instance_attributes", id, params, VRMS_COUNT_OF(params));
+	if (vrms_lab_has_vrmsd(lab)) {
+		snprintf(id, sizeof(id), "%s-meta", name);
+		add_settings(primitive, "meta_attributes", id, &waits_for_fence, 1);
+	}
 	xmlNode *operations = vrms_xml_add(primitive, "operations", NULL);
 
 	snprintf(id, sizeof(id), "%s-monitor", name);

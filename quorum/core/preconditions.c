@@ -28,6 +28,7 @@ unsigned vrms_preconditions_missing(const struct vrms_preconditions_facts *facts
 		return missing | 1U << VRMS_PRECONDITION_CIB;
 	}
 	missing |= unless(cluster->freezes, VRMS_PRECONDITION_POLICY);
+	missing |= unless(!cluster->moves_connections, VRMS_PRECONDITION_CONNECTIONS);
 	if (!cluster->asks_first) {
 		return missing | 1U << VRMS_PRECONDITION_VERDICT;
 	}

@@ -14,6 +14,8 @@
  *   timeout   Pacemaker gives the agent that much time.  A device that times out has failed,
  *             and its whole level fails with it.
  *   policy    no-quorum-policy is freeze, so a host that loses quorum keeps its VMs running.
+ *   connections
+ *             The connections to remote hosts stay on their host until it is fenced.
  *
  * Each host checks the conditions for itself, and the longest token that any host requires is used
  * (quorum/core/agree.h).  A cluster of one host needs no conditions, because it cannot lose a
@@ -44,7 +46,8 @@
 	X(TIMEOUT, "set pcmk_off_timeout and pcmk_reboot_timeout of the device of type "       \
 		   "fence_vrms_verdict to @s")                                                 \
 	X(POLICY, "run vrms setup, which sets no-quorum-policy=freeze only where a fence is "  \
-		  "sure to end what the host runs")
+		  "sure to end what the host runs")                                            \
+	X(CONNECTIONS, "run vrms doctor --fix remote.take-over, which sets requires=fencing")
 
 #define VRMS_PRECONDITION_ENUM(name, line) VRMS_PRECONDITION_##name,
 enum vrms_precondition { VRMS_PRECONDITIONS(VRMS_PRECONDITION_ENUM) VRMS_PRECONDITION_COUNT };
@@ -53,10 +56,12 @@ enum vrms_precondition { VRMS_PRECONDITIONS(VRMS_PRECONDITION_ENUM) VRMS_PRECOND
 /* The settings of the CIB that matter when one particular host is lost. */
 struct vrms_preconditions_cluster {
 	bool is_known;
-	bool freezes;       /* no-quorum-policy=freeze */
-	bool asks_first;    /* fencing is on, and each level begins with the second opinion */
-	int64_t grace_ms;   /* the shortest grace among those devices */
-	int64_t timeout_ms; /* the shortest time that Pacemaker gives one of them */
+	bool freezes;    /* no-quorum-policy=freeze */
+	bool asks_first; /* fencing is on, and each level begins with the second opinion */
+	bool
+	    moves_connections; /* Pacemaker takes a connection from a host that it has not fenced */
+	int64_t grace_ms;      /* the shortest grace among those devices */
+	int64_t timeout_ms;    /* the shortest time that Pacemaker gives one of them */
 };
 
 struct vrms_preconditions_facts {

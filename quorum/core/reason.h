@@ -127,7 +127,9 @@
 	X(REMOTE_ASKED, "is silent on the storage and the network, so vrmsd asks for its fence")  \
 	X(REMOTE_REFUSED, "is silent on the storage and the network, but its fence has failed")   \
 	X(REMOTE_FENCED, "is confirmed as fenced by Pacemaker")                                   \
-	X(REMOTE_REBOOTED, "is up again, so Pacemaker is asked to connect to it")
+	X(REMOTE_REBOOTED, "is up again, so Pacemaker is asked to connect to it")                 \
+	X(PATIENCE_CONNECTIONS,                                                                   \
+	  "a false loss of a host would cost the remote hosts whose connections it holds")
 
 #define VRMS_REASON_ENUM(name, text) VRMS_REASON_##name,
 enum vrms_reason { VRMS_REASONS(VRMS_REASON_ENUM) VRMS_REASON_COUNT };

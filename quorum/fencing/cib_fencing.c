@@ -181,6 +181,16 @@ static struct properties worst_properties(const struct vrms_cib *cib)
 	};
 }
 
+static bool moves_connections(const struct vrms_cib *cib)
+{
+	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
+		if (vrms_cib_connection_moves_unfenced(cib, node)) {
+			return true;
+		}
+	}
+	return false;
+}
+
 /* ---- fencing levels */
 
 struct vrms_preconditions_cluster vrms_cib_fencing_read(const struct vrms_cib *cib,
@@ -215,6 +225,7 @@ struct vrms_preconditions_cluster vrms_cib_fencing_read(const struct vrms_cib *c
 	    .is_known = true,
 	    .freezes = properties.freezes,
 	    .asks_first = is_level_sure && guarded == count && properties.is_fencing_on,
+	    .moves_connections = moves_connections(cib),
 	    .grace_ms = guarded > 0 ? grace_ms : 0,
 	    .timeout_ms = guarded > 0 ? timeout_ms : 0,
 	};

@@ -68,7 +68,8 @@ static void tell_fencing(struct vrms_pacemaker *pacemaker, const struct vrms_cib
 	}
 	if (old->is_known != word.fencing.is_known || old->freezes != word.fencing.freezes ||
 	    old->asks_first != word.fencing.asks_first || old->grace_ms != word.fencing.grace_ms ||
-	    old->timeout_ms != word.fencing.timeout_ms) {
+	    old->timeout_ms != word.fencing.timeout_ms ||
+	    old->moves_connections != word.fencing.moves_connections) {
 		pacemaker->fencing = word.fencing;
 		(void)vrms_vm_socket_send(pacemaker->fd, &word);
 	}

@@ -127,7 +127,7 @@ static const struct vrms_param settings[] = {
 
     {TIME("remote", "monitor_interval", remote_monitor_interval_us), "10s", LIMITS(1000, LONG_US),
      .shortdesc = "the interval of the monitor of a remote host's connection"},
-    {TIME("remote", "monitor_timeout", remote_monitor_timeout_us), "4s", LIMITS(1000, LONG_US),
+    {TIME("remote", "monitor_timeout", remote_monitor_timeout_us), "20s", LIMITS(1000, LONG_US),
      .shortdesc = "the time-out of that monitor"},
     {TIME("remote", "reconnect_interval", remote_reconnect_us), "10min", LIMITS(1000000, LONG_US),
      .shortdesc = "the time between Pacemaker's own attempts to connect to a host that was down"},

@@ -280,7 +280,12 @@ has_refused() { # RING-HOST HOST: the second opinion there has refused a fence o
 		'any(.node == $host and .event == "verdict" and .state == "refused" and .target == $target)'
 }
 
-# Before Pacemaker 3.0.1, a holder asks for the fence of the remote hosts that it has lost, even without quorum.
+has_given_up() { # RING-HOST HOST
+	has_refused "$1" "$2" || [ -z "$(ASK=$1 holder_of "$2")" ]
+}
+
+# Before Pacemaker 3.0.1, a holder without quorum asks for the fence of a remote host if an action there
+# fails before the connection's monitor does.  Otherwise it only stops the connection.
 holder_cut_off() {
 	local remote holder
 	begin
@@ -289,9 +294,7 @@ holder_cut_off() {
 	ASK=$(node_of_others "$holder")
 	lab bmc "$holder" dead
 	lab partition "$holder"
-	if dpkg --compare-versions "$(dpkg-query -W -f '${Version}' pacemaker)" lt 3.0.1; then
-		wait_until 180 "$holder refuses to fence $remote" has_refused "$holder" "$remote"
-	fi
+	wait_until 180 "$holder has given $remote up" has_given_up "$holder" "$remote"
 	expect_off
 	lab bmc "$holder" alive
 	wait_until 240 "$remote is connected again" connected_elsewhere "$remote" "$holder"
@@ -299,6 +302,28 @@ holder_cut_off() {
 	at_rest
 	expect_off "$holder"
 	same "the VMs" "$before" "$(placement)"
+}
+
+has_opinion() { # RING-HOST STATE: the second opinion about it has reached that state since $began_ms
+	in_node "$ASK" vrms events --json --since "$(($(now_ms) - began_ms))ms" |
+		jq -es --arg target "$1" --arg state "$2" 'any(.event == "verdict" and .target == $target and .state == $state)'
+}
+
+# The holder comes back while the second opinion still waits for it.  If another host had taken its
+# connections over, they would fail on the holder, and Pacemaker would fence their hosts.
+holder_returns() {
+	local remote holder
+	begin
+	remote=$(busy_hosts 1)
+	holder=$(holder_of "$remote")
+	ASK=$(node_of_others "$holder")
+	lab partition "$holder"
+	wait_until 120 "Pacemaker asks for the fence of $holder" has_opinion "$holder" seen
+	lab heal
+	wait_until 120 "$holder is spared" has_opinion "$holder" refused
+	at_rest
+	expect_no_change
+	same "the holder of $remote" "$holder" "$(holder_of "$remote")"
 }
 
 # Migrates $vm from $source to the last host of its list, and returns when the guest runs there.  The
@@ -404,6 +429,7 @@ if [ "$REMOTES" -ge 8 ]; then
 	run_case four_lost "so are four at once"
 	run_case lost_during_monitor "so is one for which the monitor of its connection is waiting"
 	run_case network_cut "Pacemaker fences a host that writes heartbeats but stays cut off"
+	run_case holder_returns "a holder that returns in time costs no host"
 	run_case holder_cut_off "a holder that is cut off and cannot be fenced resets no remote host"
 	run_case migration_interrupted "a VM runs once when its migration is interrupted after the switch-over"
 	run_case source_lost "so it does when its source dies before it has reported the migration"

@@ -298,6 +298,7 @@ START_TEST(a_remote_host_is_added_stopped_and_removed_without_a_trace)
 	ck_assert_int_eq(edit(vrms_cib_remote_add, "r4", before, &added), 0);
 	HAS(added, "name=\"target-role\" value=\"Stopped\"");
 	HAS(added, "name=\"reconnect_interval\" value=\"10min\"");
+	HAS(added, "name=\"requires\" value=\"fencing\"");
 	HAS(added, "name=\"allow-unhealthy-nodes\" value=\"true\"");
 	HAS(added, "name=\"load-threshold\" value=\"10000%\"");
 	HAS(added, "name=\"concurrent-fencing\" value=\"true\"");

@@ -297,7 +297,34 @@ START_TEST(an_old_fencer_ignores_the_unit_of_a_time_out)
 }
 END_TEST
 
-UNIT_MAIN("quorum_cib_fencing", new_names_of_properties_count_where_pacemaker_knows_them,
+#define CONNECTION(meta)                                                                     \
+	"<primitive id='r' class='ocf' provider='pacemaker' type='remote'><meta_attributes " \
+	"id='m'>" meta "</meta_attributes></primitive>"
+
+static enum vrms_reason hold_with(const char *connection)
+{
+	const struct vrms_preconditions_facts facts = {
+	    .host_count = 3,
+	    .beats = true,
+	    .cluster = {.is_known = true,
+			.freezes = true,
+			.asks_first = true,
+			.timeout_ms = 60000,
+			.moves_connections = read_levels(connection, "").moves_connections}};
+
+	return vrms_preconditions_evaluate(&facts);
+}
+
+START_TEST(the_token_stays_while_a_connection_does_not_wait_for_the_fence)
+{
+	ck_assert_int_eq(hold_with(""), VRMS_REASON_NONE);
+	ck_assert_int_eq(hold_with(CONNECTION(PAIR("requires", "fencing"))), VRMS_REASON_NONE);
+	ck_assert_int_eq(hold_with(CONNECTION("")), VRMS_REASON_PATIENCE_CONNECTIONS);
+}
+END_TEST
+
+UNIT_MAIN("quorum_cib_fencing", the_token_stays_while_a_connection_does_not_wait_for_the_fence,
+	  new_names_of_properties_count_where_pacemaker_knows_them,
 	  an_old_fencer_ignores_the_unit_of_a_time_out,
 	  a_first_device_that_is_no_resource_would_fence_without_asking,
 	  a_level_with_an_odd_index_counts_only_against_the_short_token,

@@ -53,7 +53,7 @@ END_TEST
 START_TEST(pacemaker_alone_waits_for_its_monitor_and_its_reconnect_interval)
 {
 	run(CLUSTER "vrmsd.enabled=no", VRMS_SIM_FAULT_CRASH, FIRST, 1, 0);
-	assert_between(after_ms(VRMS_SIM_STEP_CONNECTION_FAILED, FIRST), 4000, 14000);
+	assert_between(after_ms(VRMS_SIM_STEP_CONNECTION_FAILED, FIRST), 20000, 30000);
 	ck_assert_int_eq(after_ms(VRMS_SIM_STEP_ONLINE, FIRST) -
 			     after_ms(VRMS_SIM_STEP_FENCED, FIRST),
 			 600000);
@@ -67,7 +67,7 @@ START_TEST(four_hosts_are_asked_for_and_five_are_left_to_pacemaker)
 	ck_assert_int_eq(sim_count(&result, VRMS_SIM_STEP_CONNECTION_FAILED, -1), 0);
 	run(CLUSTER, VRMS_SIM_FAULT_DOWN, FIRST, 5, 0);
 	ck_assert_int_eq(sim_count(&result, VRMS_SIM_STEP_TOO_MANY, -1), 5);
-	ck_assert_int_ge(after_ms(VRMS_SIM_STEP_FENCE_ASKED, -1), 3000);
+	ck_assert_int_ge(after_ms(VRMS_SIM_STEP_FENCE_ASKED, -1), 20000);
 	ck_assert_int_eq(result.record.fences, 5);
 }
 END_TEST
