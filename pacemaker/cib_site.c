@@ -112,37 +112,6 @@ static int ring_host_of(const struct vrms_cib *cib, int node)
 		   : node;
 }
 
-static bool has_connection_left(const struct vrms_cib *cib, int remote, int lost)
-{
-	const struct vrms_cib_node *host = vrms_cib_node(cib, remote);
-
-	return host->kind == VRMS_CIB_NODE_REMOTE && host->is_online &&
-	       vrms_cib_node(cib, ring_host_of(cib, remote))->is_online &&
-	       vrms_cib_history(cib, host->resource, lost) != NULL;
-}
-
-char *vrms_cib_site_old_connections(const struct vrms_cib *cib)
-{
-	char *xpath VRMS_CLEANUP(vrms_freep) = NULL;
-	size_t bytes = 0;
-	FILE *out = open_memstream(&xpath, &bytes);
-	const char *separator = "";
-
-	for (int lost = 0; out != NULL && lost < vrms_cib_node_count(cib); lost++) {
-		const struct vrms_cib_node *host = vrms_cib_node(cib, lost);
-
-		for (int node = 0; host->is_unclean && node < vrms_cib_node_count(cib); node++) {
-			if (has_connection_left(cib, node, lost)) {
-				fprintf(out, "%s/cib/status/node_state[@id='%s']/lrm/*/*[@id='%s']",
-					separator, vrms_xml_get(host->state, "id") ?: "",
-					vrms_cib_node(cib, node)->name);
-				separator = "|";
-			}
-		}
-	}
-	return out != NULL && fclose(out) == 0 && bytes > 0 ? VRMS_TAKE(xpath) : NULL;
-}
-
 bool vrms_cib_site_is_left_running(const struct vrms_cib *cib, int resource, int node)
 {
 	char stale[VRMS_CIB_HOLD_XPATH_BYTES];

@@ -39,14 +39,6 @@ int vrms_cib_site_find_override(const struct vrms_cib *cib);
  * NULL for lack of memory.  The caller frees it. */
 char *vrms_cib_site_standby_xml(const struct vrms_cib *cib);
 
-/* Returns an XPath that selects what the histories of lost hosts say about connections that run on
- * an online host now, or NULL if there is none.  The caller frees it.
- *
- * A connection moves without a fence.  The maintenance of its former holder would make it
- * unmanaged, and with it all VMs of the remote host (unpack_handle_remote_attrs() in
- * lib/pengine/unpack.c), so these entries have to be deleted. */
-char *vrms_cib_site_old_connections(const struct vrms_cib *cib);
-
 /* Returns whether Pacemaker will not stop the resource on the node because it is unmanaged.  A hold
  * (cib_hold.h) ends by itself, so it only delays the stop. */
 bool vrms_cib_site_is_left_running(const struct vrms_cib *cib, int resource, int node);

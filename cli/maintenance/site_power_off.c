@@ -17,7 +17,6 @@
 #include "common/process.h"
 #include "common/remote_hosts.h"
 #include "pacemaker/cib_change.h"
-#include "pacemaker/cib_hold.h"
 #include "pacemaker/cib_site.h"
 
 enum {
@@ -52,14 +51,8 @@ static int set_standby(const struct vrms_cib *cib, struct vrms_error *error)
  * standby too. */
 static bool stop_resources(const struct vrms_cib *cib)
 {
-	char *old VRMS_CLEANUP(vrms_freep) = vrms_cib_site_old_connections(cib);
 	struct vrms_error error;
 
-	if (old != NULL &&
-	    VRMS_CHILD_CHECK(VRMS_SITE_CALL_MS, &error, VRMS_CIB_HOLD_DELETE(old)) < 0) {
-		vrms_log(LOG_WARNING, "a lost host still seems to hold connections: %s",
-			 error.text);
-	}
 	if (!vrms_cib_site_is_written(cib)) {
 		if (set_standby(cib, &error) < 0) {
 			vrms_log(LOG_WARNING, "the hosts are not in standby yet: %s", error.text);

@@ -95,9 +95,9 @@ the_site_goes_off_and_on() {
 	same "fences" "$fences" "$(fence_count)"
 }
 
-# The connection of node4 moves without a fence, and then counts as running on two hosts.
+# The connection of node4 stays on its dead holder, so Pacemaker cannot tell node4 to do anything.
 the_site_goes_off_without_two_hosts() {
-	local holder host boots stops
+	local holder host boots
 	settle
 	move_to vm1 node4
 	move_to vm2 node5
@@ -107,16 +107,11 @@ the_site_goes_off_without_two_hosts() {
 		lab bmc "$host" dead
 		lab power off "$host"
 	done
-	is_taken_over() { vrms status --json | jq -e --arg old "$holder" 'any(.hosts[]; .name == "node4" and (.holder // $old) != $old)'; }
-	wait_until 120 "another host holds the connection of node4" is_taken_over
 	wait_until 120 "node5 is lost" status_is 'any(.hosts[]; .name == "node5" and .state == "lost")'
-	count_stops() { cat "$DIR"/nodes/*/var/log/pacemaker/pacemaker.log | grep -c 'Result of stop operation for vm1 on node4: ok' || [ $? = 1 ]; }
-	stops=$(count_stops)
 	show in_node "$ASK" timeout 200 vrms site off --yes
 	for host in node1 node2 node3 node4; do
 		wait_until 180 "$host is off" is_off "$host"
 	done
-	same "stops of vm1" $((stops + 1)) "$(count_stops)"
 	lab bmc "$holder" alive
 	lab bmc node5 alive
 	lab power on node1 node2 node3 node4 node5
@@ -129,5 +124,5 @@ run_case hosts_are_drained "a remote host is drained and filled again, and a rin
 run_case hosts_are_rolled "a roll reboots a remote host and a holder without a fence"
 run_case a_host_reboots_and_is_fenced "drain --reboot and fence test connect to a remote host again at once"
 run_case the_site_goes_off_and_on "remote hosts power off with the site, and the ring waits for them"
-run_case the_site_goes_off_without_two_hosts "a remote host's VM shuts down although its former holder and another remote host cannot be fenced"
+run_case the_site_goes_off_without_two_hosts "the site goes off and on although a holder and a remote host cannot be fenced"
 finish

@@ -245,29 +245,6 @@ START_TEST(a_remote_host_shares_the_limit_of_actions_with_its_holder)
 }
 END_TEST
 
-START_TEST(only_a_connection_that_has_moved_is_deleted_from_a_lost_host)
-{
-	static const struct {
-		const char *status, *xpath;
-	} rows[] = {
-	    {LOST_WITH("", RUNS("a") RUNS("r")) HOST("2", "online", "", RUNS("r")) REMOTE(""),
-	     "/cib/status/node_state[@id='1']/lrm/*/*[@id='r']"},
-	    {LOST_WITH("", RUNS("r")) HOST("2", "online", "", "") REMOTE(""), NULL},
-	    {LOST("") HOST("2", "online", "", RUNS("r")) REMOTE(""), NULL},
-	    {HOST("1", "online", "", RUNS("r")) HOST("2", "online", "", RUNS("r")) REMOTE(""),
-	     NULL},
-	};
-
-	for (size_t i = 0; i < VRMS_COUNT_OF(rows); i++) {
-		struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) =
-		    read_cib("", SEPARATE CONNECTION, rows[i].status);
-		char *xpath VRMS_CLEANUP(vrms_freep) = vrms_cib_site_old_connections(cib);
-
-		ck_assert_pstr_eq(xpath, rows[i].xpath);
-	}
-}
-END_TEST
-
 START_TEST(a_remote_host_does_not_count_among_the_hosts_that_a_fence_holds)
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) =
@@ -285,5 +262,4 @@ UNIT_MAIN("cib_site", the_time_follows_the_start_order_and_the_limit_of_actions,
 	  a_resource_that_has_left_a_lost_host_is_not_waited_for,
 	  a_fence_holds_the_hosts_only_when_all_resources_have_stopped,
 	  a_remote_host_shares_the_limit_of_actions_with_its_holder,
-	  only_a_connection_that_has_moved_is_deleted_from_a_lost_host,
 	  a_remote_host_does_not_count_among_the_hosts_that_a_fence_holds)
