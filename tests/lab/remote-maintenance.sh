@@ -78,9 +78,9 @@ a_host_reboots_and_is_fenced() {
 }
 
 the_site_goes_off_and_on() {
-	local host fences boots
+	local host boots
 	move_to vm1 node4
-	fences=$(fence_count) boots=$(boots vm1)
+	boots=$(boots vm1)
 	show vrms site off --yes
 	for host in node1 node2 node3 node4 node5; do
 		wait_until 180 "$host is off" is_off "$host"
@@ -92,7 +92,7 @@ the_site_goes_off_and_on() {
 	lab power on node5
 	wait_until 300 "vm1 runs again" booted_beyond vm1 "$boots"
 	wait_until 120 "all hosts are online" all_online
-	same "fences" "$fences" "$(fence_count)"
+	same "fences since the boot" 0 "$(fence_count)"
 }
 
 # The connection of node4 stays on its dead holder, so Pacemaker cannot tell node4 to do anything.
