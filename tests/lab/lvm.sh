@@ -124,7 +124,7 @@ killed_writer() {
 	wait_until 60 "its lvm keeps the lock" waits_for "node2 has the lock"
 	in_node node2 kill -KILL "$(in_node node2 pgrep -ox vrmsd)"
 	wait_until 60 "also without vrmsd" waits_for "node2 runs no vrmsd"
-	ASK=node2 refused pacemaker_remote storage create /dev/san/next 1M
+	ASK=node2 refused "volume groups need vrmsd" storage create /dev/san/next 1M
 	in_node node2 setsid -f vrmsd -c /etc/corosync/vrmsd.conf >/dev/null 2>&1 </dev/null
 	wait_until 60 "its new vrmsd keeps the lock for the lvm that lives" waits_for "node2 has the lock"
 	is_freed early
