@@ -75,7 +75,7 @@ static bool is_finished(const struct vrms_cib *cib)
 {
 	if (vrms_remote_is_this_host()) {
 		return !vrms_site_may_others_run_vms() &&
-		       vrms_cibadmin_has(VRMS_SITE_CALL_MS, "/cib/configuration/crm_config") < 0;
+		       vrms_cibadmin_has(VRMS_SITE_STATE_MS, "/cib/configuration/crm_config") < 0;
 	}
 	return cib != NULL ? stop_resources(cib)
 			   : vrms_cibadmin_has(VRMS_SITE_CALL_MS, "/cib") == -ENOTCONN &&
