@@ -47,6 +47,11 @@ const xmlNode *vrms_cib_root(const struct vrms_cib *cib)
 	return cib->root;
 }
 
+bool vrms_cib_has_quorum(const struct vrms_cib *cib, bool fallback)
+{
+	return vrms_cib_is_true(vrms_xml_get(vrms_cib_root(cib), "have-quorum"), fallback);
+}
+
 const xmlNode *vrms_cib_section(const struct vrms_cib *cib, const char *name)
 {
 	return vrms_xml_child(cib->configuration, name);

@@ -60,6 +60,9 @@ enum vrms_cib_no_quorum vrms_cib_no_quorum_policy(const struct vrms_cib *cib);
 /* Is the text true to Pacemaker?  fallback: for NULL and what is neither true nor false. */
 bool vrms_cib_is_true(const char *text, bool fallback);
 
+/* Returns whether the partition has quorum, or fallback for a CIB that does not say. */
+bool vrms_cib_has_quorum(const struct vrms_cib *cib, bool fallback);
+
 /* "INFINITY", "-INFINITY" or a number, kept within them.  Returns 0 or -EINVAL. */
 VRMS_MUST_CHECK int vrms_cib_score_parse(const char *text, int64_t *ret_score,
 					 struct vrms_error *error);

@@ -174,7 +174,7 @@ static int check_quorum(const char *text, struct vrms_error *error)
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 	int rc = vrms_cib_read(text, strlen(text), "CIB", &cib, error);
 
-	if (rc < 0 || vrms_cib_is_true(vrms_xml_get(vrms_cib_root(cib), "have-quorum"), true)) {
+	if (rc < 0 || vrms_cib_has_quorum(cib, true)) {
 		return rc;
 	}
 	return vrms_error_set(error, -ENOTCONN, "this partition has no quorum: nothing is changed");

@@ -52,7 +52,7 @@ bool vrms_cib_hold_find(const struct vrms_cib *cib, int resource,
 			char ret_stale[VRMS_CIB_HOLD_XPATH_BYTES])
 {
 	const struct vrms_cib_resource *vm = vrms_cib_resource(cib, resource);
-	bool has_quorum = vrms_cib_is_true(vrms_xml_get(vrms_cib_root(cib), "have-quorum"), false);
+	bool has_quorum = vrms_cib_has_quorum(cib, false);
 	bool is_found = false;
 
 	ret_stale[0] = '\0';

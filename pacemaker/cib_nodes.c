@@ -365,7 +365,6 @@ const struct vrms_cib_node *vrms_cib_node(const struct vrms_cib *cib, int node)
 	return &cib->node[node];
 }
 
-/* Source of the parameters: handle_remote_ra_start() in daemons/controld/controld_remote_ra.c. */
 bool vrms_cib_connection_moves_unfenced(const struct vrms_cib *cib, int node)
 {
 	const struct vrms_cib_node *of = vrms_cib_node(cib, node);
@@ -378,6 +377,7 @@ bool vrms_cib_connection_moves_unfenced(const struct vrms_cib *cib, int node)
 	return strcasecmp(needs, "fencing") != 0 && strcasecmp(needs, "unfencing") != 0;
 }
 
+/* Source of the parameters: handle_remote_ra_start() in daemons/controld/controld_remote_ra.c. */
 struct vrms_cib_connection vrms_cib_connection(const struct vrms_cib *cib, int node)
 {
 	const struct vrms_cib_node *of = vrms_cib_node(cib, node);

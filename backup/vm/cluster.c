@@ -94,7 +94,7 @@ const char *vrms_cluster_node(const struct vrms_cluster *cluster)
 
 static bool has_quorum(const struct vrms_cluster *cluster)
 {
-	return vrms_cib_is_true(vrms_xml_get(vrms_cib_root(cluster->cib), "have-quorum"), false);
+	return vrms_cib_has_quorum(cluster->cib, false);
 }
 
 bool vrms_cluster_has_quorum(const struct vrms_cluster *cluster)

@@ -35,7 +35,7 @@ static int64_t count_votes(const struct vrms_check_ctx *ctx)
 
 static void no_quorum(struct vrms_check_ctx *ctx)
 {
-	if (!vrms_cib_is_true(vrms_xml_get(vrms_cib_root(ctx->cib), "have-quorum"), true)) {
+	if (!vrms_cib_has_quorum(ctx->cib, true)) {
 		vrms_check_report(ctx, "", "no quorum: no VM is started or moved");
 		vrms_check_advise(ctx, "corosync-quorumtool -s   # bring the missing hosts back");
 	}

@@ -117,7 +117,7 @@ static int refresh_and_test(struct vrms_task *task, struct vrms_managed_vm *vm,
 	if (rc < 0) {
 		return rc;
 	}
-	if (!vrms_cib_is_true(vrms_xml_get(vrms_cib_root(task->cib), "have-quorum"), true)) {
+	if (!vrms_cib_has_quorum(task->cib, true)) {
 		return vrms_error_set(task->error, -ENOTCONN, "this partition has lost quorum");
 	}
 	if (vrms_managed_vm_resource(task, vm) < 0) {

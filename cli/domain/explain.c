@@ -251,7 +251,7 @@ static void add_settings(const struct vrms_cib *cib, int resource, json_t *reaso
 		bool holds;
 		const char *text;
 	} rows[] = {
-	    {!vrms_cib_is_true(vrms_xml_get(vrms_cib_root(cib), "have-quorum"), true) &&
+	    {!vrms_cib_has_quorum(cib, true) &&
 		 vrms_cib_no_quorum_policy(cib) != VRMS_CIB_NO_QUORUM_IGNORE,
 	     "this partition has no quorum"},
 	    {vrms_cib_is_stopped(cib, resource),

@@ -374,7 +374,7 @@ int vrms_managed_vm_check_managed(struct vrms_task *task, const struct vrms_mana
 	if (resource < 0) {
 		return 0;
 	}
-	if (!vrms_cib_is_true(vrms_xml_get(vrms_cib_root(cib), "have-quorum"), true)) {
+	if (!vrms_cib_has_quorum(cib, true)) {
 		reason = "this partition has no quorum";
 	} else if (vrms_cib_resource(cib, vrms_cib_resource(cib, resource)->top)->kind ==
 		   VRMS_CIB_CLONE) {

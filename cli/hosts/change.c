@@ -196,7 +196,7 @@ int vrms_change_open(struct vrms_change *change, const char *host)
 		return vrms_error_wrap(task->error, rc,
 				       "run this on a host of the running cluster");
 	}
-	if (!vrms_cib_is_true(vrms_xml_get(vrms_cib_root(task->cib), "have-quorum"), false)) {
+	if (!vrms_cib_has_quorum(task->cib, false)) {
 		return vrms_error_set(task->error, -ENOTCONN,
 				      "this host has no quorum, so nothing is changed");
 	}

@@ -52,7 +52,7 @@ int vrms_roll_read_cib(struct vrms_cib **ret_cib, struct vrms_error *error)
 	if (self < 0 || vrms_cib_controller(cib) < 0 || !vrms_cib_node(cib, self)->is_online ||
 	    (vrms_cib_node(cib, self)->kind == VRMS_CIB_NODE_MEMBER &&
 	     !vrms_xml_has(vrms_cib_node(cib, self)->state, "join", "member")) ||
-	    !vrms_cib_is_true(vrms_xml_get(vrms_cib_root(cib), "have-quorum"), false)) {
+	    !vrms_cib_has_quorum(cib, false)) {
 		return vrms_error_set(error, -ENOTCONN,
 				      "this host is not in a partition with quorum");
 	}

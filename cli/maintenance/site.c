@@ -77,8 +77,13 @@ static json_t *list_hosts(const struct vrms_cib *cib)
 
 static bool has_quorum(const struct vrms_cib *cib)
 {
-	return cib != NULL &&
-	       vrms_cib_is_true(vrms_xml_get(vrms_cib_root(cib), "have-quorum"), false);
+	return cib != NULL && vrms_cib_has_quorum(cib, false);
+}
+
+/* In any other CIB, a remote host that is up may be disconnected. */
+static bool knows_remotes(const struct vrms_cib *cib)
+{
+	return has_quorum(cib) && !vrms_cib_site_is_going_off(cib);
 }
 
 /* Returns the hosts to wait for at the return.  A host that is cut off from the majority, or whose
@@ -140,7 +145,8 @@ static void print_exceptions(const struct vrms_cib *cib)
 			    "%s is offline. Do not switch it on before the others. If it "
 			    "is missing then, it is fenced before any VM starts.",
 			    host->name));
-		} else if (host->kind == VRMS_CIB_NODE_REMOTE && !host->is_online) {
+		} else if (host->kind == VRMS_CIB_NODE_REMOTE && !host->is_online &&
+			   knows_remotes(cib)) {
 			say(vrms_format("%s is offline, and is not waited for at the return.",
 					host->name));
 		}
@@ -326,8 +332,7 @@ static int run_off(const struct vrms_call *call, struct vrms_error *error)
 		      "boot_wait_ms", (json_int_t)options->boot_wait_ms, "needs_quorum",
 		      cib == NULL || vrms_cib_no_quorum_policy(cib) != VRMS_CIB_NO_QUORUM_IGNORE);
 
-	/* In any other CIB, a remote host that is up may be disconnected. */
-	if (has_quorum(cib) && !vrms_cib_site_is_going_off(cib)) {
+	if (knows_remotes(cib)) {
 		json_object_set(record, "remotes", remotes);
 	}
 	return go_off(record, all, vms, error);

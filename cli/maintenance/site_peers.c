@@ -17,7 +17,6 @@
 
 enum {
 	POLL_MS = 1000,
-	STATE_MS = 30000,
 	FENCE_MS = 15000, /* the time that a fence still gets when Pacemaker is asked to stop */
 };
 
@@ -26,7 +25,7 @@ bool vrms_site_may_others_run_vms(void)
 {
 	json_auto_t *arguments = json_pack("{s:s}", "action", "state"), *hosts = NULL;
 
-	if (vrms_gather_ring("site", arguments, STATE_MS, &hosts, NULL) < 0) {
+	if (vrms_gather_ring("site", arguments, VRMS_SITE_STATE_MS, &hosts, NULL) < 0) {
 		return false;
 	}
 	VRMS_EACH_MEMBER (name, body, hosts) {
@@ -72,7 +71,7 @@ void vrms_site_abandon_fence(void)
 	struct vrms_deadline for_fence = vrms_deadline_in(NULL, FENCE_MS);
 	struct vrms_deadline for_hosts = vrms_deadline_in(NULL, VRMS_SITE_HOSTS_MS);
 
-	while (vrms_deadline_pause(&for_hosts, POLL_MS) && send_signal(CONTROLLER, 0)) {
+	while (vrms_deadline_pause(&for_hosts, POLL_MS) && vrms_site_runs(CONTROLLER)) {
 		if (vrms_deadline_has_passed(&for_fence) && count_hosts_held_by_fence() == 1) {
 			vrms_log(LOG_WARNING, "Pacemaker stops without having fenced a lost host");
 			(void)send_signal(CONTROLLER, SIGTERM);

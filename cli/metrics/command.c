@@ -159,10 +159,7 @@ static void collect_host(struct scrape *scrape)
 	scrape->is_coordinator =
 	    vrms_field_true(vrms_field_find(overview->hosts, "name", self), "controller");
 	if (overview->cib != NULL && scrape->daemon == NULL) {
-		VRMS_SHEET_SET(scrape->sheet, quorate,
-			       vrms_cib_is_true(vrms_xml_get(vrms_cib_root(overview->cib),
-							     "have-quorum"),
-						false));
+		VRMS_SHEET_SET(scrape->sheet, quorate, vrms_cib_has_quorum(overview->cib, false));
 	}
 	if (overview->cib != NULL && !vrms_field_has(scrape->ring, "cluster")) {
 		vrms_field_set_text(scrape->ring, "cluster",

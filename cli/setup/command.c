@@ -512,7 +512,7 @@ static int check_cluster(struct vrms_setup *setup)
 				      "\"vrms node add --remote\" has added",
 				      vrms_printable(setup->host).text);
 	}
-	if (!vrms_cib_is_true(vrms_xml_get(vrms_cib_root(cib), "have-quorum"), true)) {
+	if (!vrms_cib_has_quorum(cib, true)) {
 		return vrms_error_set(setup->error, -ENOTCONN,
 				      "this partition has no quorum: nothing is changed");
 	}

@@ -168,7 +168,7 @@ int vrms_cib_facts_read(const char *cib_text, struct vrms_cib_facts *ret_facts,
 	if (rc < 0) {
 		return rc;
 	}
-	facts.has_quorum = vrms_cib_is_true(vrms_xml_get(vrms_cib_root(cib), "have-quorum"), false);
+	facts.has_quorum = vrms_cib_has_quorum(cib, false);
 	VRMS_XML_FOR_EACH (at, vrms_cib_section(cib, "constraints"), "rsc_location") {
 		read_location(at, &facts);
 	}

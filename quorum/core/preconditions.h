@@ -56,12 +56,11 @@ enum vrms_precondition { VRMS_PRECONDITIONS(VRMS_PRECONDITION_ENUM) VRMS_PRECOND
 /* The settings of the CIB that matter when one particular host is lost. */
 struct vrms_preconditions_cluster {
 	bool is_known;
-	bool freezes;    /* no-quorum-policy=freeze */
-	bool asks_first; /* fencing is on, and each level begins with the second opinion */
-	bool
-	    moves_connections; /* Pacemaker takes a connection from a host that it has not fenced */
-	int64_t grace_ms;      /* the shortest grace among those devices */
-	int64_t timeout_ms;    /* the shortest time that Pacemaker gives one of them */
+	bool freezes;           /* no-quorum-policy=freeze */
+	bool asks_first;        /* fencing is on, and each level begins with the second opinion */
+	bool moves_connections; /* Pacemaker takes connections from an unfenced host */
+	int64_t grace_ms;       /* the shortest grace among those devices */
+	int64_t timeout_ms;     /* the shortest time that Pacemaker gives one of them */
 };
 
 struct vrms_preconditions_facts {

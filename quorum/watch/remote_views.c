@@ -156,7 +156,7 @@ void vrms_remote_views_write(struct vrms_remote_views *views, const struct vrms_
 			json_decref(views->hosts);
 			views->hosts = VRMS_TAKE(hosts);
 		}
-		if (vrms_cib_is_true(vrms_xml_get(vrms_cib_root(cib), "have-quorum"), false)) {
+		if (vrms_cib_has_quorum(cib, false)) {
 			write_views(views, cib, written);
 		}
 	}

@@ -96,7 +96,7 @@ static const char *check_host(const struct vrms_cib *cib, int node)
 	}
 	int holder = vrms_cib_connection(cib, node).holder;
 
-	if (!vrms_cib_is_true(vrms_xml_get(vrms_cib_root(cib), "have-quorum"), false)) {
+	if (!vrms_cib_has_quorum(cib, false)) {
 		return "this partition has no quorum";
 	}
 	return !vrms_cib_node(cib, node)->is_online || holder < 0 ||
