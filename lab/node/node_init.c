@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <errno.h>
 #include <fcntl.h>
+#include <netinet/in.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -25,7 +26,12 @@
 #include "lab/node/node_shutdown.h"
 #include "lab/node/config_files.h"
 
-enum { SERVICE_TIMEOUT_MS = 60000, PROBE_TIMEOUT_MS = 5000, PROBE_POLL_MS = 50 };
+enum {
+	SERVICE_TIMEOUT_MS = 60000,
+	PROBE_TIMEOUT_MS = 5000,
+	PROBE_POLL_MS = 50,
+	REMOTE_PORT = 3121
+};
 
 struct order {
 	int index;
@@ -71,6 +77,18 @@ static bool is_libvirtd_ready(void)
 static bool is_virtlockd_ready(void)
 {
 	return is_listening("/run/libvirt/virtlockd-sock");
+}
+
+/* pacemaker-remoted generates its Diffie-Hellman parameters before it listens, which can take many
+ * seconds.  Pacemaker fences a remote host that refuses its first connection. */
+static bool is_remoted_ready(void)
+{
+	const struct sockaddr_in address = {.sin_family = AF_INET,
+					    .sin_port = htons(REMOTE_PORT),
+					    .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+	int fd VRMS_CLEANUP(vrms_closep) = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+	return fd >= 0 && connect(fd, (const struct sockaddr *)&address, sizeof(address)) == 0;
 }
 
 static int set_addresses(const struct order *order, struct vrms_error *error)
@@ -219,6 +237,7 @@ static int start_services(const struct order *order, struct vrms_error *error)
 	if (!is_in_ring) {
 		services[2].name = remoted[0];
 		services[2].argv = remoted;
+		services[2].is_ready = is_remoted_ready;
 	} else if (access(VRMS_STATEDIR "/site-off.json", F_OK) == 0 ||
 		   access("/run/vrms/vrmsd.sock", F_OK) == 0) {
 		/* In place of vrms-site.service, which has the same conditions. */
@@ -228,7 +247,8 @@ static int start_services(const struct order *order, struct vrms_error *error)
 
 		services[2].argv = after_wait;
 	}
-	return rc < 0 ? rc : start(order, &services[2], error);
+	rc = rc < 0 ? rc : start(order, &services[2], error);
+	return rc < 0 ? rc : wait_ready(&services[2], error);
 }
 
 static void tell(const char *state)
