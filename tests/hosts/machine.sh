@@ -15,6 +15,7 @@ shift 2
 # With a thread for each processor, QEMU 7.2 can run kernel code that the other processor has just patched,
 # and the kernel then panics with "Oops: int3".
 # QEMU's imitation of AMD-V would give the machine KVM, under which a guest can crash after a migration.
+# Linux 6.12 on QEMU 7.2 can die of a double fault right after cmpxchg16b, with garbage in the flags.
 # Debian's unit openipmi fails on a machine in which it finds no controller.
 qemu() {
 	local network cards=()
@@ -23,7 +24,7 @@ qemu() {
 			-device "virtio-net-pci,netdev=net$network,addr=$((network + 3)),mac=52:54:00:99:0$network:0$number,romfile=")
 	done
 	"$(dirname "$0")/slowly.sh" "$directory" qemu-system-x86_64 \
-		-accel tcg,thread=single,tb-size=1024 -cpu qemu64,-svm -smp 2 -m 3072 -display none -nodefaults -no-user-config -pidfile "$node.pid" \
+		-accel tcg,thread=single,tb-size=1024 -cpu qemu64,-svm,-cx16 -smp 2 -m 3072 -display none -nodefaults -no-user-config -pidfile "$node.pid" \
 		-uuid "$(cat "$node.uuid")" -kernel "$directory/vmlinuz" -initrd "$directory/initrd.img" \
 		-append "root=/dev/vda console=ttyS0 quiet no_timer_check mitigations=off init_on_alloc=0 norandmaps" \
 		-chardev "file,id=console,path=$node.console,append=on" -serial chardev:console \
