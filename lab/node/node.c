@@ -203,17 +203,17 @@ int vrms_lab_node_kill(const struct vrms_lab *lab, int index, struct vrms_error 
 	return vrms_lab_remove_file(record_path(lab, index).text, error);
 }
 
-/* Signals the processes that are not yet in the wanted state.  Returns their number or -errno. */
+/* Signals all processes, because SIGCONT also has to discard a SIGSTOP that is still pending.
+ * Returns the number of those that were not in the wanted state, or -errno. */
 static int signal_once(uint64_t pid_ns, int signal)
 {
 	struct vrms_process_walk walk VRMS_CLEANUP(vrms_process_walk_done) = {0};
 	int count = 0, rc;
 
 	while ((rc = vrms_lab_process_next(&walk)) > 0) {
-		if (vrms_lab_process_is_stopped(walk.pid) != (signal == SIGSTOP) &&
-		    vrms_lab_process_pid_ns(walk.pid) == pid_ns) {
+		if (vrms_lab_process_pid_ns(walk.pid) == pid_ns) {
+			count += vrms_lab_process_is_stopped(walk.pid) != (signal == SIGSTOP);
 			kill(walk.pid, signal);
-			count++;
 		}
 	}
 	return rc < 0 ? rc : count;

@@ -40,7 +40,8 @@ all_watched() {
 freeze_for() {
 	local start left
 	start=$(now_ms)
-	lab freeze "$1"
+	# The command waits until every process has stopped, which one that waits for the disk does late.
+	timeout --foreground --signal KILL "${2}e-3" "$PROGRAM" --lab "$LAB" freeze "$1" || [ $? = 137 ]
 	left=$((start + $2 - $(now_ms)))
 	[ "$left" -le 0 ] || sleep "${left}e-3"
 	lab thaw "$1" 2>/dev/null || is_off "$1"
