@@ -8,7 +8,12 @@
 #include "common/remote_hosts.h"
 #include "pacemaker/cib_ops.h"
 
-enum { SLOW_MONITOR_MS = 30000, SLOW_START_MS = 20000, PROBED_HOSTS = 32 };
+enum {
+	SLOW_MONITOR_MS = 30000,
+	HASTY_MONITOR_MS = 15000,
+	SLOW_START_MS = 20000,
+	PROBED_HOSTS = 32
+};
 
 static bool is_remote(const struct vrms_check_ctx *ctx, int node)
 {
@@ -66,6 +71,11 @@ static void connection(struct vrms_check_ctx *ctx, int node, const char *name)
 	} else if (monitor.interval_ms + monitor.timeout_ms > SLOW_MONITOR_MS ||
 		   vrms_cib_op(ctx->cib, resource, "start").timeout_ms > SLOW_START_MS) {
 		vrms_check_report(ctx, name, "the time-outs of the connection %s delay a recovery",
+				  name);
+	} else if (monitor.timeout_ms < HASTY_MONITOR_MS) {
+		vrms_check_report(ctx, name,
+				  "the monitor of the connection %s times out so soon that a short "
+				  "outage of the network gets the host fenced",
 				  name);
 	} else {
 		return;
@@ -215,8 +225,8 @@ static void heartbeat(struct vrms_check_ctx *ctx, int node, const char *name)
 
 const struct vrms_check vrms_checks_remote[] = {
     {"remote.without-quorum", VRMS_ERROR, "cib",
-     "Before version 3.0.1, Pacemaker on a host without quorum fences the remote hosts whose "
-     "connections it held, although the other hosts have taken them over. Pacemaker 2.1.10 stops "
+     "Before version 3.0.1, Pacemaker on a host without quorum fences the remote hosts that it "
+     "cannot reach, although the other hosts are connected to them. Pacemaker 2.1.10 stops "
      "that with fence-remote-without-quorum=false. In any version, fence_vrms_verdict refuses such "
      "a fence if every fencing level of the remote host begins with it.",
      .once = without_quorum},
@@ -224,7 +234,8 @@ const struct vrms_check vrms_checks_remote[] = {
      "Without reconnect_interval, Pacemaker connects to a fenced host again at once, and no other "
      "failure is handled until that start has timed out. The same happens while a monitor waits "
      "for a dead host. This check accepts 30 s for the monitor's interval and time-out together, "
-     "and 20 s for the start. A connection without a monitor, or whose monitor has on-fail=ignore "
+     "and 20 s for the start. The monitor's time-out must be at least 15 s, because the host is "
+     "fenced when it runs out. A connection without a monitor, or whose monitor has on-fail=ignore "
      "or block, is an error.",
      .node = connection},
     {"remote.take-over", VRMS_WARNING, "cib",

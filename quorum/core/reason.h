@@ -103,6 +103,8 @@
 	X(VERDICT_OWN_FENCE,                                                                      \
 	  "this host is fencing itself, and the fencer would skip the real device")               \
 	X(VERDICT_REMOTE, "the target is a remote host, which cannot rejoin by itself")           \
+	X(VERDICT_REMOTE_OUTDATED,                                                                \
+	  "the target is a remote host that the scheduler would not fence")                       \
 	/* remote hosts: the text follows the host's name */                                      \
 	X(REMOTE_OFFLINE, "is offline and runs nothing")                                          \
 	X(REMOTE_UNWATCHED,                                                                       \

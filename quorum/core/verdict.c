@@ -56,16 +56,20 @@ static enum vrms_verdict_answer decide_by_beats(const struct vrms_verdict *verdi
 /* Returns WAIT when Pacemaker's answers do not settle the matter. */
 static enum vrms_verdict_answer decide_by_pacemaker(const struct vrms_verdict *verdict,
 						    const struct vrms_verdict_look *look,
+						    bool lacks_quorum,
 						    const struct vrms_verdict_pacemaker *pacemaker,
 						    enum vrms_reason *ret_reason)
 {
 	enum vrms_verdict_client client = pacemaker->query_client(pacemaker->context);
 
-	if (client != VRMS_VERDICT_CLIENT_CONTROLLER) {
+	if (client == VRMS_VERDICT_CLIENT_UNKNOWN || client == VRMS_VERDICT_CLIENT_OTHER) {
 		return client == VRMS_VERDICT_CLIENT_OTHER ? VRMS_VERDICT_DONE : VRMS_VERDICT_WAIT;
 	}
-	if (look->member != VRMS_VERDICT_MEMBER_IN) {
+	if (lacks_quorum) {
 		return refuse(VRMS_REASON_VERDICT_NO_QUORUM, ret_reason);
+	}
+	if (client == VRMS_VERDICT_CLIENT_VRMSD) {
+		return VRMS_VERDICT_DONE;
 	}
 	/* The CIB does not show this cause: the controller adds "no-quorum-panic" only to the copy
 	 * that it gives to the scheduler (do_pe_invoke_callback()). */
@@ -75,7 +79,10 @@ static enum vrms_verdict_answer decide_by_pacemaker(const struct vrms_verdict *v
 	enum vrms_verdict_schedule schedule = pacemaker->query_scheduler(pacemaker->context);
 
 	if (schedule == VRMS_VERDICT_SCHEDULE_NO_FENCE) {
-		return refuse(VRMS_REASON_VERDICT_RETURNED, ret_reason);
+		return refuse(look->member == VRMS_VERDICT_MEMBER_IN
+				  ? VRMS_REASON_VERDICT_RETURNED
+				  : VRMS_REASON_VERDICT_REMOTE_OUTDATED,
+			      ret_reason);
 	}
 	return schedule == VRMS_VERDICT_SCHEDULE_FENCE_ONLINE ? VRMS_VERDICT_DONE
 							      : VRMS_VERDICT_WAIT;
@@ -95,10 +102,7 @@ enum vrms_verdict_answer vrms_verdict_step(struct vrms_verdict *verdict,
 	if (look->beat == VRMS_BEAT_READ && verdict->first_boot == 0) {
 		verdict->first_boot = look->boot;
 	}
-	if (is_remote && !lacks_quorum) {
-		return done(VRMS_REASON_VERDICT_REMOTE, ret_reason);
-	}
-	if (!is_member && !lacks_quorum) {
+	if (!is_member && !is_remote && !lacks_quorum) {
 		verdict->unsure_ms = -1;
 		/* Waiting for corosync costs nothing: until it has formed its ring, the fencer
 		 * could not pass the answer on. */
@@ -106,7 +110,8 @@ enum vrms_verdict_answer vrms_verdict_step(struct vrms_verdict *verdict,
 			   ? VRMS_VERDICT_WAIT
 			   : decide_by_beats(verdict, look, ret_reason);
 	}
-	enum vrms_verdict_answer answer = decide_by_pacemaker(verdict, look, pacemaker, ret_reason);
+	enum vrms_verdict_answer answer =
+	    decide_by_pacemaker(verdict, look, lacks_quorum, pacemaker, ret_reason);
 
 	if (answer == VRMS_VERDICT_REFUSE) {
 		return answer;
@@ -117,6 +122,9 @@ enum vrms_verdict_answer vrms_verdict_step(struct vrms_verdict *verdict,
 			return answer;
 		}
 	}
-	return done(is_member ? VRMS_REASON_VERDICT_MEMBER : VRMS_REASON_VERDICT_OTHER_CLIENT,
+	if (lacks_quorum) {
+		return done(VRMS_REASON_VERDICT_OTHER_CLIENT, ret_reason);
+	}
+	return done(is_member ? VRMS_REASON_VERDICT_MEMBER : VRMS_REASON_VERDICT_REMOTE,
 		    ret_reason);
 }

@@ -10,8 +10,11 @@
  *   a member                 the scheduler would not fence it            REFUSE
  *   a member                 the scheduler would fence it, online        DONE
  *   a member                 the CIB does not have it online             DONE after the settle time
- *   a remote host            this host may fence                         DONE
  *   a remote host            this host has no quorum                     REFUSE
+ *   a remote host            vrmsd has asked                             DONE
+ *   a remote host            the scheduler would not fence it            REFUSE
+ *   a remote host            the scheduler would fence it                DONE
+ *   a remote host            so it would, but a member is lost or joins  DONE after the settle time
  *
  * Only a request of Pacemaker's controller or of vrmsd is ever refused.  When Pacemaker cannot be
  * asked for the settle time, the fence goes on.  A wrong refusal costs one run of the scheduler,
@@ -19,8 +22,9 @@
  *
  * A remote host gets no grace period.  Pacemaker insists on the fence once the connection has
  * failed, and vrmsd asks only after its own checks (quorum/core/remote.h).  Before Pacemaker 3.0.1,
- * a host without quorum fences the remote hosts whose connections it held (pe_can_fence()),
- * although the others have taken them over.  The refusal prevents that.
+ * a host without quorum asks for the fence of remote hosts that it cannot reach (pe_can_fence()).
+ * Its own second opinion refuses that.  When the host rejoins, its last request can still reach a
+ * host with quorum, and there only the scheduler tells it from a needed one.
  *
  * A target outside the membership has the grace period to return, but only while its beat shows
  * that it lives.  DONE means that the real device may act; only that device says that a node is
@@ -49,20 +53,21 @@ enum vrms_verdict_policy {
 	VRMS_VERDICT_POLICY_FENCE,  /* suicide or fence: the partition fences its own members */
 };
 
-/* The client of the fencer that waits for the fence. */
+/* The client of the fencer that waits for the fence.  Of several, the last in this list counts. */
 enum vrms_verdict_client {
 	VRMS_VERDICT_CLIENT_UNKNOWN,
-	VRMS_VERDICT_CLIENT_CONTROLLER, /* or vrmsd, and no other client */
-	VRMS_VERDICT_CLIENT_OTHER,      /* such as an admin or DLM */
+	VRMS_VERDICT_CLIENT_CONTROLLER,
+	VRMS_VERDICT_CLIENT_VRMSD,
+	VRMS_VERDICT_CLIENT_OTHER, /* such as an admin or DLM */
 };
 
 /* The scheduler's decision about the target, from this host's CIB. */
 enum vrms_verdict_schedule {
 	VRMS_VERDICT_SCHEDULE_UNKNOWN,
 	VRMS_VERDICT_SCHEDULE_NO_FENCE,
-	VRMS_VERDICT_SCHEDULE_FENCE_ONLINE,  /* for example after a failed stop */
-	VRMS_VERDICT_SCHEDULE_FENCE_OFFLINE, /* the CIB is behind, or the target's controller died
-					      */
+	VRMS_VERDICT_SCHEDULE_FENCE_ONLINE, /* for example after a failed stop */
+	/* The CIB may be behind the membership, or the target's controller has died. */
+	VRMS_VERDICT_SCHEDULE_FENCE_OFFLINE,
 };
 
 /* The queries take time, so a host that has died costs neither of them. */

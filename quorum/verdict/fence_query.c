@@ -105,11 +105,22 @@ enum vrms_verdict_policy vrms_fence_query_policy(const struct vrms_cib *cib)
 						   : VRMS_VERDICT_POLICY_WAIT;
 }
 
+static enum vrms_verdict_client kind_of(const char *client)
+{
+	if (!vrms_remote_facts_is_own_client(client)) {
+		return VRMS_VERDICT_CLIENT_OTHER;
+	}
+	return strstr(client, "." VRMS_REMOTE_FACTS_TAG ".") != NULL
+		   ? VRMS_VERDICT_CLIENT_VRMSD
+		   : VRMS_VERDICT_CLIENT_CONTROLLER;
+}
+
 /* A request that joins a pending one shares its result, so one request of another client is enough.
  * Only the host that got such a request lists it (merge_duplicates() in fenced_remote.c).
  * A node's request for its own fence is relayed, and then has the client pacemaker-fenced. */
 static enum vrms_verdict_client find_client(const xmlNode *root, struct vrms_fence_query *query)
 {
+	enum vrms_verdict_client kind = VRMS_VERDICT_CLIENT_UNKNOWN;
 	const char *client = NULL;
 	bool is_own = false;
 
@@ -119,15 +130,15 @@ static enum vrms_verdict_client find_client(const xmlNode *root, struct vrms_fen
 			continue;
 		}
 		is_own = is_own || is_word(vrms_xml_get(at, "origin"), query->target);
-		if (client == NULL || vrms_remote_facts_is_own_client(client)) {
+		if (kind_of(vrms_xml_get(at, "client")) > kind) {
 			client = vrms_xml_get(at, "client");
+			kind = kind_of(client);
 		}
 	}
 	query->is_from_peer = client != NULL && !is_own;
 	vrms_error_set(&query->detail, 0, "%s has asked for it",
 		       client ?: "no client of the fencer");
-	return vrms_remote_facts_is_own_client(client) ? VRMS_VERDICT_CLIENT_CONTROLLER
-						       : VRMS_VERDICT_CLIENT_OTHER;
+	return kind_of(client);
 }
 
 static enum vrms_verdict_client query_client(void *context)
@@ -159,37 +170,61 @@ static bool has_fence(const xmlNode *root, const char *target, struct vrms_error
 	return false;
 }
 
-/* The scheduler gets the very text from which the target's state is read, because the CIB changes
- * quickly while a node rejoins. */
-static enum vrms_verdict_schedule query_scheduler(void *context)
+/* Returns 1 if the scheduler would fence the target, 0 if not, and -1 if it has failed. */
+static int run_scheduler(struct vrms_fence_query *query, const char *cib_text)
 {
-	struct vrms_fence_query *query = context;
-	struct vrms_child_result text VRMS_CLEANUP(vrms_child_result_done) = {0};
-	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 	/* Without --save-output, crm_simulate needs room for its working copy on the disk
 	 * (setup_input()).  Its standard input is a file in memory, which it has read by then. */
 	const char *const argv[] = {
 	    "crm_simulate",    "--run",           "--xml-pipe", "--save-output",
 	    "/proc/self/fd/0", "--output-as=xml", NULL};
+	xmlDoc *answer VRMS_CLEANUP(xmlFreeDocp) =
+	    run_xml(argv, cib_text, "the scheduler's decision", &query->detail);
+
+	query->has_failed = answer == NULL;
+	return answer == NULL
+		   ? -1
+		   : has_fence(xmlDocGetRootElement(answer), query->target, &query->detail);
+}
+
+/* While a member is lost or joins, this host's CIB may still be that of its own partition. */
+static bool is_ring_settled(const struct vrms_cib *cib)
+{
+	for (int i = 0; i < vrms_cib_node_count(cib); i++) {
+		const struct vrms_cib_node *node = vrms_cib_node(cib, i);
+
+		if (node->kind == VRMS_CIB_NODE_MEMBER &&
+		    (node->is_online ? !vrms_xml_has(node->state, "join", "member")
+				     : node->is_unclean)) {
+			return false;
+		}
+	}
+	return true;
+}
+
+/* The scheduler gets the very text from which the target's state is read, because the CIB changes
+ * quickly while a node rejoins.  It is not run for a remote host whose connection has failed,
+ * because a large cluster can lose many at once. */
+static enum vrms_verdict_schedule query_scheduler(void *context)
+{
+	struct vrms_fence_query *query = context;
+	struct vrms_child_result text VRMS_CLEANUP(vrms_child_result_done) = {0};
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 
 	if (query->has_failed || query_cib(NULL, &text, &query->detail) < 0 ||
 	    vrms_cib_read(text.output, text.output_size, "CIB", &cib, &query->detail) < 0) {
 		return VRMS_VERDICT_SCHEDULE_UNKNOWN;
 	}
-	xmlDoc *answer VRMS_CLEANUP(xmlFreeDocp) =
-	    run_xml(argv, text.output, "the scheduler's decision", &query->detail);
+	int index = vrms_cib_find_node(cib, query->target);
+	const struct vrms_cib_node *node = index < 0 ? NULL : vrms_cib_node(cib, index);
+	bool is_remote = node != NULL && node->kind == VRMS_CIB_NODE_REMOTE;
+	bool is_lost = is_remote && node->is_unclean && vrms_cib_connection(cib, index).has_failed;
+	int rc = is_lost ? 1 : run_scheduler(query, text.output);
 
-	if (answer == NULL) {
-		query->has_failed = true;
-		return VRMS_VERDICT_SCHEDULE_UNKNOWN;
+	if (rc <= 0) {
+		return rc < 0 ? VRMS_VERDICT_SCHEDULE_UNKNOWN : VRMS_VERDICT_SCHEDULE_NO_FENCE;
 	}
-	bool is_fenced = has_fence(xmlDocGetRootElement(answer), query->target, &query->detail);
-	int node = vrms_cib_find_node(cib, query->target);
-
-	if (!is_fenced) {
-		return VRMS_VERDICT_SCHEDULE_NO_FENCE;
-	}
-	return node >= 0 && vrms_cib_node(cib, node)->is_online
+	return (is_remote ? is_ring_settled(cib) : node != NULL && node->is_online)
 		   ? VRMS_VERDICT_SCHEDULE_FENCE_ONLINE
 		   : VRMS_VERDICT_SCHEDULE_FENCE_OFFLINE;
 }

@@ -122,7 +122,15 @@ static enum vrms_verdict_client query_client(void *context)
 	return VRMS_VERDICT_CLIENT_CONTROLLER;
 }
 
-/* context: the target, which is a member. */
+/* context: the target.  Pacemaker does not want a fence that only vrmsd has asked for. */
+static enum vrms_verdict_client query_client_for_remote(void *context)
+{
+	const struct vrms_sim_node *target = context;
+
+	return target->fence_wanted ? VRMS_VERDICT_CLIENT_CONTROLLER : VRMS_VERDICT_CLIENT_VRMSD;
+}
+
+/* context: the target. */
 static enum vrms_verdict_schedule query_scheduler(void *context)
 {
 	const struct vrms_sim_node *target = context;
@@ -235,7 +243,11 @@ static void ask_verdict(struct vrms_sim_world *world, int index)
 	struct vrms_sim_node *target = &world->node[index];
 	struct vrms_verdict_look seen = look(world, index);
 	enum vrms_reason reason = VRMS_REASON_NONE;
-	const struct vrms_verdict_pacemaker pacemaker = {target, query_client, query_scheduler};
+	const struct vrms_verdict_pacemaker pacemaker = {target,
+							 vrms_sim_is_remote(world, index)
+							     ? query_client_for_remote
+							     : query_client,
+							 query_scheduler};
 	enum vrms_verdict_answer answer =
 	    vrms_verdict_step(&target->verdict, &seen, &pacemaker, &reason);
 

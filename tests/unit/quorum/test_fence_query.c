@@ -60,8 +60,9 @@ START_TEST(a_fence_is_the_controllers_only_when_no_other_client_waits_for_it)
 				       EVENT("pacemaker-controld.9", "pending")),
 			 VRMS_VERDICT_CLIENT_CONTROLLER);
 	ck_assert(query.is_from_peer);
-	ck_assert_int_eq(client_of(EVENT("(null).vrmsd.7", "pending")),
-			 VRMS_VERDICT_CLIENT_CONTROLLER);
+	ck_assert_int_eq(client_of(EVENT("(null).vrmsd.7", "pending")
+				       EVENT("pacemaker-controld.9", "pending")),
+			 VRMS_VERDICT_CLIENT_VRMSD);
 	client_of(
 	    "<fence_event action='off' origin='B' client='stonith_admin.7' status='pending'/>");
 	ck_assert(!query.is_from_peer);
@@ -75,10 +76,12 @@ START_TEST(a_fence_is_the_controllers_only_when_no_other_client_waits_for_it)
 }
 END_TEST
 
+static const char *history_of_a = "";
+
 /* state: the attributes of the second node's node_state.  stop_rc: of a stop on that node. */
 static void put_cib(const char *policy, const char *state, int stop_rc)
 {
-	char text[2048];
+	char text[4096];
 
 	snprintf(text, sizeof(text),
 		 "<cib validate-with='pacemaker-3.0' epoch='1' num_updates='0' admin_epoch='0' "
@@ -90,14 +93,16 @@ static void put_cib(const char *policy, const char *state, int stop_rc)
 		 "<primitive id='r' class='ocf' provider='pacemaker' type='Dummy'/>"
 		 "<primitive id='far' class='ocf' provider='pacemaker' type='remote'/>"
 		 "</resources><constraints/></configuration><status>"
-		 "<node_state id='1' uname='a' " ONLINE "/><node_state id='7' uname='B' %s>"
+		 "<node_state id='1' uname='a' " ONLINE ">%s</node_state>"
+		 "<node_state id='far' uname='far' remote_node='true' in_ccm='true'/><node_state "
+		 "id='7' uname='B' %s>"
 		 "<lrm id='7'><lrm_resources>"
 		 "<lrm_resource id='r' class='ocf' provider='pacemaker' type='Dummy'>"
 		 "<lrm_rsc_op id='r_last_0' operation='stop' operation_key='r_stop_0' call-id='5' "
 		 "interval='0' op-status='0' rc-code='%d' "
 		 "transition-key='1:1:0:00000000-0000-0000-0000-000000000000'/>"
 		 "</lrm_resource></lrm_resources></lrm></node_state></status></cib>",
-		 policy, state, stop_rc);
+		 policy, history_of_a, state, stop_rc);
 	put_file(cib_path, text);
 }
 
@@ -142,6 +147,41 @@ START_TEST(the_scheduler_says_whether_it_would_fence_a_member)
 }
 END_TEST
 
+#define CONNECTION(id, rc)                                                                     \
+	"<lrm id='1'><lrm_resources><lrm_resource id='far' class='ocf' provider='pacemaker' "  \
+	"type='remote'><lrm_rsc_op id='" id "' operation='start' operation_key='far_start_0' " \
+	"call-id='5' interval='0' op-status='0' rc-code='" rc "' "                             \
+	"transition-key='1:1:0:00000000-0000-0000-0000-000000000000'/>"                        \
+	"</lrm_resource></lrm_resources></lrm>"
+
+START_TEST(the_fence_of_a_remote_host_is_certain_only_in_a_settled_ring)
+{
+	static const struct {
+		const char *history, *state;
+		enum vrms_verdict_schedule expected;
+	} rows[] = {
+	    {CONNECTION("far_last_0", "0"), ONLINE, VRMS_VERDICT_SCHEDULE_NO_FENCE},
+	    {CONNECTION("far_last_failure_0", "1"), ONLINE, VRMS_VERDICT_SCHEDULE_FENCE_ONLINE},
+	    {CONNECTION("far_last_failure_0", "1"), "in_ccm='false' expected='down'",
+	     VRMS_VERDICT_SCHEDULE_FENCE_ONLINE},
+	    {CONNECTION("far_last_failure_0", "1"), "in_ccm='false' expected='member'",
+	     VRMS_VERDICT_SCHEDULE_FENCE_OFFLINE},
+	    {CONNECTION("far_last_failure_0", "1"),
+	     "in_ccm='true' crmd='online' join='down' expected='member'",
+	     VRMS_VERDICT_SCHEDULE_FENCE_OFFLINE},
+	};
+	struct vrms_verdict_pacemaker port = vrms_fence_query_port(&query);
+
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]) && has_pacemaker(); i++) {
+		history_of_a = rows[i].history;
+		put_cib("freeze", rows[i].state, 0);
+		query.target = "far";
+		ck_assert_msg(port.query_scheduler(port.context) == rows[i].expected, "row %zu: %s",
+			      i, query.detail.text);
+	}
+}
+END_TEST
+
 START_TEST(the_configuration_has_the_node_id_and_the_policy)
 {
 	static const char *const policies[] = {[VRMS_VERDICT_POLICY_WAIT] = "freeze",
@@ -163,4 +203,5 @@ END_TEST
 
 UNIT_MAIN("quorum_fence_query", a_fence_is_the_controllers_only_when_no_other_client_waits_for_it,
 	  the_scheduler_says_whether_it_would_fence_a_member,
+	  the_fence_of_a_remote_host_is_certain_only_in_a_settled_ring,
 	  the_configuration_has_the_node_id_and_the_policy)

@@ -139,6 +139,24 @@ START_TEST(a_partition_that_fences_itself_is_not_kept_from_it)
 }
 END_TEST
 
+START_TEST(a_remote_host_is_fenced_for_vrmsd_or_when_the_scheduler_would_fence_it)
+{
+	struct vrms_verdict verdict;
+	struct vrms_verdict_look seen = {.member = VRMS_VERDICT_MEMBER_REMOTE, .is_quorate = true};
+
+	vrms_verdict_begin(&verdict, &config, 0);
+	expect(&verdict, seen, VRMS_VERDICT_REFUSE, VRMS_REASON_VERDICT_REMOTE_OUTDATED);
+	schedule = VRMS_VERDICT_SCHEDULE_FENCE_ONLINE;
+	expect(&verdict, seen, VRMS_VERDICT_DONE, VRMS_REASON_VERDICT_REMOTE);
+	schedule = VRMS_VERDICT_SCHEDULE_FENCE_OFFLINE;
+	expect(&verdict, seen, VRMS_VERDICT_WAIT, VRMS_REASON_NONE);
+	client = VRMS_VERDICT_CLIENT_VRMSD;
+	expect(&verdict, seen, VRMS_VERDICT_DONE, VRMS_REASON_VERDICT_REMOTE);
+	seen.is_quorate = false;
+	expect(&verdict, seen, VRMS_VERDICT_REFUSE, VRMS_REASON_VERDICT_NO_QUORUM);
+}
+END_TEST
+
 START_TEST(an_area_that_cannot_be_read_delays_nothing)
 {
 	struct vrms_verdict verdict;
@@ -197,6 +215,7 @@ UNIT_MAIN("quorum_verdict", a_beat_that_this_nodes_daemon_knows_to_be_silent_nee
 	  a_member_is_fenced_when_the_scheduler_would_fence_it,
 	  each_new_ring_gives_the_cib_the_settle_time,
 	  a_partition_that_fences_itself_is_not_kept_from_it,
+	  a_remote_host_is_fenced_for_vrmsd_or_when_the_scheduler_would_fence_it,
 	  an_area_that_cannot_be_read_delays_nothing, a_node_without_a_slot_is_handed_over_at_once,
 	  a_beat_that_said_goodbye_proves_nothing, a_new_boot_id_ends_the_wait,
 	  no_grace_means_no_wait)
