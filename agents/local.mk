@@ -46,6 +46,7 @@ agents_libvrms_vm_a_SOURCES = \
 	agents/vm/vm_config_file.c \
 	agents/vm/vm_current.c agents/vm/vm_current.h \
 	agents/vm/vm_departure.c agents/vm/vm_departure.h \
+	agents/vm/vm_destination.c agents/vm/vm_destination.h \
 	agents/vm/vm_devices.c agents/vm/vm_devices.h \
 	agents/vm/vm_exit.c agents/vm/vm_exit.h \
 	agents/vm/vm_hold.c agents/vm/vm_hold.h \

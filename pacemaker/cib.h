@@ -120,11 +120,13 @@ struct vrms_cib_connection vrms_cib_connection(const struct vrms_cib *cib, int n
  * the holder then returns, its old connection has failed, and Pacemaker fences the remote host. */
 bool vrms_cib_connection_moves_unfenced(const struct vrms_cib *cib, int node);
 
-/* These two read a bare <node_state>, such as one from the answer to an XPath query.  A member is
+/* These three read a bare <node_state>, such as one from the answer to an XPath query.  A member is
  * online while it is in the ring and its controller runs.  A remote node has no controller, and
- * counts as online until it is fenced or its connection is stopped. */
+ * counts as online until it is fenced or its connection is stopped.  A node is down when it was
+ * fenced, and a member also when it has shut down. */
 bool vrms_cib_state_is_remote(const xmlNode *state);
 bool vrms_cib_state_is_online(const xmlNode *state);
+bool vrms_cib_state_is_down(const xmlNode *state);
 
 /* ---- resources */
 

@@ -293,6 +293,13 @@ static bool is_fenced(const xmlNode *state)
 	return is_up(vrms_xml_get(state, "node_fenced"));
 }
 
+bool vrms_cib_state_is_down(const xmlNode *state)
+{
+	return vrms_cib_state_is_remote(state)
+		   ? is_fenced(state)
+		   : !vrms_cib_state_is_online(state) && has_word(state, "expected", "down");
+}
+
 /* A failed monitor leaves the record of its earlier success, which has the same call number. */
 static bool is_connected(const struct vrms_cib *cib, int connection)
 {

@@ -3,6 +3,7 @@
 #include <libvirt/libvirt.h>
 
 #include "agents/vm/vm.h"
+#include "agents/vm/vm_destination.h"
 #include "agents/vm/vm_devices.h"
 #include "agents/vm/vm_order.h"
 #include "agents/vm/vm_volumes.h"
@@ -97,6 +98,7 @@ int vrms_vm_migrate_from(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit, struc
 	vrms_vm_remember(vm, &look.domain.id);
 	vrms_vm_note_devices(vm);
 	forget_mark(vm, &look.domain.id);
+	vrms_vm_destination_clear(vm);
 	vrms_vm_save_config(vm, look.domain.id.uuid);
 	rc = vrms_vm_order_follow(vm, &look.domain) ? 0 : vrms_vm_await_scripts(vm, error);
 	if (rc < 0) {

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "agents/vm/vm_cluster.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
+#include <sys/param.h>
 
 #include "agents/vm/vm_hold.h"
 #include "agents/vm/vm_obstacle.h"
@@ -12,7 +14,7 @@
 #include "pacemaker/cib_change.h"
 #include "pacemaker/cib_site.h"
 
-enum { QUERY_MS = 3000, XPATH_BYTES = 2048 };
+enum { QUERY_MS = 3000, CIBADMIN_PERCENT = 50, CIBADMIN_MS_MAX = 20000, XPATH_BYTES = 2048 };
 
 #define REMOTE_FAILURE "_last_failure_0"
 
@@ -31,16 +33,44 @@ enum { QUERY_MS = 3000, XPATH_BYTES = 2048 };
 	" | /cib/configuration/resources//*[@id='" VRMS_CIB_ABORT_PREFIX                         \
 	"%s']/rule/date_expression"
 
-/* xpath: NULL for the whole CIB. */
-static bool query(const struct vrms_vm *vm, const char *xpath, struct vrms_child_result *answer)
+int64_t vrms_vm_cluster_limit_ms(const struct vrms_vm *vm)
+{
+	int64_t end_ms = vrms_vm_share_up_to_ms(vm, CIBADMIN_PERCENT, CIBADMIN_MS_MAX);
+
+	return MAX(1, end_ms - vrms_vm_now_ms(vm));
+}
+
+int vrms_vm_cluster_query(const struct vrms_vm *vm, const char *xpath, int64_t timeout_ms,
+			  struct vrms_child_result *answer, struct vrms_error *error)
 {
 	const struct vrms_cibadmin_query request = {.xpath = xpath,
 						    .no_children = xpath != NULL,
-						    .timeout_ms = QUERY_MS,
+						    .timeout_ms = timeout_ms,
 						    .run = vm->host->run_program,
 						    .context = vm->host->context};
 
-	return vrms_cibadmin_query(&request, answer, NULL) == 0;
+	return vrms_cibadmin_query(&request, answer, error);
+}
+
+int vrms_vm_cluster_change(const struct vrms_vm *vm, const char *const *argv,
+			   struct vrms_error *error)
+{
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	int rc = vrms_vm_run_program(vm, argv, vrms_vm_cluster_limit_ms(vm), &result, error);
+
+	return rc < 0 || result.exit_code == 0 ? rc
+					       : vrms_error_set(error, -EIO, "%s", result.errors);
+}
+
+int vrms_vm_cluster_delete(const struct vrms_vm *vm, const char *xpath, struct vrms_error *error)
+{
+	return vrms_vm_cluster_change(vm, VRMS_ARGV("cibadmin", "--delete", "--xpath", xpath),
+				      error);
+}
+
+static bool query(const struct vrms_vm *vm, const char *xpath, struct vrms_child_result *answer)
+{
+	return vrms_vm_cluster_query(vm, xpath, QUERY_MS, answer, NULL) == 0;
 }
 
 static bool is_leaving(const xmlNode *state)

@@ -1,4 +1,4 @@
-/* vm_cluster.h - polls the state of the cluster's nodes from the CIB while migrate_to runs.
+/* vm_cluster.h - reaches the CIB, and polls the state of the nodes there while migrate_to runs.
  *
  * Pacemaker begins no new transition while an action is under way, so a migration has to find out
  * by itself that a fence or a shutdown is waiting for it.  cibadmin is the source because it also
@@ -14,6 +14,23 @@
 #include "agents/vm/vm.h"
 
 enum { VRMS_VM_NODE_BYTES = 256, VRMS_VM_DATE_BYTES = 32 };
+
+/* Returns how long a cibadmin may take whose result the action needs. */
+int64_t vrms_vm_cluster_limit_ms(const struct vrms_vm *vm);
+
+/* Runs vrms_cibadmin_query() for the selected elements without their children, or for the whole
+ * CIB if xpath is NULL. */
+VRMS_MUST_CHECK int vrms_vm_cluster_query(const struct vrms_vm *vm, const char *xpath,
+					  int64_t timeout_ms, struct vrms_child_result *answer,
+					  struct vrms_error *error);
+
+/* Runs a command that changes the CIB.  An exit status other than 0 gives -EIO. */
+VRMS_MUST_CHECK int vrms_vm_cluster_change(const struct vrms_vm *vm, const char *const *argv,
+					   struct vrms_error *error);
+
+/* Deletes the element that the XPath selects, if there is one. */
+VRMS_MUST_CHECK int vrms_vm_cluster_delete(const struct vrms_vm *vm, const char *xpath,
+					   struct vrms_error *error);
 
 struct vrms_vm_cluster {
 	xmlDoc *first; /* the first answer, with which later ones are compared; NULL: none yet */

@@ -7,10 +7,9 @@
 #include "agents/vm/vm_cluster.h"
 #include "common/file.h"
 #include "common/log.h"
-#include "common/remote_hosts.h"
 #include "pacemaker/cib_reprobe.h"
 
-enum { CIBADMIN_PERCENT = 50, CIBADMIN_MS_MAX = 20000, XPATH_BYTES = 1024 };
+enum { XPATH_BYTES = 1024 };
 
 static int make_path(const struct vrms_vm *vm, char path[PATH_MAX])
 {
@@ -21,9 +20,6 @@ int vrms_vm_departure_note(const struct vrms_vm *vm, struct vrms_error *error)
 {
 	char path[PATH_MAX];
 
-	if (!vrms_remote_has_relay_key()) {
-		return 0;
-	}
 	int rc = make_path(vm, path);
 
 	return rc < 0 ? vrms_error_errno(error, rc, "the note of the migration's target")
@@ -32,7 +28,6 @@ int vrms_vm_departure_note(const struct vrms_vm *vm, struct vrms_error *error)
 
 void vrms_vm_departure_report(const struct vrms_vm *vm)
 {
-	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 	char path[PATH_MAX], xpath[XPATH_BYTES], *target VRMS_CLEANUP(vrms_freep) = NULL;
 	struct vrms_error error = {.text = ""};
 
@@ -41,14 +36,9 @@ void vrms_vm_departure_report(const struct vrms_vm *vm)
 		return;
 	}
 	(void)snprintf(xpath, sizeof(xpath), VRMS_CIB_STOPPED_HISTORY, target, vm->call->instance);
-	int rc = vrms_vm_run_program(vm, VRMS_ARGV("cibadmin", "--delete", "--xpath", xpath),
-				     vrms_vm_share_up_to_ms(vm, CIBADMIN_PERCENT, CIBADMIN_MS_MAX) -
-					 vrms_vm_now_ms(vm),
-				     &result, &error);
-
-	if (rc < 0 || result.exit_code != 0) {
+	if (vrms_vm_cluster_delete(vm, xpath, &error) < 0) {
 		vrms_log(LOG_CRIT, "%s: may run on node %s, and Pacemaker cannot be told: %s",
-			 vm->call->instance, target, rc < 0 ? error.text : result.errors);
+			 vm->call->instance, target, error.text);
 		return;
 	}
 	(void)unlink(path);

@@ -1,7 +1,7 @@
-/* vm_departure.h - keeps Pacemaker from losing a VM that migrates in a cluster with remote hosts.
+/* vm_departure.h - keeps Pacemaker from losing a VM that migrates.
  *
- * When a transition is aborted during migrate_to, Pacemaker may overlook that the VM runs on a
- * remote target (pacemaker/cib_reprobe.h), and goes on with a stop on the source.  When it connects
+ * When a transition is aborted during migrate_to, Pacemaker may overlook that the VM runs on the
+ * target (pacemaker/cib_reprobe.h), and goes on with a stop on the source.  When it connects
  * to a remote source anew, it erases the record of the migration (remote_node_up()), and goes on
  * with a probe there.  So the source keeps the target's name in HA_RSCTMP, and that stop or probe
  * has the target probed, unless migrate_from has run.
@@ -13,7 +13,7 @@
 
 #include "agents/vm/vm.h"
 
-/* Notes the target before a migration begins.  It does nothing without remote hosts. */
+/* Notes the target before a migration begins. */
 VRMS_MUST_CHECK int vrms_vm_departure_note(const struct vrms_vm *vm, struct vrms_error *error);
 
 /* Has Pacemaker probe the noted target, if there is one.  Call it before a stop or a probe answers

@@ -6,6 +6,7 @@
 
 #include "agents/vm/vm.h"
 #include "agents/vm/vm_departure.h"
+#include "agents/vm/vm_destination.h"
 #include "agents/vm/vm_devices.h"
 #include "agents/vm/vm_hold.h"
 #include "agents/vm/vm_migration_job.h"
@@ -287,6 +288,7 @@ static int judge_failure(struct vrms_journey *journey, int rc, struct vrms_error
 			if (remove_leftover(journey)) {
 				prevent_restart(journey, error->text);
 				release_target(journey);
+				vrms_vm_destination_clear(vm);
 			}
 		}
 	}
@@ -354,6 +356,7 @@ static int travel(struct vrms_journey *journey, struct vrms_error *error)
 		return rc;
 	}
 	mark(journey, journey->vm->call->instance);
+	vrms_vm_destination_record(journey->vm);
 	return vrms_journey_travel(journey, error);
 }
 

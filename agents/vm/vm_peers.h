@@ -34,6 +34,9 @@ VRMS_MUST_CHECK int vrms_vm_migrate_uri(const struct vrms_vm_config *config, con
 VRMS_MUST_CHECK int vrms_vm_local_uri(struct vrms_vm *vm, char ret_uri[VRMS_URI_BYTES],
 				      struct vrms_error *error);
 
+/* Returns true only if the node's libvirt answers that the VM is not active there. */
+bool vrms_vm_is_absent_from(struct vrms_vm *vm, const char *node);
+
 /* Asks the nodes in `peers` whether this machine is active there.
  *
  * Returns -EBUSY naming the node where it is; 0 when none of those that answer has it.  Nodes

@@ -6,6 +6,7 @@
 #include "agents/vm/vm.h"
 #include "agents/vm/vm_base.h"
 #include "agents/vm/vm_current.h"
+#include "agents/vm/vm_destination.h"
 #include "agents/vm/vm_devices.h"
 #include "agents/vm/vm_image.h"
 #include "agents/vm/vm_order.h"
@@ -195,8 +196,11 @@ static int outwait_locks(struct vrms_vm *vm, const struct vrms_vm_look *look,
 
 static int start_it(struct vrms_vm *vm, const struct vrms_vm_look *look, struct vrms_error *error)
 {
-	int rc = vrms_vm_ask_peers(vm, error);
+	int rc = vrms_vm_destination_check(vm, error);
 
+	if (rc == 0) {
+		rc = vrms_vm_ask_peers(vm, error);
+	}
 	if (rc < 0) {
 		return rc;
 	}

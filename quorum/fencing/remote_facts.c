@@ -22,7 +22,9 @@ static bool has_unfinished_action(const struct vrms_cib *cib, int index)
 			return true;
 		}
 		VRMS_XML_FOR_EACH (operation, vrms_cib_history(cib, i, index), "lrm_rsc_op") {
-			if (vrms_xml_has(operation, "op-status", "-1")) {
+			/* A recurring monitor whose first run has failed stays pending. */
+			if (vrms_xml_has(operation, "op-status", "-1") &&
+			    (run.is_running || vrms_xml_has(operation, "interval", "0"))) {
 				return true;
 			}
 		}

@@ -128,7 +128,7 @@ static const char *find_remote_target(const struct vrms_cib *cib, int resource, 
 	VRMS_XML_FOR_EACH (op, vrms_cib_history(cib, resource, node), "lrm_rsc_op") {
 		int target = vrms_cib_find_node(cib, vrms_xml_get(op, "migrate_target"));
 
-		if ((run.is_leaving || run.is_stuck) && target >= 0 &&
+		if ((run.is_moving || run.is_leaving || run.is_stuck) && target >= 0 &&
 		    vrms_xml_has(op, "operation", "migrate_to") &&
 		    vrms_cib_node(cib, target)->kind == VRMS_CIB_NODE_REMOTE) {
 			return vrms_cib_node(cib, target)->name;
@@ -137,7 +137,39 @@ static const char *find_remote_target(const struct vrms_cib *cib, int resource, 
 	return NULL;
 }
 
-/* The fence of the source comes before any start, and takes longer than this cibadmin. */
+static bool delete_history(const char *xpath)
+{
+	const struct vrms_child_spec spec = {.argv = VRMS_ARGV("cibadmin", "--delete", "--xpath",
+							       xpath),
+					     .closes_other_fds = true,
+					     .is_detached = true};
+
+	return vrms_child_start(&spec, NULL) == 0;
+}
+
+/* The fence of the source comes before any start, and takes longer than this cibadmin.  But while
+ * migrate_to is pending, the scheduler plans a stop on the target, which it takes for offline, and
+ * so it blocks the start (unpack_rsc_op()).  The deletion then follows the fence, because nothing
+ * else would make the scheduler run again. */
+static void note_departure(const json_t *before, const struct vrms_cib *cib, int resource, int node,
+			   json_t *departures)
+{
+	const char *target = find_remote_target(cib, resource, node);
+	json_auto_t *text = target == NULL ? NULL
+					   : json_sprintf(VRMS_CIB_STOPPED_HISTORY, target,
+							  vrms_cib_resource(cib, resource)->id);
+	const char *xpath = json_string_value(text);
+
+	if (xpath == NULL) {
+		return;
+	}
+	if (vrms_cib_run(cib, resource, node).is_moving) {
+		vrms_field_set_text(departures, xpath, vrms_cib_node(cib, node)->name);
+	} else if (vrms_field_true(before, xpath) || delete_history(xpath)) {
+		json_object_set_new(departures, xpath, json_true());
+	}
+}
+
 void vrms_cib_events_probe_targets(struct vrms_cib_events *events, const struct vrms_cib *cib)
 {
 	json_t *departures = json_object();
@@ -145,22 +177,15 @@ void vrms_cib_events_probe_targets(struct vrms_cib_events *events, const struct 
 	for (int n = 0; n < vrms_cib_node_count(cib); n++) {
 		for (int r = 0;
 		     vrms_cib_node(cib, n)->is_unclean && r < vrms_cib_resource_count(cib); r++) {
-			const char *target = find_remote_target(cib, r, n);
-			json_auto_t *text = target == NULL
-						? NULL
-						: json_sprintf(VRMS_CIB_STOPPED_HISTORY, target,
-							       vrms_cib_resource(cib, r)->id);
-			const char *xpath = json_string_value(text);
-			const struct vrms_child_spec spec = {.argv =
-								 VRMS_ARGV("cibadmin", "--delete",
-									   "--xpath", xpath),
-							     .closes_other_fds = true,
-							     .is_detached = true};
+			note_departure(events->departures, cib, r, n, departures);
+		}
+	}
+	VRMS_EACH_MEMBER (xpath, name, events->departures) {
+		int source = vrms_cib_find_node(cib, json_string_value(name));
 
-			if (xpath != NULL && (vrms_field_has(events->departures, xpath) ||
-					      vrms_child_start(&spec, NULL) == 0)) {
-				json_object_set_new(departures, xpath, json_true());
-			}
+		if (source >= 0 && !vrms_field_has(departures, xpath) &&
+		    !vrms_cib_node(cib, source)->is_online && !delete_history(xpath)) {
+			json_object_set(departures, xpath, name);
 		}
 	}
 	json_decref(events->departures);

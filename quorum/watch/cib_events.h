@@ -28,7 +28,9 @@ struct vrms_cib_events {
 	json_t *states; /* the states of the configuration, the hosts and the VMs */
 	json_t *places; /* the host of each running VM */
 	struct vrms_remote_facts *remotes; /* as vrmsd was told */
-	json_t *departures;                /* the migrations whose targets have been looked after */
+	/* The migrations from lost hosts.  The XPath of the target's history maps to true when that
+	 * is deleted, or to the name of the source whose fence is awaited. */
+	json_t *departures;
 };
 
 /* Sends the end of each action that a fence has waited for.  Then it sends each host that has gone

@@ -12,6 +12,8 @@ REMOTES=${VRMS_REMOTES:-3}
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/lab/helpers/remote-lib.sh
 . "$(dirname "$0")/helpers/remote-lib.sh"
+# shellcheck source=tests/lab/helpers/long-actions-lib.sh
+. "$(dirname "$0")/helpers/long-actions-lib.sh"
 
 RING=(node1 node2 node3)
 mapfile -t HOSTS < <(seq -f 'node%g' 4 $((3 + REMOTES)))
@@ -326,24 +328,15 @@ holder_returns() {
 	same "the holder of $remote" "$holder" "$(holder_of "$remote")"
 }
 
-# Migrates $vm from $source to the last host of its list, and returns when the guest runs there.  The
-# agent keeps its result back until $SAN/migrated is deleted.  Nothing then makes the VM prefer the target.
+# Migrates $vm from $source to $target, and returns when the guest runs there.  The agent keeps its
+# result back until report_migration.  Nothing then makes the VM prefer the target.
 migrate_unreported() {
-	local agent=/usr/lib/ocf/resource.d/vrms/VirtualMachine target
 	begin
 	at_rest
 	vm=${VMS[0]}
 	source=$(vm_node "$vm")
 	target=$(printf '%s\n' "${HOSTS[@]:0:3}" | grep -vx "$source" | tail -n 1)
-	cat >"$SAN/slow-agent" <<'END'
-#!/bin/sh
-/run/real-agent "$@" || exit
-[ "$1" != migrate_to ] || touch /srv/migrated
-while [ "$1" = migrate_to ] && [ -e /srv/migrated ]; do sleep 0.1; done
-END
-	chmod +x "$SAN/slow-agent"
-	in_node "$source" sh -ec "[ -e /run/real-agent ] || touch /run/real-agent
-		mount --bind $agent /run/real-agent; mount --bind /srv/slow-agent $agent"
+	hold_migration_result "$source"
 	in_node "$ASK" crm_resource --move --resource "$vm" --node "$target" >/dev/null
 	wait_until 120 "the guest runs on $target" test -e "$SAN/migrated"
 	in_node "$ASK" crm_resource --clear --resource "$vm" >/dev/null
@@ -364,15 +357,14 @@ runs_once() {
 
 # The end of the constraint has aborted the transition, so no migrate_from follows.
 migration_interrupted() {
-	local vm source
+	local vm source target
 	migrate_unreported
-	rm "$SAN/migrated"
-	in_node "$source" umount --lazy /usr/lib/ocf/resource.d/vrms/VirtualMachine
+	report_migration "$source"
 	expect_one_copy
 }
 
 source_lost() {
-	local vm source
+	local vm source target
 	migrate_unreported
 	cut_power "$source"
 	rm "$SAN/migrated"
@@ -382,16 +374,69 @@ source_lost() {
 }
 
 holder_of_source_lost() {
-	local vm source holder
+	local vm source target holder
 	migrate_unreported
 	holder=$(holder_of "$source")
 	ASK=$(node_of_others "$holder")
 	cut_power "$holder"
-	rm "$SAN/migrated"
-	in_node "$source" umount --lazy /usr/lib/ocf/resource.d/vrms/VirtualMachine
+	report_migration "$source"
 	wait_until 180 "$source is connected again" connected_elsewhere "$source" "$holder"
 	expect_one_copy
 	expect_off "$holder"
+}
+
+# The fence erases the source's history while Pacemaker has that host online.
+source_fenced() {
+	local vm source target
+	migrate_unreported
+	in_node "$ASK" stonith_admin --fence "$source"
+	rm "$SAN/migrated"
+	expect_one_copy
+	same "the host of $vm" "$target" "$(vm_node "$vm")"
+	in_node "$ASK" crm_resource --cleanup --resource "$vm" >/dev/null
+}
+
+# The scheduler blocks the start of a VM whose migration from a lost host of the ring is pending.
+ring_source_lost() {
+	local vm=${VMS[0]} source target
+	begin
+	source=$(node_of_others "$(dc)")
+	in_node "$ASK" cibadmin --create --scope constraints --xml-text \
+		"<rsc_location id='in-ring' rsc='$vm' node='$source' score='1000000' resource-discovery='exclusive'/>"
+	wait_until 120 "$vm runs on $source" vm_is "$vm" "$source" Started
+	at_rest
+	in_node "$ASK" cibadmin --modify --xml-text "<rsc_location id='in-ring' score='0'/>"
+	migrate_unreported
+	ASK=$(node_of_others "$source")
+	cut_power "$source"
+	rm "$SAN/migrated"
+	wait_until 180 "Pacemaker has $vm on $target" vm_is "$vm" "$target" Started
+	expect_one_copy
+	in_node "$ASK" cibadmin --delete --xml-text "<rsc_location id='in-ring'/>"
+}
+
+# A drained host that is cut off can place no connection, so it asks for the fence of every remote host
+# with a VM.  Its fencer is held, so that these requests leave it only after its return.
+drained_host_returns() {
+	local host
+	begin
+	host=$(node_of_others "$(dc)")
+	ASK=$(node_of_others "$host")
+	in_node "$ASK" crm_standby --node "$host" --update on
+	at_rest
+	lab bmc "$host" dead
+	lab partition "$host"
+	wait_until 60 "$host asks for fences" has_refused "$host" "$(jq -r '.[0].node' <<<"$before")"
+	in_node "$host" pkill -STOP pacemaker-fence
+	lab heal
+	wait_until 60 "$host has rejoined the ring" in_node "$host" corosync-quorumtool
+	in_node "$host" pkill -CONT pacemaker-fence
+	online 120
+	at_rest
+	lab bmc "$host" alive
+	expect_no_change
+	in_node "$ASK" crm_standby --node "$host" --delete
+	at_rest
 }
 
 # A process that looks like a second QEMU proves that the observer has been watching until now.
@@ -431,8 +476,11 @@ if [ "$REMOTES" -ge 8 ]; then
 	run_case network_cut "Pacemaker fences a host that writes heartbeats but stays cut off"
 	run_case holder_returns "a holder that returns in time costs no host"
 	run_case holder_cut_off "a holder that is cut off and cannot be fenced resets no remote host"
+	run_case drained_host_returns "nor does a drained host of the ring when it returns"
 	run_case migration_interrupted "a VM runs once when its migration is interrupted after the switch-over"
 	run_case source_lost "so it does when its source dies before it has reported the migration"
+	run_case source_fenced "so it does when an admin fences its source"
+	run_case ring_source_lost "so it does when its source is a host of the ring and dies"
 	run_case holder_of_source_lost "so it does when the holder of the source's connection dies"
 	run_case holder_lost "VMs outlive the holder of their host's connection"
 fi

@@ -44,6 +44,7 @@ sample_ticks() { # NAME: one line of "boot tick" each 0.1 s until killed
 move() { # NAME NODE
 	in_node node1 crm_resource --resource "$1" --move --node "$2"
 	wait_until 60 "$1 runs on $2" vm_is "$1" "$2" Started
+	wait_until 60 "the cluster is idle" is_idle
 	in_node node1 crm_resource --resource "$1" --clear
 }
 migration_there_and_back() {
@@ -65,6 +66,26 @@ migration_there_and_back() {
 	rm -f "$samples"
 	grep -h "migrate_to operation for vm1" "$DIR"/nodes/*/var/log/pacemaker/pacemaker.log |
 		tail -n 2 | sed 's/^/# /'
+}
+
+# Pacemaker 2.1.5 takes the record of the earlier migration to the same host for the end of this one.
+repeated_migration_interrupted() {
+	local from to
+	from=$(vm_node vm1)
+	to=$(node_of_others "$from")
+	put_on vm1 "$to"
+	put_on vm1 "$from"
+	hold_migration_result "$from"
+	in_node "$ASK" crm_resource --resource vm1 --move --node "$to" >/dev/null
+	wait_until 120 "the guest runs on $to" test -e "$SAN/migrated"
+	in_node "$ASK" cibadmin --modify --xml-text "<rsc_location id='cli-prefer-vm1' node='$from'/>"
+	report_migration "$from"
+	wait_until 60 "vm1 has left $to" is_gone vm1 "$to"
+	wait_until 60 "vm1 runs on $from" vm_is vm1 "$from" Started
+	wait_until 60 "the cluster is idle" is_idle
+	same "the failures of vm1 on $from" 0 "$(fail_count vm1 "$from")"
+	cib_lacks "//*[@id='vrms-migration-vm1']" || fail "the record of the migration is left"
+	in_node "$ASK" crm_resource --resource vm1 --clear >/dev/null
 }
 
 # Cuts the power of the node with vm2, and waits until vm2 runs elsewhere.
@@ -473,6 +494,7 @@ lab_up -n 3 --token 1000
 run_case set_up "three VMs run and their guests count"
 run_case power_cut "a power cut: the VM runs again elsewhere, the others go on"
 run_case migration_there_and_back "live migration there and back: the guest's counter never restarts"
+run_case repeated_migration_interrupted "a VM runs once when a second migration to a host is interrupted"
 run_case third_node_lost_during_a_migration "a fail-over does not wait for a migration, whose guest runs on"
 run_case dc_lost_during_a_migration "the same when the DC is lost"
 run_case target_lost_during_a_migration "the same when the migration's target is lost"

@@ -53,7 +53,6 @@ tests_unit_agents_test_vm_arrive_SOURCES = tests/unit/agents/test_vm_arrive.c $(
 tests_unit_agents_test_vm_hold_SOURCES = tests/unit/agents/test_vm_hold.c $(VM_WORLD)
 tests_unit_agents_test_vm_migrate_SOURCES = tests/unit/agents/test_vm_migrate.c $(VM_WORLD)
 tests_unit_agents_test_vm_departure_SOURCES = tests/unit/agents/test_vm_departure.c $(VM_WORLD)
-tests_unit_agents_test_vm_departure_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=vrms_remote_has_relay_key
 tests_unit_agents_test_vm_current_SOURCES = tests/unit/agents/test_vm_current.c $(VM_WORLD)
 tests_unit_agents_test_vm_start_SOURCES = tests/unit/agents/test_vm_start.c $(VM_WORLD)
 tests_unit_agents_test_vm_validate_SOURCES = tests/unit/agents/test_vm_validate.c $(VM_WORLD)

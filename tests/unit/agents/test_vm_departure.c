@@ -1,8 +1,9 @@
-/* Tests when the source of a migration has Pacemaker probe the target.
+/* Tests when the source of a migration has Pacemaker probe the target, and when a start is refused.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include <errno.h>
+#include <libvirt/libvirt.h>
 #include <libxml/xpath.h>
 #include <string.h>
 
@@ -18,14 +19,6 @@ static enum vrms_ocf_exit migrate_to(struct fake_world *world)
 	return fake_world_run(world, "migrate_to", 120000);
 }
 
-static bool has_remote_hosts;
-
-bool __wrap_vrms_remote_has_relay_key(void);
-bool __wrap_vrms_remote_has_relay_key(void)
-{
-	return has_remote_hosts;
-}
-
 /* Returns the programs that a probe runs. */
 static const char *probe(struct fake_world *world)
 {
@@ -35,9 +28,9 @@ static const char *probe(struct fake_world *world)
 	return world->programs;
 }
 
-#define OP(name, call, rc, status)                                                                \
-	"<lrm_rsc_op operation='" name "' call-id='" call "' rc-code='" rc "' op-status='" status \
-	"'/>"
+#define OP(name, call, rc, status)                                                      \
+	"<lrm_rsc_op interval='0' operation='" name "' call-id='" call "' rc-code='" rc \
+	"' op-status='" status "'/>"
 
 static bool selects(const char *xpath, const char *operations)
 {
@@ -57,15 +50,11 @@ static bool selects(const char *xpath, const char *operations)
 	return is_selected;
 }
 
-START_TEST(with_remote_hosts_the_next_stop_or_probe_has_the_target_probed)
+START_TEST(the_next_stop_or_probe_has_the_target_probed)
 {
 	WORLD;
 	char xpath[1000];
 
-	fake_world_boot(world);
-	ck_assert_int_eq(migrate_to(world), VRMS_OCF_SUCCESS);
-	ck_assert_str_eq(probe(world), "");
-	has_remote_hosts = true;
 	fake_world_boot(world);
 	ck_assert_int_eq(migrate_to(world), VRMS_OCF_SUCCESS);
 	ck_assert_int_eq(fake_world_run(world, "stop", 30000), VRMS_OCF_SUCCESS);
@@ -74,7 +63,6 @@ START_TEST(with_remote_hosts_the_next_stop_or_probe_has_the_target_probed)
 
 	fake_world_boot(world);
 	ck_assert_int_eq(migrate_to(world), VRMS_OCF_SUCCESS);
-	has_remote_hosts = false;
 	world->program_rc = -ETIMEDOUT;
 	ck_assert_str_ne(probe(world), "");
 	world->program_rc = 0;
@@ -85,7 +73,78 @@ START_TEST(with_remote_hosts_the_next_stop_or_probe_has_the_target_probed)
 	ck_assert(!selects(xpath, OP("stop", "9", "0", "0") OP("migrate_from", "10", "0", "0")));
 	ck_assert(!selects(xpath, OP("stop", "9", "0", "0") OP("migrate_from", "-1", "193", "-1")));
 	ck_assert(!selects(xpath, OP("stop", "9", "1", "0")));
+	ck_assert(selects(xpath, OP("stop", "9", "0",
+				    "0") "<lrm_rsc_op operation='monitor' interval='10000' "
+					 "call-id='-1' op-status='-1'/>"));
 }
 END_TEST
 
-UNIT_MAIN("agents_vm_departure", with_remote_hosts_the_next_stop_or_probe_has_the_target_probed)
+START_TEST(a_migration_is_on_record_until_it_has_arrived)
+{
+	WORLD;
+
+	world->cib = "<xpath-query><node_state/><lrm_rsc_op transition-key='old'/></xpath-query>";
+	fake_world_boot(world);
+	ck_assert_int_eq(migrate_to(world), VRMS_OCF_SUCCESS);
+	ck_assert_ptr_nonnull(
+	    strstr(world->programs, "id=\"vrms-migration-web\" target=\"node2\" key=\"old\""));
+	ck_assert_ptr_null(strstr(world->programs, "--delete"));
+	fake_world_boot(world);
+	ck_assert_int_eq(fake_world_run(world, "migrate_from", 30000), VRMS_OCF_SUCCESS);
+	ck_assert_ptr_nonnull(strstr(world->programs, "[@id='vrms-migration-web']"));
+}
+END_TEST
+
+#define RECORD(target) "<lrm_resources target='" target "' key='old'/>"
+#define REMOTE         "<node_state remote_node='true' in_ccm='false' node_fenced='0'/>"
+
+START_TEST(a_start_waits_until_the_target_of_a_migration_is_probed_or_fenced)
+{
+	static const struct {
+		const char *answer;
+		bool starts;
+	} rows[] = {
+	    {RECORD("node2") REMOTE "<lrm_rsc_op transition-key='old'/>", false},
+	    {RECORD("node2") REMOTE, false},
+	    {RECORD("node2") REMOTE "<lrm_rsc_op transition-key='new'/>", true},
+	    {RECORD("node2") "<node_state remote_node='true' node_fenced='1700000000'/>", true},
+	    {RECORD("node2") "<node_state in_ccm='false' expected='member'/>", false},
+	    {RECORD("node2") "<node_state in_ccm='false' expected='down'/>", true},
+	    {RECORD("node2"), true},
+	    {RECORD("node1") REMOTE, true},
+	};
+	char answer[1000];
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(rows); i++) {
+		WORLD;
+
+		snprintf(answer, sizeof(answer), "<xpath-query>%s</xpath-query>", rows[i].answer);
+		world->cib = answer;
+		world->target.is_stuck = true;
+		ck_assert_msg(fake_world_run(world, "start", 30000) ==
+				  (rows[i].starts ? VRMS_OCF_SUCCESS : VRMS_OCF_ERR_GENERIC),
+			      "row %zu", i);
+		ck_assert_ptr_nonnull(strstr(world->programs, rows[i].starts
+								  ? "[@id='vrms-migration-web']"
+								  : "[@uname='node2']"));
+	}
+}
+END_TEST
+
+START_TEST(a_start_goes_on_when_the_target_says_that_the_vm_is_not_there)
+{
+	WORLD;
+
+	world->cib = "<xpath-query>" RECORD("node2") REMOTE "</xpath-query>";
+	fake_world_add(&world->target, "web", FAKE_UUID, VIR_DOMAIN_RUNNING, 0);
+	ck_assert_int_eq(fake_world_run(world, "start", 30000), VRMS_OCF_ERR_GENERIC);
+	fake_world_says(world, "may run on node \"node2\"");
+	fake_world_add(&world->target, "web", FAKE_UUID, VIR_DOMAIN_SHUTOFF, 0);
+	ck_assert_int_eq(fake_world_run(world, "start", 30000), VRMS_OCF_SUCCESS);
+}
+END_TEST
+
+UNIT_MAIN("agents_vm_departure", a_start_goes_on_when_the_target_says_that_the_vm_is_not_there,
+	  the_next_stop_or_probe_has_the_target_probed,
+	  a_migration_is_on_record_until_it_has_arrived,
+	  a_start_waits_until_the_target_of_a_migration_is_probed_or_fenced)

@@ -263,7 +263,7 @@ START_TEST(migration_that_wins_against_the_abort_is_a_success)
 	world->abort_fails = true;
 	ck_assert_int_eq(migrate_while(world, WITH(UP("node3")), WITH(UNCLEAN("node3"))),
 			 VRMS_OCF_SUCCESS);
-	ck_assert_str_eq(world->programs, "");
+	ck_assert_str_eq(world->programs, FAKE_MIGRATION_RECORDED);
 }
 END_TEST
 
@@ -351,7 +351,7 @@ START_TEST(failure_is_not_hidden_while_the_target_runs_too)
 	fake_world_add(&world->target, "web", FAKE_UUID, VIR_DOMAIN_RUNNING, 0);
 	world->migration_rc = -EIO;
 	ck_assert_int_eq(migrate_while(world, WITH(MOVE), NULL), VRMS_OCF_ERR_GENERIC);
-	ck_assert_str_eq(world->programs, "");
+	ck_assert_str_eq(world->programs, FAKE_MIGRATION_RECORDED);
 }
 END_TEST
 

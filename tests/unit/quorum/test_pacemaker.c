@@ -449,7 +449,44 @@ START_TEST(the_remote_target_of_a_lost_source_is_probed_once)
 }
 END_TEST
 
-UNIT_MAIN("quorum_pacemaker", the_remote_target_of_a_lost_source_is_probed_once,
+/* Returns what is run while the member "a" migrates a VM to the remote host "b". */
+static const char *look_at_pending_migration(struct vrms_cib_events *events, const char *state)
+{
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+	g_autofree char *text = g_strdup_printf(
+	    "<cib><configuration><nodes><node id='1' uname='a'/></nodes><resources>"
+	    "<primitive id='b' class='ocf' provider='pacemaker' type='remote'/>"
+	    "<primitive id='web'/></resources></configuration><status>"
+	    "<node_state id='1' uname='a' %s><lrm><lrm_resources><lrm_resource id='web'>"
+	    "<lrm_rsc_op id='m' operation='migrate_to' call-id='-1' op-status='-1' rc-code='193' "
+	    "migrate_target='b'/></lrm_resource></lrm_resources></lrm></node_state></status></cib>",
+	    state);
+
+	ck_assert_int_eq(vrms_cib_read(text, strlen(text), "CIB", &cib, NULL), 0);
+	spawned[0] = '\0';
+	vrms_cib_events_probe_targets(events, cib);
+	return spawned;
+}
+
+START_TEST(the_target_of_a_pending_migration_is_probed_after_the_fence_of_the_source)
+{
+	static const char lost[] = "in_ccm='false' expected='member'";
+	static const char fenced[] = "in_ccm='false' expected='down'";
+	struct vrms_cib_events events = {0};
+
+	ck_assert_str_eq(look_at_pending_migration(&events, lost), "");
+	ck_assert_str_eq(look_at_pending_migration(&events, "in_ccm='true' crmd='online'"), "");
+	ck_assert_str_eq(look_at_pending_migration(&events, lost), "");
+	ck_assert(
+	    g_str_has_prefix(look_at_pending_migration(&events, fenced), "cibadmin --delete"));
+	ck_assert_str_eq(look_at_pending_migration(&events, fenced), "");
+	json_decref(events.departures);
+}
+END_TEST
+
+UNIT_MAIN("quorum_pacemaker",
+	  the_target_of_a_pending_migration_is_probed_after_the_fence_of_the_source,
+	  the_remote_target_of_a_lost_source_is_probed_once,
 	  vrmsd_learns_the_name_of_each_member_once,
 	  the_facts_about_fencing_are_withdrawn_while_the_cib_cannot_be_indexed,
 	  the_dc_deletes_a_hold_that_expires_in_a_quiet_cluster,

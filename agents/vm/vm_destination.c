@@ -1,0 +1,161 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "agents/vm/vm_destination.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <strings.h>
+
+#include "agents/vm/vm_cluster.h"
+#include "agents/vm/vm_peers.h"
+#include "common/log.h"
+#include "common/xml.h"
+#include "common/xml_read.h"
+#include "pacemaker/cib.h"
+#include "pacemaker/cib_reprobe.h"
+
+enum { XPATH_BYTES = 2048 };
+
+/* The controller starts no new transition for a change of an empty element of this name, and the
+ * scheduler does not read it here.  For a name of our own, the controller would log a warning about
+ * a malformed update (te_update_diff_v2() in daemons/controld/controld_te_callbacks.c). */
+#define ELEMENT     "lrm_resources"
+#define ID          "vrms-migration-%s"
+#define RECORD      "/cib/status/" ELEMENT "[@id='" ID "']"
+#define NODE_STATE  "/cib/status/node_state[@uname='%s']"
+#define LAST_ACTION NODE_STATE "/lrm/*/lrm_resource[@id='%s']/lrm_rsc_op[@id='%s_last_0']"
+
+/* Leaves *ret_answer NULL if the XPath selects nothing. */
+static int query(const struct vrms_vm *vm, const char *xpath, xmlDoc **ret_answer,
+		 struct vrms_error *error)
+{
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	int rc = vrms_vm_cluster_query(vm, xpath, vrms_vm_cluster_limit_ms(vm), &result, error);
+
+	if (rc == -ENXIO) {
+		vrms_error_clear(error);
+		return 0;
+	}
+	return rc < 0 ? rc
+		      : vrms_xml_read(result.output, strlen(result.output), "cibadmin", ret_answer,
+				      error);
+}
+
+static int query_target(const struct vrms_vm *vm, const char *target, xmlDoc **ret_answer,
+			struct vrms_error *error)
+{
+	char xpath[XPATH_BYTES];
+
+	(void)snprintf(xpath, sizeof(xpath), NODE_STATE " | " LAST_ACTION, target, target,
+		       vm->call->instance, vm->call->instance);
+	return query(vm, xpath, ret_answer, error);
+}
+
+/* cibadmin prints a single match as the root, and several as its children. */
+static const xmlNode *find(const xmlDoc *answer, const char *name)
+{
+	const xmlNode *root = answer == NULL ? NULL : xmlDocGetRootElement(answer);
+
+	return vrms_xml_is_named(root, name) ? root : vrms_xml_child(root, name);
+}
+
+static const char *last_key(const xmlDoc *target)
+{
+	return vrms_xml_get(find(target, "lrm_rsc_op"), "transition-key");
+}
+
+static int write_record(const struct vrms_vm *vm, const char *key, struct vrms_error *error)
+{
+	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_new("status");
+	char id[XPATH_BYTES];
+
+	(void)snprintf(id, sizeof(id), ID, vm->call->instance);
+	const xmlNode *record = vrms_xml_add(xmlDocGetRootElement(document), ELEMENT, "id", id,
+					     "target", vm->call->migrate_target, "key", key, NULL);
+	char *text VRMS_CLEANUP(vrms_freep) = record == NULL ? NULL : vrms_xml_print(record, 0);
+
+	if (text == NULL) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	return vrms_vm_cluster_change(vm,
+				      VRMS_ARGV("cibadmin", "--modify", "--allow-create", "--scope",
+						"status", "--xml-text", text),
+				      error);
+}
+
+void vrms_vm_destination_record(const struct vrms_vm *vm)
+{
+	xmlDoc *target VRMS_CLEANUP(xmlFreeDocp) = NULL;
+	struct vrms_error error = {.text = ""};
+
+	if (query_target(vm, vm->call->migrate_target, &target, &error) < 0 ||
+	    write_record(vm, last_key(target) ?: "none", &error) < 0) {
+		vrms_log(LOG_WARNING, "%s: the migration cannot be recorded in the CIB: %s",
+			 vm->call->instance, error.text);
+	}
+}
+
+void vrms_vm_destination_clear(const struct vrms_vm *vm)
+{
+	char xpath[XPATH_BYTES];
+	struct vrms_error error = {.text = ""};
+
+	(void)snprintf(xpath, sizeof(xpath), RECORD, vm->call->instance);
+	if (vrms_vm_cluster_delete(vm, xpath, &error) < 0) {
+		vrms_log(LOG_WARNING, "%s: the record of its migration stays in the CIB: %s",
+			 vm->call->instance, error.text);
+	}
+}
+
+/* A remote host whose connection is stopped has kept its VMs.  A host without a state is no longer
+ * part of the cluster. */
+static bool may_hide_vm(const xmlDoc *target, const xmlNode *record)
+{
+	const xmlNode *state = find(target, "node_state");
+
+	if (state == NULL || vrms_cib_state_is_down(state)) {
+		return false;
+	}
+	return last_key(target) == NULL || vrms_xml_has(record, "key", last_key(target));
+}
+
+static int refuse(const struct vrms_vm *vm, const char *target, struct vrms_error *error)
+{
+	char xpath[XPATH_BYTES];
+
+	(void)snprintf(xpath, sizeof(xpath), VRMS_CIB_STOPPED_HISTORY, target, vm->call->instance);
+	if (vrms_vm_cluster_delete(vm, xpath, error) < 0) {
+		vrms_log(LOG_WARNING, "%s: %s", vm->call->instance, error->text);
+	}
+	return vrms_error_set(error, -EBUSY,
+			      "\"%s\" may run on node \"%s\" after an unfinished migration, and is "
+			      "not started until Pacemaker has probed or fenced that node",
+			      vrms_vm_name(vm), target);
+}
+
+int vrms_vm_destination_check(struct vrms_vm *vm, struct vrms_error *error)
+{
+	xmlDoc *answer VRMS_CLEANUP(xmlFreeDocp) = NULL;
+	xmlDoc *target VRMS_CLEANUP(xmlFreeDocp) = NULL;
+	struct vrms_error why = {.text = ""};
+	char xpath[XPATH_BYTES];
+
+	(void)snprintf(xpath, sizeof(xpath), RECORD, vm->call->instance);
+	if (query(vm, xpath, &answer, &why) < 0) {
+		vrms_log(LOG_WARNING,
+			 "%s: the CIB cannot be searched for an unfinished migration: %s",
+			 vm->call->instance, why.text);
+	}
+	const xmlNode *record = find(answer, ELEMENT);
+	const char *name = vrms_xml_get(record, "target");
+
+	if (name == NULL) {
+		return 0;
+	}
+	if (strcasecmp(name, vm->call->node) != 0 &&
+	    (query_target(vm, name, &target, &why) < 0 || may_hide_vm(target, record)) &&
+	    !vrms_vm_is_absent_from(vm, name)) {
+		return refuse(vm, name, error);
+	}
+	vrms_vm_destination_clear(vm);
+	return 0;
+}
