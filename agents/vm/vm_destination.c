@@ -13,7 +13,7 @@
 #include "pacemaker/cib.h"
 #include "pacemaker/cib_reprobe.h"
 
-enum { XPATH_BYTES = 2048 };
+enum { XPATH_BYTES = 2048, ASK_PERCENT = 25, ASK_DOWN_MS = 3000 };
 
 /* The controller starts no new transition for a change of an empty element of this name, and the
  * scheduler does not read it here.  For a name of our own, the controller would log a warning about
@@ -94,28 +94,52 @@ void vrms_vm_destination_record(const struct vrms_vm *vm)
 	}
 }
 
-void vrms_vm_destination_clear(const struct vrms_vm *vm)
+static void delete_record(const struct vrms_vm *vm, const char *xpath)
 {
-	char xpath[XPATH_BYTES];
 	struct vrms_error error = {.text = ""};
 
-	(void)snprintf(xpath, sizeof(xpath), RECORD, vm->call->instance);
 	if (vrms_vm_cluster_delete(vm, xpath, &error) < 0) {
-		vrms_log(LOG_WARNING, "%s: the record of its migration stays in the CIB: %s",
+		vrms_log(LOG_INFO, "%s: no record of a migration can be deleted from the CIB: %s",
 			 vm->call->instance, error.text);
 	}
 }
 
-/* A remote host whose connection is stopped has kept its VMs.  A host without a state is no longer
- * part of the cluster. */
-static bool may_hide_vm(const xmlDoc *target, const xmlNode *record)
+void vrms_vm_destination_clear(const struct vrms_vm *vm)
 {
+	char xpath[XPATH_BYTES];
+
+	(void)snprintf(xpath, sizeof(xpath), RECORD, vm->call->instance);
+	delete_record(vm, xpath);
+}
+
+void vrms_vm_destination_clear_if_here(const struct vrms_vm *vm)
+{
+	char xpath[XPATH_BYTES];
+
+	(void)snprintf(xpath, sizeof(xpath), RECORD "[@target='%s']", vm->call->instance,
+		       vm->call->node);
+	delete_record(vm, xpath);
+}
+
+/* A remote host whose connection is stopped has kept its VMs.  So may a member on which Pacemaker
+ * was stopped, but the CIB shows it like a fenced one, so only an answer of its libvirt counts. */
+static bool may_run_on(struct vrms_vm *vm, const char *name, const xmlNode *record)
+{
+	xmlDoc *target VRMS_CLEANUP(xmlFreeDocp) = NULL;
+	struct vrms_error ignored = {.text = ""};
+	bool is_known = query_target(vm, name, &target, &ignored) == 0;
 	const xmlNode *state = find(target, "node_state");
 
-	if (state == NULL || vrms_cib_state_is_down(state)) {
+	if (last_key(target) != NULL && !vrms_xml_has(record, "key", last_key(target))) {
 		return false;
 	}
-	return last_key(target) == NULL || vrms_xml_has(record, "key", last_key(target));
+	if (is_known && (state == NULL || vrms_cib_state_is_down(state))) {
+		return !vrms_cib_state_is_remote(state) &&
+		       vrms_vm_is_active_on(vm, name,
+					    vrms_vm_share_up_to_ms(vm, ASK_PERCENT, ASK_DOWN_MS)) >
+			   0;
+	}
+	return vrms_vm_is_active_on(vm, name, vrms_vm_share_ms(vm, ASK_PERCENT)) != 0;
 }
 
 static int refuse(const struct vrms_vm *vm, const char *target, struct vrms_error *error)
@@ -135,7 +159,6 @@ static int refuse(const struct vrms_vm *vm, const char *target, struct vrms_erro
 int vrms_vm_destination_check(struct vrms_vm *vm, struct vrms_error *error)
 {
 	xmlDoc *answer VRMS_CLEANUP(xmlFreeDocp) = NULL;
-	xmlDoc *target VRMS_CLEANUP(xmlFreeDocp) = NULL;
 	struct vrms_error why = {.text = ""};
 	char xpath[XPATH_BYTES];
 
@@ -151,9 +174,7 @@ int vrms_vm_destination_check(struct vrms_vm *vm, struct vrms_error *error)
 	if (name == NULL) {
 		return 0;
 	}
-	if (strcasecmp(name, vm->call->node) != 0 &&
-	    (query_target(vm, name, &target, &why) < 0 || may_hide_vm(target, record)) &&
-	    !vrms_vm_is_absent_from(vm, name)) {
+	if (strcasecmp(name, vm->call->node) != 0 && may_run_on(vm, name, record)) {
 		return refuse(vm, name, error);
 	}
 	vrms_vm_destination_clear(vm);

@@ -6,8 +6,8 @@
  * host's history, and each start reads that record.
  *
  * The record has the target and the transition key of the VM's last operation there.  A start goes
- * on when Pacemaker has run another operation for the VM on the target, when the target is down, or
- * when its libvirt says that the VM is not active there.
+ * on when Pacemaker has run another operation for the VM on the target, when the target is fenced,
+ * or when its libvirt says that the VM is not active there.
  *
  * When the record cannot be written or read, the action logs that and goes on, because its failure
  * would stop a VM that is almost always safe.
@@ -24,6 +24,9 @@ void vrms_vm_destination_record(const struct vrms_vm *vm);
 
 /* Deletes the record.  Call it in migrate_from, or when the target is known not to have the VM. */
 void vrms_vm_destination_clear(const struct vrms_vm *vm);
+
+/* Deletes a record whose target is this host.  Call it when a probe has found the VM. */
+void vrms_vm_destination_clear_if_here(const struct vrms_vm *vm);
 
 /* Returns 0 if the VM may start here.  Otherwise it has the target probed, and returns -EBUSY. */
 VRMS_MUST_CHECK int vrms_vm_destination_check(struct vrms_vm *vm, struct vrms_error *error);

@@ -5,6 +5,7 @@
 
 #include "agents/vm/vm.h"
 #include "agents/vm/vm_departure.h"
+#include "agents/vm/vm_destination.h"
 #include "agents/vm/vm_devices.h"
 #include "agents/vm/vm_order.h"
 #include "agents/vm/vm_overlay.h"
@@ -280,6 +281,9 @@ int vrms_vm_monitor(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit, struct vrm
 	}
 	if (look.is_active) {
 		vrms_vm_note_devices(vm);
+		if (vm->call->is_probe) {
+			vrms_vm_destination_clear_if_here(vm);
+		}
 	} else if (vrms_vm_await_writes(vm,
 					vrms_vm_share_up_to_ms(vm, ANSWER_PERCENT, WRITES_MS_MAX),
 					error) < 0) {

@@ -284,15 +284,19 @@ static int ask_peer(struct vrms_vm *vm, const char *local_uri, const char *node,
 	return 0;
 }
 
-bool vrms_vm_is_absent_from(struct vrms_vm *vm, const char *node)
+int vrms_vm_is_active_on(struct vrms_vm *vm, const char *node, int64_t deadline_ms)
 {
 	char local_uri[VRMS_URI_BYTES], uri[VRMS_URI_BYTES];
-	struct vrms_domain_view domain;
+	struct vrms_domain_view domain = {.present = false};
+	int rc = vrms_vm_local_uri(vm, local_uri, NULL);
 
-	return vrms_vm_local_uri(vm, local_uri, NULL) == 0 &&
-	       vrms_vm_peer_uri(vm->config, local_uri, node, uri, NULL) == 0 &&
-	       find_at_peer(vm, uri, vrms_vm_share_ms(vm, PEERS_PERCENT), &domain, NULL) == 0 &&
-	       (!domain.present || domain.state == VIR_DOMAIN_SHUTOFF);
+	if (rc == 0) {
+		rc = vrms_vm_peer_uri(vm->config, local_uri, node, uri, NULL);
+	}
+	if (rc == 0) {
+		rc = find_at_peer(vm, uri, deadline_ms, &domain, NULL);
+	}
+	return rc < 0 ? rc : domain.present && domain.state != VIR_DOMAIN_SHUTOFF;
 }
 
 int vrms_vm_ask_peers(struct vrms_vm *vm, struct vrms_error *error)

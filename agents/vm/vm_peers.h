@@ -34,8 +34,8 @@ VRMS_MUST_CHECK int vrms_vm_migrate_uri(const struct vrms_vm_config *config, con
 VRMS_MUST_CHECK int vrms_vm_local_uri(struct vrms_vm *vm, char ret_uri[VRMS_URI_BYTES],
 				      struct vrms_error *error);
 
-/* Returns true only if the node's libvirt answers that the VM is not active there. */
-bool vrms_vm_is_absent_from(struct vrms_vm *vm, const char *node);
+/* Asks the node's libvirt.  Returns 1 if the VM is active there, 0 if not, or -errno. */
+int vrms_vm_is_active_on(struct vrms_vm *vm, const char *node, int64_t deadline_ms);
 
 /* Asks the nodes in `peers` whether this machine is active there.
  *

@@ -202,6 +202,15 @@ static bool is_ring_settled(const struct vrms_cib *cib)
 	return true;
 }
 
+/* A second fence of a fenced host harms no VM, and its refusal would abort the recovery. */
+static bool is_lost(const struct vrms_cib *cib, int remote)
+{
+	const struct vrms_cib_connection connection = vrms_cib_connection(cib, remote);
+
+	return connection.is_fenced ||
+	       (vrms_cib_node(cib, remote)->is_unclean && connection.has_failed);
+}
+
 /* The scheduler gets the very text from which the target's state is read, because the CIB changes
  * quickly while a node rejoins.  It is not run for a remote host whose connection has failed,
  * because a large cluster can lose many at once. */
@@ -218,8 +227,7 @@ static enum vrms_verdict_schedule query_scheduler(void *context)
 	int index = vrms_cib_find_node(cib, query->target);
 	const struct vrms_cib_node *node = index < 0 ? NULL : vrms_cib_node(cib, index);
 	bool is_remote = node != NULL && node->kind == VRMS_CIB_NODE_REMOTE;
-	bool is_lost = is_remote && node->is_unclean && vrms_cib_connection(cib, index).has_failed;
-	int rc = is_lost ? 1 : run_scheduler(query, text.output);
+	int rc = is_remote && is_lost(cib, index) ? 1 : run_scheduler(query, text.output);
 
 	if (rc <= 0) {
 		return rc < 0 ? VRMS_VERDICT_SCHEDULE_UNKNOWN : VRMS_VERDICT_SCHEDULE_NO_FENCE;

@@ -18,7 +18,9 @@ story() {
 	holds "every VM is back" '.recovered and all(.cuts[].vms[]; .lives)'
 	holds "only remote hosts run VMs and are cut" 'all(.cuts[] | .cut, (.vms[] | .node_before, .node_after); test("^node[456]$"))'
 	holds "only the lost VMs are restarted" 'all(.cuts[]; .cut as $cut | all(.vms[]; .restarted == (.node_before == $cut)))'
+	# On a busy machine the ring can miss its token at any time.
 	holds "the order of the story" 'all(.cuts[]; reduce .events[].event as $e ([]; if index($e) then . else . + [$e] end) |
+		. - ["token_lost", "membership"] |
 		.[:4] == ["cut", "fence_asked", "fenced", "vm_start"] and (.[4:] | sort) == ["guest_lives", "vm_started"])'
 	holds "Pacemaker alone waits for the monitor's time-out" '.clusters[0].defaults.fenced_ms >= 19000'
 	holds "vrmsd is faster" '.clusters[0] | .vrmsd.fenced_ms < .defaults.fenced_ms / 2'

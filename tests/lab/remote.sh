@@ -385,14 +385,15 @@ holder_of_source_lost() {
 	expect_off "$holder"
 }
 
-# The fence erases the source's history while Pacemaker has that host online.
+# The fence erases the source's history while Pacemaker has that host online.  Pacemaker then waits
+# until migrate_to has timed out.
 source_fenced() {
 	local vm source target
 	migrate_unreported
 	in_node "$ASK" stonith_admin --fence "$source"
 	rm "$SAN/migrated"
+	wait_until 400 "Pacemaker has $vm on $target" vm_is "$vm" "$target" Started
 	expect_one_copy
-	same "the host of $vm" "$target" "$(vm_node "$vm")"
 	in_node "$ASK" crm_resource --cleanup --resource "$vm" >/dev/null
 }
 

@@ -144,7 +144,33 @@ START_TEST(a_start_goes_on_when_the_target_says_that_the_vm_is_not_there)
 }
 END_TEST
 
-UNIT_MAIN("agents_vm_departure", a_start_goes_on_when_the_target_says_that_the_vm_is_not_there,
+START_TEST(a_member_that_has_left_the_cluster_can_still_run_the_vm)
+{
+	WORLD;
+
+	world->cib = "<xpath-query>" RECORD(
+	    "node2") "<node_state in_ccm='true' crmd='offline' expected='down'/></xpath-query>";
+	fake_world_add(&world->target, "web", FAKE_UUID, VIR_DOMAIN_RUNNING, 0);
+	ck_assert_int_eq(fake_world_run(world, "start", 30000), VRMS_OCF_ERR_GENERIC);
+	fake_world_says(world, "may run on node \"node2\"");
+}
+END_TEST
+
+START_TEST(a_probe_that_finds_the_vm_on_the_target_ends_the_record)
+{
+	WORLD;
+
+	fake_world_boot(world);
+	world->call.interval_ms = 0;
+	ck_assert_int_eq(fake_world_run(world, "monitor", 30000), VRMS_OCF_SUCCESS);
+	ck_assert_ptr_nonnull(
+	    strstr(world->programs, "[@id='vrms-migration-web'][@target='node1']"));
+}
+END_TEST
+
+UNIT_MAIN("agents_vm_departure", a_member_that_has_left_the_cluster_can_still_run_the_vm,
+	  a_probe_that_finds_the_vm_on_the_target_ends_the_record,
+	  a_start_goes_on_when_the_target_says_that_the_vm_is_not_there,
 	  the_next_stop_or_probe_has_the_target_probed,
 	  a_migration_is_on_record_until_it_has_arrived,
 	  a_start_waits_until_the_target_of_a_migration_is_probed_or_fenced)
