@@ -1,15 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "agents/vm/vm_departure.h"
 
-#include <stdio.h>
 #include <unistd.h>
 
 #include "agents/vm/vm_cluster.h"
 #include "common/file.h"
 #include "common/log.h"
-#include "pacemaker/cib_reprobe.h"
-
-enum { XPATH_BYTES = 1024 };
 
 static int make_path(const struct vrms_vm *vm, char path[PATH_MAX])
 {
@@ -28,15 +24,14 @@ int vrms_vm_departure_note(const struct vrms_vm *vm, struct vrms_error *error)
 
 void vrms_vm_departure_report(const struct vrms_vm *vm)
 {
-	char path[PATH_MAX], xpath[XPATH_BYTES], *target VRMS_CLEANUP(vrms_freep) = NULL;
+	char path[PATH_MAX], *target VRMS_CLEANUP(vrms_freep) = NULL;
 	struct vrms_error error = {.text = ""};
 
 	if (make_path(vm, path) < 0 ||
 	    vrms_file_read(path, VRMS_VM_NODE_BYTES, &target, NULL, NULL) < 0) {
 		return;
 	}
-	(void)snprintf(xpath, sizeof(xpath), VRMS_CIB_STOPPED_HISTORY, target, vm->call->instance);
-	if (vrms_vm_cluster_delete(vm, xpath, &error) < 0) {
+	if (vrms_vm_cluster_reprobe(vm, target, &error) < 0) {
 		vrms_log(LOG_CRIT, "%s: may run on node %s, and Pacemaker cannot be told: %s",
 			 vm->call->instance, target, error.text);
 		return;

@@ -11,7 +11,6 @@
 #include "common/xml.h"
 #include "common/xml_read.h"
 #include "pacemaker/cib.h"
-#include "pacemaker/cib_reprobe.h"
 
 enum { XPATH_BYTES = 2048, ASK_PERCENT = 25, ASK_DOWN_MS = 3000 };
 
@@ -144,10 +143,7 @@ static bool may_run_on(struct vrms_vm *vm, const char *name, const xmlNode *reco
 
 static int refuse(const struct vrms_vm *vm, const char *target, struct vrms_error *error)
 {
-	char xpath[XPATH_BYTES];
-
-	(void)snprintf(xpath, sizeof(xpath), VRMS_CIB_STOPPED_HISTORY, target, vm->call->instance);
-	if (vrms_vm_cluster_delete(vm, xpath, error) < 0) {
+	if (vrms_vm_cluster_reprobe(vm, target, error) < 0) {
 		vrms_log(LOG_WARNING, "%s: %s", vm->call->instance, error->text);
 	}
 	return vrms_error_set(error, -EBUSY,

@@ -7,7 +7,9 @@
  *
  * The record has the target and the transition key of the VM's last operation there.  A start goes
  * on when Pacemaker has run another operation for the VM on the target, when the target is fenced,
- * or when its libvirt says that the VM is not active there.
+ * or when its libvirt says that the VM is not active there.  It also goes on when the target has
+ * left the ring and its libvirt does not answer, because the CIB shows such a host like a fenced
+ * one.
  *
  * When the record cannot be written or read, the action logs that and goes on, because its failure
  * would stop a VM that is almost always safe.
