@@ -289,6 +289,9 @@ END_TEST
 #define OP(name, call, rc, status)                                                            \
 	"<lrm_rsc_op id='" name "' operation='" name "' call-id='" call "' rc-code='" rc "' " \
 	"op-status='" status "' interval='0'/>"
+#define PENDING_MONITOR                                                                     \
+	"<lrm_rsc_op id='m' operation='monitor' call-id='-1' rc-code='193' op-status='-1' " \
+	"interval='10000'/>"
 
 START_TEST(a_host_with_an_unfinished_action_is_left_to_pacemaker)
 {
@@ -302,6 +305,8 @@ START_TEST(a_host_with_an_unfinished_action_is_left_to_pacemaker)
 	    {OP("start", "1", "0", "0") OP("migrate_to", "2", "0", "0"), true},
 	    {OP("start", "1", "0", "0") OP("migrate_to", "2", "1", "0"), true},
 	    {OP("stop", "3", "0", "0") OP("migrate_to", "2", "0", "0"), false},
+	    {OP("start", "1", "0", "0") PENDING_MONITOR, true},
+	    {OP("stop", "3", "0", "0") PENDING_MONITOR, false},
 	};
 
 	devices = "<primitive id='web' class='ocf' provider='vrms' type='VirtualMachine'/>";
