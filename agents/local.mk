@@ -8,10 +8,6 @@ agents_libvrms_vmtable_a_SOURCES = \
 	agents/vm/vm_table.c agents/vm/vm_table.h
 VM_TABLE_LIBS = agents/libvrms-vmtable.a $(OCF_LIBS)
 
-# The test of a guest's port.
-noinst_LIBRARIES += agents/libvrms-vmport.a
-agents_libvrms_vmport_a_SOURCES = agents/vm/vm_port.c agents/vm/vm_port.h
-
 # An agent's front and its full half.
 noinst_LIBRARIES += agents/libvrms-libexec.a
 agents_libvrms_libexec_a_SOURCES = agents/libexec.c agents/libexec.h
@@ -67,7 +63,7 @@ agents_libvrms_vm_a_SOURCES = \
 	agents/vm/vm_volumes.c agents/vm/vm_volumes.h \
 	agents/vm/vm_wait.c agents/vm/vm_wait.h \
 	agents/vm/vm_validate.c
-VM_LIBS = agents/libvrms-vm.a agents/libvrms-vmport.a $(DEFINITION_LIBS) pacemaker/libvrms-pacemaker.a $(LVM_LIBS) hypervisor/libvrms-domain-xml.a $(VM_TABLE_LIBS) $(VM_HOST_LIBS) $(XML_LIBS) $(JANSSON_LIBS)
+VM_LIBS = agents/libvrms-vm.a $(DEFINITION_LIBS) pacemaker/libvrms-pacemaker.a $(LVM_LIBS) hypervisor/libvrms-domain-xml.a $(VM_TABLE_LIBS) $(VM_HOST_LIBS) $(XML_LIBS) $(JANSSON_LIBS)
 
 # The full agent.
 vrmslibexec_PROGRAMS += agents/vm-agent

@@ -149,7 +149,7 @@ backup_libvrms_backup_site_a_SOURCES = \
 	backup/site/site.c backup/site/site.h \
 	backup/site/workspace.c backup/site/workspace.h \
 	backup/site/site_save.c
-BACKUP_SITE_LIBS = backup/libvrms-backup-site.a agents/libvrms-vmport.a agents/libvrms-vmtable.a
+BACKUP_SITE_LIBS = backup/libvrms-backup-site.a agents/libvrms-vmtable.a
 
 # Loaded by nbdkit: position-independent, as is all it links.
 vrmslibexec_PROGRAMS += backup/nbdkit-vrms-backup-plugin.so

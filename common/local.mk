@@ -8,6 +8,7 @@ common_libvrms_base_a_SOURCES = \
 	common/bytes.h \
 	common/cleanup.h \
 	common/error.c common/error.h \
+	common/hex.c common/hex.h \
 	common/ini.c common/ini.h \
 	common/names.c common/names.h \
 	common/param.c common/param.h \
@@ -44,6 +45,7 @@ common_libvrms_system_a_SOURCES = \
 	common/local_time.c common/local_time.h \
 	common/log.c common/log.h common/log_lasting.h \
 	common/nodelist.h \
+	common/port.c common/port.h \
 	common/printable.c common/printable.h \
 	common/process.c common/process.h \
 	common/progress.c common/progress.h \

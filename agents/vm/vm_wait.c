@@ -8,9 +8,10 @@
 #include <unistd.h>
 
 #include "agents/vm/vm_order.h"
-#include "agents/vm/vm_port.h"
+#include "agents/vm/vm_ready.h"
 #include "common/file.h"
 #include "common/log.h"
+#include "common/port.h"
 #include "hypervisor/vm_state.h"
 
 enum {
@@ -36,7 +37,8 @@ static bool passes_test(struct vrms_vm *vm, const struct vrms_domain_view *domai
 		vm->hypervisor->deadline_ms = vrms_vm_now_ms(vm) + AGENT_MS;
 		return vm->hypervisor->ops->ping_agent(vm->hypervisor, domain->id.uuid, NULL) == 0;
 	}
-	return ready.kind == VRMS_READY_TCP ? vrms_port_is_open(&ready) : ran_ms >= ready.delay_ms;
+	return ready.kind == VRMS_READY_TCP ? vrms_port_is_open(ready.address, ready.port)
+					    : ran_ms >= ready.delay_ms;
 }
 
 /* Returns whether libvirt has answered.  *ret_mark is filled only for a domain that is active. */

@@ -34,44 +34,6 @@ bool vrms_id_is_equal(const struct vrms_id *a, const struct vrms_id *b)
 	return memcmp(a->bytes, b->bytes, sizeof(a->bytes)) == 0;
 }
 
-void vrms_hex_print(const uint8_t *bytes, size_t size, char *text)
-{
-	static const char digits[] = "0123456789abcdef";
-
-	for (size_t i = 0; i < size; i++) {
-		text[2 * i] = digits[bytes[i] >> 4];
-		text[2 * i + 1] = digits[bytes[i] & 15];
-	}
-	text[2 * size] = '\0';
-}
-
-static int hex_digit(char c)
-{
-	if (c >= '0' && c <= '9') {
-		return c - '0';
-	}
-	if (c >= 'a' && c <= 'f') {
-		return c - 'a' + 10;
-	}
-	return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
-}
-
-int vrms_hex_parse(const char *text, uint8_t *ret_bytes, size_t size)
-{
-	if (strlen(text) != 2 * size) {
-		return -EINVAL;
-	}
-	for (size_t i = 0; i < 2 * size; i++) {
-		if (hex_digit(text[i]) < 0) {
-			return -EINVAL;
-		}
-	}
-	for (size_t i = 0; i < size; i++) {
-		ret_bytes[i] = (uint8_t)(hex_digit(text[2 * i]) << 4 | hex_digit(text[2 * i + 1]));
-	}
-	return 0;
-}
-
 void vrms_id_print(const struct vrms_id *id, char *text)
 {
 	vrms_hex_print(id->bytes, sizeof(id->bytes), text);

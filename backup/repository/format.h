@@ -13,6 +13,7 @@
 #include <stdint.h>
 
 #include "common/error.h"
+#include "common/hex.h"
 
 enum {
 	VRMS_FORMAT_VERSION = 1,
@@ -47,11 +48,6 @@ enum { VRMS_ID_TEXT_BYTES = 2 * VRMS_ID_BYTES + 1 };
 
 /* Lower-case hexadecimal with a final NUL; text has VRMS_ID_TEXT_BYTES. */
 void vrms_id_print(const struct vrms_id *id, char *text);
-
-/* Reads 2 * size hexadecimal digits and nothing else.  Returns 0 or -EINVAL. */
-VRMS_MUST_CHECK int vrms_hex_parse(const char *text, uint8_t *ret_bytes, size_t size);
-/* text has 2 * size + 1 bytes. */
-void vrms_hex_print(const uint8_t *bytes, size_t size, char *text);
 
 /* XXH3-64, seed 0.  Against accidents, not against an enemy. */
 uint64_t vrms_checksum(const void *data, size_t size);

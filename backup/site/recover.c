@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "agents/vm/vm_port.h"
+#include "agents/vm/vm_ready.h"
 #include "backup/disk/image.h"
 #include "backup/site/guest.h"
 #include "backup/site/resource.h"
@@ -17,6 +17,7 @@
 #include "common/clock.h"
 #include "common/file.h"
 #include "common/parse.h"
+#include "common/port.h"
 #include "pacemaker/controller.h"
 
 enum { SYNC_MS = 120000, ADOPT_MS = 600000, IDLE_S = 3600, PING_S = 1 };
@@ -237,7 +238,8 @@ static bool passes_test(const struct job *job, const char *test, int64_t ran_ms)
 				      NULL) == 0 &&
 		       vrms_live_ping(live, PING_S, NULL) == 0;
 	}
-	return ready.kind == VRMS_READY_TCP ? vrms_port_is_open(&ready) : ran_ms >= ready.delay_ms;
+	return ready.kind == VRMS_READY_TCP ? vrms_port_is_open(ready.address, ready.port)
+					    : ran_ms >= ready.delay_ms;
 }
 
 /* The resource's parameters "ready" and "ready_timeout" count as they do for the agent. */

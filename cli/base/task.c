@@ -146,12 +146,7 @@ const char *vrms_task_path(struct vrms_task *task, const char *path)
 
 const char *vrms_task_date(struct vrms_task *task, int64_t ms)
 {
-	time_t at = time(NULL) + (time_t)((ms + 999) / 1000);
-	struct tm parts;
-	char text[32];
-
-	strftime(text, sizeof(text), "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&at, &parts));
-	return vrms_task_text(task, "%s", text);
+	return vrms_task_text(task, "%s", vrms_utc_date_in((ms + 999) / 1000).text);
 }
 
 const char *vrms_task_time(struct vrms_task *task, int64_t time_s)

@@ -17,6 +17,7 @@
 #include "cli/status/site_state.h"
 #include "common/alloc.h"
 #include "common/file.h"
+#include "common/hex.h"
 #include "common/host.h"
 #include "common/remote_hosts.h"
 #include "quorum/api/settings.h"
@@ -40,9 +41,7 @@ json_t *vrms_member_file(const char *path, const char *content, size_t size, mod
 {
 	char *hex VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(2 * size + 1, 1);
 
-	for (size_t i = 0; i < size; i++) {
-		snprintf(hex + 2 * i, 3, "%02x", (unsigned char)content[i]);
-	}
+	vrms_hex_print((const uint8_t *)content, size, hex);
 	return json_pack("{sssssi}", "path", path, "hex", hex, "mode", (int)(mode & 0777));
 }
 

@@ -10,6 +10,7 @@
 #include "common/alloc.h"
 #include "common/file.h"
 #include "common/fork.h"
+#include "common/hex.h"
 
 enum { PIECE_BYTES = 1 << 17, POLL_MS = 20, END_MS = 2000 };
 enum { SAME, DIFFERENT, UNREADABLE }; /* the exit statuses of the child */
@@ -44,9 +45,7 @@ static int compare(const json_t *entry, const json_t *place)
 		at += size;
 	}
 	EVP_DigestFinal(digest, sum, &sum_bytes);
-	for (size_t i = 0; i < sum_bytes; i++) {
-		snprintf(text + 2 * i, 3, "%02x", sum[i]);
-	}
+	vrms_hex_print(sum, sum_bytes, text);
 	return strcasecmp(text, vrms_field_text(entry, "sum")) == 0 ? SAME : DIFFERENT;
 }
 

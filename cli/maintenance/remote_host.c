@@ -2,9 +2,6 @@
 #include "cli/maintenance/remote_host.h"
 
 #include <errno.h>
-#include <netdb.h>
-#include <sys/socket.h>
-#include <time.h>
 
 #include "cli/base/format.h"
 #include "cli/base/gather.h"
@@ -14,33 +11,16 @@
 #include "common/clock.h"
 #include "common/field.h"
 #include "common/file.h"
+#include "common/local_time.h"
+#include "common/port.h"
 #include "common/xml.h"
 #include "pacemaker/cib_hold.h"
 
 enum { CALL_MS = 120000, DISCONNECT_MS = 300000, POLL_MS = 500 };
 
-/* SO_SNDTIMEO limits connect(2) too; see socket(7). */
 bool vrms_remote_host_listens(const char *address, json_int_t port)
 {
-	const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
-	const struct timeval limit = {.tv_sec = 1};
-	struct addrinfo *found = NULL;
-	bool has_accepted = false;
-
-	if (getaddrinfo(address, vrms_format("%lld", port).text, &hints, &found) != 0) {
-		return false;
-	}
-	for (const struct addrinfo *at = found; at != NULL && !has_accepted; at = at->ai_next) {
-		int fd VRMS_CLEANUP(vrms_closep) =
-		    socket(at->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-
-		has_accepted =
-		    fd >= 0 &&
-		    setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof(limit)) == 0 &&
-		    connect(fd, at->ai_addr, at->ai_addrlen) == 0;
-	}
-	freeaddrinfo(found);
-	return has_accepted;
+	return vrms_port_is_open(address, vrms_format("%lld", port).text);
 }
 
 /* The CIB is out of reach on a remote host once its own connection is closed. */
@@ -84,18 +64,13 @@ int vrms_remote_host_disconnect(const struct vrms_cib *cib, int node, int64_t fo
 	}
 	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_new("constraints");
 	struct vrms_format id = vrms_format(VRMS_CIB_OFF_PREFIX "%s", host->name);
-	time_t end_s = time(NULL) + (time_t)for_s;
-	struct tm parts;
-	char end[32];
-
-	strftime(end, sizeof(end), "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&end_s, &parts));
 	xmlNode *ban = vrms_xml_add(xmlDocGetRootElement(document), "rsc_location", "id", id.text,
 				    "rsc", vrms_cib_resource(cib, host->resource)->id, NULL);
 	xmlNode *rule = vrms_xml_add(ban, "rule", "id", vrms_format("%s-rule", id.text).text,
 				     "score", "-INFINITY", NULL);
 
 	vrms_xml_add(rule, "date_expression", "id", vrms_format("%s-end", id.text).text,
-		     "operation", "lt", "end", end, NULL);
+		     "operation", "lt", "end", vrms_utc_date_in(for_s).text, NULL);
 	char *xml VRMS_CLEANUP(vrms_freep) = VRMS_ALLOCATED(vrms_xml_print(ban->parent, 0));
 	int rc = VRMS_CHILD_CHECK(CALL_MS, error, "cibadmin", "--modify", "--scope", "constraints",
 				  "--xml-text", xml);

@@ -12,6 +12,7 @@
 #include "cli/planning/lists_write.h"
 #include "cli/planning/move_owner.h"
 #include "cli/planning/steering.h"
+#include "common/local_time.h"
 #include "common/printable.h"
 #include "common/clock.h"
 #include "placement/io/import.h"
@@ -43,21 +44,9 @@ struct course {
 	char until[32]; /* "": nothing of ours is in the CIB */
 };
 
-static void now_plus(int64_t seconds, char text[32])
-{
-	time_t at = time(NULL) + (time_t)seconds;
-	struct tm parts;
-
-	gmtime_r(&at, &parts);
-	strftime(text, 32, "%Y-%m-%dT%H:%M:%SZ", &parts);
-}
-
 bool vrms_relocate_is_busy(const struct vrms_cib_facts *facts)
 {
-	char now[32];
-
-	now_plus(0, now);
-	return facts->moves > 0 && strcmp(facts->until, now) > 0 &&
+	return facts->moves > 0 && strcmp(facts->until, vrms_utc_date_in(0).text) > 0 &&
 	       !(facts->mover[0] != '\0' && vrms_move_owner_is_gone(facts->mover));
 }
 
@@ -261,14 +250,14 @@ static int write_batch(const struct vrms_planning *planning, struct course *cour
 		       const struct vrms_planning_options *options, struct vrms_error *error)
 {
 	char *after VRMS_CLEANUP(vrms_freep) = NULL;
-	char until[32];
+	const struct vrms_quantity until =
+	    vrms_utc_date_in(options->timeout_ms / 1000 + LIFE_SPARE_S);
 	struct vrms_cib_moves steering = {.moves = course->moves,
 					  .move_count = course->end - course->first,
-					  .until = until,
+					  .until = until.text,
 					  .is_automatic = options->is_automatic};
 	int rc;
 
-	now_plus(options->timeout_ms / 1000 + LIFE_SPARE_S, until);
 	char *mover VRMS_CLEANUP(vrms_freep) =
 	    course->cluster->cib == NULL ? vrms_move_owner_register() : NULL;
 
@@ -278,7 +267,7 @@ static int write_batch(const struct vrms_planning *planning, struct course *cour
 		rc = vrms_dry_run_change(course->cluster, planning->text, after, error);
 	}
 	if (rc == 0) {
-		memcpy(course->until, until, sizeof(until));
+		memcpy(course->until, until.text, sizeof(course->until));
 	}
 	return rc;
 }

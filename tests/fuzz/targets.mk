@@ -3,7 +3,7 @@
 # Read by run.sh, not by automake: the targets need clang, whatever compiles the rest.
 
 out   = tests/fuzz/objects
-parts = $(addprefix common/,array clock error file parse random utf8) hypervisor/libvirt_rpc tests/fuzz/one_file \
+parts = $(addprefix common/,array clock error file hex parse random utf8) hypervisor/libvirt_rpc tests/fuzz/one_file \
 	$(addprefix backup/repository/,async_call coder crypto document format index_segment pack_read pack_window \
 		pack_write point point_name repository_config store)
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "agents/vm/vm_port.h"
+#include "common/port.h"
 
 #include <errno.h>
 #include <netdb.h>
@@ -25,13 +25,13 @@ static bool accepts_connection(const struct addrinfo *address)
 	       failure == 0;
 }
 
-bool vrms_port_is_open(const struct vrms_ready *ready)
+bool vrms_port_is_open(const char *host, const char *port)
 {
 	const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV};
 	struct addrinfo *addresses;
 	bool is_open = false;
 
-	if (getaddrinfo(ready->address, ready->port, &hints, &addresses) != 0) {
+	if (getaddrinfo(host, port, &hints, &addresses) != 0) {
 		return false;
 	}
 	for (const struct addrinfo *at = addresses; at != NULL && !is_open; at = at->ai_next) {
