@@ -173,7 +173,7 @@ static int show_status(const struct vrms_overview *overview,
 	return 0;
 }
 
-/* Prints a load table of vrms-sim(1).  Its VMs have the names of "vrms-sim scenario --from-cib". */
+/* Prints a load table of vrms-sim(1).  Its VMs have the names of "vrms-sim scenario --state". */
 static int show_history(const struct vrms_overview *overview, struct vrms_error *error)
 {
 	struct vrms_balancer_load load;

@@ -235,8 +235,8 @@ const struct vrms_command *vrms_fence_rows(void)
 	static vrms_command_rows *const parts[] = {vrms_fence_add_rows, part_rows,
 						   vrms_fence_luns_rows, NULL};
 	static const struct vrms_command rows[] = {
-	    {"fence", "", "prove that a host can be fenced, or change the fenced LUNs",
-	     .parts = parts, .example = "vrms fence test kvm2"},
+	    {"fence", "", "add a fence device, test it, or change the fenced LUNs", .parts = parts,
+	     .example = "vrms fence test kvm2"},
 	    {0},
 	};
 

@@ -274,7 +274,7 @@ const struct vrms_command *vrms_vm_rows(void)
 	    {"Look at VMs", "list show log console"},
 	    {"Run VMs", "start stop restart migrate pause resume"},
 	    {"Create, change and remove VMs", "add import export clone edit sync remove"},
-	    {"Restore points", "points restore snapshot snapshots"},
+	    {"Restore points", "backup points restore snapshot snapshots"},
 	    {NULL},
 	};
 	static const struct vrms_command rows[] = {
