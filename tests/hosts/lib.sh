@@ -121,13 +121,19 @@ vm_runs() { # BOOTS: it runs once, has booted so often, and its disk has refused
 
 # ---- What has to hold after each step
 
+# On a slow machine, libvirtd 11.3 can wait in vain for one of its threads when it stops, with or without VRMS.
+# It says so after 30 s and exits with 1 (virNetDaemonRun()).  Only that failure is left out.
+logged_failures() { # HOST
+	# journalctl exits with 1 if nothing matches.
+	ask "$1" 'journalctl --quiet --grep "apparmor=\"DENIED\"|: Failed with result|Make forcefull daemon shutdown" || [ $? = 1 ]' |
+		awk '/^-- Boot/ { next } /Make forcefull/ { forced = 1; next } forced && /libvirtd.service/ { forced = 0; next } { print }'
+}
 nothing_has_failed() {
 	local host
 	for host in "${HOSTS[@]}"; do
 		same "failed units on $host" "" "$(ask "$host" 'systemctl --failed --no-legend --plain' || echo unknown)"
-		# journalctl exits with 1 if nothing matches.
 		same "what AppArmor has denied on $host, and units that have failed there before" "" \
-			"$(ask "$host" 'journalctl --quiet --grep "apparmor=\"DENIED\"|: Failed with result" || [ $? = 1 ]' || echo unknown)"
+			"$(logged_failures "$host" || echo unknown)"
 	done
 }
 # On busy machines the doctor's logins to the other hosts can take too long, so it gets more than one try.
