@@ -32,6 +32,10 @@ agents_vm_utilization_SOURCES = agents/vm/vm_utilization.c
 agents_vm_utilization_LDADD = agents/libvrms-vmutilization.a $(VM_HOST_LIBS) $(COMMON_LIBS) \
 	$(PACEMAKER_LIBS) $(XML_LIBS) $(QB_LIBS)
 
+vrmslibexec_PROGRAMS += agents/vm-cib-status
+agents_vm_cib_status_SOURCES = agents/vm/vm_cib_status.c
+agents_vm_cib_status_LDADD = $(COMMON_LIBS) $(PACEMAKER_LIBS) $(XML_LIBS) $(QB_LIBS)
+
 # What the full program adds: libvirt, libxml2 and the actions.
 noinst_LIBRARIES += agents/libvrms-vm.a
 agents_libvrms_vm_a_SOURCES = \

@@ -13,7 +13,7 @@
 #ifndef VRMS_PACEMAKER_CIB_REPROBE_H
 #define VRMS_PACEMAKER_CIB_REPROBE_H
 
-/* The format of an XPath for "cibadmin --delete", with the names of a node and a resource.  It
+/* The format of an XPath for "vm-cib-status --delete", with the names of a node and a resource.  It
  * selects the history only if nothing is pending and the latest operation has left it stopped.  A
  * recurring monitor does not count, because it stays pending for ever if its first run fails. */
 #define VRMS_CIB_STOPPED_HISTORY                                                       \

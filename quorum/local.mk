@@ -103,6 +103,7 @@ quorum/fence_vrms_verdict.8: fence_vrms_verdict$(EXEEXT)
 
 # vm-watch.  "vrms" uses only the parts that need neither libvirt's nor Pacemaker's libraries.
 noinst_LIBRARIES += quorum/libvrms-quorum-watch.a
+quorum_libvrms_quorum_watch_a_CPPFLAGS = $(AM_CPPFLAGS) -DVRMS_LIBEXECDIR='"$(vrmslibexecdir)"'
 quorum_libvrms_quorum_watch_a_SOURCES = \
 	quorum/watch/cib_copy.c quorum/watch/cib_copy.h \
 	quorum/watch/cib_events.c quorum/watch/cib_events.h \

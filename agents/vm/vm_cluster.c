@@ -7,6 +7,7 @@
 #include <strings.h>
 #include <sys/param.h>
 
+#include "agents/libexec.h"
 #include "agents/vm/vm_hold.h"
 #include "agents/vm/vm_obstacle.h"
 #include "common/xml.h"
@@ -53,20 +54,28 @@ int vrms_vm_cluster_query(const struct vrms_vm *vm, const char *xpath, int64_t t
 	return vrms_cibadmin_query(&request, answer, error);
 }
 
-int vrms_vm_cluster_change(const struct vrms_vm *vm, const char *const *argv,
-			   struct vrms_error *error)
+static int change_status(const struct vrms_vm *vm, const char *option, const char *text,
+			 struct vrms_error *error)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	int rc = vrms_vm_run_program(vm, argv, vrms_vm_cluster_limit_ms(vm), &result, error);
+	char program[PATH_MAX];
+
+	vrms_libexec_path("vm-cib-status", program);
+	int rc = vrms_vm_run_program(vm, VRMS_ARGV(program, option, text),
+				     vrms_vm_cluster_limit_ms(vm), &result, error);
 
 	return rc < 0 || result.exit_code == 0 ? rc
 					       : vrms_error_set(error, -EIO, "%s", result.errors);
 }
 
+int vrms_vm_cluster_modify(const struct vrms_vm *vm, const char *xml, struct vrms_error *error)
+{
+	return change_status(vm, "--modify", xml, error);
+}
+
 int vrms_vm_cluster_delete(const struct vrms_vm *vm, const char *xpath, struct vrms_error *error)
 {
-	return vrms_vm_cluster_change(vm, VRMS_ARGV("cibadmin", "--delete", "--xpath", xpath),
-				      error);
+	return change_status(vm, "--delete", xpath, error);
 }
 
 int vrms_vm_cluster_reprobe(const struct vrms_vm *vm, const char *node, struct vrms_error *error)

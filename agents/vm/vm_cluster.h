@@ -24,11 +24,12 @@ VRMS_MUST_CHECK int vrms_vm_cluster_query(const struct vrms_vm *vm, const char *
 					  int64_t timeout_ms, struct vrms_child_result *answer,
 					  struct vrms_error *error);
 
-/* Runs a command that changes the CIB.  An exit status other than 0 gives -EIO. */
-VRMS_MUST_CHECK int vrms_vm_cluster_change(const struct vrms_vm *vm, const char *const *argv,
+/* Updates or creates an element of the status section.  vm_cib_status.c says why cibadmin cannot.
+ */
+VRMS_MUST_CHECK int vrms_vm_cluster_modify(const struct vrms_vm *vm, const char *xml,
 					   struct vrms_error *error);
 
-/* Deletes the element that the XPath selects, if there is one. */
+/* Deletes the element of the status section that the XPath selects, if there is one. */
 VRMS_MUST_CHECK int vrms_vm_cluster_delete(const struct vrms_vm *vm, const char *xpath,
 					   struct vrms_error *error);
 

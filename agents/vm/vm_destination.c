@@ -75,10 +75,7 @@ static int write_record(const struct vrms_vm *vm, const char *key, struct vrms_e
 	if (text == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	return vrms_vm_cluster_change(vm,
-				      VRMS_ARGV("cibadmin", "--modify", "--allow-create", "--scope",
-						"status", "--xml-text", text),
-				      error);
+	return vrms_vm_cluster_modify(vm, text, error);
 }
 
 void vrms_vm_destination_record(const struct vrms_vm *vm)

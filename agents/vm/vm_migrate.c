@@ -11,6 +11,7 @@
 #include "agents/vm/vm_hold.h"
 #include "agents/vm/vm_migration_job.h"
 #include "agents/vm/vm_order.h"
+#include "agents/vm/vm_peers.h"
 #include "agents/vm/vm_volumes.h"
 #include "common/log.h"
 
@@ -376,6 +377,15 @@ static int check_departure(const struct vrms_vm_look *look, struct vrms_error *e
 	return 0;
 }
 
+/* After an election, the DC orders a migrate_to again that was running, and the executor begins it
+ * when the first one has ended.  A failure would make Pacemaker restart the VM on the target. */
+static bool has_left_already(struct vrms_vm *vm, const struct vrms_vm_look *look)
+{
+	return look->source == VRMS_VM_BY_LIBVIRT && !look->is_active &&
+	       vrms_vm_is_active_on(vm, vm->call->migrate_target,
+				    vrms_vm_share_ms(vm, LOOK_PERCENT)) > 0;
+}
+
 int vrms_vm_migrate_to(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit, struct vrms_error *error)
 {
 	struct vrms_vm_look look;
@@ -385,9 +395,16 @@ int vrms_vm_migrate_to(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit, struct 
 	if (rc == 0) {
 		rc = vrms_vm_look_patiently(vm, vrms_vm_share_ms(vm, LOOK_PERCENT), &look, error);
 	}
-	if (rc == 0) {
-		rc = check_departure(&look, error);
+	if (rc < 0) {
+		return rc;
 	}
+	if (has_left_already(vm, &look)) {
+		vrms_log(LOG_NOTICE, "%s: has migrated to node %s already", vrms_vm_name(vm),
+			 vm->call->migrate_target);
+		*ret_exit = VRMS_OCF_SUCCESS;
+		return 0;
+	}
+	rc = check_departure(&look, error);
 	if (rc < 0) {
 		return rc;
 	}

@@ -139,15 +139,15 @@ static const char *find_remote_target(const struct vrms_cib *cib, int resource, 
 
 static bool delete_history(const char *xpath)
 {
-	const struct vrms_child_spec spec = {.argv = VRMS_ARGV("cibadmin", "--delete", "--xpath",
-							       xpath),
+	const struct vrms_child_spec spec = {.argv = VRMS_ARGV(VRMS_LIBEXECDIR "/vm-cib-status",
+							       "--delete", xpath),
 					     .closes_other_fds = true,
 					     .is_detached = true};
 
 	return vrms_child_start(&spec, NULL) == 0;
 }
 
-/* The fence of the source comes before any start, and takes longer than this cibadmin.  But while
+/* The fence of the source comes before any start, and takes longer than the deletion.  But while
  * migrate_to is pending, the scheduler plans a stop on the target, which it takes for offline, and
  * so it blocks the start (unpack_rsc_op()).  The deletion then follows the fence, because nothing
  * else would make the scheduler run again. */

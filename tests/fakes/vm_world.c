@@ -123,8 +123,8 @@ static int run_program(void *context, const struct vrms_child_spec *spec,
 	size_t index = world->program_count++;
 
 	for (const char *const *word = spec->argv; *word != NULL; word++) {
-		fake_append(world->programs, sizeof(world->programs), *word,
-			    word[1] == NULL ? "|" : " ");
+		fake_append(world->programs, sizeof(world->programs),
+			    strstr(*word, "vm-cib-status") ?: *word, word[1] == NULL ? "|" : " ");
 	}
 	*result = (struct vrms_child_result){.exit_code = 0};
 	if (world->program_rc < 0) {

@@ -11,11 +11,11 @@
 #include "tests/fakes/hypervisor.h"
 
 /* What the agent runs for the record of a migration (agents/vm/vm_destination.h). */
-#define FAKE_MIGRATION_RECORDED                                       \
-	"cibadmin --modify --allow-create --scope status --xml-text " \
+#define FAKE_MIGRATION_RECORDED   \
+	"vm-cib-status --modify " \
 	"<lrm_resources id=\"vrms-migration-web\" target=\"node2\" key=\"none\"/>|"
 #define FAKE_MIGRATION_CLEARED \
-	"cibadmin --delete --xpath /cib/status/lrm_resources[@id='vrms-migration-web']|"
+	"vm-cib-status --delete /cib/status/lrm_resources[@id='vrms-migration-web']|"
 
 struct fake_world {
 	char folder[64]; /* config, HA_RSCTMP */

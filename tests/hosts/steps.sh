@@ -43,12 +43,14 @@ the_manual_leads_to_a_protected_vm() {
 vm_host() { vm_hosts | head -n 1; }
 other_than() { [ "$1" = node2 ] && echo node3 || echo node2; } # HOST
 fences() { ask node1 "stonith_admin --history '*' --output-as xml | { grep -c '<fence_event' || [ \$? = 1 ]; }"; }
+elections() { ask node1 'grep -c "State transition .* -> S_\(ELECTION\|PENDING\)" /var/log/pacemaker/pacemaker.log'; }
 
 the_vm_migrates() {
-	local target card
-	target=$(other_than "$(vm_host)")
+	local target card boots before
+	target=$(other_than "$(vm_host)") boots=$(guest_boots) before=$(elections)
 	on node1 "vrms vm migrate --timeout 20min web1 $target"
-	vm_runs 1
+	vm_runs "$boots"
+	same "the number of elections" "$before" "$(elections)"
 	same "the VM's host" "$target" "$(vm_host)"
 	# After a migration, QEMU announces the card's address, and the guests' switch learns where it is now.
 	card=$(ask "$target" 'virsh domiflist web1' | awk '$3 == "guests" { print $5 }')

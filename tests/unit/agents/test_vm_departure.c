@@ -58,7 +58,7 @@ START_TEST(the_next_stop_or_probe_has_the_target_probed)
 	fake_world_boot(world);
 	ck_assert_int_eq(migrate_to(world), VRMS_OCF_SUCCESS);
 	ck_assert_int_eq(fake_world_run(world, "stop", 30000), VRMS_OCF_SUCCESS);
-	ck_assert_ptr_nonnull(strstr(world->programs, "cibadmin --delete"));
+	ck_assert_ptr_nonnull(strstr(world->programs, "vm-cib-status --delete"));
 	ck_assert_str_eq(probe(world), "");
 
 	fake_world_boot(world);
@@ -66,7 +66,7 @@ START_TEST(the_next_stop_or_probe_has_the_target_probed)
 	world->program_rc = -ETIMEDOUT;
 	ck_assert_str_ne(probe(world), "");
 	world->program_rc = 0;
-	ck_assert_int_eq(sscanf(probe(world), "cibadmin --delete --xpath %999[^|]", xpath), 1);
+	ck_assert_int_eq(sscanf(probe(world), "vm-cib-status --delete %999[^|]", xpath), 1);
 	ck_assert_str_eq(probe(world), "");
 	ck_assert(selects(xpath, OP("monitor", "5", "7", "0")));
 	ck_assert(selects(xpath, OP("migrate_from", "9", "0", "0") OP("stop", "10", "0", "0")));

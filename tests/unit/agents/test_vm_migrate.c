@@ -388,6 +388,19 @@ START_TEST(only_what_runs_well_here_can_leave)
 }
 END_TEST
 
+START_TEST(a_repeated_migration_succeeds_only_if_the_target_has_the_vm)
+{
+	WORLD;
+
+	fake_world_boot(world);
+	ck_assert_int_eq(migrate_to(world), VRMS_OCF_SUCCESS);
+	ck_assert_int_eq(migrate_to(world), VRMS_OCF_SUCCESS);
+	world->target.is_down = true;
+	ck_assert_int_eq(migrate_to(world), VRMS_OCF_ERR_GENERIC);
+	fake_world_says(world, "\"web\" does not run here");
+}
+END_TEST
+
 START_TEST(an_old_definition_on_the_target_goes_first)
 {
 	WORLD;
@@ -565,6 +578,7 @@ UNIT_MAIN("vm_migrate", a_machine_that_was_taken_over_arrives_with_a_tpm_that_ou
 	  lost_looks_do_not_end_a_migration, post_copy_begins_after_the_first_pass,
 	  post_copy_that_is_refused_ends_as_pre_copy, post_copy_cannot_be_aborted,
 	  timeout_of_the_options_suspends_or_switches, only_what_runs_well_here_can_leave,
+	  a_repeated_migration_succeeds_only_if_the_target_has_the_vm,
 	  plans_that_cannot_be_made_cost_a_restart, an_old_definition_on_the_target_goes_first,
 	  the_mark_stays_only_on_the_way, resources_are_started_on_the_target,
 	  connection_uris_are_those_of_virtualdomain, migration_uris_are_those_of_virtualdomain,

@@ -441,9 +441,9 @@ START_TEST(the_remote_target_of_a_lost_source_is_probed_once)
 	struct vrms_cib_events events = {0};
 
 	ck_assert_str_eq(look_at_migration(&events, 0), "");
-	ck_assert(g_str_has_prefix(look_at_migration(&events, 7),
-				   "cibadmin --delete --xpath /cib/status/node_state[@uname='b']"
-				   "/lrm/lrm_resources/lrm_resource[@id='web']"));
+	ck_assert_ptr_nonnull(strstr(look_at_migration(&events, 7),
+				     "/vm-cib-status --delete /cib/status/node_state[@uname='b']"
+				     "/lrm/lrm_resources/lrm_resource[@id='web']"));
 	ck_assert_str_eq(look_at_migration(&events, 7), "");
 	json_decref(events.departures);
 }
@@ -477,8 +477,8 @@ START_TEST(the_target_of_a_pending_migration_is_probed_after_the_fence_of_the_so
 	ck_assert_str_eq(look_at_pending_migration(&events, lost), "");
 	ck_assert_str_eq(look_at_pending_migration(&events, "in_ccm='true' crmd='online'"), "");
 	ck_assert_str_eq(look_at_pending_migration(&events, lost), "");
-	ck_assert(
-	    g_str_has_prefix(look_at_pending_migration(&events, fenced), "cibadmin --delete"));
+	ck_assert_ptr_nonnull(
+	    strstr(look_at_pending_migration(&events, fenced), "/vm-cib-status --delete"));
 	ck_assert_str_eq(look_at_pending_migration(&events, fenced), "");
 	json_decref(events.departures);
 }
