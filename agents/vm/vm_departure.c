@@ -5,11 +5,12 @@
 #include <unistd.h>
 
 #include "agents/vm/vm_cluster.h"
+#include "agents/vm/vm_destination.h"
 #include "common/file.h"
 #include "common/log.h"
 #include "pacemaker/cib_reprobe.h"
 
-enum { XPATH_BYTES = 1024 };
+enum { XPATH_BYTES = 2048 };
 
 static int make_path(const struct vrms_vm *vm, char path[PATH_MAX])
 {
@@ -28,14 +29,19 @@ int vrms_vm_departure_note(const struct vrms_vm *vm, struct vrms_error *error)
 
 void vrms_vm_departure_report(const struct vrms_vm *vm)
 {
-	char path[PATH_MAX], xpath[XPATH_BYTES], *target VRMS_CLEANUP(vrms_freep) = NULL;
+	char path[PATH_MAX], arrived[XPATH_BYTES], xpath[2 * XPATH_BYTES];
+	char *target VRMS_CLEANUP(vrms_freep) = NULL;
 	struct vrms_error error = {.text = ""};
 
 	if (make_path(vm, path) < 0 ||
 	    vrms_file_read(path, VRMS_VM_NODE_BYTES, &target, NULL, NULL) < 0) {
 		return;
 	}
-	(void)snprintf(xpath, sizeof(xpath), VRMS_CIB_STOPPED_HISTORY, target, vm->call->instance);
+	/* cibadmin deletes one match.  Where both exist, the migration has ended, so either will
+	 * do. */
+	vrms_vm_destination_select_arrived(vm, target, arrived, sizeof(arrived));
+	(void)snprintf(xpath, sizeof(xpath), VRMS_CIB_STOPPED_HISTORY " | %s", target,
+		       vm->call->instance, arrived);
 	if (vrms_vm_cluster_delete(vm, xpath, &error) < 0) {
 		vrms_log(LOG_CRIT, "%s: may run on node %s, and Pacemaker cannot be told: %s",
 			 vm->call->instance, target, error.text);

@@ -17,7 +17,8 @@
 VRMS_MUST_CHECK int vrms_vm_departure_note(const struct vrms_vm *vm, struct vrms_error *error);
 
 /* Has Pacemaker probe the noted target, if there is one.  Call it before a stop or a probe answers
- * that the VM does not run here.  A failure is logged, and the note then stays. */
+ * that the VM does not run here.  If the VM has arrived and the record of vm_destination.h is still
+ * there, it deletes that instead.  A failure is logged, and the note then stays. */
 void vrms_vm_departure_report(const struct vrms_vm *vm);
 
 #endif

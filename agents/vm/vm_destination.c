@@ -22,7 +22,12 @@ enum { XPATH_BYTES = 2048, ASK_PERCENT = 25, ASK_DOWN_MS = 3000 };
 #define ID          "vrms-migration-%s"
 #define RECORD      "/cib/status/" ELEMENT "[@id='" ID "']"
 #define NODE_STATE  "/cib/status/node_state[@uname='%s']"
-#define LAST_ACTION NODE_STATE "/lrm/*/lrm_resource[@id='%s']/lrm_rsc_op[@id='%s_last_0']"
+#define ACTIONS     NODE_STATE "/lrm/*/lrm_resource[@id='%s']/lrm_rsc_op"
+#define LAST_ACTION ACTIONS "[@id='%s_last_0']"
+/* The history keeps the migrate_from of an earlier migration, but with a later stop beside it. */
+#define ARRIVAL                                             \
+	ACTIONS "[@operation='migrate_from'][@rc-code='0']" \
+		"[not(../lrm_rsc_op[@interval='0']/@call-id>@call-id)]"
 
 /* Leaves *ret_answer NULL if the XPath selects nothing. */
 static int query(const struct vrms_vm *vm, const char *xpath, xmlDoc **ret_answer,
@@ -119,6 +124,13 @@ void vrms_vm_destination_clear_if_here(const struct vrms_vm *vm)
 	(void)snprintf(xpath, sizeof(xpath), RECORD "[@target='%s']", vm->call->instance,
 		       vm->call->node);
 	delete_record(vm, xpath);
+}
+
+void vrms_vm_destination_select_arrived(const struct vrms_vm *vm, const char *target, char *xpath,
+					size_t size)
+{
+	(void)snprintf(xpath, size, RECORD "[@target='%s'][" ARRIVAL "]", vm->call->instance,
+		       target, target, vm->call->instance);
 }
 
 /* A remote host whose connection is stopped has kept its VMs.  So may a member on which Pacemaker

@@ -28,6 +28,11 @@ void vrms_vm_destination_clear(const struct vrms_vm *vm);
 /* Deletes a record whose target is this host.  Call it when a probe has found the VM. */
 void vrms_vm_destination_clear_if_here(const struct vrms_vm *vm);
 
+/* Writes an XPath that selects the record only if Pacemaker knows that the VM has arrived on
+ * `target`.  The agent of release 0.2.0 does not delete the record there, so the source has to. */
+void vrms_vm_destination_select_arrived(const struct vrms_vm *vm, const char *target, char *xpath,
+					size_t size);
+
 /* Returns 0 if the VM may start here.  Otherwise it has the target probed, and returns -EBUSY. */
 VRMS_MUST_CHECK int vrms_vm_destination_check(struct vrms_vm *vm, struct vrms_error *error);
 

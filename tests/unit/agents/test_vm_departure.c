@@ -38,7 +38,8 @@ static bool selects(const char *xpath, const char *operations)
 
 	snprintf(text, sizeof(text),
 		 "<cib><status><node_state uname='node2'><lrm><lrm_resources><lrm_resource "
-		 "id='web'>%s</lrm_resource></lrm_resources></lrm></node_state></status></cib>",
+		 "id='web'>%s</lrm_resource></lrm_resources></lrm></node_state><lrm_resources "
+		 "id='vrms-migration-web' target='node2' key='old'/></status></cib>",
 		 operations);
 	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_parse(text);
 	xmlXPathContext *context = xmlXPathNewContext(document);
@@ -92,6 +93,24 @@ START_TEST(a_migration_is_on_record_until_it_has_arrived)
 	fake_world_boot(world);
 	ck_assert_int_eq(fake_world_run(world, "migrate_from", 30000), VRMS_OCF_SUCCESS);
 	ck_assert_ptr_nonnull(strstr(world->programs, "[@id='vrms-migration-web']"));
+}
+END_TEST
+
+START_TEST(the_source_ends_the_record_that_an_older_target_has_left)
+{
+	WORLD;
+	char xpath[1000];
+
+	fake_world_boot(world);
+	ck_assert_int_eq(migrate_to(world), VRMS_OCF_SUCCESS);
+	ck_assert_int_eq(sscanf(probe(world), "cibadmin --delete --xpath %*[^|]| %999[^|]", xpath),
+			 1);
+	ck_assert(selects(xpath, OP("stop", "9", "0", "0") OP("migrate_from", "10", "0", "0")));
+	ck_assert(selects(xpath, OP("migrate_from", "10", "0",
+				    "0") "<lrm_rsc_op interval='10000' call-id='11'/>"));
+	ck_assert(!selects(xpath, OP("migrate_from", "9", "0", "0") OP("stop", "10", "0", "0")));
+	ck_assert(!selects(xpath, OP("migrate_from", "-1", "193", "-1")));
+	ck_assert(!selects(xpath, ""));
 }
 END_TEST
 
@@ -173,4 +192,5 @@ UNIT_MAIN("agents_vm_departure", a_member_that_has_left_the_cluster_can_still_ru
 	  a_start_goes_on_when_the_target_says_that_the_vm_is_not_there,
 	  the_next_stop_or_probe_has_the_target_probed,
 	  a_migration_is_on_record_until_it_has_arrived,
+	  the_source_ends_the_record_that_an_older_target_has_left,
 	  a_start_waits_until_the_target_of_a_migration_is_probed_or_fenced)
