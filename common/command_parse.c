@@ -113,9 +113,10 @@ static void free_view(struct view *view)
 
 static int fill_view(struct view *view, const struct vrms_command *command)
 {
+	static const struct vrms_param help = {.name = "help", .type = VRMS_PARAM_BOOLEAN};
 	const struct vrms_param *option;
 	char *letter = view->letters;
-	size_t names = 3; /* help, version, the end */
+	size_t names = 6; /* help and its three beginnings, version, the end */
 	int rc = 0;
 
 	for (size_t n = 0; (option = vrms_command_option(command, n)) != NULL; n++) {
@@ -146,8 +147,8 @@ static int fill_view(struct view *view, const struct vrms_command *command)
 			 : keep_beginnings(view, command, option, value);
 	}
 	strcpy(letter, strchr(view->letters, 'h') == NULL ? "h" : "");
-	add(view, "help", no_argument, HELP);
-	return rc;
+	add(view, help.name, no_argument, HELP);
+	return rc < 0 ? rc : keep_beginnings(view, command, &help, HELP);
 }
 
 static const struct vrms_param *find_option(const struct vrms_command *command, int value)

@@ -81,6 +81,7 @@ done <<'END'
 1 vrms undrain
 1 vrms rebalance --state missing surplus
 1 vrms rebalance --parallel 0
+0 vrms rebalance --h
 1 vrms rebalance --timeout 1ms
 1 vrms place
 1 vrms tune
