@@ -85,6 +85,12 @@ static int check_lost(struct vrms_task *task, const struct vrms_luns *luns, cons
 	int rc = vrms_peers_ask(task, json_pack("{ss ss}", "verb", "labels", "group", luns->group),
 				true, &answers);
 
+	/* Release 0.2.0 wants the devices in the request.  This host's list must not stand in for
+	 * that host's own, which may have the missing LUN under another name. */
+	if (rc == -EREMOTEIO && strstr(task->error->text, "no \"devices\"") != NULL) {
+		return vrms_error_wrap(task->error, rc,
+				       "upgrade all hosts before you take a lost LUN out");
+	}
 	if (rc < 0) {
 		return rc;
 	}
