@@ -63,6 +63,7 @@ static const struct wording {
     {"cib", "the CIB {text}"},
     {"action", "Pacemaker runs {operation} of {resource} on {on}, after the loss of {name}"},
     {"displaced", "{resource} ran on {name}, which is lost"},
+    {"displaced", "Pacemaker has marked {name} as offline"},
     {"remote-vm", "{name} reports that {resource} has failed: {text}"},
     {"balance", "{text}"},
     {"plan", "the fail-over lists were checked ({state}): {text}"},
