@@ -41,6 +41,7 @@ CLI_TESTS = \
 	tests/cli/plan_live.sh \
 	tests/cli/plan_remote.sh \
 	tests/cli/relay.sh \
+	tests/cli/released_formats.sh \
 	tests/cli/remote_disconnected.sh \
 	tests/cli/moves.sh \
 	tests/cli/san_reload.sh \
@@ -69,6 +70,8 @@ tests/cli/notify.log: tests/fakes/receivers.py
 EXTRA_DIST += tests/cli/s3_lib.sh tests/fakes/s3_tool.py
 tests/cli/backup_s3.log: tests/cli/s3_lib.sh tests/fakes/s3_tool.py
 EXTRA_DIST += tests/cli/metrics_alerts.yml
+EXTRA_DIST += tests/cli/releases.tar.xz
+tests/cli/released_formats.log: tests/cli/releases.tar.xz
 EXTRA_DIST += tests/cli/doctor tests/cli/doctor_checks.py
 
 TESTS      += $(CLI_TESTS)

@@ -111,6 +111,7 @@ LAB_MORE_TESTS = \
 	tests/lab/site-all.sh \
 	tests/lab/site-pair.sh \
 	tests/lab/lifetime.sh \
+	tests/lab/mixed-releases.sh \
 	tests/lab/load.sh
 
 EXTRA_DIST += tests/lab/lib.sh tests/lab/helpers/backup-vm.sh tests/lab/helpers/target.sh tests/lab/helpers/drbd-tool.sh \
@@ -122,6 +123,7 @@ EXTRA_DIST += tests/lab/helpers/redfish.py tests/lab/helpers/roll-lib.sh
 EXTRA_DIST += tests/lab/helpers/foreign-guest.sh tests/lab/helpers/foreign-init tests/lab/helpers/old-host.sh
 EXTRA_DIST += tests/lab/helpers/long-actions-lib.sh tests/lab/helpers/remote-lib.sh
 EXTRA_DIST += tests/lab/helpers/recover-lib.sh tests/lab/helpers/relay.py
+EXTRA_DIST += tests/lab/helpers/build-release.sh tests/lab/helpers/write-samples.sh
 
 # These run in CI by run_on_one_cluster (lib.sh).
 EXTRA_DIST += tests/lab/fence.sh tests/lab/drbd.sh tests/lab/fence-libvirt.sh tests/lab/health.sh

@@ -31,8 +31,6 @@ groups() {
 	same "groups" san "$(ASK=node3 vrms storage list --json | jq -r '.groups[].name')"
 }
 
-hide() { in_node "$1" mv "$LUN$2" "/dev/aside$2"; } # NODE NUMBER
-show() { in_node "$1" mv "/dev/aside$2" "$LUN$2"; }
 lists() { cat "$DIR"/nodes/node?/etc/vrms/storage/san.json; }
 seqno() { by_hand vgs --noheadings -o vg_seqno san; }
 

@@ -21,6 +21,8 @@ by_hand() {
 }
 volumes() { by_hand lvs --noheadings -o lv_name "$@" san | tr -d ' ' | sort; }
 is_freed() { local all; all=$(volumes --select "lv_name=${1##*/}") && [ -z "$all" ]; }
+hide() { in_node "$1" mv "$LUN$2" "/dev/aside$2"; } # NODE NUMBER
+show() { in_node "$1" mv "/dev/aside$2" "$LUN$2"; }
 journal() { cat "$DIR/nodes/$1/var/log/vrms/"*.jsonl; }
 
 group_is_sound() {
@@ -72,7 +74,7 @@ with_slow_lvm() { # NODE COMMAND...: runs in the background, and its lvm hangs u
 		exec /usr/local/sbin/lvm "$@"
 	END
 	chmod +x "$SAN/slow/lvm"
-	in_node "$1" env PATH=/srv/slow:/usr/local/sbin:/usr/sbin:/usr/bin "${@:2}" &
+	in_node "$1" env PATH=/srv/slow:/run/vrms-lab/bin:/usr/local/sbin:/usr/sbin:/usr/bin "${@:2}" &
 	wait_until 60 "lvm hangs on $1" test -s "$SAN/slow/holder"
 }
 hold_lock() { with_slow_lvm "$1" vrms storage create "/dev/san/$2" 1M; } # NODE NAME

@@ -1,0 +1,216 @@
+#!/bin/bash
+# One host runs the last release, and two run this tree.  Commands are typed on both kinds of host.
+#
+# VRMS_LAB_OLD_HOST names the old host.  The default is node1, which also creates the heartbeat area
+# and the volume group, and runs the periodic jobs for all hosts.
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck source=tests/lab/helpers/lvm-lib.sh
+. "$(dirname "$0")/helpers/lvm-lib.sh"
+
+LAST_RELEASE=5208029
+CONFIGURED_TOKEN_MS=3650 # Corosync's default for three hosts
+OLD=${VRMS_LAB_OLD_HOST:-node1}
+NEW=$(node_of_others "$OLD")
+THIRD=$(printf 'node%s\n' 1 2 3 | grep -vx "$OLD\|$NEW")
+ASK=$THIRD # It stays up.
+old_stage=$("$(dirname "$0")/helpers/build-release.sh" $LAST_RELEASE) || exit
+
+on() { in_node "$1" vrms "${@:2}"; } # HOST WORD...
+settle() { in_node "$ASK" crm_resource --wait --timeout 90s; }
+hears_all() { # HOST
+	{ on "$1" status --json || :; } |
+		jq -e '[(.members[] | select(.need_ms)), (.beats.slots[] | select(.state == "fresh"))] | length == 6'
+}
+token_is() { # OPERATOR MILLISECONDS: in the Corosync of each host
+	local host
+	for host in node1 node2 node3; do
+		test "$(in_node "$host" corosync-cmapctl -g runtime.config.totem.token | sed 's/.*= //')" "$@" || return
+	done
+}
+migrate() { # TYPED_ON TARGET
+	on "$1" vm migrate bk "$2"
+	same "the host of bk" "$2" "$(host_of bk)"
+	settle
+}
+is_on() { [ "$(host_of bk)" = "$1" ]; }
+is_defined_with() { [ "$(cat "$DIR"/nodes/node?/etc/vrms/vm/bk.xml | grep -c ">$1</memory>")" = 3 ]; } # MIB
+runs_with() { contains "the memory of bk" "$(in_node "$(host_of bk)" virsh dominfo bk)" " $(($1 * 1024)) KiB"; } # MIB
+
+# The guest counts on vda.  The data disks vdb and vdc are qcow2, because the releases name the
+# bitmaps of several disks differently.  $SAN/DISK.raw gets the same writes as the disk.
+set_up() {
+	local disk
+	same "the release of $OLD" "vrmsd 0.2.0" "$(in_node "$OLD" vrmsd -V)"
+	differs "the release of $NEW" "vrmsd 0.2.0" "$(in_node "$NEW" vrmsd -V)"
+	in_node "$ASK" crm_attribute --type rsc_defaults --name resource-stickiness --update 1000
+	ASK=$OLD make_repository node1 node2 node3
+	lab vm add bk --files-only
+	for disk in vdb vdc; do
+		qemu-img create -q -f qcow2 "$SAN/disk/bk-$disk.qcow2" 32M
+		truncate -s 32M "$SAN/$disk.raw"
+		sed -i "s|^ *<serial type=\"file\">|<disk type='file'><driver name='qemu' type='qcow2' cache='none'/><source \
+file='/srv/disk/bk-$disk.qcow2'/><target dev='$disk' bus='virtio'/><alias name='ua-$disk'/></disk>\n&|" "$SAN/vm/bk.xml"
+	done
+	on "$NEW" vm add /srv/vm/bk.xml --yes --prefer "$OLD" --no-agent --param migration_transport=tcp
+	same "the host of bk" "$OLD" "$(host_of bk)"
+	wait_until 60 "the guest counts" booted_beyond bk 0
+}
+
+# The token stays long at the end, so that a busy machine loses no host in the later cases.
+one_token() {
+	local host
+	for host in "$OLD" "$NEW"; do
+		wait_until 90 "$host has the needs and heartbeats of all" hears_all "$host"
+		wait_until 300 "all hosts have a shorter token" token_is -lt "$CONFIGURED_TOKEN_MS"
+		on "$host" tune off
+		wait_until 30 "all hosts follow $host to the configured token" token_is -eq "$CONFIGURED_TOKEN_MS"
+		[ "$host" = "$NEW" ] || on "$host" tune on
+	done
+}
+
+overviews() {
+	local host
+	for host in "$OLD" "$NEW"; do
+		on "$host" plan --apply >/dev/null
+		contains "the VMs on $host" "$(on "$host" vm list | xargs)" "bk running $OLD"
+		contains "the links of $OLD on $host" "$(on "$host" node show "$OLD")" "to $THIRD: connected"
+		contains "the links of $NEW on $host" "$(on "$host" node show "$NEW")" "to $THIRD: connected"
+		same "the errors and the notes on releases of the doctor on $host" host.versions \
+			"$(on "$host" doctor --json | jq -r '.findings[] | select(.level == "error" or .id == "host.versions") | .id')"
+	done
+}
+
+# A record that stayed would make the next start ask the dead target's libvirt for three seconds.
+migrations() {
+	local host status
+	for host in "$OLD" "$NEW"; do
+		migrate "$host" "$NEW"
+		migrate "$host" "$OLD"
+		status=$(in_node "$ASK" cibadmin --query --scope status)
+		same "the records of migrations" "" "$(grep vrms-migration- <<<"$status")"
+	done
+	on "$NEW" drain "$OLD" >/dev/null
+	differs "the host of bk" "$OLD" "$(host_of bk)"
+	runs bk
+	on "$OLD" undrain "$OLD"
+	settle
+	same "the boots of bk" 1 "$(boots bk)"
+}
+
+write_and_take() { # TYPED_ON NUMBER: of the point, which is also the pattern and the offset in MiB
+	local disk command pattern=$2
+	for disk in vdb vdc; do
+		command="write -P $((pattern += 100)) ${2}M 1M"
+		in_node "$(host_of bk)" virsh -q qemu-monitor-command bk --hmp \
+			"qemu-io -d /machine/peripheral/ua-$disk/virtio-backend \"$command\"" >/dev/null
+		qemu-io -f raw -c "$command" "$SAN/$disk.raw" >/dev/null
+		cp "$SAN/$disk.raw" "$SAN/$disk.$2"
+	done
+	on "$1" backup take bk | tee "$DIR/taken"
+}
+taken_as() { same "the data disks that were taken as $1" 2 "$(grep -c "vd[bc]: $1" "$DIR/taken")"; }
+
+backups() {
+	local host number disk
+	is_on "$OLD" || migrate "$OLD" "$OLD"
+	write_and_take "$OLD" 1
+	migrate "$NEW" "$NEW"
+	write_and_take "$NEW" 2
+	taken_as "full (point 1 has one bitmap name for several disks"
+	write_and_take "$NEW" 3
+	taken_as incremental
+	on "$OLD" vm snapshot bk on-new
+	migrate "$NEW" "$OLD"
+	write_and_take "$OLD" 5
+	taken_as incremental
+	on "$NEW" vm snapshot bk on-old
+	for host in "$OLD" "$NEW"; do
+		contains "the snapshots on $host" "$(on "$host" vm snapshots bk | cut -d ' ' -f 1 | sort | xargs)" "on-new on-old"
+		on "$host" backup verify
+		for number in 1 2 3 5; do
+			for disk in vdb vdc; do
+				on "$host" backup restore "bk@$number" --disk "$disk=/srv/restored" --format raw --overwrite >/dev/null
+				cmp "$SAN/restored" "$SAN/$disk.$number"
+			done
+		done
+	done
+}
+
+definitions() {
+	on "$NEW" vm edit bk --yes --memory 24M
+	is_defined_with 24
+	on "$NEW" vm restart bk --yes --force
+	same "the host of bk" "$OLD" "$(host_of bk)"
+	runs_with 24
+	migrate "$OLD" "$NEW"
+	on "$OLD" vm edit bk --yes --memory 28M
+	is_defined_with 28
+	on "$OLD" vm restart bk --yes --force
+	runs_with 28
+	in_node "$OLD" sed -i 's|>28</memory>|>30</memory>|' /etc/vrms/vm/bk.xml
+	on "$NEW" vm sync bk
+	is_defined_with 30
+	in_node "$NEW" sed -i 's|>30</memory>|>32</memory>|' /etc/vrms/vm/bk.xml
+	wait_until 60 "an edit by hand on $NEW reaches all hosts" is_defined_with 32
+	same "the conflicts" "" "$(find "$DIR"/nodes/*/etc/vrms/vm -name '*.conflict-*')"
+}
+
+storage_lock() {
+	local host
+	# The lab's stand-in for lvm runs vrms-lab, which the old stage does not have.
+	cp "$PROGRAM" "$SAN/vrms-lab"
+	in_node "$OLD" ln -s /srv/vrms-lab /run/vrms-lab/bin
+	for host in "$OLD" "$NEW"; do
+		hold_lock "$host" "of-$host"
+		ASK=$([ "$host" = "$OLD" ] && echo "$NEW" || echo "$OLD") waits_for "$host has the lock"
+		rm "$SAN/slow/lvm" "$SAN/slow/holder"
+		wait $!
+	done
+	on "$NEW" storage delete --yes "/dev/san/of-$OLD"
+	on "$OLD" storage delete --yes "/dev/san/of-$NEW"
+	vrms storage add --yes san "${LUN}3"
+	for host in node1 node2 node3; do
+		hide "$host" 3
+	done
+	refused "upgrade all hosts" storage reduce --yes san "${LUN}3"
+	for host in node1 node2 node3; do
+		show "$host" 3
+	done
+	vrms storage reduce --yes san "${LUN}3"
+	group_is_sound
+}
+
+# The definition changes while the victim is off, so it also has to catch up.
+fail_over() { # VICTIM SURVIVOR MIB
+	local before host
+	is_on "$1" || migrate "$2" "$1"
+	on "$2" vm edit bk --yes --only "$1,$2"
+	settle
+	before=$(boots bk)
+	lab power off "$1"
+	wait_until 120 "bk runs again" booted_beyond bk "$before"
+	wait_until 60 "Pacemaker has it on $2" is_on "$2"
+	on "$2" vm edit bk --yes --memory "${3}M"
+	lab power on "$1"
+	online 120
+	is_defined_with "$3"
+	for host in "$OLD" "$NEW"; do
+		wait_until 90 "$host has the needs and heartbeats of all" hears_all "$host"
+		contains "the losses on $host" "$(on "$host" failovers)" "$1 fell silent on network and SAN; 1 VM ran again"
+	done
+	settle
+}
+old_host_dies() { fail_over "$OLD" "$NEW" 36; }
+new_host_dies() { fail_over "$NEW" "$OLD" 40; }
+
+lab_up --san lvm --stage-of "$OLD=$old_stage"
+run_case set_up "the old agent starts a VM that a new host has added"
+run_case one_token "the daemons of both releases hear each other and agree on the token"
+run_case overviews "both releases see all hosts and VMs, and their doctors find no error"
+run_case migrations "both releases migrate a VM to the old host and from it"
+run_case backups "both releases continue each other's backups, and restore all points"
+run_case definitions "a change of a definition on either release reaches the other"
+run_case storage_lock "each release waits while the other has the storage lock"
+run_case old_host_dies "a VM fails over from the old host, which catches up when it returns"
+run_case new_host_dies "a VM fails over to the old host, whose changes reach the host that returns"
+finish
