@@ -7,15 +7,19 @@
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/random.h>
 
+#include "common/bytes.h"
 #include "common/clock.h"
 #include "san/sense.h"
 
 enum {
 	PRIN_BYTES = 4096,
 	PRIN_HEADER_BYTES = 8,
+	PRIN_TYPE_AT = 21,
 	VPD_BYTES = 1024,
+	VPD_HEADER_BYTES = 4, /* of the page, and of each of its designators */
 	LOGOUT_MS = 200,
 	POLL_MS = 100,
 	ATTENTIONS_MAX = 20,
@@ -300,38 +304,45 @@ static void free_task(struct scsi_task *task)
 }
 VRMS_DEFINE_CLEANUP(struct scsi_task *, free_task);
 
+/* Source: SPC-4, READ KEYS.  scsi_datain_unmarshall() would allocate whatever length the answer
+ * claims. */
 static enum vrms_pr_answer take_keys(struct scsi_task *task, struct vrms_pr_view *view,
 				     struct vrms_error *error)
 {
-	const struct scsi_persistent_reserve_in_read_keys *keys = scsi_datain_unmarshall(task);
+	const uint8_t *data = task->datain.data;
+	uint64_t length = task->datain.size >= PRIN_HEADER_BYTES ? vrms_be_get(data + 4, 4) : 0;
 
 	/* A key that was not returned might be the victim's. */
-	if (keys == NULL || keys->num_keys < 0 || keys->num_keys > VRMS_PR_KEYS_MAX ||
-	    keys->additional_length > VRMS_PR_KEYS_MAX * sizeof(uint64_t) ||
-	    (size_t)task->datain.size < PRIN_HEADER_BYTES + keys->additional_length) {
+	if (length > sizeof(view->keys) || task->datain.size < PRIN_HEADER_BYTES + (int)length) {
 		vrms_error_set(error, 0, "READ KEYS: not readable, or more than %d keys",
 			       VRMS_PR_KEYS_MAX);
 		return VRMS_PR_OTHER;
 	}
-	view->key_count = (size_t)keys->num_keys;
-	view->generation = keys->prgeneration;
-	memcpy(view->keys, keys->keys, view->key_count * sizeof(view->keys[0]));
+	view->key_count = length / 8;
+	view->generation = (uint32_t)vrms_be_get(data, 4);
+	for (size_t i = 0; i < view->key_count; i++) {
+		view->keys[i] = vrms_be_get(data + PRIN_HEADER_BYTES + 8 * i, 8);
+	}
 	return VRMS_PR_GOOD;
 }
 
+/* Source: SPC-4, READ RESERVATION.  scsi_datain_unmarshall() would fill a short answer with zeros,
+ * which say that nobody holds the LUN. */
 static enum vrms_pr_answer take_reservation(struct scsi_task *task, struct vrms_pr_view *view,
 					    struct vrms_error *error)
 {
-	const struct scsi_persistent_reserve_in_read_reservation *held =
-	    scsi_datain_unmarshall(task);
+	const uint8_t *data = task->datain.data;
+	uint64_t length = task->datain.size >= PRIN_HEADER_BYTES ? vrms_be_get(data + 4, 4) : 0;
+	bool is_reserved = length > 0;
 
-	if (held == NULL) {
+	if (length > PRIN_BYTES ||
+	    task->datain.size < (is_reserved ? PRIN_TYPE_AT + 1 : PRIN_HEADER_BYTES)) {
 		vrms_error_set(error, 0, "READ RESERVATION: not readable");
 		return VRMS_PR_OTHER;
 	}
-	view->is_reserved = held->reserved != 0;
-	view->holder = view->is_reserved ? held->reservation_key : 0;
-	view->type = view->is_reserved ? held->pr_type : 0;
+	view->is_reserved = is_reserved;
+	view->holder = is_reserved ? vrms_be_get(data + PRIN_HEADER_BYTES, 8) : 0;
+	view->type = is_reserved ? data[PRIN_TYPE_AT] & 0xf : 0;
 	return VRMS_PR_GOOD;
 }
 
@@ -428,8 +439,18 @@ enum vrms_pr_answer vrms_iscsi_probe(struct vrms_iscsi *session, struct vrms_err
 	return send_bare(session, SCSI_OPCODE_WRITE10, 10, error);
 }
 
-static void print_id(const struct scsi_inquiry_device_designator *found,
-		     char id[VRMS_ISCSI_ID_BYTES])
+/* Returns the type of a designator, or 0 if it does not identify the LUN.  The numbers of the types
+ * rise with their worth: T10 1, EUI-64 2, NAA 3. */
+static int type_of(const uint8_t *designator)
+{
+	int association = designator[1] >> 4 & 3, type = designator[1] & 0xf;
+
+	return association == SCSI_ASSOCIATION_LOGICAL_UNIT && type <= SCSI_DESIGNATOR_TYPE_NAA
+		   ? type
+		   : 0;
+}
+
+static void print_id(const uint8_t *designator, char id[VRMS_ISCSI_ID_BYTES])
 {
 	static const char *const prefixes[] = {
 	    [SCSI_DESIGNATOR_TYPE_T10_VENDORT_ID] = "t10.",
@@ -437,11 +458,11 @@ static void print_id(const struct scsi_inquiry_device_designator *found,
 	    [SCSI_DESIGNATOR_TYPE_NAA] = "naa.",
 	};
 	size_t used =
-	    (size_t)snprintf(id, VRMS_ISCSI_ID_BYTES, "%s", prefixes[found->designator_type]);
-	bool is_text = found->designator_type == SCSI_DESIGNATOR_TYPE_T10_VENDORT_ID;
+	    (size_t)snprintf(id, VRMS_ISCSI_ID_BYTES, "%s", prefixes[type_of(designator)]);
+	bool is_text = type_of(designator) == SCSI_DESIGNATOR_TYPE_T10_VENDORT_ID;
 
-	for (int i = 0; i < found->designator_length && used + 3 < VRMS_ISCSI_ID_BYTES; i++) {
-		unsigned char byte = (unsigned char)found->designator[i];
+	for (int i = 0; i < designator[3] && used + 3 < VRMS_ISCSI_ID_BYTES; i++) {
+		unsigned char byte = designator[VPD_HEADER_BYTES + i];
 
 		if (!is_text) {
 			used += (size_t)snprintf(id + used, 3, "%02x", byte);
@@ -457,19 +478,22 @@ static void print_id(const struct scsi_inquiry_device_designator *found,
 	id[used] = '\0';
 }
 
-/* The numbers of the types rise with their worth: T10 1, EUI-64 2, NAA 3. */
-static const struct scsi_inquiry_device_designator *best_of(
-    const struct scsi_inquiry_device_identification *page)
+/* Returns the last whole designator of the best type, or NULL.  Source: SPC-4, "Device
+ * Identification VPD page".  scsi_datain_unmarshall() reads beyond a page that is cut short. */
+static const uint8_t *best_of(const struct scsi_data *page)
 {
-	const struct scsi_inquiry_device_designator *best = NULL;
+	const uint8_t *data = page->data, *best = NULL;
 
-	for (const struct scsi_inquiry_device_designator *one = page->designators; one != NULL;
-	     one = one->next) {
-		if (one->association == SCSI_ASSOCIATION_LOGICAL_UNIT &&
-		    one->designator_type >= SCSI_DESIGNATOR_TYPE_T10_VENDORT_ID &&
-		    one->designator_type <= SCSI_DESIGNATOR_TYPE_NAA &&
-		    (best == NULL || one->designator_type > best->designator_type)) {
-			best = one;
+	if (page->size < VPD_HEADER_BYTES) {
+		return NULL;
+	}
+	int end = MIN(page->size, VPD_HEADER_BYTES + (int)vrms_be_get(data + 2, 2));
+
+	for (int at = VPD_HEADER_BYTES, next; at + VPD_HEADER_BYTES <= end; at = next) {
+		next = at + VPD_HEADER_BYTES + data[at + 3];
+		if (next <= page->size &&
+		    type_of(data + at) >= (best != NULL ? type_of(best) : 1)) {
+			best = data + at;
 		}
 	}
 	return best;
@@ -501,8 +525,8 @@ int vrms_iscsi_identify(struct vrms_iscsi *session, char id[VRMS_ISCSI_ID_BYTES]
 	if (rc < 0) {
 		return vrms_error_wrap(error, rc, "INQUIRY");
 	}
-	const struct scsi_inquiry_device_identification *page = scsi_datain_unmarshall(task);
-	const struct scsi_inquiry_device_designator *best = page != NULL ? best_of(page) : NULL;
+	const uint8_t *best = best_of(&task->datain);
+
 	if (best == NULL) {
 		return vrms_error_set(error, -ENODATA, "the LUN has no identifier");
 	}
