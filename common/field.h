@@ -30,6 +30,15 @@ static inline json_int_t vrms_field_int(const json_t *object, const char *key)
 	return json_integer_value(json_object_get(object, key));
 }
 
+/* Reads a time or a count with which the caller computes.  A number beyond 2^47, which is over 4000
+ * years in milliseconds, is cut there, so a damaged file cannot make the result overflow. */
+static inline json_int_t vrms_field_amount(const json_t *object, const char *key)
+{
+	const json_int_t limit = 1LL << 47, number = vrms_field_int(object, key);
+
+	return number > limit ? limit : number < -limit ? -limit : number;
+}
+
 static inline double vrms_field_real(const json_t *object, const char *key)
 {
 	return json_number_value(json_object_get(object, key));

@@ -70,7 +70,7 @@ char *vrms_notify_format_mail(const json_t *message, const char *from, const cha
 {
 	static const char days[] = "SunMonTueWedThuFriSat",
 			  months[] = "JanFebMarAprMayJunJulAugSepOctNovDec";
-	time_t at = vrms_field_int(message, "at_s");
+	time_t at = vrms_field_amount(message, "at_s");
 	struct tm utc = {0};
 
 	/* strftime() would take the names from the locale. */

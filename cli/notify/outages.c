@@ -9,7 +9,7 @@ enum { OUTCOME_S = 60, FAILURES_EVERY_S = 3600, VMS_SHOWN = 30 };
 
 static json_int_t now_of(const struct vrms_notify_draft *draft)
 {
-	return vrms_field_int(draft->moment->status, "at_s");
+	return vrms_field_amount(draft->moment->status, "at_s");
 }
 
 /* An event from before the first target was added is not reported. */
@@ -32,7 +32,7 @@ static json_t *recall(json_t *ledger, const char *member, json_int_t now_s)
 	json_t *kept = json_object();
 
 	VRMS_EACH_MEMBER (key, entry, json_object_get(ledger, member)) {
-		if (now_s - vrms_field_int(entry, "seen_s") < VRMS_NOTIFY_MEMORY_S + 86400) {
+		if (now_s - vrms_field_amount(entry, "seen_s") < VRMS_NOTIFY_MEMORY_S + 86400) {
 			json_object_set(kept, key, entry);
 		}
 	}
@@ -170,7 +170,7 @@ static void update_losses(json_t *entries, struct vrms_notify_draft *draft)
 			json_array_append(losses, loss);
 			draft->is_waiting |=
 			    !vrms_field_has(entry, "told") && !has_ended(status, loss) &&
-			    llabs(now_of(draft) - vrms_field_int(entry, "seen_s")) < OUTCOME_S;
+			    llabs(now_of(draft) - vrms_field_amount(entry, "seen_s")) < OUTCOME_S;
 		}
 	}
 	if (draft->is_waiting || draft->moment->is_muted) {
@@ -227,7 +227,7 @@ static bool count_failures(json_t *entries, const struct vrms_notify_draft *draf
 		}
 		json_t *entry = vrms_field_need(entries, vm, json_object);
 
-		vrms_field_add(entry, "count", 1);
+		vrms_field_set_int(entry, "count", vrms_field_amount(entry, "count") + 1);
 		if (at_ms > vrms_field_int(entry, "at_ms")) {
 			json_object_update_new(entry,
 					       json_pack("{s:I, s:I, s:s, s:s, s:b}", "seen_s",
@@ -266,7 +266,7 @@ void vrms_notify_outages_update(json_t *ledger, struct vrms_notify_draft *draft)
 	draft->is_waiting |= count_failures(failures, draft);
 	VRMS_EACH_MEMBER (vm, entry, failures) {
 		if (vrms_field_int(entry, "count") > 0 && !draft->moment->is_muted &&
-		    now_of(draft) - vrms_field_int(entry, "told_s") >= FAILURES_EVERY_S) {
+		    now_of(draft) - vrms_field_amount(entry, "told_s") >= FAILURES_EVERY_S) {
 			report_failures(draft, entry);
 		}
 	}

@@ -155,10 +155,10 @@ static bool is_report_due(const json_t *entry, const struct vrms_notify_draft *d
 	bool is_urgent = begins(entry, "backup.alarm.") && !begins(entry, "backup.alarm.no-backup");
 
 	if (vrms_field_has(entry, "told_s")) {
-		return is_error && now_s - vrms_field_int(entry, "told_s") >= REPEAT_S;
+		return is_error && now_s - vrms_field_amount(entry, "told_s") >= REPEAT_S;
 	}
 	return is_urgent || draft->has_outage ||
-	       now_s - vrms_field_int(entry, "since_s") >= (is_error ? ERROR_S : WARNING_S);
+	       now_s - vrms_field_amount(entry, "since_s") >= (is_error ? ERROR_S : WARNING_S);
 }
 
 /* The message about the end of an outage is also the all-clear for its symptoms. */
@@ -170,7 +170,7 @@ static bool is_all_clear_due(const json_t *entry, const struct vrms_notify_draft
 
 	return !is_hidden(draft->moment->status, entry) &&
 	       ((draft->has_outage && is_symptom) ||
-		now_s - vrms_field_int(entry, "gone_s") >= ALL_CLEAR_S);
+		now_s - vrms_field_amount(entry, "gone_s") >= ALL_CLEAR_S);
 }
 
 /* Adds a problem to {what: {level, mend, names}}, so that names with the same problem share a line.
@@ -218,7 +218,7 @@ static void report(struct vrms_notify_draft *draft, const json_t *groups, bool i
 
 void vrms_notify_problems_update(json_t *entries, struct vrms_notify_draft *draft)
 {
-	json_int_t now_s = vrms_field_int(draft->moment->status, "at_s");
+	json_int_t now_s = vrms_field_amount(draft->moment->status, "at_s");
 	json_auto_t *open = list_open(draft->moment->status), *all = json_copy(entries);
 	json_auto_t *begun = json_object(), *ended = json_object();
 	bool may_report = !draft->moment->is_muted;
@@ -236,9 +236,9 @@ void vrms_notify_problems_update(json_t *entries, struct vrms_notify_draft *draf
 		if (vrms_field_has(open, key)) {
 			continue;
 		}
-		vrms_field_set_int(entry, "gone_s", vrms_field_int(entry, "gone_s") ?: now_s);
+		vrms_field_set_int(entry, "gone_s", vrms_field_amount(entry, "gone_s") ?: now_s);
 		if (!vrms_field_has(entry, "told_s") ||
-		    now_s - vrms_field_int(entry, "gone_s") >= VRMS_NOTIFY_MEMORY_S) {
+		    now_s - vrms_field_amount(entry, "gone_s") >= VRMS_NOTIFY_MEMORY_S) {
 			json_object_del(entries, key);
 		} else if (may_report && is_all_clear_due(entry, draft, now_s)) {
 			group(ended, entry);

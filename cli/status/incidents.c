@@ -14,7 +14,8 @@ static void end(json_t *open, const char *vm, const json_t *line, const char *ho
 
 	vrms_field_set_text(incident, "to", host);
 	vrms_field_set_int(incident, "down_ms",
-			   vrms_field_int(line, "mono_ms") - vrms_field_int(incident, "mono_ms"));
+			   vrms_field_amount(line, "mono_ms") -
+			       vrms_field_amount(incident, "mono_ms"));
 	json_object_del(open, vm);
 }
 

@@ -86,7 +86,8 @@ static void add_recovery(json_t *observation, const json_t *line)
 	}
 	for (size_t i = 0; i < VRMS_COUNT_OF(steps) && !is_unfencing; i++) {
 		if (vrms_field_is(line, "state", steps[i][0])) {
-			add_step(observation, steps[i][1], vrms_field_int(line, "mono_ms"), line);
+			add_step(observation, steps[i][1], vrms_field_amount(line, "mono_ms"),
+				 line);
 		}
 	}
 }
@@ -111,7 +112,7 @@ static json_t *open_observation(struct reader *reader, const json_t *line)
 		add_step(observation, "silent", beat_ms, NULL);
 	}
 	VRMS_EACH (early, json_object_get(reader->early, host)) {
-		if (reader->now_ms - vrms_field_int(early, "mono_ms") <
+		if (reader->now_ms - vrms_field_amount(early, "mono_ms") <
 			3 * reader->token_ms + FENCE_MS &&
 		    !vrms_field_is(early, "state", "refused")) {
 			add_recovery(observation, early);
@@ -152,7 +153,7 @@ static void take_member(struct reader *reader, json_t *line)
 static void open_remote(struct reader *reader, const json_t *line)
 {
 	json_t *observation = open_observation(reader, line);
-	json_int_t unchanged_ms = vrms_field_int(line, "unchanged_ms");
+	json_int_t unchanged_ms = vrms_field_amount(line, "unchanged_ms");
 	bool is_asked = vrms_field_is(line, "reason", "REMOTE_ASKED");
 	/* In the other states, the heartbeat may have ended only with the fence. */
 	bool was_silent = is_asked || vrms_field_is(line, "was", "REMOTE_TOO_MANY") ||
@@ -211,7 +212,7 @@ static void take_beat(struct reader *reader, json_t *line)
 {
 	const char *host = vrms_field_text(line, "name");
 	json_t *observation = json_object_get(reader->open, host);
-	json_int_t last_ms = reader->now_ms - vrms_field_int(line, "unchanged_ms");
+	json_int_t last_ms = reader->now_ms - vrms_field_amount(line, "unchanged_ms");
 
 	if (!vrms_field_is(line, "state", "silent")) {
 		json_object_del(reader->silent, host);
@@ -354,7 +355,7 @@ static void take_ring(struct reader *reader, json_t *line)
 
 static void take_token(struct reader *reader, json_t *line)
 {
-	reader->token_ms = vrms_field_int(line, "token_ms");
+	reader->token_ms = vrms_field_amount(line, "token_ms");
 }
 
 /* After a start of vrmsd the monotonic clock may be that of another boot, so earlier times cannot
@@ -409,7 +410,7 @@ static bool take_line(struct reader *reader, const char *text)
 	if (line != NULL) {
 		reader->is_rewritten = !json_is_integer(json_object_get(line, "mono_ms")) ||
 				       vrms_losses_wall_ms(line) == 0;
-		reader->now_ms = vrms_field_int(line, "mono_ms");
+		reader->now_ms = vrms_field_amount(line, "mono_ms");
 		if (events[at].take != NULL) {
 			events[at].take(reader, line);
 		}

@@ -241,7 +241,7 @@ static void take_beat(struct vrms_sim_journal *journal, const struct entry *entr
 
 	if (silent && host->silent_us < 0) {
 		host->silent_us =
-		    entry->at_us - vrms_field_int(entry->line, "unchanged_ms") * INT64_C(1000);
+		    entry->at_us - vrms_field_amount(entry->line, "unchanged_ms") * INT64_C(1000);
 	} else if (!silent && host->lost && host->fresh_us < 0) {
 		host->fresh_us = entry->at_us;
 	} else if (!silent && !host->lost) {
@@ -301,7 +301,7 @@ static int take(struct vrms_sim_journal *journal, struct vrms_sim_scenario *scen
 	}
 	if (strcmp(event, "load") == 0 && host != NULL && host->node >= 0) {
 		add_fault(journal, scenario, VRMS_SIM_FAULT_ANNOUNCE, host->node, entry->at_us,
-			  vrms_field_int(entry->line, "for_ms") * 1000);
+			  vrms_field_amount(entry->line, "for_ms") * 1000);
 	}
 	return 0;
 }
@@ -315,8 +315,8 @@ static int learn_nodes(struct vrms_sim_journal *journal, struct vrms_sim_scenari
 		struct host *host = &journal->host[vrms_field_int(line, "id")];
 		const char *name = vrms_field_text(line, "name");
 
-		if (vrms_field_int(line, "configured_ms") > 0) {
-			journal->token_us = vrms_field_int(line, "configured_ms") * 1000;
+		if (vrms_field_amount(line, "configured_ms") > 0) {
+			journal->token_us = vrms_field_amount(line, "configured_ms") * 1000;
 		}
 		if (vrms_field_int(line, "id") > 0 && name[0] != '\0' && host->node < 0) {
 			host->node = vrms_sim_scenario_add_node(scenario, name, error);
