@@ -26,6 +26,7 @@ struct vrms_unpack {
 	const char *unfinished; /* the tar file, until it is complete */
 	json_t *links;          /* has the name of each symbolic link as a key */
 	struct vrms_unpack_totals totals;
+	bool is_ending;
 };
 
 VRMS_DEFINE_CLEANUP(struct archive *, archive_read_free);
@@ -36,9 +37,7 @@ void vrms_unpack_free(struct vrms_unpack *unpack)
 	if (unpack == NULL) {
 		return;
 	}
-	if (unpack->writer != NULL && unpack->folder == NULL) {
-		archive_write_fail(unpack->writer); /* An unfinished archive gets no end mark. */
-	}
+	unpack->is_ending = true;
 	archive_write_free(unpack->writer);
 	if (unpack->folder != NULL) {
 		closedir(unpack->folder);
@@ -121,6 +120,20 @@ int vrms_unpack_to_folder(const char *path, struct vrms_unpack **ret_unpack,
 	return 0;
 }
 
+/* An unfinished archive must get no end mark.  archive_write_fail() would see to that, but
+ * libarchive then does not free its buffer. */
+static la_ssize_t write_tar(struct archive *writer, void *context, const void *data, size_t size)
+{
+	const struct vrms_unpack *unpack = context;
+	int fd = unpack->tar_fd >= 0 ? unpack->tar_fd : STDOUT_FILENO;
+	ssize_t written = unpack->is_ending ? -1 : TEMP_FAILURE_RETRY(write(fd, data, size));
+
+	if (written < 0) {
+		archive_set_error(writer, errno, "Write error");
+	}
+	return written;
+}
+
 int vrms_unpack_to_tar(const char *path, struct vrms_unpack **ret_unpack, struct vrms_error *error)
 {
 	struct vrms_unpack *unpack VRMS_CLEANUP(vrms_unpack_freep) =
@@ -142,8 +155,7 @@ int vrms_unpack_to_tar(const char *path, struct vrms_unpack **ret_unpack, struct
 	}
 	/* GNU's format keeps names as bytes, whatever their encoding. */
 	if (archive_write_set_format_gnutar(unpack->writer) != ARCHIVE_OK ||
-	    archive_write_open_fd(unpack->writer, is_file ? unpack->tar_fd : STDOUT_FILENO) !=
-		ARCHIVE_OK) {
+	    archive_write_open(unpack->writer, unpack, NULL, write_tar, NULL) != ARCHIVE_OK) {
 		return fail(unpack->writer, error);
 	}
 	*ret_unpack = VRMS_TAKE(unpack);
