@@ -225,13 +225,17 @@ static void print_word(char **text, const char *before, const char *word, const 
 				    "0123456789_-./@=:+";
 	char *copy VRMS_CLEANUP(vrms_freep) = vrms_xstrdup(word);
 	const char *quote = word[strspn(word, plain)] != '\0' ? "\"" : "";
+	char *escaped VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(strlen(word) + 1, 2);
+	size_t used = 0;
 
 	vrms_utf8_mask_controls(copy);
-	vrms_xappendf(text, "%s%s", before, quote);
 	for (const char *at = copy; *at != '\0'; at++) {
-		vrms_xappendf(text, "%s%c", *at == '"' || *at == '\\' ? "\\" : "", *at);
+		if (*at == '"' || *at == '\\') {
+			escaped[used++] = '\\';
+		}
+		escaped[used++] = *at;
 	}
-	vrms_xappendf(text, "%s%s", quote, after);
+	vrms_xappendf(text, "%s%s%s%s%s", before, quote, escaped, quote, after);
 }
 
 static void print_section(char **text, struct vrms_recovery_section *section)
