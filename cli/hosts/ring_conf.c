@@ -15,7 +15,8 @@
 #define HEADING "# Written by \"vrms cluster create\".  See corosync.conf(5)."
 
 /* Besides the keys, the parsed object has "lines" with the text and "at" with the index of the line
- * that sets each key or ends each section.  Each node has the indexes "first" and "last". */
+ * that sets each key or ends the nodelist.  Each node has the indexes ":first" and ":last", which
+ * no key of the file can be called. */
 struct parser {
 	json_t *conf, *node;
 	char section[128];
@@ -26,12 +27,13 @@ static bool enter(struct parser *parser, const char *name)
 {
 	size_t used = strlen(parser->section), room = sizeof(parser->section) - used;
 
-	if ((size_t)snprintf(parser->section + used, room, "%s%s", used > 0 ? "." : "", name) >=
-	    room) {
+	/* leave() would take a name with a dot for two sections. */
+	if (strchr(name, '.') != NULL || (size_t)snprintf(parser->section + used, room, "%s%s",
+							  used > 0 ? "." : "", name) >= room) {
 		return false;
 	}
 	if (strcmp(parser->section, NODE) == 0) {
-		parser->node = json_pack("{sI}", "first", parser->line);
+		parser->node = json_pack("{sI}", ":first", parser->line);
 		json_array_append_new(json_object_get(parser->conf, "nodes"), parser->node);
 	}
 	return true;
@@ -45,13 +47,14 @@ static bool leave(struct parser *parser)
 		return false;
 	}
 	if (strcmp(parser->section, NODE) == 0) {
-		vrms_field_set_int(parser->node, "last", parser->line);
+		vrms_field_set_int(parser->node, ":last", parser->line);
 		if (!vrms_field_has(parser->node, "name")) {
 			vrms_field_set_text(parser->node, "name",
 					    vrms_field_text(parser->node, "ring0_addr"));
 		}
+	} else if (strcmp(parser->section, "nodelist") == 0) {
+		vrms_field_set_int(json_object_get(parser->conf, "at"), "nodelist", parser->line);
 	}
-	vrms_field_set_int(json_object_get(parser->conf, "at"), parser->section, parser->line);
 	*(dot != NULL ? dot : parser->section) = '\0';
 	return true;
 }
@@ -348,7 +351,7 @@ char *vrms_ring_conf_add(const json_t *conf, const json_t *node)
 {
 	json_auto_t *lines = json_copy(json_object_get(conf, "lines"));
 	json_int_t first =
-	    vrms_field_int(json_array_get(json_object_get(conf, "nodes"), 0), "first");
+	    vrms_field_int(json_array_get(json_object_get(conf, "nodes"), 0), ":first");
 	int end = index_of(conf, "nodelist");
 	char *text = NULL;
 
@@ -362,7 +365,8 @@ char *vrms_ring_conf_remove(const json_t *conf, const json_t *node, bool may_pai
 {
 	json_auto_t *lines = json_copy(json_object_get(conf, "lines"));
 
-	for (json_int_t i = vrms_field_int(node, "first"); i <= vrms_field_int(node, "last"); i++) {
+	for (json_int_t i = vrms_field_int(node, ":first"); i <= vrms_field_int(node, ":last");
+	     i++) {
 		replace(lines, (int)i, NULL);
 	}
 	return finish(conf, lines, node, -1, may_pair);

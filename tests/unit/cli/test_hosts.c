@@ -57,6 +57,19 @@ START_TEST(a_quorum_device_excludes_two_node_and_a_broken_file_is_refused)
 }
 END_TEST
 
+START_TEST(no_name_in_the_file_misleads_an_edit)
+{
+	json_auto_t *conf = parse("totem {\nconfig_version {\n}\n}\n"
+				  "nodelist {\nnode {\nname: a\nfirst: 1\n}\n}\n");
+	char *text VRMS_CLEANUP(vrms_freep) =
+	    vrms_ring_conf_remove(conf, vrms_ring_conf_find(conf, "a"), true);
+	json_t *dotted = NULL;
+
+	ck_assert_str_eq(text, "totem {\nconfig_version {\n}\n}\nnodelist {\n}\n");
+	ck_assert_int_eq(vrms_ring_conf_parse("nodelist.node {\n}\n}\n", &dotted, NULL), -EINVAL);
+}
+END_TEST
+
 START_TEST(a_new_file_has_two_node_only_for_two_hosts_and_can_be_extended)
 {
 	json_auto_t *nodes = json_pack("[{ss}{ss}]", "name", "a", "name", "b");
@@ -357,6 +370,7 @@ UNIT_MAIN("cli_hosts", a_host_name_selects_the_entry_that_corosync_would_take,
 	  only_a_host_that_is_expected_to_be_down_counts_as_down,
 	  votes_two_node_and_the_version_follow_the_node_list,
 	  a_quorum_device_excludes_two_node_and_a_broken_file_is_refused,
+	  no_name_in_the_file_misleads_an_edit,
 	  a_new_file_has_two_node_only_for_two_hosts_and_can_be_extended,
 	  votes_with_which_corosync_does_not_start_are_refused,
 	  a_quorum_device_can_give_quorum_to_a_host_that_boots_alone,
