@@ -1,15 +1,25 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# Bytes of strangers, ten seconds for each target where clang is there.
+# "make check" gives each parser a few hundred inputs where clang is installed.  "make fuzz" gives it
+# FUZZ_SECONDS of processor time, and prints its coverage.
 
 TESTS      += tests/fuzz/run.sh
-EXTRA_DIST += tests/fuzz/run.sh tests/fuzz/one_file.c tests/fuzz/one_file.h tests/fuzz/fuzz_document.c tests/fuzz/fuzz_domain.c \
-	tests/fuzz/fuzz_index.c tests/fuzz/fuzz_libvirt.c tests/fuzz/fuzz_pack.c tests/fuzz/fuzz_s3.c \
-	tests/fuzz/fuzz_plan.c tests/fuzz/fuzz_description.c tests/fuzz/fuzz_image.c tests/fuzz/fuzz_manifest.c tests/fuzz/targets.mk
+EXTRA_DIST += tests/fuzz/run.sh tests/fuzz/seeds.sh tests/fuzz/targets.mk tests/fuzz/fuzz.h tests/fuzz/fuzz.c \
+	tests/fuzz/agents.c tests/fuzz/backup.c tests/fuzz/cli.c tests/fuzz/cluster.c tests/fuzz/common.c \
+	tests/fuzz/quorum.c tests/fuzz/repository.c tests/fuzz/simulator.c tests/fuzz/storage.c
 
+.PHONY: fuzz clean-fuzz distclean-fuzz
+fuzz: all
+	srcdir=$(top_srcdir) FUZZ_SECONDS=$${FUZZ_SECONDS:-1200} $(top_srcdir)/tests/fuzz/run.sh
+
+# The corpus has taken hours, so "make clean" keeps it.
 clean-local: clean-fuzz
-.PHONY: clean-fuzz
 clean-fuzz:
-	rm -rf $(addprefix tests/fuzz/,objects seeds found none *.log fuzz_document fuzz_domain fuzz_index fuzz_libvirt fuzz_pack fuzz_s3 \
-		fuzz_plan fuzz_image fuzz_manifest fuzz_ovf fuzz_proxmox fuzz_vmx)
-tests/fuzz/run.log: tests/cli/import_lib.sh
+	rm -rf tests/fuzz/short tests/fuzz/long
+distclean-local: distclean-fuzz
+distclean-fuzz:
+	rm -rf tests/fuzz/corpus tests/fuzz/found
+
+fuzz_rules = $(wildcard tests/fuzz/short/*/*.d tests/fuzz/short/*/*/*.d)
+tests/fuzz/run.log: tests/cli/import_lib.sh tests/fuzz/seeds.sh tests/fuzz/targets.mk \
+	$(wildcard $(sort $(filter %.c %.h,$(shell cat /dev/null $(fuzz_rules)))))

@@ -1,39 +1,108 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# Read by run.sh, not by automake: the targets need clang, whatever compiles the rest.
+# run.sh reads this file, and automake does not: the fuzzer needs clang, whatever compiles the rest.
 
-out   = tests/fuzz/objects
-parts = $(addprefix common/,array clock error file hex parse random utf8) hypervisor/libvirt_rpc tests/fuzz/one_file \
-	$(addprefix backup/repository/,async_call coder crypto document format index_segment pack_read pack_window \
-		pack_write point point_name repository_config store)
+# The parser of each target, as patterns without ".c".  The long run gives the coverage of these
+# files, and the mutations use the words in their strings.
+parsers.units             = common/parse common/hex
+parsers.text              = common/text common/utf8 common/printable
+parsers.ini               = common/ini
+parsers.command_line      = common/command_parse common/command_complete
+parsers.fence_options     = ocf/fence_options
+parsers.vm_parameters     = agents/vm/vm_table agents/vm/vm_params agents/vm/vm_ready hypervisor/migrate_options
+parsers.vm_cache          = hypervisor/vm_cache
+parsers.drbd              = agents/drbd/drbd_events2 agents/drbd/drbd_json agents/drbd/drbd_proc agents/drbd/drbd_state \
+	agents/drbd/drbd_version agents/drbd/drbd_judge
+parsers.health            = agents/health/node_health_core agents/health/node_health_record
+parsers.inventory         = hypervisor/inventory* hypervisor/domain_xml hypervisor/domain_drive
+parsers.image_header      = hypervisor/image_header
+parsers.definition_record = hypervisor/definition_record hypervisor/definition_rule
+parsers.libvirt           = hypervisor/libvirt_rpc
+parsers.scsi_kernel       = san/kernel san/sense
+parsers.scsi_iscsi        = san/iscsi
+parsers.san_settings      = san/lun_address san/keys san/key_file san/multipath_conf
+parsers.lvm               = lvm/call lvm/group lvm/mapping
+parsers.vrmsd_conf        = quorum/api/settings common/param
+parsers.heartbeat         = quorum/beat/beat quorum/beat/beat_cache
+parsers.vrmsd_peers       = quorum/api/gather quorum/corosync/message
+parsers.vrmsd_clients     = quorum/daemon/daemon_serve quorum/api/verdict_socket
+parsers.relay             = quorum/api/relay quorum/watch/remote_views
+parsers.cib               = $(addprefix pacemaker/cib,_allowed _dates _health _hold _nodes _ops _pairs _resources _rules _runs \
+	_start_order) pacemaker/cib $(addprefix quorum/fencing/,cib_fencing host_policy remote_facts topology) \
+	quorum/watch/cib_vms quorum/watch/vm_fail_count
+parsers.planner_cib       = $(addprefix placement/io/,import_cib cib_colocations cib_dependencies cib_locations)
+parsers.planner_json      = placement/io/import_json placement/io/draft
+parsers.planner_ganeti    = placement/io/*ganeti*
+parsers.ring_conf         = cli/hosts/ring_conf
+parsers.votes             = cli/planning/votes
+parsers.sim_scenario      = $(addprefix simulator/scenario/,fault_read rule_read scenario_read setting*)
+parsers.sim_trace         = $(addprefix simulator/scenario/,csv_* load_read rows trace)
+parsers.sim_journal       = simulator/import/journal_read
+parsers.sim_proxmox       = simulator/import/proxmox*
+parsers.sim_cib           = simulator/import/cib_*
+parsers.corosync_conf     = quorum/corosync/corosync_file simulator/import/corosync_import
+parsers.sim_samples       = simulator/calibrate/samples simulator/calibrate/lab_log simulator/report/assertion
+parsers.journal           = cli/status/losses* cli/status/incidents cli/base/journal_text
+parsers.notify            = $(addprefix cli/notify/,draft formats ledger outages problems)
+parsers.ovf               = cli/import/ovf
+parsers.proxmox           = cli/import/proxmox
+parsers.vmx               = cli/import/vmx
+parsers.domain            = cli/import/libvirt_xml
+parsers.image             = cli/import/image
+parsers.manifest          = cli/import/pairs
+parsers.calendar          = backup/policy/calendar
+parsers.backup_conf       = backup/policy/policy* backup/policy/retention
+parsers.plan              = backup/site/plan
+parsers.s3                = backup/remote/s3_text backup/remote/state
+parsers.saved_definition  = backup/vm/definition* backup/vm/sanitize_*
+parsers.guestfish         = backup/files/guest backup/files/guestfish
+parsers.unpack            = backup/files/unpack
+parsers.document          = $(addprefix backup/repository/,document point repository_config)
+parsers.index             = backup/repository/index_segment
+parsers.pack              = backup/repository/pack_read backup/repository/pack_window
+parsers.recovery_key      = backup/repository/recovery_key
+parsers.point_name        = backup/repository/point_name backup/repository/lock_holder
 
-readers = $(addprefix tests/fuzz/fuzz_,ovf proxmox vmx)
-compile = clang -gline-tables-only -O1 -std=gnu11 -D_GNU_SOURCE -fsanitize=fuzzer-no-link,address,undefined \
-	-fno-sanitize-recover=undefined -I$(src) -I. $(shell pkg-config --cflags libxml-2.0) -MMD -MP
+# The parsers and these files are compiled with the sanitizers.  All others come from the archives of
+# the ordinary build.
+others = $(addprefix common/,array error names units xml xml_read) $(addprefix backup/repository/,coder format) \
+	backup/policy/civil backup/remote/s3_sign cli/base/format cli/domain/hardware cli/import/description cli/status/roll_record \
+	pacemaker/cib_site pacemaker/cib_versions placement/core/model placement/io/cib_moves placement/io/declared \
+	quorum/daemon/daemon_gather simulator/import/input simulator/scenario/scenario*
+# A target includes these.
+included = san/iscsi backup/files/guestfish
+# The targets have a function __wrap_NAME in the place of each of these.
+wrapped  = ioctl sendto vrms_child_run vrms_child_start vrms_device_attribute vrms_fork_call vrms_fork_wait
 
-all: $(addprefix tests/fuzz/fuzz_,document domain image index libvirt manifest pack s3 plan) $(readers)
+files    = $(patsubst $(src)/%.c,%,$(wildcard $(1:%=$(src)/%.c)))
+rows     = $(filter parsers.%,$(.VARIABLES))
+sources  = $(filter-out $(included),$(sort $(call files,tests/fuzz/* $(others) $(foreach row,$(rows),$($(row))))))
+archives = $(filter-out lab/% %-planted.a,$(wildcard */libvrms-*.a))
 
-$(readers) tests/fuzz/fuzz_image tests/fuzz/fuzz_manifest: $(patsubst %,$(out)/%.o,$(addprefix common/,alloc text xml xml_read) \
-	$(addprefix cli/import/,description image ovf pairs proxmox vmx))
+# The short run is not worth an optimized build.
+flags.short = -O0
+flags.long  = -O1 -fprofile-instr-generate -fcoverage-mapping
+out         = tests/fuzz/$(form)
+packages    = libxml-2.0 jansson libcrypto libzstd libxxhash zlib libqb gnutls libarchive libiscsi glib-2.0 \
+	libcmap libcpg libquorum libcfg libcorosync_common
+flags      := $(flags.$(form)) -gline-tables-only -fsanitize=address,undefined -fno-sanitize-recover=undefined
+includes   := -I$(src) -I. $(shell pkg-config --cflags $(packages))
+# The target "lvm" writes the file of its volume group there.
+folders     = $(foreach name,CONF LOG STATE BIN,-DVRMS_$(name)DIR='"$(out)/scratch/lvm"')
 
-$(readers:%=$(out)/%.o): $(out)/tests/fuzz/fuzz_%.o: $(src)/tests/fuzz/fuzz_description.c
-	mkdir -p $(@D)
-	$(compile) -DREADER=vrms_import_read_$* -c $< -o $@
-
-tests/fuzz/fuzz_plan: $(patsubst %,$(out)/%.o,backup/site/plan common/alloc common/ini)
-tests/fuzz/fuzz_domain: $(patsubst %,$(out)/%.o,$(addprefix common/,alloc device text xml xml_read) \
-	cli/domain/hardware cli/domain/xml_edit cli/import/description cli/import/libvirt_xml \
-	$(addprefix hypervisor/,domain_drive domain_xml image_header inventory inventory_elements inventory_storage))
-
-tests/fuzz/fuzz_s3: $(patsubst %,$(out)/%.o,backup/remote/s3_text backup/remote/state common/xml_read)
-
-tests/fuzz/fuzz_%: $(out)/tests/fuzz/fuzz_%.o $(parts:%=$(out)/%.o)
-	clang -fsanitize=fuzzer,address,undefined $^ -o $@ -ljansson -lcrypto -lzstd -lxxhash -lxml2
+# The archives need libgcov after "configure --enable-coverage".
+$(out)/fuzzer: $(sources:%=$(out)/%.o) $(archives)
+	clang $(flags) -fsanitize=fuzzer -o $@ $(wrapped:%=-Wl,--wrap=%) -Wl,--start-group $^ -Wl,--end-group \
+		-Wl,--as-needed $(shell pkg-config --libs $(packages)) -lgcov
 
 $(out)/%.o: $(src)/%.c
 	mkdir -p $(@D)
-	$(compile) -c $< -o $@
+	clang $(flags) -fsanitize=fuzzer-no-link -std=gnu11 -D_GNU_SOURCE $(folders) $(includes) -MMD -MP -c $< -o $@
 
+# Prints a line for each target, with its name and the paths of its parser.
+list:
+	$(foreach row,$(sort $(rows)),$(info $(row:parsers.%=%) $(patsubst %,$(src)/%.c,$(call files,$($(row))))))
+
+.PHONY: list
 .SUFFIXES:
-.SECONDARY:
--include $(wildcard $(out)/*/*.d $(out)/*/*/*.d)
+-include $(wildcard $(sources:%=$(out)/%.d))
