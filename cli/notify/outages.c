@@ -5,7 +5,7 @@
 #include "common/field.h"
 #include "common/units.h"
 
-enum { OUTCOME_S = 60, FAILURES_EVERY_S = 3600, VMS_SHOWN = 30 };
+enum { OUTCOME_S = 60, FAILURES_EVERY_S = 3600, VMS_SHOWN = 30, TIMELINES_SHOWN = 3 };
 
 static json_int_t now_of(const struct vrms_notify_draft *draft)
 {
@@ -110,7 +110,7 @@ static struct vrms_format summarize_loss(const json_t *status, const json_t *los
 	return text;
 }
 
-static void report_loss(struct vrms_notify_draft *draft, const json_t *loss)
+static void report_loss(struct vrms_notify_draft *draft, const json_t *loss, bool is_brief)
 {
 	const json_t *vms = json_object_get(loss, "vms");
 
@@ -118,6 +118,9 @@ static void report_loss(struct vrms_notify_draft *draft, const json_t *loss)
 	vrms_notify_draft_line(draft, "%s  %s",
 			       vrms_format_date(vrms_field_int(loss, "at_ms") / 1000).text,
 			       vrms_field_text(loss, "text"));
+	if (is_brief) {
+		return;
+	}
 	VRMS_EACH (step, json_object_get(loss, "steps")) {
 		vrms_notify_draft_line(draft, "%8.2f s  %s",
 				       vrms_field_real(step, "after_ms") / 1000,
@@ -161,7 +164,7 @@ static json_t *entry_of_loss(json_t *entries, const json_t *loss, json_int_t now
 static void update_losses(json_t *entries, struct vrms_notify_draft *draft)
 {
 	const json_t *status = draft->moment->status;
-	json_auto_t *losses = json_array();
+	json_auto_t *losses = json_array(), *due = json_array();
 
 	VRMS_EACH (loss, json_object_get(status, "failovers")) {
 		if (is_news(draft, loss)) {
@@ -182,9 +185,13 @@ static void update_losses(json_t *entries, struct vrms_notify_draft *draft)
 
 		if (!vrms_field_is(entry, "told", "ended") &&
 		    !vrms_field_is(entry, "told", stage)) {
-			report_loss(draft, loss);
+			json_array_append(due, loss);
 			vrms_field_set_text(entry, "told", stage);
 		}
+	}
+	/* More timelines would push the last hosts out of the message. */
+	VRMS_EACH (loss, due) {
+		report_loss(draft, loss, json_array_size(due) > TIMELINES_SHOWN);
 	}
 }
 

@@ -27,6 +27,7 @@ enum {
 	LINKS_MS = 2000,
 	PROBES_MS = 700,
 	LAST_FAILURES = 5,
+	BURST_MAX = 32, /* keeps an answer within the size of a request */
 	UNDELIVERED_S = 300,
 	STACK_BYTES = 2 << 20
 };
@@ -155,9 +156,14 @@ static void add_daemon(json_t *answer, json_t *status)
 	json_object_set(answer, "daemon", status);
 }
 
-json_t *vrms_answer_keep_last(json_t *rows)
+json_t *vrms_answer_keep_last(json_t *rows, json_int_t burst_ms)
 {
-	while (json_array_size(rows) > LAST_FAILURES) {
+	json_int_t newest_ms =
+	    vrms_field_int(json_array_get(rows, json_array_size(rows) - 1), "at_ms");
+
+	while (json_array_size(rows) > LAST_FAILURES &&
+	       (burst_ms == 0 || json_array_size(rows) > BURST_MAX ||
+		newest_ms - vrms_field_int(json_array_get(rows, 0), "at_ms") > burst_ms)) {
 		json_array_remove(rows, 0);
 	}
 	return rows;
@@ -179,8 +185,10 @@ static void add_failures(json_t *answer, const char *journal)
 					  incident);
 		}
 	}
-	json_object_set_new(answer, "losses", vrms_answer_keep_last(losses));
-	json_object_set(answer, "vm_failures", vrms_answer_keep_last(crashes));
+	/* The time is longer than that of the status, whose oldest loss needs all its witnesses. */
+	json_object_set_new(answer, "losses",
+			    vrms_answer_keep_last(losses, 2 * VRMS_LOSSES_BURST_MS));
+	json_object_set(answer, "vm_failures", vrms_answer_keep_last(crashes, 0));
 }
 
 /* Adds the targets that have failed to take a message of some age: cli/notify/ledger.h. */

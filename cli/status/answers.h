@@ -52,8 +52,11 @@ vrms_gather_answer_fn vrms_answer_definitions;
 json_t *vrms_answer_settings(bool asks_daemon);
 
 /* Removes all but the last few rows of an array of failures, as the answer to "host" does, and
- * returns the array. */
-json_t *vrms_answer_keep_last(json_t *rows);
+ * returns the array.  Up to 32 rows stay if their "at_ms" is within burst_ms of the last row's. */
+json_t *vrms_answer_keep_last(json_t *rows, json_int_t burst_ms);
+
+/* The status has all losses of this time before the last one, so that "vrms notify" sees them. */
+enum { VRMS_LOSSES_BURST_MS = 600000 };
 
 /* Runs work() in a thread on a copy of the argument, and returns its result.  After the time limit
  * it abandons the thread and returns NULL.  This is for calls without a time-out of their own, in a

@@ -78,7 +78,8 @@ static void add_answers(json_t *status, const struct vrms_overview *overview)
 	}
 	json_auto_t *timelines = vrms_losses_merge(observations);
 
-	json_object_set(status, "failovers", vrms_answer_keep_last(timelines));
+	json_object_set(status, "failovers",
+			vrms_answer_keep_last(timelines, VRMS_LOSSES_BURST_MS));
 	json_object_set(status, "last_failover",
 			json_array_get(timelines, json_array_size(timelines) - 1));
 	VRMS_EACH (member, json_object_get(status, "members")) {

@@ -145,6 +145,23 @@ vrms notify run
 expect 0 "$mail: waits" -- vrms notify list
 ! grep "$hook: waits" "$work/output" || fail "a message still waits for the removed target"
 
+# A message names all hosts that are lost together, although the status otherwise has only five losses.
+start_afresh
+add webhook http://localhost:8080/token
+mkdir -p /var/log/vrms
+for host in old{1..3} r{1..8}; do
+	[[ $host = old* ]] && at=$((EPOCHSECONDS - 3600)) || at=$((EPOCHSECONDS + 5))
+	for reason in LOST JOINED; do
+		printf '{"v":1,"mono_ms":%d,"wall":"%(%FT%T)TZ","node":"n","event":"member","name":"%s","reason":"MEMBER_%s"}\n' \
+			$((at * 1000)) $at "$host" $reason
+	done
+done >/var/log/vrms/journal.jsonl
+soon reported 1
+holds http '[.[].body | fromjson | .text | scan("  (\\w+) fell silent")[]] == [range(1; 9) | "r\(.)"]'
+vrms status --json | jq -e '.failovers | length == 8' || fail "the status has old losses too"
+holds http 'all(.body | contains("lost from the membership") | not)'
+rm /var/log/vrms/journal.jsonl
+
 # A sender that dies during a delivery loses nothing, and no second run sends beside it.
 start_afresh
 add webhook http://localhost:8081/token
