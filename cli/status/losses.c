@@ -31,6 +31,7 @@ struct reader {
 	json_t *waits;            /* {domain: {awaited, resumed_ms}}, since its last start */
 	json_t *early;            /* {host: [lines]} that precede the loss of a fenced member */
 	json_t *ring;             /* the line of the last ring */
+	json_int_t ring_before;   /* the number of the ring before it; 0: unknown */
 	json_int_t token_ms, now_ms;
 	bool has_no_quorum;
 	bool is_rewritten; /* a line's times are not in vrmsd's format */
@@ -130,9 +131,11 @@ static void take_member(struct reader *reader, json_t *line)
 	const char *reason = vrms_field_text(line, "reason");
 
 	if (strcmp(reason, "MEMBER_LOST") == 0 || strcmp(reason, "MEMBER_LEFT") == 0) {
-		open_observation(reader, line);
-	} else if (strcmp(reason, "MEMBER_JOINED") == 0) {
+		vrms_field_set_int(open_observation(reader, line), "ring_before",
+				   reader->ring_before);
+	} else if (strcmp(reason, "MEMBER_JOINED") == 0 && step_of(observation, "back") == NULL) {
 		add_step(observation, "back", reader->now_ms, line);
+		vrms_field_copy(step_of(observation, "back"), reader->ring, "ring");
 	} else if (strncmp(reason, "MEMBER_BACK_", strlen("MEMBER_BACK_")) == 0) {
 		vrms_field_copy(step_of(observation, "back"), line, "text");
 		vrms_field_copy(step_of(observation, "back"), line, "reason");
@@ -349,6 +352,9 @@ static bool is_about_start(const char *text)
 
 static void take_ring(struct reader *reader, json_t *line)
 {
+	if (vrms_field_int(line, "ring") != vrms_field_int(reader->ring, "ring")) {
+		reader->ring_before = vrms_field_int(reader->ring, "ring");
+	}
 	json_decref(reader->ring);
 	reader->ring = json_incref(line);
 }

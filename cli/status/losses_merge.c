@@ -79,6 +79,32 @@ static const json_t *step_of(const json_t *loss, const char *name)
 	return json_object_get(json_object_get(loss, "steps"), name);
 }
 
+static json_int_t ring_of(const json_t *loss)
+{
+	return json_integer_value(json_array_get(json_object_get(loss, "ring"), 1));
+}
+
+static bool has_ring_before(const json_t *loss)
+{
+	return vrms_field_int(loss, "ring_before") != 0;
+}
+
+/* Returns whether the loss can have been observed while the host of `absence` was away.  The clocks
+ * may differ, but a new ring has a higher number than every earlier ring of its members. */
+static bool is_during(const json_t *loss, const json_t *absence)
+{
+	json_int_t back = vrms_field_int(step_of(absence, "back"), "ring");
+
+	return are_within(loss, absence, SAME_CUT_MS) &&
+	       ring_of(loss) > vrms_field_int(absence, "ring_before") &&
+	       (back == 0 || ring_of(loss) < back || ring_of(loss) == ring_of(absence));
+}
+
+static bool has_witness(const json_t *loss, const char *host)
+{
+	return vrms_field_has(json_object_get(loss, "witnesses"), host);
+}
+
 /* A host that is cut off from the network sees all the others as lost.  Returns true for such an
  * observation, which only mirrors the loss of the observing host. */
 static bool is_mirrored(const json_t *losses, const json_t *loss)
@@ -87,18 +113,56 @@ static bool is_mirrored(const json_t *losses, const json_t *loss)
 		return false;
 	}
 	VRMS_EACH (other, losses) {
-		bool has_won =
-		    step_of(other, "fenced") != NULL ||
-		    (vrms_field_true(other, "quorate") && !vrms_field_true(loss, "quorate"));
+		bool is_minority =
+		    vrms_field_true(other, "quorate") && !vrms_field_true(loss, "quorate");
+		bool has_won = is_minority || step_of(other, "fenced") != NULL;
+		/* The side with quorum has its own record of a host that has really died, so the
+		 * journal of that host is not needed. */
+		bool has_lived = has_witness(other, vrms_field_text(loss, "host")) ||
+				 (is_minority && has_ring_before(other));
 
-		if (has_won && vrms_field_is(other, "host", vrms_field_text(loss, "witness")) &&
-		    vrms_field_has(json_object_get(other, "witnesses"),
-				   vrms_field_text(loss, "host")) &&
-		    are_within(loss, other, SAME_CUT_MS)) {
+		if (has_won && has_lived &&
+		    vrms_field_is(other, "host", vrms_field_text(loss, "witness")) &&
+		    is_during(loss, other)) {
 			return true;
 		}
 	}
 	return false;
+}
+
+/* Hosts that are apart from each other see the same loss in different rings. */
+static bool is_same_loss(const json_t *one, const json_t *other)
+{
+	return vrms_field_is(one, "host", vrms_field_text(other, "host")) && has_ring_before(one) &&
+	       has_ring_before(other) && !has_witness(one, vrms_field_text(other, "witness")) &&
+	       (is_during(one, other) || is_during(other, one));
+}
+
+/* Appends a loss, or completes another view of it.  A view with quorum keeps its ring, because
+ * "vrms notify" may have reported the loss under that ring already. */
+static void add_view(json_t *losses, json_t *view)
+{
+	static const char *const parts[] = {"steps", "started", "had", "witnesses"};
+
+	VRMS_EACH (known, losses) {
+		if (!is_same_loss(known, view)) {
+			continue;
+		}
+		bool is_better =
+		    vrms_field_true(view, "quorate") && !vrms_field_true(known, "quorate");
+		json_t *kept = is_better ? view : known, *other = is_better ? known : view;
+
+		for (size_t i = 0; i < VRMS_COUNT_OF(parts); i++) {
+			if (vrms_field_has(other, parts[i])) {
+				json_object_update_missing(vrms_field_need(kept, parts[i],
+									   json_object),
+							   json_object_get(other, parts[i]));
+			}
+		}
+		json_array_set(losses, known_at, kept);
+		return;
+	}
+	json_array_append(losses, view);
 }
 
 static bool kept_beating(const json_t *loss)
@@ -353,7 +417,7 @@ static json_t *make_timeline(const json_t *loss)
 
 json_t *vrms_losses_merge(const json_t *observations)
 {
-	json_auto_t *losses = json_array();
+	json_auto_t *losses = json_array(), *distinct = json_array();
 	json_t *timelines = json_array();
 
 	VRMS_EACH (observation, observations) {
@@ -371,8 +435,13 @@ json_t *vrms_losses_merge(const json_t *observations)
 	}
 	VRMS_EACH (loss, losses) {
 		if (!is_mirrored(losses, loss)) {
-			insert_by(timelines, make_timeline(loss), "at_ms");
+			json_auto_t *view = json_deep_copy(loss);
+
+			add_view(distinct, view);
 		}
+	}
+	VRMS_EACH (loss, distinct) {
+		insert_by(timelines, make_timeline(loss), "at_ms");
 	}
 	return timelines;
 }

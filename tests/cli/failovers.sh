@@ -88,6 +88,55 @@ both 12010 member '"name":"n3","reason":"MEMBER_BACK_SAME_BOOT"'
 expect 0 "n3 was away and came back alive" "1.10 s  lost from" -- failovers
 lacks 'n1\|not seen'
 
+# ring "HOSTS" MS NUMBER CHANGE...: these hosts form a ring.  A change is nX:REASON, or a reason about the quorum.
+ring() {
+	local host change
+	for host in $1; do
+		line "$host" "$2" ring "\"representative\":${1%% *},\"ring\":$3,\"members\":[${1// /,}]"
+		for change in "${@:4}"; do
+			[[ $change = *:* ]] || change=:$change
+			line "$host" "$2" member "\"name\":\"${change%:*}\",\"reason\":\"${change#*:}\""
+		done
+	done
+}
+lost_are() { # HOST...
+	local lost
+	lost=$(failovers --json | sed -n 's/.*"host": "\(.*\)".*/\1/p' | sort | xargs)
+	[ "$lost" = "$*" ] || fail "the lost hosts are '$lost' and not '$*'"
+}
+cut_off_n3() {
+	begin
+	ring "1 2 3" 1000 5
+	ring "1 2" 10000 9 n3:MEMBER_LOST
+	ring 3 10000 9 n1:MEMBER_LOST n2:MEMBER_LOST QUORUM_LOST
+	ring "1 2" 12000 13 n3:MEMBER_JOINED
+	ring 3 12000 13 n1:MEMBER_JOINED n2:MEMBER_JOINED QUORUM_GAINED
+}
+
+# Soon after n3 was cut off, the two others really die.
+cut_off_n3
+ring 3 20000 17 n1:MEMBER_LOST n2:MEMBER_LOST QUORUM_LOST
+lost_are n1 n2 n3
+
+# The view of n3 stays a mirror while the journal of n2 cannot be read.
+cut_off_n3
+: >"$work/2"
+lost_are n3
+
+# n3 dies while n1 and n2 are apart, so each sees that in a ring of its own.  Only n2 sees the fence.
+begin
+ring "1 2 3" 1000 5
+ring 1 10000 9 n2:MEMBER_LOST n3:MEMBER_LOST QUORUM_LOST
+ring 2 10000 9 n1:MEMBER_LOST n3:MEMBER_LOST QUORUM_LOST
+ring 1 12000 13 n2:MEMBER_JOINED QUORUM_GAINED
+ring 2 12000 13 n1:MEMBER_JOINED QUORUM_GAINED
+line 2 13000 fence '"target":"n3","state":"fenced","text":"off by n2"'
+lost_are n1 n2 n3
+expect 0 "fenced: off by n2" -- failovers
+ring "1 2" 20000 17 n3:MEMBER_JOINED
+ring 2 30000 21 n3:MEMBER_LOST
+lost_are n1 n2 n3 n3
+
 # The start order: b waits, migrates and runs; vrmsd notes the wait of c only after its end.
 libvirt() { line "$1" "$2" vm "\"vm\":\"$3\",\"resource\":\"$3\",\"state\":\"libvirt\",\"text\":\"$4\""; }
 begin

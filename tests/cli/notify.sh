@@ -153,7 +153,7 @@ for host in old{1..3} r{1..8}; do
 	[[ $host = old* ]] && at=$((EPOCHSECONDS - 3600)) || at=$((EPOCHSECONDS + 5))
 	for reason in LOST JOINED; do
 		printf '{"v":1,"mono_ms":%d,"wall":"%(%FT%T)TZ","node":"n","event":"member","name":"%s","reason":"MEMBER_%s"}\n' \
-			$((at * 1000)) $at "$host" $reason
+			$((at * 1000)) "$at" "$host" $reason
 	done
 done >/var/log/vrms/journal.jsonl
 soon reported 1
