@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/notify/outages.h"
 
+#include <sys/param.h>
+
 #include "cli/base/format.h"
 #include "common/field.h"
 #include "common/units.h"
@@ -149,12 +151,33 @@ static void report_loss(struct vrms_notify_draft *draft, const json_t *loss, boo
 	vrms_notify_draft_line(draft, "%s", "");
 }
 
-static json_t *entry_of_loss(json_t *entries, const json_t *loss, json_int_t now_s)
+static struct vrms_format key_of(const json_t *loss)
 {
 	const json_t *ring = json_object_get(loss, "ring");
-	struct vrms_format key = vrms_format("%s %lld.%lld", vrms_field_text(loss, "host"),
-					     json_integer_value(json_array_get(ring, 0)),
-					     json_integer_value(json_array_get(ring, 1)));
+
+	return vrms_format("%s %lld.%lld", vrms_field_text(loss, "host"),
+			   json_integer_value(json_array_get(ring, 0)),
+			   json_integer_value(json_array_get(ring, 1)));
+}
+
+/* A host that is fenced leaves a loss without an outcome in its journal if it has seen its peer go.
+ * The status hides that only while it can read the peer's journal.  Such a loss is recognized by
+ * being absent when the ledger last learned of a loss, although it had been noticed by then.  A
+ * recent loss can also be absent because it happened while that status was being collected. */
+static bool is_leftover(const json_t *entries, const json_t *loss, json_int_t learned_s,
+			json_int_t now_s)
+{
+	const json_t *noticed = vrms_field_find(json_object_get(loss, "steps"), "step", "noticed");
+	json_int_t noticed_s =
+	    (vrms_field_int(loss, "at_ms") + vrms_field_int(noticed, "after_ms")) / 1000;
+
+	return !vrms_field_has(entries, key_of(loss).text) && !vrms_field_true(loss, "fenced") &&
+	       !is_back(loss) && noticed_s < MIN(learned_s, now_s - OUTCOME_S);
+}
+
+static json_t *entry_of_loss(json_t *entries, const json_t *loss, json_int_t now_s)
+{
+	struct vrms_format key = key_of(loss);
 
 	json_object_update_missing_new(entries, json_pack("{s:{s:I}}", key.text, "seen_s", now_s));
 	return json_object_get(entries, key.text);
@@ -165,9 +188,13 @@ static void update_losses(json_t *entries, struct vrms_notify_draft *draft)
 {
 	const json_t *status = draft->moment->status;
 	json_auto_t *losses = json_array(), *due = json_array();
+	json_int_t learned_s = 0;
 
+	VRMS_EACH_MEMBER (key, entry, entries) {
+		learned_s = MAX(learned_s, vrms_field_int(entry, "seen_s"));
+	}
 	VRMS_EACH (loss, json_object_get(status, "failovers")) {
-		if (is_news(draft, loss)) {
+		if (is_news(draft, loss) && !is_leftover(entries, loss, learned_s, now_of(draft))) {
 			const json_t *entry = entry_of_loss(entries, loss, now_of(draft));
 
 			json_array_append(losses, loss);

@@ -22,6 +22,9 @@
 	"," STATES("lost", "lost") "," PROBLEMS(PROBLEM("host.lost", "error", "lost", "'n3'"))
 #define RECOVERED(at_ms) \
 	LOSS(at_ms, true, "'n1'") "," STATES("offline", "running") "," PROBLEMS(OFFLINE "," FATAL)
+#define VIEW(ring, noticed_ms)                                                             \
+	"'hosts':[{'name':'n1','state':'offline'}],'failovers':[{'host':'n1','ring':" ring \
+	",'at_ms':100000000,'steps':[{'step':'noticed','after_ms':" #noticed_ms "}]}]"
 #define FAILURE(at_s, to) "{'vm':'web','host':'n1','down_ms':900,'at_ms':" #at_s "000,'to':" to "}"
 #define ALARMS(words)     "'backups':{'vms':[{'vm':'web','alarms':[" words "]}]}"
 
@@ -93,6 +96,23 @@ START_TEST(a_stuck_fail_over_is_reported_after_a_minute_and_again_at_its_end)
 	ck_assert_str_eq(at(560, RECOVERED(100000000)),
 			 "n3 lost and fenced; 1 VM ran again after 2.1 s");
 	ck_assert_str_eq(at(2000, RECOVERED(100000000)), "");
+}
+END_TEST
+
+/* n3 saw n1 go before n1 fenced it.  The status shows that view when n1 is shut down much later. */
+START_TEST(the_view_of_a_fenced_host_is_not_reported_when_its_peer_is_off)
+{
+	ck_assert_str_ne(at(10, RECOVERED(100000000)), "");
+	ck_assert_str_eq(at(100, VIEW("[3,8]", 2200)), "");
+	ck_assert_str_eq(at(110, VIEW("[3,12]", 11000)), "n1 lost and not fenced");
+}
+END_TEST
+
+/* The journals are read before the status gets its time, and n1 is lost in between. */
+START_TEST(a_loss_while_the_status_is_collected_is_reported)
+{
+	ck_assert_str_ne(at(10, RECOVERED(100000000)), "");
+	ck_assert_str_eq(at(12, VIEW("[3,8]", 9000)), "n1 lost and not fenced");
 }
 END_TEST
 
@@ -222,6 +242,8 @@ END_TEST
 
 UNIT_MAIN("cli_notify_ledger", a_loss_gives_one_message_with_its_outcome_and_later_one_all_clear,
 	  a_stuck_fail_over_is_reported_after_a_minute_and_again_at_its_end,
+	  the_view_of_a_fenced_host_is_not_reported_when_its_peer_is_off,
+	  a_loss_while_the_status_is_collected_is_reported,
 	  a_loss_from_before_the_first_target_is_not_reported,
 	  further_failures_of_a_vm_become_one_message_an_hour,
 	  an_error_is_reported_when_it_lasts_and_again_each_day,
