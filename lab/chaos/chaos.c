@@ -1,5 +1,6 @@
 /* The command "vrms-lab chaos".  Each round injects random faults into a running lab, repairs them,
- * and waits until every VM runs again.  Meanwhile the observer checks that no VM ever runs twice.
+ * and waits until every VM runs again.  Meanwhile the observer checks that no VM ever runs twice,
+ * and the history judges the fences and the notifications.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -13,23 +14,27 @@
 #include "common/alloc.h"
 #include "common/clock.h"
 #include "lab/chaos/chaos_round.h"
+#include "lab/chaos/history_watch.h"
+#include "lab/chaos/receiver.h"
 #include "lab/cluster/cluster.h"
+#include "lab/node/internal.h"
 #include "lab/node/command_rows.h"
 #include "lab/chaos/observer.h"
 
 extern const char vrms_lab_chaos_script[]; /* lab/chaos/chaos.sh, by lab/guest/files.S */
 
 enum {
-	SCRIPT_MS = 300000,
+	SCRIPT_MS = 900000,
 	STEP_MS = 1000,
 	/* A count may grow to twice its first value and this much more, because all VMs may have
 	 * moved to one node. */
 	GROWTH_SPARE = 30,
-	SCRIPT_ARGUMENTS = 9,
+	SCRIPT_ARGUMENTS = 8,
 };
 
 struct settings {
 	int64_t seed, minutes, rounds, bound_ms;
+	const char *only, *spare;
 };
 
 struct chaos {
@@ -38,6 +43,7 @@ struct chaos {
 	struct vrms_lab *lab;
 	struct vrms_lab_observed vms;
 	struct vrms_lab_observer *observer;
+	struct vrms_lab_history_watch *watch; /* NULL in a lab without vrmsd */
 	struct vrms_chaos_generator generator;
 	unsigned failed[VRMS_CHAOS_KINDS_MAX];
 	char *first_counts; /* the first output of the script's function "measure" */
@@ -50,22 +56,17 @@ struct chaos {
 static int script(const struct chaos *chaos, const char *const *arguments, char **ret_output,
 		  struct vrms_error *error)
 {
-	char program[32], count[16];
+	char program[32], facts[128];
+	const char *name = vrms_lab_name(chaos->lab), *dir = vrms_lab_dir(chaos->lab);
 	const char *argv[SCRIPT_ARGUMENTS + VRMS_CHAOS_ACTIONS_MAX + 2] = {
-	    "bash",
-	    "-c",
-	    vrms_lab_chaos_script,
-	    "chaos",
-	    program,
-	    vrms_lab_name(chaos->lab),
-	    vrms_lab_dir(chaos->lab),
-	    count,
-	    vrms_lab_has_vrmsd(chaos->lab) ? "vrmsd" : "-"};
+	    "bash", "-c", vrms_lab_chaos_script, "chaos", program, name, dir, facts};
 	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = SCRIPT_MS};
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 
 	snprintf(program, sizeof(program), "/proc/%d/exe", (int)getpid());
-	snprintf(count, sizeof(count), "%d", vrms_lab_node_count(chaos->lab));
+	snprintf(facts, sizeof(facts), "%d %d %" PRId64 " %s %s", vrms_lab_node_count(chaos->lab),
+		 vrms_lab_ring_count(chaos->lab), vrms_lab_cluster_token_ms(chaos->lab),
+		 vrms_lab_has_vrmsd(chaos->lab) ? "vrmsd" : "-", chaos->settings.spare ?: "-");
 	for (int i = 0; arguments[i] != NULL; i++) {
 		argv[SCRIPT_ARGUMENTS + i] = arguments[i];
 	}
@@ -148,6 +149,12 @@ static int repair_and_check(struct chaos *chaos, struct vrms_error *error)
 	if (rc < 0) {
 		return rc;
 	}
+	int unreported = vrms_lab_history_watch_latest(chaos->watch).unreported;
+
+	if (unreported >= 0) {
+		return vrms_error_set(error, -EAGAIN, "no notification has reported the loss of %s",
+				      vrms_lab_node_name(chaos->lab, unreported));
+	}
 	rc = check_growth(chaos, error);
 	return rc < 0 ? rc : script(chaos, (const char *[]){"tidy", NULL}, NULL, error);
 }
@@ -158,10 +165,13 @@ static int heal(struct chaos *chaos, struct vrms_error *error)
 
 	while (*chaos->interrupted == 0) {
 		int rc = repair_and_check(chaos, error);
-		struct vrms_lab_observation observation = vrms_lab_observer_latest(chaos->observer);
+		struct vrms_error violation = vrms_lab_observer_latest(chaos->observer).violation;
 
-		if (observation.violation.text[0] != '\0') {
-			*error = observation.violation;
+		if (violation.text[0] == '\0') {
+			violation = vrms_lab_history_watch_latest(chaos->watch).violation;
+		}
+		if (violation.text[0] != '\0') {
+			*error = violation;
 			return -EEXIST;
 		}
 		if (rc == 0) {
@@ -219,13 +229,26 @@ static int run_round(struct chaos *chaos, struct vrms_error *error)
 
 	chaos->slowest_ms = took_ms > chaos->slowest_ms ? took_ms : chaos->slowest_ms;
 	printf(" %s after %.1f s\n", rc < 0 ? "ended" : "well", (double)took_ms / 1000);
-	return rc;
+	return rc < 0 ? rc : script(chaos, (const char *[]){"sample", NULL}, NULL, error);
+}
+
+static void print_growth(const struct chaos *chaos)
+{
+	char *table VRMS_CLEANUP(vrms_freep) = NULL;
+	struct vrms_error error;
+
+	if (script(chaos, (const char *[]){"growth", NULL}, &table, &error) < 0) {
+		vrms_lab_complain(error.text);
+		return;
+	}
+	fputs(table, stdout);
 }
 
 static void print_summary(const struct chaos *chaos)
 {
 	const struct vrms_chaos_kind *kinds = vrms_chaos_kinds();
 	struct vrms_lab_observation observation = vrms_lab_observer_latest(chaos->observer);
+	struct vrms_lab_history_counts counts = vrms_lab_history_watch_latest(chaos->watch).counts;
 
 	printf("\n%-16s %5s %6s\n", "KIND", "DRAWN", "FAILED");
 	for (int i = 0; kinds[i].name != NULL; i++) {
@@ -233,6 +256,14 @@ static void print_summary(const struct chaos *chaos)
 			printf("%-16s %5u %6u\n", kinds[i].name, chaos->generator.counts[i],
 			       chaos->failed[i]);
 		}
+	}
+	print_growth(chaos);
+	if (chaos->watch != NULL) {
+		printf(
+		    "%u fences, %u of them of living hosts; %u outages of the network, %u of them "
+		    "within the patience; %u hosts lost their power, %u losses were reported\n",
+		    counts.fences, counts.living_fences, counts.outages, counts.short_outages,
+		    counts.losses, counts.reports);
 	}
 	printf("seed %" PRId64 ": %d rounds in %.1f minutes, %" PRIu64 " restarts of VMs, %" PRIu64
 	       " looks for two copies and two writers, longest recovery %.1f s\n",
@@ -263,21 +294,51 @@ static void keep_logs(const struct chaos *chaos)
 	}
 }
 
+static unsigned find_features(const struct chaos *chaos)
+{
+	const struct vrms_lab *lab = chaos->lab;
+	bool has_order = script(chaos, (const char *[]){"has_order", NULL}, NULL, NULL) == 0;
+
+	return (vrms_lab_has_vrmsd(lab) ? VRMS_CHAOS_VRMSD : 0U) |
+	       (vrms_lab_has_iscsi(lab) ? VRMS_CHAOS_LUNS : VRMS_CHAOS_FOLDER) |
+	       (lab->setup.has_lvm ? VRMS_CHAOS_VOLUMES : 0U) |
+	       (vrms_lab_remote_count(lab) > 0 ? VRMS_CHAOS_REMOTES : 0U) |
+	       (has_order ? VRMS_CHAOS_ORDER : 0U) |
+	       (chaos->settings.spare == NULL ? VRMS_CHAOS_ALL_HOSTS : 0U);
+}
+
+static int choose_kinds(struct chaos *chaos, struct vrms_error *error)
+{
+	char *list VRMS_CLEANUP(vrms_freep) =
+	    chaos->settings.only == NULL ? NULL : vrms_xstrdup(chaos->settings.only);
+
+	for (char *rest = list; rest != NULL;) {
+		const char *name = strsep(&rest, ",");
+		int rc = vrms_chaos_choose(&chaos->generator, name);
+
+		if (rc < 0) {
+			return vrms_error_set(error, rc, "--only: \"%s\" %s; see vrms-lab(8)", name,
+					      rc == -ENOENT ? "is no kind of fault"
+							    : "is not possible in this lab");
+		}
+	}
+	return 0;
+}
+
 static int prepare(struct chaos *chaos, struct vrms_error *error)
 {
-	if (vrms_lab_remote_count(chaos->lab) > 0) {
-		return vrms_error_set(error, -ENOTSUP,
-				      "lab \"%s\" has remote hosts, which chaos cannot repair",
-				      vrms_lab_name(chaos->lab));
-	}
-	int rc = vrms_lab_observed_read(chaos->lab, &chaos->vms, error);
+	const char *spare = chaos->settings.spare;
+	int rc = spare == NULL ? 0 : vrms_lab_node_index(chaos->lab, spare, &(int){0}, error);
 
+	if (rc < 0) {
+		return vrms_error_wrap(error, rc, "--spare");
+	}
+	rc = vrms_lab_observed_read(chaos->lab, &chaos->vms, error);
 	if (rc < 0) {
 		return rc;
 	}
 	chaos->generator = (struct vrms_chaos_generator){
-	    .has = (vrms_lab_has_vrmsd(chaos->lab) ? VRMS_CHAOS_VRMSD : 0U) |
-		   (vrms_lab_has_iscsi(chaos->lab) ? VRMS_CHAOS_LUNS : VRMS_CHAOS_FOLDER),
+	    .has = find_features(chaos),
 	    .node_count = vrms_lab_node_count(chaos->lab),
 	    .vm_count = chaos->vms.count,
 	};
@@ -287,7 +348,22 @@ static int prepare(struct chaos *chaos, struct vrms_error *error)
 				      vrms_lab_name(chaos->lab));
 	}
 	vrms_random_init(&chaos->generator.random, (uint64_t)chaos->settings.seed);
-	return vrms_lab_observer_start(chaos->lab, &chaos->vms, &chaos->observer, error);
+	rc = choose_kinds(chaos, error);
+	return rc < 0 ? rc
+		      : vrms_lab_observer_start(chaos->lab, &chaos->vms, &chaos->observer, error);
+}
+
+/* Waits for a healthy cluster, and has it send its notifications to the history. */
+static int begin(struct chaos *chaos, struct vrms_error *error)
+{
+	int rc = heal(chaos, error);
+
+	if (rc == 0 && vrms_lab_has_vrmsd(chaos->lab)) {
+		rc = vrms_lab_history_watch_start(chaos->lab, &chaos->watch, error);
+	}
+	return rc < 0 ? rc
+		      : script(chaos, (const char *[]){"begin", VRMS_LAB_RECEIVER_URL, NULL}, NULL,
+			       error);
 }
 
 static int run_rounds(struct chaos *chaos, struct vrms_error *error)
@@ -295,7 +371,7 @@ static int run_rounds(struct chaos *chaos, struct vrms_error *error)
 	const struct settings *settings = &chaos->settings;
 
 	printf("seed %" PRId64 "\n", settings->seed);
-	int rc = heal(chaos, error);
+	int rc = begin(chaos, error);
 
 	chaos->begin_ms = vrms_now_ms();
 	while (rc == 0 && chaos->round != settings->rounds &&
@@ -305,7 +381,7 @@ static int run_rounds(struct chaos *chaos, struct vrms_error *error)
 	print_summary(chaos);
 	if (rc == 0) {
 		puts("no rule was broken");
-		return 0;
+		return script(chaos, (const char *[]){"end", NULL}, NULL, error);
 	}
 	if (rc != -EINTR) {
 		keep_logs(chaos);
@@ -316,6 +392,7 @@ static int run_rounds(struct chaos *chaos, struct vrms_error *error)
 
 static void chaos_done(struct chaos *chaos)
 {
+	vrms_lab_history_watch_free(chaos->watch);
 	vrms_lab_observer_free(chaos->observer);
 	vrms_lab_free(chaos->lab);
 	free(chaos->first_counts);
@@ -333,6 +410,8 @@ static int run_chaos(const struct vrms_call *call, struct vrms_error *error)
 		return rc;
 	}
 
+	/* The times in the messages are in the hosts' zone, which is the machine's. */
+	unsetenv("TZ");
 	if (chaos.settings.seed < 0) {
 		chaos.settings.seed = time(NULL);
 	}
@@ -367,6 +446,14 @@ static const struct vrms_param options[] = {
      .minimum = 1000,
      .maximum = 3600000,
      .shortdesc = "the time after a repair within which every VM must run"},
+    {.name = "only",
+     VRMS_STRING_IN(struct settings, only),
+     .value = "KIND,...",
+     .shortdesc = "cause only these kinds of faults and work"},
+    {.name = "spare",
+     VRMS_STRING_IN(struct settings, spare),
+     .value = "HOST",
+     .shortdesc = "aim no fault at this host, so that its daemons live long"},
 };
 
 const struct vrms_command *vrms_lab_chaos_rows(void)

@@ -1,15 +1,18 @@
 # chaos.sh - injects and repairs the faults of "vrms-lab chaos".  That program has this script built
 # in, and runs it to call one function.
 #
-# Arguments: the program, the lab's name, its folder, its number of nodes, "vrmsd" or "-", then the
-# function and its arguments.  Commands that find a process by name run inside a node, because a node
-# sees only its own processes.
+# Arguments: the program, the lab's name, its folder, its facts, then the function and its arguments.
+# The facts are the numbers of all hosts and of those in the ring, the configured token in milliseconds,
+# "vrmsd" or "-", and the spared host or "-".  Commands that find a process by name run inside a node,
+# because a node sees only its own processes.
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash disable=SC2016
 
-PROGRAM=$1 NAME=$2 DIR=$3 VRMSD=$5
-mapfile -t NODES < <(seq -f 'node%g' "$4")
-shift 5
+PROGRAM=$1 NAME=$2 DIR=$3
+read -r HOSTS RING TOKEN_MS VRMSD SPARED <<<"$4"
+mapfile -t NODES < <(seq -f 'node%g' "$HOSTS")
+shift 4
+BACKUPS=/srv/chaos-backup COPIES=/srv/chaos-copy
 
 lab() { timeout --foreground -k 2 "${LIMIT:-60}" "$PROGRAM" --lab "$NAME" --dir "$DIR" "$@"; }
 on() { lab exec "$@"; }
@@ -26,52 +29,128 @@ lasts() {
 }
 pause() { signal STOP "$1" && lasts signal CONT "$1"; }
 
+# soon SECONDS COMMAND...: repeats the command until it succeeds.
+soon() {
+	local end=$((SECONDS + $1))
+	until "${@:2}"; do
+		((SECONDS < end)) || return
+		sleep 0.3
+	done
+}
+is_off() { [ "$(lab power status "$1")" = "$1 off" ]; }
+is_remote() { ((${1#node} > RING)); }
+
+# These functions change $A to a host that suits the fault, and fail if that is the spared one.
+aim_at() { [ -n "$1" ] && [ "$1" != "$SPARED" ] && A=$1; }
+in_ring() { aim_at "node$(((${A#node} - 1) % RING + 1))"; }
+remote() { aim_at "node$((RING + ${A#node} % (HOSTS - RING) + 1))"; }
+
+# The history (lab/chaos/history.c) reads these notes among the lines of the power switch.
+note() { echo "$(date '+%F %T.%3N') $*" >>"$DIR/log/powerd.log"; }
+harm() { note "$A is harmed"; } # The cluster may have to fence it, although it lives.
+blind() { note "$A is blinded"; }
+outage() { # NETWORKS COMMAND...
+	note "chaos has cut $1"
+	"${@:2}"
+	local status=$?
+	note "chaos has repaired $1"
+	return $status
+}
+
 # ---- Faults of node $A that last $TIME seconds; some also involve node $B or $VM.  A function fails
 # if it could not inject its fault.
 
 power_one() { lab power off "$A" && lasts; }
-power_two() { lab power off "$A" "$B" && lasts; }
-power_dc() { A=$(on "$A" crmadmin --dc_lookup | grep -o 'node[0-9]*$') && power_one; }
+power_two() { [ "$B" != "$SPARED" ] && lab power off "$A" "$B" && lasts; }
+power_dc() { aim_at "$(on node1 crmadmin --dc_lookup | grep -o 'node[0-9]*$')" && power_one; }
 power_all() { lab power off "${NODES[@]}"; }
 power_cycle() { lab power off "$A" && lab power on "$A"; } # back while the others still decide
+power_remote() { remote && power_one; }
+power_holder() { remote && aim_at "$(on node1 crm_resource --locate --quiet --resource "$A")" && power_one; }
+one_by_one() {
+	local node first=$((${A#node} - 1))
+	power_all || return
+	for node in "${NODES[@]:first}" "${NODES[@]:0:first}"; do
+		lab power on "$node" && lasts || return
+	done
+}
+# A host that another fault keeps from going off loses its power, as it would when the battery is empty.
+site_off() {
+	local node status=0
+	for node in "${NODES[@]}"; do
+		note "$node is shut down"
+	done
+	LIMIT=120 on "$B" vrms site off --yes --boot-wait 1min
+	for node in "${NODES[@]}"; do
+		soon $((status == 0 ? 90 : 0)) is_off "$node" || status=1
+	done
+	one_by_one && return $status
+}
 freeze() { lab freeze "$A" && lasts lab thaw "$A"; }
-partition() { lab partition "$A" && lasts lab heal; }
-one_link() { lab partition --network 0 "$A" && lasts lab heal; }
-one_way() {
+
+cut_off() { lab partition "$@" "$A" && lasts lab heal; }
+deafen() {
 	on "$A" nft "table ip chaos { chain in { type filter hook input priority 0;
 		ip saddr { 10.77.0.${B#node}, 10.77.1.${B#node} } drop; }; }" &&
 		lasts on "$A" nft delete table ip chaos
 }
-kill_libvirtd() { signal KILL libvirtd && lasts; }
-stop_libvirtd() { pause libvirtd; }
-kill_corosync() { signal KILL corosync && lasts; }
-stop_corosync() { pause corosync; }
-kill_pacemakerd() { signal KILL pacemakerd && lasts; }
-stop_pacemakerd() { pause pacemakerd; }
-kill_vrmsd() { on "$A" pkill -KILL --oldest --exact vrmsd && lasts; }
-stop_vrmsd() { pause vrmsd; }
-kill_guardian() { on "$A" pkill -KILL --newest '^vrmsd'; }
-kill_vm_watch() { signal KILL vm-watch; }
-stop_vm_watch() { pause vm-watch; }
+partition() { outage "both networks" cut_off; }
+blip() { TIME=$((TOKEN_MS * 8 / 10))e-3 partition; } # is within the patience, but longer than a short token
+one_link() { outage "the first network" cut_off --network 0; }
+one_way() { outage "both networks" deafen; }
+
+kill_libvirtd() { harm && signal KILL libvirtd && lasts; }
+stop_libvirtd() { harm && pause libvirtd; }
+kill_corosync() { in_ring && harm && signal KILL corosync && lasts; }
+stop_corosync() { in_ring && harm && pause corosync; }
+kill_pacemakerd() { in_ring && harm && signal KILL pacemakerd && lasts; }
+stop_pacemakerd() { in_ring && harm && pause pacemakerd; }
+kill_remoted() { remote && harm && signal KILL pacemaker-remoted && lasts; }
+stop_remoted() { remote && harm && pause pacemaker-remoted; }
+kill_vrmsd() { blind && on "$A" pkill -KILL --oldest --exact vrmsd && lasts; }
+stop_vrmsd() { blind && pause vrmsd; }
+kill_guardian() { in_ring && blind && on "$A" pkill -KILL --newest '^vrmsd'; }
+kill_vm_watch() { blind && signal KILL vm-watch; }
+stop_vm_watch() { blind && pause vm-watch; }
 kill_qemu() { A=$(host) && signal_qemu KILL; }
 stop_qemu() { A=$(host) && signal_qemu STOP && lasts signal_qemu CONT; }
+
+on_any() { for A in "${NODES[@]}"; do on "$A" "$@" && return; done; }
+has_order() { on node1 cibadmin --query --xpath "//primitive//nvpair[@name='after']"; }
+# All guests crash, and the process that holds one of them back for the start order dies too.
+kill_vm_wait() {
+	for A in "${NODES[@]}"; do
+		on "$A" pkill -KILL qemu-system
+	done
+	soon 60 on_any pkill -KILL --exact vm-wait
+}
+
 full_run() {
-	on "$A" sh -c 'mount -o "remount,size=$(df --output=used /run | tr -dc 0-9)k" /run' &&
+	harm && blind && on "$A" sh -c 'mount -o "remount,size=$(df --output=used /run | tr -dc 0-9)k" /run' &&
 		lasts on "$A" mount -o remount,size=50% /run
 }
-storage_paused() { lab array silent "${MS}ms"; }
-storage_slow() { lab slow "$A" san 32 && lasts lab slow "$A" san off; }
-storage_gone() { lab unplug "$A" san && lasts lab plug "$A" san; }
+storage_paused() { for A in "${NODES[@]}"; do harm; done && lab array silent "${MS}ms"; }
+storage_slow() { harm && lab slow "$A" san 32 && lasts lab slow "$A" san off; }
+storage_gone() { harm && lab unplug "$A" san && lasts lab plug "$A" san; }
 
-switch_slow() { lab bmc "$A" 5s && lasts lab bmc "$A" alive; }
+switch_slow() { lab bmc "$A" 5s && lasts lab bmc "$A" alive && sleep 5; } # until its last cut is done
 switch_dead() { lab bmc "$A" dead && lasts lab bmc "$A" alive; }
 guests_cable() { lab unplug "$A" guests && lasts lab plug "$A" guests; }
 full_cib() {
-	on "$A" sh -c 'mount -t tmpfs -o size=4k full "$0" && echo >"$0/filler"' /var/lib/pacemaker/cib &&
+	in_ring && harm &&
+		on "$A" sh -c 'mount -t tmpfs -o size=4k full "$0" && echo >"$0/filler"' /var/lib/pacemaker/cib &&
 		lasts on "$A" umount --lazy /var/lib/pacemaker/cib
 }
 
-# ---- an admin's work, which the fault may well spoil
+# ---- An admin's work, which the fault may well spoil.  The faults begin when before_KIND has ended.
+
+# keep_doing COMMAND...: repeats a short command for three seconds, so that the faults meet it.
+keep_doing() {
+	local end=$((SECONDS + 3))
+	while ((SECONDS < end)); do
+		"$@" || return
+	done
+}
 
 drain() { LIMIT=30 on "$B" vrms drain "$A"; }
 migrate() {
@@ -79,12 +158,54 @@ migrate() {
 	LIMIT=30 on "$A" crm_resource --move --resource "$VM" --node "$A"
 }
 rebalance() { LIMIT=30 on "$A" vrms rebalance; }
-backup() {
-	[ -d "$DIR/san/chaos-backup" ] || on "$A" vrms-backup init -r /srv/chaos-backup
-	LIMIT=30 on "$(host)" vrms-backup take -r /srv/chaos-backup "$VM"
+
+# The guests of the fullest host become busy, because their QEMUs add up the guests' memory.
+is_move_advised() {
+	on "$A" sh -c 'for vm in $(virsh -q list --name); do
+		virsh -q qemu-monitor-command --hmp "$vm" sum 0 16000000; done' >/dev/null
+	on node1 vrms rebalance --once --dry-run --json | grep -q '"state": *"advised"'
 }
-restore() {
-	LIMIT=30 on "$A" vrms-backup restore -r /srv/chaos-backup "$VM@1" --output /tmp/restored --overwrite
+before_balance() {
+	A=$(lab vm list | grep -o ' node[0-9]* ' | sort | uniq -c | sort -n | awk 'END { print $2 }')
+	[ "$(host)" = "$A" ] || on node1 vrms vm migrate --yes "$VM" "$A"
+	on node1 vrms rebalance --auto act --threshold 1 --rest 1s && soon 45 is_move_advised
+}
+balance() { LIMIT=30 on node1 vrms rebalance --once; }
+
+roll_state() { on node1 crm_attribute --quiet --query --name vrms-roll-state --default none; }
+# The command only follows the roll, which goes on when the time limit has ended the command.
+before_roll() {
+	local node hosts=("$A")
+	[ "$B" = "$SPARED" ] || hosts+=("$B")
+	for node in "${hosts[@]}"; do
+		note "$node is shut down"
+	done
+	LIMIT=$((10 + MS / 1000)) on "$B" vrms roll --yes --accept-risk --timeout 90s "${hosts[@]}" || [ $? = 124 ]
+}
+has_rolled() { [[ $(roll_state) == @(finished|failed|stopped) ]]; }
+roll() { soon 300 has_rolled && [ "$(roll_state)" = finished ]; }
+
+with_repository() { # DIRECTORY HOST COMMAND ARGUMENT...
+	[ -d "$DIR/san/${1#/srv/}" ] || on node1 vrms-backup init -r "$1"
+	touch "$DIR/san/${1#/srv/}.changed"
+	LIMIT=30 on "$2" vrms-backup "${@:3}"
+}
+take() { with_repository $BACKUPS "$(host)" take -r $BACKUPS "$VM"; }
+take_and_copy() { take && with_repository $COPIES "$A" copy -r $BACKUPS --to $COPIES; }
+take_and_prune() { take && with_repository $BACKUPS "$A" prune -r $BACKUPS --keep-last 1; }
+backup() { keep_doing take; }
+copy() { keep_doing take_and_copy; }
+prune() { keep_doing take_and_prune; }
+before_restore() { take; }
+restore() { LIMIT=30 keep_doing on "$A" vrms-backup restore -r $BACKUPS "$VM" --output /tmp/restored --overwrite; }
+
+create_and_delete() {
+	LIMIT=30 on "$A" sh -c 'vrms storage create "$0" 1M && vrms storage delete --yes "$0"' "/dev/san/chaos-$EPOCHREALTIME"
+}
+new_volumes() { keep_doing create_and_delete; }
+# The first time, this gives the VM a volume.  Each later size is larger, because it follows the lab's age.
+grow_volume() {
+	LIMIT=60 on "$A" vrms vm edit --yes "$VM" --disk "vdb=$((8 + (EPOCHSECONDS - $(stat -c %Y "$DIR/lab.json")) / 60))M"
 }
 
 # ---- what vrms-lab chaos calls
@@ -92,41 +213,82 @@ restore() {
 # strike "KIND A B VM MILLISECONDS"...: runs the actions in parallel; prints the kinds that failed.
 strike() {
 	local deed kind
+	note "chaos begins a round"
 	for deed; do
 		read -r kind A B VM MS <<<"$deed"
+		[ "$A" != "$SPARED" ] || A=$B B=$SPARED
 		printf -v TIME '%d.%03d' $((MS / 1000)) $((MS % 1000))
-		[ "$kind" != restore ] || backup >&2
 		echo "$(date '+%F %T.%3N') $deed" >&2
+		if declare -F "before_$kind" >/dev/null && ! "before_$kind" >&2; then
+			echo "$kind"
+			continue
+		fi
 		{ "$kind" >&2 || echo "$kind"; } &
 		sleep "0.$((MS % 10))"
 	done 2>>"$DIR/log/chaos.log"
 	wait
 }
 
+begin() { # URL
+	: >"$DIR/log/soak.log"
+	sample
+	[ "$VRMSD" = - ] || on node1 vrms notify add webhook "$1" >"$DIR/run/chaos-target"
+}
+end() { [ "$VRMSD" = - ] || on node1 vrms notify remove "$(grep -om1 'webhook-[0-9a-f]*' "$DIR/run/chaos-target" | uniq)"; }
+
 runs() { on "$A" pidof -q "$1"; }
 revive() { runs "$1" || on "$A" setsid --fork env PCMK_logfacility=none "$@"; }
+
+# A boot and a shutdown are children of the host's first process, and have its name.
+is_up() {
+	on "$A" sh -c 'test -e /run/vrms-lab/boot && [ "$(pgrep -cx vrms-lab-init)" = 1 ] && ! pgrep -f "vrms [s]ite wait"'
+}
 
 # Does what systemd and an admin at the power buttons would do.  It leaves the VMs to the cluster.
 mend() {
 	for A in "${NODES[@]}"; do
-		if [ "$(lab power status "$A")" = "$A off" ]; then
+		if is_off "$A"; then
 			lab power on "$A"
-		elif ! on "$A" test -e /run/vrms-lab/boot; then
+		elif ! is_up; then
 			continue
-		elif ! runs corosync; then
+		elif ! is_remote "$A" && ! runs corosync; then
 			lab power off "$A"
 		else
 			revive libvirtd --listen
 			[ "$VRMSD" = - ] || revive vrmsd -c /etc/corosync/vrmsd.conf
-			revive pacemakerd -f
+			if is_remote "$A"; then revive pacemaker-remoted; else revive pacemakerd -f; fi
 		fi
 	done >>"$DIR/log/chaos.log" 2>&1
-	lab wait --timeout 5s
+	end_roll && lab wait --timeout 5s
+}
+
+# A roll has to finish or to stop by itself.  One that has stopped waits for an admin.
+end_roll() {
+	case $(roll_state 2>/dev/null) in
+	running) echo "the roll has neither finished nor stopped" >&2 && return 1 ;;
+	failed | stopped)
+		on node1 sh -c 'vrms status; vrms roll --cancel; for host; do vrms undrain "$host"; done' - "${NODES[@]}"
+		return 1
+		;;
+	esac >>"$DIR/log/chaos.log"
+}
+
+check_repositories() {
+	local repository
+	for repository in $BACKUPS $COPIES; do
+		[ -e "$DIR/san/${repository#/srv/}.changed" ] || continue
+		on node1 vrms-backup verify -r "$repository" >&2 && rm "$DIR/san/${repository#/srv/}.changed" || return
+	done
+}
+check_volumes() {
+	[ ! -e "$DIR/san/lab-lun1" ] ||
+		on node1 /sbin/lvm vgck --devices /dev/disk/by-id/lab-lun1,/dev/disk/by-id/lab-lun2 san
 }
 
 # Is called once every VM runs again, so that the next round does not inherit this one's orders and
 # failures.
 tidy() {
+	check_repositories && check_volumes || return
 	on node1 cibadmin --delete-all --force \
 		--xpath "//nodes//nvpair[@name='standby'] | //rsc_location[starts-with(@id, 'cli-prefer-')]" &&
 		on node1 crm_resource --cleanup
@@ -143,6 +305,55 @@ measure() {
 			return
 	done
 	echo "$(on node1 cibadmin --query --scope configuration | wc -l) lines of the cluster's configuration"
+}
+
+# Appends a line for each daemon to log/soak.log: the time, the host, the daemon, its start in clock ticks, its
+# age in seconds, its anonymous memory in KiB, its descriptors, and the KiB in its directories.
+sample() {
+	for A in "${NODES[@]}"; do
+		on "$A" bash -c 'row() { # NAME PID DIRECTORY...
+				[ -z "$2" ] || echo "$EPOCHSECONDS $HOSTNAME $1 $(cut -d" " -f22 "/proc/$2/stat") $(ps -o etimes= -p "$2")" \
+					"$(awk "/^(RssAnon|VmSwap)/ { sum += \$2 } END { print sum }" "/proc/$2/status")" \
+					"$(ls "/proc/$2/fd" | wc -l) $(du -skc /dev/null "${@:3}" | tail -n 1 | cut -f1)"
+			}
+			row vrmsd "$(pgrep -ox vrmsd)" /var/{lib,log}/vrms /run/vrms
+			row vm-watch "$(pgrep -ox vm-watch)"
+			row vrms-relay "$(pgrep -of "vrms [r]elay")"
+			row corosync "$(pgrep -ox corosync)" /var/{lib,log}/corosync
+			row libvirtd "$(pgrep -ox libvirtd)" /var/{lib,log}/libvirt
+			row pacemakerd "$(pgrep -ox pacemakerd)" /var/{lib,log}/pacemaker
+			for name in pacemaker-{based,controld,execd,fenced,attrd,schedulerd,remoted}; do
+				row "$name" "$(pgrep -of "^[^ ]*$name")"
+			done'
+	done >>"$DIR/log/soak.log" 2>/dev/null
+	return 0
+}
+
+# Prints for each daemon the process that was watched longest, with its last figures and the slopes of the
+# lines that fit them best.  A process fills its caches in its first two minutes, so these do not count,
+# and less than five more minutes say nothing about an hour.
+growth() {
+	[ -e "$DIR/log/soak.log" ] || return 0
+	awk 'function slope(p, i) { return (n[p] * xy[p, i] - x[p] * y[p, i]) / (n[p] * xx[p] - x[p] ^ 2) }
+	NF == 8 && $5 >= 120 {
+		p = $2 " " $3 " " $4
+		if (!n[p]++) first[p] = $1
+		t = span[p] = ($1 - first[p]) / 3600
+		x[p] += t; xx[p] += t * t; host[p] = $2
+		for (i = 6; i <= 8; i++) { last[p, i] = $i; y[p, i] += $i; xy[p, i] += t * $i }
+		if (t < 5 / 60) next
+		if (!($3 in best)) names[++count] = $3
+		if (!($3 in best) || t > span[best[$3]]) best[$3] = p
+	}
+	END {
+		if (count) printf "\n%-20s %-6s %7s %10s %8s %5s %7s %8s %8s\n", "DAEMON", "HOST", "MINUTES",
+			"MEMORY/KiB", "AN HOUR", "FILES", "AN HOUR", "DISK/KiB", "AN HOUR"
+		for (d = 1; d <= count; d++) {
+			p = best[names[d]]
+			printf "%-20s %-6s %7.1f %10d %+8.0f %5d %+7.1f %8d %+8.0f\n", names[d], host[p], span[p] * 60,
+				last[p, 6], slope(p, 6), last[p, 7], slope(p, 7), last[p, 8], slope(p, 8)
+		}
+	}' "$DIR/log/soak.log"
 }
 
 keep() { # FOLDER

@@ -2,6 +2,8 @@
 #include "lab/chaos/chaos_round.h"
 
 #include <assert.h>
+#include <errno.h>
+#include <string.h>
 
 #include "common/cleanup.h"
 
@@ -9,10 +11,13 @@ static const struct vrms_chaos_kind kinds[] = {
     {"power_one", VRMS_CHAOS_FAULT, 0},
     {"power_two", VRMS_CHAOS_FAULT, 0},
     {"power_dc", VRMS_CHAOS_FAULT, 0},
-    {"power_all", VRMS_CHAOS_FAULT, 0},
+    {"power_all", VRMS_CHAOS_FAULT, VRMS_CHAOS_ALL_HOSTS},
+    {"one_by_one", VRMS_CHAOS_FAULT, VRMS_CHAOS_ALL_HOSTS},
+    {"site_off", VRMS_CHAOS_FAULT, VRMS_CHAOS_ALL_HOSTS | VRMS_CHAOS_VRMSD},
     {"power_cycle", VRMS_CHAOS_FAULT, 0},
     {"freeze", VRMS_CHAOS_FAULT, 0},
     {"partition", VRMS_CHAOS_FAULT, 0},
+    {"blip", VRMS_CHAOS_FAULT, 0},
     {"one_way", VRMS_CHAOS_FAULT, 0},
     {"one_link", VRMS_CHAOS_FAULT, 0},
     {"kill_libvirtd", VRMS_CHAOS_FAULT, 0},
@@ -23,6 +28,7 @@ static const struct vrms_chaos_kind kinds[] = {
     {"stop_pacemakerd", VRMS_CHAOS_FAULT, 0},
     {"kill_qemu", VRMS_CHAOS_FAULT, 0},
     {"stop_qemu", VRMS_CHAOS_FAULT, 0},
+    {"kill_vm_wait", VRMS_CHAOS_FAULT, VRMS_CHAOS_ORDER},
     {"full_run", VRMS_CHAOS_FAULT, 0},
     {"kill_vrmsd", VRMS_CHAOS_FAULT, VRMS_CHAOS_VRMSD},
     {"stop_vrmsd", VRMS_CHAOS_FAULT, VRMS_CHAOS_VRMSD},
@@ -32,6 +38,10 @@ static const struct vrms_chaos_kind kinds[] = {
     {"storage_paused", VRMS_CHAOS_FAULT, VRMS_CHAOS_LUNS},
     {"storage_slow", VRMS_CHAOS_FAULT, VRMS_CHAOS_LUNS},
     {"storage_gone", VRMS_CHAOS_FAULT, VRMS_CHAOS_LUNS},
+    {"power_remote", VRMS_CHAOS_FAULT, VRMS_CHAOS_REMOTES},
+    {"power_holder", VRMS_CHAOS_FAULT, VRMS_CHAOS_REMOTES},
+    {"kill_remoted", VRMS_CHAOS_FAULT, VRMS_CHAOS_REMOTES},
+    {"stop_remoted", VRMS_CHAOS_FAULT, VRMS_CHAOS_REMOTES},
     {"switch_slow", VRMS_CHAOS_LATENT, 0},
     {"switch_dead", VRMS_CHAOS_LATENT, 0},
     {"guests_cable", VRMS_CHAOS_LATENT, 0},
@@ -41,6 +51,12 @@ static const struct vrms_chaos_kind kinds[] = {
     {"rebalance", VRMS_CHAOS_WORK, 0},
     {"backup", VRMS_CHAOS_WORK, VRMS_CHAOS_FOLDER},
     {"restore", VRMS_CHAOS_WORK, VRMS_CHAOS_FOLDER},
+    {"copy", VRMS_CHAOS_WORK, VRMS_CHAOS_FOLDER},
+    {"prune", VRMS_CHAOS_WORK, VRMS_CHAOS_FOLDER},
+    {"balance", VRMS_CHAOS_WORK, VRMS_CHAOS_VRMSD},
+    {"roll", VRMS_CHAOS_WORK, VRMS_CHAOS_VRMSD},
+    {"new_volumes", VRMS_CHAOS_WORK, VRMS_CHAOS_VOLUMES},
+    {"grow_volume", VRMS_CHAOS_WORK, VRMS_CHAOS_VOLUMES},
     {NULL},
 };
 _Static_assert(VRMS_COUNT_OF(kinds) <= VRMS_CHAOS_KINDS_MAX, "each kind is counted");
@@ -55,12 +71,47 @@ static int below(struct vrms_chaos_generator *generator, int bound)
 	return (int)vrms_random_below(&generator->random, (uint64_t)bound);
 }
 
+int vrms_chaos_choose(struct vrms_chaos_generator *generator, const char *name)
+{
+	for (int i = 0; kinds[i].name != NULL; i++) {
+		if (strcmp(kinds[i].name, name) == 0) {
+			if ((kinds[i].needs & ~generator->has) != 0) {
+				return -ENOTSUP;
+			}
+			generator->only |= UINT64_C(1) << i;
+			return 0;
+		}
+	}
+	return -ENOENT;
+}
+
+static bool is_allowed(const struct vrms_chaos_generator *generator, int kind,
+		       enum vrms_chaos_role role)
+{
+	return kinds[kind].role == role && (kinds[kind].needs & ~generator->has) == 0 &&
+	       (generator->only == 0 || (generator->only >> kind & 1) != 0);
+}
+
+/* Returns whether this round gets an action of the role, as one in `rounds` does by default. */
+static bool has_turn(struct vrms_chaos_generator *generator, enum vrms_chaos_role role, int rounds)
+{
+	if (generator->only == 0) {
+		return below(generator, rounds) == 0;
+	}
+	for (int i = 0; kinds[i].name != NULL; i++) {
+		if (is_allowed(generator, i, role)) {
+			return true;
+		}
+	}
+	return false;
+}
+
 static int draw_kind(struct vrms_chaos_generator *generator, enum vrms_chaos_role role)
 {
 	int chosen = 0, equals = 0;
 
 	for (int i = 0; kinds[i].name != NULL; i++) {
-		if (kinds[i].role != role || (kinds[i].needs & ~generator->has) != 0) {
+		if (!is_allowed(generator, i, role)) {
 			continue;
 		}
 		if (equals == 0 || generator->counts[i] < generator->counts[chosen]) {
@@ -71,15 +122,15 @@ static int draw_kind(struct vrms_chaos_generator *generator, enum vrms_chaos_rol
 			chosen = i;
 		}
 	}
-	assert(equals > 0); /* every role has a kind that needs nothing */
+	assert(equals > 0); /* Every role has a kind that needs nothing. */
 	generator->counts[chosen]++;
 	return chosen;
 }
 
-static struct vrms_chaos_action draw_action(struct vrms_chaos_generator *generator,
-					    enum vrms_chaos_role role)
+/* Draws all of an action but its kind. */
+static struct vrms_chaos_action draw_aim(struct vrms_chaos_generator *generator)
 {
-	struct vrms_chaos_action action = {.kind = draw_kind(generator, role)};
+	struct vrms_chaos_action action = {0};
 	double share = vrms_random_unit(&generator->random);
 
 	/* Half of the faults last less than 5 s, because a fault that ends while the cluster
@@ -92,23 +143,33 @@ static struct vrms_chaos_action draw_action(struct vrms_chaos_generator *generat
 	return action;
 }
 
+static struct vrms_chaos_action draw_action(struct vrms_chaos_generator *generator,
+					    enum vrms_chaos_role role, struct vrms_chaos_action aim)
+{
+	aim.kind = draw_kind(generator, role);
+	return aim;
+}
+
 int vrms_chaos_draw(struct vrms_chaos_generator *generator,
 		    struct vrms_chaos_action actions[VRMS_CHAOS_ACTIONS_MAX])
 {
 	assert(generator->node_count >= 2 && generator->vm_count >= 1);
-	const struct vrms_chaos_action fault = draw_action(generator, VRMS_CHAOS_FAULT);
 	int count = 0;
 
-	if (below(generator, 3) == 0) {
-		actions[count] = fault;
-		actions[count++].kind = draw_kind(generator, VRMS_CHAOS_LATENT);
+	/* The work comes first, because its preparation can outlast a latent fault. */
+	if (has_turn(generator, VRMS_CHAOS_WORK, 2)) {
+		actions[count++] = draw_action(generator, VRMS_CHAOS_WORK, draw_aim(generator));
 	}
-	if (below(generator, 2) == 0) {
-		actions[count++] = draw_action(generator, VRMS_CHAOS_WORK);
+	const struct vrms_chaos_action aim = draw_aim(generator);
+
+	if (has_turn(generator, VRMS_CHAOS_LATENT, 3)) {
+		actions[count++] = draw_action(generator, VRMS_CHAOS_LATENT, aim);
 	}
-	actions[count++] = fault;
-	if (below(generator, 3) == 0) {
-		actions[count++] = draw_action(generator, VRMS_CHAOS_FAULT);
+	if (has_turn(generator, VRMS_CHAOS_FAULT, 1)) {
+		actions[count++] = draw_action(generator, VRMS_CHAOS_FAULT, aim);
+	}
+	if (generator->only == 0 && has_turn(generator, VRMS_CHAOS_FAULT, 3)) {
+		actions[count++] = draw_action(generator, VRMS_CHAOS_FAULT, draw_aim(generator));
 	}
 	assert(count <= VRMS_CHAOS_ACTIONS_MAX);
 	return count;

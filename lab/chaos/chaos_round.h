@@ -20,7 +20,15 @@ enum vrms_chaos_role {
 };
 
 /* The features of a lab that a kind of fault may need. */
-enum { VRMS_CHAOS_VRMSD = 1, VRMS_CHAOS_LUNS = 2, VRMS_CHAOS_FOLDER = 4 };
+enum {
+	VRMS_CHAOS_VRMSD = 1,
+	VRMS_CHAOS_LUNS = 2,
+	VRMS_CHAOS_FOLDER = 4,
+	VRMS_CHAOS_VOLUMES = 8,
+	VRMS_CHAOS_REMOTES = 16,
+	VRMS_CHAOS_ORDER = 32,     /* A VM starts after another one. */
+	VRMS_CHAOS_ALL_HOSTS = 64, /* No host is spared. */
+};
 
 struct vrms_chaos_kind {
 	const char *name;
@@ -42,8 +50,13 @@ struct vrms_chaos_generator {
 	struct vrms_random random;
 	unsigned has;
 	int node_count, vm_count; /* at least two nodes and one VM */
+	uint64_t only;            /* a bit for each kind that may be drawn; 0: all */
 	unsigned counts[VRMS_CHAOS_KINDS_MAX];
 };
+
+/* Adds a kind to `only`.  Each round then has one action of each role that has such a kind.
+ * Returns 0, -ENOENT for an unknown name, or -ENOTSUP if the lab lacks what the kind needs. */
+int vrms_chaos_choose(struct vrms_chaos_generator *generator, const char *name);
 
 /* Draws the actions that happen at the same time in one round, and returns their number.  No kind
  * is repeated before all other kinds of its role have been drawn.  The result depends only on the

@@ -249,14 +249,18 @@ static void add_fence(xmlNode *parent, const struct vrms_lab *lab)
 		     "timeout", "20s", NULL);
 }
 
+int64_t vrms_lab_cluster_token_ms(const struct vrms_lab *lab)
+{
+	int64_t more = vrms_lab_ring_count(lab) > 2 ? vrms_lab_ring_count(lab) - 2 : 0;
+
+	return lab->setup.token_ms > 0 ? lab->setup.token_ms : 3000 + 650 * more;
+}
+
 /* From the last packet to a loss under corosync's own token: token and consensus, 1.2 times that
  * (corosync.conf(5)). */
 static int detection_s(const struct vrms_lab *lab)
 {
-	int64_t more = vrms_lab_ring_count(lab) > 2 ? vrms_lab_ring_count(lab) - 2 : 0;
-	int64_t token_ms = lab->setup.token_ms > 0 ? lab->setup.token_ms : 3000 + 650 * more;
-
-	return (int)((token_ms * 22 / 10 + 999) / 1000);
+	return (int)((vrms_lab_cluster_token_ms(lab) * 22 / 10 + 999) / 1000);
 }
 
 /* The second opinion; a refusal is an answer, not a failure to be tried again. */

@@ -44,4 +44,7 @@ VRMS_MUST_CHECK int vrms_lab_cluster_wait_idle(const struct vrms_lab *lab, int64
 VRMS_MUST_CHECK int vrms_lab_cluster_view(const struct vrms_lab *lab,
 					  struct vrms_lab_view *ret_view, struct vrms_error *error);
 
+/* Returns the token time-out that follows from the lab's corosync.conf. */
+int64_t vrms_lab_cluster_token_ms(const struct vrms_lab *lab);
+
 #endif

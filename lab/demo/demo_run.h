@@ -11,7 +11,7 @@
 #include "lab/node/command_rows.h"
 #include "lab/demo/demo.h"
 #include "lab/demo/figures.h"
-#include "lab/demo/tail.h"
+#include "lab/node/tail.h"
 
 enum { VRMS_DEMO_SIZES_MAX = 4 };
 

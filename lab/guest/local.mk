@@ -5,6 +5,7 @@ noinst_LIBRARIES += lab/libvrms-timeline.a
 lab_libvrms_timeline_a_SOURCES = \
 	lab/chaos/chaos_round.c lab/chaos/chaos_round.h \
 	lab/chaos/chaos_rules.c lab/chaos/chaos_rules.h \
+	lab/chaos/history.c lab/chaos/history.h \
 	lab/demo/figures.c lab/demo/figures.h \
 	lab/guest/guest.h lab/guest/guest_record.c \
 	lab/demo/timeline.c lab/demo/timeline.h
@@ -27,7 +28,9 @@ lab_libvrms_vms_a_SOURCES = \
 	lab/guest/bootsector.S \
 	lab/guest/files.S \
 	lab/chaos/observer.c lab/chaos/observer.h \
-	lab/demo/tail.c lab/demo/tail.h \
+	lab/chaos/history_watch.c lab/chaos/history_watch.h \
+	lab/chaos/receiver.c lab/chaos/receiver.h \
+	lab/node/tail.c lab/node/tail.h \
 	lab/guest/vm.h lab/cluster/vm_xml.c \
 	lab/command/command_vm.c \
 	lab/cluster/vm_files.c lab/cluster/vm_files.h

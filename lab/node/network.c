@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "lab/node/network.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <sched.h>
@@ -153,6 +154,38 @@ int vrms_lab_network_remove(const struct vrms_lab *lab, struct vrms_error *error
 		return vrms_error_errno(error, -errno, "%s", path.text);
 	}
 	return 0;
+}
+
+/* In the switch's namespace: returns a socket that listens on the port. */
+static int listen_on_switch(void *port, struct vrms_error *error)
+{
+	const struct sockaddr_in address = {.sin_family = AF_INET,
+					    .sin_port = htons(*(uint16_t *)port),
+					    .sin_addr.s_addr = inet_addr(VRMS_LAB_SWITCH_ADDRESS)};
+	int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+
+	if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int)) < 0 ||
+	    bind(fd, (const struct sockaddr *)&address, sizeof(address)) < 0 ||
+	    listen(fd, SOMAXCONN) < 0) {
+		int rc = vrms_error_errno(error, -errno, "port %d of the lab's switch",
+					  *(uint16_t *)port);
+
+		vrms_closep(&fd);
+		return rc;
+	}
+	return fd;
+}
+
+int vrms_lab_network_listen(const struct vrms_lab *lab, uint16_t port, struct vrms_error *error)
+{
+	/* The link address is fixed for the same reason as that of the storage's target. */
+	int rc = run_ip(lab,
+			"link set net1 address 52:54:00:77:01:fe\n"
+			"addr replace " VRMS_LAB_SWITCH_ADDRESS "/24 dev net1\n",
+			error);
+	int fd VRMS_CLEANUP(vrms_closep) = rc < 0 ? rc : open_switch(lab, error);
+
+	return fd < 0 ? fd : vrms_lab_enter(fd, CLONE_NEWNET, listen_on_switch, &port, error);
 }
 
 /* "<verb> <port> <rest>" for all cables of a node, going on where one is missing. */

@@ -21,6 +21,12 @@ VRMS_MUST_CHECK int vrms_lab_network_remove(const struct vrms_lab *lab, struct v
 
 bool vrms_lab_network_is_there(const struct vrms_lab *lab);
 
+/* Gives the switch this address on the second network, and listens on a TCP port there.  Only the
+ * lab's nodes reach it.  Returns the socket or a negative errno. */
+#define VRMS_LAB_SWITCH_ADDRESS "10.77.1.254"
+VRMS_MUST_CHECK int vrms_lab_network_listen(const struct vrms_lab *lab, uint16_t port,
+					    struct vrms_error *error);
+
 /* Plugs the cables of a node in: its eth0, eth1 (eth2: storage), made inside the namespace of
  * `pid`. */
 VRMS_MUST_CHECK int vrms_lab_network_plug(const struct vrms_lab *lab, int index, pid_t pid,

@@ -16,7 +16,7 @@
 #include "common/clock.h"
 #include "common/fork.h"
 #include "lab/node/lab.h"
-#include "lab/demo/tail.h"
+#include "lab/node/tail.h"
 #include "lab/demo/timeline.h"
 
 enum { TIMEOUT_MS = 90000, POLL_MS = 250 };

@@ -5,28 +5,101 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 . "$(dirname "$0")/lib.sh"
 
-read -ra campaign <<<"${VRMS_CHAOS:---seed 1 --minutes 2}"
+# The first rounds of this seed lose a host, fence one and bring all back one by one, and have no slow work such as a roll.
+read -ra campaign <<<"${VRMS_CHAOS:---seed 320 --minutes 2 --rounds 7}"
 read -ra kind <<<"${VRMS_CHAOS_LAB:--n 3}"
+
+set_up() {
+	lab vm add plain
+	lab vm add made --template
+	lab vm add deaf --deadline 30s
+	lab vm order deaf deaf
+	in_node node1 crm_resource --wait --timeout 120s
+	in_node node1 vrms vm edit plain --ready 3s
+	in_node node1 vrms vm edit deaf --after plain
+	if [ -e "$SAN/lab-lun1" ]; then
+		in_node node1 vrms vm edit --yes plain --disk vdb=4M
+	fi
+}
 
 no_rule_is_broken() { lab chaos "${campaign[@]}"; }
 
+# is_broken WORDS OPTION...: chaos fails with these words.  Its logs are moved to $DIR/kept.
+is_broken() {
+	local said
+	said=$(lab chaos "${@:2}" 2>&1) && fail "no rule was broken: $said"
+	rm -rf "$DIR/kept"
+	mv "$(sed -n 's/^logs: //p' <<<"$said")" "$DIR/kept"
+	contains "its words" "$said" "$1"
+}
+
 second_copy_is_seen() {
-	local said logs vrms_sim=${PROGRAM%/*}/vrms-sim
+	local logs=$DIR/kept vrms_sim=${PROGRAM%/*}/vrms-sim
 	wait_until 120 "plain runs" vm_is plain "" Started
 	in_node "$(node_of_others "$(vm_node plain)")" qemu-system-x86_64 -name guest=plain,debug-threads=on \
 		-machine none -display none -daemonize
-	said=$(lab chaos --seed 77 --rounds 0 2>&1) && fail "no rule was broken: $said"
-	mv "$(sed -n 's/^logs: //p' <<<"$said")" "${logs:=$DIR/kept}"
-	contains "its words" "$said" "seed 77, round 0: plain has a QEMU on"
+	is_broken "seed 77, round 0: plain has a QEMU on" --seed 77 --rounds 0
 	"$vrms_sim" scenario --from-cib "$logs/cib.xml" >"$logs/lab.sim"
 	"$vrms_sim" run "$logs/lab.sim" "$logs"/node*/vrms/journal.jsonl >/dev/null
 }
 
-lab_up "${kind[@]}" --vrmsd --token 1000 --no-sizes --qemu-user
-lab vm add plain
-lab vm add made --template
-lab vm add deaf --deadline 30s
-lab vm order deaf deaf
+# The first vrmsd of node1 gains 10 KiB and one descriptor in each half hour after its youth.  A later one lives less long.
+growth_is_that_of_one_process() {
+	mkdir -p "$DIR/soak/log"
+	cat >"$DIR/soak/log/soak.log" <<-END
+		1000 node1 vrmsd 7 10 100 5 0
+		1200 node1 vrmsd 7 210 500 20 64
+		3000 node1 vrmsd 7 2010 510 21 64
+		4800 node1 vrmsd 7 3810 520 22 64
+		5200 node1 vrmsd 99 200 9000 20 64
+		6200 node1 vrmsd 99 1200 9990 95 64
+		5400 node1 corosync 98 400 3000 30 8
+	END
+	same "the table" "vrmsd node1 60.0 520 +20 22 +2.0 64 +0" \
+		"$(bash "$(dirname "$0")/../../lab/chaos/chaos.sh" - - "$DIR/soak" 1 growth | tail -n +3 | xargs)"
+}
+
+rounds_begun() { grep -c "chaos begins a round" "$DIR/log/powerd.log" || :; }
+has_begun_after() { [ "$(rounds_begun)" -gt "$1" ]; }
+# during_round COMMAND...: runs the command in the background, as soon as the next round has begun.
+during_round() {
+	local before
+	before=$(rounds_begun)
+	{ wait_until 300 "a round has begun" has_begun_after "$before" && "$@"; } &
+}
+
+needless_fence_is_seen() {
+	during_round in_node node1 stonith_admin --fence node2
+	is_broken "node2 was fenced while it lived" --only guests_cable --rounds 3 --seed 1
+}
+
+missing_message_is_seen() {
+	lab chaos --rounds 0
+	in_node node1 vrms notify mute 1h
+	is_broken "no notification has reported the loss of" --only power_one --rounds 1 --seed 1 --bound 90s
+	in_node node1 vrms notify mute off
+}
+
+# Two messages with different ids report the same loss to the receiver on the lab's switch.
+report_twice() {
+	in_node node1 python3 -c 'import json, time, urllib.request
+text = time.strftime("%F %T  node3 fell silent on the network")
+for id in "12":
+    urllib.request.urlopen("http://10.77.1.254/", json.dumps({"id": id, "text": text}).encode())'
+}
+second_message_is_seen() {
+	during_round report_twice
+	is_broken "node3 was lost 1 time, but reported 2 times" --only guests_cable --rounds 3 --seed 1
+}
+
+lab_up --vrmsd --token 1000 --no-sizes --qemu-user "${kind[@]}"
+run_case set_up "three VMs run, two of them in a start order"
+run_case growth_is_that_of_one_process "the growth of a daemon is that of its longest life"
 run_case no_rule_is_broken "whatever fails, every VM runs exactly once"
+if [ -n "${WITH_ALL_CASES:-}" ]; then
+	run_case second_message_is_seen "a loss that is reported twice is seen"
+	run_case needless_fence_is_seen "the fence of a living host is seen"
+	run_case missing_message_is_seen "a loss that is not reported is seen"
+fi
 run_case second_copy_is_seen "a second QEMU is seen, and the journals that are kept can be replayed"
 finish

@@ -86,6 +86,7 @@ LAB_ALONE = tests/lab/tuning.sh
 LAB_MORE_TESTS = \
 	tests/lab/array-cluster.sh \
 	tests/lab/admin-vm.sh \
+	tests/lab/chaos-all.sh \
 	tests/lab/fence-add.sh \
 	tests/lab/node-dead.sh \
 	tests/lab/node-remote-all.sh \
@@ -128,12 +129,12 @@ EXTRA_DIST += tests/lab/helpers/build-release.sh tests/lab/helpers/write-samples
 # These run in CI by run_on_one_cluster (lib.sh).
 EXTRA_DIST += tests/lab/fence.sh tests/lab/drbd.sh tests/lab/fence-libvirt.sh tests/lab/health.sh
 
-EXTRA_DIST += tests/page
+EXTRA_DIST += tests/page tests/lab/chaos-night.sh
 EXTRA_DIST += tests/lab/helpers/manual-lib.sh tests/lab/helpers/terminal.py tests/lab/manual.py tests/lab/manual.unrun
 
 LAB_STAGE = $(abs_builddir)/stage
 
-.PHONY: lab-stage check-lab check-lab-main check-lab-rest check-lab-more record-manual
+.PHONY: lab-stage check-lab check-lab-main check-lab-rest check-lab-more check-chaos record-manual
 lab-stage: all
 	rm -rf $(LAB_STAGE)
 	$(MAKE) $(AM_MAKEFLAGS) install DESTDIR=$(LAB_STAGE) fencedir=/usr/sbin >/dev/null
@@ -166,6 +167,10 @@ check-lab check-lab-main check-lab-rest: lab-stage
 check-lab-more: lab-stage
 	$(MKDIR_P) tests/lab
 	+$(call run_lab_tests,1,$(LAB_MORE_TESTS))
+
+# Three hours of random faults on new seeds; VRMS_CHAOS_MINUTES sets another time.
+check-chaos: lab-stage
+	VRMS_LAB_STAGE=$(LAB_STAGE) $(top_srcdir)/tests/lab/chaos-night.sh
 
 # Types the task pages, and writes the real output of their commands into them.
 record-manual: lab-stage

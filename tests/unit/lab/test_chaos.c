@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+#include <errno.h>
+#include <stdio.h>
+
 #include "lab/chaos/chaos_round.h"
 #include "lab/chaos/chaos_rules.h"
+#include "lab/chaos/history.h"
 #include "tests/unit/unit.h"
 
 START_TEST(only_a_migration_or_a_fence_at_the_storage_excuses_two_processes)
@@ -33,13 +37,13 @@ END_TEST
 START_TEST(every_kind_that_the_lab_allows_has_its_turn)
 {
 	const struct vrms_chaos_kind *kinds = vrms_chaos_kinds();
-	struct vrms_chaos_generator generator = {.has = VRMS_CHAOS_VRMSD | VRMS_CHAOS_FOLDER,
+	struct vrms_chaos_generator generator = {.has = ~(unsigned)VRMS_CHAOS_LUNS,
 						 .node_count = 2,
 						 .vm_count = 1};
 	struct vrms_chaos_action actions[VRMS_CHAOS_ACTIONS_MAX];
 
 	vrms_random_init(&generator.random, 1);
-	for (int round = 0; round < 30; round++) {
+	for (int round = 0; round < 50; round++) {
 		ck_assert_int_gt(vrms_chaos_draw(&generator, actions), 0);
 		ck_assert_int_eq(actions[0].node + actions[0].other, 1);
 	}
@@ -49,5 +53,197 @@ START_TEST(every_kind_that_the_lab_allows_has_its_turn)
 }
 END_TEST
 
+START_TEST(chosen_kinds_fill_every_round)
+{
+	const struct vrms_chaos_kind *kinds = vrms_chaos_kinds();
+	struct vrms_chaos_generator generator = {.has = VRMS_CHAOS_VRMSD,
+						 .node_count = 2,
+						 .vm_count = 1};
+	struct vrms_chaos_action actions[VRMS_CHAOS_ACTIONS_MAX];
+
+	vrms_random_init(&generator.random, 1);
+	ck_assert_int_eq(vrms_chaos_choose(&generator, "flood"), -ENOENT);
+	ck_assert_int_eq(vrms_chaos_choose(&generator, "power_holder"), -ENOTSUP);
+	ck_assert_int_eq(vrms_chaos_choose(&generator, "blip"), 0);
+	ck_assert_int_eq(vrms_chaos_choose(&generator, "roll"), 0);
+	for (int round = 0; round < 10; round++) {
+		ck_assert_int_eq(vrms_chaos_draw(&generator, actions), 2);
+		ck_assert_str_eq(kinds[actions[0].kind].name, "roll");
+		ck_assert_str_eq(kinds[actions[1].kind].name, "blip");
+	}
+}
+END_TEST
+
+/* ---- the history of three hosts in the ring and the remote node4, with a token of a second */
+
+static const int64_t START_MS = 1800000000000;
+static const char CUT[] = "chaos has cut both networks",
+		  WHOLE[] = "chaos has repaired both networks";
+static struct vrms_lab_history history;
+
+static void note(int64_t at_ms, const char *text)
+{
+	char line[128];
+
+	snprintf(line, sizeof(line), "2027-01-15 08:00:00.000 %s", text);
+	vrms_lab_history_take_power(&history, line, START_MS + at_ms);
+}
+
+static void begin(void)
+{
+	history = (struct vrms_lab_history){.host_count = 4, .ring_count = 3, .token_ms = 1000};
+	note(0, "chaos begins a round");
+}
+
+static bool is_broken(void)
+{
+	return history.violation.text[0] != '\0';
+}
+
+/* The switch takes 700 ms, which must not count. */
+static bool may_fence(int number, int64_t at_ms)
+{
+	char text[64];
+
+	snprintf(text, sizeof(text), "node%d off, asked by node1: done (700 ms)", number);
+	note(at_ms + 700, text);
+	return !is_broken();
+}
+
+static void report(int number, int64_t lost_ms, int64_t at_ms)
+{
+	vrms_lab_history_take_report(&history, number - 1, START_MS + lost_ms, START_MS + at_ms);
+}
+
+static void leave(int witness, const char *change, int64_t at_ms)
+{
+	char line[128];
+
+	snprintf(line, sizeof(line), "[TOTEM ] A new membership (1.d) was formed. Members %s",
+		 change);
+	vrms_lab_history_take_corosync(&history, witness - 1, line, START_MS + at_ms);
+}
+
+START_TEST(a_host_without_its_network_has_the_patience_of_the_configured_token)
+{
+	static const struct {
+		const char *cut;
+		int64_t repair_ms, fence_ms;
+		int host;
+		bool is_allowed;
+	} rows[] = {
+	    {CUT, 0, 2199, 2, false},
+	    {CUT, 0, 2200, 2, true},
+	    {CUT, 1199, 9000, 2, false},
+	    {CUT, 1200, 9000, 2, true},
+	    {CUT, 0, 12999, 4, false},
+	    {CUT, 0, 13000, 4, true},
+	    {"chaos has cut the first network", 0, 20000, 2, false},
+	    {"chaos has cut the first network", 0, 20000, 4, true},
+	    {"nothing", 0, 20000, 2, false},
+	};
+
+	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+		begin();
+		note(0, rows[i].cut);
+		if (rows[i].repair_ms > 0) {
+			note(rows[i].repair_ms, WHOLE);
+		}
+		ck_assert_msg(may_fence(rows[i].host, rows[i].fence_ms) == rows[i].is_allowed,
+			      "row %zu", i);
+	}
+}
+END_TEST
+
+START_TEST(harm_excuses_the_fence_of_that_host_until_the_next_round)
+{
+	begin();
+	note(10, "node2 is harmed");
+	ck_assert(may_fence(2, 20));
+	ck_assert(may_fence(4, 30)); /* node2 may have held its connection. */
+	ck_assert(!may_fence(3, 40));
+	begin();
+	note(10, "node4 off, by hand: done (5 ms)");
+	ck_assert(may_fence(4, 20));
+	ck_assert(!may_fence(3, 40));
+	begin();
+	note(10, "node2 is harmed");
+	note(20, "chaos begins a round");
+	note(30, "node2 off, asked by node1: its power controller is dead (20 ms)");
+	note(40, "node2 restart, asked by node2: done (5000 ms)");
+	ck_assert(!is_broken());
+	ck_assert(!may_fence(2, 50));
+}
+END_TEST
+
+START_TEST(only_a_silence_before_the_fence_excuses_it)
+{
+	begin();
+	vrms_lab_history_take_beat(&history, 1, START_MS, START_MS + 600);
+	ck_assert(may_fence(2, 600));
+	vrms_lab_history_take_beat(&history, 2, START_MS + 1000, START_MS + 1400);
+	vrms_lab_history_take_beat(&history, 2, START_MS + 1950, START_MS + 2600);
+	ck_assert(!may_fence(3, 2000));
+}
+END_TEST
+
+START_TEST(a_loss_with_a_witness_has_to_be_reported)
+{
+	begin();
+	note(100, "node2 off, by hand: done (5 ms)");
+	report(2, -20000, 200);
+	report(3, 0, 200);
+	ck_assert_int_eq(vrms_lab_history_find_unreported(&history), 1);
+	report(2, 0, 9000);
+	ck_assert_int_eq(vrms_lab_history_find_unreported(&history), -1);
+	note(10000, "node4 off, asked by node1: done (5 ms)");
+	ck_assert_int_eq(vrms_lab_history_find_unreported(&history), 3);
+	note(10000, "node3 is blinded");
+	ck_assert_int_eq(vrms_lab_history_find_unreported(&history), -1);
+
+	begin();
+	note(100, "node1 is shut down");
+	note(100, "node1 off, by hand: done (5 ms)");
+	ck_assert_int_eq(vrms_lab_history_find_unreported(&history), -1);
+	note(100, "node2 off, by hand: done (5 ms)");
+	ck_assert_int_eq(vrms_lab_history_find_unreported(&history), 1);
+	note(100, "node3 off, by hand: done (5 ms)");
+	ck_assert_int_eq(vrms_lab_history_find_unreported(&history), -1);
+}
+END_TEST
+
+START_TEST(a_loss_is_reported_as_often_as_one_corosync_has_seen_it)
+{
+	begin();
+	leave(1, "left: 2 3", 400);
+	leave(3, "left: 1 2", 400);
+	leave(1, "joined: 2 left: 3", 2000);
+	report(3, 0, 9000);
+	report(3, 2000, 9000);
+	report(2, 0, 9000);
+	report(2, 30000, 39000);
+	ck_assert(!is_broken());
+	report(2, 1000, 40000);
+	ck_assert_str_eq(history.violation.text, "node2 was lost 1 time, but reported 2 times");
+}
+END_TEST
+
+START_TEST(a_long_fail_over_has_two_messages_and_no_third)
+{
+	begin();
+	report(4, 0, 65000);
+	report(4, 0, 90000);
+	ck_assert(!is_broken());
+	report(4, 0, 150000);
+	ck_assert(is_broken());
+}
+END_TEST
+
 UNIT_MAIN("lab_chaos", only_a_migration_or_a_fence_at_the_storage_excuses_two_processes,
-	  a_record_that_goes_back_has_two_writers, every_kind_that_the_lab_allows_has_its_turn)
+	  a_record_that_goes_back_has_two_writers, every_kind_that_the_lab_allows_has_its_turn,
+	  chosen_kinds_fill_every_round,
+	  a_host_without_its_network_has_the_patience_of_the_configured_token,
+	  harm_excuses_the_fence_of_that_host_until_the_next_round,
+	  only_a_silence_before_the_fence_excuses_it, a_loss_with_a_witness_has_to_be_reported,
+	  a_loss_is_reported_as_often_as_one_corosync_has_seen_it,
+	  a_long_fail_over_has_two_messages_and_no_third)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "lab/demo/tail.h"
+#include "lab/node/tail.h"
 
 #include <errno.h>
 #include <string.h>

@@ -1,0 +1,86 @@
+/* history.h - judges the fences and the notifications of a lab by what has happened to its hosts.
+ *
+ * The rules are the promises of the manual:
+ *
+ *   - A host that writes its heartbeat and that no fault has harmed is fenced only after its
+ *     network has been cut for 2.2 times the configured token (doc/detection.md), or for 13 seconds
+ *     if it is a remote host (doc/remote-hosts.md).
+ *   - Each loss of a host is in one message, or in two if the fail-over takes more than a minute
+ *     (vrms-notify(8)).
+ *
+ * The facts come from the power switch, from Corosync's logs, from the heartbeat area and from the
+ * script that causes the faults.  All times are milliseconds since 1970.  The module is pure.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#ifndef VRMS_LAB_CHAOS_HISTORY_H
+#define VRMS_LAB_CHAOS_HISTORY_H
+
+#include "lab/node/lab.h"
+
+enum { VRMS_LAB_HISTORY_EVENTS = 512 };
+
+/* What has happened to a host in the current round. */
+struct vrms_lab_history_host {
+	int64_t harmed_ms; /* since when there is a reason to fence it; 0: there is none */
+	bool has_lost_power, is_reported;
+	bool is_blind;   /* A fault has hit its vrmsd, which may therefore miss a loss. */
+	bool is_leaving; /* An admin shuts it down, which is no loss. */
+};
+
+/* It lasts from the round's first cut of a network to its last repair. */
+struct vrms_lab_history_outage {
+	int64_t begin_ms, end_ms;
+	int open_count;
+};
+
+/* The last events of one kind.  An entry whose at_ms is 0 is empty. */
+struct vrms_lab_history_events {
+	struct vrms_lab_history_event {
+		int host;
+		int64_t at_ms;
+		int witness;  /* of a departure: the host whose Corosync has logged it */
+		bool is_late; /* of a report: it came a minute or more after the loss */
+	} all[VRMS_LAB_HISTORY_EVENTS];
+	unsigned count;
+};
+
+struct vrms_lab_history_counts {
+	unsigned fences, living_fences;  /* Only those of living hosts are judged. */
+	unsigned outages, short_outages; /* A short one is within the patience of the ring. */
+	unsigned losses, reports;
+};
+
+/* The caller sets the first three members, and the others start as zeros. */
+struct vrms_lab_history {
+	int host_count, ring_count;
+	int64_t token_ms; /* as in corosync.conf */
+
+	int64_t round_ms;
+	struct vrms_lab_history_host hosts[VRMS_LAB_NODES_MAX];
+	struct vrms_lab_history_outage ring_outage, remote_outage;
+	struct vrms_lab_history_events departures, reports;
+	struct vrms_lab_history_counts counts;
+	struct vrms_error violation; /* the first one, or "" */
+};
+
+/* Takes a line of the power switch's log, in which lab/chaos/chaos.sh also notes its faults. */
+void vrms_lab_history_take_power(struct vrms_lab_history *history, const char *line,
+				 int64_t now_ms);
+
+/* Takes a line of the Corosync log of the host `witness`. */
+void vrms_lab_history_take_corosync(struct vrms_lab_history *history, int witness, const char *line,
+				    int64_t now_ms);
+
+/* Notes that the host's heartbeat is not known to have changed since `beat_ms`. */
+void vrms_lab_history_take_beat(struct vrms_lab_history *history, int host, int64_t beat_ms,
+				int64_t now_ms);
+
+/* Notes that a new message says that the host was lost at `lost_ms`. */
+void vrms_lab_history_take_report(struct vrms_lab_history *history, int host, int64_t lost_ms,
+				  int64_t now_ms);
+
+/* Returns a host whose loss in this round has yet to be reported, or -1. */
+int vrms_lab_history_find_unreported(const struct vrms_lab_history *history);
+
+#endif
