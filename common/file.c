@@ -20,12 +20,19 @@ void vrms_closep(int *fd)
 	}
 }
 
-/* Reads to the end; the size that fstat() reports is not asked, /proc says 0. */
+/* Reads to the end, because fstat() gives a file in /proc the size 0. */
 static int read_all(int fd, size_t size_max, char **ret_text, size_t *ret_size)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	size_t size = 0;
+	struct stat status;
 
+	/* A file that is too large is refused unread.  One in sysfs claims the size of a page,
+	 * whatever it holds. */
+	if (fstat(fd, &status) == 0 && S_ISREG(status.st_mode) && status.st_size > getpagesize() &&
+	    (size_t)status.st_size > size_max) {
+		return -EFBIG;
+	}
 	for (;;) {
 		/* The reads get longer with the file.  One byte stays free for the NUL. */
 		size_t capacity = 4096;

@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/inotify.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -116,6 +117,25 @@ START_TEST(larger_than_allowed_is_refused)
 }
 END_TEST
 
+START_TEST(a_file_that_is_known_to_be_too_large_is_not_read)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	int watcher VRMS_CLEANUP(vrms_closep) = inotify_init1(IN_NONBLOCK);
+	struct inotify_event event;
+
+	make_folder();
+	ck_assert_int_eq(vrms_file_write("a", "", 0, 0600, NULL), 0);
+	ck_assert_int_eq(truncate("a", 1 << 20), 0);
+	ck_assert_int_ge(inotify_add_watch(watcher, "a", IN_ACCESS), 0);
+	ck_assert_int_eq(vrms_file_read("a", (1 << 20) - 1, &text, NULL, NULL), -EFBIG);
+	ck_assert_int_eq(read(watcher, &event, sizeof(event)), -1);
+	ck_assert_int_eq(vrms_file_read("a", 1 << 20, &text, NULL, NULL), 0);
+	ck_assert_int_eq(read(watcher, &event, sizeof(event)), sizeof(event));
+	unlink("a");
+	remove_folder();
+}
+END_TEST
+
 START_TEST(files_of_proc_and_large_files_are_read_whole)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
@@ -202,6 +222,7 @@ END_TEST
 
 UNIT_MAIN("file", what_is_written_is_read, a_failed_write_leaves_the_old_file_and_nothing_else,
 	  a_pipe_or_device_is_written_to_and_stays_one, larger_than_allowed_is_refused,
+	  a_file_that_is_known_to_be_too_large_is_not_read,
 	  files_of_proc_and_large_files_are_read_whole, missing_files_and_folders_are_named,
 	  folders_are_made_with_their_parents, closep_closes_once,
 	  a_file_written_as_a_second_begins_is_not_from_the_future)
