@@ -251,7 +251,8 @@ static int remove_points(const struct vrms_cli *cli, struct vrms_repository *rep
 			list->points[i] = list->points[kept];
 			list->points[kept++] = moved;
 		} else if (!cli->dry_run) {
-			rc = vrms_point_remove(repository, &list->points[i], error);
+			/* The rules always keep a VM's newest point. */
+			rc = vrms_point_remove_older(repository, &list->points[i], error);
 		}
 	}
 	return rc < 0 ? rc : (int)kept;

@@ -173,6 +173,12 @@ VRMS_MUST_CHECK int vrms_point_commit(struct vrms_repository *repository, struct
 VRMS_MUST_CHECK int vrms_point_remove(struct vrms_repository *repository,
 				      const struct vrms_point *point, struct vrms_error *error);
 
+/* Does the same for a point whose VM still has a newer one.  That saves listing the VM's points in
+ * order to keep the number from being given out again. */
+VRMS_MUST_CHECK int vrms_point_remove_older(struct vrms_repository *repository,
+					    const struct vrms_point *point,
+					    struct vrms_error *error);
+
 /* The highest generation of any point, 0 when there is none. */
 uint32_t vrms_points_generation_max(const struct vrms_point_list *list);
 

@@ -387,16 +387,13 @@ static int mark_removed(struct vrms_repository *repository, const struct vrms_po
 	return rc;
 }
 
-int vrms_point_remove(struct vrms_repository *repository, const struct vrms_point *point,
-		      struct vrms_error *error)
+int vrms_point_remove_older(struct vrms_repository *repository, const struct vrms_point *point,
+			    struct vrms_error *error)
 {
 	const struct vrms_store *store = vrms_repository_store(repository);
 	char path[VRMS_POINT_PATH_BYTES];
 	int rc = vrms_repository_guard(repository, error);
 
-	if (rc == 0) {
-		rc = mark_removed(repository, point, error);
-	}
 	if (rc == 0) {
 		rc = vrms_point_path(point->vm, point->sequence, path, error);
 	}
@@ -408,6 +405,18 @@ int vrms_point_remove(struct vrms_repository *repository, const struct vrms_poin
 	}
 	strcat(path, trial_suffix);
 	return store->remove(store->context, path, error);
+}
+
+int vrms_point_remove(struct vrms_repository *repository, const struct vrms_point *point,
+		      struct vrms_error *error)
+{
+	int rc = vrms_repository_guard(repository, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = mark_removed(repository, point, error);
+	return rc < 0 ? rc : vrms_point_remove_older(repository, point, error);
 }
 
 uint32_t vrms_points_generation_max(const struct vrms_point_list *list)
