@@ -10,6 +10,7 @@
 #define VRMS_COMMON_XML_READ_H
 
 #include <libxml/tree.h>
+#include <stdbool.h>
 #include <stddef.h>
 
 #include "common/cleanup.h"
@@ -25,6 +26,15 @@ enum { VRMS_XML_DEPTH_MAX = 200 };
  */
 VRMS_MUST_CHECK int vrms_xml_read(const char *text, size_t bytes, const char *source,
 				  xmlDoc **ret_document, struct vrms_error *error);
+
+/* Is called with each complete element below the root, and returns true to have it left out. */
+typedef bool vrms_xml_filter(const xmlNode *element);
+
+/* Reads in the same way, but frees each unwanted element as soon as it is complete, so that such
+ * elements never add up in memory.  One that directly follows text stays. */
+VRMS_MUST_CHECK int vrms_xml_read_without(const char *text, size_t bytes, const char *source,
+					  vrms_xml_filter *is_unwanted, xmlDoc **ret_document,
+					  struct vrms_error *error);
 
 /* Reads a string in the same way, for a caller that needs no reason.  Returns NULL on any failure,
  * and when the text is NULL. */

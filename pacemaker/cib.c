@@ -153,11 +153,12 @@ int vrms_cib_from_tree(const xmlNode *root, const char *source, struct vrms_cib 
 	return 0;
 }
 
-int vrms_cib_read(const char *text, size_t bytes, const char *source, struct vrms_cib **ret_cib,
-		  struct vrms_error *error)
+static int read_text(const char *text, size_t bytes, const char *source,
+		     vrms_xml_filter *is_unwanted, struct vrms_cib **ret_cib,
+		     struct vrms_error *error)
 {
 	xmlDoc *document;
-	int rc = vrms_xml_read(text, bytes, source, &document, error);
+	int rc = vrms_xml_read_without(text, bytes, source, is_unwanted, &document, error);
 
 	if (rc < 0) {
 		return rc;
@@ -169,6 +170,18 @@ int vrms_cib_read(const char *text, size_t bytes, const char *source, struct vrm
 	}
 	(*ret_cib)->document = document;
 	return 0;
+}
+
+int vrms_cib_read(const char *text, size_t bytes, const char *source, struct vrms_cib **ret_cib,
+		  struct vrms_error *error)
+{
+	return read_text(text, bytes, source, NULL, ret_cib, error);
+}
+
+int vrms_cib_read_lean(const char *text, const char *source, struct vrms_cib **ret_cib,
+		       struct vrms_error *error)
+{
+	return read_text(text, strlen(text), source, vrms_cib_is_empty_probe, ret_cib, error);
 }
 
 void vrms_cib_free(struct vrms_cib *cib)

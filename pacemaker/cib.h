@@ -33,6 +33,11 @@ struct vrms_cib; /* opaque */
 VRMS_MUST_CHECK int vrms_cib_read(const char *text, size_t bytes, const char *source,
 				  struct vrms_cib **ret_cib, struct vrms_error *error);
 
+/* The same without the empty probes (vrms_cib_is_empty_probe()), which saves most of the time and
+ * memory in a large cluster.  No patch can be made from the text of such a CIB. */
+VRMS_MUST_CHECK int vrms_cib_read_lean(const char *text, const char *source,
+				       struct vrms_cib **ret_cib, struct vrms_error *error);
+
 /* The same for a tree that somebody else owns and will not change meanwhile.  Costs no copy. */
 VRMS_MUST_CHECK int vrms_cib_from_tree(const xmlNode *root, const char *source,
 				       struct vrms_cib **ret_cib, struct vrms_error *error);

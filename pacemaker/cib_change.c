@@ -14,6 +14,7 @@
 
 enum {
 	ASK_MS = 30000,
+	DIFF_BYTES_PER_LIMIT = 4 << 20, /* crm_diff gets ASK_MS again for each of these */
 	CIB_BYTES_MAX = 1 << 30,
 	DIFFERS = 1,          /* crm_diff: there is a difference */
 	NO_SUCH_OBJECT = 105, /* CRM_EX_NOSUCH */
@@ -21,13 +22,13 @@ enum {
 };
 
 /* Runs a program of Pacemaker; `result` is valid in every case. */
-static int run_program(const char *const *argv, const char *input, struct vrms_child_result *result,
-		       struct vrms_error *error)
+static int run_program(const char *const *argv, const char *input, int64_t limit_ms,
+		       struct vrms_child_result *result, struct vrms_error *error)
 {
 	const struct vrms_child_spec spec = {
 	    .argv = argv,
 	    .input = input,
-	    .timeout_ms = ASK_MS,
+	    .timeout_ms = limit_ms,
 	    .output_max = CIB_BYTES_MAX,
 	};
 
@@ -140,7 +141,8 @@ int vrms_cib_diff(const char *before, const char *after, char **ret_patch, struc
 	if (old_fd < 0 || new_fd < 0) {
 		return vrms_error_errno(error, old_fd < 0 ? old_fd : new_fd, "copy of the CIB");
 	}
-	int rc = run_program(argv, NULL, &result, error);
+	int64_t limit_ms = ASK_MS * (1 + (int64_t)strlen(after) / DIFF_BYTES_PER_LIMIT);
+	int rc = run_program(argv, NULL, limit_ms, &result, error);
 
 	if (rc < 0) {
 		return rc;
@@ -158,7 +160,7 @@ static int send_patch(const char *patch, struct vrms_error *error)
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 	int rc = run_program((const char *const[]){"cibadmin", "--patch", "--sync-call",
 						   "--xml-pipe", NULL},
-			     patch, &result, error);
+			     patch, ASK_MS, &result, error);
 
 	if (rc < 0 || result.exit_code == 0) {
 		return rc;
@@ -172,7 +174,7 @@ static int send_patch(const char *patch, struct vrms_error *error)
 static int check_quorum(const char *text, struct vrms_error *error)
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
-	int rc = vrms_cib_read(text, strlen(text), "CIB", &cib, error);
+	int rc = vrms_cib_read_lean(text, "CIB", &cib, error);
 
 	if (rc < 0 || vrms_cib_has_quorum(cib, true)) {
 		return rc;

@@ -163,7 +163,7 @@ int vrms_cib_facts_read(const char *cib_text, struct vrms_cib_facts *ret_facts,
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 	struct vrms_cib_facts facts = {0};
-	int rc = vrms_cib_read(cib_text, strlen(cib_text), "CIB", &cib, error), controller;
+	int rc = vrms_cib_read_lean(cib_text, "CIB", &cib, error), controller;
 
 	if (rc < 0) {
 		return rc;

@@ -22,7 +22,7 @@ static int read_text(struct vrms_draft *draft, const char *text, struct vrms_cib
 		return vrms_draft_invalid(draft, 0, error, "the file is empty");
 	}
 	if (*start == '<') {
-		int rc = vrms_cib_read(text, strlen(text), draft->source, ret_cib, error);
+		int rc = vrms_cib_read_lean(text, draft->source, ret_cib, error);
 
 		return rc < 0 ? rc : vrms_draft_add_cib(draft, *ret_cib, error);
 	}

@@ -326,6 +326,34 @@ START_TEST(only_a_lone_finished_probe_that_found_nothing_is_empty)
 }
 END_TEST
 
+#define EMPTY_PROBE "<lrm_resource>" MONITOR("0", "7", "0") "</lrm_resource>"
+#define FOUND       "<lrm_resource>" MONITOR("0", "0", "0") "</lrm_resource>"
+
+START_TEST(a_lean_cib_lacks_only_the_empty_probes)
+{
+	static const struct {
+		const char *status, *left;
+	} rows[] = {
+	    {EMPTY_PROBE "\n" FOUND "\n" EMPTY_PROBE "\n", FOUND},
+	    {"a" EMPTY_PROBE "b", "a" EMPTY_PROBE "b"},
+	};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(rows); i++) {
+		struct vrms_cib *left VRMS_CLEANUP(vrms_cib_freep) =
+		    read_cib("", "", "", rows[i].left);
+		struct vrms_cib *lean VRMS_CLEANUP(vrms_cib_freep) = NULL;
+		char text[2048];
+
+		snprintf(text, sizeof(text), CIB, "", "", "", rows[i].status);
+		ck_assert_int_eq(vrms_cib_read_lean(text, "cib", &lean, &error), 0);
+		char *expected VRMS_CLEANUP(vrms_freep) = vrms_xml_print(vrms_cib_root(left), 0);
+		char *found VRMS_CLEANUP(vrms_freep) = vrms_xml_print(vrms_cib_root(lean), 0);
+
+		ck_assert_str_eq(found, expected);
+	}
+}
+END_TEST
+
 #define CONNECTION(inside) \
 	"<primitive id='r1' class='ocf' provider='pacemaker' type='remote'>" inside "</primitive>"
 #define DONE(id, operation, interval, call, rc)                                                    \
@@ -423,7 +451,8 @@ UNIT_MAIN("pacemaker_cib", no_quorum_policy_is_read_in_any_case_and_by_both_name
 	  a_bare_node_state_is_read_in_both_forms, a_remote_host_is_what_its_connection_says,
 	  a_connection_goes_to_the_name_and_port_3121_by_default,
 	  only_a_lone_finished_probe_that_found_nothing_is_empty,
-	  an_nvpair_is_added_once_and_then_changed, of_several_sets_the_right_one_counts,
-	  dates_hold_when_the_cib_was_saved, a_host_is_what_its_state_says,
-	  failures_bar_it_until_they_are_forgotten, a_vm_that_is_being_started_or_stopped_is_there,
+	  a_lean_cib_lacks_only_the_empty_probes, an_nvpair_is_added_once_and_then_changed,
+	  of_several_sets_the_right_one_counts, dates_hold_when_the_cib_was_saved,
+	  a_host_is_what_its_state_says, failures_bar_it_until_they_are_forgotten,
+	  a_vm_that_is_being_started_or_stopped_is_there,
 	  hostile_texts_are_refused_while_they_are_read, a_mark_of_an_editor_does_not_matter)
