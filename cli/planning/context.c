@@ -8,6 +8,7 @@
 
 #include "common/printable.h"
 #include "common/text.h"
+#include "common/xml.h"
 #include "pacemaker/cib.h"
 #include "placement/io/cib_write.h"
 #include "placement/io/import.h"
@@ -70,30 +71,60 @@ static int keep_cib(struct vrms_planning *planning, const char *path, struct vrm
 	return rc;
 }
 
-static int load(struct vrms_planning *planning, const struct vrms_planning_options *options,
-		struct vrms_error *error)
+static void keep_lean(struct vrms_planning *planning, const struct vrms_cib *lean)
 {
-	int rc;
+	free(planning->file);
+	planning->cib = planning->file = VRMS_ALLOCATED(vrms_xml_print(vrms_cib_root(lean), 0));
+}
 
-	if (options->state != NULL) {
-		rc = vrms_import_file(options->state, &planning->notes, &planning->model, error);
-		return rc < 0 ? rc : keep_cib(planning, options->state, error);
+static int load_file(struct vrms_planning *planning, const char *path, bool only_reads,
+		     struct vrms_error *error)
+{
+	struct vrms_cib *lean VRMS_CLEANUP(vrms_cib_freep) = NULL;
+	int rc = vrms_import_file(path, &planning->notes, &planning->model, error);
+
+	if (rc < 0) {
+		return rc;
 	}
-	rc = vrms_dry_run_query(options->cluster, &planning->text, error);
+	rc = keep_cib(planning, path, error);
+	if (rc < 0 || !only_reads || planning->cib == NULL) {
+		return rc;
+	}
+	rc = vrms_cib_read_lean(planning->cib, path, &lean, error);
+	if (rc == 0) {
+		keep_lean(planning, lean);
+	}
+	return rc;
+}
+
+static int load_live(struct vrms_planning *planning, const struct vrms_planning_options *options,
+		     bool only_reads, struct vrms_error *error)
+{
+	int rc = vrms_dry_run_query(options->cluster, &planning->text, error);
+
+	if (rc < 0) {
+		return rc;
+	}
 	planning->cib = planning->text;
-	rc = rc < 0 ? rc : vrms_cib_facts_read(planning->text, &planning->facts, error);
-	rc = rc < 0 ? rc
-		    : vrms_cib_read(planning->text, strlen(planning->text), "live CIB",
-				    &planning->live, error);
+	rc = vrms_cib_read_lean(planning->text, "live CIB", &planning->live, error);
+	if (rc < 0) {
+		return rc;
+	}
+	if (only_reads) {
+		keep_lean(planning, planning->live);
+	}
+	rc = vrms_cib_facts_read(planning->cib, &planning->facts, error);
 	return rc < 0 ? rc
 		      : vrms_import_look(planning->live, options->load, options->denied,
 					 &planning->notes, &planning->model, error);
 }
 
-int vrms_planning_open(struct vrms_planning *planning, const struct vrms_planning_options *options,
-		       struct vrms_error *error)
+static int open_planning(struct vrms_planning *planning,
+			 const struct vrms_planning_options *options, bool only_reads,
+			 struct vrms_error *error)
 {
-	int rc = load(planning, options, error);
+	int rc = options->state != NULL ? load_file(planning, options->state, only_reads, error)
+					: load_live(planning, options, only_reads, error);
 	size_t count;
 
 	if (rc < 0) {
@@ -114,6 +145,19 @@ int vrms_planning_open(struct vrms_planning *planning, const struct vrms_plannin
 	planning->indices = vrms_xcalloc(count, sizeof(*planning->indices));
 	planning->unlisted = vrms_xcalloc(count, sizeof(*planning->unlisted));
 	return 0;
+}
+
+int vrms_planning_open(struct vrms_planning *planning, const struct vrms_planning_options *options,
+		       struct vrms_error *error)
+{
+	return open_planning(planning, options, false, error);
+}
+
+int vrms_planning_open_to_read(struct vrms_planning *planning,
+			       const struct vrms_planning_options *options,
+			       struct vrms_error *error)
+{
+	return open_planning(planning, options, true, error);
 }
 
 int vrms_planning_find(struct vrms_planning *planning, const char *what, const char *const *names,

@@ -47,7 +47,7 @@ struct vrms_planning_options {
 /* What a command works with. */
 struct vrms_planning {
 	char *text;      /* the live CIB, or the rehearsed one; NULL with a file */
-	char *file;      /* the CIB in the file; NULL: the file is none */
+	char *file;      /* the text of the file, or the CIB without its empty probes; or NULL */
 	const char *cib; /* one of both, or NULL: nothing to ask Pacemaker's scheduler about */
 	struct vrms_cib *live; /* `text`, parsed; or NULL */
 	struct vrms_cib_facts facts;
@@ -81,6 +81,12 @@ VRMS_MUST_CHECK int vrms_planning_open(struct vrms_planning *planning,
 				       const struct vrms_planning_options *options,
 				       struct vrms_error *error);
 void vrms_planning_close(struct vrms_planning *planning);
+
+/* Does the same for a command that writes no CIB and no patch.  planning->cib then lacks the empty
+ * probes, which makes each later step ten times as quick in a large cluster. */
+VRMS_MUST_CHECK int vrms_planning_open_to_read(struct vrms_planning *planning,
+					       const struct vrms_planning_options *options,
+					       struct vrms_error *error);
 
 /* Turns names into planning->indices; `find` is one of vrms_model_find_*().  The names are words of
  * the command line.  A host's name in another letter case is overwritten with the cluster's

@@ -121,7 +121,9 @@ static int write_live(struct vrms_planning *planning, const struct vrms_planning
 static int attempt(struct vrms_planning *planning, const struct vrms_planning_options *options,
 		   struct vrms_report *report, struct vrms_error *error)
 {
-	int rc = vrms_planning_open(planning, options, error);
+	bool writes = options->apply || options->clear || options->write != NULL;
+	int rc = writes ? vrms_planning_open(planning, options, error)
+			: vrms_planning_open_to_read(planning, options, error);
 
 	rc = rc < 0 ? rc : plan(planning, options, report, error);
 	if (rc == 0 && options->clear && planning->cib != NULL) {

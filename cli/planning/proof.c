@@ -14,8 +14,9 @@ enum {
 	 * estimated to take longer than this. */
 	SHOW_ONLY_MS = 20000,
 	/* The estimated time that may be spent on simulating losses of one node, and of two nodes.
-	 * The cases that do not fit stay open. */
-	SINGLES_MS = 60000,
+	 * The cases that do not fit stay open.  All losses of one node fit in a full ring of 32
+	 * hosts with 1,000 VMs. */
+	SINGLES_MS = 75000,
 	PAIRS_MS = 10000,
 };
 
@@ -208,7 +209,7 @@ static int verify_all_cases(struct vrms_planning *planning,
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_find_constrained_vms(cib, planning->model, is_constrained, error);
+	rc = vrms_find_constrained_vms(prepared, planning->model, is_constrained, error);
 	if (rc < 0) {
 		return rc;
 	}

@@ -92,7 +92,7 @@ static int make_room(const struct vrms_planning_options *options, struct finding
 /* Does Pacemaker's scheduler agree that more VMs would run then? */
 static bool helps(struct vrms_planning *planning, const struct vrms_planning_options *options)
 {
-	return vrms_make_room_simulate(planning->text, planning->model, planning->indices,
+	return vrms_make_room_simulate(planning->cib, planning->model, planning->indices,
 				       options->fixed) > 0;
 }
 
@@ -119,7 +119,8 @@ static int look(struct vrms_planning *planning, const struct vrms_planning_optio
 {
 	struct vrms_report report = {.holds = true};
 	bool frozen = false;
-	int rc = vrms_planning_open(planning, options, error);
+	int rc = options->dry_run ? vrms_planning_open_to_read(planning, options, error)
+				  : vrms_planning_open(planning, options, error);
 
 	rc = rc < 0 ? rc : is_frozen(planning, finding, &frozen, error);
 	if (rc < 0 || frozen) {
@@ -142,10 +143,8 @@ static int look(struct vrms_planning *planning, const struct vrms_planning_optio
 	int *lists VRMS_CLEANUP(vrms_freep) =
 	    vrms_xcalloc((size_t)vrms_model_vm_count(planning->model) * VRMS_LIST_MAX, sizeof(int));
 
-	rc = vrms_cib_read_lists(planning->text, planning->model, lists, error);
-	if (rc < 0) {
-		return rc;
-	}
+	vrms_cib_look_at_lists(vrms_cib_section(planning->live, "constraints"), planning->model,
+			       lists);
 	struct vrms_keep_verdict verdict =
 	    vrms_keep_judge(planning->model, lists, planning->lists, TOLERANCE);
 

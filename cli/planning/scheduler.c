@@ -44,19 +44,6 @@ static void override_meta(const struct vrms_cib_resource *resource, const char *
 	vrms_cib_set_nvpair(set, NULL, name, value);
 }
 
-static void drop_probes(xmlNode *status)
-{
-	VRMS_XML_FOR_EACH (state, status, "node_state") {
-		xmlNode *list = vrms_xml_child(vrms_xml_child(state, "lrm"), "lrm_resources");
-
-		VRMS_XML_FOR_EACH (history, list, "lrm_resource") {
-			if (vrms_cib_is_empty_probe(history)) {
-				vrms_xml_remove(history);
-			}
-		}
-	}
-}
-
 static void disable_probes(xmlNode *config)
 {
 	const char *name = "enable-startup-probes", *sets = "cluster_property_set";
@@ -100,14 +87,17 @@ static void disable_thresholds(const xmlNode *root)
 int vrms_scheduler_prepare(const char *cib, char **ret_prepared, struct vrms_error *error)
 {
 	struct vrms_cib_edit edit VRMS_CLEANUP(vrms_cib_edit_done) = {0};
+	int rc = vrms_xml_read_without(cib, strlen(cib), "CIB", vrms_cib_is_empty_probe,
+				       &edit.document, NULL);
 
-	if (vrms_cib_edit_open(&edit, cib, NULL) < 0 || edit.configuration->children == NULL) {
+	edit.root = xmlDocGetRootElement(edit.document);
+	edit.configuration = vrms_xml_child(edit.root, "configuration");
+	if (rc < 0 || edit.configuration == NULL || edit.configuration->children == NULL) {
 		return vrms_error_set(error, -EINVAL, "not a CIB");
 	}
 	/* The CIB may come from a newer Pacemaker than this host has, so it gets an old feature
 	 * set.  crm_simulate still validates it against its schema. */
 	vrms_xml_set(edit.root, "crm_feature_set", "3.0.14");
-	drop_probes(vrms_xml_child(edit.root, "status"));
 	disable_thresholds(edit.root);
 	disable_probes(vrms_cib_edit_section(&edit, "crm_config", "nodes"));
 	*ret_prepared = VRMS_ALLOCATED(vrms_xml_print_document(edit.document, 0));
@@ -241,18 +231,21 @@ static int report_failure(const xmlDoc *output, const char *errors, struct vrms_
 			      text);
 }
 
-/* Simulates one transition after the loss of the nodes, and stores crm_simulate's output and the
- * resulting CIB in `simulation`. */
-static int simulate_transition(const char *cib, const char *const *lost, int count,
+/* Plans one transition after the loss of the nodes, and carries it out unless `only_plans` is set.
+ * Stores crm_simulate's output and the resulting CIB in `simulation`. */
+static int simulate_transition(const char *cib, const char *const *lost, int count, bool only_plans,
 			       int64_t limit_ms, struct vrms_simulation *simulation,
 			       struct vrms_error *error)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 	int fd VRMS_CLEANUP(vrms_closep) = memfd_create("cib", 0), rc;
 	char path[32];
-	const char *argv[OPTIONS + 2 * LOST_MAX + 1] = {"crm_simulate", "--simulate",
-							"--xml-pipe",   "--save-output",
-							path,           "--output-as=xml"};
+	const char *argv[OPTIONS + 2 * LOST_MAX + 1] = {"crm_simulate",
+							only_plans ? "--run" : "--simulate",
+							"--xml-pipe",
+							"--save-output",
+							path,
+							"--output-as=xml"};
 	const struct vrms_child_spec spec = {.argv = argv,
 					     .input = cib,
 					     .timeout_ms = limit_ms,
@@ -279,7 +272,7 @@ static int simulate_transition(const char *cib, const char *const *lost, int cou
 	simulation->before = simulation->before ?: simulation->last;
 	/* With --node-fail, crm_simulate 3.0.0 prints no revised status.  The next transition,
 	 * which always follows a loss, provides it. */
-	const char *status = count > 0 ? "cluster_status" : "revised_cluster_status";
+	const char *status = count > 0 || only_plans ? "cluster_status" : "revised_cluster_status";
 
 	if (result.exit_code != 0 || part_of(simulation->last, status) == NULL) {
 		return report_failure(simulation->last, result.errors, error);
@@ -301,23 +294,26 @@ static bool has_no_effect(const xmlDoc *output)
 	       vrms_xml_child(part_of(output, "actions"), NULL) == NULL;
 }
 
+/* crm_simulate copies the CIB for each action, and a drain may move hundreds of VMs or
+ * connections. */
+static int64_t scale_limit(const char *prepared, int64_t limit_ms)
+{
+	return limit_ms * (1 + (int64_t)strlen(prepared) / BYTES_PER_LIMIT);
+}
+
 static int run_transitions(const char *prepared, const char *const *lost, int count, int most,
 			   int64_t limit_ms, struct vrms_simulation *simulation,
 			   struct vrms_error *error)
 {
-	/* crm_simulate copies the CIB for each action, and a ring host's drain moves a hundred
-	 * connections. */
-	bool has_remote = strstr(prepared, " remote_node=") != NULL;
-	int64_t factor = has_remote ? 1 + (int64_t)strlen(prepared) / BYTES_PER_LIMIT : 1;
-	struct vrms_deadline deadline = vrms_deadline_in(NULL, factor * limit_ms);
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, scale_limit(prepared, limit_ms));
 
 	*simulation = (struct vrms_simulation){0};
 	for (int i = 0; i < most && !simulation->is_stable; i++) {
 		int64_t left_ms = vrms_deadline_left_ms(&deadline);
-		int rc = left_ms == 0
-			     ? vrms_error_set(error, -ETIMEDOUT, "no time is left")
-			     : simulate_transition(simulation->cib ?: prepared, lost,
-						   i == 0 ? count : 0, left_ms, simulation, error);
+		int rc = left_ms == 0 ? vrms_error_set(error, -ETIMEDOUT, "no time is left")
+				      : simulate_transition(simulation->cib ?: prepared, lost,
+							    i == 0 ? count : 0, false, left_ms,
+							    simulation, error);
 
 		if (rc < 0) {
 			return vrms_error_wrap(error, rc, "Pacemaker's scheduler");
@@ -331,6 +327,20 @@ int vrms_scheduler_step(const char *prepared, int64_t limit_ms, struct vrms_simu
 			struct vrms_error *error)
 {
 	return run_transitions(prepared, NULL, 0, 1, limit_ms, simulation, error);
+}
+
+int vrms_scheduler_foresee(const char *prepared, xmlDoc **ret_output, struct vrms_error *error)
+{
+	struct vrms_simulation simulation VRMS_CLEANUP(vrms_simulation_done) = {0};
+	int rc = simulate_transition(prepared, NULL, 0, true,
+				     scale_limit(prepared, VRMS_SCHEDULER_MS), &simulation, error);
+
+	if (rc < 0) {
+		return vrms_error_wrap(error, rc, "Pacemaker's scheduler");
+	}
+	*ret_output = VRMS_TAKE(simulation.before);
+	simulation.last = NULL;
+	return 0;
 }
 
 int vrms_scheduler_settle(const char *prepared, const char *const *lost, int count,

@@ -13,8 +13,8 @@
 
 #include "placement/core/model.h"
 
-/* Nothing is written when the scheduler has not answered after this time.  A CIB with remote hosts
- * gets as much again for each 256 KiB. */
+/* Nothing is written when the scheduler has not answered after this time.  It gets as much again
+ * for each 256 KiB of the CIB. */
 enum { VRMS_SCHEDULER_MS = 60000 };
 
 /* Makes a copy of the CIB for simulations, which the caller frees.  The probes that found nothing
@@ -42,6 +42,11 @@ void vrms_simulation_done(struct vrms_simulation *simulation); /* accepts a zero
 VRMS_MUST_CHECK int vrms_scheduler_step(const char *prepared, int64_t limit_ms,
 					struct vrms_simulation *simulation,
 					struct vrms_error *error);
+
+/* Returns crm_simulate's output with the actions of the next transition, which the caller frees.
+ * They are not carried out, which would take minutes for a change of a thousand VMs. */
+VRMS_MUST_CHECK int vrms_scheduler_foresee(const char *prepared, xmlDoc **ret_output,
+					   struct vrms_error *error);
 
 /* Simulates the simultaneous loss of `count` nodes, which may be 0, and the transitions that follow
  * until the cluster is stable.

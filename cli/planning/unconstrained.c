@@ -111,7 +111,7 @@ int vrms_find_constrained_vms(const char *text, const struct vrms_model *model,
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 	struct finder finder = {.model = model, .is_constrained = is_constrained};
-	int rc = vrms_cib_read(text, strlen(text), "CIB", &cib, error);
+	int rc = vrms_cib_read_lean(text, "CIB", &cib, error);
 
 	if (rc < 0) {
 		return rc;

@@ -19,6 +19,9 @@
 xmlNode *vrms_leave_next(const struct vrms_cib_edit *edit, const xmlNode *at, const char *name,
 			 const char *value)
 {
+	if (value == NULL) {
+		return NULL;
+	}
 	at = at != NULL ? at : edit->configuration;
 	do {
 		at = vrms_xml_walk(edit->configuration, at);
@@ -58,18 +61,18 @@ static void drop(struct vrms_cib_edit *edit, xmlNode *element)
 int vrms_leave_simulate(const struct vrms_cib_edit *edit, const char *cib, json_t **ret_actions,
 			struct vrms_error *error)
 {
-	struct vrms_simulation rest VRMS_CLEANUP(vrms_simulation_done) = {0};
+	xmlDoc *output VRMS_CLEANUP(xmlFreeDocp) = NULL;
 	char *prepared VRMS_CLEANUP(vrms_freep) = NULL;
 	int rc = vrms_scheduler_prepare(cib, &prepared, error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_scheduler_step(prepared, VRMS_SCHEDULER_MS, &rest, error);
+	rc = vrms_scheduler_foresee(prepared, &output, error);
 	if (rc < 0) {
 		return rc;
 	}
-	const xmlNode *actions = vrms_xml_child(xmlDocGetRootElement(rest.before), "actions");
+	const xmlNode *actions = vrms_xml_child(xmlDocGetRootElement(output), "actions");
 
 	*ret_actions = json_array();
 	VRMS_XML_FOR_EACH (at, actions, "rsc_action") {
