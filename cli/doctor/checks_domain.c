@@ -141,24 +141,31 @@ static bool names_vm(const struct vrms_cib *cib, const char *name, int vm)
 	return name != NULL && vrms_cib_each_named(cib, name, stop_at_top, &search) < 0;
 }
 
+/* Returns true if the order starts the VM after a resource that may bring its storage along. */
+static bool is_provided_by(const struct vrms_cib *cib, const xmlNode *order, int vm, int node)
+{
+	for (const xmlNode *at = order; at != NULL; at = vrms_xml_walk(order, at)) {
+		if (vrms_xml_is_named(at, "resource_ref") &&
+		    names_vm(cib, vrms_xml_get(at, "id"), vm)) {
+			return true;
+		}
+	}
+	int first = names_vm(cib, vrms_xml_get(order, "then"), vm)
+			? vrms_cib_find_resource(cib, vrms_xml_get(order, "first"))
+			: VRMS_CIB_NONE;
+
+	return first >= 0 && !vrms_cib_is_vm(cib, first) &&
+	       (vrms_cib_resource(cib, first)->kind != VRMS_CIB_CLONE ||
+		vrms_cib_node(cib, node)->is_standby);
+}
+
 bool vrms_check_must_be_ready(const struct vrms_cib *cib, int vm, int node)
 {
-	const xmlNode *root = vrms_cib_section(cib, "constraints");
 	int parent = vrms_cib_resource(cib, vm)->parent;
 	bool is_provided = parent >= 0 && parent != vm - 1;
 
-	for (const xmlNode *at = root; at != NULL; at = vrms_xml_walk(root, at)) {
-		if (names_vm(cib, vrms_xml_get(at, "then"), vm)) {
-			int first = vrms_cib_find_resource(cib, vrms_xml_get(at, "first"));
-
-			is_provided = is_provided ||
-				      (first >= 0 && !vrms_cib_is_vm(cib, first) &&
-				       (vrms_cib_resource(cib, first)->kind != VRMS_CIB_CLONE ||
-					vrms_cib_node(cib, node)->is_standby));
-		} else if (vrms_xml_is_named(at, "resource_ref") &&
-			   vrms_xml_is_named(at->parent->parent, "rsc_order")) {
-			is_provided = is_provided || names_vm(cib, vrms_xml_get(at, "id"), vm);
-		}
+	VRMS_XML_FOR_EACH (order, vrms_cib_section(cib, "constraints"), "rsc_order") {
+		is_provided = is_provided || is_provided_by(cib, order, vm, node);
 	}
 	return is_provided ? vrms_cib_host(cib, vm) == node : vrms_cib_may_run(cib, vm, node);
 }

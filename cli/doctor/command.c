@@ -120,6 +120,8 @@ static int run_checks(const struct settings *settings, json_t **ret_report,
 		      struct vrms_error *error)
 {
 	struct vrms_doctor_facts facts VRMS_CLEANUP(vrms_facts_done) = {0};
+
+	facts.keeps_probes = settings->to != NULL;
 	int rc = settings->from != NULL ? vrms_facts_load(&facts, settings->from, error)
 		 : has_files(settings)
 		     ? vrms_facts_of_files(&facts, settings->state, settings->corosync_conf, error)

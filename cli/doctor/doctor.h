@@ -24,8 +24,9 @@
  * objects. */
 struct vrms_doctor_facts {
 	const struct vrms_cib *cib;
-	json_t *cluster; /* facts that all hosts share; its now_s is the checks' clock */
-	json_t *hosts;   /* an array; a host that has not answered has only {host, error} */
+	json_t *cluster;   /* facts that all hosts share; its now_s is the checks' clock */
+	json_t *hosts;     /* an array; a host that has not answered has only {host, error} */
+	bool keeps_probes; /* is set beforehand to get the CIB with its empty probes, for a file */
 };
 
 /* Runs every check, without I/O.  Returns {findings, muted, fine, unjudged}.  The first two are

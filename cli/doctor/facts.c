@@ -14,7 +14,7 @@
 #include "pacemaker/cib_change.h"
 #include "quorum/corosync/corosync_file.h"
 
-enum { CIB_BYTES_MAX = 1 << 30, PULSE_MS = 5000 };
+enum { CIB_BYTES_MAX = 1 << 30, PULSE_MS = 5000, VMS_PER_LIMIT = 300 };
 
 void vrms_facts_done(struct vrms_doctor_facts *facts)
 {
@@ -24,15 +24,37 @@ void vrms_facts_done(struct vrms_doctor_facts *facts)
 	*facts = (struct vrms_doctor_facts){0};
 }
 
-int vrms_facts_read_cib(const char *path, struct vrms_cib **ret_cib, struct vrms_error *error)
+int64_t vrms_facts_limit_ms(const struct vrms_cib *cib, int64_t limit_ms)
+{
+	return limit_ms * (1 + (cib != NULL ? vrms_check_count_vms(cib) / VMS_PER_LIMIT : 0));
+}
+
+static int read_cib(const char *path, bool keeps_probes, struct vrms_cib **ret_cib,
+		    struct vrms_error *error)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	int rc = path != NULL ? vrms_text_read_some(path, CIB_BYTES_MAX, &text, error)
 			      : vrms_cib_fetch(&text, error);
 
-	return rc < 0
-		   ? rc
-		   : vrms_cib_read(text, strlen(text), path != NULL ? path : "CIB", ret_cib, error);
+	if (rc < 0) {
+		return rc;
+	}
+	return keeps_probes ? vrms_cib_read(text, strlen(text), path ?: "CIB", ret_cib, error)
+			    : vrms_cib_read_lean(text, path ?: "CIB", ret_cib, error);
+}
+
+int vrms_facts_read_cib(const char *path, struct vrms_cib **ret_cib, struct vrms_error *error)
+{
+	return read_cib(path, true, ret_cib, error);
+}
+
+int vrms_facts_add_cib(struct vrms_doctor_facts *facts, const char *path, struct vrms_error *error)
+{
+	struct vrms_cib *cib = NULL;
+	int rc = read_cib(path, facts->keeps_probes, &cib, error);
+
+	facts->cib = cib;
+	return rc;
 }
 
 json_t *vrms_facts_own_name(void)
@@ -56,7 +78,7 @@ int vrms_facts_answer(const json_t *arguments, json_t **ret_answer, struct vrms_
 	    {"authkey", vrms_probe_remote_key},
 	};
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
-	struct vrms_probe_call call = {.node = VRMS_CIB_NONE, .limit_ms = VRMS_PROBE_HOST_MS};
+	struct vrms_probe_call call = {.node = VRMS_CIB_NONE};
 	struct vrms_error why;
 	json_t *ring = NULL;
 
@@ -79,6 +101,7 @@ int vrms_facts_answer(const json_t *arguments, json_t **ret_answer, struct vrms_
 	json_object_set_new(facts, "corosync_conf", ring);
 	call.cib = cib;
 	call.ring = ring;
+	call.limit_ms = vrms_facts_limit_ms(cib, VRMS_PROBE_HOST_MS);
 	vrms_probes_run(probes, VRMS_COUNT_OF(probes), call, facts);
 	*ret_answer = facts;
 	return 0;
@@ -155,7 +178,8 @@ static const char *node_name_of(const struct vrms_cib *cib, const char *name)
 static int ask_hosts(struct vrms_doctor_facts *facts, struct vrms_error *error)
 {
 	json_auto_t *answers = NULL;
-	int rc = vrms_gather("facts", NULL, NULL, VRMS_FACTS_MS, &answers, error);
+	int rc = vrms_gather("facts", NULL, NULL, vrms_facts_limit_ms(facts->cib, VRMS_FACTS_MS),
+			     &answers, error);
 
 	if (rc < 0) { /* a hanging vrmsd is a finding, so go on with this host alone */
 		struct vrms_error why = *error;
@@ -213,14 +237,13 @@ int vrms_facts_gather(struct vrms_doctor_facts *facts, struct vrms_error *error)
 	    {"plan", vrms_probe_losses},     {"fail-over lists", vrms_probe_lists},
 	    {"sbd", vrms_probe_sbd},
 	};
-	struct vrms_cib *cib = NULL;
 	struct vrms_error why;
 
 	init_facts(facts);
-	if (vrms_facts_read_cib(NULL, &cib, &why) < 0) {
+	if (vrms_facts_add_cib(facts, NULL, &why) < 0) {
 		json_object_set_new(facts->cluster, "no_cib", json_true());
 	}
-	facts->cib = cib;
+	const struct vrms_cib *cib = facts->cib;
 	int rc = ask_hosts(facts, error);
 
 	if (rc < 0) {
@@ -237,7 +260,7 @@ int vrms_facts_gather(struct vrms_doctor_facts *facts, struct vrms_error *error)
 	    .cib = cib,
 	    .node = cib != NULL ? vrms_cib_find_node(cib, vrms_field_text(facts->cluster, "asker"))
 				: VRMS_CIB_NONE,
-	    .limit_ms = VRMS_PROBE_LONG_MS,
+	    .limit_ms = vrms_facts_limit_ms(cib, VRMS_PROBE_LONG_MS),
 	};
 
 	vrms_probes_run(probes, cib != NULL ? VRMS_COUNT_OF(probes) : 1, call, facts->cluster);
@@ -247,24 +270,24 @@ int vrms_facts_gather(struct vrms_doctor_facts *facts, struct vrms_error *error)
 int vrms_facts_of_files(struct vrms_doctor_facts *facts, const char *state,
 			const char *corosync_conf, struct vrms_error *error)
 {
-	struct vrms_cib *cib = NULL;
 	json_t *ring = NULL;
-	int rc = state != NULL ? vrms_facts_read_cib(state, &cib, error) : 0;
+	int rc = state != NULL ? vrms_facts_add_cib(facts, state, error) : 0;
 
 	if (rc < 0) {
 		return rc;
 	}
 	init_facts(facts);
-	facts->cib = cib;
 	rc = corosync_conf != NULL ? vrms_probe_read_ring(corosync_conf, &ring, error) : 0;
 	if (rc < 0) {
 		return rc;
 	}
 	json_object_set_new(facts->cluster, "ring", ring);
-	if (cib != NULL) {
-		struct vrms_probe_call call = {.cib = cib,
-					       .state = state,
-					       .limit_ms = VRMS_PROBE_LONG_MS};
+	if (facts->cib != NULL) {
+		struct vrms_probe_call call = {
+		    .cib = facts->cib,
+		    .state = state,
+		    .limit_ms = vrms_facts_limit_ms(facts->cib, VRMS_PROBE_LONG_MS),
+		};
 
 		vrms_probes_run(&(struct vrms_probe){"plan", vrms_probe_losses}, 1, call,
 				facts->cluster);

@@ -13,8 +13,12 @@
 
 enum { VRMS_FACTS_FORMAT = 1, VRMS_FACTS_MS = 30000 };
 
-/* Each of these three functions fills a zeroed structure.  Call vrms_facts_done() even after a
- * failure. */
+/* Returns the time limit for a job that grows with the VMs: `limit_ms`, and as much again for each
+ * 300 VMs of the CIB, which may be NULL. */
+int64_t vrms_facts_limit_ms(const struct vrms_cib *cib, int64_t limit_ms);
+
+/* Each of these three functions fills a structure that is zeroed except for .keeps_probes.  Call
+ * vrms_facts_done() even after a failure. */
 VRMS_MUST_CHECK int vrms_facts_gather(struct vrms_doctor_facts *facts, struct vrms_error *error);
 VRMS_MUST_CHECK int vrms_facts_of_files(struct vrms_doctor_facts *facts, const char *state,
 					const char *corosync_conf,
@@ -33,6 +37,10 @@ vrms_gather_answer_fn vrms_facts_answer;
 /* Reads the CIB from a file, or from the running cluster if `path` is NULL. */
 VRMS_MUST_CHECK int vrms_facts_read_cib(const char *path, struct vrms_cib **ret_cib,
 					struct vrms_error *error);
+
+/* Reads facts->cib in the same way, and leaves the empty probes out unless facts->keeps_probes. */
+VRMS_MUST_CHECK int vrms_facts_add_cib(struct vrms_doctor_facts *facts, const char *path,
+				       struct vrms_error *error);
 
 /* Returns this host's name in corosync, or else its host name, as a new JSON string. */
 json_t *vrms_facts_own_name(void);

@@ -61,15 +61,13 @@ static int is_known(const struct dirent *entry)
 static int load_file(struct vrms_doctor_facts *facts, const char *folder, const char *name,
 		     struct vrms_error *error)
 {
-	struct vrms_cib *cib = NULL;
 	char path[PATH_MAX];
 	json_t *ring = NULL;
 	int rc;
 
 	snprintf(path, sizeof(path), "%s/%s", folder, name);
 	if (strcmp(name, "cib.xml") == 0) {
-		rc = vrms_facts_read_cib(path, &cib, error);
-		facts->cib = cib;
+		rc = vrms_facts_add_cib(facts, path, error);
 	} else if (strcmp(name, "corosync.conf") == 0) {
 		rc = vrms_probe_read_ring(path, &ring, error);
 		json_object_set_new(facts->cluster, "ring", ring);

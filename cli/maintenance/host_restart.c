@@ -167,7 +167,8 @@ static int find_obstacle(const struct vrms_restart *restart, const struct vrms_c
 	if (restart->boot == 0) {
 		return 0;
 	}
-	rc = vrms_gather_one("facts", NULL, restart->host, VRMS_FACTS_MS, &facts, error);
+	rc = vrms_gather_one("facts", NULL, restart->host, vrms_facts_limit_ms(cib, VRMS_FACTS_MS),
+			     &facts, error);
 	return rc < 0 ? rc : vrms_restart_check_domains(facts, restart->is_drained, error);
 }
 

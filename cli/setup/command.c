@@ -174,7 +174,9 @@ static void print_measured(const char *name, const json_t *host)
 static int offer_tuning(struct vrms_setup *setup, const struct settings *settings)
 {
 	json_auto_t *hosts = NULL;
-	int rc = vrms_gather("facts", NULL, NULL, VRMS_FACTS_MS, &hosts, setup->error);
+	int rc =
+	    vrms_gather("facts", NULL, NULL, vrms_facts_limit_ms(setup->facts.cib, VRMS_FACTS_MS),
+			&hosts, setup->error);
 
 	if (rc < 0) {
 		return vrms_error_wrap(setup->error, rc, "all but the tuning is set up");
@@ -530,6 +532,7 @@ static int set_up(const struct settings *settings, struct vrms_error *error)
 	if (misuse != NULL) {
 		return vrms_error_set(error, -EINVAL, "%s", misuse);
 	}
+	setup.facts.keeps_probes = settings->write != NULL;
 	int rc = vrms_setup_open(&setup, settings->from);
 
 	if (rc < 0) {

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cli/base/command.h"
+#include "cli/doctor/facts.h"
 #include "cli/planning/refresh.h"
 #include "cli/setup/editor.h"
 #include "common/child.h"
@@ -195,8 +196,11 @@ static int size_vms(struct vrms_editor *editor)
 				: "(vrms node add --remote, or crm node utilization)");
 		}
 	}
+	if (has_lists(editor)) {
+		return 0;
+	}
 	editor->why = "The sizes of VMs, from their definitions.";
-	for (int i = 0; !has_lists(editor) && i < vrms_cib_resource_count(editor->cib); i++) {
+	for (int i = 0; i < vrms_cib_resource_count(editor->cib); i++) {
 		if (vrms_cib_is_vm(editor->cib, i) &&
 		    json_object_size(sizes_of(editor, VRMS_CIB_NONE, i)) == 0) {
 			size_vm(editor, vrms_cib_resource(editor->cib, i)->id, declared);
@@ -214,14 +218,17 @@ static int plan_in(struct vrms_setup *setup, const char *cib, const char *path)
 {
 	const char *const argv[] = {"/proc/self/exe", "plan", "--state", path,
 				    "--write",        path,   NULL};
+	const struct vrms_child_spec spec = {
+	    .argv = argv,
+	    .timeout_ms = vrms_facts_limit_ms(setup->facts.cib, PLAN_MS),
+	};
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 	int rc = vrms_file_write(path, cib, strlen(cib), 0600, setup->error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_child_run(&(struct vrms_child_spec){.argv = argv, .timeout_ms = PLAN_MS}, &result,
-			    setup->error);
+	rc = vrms_child_run(&spec, &result, setup->error);
 	if (rc < 0) {
 		return rc;
 	}

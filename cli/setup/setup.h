@@ -40,7 +40,9 @@ struct vrms_setup {
 	json_t *left;       /* names of the hosts that are not set up after this run */
 	bool is_incomplete; /* a note names something that was asked for and is not done */
 	const char *lacked; /* the planned value of VRMS_SETUP_LACKED */
-	const char *before, *after; /* the CIB; the same pointer while nothing changes */
+	/* The CIB, with the same pointer while nothing changes.  Only its configuration goes to the
+	 * cluster, so it may lack the empty probes. */
+	const char *before, *after;
 
 	json_t *record; /* this host's {undo: [lines], started, made_conf, lacked}, or NULL */
 	const char *conf_path, *conf_before, *conf_after; /* vrmsd.conf; "" for no file */

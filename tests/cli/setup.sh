@@ -60,6 +60,12 @@ cluster ''
 expect 0 "grace=11s" migrate_to "'/srv/my beats'" "b declares no size" -- on a --beats '/srv/my beats'
 holds '//fencing-level[@index=1 and @devices="vrms-setup-verdict1-dump,dump"] and //fencing-level[@index=4 and @devices="san"]'
 expect 1 "already" -- on b --beats /srv/other
+# Without --write, setup plans on a CIB without the probes that found nothing.
+lean=$(vrms setup --facts-from "$work")
+cp "$cib" "$work/kept"
+grep -q 'rc-code="7"' "$cib" || fail "--write has dropped the probes"
+[ "$lean" = "$(on b)" ] || fail "without --write: $lean"
+cp "$work/kept" "$cib"
 expect 0 "pcs node utilization b cpu=32" "hv_memory=30720" "web hv_memory=4096" "vrms plan --apply" -- on b --dry-run=pcs
 holds 'count(//fencing-level)=4 and //nvpair[@value="freeze"] and //nvpair[@name="transition-delay"]'
 holds '//nvpair[@name="stonith-max-attempts"] and not(//nvpair[@name="pcmk_action_limit"])'
