@@ -4,38 +4,98 @@
 #include <ctype.h>
 #include <errno.h>
 
+#include "common/alloc.h"
 #include "pacemaker/cib_versions.h"
+
+static void drop_reading(struct vrms_editor *editor)
+{
+	vrms_cib_free(VRMS_TAKE(editor->cib));
+	xmlHashFree(VRMS_TAKE(editor->resources), NULL);
+	json_decref(VRMS_TAKE(editor->ids));
+	json_decref(VRMS_TAKE(editor->references));
+}
 
 static void editor_done(struct vrms_editor *editor)
 {
-	vrms_cib_free(editor->cib);
+	drop_reading(editor);
 	vrms_cib_edit_done(&editor->edit);
 }
 
-static int run_pass(struct vrms_setup *setup, vrms_editor_pass *pass)
+static void add_name(json_t *names, const char *name)
 {
-	struct vrms_editor editor VRMS_CLEANUP(editor_done) = {.setup = setup};
-	int rc =
-	    vrms_cib_read(setup->after, strlen(setup->after), "CIB", &editor.cib, setup->error);
+	if (name != NULL && json_object_set_new(names, name, json_true()) < 0) {
+		vrms_out_of_memory();
+	}
+}
+
+static void index_ids(struct vrms_editor *editor)
+{
+	const xmlNode *all = editor->edit.configuration;
+	const xmlNode *resources = vrms_xml_child(all, "resources");
+
+	editor->ids = json_object();
+	editor->references = json_object();
+	for (const xmlNode *at = all; at != NULL; at = vrms_xml_walk(all, at)) {
+		add_name(editor->ids, vrms_xml_get(at, "id"));
+		add_name(editor->references, vrms_xml_get(at, "id-ref"));
+	}
+	editor->resources = VRMS_ALLOCATED(xmlHashCreate((int)json_object_size(editor->ids)));
+	for (const xmlNode *at = resources; at != NULL; at = vrms_xml_walk(resources, at)) {
+		/* libxml2 refuses a missing id, and the second element with an id. */
+		(void)xmlHashAddEntry(editor->resources, BAD_CAST vrms_xml_get(at, "id"),
+				      (void *)at);
+	}
+}
+
+/* Brings the editor up to setup->after, and parses only what is out of date. */
+static int catch_up(struct vrms_editor *editor)
+{
+	const char *text = editor->setup->after;
+	struct vrms_error *error = editor->setup->error;
+
+	if (editor->edited != text) {
+		vrms_cib_edit_done(&editor->edit);
+		int rc = vrms_cib_edit_open(&editor->edit, text, error);
+
+		if (rc < 0) {
+			return rc;
+		}
+	} else if (!editor->edit.changed) {
+		return 0;
+	}
+	editor->edited = text;
+	editor->edit.changed = false;
+	drop_reading(editor);
+	index_ids(editor);
+	return vrms_cib_read(text, strlen(text), "CIB", &editor->cib, error);
+}
+
+static int run_pass(struct vrms_editor *editor, vrms_editor_pass *pass)
+{
+	int rc = catch_up(editor);
 
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_cib_edit_open(&editor.edit, setup->after, setup->error);
-	if (rc < 0) {
-		return rc;
-	}
-	rc = pass(&editor);
-	if (rc == 0 && editor.edit.changed) {
-		setup->after = VRMS_SETUP_XML(editor.edit.root);
+	unsigned long sections = xmlChildElementCount(editor->edit.configuration);
+
+	editor->why = NULL;
+	rc = pass(editor);
+	if (rc == 0 && editor->edit.changed) {
+		editor->edited = editor->setup->after = VRMS_SETUP_XML(editor->edit.root);
+	} else if (xmlChildElementCount(editor->edit.configuration) != sections) {
+		/* The pass has made an empty section only to look into it. */
+		editor->edited = NULL;
 	}
 	return rc;
 }
 
 int vrms_editor_run(struct vrms_setup *setup, vrms_editor_pass *const *passes)
 {
+	struct vrms_editor editor VRMS_CLEANUP(editor_done) = {.setup = setup};
+
 	for (; *passes != NULL; passes++) {
-		int rc = run_pass(setup, *passes);
+		int rc = run_pass(&editor, *passes);
 
 		if (rc < 0) {
 			return rc;
@@ -91,19 +151,19 @@ const char *vrms_editor_id(struct vrms_editor *editor, const char *word)
 	}
 	const char *id = VRMS_SETUP_TEXT("%s", base);
 
-	for (int n = 2; vrms_leave_find(&editor->edit, id) != NULL; n++) {
+	/* The table still has the ids that the pass has removed. */
+	for (int n = 2;
+	     vrms_field_has(editor->ids, id) && vrms_leave_find(&editor->edit, id) != NULL; n++) {
 		id = VRMS_SETUP_TEXT("%s-%d", base, n);
 	}
+	add_name(editor->ids, id);
 	editor->edit.changed = true;
 	return id;
 }
 
 xmlNode *vrms_editor_resource(const struct vrms_editor *editor, const char *id)
 {
-	const struct vrms_cib_edit inside = {
-	    .configuration = vrms_xml_child(editor->edit.configuration, "resources")};
-
-	return vrms_leave_find(&inside, id);
+	return xmlHashLookup(editor->resources, BAD_CAST id);
 }
 
 static bool put_pair(struct vrms_editor *editor, xmlNode *set, const char *name, const char *value)
@@ -168,7 +228,7 @@ bool vrms_editor_is_shared(const struct vrms_editor *editor, const xmlNode *elem
 	const char *id = vrms_xml_get(element, "id");
 
 	return vrms_xml_get(element, "id-ref") != NULL ||
-	       (id != NULL && vrms_leave_next(&editor->edit, NULL, "id-ref", id) != NULL);
+	       (id != NULL && vrms_field_has(editor->references, id));
 }
 
 /* Returns true if setup may write the name into the set.  It leaves alone a set that has a rule,

@@ -10,6 +10,8 @@
 #ifndef VRMS_CLI_SETUP_EDITOR_H
 #define VRMS_CLI_SETUP_EDITOR_H
 
+#include <libxml/hash.h>
+
 #include "cli/setup/leave_cib.h"
 #include "cli/setup/ids.h"
 #include "cli/setup/setup.h"
@@ -18,7 +20,12 @@ struct vrms_editor {
 	struct vrms_setup *setup;
 	struct vrms_cib *cib; /* the CIB as it was before this pass */
 	struct vrms_cib_edit edit;
-	const char *why; /* the reason that is shown for the next steps */
+	const char *edited; /* the text that .edit stood for before this pass, or NULL */
+	const char *why;    /* the reason that is shown for the next steps */
+	/* A pass may look up ids for every VM, so these tables are made at its start. */
+	xmlHashTable *resources; /* the elements inside <resources> by their ids */
+	json_t *ids;             /* {id: true}; a pass adds those that it makes up by itself */
+	json_t *references;      /* {id: true} for each id-ref */
 };
 
 /* A pass returns 0 or a negative errno.  -ENOTSUP means that its group of passes does not suit this
@@ -38,8 +45,8 @@ VRMS_MUST_CHECK int vrms_editor_try(struct vrms_setup *setup, vrms_editor_pass *
  * The id consists of setup's prefix and the word, and is unique in the CIB. */
 const char *vrms_editor_id(struct vrms_editor *editor, const char *word);
 
-/* Returns the element with that id inside <resources>, such as a resource, a template or an
- * operation. */
+/* Returns the element that had that id inside <resources> at the start of the pass, such as a
+ * resource, a template or an operation.  A pass that removes elements must not use this. */
 xmlNode *vrms_editor_resource(const struct vrms_editor *editor, const char *id);
 
 /* Returns true if the element refers to another one by id-ref, or another one refers to it. */

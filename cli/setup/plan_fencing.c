@@ -355,6 +355,7 @@ static void add_verdict(struct vrms_editor *editor, const char *id, const char *
 			 id, "class", "stonith", "type", VRMS_DEVICES_VERDICT, NULL);
 	const char *words = "", *name = VRMS_SETUP_SHELL("%s", id);
 
+	json_object_set_new(editor->ids, id, json_true());
 	for (size_t i = 0; i < VRMS_COUNT_OF(params) && params[i][1] != NULL; i++) {
 		vrms_editor_pair(editor, verdict, PARAMS, params[i][0], params[i][1]);
 		words = VRMS_SETUP_TEXT("%s %s=%s", words, params[i][0],

@@ -50,9 +50,15 @@ static bool is_named(const json_t *findings, const char *id, const char *name)
 
 /* Resources share an operation through a template or an id-ref.  Returns one of them that no
  * finding names, or NULL. */
-static const char *find_bystander(const struct vrms_cib *cib, const json_t *findings,
+static const char *find_bystander(const struct vrms_editor *editor, const json_t *findings,
 				  const xmlNode *op, const char *name)
 {
+	const struct vrms_cib *cib = editor->cib;
+
+	if (!vrms_xml_is_named(op->parent->parent, "template") &&
+	    !vrms_editor_is_shared(editor, op->parent)) {
+		return NULL;
+	}
 	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
 		const char *id = vrms_cib_resource(cib, i)->id;
 
@@ -100,7 +106,7 @@ static xmlNode *find_op(struct vrms_editor *editor, const json_t *findings, int 
 {
 	const char *id = vrms_field_text(change, "resource"), *name = vrms_field_text(change, "op");
 	const xmlNode *old = vrms_cib_op(editor->cib, resource, name).element;
-	const char *other = old != NULL ? find_bystander(editor->cib, findings, old, name) : NULL;
+	const char *other = old != NULL ? find_bystander(editor, findings, old, name) : NULL;
 
 	if (other != NULL) {
 		vrms_setup_note(

@@ -72,7 +72,7 @@ static int drop_fencing(struct vrms_editor *editor)
 
 		if (vrms_cib_edit_begins(device->element, VRMS_SETUP_PREFIX) &&
 		    vrms_value_is(device->class, "stonith")) {
-			vrms_leave_drop(&editor->edit, vrms_editor_resource(editor, device->id));
+			vrms_leave_drop(&editor->edit, vrms_leave_find(&editor->edit, device->id));
 			add_step(editor,
 				 VRMS_SETUP_TEXT("remove %s, also from levels and constraints",
 						 device->id));

@@ -3,6 +3,7 @@
 
 #include <ctype.h>
 #include <limits.h>
+#include <malloc.h>
 
 #include "cli/doctor/facts.h"
 
@@ -16,6 +17,9 @@ struct vrms_check_ctx *vrms_setup_pool(void)
 
 int vrms_setup_open(struct vrms_setup *setup, const char *folder)
 {
+	/* Setup parses and frees the CIB many times.  glibc would spend a fifth of that time on
+	 * merging its fast bins: mallopt(3). */
+	(void)mallopt(M_MXFAST, 0);
 	setup->steps = json_array();
 	setup->notes = json_array();
 	setup->left = json_array();
