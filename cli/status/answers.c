@@ -14,6 +14,7 @@
 #include "common/clock.h"
 #include "common/field.h"
 #include "common/thread.h"
+#include "hypervisor/definition_record.h"
 #include "hypervisor/domain_stats.h"
 #include "hypervisor/libvirt_connect.h"
 #include "quorum/api/gather.h"
@@ -217,6 +218,25 @@ static json_t *find_undelivered(void)
 	return undelivered;
 }
 
+json_t *vrms_answer_copies_digest(const json_t *copies)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = json_dumps(copies, JSON_COMPACT | JSON_SORT_KEYS);
+
+	return json_string(vrms_record_stamp_of(0, VRMS_ALLOCATED(text)).text);
+}
+
+static void add_copies(json_t *answer, const json_t *arguments)
+{
+	json_auto_t *copies = vrms_store_copies(VRMS_DEFINITIONS_FOLDER);
+	json_auto_t *digest = vrms_answer_copies_digest(copies);
+
+	if (json_equal(digest, json_object_get(arguments, "copies_digest"))) {
+		json_object_set_new(answer, "same_copies", json_true());
+	} else {
+		json_object_set(answer, "copies", copies);
+	}
+}
+
 int vrms_answer_host(const json_t *arguments, json_t **ret_answer, struct vrms_error *error)
 {
 	json_auto_t *status = vrms_field_true(arguments, "no_daemon") ? NULL : ask_daemon("status");
@@ -249,7 +269,7 @@ int vrms_answer_host(const json_t *arguments, json_t **ret_answer, struct vrms_e
 	vrms_field_set_int(answer, "definitions_s",
 			   vrms_store_confirmed_s(VRMS_DEFINITIONS_FOLDER));
 	if (geteuid() == 0) { /* Nobody else can read the definitions. */
-		json_object_set_new(answer, "copies", vrms_store_copies(VRMS_DEFINITIONS_FOLDER));
+		add_copies(answer, arguments);
 	}
 	json_object_set_new(answer, "conflicts",
 			    vrms_store_conflicts(VRMS_DEFINITIONS_FOLDER, NULL));

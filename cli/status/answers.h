@@ -27,6 +27,7 @@
  *   daemon          a part of vrmsd's status
  *   definitions_s   see vrms_store_confirmed_s()
  *   copies          see vrms_store_copies(); only if root answers
+ *   same_copies     true instead of that, if they fit the argument "copies_digest"
  *   conflicts       see vrms_store_conflicts()
  *   undelivered     {target of "vrms notify": why its messages wait}; only if root answers
  *   checkup         see vrms_checkup_offer()
@@ -35,6 +36,10 @@
  *   losses, vm_failures   the last few, if the argument "losses" is true
  * It waits at most two seconds for libvirt. */
 vrms_gather_answer_fn vrms_answer_host;
+
+/* Returns a hash of the result of vrms_store_copies(), as a new string.  The hosts nearly always
+ * have the same copies, and would otherwise each send a row for every VM of the cluster. */
+json_t *vrms_answer_copies_digest(const json_t *copies);
 
 /* Answers "losses" with {losses}: the newest observations of cli/status/losses.h that fit into a
  * message. */

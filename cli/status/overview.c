@@ -9,6 +9,8 @@
 #include "cli/base/cib_query.h"
 #include "cli/base/gather.h"
 #include "cli/domain/lookup.h"
+#include "cli/status/definitions.h"
+#include "cli/status/definitions_store.h"
 #include "cli/status/rows.h"
 #include "common/field.h"
 #include "common/file.h"
@@ -50,9 +52,11 @@ static json_t *libvirt_error_of(const struct vrms_cib *cib, const char *host, co
 static void ask_hosts(struct vrms_overview *overview, const json_t *arguments)
 {
 	json_auto_t *given = json_object(), *hosts = NULL;
+	json_auto_t *copies = vrms_store_copies(VRMS_DEFINITIONS_FOLDER);
 	struct vrms_error error;
 
 	json_object_update(given, (json_t *)arguments);
+	json_object_set_new(given, "copies_digest", vrms_answer_copies_digest(copies));
 	if (!vrms_field_is(given, "only", "")) {
 		hosts = json_pack("{s:{s:b}}", vrms_field_text(given, "only"), "self", true);
 	} else if (vrms_field_true(given, "no_daemon") ||
@@ -71,6 +75,9 @@ static void ask_hosts(struct vrms_overview *overview, const json_t *arguments)
 			json_object_set_new(body, "answer", answer);
 		}
 		answer = json_object_get(body, "answer");
+		if (vrms_field_true(answer, "same_copies")) {
+			json_object_set(answer, "copies", copies);
+		}
 		json_object_set(overview->answers, host, answer);
 		json_object_set(overview->silent, host,
 				answer == NULL ? json_object_get(body, "error")
