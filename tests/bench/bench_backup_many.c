@@ -1,5 +1,5 @@
 /* bench_backup_many - a large repository that was never taken: documents of points, an index of
- * as many blocks as a large disk has, and packs that are holes.
+ * as many blocks as a large disk has, and packs that are holes.  The points' disks are all zeros.
  * usage: bench_backup_many make DIR POINTS BLOCKS PACKS
  *        bench_backup_many open DIR; prints the seconds that the index took and MiB of memory
  *
@@ -10,9 +10,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <xxhash.h>
 
 #include "backup/repository/index_segment.h"
 #include "backup/repository/point.h"
@@ -21,7 +23,7 @@
 #include "common/file.h"
 #include "common/parse.h"
 
-enum { VMS = 100, INCREMENT_BYTES = 4 << 20, FILE_MODE = 0600 };
+enum { VMS = 10, INCREMENT_BYTES = 4 << 20, FILE_MODE = 0600 };
 
 /* A segment whose entries are made when they are read: their names rise evenly. */
 struct wide {
@@ -29,27 +31,51 @@ struct wide {
 	uint32_t pack_count;
 };
 
-static int read_entries(void *file, void *buffer, size_t size, uint64_t offset)
+static void make_entry(const struct wide *wide, uint64_t at, uint8_t *ret_bytes)
 {
-	const struct wide *wide = file;
-	uint8_t *to = buffer;
-	uint64_t step = UINT64_MAX / wide->block_count;
-	uint64_t at = offset / VRMS_INDEX_ENTRY_BYTES;
+	struct vrms_index_entry entry = {
+	    .pack = (uint32_t)(at * 2654435761U % wide->pack_count),
+	    .offset = (uint32_t)(at % 4096) * 45000,
+	    .stored_bytes = 45000,
+	};
+	uint64_t name = UINT64_MAX / wide->block_count * at + 1;
 
-	for (size_t i = 0; i < size / VRMS_INDEX_ENTRY_BYTES; i++, at++) {
-		struct vrms_index_entry entry = {
-		    .pack = (uint32_t)(at * 2654435761U % wide->pack_count),
-		    .offset = (uint32_t)(at % 4096) * 45000,
-		    .stored_bytes = 45000,
-		};
-		uint64_t name = step * at + 1;
+	for (size_t k = 0; k < VRMS_NAME_BYTES; k++) {
+		entry.name.bytes[k] = (uint8_t)(name >> (56 - 8 * (k % 8)));
+	}
+	vrms_index_entry_encode(&entry, ret_bytes);
+}
 
-		for (size_t k = 0; k < VRMS_NAME_BYTES; k++) {
-			entry.name.bytes[k] = (uint8_t)(name >> (56 - 8 * (k % 8)));
-		}
-		vrms_index_entry_encode(&entry, to + i * VRMS_INDEX_ENTRY_BYTES);
+/* A read may begin and end inside an entry. */
+static int read_entries(void *wide, void *buffer, size_t size, uint64_t offset)
+{
+	uint8_t entry[VRMS_INDEX_ENTRY_BYTES];
+
+	for (size_t done = 0, part; done < size; done += part) {
+		size_t skipped = (offset + done) % sizeof(entry);
+
+		part = MIN(sizeof(entry) - skipped, size - done);
+		make_entry(wide, (offset + done) / sizeof(entry), entry);
+		memcpy((uint8_t *)buffer + done, entry + skipped, part);
 	}
 	return 0;
+}
+
+/* The merge refuses a segment whose entries lack their checksum. */
+static uint64_t checksum_of(const struct wide *wide)
+{
+	uint8_t entry[VRMS_INDEX_ENTRY_BYTES];
+	XXH3_state_t *state = XXH3_createState();
+
+	XXH3_64bits_reset(state);
+	for (uint64_t i = 0; i < wide->block_count; i++) {
+		make_entry(wide, i, entry);
+		XXH3_64bits_update(state, entry, sizeof(entry));
+	}
+	uint64_t checksum = XXH3_64bits_digest(state);
+
+	XXH3_freeState(state);
+	return checksum;
 }
 
 static void close_nothing(void *file)
@@ -96,6 +122,7 @@ static int make_index(const char *root, const struct vrms_store *store, const st
 	    .rows = rows,
 	    .pack_count = wide->pack_count,
 	    .entry_count = wide->block_count,
+	    .entries_checksum = checksum_of(wide),
 	};
 	struct vrms_segment *segments[] = {&segment};
 	struct vrms_merge merge = {.store = store,
@@ -148,7 +175,6 @@ static int make_point(struct vrms_repository *repository, uint64_t number, uint6
 	part->tree.block_count = block_count;
 	part->tree.generation = 1;
 	part->bytes = block_count * VRMS_BLOCK_BYTES_DEFAULT;
-	memset(part->tree.root.bytes, (int)(number % 255 + 1), VRMS_NAME_BYTES);
 	return vrms_point_commit(repository, &point, error);
 }
 

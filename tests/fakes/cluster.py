@@ -3,9 +3,12 @@
 # vrmsd_stand_in.  The VMs, of 1 GiB, are dealt out in turn and fill half of each host.
 # With RING, the hosts are remote hosts of a ring of that many more, which have no sizes and no VMs.
 # The VMs are then probed only where they run, and where the constraints of the CIB PLANNED allow them.
+# If FOLDER/facts exists, it gets the hosts' facts as "vrms doctor --facts-to" writes them.
+# With RING or that folder, the history has the VMs' monitors, so that the scheduler has nothing to do.
 # SPDX-License-Identifier: GPL-2.0-or-later
 import hashlib
 import json
+import os
 import sys
 from xml.etree import ElementTree
 
@@ -14,6 +17,7 @@ folder = sys.argv[3]
 ring = range(len(hosts) + 1, len(hosts) + 1 + int(sys.argv[4])) if len(sys.argv) > 4 else range(0)
 planned = ElementTree.parse(sys.argv[5]).find(".//constraints") if len(sys.argv) > 5 else ElementTree.Element("constraints")
 allowed = {(ref.get("id"), location.get("node")) for location in planned for ref in location.iter("resource_ref")}
+has_facts = os.path.isdir(f"{folder}/facts")
 CONNECTION = 'class="ocf" provider="pacemaker" type="remote"'
 AGENT = 'class="ocf" provider="vrms" type="VirtualMachine"'
 ROOM_MIB = 2048 * len(vms) // len(hosts)
@@ -53,7 +57,7 @@ def operation(resource, name, interval, parameters, host, rc, call):
 
 def history(resource, agent, parameters, host, runs, call):
     rows = operation(resource, "start" if runs else "monitor", 0, parameters, host, 0 if runs else 7, call)
-    if ring and runs and agent == AGENT:
+    if (ring or has_facts) and runs and agent == AGENT:
         rows += operation(resource, "monitor", 10000, ' CRM_meta_timeout="120000"' + parameters, host, 0, call + 1)
     return f'<lrm_resource id="{resource}" {agent}>{rows}</lrm_resource>'
 
@@ -111,6 +115,14 @@ def answer(host):
             "load": dict.fromkeys(own.values(), {"used_ms": 72000, "ran_ms": 3600000, "now": 20})}
 
 
+def facts(host):
+    running = [{"name": domain_of(vm), "active": True, "owns": [f"uuid-{vm}"], "memory_mib": 1024, "agent": True}
+               for vm in vms if host_of(vm) == host]
+    return {"host": f"n{host}", "processors": 64, "memory": {"total_mib": ROOM_MIB}, "domains": running,
+            "definitions": {f"vm{vm}": {"name": domain_of(vm), "digest": vm, "memory_mib": 1024, "cpus": 1}
+                            for vm in vms}}
+
+
 def write(name, text):
     with open(f"{folder}/{name}", "w", encoding="utf-8") as file:
         print(text, file=file)
@@ -122,3 +134,8 @@ for number in vms:
 write("answers.json", json.dumps({
     "status": daemon((ring or hosts)[0]), "gather": {"ok": True, "id": 1},
     "gathered": {"ok": True, "done": True, "hosts": {f"n{host}": {"answer": answer(host)} for host in (*hosts, *ring)}}}))
+if has_facts:
+    members = [{"name": f"n{host}"} for host in ring or hosts]
+    write("facts/cluster.json", json.dumps({"asker": "n1", "ring": {"nodes": members}}))
+    for number in hosts:
+        write(f"facts/host{number}.json", json.dumps(facts(number)))
