@@ -279,5 +279,7 @@ void vrms_down_choose(struct vrms_solver *solver, const struct vrms_effort *effo
 	} while (solver->count > 0 && !place_rest(solver, &part));
 	solver->fewest = solver->fewest && solver->shift_count == 0;
 	vrms_down_readmit(solver);
-	preempt_all(solver);
+	if (!effort->spares_others) {
+		preempt_all(solver);
+	}
 }

@@ -33,16 +33,19 @@ void vrms_planner_drain(struct vrms_planner *planner, int node, int parallel,
 {
 	struct vrms_solver *solver = planner->solver;
 	struct vrms_state *state = planner->state;
+	struct vrms_effort effort = planner->effort;
 	int count, *leaving = solver->backup;
 
+	effort.spares_others = true;
 	vrms_planner_open_outcome(planner, outcome);
 	vrms_state_copy(planner->before, state);
 	count = vrms_state_fail(state, node, solver->unit, 0);
+	vrms_bound_free(solver->bounds, state, solver->unit, count, outcome->bound);
 	state->alive[node] = planner->before->alive[node];
 	memcpy(leaving, solver->unit, (size_t)count * sizeof(*leaving));
 	solver->start = (node + 1) % planner->model->node_count;
 	vrms_solver_begin(solver, state, count);
-	vrms_solver_solve(solver, &planner->effort);
+	vrms_solver_solve(solver, &effort);
 	for (int i = 0; i < solver->shift_count; i++) {
 		vrms_planner_add_step(planner, &(struct vrms_step){.unit = solver->shift[i].unit,
 								   .from = solver->shift[i].from,
@@ -53,6 +56,8 @@ void vrms_planner_drain(struct vrms_planner *planner, int node, int parallel,
 	planner->before->open[node] = false;
 	outcome->ordered = vrms_batches_form(planner, planner->before, parallel);
 	outcome->fewest = solver->fewest;
-	memcpy(outcome->bound, solver->bound, sizeof(outcome->bound));
+	if (solver->shift_count == 0) { /* The solver's bound holds only if no other unit moves. */
+		memcpy(outcome->bound, solver->bound, sizeof(outcome->bound));
+	}
 	vrms_planner_close_outcome(planner, outcome);
 }

@@ -61,7 +61,8 @@ void vrms_planner_trim(struct vrms_planner *planner, int moves_max, int parallel
 		       struct vrms_outcome *outcome);
 
 /* Empties a node, which takes nothing new from then on.  VMs that cannot be live-migrated
- * come last, as cold moves.  parallel: migrations at once per node, > 0.
+ * come last, as cold moves.  Those that find no room are in stopped[]; no VM of another node is
+ * stopped for them.  parallel: migrations at once per node, > 0.
  */
 void vrms_planner_drain(struct vrms_planner *planner, int node, int parallel,
 			struct vrms_outcome *outcome);

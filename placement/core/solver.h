@@ -18,8 +18,9 @@ struct vrms_shift {
 };
 
 struct vrms_effort {
-	int64_t steps;  /* of the search for room, each some microseconds; 0: no search */
-	int shifts_max; /* at most so many units may move to make room */
+	int64_t steps;      /* of the search for room, each some microseconds; 0: no search */
+	int shifts_max;     /* at most so many units may move to make room */
+	bool spares_others; /* no unit outside the job is stopped for a more important one */
 };
 
 struct vrms_solver {

@@ -236,6 +236,23 @@ START_TEST(drain_empties_a_node_in_batches)
 }
 END_TEST
 
+START_TEST(a_drain_names_the_vm_without_room_and_stops_no_less_important_one)
+{
+	struct desk desk;
+
+	cluster_plain(&desk.cluster, 2, 100, (int64_t[]){60, 60}, (int[]){0, 1}, 2);
+	desk.cluster.priority[0] = 9;
+	ck_assert_int_eq(cluster_build(&desk.cluster, NULL), 0);
+	open_desk(&desk);
+	vrms_planner_drain(desk.planner, 0, 2, desk.outcome);
+	ck_assert_int_eq(desk.outcome->move_count, 0);
+	ck_assert_int_eq(desk.outcome->stopped_count, 1);
+	ck_assert_int_eq(desk.outcome->stopped[0], 0);
+	ck_assert_int_eq(vrms_planner_where(desk.planner, 1), 1);
+	close_desk(&desk);
+}
+END_TEST
+
 START_TEST(new_vms_get_hosts_and_others_stay)
 {
 	struct desk desk;
@@ -293,4 +310,6 @@ UNIT_MAIN("placement_planner", spread_lists_overfill_no_host_when_several_are_lo
 	  a_running_vm_stops_for_a_more_important_one,
 	  a_second_host_is_chosen_for_the_loss_of_the_first, looking_up_equals_planning,
 	  rebalance_levels_and_then_rests, a_returning_node_fills_up,
-	  drain_empties_a_node_in_batches, new_vms_get_hosts_and_others_stay)
+	  drain_empties_a_node_in_batches,
+	  a_drain_names_the_vm_without_room_and_stops_no_less_important_one,
+	  new_vms_get_hosts_and_others_stay)
