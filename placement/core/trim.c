@@ -152,6 +152,7 @@ void vrms_planner_trim(struct vrms_planner *planner, int moves_max, int parallel
 	    .moves_max = moves_max < planner->step_max ? moves_max : planner->step_max,
 	};
 
+	solver->state = planner->state;
 	vrms_planner_open_outcome(planner, outcome);
 	vrms_state_copy(planner->before, planner->state);
 	for (int d = 0; d < planner->model->dim_count; d++) {
