@@ -5,6 +5,7 @@ quorum_tests = \
 	tests/unit/quorum/test_beat \
 	tests/unit/quorum/test_beat_remote \
 	tests/unit/quorum/test_cib_fencing \
+	tests/unit/quorum/test_claim \
 	tests/unit/quorum/test_self_stop \
 	tests/unit/quorum/test_daemon \
 	tests/unit/quorum/test_daemon_jobs \
@@ -26,6 +27,7 @@ quorum_tests = \
 	tests/unit/quorum/test_plan_job \
 	tests/unit/quorum/test_relay \
 	tests/unit/quorum/test_remote_views \
+	tests/unit/quorum/test_tuner_limits \
 	tests/unit/quorum/test_tuner_series \
 	tests/unit/quorum/test_stall_model \
 	tests/unit/quorum/test_verdict_events \
@@ -55,3 +57,4 @@ tests_unit_quorum_test_vm_watch_SOURCES = tests/unit/quorum/test_vm_watch.c quor
 # The test replaces the clock, the heartbeat thread and the children, and can make a host silent.
 tests_unit_quorum_test_remote_fencing_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=vrms_now_ms \
 	-Wl,--wrap=vrms_beater_state,--wrap=vrms_child_job_start,--wrap=connect
+EXTRA_DIST += tests/unit/quorum/remote_world.h

@@ -222,8 +222,28 @@ START_TEST(who_lost_its_lock_knows_and_leaves_the_next_holders_alone)
 }
 END_TEST
 
+START_TEST(the_watch_keeps_each_first_beat_and_takes_a_lock_without_room_for_alive)
+{
+	struct vrms_lock_watch watch = {0};
+	char name[sizeof(watch.rows[0].name) + 1] = "";
+
+	memset(name, 'w', sizeof(name) - 1);
+	for (size_t i = 0; i < sizeof(name); i++) {
+		ck_assert(!vrms_lock_watch_stood_still(&watch, name + i, 5, 0, 1000));
+		ck_assert(!vrms_lock_watch_stood_still(&watch, name + i, 6, 0, 1000));
+		ck_assert(!vrms_lock_watch_stood_still(&watch, name + i, 6, 999, 1000));
+		ck_assert_int_eq(vrms_lock_watch_stood_still(&watch, name + i, 6, 1000, 1000),
+				 i > 0);
+		ck_assert_uint_eq(vrms_lock_watch_first(&watch, name + i, 9), i > 0 ? 5 : 9);
+	}
+	ck_assert_uint_eq(watch.count, VRMS_LOCK_WATCHED_MAX);
+	ck_assert(!vrms_lock_watch_stood_still(&watch, "one too many", 5, 0, 0));
+}
+END_TEST
+
 UNIT_MAIN("backup_lock", readers_and_one_writer_go_together,
 	  a_prune_waits_for_readers_and_readers_for_a_prune, locks_of_the_dead_are_taken_over,
 	  locks_of_the_living_and_of_other_hosts_are_respected,
 	  a_beat_that_stands_still_for_the_lease_is_dead, time_that_was_slept_proves_nothing,
-	  who_lost_its_lock_knows_and_leaves_the_next_holders_alone)
+	  who_lost_its_lock_knows_and_leaves_the_next_holders_alone,
+	  the_watch_keeps_each_first_beat_and_takes_a_lock_without_room_for_alive)

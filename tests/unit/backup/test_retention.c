@@ -157,7 +157,65 @@ START_TEST(what_came_in_one_fetch_is_kept_by_its_own_days)
 }
 END_TEST
 
+START_TEST(a_point_names_every_rule_that_keeps_it)
+{
+	struct vrms_retention rules = {
+	    .keep = {[VRMS_KEEP_DAILY] = 1, [VRMS_KEEP_MONTHLY] = 2, [VRMS_KEEP_YEARLY] = 2}};
+	struct vrms_retention_point points[3];
+
+	every(points, 3, 360 * DAY);
+	points[0].reasons = ~0U;
+	vrms_retention_apply(&rules, &utc, points, 3);
+	ck_assert_uint_eq(points[0].reasons, 0);
+	ck_assert_uint_eq(points[1].reasons, 1U << VRMS_KEEP_MONTHLY | 1U << VRMS_KEEP_YEARLY);
+	ck_assert_uint_eq(points[2].reasons,
+			  points[1].reasons | 1U << VRMS_KEEP_DAILY | 1U << VRMS_KEEP_LAST);
+	vrms_retention_apply(&rules, &utc, points + 1, 1);
+	ck_assert_uint_eq(points[1].reasons, points[2].reasons);
+}
+END_TEST
+
+START_TEST(a_monthly_rule_keeps_the_months_in_which_points_were_fetched_last)
+{
+	struct vrms_retention monthly = {.keep = {[VRMS_KEEP_MONTHLY] = 1}};
+	struct vrms_retention_point points[3];
+
+	every(points, 3, DAY);
+	points[0].fetched_s = monday + 70 * DAY;
+	points[1].fetched_s = monday + 40 * DAY;
+	vrms_retention_apply(&monthly, &utc, points, 3);
+	ck_assert(points[0].reasons != 0 && points[1].reasons == 0 && points[2].reasons != 0);
+}
+END_TEST
+
+START_TEST(an_hourly_rule_keeps_the_newest_point_of_each_hour)
+{
+	struct vrms_retention hourly = {.keep = {[VRMS_KEEP_HOURLY] = 2}};
+	struct vrms_retention_point points[6];
+
+	every(points, 6, HOUR / 2);
+	vrms_retention_apply(&hourly, &utc, points, 6);
+	ck_assert(kept(points, 6) == 2 && points[3].reasons != 0 && points[5].reasons != 0);
+}
+END_TEST
+
+START_TEST(a_fetch_pushes_out_no_point_that_was_taken_here)
+{
+	struct vrms_retention daily = {.keep = {[VRMS_KEEP_DAILY] = 1}};
+	struct vrms_retention_point points[2];
+
+	every(points, 2, DAY);
+	points[1].fetched_s = monday + 2 * DAY;
+	vrms_retention_apply(&daily, &utc, points, 2);
+	ck_assert_uint_eq(kept(points, 2), 2);
+}
+END_TEST
+
 UNIT_MAIN("backup_retention", a_flood_of_fetched_points_pushes_no_other_out,
 	  what_came_in_one_fetch_is_kept_by_its_own_days, without_rules_everything_stays,
 	  a_period_is_kept_by_its_newest_point, rules_add_up, weeks_start_on_monday,
-	  local_time_decides_which_day_it_is, a_clock_that_went_back_does_not_lose_the_newest)
+	  local_time_decides_which_day_it_is, a_clock_that_went_back_does_not_lose_the_newest,
+	  a_point_names_every_rule_that_keeps_it,
+	  a_monthly_rule_keeps_the_months_in_which_points_were_fetched_last,
+	  an_hourly_rule_keeps_the_newest_point_of_each_hour,
+	  a_fetch_pushes_out_no_point_that_was_taken_here)

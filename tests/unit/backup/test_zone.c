@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+#include <time.h>
+
 #include "backup/policy/civil.h"
 #include "backup/policy/retention.h"
 #include "backup/policy/schedule.h"
@@ -82,6 +84,21 @@ START_TEST(each_point_is_of_the_day_that_it_was_made_on)
 }
 END_TEST
 
+START_TEST(dates_and_weekdays_are_those_of_the_c_library)
+{
+	for (int64_t days = -800; days < (sizeof(time_t) > 4 ? 160000 : 24000); days++) {
+		struct vrms_civil_day day = vrms_civil_from_days(days);
+		struct tm tm;
+
+		gmtime_r(&(time_t){days * DAY}, &tm);
+		ck_assert(day.year == tm.tm_year + 1900 && day.month == tm.tm_mon + 1 &&
+			  day.day == tm.tm_mday &&
+			  vrms_civil_weekday(days) == (tm.tm_wday + 6) % 7);
+	}
+}
+END_TEST
+
 UNIT_MAIN("backup_zone", a_fixed_time_comes_once_in_the_hour_that_comes_twice,
 	  what_comes_in_every_hour_leaves_none_out, a_time_that_is_skipped_comes_all_the_same,
-	  each_point_is_of_the_day_that_it_was_made_on)
+	  each_point_is_of_the_day_that_it_was_made_on,
+	  dates_and_weekdays_are_those_of_the_c_library)

@@ -8,26 +8,32 @@
 #ifndef VRMS_TESTS_UNIT_PLACEMENT_PLACEMENT_CLUSTER_H
 #define VRMS_TESTS_UNIT_PLACEMENT_PLACEMENT_CLUSTER_H
 
-#include <check.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "common/random.h"
 #include "placement/core/planner.h"
+#include "tests/unit/unit.h"
 
 enum { CLUSTER_NODES = 16, CLUSTER_VMS = 128, CLUSTER_RULES = 24, CLUSTER_DIMS = 3 };
 
 struct cluster_rule {
 	enum vrms_rule_kind kind;
 	int vms[8], vm_count, nodes[CLUSTER_NODES], node_count, limit;
+	bool soft;
+	int64_t score;
 };
 
 /* Everything a test knows about a cluster; model is made from it. */
 struct cluster {
 	int node_count, vm_count, dim_count, rule_count;
 	int64_t capacity[CLUSTER_NODES][VRMS_DIM_MAX];
+	int64_t other[CLUSTER_NODES][VRMS_DIM_MAX];
+	enum vrms_node_state state[CLUSTER_NODES];
 	int rack[CLUSTER_NODES];
 	int64_t demand[CLUSTER_VMS][VRMS_DIM_MAX];
+	bool is_measured; /* The last dimension is VRMS_DIM_LOAD, in which load[] counts. */
+	int64_t load[CLUSTER_VMS], dirty[CLUSTER_VMS];
 	int64_t priority[CLUSTER_VMS];
 	int host[CLUSTER_VMS];
 	bool cold[CLUSTER_VMS], pinned[CLUSTER_VMS];
@@ -50,25 +56,30 @@ static inline void cluster_add_rule(struct cluster *cluster, const struct cluste
 	    .node_count = rule->node_count,
 	    .domain = "rack",
 	    .limit = rule->limit,
+	    .soft = rule->soft,
+	    .score = rule->score,
 	};
 	ck_assert_msg(vrms_model_add_rule(cluster->model, &spec, &error) == 0, "%s", error.text);
 }
 
 static inline void cluster_add_things(struct cluster *cluster)
 {
-	static const char *const dims[] = {"memory", "cpu", "disk"};
+	const char *dims[] = {"memory", "cpu", "disk"};
+	int last = cluster->dim_count - 1;
 	struct vrms_error error = {""};
 	char name[16], rack[16];
 
+	dims[last] = cluster->is_measured ? VRMS_DIM_LOAD : dims[last];
 	for (int d = 0; d < cluster->dim_count; d++) {
 		ck_assert_int_eq(vrms_model_add_dim(cluster->model, dims[d], 1000, &error), d);
 	}
 	for (int n = 0; n < cluster->node_count; n++) {
-		struct vrms_node_spec spec = {.name = name};
+		struct vrms_node_spec spec = {.name = name, .state = cluster->state[n]};
 
 		snprintf(name, sizeof(name), "n%d", n);
 		snprintf(rack, sizeof(rack), "r%d", cluster->rack[n]);
 		memcpy(spec.capacity, cluster->capacity[n], sizeof(spec.capacity));
+		memcpy(spec.other, cluster->other[n], sizeof(spec.other));
 		ck_assert_int_eq(vrms_model_add_node(cluster->model, &spec, &error), n);
 		ck_assert_int_eq(vrms_model_set_domain(cluster->model, n, "rack", rack, &error), 0);
 	}
@@ -76,11 +87,14 @@ static inline void cluster_add_things(struct cluster *cluster)
 		struct vrms_vm_spec spec = {.name = name,
 					    .host = cluster->host[v],
 					    .priority = cluster->priority[v],
+					    .dirty = cluster->dirty[v],
+					    .measured_bits = (uint32_t)cluster->is_measured << last,
 					    .cold = cluster->cold[v],
 					    .pinned = cluster->pinned[v] && cluster->host[v] >= 0};
 
 		snprintf(name, sizeof(name), "vm%d", v);
 		memcpy(spec.demand, cluster->demand[v], sizeof(spec.demand));
+		spec.measured[last] = cluster->load[v];
 		ck_assert_int_eq(vrms_model_add_vm(cluster->model, &spec, &error), v);
 	}
 }
@@ -159,6 +173,25 @@ static inline void cluster_random_rule(struct cluster *cluster, struct vrms_rand
 	cluster->rule_count++;
 }
 
+/* Adds a random rule, unless it contradicts the others. */
+static inline void cluster_try_rule(struct cluster *cluster, struct vrms_random *random, bool soft)
+{
+	struct cluster_rule *rule = &cluster->rule[cluster->rule_count];
+
+	cluster_random_rule(cluster, random);
+	if (soft && rule->node_count > 0) {
+		rule->kind = VRMS_RULE_PREFER;
+		rule->score = cluster_pick(random, 9) - 3;
+	} else if (soft) {
+		rule->soft = true;
+		rule->score = cluster_pick(random, 6);
+	}
+	if (cluster_build(cluster, NULL) < 0) {
+		cluster->rule_count--;
+		ck_assert_int_eq(cluster_build(cluster, NULL), 0);
+	}
+}
+
 /* Places everything that runs nowhere and makes that the cluster's state. */
 static inline void cluster_settle(struct cluster *cluster)
 {
@@ -210,19 +243,102 @@ static inline void cluster_random(struct cluster *cluster, uint64_t seed)
 	}
 	ck_assert_int_eq(cluster_build(cluster, &error), 0);
 	for (int rules = cluster_pick(&random, 6); rules > 0; rules--) {
-		cluster_random_rule(cluster, &random);
-		if (cluster_build(cluster, &error) < 0) {
-			cluster->rule_count--; /* contradicts an earlier one */
-			ck_assert_int_eq(cluster_build(cluster, &error), 0);
-		}
+		cluster_try_rule(cluster, &random, false);
 	}
 	cluster_settle(cluster);
+}
+
+/* A cluster of up to 8 nodes and 28 VMs with all that a model can have: soft rules, preferences,
+ * measured loads, other load, and nodes that are not online.  It keeps its hard rules. */
+static inline void cluster_varied(struct cluster *cluster, uint64_t seed)
+{
+	struct vrms_random random;
+
+	vrms_random_init(&random, seed);
+	*cluster = (struct cluster){.node_count = 3 + cluster_pick(&random, 6),
+				    .dim_count = 1 + cluster_pick(&random, CLUSTER_DIMS)};
+	cluster->vm_count = 4 + cluster_pick(&random, 3 * cluster->node_count + 1);
+	cluster->is_measured = cluster->dim_count > 1 && cluster_pick(&random, 2) == 0;
+	int mean =
+	    1200 * cluster->vm_count / cluster->node_count / (35 + cluster_pick(&random, 50));
+
+	for (int v = 0; v < cluster->vm_count; v++) {
+		cluster->host[v] = VRMS_NODE_NONE;
+		cluster->priority[v] = cluster_pick(&random, 3) * 10;
+		cluster->cold[v] = cluster_pick(&random, 10) == 0;
+		cluster->pinned[v] = cluster_pick(&random, 50) == 0;
+		cluster->load[v] = cluster_pick(&random, 24);
+		cluster->dirty[v] = cluster_pick(&random, 3);
+		for (int d = 0; d < cluster->dim_count - cluster->is_measured; d++) {
+			cluster->demand[v][d] = cluster_pick(&random, 24);
+		}
+	}
+	for (int n = 0; n < cluster->node_count; n++) {
+		cluster->rack[n] = n / 2;
+		for (int d = 0; d < cluster->dim_count; d++) {
+			cluster->other[n][d] = cluster_pick(&random, 4);
+			cluster->capacity[n][d] =
+			    4 + mean * 3 / 4 + cluster_pick(&random, mean / 2);
+		}
+	}
+	/* This node stays empty, so that the load is uneven. */
+	int late = cluster_pick(&random, 2 * cluster->node_count);
+
+	cluster->state[late] = VRMS_NODE_STANDBY;
+	ck_assert_int_eq(cluster_build(cluster, NULL), 0);
+	for (int rules = cluster_pick(&random, 8); rules > 0; rules--) {
+		cluster_try_rule(cluster, &random, cluster_pick(&random, 2) == 0);
+	}
+	cluster_settle(cluster);
+	cluster->state[late] = cluster_pick(&random, 6) == 0 ? VRMS_NODE_OFFLINE : VRMS_NODE_ONLINE;
+	cluster->state[cluster_pick(&random, CLUSTER_NODES)] =
+	    cluster_pick(&random, 2) == 0 ? VRMS_NODE_STANDBY : VRMS_NODE_MAINTENANCE;
+	ck_assert_int_eq(cluster_build(cluster, NULL), 0);
+}
+
+/* A varied cluster in which somebody has moved VMs and added rules without asking the planner. */
+static inline void cluster_troubled(struct cluster *cluster, uint64_t seed)
+{
+	struct vrms_random random;
+
+	cluster_varied(cluster, seed);
+	vrms_random_init(&random, ~seed);
+	for (int i = 0; i < 3; i++) {
+		int vm = cluster_pick(&random, cluster->vm_count);
+		int node = cluster_pick(&random, cluster->node_count);
+
+		if (!cluster->pinned[vm] && cluster->state[node] != VRMS_NODE_OFFLINE) {
+			cluster->host[vm] = node;
+		}
+	}
+	cluster_try_rule(cluster, &random, false);
+}
+
+/* A small cluster with uneven measured loads, whose memory is just about enough for one loss. */
+static inline void cluster_brittle(struct cluster *cluster, uint64_t seed)
+{
+	struct vrms_random random;
+
+	vrms_random_init(&random, seed);
+	*cluster =
+	    (struct cluster){.node_count = 3, .vm_count = 8, .dim_count = 2, .is_measured = true};
+	for (int v = 0; v < cluster->vm_count; v++) {
+		cluster->host[v] = v % 3;
+		cluster->demand[v][0] = 5 + cluster_pick(&random, 28);
+		cluster->load[v] = cluster_pick(&random, v % 3 == 0 ? 40 : 15);
+		cluster->cold[v] = cluster_pick(&random, 6) == 0;
+	}
+	for (int n = 0; n < cluster->node_count; n++) {
+		cluster->capacity[n][0] = 65 + cluster_pick(&random, 30);
+		cluster->capacity[n][1] = 100;
+	}
+	ck_assert_int_eq(cluster_build(cluster, NULL), 0);
 }
 
 /* Demand on a node when VMs are at `where`. */
 static inline int64_t cluster_load(const struct cluster *cluster, const int *where, int node, int d)
 {
-	int64_t load = 0;
+	int64_t load = cluster->other[node][d];
 
 	for (int v = 0; v < cluster->vm_count; v++) {
 		load += where[v] == node ? cluster->demand[v][d] : 0;
@@ -266,6 +382,9 @@ static inline bool cluster_keeps_rule(const struct cluster *cluster,
 {
 	int first = VRMS_NODE_NONE;
 
+	if (rule->soft) {
+		return true;
+	}
 	if (rule->kind == VRMS_RULE_APART || rule->kind == VRMS_RULE_SPREAD) {
 		return !cluster_crowded(cluster, rule, where);
 	}

@@ -156,6 +156,7 @@ START_TEST(no_move_gives_up_a_survived_loss)
 	cluster.capacity[2][0] = 200;
 	hosts[2].processors = 0;
 	assert_stays(0, "host loss");
+	assert_stays(1, "host loss");
 	ck_assert_int_eq(decide().vm, -1);
 
 	ck_assert_int_eq(cluster_build(&cluster, NULL), 0);
@@ -166,9 +167,46 @@ START_TEST(no_move_gives_up_a_survived_loss)
 	ck_assert_int_eq(outcome->move_count, 0);
 	ck_assert(vrms_balancer_move(planner, 0, 2, outcome));
 	ck_assert_int_eq(outcome->move_count, 1);
+	ck_assert(outcome->before[2] == 90 && outcome->after[2] == 100);
 	vrms_outcome_free(outcome);
 	vrms_planner_free(planner);
 	cluster_done(&cluster);
+}
+END_TEST
+
+START_TEST(without_a_move_the_most_overloaded_host_is_named_with_its_share)
+{
+	begin();
+	hosts[1].other.minute = 9;
+	hosts[2].other.minute = 3;
+	input.rest_ms++;
+	struct vrms_balancer_decision decision = decide();
+
+	ck_assert(decision.host == 1 && decision.vm < 0 && decision.to < 0);
+	ck_assert_double_eq_tol(decision.host_share[0], 1.2, 1e-9);
+	ck_assert_ptr_null(reasons[6]); /* Its host is just at the threshold. */
+}
+END_TEST
+
+/* Only the last minute and two slots count.  VM 0 lowers the strain of 0.1 squared in one of them.
+ */
+START_TEST(a_move_is_made_just_when_it_gains_more_than_its_price)
+{
+	for (int i = 0; i < 2; i++) {
+		begin();
+		input.slot_count = 2;
+		vms[1].hold = vms[2].hold = "held";
+		vms[1].load.slot[0] = 0;
+		/* The gain is 0.01 x (0.25 + 0.75 / 2), and the price 0.002 + 0.0001 a GiB. */
+		vms[0].memory_bytes = (42LL + i) << 30;
+		struct vrms_balancer_decision decision = decide();
+
+		ck_assert_int_eq(decision.vm, i == 0 ? 0 : -1);
+		ck_assert_int_eq(decision.helped_slots, i == 0);
+		ck_assert_int_eq(reasons[0] == NULL, i == 0);
+		ck_assert_double_eq_tol(decision.host_share[0], 0.95, 1e-9);
+		ck_assert_double_eq_tol(decision.to_share[0], i == 0 ? 0.3 : 0, 1e-9);
+	}
 }
 END_TEST
 
@@ -177,4 +215,6 @@ UNIT_MAIN("placement_balancer", the_cheapest_vm_that_relieves_the_host_goes_wher
 	  a_spike_moves_a_small_vm_but_no_large_one, a_host_that_is_idle_only_now_is_no_target,
 	  an_unmeasured_or_refused_host_is_no_target,
 	  held_resting_cold_and_tied_vms_stay_and_say_why,
-	  an_hour_has_at_most_two_migrations_for_each_host, no_move_gives_up_a_survived_loss)
+	  an_hour_has_at_most_two_migrations_for_each_host, no_move_gives_up_a_survived_loss,
+	  without_a_move_the_most_overloaded_host_is_named_with_its_share,
+	  a_move_is_made_just_when_it_gains_more_than_its_price)

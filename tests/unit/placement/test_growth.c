@@ -39,6 +39,8 @@ START_TEST(blocks_hide_no_node)
 		    i < 60 && i % 17 == 0 ? 0 : 1.0 / (double)(1 + vrms_random_below(&random, 500));
 		weight[i] = (int64_t)vrms_random_below(&random, 400);
 	}
+	/* The first node of a block is by far its largest. */
+	inverse[2 * VRMS_GROWTH_BLOCK * DIMS] = inverse[2 * VRMS_GROWTH_BLOCK * DIMS + 1] = 1e-5;
 	vrms_growth_note_all(growth, &state, scale);
 	for (int round = 0; round < 2000; round++) {
 		struct vrms_growth_weights weights = {{(double)vrms_random_below(&random, 50),

@@ -253,9 +253,57 @@ START_TEST(what_is_no_cib_or_names_no_node_is_refused)
 }
 END_TEST
 
+START_TEST(each_verdict_has_a_sentence_with_its_name_and_figures)
+{
+	static const struct {
+		int demand[3], lists[3][2];
+		const char *text;
+	} rows[] = {
+	    {{10, 10, 10}, {{3, 1}, {3, 0}, {3, 0}}, "node 'n2' is in no list"},
+	    {{30, 20, 10}, {{1, 3}, {3, 0}, {3, 0}}, "node 'n2' is in no list"},
+	    {{10, 10, 10}, {{3, 1}, {3, 2}, {3, 1}}, "node 'n0' is in no list"},
+	    {{10, 10, 10}, {{3, 2}, {-1, -1}, {3, 0}}, "vm 'v1' has no list"},
+	    {{10, 10, 10}, {{0, 2}, {0, 2}, {0, 1}}, "vm 'v0' has fewer hosts left than it could"},
+	    {{10, 10, 10}, {{-1, -1}, {-1, -1}, {-1, -1}}, "there are no lists yet"},
+	    {{30, 20, 10},
+	     {{1, 2}, {3, 0}, {3, 0}},
+	     "memory would be at 50 % after the worst single failure instead of 30 %"},
+	    {{101, 60, 60},
+	     {{1, 2}, {2, 0}, {3, 0}},
+	     "after single failures 2 VMs would stay down instead of 1"},
+	    {{30, 20, 10}, {{3, 2}, {3, 0}, {3, 1}}, "the lists are good"},
+	};
+
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		int demand[VMS] = {0}, lists[CELLS];
+		struct vrms_failover_config config;
+		char text[128];
+
+		memcpy(demand, rows[i].demand, sizeof(rows[i].demand));
+		memset(lists, 0xff, sizeof(lists));
+		for (int v = 0; v < 3; v++) {
+			memcpy(&lists[v * VRMS_LIST_MAX], rows[i].lists[v],
+			       sizeof(rows[i].lists[v]));
+		}
+		char *cib VRMS_CLEANUP(vrms_freep) = cib_of("012", demand);
+		struct vrms_model *model VRMS_CLEANUP(vrms_model_freep) = model_of(cib);
+
+		vrms_failover_config_default(&config, model);
+		config.list_length = 2;
+		struct vrms_failover *fresh VRMS_CLEANUP(vrms_failover_freep) =
+		    vrms_failover_new(model, NULL, &config);
+		struct vrms_keep_verdict verdict = vrms_keep_judge(model, lists, fresh, 0);
+
+		vrms_keep_text(&verdict, text, sizeof(text));
+		ck_assert_str_eq(text, rows[i].text);
+	}
+}
+END_TEST
+
 UNIT_MAIN("placement_keep", lists_just_written_are_good,
 	  a_little_more_load_is_not_worth_new_lists_and_much_is,
 	  a_vm_that_moved_onto_its_list_or_came_new_needs_new_lists,
 	  a_vm_that_would_stay_down_needs_new_lists, moves_are_written_once_expire_and_are_no_rules,
 	  the_order_of_attributes_and_blanks_between_elements_mean_nothing,
-	  what_is_no_cib_or_names_no_node_is_refused)
+	  what_is_no_cib_or_names_no_node_is_refused,
+	  each_verdict_has_a_sentence_with_its_name_and_figures)

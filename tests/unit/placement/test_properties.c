@@ -4,8 +4,10 @@
  * By hand, more of them: CK_TIMEOUT_MULTIPLIER=60 VRMS_PROPERTY_TIMES=20
  * tests/unit/placement/test_properties
  */
+#include <sys/param.h>
+
 #include "placement/core/growth.h"
-#include "tests/unit/placement/placement_cluster.h"
+#include "tests/unit/placement/placement_outcome.h"
 #include "tests/unit/unit.h"
 
 /* A seed named for what it once showed is always tried. */
@@ -16,82 +18,7 @@ static uint64_t times(uint64_t count)
 {
 	const char *wanted = getenv("VRMS_PROPERTY_TIMES");
 
-	return wanted == NULL ? count : count * strtoul(wanted, NULL, 10);
-}
-
-/* Does a live migration of vm find room, its old place still taken? Cold moves need no such room.
- */
-static bool has_room(const struct cluster *cluster, const int *where, int vm, int to)
-{
-	for (int d = 0; d < cluster->dim_count; d++) {
-		if (cluster->demand[vm][d] > 0 &&
-		    cluster_load(cluster, where, to, d) + cluster->demand[vm][d] >
-			cluster->capacity[to][d]) {
-			return false;
-		}
-	}
-	return true;
-}
-
-/* What is stopped and started elsewhere leaves its host when the batch begins. */
-static void stop_cold(const struct vrms_outcome *outcome, int first, int *where)
-{
-	int batch = outcome->moves[first].batch;
-
-	for (int i = first; i < outcome->move_count && outcome->moves[i].batch == batch; i++) {
-		const struct vrms_move *move = &outcome->moves[i];
-
-		if (move->cold && where[move->vm] == move->from) {
-			where[move->vm] = VRMS_NODE_NONE;
-		}
-	}
-}
-
-/* Carries the moves out one by one and checks each of them. */
-static void follow(const struct cluster *cluster, const struct vrms_outcome *outcome, int *where,
-		   uint64_t seed)
-{
-	for (int i = 0; i < outcome->stopped_count; i++) {
-		where[outcome->stopped[i]] = VRMS_NODE_NONE;
-	}
-	for (int i = 0; i < outcome->move_count; i++) {
-		const struct vrms_move *move = &outcome->moves[i];
-
-		if (i == 0 || move->batch != outcome->moves[i - 1].batch) {
-			stop_cold(outcome, i, where);
-		}
-		ck_assert_msg(move->from < 0 || where[move->vm] == move->from ||
-				  where[move->vm] < 0,
-			      "seed %d: move %d does not begin where vm%d is", (int)seed, i,
-			      move->vm);
-		for (int k = 0; k < i; k++) {
-			ck_assert_msg(outcome->moves[k].vm != move->vm ||
-					  outcome->moves[k].batch < move->batch,
-				      "seed %d: vm%d moves twice at once", (int)seed, move->vm);
-		}
-		ck_assert_msg(has_room(cluster, where, move->vm, move->to),
-			      "seed %d: no room for move %d of vm%d", (int)seed, i, move->vm);
-		ck_assert_msg(move->kind == VRMS_MOVE_RECOVER || move->cold ||
-				  !cluster->cold[move->vm],
-			      "seed %d: vm%d cannot be live-migrated", (int)seed, move->vm);
-		where[move->vm] = move->to;
-	}
-}
-
-static void check_end(const struct cluster *cluster, const int *where, uint64_t seed)
-{
-	ck_assert_msg(cluster_keeps_capacity(cluster, where), "seed %d: over capacity", (int)seed);
-	ck_assert_msg(cluster_keeps_rules(cluster, where), "seed %d: a rule is broken", (int)seed);
-}
-
-static void lose(const struct cluster *cluster, int *where, const int *nodes, int count)
-{
-	memcpy(where, cluster->host, sizeof(cluster->host));
-	for (int v = 0; v < cluster->vm_count; v++) {
-		for (int i = 0; i < count; i++) {
-			where[v] = cluster->host[v] == nodes[i] ? VRMS_NODE_NONE : where[v];
-		}
-	}
+	return wanted == NULL ? count : (uint64_t)((double)count * strtod(wanted, NULL));
 }
 
 START_TEST(failures_break_no_rule_and_no_capacity)
@@ -326,7 +253,8 @@ START_TEST(more_capacity_is_never_worse)
 		worse += after[p] > before[p];
 		cluster_done(&cluster);
 	}
-	ck_assert_msg((uint64_t)worse <= times(CLUSTERS) / 2 / 100, "%d clusters are worse", worse);
+	ck_assert_msg((uint64_t)worse <= MAX(times(CLUSTERS), CLUSTERS) / 2 / 100,
+		      "%d clusters are worse", worse);
 }
 END_TEST
 

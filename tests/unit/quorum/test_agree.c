@@ -440,6 +440,109 @@ START_TEST(random_histories_keep_the_rules)
 }
 END_TEST
 
+/* ---- one node, whose events the test writes */
+
+static struct vrms_agree *solo;
+
+/* Returns the token that the node applies or proposes, or 0. */
+static int64_t tell(int64_t now_ms, struct vrms_agree_event event)
+{
+	struct vrms_agree_plan plan;
+
+	event.now_ms = now_ms;
+	solo = solo ?: vrms_agree_new(&(struct vrms_agree_config){1, STEP_MS, 200});
+	vrms_agree_step(solo, &event, &plan);
+	return plan.count > 0 ? plan.steps[plan.count - 1].token_ms : 0;
+}
+
+#define TELL(now_ms, what, ...) \
+	tell(now_ms, (struct vrms_agree_event){.kind = VRMS_AGREE_##what, __VA_ARGS__})
+
+static int64_t report(int64_t now_ms, uint32_t node, int64_t need_ms, int64_t applied_ms)
+{
+	return TELL(now_ms, REPORT, .report = {node, need_ms, 4000, applied_ms});
+}
+
+static void lead_two(void)
+{
+	static const uint32_t nodes[] = {1, 2};
+
+	TELL(10000, OWN, .report = {0, 200, 4000});
+	TELL(10000, MEMBERS, .nodes = nodes, .node_count = 2, .quorate = true);
+	TELL(10000, GROUP, .nodes = nodes, .node_count = 2);
+}
+
+START_TEST(a_node_alone_climbs_only_between_known_values_and_once_a_time_out)
+{
+	ck_assert_int_eq(TELL(0, APPLIED, .token_ms = 300), 0);
+	ck_assert_int_eq(TELL(5000, TICK), 0);
+	ck_assert_int_eq(TELL(5000, APPLIED, .token_ms = 0), 0);
+	ck_assert_int_eq(TELL(5000, OWN, .report = {0, 200, 1000}), 0);
+	ck_assert_int_eq(TELL(5000, APPLIED, .token_ms = 300), 600);
+	ck_assert_int_eq(TELL(5999, APPLIED, .token_ms = 600), 0);
+	ck_assert_int_eq(TELL(6000, TICK), 1000);
+	ck_assert_int_eq(TELL(9000, APPLIED, .token_ms = 1000), 0);
+}
+END_TEST
+
+START_TEST(a_node_that_loses_its_connection_waits_a_time_out_unless_it_leaves)
+{
+	enum vrms_reason reason;
+
+	lead_two();
+	TELL(10000, APPLIED, .token_ms = 300);
+	ck_assert_int_eq(TELL(20000, DETACHED), 0);
+	ck_assert_int_eq(vrms_agree_target_ms(solo, &reason), 4000);
+	ck_assert_int_eq(reason, VRMS_REASON_AGREE_DETACHED);
+	ck_assert_int_eq(TELL(20999, TICK), 0);
+	ck_assert_int_eq(TELL(21000, TICK), 600);
+	lead_two();
+	ck_assert_int_eq(TELL(30000, DETACHED), 0);
+	ck_assert_int_eq(TELL(30001, LEAVING), 600);
+}
+END_TEST
+
+START_TEST(the_leader_waits_for_each_rung_repeats_it_and_then_rests)
+{
+	lead_two();
+	ck_assert_int_eq(report(10000, 1, 200, 800), 0);
+	ck_assert(!vrms_agree_is_at_rest(solo));
+	ck_assert_int_eq(report(10000, 2, 200, 0), 400); /* An unknown value holds nobody up. */
+	ck_assert_int_eq(report(10999, 2, 200, 800), 0);
+	ck_assert_int_eq(TELL(11000, TICK), 400);
+	ck_assert_int_eq(report(11001, 1, 200, 400), 0);
+	ck_assert_int_eq(report(11199, 2, 200, 400), 0); /* The old token may still be held. */
+	ck_assert_int_eq(TELL(11200, TICK), 200);
+	ck_assert_int_eq(report(11201, 1, 200, 200), 0);
+	ck_assert_int_eq(report(11201, 2, 200, 200), 0);
+	ck_assert(vrms_agree_is_at_rest(solo));
+	vrms_agree_set_floor(solo, 300);
+	ck_assert_int_eq(TELL(11202, TICK), 300);
+	ck_assert(!vrms_agree_is_at_rest(solo));
+}
+END_TEST
+
+START_TEST(a_peer_that_does_not_report_counts_as_configured_after_a_time_out)
+{
+	lead_two();
+	ck_assert(vrms_agree_is_at_rest(solo));
+	ck_assert_int_eq(report(10999, 1, 200, 200), 0);
+	ck_assert_int_eq(TELL(11000, TICK), 400);
+}
+END_TEST
+
+START_TEST(a_node_without_a_configured_value_takes_the_largest_of_its_peers)
+{
+	enum vrms_reason reason;
+
+	lead_two();
+	TELL(10000, OWN);
+	report(10000, 2, 200, 200);
+	ck_assert_int_eq(vrms_agree_target_ms(solo, &reason), 4000);
+	ck_assert_int_eq(reason, VRMS_REASON_AGREE_UNREPORTED);
+}
+END_TEST
+
 UNIT_MAIN("quorum_agree", a_rung_doubles_or_halves_at_most, the_slowest_node_wins,
 	  a_longer_need_is_met_within_a_few_messages,
 	  one_node_without_vrmsd_keeps_all_at_the_configured_value,
@@ -448,4 +551,9 @@ UNIT_MAIN("quorum_agree", a_rung_doubles_or_halves_at_most, the_slowest_node_win
 	  who_leaves_takes_all_to_the_configured_value_first,
 	  a_change_of_the_group_that_is_over_at_once_changes_nothing,
 	  a_proposal_from_a_node_that_does_not_lead_is_ignored,
-	  no_need_and_no_proposal_goes_beyond_the_configured_value, random_histories_keep_the_rules)
+	  no_need_and_no_proposal_goes_beyond_the_configured_value, random_histories_keep_the_rules,
+	  a_node_alone_climbs_only_between_known_values_and_once_a_time_out,
+	  a_node_that_loses_its_connection_waits_a_time_out_unless_it_leaves,
+	  the_leader_waits_for_each_rung_repeats_it_and_then_rests,
+	  a_peer_that_does_not_report_counts_as_configured_after_a_time_out,
+	  a_node_without_a_configured_value_takes_the_largest_of_its_peers)

@@ -13,6 +13,7 @@
 #include "quorum/fencing/guest_nets.h"
 #include "quorum/fencing/host_policy.h"
 #include "quorum/fencing/topology.h"
+#include "quorum/core/totem_lines.h"
 #include "quorum/core/watchdog.h"
 #include "tests/unit/unit.h"
 
@@ -118,6 +119,26 @@ START_TEST(a_watchdog_needs_room_for_the_longest_token)
 		three.wait_ms = vrms_host_policy_read(cib_of(&cluster), "").watchdog_ms;
 		ck_assert_int_eq(vrms_watchdog_leaves_room(&three), i >= 2);
 	}
+	three.wait_ms = 18630;
+	ck_assert(vrms_watchdog_leaves_room(&three));
+	three.wait_ms = -1;
+	three.sbd_ms = 13630;
+	ck_assert(vrms_watchdog_leaves_room(&three));
+}
+END_TEST
+
+START_TEST(the_advice_on_a_watchdog_has_a_token_of_a_second_at_least)
+{
+	const struct vrms_watchdog three = {.sbd_ms = 5000, .detection_ms = 8030, .floor_ms = 200};
+	char text[300];
+
+	vrms_watchdog_advise(&three, 200, text, sizeof(text));
+	ck_assert_ptr_nonnull(strstr(text, "token: 1000 "));
+	ck_assert_ptr_nonnull(strstr(text, "suicide and stonith-watchdog-timeout=8s"));
+	ck_assert_ptr_nonnull(strstr(text, "from stonith-watchdog-timeout=19s"));
+	vrms_watchdog_advise(&three, 6000, text, sizeof(text));
+	ck_assert_ptr_nonnull(strstr(text, "token: 6000 "));
+	ck_assert_ptr_nonnull(strstr(text, "suicide and stonith-watchdog-timeout=9s"));
 }
 END_TEST
 
@@ -168,7 +189,23 @@ START_TEST(the_times_of_the_slowest_host_count)
 }
 END_TEST
 
+START_TEST(only_the_line_that_limits_the_token_is_remarked_on)
+{
+	struct vrms_totem_lines lines = {.retransmits = 4, .hold_ms = 80};
+	char remarks[VRMS_TOTEM_REMARKS_MAX][VRMS_TOTEM_REMARK_BYTES];
+
+	ck_assert_uint_eq(vrms_totem_lines_remark(&lines, remarks), 1);
+	ck_assert_ptr_nonnull(
+	    strstr(remarks[0], "totem.hold in corosync.conf allows no token below 400 ms"));
+	lines.refuses_reload = true;
+	lines.hold_ms = 0;
+	ck_assert_uint_eq(vrms_totem_lines_remark(&lines, remarks), 1);
+	ck_assert_ptr_nonnull(strstr(remarks[0], "refuses a reload"));
+}
+END_TEST
+
 UNIT_MAIN("quorum_fence_advice", the_times_of_the_slowest_host_count,
 	  clones_and_loose_devices_are_named, what_runs_against_the_claim_is_named,
 	  waits_fit_into_the_time_out_that_is_set, a_watchdog_needs_room_for_the_longest_token,
-	  a_guests_tap_is_no_uplink)
+	  the_advice_on_a_watchdog_has_a_token_of_a_second_at_least, a_guests_tap_is_no_uplink,
+	  only_the_line_that_limits_the_token_is_remarked_on)

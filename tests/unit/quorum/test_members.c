@@ -368,6 +368,46 @@ START_TEST(random_histories_keep_the_rules)
 }
 END_TEST
 
+START_TEST(a_hello_takes_a_goodbye_back_and_only_a_lost_node_is_away)
+{
+	struct vrms_members *members VRMS_CLEANUP(vrms_members_freep) = three_nodes();
+
+	tell(members, 300, VRMS_MEMBERS_BYE, 1, 0);
+	tell(members, 400, VRMS_MEMBERS_HELLO, 1, 101);
+	tell(members, 400, VRMS_MEMBERS_BYE, 2, 0);
+	ring(members, 500, 8, 0x4);
+	ck_assert(plan.count == 2 && plan.notes[0].away_ms == 0 && plan.notes[1].away_ms == 0);
+	expect(0, 1, VRMS_REASON_MEMBER_LOST);
+	ck_assert_int_eq(vrms_members_state(members, 2), VRMS_MEMBER_LEFT);
+	ck_assert_int_eq(vrms_members_since_ms(members, 1), 500);
+	tell(members, 600, VRMS_MEMBERS_HELLO, 1, 101);
+	ck_assert_uint_eq(plan.count, 0);
+	ring(members, 900, 12, 0x7);
+	tell(members, 950, VRMS_MEMBERS_HELLO, 2, 102);
+	ck_assert_uint_eq(plan.count, 0);
+	tell(members, 950, VRMS_MEMBERS_HELLO, 1, 101);
+	ck_assert(plan.count == 1 && plan.notes[0].away_ms == 400);
+	ck_assert(vrms_members_since_ms(members, 0) == 0 && vrms_members_since_ms(members, 9) == 0);
+}
+END_TEST
+
+START_TEST(one_node_too_many_is_ignored)
+{
+	struct vrms_members *members VRMS_CLEANUP(vrms_members_freep) = vrms_members_new();
+
+	for (uint32_t node = 2; node < 2 + VRMS_MEMBERS_MAX; node++) {
+		tell(members, 10, VRMS_MEMBERS_FENCED, node, 0);
+		expect(0, node, VRMS_REASON_MEMBER_FENCED);
+		ck_assert_int_eq(vrms_members_state(members, node), VRMS_MEMBER_OFF);
+	}
+	tell(members, 20, VRMS_MEMBERS_HELLO, 1, 101);
+	tell(members, 20, VRMS_MEMBERS_FENCED, 1, 0);
+	ring(members, 30, 4, 0x1);
+	ck_assert_uint_eq(plan.count, 0);
+	ck_assert_int_eq(vrms_members_state(members, 1), VRMS_MEMBER_UNKNOWN);
+}
+END_TEST
+
 UNIT_MAIN("quorum_members", a_node_that_vanishes_is_lost, a_node_that_said_goodbye_has_left,
 	  back_with_the_same_boot_was_a_false_alarm, back_with_another_boot_was_a_death,
 	  a_restarted_corosync_has_lost_nobody, a_new_ring_of_the_same_members_is_noted_once,
@@ -376,4 +416,5 @@ UNIT_MAIN("quorum_members", a_node_that_vanishes_is_lost, a_node_that_said_goodb
 	  a_token_lost_while_members_come_or_go_belongs_to_their_change,
 	  where_tokens_are_not_counted_a_ring_may_have_broken, quorum_is_noted_when_it_changes,
 	  a_node_never_seen_is_unknown, a_goodbye_holds_for_one_absence,
-	  a_fence_of_a_member_changes_nothing, random_histories_keep_the_rules)
+	  a_fence_of_a_member_changes_nothing, random_histories_keep_the_rules,
+	  a_hello_takes_a_goodbye_back_and_only_a_lost_node_is_away, one_node_too_many_is_ignored)

@@ -49,6 +49,9 @@ START_TEST(losing_quorum_or_the_office_ends_a_look)
 	ck_assert_int_eq(at(22000, 0, false), VRMS_KEEPER_WAIT);
 	vrms_keeper_ended(&keeper);
 	ck_assert_int_eq(at(200000, 0, false), VRMS_KEEPER_WAIT);
+	ck_assert_int_eq(at(201000, 0, true), VRMS_KEEPER_BEGIN);
+	ck_assert_int_eq(at(202000, 201000, true), VRMS_KEEPER_WAIT);
+	ck_assert_int_eq(at(203000, 0, false), VRMS_KEEPER_END);
 }
 END_TEST
 

@@ -353,9 +353,110 @@ START_TEST(hosts_without_slots_fence_one_after_the_other)
 }
 END_TEST
 
+/* ---- one host alone, beside a slot that never changes */
+
+enum { WAIT_MS = 10000, OUT = VRMS_VERDICT_MEMBER_OUT, IN = VRMS_VERDICT_MEMBER_IN };
+
+struct solo {
+	int64_t decides_ms;
+	enum vrms_reason reason;
+	bool is_lower;
+	int member;
+	struct vrms_race_slot own, other;
+	bool is_blind, is_stuck; /* its reads fail; its vrmsd writes no claim */
+};
+
+static void check_solo(struct solo solo)
+{
+	struct vrms_claim_record record = {.claim = solo.own.claim};
+	enum vrms_reason reason = VRMS_REASON_NONE;
+	struct vrms_race race;
+	int64_t ms = 0;
+
+	record.claim.state = record.claim.state ?: VRMS_CLAIM_NONE;
+	solo.other.claim.state = solo.other.claim.state ?: VRMS_CLAIM_NONE;
+	solo.other.claim.boot = 2;
+	vrms_race_begin(&race, &(struct vrms_race_config){T_MS, WAIT_MS, solo.is_lower}, NOW_MS);
+	for (; ms < 5 * WAIT_MS; ms += 100) {
+		solo.own.claim = record.claim;
+		solo.other.still_ms = solo.other.is_silent ? ms : 0;
+		if (vrms_race_step(&race,
+				   &(struct vrms_race_observation){NOW_MS + ms, solo.member,
+								   !solo.is_blind, solo.own,
+								   solo.other},
+				   &reason) != VRMS_VERDICT_WAIT) {
+			break;
+		}
+		if (race.has_request && !solo.is_stuck) {
+			vrms_claim_take_request(&record, &race.request, NOW_MS + ms);
+		}
+	}
+	ck_assert_int_eq(ms, solo.decides_ms);
+	ck_assert_int_eq(reason, solo.reason);
+	ck_assert(vrms_race_end(&race, VRMS_VERDICT_DONE));
+	ck_assert(race.request.wants && race.request.is_fencing);
+	ck_assert_uint_eq(race.request.target_boot, solo.is_blind ? 0 : 2);
+	ck_assert(vrms_race_end(&race, VRMS_VERDICT_REFUSE));
+	ck_assert(!race.request.wants && !race.request.is_fencing);
+}
+
+/* It takes two reads, which are 200 ms here, to be sure of a claim. */
+START_TEST(each_rule_takes_its_time_and_gives_its_reason)
+{
+	static const struct solo rows[] = {
+	    {200, VRMS_REASON_DUEL_WON, true, OUT},
+	    {2200, VRMS_REASON_DUEL_WON, false, OUT},
+	    {5200, VRMS_REASON_DUEL_WON, false, OUT, .other.claim.is_asked = true},
+	    {200, VRMS_REASON_DUEL_WON, false, OUT, .own.claim.state = VRMS_CLAIM_WANTS},
+	    {200, VRMS_REASON_DUEL_WON, false, OUT, .other.claim.failure_count = 1},
+	    {WAIT_MS + 200, VRMS_REASON_DUEL_WON, true, OUT, .own.claim.failure_count = 1},
+	    {200, VRMS_REASON_VERDICT_SILENT, false, OUT, .other.is_silent = true},
+	    {T_MS + 200, VRMS_REASON_VERDICT_SILENT, true, OUT,
+	     .other = {{VRMS_CLAIM_WANTS}, 0, true}},
+	    {WAIT_MS, VRMS_REASON_DUEL_MUTE, true, OUT, .own.is_silent = true},
+	    {2 * WAIT_MS, VRMS_REASON_DUEL_MUTE, false, OUT, .own.is_silent = true},
+	    {2 * WAIT_MS, VRMS_REASON_DUEL_MUTE, true, OUT, .own = {{VRMS_CLAIM_WANTS}, 0, true}},
+	    {2900 + WAIT_MS, VRMS_REASON_DUEL_MUTE, true, OUT, .is_stuck = true},
+	    {3 * WAIT_MS, VRMS_REASON_DUEL_BLIND, true, OUT, .is_blind = true},
+	    {4 * WAIT_MS, VRMS_REASON_DUEL_BLIND, false, OUT, .is_blind = true},
+	    {200, VRMS_REASON_VERDICT_MEMBER, false, IN},
+	    {3000, VRMS_REASON_VERDICT_MEMBER, false, IN, .is_stuck = true},
+	    {3000, VRMS_REASON_VERDICT_MEMBER, false, IN, .is_blind = true},
+	};
+
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		check_solo(rows[i]);
+	}
+}
+END_TEST
+
+START_TEST(when_both_claim_only_the_higher_host_withdraws)
+{
+	for (int is_lower = 0; is_lower < 2; is_lower++) {
+		struct vrms_claim_record record = {.claim.state = VRMS_CLAIM_WANTS};
+		struct vrms_race_observation look = {NOW_MS, VRMS_VERDICT_MEMBER_OUT, true,
+						     .other.claim = {VRMS_CLAIM_WANTS, .boot = 2}};
+		struct host host;
+
+		begin(&host, is_lower, NOW_MS);
+		for (int i = 0; i < 6; i++, look.now_ms += 100) {
+			look.own.claim = record.claim;
+			step(&host, &look);
+			ck_assert_int_eq(host.stage, DUELS);
+			if (host.race.has_request) {
+				vrms_claim_take_request(&record, &host.race.request, look.now_ms);
+			}
+		}
+		ck_assert_int_eq(record.claim.state == VRMS_CLAIM_WANTS, is_lower);
+	}
+}
+END_TEST
+
 UNIT_MAIN("quorum_race", a_member_that_claims_is_not_shot,
 	  hosts_without_slots_fence_one_after_the_other, in_no_order_of_steps_two_shoot_or_none,
 	  networks_count_before_priorities_before_vms_before_ids, whatever_each_lacks_one_is_left,
 	  who_has_failed_lets_the_other_have_its_turn,
 	  a_dead_host_costs_no_time_unless_it_had_claimed,
-	  who_is_fenced_refuses_and_an_old_host_is_fenced_as_before)
+	  who_is_fenced_refuses_and_an_old_host_is_fenced_as_before,
+	  each_rule_takes_its_time_and_gives_its_reason,
+	  when_both_claim_only_the_higher_host_withdraws)

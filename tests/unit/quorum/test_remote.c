@@ -3,162 +3,7 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#include "common/cleanup.h"
-#include "quorum/core/remote.h"
-#include "tests/unit/unit.h"
-
-enum { HOSTS_MAX = 12, TICK_MS = 25, INTERVAL_MS = 150, BEGIN_MS = 150000, SILENT_COUNT = 4 };
-
-/* A remote host as it really is. */
-struct machine {
-	bool lacks_san, lacks_network, is_stopped, is_listening;
-	int64_t frozen_until_ms, write_ms, written_ms, seen_ms, answered_ms, unanswered_ms;
-	uint64_t boot;
-	bool is_probed, is_fenced;
-	int probe_count, fence_count, reconnect_count;
-	int64_t asked_ms;
-};
-
-static struct world {
-	struct machine machines[HOSTS_MAX];
-	struct vrms_remote_host hosts[HOSTS_MAX];
-	struct vrms_remote_rule rule;
-	struct vrms_remote_ring ring;
-	bool lacks_san, lacks_network; /* the host of the ring */
-	int64_t frozen_until_ms;
-} world;
-
-static struct machine *const machines = world.machines;
-static struct vrms_remote_host *const hosts = world.hosts;
-
-static void probe(void *context, int host)
-{
-	(void)context;
-	machines[host].is_probed = true;
-	machines[host].probe_count++;
-}
-
-/* These are the promises of the rule, in terms of what really happens. */
-static void fence(void *context, int host)
-{
-	struct machine *machine = &machines[host];
-	const struct vrms_remote_ring *ring = &world.ring;
-
-	(void)context;
-	ck_assert(ring->is_dc && ring->is_quorate && ring->may_fence && !ring->is_trial);
-	ck_assert(hosts[host].standing == VRMS_REMOTE_ONLINE && !hosts[host].is_exempt);
-	ck_assert_int_ge(ring->now_ms - machine->seen_ms, 3 * INTERVAL_MS);
-	ck_assert_int_ge(ring->now_ms - machine->answered_ms, 3 * VRMS_REMOTE_PROBE_MS);
-	ck_assert_int_le(ring->now_ms - machine->unanswered_ms, 2 * VRMS_REMOTE_PROBE_MS);
-	machine->fence_count++;
-	machine->asked_ms = ring->now_ms;
-}
-
-static void reconnect(void *context, int host)
-{
-	(void)context;
-	ck_assert(world.ring.is_dc && hosts[host].standing != VRMS_REMOTE_ONLINE);
-	machines[host].reconnect_count++;
-}
-
-static void note(void *context, int host, enum vrms_reason old_state)
-{
-	(void)context;
-	if (hosts[host].state == old_state) {
-		ck_abort_msg("a state is noted twice");
-	}
-}
-
-static void run_machine(int index, bool is_read)
-{
-	struct machine *machine = &machines[index];
-	int64_t now_ms = world.ring.now_ms;
-	bool runs = now_ms >= machine->frozen_until_ms;
-
-	if (runs && !machine->lacks_san && !machine->is_stopped && now_ms >= machine->write_ms) {
-		machine->written_ms = now_ms;
-		machine->write_ms = now_ms + INTERVAL_MS;
-	}
-	if (is_read && machine->seen_ms != machine->written_ms) {
-		machine->seen_ms = machine->written_ms;
-		hosts[index].beat =
-		    (struct vrms_remote_beat){true, machine->boot, now_ms, INTERVAL_MS};
-	}
-	hosts[index].beat.is_beating &= !(is_read && machine->is_stopped);
-	if (machine->is_probed && runs && !machine->lacks_network && !world.lacks_network) {
-		machine->answered_ms = now_ms;
-		vrms_remote_take_answer(&world.rule, index, machine->is_listening, now_ms);
-	} else if (machine->is_probed) {
-		machine->unanswered_ms = now_ms;
-	}
-	machine->is_probed = false;
-}
-
-static void pass(int64_t ms)
-{
-	struct vrms_remote_ring *ring = &world.ring;
-
-	for (int64_t end_ms = ring->now_ms + ms; ring->now_ms < end_ms;) {
-		ring->now_ms += TICK_MS;
-		bool runs = ring->now_ms >= world.frozen_until_ms;
-		bool is_read = runs && !world.lacks_san && ring->now_ms % INTERVAL_MS == 0;
-
-		ring->read_ms = is_read ? ring->now_ms : ring->read_ms;
-		for (int i = 0; i < world.rule.host_count; i++) {
-			run_machine(i, is_read);
-		}
-		if (runs) {
-			(void)vrms_remote_step(&world.rule, ring);
-		}
-	}
-}
-
-static void begin(int count)
-{
-	world = (struct world){
-	    .rule = {hosts, count, {NULL, probe, fence, reconnect, note}},
-	    .ring = {BEGIN_MS, 0, INTERVAL_MS, SILENT_COUNT, true, true, true},
-	};
-	for (int i = 0; i < count; i++) {
-		hosts[i].standing = VRMS_REMOTE_ONLINE;
-		machines[i] = (struct machine){.boot = 1,
-					       .is_listening = true,
-					       .write_ms = BEGIN_MS + i % 6 * TICK_MS};
-	}
-}
-
-static void begin_watched(int count)
-{
-	begin(count);
-	pass(900);
-	ck_assert_int_eq(hosts[count - 1].state, VRMS_REASON_REMOTE_WATCHED);
-}
-
-static void cut(int first, int count)
-{
-	for (int i = first; i < first + count; i++) {
-		machines[i].lacks_san = machines[i].lacks_network = true;
-	}
-}
-
-static void boot(int host)
-{
-	machines[host].lacks_san = machines[host].lacks_network = false;
-	machines[host].boot++;
-}
-
-static int count_fences(void)
-{
-	int count = 0;
-
-	for (int i = 0; i < HOSTS_MAX; i++) {
-		count += machines[i].fence_count;
-	}
-	return count;
-}
-
-#define ASSERT_STATE(host, name) \
-	ck_assert_str_eq(vrms_reason_name(hosts[host].state), "REMOTE_" name)
+#include "tests/unit/quorum/remote_world.h"
 
 START_TEST(the_limit_is_four_or_a_quarter_but_at_most_half_and_at_least_one)
 {
@@ -513,6 +358,94 @@ START_TEST(in_every_order_of_events_only_needed_requests_are_made_and_none_is_mi
 }
 END_TEST
 
+START_TEST(a_host_is_probed_ten_times_a_second_at_most)
+{
+	begin_watched(4);
+	machines[0].lacks_san = world.lacks_network = true;
+	for (int i = 0; i < 200; i++) {
+		int before = machines[0].probe_count;
+
+		pass(VRMS_REMOTE_PROBE_MS);
+		ck_assert_int_le(machines[0].probe_count, before + 1);
+	}
+	ASSERT_STATE(0, "OWN_NETWORK");
+	/* Each round of ten probes is followed by a pause. */
+	ck_assert(machines[0].probe_count > 150 && machines[0].probe_count < 190);
+}
+END_TEST
+
+START_TEST(the_caller_is_asked_to_come_back_only_while_a_suspicion_waits)
+{
+	begin_watched(4);
+	ck_assert(!vrms_remote_step(&world.rule, &world.ring));
+	cut(1, 1);
+	pass(500);
+	ck_assert(vrms_remote_step(&world.rule, &world.ring));
+	pass(500);
+	ASSERT_STATE(1, "ASKED");
+	ck_assert(!vrms_remote_step(&world.rule, &world.ring));
+}
+END_TEST
+
+START_TEST(a_witness_is_probed_with_the_second_probe)
+{
+	begin_watched(2);
+	cut(0, 1);
+	int suspect = machines[0].probe_count, witness = machines[1].probe_count;
+
+	for (int i = 0; i < 100 && machines[1].probe_count == witness; i++) {
+		pass(TICK_MS);
+	}
+	ck_assert_int_eq(machines[0].probe_count, suspect + 2);
+}
+END_TEST
+
+START_TEST(a_boot_whose_heartbeat_has_ended_is_not_reconnected)
+{
+	begin_watched(2);
+	hosts[0].standing = VRMS_REMOTE_WAITING;
+	machines[0].is_listening = false;
+	boot(0);
+	pass(900);
+	machines[0].is_stopped = true;
+	pass(INTERVAL_MS);
+	int before = machines[0].probe_count;
+
+	machines[0].is_listening = true;
+	hosts[0].next_probe_ms = 0;
+	pass(3000);
+	ck_assert(machines[0].probe_count == before && machines[0].reconnect_count == 0);
+}
+END_TEST
+
+START_TEST(probes_begin_again_when_the_pause_after_a_failed_fence_ends)
+{
+	begin_watched(2);
+	cut(0, 1);
+	hosts[0].retry_ms = world.ring.now_ms + 2000;
+	int before = machines[0].probe_count;
+
+	pass(2000 - TICK_MS);
+	ck_assert_int_eq(machines[0].probe_count, before);
+	pass(TICK_MS);
+	ck_assert_int_eq(machines[0].probe_count, before + 1);
+}
+END_TEST
+
+START_TEST(a_booting_host_is_probed_four_times_a_second)
+{
+	begin_watched(2);
+	hosts[0].standing = VRMS_REMOTE_WAITING;
+	machines[0].is_listening = false;
+	boot(0);
+	pass(6000);
+	int before = machines[0].probe_count;
+
+	pass(10000);
+	ck_assert_int_eq(machines[0].probe_count, before + 40);
+}
+END_TEST
+
 UNIT_MAIN("quorum_remote", the_limit_is_four_or_a_quarter_but_at_most_half_and_at_least_one,
 	  a_dead_host_is_asked_for_once_within_800_ms_and_a_freeze_of_400_ms_never,
 	  one_sign_alone_is_no_reason, probes_that_this_hosts_own_network_has_lost_do_not_count,
@@ -526,4 +459,10 @@ UNIT_MAIN("quorum_remote", the_limit_is_four_or_a_quarter_but_at_most_half_and_a
 	  a_fenced_host_is_reconnected_once_when_it_has_booted_and_listens,
 	  a_host_that_lives_on_after_a_fence_at_the_storage_is_not_reconnected,
 	  a_connection_that_has_failed_during_a_shutdown_is_cleaned_up_once,
-	  in_every_order_of_events_only_needed_requests_are_made_and_none_is_missed)
+	  in_every_order_of_events_only_needed_requests_are_made_and_none_is_missed,
+	  a_host_is_probed_ten_times_a_second_at_most,
+	  the_caller_is_asked_to_come_back_only_while_a_suspicion_waits,
+	  a_witness_is_probed_with_the_second_probe,
+	  a_boot_whose_heartbeat_has_ended_is_not_reconnected,
+	  probes_begin_again_when_the_pause_after_a_failed_fence_ends,
+	  a_booting_host_is_probed_four_times_a_second)

@@ -223,10 +223,68 @@ START_TEST(remembered_answers_are_those_worked_out_anew)
 }
 END_TEST
 
+/* The peaks exceed the threshold by 1, 2, 3, 4 and 20 ms.  Their weighted moment is 1.22 ms, which
+ * gives the shape 28/89 before it is made cautious. */
+START_TEST(a_fit_has_the_values_that_were_worked_out_from_the_paper)
+{
+	struct vrms_tail *tail = vrms_tail_new(1000, 50);
+	static const uint32_t peaks_us[] = {3000, 21000, 2000, 5000, 4000};
+	struct vrms_tail_fit fit;
+
+	ck_assert_int_eq(vrms_tail_block_count(tail), 0);
+	for (int64_t i = 0; i < 50; i++) {
+		ck_assert_int_eq(vrms_tail_fit(tail, &fit), i >= VRMS_TAIL_BLOCKS_MIN);
+		vrms_tail_add(tail, 1000 * i, i % 10 == 9 ? peaks_us[i / 10] : 1000);
+	}
+	ck_assert(vrms_tail_fit(tail, &fit));
+	double shrunk = (5 * 28.0 / 89 + 30 * 0.15) / 35, shape = shrunk + (1 + shrunk) / sqrt(35);
+
+	ck_assert(fit.threshold_us == 1000 && fit.block_count == 50);
+	ck_assert_double_eq_tol(fit.shape, shape, 1e-9);
+	ck_assert_double_eq_tol(fit.scale_us, 6000 * (1 - shape), 1e-6);
+	ck_assert_double_eq_tol(vrms_tail_rate_per_year(&fit, 500), 3155760, 1e-3);
+	ck_assert_double_eq_tol(vrms_tail_rate_per_year(&fit, 1000 + fit.scale_us / 2),
+				3155760 * pow(1 + shape / 2, -1 / shape), 1e-3);
+	fit.shape = 0;
+	ck_assert_double_eq_tol(vrms_tail_rate_per_year(&fit, 1000 + fit.scale_us), 3155760 / M_E,
+				1e-3);
+	vrms_tail_free(tail);
+}
+END_TEST
+
+START_TEST(small_values_have_exact_quantiles)
+{
+	struct vrms_sketch sketch = {0};
+
+	for (uint32_t value = 0; value < 20; value++) {
+		vrms_sketch_add(&sketch, value + 5);
+	}
+	ck_assert_uint_eq(vrms_sketch_quantile(&sketch, 0), 5);
+	for (uint32_t i = 1; i < 20; i++) {
+		ck_assert_uint_eq(vrms_sketch_quantile(&sketch, 50000 * i), 4 + i);
+		ck_assert_uint_eq(vrms_sketch_quantile(&sketch, 50000 * i + 1), 5 + i);
+	}
+}
+END_TEST
+
+START_TEST(a_minute_that_has_passed_is_emptied)
+{
+	struct vrms_history history;
+
+	vrms_history_init(&history);
+	for (int minute = 0; minute <= VRMS_HISTORY_MINUTES; minute++) {
+		vrms_history_add(&history, minute * 60000, minute == 0 ? 500 : 7);
+	}
+	ck_assert_uint_eq(vrms_history_minutes_quantile(&history, 1000000), 7);
+}
+END_TEST
+
 UNIT_MAIN("quorum_stall_model", remembered_answers_are_those_worked_out_anew,
 	  a_quantile_is_never_too_small_and_at_most_a_sixteenth_too_large,
 	  an_empty_sketch_has_quantile_zero, the_largest_value_is_exact,
 	  the_minutes_forget_what_the_hours_remember, sixty_blocks_are_needed_for_a_fit,
 	  a_recent_maximum_covers_its_window_only, the_rate_falls_as_the_stall_grows,
 	  the_extrapolation_errs_on_the_long_side_by_less_than_thirty,
-	  a_constant_series_still_gets_a_tail)
+	  a_constant_series_still_gets_a_tail,
+	  a_fit_has_the_values_that_were_worked_out_from_the_paper,
+	  small_values_have_exact_quantiles, a_minute_that_has_passed_is_emptied)

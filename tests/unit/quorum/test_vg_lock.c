@@ -307,6 +307,41 @@ START_TEST(quorum_and_a_daemon_on_each_member_are_needed)
 }
 END_TEST
 
+START_TEST(a_host_outside_the_group_is_neither_heard_nor_answered)
+{
+	struct vrms_vg_lock lock = {.view = {1, 3, 3, 3, 1, true}, .phase = VRMS_VG_LOCK_HOLDING};
+	struct vrms_vg_lock_event message = {VRMS_VG_LOCK_RECEIVED, 2,
+					     .message = {VRMS_VG_LOCK_ASK, 2}};
+	struct vrms_vg_lock_event view = {VRMS_VG_LOCK_VIEW, .view = {1, 3, 1, 1, 1, true}};
+	struct vrms_vg_lock_plan plan;
+
+	vrms_vg_lock_step(&lock, &message, &plan);
+	vrms_vg_lock_step(&lock, &view, &plan);
+	vrms_vg_lock_step(&lock, &(struct vrms_vg_lock_event){VRMS_VG_LOCK_DONE}, &plan);
+	ck_assert(plan.count == 1 && plan.messages[0].kind == VRMS_VG_LOCK_FREE);
+	ck_assert_uint_eq(lock.possible_holder_bits, 0);
+
+	/* Its late word does not end its time as a possible holder. */
+	lock.possible_holder_bits = 2;
+	message.message.kind = VRMS_VG_LOCK_FREE;
+	vrms_vg_lock_step(&lock, &message, &plan);
+	ck_assert_uint_eq(lock.possible_holder_bits, 2);
+}
+END_TEST
+
+START_TEST(an_obstacle_names_the_hosts_that_cause_it)
+{
+	struct vrms_vg_lock lock = {.view = {1, 7, 3, 3, 1, true}};
+	uint64_t bits;
+
+	ck_assert(vrms_vg_lock_obstacle(&lock, &bits) == VRMS_VG_LOCK_LOST && bits == 4);
+	lock.view.is_quorate = false;
+	ck_assert(vrms_vg_lock_obstacle(&lock, &bits) == VRMS_VG_LOCK_NO_QUORUM && bits == 1);
+}
+END_TEST
+
 UNIT_MAIN("vg_lock", one_holds_and_each_gets_a_turn, a_restart_of_the_daemon_makes_no_second_holder,
 	  after_a_cut_the_lock_waits_for_the_fence, a_holder_that_leaves_cleanly_keeps_the_lock,
-	  quorum_and_a_daemon_on_each_member_are_needed)
+	  quorum_and_a_daemon_on_each_member_are_needed,
+	  a_host_outside_the_group_is_neither_heard_nor_answered,
+	  an_obstacle_names_the_hosts_that_cause_it)

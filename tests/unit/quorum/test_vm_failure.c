@@ -276,10 +276,83 @@ START_TEST(random_histories_keep_the_rules)
 }
 END_TEST
 
+START_TEST(a_name_has_one_to_127_bytes)
+{
+	struct vrms_fault *fault VRMS_CLEANUP(vrms_fault_freep) = vrms_fault_new(&config);
+	char name[VRMS_FAULT_NAME_MAX + 1] = "";
+	struct vrms_fault_status status;
+
+	ck_assert(!vrms_fault_status(fault, "", &status));
+	memset(name, 'v', VRMS_FAULT_NAME_MAX);
+	ck_assert(!tell(fault, 0, VRMS_FAULT_MANAGED, name, true));
+	ck_assert(tell(fault, 0, VRMS_FAULT_MANAGED, name + 1, true));
+	ck_assert(tell(fault, 0, VRMS_FAULT_MANAGED, "v", true));
+	ck_assert(tell(fault, 0, VRMS_FAULT_MANAGED, "w", true));
+	ck_assert(vrms_fault_status(fault, name + 1, &status) && status.is_managed);
+	ck_assert(vrms_fault_status(fault, "v", &status) && status.is_managed);
+	evidence(fault, 0, "v", VRMS_REASON_VM_DIED);
+	ck_assert(tell(fault, 1000, VRMS_FAULT_TICK, NULL, false));
+	expect_one(VRMS_FAULT_REPORT, VRMS_REASON_VM_DIED);
+}
+END_TEST
+
+START_TEST(each_incident_begins_anew_and_the_status_follows)
+{
+	struct vrms_fault *fault VRMS_CLEANUP(vrms_fault_freep) = one_running();
+	struct vrms_fault_status status;
+
+	for (int64_t ms = 100000; ms < 400000; ms += 100000) {
+		evidence(fault, ms, "vm1", VRMS_REASON_VM_DIED);
+		evidence(fault, ms + 1, "vm1", VRMS_REASON_VM_DIED);
+		ck_assert_uint_eq(plan.count, 0);
+		evidence(fault, ms + 2, "vm1", VRMS_REASON_VM_STOPPED_CRASHED);
+		expect_one(VRMS_FAULT_NOTE, VRMS_REASON_VM_CONFIRMED);
+		tell(fault, ms + 3, VRMS_FAULT_DELIVERED, "vm1", false);
+		expect_one(VRMS_FAULT_NOTE, VRMS_REASON_VM_REPORT_FAILED);
+		tell(fault, ms + 999, VRMS_FAULT_TICK, NULL, false);
+		ck_assert_uint_eq(plan.count, 0);
+		tell(fault, ms + 1000, VRMS_FAULT_TICK, NULL, false);
+		expect_one(VRMS_FAULT_REPORT, VRMS_REASON_VM_DIED);
+		tell(fault, ms + 1001, VRMS_FAULT_DELIVERED, "vm1", true);
+		expect_one(VRMS_FAULT_NOTE, VRMS_REASON_VM_REPORT_LATE);
+		tell(fault, ms + 1002, VRMS_FAULT_DELIVERED, "vm1", false);
+		tell(fault, ms + 5000, VRMS_FAULT_TICK, NULL, false);
+		ck_assert_uint_eq(plan.count, 0);
+		ck_assert(vrms_fault_status(fault, "vm1", &status));
+		ck_assert(status.is_failed && !status.is_running && status.since_ms == ms);
+		tell(fault, ms + 6000, VRMS_FAULT_RUNNING, "vm1", true);
+		expect_one(VRMS_FAULT_NOTE, VRMS_REASON_VM_RUNNING);
+		tell(fault, ms + 7000, VRMS_FAULT_RUNNING, "vm1", true);
+		ck_assert(vrms_fault_status(fault, "vm1", &status));
+		ck_assert(status.reason == VRMS_REASON_VM_RUNNING && status.since_ms == ms + 6000);
+	}
+}
+END_TEST
+
+START_TEST(the_reports_that_a_plan_has_no_room_for_come_with_the_next_tick)
+{
+	struct vrms_fault_config many = config;
+
+	many.vm_count_max = VRMS_FAULT_STEPS_MAX + 1;
+	struct vrms_fault *fault VRMS_CLEANUP(vrms_fault_freep) = vrms_fault_new(&many);
+
+	for (char name[] = "a"; name[0] <= 'a' + VRMS_FAULT_STEPS_MAX; name[0]++) {
+		tell(fault, 0, VRMS_FAULT_MANAGED, name, true);
+		evidence(fault, 0, name, VRMS_REASON_VM_DIED);
+	}
+	tell(fault, 1000, VRMS_FAULT_TICK, NULL, false);
+	ck_assert_uint_eq(plan.count, VRMS_FAULT_STEPS_MAX);
+	tell(fault, 1001, VRMS_FAULT_TICK, NULL, false);
+	expect_one(VRMS_FAULT_REPORT, VRMS_REASON_VM_DIED);
+}
+END_TEST
+
 UNIT_MAIN("quorum_fault", a_dead_process_is_reported_at_once,
 	  the_second_source_confirms_and_is_not_reported, a_stop_operation_is_no_failure,
 	  a_machine_of_somebody_else_is_left_alone, a_recovered_machine_is_a_new_incident,
 	  an_undelivered_report_is_repeated_until_it_arrives,
 	  a_flapping_machine_is_left_to_its_monitor_and_said_so_once,
 	  the_status_says_until_when_failures_are_left_to_the_monitor,
-	  one_machine_too_many_is_refused_and_hurts_nobody, random_histories_keep_the_rules)
+	  one_machine_too_many_is_refused_and_hurts_nobody, random_histories_keep_the_rules,
+	  a_name_has_one_to_127_bytes, each_incident_begins_anew_and_the_status_follows,
+	  the_reports_that_a_plan_has_no_room_for_come_with_the_next_tick)

@@ -19,6 +19,8 @@ START_TEST(an_answer_is_told_from_its_sense_data)
 	    {2, 2, 0x0800, VRMS_PR_UNSAVED}, {2, 5, 0x5504, VRMS_PR_FULL},
 	    {2, 5, 0x2500, VRMS_PR_ABSENT},  {2, 5, 0x2400, VRMS_PR_UNKNOWN},
 	    {2, 7, 0x2700, VRMS_PR_OTHER},   {0x0f000001, 0, 0, VRMS_PR_LOST},
+	    {0, 0, 0, VRMS_PR_GOOD},         {0xff, 0, 0, VRMS_PR_OTHER},
+	    {-1, 0, 0, VRMS_PR_LOST},
 	};
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(rows); i++) {
@@ -45,6 +47,7 @@ START_TEST(a_lost_key_is_forgotten_only_when_lun_and_cluster_know_of_no_fence)
 	const enum vrms_san_fence_status good = VRMS_SAN_STATUS_NOT_FENCED;
 	const enum vrms_san_mark both = VRMS_SAN_MARK_IN_WITH_MARKER;
 
+	ck_assert_int_eq(verdict(NODE1, VRMS_SAN_MARK_OUT, good), VRMS_SAN_ADMITTED);
 	ck_assert_int_eq(verdict(NODE2, both, good), VRMS_SAN_FORGOTTEN);
 	ck_assert_int_eq(verdict(NODE2, both, VRMS_SAN_STATUS_UNKNOWN), VRMS_SAN_UNCERTAIN);
 	ck_assert_int_eq(verdict(NODE2, both, VRMS_SAN_STATUS_FENCED), VRMS_SAN_FENCED);

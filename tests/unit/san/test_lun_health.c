@@ -79,6 +79,23 @@ START_TEST(a_node_without_its_key_is_fenced_and_a_lun_without_reservation_is_a_w
 }
 END_TEST
 
+START_TEST(a_limit_counts_in_whole_milliseconds_and_is_itself_allowed)
+{
+	static const int rows[][2] = {{0, VRMS_LUN_GREEN},
+				      {100000, VRMS_LUN_GREEN},
+				      {100001, VRMS_LUN_YELLOW},
+				      {1000000, VRMS_LUN_YELLOW},
+				      {1000001, VRMS_LUN_RED}};
+	struct vrms_lun_reading reading = good();
+
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		reading.latency_us = rows[i][0];
+		ck_assert_int_eq(judge(&reading), rows[i][1]);
+	}
+}
+END_TEST
+
 UNIT_MAIN("lun_health", a_lun_that_answers_on_all_paths_is_green,
 	  a_lost_path_is_yellow_and_the_last_one_red, a_slow_lun_is_yellow_and_a_very_slow_one_red,
-	  a_node_without_its_key_is_fenced_and_a_lun_without_reservation_is_a_warning)
+	  a_node_without_its_key_is_fenced_and_a_lun_without_reservation_is_a_warning,
+	  a_limit_counts_in_whole_milliseconds_and_is_itself_allowed)

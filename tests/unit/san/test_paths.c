@@ -17,6 +17,9 @@ struct lun {
 	int dead_registration_count;
 	int call_count, fence_at, settle_count;
 	bool rival_has_won;
+	int trouble_at; /* The call with this number gets the following answer. */
+	enum vrms_pr_answer trouble;
+	char calls[256];
 };
 
 static bool take_away(struct lun *lun, uint64_t key)
@@ -41,11 +44,25 @@ static void let_rival_act(struct lun *lun)
 	}
 }
 
+/* Notes a call, with "!" if it gets the trouble for an answer.  Returns whether it does. */
+static bool is_troubled(struct lun *lun, const char *name, const char *path)
+{
+	size_t used = strlen(lun->calls);
+	bool is_now = lun->call_count == lun->trouble_at;
+
+	snprintf(lun->calls + used, sizeof(lun->calls) - used, " %s%s%s", name, path,
+		 is_now ? "!" : "");
+	return is_now;
+}
+
 static enum vrms_pr_answer read_keys(void *context, struct vrms_pr_view *view)
 {
 	struct lun *lun = context;
 
 	let_rival_act(lun);
+	if (is_troubled(lun, "read", "")) {
+		return lun->trouble;
+	}
 	*view = (struct vrms_pr_view){.generation = lun->generation,
 				      .can_persist = !lun->is_plain,
 				      .is_persistent = lun->is_persistent,
@@ -63,9 +80,17 @@ static enum vrms_pr_answer read_keys(void *context, struct vrms_pr_view *view)
 static enum vrms_pr_answer obey(void *context, unsigned path,
 				const struct vrms_paths_command *command)
 {
+	static const char *const names[] = {"keep", "reserve", [4] = "preempt", "abort",
+					    "register"};
+	bool removes = command->action == VRMS_PATHS_REGISTER && command->action_key == 0;
 	struct lun *lun = context;
 
+	ck_assert(command->action != VRMS_PATHS_REGISTER_IGNORE || command->key == 0);
 	let_rival_act(lun);
+	if (is_troubled(lun, removes ? "unregister" : names[command->action],
+			(char[]){(char)('0' + path), 0})) {
+		return lun->trouble;
+	}
 	if ((lun->dead_bits >> path & 1) != 0) {
 		lun->dead_registration_count += command->action == VRMS_PATHS_REGISTER_IGNORE;
 		return VRMS_PR_LOST;
@@ -98,13 +123,15 @@ static enum vrms_pr_answer obey(void *context, unsigned path,
 static void settle(void *context)
 {
 	((struct lun *)context)->settle_count++;
+	is_troubled(context, "wait", "");
 }
 
 static enum vrms_pr_reason run(struct lun *lun, enum vrms_pr_goal goal)
 {
 	static const uint64_t known[] = {OWN, RIVAL};
 	struct vrms_pr_job job = {.goal = goal,
-				  .subjects = {goal == VRMS_PR_OFF ? RIVAL : OWN},
+				  .subjects = {goal == VRMS_PR_OFF || goal == VRMS_PR_CUT ? RIVAL
+											  : OWN},
 				  .known = known,
 				  .known_count = 2};
 
@@ -177,6 +204,68 @@ START_TEST(off_is_what_is_read_back)
 }
 END_TEST
 
+START_TEST(a_host_without_a_key_gets_none_by_fencing_or_renewing)
+{
+	for (int kind = 0; kind < 3; kind++) {
+		struct lun lun = {{0, 0, 0, RIVAL}, .is_reserved = kind > 0};
+
+		ck_assert_int_eq(run(&lun, kind < 2 ? VRMS_PR_OFF : VRMS_PR_RENEW),
+				 VRMS_PR_REASON_SELF_OUT);
+		ck_assert_ptr_null(strstr(lun.calls, "register"));
+		ck_assert_uint_eq(lun.keys[PATHS], RIVAL);
+	}
+}
+END_TEST
+
+#define STORY(goal, at, answer, reason) \
+	VRMS_PR_##goal, at, VRMS_PR_##answer, VRMS_PR_REASON_##reason
+
+/* The third path is dead.  ON begins on an empty LUN; otherwise the second path has the key. */
+START_TEST(each_answer_of_the_target_leads_to_these_calls)
+{
+	static const struct {
+		enum vrms_pr_goal goal;
+		int trouble_at;
+		enum vrms_pr_answer trouble;
+		enum vrms_pr_reason reason;
+		const char *calls;
+	} rows[] = {
+	    {STORY(ON, 0, GOOD, NONE),
+	     "read keep0 read register0 read keep1 read register1 read keep2 reserve0 read"},
+	    {STORY(ON, 1, UNKNOWN, UNSUPPORTED), "read!"},
+	    {STORY(ON, 3, OTHER, REFUSED), "read keep0 read!"},
+	    {STORY(ON, 4, FULL, FULL), "read keep0 read register0! unregister0"},
+	    {STORY(ON, 4, UNSAVED, SELF_OUT), "read keep0 read register0! read keep1 read"},
+	    {STORY(ON, 5, LOST, NONE), "read keep0 read register0 read! unregister0 keep1 read "
+				       "register1 read keep2 reserve0 reserve1 read"},
+	    {STORY(ON, 11, OTHER, NONE), "read keep0 read register0 read keep1 read register1 read "
+					 "keep2 reserve0! reserve1 read"},
+	    {STORY(RENEW, 0, GOOD, NONE), "read reserve0 read register0 read reserve1 reserve2"},
+	    {STORY(RENEW, 4, UNKNOWN, UNSUPPORTED), "read reserve0 read register0! unregister0"},
+	    {STORY(OFF, 0, GOOD, NONE), "read abort0 abort1 read"},
+	    {STORY(OFF, 1, LOST, UNREACHABLE), "read!"},
+	    {STORY(OFF, 3, UNKNOWN, NONE), "read abort0 abort1! preempt0 preempt1 read wait read"},
+	    {STORY(OFF, 3, LOST, NONE), "read abort0 abort1! abort2 reserve0 read register0 read "
+					"reserve1 reserve2 read abort0 read wait read"},
+	    {STORY(OFF, 3, OTHER, REFUSED), "read abort0 abort1! abort2"},
+	    {STORY(CUT, 3, UNKNOWN, NONE), "read abort0 abort1! preempt0 preempt1 read"},
+	};
+
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		struct lun lun = {{0, OWN, 0, RIVAL}, .is_reserved = true, .is_persistent = true};
+
+		lun = rows[i].goal == VRMS_PR_ON ? (struct lun){0} : lun;
+		lun.dead_bits = 4;
+		lun.trouble_at = rows[i].trouble_at;
+		lun.trouble = rows[i].trouble;
+		ck_assert_int_eq(run(&lun, rows[i].goal), rows[i].reason);
+		ck_assert_str_eq(lun.calls + 1, rows[i].calls);
+	}
+}
+END_TEST
+
 UNIT_MAIN("paths", each_path_that_answers_gets_the_key,
 	  a_fence_at_any_moment_is_not_undone_and_one_host_wins,
-	  keys_persist_again_after_a_registration_without_aptpl, off_is_what_is_read_back)
+	  keys_persist_again_after_a_registration_without_aptpl, off_is_what_is_read_back,
+	  a_host_without_a_key_gets_none_by_fencing_or_renewing,
+	  each_answer_of_the_target_leads_to_these_calls)

@@ -350,6 +350,213 @@ START_TEST(a_lost_path_is_followed_by_the_next_and_the_last_by_failure)
 }
 END_TEST
 
+/* So many steps of a kind get this answer.  In the commands, "!" marks them and "|" a new path. */
+struct story {
+	enum vrms_pr_goal goal;
+	enum vrms_pr_step_kind kind;
+	enum vrms_pr_answer answer;
+	int times;
+	enum vrms_pr_reason reason;
+	const char *commands;
+};
+
+static void print_step(FILE *out, const struct vrms_pr_step *step)
+{
+	static const char *const names[] = {"read", "register", "reserve",   "preempt",
+					    "wait", "probe",    "unregister"};
+
+	fputs(step->kind == VRMS_PR_PREEMPT && step->abort ? "abort" : names[step->kind], out);
+	if (step->kind == VRMS_PR_REGISTER) {
+		fprintf(out, ":%x%s", (unsigned)step->key, step->aptpl ? "" : "-aptpl");
+	} else if (step->kind == VRMS_PR_PREEMPT) {
+		fprintf(out, ":%x", (unsigned)step->subject);
+	}
+}
+
+/* ON begins on an empty LUN, and the other goals on one where the node has its key. */
+static void check_story(const struct story *story)
+{
+	struct lun lun = good_lun();
+	struct vrms_pr_job job = job_of(story->goal);
+	struct vrms_pr_step step;
+	char text[512] = "";
+	FILE *out = fmemopen(text, sizeof(text), "w");
+
+	if (story->goal != VRMS_PR_ON) {
+		reserve(&lun, register_nexus(&lun, CLUSTER), VRMS_PR_WERO);
+		register_nexus(&lun, NODE1);
+	}
+	job.marker_key = story->goal == VRMS_PR_ON ? 0xd1 : 0;
+	for (int left = story->times; vrms_pr_next(&job, &step), !job.is_finished;) {
+		bool is_troubled = step.kind == story->kind && left-- > 0;
+
+		fputs(job.path != lun.path ? " | " : " ", out);
+		print_step(out, &step);
+		fputs(is_troubled ? "!" : "", out);
+		step_once(&job, &lun, is_troubled ? story->answer : VRMS_PR_GOOD);
+	}
+	ck_assert_int_eq(fclose(out), 0);
+	ck_assert_str_eq(text + 1, story->commands);
+	ck_assert_int_eq(step.kind,
+			 story->reason == VRMS_PR_REASON_NONE ? VRMS_PR_DONE : VRMS_PR_FAILED);
+	ck_assert_int_eq(step.reason, story->reason);
+}
+
+#define STORY(goal, kind, answer, times, reason) \
+	VRMS_PR_##goal, VRMS_PR_##kind, VRMS_PR_##answer, times, VRMS_PR_REASON_##reason
+
+START_TEST(each_answer_of_the_target_leads_to_these_commands)
+{
+	static const struct story stories[] = {
+	    {STORY(ON, READ, GOOD, 0, NONE),
+	     "read register:c0 reserve read register:a1 read register:d1 read"},
+	    {STORY(ON, READ, OTHER, 1, REFUSED), "read!"},
+	    {STORY(ON, REGISTER, UNKNOWN, 1, NONE),
+	     "read register:c0! register:c0-aptpl reserve read register:a1-aptpl read "
+	     "register:d1-aptpl read"},
+	    {STORY(ON, REGISTER, UNKNOWN, 2, UNSUPPORTED), "read register:c0! register:c0-aptpl!"},
+	    {STORY(ON, REGISTER, FULL, 1, FULL), "read register:c0!"},
+	    {STORY(ON, REGISTER, OTHER, 1, REFUSED), "read register:c0!"},
+	    {STORY(ON, REGISTER, UNSAVED, 5, NONE),
+	     "read register:c0! reserve read register:c0! reserve read register:c0! reserve read "
+	     "register:c0! reserve read register:c0! reserve read register:c0-aptpl reserve read "
+	     "register:a1-aptpl read register:d1-aptpl read"},
+	    {STORY(ON, RESERVE, CONFLICT, 1, NONE),
+	     "read register:c0 reserve! read register:c0 reserve read register:a1 read register:d1 "
+	     "read"},
+	    {STORY(ON, RESERVE, UNSAVED, 1, NONE),
+	     "read register:c0 reserve! reserve read register:a1 read register:d1 read"},
+	    {STORY(ON, RESERVE, OTHER, 1, REFUSED), "read register:c0 reserve!"},
+	    {STORY(OFF, READ, GOOD, 0, NONE),
+	     "read register:c0 abort:a1 read probe read unregister"},
+	    {STORY(OFF, READ, AGAIN, 11, ATTENTION),
+	     "read! read! read! read! read! read! read! read! read! read! read!"},
+	    {STORY(OFF, REGISTER, AGAIN, 10, NONE),
+	     "read register:c0! register:c0! register:c0! register:c0! register:c0! register:c0! "
+	     "register:c0! register:c0! register:c0! register:c0! register:c0 abort:a1 read probe "
+	     "read unregister"},
+	    {STORY(OFF, PREEMPT, UNKNOWN, 1, NONE),
+	     "read register:c0 abort:a1! preempt:a1 read wait read probe read unregister"},
+	    {STORY(OFF, PREEMPT, UNKNOWN, 2, REFUSED), "read register:c0 abort:a1! preempt:a1!"},
+	    {STORY(OFF, PREEMPT, CONFLICT, 1, NONE),
+	     "read register:c0 abort:a1! read register:c0 abort:a1 read probe read unregister"},
+	    {STORY(OFF, PREEMPT, STANDBY, 1, NONE),
+	     "read register:c0 abort:a1! | read register:c0 abort:a1 read wait read probe read "
+	     "unregister"},
+	    {STORY(OFF, PREEMPT, ABSENT, 2, UNREACHABLE),
+	     "read register:c0 abort:a1! | read register:c0 abort:a1!"},
+	    {STORY(OFF, PROBE, OTHER, 1, UNPROVED), "read register:c0 abort:a1 read probe!"},
+	    {STORY(OFF, UNREGISTER, UNSAVED, 1, NONE),
+	     "read register:c0 abort:a1 read probe read unregister!"},
+	    {STORY(RELEASE, READ, GOOD, 0, NONE), "read register:c0 preempt:a1 read unregister"},
+	    {STORY(CUT, READ, GOOD, 0, NONE), "read register:c0 abort:a1 read unregister"},
+	    {STORY(RENEW, READ, GOOD, 0, NONE), "read"},
+	};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(stories); i++) {
+		check_story(&stories[i]);
+	}
+}
+END_TEST
+
+START_TEST(the_session_on_a_new_path_does_not_hold_the_reservation)
+{
+	struct lun lun = good_lun();
+	struct vrms_pr_job job = job_of(VRMS_PR_OFF);
+	struct vrms_pr_view view;
+
+	register_nexus(&lun, NODE1);
+	while (!job.is_holder) {
+		step_once(&job, &lun, VRMS_PR_GOOD);
+	}
+	step_once(&job, &lun, VRMS_PR_LOST);
+	ck_assert_int_eq(finish(&job, &lun), VRMS_PR_REASON_NONE);
+	view = view_of(&lun);
+	ck_assert(view.is_reserved && view.key_count == 1);
+}
+END_TEST
+
+START_TEST(a_node_is_let_in_although_its_marker_key_is_refused)
+{
+	struct lun lun = cluster_lun();
+	struct vrms_pr_job job = job_of(VRMS_PR_ON);
+
+	job.marker_key = 0xd1;
+	step_once(&job, &lun, VRMS_PR_GOOD);
+	step_once(&job, &lun, VRMS_PR_FULL);
+	ck_assert_int_eq(finish(&job, &lun), VRMS_PR_REASON_NONE);
+	ck_assert(!key_may_write(&lun, 0xd1));
+}
+END_TEST
+
+START_TEST(steps_and_types_have_the_names_of_the_standard)
+{
+	struct vrms_pr_step step = {.kind = VRMS_PR_PREEMPT};
+
+	ck_assert_str_eq(vrms_pr_step_name(&step), "PREEMPT");
+	step.abort = true;
+	ck_assert_str_eq(vrms_pr_step_name(&step), "PREEMPT AND ABORT");
+	step.kind = VRMS_PR_RESERVE;
+	ck_assert_str_eq(vrms_pr_step_name(&step), "RESERVE");
+	ck_assert_str_eq(vrms_pr_type_name(1), "write exclusive");
+	ck_assert_str_eq(vrms_pr_type_name(8), "exclusive access, all registrants");
+	ck_assert_str_eq(vrms_pr_type_name(2), "unknown type");
+	ck_assert_str_eq(vrms_pr_type_name(9), "unknown type");
+}
+END_TEST
+
+START_TEST(a_resumed_job_leaves_a_path_with_its_key_at_the_eighth_stall)
+{
+	struct vrms_pr_job job = job_of(VRMS_PR_OFF);
+
+	job.is_registered = true;
+	for (int stall = 1; stall <= 8; stall++) {
+		job.reason = VRMS_PR_REASON_ATTENTION;
+		job.is_finished = true;
+		vrms_pr_resume(&job);
+		ck_assert_uint_eq(job.path, stall == 8);
+		ck_assert(job.reason == VRMS_PR_REASON_NONE && !job.is_finished);
+	}
+}
+END_TEST
+
+START_TEST(a_fencer_that_is_fenced_meanwhile_takes_its_session_away)
+{
+	struct vrms_pr_job job = job_of(VRMS_PR_OFF);
+	struct vrms_pr_view view = {.keys = {NODE1, CLUSTER, 0x777},
+				    .key_count = 2,
+				    .is_reserved = true,
+				    .type = VRMS_PR_WERO,
+				    .holder = CLUSTER};
+	struct vrms_pr_step step;
+
+	/* What lies beyond the count is no key. */
+	ck_assert_uint_eq(vrms_pr_foreign_key(&job, &view), 0);
+	job.own_key = 0xb1;
+	job.is_registered = true;
+	vrms_pr_seen(&job, &view);
+	vrms_pr_next(&job, &step);
+	ck_assert_int_eq(step.kind, VRMS_PR_UNREGISTER);
+}
+END_TEST
+
+START_TEST(a_renewal_goes_on_while_the_key_of_the_node_is_there)
+{
+	struct vrms_pr_job job = job_of(VRMS_PR_RENEW);
+	struct vrms_pr_view view = {.keys = {NODE1, CLUSTER},
+				    .key_count = 2,
+				    .is_reserved = true,
+				    .type = VRMS_PR_WERO,
+				    .holder = CLUSTER};
+	struct vrms_pr_step step;
+
+	job.has_let_in = true;
+	vrms_pr_seen(&job, &view);
+	vrms_pr_next(&job, &step);
+	ck_assert_int_ne(step.kind, VRMS_PR_FAILED);
+}
+END_TEST
+
 UNIT_MAIN("pr", off_removes_the_keys_of_node_and_guests_and_leaves_the_others,
 	  off_of_a_key_that_is_gone_succeeds, off_of_a_lun_that_lost_its_reservation_reserves_it,
 	  a_target_without_abort_or_aptpl_is_fenced_on_by_plain_preempt_and_a_wait,
@@ -365,4 +572,11 @@ UNIT_MAIN("pr", off_removes_the_keys_of_node_and_guests_and_leaves_the_others,
 	  on_removes_the_keys_that_dead_guests_left_but_not_those_of_living_ones,
 	  release_leaves_the_reservation_to_the_others, coming_and_going_leaves_no_keys_behind,
 	  unit_attentions_are_retried_and_not_for_ever,
-	  a_lost_path_is_followed_by_the_next_and_the_last_by_failure)
+	  a_lost_path_is_followed_by_the_next_and_the_last_by_failure,
+	  each_answer_of_the_target_leads_to_these_commands,
+	  the_session_on_a_new_path_does_not_hold_the_reservation,
+	  a_node_is_let_in_although_its_marker_key_is_refused,
+	  steps_and_types_have_the_names_of_the_standard,
+	  a_resumed_job_leaves_a_path_with_its_key_at_the_eighth_stall,
+	  a_fencer_that_is_fenced_meanwhile_takes_its_session_away,
+	  a_renewal_goes_on_while_the_key_of_the_node_is_there)

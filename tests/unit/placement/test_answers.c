@@ -1,0 +1,230 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The planner's answers on varied clusters are those that were recorded.
+ *
+ * Most of the planner is heuristics, and a fault in one gives an answer that is valid but worse.
+ * The other tests judge whether an answer is valid.  This one notices that an answer has changed.
+ * After a deliberate change, compare the sums in its message with the recorded ones, in which less
+ * is better, and record the new line.
+ */
+#include <float.h>
+#include <inttypes.h>
+#include <math.h>
+
+#include "placement/core/keep.h"
+#include "placement/core/survive.h"
+#include "tests/unit/placement/placement_cluster.h"
+
+enum { STEPS = 300, SHIFTS_MAX = 8 };
+
+static struct cluster cluster;
+static struct vrms_planner *planner;
+static struct vrms_outcome *outcome;
+static int64_t down, moves, load_pct;
+static uint64_t digest;
+
+static void note(int64_t value)
+{
+	digest = (digest + (uint64_t)value + 1) * UINT64_C(0x9e3779b97f4a7c15);
+	digest ^= digest >> 32;
+}
+
+static void note_loads(const double *highest, const double *bound)
+{
+	for (int d = 0; d < cluster.dim_count; d++) {
+		load_pct += llround(100 * highest[d]);
+		note(llround(1e6 * highest[d]));
+		note(llround(1e6 * bound[d]));
+	}
+}
+
+static void note_outcome(void)
+{
+	down += outcome->stopped_count;
+	moves += outcome->move_count;
+	for (int i = 0; i < outcome->stopped_count; i++) {
+		note(outcome->stopped[i]);
+	}
+	for (const struct vrms_move *move = outcome->moves;
+	     move < outcome->moves + outcome->move_count; move++) {
+		note(move->vm);
+		note(move->from);
+		note(move->to);
+		note(move->batch);
+		note(2 * move->kind + move->cold);
+	}
+	for (int at = 0; at < cluster.node_count * cluster.dim_count; at++) {
+		note(outcome->after[at]);
+	}
+	note(2 * outcome->fewest + outcome->ordered);
+	note_loads(outcome->highest_after, outcome->bound);
+}
+
+/* Also stores the lists in the form of earlier ones. */
+static void note_lists(const struct vrms_failover *lists, int *ret_earlier)
+{
+	for (int at = 0; at < cluster.vm_count * VRMS_LIST_MAX; at++) {
+		int count, rank = at % VRMS_LIST_MAX;
+		const int *list = vrms_failover_list(lists, at / VRMS_LIST_MAX, &count);
+
+		ret_earlier[at] = rank < count ? list[rank] : VRMS_NODE_NONE;
+		note(ret_earlier[at]);
+	}
+	for (int i = 0; i < vrms_failover_case_count(lists); i++) {
+		const struct vrms_case *found = vrms_failover_case(lists, i);
+
+		down += found->down;
+		moves += found->shifts;
+		note(4 * found->by_list + 2 * found->fewest + found->cut);
+		note_loads(found->highest, found->bound);
+		for (int k = 0; k < found->detail_count; k++) {
+			note(vrms_failover_details(lists, found)[k].unit);
+			note(vrms_failover_details(lists, found)[k].to);
+		}
+	}
+}
+
+/* Decides on so many clusters, and compares all answers with the recorded line. */
+static void check(void (*decide)(int seed), int count, const char *recorded)
+{
+	static void (*const makers[])(struct cluster *, uint64_t) = {
+	    cluster_random,   cluster_varied, cluster_troubled, cluster_varied,
+	    cluster_brittle,  cluster_varied, cluster_troubled, cluster_varied,
+	    cluster_troubled, cluster_varied, cluster_brittle,
+	};
+	char text[128];
+
+#if defined(__FP_FAST_FMA) || defined(__ARM_FEATURE_FMA) || FLT_EVAL_METHOD != 0
+	unit_skip("this processor rounds otherwise than the one that recorded the answers");
+	return;
+#endif
+	for (int seed = 1; seed <= count; seed++) {
+		makers[seed % VRMS_COUNT_OF(makers)](&cluster, seed);
+		planner = vrms_planner_new(cluster.model);
+		outcome = vrms_outcome_new(cluster.model);
+		vrms_planner_set_effort(planner, STEPS, SHIFTS_MAX);
+		decide(seed);
+		vrms_outcome_free(outcome);
+		vrms_planner_free(planner);
+		cluster_done(&cluster);
+	}
+	snprintf(text, sizeof(text),
+		 "%" PRId64 " down, %" PRId64 " moves, load %" PRId64 ", digest %016" PRIx64, down,
+		 moves, load_pct, digest);
+	ck_assert_str_eq(text, recorded);
+}
+
+static void fail_and_place(int seed)
+{
+	for (int node = seed % 2; node < cluster.node_count; node += 2) {
+		vrms_planner_reset(planner);
+		vrms_planner_fail(planner, (int[]){node, seed % cluster.node_count},
+				  1 + seed % 5 / 4, outcome);
+		note_outcome();
+	}
+	vrms_planner_reset(planner);
+	note(vrms_planner_lose(planner, (int[]){0}, 1));
+	for (int vm = 0; vm < cluster.vm_count; vm++) {
+		note(vrms_planner_where(planner, vm) < 0 ? vrms_planner_lack_of(planner, vm) : 0);
+	}
+	vrms_planner_place(planner, (int[]){2, 0, 1, 2}, 4, outcome);
+	note_outcome();
+}
+
+static void drain_and_trim(int seed)
+{
+	vrms_planner_drain(planner, seed % cluster.node_count, 1 + seed % 2, outcome);
+	note_outcome();
+	vrms_planner_reset(planner);
+	vrms_planner_trim(planner, 1 + seed % 7, 1 + seed % 2, outcome);
+	note_outcome();
+}
+
+static void rebalance(int seed)
+{
+	const bool fixed[CLUSTER_VMS] = {[2] = true};
+	const struct vrms_rebalance_config config = {
+	    .moves_max = 1 + seed % 7,
+	    .parallel = 1 + seed % 2,
+	    .gain_min = 0.1,
+	    .only_to = seed % 5 == 1 ? seed % cluster.node_count : VRMS_NODE_NONE,
+	    .fixed = seed % 4 == 0 ? fixed : NULL,
+	    .keeps_survival = cluster.node_count <= 5,
+	};
+
+	vrms_planner_rebalance(planner, &config, outcome);
+	note_outcome();
+}
+
+/* The second lists are made after a change of the cluster, with the first ones as earlier lists. */
+static void plan_twice(int seed)
+{
+	int earlier[CLUSTER_VMS * VRMS_LIST_MAX];
+	struct vrms_failover_config config;
+	struct vrms_survival survival;
+	char text[128];
+
+	vrms_failover_config_default(&config, cluster.model);
+	config.steps = STEPS / 3;
+	config.list_length += seed % 3;
+	config.details = seed % 7 == 0 ? 20 : config.details;
+	config.spreads = seed % 4 == 1;
+	struct vrms_failover *lists = vrms_planner_lists(planner, &config);
+
+	note_lists(lists, earlier);
+	ck_assert_int_eq(vrms_survive(planner, lists, cluster.node_count < 6 ? 3 : 2, outcome,
+				      &survival),
+			 0);
+	note(survival.fatal);
+	note(survival.survives);
+	note(survival.worst.down);
+	for (int i = 0; i < vrms_failover_case_count(lists); i++) {
+		const int *nodes = vrms_failover_case(lists, i)->node;
+
+		vrms_planner_decide(planner, lists, nodes, nodes[1] < 0 ? 1 : 2, outcome);
+		note_outcome();
+		vrms_planner_reset(planner);
+	}
+	vrms_failover_free(lists);
+	vrms_planner_trim(planner, seed % 2, 1, outcome);
+	config.losses = 1;
+	config.earlier = seed % 3 == 0 ? NULL : earlier;
+	config.spreads = seed % 4 > 0;
+	lists = vrms_planner_lists(planner, &config);
+	struct vrms_keep_verdict verdict = vrms_keep_judge(cluster.model, earlier, lists, 0.02);
+
+	vrms_keep_text(&verdict, text, sizeof(text));
+	for (const char *at = text; *at != '\0'; at++) {
+		note(*at);
+	}
+	note(verdict.old_down);
+	note_lists(lists, earlier);
+	vrms_failover_free(lists);
+}
+
+START_TEST(failures_are_answered_as_recorded)
+{
+	check(fail_and_place, 150, "367 down, 966 moves, load 83619, digest 0085039c78f679bb");
+}
+END_TEST
+
+START_TEST(drains_and_trims_are_answered_as_recorded)
+{
+	check(drain_and_trim, 250, "126 down, 820 moves, load 74709, digest 4d84af0221c98ce2");
+}
+END_TEST
+
+START_TEST(rebalances_are_answered_as_recorded)
+{
+	check(rebalance, 400, "0 down, 574 moves, load 55025, digest df8a7d18b3c0d7f6");
+}
+END_TEST
+
+START_TEST(lists_are_as_recorded)
+{
+	check(plan_twice, 100, "3356 down, 5659 moves, load 701611, digest 482a82f8c246a259");
+}
+END_TEST
+
+UNIT_MAIN("placement_answers", failures_are_answered_as_recorded,
+	  drains_and_trims_are_answered_as_recorded, rebalances_are_answered_as_recorded,
+	  lists_are_as_recorded)
