@@ -52,7 +52,7 @@ $(other_logs): $(every_program)
 hygiene_logs = $(filter-out tests/hygiene/mutations.log,$(HYGIENE_TESTS:.sh=.log))
 $(hygiene_logs): $(every_program) $(every_source) $(top_srcdir)/README.md $(top_srcdir)/HACKING.md
 tests/hygiene/links-and-examples.log: html/index.html tests/hygiene/links.py tests/lab/manual.py tests/lab/manual.unrun
-tests/hygiene/mutations.log: tests/hygiene/mutations.list quorum/libvrms-quorum-core.a $(quorum_tests:=.o)
+tests/hygiene/mutations.log: tests/hygiene/mutations.list tests/hygiene/mutations.py $(quorum_tests) $(san_tests)
 tests/cli/failover_report.log: tests/bench/failover_report.py
 tests/scenario/run.log: tests/scenario/replay $(SCENARIOS:=.events) $(SCENARIOS:=.expected)
 

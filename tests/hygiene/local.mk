@@ -17,12 +17,19 @@ HYGIENE_TESTS = \
 	tests/hygiene/style.sh
 
 TESTS      += $(HYGIENE_TESTS)
-EXTRA_DIST += $(HYGIENE_TESTS) tests/hygiene/links.py tests/hygiene/mutations.list tests/hygiene/lint.sh tests/hygiene/lint.old .shellcheckrc \
-	.eslintrc.json .flake8
+EXTRA_DIST += $(HYGIENE_TESTS) tests/hygiene/links.py tests/hygiene/mutations.list tests/hygiene/mutations.py \
+	tests/hygiene/lint.sh tests/hygiene/lint.old .shellcheckrc .eslintrc.json .flake8
 
 .PHONY: lint
 lint:
 	cd $(top_srcdir) && tests/hygiene/lint.sh
+
+# "make check-mutations MUTATION_FLAGS=--help" lists the options.
+mutation_programs = tests/scenario/replay $(quorum_tests) $(placement_tests) $(san_tests) $(backup_tests) $(simulator_tests)
+.PHONY: check-mutations
+check-mutations:
+	+$(MAKE) $(AM_MAKEFLAGS) $(mutation_programs)
+	@$(AM_TESTS_ENVIRONMENT) srcdir=$(srcdir) $(srcdir)/tests/hygiene/mutations.py $(MUTATION_FLAGS)
 
 # The programs of the fakes are there so that there is always something to look at.
 AM_TESTS_ENVIRONMENT = \
