@@ -10,6 +10,7 @@ struct member {
 	int64_t since_ms;
 	int64_t gone_ms; /* when it was last lost; -1: not, or it is settled */
 	bool said_bye;
+	bool has_joined; /* since its last hello */
 };
 
 struct vrms_members {
@@ -116,6 +117,7 @@ static unsigned mark_come(struct vrms_members *members, const struct vrms_member
 			continue;
 		}
 		come++;
+		row->has_joined = true;
 		row->said_bye = false;
 		enter(row, VRMS_MEMBER_IN, event->now_ms);
 		note(plan, row->node, VRMS_REASON_MEMBER_JOINED, 0);
@@ -170,7 +172,15 @@ static void take_hello(struct vrms_members *members, const struct vrms_members_e
 	if (row == NULL) {
 		return;
 	}
-	row->said_bye = false;
+	/* A host that restarts within the token time-out leaves and joins in one change of the
+	 * ring, so the members look the same, and only its new boot shows the loss. */
+	if (row->state == VRMS_MEMBER_IN && !row->has_joined && !row->said_bye && row->boot != 0 &&
+	    row->boot != event->boot) {
+		note(plan, row->node, VRMS_REASON_MEMBER_LOST, 0);
+		note(plan, row->node, VRMS_REASON_MEMBER_JOINED, 0);
+		row->gone_ms = row->since_ms = event->now_ms;
+	}
+	row->said_bye = row->has_joined = false;
 	/* Only a node that was lost owes an answer: has it died, or was it a false alarm? */
 	if (row->gone_ms >= 0 && row->boot != 0 && row->state == VRMS_MEMBER_IN) {
 		note(plan, row->node,

@@ -132,6 +132,30 @@ START_TEST(back_with_another_boot_was_a_death)
 }
 END_TEST
 
+START_TEST(a_restart_within_the_token_is_a_loss_unless_it_was_announced)
+{
+	struct vrms_members *members VRMS_CLEANUP(vrms_members_freep) = three_nodes();
+
+	ring(members, 2400, 8, 0x7);
+	tell(members, 2500, VRMS_MEMBERS_HELLO, 2, 202);
+	ck_assert_uint_eq(plan.count, 3);
+	expect(0, 2, VRMS_REASON_MEMBER_LOST);
+	expect(1, 2, VRMS_REASON_MEMBER_JOINED);
+	expect(2, 2, VRMS_REASON_MEMBER_BACK_NEW_BOOT);
+	tell(members, 2600, VRMS_MEMBERS_HELLO, 2, 202);
+	ck_assert_uint_eq(plan.count, 0);
+
+	tell(members, 3000, VRMS_MEMBERS_BYE, 3, 0);
+	tell(members, 4000, VRMS_MEMBERS_HELLO, 3, 203);
+	ck_assert_uint_eq(plan.count, 0);
+	tell(members, 5000, VRMS_MEMBERS_BYE, 3, 0);
+	ring(members, 6000, 12, 0x3);
+	ring(members, 7000, 16, 0x7);
+	tell(members, 8000, VRMS_MEMBERS_HELLO, 3, 303);
+	ck_assert_uint_eq(plan.count, 0);
+}
+END_TEST
+
 START_TEST(a_fence_of_a_member_changes_nothing)
 {
 	struct vrms_members *members VRMS_CLEANUP(vrms_members_freep) = three_nodes();
@@ -269,6 +293,7 @@ struct history {
 	unsigned bye;                /* said goodbye since it last came or said hello */
 	unsigned owes;               /* was lost and has not said since which boot it is */
 	uint64_t boots[9], known[9]; /* of its life now; as last heard, 0: never */
+	unsigned joined;             /* since their last hello */
 };
 
 static unsigned bit(uint32_t node)
@@ -278,7 +303,7 @@ static unsigned bit(uint32_t node)
 
 static enum vrms_reason note_of(uint32_t node)
 {
-	for (unsigned i = 0; i < plan.count; i++) {
+	for (unsigned i = plan.count; i-- > 0;) {
 		if (plan.notes[i].node == node) {
 			return plan.notes[i].reason;
 		}
@@ -309,14 +334,16 @@ static void check_ring(struct history *history, struct vrms_members *members, un
 	}
 	history->owes |= gone & ~history->bye;
 	history->bye &= ~come;
+	history->joined |= come;
 	history->in = bits;
 }
 
 static void check_hello(struct history *history, uint32_t node)
 {
-	bool is_awaited =
-	    (history->in & history->owes & bit(node)) != 0 && history->known[node] != 0;
 	bool is_same = history->known[node] == history->boots[node];
+	unsigned unseen = is_same ? 0 : ~(history->joined | history->bye);
+	bool is_awaited =
+	    (history->in & (history->owes | unseen) & bit(node)) != 0 && history->known[node] != 0;
 
 	RULE((note_of(node) == VRMS_REASON_MEMBER_BACK_SAME_BOOT) == (is_awaited && is_same),
 	     "a false alarm is a lost node back with its boot, said once");
@@ -324,6 +351,7 @@ static void check_hello(struct history *history, uint32_t node)
 	     "a death is a lost node back with another boot, said once");
 	history->owes &= is_awaited ? ~bit(node) : ~0U;
 	history->bye &= ~bit(node);
+	history->joined &= ~bit(node);
 	history->known[node] = history->boots[node];
 }
 
@@ -408,7 +436,8 @@ START_TEST(one_node_too_many_is_ignored)
 }
 END_TEST
 
-UNIT_MAIN("quorum_members", a_node_that_vanishes_is_lost, a_node_that_said_goodbye_has_left,
+UNIT_MAIN("quorum_members", a_restart_within_the_token_is_a_loss_unless_it_was_announced,
+	  a_node_that_vanishes_is_lost, a_node_that_said_goodbye_has_left,
 	  back_with_the_same_boot_was_a_false_alarm, back_with_another_boot_was_a_death,
 	  a_restarted_corosync_has_lost_nobody, a_new_ring_of_the_same_members_is_noted_once,
 	  a_ring_that_lost_its_token_and_no_member_broke_in_vain,
