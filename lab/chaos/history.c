@@ -99,6 +99,13 @@ static void take_off(struct vrms_lab_history *history, int host, const char *tex
 	harm(&history->hosts[host], now_ms - took_ms);
 	history->counts.losses += !history->hosts[host].has_lost_power;
 	history->hosts[host].has_lost_power = true;
+	/* No Corosync sees a remote host leave, so each cut of its power counts. */
+	if (host >= history->ring_count && !history->hosts[host].is_off) {
+		add_event(&history->departures, (struct vrms_lab_history_event){.host = host,
+										.at_ms = now_ms,
+										.witness = host});
+	}
+	history->hosts[host].is_off = true;
 }
 
 static void change_outage(struct vrms_lab_history_outage *outage, int change, int64_t now_ms)
@@ -131,6 +138,8 @@ static void take_host(struct vrms_lab_history *history, int index, const char *t
 
 	if (strncmp(text, "off", strlen("off")) == 0) {
 		take_off(history, index, text, now_ms);
+	} else if (strncmp(text, "on,", strlen("on,")) == 0) {
+		host->is_off = false;
 	} else if (strcmp(text, "is harmed") == 0) {
 		harm(host, now_ms);
 	}

@@ -23,7 +23,7 @@ enum { VRMS_LAB_HISTORY_EVENTS = 512 };
 /* What has happened to a host in the current round. */
 struct vrms_lab_history_host {
 	int64_t harmed_ms; /* since when there is a reason to fence it; 0: there is none */
-	bool has_lost_power, is_reported;
+	bool has_lost_power, is_off, is_reported;
 	bool is_blind;   /* A fault has hit its vrmsd, which may therefore miss a loss. */
 	bool is_leaving; /* An admin shuts it down, which is no loss. */
 };

@@ -228,6 +228,21 @@ START_TEST(a_loss_is_reported_as_often_as_one_corosync_has_seen_it)
 }
 END_TEST
 
+START_TEST(a_remote_host_is_reported_as_often_as_its_power_was_cut)
+{
+	begin();
+	note(100, "node4 off, by hand: done (5 ms)");
+	note(200, "node4 on, by hand: done (5 ms)");
+	note(4000, "node4 off, asked by node1: done (5 ms)");
+	note(4500, "node4 off, asked by node1: done (5 ms)");
+	report(4, 0, 9000);
+	report(4, 4000, 9000);
+	ck_assert(!is_broken());
+	report(4, 4500, 9000);
+	ck_assert(is_broken());
+}
+END_TEST
+
 START_TEST(a_long_fail_over_has_two_messages_and_no_third)
 {
 	begin();
@@ -239,7 +254,8 @@ START_TEST(a_long_fail_over_has_two_messages_and_no_third)
 }
 END_TEST
 
-UNIT_MAIN("lab_chaos", only_a_migration_or_a_fence_at_the_storage_excuses_two_processes,
+UNIT_MAIN("lab_chaos", a_remote_host_is_reported_as_often_as_its_power_was_cut,
+	  only_a_migration_or_a_fence_at_the_storage_excuses_two_processes,
 	  a_record_that_goes_back_has_two_writers, every_kind_that_the_lab_allows_has_its_turn,
 	  chosen_kinds_fill_every_round,
 	  a_host_without_its_network_has_the_patience_of_the_configured_token,
