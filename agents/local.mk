@@ -78,7 +78,7 @@ agents_vm_agent_LDADD = agents/libvrms-vm.a $(LIBVIRT_ADAPTER_LIBS) $(VM_LIBS)
 # Gives a VM back to Pacemaker after an aborted migration.
 vrmslibexec_PROGRAMS += agents/vm-release
 agents_vm_release_SOURCES = agents/vm/vm_release.c
-agents_vm_release_LDADD = agents/libvrms-vm.a $(PACEMAKER_CIB_LIBS) $(QB_LIBS)
+agents_vm_release_LDADD = agents/libvrms-vm.a agents/libvrms-libexec.a $(PACEMAKER_CIB_LIBS) $(QB_LIBS)
 
 # Resumes a guest when the VMs before it in the start order are ready.
 vrmslibexec_PROGRAMS += agents/vm-wait

@@ -23,10 +23,12 @@ enum { XPATH_BYTES = 2048, ASK_PERCENT = 25, ASK_DOWN_MS = 3000 };
 #define NODE_STATE  "/cib/status/node_state[@uname='%s']"
 #define ACTIONS     NODE_STATE "/lrm/*/lrm_resource[@id='%s']/lrm_rsc_op"
 #define LAST_ACTION ACTIONS "[@id='%s_last_0']"
-/* The history keeps the migrate_from of an earlier migration, but with a later stop beside it. */
-#define ARRIVAL                                             \
-	ACTIONS "[@operation='migrate_from'][@rc-code='0']" \
-		"[not(../lrm_rsc_op[@interval='0']/@call-id>@call-id)]"
+/* The history keeps the migrate_from of an earlier migration, but with a later or a pending stop
+ * beside it. */
+#define ARRIVAL                                                         \
+	ACTIONS "[@operation='migrate_from'][@rc-code='0']"             \
+		"[not(../lrm_rsc_op[@interval='0']/@call-id>@call-id)]" \
+		"[not(../lrm_rsc_op[@interval='0'][@op-status='-1'])]"
 
 /* Leaves *ret_answer NULL if the XPath selects nothing. */
 static int query(const struct vrms_vm *vm, const char *xpath, xmlDoc **ret_answer,

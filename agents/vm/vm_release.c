@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "agents/libexec.h"
 #include "agents/vm/vm_hold.h"
 #include "agents/vm/vm_obstacle.h"
 #include "common/child.h"
@@ -122,15 +123,16 @@ static bool may_refresh(const char *resource, const char *node)
  * nothing else, and Pacemaker itself drops it at the next election. */
 static void delete_old_migrations(const char *resource, const char *node)
 {
-	char xpath[TEXT_BYTES];
+	char xpath[TEXT_BYTES], program[PATH_MAX];
 
+	vrms_libexec_path("vm-cib-status", program);
 	(void)
 	    snprintf(xpath, sizeof(xpath),
 		     "/cib/status//lrm_resource[@id='%s']"
 		     "/lrm_rsc_op[@operation='migrate_to'][@migrate_target='%s'][@op-status!='-1']"
 		     "[../lrm_rsc_op[@operation='stop'][@rc-code='0']/@call-id > @call-id]",
 		     resource, node);
-	if (!run(VRMS_ARGV("cibadmin", "--delete-all", "--force", "--xpath", xpath))) {
+	if (!run(VRMS_ARGV(program, "--delete-all", xpath))) {
 		vrms_log(LOG_WARNING, "%s: the records of its earlier migrations cannot be deleted",
 			 resource);
 	}

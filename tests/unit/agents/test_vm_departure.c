@@ -109,6 +109,7 @@ START_TEST(the_source_ends_the_record_that_an_older_target_has_left)
 				    "0") "<lrm_rsc_op interval='10000' call-id='11'/>"));
 	ck_assert(!selects(xpath, OP("migrate_from", "9", "0", "0") OP("stop", "10", "0", "0")));
 	ck_assert(!selects(xpath, OP("migrate_from", "-1", "193", "-1")));
+	ck_assert(!selects(xpath, OP("migrate_from", "9", "0", "0") OP("stop", "-1", "193", "-1")));
 	ck_assert(!selects(xpath, ""));
 }
 END_TEST
