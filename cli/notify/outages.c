@@ -163,16 +163,21 @@ static struct vrms_format key_of(const json_t *loss)
 /* A host that is fenced leaves a loss without an outcome in its journal if it has seen its peer go.
  * The status hides that only while it can read the peer's journal.  Such a loss is recognized by
  * being absent when the ledger last learned of a loss, although it had been noticed by then.  A
- * recent loss can also be absent because it happened while that status was being collected. */
+ * recent loss can also be absent because it happened while that status was being collected.  The
+ * times come from different clocks, so they count for nothing while the host waits for its fence.
+ */
 static bool is_leftover(const json_t *entries, const json_t *loss, json_int_t learned_s,
-			json_int_t now_s)
+			const struct vrms_notify_draft *draft)
 {
+	const json_t *host = vrms_field_find(json_object_get(draft->moment->status, "hosts"),
+					     "name", vrms_field_text(loss, "host"));
 	const json_t *noticed = vrms_field_find(json_object_get(loss, "steps"), "step", "noticed");
 	json_int_t noticed_s =
 	    (vrms_field_int(loss, "at_ms") + vrms_field_int(noticed, "after_ms")) / 1000;
 
 	return !vrms_field_has(entries, key_of(loss).text) && !vrms_field_true(loss, "fenced") &&
-	       !is_back(loss) && noticed_s < MIN(learned_s, now_s - OUTCOME_S);
+	       !is_back(loss) && !vrms_field_is(host, "state", "lost") &&
+	       noticed_s < MIN(learned_s, now_of(draft) - OUTCOME_S);
 }
 
 static json_t *entry_of_loss(json_t *entries, const json_t *loss, json_int_t now_s)
@@ -191,10 +196,10 @@ static void update_losses(json_t *entries, struct vrms_notify_draft *draft)
 	json_int_t learned_s = 0;
 
 	VRMS_EACH_MEMBER (key, entry, entries) {
-		learned_s = MAX(learned_s, vrms_field_int(entry, "seen_s"));
+		learned_s = MAX(learned_s, vrms_field_amount(entry, "seen_s"));
 	}
 	VRMS_EACH (loss, json_object_get(status, "failovers")) {
-		if (is_news(draft, loss) && !is_leftover(entries, loss, learned_s, now_of(draft))) {
+		if (is_news(draft, loss) && !is_leftover(entries, loss, learned_s, draft)) {
 			const json_t *entry = entry_of_loss(entries, loss, now_of(draft));
 
 			json_array_append(losses, loss);

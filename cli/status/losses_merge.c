@@ -117,9 +117,12 @@ static bool is_mirrored(const json_t *losses, const json_t *loss)
 		    vrms_field_true(other, "quorate") && !vrms_field_true(loss, "quorate");
 		bool has_won = is_minority || step_of(other, "fenced") != NULL;
 		/* The side with quorum has its own record of a host that has really died, so the
-		 * journal of that host is not needed. */
-		bool has_lived = has_witness(other, vrms_field_text(loss, "host")) ||
-				 (is_minority && has_ring_before(other));
+		 * journal of that host is not needed.  That holds only for the same break of the
+		 * ring, because that side may have died since. */
+		bool has_lived =
+		    has_witness(other, vrms_field_text(loss, "host")) ||
+		    (is_minority && has_ring_before(other) &&
+		     vrms_field_int(loss, "ring_before") == vrms_field_int(other, "ring_before"));
 
 		if (has_won && has_lived &&
 		    vrms_field_is(other, "host", vrms_field_text(loss, "witness")) &&

@@ -118,6 +118,15 @@ cut_off_n3
 ring 3 20000 17 n1:MEMBER_LOST n2:MEMBER_LOST QUORUM_LOST
 lost_are n1 n2 n3
 
+# n2 dies before n3 is back, so its journal lacks the return.  Then n1 dies, and its journal cannot be read.
+begin
+ring "1 2 3" 1000 5
+ring "1 2" 10000 9 n3:MEMBER_LOST
+ring 3 16000 17 n1:MEMBER_JOINED QUORUM_GAINED
+ring 3 20000 21 n1:MEMBER_LOST QUORUM_LOST
+: >"$work/1"
+lost_are n1 n3
+
 # The view of n3 stays a mirror while the journal of n2 cannot be read.
 cut_off_n3
 : >"$work/2"

@@ -116,6 +116,17 @@ START_TEST(a_loss_while_the_status_is_collected_is_reported)
 }
 END_TEST
 
+START_TEST(a_host_that_waits_for_its_fence_is_reported_whatever_the_clocks_say)
+{
+	const char *late = "'hosts':[{'name':'n1','state':'lost'}],'failovers':[{'host':'n1',"
+			   "'ring':[3,8],'at_ms':100000000}]";
+
+	ck_assert_str_ne(at(10, RECOVERED(100000000)), "");
+	ck_assert_str_eq(at(100, late), "");
+	ck_assert_str_eq(at(161, late), "n1 lost and not fenced");
+}
+END_TEST
+
 START_TEST(a_loss_from_before_the_first_target_is_not_reported)
 {
 	ck_assert_str_eq(at(0, LOSS(80000000, true, "'n1'")), "");
@@ -244,6 +255,7 @@ UNIT_MAIN("cli_notify_ledger", a_loss_gives_one_message_with_its_outcome_and_lat
 	  a_stuck_fail_over_is_reported_after_a_minute_and_again_at_its_end,
 	  the_view_of_a_fenced_host_is_not_reported_when_its_peer_is_off,
 	  a_loss_while_the_status_is_collected_is_reported,
+	  a_host_that_waits_for_its_fence_is_reported_whatever_the_clocks_say,
 	  a_loss_from_before_the_first_target_is_not_reported,
 	  further_failures_of_a_vm_become_one_message_an_hour,
 	  an_error_is_reported_when_it_lasts_and_again_each_day,
