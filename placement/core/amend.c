@@ -45,7 +45,7 @@ static void put_back(struct vrms_failover *failover, const struct vrms_case *fou
 	struct vrms_state *state = failover->state;
 
 	for (int k = 0; k < 2 && found->node[k] >= 0; k++) {
-		vrms_state_revive(state, found->node[k]);
+		vrms_failover_revive(failover, found->node[k]);
 	}
 	for (int u = 0; u < failover->model->unit_count; u++) {
 		if (state->where[u] != failover->host[u]) {

@@ -36,6 +36,7 @@ static void allocate(struct vrms_failover *failover)
 	size_t cases = nodes + (failover->config.losses > 1 ? nodes * nodes / 2 : 0);
 
 	failover->host = vrms_arena_alloc(arena, units, sizeof(int));
+	failover->open = vrms_arena_alloc(arena, nodes, sizeof(bool));
 	failover->list =
 	    vrms_arena_alloc(arena, units * (size_t)failover->config.list_length, sizeof(int));
 	failover->resident = vrms_arena_alloc(arena, units, sizeof(int));
@@ -152,6 +153,7 @@ struct vrms_failover *vrms_failover_new(const struct vrms_model *model,
 	if (state != NULL) {
 		vrms_state_copy(failover->state, state);
 	}
+	memcpy(failover->open, failover->state->open, (size_t)model->node_count * sizeof(bool));
 	list_residents(failover);
 	for (int n = 0; n < model->node_count; n++) {
 		if (failover->state->alive[n]) {

@@ -40,6 +40,12 @@ int vrms_failover_fail(struct vrms_failover *failover, int first, int second)
 			  : vrms_state_fail(failover->state, second, failover->displaced, count);
 }
 
+void vrms_failover_revive(struct vrms_failover *failover, int node)
+{
+	vrms_state_revive(failover->state, node);
+	failover->state->open[node] = failover->open[node];
+}
+
 /* A survivor that the solver moved or stopped goes back to where it was. */
 static void bring_back(struct vrms_failover *failover, int unit, int first, int second)
 {
@@ -68,9 +74,9 @@ void vrms_failover_restore(struct vrms_failover *failover, int first, int second
 	for (int i = 0; i < solver->shift_count; i++) {
 		bring_back(failover, solver->shift[i].unit, first, second);
 	}
-	vrms_state_revive(state, first);
+	vrms_failover_revive(failover, first);
 	if (second >= 0) {
-		vrms_state_revive(state, second);
+		vrms_failover_revive(failover, second);
 	}
 	for (int i = displaced - 1; i >= 0; i--) {
 		int u = failover->displaced[i];

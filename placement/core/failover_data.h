@@ -15,6 +15,7 @@ struct vrms_failover {
 	struct vrms_state *state; /* back to the base between failures */
 	struct vrms_solver *solver;
 	int *host;       /* [unit] in the base state */
+	bool *open;      /* [node] in the base state */
 	int *list;       /* [unit][list_length], VRMS_NODE_NONE: not there */
 	int *resident;   /* units sorted by host */
 	int *first;      /* [node + 1] in resident[] */
@@ -57,6 +58,9 @@ void vrms_failover_record(struct vrms_failover *failover, struct vrms_case *foun
 
 /* Fails nodes, with their units listed in displaced[]; returns how many. */
 int vrms_failover_fail(struct vrms_failover *failover, int first, int second);
+
+/* Brings a lost node back.  One that the planner has drained stays closed. */
+void vrms_failover_revive(struct vrms_failover *failover, int node);
 
 /* Takes the solver's shifts back, the units up and puts them where they were. */
 void vrms_failover_restore(struct vrms_failover *failover, int first, int second, int displaced);

@@ -90,6 +90,15 @@ fits
 
 # Before a node is drained: what would the next loss cost?
 expect 0 'While ash is drained' -- "$vrms" drain ash --state "$work/names.json"
+# The drained host is no place for the VMs of the next loss.
+cat >"$work/tight.json" <<'END'
+{"version": 1, "dimensions": [{"name": "memory"}],
+ "nodes": [{"name": "a", "capacity": {"memory": 100}}, {"name": "b", "capacity": {"memory": 100}},
+  {"name": "c", "capacity": {"memory": 100}}],
+ "vms": [{"name": "x", "host": "a", "demand": {"memory": 40}}, {"name": "y", "host": "b", "demand": {"memory": 80}},
+  {"name": "z", "host": "c", "demand": {"memory": 40}}]}
+END
+expect 0 'While a is drained, the loss of c would leave 2 VMs down' -- "$vrms" drain a --state "$work/tight.json"
 
 # Ganeti's text, and others' files when they are here.
 for data in ../shared/data/ganeti/*.data "${srcdir:-.}"/../shared/data/ganeti/*.data; do
