@@ -12,6 +12,7 @@
 #include "common/alloc.h"
 #include "common/device.h"
 #include "common/printable.h"
+#include "common/remote_hosts.h"
 #include "quorum/beat/beat_area.h"
 
 /* Returns true if fence_vrms_scsi ("luns"), fence_mpath or fence_scsi ("devices") uses the LUN. */
@@ -104,7 +105,7 @@ int vrms_setup_choose_beats(struct vrms_setup *setup, const char *typed)
 
 static const char *cluster_name(const struct vrms_setup *setup)
 {
-	return vrms_field_text(setup->ring, "totem.cluster_name");
+	return vrms_remote_cluster_name() ?: vrms_field_text(setup->ring, "totem.cluster_name");
 }
 
 int vrms_setup_plan_beats(struct vrms_setup *setup, bool is_typed)

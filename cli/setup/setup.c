@@ -6,6 +6,11 @@
 #include <malloc.h>
 
 #include "cli/doctor/facts.h"
+#include "common/clock.h"
+#include "common/remote_hosts.h"
+#include "quorum/api/ipc.h"
+
+enum { RING_MS = 15000, POLL_MS = 200 };
 
 struct vrms_check_ctx *vrms_setup_pool(void)
 {
@@ -13,6 +18,26 @@ struct vrms_check_ctx *vrms_setup_pool(void)
 
 	pool.texts = pool.texts ?: json_array();
 	return &pool;
+}
+
+static bool is_looking_for_ring(void)
+{
+	json_auto_t *status = NULL;
+
+	return vrms_ipc_ask(json_pack("{s:s}", "command", "status"), &status, NULL) == 0 &&
+	       !vrms_field_true(status, "attached");
+}
+
+/* A remote host gets the facts of the other hosts through the ring.  The vrmsd of a new remote host
+ * learns of the ring only some seconds after Pacemaker has connected. */
+static int gather(struct vrms_setup *setup)
+{
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, RING_MS);
+
+	while (vrms_remote_is_this_host() && is_looking_for_ring() &&
+	       vrms_deadline_pause(&deadline, POLL_MS)) {
+	}
+	return vrms_facts_gather(&setup->facts, setup->error);
 }
 
 int vrms_setup_open(struct vrms_setup *setup, const char *folder)
@@ -23,8 +48,8 @@ int vrms_setup_open(struct vrms_setup *setup, const char *folder)
 	setup->steps = json_array();
 	setup->notes = json_array();
 	setup->left = json_array();
-	int rc = folder != NULL ? vrms_facts_load(&setup->facts, folder, setup->error)
-				: vrms_facts_gather(&setup->facts, setup->error);
+	int rc =
+	    folder != NULL ? vrms_facts_load(&setup->facts, folder, setup->error) : gather(setup);
 
 	if (rc < 0) {
 		return rc;
