@@ -232,14 +232,16 @@ END_TEST
 
 START_TEST(planning_gives_its_memory_back)
 {
+	enum { ROUNDS = 1000, HALF_THE_SMALLEST_CHUNK = 16 };
 	size_t before = 0;
 
-	/* The first rounds fill the allocator's caches, which count as used. */
-	for (int round = 0; round < 60; round++) {
-		before = round == 30 ? mallinfo2().uordblks : before;
+	/* The allocator's caches count as used, and grow for many rounds.  A leak costs a whole
+	 * chunk in each round. */
+	for (int round = 0; round < 2 * ROUNDS; round++) {
+		before = round == ROUNDS ? mallinfo2().uordblks : before;
 		prove(3, -1, 0);
 	}
-	ck_assert_uint_le(mallinfo2().uordblks, before + 1024);
+	ck_assert_uint_le(mallinfo2().uordblks, before + ROUNDS * HALF_THE_SMALLEST_CHUNK);
 }
 END_TEST
 
