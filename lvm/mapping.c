@@ -87,10 +87,11 @@ static bool lies_on_group(const char *path, char *disks)
 		return true;
 	}
 	while (disks != NULL) {
-		json_auto_t *disk = json_sprintf("/dev/%s", strsep(&disks, ","));
+		char disk[PATH_MAX];
 
+		(void)snprintf(disk, sizeof(disk), "/dev/%s", strsep(&disks, ","));
 		VRMS_EACH (device, devices) {
-			if (may_be_same_lun(json_string_value(disk), json_string_value(device))) {
+			if (may_be_same_lun(disk, json_string_value(device))) {
 				return true;
 			}
 		}

@@ -14,6 +14,7 @@
 #include "backup/remote/s3_sign.h"
 #include "backup/remote/state.h"
 #include "backup/site/plan.h"
+#include "backup/vm/cluster_config.h"
 #include "backup/vm/definition.h"
 #include "backup/vm/sanitize.h"
 #include "pacemaker/cib.h"
@@ -129,6 +130,20 @@ FUZZ(saved_definition)
 	fuzz_ok(vrms_sanitize_cluster_config(&sanitizer, cib, in->text, &texts[4], &fuzz_error));
 	for (size_t i = 0; i < VRMS_COUNT_OF(texts); i++) {
 		free(texts[i]);
+	}
+}
+
+/* A saved resource is merged into a CIB, which must remain one. */
+FUZZ(saved_resource)
+{
+	const char *saved = fuzz_part(in), *before = fuzz_part(in);
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+	char *after VRMS_CLEANUP(vrms_freep) = NULL;
+
+	if (fuzz_ok(
+		vrms_cluster_config_merge(before, saved, &after, &(bool){false}, &fuzz_error)) &&
+	    after != NULL) {
+		assert(vrms_cib_read(after, strlen(after), "cib", &cib, NULL) == 0);
 	}
 }
 

@@ -154,11 +154,19 @@ st_mode: 33188\nst_size: 3\n\fabc' '\f\f\f/dev/sda1: xfs\n/dev/sda2: swap\n\f\f\
 seed saved_definition '<vrms-cluster-config><resources><primitive id="a" class="ocf" provider="vrms" type="VirtualMachine">
 <instance_attributes id="b"><nvpair id="c" name="monitor_scripts" value="/a"/></instance_attributes></primitive></resources>
 <constraints><rsc_location id="d" rsc="a" node="n" score="1"/><rsc_order id="e" first="f" then="a"/></constraints></vrms-cluster-config>'
+vm='<primitive id="a" class="ocf" provider="vrms" type="VirtualMachine"'
+seed saved_resource '<vrms-cluster-config resource="a"><resources><template id="t"/><group id="g">'"$vm"' template="t">
+<meta_attributes id="b"><nvpair id="c" name="is-managed" value="true"/></meta_attributes></primitive></group></resources>
+<constraints><rsc_location id="d" rsc="a" node="n" score="1"/><rsc_order id="e"><resource_set id="f"><resource_ref id="a"/>
+</resource_set></rsc_order></constraints></vrms-cluster-config>\f<cib><configuration><resources>'{,'<group id="g"/>',"$vm/>"}'</resources>
+<constraints><rsc_location id="d" rsc="a" node="m" score="2"/></constraints></configuration></cib>'
 for target in cib planner_cib sim_cib; do
 	seed $target <<'END'
 <cib have-quorum="1" dc-uuid="1"><configuration><crm_config><cluster_property_set id="p">
 <nvpair id="p1" name="node-health-strategy" value="progressive"/>
 <nvpair id="p2" name="stonith-watchdog-timeout" value="10s"/>
+<nvpair id="p3" name="vrms-roll-id" value="1"/><nvpair id="p4" name="vrms-roll-state" value="running"/>
+<nvpair id="p5" name="vrms-roll-hosts" value="a b"/><nvpair id="p6" name="vrms-roll-done" value="1"/>
 </cluster_property_set></crm_config><nodes>
 <node id="1" uname="a"><instance_attributes id="n"><nvpair id="n1" name="#health-x" value="yellow"/></instance_attributes></node>
 <node id="2" uname="b"><instance_attributes id="m"><nvpair id="m1" name="rack" value="1.2"/></instance_attributes></node>
@@ -229,6 +237,7 @@ printf '%064d\n{"format":"vrms-backup-state","version":1,"files":[%s]}' 0 \
 
 seed scsi_iscsi '\0\x83\0\x39\x01\x03\0\x351234' '\0\0\0\x01\x7f\xff\xff\xf8' '\0\0\0\x01' '\0\0\0\x01\x800000000000000000000'
 seed unpack 'no archive'
+seed lvm '{"devices":["/dev/mapper/a"]}\f1:LVM-a:\xff:vg-vm--a\n'
 seed heartbeat 'VRMSSEEN\x84\x03\0\0\0\0\0\0\x01\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\x80'
 seed plan "[vm $(printf %060000d 0)]"
 seed notify '{"ledger":{"losses":{"a":{"seen_s":9}}},"statuses":[{"at_s":-9223372036854775808}]}'

@@ -55,6 +55,7 @@ parsers.backup_conf       = backup/policy/policy* backup/policy/retention
 parsers.plan              = backup/site/plan
 parsers.s3                = backup/remote/s3_text backup/remote/state
 parsers.saved_definition  = backup/vm/definition* backup/vm/sanitize_*
+parsers.saved_resource    = backup/vm/cluster_config
 parsers.guestfish         = backup/files/guest backup/files/guestfish
 parsers.unpack            = backup/files/unpack
 parsers.document          = $(addprefix backup/repository/,document point repository_config)
