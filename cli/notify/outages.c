@@ -151,13 +151,11 @@ static void report_loss(struct vrms_notify_draft *draft, const json_t *loss, boo
 	vrms_notify_draft_line(draft, "%s", "");
 }
 
+/* The parts of a broken ring have the same number, each with a representative of its own. */
 static struct vrms_format key_of(const json_t *loss)
 {
-	const json_t *ring = json_object_get(loss, "ring");
-
-	return vrms_format("%s %lld.%lld", vrms_field_text(loss, "host"),
-			   json_integer_value(json_array_get(ring, 0)),
-			   json_integer_value(json_array_get(ring, 1)));
+	return vrms_format("%s %lld", vrms_field_text(loss, "host"),
+			   json_integer_value(json_array_get(json_object_get(loss, "ring"), 1)));
 }
 
 /* A host that is fenced leaves a loss without an outcome in its journal if it has seen its peer go.

@@ -284,18 +284,23 @@ static bool take_wait(struct reader *reader, const char *vm, const json_t *line)
 	return vrms_field_has(wait, "awaited");
 }
 
-/* A guest that waits is down until it is resumed. */
+/* A guest that waits is down until it is resumed.  A wait that ended before the loss belongs to an
+ * earlier run, because libvirt can report that a guest runs before it reports the start. */
 static json_t *describe_start(const json_t *observation, const char *vm, json_int_t after_ms,
 			      const json_t *wait)
 {
 	json_t *row = json_pack("{s:s, s:I}", "vm", vm, "after_ms", after_ms);
+	json_int_t resumed_ms =
+	    vrms_field_int(wait, "resumed_ms") - vrms_field_int(observation, "mono_ms");
+	bool has_ended = vrms_field_has(wait, "resumed_ms");
 
+	if (!vrms_field_has(wait, "awaited") || (has_ended && resumed_ms < 0)) {
+		return row;
+	}
 	vrms_field_copy(row, wait, "awaited");
-	if (vrms_field_has(wait, "awaited") && vrms_field_has(wait, "resumed_ms")) {
-		vrms_field_set_int(row, "after_ms",
-				   vrms_field_int(wait, "resumed_ms") -
-				       vrms_field_int(observation, "mono_ms"));
-	} else if (vrms_field_has(wait, "awaited")) {
+	if (has_ended) {
+		vrms_field_set_int(row, "after_ms", resumed_ms);
+	} else {
 		json_object_set_new(row, "waits", json_true());
 	}
 	return row;

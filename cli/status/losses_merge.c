@@ -141,8 +141,9 @@ static bool is_same_loss(const json_t *one, const json_t *other)
 	       (is_during(one, other) || is_during(other, one));
 }
 
-/* Appends a loss, or completes another view of it.  A view with quorum keeps its ring, because
- * "vrms notify" may have reported the loss under that ring already. */
+/* Appends a loss, or completes another view of it.  "vrms notify" knows a loss by the number of its
+ * ring, so the choice must not depend on the order of the journals: the view with quorum keeps its
+ * ring, or else the earlier one. */
 static void add_view(json_t *losses, json_t *view)
 {
 	static const char *const parts[] = {"steps", "started", "had", "witnesses"};
@@ -151,8 +152,10 @@ static void add_view(json_t *losses, json_t *view)
 		if (!is_same_loss(known, view)) {
 			continue;
 		}
-		bool is_better =
-		    vrms_field_true(view, "quorate") && !vrms_field_true(known, "quorate");
+		bool is_quorate = vrms_field_true(view, "quorate");
+		bool is_better = is_quorate != vrms_field_true(known, "quorate")
+				     ? is_quorate
+				     : ring_of(view) < ring_of(known);
 		json_t *kept = is_better ? view : known, *other = is_better ? known : view;
 
 		for (size_t i = 0; i < VRMS_COUNT_OF(parts); i++) {

@@ -146,6 +146,17 @@ ring "1 2" 20000 17 n3:MEMBER_JOINED
 ring 2 30000 21 n3:MEMBER_LOST
 lost_are n1 n2 n3 n3
 
+# The ring of such a loss, by which "vrms notify" knows it, does not depend on the order of the journals.
+begin
+ring "1 2 3" 1000 5
+ring 1 10000 9 n2:MEMBER_LOST n3:MEMBER_LOST QUORUM_LOST
+ring 2 10000 13 n1:MEMBER_LOST n3:MEMBER_LOST QUORUM_LOST
+for first in 1 2; do
+	number=$(./vrms failovers --json --file "$work/$first" --file "$work/$((3 - first))" |
+		jq '.. | objects | select(.host == "n3").ring[1]')
+	[ "$number" = 9 ] || fail "n3 is lost in the ring '$number' if the journal of n$first comes first"
+done
+
 # The start order: b waits, migrates and runs; vrmsd notes the wait of c only after its end.
 libvirt() { line "$1" "$2" vm "\"vm\":\"$3\",\"resource\":\"$3\",\"state\":\"libvirt\",\"text\":\"$4\""; }
 begin
@@ -167,6 +178,20 @@ libvirt 2 20100 b "waits for c"
 libvirt 2 40000 b resumed
 libvirt 2 50000 b resumed
 expect 0 "3 VMs ran again" "n3 -> n2, down for 31.10 s, waited for c" -- failovers
+
+# The VM has waited in an earlier run.  Without a wait, libvirt says "resumed" before "started".
+begin
+libvirt 1 1000 a started
+libvirt 1 1100 a "waits for b"
+libvirt 1 2000 a resumed
+lose LOST
+had 10010 a
+fence 10500
+libvirt 1 11000 a resumed
+line 1 11000 vm '"vm":"a","resource":"a","state":"VM_RUNNING"'
+libvirt 1 11001 a started
+expect 0 "1 VM ran again after 2.1 s" -- failovers
+lacks 'waited for'
 
 # Fenced first, as after a failed stop.
 begin

@@ -80,6 +80,12 @@ START_TEST(a_loss_gives_one_message_with_its_outcome_and_later_one_all_clear)
 	ck_assert(vrms_notify_is_pending(last, "errors") && !vrms_notify_is_pending(last, "ping"));
 	/* Another host's journal has the same loss a millisecond later. */
 	ck_assert_str_eq(at(3600, RECOVERED(100000001)), "");
+	/* A host that was apart from n1 has seen it in a ring of its own. */
+	ck_assert_str_eq(
+	    at(3700,
+	       "'failovers':[{'host':'n3','ring':[2,8],'at_ms':100000000,'fenced':true}]," STATES(
+		   "offline", "running") "," PROBLEMS(OFFLINE "," FATAL)),
+	    "");
 	ck_assert_str_eq(at(4000, "'survives':1"), "");
 	ck_assert_str_eq(at(4600, "'survives':1"), "resolved: n3: offline (and 1 more)");
 	ck_assert(vrms_field_true(last, "resolved"));
