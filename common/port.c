@@ -40,3 +40,32 @@ bool vrms_port_is_open(const char *host, const char *port)
 	freeaddrinfo(addresses);
 	return is_open;
 }
+
+/* Connecting a datagram socket only chooses the route (udp(7)), so any port will do. */
+bool vrms_route_find(const char *host, int family, int flags, struct vrms_route *ret_route)
+{
+	const struct addrinfo hints = {.ai_family = family,
+				       .ai_socktype = SOCK_DGRAM,
+				       .ai_flags = flags};
+	struct sockaddr_storage own;
+	socklen_t size = sizeof(own);
+	struct addrinfo *found;
+	struct vrms_route route;
+
+	if (host == NULL || host[0] == '\0' || getaddrinfo(host, "9", &hints, &found) != 0) {
+		return false;
+	}
+	int fd VRMS_CLEANUP(vrms_closep) = socket(found->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	bool has_route = fd >= 0 && connect(fd, found->ai_addr, found->ai_addrlen) == 0 &&
+			 getsockname(fd, (struct sockaddr *)&own, &size) == 0 &&
+			 getnameinfo((struct sockaddr *)&own, size, route.from, NI_MAXHOST, NULL, 0,
+				     NI_NUMERICHOST) == 0 &&
+			 getnameinfo(found->ai_addr, found->ai_addrlen, route.to, NI_MAXHOST, NULL,
+				     0, NI_NUMERICHOST) == 0;
+
+	freeaddrinfo(found);
+	if (has_route) {
+		*ret_route = route;
+	}
+	return has_route;
+}

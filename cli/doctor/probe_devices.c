@@ -12,6 +12,7 @@
 #include "cli/doctor/value.h"
 #include "common/alloc.h"
 #include "common/file.h"
+#include "common/port.h"
 #include "quorum/fencing/sbd_conf.h"
 
 /* Source: header_dump() in sbd-md.c. */
@@ -74,39 +75,11 @@ int vrms_probe_sbd(const struct vrms_probe_call *call)
 
 /* ---- routes */
 
-struct route {
-	char from[NI_MAXHOST], to[NI_MAXHOST];
-};
-
-/* Asks the kernel from which address it would send to a host.  Connecting a datagram socket only
- * chooses the route and sends nothing (udp(7)).  Returns false if there is no route. */
-static bool find_route(const char *host, struct route *ret_route)
-{
-	const struct addrinfo hints = {.ai_socktype = SOCK_DGRAM};
-	struct sockaddr_storage own;
-	socklen_t length = sizeof(own);
-	struct addrinfo *found;
-
-	if (host == NULL || host[0] == '\0' || getaddrinfo(host, "9", &hints, &found) != 0) {
-		return false;
-	}
-	int fd VRMS_CLEANUP(vrms_closep) = socket(found->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	bool has_route = fd >= 0 && connect(fd, found->ai_addr, found->ai_addrlen) == 0 &&
-			 getsockname(fd, (struct sockaddr *)&own, &length) == 0 &&
-			 getnameinfo((struct sockaddr *)&own, length, ret_route->from, NI_MAXHOST,
-				     NULL, 0, NI_NUMERICHOST) == 0 &&
-			 getnameinfo(found->ai_addr, found->ai_addrlen, ret_route->to, NI_MAXHOST,
-				     NULL, 0, NI_NUMERICHOST) == 0;
-
-	freeaddrinfo(found);
-	return has_route;
-}
-
 /* Finds the route to this host's own ring0_addr, which begins where it ends. */
-static bool find_own_link(const json_t *ring, struct route *ret_route)
+static bool find_own_link(const json_t *ring, struct vrms_route *ret_route)
 {
 	VRMS_EACH (node, json_object_get(ring, "nodes")) {
-		if (find_route(vrms_field_text(node, "ring0_addr"), ret_route) &&
+		if (vrms_route_find(vrms_field_text(node, "ring0_addr"), AF_UNSPEC, 0, ret_route) &&
 		    strcmp(ret_route->from, ret_route->to) == 0) {
 			return true;
 		}
@@ -116,7 +89,7 @@ static bool find_own_link(const json_t *ring, struct route *ret_route)
 
 int vrms_probe_routes(const struct vrms_probe_call *call)
 {
-	struct route link, route;
+	struct vrms_route link, route;
 	bool has_link = find_own_link(call->ring, &link);
 
 	if (call->ring != NULL) {
@@ -129,7 +102,8 @@ int vrms_probe_routes(const struct vrms_probe_call *call)
 
 	for (int i = 0; i < vrms_cib_resource_count(call->cib); i++) {
 		if (vrms_devices_is_real(call->cib, i) &&
-		    find_route(vrms_devices_address(call->cib, i, call->node), &route)) {
+		    vrms_route_find(vrms_devices_address(call->cib, i, call->node), AF_UNSPEC, 0,
+				    &route)) {
 			json_object_set_new(ways, vrms_cib_resource(call->cib, i)->id,
 					    json_pack("{s:b}", "on_ring",
 						      strcmp(route.from, link.from) == 0));

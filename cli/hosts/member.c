@@ -20,6 +20,7 @@
 #include "common/hex.h"
 #include "common/host.h"
 #include "common/remote_hosts.h"
+#include "common/port.h"
 #include "quorum/api/settings.h"
 #include "quorum/corosync/corosync_file.h"
 
@@ -140,26 +141,12 @@ static int remove_matches(const char *pattern, struct vrms_error *error)
 
 /* ---- the verbs */
 
-/* Connecting a datagram socket sends nothing, and makes the kernel choose the source address. */
 json_t *vrms_member_address_towards(const char *peer)
 {
-	const struct addrinfo hints = {.ai_socktype = SOCK_DGRAM, .ai_flags = AI_NUMERICHOST};
-	struct addrinfo *found = NULL;
-	struct sockaddr_storage own;
-	socklen_t size = sizeof(own);
-	char text[NI_MAXHOST];
+	struct vrms_route route;
 
-	if (peer == NULL || getaddrinfo(peer, "5405", &hints, &found) != 0) {
-		return json_null();
-	}
-	int fd VRMS_CLEANUP(vrms_closep) = socket(found->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	bool is_known = fd >= 0 && connect(fd, found->ai_addr, found->ai_addrlen) == 0 &&
-			getsockname(fd, (struct sockaddr *)&own, &size) == 0 &&
-			getnameinfo((struct sockaddr *)&own, size, text, sizeof(text), NULL, 0,
-				    NI_NUMERICHOST) == 0;
-
-	freeaddrinfo(found);
-	return is_known ? json_string(text) : json_null();
+	return vrms_route_find(peer, AF_UNSPEC, AI_NUMERICHOST, &route) ? json_string(route.from)
+									: json_null();
 }
 
 /* Returns false for an address that no other host could reach. */

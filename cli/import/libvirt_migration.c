@@ -14,6 +14,7 @@
 #include "common/thread.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
+#include "common/port.h"
 #include "hypervisor/libvirt_connect.h"
 
 enum {
@@ -112,30 +113,18 @@ int vrms_import_connect(struct vrms_task *task, const char *uri, virConnectPtr *
 }
 
 /* By default libvirt tells the source this host's name, which a host outside the cluster may not
- * resolve.  Returns the address from which this host reaches the source, or NULL.  Connecting a
- * datagram socket sends nothing. */
+ * resolve.  Returns the address from which this host reaches the source, or NULL. */
 static const char *find_own_address(struct vrms_task *task, const char *source_uri)
 {
 	xmlURI *uri VRMS_CLEANUP(xmlFreeURIp) = xmlParseURI(source_uri);
-	struct sockaddr_storage own;
-	socklen_t bytes = sizeof(own);
-	struct addrinfo *found = NULL;
-	char text[NI_MAXHOST];
+	struct vrms_route route;
 
-	if (uri == NULL || uri->server == NULL ||
-	    getaddrinfo(uri->server, "9", &(struct addrinfo){.ai_family = AF_INET}, &found) != 0) {
+	if (uri == NULL || !vrms_route_find(uri->server, AF_INET, 0, &route)) {
 		return NULL;
 	}
-	int fd VRMS_CLEANUP(vrms_closep) = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	bool is_known = connect(fd, found->ai_addr, found->ai_addrlen) == 0 &&
-			getsockname(fd, (struct sockaddr *)&own, &bytes) == 0 &&
-			getnameinfo((struct sockaddr *)&own, bytes, text, sizeof(text), NULL, 0,
-				    NI_NUMERICHOST) == 0;
-
-	freeaddrinfo(found);
 	/* A source on the loopback interface is the end of a tunnel. */
-	return is_known && strncmp(text, "127.", strlen("127.")) != 0
-		   ? vrms_task_text(task, "%s", text)
+	return strncmp(route.from, "127.", strlen("127.")) != 0
+		   ? vrms_task_text(task, "%s", route.from)
 		   : NULL;
 }
 

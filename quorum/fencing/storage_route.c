@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "common/file.h"
+#include "common/port.h"
 
 enum { LAYERS_MAX = 8, LINE_BYTES = 4096 };
 
@@ -56,40 +57,21 @@ static bool step_down(const char *root, char name[IF_NAMESIZE])
 	return is_found;
 }
 
-/* Connecting a datagram socket chooses the route and sends nothing. */
-static bool find_source(const char *address, char source[NI_MAXHOST])
-{
-	const struct addrinfo hints = {.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_DGRAM};
-	struct sockaddr_storage own;
-	socklen_t size = sizeof(own);
-	struct addrinfo *target;
-
-	if (getaddrinfo(address, "9", &hints, &target) != 0) {
-		return false;
-	}
-	int fd VRMS_CLEANUP(vrms_closep) = socket(target->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	bool is_routed = fd >= 0 && connect(fd, target->ai_addr, target->ai_addrlen) == 0 &&
-			 getsockname(fd, (struct sockaddr *)&own, &size) == 0;
-
-	freeaddrinfo(target);
-	return is_routed && getnameinfo((struct sockaddr *)&own, size, source, NI_MAXHOST, NULL, 0,
-					NI_NUMERICHOST) == 0;
-}
-
 static bool find_interface(const char *root, const char *address, char name[IF_NAMESIZE])
 {
-	char source[NI_MAXHOST], text[NI_MAXHOST];
+	char text[NI_MAXHOST];
+	struct vrms_route route;
 	struct ifaddrs *all;
 
 	name[0] = '\0';
-	if (!find_source(address, source) || getifaddrs(&all) < 0) {
+	if (!vrms_route_find(address, AF_UNSPEC, AI_NUMERICHOST, &route) || getifaddrs(&all) < 0) {
 		return false;
 	}
 	for (const struct ifaddrs *at = all; at != NULL; at = at->ifa_next) {
 		if (at->ifa_addr != NULL &&
 		    getnameinfo(at->ifa_addr, sizeof(struct sockaddr_in6), text, sizeof(text), NULL,
 				0, NI_NUMERICHOST) == 0 &&
-		    strcmp(text, source) == 0) {
+		    strcmp(text, route.from) == 0) {
 			/* An address can have a label such as "eth0:1". */
 			snprintf(name, IF_NAMESIZE, "%.*s", (int)strcspn(at->ifa_name, ":"),
 				 at->ifa_name);
