@@ -107,6 +107,8 @@ int vrms_cib_controller(const struct vrms_cib *cib);
  * "#kind" too.  NULL: not set. */
 const char *vrms_cib_node_attribute(const struct vrms_cib *cib, int node, const char *name);
 
+enum { VRMS_CIB_REMOTE_PORT = 3121 }; /* the default of ocf:pacemaker:remote */
+
 /* The connection of a remote host.  The host is online while the connection runs and has not
  * failed.  So it is also offline and unclean from the fence of its holder until another member has
  * connected to it, although Pacemaker does not fence it then. */

@@ -18,8 +18,6 @@
  * cluster. */
 enum { NODES_MAX = 16384 };
 
-enum { REMOTE_PORT = 3121 }; /* the default of ocf:pacemaker:remote */
-
 static int add_node(struct vrms_cib *cib, const struct vrms_cib_node *node)
 {
 	if (cib->node_count == NODES_MAX) {
@@ -396,7 +394,7 @@ struct vrms_cib_connection vrms_cib_connection(const struct vrms_cib *cib, int n
 	struct vrms_cib_connection connection = {
 	    .holder = holder,
 	    .address = server ?: vrms_cib_param(cib, of->resource, holder, "addr") ?: of->name,
-	    .port = REMOTE_PORT,
+	    .port = VRMS_CIB_REMOTE_PORT,
 	    .is_fenced = is_fenced(of->state),
 	};
 	int64_t number;

@@ -21,6 +21,7 @@
 #include "common/host.h"
 #include "common/remote_hosts.h"
 #include "common/port.h"
+#include "pacemaker/cib.h"
 #include "quorum/api/settings.h"
 #include "quorum/corosync/corosync_file.h"
 
@@ -32,7 +33,6 @@ enum {
 	CIB_BYTES_MAX = 1 << 28,
 	CONNECT_MS = 60000,
 	RUN_MS = 900000,
-	REMOTE_PORT = 3121,
 	SSH_FAILED = 255
 };
 
@@ -226,7 +226,7 @@ static bool has_remote_connection(const char *table)
 	}
 	for (char *rest = text, *line; !is_found && (line = strsep(&rest, "\n")) != NULL;) {
 		is_found = sscanf(line, "%*s %*[0-9A-F]:%4x %*s %2x", &port, &state) == 2 &&
-			   port == REMOTE_PORT && state == 1;
+			   port == VRMS_CIB_REMOTE_PORT && state == 1;
 	}
 	return is_found;
 }
