@@ -13,7 +13,6 @@
 #include "common/xml.h"
 #include "common/xml_read.h"
 #include "pacemaker/cib_change.h"
-#include "pacemaker/cib_reprobe.h"
 #include "pacemaker/cib_site.h"
 
 enum { QUERY_MS = 3000, CIBADMIN_PERCENT = 50, CIBADMIN_MS_MAX = 20000, XPATH_BYTES = 2048 };
@@ -76,14 +75,6 @@ int vrms_vm_cluster_modify(const struct vrms_vm *vm, const char *xml, struct vrm
 int vrms_vm_cluster_delete(const struct vrms_vm *vm, const char *xpath, struct vrms_error *error)
 {
 	return change_status(vm, "--delete", xpath, error);
-}
-
-int vrms_vm_cluster_reprobe(const struct vrms_vm *vm, const char *node, struct vrms_error *error)
-{
-	char xpath[2048];
-
-	(void)snprintf(xpath, sizeof(xpath), VRMS_CIB_STOPPED_HISTORY, node, vm->call->instance);
-	return vrms_vm_cluster_delete(vm, xpath, error);
 }
 
 static bool query(const struct vrms_vm *vm, const char *xpath, struct vrms_child_result *answer)

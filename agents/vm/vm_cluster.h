@@ -33,10 +33,6 @@ VRMS_MUST_CHECK int vrms_vm_cluster_modify(const struct vrms_vm *vm, const char 
 VRMS_MUST_CHECK int vrms_vm_cluster_delete(const struct vrms_vm *vm, const char *xpath,
 					   struct vrms_error *error);
 
-/* Has Pacemaker probe the VM on the node if it takes the VM for stopped there (cib_reprobe.h). */
-VRMS_MUST_CHECK int vrms_vm_cluster_reprobe(const struct vrms_vm *vm, const char *node,
-					    struct vrms_error *error);
-
 struct vrms_vm_cluster {
 	xmlDoc *first; /* the first answer, with which later ones are compared; NULL: none yet */
 

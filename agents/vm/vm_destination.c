@@ -10,6 +10,7 @@
 #include "common/log.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
+#include "pacemaker/cib_reprobe.h"
 #include "pacemaker/cib.h"
 
 enum { XPATH_BYTES = 2048, ASK_PERCENT = 25, ASK_DOWN_MS = 3000 };
@@ -152,9 +153,13 @@ static bool may_run_on(struct vrms_vm *vm, const char *name, const xmlNode *reco
 	return vrms_vm_is_active_on(vm, name, vrms_vm_share_ms(vm, ASK_PERCENT)) != 0;
 }
 
+/* Refuses the start, and has Pacemaker probe the target if it takes the VM for stopped there. */
 static int refuse(const struct vrms_vm *vm, const char *target, struct vrms_error *error)
 {
-	if (vrms_vm_cluster_reprobe(vm, target, error) < 0) {
+	char xpath[2048];
+
+	(void)snprintf(xpath, sizeof(xpath), VRMS_CIB_STOPPED_HISTORY, target, vm->call->instance);
+	if (vrms_vm_cluster_delete(vm, xpath, error) < 0) {
 		vrms_log(LOG_WARNING, "%s: %s", vm->call->instance, error->text);
 	}
 	return vrms_error_set(error, -EBUSY,
