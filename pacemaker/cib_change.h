@@ -63,6 +63,12 @@ VRMS_MUST_CHECK int vrms_cib_diff(const char *before, const char *after, char **
 VRMS_MUST_CHECK int vrms_cib_change(const char *before, const char *after,
 				    struct vrms_error *error);
 
+/* The arguments of commands that change the CIB without a patch, so that no other change can make
+ * them stale.  The first merges XML into a section, and the second deletes what an XPath selects.
+ */
+#define VRMS_CIB_MODIFY(scope, xml) "cibadmin", "--modify", "--scope", scope, "--xml-text", xml
+#define VRMS_CIB_DELETE(xpath)      "cibadmin", "--delete-all", "--force", "--xpath", xpath
+
 /* How often a change is tried while others keep changing the CIB. */
 struct vrms_cib_retry {
 	int tries;        /* the number that is left, including the current one */

@@ -27,9 +27,6 @@
 /* The attribute of a hold that names the host on which the VM ran when the hold began. */
 #define VRMS_CIB_HOLD_HOST "vrms-host"
 
-/* The arguments of the command that deletes what an XPath selects. */
-#define VRMS_CIB_HOLD_DELETE(xpath) "cibadmin", "--delete-all", "--force", "--xpath", xpath
-
 enum { VRMS_CIB_HOLD_XPATH_BYTES = 2048 };
 
 /* Whether the node is offline and Pacemaker has erased its history, as it does after a fence. */

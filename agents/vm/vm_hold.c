@@ -8,6 +8,7 @@
 #include "agents/libexec.h"
 #include "agents/vm/vm_cluster.h"
 #include "common/log.h"
+#include "pacemaker/cib_change.h"
 
 enum {
 	PROGRAM_MS = 10000,
@@ -97,8 +98,7 @@ static bool write_hold(const struct vrms_vm *vm, const struct vrms_vm_cluster *c
 		       "<date_expression id=\"%s.end\" operation=\"lt\" end=\"%s\"/></rule>"
 		       "%s%s%s%s</meta_attributes></primitive>",
 		       vm->call->instance, id, id, id, end, maintenance, host, why, lost);
-	return run(vm,
-		   VRMS_ARGV("cibadmin", "--modify", "--scope", "resources", "--xml-text", xml));
+	return run(vm, VRMS_ARGV(VRMS_CIB_MODIFY("resources", xml)));
 }
 
 void vrms_vm_hold(const struct vrms_vm *vm, const struct vrms_vm_cluster *cluster,

@@ -14,6 +14,7 @@
 #include "common/local_time.h"
 #include "common/port.h"
 #include "common/xml.h"
+#include "pacemaker/cib_change.h"
 #include "pacemaker/cib_hold.h"
 
 enum { CALL_MS = 120000, DISCONNECT_MS = 300000, POLL_MS = 500 };
@@ -72,8 +73,7 @@ int vrms_remote_host_disconnect(const struct vrms_cib *cib, int node, int64_t fo
 	vrms_xml_add(rule, "date_expression", "id", vrms_format("%s-end", id.text).text,
 		     "operation", "lt", "end", vrms_utc_date_in(for_s).text, NULL);
 	char *xml VRMS_CLEANUP(vrms_freep) = VRMS_ALLOCATED(vrms_xml_print(ban->parent, 0));
-	int rc = VRMS_CHILD_CHECK(CALL_MS, error, "cibadmin", "--modify", "--scope", "constraints",
-				  "--xml-text", xml);
+	int rc = VRMS_CHILD_CHECK(CALL_MS, error, VRMS_CIB_MODIFY("constraints", xml));
 
 	return rc < 0 ? rc : wait_for_disconnection(host->name, error);
 }
@@ -111,7 +111,7 @@ int vrms_remote_host_reconnect(const struct vrms_cib *cib, int node, struct vrms
 	    vrms_format("//rsc_location[@id='%s'][rule/date_expression/@end='%.*s']", id.text,
 			(int)strcspn(end, "'"), end);
 
-	return VRMS_CHILD_CHECK(CALL_MS, error, VRMS_CIB_HOLD_DELETE(xpath.text));
+	return VRMS_CHILD_CHECK(CALL_MS, error, VRMS_CIB_DELETE(xpath.text));
 }
 
 json_t *vrms_remote_host_list(const struct vrms_cib *cib)

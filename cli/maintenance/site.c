@@ -376,8 +376,7 @@ static int end_standby(struct vrms_error *error)
 			   ? 0
 			   : vrms_error_errno(error, rc, "Pacemaker does not answer");
 	}
-	rc = VRMS_CHILD_CHECK(VRMS_SITE_CALL_MS, error, "cibadmin", "--delete-all", "--force",
-			      "--xpath", VRMS_CIB_SITE_XPATH);
+	rc = VRMS_CHILD_CHECK(VRMS_SITE_CALL_MS, error, VRMS_CIB_DELETE(VRMS_CIB_SITE_XPATH));
 	return rc < 0 ? rc : 1;
 }
 

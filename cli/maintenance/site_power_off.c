@@ -43,8 +43,7 @@ static int set_standby(const struct vrms_cib *cib, struct vrms_error *error)
 	if (xml == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	return VRMS_CHILD_CHECK(VRMS_SITE_CALL_MS, error, "cibadmin", "--modify", "--scope",
-				"status", "--xml-text", xml);
+	return VRMS_CHILD_CHECK(VRMS_SITE_CALL_MS, error, VRMS_CIB_MODIFY("status", xml));
 }
 
 /* Returns whether nothing is left to stop.  A host that has joined since the last call gets its

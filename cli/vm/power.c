@@ -8,6 +8,7 @@
 #include "cli/vm/sync.h"
 #include "cli/vm/users.h"
 #include "cli/domain/explain.h"
+#include "pacemaker/cib_change.h"
 #include "pacemaker/cib_allowed.h"
 #include "pacemaker/cib_hold.h"
 #include "pacemaker/cib_start_order.h"
@@ -156,7 +157,7 @@ static int delete_stale_hold(struct vrms_task *task, const struct vrms_managed_v
 	if (resource < 0 || !vrms_cib_hold_find(task->cib, resource, stale) || stale[0] == '\0') {
 		return 0;
 	}
-	int rc = vrms_task_call(task, VRMS_ARGV(VRMS_CIB_HOLD_DELETE(stale)));
+	int rc = vrms_task_call(task, VRMS_ARGV(VRMS_CIB_DELETE(stale)));
 
 	return rc < 0 ? rc : vrms_task_refresh(task);
 }

@@ -3,11 +3,12 @@
 
 #include "common/child.h"
 #include "common/log.h"
+#include "pacemaker/cib_change.h"
 #include "pacemaker/cib_hold.h"
 
 static void delete_hold(const char *resource, const char *xpath)
 {
-	const char *const argv[] = {VRMS_CIB_HOLD_DELETE(xpath), NULL};
+	const char *const argv[] = {VRMS_CIB_DELETE(xpath), NULL};
 	const struct vrms_child_spec spec = {.argv = argv,
 					     .closes_other_fds = true,
 					     .is_detached = true};
