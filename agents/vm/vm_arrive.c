@@ -92,7 +92,7 @@ int vrms_vm_migrate_from(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit, struc
 		rc = await_arrival(vm, &look, error);
 	}
 	if (rc < 0) {
-		return vrms_error_wrap(error, rc, "live migration of \"%s\" from node \"%s\"",
+		return vrms_error_wrap(error, rc, "live migration of \"%s\" from host \"%s\"",
 				       vrms_vm_name(vm), vm->call->migrate_source);
 	}
 	vrms_vm_remember(vm, &look.domain.id);
@@ -105,7 +105,7 @@ int vrms_vm_migrate_from(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit, struc
 		vrms_vm_forget_cache(vm);
 		return rc;
 	}
-	vrms_log(LOG_INFO, "%s: migrated here from node %s", look.domain.id.name,
+	vrms_log(LOG_INFO, "%s: migrated here from host %s", look.domain.id.name,
 		 vm->call->migrate_source);
 	*ret_exit = VRMS_OCF_SUCCESS;
 	return 0;

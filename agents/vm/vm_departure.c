@@ -42,7 +42,7 @@ void vrms_vm_departure_report(const struct vrms_vm *vm)
 	(void)snprintf(xpath, sizeof(xpath), VRMS_CIB_STOPPED_HISTORY " | %s", target,
 		       vm->call->instance, arrived);
 	if (vrms_vm_cluster_delete(vm, xpath, &error) < 0) {
-		vrms_log(LOG_CRIT, "%s: may run on node %s, and Pacemaker cannot be told: %s",
+		vrms_log(LOG_CRIT, "%s: may run on host %s, and Pacemaker cannot be told: %s",
 			 vm->call->instance, target, error.text);
 		return;
 	}

@@ -163,8 +163,8 @@ static int refuse(const struct vrms_vm *vm, const char *target, struct vrms_erro
 		vrms_log(LOG_WARNING, "%s: %s", vm->call->instance, error->text);
 	}
 	return vrms_error_set(error, -EBUSY,
-			      "\"%s\" may run on node \"%s\" after an unfinished migration, and is "
-			      "not started until Pacemaker has probed or fenced that node",
+			      "\"%s\" may run on host \"%s\" after an unfinished migration, and is "
+			      "not started until Pacemaker has probed or fenced that host",
 			      vrms_vm_name(vm), target);
 }
 

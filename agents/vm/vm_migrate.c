@@ -114,7 +114,7 @@ static int clear_way(struct vrms_journey *journey, struct vrms_error *error)
 		rc = vrms_vm_describe(vm, journey->id->uuid, &text, error);
 	}
 	if (rc == 0) {
-		vrms_log(LOG_NOTICE, "%s: removing the old definition on node %s, UUID %s",
+		vrms_log(LOG_NOTICE, "%s: removing the old definition on host %s, UUID %s",
 			 domain.id.name, vm->call->migrate_target, domain.id.uuid);
 		vrms_journey_limit_call(vm, target);
 		rc = target->ops->undefine(target, domain.id.uuid,
@@ -198,12 +198,12 @@ static bool remove_leftover(struct vrms_journey *journey)
 	int rc = find_on_target(journey, &domain, &error);
 
 	if (rc == 0 && is_leftover(&domain)) {
-		vrms_log(LOG_NOTICE, "%s: removing its remains on node %s", journey->id->name,
+		vrms_log(LOG_NOTICE, "%s: removing its remains on host %s", journey->id->name,
 			 journey->vm->call->migrate_target);
 		vrms_journey_limit_call(journey->vm, journey->target);
 		rc = journey->target->ops->destroy(journey->target, journey->id->uuid, &error);
 	} else if (rc == 0 && domain.present && domain.state != VIR_DOMAIN_SHUTOFF) {
-		vrms_log(LOG_CRIT, "%s: active on node %s too, though its migration failed",
+		vrms_log(LOG_CRIT, "%s: active on host %s too, though its migration failed",
 			 journey->id->name, journey->vm->call->migrate_target);
 		return false;
 	}
@@ -279,7 +279,7 @@ static int judge_failure(struct vrms_journey *journey, int rc, struct vrms_error
 
 	if (vrms_vm_look(vm, vm->call->deadline_ms - EXIT_RESERVE_MS, &look, &ignored) == 0) {
 		if (arrived_nevertheless(journey, &look)) {
-			vrms_log(LOG_WARNING, "%s: runs on node %s, though: %s", journey->id->name,
+			vrms_log(LOG_WARNING, "%s: runs on host %s, though: %s", journey->id->name,
 				 vm->call->migrate_target, error->text);
 			return 0;
 		}
@@ -294,7 +294,7 @@ static int judge_failure(struct vrms_journey *journey, int rc, struct vrms_error
 		}
 	}
 	const struct vrms_error reason = *error;
-	return vrms_error_set(error, rc, "live migration of \"%s\" to node \"%s\": %.300s%s",
+	return vrms_error_set(error, rc, "live migration of \"%s\" to host \"%s\": %.300s%s",
 			      journey->id->name, vm->call->migrate_target, reason.text, outcome);
 }
 
@@ -399,7 +399,7 @@ int vrms_vm_migrate_to(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit, struct 
 		return rc;
 	}
 	if (has_left_already(vm, &look)) {
-		vrms_log(LOG_NOTICE, "%s: has migrated to node %s already", vrms_vm_name(vm),
+		vrms_log(LOG_NOTICE, "%s: has migrated to host %s already", vrms_vm_name(vm),
 			 vm->call->migrate_target);
 		*ret_exit = VRMS_OCF_SUCCESS;
 		return 0;
@@ -425,7 +425,7 @@ int vrms_vm_migrate_to(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit, struct 
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_log(LOG_INFO, "%s: migrated to node %s in %lld ms", look.domain.id.name,
+	vrms_log(LOG_INFO, "%s: migrated to host %s in %lld ms", look.domain.id.name,
 		 vm->call->migrate_target, (long long)(vrms_vm_now_ms(vm) - journey.started_ms));
 	*ret_exit = VRMS_OCF_SUCCESS;
 	return 0;

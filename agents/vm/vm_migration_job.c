@@ -240,7 +240,7 @@ static bool can_be_held(struct vrms_journey *journey)
 	const char *obstacle = vrms_vm_cluster_obstacle(journey->vm);
 
 	if (obstacle != NULL && obstacle != journey->obstacle) {
-		vrms_log(LOG_WARNING, "%s: node %s is lost, but the migration goes on, because %s",
+		vrms_log(LOG_WARNING, "%s: host %s is lost, but the migration goes on, because %s",
 			 journey->id->name, journey->cluster.lost_node, obstacle);
 	}
 	journey->obstacle = obstacle;
@@ -261,7 +261,7 @@ static void watch_cluster(struct vrms_journey *journey)
 	    !is_before_switch_over(journey)) {
 		return;
 	}
-	vrms_log(LOG_WARNING, "%s: node %s is lost, and its fail-over waits for this migration",
+	vrms_log(LOG_WARNING, "%s: host %s is lost, and its fail-over waits for this migration",
 		 journey->id->name, cluster->lost_node);
 	ask_to_abort(journey);
 	if (journey->is_aborted) {
@@ -369,7 +369,7 @@ int vrms_journey_travel(struct vrms_journey *journey, struct vrms_error *error)
 					       : end_in_time(journey, error);
 	}
 	return rc < 0 && journey->lost_node[0] != '\0'
-		   ? vrms_error_set(error, rc, "aborted, because node %s is lost",
+		   ? vrms_error_set(error, rc, "aborted, because host %s is lost",
 				    journey->lost_node)
 		   : rc;
 }

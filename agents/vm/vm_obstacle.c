@@ -281,16 +281,16 @@ static const char *find_obstacle(struct subject *vm)
 	 * A planned stop of the connection waits for the probe (apply_remote_ordering() in
 	 * lib/pacemaker/pcmk_sched_remote.c). */
 	if (source->kind == VRMS_CIB_NODE_GUEST) {
-		return "this node is a guest node";
+		return "this host is a guest node";
 	}
 	if (source->state == NULL || !source->is_online || source->is_leaving) {
-		return "this node is leaving the cluster";
+		return "this host is leaving the cluster";
 	}
 	if (resource->parent != VRMS_CIB_NONE || is_container(vm, resource->id)) {
 		return "it is a guest node, or a member of a group or clone";
 	}
 	if (!vrms_vm_is_probe_certain(vm->cib, vm->resource, vm->node)) {
-		return "Pacemaker might not probe it on this node";
+		return "Pacemaker might not probe it on this host";
 	}
 	VRMS_XML_FOR_EACH (at, constraints_of(vm), NULL) {
 		const char *obstacle = check_constraint(vm, at);
@@ -305,7 +305,7 @@ static const char *find_obstacle(struct subject *vm)
 const char *vrms_vm_hold_obstacle_in(const struct vrms_cib *cib, int resource, int node)
 {
 	if (resource == VRMS_CIB_NONE || node == VRMS_CIB_NONE) {
-		return "the CIB lacks the resource or this node";
+		return "the CIB lacks the resource or this host";
 	}
 	return find_obstacle(&(struct subject){cib, resource, node});
 }

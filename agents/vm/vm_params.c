@@ -370,7 +370,7 @@ static const struct vrms_param params[] = {
 	.name = "peers",
 	VRMS_STRING_IN(struct vrms_vm_config, peers),
 	.reloadable = true,
-	.shortdesc = "Nodes to ask before a start whether the VM runs there",
+	.shortdesc = "Hosts to ask before a start whether the VM runs there",
 	.longdesc =
 	    "Host names, separated by spaces. A start asks the libvirt of each of these hosts, at "
 	    "the URI that a migration would use, and refuses if the VM is active there. It skips a "

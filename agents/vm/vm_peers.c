@@ -41,7 +41,7 @@ static int fill_in_node(const char *pattern, const char *node, char ret_uri[VRMS
 		size_t size = is_node ? strlen(node) : 1;
 
 		if (used + size >= sizeof(text)) {
-			return vrms_error_set(error, -ENAMETOOLONG, "URI for node \"%s\" too long",
+			return vrms_error_set(error, -ENAMETOOLONG, "URI for host \"%s\" too long",
 					      node);
 		}
 		memcpy(text + used, piece, size);
@@ -62,7 +62,7 @@ static int make_host(const struct vrms_vm_config *config, const char *node,
 	    snprintf(ret_host, VRMS_URI_BYTES, "%.*s%s%s", label, node, suffix, node + label);
 
 	if (length < 0 || length >= VRMS_URI_BYTES) {
-		return vrms_error_set(error, -ENAMETOOLONG, "host name of node \"%s\" too long",
+		return vrms_error_set(error, -ENAMETOOLONG, "name of host \"%s\" too long",
 				      node);
 	}
 	return 0;
@@ -136,11 +136,11 @@ int vrms_vm_peer_uri(const struct vrms_vm_config *config, const char *local_uri,
 	}
 	rc = derive_uri(config, uri, host);
 	if (rc < 0) {
-		return vrms_error_errno(error, rc, "URI of node \"%s\"", node);
+		return vrms_error_errno(error, rc, "URI of host \"%s\"", node);
 	}
 	xmlChar *text VRMS_CLEANUP(free_xml_text) = xmlSaveUri(uri);
 	if (text == NULL) {
-		return vrms_error_errno(error, -ENOMEM, "URI of node \"%s\"", node);
+		return vrms_error_errno(error, -ENOMEM, "URI of host \"%s\"", node);
 	}
 	return copy_uri(ret_uri, (const char *)text, error);
 }
@@ -272,13 +272,13 @@ static int ask_peer(struct vrms_vm *vm, const char *local_uri, const char *node,
 	}
 	rc = find_at_peer(vm, uri, deadline_ms, &domain, &reason);
 	if (rc < 0) {
-		vrms_log(LOG_NOTICE, "%s: node %s cannot be asked whether it runs there: %s",
+		vrms_log(LOG_NOTICE, "%s: host %s cannot be asked whether it runs there: %s",
 			 vrms_vm_name(vm), node, reason.text);
 		return 0;
 	}
 	if (domain.present && domain.state != VIR_DOMAIN_SHUTOFF) {
 		return vrms_error_set(
-		    error, -EBUSY, "\"%s\" (UUID %s) is active on node \"%s\": not started twice",
+		    error, -EBUSY, "\"%s\" (UUID %s) is active on host \"%s\": not started twice",
 		    domain.id.name, domain.id.uuid, node);
 	}
 	return 0;

@@ -194,7 +194,7 @@ static bool await_release(const char *resource, const char *node)
 static void release(const char *resource, const char *node)
 {
 	if (!await_release(resource, node)) {
-		vrms_log(LOG_ERR, "%s: no probe on node %s was seen, so its hold is not removed",
+		vrms_log(LOG_ERR, "%s: no probe on host %s was seen, so its hold is not removed",
 			 resource, node);
 		return;
 	}

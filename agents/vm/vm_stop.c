@@ -315,7 +315,7 @@ static int first_look(struct vrms_vm *vm, struct vrms_vm_look *look, struct vrms
 static int judge_unknown(const struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit,
 			 struct vrms_error *error)
 {
-	vrms_log(LOG_NOTICE, "%s: nothing of resource \"%s\" was started on this node", error->text,
+	vrms_log(LOG_NOTICE, "%s: nothing of resource \"%s\" was started on this host", error->text,
 		 vm->call->instance);
 	vrms_error_clear(error);
 	*ret_exit = VRMS_OCF_SUCCESS;

@@ -105,7 +105,7 @@ void vrms_vm_unmap_volumes_on_target(struct vrms_vm *vm, const char *uuid)
 	struct vrms_error error;
 
 	if (timeout_ms > 0 && ask_target(vm, uuid, "deactivate", timeout_ms, &error) < 0) {
-		vrms_log(LOG_WARNING, "%s: a volume stays mapped on node %s: %s", vrms_vm_name(vm),
+		vrms_log(LOG_WARNING, "%s: a volume stays mapped on host %s: %s", vrms_vm_name(vm),
 			 vm->call->migrate_target, error.text);
 	}
 }

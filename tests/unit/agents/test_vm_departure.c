@@ -157,7 +157,7 @@ START_TEST(a_start_goes_on_when_the_target_says_that_the_vm_is_not_there)
 	world->cib = "<xpath-query>" RECORD("node2") REMOTE "</xpath-query>";
 	fake_world_add(&world->target, "web", FAKE_UUID, VIR_DOMAIN_RUNNING, 0);
 	ck_assert_int_eq(fake_world_run(world, "start", 30000), VRMS_OCF_ERR_GENERIC);
-	fake_world_says(world, "may run on node \"node2\"");
+	fake_world_says(world, "may run on host \"node2\"");
 	fake_world_add(&world->target, "web", FAKE_UUID, VIR_DOMAIN_SHUTOFF, 0);
 	ck_assert_int_eq(fake_world_run(world, "start", 30000), VRMS_OCF_SUCCESS);
 }
@@ -171,7 +171,7 @@ START_TEST(a_member_that_has_left_the_cluster_can_still_run_the_vm)
 	    "node2") "<node_state in_ccm='true' crmd='offline' expected='down'/></xpath-query>";
 	fake_world_add(&world->target, "web", FAKE_UUID, VIR_DOMAIN_RUNNING, 0);
 	ck_assert_int_eq(fake_world_run(world, "start", 30000), VRMS_OCF_ERR_GENERIC);
-	fake_world_says(world, "may run on node \"node2\"");
+	fake_world_says(world, "may run on host \"node2\"");
 }
 END_TEST
 

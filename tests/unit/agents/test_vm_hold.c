@@ -126,7 +126,7 @@ START_TEST(only_a_node_that_is_lost_meanwhile_aborts_a_migration)
 		ck_assert_msg(was_held(world) == rows[i].aborts, "row %zu: %s", i, world->programs);
 		if (rows[i].aborts) {
 			fake_world_says(world,
-					"aborted, because node node3 is lost; it still runs here");
+					"aborted, because host node3 is lost; it still runs here");
 			ck_assert_ptr_nonnull(strstr(world->programs, "host\" value=\"node3\""));
 			ck_assert_ptr_nonnull(
 			    strstr(world->programs, "vrms-host\" value=\"node1\""));

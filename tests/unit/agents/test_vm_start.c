@@ -144,7 +144,7 @@ START_TEST(peers_are_asked)
 	world->config.peers = "node1 node2";
 	world->config.migration_transport = "tcp";
 	fake_world_add(&world->target, "web", FAKE_UUID, VIR_DOMAIN_RUNNING, 0);
-	refused(world, "is active on node \"node2\": not started twice");
+	refused(world, "is active on host \"node2\": not started twice");
 	ck_assert_str_eq(world->peer_uri, "qemu+tcp://node2/system ");
 
 	fake_world_add(&world->target, "web", FAKE_UUID, VIR_DOMAIN_SHUTOFF, 0);
