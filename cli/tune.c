@@ -96,19 +96,19 @@ static void print_beats(const json_t *beats)
 {
 
 	if (beats == NULL) {
-		printf("beats      none: no beat_device is set\n");
+		printf("heartbeat  none: no beat_device is set\n");
 		return;
 	}
 	if (!vrms_field_true(beats, "open") || vrms_field_true(beats, "late")) {
-		printf("beats      the area does not answer%s%s\n",
+		printf("heartbeat  the area does not answer%s%s\n",
 		       vrms_field_text(beats, "text")[0] == '\0' ? "" : ": ",
 		       vrms_field_text(beats, "text"));
 	}
 	if (vrms_field_true(beats, "contested")) {
-		printf("beats      another daemon writes heartbeats under this host's id\n");
+		printf("heartbeat  another daemon writes heartbeats under this host's id\n");
 	}
 	VRMS_EACH (row, json_object_get(beats, "slots")) {
-		printf("beat       %-12s %s, %lld ms old, last write %.1f ms, slowest %.1f ms\n",
+		printf("heartbeat  %-12s %s, %lld ms old, last write %.1f ms, slowest %.1f ms\n",
 		       vrms_field_text(row, "name"), vrms_field_text(row, "state"),
 		       vrms_field_int(row, "age_ms"), vrms_field_real(row, "write_us") / 1000,
 		       vrms_field_real(row, "slowest_us") / 1000);
