@@ -368,23 +368,24 @@ const struct vrms_check vrms_checks_devices[] = {
      "before you enable fencing, because Pacemaker starts nothing without one.",
      .once = off},
     {"fence.none", VRMS_ERROR, "cib",
-     "No fence device is configured, or all are stopped, and no watchdog fences. With fencing on, "
-     "Pacemaker starts nothing. fence_vrms_verdict does not count: it switches nothing off.",
+     "No fence device is configured, or all of them are stopped, and the cluster does not fence "
+     "by a watchdog either. While fencing is enabled, Pacemaker starts no resource in such a "
+     "cluster. fence_vrms_verdict does not count as a fence device, because it switches nothing "
+     "off.",
      .once = none},
     {"fence.uncovered", VRMS_ERROR, "cib",
-     "This host cannot be fenced now, so after its death its VMs do not come back. A fence needs "
-     "a device that exists, is not stopped, lists the host, may run on another host that is "
-     "online, "
-     "has not failed there, and needs neither the host's own kernel as fence_kdump does nor an "
-     "administrator as meatware does. A fencing "
-     "level needs all its devices, and a host with levels has the watchdog only where a level "
-     "names it. Where levels match a host by several patterns or attributes, Pacemaker uses those "
-     "of only one, so each needs a level that works. It is also an error if an agent for tests, "
-     "such as fence_dummy, can complete a "
-     "fence alone, because the VMs then run twice. The same holds for a device that is given an "
-     "action such as status, and for a device of sbd while the property have-watchdog says that "
-     "sbd does not run. A device with a misspelled pcmk_host_check lists no host. fence.off and "
-     "fence.none report the two causes that concern all hosts.",
+     "This host cannot be fenced now, so its VMs would not be restarted after its death. A fence "
+     "needs a device that exists, is not stopped and lists the host. The device must be allowed "
+     "to run on another host that is online, and must not have failed there. It must need neither "
+     "the host's own kernel, as fence_kdump does, nor an administrator, as meatware does. A "
+     "fencing level works only if all its devices work, and a host with levels is fenced by the "
+     "watchdog only if a level names the watchdog. If levels match a host by several patterns or "
+     "attributes, Pacemaker uses the levels of only one of them, so each needs a level that "
+     "works. It is also an error if an agent for tests, such as fence_dummy, can complete a fence "
+     "alone, because the VMs then run twice. The same holds for a device that is given an action "
+     "such as status, and for a device of sbd while the property have-watchdog says that sbd does "
+     "not run. A device with a misspelled pcmk_host_check lists no host. fence.off and fence.none "
+     "report the two causes that concern all hosts.",
      .node = uncovered},
     {"fence.not-awaited", VRMS_ERROR, "cib",
      "Pacemaker starts a VM without waiting for the fence of its host, so two copies can write to "

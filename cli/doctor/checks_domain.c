@@ -363,32 +363,34 @@ const struct vrms_check vrms_checks_domain[] = {
      "after a fail-over, it starts a second copy on the same disk.",
      .host = autostart},
     {"host.machine-type", VRMS_ERROR, "cib definitions",
-     "A host that may get the VM lacks its machine type, its emulator, KVM, or that much memory. "
-     "The VM does not start there after a failure.",
+     "A host that may have to run the VM lacks the VM's machine type, its emulator or KVM, or has "
+     "less memory than the VM needs. The VM cannot start there after a failure.",
      .vm = machine_type},
     {"host.cpu", VRMS_WARNING, "cib definitions",
-     "A host that may get the VM lacks its CPU model, or the VM has host-passthrough and the "
-     "hosts' processors differ. A migration is refused, or the guest crashes after it.",
+     "A host that may have to run the VM lacks the VM's CPU model, or the VM uses "
+     "host-passthrough and the hosts have different processors. A migration is then refused, or "
+     "the guest crashes after it.",
      .vm = cpu},
     {"vm.twice", VRMS_ERROR, "domains",
-     "One UUID, or one writable disk that is not marked shareable, is active on two hosts, and not "
-     "for a migration. The disk is being destroyed. End the copy that Pacemaker does not know of, "
-     "then check the guest's file systems or restore a backup.",
+     "A VM with the same UUID, or a writable disk that is not marked shareable, is active on two "
+     "hosts, and no migration explains that. The two copies are destroying the disk. End the copy "
+     "that Pacemaker does not know of, and then check the guest's file systems or restore the VM "
+     "from a backup.",
      .once = twice},
     {"vm.unprotected", VRMS_WARNING, "cib domains definitions",
-     "A VM runs that is no resource of the cluster. It does not come back when its host dies, no "
-     "drain moves it, and the plan does not count its memory.",
+     "A running VM is not a resource of the cluster. It is not restarted when its host dies, a "
+     "drain does not move it, and the plan does not count its memory.",
      .host = unprotected},
     {"vm.paused", VRMS_ERROR, "domains",
      "A VM is paused after an I/O error, a panic or its watchdog, or was paused by hand more than "
      "an hour ago. Its services are down.",
      .host = paused},
     {"vm.config-missing", VRMS_ERROR, "cib definitions",
-     "The file of the parameter config is missing or unreadable on a host that may get the VM, or "
-     "differs between two such hosts. The VM does not start there, or starts as it once was. A VM "
-     "whose storage another resource brings along is checked on its own host only. For an agent of "
-     "another provider than vrms or heartbeat this is a note, because such an agent may fetch the "
-     "file itself.",
+     "The file that the parameter config names is missing or unreadable on a host that may have "
+     "to run the VM, or it differs between two such hosts. The VM then does not start there, or "
+     "starts with an outdated definition. If another resource provides the VM's storage, only the "
+     "VM's current host is checked. For an agent of another provider than vrms or heartbeat the "
+     "finding is a note, because such an agent may fetch the file itself.",
      .vm = config_missing},
     {"vm.disk-missing", VRMS_ERROR, "cib definitions",
      "A disk, backing file, data file, firmware, shared directory, secret or storage pool of the "

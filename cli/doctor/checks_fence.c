@@ -359,11 +359,12 @@ static void advised(struct vrms_check_ctx *ctx)
 
 const struct vrms_check vrms_checks_fence[] = {
     {"fence.failed", VRMS_ERROR, "cib",
-     "A lost host is not fenced yet, the last attempt failed, or the host outlived a fence test. "
-     "Its VMs start nowhere until a fence succeeds. Use stonith_admin --confirm only for a host "
-     "that you have seen to be off. Pacemaker also records a failure when fence_vrms_verdict "
-     "spares a living host; where that may be the cause, this is a note. stonith_admin --cleanup "
-     "--history HOST forgets the attempt.",
+     "A lost host has not been fenced yet, the last attempt to fence it has failed, or the host "
+     "kept running through a fence test. Pacemaker starts its VMs nowhere until a fence succeeds. "
+     "Use stonith_admin --confirm only for a host that you have seen to be off. Pacemaker also "
+     "records a failure when fence_vrms_verdict spares a living host. If that may be the cause, "
+     "the finding is only a note. stonith_admin --cleanup --history HOST removes the record of "
+     "the attempt.",
      .node = failed},
     {"fence.untested", VRMS_WARNING, "cib fences",
      "The host was not fenced in the last 180 days, or its devices have changed since the last "
@@ -372,8 +373,9 @@ const struct vrms_check vrms_checks_fence[] = {
      "as a test for as long as Pacemaker remembers it.",
      .node = untested},
     {"fence.slow", VRMS_WARNING, "cib",
-     "The fence of vrms fence test took more than two thirds of the first device's time-out. "
-     "Retries share that time, and a fence that overruns it has failed.",
+     "During vrms fence test, the fence took more than two thirds of the first device's time-out. "
+     "Any retries have to fit into the same time-out, and Pacemaker counts a fence that takes "
+     "longer as failed.",
      .node = slow},
     {"fence.monitor", VRMS_WARNING, "cib",
      "A fence device has no recurring monitor, so a dead controller or a changed password is found "
@@ -386,13 +388,14 @@ const struct vrms_check vrms_checks_fence[] = {
      .node = same_power},
     {"fence.beside-luns", VRMS_ERROR, "cib definitions",
      "The host is fenced only by taking its LUNs away, but VMs have disks on NFS, SMB, CephFS or "
-     "FUSE. The fence does not reach those files, and the old and the new copy of a VM both write.",
+     "FUSE. A fenced host can still write to those files, so after a fail-over the old and the "
+     "new copy of a VM write to the same disk.",
      .host = beside_luns},
     {"fence.race", VRMS_WARNING, "cib",
-     "Two hosts that lose each other both ask for a fence, and nothing decides between them: no "
-     "fence_vrms_verdict, quorum device, tie breaker or delay. Both may go off. "
-     "priority-fencing-delay works only when resources have a priority. Use no delay together with "
-     "fence_vrms_verdict.",
+     "When the two hosts lose contact, each tries to fence the other, and both may be switched "
+     "off. The cluster has nothing that decides between them, such as fence_vrms_verdict, a "
+     "quorum device, a tie breaker or a fencing delay. priority-fencing-delay works only when "
+     "resources have a priority. Do not use a delay together with fence_vrms_verdict.",
      .once = race},
     {"fence.watchdog-pair", VRMS_ERROR, "cib ring",
      "The cluster has two_node and is fenced by sbd without disks. Both halves of such a cluster "
@@ -400,13 +403,16 @@ const struct vrms_check vrms_checks_fence[] = {
      "Fencing by the watchdog needs three votes.",
      .once = watchdog_pair},
     {"fence.one-by-one", VRMS_WARNING, "cib",
-     "With four or more hosts two can be lost together. Unless concurrent-fencing is true, which "
-     "is the default from Pacemaker 3 on, the VMs of the second wait for the fence of the first.",
+     "A cluster of four or more hosts can lose two of them together. Pacemaker then fences one "
+     "after the other, so the VMs of the second host also wait for the fence of the first. It "
+     "fences both at once if concurrent-fencing is true, which is the default from Pacemaker 3 "
+     "on.",
      .once = one_by_one},
     {"fence.verdict", VRMS_ERROR, "cib",
-     "A device of type fence_vrms_verdict exists, or vrmsd.conf says second_opinion, but a fencing "
-     "level of this host does not begin with it, or has no real device behind it. A living host "
-     "that was dropped for a moment is then fenced, or a dead one is not.",
+     "The cluster has a device of type fence_vrms_verdict, or vrmsd.conf sets second_opinion. "
+     "However, a fencing level of this host does not begin with that device, or has no real fence "
+     "device after it. In the first case, a living host is fenced when it drops out of the ring "
+     "for a moment. In the second case, a dead host is not really fenced.",
      .node = verdict},
     {"fence.attempts", VRMS_WARNING, "cib",
      "Pacemaker counts each refusal of fence_vrms_verdict as a failed fence, and only a successful "
@@ -432,8 +438,9 @@ const struct vrms_check vrms_checks_fence[] = {
      "failure, it is therefore not fenced, and no VM starts.",
      .once = advised},
     {"fence.untied", VRMS_WARNING, "cib",
-     "The second opinion is not colocated with the device behind it. Two hosts then share one "
-     "fence, which can hang when either of them is lost too.",
+     "The second opinion is not colocated with the fence device that follows it in the level. Two "
+     "different hosts may then run the two steps of one fence, and the fence can hang when either "
+     "of them is lost too.",
      .once = advised},
     {"fence.shared", VRMS_WARNING, "cib",
      "Two levels of a host begin with the same second opinion. A host runs each device only once "

@@ -404,17 +404,20 @@ const struct vrms_check vrms_checks_host[] = {
      "cannot write. The level and the fix come from vrmsd.",
      .host = daemon_problems},
     {"host.offline", VRMS_WARNING, "cib",
-     "Pacemaker does not run on a host of the cluster. The host takes no VM when another one dies.",
+     "Pacemaker does not run on a host of the cluster. That host cannot take over any VM when "
+     "another host dies.",
      .node = offline},
     {"host.leftover", VRMS_WARNING, "cib",
-     "A host has been removed only in part. Fencing levels, host lists, constraints, fail-over "
-     "lists, its node or its heartbeat slot are left, and a later host of that name would inherit "
-     "them. If only the list of a fence device names the host, this is a note.",
+     "A host has been removed from the cluster only in part. It still appears in fencing levels, "
+     "host lists, constraints or fail-over lists, or it still has a node entry or a heartbeat "
+     "slot. A later host of the same name would inherit these. If only the host list of a fence "
+     "device names it, the finding is a note.",
      .once = leftover, .node = left_in_cib},
     {"host.shutdown-order", VRMS_ERROR, "units",
-     "systemd does not stop Pacemaker before libvirt and virt-guest-shutdown.target. At a reboot "
-     "it ends every VM of the host at once, while Pacemaker sets out to migrate them. The VRMS "
-     "agents install a drop-in for that; the fix writes one under /etc.",
+     "systemd does not stop Pacemaker before libvirt and virt-guest-shutdown.target. At a reboot, "
+     "systemd therefore ends all VMs of the host at once, while Pacemaker is beginning to migrate "
+     "them. The VRMS agents install a drop-in file that sets the right order, and the fix writes "
+     "such a file under /etc.",
      .host = shutdown_order},
     {"host.libvirt-guests", VRMS_ERROR, "units",
      "libvirt-guests.service, which Debian enables, is not ordered before Pacemaker, so at a "
@@ -422,22 +425,23 @@ const struct vrms_check vrms_checks_host[] = {
      "that shuts them down too.",
      .host = libvirt_guests},
     {"host.boot", VRMS_WARNING, "units",
-     "The host starts Corosync at boot but not Pacemaker, or runs a vrmsd that is not enabled. A "
-     "host with Corosync but without Pacemaker votes but runs no VM, and a member without vrmsd "
-     "keeps the whole cluster at the configured token.",
+     "The host starts Corosync at boot but not Pacemaker, or it runs a vrmsd that is not enabled "
+     "at boot. A host that runs Corosync without Pacemaker has a vote, but runs no VM. While one "
+     "member lacks vrmsd, the whole cluster keeps the configured token.",
      .host = boot},
     {"host.needrestart", VRMS_WARNING, "needrestart",
-     "needrestart is set to restart services without asking, and its files do not name corosync "
-     "and pacemaker. An unattended update then empties the host, perhaps all hosts in the same "
-     "minute.",
+     "needrestart is set to restart services without asking, and its configuration makes no "
+     "exception for corosync and pacemaker. An unattended update then restarts them, which takes "
+     "all VMs off the host. That may happen on all hosts in the same minute.",
      .host = needrestart},
     {"host.versions", VRMS_WARNING, "versions",
      "Another host has a newer corosync, Pacemaker, libvirt, QEMU or VRMS. Migrations to the older "
      "host may fail. During the first week of an upgrade this is a note.",
      .host = versions},
     {"host.uuid", VRMS_ERROR, "uuid",
-     "Two hosts have the same UUID, being clones or boards without one. libvirt refuses migrations "
-     "between them: \"Attempt to migrate guest to the same host\".",
+     "Two hosts have the same UUID, because one is a clone of the other or because their "
+     "mainboards have no UUID of their own. libvirt refuses migrations between them with the "
+     "message \"Attempt to migrate guest to the same host\".",
      .host = uuid},
     {"host.loopback-name", VRMS_ERROR, "names",
      "The host's own name resolves to a loopback address, such as the 127.0.1.1 that Debian's "
@@ -446,18 +450,19 @@ const struct vrms_check vrms_checks_host[] = {
      .host = loopback_name},
     {"host.migration-path", VRMS_ERROR, "cib dead_paths",
      "The other host's libvirt does not answer within 20 s at the URI that the VMs' resources "
-     "use, so a drain stops and starts VMs instead of moving them. Look at keys, certificates and "
-     "TCP 22, 16509 or 16514. The ports for the memory itself, 49152 to 49215, are not tried. Two "
-     "hosts need no path if no VM may run on both. While one of them is in standby this is a "
-     "warning.",
+     "use, so a drain stops and starts VMs instead of migrating them. Check the keys, the "
+     "certificates and the TCP port 22, 16509 or 16514. The doctor does not try the ports 49152 "
+     "to 49215, which carry the VM's memory. Two hosts need no such connection if no VM may run "
+     "on both. While one of them is in standby, the finding is a warning.",
      .host = migration_path},
     {"host.space", VRMS_WARNING, "space",
      "A file system with disk images, Pacemaker's state or the logs is more than 90 % full. QEMU "
      "pauses a VM that cannot write.",
      .host = space},
     {"host.memory", VRMS_ERROR, "memory domains",
-     "The running VMs have more memory than the host. Once it swaps, the cluster's daemons are "
-     "delayed and the host may be fenced; until then this is a warning.",
+     "The running VMs together have more memory than the host. When the host swaps, the cluster's "
+     "daemons are delayed and the host may be fenced. The finding is a warning as long as the "
+     "host does not swap.",
      .host = memory},
     {"host.throttle", VRMS_NOTE, "cib",
      "With the default load-threshold, Pacemaker starts fewer VMs at once on a busy host, and "

@@ -172,27 +172,28 @@ static void same_place(struct vrms_check_ctx *ctx)
 
 const struct vrms_check vrms_checks_plan[] = {
     {"plan.one-loss", VRMS_ERROR, "losses",
-     "By vrms plan, the loss of this host leaves VMs down: the others have no room for them, or "
-     "constraints forbid them there. A loss that the plan could not examine is a warning, and "
-     "so is one that would end the quorum.",
+     "According to vrms plan, some VMs would stay down after the loss of this host, because the "
+     "other hosts have no room for them or constraints forbid them there. The finding is a "
+     "warning if the plan could not examine the loss, or if the loss would end the quorum.",
      .once = one_loss},
     {"plan.stale", VRMS_WARNING, "lists",
-     "The fail-over lists in the CIB no longer fit the cluster. plan = keep in vrmsd.conf renews "
-     "them by itself. A cluster that never had lists gets a note: Pacemaker then places one VM at "
-     "a time, which can leave a large one without room.",
+     "The fail-over lists in the CIB no longer fit the cluster. With the setting plan = keep in "
+     "vrmsd.conf, vrmsd renews them by itself. If the cluster has never had fail-over lists, the "
+     "finding is a note. Pacemaker then places one VM at a time, which can leave no room for a "
+     "large VM.",
      .once = stale},
     {"plan.ignored", VRMS_WARNING, "cib",
-     "placement-strategy is default, so Pacemaker counts VMs and ignores their memory. The hosts "
-     "need utilization attributes before you change that, or VMs will stop. vrms plan --apply "
-     "checks this.",
+     "placement-strategy has the value default, so Pacemaker only counts the VMs on each host and "
+     "ignores their memory. Give the hosts utilization attributes before you change the strategy, "
+     "or Pacemaker will stop VMs. vrms plan --apply checks this.",
      .once = ignored},
     {"plan.health", VRMS_WARNING, "cib",
-     "A NodeHealth resource runs, but without a node-health-strategy no VM leaves a host that it "
-     "calls red.",
+     "A NodeHealth resource runs, but the cluster has no node-health-strategy. The VMs therefore "
+     "stay on a host even when NodeHealth reports its health as red.",
      .once = health},
     {"san.beats", VRMS_WARNING, "vrmsd",
-     "The host writes no heartbeat, or writes it late. The second opinion cannot tell it from a "
-     "dead host, so the token stays as configured.",
+     "The host writes no disk heartbeat, or writes it late. The second opinion then cannot "
+     "distinguish this host from a dead one, so vrmsd keeps the configured token.",
      .host = beats},
     {"san.beats-place", VRMS_ERROR, "cib",
      "The heartbeat area is on a file system or in a volume group that a resource of the cluster "
@@ -200,13 +201,14 @@ const struct vrms_check vrms_checks_plan[] = {
      "kills vrmsd or fails to stop, and a failed stop gets the host fenced.",
      .once = beats_place},
     {"backup.late", VRMS_WARNING, "backups",
-     "vrms-backup status has an alarm for a VM (no backup, late, failed, damaged, not verified, "
-     "not restored for a test), or the repository is empty. A host without a repository gets a "
-     "note, since other software may make the backups.",
+     "The repository is empty, or vrms-backup status has an alarm for a VM. An alarm means that "
+     "the VM has no backup, or that its backup is late, has failed, is damaged, has not been "
+     "verified or has had no test restore. For a host without a repository the finding is a note, "
+     "since other software may make the backups.",
      .once = backup_late},
     {"backup.same-place", VRMS_WARNING, "backups space",
-     "The repository and disk images of VMs are on one file system, and are lost together. Mute "
-     "this when the repository is copied elsewhere.",
+     "The backup repository is on the same file system as disk images of VMs, so one failure "
+     "would destroy both. Mute this check if the repository is copied to another place.",
      .once = same_place},
     {0},
 };

@@ -239,9 +239,10 @@ const struct vrms_check vrms_checks_remote[] = {
      "or block, is an error.",
      .node = connection},
     {"remote.take-over", VRMS_WARNING, "cib",
-     "Without requires=fencing, Pacemaker moves a connection as soon as its holder is lost. If the "
-     "second opinion then spares the holder, the old connection has failed there, and Pacemaker "
-     "fences the living remote host. vrmsd keeps the configured token until this is fixed.",
+     "The connection of a remote host lacks requires=fencing, so Pacemaker moves it as soon as "
+     "the host that holds it is lost. If the second opinion then spares that host, Pacemaker "
+     "finds the old connection failed there, and fences the living remote host. vrmsd keeps the "
+     "configured token until this is fixed.",
      .node = take_over},
     {"remote.health", VRMS_WARNING, "cib",
      "A node-health-strategy also keeps connections away from unhealthy hosts, unless they have "

@@ -400,25 +400,28 @@ const struct vrms_check vrms_checks_ring[] = {
      "of the missing hosts.",
      .once = no_quorum},
     {"quorum.policy", VRMS_ERROR, "cib",
-     "With no-quorum-policy=ignore each part of a split cluster fences the others and runs all "
-     "VMs. stop is safe, and vrms setup changes it to freeze where that is safe too. Two "
-     "hosts need two_node in corosync.conf first.",
+     "With no-quorum-policy=ignore, each part of a split cluster fences the others and runs all "
+     "VMs. The value stop is safe, and vrms setup changes it to freeze where that is safe too. A "
+     "cluster of two hosts needs two_node in corosync.conf before the policy is changed.",
      .once = policy},
     {"quorum.votes", VRMS_ERROR, "ring",
-     "expected_votes is not the sum of the node list's votes, as happens when a host is added or "
-     "removed. Without the line corosync counts by itself.",
+     "expected_votes in corosync.conf differs from the sum of the votes in the node list, as can "
+     "happen when a host is added or removed. If that line is left out, corosync adds up the "
+     "votes itself.",
      .once = votes},
     {"quorum.two-node", VRMS_ERROR, "ring",
-     "Two hosts need two_node or a quorum device, or the survivor of the first loss has no "
-     "majority and takes nothing over. With a third vote the setting must go.",
+     "A cluster of two hosts needs the setting two_node or a quorum device. Otherwise the host "
+     "that survives a loss has no majority and takes over no VM. Once the cluster has a third "
+     "vote, two_node must be removed.",
      .once = two_node},
     {"quorum.wait-for-all", VRMS_WARNING, "ring",
-     "With two_node and wait_for_all: 0 a host has quorum as soon as it boots. While the network "
-     "between the two is broken, each fences the other in turn.",
+     "With the settings two_node and wait_for_all: 0, a host has quorum as soon as it boots. "
+     "While the network between the two hosts is broken, each host that comes back from a fence "
+     "therefore fences the other.",
      .once = wait_for_all},
     {"quorum.even", VRMS_WARNING, "ring",
-     "With an even number of votes and nothing that breaks a tie, neither half of a split has "
-     "quorum, as when one of two rooms is lost.",
+     "The cluster has an even number of votes and nothing that breaks a tie. When it splits into "
+     "equal halves, or loses one of two server rooms, neither half has quorum.",
      .once = even},
     {"quorum.device", VRMS_ERROR, "ring qdevice_votes",
      "corosync.conf has a quorum device, but this host gets no vote from it. Either "
@@ -444,12 +447,14 @@ const struct vrms_check vrms_checks_ring[] = {
      "or raise token_floor.",
      .once = retransmits},
     {"ring.one-link", VRMS_WARNING, "ring",
-     "A host has one address. One cable, port or switch then gets a healthy host fenced, and its "
-     "VMs restart. Mute this where the address is on a bond over two switches.",
+     "A host has only one address in the ring. The failure of one cable, port or switch then gets "
+     "a healthy host fenced, and its VMs are restarted. Mute this check if the address is on a "
+     "bond over two switches.",
      .once = one_link},
     {"ring.shared", VRMS_WARNING, "cib ring",
-     "The ring has one link, and migrations are not known to take another network. A migration "
-     "fills the link and delays the token; vrmsd lengthens it, and detection is slow meanwhile.",
+     "The ring has only one link, and nothing shows that migrations use another network. A "
+     "migration fills the link and delays Corosync's token. vrmsd then lengthens the token's "
+     "time-out, so a dead host is noticed later during that time.",
      .once = shared},
     {"ring.plain", VRMS_NOTE, "ring",
      "Corosync's packets are not signed. Anybody who can reach that network can join the cluster "
@@ -465,9 +470,9 @@ const struct vrms_check vrms_checks_ring[] = {
      "votes differently, or fail to join after a restart.",
      .host = conf_differs},
     {"ring.names", VRMS_WARNING, "names",
-     "A ring address is a name that /etc/hosts lacks, has as a loopback address, or has "
-     "differently on two hosts. After a power failure the name server may be a VM of this very "
-     "cluster.",
+     "A ring address is given as a name, and /etc/hosts lacks that name, maps it to a loopback "
+     "address, or maps it differently on two hosts. The ring should not depend on a name server, "
+     "which may be a VM of this cluster and is then down after a power failure.",
      .host = names},
     {"ring.no-vrmsd", VRMS_WARNING, "host",
      "A member's vrmsd does not run, is too old to be asked, or does not answer. Without it the "
@@ -486,13 +491,14 @@ const struct vrms_check vrms_checks_ring[] = {
      "Its measurements do not capture the cause of the delays in this cluster.",
      .host = false_losses},
     {"ring.slow-node", VRMS_NOTE, "vrmsd",
-     "One host needs twice as long a token as any other, and all hosts have to use the longest "
-     "one. That is normal for some minutes after a boot.",
+     "One host needs a token time-out that is twice as long as that of any other host, and all "
+     "hosts have to use the longest one. This is normal for some minutes after the host has "
+     "booted.",
      .host = slow_node},
     {"clock.offset", VRMS_WARNING, "clock",
-     "The kernel says that the clock is not synchronised, or it is more than a second from the "
-     "asking host's. Journals cannot be compared then, and constraints and mutes end at the wrong "
-     "time.",
+     "The kernel reports that the host's clock is not synchronised, or the clock differs by more "
+     "than a second from that of the host on which the doctor runs. The hosts' journals then "
+     "cannot be compared, and constraints and mutes expire at the wrong time.",
      .host = clock_offset},
     {0},
 };

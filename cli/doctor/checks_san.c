@@ -176,14 +176,14 @@ static void lvm_settings(struct vrms_check_ctx *ctx, const json_t *facts, const 
 
 const struct vrms_check vrms_checks_san[] = {
     {"san.paths", VRMS_WARNING, "luns",
-     "A LUN of a fence device or of a volume group has a path that is down on this host, or only "
-     "one path. With no path, or no such device, this is an error: the host can neither fence "
-     "there nor start those VMs.",
+     "A LUN of a fence device or of a volume group has only one path on this host, or one of its "
+     "paths is down. The finding is an error if the LUN has no path or is missing, because the "
+     "host can then neither fence on that LUN nor start the VMs that use it.",
      .host = paths},
     {"san.unfenced", VRMS_ERROR, "cib luns",
-     "A device fences at the storage, and does not name this LUN of a volume group. Its fence "
-     "succeeds while the host still writes there, so two copies of a VM or two writers of the "
-     "metadata can meet.",
+     "A fence device cuts hosts off from the storage, but its list lacks this LUN of a volume "
+     "group. A fence therefore succeeds while the host can still write to the LUN. Two copies of "
+     "a VM, or two hosts that change the group's metadata, can then write at the same time.",
      .once = unfenced},
     {"san.lun-change", VRMS_WARNING, "cib",
      "While the LUNs of a fence device change, the resource default requires=fencing keeps the VMs "

@@ -353,19 +353,22 @@ static void start_circle(struct vrms_check_ctx *ctx, int vm, const char *id)
 
 const struct vrms_check vrms_checks_vm[] = {
     {"vm.no-migrate", VRMS_WARNING, "cib",
-     "allow-migrate is not true, so every drain of the host is an outage of this VM. A VM that "
-     "cannot migrate, such as one with a device of the host, is not reported.",
+     "The meta attribute allow-migrate is not true, so every drain of the host stops the VM and "
+     "starts it again. The doctor does not report a VM that cannot migrate anyway, such as one "
+     "that uses a device of its host.",
      .vm = no_migrate},
     {"vm.stop-timeout", VRMS_ERROR, "cib",
-     "The stop has Pacemaker's default of 20 s or less, or less than the longest stop that the CIB "
-     "remembers plus destroy_reserve. The guest is switched off in the middle of its shutdown, and "
-     "a stop that overruns its time gets the host fenced with all its VMs. A guest that ignores "
-     "the power button uses up any time-out: give it acpid or the guest agent.",
+     "The time-out of the VM's stop is at most Pacemaker's default of 20 s, or is shorter than "
+     "the longest stop that the CIB remembers plus destroy_reserve. The guest is then switched "
+     "off in the middle of its shutdown, and a stop that overruns its time-out gets the host "
+     "fenced with all its VMs. No time-out is long enough for a guest that ignores the power "
+     "button, so install acpid or the guest agent in it.",
      .vm = stop_timeout},
     {"vm.timeouts", VRMS_WARNING, "cib",
-     "start, migrate_to or migrate_from has less time than the agent's meta-data advise. Pacemaker "
-     "does not use that advice by itself. A slow start counts as failed and bars the host; a slow "
-     "migration ends in a restart.",
+     "The operation start, migrate_to or migrate_from has a shorter time-out than the agent's "
+     "meta-data advise. Pacemaker does not use that advice by itself. A start that takes too long "
+     "counts as failed and bans the VM from the host. A migration that takes too long ends in a "
+     "restart of the VM.",
      .vm = timeouts},
     {"vm.no-monitor", VRMS_WARNING, "cib",
      "The resource has no enabled, recurring monitor. When the VM dies and vrmsd does not report "
@@ -391,13 +394,15 @@ const struct vrms_check vrms_checks_vm[] = {
      "back whenever the host rejoins.",
      .once = banned},
     {"vm.left", VRMS_WARNING, "cib",
-     "A VM, a host or the cluster is stopped, drained, unmanaged or in maintenance, and may have "
-     "been forgotten. A stop or a drain is a note for its first day, where the CIB still has the "
-     "time of the stop. Make sure that nobody is at work before you fix this.",
+     "A VM, a host or the whole cluster is stopped, drained, unmanaged or in maintenance, and "
+     "somebody may have forgotten to undo that. A stop or a drain is only a note during its first "
+     "day, provided that the CIB still has the time of the stop. Make sure that nobody is still "
+     "working on it before you apply the fix.",
      .once = cluster_left, .node = node_left, .vm = vm_left},
     {"vm.stickiness", VRMS_WARNING, "cib",
-     "With resource-stickiness 0 Pacemaker moves running VMs whenever a host joins or a resource "
-     "is added. A VM's own value counts before the default.",
+     "With a resource-stickiness of 0, Pacemaker moves running VMs whenever a host joins or a "
+     "resource is added. A value that is set on the VM itself takes precedence over the cluster's "
+     "default.",
      .once = stickiness},
     {0},
 };
