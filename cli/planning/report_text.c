@@ -202,9 +202,13 @@ static void print_bounds(const struct vrms_report *report, const struct vrms_out
 	for (int d = 0; d < vrms_model_dim_count(report->model); d++) {
 		printf("  ");
 		vrms_printable_pad(vrms_model_dim_name(report->model, d), 12);
-		printf(" %.1f %% before, %.1f %% after (no plan can get below %.1f %%)\n",
-		       100 * outcome->highest_before[d], 100 * outcome->highest_after[d],
-		       100 * outcome->bound[d]);
+		printf(" %.1f %% before, %.1f %% after", 100 * outcome->highest_before[d],
+		       100 * outcome->highest_after[d]);
+		/* The bound holds only for plans that find a host for every VM. */
+		if (outcome->stopped_count == 0) {
+			printf(" (no plan can get below %.1f %%)", 100 * outcome->bound[d]);
+		}
+		printf("\n");
 	}
 }
 

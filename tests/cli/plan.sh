@@ -99,6 +99,10 @@ cat >"$work/tight.json" <<'END'
   {"name": "z", "host": "c", "demand": {"memory": 40}}]}
 END
 expect 0 'While a is drained, the loss of c would leave 2 VMs down' -- "$vrms" drain a --state "$work/tight.json"
+# A refused drain names no bound, which would be above the load that it shows.
+sed '/"x"/s/: 40/: 70/' "$work/tight.json" >"$work/full.json"
+expect 2 'a cannot be drained' -- "$vrms" drain a --state "$work/full.json"
+grep -q '80.0 % before, 80.0 % after$' "$work/output" || fail "a refused drain names a bound"
 
 # Ganeti's text, and others' files when they are here.
 for data in ../shared/data/ganeti/*.data "${srcdir:-.}"/../shared/data/ganeti/*.data; do
