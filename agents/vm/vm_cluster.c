@@ -143,12 +143,15 @@ static void read_answer(const struct vrms_vm *vm, const xmlNode *now,
 		       vrms_xml_get(vrms_xml_child(now, "date_expression"), "end") ?: "");
 	VRMS_XML_FOR_EACH (state, now, "node_state") {
 		const char *name = vrms_xml_get(state, "uname") ?: "?";
+		bool is_target_down = strcasecmp(name, vm->call->migrate_target ?: "") == 0 &&
+				      vrms_cib_state_is_down(state);
 
+		cluster->is_target_down = cluster->is_target_down || is_target_down;
 		does_one_leave = does_one_leave || is_leaving(state);
 		does_one_stay =
 		    does_one_stay || (vrms_cib_state_is_online(state) && !is_leaving(state));
 		if (strcasecmp(name, vm->call->migrate_source) != 0 && has_quorum &&
-		    is_lost(first, now, state)) {
+		    (is_target_down || is_lost(first, now, state))) {
 			(void)snprintf(cluster->lost_node, sizeof(cluster->lost_node), "%s", name);
 		}
 	}

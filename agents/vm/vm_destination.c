@@ -132,8 +132,8 @@ void vrms_vm_destination_select_arrived(const struct vrms_vm *vm, const char *ta
 		       target, target, vm->call->instance);
 }
 
-/* A remote host whose connection is stopped has kept its VMs.  So may a member on which Pacemaker
- * was stopped, but the CIB shows it like a fenced one, so only an answer of its libvirt counts. */
+/* A remote host whose connection is stopped has kept its VMs.  A host that is down is usually off,
+ * so there only an answer of its libvirt counts. */
 static bool may_run_on(struct vrms_vm *vm, const char *name, const xmlNode *record)
 {
 	xmlDoc *target VRMS_CLEANUP(xmlFreeDocp) = NULL;
@@ -145,10 +145,9 @@ static bool may_run_on(struct vrms_vm *vm, const char *name, const xmlNode *reco
 		return false;
 	}
 	if (is_known && (state == NULL || vrms_cib_state_is_down(state))) {
-		return !vrms_cib_state_is_remote(state) &&
-		       vrms_vm_is_active_on(vm, name,
-					    vrms_vm_share_up_to_ms(vm, ASK_PERCENT, ASK_DOWN_MS)) >
-			   0;
+		int64_t until_ms = vrms_vm_share_up_to_ms(vm, ASK_PERCENT, ASK_DOWN_MS);
+
+		return vrms_vm_is_active_on(vm, name, until_ms) > 0;
 	}
 	return vrms_vm_is_active_on(vm, name, vrms_vm_share_ms(vm, ASK_PERCENT)) != 0;
 }

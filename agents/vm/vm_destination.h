@@ -6,10 +6,10 @@
  * host's history, and each start reads that record.
  *
  * The record has the target and the transition key of the VM's last operation there.  A start goes
- * on when Pacemaker has run another operation for the VM on the target, when the target is fenced,
- * or when its libvirt says that the VM is not active there.  It also goes on when the target has
- * left the ring and its libvirt does not answer, because the CIB shows such a host like a fenced
- * one.
+ * on when Pacemaker has run another operation for the VM on the target, or when the target's
+ * libvirt says that the VM is not active there.  It also goes on when the CIB shows the target as
+ * down and its libvirt does not answer.  Such a host is asked at all because a member on which
+ * Pacemaker was stopped looks like a fenced one, and because a migration can arrive after a fence.
  *
  * When the record cannot be written or read, the action logs that and goes on, because its failure
  * would stop a VM that is almost always safe.

@@ -19,6 +19,7 @@ enum {
 	LOOK_PERCENT = 20, /* of the time left: libvirt's share for an answer */
 	POLL_MS = 500,
 	PROCESS_END_MS_MAX = 5000,
+	FENCED_TARGET_MS_MAX = 5000, /* it is usually off, and its fail-over waits for us */
 	EXIT_RESERVE_MS = 500,
 };
 
@@ -298,6 +299,29 @@ static int judge_failure(struct vrms_journey *journey, int rc, struct vrms_error
 			      journey->id->name, vm->call->migrate_target, reason.text, outcome);
 }
 
+/* A migration that was held up can reach a target that has been fenced and has booted again.
+ * Pacemaker takes that host for empty until it joins, and starts the VM elsewhere.  So the VM is
+ * ended there, as the fence would have done if it had come later. */
+static void end_on_fenced_target(struct vrms_journey *journey)
+{
+	struct vrms_vm *vm = journey->vm;
+	struct vrms_error error = {.text = ""};
+
+	vrms_vm_cluster_poll(vm, &journey->cluster);
+	if (!journey->cluster.is_target_down) {
+		return;
+	}
+	int rc = vrms_vm_destroy_on(vm, journey->target_uri, journey->id->uuid,
+				    vrms_vm_share_up_to_ms(vm, LOOK_PERCENT, FENCED_TARGET_MS_MAX),
+				    &error);
+
+	vrms_log(LOG_WARNING, "%s: host %s was fenced during the migration, and %s%s",
+		 journey->id->name, vm->call->migrate_target,
+		 rc == 0 ? "the VM was ended there, because Pacemaker starts it elsewhere"
+			 : "the VM was not found there: ",
+		 error.text);
+}
+
 static int await_departure(struct vrms_vm *vm, struct vrms_vm_look *look, struct vrms_error *error)
 {
 	struct vrms_deadline deadline = vrms_deadline_in(vm->call->clock, PROCESS_END_MS_MAX);
@@ -343,6 +367,9 @@ static int travel(struct vrms_journey *journey, struct vrms_error *error)
 
 	if (rc < 0) {
 		return rc;
+	}
+	if (journey->cluster.is_target_down) {
+		return vrms_error_set(error, -EHOSTDOWN, "the target has been fenced meanwhile");
 	}
 	rc = plan(journey, error) ?: vrms_vm_departure_note(journey->vm, error);
 	if (rc < 0) {
@@ -415,10 +442,11 @@ int vrms_vm_migrate_to(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit, struct 
 	if (rc < 0) {
 		rc = judge_failure(&journey, rc, error);
 	}
-	vrms_vm_cluster_done(&journey.cluster);
 	if (rc == 0) {
+		end_on_fenced_target(&journey);
 		rc = leave(&journey, error);
 	}
+	vrms_vm_cluster_done(&journey.cluster);
 	if (journey.target != NULL) {
 		vm->hypervisor->migration->close_peer(journey.target);
 	}

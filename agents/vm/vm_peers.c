@@ -62,8 +62,7 @@ static int make_host(const struct vrms_vm_config *config, const char *node,
 	    snprintf(ret_host, VRMS_URI_BYTES, "%.*s%s%s", label, node, suffix, node + label);
 
 	if (length < 0 || length >= VRMS_URI_BYTES) {
-		return vrms_error_set(error, -ENAMETOOLONG, "name of host \"%s\" too long",
-				      node);
+		return vrms_error_set(error, -ENAMETOOLONG, "name of host \"%s\" too long", node);
 	}
 	return 0;
 }
@@ -297,6 +296,21 @@ int vrms_vm_is_active_on(struct vrms_vm *vm, const char *node, int64_t deadline_
 		rc = find_at_peer(vm, uri, deadline_ms, &domain, NULL);
 	}
 	return rc < 0 ? rc : domain.present && domain.state != VIR_DOMAIN_SHUTOFF;
+}
+
+int vrms_vm_destroy_on(struct vrms_vm *vm, const char *uri, const char *uuid, int64_t deadline_ms,
+		       struct vrms_error *error)
+{
+	struct vrms_hypervisor *peer = NULL;
+	int rc = vm->hypervisor->migration->open_peer(vm->hypervisor, uri, &peer, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	peer->deadline_ms = deadline_ms;
+	rc = peer->ops->destroy(peer, uuid, error);
+	vm->hypervisor->migration->close_peer(peer);
+	return rc;
 }
 
 int vrms_vm_ask_peers(struct vrms_vm *vm, struct vrms_error *error)

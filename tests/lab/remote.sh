@@ -363,6 +363,29 @@ migration_interrupted() {
 	expect_one_copy
 }
 
+# The stopped connection stands for a host whose libvirtd is up before pacemaker-remoted.
+target_fenced_and_back() {
+	local vm=${VMS[0]} source target
+	begin
+	at_rest
+	source=$(vm_node "$vm")
+	target=$(printf '%s\n' "${HOSTS[@]:0:3}" | grep -vx "$source" | tail -n 1)
+	in_node "$source" pkill -STOP -x libvirtd
+	in_node "$ASK" crm_resource --move --resource "$vm" --node "$target" >/dev/null
+	wait_until 60 "migrate_to runs" in_node "$source" pgrep -f ' migrate_to$'
+	in_node "$ASK" stonith_admin --fence "$target" >/dev/null
+	in_node "$ASK" crm_resource --resource "$target" --meta --set-parameter target-role -v Stopped >/dev/null
+	lab power on "$target" &
+	wait_until 60 "libvirtd of $target answers" libvirtd_answers "$target"
+	in_node "$source" pkill -CONT -x libvirtd
+	in_node "$ASK" crm_resource --clear --resource "$vm" >/dev/null
+	wait $!
+	expect_one_copy
+	same "the VMs" "$before" "$(placement)"
+	in_node "$ASK" crm_resource --resource "$target" --meta --delete-parameter target-role >/dev/null
+	online 180
+}
+
 source_lost() {
 	local vm source target
 	migrate_unreported
@@ -479,6 +502,7 @@ if [ "$REMOTES" -ge 8 ]; then
 	run_case holder_cut_off "a holder that is cut off and cannot be fenced resets no remote host"
 	run_case drained_host_returns "nor does a drained host of the ring when it returns"
 	run_case migration_interrupted "a VM runs once when its migration is interrupted after the switch-over"
+	run_case target_fenced_and_back "so it does when its target is fenced and boots before the migration begins"
 	run_case source_lost "so it does when its source dies before it has reported the migration"
 	run_case source_fenced "so it does when an admin fences its source"
 	run_case ring_source_lost "so it does when its source is a host of the ring and dies"

@@ -163,15 +163,58 @@ START_TEST(a_start_goes_on_when_the_target_says_that_the_vm_is_not_there)
 }
 END_TEST
 
-START_TEST(a_member_that_has_left_the_cluster_can_still_run_the_vm)
-{
-	WORLD;
+#define TARGET(state) "<node_state id='2' uname='node2' " state "/>"
+#define ANSWER(state) \
+	"<xpath-query><cib have-quorum='1'/>" RECORD("node2") TARGET(state) "</xpath-query>"
 
-	world->cib = "<xpath-query>" RECORD(
-	    "node2") "<node_state in_ccm='true' crmd='offline' expected='down'/></xpath-query>";
-	fake_world_add(&world->target, "web", FAKE_UUID, VIR_DOMAIN_RUNNING, 0);
-	ck_assert_int_eq(fake_world_run(world, "start", 30000), VRMS_OCF_ERR_GENERIC);
-	fake_world_says(world, "may run on host \"node2\"");
+static const char *const target_is_down[] = {
+    ANSWER("in_ccm='true' crmd='offline' expected='down'"),
+    ANSWER("in_ccm='false' crmd='offline' expected='down'"),
+    ANSWER("remote_node='true' in_ccm='true' node_fenced='1700000000'"),
+};
+
+START_TEST(a_target_that_is_down_can_still_run_the_vm)
+{
+	for (size_t i = 0; i < VRMS_COUNT_OF(target_is_down); i++) {
+		WORLD;
+
+		world->cib = target_is_down[i];
+		fake_world_add(&world->target, "web", FAKE_UUID, VIR_DOMAIN_RUNNING, 0);
+		ck_assert_int_eq(fake_world_run(world, "start", 30000), VRMS_OCF_ERR_GENERIC);
+		fake_world_says(world, "may run on host \"node2\"");
+	}
+}
+END_TEST
+
+START_TEST(no_migration_begins_to_a_target_that_is_down)
+{
+	for (size_t i = 0; i < VRMS_COUNT_OF(target_is_down); i++) {
+		WORLD;
+
+		world->cib = target_is_down[i];
+		fake_world_boot(world);
+		ck_assert_int_eq(migrate_to(world), VRMS_OCF_ERR_GENERIC);
+		fake_world_says(world, "the target has been fenced meanwhile; it still runs here");
+		ck_assert(!fake_world_has_called(&world->local, "begin"));
+	}
+}
+END_TEST
+
+START_TEST(a_vm_that_arrives_after_the_fence_of_its_target_is_ended_there)
+{
+	for (size_t i = 0; i <= VRMS_COUNT_OF(target_is_down); i++) {
+		WORLD;
+
+		world->cib = ANSWER("in_ccm='true' crmd='online' expected='member'");
+		world->later_cib = i == 0 ? NULL : target_is_down[i - 1];
+		world->later_cib_at_ms = world->now_ms + 1000;
+		world->migration_ms = 2000;
+		world->abort_fails = true;
+		fake_world_boot(world);
+		ck_assert_int_eq(migrate_to(world), VRMS_OCF_SUCCESS);
+		ck_assert_msg(fake_world_has_called(&world->target, "destroy") == (i > 0),
+			      "row %zu", i);
+	}
 }
 END_TEST
 
@@ -187,7 +230,9 @@ START_TEST(a_probe_that_finds_the_vm_on_the_target_ends_the_record)
 }
 END_TEST
 
-UNIT_MAIN("agents_vm_departure", a_member_that_has_left_the_cluster_can_still_run_the_vm,
+UNIT_MAIN("agents_vm_departure", a_target_that_is_down_can_still_run_the_vm,
+	  no_migration_begins_to_a_target_that_is_down,
+	  a_vm_that_arrives_after_the_fence_of_its_target_is_ended_there,
 	  a_probe_that_finds_the_vm_on_the_target_ends_the_record,
 	  a_start_goes_on_when_the_target_says_that_the_vm_is_not_there,
 	  the_next_stop_or_probe_has_the_target_probed,
