@@ -2,7 +2,9 @@
 #include "lab/node/node.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -168,6 +170,20 @@ static int prove_death(const struct vrms_lab *lab, int index, uint64_t pid_ns,
 	return rc;
 }
 
+/* The kernel gives the number of a namespace that has ended to the next one, which may be another
+ * lab's.  While the namespace is held open, the number stays its own (namespaces(7)). */
+static int end_all_processes(const struct vrms_lab *lab, int index,
+			     const struct vrms_lab_process *init, struct vrms_error *error)
+{
+	char path[64];
+
+	snprintf(path, sizeof(path), "/proc/%d/ns/pid", (int)init->pid);
+	int pin VRMS_CLEANUP(vrms_closep) = open(path, O_RDONLY | O_CLOEXEC);
+	int rc = vrms_lab_process_kill(init, DEATH_TIMEOUT_MS, error);
+
+	return rc < 0 ? rc : prove_death(lab, index, init->pid_ns, error);
+}
+
 int vrms_lab_node_kill(const struct vrms_lab *lab, int index, struct vrms_error *error)
 {
 	struct vrms_lab_process init = {.pid = 0};
@@ -187,8 +203,7 @@ int vrms_lab_node_kill(const struct vrms_lab *lab, int index, struct vrms_error 
 		}
 	}
 	if (was_on) {
-		rc = vrms_lab_process_kill(&init, DEATH_TIMEOUT_MS, error);
-		rc = rc < 0 ? rc : prove_death(lab, index, init.pid_ns, error);
+		rc = end_all_processes(lab, index, &init, error);
 		if (rc < 0) {
 			return vrms_error_wrap(error, rc, "%s is not off",
 					       vrms_lab_node_name(lab, index));
