@@ -41,11 +41,14 @@ healthy() {
 	contains links "$(in_node node1 vrms node show node3)" "link 1   to node2: connected"
 }
 
-# The doctor runs once.  Its error leaves long before the next periodic run, in ten minutes.
+# The first question for its capabilities makes libvirt start QEMU, which a busy machine does slowly.
+doctor_finds() { matches "$1" <<<"$(in_node node2 vrms doctor)"; } # ID
+
+# The doctor is run by hand.  Its error leaves long before the next periodic run, in ten minutes.
 findings_are_current() {
 	in_node node3 virsh -q define "$(in_node node3 crm_resource --resource vm1 --get-parameter config)"
 	in_node node3 virsh -q autostart vm1
-	contains doctor "$(in_node node2 vrms doctor)" host.autostart
+	wait_until 180 "the doctor finds the autostart" doctor_finds host.autostart
 	says node2 'any(.problems[]; .id == "host.autostart" and (.text | endswith(" ago)")))'
 	in_node node3 virsh -q undefine vm1
 	lab partition --network 1 node3
@@ -150,6 +153,9 @@ returning_node_is_up_to_date() {
 	wait
 	wait_until 60 "it learns of its own loss" says node3 '.last_failover.host == "node3"'
 }
+
+# A VM that libvirt starts by itself would disturb the later cases.
+recover() { rm -f "$DIR"/nodes/node3/etc/libvirt/qemu/autostart/vm1.xml; }
 
 lab_up --nodes 3 --vrmsd
 run_case set_up "six VMs"
