@@ -182,7 +182,7 @@ int vrms_cluster_pause_end(struct vrms_cluster_pause *pause, const char *config,
 			       "--resource %s --meta --delete-parameter is-managed)\n",
 			       pause->resource, pause->resource);
 		} else {
-			printf("resource '%s' is Pacemaker's again\n", pause->resource);
+			printf("Pacemaker manages the resource '%s' again\n", pause->resource);
 		}
 	}
 	return rc;

@@ -206,7 +206,8 @@ static int leave_cluster(bool is_whole, bool dry_run, struct vrms_error *error)
 		return VRMS_EXIT_NOT_SO;
 	}
 	if (!dry_run) {
-		puts(is_whole ? "the cluster needs VRMS no more" : "fencing needs vrmsd no more");
+		puts(is_whole ? "the cluster no longer needs VRMS"
+			      : "fencing no longer needs vrmsd");
 	}
 	return VRMS_EXIT_OK;
 }

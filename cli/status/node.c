@@ -98,7 +98,7 @@ static void print_host(const json_t *status, const json_t *host)
 	vrms_page_add(&page, VRMS_STYLE_HEAD, "%s: %s, %s%s%s", vrms_field_text(host, "name"),
 		      vrms_field_text(host, "state"),
 		      vrms_format_vm_count(vrms_field_int(host, "vms")).text,
-		      vrms_field_true(host, "controller") ? ", the designated controller" : "",
+		      vrms_field_true(host, "controller") ? ", the DC" : "",
 		      vrms_field_true(host, "remote") ? ", under pacemaker_remote" : "");
 	add_problems(&page, status, host);
 	add_load(&page, host);

@@ -365,12 +365,12 @@ static int apply(struct vrms_task *task, struct revision *revision)
 		return rc;
 	}
 	vrms_preview_update_lists(task);
-	vrms_managed_vm_report(task, vm,
-			       !is_redefined
-				   ? (holds_now ? "the change holds now" : "nothing was changed")
-			       : holds_now
-				   ? "the settings hold now, the definition from the next start"
-				   : "the definition holds from the next start");
+	vrms_managed_vm_report(
+	    task, vm,
+	    !is_redefined ? (holds_now ? "the change is in force now" : "nothing was changed")
+	    : holds_now
+		? "the settings are in force now, and the definition applies from the next start"
+		: "the definition applies from the next start");
 	return 0;
 }
 

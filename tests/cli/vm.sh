@@ -206,7 +206,7 @@ has 'name="after" value="db web"'
 expect 0 "starts after db" "starts after web" -- vm show third
 has 'first="web" then="third" kind="Optional"'
 # The histories that crm_simulate makes up do not allow a reload, so it would restart a running VM.
-expect 0 "the change holds now" -- vm edit db --yes --ready 'tcp:[::1]:5432' --ready-timeout 2min
+expect 0 "the change is in force now" -- vm edit db --yes --ready 'tcp:[::1]:5432' --ready-timeout 2min
 expect 0 "starts before third" "ready: tcp:[::1]:5432" "ready time-out: 120s" -- vm show db
 expect 0 "pcs resource update db ready=" -- vm edit db --ready '' --dry-run=pcs
 expect 0 -- vm edit db --yes --ready ''
@@ -215,7 +215,7 @@ expect 0 -- vm edit third --after '' --after db
 has 'name="after" value="db"'
 expect 0 -- vm edit third --after ''
 expect 1 -- grep 'vrms-after-\|name="after"\|name="ready' cib.xml
-expect 0 "the change holds now" -- vm edit --yes --after third -- "$WEB"
+expect 0 "the change is in force now" -- vm edit --yes --after third -- "$WEB"
 expect 1 "would be a circle" -- vm edit third --after="$WEB"
 expect 0 -- vm remove --yes --trash trash third
 expect 1 -- grep 'vrms-after-\|name="after"' cib.xml
