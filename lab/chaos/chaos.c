@@ -8,6 +8,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -30,6 +31,9 @@ enum {
 	 * moved to one node. */
 	GROWTH_SPARE = 30,
 	SCRIPT_ARGUMENTS = 8,
+	/* The cluster makes its messages once a minute (vrms-notify(8)). */
+	LINGER_MS_MAX = 70000,
+	LINGER_SHARE = 20,
 };
 
 struct settings {
@@ -261,7 +265,8 @@ static void print_summary(const struct chaos *chaos)
 	if (chaos->watch != NULL) {
 		printf(
 		    "%u fences, %u of them of living hosts; %u outages of the network, %u of them "
-		    "within the patience; %u hosts lost their power, %u losses were reported\n",
+		    "within the patience; %u times a host lost its power, %u losses were "
+		    "reported\n",
 		    counts.fences, counts.living_fences, counts.outages, counts.short_outages,
 		    counts.losses, counts.reports);
 	}
@@ -366,6 +371,20 @@ static int begin(struct chaos *chaos, struct vrms_error *error)
 			       error);
 }
 
+/* A late fence or a second message shows in the next round, which the last round does not have.  So
+ * the run goes on without faults for a twentieth of its time, and is then checked once more. */
+static int check_end(struct chaos *chaos, struct vrms_error *error)
+{
+	int64_t linger_ms = (vrms_now_ms() - chaos->begin_ms) / LINGER_SHARE;
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, MIN(linger_ms, LINGER_MS_MAX));
+
+	while (*chaos->interrupted == 0 && vrms_deadline_pause(&deadline, STEP_MS)) {
+	}
+	int rc = heal(chaos, error);
+
+	return rc < 0 ? rc : script(chaos, (const char *[]){"check_leaks", NULL}, NULL, error);
+}
+
 static int run_rounds(struct chaos *chaos, struct vrms_error *error)
 {
 	const struct settings *settings = &chaos->settings;
@@ -377,6 +396,9 @@ static int run_rounds(struct chaos *chaos, struct vrms_error *error)
 	while (rc == 0 && chaos->round != settings->rounds &&
 	       vrms_now_ms() - chaos->begin_ms < settings->minutes * 60000) {
 		rc = run_round(chaos, error);
+	}
+	if (rc == 0 && chaos->round > 0) {
+		rc = check_end(chaos, error);
 	}
 	print_summary(chaos);
 	if (rc == 0) {

@@ -232,7 +232,9 @@ strike() {
 begin() { # URL
 	: >"$DIR/log/soak.log"
 	sample
-	[ "$VRMSD" = - ] || on node1 vrms notify add webhook "$1" >"$DIR/run/chaos-target"
+	[ "$VRMSD" != - ] || return 0
+	# A loss is not reported if its date, which is reckoned back from the new ring, precedes the target.
+	on node1 vrms notify add webhook "$1" >"$DIR/run/chaos-target" && sleep $((2 * TOKEN_MS))e-3
 }
 end() { [ "$VRMSD" = - ] || on node1 vrms notify remove "$(grep -om1 'webhook-[0-9a-f]*' "$DIR/run/chaos-target" | uniq)"; }
 
@@ -354,6 +356,35 @@ growth() {
 				last[p, 6], slope(p, 6), last[p, 7], slope(p, 7), last[p, 8], slope(p, 8)
 		}
 	}' "$DIR/log/soak.log"
+}
+
+# Fails if a process of VRMS has leaked.  A heap that warms up grows in a few steps, when a larger CIB or a
+# new kind of event arrives; the largest step that was measured after the first two minutes is 320 KiB.  A leak
+# never stops.  So the samples of each process are divided into thirds, and it has leaked if its lowest figure
+# rises twice from one third to the next, each time by more than 512 KiB or by more than one descriptor.
+check_leaks() {
+	awk 'function lowest(p, i, third,    s, low) {
+		for (s = int(n[p] * third / 3); s < int(n[p] * (third + 1) / 3); s++)
+			if (low == "" || value[p, i, s] < low) low = value[p, i, s]
+		return low
+	}
+	function check(p, i, limit, unit,    a, b, c, words) {
+		a = lowest(p, i, 0); b = lowest(p, i, 1); c = lowest(p, i, 2)
+		if (b - a <= limit || c - b <= limit) return
+		split(p, words)
+		printf "%s on %s has grown from %d to %d and then to %d %s\n", words[2], words[1], a, b, c, unit
+		status = 1
+	}
+	NF == 8 && $5 >= 120 && $3 ~ /^(vrms|vm-)/ {
+		p = $2 " " $3 " " $4
+		s = n[p]++
+		value[p, 6, s] = $6; value[p, 7, s] = $7
+	}
+	END {
+		# With fewer samples, all of a third can fall into moments in which the daemon is busy.
+		for (p in n) if (n[p] >= 30) { check(p, 6, 512, "KiB"); check(p, 7, 1, "descriptors") }
+		exit status
+	}' "$DIR/log/soak.log" >&2
 }
 
 keep() { # FOLDER

@@ -35,7 +35,7 @@ struct vrms_lab_history_watch {
 	uint64_t sequences[VRMS_LAB_NODES_MAX];
 	/* Each host has written a heartbeat after its time here. */
 	int64_t beats_ms[VRMS_LAB_NODES_MAX];
-	int64_t sampled_ms;
+	int64_t begin_ms, sampled_ms;
 	json_t *ids; /* {id of a message: true} */
 	pthread_t thread;
 	atomic_bool is_ending;
@@ -98,7 +98,8 @@ static void take_logs(struct vrms_lab_history_watch *watch, int64_t now_ms)
 	}
 }
 
-/* The paragraph about a loss begins with the local time and the host (doc/notifications.md). */
+/* The paragraph about a loss begins with the local time and the host (doc/notifications.md).
+ * Messages about the losses of an earlier run can still be waiting for the receiver. */
 static void take_message(struct vrms_lab_history_watch *watch, const json_t *message,
 			 int64_t now_ms)
 {
@@ -115,10 +116,12 @@ static void take_message(struct vrms_lab_history_watch *watch, const json_t *mes
 		struct tm lost = {.tm_isdst = -1};
 		const char *digits = strptime(strsep(&rest, "\n"), "%F %T node", &lost);
 		long number = digits == NULL ? 0 : strtol(digits, NULL, 10);
+		int64_t lost_ms = number < 1 ? 0 : (int64_t)mktime(&lost) * 1000;
 
-		if (number >= 1 && number <= watch->history.host_count) {
-			vrms_lab_history_take_report(&watch->history, (int)number - 1,
-						     (int64_t)mktime(&lost) * 1000, now_ms);
+		if (number >= 1 && number <= watch->history.host_count &&
+		    lost_ms / 1000 >= watch->begin_ms / 1000) {
+			vrms_lab_history_take_report(&watch->history, (int)number - 1, lost_ms,
+						     now_ms);
 		}
 	}
 }
@@ -208,7 +211,10 @@ int vrms_lab_history_watch_start(const struct vrms_lab *lab,
 	watch->history.host_count = vrms_lab_node_count(lab);
 	watch->history.ring_count = vrms_lab_ring_count(lab);
 	watch->history.token_ms = vrms_lab_cluster_token_ms(lab);
-	watch->sampled_ms = wall_ms();
+	watch->begin_ms = watch->sampled_ms = wall_ms();
+	for (int i = 0; i < watch->history.host_count; i++) {
+		watch->beats_ms[i] = watch->begin_ms;
+	}
 	pthread_mutex_init(&watch->mutex, NULL);
 	int rc = open_sources(watch, error);
 

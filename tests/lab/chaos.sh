@@ -59,6 +59,27 @@ growth_is_that_of_one_process() {
 		"$(bash "$(dirname "$0")/../../lab/chaos/chaos.sh" - - "$DIR/soak" 1 growth | tail -n +3 | xargs)"
 }
 
+# leaks DAEMON KIB DESCRIPTORS: judges 30 samples, whose figures are expressions of their number i.
+leaks() {
+	local i status=0
+	for i in {0..29}; do
+		echo "$((1000 + 60 * i)) node1 $1 7 $((120 + 60 * i)) $(($2)) $(($3)) 0"
+	done >"$DIR/soak/log/soak.log"
+	bash "$(dirname "$0")/../../lab/chaos/chaos.sh" - - "$DIR/soak" 1 check_leaks 2>&1 || status=$?
+	echo "status $status"
+}
+only_steady_growth_is_a_leak() {
+	mkdir -p "$DIR/soak/log"
+	same "one large step" "status 0" "$(leaks vm-watch 'i < 15 ? 4000 : 9000' 14)"
+	same "two small steps" "status 0" "$(leaks vm-watch '4000 + i / 10 * 512' '14 + i / 10')"
+	same "busy moments" "status 0" "$(leaks vrmsd '4000 + i % 2 * i * 100' '14 + i % 2 * i')"
+	same "a program of others" "status 0" "$(leaks libvirtd '4000 + i * 60' 14)"
+	same "memory" "vm-watch on node1 has grown from 4000 to 4600 and then to 5200 KiB status 1" \
+		"$(leaks vm-watch '4000 + i * 60' 14 | xargs)"
+	same "descriptors" "vrmsd on node1 has grown from 14 to 16 and then to 18 descriptors status 1" \
+		"$(leaks vrmsd 4000 '14 + i / 5' | xargs)"
+}
+
 rounds_begun() { grep -c "chaos begins a round" "$DIR/log/powerd.log" || :; }
 has_begun_after() { [ "$(rounds_begun)" -gt "$1" ]; }
 # during_round COMMAND...: runs the command in the background, as soon as the next round has begun.
@@ -80,24 +101,24 @@ missing_message_is_seen() {
 	in_node node1 vrms notify mute off
 }
 
-# Two messages with different ids report the same loss to the receiver on the lab's switch.
-report_twice() {
+# A message reports a loss to the receiver on the lab's switch.
+report_loss() {
 	in_node node1 python3 -c 'import json, time, urllib.request
 text = time.strftime("%F %T  node3 fell silent on the network")
-for id in "12":
-    urllib.request.urlopen("http://10.77.1.254/", json.dumps({"id": id, "text": text}).encode())'
+urllib.request.urlopen("http://10.77.1.254/", json.dumps({"id": "1", "text": text}).encode())'
 }
-second_message_is_seen() {
-	during_round report_twice
-	is_broken "node3 was lost 1 time, but reported 2 times" --only guests_cable --rounds 3 --seed 1
+false_message_is_seen() {
+	during_round report_loss
+	is_broken "node3 was lost 0 times, but reported 1 time" --only guests_cable --rounds 3 --seed 1
 }
 
 lab_up --vrmsd --token 1000 --no-sizes --qemu-user "${kind[@]}"
 run_case set_up "three VMs run, two of them in a start order"
 run_case growth_is_that_of_one_process "the growth of a daemon is that of its longest life"
+run_case only_steady_growth_is_a_leak "a daemon that keeps growing fails the run, and one that warms up does not"
 run_case no_rule_is_broken "whatever fails, every VM runs exactly once"
 if [ -n "${WITH_ALL_CASES:-}" ]; then
-	run_case second_message_is_seen "a loss that is reported twice is seen"
+	run_case false_message_is_seen "a message without a loss is seen"
 	run_case needless_fence_is_seen "the fence of a living host is seen"
 	run_case missing_message_is_seen "a loss that is not reported is seen"
 fi

@@ -221,7 +221,6 @@ START_TEST(a_loss_is_reported_as_often_as_one_corosync_has_seen_it)
 	report(3, 0, 9000);
 	report(3, 2000, 9000);
 	report(2, 0, 9000);
-	report(2, 30000, 39000);
 	ck_assert(!is_broken());
 	report(2, 1000, 40000);
 	ck_assert_str_eq(history.violation.text, "node2 was lost 1 time, but reported 2 times");
@@ -246,6 +245,7 @@ END_TEST
 START_TEST(a_long_fail_over_has_two_messages_and_no_third)
 {
 	begin();
+	note(100, "node4 off, by hand: done (5 ms)");
 	report(4, 0, 65000);
 	report(4, 0, 90000);
 	ck_assert(!is_broken());
@@ -254,7 +254,129 @@ START_TEST(a_long_fail_over_has_two_messages_and_no_third)
 }
 END_TEST
 
-UNIT_MAIN("lab_chaos", a_remote_host_is_reported_as_often_as_its_power_was_cut,
+static int unreported(void)
+{
+	return vrms_lab_history_find_unreported(&history) + 1;
+}
+
+static void lose_node3(int64_t at_ms)
+{
+	note(at_ms, "node3 off, by hand: done (5 ms)");
+	leave(1, "left: 3", at_ms + 2200);
+	note(at_ms + 5000, "node3 on, by hand: done (5 ms)");
+}
+
+START_TEST(each_loss_in_a_round_needs_its_own_message)
+{
+	begin();
+	lose_node3(100);
+	report(3, 0, 9000);
+	note(9000, "node3 off, asked by node1: done (5 ms)"); /* It has not joined yet. */
+	note(9500, "node3 on, by hand: done (5 ms)");
+	ck_assert_int_eq(unreported(), 0);
+	lose_node3(30000);
+	ck_assert_int_eq(unreported(), 3);
+	note(36000, "chaos begins a round");
+	ck_assert_int_eq(unreported(), 3);
+	report(3, 30000, 39000);
+	ck_assert_int_eq(unreported(), 0);
+	ck_assert(!is_broken());
+}
+END_TEST
+
+START_TEST(a_host_that_a_majority_has_lost_is_reported_even_without_a_fence)
+{
+	begin();
+	leave(1, "joined: 3 left: 3", 100);
+	leave(2, "joined: 3 left: 3", 100);
+	leave(3, "left: 1 2", 2200);
+	leave(1, "left: 3", 2200);
+	ck_assert_int_eq(unreported(), 0);
+	leave(2, "left: 3", 2200);
+	ck_assert_int_eq(unreported(), 3);
+	report(3, 0, 9000);
+	ck_assert_int_eq(unreported(), 0);
+}
+END_TEST
+
+START_TEST(a_host_that_is_fenced_during_its_shutdown_is_reported)
+{
+	begin();
+	note(1, "node3 is shut down");
+	leave(1, "left: 3", 9000);
+	leave(2, "left: 3", 9000);
+	ck_assert_int_eq(unreported(), 0);
+	note(10000, "node3 off, asked by node2: done (5 ms)");
+	ck_assert_int_eq(unreported(), 3);
+}
+END_TEST
+
+START_TEST(neither_a_later_loss_nor_another_date_hides_a_second_message)
+{
+	static const int64_t dates_ms[] = {0, -6000, 7000, 25000};
+
+	for (size_t i = 0; i < sizeof(dates_ms) / sizeof(*dates_ms); i++) {
+		begin();
+		lose_node3(100);
+		report(3, 0, 9000);
+		note(20000, "chaos begins a round");
+		lose_node3(25000);
+		report(3, 25000, 32000);
+		ck_assert(!is_broken());
+		report(3, dates_ms[i], 33000);
+		ck_assert_msg(is_broken(), "row %zu", i);
+	}
+}
+END_TEST
+
+START_TEST(a_message_needs_a_sign_of_its_loss)
+{
+	begin();
+	vrms_lab_history_take_beat(&history, 3, START_MS, START_MS + 600);
+	vrms_lab_history_take_beat(&history, 3, START_MS, START_MS + 20000);
+	report(4, 19000, 29000); /* Its fence has failed. */
+	note(30000, "node1 is blinded");
+	leave(1, "left: 3", 32000);
+	report(3, 48000, 59000); /* The witness was stopped. */
+	ck_assert(!is_broken());
+	vrms_lab_history_take_beat(&history, 1, START_MS + 50000, START_MS + 50600);
+	report(2, 50000, 59000);
+	ck_assert_str_eq(history.violation.text, "node2 was lost 0 times, but reported 1 time");
+}
+END_TEST
+
+START_TEST(the_reasons_for_a_fence_expire)
+{
+	for (int late = 0; late <= 1; late++) {
+		begin();
+		note(0, CUT);
+		note(3000, WHOLE);
+		ck_assert_int_eq(may_fence(2, 93000 + late), !late);
+		begin();
+		vrms_lab_history_take_beat(&history, 1, START_MS, START_MS + 600);
+		ck_assert_int_eq(may_fence(2, 30600 + late), !late);
+		begin();
+		vrms_lab_history_take_beat(&history, 1, START_MS, START_MS + 3000);
+		ck_assert_int_eq(may_fence(2, 93000 + late), !late);
+		begin();
+		note(0, "node3 is harmed");
+		lose_node3(200000);
+		ck_assert_int_eq(may_fence(3, 295000 + late), !late);
+	}
+	begin();
+	note(0, CUT);
+	note(500, WHOLE);
+	note(100000, CUT);
+	ck_assert(!may_fence(2, 101000));
+}
+END_TEST
+
+UNIT_MAIN("lab_chaos", each_loss_in_a_round_needs_its_own_message,
+	  a_host_that_a_majority_has_lost_is_reported_even_without_a_fence,
+	  a_host_that_is_fenced_during_its_shutdown_is_reported,
+	  neither_a_later_loss_nor_another_date_hides_a_second_message,
+	  a_message_needs_a_sign_of_its_loss, the_reasons_for_a_fence_expire,
+	  a_remote_host_is_reported_as_often_as_its_power_was_cut,
 	  only_a_migration_or_a_fence_at_the_storage_excuses_two_processes,
 	  a_record_that_goes_back_has_two_writers, every_kind_that_the_lab_allows_has_its_turn,
 	  chosen_kinds_fill_every_round,
