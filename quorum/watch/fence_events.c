@@ -4,6 +4,7 @@
 #include <crm/crm.h>
 #include <crm/stonith-ng.h>
 #include <glib.h>
+#include <malloc.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
@@ -61,6 +62,9 @@ static gboolean on_history_time(void *context)
 		}
 	}
 	stonith_history_free(history);
+	/* The answer takes 4 KiB for each of up to 500 past fences, and free() keeps those pages.
+	 */
+	(void)malloc_trim(0);
 	return G_SOURCE_REMOVE;
 }
 

@@ -243,8 +243,6 @@ static void on_controller(pcmk_ipc_api_t *api, enum pcmk_ipc_event event, crm_ex
 	}
 }
 
-/* The CIB first, and the controller only where there is one: libcrmcommon 2.1.5 loses 5 KiB at each
- * vain attempt to reach the controller, two a second as long as Pacemaker is stopped. */
 static const char *sign_on(struct vrms_pacemaker *pacemaker)
 {
 	cib_t *cib = cib_new_no_shadow();
@@ -269,10 +267,26 @@ static const char *follow_cib(struct vrms_pacemaker *pacemaker)
 	return rc < 0 ? pcmk_strerror(rc) : NULL;
 }
 
+/* When a connection for the main loop fails, libcrmcommon 2.1.5 never frees its buffer of 128 KiB
+ * (pcmk_disconnect_ipc()).  It does free that of a polled connection, so one of those goes first.
+ */
+static int probe_controller(void)
+{
+	pcmk_ipc_api_t *probe = NULL;
+	int rc = pcmk_new_ipc_api(&probe, pcmk_ipc_controld);
+
+	if (rc == 0) {
+		rc = pcmk_connect_ipc(probe, pcmk_ipc_dispatch_poll);
+		pcmk_free_ipc_api(probe);
+	}
+	return rc;
+}
+
 static const char *connect_controller(struct vrms_pacemaker *pacemaker)
 {
-	int rc = pcmk_new_ipc_api(&pacemaker->controller, pcmk_ipc_controld);
+	int rc = probe_controller();
 
+	rc = rc != 0 ? rc : pcmk_new_ipc_api(&pacemaker->controller, pcmk_ipc_controld);
 	if (rc == 0) {
 		pcmk_register_ipc_callback(pacemaker->controller, on_controller, pacemaker);
 		rc = pcmk_connect_ipc(pacemaker->controller, pcmk_ipc_dispatch_main);

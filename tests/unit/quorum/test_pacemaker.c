@@ -30,9 +30,9 @@ static pcmk_ipc_callback_t on_event;
 static void *event_context;
 static int controller; /* its address is the connection's */
 static void (*on_change)(const char *event, xmlNode *message);
-static unsigned fail_count;
-static int fail_rc, query_rc, sign_on_rc;
-static unsigned controller_count;
+static unsigned fail_count, sign_on_count;
+static int fail_rc, query_rc, sign_on_rc, connect_rc;
+static int controller_count; /* of the objects whose memory has not been freed */
 static char config[64];
 static const char *whole_cib; /* replaces the usual answer to a query */
 
@@ -43,6 +43,7 @@ static int sign_on(cib_t *cib, const char *name, enum cib_conn_type type)
 	(void)cib;
 	(void)name;
 	(void)type;
+	sign_on_count++;
 	return sign_on_rc;
 }
 
@@ -124,8 +125,9 @@ void pcmk_register_ipc_callback(pcmk_ipc_api_t *api, pcmk_ipc_callback_t functio
 int pcmk_connect_ipc(pcmk_ipc_api_t *api, enum pcmk_ipc_dispatch dispatch_type)
 {
 	(void)api;
-	(void)dispatch_type;
-	return 0;
+	/* The library then loses the buffer of the connection. */
+	controller_count += connect_rc != 0 && dispatch_type == pcmk_ipc_dispatch_main;
+	return connect_rc;
 }
 
 void pcmk_disconnect_ipc(pcmk_ipc_api_t *api)
@@ -136,6 +138,7 @@ void pcmk_disconnect_ipc(pcmk_ipc_api_t *api)
 void pcmk_free_ipc_api(pcmk_ipc_api_t *api)
 {
 	(void)api;
+	controller_count--;
 }
 
 int pcmk_controld_api_node_info(pcmk_ipc_api_t *api, uint32_t node)
@@ -273,25 +276,29 @@ START_TEST(a_cib_that_cannot_be_read_is_asked_for_again)
 }
 END_TEST
 
-/* Each attempt would cost 5 KiB that Pacemaker's library does not give back. */
-START_TEST(without_pacemaker_no_controller_is_looked_for)
+/* When Pacemaker starts, its CIB answers before its controller does. */
+START_TEST(waiting_for_pacemaker_costs_no_memory)
 {
 	struct vrms_pacemaker *pacemaker;
 	struct vrms_vm_message word;
 	int fds[2];
 
-	sign_on_rc = -ENOTCONN;
+	connect_rc = ECONNREFUSED;
 	ck_assert_int_eq(socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK, 0, fds), 0);
 	ck_assert_int_eq(vrms_pacemaker_start(fds[0], &pacemaker, NULL), 0);
 	ck_assert(hear(fds[1], VRMS_VM_MESSAGE_CLUSTER, &word));
 	ck_assert(!word.yes);
-	ck_assert_uint_eq(controller_count, 0);
-	sign_on_rc = 0;
+	ck_assert_int_eq(controller_count, 0);
+	sign_on_rc = -ENOTCONN;
+	while (sign_on_count < 2) {
+		g_main_context_iteration(NULL, TRUE);
+	}
+	sign_on_rc = connect_rc = 0;
 	do { /* after half a second */
 		g_main_context_iteration(NULL, TRUE);
 	} while (!hear(fds[1], VRMS_VM_MESSAGE_CLUSTER, &word));
 	ck_assert(word.yes);
-	ck_assert_uint_eq(controller_count, 1);
+	ck_assert_int_eq(controller_count, 1);
 }
 END_TEST
 
@@ -493,5 +500,4 @@ UNIT_MAIN("quorum_pacemaker",
 	  only_an_action_that_is_pending_at_a_loss_is_reported_when_it_ends,
 	  an_incident_that_is_told_twice_is_one_failure,
 	  a_report_that_the_controller_did_not_take_is_made_again,
-	  a_cib_that_cannot_be_read_is_asked_for_again,
-	  without_pacemaker_no_controller_is_looked_for)
+	  a_cib_that_cannot_be_read_is_asked_for_again, waiting_for_pacemaker_costs_no_memory)
