@@ -10,7 +10,8 @@ struct member {
 	int64_t since_ms;
 	int64_t gone_ms; /* when it was last lost; -1: not, or it is settled */
 	bool said_bye;
-	bool has_joined; /* since its last hello */
+	bool has_joined;     /* since its last hello */
+	uint64_t hello_ring; /* the number of the ring in which it last said hello */
 };
 
 struct vrms_members {
@@ -81,6 +82,18 @@ static bool is_in(const struct vrms_members_event *event, uint32_t node)
 	return false;
 }
 
+static void mark_absent(struct member *row, int64_t now_ms, struct vrms_members_plan *plan)
+{
+	if (row->said_bye) {
+		enter(row, VRMS_MEMBER_LEFT, now_ms);
+		note(plan, row->node, VRMS_REASON_MEMBER_LEFT, 0);
+		return;
+	}
+	enter(row, VRMS_MEMBER_LOST, now_ms);
+	row->gone_ms = now_ms;
+	note(plan, row->node, VRMS_REASON_MEMBER_LOST, 0);
+}
+
 static unsigned mark_gone(struct vrms_members *members, const struct vrms_members_event *event,
 			  struct vrms_members_plan *plan)
 {
@@ -93,14 +106,7 @@ static unsigned mark_gone(struct vrms_members *members, const struct vrms_member
 			continue;
 		}
 		gone++;
-		if (row->said_bye) {
-			enter(row, VRMS_MEMBER_LEFT, event->now_ms);
-			note(plan, row->node, VRMS_REASON_MEMBER_LEFT, 0);
-			continue;
-		}
-		enter(row, VRMS_MEMBER_LOST, event->now_ms);
-		row->gone_ms = event->now_ms;
-		note(plan, row->node, VRMS_REASON_MEMBER_LOST, 0);
+		mark_absent(row, event->now_ms, plan);
 	}
 	return gone;
 }
@@ -173,13 +179,16 @@ static void take_hello(struct vrms_members *members, const struct vrms_members_e
 		return;
 	}
 	/* A host that restarts within the token time-out leaves and joins in one change of the
-	 * ring, so the members look the same, and only its new boot shows the loss. */
-	if (row->state == VRMS_MEMBER_IN && !row->has_joined && !row->said_bye && row->boot != 0 &&
-	    row->boot != event->boot) {
-		note(plan, row->node, VRMS_REASON_MEMBER_LOST, 0);
+	 * ring, so the members look the same, and only its new boot shows that it was away.  An
+	 * upgrade of vrmsd can change the digest too, but it forms no new ring. */
+	if (row->state == VRMS_MEMBER_IN && !row->has_joined && row->boot != 0 &&
+	    row->boot != event->boot && row->hello_ring != members->ring.sequence) {
+		mark_absent(row, event->now_ms, plan);
+		enter(row, VRMS_MEMBER_IN, event->now_ms);
 		note(plan, row->node, VRMS_REASON_MEMBER_JOINED, 0);
-		row->gone_ms = row->since_ms = event->now_ms;
+		members->has_changed = true;
 	}
+	row->hello_ring = members->ring.sequence;
 	row->said_bye = row->has_joined = false;
 	/* Only a node that was lost owes an answer: has it died, or was it a false alarm? */
 	if (row->gone_ms >= 0 && row->boot != 0 && row->state == VRMS_MEMBER_IN) {

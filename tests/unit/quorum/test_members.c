@@ -147,11 +147,26 @@ START_TEST(a_restart_within_the_token_is_a_loss_unless_it_was_announced)
 
 	tell(members, 3000, VRMS_MEMBERS_BYE, 3, 0);
 	tell(members, 4000, VRMS_MEMBERS_HELLO, 3, 203);
-	ck_assert_uint_eq(plan.count, 0);
+	ck_assert_uint_eq(plan.count, 2);
+	expect(0, 3, VRMS_REASON_MEMBER_LEFT);
+	expect(1, 3, VRMS_REASON_MEMBER_JOINED);
+	ck_assert_int_eq(vrms_members_state(members, 3), VRMS_MEMBER_IN);
 	tell(members, 5000, VRMS_MEMBERS_BYE, 3, 0);
 	ring(members, 6000, 12, 0x3);
 	ring(members, 7000, 16, 0x7);
 	tell(members, 8000, VRMS_MEMBERS_HELLO, 3, 303);
+	ck_assert_uint_eq(plan.count, 0);
+}
+END_TEST
+
+START_TEST(another_digest_in_the_same_ring_is_no_restart)
+{
+	struct vrms_members *members VRMS_CLEANUP(vrms_members_freep) = three_nodes();
+
+	tell(members, 100, VRMS_MEMBERS_HELLO, 2, 202);
+	ck_assert_uint_eq(plan.count, 0);
+	tell(members, 200, VRMS_MEMBERS_BYE, 3, 0);
+	tell(members, 300, VRMS_MEMBERS_HELLO, 3, 203);
 	ck_assert_uint_eq(plan.count, 0);
 }
 END_TEST
@@ -244,6 +259,21 @@ START_TEST(a_token_lost_while_members_come_or_go_belongs_to_their_change)
 }
 END_TEST
 
+START_TEST(a_restart_within_the_token_is_no_disturbance)
+{
+	struct vrms_members *members VRMS_CLEANUP(vrms_members_freep) = three_nodes();
+
+	count_tokens(members, 100, 4);
+	ring(members, 2400, 8, 0x7);
+	tell(members, 2500, VRMS_MEMBERS_HELLO, 2, 202);
+	count_tokens(members, 2900, 5);
+	ck_assert_uint_eq(plan.count, 0);
+	ring(members, 9000, 12, 0x7);
+	count_tokens(members, 9300, 6);
+	expect(0, 0, VRMS_REASON_RING_BROKE);
+}
+END_TEST
+
 START_TEST(where_tokens_are_not_counted_a_ring_may_have_broken)
 {
 	struct vrms_members *members VRMS_CLEANUP(vrms_members_freep) = three_nodes();
@@ -294,6 +324,7 @@ struct history {
 	unsigned owes;               /* was lost and has not said since which boot it is */
 	uint64_t boots[9], known[9]; /* of its life now; as last heard, 0: never */
 	unsigned joined;             /* since their last hello */
+	unsigned heard;              /* said hello in this ring */
 };
 
 static unsigned bit(uint32_t node)
@@ -335,13 +366,14 @@ static void check_ring(struct history *history, struct vrms_members *members, un
 	history->owes |= gone & ~history->bye;
 	history->bye &= ~come;
 	history->joined |= come;
+	history->heard = 0;
 	history->in = bits;
 }
 
 static void check_hello(struct history *history, uint32_t node)
 {
 	bool is_same = history->known[node] == history->boots[node];
-	unsigned unseen = is_same ? 0 : ~(history->joined | history->bye);
+	unsigned unseen = is_same ? 0 : ~(history->joined | history->bye | history->heard);
 	bool is_awaited =
 	    (history->in & (history->owes | unseen) & bit(node)) != 0 && history->known[node] != 0;
 
@@ -352,6 +384,7 @@ static void check_hello(struct history *history, uint32_t node)
 	history->owes &= is_awaited ? ~bit(node) : ~0U;
 	history->bye &= ~bit(node);
 	history->joined &= ~bit(node);
+	history->heard |= bit(node);
 	history->known[node] = history->boots[node];
 }
 
@@ -437,9 +470,11 @@ START_TEST(one_node_too_many_is_ignored)
 END_TEST
 
 UNIT_MAIN("quorum_members", a_restart_within_the_token_is_a_loss_unless_it_was_announced,
-	  a_node_that_vanishes_is_lost, a_node_that_said_goodbye_has_left,
-	  back_with_the_same_boot_was_a_false_alarm, back_with_another_boot_was_a_death,
-	  a_restarted_corosync_has_lost_nobody, a_new_ring_of_the_same_members_is_noted_once,
+	  another_digest_in_the_same_ring_is_no_restart,
+	  a_restart_within_the_token_is_no_disturbance, a_node_that_vanishes_is_lost,
+	  a_node_that_said_goodbye_has_left, back_with_the_same_boot_was_a_false_alarm,
+	  back_with_another_boot_was_a_death, a_restarted_corosync_has_lost_nobody,
+	  a_new_ring_of_the_same_members_is_noted_once,
 	  a_ring_that_lost_its_token_and_no_member_broke_in_vain,
 	  a_ring_given_up_for_a_node_that_knocks_did_not_break,
 	  a_token_lost_while_members_come_or_go_belongs_to_their_change,
