@@ -280,9 +280,10 @@ static int open_cmap(struct vrms_corosync *cluster, struct vrms_error *error)
 		snprintf(cluster->name, sizeof(cluster->name), "%s", name);
 	}
 	cluster->refuses_reload = does_refuse_reload();
-	cluster->life = vrms_totem_life(cluster->cmap);
 	cluster->cmap_fd = fd;
-	return watch(cluster, fd, error);
+	int rc = watch(cluster, fd, error);
+
+	return rc < 0 ? rc : vrms_totem_life(cluster->cmap, &cluster->life, error);
 }
 
 int vrms_corosync_open(qb_loop_t *loop, const struct vrms_corosync_events *events,

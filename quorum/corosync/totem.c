@@ -70,6 +70,18 @@ static int set(cmap_handle_t cmap, const char *key, uint32_t value, struct vrms_
 	return check(cmap_set_uint32(cmap, key, value), "set", key, error);
 }
 
+/* Returns 1, or 0 and leaves the value as it is if the key is missing.  Any other failure is an
+ * error, because cmap does not answer while corosync forms a ring. */
+static int get(cmap_handle_t cmap, const char *key, uint32_t *value, struct vrms_error *error)
+{
+	cs_error_t code = cmap_get_uint32(cmap, key, value);
+
+	if (code == CS_OK || code == CS_ERR_NOT_EXIST) {
+		return code == CS_OK;
+	}
+	return check(code, "get", key, error);
+}
+
 uint32_t vrms_cmap_get(cmap_handle_t cmap, const char *key)
 {
 	uint32_t value;
@@ -99,12 +111,13 @@ static int set_token(cmap_handle_t cmap, uint32_t token, struct vrms_error *erro
 int vrms_totem_configured(cmap_handle_t cmap, int64_t *ret_token_ms, struct vrms_error *error)
 {
 	uint32_t value;
+	int rc = get(cmap, KEY_KEPT, &value, error);
 
-	if (cmap_get_uint32(cmap, KEY_KEPT, &value) == CS_OK) {
+	if (rc > 0) {
 		*ret_token_ms = value;
 		return 0;
 	}
-	return vrms_totem_read(cmap, ret_token_ms, error);
+	return rc < 0 ? rc : vrms_totem_read(cmap, ret_token_ms, error);
 }
 
 int64_t vrms_totem_consensus_ms(cmap_handle_t cmap)
@@ -118,20 +131,25 @@ int64_t vrms_totem_consensus_ms(cmap_handle_t cmap)
  * ever.  token_ms: 0 for the admin's value. */
 static int follow_consensus(cmap_handle_t cmap, int64_t token_ms, struct vrms_error *error)
 {
-	uint32_t admins = (uint32_t)vrms_totem_consensus_ms(cmap);
+	uint32_t admins = 0;
 	int64_t wanted = token_ms * 12 / 10;
-	int rc = 0;
+	int rc = get(cmap, KEY_KEPT_CONSENSUS, &admins, error);
 
-	if (admins == 0) {
-		return 0;
+	if (rc == 0) {
+		rc = get(cmap, KEY_CONSENSUS, &admins, error);
+	}
+	if (rc < 0 || admins == 0) {
+		return rc < 0 ? rc : 0;
 	}
 	if (token_ms == 0 || wanted >= admins) {
-		rc = vrms_cmap_get(cmap, KEY_SET_CONSENSUS) == 0
-			 ? 0
-			 : set(cmap, KEY_CONSENSUS, admins, error);
+		rc = get(cmap, KEY_SET_CONSENSUS, &(uint32_t){0}, error);
+		rc = rc <= 0 ? rc : set(cmap, KEY_CONSENSUS, admins, error);
+		if (rc < 0) {
+			return rc;
+		}
 		cmap_delete(cmap, KEY_KEPT_CONSENSUS);
 		cmap_delete(cmap, KEY_SET_CONSENSUS);
-		return rc;
+		return 0;
 	}
 	rc = set(cmap, KEY_KEPT_CONSENSUS, admins, error);
 	rc = rc != 0 ? rc : set(cmap, KEY_SET_CONSENSUS, (uint32_t)wanted, error);
@@ -141,20 +159,22 @@ static int follow_consensus(cmap_handle_t cmap, int64_t token_ms, struct vrms_er
 /* The configured value goes last: once it is there, all of it is there. */
 static int keep(cmap_handle_t cmap, struct vrms_error *error)
 {
-	uint32_t value;
+	uint32_t token = 0, coefficient;
 	int64_t token_ms = 0;
+	int rc = get(cmap, KEY_KEPT, &(uint32_t){0}, error);
 
-	if (cmap_get_uint32(cmap, KEY_KEPT, &value) == CS_OK) {
-		return 0;
+	if (rc != 0) {
+		return rc < 0 ? rc : 0;
 	}
-	int rc = vrms_totem_read(cmap, &token_ms, error);
-
-	rc = rc != 0 ? rc : set(cmap, KEY_KEPT_TOKEN, vrms_cmap_get(cmap, KEY_TOKEN), error);
+	rc = vrms_totem_read(cmap, &token_ms, error);
+	rc = rc < 0 ? rc : get(cmap, KEY_TOKEN, &token, error);
+	rc = rc < 0 ? rc : set(cmap, KEY_KEPT_TOKEN, token, error);
 	/* An absent coefficient counts 650; only a present one may be 0. */
-	if (rc == 0 && cmap_get_uint32(cmap, KEY_COEFFICIENT, &value) == CS_OK) {
-		rc = set(cmap, KEY_KEPT_COEFFICIENT, value, error);
+	rc = rc < 0 ? rc : get(cmap, KEY_COEFFICIENT, &coefficient, error);
+	if (rc > 0) {
+		rc = set(cmap, KEY_KEPT_COEFFICIENT, coefficient, error);
 	}
-	return rc != 0 ? rc : set(cmap, KEY_KEPT, (uint32_t)token_ms, error);
+	return rc < 0 ? rc : set(cmap, KEY_KEPT, (uint32_t)token_ms, error);
 }
 
 void vrms_totem_forget(cmap_handle_t cmap)
@@ -174,36 +194,39 @@ void vrms_totem_forget(cmap_handle_t cmap)
 	cmap_delete(cmap, KEY_SET_TOKEN_BEFORE);
 }
 
-uint64_t vrms_totem_life(cmap_handle_t cmap)
+int vrms_totem_life(cmap_handle_t cmap, uint64_t *ret_life, struct vrms_error *error)
 {
 	uint64_t life = 0;
+	cs_error_t code = cmap_get_uint64(cmap, KEY_LIFE, &life);
 
-	if (cmap_get_uint64(cmap, KEY_LIFE, &life) == CS_OK) {
-		return life;
+	if (code == CS_ERR_NOT_EXIST) {
+		if (getrandom(&life, sizeof(life), 0) < 0) {
+			return vrms_error_errno(error, -errno, "getrandom");
+		}
+		code = cmap_set_uint64(cmap, KEY_LIFE, life);
 	}
-	if (getrandom(&life, sizeof(life), 0) != sizeof(life) ||
-	    cmap_set_uint64(cmap, KEY_LIFE, life) != CS_OK) {
-		return 0;
+	if (code == CS_OK) {
+		*ret_life = life;
 	}
-	return life;
+	return check(code, "get or create", KEY_LIFE, error);
 }
 
 static int put_back(cmap_handle_t cmap, struct vrms_error *error)
 {
 	enum { TOKEN_DEFAULT = 3000, COEFFICIENT_DEFAULT = 650 };
-	uint32_t token = vrms_cmap_get(cmap, KEY_KEPT_TOKEN);
-	uint32_t coefficient;
-	bool has_coefficient = cmap_get_uint32(cmap, KEY_KEPT_COEFFICIENT, &coefficient) == CS_OK;
+	uint32_t token = 0, coefficient = COEFFICIENT_DEFAULT;
+	int rc = get(cmap, KEY_KEPT, &(uint32_t){0}, error);
 
-	if (cmap_get_uint32(cmap, KEY_KEPT, &(uint32_t){0}) != CS_OK) {
-		return 0; /* nothing was ever changed */
+	if (rc <= 0) {
+		return rc; /* Without that key, nothing was ever changed. */
 	}
-	/* First by value, so that corosync takes it up; then as it was, when it was absent. */
-	int rc = set_token(cmap, token != 0 ? token : TOKEN_DEFAULT, error);
+	rc = get(cmap, KEY_KEPT_TOKEN, &token, error);
+	rc = rc < 0 ? rc : get(cmap, KEY_KEPT_COEFFICIENT, &coefficient, error);
+	bool has_coefficient = rc > 0;
 
-	rc = rc != 0 ? rc
-		     : set(cmap, KEY_COEFFICIENT,
-			   has_coefficient ? coefficient : COEFFICIENT_DEFAULT, error);
+	/* First by value, so that corosync takes it up; then as it was, when it was absent. */
+	rc = rc < 0 ? rc : set_token(cmap, token != 0 ? token : TOKEN_DEFAULT, error);
+	rc = rc != 0 ? rc : set(cmap, KEY_COEFFICIENT, coefficient, error);
 	rc = rc != 0 ? rc : follow_consensus(cmap, 0, error);
 	if (rc != 0) {
 		return rc;

@@ -41,8 +41,10 @@ int64_t vrms_totem_consensus_ms(cmap_handle_t cmap);
 void vrms_totem_forget(cmap_handle_t cmap);
 
 /* Which corosync this is: the same number until it ends, whatever becomes of the daemon, and
- * another one after its restart, also on a host that has not rebooted.  0: not to be had. */
-uint64_t vrms_totem_life(cmap_handle_t cmap);
+ * another one after its restart, also on a host that has not rebooted.  It fails with -EAGAIN
+ * while corosync forms a ring. */
+VRMS_MUST_CHECK int vrms_totem_life(cmap_handle_t cmap, uint64_t *ret_life,
+				    struct vrms_error *error);
 
 /* Climbs to the configured value, one rung every step_ms: for what outlives a daemon that died.
  *

@@ -32,6 +32,7 @@ quorum_tests = \
 	tests/unit/quorum/test_stall_model \
 	tests/unit/quorum/test_verdict_events \
 	tests/unit/quorum/test_topology \
+	tests/unit/quorum/test_totem \
 	tests/unit/quorum/test_tuner \
 	tests/unit/quorum/test_verdict \
 	tests/unit/quorum/test_vg_lock \
