@@ -271,7 +271,10 @@ static void count_loss(const struct counter *counter, json_t *observation)
 	VRMS_EACH (vm, json_object_get(json_array_get(timelines, 0), "vms")) {
 		const char *name = vrms_field_text(vm, "name");
 
+		/* All hosts of the ring see the start in the CIB, and only one may count it. */
 		if (vrms_field_int(vm, "down_ms") > 0 &&
+		    (vrms_field_true(observation, "remote") ||
+		     vrms_field_is(vm, "to", vrms_field_text(observation, "witness"))) &&
 		    is_new(counter, observation, "lost", name)) {
 			VRMS_SHEET_ADD(counter->sheet, vm_downtime_seconds_total,
 				       seconds(vm, "down_ms"), name, "host");

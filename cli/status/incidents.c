@@ -78,3 +78,23 @@ void vrms_incidents_take(json_t *all, json_t *open, const json_t *line, json_int
 		json_object_clear(open);
 	}
 }
+
+void vrms_incidents_add_absences(json_t *all, const json_t *observations)
+{
+	json_auto_t *last = json_object();
+
+	VRMS_EACH (observation, observations) {
+		json_object_set(last, vrms_field_text(observation, "host"), observation);
+	}
+	VRMS_EACH_MEMBER (host, observation, last) {
+		const json_t *steps = json_object_get(observation, "steps");
+
+		if (!vrms_field_has(steps, "back")) {
+			json_array_append_new(
+			    all, json_pack("{s:s, s:s, s:I, s:b, s:b}", "kind", "absence", "host",
+					   host, "at_ms", vrms_field_int(observation, "at_ms"),
+					   "fenced", vrms_field_has(steps, "fenced"), "orderly",
+					   vrms_field_true(observation, "said_bye")));
+		}
+	}
+}

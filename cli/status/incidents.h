@@ -22,4 +22,7 @@
  */
 void vrms_incidents_take(json_t *all, json_t *open, const json_t *line, json_int_t at_ms);
 
+/* Adds an absence for each host whose last observation (cli/status/losses.h) lacks its return. */
+void vrms_incidents_add_absences(json_t *all, const json_t *observations);
+
 #endif

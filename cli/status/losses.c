@@ -16,6 +16,10 @@ enum {
 	FENCE_MS = 5000, /* from the request for a fence to its target's silence */
 	/* The loss of quorum is logged within this time after the ring has changed. */
 	QUORUM_MS = 2000,
+	/* vrmsd on a restarted host has reported within this time after the ring has changed. */
+	HELLO_MS = 2000,
+	/* Pacemaker has marked a restarted host as offline within this time. */
+	OFFLINE_MS = 20000,
 	/* If the journal does not list the lost host's VMs, a start counts within this time. */
 	GUESS_MS = 60000,
 	/* If it lists them, their starts count within this time. */
@@ -25,13 +29,15 @@ enum {
 struct reader {
 	json_t *all;
 	json_t *incidents, *down; /* cli/status/incidents.h */
-	json_t *open;             /* {host: its last observation}, since vrmsd's start */
-	json_t *silent;           /* {host: when it wrote its last beat} */
-	json_t *running;          /* {domain: when it began to run here} */
-	json_t *waits;            /* {domain: {awaited, resumed_ms}}, since its last start */
-	json_t *early;            /* {host: [lines]} that precede the loss of a fenced member */
-	json_t *ring;             /* the line of the last ring */
-	json_int_t ring_before;   /* the number of the ring before it; 0: unknown */
+	json_t *open;    /* {HOST and "HOST before": its last two observations}, since the start */
+	json_t *silent;  /* {host: {beat_ms, is_over}}, the last pause of its heartbeat */
+	json_t *running; /* {domain: when it began to run here} */
+	json_t *waits;   /* {domain: {awaited, resumed_ms}}, since its last start */
+	json_t *early;   /* {host: [lines]} that precede the loss of a fenced member */
+	json_t *ring;    /* the line of the last ring */
+	json_t *restart; /* the observation of a restart whose VMs are being listed */
+	int joined;      /* the number of hosts that have joined in the last ring */
+	json_int_t ring_before; /* the number of the ring before it; 0: unknown */
 	json_int_t token_ms, now_ms;
 	bool has_no_quorum;
 	bool is_rewritten; /* a line's times are not in vrmsd's format */
@@ -93,6 +99,16 @@ static void add_recovery(json_t *observation, const json_t *line)
 	}
 }
 
+static bool is_in_ring(const struct reader *reader, const json_t *line)
+{
+	VRMS_EACH (id, json_object_get(reader->ring, "members")) {
+		if (json_equal(id, json_object_get(line, "id"))) {
+			return true;
+		}
+	}
+	return false;
+}
+
 static json_t *open_observation(struct reader *reader, const json_t *line)
 {
 	const char *host = vrms_field_text(line, "name");
@@ -101,28 +117,52 @@ static json_t *open_observation(struct reader *reader, const json_t *line)
 		      host, "witness", vrms_field_text(line, "node"), "ring",
 		      vrms_field_int(reader->ring, "representative"),
 		      vrms_field_int(reader->ring, "ring"), "members",
-		      (int)json_array_size(json_object_get(reader->ring, "members")), "quorate",
-		      !reader->has_no_quorum, "said_bye",
+		      (int)json_array_size(json_object_get(reader->ring, "members")) -
+			  reader->joined,
+		      "quorate", !reader->has_no_quorum, "said_bye",
 		      vrms_field_is(line, "reason", "MEMBER_LEFT"), "at_ms",
 		      vrms_losses_wall_ms(line), "mono_ms", reader->now_ms, "token_ms",
 		      reader->token_ms, "steps", "started");
-	json_int_t beat_ms = vrms_field_int(reader->silent, host);
+	const json_t *pause = json_object_get(reader->silent, host);
+	json_int_t beat_ms = vrms_field_int(pause, "beat_ms");
+	bool has_restarted = vrms_field_is(line, "event", "member") && is_in_ring(reader, line);
+	bool is_over = vrms_field_true(pause, "is_over");
 
-	/* Beats that ended long before the loss had another cause. */
-	if (beat_ms != 0 && reader->now_ms - beat_ms < 3 * reader->token_ms + GUESS_MS) {
+	json_object_set_new(observation, "restarted", json_boolean(has_restarted));
+	/* An old pause had another cause, and so has one that is over, except after a restart. */
+	if (pause != NULL && (!is_over || has_restarted) &&
+	    reader->now_ms - beat_ms < 3 * reader->token_ms + (is_over ? HELLO_MS : GUESS_MS)) {
 		add_step(observation, "silent", beat_ms, NULL);
 	}
 	VRMS_EACH (early, json_object_get(reader->early, host)) {
 		if (reader->now_ms - vrms_field_amount(early, "mono_ms") <
-			3 * reader->token_ms + FENCE_MS &&
-		    !vrms_field_is(early, "state", "refused")) {
+		    3 * reader->token_ms + FENCE_MS) {
 			add_recovery(observation, early);
 		}
 	}
 	json_object_del(reader->early, host);
+	/* The VMs of the host's previous loss may have yet to start. */
+	json_object_set(reader->open, vrms_format("%s before", host).text,
+			json_object_get(reader->open, host));
 	json_object_set(reader->open, host, observation);
 	json_array_append_new(reader->all, observation);
 	return observation;
+}
+
+/* A host that joins has observed none of the losses in that ring, not even its own restart. */
+static void take_join(struct reader *reader, json_t *observation, const json_t *line)
+{
+	reader->joined++;
+	VRMS_EACH_MEMBER (host, lost, reader->open) {
+		if (json_equal(json_array_get(json_object_get(lost, "ring"), 1),
+			       json_object_get(reader->ring, "ring"))) {
+			vrms_field_add(lost, "members", -1);
+		}
+	}
+	if (step_of(observation, "back") == NULL) {
+		add_step(observation, "back", reader->now_ms, line);
+		vrms_field_copy(step_of(observation, "back"), reader->ring, "ring");
+	}
 }
 
 static void take_member(struct reader *reader, json_t *line)
@@ -133,9 +173,8 @@ static void take_member(struct reader *reader, json_t *line)
 	if (strcmp(reason, "MEMBER_LOST") == 0 || strcmp(reason, "MEMBER_LEFT") == 0) {
 		vrms_field_set_int(open_observation(reader, line), "ring_before",
 				   reader->ring_before);
-	} else if (strcmp(reason, "MEMBER_JOINED") == 0 && step_of(observation, "back") == NULL) {
-		add_step(observation, "back", reader->now_ms, line);
-		vrms_field_copy(step_of(observation, "back"), reader->ring, "ring");
+	} else if (strcmp(reason, "MEMBER_JOINED") == 0) {
+		take_join(reader, observation, line);
 	} else if (strncmp(reason, "MEMBER_BACK_", strlen("MEMBER_BACK_")) == 0) {
 		vrms_field_copy(step_of(observation, "back"), line, "text");
 		vrms_field_copy(step_of(observation, "back"), line, "reason");
@@ -191,22 +230,26 @@ static void take_remote(struct reader *reader, json_t *line)
 	}
 }
 
-/* The VMs of a remote host start on hosts whose journals know nothing of the loss, so their starts
- * are taken from the CIB. */
+/* A VM can start on a host whose journal knows nothing of the loss, such as a remote host or the
+ * lost host itself.  Only the CIB shows such a start. */
 static void take_cib(struct reader *reader, json_t *line)
 {
-	const char *resource = vrms_field_text(line, "started");
+	const char *resource = vrms_field_text(line, "started"), *on = vrms_field_text(line, "on");
 
 	VRMS_EACH_MEMBER (host, observation, reader->open) {
 		json_int_t after_ms = reader->now_ms - vrms_field_int(observation, "mono_ms");
+		bool is_stale = vrms_field_is(observation, "host", on) &&
+				step_of(observation, "back") == NULL &&
+				step_of(observation, "fenced") == NULL;
 
 		if (vrms_field_has(json_object_get(observation, "had"), resource) &&
-		    after_ms < STARTS_MS && vrms_field_true(observation, "remote")) {
-			json_object_update_missing_new(json_object_get(observation, "started"),
-						       json_pack("{s:{s:s, s:I, s:s}}", resource,
-								 "vm", resource, "after_ms",
-								 after_ms, "on",
-								 vrms_field_text(line, "on")));
+		    after_ms < STARTS_MS && !is_stale) {
+			json_t *row = json_pack("{s:{s:s, s:I, s:s}}", resource, "vm", resource,
+						"after_ms", after_ms, "on", on);
+
+			json_object_update_missing_new(vrms_field_need(observation, "placed",
+								       json_object),
+						       row);
 		}
 	}
 }
@@ -218,12 +261,43 @@ static void take_beat(struct reader *reader, json_t *line)
 	json_int_t last_ms = reader->now_ms - vrms_field_amount(line, "unchanged_ms");
 
 	if (!vrms_field_is(line, "state", "silent")) {
-		json_object_del(reader->silent, host);
+		json_object_set_new(json_object_get(reader->silent, host), "is_over", json_true());
 		return;
 	}
-	vrms_field_set_int(reader->silent, host, last_ms);
+	json_object_set_new(reader->silent, host, json_pack("{s:I}", "beat_ms", last_ms));
 	if (step_of(observation, "back") == NULL) {
 		add_step(observation, "silent", last_ms, NULL);
+	}
+}
+
+/* Pacemaker marks a restarted host as offline only after its return.  A line without a resource
+ * begins the list of its VMs.  Returns whether the line is a VM in the list of such a host. */
+static bool take_restarted_vm(struct reader *reader, json_t *observation, const json_t *line)
+{
+	bool is_first = vrms_field_is(line, "resource", "");
+	bool is_awaited = vrms_field_true(observation, "restarted") &&
+			  json_object_size(json_object_get(observation, "had")) == 0 &&
+			  reader->now_ms - vrms_field_int(observation, "mono_ms") < OFFLINE_MS;
+
+	if (is_first) {
+		reader->restart = is_awaited ? observation : NULL;
+	}
+	if (reader->restart != NULL) {
+		add_recovery(reader->restart, line);
+	}
+	return reader->restart != NULL && !is_first;
+}
+
+/* An attempt to fence a member that is refused or fails has not caused its next loss. */
+static void add_early(json_t *lines, json_t *line)
+{
+	if (!vrms_field_is(line, "state", "refused") && !vrms_field_is(line, "state", "failed")) {
+		json_array_append(lines, line);
+		return;
+	}
+	while (
+	    vrms_field_is(json_array_get(lines, json_array_size(lines) - 1), "event", "verdict")) {
+		json_array_remove(lines, json_array_size(lines) - 1);
 	}
 }
 
@@ -234,13 +308,20 @@ static void take_recovery(struct reader *reader, json_t *line)
 	json_t *observation = json_object_get(reader->open, host);
 	bool is_member = observation == NULL || step_of(observation, "back") != NULL;
 
+	if (is_displaced && take_restarted_vm(reader, observation, line)) {
+		return;
+	}
 	if (is_member) {
-		json_array_append(vrms_field_need(reader->early, host, json_array), line);
+		add_early(vrms_field_need(reader->early, host, json_array), line);
 	}
 	/* A fence that is refused because the host has come back is logged after its return, but
 	 * belongs to the loss. */
 	if (!is_member || vrms_field_is(line, "state", "refused")) {
 		add_recovery(observation, line);
+	}
+	if (!is_member && vrms_field_is(line, "state", "fenced") &&
+	    !vrms_field_true(observation, "remote")) {
+		vrms_field_copy(step_of(observation, "fenced"), reader->ring, "ring");
 	}
 }
 
@@ -360,6 +441,7 @@ static void take_ring(struct reader *reader, json_t *line)
 	if (vrms_field_int(line, "ring") != vrms_field_int(reader->ring, "ring")) {
 		reader->ring_before = vrms_field_int(reader->ring, "ring");
 	}
+	reader->joined = 0;
 	json_decref(reader->ring);
 	reader->ring = json_incref(line);
 }
@@ -462,26 +544,6 @@ static int read_file(struct reader *reader, const char *path, struct vrms_error 
 				    path);
 }
 
-/* Adds an incident for each host whose last observation does not end with its return. */
-static void add_absences(json_t *incidents, const json_t *observations)
-{
-	json_auto_t *last = json_object();
-
-	VRMS_EACH (observation, observations) {
-		json_object_set(last, vrms_field_text(observation, "host"), observation);
-	}
-	VRMS_EACH_MEMBER (host, observation, last) {
-		if (step_of(observation, "back") == NULL) {
-			json_array_append_new(
-			    incidents,
-			    json_pack("{s:s, s:s, s:I, s:b, s:b}", "kind", "absence", "host", host,
-				      "at_ms", vrms_field_int(observation, "at_ms"), "fenced",
-				      step_of(observation, "fenced") != NULL, "orderly",
-				      vrms_field_true(observation, "said_bye")));
-		}
-	}
-}
-
 int vrms_losses_read(const char *path, int old_files, json_t *incidents, json_t **ret_observations,
 		     struct vrms_error *error)
 {
@@ -511,7 +573,7 @@ int vrms_losses_read(const char *path, int old_files, json_t *incidents, json_t 
 		return rc;
 	}
 	if (incidents != NULL) {
-		add_absences(incidents, all);
+		vrms_incidents_add_absences(incidents, all);
 	}
 	*ret_observations = json_array();
 	VRMS_EACH (observation, all) {

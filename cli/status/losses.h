@@ -7,18 +7,22 @@
  *
  *   host      the lost host
  *   witness   the host whose journal this is
- *   ring, members, quorate, at_ms (since 1970), token_ms
+ *   ring, quorate, at_ms (since 1970), token_ms
+ *   members   the number of hosts that can have observed the loss
  *   ring_before  the number of the last ring that had the host; older releases leave it out
+ *   restarted true if the host left and joined in one change of the ring
  *   remote    true for a remote host, whose loss only the DC observes; its ring is [0, at_ms],
- *             it can have the step "requested", and a start names its host in `on`
+ *             and it can have the step "requested"
  *   steps     {silent|asked|verdict|fence-failed|fenced|back: {after_ms, text, reason}}; "back"
- *             also has the number of its `ring`
+ *             and "fenced" can also have the number of their `ring`
  *   actions   {"resource operation node": {resource, operation, node, after_ms}}, the ends of
  *             Pacemaker's actions that were under way at the loss; it may be missing
  *   had       {resource: true}, the VMs of the lost host; missing if the journal lacks them
  *   started   {resource: {vm, after_ms, awaited, waits}}, the VMs that have started on the
  *             observing host; `awaited` has the resources for which a guest was held back, and
  *             `waits` is true until it runs
+ *   placed    {resource: {vm, after_ms, on}}, the first start of each VM that the CIB has shown,
+ *             on any host
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */

@@ -133,20 +133,33 @@ static bool is_mirrored(const json_t *losses, const json_t *loss)
 	return false;
 }
 
+/* Returns whether the host was a member again between the fence of one loss and the other loss.
+ * Hosts without quorum may just have formed more rings with it before the fence took effect. */
+static bool follows_fence(const json_t *loss, const json_t *earlier)
+{
+	const json_t *fence = step_of(earlier, "fenced");
+
+	return fence != NULL &&
+	       vrms_field_int(loss, "ring_before") >
+		   MAX(ring_of(earlier), vrms_field_int(fence, "ring")) &&
+	       (vrms_field_true(loss, "quorate") || step_of(loss, "fenced") != NULL);
+}
+
 /* Hosts that are apart from each other see the same loss in different rings. */
 static bool is_same_loss(const json_t *one, const json_t *other)
 {
 	return vrms_field_is(one, "host", vrms_field_text(other, "host")) && has_ring_before(one) &&
 	       has_ring_before(other) && !has_witness(one, vrms_field_text(other, "witness")) &&
-	       (is_during(one, other) || is_during(other, one));
+	       (is_during(one, other) || is_during(other, one)) && !follows_fence(one, other) &&
+	       !follows_fence(other, one);
 }
 
-/* Appends a loss, or completes another view of it.  "vrms notify" knows a loss by the number of its
- * ring, so the choice must not depend on the order of the journals: the view with quorum keeps its
- * ring, or else the earlier one. */
+/* Appends a loss, or completes another view of it.  The result must not depend on the order of
+ * the journals, so the view with quorum keeps its ring and its times, or else the earlier one. */
 static void add_view(json_t *losses, json_t *view)
 {
-	static const char *const parts[] = {"steps", "started", "had", "witnesses"};
+	static const char *const parts[] = {"steps", "started",   "placed",
+					    "had",   "witnesses", "rings"};
 
 	VRMS_EACH (known, losses) {
 		if (!is_same_loss(known, view)) {
@@ -184,6 +197,9 @@ static const char *find_why(const json_t *loss)
 		       : step_of(loss, "silent") != NULL  ? "fell silent on the SAN"
 							  : "was fenced by Pacemaker or an admin";
 	}
+	if (vrms_field_true(loss, "restarted")) {
+		return "restarted before the others missed it";
+	}
 	if (vrms_field_int(step_of(loss, "fenced"), "after_ms") < 0 ||
 	    vrms_field_is(step_of(loss, "verdict"), "reason", "VERDICT_MEMBER")) {
 		return "was fenced while it was a member";
@@ -206,8 +222,9 @@ static void add_step(json_t *timeline, const char *name, json_int_t after_ms, co
 		  "after_ms");
 }
 
-/* Adds the first steps of a remote host's loss, and returns the time of the first one. */
-static json_int_t add_remote_silence(json_t *timeline, const json_t *loss)
+/* Adds the first steps of a loss that no token time-out has shown, which is that of a remote or a
+ * restarted host.  Returns the time of the first one. */
+static json_int_t add_first_signs(json_t *timeline, const json_t *loss)
 {
 	json_int_t zero_ms = 0;
 
@@ -222,6 +239,8 @@ static json_int_t add_remote_silence(json_t *timeline, const json_t *loss)
 	if (step_of(loss, "requested") != NULL) {
 		add_step(timeline, "noticed", -zero_ms,
 			 "silent on the network too; vrmsd asks the fencer");
+	} else if (vrms_field_true(loss, "restarted")) {
+		add_step(timeline, "noticed", -zero_ms, "its vrmsd reports a restart");
 	}
 	return zero_ms;
 }
@@ -259,8 +278,9 @@ static json_int_t add_steps(json_t *timeline, const json_t *loss)
 	    {"fenced", "fenced"},
 	    {"back", "back"},
 	};
-	json_int_t zero_ms = vrms_field_true(loss, "remote") ? add_remote_silence(timeline, loss)
-							     : add_silence(timeline, loss);
+	json_int_t zero_ms = vrms_field_true(loss, "remote") || vrms_field_true(loss, "restarted")
+				 ? add_first_signs(timeline, loss)
+				 : add_silence(timeline, loss);
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(descriptions); i++) {
 		const json_t *step = step_of(loss, descriptions[i][0]);
@@ -334,6 +354,21 @@ static json_t *list_awaited(const json_t *start)
 	return ids;
 }
 
+/* Takes a start from the CIB unless the journal of the new host has it, because libvirt's time is
+ * more exact, and only that journal shows whether the guest has to wait. */
+static void add_placed(json_t *started, const json_t *loss)
+{
+	VRMS_EACH_MEMBER (resource, row, json_object_get(loss, "placed")) {
+		const json_t *own =
+		    json_object_get(json_object_get(loss, "witnesses"), vrms_field_text(row, "on"));
+
+		if (!vrms_field_has(own, resource) &&
+		    replaces(row, json_object_get(started, resource))) {
+			json_object_set(started, resource, row);
+		}
+	}
+}
+
 /* Adds the lost host's VMs, and returns the number of those whose start no journal shows. */
 static int add_vms(json_t *timeline, const json_t *loss, json_int_t zero_ms)
 {
@@ -342,6 +377,7 @@ static int add_vms(json_t *timeline, const json_t *loss, json_int_t zero_ms)
 	const char *from = had != NULL ? vrms_field_text(loss, "host") : NULL;
 	int missing = 0;
 
+	add_placed(started, loss);
 	if (step_of(loss, "fenced") == NULL &&
 	    vrms_field_is(step_of(loss, "back"), "reason", "MEMBER_BACK_SAME_BOOT")) {
 		/* The host came back alive, so its VMs never stopped. */
@@ -417,8 +453,40 @@ static json_t *make_timeline(const json_t *loss)
 	}
 	vrms_field_set_int(timeline, "at_ms", vrms_field_int(loss, "at_ms") + zero_ms);
 	vrms_field_copy(timeline, loss, "ring");
+	VRMS_EACH_MEMBER (name, number, json_object_get(loss, "rings")) {
+		json_array_append(vrms_field_need(timeline, "ring_numbers", json_array), number);
+	}
 	vrms_field_set_text(timeline, "text", text.text);
 	return timeline;
+}
+
+static void add_ring(json_t *loss, json_int_t number)
+{
+	vrms_field_set_int(vrms_field_need(loss, "rings", json_object),
+			   vrms_format("%lld", number).text, number);
+}
+
+/* Adds an observation to the loss of the same ring.  There, "witnesses" has the starts that each
+ * witness has seen on its own host, and "rings" is the set of the rings' numbers. */
+static void add_observation(json_t *loss, const json_t *observation)
+{
+	const json_t *fence = step_of(observation, "fenced");
+
+	keep_earliest(loss, observation, "steps");
+	keep_earliest(loss, observation, "started");
+	keep_earliest(loss, observation, "placed");
+	keep_earliest(loss, observation, "actions");
+	if (vrms_field_has(observation, "had")) {
+		json_object_update(vrms_field_need(loss, "had", json_object),
+				   json_object_get(observation, "had"));
+	}
+	json_object_set(vrms_field_need(loss, "witnesses", json_object),
+			vrms_field_text(observation, "witness"),
+			json_object_get(observation, "started"));
+	add_ring(loss, ring_of(observation));
+	if (vrms_field_has(fence, "ring")) {
+		add_ring(loss, vrms_field_int(fence, "ring"));
+	}
 }
 
 json_t *vrms_losses_merge(const json_t *observations)
@@ -427,17 +495,7 @@ json_t *vrms_losses_merge(const json_t *observations)
 	json_t *timelines = json_array();
 
 	VRMS_EACH (observation, observations) {
-		json_t *loss = find_loss(losses, observation);
-
-		keep_earliest(loss, observation, "steps");
-		keep_earliest(loss, observation, "started");
-		keep_earliest(loss, observation, "actions");
-		if (vrms_field_has(observation, "had")) {
-			json_object_update(vrms_field_need(loss, "had", json_object),
-					   json_object_get(observation, "had"));
-		}
-		json_object_set_new(vrms_field_need(loss, "witnesses", json_object),
-				    vrms_field_text(observation, "witness"), json_true());
+		add_observation(find_loss(losses, observation), observation);
 	}
 	VRMS_EACH (loss, losses) {
 		if (!is_mirrored(losses, loss)) {

@@ -88,6 +88,59 @@ both 12010 member '"name":"n3","reason":"MEMBER_BACK_SAME_BOOT"'
 expect 0 "n3 was away and came back alive" "1.10 s  lost from" -- failovers
 lacks 'n1\|not seen'
 
+# a starts on a remote host and moves much later.  The CIB shows the start of b later than libvirt, and c at first on the lost host.
+placed() { both "$1" cib "\"started\":\"$2\",\"on\":\"$3\""; } # MS RESOURCE HOST
+begin
+lose LOST
+had 10010 a b c
+placed 10200 c n3
+fence 10500
+start 2 11000 db b
+placed 11900 a n7
+placed 12900 b n2
+placed 13900 c n7
+start 1 50000 web a
+placed 50200 a n1
+expect 0 "3 VMs ran again after 5.0 s" "n3 -> n2, down for 2.10 s" "n3 -> n7, down for 3.00 s" -- failovers
+expect 0 "n3 -> n2, down for 4.00 s" -- ./vrms failovers --file "$work/1"
+
+# n3 restarts within the token time-out, and Pacemaker lists its VMs after its return.
+restart() { # REASON
+	both 10000 ring '"representative":1,"ring":9,"members":[1,2,3]'
+	for reason in "$1" JOINED; do both 10000 member "\"id\":3,\"name\":\"n3\",\"reason\":\"MEMBER_$reason\""; done
+}
+begin
+both 9300 beat '"name":"n3","state":"silent","unchanged_ms":200'
+both 9500 beat '"name":"n3","state":"fresh"'
+restart LOST
+had 10200 a b
+start 1 12000 web a
+placed 14000 b n3
+had 15000 other
+expect 0 "n3 restarted before the others missed it; 2 VMs ran again after 4.9 s" "0.00 s  last heartbeat" \
+	"0.90 s  its vrmsd reports a restart" "n3 -> n1, down for 2.90 s" "n3 -> n3" -- failovers
+lacks 'without the journal\|other  '
+
+# A restart after a goodbye is a loss only if the host had VMs.  Neither an old pause of the heartbeat nor a refused fence dates it.
+begin
+both 1300 beat '"name":"n3","state":"silent","unchanged_ms":200'
+both 1500 beat '"name":"n3","state":"fresh"'
+for state in asked refused; do line 1 4000 verdict "\"target\":\"n3\",\"state\":\"$state\""; done
+both 4010 fence '"target":"n3","state":"failed"'
+restart LEFT
+expect 0 "no loss" -- failovers
+had 10200 a
+expect 0 "22:13:30  n3 restarted" "0.00 s  its vrmsd reports a restart" -- failovers
+lacks 'opinion\|fencing failed'
+
+# Pacemaker then fences the host, which is a second loss.  The VM belongs to the first.
+fence 11000
+both 12000 ring '"representative":1,"ring":13,"members":[1,2]'
+both 12000 member '"id":3,"name":"n3","reason":"MEMBER_LOST"'
+start 1 13000 web a
+expect 0 "missed it; 1 VM ran again after 3.0 s" "n3 was fenced while it was a member" -- failovers
+lacks 'a member;'
+
 # ring "HOSTS" MS NUMBER CHANGE...: these hosts form a ring.  A change is nX:REASON, or a reason about the quorum.
 ring() {
 	local host change
@@ -146,7 +199,36 @@ ring "1 2" 20000 17 n3:MEMBER_JOINED
 ring 2 30000 21 n3:MEMBER_LOST
 lost_are n1 n2 n3 n3
 
-# The ring of such a loss, by which "vrms notify" knows it, does not depend on the order of the journals.
+# n3 is fenced, returns and is lost again.  Each loss is in only one journal.
+begin
+ring 1 1000 5
+ring 1 10000 9 n3:MEMBER_LOST
+line 1 11000 fence '"target":"n3","state":"fenced"'
+ring 2 20000 13
+ring 2 30000 17 n3:MEMBER_LOST
+lost_are n3 n3
+
+# Without quorum, n2 may have formed these rings with n3 before the fence.
+line 2 30000 member '"name":"","reason":"QUORUM_LOST"'
+lost_are n3
+
+# n2 forms two rings with n3 before that dies.  Both journals have the ring of the fence, by which "vrms notify" knows the loss.
+begin
+ring "1 2 3" 1000 5
+ring 1 10000 9 n3:MEMBER_LOST QUORUM_LOST
+ring "2 3" 10000 9
+ring "2 3" 11000 13
+ring 2 13000 17 n3:MEMBER_LOST QUORUM_LOST
+ring "1 2" 20000 21 QUORUM_GAINED
+fence 22000
+numbers_are() { # JSON OPTION...
+	[ "$(./vrms failovers --json "${@:2}" | jq -c '[.failovers[].ring_numbers | sort]')" = "$1" ] || fail "the rings of ${*:2} are not $1"
+}
+numbers_are '[[9,17,21]]' --file "$work/1" --file "$work/2"
+numbers_are '[[9,21]]' --file "$work/1"
+numbers_are '[[17,21]]' --file "$work/2"
+
+# The ring of a loss does not depend on the order of the journals.
 begin
 ring "1 2 3" 1000 5
 ring 1 10000 9 n2:MEMBER_LOST n3:MEMBER_LOST QUORUM_LOST
@@ -168,6 +250,7 @@ for vm in a b c; do
 	start 1 11000 $vm $vm
 done
 libvirt 1 11100 b "waits for a c"
+placed 11200 b n1
 libvirt 1 12000 c resumed
 libvirt 1 12010 c "waits for a"
 expect 0 "2 VMs ran again" "1 VM waiting in the start order" "n3 -> waiting for a, c" "n1, down for 3.10 s, waited for a" -- failovers

@@ -79,15 +79,17 @@ vm 71 4 VM_RUNNING VM_RUNNING
 line 80 token '"token_ms":500'
 line 90 member '"name":"n3","reason":"MEMBER_LOST"'
 line 90 displaced '"name":"n3","resource":"vm3"'
+line 90 displaced '"name":"n3","resource":"vm9"'
 fence 91 failed off
 fence 92 fenced off
 vm 94 3 VM_RUNNING VM_RUNNING
+line 95 cib '"started":"vm9","on":"n7"'
 fence 99 fenced on
 counted=('failures_total{vm="web1",reason="VM_STOPPED_CRASHED"} 1;' '{vm="web1",cause="vm"} 3;'
 	'{vm="web1",cause="planned"} 0;' '{vm="web4",cause="planned"} 60;' '{vm="web3",cause="host"} 5.1;'
 	'{target="n3",result="fenced"} 1;')
 expect 0 "${counted[@]}" '{target="n3",result="failed"} 1;' -- metrics
-lacks 'plan_\|doctor_'
+lacks 'plan_\|doctor_\|vm9'
 
 # The journal turns over and forgets; counters neither fall nor count twice.
 tail -n 4 "$work/journal" >"$work/journal.1"
