@@ -56,6 +56,20 @@ static size_t find_dispensable(const json_t *messages, const json_t *targets)
 	return 0;
 }
 
+bool vrms_notify_ledger_inherit(json_t *ledger, const json_t *older, json_int_t now_s)
+{
+	VRMS_EACH (message, json_object_get(older, "messages")) {
+		VRMS_EACH_MEMBER (name, fate, json_object_get(message, "to")) {
+			if (vrms_notify_is_pending(message, name) &&
+			    vrms_field_find(json_object_get(ledger, "messages"), "id",
+					    vrms_field_text(message, "id")) == NULL) {
+				return false;
+			}
+		}
+	}
+	return vrms_notify_outages_inherit(ledger, older, now_s);
+}
+
 bool vrms_notify_ledger_update(json_t *ledger, const struct vrms_notify_moment *moment)
 {
 	struct vrms_notify_draft draft VRMS_CLEANUP(

@@ -35,6 +35,12 @@ struct vrms_notify_moment {
  * failure is awaited, so that the next update should come soon. */
 bool vrms_notify_ledger_update(json_t *ledger, const struct vrms_notify_moment *moment);
 
+/* Takes over the losses and failures that an older copy of the ledger has reported, and returns
+ * whether the ledger lacked one.  That happens with two hosts, each of which has quorum alone: one
+ * reports a loss and dies before the other has received the ledger.  Nothing is taken over while a
+ * message that only the older copy has is undelivered, so its events are reported again. */
+bool vrms_notify_ledger_inherit(json_t *ledger, const json_t *older, json_int_t now_s);
+
 /* Returns whether the message has yet to reach that target. */
 bool vrms_notify_is_pending(const json_t *message, const char *target);
 

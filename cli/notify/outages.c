@@ -152,10 +152,28 @@ static void report_loss(struct vrms_notify_draft *draft, const json_t *loss, boo
 }
 
 /* The parts of a broken ring have the same number, each with a representative of its own. */
-static struct vrms_format key_of(const json_t *loss)
+static struct vrms_format key_of(const json_t *loss, const json_t *ring_number)
 {
 	return vrms_format("%s %lld", vrms_field_text(loss, "host"),
-			   json_integer_value(json_array_get(json_object_get(loss, "ring"), 1)));
+			   json_integer_value(ring_number));
+}
+
+static int stage_of(const json_t *entry)
+{
+	return vrms_field_is(entry, "told", "ended") ? 2 : vrms_field_has(entry, "told");
+}
+
+/* Returns the entry of the loss that has got furthest, or NULL. */
+static json_t *find_entry(const json_t *entries, const json_t *loss)
+{
+	json_t *found = NULL;
+
+	VRMS_EACH (number, json_object_get(loss, "ring_numbers")) {
+		json_t *entry = json_object_get(entries, key_of(loss, number).text);
+
+		found = found == NULL || stage_of(entry) > stage_of(found) ? entry : found;
+	}
+	return found;
 }
 
 /* A host that is fenced leaves a loss without an outcome in its journal if it has seen its peer go.
@@ -173,17 +191,21 @@ static bool is_leftover(const json_t *entries, const json_t *loss, json_int_t le
 	json_int_t noticed_s =
 	    (vrms_field_int(loss, "at_ms") + vrms_field_int(noticed, "after_ms")) / 1000;
 
-	return !vrms_field_has(entries, key_of(loss).text) && !vrms_field_true(loss, "fenced") &&
+	return find_entry(entries, loss) == NULL && !vrms_field_true(loss, "fenced") &&
 	       !is_back(loss) && !vrms_field_is(host, "state", "lost") &&
 	       noticed_s < MIN(learned_s, now_of(draft) - OUTCOME_S);
 }
 
+/* The numbers of a loss depend on which journals can be read, so all of them share the entry. */
 static json_t *entry_of_loss(json_t *entries, const json_t *loss, json_int_t now_s)
 {
-	struct vrms_format key = key_of(loss);
+	json_auto_t *entry =
+	    json_incref(find_entry(entries, loss)) ?: json_pack("{s:I}", "seen_s", now_s);
 
-	json_object_update_missing_new(entries, json_pack("{s:{s:I}}", key.text, "seen_s", now_s));
-	return json_object_get(entries, key.text);
+	VRMS_EACH (number, json_object_get(loss, "ring_numbers")) {
+		json_object_set(entries, key_of(loss, number).text, entry);
+	}
+	return find_entry(entries, loss);
 }
 
 /* Hosts that are lost together share one message, so all of them wait for the last outcome. */
@@ -293,6 +315,28 @@ static void report_failures(struct vrms_notify_draft *draft, json_t *entry)
 	json_object_del(entry, "count");
 	json_object_del(entry, "text");
 	json_object_del(entry, "why");
+}
+
+bool vrms_notify_outages_inherit(json_t *ledger, const json_t *other, json_int_t now_s)
+{
+	static const char *const members[] = {"losses", "failures"};
+	bool has_changed = false;
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(members); i++) {
+		VRMS_EACH_MEMBER (key, entry, json_object_get(other, members[i])) {
+			const json_t *own =
+			    json_object_get(json_object_get(ledger, members[i]), key);
+
+			if (now_s - vrms_field_amount(entry, "seen_s") < VRMS_NOTIFY_MEMORY_S &&
+			    (stage_of(entry) > stage_of(own) ||
+			     vrms_field_int(entry, "at_ms") > vrms_field_int(own, "at_ms"))) {
+				json_object_set(vrms_field_need(ledger, members[i], json_object),
+						key, entry);
+				has_changed = true;
+			}
+		}
+	}
+	return has_changed;
 }
 
 void vrms_notify_outages_update(json_t *ledger, struct vrms_notify_draft *draft)

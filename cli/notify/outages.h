@@ -3,7 +3,8 @@
  * It keeps two members of the ledger:
  *
  *   losses     {"HOST RING-NUMBER": {seen_s, told}}.  "told" is missing, "begun" or "ended".  The
- *              time of a loss is no key, because it differs between the hosts' journals.
+ *              time of a loss is no key, because it differs between the hosts' journals.  A loss
+ *              has the same entry under each of its "ring_numbers".
  *
  *   failures   {VM: {count, told_s, seen_s, at_ms, text, why, down}}.  "count" is the number of
  *              failures since the last report, and the last five members describe the last one.
@@ -16,5 +17,8 @@
 #include "cli/notify/draft.h"
 
 void vrms_notify_outages_update(json_t *ledger, struct vrms_notify_draft *draft);
+
+/* Copies the entries in which the other ledger is ahead, and returns whether there was one. */
+bool vrms_notify_outages_inherit(json_t *ledger, const json_t *other, json_int_t now_s);
 
 #endif

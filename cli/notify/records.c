@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "cli/base/cache.h"
+#include "cli/notify/ledger.h"
 #include "cli/status/answers.h"
 #include "common/clock.h"
 #include "common/field.h"
@@ -75,7 +76,16 @@ static bool merge(json_t *all, const json_t *offered)
 {
 	json_auto_t *have = list_changes(all), *newer = find_newer(offered, have);
 
-	json_object_update(all, newer);
+	VRMS_EACH_MEMBER (key, record, newer) {
+		json_t *copy = json_deep_copy(record);
+		json_int_t changed_ms = vrms_field_amount(record, "changed_ms");
+
+		if (vrms_notify_ledger_inherit(copy, json_object_get(all, key),
+					       changed_ms / 1000)) {
+			vrms_field_set_int(copy, "changed_ms", changed_ms + 1);
+		}
+		json_object_set_new(all, key, copy);
+	}
 	return json_object_size(newer) > 0;
 }
 

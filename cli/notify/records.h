@@ -2,7 +2,8 @@
  *
  * Each host has a file that only root can read, with {"version": 1, "records": {KEY: RECORD}}.  A
  * record is an object with the member "changed_ms", which grows with each change.  Of two copies
- * the one with the higher number wins, so hosts that were away need no history to catch up.
+ * the one with the higher number wins, so hosts that were away need no history to catch up.  A
+ * ledger that wins inherits from the one that it replaces (cli/notify/ledger.h).
  *
  *   KIND-HASH        a target (cli/notify/send.h); a removed one keeps only "changed_ms"
  *   mute             {until_s}

@@ -160,6 +160,12 @@ soon reported 1
 holds http '[.[].body | fromjson | .text | scan("  (\\w+) fell silent")[]] == [range(1; 9) | "r\(.)"]'
 vrms status --json | jq -e '.failovers | length == 8' || fail "the status has old losses too"
 holds http 'all(.body | contains("lost from the membership") | not)'
+
+# The other of two hosts has written a newer ledger without having seen this one.
+jq '{records: {ledger: {changed_ms: (.records.ledger.changed_ms + 1)}}}' $STATE | vrms answer notify-records >"$work/answer"
+holds answer '.[0].answer.records.ledger | has("messages") | not'
+vrms notify run
+holds http 'map(select(.body | contains("r1 lost"))) | length == 1'
 rm /var/log/vrms/journal.jsonl
 
 # A sender that dies during a delivery loses nothing, and no second run sends beside it.

@@ -12,8 +12,8 @@
 #define OFFLINE        PROBLEM("host.offline", "warning", "offline", "'n3'")
 #define FATAL          PROBLEM("plan.fatal", "warning", "no reserve", "")
 #define DOWN(names)    PROBLEM("vm.down", "error", "down", names)
-#define LOSS(at_ms, fenced, to)                                                           \
-	"'failovers':[{'host':'n3','ring':[1,8],'at_ms':" #at_ms ",'fenced':" #fenced "," \
+#define LOSS(at_ms, fenced, to)                                                                 \
+	"'failovers':[{'host':'n3','ring_numbers':[8],'at_ms':" #at_ms ",'fenced':" #fenced "," \
 	"'down_ms':2100,'vms':[{'name':'web','resource':'web','down_ms':2100,'to':" to "}]}]"
 #define STATES(host, vm) \
 	"'hosts':[{'name':'n3','state':'" host "'}],'vms':[{'resource':'web','state':'" vm "'}]"
@@ -22,9 +22,11 @@
 	"," STATES("lost", "lost") "," PROBLEMS(PROBLEM("host.lost", "error", "lost", "'n3'"))
 #define RECOVERED(at_ms) \
 	LOSS(at_ms, true, "'n1'") "," STATES("offline", "running") "," PROBLEMS(OFFLINE "," FATAL)
-#define VIEW(ring, noticed_ms)                                                             \
-	"'hosts':[{'name':'n1','state':'offline'}],'failovers':[{'host':'n1','ring':" ring \
+#define VIEW(ring, noticed_ms)                                                                     \
+	"'hosts':[{'name':'n1','state':'offline'}],'failovers':[{'host':'n1','ring_numbers':" ring \
 	",'at_ms':100000000,'steps':[{'step':'noticed','after_ms':" #noticed_ms "}]}]"
+#define IN_RINGS(numbers) \
+	"'failovers':[{'host':'n3','ring_numbers':" numbers ",'at_ms':100000000,'fenced':true}]"
 #define FAILURE(at_s, to) "{'vm':'web','host':'n1','down_ms':900,'at_ms':" #at_s "000,'to':" to "}"
 #define ALARMS(words)     "'backups':{'vms':[{'vm':'web','alarms':[" words "]}]}"
 
@@ -80,17 +82,39 @@ START_TEST(a_loss_gives_one_message_with_its_outcome_and_later_one_all_clear)
 	ck_assert(vrms_notify_is_pending(last, "errors") && !vrms_notify_is_pending(last, "ping"));
 	/* Another host's journal has the same loss a millisecond later. */
 	ck_assert_str_eq(at(3600, RECOVERED(100000001)), "");
-	/* A host that was apart from n1 has seen it in a ring of its own. */
-	ck_assert_str_eq(
-	    at(3700,
-	       "'failovers':[{'host':'n3','ring':[2,8],'at_ms':100000000,'fenced':true}]," STATES(
-		   "offline", "running") "," PROBLEMS(OFFLINE "," FATAL)),
-	    "");
 	ck_assert_str_eq(at(4000, "'survives':1"), "");
 	ck_assert_str_eq(at(4600, "'survives':1"), "resolved: n3: offline (and 1 more)");
 	ck_assert(vrms_field_true(last, "resolved"));
 	ck_assert_str_eq(at(20 * DAY_S, LOSS(100000000, true, "'n1'")), "");
 	ck_assert_str_eq(at(21 * DAY_S, LOSS(100000000, true, "'n1'")), "");
+}
+END_TEST
+
+START_TEST(a_loss_is_known_by_any_of_its_rings)
+{
+	ck_assert_str_eq(at(10, IN_RINGS("[17]")), "n3 lost and fenced");
+	ck_assert_str_eq(at(20, IN_RINGS("[13,17]")), "");
+	ck_assert_str_eq(at(30, IN_RINGS("[13]")), "");
+	ck_assert_str_eq(at(40, IN_RINGS("[21]")), "n3 lost and fenced");
+}
+END_TEST
+
+START_TEST(a_ledger_inherits_the_events_that_an_older_copy_has_delivered)
+{
+	const char *events = IN_RINGS("[8]") ",'vm_failures':[" FAILURE(100000, "'n1'") "]";
+
+	ck_assert_str_eq(at(10, events), "n3 lost and fenced (and 1 more)");
+	json_auto_t *older = ledger;
+
+	ledger = json_object();
+	ck_assert(!vrms_notify_ledger_inherit(ledger, older, START_S + 20));
+	VRMS_EACH_MEMBER (name, fate, json_object_get(last, "to")) {
+		vrms_field_set_int(fate, "sent_s", START_S + 10);
+	}
+	ck_assert(!vrms_notify_ledger_inherit(ledger, older, START_S + 15 * DAY_S));
+	ck_assert(vrms_notify_ledger_inherit(ledger, older, START_S + 20));
+	ck_assert(!vrms_notify_ledger_inherit(ledger, older, START_S + 20));
+	ck_assert_str_eq(at(30, events), "");
 }
 END_TEST
 
@@ -109,8 +133,8 @@ END_TEST
 START_TEST(the_view_of_a_fenced_host_is_not_reported_when_its_peer_is_off)
 {
 	ck_assert_str_ne(at(10, RECOVERED(100000000)), "");
-	ck_assert_str_eq(at(100, VIEW("[3,8]", 2200)), "");
-	ck_assert_str_eq(at(110, VIEW("[3,12]", 11000)), "n1 lost and not fenced");
+	ck_assert_str_eq(at(100, VIEW("[8]", 2200)), "");
+	ck_assert_str_eq(at(110, VIEW("[12]", 11000)), "n1 lost and not fenced");
 }
 END_TEST
 
@@ -118,14 +142,14 @@ END_TEST
 START_TEST(a_loss_while_the_status_is_collected_is_reported)
 {
 	ck_assert_str_ne(at(10, RECOVERED(100000000)), "");
-	ck_assert_str_eq(at(12, VIEW("[3,8]", 9000)), "n1 lost and not fenced");
+	ck_assert_str_eq(at(12, VIEW("[8]", 9000)), "n1 lost and not fenced");
 }
 END_TEST
 
 START_TEST(a_host_that_waits_for_its_fence_is_reported_whatever_the_clocks_say)
 {
 	const char *late = "'hosts':[{'name':'n1','state':'lost'}],'failovers':[{'host':'n1',"
-			   "'ring':[3,8],'at_ms':100000000}]";
+			   "'ring_numbers':[8],'at_ms':100000000}]";
 
 	ck_assert_str_ne(at(10, RECOVERED(100000000)), "");
 	ck_assert_str_eq(at(100, late), "");
@@ -258,6 +282,8 @@ START_TEST(a_ledger_full_of_problems_and_messages_fits_into_a_request)
 END_TEST
 
 UNIT_MAIN("cli_notify_ledger", a_loss_gives_one_message_with_its_outcome_and_later_one_all_clear,
+	  a_loss_is_known_by_any_of_its_rings,
+	  a_ledger_inherits_the_events_that_an_older_copy_has_delivered,
 	  a_stuck_fail_over_is_reported_after_a_minute_and_again_at_its_end,
 	  the_view_of_a_fenced_host_is_not_reported_when_its_peer_is_off,
 	  a_loss_while_the_status_is_collected_is_reported,
