@@ -73,11 +73,13 @@ static bool is_back(const json_t *loss)
 	return vrms_field_find(json_object_get(loss, "steps"), "step", "back") != NULL;
 }
 
-/* The journals can be ahead of the CIB or behind it, so both must show the end. */
+/* The journals can be ahead of the CIB or behind it, so both must show the end.  The return of
+ * a host is in no journal if its only witness has died before it. */
 static bool has_ended(const json_t *status, const json_t *loss)
 {
 	const json_t *host = vrms_field_find(json_object_get(status, "hosts"), "name",
 					     vrms_field_text(loss, "host"));
+	json_int_t age_s = vrms_field_amount(status, "at_s") - vrms_field_int(loss, "at_ms") / 1000;
 
 	VRMS_EACH (vm, json_object_get(loss, "vms")) {
 		if (is_down(status, vm)) {
@@ -86,7 +88,8 @@ static bool has_ended(const json_t *status, const json_t *loss)
 	}
 	return !vrms_field_is(host, "state", "lost") &&
 	       (is_back(loss) || vrms_field_is(host, "state", "offline") ||
-		(vrms_field_true(loss, "fenced") && !vrms_field_true(host, "online")));
+		(vrms_field_true(host, "online") ? age_s >= OUTCOME_S
+						 : vrms_field_true(loss, "fenced")));
 }
 
 static struct vrms_format summarize_loss(const json_t *status, const json_t *loss)

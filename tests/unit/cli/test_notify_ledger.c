@@ -99,6 +99,16 @@ START_TEST(a_loss_is_known_by_any_of_its_rings)
 }
 END_TEST
 
+START_TEST(a_loss_ends_when_its_host_is_online_although_no_journal_has_the_return)
+{
+	const char *online = IN_RINGS("[8]") ",'hosts':[{'name':'n3','online':true}]";
+
+	ck_assert_str_eq(at(10, online), "");
+	ck_assert_str_eq(at(70, online), "n3 lost and fenced");
+	ck_assert_str_eq(at(400, IN_RINGS("[8]") ",'hosts':[{'name':'n3','state':'offline'}]"), "");
+}
+END_TEST
+
 START_TEST(a_ledger_inherits_the_events_that_an_older_copy_has_delivered)
 {
 	const char *events = IN_RINGS("[8]") ",'vm_failures':[" FAILURE(100000, "'n1'") "]";
@@ -283,6 +293,7 @@ END_TEST
 
 UNIT_MAIN("cli_notify_ledger", a_loss_gives_one_message_with_its_outcome_and_later_one_all_clear,
 	  a_loss_is_known_by_any_of_its_rings,
+	  a_loss_ends_when_its_host_is_online_although_no_journal_has_the_return,
 	  a_ledger_inherits_the_events_that_an_older_copy_has_delivered,
 	  a_stuck_fail_over_is_reported_after_a_minute_and_again_at_its_end,
 	  the_view_of_a_fenced_host_is_not_reported_when_its_peer_is_off,
