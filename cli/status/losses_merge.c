@@ -206,7 +206,9 @@ static const char *find_why(const json_t *loss)
 	}
 	if (step_of(loss, "fenced") == NULL &&
 	    vrms_field_is(step_of(loss, "back"), "reason", "MEMBER_BACK_SAME_BOOT")) {
-		return "was away and came back alive";
+		return vrms_field_true(loss, "quorate")
+			   ? "was away and came back alive"
+			   : "was missed only by hosts without quorum, and came back alive";
 	}
 	if (kept_beating(loss)) {
 		return "was cut off, alive on the SAN";

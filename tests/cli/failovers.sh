@@ -88,6 +88,11 @@ both 12010 member '"name":"n3","reason":"MEMBER_BACK_SAME_BOOT"'
 expect 0 "n3 was away and came back alive" "1.10 s  lost from" -- failovers
 lacks 'n1\|not seen'
 
+# The others record nothing if Corosync has not finished the synchronization of their ring before n3 returns.
+line 3 12000 member '"name":"n1","reason":"MEMBER_JOINED"'
+line 3 12010 member '"name":"n1","reason":"MEMBER_BACK_SAME_BOOT"'
+expect 0 "n1 was missed only by hosts without quorum" -- ./vrms failovers --file "$work/3"
+
 # a starts on a remote host and moves much later.  The CIB shows the start of b later than libvirt, and c at first on the lost host.
 placed() { both "$1" cib "\"started\":\"$2\",\"on\":\"$3\""; } # MS RESOURCE HOST
 begin
