@@ -66,6 +66,22 @@ static struct vrms_lab_history_sign *add_sign(struct vrms_lab_history *history, 
 	return sign;
 }
 
+/* Corosync tells its clients of a ring when the synchronization is complete (sync.c and
+ * corosync_sync_completed() in exec/).  They never learn of a host that has returned before. */
+static void settle_signs(struct vrms_lab_history *history, int witness, bool is_complete)
+{
+	for (int host = 0; host < history->ring_count; host++) {
+		for (unsigned i = 0; i < kept(history->losses[host].sign_count); i++) {
+			struct vrms_lab_history_sign *sign = &history->losses[host].signs[i];
+
+			if (sign->source == witness && !sign->is_delivered) {
+				sign->is_delivered = is_complete;
+				sign->ring = is_complete ? sign->ring : 0;
+			}
+		}
+	}
+}
+
 void vrms_lab_history_take_corosync(struct vrms_lab_history *history, int witness, const char *line,
 				    int64_t now_ms)
 {
@@ -74,6 +90,11 @@ void vrms_lab_history_take_corosync(struct vrms_lab_history *history, int witnes
 	unsigned representative = 0, number = 0;
 	int id = 0, length = 0;
 
+	if (strstr(line, "Completed service synchronization") != NULL) {
+		settle_signs(history, witness, true);
+	} else if (ring != NULL && strstr(ring, " joined:") != NULL) {
+		settle_signs(history, witness, false);
+	}
 	if (rest == NULL) {
 		return;
 	}
@@ -268,8 +289,8 @@ static bool is_seen_by_majority(const struct vrms_lab_history *history, int host
 	int count = 0;
 
 	for (unsigned i = 0; i < kept(losses->sign_count); i++) {
-		count +=
-		    losses->signs[i].round == sign->round && losses->signs[i].ring == sign->ring;
+		count += losses->signs[i].round == sign->round &&
+			 losses->signs[i].ring == sign->ring && losses->signs[i].is_delivered;
 	}
 	return sign->ring != 0 && 2 * count > history->ring_count;
 }

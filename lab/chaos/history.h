@@ -48,6 +48,7 @@ struct vrms_lab_history_losses {
 		unsigned round;
 		int64_t earliest_ms, latest_ms; /* the dates that a message may give to the loss */
 		uint64_t ring; /* identifies the ring that was formed without the host; 0: none */
+		bool is_delivered; /* Corosync has told its clients of that ring */
 	} signs[VRMS_LAB_HISTORY_EVENTS];
 	struct vrms_lab_history_report {
 		int64_t lost_ms;

@@ -115,13 +115,21 @@ static void report(int number, int64_t lost_ms, int64_t at_ms)
 	vrms_lab_history_take_report(&history, number - 1, START_MS + lost_ms, START_MS + at_ms);
 }
 
-static void leave(int witness, const char *change, int64_t at_ms)
+static void form_ring(int witness, const char *change, int64_t at_ms)
 {
 	char line[128];
 
 	snprintf(line, sizeof(line), "[TOTEM ] A new membership (1.d) was formed. Members %s",
 		 change);
 	vrms_lab_history_take_corosync(&history, witness - 1, line, START_MS + at_ms);
+}
+
+static void leave(int witness, const char *change, int64_t at_ms)
+{
+	form_ring(witness, change, at_ms);
+	vrms_lab_history_take_corosync(&history, witness - 1,
+				       "[MAIN  ] Completed service synchronization",
+				       START_MS + at_ms);
 }
 
 START_TEST(a_host_without_its_network_has_the_patience_of_the_configured_token)
@@ -287,8 +295,11 @@ END_TEST
 START_TEST(a_host_that_a_majority_has_lost_is_reported_even_without_a_fence)
 {
 	begin();
-	leave(1, "joined: 3 left: 3", 100);
-	leave(2, "joined: 3 left: 3", 100);
+	for (int witness = 1; witness <= 2; witness++) {
+		form_ring(witness, "left: 3", 50);
+		leave(witness, "joined: 3", 80);
+		leave(witness, "joined: 3 left: 3", 100);
+	}
 	leave(3, "left: 1 2", 2200);
 	leave(1, "left: 3", 2200);
 	ck_assert_int_eq(unreported(), 0);
