@@ -126,6 +126,18 @@ static bool is_lost(const xmlNode *first, const xmlNode *now, const xmlNode *sta
 	       (!is_leaving(before) || vrms_xml_has(state, "expected", "member"));
 }
 
+/* A member was online when the migration was planned.  A remote host can still be marked as fenced
+ * then: Pacemaker may start its connection in the same transition, and the mark stays for good if
+ * the connection outlasts a fence.  So only a loss since the first query counts for it. */
+static bool is_fenced_target(const struct vrms_vm *vm, const xmlNode *first, const xmlNode *now,
+			     const xmlNode *state)
+{
+	return strcasecmp(vrms_xml_get(state, "uname") ?: "?", vm->call->migrate_target ?: "") ==
+		   0 &&
+	       vrms_cib_state_is_down(state) &&
+	       (!vrms_cib_state_is_remote(state) || is_lost(first, now, state));
+}
+
 static void read_answer(const struct vrms_vm *vm, const xmlNode *now,
 			struct vrms_vm_cluster *cluster)
 {
@@ -143,15 +155,14 @@ static void read_answer(const struct vrms_vm *vm, const xmlNode *now,
 		       vrms_xml_get(vrms_xml_child(now, "date_expression"), "end") ?: "");
 	VRMS_XML_FOR_EACH (state, now, "node_state") {
 		const char *name = vrms_xml_get(state, "uname") ?: "?";
-		bool is_target_down = strcasecmp(name, vm->call->migrate_target ?: "") == 0 &&
-				      vrms_cib_state_is_down(state);
+		bool is_fenced = is_fenced_target(vm, first, now, state);
 
-		cluster->is_target_down = cluster->is_target_down || is_target_down;
+		cluster->is_target_fenced = cluster->is_target_fenced || is_fenced;
 		does_one_leave = does_one_leave || is_leaving(state);
 		does_one_stay =
 		    does_one_stay || (vrms_cib_state_is_online(state) && !is_leaving(state));
 		if (strcasecmp(name, vm->call->migrate_source) != 0 && has_quorum &&
-		    (is_target_down || is_lost(first, now, state))) {
+		    (is_fenced || is_lost(first, now, state))) {
 			(void)snprintf(cluster->lost_node, sizeof(cluster->lost_node), "%s", name);
 		}
 	}

@@ -38,7 +38,7 @@ struct vrms_vm_cluster {
 
 	/* The results of the last query that was answered. */
 	char lost_node[VRMS_VM_NODE_BYTES]; /* online at first and lost since; "": none */
-	bool is_target_down; /* Pacemaker takes the target for fenced, and so for empty */
+	bool is_target_fenced;              /* since Pacemaker has planned the migration */
 	bool is_everybody_leaving;
 	bool has_move_constraint;          /* a command of vrms has asked for this migration */
 	bool is_automatic;                 /* that command is the balancer */
@@ -48,8 +48,7 @@ struct vrms_vm_cluster {
 /* Queries the CIB.  When Pacemaker does not answer, the results stay as they were.
  *
  * A node that shuts down cleanly is not lost, and neither is any node while this partition has no
- * quorum: no fence is waiting then.  A target that is down is lost even if it was so at the first
- * query, because it was online when Pacemaker planned the migration. */
+ * quorum: no fence is waiting then. */
 void vrms_vm_cluster_poll(const struct vrms_vm *vm, struct vrms_vm_cluster *cluster);
 
 /* Reads the whole CIB.  Returns NULL when the VM may be held now, or why not (vm_obstacle.h). */

@@ -21,6 +21,7 @@ enum { XPATH_BYTES = 2048, ASK_PERCENT = 25, ASK_DOWN_MS = 3000 };
 #define ELEMENT     "lrm_resources"
 #define ID          "vrms-migration-%s"
 #define RECORD      "/cib/status/" ELEMENT "[@id='" ID "']"
+#define AFTER_FENCE "after-fence" /* in the place of a transition key */
 #define NODE_STATE  "/cib/status/node_state[@uname='%s']"
 #define ACTIONS     NODE_STATE "/lrm/*/lrm_resource[@id='%s']/lrm_rsc_op"
 #define LAST_ACTION ACTIONS "[@id='%s_last_0']"
@@ -98,6 +99,26 @@ void vrms_vm_destination_record(const struct vrms_vm *vm)
 	}
 }
 
+/* A fence erases the host's history, so a host that has one is in use again. */
+void vrms_vm_destination_note_arrival(const struct vrms_vm *vm)
+{
+	xmlDoc *target VRMS_CLEANUP(xmlFreeDocp) = NULL;
+	struct vrms_error error = {.text = ""};
+	int rc = query_target(vm, vm->call->migrate_target, &target, &error);
+	const xmlNode *state = find(target, "node_state");
+
+	if (state != NULL && vrms_cib_state_is_down(state) && last_key(target) == NULL) {
+		vrms_log(LOG_WARNING,
+			 "%s: has arrived on host %s, which Pacemaker takes for fenced",
+			 vm->call->instance, vm->call->migrate_target);
+		rc = write_record(vm, AFTER_FENCE, &error);
+	}
+	if (rc < 0) {
+		vrms_log(LOG_WARNING, "%s: the arrival cannot be recorded in the CIB: %s",
+			 vm->call->instance, error.text);
+	}
+}
+
 static void delete_record(const struct vrms_vm *vm, const char *xpath)
 {
 	struct vrms_error error = {.text = ""};
@@ -133,7 +154,7 @@ void vrms_vm_destination_select_arrived(const struct vrms_vm *vm, const char *ta
 }
 
 /* A remote host whose connection is stopped has kept its VMs.  A host that is down is usually off,
- * so there only an answer of its libvirt counts. */
+ * so there only an answer of its libvirt counts, unless the VM may have arrived after the fence. */
 static bool may_run_on(struct vrms_vm *vm, const char *name, const xmlNode *record)
 {
 	xmlDoc *target VRMS_CLEANUP(xmlFreeDocp) = NULL;
@@ -144,7 +165,8 @@ static bool may_run_on(struct vrms_vm *vm, const char *name, const xmlNode *reco
 	if (last_key(target) != NULL && !vrms_xml_has(record, "key", last_key(target))) {
 		return false;
 	}
-	if (is_known && (state == NULL || vrms_cib_state_is_down(state))) {
+	if (is_known && (state == NULL || (vrms_cib_state_is_down(state) &&
+					   !vrms_xml_has(record, "key", AFTER_FENCE)))) {
 		int64_t until_ms = vrms_vm_share_up_to_ms(vm, ASK_PERCENT, ASK_DOWN_MS);
 
 		return vrms_vm_is_active_on(vm, name, until_ms) > 0;
@@ -153,7 +175,8 @@ static bool may_run_on(struct vrms_vm *vm, const char *name, const xmlNode *reco
 }
 
 /* Refuses the start, and has Pacemaker probe the target if it takes the VM for stopped there. */
-static int refuse(const struct vrms_vm *vm, const char *target, struct vrms_error *error)
+static int refuse(const struct vrms_vm *vm, const char *target, const xmlNode *record,
+		  struct vrms_error *error)
 {
 	char xpath[2048];
 
@@ -163,8 +186,9 @@ static int refuse(const struct vrms_vm *vm, const char *target, struct vrms_erro
 	}
 	return vrms_error_set(error, -EBUSY,
 			      "\"%s\" may run on host \"%s\" after an unfinished migration, and is "
-			      "not started until Pacemaker has probed or fenced that host",
-			      vrms_vm_name(vm), target);
+			      "not started until Pacemaker has probed%s that host",
+			      vrms_vm_name(vm), target,
+			      vrms_xml_has(record, "key", AFTER_FENCE) ? "" : " or fenced");
 }
 
 int vrms_vm_destination_check(struct vrms_vm *vm, struct vrms_error *error)
@@ -186,7 +210,7 @@ int vrms_vm_destination_check(struct vrms_vm *vm, struct vrms_error *error)
 		return 0;
 	}
 	if (strcasecmp(name, vm->call->node) != 0 && may_run_on(vm, name, record)) {
-		return refuse(vm, name, error);
+		return refuse(vm, name, record, error);
 	}
 	vrms_vm_destination_clear(vm);
 	return 0;

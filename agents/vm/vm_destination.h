@@ -10,6 +10,8 @@
  * libvirt says that the VM is not active there.  It also goes on when the CIB shows the target as
  * down and its libvirt does not answer.  Such a host is asked at all because a member on which
  * Pacemaker was stopped looks like a fenced one, and because a migration can arrive after a fence.
+ * If the source finds the target down when the migration has succeeded, it records that, and the
+ * target's silence then no longer counts.
  *
  * When the record cannot be written or read, the action logs that and goes on, because its failure
  * would stop a VM that is almost always safe.
@@ -23,6 +25,9 @@
 
 /* Writes the record.  Call it before the migration begins. */
 void vrms_vm_destination_record(const struct vrms_vm *vm);
+
+/* Marks the record if the target is down.  Call it when the migration has succeeded. */
+void vrms_vm_destination_note_arrival(const struct vrms_vm *vm);
 
 /* Deletes the record.  Call it in migrate_from, or when the target is known not to have the VM. */
 void vrms_vm_destination_clear(const struct vrms_vm *vm);

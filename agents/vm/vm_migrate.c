@@ -19,7 +19,6 @@ enum {
 	LOOK_PERCENT = 20, /* of the time left: libvirt's share for an answer */
 	POLL_MS = 500,
 	PROCESS_END_MS_MAX = 5000,
-	FENCED_TARGET_MS_MAX = 5000, /* it is usually off, and its fail-over waits for us */
 	EXIT_RESERVE_MS = 500,
 };
 
@@ -234,9 +233,6 @@ static void prevent_restart(struct vrms_journey *journey, const char *reason)
 {
 	struct vrms_vm_cluster *cluster = &journey->cluster;
 
-	if (journey->is_underway && !journey->is_aborted) {
-		return;
-	}
 	vrms_vm_cluster_poll(journey->vm, cluster);
 	if (journey->lost_node[0] != '\0') { /* the node may be back already */
 		memcpy(cluster->lost_node, journey->lost_node, sizeof(cluster->lost_node));
@@ -254,7 +250,7 @@ static void release_target(struct vrms_journey *journey)
 {
 	struct vrms_vm *vm = journey->vm;
 
-	if (journey->target != NULL && (!journey->is_underway || journey->is_aborted) &&
+	if (journey->target != NULL &&
 	    strcmp(journey->cluster.lost_node, vm->call->migrate_target) != 0) {
 		vrms_vm_unmap_volumes_on_target(vm, journey->id->uuid);
 	}
@@ -277,6 +273,7 @@ static int judge_failure(struct vrms_journey *journey, int rc, struct vrms_error
 	struct vrms_vm_look look;
 	struct vrms_error ignored = {.text = ""};
 	const char *outcome = "; how it is here is not known";
+	bool may_yet_arrive = journey->is_underway && !journey->is_aborted;
 
 	if (vrms_vm_look(vm, vm->call->deadline_ms - EXIT_RESERVE_MS, &look, &ignored) == 0) {
 		if (arrived_nevertheless(journey, &look)) {
@@ -287,7 +284,7 @@ static int judge_failure(struct vrms_journey *journey, int rc, struct vrms_error
 		if (runs_here(journey, &look)) {
 			outcome = "; it still runs here";
 			mark(journey, NULL);
-			if (remove_leftover(journey)) {
+			if (!may_yet_arrive && remove_leftover(journey)) {
 				prevent_restart(journey, error->text);
 				release_target(journey);
 				vrms_vm_destination_clear(vm);
@@ -297,29 +294,6 @@ static int judge_failure(struct vrms_journey *journey, int rc, struct vrms_error
 	const struct vrms_error reason = *error;
 	return vrms_error_set(error, rc, "live migration of \"%s\" to host \"%s\": %.300s%s",
 			      journey->id->name, vm->call->migrate_target, reason.text, outcome);
-}
-
-/* A migration that was held up can reach a target that has been fenced and has booted again.
- * Pacemaker takes that host for empty until it joins, and starts the VM elsewhere.  So the VM is
- * ended there, as the fence would have done if it had come later. */
-static void end_on_fenced_target(struct vrms_journey *journey)
-{
-	struct vrms_vm *vm = journey->vm;
-	struct vrms_error error = {.text = ""};
-
-	vrms_vm_cluster_poll(vm, &journey->cluster);
-	if (!journey->cluster.is_target_down) {
-		return;
-	}
-	int rc = vrms_vm_destroy_on(vm, journey->target_uri, journey->id->uuid,
-				    vrms_vm_share_up_to_ms(vm, LOOK_PERCENT, FENCED_TARGET_MS_MAX),
-				    &error);
-
-	vrms_log(LOG_WARNING, "%s: host %s was fenced during the migration, and %s%s",
-		 journey->id->name, vm->call->migrate_target,
-		 rc == 0 ? "the VM was ended there, because Pacemaker starts it elsewhere"
-			 : "the VM was not found there: ",
-		 error.text);
 }
 
 static int await_departure(struct vrms_vm *vm, struct vrms_vm_look *look, struct vrms_error *error)
@@ -368,7 +342,8 @@ static int travel(struct vrms_journey *journey, struct vrms_error *error)
 	if (rc < 0) {
 		return rc;
 	}
-	if (journey->cluster.is_target_down) {
+	/* It may have booted again, but Pacemaker takes it for empty until it joins. */
+	if (journey->cluster.is_target_fenced) {
 		return vrms_error_set(error, -EHOSTDOWN, "the target has been fenced meanwhile");
 	}
 	rc = plan(journey, error) ?: vrms_vm_departure_note(journey->vm, error);
@@ -413,13 +388,22 @@ static bool has_left_already(struct vrms_vm *vm, const struct vrms_vm_look *look
 				    vrms_vm_share_ms(vm, LOOK_PERCENT)) > 0;
 }
 
+static void journey_done(struct vrms_journey *journey)
+{
+	vrms_vm_cluster_done(&journey->cluster);
+	if (journey->target != NULL) {
+		journey->vm->hypervisor->migration->close_peer(journey->target);
+	}
+}
+
 int vrms_vm_migrate_to(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit, struct vrms_error *error)
 {
 	struct vrms_vm_look look;
-	struct vrms_journey journey = {.vm = vm, .id = &look.domain.id};
+	struct vrms_journey journey VRMS_CLEANUP(journey_done) = {.vm = vm, .id = &look.domain.id};
 	int rc = vrms_vm_identify(vm, error);
 
 	if (rc == 0) {
+		vrms_vm_cluster_poll(vm, &journey.cluster); /* before libvirt can keep us waiting */
 		rc = vrms_vm_look_patiently(vm, vrms_vm_share_ms(vm, LOOK_PERCENT), &look, error);
 	}
 	if (rc < 0) {
@@ -443,12 +427,8 @@ int vrms_vm_migrate_to(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit, struct 
 		rc = judge_failure(&journey, rc, error);
 	}
 	if (rc == 0) {
-		end_on_fenced_target(&journey);
+		vrms_vm_destination_note_arrival(vm);
 		rc = leave(&journey, error);
-	}
-	vrms_vm_cluster_done(&journey.cluster);
-	if (journey.target != NULL) {
-		vm->hypervisor->migration->close_peer(journey.target);
 	}
 	if (rc < 0) {
 		return rc;

@@ -234,7 +234,7 @@ static bool is_before_switch_over(const struct vrms_journey *journey)
 }
 
 /* A VM that cannot be held keeps its migration, because Pacemaker would restart it after an abort.
- */
+ * With a fenced target there is nothing to keep. */
 static bool can_be_held(struct vrms_journey *journey)
 {
 	const char *obstacle = vrms_vm_cluster_obstacle(journey->vm);
@@ -257,7 +257,7 @@ static void watch_cluster(struct vrms_journey *journey)
 	}
 	vrms_vm_cluster_poll(journey->vm, &journey->cluster);
 	journey->polled_ms = vrms_vm_now_ms(journey->vm);
-	if (cluster->lost_node[0] == '\0' || !can_be_held(journey) ||
+	if (cluster->lost_node[0] == '\0' || !(cluster->is_target_fenced || can_be_held(journey)) ||
 	    !is_before_switch_over(journey)) {
 		return;
 	}

@@ -298,21 +298,6 @@ int vrms_vm_is_active_on(struct vrms_vm *vm, const char *node, int64_t deadline_
 	return rc < 0 ? rc : domain.present && domain.state != VIR_DOMAIN_SHUTOFF;
 }
 
-int vrms_vm_destroy_on(struct vrms_vm *vm, const char *uri, const char *uuid, int64_t deadline_ms,
-		       struct vrms_error *error)
-{
-	struct vrms_hypervisor *peer = NULL;
-	int rc = vm->hypervisor->migration->open_peer(vm->hypervisor, uri, &peer, error);
-
-	if (rc < 0) {
-		return rc;
-	}
-	peer->deadline_ms = deadline_ms;
-	rc = peer->ops->destroy(peer, uuid, error);
-	vm->hypervisor->migration->close_peer(peer);
-	return rc;
-}
-
 int vrms_vm_ask_peers(struct vrms_vm *vm, struct vrms_error *error)
 {
 	char local_uri[VRMS_URI_BYTES];

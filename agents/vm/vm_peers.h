@@ -37,11 +37,6 @@ VRMS_MUST_CHECK int vrms_vm_local_uri(struct vrms_vm *vm, char ret_uri[VRMS_URI_
 /* Asks the node's libvirt.  Returns 1 if the VM is active there, 0 if not, or -errno. */
 int vrms_vm_is_active_on(struct vrms_vm *vm, const char *node, int64_t deadline_ms);
 
-/* Destroys the domain at that URI, through a new connection.  Returns -ESRCH if it is not active
- * there. */
-VRMS_MUST_CHECK int vrms_vm_destroy_on(struct vrms_vm *vm, const char *uri, const char *uuid,
-				       int64_t deadline_ms, struct vrms_error *error);
-
 /* Asks the nodes in `peers` whether this machine is active there.
  *
  * Returns -EBUSY naming the node where it is; 0 when none of those that answer has it.  Nodes

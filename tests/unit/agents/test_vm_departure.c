@@ -115,6 +115,7 @@ START_TEST(the_source_ends_the_record_that_an_older_target_has_left)
 END_TEST
 
 #define RECORD(target) "<lrm_resources target='" target "' key='old'/>"
+#define LATE           "<lrm_resources target='node2' key='after-fence'/>"
 #define REMOTE         "<node_state remote_node='true' in_ccm='false' node_fenced='0'/>"
 
 START_TEST(a_start_waits_until_the_target_of_a_migration_is_probed_or_fenced)
@@ -129,6 +130,10 @@ START_TEST(a_start_waits_until_the_target_of_a_migration_is_probed_or_fenced)
 	    {RECORD("node2") "<node_state remote_node='true' node_fenced='1700000000'/>", true},
 	    {RECORD("node2") "<node_state in_ccm='false' expected='member'/>", false},
 	    {RECORD("node2") "<node_state in_ccm='false' expected='down'/>", true},
+	    {LATE "<node_state in_ccm='false' expected='down'/>", false},
+	    {LATE "<node_state remote_node='true' node_fenced='1700000000'/>", false},
+	    {LATE REMOTE "<lrm_rsc_op transition-key='new'/>", true},
+	    {LATE, true}, /* The host has been removed from the cluster. */
 	    {RECORD("node2"), true},
 	    {RECORD("node1") REMOTE, true},
 	};
@@ -186,33 +191,80 @@ START_TEST(a_target_that_is_down_can_still_run_the_vm)
 }
 END_TEST
 
-START_TEST(no_migration_begins_to_a_target_that_is_down)
+#define ONLINE    ANSWER("in_ccm='true' crmd='online' expected='member'")
+#define CONNECTED ANSWER("remote_node='true' in_ccm='true' node_fenced='0'")
+#define FENCED_AWAY                                                  \
+	ANSWER("remote_node='true' in_ccm='true' node_fenced='17'/>" \
+	       "<lrm_rsc_op id='2_last_failure_0' transition-magic='1'")
+
+START_TEST(no_migration_begins_to_a_target_that_has_been_fenced_meanwhile)
 {
-	for (size_t i = 0; i < VRMS_COUNT_OF(target_is_down); i++) {
+	const struct {
+		const char *first, *later;
+		bool begins;
+	} rows[] = {
+	    {target_is_down[1], NULL, false},
+	    {CONNECTED, FENCED_AWAY, false},
+	    {target_is_down[2], NULL, true}, /* The mark is stale, or the host is coming back. */
+	};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(rows); i++) {
 		WORLD;
 
-		world->cib = target_is_down[i];
 		fake_world_boot(world);
-		ck_assert_int_eq(migrate_to(world), VRMS_OCF_ERR_GENERIC);
-		fake_world_says(world, "the target has been fenced meanwhile; it still runs here");
-		ck_assert(!fake_world_has_called(&world->local, "begin"));
+		world->cib = rows[i].first;
+		world->later_cib = rows[i].later;
+		world->later_cib_at_ms = world->now_ms + 1000;
+		world->local.is_down = true;
+		world->local.back_at_ms = world->now_ms + 2000;
+		ck_assert_msg((migrate_to(world) == VRMS_OCF_SUCCESS) == rows[i].begins, "row %zu",
+			      i);
+		ck_assert(fake_world_has_called(&world->local, "begin") == rows[i].begins);
 	}
 }
 END_TEST
 
-START_TEST(a_vm_that_arrives_after_the_fence_of_its_target_is_ended_there)
+START_TEST(the_fence_of_the_target_aborts_a_migration_even_if_the_vm_cannot_be_held)
+{
+	WORLD;
+
+	fake_world_boot(world);
+	world->cib = ONLINE;
+	world->later_cib = target_is_down[1];
+	world->later_cib_at_ms = world->now_ms + 1000;
+	world->migration_ms = 5000;
+	ck_assert_int_eq(migrate_to(world), VRMS_OCF_ERR_GENERIC);
+	fake_world_says(world, "aborted, because host node2 is lost");
+	ck_assert_ptr_nonnull(strstr(world->programs, FAKE_MIGRATION_CLEARED));
+}
+END_TEST
+
+START_TEST(the_record_outlasts_a_migration_that_could_not_be_aborted)
+{
+	WORLD;
+
+	fake_world_boot(world);
+	world->migration_ms = FAKE_NEVER;
+	world->local.faults[0] =
+	    (struct fake_fault){.operation = "abort", .rc = -ETIMEDOUT, .text = "no answer"};
+	ck_assert_int_eq(migrate_to(world), VRMS_OCF_ERR_GENERIC);
+	ck_assert_ptr_null(strstr(world->programs, FAKE_MIGRATION_CLEARED));
+}
+END_TEST
+
+START_TEST(an_arrival_on_a_target_that_is_down_is_recorded)
 {
 	for (size_t i = 0; i <= VRMS_COUNT_OF(target_is_down); i++) {
 		WORLD;
 
-		world->cib = ANSWER("in_ccm='true' crmd='online' expected='member'");
+		world->cib = ONLINE;
 		world->later_cib = i == 0 ? NULL : target_is_down[i - 1];
 		world->later_cib_at_ms = world->now_ms + 1000;
 		world->migration_ms = 2000;
 		world->abort_fails = true;
 		fake_world_boot(world);
 		ck_assert_int_eq(migrate_to(world), VRMS_OCF_SUCCESS);
-		ck_assert_msg(fake_world_has_called(&world->target, "destroy") == (i > 0),
+		ck_assert_msg((strstr(world->programs, "key=\"after-fence\"") != NULL) == (i > 0),
 			      "row %zu", i);
 	}
 }
@@ -231,8 +283,10 @@ START_TEST(a_probe_that_finds_the_vm_on_the_target_ends_the_record)
 END_TEST
 
 UNIT_MAIN("agents_vm_departure", a_target_that_is_down_can_still_run_the_vm,
-	  no_migration_begins_to_a_target_that_is_down,
-	  a_vm_that_arrives_after_the_fence_of_its_target_is_ended_there,
+	  no_migration_begins_to_a_target_that_has_been_fenced_meanwhile,
+	  the_fence_of_the_target_aborts_a_migration_even_if_the_vm_cannot_be_held,
+	  the_record_outlasts_a_migration_that_could_not_be_aborted,
+	  an_arrival_on_a_target_that_is_down_is_recorded,
 	  a_probe_that_finds_the_vm_on_the_target_ends_the_record,
 	  a_start_goes_on_when_the_target_says_that_the_vm_is_not_there,
 	  the_next_stop_or_probe_has_the_target_probed,
