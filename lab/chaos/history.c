@@ -307,6 +307,11 @@ static int count_due(const struct vrms_lab_history *history, int index, int witn
 	if (host->is_leaving) {
 		return host->is_fenced && index < history->ring_count;
 	}
+	/* Nor does anybody record a remote host that is back before its heartbeat is missed. */
+	if (index >= history->ring_count && !host->is_off && !host->is_fenced &&
+	    host->beat_ms == 0) {
+		return 0;
+	}
 	for (unsigned i = 0; i < kept(losses->sign_count); i++) {
 		const struct vrms_lab_history_sign *sign = &losses->signs[i];
 

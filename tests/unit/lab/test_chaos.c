@@ -115,6 +115,11 @@ static void report(int number, int64_t lost_ms, int64_t at_ms)
 	vrms_lab_history_take_report(&history, number - 1, START_MS + lost_ms, START_MS + at_ms);
 }
 
+static int unreported(void)
+{
+	return vrms_lab_history_find_unreported(&history) + 1;
+}
+
 static void form_ring(int witness, const char *change, int64_t at_ms)
 {
 	char line[128];
@@ -239,8 +244,11 @@ START_TEST(a_remote_host_is_reported_as_often_as_its_power_was_cut)
 {
 	begin();
 	note(100, "node4 off, by hand: done (5 ms)");
+	ck_assert_int_eq(unreported(), 4);
 	note(200, "node4 on, by hand: done (5 ms)");
+	ck_assert_int_eq(unreported(), 0);
 	note(4000, "node4 off, asked by node1: done (5 ms)");
+	ck_assert_int_eq(unreported(), 4);
 	note(4500, "node4 off, asked by node1: done (5 ms)");
 	report(4, 0, 9000);
 	report(4, 4000, 9000);
@@ -261,11 +269,6 @@ START_TEST(a_long_fail_over_has_two_messages_and_no_third)
 	ck_assert(is_broken());
 }
 END_TEST
-
-static int unreported(void)
-{
-	return vrms_lab_history_find_unreported(&history) + 1;
-}
 
 static void lose_node3(int64_t at_ms)
 {
