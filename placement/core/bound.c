@@ -24,7 +24,7 @@ struct vrms_bound_room *vrms_bound_room_new(const struct vrms_model *model,
 					    struct vrms_arena *arena)
 {
 	struct vrms_bound_room *room = vrms_arena_alloc(arena, 1, sizeof(*room));
-	size_t nodes = (size_t)model->node_count + 1, units = (size_t)model->unit_count + 1;
+	size_t nodes = (size_t)model->node_count, units = (size_t)model->unit_count;
 
 	room->base = vrms_arena_alloc(arena, nodes, sizeof(double));
 	room->capacity = vrms_arena_alloc(arena, nodes, sizeof(double));

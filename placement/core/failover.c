@@ -31,7 +31,7 @@ static void allocate(struct vrms_failover *failover)
 {
 	struct vrms_arena *arena = &failover->arena;
 	const struct vrms_model *model = failover->model;
-	size_t units = (size_t)model->unit_count + 1, nodes = (size_t)model->node_count + 1;
+	size_t units = (size_t)model->unit_count, nodes = (size_t)model->node_count;
 	size_t cells = nodes * nodes * (size_t)(model->dim_count > 0 ? model->dim_count : 1);
 	size_t cases = nodes + (failover->config.losses > 1 ? nodes * nodes / 2 : 0);
 
@@ -47,7 +47,7 @@ static void allocate(struct vrms_failover *failover)
 			       : failover->used;
 	failover->displaced = vrms_arena_alloc(arena, units, sizeof(int));
 	failover->extra =
-	    vrms_arena_alloc(arena, nodes * (VRMS_DIM_MAX + 1), sizeof(*failover->extra));
+	    vrms_arena_alloc(arena, nodes * (size_t)model->dim_count, sizeof(*failover->extra));
 	failover->cases = vrms_arena_alloc(arena, cases, sizeof(*failover->cases));
 	failover->detail = vrms_arena_alloc(arena, (size_t)failover->config.details + 1,
 					    sizeof(*failover->detail));

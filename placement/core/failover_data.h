@@ -21,7 +21,7 @@ struct vrms_failover {
 	int *first;      /* [node + 1] in resident[] */
 	int64_t *used;   /* [failed][node][dim] what arrives there: configured demand */
 	int64_t *weight; /* likewise, for balance; the same array when they agree */
-	int64_t *extra;  /* scratch of ranks.c: [node + 1][dim + 1] */
+	int64_t *extra;  /* scratch of ranks.c: [node][dim] */
 	int *displaced;  /* scratch: units of the nodes that fail now, as they were taken */
 	struct vrms_case *cases;
 	int case_count;

@@ -20,7 +20,7 @@ static void allocate(struct vrms_model *model)
 {
 	struct vrms_arena *arena = &model->arena;
 	const struct vrms_model_limits *limits = &model->limits;
-	size_t nodes = (size_t)limits->nodes + 1, vms = (size_t)limits->vms + 1;
+	size_t nodes = (size_t)limits->nodes, vms = (size_t)limits->vms;
 	size_t members = (size_t)limits->members + 1;
 
 	model->name_text = vrms_arena_alloc(arena, limits->name_bytes + 1, 1);

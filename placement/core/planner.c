@@ -30,8 +30,7 @@ struct vrms_planner *vrms_planner_new(const struct vrms_model *model)
 	planner->step_max = 2 * model->unit_count;
 	planner->steps = vrms_arena_alloc(arena, 2 * units, sizeof(*planner->steps));
 	planner->line = vrms_arena_alloc(arena, 2 * units, sizeof(*planner->line));
-	planner->busy =
-	    vrms_arena_alloc(arena, (size_t)model->node_count + 1, sizeof(*planner->busy));
+	planner->busy = vrms_arena_alloc(arena, (size_t)model->node_count, sizeof(*planner->busy));
 	forget(planner);
 	return planner;
 }

@@ -50,9 +50,6 @@ static bool rules_allow(const struct ranking *ranking, int n)
 	const struct vrms_unit *unit = &model->unit[ranking->unit];
 	bool allowed;
 
-	if (!vrms_unit_allowed(model, ranking->unit, n)) {
-		return false;
-	}
 	if (unit->group_count == 0) {
 		return true;
 	}
@@ -159,7 +156,7 @@ static void fill_list(struct ranking *ranking, int *list)
 void vrms_ranks_fill(struct vrms_failover *failover)
 {
 	const struct vrms_model *model = failover->model;
-	size_t cells = (size_t)(model->node_count + 1) * (size_t)(model->dim_count + 1);
+	size_t cells = (size_t)model->node_count * (size_t)model->dim_count;
 	struct ranking ranking = {.failover = failover, .model = model};
 	int64_t *extra = failover->extra;
 

@@ -25,16 +25,16 @@ struct check {
 
 static void check_init(struct check *check, const struct vrms_model *model)
 {
-	size_t vms = (size_t)model->vm_count + 1, nodes = (size_t)model->node_count + 1;
+	size_t vms = (size_t)model->vm_count, nodes = (size_t)model->node_count;
 
 	*check = (struct check){.model = model};
-	check->off = vrms_arena_alloc(&check->arena, (size_t)model->rule_count + 1, sizeof(bool));
+	check->off = vrms_arena_alloc(&check->arena, (size_t)model->rule_count, sizeof(bool));
 	check->seen = vrms_arena_alloc(&check->arena, vms, sizeof(int));
 	check->roots = vrms_arena_alloc(&check->arena, vms, sizeof(int));
 	check->seat_of = vrms_arena_alloc(&check->arena, vms, sizeof(int));
 	check->taken = vrms_arena_alloc(&check->arena, nodes, sizeof(int));
 	check->tried = vrms_arena_alloc(&check->arena, nodes, sizeof(bool));
-	check->saved = vrms_arena_alloc(&check->arena, (size_t)model->rule_count + 1, sizeof(bool));
+	check->saved = vrms_arena_alloc(&check->arena, (size_t)model->rule_count, sizeof(bool));
 	vrms_classes_init(&check->classes, model);
 }
 

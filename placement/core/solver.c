@@ -23,7 +23,7 @@ struct vrms_solver *vrms_solver_new(const struct vrms_model *model)
 	solver->backup = vrms_arena_alloc(arena, units, sizeof(*solver->backup));
 	solver->mine = vrms_arena_alloc(arena, units, sizeof(*solver->mine));
 	solver->visited =
-	    vrms_arena_alloc(arena, (size_t)model->node_count + 1, sizeof(*solver->visited));
+	    vrms_arena_alloc(arena, (size_t)model->node_count, sizeof(*solver->visited));
 	solver->search = vrms_search_new(model, arena);
 	return solver;
 }

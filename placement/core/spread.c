@@ -92,7 +92,7 @@ void vrms_spread_firsts(struct vrms_failover *failover, int displaced)
 		return;
 	}
 	int cells = model->node_count * model->dim_count;
-	struct inflow *inflows = vrms_xcalloc((size_t)cells + 1, sizeof(*inflows));
+	struct inflow *inflows = vrms_xcalloc((size_t)cells, sizeof(*inflows));
 
 	for (int at = 0; at < cells; at++) {
 		inflows[at] = sum_inflow(failover, at / model->dim_count, at % model->dim_count);

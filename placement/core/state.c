@@ -8,7 +8,7 @@ static void allocate(struct vrms_state *state)
 {
 	struct vrms_arena *arena = &state->arena;
 	const struct vrms_model *model = state->model;
-	size_t nodes = (size_t)model->node_count + 1, units = (size_t)model->unit_count + 1;
+	size_t nodes = (size_t)model->node_count, units = (size_t)model->unit_count;
 	size_t cells = nodes * VRMS_DIM_MAX;
 
 	state->used = vrms_arena_alloc(arena, cells, sizeof(*state->used));
@@ -18,9 +18,9 @@ static void allocate(struct vrms_state *state)
 	state->head = vrms_arena_alloc(arena, nodes, sizeof(*state->head));
 	state->next = vrms_arena_alloc(arena, units, sizeof(*state->next));
 	state->prev = vrms_arena_alloc(arena, units, sizeof(*state->prev));
-	state->count = vrms_arena_alloc(arena, model->counter_count + 1, sizeof(*state->count));
+	state->count = vrms_arena_alloc(arena, model->counter_count, sizeof(*state->count));
 	state->group_placed =
-	    vrms_arena_alloc(arena, (size_t)model->group_count + 1, sizeof(*state->group_placed));
+	    vrms_arena_alloc(arena, (size_t)model->group_count, sizeof(*state->group_placed));
 	state->alive = vrms_arena_alloc(arena, nodes, sizeof(*state->alive));
 	state->open = vrms_arena_alloc(arena, nodes, sizeof(*state->open));
 }

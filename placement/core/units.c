@@ -17,8 +17,8 @@ static bool counts_members(const struct vrms_rule *rule)
 static void allocate(struct vrms_model *model, int words)
 {
 	struct vrms_arena *arena = &model->arena;
-	size_t vms = (size_t)model->vm_count + 1, members = (size_t)model->member_count + 1;
-	size_t likes = 1, cells = (size_t)(model->node_count + 1) * VRMS_DIM_MAX;
+	size_t vms = (size_t)model->vm_count, members = (size_t)model->member_count;
+	size_t likes = 0, cells = (size_t)model->node_count * VRMS_DIM_MAX;
 
 	for (int r = 0; r < model->rule_count; r++) {
 		if (model->rule[r].kind == VRMS_RULE_PREFER) {
@@ -32,8 +32,7 @@ static void allocate(struct vrms_model *model, int words)
 	    vrms_arena_alloc(arena, vms * VRMS_DIM_MAX, sizeof(*model->unit_demand));
 	model->unit_weight =
 	    vrms_arena_alloc(arena, vms * VRMS_DIM_MAX, sizeof(*model->unit_weight));
-	model->group =
-	    vrms_arena_alloc(arena, (size_t)model->rule_count + 1, sizeof(*model->group));
+	model->group = vrms_arena_alloc(arena, (size_t)model->rule_count, sizeof(*model->group));
 	model->unit_group = vrms_arena_alloc(arena, members, sizeof(*model->unit_group));
 	model->unit_like = vrms_arena_alloc(arena, likes, sizeof(*model->unit_like));
 	model->inverse = vrms_arena_alloc(arena, cells, sizeof(*model->inverse));
