@@ -64,7 +64,7 @@ static inline void cluster_add_rule(struct cluster *cluster, const struct cluste
 
 static inline void cluster_add_things(struct cluster *cluster)
 {
-	const char *dims[] = {"memory", "cpu", "disk"};
+	const char *dims[VRMS_DIM_MAX] = {"memory", "cpu", "disk", "d3", "d4", "d5", "d6", "d7"};
 	int last = cluster->dim_count - 1;
 	struct vrms_error error = {""};
 	char name[16], rack[16];
@@ -103,8 +103,8 @@ static inline void cluster_add_things(struct cluster *cluster)
 static inline int cluster_build(struct cluster *cluster, struct vrms_error *error)
 {
 	struct vrms_model_limits limits = {
-	    .nodes = CLUSTER_NODES,
-	    .vms = CLUSTER_VMS,
+	    .nodes = cluster->node_count,
+	    .vms = cluster->vm_count,
 	    .rules = CLUSTER_RULES + CLUSTER_VMS,
 	    .members = CLUSTER_RULES * 32 + 2 * CLUSTER_VMS,
 	    .name_bytes = 16384,
@@ -333,6 +333,61 @@ static inline void cluster_brittle(struct cluster *cluster, uint64_t seed)
 		cluster->capacity[n][1] = 100;
 	}
 	ck_assert_int_eq(cluster_build(cluster, NULL), 0);
+}
+
+/* A troubled cluster with as many dimensions as a model can have, so that no row has room to spare
+ * and the sanitizers see an index that is one too high. */
+static inline void cluster_wide(struct cluster *cluster, uint64_t seed)
+{
+	cluster_troubled(cluster, seed);
+	int count = cluster->dim_count;
+
+	cluster->dim_count = VRMS_DIM_MAX;
+	for (int d = count; d < VRMS_DIM_MAX; d++) {
+		for (int n = 0; n < cluster->node_count; n++) {
+			cluster->capacity[n][d] = cluster->capacity[n][0] + 4 * d;
+		}
+		for (int v = 0; v < cluster->vm_count - d % 2; v++) {
+			cluster->demand[v][d] = cluster->demand[(v + d) % cluster->vm_count][0] / 2;
+		}
+	}
+	for (int v = 0; cluster->is_measured && v < cluster->vm_count; v++) {
+		cluster->demand[v][VRMS_DIM_MAX - 1] = 0;
+	}
+	ck_assert_int_eq(cluster_build(cluster, NULL), 0);
+}
+
+/* A nearly full cluster of equal nodes with many rules.  Its amounts are so small that ties, exact
+ * fits and demands of 0 and 1 are common. */
+static inline void cluster_tight(struct cluster *cluster, uint64_t seed)
+{
+	struct vrms_random random;
+
+	vrms_random_init(&random, seed);
+	*cluster = (struct cluster){.node_count = 3 + cluster_pick(&random, 4)};
+	cluster->dim_count = 1 + cluster_pick(&random, 2);
+	cluster->vm_count = 2 * cluster->node_count + cluster_pick(&random, 8);
+	for (int v = 0; v < cluster->vm_count; v++) {
+		cluster->host[v] = VRMS_NODE_NONE;
+		cluster->priority[v] = cluster_pick(&random, 2);
+		cluster->cold[v] = cluster_pick(&random, 12) == 0;
+		for (int d = 0; d < cluster->dim_count; d++) {
+			cluster->demand[v][d] = cluster_pick(&random, 7);
+		}
+	}
+	int64_t capacity = 3 * cluster->vm_count / (cluster->node_count - 1);
+
+	capacity += cluster_pick(&random, 3);
+	for (int n = 0; n < cluster->node_count; n++) {
+		cluster->rack[n] = n % 3;
+		cluster->capacity[n][0] = cluster->capacity[n][1] = capacity;
+	}
+	ck_assert_int_eq(cluster_build(cluster, NULL), 0);
+	for (int rules = cluster_pick(&random, 7); rules > 0; rules--) {
+		cluster_try_rule(cluster, &random, cluster_pick(&random, 3) == 0);
+	}
+	cluster_settle(cluster);
+	cluster_try_rule(cluster, &random, true);
 }
 
 /* Demand on a node when VMs are at `where`. */

@@ -7,11 +7,11 @@
  * is better, and record the new line.
  */
 #include <float.h>
-#include <inttypes.h>
 #include <math.h>
 
 #include "placement/core/keep.h"
 #include "placement/core/survive.h"
+#include "tests/unit/digest.h"
 #include "tests/unit/placement/placement_cluster.h"
 
 enum { STEPS = 300, SHIFTS_MAX = 8 };
@@ -20,20 +20,13 @@ static struct cluster cluster;
 static struct vrms_planner *planner;
 static struct vrms_outcome *outcome;
 static int64_t down, moves, load_pct;
-static uint64_t digest;
-
-static void note(int64_t value)
-{
-	digest = (digest + (uint64_t)value + 1) * UINT64_C(0x9e3779b97f4a7c15);
-	digest ^= digest >> 32;
-}
 
 static void note_loads(const double *highest, const double *bound)
 {
 	for (int d = 0; d < cluster.dim_count; d++) {
 		load_pct += llround(100 * highest[d]);
-		note(llround(1e6 * highest[d]));
-		note(llround(1e6 * bound[d]));
+		digest_add(llround(1e6 * highest[d]));
+		digest_add(llround(1e6 * bound[d]));
 	}
 }
 
@@ -42,20 +35,20 @@ static void note_outcome(void)
 	down += outcome->stopped_count;
 	moves += outcome->move_count;
 	for (int i = 0; i < outcome->stopped_count; i++) {
-		note(outcome->stopped[i]);
+		digest_add(outcome->stopped[i]);
 	}
 	for (const struct vrms_move *move = outcome->moves;
 	     move < outcome->moves + outcome->move_count; move++) {
-		note(move->vm);
-		note(move->from);
-		note(move->to);
-		note(move->batch);
-		note(2 * move->kind + move->cold);
+		digest_add(move->vm);
+		digest_add(move->from);
+		digest_add(move->to);
+		digest_add(move->batch);
+		digest_add(2 * move->kind + move->cold);
 	}
 	for (int at = 0; at < cluster.node_count * cluster.dim_count; at++) {
-		note(outcome->after[at]);
+		digest_add(outcome->after[at]);
 	}
-	note(2 * outcome->fewest + outcome->ordered);
+	digest_add(2 * outcome->fewest + outcome->ordered);
 	note_loads(outcome->highest_after, outcome->bound);
 }
 
@@ -67,30 +60,37 @@ static void note_lists(const struct vrms_failover *lists, int *ret_earlier)
 		const int *list = vrms_failover_list(lists, at / VRMS_LIST_MAX, &count);
 
 		ret_earlier[at] = rank < count ? list[rank] : VRMS_NODE_NONE;
-		note(ret_earlier[at]);
+		digest_add(ret_earlier[at]);
 	}
 	for (int i = 0; i < vrms_failover_case_count(lists); i++) {
 		const struct vrms_case *found = vrms_failover_case(lists, i);
 
 		down += found->down;
 		moves += found->shifts;
-		note(4 * found->by_list + 2 * found->fewest + found->cut);
+		digest_add(4 * found->by_list + 2 * found->fewest + found->cut);
 		note_loads(found->highest, found->bound);
 		for (int k = 0; k < found->detail_count; k++) {
-			note(vrms_failover_details(lists, found)[k].unit);
-			note(vrms_failover_details(lists, found)[k].to);
+			digest_add(vrms_failover_details(lists, found)[k].unit);
+			digest_add(vrms_failover_details(lists, found)[k].to);
 		}
 	}
 }
 
-/* Decides on so many clusters, and compares all answers with the recorded line. */
-static void check(void (*decide)(int seed), int count, const char *recorded)
+static void make_usual(struct cluster *made, uint64_t seed)
 {
 	static void (*const makers[])(struct cluster *, uint64_t) = {
 	    cluster_random,   cluster_varied, cluster_troubled, cluster_varied,
 	    cluster_brittle,  cluster_varied, cluster_troubled, cluster_varied,
 	    cluster_troubled, cluster_varied, cluster_brittle,
 	};
+
+	makers[seed % VRMS_COUNT_OF(makers)](made, seed);
+}
+
+/* Decides on so many clusters, and compares all answers with the recorded line. */
+static void check(void (*make)(struct cluster *, uint64_t), void (*decide)(int seed), int count,
+		  const char *recorded)
+{
 	char text[128];
 
 #if defined(__FP_FAST_FMA) || defined(__ARM_FEATURE_FMA) || FLT_EVAL_METHOD != 0
@@ -98,7 +98,7 @@ static void check(void (*decide)(int seed), int count, const char *recorded)
 	return;
 #endif
 	for (int seed = 1; seed <= count; seed++) {
-		makers[seed % VRMS_COUNT_OF(makers)](&cluster, seed);
+		make(&cluster, seed);
 		planner = vrms_planner_new(cluster.model);
 		outcome = vrms_outcome_new(cluster.model);
 		vrms_planner_set_effort(planner, STEPS, SHIFTS_MAX);
@@ -122,9 +122,10 @@ static void fail_and_place(int seed)
 		note_outcome();
 	}
 	vrms_planner_reset(planner);
-	note(vrms_planner_lose(planner, (int[]){0}, 1));
+	digest_add(vrms_planner_lose(planner, (int[]){0}, 1));
 	for (int vm = 0; vm < cluster.vm_count; vm++) {
-		note(vrms_planner_where(planner, vm) < 0 ? vrms_planner_lack_of(planner, vm) : 0);
+		digest_add(vrms_planner_where(planner, vm) < 0 ? vrms_planner_lack_of(planner, vm)
+							       : 0);
 	}
 	vrms_planner_place(planner, (int[]){2, 0, 1, 2}, 4, outcome);
 	note_outcome();
@@ -174,9 +175,9 @@ static void plan_twice(int seed)
 	ck_assert_int_eq(vrms_survive(planner, lists, cluster.node_count < 6 ? 3 : 2, outcome,
 				      &survival),
 			 0);
-	note(survival.fatal);
-	note(survival.survives);
-	note(survival.worst.down);
+	digest_add(survival.fatal);
+	digest_add(survival.survives);
+	digest_add(survival.worst.down);
 	for (int i = 0; i < vrms_failover_case_count(lists); i++) {
 		const int *nodes = vrms_failover_case(lists, i)->node;
 
@@ -193,38 +194,128 @@ static void plan_twice(int seed)
 	struct vrms_keep_verdict verdict = vrms_keep_judge(cluster.model, earlier, lists, 0.02);
 
 	vrms_keep_text(&verdict, text, sizeof(text));
-	for (const char *at = text; *at != '\0'; at++) {
-		note(*at);
-	}
-	note(verdict.old_down);
+	digest_add_text(text);
+	digest_add(verdict.old_down);
 	note_lists(lists, earlier);
 	vrms_failover_free(lists);
 }
 
+static void note_broken(void *context, const char *what, const char *name)
+{
+	(void)context;
+	digest_add_text(what);
+	digest_add_text(name);
+}
+
+/* Others move every third VM, and the lists are told that the first loss ends that way. */
+static void follow_and_amend(int seed)
+{
+	int where[CLUSTER_VMS], earlier[CLUSTER_VMS * VRMS_LIST_MAX];
+	struct vrms_failover_config config;
+
+	vrms_failover_config_default(&config, cluster.model);
+	config.losses = 1;
+	config.steps = STEPS / 10;
+	struct vrms_failover *lists = vrms_planner_lists(planner, &config);
+
+	for (int vm = 0; vm < cluster.vm_count; vm++) {
+		where[vm] =
+		    vm % 3 == 0 ? (seed + vm) % (cluster.node_count + 1) - 1 : cluster.host[vm];
+		digest_add(vrms_failover_host(lists, vm));
+		digest_add(vrms_model_vm_like(cluster.model, vm, seed % cluster.node_count));
+	}
+	ck_assert_ptr_null(vrms_failover_find(lists, 0, 0));
+	ck_assert_ptr_null(vrms_failover_find(lists, 0, 1));
+	vrms_failover_amend(lists, 0, where, seed % 2);
+	vrms_failover_forget(lists, seed % cluster.vm_count);
+	note_lists(lists, earlier);
+	vrms_failover_free(lists);
+	vrms_planner_follow(planner, where, seed % 3 - 1, outcome);
+	note_outcome();
+	digest_add(vrms_planner_broken(planner, note_broken, NULL));
+}
+
+/* Each decision begins with the cluster as the model says. */
+static void decide_all(int seed)
+{
+	static void (*const decisions[])(int) = {fail_and_place, drain_and_trim, rebalance,
+						 follow_and_amend, plan_twice};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(decisions) - (seed % 3 > 0); i++) {
+		decisions[i](seed);
+		note_loads(outcome->highest_before, outcome->bound);
+		vrms_planner_reset(planner);
+	}
+}
+
 START_TEST(failures_are_answered_as_recorded)
 {
-	check(fail_and_place, 150, "367 down, 966 moves, load 83619, digest 0085039c78f679bb");
+	check(make_usual, fail_and_place, 150,
+	      "367 down, 966 moves, load 83619, digest 0085039c78f679bb");
 }
 END_TEST
 
 START_TEST(drains_and_trims_are_answered_as_recorded)
 {
-	check(drain_and_trim, 250, "126 down, 820 moves, load 74709, digest 4d84af0221c98ce2");
+	check(make_usual, drain_and_trim, 250,
+	      "126 down, 820 moves, load 74709, digest 4d84af0221c98ce2");
 }
 END_TEST
 
 START_TEST(rebalances_are_answered_as_recorded)
 {
-	check(rebalance, 400, "0 down, 574 moves, load 55025, digest df8a7d18b3c0d7f6");
+	check(make_usual, rebalance, 400, "0 down, 574 moves, load 55025, digest df8a7d18b3c0d7f6");
 }
 END_TEST
 
 START_TEST(lists_are_as_recorded)
 {
-	check(plan_twice, 100, "3356 down, 5659 moves, load 701611, digest 482a82f8c246a259");
+	check(make_usual, plan_twice, 100,
+	      "3356 down, 5659 moves, load 701611, digest 482a82f8c246a259");
+}
+END_TEST
+
+START_TEST(tight_clusters_are_answered_as_recorded)
+{
+	check(cluster_tight, decide_all, 300,
+	      "9851 down, 8534 moves, load 1064287, digest b63b108507a8a0c0");
+}
+END_TEST
+
+START_TEST(clusters_with_all_dimensions_are_answered_as_recorded)
+{
+	check(cluster_wide, decide_all, 45,
+	      "613 down, 1531 moves, load 502620, digest 097c3985d355d3c4");
+}
+END_TEST
+
+START_TEST(contradictions_are_named_as_recorded)
+{
+	int count = 0;
+
+	for (int seed = 1; seed <= 1000; seed++) {
+		struct vrms_error error = {""};
+		struct vrms_random random;
+
+		vrms_random_init(&random, seed);
+		cluster = (struct cluster){.node_count = 2 + seed % 5,
+					   .vm_count = 4 + seed % 13,
+					   .dim_count = 1,
+					   .rack = {0, 0, 1, 1, 2, 3}};
+		while (cluster.rule_count <= seed % CLUSTER_RULES) {
+			cluster_random_rule(&cluster, &random);
+		}
+		count += cluster_build(&cluster, &error) < 0;
+		digest_add_text(error.text);
+		cluster_done(&cluster);
+	}
+	ck_assert(count > 200 && count < 900);
+	digest_expect("224fa8023bdf3542");
 }
 END_TEST
 
 UNIT_MAIN("placement_answers", failures_are_answered_as_recorded,
 	  drains_and_trims_are_answered_as_recorded, rebalances_are_answered_as_recorded,
-	  lists_are_as_recorded)
+	  lists_are_as_recorded, tight_clusters_are_answered_as_recorded,
+	  clusters_with_all_dimensions_are_answered_as_recorded,
+	  contradictions_are_named_as_recorded)

@@ -245,8 +245,68 @@ START_TEST(planning_gives_its_memory_back)
 }
 END_TEST
 
+START_TEST(pairs_of_losses_are_planned_up_to_100_nodes)
+{
+	for (int nodes = 100; nodes <= 101; nodes++) {
+		const struct vrms_model_limits limits = {.nodes = nodes, .name_bytes = 1024};
+		struct vrms_model *model VRMS_CLEANUP(vrms_model_freep) = vrms_model_new(&limits);
+		struct vrms_failover_config config;
+		char name[16];
+
+		for (int n = 0; n < nodes; n++) {
+			snprintf(name, sizeof(name), "n%d", n);
+			ck_assert_int_eq(vrms_model_add_node(model,
+							     &(struct vrms_node_spec){.name = name},
+							     NULL),
+					 n);
+		}
+		ck_assert_int_eq(vrms_model_seal(model, NULL), 0);
+		vrms_failover_config_default(&config, model);
+		ck_assert_int_eq(config.losses, nodes == 100 ? 2 : 1);
+	}
+}
+END_TEST
+
+START_TEST(a_cluster_without_vms_or_without_nodes_gets_empty_answers)
+{
+	for (int i = 0; i < 8; i++) {
+		struct cluster empty = {.node_count = i % 4, .dim_count = VRMS_DIM_MAX};
+		struct vrms_failover_config config;
+
+		empty.vm_count = i == 4;
+		empty.host[0] = VRMS_NODE_NONE;
+		ck_assert_int_eq(cluster_build(&empty, NULL), 0);
+		struct vrms_planner *planner = vrms_planner_new(empty.model);
+		struct vrms_outcome *outcome = vrms_outcome_new(empty.model);
+
+		vrms_failover_config_default(&config, empty.model);
+		config.spreads = i > 3;
+		struct vrms_failover *lists = vrms_planner_lists(planner, &config);
+
+		ck_assert_int_eq(vrms_failover_case_count(lists),
+				 empty.node_count * (empty.node_count + 1) / 2);
+		vrms_planner_fail(planner, NULL, 0, outcome);
+		ck_assert_int_eq(outcome->stopped_count, empty.vm_count);
+		vrms_planner_trim(planner, 1, 1, outcome);
+		ck_assert_int_eq(outcome->move_count, 0);
+		vrms_planner_rebalance(planner,
+				       &(struct vrms_rebalance_config){.moves_max = 1,
+								       .parallel = 1,
+								       .only_to = VRMS_NODE_NONE},
+				       outcome);
+		ck_assert_int_eq(outcome->move_count, 0);
+		vrms_failover_free(lists);
+		vrms_outcome_free(outcome);
+		vrms_planner_free(planner);
+		cluster_done(&empty);
+	}
+}
+END_TEST
+
 UNIT_MAIN("placement_failover", every_case_is_what_its_lists_and_details_lead_to,
 	  a_list_names_other_online_hosts_once,
 	  a_case_that_is_amended_with_its_own_result_stays_as_it_was,
 	  the_proof_counts_every_loss_and_names_the_first_of_the_worst,
-	  the_proof_takes_four_of_48_hosts_and_refuses_four_of_49, planning_gives_its_memory_back)
+	  the_proof_takes_four_of_48_hosts_and_refuses_four_of_49, planning_gives_its_memory_back,
+	  pairs_of_losses_are_planned_up_to_100_nodes,
+	  a_cluster_without_vms_or_without_nodes_gets_empty_answers)

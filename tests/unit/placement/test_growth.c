@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "placement/core/growth.h"
 
+#include <math.h>
+
 #include "common/random.h"
 #include "placement/core/model_data.h"
 #include "tests/unit/unit.h"
@@ -22,6 +24,21 @@ static int look_at_each(const struct vrms_growth *growth, const struct vrms_grow
 		node++;
 	}
 	return node;
+}
+
+/* A value below the lowest load would change no answer, but the block would be searched in vain. */
+static void check_lowest(const struct vrms_growth *growth, int block)
+{
+	int first = block * VRMS_GROWTH_BLOCK;
+
+	for (int d = 0; d < DIMS; d++) {
+		double lowest = INFINITY;
+
+		for (int n = first; n < NODES && n < first + VRMS_GROWTH_BLOCK; n++) {
+			lowest = fmin(lowest, growth->load[n * DIMS + d]);
+		}
+		ck_assert_double_eq(growth->low_load[block * DIMS + d], lowest);
+	}
 }
 
 /* A block is passed over only when none of its nodes would do: the answer is the same. */
@@ -54,6 +71,7 @@ START_TEST(blocks_hide_no_node)
 				 look_at_each(growth, &weights, &range));
 		weight[like * DIMS] = (int64_t)vrms_random_below(&random, 400);
 		vrms_growth_note(growth, &state, scale, like);
+		check_lowest(growth, like / VRMS_GROWTH_BLOCK);
 	}
 	vrms_arena_done(&arena);
 }

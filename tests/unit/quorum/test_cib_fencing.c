@@ -323,6 +323,25 @@ START_TEST(the_token_stays_while_a_connection_does_not_wait_for_the_fence)
 }
 END_TEST
 
+START_TEST(the_grace_must_cover_the_detection_and_the_time_out_ten_seconds_more)
+{
+	for (int i = 0; i < 4; i++) {
+		const struct vrms_preconditions_facts facts = {.beats = true,
+							       .detection_ms = 6600,
+							       .cluster = {.is_known = true,
+									   .freezes = true,
+									   .asks_first = true,
+									   .grace_ms = 6600 - i % 2,
+									   .timeout_ms =
+									       16600 - i / 2}};
+
+		ck_assert_uint_eq(vrms_preconditions_missing(&facts),
+				  (i % 2) << VRMS_PRECONDITION_GRACE |
+				      (i / 2) << VRMS_PRECONDITION_TIMEOUT);
+	}
+}
+END_TEST
+
 UNIT_MAIN("quorum_cib_fencing", the_token_stays_while_a_connection_does_not_wait_for_the_fence,
 	  new_names_of_properties_count_where_pacemaker_knows_them,
 	  an_old_fencer_ignores_the_unit_of_a_time_out,
@@ -333,4 +352,5 @@ UNIT_MAIN("quorum_cib_fencing", the_token_stays_while_a_connection_does_not_wait
 	  a_parameter_for_another_host_counts, a_property_for_a_later_date_counts,
 	  what_applies_after_a_rule_has_ended_counts,
 	  a_property_that_is_always_overridden_does_not_count, a_device_inherits_from_its_group,
-	  the_monitor_says_what_a_failure_means)
+	  the_monitor_says_what_a_failure_means,
+	  the_grace_must_cover_the_detection_and_the_time_out_ten_seconds_more)

@@ -3,6 +3,8 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
+#include "common/random.h"
+#include "tests/unit/digest.h"
 #include "tests/unit/quorum/remote_world.h"
 
 START_TEST(the_limit_is_four_or_a_quarter_but_at_most_half_and_at_least_one)
@@ -446,6 +448,64 @@ START_TEST(a_booting_host_is_probed_four_times_a_second)
 }
 END_TEST
 
+/* Changes one thing.  A trouble begins with a low dice, so it ends more often than it begins. */
+static void disturb(int host, uint64_t what, uint64_t dice)
+{
+	struct machine *machine = &machines[host];
+	bool *const troubles[] = {&machine->lacks_san,          &machine->lacks_network,
+				  &machine->is_stopped,         &world.lacks_san,
+				  &world.lacks_network,         &world.ring.is_trial,
+				  &hosts[host].has_other_fence, &hosts[host].is_exempt};
+
+	if (what < VRMS_COUNT_OF(troubles)) {
+		*troubles[what] = dice < (what < 2 ? 5 : 2);
+	} else if (what == 8) {
+		machine->is_listening = dice > 2;
+	} else if (what == 9) {
+		hosts[host].standing = dice <= VRMS_REMOTE_RELEASED ? dice : VRMS_REMOTE_ONLINE;
+	} else if (what == 10) {
+		machine->frozen_until_ms = world.ring.now_ms + 150 * (int64_t)dice;
+	} else if (what == 11) {
+		cut(host, 1);
+	} else if (what == 12 && dice < 3) {
+		vrms_remote_take_fence(&hosts[host], world.ring.now_ms);
+	} else if (hosts[host].is_asked) {
+		vrms_remote_take_result(&hosts[host], dice > 3, world.ring.now_ms);
+	} else {
+		boot(host);
+	}
+}
+
+/* The world checks each request against the promises.  The digest adds when each probe is sent. */
+START_TEST(random_histories_keep_the_promises_and_go_as_recorded)
+{
+	int fence_count = 0;
+
+	for (int seed = 1; seed <= 400; seed++) {
+		struct vrms_random random;
+
+		vrms_random_init(&random, seed);
+		begin(1 + seed % 4);
+		for (int tick = 0; tick < 800; tick++) {
+			int host = (int)vrms_random_below(&random, world.rule.host_count);
+			uint64_t what = vrms_random_below(&random, 200);
+
+			if (what < 15) {
+				disturb(host, what, vrms_random_below(&random, 10));
+			}
+			pass(TICK_MS);
+			digest_add(machines[host].probe_count);
+			digest_add(machines[host].reconnect_count);
+			digest_add(machines[host].asked_ms);
+			digest_add_text(tick % 4 == 0 ? vrms_reason_name(hosts[host].state) : "");
+		}
+		fence_count += count_fences();
+	}
+	ck_assert_int_gt(fence_count, 100);
+	digest_expect("4bdbee2d97c52992");
+}
+END_TEST
+
 UNIT_MAIN("quorum_remote", the_limit_is_four_or_a_quarter_but_at_most_half_and_at_least_one,
 	  a_dead_host_is_asked_for_once_within_800_ms_and_a_freeze_of_400_ms_never,
 	  one_sign_alone_is_no_reason, probes_that_this_hosts_own_network_has_lost_do_not_count,
@@ -465,4 +525,5 @@ UNIT_MAIN("quorum_remote", the_limit_is_four_or_a_quarter_but_at_most_half_and_a
 	  a_witness_is_probed_with_the_second_probe,
 	  a_boot_whose_heartbeat_has_ended_is_not_reconnected,
 	  probes_begin_again_when_the_pause_after_a_failed_fence_ends,
-	  a_booting_host_is_probed_four_times_a_second)
+	  a_booting_host_is_probed_four_times_a_second,
+	  random_histories_keep_the_promises_and_go_as_recorded)

@@ -3,7 +3,9 @@
  * so. */
 #include <math.h>
 
+#include "common/random.h"
 #include "quorum/core/tuner.h"
+#include "tests/unit/digest.h"
 #include "tests/unit/unit.h"
 
 enum { CONFIGURED_MS = 5000, FLOOR_MS = 200, DAY_MS = 86400000 };
@@ -246,6 +248,58 @@ START_TEST(the_model_follows_a_longer_configured_token_at_once)
 }
 END_TEST
 
+static void step_at_random(struct vrms_random *random)
+{
+	struct vrms_tuner_event event = {.kind = vrms_random_below(random, 1500)};
+	uint32_t rarity = 1 + (uint32_t)vrms_random_below(random, 3000);
+	int64_t dice = (int64_t)vrms_random_below(random, 6);
+
+	event.source =
+	    dice < 3 ? VRMS_TUNER_SCHEDULING : vrms_random_below(random, VRMS_TUNER_SOURCE_COUNT);
+	event.value_us = 100 + 300000 / rarity;
+	event.value_ms = 300 * dice;
+	if (event.kind > VRMS_TUNER_FALSE_LOSS ||
+	    (event.kind == VRMS_TUNER_FALSE_LOSS && dice > 0)) {
+		event.kind = event.kind % 3 == 0 ? VRMS_TUNER_TICK : VRMS_TUNER_SAMPLE;
+	} else if (event.kind == VRMS_TUNER_CONFIGURED) {
+		event.value_ms += 1000;
+	} else if (event.kind == VRMS_TUNER_PAUSE) {
+		event.value_us = 500 * rarity;
+	} else if (event.kind == VRMS_TUNER_HOLD && dice == 0) {
+		event.reason = VRMS_REASON_PATIENCE_BEATS;
+	}
+	step(now_ms == 0 ? 1 : 250 * dice, event);
+}
+
+/* The rates are rounded coarsely, because the C libraries differ in the last digits of pow(). */
+START_TEST(random_histories_give_the_recorded_tokens)
+{
+	for (int seed = 1; seed <= 12; seed++) {
+		struct vrms_random random;
+
+		vrms_random_init(&random, seed);
+		config.settle_ms = seed % 2 * 5000;
+		config.sampling_us = seed % 3 * 5000;
+		config.stale_ms = seed % 4 == 0 ? 15000 : 600000;
+		config.loss_start_per_year = seed % 2 * 12;
+		config.loss_guarded_per_year = seed % 3 * 50;
+		now_ms = 0;
+		for (int i = 0; i < 4000; i++) {
+			step_at_random(&random);
+			digest_add(need.token_ms);
+			digest_add(2 * need.wish_ms + need.changed);
+			digest_add_text(vrms_reason_name(need.reason));
+			digest_add(llround(10 * asinh(need.allowed_loss_per_year)));
+			digest_add(llround(10 * asinh(need.predicted_loss_per_year)));
+			digest_add(llround(10 * asinh(need.predicted_disturbances_per_year)));
+		}
+		vrms_tuner_free(tuner);
+		tuner = NULL;
+	}
+	digest_expect("068dd029ea1c0060");
+}
+END_TEST
+
 UNIT_MAIN("quorum_tuner_limits", each_lengthening_ends_on_time,
 	  the_token_falls_to_the_largest_wish_of_an_unbroken_while,
 	  a_pause_is_outlived_by_a_rounded_token,
@@ -255,4 +309,5 @@ UNIT_MAIN("quorum_tuner_limits", each_lengthening_ends_on_time,
 	  predictions_are_added_up_beside_what_has_happened,
 	  the_time_to_settle_counts_from_the_first_event,
 	  a_slower_rotation_raises_the_prediction_at_once,
-	  the_model_follows_a_longer_configured_token_at_once)
+	  the_model_follows_a_longer_configured_token_at_once,
+	  random_histories_give_the_recorded_tokens)

@@ -16,6 +16,7 @@ struct lun {
 	unsigned dead_bits;
 	int dead_registration_count;
 	int call_count, fence_at, settle_count;
+	int return_count; /* The rival registers again during so many waits. */
 	bool rival_has_won;
 	int trouble_at; /* The call with this number gets the following answer. */
 	enum vrms_pr_answer trouble;
@@ -122,8 +123,13 @@ static enum vrms_pr_answer obey(void *context, unsigned path,
 
 static void settle(void *context)
 {
-	((struct lun *)context)->settle_count++;
-	is_troubled(context, "wait", "");
+	struct lun *lun = context;
+
+	if (lun->settle_count++ < lun->return_count) {
+		lun->keys[PATHS] = RIVAL;
+		lun->generation++;
+	}
+	is_troubled(lun, "wait", "");
 }
 
 static enum vrms_pr_reason run(struct lun *lun, enum vrms_pr_goal goal)
@@ -264,8 +270,22 @@ START_TEST(each_answer_of_the_target_leads_to_these_calls)
 }
 END_TEST
 
+START_TEST(each_removal_without_an_abort_is_followed_by_a_wait)
+{
+	struct lun lun = {.keys = {OWN, OWN, OWN, RIVAL},
+			  .is_reserved = true,
+			  .is_plain = true,
+			  .return_count = 1};
+
+	ck_assert_int_eq(run(&lun, VRMS_PR_OFF), VRMS_PR_REASON_NONE);
+	ck_assert_uint_eq(lun.keys[PATHS], 0);
+	ck_assert_int_eq(lun.settle_count, 2);
+}
+END_TEST
+
 UNIT_MAIN("paths", each_path_that_answers_gets_the_key,
 	  a_fence_at_any_moment_is_not_undone_and_one_host_wins,
 	  keys_persist_again_after_a_registration_without_aptpl, off_is_what_is_read_back,
 	  a_host_without_a_key_gets_none_by_fencing_or_renewing,
-	  each_answer_of_the_target_leads_to_these_calls)
+	  each_answer_of_the_target_leads_to_these_calls,
+	  each_removal_without_an_abort_is_followed_by_a_wait)
