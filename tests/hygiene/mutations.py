@@ -77,6 +77,8 @@ NO_CODE = r"""(?s)/\*.*?\*/|"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|\b(?:static_|_St
 HANG_FACTOR = 10
 WALL_LIMIT_S = 900
 
+SANITIZERS = ("-fsanitize=address,undefined", "-fno-sanitize-recover=all")
+
 # "name" says what was changed, and stays the same when other lines of the file move.
 Mutant = namedtuple("Mutant", "file line name changed")
 Run = namedtuple("Run", "failed processor_s output")
@@ -182,16 +184,17 @@ def assembly_of(text):
 class Build:
     """One version of a source file.  Its object precedes the archives, so the linker leaves the original out."""
 
-    def __init__(self, folder, text, links):
-        self.folder, self.links, self.linked = folder, links, set()
+    def __init__(self, folder, text, links, flags=()):
+        self.folder, self.links, self.flags, self.linked = folder, links, flags, set()
         folder.mkdir(parents=True, exist_ok=True)
-        self.compiler = compile_text(text, "-O0", "-c", "-o", folder / "core.o")
+        self.compiler = compile_text(text, *flags, "-O0", "-c", "-o", folder / "core.o")
 
     def run(self, program, fact, limit_s):
         if program not in self.linked:
             (self.folder / program).parent.mkdir(parents=True, exist_ok=True)
             linker, inputs = self.links[program]
-            subprocess.run([*linker, "-s", "-o", self.folder / program, self.folder / "core.o", *inputs], check=True)
+            subprocess.run([*linker, *self.flags, "-s", "-o", self.folder / program, self.folder / "core.o", *inputs],
+                           check=True)
             self.linked.add(program)
         return run_fact(self.folder, program, fact, limit_s)
 
@@ -240,6 +243,17 @@ class Judge:
                 return "caught", run.output
         return "survived", ""
 
+    def fails_sanitized(self, file, text, programs):
+        """Returns whether a program fails under the sanitizers, with this text only.  The text is known not to hang."""
+        build = Build(self.work / "mutant", text, self.links, SANITIZERS)
+        build.compiler.check_returncode()
+        for program in programs:
+            if build.run(program, "", resource.RLIM_INFINITY).failed:
+                unbroken = Build(self.work / "sanitized", source(file), self.links, SANITIZERS)
+                self.must_pass(unbroken.run(program, "", resource.RLIM_INFINITY), program, "with the sanitizers")
+                return True
+        return False
+
 
 def check_list(work, path):
     """Returns whether every rule of the list is missed by its test."""
@@ -272,7 +286,7 @@ def check_sample(work, options):
     # A hash orders the mutants, so an edit of a core leaves the rest of a seed's sample as it was.
     mutants = sorted((mutant for file in programs for mutant in mutants_of(file)),
                      key=lambda mutant: hashlib.sha256(f"{options.seed} {mutant.file} {mutant.name}".encode()).digest())
-    results = []
+    results, sanitized = [], 0
     with open(options.record, "a+", buffering=1) as record:
         record.seek(0)
         known = dict(line.rstrip("\n").rsplit(" ", 1) for line in record)
@@ -281,21 +295,28 @@ def check_sample(work, options):
                 break
             key = f"{mutant.file} {mutant.name}"
             result = known.get(key)
-            if result is None or (result == "survived" and re.search(options.retry, mutant.file)):
+            if result is None or (result in ("sanitized", "survived") and re.search(options.retry, mutant.file)):
                 result = judge.judge(mutant.file, text_of(mutant), facts[mutant.file])[0]
                 if result == "survived" and assembly_of(text_of(mutant)) == assembly_of(source(mutant.file)):
                     result = "unchanged"
+                if result == "survived" and options.sanitize and judge.fails_sanitized(mutant.file, text_of(mutant),
+                                                                                       programs[mutant.file]):
+                    result = "sanitized"
                 print(key, result, file=record)
-            if result == "survived":
-                print(f"{mutant.file}:{mutant.line}: {mutant.name}", flush=True)
-            if result in ("caught", "survived"):
+            if result in ("sanitized", "survived"):
+                remark = " (the sanitizers catch it)" if result == "sanitized" else ""
+                print(f"{mutant.file}:{mutant.line}: {mutant.name}{remark}", flush=True)
+            if result in ("caught", "sanitized", "survived"):
                 results.append((mutant.file.partition("/")[0], result == "caught"))
+                sanitized += result == "sanitized"
     for folder, count in sorted(Counter(folder for folder, _ in results).items()):
         print(f"{folder}: {results.count((folder, True))} of {count}")
     caught = sum(is_caught for _, is_caught in results)
     percent = 100 * caught / max(len(results), 1)
     print(f"The tests catch {caught} of {len(results)} mutants ({percent:.1f} %), "
           f"drawn from {len(mutants)} with the seed {options.seed}.")
+    if options.sanitize:
+        print(f"With the sanitizers they catch {sanitized} more.")
     return percent >= options.require
 
 
@@ -308,6 +329,8 @@ def main():
     parser.add_argument("--record", default=os.devnull, metavar="FILE",
                         help="add each result to this file, and do not try the mutants that it has again")
     parser.add_argument("--retry", default="^$", metavar="REGEX", help="try recorded survivors in these files again")
+    parser.add_argument("--sanitize", action="store_true",
+                        help="mark the survivors that fail with ASan or UBSan; they still count as missed")
     parser.add_argument("--list", type=Path, metavar="FILE", help="break the rules of this list and not a sample")
     options = parser.parse_args()
     os.environ["CCACHE_DISABLE"] = "1"
