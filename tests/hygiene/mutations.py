@@ -29,12 +29,13 @@ PLANNER_TESTS = ("placement/answers placement/model placement/room placement/kee
 
 # The files to break, and the tests that are asked after a file's own one.  The first pattern that fits counts.
 CORES = {
+    "quorum/core/agree.c": "quorum/any_events traces",
     "quorum/core/claim.c": "quorum/race quorum/fence_model",
     "quorum/core/preconditions.c": "traces quorum/cib_fencing",
     "quorum/core/quantiles.c": "quorum/stall_model quorum/tuner",
     "quorum/core/race.c": "quorum/fence_model",
     "quorum/core/reason.c": "traces quorum/verdict",
-    "quorum/core/remote.c": "simulator/remote",
+    "quorum/core/remote.c": "quorum/any_events simulator/remote",
     "quorum/core/stall_model.c": "traces quorum/tuner_series quorum/tuner",
     "quorum/core/totem_lines.c": "traces quorum/fence_advice",
     "quorum/core/tuner.c": "quorum/tuner_limits traces quorum/tuner_series simulator/daemon",

@@ -8,11 +8,24 @@
 #ifndef VRMS_TESTS_UNIT_DIGEST_H
 #define VRMS_TESTS_UNIT_DIGEST_H
 
+#include <float.h>
 #include <inttypes.h>
 
 #include "tests/unit/unit.h"
 
 static uint64_t digest;
+
+/* Skips a test whose answers depend on the last digit of a double, unless this processor rounds as
+ * the one that has recorded them.  Returns whether the test is skipped. */
+static inline bool digest_skips_other_rounding(void)
+{
+#if defined(__FP_FAST_FMA) || defined(__ARM_FEATURE_FMA) || FLT_EVAL_METHOD != 0
+	unit_skip("this processor rounds otherwise than the one that recorded the answers");
+	return true;
+#else
+	return false;
+#endif
+}
 
 static inline void digest_add(int64_t value)
 {

@@ -2,6 +2,7 @@
 
 quorum_tests = \
 	tests/unit/quorum/test_agree \
+	tests/unit/quorum/test_any_events \
 	tests/unit/quorum/test_beat \
 	tests/unit/quorum/test_beat_remote \
 	tests/unit/quorum/test_cib_fencing \

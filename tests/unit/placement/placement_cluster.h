@@ -30,7 +30,7 @@ struct cluster {
 	int64_t capacity[CLUSTER_NODES][VRMS_DIM_MAX];
 	int64_t other[CLUSTER_NODES][VRMS_DIM_MAX];
 	enum vrms_node_state state[CLUSTER_NODES];
-	int rack[CLUSTER_NODES];
+	int rack[CLUSTER_NODES]; /* -1: none */
 	int64_t demand[CLUSTER_VMS][VRMS_DIM_MAX];
 	bool is_measured; /* The last dimension is VRMS_DIM_LOAD, in which load[] counts. */
 	int64_t load[CLUSTER_VMS], dirty[CLUSTER_VMS];
@@ -81,7 +81,8 @@ static inline void cluster_add_things(struct cluster *cluster)
 		memcpy(spec.capacity, cluster->capacity[n], sizeof(spec.capacity));
 		memcpy(spec.other, cluster->other[n], sizeof(spec.other));
 		ck_assert_int_eq(vrms_model_add_node(cluster->model, &spec, &error), n);
-		ck_assert_int_eq(vrms_model_set_domain(cluster->model, n, "rack", rack, &error), 0);
+		ck_assert(cluster->rack[n] < 0 ||
+			  vrms_model_set_domain(cluster->model, n, "rack", rack, &error) == 0);
 	}
 	for (int v = 0; v < cluster->vm_count; v++) {
 		struct vrms_vm_spec spec = {.name = name,
@@ -390,6 +391,62 @@ static inline void cluster_tight(struct cluster *cluster, uint64_t seed)
 	cluster_try_rule(cluster, &random, true);
 }
 
+/* A tight cluster with measured loads and with what is rare: nodes in no rack, without capacity,
+ * overfull with other load or offline under their VMs, and VMs that run nowhere. */
+static inline void cluster_odd(struct cluster *cluster, uint64_t seed)
+{
+	struct vrms_random random;
+
+	cluster_tight(cluster, ~seed);
+	vrms_random_init(&random, seed);
+	cluster->is_measured = cluster->dim_count == 2 && cluster_pick(&random, 2) == 0;
+	for (int n = 1; n < cluster->node_count; n++) {
+		int what = cluster_pick(&random, 12), d = cluster_pick(&random, cluster->dim_count);
+
+		cluster->rack[n] = what < 4 ? -1 : cluster->rack[n];
+		cluster->capacity[n][d] = what == 4 ? 0 : cluster->capacity[n][d] + what % 3;
+		cluster->other[n][d] = what == 5 ? cluster->capacity[n][d] + n % 2 : 0;
+		cluster->state[n] = what == 6 ? VRMS_NODE_OFFLINE : VRMS_NODE_ONLINE;
+	}
+	for (int v = 0; v < cluster->vm_count; v++) {
+		int what = cluster_pick(&random, 12);
+
+		cluster->load[v] = cluster_pick(&random, 5);
+		cluster->priority[v] = cluster_pick(&random, 4);
+		cluster->host[v] = what < 2 ? what - 1 : cluster->host[v];
+		cluster->demand[v][0] =
+		    seed % 8 == 0 ? (int64_t)seed % 16 * v % 3 / 2 : cluster->demand[v][0];
+	}
+	ck_assert_int_eq(cluster_build(cluster, NULL), 0);
+}
+
+/* A cluster of up to 128 VMs whose nodes are full of small ones, but for a little room.  The few
+ * large VMs of the first node fit elsewhere only if several others make room. */
+static inline void cluster_packed(struct cluster *cluster, uint64_t seed)
+{
+	struct vrms_random random;
+
+	vrms_random_init(&random, seed);
+	*cluster = (struct cluster){.node_count = 4 + cluster_pick(&random, 12)};
+	cluster->dim_count = 1 + cluster_pick(&random, 2);
+	cluster->vm_count = 24 + cluster_pick(&random, seed % 4 == 0 ? CLUSTER_VMS - 23 : 16);
+	int large_count = 1 + cluster_pick(&random, 3);
+
+	for (int v = 0; v < cluster->vm_count; v++) {
+		int host = v < large_count ? 0 : 1 + v % (cluster->node_count - 1);
+
+		cluster->host[v] = host;
+		for (int d = 0; d < cluster->dim_count; d++) {
+			cluster->demand[v][d] = (host == 0 ? 12 : 1) + cluster_pick(&random, 10);
+			cluster->capacity[host][d] += cluster->demand[v][d];
+			cluster->capacity[v % cluster->node_count][d] +=
+			    v < cluster->node_count ? 4 + cluster_pick(&random, 10) : 0;
+		}
+	}
+	ck_assert_int_eq(cluster_build(cluster, NULL), 0);
+	cluster_try_rule(cluster, &random, false);
+}
+
 /* Demand on a node when VMs are at `where`. */
 static inline int64_t cluster_load(const struct cluster *cluster, const int *where, int node, int d)
 {
@@ -424,7 +481,7 @@ static inline bool cluster_crowded(const struct cluster *cluster, const struct c
 		int at = where[rule->vms[i]];
 		int domain = at < 0 || rule->kind == VRMS_RULE_APART ? at : cluster->rack[at];
 
-		if (at >= 0 && !seen[rule->vms[i]] && ++count[domain] > rule->limit) {
+		if (domain >= 0 && !seen[rule->vms[i]] && ++count[domain] > rule->limit) {
 			return true;
 		}
 		seen[rule->vms[i]] = true;

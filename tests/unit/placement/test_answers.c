@@ -6,7 +6,6 @@
  * After a deliberate change, compare the sums in its message with the recorded ones, in which less
  * is better, and record the new line.
  */
-#include <float.h>
 #include <math.h>
 
 #include "placement/core/keep.h"
@@ -46,6 +45,7 @@ static void note_outcome(void)
 		digest_add(2 * move->kind + move->cold);
 	}
 	for (int at = 0; at < cluster.node_count * cluster.dim_count; at++) {
+		digest_add(outcome->before[at]);
 		digest_add(outcome->after[at]);
 	}
 	digest_add(2 * outcome->fewest + outcome->ordered);
@@ -67,10 +67,12 @@ static void note_lists(const struct vrms_failover *lists, int *ret_earlier)
 
 		down += found->down;
 		moves += found->shifts;
-		digest_add(4 * found->by_list + 2 * found->fewest + found->cut);
+		digest_add(8 * found->is_open + 4 * found->by_list + 2 * found->fewest +
+			   found->cut);
 		note_loads(found->highest, found->bound);
 		for (int k = 0; k < found->detail_count; k++) {
 			digest_add(vrms_failover_details(lists, found)[k].unit);
+			digest_add(vrms_failover_details(lists, found)[k].from);
 			digest_add(vrms_failover_details(lists, found)[k].to);
 		}
 	}
@@ -93,10 +95,9 @@ static void check(void (*make)(struct cluster *, uint64_t), void (*decide)(int s
 {
 	char text[128];
 
-#if defined(__FP_FAST_FMA) || defined(__ARM_FEATURE_FMA) || FLT_EVAL_METHOD != 0
-	unit_skip("this processor rounds otherwise than the one that recorded the answers");
-	return;
-#endif
+	if (digest_skips_other_rounding()) {
+		return;
+	}
 	for (int seed = 1; seed <= count; seed++) {
 		make(&cluster, seed);
 		planner = vrms_planner_new(cluster.model);
@@ -122,7 +123,7 @@ static void fail_and_place(int seed)
 		note_outcome();
 	}
 	vrms_planner_reset(planner);
-	digest_add(vrms_planner_lose(planner, (int[]){0}, 1));
+	digest_add(vrms_planner_lose(planner, (int[]){seed / 2 % cluster.node_count}, 1));
 	for (int vm = 0; vm < cluster.vm_count; vm++) {
 		digest_add(vrms_planner_where(planner, vm) < 0 ? vrms_planner_lack_of(planner, vm)
 							       : 0);
@@ -172,12 +173,17 @@ static void plan_twice(int seed)
 	struct vrms_failover *lists = vrms_planner_lists(planner, &config);
 
 	note_lists(lists, earlier);
+	for (int i = seed % 13; seed % 5 == 0 && i < vrms_failover_case_count(lists); i += 3) {
+		vrms_failover_leave_open(lists, i);
+	}
 	ck_assert_int_eq(vrms_survive(planner, lists, cluster.node_count < 6 ? 3 : 2, outcome,
 				      &survival),
 			 0);
 	digest_add(survival.fatal);
 	digest_add(survival.survives);
 	digest_add(survival.worst.down);
+	digest_add(survival.worst.node[0]);
+	digest_add(survival.checked + 1000 * survival.open);
 	for (int i = 0; i < vrms_failover_case_count(lists); i++) {
 		const int *nodes = vrms_failover_case(lists, i)->node;
 
@@ -195,7 +201,7 @@ static void plan_twice(int seed)
 
 	vrms_keep_text(&verdict, text, sizeof(text));
 	digest_add_text(text);
-	digest_add(verdict.old_down);
+	digest_add(verdict.old_down + 1000 * verdict.new_down);
 	note_lists(lists, earlier);
 	vrms_failover_free(lists);
 }
@@ -207,14 +213,14 @@ static void note_broken(void *context, const char *what, const char *name)
 	digest_add_text(name);
 }
 
-/* Others move every third VM, and the lists are told that the first loss ends that way. */
+/* Others move every third VM, and the lists are told that one loss ends that way. */
 static void follow_and_amend(int seed)
 {
 	int where[CLUSTER_VMS], earlier[CLUSTER_VMS * VRMS_LIST_MAX];
 	struct vrms_failover_config config;
 
 	vrms_failover_config_default(&config, cluster.model);
-	config.losses = 1;
+	config.losses = seed % 5 == 0 ? 2 : 1;
 	config.steps = STEPS / 10;
 	struct vrms_failover *lists = vrms_planner_lists(planner, &config);
 
@@ -225,8 +231,8 @@ static void follow_and_amend(int seed)
 		digest_add(vrms_model_vm_like(cluster.model, vm, seed % cluster.node_count));
 	}
 	ck_assert_ptr_null(vrms_failover_find(lists, 0, 0));
-	ck_assert_ptr_null(vrms_failover_find(lists, 0, 1));
-	vrms_failover_amend(lists, 0, where, seed % 2);
+	digest_add(vrms_failover_find(lists, 1, 0) != NULL);
+	vrms_failover_amend(lists, seed / 5 % vrms_failover_case_count(lists), where, seed % 2);
 	vrms_failover_forget(lists, seed % cluster.vm_count);
 	note_lists(lists, earlier);
 	vrms_failover_free(lists);
@@ -248,44 +254,106 @@ static void decide_all(int seed)
 	}
 }
 
+/* Asks for many small moves, with those that are possible at once in one batch. */
+static void level_fully(int seed)
+{
+	const struct vrms_rebalance_config config = {.moves_max = 1000,
+						     .parallel = 3,
+						     .gain_min = seed % 3 * 0.25 + 0.001,
+						     .only_to = VRMS_NODE_NONE,
+						     .keeps_survival = cluster.node_count <= 4};
+
+	vrms_planner_rebalance(planner, &config, outcome);
+	note_outcome();
+	vrms_planner_reset(planner);
+	vrms_planner_trim(planner, 1000, 3, outcome);
+	note_outcome();
+	vrms_planner_reset(planner);
+}
+
+/* Each decision begins with the result of the one before, so some VMs are down already. */
+static void go_on(int seed)
+{
+	int where[CLUSTER_VMS];
+
+	vrms_planner_fail(planner, (int[]){seed % 3}, 1, outcome);
+	note_outcome();
+	vrms_planner_drain(planner, (seed + 1) % 3, 2, outcome);
+	note_outcome();
+	for (int vm = 0; vm < cluster.vm_count; vm++) {
+		where[vm] = vm % 4 == 0 ? VRMS_NODE_NONE : vrms_planner_where(planner, vm);
+	}
+	vrms_planner_follow(planner, where, seed % 4 - 1, outcome);
+	note_outcome();
+	vrms_planner_fail(planner, NULL, 0, outcome);
+	note_outcome();
+	rebalance(seed);
+	digest_add(vrms_planner_broken(planner, note_broken, NULL));
+	vrms_planner_reset(planner);
+}
+
+static void decide_all_and_go_on(int seed)
+{
+	level_fully(seed);
+	go_on(seed);
+	decide_all(seed);
+}
+
+/* The efforts range from no search at all to one that has steps left for cheaper answers. */
+static void make_room_with_each_effort(int seed)
+{
+	static const int steps[] = {0, 1, 3, 10, 40, 150, 1600};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(steps); i++) {
+		vrms_planner_set_effort(planner, steps[i], 2 + seed % 11);
+		vrms_planner_fail(planner, (int[]){0}, 1, outcome);
+		note_outcome();
+		vrms_planner_reset(planner);
+	}
+	vrms_planner_set_effort(planner, STEPS, SHIFTS_MAX);
+	drain_and_trim(seed / 2 * cluster.node_count);
+	vrms_planner_reset(planner);
+	rebalance(seed);
+}
+
 START_TEST(failures_are_answered_as_recorded)
 {
 	check(make_usual, fail_and_place, 150,
-	      "367 down, 966 moves, load 83619, digest 0085039c78f679bb");
+	      "363 down, 953 moves, load 84019, digest ef18343568cbb6fa");
 }
 END_TEST
 
 START_TEST(drains_and_trims_are_answered_as_recorded)
 {
 	check(make_usual, drain_and_trim, 250,
-	      "126 down, 820 moves, load 74709, digest 4d84af0221c98ce2");
+	      "126 down, 820 moves, load 74709, digest a471f708a7a933c8");
 }
 END_TEST
 
 START_TEST(rebalances_are_answered_as_recorded)
 {
-	check(make_usual, rebalance, 400, "0 down, 574 moves, load 55025, digest df8a7d18b3c0d7f6");
+	check(make_usual, rebalance, 400, "0 down, 574 moves, load 55025, digest 0ee1e4fe7d299067");
 }
 END_TEST
 
 START_TEST(lists_are_as_recorded)
 {
 	check(make_usual, plan_twice, 100,
-	      "3356 down, 5659 moves, load 701611, digest 482a82f8c246a259");
+	      "3356 down, 5659 moves, load 701611, digest 1f1ed68d5ab2de5c");
 }
 END_TEST
 
 START_TEST(tight_clusters_are_answered_as_recorded)
 {
 	check(cluster_tight, decide_all, 300,
-	      "9851 down, 8534 moves, load 1064287, digest b63b108507a8a0c0");
+	      "11302 down, 8505 moves, load 1136587, digest bdd9cc1af9a8797e");
 }
 END_TEST
 
 START_TEST(clusters_with_all_dimensions_are_answered_as_recorded)
 {
 	check(cluster_wide, decide_all, 45,
-	      "613 down, 1531 moves, load 502620, digest 097c3985d355d3c4");
+	      "674 down, 1534 moves, load 530265, digest 7787f974bc31e7d0");
 }
 END_TEST
 
@@ -293,7 +361,7 @@ START_TEST(contradictions_are_named_as_recorded)
 {
 	int count = 0;
 
-	for (int seed = 1; seed <= 1000; seed++) {
+	for (int seed = 1; seed <= 2000; seed++) {
 		struct vrms_error error = {""};
 		struct vrms_random random;
 
@@ -301,7 +369,7 @@ START_TEST(contradictions_are_named_as_recorded)
 		cluster = (struct cluster){.node_count = 2 + seed % 5,
 					   .vm_count = 4 + seed % 13,
 					   .dim_count = 1,
-					   .rack = {0, 0, 1, 1, 2, 3}};
+					   .rack = {0, seed % 3 - 1, 1, 1, 2, 3}};
 		while (cluster.rule_count <= seed % CLUSTER_RULES) {
 			cluster_random_rule(&cluster, &random);
 		}
@@ -309,8 +377,36 @@ START_TEST(contradictions_are_named_as_recorded)
 		digest_add_text(error.text);
 		cluster_done(&cluster);
 	}
-	ck_assert(count > 200 && count < 900);
-	digest_expect("224fa8023bdf3542");
+	ck_assert(count > 400 && count < 1800);
+	digest_expect("c0e5908c6aae8c65");
+}
+END_TEST
+
+START_TEST(odd_clusters_are_answered_as_recorded)
+{
+	check(cluster_odd, decide_all_and_go_on, 900,
+	      "32081 down, 41486 moves, load 3992599, digest 89d7ce9751b1ee99");
+}
+END_TEST
+
+START_TEST(room_is_made_in_packed_clusters_as_recorded)
+{
+	check(cluster_packed, make_room_with_each_effort, 160,
+	      "1388 down, 3358 moves, load 217084, digest 2d124db634612cef");
+}
+END_TEST
+
+START_TEST(many_moves_level_the_load_as_recorded)
+{
+	check(make_usual, level_fully, 200,
+	      "0 down, 913 moves, load 53236, digest aaf6168f1b4bc68c");
+}
+END_TEST
+
+START_TEST(the_lists_of_odd_clusters_are_as_recorded)
+{
+	check(cluster_odd, plan_twice, 500,
+	      "16364 down, 20492 moves, load 1844198, digest aaafa72f94a20e2c");
 }
 END_TEST
 
@@ -318,4 +414,6 @@ UNIT_MAIN("placement_answers", failures_are_answered_as_recorded,
 	  drains_and_trims_are_answered_as_recorded, rebalances_are_answered_as_recorded,
 	  lists_are_as_recorded, tight_clusters_are_answered_as_recorded,
 	  clusters_with_all_dimensions_are_answered_as_recorded,
-	  contradictions_are_named_as_recorded)
+	  contradictions_are_named_as_recorded, odd_clusters_are_answered_as_recorded,
+	  room_is_made_in_packed_clusters_as_recorded, many_moves_level_the_load_as_recorded,
+	  the_lists_of_odd_clusters_are_as_recorded)

@@ -1,16 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The balancer's rule, on three hosts of ten processors.  VMs 0 to 2 overload the first host. */
 #include "placement/core/balancer.h"
+#include "tests/unit/digest.h"
 #include "tests/unit/placement/placement_cluster.h"
 #include "tests/unit/unit.h"
 
 enum { HOSTS = 3, VMS = 9, MINUTE_MS = 60000 };
 
 static struct cluster cluster;
-static struct vrms_balancer_vm vms[VMS];
+static struct vrms_balancer_vm vms[CLUSTER_VMS];
 static struct vrms_balancer_host hosts[HOSTS];
 static struct vrms_balancer_input input;
-static const char *reasons[VMS];
+static const char *reasons[CLUSTER_VMS];
 
 static void set_load(struct vrms_balancer_load *load, double minute, double earlier)
 {
@@ -44,7 +45,7 @@ static struct vrms_balancer_decision decide(void)
 	struct vrms_planner *planner = vrms_planner_new(cluster.model);
 	struct vrms_balancer_decision decision = vrms_balancer_decide(planner, &input, reasons);
 
-	for (int vm = 0; vm < VMS; vm++) {
+	for (int vm = 0; vm < cluster.vm_count; vm++) {
 		ck_assert_int_eq(vrms_planner_where(planner, vm), cluster.host[vm]);
 	}
 	vrms_planner_free(planner);
@@ -210,6 +211,123 @@ START_TEST(a_move_is_made_just_when_it_gains_more_than_its_price)
 }
 END_TEST
 
+START_TEST(of_equally_good_moves_the_first_vm_goes_to_the_first_host)
+{
+	begin();
+	for (int vm = 0; vm < VMS; vm++) {
+		vms[vm].memory_bytes = 0;
+		set_load(&vms[vm].load, vm < 6 ? 1 : 3.5, vm < 6 ? 1 : 3.5);
+	}
+	struct vrms_balancer_decision decision = decide();
+
+	ck_assert(decision.host == 2 && decision.vm == 6 && decision.to == 0);
+	ck_assert_str_eq(reasons[8], "other moves would help more");
+	vms[6].hold = vms[7].hold = "held";
+	ck_assert_int_eq(decide().vm, 8);
+}
+END_TEST
+
+START_TEST(a_host_without_a_count_of_processors_is_neither_overloaded_nor_a_target)
+{
+	begin();
+	hosts[1].processors = hosts[2].processors = 0;
+	assert_stays(0, "no other host");
+	ck_assert_ptr_null(reasons[3]);
+	ck_assert_int_eq(decide().host, 0);
+}
+END_TEST
+
+static void load_at_random(struct vrms_balancer_load *load, struct vrms_random *random, int bound)
+{
+	load->minute = cluster_pick(random, bound) / 2.0;
+	for (int i = 0; i < VRMS_BALANCER_SLOTS; i++) {
+		load->slot[i] = cluster_pick(random, bound) / 2.0;
+	}
+}
+
+static void decide_at_random(struct vrms_planner *planner, struct vrms_random *random)
+{
+	static const bool refused[CLUSTER_NODES] = {true, false, true};
+	static struct vrms_balancer_host all_hosts[CLUSTER_NODES];
+
+	input = (struct vrms_balancer_input){vms, all_hosts, .rest_ms = 20 * MINUTE_MS};
+	input.slot_count = cluster_pick(random, 4) * VRMS_BALANCER_SLOTS / 3;
+	input.threshold_pct = 50 + 25 * cluster_pick(random, 3);
+	for (int node = 0; node < cluster.node_count; node++) {
+		all_hosts[node].processors = 1 << cluster_pick(random, 6) >> 1;
+		load_at_random(&all_hosts[node].other, random, 3);
+	}
+	for (int vm = 0; vm < cluster.vm_count; vm++) {
+		int dice = cluster_pick(random, 12);
+
+		vms[vm] = (struct vrms_balancer_vm){.memory_bytes = (1LL << 28) << dice,
+						    .has_migrated = dice < 8,
+						    .refused = dice % 3 == 0 ? refused : NULL};
+		vms[vm].stay_ms = cluster_pick(random, 8) * 10 * MINUTE_MS;
+		load_at_random(&vms[vm].load, random, 6);
+	}
+	struct vrms_balancer_decision decision = vrms_balancer_decide(planner, &input, reasons);
+
+	digest_add((decision.host * CLUSTER_VMS + decision.vm) * CLUSTER_NODES + decision.to);
+	digest_add(decision.helped_slots);
+	for (int i = 0; i < 2; i++) {
+		digest_add((int64_t)(32 * decision.host_share[i]));
+		digest_add((int64_t)(32 * decision.to_share[i]));
+	}
+	for (int vm = 0; vm < cluster.vm_count; vm++) {
+		digest_add_text(reasons[vm] ?: "-");
+	}
+}
+
+START_TEST(random_loads_are_balanced_as_recorded)
+{
+	if (digest_skips_other_rounding()) {
+		return;
+	}
+	for (int seed = 1; seed <= 120; seed++) {
+		struct vrms_random random;
+
+		vrms_random_init(&random, seed);
+		(seed % 2 == 0 ? cluster_odd : cluster_varied)(&cluster, seed);
+		struct vrms_planner *planner = vrms_planner_new(cluster.model);
+		struct vrms_outcome *outcome = vrms_outcome_new(cluster.model);
+
+		vrms_planner_set_effort(planner, 100, 4);
+		decide_at_random(planner, &random);
+		for (int vm = 0; vm < 3; vm++) {
+			digest_add(vrms_balancer_move(planner, vm, (seed + vm) % cluster.node_count,
+						      outcome));
+			digest_add(outcome->move_count);
+		}
+		vrms_outcome_free(outcome);
+		vrms_planner_free(planner);
+		cluster_done(&cluster);
+	}
+	digest_expect("e868e6c19522b9a3");
+}
+END_TEST
+
+/* VM 0 can fail over only to host 1, and needs all of it.  Only VM 1, whose move has the highest
+ * price, takes no room there. */
+START_TEST(the_guard_is_asked_about_the_best_16_moves)
+{
+	for (int better_count = 15; better_count <= 16; better_count++) {
+		begin();
+		cluster.vm_count = 2 + better_count;
+		for (int vm = 0; vm < cluster.vm_count; vm++) {
+			cluster.host[vm] = vm == 0 ? 2 : 0;
+			cluster.demand[vm][0] = vm == 0 ? 100 : vm > 1;
+			vms[vm] = (struct vrms_balancer_vm){.memory_bytes = vm == 1,
+							    .stay_ms = input.rest_ms};
+			set_load(&vms[vm].load, 1, 1);
+		}
+		cluster.capacity[0][0] = 50;
+		hosts[2].processors = 0;
+		ck_assert_int_eq(decide().vm, better_count == 15 ? 1 : -1);
+	}
+}
+END_TEST
+
 UNIT_MAIN("placement_balancer", the_cheapest_vm_that_relieves_the_host_goes_where_it_harms_least,
 	  uneven_hosts_below_the_threshold_are_left_alone,
 	  a_spike_moves_a_small_vm_but_no_large_one, a_host_that_is_idle_only_now_is_no_target,
@@ -217,4 +335,7 @@ UNIT_MAIN("placement_balancer", the_cheapest_vm_that_relieves_the_host_goes_wher
 	  held_resting_cold_and_tied_vms_stay_and_say_why,
 	  an_hour_has_at_most_two_migrations_for_each_host, no_move_gives_up_a_survived_loss,
 	  without_a_move_the_most_overloaded_host_is_named_with_its_share,
-	  a_move_is_made_just_when_it_gains_more_than_its_price)
+	  a_move_is_made_just_when_it_gains_more_than_its_price,
+	  of_equally_good_moves_the_first_vm_goes_to_the_first_host,
+	  a_host_without_a_count_of_processors_is_neither_overloaded_nor_a_target,
+	  random_loads_are_balanced_as_recorded, the_guard_is_asked_about_the_best_16_moves)

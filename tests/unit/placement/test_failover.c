@@ -4,6 +4,7 @@
 #include <malloc.h>
 #include <math.h>
 
+#include "placement/core/solver.h"
 #include "placement/core/survive.h"
 #include "tests/unit/placement/placement_outcome.h"
 
@@ -241,6 +242,8 @@ START_TEST(planning_gives_its_memory_back)
 		before = round == ROUNDS ? mallinfo2().uordblks : before;
 		prove(3, -1, 0);
 	}
+	vrms_solver_free(NULL);
+	vrms_state_free(NULL);
 	ck_assert_uint_le(mallinfo2().uordblks, before + ROUNDS * HALF_THE_SMALLEST_CHUNK);
 }
 END_TEST
@@ -303,10 +306,34 @@ START_TEST(a_cluster_without_vms_or_without_nodes_gets_empty_answers)
 }
 END_TEST
 
+START_TEST(the_proof_begins_with_the_planners_state_and_leaves_it_as_it_was)
+{
+	struct vrms_failover_config config;
+	struct vrms_survival survival;
+
+	cluster_plain(&cluster, 5, 1, (int64_t[]){1}, (int[]){0}, 1);
+	struct vrms_planner *planner = vrms_planner_new(cluster.model);
+	struct vrms_outcome *outcome = vrms_outcome_new(cluster.model);
+
+	vrms_planner_fail(planner, (int[]){0}, 1, outcome);
+	vrms_failover_config_default(&config, cluster.model);
+	struct vrms_failover *lists = vrms_planner_lists(planner, &config);
+
+	ck_assert_int_eq(vrms_survive(planner, lists, 4, outcome, &survival), 0);
+	ck_assert(survival.survives == 3 && survival.checked == 15 && survival.fatal == 1);
+	ck_assert(vrms_planner_where(planner, 0) == 1 && !vrms_planner_is_alive(planner, 0));
+	vrms_failover_free(lists);
+	vrms_outcome_free(outcome);
+	vrms_planner_free(planner);
+	cluster_done(&cluster);
+}
+END_TEST
+
 UNIT_MAIN("placement_failover", every_case_is_what_its_lists_and_details_lead_to,
 	  a_list_names_other_online_hosts_once,
 	  a_case_that_is_amended_with_its_own_result_stays_as_it_was,
 	  the_proof_counts_every_loss_and_names_the_first_of_the_worst,
 	  the_proof_takes_four_of_48_hosts_and_refuses_four_of_49, planning_gives_its_memory_back,
 	  pairs_of_losses_are_planned_up_to_100_nodes,
-	  a_cluster_without_vms_or_without_nodes_gets_empty_answers)
+	  a_cluster_without_vms_or_without_nodes_gets_empty_answers,
+	  the_proof_begins_with_the_planners_state_and_leaves_it_as_it_was)

@@ -6,7 +6,7 @@
 #include "tests/unit/unit.h"
 
 static const struct vrms_model_limits limits = {
-    .nodes = 4, .vms = 6, .rules = 12, .members = 64, .name_bytes = 1024};
+    .nodes = 4, .vms = 6, .rules = 41, .members = 64, .name_bytes = 1024};
 
 /* Four nodes, six VMs on them in turn; rules come from the tests. */
 static struct vrms_model *four_nodes(void)
@@ -412,15 +412,16 @@ START_TEST(a_small_contradiction_is_named_although_a_larger_one_follows)
 }
 END_TEST
 
-START_TEST(a_sum_of_measured_loads_that_could_overflow_is_refused)
+START_TEST(a_sum_of_demands_or_of_measured_loads_that_could_overflow_is_refused)
 {
-	for (int count = 255; count <= 256; count++) {
+	for (int i = 0; i < 4; i++) {
+		int count = 255 + i % 2;
 		struct vrms_model *model VRMS_CLEANUP(vrms_model_freep) =
 		    vrms_model_new(&(struct vrms_model_limits){.vms = count, .name_bytes = 4096});
 		char name[16];
-		struct vrms_vm_spec vm = {name, .host = VRMS_NODE_NONE,
-					  .measured = {0, VRMS_AMOUNT_MAX}, .measured_bits = 2};
+		struct vrms_vm_spec vm = {name, .host = VRMS_NODE_NONE, .measured_bits = 2};
 
+		(i < 2 ? vm.measured : vm.demand)[1] = VRMS_AMOUNT_MAX;
 		ck_assert_int_eq(vrms_model_add_dim(model, "memory", 1000, NULL), 0);
 		ck_assert_int_eq(vrms_model_add_dim(model, VRMS_DIM_LOAD, 1000, NULL), 1);
 		for (int v = 0; v < count; v++) {
@@ -465,6 +466,94 @@ START_TEST(a_domain_whose_value_finds_no_room_is_refused)
 }
 END_TEST
 
+START_TEST(a_ninth_dimension_or_kind_of_domain_is_refused)
+{
+	struct vrms_model *model VRMS_CLEANUP(vrms_model_freep) = vrms_model_new(&limits);
+	static const char letters[] = "abcdefghi";
+
+	for (int i = 0; i <= VRMS_DIM_MAX; i++) {
+		ck_assert_int_eq(vrms_model_add_dim(model, &letters[i], 1000, NULL),
+				 i < VRMS_DIM_MAX ? i : -ENOSPC);
+	}
+	ck_assert_int_eq(vrms_model_dim_count(model), VRMS_DIM_MAX);
+	ck_assert_int_eq(vrms_model_add_node(model, &(struct vrms_node_spec){.name = "n"}, NULL),
+			 0);
+	for (int i = 0; i <= VRMS_DOMAIN_MAX; i++) {
+		ck_assert_int_eq(vrms_model_set_domain(model, 0, &letters[i], "x", NULL),
+				 i < VRMS_DOMAIN_MAX ? 0 : -ENOSPC);
+	}
+}
+END_TEST
+
+START_TEST(vms_that_stay_together_are_refused_when_their_sum_could_overflow)
+{
+	enum { COUNT = 256 };
+	int all[COUNT];
+
+	for (int is_measured = 0; is_measured < 2; is_measured++) {
+		struct vrms_model *model VRMS_CLEANUP(vrms_model_freep) =
+		    vrms_model_new(&(struct vrms_model_limits){1, COUNT, 1, COUNT, 4096});
+		const struct vrms_rule_spec rule = {VRMS_RULE_TOGETHER, "r", false, all, COUNT};
+		struct vrms_error error = {""};
+		char name[16];
+		struct vrms_vm_spec vm = {name, .host = VRMS_NODE_NONE, .measured_bits = 1};
+
+		*(is_measured ? vm.measured : vm.demand) = VRMS_AMOUNT_MAX;
+		ck_assert_int_eq(vrms_model_add_dim(model, "memory", 1000, NULL), 0);
+		for (int v = 0; v < COUNT; v++) {
+			snprintf(name, sizeof(name), "v%d", v);
+			all[v] = vrms_model_add_vm(model, &vm, NULL);
+		}
+		ck_assert_int_eq(vrms_model_add_rule(model, &rule, NULL), 0);
+		ck_assert_int_eq(vrms_model_seal(model, &error), -EOVERFLOW);
+		ck_assert_str_eq(error.text, "vm 'v255': sum of memory too large");
+	}
+}
+END_TEST
+
+/* Two members that must stay together count twice against the limit of a host. */
+START_TEST(a_host_takes_two_joined_vms_only_if_the_limit_has_room_for_both)
+{
+	struct cluster cluster;
+
+	cluster_plain(&cluster, 2, 100, (const int64_t[]){1, 1, 1}, (const int[]){0, 0, 1}, 3);
+	cluster.rule[0] = (struct cluster_rule){VRMS_RULE_TOGETHER, {0, 1}, 2, .limit = 1};
+	cluster.rule_count = 2;
+	for (int limit = 2; limit <= 3; limit++) {
+		cluster.rule[1] =
+		    (struct cluster_rule){VRMS_RULE_APART, {0, 1, 2}, 3, .limit = limit};
+		ck_assert_int_eq(cluster_build(&cluster, NULL), 0);
+		struct vrms_planner *planner = vrms_planner_new(cluster.model);
+
+		ck_assert_int_eq(vrms_planner_lose(planner, (int[]){0}, 1), 1);
+		ck_assert_int_eq(vrms_planner_lack_of(planner, 0),
+				 limit == 2 ? VRMS_PLANNER_LACKS_NODE : VRMS_PLANNER_LACKS_NOTHING);
+		vrms_planner_free(planner);
+	}
+	cluster_done(&cluster);
+}
+END_TEST
+
+/* The search through all small sets is too slow for more rules. */
+START_TEST(the_smallest_contradiction_is_sought_among_up_to_40_rules)
+{
+	for (int count = 40; count <= 41; count++) {
+		struct vrms_model *model VRMS_CLEANUP(vrms_model_freep) = four_nodes();
+		struct vrms_error error = {""};
+
+		add_rule(model, VRMS_RULE_DENY, "small", (int[]){1}, 1, (int[]){0, 1, 2, 3}, 4);
+		for (int r = 1; r < count - 2; r++) {
+			add_rule(model, VRMS_RULE_PREFER, "filler", NULL, 0, NULL, 0);
+		}
+		add_rule(model, VRMS_RULE_ALLOW, "here", (int[]){0}, 1, (int[]){0}, 1);
+		add_rule(model, VRMS_RULE_ALLOW, "there", (int[]){0}, 1, (int[]){1}, 1);
+		ck_assert_int_eq(vrms_model_seal(model, &error), -EDEADLK);
+		ck_assert_ptr_nonnull(
+		    strstr(error.text, count == 40 ? ": 'small' " : ": 'here', 'there' "));
+	}
+}
+END_TEST
+
 UNIT_MAIN("placement_model", rules_are_refused_just_when_no_placement_keeps_them,
 	  the_largest_amounts_are_taken_and_the_next_are_refused,
 	  a_rule_needs_a_limit_a_known_domain_and_room, the_room_for_names_is_used_to_the_last_byte,
@@ -474,6 +563,10 @@ UNIT_MAIN("placement_model", rules_are_refused_just_when_no_placement_keeps_them
 	  a_pin_against_a_deny_is_named, random_rules_never_pass_when_a_vm_has_no_node,
 	  the_bound_is_the_water_level_or_the_largest_vm,
 	  a_small_contradiction_is_named_although_a_larger_one_follows,
-	  a_sum_of_measured_loads_that_could_overflow_is_refused,
+	  a_sum_of_demands_or_of_measured_loads_that_could_overflow_is_refused,
 	  a_rule_spreads_over_the_kind_of_domain_that_it_names,
-	  a_domain_whose_value_finds_no_room_is_refused)
+	  a_domain_whose_value_finds_no_room_is_refused,
+	  a_ninth_dimension_or_kind_of_domain_is_refused,
+	  vms_that_stay_together_are_refused_when_their_sum_could_overflow,
+	  a_host_takes_two_joined_vms_only_if_the_limit_has_room_for_both,
+	  the_smallest_contradiction_is_sought_among_up_to_40_rules)

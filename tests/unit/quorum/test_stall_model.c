@@ -170,7 +170,9 @@ START_TEST(a_constant_series_still_gets_a_tail)
 		vrms_tail_add(tail, block * 1000, 4000);
 	}
 	ck_assert(vrms_tail_fit(tail, &fit));
-	ck_assert(fit.scale_us >= 200);
+	/* Ten equal peaks have the shape 0 before it is made cautious. */
+	ck_assert_double_eq_tol(fit.shape, 0.1125 + 1.1125 / sqrt(40), 1e-9);
+	ck_assert_double_eq(fit.scale_us, 201);
 	ck_assert(vrms_tail_rate_per_year(&fit, 5000) > vrms_tail_rate_per_year(&fit, 50000));
 }
 END_TEST
@@ -279,6 +281,46 @@ START_TEST(a_minute_that_has_passed_is_emptied)
 }
 END_TEST
 
+START_TEST(a_block_without_a_sample_has_no_stall)
+{
+	struct vrms_tail *tail VRMS_CLEANUP(vrms_tail_freep) = vrms_tail_new(1000, 100);
+
+	ck_assert_uint_eq(vrms_tail_recent_max_us(tail, 0, 1000), 0);
+	vrms_tail_add(tail, 0, 900);
+	ck_assert_uint_eq(vrms_tail_recent_max_us(tail, 500, 1000), 900);
+	vrms_tail_add(tail, 5000, 0);
+	ck_assert_int_eq(vrms_tail_block_count(tail), 6);
+	ck_assert_uint_eq(vrms_tail_recent_max_us(tail, 5000, 4000), 0);
+}
+END_TEST
+
+/* The windows vary, so the remembered maximum is often for another one, or has left the ring. */
+START_TEST(a_recent_maximum_is_the_largest_of_the_blocks_in_window_and_ring)
+{
+	enum { RING = VRMS_TAIL_BLOCKS_MIN, BLOCKS = 20000 };
+	struct vrms_tail *tail VRMS_CLEANUP(vrms_tail_freep) = vrms_tail_new(2, RING);
+	static uint32_t maxima[BLOCKS];
+	struct vrms_random random;
+	int64_t window_ms = 0;
+
+	vrms_random_init(&random, 1);
+	for (int64_t now_ms = 0; now_ms < 2 * BLOCKS;) {
+		uint32_t value = 1000 / (1 + (uint32_t)vrms_random_below(&random, 2000)), most = 0;
+		int64_t last = now_ms / 2, dice = (int64_t)vrms_random_below(&random, 200);
+
+		vrms_tail_add(tail, now_ms, value);
+		maxima[last] = value > maxima[last] ? value : maxima[last];
+		now_ms += dice < 4 ? 2 * RING - 2 + dice : dice % 4;
+		window_ms = dice > 190 ? (int64_t)vrms_random_below(&random, 4 * RING) : window_ms;
+		for (int64_t i = last; i >= 0 && i > last - RING && 2 * i + 1 >= now_ms - window_ms;
+		     i--) {
+			most = maxima[i] > most ? maxima[i] : most;
+		}
+		ck_assert_uint_eq(vrms_tail_recent_max_us(tail, now_ms, window_ms), most);
+	}
+}
+END_TEST
+
 UNIT_MAIN("quorum_stall_model", remembered_answers_are_those_worked_out_anew,
 	  a_quantile_is_never_too_small_and_at_most_a_sixteenth_too_large,
 	  an_empty_sketch_has_quantile_zero, the_largest_value_is_exact,
@@ -287,4 +329,6 @@ UNIT_MAIN("quorum_stall_model", remembered_answers_are_those_worked_out_anew,
 	  the_extrapolation_errs_on_the_long_side_by_less_than_thirty,
 	  a_constant_series_still_gets_a_tail,
 	  a_fit_has_the_values_that_were_worked_out_from_the_paper,
-	  small_values_have_exact_quantiles, a_minute_that_has_passed_is_emptied)
+	  small_values_have_exact_quantiles, a_minute_that_has_passed_is_emptied,
+	  a_block_without_a_sample_has_no_stall,
+	  a_recent_maximum_is_the_largest_of_the_blocks_in_window_and_ring)

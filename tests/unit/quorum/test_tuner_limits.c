@@ -265,16 +265,18 @@ static void step_at_random(struct vrms_random *random)
 		event.value_ms += 1000;
 	} else if (event.kind == VRMS_TUNER_PAUSE) {
 		event.value_us = 500 * rarity;
+		event.value_ms *= DAY_MS / 50;
 	} else if (event.kind == VRMS_TUNER_HOLD && dice == 0) {
 		event.reason = VRMS_REASON_PATIENCE_BEATS;
 	}
-	step(now_ms == 0 ? 1 : 250 * dice, event);
+	step(rarity == 1 ? 3LL * DAY_MS * dice : 250 * dice, event);
 }
 
 /* The rates are rounded coarsely, because the C libraries differ in the last digits of pow(). */
 START_TEST(random_histories_give_the_recorded_tokens)
 {
-	for (int seed = 1; seed <= 12; seed++) {
+	for (int seed = 1; seed <= 36; seed++) {
+		struct vrms_tuner_observed observed;
 		struct vrms_random random;
 
 		vrms_random_init(&random, seed);
@@ -283,20 +285,26 @@ START_TEST(random_histories_give_the_recorded_tokens)
 		config.stale_ms = seed % 4 == 0 ? 15000 : 600000;
 		config.loss_start_per_year = seed % 2 * 12;
 		config.loss_guarded_per_year = seed % 3 * 50;
+		config.pause_ms = seed % 5 == 0 ? 700 : 0;
 		now_ms = 0;
 		for (int i = 0; i < 4000; i++) {
 			step_at_random(&random);
 			digest_add(need.token_ms);
+			digest_add(vrms_tuner_pause_ms(tuner, now_ms));
 			digest_add(2 * need.wish_ms + need.changed);
 			digest_add_text(vrms_reason_name(need.reason));
 			digest_add(llround(10 * asinh(need.allowed_loss_per_year)));
 			digest_add(llround(10 * asinh(need.predicted_loss_per_year)));
 			digest_add(llround(10 * asinh(need.predicted_disturbances_per_year)));
 		}
+		vrms_tuner_observed(tuner, &observed);
+		digest_add(observed.watched_ms + 2 * observed.disturbances + observed.false_losses);
+		digest_add(llround(10 * asinh(1e6 * observed.expected_losses)));
+		digest_add(llround(10 * asinh(1e6 * observed.expected_disturbances)));
 		vrms_tuner_free(tuner);
 		tuner = NULL;
 	}
-	digest_expect("068dd029ea1c0060");
+	digest_expect("06a073ac51aa018d");
 }
 END_TEST
 

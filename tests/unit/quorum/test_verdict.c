@@ -210,6 +210,24 @@ START_TEST(no_grace_means_no_wait)
 }
 END_TEST
 
+START_TEST(the_last_millisecond_of_the_grace_counts)
+{
+	struct vrms_verdict verdict;
+
+	vrms_verdict_begin(&verdict, &config, 100);
+	ck_assert_int_eq(vrms_verdict_left_ms(&verdict, 2099), 1);
+	ck_assert_int_eq(vrms_verdict_left_ms(&verdict, 2100), 0);
+	ck_assert_int_eq(vrms_verdict_left_ms(&verdict, 2101), 0);
+}
+END_TEST
+
+START_TEST(a_reason_beyond_the_last_one_is_unknown)
+{
+	ck_assert_str_eq(vrms_reason_name(VRMS_REASON_COUNT), "UNKNOWN");
+	ck_assert_str_eq(vrms_reason_text(VRMS_REASON_COUNT), "unknown reason");
+}
+END_TEST
+
 UNIT_MAIN("quorum_verdict", a_beat_that_this_nodes_daemon_knows_to_be_silent_needs_no_wait,
 	  a_fresh_beat_waits_and_then_hands_over, a_target_that_returns_alive_is_refused,
 	  a_member_is_fenced_when_the_scheduler_would_fence_it,
@@ -218,4 +236,5 @@ UNIT_MAIN("quorum_verdict", a_beat_that_this_nodes_daemon_knows_to_be_silent_nee
 	  a_remote_host_is_fenced_for_vrmsd_or_when_the_scheduler_would_fence_it,
 	  an_area_that_cannot_be_read_delays_nothing, a_node_without_a_slot_is_handed_over_at_once,
 	  a_beat_that_said_goodbye_proves_nothing, a_new_boot_id_ends_the_wait,
-	  no_grace_means_no_wait)
+	  no_grace_means_no_wait, the_last_millisecond_of_the_grace_counts,
+	  a_reason_beyond_the_last_one_is_unknown)

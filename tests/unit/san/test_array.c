@@ -170,10 +170,26 @@ START_TEST(the_same_lun_decides_however_they_are_listed)
 }
 END_TEST
 
+START_TEST(a_lun_that_has_lost_its_reservation_or_cannot_keep_it_tells_of_no_fence)
+{
+	const struct vrms_san_node node = {.key = NODE1, .marker_key = WITNESS1};
+	struct vrms_pr_view view = {.is_persistent = true};
+
+	ck_assert_int_eq(vrms_san_admission_of(&node, &view, VRMS_SAN_MARK_IN,
+					       VRMS_SAN_STATUS_NO_CLUSTER),
+			 VRMS_SAN_FORGOTTEN);
+	view = (struct vrms_pr_view){.is_reserved = true};
+	ck_assert_int_eq(vrms_san_admission_of(&node, &view, VRMS_SAN_MARK_IN_WITH_MARKER,
+					       VRMS_SAN_STATUS_NO_CLUSTER),
+			 VRMS_SAN_FORGOTTEN);
+}
+END_TEST
+
 UNIT_MAIN("array", an_answer_is_told_from_its_sense_data,
 	  a_lost_key_is_forgotten_only_when_lun_and_cluster_know_of_no_fence,
 	  of_two_hosts_that_cut_each_other_exactly_one_wins,
 	  a_renewal_spares_the_guests_and_undoes_no_fence,
 	  the_reservation_of_a_removed_node_stops_no_fence,
 	  a_portal_that_stays_busy_is_followed_by_the_next,
-	  the_same_lun_decides_however_they_are_listed)
+	  the_same_lun_decides_however_they_are_listed,
+	  a_lun_that_has_lost_its_reservation_or_cannot_keep_it_tells_of_no_fence)

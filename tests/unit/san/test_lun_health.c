@@ -95,7 +95,23 @@ START_TEST(a_limit_counts_in_whole_milliseconds_and_is_itself_allowed)
 }
 END_TEST
 
+START_TEST(a_lun_with_too_few_paths_or_without_a_read_is_red)
+{
+	const struct vrms_lun_limits two = {.warn_ms = 100, .fail_ms = 1000, .paths_min = 2};
+	struct vrms_lun_reading reading = good();
+
+	ck_assert_int_eq(vrms_lun_judge(&reading, &two, &error), VRMS_LUN_GREEN);
+	reading.good_count = 1;
+	reading.trouble = "no answer";
+	ck_assert_int_eq(vrms_lun_judge(&reading, &two, &error), VRMS_LUN_RED);
+	ck_assert_str_eq(error.text, "lun: 1 of 2 paths, 2 needed: no answer");
+	reading.latency_us = -1;
+	ck_assert_int_eq(judge(&reading), VRMS_LUN_RED);
+}
+END_TEST
+
 UNIT_MAIN("lun_health", a_lun_that_answers_on_all_paths_is_green,
 	  a_lost_path_is_yellow_and_the_last_one_red, a_slow_lun_is_yellow_and_a_very_slow_one_red,
 	  a_node_without_its_key_is_fenced_and_a_lun_without_reservation_is_a_warning,
-	  a_limit_counts_in_whole_milliseconds_and_is_itself_allowed)
+	  a_limit_counts_in_whole_milliseconds_and_is_itself_allowed,
+	  a_lun_with_too_few_paths_or_without_a_read_is_red)

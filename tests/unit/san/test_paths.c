@@ -4,6 +4,8 @@
  */
 
 #include "san/paths.h"
+#include "common/random.h"
+#include "tests/unit/digest.h"
 #include "tests/unit/unit.h"
 
 enum { OWN = 0xa, RIVAL = 0xb, PATHS = 3, NEXUSES = PATHS + 1, CALLS_MAX = 40 };
@@ -283,9 +285,50 @@ START_TEST(each_removal_without_an_abort_is_followed_by_a_wait)
 }
 END_TEST
 
+/* A rival's fence and a troubled answer come at any call, on each kind of LUN. */
+START_TEST(jobs_with_all_options_make_the_recorded_calls)
+{
+	static const uint64_t known[] = {OWN, RIVAL};
+	static const enum vrms_pr_goal goals[] = {VRMS_PR_ON, VRMS_PR_RENEW, VRMS_PR_OFF,
+						  VRMS_PR_CUT};
+	struct vrms_random random;
+
+	vrms_random_init(&random, 1);
+	for (int i = 0; i < 20000; i++) {
+		uint64_t bits = vrms_random_below(&random, 1 << 17);
+		struct lun lun = {{bits & 1 ? OWN : 0, bits & 2 ? OWN : 0, 0,
+				   bits & 12 ? RIVAL : 0xf},
+				  .is_reserved = bits & 16,
+				  .is_plain = bits & 32,
+				  .lists_once = bits & 64,
+				  .is_persistent = bits & 128,
+				  .dead_bits = bits >> 8 & bits >> 11 & 7,
+				  .return_count = i % 7};
+		struct vrms_pr_job job = {.goal = goals[i % 4],
+					  .known = known,
+					  .known_count = 2,
+					  .lets_foreign_be = bits >> 14 & 1,
+					  .without_reserve = bits >> 15 & 1,
+					  .without_persisting = bits >> 16 & 1};
+
+		job.subjects[i % 4 == 2 && i % 3 == 0] = i % 4 < 2 ? OWN : RIVAL;
+		lun.fence_at = (int)vrms_random_below(&random, CALLS_MAX);
+		lun.trouble_at = (int)vrms_random_below(&random, 12);
+		lun.trouble = 1 + vrms_random_below(&random, VRMS_PR_ABSENT);
+		digest_add(vrms_paths_run(&(struct vrms_paths_port){&lun, PATHS, OWN, read_keys,
+								    obey, settle},
+					  &job));
+		digest_add_text(lun.calls);
+		digest_add(4 * job.has_let_in + 2 * lun.is_persistent + lun.is_reserved);
+	}
+	digest_expect("3a0cd12fb791b88d");
+}
+END_TEST
+
 UNIT_MAIN("paths", each_path_that_answers_gets_the_key,
 	  a_fence_at_any_moment_is_not_undone_and_one_host_wins,
 	  keys_persist_again_after_a_registration_without_aptpl, off_is_what_is_read_back,
 	  a_host_without_a_key_gets_none_by_fencing_or_renewing,
 	  each_answer_of_the_target_leads_to_these_calls,
-	  each_removal_without_an_abort_is_followed_by_a_wait)
+	  each_removal_without_an_abort_is_followed_by_a_wait,
+	  jobs_with_all_options_make_the_recorded_calls)

@@ -9,6 +9,7 @@
 
 #include "common/cleanup.h"
 #include "common/random.h"
+#include "tests/unit/digest.h"
 #include "tests/unit/san/pr_lun.h"
 
 static uint64_t any_key(struct vrms_random *random)
@@ -119,4 +120,113 @@ START_TEST(random_histories_keep_the_rules)
 }
 END_TEST
 
-UNIT_MAIN("pr_random", random_histories_keep_the_rules)
+/* Of two hosts that fence each other, the one with the higher key waits once when it is stopped. */
+START_TEST(only_the_fencer_with_the_higher_key_yields_after_a_conflict)
+{
+	for (uint64_t rival = 0xf1; rival <= 0xf3; rival += 2) {
+		struct vrms_pr_job job = job_of(VRMS_PR_CUT);
+		struct lun lun = good_lun();
+		struct vrms_pr_step step;
+
+		job.own_fencer_key = 0xf2;
+		job.rival_fencer_key = rival;
+		reserve(&lun, register_nexus(&lun, NODE2), VRMS_PR_WERO);
+		register_nexus(&lun, NODE1);
+		for (vrms_pr_next(&job, &step); step.kind != VRMS_PR_PREEMPT;
+		     vrms_pr_next(&job, &step)) {
+			step_once(&job, &lun, VRMS_PR_GOOD);
+		}
+		step_once(&job, &lun, VRMS_PR_CONFLICT);
+		for (int look = 0; look < 1 + (rival < 0xf2); look++) {
+			step_once(&job, &lun, VRMS_PR_GOOD);
+			vrms_pr_next(&job, &step);
+			ck_assert_int_eq(step.kind, look == 0 && rival < 0xf2 ? VRMS_PR_SETTLE
+									      : VRMS_PR_REGISTER);
+			step_once(&job, &lun, VRMS_PR_GOOD);
+		}
+	}
+}
+END_TEST
+
+static struct vrms_pr_job any_job(struct vrms_random *random)
+{
+	struct vrms_pr_job job =
+	    job_of((enum vrms_pr_goal)vrms_random_below(random, VRMS_PR_CUT + 1));
+	uint64_t bits = vrms_random_below(random, 512);
+
+	job.lets_foreign_be = bits & 1;
+	job.without_reserve = job.goal == VRMS_PR_RENEW && bits & 2;
+	job.marker_key = bits & 4 ? 0xd1 : 0;
+	job.own_key = bits & 8 ? NODE2 : 0;
+	job.own_fencer_key = bits & 16 ? 0xf2 : 0;
+	job.rival_fencer_key = bits & 16 ? (bits & 32 ? 0xf1 : 0xf3) : 0;
+	job.families[bits >> 6 & 1] = (struct vrms_pr_family){0xf0, 0xf0};
+	job.subjects[1] = bits & 128 ? GUESTS1 : 0;
+	job.path_count = bits & 256 ? 1 : 3;
+	return job;
+}
+
+/* Another host registers a key or removes one. */
+static void meddle(struct vrms_random *random, struct lun *lun, const struct vrms_pr_job *job)
+{
+	const uint64_t keys[] = {NODE1, NODE2, job->marker_key, job->rival_fencer_key};
+	int dice = (int)vrms_random_below(random, 48);
+
+	if (dice < 4 && lun->next_nexus < NEXUS_MAX / 2) {
+		register_nexus(lun, keys[dice]);
+	} else if (dice < 7 && lun->next_nexus > 0) {
+		unregister(lun, (int)vrms_random_below(random, (uint64_t)lun->next_nexus));
+	}
+}
+
+/* Each job meets one kind of trouble, which may be rare or nearly constant. */
+START_TEST(jobs_with_all_options_send_the_recorded_commands)
+{
+	for (uint64_t seed = 1; seed <= 20000; seed++) {
+		struct vrms_random random;
+
+		vrms_random_init(&random, seed);
+		struct lun lun = any_lun(&random);
+		struct vrms_pr_job job = any_job(&random);
+		struct vrms_pr_step step = {.kind = VRMS_PR_READ};
+
+		for (int i = 0; i < 150 && !job.is_finished && lun.next_nexus < NEXUS_MAX - 2;
+		     i++) {
+			bool is_troubled = vrms_random_below(&random, 16) <
+					   (step.kind == VRMS_PR_READ ? 1 : 1 + seed / 10 % 3 * 7);
+
+			meddle(&random, &lun, &job);
+			step_once(&job, &lun,
+				  is_troubled ? seed % (VRMS_PR_ABSENT + 1) : VRMS_PR_GOOD);
+			if (job.reason == VRMS_PR_REASON_ATTENTION ||
+			    (job.is_finished && i % 8 == 0)) {
+				vrms_pr_resume(&job);
+			}
+			vrms_pr_next(&job, &step);
+			digest_add_text(vrms_pr_step_name(&step));
+			digest_add((int64_t)(step.key << 8 | step.subject));
+			digest_add(((step.reason * 4 + job.path) * 4 + step.party) * 2 +
+				   step.aptpl);
+		}
+	}
+	digest_expect("2d68e103328af87e");
+}
+END_TEST
+
+START_TEST(an_answer_after_the_end_changes_nothing)
+{
+	struct vrms_pr_job job = job_of(VRMS_PR_ON);
+	struct lun lun = good_lun();
+
+	while (!job.is_finished) {
+		step_once(&job, &lun, VRMS_PR_GOOD);
+	}
+	job.path_count = 1;
+	vrms_pr_answered(&job, VRMS_PR_LOST);
+	ck_assert(job.reason == VRMS_PR_REASON_NONE && job.path == 0);
+}
+END_TEST
+
+UNIT_MAIN("pr_random", random_histories_keep_the_rules,
+	  only_the_fencer_with_the_higher_key_yields_after_a_conflict,
+	  jobs_with_all_options_send_the_recorded_commands, an_answer_after_the_end_changes_nothing)
