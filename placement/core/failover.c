@@ -145,7 +145,7 @@ struct vrms_failover *vrms_failover_new(const struct vrms_model *model,
 {
 	struct vrms_failover *failover = vrms_xcalloc(1, sizeof(*failover));
 
-	assert(config->list_length > 0 && config->list_length <= VRMS_LIST_MAX);
+	assert(config->list_length >= 2 && config->list_length <= VRMS_LIST_MAX);
 	failover->model = model;
 	failover->config = *config;
 	failover->state = vrms_state_new(model);

@@ -17,7 +17,7 @@ enum { VRMS_LIST_MAX = 8, VRMS_SPREAD_LOSSES = 4 };
 
 struct vrms_failover_config {
 	int losses;      /* plan for the loss of 1 node, or of 1 and of any 2 */
-	int list_length; /* hosts per VM, 3..VRMS_LIST_MAX (fewer when there are fewer) */
+	int list_length; /* hosts per VM, 2..VRMS_LIST_MAX (fewer when there are fewer) */
 	int shifts_max;  /* at most so many live migrations to make room after a failure */
 	int64_t steps;   /* search effort per failure; 0: no making room */
 	int details;     /* room for so many moves and stopped VMs over all failures */
