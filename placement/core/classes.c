@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "placement/core/classes.h"
 
-#include <string.h>
-
 static bool restricts(const struct vrms_rule *rule)
 {
 	return rule->kind == VRMS_RULE_ALLOW || rule->kind == VRMS_RULE_DENY;
@@ -66,7 +64,6 @@ static uint64_t *own_set(struct vrms_classes *classes, const struct vrms_model *
 	}
 	classes->set_of[root] = classes->set_count++;
 	set = &classes->set[(size_t)classes->set_of[root] * classes->words];
-	memset(set, 0, classes->words * sizeof(*set));
 	for (int n = 0; n < model->node_count; n++) {
 		set[n / 64] |= (uint64_t)1 << (n % 64);
 	}

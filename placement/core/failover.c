@@ -32,7 +32,7 @@ static void allocate(struct vrms_failover *failover)
 	struct vrms_arena *arena = &failover->arena;
 	const struct vrms_model *model = failover->model;
 	size_t units = (size_t)model->unit_count, nodes = (size_t)model->node_count;
-	size_t cells = nodes * nodes * (size_t)(model->dim_count > 0 ? model->dim_count : 1);
+	size_t cells = nodes * nodes * (size_t)model->dim_count;
 	size_t cases = nodes + (failover->config.losses > 1 ? nodes * nodes / 2 : 0);
 
 	failover->host = vrms_arena_alloc(arena, units, sizeof(int));

@@ -98,16 +98,6 @@ void vrms_failover_add_detail(struct vrms_failover *failover, struct vrms_case *
 	found->detail_count++;
 }
 
-static bool was_shifted(const struct vrms_solver *solver, int unit)
-{
-	for (int i = 0; i < solver->shift_count; i++) {
-		if (solver->shift[i].unit == unit) {
-			return true;
-		}
-	}
-	return false;
-}
-
 static bool is_survivor(const struct vrms_failover *failover, const struct vrms_case *found,
 			int unit)
 {
@@ -115,7 +105,7 @@ static bool is_survivor(const struct vrms_failover *failover, const struct vrms_
 }
 
 /* Shifts in their order, then who was stopped or restarted elsewhere for others, then where the
- * displaced ones go.
+ * displaced ones go.  The solver never stops a unit that it has shifted.
  */
 static void add_details(struct vrms_failover *failover, struct vrms_case *found)
 {
@@ -128,16 +118,14 @@ static void add_details(struct vrms_failover *failover, struct vrms_case *found)
 					 state->where[solver->shift[i].unit]);
 	}
 	for (int i = 0; i < solver->down_count; i++) {
-		if (is_survivor(failover, found, solver->down[i]) &&
-		    !was_shifted(solver, solver->down[i])) {
+		if (is_survivor(failover, found, solver->down[i])) {
 			vrms_failover_add_detail(failover, found, solver->down[i], VRMS_NODE_NONE);
 		}
 	}
 	for (int i = 0; i < solver->count; i++) {
 		int u = solver->unit[i];
 
-		if (is_survivor(failover, found, u) && !was_shifted(solver, u) &&
-		    state->where[u] != failover->host[u]) {
+		if (is_survivor(failover, found, u) && state->where[u] != failover->host[u]) {
 			vrms_failover_add_detail(failover, found, u, state->where[u]);
 		}
 	}

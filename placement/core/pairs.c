@@ -120,7 +120,7 @@ static bool single_allows(const struct adjust *adjust, const struct vrms_case *s
 	const int64_t *used = vrms_arrivals(failover, failover->used, h, n);
 	const int64_t *weight = vrms_arrivals(failover, failover->weight, h, n);
 
-	if (n == h || !failover->state->open[n] || !vrms_unit_allowed(model, unit, n)) {
+	if (!failover->state->open[n] || !vrms_unit_allowed(model, unit, n)) {
 		return false;
 	}
 	for (int d = 0; d < dims; d++) {
@@ -157,7 +157,7 @@ static bool adjust_unit(struct adjust *adjust, const struct vrms_case *single, i
 	best = *first;
 	best_harm = harm_of_all(adjust, h, best, true) +
 		    CLASH_PENALTY * count_clashes(adjust, unit, best) - WORTHWHILE;
-	for (int i = 1; i <= model->node_count; i++) {
+	for (int i = 1; i < model->node_count; i++) {
 		int n = (h + i) % model->node_count, clashes;
 		double here;
 

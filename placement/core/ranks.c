@@ -78,14 +78,14 @@ static int best_next(const struct ranking *ranking)
 	int64_t best_dislike = 0;
 	double best_level = 0;
 
-	for (int i = 1; i <= model->node_count; i++) {
+	for (int i = 1; i < model->node_count; i++) {
 		int n = (ranking->host + i) % model->node_count, flaw;
 		bool fits;
 		double level;
 		int64_t dislike;
 
-		if (n == ranking->host || !ranking->failover->state->open[n] ||
-		    is_listed(ranking, n) || !vrms_unit_allowed(model, ranking->unit, n)) {
+		if (!ranking->failover->state->open[n] || is_listed(ranking, n) ||
+		    !vrms_unit_allowed(model, ranking->unit, n)) {
 			continue;
 		}
 		level = level_there(ranking, n, &fits);

@@ -132,7 +132,8 @@ static bool record(struct vrms_search *search)
 	return ordered;
 }
 
-/* Returns true when the search is over: an answer that will do, or no steps left. */
+/* Returns true when the search is over: an answer that will do, or no steps left.  It leaves the
+ * pool, the hash, the cost and the lifted units as it has found them. */
 static bool descend(struct vrms_search *search, int shifts_left)
 {
 	int first = search->pool_used, index, places, unit;
@@ -178,12 +179,8 @@ static bool look(struct vrms_search *search, int shifts, int64_t steps)
 	while (search->seen_count > 0) {
 		search->seen[search->seen_at[--search->seen_count]] = 0;
 	}
-	search->pool_used = 0;
-	search->hash = 0;
-	search->cost = 0;
 	search->steps = steps;
 	search->complete = true;
-	search->lifted_count = 0;
 	search->waiting_count = solver->count;
 	memcpy(search->waiting, solver->unit, (size_t)solver->count * sizeof(int));
 	(void)descend(search, shifts);

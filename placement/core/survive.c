@@ -24,8 +24,7 @@ static void note(struct vrms_survival *survival, const struct vrms_loss *loss)
 	if (loss->count <= survival->survives) {
 		survival->survives = loss->count - 1;
 	}
-	if (loss->down > survival->worst.down ||
-	    (survival->worst.count == 0 && survival->worst.down == 0)) {
+	if (loss->down > survival->worst.down) {
 		survival->worst = *loss;
 	}
 }

@@ -42,12 +42,8 @@ static void find_move(const struct trimming *trimming, int worst, struct relief 
 		}
 		here = without(trimming, u);
 		for (int n = 0; here < best->level && n < state->model->node_count; n++) {
-			double level;
+			double level = vrms_solver_level_with(trimming->solver, u, n);
 
-			if (n == worst || !state->open[n]) {
-				continue;
-			}
-			level = vrms_solver_level_with(trimming->solver, u, n);
 			level = level > here ? level : here;
 			if (level < best->level && vrms_state_may_move(trimming->state, u, n)) {
 				*best =

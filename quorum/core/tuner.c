@@ -399,7 +399,7 @@ static void move(struct vrms_tuner *tuner, const struct wish *wish, int64_t now_
 		need->changed = true;
 	}
 	int64_t line_ms = need->token_ms * (100 - tuner->config.hysteresis_pct) / 100;
-	bool at_limit = wish->token_ms == tuner->config.floor_ms && need->token_ms > wish->token_ms;
+	bool at_limit = wish->token_ms == tuner->config.floor_ms;
 
 	if (wish->token_ms >= need->token_ms) {
 		need->changed = need->changed || wish->token_ms != need->token_ms;
