@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+#include <errno.h>
+
 #include "tests/unit/placement/placement_cluster.h"
 #include "tests/unit/unit.h"
 
@@ -304,6 +306,52 @@ START_TEST(spread_lists_overfill_no_host_when_several_are_lost)
 }
 END_TEST
 
+START_TEST(a_long_list_of_contradicting_rules_is_cut_short)
+{
+	struct vrms_model *model VRMS_CLEANUP(vrms_model_freep) =
+	    vrms_model_new(&(struct vrms_model_limits){2, 1, 2, 4, 1024});
+	struct vrms_error error = {""};
+	char name[201] = "", expected[400];
+
+	memset(name, 'r', sizeof(name) - 1);
+	ck_assert_int_eq(vrms_model_add_node(model, &(struct vrms_node_spec){"a"}, NULL), 0);
+	ck_assert_int_eq(vrms_model_add_node(model, &(struct vrms_node_spec){"b"}, NULL), 1);
+	ck_assert_int_eq(vrms_model_add_vm(model, &(struct vrms_vm_spec){"v"}, NULL), 0);
+	for (int n = 0; n < 2; n++) {
+		const struct vrms_rule_spec rule = {
+		    VRMS_RULE_DENY, name, false, (int[]){0}, 1, &n, 1};
+
+		ck_assert_int_eq(vrms_model_add_rule(model, &rule, NULL), 0);
+	}
+	ck_assert_int_eq(vrms_model_seal(model, &error), -EDEADLK);
+	snprintf(expected, sizeof(expected), ": '%s', '%.114s leave no node for vm 'v'", name,
+		 name);
+	ck_assert_ptr_nonnull(strstr(error.text, expected));
+}
+END_TEST
+
+START_TEST(a_measured_load_counts_also_as_the_only_dimension_and_on_the_smallest_nodes)
+{
+	struct cluster small = {.node_count = 2,
+				.vm_count = 1,
+				.dim_count = 1,
+				.is_measured = true,
+				.capacity = {{1}, {1}},
+				.load = {1}};
+
+	ck_assert_int_eq(cluster_build(&small, NULL), 0);
+	struct vrms_planner *planner = vrms_planner_new(small.model);
+	struct vrms_outcome *outcome = vrms_outcome_new(small.model);
+
+	vrms_planner_trim(planner, 1, 1, outcome);
+	ck_assert_int_eq(outcome->before[0], 1);
+	ck_assert_double_eq_tol(outcome->bound[0], 1, 1e-6);
+	vrms_outcome_free(outcome);
+	vrms_planner_free(planner);
+	cluster_done(&small);
+}
+END_TEST
+
 UNIT_MAIN("placement_planner", spread_lists_overfill_no_host_when_several_are_lost,
 	  displaced_vms_go_where_the_load_stays_level, survivors_move_only_when_they_must,
 	  a_vm_that_cannot_migrate_makes_no_room, the_least_important_stay_down,
@@ -312,4 +360,5 @@ UNIT_MAIN("placement_planner", spread_lists_overfill_no_host_when_several_are_lo
 	  rebalance_levels_and_then_rests, a_returning_node_fills_up,
 	  drain_empties_a_node_in_batches,
 	  a_drain_names_the_vm_without_room_and_stops_no_less_important_one,
-	  new_vms_get_hosts_and_others_stay)
+	  new_vms_get_hosts_and_others_stay, a_long_list_of_contradicting_rules_is_cut_short,
+	  a_measured_load_counts_also_as_the_only_dimension_and_on_the_smallest_nodes)

@@ -321,6 +321,22 @@ START_TEST(a_recent_maximum_is_the_largest_of_the_blocks_in_window_and_ring)
 }
 END_TEST
 
+START_TEST(the_shape_does_not_depend_on_the_size_of_the_peaks)
+{
+	struct vrms_tail_fit fits[2];
+
+	for (int k = 0; k < 2; k++) {
+		struct vrms_tail *tail VRMS_CLEANUP(vrms_tail_freep) = vrms_tail_new(1000, 50);
+
+		for (int64_t i = 0; i < 50; i++) {
+			vrms_tail_add(tail, 1000 * i, i > 0 ? 0 : k == 0 ? 4 : 4000);
+		}
+		ck_assert(vrms_tail_fit(tail, &fits[k]));
+	}
+	ck_assert_double_eq_tol(fits[0].shape, fits[1].shape, 1e-9);
+}
+END_TEST
+
 UNIT_MAIN("quorum_stall_model", remembered_answers_are_those_worked_out_anew,
 	  a_quantile_is_never_too_small_and_at_most_a_sixteenth_too_large,
 	  an_empty_sketch_has_quantile_zero, the_largest_value_is_exact,
@@ -331,4 +347,5 @@ UNIT_MAIN("quorum_stall_model", remembered_answers_are_those_worked_out_anew,
 	  a_fit_has_the_values_that_were_worked_out_from_the_paper,
 	  small_values_have_exact_quantiles, a_minute_that_has_passed_is_emptied,
 	  a_block_without_a_sample_has_no_stall,
-	  a_recent_maximum_is_the_largest_of_the_blocks_in_window_and_ring)
+	  a_recent_maximum_is_the_largest_of_the_blocks_in_window_and_ring,
+	  the_shape_does_not_depend_on_the_size_of_the_peaks)

@@ -308,6 +308,28 @@ START_TEST(random_histories_give_the_recorded_tokens)
 }
 END_TEST
 
+START_TEST(a_second_announcement_of_load_lengthens_the_first)
+{
+	reach_floor();
+	STEP(0, LOAD, .value_ms = 3000);
+	STEP(1000, LOAD, .value_ms = 3000);
+	expect_for(3000, 1000, VRMS_REASON_TUNER_LOAD_ANNOUNCED);
+}
+END_TEST
+
+START_TEST(nothing_is_expected_for_the_time_before_the_first_prediction)
+{
+	struct vrms_tuner_observed observed;
+
+	for (uint32_t i = 0; i < 100; i++) {
+		STEP(1000, SAMPLE, .value_us = 100 + 100000 / (1 + i));
+	}
+	STEP(0, TICK);
+	vrms_tuner_observed(tuner, &observed);
+	ck_assert(need.predicted_loss_per_year > 0 && observed.expected_losses == 0);
+}
+END_TEST
+
 UNIT_MAIN("quorum_tuner_limits", each_lengthening_ends_on_time,
 	  the_token_falls_to_the_largest_wish_of_an_unbroken_while,
 	  a_pause_is_outlived_by_a_rounded_token,
@@ -318,4 +340,6 @@ UNIT_MAIN("quorum_tuner_limits", each_lengthening_ends_on_time,
 	  the_time_to_settle_counts_from_the_first_event,
 	  a_slower_rotation_raises_the_prediction_at_once,
 	  the_model_follows_a_longer_configured_token_at_once,
-	  random_histories_give_the_recorded_tokens)
+	  random_histories_give_the_recorded_tokens,
+	  a_second_announcement_of_load_lengthens_the_first,
+	  nothing_is_expected_for_the_time_before_the_first_prediction)

@@ -228,6 +228,18 @@ START_TEST(a_reason_beyond_the_last_one_is_unknown)
 }
 END_TEST
 
+START_TEST(the_wait_for_pacemaker_may_begin_at_the_time_zero)
+{
+	struct vrms_verdict verdict;
+
+	client = VRMS_VERDICT_CLIENT_UNKNOWN;
+	vrms_verdict_begin(&verdict, &config, 0);
+	expect(&verdict, member(0), VRMS_VERDICT_WAIT, VRMS_REASON_NONE);
+	expect(&verdict, member(VRMS_VERDICT_SETTLE_MS), VRMS_VERDICT_DONE,
+	       VRMS_REASON_VERDICT_MEMBER);
+}
+END_TEST
+
 UNIT_MAIN("quorum_verdict", a_beat_that_this_nodes_daemon_knows_to_be_silent_needs_no_wait,
 	  a_fresh_beat_waits_and_then_hands_over, a_target_that_returns_alive_is_refused,
 	  a_member_is_fenced_when_the_scheduler_would_fence_it,
@@ -237,4 +249,5 @@ UNIT_MAIN("quorum_verdict", a_beat_that_this_nodes_daemon_knows_to_be_silent_nee
 	  an_area_that_cannot_be_read_delays_nothing, a_node_without_a_slot_is_handed_over_at_once,
 	  a_beat_that_said_goodbye_proves_nothing, a_new_boot_id_ends_the_wait,
 	  no_grace_means_no_wait, the_last_millisecond_of_the_grace_counts,
-	  a_reason_beyond_the_last_one_is_unknown)
+	  a_reason_beyond_the_last_one_is_unknown,
+	  the_wait_for_pacemaker_may_begin_at_the_time_zero)

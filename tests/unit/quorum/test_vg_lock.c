@@ -340,8 +340,27 @@ START_TEST(an_obstacle_names_the_hosts_that_cause_it)
 }
 END_TEST
 
+START_TEST(a_new_membership_neither_asks_for_the_lock_nor_gives_it_up)
+{
+	const struct vrms_vg_lock_event view = {VRMS_VG_LOCK_VIEW, .view = {1, 3, 3, 3, 1, true}};
+	struct vrms_vg_lock_plan plan;
+
+	for (int holds = 0; holds < 2; holds++) {
+		enum vrms_vg_lock_phase phase = holds ? VRMS_VG_LOCK_HOLDING : VRMS_VG_LOCK_IDLE;
+		struct vrms_vg_lock lock = {.phase = phase};
+
+		vrms_vg_lock_step(&lock, &view, &plan);
+		ck_assert_int_eq(lock.phase, phase);
+		ck_assert_uint_eq(plan.count, 1);
+		ck_assert_int_eq(plan.messages[0].kind,
+				 holds ? VRMS_VG_LOCK_HELD : VRMS_VG_LOCK_FREE);
+	}
+}
+END_TEST
+
 UNIT_MAIN("vg_lock", one_holds_and_each_gets_a_turn, a_restart_of_the_daemon_makes_no_second_holder,
 	  after_a_cut_the_lock_waits_for_the_fence, a_holder_that_leaves_cleanly_keeps_the_lock,
 	  quorum_and_a_daemon_on_each_member_are_needed,
 	  a_host_outside_the_group_is_neither_heard_nor_answered,
-	  an_obstacle_names_the_hosts_that_cause_it)
+	  an_obstacle_names_the_hosts_that_cause_it,
+	  a_new_membership_neither_asks_for_the_lock_nor_gives_it_up)
