@@ -3,6 +3,7 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <fnmatch.h>
 #include <glob.h>
 #include <libvirt/libvirt.h>
 #include <stdio.h>
@@ -271,6 +272,13 @@ static bool still_counts(const char *overlay, const struct image *image)
 	       !vrms_clock_is_later(&image->status.st_mtim, &status.st_mtim);
 }
 
+/* A backup that has died leaves its scratch file behind (backup/vm/take_live.c).  That file has the
+ * disk as its backing file, but it holds the blocks that the guest has overwritten. */
+static bool is_scratch_of_backup(const char *name)
+{
+	return fnmatch(".vrms-*.scratch", name, 0) == 0;
+}
+
 static bool find_beside(const struct image *image, const char *config, char ret_overlay[PATH_MAX])
 {
 	int folder_bytes = (int)(strrchr(image->path, '/') + 1 - image->path);
@@ -287,6 +295,7 @@ static bool find_beside(const struct image *image, const char *config, char ret_
 
 		is_found = snprintf(ret_overlay, PATH_MAX, "%.*s%s", folder_bytes, image->path,
 				    entry->d_name) < PATH_MAX &&
+			   !is_scratch_of_backup(entry->d_name) &&
 			   lstat(ret_overlay, &status) == 0 && S_ISREG(status.st_mode) &&
 			   is_in_use(&status, image) && is_based_on(ret_overlay, image) &&
 			   !is_raw_disk(config, ret_overlay);

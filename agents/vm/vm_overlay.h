@@ -17,7 +17,7 @@
  * Overlays are searched for in the image's directory and wherever vrms_vm_note_overlays() has noted
  * one.  A noted one also counts when this host cannot read it.  A guest can write a qcow2 header
  * into a raw disk, so a file does not count as an overlay when a *.xml file beside `config` names
- * it as a raw disk.
+ * it as a raw disk.  Nor does the scratch file of a backup.
  *
  * Returns 0, also when a directory cannot be read, -EINVAL, or -EIO when the CIB does not answer.
  * Source: QEMU's docs/interop/qcow2.txt, "Header". */

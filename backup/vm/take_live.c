@@ -151,7 +151,8 @@ static int plan_disk(struct run *run, size_t i, struct vrms_error *error)
 	return 0;
 }
 
-/* Where QEMU can certainly write: beside the image, unless told otherwise. */
+/* Where QEMU can certainly write: beside the image, unless told otherwise.
+ * The VM agent tells a scratch file from a snapshot by its name (agents/vm/vm_overlay.c). */
 static int name_scratch(struct run *run, size_t i, struct vrms_error *error)
 {
 	const struct vrms_domain_drive *disk = &run->vm->drives[i];

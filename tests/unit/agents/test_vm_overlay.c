@@ -63,7 +63,7 @@ START_TEST(the_image_below_a_snapshot_is_not_started)
 }
 END_TEST
 
-START_TEST(a_merged_snapshot_stops_no_start)
+START_TEST(neither_a_merged_snapshot_nor_the_scratch_file_of_a_backup_stops_a_start)
 {
 	WORLD;
 	char base[128], overlay[128], text[1024];
@@ -77,6 +77,8 @@ START_TEST(a_merged_snapshot_stops_no_start)
 	fake_world_write_config(world, text);
 	put_image(base, "", 3000);
 	put_image(overlay, base, 2000);
+	(void)snprintf(overlay, sizeof(overlay), "%s/.vrms-a257.web.vda.scratch", world->folder);
+	put_image(overlay, base, 4000);
 	ck_assert_int_eq(start(world), VRMS_OCF_SUCCESS);
 }
 END_TEST
@@ -314,7 +316,8 @@ UNIT_MAIN("vm_overlay", the_cache_is_older_than_the_search_for_snapshots,
 	  a_snapshot_in_the_middle_of_the_chain_is_not_started,
 	  the_base_of_another_vm_is_started_only_for_reading,
 	  a_clone_that_is_deleted_or_already_ruined_stops_no_start,
-	  the_image_below_a_snapshot_is_not_started, a_merged_snapshot_stops_no_start,
+	  the_image_below_a_snapshot_is_not_started,
+	  neither_a_merged_snapshot_nor_the_scratch_file_of_a_backup_stops_a_start,
 	  a_snapshot_in_another_folder_is_known_after_a_monitor_or_a_stop,
 	  a_snapshot_that_only_libvirts_definition_knows_is_not_forgotten,
 	  a_snapshot_that_this_host_does_not_see_counts_and_a_deleted_one_does_not,
