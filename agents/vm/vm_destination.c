@@ -99,15 +99,23 @@ void vrms_vm_destination_record(const struct vrms_vm *vm)
 	}
 }
 
-/* A fence erases the host's history, so a host that has one is in use again. */
+/* A fence erases the host's history, so a remote host that has one is in use, whatever its mark
+ * says.  A member keeps its history when it shuts down. */
+static bool is_down(const xmlDoc *target)
+{
+	const xmlNode *state = find(target, "node_state");
+
+	return state != NULL && vrms_cib_state_is_down(state) &&
+	       (!vrms_cib_state_is_remote(state) || last_key(target) == NULL);
+}
+
 void vrms_vm_destination_note_arrival(const struct vrms_vm *vm)
 {
 	xmlDoc *target VRMS_CLEANUP(xmlFreeDocp) = NULL;
 	struct vrms_error error = {.text = ""};
 	int rc = query_target(vm, vm->call->migrate_target, &target, &error);
-	const xmlNode *state = find(target, "node_state");
 
-	if (state != NULL && vrms_cib_state_is_down(state) && last_key(target) == NULL) {
+	if (is_down(target) && last_key(target) == NULL) {
 		vrms_log(LOG_WARNING,
 			 "%s: has arrived on host %s, which Pacemaker takes for fenced",
 			 vm->call->instance, vm->call->migrate_target);
@@ -165,8 +173,8 @@ static bool may_run_on(struct vrms_vm *vm, const char *name, const xmlNode *reco
 	if (last_key(target) != NULL && !vrms_xml_has(record, "key", last_key(target))) {
 		return false;
 	}
-	if (is_known && (state == NULL || (vrms_cib_state_is_down(state) &&
-					   !vrms_xml_has(record, "key", AFTER_FENCE)))) {
+	if (is_known &&
+	    (state == NULL || (is_down(target) && !vrms_xml_has(record, "key", AFTER_FENCE)))) {
 		int64_t until_ms = vrms_vm_share_up_to_ms(vm, ASK_PERCENT, ASK_DOWN_MS);
 
 		return vrms_vm_is_active_on(vm, name, until_ms) > 0;
@@ -184,11 +192,11 @@ static int refuse(const struct vrms_vm *vm, const char *target, const xmlNode *r
 	if (vrms_vm_cluster_delete(vm, xpath, error) < 0) {
 		vrms_log(LOG_WARNING, "%s: %s", vm->call->instance, error->text);
 	}
-	return vrms_error_set(error, -EBUSY,
-			      "\"%s\" may run on host \"%s\" after an unfinished migration, and is "
-			      "not started until Pacemaker has probed%s that host",
-			      vrms_vm_name(vm), target,
-			      vrms_xml_has(record, "key", AFTER_FENCE) ? "" : " or fenced");
+	return vrms_error_set(
+	    error, -EBUSY,
+	    "\"%s\" may run on host \"%s\" after an unfinished migration, and is "
+	    "not started until Pacemaker has probed%s that host; see vrms_failures(7)",
+	    vrms_vm_name(vm), target, vrms_xml_has(record, "key", AFTER_FENCE) ? "" : " or fenced");
 }
 
 int vrms_vm_destination_check(struct vrms_vm *vm, struct vrms_error *error)

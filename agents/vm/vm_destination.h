@@ -32,7 +32,7 @@ void vrms_vm_destination_note_arrival(const struct vrms_vm *vm);
 /* Deletes the record.  Call it in migrate_from, or when the target is known not to have the VM. */
 void vrms_vm_destination_clear(const struct vrms_vm *vm);
 
-/* Deletes a record whose target is this host.  Call it when a probe has found the VM. */
+/* Deletes a record whose target is this host.  Call it when a probe or a start finds the VM. */
 void vrms_vm_destination_clear_if_here(const struct vrms_vm *vm);
 
 /* Writes an XPath that selects the record only if Pacemaker knows that the VM has arrived on

@@ -272,6 +272,7 @@ int vrms_vm_start(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit, struct vrms_
 		return rc;
 	}
 	if (rc > 0) {
+		vrms_vm_destination_clear_if_here(vm);
 		return finish(vm, &look.domain, ret_exit, error);
 	}
 	if (outdated_rc < 0) {

@@ -133,6 +133,9 @@ START_TEST(a_start_waits_until_the_target_of_a_migration_is_probed_or_fenced)
 	    {LATE "<node_state in_ccm='false' expected='down'/>", false},
 	    {LATE "<node_state remote_node='true' node_fenced='1700000000'/>", false},
 	    {LATE REMOTE "<lrm_rsc_op transition-key='new'/>", true},
+	    {RECORD("node2") "<node_state remote_node='true' node_fenced='17'/><lrm_rsc_op "
+			     "transition-key='old'/>",
+	     false},
 	    {LATE, true}, /* The host has been removed from the cluster. */
 	    {RECORD("node2"), true},
 	    {RECORD("node1") REMOTE, true},
@@ -270,15 +273,19 @@ START_TEST(an_arrival_on_a_target_that_is_down_is_recorded)
 }
 END_TEST
 
-START_TEST(a_probe_that_finds_the_vm_on_the_target_ends_the_record)
+START_TEST(a_probe_or_a_start_that_finds_the_vm_on_the_target_ends_the_record)
 {
-	WORLD;
+	static const char *const actions[] = {"monitor", "start"};
 
-	fake_world_boot(world);
-	world->call.interval_ms = 0;
-	ck_assert_int_eq(fake_world_run(world, "monitor", 30000), VRMS_OCF_SUCCESS);
-	ck_assert_ptr_nonnull(
-	    strstr(world->programs, "[@id='vrms-migration-web'][@target='node1']"));
+	for (size_t i = 0; i < VRMS_COUNT_OF(actions); i++) {
+		WORLD;
+
+		fake_world_boot(world);
+		world->call.interval_ms = 0;
+		ck_assert_int_eq(fake_world_run(world, actions[i], 30000), VRMS_OCF_SUCCESS);
+		ck_assert_ptr_nonnull(
+		    strstr(world->programs, "[@id='vrms-migration-web'][@target='node1']"));
+	}
 }
 END_TEST
 
@@ -287,7 +294,7 @@ UNIT_MAIN("agents_vm_departure", a_target_that_is_down_can_still_run_the_vm,
 	  the_fence_of_the_target_aborts_a_migration_even_if_the_vm_cannot_be_held,
 	  the_record_outlasts_a_migration_that_could_not_be_aborted,
 	  an_arrival_on_a_target_that_is_down_is_recorded,
-	  a_probe_that_finds_the_vm_on_the_target_ends_the_record,
+	  a_probe_or_a_start_that_finds_the_vm_on_the_target_ends_the_record,
 	  a_start_goes_on_when_the_target_says_that_the_vm_is_not_there,
 	  the_next_stop_or_probe_has_the_target_probed,
 	  a_migration_is_on_record_until_it_has_arrived,
