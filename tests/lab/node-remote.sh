@@ -58,6 +58,8 @@ the_migration_waits_for_every_host() {
 }
 
 a_remote_host_is_added_after_a_failure() {
+	local began_ms
+	began_ms=$(now_ms)
 	refused "does not have the address" node add --remote node3 --address 192.0.2.1 --yes
 	prepare_connection
 	in_node node3 mount --bind /bin/false "$(in_node node3 sh -c 'command -v cibadmin')"
@@ -65,7 +67,8 @@ a_remote_host_is_added_after_a_failure() {
 	in_node node3 umount "$(in_node node3 sh -c 'command -v cibadmin')"
 	vrms node add --remote node3 --yes
 	same "the area" '[2,[64,"beating"]]' "$(area '[.version, (.slots[] | select(.remote) | [.slot, .state])]')"
-	same "interruptions of node2's heartbeat" "" "$(in_node node2 vrms events --json | jq -c '.. | objects | select(.event == "beats" and .state == "failed")')"
+	same "interruptions of node2's heartbeat" "" "$(in_node node2 vrms events --json --since "$(($(now_ms) - began_ms))ms" |
+		jq -c '.. | objects | select(.event == "beats" and .state == "failed")')"
 	same "the key" "root haclient 640" "$(in_node node2 stat -c '%U %G %a' /etc/pacemaker/authkey)"
 	same "the relay key" "root 600" "$(in_node node3 stat -c '%U %a' /etc/vrms/relay.key)"
 	vrms vm migrate vm1 node3

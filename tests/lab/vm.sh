@@ -123,7 +123,12 @@ power_cut_during_a_migration() { # VICTIM SOURCE TARGET
 	wait_until 50 "the hold was written" has_more_holds "$from" "$holds"
 	wait_until 50 "the hold is gone" cib_lacks "//*[@id='vrms-abort-vm1']"
 	has_no_failure vm1 || fail "a failure of vm1 is on record"
-	[ "$victim" = "$to" ] || fast_migrations_to "$to"
+	# A join aborts the transition, after which Pacemaker 2.1.5 may restart a VM that was migrating.
+	if [ "$victim" != "$to" ]; then
+		fast_migrations_to "$to"
+		wait_until 120 "the migration has ended" vm_is vm1 "$to" Started
+		wait_until 60 "the cluster is idle" is_idle
+	fi
 	rejoin "$victim"
 	wait_until 120 "vm1 has migrated after all" vm_is vm1 "$to" Started
 	wait_until 60 "the cluster is idle" is_idle
