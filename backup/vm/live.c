@@ -2,10 +2,10 @@
 #include "backup/vm/live.h"
 
 #include <errno.h>
-#include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <jansson.h>
 
@@ -372,19 +372,19 @@ int vrms_live_reconnect(struct vrms_live *live, const char *uri, const char *vm,
 
 void vrms_live_folder(struct vrms_live *live, char *ret_path, size_t size)
 {
-	char pattern[80];
-	glob_t found;
+	/* The folder has the domain's ID and the beginning of its name, whose length depends on
+	 * libvirtd's locale (virDomainDefGetShortName()).  The ID alone is not enough, because a
+	 * power cut leaves the folders behind, and libvirt then counts from 1 again. */
+	const char *name = vrms_live_name(live);
 
-	/* libvirt shortens the name in it; the number is given once. */
-	snprintf(pattern, sizeof(pattern), "/var/lib/libvirt/qemu/domain-%u-*",
-		 virDomainGetID(live->domain));
-	ret_path[0] = '\0';
-	if (glob(pattern, GLOB_ONLYDIR, NULL, &found) == 0) {
-		if (found.gl_pathc == 1 && strlen(found.gl_pathv[0]) < size) {
-			strcpy(ret_path, found.gl_pathv[0]);
+	for (int bytes = (int)strlen(name); bytes > 0; bytes--) {
+		if (snprintf(ret_path, size, "/var/lib/libvirt/qemu/domain-%u-%.*s",
+			     virDomainGetID(live->domain), bytes, name) < (int)size &&
+		    access(ret_path, F_OK) == 0) {
+			return;
 		}
-		globfree(&found);
 	}
+	ret_path[0] = '\0';
 }
 
 int vrms_live_define(const char *uri, const char *xml, struct vrms_error *error)

@@ -53,6 +53,10 @@ virsh -q create --paused vm.xml
 expect 0 "vda: incremental" "vdb: full (the disk has no good bitmap" -- vrms-backup take vm
 holds vm vdb a
 
+echo "a power cut has left the folders of other VMs that had the same domain ID"
+mkdir "/var/lib/libvirt/qemu/domain-$(virsh -q domid vm)-"{v,vm2,web}
+expect 0 "vda: incremental" -- vrms-backup take vm
+
 echo "killed with its guard: the next backup puts all right"
 vrms-backup take vm --mode full --rate 64K 2>/dev/null &
 soon grep -q '"has_begun":true' -r /run/vrms-backup
