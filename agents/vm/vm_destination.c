@@ -186,7 +186,7 @@ static bool may_run_on(struct vrms_vm *vm, const char *name, const xmlNode *reco
 static int refuse(const struct vrms_vm *vm, const char *target, const xmlNode *record,
 		  struct vrms_error *error)
 {
-	char xpath[2048];
+	char xpath[XPATH_BYTES];
 
 	(void)snprintf(xpath, sizeof(xpath), VRMS_CIB_STOPPED_HISTORY, target, vm->call->instance);
 	if (vrms_vm_cluster_delete(vm, xpath, error) < 0) {
