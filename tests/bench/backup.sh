@@ -222,13 +222,13 @@ set_up() {
 	mkdir -p "$SAN/bench"
 	cp "$VRMS_BENCH_DIR/bench_cost" "$SAN/bench/"
 	make_data
-	sed -i 's|^  <serial type="file">|  <disk type="file" device="disk"><driver name="qemu" type="qcow2" cache="none" discard="unmap"/><source file="/srv/disk/bench-data.qcow2"/><target dev="vdb" bus="virtio"/></disk>\n&|' "$SAN/vm/bench.xml"
+	sed -i 's|^ *<serial type="file">|  <disk type="file" device="disk"><driver name="qemu" type="qcow2" cache="none" discard="unmap"/><source file="/srv/disk/bench-data.qcow2"/><target dev="vdb" bus="virtio"/></disk>\n&|' "$SAN/vm/bench.xml"
 }
 
 # middle FILE NAME COLUMN: the median
 middle() {
 	awk -v name="$2" -v column="$3" '$1 == name { print $column }' "$1" | sort -g |
-		awk '{ v[NR] = $1 } END { print NR % 2 ? v[(NR + 1) / 2] : (v[NR / 2] + v[NR / 2 + 1]) / 2 }'
+		awk '{ v[NR] = $1 } END { if (NR) print NR % 2 ? v[(NR + 1) / 2] : (v[NR / 2] + v[NR / 2 + 1]) / 2 }'
 }
 of() { middle "$results" "$1" 3; } # NAME: seconds
 least() { awk -v name="$1" '$1 == name { print $3 }' "$results" | sort -g | head -n 1; }
