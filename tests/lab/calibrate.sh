@@ -34,7 +34,10 @@ side_by_side() {
 		"\(.[1] | length) \(.[0] | length) \(.[2] | length)"' "$WORK/rows.json")"
 	[ ! -e "$DIR" ] || fail "$DIR is left"
 	same "medians of the predicted times that are outside" "" "$(rows '.basis == "predicted" and (.agrees | not)')"
-	same "medians that are outside of 15 % and 100 ms" "" "$(rows '.agrees | not')"
+	# libvirt reports a killed QEMU at once or 200 ms later, because it polls for the end of the
+	# process at that interval (virProcessKillPainfullyDelay()).  A few rounds can fall either way.
+	same "medians that are outside of 15 % and 100 ms" "" "$(rows '(.agrees | not) and
+		(.fault != "qemu-kill" or (.lab.p50_ms - .simulated.p50_ms | fabs) > 300)')"
 }
 
 from_samples() {
