@@ -357,6 +357,10 @@ void vrms_remote_take_fence(struct vrms_remote_host *host, int64_t now_ms)
 		host->fenced_ms = now_ms;
 		host->is_reachable = host->is_listening = false;
 		end_probes(host, 0);
+		/* A host can boot before Pacemaker's fence for its earlier loss has ended. */
+		if (host->state == VRMS_REASON_REMOTE_REBOOTED) {
+			host->state = VRMS_REASON_REMOTE_OFFLINE;
+		}
 	}
 }
 

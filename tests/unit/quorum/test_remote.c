@@ -434,6 +434,28 @@ START_TEST(probes_begin_again_when_the_pause_after_a_failed_fence_ends)
 }
 END_TEST
 
+/* Pacemaker stops the failed connection of an empty host before the fence has ended. */
+START_TEST(a_fence_is_noted_although_the_host_had_booted_before_it)
+{
+	begin_watched(2);
+	boot(0);
+	pass(1000);
+	hosts[0].standing = VRMS_REMOTE_WAITING;
+	pass(500);
+	ASSERT_STATE(0, "REBOOTED");
+	cut(0, 1);
+	vrms_remote_take_fence(&hosts[0], world.ring.now_ms);
+	pass(100);
+	hosts[0].standing = VRMS_REMOTE_RELEASED;
+	pass(100);
+	ASSERT_STATE(0, "FENCED");
+	boot(0);
+	pass(1000);
+	ASSERT_STATE(0, "REBOOTED");
+	ck_assert_int_eq(machines[0].reconnect_count, 2);
+}
+END_TEST
+
 START_TEST(a_booting_host_is_probed_four_times_a_second)
 {
 	begin_watched(2);
@@ -502,7 +524,7 @@ START_TEST(random_histories_keep_the_promises_and_go_as_recorded)
 		fence_count += count_fences();
 	}
 	ck_assert_int_gt(fence_count, 100);
-	digest_expect("4bdbee2d97c52992");
+	digest_expect("15f3cf38d80b6382");
 }
 END_TEST
 
@@ -525,5 +547,6 @@ UNIT_MAIN("quorum_remote", the_limit_is_four_or_a_quarter_but_at_most_half_and_a
 	  a_witness_is_probed_with_the_second_probe,
 	  a_boot_whose_heartbeat_has_ended_is_not_reconnected,
 	  probes_begin_again_when_the_pause_after_a_failed_fence_ends,
+	  a_fence_is_noted_although_the_host_had_booted_before_it,
 	  a_booting_host_is_probed_four_times_a_second,
 	  random_histories_keep_the_promises_and_go_as_recorded)
