@@ -279,7 +279,8 @@ check_repositories() {
 	local repository
 	for repository in $BACKUPS $COPIES; do
 		[ -e "$DIR/san/${repository#/srv/}.changed" ] || continue
-		on node1 vrms-backup verify -r "$repository" >&2 && rm "$DIR/san/${repository#/srv/}.changed" || return
+		# A host that lost its power may have left a lock, whose lease has to run out.
+		on node1 vrms-backup verify --lock-wait 1min -r "$repository" >&2 && rm "$DIR/san/${repository#/srv/}.changed" || return
 	done
 }
 check_volumes() {
