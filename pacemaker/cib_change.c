@@ -10,12 +10,17 @@
 #include "common/clock.h"
 #include "common/file.h"
 #include "common/xml.h"
+#include "common/xml_read.h"
 #include "pacemaker/cib.h"
 
 enum {
 	ASK_MS = 30000,
 	DIFF_BYTES_PER_LIMIT = 4 << 20, /* crm_diff gets ASK_MS again for each of these */
 	CIB_BYTES_MAX = 1 << 30,
+	VERSION_BYTES = 64,
+	ASK_VERSION_MS = 3000,
+	SYNC_MS = 10000, /* the DC compares all copies 5 s after the last change */
+	SYNC_POLL_MS = 250,
 	DIFFERS = 1,          /* crm_diff: there is a difference */
 	NO_SUCH_OBJECT = 105, /* CRM_EX_NOSUCH */
 	OLD_DATA = 103,       /* CRM_EX_OLD: the CIB is not what the patch was made for */
@@ -51,13 +56,17 @@ static const char *last_error_line(struct vrms_child_result *result)
 int vrms_cibadmin_query(const struct vrms_cibadmin_query *query, struct vrms_child_result *answer,
 			struct vrms_error *error)
 {
-	const char *argv[9] = {"cibadmin", "--query"}, **next = &argv[2];
+	const char *argv[11] = {"cibadmin", "--query"}, **next = &argv[2];
 	const struct vrms_child_spec spec = {.argv = argv,
 					     .timeout_ms = query->timeout_ms ?: ASK_MS,
 					     .output_max = CIB_BYTES_MAX};
 
 	if (query->is_local) {
 		*next++ = "--local";
+	}
+	if (query->node != NULL) {
+		*next++ = "--node";
+		*next++ = query->node;
 	}
 	if (query->no_children) {
 		*next++ = "--no-children";
@@ -171,21 +180,77 @@ static int send_patch(const char *patch, struct vrms_error *error)
 	return vrms_error_set(error, -EIO, "cibadmin --patch: %s", last_error_line(&result));
 }
 
-static int check_quorum(const char *text, struct vrms_error *error)
+static void print_version(const xmlNode *root, char version[VERSION_BYTES])
+{
+	(void)snprintf(version, VERSION_BYTES, "%s.%s.%s", vrms_xml_get(root, "admin_epoch") ?: "0",
+		       vrms_xml_get(root, "epoch") ?: "0",
+		       vrms_xml_get(root, "num_updates") ?: "0");
+}
+
+/* Reads the version of that node's copy, or of the local one.  Returns false without an answer. */
+static bool ask_version(const char *node, char version[VERSION_BYTES])
+{
+	const struct vrms_cibadmin_query query = {.node = node,
+						  .no_children = true,
+						  .timeout_ms = ASK_VERSION_MS};
+	struct vrms_child_result answer VRMS_CLEANUP(vrms_child_result_done) = {0};
+	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = NULL;
+
+	if (vrms_cibadmin_query(&query, &answer, NULL) < 0 ||
+	    vrms_xml_read(answer.output, strlen(answer.output), "cibadmin", &document, NULL) < 0) {
+		return false;
+	}
+	print_version(xmlDocGetRootElement(document), version);
+	return true;
+}
+
+/* Each node checks a patch against the version of its own copy (xml_patch_version_check()).  After
+ * a join, a node can miss some updates until the DC sends its copy (process_ping_reply() in
+ * based_callbacks.c).  A patch for such a copy would succeed on that node alone, and the node would
+ * then refuse the DC's copy as too old.  A DC that does not answer is left to the election. */
+static int compare_with_dc(const struct vrms_cib *cib, struct vrms_error *error)
+{
+	char read[VERSION_BYTES], of_dc[VERSION_BYTES], local[VERSION_BYTES];
+	int dc = vrms_cib_controller(cib);
+	const char *name = dc == VRMS_CIB_NONE ? NULL : vrms_cib_node(cib, dc)->name;
+
+	print_version(vrms_cib_root(cib), read);
+	if (name == NULL || !ask_version(name, of_dc) || strcmp(of_dc, read) == 0) {
+		return 0;
+	}
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, SYNC_MS);
+
+	while (ask_version(NULL, local) && strcmp(local, read) == 0) {
+		if (!vrms_deadline_pause(&deadline, SYNC_POLL_MS)) {
+			return vrms_error_set(
+			    error, -EIO,
+			    "this host has version %s of the CIB, but the DC has %s, "
+			    "so nothing is changed; run the command on %s",
+			    read, of_dc, name);
+		}
+	}
+	return vrms_error_set(error, -ESTALE, "the CIB was changed by somebody else");
+}
+
+static int check_base(const char *text, struct vrms_error *error)
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 	int rc = vrms_cib_read_lean(text, "CIB", &cib, error);
 
-	if (rc < 0 || vrms_cib_has_quorum(cib, true)) {
+	if (rc < 0) {
 		return rc;
 	}
-	return vrms_error_set(error, -ENOTCONN, "this partition has no quorum: nothing is changed");
+	if (!vrms_cib_has_quorum(cib, true)) {
+		return vrms_error_set(error, -ENOTCONN,
+				      "this partition has no quorum: nothing is changed");
+	}
+	return compare_with_dc(cib, error);
 }
 
 int vrms_cib_change(const char *before, const char *after, struct vrms_error *error)
 {
 	char *patch VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = check_quorum(before, error);
+	int rc = check_base(before, error);
 
 	if (rc < 0) {
 		return rc;

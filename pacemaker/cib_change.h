@@ -25,6 +25,7 @@
 struct vrms_cibadmin_query {
 	const char *scope;  /* a section such as "configuration", or NULL */
 	const char *xpath;  /* or NULL */
+	const char *node;   /* the node whose copy is read, or NULL */
 	bool no_children;   /* the answer has the selected elements without their content */
 	bool is_local;      /* this node's copy is read, and the DC is not asked */
 	int64_t timeout_ms; /* 0: 30 seconds */
@@ -57,8 +58,8 @@ VRMS_MUST_CHECK int vrms_cib_diff(const char *before, const char *after, char **
 
 /* Turns the live CIB from `before` into `after` in one change.
  *
- * Returns 0, -ENOTCONN without quorum, or -ESTALE when the live CIB is no longer `before`.  Nothing
- * was changed in that case.
+ * Returns 0, -ENOTCONN without quorum, -ESTALE when the live CIB is no longer `before`, or -EIO
+ * when this node's copy keeps differing from that of the DC.  Nothing was changed in these cases.
  */
 VRMS_MUST_CHECK int vrms_cib_change(const char *before, const char *after,
 				    struct vrms_error *error);

@@ -107,6 +107,37 @@ START_TEST(an_update_is_repeated_only_while_its_patch_is_stale)
 }
 END_TEST
 
+/* The copies of n1, which is the DC, and of this node have the numbers of updates that the two
+ * scripts print.  Returns the result of a change of a copy with five updates. */
+static int change_with_versions(const char *of_dc, const char *local)
+{
+	char script[400];
+
+	fake("crm_diff", "echo patch; exit 1");
+	snprintf(
+	    script, sizeof(script),
+	    "case $* in --patch*) exit 0;; *'--node n1'*) n=$(%s) || exit;; *) n=$(%s);; esac\n"
+	    "echo \"<cib epoch='7' num_updates='$n'/>\"",
+	    of_dc, local);
+	fake("cibadmin", script);
+	return vrms_cib_change("<cib epoch='7' num_updates='5' dc-uuid='1'><configuration><nodes>"
+			       "<node id='1' uname='n1'/></nodes></configuration></cib>",
+			       "x", &error);
+}
+
+START_TEST(no_patch_is_sent_for_a_copy_that_differs_from_that_of_the_dc)
+{
+	ck_assert_int_eq(change_with_versions("echo 5", "echo 5"), 0);
+	ck_assert_int_eq(change_with_versions("false", "echo 5"), 0);
+	ck_assert_int_eq(change_with_versions("echo 6", "echo 6"), -ESTALE);
+	ck_assert_int_eq(change_with_versions("echo 6", "mkdir $0.once && echo 5 || echo 6"),
+			 -ESTALE);
+	ck_assert_int_eq(change_with_versions("echo 4", "echo 5"), -EIO);
+	ck_assert_ptr_nonnull(strstr(error.text, "0.7.5 of the CIB, but the DC has 0.7.4"));
+	remove_folder();
+}
+END_TEST
+
 static bool is_idle(const char *node, int64_t timeout_ms)
 {
 	bool idle = true;
@@ -137,4 +168,5 @@ END_TEST
 
 UNIT_MAIN("pacemaker_cib_change", a_query_passes_its_options_and_tells_failures_apart,
 	  an_update_is_repeated_only_while_its_patch_is_stale,
+	  no_patch_is_sent_for_a_copy_that_differs_from_that_of_the_dc,
 	  the_controller_is_idle_only_when_it_says_so)
