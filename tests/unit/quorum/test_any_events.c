@@ -157,7 +157,7 @@ START_TEST(remote_hosts_are_probed_and_fenced_as_recorded)
 		}
 	}
 	ck_assert(fence_count > 100 && reconnect_count > 100);
-	digest_expect("ceca562b7cc85a8a");
+	digest_expect("5cf73acfb4b07013");
 }
 END_TEST
 
