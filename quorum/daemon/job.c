@@ -49,8 +49,12 @@ static void reap(struct vrms_child_job *job)
 		kill(-job->pid, SIGKILL);
 	}
 	(void)waitpid(job->pid, &status, WNOHANG);
-	char *output VRMS_CLEANUP(vrms_freep) = malloc(job->spec.output_max + 1);
-	ssize_t got = output != NULL ? pread(job->output_fd, output, job->spec.output_max, 0) : -1;
+	/* Only the written pages are read, because each page that vrmsd touches stays locked. */
+	size_t bytes = (size_t)lseek(job->output_fd, 0, SEEK_HOLE);
+
+	bytes = bytes < job->spec.output_max ? bytes : job->spec.output_max;
+	char *output VRMS_CLEANUP(vrms_freep) = malloc(bytes + 1);
+	ssize_t got = output != NULL ? pread(job->output_fd, output, bytes, 0) : -1;
 
 	if (got > 0) {
 		output[got] = '\0';

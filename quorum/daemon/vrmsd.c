@@ -6,6 +6,7 @@
 #include <getopt.h>
 #include <inttypes.h>
 #include <poll.h>
+#include <malloc.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdio.h>
@@ -223,6 +224,10 @@ static void become_urgent(bool is_realtime)
 	if (!is_realtime && setpriority(PRIO_PROCESS, 0, NICE) < 0) {
 		vrms_log(LOG_WARNING, "no priority: %s", strerrordesc_np(errno));
 	}
+	/* The heap cannot return locked pages from its middle.  By default glibc raises this
+	 * threshold at the first free(), and the clients' buffers then spread over the heap:
+	 * mallopt(3). */
+	(void)mallopt(M_MMAP_THRESHOLD, VRMS_IPC_BYTES_MAX / 4);
 	if (mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT) < 0) {
 		vrms_log(LOG_WARNING, "memory is not locked: %s", strerrordesc_np(errno));
 	}

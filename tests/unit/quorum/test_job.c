@@ -6,6 +6,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <malloc.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/resource.h>
@@ -24,6 +25,7 @@ enum { BEGIN_MS = 20000, LIMIT_MS = 100000, GRACE_MS = 5000, QUIET_MS = 150 };
 static struct vrms_child_job job;
 static int done_count, last_status;
 static char last_output[256];
+static size_t last_buffer_bytes;
 
 static void on_done(struct vrms_child_job *ended, int status, char *output)
 {
@@ -31,6 +33,7 @@ static void on_done(struct vrms_child_job *ended, int status, char *output)
 	done_count++;
 	last_status = status;
 	snprintf(last_output, sizeof(last_output), "%s", output);
+	last_buffer_bytes = output[0] != '\0' ? malloc_usable_size(output) : 0;
 	qb_loop_stop(ended->loop);
 }
 
@@ -105,6 +108,18 @@ START_TEST(the_chosen_streams_are_captured_up_to_the_limit)
 	ck_assert(ends_at(BEGIN_MS, 10000));
 	ck_assert_int_eq(last_status, 0);
 	ck_assert_str_eq(last_output, "abcd");
+}
+END_TEST
+
+START_TEST(a_short_output_takes_little_memory_whatever_the_limit)
+{
+	struct vrms_child_job_spec spec = shell();
+
+	spec.output_max = 64 << 20;
+	start(spec, "printf short");
+	ck_assert(ends_at(BEGIN_MS, 10000));
+	ck_assert_str_eq(last_output, "short");
+	ck_assert_uint_lt(last_buffer_bytes, 4 << 20); /* The file may consist of huge pages. */
 }
 END_TEST
 
@@ -272,6 +287,7 @@ START_TEST(a_hanging_exec_neither_blocks_vrmsd_nor_keeps_its_descriptors)
 END_TEST
 
 UNIT_MAIN("quorum_job", a_stopped_job_can_clean_up_when_it_is_ended,
+	  a_short_output_takes_little_memory_whatever_the_limit,
 	  endless_output_does_not_fill_the_memory,
 	  a_hanging_exec_neither_blocks_vrmsd_nor_keeps_its_descriptors,
 	  the_main_loop_delivers_status_and_output_without_a_tick,
