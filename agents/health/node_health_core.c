@@ -206,7 +206,8 @@ int vrms_health_meminfo_parse(const char *text, const char *row, double *ret_mib
 	const char *at = find_row(text, row);
 	double kib;
 
-	if (at == NULL || sscanf(at, "%lf kB", &kib) != 1) {
+	if (at == NULL || sscanf(at, "%lf kB", &kib) != 1 ||
+	    !(kib >= 0 && kib < (double)INT64_MAX)) {
 		return -EPROTO;
 	}
 	*ret_mib = kib / 1024.0;

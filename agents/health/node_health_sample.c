@@ -275,7 +275,7 @@ int vrms_health_read(const struct vrms_health_sources *sources, enum vrms_health
 	}
 }
 
-/* "0-3,5": five processors. */
+/* Returns 5 for "0-3,5", and 0 for a text that is no such list. */
 static int64_t count_processors(const char *text)
 {
 	int64_t count = 0;
@@ -286,6 +286,9 @@ static int64_t count_processors(const char *text)
 
 		if (*end == '-') {
 			last = strtol(end + 1, &end, 10);
+		}
+		if (last < first || last > INT32_MAX) {
+			return 0;
 		}
 		count += last - first + 1;
 		at = end + (*end == ',');
@@ -301,6 +304,9 @@ int vrms_health_capacity(const struct vrms_health_sources *sources, int64_t *ret
 	double total_mib;
 	int rc = read_text(sources->sys_root, "devices/system/cpu/online", &online, error);
 
+	if (rc == 0 && count_processors(online) == 0) {
+		return vrms_error_set(error, -EPROTO, "cpu/online is not a list of processors");
+	}
 	if (rc == 0) {
 		rc = read_text(sources->proc_root, "meminfo", &memory, error);
 	}

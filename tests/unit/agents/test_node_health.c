@@ -339,6 +339,29 @@ START_TEST(memory_for_failover_and_capacity_are_published)
 }
 END_TEST
 
+START_TEST(an_impossible_capacity_is_not_published)
+{
+	static const char *const files[][2] = {{"3-0", "MemTotal: 1 kB"},
+					       {"0-9223372036854775807", "MemTotal: 1 kB"},
+					       {"", "MemTotal: 1 kB"},
+					       {"0", "MemTotal: -2048 kB"},
+					       {"0", "MemTotal: nan kB"},
+					       {"0", "MemTotal: 1e308 kB"}};
+
+	begin();
+	set("OCF_RESKEY_set_utilization", "yes");
+	for (size_t i = 0; i < VRMS_COUNT_OF(files); i++) {
+		put("sys/devices/system/cpu/online", files[i][0], 0600);
+		put("proc/meminfo", files[i][1], 0600);
+		ck_assert_int_eq(agent("start"), 0);
+		ck_assert_int_eq(VRMS_CHILD_CHECK(10000, NULL, "sh", "-c",
+						  "! grep utilization $ROOT/calls"),
+				 0);
+	}
+	end();
+}
+END_TEST
+
 START_TEST(a_san_that_cannot_be_read_is_red)
 {
 	begin();
@@ -405,4 +428,5 @@ UNIT_MAIN("node_health", answers_to_smart_and_an_empty_drive_are_no_errors_of_di
 	  counters_count_from_the_start_and_are_forgotten, limits_are_two_numbers_or_off,
 	  sources_are_read_strictly, pressure_that_lasts_turns_the_node_red_and_back,
 	  old_errors_do_not_count_new_ones_do, a_signal_that_is_switched_off_is_withdrawn,
-	  memory_for_failover_and_capacity_are_published, a_san_that_cannot_be_read_is_red)
+	  memory_for_failover_and_capacity_are_published, an_impossible_capacity_is_not_published,
+	  a_san_that_cannot_be_read_is_red)
