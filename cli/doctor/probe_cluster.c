@@ -22,23 +22,19 @@
 
 enum { NAMED_LOSSES_MAX = 3, BACKUP_ALARMS = 3 /* an exit status */ };
 
-/* Runs stonith_admin and returns the <list> of its answer, or NULL if that is empty.  The document
- * is freed only when the probe's process ends. */
+/* Runs stonith_admin and returns its answer, which the caller frees. */
 static int ask_fencer(const struct vrms_probe_call *call, const char *option, const char *node,
-		      const xmlNode **ret_list)
+		      xmlDoc **ret_answer)
 {
 	const char *const argv[] = {"stonith_admin",   option, node, "--verbose", "--timeout=20",
 				    "--output-as=xml", NULL};
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	xmlDoc *document = NULL;
 	int rc = vrms_probe_output(call, argv, 0, &text);
 
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_xml_read(text, strlen(text), argv[0], &document, call->error);
-	*ret_list = vrms_xml_child(xmlDocGetRootElement(document), "list");
-	return rc;
+	return vrms_xml_read(text, strlen(text), argv[0], ret_answer, call->error);
 }
 
 /* Parses "2026-12-03 02:16:56Z" or "2026-12-03 03:16:56.123456 +01:00".  Returns 0 for anything
@@ -58,8 +54,9 @@ static int64_t seconds_of(const char *text)
 int vrms_probe_fences(const struct vrms_probe_call *call)
 {
 	json_t *fences = vrms_field_need(call->facts, "fences", json_object);
-	const xmlNode *list = NULL;
-	int rc = ask_fencer(call, "--history", "*", &list);
+	xmlDoc *answer VRMS_CLEANUP(xmlFreeDocp) = NULL;
+	int rc = ask_fencer(call, "--history", "*", &answer);
+	const xmlNode *list = vrms_xml_child(xmlDocGetRootElement(answer), "list");
 
 	VRMS_XML_FOR_EACH (at, list, "fence_event") {
 		bool by_hand = strstr(vrms_xml_get(at, "client") ?: "", "stonith_admin") != NULL;
@@ -100,23 +97,25 @@ int vrms_probe_fencers(const struct vrms_probe_call *call)
 {
 	for (int i = 0; i < vrms_cib_node_count(call->cib); i++) {
 		const struct vrms_cib_node *node = vrms_cib_node(call->cib, i);
-		const xmlNode *list;
+		xmlDoc *answer VRMS_CLEANUP(xmlFreeDocp) = NULL;
 
 		if (node->kind == VRMS_CIB_NODE_GUEST) {
 			continue;
 		}
-		int rc = ask_fencer(call, "--list", node->name, &list);
+		int rc = ask_fencer(call, "--list", node->name, &answer);
 
 		if (rc < 0) {
 			return rc;
 		}
+		const xmlNode *list = vrms_xml_child(xmlDocGetRootElement(answer), "list");
 		json_t *devices = find_remote(call, i);
 
-		for (const xmlNode *at = vrms_xml_child(list, "item");
-		     at != NULL && at->children != NULL; at = vrms_xml_next(at, "item")) {
-			const char *id = (const char *)at->children->content;
+		VRMS_XML_FOR_EACH (at, list, "item") {
+			const char *id = vrms_xml_text(at);
 
-			json_object_setn_new(devices, id, strcspn(id, ":"), json_true());
+			if (id != NULL) {
+				json_object_setn_new(devices, id, strcspn(id, ":"), json_true());
+			}
 		}
 		json_object_set_new(vrms_field_need(call->facts, "fencers", json_object),
 				    node->name, devices);

@@ -39,6 +39,14 @@ $(hosts_test): $(filter %.a,$(hosts_test_libs))
 tests_unit_cli_test_hosts_SOURCES = tests/unit/cli/test_hosts.c cli/hosts/cib_hosts.c cli/hosts/ring_conf.c \
 	cli/hosts/cib_remote.c cli/doctor/remote_settings.c cli/doctor/mentions.c cli/doctor/devices.c cli/base/format.c
 
+probe_test = tests/unit/cli/test_probe_cluster
+UNIT_TESTS += $(probe_test)
+probe_test_libs = $(BACKUP_LIBS) $(hosts_test_libs)
+$(probe_test): LDADD = $(probe_test_libs) $(CHECK_LIBS)
+$(probe_test): $(filter %.a,$(probe_test_libs))
+tests_unit_cli_test_probe_cluster_SOURCES = tests/unit/cli/test_probe_cluster.c cli/doctor/probe_cluster.c \
+	cli/doctor/check.c cli/doctor/devices.c cli/base/format.c
+
 roll_test = tests/unit/cli/test_roll_rule
 UNIT_TESTS += $(roll_test)
 $(roll_test): LDADD = cli/libvrms-roll-core.a $(COMMON_LIBS) $(CHECK_LIBS)
