@@ -47,7 +47,7 @@ static int64_t wall_ms_of(const json_t *line)
 	if (rest == NULL) {
 		return 0;
 	}
-	int64_t ms = *rest == '.' ? strtol(rest + 1, NULL, 10) : 0;
+	int64_t ms = *rest == '.' ? strtol(rest + 1, NULL, 10) % 1000 : 0;
 
 	return (int64_t)timegm(&parts) * 1000 + ms;
 }

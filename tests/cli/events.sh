@@ -130,4 +130,8 @@ for pair in 5d:0 6d:1 1w:1; do
 	same "--since ${pair%:*}" "${pair#*:}" "$(count 2J "$work/out")" "$work/out"
 done
 
+line 0 load '"what":"a"' | sed 's/[.]250Z/.9223372036854775807Z/' >"$work/odd"
+"$vrms" events --file "$work/odd" >"$work/out"
+same "a damaged fraction keeps its second" 1 "$(count "$(date -d "@$now" +%T)[.]" "$work/out")" "$work/out"
+
 [ "$failures" = 0 ] || exit 1
