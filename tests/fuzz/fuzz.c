@@ -15,10 +15,11 @@
 #include "common/file.h"
 
 size_t LLVMFuzzerMutate(uint8_t *data, size_t size, size_t size_max);
+typeof(vrms_file_read) __real_vrms_file_read;
 
 struct vrms_error fuzz_error;
 FILE *fuzz_nowhere;
-const char *fuzz_child_output;
+const char *fuzz_child_output, *fuzz_file_content;
 
 static fuzz_target *chosen;
 static char *words, *parts[16];
@@ -60,6 +61,26 @@ const char *fuzz_file(const char *name, const void *data, size_t size)
 const char *fuzz_text_file(const char *name, const char *text)
 {
 	return fuzz_file(name, text, strlen(text));
+}
+
+int __wrap_vrms_file_read(const char *path, size_t size_max, char **ret_text, size_t *ret_size,
+			  struct vrms_error *error)
+{
+	if (fuzz_file_content == NULL) {
+		return __real_vrms_file_read(path, size_max, ret_text, ret_size, error);
+	}
+	*ret_text = VRMS_ALLOCATED(strndup(fuzz_file_content, size_max));
+	if (ret_size != NULL) {
+		*ret_size = strlen(*ret_text);
+	}
+	return 0;
+}
+
+/* The linker does not redirect this function's call of vrms_child_run(), which is in its own file.
+ */
+int __wrap_vrms_child_check(const struct vrms_child_spec *spec, struct vrms_error *error)
+{
+	return 0;
 }
 
 int __wrap_vrms_child_run(const struct vrms_child_spec *spec, struct vrms_child_result *result,

@@ -1,6 +1,6 @@
 /* fuzz.h - declares the targets of the fuzzer, which is one program for all of them.
  *
- * A target is a function FUZZ(name) in the file of its directory, a row "parsers.name" in
+ * A target is a function FUZZ(name) in a file of this directory, a row "parsers.name" in
  * targets.mk and its seeds in seeds.sh.  An input with several parts has form feeds between them.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
@@ -55,5 +55,8 @@ extern FILE *fuzz_nowhere;
 
 /* No target runs a program.  Each vrms_child_run() gets this text as the program's output. */
 extern const char *fuzz_child_output;
+
+/* Once a target has set this, each vrms_file_read() gets it as the file's content. */
+extern const char *fuzz_file_content;
 
 #endif

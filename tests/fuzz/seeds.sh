@@ -143,6 +143,20 @@ status='"cluster":"c","problems":[{"id":"vm.down","level":"error","what":"down",
 "failovers":[{"host":"n3","ring":[1,8],"at_ms":100000000,"fenced":true,"vms":[{"name":"web","resource":"web","to":"n1"}]}]'
 seed notify '{"targets":{"a":{"kind":"mail","added_s":90000}},"ledger":{"losses":{"n2 1.4":{"seen_s":90000,"told":"begun"}}},
 "statuses":[{"at_s":100010,'"$status"'},{"at_s":101000,'"$status"'},{"at_s":102000},{"at_s":109000}]}'
+seed host_files "1 (a) b) S $(echo {4..23})" 'qemu\0-name\0guest=a,,b,c\0' '0::/machine/qemu-1\nUid:\t0\t0\n' '12\n' \
+	'0-3,6\nMemTotal: 2048 kB\nMemAvailable: 1024 kB\nMCE: 1 2\n' ' 0: 0100007F:0C31 0:0 01\n' 'a:/b /srv nfs rw,addr=192.0.2.1 0 0\n' \
+	'running\n77000000-0000-4000-9000-0000000000a1\na\n' '<start>5 a b</start>' '/a\t1\n/b\t2\t3\n' '[{"name":"R1"}]' '{"hex":"0a"}' \
+	'remote_name = r1\ncluster_name = "c"\nmigration_host = a\n' '{"wall":"2026-11-23T05:59:03.286Z"}' \
+	'<primitive><meta_attributes><nvpair name="vrms-overlays" value="vda=/a%20b vdb=/c"/></meta_attributes></primitive>'
+seed tool_output 'Controller is: a S_IDLE' 'name="a" host="b" value="1"' '!does not exist' 'Total votes: 3\nQuorum: 2\n 1 1 a\n 0 1 Q\n' \
+	'stats.knet.node2.link0.connected (u8) = 0\nstats.knet.node2.link0.latency_ave (u32) = 9\nruntime.members.2.status (str) = joined\n' \
+	'Timeout (watchdog) : 5\nTimeout (msgwait) : 10\n' 'Id=a\nLoadState=loaded\n\n' 'a,0xa1\non:a\n127.0.0.1 a # b\n' \
+	"\$nrconf{restart} = 'a';\ncorosync '3.1.7'" '<r><list><item>f:0</item><fence_event target="a" origin="b" action="off"
+client="pacemaker-controld.1" completed="2026-12-03 03:16:56.1 +01:00" status="'{success,pending,failed}'"/></list></r>' \
+	'<r><cluster_status><resources><clone>\n<resource id="v:0" role="Promoted"><node name="a"/></resource>\n</clone></resources>
+</cluster_status><actions><node_action node="a" task="Fence (off)"/></actions><revised_cluster_status/></r>'
+seed arguments b %h-ring a,b vda=vg:40G /a,b.raw,size=1G,format=qcow2 migrateport=49152 a.b=1,2 '2026-12-20 05:30Z' a@example.org \
+	'9 ab why%20not' 'a:1\\ 2;b=3' '192.0.2.1, ::1'
 seed manifest 'SHA256(a.ovf)= 0aF1\r\nSHA1 (./a (1).vmdk) = 00\n'
 seed calendar 'Mon..Fri 02:00' '*-*-01 03:30' '*:0/15' quarterly 'Sat,Sun 2027..2030/2-02-29 1,2:3..9:10'
 seed backup_conf '[default]\naws_access_key_id = a\naws_secret_access_key = b\n'
@@ -245,3 +259,5 @@ seed journal '{"mono_ms":-9223372036854775808,"wall":"2026-11-23T05:59:03Z","eve
 seed sim_journal '{"v":1,"mono_ms":1,"wall":"2026-11-23T05:59:03.286Z","node":"a","event":"b","configured_ms":9223372036854775807}'
 seed ring_conf 'nodelist {\nnode {\n'{first,last}': 4294967296\n}\n}\n' 'nodelist {\nnode {\n}\n}\ntotem {\nconfig_version {\n}\n}\n' \
 	'nodelist {\nnode {\n}\nnode {\n}\nnode.a {\n}\n}\n}\n'
+seed host_files '0\nMemTotal: '{-2048,nan,1e308} {3-0,0-9223372036854775807}'\nMemTotal: 1' '{"wall":"2026-11-23T05:59:03.9223372036854775807"}'
+seed tool_output '<r><list><item><a/></item></list></r>'

@@ -63,6 +63,14 @@ parsers.index             = backup/repository/index_segment
 parsers.pack              = backup/repository/pack_read backup/repository/pack_window
 parsers.recovery_key      = backup/repository/recovery_key
 parsers.point_name        = backup/repository/point_name backup/repository/lock_holder
+parsers.host_files        = agents/health/node_health_sample agents/vm/vm_overlay_record agents/vm/vm_record backup/disk/chain \
+	backup/site/recovery cli/hosts/member common/process common/remote_hosts hypervisor/qemu_process hypervisor/start_mark \
+	cli/events quorum/fencing/storage_route
+parsers.tool_output       = $(addprefix cli/doctor/probe_,cluster devices ring san system) agents/san/san_cluster \
+	cli/maintenance/host_restart cli/planning/move_owner cli/planning/scheduler cli/status/answers pacemaker/controller \
+	agents/drbd/drbd_node quorum/verdict/fence_query
+parsers.arguments         = $(addprefix cli/,doctor/mentions doctor/mute hosts/arguments notify/send vm/disks vm/disks_lvm \
+	vm/resource) agents/power/fence_libvirt backup/remote/remote quorum/fencing/guest_nets simulator/command/command_sweep
 
 # The parsers and these files are compiled with the sanitizers.  All others come from the archives of
 # the ordinary build.
@@ -71,9 +79,10 @@ others = $(addprefix common/,array error names units xml xml_read) $(addprefix b
 	pacemaker/cib_site pacemaker/cib_versions placement/core/model placement/io/cib_moves placement/io/declared \
 	quorum/daemon/daemon_gather simulator/import/input simulator/scenario/scenario*
 # A target includes these.
-included = san/iscsi backup/files/guestfish
+included := $(shell sed -n 's/^.include "\(.*\)\.c"$$/\1/p' $(src)/tests/fuzz/*.c)
 # The targets have a function __wrap_NAME in the place of each of these.
-wrapped  = ioctl sendto vrms_child_run vrms_child_start vrms_device_attribute vrms_fork_call vrms_fork_wait
+wrapped  = ioctl sendto virDomainGetMetadata vrms_child_check vrms_child_run vrms_child_start vrms_device_attribute \
+	vrms_file_read vrms_fork_call vrms_fork_wait vrms_host_has_systemd vrms_route_find
 
 files    = $(patsubst $(src)/%.c,%,$(wildcard $(1:%=$(src)/%.c)))
 rows     = $(filter parsers.%,$(.VARIABLES))
@@ -85,16 +94,22 @@ flags.short = -O0
 flags.long  = -O1 -fprofile-instr-generate -fcoverage-mapping
 out         = tests/fuzz/$(form)
 packages    = libxml-2.0 jansson libcrypto libzstd libxxhash zlib libqb gnutls libarchive libiscsi glib-2.0 \
-	libcmap libcpg libquorum libcfg libcorosync_common
+	libcmap libcpg libquorum libcfg libcorosync_common libcurl libvirt libnbd
 flags      := $(flags.$(form)) -gline-tables-only -fsanitize=address,undefined -fno-sanitize-recover=undefined
 includes   := -I$(src) -I. $(shell pkg-config --cflags $(packages))
 # The target "lvm" writes the file of its volume group there.
 folders     = $(foreach name,CONF LOG STATE BIN,-DVRMS_$(name)DIR='"$(out)/scratch/lvm"')
 
-# The archives need libgcov after "configure --enable-coverage".
-$(out)/fuzzer: $(sources:%=$(out)/%.o) $(archives)
+# The archives need libgcov after "configure --enable-coverage".  vrms and vrms-backup each have a
+# vrms_cache_read(), which no target calls.
+$(out)/fuzzer: $(sources:%=$(out)/%.o) $(archives) $(out)/commands.a
 	clang $(flags) -fsanitize=fuzzer -o $@ $(wrapped:%=-Wl,--wrap=%) -Wl,--start-group $^ -Wl,--end-group \
-		-Wl,--as-needed $(shell pkg-config --libs $(packages)) -lgcov
+		-Wl,--allow-multiple-definition,--as-needed $(shell pkg-config --libs $(packages)) -lgcov
+
+# The ordinary build has no archive of the commands.
+$(out)/commands.a: $(wildcard $(addsuffix .o,$(filter-out %/main,$(call files,cli/* cli/*/* simulator/*/*))))
+	rm -f $@
+	ar qcsT $@ $^
 
 $(out)/%.o: $(src)/%.c
 	mkdir -p $(@D)
