@@ -18,8 +18,7 @@ enum {
 	DIFF_BYTES_PER_LIMIT = 4 << 20, /* crm_diff gets ASK_MS again for each of these */
 	CIB_BYTES_MAX = 1 << 30,
 	VERSION_BYTES = 64,
-	ASK_VERSION_MS = 3000,
-	SYNC_MS = 10000, /* the DC compares all copies 5 s after the last change */
+	ASK_VERSION_MS = 10000,
 	SYNC_POLL_MS = 250,
 	DIFFERS = 1,          /* crm_diff: there is a difference */
 	NO_SUCH_OBJECT = 105, /* CRM_EX_NOSUCH */
@@ -139,6 +138,20 @@ static int copy_to_memfd(const char *text, char path[32])
 	return fd;
 }
 
+/* crm_diff adds a digest of the whole new CIB (patchset_process_digest()).  Two copies can have the
+ * same version and a different status section, because each change of the configuration resets
+ * num_updates.  With the digest, only the node that made the patch would then accept it. */
+static void remove_digest(char *patch)
+{
+	static const char opening[] = " digest=\"";
+	char *begin = memmem(patch, strcspn(patch, ">"), opening, strlen(opening));
+	const char *quote = begin == NULL ? NULL : strchr(begin + strlen(opening), '"');
+
+	if (quote != NULL) {
+		memmove(begin, quote + 1, strlen(quote));
+	}
+}
+
 int vrms_cib_diff(const char *before, const char *after, char **ret_patch, struct vrms_error *error)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
@@ -160,6 +173,7 @@ int vrms_cib_diff(const char *before, const char *after, char **ret_patch, struc
 		return vrms_error_set(error, -EIO, "crm_diff: exit code %d %s", result.exit_code,
 				      last_error_line(&result));
 	}
+	remove_digest(result.output);
 	*ret_patch = VRMS_TAKE(result.output);
 	return 0;
 }
@@ -204,32 +218,49 @@ static bool ask_version(const char *node, char version[VERSION_BYTES])
 	return true;
 }
 
+/* Until a node has joined, it serves the copy from its disk.  That copy claims the quorum of the
+ * time when it was written, but names no DC (readCibXmlFile() in based_io.c). */
+static bool should_have_dc(const struct vrms_cib *cib)
+{
+	return vrms_cib_has_quorum(cib, false) && getenv("CIB_file") == NULL &&
+	       getenv("CIB_shadow") == NULL;
+}
+
 /* Each node checks a patch against the version of its own copy (xml_patch_version_check()).  After
- * a join, a node can miss some updates until the DC sends its copy (process_ping_reply() in
- * based_callbacks.c).  A patch for such a copy would succeed on that node alone, and the node would
- * then refuse the DC's copy as too old.  A DC that does not answer is left to the election. */
+ * a join, a node can miss some updates until the DC sends its copy, 5 s after the last change
+ * (process_ping_reply() in based_callbacks.c).  A patch for such a copy would succeed on that node
+ * alone, and the node would then refuse the DC's copy as too old.  So this waits until the DC
+ * confirms the version, or until the local copy changes, as it also does with a new DC. */
 static int compare_with_dc(const struct vrms_cib *cib, struct vrms_error *error)
 {
-	char read[VERSION_BYTES], of_dc[VERSION_BYTES], local[VERSION_BYTES];
+	char read[VERSION_BYTES], of_dc[VERSION_BYTES] = "", local[VERSION_BYTES];
+	const struct vrms_deadline deadline = vrms_deadline_in(NULL, ASK_MS);
 	int dc = vrms_cib_controller(cib);
 	const char *name = dc == VRMS_CIB_NONE ? NULL : vrms_cib_node(cib, dc)->name;
 
-	print_version(vrms_cib_root(cib), read);
-	if (name == NULL || !ask_version(name, of_dc) || strcmp(of_dc, read) == 0) {
+	if (name == NULL && !should_have_dc(cib)) {
 		return 0;
 	}
-	struct vrms_deadline deadline = vrms_deadline_in(NULL, SYNC_MS);
-
-	while (ask_version(NULL, local) && strcmp(local, read) == 0) {
-		if (!vrms_deadline_pause(&deadline, SYNC_POLL_MS)) {
-			return vrms_error_set(
-			    error, -EIO,
-			    "this host has version %s of the CIB, but the DC has %s, "
-			    "so nothing is changed; run the command on %s",
-			    read, of_dc, name);
+	print_version(vrms_cib_root(cib), read);
+	do {
+		if (name != NULL && ask_version(name, of_dc) && strcmp(of_dc, read) == 0) {
+			return 0;
 		}
+		if (!ask_version(NULL, local) || strcmp(local, read) != 0) {
+			return vrms_error_set(
+			    error, -ESTALE,
+			    "the CIB was changed by somebody else, or this host's "
+			    "copy lags behind that of the DC");
+		}
+	} while (vrms_deadline_pause(&deadline, SYNC_POLL_MS));
+	if (of_dc[0] == '\0') {
+		return vrms_error_set(error, -EIO,
+				      "no DC answers this host, so nothing is changed");
 	}
-	return vrms_error_set(error, -ESTALE, "the CIB was changed by somebody else");
+	return vrms_error_set(error, -EIO,
+			      "this host has version %s of the CIB, but the DC has %s, "
+			      "so nothing is changed; run the command on %s",
+			      read, of_dc, name);
 }
 
 static int check_base(const char *text, struct vrms_error *error)

@@ -27,7 +27,7 @@ struct vrms_cibadmin_query {
 	const char *xpath;  /* or NULL */
 	const char *node;   /* the node whose copy is read, or NULL */
 	bool no_children;   /* the answer has the selected elements without their content */
-	bool is_local;      /* this node's copy is read, and the DC is not asked */
+	bool is_local;      /* adds --local; without `node`, the local copy is read anyway */
 	int64_t timeout_ms; /* 0: 30 seconds */
 
 	/* Takes the place of vrms_child_run() for a caller whose tests fake programs, or NULL. */
@@ -59,7 +59,8 @@ VRMS_MUST_CHECK int vrms_cib_diff(const char *before, const char *after, char **
 /* Turns the live CIB from `before` into `after` in one change.
  *
  * Returns 0, -ENOTCONN without quorum, -ESTALE when the live CIB is no longer `before`, or -EIO
- * when this node's copy keeps differing from that of the DC.  Nothing was changed in these cases.
+ * when no DC confirms the version of this node's copy within 30 seconds.  Nothing was changed in
+ * these cases.  A third node whose copy lags gets the change some seconds later, from the DC.
  */
 VRMS_MUST_CHECK int vrms_cib_change(const char *before, const char *after,
 				    struct vrms_error *error);

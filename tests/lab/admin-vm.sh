@@ -322,23 +322,27 @@ recover() {
 }
 
 # After a join, a node can lack an update of the status until the DC has compared the copies.
-copy_lags() {
+edit_on_lagging_host() { # SECONDS COMMAND...: the command runs on the DC before the edit
 	local node dc
 	settle
 	dc=$(in_node node1 crmadmin --dc_lookup --quiet)
 	local ASK=node$((${dc#node} % 3 + 1))
 	for node in node1 node2 node3; do
 		[ "$node" = "$ASK" ] || in_node "$node" cibadmin --modify --node "$node" --scope status \
-			--xml-text "<node_state id='${dc#node}' crm-debug-origin='lagging'/>"
+			--xml-text "<node_state id='${dc#node}' lagging='$1'/>"
 	done
-	typed 0 edit --yes --stop-timeout 21s -- "$WEB"
-	contains "the DC's configuration" "$(ASK=$dc configuration)" 'timeout="21s"'
+	in_node "$dc" "${@:2}"
+	typed 0 edit --yes --stop-timeout "$1s" -- "$WEB"
+	contains "the DC's configuration" "$(ASK=$dc configuration)" "timeout=\"$1s\""
 	same "the configuration of $ASK" "$(ASK=$dc configuration)" "$(configuration)"
 }
+copy_lags() { edit_on_lagging_host 21 true; }
+copy_lags_with_same_version() { edit_on_lagging_host 22 crm_attribute --name batch-limit --update 99; }
 
 lab_up --nodes 3 --vrmsd
 run_case set_up "add from an XML: every host has the definition"
 run_case copy_lags "a change on a host whose CIB lags reaches all hosts"
+run_case copy_lags_with_same_version "so does one after another change has made the versions equal"
 run_case migrates "migrate; Ctrl-C leaves the same QEMU where it was"
 run_case migration_fails "a migration that fails leaves the same QEMU where it was"
 run_case drain_is_interrupted "so does a drain that is interrupted"

@@ -15,6 +15,8 @@ pacemaker_test_libs = $(BACKUP_LIVE_LIBS) $(SIM_LIBS) $(QUORUM_WATCH_LIBS) $(QUO
 $(pacemaker_tests): LDADD = $(pacemaker_test_libs) $(CHECK_LIBS)
 $(pacemaker_tests): $(filter %.a,$(pacemaker_test_libs))
 
+tests_unit_pacemaker_test_cib_change_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=vrms_deadline_pause
+
 EXTRA_DIST += tests/unit/pacemaker/everything.xml
 tests_unit_pacemaker_test_cib_users_SOURCES = tests/unit/pacemaker/test_cib_users.c simulator/import/cib_import.c simulator/import/cib_rules.c \
 	simulator/import/cib_fence.c simulator/import/cib_notes.c

@@ -7,12 +7,24 @@
 #include <errno.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/file.h"
 #include "pacemaker/controller.h"
 #include "tests/unit/unit.h"
 
 static struct vrms_error error;
 static char folder[] = "/tmp/vrms-cib-change-XXXXXX";
+
+bool __wrap_vrms_deadline_pause(const struct vrms_deadline *deadline, int64_t ms);
+
+/* A wait for the DC ends after so many pauses, which take no time. */
+static int pauses_left;
+bool __wrap_vrms_deadline_pause(const struct vrms_deadline *deadline, int64_t ms)
+{
+	(void)deadline;
+	(void)ms;
+	return pauses_left-- > 0;
+}
 
 static void remove_folder(void)
 {
@@ -113,6 +125,7 @@ static int change_with_versions(const char *of_dc, const char *local)
 {
 	char script[400];
 
+	pauses_left = 3;
 	fake("crm_diff", "echo patch; exit 1");
 	snprintf(
 	    script, sizeof(script),
@@ -128,12 +141,49 @@ static int change_with_versions(const char *of_dc, const char *local)
 START_TEST(no_patch_is_sent_for_a_copy_that_differs_from_that_of_the_dc)
 {
 	ck_assert_int_eq(change_with_versions("echo 5", "echo 5"), 0);
-	ck_assert_int_eq(change_with_versions("false", "echo 5"), 0);
+	ck_assert_int_eq(change_with_versions("! mkdir $0.slow && echo 5", "echo 5"), 0);
+	ck_assert_int_eq(change_with_versions("false", "echo 6"), -ESTALE);
+	ck_assert_int_eq(change_with_versions("false", "echo 5"), -EIO);
+	ck_assert_ptr_nonnull(strstr(error.text, "no DC answers"));
 	ck_assert_int_eq(change_with_versions("echo 6", "echo 6"), -ESTALE);
 	ck_assert_int_eq(change_with_versions("echo 6", "mkdir $0.once && echo 5 || echo 6"),
 			 -ESTALE);
 	ck_assert_int_eq(change_with_versions("echo 4", "echo 5"), -EIO);
 	ck_assert_ptr_nonnull(strstr(error.text, "0.7.5 of the CIB, but the DC has 0.7.4"));
+	remove_folder();
+}
+END_TEST
+
+START_TEST(no_patch_is_sent_for_the_copy_of_a_node_that_has_not_joined)
+{
+	static const char from_disk[] = "<cib epoch='7' have-quorum='1'><configuration/></cib>";
+
+	fake("crm_diff", "echo patch; exit 1");
+	fake("cibadmin", "echo \"<cib epoch='7'/>\"");
+	ck_assert_int_eq(vrms_cib_change(from_disk, "x", &error), -EIO);
+	fake("cibadmin", "echo \"<cib epoch='9'/>\"");
+	ck_assert_int_eq(vrms_cib_change(from_disk, "x", &error), -ESTALE);
+	setenv("CIB_file", "saved.xml", 1);
+	ck_assert_int_eq(vrms_cib_change(from_disk, "x", &error), 0);
+	remove_folder();
+}
+END_TEST
+
+static void expect_patch(const char *script, const char *expected)
+{
+	char *patch VRMS_CLEANUP(vrms_freep) = NULL;
+
+	fake("crm_diff", script);
+	ck_assert_int_eq(vrms_cib_diff("a", "b", &patch, &error), 0);
+	ck_assert_str_eq(patch, expected);
+}
+
+START_TEST(a_patch_loses_its_own_digest_and_nothing_else)
+{
+	expect_patch("echo '<diff format=\"2\" digest=\"0f\"><version/></diff>'; exit 1",
+		     "<diff format=\"2\"><version/></diff>\n");
+	expect_patch("echo '<diff><a digest=\"0f\"/></diff>'; exit 1",
+		     "<diff><a digest=\"0f\"/></diff>\n");
 	remove_folder();
 }
 END_TEST
@@ -169,4 +219,6 @@ END_TEST
 UNIT_MAIN("pacemaker_cib_change", a_query_passes_its_options_and_tells_failures_apart,
 	  an_update_is_repeated_only_while_its_patch_is_stale,
 	  no_patch_is_sent_for_a_copy_that_differs_from_that_of_the_dc,
+	  no_patch_is_sent_for_the_copy_of_a_node_that_has_not_joined,
+	  a_patch_loses_its_own_digest_and_nothing_else,
 	  the_controller_is_idle_only_when_it_says_so)
