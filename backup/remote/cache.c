@@ -180,8 +180,8 @@ static int64_t read_some(struct vrms_cache *cache, const struct vrms_cache_file 
 	return load(cache, file, run, ret_data, size, offset);
 }
 
-int vrms_cache_read(struct vrms_cache *cache, const struct vrms_cache_file *file, void *ret_data,
-		    size_t size, uint64_t offset)
+int vrms_cache_pread(struct vrms_cache *cache, const struct vrms_cache_file *file, void *ret_data,
+		     size_t size, uint64_t offset)
 {
 	for (size_t done = 0; done < size;) {
 		int64_t count =

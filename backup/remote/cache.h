@@ -35,7 +35,7 @@ struct vrms_cache_file {
 };
 
 /* Reads a range that lies inside the file.  Returns 0, -ENOMEM or the error of `fetch`. */
-VRMS_MUST_CHECK int vrms_cache_read(struct vrms_cache *cache, const struct vrms_cache_file *file,
-				    void *ret_data, size_t size, uint64_t offset);
+VRMS_MUST_CHECK int vrms_cache_pread(struct vrms_cache *cache, const struct vrms_cache_file *file,
+				     void *ret_data, size_t size, uint64_t offset);
 
 #endif

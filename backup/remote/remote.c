@@ -64,8 +64,8 @@ static int read_file(void *opened, void *buffer, size_t size, uint64_t offset)
 	if (size >= DIRECT_BYTES && !file->cached.is_dense) {
 		return fetch(file, buffer, size, offset);
 	}
-	return vrms_cache_read(file->cached.is_dense ? remote->metadata : remote->data,
-			       &file->cached, buffer, size, offset);
+	return vrms_cache_pread(file->cached.is_dense ? remote->metadata : remote->data,
+				&file->cached, buffer, size, offset);
 }
 
 static int open_file(void *context, const char *path, void **ret_file, uint64_t *ret_bytes,

@@ -100,11 +100,10 @@ includes   := -I$(src) -I. $(shell pkg-config --cflags $(packages))
 # The target "lvm" writes the file of its volume group there.
 folders     = $(foreach name,CONF LOG STATE BIN,-DVRMS_$(name)DIR='"$(out)/scratch/lvm"')
 
-# The archives need libgcov after "configure --enable-coverage".  vrms and vrms-backup each have a
-# vrms_cache_read(), which no target calls.
+# The archives need libgcov after "configure --enable-coverage".
 $(out)/fuzzer: $(sources:%=$(out)/%.o) $(archives) $(out)/commands.a
 	clang $(flags) -fsanitize=fuzzer -o $@ $(wrapped:%=-Wl,--wrap=%) -Wl,--start-group $^ -Wl,--end-group \
-		-Wl,--allow-multiple-definition,--as-needed $(shell pkg-config --libs $(packages)) -lgcov
+		-Wl,--as-needed $(shell pkg-config --libs $(packages)) -lgcov
 
 # The ordinary build has no archive of the commands.
 $(out)/commands.a: $(wildcard $(addsuffix .o,$(filter-out %/main,$(call files,cli/* cli/*/* simulator/*/*))))

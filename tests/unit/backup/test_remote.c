@@ -215,7 +215,7 @@ static void read_and_compare(struct vrms_cache *cache, const struct vrms_cache_f
 	uint8_t *data VRMS_CLEANUP(vrms_freep) = malloc(size);
 	size_t wrong = 0;
 
-	ck_assert_int_eq(vrms_cache_read(cache, file, data, size, offset), 0);
+	ck_assert_int_eq(vrms_cache_pread(cache, file, data, size, offset), 0);
 	for (size_t i = 0; i < size; i += 1021) {
 		wrong += data[i] != byte_at(file->context, offset + i);
 	}
@@ -251,7 +251,7 @@ START_TEST(a_cache_reads_ahead_and_keeps_no_failure)
 	uint8_t byte;
 
 	ck_assert_int_eq(vrms_cache_new(16, &cache, NULL), 0);
-	ck_assert_int_eq(vrms_cache_read(cache, &file, &byte, 1, 0), -ETIMEDOUT);
+	ck_assert_int_eq(vrms_cache_pread(cache, &file, &byte, 1, 0), -ETIMEDOUT);
 	server = (struct server){.seed = 9};
 	for (uint64_t offset = 0; offset < 2 * file.bytes; offset += MIB / 4) {
 		read_and_compare(cache, &file, MIB / 4, offset % file.bytes);
