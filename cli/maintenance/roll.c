@@ -19,7 +19,7 @@
 #include "common/printable.h"
 #include "pacemaker/cib_change.h"
 
-enum { POLL_MS = 2000, TIMEOUT_S = 1800, HEALTH_LOOKS = 4 };
+enum { POLL_MS = 2000, JOIN_MS = 60000, TIMEOUT_S = 1800, HEALTH_LOOKS = 4 };
 
 /* With more hosts than a ring can have, the simulation of one turn takes up to a minute. */
 enum { RING_HOSTS_MAX = 32, TURNS_OF_MANY = 3 };
@@ -457,6 +457,24 @@ static int halt(struct roll *roll, struct vrms_error *error)
 	return rc;
 }
 
+/* An administrator whose host has just rebooted can type --wait before the host has joined. */
+static int read_first_cib(struct roll *roll, struct vrms_error *error)
+{
+	const struct vrms_deadline deadline = vrms_deadline_in(NULL, JOIN_MS);
+	int rc = vrms_roll_read_cib(&roll->cib, error);
+
+	if (rc != -ENOTCONN || !roll->options->wait) {
+		return rc;
+	}
+	say(vrms_format(
+	    "This host is not in the cluster. The command waits a minute for it to join."));
+	while (rc == -ENOTCONN && vrms_deadline_pause(&deadline, POLL_MS)) {
+		vrms_error_clear(error);
+		rc = vrms_roll_read_cib(&roll->cib, error);
+	}
+	return rc;
+}
+
 static int dispatch(const struct vrms_call *call, struct vrms_error *error)
 {
 	const struct options *options = call->settings;
@@ -469,7 +487,7 @@ static int dispatch(const struct vrms_call *call, struct vrms_error *error)
 		    "--stop, --continue, --cancel and --wait go neither with each "
 		    "other nor with hosts, a command, --all or --dry-run");
 	}
-	int rc = vrms_roll_read_cib(&roll.cib, error);
+	int rc = read_first_cib(&roll, error);
 
 	if (rc < 0) {
 		return rc;

@@ -47,6 +47,7 @@ CLI_TESTS = \
 	tests/cli/san_reload.sh \
 	tests/cli/setup.sh \
 	tests/cli/setup_property.sh \
+	tests/cli/roll.sh \
 	tests/cli/site.sh \
 	tests/cli/sim.sh \
 	tests/cli/sim_balance.sh \
