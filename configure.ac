@@ -58,6 +58,7 @@ VRMS_PKG([GNUTLS], [gnutls >= 3.7], [libgnutls28-dev])
 VRMS_PKG([CURL], [libcurl >= 7.88], [libcurl4-gnutls-dev])
 VRMS_PKG([XXHASH], [libxxhash >= 0.8], [libxxhash-dev])
 VRMS_PKG([ARCHIVE], [libarchive >= 3.6], [libarchive-dev])
+VRMS_PKG([ISCSI], [libiscsi >= 1.19], [libiscsi-dev])
 
 AC_ARG_ENABLE([demo-only],
  [AS_HELP_STRING([--enable-demo-only], [ask only for the libraries that "make install-demo" needs])],
@@ -65,7 +66,6 @@ AC_ARG_ENABLE([demo-only],
 AS_IF([test "x$enable_demo_only" = xno],
  [VRMS_PKG([CHECK], [check >= 0.15], [check])
   VRMS_PKG([NBDKIT], [nbdkit >= 1.32], [nbdkit-plugin-dev])
-  VRMS_PKG([ISCSI], [libiscsi >= 1.19], [libiscsi-dev])
   VRMS_PROGRAM([MANDOC], [mandoc], [mandoc])
   VRMS_PROGRAM([LOWDOWN], [lowdown], [lowdown])
   VRMS_PROGRAM([XMLLINT], [xmllint], [libxml2-utils])])

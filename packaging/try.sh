@@ -1,7 +1,7 @@
 #!/bin/sh
 # try.sh WHAT RELEASE TARBALL - tries a tarball in a clean Debian 12 or 13.  Needs root.
-#   unit       the build and the unit tests
-#   all        "./autogen.sh check" and the other lab tests
+#   unit       the demo's build with only its own packages, then the unit tests
+#   all        the README's two commands and the other lab tests
 #   packages   the packages and lintian; in a second root the README's first steps, demo and removal
 # With VRMS_KEEP=yes the roots stay, in /var/tmp/vrms-debian.*.
 # SPDX-License-Identifier: GPL-2.0-or-later
@@ -22,13 +22,16 @@ inside() { "$here/root.sh" run "$work/$1" env JOBS="$jobs" sh -ec "cd /src; $2";
 
 case $what in
 unit)
-	new build "$("$here/packages.sh" "$release" build unit)"
-	inside build "mkdir build; cd build; ../configure -q --disable-dependency-tracking CFLAGS=-O2
-		make -s -j$jobs check-unit VERBOSE=1"
+	new build "$("$here/packages.sh" "$release" build,demo)"
+	configure="../configure -q --disable-dependency-tracking CFLAGS=-O2"
+	inside build "mkdir build; cd build; $configure --enable-demo-only; make -s -j$jobs install-demo DESTDIR=/stage"
+	inside build "export DEBIAN_FRONTEND=noninteractive
+		apt-get install -qy --no-install-recommends \$(packaging/packages.sh $release build unit) </dev/null
+		cd build; $configure; make -s -j$jobs check-unit VERBOSE=1"
 	;;
 all)
 	new build ""
-	inside build "./autogen.sh check; make -s -C build check-lab-rest VERBOSE=1"
+	inside build "./autogen.sh demo; ./autogen.sh check; make -s -C build check-lab-rest VERBOSE=1"
 	;;
 packages)
 	new build lintian
