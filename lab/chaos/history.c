@@ -9,6 +9,8 @@
 enum {
 	/* The second opinion calls a heartbeat silent after 600 ms, and a sample can be late. */
 	SILENT_MS = 500,
+	/* doc/remote-hosts.md promises that vrmsd notices a silence of this length. */
+	REMOTE_MISSED_MS = 800,
 	REMOTE_PATIENCE_MS = 13000,
 	/* A fence can follow the end of its cause by this time: the monitor of a remote host takes
 	 * 30 s to fail, and so can a stop or an attempt with a dead power switch. */
@@ -150,6 +152,7 @@ void vrms_lab_history_take_beat(struct vrms_lab_history *history, int index, int
 		return;
 	}
 	host->beat_ms = beat_ms;
+	host->silent_ms = MAX(host->silent_ms, now_ms - beat_ms);
 	harm(host, beat_ms + SILENT_MS, now_ms + (is_short ? SHORT_AFTERMATH_MS : AFTERMATH_MS));
 	if (is_remote) {
 		take_remote_silence(history, index, is_new, now_ms);
@@ -309,7 +312,7 @@ static int count_due(const struct vrms_lab_history *history, int index, int witn
 	}
 	/* Nor does anybody record a remote host that is back before its heartbeat is missed. */
 	if (index >= history->ring_count && !host->is_off && !host->is_fenced &&
-	    host->beat_ms == 0) {
+	    host->silent_ms < REMOTE_MISSED_MS) {
 		return 0;
 	}
 	for (unsigned i = 0; i < kept(losses->sign_count); i++) {

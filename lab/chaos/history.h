@@ -27,6 +27,7 @@ struct vrms_lab_history_host {
 	/* There is a reason to fence it between these times. */
 	int64_t harmed_ms, recovered_ms;
 	int64_t beat_ms;     /* its last heartbeat before its last silence; 0: there was none */
+	int64_t silent_ms;   /* the length of its longest silence */
 	int64_t earliest_ms; /* A message about this round has no earlier date; 0: no loss. */
 	int cut_count, report_count;
 	int owed_count; /* the messages that were still due when the round began */

@@ -258,6 +258,18 @@ START_TEST(a_remote_host_is_reported_as_often_as_its_power_was_cut)
 }
 END_TEST
 
+START_TEST(an_unfenced_remote_host_is_lost_only_after_the_silence_that_the_manual_names)
+{
+	begin();
+	note(100, "node4 off, by hand: done (5 ms)");
+	note(200, "node4 on, by hand: done (5 ms)");
+	vrms_lab_history_take_beat(&history, 3, START_MS, START_MS + 799);
+	ck_assert_int_eq(unreported(), 0);
+	vrms_lab_history_take_beat(&history, 3, START_MS, START_MS + 800);
+	ck_assert_int_eq(unreported(), 4);
+}
+END_TEST
+
 START_TEST(a_long_fail_over_has_two_messages_and_no_third)
 {
 	begin();
@@ -391,6 +403,7 @@ UNIT_MAIN("lab_chaos", each_loss_in_a_round_needs_its_own_message,
 	  neither_a_later_loss_nor_another_date_hides_a_second_message,
 	  a_message_needs_a_sign_of_its_loss, the_reasons_for_a_fence_expire,
 	  a_remote_host_is_reported_as_often_as_its_power_was_cut,
+	  an_unfenced_remote_host_is_lost_only_after_the_silence_that_the_manual_names,
 	  only_a_migration_or_a_fence_at_the_storage_excuses_two_processes,
 	  a_record_that_goes_back_has_two_writers, every_kind_that_the_lab_allows_has_its_turn,
 	  chosen_kinds_fill_every_round,
