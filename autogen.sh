@@ -16,7 +16,7 @@ usage: ./autogen.sh            make ./configure (needs autoconf and automake)
                                (root); with --full many cuts at 3 and 8 nodes (25 minutes)
        ./autogen.sh check [--all | --rest]
                                build, then lint, the unit and CLI tests, and the lab tests of the
-                               main promises (root; about ten minutes); --all runs all that CI runs
+                               main promises (root; 10 to 25 minutes); --all runs all that CI runs
                                (half an hour); --rest runs only what --all adds to an earlier check
        ./autogen.sh deb        Debian packages, in ./build/deb
 
