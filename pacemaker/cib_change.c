@@ -9,6 +9,7 @@
 
 #include "common/clock.h"
 #include "common/file.h"
+#include "common/host.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
 #include "pacemaker/cib.h"
@@ -21,6 +22,7 @@ enum {
 	ASK_VERSION_MS = 10000,
 	SYNC_POLL_MS = 250,
 	DIFFERS = 1,          /* crm_diff: there is a difference */
+	NOT_QUORATE = 2,      /* corosync-quorumtool(8) */
 	NO_SUCH_OBJECT = 105, /* CRM_EX_NOSUCH */
 	OLD_DATA = 103,       /* CRM_EX_OLD: the CIB is not what the patch was made for */
 };
@@ -218,12 +220,82 @@ static bool ask_version(const char *node, char version[VERSION_BYTES])
 	return true;
 }
 
+static bool is_file(void)
+{
+	return getenv("CIB_file") != NULL || getenv("CIB_shadow") != NULL;
+}
+
 /* Until a node has joined, it serves the copy from its disk.  That copy claims the quorum of the
  * time when it was written, but names no DC (readCibXmlFile() in based_io.c). */
-static bool should_have_dc(const struct vrms_cib *cib)
+static bool is_from_disk(const char *text)
 {
-	return vrms_cib_has_quorum(cib, false) && getenv("CIB_file") == NULL &&
-	       getenv("CIB_shadow") == NULL;
+	static const char names_dc[] = " dc-uuid=";
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+
+	/* The search in the first tag saves parsing the usual CIB. */
+	return !is_file() && memmem(text, strcspn(text, ">"), names_dc, strlen(names_dc)) == NULL &&
+	       vrms_cib_read_lean(text, "CIB", &cib, NULL) == 0 &&
+	       vrms_cib_has_quorum(cib, false) && vrms_cib_controller(cib) == VRMS_CIB_NONE;
+}
+
+int vrms_cib_fetch_joined(char **ret_text, struct vrms_error *error)
+{
+	const struct vrms_deadline deadline = vrms_deadline_in(NULL, ASK_MS);
+
+	do {
+		char *text VRMS_CLEANUP(vrms_freep) = NULL;
+		int rc = vrms_cib_fetch(&text, error);
+
+		if (rc < 0) {
+			return rc;
+		}
+		if (!is_from_disk(text)) {
+			*ret_text = VRMS_TAKE(text);
+			return 0;
+		}
+	} while (vrms_deadline_pause(&deadline, SYNC_POLL_MS));
+	return vrms_error_set(error, -EIO,
+			      "this host has not joined the cluster yet, so its copy of the CIB "
+			      "may be out of date; try again when \"vrms status\" shows it online");
+}
+
+/* A DC answers its own host and the remote hosts that it serves without using the ring
+ * (parse_local_options() in based_callbacks.c).  If it has just been cut off, it would apply a
+ * patch in a membership of its own, and its higher epoch would later replace the changes of the
+ * majority.  So this returns true only if another member answers, or if none has to. */
+static bool peer_answers(const struct vrms_cib *cib, int dc)
+{
+	static int turn; /* A peer that hangs must not be the only one that is asked. */
+	int count = vrms_cib_node_count(cib), here = vrms_cib_find_node(cib, vrms_host_name());
+	char version[VERSION_BYTES];
+
+	if (is_file() || (here != VRMS_CIB_NONE && here != dc &&
+			  vrms_cib_node(cib, here)->kind == VRMS_CIB_NODE_MEMBER)) {
+		return true;
+	}
+	for (int i = 0; i < count; i++) {
+		int index = (turn + i) % count;
+		const struct vrms_cib_node *peer = vrms_cib_node(cib, index);
+
+		if (index != dc && peer->kind == VRMS_CIB_NODE_MEMBER && peer->is_online) {
+			bool answers = ask_version(peer->name, version);
+
+			turn = answers ? index : index + 1;
+			return answers;
+		}
+	}
+	return true;
+}
+
+/* Corosync knows of a new membership before the DC has written have-quorum.  A remote host has no
+ * Corosync, and gets false. */
+static bool has_lost_quorum(void)
+{
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	const char *const argv[] = {"corosync-quorumtool", "-s", "-i", NULL};
+
+	return !is_file() && run_program(argv, NULL, ASK_VERSION_MS, &result, NULL) == 0 &&
+	       result.exit_code == NOT_QUORATE;
 }
 
 /* Each node checks a patch against the version of its own copy (xml_patch_version_check()).  After
@@ -238,12 +310,13 @@ static int compare_with_dc(const struct vrms_cib *cib, struct vrms_error *error)
 	int dc = vrms_cib_controller(cib);
 	const char *name = dc == VRMS_CIB_NONE ? NULL : vrms_cib_node(cib, dc)->name;
 
-	if (name == NULL && !should_have_dc(cib)) {
+	if (name == NULL && (is_file() || !vrms_cib_has_quorum(cib, false))) {
 		return 0;
 	}
 	print_version(vrms_cib_root(cib), read);
 	do {
-		if (name != NULL && ask_version(name, of_dc) && strcmp(of_dc, read) == 0) {
+		if (name != NULL && peer_answers(cib, dc) && ask_version(name, of_dc) &&
+		    strcmp(of_dc, read) == 0) {
 			return 0;
 		}
 		if (!ask_version(NULL, local) || strcmp(local, read) != 0) {
@@ -255,7 +328,7 @@ static int compare_with_dc(const struct vrms_cib *cib, struct vrms_error *error)
 	} while (vrms_deadline_pause(&deadline, SYNC_POLL_MS));
 	if (of_dc[0] == '\0') {
 		return vrms_error_set(error, -EIO,
-				      "no DC answers this host, so nothing is changed");
+				      "the DC or its peers do not answer, so nothing is changed");
 	}
 	return vrms_error_set(error, -EIO,
 			      "this host has version %s of the CIB, but the DC has %s, "
@@ -271,23 +344,36 @@ static int check_base(const char *text, struct vrms_error *error)
 	if (rc < 0) {
 		return rc;
 	}
-	if (!vrms_cib_has_quorum(cib, true)) {
-		return vrms_error_set(error, -ENOTCONN,
-				      "this partition has no quorum: nothing is changed");
+	if (vrms_cib_has_quorum(cib, true)) {
+		rc = compare_with_dc(cib, error);
+		if (rc < 0 || !has_lost_quorum()) {
+			return rc;
+		}
 	}
-	return compare_with_dc(cib, error);
+	return vrms_error_set(error, -ENOTCONN, "this partition has no quorum: nothing is changed");
 }
 
 int vrms_cib_change(const char *before, const char *after, struct vrms_error *error)
 {
 	char *patch VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = check_base(before, error);
+	int rc = vrms_cib_diff(before, after, &patch, error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_cib_diff(before, after, &patch, error);
-	return rc < 0 ? rc : send_patch(patch, error);
+	/* The check comes last, because crm_diff takes seconds for a large CIB. */
+	rc = check_base(before, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = send_patch(patch, error);
+	if (rc == 0 && has_lost_quorum()) {
+		return vrms_error_set(
+		    error, -ENOTCONN,
+		    "this partition has lost quorum during the change, so the other "
+		    "hosts may not have it; check the configuration when they are back");
+	}
+	return rc;
 }
 
 bool vrms_cib_should_retry(struct vrms_cib_retry *retry, int rc)
@@ -308,7 +394,7 @@ int vrms_cib_update(struct vrms_cib_retry retry, vrms_cib_editor *edit, void *co
 		char *before VRMS_CLEANUP(vrms_freep) = NULL;
 		char *after VRMS_CLEANUP(vrms_freep) = NULL;
 
-		rc = vrms_cib_fetch(&before, error);
+		rc = vrms_cib_fetch_joined(&before, error);
 		if (rc < 0) {
 			return rc;
 		}

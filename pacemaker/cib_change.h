@@ -51,6 +51,11 @@ int vrms_cibadmin_has(int64_t timeout_ms, const char *format, ...) VRMS_PRINTF(2
  * Returns 0, -ENOTCONN (no cluster runs here, or cibadmin is missing), -ETIMEDOUT or -ENOMEM. */
 VRMS_MUST_CHECK int vrms_cib_fetch(char **ret_text, struct vrms_error *error);
 
+/* Does the same for a caller that decides from the CIB, even if only that nothing has to change.
+ * It waits while this node has not joined and serves the copy from its disk, and returns -EIO if
+ * that lasts for 30 seconds. */
+VRMS_MUST_CHECK int vrms_cib_fetch_joined(char **ret_text, struct vrms_error *error);
+
 /* Makes the patch with which "cibadmin --patch" turns `before` into `after`.  The caller frees it.
  */
 VRMS_MUST_CHECK int vrms_cib_diff(const char *before, const char *after, char **ret_patch,
@@ -60,7 +65,8 @@ VRMS_MUST_CHECK int vrms_cib_diff(const char *before, const char *after, char **
  *
  * Returns 0, -ENOTCONN without quorum, -ESTALE when the live CIB is no longer `before`, or -EIO
  * when no DC confirms the version of this node's copy within 30 seconds.  Nothing was changed in
- * these cases.  A third node whose copy lags gets the change some seconds later, from the DC.
+ * these cases, unless the error says that quorum was lost during the change.  A third node whose
+ * copy lags gets the change some seconds later, from the DC.
  */
 VRMS_MUST_CHECK int vrms_cib_change(const char *before, const char *after,
 				    struct vrms_error *error);

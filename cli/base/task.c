@@ -371,7 +371,7 @@ int vrms_task_refresh(struct vrms_task *task)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	struct vrms_cib *cib = NULL;
-	int rc = vrms_cib_fetch(&text, task->error);
+	int rc = vrms_cib_fetch_joined(&text, task->error);
 
 	if (rc < 0) {
 		return rc;

@@ -144,7 +144,7 @@ START_TEST(no_patch_is_sent_for_a_copy_that_differs_from_that_of_the_dc)
 	ck_assert_int_eq(change_with_versions("! mkdir $0.slow && echo 5", "echo 5"), 0);
 	ck_assert_int_eq(change_with_versions("false", "echo 6"), -ESTALE);
 	ck_assert_int_eq(change_with_versions("false", "echo 5"), -EIO);
-	ck_assert_ptr_nonnull(strstr(error.text, "no DC answers"));
+	ck_assert_ptr_nonnull(strstr(error.text, "do not answer"));
 	ck_assert_int_eq(change_with_versions("echo 6", "echo 6"), -ESTALE);
 	ck_assert_int_eq(change_with_versions("echo 6", "mkdir $0.once && echo 5 || echo 6"),
 			 -ESTALE);
@@ -165,6 +165,57 @@ START_TEST(no_patch_is_sent_for_the_copy_of_a_node_that_has_not_joined)
 	ck_assert_int_eq(vrms_cib_change(from_disk, "x", &error), -ESTALE);
 	setenv("CIB_file", "saved.xml", 1);
 	ck_assert_int_eq(vrms_cib_change(from_disk, "x", &error), 0);
+	remove_folder();
+}
+END_TEST
+
+START_TEST(an_editor_never_sees_the_copy_of_a_node_that_has_not_joined)
+{
+	const struct vrms_cib_retry once = {.tries = 1};
+	struct edits edits = {0};
+
+	fake("cibadmin", "echo '<cib have-quorum=\"1\"><configuration/></cib>'");
+	ck_assert_int_eq(vrms_cib_update(once, edit, &edits, &error), -EIO);
+	ck_assert_ptr_nonnull(strstr(error.text, "has not joined"));
+	pauses_left = 1;
+	fake("cibadmin", "mkdir $0.once && old=' have-quorum=\"1\"'\n"
+			 "echo \"<cib$old><configuration/></cib>\"");
+	ck_assert_int_eq(vrms_cib_update(once, edit, &edits, &error), 0);
+	ck_assert_int_eq(edits.count, 1);
+	remove_folder();
+}
+END_TEST
+
+/* n1 is the DC of three nodes.  silent: a pattern for the nodes that do not answer. */
+static void expect_in_partition(const char *silent, const char *quorumtool, int rc, bool is_sent)
+{
+	char script[300], sent[100];
+
+	pauses_left = 3;
+	fake("crm_diff", "echo patch; exit 1");
+	fake("corosync-quorumtool", quorumtool);
+	snprintf(sent, sizeof(sent), "%s/sent", folder);
+	snprintf(script, sizeof(script),
+		 "case $* in --patch*) : >%s;; *'--node '%s*) exit 124;; esac; echo '<cib/>'", sent,
+		 silent);
+	fake("cibadmin", script);
+	ck_assert_int_eq(vrms_cib_change("<cib have-quorum='1' dc-uuid='1'><configuration><nodes>"
+					 "<node id='1' uname='n1'/><node id='2' uname='n2'/>"
+					 "<node id='3' uname='n3'/></nodes></configuration></cib>",
+					 "x", &error),
+			 rc);
+	ck_assert_int_eq(unlink(sent) == 0, is_sent);
+}
+
+START_TEST(a_dc_that_has_been_cut_off_does_not_confirm_itself)
+{
+	expect_in_partition("n[23]", "exit 0", -EIO, false);
+	expect_in_partition("n2", "exit 0", 0, true);
+	expect_in_partition("n3", "exit 0", 0, true);
+	expect_in_partition("none", "exit 1", 0, true);
+	expect_in_partition("none", "exit 2", -ENOTCONN, false);
+	expect_in_partition("none", "[ ! -e ${0%/*}/sent ] || exit 2", -ENOTCONN, true);
+	ck_assert_ptr_nonnull(strstr(error.text, "may not have it"));
 	remove_folder();
 }
 END_TEST
@@ -220,5 +271,7 @@ UNIT_MAIN("pacemaker_cib_change", a_query_passes_its_options_and_tells_failures_
 	  an_update_is_repeated_only_while_its_patch_is_stale,
 	  no_patch_is_sent_for_a_copy_that_differs_from_that_of_the_dc,
 	  no_patch_is_sent_for_the_copy_of_a_node_that_has_not_joined,
+	  an_editor_never_sees_the_copy_of_a_node_that_has_not_joined,
+	  a_dc_that_has_been_cut_off_does_not_confirm_itself,
 	  a_patch_loses_its_own_digest_and_nothing_else,
 	  the_controller_is_idle_only_when_it_says_so)
