@@ -198,8 +198,8 @@ static int send_patch(const char *patch, struct vrms_error *error)
 
 static void print_version(const xmlNode *root, char version[VERSION_BYTES])
 {
-	(void)snprintf(version, VERSION_BYTES, "%s.%s.%s", vrms_xml_get(root, "admin_epoch") ?: "0",
-		       vrms_xml_get(root, "epoch") ?: "0",
+	(void)snprintf(version, VERSION_BYTES, "%.20s.%.20s.%.20s",
+		       vrms_xml_get(root, "admin_epoch") ?: "0", vrms_xml_get(root, "epoch") ?: "0",
 		       vrms_xml_get(root, "num_updates") ?: "0");
 }
 
@@ -218,6 +218,17 @@ static bool ask_version(const char *node, char version[VERSION_BYTES])
 	}
 	print_version(xmlDocGetRootElement(document), version);
 	return true;
+}
+
+/* Compares two versions as strcmp() would, but without num_updates, which counts only the changes
+ * of the status. */
+static int compare_epochs(const char *one, const char *other)
+{
+	char left[VERSION_BYTES], right[VERSION_BYTES];
+
+	(void)snprintf(left, sizeof(left), "%.*s", (int)(strrchr(one, '.') - one), one);
+	(void)snprintf(right, sizeof(right), "%.*s", (int)(strrchr(other, '.') - other), other);
+	return strverscmp(left, right);
 }
 
 static bool is_file(void)
@@ -262,8 +273,10 @@ int vrms_cib_fetch_joined(char **ret_text, struct vrms_error *error)
 /* A DC answers its own host and the remote hosts that it serves without using the ring
  * (parse_local_options() in based_callbacks.c).  If it has just been cut off, it would apply a
  * patch in a membership of its own, and its higher epoch would later replace the changes of the
- * majority.  So this returns true only if another member answers, or if none has to. */
-static bool peer_answers(const struct vrms_cib *cib, int dc)
+ * majority.  When partitions merge, the DC of the minority has quorum before it has the newer CIB.
+ * So this returns true only if another member answers and has no newer configuration, or if none
+ * has to be asked. */
+static bool peer_agrees(const struct vrms_cib *cib, int dc, const char *read)
 {
 	static int turn; /* A peer that hangs must not be the only one that is asked. */
 	int count = vrms_cib_node_count(cib), here = vrms_cib_find_node(cib, vrms_host_name());
@@ -281,7 +294,7 @@ static bool peer_answers(const struct vrms_cib *cib, int dc)
 			bool answers = ask_version(peer->name, version);
 
 			turn = answers ? index : index + 1;
-			return answers;
+			return answers && compare_epochs(version, read) <= 0;
 		}
 	}
 	return true;
@@ -303,8 +316,9 @@ static bool has_lost_quorum(void)
  * (process_ping_reply() in based_callbacks.c).  A patch for such a copy would succeed on that node
  * alone, and the node would then refuse the DC's copy as too old.  So this waits until the DC
  * confirms the version, or until the local copy changes, as it also does with a new DC. */
-static int compare_with_dc(const struct vrms_cib *cib, struct vrms_error *error)
+static int compare_with_dc(const struct vrms_cib *cib, bool will_patch, struct vrms_error *error)
 {
+	int (*compare)(const char *, const char *) = will_patch ? strcmp : compare_epochs;
 	char read[VERSION_BYTES], of_dc[VERSION_BYTES] = "", local[VERSION_BYTES];
 	const struct vrms_deadline deadline = vrms_deadline_in(NULL, ASK_MS);
 	int dc = vrms_cib_controller(cib);
@@ -315,8 +329,8 @@ static int compare_with_dc(const struct vrms_cib *cib, struct vrms_error *error)
 	}
 	print_version(vrms_cib_root(cib), read);
 	do {
-		if (name != NULL && peer_answers(cib, dc) && ask_version(name, of_dc) &&
-		    strcmp(of_dc, read) == 0) {
+		if (name != NULL && peer_agrees(cib, dc, read) && ask_version(name, of_dc) &&
+		    compare(of_dc, read) == 0) {
 			return 0;
 		}
 		if (!ask_version(NULL, local) || strcmp(local, read) != 0) {
@@ -328,7 +342,8 @@ static int compare_with_dc(const struct vrms_cib *cib, struct vrms_error *error)
 	} while (vrms_deadline_pause(&deadline, SYNC_POLL_MS));
 	if (of_dc[0] == '\0') {
 		return vrms_error_set(error, -EIO,
-				      "the DC or its peers do not answer, so nothing is changed");
+				      "the DC and its peers do not confirm this host's copy of the "
+				      "CIB, so nothing is changed");
 	}
 	return vrms_error_set(error, -EIO,
 			      "this host has version %s of the CIB, but the DC has %s, "
@@ -336,7 +351,7 @@ static int compare_with_dc(const struct vrms_cib *cib, struct vrms_error *error)
 			      read, of_dc, name);
 }
 
-static int check_base(const char *text, struct vrms_error *error)
+static int check_base(const char *text, bool will_patch, struct vrms_error *error)
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 	int rc = vrms_cib_read_lean(text, "CIB", &cib, error);
@@ -345,7 +360,7 @@ static int check_base(const char *text, struct vrms_error *error)
 		return rc;
 	}
 	if (vrms_cib_has_quorum(cib, true)) {
-		rc = compare_with_dc(cib, error);
+		rc = compare_with_dc(cib, will_patch, error);
 		if (rc < 0 || !has_lost_quorum()) {
 			return rc;
 		}
@@ -356,13 +371,17 @@ static int check_base(const char *text, struct vrms_error *error)
 int vrms_cib_change(const char *before, const char *after, struct vrms_error *error)
 {
 	char *patch VRMS_CLEANUP(vrms_freep) = NULL;
+
+	if (after == NULL) {
+		return check_base(before, false, error);
+	}
 	int rc = vrms_cib_diff(before, after, &patch, error);
 
 	if (rc < 0) {
 		return rc;
 	}
 	/* The check comes last, because crm_diff takes seconds for a large CIB. */
-	rc = check_base(before, error);
+	rc = check_base(before, true, error);
 	if (rc < 0) {
 		return rc;
 	}
@@ -399,7 +418,7 @@ int vrms_cib_update(struct vrms_cib_retry retry, vrms_cib_editor *edit, void *co
 			return rc;
 		}
 		rc = edit(context, before, &after, error);
-		if (rc < 0 || after == NULL) {
+		if (rc < 0) {
 			return rc;
 		}
 		rc = vrms_cib_change(before, after, error);

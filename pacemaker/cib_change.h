@@ -61,7 +61,8 @@ VRMS_MUST_CHECK int vrms_cib_fetch_joined(char **ret_text, struct vrms_error *er
 VRMS_MUST_CHECK int vrms_cib_diff(const char *before, const char *after, char **ret_patch,
 				  struct vrms_error *error);
 
-/* Turns the live CIB from `before` into `after` in one change.
+/* Turns the live CIB from `before` into `after` in one change.  `after` is NULL if nothing has to
+ * change.  The copy is checked then too, because the majority may have another CIB.
  *
  * Returns 0, -ENOTCONN without quorum, -ESTALE when the live CIB is no longer `before`, or -EIO
  * when no DC confirms the version of this node's copy within 30 seconds.  Nothing was changed in

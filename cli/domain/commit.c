@@ -46,7 +46,7 @@ static int attempt(struct vrms_task *task, struct vrms_deltas *deltas, bool rere
 		return rc;
 	}
 	rc = vrms_deltas_apply(deltas, task->cib_text, &after, task->error);
-	return rc < 0 || after == NULL || task->options.dry_run != NULL
+	return rc < 0 || task->options.dry_run != NULL
 		   ? rc
 		   : vrms_cib_change(task->cib_text, after, task->error);
 }

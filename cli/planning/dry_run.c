@@ -112,8 +112,11 @@ int vrms_dry_run_change(struct vrms_dry_run *cluster, const char *before, const 
 	int rc;
 
 	if (cluster->cib == NULL) {
-		rc = vrms_dry_run_check(before, after, NULL, error);
+		rc = after == NULL ? 0 : vrms_dry_run_check(before, after, NULL, error);
 		return rc < 0 ? rc : vrms_cib_change(before, after, error);
+	}
+	if (after == NULL) {
+		return 0;
 	}
 	rc = vrms_scheduler_step(after, VRMS_SCHEDULER_MS, &simulation, error);
 	if (rc < 0) {

@@ -104,10 +104,10 @@ static int write_live(struct vrms_planning *planning, const struct vrms_planning
 {
 	int rc = 0;
 
-	if (planning->after != NULL) {
-		rc = options->dry_run
-			 ? vrms_cib_diff(planning->text, planning->after, &report->patch, error)
-			 : vrms_cib_change(planning->text, planning->after, error);
+	if (!options->dry_run) {
+		rc = vrms_cib_change(planning->text, planning->after, error);
+	} else if (planning->after != NULL) {
+		rc = vrms_cib_diff(planning->text, planning->after, &report->patch, error);
 	}
 	if (rc == 0) {
 		report->change = planning->after == NULL ? VRMS_REPORT_UNCHANGED

@@ -42,7 +42,7 @@ int vrms_steering_write(struct vrms_dry_run *cluster, const struct vrms_cib_move
 
 		rc = vrms_dry_run_query(cluster, &before, error);
 		rc = rc < 0 ? rc : vrms_cib_write_moves(before, steering, &after, error);
-		if (rc == 0 && after != NULL) {
+		if (rc == 0) {
 			rc = vrms_dry_run_change(cluster, before, after, error);
 		}
 	} while (vrms_cib_should_retry(&retry, rc));

@@ -87,6 +87,7 @@ LAB_MORE_TESTS = \
 	tests/lab/array-cluster.sh \
 	tests/lab/admin-vm.sh \
 	tests/lab/chaos-all.sh \
+	tests/lab/cib-change.sh \
 	tests/lab/fence-add.sh \
 	tests/lab/node-dead.sh \
 	tests/lab/node-remote-all.sh \

@@ -144,7 +144,7 @@ START_TEST(no_patch_is_sent_for_a_copy_that_differs_from_that_of_the_dc)
 	ck_assert_int_eq(change_with_versions("! mkdir $0.slow && echo 5", "echo 5"), 0);
 	ck_assert_int_eq(change_with_versions("false", "echo 6"), -ESTALE);
 	ck_assert_int_eq(change_with_versions("false", "echo 5"), -EIO);
-	ck_assert_ptr_nonnull(strstr(error.text, "do not answer"));
+	ck_assert_ptr_nonnull(strstr(error.text, "do not confirm"));
 	ck_assert_int_eq(change_with_versions("echo 6", "echo 6"), -ESTALE);
 	ck_assert_int_eq(change_with_versions("echo 6", "mkdir $0.once && echo 5 || echo 6"),
 			 -ESTALE);
@@ -182,6 +182,9 @@ START_TEST(an_editor_never_sees_the_copy_of_a_node_that_has_not_joined)
 			 "echo \"<cib$old><configuration/></cib>\"");
 	ck_assert_int_eq(vrms_cib_update(once, edit, &edits, &error), 0);
 	ck_assert_int_eq(edits.count, 1);
+	ck_assert_int_eq(vrms_cib_change("<cib have-quorum='0'><configuration/></cib>", NULL,
+					 &error),
+			 -ENOTCONN);
 	remove_folder();
 }
 END_TEST
@@ -216,6 +219,32 @@ START_TEST(a_dc_that_has_been_cut_off_does_not_confirm_itself)
 	expect_in_partition("none", "exit 2", -ENOTCONN, false);
 	expect_in_partition("none", "[ ! -e ${0%/*}/sent ] || exit 2", -ENOTCONN, true);
 	ck_assert_ptr_nonnull(strstr(error.text, "may not have it"));
+	remove_folder();
+}
+END_TEST
+
+/* Returns the result of a command that finds nothing to change in epoch 9 of the DC, n1. */
+static int keep_with_epochs(int of_dc, int of_peer)
+{
+	char script[200];
+
+	snprintf(
+	    script, sizeof(script),
+	    "case $* in *n2*) e=%d;; *) e=%d;; esac; echo \"<cib epoch='$e' num_updates='7'/>\"",
+	    of_peer, of_dc);
+	fake("cibadmin", script);
+	return vrms_cib_change("<cib epoch='9' have-quorum='1' dc-uuid='1'><configuration><nodes>"
+			       "<node id='1' uname='n1'/><node id='2' uname='n2'/></nodes>"
+			       "</configuration></cib>",
+			       NULL, &error);
+}
+
+START_TEST(nothing_to_change_holds_only_for_the_newest_configuration)
+{
+	ck_assert_int_eq(keep_with_epochs(9, 9), 0);
+	ck_assert_int_eq(keep_with_epochs(9, 8), 0);
+	ck_assert_int_eq(keep_with_epochs(9, 10), -ESTALE);
+	ck_assert_int_eq(keep_with_epochs(10, 9), -ESTALE);
 	remove_folder();
 }
 END_TEST
@@ -273,5 +302,6 @@ UNIT_MAIN("pacemaker_cib_change", a_query_passes_its_options_and_tells_failures_
 	  no_patch_is_sent_for_the_copy_of_a_node_that_has_not_joined,
 	  an_editor_never_sees_the_copy_of_a_node_that_has_not_joined,
 	  a_dc_that_has_been_cut_off_does_not_confirm_itself,
+	  nothing_to_change_holds_only_for_the_newest_configuration,
 	  a_patch_loses_its_own_digest_and_nothing_else,
 	  the_controller_is_idle_only_when_it_says_so)

@@ -1,0 +1,38 @@
+#!/bin/bash
+# A command on a host that has just been cut off, or that is joining, reports only what the cluster has done.
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck source=tests/lab/lib.sh
+. "$(dirname "$0")/lib.sh"
+
+settle() { in_node "$1" crm_resource --wait --timeout 120s; }
+standby_of() { in_node "$2" crm_standby --node "$1" --query --quiet; } # NODE ASKED-NODE
+
+host_joins() {
+	lab power off node1
+	wait_until 120 "node1 is fenced" in_node node2 sh -c 'crm_mon -1 | grep "OFFLINE:.*node1"'
+	in_node node2 crm_standby --node node3 --update on
+	lab power on node1
+	# The command is refused while node1 is the DC of a partition of its own.
+	in_node node1 timeout 120 sh -c 'until vrms undrain node3; do sleep 0.05; done' 2>&1 | uniq
+	same "standby in the cluster's CIB" off "$(standby_of node3 node2)"
+}
+
+dc_is_cut_off() {
+	local dc other
+	lab wait
+	dc=$(in_node node1 crmadmin --dc_lookup --quiet)
+	other=node$((${dc#node} % 3 + 1))
+	in_node "$dc" crm_standby --node "$other" --update on
+	# Without fencing, the DC lives long enough to show what the command has done.
+	in_node "$dc" crm_attribute --name stonith-enabled --update false
+	settle "$dc"
+	lab partition "$dc"
+	! in_node "$dc" vrms undrain "$other" || fail "the command has reported success"
+	same "standby in the DC's copy" on "$(standby_of "$other" "$dc")"
+}
+
+# The token leaves the command some seconds before the DC notices that it is alone.
+lab_up -n 3 --no-libvirt --token 5000
+run_case host_joins "a joining host does not decide from the copy on its disk"
+run_case dc_is_cut_off "a DC that has just been cut off changes nothing"
+finish
