@@ -236,6 +236,11 @@ static bool is_file(void)
 	return getenv("CIB_file") != NULL || getenv("CIB_shadow") != NULL;
 }
 
+bool vrms_cib_is_unjoined(const struct vrms_cib *cib)
+{
+	return !is_file() && vrms_cib_controller(cib) == VRMS_CIB_NONE;
+}
+
 /* Until a node has joined, it serves the copy from its disk.  That copy claims the quorum of the
  * time when it was written, but names no DC (readCibXmlFile() in based_io.c). */
 static bool is_from_disk(const char *text)
@@ -246,7 +251,7 @@ static bool is_from_disk(const char *text)
 	/* The search in the first tag saves parsing the usual CIB. */
 	return !is_file() && memmem(text, strcspn(text, ">"), names_dc, strlen(names_dc)) == NULL &&
 	       vrms_cib_read_lean(text, "CIB", &cib, NULL) == 0 &&
-	       vrms_cib_has_quorum(cib, false) && vrms_cib_controller(cib) == VRMS_CIB_NONE;
+	       vrms_cib_has_quorum(cib, false) && vrms_cib_is_unjoined(cib);
 }
 
 int vrms_cib_fetch_joined(char **ret_text, struct vrms_error *error)
@@ -267,7 +272,7 @@ int vrms_cib_fetch_joined(char **ret_text, struct vrms_error *error)
 	} while (vrms_deadline_pause(&deadline, SYNC_POLL_MS));
 	return vrms_error_set(error, -EIO,
 			      "this host has not joined the cluster yet, so its copy of the CIB "
-			      "may be out of date; try again when \"vrms status\" shows it online");
+			      "may be out of date; try again when crm_mon names a DC");
 }
 
 /* A DC answers its own host and the remote hosts that it serves without using the ring
@@ -300,6 +305,22 @@ static bool peer_agrees(const struct vrms_cib *cib, int dc, const char *read)
 	return true;
 }
 
+/* With two_node, both sides of a partition keep quorum until one has fenced the other
+ * (votequorum(5)). */
+static bool is_in_fence_race(const struct vrms_cib *cib)
+{
+	int online = 0, unclean = 0;
+
+	for (int i = 0; i < vrms_cib_node_count(cib); i++) {
+		const struct vrms_cib_node *node = vrms_cib_node(cib, i);
+
+		online += node->kind == VRMS_CIB_NODE_MEMBER && node->is_online;
+		unclean += node->kind == VRMS_CIB_NODE_MEMBER && node->is_unclean;
+	}
+	return !is_file() && online == 1 && unclean > 0 &&
+	       vrms_cib_is_true(vrms_cib_property(cib, "stonith-enabled"), true);
+}
+
 /* Corosync knows of a new membership before the DC has written have-quorum.  A remote host has no
  * Corosync, and gets false. */
 static bool has_lost_quorum(void)
@@ -321,6 +342,7 @@ static int compare_with_dc(const struct vrms_cib *cib, bool will_patch, struct v
 	int (*compare)(const char *, const char *) = will_patch ? strcmp : compare_epochs;
 	char read[VERSION_BYTES], of_dc[VERSION_BYTES] = "", local[VERSION_BYTES];
 	const struct vrms_deadline deadline = vrms_deadline_in(NULL, ASK_MS);
+	bool is_confirmed;
 	int dc = vrms_cib_controller(cib);
 	const char *name = dc == VRMS_CIB_NONE ? NULL : vrms_cib_node(cib, dc)->name;
 
@@ -329,8 +351,9 @@ static int compare_with_dc(const struct vrms_cib *cib, bool will_patch, struct v
 	}
 	print_version(vrms_cib_root(cib), read);
 	do {
-		if (name != NULL && peer_agrees(cib, dc, read) && ask_version(name, of_dc) &&
-		    compare(of_dc, read) == 0) {
+		is_confirmed = name != NULL && peer_agrees(cib, dc, read) &&
+			       ask_version(name, of_dc) && compare(of_dc, read) == 0;
+		if (is_confirmed && !is_in_fence_race(cib)) {
 			return 0;
 		}
 		if (!ask_version(NULL, local) || strcmp(local, read) != 0) {
@@ -340,6 +363,10 @@ static int compare_with_dc(const struct vrms_cib *cib, bool will_patch, struct v
 			    "copy lags behind that of the DC");
 		}
 	} while (vrms_deadline_pause(&deadline, SYNC_POLL_MS));
+	/* A fence that takes so long is probably failing, and the change may be its repair. */
+	if (is_confirmed) {
+		return 0;
+	}
 	if (of_dc[0] == '\0') {
 		return vrms_error_set(error, -EIO,
 				      "the DC and its peers do not confirm this host's copy of the "
@@ -388,9 +415,10 @@ int vrms_cib_change(const char *before, const char *after, struct vrms_error *er
 	rc = send_patch(patch, error);
 	if (rc == 0 && has_lost_quorum()) {
 		return vrms_error_set(
-		    error, -ENOTCONN,
-		    "this partition has lost quorum during the change, so the other "
-		    "hosts may not have it; check the configuration when they are back");
+		    error, -ENOLINK,
+		    "this partition has lost quorum during the change, so the other hosts may not "
+		    "have it, or may get it later in place of their own changes; check the "
+		    "configuration when they are back");
 	}
 	return rc;
 }
@@ -424,4 +452,20 @@ int vrms_cib_update(struct vrms_cib_retry retry, vrms_cib_editor *edit, void *co
 		rc = vrms_cib_change(before, after, error);
 	} while (vrms_cib_should_retry(&retry, rc));
 	return rc;
+}
+
+static int change_nothing(void *context, const char *before, char **ret_after,
+			  struct vrms_error *error)
+{
+	(void)context;
+	(void)before;
+	(void)error;
+	*ret_after = NULL;
+	return 0;
+}
+
+int vrms_cib_confirm(struct vrms_error *error)
+{
+	return vrms_cib_update((struct vrms_cib_retry){20, SYNC_POLL_MS}, change_nothing, NULL,
+			       error);
 }

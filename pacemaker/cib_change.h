@@ -21,6 +21,8 @@
 #include "common/cleanup.h"
 #include "common/error.h"
 
+struct vrms_cib;
+
 /* The arguments of "cibadmin --query".  A zeroed one asks for the whole CIB. */
 struct vrms_cibadmin_query {
 	const char *scope;  /* a section such as "configuration", or NULL */
@@ -56,6 +58,10 @@ VRMS_MUST_CHECK int vrms_cib_fetch(char **ret_text, struct vrms_error *error);
  * that lasts for 30 seconds. */
 VRMS_MUST_CHECK int vrms_cib_fetch_joined(char **ret_text, struct vrms_error *error);
 
+/* Returns true if the fetched CIB is that of a node that has not joined yet.  Its configuration may
+ * be old, and its status shows no resource as running. */
+bool vrms_cib_is_unjoined(const struct vrms_cib *cib);
+
 /* Makes the patch with which "cibadmin --patch" turns `before` into `after`.  The caller frees it.
  */
 VRMS_MUST_CHECK int vrms_cib_diff(const char *before, const char *after, char **ret_patch,
@@ -66,11 +72,15 @@ VRMS_MUST_CHECK int vrms_cib_diff(const char *before, const char *after, char **
  *
  * Returns 0, -ENOTCONN without quorum, -ESTALE when the live CIB is no longer `before`, or -EIO
  * when no DC confirms the version of this node's copy within 30 seconds.  Nothing was changed in
- * these cases, unless the error says that quorum was lost during the change.  A third node whose
- * copy lags gets the change some seconds later, from the DC.
+ * these cases.  After -ENOLINK (quorum was lost during the change) and -ETIMEDOUT, the outcome is
+ * unknown.  A third node whose copy lags gets the change some seconds later, from the DC.
  */
 VRMS_MUST_CHECK int vrms_cib_change(const char *before, const char *after,
 				    struct vrms_error *error);
+
+/* Makes the checks of vrms_cib_change() for a command that is about to change the configuration
+ * with one of Pacemaker's programs, which write even without quorum. */
+VRMS_MUST_CHECK int vrms_cib_confirm(struct vrms_error *error);
 
 /* The arguments of commands that change the CIB without a patch, so that no other change can make
  * them stale.  The first merges XML into a section, and the second deletes what an XPath selects.

@@ -14,6 +14,7 @@
 #include "common/local_time.h"
 #include "common/printable.h"
 #include "common/child.h"
+#include "pacemaker/cib_change.h"
 
 enum { PLUGIN_UNKNOWN = 3, COMMAND_MS = 600000, MUTE_DAYS_MAX = 3653 };
 
@@ -317,8 +318,12 @@ static int64_t span_s_of(const char *text)
 static int remove_mutes(const char *key, const char *value, struct vrms_error *error)
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
-	int rc = vrms_facts_read_cib(NULL, &cib, error), count = 0;
+	int rc = vrms_cib_confirm(error), count = 0;
 
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_facts_read_cib(NULL, &cib, error);
 	if (rc < 0) {
 		return rc;
 	}
@@ -392,6 +397,10 @@ static int run_mute(const struct vrms_call *call, struct vrms_error *error)
 				      request.object != NULL
 					  ? " with that object (--json shows them)"
 					  : "");
+	}
+	rc = vrms_cib_confirm(error);
+	if (rc < 0) {
+		return rc;
 	}
 	char *value VRMS_CLEANUP(vrms_freep) =
 	    vrms_mute_value(found, request.until_s, vrms_printable(request.why).text);

@@ -197,6 +197,10 @@ static int leave_cluster(bool is_whole, bool dry_run, struct vrms_error *error)
 	if (rc < 0) {
 		return rc;
 	}
+	rc = dry_run ? 0 : vrms_cib_confirm(error);
+	if (rc < 0) {
+		return rc;
+	}
 	rc = vrms_cib_edit_open(&edit, cib, error);
 	if (rc < 0) {
 		return rc;

@@ -215,5 +215,7 @@ int vrms_setup_commit(struct vrms_setup *setup)
 	}
 	int rc = vrms_cib_update(retry, replace_configuration, setup, setup->error);
 
-	return rc < 0 ? vrms_error_wrap(setup->error, rc, "the CIB was not changed") : 0;
+	return rc == 0 || rc == -ENOLINK || rc == -ETIMEDOUT
+		   ? rc
+		   : vrms_error_wrap(setup->error, rc, "the CIB was not changed");
 }

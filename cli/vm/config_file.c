@@ -151,6 +151,9 @@ static int undo_put(struct vrms_task *task, const char *written, const char *old
 {
 	int rc = old == NULL ? vrms_task_refresh(task) : 0;
 
+	if (rc < 0 && task->cib != NULL) {
+		return rc;
+	}
 	if (rc == 0 && old == NULL && vrms_config_is_used(task, written)) {
 		return vrms_error_set(task->error, -EBUSY, "a resource uses %s", written);
 	}

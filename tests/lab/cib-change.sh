@@ -29,6 +29,8 @@ dc_is_cut_off() {
 	lab partition "$dc"
 	! in_node "$dc" vrms undrain "$other" || fail "the command has reported success"
 	same "standby in the DC's copy" on "$(standby_of "$other" "$dc")"
+	! in_node "$dc" vrms doctor mute quorum.none 1h 2>"$DIR/refusal" || fail "the minority has written a mute"
+	contains "the refusal" "$(cat "$DIR/refusal")" "has no quorum"
 }
 
 # The token leaves the command some seconds before the DC notices that it is alone.

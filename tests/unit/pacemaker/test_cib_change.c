@@ -217,7 +217,7 @@ START_TEST(a_dc_that_has_been_cut_off_does_not_confirm_itself)
 	expect_in_partition("n3", "exit 0", 0, true);
 	expect_in_partition("none", "exit 1", 0, true);
 	expect_in_partition("none", "exit 2", -ENOTCONN, false);
-	expect_in_partition("none", "[ ! -e ${0%/*}/sent ] || exit 2", -ENOTCONN, true);
+	expect_in_partition("none", "[ ! -e ${0%/*}/sent ] || exit 2", -ENOLINK, true);
 	ck_assert_ptr_nonnull(strstr(error.text, "may not have it"));
 	remove_folder();
 }
@@ -245,6 +245,23 @@ START_TEST(nothing_to_change_holds_only_for_the_newest_configuration)
 	ck_assert_int_eq(keep_with_epochs(9, 8), 0);
 	ck_assert_int_eq(keep_with_epochs(9, 10), -ESTALE);
 	ck_assert_int_eq(keep_with_epochs(10, 9), -ESTALE);
+	remove_folder();
+}
+END_TEST
+
+START_TEST(one_of_two_nodes_waits_for_the_fence_but_not_for_ever)
+{
+	static const char race[] =
+	    "<cib have-quorum='1' dc-uuid='1'><configuration><nodes><node id='1' uname='n1'/>"
+	    "<node id='2' uname='n2'/></nodes></configuration><status>"
+	    "<node_state id='1' uname='n1' crmd='online'/>"
+	    "<node_state id='2' uname='n2' crmd='offline' expected='member'/></status></cib>";
+
+	fake("crm_diff", "echo patch; exit 1");
+	fake("cibadmin", "echo '<cib/>'");
+	pauses_left = 3;
+	ck_assert_int_eq(vrms_cib_change(race, "x", &error), 0);
+	ck_assert_int_lt(pauses_left, 0);
 	remove_folder();
 }
 END_TEST
@@ -303,5 +320,6 @@ UNIT_MAIN("pacemaker_cib_change", a_query_passes_its_options_and_tells_failures_
 	  an_editor_never_sees_the_copy_of_a_node_that_has_not_joined,
 	  a_dc_that_has_been_cut_off_does_not_confirm_itself,
 	  nothing_to_change_holds_only_for_the_newest_configuration,
+	  one_of_two_nodes_waits_for_the_fence_but_not_for_ever,
 	  a_patch_loses_its_own_digest_and_nothing_else,
 	  the_controller_is_idle_only_when_it_says_so)
