@@ -85,6 +85,10 @@ int vrms_cluster_refuse_active(const char *vm, uint64_t *ret_history, struct vrm
 		return rc == -ENOTCONN ? refuse_unanswered(vm, error)
 				       : vrms_error_set(error, rc, "%s", why.text);
 	}
+	rc = vrms_cluster_check_joined(cluster, vm, error);
+	if (rc < 0) {
+		return rc;
+	}
 	resource = vrms_cluster_resource(cluster, vm);
 	if (ret_history != NULL) {
 		*ret_history = vrms_cluster_history(cluster, resource);
@@ -118,6 +122,10 @@ static int find(const char *vm, struct vrms_cluster_pause *pause, struct vrms_er
 		vrms_error_clear(error);
 		return refuse_unanswered(vm, error);
 	}
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_cluster_check_joined(pause->cluster, vm, error);
 	if (rc < 0) {
 		return rc;
 	}

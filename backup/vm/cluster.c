@@ -107,6 +107,16 @@ bool vrms_cluster_lacks_quorum(const struct vrms_cluster *cluster)
 	return vrms_cib_controller(cluster->cib) >= 0 && !has_quorum(cluster);
 }
 
+int vrms_cluster_check_joined(const struct vrms_cluster *cluster, const char *vm,
+			      struct vrms_error *error)
+{
+	return !vrms_cib_is_unjoined(cluster->cib)
+		   ? 0
+		   : vrms_error_set(
+			 error, -EREMOTE,
+			 "VM '%s' may run elsewhere: this host has not joined the cluster yet", vm);
+}
+
 bool vrms_cluster_is_coordinator(const struct vrms_cluster *cluster)
 {
 	int controller = vrms_cib_controller(cluster->cib);
@@ -201,6 +211,11 @@ const char *vrms_cluster_active_on(const struct vrms_cluster *cluster, const cha
 
 int vrms_cluster_set_managed(const char *resource, const char *value, struct vrms_error *error)
 {
+	int rc = vrms_cib_confirm(error);
+
+	if (rc < 0) {
+		return rc;
+	}
 	if (value == NULL) {
 		return VRMS_CHILD_CHECK(CHANGE_MS, error, "crm_resource", "--resource", resource,
 					"--meta", "--delete-parameter", "is-managed");

@@ -122,6 +122,13 @@ refused "Pacemaker does not answer on this host" \
 	stopped "$backup" restore vm1 --disk "vda=$work/vda.raw" --format raw --overwrite
 cmp "$work/vda.raw" "$work/before.raw"
 cmp "$CIB_file" "$work/cib.before"
+# Until a host has joined, Pacemaker serves the CIB from its disk, which names no DC.
+mkdir "$work/joining"
+printf '#!/bin/sh\nsed "s/ dc-uuid=.1.//" "%s"\n' "$CIB_file" >"$work/joining/cibadmin"
+chmod +x "$work/joining/cibadmin"
+refused "this host has not joined the cluster yet" env -u CIB_file PATH="$work/joining:$PATH" \
+	"$backup" restore vm1 --disk "vda=$work/vda.raw" --format raw --overwrite
+cmp "$work/vda.raw" "$work/before.raw"
 cibadmin --empty >"$work/cib.before"
 stopped "$backup" restore vm1 --disk "vda=$work/vda.raw" --format raw --overwrite >/dev/null
 # Another place is another matter.
