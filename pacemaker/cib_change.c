@@ -241,6 +241,19 @@ bool vrms_cib_is_unjoined(const struct vrms_cib *cib)
 	return !is_file() && vrms_cib_controller(cib) == VRMS_CIB_NONE;
 }
 
+const char *vrms_cib_why_outdated(const struct vrms_cib *live, const struct vrms_cib *saved)
+{
+	if (live == NULL) {
+		return saved != NULL && vrms_cib_node_count(saved) > 1
+			   ? "Pacemaker does not answer on this host"
+			   : NULL;
+	}
+	if (vrms_cib_is_unjoined(live)) {
+		return "this host has not joined the cluster yet";
+	}
+	return vrms_cib_has_quorum(live, true) ? NULL : "this partition has no quorum";
+}
+
 /* Until a node has joined, it serves the copy from its disk.  That copy claims the quorum of the
  * time when it was written, but names no DC (readCibXmlFile() in based_io.c). */
 static bool is_from_disk(const char *text)
@@ -251,10 +264,11 @@ static bool is_from_disk(const char *text)
 	/* The search in the first tag saves parsing the usual CIB. */
 	return !is_file() && memmem(text, strcspn(text, ">"), names_dc, strlen(names_dc)) == NULL &&
 	       vrms_cib_read_lean(text, "CIB", &cib, NULL) == 0 &&
-	       vrms_cib_has_quorum(cib, false) && vrms_cib_is_unjoined(cib);
+	       vrms_xml_get(vrms_cib_root(cib), "have-quorum") != NULL && vrms_cib_is_unjoined(cib);
 }
 
-int vrms_cib_fetch_joined(char **ret_text, struct vrms_error *error)
+int vrms_cib_fetch_joined(int (*on_wait)(void *context), void *context, char **ret_text,
+			  struct vrms_error *error)
 {
 	const struct vrms_deadline deadline = vrms_deadline_in(NULL, ASK_MS);
 
@@ -268,6 +282,10 @@ int vrms_cib_fetch_joined(char **ret_text, struct vrms_error *error)
 		if (!is_from_disk(text)) {
 			*ret_text = VRMS_TAKE(text);
 			return 0;
+		}
+		rc = on_wait == NULL ? 0 : on_wait(context);
+		if (rc < 0) {
+			return rc;
 		}
 	} while (vrms_deadline_pause(&deadline, SYNC_POLL_MS));
 	return vrms_error_set(error, -EIO,
@@ -339,6 +357,7 @@ static bool has_lost_quorum(void)
  * confirms the version, or until the local copy changes, as it also does with a new DC. */
 static int compare_with_dc(const struct vrms_cib *cib, bool will_patch, struct vrms_error *error)
 {
+	static bool has_waited_for_fence; /* A command can make many changes. */
 	int (*compare)(const char *, const char *) = will_patch ? strcmp : compare_epochs;
 	char read[VERSION_BYTES], of_dc[VERSION_BYTES] = "", local[VERSION_BYTES];
 	const struct vrms_deadline deadline = vrms_deadline_in(NULL, ASK_MS);
@@ -353,7 +372,8 @@ static int compare_with_dc(const struct vrms_cib *cib, bool will_patch, struct v
 	do {
 		is_confirmed = name != NULL && peer_agrees(cib, dc, read) &&
 			       ask_version(name, of_dc) && compare(of_dc, read) == 0;
-		if (is_confirmed && !is_in_fence_race(cib)) {
+		if (is_confirmed && (has_waited_for_fence || !is_in_fence_race(cib))) {
+			has_waited_for_fence = is_in_fence_race(cib);
 			return 0;
 		}
 		if (!ask_version(NULL, local) || strcmp(local, read) != 0) {
@@ -365,6 +385,7 @@ static int compare_with_dc(const struct vrms_cib *cib, bool will_patch, struct v
 	} while (vrms_deadline_pause(&deadline, SYNC_POLL_MS));
 	/* A fence that takes so long is probably failing, and the change may be its repair. */
 	if (is_confirmed) {
+		has_waited_for_fence = true;
 		return 0;
 	}
 	if (of_dc[0] == '\0') {
@@ -441,7 +462,7 @@ int vrms_cib_update(struct vrms_cib_retry retry, vrms_cib_editor *edit, void *co
 		char *before VRMS_CLEANUP(vrms_freep) = NULL;
 		char *after VRMS_CLEANUP(vrms_freep) = NULL;
 
-		rc = vrms_cib_fetch_joined(&before, error);
+		rc = vrms_cib_fetch_joined(NULL, NULL, &before, error);
 		if (rc < 0) {
 			return rc;
 		}

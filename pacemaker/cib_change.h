@@ -55,12 +55,19 @@ VRMS_MUST_CHECK int vrms_cib_fetch(char **ret_text, struct vrms_error *error);
 
 /* Does the same for a caller that decides from the CIB, even if only that nothing has to change.
  * It waits while this node has not joined and serves the copy from its disk, and returns -EIO if
- * that lasts for 30 seconds. */
-VRMS_MUST_CHECK int vrms_cib_fetch_joined(char **ret_text, struct vrms_error *error);
+ * that lasts for 30 seconds.  on_wait() is called before each pause, and ends the wait with a
+ * negative result; it may be NULL. */
+VRMS_MUST_CHECK int vrms_cib_fetch_joined(int (*on_wait)(void *context), void *context,
+					  char **ret_text, struct vrms_error *error);
 
 /* Returns true if the fetched CIB is that of a node that has not joined yet.  Its configuration may
  * be old, and its status shows no resource as running. */
 bool vrms_cib_is_unjoined(const struct vrms_cib *cib);
+
+/* Returns why this host may not know all resources of the cluster, as a clause, or NULL if it knows
+ * them or is in no cluster.  `live` is NULL if Pacemaker does not answer, and `saved` is then the
+ * CIB on this host's disk, or NULL. */
+const char *vrms_cib_why_outdated(const struct vrms_cib *live, const struct vrms_cib *saved);
 
 /* Makes the patch with which "cibadmin --patch" turns `before` into `after`.  The caller frees it.
  */

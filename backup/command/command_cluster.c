@@ -8,6 +8,7 @@
 
 #include "common/file.h"
 #include "common/remote_hosts.h"
+#include "pacemaker/cib_change.h"
 
 #define CIB_PATH "/var/lib/pacemaker/cib/cib.xml"
 
@@ -45,26 +46,46 @@ static int refuse_on(const struct vrms_cluster *cluster, const char *vm, const c
 				    vm, resource);
 }
 
+/* Returns the CIB that Pacemaker has left on this host's disk, or NULL. */
+static struct vrms_cluster *read_saved(void)
+{
+	const char *path = getenv("VRMS_CIB") ?: CIB_PATH; /* Tests set the variable. */
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	struct vrms_cluster *saved;
+
+	return vrms_file_read(path, CIB_BYTES_MAX, &text, NULL, NULL) == 0 &&
+		       vrms_cluster_parse(text, "", &saved, NULL) == 0
+		   ? saved
+		   : NULL;
+}
+
+int vrms_cluster_refuse_outdated(const struct vrms_cluster *cluster, struct vrms_error *error)
+{
+	struct vrms_cluster *saved VRMS_CLEANUP(vrms_cluster_closep) =
+	    cluster == NULL ? read_saved() : NULL;
+	const char *why = vrms_cib_why_outdated(cluster == NULL ? NULL : vrms_cluster_cib(cluster),
+						saved == NULL ? NULL : vrms_cluster_cib(saved));
+
+	return why == NULL ? 0
+			   : vrms_error_set(error, -ENOTCONN,
+					    "another host may run this VM or use its disks: %s; if "
+					    "you know that none does, run vrms-backup with --force",
+					    why);
+}
+
 /* Pacemaker does not answer: there is none, or it is stopped on this host only and the VM runs on
  * another.  The CIB that it left on the disk tells whether the VM is its.  A remote host has no
  * such file, so any VM may be the cluster's. */
 static int refuse_unanswered(const char *vm, struct vrms_error *error)
 {
-	struct vrms_cluster *cluster VRMS_CLEANUP(vrms_cluster_closep) = NULL;
-	char *cib VRMS_CLEANUP(vrms_freep) = NULL;
-	const char *path = getenv("VRMS_CIB"); /* for tests */
-	const char *resource = NULL;
+	struct vrms_cluster *saved VRMS_CLEANUP(vrms_cluster_closep) = read_saved();
+	const char *resource = saved == NULL ? NULL : vrms_cluster_resource(saved, vm);
 
 	if (vrms_remote_is_this_host()) {
 		return vrms_error_set(
 		    error, -ENOTCONN,
 		    "VM '%s' may run elsewhere: Pacemaker is not connected to this remote host",
 		    vm);
-	}
-	path = path != NULL ? path : CIB_PATH;
-	if (vrms_file_read(path, CIB_BYTES_MAX, &cib, NULL, NULL) == 0 &&
-	    vrms_cluster_parse(cib, "", &cluster, NULL) == 0) {
-		resource = vrms_cluster_resource(cluster, vm);
 	}
 	return resource == NULL
 		   ? 0

@@ -30,6 +30,11 @@ VRMS_MUST_CHECK int vrms_cluster_save(const char *vm, char **ret_text, struct vr
 VRMS_MUST_CHECK int vrms_cluster_refuse_active(const char *vm, uint64_t *ret_history,
 					       struct vrms_error *error);
 
+/* Returns -ENOTCONN if the cluster may have VMs that this host's CIB lacks.  `cluster` is NULL if
+ * Pacemaker does not answer. */
+VRMS_MUST_CHECK int vrms_cluster_refuse_outdated(const struct vrms_cluster *cluster,
+						 struct vrms_error *error);
+
 /* Has Pacemaker leave the VM's resource alone, when there is one.
  * Returns -EREMOTE when it is, or may be, active somewhere. */
 VRMS_MUST_CHECK int vrms_cluster_pause_begin(const char *vm, struct vrms_cluster_pause *ret_pause,

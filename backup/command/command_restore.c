@@ -541,6 +541,9 @@ static int prepare(struct request *request, struct vrms_error *error)
 	if (rc == 0 && touches_vm(request)) {
 		rc = vrms_cluster_refuse_active(vm_name(request), NULL, error);
 	}
+	if (rc == 0 && cli->overwrite && !cli->force) {
+		rc = vrms_cluster_refuse_outdated(request->restored_vm.cluster, error);
+	}
 	if (rc == -EREMOTE) {
 		return vrms_error_set(error, rc,
 				      "%.300s: stop it first, or restore to another name",

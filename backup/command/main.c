@@ -226,7 +226,8 @@ static const struct vrms_param options[] = {
      .shortdesc = "answer yes to every question"},
     {.name = "force",
      FLAG(force),
-     .shortdesc = "go on despite damaged points, too little space, or the locks of others"},
+     .shortdesc =
+	 "go on despite damaged points, too little space, an old CIB, or the locks of others"},
     {.name = "min-live",
      NUMBER(live_pct),
      .value = "PERCENT",

@@ -113,7 +113,7 @@ int vrms_cluster_check_joined(const struct vrms_cluster *cluster, const char *vm
 	return !vrms_cib_is_unjoined(cluster->cib)
 		   ? 0
 		   : vrms_error_set(
-			 error, -EREMOTE,
+			 error, -ENOTCONN,
 			 "VM '%s' may run elsewhere: this host has not joined the cluster yet", vm);
 }
 

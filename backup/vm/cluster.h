@@ -29,7 +29,7 @@ VRMS_DEFINE_CLEANUP(struct vrms_cluster *, vrms_cluster_close);
 bool vrms_cluster_has_quorum(const struct vrms_cluster *cluster);
 /* It has a coordinator, who says that it has none: others may run VMs that are off here. */
 bool vrms_cluster_lacks_quorum(const struct vrms_cluster *cluster);
-/* Returns -EREMOTE until this host has joined.  Before that, its CIB shows no VM as running, and
+/* Returns -ENOTCONN until this host has joined.  Before that, its CIB shows no VM as running, and
  * may lack this one. */
 VRMS_MUST_CHECK int vrms_cluster_check_joined(const struct vrms_cluster *cluster, const char *vm,
 					      struct vrms_error *error);

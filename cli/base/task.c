@@ -367,11 +367,17 @@ int vrms_task_spawn(struct vrms_task *task, const char *const *argv)
 
 /* ---- the run */
 
+static int on_join_wait(void *task)
+{
+	vrms_task_progress(task, "this host is joining the cluster");
+	return vrms_task_sleep(task, 1);
+}
+
 int vrms_task_refresh(struct vrms_task *task)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	struct vrms_cib *cib = NULL;
-	int rc = vrms_cib_fetch_joined(&text, task->error);
+	int rc = vrms_cib_fetch_joined(on_join_wait, task, &text, task->error);
 
 	if (rc < 0) {
 		return rc;

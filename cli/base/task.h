@@ -67,7 +67,8 @@ struct vrms_task {
 	int arg_count;
 	FILE *out; /* where vrms_task_print() prints */
 	struct vrms_error *error;
-	char *cib_text; /* Both are NULL when no Pacemaker answers on this host. */
+	char *cib_text;           /* Both are NULL when no Pacemaker answers on this host. */
+	const char *why_outdated; /* why `vms` may lack resources of the cluster, or NULL */
 	struct vrms_cib *cib;
 	const char *here;            /* this host's node name, once known */
 	json_t *domains;             /* {host: its answer to the request "domains"} */

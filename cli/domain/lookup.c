@@ -10,6 +10,7 @@
 #include "common/parse.h"
 #include "common/remote_hosts.h"
 #include "common/text.h"
+#include "pacemaker/cib_change.h"
 #include "pacemaker/cib_hold.h"
 #include "placement/io/cib_write.h"
 #include "placement/io/import.h"
@@ -159,6 +160,7 @@ int vrms_managed_vms_open(struct vrms_task *task)
 		}
 	}
 	if (rc == 0) {
+		task->why_outdated = vrms_cib_why_outdated(saved == NULL ? task->cib : NULL, saved);
 		add_resources(task, saved ?: task->cib);
 	}
 	return rc;
@@ -389,6 +391,15 @@ int vrms_managed_vm_check_managed(struct vrms_task *task, const struct vrms_mana
 			  "resource or its host)";
 	}
 	return reason == NULL ? 0 : vrms_error_set(task->error, -EPERM, "%s: %s", vm->name, reason);
+}
+
+int vrms_managed_vm_confirm_standalone(struct vrms_task *task, const char *name)
+{
+	return task->why_outdated == NULL
+		   ? 0
+		   : vrms_task_confirm(
+			 task, "%s may have become a VM of the cluster and run elsewhere: %s", name,
+			 task->why_outdated);
 }
 
 int vrms_managed_vm_check_local(struct vrms_task *task, const struct vrms_managed_vm *vm)

@@ -87,6 +87,10 @@ VRMS_MUST_CHECK int vrms_managed_vm_refresh(struct vrms_task *task, struct vrms_
 VRMS_MUST_CHECK int vrms_managed_vm_check_managed(struct vrms_task *task,
 						  const struct vrms_managed_vm *vm);
 
+/* Asks before a VM without a resource is started or removed, if this host's CIB may be too old to
+ * have the resource. */
+VRMS_MUST_CHECK int vrms_managed_vm_confirm_standalone(struct vrms_task *task, const char *name);
+
 /* These checks concern a VM outside the cluster; a resource always passes.  The first returns
  * -EREMOTE for a VM of another host, whose files this host may not have.  The second returns
  * -ENOTSUP for a transient domain. */

@@ -312,6 +312,9 @@ static int run_off(const struct vrms_call *call, struct vrms_error *error)
 		return rc;
 	}
 	vrms_error_clear(error);
+	if (cib != NULL && vrms_cib_is_unjoined(cib)) {
+		vrms_cib_free(VRMS_TAKE(cib));
+	}
 	if (!options->dry_run && geteuid() != 0) {
 		return vrms_error_set(error, -EPERM, "only root may switch the site off");
 	}

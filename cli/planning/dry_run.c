@@ -50,7 +50,7 @@ int vrms_dry_run_query(const struct vrms_dry_run *cluster, char **ret_text,
 		return 0;
 	}
 	struct vrms_error why = {""};
-	int rc = vrms_cib_fetch_joined(ret_text, &why);
+	int rc = vrms_cib_fetch_joined(NULL, NULL, ret_text, &why);
 
 	if (rc == -ENOTCONN) {
 		return vrms_error_set(

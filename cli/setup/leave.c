@@ -184,7 +184,7 @@ static int leave_cluster(bool is_whole, bool dry_run, struct vrms_error *error)
 {
 	struct vrms_cib_edit edit VRMS_CLEANUP(vrms_cib_edit_done) = {0};
 	char *cib VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = vrms_cib_fetch_joined(&cib, error);
+	int rc = vrms_cib_fetch_joined(NULL, NULL, &cib, error);
 
 	if (rc < 0) {
 		return rc;

@@ -68,6 +68,11 @@ int vrms_disks_check_unowned(struct vrms_task *task, const char *path)
 		return vrms_error_set(task->error, -EBUSY, "%s is a disk of %s", path,
 				      vrms_field_text(users.of_path, path));
 	}
+	if (task->why_outdated != NULL) {
+		return vrms_error_set(task->error, -EAGAIN,
+				      "it is not known whether a VM uses %s: %s", path,
+				      task->why_outdated);
+	}
 	return users.unknown == NULL
 		   ? 0
 		   : vrms_error_set(task->error, -EAGAIN, "it is not known which disks %s uses",

@@ -46,7 +46,9 @@ static int start_standalone(struct vrms_task *task, struct vrms_managed_vm *vm)
 		vm->name, unread->id, unread->config) < 0) {
 		return -ECANCELED;
 	}
-	return vrms_hosts_act(task, vm, "start");
+	int rc = vrms_managed_vm_confirm_standalone(task, vm->name);
+
+	return rc < 0 ? rc : vrms_hosts_act(task, vm, "start");
 }
 
 static bool is_barred(const struct vrms_task *task, const struct vrms_managed_vm *vm)

@@ -159,8 +159,12 @@ static int remove_definition(struct vrms_task *task, const char *name)
 		    "VM is stopped",
 		    path);
 	}
-	int rc = vrms_file_read(path, VRMS_DOMAIN_XML_BYTES_MAX, &xml, NULL, task->error);
+	int rc = vrms_managed_vm_confirm_standalone(task, name);
 
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_file_read(path, VRMS_DOMAIN_XML_BYTES_MAX, &xml, NULL, task->error);
 	if (rc < 0) {
 		return rc;
 	}
@@ -190,6 +194,10 @@ int vrms_work_remove(struct vrms_task *task)
 
 	if (rc < 0) {
 		return rc == -ENOENT ? remove_definition(task, task->args[0]) : rc;
+	}
+	rc = vm->id == NULL ? vrms_managed_vm_confirm_standalone(task, vm->name) : 0;
+	if (rc < 0) {
+		return rc;
 	}
 	rc = plan(task, vm, &definition, paths);
 	if (rc < 0) {

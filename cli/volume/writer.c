@@ -72,7 +72,9 @@ int vrms_writer_hosts(struct vrms_task *task, json_t **ret_hosts)
  * like a clean stop. */
 static int read_cib(struct vrms_task *task, json_int_t self, json_t *off)
 {
-	struct vrms_task own VRMS_CLEANUP(vrms_task_done) = {.error = task->error};
+	struct vrms_task own VRMS_CLEANUP(vrms_task_done) = {.error = task->error,
+							     .began_ms = task->began_ms,
+							     .is_undoing = task->is_undoing};
 	int rc = vrms_task_refresh(&own);
 	const struct vrms_cib *cib = own.cib;
 	bool is_member = false;

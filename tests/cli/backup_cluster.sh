@@ -131,6 +131,21 @@ refused "this host has not joined the cluster yet" env -u CIB_file PATH="$work/j
 cmp "$work/vda.raw" "$work/before.raw"
 cibadmin --empty >"$work/cib.before"
 stopped "$backup" restore vm1 --disk "vda=$work/vda.raw" --format raw --overwrite >/dev/null
+# The VM may have been added while this host was away.
+cibadmin --empty >"$CIB_file"
+cibadmin --replace --scope nodes --xml-text '<nodes><node id="1" uname="n1"/><node id="2" uname="n2"/></nodes>'
+sed -i '1s/<cib /<cib have-quorum="0" dc-uuid="1" /' "$CIB_file"
+cp "$CIB_file" "$work/cib.before"
+cp "$work/before.raw" "$work/other.raw"
+for disk in vda other; do
+	refused "use its disks: this partition has no quorum" \
+		"$backup" restore vm1 --disk "vda=$work/$disk.raw" --format raw --overwrite
+	refused "use its disks: Pacemaker does not answer" \
+		stopped "$backup" restore vm1 --disk "vda=$work/$disk.raw" --format raw --overwrite
+done
+refused "use its disks: this partition has no quorum" "$backup" boot vm1 --output "$work/boot"
+cmp "$work/other.raw" "$work/before.raw"
+stopped "$backup" restore vm1 --disk "vda=$work/vda.raw" --format raw --overwrite --force >/dev/null
 # Another place is another matter.
 resources 64
 running

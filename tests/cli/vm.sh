@@ -72,6 +72,9 @@ $(pair cluster_property_set q placement-strategy utilization)</crm_config><nodes
 <rsc_defaults>$(pair meta_attributes d resource-stickiness 100)</rsc_defaults></configuration><status/></cib>
 END
 expect 1 "may run elsewhere" -- vm start -- "$WEB"
+expect 1 "loose may have become a VM of the cluster" "Pacemaker does not answer" -- vm remove loose
+sed "s|<name>loose</name>|&<t:runstate xmlns:t='http://libvirt.org/schemas/domain/test/1.0'>5</t:runstate>|" node.xml >off.xml
+expect 1 "loose may have become a VM of the cluster" -- env LIBVIRT_DEFAULT_URI="test://$work/off.xml" "$vrms" vm start loose
 
 # ---- a cluster: what is refused changes nothing
 crm_simulate -x left.xml -u n1 -u n2 -S -O cib.xml >/dev/null

@@ -178,7 +178,7 @@ START_TEST(an_editor_never_sees_the_copy_of_a_node_that_has_not_joined)
 	ck_assert_int_eq(vrms_cib_update(once, edit, &edits, &error), -EIO);
 	ck_assert_ptr_nonnull(strstr(error.text, "has not joined"));
 	pauses_left = 1;
-	fake("cibadmin", "mkdir $0.once && old=' have-quorum=\"1\"'\n"
+	fake("cibadmin", "mkdir $0.once && old=' have-quorum=\"0\"'\n"
 			 "echo \"<cib$old><configuration/></cib>\"");
 	ck_assert_int_eq(vrms_cib_update(once, edit, &edits, &error), 0);
 	ck_assert_int_eq(edits.count, 1);
@@ -262,6 +262,9 @@ START_TEST(one_of_two_nodes_waits_for_the_fence_but_not_for_ever)
 	pauses_left = 3;
 	ck_assert_int_eq(vrms_cib_change(race, "x", &error), 0);
 	ck_assert_int_lt(pauses_left, 0);
+	pauses_left = 3;
+	ck_assert_int_eq(vrms_cib_change(race, "x", &error), 0);
+	ck_assert_int_eq(pauses_left, 3);
 	remove_folder();
 }
 END_TEST
