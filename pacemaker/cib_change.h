@@ -1,4 +1,4 @@
-/* cib_change.h - queries and changes the CIB of the running cluster.
+/* cib_change.h - changes the CIB of the running cluster.
  *
  * A change is a patch that is made for exactly the CIB that was read.  Pacemaker refuses the patch
  * when somebody else has changed the CIB in the meantime, so no change is ever overwritten.  The
@@ -17,57 +17,8 @@
 #ifndef VRMS_PACEMAKER_CIB_CHANGE_H
 #define VRMS_PACEMAKER_CIB_CHANGE_H
 
-#include "common/child.h"
-#include "common/cleanup.h"
-#include "common/error.h"
-
-struct vrms_cib;
-
-/* The arguments of "cibadmin --query".  A zeroed one asks for the whole CIB. */
-struct vrms_cibadmin_query {
-	const char *scope;  /* a section such as "configuration", or NULL */
-	const char *xpath;  /* or NULL */
-	const char *node;   /* the node whose copy is read, or NULL */
-	bool no_children;   /* the answer has the selected elements without their content */
-	bool is_local;      /* adds --local; without `node`, the local copy is read anyway */
-	int64_t timeout_ms; /* 0: 30 seconds */
-
-	/* Takes the place of vrms_child_run() for a caller whose tests fake programs, or NULL. */
-	int (*run)(void *context, const struct vrms_child_spec *spec,
-		   struct vrms_child_result *result, struct vrms_error *error);
-	void *context;
-};
-
-/* Runs the query.  The XML is in answer->output; call vrms_child_result_done() in every case.
- *
- * Returns 0, -ENXIO (the XPath selects nothing), -ENOTCONN (cibadmin has failed in another way,
- * usually because no cluster runs here), or an error of vrms_child_run() such as -ETIMEDOUT. */
-VRMS_MUST_CHECK int vrms_cibadmin_query(const struct vrms_cibadmin_query *query,
-					struct vrms_child_result *answer, struct vrms_error *error);
-
-/* Returns 1 when the XPath, which is given as a format, selects something, 0 when it does not, or
- * an error of vrms_cibadmin_query(). */
-int vrms_cibadmin_has(int64_t timeout_ms, const char *format, ...) VRMS_PRINTF(2, 3);
-
-/* Queries the whole CIB, including its status.  The caller frees the text.
- * Returns 0, -ENOTCONN (no cluster runs here, or cibadmin is missing), -ETIMEDOUT or -ENOMEM. */
-VRMS_MUST_CHECK int vrms_cib_fetch(char **ret_text, struct vrms_error *error);
-
-/* Does the same for a caller that decides from the CIB, even if only that nothing has to change.
- * It waits while this node has not joined and serves the copy from its disk, and returns -EIO if
- * that lasts for 30 seconds.  on_wait() is called before each pause, and ends the wait with a
- * negative result; it may be NULL. */
-VRMS_MUST_CHECK int vrms_cib_fetch_joined(int (*on_wait)(void *context), void *context,
-					  char **ret_text, struct vrms_error *error);
-
-/* Returns true if the fetched CIB is that of a node that has not joined yet.  Its configuration may
- * be old, and its status shows no resource as running. */
-bool vrms_cib_is_unjoined(const struct vrms_cib *cib);
-
-/* Returns why this host may not know all resources of the cluster, as a clause, or NULL if it knows
- * them or is in no cluster.  `live` is NULL if Pacemaker does not answer, and `saved` is then the
- * CIB on this host's disk, or NULL. */
-const char *vrms_cib_why_outdated(const struct vrms_cib *live, const struct vrms_cib *saved);
+#include "pacemaker/cib_current.h"
+#include "pacemaker/cibadmin.h"
 
 /* Makes the patch with which "cibadmin --patch" turns `before` into `after`.  The caller frees it.
  */
