@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/file.h"
 #include "common/remote_hosts.h"
@@ -46,31 +47,51 @@ static int refuse_on(const struct vrms_cluster *cluster, const char *vm, const c
 				    vm, resource);
 }
 
+static const char *saved_path(void)
+{
+	return getenv("VRMS_CIB") ?: CIB_PATH; /* Tests set the variable. */
+}
+
 /* Returns the CIB that Pacemaker has left on this host's disk, or NULL. */
 static struct vrms_cluster *read_saved(void)
 {
-	const char *path = getenv("VRMS_CIB") ?: CIB_PATH; /* Tests set the variable. */
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	struct vrms_cluster *saved;
 
-	return vrms_file_read(path, CIB_BYTES_MAX, &text, NULL, NULL) == 0 &&
+	return vrms_file_read(saved_path(), CIB_BYTES_MAX, &text, NULL, NULL) == 0 &&
 		       vrms_cluster_parse(text, "", &saved, NULL) == 0
 		   ? saved
 		   : NULL;
 }
 
-int vrms_cluster_refuse_outdated(const struct vrms_cluster *cluster, struct vrms_error *error)
+const char *vrms_cluster_why_absent(void)
 {
-	struct vrms_cluster *saved VRMS_CLEANUP(vrms_cluster_closep) =
-	    cluster == NULL ? read_saved() : NULL;
-	const char *why = vrms_cib_why_outdated(cluster == NULL ? NULL : vrms_cluster_cib(cluster),
-						saved == NULL ? NULL : vrms_cluster_cib(saved));
+	struct vrms_cluster *saved VRMS_CLEANUP(vrms_cluster_closep) = read_saved();
 
+	if (saved != NULL) {
+		return vrms_cib_why_outdated(NULL, vrms_cluster_cib(saved));
+	}
+	return access(saved_path(), R_OK) < 0
+		   ? NULL
+		   : "Pacemaker does not answer on this host, and its cib.xml is damaged";
+}
+
+int vrms_cluster_refuse_outdated(const char *way_out, struct vrms_error *error)
+{
+	struct vrms_cluster *cluster VRMS_CLEANUP(vrms_cluster_closep) = NULL;
+	struct vrms_error unconfirmed = {0};
+	const char *why = vrms_cluster_open(&cluster, NULL) < 0
+			      ? vrms_cluster_why_absent()
+			      : vrms_cib_why_outdated(vrms_cluster_cib(cluster), NULL);
+
+	if (why == NULL && cluster != NULL && vrms_cib_confirm(&unconfirmed) < 0) {
+		why = unconfirmed.text;
+	}
 	return why == NULL ? 0
 			   : vrms_error_set(error, -ENOTCONN,
 					    "another host may run this VM or use its disks: %s; if "
-					    "you know that none does, run vrms-backup with --force",
-					    why);
+					    "you know that none does, use %s",
+					    why, way_out);
 }
 
 /* Pacemaker does not answer: there is none, or it is stopped on this host only and the VM runs on

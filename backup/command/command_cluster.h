@@ -30,10 +30,13 @@ VRMS_MUST_CHECK int vrms_cluster_save(const char *vm, char **ret_text, struct vr
 VRMS_MUST_CHECK int vrms_cluster_refuse_active(const char *vm, uint64_t *ret_history,
 					       struct vrms_error *error);
 
-/* Returns -ENOTCONN if the cluster may have VMs that this host's CIB lacks.  `cluster` is NULL if
- * Pacemaker does not answer. */
-VRMS_MUST_CHECK int vrms_cluster_refuse_outdated(const struct vrms_cluster *cluster,
-						 struct vrms_error *error);
+/* For a host on which Pacemaker does not answer: returns NULL if the CIB on its disk shows no other
+ * hosts, and otherwise a clause for a message. */
+const char *vrms_cluster_why_absent(void);
+
+/* Returns -ENOTCONN if the cluster may have VMs that this host's CIB lacks.  way_out: the option
+ * that the message recommends. */
+VRMS_MUST_CHECK int vrms_cluster_refuse_outdated(const char *way_out, struct vrms_error *error);
 
 /* Has Pacemaker leave the VM's resource alone, when there is one.
  * Returns -EREMOTE when it is, or may be, active somewhere. */

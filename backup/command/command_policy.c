@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "backup/command/command_cluster.h"
 #include "common/remote_hosts.h"
 
 void vrms_policy_world_done(struct vrms_policy_world *world)
@@ -119,7 +120,7 @@ enum vrms_place vrms_policy_place(const struct vrms_policy_world *world, const c
 bool vrms_policy_is_keeper(const struct vrms_policy_world *world)
 {
 	if (world->cluster == NULL) {
-		return !vrms_remote_is_this_host();
+		return !vrms_remote_is_this_host() && vrms_cluster_why_absent() == NULL;
 	}
 	return vrms_cluster_has_quorum(world->cluster) &&
 	       vrms_cluster_is_coordinator(world->cluster);

@@ -497,6 +497,17 @@ static int open_folder(struct request *request, struct vrms_error *error)
 	return request->folder == NULL ? vrms_error_errno(error, -errno, "%s", output) : 0;
 }
 
+/* A disk on the network always exists, and is written without --overwrite. */
+static bool may_replace(const struct request *request)
+{
+	for (size_t i = 0; i < request->place_count; i++) {
+		if (vrms_image_is_uri(request->places[i].path)) {
+			return true;
+		}
+	}
+	return request->cli->overwrite;
+}
+
 /* All that can be refused is refused here, before anything of the VM is touched. */
 static int prepare(struct request *request, struct vrms_error *error)
 {
@@ -541,8 +552,8 @@ static int prepare(struct request *request, struct vrms_error *error)
 	if (rc == 0 && touches_vm(request)) {
 		rc = vrms_cluster_refuse_active(vm_name(request), NULL, error);
 	}
-	if (rc == 0 && cli->overwrite && !cli->force) {
-		rc = vrms_cluster_refuse_outdated(request->restored_vm.cluster, error);
+	if (rc == 0 && may_replace(request) && !cli->force) {
+		rc = vrms_cluster_refuse_outdated("--force", error);
 	}
 	if (rc == -EREMOTE) {
 		return vrms_error_set(error, rc,

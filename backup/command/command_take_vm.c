@@ -225,6 +225,10 @@ static int take_shut_off(struct vrms_repository *repository, const struct vrms_t
 	if (rc < 0) {
 		return rc;
 	}
+	rc = vrms_cluster_refuse_outdated("\"vrms-backup take --image\"", error);
+	if (rc < 0) {
+		return rc;
+	}
 	for (size_t i = 0; i < vm->drive_count; i++) {
 		const struct vrms_domain_drive *disk = &vm->drives[i];
 

@@ -203,6 +203,10 @@ int vrms_restore_cluster_read(const struct vrms_restore_request *request,
 		return vrms_error_set(error, -ENOTCONN,
 				      "--cluster-config: Pacemaker does not answer on this host");
 	}
+	rc = vrms_cib_confirm(error);
+	if (rc < 0) {
+		return rc;
+	}
 	rc = adapt_config(request, repository, &saved, &config, error);
 	if (rc < 0) {
 		return vrms_error_wrap(error, rc, "cluster configuration");

@@ -404,6 +404,12 @@ int vrms_managed_vm_confirm_standalone(struct vrms_task *task, const char *name)
 
 int vrms_managed_vm_check_local(struct vrms_task *task, const struct vrms_managed_vm *vm)
 {
+	if (vm->id == NULL && task->why_outdated != NULL) {
+		return vrms_error_set(
+		    task->error, -ENOTCONN,
+		    "%s may have become a VM of the cluster, so its disks are left alone: %s",
+		    vm->name, task->why_outdated);
+	}
 	return vm->id != NULL || strcmp(vm->host, vrms_hosts_here(task)) == 0
 		   ? 0
 		   : vrms_error_set(task->error, -EREMOTE,

@@ -92,8 +92,9 @@ VRMS_MUST_CHECK int vrms_managed_vm_check_managed(struct vrms_task *task,
 VRMS_MUST_CHECK int vrms_managed_vm_confirm_standalone(struct vrms_task *task, const char *name);
 
 /* These checks concern a VM outside the cluster; a resource always passes.  The first returns
- * -EREMOTE for a VM of another host, whose files this host may not have.  The second returns
- * -ENOTSUP for a transient domain. */
+ * -EREMOTE for a VM of another host, whose files this host may not have, and -ENOTCONN if this
+ * host's CIB may be too old to have the VM's resource.  The second returns -ENOTSUP for a transient
+ * domain. */
 VRMS_MUST_CHECK int vrms_managed_vm_check_local(struct vrms_task *task,
 						const struct vrms_managed_vm *vm);
 VRMS_MUST_CHECK int vrms_managed_vm_check_persistent(struct vrms_task *task,

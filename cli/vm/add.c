@@ -358,7 +358,7 @@ int vrms_work_add(struct vrms_task *task)
 	if (rc < 0) {
 		return rc;
 	}
-	if (task->cib == NULL && task->vms != NULL &&
+	if (task->cib == NULL && (task->vms != NULL || task->why_outdated != NULL) &&
 	    vrms_task_confirm(
 		task,
 		"Pacemaker does not answer on this host, so the VM would be libvirt's alone") < 0) {

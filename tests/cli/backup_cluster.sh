@@ -144,6 +144,9 @@ for disk in vda other; do
 		stopped "$backup" restore vm1 --disk "vda=$work/$disk.raw" --format raw --overwrite
 done
 refused "use its disks: this partition has no quorum" "$backup" boot vm1 --output "$work/boot"
+refused "use its disks: Pacemaker does not answer" stopped "$backup" restore vm1 --disk "vda=nbd+unix:///?socket=$work/none"
+refused "no quorum" "$backup" restore vm1 --output "$work/early" --cluster-config
+[ -z "$(ls "$work/early")" ] || fail "a refused restore has written files"
 cmp "$work/other.raw" "$work/before.raw"
 stopped "$backup" restore vm1 --disk "vda=$work/vda.raw" --format raw --overwrite --force >/dev/null
 # Another place is another matter.
@@ -208,4 +211,12 @@ vm vm1 5
 cluster 1 1 2
 sed -i "s|<os>|<devices><disk type='file' device='disk'><driver name='qemu' type='raw'/><source file='$work/vda.raw'/><target dev='vda'/></disk></devices><os>|" "$work/node.xml"
 refused "VM 'vm1' runs on host 'n2'" "$backup" take vm1 --connect "test://$work/node.xml"
+# With Pacemaker stopped, the host neither prunes nor reads the disks of a VM that its CIB lacks.
+echo "prune = daily" | cat - "$work/backup.conf" >"$work/prune.conf"
+sed 's/vm1/another/g' "$CIB_file" >"$work/cib.before"
+stopped "$backup" schedule run --dry-run --config "$work/prune.conf" >"$work/out"
+[ ! -s "$work/out" ] || fail "a host without Pacemaker acts as the DC: $(cat "$work/out")"
+refused "another host may run this VM" stopped "$backup" take vm1 --connect "test://$work/node.xml"
+echo '<cib' >"$work/cib.before"
+refused "cib.xml is damaged" stopped "$backup" take vm1 --connect "test://$work/node.xml"
 echo "the cluster's configuration, and whose a backup is: as it should be"

@@ -75,6 +75,10 @@ expect 1 "may run elsewhere" -- vm start -- "$WEB"
 expect 1 "loose may have become a VM of the cluster" "Pacemaker does not answer" -- vm remove loose
 sed "s|<name>loose</name>|&<t:runstate xmlns:t='http://libvirt.org/schemas/domain/test/1.0'>5</t:runstate>|" node.xml >off.xml
 expect 1 "loose may have become a VM of the cluster" -- env LIBVIRT_DEFAULT_URI="test://$work/off.xml" "$vrms" vm start loose
+expect 1 "its disks are left alone" -- vm clone loose twin
+sed '/<resources>/,/<\/constraints>/d' left.xml >bare.xml
+domain fresh >fresh.xml
+expect 1 "would be libvirt's alone" -- env VRMS_CIB="$work/bare.xml" "$vrms" vm add fresh.xml
 
 # ---- a cluster: what is refused changes nothing
 crm_simulate -x left.xml -u n1 -u n2 -S -O cib.xml >/dev/null
