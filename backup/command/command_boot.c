@@ -151,7 +151,7 @@ static int refuse_running(struct boot *boot, struct vrms_error *error)
 		rc = vrms_restored_vm_probe(&boot->restored_vm, error);
 	}
 	if (rc == 0 && strcmp(boot->name, boot->point.vm) == 0 && !boot->cli->force) {
-		rc = vrms_cluster_refuse_outdated("--force", error);
+		rc = vrms_cluster_refuse_outdated(true, error);
 	}
 	if (rc == 0 && boot->restored_vm.is_active) {
 		return vrms_error_set(error, -EBUSY,

@@ -23,10 +23,12 @@ int vrms_cluster_save(const char *vm, char **ret_text, struct vrms_error *error)
 	int rc = vrms_cluster_open(&cluster, &why);
 
 	*ret_text = NULL;
-	if (rc < 0) {
-		return rc == -ENOTCONN ? 0 : vrms_error_set(error, rc, "%s", why.text);
+	if (rc == -ENOTCONN) {
+		cluster = vrms_cluster_read_saved();
+	} else if (rc < 0) {
+		return vrms_error_set(error, rc, "%s", why.text);
 	}
-	resource = vrms_cluster_resource(cluster, vm);
+	resource = cluster == NULL ? NULL : vrms_cluster_resource(cluster, vm);
 	return resource != NULL ? vrms_cluster_config(cluster, vm, resource, ret_text, error) : 0;
 }
 
@@ -52,8 +54,7 @@ static const char *saved_path(void)
 	return getenv("VRMS_CIB") ?: CIB_PATH; /* Tests set the variable. */
 }
 
-/* Returns the CIB that Pacemaker has left on this host's disk, or NULL. */
-static struct vrms_cluster *read_saved(void)
+struct vrms_cluster *vrms_cluster_read_saved(void)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	struct vrms_cluster *saved;
@@ -66,8 +67,11 @@ static struct vrms_cluster *read_saved(void)
 
 const char *vrms_cluster_why_absent(void)
 {
-	struct vrms_cluster *saved VRMS_CLEANUP(vrms_cluster_closep) = read_saved();
+	struct vrms_cluster *saved VRMS_CLEANUP(vrms_cluster_closep) = vrms_cluster_read_saved();
 
+	if (vrms_remote_is_this_host()) {
+		return "Pacemaker is not connected to this remote host";
+	}
 	if (saved != NULL) {
 		return vrms_cib_why_outdated(NULL, vrms_cluster_cib(saved));
 	}
@@ -76,7 +80,7 @@ const char *vrms_cluster_why_absent(void)
 		   : "Pacemaker does not answer on this host, and its cib.xml is damaged";
 }
 
-int vrms_cluster_refuse_outdated(const char *way_out, struct vrms_error *error)
+int vrms_cluster_refuse_outdated(bool can_force, struct vrms_error *error)
 {
 	struct vrms_cluster *cluster VRMS_CLEANUP(vrms_cluster_closep) = NULL;
 	struct vrms_error unconfirmed = {0};
@@ -87,11 +91,11 @@ int vrms_cluster_refuse_outdated(const char *way_out, struct vrms_error *error)
 	if (why == NULL && cluster != NULL && vrms_cib_confirm(&unconfirmed) < 0) {
 		why = unconfirmed.text;
 	}
-	return why == NULL ? 0
-			   : vrms_error_set(error, -ENOTCONN,
-					    "another host may run this VM or use its disks: %s; if "
-					    "you know that none does, use %s",
-					    why, way_out);
+	return why == NULL
+		   ? 0
+		   : vrms_error_set(error, -ENOTCONN,
+				    "another host may run this VM or use its disks: %s%s", why,
+				    can_force ? "; if you know that none does, use --force" : "");
 }
 
 /* Pacemaker does not answer: there is none, or it is stopped on this host only and the VM runs on
@@ -99,7 +103,7 @@ int vrms_cluster_refuse_outdated(const char *way_out, struct vrms_error *error)
  * such file, so any VM may be the cluster's. */
 static int refuse_unanswered(const char *vm, struct vrms_error *error)
 {
-	struct vrms_cluster *saved VRMS_CLEANUP(vrms_cluster_closep) = read_saved();
+	struct vrms_cluster *saved VRMS_CLEANUP(vrms_cluster_closep) = vrms_cluster_read_saved();
 	const char *resource = saved == NULL ? NULL : vrms_cluster_resource(saved, vm);
 
 	if (vrms_remote_is_this_host()) {
@@ -134,6 +138,14 @@ int vrms_cluster_refuse_active(const char *vm, uint64_t *ret_history, struct vrm
 	resource = vrms_cluster_resource(cluster, vm);
 	if (ret_history != NULL) {
 		*ret_history = vrms_cluster_history(cluster, resource);
+	}
+	const char *silent = vrms_cluster_unprobed_host(cluster, resource);
+
+	if (silent != NULL) {
+		return vrms_error_set(error, -ENOTCONN,
+				      "VM '%s' is unmanaged and may run on host '%s', which has "
+				      "not joined the cluster; start Pacemaker there, or fence it",
+				      vm, silent);
 	}
 	return resource != NULL ? refuse_on(cluster, vm, resource, error) : 0;
 }

@@ -30,13 +30,16 @@ VRMS_MUST_CHECK int vrms_cluster_save(const char *vm, char **ret_text, struct vr
 VRMS_MUST_CHECK int vrms_cluster_refuse_active(const char *vm, uint64_t *ret_history,
 					       struct vrms_error *error);
 
+/* Returns the CIB that Pacemaker has left on this host's disk, or NULL.  The caller closes it. */
+struct vrms_cluster *vrms_cluster_read_saved(void);
+
 /* For a host on which Pacemaker does not answer: returns NULL if the CIB on its disk shows no other
  * hosts, and otherwise a clause for a message. */
 const char *vrms_cluster_why_absent(void);
 
-/* Returns -ENOTCONN if the cluster may have VMs that this host's CIB lacks.  way_out: the option
- * that the message recommends. */
-VRMS_MUST_CHECK int vrms_cluster_refuse_outdated(const char *way_out, struct vrms_error *error);
+/* Returns -ENOTCONN if the cluster may have VMs that this host's CIB lacks.  can_force says whether
+ * the message may recommend --force. */
+VRMS_MUST_CHECK int vrms_cluster_refuse_outdated(bool can_force, struct vrms_error *error);
 
 /* Has Pacemaker leave the VM's resource alone, when there is one.
  * Returns -EREMOTE when it is, or may be, active somewhere. */

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "backup/command/command_cluster.h"
-#include "common/remote_hosts.h"
 
 void vrms_policy_world_done(struct vrms_policy_world *world)
 {
@@ -51,8 +50,16 @@ int vrms_policy_world_read(const struct vrms_cli *cli, bool is_optional,
 /* One VM's wrong word is no reason to back up none. */
 static void hear_wishes(struct vrms_policy_world *world)
 {
-	const struct vrms_cib *cib = vrms_cluster_cib(world->cluster);
+	struct vrms_cluster *saved VRMS_CLEANUP(vrms_cluster_closep) =
+	    world->cluster == NULL ? vrms_cluster_read_saved() : NULL;
 
+	if (world->cluster == NULL && saved == NULL) {
+		return;
+	}
+	const struct vrms_cib *cib = vrms_cluster_cib(saved ?: world->cluster);
+
+	world->has_cib_policies = true;
+	world->are_policies_old = saved != NULL || !vrms_cluster_has_quorum(world->cluster);
 	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
 		const char *wish =
 		    vrms_cib_is_vm(cib, i) ? vrms_cib_meta(cib, i, "vrms-backup") : NULL;
@@ -71,7 +78,6 @@ static void hear_wishes(struct vrms_policy_world *world)
 
 int vrms_policy_world_look(struct vrms_policy_world *world, struct vrms_error *error)
 {
-	bool had_cluster = world->cluster != NULL;
 	int rc;
 
 	vrms_live_list_done(&world->vms);
@@ -82,7 +88,7 @@ int vrms_policy_world_look(struct vrms_policy_world *world, struct vrms_error *e
 	if (rc == 0 || rc == -ENOTCONN) {
 		rc = vrms_cluster_open(&world->cluster, error);
 	}
-	if (rc == 0 && !had_cluster) {
+	if ((rc == 0 || rc == -ENOTCONN) && !world->has_cib_policies) {
 		hear_wishes(world);
 	}
 	if (rc == -ENOTCONN) {
@@ -120,8 +126,8 @@ enum vrms_place vrms_policy_place(const struct vrms_policy_world *world, const c
 bool vrms_policy_is_keeper(const struct vrms_policy_world *world)
 {
 	if (world->cluster == NULL) {
-		return !vrms_remote_is_this_host() && vrms_cluster_why_absent() == NULL;
+		return vrms_cluster_why_absent() == NULL;
 	}
-	return vrms_cluster_has_quorum(world->cluster) &&
+	return !world->are_policies_old && vrms_cluster_has_quorum(world->cluster) &&
 	       vrms_cluster_is_coordinator(world->cluster);
 }

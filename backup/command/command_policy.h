@@ -25,6 +25,9 @@ struct vrms_policy_world {
 	struct vrms_live_list vms;
 	struct vrms_cluster *cluster; /* NULL: a host on its own */
 	bool has_libvirt;
+	bool has_cib_policies; /* The attributes vrms-backup have been read, which happens once. */
+	bool are_policies_old; /* They came from a CIB without quorum, so nothing is pruned by them.
+				*/
 };
 
 void vrms_policy_world_done(struct vrms_policy_world *world); /* accepts a zeroed one */

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "backup/command/cli.h"
+#include "backup/command/command_cluster.h"
 #include "backup/command/command_take.h"
 #include "backup/disk/image.h"
 #include "backup/vm/live_base.h"
@@ -99,6 +100,12 @@ static int release_vm(const struct vrms_cli *cli, struct vrms_repository *reposi
 	release->live = live;
 	if (rc == 0 && is_active) {
 		return release_running(repository, vm, release, error);
+	}
+	if (rc == 0) {
+		rc = vrms_cluster_refuse_outdated(false, error);
+	}
+	if (rc == 0) {
+		rc = vrms_cluster_refuse_active(vm->name, NULL, error);
 	}
 	for (size_t i = 0; rc == 0 && i < vm->drive_count; i++) {
 		const struct vrms_domain_drive *drive = &vm->drives[i];

@@ -553,7 +553,7 @@ static int prepare(struct request *request, struct vrms_error *error)
 		rc = vrms_cluster_refuse_active(vm_name(request), NULL, error);
 	}
 	if (rc == 0 && may_replace(request) && !cli->force) {
-		rc = vrms_cluster_refuse_outdated("--force", error);
+		rc = vrms_cluster_refuse_outdated(true, error);
 	}
 	if (rc == -EREMOTE) {
 		return vrms_error_set(error, rc,

@@ -225,7 +225,7 @@ static int take_shut_off(struct vrms_repository *repository, const struct vrms_t
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_cluster_refuse_outdated("\"vrms-backup take --image\"", error);
+	rc = vrms_cluster_refuse_outdated(false, error);
 	if (rc < 0) {
 		return rc;
 	}

@@ -207,6 +207,26 @@ const char *vrms_cluster_active_on(const struct vrms_cluster *cluster, const cha
 	return host < 0 ? NULL : vrms_cib_node(cluster->cib, host)->name;
 }
 
+const char *vrms_cluster_unprobed_host(const struct vrms_cluster *cluster, const char *resource)
+{
+	const struct vrms_cib *cib = cluster->cib;
+	int found = vrms_cib_find_resource(cib, resource);
+
+	for (int i = 0; found >= 0 && i < vrms_cib_node_count(cib); i++) {
+		const struct vrms_cib_node *node = vrms_cib_node(cib, i);
+
+		/* Both a fence and a clean stop set "expected" to "down". */
+		if (node->kind == VRMS_CIB_NODE_MEMBER && node->state != NULL &&
+		    !vrms_xml_has(node->state, "join", "member") &&
+		    !vrms_xml_has(node->state, "expected", "down") &&
+		    vrms_cib_history(cib, found, i) == NULL &&
+		    !vrms_cib_is_managed(cib, found, i)) {
+			return node->name;
+		}
+	}
+	return NULL;
+}
+
 /* ---- telling Pacemaker */
 
 int vrms_cluster_set_managed(const char *resource, const char *value, struct vrms_error *error)

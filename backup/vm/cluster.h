@@ -33,6 +33,10 @@ bool vrms_cluster_lacks_quorum(const struct vrms_cluster *cluster);
  * may lack this one. */
 VRMS_MUST_CHECK int vrms_cluster_check_joined(const struct vrms_cluster *cluster, const char *vm,
 					      struct vrms_error *error);
+/* An unmanaged VM outlives Pacemaker, and the status does not.  Returns a host that has not joined
+ * since the cluster started and may therefore still run the resource, or NULL.  `resource` may be
+ * NULL. */
+const char *vrms_cluster_unprobed_host(const struct vrms_cluster *cluster, const char *resource);
 /* True on exactly one node of a partition: where Pacemaker's coordinator is. */
 bool vrms_cluster_is_coordinator(const struct vrms_cluster *cluster);
 

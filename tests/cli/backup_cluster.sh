@@ -211,6 +211,7 @@ vm vm1 5
 cluster 1 1 2
 sed -i "s|<os>|<devices><disk type='file' device='disk'><driver name='qemu' type='raw'/><source file='$work/vda.raw'/><target dev='vda'/></disk></devices><os>|" "$work/node.xml"
 refused "VM 'vm1' runs on host 'n2'" "$backup" take vm1 --connect "test://$work/node.xml"
+refused "VM 'vm1' runs on host 'n2'" "$backup" release vm1 --connect "test://$work/node.xml"
 # With Pacemaker stopped, the host neither prunes nor reads the disks of a VM that its CIB lacks.
 echo "prune = daily" | cat - "$work/backup.conf" >"$work/prune.conf"
 sed 's/vm1/another/g' "$CIB_file" >"$work/cib.before"
@@ -219,4 +220,17 @@ stopped "$backup" schedule run --dry-run --config "$work/prune.conf" >"$work/out
 refused "another host may run this VM" stopped "$backup" take vm1 --connect "test://$work/node.xml"
 echo '<cib' >"$work/cib.before"
 refused "cib.xml is damaged" stopped "$backup" take vm1 --connect "test://$work/node.xml"
+# After a maintenance with Pacemaker stopped everywhere, n2 is not back yet.
+cluster 1 1
+crm_attribute --name maintenance-mode --update true
+cibadmin --create --scope status --xml-text '<node_state id="2" uname="n2" in_ccm="true" crmd="offline" join="down"/>'
+refused "may run on host 'n2'" "$backup" take vm1 --connect "test://$work/node.xml"
+cibadmin --modify --scope status --xml-text '<node_state id="2" expected="down"/>'
+"$backup" take vm1 --connect "test://$work/node.xml" >/dev/null
+# A VM that outlives Pacemaker keeps the policy of its resource.
+crm_resource --resource vm1 --meta --set-parameter vrms-backup --parameter-value daily >/dev/null
+cp "$CIB_file" "$work/cib.before"
+head -n 2 "$work/backup.conf" >"$work/bare.conf"
+vm vm1 1
+stopped "$backup" schedule next --config "$work/bare.conf" | grep -q '^vm1 *here' || fail "the VM has lost its policy"
 echo "the cluster's configuration, and whose a backup is: as it should be"

@@ -57,6 +57,7 @@ printf '%s\n' "remote_name = node4" "cluster_name = lab" >/run/vrms/remote.conf
 echo "the guest has written this on another host" >$work/old.raw
 apart="Pacemaker is not connected to this remote host"
 refused "$apart" restore
+refused "$apart" "$backup" restore old --disk "vda=nbd+unix:///?socket=$work/none"
 refused "$apart" "$backup" restore old --disk "vda=$work/vm3.raw" --format raw --overwrite
 refused "$apart" "$backup" take vm1
 refused "$apart" "$vrms" vm start vm1
