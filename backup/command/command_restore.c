@@ -497,17 +497,6 @@ static int open_folder(struct request *request, struct vrms_error *error)
 	return request->folder == NULL ? vrms_error_errno(error, -errno, "%s", output) : 0;
 }
 
-/* A disk on the network always exists, and is written without --overwrite. */
-static bool may_replace(const struct request *request)
-{
-	for (size_t i = 0; i < request->place_count; i++) {
-		if (vrms_image_is_uri(request->places[i].path)) {
-			return true;
-		}
-	}
-	return request->cli->overwrite;
-}
-
 /* All that can be refused is refused here, before anything of the VM is touched. */
 static int prepare(struct request *request, struct vrms_error *error)
 {
@@ -552,7 +541,8 @@ static int prepare(struct request *request, struct vrms_error *error)
 	if (rc == 0 && touches_vm(request)) {
 		rc = vrms_cluster_refuse_active(vm_name(request), NULL, error);
 	}
-	if (rc == 0 && may_replace(request) && !cli->force) {
+	if (rc == 0 && !cli->force &&
+	    vrms_restore_may_replace(&request->target, request->places, request->place_count)) {
 		rc = vrms_cluster_refuse_outdated(true, error);
 	}
 	if (rc == -EREMOTE) {

@@ -62,6 +62,17 @@ int vrms_restore_volume_prepare(const struct vrms_restore_request *request,
 	return rc < 0 ? rc : vrms_lv_use_map(use, VRMS_LV_READY, error);
 }
 
+bool vrms_restore_may_replace(const struct vrms_restore_request *request,
+			      const struct vrms_restore_place *places, size_t count)
+{
+	for (size_t i = 0; i < count; i++) {
+		if (vrms_image_is_uri(places[i].path)) {
+			return true;
+		}
+	}
+	return request->cli->overwrite;
+}
+
 /* Opens a target on the network, where only raw data is written.  Another format is refused,
  * because a VM that had a qcow2 image there would find a raw disk. */
 static int open_network(const struct vrms_restore_request *request,

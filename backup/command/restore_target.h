@@ -19,6 +19,11 @@ VRMS_MUST_CHECK int vrms_restore_check_target(const struct vrms_restore_request 
 					      struct vrms_restore_place *place,
 					      struct vrms_error *error);
 
+/* Returns true if the restore may replace existing data.  A disk on the network always exists, and
+ * is written without --overwrite. */
+bool vrms_restore_may_replace(const struct vrms_restore_request *request,
+			      const struct vrms_restore_place *places, size_t count);
+
 /* Returns -EBUSY when a QEMU on any host with the same file system has the place open. */
 VRMS_MUST_CHECK int vrms_restore_refuse_open(const struct vrms_restore_place *place,
 					     struct vrms_error *error);
