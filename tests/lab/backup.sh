@@ -115,6 +115,7 @@ power_cut() {
 	taken_as "incremental, read"
 	all_points_restore
 	lab power on node1
+	lab wait
 }
 
 put_back() {
