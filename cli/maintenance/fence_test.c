@@ -16,6 +16,7 @@
 #include "common/confirm.h"
 #include "common/printable.h"
 #include "common/child.h"
+#include "pacemaker/cib_change.h"
 #include "quorum/api/ipc.h"
 
 enum {
@@ -136,6 +137,11 @@ static int check_silence(const struct vrms_restart *restart, struct vrms_error *
 
 static int record(const struct vrms_restart *restart, const char *value, struct vrms_error *error)
 {
+	int rc = vrms_cib_confirm(error);
+
+	if (rc < 0) {
+		return rc;
+	}
 	return VRMS_CHILD_CHECK(WRITE_MS, error, "crm_attribute", "--node", restart->host, "--name",
 				VRMS_DEVICES_TESTED, "--update", value);
 }

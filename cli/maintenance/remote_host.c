@@ -73,8 +73,12 @@ int vrms_remote_host_disconnect(const struct vrms_cib *cib, int node, int64_t fo
 	vrms_xml_add(rule, "date_expression", "id", vrms_format("%s-end", id.text).text,
 		     "operation", "lt", "end", vrms_utc_date_in(for_s).text, NULL);
 	char *xml VRMS_CLEANUP(vrms_freep) = VRMS_ALLOCATED(vrms_xml_print(ban->parent, 0));
-	int rc = VRMS_CHILD_CHECK(CALL_MS, error, VRMS_CIB_MODIFY("constraints", xml));
+	int rc = vrms_cib_confirm(error);
 
+	if (rc < 0) {
+		return rc;
+	}
+	rc = VRMS_CHILD_CHECK(CALL_MS, error, VRMS_CIB_MODIFY("constraints", xml));
 	return rc < 0 ? rc : wait_for_disconnection(host->name, error);
 }
 
@@ -111,7 +115,8 @@ int vrms_remote_host_reconnect(const struct vrms_cib *cib, int node, struct vrms
 	    vrms_format("//rsc_location[@id='%s'][rule/date_expression/@end='%.*s']", id.text,
 			(int)strcspn(end, "'"), end);
 
-	return VRMS_CHILD_CHECK(CALL_MS, error, VRMS_CIB_DELETE(xpath.text));
+	rc = vrms_cib_confirm(error);
+	return rc < 0 ? rc : VRMS_CHILD_CHECK(CALL_MS, error, VRMS_CIB_DELETE(xpath.text));
 }
 
 json_t *vrms_remote_host_list(const struct vrms_cib *cib)

@@ -159,8 +159,12 @@ static int delete_stale_hold(struct vrms_task *task, const struct vrms_managed_v
 	if (resource < 0 || !vrms_cib_hold_find(task->cib, resource, stale) || stale[0] == '\0') {
 		return 0;
 	}
-	int rc = vrms_task_call(task, VRMS_ARGV(VRMS_CIB_DELETE(stale)));
+	int rc = task->options.dry_run ? 0 : vrms_cib_confirm(task->error);
 
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_task_call(task, VRMS_ARGV(VRMS_CIB_DELETE(stale)));
 	return rc < 0 ? rc : vrms_task_refresh(task);
 }
 
