@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/clock.h"
+#include "common/file.h"
 #include "common/host.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
@@ -19,6 +20,16 @@ enum {
 	SYNC_POLL_MS = 250,
 	NOT_QUORATE = 2, /* corosync-quorumtool(8) */
 };
+
+int vrms_cib_read_saved(struct vrms_cib **ret_cib, struct vrms_error *error)
+{
+	const char *path = getenv("VRMS_CIB") ?: VRMS_SAVED_CIB; /* Tests set the variable. */
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	size_t size;
+	int rc = vrms_file_read(path, VRMS_CIBADMIN_BYTES_MAX, &text, &size, error);
+
+	return rc < 0 ? rc : vrms_cib_read(text, size, path, ret_cib, error);
+}
 
 static void print_version(const xmlNode *root, char version[VERSION_BYTES])
 {

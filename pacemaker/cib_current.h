@@ -13,7 +13,13 @@
 #include "common/cleanup.h"
 #include "common/error.h"
 
+/* Pacemaker keeps the configuration in this file, also while it does not run. */
+#define VRMS_SAVED_CIB "/var/lib/pacemaker/cib/cib.xml"
+
 struct vrms_cib;
+
+/* Reads that file.  Returns -ENOENT on a host that has never been in a cluster. */
+VRMS_MUST_CHECK int vrms_cib_read_saved(struct vrms_cib **ret_cib, struct vrms_error *error);
 
 /* Does what vrms_cib_fetch() does, for a caller that decides from the CIB, even if only that
  * nothing has to change. It waits while this node has not joined and serves the copy from its disk,

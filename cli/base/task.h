@@ -67,12 +67,12 @@ struct vrms_task {
 	int arg_count;
 	FILE *out; /* where vrms_task_print() prints */
 	struct vrms_error *error;
-	char *cib_text;           /* Both are NULL when no Pacemaker answers on this host. */
-	const char *why_outdated; /* why `vms` may lack resources of the cluster, or NULL */
+	char *cib_text; /* Both are NULL when no Pacemaker answers on this host. */
 	struct vrms_cib *cib;
 	const char *here;            /* this host's node name, once known */
 	json_t *domains;             /* {host: its answer to the request "domains"} */
 	struct vrms_managed_vm *vms; /* all VMs known so far (cli/domain/lookup.h) */
+	const char *why_outdated;    /* why `vms` may lack resources of the cluster, or NULL */
 	json_t *silent;              /* {host: why its libvirt did not answer} */
 	/* The CIB that the scheduler predicted for the last change (cli/vm/preview.h). */
 	const char *simulated_cib;

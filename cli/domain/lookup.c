@@ -16,8 +16,6 @@
 #include "placement/io/import.h"
 #include "common/alloc.h"
 
-enum { CIB_BYTES_MAX = 1 << 30 };
-
 struct vrms_managed_vm *vrms_managed_vm_add(struct vrms_task *task,
 					    const struct vrms_managed_vm *vm)
 {
@@ -128,17 +126,6 @@ static void add_resources(struct vrms_task *task, const struct vrms_cib *cib)
 	}
 }
 
-static int read_saved_cib(struct vrms_cib **ret_cib, struct vrms_error *error)
-{
-	/* Tests set this variable, which vrms-backup also reads. */
-	const char *path = getenv("VRMS_CIB") ?: VRMS_SAVED_CIB;
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	size_t size;
-	int rc = vrms_file_read(path, CIB_BYTES_MAX, &text, &size, error);
-
-	return rc < 0 ? rc : vrms_cib_read(text, size, path, ret_cib, error);
-}
-
 int vrms_managed_vms_open(struct vrms_task *task)
 {
 	struct vrms_cib *saved VRMS_CLEANUP(vrms_cib_freep) = NULL;
@@ -151,7 +138,7 @@ int vrms_managed_vms_open(struct vrms_task *task)
 		    "cluster's VMs are not known: run the command on another host");
 	}
 	if (rc == -ENOTCONN) {
-		rc = read_saved_cib(&saved, task->error);
+		rc = vrms_cib_read_saved(&saved, task->error);
 		if (rc < 0) {
 			return rc == -ENOENT ? 0
 					     : vrms_error_wrap(task->error, rc,
@@ -402,6 +389,15 @@ int vrms_managed_vm_confirm_standalone(struct vrms_task *task, const char *name)
 			 task->why_outdated);
 }
 
+int vrms_managed_vm_check_host(struct vrms_task *task, const struct vrms_managed_vm *vm)
+{
+	return vm->id != NULL || strcmp(vm->host, vrms_hosts_here(task)) == 0
+		   ? 0
+		   : vrms_error_set(task->error, -EREMOTE,
+				    "%s is a VM of %s alone: give this command there", vm->name,
+				    vm->host);
+}
+
 int vrms_managed_vm_check_local(struct vrms_task *task, const struct vrms_managed_vm *vm)
 {
 	if (vm->id == NULL && task->why_outdated != NULL) {
@@ -410,11 +406,7 @@ int vrms_managed_vm_check_local(struct vrms_task *task, const struct vrms_manage
 		    "%s may have become a VM of the cluster, so its disks are left alone: %s",
 		    vm->name, task->why_outdated);
 	}
-	return vm->id != NULL || strcmp(vm->host, vrms_hosts_here(task)) == 0
-		   ? 0
-		   : vrms_error_set(task->error, -EREMOTE,
-				    "%s is a VM of %s alone: give this command there", vm->name,
-				    vm->host);
+	return vrms_managed_vm_check_host(task, vm);
 }
 
 int vrms_managed_vm_check_persistent(struct vrms_task *task, const struct vrms_managed_vm *vm)

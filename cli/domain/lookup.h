@@ -11,9 +11,7 @@
 
 #include "cli/domain/xml_edit.h"
 #include "cli/base/task.h"
-
-/* Pacemaker keeps the configuration in this file, also while it does not run. */
-#define VRMS_SAVED_CIB "/var/lib/pacemaker/cib/cib.xml"
+#include "pacemaker/cib_current.h"
 
 /* The progress of a guest that the command shuts down itself (cli/vm/shutdown.h).  The times count
  * from the start of the command. */
@@ -92,9 +90,11 @@ VRMS_MUST_CHECK int vrms_managed_vm_check_managed(struct vrms_task *task,
 VRMS_MUST_CHECK int vrms_managed_vm_confirm_standalone(struct vrms_task *task, const char *name);
 
 /* These checks concern a VM outside the cluster; a resource always passes.  The first returns
- * -EREMOTE for a VM of another host, whose files this host may not have, and -ENOTCONN if this
- * host's CIB may be too old to have the VM's resource.  The second returns -ENOTSUP for a transient
- * domain. */
+ * -EREMOTE for a VM of another host, whose files this host may not have.  The second, which guards
+ * the disks, also returns -ENOTCONN if this host's CIB may be too old to have the VM's resource.
+ * The third returns -ENOTSUP for a transient domain. */
+VRMS_MUST_CHECK int vrms_managed_vm_check_host(struct vrms_task *task,
+					       const struct vrms_managed_vm *vm);
 VRMS_MUST_CHECK int vrms_managed_vm_check_local(struct vrms_task *task,
 						const struct vrms_managed_vm *vm);
 VRMS_MUST_CHECK int vrms_managed_vm_check_persistent(struct vrms_task *task,

@@ -67,9 +67,7 @@ static int import_one(struct vrms_task *task, json_t *answers)
 	if (rc < 0) {
 		return rc;
 	}
-	if (task->cib == NULL && (task->vms != NULL || task->why_outdated != NULL) &&
-	    vrms_task_confirm(task, "Pacemaker does not answer on this host, so the VM would be "
-				    "libvirt's alone") < 0) {
+	if (vrms_new_vm_confirm_standalone(task) < 0) {
 		return -ECANCELED;
 	}
 	job->task = task;

@@ -26,6 +26,15 @@ void vrms_new_vm_done(struct vrms_new_vm *new_vm)
 
 /* ---- checks */
 
+int vrms_new_vm_confirm_standalone(struct vrms_task *task)
+{
+	if (task->cib != NULL || (task->vms == NULL && task->why_outdated == NULL)) {
+		return 0;
+	}
+	return vrms_task_confirm(
+	    task, "Pacemaker does not answer on this host, so the VM would be libvirt's alone");
+}
+
 int vrms_new_vm_check_name(struct vrms_task *task, const char *name)
 {
 	if (strlen(name) > NAME_BYTES_MAX || strchr(name, '/') != NULL || name[0] == '.' ||
@@ -358,10 +367,7 @@ int vrms_work_add(struct vrms_task *task)
 	if (rc < 0) {
 		return rc;
 	}
-	if (task->cib == NULL && (task->vms != NULL || task->why_outdated != NULL) &&
-	    vrms_task_confirm(
-		task,
-		"Pacemaker does not answer on this host, so the VM would be libvirt's alone") < 0) {
+	if (vrms_new_vm_confirm_standalone(task) < 0) {
 		return -ECANCELED;
 	}
 	rc = vrms_xml_edit_resize(definition, options->memory_bytes >> 20, options->cpu_count,

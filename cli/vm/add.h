@@ -18,6 +18,9 @@ struct vrms_new_vm {
 
 void vrms_new_vm_done(struct vrms_new_vm *new_vm);
 
+/* Asks whether to go on if this host belongs to a cluster, but its Pacemaker does not answer. */
+VRMS_MUST_CHECK int vrms_new_vm_confirm_standalone(struct vrms_task *task);
+
 /* Returns -EINVAL for a name that a VM cannot have. */
 VRMS_MUST_CHECK int vrms_new_vm_check_name(struct vrms_task *task, const char *name);
 

@@ -327,7 +327,7 @@ static int plan_resource(struct vrms_task *task, struct revision *revision)
 
 static int set_backup_policy(struct vrms_task *task, const struct vrms_managed_vm *vm)
 {
-	int rc = vrms_managed_vm_check_local(task, vm);
+	int rc = vrms_managed_vm_check_host(task, vm);
 
 	if (rc < 0) {
 		return rc;
