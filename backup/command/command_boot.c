@@ -145,13 +145,15 @@ static double seconds_since(int64_t start_ms)
 
 static int refuse_running(struct boot *boot, struct vrms_error *error)
 {
-	int rc = vrms_cluster_refuse_active(boot->name, NULL, error);
+	const struct vrms_cluster_guard guard = {
+	    .vm = boot->name,
+	    .needs_all_vms = strcmp(boot->name, boot->point.vm) == 0 && !boot->cli->force,
+	    .can_force = true,
+	};
+	int rc = vrms_cluster_refuse_active(guard, NULL, error);
 
 	if (rc == 0) {
 		rc = vrms_restored_vm_probe(&boot->restored_vm, error);
-	}
-	if (rc == 0 && strcmp(boot->name, boot->point.vm) == 0 && !boot->cli->force) {
-		rc = vrms_cluster_refuse_outdated(true, error);
 	}
 	if (rc == 0 && boot->restored_vm.is_active) {
 		return vrms_error_set(error, -EBUSY,

@@ -5,15 +5,24 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-#include "common/file.h"
 #include "common/remote_hosts.h"
 #include "pacemaker/cib_change.h"
 
-#define CIB_PATH "/var/lib/pacemaker/cib/cib.xml"
+const char *vrms_cluster_read_saved(struct vrms_cluster **ret_saved)
+{
+	int rc = vrms_cluster_open_saved(ret_saved, NULL);
 
-enum { CIB_BYTES_MAX = 256 << 20 };
+	if (vrms_remote_is_this_host()) {
+		return "Pacemaker is not connected to this remote host";
+	}
+	if (rc == 0) {
+		return vrms_cib_why_outdated(NULL, vrms_cluster_cib(*ret_saved));
+	}
+	return rc == -ENOENT || rc == -EACCES
+		   ? NULL
+		   : "Pacemaker does not answer on this host, and its cib.xml is damaged";
+}
 
 int vrms_cluster_save(const char *vm, char **ret_text, struct vrms_error *error)
 {
@@ -24,7 +33,7 @@ int vrms_cluster_save(const char *vm, char **ret_text, struct vrms_error *error)
 
 	*ret_text = NULL;
 	if (rc == -ENOTCONN) {
-		cluster = vrms_cluster_read_saved();
+		vrms_cluster_read_saved(&cluster);
 	} else if (rc < 0) {
 		return vrms_error_set(error, rc, "%s", why.text);
 	}
@@ -49,168 +58,173 @@ static int refuse_on(const struct vrms_cluster *cluster, const char *vm, const c
 				    vm, resource);
 }
 
-static const char *saved_path(void)
+static int refuse_outdated(struct vrms_cluster_guard guard, const char *why,
+			   struct vrms_error *error)
 {
-	return getenv("VRMS_CIB") ?: CIB_PATH; /* Tests set the variable. */
+	if (why == NULL || !guard.needs_all_vms) {
+		return 0;
+	}
+	return vrms_error_set(error, -ENOTCONN,
+			      "another host may run this VM or use its disks: %s%s", why,
+			      guard.can_force ? "; if you know that none does, use --force" : "");
 }
 
-struct vrms_cluster *vrms_cluster_read_saved(void)
+static const char *resource_of(const struct vrms_cluster *cluster, const char *vm)
 {
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	struct vrms_cluster *saved;
-
-	return vrms_file_read(saved_path(), CIB_BYTES_MAX, &text, NULL, NULL) == 0 &&
-		       vrms_cluster_parse(text, "", &saved, NULL) == 0
-		   ? saved
-		   : NULL;
-}
-
-const char *vrms_cluster_why_absent(void)
-{
-	struct vrms_cluster *saved VRMS_CLEANUP(vrms_cluster_closep) = vrms_cluster_read_saved();
-
-	if (vrms_remote_is_this_host()) {
-		return "Pacemaker is not connected to this remote host";
-	}
-	if (saved != NULL) {
-		return vrms_cib_why_outdated(NULL, vrms_cluster_cib(saved));
-	}
-	return access(saved_path(), R_OK) < 0
-		   ? NULL
-		   : "Pacemaker does not answer on this host, and its cib.xml is damaged";
-}
-
-int vrms_cluster_refuse_outdated(bool can_force, struct vrms_error *error)
-{
-	struct vrms_cluster *cluster VRMS_CLEANUP(vrms_cluster_closep) = NULL;
-	struct vrms_error unconfirmed = {0};
-	const char *why = vrms_cluster_open(&cluster, NULL) < 0
-			      ? vrms_cluster_why_absent()
-			      : vrms_cib_why_outdated(vrms_cluster_cib(cluster), NULL);
-
-	if (why == NULL && cluster != NULL && vrms_cib_confirm(&unconfirmed) < 0) {
-		why = unconfirmed.text;
-	}
-	return why == NULL
-		   ? 0
-		   : vrms_error_set(error, -ENOTCONN,
-				    "another host may run this VM or use its disks: %s%s", why,
-				    can_force ? "; if you know that none does, use --force" : "");
+	return cluster == NULL || vm == NULL ? NULL : vrms_cluster_resource(cluster, vm);
 }
 
 /* Pacemaker does not answer: there is none, or it is stopped on this host only and the VM runs on
  * another.  The CIB that it left on the disk tells whether the VM is its.  A remote host has no
  * such file, so any VM may be the cluster's. */
-static int refuse_unanswered(const char *vm, struct vrms_error *error)
+static int check_saved(struct vrms_cluster_guard guard, struct vrms_error *error)
 {
-	struct vrms_cluster *saved VRMS_CLEANUP(vrms_cluster_closep) = vrms_cluster_read_saved();
-	const char *resource = saved == NULL ? NULL : vrms_cluster_resource(saved, vm);
+	struct vrms_cluster *saved VRMS_CLEANUP(vrms_cluster_closep) = NULL;
+	const char *why = vrms_cluster_read_saved(&saved), *resource = resource_of(saved, guard.vm);
 
-	if (vrms_remote_is_this_host()) {
-		return vrms_error_set(
-		    error, -ENOTCONN,
-		    "VM '%s' may run elsewhere: Pacemaker is not connected to this remote host",
-		    vm);
+	if (guard.vm != NULL && vrms_remote_is_this_host()) {
+		return vrms_error_set(error, -ENOTCONN, "VM '%s' may run elsewhere: %s", guard.vm,
+				      why);
 	}
 	return resource == NULL
-		   ? 0
+		   ? refuse_outdated(guard, why, error)
 		   : vrms_error_set(error, -EREMOTE,
 				    "VM '%s' may run elsewhere (resource '%s'): Pacemaker does not "
 				    "answer on this host",
-				    vm, resource);
+				    guard.vm, resource);
 }
 
-int vrms_cluster_refuse_active(const char *vm, uint64_t *ret_history, struct vrms_error *error)
+static int check_live(struct vrms_cluster_guard guard, const struct vrms_cluster *cluster,
+		      const char *resource, struct vrms_error *error)
 {
-	struct vrms_cluster *cluster VRMS_CLEANUP(vrms_cluster_closep) = NULL;
-	struct vrms_error why = {0};
-	const char *resource;
-	int rc = vrms_cluster_open(&cluster, &why);
+	const struct vrms_cib *cib = vrms_cluster_cib(cluster);
+	const char *why = vrms_cib_why_outdated(cib, NULL);
 
-	if (rc < 0) {
-		return rc == -ENOTCONN ? refuse_unanswered(vm, error)
-				       : vrms_error_set(error, rc, "%s", why.text);
+	if (guard.vm != NULL && vrms_cib_is_unjoined(cib)) {
+		return vrms_error_set(error, -ENOTCONN, "VM '%s' may run elsewhere: %s", guard.vm,
+				      why);
 	}
-	rc = vrms_cluster_check_joined(cluster, vm, error);
-	if (rc < 0) {
+	if (resource == NULL) {
+		return refuse_outdated(guard, why, error);
+	}
+	const char *unseen = vrms_cluster_unseen_host(cluster, resource);
+	int rc = refuse_on(cluster, guard.vm, resource, error);
+
+	if (rc < 0 || unseen == NULL) {
 		return rc;
 	}
-	resource = vrms_cluster_resource(cluster, vm);
-	if (ret_history != NULL) {
-		*ret_history = vrms_cluster_history(cluster, resource);
-	}
-	const char *silent = vrms_cluster_unprobed_host(cluster, resource);
-
-	if (silent != NULL) {
-		return vrms_error_set(error, -ENOTCONN,
-				      "VM '%s' is unmanaged and may run on host '%s', which has "
-				      "not joined the cluster; start Pacemaker there, or fence it",
-				      vm, silent);
-	}
-	return resource != NULL ? refuse_on(cluster, vm, resource, error) : 0;
+	return vrms_error_set(error, -ENOTCONN,
+			      "VM '%s' may run on host '%s', which has not joined the cluster; "
+			      "let it join, or fence it",
+			      guard.vm, unseen);
 }
 
-/* Asks anew: what was begun before the hold may have ended in a running VM. */
-static int refuse_active(struct vrms_cluster_pause *pause, const char *vm, struct vrms_error *error)
+/* Decides from one copy of the CIB, and then has the cluster confirm that copy.  *ret_cluster stays
+ * NULL if Pacemaker does not answer.  Returns -ESTALE if the CIB has to be read again. */
+static int check_once(struct vrms_cluster_guard guard, bool *has_waited,
+		      struct vrms_cluster **ret_cluster, struct vrms_error *error)
 {
-	int rc;
-
-	vrms_cluster_close(pause->cluster);
-	pause->cluster = NULL;
-	rc = vrms_cluster_open(&pause->cluster, error);
-	if (rc == 0) {
-		rc = refuse_on(pause->cluster, vm, pause->resource, error);
-	}
-	return rc == -EREMOTE
-		   ? vrms_error_set(error, rc, "%.300s: stop it first, or restore to another name",
-				    error->text)
-		   : rc;
-}
-
-static int find(const char *vm, struct vrms_cluster_pause *pause, struct vrms_error *error)
-{
-	const char *resource, *managed;
-	int rc = vrms_cluster_open(&pause->cluster, error);
+	struct vrms_cluster *cluster VRMS_CLEANUP(vrms_cluster_closep) = NULL;
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	int rc = vrms_cib_fetch(&text, error);
 
 	if (rc == -ENOTCONN) {
 		vrms_error_clear(error);
-		return refuse_unanswered(vm, error);
+		return check_saved(guard, error);
 	}
+	rc = rc < 0 ? rc : vrms_cluster_parse(text, "", &cluster, error);
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_cluster_check_joined(pause->cluster, vm, error);
+	const char *resource = resource_of(cluster, guard.vm);
+
+	rc = check_live(guard, cluster, resource, error);
 	if (rc < 0) {
 		return rc;
 	}
-	resource = vrms_cluster_resource(pause->cluster, vm);
-	if (resource == NULL) {
-		return 0;
+	/* A probe that an idle cluster has not made will never come. */
+	if (!*has_waited && vrms_cluster_awaits_probe(cluster, resource)) {
+		*has_waited = true;
+		return vrms_error_set(
+		    error, vrms_cluster_wait_idle(NULL) ?: -ESTALE,
+		    "VM '%s' may run elsewhere: Pacemaker has not probed it on all hosts yet",
+		    guard.vm);
 	}
-	managed = vrms_cluster_managed(pause->cluster, resource);
-	pause->resource = strdup(resource);
-	pause->managed = managed != NULL ? strdup(managed) : NULL;
-	if (pause->resource == NULL || (managed != NULL && pause->managed == NULL)) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
+	if (resource != NULL || guard.needs_all_vms) {
+		rc = vrms_cib_check_current(text, false, error);
 	}
+	if (rc < 0) {
+		return vrms_error_wrap(error, rc, "another host may run this VM or use its disks");
+	}
+	*ret_cluster = VRMS_TAKE(cluster);
 	return 0;
+}
+
+static int check(struct vrms_cluster_guard guard, struct vrms_cluster **ret_cluster,
+		 struct vrms_error *error)
+{
+	struct vrms_cib_retry retry = {.tries = 20, .pause_ms = 250};
+	bool has_waited = false;
+	int rc;
+
+	do {
+		rc = check_once(guard, &has_waited, ret_cluster, error);
+	} while (vrms_cib_should_retry(&retry, rc));
+	return rc;
+}
+
+int vrms_cluster_refuse_active(struct vrms_cluster_guard guard, uint64_t *ret_history,
+			       struct vrms_error *error)
+{
+	struct vrms_cluster *cluster VRMS_CLEANUP(vrms_cluster_closep) = NULL;
+	int rc = guard.vm != NULL || guard.needs_all_vms ? check(guard, &cluster, error) : 0;
+
+	if (cluster != NULL && ret_history != NULL) {
+		*ret_history = vrms_cluster_history(cluster, resource_of(cluster, guard.vm));
+	}
+	return rc;
+}
+
+static int hold(const char *vm, struct vrms_cluster_pause *pause, struct vrms_error *error)
+{
+	struct vrms_cluster *after VRMS_CLEANUP(vrms_cluster_closep) = NULL;
+	int rc = check((struct vrms_cluster_guard){.vm = vm}, &pause->cluster, error);
+
+	pause->resource = resource_of(pause->cluster, vm);
+	if (pause->resource == NULL) {
+		return rc;
+	}
+	pause->managed = vrms_cluster_managed(pause->cluster, pause->resource);
+	pause->is_held = true;
+	rc = vrms_cluster_set_managed(pause->resource, "false", error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_cluster_wait_idle(error);
+	if (rc < 0) {
+		return rc;
+	}
+	/* What was begun before the hold may have ended in a running VM. */
+	rc = vrms_cluster_open(&after, error);
+	return rc < 0 ? rc : refuse_on(after, vm, pause->resource, error);
+}
+
+static int end_hold(const struct vrms_cluster_pause *pause, struct vrms_error *error)
+{
+	int rc = vrms_cib_confirm(error);
+
+	return rc < 0 ? rc : vrms_cluster_set_managed(pause->resource, pause->managed, error);
 }
 
 int vrms_cluster_pause_begin(const char *vm, struct vrms_cluster_pause *ret_pause,
 			     struct vrms_error *error)
 {
 	struct vrms_cluster_pause pause = {0};
-	int rc = find(vm, &pause, error);
+	int rc = hold(vm, &pause, error);
 
-	if (rc == 0 && pause.resource != NULL) {
-		rc = refuse_active(&pause, vm, error);
-	}
-	if (rc == 0 && pause.resource != NULL) {
-		pause.is_held = true;
-		rc = vrms_cluster_hold(pause.resource, error);
-	}
-	if (rc == 0 && pause.resource != NULL) {
-		rc = refuse_active(&pause, vm, error);
+	if (rc == -EREMOTE) {
+		vrms_error_set(error, rc, "%.300s: stop it first, or restore to another name",
+			       error->text);
 	}
 	if (rc < 0) {
 		vrms_cluster_pause_fail(&pause, true);
@@ -234,7 +248,7 @@ int vrms_cluster_pause_end(struct vrms_cluster_pause *pause, const char *config,
 		printf("cluster configuration written\n");
 	}
 	if (rc == 0 && pause->is_held && !sets_managed) {
-		rc = vrms_cluster_set_managed(pause->resource, pause->managed, error);
+		rc = end_hold(pause, error);
 	}
 	if (rc == 0 && pause->is_held) {
 		pause->is_held = false;
@@ -255,7 +269,7 @@ void vrms_cluster_pause_fail(struct vrms_cluster_pause *pause, bool is_untouched
 	if (!pause->is_held) {
 		return;
 	}
-	if (!is_untouched || vrms_cluster_set_managed(pause->resource, pause->managed, NULL) < 0) {
+	if (!is_untouched || end_hold(pause, NULL) < 0) {
 		fprintf(stderr,
 			"vrms-backup: note: resource '%s' stays unmanaged, so that Pacemaker does "
 			"not start a half-restored VM (crm_resource --resource %s --meta "
@@ -268,7 +282,5 @@ void vrms_cluster_pause_fail(struct vrms_cluster_pause *pause, bool is_untouched
 void vrms_cluster_pause_done(struct vrms_cluster_pause *pause)
 {
 	vrms_cluster_close(pause->cluster);
-	free(pause->resource);
-	free(pause->managed);
 	memset(pause, 0, sizeof(*pause));
 }

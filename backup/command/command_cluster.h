@@ -14,8 +14,8 @@
 /* A VM that Pacemaker is told to leave alone. */
 struct vrms_cluster_pause {
 	struct vrms_cluster *cluster; /* NULL: no cluster here */
-	char *resource;               /* NULL: none of this VM */
-	char *managed;                /* what it said; NULL nothing */
+	const char *resource;         /* NULL: none of this VM */
+	const char *managed;          /* what it said; NULL nothing */
 	bool is_held;
 };
 
@@ -23,23 +23,23 @@ struct vrms_cluster_pause {
  * not in it; the caller frees it. */
 VRMS_MUST_CHECK int vrms_cluster_save(const char *vm, char **ret_text, struct vrms_error *error);
 
-/* Returns -EREMOTE when the VM is active on any node, as Pacemaker says, or may be: it is a
- * resource, and Pacemaker has no quorum or does not answer on this host.  Whoever finds it off here
- * must not touch its disks.
- * ret_history: vrms_cluster_history(); untouched without a cluster; may be NULL. */
-VRMS_MUST_CHECK int vrms_cluster_refuse_active(const char *vm, uint64_t *ret_history,
-					       struct vrms_error *error);
+/* What a command has to know before it touches the disks of a VM that is off on this host. */
+struct vrms_cluster_guard {
+	const char *vm;     /* the VM that must run nowhere, or NULL */
+	bool needs_all_vms; /* A VM that this host's CIB lacks could use the disks too. */
+	bool can_force;     /* The option --force clears needs_all_vms, and the message says so. */
+};
 
-/* Returns the CIB that Pacemaker has left on this host's disk, or NULL.  The caller closes it. */
-struct vrms_cluster *vrms_cluster_read_saved(void);
+/* Returns -EREMOTE if the VM's resource is active on any host, or may be because Pacemaker has no
+ * quorum or does not answer here.  Returns another error if the cluster does not confirm what this
+ * host knows.  It waits for outstanding probes of the VM.  In a cluster, ret_history gets
+ * vrms_cluster_history(); it may be NULL. */
+VRMS_MUST_CHECK int vrms_cluster_refuse_active(struct vrms_cluster_guard guard,
+					       uint64_t *ret_history, struct vrms_error *error);
 
-/* For a host on which Pacemaker does not answer: returns NULL if the CIB on its disk shows no other
- * hosts, and otherwise a clause for a message. */
-const char *vrms_cluster_why_absent(void);
-
-/* Returns -ENOTCONN if the cluster may have VMs that this host's CIB lacks.  can_force says whether
- * the message may recommend --force. */
-VRMS_MUST_CHECK int vrms_cluster_refuse_outdated(bool can_force, struct vrms_error *error);
+/* Opens the CIB that Pacemaker has left on this host's disk, if that is possible.  Returns NULL if
+ * this host is on its own, and otherwise why it may not know the cluster's VMs, as a clause. */
+const char *vrms_cluster_read_saved(struct vrms_cluster **ret_saved);
 
 /* Has Pacemaker leave the VM's resource alone, when there is one.
  * Returns -EREMOTE when it is, or may be, active somewhere. */

@@ -48,11 +48,8 @@ int vrms_policy_world_read(const struct vrms_cli *cli, bool is_optional,
 }
 
 /* One VM's wrong word is no reason to back up none. */
-static void hear_wishes(struct vrms_policy_world *world)
+static void hear_wishes(struct vrms_policy_world *world, const struct vrms_cluster *saved)
 {
-	struct vrms_cluster *saved VRMS_CLEANUP(vrms_cluster_closep) =
-	    world->cluster == NULL ? vrms_cluster_read_saved() : NULL;
-
 	if (world->cluster == NULL && saved == NULL) {
 		return;
 	}
@@ -78,6 +75,7 @@ static void hear_wishes(struct vrms_policy_world *world)
 
 int vrms_policy_world_look(struct vrms_policy_world *world, struct vrms_error *error)
 {
+	struct vrms_cluster *saved VRMS_CLEANUP(vrms_cluster_closep) = NULL;
 	int rc;
 
 	vrms_live_list_done(&world->vms);
@@ -88,8 +86,9 @@ int vrms_policy_world_look(struct vrms_policy_world *world, struct vrms_error *e
 	if (rc == 0 || rc == -ENOTCONN) {
 		rc = vrms_cluster_open(&world->cluster, error);
 	}
+	world->is_standalone = rc == -ENOTCONN && vrms_cluster_read_saved(&saved) == NULL;
 	if ((rc == 0 || rc == -ENOTCONN) && !world->has_cib_policies) {
-		hear_wishes(world);
+		hear_wishes(world, saved);
 	}
 	if (rc == -ENOTCONN) {
 		vrms_error_clear(error);
@@ -126,7 +125,7 @@ enum vrms_place vrms_policy_place(const struct vrms_policy_world *world, const c
 bool vrms_policy_is_keeper(const struct vrms_policy_world *world)
 {
 	if (world->cluster == NULL) {
-		return vrms_cluster_why_absent() == NULL;
+		return world->is_standalone;
 	}
 	return !world->are_policies_old && vrms_cluster_has_quorum(world->cluster) &&
 	       vrms_cluster_is_coordinator(world->cluster);

@@ -23,11 +23,11 @@ struct vrms_policy_world {
 	struct vrms_cli cli; /* completed from the file; borrows from policies */
 	struct vrms_policies *policies;
 	struct vrms_live_list vms;
-	struct vrms_cluster *cluster; /* NULL: a host on its own */
+	struct vrms_cluster *cluster; /* NULL if Pacemaker does not answer */
+	bool is_standalone;           /* This host belongs to no cluster. */
 	bool has_libvirt;
 	bool has_cib_policies; /* The attributes vrms-backup have been read, which happens once. */
-	bool are_policies_old; /* They came from a CIB without quorum, so nothing is pruned by them.
-				*/
+	bool are_policies_old; /* They were read without quorum, so they prune nothing. */
 };
 
 void vrms_policy_world_done(struct vrms_policy_world *world); /* accepts a zeroed one */

@@ -102,10 +102,9 @@ static int release_vm(const struct vrms_cli *cli, struct vrms_repository *reposi
 		return release_running(repository, vm, release, error);
 	}
 	if (rc == 0) {
-		rc = vrms_cluster_refuse_outdated(false, error);
-	}
-	if (rc == 0) {
-		rc = vrms_cluster_refuse_active(vm->name, NULL, error);
+		const struct vrms_cluster_guard guard = {.vm = vm->name, .needs_all_vms = true};
+
+		rc = vrms_cluster_refuse_active(guard, NULL, error);
 	}
 	for (size_t i = 0; rc == 0 && i < vm->drive_count; i++) {
 		const struct vrms_domain_drive *drive = &vm->drives[i];

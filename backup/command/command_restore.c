@@ -538,12 +538,16 @@ static int prepare(struct request *request, struct vrms_error *error)
 		rc = vrms_restore_cluster_read(&request->target, request->repository,
 					       &request->config, error);
 	}
-	if (rc == 0 && touches_vm(request)) {
-		rc = vrms_cluster_refuse_active(vm_name(request), NULL, error);
-	}
-	if (rc == 0 && !cli->force &&
-	    vrms_restore_may_replace(&request->target, request->places, request->place_count)) {
-		rc = vrms_cluster_refuse_outdated(true, error);
+	if (rc == 0) {
+		const struct vrms_cluster_guard guard = {
+		    .vm = touches_vm(request) ? vm_name(request) : NULL,
+		    .needs_all_vms =
+			!cli->force && vrms_restore_may_replace(&request->target, request->places,
+								request->place_count),
+		    .can_force = true,
+		};
+
+		rc = vrms_cluster_refuse_active(guard, NULL, error);
 	}
 	if (rc == -EREMOTE) {
 		return vrms_error_set(error, rc,

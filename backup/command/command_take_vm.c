@@ -204,7 +204,8 @@ static int confirm_off(void *context, struct vrms_error *error)
 
 	rc = rc < 0 ? rc : vrms_live_is_active(live, &is_active, error);
 	if (rc == 0 || rc == -ENOENT) {
-		rc = vrms_cluster_refuse_active(off->vm, &history, error);
+		rc = vrms_cluster_refuse_active((struct vrms_cluster_guard){.vm = off->vm},
+						&history, error);
 	}
 	return rc == 0 && (is_active || history != off->history)
 		   ? vrms_error_set(error, -EBUSY, VRMS_SOURCE_WRITTEN)
@@ -219,13 +220,10 @@ static int take_shut_off(struct vrms_repository *repository, const struct vrms_t
 	    calloc(vm->drive_count, sizeof(*images));
 	struct vrms_lv_use volumes VRMS_CLEANUP(vrms_lv_use_done) = {0};
 	struct off *off = take->confirm_context;
-	int rc = images != NULL ? vrms_cluster_refuse_active(vm->name, &off->history, error)
+	const struct vrms_cluster_guard guard = {.vm = vm->name, .needs_all_vms = true};
+	int rc = images != NULL ? vrms_cluster_refuse_active(guard, &off->history, error)
 				: vrms_error_set(error, -ENOMEM, "out of memory");
 
-	if (rc < 0) {
-		return rc;
-	}
-	rc = vrms_cluster_refuse_outdated(false, error);
 	if (rc < 0) {
 		return rc;
 	}

@@ -14,6 +14,7 @@
 #include "common/xml.h"
 #include "common/xml_read.h"
 #include "pacemaker/cib.h"
+#include "pacemaker/cib_allowed.h"
 #include "pacemaker/cib_change.h"
 #include "pacemaker/controller.h"
 
@@ -76,6 +77,19 @@ int vrms_cluster_parse(const char *cib, const char *node, struct vrms_cluster **
 	return rc;
 }
 
+int vrms_cluster_open_saved(struct vrms_cluster **ret_cluster, struct vrms_error *error)
+{
+	struct vrms_cluster *cluster VRMS_CLEANUP(vrms_cluster_closep) =
+	    calloc(1, sizeof(*cluster));
+	int rc = cluster == NULL ? vrms_error_set(error, -ENOMEM, "out of memory")
+				 : vrms_cib_read_saved(&cluster->cib, error);
+
+	if (rc == 0) {
+		*ret_cluster = VRMS_TAKE(cluster);
+	}
+	return rc;
+}
+
 void vrms_cluster_close(struct vrms_cluster *cluster)
 {
 	if (cluster != NULL) {
@@ -105,16 +119,6 @@ bool vrms_cluster_has_quorum(const struct vrms_cluster *cluster)
 bool vrms_cluster_lacks_quorum(const struct vrms_cluster *cluster)
 {
 	return vrms_cib_controller(cluster->cib) >= 0 && !has_quorum(cluster);
-}
-
-int vrms_cluster_check_joined(const struct vrms_cluster *cluster, const char *vm,
-			      struct vrms_error *error)
-{
-	return !vrms_cib_is_unjoined(cluster->cib)
-		   ? 0
-		   : vrms_error_set(
-			 error, -ENOTCONN,
-			 "VM '%s' may run elsewhere: this host has not joined the cluster yet", vm);
 }
 
 bool vrms_cluster_is_coordinator(const struct vrms_cluster *cluster)
@@ -207,7 +211,49 @@ const char *vrms_cluster_active_on(const struct vrms_cluster *cluster, const cha
 	return host < 0 ? NULL : vrms_cib_node(cluster->cib, host)->name;
 }
 
-const char *vrms_cluster_unprobed_host(const struct vrms_cluster *cluster, const char *resource)
+static bool is_unprobed(const struct vrms_cib *cib, int resource, int node)
+{
+	return vrms_cib_node(cib, node)->state != NULL &&
+	       vrms_cib_run(cib, resource, node).call < 0 &&
+	       vrms_cib_is_discovered(cib, resource, node);
+}
+
+/* Returns true if neither a clean stop nor a fence shows that the absent node runs nothing.  With
+ * fencing or startup-fencing switched off, the admin has told Pacemaker to assume that of a managed
+ * resource (unpack_config() and handle_startup_fencing() in unpack.c). */
+static bool may_run_unseen(const struct vrms_cib *cib, int resource, int number)
+{
+	const struct vrms_cib_node *node = vrms_cib_node(cib, number);
+
+	if (node->kind != VRMS_CIB_NODE_MEMBER) {
+		return node->kind == VRMS_CIB_NODE_REMOTE && !node->is_online &&
+		       !vrms_cib_state_is_down(node->state) &&
+		       !vrms_cib_is_managed(cib, node->resource, number);
+	}
+	/* Both a fence and a clean stop set "expected" to "down". */
+	if (vrms_xml_has(node->state, "join", "member") ||
+	    vrms_xml_has(node->state, "expected", "down")) {
+		return false;
+	}
+	return !vrms_cib_is_managed(cib, resource, number) ||
+	       (vrms_cib_is_true(vrms_cib_property(cib, "stonith-enabled"), true) &&
+		vrms_cib_is_true(vrms_cib_property(cib, "startup-fencing"), true));
+}
+
+const char *vrms_cluster_unseen_host(const struct vrms_cluster *cluster, const char *resource)
+{
+	const struct vrms_cib *cib = cluster->cib;
+	int found = vrms_cib_find_resource(cib, resource);
+
+	for (int i = 0; found >= 0 && i < vrms_cib_node_count(cib); i++) {
+		if (may_run_unseen(cib, found, i) && is_unprobed(cib, found, i)) {
+			return vrms_cib_node(cib, i)->name;
+		}
+	}
+	return NULL;
+}
+
+bool vrms_cluster_awaits_probe(const struct vrms_cluster *cluster, const char *resource)
 {
 	const struct vrms_cib *cib = cluster->cib;
 	int found = vrms_cib_find_resource(cib, resource);
@@ -215,27 +261,18 @@ const char *vrms_cluster_unprobed_host(const struct vrms_cluster *cluster, const
 	for (int i = 0; found >= 0 && i < vrms_cib_node_count(cib); i++) {
 		const struct vrms_cib_node *node = vrms_cib_node(cib, i);
 
-		/* Both a fence and a clean stop set "expected" to "down". */
-		if (node->kind == VRMS_CIB_NODE_MEMBER && node->state != NULL &&
-		    !vrms_xml_has(node->state, "join", "member") &&
-		    !vrms_xml_has(node->state, "expected", "down") &&
-		    vrms_cib_history(cib, found, i) == NULL &&
-		    !vrms_cib_is_managed(cib, found, i)) {
-			return node->name;
+		if (node->is_online && node->kind != VRMS_CIB_NODE_GUEST &&
+		    is_unprobed(cib, found, i)) {
+			return true;
 		}
 	}
-	return NULL;
+	return false;
 }
 
 /* ---- telling Pacemaker */
 
 int vrms_cluster_set_managed(const char *resource, const char *value, struct vrms_error *error)
 {
-	int rc = vrms_cib_confirm(error);
-
-	if (rc < 0) {
-		return rc;
-	}
 	if (value == NULL) {
 		return VRMS_CHILD_CHECK(CHANGE_MS, error, "crm_resource", "--resource", resource,
 					"--meta", "--delete-parameter", "is-managed");
@@ -244,9 +281,7 @@ int vrms_cluster_set_managed(const char *resource, const char *value, struct vrm
 				"--set-parameter", "is-managed", "--parameter-value", value);
 }
 
-int vrms_cluster_hold(const char *resource, struct vrms_error *error)
+int vrms_cluster_wait_idle(struct vrms_error *error)
 {
-	int rc = vrms_cluster_set_managed(resource, "false", error);
-
-	return rc < 0 ? rc : vrms_controller_wait_idle(60, CHANGE_MS / 1000, error);
+	return vrms_controller_wait_idle(60, CHANGE_MS / 1000, error);
 }

@@ -23,20 +23,20 @@ VRMS_MUST_CHECK int vrms_cluster_open(struct vrms_cluster **ret_cluster, struct 
 /* The same from a CIB and this node's name.  Returns -EINVAL when it is no CIB. */
 VRMS_MUST_CHECK int vrms_cluster_parse(const char *cib, const char *node,
 				       struct vrms_cluster **ret_cluster, struct vrms_error *error);
+/* Does the same with vrms_cib_read_saved().  The result does not know this node's name. */
+VRMS_MUST_CHECK int vrms_cluster_open_saved(struct vrms_cluster **ret_cluster,
+					    struct vrms_error *error);
 void vrms_cluster_close(struct vrms_cluster *cluster); /* accepts NULL */
 VRMS_DEFINE_CLEANUP(struct vrms_cluster *, vrms_cluster_close);
 
 bool vrms_cluster_has_quorum(const struct vrms_cluster *cluster);
 /* It has a coordinator, who says that it has none: others may run VMs that are off here. */
 bool vrms_cluster_lacks_quorum(const struct vrms_cluster *cluster);
-/* Returns -ENOTCONN until this host has joined.  Before that, its CIB shows no VM as running, and
- * may lack this one. */
-VRMS_MUST_CHECK int vrms_cluster_check_joined(const struct vrms_cluster *cluster, const char *vm,
-					      struct vrms_error *error);
-/* An unmanaged VM outlives Pacemaker, and the status does not.  Returns a host that has not joined
- * since the cluster started and may therefore still run the resource, or NULL.  `resource` may be
- * NULL. */
-const char *vrms_cluster_unprobed_host(const struct vrms_cluster *cluster, const char *resource);
+/* A VM can outlive Pacemaker, and the status does not.  Returns a host that has not joined since
+ * the cluster started and may therefore still run the resource, or NULL. */
+const char *vrms_cluster_unseen_host(const struct vrms_cluster *cluster, const char *resource);
+/* Returns true if an online host has yet to report the resource, as after a join or a refresh. */
+bool vrms_cluster_awaits_probe(const struct vrms_cluster *cluster, const char *resource);
 /* True on exactly one node of a partition: where Pacemaker's coordinator is. */
 bool vrms_cluster_is_coordinator(const struct vrms_cluster *cluster);
 
@@ -68,10 +68,9 @@ VRMS_MUST_CHECK int vrms_cluster_config(const struct vrms_cluster *cluster, cons
 					const char *resource, char **ret_text,
 					struct vrms_error *error);
 
-/* Tells Pacemaker to neither start nor stop the resource, and waits until it is idle. */
-VRMS_MUST_CHECK int vrms_cluster_hold(const char *resource, struct vrms_error *error);
-/* Sets the resource's is-managed; NULL deletes it.  With what _managed() had said, this ends a
- * hold. */
+/* Waits up to a minute until Pacemaker has nothing left to do. */
+VRMS_MUST_CHECK int vrms_cluster_wait_idle(struct vrms_error *error);
+/* Sets the resource's is-managed, or deletes it for NULL.  The caller has confirmed the CIB. */
 VRMS_MUST_CHECK int vrms_cluster_set_managed(const char *resource, const char *value,
 					     struct vrms_error *error);
 

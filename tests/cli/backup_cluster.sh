@@ -21,7 +21,10 @@ printf '#!/bin/sh\necho n1\n' >"$work/bin/crm_node"
 cat >"$work/bin/crm_resource" <<END
 #!/bin/sh
 case " \$* " in
-*" --wait "*) exec cp "$CIB_file" "$work/held.xml" ;;
+*" --wait "*)
+	[ ! -e "$work/idle.xml" ] || mv "$work/idle.xml" "$CIB_file"
+	exec cp "$CIB_file" "$work/held.xml"
+	;;
 esac
 exec $(command -v crm_resource) "\$@"
 END
@@ -220,6 +223,24 @@ stopped "$backup" schedule run --dry-run --config "$work/prune.conf" >"$work/out
 refused "another host may run this VM" stopped "$backup" take vm1 --connect "test://$work/node.xml"
 echo '<cib' >"$work/cib.before"
 refused "cib.xml is damaged" stopped "$backup" take vm1 --connect "test://$work/node.xml"
+# After a refresh, only the probe finds the VM.
+mv "$CIB_file" "$work/idle.xml"
+cluster 1 1
+cibadmin --create --scope status --xml-text '<node_state id="2" uname="n2" in_ccm="true" crmd="online" join="member"/>'
+refused "VM 'vm1' runs on host 'n2'" "$backup" release vm1 --connect "test://$work/node.xml"
+# A host that was never seen counts until its fence, unless the admin has switched that fence off.
+cluster 1 1
+cibadmin --create --scope status --xml-text '<node_state id="2" uname="n2" in_ccm="false" crmd="offline" join="down"/>'
+refused "may run on host 'n2'" "$backup" release vm1 --connect "test://$work/node.xml"
+crm_attribute --name startup-fencing --update false
+"$backup" release vm1 --connect "test://$work/node.xml"
+# In a maintenance, Pacemaker does not connect to a remote host.
+cluster 1 1
+cibadmin --create --scope resources --xml-text '<primitive id="r1" class="ocf" provider="pacemaker" type="remote"/>'
+cibadmin --create --scope status --xml-text '<node_state id="r1" uname="r1" remote_node="true"/>'
+"$backup" release vm1 --connect "test://$work/node.xml"
+crm_attribute --name maintenance-mode --update true
+refused "may run on host 'r1'" "$backup" release vm1 --connect "test://$work/node.xml"
 # After a maintenance with Pacemaker stopped everywhere, n2 is not back yet.
 cluster 1 1
 crm_attribute --name maintenance-mode --update true
