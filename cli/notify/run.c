@@ -160,6 +160,24 @@ static void call_heartbeats(const struct vrms_notify_records *records, const jso
 	}
 }
 
+/* A host that has just booted is the sender of its own partition, and can gain quorum while it
+ * collects the status.  The previous sender may also have finished meanwhile.  So this exchanges
+ * the records again.  Returns VRMS_EXIT_NOT_SO if the sender has to be chosen anew. */
+static int confirm_sender(struct vrms_notify_records *records, struct vrms_error *error)
+{
+	size_t host_count = json_array_size(records->hosts);
+
+	vrms_notify_records_done(records);
+	int rc = vrms_notify_records_open(records, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	return records->is_sender && json_array_size(records->hosts) <= host_count
+		   ? 0
+		   : VRMS_EXIT_NOT_SO;
+}
+
 static int run_as_sender(struct vrms_notify_records *records, const json_t *targets,
 			 struct vrms_error *error)
 {
@@ -167,6 +185,10 @@ static int run_as_sender(struct vrms_notify_records *records, const json_t *targ
 	int rc = vrms_snapshot_take(NULL, &status, error);
 
 	if (rc < 0) {
+		return rc;
+	}
+	rc = confirm_sender(records, error);
+	if (rc != 0) {
 		return rc;
 	}
 	json_auto_t *quorum = keep_only_quorum(status);
@@ -208,11 +230,5 @@ int vrms_command_notify_run(const struct vrms_call *call, struct vrms_error *err
 		vrms_error_clear(error);
 		return VRMS_EXIT_NOT_SO;
 	}
-	if (lock < 0) {
-		return lock;
-	}
-	/* That sender may also have finished after the first exchange. */
-	vrms_notify_records_done(&records);
-	rc = vrms_notify_records_open(&records, error);
-	return rc < 0 || !records.is_sender ? rc : run_as_sender(&records, targets, error);
+	return lock < 0 ? lock : run_as_sender(&records, targets, error);
 }

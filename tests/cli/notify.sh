@@ -166,7 +166,15 @@ jq '{records: {ledger: {changed_ms: (.records.ledger.changed_ms + 1)}}}' $STATE 
 holds answer '.[0].answer.records.ledger | has("messages") | not'
 vrms notify run
 holds http 'map(select(.body | contains("r1 lost"))) | length == 1'
-rm /var/log/vrms/journal.jsonl
+
+# While this host collects the status, it joins hosts that have reported those losses.
+cp $STATE "$work/joined"
+jq 'del(.records.ledger)' "$work/joined" >$STATE
+printf '#!/bin/sh\ncp %s %s\nexec env -u CIB_shadow %s "$@"\n' "$work/joined" $STATE "$(command -v cibadmin)" >"$work/bin/cibadmin"
+chmod +x "$work/bin/cibadmin"
+CIB_shadow=any vrms notify run # With a shadow, the status runs cibadmin and does not read the file.
+holds http 'map(select(.body | contains("r1 lost"))) | length == 1'
+rm /var/log/vrms/journal.jsonl "$work/bin/cibadmin"
 
 # A sender that dies during a delivery loses nothing, and no second run sends beside it.
 start_afresh
