@@ -131,7 +131,8 @@ static bool is_last(const xmlNode *element)
 	for (size_t i = 0; i < VRMS_COUNT_OF(members); i++) {
 		if (vrms_xml_child(element->parent, members[i]) == element) {
 			return vrms_xml_next(element, members[i]) == NULL &&
-			       !vrms_xml_is_named(element->parent, "resources");
+			       !vrms_xml_is_named(element->parent, "resources") &&
+			       !vrms_xml_is_named(element->parent, "configuration");
 		}
 	}
 	return false;
@@ -141,7 +142,6 @@ void vrms_leave_drop(struct vrms_cib_edit *edit, xmlNode *element)
 {
 	static const char *const references[] = {"id",   "rsc",      "with-rsc", "first",
 						 "then", "template", "reference"};
-	xmlNode *topology = vrms_xml_child(edit->configuration, "fencing-topology");
 	xmlNode *emptied = is_last(element) ? element->parent : NULL;
 	char *id = (char *)xmlGetProp(element, BAD_CAST "id");
 
@@ -154,6 +154,8 @@ void vrms_leave_drop(struct vrms_cib_edit *edit, xmlNode *element)
 			vrms_leave_drop(edit, at);
 		}
 	}
+	xmlNode *topology = vrms_xml_child(edit->configuration, "fencing-topology");
+
 	VRMS_XML_FOR_EACH (at, id != NULL ? topology : NULL, "fencing-level") {
 		drop_device(edit, at, id);
 	}
