@@ -22,7 +22,15 @@ for target in ring_conf corosync_conf; do
 	sed 's/name: \(.\)/&\n\t\tnodeid: 1\n\t\tquorum_votes: 2/; s/#quorum/expected_votes: 6\n\ttwo_node: 0/
 		s/#totem/token: 3000\n\tconfig_version: 7/' "$healthy/corosync.conf" | seed $target
 done
-for target in journal sim_journal; do split -l 25 "$examples/sim/recorded.jsonl" "$seeds/$target/"; done
+for edit in '' 's|<!--b-->|<nvpair id="t" name="vrms-fence-tested" value="1700000000 7 900"/>|
+	s|<!--resources-->|<primitive id="m" class="systemd" type="srv-a\\x2db.mount"/>|
+	s|<!--params-->|\n<nvpair id="o" name="migrate_options" value="--p2p"/>\n<nvpair id="u" name="migration_tunnelled" value="1"/>|
+	s|<nvpair id="limit"|<nvpair id="d" name="device" value="/srv/a-b/c"/>&|
+	s|<!--properties-->|<nvpair id="vrms-leave-maintenance" name="maintenance-mode" value="true"/></cluster_property_set>\
+<cluster_property_set id="vrms-setup-record">\n<nvpair id="w" name="vrms-was-timeout.stop" value="100s 20s"/>|'; do
+	sed -s "$edit"'; $a\\f' "$healthy"/{cib.xml,cluster.json,a.json,b.json,corosync.conf} | seed facts
+done
+for target in journal sim_journal lines; do split -l 25 "$examples/sim/recorded.jsonl" "$seeds/$target/"; done
 for target in ini backup_conf; do sed '/^# /d; s/^#//' "$src/backup/backup.conf.example" | seed $target; done
 cp "$examples/state.json" "$seeds/planner_json"
 cp "$examples"/sim/*.sim "$seeds/sim_scenario"
@@ -157,6 +165,9 @@ client="pacemaker-controld.1" completed="2026-12-03 03:16:56.1 +01:00" status="'
 </cluster_status><actions><node_action node="a" task="Fence (off)"/></actions><revised_cluster_status/></r>'
 seed arguments b %h-ring a,b vda=vg:40G /a,b.raw,size=1G,format=qcow2 migrateport=49152 a.b=1,2 '2026-12-20 05:30Z' a@example.org \
 	'9 ab why%20not' 'a:1\\ 2;b=3' '192.0.2.1, ::1'
+seed lines '0 /\n' '{"at_s":5,"us":300000}\n' 'a = 1 # b\nkey: c\npassword=d\n' '1:LVM-a:v--g-l\n0:mpath-b:c\non:c\n' 'node1,node2|node3' \
+	'Jan 02 03:04:05.678 '{'A new membership (1.2a) left: 1 3',"Operation 'off' targeting node1 by a: OK",'Initiating start operation a_start_0 on b'} \
+	'2026-01-02 03:04:05.678 '{'node1 off, asked by node2: done (5 ms)','node1 on: done','chaos begins a round','chaos has cut the ring'}
 seed manifest 'SHA256(a.ovf)= 0aF1\r\nSHA1 (./a (1).vmdk) = 00\n'
 seed calendar 'Mon..Fri 02:00' '*-*-01 03:30' '*:0/15' quarterly 'Sat,Sun 2027..2030/2-02-29 1,2:3..9:10'
 seed backup_conf '[default]\naws_access_key_id = a\naws_secret_access_key = b\n'
@@ -261,3 +272,6 @@ seed ring_conf 'nodelist {\nnode {\n'{first,last}': 4294967296\n}\n}\n' 'nodelis
 	'nodelist {\nnode {\n}\nnode {\n}\nnode.a {\n}\n}\n}\n'
 seed host_files '0\nMemTotal: '{-2048,nan,1e308} {3-0,0-9223372036854775807}'\nMemTotal: 1' '{"wall":"2026-11-23T05:59:03.9223372036854775807"}'
 seed tool_output '<r><list><item><a/></item></list></r>'
+for place in '<\/configuration>' '<\/fencing-topology>'; do
+	sed -s "s/$place/<primitive id='verdict'\/>&/"'; $a\\f' "$healthy"/{cib.xml,cluster.json,a.json,b.json,corosync.conf} | seed facts
+done

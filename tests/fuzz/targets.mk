@@ -71,18 +71,21 @@ parsers.tool_output       = $(addprefix cli/doctor/probe_,cluster devices ring s
 	agents/drbd/drbd_node quorum/verdict/fence_query
 parsers.arguments         = $(addprefix cli/,doctor/mentions doctor/mute hosts/arguments notify/send vm/disks vm/disks_lvm \
 	vm/resource) agents/power/fence_libvirt backup/remote/remote quorum/fencing/guest_nets simulator/command/command_sweep
+parsers.facts             = $(addprefix cli/doctor/,beat_place check checks_* devices run_checks) cli/setup/leave_cib cli/setup/plan_undo
+parsers.lines             = agents/vm/vm_devices backup/site/site_save cli/doctor/probe_san cli/setup/report_journal quorum/daemon/pauses \
+	$(addprefix lab/,chaos/history command/log_line demo/timeline node/partition)
 
 # The parsers and these files are compiled with the sanitizers.  All others come from the archives of
 # the ordinary build.
 others = $(addprefix common/,array error names units xml xml_read) $(addprefix backup/repository/,coder format) \
 	backup/policy/civil backup/remote/s3_sign cli/base/format cli/domain/hardware cli/import/description cli/status/roll_record \
 	pacemaker/cib_site pacemaker/cib_versions placement/core/model placement/io/cib_moves placement/io/declared \
-	quorum/daemon/daemon_gather simulator/import/input simulator/scenario/scenario*
+	quorum/daemon/daemon_gather simulator/import/input simulator/scenario/scenario* lab/node/setup
 # A target includes these.
 included := $(shell sed -n 's/^.include "\(.*\)\.c"$$/\1/p' $(src)/tests/fuzz/*.c)
 # The targets have a function __wrap_NAME in the place of each of these.
-wrapped  = ioctl sendto virDomainGetMetadata vrms_child_check vrms_child_run vrms_child_start vrms_device_attribute \
-	vrms_file_read vrms_fork_call vrms_fork_wait vrms_host_has_systemd vrms_route_find
+wrapped  = glob ioctl sendto virDomainGetMetadata vrms_child_check vrms_child_run vrms_child_start vrms_device_attribute \
+	vrms_device_await_writes vrms_file_read vrms_fork_call vrms_fork_wait vrms_host_has_systemd vrms_route_find vrms_vg_is_any
 
 files    = $(patsubst $(src)/%.c,%,$(wildcard $(1:%=$(src)/%.c)))
 rows     = $(filter parsers.%,$(.VARIABLES))
@@ -94,7 +97,7 @@ flags.short = -O0
 flags.long  = -O1 -fprofile-instr-generate -fcoverage-mapping
 out         = tests/fuzz/$(form)
 packages    = libxml-2.0 jansson libcrypto libzstd libxxhash zlib libqb gnutls libarchive libiscsi glib-2.0 \
-	libcmap libcpg libquorum libcfg libcorosync_common libcurl libvirt libnbd
+	libcmap libcpg libquorum libcfg libcorosync_common libcurl libvirt libvirt-qemu libnbd
 flags      := $(flags.$(form)) -gline-tables-only -fsanitize=address,undefined -fno-sanitize-recover=undefined
 includes   := -I$(src) -I. $(shell pkg-config --cflags $(packages))
 # The target "lvm" writes the file of its volume group there.

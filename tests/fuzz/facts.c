@@ -1,0 +1,43 @@
+/* The target for the texts inside a CIB and inside the hosts' facts, as "vrms doctor", "vrms leave"
+ * and "vrms setup --undo" read them.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include "tests/fuzz/fuzz.h"
+
+#include "cli/doctor/facts.h"
+
+/* The public function would ask the hosts and the scheduler. */
+#include "cli/setup/plan_undo.c"
+
+static void undo_and_leave(const char *cib)
+{
+	json_auto_t *steps = json_array(), *notes = json_array();
+	struct vrms_editor editor = {&(struct vrms_setup){.steps = steps, .notes = notes}};
+
+	if (fuzz_ok(vrms_cib_edit_open(&editor.edit, cib, &fuzz_error))) {
+		restore_values(&editor);
+		fuzz_ok(vrms_leave_verdicts(&editor.edit, fuzz_nowhere, &fuzz_error));
+		fuzz_ok(vrms_leave_placement(&editor.edit, fuzz_nowhere, &fuzz_error));
+		fuzz_ok(vrms_leave_agents(&editor.edit, fuzz_nowhere, &fuzz_error));
+	}
+	vrms_cib_edit_done(&editor.edit);
+	json_array_clear(vrms_setup_pool()->texts);
+}
+
+/* The parts are the files of "vrms doctor --facts-from". */
+FUZZ(facts)
+{
+	static const char *const names[] = {"cluster.json", "a.json", "b.json", "corosync.conf"};
+	struct vrms_doctor_facts facts VRMS_CLEANUP(vrms_facts_done) = {0};
+	const char *cib = fuzz_part(in);
+
+	fuzz_text_file("cib.xml", cib);
+	for (size_t i = 0; i < VRMS_COUNT_OF(names); i++) {
+		fuzz_text_file(names[i], fuzz_part(in));
+	}
+	if (fuzz_ok(vrms_facts_load(&facts, getenv("FUZZ_SCRATCH"), &fuzz_error))) {
+		json_decref(vrms_doctor_evaluate(&facts));
+		undo_and_leave(cib);
+	}
+}
