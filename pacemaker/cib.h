@@ -210,14 +210,19 @@ struct vrms_cib_run {
 	bool is_moving;  /* a migration is */
 	bool is_stuck;   /* running, because its stop or its way out has failed */
 	bool is_leaving; /* not running: it has left for a node that has not reported it yet */
-	long call;       /* number of the last finished operation; -1: none */
-	long since_s;    /* since 1970: when it was started, stopped or found running; 0: never */
+	bool
+	    needs_stop; /* A probe or start has failed, so it may be active although not running. */
+	long call;      /* number of the last finished operation; -1: none */
+	long since_s;   /* since 1970: when it was started, stopped or found running; 0: never */
 };
 struct vrms_cib_run vrms_cib_run(const struct vrms_cib *cib, int resource, int node);
 
 /* Where a primitive runs, or is being started or stopped, or the first member of a group, clone or
  * bundle: a node that is online before one that has failed with it.  NONE: nowhere. */
 int vrms_cib_host(const struct vrms_cib *cib, int resource);
+
+/* Returns true if the node may still run a VM whose resource has been deleted. */
+bool vrms_cib_has_orphaned_vm(const struct vrms_cib *cib, int node);
 
 /* Its <lrm_resource> on the node, or NULL. */
 const xmlNode *vrms_cib_history(const struct vrms_cib *cib, int resource, int node);

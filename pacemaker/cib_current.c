@@ -8,6 +8,7 @@
 #include "common/clock.h"
 #include "common/file.h"
 #include "common/host.h"
+#include "common/remote_hosts.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
 #include "pacemaker/cib.h"
@@ -66,14 +67,14 @@ static int compare_epochs(const char *one, const char *other)
 	return strverscmp(left, right);
 }
 
-static bool is_file(void)
+bool vrms_cib_is_file(void)
 {
 	return getenv("CIB_file") != NULL || getenv("CIB_shadow") != NULL;
 }
 
 bool vrms_cib_is_unjoined(const struct vrms_cib *cib)
 {
-	return !is_file() && vrms_cib_controller(cib) == VRMS_CIB_NONE;
+	return !vrms_cib_is_file() && vrms_cib_controller(cib) == VRMS_CIB_NONE;
 }
 
 const char *vrms_cib_why_outdated(const struct vrms_cib *live, const struct vrms_cib *saved)
@@ -86,7 +87,18 @@ const char *vrms_cib_why_outdated(const struct vrms_cib *live, const struct vrms
 	if (vrms_cib_is_unjoined(live)) {
 		return "this host has not joined the cluster yet";
 	}
-	return vrms_cib_has_quorum(live, true) ? NULL : "this partition has no quorum";
+	if (!vrms_cib_has_quorum(live, true)) {
+		return "this partition has no quorum";
+	}
+	/* The callers learn of an orphan on this host from its libvirt. */
+	int here = vrms_cib_find_node(live, vrms_remote_own_name() ?: vrms_host_name());
+
+	for (int node = 0; node < vrms_cib_node_count(live); node++) {
+		if (node != here && vrms_cib_has_orphaned_vm(live, node)) {
+			return "a VM whose resource was deleted still runs, as crm_mon shows";
+		}
+	}
+	return NULL;
 }
 
 /* Until a node has joined, it serves the copy from its disk.  That copy claims the quorum of the
@@ -97,7 +109,8 @@ static bool is_from_disk(const char *text)
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 
 	/* The search in the first tag saves parsing the usual CIB. */
-	return !is_file() && memmem(text, strcspn(text, ">"), names_dc, strlen(names_dc)) == NULL &&
+	return !vrms_cib_is_file() &&
+	       memmem(text, strcspn(text, ">"), names_dc, strlen(names_dc)) == NULL &&
 	       vrms_cib_read_lean(text, "CIB", &cib, NULL) == 0 &&
 	       vrms_xml_get(vrms_cib_root(cib), "have-quorum") != NULL && vrms_cib_is_unjoined(cib);
 }
@@ -140,8 +153,8 @@ static bool peer_agrees(const struct vrms_cib *cib, int dc, const char *read)
 	int count = vrms_cib_node_count(cib), here = vrms_cib_find_node(cib, vrms_host_name());
 	char version[VERSION_BYTES];
 
-	if (is_file() || (here != VRMS_CIB_NONE && here != dc &&
-			  vrms_cib_node(cib, here)->kind == VRMS_CIB_NODE_MEMBER)) {
+	if (vrms_cib_is_file() || (here != VRMS_CIB_NONE && here != dc &&
+				   vrms_cib_node(cib, here)->kind == VRMS_CIB_NODE_MEMBER)) {
 		return true;
 	}
 	for (int i = 0; i < count; i++) {
@@ -170,7 +183,7 @@ static bool is_in_fence_race(const struct vrms_cib *cib)
 		online += node->kind == VRMS_CIB_NODE_MEMBER && node->is_online;
 		unclean += node->kind == VRMS_CIB_NODE_MEMBER && node->is_unclean;
 	}
-	return !is_file() && online == 1 && unclean > 0 &&
+	return !vrms_cib_is_file() && online == 1 && unclean > 0 &&
 	       vrms_cib_is_true(vrms_cib_property(cib, "stonith-enabled"), true);
 }
 
@@ -180,7 +193,7 @@ bool vrms_cib_has_lost_quorum(void)
 	const char *const argv[] = {"corosync-quorumtool", "-s", "-i", NULL};
 	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = ASK_VERSION_MS};
 
-	return !is_file() && vrms_child_run(&spec, &result, NULL) == 0 &&
+	return !vrms_cib_is_file() && vrms_child_run(&spec, &result, NULL) == 0 &&
 	       result.exit_code == NOT_QUORATE;
 }
 
@@ -199,7 +212,7 @@ static int compare_with_dc(const struct vrms_cib *cib, bool will_patch, struct v
 	int dc = vrms_cib_controller(cib);
 	const char *name = dc == VRMS_CIB_NONE ? NULL : vrms_cib_node(cib, dc)->name;
 
-	if (name == NULL && (is_file() || !vrms_cib_has_quorum(cib, false))) {
+	if (name == NULL && (vrms_cib_is_file() || !vrms_cib_has_quorum(cib, false))) {
 		return 0;
 	}
 	print_version(vrms_cib_root(cib), read);

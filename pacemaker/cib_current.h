@@ -28,6 +28,9 @@ VRMS_MUST_CHECK int vrms_cib_read_saved(struct vrms_cib **ret_cib, struct vrms_e
 VRMS_MUST_CHECK int vrms_cib_fetch_joined(int (*on_wait)(void *context), void *context,
 					  char **ret_text, struct vrms_error *error);
 
+/* Returns true if Pacemaker's programs work on a file, behind which no cluster answers or acts. */
+bool vrms_cib_is_file(void);
+
 /* Returns true if the fetched CIB is that of a node that has not joined yet.  Its configuration may
  * be old, and its status shows no resource as running. */
 bool vrms_cib_is_unjoined(const struct vrms_cib *cib);

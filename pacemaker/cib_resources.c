@@ -111,10 +111,9 @@ int vrms_cib_find_resource(const struct vrms_cib *cib, const char *id)
 	return index < 0 ? VRMS_CIB_NONE : cib->resource_of[index];
 }
 
-bool vrms_cib_is_vm(const struct vrms_cib *cib, int resource)
+bool vrms_cib_is_vm_agent(const char *type)
 {
 	static const char *const types[] = {"VirtualMachine", "VirtualDomain", "Xen"};
-	const char *type = cib->resource[resource].type;
 
 	for (size_t i = 0; type != NULL && i < VRMS_COUNT_OF(types); i++) {
 		if (strcmp(type, types[i]) == 0) {
@@ -122,6 +121,11 @@ bool vrms_cib_is_vm(const struct vrms_cib *cib, int resource)
 		}
 	}
 	return false;
+}
+
+bool vrms_cib_is_vm(const struct vrms_cib *cib, int resource)
+{
+	return vrms_cib_is_vm_agent(cib->resource[resource].type);
 }
 
 bool vrms_cib_is_promotable(const struct vrms_cib *cib, int resource)

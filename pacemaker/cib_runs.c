@@ -15,6 +15,8 @@
 enum {
 	OCF_SUCCESS = 0,
 	OCF_ERROR = 1,
+	OCF_INVALID_PARAM = 2,
+	OCF_NOT_INSTALLED = 5,
 	OCF_NOT_RUNNING = 7,
 	OCF_PROMOTED = 8,
 	OCF_FAILED_PROMOTED = 9
@@ -46,17 +48,20 @@ static void apply_result(const xmlNode *operation, struct vrms_cib_run *run)
 	bool is_moving_out = strcmp(name, "migrate_to") == 0;
 	bool is_probe = strcmp(name, "monitor") == 0 && vrms_xml_has(operation, "interval", "0");
 
-	run->is_stuck = run->is_leaving = false;
+	run->is_stuck = run->is_leaving = run->needs_stop = false;
 	if (is_one_of(name, starts)) {
 		run->is_running = rc == OCF_SUCCESS;
+		run->needs_stop = !run->is_running;
 	} else if (strcmp(name, "stop") == 0 || is_moving_out) {
 		run->is_running = run->is_stuck = rc != OCF_SUCCESS;
 		run->is_leaving = is_moving_out && rc == OCF_SUCCESS;
 	} else if (is_probe) {
-		/* A probe that fails means that the resource cannot run on this node, not that it
-		 * runs there. */
 		run->is_running =
 		    rc == OCF_SUCCESS || rc == OCF_PROMOTED || rc == OCF_FAILED_PROMOTED;
+		/* Only two failures mean that the resource cannot run on this node
+		 * (pcmk_xe_mask_probe_failure()). */
+		run->needs_stop = !run->is_running && rc != OCF_NOT_RUNNING &&
+				  rc != OCF_INVALID_PARAM && rc != OCF_NOT_INSTALLED;
 	} else {
 		run->is_running = rc != OCF_NOT_RUNNING;
 	}
@@ -148,6 +153,24 @@ const xmlNode *vrms_cib_history(const struct vrms_cib *cib, int resource, int no
 struct vrms_cib_run vrms_cib_run(const struct vrms_cib *cib, int resource, int node)
 {
 	return read_history(vrms_cib_history(cib, resource, node));
+}
+
+bool vrms_cib_has_orphaned_vm(const struct vrms_cib *cib, int node)
+{
+	const xmlNode *lrm = vrms_xml_child(vrms_cib_node(cib, node)->state, "lrm");
+
+	VRMS_XML_FOR_EACH (at, vrms_xml_child(lrm, "lrm_resources"), "lrm_resource") {
+		if (resource_of(cib, vrms_xml_get(at, "id")) >= 0 ||
+		    !vrms_cib_is_vm_agent(vrms_xml_get(at, "type"))) {
+			continue;
+		}
+		struct vrms_cib_run run = read_history(at);
+
+		if (run.is_running || run.is_busy || run.needs_stop) {
+			return true;
+		}
+	}
+	return false;
 }
 
 /* ---- where a resource runs */

@@ -13,6 +13,7 @@ pacemaker_libvrms_pacemaker_a_SOURCES = \
 	pacemaker/cib_health.c \
 	pacemaker/cib_hold.c pacemaker/cib_hold.h \
 	pacemaker/cib_nodes.c \
+	pacemaker/cib_off.c pacemaker/cib_off.h \
 	pacemaker/cib_ops.c pacemaker/cib_ops.h \
 	pacemaker/cib_pairs.c \
 	pacemaker/cib_reprobe.h \

@@ -6,8 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/clock.h"
 #include "common/remote_hosts.h"
 #include "pacemaker/cib_change.h"
+#include "pacemaker/cib_off.h"
 
 const char *vrms_cluster_read_saved(struct vrms_cluster **ret_saved)
 {
@@ -107,22 +109,16 @@ static int check_live(struct vrms_cluster_guard guard, const struct vrms_cluster
 	if (resource == NULL) {
 		return refuse_outdated(guard, why, error);
 	}
-	const char *unseen = vrms_cluster_unseen_host(cluster, resource);
 	int rc = refuse_on(cluster, guard.vm, resource, error);
 
-	if (rc < 0 || unseen == NULL) {
-		return rc;
-	}
-	return vrms_error_set(error, -ENOTCONN,
-			      "VM '%s' may run on host '%s', which has not joined the cluster; "
-			      "let it join, or fence it",
-			      guard.vm, unseen);
+	return rc < 0 ? rc : vrms_cib_check_off(cib, vrms_cib_find_resource(cib, resource), error);
 }
 
 /* Decides from one copy of the CIB, and then has the cluster confirm that copy.  *ret_cluster stays
- * NULL if Pacemaker does not answer.  Returns -ESTALE if the CIB has to be read again. */
-static int check_once(struct vrms_cluster_guard guard, bool *has_waited,
-		      struct vrms_cluster **ret_cluster, struct vrms_error *error)
+ * NULL if Pacemaker does not answer.  Returns -EAGAIN or -ESTALE if the CIB has to be read again.
+ */
+static int check_once(struct vrms_cluster_guard guard, struct vrms_cluster **ret_cluster,
+		      struct vrms_error *error)
 {
 	struct vrms_cluster *cluster VRMS_CLEANUP(vrms_cluster_closep) = NULL;
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
@@ -142,14 +138,6 @@ static int check_once(struct vrms_cluster_guard guard, bool *has_waited,
 	if (rc < 0) {
 		return rc;
 	}
-	/* A probe that an idle cluster has not made will never come. */
-	if (!*has_waited && vrms_cluster_awaits_probe(cluster, resource)) {
-		*has_waited = true;
-		return vrms_error_set(
-		    error, vrms_cluster_wait_idle(NULL) ?: -ESTALE,
-		    "VM '%s' may run elsewhere: Pacemaker has not probed it on all hosts yet",
-		    guard.vm);
-	}
 	if (resource != NULL || guard.needs_all_vms) {
 		rc = vrms_cib_check_current(text, false, error);
 	}
@@ -163,13 +151,13 @@ static int check_once(struct vrms_cluster_guard guard, bool *has_waited,
 static int check(struct vrms_cluster_guard guard, struct vrms_cluster **ret_cluster,
 		 struct vrms_error *error)
 {
-	struct vrms_cib_retry retry = {.tries = 20, .pause_ms = 250};
-	bool has_waited = false;
+	const struct vrms_deadline deadline = vrms_deadline_in(NULL, VRMS_CIB_OFF_WAIT_MS);
 	int rc;
 
 	do {
-		rc = check_once(guard, &has_waited, ret_cluster, error);
-	} while (vrms_cib_should_retry(&retry, rc));
+		rc = check_once(guard, ret_cluster, error);
+	} while ((rc == -EAGAIN || rc == -ESTALE) &&
+		 vrms_deadline_pause(&deadline, VRMS_CIB_OFF_POLL_MS));
 	return rc;
 }
 

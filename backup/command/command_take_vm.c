@@ -207,9 +207,12 @@ static int confirm_off(void *context, struct vrms_error *error)
 		rc = vrms_cluster_refuse_active((struct vrms_cluster_guard){.vm = off->vm},
 						&history, error);
 	}
-	return rc == 0 && (is_active || history != off->history)
-		   ? vrms_error_set(error, -EBUSY, VRMS_SOURCE_WRITTEN)
-		   : rc;
+	if (rc == 0 && !is_active && history != off->history) {
+		return vrms_error_set(error, -EBUSY,
+				      "Pacemaker has started or probed the VM while its disk was "
+				      "read, so the disk may have changed");
+	}
+	return rc == 0 && is_active ? vrms_error_set(error, -EBUSY, VRMS_SOURCE_WRITTEN) : rc;
 }
 
 static int take_shut_off(struct vrms_repository *repository, const struct vrms_take *take,

@@ -14,7 +14,6 @@
 #include "common/xml.h"
 #include "common/xml_read.h"
 #include "pacemaker/cib.h"
-#include "pacemaker/cib_allowed.h"
 #include "pacemaker/cib_change.h"
 #include "pacemaker/controller.h"
 
@@ -211,64 +210,6 @@ const char *vrms_cluster_active_on(const struct vrms_cluster *cluster, const cha
 	return host < 0 ? NULL : vrms_cib_node(cluster->cib, host)->name;
 }
 
-static bool is_unprobed(const struct vrms_cib *cib, int resource, int node)
-{
-	return vrms_cib_node(cib, node)->state != NULL &&
-	       vrms_cib_run(cib, resource, node).call < 0 &&
-	       vrms_cib_is_discovered(cib, resource, node);
-}
-
-/* Returns true if neither a clean stop nor a fence shows that the absent node runs nothing.  With
- * fencing or startup-fencing switched off, the admin has told Pacemaker to assume that of a managed
- * resource (unpack_config() and handle_startup_fencing() in unpack.c). */
-static bool may_run_unseen(const struct vrms_cib *cib, int resource, int number)
-{
-	const struct vrms_cib_node *node = vrms_cib_node(cib, number);
-
-	if (node->kind != VRMS_CIB_NODE_MEMBER) {
-		return node->kind == VRMS_CIB_NODE_REMOTE && !node->is_online &&
-		       !vrms_cib_state_is_down(node->state) &&
-		       !vrms_cib_is_managed(cib, node->resource, number);
-	}
-	/* Both a fence and a clean stop set "expected" to "down". */
-	if (vrms_xml_has(node->state, "join", "member") ||
-	    vrms_xml_has(node->state, "expected", "down")) {
-		return false;
-	}
-	return !vrms_cib_is_managed(cib, resource, number) ||
-	       (vrms_cib_is_true(vrms_cib_property(cib, "stonith-enabled"), true) &&
-		vrms_cib_is_true(vrms_cib_property(cib, "startup-fencing"), true));
-}
-
-const char *vrms_cluster_unseen_host(const struct vrms_cluster *cluster, const char *resource)
-{
-	const struct vrms_cib *cib = cluster->cib;
-	int found = vrms_cib_find_resource(cib, resource);
-
-	for (int i = 0; found >= 0 && i < vrms_cib_node_count(cib); i++) {
-		if (may_run_unseen(cib, found, i) && is_unprobed(cib, found, i)) {
-			return vrms_cib_node(cib, i)->name;
-		}
-	}
-	return NULL;
-}
-
-bool vrms_cluster_awaits_probe(const struct vrms_cluster *cluster, const char *resource)
-{
-	const struct vrms_cib *cib = cluster->cib;
-	int found = vrms_cib_find_resource(cib, resource);
-
-	for (int i = 0; found >= 0 && i < vrms_cib_node_count(cib); i++) {
-		const struct vrms_cib_node *node = vrms_cib_node(cib, i);
-
-		if (node->is_online && node->kind != VRMS_CIB_NODE_GUEST &&
-		    is_unprobed(cib, found, i)) {
-			return true;
-		}
-	}
-	return false;
-}
-
 /* ---- telling Pacemaker */
 
 int vrms_cluster_set_managed(const char *resource, const char *value, struct vrms_error *error)
@@ -283,5 +224,17 @@ int vrms_cluster_set_managed(const char *resource, const char *value, struct vrm
 
 int vrms_cluster_wait_idle(struct vrms_error *error)
 {
-	return vrms_controller_wait_idle(60, CHANGE_MS / 1000, error);
+	bool is_idle = false;
+	int rc = vrms_controller_wait_idle(60, CHANGE_MS / 1000, error);
+
+	/* crm_resource also waits for some actions that the DC will never start. */
+	if (rc == 0 ||
+	    (rc == -EIO &&
+	     vrms_controller_is_idle(NULL, VRMS_CONTROLLER_ASK_MS, &is_idle, NULL) == 0 &&
+	     is_idle)) {
+		return 0;
+	}
+	return vrms_error_wrap(error, rc,
+			       "Pacemaker has not finished its transition, which could still start "
+			       "the VM; try again later");
 }

@@ -32,11 +32,6 @@ VRMS_DEFINE_CLEANUP(struct vrms_cluster *, vrms_cluster_close);
 bool vrms_cluster_has_quorum(const struct vrms_cluster *cluster);
 /* It has a coordinator, who says that it has none: others may run VMs that are off here. */
 bool vrms_cluster_lacks_quorum(const struct vrms_cluster *cluster);
-/* A VM can outlive Pacemaker, and the status does not.  Returns a host that has not joined since
- * the cluster started and may therefore still run the resource, or NULL. */
-const char *vrms_cluster_unseen_host(const struct vrms_cluster *cluster, const char *resource);
-/* Returns true if an online host has yet to report the resource, as after a join or a refresh. */
-bool vrms_cluster_awaits_probe(const struct vrms_cluster *cluster, const char *resource);
 /* True on exactly one node of a partition: where Pacemaker's coordinator is. */
 bool vrms_cluster_is_coordinator(const struct vrms_cluster *cluster);
 

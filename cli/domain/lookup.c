@@ -12,9 +12,11 @@
 #include "common/text.h"
 #include "pacemaker/cib_change.h"
 #include "pacemaker/cib_hold.h"
+#include "pacemaker/cib_off.h"
 #include "placement/io/cib_write.h"
 #include "placement/io/import.h"
 #include "common/alloc.h"
+#include "common/clock.h"
 
 struct vrms_managed_vm *vrms_managed_vm_add(struct vrms_task *task,
 					    const struct vrms_managed_vm *vm)
@@ -398,9 +400,42 @@ int vrms_managed_vm_check_host(struct vrms_task *task, const struct vrms_managed
 				    vm->host);
 }
 
-int vrms_managed_vm_check_local(struct vrms_task *task, const struct vrms_managed_vm *vm)
+static int check_stopped_resource(struct vrms_task *task, const struct vrms_managed_vm *vm)
 {
-	if (vm->id == NULL && task->why_outdated != NULL) {
+	int resource = vrms_managed_vm_resource(task, vm);
+
+	if (resource < 0 || vm->host != NULL) {
+		return 0;
+	}
+	return vrms_cib_has_quorum(task->cib, true)
+		   ? vrms_cib_check_off(task->cib, resource, task->error)
+		   : vrms_error_set(task->error, -ENOTCONN,
+				    "%s may run elsewhere: this partition has no quorum", vm->name);
+}
+
+static int await_known_state(struct vrms_task *task, struct vrms_managed_vm *vm)
+{
+	const struct vrms_deadline deadline = vrms_deadline_in(NULL, VRMS_CIB_OFF_WAIT_MS);
+	int rc;
+
+	vrms_managed_vm_locate(task, vm);
+	while ((rc = check_stopped_resource(task, vm)) == -EAGAIN &&
+	       !vrms_deadline_has_passed(&deadline)) {
+		rc = vrms_task_sleep(task, VRMS_CIB_OFF_POLL_MS)
+			 ?: vrms_managed_vm_refresh(task, vm);
+		if (rc < 0) {
+			return rc;
+		}
+	}
+	return rc;
+}
+
+int vrms_managed_vm_check_disks(struct vrms_task *task, struct vrms_managed_vm *vm)
+{
+	if (vm->id != NULL) {
+		return await_known_state(task, vm);
+	}
+	if (task->why_outdated != NULL) {
 		return vrms_error_set(
 		    task->error, -ENOTCONN,
 		    "%s may have become a VM of the cluster, so its disks are left alone: %s",

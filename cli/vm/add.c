@@ -220,7 +220,7 @@ static int check_still_off(struct vrms_task *task, struct vrms_managed_vm *origi
 	}
 	int rc = original->id == NULL ? vrms_hosts_act(task, original, "state") : 0;
 
-	vrms_managed_vm_locate(task, original);
+	rc = rc < 0 ? rc : vrms_managed_vm_check_disks(task, original);
 	return rc < 0 || vrms_managed_vm_is(original, "stopped")
 		   ? rc
 		   : vrms_error_set(task->error, -EBUSY,
@@ -388,9 +388,9 @@ int vrms_work_add(struct vrms_task *task)
 
 /* ---- clone */
 
-static int check_original(struct vrms_task *task, const struct vrms_managed_vm *original)
+static int check_original(struct vrms_task *task, struct vrms_managed_vm *original)
 {
-	int rc = vrms_managed_vm_check_local(task, original);
+	int rc = vrms_managed_vm_check_disks(task, original);
 
 	if (rc < 0 || vrms_managed_vm_is(original, "stopped")) {
 		return rc;
@@ -494,7 +494,7 @@ static int read_imported(struct vrms_task *task, struct vrms_new_vm *new_vm, jso
 				      old->id != NULL ? "the VM is a resource already"
 						      : "no cluster runs here that could take it");
 	}
-	int rc = vrms_managed_vm_check_local(task, old);
+	int rc = vrms_managed_vm_check_host(task, old);
 
 	if (rc < 0) {
 		return rc;

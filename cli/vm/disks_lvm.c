@@ -196,7 +196,7 @@ static int check_growth(struct vrms_task *task, const struct vrms_domain_drive *
 int vrms_disks_grow(struct vrms_task *task, struct vrms_managed_vm *vm,
 		    const struct vrms_domain_drive *drive, uint64_t bytes)
 {
-	int rc = vrms_managed_vm_check_local(task, vm);
+	int rc = vrms_managed_vm_check_disks(task, vm);
 
 	if (rc < 0) {
 		return rc;

@@ -84,7 +84,7 @@ static int ask_for_name(struct vrms_task *task, const struct vrms_managed_vm *vm
 			      "the answer is not '%s': nothing was removed", vm->name);
 }
 
-static int plan(struct vrms_task *task, const struct vrms_managed_vm *vm,
+static int plan(struct vrms_task *task, struct vrms_managed_vm *vm,
 		struct vrms_xml_edit *definition, json_t *paths)
 {
 	if (task->options.wipe && !task->options.delete_disks) {
@@ -105,7 +105,7 @@ static int plan(struct vrms_task *task, const struct vrms_managed_vm *vm,
 	if (rc < 0 || !task->options.delete_disks) {
 		return rc;
 	}
-	rc = vrms_managed_vm_check_local(task, vm);
+	rc = vrms_managed_vm_check_disks(task, vm);
 	if (rc < 0) {
 		return rc;
 	}

@@ -362,11 +362,11 @@ static int revert(struct vrms_task *task, struct vrms_managed_vm *vm, const json
 	return rc < 0 || !was_up ? rc : vrms_power_on(task, vm);
 }
 
-static int plan_revert(struct vrms_task *task, const struct vrms_managed_vm *vm,
-		       const json_t *point, json_t *targets)
+static int plan_revert(struct vrms_task *task, struct vrms_managed_vm *vm, const json_t *point,
+		       json_t *targets)
 {
 	struct vrms_xml_edit definition VRMS_CLEANUP(vrms_xml_edit_done) = {0};
-	int rc = vrms_managed_vm_check_local(task, vm);
+	int rc = vrms_managed_vm_check_disks(task, vm);
 
 	if (rc < 0) {
 		return rc;

@@ -21,10 +21,7 @@ printf '#!/bin/sh\necho n1\n' >"$work/bin/crm_node"
 cat >"$work/bin/crm_resource" <<END
 #!/bin/sh
 case " \$* " in
-*" --wait "*)
-	[ ! -e "$work/idle.xml" ] || mv "$work/idle.xml" "$CIB_file"
-	exec cp "$CIB_file" "$work/held.xml"
-	;;
+*" --wait "*) exec cp "$CIB_file" "$work/held.xml" ;;
 esac
 exec $(command -v crm_resource) "\$@"
 END
@@ -223,11 +220,26 @@ stopped "$backup" schedule run --dry-run --config "$work/prune.conf" >"$work/out
 refused "another host may run this VM" stopped "$backup" take vm1 --connect "test://$work/node.xml"
 echo '<cib' >"$work/cib.before"
 refused "cib.xml is damaged" stopped "$backup" take vm1 --connect "test://$work/node.xml"
-# After a refresh, only the probe finds the VM.
-mv "$CIB_file" "$work/idle.xml"
-cluster 1 1
-cibadmin --create --scope status --xml-text '<node_state id="2" uname="n2" in_ccm="true" crmd="online" join="member"/>'
-refused "VM 'vm1' runs on host 'n2'" "$backup" release vm1 --connect "test://$work/node.xml"
+# After a refresh, only the probe finds the VM.  This cibadmin shows it from its second call on.
+sed '/<lrm /,/<\/lrm>/d' "$CIB_file" >"$work/shown.xml"
+printf '#!/bin/sh\ncd "%s" && cat shown.xml && cp cib.xml shown.xml\n' "$work" >"$work/joining/cibadmin"
+refused "VM 'vm1' runs on host 'n2'" env -u CIB_file PATH="$work/joining:$PATH" \
+	"$backup" release vm1 --connect "test://$work/node.xml"
+# Its resource was deleted, and Pacemaker has not stopped it.
+sed -i '/<primitive /,/<\/primitive>/d' "$CIB_file"
+refused "resource was deleted still runs" "$backup" release vm1 --connect "test://$work/node.xml"
+sed -i 's/operation="start"/operation="stop"/' "$CIB_file"
+"$backup" release vm1 --connect "test://$work/node.xml"
+# In a maintenance no stop follows a failure.  Only some results of a probe show that the VM is off.
+for result in start:1 monitor:1 monitor:2 monitor:5 monitor:7; do
+	cluster 1 1 2
+	crm_attribute --name maintenance-mode --update true
+	cibadmin --modify --scope status --xml-text "<lrm_rsc_op id='vm1_last_0' operation='${result%:*}' rc-code='${result#*:}'/>"
+	case $result in
+	*:1) refused "its probe or start has failed" "$backup" release vm1 --connect "test://$work/node.xml" ;;
+	*) "$backup" release vm1 --connect "test://$work/node.xml" ;;
+	esac
+done
 # A host that was never seen counts until its fence, unless the admin has switched that fence off.
 cluster 1 1
 cibadmin --create --scope status --xml-text '<node_state id="2" uname="n2" in_ccm="false" crmd="offline" join="down"/>'

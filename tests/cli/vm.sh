@@ -17,6 +17,7 @@ export TMPDIR="$work" LC_ALL=C.UTF-8
 mkdir bin vm
 cat >bin/cibadmin <<END
 #!/bin/sh
+[ ! -e next.xml ] || { cat cib.xml; exec mv next.xml cib.xml; }
 [ "\$1" = --patch ] || exec cat cib.xml
 [ ! -e refuse ] || exit 1
 CIB_file=cib.xml $(command -v cibadmin) --patch --xml-pipe && crm_simulate -x cib.xml -X >/dev/null
@@ -85,6 +86,12 @@ crm_simulate -x left.xml -u n1 -u n2 -S -O cib.xml >/dev/null
 cp cib.xml before.xml
 domain "新 vm" >new.xml
 add() { vm add new.xml --config-folder vm "$@"; }
+# A VM that no host reports may still run.
+sed '/<lrm /,/<\/lrm>/d; s/have-quorum="1"/have-quorum="0"/' before.xml >cib.xml
+expect 1 "this partition has no quorum" -- vm export db --ova db.ova
+sed '/<lrm /,/<\/lrm>/d' before.xml >cib.xml
+cp before.xml next.xml
+expect 1 "runs: stop it" -- vm clone --dry-run db twin
 expect 1 "resource 'web' or" "resource 'db'" -- vm stop web
 expect 1 "$WEB would stop" "--yes" -- vm stop db
 expect 0 "pcs resource meta web target-role=Stopped" -- vm stop --dry-run=pcs -- "$WEB"
