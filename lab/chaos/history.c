@@ -367,12 +367,12 @@ static void take_off(struct vrms_lab_history *history, int index, const char *te
 {
 	struct vrms_lab_history_host *host = &history->hosts[index];
 	const char *done = strstr(text, ": done");
-	long long took_ms = 0;
+	int took_ms = 0;
 
 	if (done == NULL) {
 		return;
 	}
-	(void)sscanf(done, ": done (%lld ms)", &took_ms);
+	(void)sscanf(done, ": done (%9d ms)", &took_ms);
 	if (strstr(text, ", asked by ") != NULL) {
 		judge_fence(history, index, now_ms - took_ms);
 		host->is_fenced = true;

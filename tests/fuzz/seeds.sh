@@ -275,3 +275,4 @@ seed tool_output '<r><list><item><a/></item></list></r>'
 for place in '<\/configuration>' '<\/fencing-topology>'; do
 	sed -s "s/$place/<primitive id='verdict'\/>&/"'; $a\\f' "$healthy"/{cib.xml,cluster.json,a.json,b.json,corosync.conf} | seed facts
 done
+seed lines 'a b node1 off, asked by c: done (-9223372036854775808 ms)'
