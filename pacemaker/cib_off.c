@@ -3,6 +3,7 @@
 
 #include <errno.h>
 
+#include "common/xml.h"
 #include "pacemaker/cib_allowed.h"
 #include "pacemaker/cib_current.h"
 
@@ -15,7 +16,21 @@ static bool needs_probe(const struct vrms_cib *cib, int resource, int number)
 			   (node->kind == VRMS_CIB_NODE_REMOTE &&
 			    vrms_cib_meta(cib, resource, "remote-node") == NULL);
 
-	return is_possible && node->state != NULL && vrms_cib_is_discovered(cib, resource, number);
+	return is_possible && vrms_cib_run(cib, resource, number).call < 0 &&
+	       vrms_cib_is_discovered(cib, resource, number);
+}
+
+/* Only a remote host that has been connected has a state (remote_node_up()). */
+static bool was_disconnected(const struct vrms_cib *cib, const struct vrms_cib_node *remote)
+{
+	for (int i = 0;
+	     remote->state != NULL && !remote->is_unclean && i < vrms_cib_node_count(cib); i++) {
+		if (vrms_xml_find(vrms_cib_history(cib, remote->resource, i), "lrm_rsc_op",
+				  "operation", "stop") != NULL) {
+			return true;
+		}
+	}
+	return false;
 }
 
 /* A VM can outlive Pacemaker, and the status does not.  This returns true if the node is absent,
@@ -30,7 +45,7 @@ static bool may_run_unseen(const struct vrms_cib *cib, int resource, int number)
 		return false;
 	}
 	if (node->kind == VRMS_CIB_NODE_REMOTE) {
-		return !vrms_cib_is_managed(cib, node->resource, number);
+		return !vrms_cib_is_managed(cib, resource, number) && !was_disconnected(cib, node);
 	}
 	return !vrms_cib_is_managed(cib, resource, number) ||
 	       (vrms_cib_is_true(vrms_cib_property(cib, "stonith-enabled"), true) &&
@@ -51,16 +66,8 @@ static int check_node(const struct vrms_cib *cib, int resource, int number,
 		    "\"crm_resource --refresh --resource %s\" probes it again",
 		    id, node->name, id);
 	}
-	if (run.call >= 0 || !needs_probe(cib, resource, number)) {
-		return 0;
-	}
-	if (may_run_unseen(cib, resource, number)) {
-		return vrms_error_set(error, -ENOTCONN,
-				      "resource '%s' may run on host '%s', which has not joined "
-				      "the cluster; let it join, or fence it",
-				      id, node->name);
-	}
-	if (node->is_online && !vrms_cib_is_file()) {
+	if (node->is_online && node->state != NULL && !vrms_cib_is_file() &&
+	    needs_probe(cib, resource, number)) {
 		return vrms_error_set(
 		    error, -EAGAIN,
 		    "resource '%s' may run on host '%s', where Pacemaker has not probed it yet", id,
@@ -69,12 +76,36 @@ static int check_node(const struct vrms_cib *cib, int resource, int number,
 	return 0;
 }
 
-int vrms_cib_check_off(const struct vrms_cib *cib, int resource, struct vrms_error *error)
+int vrms_cib_check_stopped(const struct vrms_cib *cib, int resource, struct vrms_error *error)
 {
 	int rc = 0;
 
-	for (int node = 0; rc == 0 && node < vrms_cib_node_count(cib); node++) {
+	for (int node = 0; rc == 0 && resource >= 0 && node < vrms_cib_node_count(cib); node++) {
 		rc = check_node(cib, resource, node, error);
 	}
 	return rc;
+}
+
+int vrms_cib_check_off(const struct vrms_cib *cib, int resource, struct vrms_error *error)
+{
+	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
+		if (may_run_unseen(cib, resource, node) && needs_probe(cib, resource, node)) {
+			return vrms_error_set(error, -ENOTCONN,
+					      "resource '%s' may run on host '%s', which has not "
+					      "joined the cluster; let it join, or fence it",
+					      vrms_cib_resource(cib, resource)->id,
+					      vrms_cib_node(cib, node)->name);
+		}
+	}
+	return vrms_cib_check_stopped(cib, resource, error);
+}
+
+uint64_t vrms_cib_sum_calls(const struct vrms_cib *cib, int resource)
+{
+	uint64_t sum = 0;
+
+	for (int node = 0; resource >= 0 && node < vrms_cib_node_count(cib); node++) {
+		sum += (uint64_t)vrms_cib_run(cib, resource, node).call + 1;
+	}
+	return sum;
 }

@@ -18,4 +18,13 @@ enum { VRMS_CIB_OFF_POLL_MS = 500, VRMS_CIB_OFF_WAIT_MS = 60000 };
 VRMS_MUST_CHECK int vrms_cib_check_off(const struct vrms_cib *cib, int resource,
 				       struct vrms_error *error);
 
+/* Does the same without the hosts that have not joined.  It serves a command that has itself
+ * stopped the resource, or has made it unmanaged after vrms_cib_check_off(). */
+VRMS_MUST_CHECK int vrms_cib_check_stopped(const struct vrms_cib *cib, int resource,
+					   struct vrms_error *error);
+
+/* Returns a number that changes when Pacemaker starts, stops or probes the resource on any node. It
+ * is 0 for VRMS_CIB_NONE. */
+uint64_t vrms_cib_sum_calls(const struct vrms_cib *cib, int resource);
+
 #endif

@@ -73,6 +73,7 @@ static struct vrms_cib_run read_history(const xmlNode *history)
 	static const char *const changes[] = {"start",  "stop",    "migrate_to", "migrate_from",
 					      "reload", "promote", "demote",     NULL};
 	struct vrms_cib_run run = {.call = -1};
+	const xmlNode *failure = NULL;
 	bool is_starting = false;
 
 	VRMS_XML_FOR_EACH (at, history, "lrm_rsc_op") {
@@ -80,9 +81,12 @@ static struct vrms_cib_run read_history(const xmlNode *history)
 		const char *operation = vrms_xml_get(at, "operation");
 		long call = number_of(at, "call-id", -1);
 
-		/* Pacemaker keeps a copy of the last failure even after later operations, so it is
-		 * skipped. */
-		if (id == NULL || operation == NULL || strstr(id, "_last_failure_0") != NULL) {
+		if (id == NULL || operation == NULL) {
+			continue;
+		}
+		/* Pacemaker keeps a copy of the last failure even after later operations. */
+		if (strstr(id, "_last_failure_0") != NULL) {
+			failure = at;
 			continue;
 		}
 		if (!vrms_xml_has(at, "rc-code", "7") && vrms_xml_has(at, "interval", "0")) {
@@ -96,6 +100,14 @@ static struct vrms_cib_run read_history(const xmlNode *history)
 			run.call = call;
 			apply_result(at, &run);
 		}
+	}
+	/* When a node joins a new DC, its last success overwrites the other record of a newer
+	 * failure (build_active_RAs() in controld_execd.c). */
+	if (!run.is_running && number_of(failure, "call-id", -1) > run.call) {
+		struct vrms_cib_run failed = {0};
+
+		apply_result(failure, &failed);
+		run.needs_stop = failed.needs_stop || failed.is_running;
 	}
 	/* A pending start replaces the record of the stop that completed an earlier migration away
 	 * from this node.  The migrate_to that remains does not mean that the resource is leaving.

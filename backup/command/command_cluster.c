@@ -168,14 +168,33 @@ int vrms_cluster_refuse_active(struct vrms_cluster_guard guard, uint64_t *ret_hi
 	int rc = guard.vm != NULL || guard.needs_all_vms ? check(guard, &cluster, error) : 0;
 
 	if (cluster != NULL && ret_history != NULL) {
-		*ret_history = vrms_cluster_history(cluster, resource_of(cluster, guard.vm));
+		const struct vrms_cib *cib = vrms_cluster_cib(cluster);
+
+		*ret_history =
+		    vrms_cib_sum_calls(cib,
+				       vrms_cib_find_resource(cib, resource_of(cluster, guard.vm)));
 	}
 	return rc;
 }
 
+/* What was begun before the hold may have ended in a running VM. */
+static int check_held(const char *vm, const char *resource, struct vrms_error *error)
+{
+	struct vrms_cluster *cluster VRMS_CLEANUP(vrms_cluster_closep) = NULL;
+	int rc = vrms_cluster_open(&cluster, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	const struct vrms_cib *cib = vrms_cluster_cib(cluster);
+
+	rc = refuse_on(cluster, vm, resource, error);
+	return rc < 0 ? rc
+		      : vrms_cib_check_stopped(cib, vrms_cib_find_resource(cib, resource), error);
+}
+
 static int hold(const char *vm, struct vrms_cluster_pause *pause, struct vrms_error *error)
 {
-	struct vrms_cluster *after VRMS_CLEANUP(vrms_cluster_closep) = NULL;
 	int rc = check((struct vrms_cluster_guard){.vm = vm}, &pause->cluster, error);
 
 	pause->resource = resource_of(pause->cluster, vm);
@@ -192,9 +211,7 @@ static int hold(const char *vm, struct vrms_cluster_pause *pause, struct vrms_er
 	if (rc < 0) {
 		return rc;
 	}
-	/* What was begun before the hold may have ended in a running VM. */
-	rc = vrms_cluster_open(&after, error);
-	return rc < 0 ? rc : refuse_on(after, vm, pause->resource, error);
+	return check_held(vm, pause->resource, error);
 }
 
 static int end_hold(const struct vrms_cluster_pause *pause, struct vrms_error *error)

@@ -33,7 +33,7 @@ struct vrms_cluster_guard {
 /* Returns -EREMOTE if the VM's resource is active on any host, or may be because Pacemaker has no
  * quorum or does not answer here.  Returns another error if the cluster does not confirm what this
  * host knows.  It waits for outstanding probes of the VM.  In a cluster, ret_history gets
- * vrms_cluster_history(); it may be NULL. */
+ * vrms_cib_sum_calls(); it may be NULL. */
 VRMS_MUST_CHECK int vrms_cluster_refuse_active(struct vrms_cluster_guard guard,
 					       uint64_t *ret_history, struct vrms_error *error);
 

@@ -191,17 +191,6 @@ const char *vrms_cluster_param(const struct vrms_cluster *cluster, const char *v
 	return found < 0 ? NULL : vrms_cib_param(cluster->cib, found, VRMS_CIB_NONE, name);
 }
 
-uint64_t vrms_cluster_history(const struct vrms_cluster *cluster, const char *resource)
-{
-	int found = vrms_cib_find_resource(cluster->cib, resource);
-	uint64_t sum = 0;
-
-	for (int node = 0; found >= 0 && node < vrms_cib_node_count(cluster->cib); node++) {
-		sum += (uint64_t)(vrms_cib_run(cluster->cib, found, node).call + 1);
-	}
-	return sum;
-}
-
 const char *vrms_cluster_active_on(const struct vrms_cluster *cluster, const char *resource)
 {
 	int found = vrms_cib_find_resource(cluster->cib, resource);

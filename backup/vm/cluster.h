@@ -48,9 +48,6 @@ const struct vrms_cib *vrms_cluster_cib(const struct vrms_cluster *cluster);
 const char *vrms_cluster_param(const struct vrms_cluster *cluster, const char *vm,
 			       const char *name);
 
-/* A number that changes when Pacemaker starts or stops the resource on any node. */
-uint64_t vrms_cluster_history(const struct vrms_cluster *cluster, const char *resource);
-
 /* The node where a resource is active; NULL: nowhere.  Borrowed. */
 const char *vrms_cluster_active_on(const struct vrms_cluster *cluster, const char *resource);
 

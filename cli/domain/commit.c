@@ -5,6 +5,7 @@
 #include "common/parse.h"
 #include "pacemaker/cib_change.h"
 #include "common/alloc.h"
+#include "pacemaker/cib_off.h"
 #include "pacemaker/controller.h"
 
 enum {
@@ -184,6 +185,11 @@ int vrms_commit_is_stopped(struct vrms_task *task, struct vrms_managed_vm *vm, v
 {
 	const bool *was_up = context;
 
+	/* A refresh erases the history, which looks like a stop until the probes are done. */
+	if (vrms_managed_vm_is(vm, "stopped") &&
+	    vrms_cib_check_stopped(task->cib, vrms_managed_vm_resource(task, vm), NULL) < 0) {
+		vm->state = "unknown";
+	}
 	if (!vrms_managed_vm_is(vm, "stopped") || *was_up) {
 		return vrms_managed_vm_is(vm, "stopped");
 	}

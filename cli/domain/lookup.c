@@ -430,10 +430,30 @@ static int await_known_state(struct vrms_task *task, struct vrms_managed_vm *vm)
 	return rc;
 }
 
+/* Pacemaker does not notice a domain that was started by hand. */
+static int check_no_domain(struct vrms_task *task, const struct vrms_managed_vm *vm)
+{
+	vrms_managed_vms_ask_hosts(task);
+	VRMS_EACH_MEMBER (host, answer, task->domains) {
+		const json_t *row =
+		    vrms_field_find(json_object_get(answer, "domains"), "name", vm->name);
+
+		if (row != NULL && !vrms_field_is(row, "state", "stopped")) {
+			return vrms_error_set(
+			    task->error, -EBUSY,
+			    "%s runs on %s, although Pacemaker takes it for stopped", vm->name,
+			    host);
+		}
+	}
+	return 0;
+}
+
 int vrms_managed_vm_check_disks(struct vrms_task *task, struct vrms_managed_vm *vm)
 {
 	if (vm->id != NULL) {
-		return await_known_state(task, vm);
+		int rc = await_known_state(task, vm);
+
+		return rc < 0 || vm->host != NULL ? rc : check_no_domain(task, vm);
 	}
 	if (task->why_outdated != NULL) {
 		return vrms_error_set(

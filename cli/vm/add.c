@@ -16,6 +16,7 @@
 #include "cli/vm/sync.h"
 #include "cli/vm/users.h"
 #include "hypervisor/domain_identity.h"
+#include "pacemaker/cib_off.h"
 
 enum { NAME_BYTES_MAX = 200 }; /* libvirt makes file names from a VM's name. */
 
@@ -213,18 +214,23 @@ static void report_created(struct vrms_task *task, const struct vrms_new_vm *new
 }
 
 /* If the original was started during the copy, the copied disks are inconsistent. */
-static int check_still_off(struct vrms_task *task, struct vrms_managed_vm *original)
+static int check_still_off(struct vrms_task *task, const struct vrms_new_vm *new_vm)
 {
+	struct vrms_managed_vm *original = new_vm->original;
+
 	if (original == NULL || !vrms_managed_vm_is(original, "stopped")) {
 		return 0;
 	}
 	int rc = original->id == NULL ? vrms_hosts_act(task, original, "state") : 0;
+	uint64_t calls = vrms_cib_sum_calls(task->cib, vrms_managed_vm_resource(task, original));
 
-	rc = rc < 0 ? rc : vrms_managed_vm_check_disks(task, original);
-	return rc < 0 || vrms_managed_vm_is(original, "stopped")
+	vrms_managed_vm_locate(task, original);
+	return rc < 0 ||
+		       (vrms_managed_vm_is(original, "stopped") && calls == new_vm->original_calls)
 		   ? rc
 		   : vrms_error_set(task->error, -EBUSY,
-				    "%s was started while its disks were copied", original->name);
+				    "%s was started or probed while its disks were copied",
+				    original->name);
 }
 
 int vrms_new_vm_make_disks(struct vrms_task *task, struct vrms_new_vm *new_vm)
@@ -248,7 +254,7 @@ static int define_vm(struct vrms_task *task, const struct vrms_new_vm *new_vm)
 	if (rc < 0) {
 		return rc;
 	}
-	rc = check_still_off(task, new_vm->original);
+	rc = check_still_off(task, new_vm);
 	if (rc < 0) {
 		return rc;
 	}
@@ -420,6 +426,8 @@ int vrms_work_clone(struct vrms_task *task)
 	if (rc < 0) {
 		return rc;
 	}
+	new_vm.original_calls =
+	    vrms_cib_sum_calls(task->cib, vrms_managed_vm_resource(task, new_vm.original));
 	rc = vrms_vm_sync_for_reading(task, new_vm.original);
 	if (rc < 0) {
 		return rc;

@@ -131,8 +131,6 @@ static int plan(struct export_job *job)
 static int check_off(struct export_job *job)
 {
 	int rc = vrms_managed_vm_refresh(job->task, job->vm);
-
-	rc = rc < 0 ? rc : vrms_managed_vm_check_disks(job->task, job->vm);
 	int resource = vrms_managed_vm_resource(job->task, job->vm);
 
 	if (rc < 0 || (vrms_managed_vm_is(job->vm, "stopped") &&
@@ -385,6 +383,10 @@ int vrms_work_export(struct vrms_task *task)
 	}
 	int rc = vrms_managed_vm_open(task, &job.vm);
 
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_managed_vm_check_disks(task, job.vm);
 	if (rc < 0) {
 		return rc;
 	}

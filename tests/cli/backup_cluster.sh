@@ -170,6 +170,7 @@ cluster() { # QUORUM COORDINATOR [NODE where the VM runs]
 	[ -z "${3:-}" ] || running
 	sed -i "1s/<cib /<cib have-quorum=\"$1\" dc-uuid=\"$2\" /" "$CIB_file"
 	[ "${3:-}" != 2 ] || sed -i "/<status>/,\$s/id=\"1\"/id=\"2\"/; /<status>/,\$s/n1/n2/" "$CIB_file"
+	[ "${3:-}" != 2 ] || cibadmin --create --scope status --xml-text '<node_state id="1" uname="n1" in_ccm="true" crmd="online"/>'
 }
 printf '%s\n' "repository = $work/repository" "connect = test://$work/node.xml" \
 	'[vm vm1 lone]' 'full = daily' >"$work/backup.conf"
@@ -240,23 +241,33 @@ for result in start:1 monitor:1 monitor:2 monitor:5 monitor:7; do
 	*) "$backup" release vm1 --connect "test://$work/node.xml" ;;
 	esac
 done
+# After a change of the DC, only the copy of the failure is newer than the last success.
+cibadmin --modify --scope status --xml-text '<lrm_resource id="vm1">
+	<lrm_rsc_op id="vm1_last_failure_0" operation="start" interval="0" call-id="6" rc-code="1"/></lrm_resource>'
+refused "its probe or start has failed" "$backup" release vm1 --connect "test://$work/node.xml"
+sed -i 's/call-id="6"/call-id="4"/' "$CIB_file"
+"$backup" release vm1 --connect "test://$work/node.xml"
 # A host that was never seen counts until its fence, unless the admin has switched that fence off.
 cluster 1 1
-cibadmin --create --scope status --xml-text '<node_state id="2" uname="n2" in_ccm="false" crmd="offline" join="down"/>'
+cibadmin --create --scope status --xml-text '<node_state id="1" uname="n1" in_ccm="true" crmd="online"/>'
 refused "may run on host 'n2'" "$backup" release vm1 --connect "test://$work/node.xml"
 crm_attribute --name startup-fencing --update false
 "$backup" release vm1 --connect "test://$work/node.xml"
 # In a maintenance, Pacemaker does not connect to a remote host.
 cluster 1 1
 cibadmin --create --scope resources --xml-text '<primitive id="r1" class="ocf" provider="pacemaker" type="remote"/>'
-cibadmin --create --scope status --xml-text '<node_state id="r1" uname="r1" remote_node="true"/>'
+cibadmin --modify --scope status --xml-text '<status><node_state id="1" expected="down"/><node_state id="2" expected="down"/></status>'
 "$backup" release vm1 --connect "test://$work/node.xml"
 crm_attribute --name maintenance-mode --update true
 refused "may run on host 'r1'" "$backup" release vm1 --connect "test://$work/node.xml"
+cibadmin --modify --scope status --xml-text '<status><node_state id="r1" remote_node="true"/><node_state id="1"><lrm><lrm_resources>
+	<lrm_resource id="r1"><lrm_rsc_op id="r1_last_0" operation="stop" call-id="3" rc-code="0"/></lrm_resource></lrm_resources></lrm></node_state></status>'
+"$backup" release vm1 --connect "test://$work/node.xml"
 # After a maintenance with Pacemaker stopped everywhere, n2 is not back yet.
 cluster 1 1
 crm_attribute --name maintenance-mode --update true
 cibadmin --create --scope status --xml-text '<node_state id="2" uname="n2" in_ccm="true" crmd="offline" join="down"/>'
+cibadmin --create --scope status --xml-text '<node_state id="1" uname="n1" in_ccm="true" crmd="online"/>'
 refused "may run on host 'n2'" "$backup" take vm1 --connect "test://$work/node.xml"
 cibadmin --modify --scope status --xml-text '<node_state id="2" expected="down"/>'
 "$backup" take vm1 --connect "test://$work/node.xml" >/dev/null

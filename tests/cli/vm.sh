@@ -20,7 +20,8 @@ cat >bin/cibadmin <<END
 [ ! -e next.xml ] || { cat cib.xml; exec mv next.xml cib.xml; }
 [ "\$1" = --patch ] || exec cat cib.xml
 [ ! -e refuse ] || exit 1
-CIB_file=cib.xml $(command -v cibadmin) --patch --xml-pipe && crm_simulate -x cib.xml -X >/dev/null
+CIB_file=cib.xml $(command -v cibadmin) --patch --xml-pipe && crm_simulate -x cib.xml -X >/dev/null || exit
+[ ! -e refresh ] || sed -i '/<lrm /,/<\/lrm>/d' cib.xml
 END
 printf '#!/bin/sh\necho S_IDLE\n' >bin/crmadmin
 printf '#!/bin/sh\necho n1\n' >bin/crm_node
@@ -92,6 +93,23 @@ expect 1 "this partition has no quorum" -- vm export db --ova db.ova
 sed '/<lrm /,/<\/lrm>/d' before.xml >cib.xml
 cp before.xml next.xml
 expect 1 "runs: stop it" -- vm clone --dry-run db twin
+touch refresh
+expect 2 "$WEB is unknown" -- vm remove --force --yes --trash trash -- "$WEB"
+rm refresh
+# Both resources are stopped, but the test driver still runs one of the domains.
+cp before.xml cib.xml
+expect 0 -- vm stop --force --yes db
+expect 1 "runs on n1, although Pacemaker takes it for stopped" -- vm remove --delete-disks --yes -- "$WEB"
+# The VM is started and stopped again during the copy.
+cat >bin/qemu-img <<END
+#!/bin/sh
+[ "\$1" != convert ] || sed -i 's/call-id="/&1/' cib.xml
+exec $(command -v qemu-img) "\$@"
+END
+chmod +x bin/qemu-img
+expect 1 "while its disks were copied" -- vm clone --no-start --force --config-folder vm db twin
+rm bin/qemu-img
+cp before.xml cib.xml
 expect 1 "resource 'web' or" "resource 'db'" -- vm stop web
 expect 1 "$WEB would stop" "--yes" -- vm stop db
 expect 0 "pcs resource meta web target-role=Stopped" -- vm stop --dry-run=pcs -- "$WEB"
