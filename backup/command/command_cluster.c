@@ -155,6 +155,9 @@ static int check(struct vrms_cluster_guard guard, struct vrms_cluster **ret_clus
 	int rc;
 
 	do {
+		if (guard.stop != NULL && atomic_load(guard.stop)) {
+			return vrms_error_set(error, -ECANCELED, "cancelled");
+		}
 		rc = check_once(guard, ret_cluster, error);
 	} while ((rc == -EAGAIN || rc == -ESTALE) &&
 		 vrms_deadline_pause(&deadline, VRMS_CIB_OFF_POLL_MS));

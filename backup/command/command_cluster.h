@@ -5,6 +5,7 @@
 #ifndef VRMS_BACKUP_COMMAND_COMMAND_CLUSTER_H
 #define VRMS_BACKUP_COMMAND_COMMAND_CLUSTER_H
 
+#include <stdatomic.h>
 #include <stdbool.h>
 
 #include "backup/vm/cluster.h"
@@ -28,6 +29,7 @@ struct vrms_cluster_guard {
 	const char *vm;     /* the VM that must run nowhere, or NULL */
 	bool needs_all_vms; /* A VM that this host's CIB lacks could use the disks too. */
 	bool can_force;     /* The option --force clears needs_all_vms, and the message says so. */
+	const atomic_bool *stop; /* ends the wait for Pacemaker; may be NULL */
 };
 
 /* Returns -EREMOTE if the VM's resource is active on any host, or may be because Pacemaker has no

@@ -20,6 +20,7 @@
 struct release {
 	struct vrms_live *live;
 	unsigned int count;
+	const atomic_bool *stop;
 };
 
 static int release_names(const struct vrms_image *image, char *const *names,
@@ -102,7 +103,9 @@ static int release_vm(const struct vrms_cli *cli, struct vrms_repository *reposi
 		return release_running(repository, vm, release, error);
 	}
 	if (rc == 0) {
-		const struct vrms_cluster_guard guard = {.vm = vm->name, .needs_all_vms = true};
+		const struct vrms_cluster_guard guard = {.vm = vm->name,
+							 .needs_all_vms = true,
+							 .stop = release->stop};
 
 		rc = vrms_cluster_refuse_active(guard, NULL, error);
 	}
@@ -119,7 +122,7 @@ static int release_vm(const struct vrms_cli *cli, struct vrms_repository *reposi
 int vrms_command_release(const struct vrms_cli *cli, struct vrms_error *error)
 {
 	struct vrms_open open VRMS_CLEANUP(vrms_open_done) = {0};
-	struct release release = {0};
+	struct release release = {.stop = cli->stop};
 	/* No backup of the VM can run meanwhile. */
 	int rc = vrms_open_repository(cli, VRMS_LOCK_WRITER, "release", &open, error);
 

@@ -539,15 +539,9 @@ static int prepare(struct request *request, struct vrms_error *error)
 					       &request->config, error);
 	}
 	if (rc == 0) {
-		const struct vrms_cluster_guard guard = {
-		    .vm = touches_vm(request) ? vm_name(request) : NULL,
-		    .needs_all_vms =
-			!cli->force && vrms_restore_may_replace(&request->target, request->places,
-								request->place_count),
-		    .can_force = true,
-		};
-
-		rc = vrms_cluster_refuse_active(guard, NULL, error);
+		rc = vrms_restore_cluster_check(&request->target,
+						touches_vm(request) ? vm_name(request) : NULL,
+						request->places, request->place_count, error);
 	}
 	if (rc == -EREMOTE) {
 		return vrms_error_set(error, rc,

@@ -223,7 +223,9 @@ static int take_shut_off(struct vrms_repository *repository, const struct vrms_t
 	    calloc(vm->drive_count, sizeof(*images));
 	struct vrms_lv_use volumes VRMS_CLEANUP(vrms_lv_use_done) = {0};
 	struct off *off = take->confirm_context;
-	const struct vrms_cluster_guard guard = {.vm = vm->name, .needs_all_vms = true};
+	const struct vrms_cluster_guard guard = {.vm = vm->name,
+						 .needs_all_vms = true,
+						 .stop = take->stop};
 	int rc = images != NULL ? vrms_cluster_refuse_active(guard, &off->history, error)
 				: vrms_error_set(error, -ENOMEM, "out of memory");
 

@@ -291,3 +291,18 @@ int vrms_restore_cluster_file(const struct vrms_restore_request *request, const 
 	printf("the VM's resource starts from '%s', which each host needs\n", path);
 	return 0;
 }
+
+int vrms_restore_cluster_check(const struct vrms_restore_request *request, const char *vm,
+			       const struct vrms_restore_place *places, size_t count,
+			       struct vrms_error *error)
+{
+	const struct vrms_cluster_guard guard = {
+	    .vm = vm,
+	    .needs_all_vms =
+		!request->cli->force && vrms_restore_may_replace(request, places, count),
+	    .can_force = true,
+	    .stop = request->cli->stop,
+	};
+
+	return vrms_cluster_refuse_active(guard, NULL, error);
+}

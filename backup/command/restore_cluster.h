@@ -32,4 +32,11 @@ VRMS_MUST_CHECK int vrms_restore_cluster_file(const struct vrms_restore_request 
  * for another path or without vrmsd, so the caller also says that each host needs the file. */
 void vrms_restore_share_file(const char *path);
 
+/* Refuses the restore if the VM, which may be NULL, or an unknown user of the places may run on
+ * another host.  The errors are those of vrms_cluster_refuse_active(). */
+VRMS_MUST_CHECK int vrms_restore_cluster_check(const struct vrms_restore_request *request,
+					       const char *vm,
+					       const struct vrms_restore_place *places,
+					       size_t count, struct vrms_error *error);
+
 #endif

@@ -226,6 +226,12 @@ sed '/<lrm /,/<\/lrm>/d' "$CIB_file" >"$work/shown.xml"
 printf '#!/bin/sh\ncd "%s" && cat shown.xml && cp cib.xml shown.xml\n' "$work" >"$work/joining/cibadmin"
 refused "VM 'vm1' runs on host 'n2'" env -u CIB_file PATH="$work/joining:$PATH" \
 	"$backup" release vm1 --connect "test://$work/node.xml"
+# A signal ends the wait for that probe.
+cat >"$work/joining/cibadmin" <<END
+#!/bin/sh
+sed '/<lrm /,/<\/lrm>/d' "$CIB_file" && kill \$PPID
+END
+refused "cancelled" env -u CIB_file PATH="$work/joining:$PATH" "$backup" release vm1 --connect "test://$work/node.xml"
 # Its resource was deleted, and Pacemaker has not stopped it.
 sed -i '/<primitive /,/<\/primitive>/d' "$CIB_file"
 refused "resource was deleted still runs" "$backup" release vm1 --connect "test://$work/node.xml"
