@@ -41,7 +41,8 @@ static bool may_run_unseen(const struct vrms_cib *cib, int resource, int number)
 {
 	const struct vrms_cib_node *node = vrms_cib_node(cib, number);
 
-	if (node->is_online || vrms_cib_state_is_down(node->state)) {
+	if (node->is_online || number == vrms_cib_controller(cib) ||
+	    vrms_cib_state_is_down(node->state)) {
 		return false;
 	}
 	if (node->kind == VRMS_CIB_NODE_REMOTE) {
@@ -66,7 +67,13 @@ static int check_node(const struct vrms_cib *cib, int resource, int number,
 		    "\"crm_resource --refresh --resource %s\" probes it again",
 		    id, node->name, id);
 	}
-	if (node->is_online && node->state != NULL && !vrms_cib_is_file() &&
+	/* A remote host seems unclean while a refresh has erased the history of its connection, and
+	 * online for a while after a fence by hand. */
+	bool is_up =
+	    (node->is_online || (node->kind == VRMS_CIB_NODE_REMOTE && node->is_unclean)) &&
+	    !vrms_cib_state_is_down(node->state);
+
+	if (is_up && node->state != NULL && !vrms_cib_is_file() &&
 	    needs_probe(cib, resource, number)) {
 		return vrms_error_set(
 		    error, -EAGAIN,

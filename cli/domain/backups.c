@@ -6,6 +6,7 @@
 
 #include "backup/policy/policy.h"
 #include "cli/base/script.h"
+#include "cli/domain/disk_guard.h"
 #include "cli/domain/hosts.h"
 #include "cli/domain/requests.h"
 #include "common/child.h"
@@ -219,6 +220,10 @@ int vrms_backups_take(struct vrms_task *task, const struct vrms_managed_vm *vm, 
 	int rc = build_take(&command_line, request, task->error);
 
 	*ret_point = NULL;
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_managed_vm_check_no_domain(task, vm);
 	if (rc < 0) {
 		return rc;
 	}

@@ -12,11 +12,9 @@
 #include "common/text.h"
 #include "pacemaker/cib_change.h"
 #include "pacemaker/cib_hold.h"
-#include "pacemaker/cib_off.h"
 #include "placement/io/cib_write.h"
 #include "placement/io/import.h"
 #include "common/alloc.h"
-#include "common/clock.h"
 
 struct vrms_managed_vm *vrms_managed_vm_add(struct vrms_task *task,
 					    const struct vrms_managed_vm *vm)
@@ -398,70 +396,6 @@ int vrms_managed_vm_check_host(struct vrms_task *task, const struct vrms_managed
 		   : vrms_error_set(task->error, -EREMOTE,
 				    "%s is a VM of %s alone: give this command there", vm->name,
 				    vm->host);
-}
-
-static int check_stopped_resource(struct vrms_task *task, const struct vrms_managed_vm *vm)
-{
-	int resource = vrms_managed_vm_resource(task, vm);
-
-	if (resource < 0 || vm->host != NULL) {
-		return 0;
-	}
-	return vrms_cib_has_quorum(task->cib, true)
-		   ? vrms_cib_check_off(task->cib, resource, task->error)
-		   : vrms_error_set(task->error, -ENOTCONN,
-				    "%s may run elsewhere: this partition has no quorum", vm->name);
-}
-
-static int await_known_state(struct vrms_task *task, struct vrms_managed_vm *vm)
-{
-	const struct vrms_deadline deadline = vrms_deadline_in(NULL, VRMS_CIB_OFF_WAIT_MS);
-	int rc;
-
-	vrms_managed_vm_locate(task, vm);
-	while ((rc = check_stopped_resource(task, vm)) == -EAGAIN &&
-	       !vrms_deadline_has_passed(&deadline)) {
-		rc = vrms_task_sleep(task, VRMS_CIB_OFF_POLL_MS)
-			 ?: vrms_managed_vm_refresh(task, vm);
-		if (rc < 0) {
-			return rc;
-		}
-	}
-	return rc;
-}
-
-/* Pacemaker does not notice a domain that was started by hand. */
-static int check_no_domain(struct vrms_task *task, const struct vrms_managed_vm *vm)
-{
-	vrms_managed_vms_ask_hosts(task);
-	VRMS_EACH_MEMBER (host, answer, task->domains) {
-		const json_t *row =
-		    vrms_field_find(json_object_get(answer, "domains"), "name", vm->name);
-
-		if (row != NULL && !vrms_field_is(row, "state", "stopped")) {
-			return vrms_error_set(
-			    task->error, -EBUSY,
-			    "%s runs on %s, although Pacemaker takes it for stopped", vm->name,
-			    host);
-		}
-	}
-	return 0;
-}
-
-int vrms_managed_vm_check_disks(struct vrms_task *task, struct vrms_managed_vm *vm)
-{
-	if (vm->id != NULL) {
-		int rc = await_known_state(task, vm);
-
-		return rc < 0 || vm->host != NULL ? rc : check_no_domain(task, vm);
-	}
-	if (task->why_outdated != NULL) {
-		return vrms_error_set(
-		    task->error, -ENOTCONN,
-		    "%s may have become a VM of the cluster, so its disks are left alone: %s",
-		    vm->name, task->why_outdated);
-	}
-	return vrms_managed_vm_check_host(task, vm);
 }
 
 int vrms_managed_vm_check_persistent(struct vrms_task *task, const struct vrms_managed_vm *vm)

@@ -89,11 +89,6 @@ VRMS_MUST_CHECK int vrms_managed_vm_check_managed(struct vrms_task *task,
  * have the resource. */
 VRMS_MUST_CHECK int vrms_managed_vm_confirm_standalone(struct vrms_task *task, const char *name);
 
-/* Fails unless vm->state can be trusted by a command that reads, changes or deletes the disks.  For
- * a resource, it may wait for a probe and then update the task's CIB and the state.  Another VM has
- * to be on this host, whose CIB must not be too old to have a resource for it. */
-VRMS_MUST_CHECK int vrms_managed_vm_check_disks(struct vrms_task *task, struct vrms_managed_vm *vm);
-
 /* These checks concern a VM outside the cluster; a resource always passes.  The first returns
  * -EREMOTE for a VM of another host, whose files this host may not have.  The second returns
  * -ENOTSUP for a transient domain. */

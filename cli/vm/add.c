@@ -3,6 +3,7 @@
  * the disks, the definition and the resource. */
 #include "cli/vm/add.h"
 
+#include "cli/domain/disk_guard.h"
 #include "cli/status/definitions.h"
 #include "common/printable.h"
 #include "cli/domain/backups.h"
@@ -16,7 +17,6 @@
 #include "cli/vm/sync.h"
 #include "cli/vm/users.h"
 #include "hypervisor/domain_identity.h"
-#include "pacemaker/cib_off.h"
 
 enum { NAME_BYTES_MAX = 200 }; /* libvirt makes file names from a VM's name. */
 
@@ -221,16 +221,7 @@ static int check_still_off(struct vrms_task *task, const struct vrms_new_vm *new
 	if (original == NULL || !vrms_managed_vm_is(original, "stopped")) {
 		return 0;
 	}
-	int rc = original->id == NULL ? vrms_hosts_act(task, original, "state") : 0;
-	uint64_t calls = vrms_cib_sum_calls(task->cib, vrms_managed_vm_resource(task, original));
-
-	vrms_managed_vm_locate(task, original);
-	return rc < 0 ||
-		       (vrms_managed_vm_is(original, "stopped") && calls == new_vm->original_calls)
-		   ? rc
-		   : vrms_error_set(task->error, -EBUSY,
-				    "%s was started or probed while its disks were copied",
-				    original->name);
+	return vrms_managed_vm_check_stayed_off(task, original, new_vm->original_calls);
 }
 
 int vrms_new_vm_make_disks(struct vrms_task *task, struct vrms_new_vm *new_vm)
@@ -426,8 +417,7 @@ int vrms_work_clone(struct vrms_task *task)
 	if (rc < 0) {
 		return rc;
 	}
-	new_vm.original_calls =
-	    vrms_cib_sum_calls(task->cib, vrms_managed_vm_resource(task, new_vm.original));
+	new_vm.original_calls = vrms_managed_vm_sum_calls(task, new_vm.original);
 	rc = vrms_vm_sync_for_reading(task, new_vm.original);
 	if (rc < 0) {
 		return rc;

@@ -13,7 +13,7 @@ struct vrms_new_vm {
 	json_t *plan;
 	struct vrms_managed_vm *vm;
 	struct vrms_managed_vm *original; /* the VM that is cloned, or NULL */
-	uint64_t original_calls;          /* vrms_cib_sum_calls() before the copy */
+	uint64_t original_calls;          /* vrms_managed_vm_sum_calls() before the copy */
 	struct vrms_managed_vm *imported; /* the VM of this host's libvirt that is taken, or NULL */
 };
 

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <unistd.h>
 
+#include "cli/domain/disk_guard.h"
 #include "cli/volume/volumes.h"
 #include "cli/domain/commit.h"
 #include "cli/domain/hosts.h"

@@ -11,6 +11,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "cli/domain/disk_guard.h"
 #include "cli/domain/hardware.h"
 #include "cli/domain/ovf_write.h"
 #include "cli/vm/commands.h"
@@ -40,6 +41,7 @@ struct export_job {
 	struct vrms_ovf_disk disks[VRMS_OVF_DISKS_MAX];
 	const char *sources[VRMS_OVF_DISKS_MAX], *formats[VRMS_OVF_DISKS_MAX];
 	size_t disk_count;
+	uint64_t calls; /* vrms_managed_vm_sum_calls() before the copy */
 };
 
 static void export_done(struct export_job *job)
@@ -348,7 +350,7 @@ static int write_ova(struct export_job *job)
 	if (rc < 0) {
 		return rc;
 	}
-	rc = check_off(job);
+	rc = vrms_managed_vm_check_stayed_off(task, job->vm, job->calls);
 	if (rc < 0) {
 		return rc;
 	}
@@ -390,6 +392,7 @@ int vrms_work_export(struct vrms_task *task)
 	if (rc < 0) {
 		return rc;
 	}
+	job.calls = vrms_managed_vm_sum_calls(task, job.vm);
 	rc = check_off(&job);
 	if (rc < 0) {
 		return rc;

@@ -25,6 +25,7 @@ vrms_SOURCES += \
 	cli/vm/fit.c cli/vm/fit.h \
 	cli/domain/hosts.c cli/domain/hosts.h \
 	cli/vm/list.c \
+	cli/domain/disk_guard.c cli/domain/disk_guard.h \
 	cli/domain/lookup.c cli/domain/lookup.h \
 	cli/vm/migrate.c \
 	cli/domain/move.c cli/domain/move.h cli/domain/move_checks.c \

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "cli/domain/backups.h"
+#include "cli/domain/disk_guard.h"
 #include "cli/vm/commands.h"
 #include "cli/vm/config_file.h"
 #include "cli/vm/disks.h"
@@ -129,6 +130,10 @@ static int remove_vm(struct vrms_task *task, struct vrms_managed_vm *vm)
 	if (vm->id == NULL) {
 		rc = is_transient ? 0 : vrms_hosts_act(task, vm, "undefine");
 		return rc < 0 ? rc : vrms_backups_set_policy(task, vm->name, NULL);
+	}
+	rc = task->options.delete_disks ? vrms_managed_vm_check_no_domain(task, vm) : 0;
+	if (rc < 0) {
+		return rc;
 	}
 	vrms_start_order_forget(task, vm->id, &deltas);
 	VRMS_DELTA(&deltas, DELETE, vm->id);

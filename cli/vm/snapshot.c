@@ -7,6 +7,7 @@
 
 #include "backup/repository/point_name.h"
 #include "cli/domain/backups.h"
+#include "cli/domain/disk_guard.h"
 #include "cli/vm/commands.h"
 #include "cli/vm/sync.h"
 #include "common/file.h"
@@ -332,6 +333,11 @@ static int revert(struct vrms_task *task, struct vrms_managed_vm *vm, const json
 	bool was_up = !vrms_managed_vm_is(vm, "stopped");
 	int rc = vrms_power_off(task, vm, task->options.force);
 
+	if (rc < 0) {
+		return rc;
+	}
+	/* No undo may start the VM while a second copy runs. */
+	rc = vrms_managed_vm_check_no_domain(task, vm);
 	if (rc < 0) {
 		return rc;
 	}

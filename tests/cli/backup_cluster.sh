@@ -170,7 +170,6 @@ cluster() { # QUORUM COORDINATOR [NODE where the VM runs]
 	[ -z "${3:-}" ] || running
 	sed -i "1s/<cib /<cib have-quorum=\"$1\" dc-uuid=\"$2\" /" "$CIB_file"
 	[ "${3:-}" != 2 ] || sed -i "/<status>/,\$s/id=\"1\"/id=\"2\"/; /<status>/,\$s/n1/n2/" "$CIB_file"
-	[ "${3:-}" != 2 ] || cibadmin --create --scope status --xml-text '<node_state id="1" uname="n1" in_ccm="true" crmd="online"/>'
 }
 printf '%s\n' "repository = $work/repository" "connect = test://$work/node.xml" \
 	'[vm vm1 lone]' 'full = daily' >"$work/backup.conf"
@@ -264,6 +263,11 @@ cluster 1 1
 cibadmin --create --scope resources --xml-text '<primitive id="r1" class="ocf" provider="pacemaker" type="remote"/>'
 cibadmin --modify --scope status --xml-text '<status><node_state id="1" expected="down"/><node_state id="2" expected="down"/></status>'
 "$backup" release vm1 --connect "test://$work/node.xml"
+cp "$CIB_file" "$work/cib.before"
+cibadmin --create --scope status --xml-text '<node_state id="r1" remote_node="true" in_ccm="true"/>'
+# The command waits for a remote host whose connection has been refreshed, until the signal comes.
+refused "cancelled" env -u CIB_file PATH="$work/joining:$PATH" "$backup" release vm1 --connect "test://$work/node.xml"
+cp "$work/cib.before" "$CIB_file"
 crm_attribute --name maintenance-mode --update true
 refused "may run on host 'r1'" "$backup" release vm1 --connect "test://$work/node.xml"
 cibadmin --modify --scope status --xml-text '<status><node_state id="r1" remote_node="true"/><node_state id="1"><lrm><lrm_resources>
@@ -273,7 +277,6 @@ cibadmin --modify --scope status --xml-text '<status><node_state id="r1" remote_
 cluster 1 1
 crm_attribute --name maintenance-mode --update true
 cibadmin --create --scope status --xml-text '<node_state id="2" uname="n2" in_ccm="true" crmd="offline" join="down"/>'
-cibadmin --create --scope status --xml-text '<node_state id="1" uname="n1" in_ccm="true" crmd="online"/>'
 refused "may run on host 'n2'" "$backup" take vm1 --connect "test://$work/node.xml"
 cibadmin --modify --scope status --xml-text '<node_state id="2" expected="down"/>'
 "$backup" take vm1 --connect "test://$work/node.xml" >/dev/null

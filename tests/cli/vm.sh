@@ -100,6 +100,7 @@ rm refresh
 cp before.xml cib.xml
 expect 0 -- vm stop --force --yes db
 expect 1 "runs on n1, although Pacemaker takes it for stopped" -- vm remove --delete-disks --yes -- "$WEB"
+expect 1 "takes it for stopped" -- vm snapshot --repository points -- "$WEB"
 # The VM is started and stopped again during the copy.
 cat >bin/qemu-img <<END
 #!/bin/sh
@@ -108,7 +109,12 @@ exec $(command -v qemu-img) "\$@"
 END
 chmod +x bin/qemu-img
 expect 1 "while its disks were copied" -- vm clone --no-start --force --config-folder vm db twin
+expect 1 "while its disks were copied" -- vm export db --ova db.ova
 rm bin/qemu-img
+# The domain outlives the stop of its resource.
+cp before.xml cib.xml
+printf '%s\n' "$WEB" >answer
+expect 1 "takes it for stopped" -- vm remove --force --delete-disks --yes --trash trash -- "$WEB" <answer
 cp before.xml cib.xml
 expect 1 "resource 'web' or" "resource 'db'" -- vm stop web
 expect 1 "$WEB would stop" "--yes" -- vm stop db
@@ -141,7 +147,9 @@ cat >bin/vrms-backup <<'END'
 [ "$1" = list ] && echo '[{"keep": true, "note": "old", "parts": [{"name": "vda", "format": "qcow2", "kind": "disk"}]}]'
 END
 chmod +x bin/vrms-backup
+mv node.xml running.xml && echo "<node/>" >node.xml # The test driver does not follow Pacemaker's stop.
 expect 1 "nothing is reverted" -- vm revert --force --yes --repository points -- "$WEB" old
+mv running.xml node.xml
 # A point is taken as it is listed, and a snapshot's name does not hide a point's number.
 cat >bin/vrms-backup <<'END'
 #!/bin/sh

@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/domain/disk_guard.h"
+
+#include <errno.h>
+
+#include "cli/domain/hosts.h"
+#include "common/clock.h"
+#include "common/field.h"
+#include "pacemaker/cib_off.h"
+
+static int check_stopped_resource(struct vrms_task *task, const struct vrms_managed_vm *vm)
+{
+	int resource = vrms_managed_vm_resource(task, vm);
+
+	if (resource < 0 || vm->host != NULL) {
+		return 0;
+	}
+	return vrms_cib_has_quorum(task->cib, true)
+		   ? vrms_cib_check_off(task->cib, resource, task->error)
+		   : vrms_error_set(task->error, -ENOTCONN,
+				    "%s may run elsewhere: this partition has no quorum", vm->name);
+}
+
+static int await_known_state(struct vrms_task *task, struct vrms_managed_vm *vm)
+{
+	const struct vrms_deadline deadline = vrms_deadline_in(NULL, VRMS_CIB_OFF_WAIT_MS);
+	int rc;
+
+	vrms_managed_vm_locate(task, vm);
+	while ((rc = check_stopped_resource(task, vm)) == -EAGAIN &&
+	       !vrms_deadline_has_passed(&deadline)) {
+		rc = vrms_task_sleep(task, VRMS_CIB_OFF_POLL_MS)
+			 ?: vrms_managed_vm_refresh(task, vm);
+		if (rc < 0) {
+			return rc;
+		}
+	}
+	return rc;
+}
+
+int vrms_managed_vm_check_no_domain(struct vrms_task *task, const struct vrms_managed_vm *vm)
+{
+	if (vm->id == NULL || vm->host != NULL) {
+		return 0;
+	}
+	json_t *answers = vrms_hosts_ask_all(task, NULL, VRMS_REQUEST("domains"));
+
+	VRMS_EACH_MEMBER (host, answer, answers) {
+		const json_t *row =
+		    vrms_field_find(json_object_get(answer, "domains"), "name", vm->name);
+
+		if (row != NULL && !vrms_field_is(row, "state", "stopped")) {
+			return vrms_error_set(
+			    task->error, -EBUSY,
+			    "%s runs on %s, although Pacemaker takes it for stopped", vm->name,
+			    host);
+		}
+	}
+	return 0;
+}
+
+int vrms_managed_vm_check_disks(struct vrms_task *task, struct vrms_managed_vm *vm)
+{
+	if (vm->id != NULL) {
+		int rc = await_known_state(task, vm);
+
+		return rc < 0 ? rc : vrms_managed_vm_check_no_domain(task, vm);
+	}
+	if (task->why_outdated != NULL) {
+		return vrms_error_set(
+		    task->error, -ENOTCONN,
+		    "%s may have become a VM of the cluster, so its disks are left alone: %s",
+		    vm->name, task->why_outdated);
+	}
+	return vrms_managed_vm_check_host(task, vm);
+}
+
+uint64_t vrms_managed_vm_sum_calls(const struct vrms_task *task, const struct vrms_managed_vm *vm)
+{
+	return vrms_cib_sum_calls(task->cib, vrms_managed_vm_resource(task, vm));
+}
+
+int vrms_managed_vm_check_stayed_off(struct vrms_task *task, struct vrms_managed_vm *vm,
+				     uint64_t calls)
+{
+	int rc = vrms_managed_vm_refresh(task, vm);
+
+	if (rc < 0) {
+		return rc;
+	}
+	if (!vrms_managed_vm_is(vm, "stopped") || vrms_managed_vm_sum_calls(task, vm) != calls) {
+		return vrms_error_set(task->error, -EBUSY,
+				      "%s was started or probed while its disks were copied",
+				      vm->name);
+	}
+	return vrms_managed_vm_check_no_domain(task, vm);
+}
