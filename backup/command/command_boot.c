@@ -20,7 +20,7 @@
 #include "common/fork.h"
 #include "common/progress.h"
 
-enum { LOOK_MS = 200 };
+enum { LOOK_MS = 200, SOCKET_POLL_MS = 10 };
 
 static const char *disk_of(const struct vrms_cli *cli)
 {
@@ -67,6 +67,22 @@ static void print_exports(const struct vrms_point *point, const struct vrms_serv
 	fflush(stdout);
 }
 
+/* A script may use an address as soon as it is printed, so this waits for nbdkit's socket. */
+static void announce(const struct vrms_cli *cli, const struct vrms_point *point,
+		     const struct vrms_serve *serve, pid_t server)
+{
+	while (access(serve->socket, F_OK) < 0) {
+		if (getppid() != server) {
+			return;
+		}
+		vrms_sleep_ms(SOCKET_POLL_MS);
+	}
+	print_exports(point, serve);
+	if (cli->socket != NULL) { /* Paused VMs may wait for it. */
+		vrms_qemu_resume_guests(NULL, cli->socket);
+	}
+}
+
 struct vrms_serve vrms_cli_serve(const struct vrms_cli *cli, const struct vrms_point *point)
 {
 	return (struct vrms_serve){
@@ -106,13 +122,14 @@ int vrms_command_serve(const struct vrms_cli *cli, struct vrms_error *error)
 	if (rc < 0) {
 		return rc;
 	}
-	print_exports(&point, &serve);
 	vrms_open_done(&open); /* the server has a lock of its own */
-	if (cli->socket != NULL && vrms_fork(0, NULL, NULL) == 0) { /* VMs may wait for it */
-		vrms_qemu_resume_guests(NULL, cli->socket);
+	pid_t server = getpid(), child = vrms_fork(0, NULL, error);
+
+	if (child == 0) {
+		announce(cli, &point, &serve, server);
 		_exit(0);
 	}
-	return vrms_serve_exec(&serve, error);
+	return child < 0 ? child : vrms_serve_exec(&serve, error);
 }
 
 /* Booting. */

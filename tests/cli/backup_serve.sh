@@ -20,8 +20,10 @@ trap '[ -z "$server" ] || kill "$server"; rm -rf "$work"' EXIT
 export VRMS_BACKUP_REPOSITORY="$work/repository"
 
 serve() { # OPTIONS...: until it listens
+	: >"$work/out"
 	"$backup" serve vm1@1 --socket "$work/nbd" "$@" >"$work/out" 2>&1 &
 	server=$!
+	soon test -s "$work/out"
 	soon answers_or_has_ended
 	! has_ended "$server" || fail "serve did not listen: $(cat "$work/out")"
 }
@@ -61,6 +63,12 @@ fi
 # What is read must stay while it is served.
 refused "serving vm1@1" "$backup" prune --keep-last 9
 end
+
+# No address is printed before the server has its socket.
+mkdir "$work/failing"
+printf '#!/bin/sh\nexit 1\n' >"$work/failing/nbdkit"
+chmod +x "$work/failing/nbdkit"
+[ -z "$(PATH=$work/failing:$PATH "$backup" serve vm1@1 --socket "$work/nbd")" ] || fail "an address is printed too early"
 
 refused "which disk" "$backup" serve vm1@1 --writable --socket "$work/nbd"
 serve --disk vda --writable
