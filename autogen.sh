@@ -17,7 +17,7 @@ usage: ./autogen.sh            make ./configure (needs autoconf and automake)
        ./autogen.sh check [--all | --rest]
                                build, then lint, the unit and CLI tests, and the lab tests of the
                                main promises (root; 10 to 25 minutes); --all runs all that CI runs
-                               (30 to 60 minutes); --rest runs only what --all adds to an earlier check
+                               (30 to 65 minutes); --rest runs only what --all adds to an earlier check
        ./autogen.sh deb        Debian packages, in ./build/deb
 
 Environment: CC (compiler), VRMS_CONFIGURE (more arguments for configure),
@@ -187,9 +187,10 @@ check_main() {
 check_rest() {
 	say "the benchmarks are built (make bench-programs)"
 	as_owner make -s -C "$BUILD" -j "$JOBS" as-test-bench-programs || failed=1
-	# The lab tests often wait, which leaves time for one compiler beside them.
-	say "the other lab tests, and the unit tests in a clean Debian 13 (make check-lab-rest check-debian-unit)"
-	JOBS=1 make -s -C "$BUILD" -k -j 2 check-lab-rest as-test-check-debian-unit DEBIAN=13 VERBOSE=1 || failed=1
+	say "the other lab tests (make check-lab-rest)"
+	make -s -C "$BUILD" check-lab-rest VERBOSE=1 || failed=1
+	say "build and unit tests in a clean Debian 13 (make check-debian-unit)"
+	make -s -C "$BUILD" as-test-check-debian-unit DEBIAN=13 || failed=1
 }
 
 check() {
