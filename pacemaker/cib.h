@@ -210,10 +210,9 @@ struct vrms_cib_run {
 	bool is_moving;  /* a migration is */
 	bool is_stuck;   /* running, because its stop or its way out has failed */
 	bool is_leaving; /* not running: it has left for a node that has not reported it yet */
-	bool
-	    needs_stop; /* A probe or start has failed, so it may be active although not running. */
-	long call;      /* number of the last finished operation; -1: none */
-	long since_s;   /* since 1970: when it was started, stopped or found running; 0: never */
+	bool needs_stop; /* A probe or start has failed, and may have left it active. */
+	long call;       /* number of the last finished operation; -1: none */
+	long since_s;    /* since 1970: when it was started, stopped or found running; 0: never */
 };
 struct vrms_cib_run vrms_cib_run(const struct vrms_cib *cib, int resource, int node);
 
