@@ -185,8 +185,12 @@ before_roll() {
 has_rolled() { [[ $(roll_state) == @(finished|failed|stopped) ]]; }
 roll() { soon 300 has_rolled && [ "$(roll_state)" = finished ]; }
 
+# The repositories are created before the faults, because only a finished one has to pass its check.
+create_repository() { [ -d "$DIR/san/${1#/srv/}" ] || on node1 vrms-backup init -r "$1"; }
+before_backup() { create_repository $BACKUPS; }
+before_copy() { before_backup && create_repository $COPIES; }
+before_prune() { before_backup; }
 with_repository() { # DIRECTORY HOST COMMAND ARGUMENT...
-	[ -d "$DIR/san/${1#/srv/}" ] || on node1 vrms-backup init -r "$1"
 	touch "$DIR/san/${1#/srv/}.changed"
 	LIMIT=30 on "$2" vrms-backup "${@:3}"
 }
@@ -196,7 +200,7 @@ take_and_prune() { take && with_repository $BACKUPS "$A" prune -r $BACKUPS --kee
 backup() { keep_doing take; }
 copy() { keep_doing take_and_copy; }
 prune() { keep_doing take_and_prune; }
-before_restore() { take; }
+before_restore() { before_backup && take; }
 restore() { LIMIT=30 keep_doing on "$A" vrms-backup restore -r $BACKUPS "$VM" --output /tmp/restored --overwrite; }
 
 create_and_delete() {
