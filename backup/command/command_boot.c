@@ -69,12 +69,9 @@ static void print_exports(const struct vrms_point *point, const struct vrms_serv
 
 /* A script may use an address as soon as it is printed, so this waits for nbdkit's socket. */
 static void announce(const struct vrms_cli *cli, const struct vrms_point *point,
-		     const struct vrms_serve *serve, pid_t server)
+		     const struct vrms_serve *serve)
 {
 	while (access(serve->socket, F_OK) < 0) {
-		if (getppid() != server) {
-			return;
-		}
 		vrms_sleep_ms(SOCKET_POLL_MS);
 	}
 	print_exports(point, serve);
@@ -123,10 +120,10 @@ int vrms_command_serve(const struct vrms_cli *cli, struct vrms_error *error)
 		return rc;
 	}
 	vrms_open_done(&open); /* the server has a lock of its own */
-	pid_t server = getpid(), child = vrms_fork(0, NULL, error);
+	pid_t child = vrms_fork(VRMS_FORK_DIE_WITH_PARENT, NULL, error);
 
 	if (child == 0) {
-		announce(cli, &point, &serve, server);
+		announce(cli, &point, &serve);
 		_exit(0);
 	}
 	return child < 0 ? child : vrms_serve_exec(&serve, error);
