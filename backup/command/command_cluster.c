@@ -6,10 +6,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/child.h"
 #include "common/clock.h"
 #include "common/remote_hosts.h"
 #include "pacemaker/cib_change.h"
 #include "pacemaker/cib_off.h"
+
+enum { FIND_DOMAIN_MS = 30000 };
 
 const char *vrms_cluster_read_saved(struct vrms_cluster **ret_saved)
 {
@@ -60,15 +63,18 @@ static int refuse_on(const struct vrms_cluster *cluster, const char *vm, const c
 				    vm, resource);
 }
 
+static int refuse_unknown(struct vrms_cluster_guard guard, int rc, const char *why,
+			  struct vrms_error *error)
+{
+	return vrms_error_set(error, rc, "another host may run this VM or use its disks: %s%s", why,
+			      guard.can_force ? "; if you know that none does, use --force" : "");
+}
+
 static int refuse_outdated(struct vrms_cluster_guard guard, const char *why,
 			   struct vrms_error *error)
 {
-	if (why == NULL || !guard.needs_all_vms) {
-		return 0;
-	}
-	return vrms_error_set(error, -ENOTCONN,
-			      "another host may run this VM or use its disks: %s%s", why,
-			      guard.can_force ? "; if you know that none does, use --force" : "");
+	return why == NULL || !guard.needs_all_vms ? 0
+						   : refuse_unknown(guard, -ENOTCONN, why, error);
 }
 
 static const char *resource_of(const struct vrms_cluster *cluster, const char *vm)
@@ -100,14 +106,13 @@ static int check_live(struct vrms_cluster_guard guard, const struct vrms_cluster
 		      const char *resource, struct vrms_error *error)
 {
 	const struct vrms_cib *cib = vrms_cluster_cib(cluster);
-	const char *why = vrms_cib_why_outdated(cib, NULL);
 
 	if (guard.vm != NULL && vrms_cib_is_unjoined(cib)) {
 		return vrms_error_set(error, -ENOTCONN, "VM '%s' may run elsewhere: %s", guard.vm,
-				      why);
+				      vrms_cib_why_outdated(cib, NULL));
 	}
 	if (resource == NULL) {
-		return refuse_outdated(guard, why, error);
+		return refuse_outdated(guard, vrms_cib_why_outdated(cib, NULL), error);
 	}
 	int rc = refuse_on(cluster, guard.vm, resource, error);
 
@@ -142,7 +147,8 @@ static int check_once(struct vrms_cluster_guard guard, struct vrms_cluster **ret
 		rc = vrms_cib_check_current(text, false, error);
 	}
 	if (rc < 0) {
-		return vrms_error_wrap(error, rc, "another host may run this VM or use its disks");
+		guard.can_force = guard.can_force && resource == NULL;
+		return refuse_unknown(guard, rc, error->text, error);
 	}
 	*ret_cluster = VRMS_TAKE(cluster);
 	return 0;
@@ -164,20 +170,43 @@ static int check(struct vrms_cluster_guard guard, struct vrms_cluster **ret_clus
 	return rc;
 }
 
+/* Pacemaker knows nothing of a domain that virsh or "boot" has started.  The callers ask this
+ * host's libvirt.  Where vrms or vrmsd is missing, the word of Pacemaker has to do. */
+static int check_other_hosts(const struct vrms_cluster *cluster, const char *vm,
+			     struct vrms_error *error)
+{
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	const struct vrms_child_spec spec = {
+	    .argv = VRMS_ARGV("vrms", "find-domain", "--", vm,
+			      vrms_cluster_param(cluster, vm, "hypervisor")),
+	    .timeout_ms = FIND_DOMAIN_MS,
+	};
+
+	if (vrms_child_run(&spec, &result, NULL) < 0 || result.output_size == 0) {
+		return 0;
+	}
+	return vrms_error_set(error, -EBUSY,
+			      "VM '%s' runs on host '%s', although Pacemaker takes it for stopped; "
+			      "shut it down there with virsh",
+			      vm, vrms_child_last_line(result.output));
+}
+
 int vrms_cluster_refuse_active(struct vrms_cluster_guard guard, uint64_t *ret_history,
 			       struct vrms_error *error)
 {
 	struct vrms_cluster *cluster VRMS_CLEANUP(vrms_cluster_closep) = NULL;
 	int rc = guard.vm != NULL || guard.needs_all_vms ? check(guard, &cluster, error) : 0;
+	const char *resource = resource_of(cluster, guard.vm);
 
-	if (cluster != NULL && ret_history != NULL) {
-		const struct vrms_cib *cib = vrms_cluster_cib(cluster);
-
-		*ret_history =
-		    vrms_cib_sum_calls(cib,
-				       vrms_cib_find_resource(cib, resource_of(cluster, guard.vm)));
+	if (resource == NULL) {
+		return rc;
 	}
-	return rc;
+	const struct vrms_cib *cib = vrms_cluster_cib(cluster);
+
+	if (ret_history != NULL) {
+		*ret_history = vrms_cib_sum_calls(cib, vrms_cib_find_resource(cib, resource));
+	}
+	return check_other_hosts(cluster, guard.vm, error);
 }
 
 /* What was begun before the hold may have ended in a running VM. */
@@ -196,9 +225,10 @@ static int check_held(const char *vm, const char *resource, struct vrms_error *e
 		      : vrms_cib_check_stopped(cib, vrms_cib_find_resource(cib, resource), error);
 }
 
-static int hold(const char *vm, struct vrms_cluster_pause *pause, struct vrms_error *error)
+static int hold(const char *vm, const atomic_bool *stop, struct vrms_cluster_pause *pause,
+		struct vrms_error *error)
 {
-	int rc = check((struct vrms_cluster_guard){.vm = vm}, &pause->cluster, error);
+	int rc = check((struct vrms_cluster_guard){.vm = vm, .stop = stop}, &pause->cluster, error);
 
 	pause->resource = resource_of(pause->cluster, vm);
 	if (pause->resource == NULL) {
@@ -224,16 +254,12 @@ static int end_hold(const struct vrms_cluster_pause *pause, struct vrms_error *e
 	return rc < 0 ? rc : vrms_cluster_set_managed(pause->resource, pause->managed, error);
 }
 
-int vrms_cluster_pause_begin(const char *vm, struct vrms_cluster_pause *ret_pause,
-			     struct vrms_error *error)
+int vrms_cluster_pause_begin(const char *vm, const atomic_bool *stop,
+			     struct vrms_cluster_pause *ret_pause, struct vrms_error *error)
 {
 	struct vrms_cluster_pause pause = {0};
-	int rc = hold(vm, &pause, error);
+	int rc = hold(vm, stop, &pause, error);
 
-	if (rc == -EREMOTE) {
-		vrms_error_set(error, rc, "%.300s: stop it first, or restore to another name",
-			       error->text);
-	}
 	if (rc < 0) {
 		vrms_cluster_pause_fail(&pause, true);
 		vrms_cluster_pause_done(&pause);

@@ -34,8 +34,8 @@ struct vrms_cluster_guard {
 
 /* Returns -EREMOTE if the VM's resource is active on any host, or may be because Pacemaker has no
  * quorum or does not answer here.  Returns another error if the cluster does not confirm what this
- * host knows.  It waits for outstanding probes of the VM.  In a cluster, ret_history gets
- * vrms_cib_sum_calls(); it may be NULL. */
+ * host knows, or if another host runs the domain behind Pacemaker's back.  It waits for outstanding
+ * probes of the VM.  For a resource, ret_history gets vrms_cib_sum_calls(); it may be NULL. */
 VRMS_MUST_CHECK int vrms_cluster_refuse_active(struct vrms_cluster_guard guard,
 					       uint64_t *ret_history, struct vrms_error *error);
 
@@ -45,7 +45,8 @@ const char *vrms_cluster_read_saved(struct vrms_cluster **ret_saved);
 
 /* Has Pacemaker leave the VM's resource alone, when there is one.
  * Returns -EREMOTE when it is, or may be, active somewhere. */
-VRMS_MUST_CHECK int vrms_cluster_pause_begin(const char *vm, struct vrms_cluster_pause *ret_pause,
+VRMS_MUST_CHECK int vrms_cluster_pause_begin(const char *vm, const atomic_bool *stop,
+					     struct vrms_cluster_pause *ret_pause,
 					     struct vrms_error *error);
 
 /* After a success.  config: to be written into the CIB first; may be NULL. */

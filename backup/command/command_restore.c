@@ -460,7 +460,8 @@ static int restore_all(struct request *request, struct vrms_error *error)
 static int restore_in_cluster(struct request *request, struct vrms_error *error)
 {
 	int rc = touches_vm(request)
-		     ? vrms_cluster_pause_begin(vm_name(request), &request->pause, error)
+		     ? vrms_cluster_pause_begin(vm_name(request), request->cli->stop,
+						&request->pause, error)
 		     : 0;
 
 	if (rc == 0) {
@@ -543,11 +544,6 @@ static int prepare(struct request *request, struct vrms_error *error)
 						touches_vm(request) ? vm_name(request) : NULL,
 						request->places, request->place_count, error);
 	}
-	if (rc == -EREMOTE) {
-		return vrms_error_set(error, rc,
-				      "%.300s: stop it first, or restore to another name",
-				      error->text);
-	}
 	return rc == 0 ? check_targets(request, error) : rc;
 }
 
@@ -569,6 +565,10 @@ int vrms_command_restore(const struct vrms_cli *cli, struct vrms_error *error)
 	}
 	if (rc == 0) {
 		rc = restore_in_cluster(&request, error);
+	}
+	if (rc == -EREMOTE) {
+		vrms_error_set(error, rc, "%.300s: stop it first, or restore to another name",
+			       error->text);
 	}
 	if (rc < 0) {
 		return vrms_error_wrap(error, rc, "'%s'", cli->arguments[0]);

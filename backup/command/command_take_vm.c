@@ -189,6 +189,7 @@ static void note_raw_luns(const struct vrms_domain_xml *vm)
 
 struct off {
 	const char *connect, *vm;
+	const atomic_bool *stop;
 	uint64_t history; /* in Pacemaker, when the backup began */
 };
 
@@ -204,7 +205,8 @@ static int confirm_off(void *context, struct vrms_error *error)
 
 	rc = rc < 0 ? rc : vrms_live_is_active(live, &is_active, error);
 	if (rc == 0 || rc == -ENOENT) {
-		rc = vrms_cluster_refuse_active((struct vrms_cluster_guard){.vm = off->vm},
+		rc = vrms_cluster_refuse_active((struct vrms_cluster_guard){.vm = off->vm,
+									    .stop = off->stop},
 						&history, error);
 	}
 	if (rc == 0 && !is_active && history != off->history) {
@@ -336,7 +338,7 @@ static int take_vm(const struct vrms_cli *cli, struct vrms_repository *repositor
 	/* What its file systems lack is in the saved memory. */
 	take.consistency = live != NULL && vrms_live_has_memory(live) ? "crash" : NULL;
 	take.confirm = confirm_off;
-	take.confirm_context = &(struct off){cli->connect, vm->name, 0};
+	take.confirm_context = &(struct off){cli->connect, vm->name, take.stop, 0};
 	return take_shut_off(repository, &take, vm, &inventory, ret_point, error);
 }
 

@@ -38,25 +38,37 @@ static int await_known_state(struct vrms_task *task, struct vrms_managed_vm *vm)
 	return rc;
 }
 
+const char *vrms_domain_host(json_t *answers, const char *name)
+{
+	VRMS_EACH_MEMBER (host, answer, answers) {
+		const json_t *row =
+		    vrms_field_find(json_object_get(answer, "domains"), "name", name);
+
+		if (row != NULL && !vrms_field_is(row, "state", "stopped")) {
+			return host;
+		}
+	}
+	return NULL;
+}
+
+int vrms_managed_vm_refuse_domain(struct vrms_task *task, const struct vrms_managed_vm *vm,
+				  const char *host)
+{
+	return vrms_error_set(task->error, -EBUSY,
+			      "%s runs on %s, although Pacemaker takes it for stopped; shut it "
+			      "down there with virsh",
+			      vm->name, host);
+}
+
 int vrms_managed_vm_check_no_domain(struct vrms_task *task, const struct vrms_managed_vm *vm)
 {
 	if (vm->id == NULL || vm->host != NULL) {
 		return 0;
 	}
-	json_t *answers = vrms_hosts_ask_all(task, NULL, VRMS_REQUEST("domains"));
+	const char *host =
+	    vrms_domain_host(vrms_hosts_ask_all(task, NULL, VRMS_REQUEST("domains")), vm->name);
 
-	VRMS_EACH_MEMBER (host, answer, answers) {
-		const json_t *row =
-		    vrms_field_find(json_object_get(answer, "domains"), "name", vm->name);
-
-		if (row != NULL && !vrms_field_is(row, "state", "stopped")) {
-			return vrms_error_set(
-			    task->error, -EBUSY,
-			    "%s runs on %s, although Pacemaker takes it for stopped", vm->name,
-			    host);
-		}
-	}
-	return 0;
+	return host == NULL ? 0 : vrms_managed_vm_refuse_domain(task, vm, host);
 }
 
 int vrms_managed_vm_check_disks(struct vrms_task *task, struct vrms_managed_vm *vm)

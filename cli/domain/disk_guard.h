@@ -17,6 +17,12 @@ VRMS_MUST_CHECK int vrms_managed_vm_check_disks(struct vrms_task *task, struct v
 VRMS_MUST_CHECK int vrms_managed_vm_check_no_domain(struct vrms_task *task,
 						    const struct vrms_managed_vm *vm);
 
+/* These are the parts of that check.  The first returns a host whose answer to the request
+ * "domains" has the domain as active, or NULL.  The second sets the error. */
+const char *vrms_domain_host(json_t *answers, const char *name);
+int vrms_managed_vm_refuse_domain(struct vrms_task *task, const struct vrms_managed_vm *vm,
+				  const char *host);
+
 /* A command that copies the disks of a stopped VM takes this number before the copy.  The check
  * afterwards returns -EBUSY if the VM may have run meanwhile. */
 uint64_t vrms_managed_vm_sum_calls(const struct vrms_task *task, const struct vrms_managed_vm *vm);

@@ -28,6 +28,7 @@ vrms_SOURCES += \
 	cli/domain/disk_guard.c cli/domain/disk_guard.h \
 	cli/domain/lookup.c cli/domain/lookup.h \
 	cli/vm/migrate.c \
+	cli/vm/stray.c cli/vm/stray.h \
 	cli/domain/move.c cli/domain/move.h cli/domain/move_checks.c \
 	cli/vm/power.c \
 	cli/vm/shutdown.c cli/vm/shutdown.h \

@@ -5,6 +5,7 @@
 #include "cli/vm/commands.h"
 #include "cli/domain/hosts.h"
 #include "cli/vm/shutdown.h"
+#include "cli/vm/stray.h"
 #include "cli/vm/sync.h"
 #include "cli/vm/users.h"
 #include "cli/domain/explain.h"
@@ -188,6 +189,10 @@ int vrms_power_on(struct vrms_task *task, struct vrms_managed_vm *first)
 	}
 	int rc = vrms_vm_sync_for_start(task, first);
 
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_stray_check_start(task, &deltas);
 	if (rc < 0) {
 		return rc;
 	}
@@ -524,6 +529,15 @@ int vrms_work_start(struct vrms_task *task)
 	return rc;
 }
 
+/* Pacemaker runs no agent for such a VM, so nothing would notice that its domain runs. */
+static bool has_stopped_resource(const struct vrms_managed_vm *first)
+{
+	while (first != NULL && (first->id == NULL || first->host != NULL)) {
+		first = first->next_selected;
+	}
+	return first != NULL;
+}
+
 int vrms_work_stop(struct vrms_task *task)
 {
 	struct vrms_managed_vm *first = NULL;
@@ -538,7 +552,12 @@ int vrms_work_stop(struct vrms_task *task)
 		    vrms_task_text(task, "stopped until %s",
 				   vrms_task_time(task, time(NULL) + task->options.for_ms / 1000));
 	}
+	bool needs_check = has_stopped_resource(first);
+
 	rc = vrms_power_off(task, first, task->options.force);
+	if (rc == 0 && needs_check) {
+		rc = vrms_stray_check_stop(task);
+	}
 	for (; rc == 0 && first != NULL; first = first->next_selected) {
 		vrms_managed_vm_report(task, first, result);
 	}

@@ -6,6 +6,7 @@
 #include "common/printable.h"
 #include "cli/domain/backups.h"
 #include "cli/vm/commands.h"
+#include "cli/vm/stray.h"
 #include "common/utf8.h"
 
 #define FLAG(field)       VRMS_FLAG_IN(struct vrms_task_options, field)
@@ -283,6 +284,7 @@ const struct vrms_command *vrms_vm_rows(void)
 			"\"--\" before a name that begins with a dash.",
 	     .parts = parts, .groups = groups,
 	     .example = "vrms vm list\nvrms vm migrate web1 kvm2"},
+	    {"find-domain", "NAME [URI]", .run = vrms_command_find_domain},
 	    {NULL},
 	};
 

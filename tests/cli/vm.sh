@@ -101,6 +101,11 @@ cp before.xml cib.xml
 expect 0 -- vm stop --force --yes db
 expect 1 "runs on n1, although Pacemaker takes it for stopped" -- vm remove --delete-disks --yes -- "$WEB"
 expect 1 "takes it for stopped" -- vm snapshot --repository points -- "$WEB"
+expect 2 "takes it for stopped" -- vm stop -- "$WEB"
+cp cib.xml stopped.xml
+CIB_file=cib.xml crm_resource --ban --resource web --node n1 >/dev/null 2>&1
+expect 1 "a second copy could start: $WEB runs on n1" -- vm start -- "$WEB"
+cp stopped.xml cib.xml
 # The VM is started and stopped again during the copy.
 cat >bin/qemu-img <<END
 #!/bin/sh
@@ -263,7 +268,9 @@ mv without.xml cib.xml
 
 # ---- and what is done
 expect 0 '"through": "Pacemaker"' '"state": "stopped"' -- vm stop --yes --json db
+mv node.xml running.xml && echo "<node/>" >node.xml
 expect 2 "the VM waits for db" -- vm start -- "$WEB"
+mv running.xml node.xml
 expect 1 "web is not started" "is used by $WEB" -- vm start db
 expect 0 -- env VISUAL="sed -i \"s,</devices>,<interface type='user'/>&,\"" "$vrms" vm edit db
 grep -q 'mac address' vm/db.xml || fail "the new network card has no MAC address"

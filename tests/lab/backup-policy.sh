@@ -178,6 +178,24 @@ broken_off() {
 	in_node "$ASK" umount /run/tiny
 }
 
+is_seen_on_node3() { # COMMAND...
+	local words
+	words=$(in_node node1 env VRMS_BACKUP_REPOSITORY=/srv/repository "$@" 2>&1) && fail "not refused: $*: $words"
+	matches "runs on.*node3.*takes it for stopped" <<<"$words" || fail "$*: $words"
+}
+# The resource is stopped, and prefers node2.
+started_by_hand() {
+	in_node node3 virsh create /srv/vm/bk.xml
+	is_seen_on_node3 vrms-backup boot bk --output /srv/booted
+	is_seen_on_node3 vrms-backup restore bk --disk vda=/srv/disk/big.raw --overwrite
+	is_seen_on_node3 vrms vm stop bk
+	is_seen_on_node3 vrms vm start bk
+	in_node node1 crm_resource --move --resource bk --node node3
+	in_node node1 vrms vm start bk
+	same "its host" node3 "$(vm_node bk)"
+	in_node node1 vrms vm stop --force bk
+}
+
 # Resource, definition and disk are gone, as in a new cluster.
 all_is_lost() {
 	in_node "$ASK" cibadmin --delete-all --force --xpath "//constraints/*[@rsc='bk'] | //primitive[@id='bk']"
@@ -204,5 +222,6 @@ run_case moved "after a live migration the next one is the other node's"
 run_case failing "a failure is told by status, and not tried again at once"
 run_case put_back "cluster configuration saved and restored; Pacemaker waits until the disk is whole"
 run_case broken_off "a restore that breaks off leaves the VM to nobody"
+run_case started_by_hand "a VM that virsh has started on another host gets no second copy"
 run_case all_is_lost "a VM of which nothing is left comes back, and Pacemaker starts it"
 finish
