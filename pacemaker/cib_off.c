@@ -53,8 +53,8 @@ static bool may_run_unseen(const struct vrms_cib *cib, int resource, int number)
 		vrms_cib_is_true(vrms_cib_property(cib, "startup-fencing"), true));
 }
 
-static int check_node(const struct vrms_cib *cib, int resource, int number,
-		      struct vrms_error *error)
+int vrms_cib_check_stopped_on(const struct vrms_cib *cib, int resource, int number,
+			      struct vrms_error *error)
 {
 	const struct vrms_cib_node *node = vrms_cib_node(cib, number);
 	const struct vrms_cib_run run = vrms_cib_run(cib, resource, number);
@@ -88,7 +88,7 @@ int vrms_cib_check_stopped(const struct vrms_cib *cib, int resource, struct vrms
 	int rc = 0;
 
 	for (int node = 0; rc == 0 && resource >= 0 && node < vrms_cib_node_count(cib); node++) {
-		rc = check_node(cib, resource, node, error);
+		rc = vrms_cib_check_stopped_on(cib, resource, node, error);
 	}
 	return rc;
 }

@@ -22,6 +22,8 @@ VRMS_MUST_CHECK int vrms_cib_check_off(const struct vrms_cib *cib, int resource,
  * stopped the resource, or has made it unmanaged after vrms_cib_check_off(). */
 VRMS_MUST_CHECK int vrms_cib_check_stopped(const struct vrms_cib *cib, int resource,
 					   struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_cib_check_stopped_on(const struct vrms_cib *cib, int resource, int number,
+					      struct vrms_error *error);
 
 /* Returns a number that changes when Pacemaker starts, stops or probes the resource on any node. It
  * is 0 for VRMS_CIB_NONE. */

@@ -163,6 +163,7 @@ static int refuse_running(struct boot *boot, struct vrms_error *error)
 	    .vm = boot->name,
 	    .needs_all_vms = strcmp(boot->name, boot->point.vm) == 0 && !boot->cli->force,
 	    .can_force = true,
+	    .starts_domain = !boot->cli->force,
 	    .stop = boot->cli->stop,
 	};
 	int rc = vrms_cluster_refuse_active(guard, NULL, error);

@@ -185,10 +185,15 @@ static int check_other_hosts(const struct vrms_cluster *cluster, const char *vm,
 	if (vrms_child_run(&spec, &result, NULL) < 0 || result.output_size == 0) {
 		return 0;
 	}
+	const char *host = vrms_child_last_line(result.output);
+
+	if (resource_of(cluster, vm) == NULL) {
+		return vrms_error_set(error, -EREMOTE, "VM '%s' runs on host '%s'", vm, host);
+	}
 	return vrms_error_set(error, -EBUSY,
 			      "VM '%s' runs on host '%s', although Pacemaker takes it for stopped; "
 			      "shut it down there with virsh",
-			      vm, vrms_child_last_line(result.output));
+			      vm, host);
 }
 
 int vrms_cluster_refuse_active(struct vrms_cluster_guard guard, uint64_t *ret_history,
@@ -196,17 +201,25 @@ int vrms_cluster_refuse_active(struct vrms_cluster_guard guard, uint64_t *ret_hi
 {
 	struct vrms_cluster *cluster VRMS_CLEANUP(vrms_cluster_closep) = NULL;
 	int rc = guard.vm != NULL || guard.needs_all_vms ? check(guard, &cluster, error) : 0;
-	const char *resource = resource_of(cluster, guard.vm);
 
-	if (resource == NULL) {
+	if (cluster == NULL || guard.vm == NULL) {
 		return rc;
 	}
 	const struct vrms_cib *cib = vrms_cluster_cib(cluster);
+	int resource = vrms_cib_find_resource(cib, resource_of(cluster, guard.vm));
 
 	if (ret_history != NULL) {
-		*ret_history = vrms_cib_sum_calls(cib, vrms_cib_find_resource(cib, resource));
+		*ret_history = vrms_cib_sum_calls(cib, resource);
 	}
-	return check_other_hosts(cluster, guard.vm, error);
+	if (guard.starts_domain && resource >= 0 && !vrms_cib_is_stopped(cib, resource)) {
+		return vrms_error_set(
+		    error, -EBUSY,
+		    "Pacemaker is meant to run VM '%s', and could start a second copy: "
+		    "use \"vrms vm stop\" first, or --name",
+		    guard.vm);
+	}
+	return resource >= 0 || guard.needs_all_vms ? check_other_hosts(cluster, guard.vm, error)
+						    : 0;
 }
 
 /* What was begun before the hold may have ended in a running VM. */

@@ -29,6 +29,7 @@ struct vrms_cluster_guard {
 	const char *vm;     /* the VM that must run nowhere, or NULL */
 	bool needs_all_vms; /* A VM that this host's CIB lacks could use the disks too. */
 	bool can_force;     /* The option --force clears needs_all_vms, and the message says so. */
+	bool starts_domain; /* The VM's resource needs the target role Stopped. */
 	const atomic_bool *stop; /* ends the wait for Pacemaker; may be NULL */
 };
 

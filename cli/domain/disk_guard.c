@@ -38,26 +38,34 @@ static int await_known_state(struct vrms_task *task, struct vrms_managed_vm *vm)
 	return rc;
 }
 
-const char *vrms_domain_host(json_t *answers, const char *name)
+json_t *vrms_active_domains(struct vrms_task *task)
 {
-	VRMS_EACH_MEMBER (host, answer, answers) {
-		const json_t *row =
-		    vrms_field_find(json_object_get(answer, "domains"), "name", name);
+	json_t *active = vrms_task_own(task, json_object());
+	json_t *answers =
+	    vrms_hosts_ask_reachable(task, json_pack("{ss si}", "verb", "domains", "timeout_ms",
+						     VRMS_DOMAINS_ASK_MS));
 
-		if (row != NULL && !vrms_field_is(row, "state", "stopped")) {
-			return host;
+	VRMS_EACH_MEMBER (host, answer, answers) {
+		VRMS_EACH (row, json_object_get(answer, "domains")) {
+			const char *name = vrms_field_text(row, "name");
+
+			if (!vrms_field_is(row, "state", "stopped") &&
+			    !vrms_field_has(active, name)) {
+				vrms_field_set_text(row, "host", host);
+				json_object_set(active, name, row);
+			}
 		}
 	}
-	return NULL;
+	return active;
 }
 
 int vrms_managed_vm_refuse_domain(struct vrms_task *task, const struct vrms_managed_vm *vm,
-				  const char *host)
+				  const json_t *domain)
 {
 	return vrms_error_set(task->error, -EBUSY,
 			      "%s runs on %s, although Pacemaker takes it for stopped; shut it "
 			      "down there with virsh",
-			      vm->name, host);
+			      vm->name, vrms_field_text(domain, "host"));
 }
 
 int vrms_managed_vm_check_no_domain(struct vrms_task *task, const struct vrms_managed_vm *vm)
@@ -65,10 +73,9 @@ int vrms_managed_vm_check_no_domain(struct vrms_task *task, const struct vrms_ma
 	if (vm->id == NULL || vm->host != NULL) {
 		return 0;
 	}
-	const char *host =
-	    vrms_domain_host(vrms_hosts_ask_all(task, NULL, VRMS_REQUEST("domains")), vm->name);
+	const json_t *domain = json_object_get(vrms_active_domains(task), vm->name);
 
-	return host == NULL ? 0 : vrms_managed_vm_refuse_domain(task, vm, host);
+	return domain == NULL ? 0 : vrms_managed_vm_refuse_domain(task, vm, domain);
 }
 
 int vrms_managed_vm_check_disks(struct vrms_task *task, struct vrms_managed_vm *vm)

@@ -17,11 +17,12 @@ VRMS_MUST_CHECK int vrms_managed_vm_check_disks(struct vrms_task *task, struct v
 VRMS_MUST_CHECK int vrms_managed_vm_check_no_domain(struct vrms_task *task,
 						    const struct vrms_managed_vm *vm);
 
-/* These are the parts of that check.  The first returns a host whose answer to the request
- * "domains" has the domain as active, or NULL.  The second sets the error. */
-const char *vrms_domain_host(json_t *answers, const char *name);
+/* These are the parts of that check.  The first asks the hosts, and returns {name: domain}, where
+ * each domain has its "host" and its "disks".  The second sets the error. */
+enum { VRMS_DOMAINS_ASK_MS = 10000 };
+json_t *vrms_active_domains(struct vrms_task *task);
 int vrms_managed_vm_refuse_domain(struct vrms_task *task, const struct vrms_managed_vm *vm,
-				  const char *host);
+				  const json_t *domain);
 
 /* A command that copies the disks of a stopped VM takes this number before the copy.  The check
  * afterwards returns -EBUSY if the VM may have run meanwhile. */

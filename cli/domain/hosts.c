@@ -223,14 +223,14 @@ int vrms_hosts_inspect(struct vrms_task *task, const struct vrms_managed_vm *vm,
 					   task->error);
 }
 
-json_t *vrms_hosts_ask_all(struct vrms_task *task, const struct vrms_managed_vm *vm,
-			   json_t *request)
+static json_t *ask_many(struct vrms_task *task, const struct vrms_managed_vm *vm, json_t *request,
+			bool wants_offline)
 {
 	json_t *answers = vrms_task_own(task, json_object());
 	const char *here = vrms_hosts_here(task);
 
 	request = complete_request(task, vm, request);
-	const json_t *gathered = task->cib == NULL ? NULL : ask_vrmsd(task, request, NULL);
+	json_t *gathered = task->cib == NULL ? NULL : ask_vrmsd(task, request, NULL);
 
 	json_object_set(answers, here, answer_of(task, vm, here, request, gathered));
 	for (int i = 0; task->cib != NULL && i < vrms_cib_node_count(task->cib); i++) {
@@ -242,7 +242,27 @@ json_t *vrms_hosts_ask_all(struct vrms_task *task, const struct vrms_managed_vm 
 					answer_of(task, vm, node->name, request, gathered));
 		}
 	}
+	VRMS_EACH_MEMBER (host, entry, gathered) {
+		json_t *answer = json_object_get(entry, "answer");
+
+		if (wants_offline && !vrms_field_true(entry, "self") &&
+		    !vrms_field_has(answers, host) && !vrms_field_has(answer, "failure")) {
+			json_object_set_new(answer, "offline", json_true());
+			json_object_set(answers, host, answer);
+		}
+	}
 	return answers;
+}
+
+json_t *vrms_hosts_ask_all(struct vrms_task *task, const struct vrms_managed_vm *vm,
+			   json_t *request)
+{
+	return ask_many(task, vm, request, false);
+}
+
+json_t *vrms_hosts_ask_reachable(struct vrms_task *task, json_t *request)
+{
+	return ask_many(task, NULL, request, true);
 }
 
 int vrms_hosts_virsh(struct vrms_task *task, const struct vrms_managed_vm *vm, const char *verb,

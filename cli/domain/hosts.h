@@ -52,6 +52,10 @@ VRMS_MUST_CHECK int vrms_hosts_inspect(struct vrms_task *task, const struct vrms
 json_t *vrms_hosts_ask_all(struct vrms_task *task, const struct vrms_managed_vm *vm,
 			   json_t *request);
 
+/* Also returns the answers of hosts that run vrmsd but not Pacemaker, because they can have
+ * domains. Those answers have "offline": true, and are left out if they have failed. */
+json_t *vrms_hosts_ask_reachable(struct vrms_task *task, json_t *request);
+
 #define VRMS_REQUEST(verb) json_pack("{ss}", "verb", verb)
 
 /* Sends a request that is named like a virsh command, such as "start", to the VM's host, and

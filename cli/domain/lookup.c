@@ -169,7 +169,7 @@ void vrms_managed_vms_ask_hosts(struct vrms_task *task)
 	if (task->domains != NULL) {
 		return;
 	}
-	task->domains = vrms_hosts_ask_all(task, NULL, VRMS_REQUEST("domains"));
+	task->domains = vrms_hosts_ask_reachable(task, VRMS_REQUEST("domains"));
 	task->silent = vrms_task_own(task, json_object());
 	VRMS_EACH_MEMBER (host, answer, task->domains) {
 		json_object_set(task->silent, host, json_object_get(answer, "failure"));

@@ -192,7 +192,7 @@ int vrms_power_on(struct vrms_task *task, struct vrms_managed_vm *first)
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_stray_check_start(task, &deltas);
+	rc = vrms_stray_check_start(task, first, &deltas);
 	if (rc < 0) {
 		return rc;
 	}
@@ -529,13 +529,21 @@ int vrms_work_start(struct vrms_task *task)
 	return rc;
 }
 
-/* Pacemaker runs no agent for such a VM, so nothing would notice that its domain runs. */
-static bool has_stopped_resource(const struct vrms_managed_vm *first)
+/* Pacemaker runs no agent for a resource that is stopped already, so it would miss a domain.  A
+ * stop for a time orders a later start, and is therefore checked first. */
+static int stop_checked(struct vrms_task *task, struct vrms_managed_vm *first)
 {
-	while (first != NULL && (first->id == NULL || first->host != NULL)) {
-		first = first->next_selected;
+	bool needs_check = vrms_stray_is_possible(task, first), is_timed = task->options.for_ms > 0;
+	int rc = needs_check && is_timed ? vrms_stray_check_stop(task) : 0;
+
+	if (rc < 0) {
+		return rc;
 	}
-	return first != NULL;
+	rc = vrms_power_off(task, first, task->options.force);
+	if (rc < 0 || !needs_check || is_timed || task->options.no_wait) {
+		return rc;
+	}
+	return vrms_stray_check_stop(task);
 }
 
 int vrms_work_stop(struct vrms_task *task)
@@ -552,12 +560,7 @@ int vrms_work_stop(struct vrms_task *task)
 		    vrms_task_text(task, "stopped until %s",
 				   vrms_task_time(task, time(NULL) + task->options.for_ms / 1000));
 	}
-	bool needs_check = has_stopped_resource(first);
-
-	rc = vrms_power_off(task, first, task->options.force);
-	if (rc == 0 && needs_check) {
-		rc = vrms_stray_check_stop(task);
-	}
+	rc = stop_checked(task, first);
 	for (; rc == 0 && first != NULL; first = first->next_selected) {
 		vrms_managed_vm_report(task, first, result);
 	}

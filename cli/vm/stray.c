@@ -7,68 +7,98 @@
 #include "cli/vm/preview.h"
 #include "pacemaker/cib_off.h"
 
-enum { ASK_MS = 10000 };
-
-/* Where a probe or a stop is outstanding, Pacemaker will find the domain by itself. */
-static bool is_taken_for_stopped(struct vrms_task *task, struct vrms_managed_vm *vm)
+static bool is_stopped_resource(struct vrms_task *task, struct vrms_managed_vm *vm)
 {
 	vrms_managed_vm_locate(task, vm);
-	return vm->id != NULL && vm->host == NULL &&
-	       vrms_cib_check_stopped(task->cib, vrms_managed_vm_resource(task, vm), NULL) == 0;
+	return vm->id != NULL && vm->host == NULL;
 }
 
-/* Sets hosts to {resource: host of its domain}.  A resource has to be stopped both before and after
- * the hosts answer, because Pacemaker may start or stop it meanwhile. */
-static int find_all(struct vrms_task *task, json_t *hosts)
+/* If a probe or a stop is outstanding on its host, Pacemaker finds the domain by itself. */
+static bool is_stray(struct vrms_task *task, struct vrms_managed_vm *vm, const json_t *domain)
 {
-	json_t *answers = NULL;
+	if (domain == NULL || !is_stopped_resource(task, vm)) {
+		return false;
+	}
+	int node = vrms_cib_find_node(task->cib, vrms_field_text(domain, "host"));
+	int resource = vrms_managed_vm_resource(task, vm);
+
+	return node < 0 || resource < 0 ||
+	       vrms_cib_check_stopped_on(task->cib, resource, node, NULL) != -EAGAIN;
+}
+
+bool vrms_stray_is_possible(struct vrms_task *task, struct vrms_managed_vm *first)
+{
+	while (first != NULL && !is_stopped_resource(task, first)) {
+		first = first->next_selected;
+	}
+	return first != NULL;
+}
+
+/* Sets strays to {resource: domain}.  A resource has to be stopped both before and after the hosts
+ * answer, because Pacemaker may start or stop it meanwhile. */
+static int find_all(struct vrms_task *task, json_t *strays)
+{
+	const json_t *active = vrms_active_domains(task);
 
 	for (struct vrms_managed_vm *at = task->vms; at != NULL; at = at->next) {
-		if (!is_taken_for_stopped(task, at)) {
-			continue;
+		if (is_stopped_resource(task, at)) {
+			json_object_set(strays, at->id, json_object_get(active, at->name));
 		}
-		if (answers == NULL) {
-			answers = vrms_hosts_ask_all(task, NULL,
-						     json_pack("{ss si}", "verb", "domains",
-							       "timeout_ms", ASK_MS));
-		}
-		json_object_set_new(hosts, at->id,
-				    json_string(vrms_domain_host(answers, at->name)));
 	}
-	int rc = json_object_size(hosts) == 0 ? 0 : vrms_task_refresh(task);
+	int rc = json_object_size(strays) == 0 ? 0 : vrms_task_refresh(task);
 
 	for (struct vrms_managed_vm *at = task->vms; rc == 0 && at != NULL; at = at->next) {
-		if (json_object_get(hosts, at->id) != NULL && !is_taken_for_stopped(task, at)) {
-			json_object_del(hosts, at->id);
+		if (!is_stray(task, at, json_object_get(strays, at->id))) {
+			json_object_del(strays, at->id);
 		}
 	}
 	return rc;
 }
 
-int vrms_stray_check_start(struct vrms_task *task, const struct vrms_deltas *deltas)
+/* chosen is the host on which Pacemaker would start the VM, or "". */
+static int check_take_over(struct vrms_task *task, const struct vrms_managed_vm *vm,
+			   const json_t *domain, const char *chosen)
 {
-	json_t *hosts = vrms_task_own(task, json_object());
-	int rc = deltas->count == 0 ? 0 : find_all(task, hosts);
+	/* The command goes on to make room for a selected VM that has no host. */
+	if (chosen[0] == '\0' && !vm->is_selected) {
+		return 0;
+	}
+	if (!vrms_field_is(domain, "host", chosen)) {
+		return vrms_error_wrap(task->error, vrms_managed_vm_refuse_domain(task, vm, domain),
+				       "a second copy could start");
+	}
+	VRMS_EACH_MEMBER (path, format, json_object_get(domain, "disks")) {
+		if (!vrms_field_has(vm->disks, path)) {
+			return vrms_error_set(task->error, -EBUSY,
+					      "%s runs on %s with the disk '%s', which its "
+					      "resource's definition lacks "
+					      "and a restart would lose; to protect it as it runs, "
+					      "use \"vrms vm remove\" and "
+					      "then \"vrms vm import\" on that host",
+					      vm->name, chosen, path);
+		}
+	}
+	return 0;
+}
 
-	if (rc < 0 || json_object_size(hosts) == 0) {
+int vrms_stray_check_start(struct vrms_task *task, struct vrms_managed_vm *first,
+			   const struct vrms_deltas *deltas)
+{
+	json_t *strays = vrms_task_own(task, json_object());
+	int rc = vrms_stray_is_possible(task, first) ? find_all(task, strays) : 0;
+
+	if (rc < 0 || json_object_size(strays) == 0) {
 		return rc;
 	}
 	const char *cib = task->cib_text;
 
 	rc = vrms_preview_simulate(task, deltas, &cib);
 	for (const struct vrms_managed_vm *at = task->vms; rc == 0 && at != NULL; at = at->next) {
-		const char *host = json_string_value(json_object_get(hosts, at->id));
+		const json_t *domain = json_object_get(strays, at->id);
 
-		if (host == NULL) {
-			continue;
-		}
-		const char *chosen = vrms_preview_host(task, cib, at->id);
-
-		/* The command goes on to make room for a selected VM that has no host. */
-		if (strcmp(chosen, host) != 0 && (chosen[0] != '\0' || at->is_selected)) {
-			rc = vrms_error_wrap(task->error,
-					     vrms_managed_vm_refuse_domain(task, at, host),
-					     "a second copy could start");
+		if (domain != NULL) {
+			rc =
+			    check_take_over(task, at, domain, vrms_preview_host(task, cib, at->id));
 		}
 	}
 	return rc;
@@ -76,14 +106,14 @@ int vrms_stray_check_start(struct vrms_task *task, const struct vrms_deltas *del
 
 int vrms_stray_check_stop(struct vrms_task *task)
 {
-	json_t *hosts = vrms_task_own(task, json_object());
-	int rc = find_all(task, hosts);
+	json_t *strays = vrms_task_own(task, json_object());
+	int rc = find_all(task, strays);
 
 	for (const struct vrms_managed_vm *at = task->vms; rc == 0 && at != NULL; at = at->next) {
-		const char *host = json_string_value(json_object_get(hosts, at->id));
+		const json_t *domain = json_object_get(strays, at->id);
 
-		if (at->is_selected && host != NULL) {
-			vrms_managed_vm_refuse_domain(task, at, host);
+		if (at->is_selected && domain != NULL) {
+			vrms_managed_vm_refuse_domain(task, at, domain);
 			return VRMS_TASK_NOT_SO;
 		}
 	}
@@ -95,7 +125,7 @@ int vrms_command_find_domain(const struct vrms_call *call, struct vrms_error *er
 	json_auto_t *request =
 	    json_pack("{ss ss ss*}", "verb", "state", "name", call->argv[0], "uri", call->argv[1]);
 	json_auto_t *hosts = NULL;
-	int rc = vrms_gather("vm", request, NULL, ASK_MS, &hosts, error);
+	int rc = vrms_gather("vm", request, NULL, VRMS_DOMAINS_ASK_MS, &hosts, error);
 
 	VRMS_EACH_MEMBER (host, entry, hosts) {
 		const json_t *answer = json_object_get(entry, "answer");

@@ -10,12 +10,16 @@
 
 #include "cli/domain/commit.h"
 
+/* Returns whether a selected VM has a stopped resource.  Otherwise the hosts need not be asked. */
+bool vrms_stray_is_possible(struct vrms_task *task, struct vrms_managed_vm *first);
+
 /* Returns -EBUSY if the change, which starts the selected VMs, could start a second copy of any VM.
- * A start on the host of the domain is harmless, because the agent takes the domain over. */
-VRMS_MUST_CHECK int vrms_stray_check_start(struct vrms_task *task,
+ * On the host of the domain the agent takes it over, which is allowed if it has no other disks than
+ * the definition. */
+VRMS_MUST_CHECK int vrms_stray_check_start(struct vrms_task *task, struct vrms_managed_vm *first,
 					   const struct vrms_deltas *deltas);
 
-/* Returns VRMS_TASK_NOT_SO if a selected VM still runs after the stop of its resource. */
+/* Returns VRMS_TASK_NOT_SO if a selected VM runs although its resource is stopped. */
 VRMS_MUST_CHECK int vrms_stray_check_stop(struct vrms_task *task);
 
 /* "vrms find-domain NAME [URI]" prints another host on which the domain runs, if vrmsd reaches one.

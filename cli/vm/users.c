@@ -80,7 +80,7 @@ static json_t *ask(struct vrms_task *task, json_t *subjects, int timeout_ms)
 	if (timeout_ms > 0) {
 		vrms_field_set_int(request, "timeout_ms", timeout_ms);
 	}
-	json_t *answers = vrms_hosts_ask_all(task, NULL, request);
+	json_t *answers = vrms_hosts_ask_reachable(task, request);
 
 	VRMS_EACH_MEMBER (host, given, answers) {
 		bool is_old = strstr(vrms_field_text(given, "failure"), "know the request") != NULL;
@@ -93,7 +93,7 @@ static json_t *ask(struct vrms_task *task, json_t *subjects, int timeout_ms)
 		json_object_set(result, "unknown", json_object_get(answer, "unknown"));
 		/* A host that only votes needs no libvirt.  One that hangs may still have domains.
 		 */
-		if (!vrms_field_true(answer, "listed") &&
+		if (!vrms_field_true(answer, "listed") && !vrms_field_true(given, "offline") &&
 		    (vrms_field_has(given, "failure") || !vrms_fit_only_votes(task, host))) {
 			vrms_field_set_text(result, "silent", host);
 		}

@@ -105,6 +105,8 @@ expect 2 "takes it for stopped" -- vm stop -- "$WEB"
 cp cib.xml stopped.xml
 CIB_file=cib.xml crm_resource --ban --resource web --node n1 >/dev/null 2>&1
 expect 1 "a second copy could start: $WEB runs on n1" -- vm start -- "$WEB"
+sed -i '/<node_state id="2"/,${/<lrm /,/<\/lrm>/d}' cib.xml # The probe on n2 will not find it.
+expect 1 "a second copy could start" -- vm start -- "$WEB"
 cp stopped.xml cib.xml
 # The VM is started and stopped again during the copy.
 cat >bin/qemu-img <<END

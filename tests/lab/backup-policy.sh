@@ -178,17 +178,21 @@ broken_off() {
 	in_node "$ASK" umount /run/tiny
 }
 
-is_seen_on_node3() { # COMMAND...
+is_refused() { # PATTERN COMMAND...
 	local words
-	words=$(in_node node1 env VRMS_BACKUP_REPOSITORY=/srv/repository "$@" 2>&1) && fail "not refused: $*: $words"
-	matches "runs on.*node3.*takes it for stopped" <<<"$words" || fail "$*: $words"
+	words=$(in_node node1 env VRMS_BACKUP_REPOSITORY=/srv/repository "${@:2}" 2>&1) && fail "not refused: $*: $words"
+	matches "$1" <<<"$words" || fail "$*: $words"
 }
+is_seen_on_node3() { is_refused "runs on.*node3.*takes it for stopped" "$@"; }
+
 # The resource is stopped, and prefers node2.
 started_by_hand() {
 	in_node node3 virsh create /srv/vm/bk.xml
 	is_seen_on_node3 vrms-backup boot bk --output /srv/booted
 	is_seen_on_node3 vrms-backup restore bk --disk vda=/srv/disk/big.raw --overwrite
 	is_seen_on_node3 vrms vm stop bk
+	is_seen_on_node3 vrms vm stop bk --for 1h
+	same "its role" Stopped "$(in_node node1 crm_resource --resource bk --meta --get-parameter target-role)"
 	is_seen_on_node3 vrms vm start bk
 	in_node node1 crm_resource --move --resource bk --node node3
 	in_node node1 vrms vm start bk
@@ -204,6 +208,27 @@ all_is_lost() {
 	same "the constraint" 'id="bk-likes-node2"' "$(constraint)"
 	wait_until 90 "Pacemaker starts the VM" vm_is bk "" Started
 	contains "its disk" "$(in_node "$(vm_node bk)" virsh domblklist bk)" /srv/new/bk-vda.raw
+}
+
+has_node3_left() { ! in_node node3 pidof pacemakerd && in_node node1 crmadmin --dc_lookup | matches 'node[12]$'; }
+booted_beside_its_resource() {
+	local boot=(vrms-backup boot bk --repository /srv/repository --output)
+	in_node node1 vrms vm stop --force bk --for 1h
+	is_refused "is meant to run" "${boot[@]}" /srv/booted
+	in_node node1 vrms vm stop bk
+	in_node node2 "${boot[@]}" /srv/booted
+	is_refused "which its resource's definition lacks" vrms vm start bk
+	in_node node1 vrms vm remove --yes bk
+	is_refused "runs on host 'node2'" "${boot[@]}" /srv/twice
+	in_node node2 vrms vm import --yes bk
+	contains "its disk" "$(in_node "$(vm_node bk)" virsh domblklist bk)" /srv/booted/
+
+	in_node node1 vrms vm stop --force bk
+	in_node node3 "${boot[@]}" /srv/outside
+	in_node node3 pkill -x pacemakerd
+	wait_until 120 "Pacemaker has left node3" has_node3_left
+	in_node node1 crm_resource --wait --timeout 120s
+	is_seen_on_node3 vrms vm start bk
 }
 
 recover() { # a case that failed may have left a node without power
@@ -224,4 +249,5 @@ run_case put_back "cluster configuration saved and restored; Pacemaker waits unt
 run_case broken_off "a restore that breaks off leaves the VM to nobody"
 run_case started_by_hand "a VM that virsh has started on another host gets no second copy"
 run_case all_is_lost "a VM of which nothing is left comes back, and Pacemaker starts it"
+run_case booted_beside_its_resource "a VM that was booted from a backup runs once, and can be protected"
 finish
