@@ -261,6 +261,11 @@ static int add_entry(struct vrms_unpack *unpack, const char *path, struct archiv
 	if (rc <= 0) {
 		return rc;
 	}
+	/* libarchive reads such a size from a sparse header, and would then write zeros without
+	 * end. */
+	if (archive_entry_size(entry) < 0) {
+		return vrms_error_set(error, -EIO, "the file has a negative size");
+	}
 	/* libarchive writes below the working directory. */
 	if (unpack->folder != NULL && fchdir(dirfd(unpack->folder)) < 0) {
 		return vrms_error_errno(error, -errno, "the output directory");

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include <archive.h>
@@ -189,6 +190,26 @@ START_TEST(a_file_has_exactly_its_size)
 }
 END_TEST
 
+START_TEST(a_negative_size_does_not_fill_the_disk)
+{
+	struct vrms_unpack *unpack VRMS_CLEANUP(vrms_unpack_freep) = NULL;
+	struct input input = {0};
+	const struct stat status = {.st_mode = S_IFREG | 0644, .st_size = -1};
+
+	enter();
+	ck_assert_int_eq(setrlimit(RLIMIT_FSIZE, &(struct rlimit){1 << 24, 1 << 24}), 0);
+	ck_assert_int_eq(vrms_unpack_to_tar("got.tar", &unpack, &error), 0);
+	int rc = vrms_unpack_add_file(unpack, "/etc/a", &status,
+				      &(struct vrms_unpack_source){read_input, &input}, &error);
+
+	/* A newer libarchive takes the size for 0. */
+	ck_assert_msg(rc == 0 || strstr(error.text, "negative size") != NULL, "%s", error.text);
+	check_prints("find got.tar -size +100k", "");
+	leave();
+}
+END_TEST
+
 UNIT_MAIN("backup_unpack", files_come_out_without_devices_and_set_id_bits,
 	  every_way_out_is_refused_and_leaves_no_tar_file,
-	  an_error_after_a_complete_archive_is_reported, a_file_has_exactly_its_size)
+	  an_error_after_a_complete_archive_is_reported, a_file_has_exactly_its_size,
+	  a_negative_size_does_not_fill_the_disk)
