@@ -483,6 +483,26 @@ static int create_for_import(struct vrms_task *task, const struct vrms_new_vm *n
 	return 0;
 }
 
+/* A VM from "vrms-backup boot" reads from a server on this host until its copy is complete. */
+static int refuse_served(struct vrms_task *task, const char *name, const char *live_xml)
+{
+	json_t *items = NULL;
+	int rc = task->options.force ? 0 : vrms_users_list_items(task, live_xml, &items);
+
+	VRMS_EACH (item, items) {
+		if (vrms_field_int(item, "kind") == VRMS_ITEM_BACKING &&
+		    strncmp(vrms_field_text(item, "name"), "nbd+unix:", strlen("nbd+unix:")) == 0) {
+			return vrms_error_set(
+			    task->error, -EBUSY,
+			    "%s could not start on another host, because its disk %s "
+			    "still reads from a server on this one; complete the copy "
+			    "first (virsh blockpull), or use --force",
+			    name, vrms_field_text(item, "target"));
+		}
+	}
+	return rc;
+}
+
 static int read_imported(struct vrms_task *task, struct vrms_new_vm *new_vm, json_t **ret_info)
 {
 	const struct vrms_managed_vm *old = new_vm->imported;
@@ -507,6 +527,10 @@ static int read_imported(struct vrms_task *task, struct vrms_new_vm *new_vm, jso
 		    "libvirt has saved memory or snapshots of %s, which a cluster would lose: "
 		    "start it, or delete them (virsh snapshot-delete)",
 		    old->name);
+	}
+	rc = refuse_served(task, old->name, vrms_field_text(*ret_info, "live"));
+	if (rc < 0) {
+		return rc;
 	}
 	task->options.no_start = vrms_managed_vm_is(old, "stopped");
 	return vrms_xml_edit_open(&new_vm->definition, vrms_field_text(*ret_info, "definition"),
