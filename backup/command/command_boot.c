@@ -163,7 +163,8 @@ static int refuse_running(struct boot *boot, struct vrms_error *error)
 	    .vm = boot->name,
 	    .needs_all_vms = strcmp(boot->name, boot->point.vm) == 0 && !boot->cli->force,
 	    .can_force = true,
-	    .starts_domain = !boot->cli->force,
+	    .needs_stopped_role = !boot->cli->force,
+	    .leads_to_start = true,
 	    .stop = boot->cli->stop,
 	};
 	int rc = vrms_cluster_refuse_active(guard, NULL, error);
@@ -212,6 +213,19 @@ static int take_back(const struct boot *boot)
 			       : vrms_live_undefine(boot->live, NULL);
 }
 
+static void note_resource(const struct boot *boot)
+{
+	const struct vrms_cluster *cluster = boot->restored_vm.cluster;
+
+	if (cluster != NULL && vrms_cluster_resource(cluster, boot->name) != NULL) {
+		fputs("vrms-backup: note: the VM's resource still has the old disks, and Pacemaker "
+		      "stops the booted VM at its next probe. To keep the booted VM, run \"vrms vm "
+		      "remove\" now, and \"vrms vm import\" on this host when the copy is "
+		      "complete.\n",
+		      stderr);
+	}
+}
+
 static int start_vm(struct boot *boot, struct vrms_error *error)
 {
 	char *xml VRMS_CLEANUP(vrms_freep) = NULL;
@@ -242,6 +256,7 @@ static int start_vm(struct boot *boot, struct vrms_error *error)
 	printf("VM '%s' runs from %s@%" PRIu64 " after %.2f s\n", boot->name, boot->point.vm,
 	       boot->point.sequence, seconds_since(boot->start_ms));
 	fflush(stdout);
+	note_resource(boot);
 	return 0;
 }
 

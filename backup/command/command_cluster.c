@@ -172,13 +172,15 @@ static int check(struct vrms_cluster_guard guard, struct vrms_cluster **ret_clus
 
 /* Pacemaker knows nothing of a domain that virsh or "boot" has started.  The callers ask this
  * host's libvirt.  Where vrms or vrmsd is missing, the word of Pacemaker has to do. */
-static int check_other_hosts(const struct vrms_cluster *cluster, const char *vm,
-			     struct vrms_error *error)
+static int check_other_hosts(struct vrms_cluster_guard guard, const struct vrms_cluster *cluster,
+			     bool has_resource, struct vrms_error *error)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	bool needs_uuid = !has_resource && guard.uuid != NULL && guard.uuid[0] != '\0';
 	const struct vrms_child_spec spec = {
-	    .argv = VRMS_ARGV("vrms", "find-domain", "--", vm,
-			      vrms_cluster_param(cluster, vm, "hypervisor")),
+	    .argv =
+		VRMS_ARGV("vrms", "find-domain", "--", guard.vm, needs_uuid ? guard.uuid : "any",
+			  vrms_cluster_param(cluster, guard.vm, "hypervisor")),
 	    .timeout_ms = FIND_DOMAIN_MS,
 	};
 
@@ -187,13 +189,13 @@ static int check_other_hosts(const struct vrms_cluster *cluster, const char *vm,
 	}
 	const char *host = vrms_child_last_line(result.output);
 
-	if (resource_of(cluster, vm) == NULL) {
-		return vrms_error_set(error, -EREMOTE, "VM '%s' runs on host '%s'", vm, host);
+	if (!has_resource) {
+		return vrms_error_set(error, -EREMOTE, "VM '%s' runs on host '%s'", guard.vm, host);
 	}
 	return vrms_error_set(error, -EBUSY,
 			      "VM '%s' runs on host '%s', although Pacemaker takes it for stopped; "
-			      "shut it down there with virsh",
-			      vm, host);
+			      "vrms_failures(7) says what to do",
+			      guard.vm, host);
 }
 
 int vrms_cluster_refuse_active(struct vrms_cluster_guard guard, uint64_t *ret_history,
@@ -211,15 +213,16 @@ int vrms_cluster_refuse_active(struct vrms_cluster_guard guard, uint64_t *ret_hi
 	if (ret_history != NULL) {
 		*ret_history = vrms_cib_sum_calls(cib, resource);
 	}
-	if (guard.starts_domain && resource >= 0 && !vrms_cib_is_stopped(cib, resource)) {
+	if (guard.needs_stopped_role && resource >= 0 && !vrms_cib_is_stopped(cib, resource)) {
 		return vrms_error_set(
 		    error, -EBUSY,
 		    "Pacemaker is meant to run VM '%s', and could start a second copy: "
 		    "use \"vrms vm stop\" first, or --name",
 		    guard.vm);
 	}
-	return resource >= 0 || guard.needs_all_vms ? check_other_hosts(cluster, guard.vm, error)
-						    : 0;
+	return resource >= 0 || guard.needs_all_vms || guard.leads_to_start
+		   ? check_other_hosts(guard, cluster, resource >= 0, error)
+		   : 0;
 }
 
 /* What was begun before the hold may have ended in a running VM. */

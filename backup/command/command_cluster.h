@@ -29,7 +29,11 @@ struct vrms_cluster_guard {
 	const char *vm;     /* the VM that must run nowhere, or NULL */
 	bool needs_all_vms; /* A VM that this host's CIB lacks could use the disks too. */
 	bool can_force;     /* The option --force clears needs_all_vms, and the message says so. */
-	bool starts_domain; /* The VM's resource needs the target role Stopped. */
+	bool needs_stopped_role; /* The VM's resource has to have the target role Stopped. */
+	bool leads_to_start;     /* No host may run a domain of this name, whatever --force says. */
+	/* Unless this is NULL or the VM has a resource, a domain with another UUID is another VM.
+	 */
+	const char *uuid;
 	const atomic_bool *stop; /* ends the wait for Pacemaker; may be NULL */
 };
 

@@ -104,6 +104,7 @@ static int release_vm(const struct vrms_cli *cli, struct vrms_repository *reposi
 	}
 	if (rc == 0) {
 		const struct vrms_cluster_guard guard = {.vm = vm->name,
+							 .uuid = vm->uuid,
 							 .needs_all_vms = true,
 							 .stop = release->stop};
 

@@ -226,6 +226,7 @@ static int take_shut_off(struct vrms_repository *repository, const struct vrms_t
 	struct vrms_lv_use volumes VRMS_CLEANUP(vrms_lv_use_done) = {0};
 	struct off *off = take->confirm_context;
 	const struct vrms_cluster_guard guard = {.vm = vm->name,
+						 .uuid = vm->uuid,
 						 .needs_all_vms = true,
 						 .stop = take->stop};
 	int rc = images != NULL ? vrms_cluster_refuse_active(guard, &off->history, error)

@@ -301,6 +301,7 @@ int vrms_restore_cluster_check(const struct vrms_restore_request *request, const
 	    .needs_all_vms =
 		!request->cli->force && vrms_restore_may_replace(request, places, count),
 	    .can_force = true,
+	    .leads_to_start = request->cli->cluster_config,
 	    .stop = request->cli->stop,
 	};
 

@@ -6,6 +6,7 @@
 #include "cli/domain/hosts.h"
 #include "common/clock.h"
 #include "common/field.h"
+#include "pacemaker/cib_allowed.h"
 #include "pacemaker/cib_off.h"
 
 static int check_stopped_resource(struct vrms_task *task, const struct vrms_managed_vm *vm)
@@ -38,6 +39,25 @@ static int await_known_state(struct vrms_task *task, struct vrms_managed_vm *vm)
 	return rc;
 }
 
+/* A host that only votes needs no libvirt.  A command may ask several times, but says this once. */
+static void note_unchecked(struct vrms_task *task, const char *host)
+{
+	int node = task->cib == NULL ? VRMS_CIB_NONE : vrms_cib_find_node(task->cib, host);
+	const char *text = vrms_task_text(
+	    task,
+	    "libvirt on %s does not answer, so a VM that was started there by hand is not seen",
+	    host);
+
+	VRMS_EACH (note, json_object_get(task->report, "notes")) {
+		if (strcmp(json_string_value(note) ?: "", text) == 0) {
+			return;
+		}
+	}
+	if (node >= 0 && !vrms_cib_only_votes(task->cib, node)) {
+		vrms_task_print(task, "notes", "%s", text);
+	}
+}
+
 json_t *vrms_active_domains(struct vrms_task *task)
 {
 	json_t *active = vrms_task_own(task, json_object());
@@ -46,6 +66,9 @@ json_t *vrms_active_domains(struct vrms_task *task)
 						     VRMS_DOMAINS_ASK_MS));
 
 	VRMS_EACH_MEMBER (host, answer, answers) {
+		if (vrms_field_has(answer, "failure")) {
+			note_unchecked(task, host);
+		}
 		VRMS_EACH (row, json_object_get(answer, "domains")) {
 			const char *name = vrms_field_text(row, "name");
 
@@ -59,13 +82,32 @@ json_t *vrms_active_domains(struct vrms_task *task)
 	return active;
 }
 
+const char *vrms_managed_vm_other_disk(const struct vrms_managed_vm *vm, const json_t *domain)
+{
+	VRMS_EACH_MEMBER (path, format, json_object_get(domain, "disks")) {
+		if (!vrms_field_has(vm->disks, path)) {
+			return path;
+		}
+	}
+	return NULL;
+}
+
 int vrms_managed_vm_refuse_domain(struct vrms_task *task, const struct vrms_managed_vm *vm,
 				  const json_t *domain)
 {
+	const char *disk = vrms_managed_vm_other_disk(vm, domain);
+	const char *advice =
+	    disk == NULL
+		? "shut it down there with virsh"
+		: vrms_task_text(task,
+				 "the resource would start without its disk '%s', so keep it "
+				 "with \"vrms vm remove\" and then \"vrms vm import\" on that "
+				 "host, or give it up with \"virsh destroy\"",
+				 disk);
+
 	return vrms_error_set(task->error, -EBUSY,
-			      "%s runs on %s, although Pacemaker takes it for stopped; shut it "
-			      "down there with virsh",
-			      vm->name, vrms_field_text(domain, "host"));
+			      "%s runs on %s, although Pacemaker takes it for stopped; %s",
+			      vm->name, vrms_field_text(domain, "host"), advice);
 }
 
 int vrms_managed_vm_check_no_domain(struct vrms_task *task, const struct vrms_managed_vm *vm)

@@ -24,6 +24,9 @@ json_t *vrms_active_domains(struct vrms_task *task);
 int vrms_managed_vm_refuse_domain(struct vrms_task *task, const struct vrms_managed_vm *vm,
 				  const json_t *domain);
 
+/* Returns a disk of such a domain that the resource's definition lacks, or NULL. */
+const char *vrms_managed_vm_other_disk(const struct vrms_managed_vm *vm, const json_t *domain);
+
 /* A command that copies the disks of a stopped VM takes this number before the copy.  The check
  * afterwards returns -EBUSY if the VM may have run meanwhile. */
 uint64_t vrms_managed_vm_sum_calls(const struct vrms_task *task, const struct vrms_managed_vm *vm);

@@ -72,6 +72,16 @@ static json_t *describe(virDomainPtr domain)
 	return row;
 }
 
+static int report_uuid(struct vrms_request_call *call)
+{
+	char uuid[VIR_UUID_STRING_BUFLEN];
+
+	if (call->domain != NULL && virDomainGetUUIDString(call->domain, uuid) == 0) {
+		vrms_field_set_text(call->answer, "uuid", uuid);
+	}
+	return 0;
+}
+
 static int list_domains(struct vrms_request_call *call)
 {
 	virDomainPtr *domains VRMS_CLEANUP(vrms_freep) = NULL;
@@ -267,7 +277,7 @@ static const struct handler {
     {"fit", LIBVIRT, vrms_request_fit},
     {"model", LIBVIRT, vrms_request_model},
     {"define", LIBVIRT, define},
-    {"state", ANY_DOMAIN},
+    {"state", ANY_DOMAIN, report_uuid},
     {"look", DOMAIN, inspect},
     {"job", DOMAIN, report_job},
     {"blockresize", DOMAIN, grow_disk},

@@ -67,18 +67,9 @@ static int check_take_over(struct vrms_task *task, const struct vrms_managed_vm 
 		return vrms_error_wrap(task->error, vrms_managed_vm_refuse_domain(task, vm, domain),
 				       "a second copy could start");
 	}
-	VRMS_EACH_MEMBER (path, format, json_object_get(domain, "disks")) {
-		if (!vrms_field_has(vm->disks, path)) {
-			return vrms_error_set(task->error, -EBUSY,
-					      "%s runs on %s with the disk '%s', which its "
-					      "resource's definition lacks "
-					      "and a restart would lose; to protect it as it runs, "
-					      "use \"vrms vm remove\" and "
-					      "then \"vrms vm import\" on that host",
-					      vm->name, chosen, path);
-		}
-	}
-	return 0;
+	return vrms_managed_vm_other_disk(vm, domain) == NULL
+		   ? 0
+		   : vrms_managed_vm_refuse_domain(task, vm, domain);
 }
 
 int vrms_stray_check_start(struct vrms_task *task, struct vrms_managed_vm *first,
@@ -90,13 +81,19 @@ int vrms_stray_check_start(struct vrms_task *task, struct vrms_managed_vm *first
 	if (rc < 0 || json_object_size(strays) == 0) {
 		return rc;
 	}
-	const char *cib = task->cib_text;
+	const char *cib = task->cib_text, *unchanged = task->cib_text;
 
+	rc = vrms_preview_simulate(task, NULL, &unchanged);
+	if (rc < 0) {
+		return rc;
+	}
 	rc = vrms_preview_simulate(task, deltas, &cib);
 	for (const struct vrms_managed_vm *at = task->vms; rc == 0 && at != NULL; at = at->next) {
 		const json_t *domain = json_object_get(strays, at->id);
 
-		if (domain != NULL) {
+		/* A refusal would not prevent a start that Pacemaker makes anyway. */
+		if (domain != NULL &&
+		    (at->is_selected || vrms_preview_host(task, unchanged, at->id)[0] == '\0')) {
 			rc =
 			    check_take_over(task, at, domain, vrms_preview_host(task, cib, at->id));
 		}
@@ -123,14 +120,18 @@ int vrms_stray_check_stop(struct vrms_task *task)
 int vrms_command_find_domain(const struct vrms_call *call, struct vrms_error *error)
 {
 	json_auto_t *request =
-	    json_pack("{ss ss ss*}", "verb", "state", "name", call->argv[0], "uri", call->argv[1]);
+	    json_pack("{ss ss ss*}", "verb", "state", "name", call->argv[0], "uri", call->argv[2]);
 	json_auto_t *hosts = NULL;
 	int rc = vrms_gather("vm", request, NULL, VRMS_DOMAINS_ASK_MS, &hosts, error);
 
 	VRMS_EACH_MEMBER (host, entry, hosts) {
 		const json_t *answer = json_object_get(entry, "answer");
+		/* An older release gives no UUID. */
+		bool is_same = strcmp(call->argv[1], "any") == 0 ||
+			       !vrms_field_has(answer, "uuid") ||
+			       vrms_field_is(answer, "uuid", call->argv[1]);
 
-		if (!vrms_field_true(entry, "self") && vrms_field_has(answer, "state") &&
+		if (is_same && !vrms_field_true(entry, "self") && vrms_field_has(answer, "state") &&
 		    !vrms_field_is(answer, "state", "stopped")) {
 			puts(host);
 			break;

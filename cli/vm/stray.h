@@ -22,8 +22,8 @@ VRMS_MUST_CHECK int vrms_stray_check_start(struct vrms_task *task, struct vrms_m
 /* Returns VRMS_TASK_NOT_SO if a selected VM runs although its resource is stopped. */
 VRMS_MUST_CHECK int vrms_stray_check_stop(struct vrms_task *task);
 
-/* "vrms find-domain NAME [URI]" prints another host on which the domain runs, if vrmsd reaches one.
- * vrms-backup calls it. */
+/* "vrms find-domain NAME UUID|any [URI]" prints another host on which the domain runs, if vrmsd
+ * reaches one. vrms-backup calls it. */
 vrms_command_run vrms_command_find_domain;
 
 #endif

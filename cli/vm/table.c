@@ -284,7 +284,7 @@ const struct vrms_command *vrms_vm_rows(void)
 			"\"--\" before a name that begins with a dash.",
 	     .parts = parts, .groups = groups,
 	     .example = "vrms vm list\nvrms vm migrate web1 kvm2"},
-	    {"find-domain", "NAME [URI]", .run = vrms_command_find_domain},
+	    {"find-domain", "NAME UUID|any [URI]", .run = vrms_command_find_domain},
 	    {NULL},
 	};
 

@@ -221,6 +221,7 @@ for prefix in vrms-hold- vrms-abort-; do
 	sed -i '/<node_state.*uname="n3"/s/crmd="online"/crmd="offline"/' cib.xml
 	expect 1 "big: " -- "$vrms" vm start big # n3 has left, and big may still run there
 	CIB_file=cib.xml cibadmin --delete-all --force --xpath "//node_state[@uname='n3']/lrm"
+	echo "<node/>" | tee n1.xml n2.xml >n3.xml # No libvirt runs big after the fence.
 	expect 0 "big: running" -- "$vrms" vm start big
 	! grep $prefix cib.xml || fail "that stays in the CIB"
 done
@@ -239,5 +240,18 @@ add_hold vrms-hold- big "$FUTURE" n3
 until_future vrms-off-big -INFINITY
 expect 0 -- "$vrms" vm start big
 ! grep 'vrms-move-\|vrms-off-' cib.xml || fail "that stays in the CIB"
+
+# ---- The domain of big runs on n1 behind Pacemaker's back.  It prevents only a start that brings big up.
+make_cluster 10
+constrain big n1 -INFINITY
+expect 0 -- "$vrms" vm stop --force --yes a
+echo "<node>$(cat big.xml)</node>" >n1.xml
+echo "<node/>" >n2.xml
+rm n3.xml
+crm_simulate -x cib.xml --save-input stopped.xml --op-inject big_stop_0@n3=0 >/dev/null
+sed "s|</constraints>|<rsc_order id='o' first='a' then='big'/>&|" stopped.xml >cib.xml
+expect 1 "a second copy could start: big runs on n1" -- "$vrms" vm start --yes a
+cp stopped.xml cib.xml
+expect 0 "a: running" "libvirt on n3 does not answer" -- "$vrms" vm start --yes a
 
 [ "$failures" -eq 0 ]

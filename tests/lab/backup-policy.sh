@@ -180,7 +180,7 @@ broken_off() {
 
 is_refused() { # PATTERN COMMAND...
 	local words
-	words=$(in_node node1 env VRMS_BACKUP_REPOSITORY=/srv/repository "${@:2}" 2>&1) && fail "not refused: $*: $words"
+	words=$(in_node "${ON:-node1}" env VRMS_BACKUP_REPOSITORY=/srv/repository "${@:2}" 2>&1) && fail "not refused: $*: $words"
 	matches "$1" <<<"$words" || fail "$*: $words"
 }
 is_seen_on_node3() { is_refused "runs on.*node3.*takes it for stopped" "$@"; }
@@ -210,22 +210,44 @@ all_is_lost() {
 	contains "its disk" "$(in_node "$(vm_node bk)" virsh domblklist bk)" /srv/new/bk-vda.raw
 }
 
+# Without a resource, only the UUID tells whether the domains of two hosts are one VM.
+namesake_is_backed_up() {
+	local take=(vrms-backup take bk --repository /srv/namesakes)
+	in_node node1 vrms-backup init --repository /srv/namesakes
+	truncate -s 1M "$SAN/namesake.raw"
+	echo "<domain type='qemu'><name>bk</name><memory unit='MiB'>16</memory><os><type>hvm</type></os>
+		<uuid>$(in_node node2 virsh domuuid bk)</uuid>
+		<devices><disk><source file='/srv/namesake.raw'/><target dev='vda'/></disk></devices></domain>" >"$SAN/namesake.xml"
+	in_node node3 virsh define /srv/namesake.xml
+	ON=node3 is_refused "runs on host 'node2'" "${take[@]}"
+	in_node node3 virsh undefine bk
+	sed -i /uuid/d "$SAN/namesake.xml"
+	in_node node3 virsh define /srv/namesake.xml
+	in_node node3 "${take[@]}"
+	in_node node3 virsh undefine bk
+}
+
 has_node3_left() { ! in_node node3 pidof pacemakerd && in_node node1 crmadmin --dc_lookup | matches 'node[12]$'; }
 booted_beside_its_resource() {
 	local boot=(vrms-backup boot bk --repository /srv/repository --output)
 	in_node node1 vrms vm stop --force bk --for 1h
 	is_refused "is meant to run" "${boot[@]}" /srv/booted
 	in_node node1 vrms vm stop bk
-	in_node node2 "${boot[@]}" /srv/booted
-	is_refused "which its resource's definition lacks" vrms vm start bk
+	contains "the advice" "$(in_node node2 "${boot[@]}" /srv/booted --no-copy 2>&1)" "still has the old disks"
+	is_refused "would start without its disk '/srv/booted/" vrms vm start bk
+	is_refused "would start without its disk '/srv/booted/" vrms vm stop bk
 	in_node node1 vrms vm remove --yes bk
-	is_refused "runs on host 'node2'" "${boot[@]}" /srv/twice
+	is_refused "runs on host 'node2'" "${boot[@]}" /srv/twice --force
+	is_refused "runs on host 'node2'" vrms-backup restore bk --define --cluster-config --output /srv/twice
+	namesake_is_backed_up
+	ON=node2 is_refused "still reads from a server" vrms vm import --yes bk
+	in_node node2 virsh blockpull bk vda --wait
 	in_node node2 vrms vm import --yes bk
 	contains "its disk" "$(in_node "$(vm_node bk)" virsh domblklist bk)" /srv/booted/
 
 	in_node node1 vrms vm stop --force bk
 	in_node node3 "${boot[@]}" /srv/outside
-	in_node node3 pkill -x pacemakerd
+	in_node node3 kill "$(in_node node3 pgrep -ox pacemakerd)"
 	wait_until 120 "Pacemaker has left node3" has_node3_left
 	in_node node1 crm_resource --wait --timeout 120s
 	is_seen_on_node3 vrms vm start bk
