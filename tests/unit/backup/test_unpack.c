@@ -194,7 +194,7 @@ START_TEST(a_negative_size_does_not_fill_the_disk)
 {
 	struct vrms_unpack *unpack VRMS_CLEANUP(vrms_unpack_freep) = NULL;
 	struct input input = {0};
-	const struct stat status = {.st_mode = S_IFREG | 0644, .st_size = -1};
+	const struct stat status = {.st_mode = S_IFREG | 0644, .st_size = -4096};
 
 	enter();
 	ck_assert_int_eq(setrlimit(RLIMIT_FSIZE, &(struct rlimit){1 << 24, 1 << 24}), 0);
