@@ -207,7 +207,8 @@ static int read_member(struct vrms_import_source *source, struct archive *archiv
 	    fnmatch("._*", name, 0) == 0) {
 		return 0;
 	}
-	if (archive_entry_sparse_count(entry) > 0) {
+	/* libarchive takes even a negative size from a sparse header. */
+	if (archive_entry_sparse_count(entry) > 0 || size < 0) {
 		return vrms_error_set(task->error, -ENOTSUP,
 				      "%.200s is stored as a sparse file; unpack the OVA with tar, "
 				      "and import its .ovf",

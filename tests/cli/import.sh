@@ -89,6 +89,16 @@ expect 1 "names further files" -- import bad.ova
 tar cf whole.ova bad.ovf d-flat.vmdk
 head -c 100000 whole.ova >cut.ova
 expect 1 "not a whole, uncompressed tar archive" -- import cut.ova
+python3 - <<'END'
+import tarfile
+header = bytearray(tarfile.TarInfo("minus.ovf").tobuf(tarfile.GNU_FORMAT))
+header[148:157] = b"        S"  # a blank checksum, and the type of a sparse file
+header[483:495] = (-16).to_bytes(12, "big", signed=True)
+header[148:155] = b"%06o\0" % sum(header)
+with open("minus.ova", "wb") as ova:
+    ova.write(header + bytes(1024))
+END
+expect 1 "minus.ov" -- import minus.ova
 for format in qcow2 vmdk qed vdi parallels; do
 	create -f $format cut.$format 8M
 	qemu-io -c 'write -q 0 2M' cut.$format
