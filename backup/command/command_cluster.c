@@ -6,13 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/child.h"
 #include "common/clock.h"
 #include "common/remote_hosts.h"
 #include "pacemaker/cib_change.h"
 #include "pacemaker/cib_off.h"
-
-enum { FIND_DOMAIN_MS = 30000 };
 
 const char *vrms_cluster_read_saved(struct vrms_cluster **ret_saved)
 {
@@ -170,34 +167,6 @@ static int check(struct vrms_cluster_guard guard, struct vrms_cluster **ret_clus
 	return rc;
 }
 
-/* Pacemaker knows nothing of a domain that virsh or "boot" has started.  The callers ask this
- * host's libvirt.  Where vrms or vrmsd is missing, the word of Pacemaker has to do. */
-static int check_other_hosts(struct vrms_cluster_guard guard, const struct vrms_cluster *cluster,
-			     bool has_resource, struct vrms_error *error)
-{
-	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	bool needs_uuid = !has_resource && guard.uuid != NULL && guard.uuid[0] != '\0';
-	const struct vrms_child_spec spec = {
-	    .argv =
-		VRMS_ARGV("vrms", "find-domain", "--", guard.vm, needs_uuid ? guard.uuid : "any",
-			  vrms_cluster_param(cluster, guard.vm, "hypervisor")),
-	    .timeout_ms = FIND_DOMAIN_MS,
-	};
-
-	if (vrms_child_run(&spec, &result, NULL) < 0 || result.output_size == 0) {
-		return 0;
-	}
-	const char *host = vrms_child_last_line(result.output);
-
-	if (!has_resource) {
-		return vrms_error_set(error, -EREMOTE, "VM '%s' runs on host '%s'", guard.vm, host);
-	}
-	return vrms_error_set(error, -EBUSY,
-			      "VM '%s' runs on host '%s', although Pacemaker takes it for stopped; "
-			      "vrms_failures(7) says what to do",
-			      guard.vm, host);
-}
-
 int vrms_cluster_refuse_active(struct vrms_cluster_guard guard, uint64_t *ret_history,
 			       struct vrms_error *error)
 {
@@ -221,7 +190,8 @@ int vrms_cluster_refuse_active(struct vrms_cluster_guard guard, uint64_t *ret_hi
 		    guard.vm);
 	}
 	return resource >= 0 || guard.needs_all_vms || guard.leads_to_start
-		   ? check_other_hosts(guard, cluster, resource >= 0, error)
+		   ? vrms_cluster_refuse_domain(cluster, guard.vm,
+						resource >= 0 ? NULL : guard.uuid, error)
 		   : 0;
 }
 

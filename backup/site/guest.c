@@ -258,6 +258,10 @@ int vrms_guest_boot(struct vrms_workspace *workspace, struct vrms_error *error)
 		rc = check_claim(workspace, restored.cluster, error);
 	}
 	if (rc == 0) {
+		rc = vrms_cluster_refuse_domain(workspace->recovery->cluster, workspace->vm->name,
+						NULL, error);
+	}
+	if (rc == 0) {
 		rc = vrms_restored_vm_put_state(&restored, workspace->recovery->repository,
 						&workspace->vm->point, error);
 	}

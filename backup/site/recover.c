@@ -129,6 +129,9 @@ static int check_vm(const struct vrms_recovery *recovery, const struct vrms_reco
 	if (rc == 0) {
 		rc = refuse_shared_target(recovery, vm, error);
 	}
+	if (rc == 0) {
+		rc = vrms_cluster_refuse_domain(recovery->cluster, vm->name, NULL, error);
+	}
 	return rc < 0 ? rc : vrms_workspace_check_targets(&workspace, error);
 }
 

@@ -211,6 +211,31 @@ int vrms_cluster_set_managed(const char *resource, const char *value, struct vrm
 				"--set-parameter", "is-managed", "--parameter-value", value);
 }
 
+int vrms_cluster_refuse_domain(const struct vrms_cluster *cluster, const char *vm, const char *uuid,
+			       struct vrms_error *error)
+{
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	const struct vrms_child_spec spec = {
+	    .argv = VRMS_ARGV("vrms", "find-domain", "--", vm,
+			      uuid != NULL && uuid[0] != '\0' ? uuid : "any",
+			      vrms_cluster_param(cluster, vm, "hypervisor")),
+	    .timeout_ms = ASK_MS,
+	};
+
+	if (vrms_child_run(&spec, &result, NULL) < 0 || result.output_size == 0) {
+		return 0;
+	}
+	const char *host = vrms_child_last_line(result.output);
+
+	if (vrms_cluster_resource(cluster, vm) == NULL) {
+		return vrms_error_set(error, -EREMOTE, "VM '%s' runs on host '%s'", vm, host);
+	}
+	return vrms_error_set(error, -EBUSY,
+			      "VM '%s' runs on host '%s', although Pacemaker takes it for stopped; "
+			      "vrms_failures(7) says what to do",
+			      vm, host);
+}
+
 int vrms_cluster_wait_idle(struct vrms_error *error)
 {
 	bool is_idle = false;

@@ -60,6 +60,12 @@ VRMS_MUST_CHECK int vrms_cluster_config(const struct vrms_cluster *cluster, cons
 					const char *resource, char **ret_text,
 					struct vrms_error *error);
 
+/* Pacemaker knows nothing of a domain that virsh or "boot" has started, so this asks libvirt on the
+ * other hosts, as far as vrms and vrmsd reach them.  If one runs a domain of this name and UUID, it
+ * returns -EBUSY for a VM with a resource and -EREMOTE for another.  NULL and "" match any UUID. */
+VRMS_MUST_CHECK int vrms_cluster_refuse_domain(const struct vrms_cluster *cluster, const char *vm,
+					       const char *uuid, struct vrms_error *error);
+
 /* Waits up to a minute until Pacemaker has nothing left to do. */
 VRMS_MUST_CHECK int vrms_cluster_wait_idle(struct vrms_error *error);
 /* Sets the resource's is-managed, or deletes it for NULL.  The caller has confirmed the CIB. */

@@ -73,6 +73,10 @@ plan_names_what_does_not_fit() {
 }
 
 guests_boot_once() {
+	echo "<domain type='qemu'><name>db</name><memory unit='MiB'>16</memory><os><type>hvm</type></os></domain>" >"$SAN/early.xml"
+	in_node kvm2 virsh -q create /srv/early.xml --paused
+	refused "VM 'db' runs on host 'kvm2'" recover /srv/plan --yes --force
+	in_node kvm2 virsh -q destroy db
 	killed_after qemu-img "raw /srv/images/db.raw"
 	wait_until 120 "db has booted from the repository" overlay_has_booted db 2
 	wait_until 120 "web has booted from the repository" overlay_has_booted web 2
