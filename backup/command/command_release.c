@@ -14,6 +14,7 @@
 #include "backup/command/command_cluster.h"
 #include "backup/command/command_take.h"
 #include "backup/disk/image.h"
+#include "backup/vm/known_vms.h"
 #include "backup/vm/live_base.h"
 #include "backup/disk/take.h"
 
@@ -87,13 +88,10 @@ static int release_vm(const struct vrms_cli *cli, struct vrms_repository *reposi
 	struct vrms_domain_xml *vm VRMS_CLEANUP(vrms_domain_xml_freep) = NULL;
 	char *xml VRMS_CLEANUP(vrms_freep) = NULL;
 	bool is_active = false;
-	int rc = vrms_live_open(cli->connect, cli->arguments[0], &live, error);
+	int rc = vrms_known_vm_open(cli->connect, cli->arguments[0], &live, &xml, error);
 
-	if (rc == 0) {
+	if (rc == 0 && live != NULL) {
 		rc = vrms_live_is_active(live, &is_active, error);
-	}
-	if (rc == 0) {
-		rc = vrms_live_xml(live, false, &xml, error);
 	}
 	if (rc == 0) {
 		rc = vrms_domain_xml_parse(xml, strlen(xml), "libvirt", &vm, error);

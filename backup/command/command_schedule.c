@@ -16,7 +16,7 @@
 #include "backup/command/command_recover.h"
 #include "backup/command/command_take.h"
 #include "backup/command/command_timers.h"
-#include "backup/vm/live.h"
+#include "backup/vm/known_vms.h"
 #include "backup/policy/schedule_facts.h"
 #include "backup/repository/status_record.h"
 #include "common/local_time.h"
@@ -63,13 +63,8 @@ static int apply_policy(const struct vrms_policy *policy, const char *vm, struct
 {
 	struct vrms_live *live VRMS_CLEANUP(vrms_live_closep) = NULL;
 	char *xml VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = vrms_live_open(cli->connect, vm, &live, error);
+	int rc = vrms_known_vm_open(cli->connect, vm, &live, &xml, error);
 
-	if (rc == 0) {
-		rc = vrms_live_xml(live, false, &xml, error);
-	} else if (rc == -ENOENT) {
-		rc = vrms_stopped_read(vm, &xml, error);
-	}
 	if (rc == 0) {
 		rc = vrms_domain_xml_parse(xml, strlen(xml), "libvirt", disks, error);
 	}

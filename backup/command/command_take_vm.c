@@ -259,14 +259,13 @@ static int take_shut_off(struct vrms_repository *repository, const struct vrms_t
 	return rc ?: vrms_take_images(repository, take, images, vm->drive_count, ret_point, error);
 }
 
-/* The VM as libvirt describes it now, and its inventory. */
-static int read_vm(const struct vrms_cli *cli, struct vrms_live *live, const char *vm,
+/* Reads the VM as vrms_known_vm_open() does, and its inventory. */
+static int read_vm(const struct vrms_cli *cli, const char *vm, struct vrms_live **ret_live,
 		   struct vrms_domain_xml **ret_vm, struct vrms_inventory *inventory,
 		   struct vrms_error *error)
 {
 	char *xml VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = live != NULL ? vrms_live_xml(live, false, &xml, error)
-			      : vrms_stopped_read(vm, &xml, error);
+	int rc = vrms_known_vm_open(cli->connect, vm, ret_live, &xml, error);
 
 	if (rc < 0) {
 		return rc;
@@ -286,15 +285,10 @@ static int take_vm(const struct vrms_cli *cli, struct vrms_repository *repositor
 	struct vrms_point_gaps gaps VRMS_CLEANUP(vrms_point_gaps_done) = {0};
 	struct cluster_file cluster VRMS_CLEANUP(cluster_file_done) = {.files = files};
 	bool is_active = false;
-	int rc = vrms_live_open(cli->connect, take.vm, &live, error);
+	int rc = read_vm(cli, take.vm, &live, &vm, &inventory, error);
 
-	if (rc == -ENOENT) {
-		rc = 0;
-	} else if (rc == 0) {
+	if (rc == 0 && live != NULL) {
 		rc = vrms_live_is_active(live, &is_active, error);
-	}
-	if (rc == 0) {
-		rc = read_vm(cli, live, take.vm, &vm, &inventory, error);
 	}
 	if (rc == 0) {
 		struct vrms_drives_choice choice = {cli->excluded.rows, cli->excluded.count,

@@ -9,7 +9,6 @@
 #include <libvirt/virterror.h>
 
 #include "backup/disk/image.h"
-#include "backup/vm/live.h"
 #include "backup/vm/live_list.h"
 #include "common/array.h"
 #include "common/xml.h"
@@ -37,6 +36,80 @@ int vrms_known_vm_inventory(const char *uri, const char *xml, struct vrms_invent
 	struct vrms_inventory_host host VRMS_CLEANUP(disconnect) = connect_host(uri);
 
 	return vrms_inventory_read(inventory, xml, "domain.xml", &host, error);
+}
+
+/* Returns 1 if libvirt's definition has all disks of the resource's file and knows more than it:
+ * an overlay of an external snapshot, saved memory, or the UUID that locates a TPM's state. */
+static int is_libvirt_ahead(const char *uri, struct vrms_live *live, const char *xml,
+			    const char *file, struct vrms_error *error)
+{
+	struct vrms_inventory defined VRMS_CLEANUP(vrms_inventory_done) = {0};
+	struct vrms_inventory wanted VRMS_CLEANUP(vrms_inventory_done) = {0};
+	struct vrms_domain_xml *parsed VRMS_CLEANUP(vrms_domain_xml_freep) = NULL;
+
+	if (vrms_known_vm_inventory(uri, xml, &defined, error) < 0 ||
+	    vrms_known_vm_inventory(uri, file, &wanted, error) < 0 ||
+	    vrms_domain_xml_parse(file, strlen(file), "config", &parsed, error) < 0) {
+		return -EINVAL;
+	}
+	bool knows_more = parsed->uuid[0] == '\0' || vrms_live_has_memory(live);
+
+	VRMS_EACH_ITEM (disk, &wanted) {
+		if (disk->kind != VRMS_ITEM_DISK || disk->use == VRMS_USE_READ) {
+			continue;
+		}
+		const struct vrms_item *same =
+		    vrms_known_vm_find(&(struct vrms_known_vm){.inventory = defined}, disk);
+
+		if (same == NULL) {
+			return 0;
+		}
+		knows_more = knows_more || same->kind == VRMS_ITEM_BACKING;
+	}
+	return knows_more;
+}
+
+/* Sets *ret_file only if the resource's file counts instead of libvirt's definition. */
+static int read_better_file(const char *uri, struct vrms_live *live, const char *xml,
+			    char **ret_file, struct vrms_error *error)
+{
+	char *file VRMS_CLEANUP(vrms_freep) = NULL;
+	bool is_active = false;
+	int rc = vrms_live_is_active(live, &is_active, error);
+
+	if (rc < 0 || is_active) {
+		return rc;
+	}
+	rc = vrms_stopped_read(vrms_live_name(live), &file, error);
+	if (rc < 0) {
+		return rc == -ENOENT ? 0 : rc;
+	}
+	rc = is_libvirt_ahead(uri, live, xml, file, error);
+	if (rc == 0) {
+		*ret_file = VRMS_TAKE(file);
+	}
+	return rc < 0 ? rc : 0;
+}
+
+int vrms_known_vm_open(const char *uri, const char *vm, struct vrms_live **ret_live, char **ret_xml,
+		       struct vrms_error *error)
+{
+	struct vrms_live *live VRMS_CLEANUP(vrms_live_closep) = NULL;
+	char *xml VRMS_CLEANUP(vrms_freep) = NULL, *file = NULL;
+	int rc = vrms_live_open(uri, vm, &live, error);
+
+	if (rc == -ENOENT) {
+		rc = vrms_stopped_read(vm, &file, error);
+	} else if (rc == 0) {
+		rc = vrms_live_xml(live, false, &xml, error);
+		rc = rc < 0 ? rc : read_better_file(uri, live, xml, &file, error);
+	}
+	if (rc < 0) {
+		return rc;
+	}
+	*ret_live = file != NULL ? NULL : VRMS_TAKE(live);
+	*ret_xml = file != NULL ? file : VRMS_TAKE(xml);
+	return 0;
 }
 
 void vrms_known_vms_done(struct vrms_known_vms *vms)

@@ -10,6 +10,7 @@
 #ifndef VRMS_BACKUP_VM_KNOWN_VMS_H
 #define VRMS_BACKUP_VM_KNOWN_VMS_H
 
+#include "backup/vm/live.h"
 #include "hypervisor/domain_xml.h"
 #include "hypervisor/inventory.h"
 #include "pacemaker/cib.h"
@@ -68,5 +69,11 @@ VRMS_MUST_CHECK int vrms_known_vms_is_disk_folder(struct vrms_known_vms *vms, co
 VRMS_MUST_CHECK int vrms_known_vm_inventory(const char *uri, const char *xml,
 					    struct vrms_inventory *inventory,
 					    struct vrms_error *error);
+
+/* Reads the definition that names a VM's present disks.  For a VM of the cluster that is off, this
+ * is normally the resource's file, because libvirt may have one left over from a boot or a restore.
+ * *ret_live is NULL in that case.  The caller frees both results. */
+VRMS_MUST_CHECK int vrms_known_vm_open(const char *uri, const char *vm, struct vrms_live **ret_live,
+				       char **ret_xml, struct vrms_error *error);
 
 #endif
