@@ -218,11 +218,8 @@ static void note_resource(const struct boot *boot)
 	const struct vrms_cluster *cluster = boot->restored_vm.cluster;
 
 	if (cluster != NULL && vrms_cluster_resource(cluster, boot->name) != NULL) {
-		fputs("vrms-backup: note: the VM's resource still has the old disks, and Pacemaker "
-		      "stops the booted VM at its next probe. To keep the booted VM, run \"vrms vm "
-		      "remove\" now, and \"vrms vm import\" on this host when the copy is "
-		      "complete.\n",
-		      stderr);
+		vrms_cli_note("the VM's resource still has the old disks, and Pacemaker stops the "
+			      "booted VM at its next probe; vrms_failures(7) says how to keep it");
 	}
 }
 

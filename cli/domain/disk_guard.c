@@ -58,7 +58,7 @@ static void note_unchecked(struct vrms_task *task, const char *host)
 	}
 }
 
-json_t *vrms_active_domains(struct vrms_task *task)
+json_t *vrms_active_domains(struct vrms_task *task, json_t *inactive)
 {
 	json_t *active = vrms_task_own(task, json_object());
 	json_t *answers =
@@ -72,9 +72,10 @@ json_t *vrms_active_domains(struct vrms_task *task)
 		VRMS_EACH (row, json_object_get(answer, "domains")) {
 			const char *name = vrms_field_text(row, "name");
 
-			if (!vrms_field_is(row, "state", "stopped") &&
-			    !vrms_field_has(active, name)) {
-				vrms_field_set_text(row, "host", host);
+			vrms_field_set_text(row, "host", host);
+			if (vrms_field_is(row, "state", "stopped")) {
+				json_array_append(inactive, row);
+			} else if (!vrms_field_has(active, name)) {
 				json_object_set(active, name, row);
 			}
 		}
@@ -85,7 +86,8 @@ json_t *vrms_active_domains(struct vrms_task *task)
 const char *vrms_managed_vm_other_disk(const struct vrms_managed_vm *vm, const json_t *domain)
 {
 	VRMS_EACH_MEMBER (path, format, json_object_get(domain, "disks")) {
-		if (!vrms_field_has(vm->disks, path)) {
+		if (path[0] != '\0' && !vrms_field_has(vm->disks, path) &&
+		    !vrms_field_has(json_object_get(domain, "read_only_disks"), path)) {
 			return path;
 		}
 	}
@@ -97,13 +99,11 @@ int vrms_managed_vm_refuse_domain(struct vrms_task *task, const struct vrms_mana
 {
 	const char *disk = vrms_managed_vm_other_disk(vm, domain);
 	const char *advice =
-	    disk == NULL
-		? "shut it down there with virsh"
-		: vrms_task_text(task,
-				 "the resource would start without its disk '%s', so keep it "
-				 "with \"vrms vm remove\" and then \"vrms vm import\" on that "
-				 "host, or give it up with \"virsh destroy\"",
-				 disk);
+	    disk == NULL ? "shut it down there with virsh"
+			 : vrms_task_text(task,
+					  "the resource would start without its disk '%s', and "
+					  "vrms_failures(7) says how to keep that",
+					  disk);
 
 	return vrms_error_set(task->error, -EBUSY,
 			      "%s runs on %s, although Pacemaker takes it for stopped; %s",
@@ -115,7 +115,7 @@ int vrms_managed_vm_check_no_domain(struct vrms_task *task, const struct vrms_ma
 	if (vm->id == NULL || vm->host != NULL) {
 		return 0;
 	}
-	const json_t *domain = json_object_get(vrms_active_domains(task), vm->name);
+	const json_t *domain = json_object_get(vrms_active_domains(task, NULL), vm->name);
 
 	return domain == NULL ? 0 : vrms_managed_vm_refuse_domain(task, vm, domain);
 }

@@ -18,13 +18,14 @@ VRMS_MUST_CHECK int vrms_managed_vm_check_no_domain(struct vrms_task *task,
 						    const struct vrms_managed_vm *vm);
 
 /* These are the parts of that check.  The first asks the hosts, and returns {name: domain}, where
- * each domain has its "host" and its "disks".  The second sets the error. */
+ * each domain has its "host" and its "disks".  It appends the other domains to the array
+ * `inactive`, which may be NULL.  The second sets the error. */
 enum { VRMS_DOMAINS_ASK_MS = 10000 };
-json_t *vrms_active_domains(struct vrms_task *task);
+json_t *vrms_active_domains(struct vrms_task *task, json_t *inactive);
 int vrms_managed_vm_refuse_domain(struct vrms_task *task, const struct vrms_managed_vm *vm,
 				  const json_t *domain);
 
-/* Returns a disk of such a domain that the resource's definition lacks, or NULL. */
+/* Returns a writable disk of such a domain that the resource's definition lacks, or NULL. */
 const char *vrms_managed_vm_other_disk(const struct vrms_managed_vm *vm, const json_t *domain);
 
 /* A command that copies the disks of a stopped VM takes this number before the copy.  The check

@@ -67,6 +67,10 @@ static json_t *describe(virDomainPtr domain)
 	for (size_t i = 0; i < xml->drive_count; i++) {
 		json_object_set_new(json_object_get(row, "disks"), xml->drives[i].path,
 				    json_string(xml->drives[i].format));
+		if (xml->drives[i].is_readonly) {
+			json_object_set_new(vrms_field_need(row, "read_only_disks", json_object),
+					    xml->drives[i].path, json_true());
+		}
 	}
 	report_state(domain, row);
 	return row;

@@ -496,7 +496,7 @@ static int refuse_served(struct vrms_task *task, const char *name, const char *l
 			    task->error, -EBUSY,
 			    "%s could not start on another host, because its disk %s "
 			    "still reads from a server on this one; complete the copy "
-			    "first (virsh blockpull), or use --force",
+			    "as vrms-backup(8) says under \"boot\", or use --force",
 			    name, vrms_field_text(item, "target"));
 		}
 	}

@@ -118,7 +118,7 @@ static int remove_vm(struct vrms_task *task, struct vrms_managed_vm *vm)
 {
 	struct vrms_deltas deltas = {0};
 	int rc = vrms_managed_vm_check_persistent(task, vm);
-	bool is_transient = rc == -ENOTSUP;
+	bool is_transient = rc == -ENOTSUP, was_stopped = vm->host == NULL;
 
 	if (rc < 0 && !is_transient) {
 		return rc;
@@ -131,9 +131,16 @@ static int remove_vm(struct vrms_task *task, struct vrms_managed_vm *vm)
 		rc = is_transient ? 0 : vrms_hosts_act(task, vm, "undefine");
 		return rc < 0 ? rc : vrms_backups_set_policy(task, vm->name, NULL);
 	}
-	rc = task->options.delete_disks ? vrms_managed_vm_check_no_domain(task, vm) : 0;
-	if (rc < 0) {
-		return rc;
+	const json_t *domain = task->options.delete_disks || was_stopped
+				   ? json_object_get(vrms_active_domains(task, NULL), vm->name)
+				   : NULL;
+
+	if (domain != NULL && vm->host == NULL) {
+		if (task->options.delete_disks) {
+			return vrms_managed_vm_refuse_domain(task, vm, domain);
+		}
+		vrms_task_print(task, "notes", "%s goes on running on %s, outside the cluster",
+				vm->name, vrms_field_text(domain, "host"));
 	}
 	vrms_start_order_forget(task, vm->id, &deltas);
 	VRMS_DELTA(&deltas, DELETE, vm->id);

@@ -36,9 +36,9 @@ bool vrms_stray_is_possible(struct vrms_task *task, struct vrms_managed_vm *firs
 
 /* Sets strays to {resource: domain}.  A resource has to be stopped both before and after the hosts
  * answer, because Pacemaker may start or stop it meanwhile. */
-static int find_all(struct vrms_task *task, json_t *strays)
+static int find_all(struct vrms_task *task, json_t *strays, json_t *inactive)
 {
-	const json_t *active = vrms_active_domains(task);
+	const json_t *active = vrms_active_domains(task, inactive);
 
 	for (struct vrms_managed_vm *at = task->vms; at != NULL; at = at->next) {
 		if (is_stopped_resource(task, at)) {
@@ -72,12 +72,35 @@ static int check_take_over(struct vrms_task *task, const struct vrms_managed_vm 
 		   : vrms_managed_vm_refuse_domain(task, vm, domain);
 }
 
+/* A booted VM leaves its definition behind.  It may have been given up, so this is no refusal. */
+static void note_other_disks(struct vrms_task *task, const struct vrms_managed_vm *vm,
+			     const json_t *inactive)
+{
+	VRMS_EACH (domain, inactive) {
+		const char *disk = vm->id != NULL && vrms_field_is(domain, "name", vm->name)
+				       ? vrms_managed_vm_other_disk(vm, domain)
+				       : NULL;
+
+		if (disk != NULL) {
+			vrms_task_print(
+			    task, "notes",
+			    "%s starts without the disk '%s', which libvirt's definition on "
+			    "%s has; see vrms_failures(7)",
+			    vm->name, disk, vrms_field_text(domain, "host"));
+		}
+	}
+}
+
 int vrms_stray_check_start(struct vrms_task *task, struct vrms_managed_vm *first,
 			   const struct vrms_deltas *deltas)
 {
 	json_t *strays = vrms_task_own(task, json_object());
-	int rc = vrms_stray_is_possible(task, first) ? find_all(task, strays) : 0;
+	json_auto_t *inactive = json_array();
+	int rc = vrms_stray_is_possible(task, first) ? find_all(task, strays, inactive) : 0;
 
+	for (const struct vrms_managed_vm *at = first; at != NULL; at = at->next_selected) {
+		note_other_disks(task, at, inactive);
+	}
 	if (rc < 0 || json_object_size(strays) == 0) {
 		return rc;
 	}
@@ -104,7 +127,7 @@ int vrms_stray_check_start(struct vrms_task *task, struct vrms_managed_vm *first
 int vrms_stray_check_stop(struct vrms_task *task)
 {
 	json_t *strays = vrms_task_own(task, json_object());
-	int rc = find_all(task, strays);
+	int rc = find_all(task, strays, NULL);
 
 	for (const struct vrms_managed_vm *at = task->vms; rc == 0 && at != NULL; at = at->next) {
 		const json_t *domain = json_object_get(strays, at->id);

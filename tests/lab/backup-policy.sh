@@ -187,7 +187,10 @@ is_seen_on_node3() { is_refused "runs on.*node3.*takes it for stopped" "$@"; }
 
 # The resource is stopped, and prefers node2.
 started_by_hand() {
-	in_node node3 virsh create /srv/vm/bk.xml
+	truncate -s 1M "$SAN/rescue.iso"
+	sed "s|</devices>|<disk device='cdrom'><source file='/srv/rescue.iso'/><target dev='sdz' bus='sata'/></disk>&|" \
+		"$SAN/vm/bk.xml" >"$SAN/rescue.xml"
+	in_node node3 virsh create /srv/rescue.xml
 	is_seen_on_node3 vrms-backup boot bk --output /srv/booted
 	is_seen_on_node3 vrms-backup restore bk --disk vda=/srv/disk/big.raw --overwrite
 	is_seen_on_node3 vrms vm stop bk
@@ -227,6 +230,22 @@ namesake_is_backed_up() {
 	in_node node3 virsh undefine bk
 }
 
+takes_from() { # PATH
+	ASK=node3 backup take bk
+	contains "the source" "$(backup show bk)" "$1"
+}
+left_over_definition() {
+	ASK=node3 backup boot bk --output /srv/left
+	in_node node3 virsh destroy bk
+	takes_from /srv/booted/
+	contains "the note" "$(in_node node1 vrms vm start --dry-run bk)" "starts without the disk '/srv/left/"
+	in_node node1 env VISUAL="sed -i s,/srv/booted/,/srv/left/," vrms vm edit bk
+	takes_from /srv/left/
+	in_node node3 virsh snapshot-create-as bk --disk-only --no-metadata --diskspec vda,file=/srv/overlay.qcow2
+	takes_from /srv/overlay.qcow2
+	in_node node3 virsh undefine --keep-nvram --keep-tpm bk
+}
+
 has_node3_left() { ! in_node node3 pidof pacemakerd && in_node node1 crmadmin --dc_lookup | matches 'node[12]$'; }
 booted_beside_its_resource() {
 	local boot=(vrms-backup boot bk --repository /srv/repository --output)
@@ -236,7 +255,7 @@ booted_beside_its_resource() {
 	contains "the advice" "$(in_node node2 "${boot[@]}" /srv/booted --no-copy 2>&1)" "still has the old disks"
 	is_refused "would start without its disk '/srv/booted/" vrms vm start bk
 	is_refused "would start without its disk '/srv/booted/" vrms vm stop bk
-	in_node node1 vrms vm remove --yes bk
+	contains "the note" "$(in_node node1 vrms vm remove --yes bk)" "goes on running on node2"
 	is_refused "runs on host 'node2'" "${boot[@]}" /srv/twice --force
 	is_refused "runs on host 'node2'" vrms-backup restore bk --define --cluster-config --output /srv/twice
 	namesake_is_backed_up
@@ -246,6 +265,7 @@ booted_beside_its_resource() {
 	contains "its disk" "$(in_node "$(vm_node bk)" virsh domblklist bk)" /srv/booted/
 
 	in_node node1 vrms vm stop --force bk
+	left_over_definition
 	in_node node3 "${boot[@]}" /srv/outside
 	in_node node3 kill "$(in_node node3 pgrep -ox pacemakerd)"
 	wait_until 120 "Pacemaker has left node3" has_node3_left
