@@ -1,10 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "agents/vm/vm_overlay.h"
 
-#include <dirent.h>
 #include <errno.h>
-#include <fnmatch.h>
-#include <glob.h>
 #include <libvirt/libvirt.h>
 #include <stdio.h>
 #include <string.h>
@@ -13,120 +10,36 @@
 
 #include "agents/vm/vm_overlay_record.h"
 #include "common/cleanup.h"
-#include "common/clock.h"
-#include "common/file.h"
 #include "common/log.h"
 #include "hypervisor/image_header.h"
-#include "hypervisor/inventory.h"
+#include "hypervisor/overlay.h"
 
 enum {
-	LINK_BYTES = 2 * PATH_MAX,
 	KEY_BYTES = 128,
 	DEPTH_MAX = 200, /* libvirt refuses a longer backing chain */
 };
 
-/* A disk of the VM, as `config` names it. */
-struct image {
-	char path[PATH_MAX]; /* without symbolic links */
-	struct stat status;
-	char link[LINK_BYTES]; /* the path of the link to its overlay */
-};
-
-static void name_link_of_device(const struct vrms_vm *vm, const struct vrms_domain_drive *drive,
-				char link[LINK_BYTES])
-{
-	(void)snprintf(link, LINK_BYTES, "%s.%s.vrms-overlay", vm->config->config, drive->target);
-}
-
-static bool is_storage(const struct stat *status)
-{
-	return S_ISREG(status->st_mode) || S_ISBLK(status->st_mode);
-}
-
-/* Returns false when the path is not a file or a block device on this host.  A block device gets no
- * link here. */
-static bool read_image(const char *path, struct image *image)
-{
-	if (realpath(path, image->path) == NULL || stat(image->path, &image->status) < 0) {
-		return false;
-	}
-	image->link[0] = '\0';
-	if (S_ISREG(image->status.st_mode)) {
-		(void)snprintf(image->link, sizeof(image->link), "%s.vrms-overlay", image->path);
-	}
-	return is_storage(&image->status);
-}
-
 /* Also returns false when the guest does not write to the drive. */
 static bool find_image(struct vrms_vm *vm, const struct vrms_domain_drive *drive,
-		       struct image *image)
+		       struct vrms_overlay_base *image)
 {
 	char path[PATH_MAX];
 
 	if (drive->device != VRMS_DRIVE_DISK || drive->is_readonly ||
-	    !vrms_vm_find_drive(vm, drive, path) || !read_image(path, image)) {
+	    !vrms_vm_find_drive(vm, drive, path) || !vrms_overlay_read_base(path, image)) {
 		return false;
 	}
 	if (S_ISBLK(image->status.st_mode)) {
-		name_link_of_device(vm, drive, image->link);
+		vrms_overlay_name_link(vm->config->config, drive->target, image->link);
 	}
 	return true;
 }
 
-static bool is_image(const char *path, const struct image *image)
-{
-	struct stat status;
-
-	if (stat(path, &status) < 0) {
-		return false;
-	}
-	return S_ISBLK(status.st_mode)
-		   ? S_ISBLK(image->status.st_mode) && status.st_rdev == image->status.st_rdev
-		   : status.st_dev == image->status.st_dev && status.st_ino == image->status.st_ino;
-}
-
-/* A relative name of a backing file is resolved from the overlay's directory.  The overlay's own
- * path has to be absolute. */
-static bool is_based_on(const char *overlay, const struct image *image)
-{
-	struct vrms_image_header header VRMS_CLEANUP(vrms_image_header_done) = {0};
-	char below[2 * PATH_MAX];
-	struct stat status;
-
-	if (overlay[0] != '/' || stat(overlay, &status) < 0 || !is_storage(&status)) {
-		return false;
-	}
-	if (vrms_image_header_read(overlay, "qcow2", &header) < 0 || header.backing == NULL) {
-		return false;
-	}
-	const char *file = header.backing + (strncmp(header.backing, "file:", 5) == 0 ? 5 : 0);
-	int folder_bytes = file[0] == '/' ? 0 : (int)(strrchr(overlay, '/') + 1 - overlay);
-
-	(void)snprintf(below, sizeof(below), "%.*s%s", folder_bytes, overlay, file);
-	return is_image(below, image);
-}
-
-/* A host that does not find an overlay cannot tell whether it was deleted or lies on storage that
- * this host does not see.  So a second link, the marker, lies beside the overlay and stays when
- * that is deleted. */
-static void name_marker(const char *overlay, char marker[LINK_BYTES])
-{
-	(void)snprintf(marker, LINK_BYTES, "%s.vrms-base", overlay);
-}
-
-static bool read_link(const char *link, char ret_overlay[PATH_MAX])
-{
-	ssize_t length = readlink(link, ret_overlay, PATH_MAX - 1);
-
-	ret_overlay[length > 0 ? length : 0] = '\0';
-	return length > 0;
-}
-
 static void remove_marker(const char *overlay)
 {
-	char marker[LINK_BYTES];
+	char marker[VRMS_OVERLAY_LINK_BYTES];
 
-	name_marker(overlay, marker);
+	vrms_overlay_name_marker(overlay, marker);
 	(void)unlink(marker);
 }
 
@@ -181,7 +94,8 @@ static void forget_link(const char *link, const struct vrms_domain_drive *in_use
 {
 	char overlay[PATH_MAX];
 
-	if (read_link(link, overlay) && !has_image(in_use, overlay) && unlink(link) == 0) {
+	if (vrms_overlay_read_link(link, overlay) && !has_image(in_use, overlay) &&
+	    unlink(link) == 0) {
 		remove_marker(overlay);
 	}
 }
@@ -202,112 +116,10 @@ static bool update_record(const struct vrms_vm *vm, const json_t *old, const jso
 
 /* --- Before a start ------------------------------------------------------------------------- */
 
-static bool names_raw_disk(const char *config, const char *file)
+static int refuse(const struct vrms_vm *vm, const struct vrms_overlay_base *image,
+		  const char *overlay, const char *note, struct vrms_error *error)
 {
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	struct vrms_inventory inventory VRMS_CLEANUP(vrms_inventory_done) = {0};
-
-	if (vrms_file_read(config, VRMS_DOMAIN_XML_BYTES_MAX, &text, NULL, NULL) < 0 ||
-	    vrms_inventory_read(&inventory, text, config, NULL, NULL) < 0) {
-		return false;
-	}
-	VRMS_EACH_ITEM (item, &inventory) {
-		if (item->kind == VRMS_ITEM_DISK && strcmp(item->name, file) == 0 &&
-		    (item->format[0] == '\0' || strcmp(item->format, "raw") == 0)) {
-			return true;
-		}
-	}
-	return false;
-}
-
-/* This reads every definition in the directory.  It runs seldom, because it is called only for a
- * file that looks like an overlay. */
-static bool is_raw_disk(const char *config, const char *file)
-{
-	char pattern[PATH_MAX + 8];
-	glob_t found VRMS_CLEANUP(globfree) = {0};
-	bool is_raw = false;
-	const char *slash = strrchr(config, '/');
-
-	(void)snprintf(pattern, sizeof(pattern), "%.*s/*.xml",
-		       slash == NULL ? 0 : (int)(slash - config), config);
-	(void)glob(pattern, 0, NULL, &found);
-	for (size_t i = 0; i < found.gl_pathc && !is_raw; i++) {
-		is_raw = names_raw_disk(found.gl_pathv[i], file);
-	}
-	return is_raw;
-}
-
-/* A block device has no modification time, so an overlay counts as in use when either of the two is
- * one. */
-static bool is_in_use(const struct stat *overlay, const struct image *image)
-{
-	return !S_ISREG(overlay->st_mode) || !S_ISREG(image->status.st_mode) ||
-	       vrms_clock_is_later(&overlay->st_mtim, &image->status.st_mtim);
-}
-
-static bool is_readable(const char *overlay)
-{
-	const char *format;
-
-	return vrms_image_header_probe(overlay, &format) == 0;
-}
-
-/* An overlay that this host cannot read counts, unless it was deleted, or the image is a file that
- * has been written since the link was made. */
-static bool still_counts(const char *overlay, const struct image *image)
-{
-	char marker[LINK_BYTES];
-	struct stat status;
-	int rc = stat(overlay, &status) < 0 ? -errno : 0;
-
-	if (rc == 0 && (!is_storage(&status) || is_readable(overlay))) {
-		return is_in_use(&status, image) && is_based_on(overlay, image);
-	}
-	name_marker(overlay, marker);
-	if (rc == -ENOENT && lstat(marker, &status) == 0) {
-		return false;
-	}
-	return !S_ISREG(image->status.st_mode) || lstat(image->link, &status) < 0 ||
-	       !vrms_clock_is_later(&image->status.st_mtim, &status.st_mtim);
-}
-
-/* A backup that has died leaves its scratch file behind (backup/vm/take_live.c).  That file has the
- * disk as its backing file, but it holds the blocks that the guest has overwritten. */
-static bool is_scratch_of_backup(const char *name)
-{
-	return fnmatch(".vrms-*.scratch", name, 0) == 0;
-}
-
-static bool find_beside(const struct image *image, const char *config, char ret_overlay[PATH_MAX])
-{
-	int folder_bytes = (int)(strrchr(image->path, '/') + 1 - image->path);
-	bool is_found = false;
-
-	(void)snprintf(ret_overlay, PATH_MAX, "%.*s", folder_bytes, image->path);
-	DIR *folder = S_ISREG(image->status.st_mode) ? opendir(ret_overlay) : NULL;
-
-	if (folder == NULL) {
-		return false;
-	}
-	for (const struct dirent *entry; !is_found && (entry = readdir(folder)) != NULL;) {
-		struct stat status;
-
-		is_found = snprintf(ret_overlay, PATH_MAX, "%.*s%s", folder_bytes, image->path,
-				    entry->d_name) < PATH_MAX &&
-			   !is_scratch_of_backup(entry->d_name) &&
-			   lstat(ret_overlay, &status) == 0 && S_ISREG(status.st_mode) &&
-			   is_in_use(&status, image) && is_based_on(ret_overlay, image) &&
-			   !is_raw_disk(config, ret_overlay);
-	}
-	(void)closedir(folder);
-	return is_found;
-}
-
-static int refuse(const struct vrms_vm *vm, const struct image *image, const char *overlay,
-		  const char *note, struct vrms_error *error)
-{
-	if (note != NULL && !is_readable(overlay)) {
+	if (note != NULL && !vrms_overlay_is_readable(overlay)) {
 		return vrms_error_set(
 		    error, -EINVAL,
 		    "%.120s is the image below the snapshot %.120s, which this host cannot "
@@ -330,24 +142,25 @@ static bool has_backing_file(const char *path)
 static int check_drive(struct vrms_vm *vm, const struct vrms_domain_drive *drive, json_t *record,
 		       struct vrms_error *error)
 {
-	struct image image;
+	struct vrms_overlay_base image;
 	char overlay[PATH_MAX], key[KEY_BYTES];
 
 	if (!find_image(vm, drive, &image)) {
 		return 0;
 	}
-	if (read_link(image.link, overlay) && still_counts(overlay, &image)) {
+	if (vrms_overlay_read_link(image.link, overlay) &&
+	    vrms_overlay_still_counts(overlay, &image)) {
 		return refuse(vm, &image, overlay, image.link, error);
 	}
 	for (unsigned i = 0; vrms_vm_overlays_get(record, name_key(drive->target, i, key), overlay);
 	     i++) {
-		if (still_counts(overlay, &image)) {
+		if (vrms_overlay_still_counts(overlay, &image)) {
 			return refuse(vm, &image, overlay,
 				      "the resource's meta attribute " VRMS_VM_OVERLAYS_ATTRIBUTE,
 				      error);
 		}
 	}
-	if (find_beside(&image, vm->config->config, overlay)) {
+	if (vrms_overlay_find_beside(&image, vm->config->config, overlay)) {
 		return refuse(vm, &image, overlay, NULL, error);
 	}
 	/* The link of a block device and the record belong to the whole disk, so they may name this
@@ -379,14 +192,15 @@ int vrms_vm_refuse_image_below(struct vrms_vm *vm, struct vrms_error *error)
 /* --- While libvirt has the domain -------------------------------------------------------- */
 
 /* Returns the member of the drive's backing chain whose backing file is the image, or NULL. */
-static const char *find_in_chain(const struct vrms_domain_drive *drive, const struct image *image)
+static const char *find_in_chain(const struct vrms_domain_drive *drive,
+				 const struct vrms_overlay_base *image)
 {
 	if (strcmp(drive->format, "qcow2") != 0) {
 		return NULL;
 	}
 	const char *overlay = drive->path;
 
-	for (size_t i = 0; overlay != NULL && !is_based_on(overlay, image); i++) {
+	for (size_t i = 0; overlay != NULL && !vrms_overlay_is_based_on(overlay, image); i++) {
 		overlay = drive->below == NULL ? NULL : drive->below[i];
 	}
 	return overlay;
@@ -396,7 +210,7 @@ static void make_link(const char *link, const char *to)
 {
 	char old[PATH_MAX];
 
-	if (read_link(link, old) && strcmp(old, to) == 0) {
+	if (vrms_overlay_read_link(link, old) && strcmp(old, to) == 0) {
 		return;
 	}
 	(void)unlink(link);
@@ -406,15 +220,15 @@ static void make_link(const char *link, const char *to)
 }
 
 /* An overlay that is a device gets no marker, because each host has its own /dev. */
-static void link_overlay(const struct image *image, const char *overlay)
+static void link_overlay(const struct vrms_overlay_base *image, const char *overlay)
 {
-	char marker[LINK_BYTES];
+	char marker[VRMS_OVERLAY_LINK_BYTES];
 	struct stat status;
 
 	if (image->link[0] != '\0') {
 		make_link(image->link, overlay);
 	}
-	name_marker(overlay, marker);
+	vrms_overlay_name_marker(overlay, marker);
 	if (stat(overlay, &status) == 0 && S_ISREG(status.st_mode)) {
 		make_link(marker, image->path);
 	}
@@ -423,18 +237,19 @@ static void link_overlay(const struct image *image, const char *overlay)
 /* Notes every overlay from the image up to the top, because `config` may be changed to name one in
  * the middle. */
 static void note_chain(const struct vrms_vm *vm, const struct vrms_domain_drive *known,
-		       struct image *image, const char *overlay, json_t *record)
+		       struct vrms_overlay_base *image, const char *overlay, json_t *record)
 {
 	char beside[PATH_MAX];
 
 	for (unsigned depth = 0; overlay != NULL && depth < DEPTH_MAX; depth++) {
-		if (!find_beside(image, vm->config->config, beside)) {
+		if (!vrms_overlay_find_beside(image, vm->config->config, beside)) {
 			link_overlay(image, overlay);
 		}
 		if (S_ISBLK(image->status.st_mode)) {
 			record_overlay(record, known->target, overlay);
 		}
-		overlay = read_image(overlay, image) ? find_in_chain(known, image) : NULL;
+		overlay =
+		    vrms_overlay_read_base(overlay, image) ? find_in_chain(known, image) : NULL;
 	}
 }
 
@@ -442,7 +257,7 @@ static void note_chain(const struct vrms_vm *vm, const struct vrms_domain_drive 
 static bool note_drive(struct vrms_vm *vm, const struct vrms_domain_drive *named,
 		       const struct vrms_domain_drive *known, json_t *record)
 {
-	struct image image;
+	struct vrms_overlay_base image;
 	const char *overlay = find_image(vm, named, &image) ? find_in_chain(known, &image) : NULL;
 
 	if (overlay == NULL) {
@@ -496,14 +311,14 @@ bool vrms_vm_note_overlays(struct vrms_vm *vm, const struct vrms_domain_view *do
 	for (size_t i = 0; xml != NULL && i < vm->xml->drive_count; i++) {
 		const struct vrms_domain_drive *named = &vm->xml->drives[i];
 		const struct vrms_domain_drive *known = find_target(xml, named->target);
-		char link[LINK_BYTES];
+		char link[VRMS_OVERLAY_LINK_BYTES];
 		bool is_same = known != NULL && has_same_source(named, known);
 		bool is_above = known != NULL && !is_same && note_drive(vm, named, known, record);
 
 		/* A block device has no modification time that would show a merge, so an overlay is
 		 * forgotten when it leaves the running VM's chain. */
 		if ((is_same || is_above) && domain->state != VIR_DOMAIN_SHUTOFF) {
-			name_link_of_device(vm, named, link);
+			vrms_overlay_name_link(vm->config->config, named->target, link);
 			forget_link(link, known);
 			forget_recorded(record, named->target, known);
 		}

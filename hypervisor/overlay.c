@@ -1,0 +1,210 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "hypervisor/overlay.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fnmatch.h>
+#include <glob.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/clock.h"
+#include "common/file.h"
+#include "hypervisor/domain_xml.h"
+#include "hypervisor/inventory.h"
+
+void vrms_overlay_name_link(const char *config, const char *target,
+			    char link[VRMS_OVERLAY_LINK_BYTES])
+{
+	(void)snprintf(link, VRMS_OVERLAY_LINK_BYTES, "%s.%s.vrms-overlay", config, target);
+}
+
+static bool is_storage(const struct stat *status)
+{
+	return S_ISREG(status->st_mode) || S_ISBLK(status->st_mode);
+}
+
+bool vrms_overlay_read_base(const char *path, struct vrms_overlay_base *image)
+{
+	if (realpath(path, image->path) == NULL || stat(image->path, &image->status) < 0) {
+		return false;
+	}
+	image->link[0] = '\0';
+	if (S_ISREG(image->status.st_mode)) {
+		(void)snprintf(image->link, sizeof(image->link), "%s.vrms-overlay", image->path);
+	}
+	return is_storage(&image->status);
+}
+
+static bool is_image(const char *path, const struct vrms_overlay_base *image)
+{
+	struct stat status;
+
+	if (stat(path, &status) < 0) {
+		return false;
+	}
+	return S_ISBLK(status.st_mode)
+		   ? S_ISBLK(image->status.st_mode) && status.st_rdev == image->status.st_rdev
+		   : status.st_dev == image->status.st_dev && status.st_ino == image->status.st_ino;
+}
+
+bool vrms_overlay_is_based_on(const char *overlay, const struct vrms_overlay_base *image)
+{
+	struct vrms_image_header header VRMS_CLEANUP(vrms_image_header_done) = {0};
+	char below[2 * PATH_MAX];
+	struct stat status;
+
+	if (overlay[0] != '/' || stat(overlay, &status) < 0 || !is_storage(&status)) {
+		return false;
+	}
+	if (vrms_image_header_read(overlay, "qcow2", &header) < 0 || header.backing == NULL) {
+		return false;
+	}
+	const char *file = header.backing + (strncmp(header.backing, "file:", 5) == 0 ? 5 : 0);
+	int folder_bytes = file[0] == '/' ? 0 : (int)(strrchr(overlay, '/') + 1 - overlay);
+
+	(void)snprintf(below, sizeof(below), "%.*s%s", folder_bytes, overlay, file);
+	return is_image(below, image);
+}
+
+void vrms_overlay_name_marker(const char *overlay, char marker[VRMS_OVERLAY_LINK_BYTES])
+{
+	(void)snprintf(marker, VRMS_OVERLAY_LINK_BYTES, "%s.vrms-base", overlay);
+}
+
+bool vrms_overlay_read_link(const char *link, char ret_overlay[PATH_MAX])
+{
+	ssize_t length = readlink(link, ret_overlay, PATH_MAX - 1);
+
+	ret_overlay[length > 0 ? length : 0] = '\0';
+	return length > 0;
+}
+
+static bool names_raw_disk(const char *config, const char *file)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	struct vrms_inventory inventory VRMS_CLEANUP(vrms_inventory_done) = {0};
+
+	if (vrms_file_read(config, VRMS_DOMAIN_XML_BYTES_MAX, &text, NULL, NULL) < 0 ||
+	    vrms_inventory_read(&inventory, text, config, NULL, NULL) < 0) {
+		return false;
+	}
+	VRMS_EACH_ITEM (item, &inventory) {
+		if (item->kind == VRMS_ITEM_DISK && strcmp(item->name, file) == 0 &&
+		    (item->format[0] == '\0' || strcmp(item->format, "raw") == 0)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* This reads every definition in the directory.  It runs seldom, because it is called only for a
+ * file that looks like an overlay. */
+static bool is_raw_disk(const char *config, const char *file)
+{
+	char pattern[PATH_MAX + 8];
+	glob_t found VRMS_CLEANUP(globfree) = {0};
+	bool is_raw = false;
+	const char *slash = strrchr(config, '/');
+
+	(void)snprintf(pattern, sizeof(pattern), "%.*s/*.xml",
+		       slash == NULL ? 0 : (int)(slash - config), config);
+	(void)glob(pattern, 0, NULL, &found);
+	for (size_t i = 0; i < found.gl_pathc && !is_raw; i++) {
+		is_raw = names_raw_disk(found.gl_pathv[i], file);
+	}
+	return is_raw;
+}
+
+/* A block device has no modification time, so an overlay counts as in use when either of the two is
+ * one. */
+static bool is_in_use(const struct stat *overlay, const struct vrms_overlay_base *image)
+{
+	return !S_ISREG(overlay->st_mode) || !S_ISREG(image->status.st_mode) ||
+	       vrms_clock_is_later(&overlay->st_mtim, &image->status.st_mtim);
+}
+
+bool vrms_overlay_is_readable(const char *overlay)
+{
+	const char *format;
+
+	return vrms_image_header_probe(overlay, &format) == 0;
+}
+
+bool vrms_overlay_still_counts(const char *overlay, const struct vrms_overlay_base *image)
+{
+	char marker[VRMS_OVERLAY_LINK_BYTES];
+	struct stat status;
+	int rc = stat(overlay, &status) < 0 ? -errno : 0;
+
+	if (rc == 0 && (!is_storage(&status) || vrms_overlay_is_readable(overlay))) {
+		return is_in_use(&status, image) && vrms_overlay_is_based_on(overlay, image);
+	}
+	vrms_overlay_name_marker(overlay, marker);
+	if (rc == -ENOENT && lstat(marker, &status) == 0) {
+		return false;
+	}
+	return !S_ISREG(image->status.st_mode) || lstat(image->link, &status) < 0 ||
+	       !vrms_clock_is_later(&image->status.st_mtim, &status.st_mtim);
+}
+
+/* A backup that has died leaves its scratch file behind (backup/vm/take_live.c).  That file has the
+ * disk as its backing file, but it holds the blocks that the guest has overwritten. */
+static bool is_scratch_of_backup(const char *name)
+{
+	return fnmatch(".vrms-*.scratch", name, 0) == 0;
+}
+
+bool vrms_overlay_find_beside(const struct vrms_overlay_base *image, const char *config,
+			      char ret_overlay[PATH_MAX])
+{
+	int folder_bytes = (int)(strrchr(image->path, '/') + 1 - image->path);
+	bool is_found = false;
+
+	(void)snprintf(ret_overlay, PATH_MAX, "%.*s", folder_bytes, image->path);
+	DIR *folder = S_ISREG(image->status.st_mode) ? opendir(ret_overlay) : NULL;
+
+	if (folder == NULL) {
+		return false;
+	}
+	for (const struct dirent *entry; !is_found && (entry = readdir(folder)) != NULL;) {
+		struct stat status;
+
+		is_found = snprintf(ret_overlay, PATH_MAX, "%.*s%s", folder_bytes, image->path,
+				    entry->d_name) < PATH_MAX &&
+			   !is_scratch_of_backup(entry->d_name) &&
+			   lstat(ret_overlay, &status) == 0 && S_ISREG(status.st_mode) &&
+			   is_in_use(&status, image) &&
+			   vrms_overlay_is_based_on(ret_overlay, image) &&
+			   !is_raw_disk(config, ret_overlay);
+	}
+	(void)closedir(folder);
+	return is_found;
+}
+
+bool vrms_overlay_find(const char *path, const char *config, const char *target,
+		       char ret_overlay[PATH_MAX])
+{
+	struct vrms_overlay_base image;
+
+	if (!vrms_overlay_read_base(path, &image)) {
+		return false;
+	}
+	if (S_ISBLK(image.status.st_mode)) {
+		vrms_overlay_name_link(config, target, image.link);
+	}
+	return (vrms_overlay_read_link(image.link, ret_overlay) &&
+		vrms_overlay_still_counts(ret_overlay, &image)) ||
+	       vrms_overlay_find_beside(&image, config, ret_overlay);
+}
+
+bool vrms_overlay_is_outdated(const char *overlay, const char *base)
+{
+	struct vrms_overlay_base image;
+	struct stat status;
+
+	return vrms_overlay_read_base(base, &image) && stat(overlay, &status) == 0 &&
+	       !is_in_use(&status, &image);
+}

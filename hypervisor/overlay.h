@@ -1,0 +1,64 @@
+/* overlay.h - finds the overlay of an external snapshot when a definition names only its backing
+ * image.
+ *
+ * The agent must not start a VM from that image, and a backup of it would lack what the guest has
+ * written since.  agents/vm/vm_overlay.h describes the links that the agent leaves for this search.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#ifndef VRMS_HYPERVISOR_OVERLAY_H
+#define VRMS_HYPERVISOR_OVERLAY_H
+
+#include <limits.h>
+#include <stdbool.h>
+#include <sys/stat.h>
+
+enum { VRMS_OVERLAY_LINK_BYTES = 2 * PATH_MAX };
+
+/* A disk of the VM, as the resource's file `config` names it. */
+struct vrms_overlay_base {
+	char path[PATH_MAX]; /* without symbolic links */
+	struct stat status;
+	char link[VRMS_OVERLAY_LINK_BYTES]; /* the path of the link to its overlay */
+};
+
+/* Returns whether a link or the image's directory has an overlay that counts.  `target` is the
+ * disk's name, such as "vda". */
+bool vrms_overlay_find(const char *path, const char *config, const char *target,
+		       char ret_overlay[PATH_MAX]);
+
+/* Returns whether the base has been written after the overlay, as it is after a merge. */
+bool vrms_overlay_is_outdated(const char *overlay, const char *base);
+
+/* The agent uses the steps of the search, which follow. */
+
+/* Names the link of a block device. */
+void vrms_overlay_name_link(const char *config, const char *target,
+			    char link[VRMS_OVERLAY_LINK_BYTES]);
+
+/* Returns false when the path is not a file or a block device on this host.  A block device gets no
+ * link here. */
+bool vrms_overlay_read_base(const char *path, struct vrms_overlay_base *image);
+
+/* A relative name of a backing file is resolved from the overlay's directory.  The overlay's own
+ * path has to be absolute. */
+bool vrms_overlay_is_based_on(const char *overlay, const struct vrms_overlay_base *image);
+
+/* A host that does not find an overlay cannot tell whether it was deleted or lies on storage that
+ * this host does not see.  So a second link, the marker, lies beside the overlay and stays when
+ * that is deleted. */
+void vrms_overlay_name_marker(const char *overlay, char marker[VRMS_OVERLAY_LINK_BYTES]);
+
+bool vrms_overlay_read_link(const char *link, char ret_overlay[PATH_MAX]);
+
+bool vrms_overlay_is_readable(const char *overlay);
+
+/* An overlay that this host cannot read counts, unless it was deleted, or the image is a file that
+ * has been written since the link was made. */
+bool vrms_overlay_still_counts(const char *overlay, const struct vrms_overlay_base *image);
+
+/* Searches the image's directory for an overlay that is newer than the image. */
+bool vrms_overlay_find_beside(const struct vrms_overlay_base *image, const char *config,
+			      char ret_overlay[PATH_MAX]);
+
+#endif
