@@ -157,6 +157,26 @@ static double seconds_since(int64_t start_ms)
 	return (double)(vrms_now_ms() - start_ms) / 1e3;
 }
 
+static int refuse_shared_definition(const struct boot *boot, struct vrms_error *error)
+{
+	const struct vrms_cluster *cluster = boot->restored_vm.cluster;
+	const char *config = vrms_cluster_param(cluster, boot->name, "config") ?: "";
+	bool is_saved =
+	    vrms_cib_is_true(vrms_cluster_param(cluster, boot->name, "save_config_on_stop"),
+			     false) ||
+	    vrms_cib_is_true(vrms_cluster_param(cluster, boot->name, "sync_config_on_stop"), false);
+
+	if (boot->cli->force || (!is_saved && strncmp(config, "/etc/libvirt/qemu/",
+						      strlen("/etc/libvirt/qemu/")) != 0)) {
+		return 0;
+	}
+	return vrms_error_set(
+	    error, -EBUSY,
+	    "%s would write the booted VM's disks into the resource's file %s: use "
+	    "--name, or keep a copy of that file and use --force",
+	    is_saved ? "the agent's next stop" : "libvirt", config);
+}
+
 static int refuse_running(struct boot *boot, struct vrms_error *error)
 {
 	const struct vrms_cluster_guard guard = {
@@ -187,7 +207,7 @@ static int refuse_running(struct boot *boot, struct vrms_error *error)
 		    "(--name)",
 		    boot->name);
 	}
-	return rc;
+	return rc < 0 ? rc : refuse_shared_definition(boot, error);
 }
 
 static int open_folder(struct boot *boot, struct vrms_error *error)

@@ -151,15 +151,34 @@ static int gather(void *context, const struct vrms_job_file **ret_files, size_t 
 	return rc;
 }
 
-/* live: NULL when libvirt does not know the VM: it is off. */
-static int add_definition(struct vrms_live *live, const char *vm, struct vrms_take_files *files,
-			  struct vrms_error *error)
+static bool has_all_drives(const char *xml, const struct vrms_domain_xml *vm)
 {
-	char *xml;
-	int rc = live != NULL ? vrms_live_xml(live, true, &xml, error)
-			      : vrms_stopped_read(vm, &xml, error);
+	struct vrms_domain_xml *parsed VRMS_CLEANUP(vrms_domain_xml_freep) = NULL;
+	bool has_all = vrms_domain_xml_parse(xml, strlen(xml), "libvirt", &parsed, NULL) == 0;
 
-	return rc == 0 ? add_text(files, "domain.xml", xml, error) : rc;
+	for (size_t i = 0; has_all && i < vm->drive_count; i++) {
+		has_all = vrms_known_vm_drive(&(struct vrms_known_vm){.parsed = parsed},
+					      vm->drives[i].target) != NULL;
+	}
+	return has_all;
+}
+
+/* live is NULL if the resource's file describes the VM.  That file also replaces a persistent
+ * definition in which a restore would find no place for a disk. */
+static int add_definition(struct vrms_live *live, const struct vrms_domain_xml *vm,
+			  struct vrms_take_files *files, struct vrms_error *error)
+{
+	char *xml VRMS_CLEANUP(vrms_freep) = NULL, *file VRMS_CLEANUP(vrms_freep) = NULL;
+	int rc = live != NULL ? vrms_live_xml(live, true, &xml, error)
+			      : vrms_stopped_read(vm->name, &xml, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	bool needs_file = !has_all_drives(xml, vm) &&
+			  vrms_stopped_read(vm->name, &file, NULL) == 0 && has_all_drives(file, vm);
+
+	return add_text(files, "domain.xml", needs_file ? VRMS_TAKE(file) : VRMS_TAKE(xml), error);
 }
 
 /* Who encrypts an image may not want its content elsewhere in plain. */
@@ -274,6 +293,23 @@ static int read_vm(const struct vrms_cli *cli, const char *vm, struct vrms_live 
 	return rc < 0 ? rc : vrms_known_vm_inventory(cli->connect, xml, inventory, error);
 }
 
+static int refuse_bases(const char *uri, const struct vrms_domain_xml *vm, struct vrms_error *error)
+{
+	struct vrms_cluster *cluster VRMS_CLEANUP(vrms_cluster_closep) = NULL;
+	struct vrms_known_vms known VRMS_CLEANUP(vrms_known_vms_done) = {0};
+	int rc = vrms_cluster_open(&cluster, NULL);
+
+	/* The check that the VM is off deals with a cluster that does not answer. */
+	if (rc < 0) {
+		return 0;
+	}
+	rc = vrms_known_vms_read(uri, vrms_cluster_cib(cluster), vm->name, &known, error);
+	for (size_t i = 0; rc == 0 && i < vm->drive_count; i++) {
+		rc = vrms_known_vms_refuse_base(&known, vm->drives[i].target, error);
+	}
+	return rc;
+}
+
 static int take_vm(const struct vrms_cli *cli, struct vrms_repository *repository,
 		   const struct vrms_take *wanted, struct vrms_take_files *files,
 		   struct vrms_point *ret_point, struct vrms_error *error)
@@ -296,12 +332,15 @@ static int take_vm(const struct vrms_cli *cli, struct vrms_repository *repositor
 
 		rc = vrms_drives_choose(vm, &choice, &gaps, error);
 	}
+	if (rc == 0 && live == NULL) {
+		rc = refuse_bases(cli->connect, vm, error);
+	}
 	if (rc == 0) {
 		cluster.vm = vm->name;
 		rc = begin_cluster(&cluster, error);
 	}
 	if (rc == 0) {
-		rc = add_definition(live, vm->name, files, error);
+		rc = add_definition(live, vm, files, error);
 	}
 	if (rc == 0) {
 		rc = add_state(vm, &inventory, files, &gaps, error);

@@ -292,6 +292,22 @@ int vrms_restore_cluster_file(const struct vrms_restore_request *request, const 
 	return 0;
 }
 
+static void note_old_disks(const struct vrms_restore_request *request, const char *vm,
+			   const struct vrms_restore_place *places, size_t count)
+{
+	bool has_new_disk = false;
+
+	for (size_t i = 0; i < count; i++) {
+		has_new_disk |= places[i].part->is_disk &&
+				(places[i].owner == NULL || places[i].owner->file == NULL);
+	}
+	if (has_new_disk &&
+	    vrms_cluster_param(request->restored_vm->cluster, vm, "config") != NULL) {
+		vrms_cli_note("the VM's resource keeps its old disks; --cluster-config gives it "
+			      "the restored ones");
+	}
+}
+
 int vrms_restore_cluster_check(const struct vrms_restore_request *request, const char *vm,
 			       const struct vrms_restore_place *places, size_t count,
 			       struct vrms_error *error)
@@ -304,6 +320,10 @@ int vrms_restore_cluster_check(const struct vrms_restore_request *request, const
 	    .leads_to_start = request->cli->cluster_config,
 	    .stop = request->cli->stop,
 	};
+	int rc = vrms_cluster_refuse_active(guard, NULL, error);
 
-	return vrms_cluster_refuse_active(guard, NULL, error);
+	if (rc == 0 && request->cli->define && !request->cli->cluster_config) {
+		note_old_disks(request, vm, places, count);
+	}
+	return rc;
 }

@@ -136,7 +136,9 @@ static int check_own_disk(const struct vrms_restore_request *request,
 		    "'%s': the VM reads it as %s, the point's disk was %s (--format %s)",
 		    place->path, read_as, place->format, read_as);
 	}
-	return 0;
+	return place->owner->file == NULL
+		   ? 0
+		   : vrms_known_vms_refuse_base(&request->restored_vm->known, item->target, error);
 }
 
 /* Whether any definition of the VM has a backing file below the place.  libvirt opens a

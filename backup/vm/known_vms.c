@@ -13,6 +13,7 @@
 #include "common/array.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
+#include "hypervisor/overlay.h"
 
 static void disconnect(struct vrms_inventory_host *host)
 {
@@ -64,7 +65,15 @@ static int is_libvirt_ahead(const char *uri, struct vrms_live *live, const char 
 		if (same == NULL) {
 			return 0;
 		}
-		knows_more = knows_more || same->kind == VRMS_ITEM_BACKING;
+		const struct vrms_item *top =
+		    vrms_inventory_find(&defined, VRMS_ITEM_DISK, same->target);
+
+		if (same->kind == VRMS_ITEM_BACKING && top != NULL) {
+			if (top->error < 0 || vrms_overlay_is_outdated(top->name, disk->name)) {
+				return 0;
+			}
+			knows_more = true;
+		}
 	}
 	return knows_more;
 }
@@ -276,6 +285,29 @@ int vrms_known_vms_refuse_conflict(struct vrms_known_vms *vms, const struct vrms
 		}
 	}
 	return rc;
+}
+
+int vrms_known_vms_refuse_base(struct vrms_known_vms *vms, const char *target,
+			       struct vrms_error *error)
+{
+	const struct vrms_known_vm *own = NULL;
+	char overlay[PATH_MAX];
+
+	for (size_t i = 0; i < vms->count; i++) {
+		own = vms->rows[i].is_own && vms->rows[i].file != NULL ? &vms->rows[i] : own;
+	}
+	const struct vrms_item *disk =
+	    own == NULL ? NULL : vrms_inventory_find(&own->inventory, VRMS_ITEM_DISK, target);
+
+	if (disk == NULL || disk->use == VRMS_USE_READ ||
+	    !vrms_overlay_find(disk->name, own->file, target, overlay) ||
+	    vrms_known_vms_refuse_conflict(vms, disk, NULL) == -EBUSY) {
+		return 0;
+	}
+	return vrms_error_set(error, -EINVAL,
+			      "%.120s is the image below the snapshot %.120s, which has what the "
+			      "guest wrote since: name that one in %.120s, or remove it",
+			      disk->name, overlay, own->file);
 }
 
 static bool has_disk_in(const struct vrms_known_vm *vm, const char *folder)

@@ -58,6 +58,11 @@ VRMS_MUST_CHECK int vrms_known_vms_refuse_conflict(struct vrms_known_vms *vms,
 						   const struct vrms_item *item,
 						   struct vrms_error *error);
 
+/* Returns -EINVAL if the own VM's resource names for this disk the image below a newer overlay.  An
+ * image on which another VM is based is a template, and is not refused. */
+VRMS_MUST_CHECK int vrms_known_vms_refuse_base(struct vrms_known_vms *vms, const char *target,
+					       struct vrms_error *error);
+
 /* Whether the folder is that of an active storage pool, or libvirt's default folder for images. */
 bool vrms_known_vms_is_pool_folder(const struct vrms_known_vms *vms, const char *folder);
 

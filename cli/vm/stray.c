@@ -77,9 +77,10 @@ static void note_other_disks(struct vrms_task *task, const struct vrms_managed_v
 			     const json_t *inactive)
 {
 	VRMS_EACH (domain, inactive) {
-		const char *disk = vm->id != NULL && vrms_field_is(domain, "name", vm->name)
-				       ? vrms_managed_vm_other_disk(vm, domain)
-				       : NULL;
+		const char *disk =
+		    vm->id != NULL && vm->disks != NULL && vrms_field_is(domain, "name", vm->name)
+			? vrms_managed_vm_other_disk(vm, domain)
+			: NULL;
 
 		if (disk != NULL) {
 			vrms_task_print(

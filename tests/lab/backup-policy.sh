@@ -200,6 +200,10 @@ started_by_hand() {
 	in_node node1 crm_resource --move --resource bk --node node3
 	in_node node1 vrms vm start bk
 	same "its host" node3 "$(vm_node bk)"
+	say "a persistent definition that lacks the disk is not stored"
+	in_node node3 virsh dumpxml --inactive bk | sed "s/dev='vda'/dev='vdq'/" >"$SAN/variant.xml"
+	in_node node3 virsh define /srv/variant.xml
+	ASK=node3 backup take bk # The next case restores this point.
 	in_node node1 vrms vm stop --force bk
 }
 
@@ -241,8 +245,18 @@ left_over_definition() {
 	contains "the note" "$(in_node node1 vrms vm start --dry-run bk)" "starts without the disk '/srv/left/"
 	in_node node1 env VISUAL="sed -i s,/srv/booted/,/srv/left/," vrms vm edit bk
 	takes_from /srv/left/
-	in_node node3 virsh snapshot-create-as bk --disk-only --no-metadata --diskspec vda,file=/srv/overlay.qcow2
-	takes_from /srv/overlay.qcow2
+	in_node node3 virsh snapshot-create-as bk --disk-only --no-metadata --diskspec vda,file=/srv/left/overlay.qcow2
+	takes_from /srv/left/overlay.qcow2
+	is_refused "is the image below the snapshot" vrms-backup take bk
+	is_refused "is the image below the snapshot" vrms-backup restore bk --disk vda=/srv/left/bk-vda.qcow2 --overwrite
+	say "an overlay that another VM uses is no snapshot"
+	in_node node3 virsh dumpxml bk | sed '/<uuid>/d; s/<name>bk/&-clone/' >"$SAN/clone.xml"
+	in_node node1 virsh define /srv/clone.xml
+	ASK=node1 backup take bk
+	in_node node1 virsh undefine bk-clone
+	touch "$SAN/left/bk-vda.qcow2" # as after a merge
+	takes_from /srv/left/bk-vda.qcow2
+	contains "the note" "$(ASK=node3 backup restore bk --define --output /srv/aside 2>&1)" "keeps its old disks"
 	in_node node3 virsh undefine --keep-nvram --keep-tpm bk
 }
 
@@ -252,6 +266,9 @@ booted_beside_its_resource() {
 	in_node node1 vrms vm stop --force bk --for 1h
 	is_refused "is meant to run" "${boot[@]}" /srv/booted
 	in_node node1 vrms vm stop bk
+	in_node node1 crm_resource --resource bk --set-parameter save_config_on_stop --parameter-value true
+	is_refused "into the resource's file" "${boot[@]}" /srv/booted
+	in_node node1 crm_resource --resource bk --delete-parameter save_config_on_stop
 	contains "the advice" "$(in_node node2 "${boot[@]}" /srv/booted --no-copy 2>&1)" "still has the old disks"
 	is_refused "would start without its disk '/srv/booted/" vrms vm start bk
 	is_refused "would start without its disk '/srv/booted/" vrms vm stop bk
