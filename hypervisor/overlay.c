@@ -13,7 +13,6 @@
 #include "common/clock.h"
 #include "common/file.h"
 #include "hypervisor/domain_xml.h"
-#include "hypervisor/inventory.h"
 
 void vrms_overlay_name_link(const char *config, const char *target,
 			    char link[VRMS_OVERLAY_LINK_BYTES])
@@ -32,6 +31,7 @@ bool vrms_overlay_read_base(const char *path, struct vrms_overlay_base *image)
 		return false;
 	}
 	image->link[0] = '\0';
+	image->clones = NULL;
 	if (S_ISREG(image->status.st_mode)) {
 		(void)snprintf(image->link, sizeof(image->link), "%s.vrms-overlay", image->path);
 	}
@@ -133,6 +133,14 @@ bool vrms_overlay_is_readable(const char *overlay)
 	return vrms_image_header_probe(overlay, &format) == 0;
 }
 
+static bool has_newer_link(const struct vrms_overlay_base *image)
+{
+	struct stat link;
+
+	return lstat(image->link, &link) == 0 &&
+	       vrms_clock_is_later(&link.st_mtim, &image->status.st_mtim);
+}
+
 bool vrms_overlay_still_counts(const char *overlay, const struct vrms_overlay_base *image)
 {
 	char marker[VRMS_OVERLAY_LINK_BYTES];
@@ -140,7 +148,8 @@ bool vrms_overlay_still_counts(const char *overlay, const struct vrms_overlay_ba
 	int rc = stat(overlay, &status) < 0 ? -errno : 0;
 
 	if (rc == 0 && (!is_storage(&status) || vrms_overlay_is_readable(overlay))) {
-		return is_in_use(&status, image) && vrms_overlay_is_based_on(overlay, image);
+		return (is_in_use(&status, image) || has_newer_link(image)) &&
+		       vrms_overlay_is_based_on(overlay, image);
 	}
 	vrms_overlay_name_marker(overlay, marker);
 	if (rc == -ENOENT && lstat(marker, &status) == 0) {
@@ -178,26 +187,40 @@ bool vrms_overlay_find_beside(const struct vrms_overlay_base *image, const char 
 			   lstat(ret_overlay, &status) == 0 && S_ISREG(status.st_mode) &&
 			   is_in_use(&status, image) &&
 			   vrms_overlay_is_based_on(ret_overlay, image) &&
-			   !is_raw_disk(config, ret_overlay);
+			   !is_raw_disk(config, ret_overlay) &&
+			   (image->clones == NULL ||
+			    !image->clones->has(image->clones->context, ret_overlay));
 	}
 	(void)closedir(folder);
 	return is_found;
 }
 
-bool vrms_overlay_find(const char *path, const char *config, const char *target,
-		       char ret_overlay[PATH_MAX])
+int vrms_overlay_refuse_base(const struct vrms_item *disk, const char *config,
+			     const struct vrms_overlay_clones *clones, struct vrms_error *error)
 {
 	struct vrms_overlay_base image;
+	char overlay[PATH_MAX];
 
-	if (!vrms_overlay_read_base(path, &image)) {
-		return false;
+	if (disk->kind != VRMS_ITEM_DISK || disk->use == VRMS_USE_READ ||
+	    !vrms_overlay_read_base(disk->name, &image)) {
+		return 0;
 	}
+	image.clones = clones;
 	if (S_ISBLK(image.status.st_mode)) {
-		vrms_overlay_name_link(config, target, image.link);
+		vrms_overlay_name_link(config, disk->target, image.link);
 	}
-	return (vrms_overlay_read_link(image.link, ret_overlay) &&
-		vrms_overlay_still_counts(ret_overlay, &image)) ||
-	       vrms_overlay_find_beside(&image, config, ret_overlay);
+	bool is_linked = vrms_overlay_read_link(image.link, overlay) &&
+			 vrms_overlay_still_counts(overlay, &image);
+
+	if (!is_linked && !vrms_overlay_find_beside(&image, config, overlay)) {
+		return 0;
+	}
+	return vrms_error_set(
+	    error, -EINVAL,
+	    "%.100s is the image below the snapshot %.100s, which may have newer data: "
+	    "name that one in %.100s, or move it to another directory if it was merged or belongs "
+	    "to a clone",
+	    disk->name, overlay, config);
 }
 
 bool vrms_overlay_is_outdated(const char *overlay, const char *base)

@@ -13,19 +13,29 @@
 #include <stdbool.h>
 #include <sys/stat.h>
 
+#include "hypervisor/inventory.h"
+
 enum { VRMS_OVERLAY_LINK_BYTES = 2 * PATH_MAX };
+
+/* Tells whether an overlay belongs to another VM, for which the image is a template. */
+struct vrms_overlay_clones {
+	bool (*has)(void *context, const char *overlay);
+	void *context;
+};
 
 /* A disk of the VM, as the resource's file `config` names it. */
 struct vrms_overlay_base {
 	char path[PATH_MAX]; /* without symbolic links */
 	struct stat status;
-	char link[VRMS_OVERLAY_LINK_BYTES]; /* the path of the link to its overlay */
+	char link[VRMS_OVERLAY_LINK_BYTES];       /* the path of the link to its overlay */
+	const struct vrms_overlay_clones *clones; /* The search skips these; it may be NULL. */
 };
 
-/* Returns whether a link or the image's directory has an overlay that counts.  `target` is the
- * disk's name, such as "vda". */
-bool vrms_overlay_find(const char *path, const char *config, const char *target,
-		       char ret_overlay[PATH_MAX]);
+/* Returns -EINVAL if the item is a writable disk, and its link or its directory has an overlay that
+ * counts and is none of the clones. */
+VRMS_MUST_CHECK int vrms_overlay_refuse_base(const struct vrms_item *disk, const char *config,
+					     const struct vrms_overlay_clones *clones,
+					     struct vrms_error *error);
 
 /* Returns whether the base has been written after the overlay, as it is after a merge. */
 bool vrms_overlay_is_outdated(const char *overlay, const char *base);
@@ -53,8 +63,9 @@ bool vrms_overlay_read_link(const char *link, char ret_overlay[PATH_MAX]);
 
 bool vrms_overlay_is_readable(const char *overlay);
 
-/* An overlay that this host cannot read counts, unless it was deleted, or the image is a file that
- * has been written since the link was made. */
+/* A readable overlay counts if it or its link is newer than the image; the merge of a snapshot
+ * between the two writes to the image too.  One that this host cannot read counts, unless it was
+ * deleted, or the image is a file that has been written since the link was made. */
 bool vrms_overlay_still_counts(const char *overlay, const struct vrms_overlay_base *image);
 
 /* Searches the image's directory for an overlay that is newer than the image. */

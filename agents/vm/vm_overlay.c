@@ -255,12 +255,12 @@ static void note_chain(const struct vrms_vm *vm, const struct vrms_domain_drive 
 
 /* Returns whether libvirt has the disk on an overlay of the image that `config` names. */
 static bool note_drive(struct vrms_vm *vm, const struct vrms_domain_drive *named,
-		       const struct vrms_domain_drive *known, json_t *record)
+		       const struct vrms_domain_drive *known, bool is_active, json_t *record)
 {
 	struct vrms_overlay_base image;
 	const char *overlay = find_image(vm, named, &image) ? find_in_chain(known, &image) : NULL;
 
-	if (overlay == NULL) {
+	if (overlay == NULL || (!is_active && vrms_overlay_is_outdated(known->path, image.path))) {
 		/* The disk was copied or merged, or `config` was edited. */
 		if (named->device == VRMS_DRIVE_DISK) {
 			vrms_log(LOG_WARNING,
@@ -302,6 +302,7 @@ bool vrms_vm_note_overlays(struct vrms_vm *vm, const struct vrms_domain_view *do
 	    vrms_vm_read_domain(vm, domain->id.uuid);
 	json_auto_t *old = NULL;
 	struct vrms_error error;
+	bool is_active = domain->state != VIR_DOMAIN_SHUTOFF;
 	bool is_read = vrms_vm_overlays_read(vm, &old, &error) == 0;
 	json_auto_t *record = json_copy(old);
 
@@ -313,11 +314,12 @@ bool vrms_vm_note_overlays(struct vrms_vm *vm, const struct vrms_domain_view *do
 		const struct vrms_domain_drive *known = find_target(xml, named->target);
 		char link[VRMS_OVERLAY_LINK_BYTES];
 		bool is_same = known != NULL && has_same_source(named, known);
-		bool is_above = known != NULL && !is_same && note_drive(vm, named, known, record);
+		bool is_above =
+		    known != NULL && !is_same && note_drive(vm, named, known, is_active, record);
 
 		/* A block device has no modification time that would show a merge, so an overlay is
 		 * forgotten when it leaves the running VM's chain. */
-		if ((is_same || is_above) && domain->state != VIR_DOMAIN_SHUTOFF) {
+		if ((is_same || is_above) && is_active) {
 			vrms_overlay_name_link(vm->config->config, named->target, link);
 			forget_link(link, known);
 			forget_recorded(record, named->target, known);

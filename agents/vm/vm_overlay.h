@@ -12,7 +12,8 @@
 
 /* Refuses a `config` that names the backing image of a qcow2 overlay, if the overlay was written
  * more recently than the image.  An older overlay is a snapshot that was merged and not deleted;
- * the guest has written to the image since.
+ * the guest has written to the image since.  It still counts if the VM was seen running on it
+ * later.
  *
  * Overlays are searched for in the image's directory and wherever vrms_vm_note_overlays() has noted
  * one.  A noted one also counts when this host cannot read it.  A guest can write a qcow2 header

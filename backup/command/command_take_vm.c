@@ -293,19 +293,23 @@ static int read_vm(const struct vrms_cli *cli, const char *vm, struct vrms_live 
 	return rc < 0 ? rc : vrms_known_vm_inventory(cli->connect, xml, inventory, error);
 }
 
-static int refuse_bases(const char *uri, const struct vrms_domain_xml *vm, struct vrms_error *error)
+static int refuse_bases(const char *uri, const struct vrms_domain_xml *vm,
+			const struct vrms_inventory *inventory, struct vrms_error *error)
 {
 	struct vrms_cluster *cluster VRMS_CLEANUP(vrms_cluster_closep) = NULL;
 	struct vrms_known_vms known VRMS_CLEANUP(vrms_known_vms_done) = {0};
 	int rc = vrms_cluster_open(&cluster, NULL);
 
 	/* The check that the VM is off deals with a cluster that does not answer. */
-	if (rc < 0) {
+	if (rc < 0 || vrms_cluster_resource(cluster, vm->name) == NULL) {
 		return 0;
 	}
 	rc = vrms_known_vms_read(uri, vrms_cluster_cib(cluster), vm->name, &known, error);
 	for (size_t i = 0; rc == 0 && i < vm->drive_count; i++) {
-		rc = vrms_known_vms_refuse_base(&known, vm->drives[i].target, error);
+		const struct vrms_item *disk =
+		    vrms_inventory_find(inventory, VRMS_ITEM_DISK, vm->drives[i].target);
+
+		rc = disk == NULL ? 0 : vrms_known_vms_refuse_base(&known, disk, error);
 	}
 	return rc;
 }
@@ -332,8 +336,8 @@ static int take_vm(const struct vrms_cli *cli, struct vrms_repository *repositor
 
 		rc = vrms_drives_choose(vm, &choice, &gaps, error);
 	}
-	if (rc == 0 && live == NULL) {
-		rc = refuse_bases(cli->connect, vm, error);
+	if (rc == 0 && !is_active) {
+		rc = refuse_bases(cli->connect, vm, &inventory, error);
 	}
 	if (rc == 0) {
 		cluster.vm = vm->name;

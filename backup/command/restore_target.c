@@ -117,8 +117,10 @@ static int check_own_disk(const struct vrms_restore_request *request,
 					    "the VM uses '%s' as its %s, not as a disk",
 					    place->path, item->what);
 	}
-	if (request->cli->define) {
-		return 0;
+	int rc = vrms_known_vms_refuse_base(&request->restored_vm->known, item, error);
+
+	if (rc < 0 || request->cli->define) {
+		return rc;
 	}
 	/* libvirt does not reveal a private secret, so the new image cannot be encrypted. */
 	if (drive != NULL && drive->is_encrypted && !place->is_luks) {
@@ -136,9 +138,7 @@ static int check_own_disk(const struct vrms_restore_request *request,
 		    "'%s': the VM reads it as %s, the point's disk was %s (--format %s)",
 		    place->path, read_as, place->format, read_as);
 	}
-	return place->owner->file == NULL
-		   ? 0
-		   : vrms_known_vms_refuse_base(&request->restored_vm->known, item->target, error);
+	return 0;
 }
 
 /* Whether any definition of the VM has a backing file below the place.  libvirt opens a

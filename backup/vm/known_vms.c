@@ -287,27 +287,23 @@ int vrms_known_vms_refuse_conflict(struct vrms_known_vms *vms, const struct vrms
 	return rc;
 }
 
-int vrms_known_vms_refuse_base(struct vrms_known_vms *vms, const char *target,
+static bool is_of_another_vm(void *vms, const char *path)
+{
+	struct vrms_inventory image VRMS_CLEANUP(vrms_inventory_done) = {0};
+
+	return vrms_inventory_read_image(&image, path, "") == 0 &&
+	       vrms_known_vms_refuse_conflict(vms, image.items, NULL) == -EBUSY;
+}
+
+int vrms_known_vms_refuse_base(struct vrms_known_vms *vms, const struct vrms_item *disk,
 			       struct vrms_error *error)
 {
-	const struct vrms_known_vm *own = NULL;
-	char overlay[PATH_MAX];
+	const struct vrms_known_vm *own = vrms_known_vms_find_own(vms, disk);
+	const struct vrms_overlay_clones clones = {is_of_another_vm, vms};
 
-	for (size_t i = 0; i < vms->count; i++) {
-		own = vms->rows[i].is_own && vms->rows[i].file != NULL ? &vms->rows[i] : own;
-	}
-	const struct vrms_item *disk =
-	    own == NULL ? NULL : vrms_inventory_find(&own->inventory, VRMS_ITEM_DISK, target);
-
-	if (disk == NULL || disk->use == VRMS_USE_READ ||
-	    !vrms_overlay_find(disk->name, own->file, target, overlay) ||
-	    vrms_known_vms_refuse_conflict(vms, disk, NULL) == -EBUSY) {
-		return 0;
-	}
-	return vrms_error_set(error, -EINVAL,
-			      "%.120s is the image below the snapshot %.120s, which has what the "
-			      "guest wrote since: name that one in %.120s, or remove it",
-			      disk->name, overlay, own->file);
+	return own == NULL || own->file == NULL
+		   ? 0
+		   : vrms_overlay_refuse_base(disk, own->file, &clones, error);
 }
 
 static bool has_disk_in(const struct vrms_known_vm *vm, const char *folder)

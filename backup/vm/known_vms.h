@@ -58,9 +58,9 @@ VRMS_MUST_CHECK int vrms_known_vms_refuse_conflict(struct vrms_known_vms *vms,
 						   const struct vrms_item *item,
 						   struct vrms_error *error);
 
-/* Returns -EINVAL if the own VM's resource names for this disk the image below a newer overlay.  An
- * image on which another VM is based is a template, and is not refused. */
-VRMS_MUST_CHECK int vrms_known_vms_refuse_base(struct vrms_known_vms *vms, const char *target,
+/* Applies vrms_overlay_refuse_base() if the file of the own VM's resource has this disk. */
+VRMS_MUST_CHECK int vrms_known_vms_refuse_base(struct vrms_known_vms *vms,
+					       const struct vrms_item *disk,
 					       struct vrms_error *error);
 
 /* Whether the folder is that of an active storage pool, or libvirt's default folder for images. */

@@ -387,7 +387,7 @@ int vrms_work_add(struct vrms_task *task)
 
 static int check_original(struct vrms_task *task, struct vrms_managed_vm *original)
 {
-	int rc = vrms_managed_vm_check_disks(task, original);
+	int rc = vrms_users_check_disks(task, original);
 
 	if (rc < 0 || vrms_managed_vm_is(original, "stopped")) {
 		return rc;

@@ -4,7 +4,7 @@
 #include <inttypes.h>
 #include <unistd.h>
 
-#include "cli/domain/disk_guard.h"
+#include "cli/vm/users.h"
 #include "cli/volume/volumes.h"
 #include "cli/domain/commit.h"
 #include "cli/domain/hosts.h"
@@ -197,7 +197,7 @@ static int check_growth(struct vrms_task *task, const struct vrms_domain_drive *
 int vrms_disks_grow(struct vrms_task *task, struct vrms_managed_vm *vm,
 		    const struct vrms_domain_drive *drive, uint64_t bytes)
 {
-	int rc = vrms_managed_vm_check_disks(task, vm);
+	int rc = vrms_users_check_disks(task, vm);
 
 	if (rc < 0) {
 		return rc;

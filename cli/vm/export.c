@@ -388,7 +388,7 @@ int vrms_work_export(struct vrms_task *task)
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_managed_vm_check_disks(task, job.vm);
+	rc = vrms_users_check_disks(task, job.vm);
 	if (rc < 0) {
 		return rc;
 	}

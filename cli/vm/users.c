@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/vm/users.h"
 
+#include "cli/domain/disk_guard.h"
 #include "cli/domain/hosts.h"
 #include "cli/vm/fit.h"
+#include "cli/vm/sync.h"
+#include "hypervisor/overlay.h"
 #include "lvm/domain.h"
 
 /* A start waits no longer for a host, because the agent checks again. */
@@ -256,4 +259,49 @@ int vrms_users_check_start(struct vrms_task *task, const struct vrms_managed_vm 
 		}
 	}
 	return 0;
+}
+
+/* ---- external snapshots */
+
+struct original {
+	struct vrms_task *task;
+	const char *name;
+};
+
+static bool is_of_another_vm(void *context, const char *path)
+{
+	const struct original *vm = context;
+	json_auto_t *paths = json_pack("[s]", path);
+
+	return json_object_size(vrms_users_of_paths(vm->task, paths, vm->name).of_path) > 0;
+}
+
+int vrms_users_check_disks(struct vrms_task *task, struct vrms_managed_vm *vm)
+{
+	struct vrms_xml_edit definition VRMS_CLEANUP(vrms_xml_edit_done) = {0};
+	struct original original = {task, vm->name};
+	const struct vrms_overlay_clones clones = {is_of_another_vm, &original};
+	json_t *items = NULL;
+	int rc = vrms_managed_vm_check_disks(task, vm);
+
+	if (rc < 0 || vm->id == NULL || vm->host != NULL) {
+		return rc;
+	}
+	rc = vrms_vm_sync_for_reading(task, vm);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_managed_vm_read(task, vm, &definition);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_users_list_items(task, definition.text, &items);
+	VRMS_EACH (row, items) {
+		struct vrms_item item = read_item(row);
+
+		item.target = vrms_field_text(row, "target");
+		rc =
+		    rc < 0 ? rc : vrms_overlay_refuse_base(&item, vm->config, &clones, task->error);
+	}
+	return rc;
 }

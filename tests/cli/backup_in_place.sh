@@ -120,6 +120,10 @@ for how in "--disk vda=images/top" --define; do
 	reads images/top 0 4M
 done
 reads images/base 2 4M
+cluster_has "$(disk vda images/base)"
+expect 1 "is the image below the snapshot" -- "$backup" take dc
+expect 1 "is the image below the snapshot" -- "$backup" restore dc --define --overwrite
+rm images/top
 cluster_has "$(disk vda images/base "<encryption format='luks'><secret type='passphrase' uuid='$generation'/></encryption>")"
 expect 1 "is encrypted" -- "$backup" restore dc --disk vda=images/base --overwrite
 expect 0 "was encrypted" -- "$backup" restore dc --define --overwrite
@@ -154,6 +158,7 @@ cluster_has "$(disk vda images/top "<backingStore/>")"
 expect 0 -- "$backup" take dc
 expect 0 -- "$backup" restore dc --disk vda=empty
 reads empty 0
+rm images/top
 
 echo "the file around a slice is neither taken for the disk nor replaced"
 head -c 2M /dev/urandom >images/archive

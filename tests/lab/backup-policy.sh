@@ -248,11 +248,17 @@ left_over_definition() {
 	in_node node3 virsh snapshot-create-as bk --disk-only --no-metadata --diskspec vda,file=/srv/left/overlay.qcow2
 	takes_from /srv/left/overlay.qcow2
 	is_refused "is the image below the snapshot" vrms-backup take bk
-	is_refused "is the image below the snapshot" vrms-backup restore bk --disk vda=/srv/left/bk-vda.qcow2 --overwrite
+	is_refused "is the image below the snapshot" vrms-backup restore bk --disk vda=/srv/left/bk-vda.qcow2 --overwrite --define
+	is_refused "is the image below the snapshot" vrms vm edit bk --disk vda=1G --yes
+	is_refused "is the image below the snapshot" vrms vm clone bk twin --no-start
+	is_refused "is the image below the snapshot" vrms vm export bk --ova /srv/bk.ova
 	say "an overlay that another VM uses is no snapshot"
 	in_node node3 virsh dumpxml bk | sed '/<uuid>/d; s/<name>bk/&-clone/' >"$SAN/clone.xml"
 	in_node node1 virsh define /srv/clone.xml
 	ASK=node1 backup take bk
+	in_node node2 vrms vm clone bk twin --no-start --dry-run >/dev/null
+	in_node node1 cp /srv/left/overlay.qcow2 /srv/left/own.qcow2
+	is_refused "below the snapshot /srv/left/own.qcow2" vrms-backup take bk
 	in_node node1 virsh undefine bk-clone
 	touch "$SAN/left/bk-vda.qcow2" # as after a merge
 	takes_from /srv/left/bk-vda.qcow2

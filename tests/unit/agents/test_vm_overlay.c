@@ -6,6 +6,7 @@
 #include <libvirt/libvirt.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "tests/fakes/vm_world.h"
@@ -122,7 +123,11 @@ START_TEST(a_snapshot_in_another_folder_is_known_after_a_monitor_or_a_stop)
 		ck_assert_int_eq(start(world), VRMS_OCF_ERR_GENERIC);
 		fake_world_says(world, "far/monday");
 
-		put_image("web.qcow2", "", 4000); /* merged */
+		/* Another snapshot was merged before the VM was seen running on this one. */
+		put_image("web.qcow2", "", 4000);
+		ck_assert_int_eq(start(world), VRMS_OCF_ERR_GENERIC);
+
+		put_image("web.qcow2", "", time(NULL) + 2); /* merged */
 		ck_assert_int_eq(start(world), VRMS_OCF_SUCCESS);
 		ck_assert_int_ne(access("web.qcow2.vrms-overlay", F_OK), 0);
 	}
@@ -139,6 +144,18 @@ START_TEST(a_snapshot_that_only_libvirts_definition_knows_is_not_forgotten)
 	ck_assert_int_eq(start(world), VRMS_OCF_ERR_GENERIC);
 	fake_world_says(world, "far/monday");
 	ck_assert(!fake_world_has_called(&world->local, "undefine"));
+}
+END_TEST
+
+START_TEST(a_merged_snapshot_in_a_left_over_definition_stops_no_start)
+{
+	WORLD;
+
+	take_snapshots(world);
+	put_image("web.qcow2", "", 4000);
+	fake_world_add(&world->local, "web", FAKE_UUID, VIR_DOMAIN_SHUTOFF, 0)->view.persistent =
+	    true;
+	ck_assert_int_eq(start(world), VRMS_OCF_SUCCESS);
 }
 END_TEST
 
@@ -317,6 +334,7 @@ UNIT_MAIN("vm_overlay", the_cache_is_older_than_the_search_for_snapshots,
 	  the_base_of_another_vm_is_started_only_for_reading,
 	  a_clone_that_is_deleted_or_already_ruined_stops_no_start,
 	  the_image_below_a_snapshot_is_not_started,
+	  a_merged_snapshot_in_a_left_over_definition_stops_no_start,
 	  neither_a_merged_snapshot_nor_the_scratch_file_of_a_backup_stops_a_start,
 	  a_snapshot_in_another_folder_is_known_after_a_monitor_or_a_stop,
 	  a_snapshot_that_only_libvirts_definition_knows_is_not_forgotten,
