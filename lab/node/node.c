@@ -19,6 +19,8 @@ enum {
 	DEATH_TIMEOUT_MS = 15000, /* less than a fence agent waits for the answer (20 s) */
 	LOCK_TIMEOUT_MS = 60000,  /* a start that goes on is bounded by less */
 	FREEZE_ROUNDS_MAX = 50,
+	MOUNTS_WAIT_MS = 5000,
+	MOUNTS_POLL_MS = 10,
 };
 
 static struct vrms_lab_path record_path(const struct vrms_lab *lab, int index)
@@ -104,11 +106,21 @@ const char *vrms_lab_node_state_name(enum vrms_lab_node_state state)
 	return names[state];
 }
 
+/* A node is on before it has its own mounts, and a program that entered it then would work on the
+ * files of the real machine.  Pid 1 gets its command line only after it has made the mounts. */
 int vrms_lab_node_open(const struct vrms_lab *lab, int index, struct vrms_error *error)
 {
+	const struct vrms_deadline deadline = vrms_deadline_in(NULL, MOUNTS_WAIT_MS);
 	struct vrms_lab_process init;
-	int rc = vrms_lab_node_find(lab, index, &init, error);
+	int rc;
 
+	while ((rc = vrms_lab_node_find(lab, index, &init, error)) == 0 &&
+	       !is_init_of(lab, index, init.pid)) {
+		if (!vrms_deadline_pause(&deadline, MOUNTS_POLL_MS)) {
+			return vrms_error_set(error, -EHOSTDOWN, "%s is being switched on or off",
+					      vrms_lab_node_name(lab, index));
+		}
+	}
 	if (rc == 0) {
 		rc = vrms_lab_process_open(&init);
 	}

@@ -22,7 +22,8 @@ VRMS_MUST_CHECK int vrms_lab_node_get_state(const struct vrms_lab *lab, int inde
 					    struct vrms_error *error);
 const char *vrms_lab_node_state_name(enum vrms_lab_node_state state);
 
-/* A pidfd of the node's pid 1; -EHOSTDOWN when it is off. */
+/* Returns a pidfd of the node's pid 1, through which the node can be entered, or -EHOSTDOWN.  It
+ * waits a few seconds for a node that is just being switched on. */
 VRMS_MUST_CHECK int vrms_lab_node_open(const struct vrms_lab *lab, int index,
 				       struct vrms_error *error);
 

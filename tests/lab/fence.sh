@@ -113,6 +113,18 @@ reboot_takes_its_time() {
 	online
 }
 
+exec_during_power_on() {
+	local seen deadline=$((SECONDS + 60))
+	lab power off node3
+	lab power on node3 &
+	until seen=$(in_node node3 sh -c 'hostname; cut -d "" -f 2 /proc/1/cmdline' 2>&1); do
+		((SECONDS < deadline)) || fail "node3 cannot be entered: $seen"
+	done
+	wait $!
+	same "the host's name and its pid 1" $'node3\nnode-init' "$seen"
+	online
+}
+
 strangers_are_refused() {
 	local words rc=0
 	"$PROGRAM" --lab "$LAB-other" up "${shared[@]}" -n 1 --no-libvirt --no-wait >/dev/null
@@ -147,6 +159,7 @@ run_case agent_answers "the agent answers from inside a node, and names what is 
 run_case frozen_is_fenced_too "a frozen node is fenced too"
 run_case never_off_too_early "no fence is reported before the node is gone"
 run_case reboot_takes_its_time "a reboot boots after the delay, unless the node is switched off again"
+run_case exec_during_power_on "a program in a node that is being switched on does not see the real machine"
 run_case strangers_are_refused "a node of another lab is refused"
 run_case fenced_by_the_cluster "stonith_admin fences a node: nothing in it lives, and it comes back"
 run_case without_a_switch "without the power switch no fence succeeds; a power button revives it"
