@@ -66,6 +66,17 @@ void vrms_domain_xml_free(struct vrms_domain_xml *xml)
 	free(xml);
 }
 
+const struct vrms_domain_drive *vrms_domain_xml_find_drive(const struct vrms_domain_xml *xml,
+							   const char *target)
+{
+	for (size_t i = 0; i < xml->drive_count; i++) {
+		if (strcmp(xml->drives[i].target, target) == 0) {
+			return &xml->drives[i];
+		}
+	}
+	return NULL;
+}
+
 void vrms_domain_xml_drop_drive(struct vrms_domain_xml *xml, size_t index)
 {
 	vrms_domain_drive_done(&xml->drives[index]);

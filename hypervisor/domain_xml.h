@@ -54,6 +54,10 @@ VRMS_MUST_CHECK int vrms_domain_xml_parse(const char *text, size_t bytes, const 
 void vrms_domain_xml_free(struct vrms_domain_xml *xml); /* accepts NULL */
 VRMS_DEFINE_CLEANUP(struct vrms_domain_xml *, vrms_domain_xml_free);
 
+/* Returns the drive that has the target, such as "vda", or NULL. */
+const struct vrms_domain_drive *vrms_domain_xml_find_drive(const struct vrms_domain_xml *xml,
+							   const char *target);
+
 /* Takes a drive out of the list. */
 void vrms_domain_xml_drop_drive(struct vrms_domain_xml *xml, size_t index);
 

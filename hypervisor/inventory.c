@@ -375,6 +375,17 @@ const struct vrms_item *vrms_inventory_find(const struct vrms_inventory *invento
 	return NULL;
 }
 
+const struct vrms_item *vrms_inventory_find_same(const struct vrms_inventory *inventory,
+						 const struct vrms_item *item)
+{
+	VRMS_EACH_ITEM (known, inventory) {
+		if (vrms_item_is_same(known, item)) {
+			return known;
+		}
+	}
+	return NULL;
+}
+
 bool vrms_item_is_storage(const struct vrms_item *item)
 {
 	return item->kind >= VRMS_ITEM_DISK && item->kind <= VRMS_ITEM_FILE;

@@ -142,6 +142,10 @@ void vrms_inventory_done(struct vrms_inventory *inventory);
 const struct vrms_item *vrms_inventory_find(const struct vrms_inventory *inventory,
 					    enum vrms_item_kind kind, const char *target);
 
+/* Returns the first item that is the same thing as `item`, or NULL. */
+const struct vrms_item *vrms_inventory_find_same(const struct vrms_inventory *inventory,
+						 const struct vrms_item *item);
+
 /* Tells whether the item holds data of the VM: an image, a file, UEFI variables or TPM state. */
 bool vrms_item_is_storage(const struct vrms_item *item);
 

@@ -282,17 +282,6 @@ static bool has_same_source(const struct vrms_domain_drive *a, const struct vrms
 	       strcmp(a->volume, b->volume) == 0;
 }
 
-static const struct vrms_domain_drive *find_target(const struct vrms_domain_xml *xml,
-						   const char *target)
-{
-	for (size_t i = 0; i < xml->drive_count; i++) {
-		if (strcmp(xml->drives[i].target, target) == 0) {
-			return &xml->drives[i];
-		}
-	}
-	return NULL;
-}
-
 bool vrms_vm_note_overlays(struct vrms_vm *vm, const struct vrms_domain_view *domain)
 {
 	if (!domain->present || vm->xml == NULL || vm->xml->drive_count == 0) {
@@ -311,7 +300,8 @@ bool vrms_vm_note_overlays(struct vrms_vm *vm, const struct vrms_domain_view *do
 	}
 	for (size_t i = 0; xml != NULL && i < vm->xml->drive_count; i++) {
 		const struct vrms_domain_drive *named = &vm->xml->drives[i];
-		const struct vrms_domain_drive *known = find_target(xml, named->target);
+		const struct vrms_domain_drive *known =
+		    vrms_domain_xml_find_drive(xml, named->target);
 		char link[VRMS_OVERLAY_LINK_BYTES];
 		bool is_same = known != NULL && has_same_source(named, known);
 		bool is_above =

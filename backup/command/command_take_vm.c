@@ -157,8 +157,7 @@ static bool has_all_drives(const char *xml, const struct vrms_domain_xml *vm)
 	bool has_all = vrms_domain_xml_parse(xml, strlen(xml), "libvirt", &parsed, NULL) == 0;
 
 	for (size_t i = 0; has_all && i < vm->drive_count; i++) {
-		has_all = vrms_known_vm_drive(&(struct vrms_known_vm){.parsed = parsed},
-					      vm->drives[i].target) != NULL;
+		has_all = vrms_domain_xml_find_drive(parsed, vm->drives[i].target) != NULL;
 	}
 	return has_all;
 }

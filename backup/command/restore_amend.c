@@ -19,7 +19,8 @@ static size_t list_disks(const struct vrms_restore_request *request, const struc
 	size_t found = 0;
 
 	for (const struct vrms_restore_place *place = places; place < places + count; place++) {
-		const struct vrms_item *item = vrms_known_vm_find(vm, place->inventory.items);
+		const struct vrms_item *item =
+		    vrms_inventory_find_same(&vm->inventory, place->inventory.items);
 
 		if (!place->part->is_disk) {
 			continue;

@@ -118,8 +118,9 @@ static int set_path(const struct vrms_restore_request *request, struct vrms_rest
 	}
 	place->owner =
 	    vrms_known_vms_find_own(&request->restored_vm->known, place->inventory.items);
-	place->own_item =
-	    place->owner != NULL ? vrms_known_vm_find(place->owner, place->inventory.items) : NULL;
+	place->own_item = place->owner != NULL ? vrms_inventory_find_same(&place->owner->inventory,
+									  place->inventory.items)
+					       : NULL;
 	return 0;
 }
 
@@ -135,7 +136,7 @@ static const char *own_disk_path(const struct vrms_restore_place *place)
 	}
 	const struct vrms_domain_drive *drive =
 	    item != NULL && item->kind == VRMS_ITEM_DISK
-		? vrms_known_vm_drive(place->owner, item->target)
+		? vrms_domain_xml_find_drive(place->owner->parsed, item->target)
 		: NULL;
 
 	if (drive == NULL || drive->device == VRMS_DRIVE_REMOVABLE) {

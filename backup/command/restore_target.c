@@ -99,7 +99,8 @@ static int check_own_disk(const struct vrms_restore_request *request,
 			  const struct vrms_restore_place *place, struct vrms_error *error)
 {
 	const struct vrms_item *item = place->own_item;
-	const struct vrms_domain_drive *drive = vrms_known_vm_drive(place->owner, item->target);
+	const struct vrms_domain_drive *drive =
+	    vrms_domain_xml_find_drive(place->owner->parsed, item->target);
 	const char *read_as = item->format[0] != '\0' ? item->format : "raw";
 
 	if (item->is_slice) {
@@ -150,7 +151,8 @@ static bool has_backing_file(const struct vrms_known_vms *vms,
 	for (size_t i = 0; i < vms->count; i++) {
 		const struct vrms_known_vm *vm = &vms->rows[i];
 		const struct vrms_item *item =
-		    vm->is_own ? vrms_known_vm_find(vm, place->inventory.items) : NULL;
+		    vm->is_own ? vrms_inventory_find_same(&vm->inventory, place->inventory.items)
+			       : NULL;
 
 		if (item != NULL &&
 		    vrms_inventory_find(&vm->inventory, VRMS_ITEM_BACKING, item->target) != NULL) {

@@ -75,16 +75,6 @@ static int name_needs(const struct vrms_inventory *inventory, struct vrms_point_
 	return 0;
 }
 
-static bool has_drive(const struct vrms_domain_xml *vm, const char *target)
-{
-	for (size_t i = 0; i < vm->drive_count; i++) {
-		if (strcmp(vm->drives[i].target, target) == 0) {
-			return true;
-		}
-	}
-	return false;
-}
-
 /* Returns 1 when the drive is backed up, 0 when it is not, or -ENOMEM. */
 static int choose_drive(struct vrms_domain_drive *drive, const struct vrms_drives_choice *choice,
 			struct vrms_point_gaps *gaps)
@@ -125,7 +115,7 @@ int vrms_drives_choose(struct vrms_domain_xml *vm, const struct vrms_drives_choi
 		       struct vrms_point_gaps *ret_gaps, struct vrms_error *error)
 {
 	for (size_t i = 0; i < choice->excluded_count; i++) {
-		if (!has_drive(vm, choice->excluded[i])) {
+		if (vrms_domain_xml_find_drive(vm, choice->excluded[i]) == NULL) {
 			return vrms_error_set(error, -ENOENT, "--exclude: the VM has no disk '%s'",
 					      choice->excluded[i]);
 		}

@@ -59,8 +59,7 @@ static int is_libvirt_ahead(const char *uri, struct vrms_live *live, const char 
 		if (disk->kind != VRMS_ITEM_DISK || disk->use == VRMS_USE_READ) {
 			continue;
 		}
-		const struct vrms_item *same =
-		    vrms_known_vm_find(&(struct vrms_known_vm){.inventory = defined}, disk);
+		const struct vrms_item *same = vrms_inventory_find_same(&defined, disk);
 
 		if (same == NULL) {
 			return 0;
@@ -237,33 +236,12 @@ int vrms_known_vms_read(const char *uri, const struct vrms_cib *cib, const char 
 	return read_inventories(vms, true, error);
 }
 
-const struct vrms_item *vrms_known_vm_find(const struct vrms_known_vm *vm,
-					   const struct vrms_item *item)
-{
-	VRMS_EACH_ITEM (known, &vm->inventory) {
-		if (vrms_item_is_same(known, item)) {
-			return known;
-		}
-	}
-	return NULL;
-}
-
-const struct vrms_domain_drive *vrms_known_vm_drive(const struct vrms_known_vm *vm,
-						    const char *target)
-{
-	for (size_t i = 0; i < vm->parsed->drive_count; i++) {
-		if (strcmp(vm->parsed->drives[i].target, target) == 0) {
-			return &vm->parsed->drives[i];
-		}
-	}
-	return NULL;
-}
-
 const struct vrms_known_vm *vrms_known_vms_find_own(const struct vrms_known_vms *vms,
 						    const struct vrms_item *item)
 {
 	for (size_t i = 0; i < vms->count; i++) {
-		if (vms->rows[i].is_own && vrms_known_vm_find(&vms->rows[i], item) != NULL) {
+		if (vms->rows[i].is_own &&
+		    vrms_inventory_find_same(&vms->rows[i].inventory, item) != NULL) {
 			return &vms->rows[i];
 		}
 	}

@@ -41,14 +41,6 @@ VRMS_MUST_CHECK int vrms_known_vms_read(const char *uri, const struct vrms_cib *
 					struct vrms_error *error);
 void vrms_known_vms_done(struct vrms_known_vms *vms);
 
-/* Returns the item of a definition that is the same thing as `item`, or NULL. */
-const struct vrms_item *vrms_known_vm_find(const struct vrms_known_vm *vm,
-					   const struct vrms_item *item);
-
-/* Returns the drive of a definition that has the target, such as "vda", or NULL. */
-const struct vrms_domain_drive *vrms_known_vm_drive(const struct vrms_known_vm *vm,
-						    const char *target);
-
 /* Returns the first definition of the own VM that has the item, or NULL. */
 const struct vrms_known_vm *vrms_known_vms_find_own(const struct vrms_known_vms *vms,
 						    const struct vrms_item *item);

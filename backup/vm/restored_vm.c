@@ -291,7 +291,7 @@ static int check_encryption(const struct vrms_restored_vm *restored_vm,
 	for (size_t i = 0; i < restored_vm->saved_parsed->drive_count; i++) {
 		const struct vrms_domain_drive *drive = &restored_vm->saved_parsed->drives[i];
 		const struct vrms_domain_drive *now =
-		    old != NULL ? vrms_known_vm_drive(old, drive->target) : NULL;
+		    old != NULL ? vrms_domain_xml_find_drive(old->parsed, drive->target) : NULL;
 		const struct vrms_definition_disk *placed = find_placed(wanted, drive->target);
 
 		if (placed == NULL || placed->is_luks ||
