@@ -167,7 +167,7 @@ static int check(struct vrms_cluster_guard guard, struct vrms_cluster **ret_clus
 	return rc;
 }
 
-int vrms_cluster_refuse_active(struct vrms_cluster_guard guard, uint64_t *ret_history,
+int vrms_cluster_refuse_active(struct vrms_cluster_guard guard, struct vrms_cluster **ret_cluster,
 			       struct vrms_error *error)
 {
 	struct vrms_cluster *cluster VRMS_CLEANUP(vrms_cluster_closep) = NULL;
@@ -179,9 +179,6 @@ int vrms_cluster_refuse_active(struct vrms_cluster_guard guard, uint64_t *ret_hi
 	const struct vrms_cib *cib = vrms_cluster_cib(cluster);
 	int resource = vrms_cib_find_resource(cib, resource_of(cluster, guard.vm));
 
-	if (ret_history != NULL) {
-		*ret_history = vrms_cib_sum_calls(cib, resource);
-	}
 	if (guard.needs_stopped_role && resource >= 0 && !vrms_cib_is_stopped(cib, resource)) {
 		return vrms_error_set(
 		    error, -EBUSY,
@@ -189,10 +186,14 @@ int vrms_cluster_refuse_active(struct vrms_cluster_guard guard, uint64_t *ret_hi
 		    "use \"vrms vm stop\" first, or --name",
 		    guard.vm);
 	}
-	return resource >= 0 || guard.needs_all_vms || guard.leads_to_start
-		   ? vrms_cluster_refuse_domain(cluster, guard.vm,
-						resource >= 0 ? NULL : guard.uuid, error)
-		   : 0;
+	if (resource >= 0 || guard.needs_all_vms || guard.leads_to_start) {
+		rc = vrms_cluster_refuse_domain(cluster, guard.vm,
+						resource >= 0 ? NULL : guard.uuid, error);
+	}
+	if (rc == 0 && ret_cluster != NULL) {
+		*ret_cluster = VRMS_TAKE(cluster);
+	}
+	return rc;
 }
 
 /* What was begun before the hold may have ended in a running VM. */

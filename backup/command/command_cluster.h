@@ -40,9 +40,11 @@ struct vrms_cluster_guard {
 /* Returns -EREMOTE if the VM's resource is active on any host, or may be because Pacemaker has no
  * quorum or does not answer here.  Returns another error if the cluster does not confirm what this
  * host knows, or if another host runs the domain behind Pacemaker's back.  It waits for outstanding
- * probes of the VM.  For a resource, ret_history gets vrms_cib_sum_calls(); it may be NULL. */
+ * probes of the VM.  ret_cluster may be NULL.  It receives the CIB by which guard.vm is off, and is
+ * left alone after an error or if Pacemaker does not answer. */
 VRMS_MUST_CHECK int vrms_cluster_refuse_active(struct vrms_cluster_guard guard,
-					       uint64_t *ret_history, struct vrms_error *error);
+					       struct vrms_cluster **ret_cluster,
+					       struct vrms_error *error);
 
 /* Opens the CIB that Pacemaker has left on this host's disk, if that is possible.  Returns NULL if
  * this host is on its own, and otherwise why it may not know the cluster's VMs, as a clause. */

@@ -88,11 +88,9 @@ static int release_vm(const struct vrms_cli *cli, struct vrms_repository *reposi
 	struct vrms_domain_xml *vm VRMS_CLEANUP(vrms_domain_xml_freep) = NULL;
 	char *xml VRMS_CLEANUP(vrms_freep) = NULL;
 	bool is_active = false;
-	int rc = vrms_known_vm_open(cli->connect, cli->arguments[0], &live, &xml, error);
+	int rc =
+	    vrms_known_vm_open(cli->connect, cli->arguments[0], &live, &xml, &is_active, error);
 
-	if (rc == 0 && live != NULL) {
-		rc = vrms_live_is_active(live, &is_active, error);
-	}
 	if (rc == 0) {
 		rc = vrms_domain_xml_parse(xml, strlen(xml), "libvirt", &vm, error);
 	}

@@ -63,7 +63,8 @@ static int apply_policy(const struct vrms_policy *policy, const char *vm, struct
 {
 	struct vrms_live *live VRMS_CLEANUP(vrms_live_closep) = NULL;
 	char *xml VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = vrms_known_vm_open(cli->connect, vm, &live, &xml, error);
+	bool is_active;
+	int rc = vrms_known_vm_open(cli->connect, vm, &live, &xml, &is_active, error);
 
 	if (rc == 0) {
 		rc = vrms_domain_xml_parse(xml, strlen(xml), "libvirt", disks, error);

@@ -20,6 +20,7 @@
 #include "common/file.h"
 #include "lvm/domain.h"
 #include "lvm/mapping.h"
+#include "pacemaker/cib_off.h"
 
 void vrms_take_files_done(struct vrms_take_files *files)
 {
@@ -211,13 +212,50 @@ struct off {
 	uint64_t history; /* in Pacemaker, when the backup began */
 };
 
+static uint64_t history_of(const struct vrms_cluster *cluster, const char *vm)
+{
+	if (cluster == NULL) {
+		return 0;
+	}
+	const struct vrms_cib *cib = vrms_cluster_cib(cluster);
+
+	return vrms_cib_sum_calls(cib,
+				  vrms_cib_find_resource(cib, vrms_cluster_resource(cluster, vm)));
+}
+
+/* Refuses a VM that may run on another host, and a disk that lies below an external snapshot. */
+static int begin_off(struct off *off, const struct vrms_domain_xml *vm,
+		     const struct vrms_inventory *inventory, struct vrms_error *error)
+{
+	struct vrms_cluster *cluster VRMS_CLEANUP(vrms_cluster_closep) = NULL;
+	struct vrms_known_vms known VRMS_CLEANUP(vrms_known_vms_done) = {0};
+	const struct vrms_cluster_guard guard = {.vm = vm->name,
+						 .uuid = vm->uuid,
+						 .needs_all_vms = true,
+						 .stop = off->stop};
+	int rc = vrms_cluster_refuse_active(guard, &cluster, error);
+
+	off->history = history_of(cluster, vm->name);
+	if (cluster == NULL || vrms_cluster_resource(cluster, vm->name) == NULL) {
+		return rc;
+	}
+	rc = vrms_known_vms_read(off->connect, vrms_cluster_cib(cluster), vm->name, &known, error);
+	for (size_t i = 0; rc == 0 && i < vm->drive_count; i++) {
+		const struct vrms_item *disk =
+		    vrms_inventory_find(inventory, VRMS_ITEM_DISK, vm->drives[i].target);
+
+		rc = disk == NULL ? 0 : vrms_known_vms_refuse_base(&known, disk, error);
+	}
+	return rc;
+}
+
 /* Whoever wrote to a device or over the network leaves no trace there: libvirt and Pacemaker are
  * asked.  By name, for the agent starts a domain that libvirt did not know. */
 static int confirm_off(void *context, struct vrms_error *error)
 {
 	struct vrms_live *live VRMS_CLEANUP(vrms_live_closep) = NULL;
+	struct vrms_cluster *cluster VRMS_CLEANUP(vrms_cluster_closep) = NULL;
 	const struct off *off = context;
-	uint64_t history = 0;
 	bool is_active = false;
 	int rc = vrms_live_open(off->connect, off->vm, &live, error);
 
@@ -225,9 +263,9 @@ static int confirm_off(void *context, struct vrms_error *error)
 	if (rc == 0 || rc == -ENOENT) {
 		rc = vrms_cluster_refuse_active((struct vrms_cluster_guard){.vm = off->vm,
 									    .stop = off->stop},
-						&history, error);
+						&cluster, error);
 	}
-	if (rc == 0 && !is_active && history != off->history) {
+	if (rc == 0 && !is_active && history_of(cluster, off->vm) != off->history) {
 		return vrms_error_set(error, -EBUSY,
 				      "Pacemaker has started or probed the VM while its disk was "
 				      "read, so the disk may have changed");
@@ -242,12 +280,7 @@ static int take_shut_off(struct vrms_repository *repository, const struct vrms_t
 	struct vrms_take_image *images VRMS_CLEANUP(vrms_freep) =
 	    calloc(vm->drive_count, sizeof(*images));
 	struct vrms_lv_use volumes VRMS_CLEANUP(vrms_lv_use_done) = {0};
-	struct off *off = take->confirm_context;
-	const struct vrms_cluster_guard guard = {.vm = vm->name,
-						 .uuid = vm->uuid,
-						 .needs_all_vms = true,
-						 .stop = take->stop};
-	int rc = images != NULL ? vrms_cluster_refuse_active(guard, &off->history, error)
+	int rc = images != NULL ? begin_off(take->confirm_context, vm, inventory, error)
 				: vrms_error_set(error, -ENOMEM, "out of memory");
 
 	if (rc < 0) {
@@ -280,37 +313,16 @@ static int take_shut_off(struct vrms_repository *repository, const struct vrms_t
 /* Reads the VM as vrms_known_vm_open() does, and its inventory. */
 static int read_vm(const struct vrms_cli *cli, const char *vm, struct vrms_live **ret_live,
 		   struct vrms_domain_xml **ret_vm, struct vrms_inventory *inventory,
-		   struct vrms_error *error)
+		   bool *ret_is_active, struct vrms_error *error)
 {
 	char *xml VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = vrms_known_vm_open(cli->connect, vm, ret_live, &xml, error);
+	int rc = vrms_known_vm_open(cli->connect, vm, ret_live, &xml, ret_is_active, error);
 
 	if (rc < 0) {
 		return rc;
 	}
 	rc = vrms_domain_xml_parse(xml, strlen(xml), "libvirt", ret_vm, error);
 	return rc < 0 ? rc : vrms_known_vm_inventory(cli->connect, xml, inventory, error);
-}
-
-static int refuse_bases(const char *uri, const struct vrms_domain_xml *vm,
-			const struct vrms_inventory *inventory, struct vrms_error *error)
-{
-	struct vrms_cluster *cluster VRMS_CLEANUP(vrms_cluster_closep) = NULL;
-	struct vrms_known_vms known VRMS_CLEANUP(vrms_known_vms_done) = {0};
-	int rc = vrms_cluster_open(&cluster, NULL);
-
-	/* The check that the VM is off deals with a cluster that does not answer. */
-	if (rc < 0 || vrms_cluster_resource(cluster, vm->name) == NULL) {
-		return 0;
-	}
-	rc = vrms_known_vms_read(uri, vrms_cluster_cib(cluster), vm->name, &known, error);
-	for (size_t i = 0; rc == 0 && i < vm->drive_count; i++) {
-		const struct vrms_item *disk =
-		    vrms_inventory_find(inventory, VRMS_ITEM_DISK, vm->drives[i].target);
-
-		rc = disk == NULL ? 0 : vrms_known_vms_refuse_base(&known, disk, error);
-	}
-	return rc;
 }
 
 static int take_vm(const struct vrms_cli *cli, struct vrms_repository *repository,
@@ -324,19 +336,13 @@ static int take_vm(const struct vrms_cli *cli, struct vrms_repository *repositor
 	struct vrms_point_gaps gaps VRMS_CLEANUP(vrms_point_gaps_done) = {0};
 	struct cluster_file cluster VRMS_CLEANUP(cluster_file_done) = {.files = files};
 	bool is_active = false;
-	int rc = read_vm(cli, take.vm, &live, &vm, &inventory, error);
+	int rc = read_vm(cli, take.vm, &live, &vm, &inventory, &is_active, error);
 
-	if (rc == 0 && live != NULL) {
-		rc = vrms_live_is_active(live, &is_active, error);
-	}
 	if (rc == 0) {
 		struct vrms_drives_choice choice = {cli->excluded.rows, cli->excluded.count,
 						    is_active, &inventory};
 
 		rc = vrms_drives_choose(vm, &choice, &gaps, error);
-	}
-	if (rc == 0 && !is_active) {
-		rc = refuse_bases(cli->connect, vm, &inventory, error);
 	}
 	if (rc == 0) {
 		cluster.vm = vm->name;

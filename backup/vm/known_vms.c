@@ -82,13 +82,8 @@ static int read_better_file(const char *uri, struct vrms_live *live, const char 
 			    char **ret_file, struct vrms_error *error)
 {
 	char *file VRMS_CLEANUP(vrms_freep) = NULL;
-	bool is_active = false;
-	int rc = vrms_live_is_active(live, &is_active, error);
+	int rc = vrms_stopped_read(vrms_live_name(live), &file, error);
 
-	if (rc < 0 || is_active) {
-		return rc;
-	}
-	rc = vrms_stopped_read(vrms_live_name(live), &file, error);
 	if (rc < 0) {
 		return rc == -ENOENT ? 0 : rc;
 	}
@@ -99,18 +94,27 @@ static int read_better_file(const char *uri, struct vrms_live *live, const char 
 	return rc < 0 ? rc : 0;
 }
 
+/* The state is asked for before the XML.  A VM that starts in between then counts as off, which the
+ * callers check again, and is not backed up live by the XML that it had before its start. */
 int vrms_known_vm_open(const char *uri, const char *vm, struct vrms_live **ret_live, char **ret_xml,
-		       struct vrms_error *error)
+		       bool *ret_is_active, struct vrms_error *error)
 {
 	struct vrms_live *live VRMS_CLEANUP(vrms_live_closep) = NULL;
 	char *xml VRMS_CLEANUP(vrms_freep) = NULL, *file = NULL;
 	int rc = vrms_live_open(uri, vm, &live, error);
 
-	if (rc == -ENOENT) {
-		rc = vrms_stopped_read(vm, &file, error);
-	} else if (rc == 0) {
-		rc = vrms_live_xml(live, false, &xml, error);
-		rc = rc < 0 ? rc : read_better_file(uri, live, xml, &file, error);
+	*ret_live = NULL;
+	*ret_is_active = false;
+	if (rc < 0) {
+		return rc == -ENOENT ? vrms_stopped_read(vm, ret_xml, error) : rc;
+	}
+	rc = vrms_live_is_active(live, ret_is_active, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_live_xml(live, false, &xml, error);
+	if (rc == 0 && !*ret_is_active) {
+		rc = read_better_file(uri, live, xml, &file, error);
 	}
 	if (rc < 0) {
 		return rc;

@@ -69,8 +69,9 @@ VRMS_MUST_CHECK int vrms_known_vm_inventory(const char *uri, const char *xml,
 
 /* Reads the definition that names a VM's present disks.  For a VM of the cluster that is off, this
  * is normally the resource's file, because libvirt may have one left over from a boot or a restore.
- * *ret_live is NULL in that case.  The caller frees both results. */
+ * *ret_live is NULL in that case.  The caller frees it and *ret_xml. */
 VRMS_MUST_CHECK int vrms_known_vm_open(const char *uri, const char *vm, struct vrms_live **ret_live,
-				       char **ret_xml, struct vrms_error *error);
+				       char **ret_xml, bool *ret_is_active,
+				       struct vrms_error *error);
 
 #endif
