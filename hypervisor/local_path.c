@@ -4,6 +4,7 @@
 #include <linux/magic.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/vfs.h>
 
@@ -39,4 +40,24 @@ bool vrms_path_is_local(const char *path)
 		}
 	}
 	return false;
+}
+
+static bool lies_in(const char *path, const char *folder)
+{
+	if (path == NULL || folder == NULL) {
+		return false;
+	}
+	size_t size = strlen(folder);
+
+	return strncmp(path, folder, size) == 0 && path[size] == '/' &&
+	       strchr(path + size + 1, '/') == NULL;
+}
+
+bool vrms_path_is_libvirt_definition(const char *path)
+{
+	static const char folder[] = "/etc/libvirt/qemu";
+	char *real_path VRMS_CLEANUP(vrms_freep) = path == NULL ? NULL : realpath(path, NULL);
+	char *real_folder VRMS_CLEANUP(vrms_freep) = realpath(folder, NULL);
+
+	return lies_in(path, folder) || lies_in(real_path, real_folder);
 }

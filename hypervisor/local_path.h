@@ -1,4 +1,4 @@
-/* local_path.h - tells whether a path lies on a file system that only this host has.
+/* local_path.h - tells whether a path belongs to this host alone, or to its libvirt.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -15,5 +15,9 @@ void vrms_path_find_existing(const char *path, char ret_path[PATH_MAX], struct s
 /* Returns whether the path, or the directory in which it would be created, lies on a file system
  * that is not shared between hosts. */
 bool vrms_path_is_local(const char *path);
+
+/* Returns whether the path, which may be NULL or a link, is a file in which libvirt itself keeps a
+ * domain's definition. */
+bool vrms_path_is_libvirt_definition(const char *path);
 
 #endif

@@ -154,9 +154,6 @@ void vrms_vm_save_config(struct vrms_vm *vm, const char *uuid);
 VRMS_MUST_CHECK int vrms_vm_describe(struct vrms_vm *vm, const char *uuid, char **ret_text,
 				     struct vrms_error *error);
 
-/* True when config is the file in which libvirt itself keeps the definition. */
-bool vrms_vm_config_is_libvirts(const struct vrms_vm *vm);
-
 /* Removes libvirt's own definition of a domain that does not run, and the memory saved for its next
  * start.  Config stays, also where it is the very file that libvirt removes.
  * Returns 0 also when the definition has to stay (logged): it does not stop a start.

@@ -23,8 +23,6 @@
 #include "common/file.h"
 #include "common/log.h"
 
-static const char libvirt_folder[] = "/etc/libvirt/qemu";
-
 /* --- The running definition -------------------------------------------------------------- */
 
 int vrms_vm_describe(struct vrms_vm *vm, const char *uuid, char **ret_text,
@@ -142,26 +140,6 @@ void vrms_vm_save_config(struct vrms_vm *vm, const char *uuid)
 }
 
 /* --- Libvirt's definition ------------------------------------------------------------------- */
-
-static bool lies_in(const char *path, const char *folder)
-{
-	if (path == NULL || folder == NULL) {
-		return false;
-	}
-	size_t size = strlen(folder);
-
-	return strncmp(path, folder, size) == 0 && path[size] == '/' &&
-	       strchr(path + size + 1, '/') == NULL;
-}
-
-bool vrms_vm_config_is_libvirts(const struct vrms_vm *vm)
-{
-	const char *path = vm->config->config;
-	char *real_path VRMS_CLEANUP(vrms_freep) = path == NULL ? NULL : realpath(path, NULL);
-	char *real_folder VRMS_CLEANUP(vrms_freep) = realpath(libvirt_folder, NULL);
-
-	return lies_in(path, libvirt_folder) || lies_in(real_path, real_folder);
-}
 
 /* Undefining removes the file that libvirt keeps the definition in.  Config may be that file. */
 static void restore_config(struct vrms_vm *vm, const struct stat *before)

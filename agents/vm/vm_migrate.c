@@ -14,6 +14,7 @@
 #include "agents/vm/vm_peers.h"
 #include "agents/vm/vm_volumes.h"
 #include "common/log.h"
+#include "hypervisor/local_path.h"
 
 enum {
 	LOOK_PERCENT = 20, /* of the time left: libvirt's share for an answer */
@@ -109,7 +110,7 @@ static int clear_way(struct vrms_journey *journey, struct vrms_error *error)
 	if (rc < 0 || !domain.present || domain.state != VIR_DOMAIN_SHUTOFF) {
 		return rc;
 	}
-	if (vrms_vm_config_is_libvirts(vm)) {
+	if (vrms_path_is_libvirt_definition(vm->config->config)) {
 		vrms_journey_limit_call(vm, vm->hypervisor);
 		rc = vrms_vm_describe(vm, journey->id->uuid, &text, error);
 	}

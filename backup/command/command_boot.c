@@ -19,6 +19,7 @@
 #include "common/file.h"
 #include "common/fork.h"
 #include "common/progress.h"
+#include "hypervisor/local_path.h"
 
 enum { LOOK_MS = 200, SOCKET_POLL_MS = 10 };
 
@@ -166,8 +167,7 @@ static int refuse_shared_definition(const struct boot *boot, struct vrms_error *
 			     false) ||
 	    vrms_cib_is_true(vrms_cluster_param(cluster, boot->name, "sync_config_on_stop"), false);
 
-	if (boot->cli->force || (!is_saved && strncmp(config, "/etc/libvirt/qemu/",
-						      strlen("/etc/libvirt/qemu/")) != 0)) {
+	if (boot->cli->force || (!is_saved && !vrms_path_is_libvirt_definition(config))) {
 		return 0;
 	}
 	return vrms_error_set(

@@ -266,12 +266,22 @@ left_over_definition() {
 	in_node node3 virsh undefine --keep-nvram --keep-tpm bk
 }
 
+boot_over_link_is_refused() { # COMMAND...
+	local node config
+	config=$(in_node node1 crm_resource --resource bk --get-parameter config)
+	for node in $NODES; do in_node "$node" cp "$config" /etc/libvirt/qemu/linked; done
+	in_node node1 ln -sf --backup=simple /etc/libvirt/qemu/linked "$config"
+	is_refused "libvirt would write" "$@"
+	in_node node1 mv "$config~" "$config"
+}
+
 has_node3_left() { ! in_node node3 pidof pacemakerd && in_node node1 crmadmin --dc_lookup | matches 'node[12]$'; }
 booted_beside_its_resource() {
 	local boot=(vrms-backup boot bk --repository /srv/repository --output)
 	in_node node1 vrms vm stop --force bk --for 1h
 	is_refused "is meant to run" "${boot[@]}" /srv/booted
 	in_node node1 vrms vm stop bk
+	boot_over_link_is_refused "${boot[@]}" /srv/booted
 	in_node node1 crm_resource --resource bk --set-parameter save_config_on_stop --parameter-value true
 	is_refused "into the resource's file" "${boot[@]}" /srv/booted
 	in_node node1 crm_resource --resource bk --delete-parameter save_config_on_stop
