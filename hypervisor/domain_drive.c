@@ -140,6 +140,7 @@ int vrms_domain_drive_read(const xmlNode *node, struct vrms_domain_drive *drive)
 	    .has_source = source != NULL,
 	    .is_readonly = vrms_xml_child(node, "readonly") != NULL,
 	    .is_shareable = vrms_xml_child(node, "shareable") != NULL,
+	    .is_transient = vrms_xml_child(node, "transient") != NULL,
 	    .is_encrypted = vrms_xml_child(node, "encryption") != NULL ||
 			    vrms_xml_child(source, "encryption") != NULL,
 	};

@@ -31,6 +31,7 @@ struct vrms_domain_drive {
 	bool has_source;
 	bool is_readonly;
 	bool is_shareable;
+	bool is_transient; /* The guest writes to an overlay that libvirt discards. */
 	bool is_encrypted; /* the image is encrypted, and QEMU decrypts it when it reads */
 };
 

@@ -26,6 +26,7 @@ hypervisor_libvrms_domain_xml_a_SOURCES = hypervisor/domain_xml.c hypervisor/dom
 	hypervisor/inventory.c hypervisor/inventory.h hypervisor/inventory_parts.h \
 	hypervisor/inventory_elements.c hypervisor/inventory_storage.c \
 	hypervisor/overlay.c hypervisor/overlay.h \
+	hypervisor/overlay_record.c hypervisor/overlay_record.h \
 	hypervisor/local_path.c hypervisor/local_path.h
 DOMAIN_XML_LIBS = hypervisor/libvrms-domain-xml.a $(HOST_LIBS) $(XML_LIBS) $(JANSSON_LIBS)
 

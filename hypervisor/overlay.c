@@ -43,7 +43,7 @@ static bool is_image(const char *path, const struct vrms_overlay_base *image)
 	struct stat status;
 
 	if (stat(path, &status) < 0) {
-		return false;
+		return strcmp(path, image->path) == 0;
 	}
 	return S_ISBLK(status.st_mode)
 		   ? S_ISBLK(image->status.st_mode) && status.st_rdev == image->status.st_rdev
@@ -126,7 +126,7 @@ static bool is_in_use(const struct stat *overlay, const struct vrms_overlay_base
 	       vrms_clock_is_later(&overlay->st_mtim, &image->status.st_mtim);
 }
 
-bool vrms_overlay_is_readable(const char *overlay)
+static bool is_readable(const char *overlay)
 {
 	const char *format;
 
@@ -141,13 +141,16 @@ static bool has_newer_link(const struct vrms_overlay_base *image)
 	       vrms_clock_is_later(&link.st_mtim, &image->status.st_mtim);
 }
 
-bool vrms_overlay_still_counts(const char *overlay, const struct vrms_overlay_base *image)
+/* A readable overlay counts if it or its link is newer than the image; the merge of a snapshot
+ * between the two writes to the image too.  One that this host cannot read counts, unless it was
+ * deleted, or the image is a file that has been written since the link was made. */
+static bool still_counts(const char *overlay, const struct vrms_overlay_base *image)
 {
 	char marker[VRMS_OVERLAY_LINK_BYTES];
 	struct stat status;
 	int rc = stat(overlay, &status) < 0 ? -errno : 0;
 
-	if (rc == 0 && (!is_storage(&status) || vrms_overlay_is_readable(overlay))) {
+	if (rc == 0 && (!is_storage(&status) || is_readable(overlay))) {
 		return (is_in_use(&status, image) || has_newer_link(image)) &&
 		       vrms_overlay_is_based_on(overlay, image);
 	}
@@ -166,8 +169,9 @@ static bool is_scratch_of_backup(const char *name)
 	return fnmatch(".vrms-*.scratch", name, 0) == 0;
 }
 
-bool vrms_overlay_find_beside(const struct vrms_overlay_base *image, const char *config,
-			      char ret_overlay[PATH_MAX])
+/* Searches the image's directory for an overlay that is newer than the image. */
+static bool find_beside(const struct vrms_overlay_base *image, const char *config,
+			char ret_overlay[PATH_MAX])
 {
 	int folder_bytes = (int)(strrchr(image->path, '/') + 1 - image->path);
 	bool is_found = false;
@@ -195,32 +199,83 @@ bool vrms_overlay_find_beside(const struct vrms_overlay_base *image, const char 
 	return is_found;
 }
 
-int vrms_overlay_refuse_base(const struct vrms_item *disk, const char *config,
+/* `note` says where the overlay has been noted, or is NULL. */
+static int refuse(const struct vrms_overlay_base *image, const char *config, const char *overlay,
+		  const char *note, struct vrms_error *error)
+{
+	if (note != NULL && !is_readable(overlay)) {
+		return vrms_error_set(
+		    error, -EINVAL,
+		    "%.110s is the image below the snapshot %.110s, which this host cannot "
+		    "read: make it the disk's source, or if it is gone for good, delete %.130s",
+		    image->path, overlay, note);
+	}
+	return vrms_error_set(
+	    error, -EINVAL,
+	    "%.100s is the image below the snapshot %.100s, which may have newer data: make it "
+	    "the disk's qcow2 source in %.100s, or move it to another directory if it was merged "
+	    "or belongs to a clone",
+	    image->path, overlay, config);
+}
+
+/* If the image is itself a recorded overlay, then the entries before it lie below it. */
+static bool find_recorded(const struct vrms_overlay_base *image, const json_t *record,
+			  const char *target, char ret_overlay[PATH_MAX])
+{
+	char overlay[PATH_MAX];
+	bool is_found = false;
+
+	for (unsigned i = 0; vrms_overlay_record_get(record, target, i, overlay); i++) {
+		if (is_image(overlay, image)) {
+			is_found = false;
+		} else if (!is_found && still_counts(overlay, image)) {
+			is_found = true;
+			strcpy(ret_overlay, overlay);
+		}
+	}
+	return is_found;
+}
+
+int vrms_overlay_refuse(const struct vrms_overlay_base *image, const char *config,
+			const json_t *record, const char *target, struct vrms_error *error)
+{
+	char overlay[PATH_MAX];
+
+	if (vrms_overlay_read_link(image->link, overlay) && !is_image(overlay, image) &&
+	    still_counts(overlay, image)) {
+		return refuse(image, config, overlay, image->link, error);
+	}
+	if (find_recorded(image, record, target, overlay)) {
+		return refuse(image, config, overlay,
+			      "the resource's meta attribute " VRMS_OVERLAY_ATTRIBUTE, error);
+	}
+	return find_beside(image, config, overlay) ? refuse(image, config, overlay, NULL, error)
+						   : 0;
+}
+
+int vrms_overlay_refuse_base(const struct vrms_item *disk, const char *config, const char *recorded,
 			     const struct vrms_overlay_clones *clones, struct vrms_error *error)
 {
 	struct vrms_overlay_base image;
-	char overlay[PATH_MAX];
+	json_auto_t *record = json_object();
 
-	if (disk->kind != VRMS_ITEM_DISK || disk->use == VRMS_USE_READ ||
-	    !vrms_overlay_read_base(disk->name, &image)) {
+	if (disk->kind != VRMS_ITEM_DISK || disk->use == VRMS_USE_READ) {
 		return 0;
+	}
+	if (!vrms_overlay_read_base(disk->name, &image)) {
+		if (strncmp(disk->name, "/dev/", strlen("/dev/")) != 0) {
+			return 0;
+		}
+		/* The volume of a stopped VM is not mapped, so only its name is known. */
+		image.status = (struct stat){.st_mode = S_IFBLK};
+		(void)snprintf(image.path, sizeof(image.path), "%s", disk->name);
 	}
 	image.clones = clones;
 	if (S_ISBLK(image.status.st_mode)) {
 		vrms_overlay_name_link(config, disk->target, image.link);
+		vrms_overlay_record_parse(record, recorded);
 	}
-	bool is_linked = vrms_overlay_read_link(image.link, overlay) &&
-			 vrms_overlay_still_counts(overlay, &image);
-
-	if (!is_linked && !vrms_overlay_find_beside(&image, config, overlay)) {
-		return 0;
-	}
-	return vrms_error_set(
-	    error, -EINVAL,
-	    "%.100s is the image below the snapshot %.100s, which may have newer data: "
-	    "name that one in %.100s, or move it to another directory if it was merged or belongs "
-	    "to a clone",
-	    disk->name, overlay, config);
+	return vrms_overlay_refuse(&image, config, record, disk->target, error);
 }
 
 bool vrms_overlay_is_outdated(const char *overlay, const char *base)

@@ -14,6 +14,7 @@
 #include <sys/stat.h>
 
 #include "hypervisor/inventory.h"
+#include "hypervisor/overlay_record.h"
 
 enum { VRMS_OVERLAY_LINK_BYTES = 2 * PATH_MAX };
 
@@ -31,9 +32,10 @@ struct vrms_overlay_base {
 	const struct vrms_overlay_clones *clones; /* The search skips these; it may be NULL. */
 };
 
-/* Returns -EINVAL if the item is a writable disk, and its link or its directory has an overlay that
- * counts and is none of the clones. */
+/* Applies vrms_overlay_refuse() if the item is a writable disk.  `recorded` is the value of the
+ * resource's VRMS_OVERLAY_ATTRIBUTE, or NULL. */
 VRMS_MUST_CHECK int vrms_overlay_refuse_base(const struct vrms_item *disk, const char *config,
+					     const char *recorded,
 					     const struct vrms_overlay_clones *clones,
 					     struct vrms_error *error);
 
@@ -61,15 +63,10 @@ void vrms_overlay_name_marker(const char *overlay, char marker[VRMS_OVERLAY_LINK
 
 bool vrms_overlay_read_link(const char *link, char ret_overlay[PATH_MAX]);
 
-bool vrms_overlay_is_readable(const char *overlay);
-
-/* A readable overlay counts if it or its link is newer than the image; the merge of a snapshot
- * between the two writes to the image too.  One that this host cannot read counts, unless it was
- * deleted, or the image is a file that has been written since the link was made. */
-bool vrms_overlay_still_counts(const char *overlay, const struct vrms_overlay_base *image);
-
-/* Searches the image's directory for an overlay that is newer than the image. */
-bool vrms_overlay_find_beside(const struct vrms_overlay_base *image, const char *config,
-			      char ret_overlay[PATH_MAX]);
+/* Returns -EINVAL if the image's link, the record or the image's directory has an overlay that may
+ * hold newer data. */
+VRMS_MUST_CHECK int vrms_overlay_refuse(const struct vrms_overlay_base *image, const char *config,
+					const json_t *record, const char *target,
+					struct vrms_error *error);
 
 #endif

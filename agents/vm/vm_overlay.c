@@ -2,20 +2,26 @@
 #include "agents/vm/vm_overlay.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <libvirt/libvirt.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "agents/vm/vm_overlay_record.h"
 #include "common/cleanup.h"
+#include "common/fork.h"
 #include "common/log.h"
 #include "hypervisor/image_header.h"
+#include "hypervisor/local_path.h"
 #include "hypervisor/overlay.h"
 
 enum {
-	KEY_BYTES = 128,
+	AHEAD_S = 24 * 3600,
+	STORAGE_WAIT_MS = 1000,
+	STORAGE_LIMIT_S = 60,
 	DEPTH_MAX = 200, /* libvirt refuses a longer backing chain */
 };
 
@@ -43,13 +49,6 @@ static void remove_marker(const char *overlay)
 	(void)unlink(marker);
 }
 
-/* The record has a disk's overlays under "vda", "vda.1" and so on. */
-static const char *name_key(const char *target, unsigned index, char key[KEY_BYTES])
-{
-	(void)snprintf(key, KEY_BYTES, "%.100s.%u", target, index);
-	return index == 0 ? target : key;
-}
-
 /* This compares only names, so it touches no storage.  A NULL drive has no images. */
 static bool has_image(const struct vrms_domain_drive *drive, const char *path)
 {
@@ -61,29 +60,17 @@ static bool has_image(const struct vrms_domain_drive *drive, const char *path)
 	return image != NULL;
 }
 
-static void record_overlay(json_t *record, const char *target, const char *overlay)
-{
-	char old[PATH_MAX], key[KEY_BYTES];
-	unsigned index = 0;
-
-	while (vrms_vm_overlays_get(record, name_key(target, index, key), old) &&
-	       strcmp(old, overlay) != 0) {
-		index++;
-	}
-	vrms_vm_overlays_set(record, name_key(target, index, key), overlay);
-}
-
 /* Forgets the disk's overlays, except those in the backing chain of `in_use`.  They stay even when
  * this host's `config` names them, because another host may have an older `config`. */
 static void forget_recorded(json_t *record, const char *target,
 			    const struct vrms_domain_drive *in_use)
 {
-	char overlay[PATH_MAX], key[KEY_BYTES];
+	char overlay[PATH_MAX];
 
-	for (unsigned i = 0; vrms_vm_overlays_get(record, name_key(target, i, key), overlay); i++) {
-		json_object_del(record, name_key(target, i, key));
+	for (unsigned i = 0; vrms_overlay_record_get(record, target, i, overlay); i++) {
+		vrms_overlay_record_remove(record, target, i);
 		if (has_image(in_use, overlay)) {
-			record_overlay(record, target, overlay);
+			vrms_overlay_record_add(record, target, overlay);
 		} else {
 			remove_marker(overlay);
 		}
@@ -116,22 +103,6 @@ static bool update_record(const struct vrms_vm *vm, const json_t *old, const jso
 
 /* --- Before a start ------------------------------------------------------------------------- */
 
-static int refuse(const struct vrms_vm *vm, const struct vrms_overlay_base *image,
-		  const char *overlay, const char *note, struct vrms_error *error)
-{
-	if (note != NULL && !vrms_overlay_is_readable(overlay)) {
-		return vrms_error_set(
-		    error, -EINVAL,
-		    "%.120s is the image below the snapshot %.120s, which this host cannot "
-		    "read: name that one in config, or if it is gone for good, delete %.130s",
-		    image->path, overlay, note);
-	}
-	return vrms_error_set(error, -EINVAL,
-			      "%.200s is the image below the snapshot %.200s, which has what the "
-			      "guest wrote since: name that one in %.200s, or remove it",
-			      image->path, overlay, vm->config->config);
-}
-
 static bool has_backing_file(const char *path)
 {
 	struct vrms_image_header header VRMS_CLEANUP(vrms_image_header_done) = {0};
@@ -143,25 +114,14 @@ static int check_drive(struct vrms_vm *vm, const struct vrms_domain_drive *drive
 		       struct vrms_error *error)
 {
 	struct vrms_overlay_base image;
-	char overlay[PATH_MAX], key[KEY_BYTES];
 
 	if (!find_image(vm, drive, &image)) {
 		return 0;
 	}
-	if (vrms_overlay_read_link(image.link, overlay) &&
-	    vrms_overlay_still_counts(overlay, &image)) {
-		return refuse(vm, &image, overlay, image.link, error);
-	}
-	for (unsigned i = 0; vrms_vm_overlays_get(record, name_key(drive->target, i, key), overlay);
-	     i++) {
-		if (vrms_overlay_still_counts(overlay, &image)) {
-			return refuse(vm, &image, overlay,
-				      "the resource's meta attribute " VRMS_VM_OVERLAYS_ATTRIBUTE,
-				      error);
-		}
-	}
-	if (vrms_overlay_find_beside(&image, vm->config->config, overlay)) {
-		return refuse(vm, &image, overlay, NULL, error);
+	int rc = vrms_overlay_refuse(&image, vm->config->config, record, drive->target, error);
+
+	if (rc < 0) {
+		return rc;
 	}
 	/* The link of a block device and the record belong to the whole disk, so they may name this
 	 * image or an overlay below it. */
@@ -234,19 +194,30 @@ static void link_overlay(const struct vrms_overlay_base *image, const char *over
 	}
 }
 
+/* A link counts while it is newer than the image.  A block commit writes to the image long before
+ * that is complete, so the link is dated ahead while the guest runs on the overlay. */
+static void date_link_ahead(const struct vrms_overlay_base *image)
+{
+	const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT},
+					  {.tv_sec =
+					       MAX(time(NULL), image->status.st_mtime) + AHEAD_S}};
+
+	if (utimensat(AT_FDCWD, image->link, times, AT_SYMLINK_NOFOLLOW) < 0) {
+		vrms_log(LOG_WARNING, "%s: %s", image->link, strerror(errno));
+	}
+}
+
 /* Notes every overlay from the image up to the top, because `config` may be changed to name one in
  * the middle. */
-static void note_chain(const struct vrms_vm *vm, const struct vrms_domain_drive *known,
+static void note_chain(const struct vrms_domain_drive *known, bool is_active,
 		       struct vrms_overlay_base *image, const char *overlay, json_t *record)
 {
-	char beside[PATH_MAX];
-
 	for (unsigned depth = 0; overlay != NULL && depth < DEPTH_MAX; depth++) {
-		if (!vrms_overlay_find_beside(image, vm->config->config, beside)) {
-			link_overlay(image, overlay);
-		}
+		link_overlay(image, overlay);
 		if (S_ISBLK(image->status.st_mode)) {
-			record_overlay(record, known->target, overlay);
+			vrms_overlay_record_add(record, known->target, overlay);
+		} else if (is_active) {
+			date_link_ahead(image);
 		}
 		overlay =
 		    vrms_overlay_read_base(overlay, image) ? find_in_chain(known, image) : NULL;
@@ -272,7 +243,7 @@ static bool note_drive(struct vrms_vm *vm, const struct vrms_domain_drive *named
 	}
 	vrms_log(LOG_WARNING, "%s: no start is possible until %s names the snapshot %s, not %s",
 		 vrms_vm_name(vm), vm->config->config, known->path, image.path);
-	note_chain(vm, known, &image, overlay, record);
+	note_chain(known, is_active, &image, overlay, record);
 	return true;
 }
 
@@ -280,6 +251,52 @@ static bool has_same_source(const struct vrms_domain_drive *a, const struct vrms
 {
 	return strcmp(a->path, b->path) == 0 && strcmp(a->pool, b->pool) == 0 &&
 	       strcmp(a->volume, b->volume) == 0;
+}
+
+/* The guest runs on this file, so each overlay of it has been merged or given up.  The file is
+ * touched, because an idle guest would leave it older than such an overlay.  Its storage may hang,
+ * so a child does the work. */
+static void note_top_file(struct vrms_vm *vm, const struct vrms_domain_drive *drive,
+			  const struct vrms_deadline *deadline)
+{
+	struct vrms_overlay_base image;
+	char path[PATH_MAX];
+
+	if (drive->device != VRMS_DRIVE_DISK || drive->is_readonly || drive->is_transient ||
+	    strcmp(drive->type, "block") == 0 || !vrms_vm_find_drive(vm, drive, path)) {
+		return;
+	}
+	pid_t pid = vrms_fork(VRMS_FORK_CLOSE_FDS | VRMS_FORK_NULL_STDIO | VRMS_FORK_RESET_SIGNALS,
+			      NULL, NULL);
+
+	if (pid == 0) {
+		alarm(STORAGE_LIMIT_S);
+		if (vrms_overlay_read_base(path, &image) && S_ISREG(image.status.st_mode)) {
+			(void)utimensat(AT_FDCWD, image.path, NULL, 0);
+			forget_link(image.link, NULL);
+		}
+		_exit(0);
+	}
+	if (pid > 0) {
+		(void)vrms_fork_wait(pid, vrms_deadline_left_ms(deadline));
+	}
+}
+
+/* A link on this host's own disk would outlive a merge that another host sees, so it stands in for
+ * the record only until the CIB has that. */
+static void remove_local_links(const struct vrms_vm *vm, const json_t *record)
+{
+	char link[VRMS_OVERLAY_LINK_BYTES];
+
+	for (size_t i = 0; i < vm->xml->drive_count; i++) {
+		const char *target = vm->xml->drives[i].target;
+
+		if (json_object_get(record, target) != NULL &&
+		    vrms_path_is_local(vm->config->config)) {
+			vrms_overlay_name_link(vm->config->config, target, link);
+			(void)unlink(link);
+		}
+	}
 }
 
 bool vrms_vm_note_overlays(struct vrms_vm *vm, const struct vrms_domain_view *domain)
@@ -294,6 +311,7 @@ bool vrms_vm_note_overlays(struct vrms_vm *vm, const struct vrms_domain_view *do
 	bool is_active = domain->state != VIR_DOMAIN_SHUTOFF;
 	bool is_read = vrms_vm_overlays_read(vm, &old, &error) == 0;
 	json_auto_t *record = json_copy(old);
+	const struct vrms_deadline deadline = vrms_deadline_in(NULL, STORAGE_WAIT_MS);
 
 	if (!is_read) {
 		vrms_log(LOG_WARNING, "%s: %s", vrms_vm_name(vm), error.text);
@@ -307,13 +325,17 @@ bool vrms_vm_note_overlays(struct vrms_vm *vm, const struct vrms_domain_view *do
 		bool is_above =
 		    known != NULL && !is_same && note_drive(vm, named, known, is_active, record);
 
-		/* A block device has no modification time that would show a merge, so an overlay is
-		 * forgotten when it leaves the running VM's chain. */
+		/* An overlay is forgotten when it leaves the running VM's chain. */
 		if ((is_same || is_above) && is_active) {
 			vrms_overlay_name_link(vm->config->config, named->target, link);
 			forget_link(link, known);
 			forget_recorded(record, named->target, known);
+			note_top_file(vm, known, &deadline);
 		}
 	}
-	return update_record(vm, old, record) && is_read;
+	if (!update_record(vm, old, record)) {
+		return false;
+	}
+	remove_local_links(vm, record);
+	return is_read;
 }

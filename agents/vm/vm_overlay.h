@@ -12,8 +12,8 @@
 
 /* Refuses a `config` that names the backing image of a qcow2 overlay, if the overlay was written
  * more recently than the image.  An older overlay is a snapshot that was merged and not deleted;
- * the guest has written to the image since.  It still counts if the VM was seen running on it
- * later.
+ * the guest has written to the image since.  It still counts if the VM was last seen running
+ * on it.
  *
  * Overlays are searched for in the image's directory and wherever vrms_vm_note_overlays() has noted
  * one.  A noted one also counts when this host cannot read it.  A guest can write a qcow2 header
@@ -26,11 +26,12 @@ VRMS_MUST_CHECK int vrms_vm_refuse_image_below(struct vrms_vm *vm, struct vrms_e
 
 /* Logs a warning when libvirt has a disk of the domain on another image than `config` names.
  *
- * If that image is an overlay in another directory, a symbolic link to it is made, so that all
- * hosts find it.  The link is IMAGE.vrms-overlay, or CONFIG.TARGET.vrms-overlay for a block device.
- * The overlay of a block device is also recorded in the CIB (vm_overlay_record.h).
+ * If that image is an overlay, a symbolic link to it is made, so that all hosts find it.  The link
+ * is IMAGE.vrms-overlay, or CONFIG.TARGET.vrms-overlay for a block device.  The overlay of a block
+ * device is recorded in the CIB (vm_overlay_record.h).  Both go when the VM runs on the image
+ * again.
  *
- * A disk's storage may hang, so it is not touched unless the images differ.  Failures are logged.
+ * Unless the images differ, storage that hangs delays the call by one second.  Failures are logged.
  * Returns false when the CIB may be out of date, so that the call should be repeated. */
 bool vrms_vm_note_overlays(struct vrms_vm *vm, const struct vrms_domain_view *domain);
 

@@ -2,7 +2,6 @@
 #include "agents/vm/vm_overlay_record.h"
 
 #include <errno.h>
-#include <libxml/uri.h>
 #include <sys/param.h>
 
 #include "common/field.h"
@@ -34,17 +33,10 @@ static json_t *parse(const xmlNode *primitive)
 	json_t *record = json_object();
 
 	VRMS_XML_FOR_EACH (set, primitive, "meta_attributes") {
-		const xmlNode *pair =
-		    vrms_xml_find(set, "nvpair", "name", VRMS_VM_OVERLAYS_ATTRIBUTE);
+		const xmlNode *pair = vrms_xml_find(set, "nvpair", "name", VRMS_OVERLAY_ATTRIBUTE);
 		char *text VRMS_CLEANUP(vrms_freep) = vrms_xml_attribute(pair, "value");
 
-		for (char *rest = text, *entry; (entry = strsep(&rest, " ")) != NULL;) {
-			const char *target = strsep(&entry, "=");
-
-			if (entry != NULL) {
-				vrms_field_set_text(record, target, entry);
-			}
-		}
+		vrms_overlay_record_parse(record, text);
 	}
 	return record;
 }
@@ -91,8 +83,8 @@ int vrms_vm_overlays_write(const struct vrms_vm *vm, const json_t *record, struc
 	bool is_empty = json_object_size(record) == 0;
 	const char *const *argv =
 	    VRMS_ARGV("crm_resource", "--resource", vm->call->instance, "--meta",
-		      is_empty ? "--delete-parameter" : "--set-parameter",
-		      VRMS_VM_OVERLAYS_ATTRIBUTE, is_empty ? NULL : json_string_value(option));
+		      is_empty ? "--delete-parameter" : "--set-parameter", VRMS_OVERLAY_ATTRIBUTE,
+		      is_empty ? NULL : json_string_value(option));
 
 	if (vrms_vm_run_program(vm, argv, timeout_ms(vm), &result, error) < 0) {
 		return -EIO;
@@ -100,23 +92,4 @@ int vrms_vm_overlays_write(const struct vrms_vm *vm, const json_t *record, struc
 	return result.exit_code == 0 ? 0
 				     : vrms_error_set(error, -EIO, "crm_resource: %s",
 						      vrms_child_last_line(result.errors));
-}
-
-bool vrms_vm_overlays_get(const json_t *record, const char *target, char ret_overlay[PATH_MAX])
-{
-	char *path = xmlURIUnescapeString(vrms_field_text(record, target), 0, NULL);
-	int length = snprintf(ret_overlay, PATH_MAX, "%s", path ?: "");
-
-	xmlFree(path);
-	return length > 0;
-}
-
-/* Pacemaker 2.1.5 escapes nothing behind a character that is not ASCII (crm_xml_escape()), and a
- * path may have blanks. */
-void vrms_vm_overlays_set(json_t *record, const char *target, const char *overlay)
-{
-	xmlChar *escaped = xmlURIEscapeStr((const xmlChar *)overlay, (const xmlChar *)"/");
-
-	json_object_set_new(record, target, json_string((const char *)escaped));
-	xmlFree(escaped);
 }

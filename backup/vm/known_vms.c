@@ -129,6 +129,7 @@ void vrms_known_vms_done(struct vrms_known_vms *vms)
 	for (size_t i = 0; i < vms->count; i++) {
 		free(vms->rows[i].xml);
 		free(vms->rows[i].file);
+		free(vms->rows[i].overlays);
 		vrms_domain_xml_free(vms->rows[i].parsed);
 		vrms_inventory_done(&vms->rows[i].inventory);
 	}
@@ -137,13 +138,14 @@ void vrms_known_vms_done(struct vrms_known_vms *vms)
 	memset(vms, 0, sizeof(*vms));
 }
 
-static int add(struct vrms_known_vms *vms, const char *xml, const char *file,
+static int add(struct vrms_known_vms *vms, const char *xml, const char *file, const char *overlays,
 	       struct vrms_error *error)
 {
 	struct vrms_known_vm *vm = VRMS_TRY_APPEND(vms->rows, vms->count);
 
 	if (vm == NULL || (vm->xml = strdup(xml)) == NULL ||
-	    (file != NULL && (vm->file = strdup(file)) == NULL)) {
+	    (file != NULL && (vm->file = strdup(file)) == NULL) ||
+	    (overlays != NULL && (vm->overlays = strdup(overlays)) == NULL)) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
 	return vrms_domain_xml_parse(xml, strlen(xml), file ?: "libvirt", &vm->parsed, error);
@@ -159,9 +161,9 @@ static int add_resources(struct vrms_known_vms *vms, const struct vrms_cib *cib,
 		char *xml VRMS_CLEANUP(vrms_freep) =
 		    vrms_cib_is_vm(cib, i) ? vrms_stopped_describe(cib, i, name) : NULL;
 
-		rc = xml != NULL
-			 ? add(vms, xml, vrms_cib_param(cib, i, VRMS_CIB_NONE, "config"), error)
-			 : 0;
+		rc = xml != NULL ? add(vms, xml, vrms_cib_param(cib, i, VRMS_CIB_NONE, "config"),
+				       vrms_cib_meta(cib, i, VRMS_OVERLAY_ATTRIBUTE), error)
+				 : 0;
 	}
 	return rc;
 }
@@ -175,7 +177,7 @@ static int add_domain(struct vrms_known_vms *vms, virDomainPtr domain, unsigned 
 		return virGetLastErrorCode() == VIR_ERR_NO_DOMAIN ? 0
 								  : vrms_live_error(-EIO, error);
 	}
-	return add(vms, xml, NULL, error);
+	return add(vms, xml, NULL, NULL, error);
 }
 
 static int add_domains(struct vrms_known_vms *vms, struct vrms_error *error)
@@ -285,7 +287,7 @@ int vrms_known_vms_refuse_base(struct vrms_known_vms *vms, const struct vrms_ite
 
 	return own == NULL || own->file == NULL
 		   ? 0
-		   : vrms_overlay_refuse_base(disk, own->file, &clones, error);
+		   : vrms_overlay_refuse_base(disk, own->file, own->overlays, &clones, error);
 }
 
 static bool has_disk_in(const struct vrms_known_vm *vm, const char *folder)

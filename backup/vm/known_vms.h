@@ -19,7 +19,8 @@
  * for the present run. */
 struct vrms_known_vm {
 	char *xml;
-	char *file; /* the resource's parameter "config"; NULL for one of libvirt's */
+	char *file;     /* the resource's parameter "config"; NULL for one of libvirt's */
+	char *overlays; /* the resource's VRMS_OVERLAY_ATTRIBUTE, or NULL */
 	struct vrms_domain_xml *parsed;
 	struct vrms_inventory inventory;
 	bool is_own; /* It has the name of the VM that is restored. */

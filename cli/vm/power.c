@@ -379,6 +379,10 @@ int vrms_power_cycle(struct vrms_task *task, struct vrms_managed_vm *vm, const c
 	if (rc < 0) {
 		return rc;
 	}
+	rc = vrms_users_check_restart(task, vm);
+	if (rc < 0) {
+		return rc;
+	}
 	VRMS_DELTA(&deltas, OFF, id, .until = until);
 	VRMS_DELTA(&deltas, MOVE, id, host, .until = until);
 	rc = force ? vrms_preview_commit(task, &deltas) : vrms_shutdown_begin(task, vm, 1, &deltas);

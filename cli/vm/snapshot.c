@@ -372,7 +372,7 @@ static int plan_revert(struct vrms_task *task, struct vrms_managed_vm *vm, const
 		       json_t *targets)
 {
 	struct vrms_xml_edit definition VRMS_CLEANUP(vrms_xml_edit_done) = {0};
-	int rc = vrms_users_check_disks(task, vm);
+	int rc = vrms_managed_vm_check_disks(task, vm);
 
 	if (rc < 0) {
 		return rc;
@@ -392,6 +392,10 @@ static int plan_revert(struct vrms_task *task, struct vrms_managed_vm *vm, const
 	json_t *items = NULL;
 
 	rc = vrms_users_list_items(task, definition.text, &items);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_users_refuse_bases(task, vm, items);
 	if (rc < 0) {
 		return rc;
 	}

@@ -276,11 +276,42 @@ static bool is_of_another_vm(void *context, const char *path)
 	return json_object_size(vrms_users_of_paths(vm->task, paths, vm->name).of_path) > 0;
 }
 
-int vrms_users_check_disks(struct vrms_task *task, struct vrms_managed_vm *vm)
+int vrms_users_refuse_bases(struct vrms_task *task, const struct vrms_managed_vm *vm,
+			    const json_t *items)
 {
-	struct vrms_xml_edit definition VRMS_CLEANUP(vrms_xml_edit_done) = {0};
 	struct original original = {task, vm->name};
 	const struct vrms_overlay_clones clones = {is_of_another_vm, &original};
+
+	if (vm->id == NULL) {
+		return 0;
+	}
+	const char *recorded =
+	    vrms_cib_meta(task->cib, vrms_managed_vm_resource(task, vm), VRMS_OVERLAY_ATTRIBUTE);
+
+	VRMS_EACH (row, items) {
+		struct vrms_item item = read_item(row);
+
+		item.target = vrms_field_text(row, "target");
+		int rc =
+		    vrms_overlay_refuse_base(&item, vm->config, recorded, &clones, task->error);
+
+		if (rc < 0) {
+			return rc;
+		}
+	}
+	return 0;
+}
+
+static int read_items(struct vrms_task *task, struct vrms_managed_vm *vm, json_t **ret_items)
+{
+	struct vrms_xml_edit definition VRMS_CLEANUP(vrms_xml_edit_done) = {0};
+	int rc = vrms_managed_vm_read(task, vm, &definition);
+
+	return rc < 0 ? rc : vrms_users_list_items(task, definition.text, ret_items);
+}
+
+int vrms_users_check_disks(struct vrms_task *task, struct vrms_managed_vm *vm)
+{
 	json_t *items = NULL;
 	int rc = vrms_managed_vm_check_disks(task, vm);
 
@@ -291,17 +322,17 @@ int vrms_users_check_disks(struct vrms_task *task, struct vrms_managed_vm *vm)
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_managed_vm_read(task, vm, &definition);
-	if (rc < 0) {
-		return rc;
-	}
-	rc = vrms_users_list_items(task, definition.text, &items);
-	VRMS_EACH (row, items) {
-		struct vrms_item item = read_item(row);
+	rc = read_items(task, vm, &items);
+	return rc < 0 ? rc : vrms_users_refuse_bases(task, vm, items);
+}
 
-		item.target = vrms_field_text(row, "target");
-		rc =
-		    rc < 0 ? rc : vrms_overlay_refuse_base(&item, vm->config, &clones, task->error);
+int vrms_users_check_restart(struct vrms_task *task, struct vrms_managed_vm *vm)
+{
+	json_t *items = NULL;
+
+	/* A host that cannot read the definition leaves the search for snapshots to the agent. */
+	if (read_items(task, vm, &items) < 0) {
+		vrms_error_clear(task->error);
 	}
-	return rc;
+	return vrms_users_refuse_bases(task, vm, items);
 }

@@ -45,8 +45,16 @@ struct vrms_users {
 /* Finds those of the paths that a VM other than `but` uses in any way. */
 struct vrms_users vrms_users_of_paths(struct vrms_task *task, const json_t *paths, const char *but);
 
+/* Refuses a resource whose file, which has these items, names the image below an external snapshot.
+ */
+VRMS_MUST_CHECK int vrms_users_refuse_bases(struct vrms_task *task,
+					    const struct vrms_managed_vm *vm, const json_t *items);
+
+/* Refuses a resource that could not start again because of such a snapshot. */
+VRMS_MUST_CHECK int vrms_users_check_restart(struct vrms_task *task, struct vrms_managed_vm *vm);
+
 /* Does vrms_managed_vm_check_disks() for a command that copies or changes the disks.  It also
- * refuses a stopped resource whose file names the image below an external snapshot. */
+ * applies vrms_users_refuse_bases() to a stopped resource. */
 VRMS_MUST_CHECK int vrms_users_check_disks(struct vrms_task *task, struct vrms_managed_vm *vm);
 
 #endif

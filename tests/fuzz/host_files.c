@@ -61,9 +61,10 @@ static void read_vm_records(const char *text)
 	struct vrms_start_mark mark;
 	struct vrms_vm_memory run;
 
-	if (vrms_vm_overlays_get(overlays, "vda", path)) {
-		vrms_vm_overlays_set(overlays, "vda", path);
-		assert(vrms_vm_overlays_get(overlays, "vda", again) && strcmp(path, again) == 0);
+	if (vrms_overlay_record_get(overlays, "vda", 0, path)) {
+		vrms_overlay_record_add(overlays, "vda", path);
+		assert(vrms_overlay_record_get(overlays, "vda", 0, again) &&
+		       strcmp(path, again) == 0);
 	}
 	if (fuzz_ok(vrms_vm_memory_read("a", &run, &fuzz_error))) {
 		assert(run.id.name[0] != '\0' && strlen(run.id.name) < sizeof(run.id.name));

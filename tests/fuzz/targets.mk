@@ -65,7 +65,7 @@ parsers.recovery_key      = backup/repository/recovery_key
 parsers.point_name        = backup/repository/point_name backup/repository/lock_holder
 parsers.host_files        = agents/health/node_health_sample agents/vm/vm_overlay_record agents/vm/vm_record backup/disk/chain \
 	backup/site/recovery cli/hosts/member common/process common/remote_hosts hypervisor/qemu_process hypervisor/start_mark \
-	cli/events quorum/fencing/storage_route
+	cli/events hypervisor/overlay_record quorum/fencing/storage_route
 parsers.tool_output       = $(addprefix cli/doctor/probe_,cluster devices ring san system) agents/san/san_cluster \
 	cli/maintenance/host_restart cli/planning/move_owner cli/planning/scheduler cli/status/answers pacemaker/controller \
 	agents/drbd/drbd_node quorum/verdict/fence_query

@@ -253,13 +253,23 @@ chains() {
 	in_node node1 virsh -q destroy fresh
 	describe chain /dev/san/upper qcow2
 	vrms vm add /srv/chain.xml --yes --prefer node2 --param migration_transport=tcp | tail -n 1
+	ASK=node2 backup take chain
 	vrms vm migrate --yes chain node3
 	in_node node3 virsh -q snapshot-create-as chain --disk-only --no-metadata --diskspec "vda,file=/srv/a b"
 	wait_until 60 "the CIB knows the snapshot" overlays_of chain
 	contains "a start elsewhere" "$(start_by_hand node1 chain /etc/vrms/vm/chain.xml)" "below the snapshot /srv/a b"
+	wait_until 60 "no link can outlive the merge" in_node node3 test ! -L /etc/vrms/vm/chain.xml.vda.vrms-overlay
+	refused "below the snapshot /srv/a b" vm restart --force chain
+	refused "below the snapshot /srv/a b" vm restore --force --yes chain chain@1
 	in_node node3 virsh -q blockcommit chain vda --shallow --active --pivot --wait
 	wait_until 60 "the CIB forgets the merged snapshot" has_no_overlays chain
+	in_node node3 virsh -q snapshot-create-as chain --disk-only --no-metadata --diskspec vda,file=/srv/kept
+	wait_until 60 "the CIB knows the second snapshot" overlays_of chain
 	vrms vm stop --force chain
+	refused "below the snapshot /srv/kept" backup take chain
+	refused "below the snapshot /srv/kept" backup restore --overwrite --disk vda=/dev/san/upper chain@1
+	refused "below the snapshot /srv/kept" vm export chain --ova /srv/chain.ova
+	rm "$SAN/kept"
 	ASK=node2 backup take chain
 	vrms storage activate /dev/san/lower
 	in_node node1 qemu-img create -q -f qcow2 /srv/gold.qcow2 4M

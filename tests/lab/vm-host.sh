@@ -38,10 +38,26 @@ refuses_the_image_below() { # DISK-TYPE SOURCE
 	expect 0 -- agent stop force_stop=true
 	[ -z "$(find . -name '*.vrms-overlay')" ] || fail "a link stays"
 }
+# The guest is idle, so the overlay stays newer than its image.
+starts_after_a_merge() { # OVERLAY
+	echo "the merged snapshot $1 is left behind"
+	expect 0 -- agent start
+	virsh -q snapshot-create-as web --disk-only --no-metadata --diskspec "hda,file=$work/$1"
+	expect 0 -- agent monitor
+	virsh -q blockcommit web hda --active --pivot --wait
+	touch "$1"
+	expect 0 -- agent monitor
+	virsh -q destroy web
+	expect 0 -- agent start
+	expect 0 -- agent stop force_stop=true
+	rm "$1"
+}
 qemu-img create -q -f qcow2 near/web 8M
 refuses_the_image_below file "file='$work/near/web'"
+starts_after_a_merge near/monday
 virsh -q pool-create-as near dir --target "$work/near"
 refuses_the_image_below volume "pool='near' volume='web'"
+starts_after_a_merge far/monday
 cp near/web lun
 truncate -s 16M lun
 loop=$(losetup --find --show lun)

@@ -127,9 +127,45 @@ START_TEST(a_snapshot_in_another_folder_is_known_after_a_monitor_or_a_stop)
 		put_image("web.qcow2", "", 4000);
 		ck_assert_int_eq(start(world), VRMS_OCF_ERR_GENERIC);
 
-		put_image("web.qcow2", "", time(NULL) + 2); /* merged */
+		/* A block commit had begun to write to the image. */
+		put_image("web.qcow2", "", time(NULL) + 2);
+		ck_assert_int_eq(start(world), VRMS_OCF_ERR_GENERIC);
+
+		ck_assert_int_eq(rename("far/monday", "far/merged"), 0);
 		ck_assert_int_eq(start(world), VRMS_OCF_SUCCESS);
 		ck_assert_int_ne(access("web.qcow2.vrms-overlay", F_OK), 0);
+	}
+}
+END_TEST
+
+/* An earlier release left the link behind after a merge. */
+static void put_old_link(const struct fake_world *world)
+{
+	const struct timespec times[2] = {{.tv_sec = 2000}, {.tv_sec = 2000}};
+	char monday[128];
+
+	(void)snprintf(monday, sizeof(monday), "%s/far/monday", world->folder);
+	ck_assert_int_eq(symlink(monday, "web.qcow2.vrms-overlay"), 0);
+	ck_assert_int_eq(utimensat(AT_FDCWD, "web.qcow2.vrms-overlay", times, AT_SYMLINK_NOFOLLOW),
+			 0);
+	put_image("web.qcow2", "", 4000);
+}
+
+START_TEST(an_old_link_counts_only_if_a_snapshot_has_its_name_again)
+{
+	for (int is_again = 0; is_again < 2; is_again++) {
+		WORLD;
+		struct fake_domain *domain = fake_world_boot(world);
+
+		take_snapshots(world);
+		put_old_link(world);
+		if (is_again) {
+			ck_assert_int_eq(fake_world_run(world, "monitor", 90000), VRMS_OCF_SUCCESS);
+		}
+		fake_domain_end(domain);
+		world->has_process = false;
+		ck_assert_int_eq(rename("far", "elsewhere"), 0);
+		ck_assert_int_eq(start(world), is_again ? VRMS_OCF_ERR_GENERIC : VRMS_OCF_SUCCESS);
 	}
 }
 END_TEST
@@ -329,7 +365,8 @@ START_TEST(a_clone_that_is_deleted_or_already_ruined_stops_no_start)
 }
 END_TEST
 
-UNIT_MAIN("vm_overlay", the_cache_is_older_than_the_search_for_snapshots,
+UNIT_MAIN("vm_overlay", an_old_link_counts_only_if_a_snapshot_has_its_name_again,
+	  the_cache_is_older_than_the_search_for_snapshots,
 	  a_snapshot_in_the_middle_of_the_chain_is_not_started,
 	  the_base_of_another_vm_is_started_only_for_reading,
 	  a_clone_that_is_deleted_or_already_ruined_stops_no_start,
