@@ -69,6 +69,30 @@ bool vrms_overlay_is_based_on(const char *overlay, const struct vrms_overlay_bas
 	return is_image(below, image);
 }
 
+bool vrms_overlay_has_backing_file(const char *path)
+{
+	struct vrms_image_header header VRMS_CLEANUP(vrms_image_header_done) = {0};
+
+	return vrms_image_header_read(path, "qcow2", &header) == 0 && header.backing != NULL;
+}
+
+bool vrms_overlay_lies_above(const char *overlay, const char *base)
+{
+	struct vrms_inventory chain VRMS_CLEANUP(vrms_inventory_done) = {0};
+	struct vrms_overlay_base image;
+
+	if (!vrms_overlay_read_base(base, &image) ||
+	    vrms_inventory_read_image(&chain, overlay, "qcow2") < 0) {
+		return false;
+	}
+	VRMS_EACH_ITEM (item, &chain) {
+		if (item->kind == VRMS_ITEM_BACKING && is_image(item->name, &image)) {
+			return true;
+		}
+	}
+	return false;
+}
+
 void vrms_overlay_name_marker(const char *overlay, char marker[VRMS_OVERLAY_LINK_BYTES])
 {
 	(void)snprintf(marker, VRMS_OVERLAY_LINK_BYTES, "%s.vrms-base", overlay);
@@ -141,9 +165,9 @@ static bool has_newer_link(const struct vrms_overlay_base *image)
 	       vrms_clock_is_later(&link.st_mtim, &image->status.st_mtim);
 }
 
-/* A readable overlay counts if it or its link is newer than the image; the merge of a snapshot
- * between the two writes to the image too.  One that this host cannot read counts, unless it was
- * deleted, or the image is a file that has been written since the link was made. */
+/* A readable overlay counts if it or its link is newer than the image.  After a block pull it no
+ * longer names the image, but it still has the guest's data.  One that this host cannot read
+ * counts, unless it was deleted, or the image is a file that is newer than the link. */
 static bool still_counts(const char *overlay, const struct vrms_overlay_base *image)
 {
 	char marker[VRMS_OVERLAY_LINK_BYTES];
@@ -151,8 +175,12 @@ static bool still_counts(const char *overlay, const struct vrms_overlay_base *im
 	int rc = stat(overlay, &status) < 0 ? -errno : 0;
 
 	if (rc == 0 && (!is_storage(&status) || is_readable(overlay))) {
-		return (is_in_use(&status, image) || has_newer_link(image)) &&
-		       vrms_overlay_is_based_on(overlay, image);
+		if (is_in_use(&status, image) && vrms_overlay_is_based_on(overlay, image)) {
+			return true;
+		}
+		return is_storage(&status) &&
+		       (S_ISREG(image->status.st_mode) ? has_newer_link(image)
+						       : !vrms_overlay_has_backing_file(overlay));
 	}
 	vrms_overlay_name_marker(overlay, marker);
 	if (rc == -ENOENT && lstat(marker, &status) == 0) {
@@ -160,6 +188,27 @@ static bool still_counts(const char *overlay, const struct vrms_overlay_base *im
 	}
 	return !S_ISREG(image->status.st_mode) || lstat(image->link, &status) < 0 ||
 	       !vrms_clock_is_later(&image->status.st_mtim, &status.st_mtim);
+}
+
+/* A noted overlay may have been merged into the image, and the one above it then takes its place.
+ */
+static bool find_from_noted(const struct vrms_overlay_base *image, char overlay[PATH_MAX])
+{
+	char link[VRMS_OVERLAY_LINK_BYTES];
+
+	if (still_counts(overlay, image)) {
+		return true;
+	}
+	for (int depth = 0; depth < VRMS_OVERLAY_DEPTH_MAX; depth++) {
+		(void)snprintf(link, sizeof(link), "%s.vrms-overlay", overlay);
+		if (!vrms_overlay_read_link(link, overlay)) {
+			return false;
+		}
+		if (vrms_overlay_is_based_on(overlay, image)) {
+			return still_counts(overlay, image);
+		}
+	}
+	return false;
 }
 
 /* A backup that has died leaves its scratch file behind (backup/vm/take_live.c).  That file has the
@@ -210,12 +259,18 @@ static int refuse(const struct vrms_overlay_base *image, const char *config, con
 		    "read: make it the disk's source, or if it is gone for good, delete %.130s",
 		    image->path, overlay, note);
 	}
-	return vrms_error_set(
-	    error, -EINVAL,
-	    "%.100s is the image below the snapshot %.100s, which may have newer data: make it "
-	    "the disk's qcow2 source in %.100s, or move it to another directory if it was merged "
-	    "or belongs to a clone",
-	    image->path, overlay, config);
+	if (note != NULL && vrms_overlay_lies_above(image->path, overlay)) {
+		return vrms_error_set(
+		    error, -EINVAL,
+		    "%.90s is outdated, because the VM last ran on its backing image %.90s: name "
+		    "that image in %.90s, or overrule this by deleting %.100s",
+		    image->path, overlay, config, note);
+	}
+	return vrms_error_set(error, -EINVAL,
+			      "%.95s is the image below the snapshot %.95s, which may have newer "
+			      "data. If the snapshot was merged or is a clone's, move it to "
+			      "another directory; otherwise merge it, or name it as qcow2 in %.95s",
+			      image->path, overlay, config);
 }
 
 /* If the image is itself a recorded overlay, then the entries before it lie below it. */
@@ -228,7 +283,7 @@ static bool find_recorded(const struct vrms_overlay_base *image, const json_t *r
 	for (unsigned i = 0; vrms_overlay_record_get(record, target, i, overlay); i++) {
 		if (is_image(overlay, image)) {
 			is_found = false;
-		} else if (!is_found && still_counts(overlay, image)) {
+		} else if (!is_found && find_from_noted(image, overlay)) {
 			is_found = true;
 			strcpy(ret_overlay, overlay);
 		}
@@ -242,7 +297,7 @@ int vrms_overlay_refuse(const struct vrms_overlay_base *image, const char *confi
 	char overlay[PATH_MAX];
 
 	if (vrms_overlay_read_link(image->link, overlay) && !is_image(overlay, image) &&
-	    still_counts(overlay, image)) {
+	    find_from_noted(image, overlay)) {
 		return refuse(image, config, overlay, image->link, error);
 	}
 	if (find_recorded(image, record, target, overlay)) {

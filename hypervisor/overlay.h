@@ -16,7 +16,10 @@
 #include "hypervisor/inventory.h"
 #include "hypervisor/overlay_record.h"
 
-enum { VRMS_OVERLAY_LINK_BYTES = 2 * PATH_MAX };
+enum {
+	VRMS_OVERLAY_LINK_BYTES = 2 * PATH_MAX,
+	VRMS_OVERLAY_DEPTH_MAX = 200, /* libvirt refuses a longer backing chain */
+};
 
 /* Tells whether an overlay belongs to another VM, for which the image is a template. */
 struct vrms_overlay_clones {
@@ -55,6 +58,11 @@ bool vrms_overlay_read_base(const char *path, struct vrms_overlay_base *image);
 /* A relative name of a backing file is resolved from the overlay's directory.  The overlay's own
  * path has to be absolute. */
 bool vrms_overlay_is_based_on(const char *overlay, const struct vrms_overlay_base *image);
+
+bool vrms_overlay_has_backing_file(const char *path);
+
+/* Returns whether `base` is anywhere in the backing chain of the qcow2 image. */
+bool vrms_overlay_lies_above(const char *overlay, const char *base);
 
 /* A host that does not find an overlay cannot tell whether it was deleted or lies on storage that
  * this host does not see.  So a second link, the marker, lies beside the overlay and stays when

@@ -14,7 +14,6 @@
 #include "common/cleanup.h"
 #include "common/fork.h"
 #include "common/log.h"
-#include "hypervisor/image_header.h"
 #include "hypervisor/local_path.h"
 #include "hypervisor/overlay.h"
 
@@ -22,7 +21,6 @@ enum {
 	AHEAD_S = 24 * 3600,
 	STORAGE_WAIT_MS = 1000,
 	STORAGE_LIMIT_S = 60,
-	DEPTH_MAX = 200, /* libvirt refuses a longer backing chain */
 };
 
 /* Also returns false when the guest does not write to the drive. */
@@ -103,13 +101,6 @@ static bool update_record(const struct vrms_vm *vm, const json_t *old, const jso
 
 /* --- Before a start ------------------------------------------------------------------------- */
 
-static bool has_backing_file(const char *path)
-{
-	struct vrms_image_header header VRMS_CLEANUP(vrms_image_header_done) = {0};
-
-	return vrms_image_header_read(path, "qcow2", &header) == 0 && header.backing != NULL;
-}
-
 static int check_drive(struct vrms_vm *vm, const struct vrms_domain_drive *drive, json_t *record,
 		       struct vrms_error *error)
 {
@@ -125,7 +116,7 @@ static int check_drive(struct vrms_vm *vm, const struct vrms_domain_drive *drive
 	}
 	/* The link of a block device and the record belong to the whole disk, so they may name this
 	 * image or an overlay below it. */
-	bool is_lowest = !has_backing_file(image.path);
+	bool is_lowest = !vrms_overlay_has_backing_file(image.path);
 
 	if (is_lowest || S_ISREG(image.status.st_mode)) {
 		forget_link(image.link, NULL);
@@ -212,7 +203,7 @@ static void date_link_ahead(const struct vrms_overlay_base *image)
 static void note_chain(const struct vrms_domain_drive *known, bool is_active,
 		       struct vrms_overlay_base *image, const char *overlay, json_t *record)
 {
-	for (unsigned depth = 0; overlay != NULL && depth < DEPTH_MAX; depth++) {
+	for (unsigned depth = 0; overlay != NULL && depth < VRMS_OVERLAY_DEPTH_MAX; depth++) {
 		link_overlay(image, overlay);
 		if (S_ISBLK(image->status.st_mode)) {
 			vrms_overlay_record_add(record, known->target, overlay);
@@ -247,6 +238,24 @@ static bool note_drive(struct vrms_vm *vm, const struct vrms_domain_drive *named
 	return true;
 }
 
+/* Returns whether the VM runs below the overlay that `config` names, as it does after a merge.  A
+ * start from that overlay would mix its old blocks with newer ones, so its link points down. */
+static bool note_merged(struct vrms_vm *vm, const struct vrms_domain_drive *named,
+			const struct vrms_domain_drive *known)
+{
+	struct vrms_overlay_base overlay, base;
+
+	if (strcmp(named->format, "qcow2") != 0 || !find_image(vm, named, &overlay) ||
+	    !find_image(vm, known, &base) || !vrms_overlay_lies_above(overlay.path, base.path)) {
+		return false;
+	}
+	if (S_ISREG(overlay.status.st_mode) && !vm->config->save_config_on_stop) {
+		make_link(overlay.link, known->pool[0] == '\0' ? known->path : base.path);
+		date_link_ahead(&overlay);
+	}
+	return true;
+}
+
 static bool has_same_source(const struct vrms_domain_drive *a, const struct vrms_domain_drive *b)
 {
 	return strcmp(a->path, b->path) == 0 && strcmp(a->pool, b->pool) == 0 &&
@@ -262,6 +271,10 @@ static void note_top_file(struct vrms_vm *vm, const struct vrms_domain_drive *dr
 	struct vrms_overlay_base image;
 	char path[PATH_MAX];
 
+	/* A pool that is being refreshed does not answer, and a stop still needs libvirt. */
+	if (drive->pool[0] != '\0' && strcmp(vm->call->action, "stop") == 0) {
+		return;
+	}
 	if (drive->device != VRMS_DRIVE_DISK || drive->is_readonly || drive->is_transient ||
 	    strcmp(drive->type, "block") == 0 || !vrms_vm_find_drive(vm, drive, path)) {
 		return;
@@ -326,7 +339,8 @@ bool vrms_vm_note_overlays(struct vrms_vm *vm, const struct vrms_domain_view *do
 		    known != NULL && !is_same && note_drive(vm, named, known, is_active, record);
 
 		/* An overlay is forgotten when it leaves the running VM's chain. */
-		if ((is_same || is_above) && is_active) {
+		if (is_active && known != NULL &&
+		    (is_same || is_above || note_merged(vm, named, known))) {
 			vrms_overlay_name_link(vm->config->config, named->target, link);
 			forget_link(link, known);
 			forget_recorded(record, named->target, known);

@@ -4,6 +4,7 @@
 #include "cli/domain/hosts.h"
 #include "cli/domain/explain.h"
 #include "cli/vm/preview.h"
+#include "hypervisor/domain_xml.h"
 #include "pacemaker/cib_edit.h"
 
 enum {
@@ -129,14 +130,30 @@ static bool is_monitored(const struct vrms_cib *cib, int resource, int node)
 	return false;
 }
 
+static bool has_unnamed_disk(const struct vrms_managed_vm *vm, const char *live)
+{
+	struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) = NULL;
+	int rc = vrms_domain_xml_parse(live, strlen(live), "libvirt", &xml, NULL);
+
+	for (size_t i = 0; rc == 0 && i < xml->drive_count; i++) {
+		if (!xml->drives[i].is_readonly &&
+		    !vrms_field_has(vm->disks, xml->drives[i].path)) {
+			return true;
+		}
+	}
+	return false;
+}
+
 /* libvirt turns the shutdown of a domain with on_poweroff=restart into a reboot
- * (qemuDomainShutdownFlags()); only the agent changes that setting first. */
-static bool would_reboot(struct vrms_task *task, const struct vrms_managed_vm *vm)
+ * (qemuDomainShutdownFlags()); only the agent changes that setting first.  The agent also has to
+ * see an external snapshot that was taken after the last monitor. */
+static bool domain_needs_agent(struct vrms_task *task, const struct vrms_managed_vm *vm)
 {
 	json_t *info = NULL;
 
 	return vrms_hosts_ask(task, vm, vm->host, VRMS_REQUEST("look"), &info) < 0 ||
-	       strstr(vrms_field_text(info, "live"), "<on_poweroff>restart") != NULL;
+	       strstr(vrms_field_text(info, "live"), "<on_poweroff>restart") != NULL ||
+	       has_unnamed_disk(vm, vrms_field_text(info, "live"));
 }
 
 /* Returns false when libvirt has refused the request. */
@@ -179,7 +196,7 @@ static bool advance(struct vrms_task *task, struct vrms_managed_vm *vm)
 
 	if (shutdown->destroy_at_ms == 0) {
 		shutdown->destroy_at_ms = now_ms + stop_timeout_ms(task, vm);
-		return !would_reboot(task, vm) && request_shutdown(task, vm);
+		return !domain_needs_agent(task, vm) && request_shutdown(task, vm);
 	}
 	if (now_ms >= shutdown->destroy_at_ms) {
 		if (vrms_hosts_act(task, vm, "destroy") == 0) {

@@ -20,6 +20,10 @@ describe() { # TYPE DISK-TYPE SOURCE FORMAT
 	END
 }
 is() { virsh domstate web --reason | grep -F "$1"; }
+snapshot() { # OVERLAY
+	virsh -q snapshot-create-as web --disk-only --no-metadata --diskspec "hda,file=$work/$1"
+	expect 0 -- agent monitor
+}
 mkdir notes near far saved
 
 # The host dies before any stop: the monitor alone has seen the snapshot.
@@ -28,8 +32,7 @@ refuses_the_image_below() { # DISK-TYPE SOURCE
 	describe qemu "$1" "$2" qcow2
 	expect 0 -- agent start
 	expect 0 -- agent monitor
-	virsh -q snapshot-create-as web --disk-only --no-metadata --diskspec "hda,file=$work/far/monday"
-	expect 0 -- agent monitor
+	snapshot far/monday
 	virsh -q destroy web
 	qemu-io -c 'write -q 0 4k' far/monday
 	expect 1 "below the snapshot $work/far/monday" -- agent start
@@ -42,8 +45,7 @@ refuses_the_image_below() { # DISK-TYPE SOURCE
 starts_after_a_merge() { # OVERLAY
 	echo "the merged snapshot $1 is left behind"
 	expect 0 -- agent start
-	virsh -q snapshot-create-as web --disk-only --no-metadata --diskspec "hda,file=$work/$1"
-	expect 0 -- agent monitor
+	snapshot "$1"
 	virsh -q blockcommit web hda --active --pivot --wait
 	touch "$1"
 	expect 0 -- agent monitor
@@ -55,6 +57,35 @@ starts_after_a_merge() { # OVERLAY
 qemu-img create -q -f qcow2 near/web 8M
 refuses_the_image_below file "file='$work/near/web'"
 starts_after_a_merge near/monday
+
+echo "a block pull leaves the data in the overlay"
+expect 0 -- agent start
+snapshot far/monday
+virsh -q blockpull web hda --wait
+expect 0 -- agent stop force_stop=true
+expect 1 "below the snapshot $work/far/monday" -- agent start
+rm far/monday
+
+echo "the lower of two snapshots is merged just before the host dies"
+expect 0 -- agent start
+snapshot far/monday
+snapshot far/tuesday
+virsh -q blockcommit web hda --top "$work/far/monday" --wait
+rm far/monday
+virsh -q destroy web
+expect 1 "below the snapshot $work/far/tuesday" -- agent start
+
+echo "the overlay that the definition names is merged"
+describe qemu file "file='$work/far/tuesday'" qcow2
+expect 0 -- agent start
+virsh -q blockcommit web hda --active --pivot --wait
+expect 0 -- agent stop force_stop=true
+expect 1 "last ran on its backing image $work/near/web" -- agent start
+describe qemu file "file='$work/near/web'" qcow2
+expect 0 -- agent start
+expect 0 -- agent stop force_stop=true
+rm far/*
+
 virsh -q pool-create-as near dir --target "$work/near"
 refuses_the_image_below volume "pool='near' volume='web'"
 starts_after_a_merge far/monday

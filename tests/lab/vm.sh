@@ -190,6 +190,18 @@ shutdown_that_does_not_end() {
 	lab vm remove vmt
 }
 
+snapshot_before_a_restart() {
+	local said
+	lab vm add snap
+	wait_until 60 "the guest counts" counts snap 1
+	wait_until 60 "Pacemaker agrees" vm_is snap "" Started
+	in_node "$(vm_node snap)" virsh -q snapshot-create-as snap --disk-only --no-metadata --diskspec vda,file=/srv/snap.top
+	! said=$(in_node node1 vrms vm restart --yes snap 2>&1) || fail "the VM has started again: $said"
+	contains "the reason" "$said" "below the snapshot /srv/snap.top"
+	in_node node1 crm_resource --wait --timeout 120s
+	lab vm remove snap
+}
+
 qemu_killed() {
 	local node before fences
 	node=$(vm_node vm2)
@@ -519,4 +531,5 @@ run_case linux_guest "a Linux guest migrates and obeys the power button"
 run_case tester "ocf-tester passes"
 run_case shells "crmsh and crm_resource know the agents"
 run_case one_word "VirtualDomain becomes VirtualMachine by one word, without a restart"
+run_case snapshot_before_a_restart "a restart does not lose a snapshot that no monitor has seen"
 finish

@@ -269,6 +269,20 @@ START_TEST(a_merged_snapshot_leaves_the_cib)
 }
 END_TEST
 
+/* A pool that is being refreshed would use up the guest's time to shut down. */
+START_TEST(the_stop_of_a_vm_without_snapshots_asks_no_pool)
+{
+	WORLD;
+
+	fake_world_boot(world);
+	world->local.xml = "<domain><name>web</name><devices><disk type='volume'><source pool='p' "
+			   "volume='web.qcow2'/><target dev='vda'/></disk></devices></domain>";
+	fake_world_write_config(world, world->local.xml);
+	ck_assert_int_eq(fake_world_run(world, "stop", 90000), VRMS_OCF_SUCCESS);
+	ck_assert(!fake_world_has_called(&world->local, "find_volume"));
+}
+END_TEST
+
 /* Another host may still have a `config` that names the image below. */
 START_TEST(a_snapshot_stays_in_the_cib_when_config_names_it)
 {
@@ -365,7 +379,8 @@ START_TEST(a_clone_that_is_deleted_or_already_ruined_stops_no_start)
 }
 END_TEST
 
-UNIT_MAIN("vm_overlay", an_old_link_counts_only_if_a_snapshot_has_its_name_again,
+UNIT_MAIN("vm_overlay", the_stop_of_a_vm_without_snapshots_asks_no_pool,
+	  an_old_link_counts_only_if_a_snapshot_has_its_name_again,
 	  the_cache_is_older_than_the_search_for_snapshots,
 	  a_snapshot_in_the_middle_of_the_chain_is_not_started,
 	  the_base_of_another_vm_is_started_only_for_reading,
