@@ -165,6 +165,14 @@ static bool has_newer_link(const struct vrms_overlay_base *image)
 	       vrms_clock_is_later(&link.st_mtim, &image->status.st_mtim);
 }
 
+static bool lies_beside(const char *overlay, const struct vrms_overlay_base *image)
+{
+	size_t folder_bytes = (size_t)(strrchr(image->path, '/') + 1 - image->path);
+
+	return S_ISREG(image->status.st_mode) && strncmp(overlay, image->path, folder_bytes) == 0 &&
+	       strchr(overlay + folder_bytes, '/') == NULL;
+}
+
 /* A readable overlay counts if it or its link is newer than the image.  After a block pull it no
  * longer names the image, but it still has the guest's data.  One that this host cannot read
  * counts, unless it was deleted, or the image is a file that is newer than the link. */
@@ -183,7 +191,7 @@ static bool still_counts(const char *overlay, const struct vrms_overlay_base *im
 						       : !vrms_overlay_has_backing_file(overlay));
 	}
 	vrms_overlay_name_marker(overlay, marker);
-	if (rc == -ENOENT && lstat(marker, &status) == 0) {
+	if (rc == -ENOENT && (lies_beside(overlay, image) || lstat(marker, &status) == 0)) {
 		return false;
 	}
 	return !S_ISREG(image->status.st_mode) || lstat(image->link, &status) < 0 ||
@@ -248,29 +256,50 @@ static bool find_beside(const struct vrms_overlay_base *image, const char *confi
 	return is_found;
 }
 
+/* Replaces the path by that of the highest overlay above it, which has the newest data. */
+static void climb_to_top(char overlay[PATH_MAX])
+{
+	struct vrms_overlay_base image;
+	char above[PATH_MAX];
+
+	for (int depth = 0;
+	     depth < VRMS_OVERLAY_DEPTH_MAX && vrms_overlay_read_base(overlay, &image) &&
+	     vrms_overlay_read_link(image.link, above) && vrms_overlay_is_based_on(above, &image);
+	     depth++) {
+		strcpy(overlay, above);
+	}
+}
+
 /* `note` says where the overlay has been noted, or is NULL. */
-static int refuse(const struct vrms_overlay_base *image, const char *config, const char *overlay,
+static int refuse(const struct vrms_overlay_base *image, const char *config, char overlay[PATH_MAX],
 		  const char *note, struct vrms_error *error)
 {
 	if (note != NULL && !is_readable(overlay)) {
 		return vrms_error_set(
 		    error, -EINVAL,
-		    "%.110s is the image below the snapshot %.110s, which this host cannot "
-		    "read: make it the disk's source, or if it is gone for good, delete %.130s",
+		    "%.110s is the image below the snapshot %.110s, which this host cannot read: "
+		    "if it is gone for good, delete %.130s; otherwise make it the disk's source",
 		    image->path, overlay, note);
 	}
 	if (note != NULL && vrms_overlay_lies_above(image->path, overlay)) {
 		return vrms_error_set(
 		    error, -EINVAL,
-		    "%.90s is outdated, because the VM last ran on its backing image %.90s: name "
-		    "that image in %.90s, or overrule this by deleting %.100s",
+		    "%.90s is outdated, because the VM has since run on its backing image %.90s: "
+		    "name that image in %.90s. Only if the overlay is new and empty, delete %.90s",
 		    image->path, overlay, config, note);
 	}
+	bool is_pulled = !vrms_overlay_has_backing_file(overlay);
+
+	climb_to_top(overlay);
 	return vrms_error_set(error, -EINVAL,
-			      "%.95s is the image below the snapshot %.95s, which may have newer "
-			      "data. If the snapshot was merged or is a clone's, move it to "
-			      "another directory; otherwise merge it, or name it as qcow2 in %.95s",
-			      image->path, overlay, config);
+			      "%.85s is the image below the snapshot %.85s, which %s make it the "
+			      "disk's source in %.85s, with the driver type qcow2",
+			      image->path, overlay,
+			      is_pulled
+				  ? "has replaced it:"
+				  : "may have newer data. If its block commit has finished or it "
+				    "is a clone's, move it to another directory; only otherwise",
+			      config);
 }
 
 /* If the image is itself a recorded overlay, then the entries before it lie below it. */

@@ -241,17 +241,26 @@ static bool note_drive(struct vrms_vm *vm, const struct vrms_domain_drive *named
 /* Returns whether the VM runs below the overlay that `config` names, as it does after a merge.  A
  * start from that overlay would mix its old blocks with newer ones, so its link points down. */
 static bool note_merged(struct vrms_vm *vm, const struct vrms_domain_drive *named,
-			const struct vrms_domain_drive *known)
+			const struct vrms_domain_drive *known, json_t *record)
 {
 	struct vrms_overlay_base overlay, base;
+	char linked[PATH_MAX];
 
-	if (strcmp(named->format, "qcow2") != 0 || !find_image(vm, named, &overlay) ||
-	    !find_image(vm, known, &base) || !vrms_overlay_lies_above(overlay.path, base.path)) {
+	if (strcmp(named->format, "qcow2") != 0 || !find_image(vm, named, &overlay)) {
 		return false;
 	}
+	/* The image to which the link points may have got the next snapshot. */
+	if (vrms_overlay_read_link(overlay.link, linked) && vrms_overlay_read_base(linked, &base)) {
+		note_chain(known, true, &base, find_in_chain(known, &base), record);
+	}
+	if (!find_image(vm, known, &base) || !vrms_overlay_lies_above(overlay.path, base.path)) {
+		return false;
+	}
+	/* The link is made anew and not dated ahead, so a later overlay of this name outdates it.
+	 */
 	if (S_ISREG(overlay.status.st_mode) && !vm->config->save_config_on_stop) {
+		(void)unlink(overlay.link);
 		make_link(overlay.link, known->pool[0] == '\0' ? known->path : base.path);
-		date_link_ahead(&overlay);
 	}
 	return true;
 }
@@ -338,14 +347,16 @@ bool vrms_vm_note_overlays(struct vrms_vm *vm, const struct vrms_domain_view *do
 		bool is_above =
 		    known != NULL && !is_same && note_drive(vm, named, known, is_active, record);
 
+		if (!is_active || known == NULL) {
+			continue;
+		}
 		/* An overlay is forgotten when it leaves the running VM's chain. */
-		if (is_active && known != NULL &&
-		    (is_same || is_above || note_merged(vm, named, known))) {
+		if (is_same || is_above || note_merged(vm, named, known, record)) {
 			vrms_overlay_name_link(vm->config->config, named->target, link);
 			forget_link(link, known);
 			forget_recorded(record, named->target, known);
-			note_top_file(vm, known, &deadline);
 		}
+		note_top_file(vm, known, &deadline);
 	}
 	if (!update_record(vm, old, record)) {
 		return false;

@@ -79,12 +79,30 @@ echo "the overlay that the definition names is merged"
 describe qemu file "file='$work/far/tuesday'" qcow2
 expect 0 -- agent start
 virsh -q blockcommit web hda --active --pivot --wait
+expect 0 -- agent monitor
+snapshot far/wednesday
 expect 0 -- agent stop force_stop=true
-expect 1 "last ran on its backing image $work/near/web" -- agent start
+expect 1 "has since run on its backing image $work/near/web" -- agent start
+describe qemu file "file='$work/near/web'" qcow2
+expect 1 "below the snapshot $work/far/wednesday" -- agent start
+rm far/wednesday
+
+echo "a new overlay has that name, and is merged and deleted with its links"
+qemu-img create -q -f qcow2 -b "$work/near/web" -F qcow2 far/tuesday
+describe qemu file "file='$work/far/tuesday'" qcow2
+expect 0 -- agent start
+virsh -q blockcommit web hda --active --pivot --wait
+rm far/*
+expect 0 -- agent stop force_stop=true
 describe qemu file "file='$work/near/web'" qcow2
 expect 0 -- agent start
+
+echo "a snapshot beside its image is discarded with its link"
+snapshot near/monday
 expect 0 -- agent stop force_stop=true
-rm far/*
+rm near/monday*
+expect 0 -- agent start
+expect 0 -- agent stop force_stop=true
 
 virsh -q pool-create-as near dir --target "$work/near"
 refuses_the_image_below volume "pool='near' volume='web'"

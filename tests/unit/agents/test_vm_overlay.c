@@ -121,7 +121,7 @@ START_TEST(a_snapshot_in_another_folder_is_known_after_a_monitor_or_a_stop)
 		fake_domain_end(domain);
 		world->has_process = false;
 		ck_assert_int_eq(start(world), VRMS_OCF_ERR_GENERIC);
-		fake_world_says(world, "far/monday");
+		fake_world_says(world, "far/tuesday");
 
 		/* Another snapshot was merged before the VM was seen running on this one. */
 		put_image("web.qcow2", "", 4000);
@@ -178,7 +178,7 @@ START_TEST(a_snapshot_that_only_libvirts_definition_knows_is_not_forgotten)
 	fake_world_add(&world->local, "web", FAKE_UUID, VIR_DOMAIN_SHUTOFF, 0)->view.persistent =
 	    true;
 	ck_assert_int_eq(start(world), VRMS_OCF_ERR_GENERIC);
-	fake_world_says(world, "far/monday");
+	fake_world_says(world, "far/tuesday");
 	ck_assert(!fake_world_has_called(&world->local, "undefine"));
 }
 END_TEST
