@@ -17,7 +17,7 @@ usage: ./autogen.sh            make ./configure (needs autoconf and automake)
        ./autogen.sh check [--all | --rest]
                                build, then lint, the unit and CLI tests, and the lab tests of the
                                main promises (root; 10 to 25 minutes); --all runs all that CI runs
-                               (30 to 65 minutes); --rest runs only what --all adds to an earlier check
+                               (30 to 80 minutes); --rest runs only what --all adds to an earlier check
        ./autogen.sh deb        Debian packages, in ./build/deb
 
 Environment: CC (compiler), VRMS_CONFIGURE (more arguments for configure),
