@@ -269,7 +269,7 @@ left_over_definition() {
 boot_over_link_is_refused() { # COMMAND...
 	local node config
 	config=$(in_node node1 crm_resource --resource bk --get-parameter config)
-	for node in $NODES; do in_node "$node" cp "$config" /etc/libvirt/qemu/linked; done
+	for node in $NODES; do in_node "$node" install -D "$config" /etc/libvirt/qemu/linked; done
 	in_node node1 ln -sf --backup=simple /etc/libvirt/qemu/linked "$config"
 	is_refused "libvirt would write" "$@"
 	in_node node1 mv "$config~" "$config"
