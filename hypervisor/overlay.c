@@ -106,6 +106,18 @@ bool vrms_overlay_read_link(const char *link, char ret_overlay[PATH_MAX])
 	return length > 0;
 }
 
+void vrms_overlay_forget(const char *path)
+{
+	struct vrms_overlay_base image;
+	char overlay[PATH_MAX], marker[VRMS_OVERLAY_LINK_BYTES];
+
+	if (vrms_overlay_read_base(path, &image) && vrms_overlay_read_link(image.link, overlay) &&
+	    unlink(image.link) == 0) {
+		vrms_overlay_name_marker(overlay, marker);
+		(void)unlink(marker);
+	}
+}
+
 static bool names_raw_disk(const char *config, const char *file)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
@@ -291,15 +303,13 @@ static int refuse(const struct vrms_overlay_base *image, const char *config, cha
 	bool is_pulled = !vrms_overlay_has_backing_file(overlay);
 
 	climb_to_top(overlay);
-	return vrms_error_set(error, -EINVAL,
-			      "%.85s is the image below the snapshot %.85s, which %s make it the "
-			      "disk's source in %.85s, with the driver type qcow2",
-			      image->path, overlay,
-			      is_pulled
-				  ? "has replaced it:"
-				  : "may have newer data. If its block commit has finished or it "
-				    "is a clone's, move it to another directory; only otherwise",
-			      config);
+	return vrms_error_set(
+	    error, -EINVAL,
+	    "%.80s is the image below the snapshot %.80s, which %s. If %sthe image was rewritten "
+	    "since, move the overlay to another directory. Otherwise give its path and format in "
+	    "%.80s",
+	    image->path, overlay, is_pulled ? "has replaced it" : "may have newer data",
+	    is_pulled ? "" : "its block commit has finished, it belongs to a clone, or ", config);
 }
 
 /* If the image is itself a recorded overlay, then the entries before it lie below it. */

@@ -45,6 +45,9 @@ VRMS_MUST_CHECK int vrms_overlay_refuse_base(const struct vrms_item *disk, const
 /* Returns whether the base has been written after the overlay, as it is after a merge. */
 bool vrms_overlay_is_outdated(const char *overlay, const char *base);
 
+/* Removes the link from an image file to its overlay, when the file has the current data again. */
+void vrms_overlay_forget(const char *path);
+
 /* The agent uses the steps of the search, which follow. */
 
 /* Names the link of a block device. */

@@ -295,7 +295,7 @@ static void note_top_file(struct vrms_vm *vm, const struct vrms_domain_drive *dr
 		alarm(STORAGE_LIMIT_S);
 		if (vrms_overlay_read_base(path, &image) && S_ISREG(image.status.st_mode)) {
 			(void)utimensat(AT_FDCWD, image.path, NULL, 0);
-			forget_link(image.link, NULL);
+			vrms_overlay_forget(image.path);
 		}
 		_exit(0);
 	}

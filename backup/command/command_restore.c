@@ -24,6 +24,7 @@
 #include "backup/vm/live_list.h"
 #include "common/file.h"
 #include "common/units.h"
+#include "hypervisor/overlay.h"
 #include "lvm/group.h"
 
 enum { THREADS = 4, EXIT_LOSSES = 1 };
@@ -431,6 +432,9 @@ static int replace_all(struct request *request, struct vrms_error *error)
 
 		rc = place->part->is_disk ? replace_disk(request, place, error)
 					  : replace_file(request, place, error);
+		if (rc == 0) {
+			vrms_overlay_forget(place->path);
+		}
 	}
 	if (rc < 0 || !request->cli->define) {
 		return rc;

@@ -123,6 +123,12 @@ reads images/base 2 4M
 cluster_has "$(disk vda images/base)"
 expect 1 "is the image below the snapshot" -- "$backup" take dc
 expect 1 "is the image below the snapshot" -- "$backup" restore dc --define --overwrite
+echo "a restore to the image below a snapshot outdates the agent's link to the overlay"
+ln -s "$work/images/top" images/base.vrms-overlay
+touch -h -d tomorrow images/base.vrms-overlay
+cluster_has "$(disk vda images/top)"
+expect 0 "which was adapted" -- "$backup" restore dc --disk vda=images/base --define --overwrite
+expect 0 -- "$backup" take dc
 rm images/top
 cluster_has "$(disk vda images/base "<encryption format='luks'><secret type='passphrase' uuid='$generation'/></encryption>")"
 expect 1 "is encrypted" -- "$backup" restore dc --disk vda=images/base --overwrite
