@@ -20,11 +20,19 @@
  */
 
 #define LOADED_AT   0x7c00 /* where a BIOS puts a boot sector */
-#define RECORD      0x7e00 /* copy of LBA 1 */
-#define ORDER       0x8000 /* copy of LBA 2 */
-#define BIOS_TICKS  0x046c /* 18.2 a second, counted by the BIOS */
+#define TIMER_VECTOR 0x0020 /* interrupt 8 */
+#define BIOS_TICKS  0x046c /* 18.2 a second */
 #define TICKS_A_SECOND 18
 
+/* Without KVM, a write to a page that holds code is slow (notdirty_write() in QEMU's
+ * accel/tcg/cputlb.c).  So what changes often lies in other pages. */
+#define STACK       0x6000
+#define ORDER       0x8000 /* copy of LBA 2 */
+#define RECORD      0x8200 /* copy of LBA 1 */
+#define LAST_TICK   0x8400
+
+#define PIC_COMMAND 0x20
+#define END_OF_INTERRUPT 0x20
 #define COM1        0x03f8
 #define COM1_STATUS 0x03fd
 #define PM1_STATUS  0x0600 /* ACPI registers, where SeaBIOS puts them on i440fx and q35 */
@@ -52,8 +60,9 @@ start:
 	movw	%ax, %ds
 	movw	%ax, %es
 	movw	%ax, %ss
-	movw	$LOADED_AT, %sp
+	movw	$STACK, %sp
 	movb	%dl, AT(drive)
+	movl	$AT(timer), TIMER_VECTOR
 	sti
 	cld
 	movw	$PM1_ENABLE, %dx
@@ -129,9 +138,9 @@ wait:
 	cmpb	$'D', ORDER
 	jne	off
 5:	movw	BIOS_TICKS, %ax
-	cmpw	%ax, AT(last_tick)
+	cmpw	%ax, LAST_TICK
 	je	4b
-	movw	%ax, AT(last_tick)
+	movw	%ax, LAST_TICK
 	loop	4b
 	jmp	second
 
@@ -154,6 +163,15 @@ reboot:
 	movb	$CPU_RESET, %al
 	outb	%al, $KEYBOARD_COMMAND
 	jmp	hang
+
+/* This replaces SeaBIOS's handler, which would nearly double the processor time of the guest. */
+timer:
+	incw	%cs:BIOS_TICKS
+	pushw	%ax
+	movb	$END_OF_INTERRUPT, %al
+	outb	%al, $PIC_COMMAND
+	popw	%ax
+	iret
 
 read_record:
 	movb	$0x42, %ah
@@ -200,8 +218,6 @@ template_end:
 
 drive:
 	.byte	0
-last_tick:
-	.word	0
 	.balign	4
 packet: /* disk address packet of int 13h extensions */
 	.byte	16, 0
