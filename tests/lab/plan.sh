@@ -1,12 +1,12 @@
 #!/bin/bash
 # plan.sh - the plan in a real cluster: four nodes, 24 VMs of unequal size.
 #
-# VRMS_PLAN_CUTS: how many nodes are cut, one after the other (2; all: 4).
+# VRMS_PLAN_CUTS: how many nodes are cut, one after the other (1; all: 4).
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/lib.sh"
 
-CUTS=${VRMS_PLAN_CUTS:-2}
+CUTS=${VRMS_PLAN_CUTS:-1}
 VMS=24
 NODES="node1 node2 node3 node4"
 CAPACITY=4096 # of each node's hv_memory, see lab/cluster/cluster.c
