@@ -305,7 +305,7 @@ static int refuse(const struct vrms_overlay_base *image, const char *config, cha
 	climb_to_top(overlay);
 	return vrms_error_set(
 	    error, -EINVAL,
-	    "%.80s is the image below the snapshot %.80s, which %s. If %sthe image was rewritten "
+	    "%.80s is the image below the snapshot %.80s, which %s. If %sthe image was restored "
 	    "since, move the overlay to another directory. Otherwise give its path and format in "
 	    "%.80s",
 	    image->path, overlay, is_pulled ? "has replaced it" : "may have newer data",

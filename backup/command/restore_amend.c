@@ -11,7 +11,8 @@
 #include "common/file.h"
 
 /* Lists the disks of a definition that were restored, and returns their number.  When the VM is put
- * back as a whole, a disk that the definition has elsewhere is pointed at the restored image. */
+ * back as a whole, a disk that the definition has elsewhere is pointed at the restored image.  So
+ * is a disk whose backing file was replaced, because it would read a mixture of two states. */
 static size_t list_disks(const struct vrms_restore_request *request, const struct vrms_known_vm *vm,
 			 const struct vrms_restore_place *places, size_t count,
 			 struct vrms_definition_disk *ret_disks)
@@ -29,7 +30,8 @@ static size_t list_disks(const struct vrms_restore_request *request, const struc
 			ret_disks[found++] =
 			    (struct vrms_definition_disk){item->target, NULL, place->format,
 							  place->is_luks};
-		} else if (vrms_restore_is_in_place(request) && !vrms_image_is_uri(place->path)) {
+		} else if ((item != NULL || vrms_restore_is_in_place(request)) &&
+			   !vrms_image_is_uri(place->path)) {
 			ret_disks[found++] =
 			    (struct vrms_definition_disk){place->part->name,
 							  place->inventory.items->name,
@@ -101,6 +103,17 @@ static int amend(const struct vrms_restore_request *request, const struct vrms_k
 	return rc;
 }
 
+static void note_invalid_overlays(const struct vrms_restore_place *places, size_t count)
+{
+	for (const struct vrms_restore_place *place = places; place < places + count; place++) {
+		if (place->own_item != NULL && place->own_item->kind == VRMS_ITEM_BACKING) {
+			printf("the overlays of disk '%s' are no longer valid: move them to "
+			       "another directory before you start the VM\n",
+			       place->own_item->target);
+		}
+	}
+}
+
 int vrms_restore_amend(const struct vrms_restore_request *request,
 		       const struct vrms_restore_place *places, size_t count,
 		       struct vrms_error *error)
@@ -111,6 +124,7 @@ int vrms_restore_amend(const struct vrms_restore_request *request,
 	bool keeps_libvirts = request->restored_vm->is_defined && !request->cli->define;
 	int rc = rows != NULL ? 0 : vrms_error_set(error, -ENOMEM, "out of memory");
 
+	note_invalid_overlays(places, count);
 	for (size_t i = 0; i < vms->count && rc == 0; i++) {
 		const struct vrms_known_vm *vm = &vms->rows[i];
 		struct vrms_definition disks = {.disks = rows};

@@ -238,16 +238,23 @@ static int put_back(const struct vrms_restore_request *request, struct vrms_rest
 }
 
 /* A link in the folder of --output is not followed, because anybody may have put it there. */
-static int find_file(struct vrms_restore_place *place, bool is_named, struct vrms_error *error)
+static int find_file(const struct vrms_restore_request *request, struct vrms_restore_place *place,
+		     bool is_named, struct vrms_error *error)
 {
 	struct stat status;
 	bool is_there = stat(place->path, &status) == 0;
 	const char *path = place->path;
 
-	/* Of several hard links, the one that the VM opens gets the new file. */
+	/* Of several hard links, the one that the VM opens gets the new file, so a new definition
+	 * has to name that one. */
 	if (is_there && place->own_item != NULL &&
 	    vrms_image_is_same(path, place->own_item->name)) {
 		path = place->own_item->name;
+		int rc = status.st_nlink > 1 ? set_path(request, place, path, error) : 0;
+
+		if (rc < 0) {
+			return rc;
+		}
 	}
 	/* A device keeps its name, and stat(2) obeys fs.protected_symlinks where readlink(2) does
 	 * not. */
@@ -288,5 +295,7 @@ int vrms_restore_place_find(const struct vrms_restore_request *request,
 				      "disk '%s': where to? (--disk %s=PATH or --output DIR)",
 				      part->name, part->name);
 	}
-	return rc < 0 ? rc : find_file(place, named != NULL || request->cli->output == NULL, error);
+	return rc < 0 ? rc
+		      : find_file(request, place, named != NULL || request->cli->output == NULL,
+				  error);
 }

@@ -94,6 +94,18 @@ static int open_network(const struct vrms_restore_request *request,
 		   : vrms_target_uri_open(uri, place->part->bytes, ret_target, error);
 }
 
+/* Two disks of one VM may be overlays of the same image. */
+static bool serves_other_disk(const struct vrms_restore_place *place)
+{
+	VRMS_EACH_ITEM (item, &place->owner->inventory) {
+		if (strcmp(item->target, place->part->name) != 0 &&
+		    vrms_item_is_same(item, place->inventory.items)) {
+			return true;
+		}
+	}
+	return false;
+}
+
 /* Checks that the VM can read the new image under the definition that it has. */
 static int check_own_disk(const struct vrms_restore_request *request,
 			  const struct vrms_restore_place *place, struct vrms_error *error)
@@ -112,7 +124,7 @@ static int check_own_disk(const struct vrms_restore_request *request,
 	if (item->kind != VRMS_ITEM_DISK) {
 		/* The new definition names this path in place of the image that was on top of it.
 		 */
-		return request->cli->define && strcmp(item->target, place->part->name) == 0
+		return request->cli->define && !serves_other_disk(place)
 			   ? 0
 			   : vrms_error_set(error, -EBUSY,
 					    "the VM uses '%s' as its %s, not as a disk",

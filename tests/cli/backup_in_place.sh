@@ -129,7 +129,23 @@ touch -h -d tomorrow images/base.vrms-overlay
 cluster_has "$(disk vda images/top)"
 expect 0 "which was adapted" -- "$backup" restore dc --disk vda=images/base --define --overwrite
 expect 0 -- "$backup" take dc
-rm images/top
+echo "after a restore to a backing file by any of its names, the resource starts from the restored data"
+for how in "--output images" "--disk vda=other-name"; do
+	image images/dc-vda.qcow2
+	ln -f images/dc-vda.qcow2 other-name
+	image images/top -b dc-vda.qcow2 -F qcow2
+	write images/top 3
+	cluster_has "$(disk vda images/top)"
+	# shellcheck disable=SC2086 # words
+	expect 0 -- "$backup" restore dc $how --define --overwrite
+	reads "$(sed -nE "s/.*<source file=.([^'\"]*).*/\1/p" dc.xml)" 1
+done
+image images/second -b dc-vda.qcow2 -F qcow2
+cluster_has "$(disk vda images/top)$(disk vdb images/second)"
+expect 1 "as its backing file" -- "$backup" restore dc --disk vda=images/dc-vda.qcow2 --define --overwrite
+cluster_has "$(disk vda images/top)"
+expect 0 "are no longer valid" -- "$backup" restore dc --disk vda=images/dc-vda.qcow2 --define --overwrite
+rm images/top images/second
 cluster_has "$(disk vda images/base "<encryption format='luks'><secret type='passphrase' uuid='$generation'/></encryption>")"
 expect 1 "is encrypted" -- "$backup" restore dc --disk vda=images/base --overwrite
 expect 0 "was encrypted" -- "$backup" restore dc --define --overwrite
