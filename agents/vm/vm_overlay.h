@@ -31,8 +31,9 @@ VRMS_MUST_CHECK int vrms_vm_refuse_image_below(struct vrms_vm *vm, struct vrms_e
  * device is recorded in the CIB (vm_overlay_record.h).  Both go when the VM runs on the image
  * again.
  *
- * Unless the images differ, storage that hangs delays the call by one second.  Failures are logged.
- * Returns false when the CIB may be out of date, so that the call should be repeated. */
+ * Storage that hangs delays the call by one second, or longer if the images differ or libvirt has
+ * to look one up in a pool.  Failures are logged. Returns false when the CIB may be out of date, so
+ * that the call should be repeated. */
 bool vrms_vm_note_overlays(struct vrms_vm *vm, const struct vrms_domain_view *domain);
 
 #endif
