@@ -451,13 +451,14 @@ static int restore_all(struct request *request, struct vrms_error *error)
 {
 	int rc = stage_all(request, error);
 
+	rc = rc < 0 ? rc : replace_all(request, error);
 	if (rc < 0) {
-		return rc;
+		return request->has_begun && touches_vm(request)
+			   ? vrms_error_wrap(error, rc,
+					     "repeat the restore before you start the VM")
+			   : rc;
 	}
-	rc = replace_all(request, error);
-	return rc < 0 ? rc
-		      : vrms_restore_amend(&request->target, request->places, request->place_count,
-					   error);
+	return vrms_restore_amend(&request->target, request->places, request->place_count, error);
 }
 
 /* Pacemaker must neither start the VM meanwhile, nor afterwards what is half restored. */

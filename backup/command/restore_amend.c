@@ -11,8 +11,7 @@
 #include "common/file.h"
 
 /* Lists the disks of a definition that were restored, and returns their number.  When the VM is put
- * back as a whole, a disk that the definition has elsewhere is pointed at the restored image.  So
- * is a disk whose backing file was replaced, because it would read a mixture of two states. */
+ * back as a whole, a disk that the definition has elsewhere is pointed at the restored image. */
 static size_t list_disks(const struct vrms_restore_request *request, const struct vrms_known_vm *vm,
 			 const struct vrms_restore_place *places, size_t count,
 			 struct vrms_definition_disk *ret_disks)
@@ -30,8 +29,7 @@ static size_t list_disks(const struct vrms_restore_request *request, const struc
 			ret_disks[found++] =
 			    (struct vrms_definition_disk){item->target, NULL, place->format,
 							  place->is_luks};
-		} else if ((item != NULL || vrms_restore_is_in_place(request)) &&
-			   !vrms_image_is_uri(place->path)) {
+		} else if (vrms_restore_is_in_place(request) && !vrms_image_is_uri(place->path)) {
 			ret_disks[found++] =
 			    (struct vrms_definition_disk){place->part->name,
 							  place->inventory.items->name,
@@ -124,7 +122,6 @@ int vrms_restore_amend(const struct vrms_restore_request *request,
 	bool keeps_libvirts = request->restored_vm->is_defined && !request->cli->define;
 	int rc = rows != NULL ? 0 : vrms_error_set(error, -ENOMEM, "out of memory");
 
-	note_invalid_overlays(places, count);
 	for (size_t i = 0; i < vms->count && rc == 0; i++) {
 		const struct vrms_known_vm *vm = &vms->rows[i];
 		struct vrms_definition disks = {.disks = rows};
@@ -134,9 +131,12 @@ int vrms_restore_amend(const struct vrms_restore_request *request,
 		}
 		rc = disks.disk_count > 0 ? amend(request, vm, &disks, error) : 0;
 	}
-	return rc < 0
-		   ? vrms_error_wrap(
-			 error, rc,
-			 "the disks are restored, but the VM's definition is not adapted to them")
-		   : 0;
+	if (rc < 0) {
+		return vrms_error_wrap(
+		    error, rc,
+		    "the disks are restored, but the VM's definition is not adapted to them, so "
+		    "repeat the command before you start or back up the VM");
+	}
+	note_invalid_overlays(places, count);
+	return 0;
 }

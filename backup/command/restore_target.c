@@ -94,16 +94,20 @@ static int open_network(const struct vrms_restore_request *request,
 		   : vrms_target_uri_open(uri, place->part->bytes, ret_target, error);
 }
 
-/* Two disks of one VM may be overlays of the same image. */
-static bool serves_other_disk(const struct vrms_restore_place *place)
+/* Whether the VM's next definition names the place instead of every image that is on top of it.  An
+ * overlay that stayed in use would read a mixture of two states. */
+static bool takes_place_of_top(const struct vrms_restore_request *request,
+			       const struct vrms_restore_place *place)
 {
 	VRMS_EACH_ITEM (item, &place->owner->inventory) {
 		if (strcmp(item->target, place->part->name) != 0 &&
 		    vrms_item_is_same(item, place->inventory.items)) {
-			return true;
+			return false;
 		}
 	}
-	return false;
+	bool keeps_file = place->owner->file != NULL && !request->cli->cluster_config;
+
+	return keeps_file ? vrms_restore_is_in_place(request) : request->cli->define;
 }
 
 /* Checks that the VM can read the new image under the definition that it has. */
@@ -122,9 +126,7 @@ static int check_own_disk(const struct vrms_restore_request *request,
 				      place->path);
 	}
 	if (item->kind != VRMS_ITEM_DISK) {
-		/* The new definition names this path in place of the image that was on top of it.
-		 */
-		return request->cli->define && !serves_other_disk(place)
+		return takes_place_of_top(request, place)
 			   ? 0
 			   : vrms_error_set(error, -EBUSY,
 					    "the VM uses '%s' as its %s, not as a disk",

@@ -316,6 +316,24 @@ static int check_encryption(const struct vrms_restored_vm *restored_vm,
 	return 0;
 }
 
+/* A disk that is not restored may have got an external snapshot since the backup. */
+static int refuse_own_backing_file(const struct vrms_restored_vm *restored_vm,
+				   const struct vrms_item *item, struct vrms_error *error)
+{
+	const struct vrms_known_vm *old = find_old(restored_vm);
+	const struct vrms_item *now =
+	    old != NULL ? vrms_inventory_find_same(&old->inventory, item) : NULL;
+
+	if (item->use == VRMS_USE_READ || now == NULL || now->kind != VRMS_ITEM_BACKING) {
+		return 0;
+	}
+	return vrms_error_set(
+	    error, -EINVAL,
+	    "disk '%s' is not restored, and the saved definition names '%.200s' for it, which is "
+	    "now the image below a snapshot: restore that disk too, or merge the snapshot first",
+	    item->target, item->name);
+}
+
 /* The saved definition may name storage that the point does not hold, and that has been given to
  * another VM since.  The UEFI variables and the TPM state are among these items. */
 static int refuse_conflicts(struct vrms_restored_vm *restored_vm,
@@ -332,6 +350,7 @@ static int refuse_conflicts(struct vrms_restored_vm *restored_vm,
 		if (rc == 0 && vrms_item_is_storage(item) && !is_new && !is_host_file &&
 		    find_placed(wanted, item->target) == NULL) {
 			rc = vrms_known_vms_refuse_conflict(&restored_vm->known, item, error);
+			rc = rc < 0 ? rc : refuse_own_backing_file(restored_vm, item, error);
 		}
 	}
 	return rc == -EBUSY

@@ -129,22 +129,30 @@ touch -h -d tomorrow images/base.vrms-overlay
 cluster_has "$(disk vda images/top)"
 expect 0 "which was adapted" -- "$backup" restore dc --disk vda=images/base --define --overwrite
 expect 0 -- "$backup" take dc
-echo "after a restore to a backing file by any of its names, the resource starts from the restored data"
-for how in "--output images" "--disk vda=other-name"; do
-	image images/dc-vda.qcow2
-	ln -f images/dc-vda.qcow2 other-name
-	image images/top -b dc-vda.qcow2 -F qcow2
-	write images/top 3
-	cluster_has "$(disk vda images/top)"
-	# shellcheck disable=SC2086 # words
-	expect 0 -- "$backup" restore dc $how --define --overwrite
-	reads "$(sed -nE "s/.*<source file=.([^'\"]*).*/\1/p" dc.xml)" 1
-done
+echo "a backing file is replaced only if no disk stays on top of it, and the resource gets the name that has the new data"
+image images/dc-vda.qcow2
+ln images/dc-vda.qcow2 other-name
+image images/top -b dc-vda.qcow2 -F qcow2
 image images/second -b dc-vda.qcow2 -F qcow2
+write images/top 3
 cluster_has "$(disk vda images/top)$(disk vdb images/second)"
 expect 1 "as its backing file" -- "$backup" restore dc --disk vda=images/dc-vda.qcow2 --define --overwrite
 cluster_has "$(disk vda images/top)"
-expect 0 "are no longer valid" -- "$backup" restore dc --disk vda=images/dc-vda.qcow2 --define --overwrite
+expect 1 "as its backing file" -- "$backup" restore dc --output images --define --overwrite
+expect 0 "are no longer valid" -- "$backup" restore dc --disk vda=other-name --define --overwrite
+reads "$(sed -nE "s/.*<source file=.([^'\"]*).*/\1/p" dc.xml)" 1
+echo "a disk that is not restored does not go back to the image below its snapshot"
+image elsewhere/root
+image elsewhere/template
+image elsewhere/data -b template -F qcow2
+host_has "$(domain pair "$(disk vda elsewhere/root)$(disk vdb elsewhere/data)")"
+expect 0 -- "$backup" take pair
+expect 0 -- "$backup" restore pair --disk vda --define --overwrite
+image elsewhere/snapshot -b data -F qcow2
+host_has "$(domain pair "$(disk vda elsewhere/root)$(disk vdb elsewhere/snapshot)")"
+expect 1 "disk 'vdb' is not restored" -- "$backup" restore pair --disk vda --define --overwrite
+expect 0 -- "$backup" restore pair --define --overwrite
+host_has ""
 rm images/top images/second
 cluster_has "$(disk vda images/base "<encryption format='luks'><secret type='passphrase' uuid='$generation'/></encryption>")"
 expect 1 "is encrypted" -- "$backup" restore dc --disk vda=images/base --overwrite
