@@ -42,7 +42,7 @@ struct request {
 	size_t move_count;
 	struct vrms_cluster_pause pause;
 	struct vrms_lv_use volumes;
-	bool has_begun;   /* to change something of the VM */
+	bool has_begun;   /* to change something of the VM, or has failed to write a disk */
 	const char *disk; /* that is being written */
 	uint64_t lost_bytes;
 	char *xml;    /* the definition that it got; NULL: none yet */
@@ -131,11 +131,12 @@ static int write_disk(struct request *request, struct vrms_restore_place *place,
 {
 	struct vrms_restore restore = restore_of(request, place);
 
-	request->has_begun = true;
 	request->disk = place->part->name;
 	int rc = vrms_restore_open(&request->target, place, error);
 
-	return rc < 0 ? rc : vrms_restore_run(&restore, error);
+	rc = rc < 0 ? rc : vrms_restore_run(&restore, error);
+	request->has_begun |= rc < 0;
+	return rc;
 }
 
 /* A disk that cannot be compared is written whole, for which check_targets() has not looked for
@@ -357,30 +358,12 @@ static int refuse_outdated(const struct request *request, struct vrms_error *err
 		   : 0;
 }
 
-/* The agents' parameter "snapshot" names a folder for the memory of a VM that they have stopped. */
-static int forget_agents_memory(const struct request *request, struct vrms_error *error)
-{
-	const char *folder =
-	    vrms_cluster_param(request->restored_vm.cluster, vm_name(request), "snapshot");
-	char path[PATH_MAX];
-
-	if (folder == NULL) {
-		return 0;
-	}
-	snprintf(path, sizeof(path), "%s/%s.state", folder, vm_name(request));
-	if (unlink(path) < 0) {
-		return errno == ENOENT ? 0 : vrms_error_errno(error, -errno, "%s", path);
-	}
-	printf("the saved memory '%s' is removed: it belongs to the old disks\n", path);
-	return 0;
-}
-
 /* What a VM had in its memory fits only the disks as they were: a guest that goes on with it would
  * destroy what is restored now. */
 static int forget_memory(struct request *request, struct vrms_error *error)
 {
 	struct vrms_live *live VRMS_CLEANUP(vrms_live_closep) = NULL;
-	int rc = forget_agents_memory(request, error);
+	int rc = vrms_restore_forget_agents_memory(&request->restored_vm, error);
 
 	if (rc < 0 || !request->restored_vm.has_memory) {
 		return rc;
@@ -451,9 +434,12 @@ static int restore_all(struct request *request, struct vrms_error *error)
 {
 	int rc = stage_all(request, error);
 
-	rc = rc < 0 ? rc : replace_all(request, error);
 	if (rc < 0) {
-		return request->has_begun && touches_vm(request)
+		return rc;
+	}
+	rc = replace_all(request, error);
+	if (rc < 0) {
+		return touches_vm(request)
 			   ? vrms_error_wrap(error, rc,
 					     "repeat the restore before you start the VM")
 			   : rc;

@@ -327,3 +327,20 @@ int vrms_restore_cluster_check(const struct vrms_restore_request *request, const
 	}
 	return rc;
 }
+
+int vrms_restore_forget_agents_memory(const struct vrms_restored_vm *restored_vm,
+				      struct vrms_error *error)
+{
+	const char *folder = vrms_cluster_param(restored_vm->cluster, restored_vm->vm, "snapshot");
+	char path[PATH_MAX];
+
+	if (folder == NULL) {
+		return 0;
+	}
+	snprintf(path, sizeof(path), "%s/%s.state", folder, restored_vm->vm);
+	if (unlink(path) < 0) {
+		return errno == ENOENT ? 0 : vrms_error_errno(error, -errno, "%s", path);
+	}
+	printf("the saved memory '%s' is removed: it belongs to the old disks\n", path);
+	return 0;
+}

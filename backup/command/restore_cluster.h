@@ -39,4 +39,8 @@ VRMS_MUST_CHECK int vrms_restore_cluster_check(const struct vrms_restore_request
 					       const struct vrms_restore_place *places,
 					       size_t count, struct vrms_error *error);
 
+/* Removes the memory that an agent has saved in the directory of its parameter "snapshot". */
+VRMS_MUST_CHECK int vrms_restore_forget_agents_memory(const struct vrms_restored_vm *restored_vm,
+						      struct vrms_error *error);
+
 #endif

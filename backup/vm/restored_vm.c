@@ -316,21 +316,29 @@ static int check_encryption(const struct vrms_restored_vm *restored_vm,
 	return 0;
 }
 
-/* A disk that is not restored may have got an external snapshot since the backup. */
-static int refuse_own_backing_file(const struct vrms_restored_vm *restored_vm,
-				   const struct vrms_item *item, struct vrms_error *error)
+/* A disk that is not restored may have moved to another image since the backup, as it does with an
+ * external snapshot and with its merge.  The saved definition then names outdated data. */
+static int refuse_outdated_disk(struct vrms_restored_vm *restored_vm, const struct vrms_item *item,
+				struct vrms_error *error)
 {
 	const struct vrms_known_vm *old = find_old(restored_vm);
-	const struct vrms_item *now =
-	    old != NULL ? vrms_inventory_find_same(&old->inventory, item) : NULL;
 
-	if (item->use == VRMS_USE_READ || now == NULL || now->kind != VRMS_ITEM_BACKING) {
+	if (old == NULL || item->kind != VRMS_ITEM_DISK || item->use == VRMS_USE_READ) {
+		return 0;
+	}
+	const struct vrms_item *same = vrms_inventory_find_same(&old->inventory, item);
+
+	if (same != NULL && same->kind == VRMS_ITEM_DISK) {
+		return vrms_known_vms_refuse_base(&restored_vm->known, same, error);
+	}
+	if (same == NULL &&
+	    vrms_inventory_find(&old->inventory, VRMS_ITEM_DISK, item->target) == NULL) {
 		return 0;
 	}
 	return vrms_error_set(
 	    error, -EINVAL,
-	    "disk '%s' is not restored, and the saved definition names '%.200s' for it, which is "
-	    "now the image below a snapshot: restore that disk too, or merge the snapshot first",
+	    "disk '%s' is not restored, and the VM has moved it from '%.200s' since the backup: "
+	    "use \"restore --disk NAME=PATH\" without --define, or make a new VM with --name",
 	    item->target, item->name);
 }
 
@@ -350,7 +358,7 @@ static int refuse_conflicts(struct vrms_restored_vm *restored_vm,
 		if (rc == 0 && vrms_item_is_storage(item) && !is_new && !is_host_file &&
 		    find_placed(wanted, item->target) == NULL) {
 			rc = vrms_known_vms_refuse_conflict(&restored_vm->known, item, error);
-			rc = rc < 0 ? rc : refuse_own_backing_file(restored_vm, item, error);
+			rc = rc < 0 ? rc : refuse_outdated_disk(restored_vm, item, error);
 		}
 	}
 	return rc == -EBUSY

@@ -141,7 +141,7 @@ cluster_has "$(disk vda images/top)"
 expect 1 "as its backing file" -- "$backup" restore dc --output images --define --overwrite
 expect 0 "are no longer valid" -- "$backup" restore dc --disk vda=other-name --define --overwrite
 reads "$(sed -nE "s/.*<source file=.([^'\"]*).*/\1/p" dc.xml)" 1
-echo "a disk that is not restored does not go back to the image below its snapshot"
+echo "a disk that is not restored does not go back to its former image"
 image elsewhere/root
 image elsewhere/template
 image elsewhere/data -b template -F qcow2
@@ -149,11 +149,21 @@ host_has "$(domain pair "$(disk vda elsewhere/root)$(disk vdb elsewhere/data)")"
 expect 0 -- "$backup" take pair
 expect 0 -- "$backup" restore pair --disk vda --define --overwrite
 image elsewhere/snapshot -b data -F qcow2
-host_has "$(domain pair "$(disk vda elsewhere/root)$(disk vdb elsewhere/snapshot)")"
-expect 1 "disk 'vdb' is not restored" -- "$backup" restore pair --disk vda --define --overwrite
+for now in template snapshot; do
+	host_has "$(domain pair "$(disk vda elsewhere/root)$(disk vdb elsewhere/$now)")"
+	expect 1 "disk 'vdb' is not restored" -- "$backup" restore pair --disk vda --define --overwrite
+done
 expect 0 -- "$backup" restore pair --define --overwrite
 host_has ""
-rm images/top images/second
+image elsewhere/data
+cluster_has "$(disk vda images/dc-vda.qcow2)$(disk vdb elsewhere/data)"
+rm images/top images/second elsewhere/snapshot
+expect 0 -- "$backup" take dc
+image elsewhere/snapshot -b data -F qcow2
+expect 1 "below the snapshot" -- "$backup" restore dc --disk vda --define --overwrite --whole
+! grep unmanaged "$work/output" || fail "a refusal leaves the resource unmanaged"
+cluster_has "$(disk vda images/base)"
+expect 0 -- "$backup" take dc
 cluster_has "$(disk vda images/base "<encryption format='luks'><secret type='passphrase' uuid='$generation'/></encryption>")"
 expect 1 "is encrypted" -- "$backup" restore dc --disk vda=images/base --overwrite
 expect 0 "was encrypted" -- "$backup" restore dc --define --overwrite
