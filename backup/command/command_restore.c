@@ -42,7 +42,7 @@ struct request {
 	size_t move_count;
 	struct vrms_cluster_pause pause;
 	struct vrms_lv_use volumes;
-	bool has_begun;   /* to change something of the VM, or has failed to write a disk */
+	bool has_begun;   /* to change something of the VM */
 	const char *disk; /* that is being written */
 	uint64_t lost_bytes;
 	char *xml;    /* the definition that it got; NULL: none yet */
@@ -131,12 +131,11 @@ static int write_disk(struct request *request, struct vrms_restore_place *place,
 {
 	struct vrms_restore restore = restore_of(request, place);
 
+	request->has_begun = true;
 	request->disk = place->part->name;
 	int rc = vrms_restore_open(&request->target, place, error);
 
-	rc = rc < 0 ? rc : vrms_restore_run(&restore, error);
-	request->has_begun |= rc < 0;
-	return rc;
+	return rc < 0 ? rc : vrms_restore_run(&restore, error);
 }
 
 /* A disk that cannot be compared is written whole, for which check_targets() has not looked for
@@ -489,6 +488,20 @@ static int open_folder(struct request *request, struct vrms_error *error)
 	return request->folder == NULL ? vrms_error_errno(error, -errno, "%s", output) : 0;
 }
 
+/* The notes about the definition are left to define(), which checks it again. */
+static int check_definition(struct request *request, struct vrms_error *error)
+{
+	struct vrms_definition disks = {.disks = request->moves, .disk_count = request->move_count};
+	char *xml VRMS_CLEANUP(vrms_freep) = NULL;
+
+	request->restored_vm.sanitizer.note = NULL;
+	int rc = vrms_restored_vm_describe(&request->restored_vm, request->repository,
+					   request->point, &disks, &xml, error);
+
+	request->restored_vm.sanitizer.note = vrms_cli_note;
+	return rc;
+}
+
 /* All that can be refused is refused here, before anything of the VM is touched. */
 static int prepare(struct request *request, struct vrms_error *error)
 {
@@ -535,7 +548,8 @@ static int prepare(struct request *request, struct vrms_error *error)
 						touches_vm(request) ? vm_name(request) : NULL,
 						request->places, request->place_count, error);
 	}
-	return rc == 0 ? check_targets(request, error) : rc;
+	rc = rc == 0 ? check_targets(request, error) : rc;
+	return rc == 0 && cli->define ? check_definition(request, error) : rc;
 }
 
 int vrms_command_restore(const struct vrms_cli *cli, struct vrms_error *error)

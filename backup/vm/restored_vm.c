@@ -251,6 +251,25 @@ static void report_omitted_disks(const struct vrms_restored_vm *restored_vm,
 	}
 }
 
+/* Names the disks that have been attached since the backup, and that the VM therefore loses. */
+static void report_detached_disks(const struct vrms_restored_vm *restored_vm)
+{
+	const struct vrms_known_vm *old = find_old(restored_vm);
+
+	if (old == NULL) {
+		return;
+	}
+	VRMS_EACH_ITEM (item, &old->inventory) {
+		if (item->kind == VRMS_ITEM_DISK && item->use != VRMS_USE_READ &&
+		    vrms_domain_xml_find_drive(restored_vm->saved_parsed, item->target) == NULL) {
+			vrms_sanitize_note(
+			    &restored_vm->sanitizer,
+			    "the saved definition lacks the VM's present disk '%s' (%s)",
+			    item->target, item->name);
+		}
+	}
+}
+
 /* Edits and sanitizes the saved definition for this host. */
 static int make_xml(const struct vrms_restored_vm *restored_vm,
 		    const struct vrms_definition *wanted, char **ret_xml, struct vrms_error *error)
@@ -390,6 +409,7 @@ int vrms_restored_vm_describe(struct vrms_restored_vm *restored_vm,
 	wanted.tpm_folder = restored_vm->tpm_folder;
 	wanted.sanitizer = &restored_vm->sanitizer;
 	report_omitted_disks(restored_vm, point);
+	report_detached_disks(restored_vm);
 	rc = check_encryption(restored_vm, repository, point, &wanted, error);
 	if (rc < 0) {
 		return rc;

@@ -153,7 +153,8 @@ for now in template snapshot; do
 	host_has "$(domain pair "$(disk vda elsewhere/root)$(disk vdb elsewhere/$now)")"
 	expect 1 "disk 'vdb' is not restored" -- "$backup" restore pair --disk vda --define --overwrite
 done
-expect 0 -- "$backup" restore pair --define --overwrite
+host_has "$(domain pair "$(disk vda elsewhere/root)$(disk vdb elsewhere/snapshot)$(disk vdc images/real)")"
+expect 0 "lacks the VM's present disk 'vdc'" -- "$backup" restore pair --define --overwrite
 host_has ""
 image elsewhere/data
 cluster_has "$(disk vda images/dc-vda.qcow2)$(disk vdb elsewhere/data)"
