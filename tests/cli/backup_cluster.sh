@@ -175,7 +175,7 @@ printf '%s\n' "repository = $work/repository" "connect = test://$work/node.xml" 
 	'[vm vm1 lone]' 'full = daily' >"$work/backup.conf"
 due() { "$backup" schedule run --dry-run --config "$work/backup.conf"; }
 is_ours() { [ -n "$(due)" ] || fail "$1: is not taken here"; }
-is_not_ours() { [ -z "$(due)" ] || fail "$1: is taken here"; }
+is_not_ours() { prints_nothing due || fail "$1: is taken here"; }
 where() { "$backup" schedule next --config "$work/backup.conf" | sed -n "s/^vm1 *\([^ ]*\).*/\1/p"; }
 rm -r "$VRMS_BACKUP_REPOSITORY"
 "$backup" init >/dev/null

@@ -57,7 +57,12 @@ size=$(stored two)
 # Encrypted, compressed otherwise; killed on the way.
 printf 'secret' >"$work/key"
 "$backup" init --repository "$work/three" --encrypt --key-file "$work/key" --level 5
-timeout -s KILL 0.05 "$backup" copy --to "$work/three" --to-key-file "$work/key" >/dev/null 2>&1 || :
+if can_trace; then
+	killed_at_index "$work/three" 2 "$backup" copy --to "$work/three" --to-key-file "$work/key"
+	[ "$(find "$work/three/points" -type f | wc -l)" = 1 ] || fail "the copy was not killed in its second point"
+else
+	echo "SKIP: killing a copy midway needs strace and the right to trace (Debian package: strace)"
+fi
 "$backup" copy --to "$work/three" --to-key-file "$work/key" --lock-wait 120s >/dev/null
 export VRMS_BACKUP_KEY_FILE="$work/key"
 for number in 1 2 3; do

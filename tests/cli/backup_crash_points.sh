@@ -2,6 +2,7 @@
 # The power goes at a system call that writes: of take, copy, prune and repair, one after the other.
 # Each time every earlier point gives back its disk bit for bit, and the next run goes on.
 # In "make check" at every 25th call; at every call of any kind, by hand: STEP=1 CALLS=all tests/cli/backup_crash_points.sh.
+# VRMS_SEED chooses other calls.
 #
 # SPDX-License-Identifier: GPL-2.0-or-later
 set -eu
@@ -10,6 +11,7 @@ set -eu
 
 backup=${VRMS_BACKUP:-./vrms-backup}
 step=${STEP:-25}
+RANDOM=${VRMS_SEED:-1}
 needs strace strace
 work=$(mktemp -d "${TMPDIR:-/tmp}/backup-calls.XXXXXX")
 trap 'rm -rf "$work"' EXIT
@@ -37,7 +39,9 @@ list_calls() { # COMMAND...
 			if (has_begun && !seen[place]++) print place }' "$work/trace"
 }
 kill_at_each() { # COMMAND...: what must hold afterwards is in after()
-	list_calls "$@" | awk -v step="$step" -v first=$((RANDOM % step)) 'NR == 1 || NR % step == first' >"$work/places"
+	first=$((RANDOM % step)) # Bash would seed RANDOM anew in the subshell of a pipeline.
+	list_calls "$@" >"$work/calls"
+	awk -v step="$step" -v first="$first" 'NR == 1 || NR % step == first' "$work/calls" >"$work/places"
 	while read -r call number; do
 		reset
 		what="$1, killed at $call number $number"

@@ -22,7 +22,7 @@ dd if=/dev/urandom of="$work/disk" bs=64k count=40 status=none
 truncate -s 8M "$work/disk"
 truncate -s 4M "$work/small"
 if ! device=$(losetup --find --show "$work/disk" 2>"$work/why"); then
-	echo "skipped: no block device to be had: $(cat "$work/why")"
+	echo "SKIP: no block device to be had: $(cat "$work/why")"
 	exit 77
 fi
 small=$(losetup --find --show "$work/small")

@@ -8,7 +8,7 @@ set -eu
 backup=${VRMS_BACKUP:-./vrms-backup}
 reader=$(dirname "$0")/backup_format.py
 if ! command -v python3 >/dev/null; then
-	echo "skipped: no python3"
+	echo "SKIP: no python3"
 	exit 77
 fi
 work=$(mktemp -d "${TMPDIR:-/tmp}/backup-format.XXXXXX")

@@ -82,6 +82,24 @@ while [ $round -lt "$rounds" ]; do
 	check_all
 	[ -z "$(ls "$work/repository/tmp")" ] || fail "leftovers in tmp/"
 done
+
+# The timed kills may all miss the incrementals, so one more is killed at a fixed system call.
+if can_trace; then
+	dd if=/dev/urandom of="$work/random" bs=64k count=40 status=none
+	qemu-io -f qcow2 -c "write -s $work/random 20M 2560k" "$work/vda.qcow2" >/dev/null
+	number=$(latest)
+	killed_at_index "$work/repository" 1 "$backup" take vm1 --mode incremental --image "vda=$work/vda.qcow2"
+	[ "$(latest)" = "$number" ] || fail "the killed incremental was committed"
+	take incremental >"$work/out" 2>&1 || fail "the run after the killed incremental: $(cat "$work/out")"
+	grep -q 'vda: incremental' "$work/out" || fail "the next run is no incremental: $(cat "$work/out")"
+	[ "$(latest)" = $((number + 1)) ] || fail "the next incremental is not listed"
+	wait_closed
+	qemu-img convert -O raw "$work/vda.qcow2" "$work/state.$((number + 1))"
+	check_all
+	[ -z "$(ls "$work/repository/tmp")" ] || fail "leftovers in tmp/"
+else
+	echo "SKIP: killing an incremental midway needs strace and the right to trace (Debian package: strace)"
+fi
 "$backup" verify >/dev/null || fail "verify"
 [ $killed -gt 0 ] || fail "nothing was killed in time: the test proves nothing"
 echo "killed $killed times in $rounds rounds; every point came back"

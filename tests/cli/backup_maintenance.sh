@@ -59,7 +59,11 @@ done
 refused "--budget" "$backup" verify --budget nothing
 
 # A bad sector is seen although the page cache still has what stood there.
-if command -v "${CC:-cc}" >/dev/null && ! ldd "$backup" | grep -q libasan; then
+if ! command -v "${CC:-cc}" >/dev/null; then
+	echo "SKIP: the stand-in for a bad sector needs the compiler ${CC:-cc}"
+elif ldd "$backup" | grep -q libasan; then
+	echo "SKIP: the stand-in for a bad sector cannot be preloaded before AddressSanitizer"
+else
 	${CC:-cc} -shared -fPIC -O2 -D_GNU_SOURCE -o "$work/bad_disk.so" "${srcdir:-.}/tests/fakes/bad_disk.c"
 	BAD_FILE=$(ls -S "$work"/repository/packs/*/* | head -n 1)
 	cp -r "$work/repository" "$work/kept"

@@ -115,7 +115,7 @@ run >"$work/out" || fail "a failure is tried again at once"
 "$backup" schedule next --config "$work/test.conf" | tee "$work/out"
 grep -q "waits after a failure" "$work/out" || fail "next does not say why it waits"
 printf 'backup = no\n' >>"$work/test.conf"
-[ -z "$(run --dry-run)" ] || fail "a VM that is not to be backed up is due"
+prints_nothing run --dry-run || fail "a VM that is not to be backed up is due"
 
 # Timers.
 "$backup" schedule install-timers --config "$config" --output "$work/units" >/dev/null

@@ -79,6 +79,8 @@ if unshare --mount mount -t tmpfs none "$work/out.d" 2>/dev/null; then # a read-
 	unshare --mount sh -c 'mount -t tmpfs -o size=512k none "$1/out.d" && exec "$2" restore vm1 --disk "vda=$1/out.d/x" --format raw' sh "$work" "$backup" >/dev/null ||
 		fail "a sparse image is refused"
 	refused "No space left" unshare --mount sh -c 'mount -t tmpfs -o size=16k none "$1/out.d" && exec "$2" restore vm1 --disk "vda=$1/out.d/x" --format raw --force' sh "$work" "$backup"
+else
+	echo "SKIP: restoring to a read-only or full file system needs the right to mount"
 fi
 refused "no such device" "$backup" restore vm1 --disk vda=/dev/no-such-disk --format raw
 mkfifo "$work/pipe"
@@ -97,6 +99,8 @@ if command -v nbdkit >/dev/null; then
 	}
 	refused_nbd "are needed" memory 512K
 	refused_nbd "read-only" -r memory 2M
+else
+	echo "SKIP: restoring to an NBD target needs nbdkit (Debian package: nbdkit)"
 fi
 
 # Damage.

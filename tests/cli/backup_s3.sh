@@ -56,7 +56,10 @@ restores() {
 }
 
 is_past() { [ "$(date +%s)" -gt "$1" ]; }
-alarms() { { "$backup" status "${offline[@]}" --json || [ $? = 3 ]; } | jq -r '[.[].alarms[]] | join(" ")'; }
+alarms() {
+	"$backup" status "${offline[@]}" --json >"$work/status.json" || [ $? = 3 ] || return
+	jq -nr 'input | [.[].alarms[]] | join(" ")' "$work/status.json"
+}
 
 case_reading() {
 	begin reading "copy = $(date -d '-6 hours' +%H:%M)"
@@ -65,7 +68,7 @@ case_reading() {
 	expect 0 "the copy to offsite is due" "the copy has 1 restore point (" -- "$backup" schedule run "${offline[@]}"
 	"$backup" schedule run "${offline[@]}" >"$work/out"
 	[ ! -s "$work/out" ] || fail "the schedule copies again: $(cat "$work/out")"
-	[ -z "$(alarms)" ] || fail "alarms after the copy: $(alarms)"
+	prints_nothing alarms || fail "alarms after the copy"
 	"$backup" copy --to offsite --json | jq -e '.sent_files == 0 and .extended_locks == 0' >/dev/null
 	s3_tool get reading/keys/master | cmp - "$work/reading/keys/master"
 
@@ -144,9 +147,10 @@ case_kills() {
 	begin kills "keep_last = 1"
 	"$backup" copy --to proxy >/dev/null
 	complete=$(md5sum <"$work/disk")
-	RANDOM=${VRMS_SEED:-1}
-	kills=0 places=(before after)
+	kills=0 rounds=0 places=(before after)
 	while [ "$kills" -lt 50 ]; do
+		rounds=$((rounds + 1))
+		[ "$rounds" -le 500 ] || fail "only $kills of 500 copies were killed"
 		take
 		status=0
 		sh -c 'echo "$1 $$" >"$2"; exec "$3" copy --to proxy' - "kill $((RANDOM % 24 + 1)) ${places[RANDOM % 2]}" \
@@ -285,7 +289,7 @@ case_pauses() {
 	expect 3 "AccessDenied" -- "$backup" status "${offline[@]}"
 	fault plain
 	"$backup" copy --to proxy >/dev/null
-	[ -z "$(alarms)" ] || fail "alarms after a good copy: $(alarms)"
+	prints_nothing alarms || fail "alarms after a good copy"
 }
 
 case_damage() {
@@ -322,6 +326,7 @@ case_expiry() {
 }
 
 for name in ${VRMS_CASES:-reading intruder refusals network pauses damage expiry kills requests}; do
+	RANDOM=${VRMS_SEED:-1} # A case draws the same numbers when it runs alone.
 	"case_$name"
 done
 [ "$failures" = 0 ]

@@ -84,8 +84,10 @@ end
 # shellcheck disable=SC2016 # the inner shell's own
 sh -c 'nbdkit --foreground --unix "$1/nbd" --filter=exitlast --readonly "$2" repository="$1/repository" \
 	point=vm1@1 outlives=yes ready="$1/ready" 2>"$1/log" &
-	while [ ! -e "$1/ready" ]; do kill -0 $! || exit 1; sleep 0.05; done
-	echo $! >"$1/pid"' sh "$work" "$(pwd)/backup/nbdkit-vrms-backup-plugin.so"
+	echo $! >"$1/pid"
+	for _ in $(seq 2400); do [ ! -e "$1/ready" ] || exit 0; kill -0 $! || exit 1; sleep 0.05; done
+	kill $!
+	exit 1' sh "$work" "$(pwd)/backup/nbdkit-vrms-backup-plugin.so" || fail "the server did not get ready: $(cat "$work/log")"
 server=$(cat "$work/pid")
 sleep 0.3 # A server that wrongly follows its parent has time to end.
 nbdcopy "nbd+unix:///vda?socket=$work/nbd" "$work/back.raw" || fail "the server ended with who started it"

@@ -99,11 +99,11 @@ wait_for VM_DIED
 line 0 load '"what":"in two halves"' >"$work/line"
 {
 	printf '26-01-01T00:00:00.000Z"}\n' # the end of an old one: not wanted
-	head -c 60 "$work/line"
+	head -c -1 "$work/line" # Only the newline is missing, so a reader that did not wait could parse it.
 } >>"$journal"
 sleep 0.5
 same "half a line" 0 "$(count 'in two' "$work/follow")" "$work/follow"
-tail -c +61 "$work/line" >>"$journal"
+tail -c 1 "$work/line" >>"$journal"
 wait_for 'in two halves'
 line 0 load '"what":"before the rotation"' >>"$journal"
 wait_for 'before the rotation'

@@ -8,7 +8,7 @@ fail() {
 }
 
 skip() {
-	echo "skipped: $*"
+	echo "SKIP: $*"
 	exit 77
 }
 
@@ -32,6 +32,24 @@ soon() {
 # has_ended PID: a process also counts as ended while its parent has not yet waited for it.
 has_ended() {
 	! grep '^State:' "/proc/$1/status" 2>/dev/null | grep -qv Z
+}
+
+# prints_nothing COMMAND...: the command succeeds, and its standard output is empty.
+prints_nothing() {
+	printed=$("$@") || fail "exit $?: $*"
+	[ -z "$printed" ] || { echo "$printed" >&2; return 1; }
+}
+
+can_trace() { strace -f -o /dev/null true 2>/dev/null; }
+
+# killed_at_index REPOSITORY NUMBER COMMAND...: kills vrms-backup when it syncs the directory index/ for
+# the NUMBERth time.  The blocks of a point are stored by then, but the point is not yet committed.
+killed_at_index() {
+	index=$(realpath "$1/index") when=$2
+	shift 2
+	got=0
+	strace -f -o /dev/null -P "$index" -e "inject=fsync:signal=KILL:when=$when" "$@" >"$work/out" 2>&1 || got=$?
+	[ "$got" = 137 ] || fail "exit $got instead of a kill: $*: $(cat "$work/out")"
 }
 
 # refused PART COMMAND...: it fails, and says PART (a basic regular expression).

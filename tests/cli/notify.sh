@@ -179,8 +179,11 @@ rm /var/log/vrms/journal.jsonl "$work/bin/cibadmin"
 # A sender that dies during a delivery loses nothing, and no second run sends beside it.
 start_afresh
 add webhook http://localhost:8081/token
-sends() { vrms notify run & sender=$!; until [ -e "$work/silent" ]; do kill -0 $sender || return; sleep 0.1; done; }
-soon sends
+vrms notify run &
+sender=$!
+sends_or_has_ended() { [ -e "$work/silent" ] || has_ended "$sender"; }
+soon sends_or_has_ended
+[ -e "$work/silent" ] || fail "the sender has ended without a delivery"
 kill -STOP "$sender"
 expect 2 -- vrms notify run
 kill -KILL "$sender"

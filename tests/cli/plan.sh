@@ -104,19 +104,20 @@ sed '/"x"/s/: 40/: 70/' "$work/tight.json" >"$work/full.json"
 expect 2 'a cannot be drained' -- "$vrms" drain a --state "$work/full.json"
 grep -q '80.0 % before, 80.0 % after$' "$work/output" || fail "a refused drain names a bound"
 
-# Ganeti's text, and others' files when they are here.
-for data in ../shared/data/ganeti/*.data "${srcdir:-.}"/../shared/data/ganeti/*.data; do
-	[ -e "$data" ] || continue
-	got=0
-	"$vrms" plan --state "$data" >"$work/output" 2>&1 || got=$?
-	case $got in
-	0 | 2) ;;
-	1) grep -qE "^vrms plan: $data:[0-9]+: " "$work/output" || failures=$((failures + 1)) ;;
-	*)
-		echo "FAILED: $data: exit $got"
-		failures=$((failures + 1))
-		;;
-	esac
-done
+# Each of Ganeti's own test files is read, or refused with the number of a line.
+if [ -n "${VRMS_SHARED_DATA:-}" ]; then
+	for data in "$VRMS_SHARED_DATA"/ganeti/*.data; do
+		[ -e "$data" ] || fail "no file matches $data"
+		got=0
+		"$vrms" plan --state "$data" >"$work/output" 2>&1 || got=$?
+		case $got in
+		0 | 2) ;;
+		1) grep -qE "^vrms plan: $data:[0-9]+: " "$work/output" || fail "no line is named: $(cat "$work/output")" ;;
+		*) fail "$data: exit $got" ;;
+		esac
+	done
+else
+	echo "SKIP: reading Ganeti's own test files needs VRMS_SHARED_DATA, a directory with ganeti/*.data"
+fi
 [ "$failures" -eq 0 ] || exit 1
 echo "all as expected"

@@ -35,10 +35,13 @@ same "exclusive constraints" 0 "$(count '//*[@resource-discovery]')"
 schedule
 
 echo "# The scheduler knows the loss of a remote host, and that of a holder costs no VM."
-moved() { "$vrms" "$@" --state "$cib" --json | jq -r '[.vms[].name, .notes[]?] | sort | join(" ")'; }
-same "VMs after the loss of n1" "vm1 vm5" "$(moved plan --fail n1)"
-same "VMs after the loss of a holder" "" "$(moved plan --fail n5)"
-same "VMs that a drain of a holder moves" "" "$(moved drain n5)"
+moved() {
+	"$vrms" "$@" --state "$cib" --json >"$work/moved" || fail "exit $?: $*"
+	jq -c '[.vms[].name, .notes[]?] | sort' "$work/moved"
+}
+same "VMs after the loss of n1" '["vm1","vm5"]' "$(moved plan --fail n1)"
+same "VMs after the loss of a holder" "[]" "$(moved plan --fail n5)"
+same "VMs that a drain of a holder moves" "[]" "$(moved drain n5)"
 
 echo "# A remote host without an entry in <nodes> can be drained."
 generate 3 3

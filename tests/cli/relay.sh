@@ -9,7 +9,7 @@ set -eu
 if [ $# = 0 ]; then
 	needs ip iproute2
 	if [ "$(id -u)" != 0 ] || ! unshare --net --mount true 2>/dev/null; then
-		echo "skipped: only root can make the namespaces"
+		echo "SKIP: only root can make the namespaces"
 		exit 77
 	fi
 	exec unshare --net --mount --propagation private "$0" inside

@@ -63,7 +63,7 @@ refused "$apart" "$backup" take vm1
 refused "$apart" "$vrms" vm start vm1
 refused "cannot tell whether a disk has a snapshot" start
 expect 0 "VMs of the cluster may be missing" -- "$vrms" vm list
-[ -z "$(due)" ] || fail "the schedule takes the work of the DC: $(due)"
+prints_nothing due || fail "the schedule takes the work of the DC"
 grep -q "on another host" $work/old.raw || fail "the disk is overwritten"
 
 echo "a connected remote host knows its name without crm_node"

@@ -80,7 +80,7 @@ s3_start() {
 	s3_server=${VRMS_S3_SERVER:-$(command -v minio >/dev/null && echo minio || echo radosgw)}
 	for s3_program in python3 "$s3_server" $([ "$s3_server" = minio ] || echo ceph-mon ceph-osd); do
 		command -v "$s3_program" >/dev/null || {
-			echo "skipped: no $s3_program (Debian packages: python3 radosgw ceph-mon ceph-osd)"
+			echo "SKIP: no $s3_program (Debian packages: python3 radosgw ceph-mon ceph-osd)"
 			exit 77
 		}
 	done

@@ -280,8 +280,11 @@ for step in 'start begun vm:101 node3' 'migrated vm:101 node1'; do
 	check "and kept: $step" grep -q "$step" "$work/rules.txt"
 done
 check "and those that go together do" test "$(sed -n 's/.*start begun vm:10[34] //p' "$work/rules.txt" | uniq -c | sed 's/ *\([0-9]*\) .*/\1/')" = 2
-! command -v crm_simulate >/dev/null ||
+if command -v crm_simulate >/dev/null; then
 	check "also by Pacemaker, whose names have no colons" ends 0 "$sim" run "$work/rules" --policy pacemaker
+else
+	echo "SKIP: running the rules with Pacemaker needs crm_simulate (Debian package: pacemaker-cli-utils)"
+fi
 sed -i 's/strict 1/strength 1/' "$work/rules/rules_config"
 check "a rule that is not understood is named with its line" says 1 'rules_config:8: "strength 1"' "$sim" run "$work/rules"
 check "or skipped and counted" "$sim" run "$work/rules" --skip-bad --assert 'skipped_lines == 1'

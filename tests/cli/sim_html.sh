@@ -6,7 +6,7 @@
 set -u
 
 browser=$(command -v chromium || command -v chromium-browser) ||
-	{ echo "skipped: there is no chromium (package chromium)"; exit 77; }
+	{ echo "SKIP: there is no chromium (package chromium)"; exit 77; }
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 export HOME="$work"

@@ -6,7 +6,7 @@ set -u
 # shellcheck source=tests/cli/lib.sh
 . "${srcdir:-.}/tests/cli/lib.sh"
 
-command -v crm_simulate >/dev/null || { echo "skipped: there is no crm_simulate (package pacemaker-cli-utils)"; exit 77; }
+command -v crm_simulate >/dev/null || { echo "SKIP: there is no crm_simulate (package pacemaker-cli-utils)"; exit 77; }
 export GLIBC_TUNABLES=glibc.malloc.tcache_count=60000 # a fifth of crm_simulate's time is malloc()
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -47,10 +47,8 @@ agrees 150 three-nodes.sim --duration 24h --set generate.vm_mtbf=2h --set pacema
 agrees 100 stalls.sim --duration 300h
 agrees 10 tuner.sim --set vrmsd.tuner=no
 # The comparison can fail: with the other placement the model puts VMs elsewhere.
-if ./vrms-sim run "$srcdir/doc/examples/sim/three-nodes.sim" --policy pacemaker \
-	--set placement.policy=plan --assert 'policy.differs == 0' >"$work/out" 2>&1; then
-	echo "FAILED: another placement makes no difference"
-	failed=1
-fi
+expect 3 policy.differs -- ./vrms-sim run "$srcdir/doc/examples/sim/three-nodes.sim" --policy pacemaker \
+	--set placement.policy=plan --assert 'policy.differs == 0'
+[ "$failures" = 0 ] || failed=1
 are_valid_cibs 3.9 "$work"/asked/* || failed=1
 exit $failed

@@ -139,7 +139,7 @@ if [ "$(id -u)" = 0 ] && unshare --net --mount true 2>/dev/null; then
 	grep -q '"vrmsd"' "$work/second" || fail "the second daemon does not say why" "$work/second"
 	cmp -s "$work/area" "$work/before" || fail "beats were written without a cluster"
 else
-	echo "not tested: vrmsd without corosync needs root and namespaces"
+	echo "SKIP: vrmsd without corosync needs root and namespaces"
 fi
 
 [ "$failures" = 0 ] || exit 1

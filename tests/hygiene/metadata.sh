@@ -102,7 +102,7 @@ sed 's/<getopt.*//' "$work/fence.xml" >"$work/planted.xml"
 must_refuse "a fence parameter without its option" "$work/planted.xml" $fence_rng
 
 if [ $bad = 0 ] && [ -n "$missing" ]; then
-	echo "skipped in part: no $missing"
+	echo "SKIP: a part of the test needs $missing"
 	exit 77
 fi
 echo "metadata: $OCF_AGENTS $FENCE_AGENTS"

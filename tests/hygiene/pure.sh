@@ -129,7 +129,7 @@ plant() { # name, C text
 }
 
 if [ -n "${SANITIZE_CFLAGS:-}" ]; then
-	echo "skipped: the sanitizers put their own calls into every archive"
+	echo "SKIP: the sanitizers put their own calls into every archive"
 	exit 77
 fi
 if [ -z "${PURE_ARCHIVES:-}" ]; then

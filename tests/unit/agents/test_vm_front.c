@@ -316,7 +316,7 @@ int main(void)
 
 	int rc = hide_libvirt();
 	if (rc < 0) {
-		printf("skipped: a mount namespace of its own is not allowed here: %s\n",
+		printf("SKIP: a mount namespace of its own is not allowed here: %s\n",
 		       strerror(-rc));
 		return 77;
 	}

@@ -150,7 +150,7 @@ START_TEST(systemd_says_the_same)
 	char next[32];
 
 	if (ask_systemd("daily", saturday, next) < 0) {
-		printf("skipped: no systemd-analyze (Debian package: systemd)\n");
+		printf("SKIP: no systemd-analyze (Debian package: systemd)\n");
 		return;
 	}
 	vrms_random_init(&random, 7);

@@ -268,7 +268,7 @@ int main(void)
 	int status;
 
 	if (access("/usr/sbin/crm_simulate", X_OK) != 0) {
-		puts("skipped: no crm_simulate here (Debian package: pacemaker)");
+		puts("SKIP: no crm_simulate here (Debian package: pacemaker)");
 		return 77;
 	}
 	/* crm_simulate works on copies of the CIB that belong into no cluster's folder. */

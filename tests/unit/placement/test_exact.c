@@ -209,7 +209,7 @@ int main(void)
 
 	has_cbc = access("/usr/bin/cbc", X_OK) == 0;
 	if (!has_cbc && access("/usr/bin/glpsol", X_OK) != 0) {
-		puts("skipped: no exact solver (Debian packages: coinor-cbc or glpk-utils)");
+		puts("SKIP: no exact solver (Debian packages: coinor-cbc or glpk-utils)");
 		return 77;
 	}
 	if (mkdtemp(folder) == NULL || setenv("CK_DEFAULT_TIMEOUT", "0", 0) != 0) {
