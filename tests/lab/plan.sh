@@ -1,14 +1,11 @@
 #!/bin/bash
-# plan.sh - the plan in a real cluster: four nodes, 24 VMs of unequal size.
-#
-# VRMS_PLAN_CUTS: how many nodes are cut, one after the other (1; all: 4).
+# plan.sh - the plan in a real cluster: four nodes, eight VMs of unequal size, and one power cut.
+# tests/cli/plan_losses.sh checks the loss of each host with 24 VMs.
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/lib.sh"
 
-CUTS=${VRMS_PLAN_CUTS:-1}
-VMS=24
-NODES="node1 node2 node3 node4"
+VMS=8
 CAPACITY=4096 # of each node's hv_memory, see lab/cluster/cluster.c
 
 vrms() { in_node "$ASK" vrms "$@"; } # COMMAND ...
@@ -16,7 +13,7 @@ vms() { seq -f 'vm%g' $VMS; }
 cib() { in_node "$ASK" cibadmin --query; }
 epoch() { cib | sed -n 's/^<cib .* epoch="\([0-9]*\)".*/\1/p'; }
 
-# Logs of 24 VMs would bury what went wrong.
+# The logs of all VMs would bury what went wrong.
 diagnose() {
 	lab vm list || :
 	cib >"$SAN/failed.xml" && vrms plan --state /srv/failed.xml || :
@@ -48,12 +45,17 @@ none_restarted() { # BOOTS TICKS
 	done <<<"$2"
 }
 
-sizes() { # the resources section's part with a size for each VM, 75 to 625
-	local i
+# Prints the resources section's part with a size for each VM.  Two VMs that share a host are much
+# larger than the others, so the first rebalance has work to do wherever Pacemaker has put the VMs.
+sizes() {
+	local i size large
+	large=$(placed | awk '!found && $2 in first { print first[$2], $1; found = 1 } { first[$2] = $1 }')
 	echo "<resources>"
 	for i in $(seq $VMS); do
+		size=$((150 + 15 * i))
+		[[ " $large " != *" vm$i "* ]] || size=$((size + 500))
 		echo "<primitive id=\"vm$i\"><utilization id=\"vm$i-size\">"
-		echo "<nvpair id=\"vm$i-size-hv_memory\" name=\"hv_memory\" value=\"$(((i * 137 % 23 + 3) * 25))\"/>"
+		echo "<nvpair id=\"vm$i-size-hv_memory\" name=\"hv_memory\" value=\"$size\"/>"
 		echo "<nvpair id=\"vm$i-size-cpu\" name=\"cpu\" value=\"$((i % 3 + 1))\"/></utilization></primitive>"
 	done
 	echo "</resources>"
@@ -64,10 +66,14 @@ set_up() {
 	for vm in $(vms); do
 		lab vm add "$vm" --memory 16
 	done
-	sizes >"$SAN/sizes.xml"
-	in_node node1 cibadmin --modify --allow-create --scope resources --xml-file /srv/sizes.xml
 	wait_until 120 "all $VMS VMs run" all_run
 	wait_until 60 "the cluster is idle" idle
+	sizes >"$SAN/sizes.xml"
+	in_node node1 cibadmin --modify --allow-create --scope resources --xml-file /srv/sizes.xml
+	wait_until 60 "the cluster is idle" idle
+	for vm in $(vms); do
+		QUIET=1 wait_until 120 "$vm has booted" booted_beyond "$vm" 0
+	done
 }
 
 apply_moves_nothing() {
@@ -101,6 +107,7 @@ vrms_moves() {
 	vrms "$@" >"$SAN/moves.txt" 2>"$SAN/moves.log" || fail "$what: $(cat "$SAN/moves.log")"
 	say "$what: $(wc -l <"$SAN/moves.log") moves told, $(diff <(echo "$before") <(placed) |
 		grep -c '^>' || :) VMs elsewhere, $(seconds $(($(now_ms) - start)))"
+	differs "where VMs run after the $what" "$before" "$(placed)"
 	same "moves left in the CIB" 0 "$(cib | grep -c vrms-move- || :)"
 	same "VMs that run" $VMS "$(placed | wc -l)"
 	none_restarted "$boots_before" "$ticks_before"
@@ -115,15 +122,6 @@ rebalance() {
 	same "moves of a second rebalance" 0 "$(grep -c ' -> ' "$SAN/moves.txt" || :)"
 }
 
-# What the scheduler does with `balanced` and without our constraints from the same moment on.
-balanced_instead() { # NODE
-	vrms plan --state /srv/before.xml --write /srv/clear.xml --clear >/dev/null
-	sed -i 's/name="placement-strategy" value="utilization"/name="placement-strategy" value="balanced"/' "$SAN/clear.xml"
-	in_node "$ASK" crm_simulate --xml-file /srv/clear.xml --simulate --node-fail "$1" \
-		--save-output /srv/after.xml >/dev/null 2>&1
-	vrms plan --state /srv/after.xml --json | spread
-}
-
 # Each VM of the node on the first host of its list, all others where they were.
 expected() { # NODE
 	jq -r --arg lost "$1" '.lists as $lists | $at[] |
@@ -132,14 +130,14 @@ expected() { # NODE
 }
 is_as_planned() { is "$(placed)" "$1"; }
 
-cut_node() { # NODE
-	local lost=$1 want count start boots_before
+power_cut() {
+	local lost=node1 want count start boots_before
 	ASK=$(node_of_others "$lost")
 	vrms plan --apply --json >"$SAN/plan.json" || fail "no plan for the loss of one node"
 	wait_until 60 "the cluster is idle" idle
-	cib >"$SAN/before.xml"
 	want=$(expected "$lost")
 	count=$(on "$lost")
+	differs "VMs on $lost" 0 "$count"
 	boots_before=$(all_boots | grep -vf <(placed | sed -n "s/ $lost\$//p" | sed 's/$/ /'))
 	start=$(now_ms)
 	lab power off "$lost"
@@ -152,18 +150,11 @@ cut_node() { # NODE
 	}
 	same "boots of survivors" "$boots_before" \
 		"$(all_boots | grep -Ff <(echo "$boots_before" | sed 's/ .*/ /'))"
-	say "hv_memory max/mean on the survivors: $(vrms plan --json | spread) by plan, $(balanced_instead "$lost") by Pacemaker's balanced"
+	say "hv_memory max/mean on the survivors: $(vrms plan --json | spread)"
 	lab power on "$lost"
 	wait_until 120 "$lost is back" online 1
 	wait_until 60 "the cluster is idle" idle
 	vrms_moves "rebalance after the return of $lost" rebalance
-}
-
-cut_each() {
-	local node
-	for node in $(echo $NODES | tr ' ' '\n' | head -n "$CUTS"); do
-		cut_node "$node"
-	done
 	ASK=node1
 }
 
@@ -226,8 +217,8 @@ keeper() {
 	wait_until 90 "vrmsd has written lists" has_lists
 	wait_until 30 "the cluster is idle" idle
 	before=$(placed)
-	lab vm add vm25 --memory 16
-	wait_until 90 "the new VM has a list" has_list vm25
+	lab vm add vm9 --memory 16
+	wait_until 90 "the new VM has a list" has_list vm9
 	differs "writings of node1" 0 "$(writings node1)"
 	same "writings of node2" 0 "$(writings node2)"
 	stop_vrmsd node1
@@ -236,7 +227,7 @@ keeper() {
 	differs "writings of node2" 0 "$(writings node2)"
 	stop_vrmsd node2
 	vrms plan --clear >/dev/null # crm_resource refuses to delete what a constraint names
-	lab vm remove vm25
+	lab vm remove vm9
 	wait_until 30 "the cluster is idle" idle
 	same "where VMs run" "$before" "$(placed)"
 }
@@ -251,10 +242,10 @@ take_out() {
 }
 
 lab_up -n 4 --token 1000
-run_case set_up "24 VMs of unequal size run on four nodes"
+run_case set_up "eight VMs of unequal size run on four nodes"
 run_case apply_moves_nothing "plan --apply writes lists once and moves nothing that runs"
 run_case rebalance "rebalance levels the load by live migration and stops"
-run_case cut_each "after a power cut every VM is where its list says"
+run_case power_cut "after a power cut every VM is where its list says"
 run_case drain_and_back "drain, undrain and rebalance with running guests"
 run_case keeper "vrmsd keeps the lists current"
 run_case take_out "plan --clear takes everything out and moves nothing"
