@@ -1,16 +1,53 @@
 #!/bin/bash
+# "vrms roll" names a risk and a VM that cannot migrate before its first step.
 # "vrms roll --wait" waits for a host that has rebooted to join, and the other forms refuse at once.
 # SPDX-License-Identifier: GPL-2.0-or-later
 set -eu
 # shellcheck source=tests/cli/lib.sh
 . "${srcdir:=.}/tests/cli/lib.sh"
-needs "cibadmin python3" "pacemaker-cli-utils python3"
+needs "cibadmin crm_simulate jq python3" "pacemaker-cli-utils jq python3"
 # shellcheck source=tests/fakes/stand_in.sh
 . "$srcdir/tests/fakes/stand_in.sh"
 on_n1() { unshare --uts sh -c 'hostname n1 && exec "$@"' - "$@" >"$work/said" 2>&1; }
 
+export CIB_file=$work/cib.xml CIB_shadow_dir=$work
+lenient_schemas "$work/schemas"
+export PCMK_schema_directory=$work/schemas
+
+# ---- the checks before the first step
+
+# The directory "facts" makes cluster.py write a cluster in which the scheduler has nothing to do.
+mkdir "$work/facts"
+"$srcdir/tests/fakes/cluster.py" 3 3 "$work"
+rm "$work"/vm?.xml # Without the definitions, vrms does not ask the libvirt of other hosts.
+jq '.gathered.hosts[].answer.need = ""' "$work/answers.json" >"$work/roll.json"
+roll() { # STATUS TEXT ARGUMENT...
+	local before
+	before=$(cat "$CIB_file")
+	stand_in "$CIB_file" "$work/roll.json"
+	expect "$1" "$2" -- unshare --uts sh -c 'hostname n3 && exec vrms roll "$@"' - "${@:3}" </dev/null
+	[ "$(cat "$CIB_file")" = "$before" ] || fail "vrms roll ${*:3} has changed the CIB"
+}
+allow_migrate() { crm_resource --resource vm3 --meta --set-parameter allow-migrate --parameter-value "$1"; }
+
+roll 2 "the loss of another host would end the quorum" n1 n2 --dry-run
+allow_migrate false
+roll 2 "vm3 on n3 cannot migrate: its resource does not have allow-migrate=true" --all --accept-risk
+allow_migrate true
+crm_attribute --name no-quorum-policy --update ignore
+sed -i 's/name="hv_memory" value="2048"/name="hv_memory" value="4096"/' "$CIB_file"
+roll 0 "1. n1: 1 VM to n" n1 --dry-run
+crm_resource --ban --resource vm1 --node n2
+roll 2 "the loss of another host would leave VMs down" n1 --dry-run
+roll 1 "unknown host 'n9'" n1 n9
+roll 1 "no roll is under way" --stop
+vrms status --json | jq -e '.roll == null and (.hosts | length) == 3'
+no_stand_in
+[ "$failures" = 0 ]
+
+# ---- a host that has not joined
+
 "$srcdir/tests/fakes/cluster.py" 3 0 "$work"
-export CIB_file=$work/cib.xml
 for member in id=1 state=finished hosts=n1 done=1 phase=wait; do
 	crm_attribute --set-name vrms-roll --name "vrms-roll-${member%=*}" --update "${member#*=}"
 done

@@ -10,25 +10,6 @@ ASK=node3
 
 set_up() { add_vms; }
 
-is_checked_first() {
-	roll 2 node1 node2 --dry-run
-	contains "the risk" "$said" "the loss of another host would end the quorum"
-	in_node node3 crm_resource --resource vm2 --meta --set-parameter allow-migrate --parameter-value false
-	roll 2 --all --accept-risk
-	contains "the VM" "$said" "vm2 on $(vm_node vm2) cannot migrate"
-	in_node node3 crm_resource --resource vm2 --meta --set-parameter allow-migrate --parameter-value true
-	in_node node3 crm_attribute --name no-quorum-policy --update ignore
-	roll 0 node1 --dry-run
-	in_node node3 crm_resource --ban --resource "$(vms_on node1)" --node node2
-	roll 2 node1 --dry-run
-	contains "the risk" "$said" "the loss of another host would leave VMs down"
-	in_node node3 crm_resource --clear --resource "$(vms_on node1)"
-	in_node node3 crm_attribute --name no-quorum-policy --update freeze
-	roll 1 node1 node9
-	roll 1 --stop
-	status_is '.roll == null'
-}
-
 finds_hosts_that_need_it() {
 	local node
 	for node in node1 node2 node3; do
@@ -77,7 +58,6 @@ END
 
 lab_up --vrmsd --boot-delay 1s
 run_case set_up "three VMs run"
-run_case is_checked_first "a risk and a VM that cannot migrate are named before the first step"
 run_case finds_hosts_that_need_it "without names it takes the hosts with a newer kernel or a deleted QEMU"
 run_case outlasts_its_host "a failed command stops the roll, which then outlasts vrmsd and its host"
 finish
