@@ -32,43 +32,11 @@ set_up() {
 		'<rsc_location id="likes" rsc="vm1" node="node3" score="5"/>'
 }
 
-# shellcheck disable=SC2016 # a script for the node
-bad_requests_change_nothing() {
-	local before verb
-	before=$(configuration)
-	refused "a host that stays" node remove node1 --yes
-	refused "has no host node9" node remove node9 --yes
-	refused "not a host name" node add 'a;b' --yes
-	refused "ssh root@node9" node add node9 --yes
-	contains "a name that leads to another host" "$(in_node node1 env VRMS_SSH='sh -c "vrms-lab node-ssh node2 \"\$1\""' \
-		vrms node remove node3 --yes 2>&1)" "reaches the host node2"
-	echo "echo '{\"answer\": {\"name\": \"node3\"}}'" >"$SAN/stranger"
-	for verb in add remove; do
-		contains "a name that leads out of the cluster" "$(in_node node1 env VRMS_SSH='sh /srv/stranger' \
-			vrms node "$verb" node3 --yes 2>&1)" "without this cluster's corosync.conf"
-	done
-	sed 's/^nodelist {/&\nnode {\nname: gone\nnodeid: 9\n}/' "$DIR/nodes/node1/etc/corosync/corosync.conf" >"$SAN/old.conf"
-	contains "an old corosync.conf" "$(in_node node1 unshare --mount sh -c \
-		'mount --bind /srv/old.conf /etc/corosync/corosync.conf && vrms node remove node3 --dry-run' 2>&1)" "lists gone"
-	refused "--yes" node remove node3 </dev/null
-	contains "the plan" "$(vrms node remove node3 --dry-run)" "delete the rsc_location likes"
-	same "the configuration" "$before" "$(configuration)"
-}
-
-a_removal_that_endangers_a_vm_is_refused() {
-	in_node node1 crm_resource --resource vm1 --meta --set-parameter allow-migrate --parameter-value false
-	refused "vm1 cannot be live-migrated" node remove node3 --yes
-	in_node node1 crm_resource --resource vm1 --meta --set-parameter allow-migrate --parameter-value true
+# The votes come from the running Corosync.  tests/cli/node_refused.sh has the other refusals.
+a_removal_that_costs_the_quorum_is_refused() {
 	in_node node1 corosync-quorumtool -e 4
 	refused "lose their quorum" node remove node3 --yes
 	in_node node1 corosync-quorumtool -e 3
-	in_node node1 crm_attribute --name stonith-enabled --update false
-	contains "the plan without fencing" "$(vrms node remove node3 --dry-run)" "leave two_node off"
-	in_node node1 crm_attribute --name stonith-enabled --update true
-	in_node node2 touch /run/libvirt/qemu/vm1.pid
-	refused "outside Pacemaker's control" node remove node2 --yes
-	in_node node2 rm /run/libvirt/qemu/vm1.pid
-	vrms undrain node2
 }
 
 a_running_host_is_removed() {
@@ -155,13 +123,10 @@ a_dead_host_is_removed() {
 
 lab_up -n 3 --vrmsd --san iscsi
 run_case set_up "a VM runs on node3"
-run_case bad_requests_change_nothing "bad requests and a dry run change nothing"
-run_case a_removal_that_endangers_a_vm_is_refused "a removal that would restart or double a VM, or cost the quorum, is refused"
+run_case a_removal_that_costs_the_quorum_is_refused "a removal that would cost the quorum is refused"
 run_case a_running_host_is_removed "a running host is removed, and nothing is left of it"
 run_case a_running_vm_comes_from_a_single_host "a running VM is imported from the removed host without a reboot"
 run_case a_blank_host_is_added_after_a_failure "a blank host is added, by a second run after a failure"
-if [ -n "${WITH_DEAD_HOSTS:-}" ]; then
-	run_case a_dead_host_is_replaced_only_after_its_fence "a dead host is replaced, but only after its fence"
-	run_case a_dead_host_is_removed "a dead host is removed"
-fi
+run_case a_dead_host_is_replaced_only_after_its_fence "a dead host is replaced, but only after its fence"
+run_case a_dead_host_is_removed "a dead host is removed"
 finish
