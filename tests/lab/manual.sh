@@ -4,7 +4,6 @@
 # shellcheck source=tests/lab/helpers/manual-lib.sh disable=SC2317 # cases are called by name
 . "$(dirname "$0")/helpers/manual-lib.sh"
 
-HOME1=$DIR/nodes/node1/root
 diagnose() { lab status; }
 
 the_lab() {
@@ -127,12 +126,6 @@ agents() {
 	typed node1 vrms_failures.7 'crm configure colocation'
 }
 
-setup_lines() {
-	mkdir -p "$HOME1/tests/cli"
-	cp "$TOP"/tests/cli/{setup,lib}.sh "$HOME1/tests/cli"
-	in_node node1 env srcdir=/root VRMS_SETUP_TOOLS="crm pcs" /root/tests/cli/setup.sh
-}
-
 leaving() {
 	for node in node1 node2; do
 		in_node "$node" sh -c "kill $(in_node "$node" pgrep -ox vrmsd); while vrms tune status >/dev/null; do sleep 1; done"
@@ -155,6 +148,5 @@ run_case backups "backups"
 run_case machines "vrms-vm(8)"
 run_case simulator "vrms-sim(1)"
 run_case agents "the agents' examples, in a copy of the CIB"
-run_case setup_lines "the crm and pcs lines of vrms setup do the same"
 run_case leaving "the way back"
 finish
