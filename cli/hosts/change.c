@@ -14,11 +14,12 @@
 #include "common/clock.h"
 #include "common/file.h"
 #include "common/remote_hosts.h"
+#include "pacemaker/controller.h"
 #include "placement/io/cib_write.h"
 #include "quorum/api/ipc.h"
 #include "quorum/corosync/corosync_file.h"
 
-enum { CONF_BYTES_MAX = 1 << 20, JOIN_MS = 300000, POLL_MS = 500 };
+enum { CONF_BYTES_MAX = 1 << 20, JOIN_MS = 300000, POLL_MS = 500, REST_S = 60 };
 
 /* ---- the run */
 
@@ -450,24 +451,35 @@ int vrms_change_write_ring(struct vrms_change *change)
 	return rc < 0 ? rc : vrms_task_call(change->task, VRMS_ARGV("corosync-cfgtool", "-R"));
 }
 
-static int set_up_there(struct vrms_change *change)
+/* The steps before make Pacemaker restart the fence devices.  Setup asks the scheduler once for its
+ * plan and once before it writes, and fails if the devices have started in between.  In a cluster
+ * that does not come to rest, that second question still keeps the VMs safe. */
+static int set_up_on(struct vrms_change *change, const char *host)
 {
 	json_t *answer;
-	int rc = vrms_member_ask(change->task, change->host, VRMS_REQUEST("setup"), &answer);
+	int rc = vrms_controller_wait_idle(REST_S, 2 * REST_S, change->task->error);
 
+	if (rc < 0 && rc != -EIO) {
+		return rc;
+	}
+	vrms_error_clear(change->task->error);
+	rc = vrms_member_ask(change->task, host, VRMS_REQUEST("setup"), &answer);
 	if (rc == 0 && vrms_field_true(answer, "is_incomplete")) {
 		vrms_task_print(
 		    change->task, "notes",
-		    "Setup has left something to you: run \"vrms setup\" on %s to see it.",
-		    change->host);
+		    "Setup has left something to you: run \"vrms setup\" on %s to see it.", host);
 	}
 	return rc;
 }
 
+static int set_up_there(struct vrms_change *change)
+{
+	return set_up_on(change, change->host);
+}
+
 static int set_up_here(struct vrms_change *change)
 {
-	return vrms_member_ask(change->task, vrms_hosts_here(change->task), VRMS_REQUEST("setup"),
-			       NULL);
+	return set_up_on(change, vrms_hosts_here(change->task));
 }
 
 void vrms_change_plan_setup(struct vrms_change *change, bool on_this_host)
