@@ -80,6 +80,9 @@ WALL_LIMIT_S = 900
 
 SANITIZERS = ("-fsanitize=address,undefined", "-fno-sanitize-recover=all")
 
+# The results that are printed with their mutant.
+REMARKS = {"survived": "", "sanitized": " (the sanitizers catch it)", "digest": " (only a digest notices it)"}
+
 # "name" says what was changed, and stays the same when other lines of the file move.
 Mutant = namedtuple("Mutant", "file line name changed")
 Run = namedtuple("Run", "failed processor_s output")
@@ -167,6 +170,12 @@ def run_fact(folder, program, fact, limit_s=resource.RLIM_INFINITY):
     return Run(child.returncode not in (0, 77), sum(after[:2]) - sum(before[:2]), output)
 
 
+def has_failed_by_digest(run):
+    """A digest notices a change and not an error.  Check names the file of each assertion that has failed."""
+    files = re.findall(r"(?m)^(\S+):\d+:[FE]:", run.output)
+    return bool(files) and all(file.endswith("tests/unit/digest.h") for file in files)
+
+
 def compile_text(text, *options):
     flags = " ".join(os.environ.get(name, "") for name in ("CC", "HEADER_CFLAGS", "SANITIZE_CFLAGS"))
     return subprocess.run([*shlex.split(flags), f"-I{TOP}", "-w", "-pipe", *options, "-xc", "-"],
@@ -230,19 +239,25 @@ class Judge:
         self.must_pass(self.unbroken(file).run(program, fact, self.limit_s(program, fact)), program, fact)
 
     def judge(self, file, text, facts):
-        """Returns "invalid", "survived" or "caught", and the output.  A fact that catches moves to the front."""
+        """Returns "invalid", "survived", "digest" or "caught", and the output.  "digest" means that only digests have
+        changed.  A fact that catches moves to the front."""
         self.unbroken(file)
         build = Build(self.work / "mutant", text, self.links)
         if build.compiler.returncode != 0:
             return "invalid", build.compiler.stderr
+        result = "survived"
         for program, fact in facts:
             run = build.run(program, fact, self.limit_s(program, fact))
-            if run.failed:
-                self.confirm(file, program, fact)
+            if not run.failed:
+                continue
+            self.confirm(file, program, fact)
+            if has_failed_by_digest(run):
+                result = "digest"
+            else:
                 if self.limit_s(program, fact) <= 2:
                     facts.insert(0, facts.pop(facts.index((program, fact))))
                 return "caught", run.output
-        return "survived", ""
+        return result, ""
 
     def fails_sanitized(self, file, text, programs):
         """Returns whether a program fails under the sanitizers, with this text only.  The text is known not to hang."""
@@ -287,7 +302,7 @@ def check_sample(work, options):
     # A hash orders the mutants, so an edit of a core leaves the rest of a seed's sample as it was.
     mutants = sorted((mutant for file in programs for mutant in mutants_of(file)),
                      key=lambda mutant: hashlib.sha256(f"{options.seed} {mutant.file} {mutant.name}".encode()).digest())
-    results, sanitized = [], 0
+    results, sanitized, by_digest = [], 0, 0
     with open(options.record, "a+", buffering=1) as record:
         record.seek(0)
         known = dict(line.rstrip("\n").rsplit(" ", 1) for line in record)
@@ -304,18 +319,19 @@ def check_sample(work, options):
                                                                                        programs[mutant.file]):
                     result = "sanitized"
                 print(key, result, file=record)
-            if result in ("sanitized", "survived"):
-                remark = " (the sanitizers catch it)" if result == "sanitized" else ""
-                print(f"{mutant.file}:{mutant.line}: {mutant.name}{remark}", flush=True)
-            if result in ("caught", "sanitized", "survived"):
-                results.append((mutant.file.partition("/")[0], result == "caught"))
+            if result in REMARKS:
+                print(f"{mutant.file}:{mutant.line}: {mutant.name}{REMARKS[result]}", flush=True)
+            if result == "caught" or result in REMARKS:
+                results.append((mutant.file.partition("/")[0], result in ("caught", "digest")))
                 sanitized += result == "sanitized"
+                by_digest += result == "digest"
     for folder, count in sorted(Counter(folder for folder, _ in results).items()):
         print(f"{folder}: {results.count((folder, True))} of {count}")
     caught = sum(is_caught for _, is_caught in results)
     percent = 100 * caught / max(len(results), 1)
     print(f"The tests catch {caught} of {len(results)} mutants ({percent:.1f} %), "
           f"drawn from {len(mutants)} with the seed {options.seed}.")
+    print(f"Without the digests they catch {caught - by_digest} ({100 * (caught - by_digest) / max(len(results), 1):.1f} %).")
     if options.sanitize:
         print(f"With the sanitizers they catch {sanitized} more.")
     return percent >= options.require
