@@ -9,15 +9,17 @@ umask 022
 usage() {
 	cat <<'EOF'
 usage: ./autogen.sh            make ./configure (needs autoconf and automake)
-       ./autogen.sh deps       install the packages this needs (root, Debian 12 or 13)
+       ./autogen.sh deps [ci | hosts]
+                               install the packages this needs (root, Debian 12 or 13), and
+                               those of CI or of "make check-hosts"
        ./autogen.sh build      deps, bootstrap, configure and build in ./build
        ./autogen.sh demo [OPTION...]
                                a power cut in a cluster of three hosts, without and with VRMS
                                (root); with --full many cuts at 3 and 8 nodes (25 minutes)
        ./autogen.sh check [--all | --rest]
-                               build, then lint, the unit and CLI tests, and the lab tests of the
-                               main promises (root; 10 to 25 minutes); --all runs all that CI runs
-                               (30 to 80 minutes); --rest runs only what --all adds to an earlier check
+                               build, then the unit and CLI tests and the lab tests of the main
+                               promises (root; 4 to 8 minutes after the build); --all runs all that
+                               CI runs (up to 40 minutes); --rest runs only what --all adds
        ./autogen.sh deb        Debian packages, in ./build/deb
 
 Environment: CC (compiler), VRMS_CONFIGURE (more arguments for configure),
@@ -173,48 +175,34 @@ demo() {
 	exec "$STAGE/usr/bin/vrms-lab" --stage "$STAGE" demo "$@"
 }
 
-# What "check" runs.  The old results go first: make would skip the tests that have passed before, and
-# the summary would count them where a test cannot be built any more.
-check_main() {
-	find "$BUILD" -name '*.trs' -delete
-	say "lint, and unit, golden and CLI tests (make lint, make check)"
-	as_owner make -s -C "$BUILD" -k -j $((2 * JOBS)) as-test-lint check VERBOSE=1 || failed=1
-	say "lab tests of the main promises (make check-lab-main)"
-	make -s -C "$BUILD" check-lab-main VERBOSE=1 || failed=1
-}
-
-# What "check --all" adds.
-check_rest() {
-	say "the benchmarks are built (make bench-programs)"
-	as_owner make -s -C "$BUILD" -j "$JOBS" as-test-bench-programs || failed=1
-	say "the other lab tests (make check-lab-rest)"
-	make -s -C "$BUILD" check-lab-rest VERBOSE=1 || failed=1
-	say "build and unit tests in a clean Debian 13 (make check-debian-unit)"
-	make -s -C "$BUILD" as-test-check-debian-unit DEBIAN=13 || failed=1
-}
-
 check() {
 	case $* in
-	'') parts=main summary=check-summary ;;
-	--all) parts="main rest" summary=check-summary-all ;;
-	--rest) parts=rest summary=check-summary-all ;;
+	'') need_root check ;;
+	--all) need_root check; exec .ci/run ;;
+	--rest) need_root check; build; exec .ci/run packages long promises changed ;;
 	*) usage >&2; die "check takes --all or --rest, not '$*'" ;;
 	esac
-	need_root check
-	NEEDS="$NEEDS check"
 	build
-	failed=0
-	for part in $parts; do
-		"check_$part"
-	done
+	began=$(date +%s) failed=0
+	as_owner make -s -C "$BUILD" forget-results
+	say "unit, golden and CLI tests (make check)"
+	as_owner make -s -C "$BUILD" -k -j $((2 * JOBS)) check VERBOSE=1 || failed=1
+	say "lab tests of the main promises (make check-lab-main)"
+	make -s -C "$BUILD" check-lab-main || failed=1
+	say "the tests took $(($(date +%s) - began)) s after the build"
 	# The count is the last line, so make's own complaint about a failure is left out.
-	as_owner make -s -C "$BUILD" "$summary" 2>/dev/null || failed=1
+	as_owner make -s -C "$BUILD" check-summary 2>/dev/null || failed=1
 	exit "$failed"
 }
 
 case ${1:-} in
 '') exec autoreconf --install --force --warnings=all ;;
-deps) deps ;;
+deps)
+	case ${2:-} in
+	'' | ci | hosts) NEEDS="$NEEDS ${2:-}"; deps ;;
+	*) usage >&2; die "deps takes ci or hosts, not '$2'" ;;
+	esac
+	;;
 build) build ;;
 demo) shift; demo "$@" ;;
 check) shift; check "$@" ;;

@@ -31,11 +31,11 @@ uninstall-site-link:
 
 # All from the tarball, so that a file which it lacks is noticed.
 DEBIAN = 13
-.PHONY: install-confdir deb check-debian-unit check-debian-all check-debian-packages
+.PHONY: install-confdir deb check-debian-ci check-debian-all check-debian-packages
 deb: dist
 	$(top_srcdir)/packaging/deb.sh $(distdir).tar.xz deb
-check-debian-unit: dist
-	$(top_srcdir)/packaging/try.sh unit $(DEBIAN) $(distdir).tar.xz
+check-debian-ci: dist
+	$(top_srcdir)/packaging/try.sh ci $(DEBIAN) $(distdir).tar.xz
 check-debian-all: dist
 	$(top_srcdir)/packaging/try.sh all $(DEBIAN) $(distdir).tar.xz
 check-debian-packages: dist

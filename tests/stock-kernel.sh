@@ -18,8 +18,8 @@ fetch_kernel() { # into FOLDER/kernel
 	(cd "$work" && apt-get -q -o APT::Sandbox::User=root download "$kernel" &&
 		dpkg-deb -x "$kernel"_*.deb tree) >&2 || {
 		rm -rf "$work"
-		echo "SKIP: ${kernel:-linux-image-amd64} cannot be downloaded"
-		exit 77
+		echo "FAILED: ${kernel:-linux-image-amd64} cannot be downloaded"
+		exit 99
 	}
 	mv "$work/tree" "$folder/kernel"
 	rm -rf "$work"

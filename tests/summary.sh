@@ -1,24 +1,81 @@
 #!/bin/sh
-# summary.sh TEST... - the closing lines of the test programs and one line for all of them.
+# summary.sh [--skips LIST] TEST... - prints the failures, the skips, the slowest tests and the count of all cases.
 #
-# Reads the .log and .trs files that automake's harness left for each TEST.
-# Exits 1 when a test failed or left no result.
+# It reads the .log and .trs files of each TEST.  A test counts with the cases in its last closing line,
+# or else as one case.  Each line that begins with "SKIP: " counts as a skipped case, also in a test
+# that has passed.  The exit status is 1 if a test has failed or left no result.  With --skips, a skip
+# that LIST does not name counts as a failure.
 # SPDX-License-Identifier: GPL-2.0-or-later
-set -u
-passed=0 failed=0 skipped=0
-for test in "$@"; do
-	base=${test%.sh}
-	result=$(sed -n 's/^:global-test-result: //p' "$base.trs" 2>/dev/null)
-	case $result in
-	PASS) passed=$((passed + 1)) ;;
-	SKIP) skipped=$((skipped + 1)) ;;
-	*) failed=$((failed + 1)); result=${result:-"NO RESULT"} ;;
-	esac
-	closing=$(grep -E '^[0-9]+%: Checks: |^[0-9]+ passed, [0-9]+ failed' "$base.log" 2>/dev/null | tail -n 1)
-	[ -n "$closing" ] || closing=$(tail -n 2 "$base.log" 2>/dev/null | head -n 1)
-	took=$(sed -n 's/^# \([0-9.]* s\) in all$/ (\1)/p' "$base.log" 2>/dev/null | tail -n 1)
-	printf '%-4s %-44s %s\n' "$result" "${base#tests/}" "$closing$took"
-done
-[ "$failed" = 0 ] || echo "The logs are under $PWD/tests."
-printf '%d passed, %d failed, %d skipped\n' "$passed" "$failed" "$skipped"
-[ "$failed" = 0 ]
+set -eu
+list=
+[ "${1:-}" != --skips ] || { list=$2; shift 2; }
+
+printf '%s\n' "$@" | sed 's/\.sh$//; s/\.trs$//' | sort -u | LC_ALL=C awk -v list="$list" '
+	function read_list(    line, field, status) {
+		while ((status = (getline line <list)) > 0) {
+			if (line !~ /^#/ && split(line, field, / *\| */) == 3) {
+				allowed["^" field[1] ": " field[2]]
+			}
+		}
+		if (status < 0) {
+			print "FAIL " list " cannot be read"
+			failed++
+		}
+	}
+	function note_skip(reason,    pattern, is_allowed) {
+		is_allowed = list == ""
+		for (pattern in allowed) {
+			is_allowed += (name ": " reason) ~ pattern
+		}
+		print (is_allowed ? "SKIP: " name ": " reason : "FAIL " name " has a skip that " list " does not name: " reason)
+		skipped += is_allowed > 0
+		failed += !is_allowed
+		reasons++
+	}
+	function read_log(file,    line, word) {
+		while ((getline line <file) > 0) {
+			split(line, word, / +/)
+			if (line ~ /^SKIP: / && line !~ /^SKIP: tests\//) { # The other kind is from a harness inside the test.
+				note_skip(substr(line, 7))
+			} else if (line ~ /^[0-9]+ passed, [0-9]+ failed, [0-9]+ skipped$/) {
+				good = word[1]; bad = word[3]; left_out = word[5]
+			} else if (line ~ /^[0-9]+%: Checks: /) {
+				bad = word[5] + word[7]; good = word[3] - bad; is_check = 1
+			} else if (line ~ /^# times: /) {
+				elapsed[name] = word[3] + 0; processor[name] = word[6]
+			}
+		}
+		close(file)
+	}
+	BEGIN { if (list != "") read_list() }
+	NF {
+		name = $0; sub(/^tests\//, "", name)
+		result = "no result"
+		while ((getline line <($0 ".trs")) > 0) {
+			if (sub(/^:global-test-result: /, "", line)) result = line
+		}
+		close($0 ".trs")
+		good = result == "PASS"; bad = left_out = reasons = is_check = 0
+		if (result != "no result") read_log($0 ".log")
+		# Check counts a case that skips itself as passed.
+		if (is_check && good >= reasons) good -= reasons
+		if (result == "SKIP" && left_out == 0) left_out = 1
+		while (reasons < left_out) note_skip("it gives no reason")
+		if (result != "PASS" && result != "SKIP") {
+			print "FAIL " name ": " (result == "no result" ? "it has left no result" : "see " ENVIRON["PWD"] "/" $0 ".log")
+			failed += bad > 0 ? bad : 1
+		}
+		passed += good
+	}
+	END {
+		printf "%-40s %9s %11s\n", "The slowest tests", "elapsed", "processor"
+		for (rank = 0; rank < 15; rank++) {
+			slowest = ""
+			for (name in elapsed) if (slowest == "" || elapsed[name] > elapsed[slowest]) slowest = name
+			if (slowest == "") break
+			printf "  %-38s %7.1f s %9.1f s\n", slowest, elapsed[slowest], processor[slowest]
+			delete elapsed[slowest]
+		}
+		printf "%d passed, %d failed, %d skipped\n", passed, failed, skipped
+		exit failed > 0
+	}'

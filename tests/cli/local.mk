@@ -20,14 +20,12 @@ CLI_TESTS = \
 	tests/cli/backup_released_format.sh \
 	tests/cli/backup_policy.sh \
 	tests/cli/backup_refused.sh \
-	tests/cli/backup_s3.sh \
 	tests/cli/backup_serve.sh \
 	tests/cli/backup_site.sh \
 	tests/cli/backup_tampering.sh \
 	tests/cli/backup_bitmaps.sh \
 	tests/cli/backup_readme.sh \
 	tests/cli/balancer.sh \
-	tests/cli/command_line.sh \
 	tests/cli/doctor.sh \
 	tests/cli/events.sh \
 	tests/cli/leave.sh \
@@ -35,27 +33,25 @@ CLI_TESTS = \
 	tests/cli/failovers.sh \
 	tests/cli/cluster_create.sh \
 	tests/cli/fence_luns.sh \
-	tests/cli/metrics.sh \
+	tests/cli/node_refused.sh \
 	tests/cli/notify.sh \
 	tests/cli/plan.sh \
 	tests/cli/plan_live.sh \
-	tests/cli/plan_remote.sh \
+	tests/cli/plan_losses.sh \
 	tests/cli/relay.sh \
 	tests/cli/released_formats.sh \
 	tests/cli/remote_disconnected.sh \
 	tests/cli/moves.sh \
 	tests/cli/san_reload.sh \
 	tests/cli/setup.sh \
-	tests/cli/setup_property.sh \
 	tests/cli/roll.sh \
 	tests/cli/site.sh \
 	tests/cli/sim.sh \
 	tests/cli/sim_balance.sh \
 	tests/cli/sim_fuzz.sh \
-	tests/cli/sim_html.sh \
 	tests/cli/sim_import.sh \
+	tests/cli/sim_limits.sh \
 	tests/cli/sim_outages.sh \
-	tests/cli/sim_pacemaker.sh \
 	tests/cli/vrmsd_reload.sh \
 	tests/cli/status.sh \
 	tests/cli/verdict.sh \
@@ -63,6 +59,15 @@ CLI_TESTS = \
 	tests/cli/vm.sh \
 	tests/cli/import.sh \
 	tests/cli/vrmsd.sh
+
+LONG_CLI_TESTS = \
+	tests/cli/backup_s3.sh \
+	tests/cli/command_line.sh \
+	tests/cli/metrics.sh \
+	tests/cli/plan_remote.sh \
+	tests/cli/setup_property.sh \
+	tests/cli/sim_html.sh \
+	tests/cli/sim_pacemaker.sh
 
 EXTRA_DIST += tests/cli/setup_property.py
 tests/cli/setup_property.log: tests/cli/setup_property.py
@@ -76,7 +81,8 @@ tests/cli/released_formats.log: tests/cli/releases.tar.xz
 EXTRA_DIST += tests/cli/doctor tests/cli/doctor_checks.py
 
 TESTS      += $(CLI_TESTS)
-EXTRA_DIST += $(CLI_TESTS) tests/cli/command_line.options tests/cli/lib.sh tests/cli/backup_format.py \
+LONG_TESTS += $(LONG_CLI_TESTS)
+EXTRA_DIST += $(CLI_TESTS) $(LONG_CLI_TESTS) tests/cli/command_line.options tests/cli/lib.sh tests/cli/backup_format.py \
 	tests/cli/repositories.tar.xz
 EXTRA_DIST += tests/cli/import_lib.sh
 tests/cli/import.log: tests/cli/import_lib.sh

@@ -105,8 +105,9 @@ expect 2 'a cannot be drained' -- "$vrms" drain a --state "$work/full.json"
 grep -q '80.0 % before, 80.0 % after$' "$work/output" || fail "a refused drain names a bound"
 
 # Each of Ganeti's own test files is read, or refused with the number of a line.
-if [ -n "${VRMS_SHARED_DATA:-}" ]; then
-	for data in "$VRMS_SHARED_DATA"/ganeti/*.data; do
+others=${VRMS_SHARED_DATA:-${srcdir:-.}/../shared/data}/ganeti
+if [ -d "$others" ]; then
+	for data in "$others"/*.data; do
 		[ -e "$data" ] || fail "no file matches $data"
 		got=0
 		"$vrms" plan --state "$data" >"$work/output" 2>&1 || got=$?

@@ -6,7 +6,7 @@
 if [ -z "${VRMS_APART:-}" ]; then
 	apart=(unshare --net --mount --pid --kill-child --mount-proc)
 	[ "$(id -u)" = 0 ] || apart+=(--map-root-user)
-	"${apart[@]}" true || { echo "skipped: no namespaces can be made"; exit 77; }
+	"${apart[@]}" true || { echo "SKIP: no namespaces can be made"; exit 77; }
 	VRMS_APART=yes exec "${apart[@]}" bash "$0" "$@"
 fi
 for folder in /run /dev/shm /etc/vrms /etc/corosync /var/log; do

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# "make check" gives each parser a few hundred inputs where clang is installed.  "make fuzz" gives it
+# "make check-long" gives each parser its seeds and a few hundred inputs.  "make fuzz" gives it
 # FUZZ_SECONDS of processor time, and prints its coverage.
 
-TESTS      += tests/fuzz/run.sh
+LONG_TESTS += tests/fuzz/run.sh
 EXTRA_DIST += tests/fuzz/run.sh tests/fuzz/seeds.sh tests/fuzz/targets.mk tests/fuzz/fuzz.h tests/fuzz/fuzz.c \
 	tests/fuzz/agents.c tests/fuzz/backup.c tests/fuzz/cli.c tests/fuzz/cluster.c tests/fuzz/common.c \
 	tests/fuzz/quorum.c tests/fuzz/repository.c tests/fuzz/simulator.c tests/fuzz/storage.c \

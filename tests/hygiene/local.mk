@@ -10,13 +10,16 @@ HYGIENE_TESTS = \
 	tests/hygiene/manuals.sh \
 	tests/hygiene/links-and-examples.sh \
 	tests/hygiene/metadata.sh \
-	tests/hygiene/mutations.sh \
 	tests/hygiene/names.sh \
 	tests/hygiene/options.sh \
 	tests/hygiene/pure.sh \
+	tests/hygiene/runner.sh \
+	tests/hygiene/schedule.sh \
 	tests/hygiene/style.sh
 
 TESTS      += $(HYGIENE_TESTS)
+LONG_TESTS += tests/hygiene/mutations.sh
+EXTRA_DIST += tests/hygiene/mutations.sh tests/hygiene/schedule_check.py
 EXTRA_DIST += $(HYGIENE_TESTS) tests/hygiene/links.py tests/hygiene/mutations.list tests/hygiene/mutations.py \
 	tests/hygiene/lint.sh tests/hygiene/lint.old .shellcheckrc .eslintrc.json .flake8
 

@@ -266,6 +266,7 @@ drain_yields() {
 	wait "$drain" || fail "the drain: $(tail -n 5 "$OUT")"
 	sed -n '/^drain vm/,$s/^/#   /p' "$OUT"
 	said "planning again after the fail-over"
+	same "the boots of the lost VM" 2 "$(boots victim)"
 	differs "its host" "$node" "$(host_of "$WEB" 2>/dev/null)"
 	same "its boots" "$starts" "$(boots web)"
 	nothing_stays
@@ -285,7 +286,7 @@ fence_waits() {
 		'<primitive id="slow" class="ocf" provider="pacemaker" type="Dummy">
 		<instance_attributes id="slow-a"><nvpair id="slow-s" name="op_sleep" value="15"/></instance_attributes>
 		<meta_attributes id="slow-m"><nvpair id="slow-r" name="target-role" value="Stopped"/></meta_attributes>
-		</primitive>'
+		<operations><op id="slow-p" name="monitor" interval="0" timeout="120s"/></operations></primitive>'
 	wait_until 30 "its action is pending" has_pending_action "$node"
 	lab power off "$lost"
 	wait_until 90 "failovers names the action" has_waited "$node"
@@ -309,6 +310,7 @@ fails_over() {
 	lab power off "$node"
 	wait_until 120 "it boots elsewhere" booted_beyond web "$starts"
 	wait_until 60 "failovers names it" is_in_failovers
+	same "its boots" $((starts + 1)) "$(boots web)"
 	in_node "$ASK" vrms failovers | sed 's/^/#   /'
 	typed 0 show -- "$WEB"
 }

@@ -180,12 +180,14 @@ case_names() {
 	as node3.example.org fence on node3
 	[ -s "$work/node3.key" ] || fail "a host with a domain gets no key file"
 	as node2 fence release node3
+	went release
 	fence monitor node2
+	went monitor
 	[[ $words != *00000003* ]] || fail "a key of node3 stays"
 }
 
 device_over() { # FILE [OPTION...]: $device, held open as kpartx does, and gone with the case
-	device=$(losetup --find --show "${@:2}" "$1") || { say "no loop device" && exit 77; }
+	device=$(losetup --find --show "${@:2}" "$1") || skip_all "no loop device"
 	exec {held}<"$device"
 	say "$device is held by descriptor $held"
 	losetup --detach "$device"
@@ -286,5 +288,4 @@ run_case case_names "a host name with a domain; the keys of a former node"
 run_case case_changed_hosts "backups hold what another host wrote to a device that is kept open"
 run_case case_restore "a disk of an odd size is restored to 4 KiB blocks, on a reserved LUN with a key"
 run_case case_apparmor "AppArmor's rules are added once, beside the admin's"
-echo "$passed passed, $failed failed, $skipped skipped"
-[ "$failed" = 0 ]
+count_cases

@@ -30,17 +30,10 @@ goes_on() {
 }
 
 set_up() {
-	local said
-	if ! said=$(lab vm add bk --guest linux --memory 160 --files-only 2>&1); then
-		case $said in
-		*"linux guest"*) say "skipped: $said"; exit 77 ;; # no network, no packages
-		esac
-		fail "$said"
-	fi
+	lab vm add bk --guest linux --memory 160 --files-only
 	if [ ! -e "$CACHE/agent.gz" ] || [ "$HERE/helpers/agent-init" -nt "$CACHE/agent.gz" ] ||
 		[ "$CACHE/linux/initrd.gz" -nt "$CACHE/agent.gz" ]; then
-		"$HERE/helpers/agent-guest.sh" "$CACHE/linux/vmlinuz" "$CACHE/linux/initrd.gz" "$CACHE/agent.gz" ||
-			exit 77
+		"$HERE/helpers/agent-guest.sh" "$CACHE/linux/vmlinuz" "$CACHE/linux/initrd.gz" "$CACHE/agent.gz"
 	fi
 	cp "$CACHE/agent.gz" "$SAN/guest/agent.gz"
 	rm "$SAN/disk/bk.raw"
@@ -130,7 +123,7 @@ command -v mkfs.ext4 >/dev/null || skip_all "no mkfs.ext4 (Debian package: e2fsp
 lab_up -n 1
 run_case set_up "a Linux guest with its agent runs"
 # shellcheck disable=SC2154 # counted by lib.sh
-[ "$skipped" = 0 ] || finish
+[ "$failed" = 0 ] || finish
 run_case frozen "frozen for the instant: the restored file system is clean; not so without"
 run_case killed_while_frozen "a backup is stopped while the guest is frozen: it is thawed"
 run_case left_frozen "a guest that was left frozen is thawed by the next backup"

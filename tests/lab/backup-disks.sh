@@ -234,7 +234,7 @@ guest_writes() { # COMMAND: of qemu-io
 }
 on_the_network() {
 	for program in tgtd tgtadm; do
-		vm_exec sh -c "command -v $program" >/dev/null || { say "no $program (Debian package: tgt)"; exit 77; }
+		vm_exec sh -c "command -v $program" >/dev/null || skip_all "no $program (Debian package: tgt)"
 	done
 	vm_exec sh -c 'setsid tgtd -f -C 7 --iscsi portal=127.0.0.1:3261 >/run/tgtd.log 2>&1 &'
 	wait_until 20 "tgtd answers" target --mode sys --op show

@@ -40,10 +40,9 @@ took_once() { # EXPECTED_POINTS NODE
 next_slot() { # until the incremental's next time has come
 	local before
 	before=$(backup schedule next --config "$CONFIG" --json | jq -r '.[0].next_s')
-	while [ "$(date +%s)" -le "$before" ]; do
-		sleep 0.5
-	done
+	QUIET=1 PROMPT=1 wait_until 120 "the next incremental is due" is_past "$before"
 }
+is_past() { [ "$EPOCHSECONDS" -gt "$1" ]; }
 
 set_up() {
 	# A disk that takes a while to restore.
@@ -136,7 +135,8 @@ put_back() {
 	local state host
 	in_node "$ASK" cibadmin --create --scope constraints --xml-text \
 		'<rsc_location id="bk-likes-node2" rsc="bk" node="node2" score="50"/>'
-	backup take bk >/dev/null 2>&1 || in_node "$(vm_node bk)" env VRMS_BACKUP_REPOSITORY=/srv/repository vrms-backup take bk
+	in_node "$ASK" crm_resource --wait --timeout 120s
+	in_node "$(vm_node bk)" env VRMS_BACKUP_REPOSITORY=/srv/repository vrms-backup take bk
 	contains "what was saved" "$(backup show bk --cluster-config)" 'id="bk-likes-node2"'
 	contains "what was saved" "$(backup show bk --cluster-config)" '<primitive id="bk"'
 	host=$(vm_node bk)
@@ -150,8 +150,13 @@ put_back() {
 	same "the constraint" "" "$(constraint)"
 	# Somebody starts it in the middle: Pacemaker must not before the end.
 	(trap - ERR; backup restore bk --disk vda=/srv/disk/big.raw --overwrite --cluster-config >"$DIR/words" 2>&1) &
-	wait_until 30 "Pacemaker leaves it alone" is_held
+	PROMPT=1 wait_until 30 "Pacemaker leaves it alone" is_held
+	in_node "$ASK" pkill -STOP -f '^vrms-backup restore'
 	in_node "$ASK" crm_resource --resource bk --meta --delete-parameter target-role
+	in_node "$ASK" crm_resource --wait --timeout 120s
+	is_held || fail "the restore had ended before the start was asked for"
+	same "the VM's host during the restore" "" "$(vm_node bk)"
+	in_node "$ASK" pkill -CONT -f '^vrms-backup restore'
 	wait $! || fail "the restore failed: $(cat "$DIR/words")"
 	sed 's/^/# /' "$DIR/words"
 	same "is-managed entries" 0 "$(managed)"

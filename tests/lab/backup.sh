@@ -276,11 +276,11 @@ copied() {
 firmware() {
 	local loop uuid tpm
 	host=node2
-	[ -e /usr/share/OVMF/OVMF_VARS_4M.fd ] || { say "no OVMF (Debian package: ovmf)"; exit 77; }
+	[ -e /usr/share/OVMF/OVMF_VARS_4M.fd ] || skip_all "no OVMF (Debian package: ovmf)"
 	lab vm add fw --files-only
-	loop=$(losetup --find --show "$SAN/disk/fw.raw") || { say "no block device to be had"; exit 77; }
+	loop=$(losetup --find --show "$SAN/disk/fw.raw") || skip_all "no block device to be had"
 	trap "losetup -d $loop" EXIT # now: it is this function's
-	vm_exec test -b "$loop" || { say "the node does not see $loop"; exit 77; }
+	vm_exec test -b "$loop" || fail "the node does not see $loop"
 	sed -i -e 's|<type arch="x86_64" machine="pc">hvm</type>|<type arch="x86_64" machine="q35">hvm</type><loader readonly="yes" type="pflash">/usr/share/OVMF/OVMF_CODE_4M.fd</loader><nvram template="/usr/share/OVMF/OVMF_VARS_4M.fd">/srv/disk/fw.nvram</nvram>|' \
 		-e '/<disk type=/s|type="file"|type="block"|' -e "s|<source file=\"/srv/disk/fw.raw\"|<source dev=\"$loop\"|" \
 		-e '/<memory /s|>[0-9]*<|>256<|' -e '/<watchdog/d; /<panic/d; /controller type="usb"/d' "$SAN/vm/fw.xml"
@@ -296,7 +296,7 @@ firmware() {
 	cmp "$SAN/fw.back" "$SAN/disk/fw.raw" || fail "the device's content differs"
 
 	# Running, with a TPM that the firmware fills.
-	command -v swtpm swtpm_setup >/dev/null || { say "no TPM (Debian packages: swtpm, swtpm-tools)"; exit 77; }
+	command -v swtpm swtpm_setup >/dev/null || skip_all "no TPM (Debian packages: swtpm, swtpm-tools)"
 	vm_exec virsh -q dumpxml --inactive fw | sed 's|</devices>|<tpm model="tpm-crb"><backend type="emulator" version="2.0"/></tpm></devices>|' >"$SAN/vm/fw.xml"
 	vm_exec virsh -q define /srv/vm/fw.xml
 	uuid=$(vm_exec virsh -q domuuid fw | sed -n 1p)

@@ -95,16 +95,17 @@ nothing_moves_back() {
 	contains "the history" "$(balancer --history)" "vm2,"
 }
 
-is_arriving() { [ "$(qemu_count node2)" = 1 ]; }
-
 another_host_takes_over() {
 	balancer --pause 1h
 	in_node node1 vrms vm migrate vm2 node1
 	in_node node1 virsh -q migrate-setspeed vm2 1
+	rm "$DIR/nodes/node2/var/log/libvirt/qemu/vm2.log"
 	balancer --pause 0
-	wait_until 180 "the migration has begun" is_arriving
+	PROMPT=1 wait_until 180 "the migration has begun" test -e "$DIR/nodes/node2/var/log/libvirt/qemu/vm2.log"
 	in_node node1 pkill -TERM -o -x vrmsd
+	vm_is vm2 node1 Migrating || fail "the migration has not outlasted vrmsd: $(lab vm list)"
 	wait_until 180 "vm2 has arrived" vm_is vm2 node2 Started
+	same "the failures of vm2" "0 0" "$(fail_count vm2 node1) $(fail_count vm2 node2)"
 	in_node node1 cibadmin --query --xpath "//lrm_resource[@id='vm2']/*[@operation='migrate_from'][@rc-code='0']" >/dev/null
 	wait_until 60 "node2 decides" status_is '.decided_by == "node2" and .mode == "act" and .unmeasured == ["node1"]'
 }

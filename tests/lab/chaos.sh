@@ -117,10 +117,8 @@ run_case set_up "three VMs run, two of them in a start order"
 run_case growth_is_that_of_one_process "the growth of a daemon is that of its longest life"
 run_case only_steady_growth_is_a_leak "a daemon that keeps growing fails the run, and one that warms up does not"
 run_case no_rule_is_broken "whatever fails, every VM runs exactly once"
-if [ -n "${WITH_ALL_CASES:-}" ]; then
-	run_case false_message_is_seen "a message without a loss is seen"
-	run_case needless_fence_is_seen "the fence of a living host is seen"
-	run_case missing_message_is_seen "a loss that is not reported is seen"
-fi
+run_case false_message_is_seen "a message without a loss is seen"
+run_case needless_fence_is_seen "the fence of a living host is seen"
+run_case missing_message_is_seen "a loss that is not reported is seen"
 run_case second_copy_is_seen "a second QEMU is seen, and the journals that are kept can be replayed"
 finish

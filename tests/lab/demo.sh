@@ -6,17 +6,7 @@
 
 WORK=$(mktemp -d)
 
-# vrmsd measures for a minute in every demo, so the one with options runs beside the other cases.
-"$PROGRAM" --lab "$LAB-json" demo "${shared[@]}" --nodes 2 --vms 2 --json \
-	>"$WORK/json" 2>"$WORK/json.errors" {name_lock}>&- &
-measurement=$!
-
-clean_up() {
-	kill "$measurement" 2>/dev/null
-	wait "$measurement"
-	rm -r "$WORK"
-}
-trap 'take_down; clean_up' EXIT
+trap 'take_down; rm -r "$WORK"' EXIT
 
 no_lab_is_left() { same "labs that are left" "" "$(compgen -G "$DIR@(|-defaults)")"; }
 
@@ -61,8 +51,8 @@ lost_vm_fails_the_demo() {
 
 with_options() {
 	local json=$WORK/json cut
-	same "exit status ($(cat "$WORK/json.errors"))" 0 "$measurement_status"
-	[ ! -e "$DIR-json" ] || fail "$DIR-json is left"
+	lab demo --nodes 2 --vms 2 --json >"$json"
+	no_lab_is_left
 	same "settings" '["defaults","vrmsd"]' "$(jq -c '[.cuts[].setting]' "$json")"
 	same "recovered" true "$(jq .recovered "$json")"
 	for cut in 0 1; do
@@ -99,7 +89,7 @@ session_nice() { # NODE PROGRAM
 }
 without_real_time() { # OPTIONS...: of a lab
 	local node
-	[ -e /proc/self/autogroup ] || exit 77
+	[ -e /proc/self/autogroup ] || skip_all "the kernel does not group processes by session"
 	lab up --no-libvirt --vrmsd --no-wait "$@" >/dev/null
 	for node in node1 node2; do
 		QUIET=1 wait_until 180 "$node runs Pacemaker" in_node "$node" pgrep -x pacemakerd
@@ -118,8 +108,6 @@ run_case next_commands_work "the three commands at its end work as they are prin
 run_case lost_vm_fails_the_demo "a VM that does not come back makes it fail"
 run_case many_nodes "what has no real-time priority among many nodes is nice instead, session and all"
 run_case side_by_side "nor has anything in a lab that others run beside"
-wait "$measurement"
-measurement_status=$?
 run_case with_options "two nodes and two VMs are measured, and the result is JSON"
 rm -r "$WORK"
 finish

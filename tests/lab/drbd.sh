@@ -32,8 +32,7 @@ settle() { in_node "$ASK" crm_resource --wait --timeout 60s; }
 need_handler() {
 	if grep -qF "crmd=\$x ;;" /usr/lib/drbd/crm-fence-peer.9.sh &&
 		in_node node1 cibadmin --query --xpath '//node_state[@crmd>0]' >/dev/null 2>&1; then
-		say "SKIP: this crm-fence-peer.9.sh cannot read the node states of Pacemaker 2.1.7 and later"
-		exit 77
+		skip_all "this crm-fence-peer.9.sh cannot read the node states of Pacemaker 2.1.7 and later"
 	fi
 }
 

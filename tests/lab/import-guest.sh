@@ -2,7 +2,6 @@
 # import-guest.sh - an imported Linux guest that has only its old drivers and a static address on its
 # old card's name boots, answers on that address, migrates live and fails over.
 #
-# CI runs the first guest up to its live migration.  import-guest-all.sh sets ALL_GUESTS.
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -38,7 +37,6 @@ lives() {
 	[ "$(vm_node "$1")" = node2 ] || vrms vm migrate "$1" node2
 	vrms vm migrate "$1" node1
 	wait_until 120 "it writes to its disk after a live migration" answers "${@:2}" $(($(seconds_of "$2") + 1))
-	[ -n "${ALL_GUESTS:-}" ] || return 0
 	vrms vm migrate "$1" node2
 	lab power off node2
 	wait_until 600 "it answers after a fail-over" answers "$2" $(($3 + 1)) "$4"
@@ -124,13 +122,11 @@ to_virtio_and_back() {
 	wait_until 600 "it answers with its former devices" answers 13 2 "ens224 vmxnet3 vmw_pvscsi"
 }
 
-lab_up -n "$([ -n "${ALL_GUESTS:-}" ] && echo 3 || echo 2)" --vrmsd
+lab_up -n 3 --vrmsd
 run_case set_up "node1 is on the guests' network"
 run_case from_a_vmx_with_a_snapshot "a guest with pvscsi and ens192 comes from a .vmx with a snapshot"
-if [ -n "${ALL_GUESTS:-}" ]; then
-	run_case from_an_ova "it comes from an OVA that the export has written"
-	run_case from_proxmox "a guest with ens18 comes from Proxmox"
-	run_case to_virtio_and_back "its card keeps its name with virtio, and after the way back"
-fi
+run_case from_an_ova "it comes from an OVA that the export has written"
+run_case from_proxmox "a guest with ens18 comes from Proxmox"
+run_case to_virtio_and_back "its card keeps its name with virtio, and after the way back"
 rm -rf "$scratch"
 finish

@@ -4,7 +4,6 @@
 # VRMS_LAB_STAGE: the make-install tree under test (make check-lab sets it), or "installed".
 # VRMS_LAB_SHARED: not empty where other lab tests run beside this one (make check-lab sets it).
 # VRMS_LAB_CASES: only cases whose function's name matches this pattern (and set_up).
-# VRMS_LAB_LENT: the name of a lab that belongs to the caller (run_on_one_cluster sets it).
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
 
@@ -13,8 +12,8 @@ shopt -s extglob # for VRMS_LAB_CASES="@(one|other)"
 export LC_ALL=C.UTF-8
 
 passed=0 failed=0 skipped=0 elapsed=0
-began=${EPOCHREALTIME/./} # in microseconds
 
+# The machine lacks a package or a feature of the kernel.  In a case, this skips only that case.
 skip_all() { echo "SKIP: $*"; exit 77; }
 
 [ "$(id -u)" = 0 ] || skip_all "needs root: it makes namespaces"
@@ -32,7 +31,6 @@ for ((run = 0; ; run++)); do
 	exec {name_lock}>"/run/vrms-check/$LAB" || exit 99
 	! flock --nonblock "$name_lock" || break
 done
-LAB=${VRMS_LAB_LENT:-$LAB}
 DIR=/var/lib/vrms-lab/$LAB
 SAN=
 
@@ -51,18 +49,21 @@ now_ms() { local t=$EPOCHREALTIME; echo $((${t/./} / 1000)); }
 seconds() { printf '%d.%01d s' $(($1 / 1000)) $(($1 % 1000 / 100)); } # MILLISECONDS
 
 # wait_until SECONDS WHAT COMMAND...: polls; says how long it took, unless QUIET is set; fails the
-# case when time is up.
+# case when time is up.  Each pause is a fifth of the time so far, between 0.1 s and 1 s.  With PROMPT
+# set it is 50 ms, for a cheap command that looks for a state which does not last.
 wait_until() {
-	local limit=$1 what=$2 start
+	local limit=$1 what=$2 start=${EPOCHREALTIME/./} waited
 	shift 2
-	start=$(now_ms)
 	until "$@" >/dev/null 2>&1; do
-		if [ $(($(now_ms) - start)) -gt $((limit * 1000)) ]; then
-			fail "not within $limit s: $what"
+		waited=$(((${EPOCHREALTIME/./} - start) / 1000))
+		[ "$waited" -le $((limit * 1000)) ] || fail "not within $limit s: $what"
+		if [ -n "${PROMPT:-}" ]; then
+			sleep 0.05
+		else
+			sleep "$((waited < 500 ? 100 : waited < 5000 ? waited / 5 : 1000))e-3"
 		fi
-		sleep 0.2
 	done
-	elapsed=$(($(now_ms) - start))
+	elapsed=$(((${EPOCHREALTIME/./} - start) / 1000))
 	[ -n "${QUIET:-}" ] || say "$(seconds $elapsed): $what"
 }
 
@@ -84,13 +85,32 @@ below() { # WHAT MILLISECONDS LIMIT_MILLISECONDS
 	[ "$2" -lt "$3" ] || fail "$1 took too long"
 }
 
+# Each new libvirtd starts QEMU several times to learn its capabilities, which is a quarter of a short
+# test's processor time.  So labs that measure nothing hand the answers on.  libvirt asks again if they
+# do not fit its QEMU, its kernel or itself (virQEMUCapsIsValid()).
+capabilities=
+lend_capabilities() { # OPTION...: of the lab
+	local cache
+	capabilities=/var/cache/vrms-lab/as-root/capabilities
+	[[ $* != *--qemu-user* ]] || capabilities=/var/cache/vrms-lab/without-kvm/capabilities
+	mkdir -p $capabilities
+	for cache in "$DIR"/nodes/*/var/cache/libvirt/qemu; do
+		flock $capabilities cp -R $capabilities "$cache"
+	done
+}
+keep_capabilities() {
+	[ -z "$capabilities" ] || [ ! -e "$DIR" ] ||
+		flock $capabilities find "$DIR"/nodes/*/var/cache/libvirt/qemu -name '*.xml' -exec cp {} $capabilities \;
+}
+
 running_case= # its process group
 take_down() {
 	if [ -n "$running_case" ]; then
 		kill -TERM -- "-$running_case" 2>/dev/null
 		wait "$running_case" 2>/dev/null
 	fi
-	if [ -z "${VRMS_LAB_LENT:-}" ] && [ -e "$DIR" ] && ! lab down; then
+	keep_capabilities
+	if [ -e "$DIR" ] && ! lab down; then
 		echo "# the lab $LAB could not be taken down"
 		return 1
 	fi
@@ -100,20 +120,15 @@ trap 'exit 129' HUP
 trap 'exit 130' INT
 trap 'exit 143' TERM
 
-# lab_up OPTIONS...: a fresh lab, after what an earlier run may have left.  A lent lab that was
-# started with the same options is used as it is.
+# lab_up OPTIONS...: a fresh lab, after what an earlier run may have left.
 lab_up() {
 	local start
 	SAN=$DIR/san
-	if [ -n "${VRMS_LAB_LENT:-}" ] && grep -qsxF -- "$*" "$DIR/options"; then
-		say "the lab of the test before is used"
-		return
-	fi
 	[ ! -e "$DIR" ] || lab down || exit 99
 	start=$(now_ms)
 	lab up "$@" || { echo "# the lab did not come up"; exit 99; }
 	say "lab up in $(seconds $(($(now_ms) - start)))"
-	echo "$*" >"$DIR/options"
+	[ -z "${VRMS_LAB_SHARED:-}" ] || lend_capabilities "$@"
 }
 
 diagnose() {
@@ -140,15 +155,22 @@ case_in_a_shell() (
 	"$1"
 )
 
+# Prints the processor time of the test so far, where tests/run-one.sh counts it.
+processor_ms() {
+	local microseconds=0
+	[ -z "${VRMS_TEST_CGROUP:-}" ] || read -r _ microseconds <"$VRMS_TEST_CGROUP/cpu.stat"
+	echo $((microseconds / 1000))
+}
+
 # run_case FUNCTION DESCRIPTION
 run_case() {
-	local start rc
+	local start used times rc
 	# shellcheck disable=SC2254 # it is a pattern
 	case $1 in
 	set_up | ${VRMS_LAB_CASES:-*}) ;;
 	*) return ;;
 	esac
-	start=$(now_ms)
+	start=$(now_ms) used=$(processor_ms)
 	# In the background, so that a signal is heard at once; with a process group of its own, so
 	# that it can be ended with all it started.
 	set -m
@@ -159,40 +181,33 @@ run_case() {
 	rc=$?
 	kill -TERM -- "-$running_case" 2>/dev/null # what it left running
 	running_case=
+	times="$(seconds $(($(now_ms) - start)))"
+	[ -z "${VRMS_TEST_CGROUP:-}" ] || times+=", $(seconds $(($(processor_ms) - used))) of processor time"
 	case $rc in
-	0) passed=$((passed + 1)); echo "ok $((passed + failed + skipped)) - $2 ($(seconds $(($(now_ms) - start))))" ;;
-	77) skipped=$((skipped + 1)); echo "ok $((passed + failed + skipped)) - $2 # SKIP" ;;
+	0) passed=$((passed + 1)); echo "ok $((passed + failed + skipped)) - $1: $2 ($times)" ;;
+	77) skipped=$((skipped + 1)); echo "ok $((passed + failed + skipped)) - $1: $2 # SKIP" ;;
 	*)
 		failed=$((failed + 1))
-		echo "not ok $((passed + failed + skipped)) - $2 ($(seconds $(($(now_ms) - start))))"
+		echo "not ok $((passed + failed + skipped)) - $1: $2 ($times)"
 		diagnose
 		recover
 		;;
 	esac
 }
 
-finish() {
-	take_down || failed=$((failed + 1))
-	trap - EXIT
-	say "$(seconds $(($(now_ms) - began / 1000))) in all"
+# Ends the test with the count of its cases.  A test in which no case has run has shown nothing.
+count_cases() {
+	[ $((passed + failed + skipped)) != 0 ] || fail "no case has run"
 	echo "$passed passed, $failed failed, $skipped skipped"
 	[ "$failed" = 0 ] || exit 1
+	[ "$passed" != 0 ] || exit 77
 	exit 0
 }
 
-# run_on_one_cluster TEST...: runs these tests of this folder in turn, each as one case, and finishes.
-# Each but the last has to leave all nodes online and nothing that disturbs the next.  After a failure
-# the next test gets a fresh lab.
-run_on_one_cluster() {
-	local test
-	next_test() { VRMS_LAB_LENT=$LAB "$(dirname "$0")/$test.sh" {name_lock}>&- || exit; }
-	diagnose() { :; }
-	recover() { take_down; }
-	take_down || exit 99
-	for test; do
-		run_case next_test "$test.sh"
-	done
-	finish
+finish() {
+	take_down || failed=$((failed + 1))
+	trap - EXIT
+	count_cases
 }
 
 # pin_namespace LINK, such as pid:[4026532001]: the kernel gives the number of a namespace that has
@@ -209,11 +224,11 @@ pin_namespace() {
 # ---- the cluster
 
 online() { lab wait --timeout "${1:-60}"; }
+# These two are polled, and the start of jq 1.6 costs as much as their question.
 vm_is() { # NAME NODE STATE: as Pacemaker says; an empty NODE means any
-	lab vm list --json | jq -e --arg n "$1" --arg w "$2" --arg s "$3" \
-		'.[] | select(.name == $n and .state == $s and ($w == "" or .node == $w))'
+	[[ $(lab vm list) =~ $'\n'"$1"\ +([^ ]+)\ +"$3"\  ]] && [ "${2:-${BASH_REMATCH[1]}}" = "${BASH_REMATCH[1]}" ]
 }
-vm_node() { lab vm list --json | jq -r --arg n "$1" '.[] | select(.name == $n) | .node // ""'; }
+vm_node() { lab vm list | awk -v name="$1" '$1 "" == name { print $2 == "-" ? "" : $2 }'; }
 vm_absent_from() { ! in_node "$2" test -e "/run/libvirt/qemu/$1.pid"; }
 qemu_pid() { in_node "$2" cat "/run/libvirt/qemu/$1.pid"; } # NAME NODE
 fail_count() { # NAME: over all nodes
@@ -230,6 +245,34 @@ fence_count() { # how often any node was fenced, as the survivors remember; with
 		grep -c '<fence_event .*status="success"' || :
 }
 ASK=node1 # a node that is up
+
+# opinions STATE [HOST]: how often a second opinion has been "asked", has "seen" a change, is "done" or
+# has "refused".  Each host's vrmsd records those of its own fencer.
+opinions() {
+	cat "$DIR"/nodes/*/var/log/vrms/journal.jsonl | awk -v state="\"state\":\"$1\"" -v target="\"target\":\"${2:+$2\"}" '
+		index($0, "\"event\":\"verdict\"") && index($0, state) && index($0, target) { count++ } END { print count + 0 }'
+}
+has_more_opinions() { [ "$(opinions "${@:2}")" -gt "$1" ]; } # COUNT STATE [HOST]
+
+# A fault that ends on an event is far from these limits, however busy the machine is.
+make_opinion_patient() { # DEVICE...
+	local device
+	for device; do
+		in_node "$ASK" cibadmin --modify --allow-create --scope resources --xml-text "<primitive id='$device'>
+			<instance_attributes id='$device-patient' score='1'>
+			<nvpair id='$device-patient-grace' name='grace' value='60s'/>
+			<nvpair id='$device-patient-silent' name='silent_intervals' value='40'/>
+			<nvpair id='$device-patient-off' name='pcmk_off_timeout' value='600s'/></instance_attributes></primitive>"
+	done
+	in_node "$ASK" crm_resource --wait --timeout 120s
+}
+end_patience() { # DEVICE...
+	local device
+	for device; do
+		in_node "$ASK" cibadmin --delete --xml-text "<instance_attributes id='$device-patient'/>"
+	done
+	in_node "$ASK" crm_resource --wait --timeout 120s
+}
 
 # ---- the guests: what is on their disks
 

@@ -1,10 +1,10 @@
 #!/bin/bash
 # A cluster's life with VRMS: mixed versions, an upgrade, new settings, and the way back.
-# VRMS_LAB_OLD_STAGE: a staged install of an earlier release for node3; without it all are alike.
+# At first node3 runs the release 0.2.0.
 # SPDX-License-Identifier: GPL-2.0-or-later
 . "${srcdir:-.}/tests/lab/lib.sh"
 
-old=${VRMS_LAB_OLD_STAGE:-$VRMS_LAB_STAGE}
+old=$("$(dirname "$0")/helpers/build-release.sh" 5208029) || exit
 link=$(mktemp -d)/stage
 trap 'take_down; rm -rf "${link%/*}"' EXIT
 ln -s "$old" "$link"
@@ -19,7 +19,7 @@ move_to() {
 	in_node node1 crm_resource --wait
 }
 has_no_daemon() { ! in_node "$1" pgrep -x vrmsd; }
-was_fenced() { [ "$(fence_count)" -ge 1 ]; }
+was_fenced() { [ "$(fence_count)" = 1 ]; }
 
 set_up() {
 	lab vm add vm1
@@ -29,6 +29,7 @@ set_up() {
 versions_work_together() {
 	runs_version_of node1 "$VRMS_LAB_STAGE"
 	runs_version_of node3 "$old"
+	differs "the version of node3" "$(in_node node1 vrmsd -V)" "$(in_node node3 vrmsd -V)"
 	wait_until 60 "the new daemon has needs and beats of all" sees_all node1
 	wait_until 60 "the old daemon has needs and beats of all" sees_all node3
 	[ "$(vm_node vm1)" = node3 ] || move_to node3

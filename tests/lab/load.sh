@@ -73,10 +73,10 @@ under_load() {
 	while [ "$(now_ms)" -lt "$end" ]; do
 		round=$((round + 1))
 		vm=load$((round % 4 + 1))
-		lab vm add "$vm" >/dev/null 2>&1 || say "$vm was not added"
+		lab vm add "$vm" >/dev/null
 		sleep 12
 		[ $((round % 4)) != 0 ] || for vm in load1 load2 load3 load4; do
-			lab vm remove "$vm" >/dev/null 2>&1 || say "$vm was not removed"
+			lab vm remove "$vm" >/dev/null
 		done
 	done
 	stop_load

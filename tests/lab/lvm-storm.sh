@@ -14,11 +14,13 @@ write_storm_script() {
 	touch "$SAN"/storm/{unsure,undeleted}
 	cat >"$SAN/storm/writer" <<-'END'
 		cd /srv/storm
+		RANDOM=${HOSTNAME#node}
 		try() {
 			vrms storage "$@" >/dev/null 2>>errors &
 			if ((RANDOM % 4 == 0)); then
 				sleep "$((RANDOM % 2)).$((RANDOM % 100))"
-				kill -KILL $! $( ((RANDOM % 2)) && pgrep -P $!) 2>/dev/null
+				both=$((RANDOM % 2))
+				kill -KILL $! $( ((both)) && pgrep -P $!) 2>/dev/null
 			fi
 			wait $! 2>/dev/null
 			status=$?
@@ -49,6 +51,7 @@ writers() {
 	done
 	wait
 	vrms storage tidy
+	[ -s "$SAN/storm/killed" ] || fail "no writer was killed"
 	say "$(count kept) kept, $(count deleted) deleted, $(count killed) writers killed, $(volumes | wc -l) volumes"
 	same "errors" "" "$(grep -v 'ended with 137\|exit code 137' "$SAN/storm/errors")"
 	same "lost" "" "$(sort "$SAN/storm/kept" | comm -23 - <(volumes))"
@@ -65,19 +68,26 @@ writers() {
 is_fenced() { in_node node1 cibadmin --query --xpath "//node_state[@uname='$1'][@expected='down']"; }
 cut_power() { # until the file "calm" is there; node1 is the admin's
 	local node
+	RANDOM=${VRMS_SEED:-1}
 	while sleep $((15 + RANDOM % 15)) && [ ! -e "$DIR/calm" ]; do
 		node=${NODES[1 + RANDOM % 3]}
+		rm "$DIR/whole"
 		lab power off "$node"
 		wait_until 120 "$node has lost its power, and is fenced" is_fenced "$node"
 		sleep 3
 		lab power on "$node"
 		online 180
+		in_node node1 crm_resource --wait --timeout 180s
+		touch "$DIR/whole"
 	done
 }
-again() { # COMMAND...: as an admin does when a host dies under it
+# An admin repeats a command when a host has died under it.  The file "whole" dates from the last host's return.
+again() { # COMMAND...
 	local try
+	touch "$DIR/tried"
 	for try in 1 2 3 4 5 6 7 8; do
 		! "$@" >"$DIR/said" 2>&1 || return 0
+		[ ! "$DIR/whole" -ot "$DIR/tried" ] || [ ! -e "$DIR/whole" ] || fail "$*, without a power cut: $(cat "$DIR/said")"
 		say "try $try of $*: $(tail -n 1 "$DIR/said")"
 		sleep 4
 	done
@@ -90,6 +100,7 @@ has_no_vm_volume() { [ -z "$(volumes --select 'lv_name=~^vm-')" ]; }
 machines() {
 	local i all cutter
 	all=$(seq "${VRMS_STORM_VMS:-10}")
+	touch "$DIR/whole"
 	cut_power &
 	cutter=$!
 	for i in $all; do
@@ -106,8 +117,7 @@ machines() {
 	done
 	group_is_sound
 	for i in $all; do
-		backup restore --disk "vda=/dev/san/restored-$i" "a$i@latest" >/dev/null 2>&1 ||
-			again backup restore --overwrite --disk "vda=/dev/san/restored-$i" "a$i@latest"
+		again backup restore --overwrite --disk "vda=/dev/san/restored-$i" "a$i@latest"
 		for disk in "$(disk_of "a$i")" "$(disk_of "b$i")" "/dev/san/restored-$i"; do
 			holds "$disk" "0 0 1M" "$i 1M 1M" "0 2M 8M" "10$((i % 10)) 190M 1M"
 		done

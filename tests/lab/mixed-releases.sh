@@ -1,20 +1,23 @@
 #!/bin/bash
-# One host runs the last release, and two run this tree.  Commands are typed on both kinds of host.
+# One host runs an earlier release, and two run this tree.  Commands are typed on both kinds of host.
 #
+# VRMS_LAB_RELEASE is the commit of that release.  The default is the one in tests/last-release.
 # VRMS_LAB_OLD_HOST names the old host.  The default is node1, which also creates the heartbeat area
 # and the volume group, and runs the periodic jobs for all hosts.
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck source=tests/lab/helpers/lvm-lib.sh
 . "$(dirname "$0")/helpers/lvm-lib.sh"
 
-LAST_RELEASE=5208029
+RELEASE=${VRMS_LAB_RELEASE:-$(cat "$(dirname "$0")/../last-release")}
 CONFIGURED_TOKEN_MS=3650 # Corosync's default for three hosts
 OLD=${VRMS_LAB_OLD_HOST:-node1}
 NEW=$(node_of_others "$OLD")
 THIRD=$(printf 'node%s\n' 1 2 3 | grep -vx "$OLD\|$NEW")
 ASK=$THIRD # It stays up.
-old_stage=$("$(dirname "$0")/helpers/build-release.sh" $LAST_RELEASE) || exit
+old_stage=$("$(dirname "$0")/helpers/build-release.sh" "$RELEASE") || exit
 
+is_0_2() { [ "$("$old_stage/usr/sbin/vrmsd" -V)" = "vrmsd 0.2.0" ]; }
+runs_stage() { in_node "$1" cat /usr/sbin/vrmsd | cmp - "$2/usr/sbin/vrmsd"; } # HOST STAGE
 on() { in_node "$1" vrms "${@:2}"; } # HOST WORD...
 settle() { in_node "$ASK" crm_resource --wait --timeout 90s; }
 hears_all() { # HOST
@@ -40,8 +43,8 @@ runs_with() { contains "the memory of bk" "$(in_node "$(host_of bk)" virsh domin
 # bitmaps of several disks differently.  $SAN/DISK.raw gets the same writes as the disk.
 set_up() {
 	local disk
-	same "the release of $OLD" "vrmsd 0.2.0" "$(in_node "$OLD" vrmsd -V)"
-	differs "the release of $NEW" "vrmsd 0.2.0" "$(in_node "$NEW" vrmsd -V)"
+	runs_stage "$OLD" "$old_stage"
+	runs_stage "$NEW" "$VRMS_LAB_STAGE"
 	in_node "$ASK" crm_attribute --type rsc_defaults --name resource-stickiness --update 1000
 	ASK=$OLD make_repository node1 node2 node3
 	lab vm add bk --files-only
@@ -69,13 +72,14 @@ one_token() {
 }
 
 overviews() {
-	local host
+	local host note=host.versions
+	[ "$(in_node "$OLD" vrmsd -V)" != "$(in_node "$NEW" vrmsd -V)" ] || note=
 	for host in "$OLD" "$NEW"; do
 		on "$host" plan --apply >/dev/null
 		contains "the VMs on $host" "$(on "$host" vm list | xargs)" "bk running $OLD"
 		contains "the links of $OLD on $host" "$(on "$host" node show "$OLD")" "to $THIRD: connected"
 		contains "the links of $NEW on $host" "$(on "$host" node show "$NEW")" "to $THIRD: connected"
-		same "the errors and the notes on releases of the doctor on $host" host.versions \
+		same "the errors and the notes on releases of the doctor on $host" "$note" \
 			"$(on "$host" doctor --json | jq -r '.findings[] | select(.level == "error" or .id == "host.versions") | .id')"
 	done
 }
@@ -116,7 +120,11 @@ backups() {
 	write_and_take "$OLD" 1
 	migrate "$NEW" "$NEW"
 	write_and_take "$NEW" 2
-	taken_as "full (point 1 has one bitmap name for several disks"
+	if is_0_2; then
+		taken_as "full (point 1 has one bitmap name for several disks"
+	else
+		taken_as incremental
+	fi
 	write_and_take "$NEW" 3
 	taken_as incremental
 	on "$OLD" vm snapshot bk on-new
@@ -168,6 +176,11 @@ storage_lock() {
 	done
 	on "$NEW" storage delete --yes "/dev/san/of-$OLD"
 	on "$OLD" storage delete --yes "/dev/san/of-$NEW"
+	group_is_sound
+}
+
+lun_is_taken_out() {
+	local host
 	vrms storage add --yes san "${LUN}3"
 	for host in node1 node2 node3; do
 		hide "$host" 3
@@ -211,6 +224,7 @@ run_case migrations "both releases migrate a VM to the old host and from it"
 run_case backups "both releases continue each other's backups, and restore all points"
 run_case definitions "a change of a definition on either release reaches the other"
 run_case storage_lock "each release waits while the other has the storage lock"
+! is_0_2 || run_case lun_is_taken_out "a lost LUN stays in its group while a host runs 0.2.0"
 run_case old_host_dies "a VM fails over from the old host, which catches up when it returns"
 run_case new_host_dies "a VM fails over to the old host, whose changes reach the host that returns"
 finish

@@ -76,9 +76,10 @@ a_remote_host_is_added_after_a_failure() {
 }
 
 the_doctor_works_with_and_on_the_remote_host() {
-	local host
+	local host found
 	for host in node1 node3; do
-		same "findings on $host" "" "$(findings "$host" '^(remote\.|host\.(unseen|leftover|offline)|ring\.no-vrmsd|fence\.(verdict|uncovered)|san\.beats)')"
+		found=$(findings "$host" '^(remote\.|host\.(unseen|leftover|offline)|ring\.no-vrmsd|fence\.(verdict|uncovered)|san\.beats)')
+		same "findings on $host" "" "$found"
 	done
 	in_node node2 chmod 600 /etc/pacemaker/authkey
 	contains "a key that Pacemaker cannot read" "$(findings node1 remote.key)" "node2 cannot be read"
@@ -129,10 +130,8 @@ lab_up -n 3 --vrmsd
 run_case set_up "a VM runs on a ring of two, beside a blank host"
 run_case the_migration_waits_for_every_host "the area keeps version 1 while a host does not show that it reads version 2"
 run_case a_remote_host_is_added_after_a_failure "the area is migrated and a remote host is added, by a third run after two failures"
-if [ -n "${WITH_ALL_CASES:-}" ]; then
-	run_case the_doctor_works_with_and_on_the_remote_host "the doctor works with and on the remote host"
-	run_case a_reinstalled_remote_host_takes_its_old_place "a dead remote host is replaced"
-	run_case the_remote_host_is_removed "the remote host is removed, and nothing is left of it"
-	run_case a_dead_remote_host_is_removed "a dead remote host is removed"
-fi
+run_case the_doctor_works_with_and_on_the_remote_host "the doctor works with and on the remote host"
+run_case a_reinstalled_remote_host_takes_its_old_place "a dead remote host is replaced"
+run_case the_remote_host_is_removed "the remote host is removed, and nothing is left of it"
+run_case a_dead_remote_host_is_removed "a dead remote host is removed"
 finish

@@ -3,7 +3,7 @@
 # the same time, on two hosts with a libvirtd each, which is ended and started again now and then.  What
 # Pacemaker would do after a failed action is done here.
 #
-# VRMS_COPIES_STEPS: actions in all (60; by hand 1000); VRMS_COPIES_SEED: gives each VM the same ones again.
+# VRMS_COPIES_STEPS: actions in all (60; by hand 1000); VRMS_SEED: chooses them (1).
 # SPDX-License-Identifier: GPL-2.0-or-later
 set -uo pipefail
 export LC_ALL=C.UTF-8
@@ -21,7 +21,7 @@ fi
 AGENT=$(find "$VRMS_LAB_STAGE" -path '*/ocf/resource.d/vrms/VirtualMachine')
 VRMS_LIBEXECDIR=$(dirname "$(find "$VRMS_LAB_STAGE" -name vm-agent)")
 export AGENT VRMS_LIBEXECDIR
-steps=${VRMS_COPIES_STEPS:-60} seed=${VRMS_COPIES_SEED:-$((EPOCHSECONDS % 32768))}
+steps=${VRMS_COPIES_STEPS:-60} seed=${VRMS_SEED:-1}
 mount -t tmpfs tmpfs /run && mkdir -p /run/copies && cd /run/copies || exit 99
 T=$PWD
 ip link set lo up
@@ -50,13 +50,15 @@ host_up() { # HOST UUID-DIGIT
 		while :; do libvirtd -p /run/libvirt/pid; sleep 0.3; done >$T/$1/libvirtd.txt 2>&1
 	B
 	unshare --mount --uts --pid --fork --mount-proc --kill-child bash "$1/boot.sh" &
-	for _ in {1..1200}; do
-		first[$1]=$(cat "/proc/$!/task/$!/children" 2>/dev/null)
-		[ -z "${first[$1]}" ] || ! virsh_at "$1" version >/dev/null 2>&1 || return 0
-		sleep 0.1
+	until first[$1]=$(cat "/proc/$!/task/$!/children") || exit 99; [ -n "${first[$1]}" ]; do sleep 0.1; done
+	answers "$1"
+}
+answers() { # HOST
+	local end=$((SECONDS + 120))
+	until virsh_at "$1" version >/dev/null 2>&1; do
+		[ $SECONDS -lt $end ] || { echo "FAIL: libvirtd does not start: $(tail -n 1 "$1/libvirtd.txt")"; exit 1; }
+		sleep 0.2
 	done
-	echo "SKIP: libvirtd does not start: $(tail -n 1 "$1/libvirtd.txt")"
-	exit 77
 }
 uri_of() { echo "qemu+unix:///system?socket=$T/$1/libvirt-sock"; }
 virsh_at() { virsh -q -c "$(uri_of "$1")" "${@:2}"; }
@@ -126,12 +128,14 @@ is_noticed_as_gone() { # VM HOST
 	return 1
 }
 
+# Bash seeds RANDOM anew in each subshell, so a command substitution must not draw from it.
+hosts=(a b)
 live() { # VM STEPS
 	local vm=$1 place='' there
 	for ((step = 1; step <= $2; step++)); do
 		touch "$vm.step"
 		if [ -z "$place" ]; then
-			place=$([ $((RANDOM % 2)) = 0 ] && echo a || echo b)
+			place=${hosts[RANDOM % 2]}
 			act "$place" "$vm" start || recover "$vm"
 		elif [ $((RANDOM % 3)) = 0 ]; then
 			halt "$vm" "$place"
@@ -158,9 +162,10 @@ live() { # VM STEPS
 }
 
 restart_libvirtds() {
-	local h pid
-	while sleep $((RANDOM % 60 + 5)); do
-		h=$([ $((RANDOM % 2)) = 0 ] && echo a || echo b)
+	local h pid pause=2
+	RANDOM=$seed
+	while sleep $pause; do
+		h=${hosts[RANDOM % 2]} pause=$((RANDOM % 60 + 5))
 		pid=$(on "$h" cat /run/libvirt/pid) || continue
 		on "$h" kill "$pid" || continue
 		echo restart >>libvirtd.log
@@ -196,10 +201,13 @@ wait "${lives[@]}"
 kill $restarter
 [ ! -s failed ] || exit 1
 for h in a b; do
-	until virsh_at $h version >/dev/null 2>&1; do sleep 0.2; done
+	answers $h
 	left=$(virsh_at $h list --all --name; find "$h/notes" -name '*.state')
 	[ -z "$left" ] || { echo "FAIL: left on $h: $left"; exit 1; }
 done
 how_many() { cat ./*.log | grep -cx "$1"; }
+for subject in start stop migrate_to restart; do
+	[ "$(how_many $subject)" != 0 ] || { echo "FAIL: seed $seed has led to no $subject"; exit 1; }
+done
 echo "PASS: seed $seed: $(how_many start) starts, $(how_many stop) stops, $(how_many migrate_to) migrations," \
 	"$(how_many restart) restarts of libvirtd, $(how_many recovery) recoveries; one copy each time, nothing left"

@@ -49,7 +49,7 @@ metrics_tell_the_same() {
 	promtool check metrics <"$SAN/node2.prom"
 	exports 2 'vm_info{.*state="running"'
 	exports 2 'detection_seconds{} [0-9]'
-	exports 2 'fences_total{target="node3",result="fenced"} [1-9]'
+	exports 2 'fences_total{target="node3",result="fenced"} 1$'
 	exports 2 'vm_downtime_seconds_total{.*cause="host"} .*[1-9]'
 	exports 1 'failover_last_step_seconds{node="node3",step="last_vm"}'
 	exports 1 'plan_survives_hosts{} 0'

@@ -32,7 +32,8 @@ scheduled_rehearsal() {
 	configure 'rehearse = yearly' 'rehearse_plan = /srv/rehearsal' 'rehearse_memory = 32M'
 	said=$(backup schedule run) || fail "$said"
 	contains "the schedule" "$said" "of 2 VMs 2 showed a sign of life"
-	same "a second run" "" "$(backup schedule run)"
+	said=$(backup schedule run)
+	same "a second run" "" "$said"
 	same "the report" "db works,web works" \
 		"$(backup recover --report --json 2>/dev/null | jq -r '[.vms[] | .vm + " " + .result] | join(",")')"
 	same "the real db" "$pid 1" "$(qemu_pid db node1) $(boots db)"

@@ -158,7 +158,7 @@ holder_lost_in_migration() {
 	in_node "$ASK" crm_resource --resource web --meta --set-parameter resource-stickiness --parameter-value 1000
 	has_moved() { [ "$(holder_of "$source")" != "$holder" ] && host_is "$source" online; }
 	wait_until 180 "another host holds the connection" has_moved
-	at_rest
+	in_node "$ASK" crm_resource --wait --timeout 600s # Each stop of this guest takes its whole time-out.
 	say "Pacemaker has the VM on $(host_of web)"
 	runs web
 	vm_absent_from web "$(other_than "$(host_of web)")" || fail "the VM runs twice"
@@ -167,8 +167,9 @@ holder_lost_in_migration() {
 }
 
 lost_holder() {
-	local host lost
+	local host lost pid
 	host=$(host_of web)
+	pid=$(qemu_pid web "$host")
 	lost=$(in_node "$host" jq -r '.[0].name' /run/vrms/hosts.json)
 	ASK=$(node_of_others "$lost")
 	in_node "$ASK" crm configure location hold "$host" 1000: "$lost"
@@ -177,6 +178,8 @@ lost_holder() {
 	lab power off "$lost"
 	has_moved() { [ "$(holder_of "$host")" != "$lost" ] && host_is "$host" online; }
 	wait_until 120 "another host holds the connection" has_moved
+	at_rest
+	same "the QEMU of web" "$pid" "$(qemu_pid web "$host")"
 	kill_vm "$host"
 	same "hosts that answer" "${ALL/$lost /}" "$(answering "$host")"
 	! records "$ASK" ".event == \"displaced\" and .name == \"$host\"" || fail "$host counts as lost"
@@ -187,11 +190,9 @@ run_case set_up "all hosts answer, and a VM that a remote host adds is defined o
 run_case dead_vm "a dead VM is reported through the ring"
 run_case wrong_key "a host with another key takes no request"
 run_case edit_by_hand "an edit on a remote host reaches all hosts"
-if [ -n "${WITH_ALL_CASES:-}" ]; then
-	run_case volumes_and_backups "a volume is grown, migrated, backed up and restored, and only the ring writes metadata"
-	run_case start_order "a VM waits for the one before it"
-	run_case failed_migration "a VM keeps running when its migration from a remote host fails"
-	run_case holder_lost_in_migration "a VM that migrates while its source is disconnected does not run twice"
-	run_case lost_holder "a remote host outlasts the ring host that holds its connection and gives it its view"
-fi
+run_case volumes_and_backups "a volume is grown, migrated, backed up and restored, and only the ring writes metadata"
+run_case start_order "a VM waits for the one before it"
+run_case failed_migration "a VM keeps running when its migration from a remote host fails"
+run_case holder_lost_in_migration "a VM that migrates while its source is disconnected does not run twice"
+run_case lost_holder "a remote host outlasts the ring host that holds its connection and gives it its view"
 finish

@@ -2,12 +2,14 @@
 # remote.sh - faults of remote hosts and of their ring: vrmsd has the dead fenced, and no VM runs twice.
 #
 # A ring of three has VRMS_REMOTES remote hosts (default: 3), and each of those begins with one VM.  The
-# longer cases run only with eight or more.  The lab fences by switching off, so the hosts that are off
-# are the hosts that were cut or fenced.  "vrms-lab observe" watches the VMs from the first case to the last.
+# case four_lost needs eight.  The lab fences by switching off, so the hosts that are off are the hosts
+# that were cut or fenced.  "vrms-lab observe" watches the VMs from the first case to the last.
+#
+# A host counts as silent only after three seconds here, so that a busy machine gets no living host
+# fenced.  tests/cli/sim_limits.sh has the faults that end just before and after the default limits.
 # SPDX-License-Identifier: GPL-2.0-or-later
 REMOTES=${VRMS_REMOTES:-3}
-# The small lab always gets the time-outs that tolerate a busy machine.
-[ "$REMOTES" -ge 8 ] || VRMS_LAB_SHARED=yes
+VRMS_LAB_SHARED=yes # for the time-outs that tolerate a busy machine
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/lab/helpers/remote-lib.sh
@@ -103,8 +105,16 @@ expect_no_change() {
 
 # ---- the cases
 
+has_reloaded() { # HOST
+	[ "$(grep -c '"event":"start"' "$DIR/nodes/$1/var/log/vrms/journal.jsonl")" = 2 ] && in_node "$1" vrms tune status
+}
+
 set_up() {
-	local i k hosts
+	local i k host hosts
+	for host in "${RING[@]}"; do
+		in_node "$host" sh -c 'echo "silent_intervals = 20" >>/etc/corosync/vrmsd.conf; pkill -HUP -o -x vrmsd'
+		wait_until 60 "vrmsd of $host has the new setting" has_reloaded "$host"
+	done
 	keep_long_token
 	# Five hosts each, so that a VM has one left when four are cut.
 	for i in "${!VMS[@]}"; do
@@ -123,7 +133,7 @@ set_up() {
 san_paused() {
 	begin
 	pause_heartbeats "${RING[@]}" "${HOSTS[@]}"
-	sleep 3
+	sleep 5 # A single host that is silent for so long would be suspected.
 	resume_heartbeats
 	expect_no_change
 }
@@ -136,37 +146,19 @@ san_cut() {
 	resume_heartbeats
 }
 
-# tolerated FAULT: the function FAULT disturbs $victim, and nothing changes.  A busy machine can add the
-# missing sign or stretch a freeze, and then a fence is right, so the fault gets three attempts.  FAULT
-# sets $is_too_long if it knows that it has lasted too long.
-tolerated() {
-	local attempt victim is_too_long=
-	for attempt in 1 2 3; do
-		begin
-		victim=$(busy_hosts 1)
-		"$1"
-		sleep 2
-		at_rest
-		if ! journal_has REMOTE_ASKED "$victim" >/dev/null; then
-			expect_off
-			same "the VMs" "$before" "$(placement)"
-			return
-		fi
-		say "attempt $attempt: vrmsd has asked for the fence of $victim"
-		expect_fenced vrmsd "$victim"
-	done
-	[ -n "$is_too_long" ] || fail "each attempt has got a host fenced"
-	say "the machine is too busy for so short a fault"
-	exit 77
-}
-
-# The cut is longer than vrmsd waits, and shorter than the connection's monitor does.
-cut_briefly() {
+# The cut lasts until the host has missed a message, and ends long before the connection's monitor gives up.
+network_cut_briefly() {
+	local victim holder
+	begin
+	victim=$(busy_hosts 1)
+	holder=$(holder_of "$victim")
 	lab partition "$victim"
-	sleep 1.2
+	PROMPT=1 wait_until 60 "the monitor waits for $victim" is_awaited "$victim" "$holder"
 	lab heal
+	at_rest
+	expect_no_change
+	! journal_has REMOTE_ASKED "$victim" >/dev/null || fail "vrmsd has asked for the fence of $victim"
 }
-network_cut_briefly() { tolerated cut_briefly; }
 
 network_cut() {
 	local victim
@@ -178,22 +170,11 @@ network_cut() {
 	expect_off "$victim"
 }
 
-# The measured time includes the start of vrms-lab, before which the host still runs.
-freeze_briefly() {
-	freeze_for "$victim" 400
-	say "the freeze lasted at most $frozen_ms ms"
-	[ "$frozen_ms" -lt 450 ] || is_too_long=yes
-}
-frozen_briefly() { tolerated freeze_briefly; }
-
-# The host would go on after ten seconds, but by then it has to be off.  A busy machine gets longer.
-frozen_long() {
-	local victim limit_s=10
-	[ -z "${VRMS_LAB_SHARED:-}" ] || limit_s=60
+frozen() {
+	local victim
 	begin
 	victim=$(busy_hosts 1)
 	lab freeze "$victim"
-	wait_until "$limit_s" "$victim is off" is_off "$victim"
 	expect_fenced vrmsd "$victim"
 	expect_off "$victim"
 }
@@ -228,8 +209,8 @@ lost_during_monitor() {
 	expect_off "$victim"
 }
 
-# More than half of the hosts fall silent in one moment.  Pacemaker's monitor may give some of them up
-# meanwhile, which is its right.
+# More than half of the hosts fall silent in one moment.  The cut ends long before the monitors of
+# their connections give up.
 many_silent() {
 	local host many=("${HOSTS[@]:0:REMOTES / 2 + 1}")
 	begin
@@ -244,6 +225,7 @@ many_silent() {
 	for host in "${many[@]}"; do
 		! journal_has REMOTE_ASKED "$host" >/dev/null || fail "vrmsd has asked for the fence of $host"
 	done
+	expect_off
 }
 
 connected_elsewhere() { # HOST RING-HOST
@@ -306,24 +288,21 @@ holder_cut_off() {
 	same "the VMs" "$before" "$(placement)"
 }
 
-has_opinion() { # RING-HOST STATE: the second opinion about it has reached that state since $began_ms
-	in_node "$ASK" vrms events --json --since "$(($(now_ms) - began_ms))ms" |
-		jq -es --arg target "$1" --arg state "$2" 'any(.event == "verdict" and .target == $target and .state == $state)'
-}
-
 # The holder comes back while the second opinion still waits for it.  If another host had taken its
 # connections over, they would fail on the holder, and Pacemaker would fence their hosts.
 holder_returns() {
-	local remote holder
+	local remote holder seen refused
 	begin
 	remote=$(busy_hosts 1)
 	holder=$(holder_of "$remote")
 	ASK=$(node_of_others "$holder")
+	make_opinion_patient verdict
+	seen=$(opinions seen "$holder") refused=$(opinions refused "$holder")
 	lab partition "$holder"
-	wait_until 120 "Pacemaker asks for the fence of $holder" has_opinion "$holder" seen
+	wait_until 120 "Pacemaker asks for the fence of $holder" has_more_opinions "$seen" seen "$holder"
 	lab heal
-	wait_until 120 "$holder is spared" has_opinion "$holder" refused
-	at_rest
+	wait_until 120 "$holder is spared" has_more_opinions "$refused" refused "$holder"
+	end_patience verdict
 	expect_no_change
 	same "the holder of $remote" "$holder" "$(holder_of "$remote")"
 }
@@ -381,7 +360,7 @@ target_fenced_and_back() {
 	in_node "$ASK" crm_resource --clear --resource "$vm" >/dev/null
 	wait $!
 	expect_one_copy
-	same "the VMs" "$before" "$(placement)"
+	wait_until 120 "only the VMs of $target have booted again" recovered_from "$target"
 	in_node "$ASK" crm_resource --resource "$target" --meta --delete-parameter target-role >/dev/null
 	online 180
 }
@@ -490,25 +469,22 @@ recover() {
 run_case san_paused "a pause of the SAN fences nobody"
 run_case san_cut "a host that loses the SAN but answers on the network is not fenced"
 run_case network_cut_briefly "a host that loses the network briefly but writes heartbeats is not fenced"
-run_case frozen_briefly "a freeze of 0.4 s is tolerated"
-run_case frozen_long "a host that freezes for 10 s is fenced"
-if [ "$REMOTES" -ge 8 ]; then
-	run_case many_silent "vrmsd asks for no fence when most hosts are silent"
-	run_case one_lost "a host that loses its power is fenced at vrmsd's request"
-	run_case four_lost "so are four at once"
-	run_case lost_during_monitor "so is one for which the monitor of its connection is waiting"
-	run_case network_cut "Pacemaker fences a host that writes heartbeats but stays cut off"
-	run_case holder_returns "a holder that returns in time costs no host"
-	run_case holder_cut_off "a holder that is cut off and cannot be fenced resets no remote host"
-	run_case drained_host_returns "nor does a drained host of the ring when it returns"
-	run_case migration_interrupted "a VM runs once when its migration is interrupted after the switch-over"
-	run_case target_fenced_and_back "so it does when its target is fenced and boots before the migration begins"
-	run_case source_lost "so it does when its source dies before it has reported the migration"
-	run_case source_fenced "so it does when an admin fences its source"
-	run_case ring_source_lost "so it does when its source is a host of the ring and dies"
-	run_case holder_of_source_lost "so it does when the holder of the source's connection dies"
-	run_case holder_lost "VMs outlive the holder of their host's connection"
-fi
+run_case frozen "a host that freezes is fenced"
+run_case many_silent "vrmsd asks for no fence when most hosts are silent"
+run_case one_lost "a host that loses its power is fenced at vrmsd's request"
+[ "$REMOTES" -lt 8 ] || run_case four_lost "so are four at once"
+run_case lost_during_monitor "so is one for which the monitor of its connection is waiting"
+run_case network_cut "Pacemaker fences a host that writes heartbeats but stays cut off"
+run_case holder_returns "a holder that returns in time costs no host"
+run_case holder_cut_off "a holder that is cut off and cannot be fenced resets no remote host"
+run_case drained_host_returns "nor does a drained host of the ring when it returns"
+run_case migration_interrupted "a VM runs once when its migration is interrupted after the switch-over"
+run_case target_fenced_and_back "so it does when its target is fenced and boots before the migration begins"
+run_case source_lost "so it does when its source dies before it has reported the migration"
+run_case source_fenced "so it does when an admin fences its source"
+run_case ring_source_lost "so it does when its source is a host of the ring and dies"
+run_case holder_of_source_lost "so it does when the holder of the source's connection dies"
+run_case holder_lost "VMs outlive the holder of their host's connection"
 run_case dc_lost "VMs outlive the DC, and the next DC has a dead host fenced"
 run_case never_twice "no VM has run twice"
 kill "$observer" 2>/dev/null

@@ -101,8 +101,8 @@ case_power_follows() {
 }
 
 case_storage_cable() {
-	local node ticks
-	node=$(vm_node three)
+	local node ticks before
+	node=$(vm_node three) before=$(boots three)
 	ASK=$(node_of_others "$node")
 	lab unplug "$node" san
 	sleep 2
@@ -112,6 +112,7 @@ case_storage_cable() {
 	say "three stands still while the cable of $node is out"
 	lab plug "$node" san
 	wait_until 90 "three counts again" counts three "$((ticks + 2))"
+	same "boots of three" "$before" "$(boots three)"
 }
 
 # sanlun NODE ACTION [PARAM=VALUE...]: ocf:vrms:SanLun by hand

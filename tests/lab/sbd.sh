@@ -66,6 +66,7 @@ case_poisoned() {
 	start_sbd "$victim"
 	wait_until 20 "the slot of $victim is clear again" slot_is "$victim" clear
 	online 120
+	same "boots of one" 2 "$(boots one)"
 }
 
 # Nobody takes a pill that was written for somebody else, nor one of a node that is not there.

@@ -432,6 +432,8 @@ case_login() {
 	if ! type iscsiadm >/dev/null 2>&1; then
 		lun start login=true
 		lun_says "without open-iscsi" 5 "iscsiadm is not installed"
+	else
+		echo "SKIP: the error without open-iscsi, which is installed"
 	fi
 	lun monitor
 	lun_says "nothing was started" 7
@@ -466,7 +468,7 @@ guest_is() {
 }
 
 case_guest() {
-	type qemu-system-x86_64 >/dev/null 2>&1 || exit 77
+	type qemu-system-x86_64 >/dev/null 2>&1 || skip_all "no QEMU (Debian package: qemu-system-x86)"
 	local before
 	make_guest
 	LUNS="iscsi://127.0.0.1/$T:t1/4"
@@ -541,6 +543,4 @@ run_case case_restarted_target "a target that has forgotten everything"
 stop_target
 rm -rf "$work"
 trap - EXIT
-# shellcheck disable=SC2154 # counted by lib.sh
-echo "$passed passed, $failed failed, $skipped skipped"
-[ "$failed" = 0 ]
+count_cases

@@ -28,16 +28,21 @@ silent() {
 	goes_on "$BOOTS"
 }
 
-is_asked() { grep -q '"state": *"asked"' "$DIR"/nodes/*/var/log/vrms/journal.jsonl; }
+# When a fence device changes, Pacemaker unfences all hosts again and restarts their VMs.  So no VM runs then.
 returned() {
+	make_opinion_patient verdict verdict2
+	lab vm add one
 	note_host
 	lab partition node1
-	wait_until 30 "a fence is asked for" is_asked
+	wait_until 60 "a fence is asked for" has_more_opinions 0 asked
 	lab heal
-	sleep 4
+	wait_until 120 "the second opinion refuses it" has_more_opinions 0 refused
 	online 60
+	in_node node1 crm_resource --wait --timeout 120s
 	goes_on "$BOOTS"
 	! grep -h "perform 'off' .* using \(san\|fence\)" "$DIR"/nodes/*/var/log/pacemaker/pacemaker.log || fail "a device was asked"
+	lab vm remove one
+	end_patience verdict verdict2
 }
 
 parted() {
@@ -73,10 +78,10 @@ recover() {
 }
 
 lab_up -n 2 --san iscsi --vrmsd --token 1000
+run_case returned "a host that returns in time is spared by both levels"
 lab vm add one
 lab vm order one deaf
 run_case silent "storage that is silent ends no VM"
-run_case returned "a host that returns in time is spared by both levels"
 run_case woken "a host that wakes up costs no second outage"
 run_case parted "the loser of two ends its VMs, spares its own, and stays out until it joins"
 finish

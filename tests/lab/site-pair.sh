@@ -29,6 +29,8 @@ peer_is_dead() {
 	lab bmc node2 alive
 	lab power on node1 node2
 	wait_until 240 "db runs again" booted_beyond db "$before"
+	in_node node1 crm_resource --wait --timeout 120s
+	same "boots of db" $((before + 1)) "$(boots db)"
 }
 
 lab_up --nodes 2 --vrmsd

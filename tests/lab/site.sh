@@ -212,6 +212,8 @@ dead_host_returns_first() {
 	wait_until 120 "node1 starts Pacemaker" in_node node1 pgrep -x pacemakerd
 	wait_until 240 "app runs again" booted_beyond app "$before_app"
 	bring_back node2
+	same fences $((before_fences + 1)) "$(fences)"
+	same "boots of app" $((before_app + 1)) "$(boots app)"
 }
 
 # node3 comes back from a reboot while the site goes off.  It seems to keep quorum, as one of two
@@ -339,12 +341,13 @@ two_hosts_have_a_ups() {
 # The first and the last host boot 60 s apart in the first round, and at random in the others.
 ten_rounds() {
 	local round node delay delays
+	RANDOM=${VRMS_SEED:-1}
 	for round in $(seq 10); do
 		remember
 		show in_node "node$((RANDOM % 3 + 1))" vrms site off --yes
 		all_go_off
 		delays=(0 $((RANDOM % 61)) $((round == 1 ? 60 : RANDOM % 61)))
-		for node in $(shuf -e node1 node2 node3); do
+		for node in node$((round % 3 + 1)) node$(((round + 1 + round % 2) % 3 + 1)) node$(((round + 2 - round % 2) % 3 + 1)); do
 			delay=${delays[0]} delays=("${delays[@]:1}")
 			say "round $round: $node boots after $delay s"
 			{ sleep "$delay" && lab power on "$node"; } &
@@ -384,9 +387,13 @@ ups_changes() { ups_reports "$@" && in_node node1 cp /srv/ups.dev /etc/nut/; }
 ups_is() { [ "$(in_node node1 upsc ups@10.77.0.1 ups.status)" = "$1" ]; }
 all_monitor() { [ "$(in_node node1 upsc -c ups@10.77.0.1 | wc -l)" = 3 ]; }
 
+has_more_halts() { [ "$(halts)" -gt "$1" ]; }
+
 through_nut() {
-	[ -x /lib/nut/dummy-ups ] || { say "no NUT (Debian package: nut-server)"; exit 77; }
+	local before
+	[ -x /lib/nut/dummy-ups ] || skip_all "no NUT (Debian package: nut-server)"
 	remember
+	before=$(halts)
 	ups_reports OL 1200
 	start_nut node1 primary
 	start_nut node2 secondary
@@ -400,6 +407,7 @@ through_nut() {
 	ups_changes OB 470
 	all_go_off
 	test -s "$SAN/killpower"
+	wait_until 60 "the power switch has noted all three" has_more_halts $((before + 2))
 	show tail -n 3 "$DIR/log/powerd.log"
 	contains "the last host to go off" "$(grep ' halt, ' "$DIR/log/powerd.log" | tail -n 1)" "node1 halt"
 	# shellcheck disable=SC2086 # several nodes
@@ -412,18 +420,16 @@ recover() { finish; } # The later cases need a cluster that is on.
 lab_up --nodes 3 --vrmsd
 run_case set_up "app starts after db, and one VM is stopped"
 run_case off_and_on "the site goes off without its command, and waits for a slow host"
-if [ -n "${WITH_ALL_CASES:-}" ]; then
-	run_case ten_rounds "ten times off and on, with hosts that boot up to 60 s apart"
-	run_case taken_back "site on takes site off back"
-	run_case through_nut "NUT switches the site off before the battery is low, and its own host last"
-	run_case migration_is_aborted "the site does not wait for a migration"
-	run_case host_stays_away "a missing host is fenced after the boot wait"
-	run_case wait_is_ended "site on ends the wait for a missing host"
-	run_case host_boots_meanwhile "a host that boots while the site goes off does not start it again"
-	run_case host_is_dead "a dead host that cannot be fenced holds nobody up"
-	run_case roll_command_ends_first "a host powers off only when the command of a roll has ended"
-	run_case two_hosts_have_a_ups "hosts that have a UPS each do not wait for each other"
-	run_case dead_host_waits_too "a host that was dead and boots first waits for a slow host"
-	run_case dead_host_returns_first "nobody waits while a host that was dead runs Pacemaker"
-fi
+run_case ten_rounds "ten times off and on, with hosts that boot up to 60 s apart"
+run_case taken_back "site on takes site off back"
+run_case through_nut "NUT switches the site off before the battery is low, and its own host last"
+run_case migration_is_aborted "the site does not wait for a migration"
+run_case host_stays_away "a missing host is fenced after the boot wait"
+run_case wait_is_ended "site on ends the wait for a missing host"
+run_case host_boots_meanwhile "a host that boots while the site goes off does not start it again"
+run_case host_is_dead "a dead host that cannot be fenced holds nobody up"
+run_case roll_command_ends_first "a host powers off only when the command of a roll has ended"
+run_case two_hosts_have_a_ups "hosts that have a UPS each do not wait for each other"
+run_case dead_host_waits_too "a host that was dead and boots first waits for a slow host"
+run_case dead_host_returns_first "nobody waits while a host that was dead runs Pacemaker"
 finish

@@ -121,8 +121,6 @@ lab_up --nodes 5 --vrmsd
 run_case set_up "the order is set while the VMs run"
 run_case fail_over "app runs only after db's port answers, and another fail-over does not wait"
 run_case db_fails_alone "app runs on when db fails"
-if [ -n "${WITH_ALL_CASES:-}" ]; then
-	run_case waiting_vm_is_handled "a guest goes on waiting through a stop, migrations, a snapshot and the death of its waiter"
-	run_case power_failure "after a power failure app waits until db has a host and is ready"
-fi
+run_case waiting_vm_is_handled "a guest goes on waiting through a stop, migrations, a snapshot and the death of its waiter"
+run_case power_failure "after a power failure app waits until db has a host and is ready"
 finish

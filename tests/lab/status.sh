@@ -161,10 +161,8 @@ lab_up --nodes 3 --vrmsd
 run_case set_up "six VMs"
 run_case healthy "status and node show know all hosts"
 run_case findings_are_current "errors come and go with their causes"
-if [ -n "${WITH_BUSY_GUESTS:-}" ]; then
-	run_case busy_vms_are_parted "rebalance parts three busy VMs, once"
-	run_case calm_down "the guests stop spinning"
-fi
+run_case busy_vms_are_parted "rebalance parts three busy VMs, once"
+run_case calm_down "the guests stop spinning"
 run_case definitions_spread "a definition reaches all nodes"
 run_case versions_are_recorded "an edit restarts nothing, and no VM starts from an outdated copy"
 run_case loss_is_told "failovers tells a power cut"

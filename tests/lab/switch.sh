@@ -5,16 +5,17 @@
 # two hosts that meet have quorum, and about 0.6 s later Pacemaker asks for the fence of the third.
 # The second opinion has to refuse that fence whenever the third host returns within the grace.
 #
-# VRMS_SWITCH_ROUNDS: the number of restarts (default: 4).
-# VRMS_SWITCH_SEED: draws the outages, orders and gaps of an earlier run again.
+# The first restart ends on these events.  In the others the third host returns around the moment of the
+# request, which is a race inside Pacemaker.  tests/cli/sim_limits.sh has returns around the end of the grace.
+#
+# VRMS_SWITCH_ROUNDS: the number of those other restarts (default: 3).
+# VRMS_SEED: chooses their outages, orders and gaps (default: 1).
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/lib.sh"
 
-ROUNDS=${VRMS_SWITCH_ROUNDS:-4}
-SEED=${VRMS_SWITCH_SEED:-$RANDOM}
+ROUNDS=${VRMS_SWITCH_ROUNDS:-3}
 TOKEN_MS=200
-GRACE=9s # as after tuning: the grace follows Corosync's default token, not the short one
 
 sleep_ms() { sleep "$(($1 / 1000)).$(printf %03d $(($1 % 1000)))"; }
 hosts_off() { lab power status node1 node2 node3 | sed -n 's/ off$//p'; }
@@ -36,7 +37,7 @@ set_up() {
 	for n in 1 2 3; do
 		lab vm add "vm$n"
 	done
-	in_node node1 crm_resource --resource verdict --set-parameter grace --parameter-value "$GRACE"
+	make_opinion_patient verdict
 	for n in 1 2 3; do
 		wait_until 90 "vm$n counts" booted_beyond "vm$n" 0
 	done
@@ -45,10 +46,9 @@ set_up() {
 		"$(in_node node1 corosync-cmapctl -g runtime.config.totem.token | sed 's/.*= //')"
 }
 
-# Three gaps in four end around the moment of Pacemaker's request.  The others end in the grace.
 restart_switch() { # ROUND
 	local outage_ms=$((1000 + RANDOM % 2000)) last=node$((1 + RANDOM % 3))
-	local gap_ms=$((RANDOM % ($1 % 4 == 0 ? 4000 : 1200)))
+	local gap_ms=$((RANDOM % 1200))
 	say "round $1: an outage of $outage_ms ms, and $last returns $gap_ms ms after the other two"
 	lab partition node1 / node2 / node3
 	sleep_ms "$outage_ms"
@@ -67,10 +67,28 @@ nothing_is_harmed() {
 	done
 }
 
+all_are_alone() {
+	local node
+	for node in node1 node2 node3; do
+		is "$(in_node "$node" crm_node --quorum)" 0 || return
+	done
+}
+
+last_host_is_spared() {
+	local asked refused
+	lab partition node1 / node2 / node3
+	wait_until 60 "no host has quorum" all_are_alone
+	asked=$(opinions asked node3) refused=$(opinions refused node3)
+	lab partition node3
+	wait_until 120 "Pacemaker asks for the fence of node3" has_more_opinions "$asked" asked node3
+	lab heal
+	wait_until 120 "the second opinion refuses it" has_more_opinions "$refused" refused node3
+	nothing_is_harmed
+}
+
 switch_restarts() {
 	local round
-	say "VRMS_SWITCH_SEED=$SEED"
-	RANDOM=$SEED
+	RANDOM=${VRMS_SEED:-1}
 	for ((round = 1; round <= ROUNDS; round++)); do
 		restart_switch "$round"
 		nothing_is_harmed
@@ -80,5 +98,6 @@ switch_restarts() {
 
 lab_up --vrmsd --token "$TOKEN_MS"
 run_case set_up "three VMs run at a token of $TOKEN_MS ms"
-run_case switch_restarts "$ROUNDS restarts of the switch fence no host and stop no VM"
+run_case last_host_is_spared "the fence of the host that returns last is refused"
+run_case switch_restarts "$ROUNDS more restarts of the switch fence no host and stop no VM"
 finish

@@ -5,7 +5,8 @@
 . "$(dirname "$0")/helpers/manual-lib.sh"
 
 UNIT=$(find "$VRMS_LAB_STAGE" -name vrmsd.service)
-[[ -x /lib/systemd/systemd && -n $UNIT ]] || skip_all "no systemd"
+[ -x /lib/systemd/systemd ] || skip_all "no systemd"
+[ -n "$UNIT" ] || fail "no vrmsd.service is installed under $VRMS_LAB_STAGE"
 GROUP=$(findmnt -nfo TARGET -t cgroup2) || skip_all "no cgroup2"
 GROUP=$GROUP$(sed -n 's/^0:://p' /proc/self/cgroup)/$LAB
 mkdir -p "$GROUP" || skip_all "no cgroup of its own"

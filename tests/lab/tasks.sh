@@ -272,8 +272,8 @@ host_died() {
 
 # Nothing answers at the page's address, so web1 waits until it is resumed.
 start_order() {
-	SAYS=holds typed node1 start-order.md 'vrms vm edit db1 --ready tcp'
-	SAYS=holds typed node1 start-order.md 'vrms vm edit web1'
+	SAYS="in force" typed node1 start-order.md 'vrms vm edit db1 --ready tcp'
+	SAYS="in force" typed node1 start-order.md 'vrms vm edit web1'
 	typed node1 start-order.md 'vrms vm edit db1 --ready-timeout'
 	KEYS=y SAYS='web1 waits for db1' typed node1 start-order.md 'vrms vm stop' 2
 	in_node node1 vrms vm resume web1
@@ -324,7 +324,12 @@ storage() {
 }
 
 take_down
-lab_up --no-sizes
+# With --qemu-user the hosts have no KVM, which is slow for a boot sector.  The pages shall not mention that.
+if [ -n "${VRMS_MANUAL_RECORD:-}" ]; then
+	lab_up --no-sizes
+else
+	lab_up --no-sizes --qemu-user
+fi
 make_examples
 in_node node1 crm_attribute -n stonith-action -v reboot
 run_case first_cluster "a first cluster"

@@ -11,7 +11,7 @@ would_tune() {
 		jq -se 'map(select(.event == "need")) | last.token_ms < 1200' "$DIR/nodes/$node/var/log/vrms/journal.jsonl" || return
 	done
 }
-has_fenced() { [ "$(fence_count)" -ge "$1" ]; }
+has_fenced() { [ "$(fence_count)" = "$1" ]; }
 has_seen_failure() { [[ $(journals) = *"left to its monitor"* ]]; }
 
 set_up() {

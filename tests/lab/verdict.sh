@@ -1,19 +1,20 @@
 #!/bin/bash
 # verdict.sh - what becomes of nodes and machines with vrmsd: each failure, one by one.
 #
+# Each fault lasts until the cluster has reacted.  tests/cli/sim_limits.sh has those that end just before
+# and after the token and the grace.
+#
 # The step of a clock is what corosync, Pacemaker and vrmsd of one node see of it, by a preloaded
 # library: time namespaces do not cover CLOCK_REALTIME, and the kernel's clock is everybody's.
 # SPDX-License-Identifier: GPL-2.0-or-later
 . "$(dirname "$0")/lib.sh"
 
-VM=vd$(printf '%s' "$LAB" | cksum | cut -c1-6) # no other lab has a machine of this name
-VICTIM=node3                                   # in a trial: where the machine runs
+VM=vd
+VICTIM=node3 # in a trial: where the machine runs
 NODES="node1 node2 node3"
 RESULTS=$(mktemp)
-NEEDLESS=$(mktemp) # fences of nodes that lived and would have come back
 # The configured token is the tuner's upper bound: what is lost, is lost after 2.2 times as long.
-TOKEN_MS=600
-BACK_S=1.9 # lost by then, and back within the grace of 2 s
+TOKEN_MS=1000
 
 # ---- what is looked at
 
@@ -27,10 +28,8 @@ diagnose() { # the logs of a dozen failures would bury the table
 }
 
 token() { in_node "$ASK" corosync-cmapctl -g runtime.config.totem.token | sed 's/.*= //'; }
-copies() { pgrep -fc "guest=$VM," || :; }
 is_off() { [ "$(lab power status "$1")" = "$1 off" ]; }
 vm_runs() { vm_is "$VM" "" Started; }
-pid_in() { in_node "$1" pgrep -x "$2" | head -n 1; } # NODE PROGRAM
 
 # journal_since WALL_MS FILTER: of all survivors, in the order of time; each line has .ms since then.
 journal_since() {
@@ -69,15 +68,6 @@ fences() { # how many there were; Pacemaker's own history keeps the last one of 
 		sort -u | wc -l
 }
 
-# Two copies of one machine at any moment, stopped processes included.
-watch_copies() {
-	local count
-	while sleep 0.05; do
-		count=$(copies)
-		[ "$count" -le 1 ] || echo "$(now_ms) $count" >>"$1"
-	done
-}
-
 # ---- one failure: what was done, what followed
 
 # Nothing has happened to the ring for a while.  Where that does not come about the machine stalls.
@@ -112,62 +102,66 @@ is_idle() {
 
 has_moved() { vm_runs && [ "$(vm_node "$VM")" != "$VICTIM" ]; }
 
-# trial NAME FENCE_EXPECTED(yes|no|any) WAIT_SECONDS COMMAND...: does it, waits, tells.  What is to be
-# fenced is waited for until the machine runs elsewhere.
+# trial NAME FENCES(0|1) WAIT_SECONDS COMMAND...: does it, waits, tells.  What is to be fenced is waited
+# for until the machine runs elsewhere.
 trial() {
 	local name=$1 expected=$2 patience=$3 start before double fenced lost off asked
 	shift 3
 	recover
 	double=$(mktemp)
-	watch_copies "$double" &
+	"$PROGRAM" --lab "$LAB" observe >"$double" 2>&1 {name_lock}>&- &
 	local watcher=$!
 	# shellcheck disable=SC2064
 	trap "kill $watcher 2>/dev/null || :" EXIT
+	QUIET=1 wait_until 60 "the observer watches" test -s "$double"
 	before=$(fences)
 	start=$(now_ms)
 	"$@"
-	if [ "$expected" = yes ]; then
+	if [ "$expected" = 1 ]; then
 		QUIET=1 wait_until 60 "$name: fenced" is_fenced_since "$start"
 		QUIET=1 wait_until 60 "$name: $VM runs elsewhere" has_moved
 	fi
 	sleep "$patience"
-	[ "$expected" != any ] || QUIET=1 wait_until 120 "$name: over" is_over "$start"
 	kill "$watcher"
+	wait "$watcher" || fail "$name: $(cat "$double")"
 	fenced=$(($(fences) - before))
 	lost=$(lost_ms "$start") off=$(fenced_ms "$start") asked=$(asked_ms "$start")
 	printf '%-38s lost %5s ms  asked %5s ms  fenced %5s ms  fences %s  rings in vain %s  %s\n' "$name" \
 		"${lost:--}" "${asked:--}" "${off:--}" "$fenced" \
 		"$(reformed "$start")" "$(verdict_since "$start")" | tee -a "$RESULTS"
 	# Of which there may be good cause: the node has come and gone meanwhile.
-	[ "$expected" = any ] || [ -z "$off" ] || [ $((off - ${asked:-$off})) -le 10000 ] || course_of "$start" | sed 's/^/# slow: /'
-	[ ! -s "$double" ] || fail "two copies of $VM: $(head -n 1 "$double")"
+	[ -z "$off" ] || [ $((off - ${asked:-$off})) -le 10000 ] || course_of "$start" | sed 's/^/# slow: /'
+	contains "the observer's output" "$(cat "$double")" "No VM ran twice."
 	rm -f "$double"
-	case $expected in
-	yes) [ "$fenced" -ge 1 ] || fail "$name: not fenced" ;;
-	no) same "$name: fences" 0 "$fenced" ;;
-	any)
-		course_of "$start" | sed 's/^/# /'
-		[ "$fenced" = 0 ] || echo "$name: $fenced" >>"$NEEDLESS"
-		;;
-	esac
+	same "$name: fences" "$expected" "$fenced"
 }
 
-freeze_for() { lab freeze "$VICTIM"; sleep "$1"; lab thaw "$VICTIM" 2>/dev/null || :; }
-partition_for() { lab partition "$VICTIM"; sleep "$1"; lab heal; }
-stall() { # PROGRAM SECONDS
-	local pid
-	pid=$(pid_in "$VICTIM" "$1")
-	in_node "$VICTIM" sh -c "kill -STOP $pid; sleep $2; kill -CONT $pid"
+# spared FAULT REPAIR: the fault lasts until the second opinion is asked, which then has to refuse.
+spared() {
+	local start asked refused
+	make_opinion_patient verdict
+	start=$(now_ms) asked=$(opinions asked) refused=$(opinions refused)
+	"$1"
+	wait_until 120 "the second opinion is asked" has_more_opinions "$asked" asked
+	"$2"
+	wait_until 120 "it refuses the fence" has_more_opinions "$refused" refused
+	QUIET=1 wait_until 120 "the cluster is at rest" is_over "$start"
+	end_patience verdict
 }
+
+freeze() { lab freeze "$VICTIM"; }
+cut_off() { lab partition "$VICTIM"; }
+heal() { lab heal; }
+stop_corosync() { in_node "$VICTIM" pkill -STOP -x corosync; }
+continue_corosync() { in_node "$VICTIM" pkill -CONT -x corosync; }
 stop_beats() { in_node "$VICTIM" pkill -STOP -x vrmsd; }
 both_gone() { stop_beats; lab partition "$VICTIM"; }
 one_way() { # the victim does not hear one node; everybody else hears everybody
 	local deaf=${ASK#node}
 	in_node "$VICTIM" sh -c "nft add table inet t && nft add chain inet t in '{ type filter hook input priority 0; }' &&
 		nft add rule inet t in ip saddr '{ 10.77.0.$deaf, 10.77.1.$deaf }' drop"
-	sleep "$1"
-	in_node "$VICTIM" nft delete table inet t 2>/dev/null || :
 }
+both_ways() { in_node "$VICTIM" nft delete table inet t; }
 power_off() { lab power off "$VICTIM"; }
 kill_in_victim() { in_node "$VICTIM" pkill -KILL -o -x "$1"; }
 no_area_no_power() {
@@ -183,32 +177,27 @@ start_vrmsd() { # NODE; a case's end kills what it has left behind, so it waits 
 
 # ---- the table
 
-nothing() { trial "nothing is done for 8 s" no 8 true; }
-power_cut() { trial "power cut" yes 1 power_off; }
-freeze_short() { trial "freeze of everything, 0.2 s" no 5 freeze_for 0.2; }
-freeze_long() { trial "freeze of everything, 15 s" yes 1 freeze_for 15; }
-network_short() { trial "network cut $BACK_S s, SAN alive" no 6 partition_for $BACK_S; }
-network_long() { trial "network cut 10 s, SAN alive" yes 1 partition_for 10; }
+nothing() { trial "nothing is done for 8 s" 0 8 true; }
+power_cut() { trial "power cut" 1 1 power_off; }
+frozen() { trial "freeze of everything" 1 1 freeze; }
+network_short() { trial "network cut, back within the grace" 0 1 spared cut_off heal; }
+network_long() { trial "network cut, SAN alive" 1 1 cut_off; }
 san_silent() {
-	trial "beats stop 5 s, network alive" no 5 stop_beats
+	trial "beats stop 5 s, network alive" 0 5 stop_beats
 	in_node "$VICTIM" pkill -CONT -x vrmsd
 }
-both() { trial "network and SAN cut" yes 1 both_gone; }
-corosync_killed() { trial "corosync killed" yes 1 kill_in_victim corosync; }
-corosync_stalled() {
-	trial "corosync stalled 300 ms" no 4 stall corosync 0.3
-	trial "corosync stalled 700 ms" any 6 stall corosync 0.7
-	trial "corosync stalled 1500 ms" any 6 stall corosync 1.5
-}
+both() { trial "network and SAN cut" 1 1 both_gone; }
+corosync_killed() { trial "corosync killed" 1 1 kill_in_victim corosync; }
+corosync_stalled() { trial "corosync stalled" 0 1 spared stop_corosync continue_corosync; }
 has_quorum() { in_node "$1" vrms tune status | grep '^host .*with quorum'; }
 is_without_budget() { ! in_node "$ASK" vrms tune status | matches '^token.*budget'; }
 vrmsd_killed() {
-	trial "vrmsd killed" no 6 kill_in_victim vrmsd
+	trial "vrmsd killed" 0 6 kill_in_victim vrmsd
 	wait_until 20 "the configured token is back" is_without_budget
 	same "the victim's token" "$(in_node "$VICTIM" corosync-cmapctl -g runtime.config.totem.token | sed 's/.*= //')" "$(token)"
 	start_vrmsd "$VICTIM"
 }
-asymmetric() { trial "asymmetric partition 6 s" any 6 one_way 6; }
+asymmetric() { trial "asymmetric partition" 0 1 spared one_way both_ways; }
 
 set_clock() { printf '%s\n' "$1" | in_node "$VICTIM" tee /run/clock >/dev/null; } # SECONDS_AHEAD
 has_none_of() { # NODE PROGRAM...
@@ -245,10 +234,10 @@ clock_stepped() {
 	in_node node1 crm_resource --resource "$VM" --move --node $node >/dev/null 2>&1
 	wait_until 90 "$VM is on $node" vm_is "$VM" $node Started
 	in_node node1 crm_resource --resource "$VM" --clear >/dev/null
-	trial "clock stepped 1 h ahead" no 8 set_clock 3600
+	trial "clock stepped 1 h ahead" 0 8 set_clock 3600
 	ahead=$(ahead_s $node)
 	is_about "$ahead" 3600 || fail "the clock is $ahead s ahead"
-	trial "clock stepped 1 h back" no 8 set_clock 0
+	trial "clock stepped 1 h back" 0 8 set_clock 0
 	ahead=$(ahead_s $node)
 	is_about "$ahead" 0 || fail "the clock is $ahead s ahead"
 }
@@ -302,7 +291,7 @@ failed_stop() {
 	in_node "$ASK" cibadmin --delete --xml-text '<primitive id="stuck"/>'
 }
 
-area_broken() { trial "beat area unreadable, then a power cut" yes 1 no_area_no_power; }
+area_broken() { trial "beat area unreadable, then a power cut" 1 1 no_area_no_power; }
 
 # "node3: verdict fence" in crmsh are two levels; "verdict,fence" would be one.  With the list of
 # hosts that it has here its off finds that out, and without one its status.
@@ -348,20 +337,20 @@ story() {
 
 lab_up -n 3 --vrmsd --token $TOKEN_MS
 lab vm add "$VM"
-in_node node1 crm configure location "prefers-$VM" "$VM" 50: "$VICTIM" >/dev/null 2>&1 || :
+in_node node1 cibadmin --create --scope constraints \
+	--xml-text "<rsc_location id='prefers-$VM' rsc='$VM' node='$VICTIM' score='50'/>" || exit 99
 wait_until 60 "$VM runs" vm_runs
 run_case nothing "left alone nothing happens"
 run_case power_cut "a power cut is fenced, the machine runs once"
-run_case freeze_short "a short freeze costs nothing"
-run_case freeze_long "a long freeze is fenced"
+run_case frozen "a frozen host is fenced"
 run_case network_short "a short loss of the network costs no reboot"
 run_case network_long "a long loss of the network is fenced, at most the grace later"
 run_case san_silent "silent beats alone fence nobody"
 run_case both "both gone: fenced at once"
 run_case corosync_killed "a killed corosync is fenced"
-run_case corosync_stalled "stalls of corosync"
+run_case corosync_stalled "a host whose corosync stalls and goes on is spared"
 run_case vrmsd_killed "a killed vrmsd: the configured token comes back, nobody is fenced"
-run_case asymmetric "an asymmetric partition starts no second copy"
+run_case asymmetric "an asymmetric partition costs no reboot and starts no second copy"
 run_case level_alone "alone in its level it does not pass for a fence"
 run_case back_early "a host that is back before the second opinion begins is spared"
 run_case quorum_lost "a host that has lost its quorum since the request fences nobody"
@@ -371,7 +360,5 @@ run_case story "the flight recorder tells a fence from the first silence to its 
 run_case area_broken "an unreadable area delays no fence that is needed"
 echo "# ---- what was seen"
 sed 's/^/# /' "$RESULTS"
-echo "# ---- fences that were not needed$([ -s "$NEEDLESS" ] || echo ": none")"
-sed 's/^/# /' "$NEEDLESS"
-rm -f "$RESULTS" "$NEEDLESS"
+rm -f "$RESULTS"
 finish

@@ -136,8 +136,10 @@ expect 0 -- agent stop force_stop=true
 [ "$failures" = 0 ] || exit 1
 
 echo "a guest jumps to where no memory is"
-umount /dev/kvm || skip "all passed but the error of KVM: there is no /dev/kvm"
-cp -a /dev/kvm /run/kvm && chmod 666 /run/kvm && mount --bind /run/kvm /dev/kvm
+umount /dev/kvm || { echo "SKIP: the error of KVM: there is no /dev/kvm"; exit 0; }
+cp -a /dev/kvm /run/kvm
+chmod 666 /run/kvm
+mount --bind /run/kvm /dev/kvm
 cat >boot.s <<'END'
 	.code16
 	lgdt 0x7c00 + table
@@ -152,9 +154,15 @@ table:	.word 15
 	.org 510
 	.word 0xaa55
 END
-as --32 boot.s -o boot.o && ld -m elf_i386 -Ttext 0 -e 0 --oformat binary boot.o -o boot && truncate -s 1M boot
+as --32 boot.s -o boot.o
+ld -m elf_i386 -Ttext 0 -e 0 --oformat binary boot.o -o boot
+truncate -s 1M boot
 describe kvm file "file='$work/boot'" raw
-virsh -q create web.xml || skip "all passed but the error of KVM, which starts no guest here"
+if ! virsh -q create web.xml 2>why; then
+	grep -iE 'kvm|MSR' why || fail "$(cat why)"
+	echo "SKIP: the error of KVM: KVM starts no guest here"
+	exit 0
+fi
 soon is paused
 expect 1 "internal error of KVM" -- agent monitor
 expect 0 -- agent stop

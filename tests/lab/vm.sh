@@ -390,13 +390,8 @@ panic_and_watchdog() {
 is_not_running() { ! is "$(domstate "$1" "$2")" running; }
 
 linux_guest() {
-	local node other before said
-	if ! said=$(lab vm add vml --guest linux 2>&1); then
-		case $said in
-		*"linux guest"*) say "skipped: $said"; exit 77 ;; # no network, no packages
-		esac
-		fail "$said"
-	fi
+	local node other before
+	lab vm add vml --guest linux
 	wait_until 120 "the Linux guest counts" counts vml 1
 	node=$(vm_node vml)
 	other=$(node_of_others "$node")

@@ -25,7 +25,7 @@ build() { # COMMIT
 }
 
 if [ ! -d "$stage" ]; then
-	in_history cat-file -e "$1^{commit}" || { echo "$top has no git history with the commit $1" >&2; exit 77; }
+	in_history cat-file -e "$1^{commit}" || { echo "SKIP: $top has no git history with the commit $1" >&2; exit 77; }
 	umask 022
 	unset MAKEFLAGS MFLAGS MAKELEVEL # Those of "make check" would reach the release's make.
 	mkdir -p "${stage%/*}"

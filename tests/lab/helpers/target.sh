@@ -16,8 +16,7 @@ AGENT=$(find "$VRMS_LAB_STAGE" -type f -name fence_vrms_scsi -perm -u+x | head -
 GUEST=$(find "$VRMS_LAB_STAGE" -type f -name iscsi-guest.so | head -n 1)
 LUN_AGENT=$(find "$VRMS_LAB_STAGE" -type f -name SanLun -perm -u+x | head -n 1)
 [ -n "$AGENT" ] && [ -n "$GUEST" ] && [ -n "$LUN_AGENT" ] || { echo "no fence_vrms_scsi, SanLun or iscsi-guest.so under $VRMS_LAB_STAGE"; exit 99; }
-qemu-io --image-opts driver=iscsi,transport=tcp,portal=127.0.0.1:1,target=x,lun=1 2>&1 |
-	grep -q "Unknown driver\|unknown driver" && skip_all "QEMU has no iscsi:// (Debian package: qemu-block-extra)"
+compgen -G '/usr/lib/*/qemu/block-iscsi.so' >/dev/null || skip_all "QEMU has no iscsi:// (Debian package: qemu-block-extra)"
 
 work=$(mktemp -d)
 export TGT_IPC_SOCKET=$work/tgtd

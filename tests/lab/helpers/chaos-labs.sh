@@ -1,5 +1,5 @@
 #!/bin/bash
-# chaos-night.sh - runs chaos.sh on new seeds in one lab after the other, for three hours in all.
+# chaos-labs.sh - runs chaos.sh on new seeds in one lab after the other, for three hours in all.
 #
 # VRMS_CHAOS_MINUTES sets another time.  A broken rule ends only the run in its own lab.
 # SPDX-License-Identifier: GPL-2.0-or-later
@@ -18,7 +18,7 @@ failed=()
 for run in "${runs[@]}"; do
 	export VRMS_CHAOS_LAB=${run%|*} VRMS_CHAOS="--minutes $minutes ${run#*|}"
 	echo "== VRMS_CHAOS_LAB=\"$VRMS_CHAOS_LAB\" VRMS_CHAOS=\"$VRMS_CHAOS\""
-	VRMS_LAB_CASES=no_rule_is_broken "$(dirname "$0")/chaos.sh" || failed+=("$VRMS_CHAOS_LAB")
+	VRMS_LAB_CASES=no_rule_is_broken "$(dirname "$0")/../chaos.sh" || failed+=("$VRMS_CHAOS_LAB")
 done
 [ ${#failed[@]} = 0 ] || { printf 'FAILED in the lab: %s\n' "${failed[@]}"; exit 1; }
 echo "No rule was broken in ${#runs[@]} labs."
