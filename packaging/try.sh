@@ -31,11 +31,12 @@ install_packages() { # ROOT
 case $what in
 ci)
 	new build "$("$here/packages.sh" "$release" build,demo)"
-	# Both builds do without optimization and debugging information, which halves their time.
+	# Both builds do without optimization and debugging information, which halves their time.  The sanitizers
+	# make the random histories ten times slower, so they get fewer of them.
 	configure="../configure -q --disable-dependency-tracking --enable-sanitize CFLAGS=-O0"
 	inside build "mkdir build-unit; cd build-unit; $configure --enable-demo-only; make -s -j$jobs install-demo DESTDIR=/stage"
-	inside build "apt-get install -qy --no-install-recommends \$(packaging/packages.sh $release build unit deb) </dev/null
-		cd build-unit; $configure; make -s -j$((jobs + 1)) check-unit VERBOSE=1"
+	inside build "apt-get install -qy --no-install-recommends \$(packaging/packages.sh $release build unit deb demo) </dev/null
+		cd build-unit; $configure; VRMS_HISTORIES=1 VRMS_PROPERTY_TIMES=0.1 make -s -j$((jobs + 1)) check-unit VERBOSE=1"
 	inside build "DEB_BUILD_OPTIONS='noopt nostrip noautodbgsym' DEB_CFLAGS_STRIP=-g ./autogen.sh deb"
 	# The root has the programs of a cluster already, and the recommended packages would take minutes.
 	echo 'APT::Install-Recommends "false";' >"$work/build/etc/apt/apt.conf.d/no-recommends"

@@ -388,13 +388,14 @@ holder_of_source_lost() {
 }
 
 # The fence erases the source's history while Pacemaker has that host online.  Pacemaker then waits
-# until migrate_to has timed out.
+# until migrate_to has timed out, and restarts the VM on the host that it prefers.
+has_left_source() { vm_is "$vm" "" Started && ! vm_is "$vm" "$source" Started; }
 source_fenced() {
 	local vm source target
 	migrate_unreported
 	in_node "$ASK" stonith_admin --fence "$source"
 	rm "$SAN/migrated"
-	wait_until 400 "Pacemaker has $vm on $target" vm_is "$vm" "$target" Started
+	wait_until 400 "Pacemaker has $vm on another host" has_left_source
 	expect_one_copy
 	in_node "$ASK" crm_resource --cleanup --resource "$vm" >/dev/null
 }

@@ -158,6 +158,7 @@ END_TEST
 
 static bool disturbs_after(const char *operation, const char *call, const char *status)
 {
+	vrms_cib_edit_done(&edit);
 	ck_assert_int_eq(vrms_cib_edit_open(&edit, original, NULL), 0);
 	vrms_xml_add(vrms_xml_add(edit.configuration, "nodes", NULL), "node", "id", "1", "uname",
 		     "a", NULL);
