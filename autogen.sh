@@ -184,7 +184,7 @@ check() {
 	esac
 	build
 	began=$(date +%s) failed=0
-	as_owner make -s -C "$BUILD" forget-results
+	make -s -C "$BUILD" forget-results
 	say "unit, golden and CLI tests (make check)"
 	as_owner make -s -C "$BUILD" -k -j $((2 * JOBS)) check VERBOSE=1 || failed=1
 	say "lab tests of the main promises (make check-lab-main)"

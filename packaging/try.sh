@@ -47,7 +47,7 @@ ci)
 all)
 	new build ""
 	inside build "./autogen.sh demo; ./autogen.sh check; ./autogen.sh deps ci
-		make -s -C build check-lab LAB_ROWS=always"
+		make -s -C build check-lab LAB_ROWS=always; cd build; ../tests/summary.sh \$(find tests -name '*.trs')"
 	;;
 packages)
 	new build lintian
@@ -58,7 +58,7 @@ packages)
 	cp "$work"/build/src/build/deb/*.deb "$work/host/src/build/deb"
 	install_packages host
 	inside host "VRMS_LAB_STAGE=installed tests/lab/schedule.py readme setup.walk
-		vrms-lab demo; packaging/debian/tests/removal"
+		vrms-lab demo; packaging/debian/tests/removal; tests/summary.sh tests/lab/*.trs"
 	;;
 *)
 	echo "try.sh: '$what' is not ci, all or packages" >&2

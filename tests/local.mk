@@ -25,7 +25,7 @@ SH_LOG_COMPILER = $(LOG_COMPILER)
 # CI runs these after "make check".  They take long, or need a browser, an S3 server or clang.
 .PHONY: check-long
 check-long:
-	+$(MAKE) $(AM_MAKEFLAGS) check TESTS='$(LONG_TESTS)' TEST_SUITE_LOG=tests/long-suite.log
+	+$(MAKE) $(AM_MAKEFLAGS) check TESTS='$(LONG_TESTS)' TEST_SUITE_LOG=tests/long-suite.log RECHECK_LOGS='$$(TEST_LOGS)'
 
 # "make as-test-TARGET" makes a target such as lint under a time limit, and leaves its log and result as
 # a test does, so that the summary counts it.
@@ -38,6 +38,10 @@ as-test-%:
 	+@VRMS_TEST_SECONDS=$(target_seconds) $(SH_LOG_DRIVER) --test-name $(TEST_NAME) --log-file tests/$(TEST_NAME).log \
 		--trs-file tests/$(TEST_NAME).trs -- $(LOG_COMPILER) $(MAKE) $(AM_MAKEFLAGS) $*
 	@grep -q '^:global-test-result: PASS' tests/$(TEST_NAME).trs || { tail -n 200 tests/$(TEST_NAME).log; exit 1; }
+
+.PHONY: check-clang
+check-clang:
+	cd $(top_srcdir) && MAKEFLAGS= CC=clang VRMS_BUILD=$(abs_builddir)/clang ./autogen.sh check
 
 # The lab tests would build it themselves, but beside other labs.
 .PHONY: last-release

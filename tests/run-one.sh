@@ -8,6 +8,7 @@
 set -u
 limit=${VRMS_TEST_SECONDS:-900}
 unset VRMS_TEST_SECONDS
+[[ $limit =~ ^[1-9][0-9]{0,8}$ ]] || { echo "VRMS_TEST_SECONDS: '$limit' is no number of seconds above 0"; exit 99; }
 
 # The daemons of a lab are not the test's children, and the kernel discards their times when their pid 1 is
 # killed (zap_pid_ns_processes()).  Only a cgroup counts them, and only root may make one.

@@ -32,13 +32,15 @@ printf '%s\n' "$@" | sed 's/\.sh$//; s/\.trs$//' | sort -u | LC_ALL=C awk -v lis
 		failed += !is_allowed
 		reasons++
 	}
-	function read_log(file,    line, word) {
+	function read_log(file,    line, word, inner) {
 		while ((getline line <file) > 0) {
 			split(line, word, / +/)
-			if (line ~ /^SKIP: / && line !~ /^SKIP: tests\//) { # The other kind is from a harness inside the test.
+			if (line ~ /^SKIP: tests\//) {
+				inner = inner " " word[2] # A harness inside the test has printed this.
+			} else if (line ~ /^SKIP: /) {
 				note_skip(substr(line, 7))
 			} else if (line ~ /^[0-9]+ passed, [0-9]+ failed, [0-9]+ skipped$/) {
-				good = word[1]; bad = word[3]; left_out = word[5]
+				good = word[1]; bad = word[3]; left_out = word[5]; inner = ""
 			} else if (line ~ /^[0-9]+%: Checks: /) {
 				bad = word[5] + word[7]; good = word[3] - bad; is_check = 1
 			} else if (line ~ /^# times: /) {
@@ -46,6 +48,7 @@ printf '%s\n' "$@" | sed 's/\.sh$//; s/\.trs$//' | sort -u | LC_ALL=C awk -v lis
 			}
 		}
 		close(file)
+		if (inner != "") note_skip("it has skipped" inner)
 	}
 	BEGIN { if (list != "") read_list() }
 	NF {
@@ -61,7 +64,7 @@ printf '%s\n' "$@" | sed 's/\.sh$//; s/\.trs$//' | sort -u | LC_ALL=C awk -v lis
 		if (is_check && good >= reasons) good -= reasons
 		if (result == "SKIP" && left_out == 0) left_out = 1
 		while (reasons < left_out) note_skip("it gives no reason")
-		if (result != "PASS" && result != "SKIP") {
+		if (bad > 0 || (result != "PASS" && result != "SKIP")) {
 			print "FAIL " name ": " (result == "no result" ? "it has left no result" : "see " ENVIRON["PWD"] "/" $0 ".log")
 			failed += bad > 0 ? bad : 1
 		}

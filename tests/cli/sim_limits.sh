@@ -50,7 +50,7 @@ check "and no later" fenced
 
 # A remote host is silent after four heartbeats.  The monitor of its connection gives up after 20 to 30 s.
 remote=(--nodes=6 --set=cluster.ring=3)
-faults 'freeze node5 for 400ms'
+faults 'freeze node5 for 550ms'
 check "a remote host may freeze for less than four heartbeats" unasked "${remote[@]}"
 faults 'freeze node5 for 800ms'
 check "vrmsd has it fenced after a longer freeze" fenced "${remote[@]}"

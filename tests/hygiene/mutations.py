@@ -331,7 +331,8 @@ def check_sample(work, options):
     percent = 100 * caught / max(len(results), 1)
     print(f"The tests catch {caught} of {len(results)} mutants ({percent:.1f} %), "
           f"drawn from {len(mutants)} with the seed {options.seed}.")
-    print(f"Without the digests they catch {caught - by_digest} ({100 * (caught - by_digest) / max(len(results), 1):.1f} %).")
+    plain = caught - by_digest
+    print(f"Without the digests they catch {plain} ({100 * plain / max(len(results), 1):.1f} %).")
     if options.sanitize:
         print(f"With the sanitizers they catch {sanitized} more.")
     return percent >= options.require

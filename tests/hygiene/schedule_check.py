@@ -54,7 +54,8 @@ def check_sources(rows, shared):
 
 def check_promises(rows):
     table = re.search(r"(?s)\n## The promises.*?(?=\n## |$)", (TOP / "doc/internals/testing.md").read_text())[0]
-    for page in {path.name for path in TOP.glob("doc/*.md")} - NO_TASK_PAGES - set(re.findall(r"\]\(\.\./([\w.-]+)", table)):
+    linked = set(re.findall(r"\]\(\.\./([\w.-]+)", table))
+    for page in {path.name for path in TOP.glob("doc/*.md")} - NO_TASK_PAGES - linked:
         yield f"the table of promises lacks doc/{page}"
     in_ci = {f"{Path(row.script).stem}{case}" for row in rows if schedule.is_fixed(row)
              for case in ["", ":set_up", *(f":{name}" for name in cases_run_by(row, rows))]}

@@ -195,19 +195,19 @@ run_case() {
 	esac
 }
 
-# Ends the test with the count of its cases.  A test in which no case has run has shown nothing.
+# Prints the count of the cases, and exits unless the test has passed.  A test in which no case has run fails.
 count_cases() {
 	[ $((passed + failed + skipped)) != 0 ] || fail "no case has run"
 	echo "$passed passed, $failed failed, $skipped skipped"
 	[ "$failed" = 0 ] || exit 1
 	[ "$passed" != 0 ] || exit 77
-	exit 0
 }
 
 finish() {
 	take_down || failed=$((failed + 1))
 	trap - EXIT
 	count_cases
+	exit 0
 }
 
 # pin_namespace LINK, such as pid:[4026532001]: the kernel gives the number of a namespace that has

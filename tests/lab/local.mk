@@ -18,11 +18,13 @@ check-lab-main: LAB_ROWS = check
 check-lab check-lab-main: lab-stage
 	VRMS_LAB_STAGE=$(LAB_STAGE) CC='$(CC)' $(top_srcdir)/tests/lab/schedule.py $(LAB_FLAGS) $(LAB_ROWS)
 
-# Three hours of random faults on new seeds; VRMS_CHAOS_MINUTES sets another time.
+# Three hours of random faults on new seeds; VRMS_CHAOS_MINUTES sets another time.  The tests that have a
+# seed leave no result here, which would replace that of their fixed seed.
+seeded_tests = cli/backup_crash_points.sh lab/one-copy.sh lab/switch.sh
 check-chaos: lab-stage
-	VRMS_SEED=$$(($$(date +%s) % 32768)) && echo "VRMS_SEED=$$VRMS_SEED" && export VRMS_SEED && \
-		$(MAKE) $(AM_MAKEFLAGS) check-lab LAB_ROWS='one-copy switch' && \
-		$(MAKE) $(AM_MAKEFLAGS) check TESTS=tests/cli/backup_crash_points.sh RECHECK_LOGS='$$(TEST_LOGS)'
+	export VRMS_SEED=$$(($$(date +%s) % 32768)) VRMS_LAB_STAGE=$(LAB_STAGE) srcdir=$(abs_top_srcdir); \
+	echo "VRMS_SEED=$$VRMS_SEED"; \
+	for test in $(seeded_tests); do $(LOG_COMPILER) $$srcdir/tests/$$test || exit; done
 	VRMS_LAB_STAGE=$(LAB_STAGE) $(top_srcdir)/tests/lab/helpers/chaos-labs.sh
 
 # Types the task pages, and writes the real output of their commands into them.

@@ -117,7 +117,7 @@ def changed_rows(rows, shared):
     weights = {row.name: sum(file.startswith(tuple(row.when)) for file in changed) +
                len(changed & own_files(row.script)) for row in rows}
     return sorted((row for row in rows if weights[row.name] or all_are_touched),
-                  key=lambda row: (-weights[row.name], row.seconds))
+                  key=lambda row: (not weights[row.name], row.is_alone, -weights[row.name], row.seconds))
 
 
 def select(word, rows, shared):
@@ -126,7 +126,8 @@ def select(word, rows, shared):
         return changed_rows(others, shared)
     found = others if word == "others" else [row for row in rows if word == row.name or row.when == [word]]
     # The longest begin first, so that none runs alone at the end.
-    return sorted(found, key=lambda row: -row.seconds) or sys.exit(f"tests/lab/schedule has no row '{word}'")
+    return sorted(found, key=lambda row: (row.is_alone, -row.seconds)) or sys.exit(
+        f"tests/lab/schedule has no row '{word}'")
 
 
 def record(row, result):
@@ -136,11 +137,11 @@ def record(row, result):
         print((LOGS / f"{row.name}.log").read_text(errors="replace"), flush=True)
 
 
-def start(row, rows, is_shared):
+def start(row, rows):
     # A lab that is told of its neighbours does without real-time priority.  With it, three labs were seen to
     # starve two processors for minutes, because Corosync spins while a ring forms.
     environment = {"VRMS_TEST_SECONDS": str(300 + 5 * row.seconds), **os.environ, **row.environment, "srcdir": str(TOP),
-                   "VRMS_LAB_CASES": pattern_of(row, rows), "VRMS_LAB_SHARED": "yes" if is_shared else ""}
+                   "VRMS_LAB_CASES": pattern_of(row, rows), "VRMS_LAB_SHARED": "" if row.is_alone else "yes"}
     (LOGS / f"{row.name}.trs").write_text("")  # The summary counts a test without a result as failed.
     with open(LOGS / f"{row.name}.log", "w") as log:
         return subprocess.Popen([TOP / "tests/run-one.sh", TOP / row.script], env=environment,
@@ -152,18 +153,19 @@ def run(waiting, rows, jobs, until):
     running, has_failed = {}, False
     try:
         while waiting or running:
-            if not waiting or len(running) == jobs:
+            company = [row for row, _ in running.values()] + waiting[:1]
+            if waiting and time.time() + SLOW_FACTOR * waiting[0].seconds > until:
+                row = waiting.pop(0)
+                (LOGS / f"{row.name}.log").write_text("SKIP: this run has no time left for it\n")
+                record(row, "SKIP")
+            elif not running or (waiting and len(running) < jobs and not any(row.is_alone for row in company)):
+                row = waiting.pop(0)
+                child = start(row, rows)
+                running[child.pid] = row, child
+            else:
                 row, child = running.pop(os.waitid(os.P_ALL, 0, os.WEXITED | os.WNOWAIT).si_pid)
                 record(row, {0: "PASS", 77: "SKIP"}.get(child.wait(), "FAIL"))
                 has_failed |= child.returncode not in (0, 77)
-                continue
-            row = waiting.pop(0)
-            if time.time() + SLOW_FACTOR * row.seconds > until:
-                (LOGS / f"{row.name}.log").write_text("SKIP: this run has no time left for it\n")
-                record(row, "SKIP")
-            else:
-                child = start(row, rows, not row.is_alone)
-                running[child.pid] = row, child
     finally:
         for _, child in running.values():
             child.terminate()
@@ -174,7 +176,7 @@ def run(waiting, rows, jobs, until):
 
 def has_passed(row):
     path = LOGS / f"{row.name}.trs"
-    return path.exists() and "PASS" in path.read_text()
+    return path.exists() and "PASS" in path.read_text() and b"\nSKIP: " not in path.with_suffix(".log").read_bytes()
 
 
 def main():
@@ -183,7 +185,7 @@ def main():
     parser.add_argument("--list", action="store_true", help="only print the rows, as tests/summary.sh takes them")
     parser.add_argument("--jobs", type=int, default=os.environ.get("VRMS_LAB_JOBS", "4"), metavar="N",
                         help="run so many labs at a time (default: VRMS_LAB_JOBS, or 4)")
-    parser.add_argument("--resume", action="store_true", help="leave out the rows that have passed")
+    parser.add_argument("--resume", action="store_true", help="leave out the rows that have passed without a skip")
     parser.add_argument("--until", type=float, default=float("inf"), metavar="EPOCH",
                         help="skip the rows that might not end before this time")
     options = parser.parse_args()
@@ -198,8 +200,7 @@ def main():
     LOGS.mkdir(parents=True, exist_ok=True)
     for number in (signal.SIGHUP, signal.SIGINT, signal.SIGTERM):
         signal.signal(number, lambda number, _: sys.exit(128 + number))
-    side_by_side = run([row for row in chosen if not row.is_alone], rows, options.jobs, options.until)
-    return run([row for row in chosen if row.is_alone], rows, 1, options.until) and side_by_side
+    return run(chosen, rows, options.jobs, options.until)
 
 
 if __name__ == "__main__":
