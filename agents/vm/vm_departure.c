@@ -27,6 +27,21 @@ int vrms_vm_departure_note(const struct vrms_vm *vm, struct vrms_error *error)
 		      : vrms_vm_file_write(path, vm->call->migrate_target, error);
 }
 
+/* A migrate_to that outlasts the connection of a remote host is recorded after remote_node_up() has
+ * erased that host's history.  No stop follows there, because the probe finds nothing, and a probe
+ * does not supersede the record (non_monitor_after() in unpack.c).  So Pacemaker 2.1.5 would take
+ * the migration for failed at every transition, and restart the VM on the target without end. */
+static int delete_late_result(const struct vrms_vm *vm, struct vrms_error *error)
+{
+	char xpath[XPATH_BYTES];
+
+	(void)snprintf(xpath, sizeof(xpath),
+		       "/cib/status/node_state[@uname='%s'][@remote_node='true']/lrm/lrm_resources/"
+		       "lrm_resource[@id='%s']/lrm_rsc_op[@operation='migrate_to'][@rc-code='0']",
+		       vm->call->node, vm->call->instance);
+	return vrms_vm_cluster_delete(vm, xpath, error);
+}
+
 void vrms_vm_departure_report(const struct vrms_vm *vm)
 {
 	char path[PATH_MAX], arrived[XPATH_BYTES], xpath[2 * XPATH_BYTES];
@@ -41,7 +56,8 @@ void vrms_vm_departure_report(const struct vrms_vm *vm)
 	vrms_vm_destination_select_arrived(vm, target, arrived, sizeof(arrived));
 	(void)snprintf(xpath, sizeof(xpath), VRMS_CIB_STOPPED_HISTORY " | %s", target,
 		       vm->call->instance, arrived);
-	if (vrms_vm_cluster_delete(vm, xpath, &error) < 0) {
+	if (vrms_vm_cluster_delete(vm, xpath, &error) < 0 ||
+	    (vm->call->is_probe && delete_late_result(vm, &error) < 0)) {
 		vrms_log(LOG_CRIT, "%s: may run on host %s, and Pacemaker cannot be told: %s",
 			 vm->call->instance, target, error.text);
 		return;

@@ -18,7 +18,8 @@ VRMS_MUST_CHECK int vrms_vm_departure_note(const struct vrms_vm *vm, struct vrms
 
 /* Has Pacemaker probe the noted target, if there is one.  Call it before a stop or a probe answers
  * that the VM does not run here.  If the VM has arrived and the record of vm_destination.h is still
- * there, it deletes that instead.  A failure is logged, and the note then stays. */
+ * there, it deletes that instead.  A probe also deletes a result of migrate_to that a remote host
+ * has reported after its history was erased.  A failure is logged, and the note then stays. */
 void vrms_vm_departure_report(const struct vrms_vm *vm);
 
 #endif

@@ -158,7 +158,7 @@ holder_lost_in_migration() {
 	in_node "$ASK" crm_resource --resource web --meta --set-parameter resource-stickiness --parameter-value 1000
 	has_moved() { [ "$(holder_of "$source")" != "$holder" ] && host_is "$source" online; }
 	wait_until 180 "another host holds the connection" has_moved
-	in_node "$ASK" crm_resource --wait --timeout 600s # Each stop of this guest takes its whole time-out.
+	at_rest
 	say "Pacemaker has the VM on $(host_of web)"
 	runs web
 	vm_absent_from web "$(other_than "$(host_of web)")" || fail "the VM runs twice"

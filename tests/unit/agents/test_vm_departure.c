@@ -80,6 +80,25 @@ START_TEST(the_next_stop_or_probe_has_the_target_probed)
 }
 END_TEST
 
+START_TEST(only_a_probe_deletes_the_result_of_the_migration)
+{
+	WORLD;
+
+	fake_world_boot(world);
+	ck_assert_int_eq(migrate_to(world), VRMS_OCF_SUCCESS);
+	ck_assert_int_eq(fake_world_run(world, "stop", 30000), VRMS_OCF_SUCCESS);
+	ck_assert_ptr_null(strstr(world->programs, "[@operation='migrate_to']"));
+
+	fake_world_boot(world);
+	ck_assert_int_eq(migrate_to(world), VRMS_OCF_SUCCESS);
+	const char *source = strstr(probe(world), "[@uname='node1'][@remote_node='true']");
+
+	ck_assert(source != NULL && strstr(source, "[@operation='migrate_to'][@rc-code='0']"));
+	/* Pacemaker must never be left with neither that result nor a reason to probe. */
+	ck_assert_ptr_null(strstr(source, "[@uname='node2']"));
+}
+END_TEST
+
 START_TEST(a_migration_is_on_record_until_it_has_arrived)
 {
 	WORLD;
@@ -297,6 +316,7 @@ UNIT_MAIN("agents_vm_departure", a_target_that_is_down_can_still_run_the_vm,
 	  a_probe_or_a_start_that_finds_the_vm_on_the_target_ends_the_record,
 	  a_start_goes_on_when_the_target_says_that_the_vm_is_not_there,
 	  the_next_stop_or_probe_has_the_target_probed,
+	  only_a_probe_deletes_the_result_of_the_migration,
 	  a_migration_is_on_record_until_it_has_arrived,
 	  the_source_ends_the_record_that_an_older_target_has_left,
 	  a_start_waits_until_the_target_of_a_migration_is_probed_or_fenced)
