@@ -15,7 +15,8 @@ lab-stage: all
 	$(MAKE) $(AM_MAKEFLAGS) install DESTDIR=$(LAB_STAGE) fencedir=/usr/sbin >/dev/null
 
 check-lab-main: LAB_ROWS = check
-check-lab check-lab-main: lab-stage
+check-lab-main: check-lab
+check-lab: lab-stage
 	VRMS_LAB_STAGE=$(LAB_STAGE) CC='$(CC)' $(top_srcdir)/tests/lab/schedule.py $(LAB_FLAGS) $(LAB_ROWS)
 
 # Three hours of random faults on new seeds; VRMS_CHAOS_MINUTES sets another time.  The tests that have a
