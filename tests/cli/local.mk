@@ -12,7 +12,6 @@ CLI_TESTS = \
 	tests/cli/backup_format.sh \
 	tests/cli/backup_disk_full.sh \
 	tests/cli/backup_alike.sh \
-	tests/cli/backup_in_place.sh \
 	tests/cli/backup_hooks.sh \
 	tests/cli/backup_sheet.sh \
 	tests/cli/backup_update.sh \
@@ -37,15 +36,12 @@ CLI_TESTS = \
 	tests/cli/notify.sh \
 	tests/cli/plan.sh \
 	tests/cli/plan_live.sh \
-	tests/cli/plan_losses.sh \
 	tests/cli/relay.sh \
 	tests/cli/released_formats.sh \
 	tests/cli/remote_disconnected.sh \
 	tests/cli/moves.sh \
 	tests/cli/san_reload.sh \
-	tests/cli/setup.sh \
 	tests/cli/roll.sh \
-	tests/cli/site.sh \
 	tests/cli/sim.sh \
 	tests/cli/sim_balance.sh \
 	tests/cli/sim_fuzz.sh \
@@ -61,13 +57,17 @@ CLI_TESTS = \
 	tests/cli/vrmsd.sh
 
 LONG_CLI_TESTS = \
+	tests/cli/backup_in_place.sh \
 	tests/cli/backup_s3.sh \
 	tests/cli/command_line.sh \
 	tests/cli/metrics.sh \
+	tests/cli/plan_losses.sh \
 	tests/cli/plan_remote.sh \
+	tests/cli/setup.sh \
 	tests/cli/setup_property.sh \
 	tests/cli/sim_html.sh \
-	tests/cli/sim_pacemaker.sh
+	tests/cli/sim_pacemaker.sh \
+	tests/cli/site.sh
 
 EXTRA_DIST += tests/cli/setup_property.py
 tests/cli/setup_property.log: tests/cli/setup_property.py

@@ -12,6 +12,7 @@ Each row leaves tests/lab/ROW.log and .trs, as automake's harness would.
 """
 import argparse
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -175,13 +176,14 @@ def run(waiting, rows, jobs, until):
 
 
 def has_passed(row):
-    path = LOGS / f"{row.name}.trs"
-    return path.exists() and "PASS" in path.read_text() and b"\nSKIP: " not in path.with_suffix(".log").read_bytes()
+    path, log = LOGS / f"{row.name}.trs", LOGS / f"{row.name}.log"
+    return path.exists() and "PASS" in path.read_text() and not re.search(rb"(?m)^SKIP: ", log.read_bytes())
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("selection", nargs="+")
+    parser.add_argument("selection", nargs="*")
+    parser.add_argument("--base", action="store_true", help="only print the commit with which 'changed' compares")
     parser.add_argument("--list", action="store_true", help="only print the rows, as tests/summary.sh takes them")
     parser.add_argument("--jobs", type=int, default=os.environ.get("VRMS_LAB_JOBS", "4"), metavar="N",
                         help="run so many labs at a time (default: VRMS_LAB_JOBS, or 4)")
@@ -189,8 +191,11 @@ def main():
     parser.add_argument("--until", type=float, default=float("inf"), metavar="EPOCH",
                         help="skip the rows that might not end before this time")
     options = parser.parse_args()
-    if options.jobs < 1:
-        parser.error("--jobs and VRMS_LAB_JOBS need a number above 0")
+    if options.base:
+        print(find_base() or "")
+        return True
+    if options.jobs < 1 or not options.selection:
+        parser.error("it needs a selection, and a number of jobs above 0")
     rows, shared = read_table()
     chosen = {row.name: row for word in options.selection for row in select(word, rows, shared)}.values()
     chosen = [row for row in chosen if not (options.resume and has_passed(row))]
