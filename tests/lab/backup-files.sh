@@ -2,6 +2,7 @@
 # backup-files.sh - single files come out of ext4 on LVM, XFS and NTFS in an incremental restore point.
 #
 # The file systems are made on the host, so libguestfs boots only for the commands under test.
+# With VRMS_ONLY_EXTRACT set, the test ends after the first of its three boots.
 # SPDX-License-Identifier: GPL-2.0-or-later
 set -euo pipefail
 tests=$(cd "$(dirname "$0")/.." && pwd)
@@ -131,6 +132,9 @@ facts=$(stat -c '%a %u:%g %h' got got/etc/shortcut/{data,program} got/srv/data |
 [ "$(date -r got/etc/shortcut/data +%F)" = 2020-02-02 ] || fail "the date is lost"
 [ "$(readlink got/etc/shortcut/link)" = /etc/passwd ] || fail "the link is lost"
 [ ! -e got/etc/shortcut/disk ] || fail "a device came out"
+
+[ "$failures" = 0 ] || exit 1
+[ -z "${VRMS_ONLY_EXTRACT:-}" ] || exit 0
 
 echo "the file systems are listed with their mount points"
 vrms-backup files vm | tee listed
