@@ -21,7 +21,8 @@ script() { printf '#!/bin/bash\n%s\n' "$2" >"tests/lab/$1.sh" && chmod +x "tests
 {
 	script hangs "sleep 600 & echo \$! >$work/sleeper; wait"
 	script cases 'echo "$VRMS_LAB_CASES $SIZE"; echo "SKIP: no TPM"; echo "3 passed, 0 failed, 1 skipped"'
-	script passes 'echo "SKIP: tests/unit/inner"' # as automake's harness prints it
+	script passes :
+	script nested 'echo "SKIP: tests/unit/inner"' # as automake's harness prints it
 	script mute ': helpers/shared.sh; exit 77'
 	script fails 'echo "1 passed, 2 failed, 0 skipped"; exit 1'
 }
@@ -29,6 +30,7 @@ cat >tests/lab/schedule <<'END'
 *          |  0 | | common/
 cases.main | 10 | one two | check
 passes     | 10 | all | always
+nested     | 10 | all | always
 cases      | 20 | rest SIZE=8 | agents/ backup/
 hangs      | 10 | all | backup/
 mute       | 30 | all | agents/
@@ -42,13 +44,13 @@ soon has_ended "$(cat "$work/sleeper")"
 expect 0 '!(one|two) 8' "s of processor time" -- cat "$work/build/tests/lab/cases.log"
 expect 1 "SKIP: tests/lab/mute" "FAIL: tests/lab/fails" -- schedule check mute fails
 expect 0 '@(one|two)' -- cat "$work/build/tests/lab/cases.main.log"
-expect 0 -- schedule passes
-expect 0 -- test "$(schedule --list --resume passes hangs cases | xargs)" = "tests/lab/hangs tests/lab/cases"
+expect 0 -- schedule always
+expect 0 -- test "$(schedule --list --resume passes nested hangs cases | xargs)" = "tests/lab/nested tests/lab/hangs tests/lab/cases"
 expect 1 "no row 'nothing'" -- schedule nothing
 
 expect 0 "SKIP: lab/cases: no TPM" "3 passed, 0 failed, 2 skipped" -- summary tests/lab/{cases,mute}
 expect 1 "FAIL lab/hangs" "lab/gone: it has left no result" "1 passed, 4 failed, 0 skipped" -- summary tests/lab/{hangs,fails,gone}
-expect 0 "it has skipped tests/unit/inner" -- summary tests/lab/passes
+expect 0 "it has skipped tests/unit/inner" -- summary tests/lab/nested
 echo 'lab/cases | no TPM | The machine has none.' >"$work/skips"
 expect 0 "3 passed, 0 failed, 1 skipped" -- summary --skips "$work/skips" tests/lab/cases
 expect 1 "lab/cases.main has a skip" "does not name: it gives no reason" -- summary --skips "$work/skips" tests/lab/{cases.main,mute}
