@@ -1,7 +1,7 @@
 # One Makefile for the whole tree; each folder adds its part in local.mk.
 # SPDX-License-Identifier: GPL-2.0-or-later
 
-AM_CPPFLAGS = -D_GNU_SOURCE -I$(top_srcdir) -I$(top_builddir) $(FOLDER_CPPFLAGS) $(PACKAGE_CFLAGS)
+AM_CPPFLAGS = -D_GNU_SOURCE -I$(top_srcdir) -I$(top_srcdir)/lib -I$(top_builddir) $(FOLDER_CPPFLAGS) $(PACKAGE_CFLAGS)
 # VRMS's own folders.  Those of Pacemaker, corosync and libvirt, and /run, do not follow configure.
 vrmsconfdir = $(sysconfdir)/vrms
 FOLDER_CPPFLAGS = -DVRMS_CONFDIR='"$(vrmsconfdir)"' -DVRMS_LOGDIR='"$(localstatedir)/log/vrms"' \
@@ -40,16 +40,16 @@ fence_PROGRAMS =
 vrmslibexecdir = $(libexecdir)/vrms
 vrmslibexec_PROGRAMS =
 
-include common/local.mk
+include lib/common/local.mk
 include ocf/local.mk
-include san/local.mk
-include lvm/local.mk
-include hypervisor/local.mk
+include lib/san/local.mk
+include lib/lvm/local.mk
+include lib/hypervisor/local.mk
 include agents/local.mk
-include pacemaker/local.mk
-include placement/local.mk
+include lib/pacemaker/local.mk
+include lib/placement/local.mk
 include quorum/local.mk
-include web/local.mk
+include lib/web/local.mk
 include simulator/local.mk
 include backup/local.mk
 include cli/local.mk

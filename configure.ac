@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 AC_PREREQ([2.69])
 AC_INIT([vrms], [0.3.0], [], [vrms])
-AC_CONFIG_SRCDIR([common/error.h])
+AC_CONFIG_SRCDIR([lib/common/error.h])
 AC_CONFIG_AUX_DIR([build-aux])
 AC_CONFIG_HEADERS([config.h])
 AM_INIT_AUTOMAKE([1.16 foreign subdir-objects no-dist-gzip dist-xz tar-ustar -Wall -Werror -Wno-portability -Wno-override])

@@ -67,7 +67,7 @@ agents_libvrms_vm_a_SOURCES = \
 	agents/vm/vm_volumes.c agents/vm/vm_volumes.h \
 	agents/vm/vm_wait.c agents/vm/vm_wait.h \
 	agents/vm/vm_validate.c
-VM_LIBS = agents/libvrms-vm.a $(DEFINITION_LIBS) pacemaker/libvrms-pacemaker.a $(LVM_LIBS) hypervisor/libvrms-domain-xml.a $(VM_TABLE_LIBS) $(VM_HOST_LIBS) $(XML_LIBS) $(JANSSON_LIBS)
+VM_LIBS = agents/libvrms-vm.a $(DEFINITION_LIBS) lib/pacemaker/libvrms-pacemaker.a $(LVM_LIBS) lib/hypervisor/libvrms-domain-xml.a $(VM_TABLE_LIBS) $(VM_HOST_LIBS) $(XML_LIBS) $(JANSSON_LIBS)
 
 # The full agent.
 vrmslibexec_PROGRAMS += agents/vm-agent
@@ -168,7 +168,7 @@ agents/ocf_vrms_Drbd.7: agents/drbd-agent$(EXEEXT)
 # Power of nodes that are guests.
 noinst_LIBRARIES += agents/libvrms-fencelibvirt.a
 agents_libvrms_fencelibvirt_a_SOURCES = agents/power/fence_libvirt.c agents/power/fence_libvirt.h
-FENCE_LIBVIRT_LIBS = agents/libvrms-fencelibvirt.a hypervisor/libvrms-libvirt.a $(COMMON_LIBS) \
+FENCE_LIBVIRT_LIBS = agents/libvrms-fencelibvirt.a lib/hypervisor/libvrms-libvirt.a $(COMMON_LIBS) \
 	$(LIBVIRT_LIBS)
 
 fence_PROGRAMS += agents/fence_vrms_libvirt
@@ -190,7 +190,7 @@ noinst_LIBRARIES += agents/libvrms-health.a
 agents_libvrms_health_a_SOURCES = \
 	agents/health/node_health_record.c agents/health/node_health_record.h \
 	agents/health/node_health_sample.c agents/health/node_health_sample.h
-HEALTH_LIBS = agents/libvrms-health.a agents/libvrms-healthcore.a hypervisor/libvrms-libvirt.a \
+HEALTH_LIBS = agents/libvrms-health.a agents/libvrms-healthcore.a lib/hypervisor/libvrms-libvirt.a \
 	$(VM_HOST_LIBS) $(OCF_LIBS) $(JANSSON_LIBS) -lm
 
 vrmsagent_PROGRAMS += agents/NodeHealth

@@ -126,8 +126,8 @@ QUORUM_WATCH_LIBS = quorum/libvrms-quorum-watch.a $(LVM_LIBS) $(HOST_LIBS) $(QUO
 
 vrmslibexec_PROGRAMS += quorum/vm-watch
 quorum_vm_watch_SOURCES = quorum/watch/vm_watch_main.c
-quorum_vm_watch_LDADD   = quorum/libvrms-quorum-watch.a hypervisor/libvrms-libvirt.a \
-	hypervisor/libvrms-domain-xml.a $(QUORUM_WATCH_LIBS) $(LIBVIRT_LIBS) $(PACEMAKER_LIBS) \
+quorum_vm_watch_LDADD   = quorum/libvrms-quorum-watch.a lib/hypervisor/libvrms-libvirt.a \
+	lib/hypervisor/libvrms-domain-xml.a $(QUORUM_WATCH_LIBS) $(LIBVIRT_LIBS) $(PACEMAKER_LIBS) \
 	$(FENCING_LIBS) $(XML_LIBS) -lpthread
 
 # vrmsd.

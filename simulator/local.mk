@@ -66,7 +66,7 @@ noinst_LIBRARIES += simulator/libvrms-sim.a
 simulator_libvrms_sim_a_SOURCES = $(SIM_SOURCES)
 PURE_ARCHIVES += simulator/libvrms-sim.a
 
-SIM_LIBS = simulator/libvrms-sim.a placement/libvrms-placement.a $(QUORUM_CORE_LIBS)
+SIM_LIBS = simulator/libvrms-sim.a lib/placement/libvrms-placement.a $(QUORUM_CORE_LIBS)
 
 SIM_PROGRAM_SOURCES = \
 	simulator/report/assertion.c \
@@ -120,7 +120,7 @@ SIM_PROGRAM_LIBS   = quorum/libvrms-quorum-corosync.a \
 bin_PROGRAMS += vrms-sim
 vrms_sim_LDFLAGS = $(AM_LDFLAGS) -pthread
 vrms_sim_SOURCES = $(SIM_PROGRAM_SOURCES) simulator/command/command_fuzz.c
-nodist_vrms_sim_SOURCES = web/page.c
+nodist_vrms_sim_SOURCES = lib/web/page.c
 vrms_sim_LDADD   = simulator/libvrms-sim.a $(SIM_PROGRAM_LIBS)
 
 # For the tests of the rules: the files that include injected_bugs.h once more, with bugs to switch
@@ -137,7 +137,7 @@ simulator_libvrms_sim_planted_a_SOURCES = \
 check_PROGRAMS += vrms-sim-planted
 vrms_sim_planted_LDFLAGS = $(AM_LDFLAGS) -pthread
 vrms_sim_planted_SOURCES = $(SIM_PROGRAM_SOURCES)
-nodist_vrms_sim_planted_SOURCES = web/page.c
+nodist_vrms_sim_planted_SOURCES = lib/web/page.c
 vrms_sim_planted_LDADD   = $(simulator_libvrms_sim_planted_a_OBJECTS) $(vrms_sim_LDADD)
 
 dist_man_MANS += simulator/vrms-sim.1 simulator/vrms-sim-scenario.5

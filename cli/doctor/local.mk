@@ -32,7 +32,7 @@ vrms_SOURCES += \
 	cli/doctor/probe_san.c \
 	cli/doctor/probe_system.c \
 	cli/doctor/value.h
-vrms_LDADD += san/libvrms-san.a $(VM_LIBS) $(LIBVIRT_ADAPTER_LIBS) $(QUORUM_FENCING_LIBS) backup/libvrms-backup-core.a \
+vrms_LDADD += lib/san/libvrms-san.a $(VM_LIBS) $(LIBVIRT_ADAPTER_LIBS) $(QUORUM_FENCING_LIBS) backup/libvrms-backup-core.a \
 	quorum/libvrms-quorum-corosync.a $(HOST_LIBS) $(QUORUM_CORE_LIBS) $(ZLIB_LIBS)
 
 dist_man_MANS   += cli/doctor/vrms-doctor.8

@@ -33,7 +33,7 @@ vrms_SOURCES += \
 	cli/status/table.c \
 	cli/status/terminal.c cli/status/terminal.h \
 	cli/status/top.c
-nodist_vrms_SOURCES = web/page.c web/cluster.c
-vrms_LDADD += hypervisor/libvrms-libvirt.a $(QUORUM_WATCH_LIBS) $(DOMAIN_XML_LIBS) $(LIBVIRT_LIBS) \
+nodist_vrms_SOURCES = lib/web/page.c lib/web/cluster.c
+vrms_LDADD += lib/hypervisor/libvrms-libvirt.a $(QUORUM_WATCH_LIBS) $(DOMAIN_XML_LIBS) $(LIBVIRT_LIBS) \
 	$(CURSES_LIBS) $(XXHASH_LIBS) $(JANSSON_LIBS)
 dist_man_MANS += cli/status/vrms-status.8

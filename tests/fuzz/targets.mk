@@ -4,35 +4,35 @@
 
 # The parser of each target, as patterns without ".c".  The long run gives the coverage of these
 # files, and the mutations use the words in their strings.
-parsers.units             = common/parse common/hex
-parsers.text              = common/text common/utf8 common/printable
-parsers.ini               = common/ini
-parsers.command_line      = common/command_parse common/command_complete
+parsers.units             = lib/common/parse lib/common/hex
+parsers.text              = lib/common/text lib/common/utf8 lib/common/printable
+parsers.ini               = lib/common/ini
+parsers.command_line      = lib/common/command_parse lib/common/command_complete
 parsers.fence_options     = ocf/fence_options
-parsers.vm_parameters     = agents/vm/vm_table agents/vm/vm_params agents/vm/vm_ready hypervisor/migrate_options
-parsers.vm_cache          = hypervisor/vm_cache
+parsers.vm_parameters     = agents/vm/vm_table agents/vm/vm_params agents/vm/vm_ready lib/hypervisor/migrate_options
+parsers.vm_cache          = lib/hypervisor/vm_cache
 parsers.drbd              = agents/drbd/drbd_events2 agents/drbd/drbd_json agents/drbd/drbd_proc agents/drbd/drbd_state \
 	agents/drbd/drbd_version agents/drbd/drbd_judge
 parsers.health            = agents/health/node_health_core agents/health/node_health_record
-parsers.inventory         = hypervisor/inventory* hypervisor/domain_xml hypervisor/domain_drive
-parsers.image_header      = hypervisor/image_header
-parsers.definition_record = hypervisor/definition_record hypervisor/definition_rule
-parsers.libvirt           = hypervisor/libvirt_rpc
-parsers.scsi_kernel       = san/kernel san/sense
-parsers.scsi_iscsi        = san/iscsi
-parsers.san_settings      = san/lun_address san/keys san/key_file san/multipath_conf
-parsers.lvm               = lvm/call lvm/group lvm/mapping
-parsers.vrmsd_conf        = quorum/api/settings common/param
+parsers.inventory         = lib/hypervisor/inventory* lib/hypervisor/domain_xml lib/hypervisor/domain_drive
+parsers.image_header      = lib/hypervisor/image_header
+parsers.definition_record = lib/hypervisor/definition_record lib/hypervisor/definition_rule
+parsers.libvirt           = lib/hypervisor/libvirt_rpc
+parsers.scsi_kernel       = lib/san/kernel lib/san/sense
+parsers.scsi_iscsi        = lib/san/iscsi
+parsers.san_settings      = lib/san/lun_address lib/san/keys lib/san/key_file lib/san/multipath_conf
+parsers.lvm               = lib/lvm/call lib/lvm/group lib/lvm/mapping
+parsers.vrmsd_conf        = quorum/api/settings lib/common/param
 parsers.heartbeat         = quorum/beat/beat quorum/beat/beat_cache
 parsers.vrmsd_peers       = quorum/api/gather quorum/corosync/message
 parsers.vrmsd_clients     = quorum/daemon/daemon_serve quorum/api/verdict_socket
 parsers.relay             = quorum/api/relay quorum/watch/remote_views
-parsers.cib               = $(addprefix pacemaker/cib,_allowed _dates _health _hold _nodes _ops _pairs _resources _rules _runs \
-	_start_order) pacemaker/cib $(addprefix quorum/fencing/,cib_fencing host_policy remote_facts topology) \
+parsers.cib               = $(addprefix lib/pacemaker/cib,_allowed _dates _health _hold _nodes _ops _pairs _resources _rules _runs \
+	_start_order) lib/pacemaker/cib $(addprefix quorum/fencing/,cib_fencing host_policy remote_facts topology) \
 	quorum/watch/cib_vms quorum/watch/vm_fail_count
-parsers.planner_cib       = $(addprefix placement/io/,import_cib cib_colocations cib_dependencies cib_locations)
-parsers.planner_json      = placement/io/import_json placement/io/draft
-parsers.planner_ganeti    = placement/io/*ganeti*
+parsers.planner_cib       = $(addprefix lib/placement/io/,import_cib cib_colocations cib_dependencies cib_locations)
+parsers.planner_json      = lib/placement/io/import_json lib/placement/io/draft
+parsers.planner_ganeti    = lib/placement/io/*ganeti*
 parsers.ring_conf         = cli/hosts/ring_conf
 parsers.votes             = cli/planning/votes
 parsers.sim_scenario      = $(addprefix simulator/scenario/,fault_read rule_read scenario_read setting*)
@@ -64,10 +64,10 @@ parsers.pack              = backup/repository/pack_read backup/repository/pack_w
 parsers.recovery_key      = backup/repository/recovery_key
 parsers.point_name        = backup/repository/point_name backup/repository/lock_holder
 parsers.host_files        = agents/health/node_health_sample agents/vm/vm_overlay_record agents/vm/vm_record backup/disk/chain \
-	backup/site/recovery cli/hosts/member common/process common/remote_hosts hypervisor/qemu_process hypervisor/start_mark \
-	cli/events hypervisor/overlay_record quorum/fencing/storage_route
+	backup/site/recovery cli/hosts/member lib/common/process lib/common/remote_hosts lib/hypervisor/qemu_process lib/hypervisor/start_mark \
+	cli/events lib/hypervisor/overlay_record quorum/fencing/storage_route
 parsers.tool_output       = $(addprefix cli/doctor/probe_,cluster devices ring san system) agents/san/san_cluster \
-	cli/maintenance/host_restart cli/planning/move_owner cli/planning/scheduler cli/status/answers pacemaker/controller \
+	cli/maintenance/host_restart cli/planning/move_owner cli/planning/scheduler cli/status/answers lib/pacemaker/controller \
 	agents/drbd/drbd_node quorum/verdict/fence_query
 parsers.arguments         = $(addprefix cli/,doctor/mentions doctor/mute hosts/arguments notify/send vm/disks vm/disks_lvm \
 	vm/resource) agents/power/fence_libvirt backup/remote/remote quorum/fencing/guest_nets simulator/command/command_sweep
@@ -77,11 +77,11 @@ parsers.lines             = agents/vm/vm_devices backup/site/site_save cli/docto
 
 # The parsers and these files are compiled with the sanitizers.  All others come from the archives of
 # the ordinary build.
-others = $(addprefix common/,array error names units xml xml_read) $(addprefix backup/repository/,coder format) \
+others = $(addprefix lib/common/,array error names units xml xml_read) $(addprefix backup/repository/,coder format) \
 	backup/policy/civil backup/remote/s3_sign cli/base/format cli/domain/hardware cli/import/description cli/status/roll_record \
-	pacemaker/cib_site pacemaker/cib_versions placement/core/model placement/io/cib_moves placement/io/declared \
+	lib/pacemaker/cib_site lib/pacemaker/cib_versions lib/placement/core/model lib/placement/io/cib_moves lib/placement/io/declared \
 	quorum/daemon/daemon_gather simulator/import/input simulator/scenario/scenario* lab/node/setup
-# A target includes these.
+# A target includes these, and names those in lib/ without that directory.
 included := $(shell sed -n 's/^.include "\(.*\)\.c"$$/\1/p' $(src)/tests/fuzz/*.c)
 # The targets have a function __wrap_NAME in the place of each of these.
 wrapped  = glob ioctl sendto virDomainGetMetadata vrms_child_check vrms_child_run vrms_child_start vrms_device_attribute \
@@ -89,8 +89,8 @@ wrapped  = glob ioctl sendto virDomainGetMetadata vrms_child_check vrms_child_ru
 
 files    = $(patsubst $(src)/%.c,%,$(wildcard $(1:%=$(src)/%.c)))
 rows     = $(filter parsers.%,$(.VARIABLES))
-sources  = $(filter-out $(included),$(sort $(call files,tests/fuzz/* $(others) $(foreach row,$(rows),$($(row))))))
-archives = $(filter-out lab/% %-planted.a,$(wildcard */libvrms-*.a))
+sources  = $(filter-out $(included) $(included:%=lib/%),$(sort $(call files,tests/fuzz/* $(others) $(foreach row,$(rows),$($(row))))))
+archives = $(filter-out lab/% %-planted.a,$(wildcard */libvrms-*.a lib/*/libvrms-*.a))
 
 # The short run is not worth an optimized build.
 flags.short = -O0
@@ -99,7 +99,7 @@ out         = tests/fuzz/$(form)
 packages    = libxml-2.0 jansson libcrypto libzstd libxxhash zlib libqb gnutls libarchive libiscsi glib-2.0 \
 	libcmap libcpg libquorum libcfg libcorosync_common libcurl libvirt libvirt-qemu libnbd
 flags      := $(flags.$(form)) -gline-tables-only -fsanitize=address,undefined -fno-sanitize-recover=undefined
-includes   := -I$(src) -I. $(shell pkg-config --cflags $(packages))
+includes   := -I$(src) -I$(src)/lib -I. $(shell pkg-config --cflags $(packages))
 # The target "lvm" writes the file of its volume group there.
 folders     = $(foreach name,CONF LOG STATE BIN,-DVRMS_$(name)DIR='"$(out)/scratch/lvm"')
 

@@ -11,14 +11,14 @@ trap 'rm -rf "$work"' EXIT
 # A "call" line has a pattern of C library functions and a pattern of the files that may call them.
 # A "circle" line has a pattern of files that may call each other, and the reason stands above it.
 cat >"$work/rules" <<'END'
-call fork|vfork|posix_spawnp?|popen|system|daemon|g_spawn_.*sync.* common/(child|fork)
-call realloc|reallocarray common/array
+call fork|vfork|posix_spawnp?|popen|system|daemon|g_spawn_.*sync.* lib/common/(child|fork)
+call realloc|reallocarray lib/common/array
 # These files are one parser, and rules, nodes and resources refer to each other in the CIB itself.
-circle pacemaker/cib(_[a-z]+)?
+circle lib/pacemaker/cib(_[a-z]+)?
 # These files share vrmsd's state, and the result of one core is the next event of another.
 circle quorum/daemon/daemon(_[a-z]+)?
 # These files are one adapter, and a migration opens a second connection.
-circle hypervisor/hypervisor_libvirt(_[a-z]+)?
+circle lib/hypervisor/hypervisor_libvirt(_[a-z]+)?
 END
 
 # Prints "FILE SYMBOL TYPE" for the newest object of each source file outside tests/.  Automake puts
@@ -56,7 +56,7 @@ check() { # SOURCE-TREE BUILD-TREE
 			used[$1, $2] = 1
 			if ($2 ~ /^(vrms_|json_|_)/) next # This only saves time.
 			for (name in callers) if (is($2, name) && !is($1, callers[name])) {
-				print $1 ".c calls " $2 "() instead of the helper in common/"
+				print $1 ".c calls " $2 "() instead of the helper in lib/common/"
 				bad = 1
 			}
 		}
@@ -96,13 +96,13 @@ must_refuse() { # PATTERN
 }
 
 # The check itself must be able to fail, for each of its reasons.
-plant common/fork 'int fork(void); int a(void) { return fork(); }'
+plant lib/common/fork 'int fork(void); int a(void) { return fork(); }'
 plant cli/b 'int a(void); int b(void) { return a(); }'
 check "$work/tree" "$work/tree" || { echo "self-test: a correct tree was refused"; exit 1; }
 plant cli/c 'int fork(void), b(void); int c(void) { return fork() + b(); }'
 must_refuse 'cli/c.c calls fork()'
-plant common/fork 'int c(void); int a(void) { return c(); }'
-must_refuse 'cli/b.c uses a of common/fork.c, which closes a circle'
+plant lib/common/fork 'int c(void); int a(void) { return c(); }'
+must_refuse 'cli/b.c uses a of lib/common/fork.c, which closes a circle'
 
 check "${srcdir:?}" .
 echo "calls: $(cut -d ' ' -f 1 "$work/symbols" | sort -u | wc -l) files"

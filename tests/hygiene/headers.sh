@@ -10,7 +10,7 @@ trap 'rm -rf "$work"' EXIT
 compile() { # top folder, header
 	printf '#include "%s"\n#include "%s"\nint vrms_not_empty;\n' "$2" "$2" >"$work/one.c"
 	# shellcheck disable=SC2086 # lists of words
-	$CC $HEADER_CFLAGS -I"$1" -fsyntax-only "$work/one.c"
+	$CC $HEADER_CFLAGS -I"$1" -I"$1/lib" -fsyntax-only "$work/one.c"
 }
 
 must_refuse() { # what, text of the header
@@ -29,7 +29,7 @@ must_refuse "a header without a guard" 'struct planted { int x; };'
 # The build has compiled a header alone that is the first include of its own source file; a guard
 # around all of it makes the second time right.
 is_proved() { # top folder, header
-	[ -e "$1/${2%.h}.c" ] && awk -v first="#include \"$2\"" '
+	[ -e "$1/${2%.h}.c" ] && awk -v first="#include \"${2#lib/}\"" '
 		NR == FNR { if (/^#/ && !seen++) is_first = $0 == first; next }
 		/^#/ && ++count == 1 { guard = $1 == "#ifndef" ? $2 : "" }
 		/^#/ && count == 2 { is_guarded = $1 == "#define" && $2 == guard }

@@ -8,7 +8,7 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
 # Each line names a folder and the other folders that it may include.  If the lines form a circle,
-# tsort fails below.
+# tsort fails below.  The folders in lib/ are named as an #include names them, without "lib/".
 cat >"$work/rules" <<'END'
 common:
 ocf: common
@@ -86,17 +86,18 @@ check() {
 		}
 		{ look($0) }
 		function complain(text) { print text; bad = 1 }
+		function as_included(path) { sub(/^lib\//, "", path); return path }
 		# The folder itself or the nearest one above it that has a rule.
 		function rule_of(path) {
 			while (sub(/\/[^\/]*$/, "", path)) if (path in known) return path
 			return ""
 		}
 		function look(file,    folder, line, number, target, head, own, first, seen) {
-			folder = rule_of(file)
+			folder = rule_of(as_included(file))
 			if (folder == "") complain(file ": no rule for its folder")
 			own = file
 			if (sub(/\.c$/, ".h", own) && (getline line < (top "/" own)) >= 0) {
-				first = own
+				first = as_included(own)
 				close(top "/" own)
 			}
 			number = 0
@@ -139,18 +140,18 @@ must_refuse() { # what, pattern of the message
 }
 
 # The check itself must be able to fail, for each of its reasons.
-plant common/a.h 'int a;'
-plant common/a.c '#include "common/a.h"'
+plant lib/common/a.h 'int a;'
+plant lib/common/a.c '#include "common/a.h"'
 check "$work/tree" || { echo "self-test: a right tree was refused"; exit 1; }
-plant common/b.c '#include "ocf/agent.h"'
+plant lib/common/b.c '#include "ocf/agent.h"'
 must_refuse "an include that points up" 'common/b.c:1: common/ may not include ocf/agent.h'
-plant common/b.c '#include "a.h"'
+plant lib/common/b.c '#include "a.h"'
 must_refuse "an include without its folder" '"a.h" is not a path'
-rm "$work/tree/common/b.c"
-plant common/a.c '#include <stdio.h>
+rm "$work/tree/lib/common/b.c"
+plant lib/common/a.c '#include <stdio.h>
 #include "common/a.h"'
 must_refuse "an own header that is not first" 'common/a.c:1: common/a.h is not included first'
-rm "$work/tree/common/a.c"
+rm "$work/tree/lib/common/a.c"
 plant cli/base/a.c '#include "cli/vm/a.h"'
 must_refuse "an include that points up inside a program" 'cli/base/ may not include cli/vm/a.h'
 rm "$work/tree/cli/base/a.c"

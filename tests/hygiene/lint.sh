@@ -34,7 +34,7 @@ find_affected() {
 	sort -u -o "$work/new" "$work/new"
 	until cmp -s "$work/new" "$work/before"; do
 		cp "$work/new" "$work/before"
-		sed -n '/\.[ch]$/s/.*/"&"/p; /\.sh$/s,.*/,/,p' "$work/before" >"$work/names"
+		sed -n 's,^lib/,,; /\.[ch]$/s/.*/"&"/p; /\.sh$/s,.*/,/,p' "$work/before" >"$work/names"
 		sources -name '*.[ch]' -o -name '*.sh' | xargs grep -lFf "$work/names" >>"$work/new" || [ $? = 123 ]
 		sort -u -o "$work/new" "$work/new"
 	done
@@ -62,7 +62,7 @@ run() {
 		sources -name '*.c' | affected cppcheck | xargs -r cppcheck -q --std=c11 --language=c --enable=warning,portability --inline-suppr \
 			--suppress=missingInclude --suppress=missingIncludeSystem --suppress=unknownMacro \
 			--suppress=memleak --suppress=resourceLeak --suppress=varFuncNullUB \
-			--suppress=internalAstError -D_GNU_SOURCE -I. --template='{file}:{line}: {id}: {message}' 2>&1
+			--suppress=internalAstError -D_GNU_SOURCE -I. -Ilib --template='{file}:{line}: {id}: {message}' 2>&1
 		;;
 	shellcheck)
 		sources -name '*.sh' -o -path ./.ci/run | affected shellcheck | xargs -r shellcheck -x -f gcc || [ $? = 123 ]

@@ -43,19 +43,19 @@ CORES = {
     "quorum/core/vm_failure.c": "traces quorum/vm_rows",
     "quorum/core/watchdog.c": "quorum/fence_advice",
     "quorum/core/*.c": "traces",
-    "san/admission.c": "san/array",
-    "san/health.c": "san/lun_health",
-    "san/key_watch.c": "",
-    "san/paths.c": "san/array",
-    "san/pr.c": "san/pr_random san/array san/paths",
-    "san/sense.c": "san/array",
+    "lib/san/admission.c": "san/array",
+    "lib/san/health.c": "san/lun_health",
+    "lib/san/key_watch.c": "",
+    "lib/san/paths.c": "san/array",
+    "lib/san/pr.c": "san/pr_random san/array san/paths",
+    "lib/san/sense.c": "san/array",
     "backup/policy/civil.c": "backup/retention backup/zone backup/calendar",
     "backup/policy/retention.c": "backup/zone",
     "backup/repository/lock_watch.c": "backup/lock",
-    "placement/core/balancer.c": "",
-    "placement/core/guard.c": f"placement/balancer {PLANNER_TESTS}",
-    "placement/core/model*.c": f"placement/model placement/import {PLANNER_TESTS}",
-    "placement/core/*.c": PLANNER_TESTS,
+    "lib/placement/core/balancer.c": "",
+    "lib/placement/core/guard.c": f"placement/balancer {PLANNER_TESTS}",
+    "lib/placement/core/model*.c": f"placement/model placement/import {PLANNER_TESTS}",
+    "lib/placement/core/*.c": PLANNER_TESTS,
 }
 
 # The patterns rely on clang-format, which puts spaces around binary operators only.
@@ -126,7 +126,7 @@ def programs_by_file():
     for pattern, tests in CORES.items():
         for path in sorted(TOP.glob(pattern)) or sys.exit(f"CORES names {pattern}, which does not exist"):
             file = str(path.relative_to(TOP))
-            own = program_of(f"{file.partition('/')[0]}/{path.stem}")
+            own = program_of(f"{file.removeprefix('lib/').partition('/')[0]}/{path.stem}")
             names = [own] * (TOP / f"{own}.c").exists() + [program_of(test) for test in tests.split()]
             programs.setdefault(file, list(dict.fromkeys(names)))
     return programs
@@ -141,7 +141,7 @@ def facts_of(program):
 def link_commands(programs):
     """Returns the command with which make links each program.  All of them depend on the archive named here."""
     environment = {name: value for name, value in os.environ.items() if name != "MAKEFLAGS"}
-    script = subprocess.run(["make", "-n", "V=1", "-o", "Makefile", "-W", "common/libvrms-base.a", *programs],
+    script = subprocess.run(["make", "-n", "V=1", "-o", "Makefile", "-W", "lib/common/libvrms-base.a", *programs],
                             env=environment, check=True, stdout=subprocess.PIPE, text=True).stdout
     return {found[2]: (shlex.split(found[1]), shlex.split(found[3]))
             for found in re.finditer(r"(?m)^(.*) -o (\S+) (.*\.a .*)$", script)}
@@ -178,7 +178,7 @@ def has_failed_by_digest(run):
 
 def compile_text(text, *options):
     flags = " ".join(os.environ.get(name, "") for name in ("CC", "HEADER_CFLAGS", "SANITIZE_CFLAGS"))
-    return subprocess.run([*shlex.split(flags), f"-I{TOP}", "-w", "-pipe", *options, "-xc", "-"],
+    return subprocess.run([*shlex.split(flags), f"-I{TOP}", f"-I{TOP}/lib", "-w", "-pipe", *options, "-xc", "-"],
                           input=text, text=True, capture_output=True)
 
 
@@ -322,7 +322,7 @@ def check_sample(work, options):
             if result in REMARKS:
                 print(f"{mutant.file}:{mutant.line}: {mutant.name}{REMARKS[result]}", flush=True)
             if result == "caught" or result in REMARKS:
-                results.append((mutant.file.partition("/")[0], result in ("caught", "digest")))
+                results.append((mutant.file.removeprefix("lib/").partition("/")[0], result in ("caught", "digest")))
                 sanitized += result == "sanitized"
                 by_digest += result == "digest"
     for folder, count in sorted(Counter(folder for folder, _ in results).items()):

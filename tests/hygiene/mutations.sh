@@ -24,4 +24,4 @@ fi
 
 # An edit of these files changes the sample.  The tests catch about nine of ten mutants, so chance
 # alone takes the share below a half less than once in a million samples.
-"$here/mutations.py" --files '^san/' --size 20 --require 50
+"$here/mutations.py" --files '^lib/san/' --size 20 --require 50

@@ -46,7 +46,7 @@ def check_sources(rows, shared):
             yield f"no path begins with {beginning}"
     # A row for all of cli/ would hide a new directory there that no test of its own follows.
     beginnings.discard("cli/")
-    folders = {str(path.parent.relative_to(TOP)) for path in TOP.glob("*/local.mk")} - {"tests", "doc", "packaging"}
+    folders = {"lib", *(path.parent.name for path in TOP.glob("*/local.mk"))} - {"tests", "doc", "packaging"}
     for path in (path for folder in folders for path in (TOP / folder).rglob("*") if path.suffix in (".c", ".js")):
         if not str(path.relative_to(TOP)).startswith(tuple(beginnings)):
             yield f"no row runs when {path.relative_to(TOP)} changes"

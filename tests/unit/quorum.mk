@@ -55,7 +55,7 @@ tests_unit_quorum_test_daemon_jobs_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=vrms_now_m
 	-Wl,--wrap=vrms_child_job_tick,--wrap=vrms_child_job_start,--wrap=vrms_folder_watch_poll
 # Without libvirt: it is in the test.
 tests_unit_quorum_test_vm_watch_SOURCES = tests/unit/quorum/test_vm_watch.c quorum/watch/vm_watch.c \
-	hypervisor/libvirt_connect.c
+	lib/hypervisor/libvirt_connect.c
 # The test replaces the clock, the heartbeat thread and the children, and can make a host silent.
 tests_unit_quorum_test_remote_fencing_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=vrms_now_ms \
 	-Wl,--wrap=vrms_beater_state,--wrap=vrms_child_job_start,--wrap=connect

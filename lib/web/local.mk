@@ -1,0 +1,28 @@
+# The pages: as files for Cockpit, and as texts in C for programs that write one (lib/web/page.h).
+# SPDX-License-Identifier: GPL-2.0-or-later
+
+# In the order of lib/web/cockpit/index.html.
+CLUSTER_JS = lib/web/parts.js lib/web/verdict.js lib/web/hosts.js lib/web/equipment.js lib/web/history.js lib/web/vms.js lib/web/cluster.js
+
+cockpitdir         = $(datadir)/cockpit/vrms
+dist_cockpit_DATA  = lib/web/page.css lib/web/page.js lib/web/cluster.css $(CLUSTER_JS) \
+	lib/web/cockpit/jobs.js lib/web/cockpit/actions.js lib/web/cockpit/live.js lib/web/cockpit/index.html lib/web/cockpit/manifest.json
+
+EXTRA_DIST += lib/web/page.h
+CLEANFILES += lib/web/page.c lib/web/cluster.c
+
+lib/web/page.c: lib/web/page.css lib/web/page.js
+lib/web/cluster.c: lib/web/cluster.css $(CLUSTER_JS)
+lib/web/page.c lib/web/cluster.c:
+	$(AM_V_GEN)$(MKDIR_P) lib/web && text() { \
+		echo "const char *vrms_$(basename $(@F))_$$1(void) { static const char text[] = {"; shift; \
+		od -An -v -td1 "$$@" | sed 's/[0-9][0-9]*/&,/g'; \
+		echo '0}; return text; }'; } && { \
+		echo '/* SPDX-License-Identifier: GPL-2.0-or-later */'; \
+		echo '#include "web/page.h"'; \
+		text css $(filter %.css,$^); text js $(filter %.js,$^); } >$@.new && mv $@.new $@
+
+# Draws the README's picture again.  It needs root and Chromium.
+.PHONY: page-picture
+page-picture: vrms tests/fakes/vrmsd_stand_in
+	$(srcdir)/tests/page/picture.sh $(abs_srcdir)/doc/page.png
