@@ -49,6 +49,7 @@ include agents/local.mk
 include lib/pacemaker/local.mk
 include lib/placement/local.mk
 include quorum/local.mk
+include cluster/local.mk
 include lib/web/local.mk
 include simulator/local.mk
 include backup/local.mk

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* "vrms answer QUESTION" reads the arguments of a request from standard input and prints this
- * host's answer.  vrmsd runs it for other hosts, and cli/base/gather.c runs it when there is no
+ * host's answer.  vrmsd runs it for other hosts, and cluster/gather.c runs it when there is no
  * vrmsd. */
 #include <errno.h>
 #include <fcntl.h>
@@ -9,7 +9,6 @@
 #include <unistd.h>
 
 #include "cli/base/command.h"
-#include "cli/base/gather.h"
 #include "cli/doctor/checkup.h"
 #include "cli/domain/requests.h"
 #include "cli/hosts/member.h"
@@ -22,6 +21,8 @@
 #include "cli/status/answers.h"
 #include "cli/volume/peers.h"
 #include "cli/volume/volumes.h"
+#include "cluster/definitions.h"
+#include "cluster/gather.h"
 #include "common/utf8.h"
 
 /* quorum/daemon/daemon_gather.c says who may ask each of these questions through vrmsd. */

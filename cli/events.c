@@ -9,11 +9,11 @@
 #include <time.h>
 
 #include "cli/base/command.h"
-#include "cli/base/format.h"
 #include "cli/base/journal_text.h"
 #include "common/alloc.h"
 #include "common/clock.h"
 #include "common/field.h"
+#include "common/format.h"
 #include "common/local_time.h"
 #include "common/printable.h"
 #include "quorum/api/settings.h"

@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "cli/base/command.h"
-#include "cli/base/gather.h"
+#include "cluster/gather.h"
 #include "common/clock.h"
 #include "common/field.h"
 #include "common/file.h"

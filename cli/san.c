@@ -9,7 +9,6 @@
 #include <sys/param.h>
 
 #include "cli/base/command.h"
-#include "cli/base/format.h"
 #include "cli/base/task.h"
 #include "cli/base/text_page.h"
 #include "cli/hosts/arguments.h"
@@ -17,6 +16,7 @@
 #include "common/alloc.h"
 #include "common/clock.h"
 #include "common/divert.h"
+#include "common/format.h"
 #include "common/nodelist.h"
 #include "common/printable.h"
 #include "quorum/beat/beat_readers.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/base/script.h"
 
-#include "cli/base/format.h"
 #include "common/alloc.h"
+#include "common/format.h"
 
 #define END "END OF TEXT"
 

@@ -9,14 +9,14 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "common/local_time.h"
-#include "common/printable.h"
-#include "cli/base/format.h"
+#include "common/array.h"
 #include "common/child.h"
 #include "common/clock.h"
+#include "common/format.h"
+#include "common/local_time.h"
+#include "common/printable.h"
 #include "common/utf8.h"
 #include "pacemaker/cib_change.h"
-#include "common/array.h"
 
 enum { CALL_MS = 120000, PIECE_BYTES = 400 };
 

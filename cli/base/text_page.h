@@ -12,8 +12,8 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-#include "cli/base/format.h"
 #include "common/error.h"
+#include "common/format.h"
 #include "common/style.h"
 
 struct vrms_page {

@@ -5,8 +5,8 @@
 #include <inttypes.h>
 #include <stdarg.h>
 
-#include "cli/base/format.h"
 #include "common/alloc.h"
+#include "common/format.h"
 #include "common/utf8.h"
 #include "pacemaker/cib_allowed.h"
 #include "pacemaker/cib_versions.h"

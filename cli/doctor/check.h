@@ -13,7 +13,7 @@
 #define VRMS_CLI_DOCTOR_CHECK_H
 
 #include "cli/doctor/doctor.h"
-#include "cli/doctor/value.h"
+#include "cluster/value.h"
 #include "common/xml.h"
 
 enum vrms_level { VRMS_NOTE, VRMS_WARNING, VRMS_ERROR };

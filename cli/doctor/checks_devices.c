@@ -7,8 +7,8 @@
 #include <sys/param.h>
 
 #include "cli/doctor/check.h"
-#include "cli/doctor/devices.h"
 #include "cli/doctor/fenceable.h"
+#include "cluster/devices.h"
 #include "pacemaker/cib_versions.h"
 
 static const json_t *listed_for(const struct vrms_check_ctx *ctx, int node)

@@ -6,8 +6,8 @@
 #include <inttypes.h>
 
 #include "cli/doctor/check.h"
-#include "cli/doctor/devices.h"
 #include "cli/doctor/remote_settings.h"
+#include "cluster/devices.h"
 #include "quorum/fencing/fence_advice.h"
 #include "quorum/fencing/topology.h"
 

@@ -6,7 +6,7 @@
 
 #include "cli/doctor/beat_place.h"
 #include "cli/doctor/check.h"
-#include "cli/doctor/devices.h"
+#include "cluster/devices.h"
 #include "placement/io/cib_write.h"
 
 static void one_loss(struct vrms_check_ctx *ctx)

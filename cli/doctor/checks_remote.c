@@ -3,8 +3,8 @@
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include "cli/doctor/check.h"
-#include "cli/doctor/devices.h"
 #include "cli/doctor/remote_settings.h"
+#include "cluster/devices.h"
 #include "common/remote_hosts.h"
 #include "pacemaker/cib_ops.h"
 

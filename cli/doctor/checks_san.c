@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 #include "cli/doctor/check.h"
-#include "cli/doctor/devices.h"
+#include "cluster/devices.h"
 
 static void paths(struct vrms_check_ctx *ctx, const json_t *facts, const char *host)
 {

@@ -9,7 +9,7 @@
 #include "cli/doctor/facts.h"
 #include "cli/doctor/mute.h"
 #include "cli/doctor/probe.h"
-#include "cli/base/cache.h"
+#include "cluster/cache.h"
 #include "quorum/api/gather.h"
 #include "quorum/api/ipc.h"
 #include "quorum/corosync/corosync_file.h"

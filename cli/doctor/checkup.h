@@ -13,7 +13,7 @@
 #define VRMS_CLI_DOCTOR_CHECKUP_H
 
 #include "cli/doctor/doctor.h"
-#include "cli/base/gather.h"
+#include "cluster/gather.h"
 
 /* Stores a report of vrms_doctor_evaluate() about the running cluster.  This process remembers the
  * findings even if it may not write the cache. */

@@ -6,7 +6,7 @@
 
 #include "cli/doctor/check.h"
 #include "cli/doctor/probe.h"
-#include "cli/base/cib_query.h"
+#include "cluster/cib_query.h"
 #include "common/clock.h"
 #include "common/host.h"
 #include "common/remote_hosts.h"

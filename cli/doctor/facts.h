@@ -9,7 +9,7 @@
 #define VRMS_CLI_DOCTOR_FACTS_H
 
 #include "cli/doctor/doctor.h"
-#include "cli/base/gather.h"
+#include "cluster/gather.h"
 
 enum { VRMS_FACTS_FORMAT = 1, VRMS_FACTS_MS = 30000 };
 

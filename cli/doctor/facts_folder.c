@@ -9,9 +9,9 @@
 #include <limits.h>
 #include <sys/stat.h>
 
-#include "cli/doctor/devices.h"
 #include "cli/doctor/facts.h"
 #include "cli/doctor/probe.h"
+#include "cluster/devices.h"
 #include "common/alloc.h"
 #include "common/file.h"
 #include "common/text.h"

@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/doctor/devices.h"
-#include "cli/doctor/value.h"
+#include "cluster/devices.h"
+#include "cluster/value.h"
 #include "common/xml.h"
 #include "pacemaker/cib_allowed.h"
 

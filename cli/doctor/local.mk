@@ -14,7 +14,6 @@ vrms_SOURCES += \
 	cli/doctor/checks_vm.c \
 	cli/doctor/checkup.c cli/doctor/checkup.h \
 	cli/doctor/command.c \
-	cli/doctor/devices.c cli/doctor/devices.h \
 	cli/doctor/doctor.h \
 	cli/doctor/facts.c cli/doctor/facts.h \
 	cli/doctor/facts_folder.c \
@@ -30,8 +29,7 @@ vrms_SOURCES += \
 	cli/doctor/probe_libvirt.c \
 	cli/doctor/probe_ring.c \
 	cli/doctor/probe_san.c \
-	cli/doctor/probe_system.c \
-	cli/doctor/value.h
+	cli/doctor/probe_system.c
 vrms_LDADD += lib/san/libvrms-san.a $(VM_LIBS) $(LIBVIRT_ADAPTER_LIBS) $(QUORUM_FENCING_LIBS) backup/libvrms-backup-core.a \
 	quorum/libvrms-quorum-corosync.a $(HOST_LIBS) $(QUORUM_CORE_LIBS) $(ZLIB_LIBS)
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/doctor/print.h"
 
+#include "common/format.h"
 #include "common/local_time.h"
 #include "common/printable.h"
-#include "cli/base/format.h"
 #include "common/style.h"
 
 enum { PRINTED_MAX = 3, INDENT = 29, PIECE_BYTES = 512, COLUMNS = 78 };

@@ -7,9 +7,9 @@
 #include <netdb.h>
 #include <sys/socket.h>
 
-#include "cli/doctor/devices.h"
 #include "cli/doctor/probe.h"
-#include "cli/doctor/value.h"
+#include "cluster/devices.h"
+#include "cluster/value.h"
 #include "common/alloc.h"
 #include "common/file.h"
 #include "common/port.h"

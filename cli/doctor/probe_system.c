@@ -12,9 +12,9 @@
 #include <sys/utsname.h>
 #include <zlib.h>
 
-#include "cli/doctor/devices.h"
 #include "cli/doctor/probe.h"
 #include "cli/doctor/remote_settings.h"
+#include "cluster/devices.h"
 #include "common/device.h"
 #include "common/file.h"
 #include "common/host.h"

@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/doctor/devices.h"
-#include "cli/doctor/value.h"
+#include "cluster/devices.h"
+#include "cluster/value.h"
 #include "pacemaker/cib_allowed.h"
 #include "pacemaker/cib_versions.h"
 

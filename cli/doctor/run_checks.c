@@ -5,8 +5,8 @@
 #include <assert.h>
 
 #include "cli/doctor/check.h"
-#include "cli/doctor/devices.h"
 #include "cli/doctor/mute.h"
+#include "cluster/devices.h"
 
 const struct vrms_check *vrms_check_at(size_t index)
 {

@@ -2,8 +2,8 @@
 /* Prints a list of changes as commands for crmsh 4 and pcs 0.11. */
 #include <string.h>
 
-#include "cli/base/format.h"
 #include "cli/domain/delta.h"
+#include "common/format.h"
 
 /* In these templates %r stands for the resource, %n for the name, %v for the value, %u for the end
  * date, %i for an operation's interval, and %o for a rule that matches all nodes but those in the

@@ -2,7 +2,7 @@
 #include "cli/domain/hosts.h"
 
 #include "agents/vm/vm_peers.h"
-#include "cli/base/gather.h"
+#include "cluster/gather.h"
 #include "common/child.h"
 #include "common/command_parts.h"
 #include "common/host.h"

@@ -1,7 +1,7 @@
 /* hosts.h - sends a request (requests.h) to a host and returns the answer.
  *
  * "vrms vm" works from any host, so it has to reach the libvirt and the files of the others.  This
- * host answers in a child process, and another host answers through vrmsd (cli/base/gather.h).  If
+ * host answers in a child process, and another host answers through vrmsd (cluster/gather.h).  If
  * no vrmsd answers for a host, a child connects to its libvirt by the URI that migrations use.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later

@@ -12,8 +12,8 @@
 
 #include <libvirt/libvirt.h>
 
-#include "cli/base/gather.h"
 #include "cli/base/task.h"
+#include "cluster/gather.h"
 #include "hypervisor/inventory.h"
 
 /* The time limit for a connection to another host's libvirt.  A login waits 5 s for each question

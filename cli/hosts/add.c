@@ -13,15 +13,15 @@
 #include <sys/param.h>
 #include <sys/stat.h>
 
-#include "cli/base/format.h"
-#include "cli/doctor/devices.h"
 #include "cli/doctor/remote_settings.h"
-#include "cli/doctor/value.h"
 #include "cli/domain/hosts.h"
 #include "cli/hosts/member.h"
 #include "cli/hosts/migration.h"
 #include "cli/hosts/ring_conf.h"
 #include "cli/setup/setup.h"
+#include "cluster/devices.h"
+#include "cluster/value.h"
+#include "common/format.h"
 #include "common/ini.h"
 #include "common/remote_hosts.h"
 #include "common/text.h"

@@ -9,17 +9,17 @@
 #include <fnmatch.h>
 #include <unistd.h>
 
-#include "cli/base/format.h"
 #include "cli/doctor/remote_settings.h"
-#include "cli/doctor/value.h"
 #include "cli/domain/hosts.h"
 #include "cli/hosts/add.h"
 #include "cli/hosts/cib_remote.h"
 #include "cli/hosts/member.h"
 #include "cli/hosts/ring_conf.h"
 #include "cli/maintenance/remote_host.h"
+#include "cluster/value.h"
 #include "common/clock.h"
 #include "common/file.h"
+#include "common/format.h"
 #include "common/ini.h"
 #include "common/nodelist.h"
 #include "common/remote_hosts.h"

@@ -3,7 +3,7 @@
 
 #include <fnmatch.h>
 
-#include "cli/doctor/value.h"
+#include "cluster/value.h"
 #include "common/alloc.h"
 
 enum { HOSTS_MAX = 32 };

@@ -5,12 +5,12 @@
 #include <unistd.h>
 
 #include "cli/doctor/check.h"
-#include "cli/doctor/devices.h"
 #include "cli/domain/hosts.h"
 #include "cli/hosts/arguments.h"
 #include "cli/hosts/member.h"
 #include "cli/hosts/ring_conf.h"
 #include "cli/setup/ids.h"
+#include "cluster/devices.h"
 #include "common/clock.h"
 #include "common/file.h"
 #include "common/remote_hosts.h"

@@ -2,10 +2,10 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#include "cli/doctor/value.h"
 #include "cli/hosts/change.h"
 #include "cli/maintenance/fence_luns.h"
 #include "cli/planning/scheduler.h"
+#include "cluster/value.h"
 #include "common/alloc.h"
 #include "pacemaker/cib_change.h"
 

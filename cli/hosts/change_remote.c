@@ -2,9 +2,9 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#include "cli/doctor/value.h"
 #include "cli/hosts/change.h"
 #include "cli/setup/setup.h"
+#include "cluster/value.h"
 #include "quorum/api/settings.h"
 
 /* The settings of vrmsd say which remote host a machine is.  One without them has at least to be

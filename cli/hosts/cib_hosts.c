@@ -5,12 +5,12 @@
 #include <fnmatch.h>
 #include <sys/param.h>
 
-#include "cli/base/format.h"
-#include "cli/doctor/devices.h"
 #include "cli/doctor/mentions.h"
-#include "cli/doctor/value.h"
 #include "cli/setup/ids.h"
+#include "cluster/devices.h"
+#include "cluster/value.h"
 #include "common/alloc.h"
+#include "common/format.h"
 
 #define STANDBY_PREFIX "vrms-node-add-standby-"
 

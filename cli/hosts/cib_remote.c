@@ -4,9 +4,9 @@
 #include <ctype.h>
 #include <errno.h>
 
-#include "cli/base/format.h"
 #include "cli/doctor/remote_settings.h"
-#include "cli/doctor/value.h"
+#include "cluster/value.h"
+#include "common/format.h"
 
 static xmlNode *connection_of(struct vrms_host_edit *host)
 {

@@ -12,8 +12,6 @@
 #include <sys/random.h>
 #include <unistd.h>
 
-#include "cli/base/format.h"
-#include "cli/doctor/value.h"
 #include "cli/domain/hosts.h"
 #include "cli/hosts/arguments.h"
 #include "cli/hosts/change.h"
@@ -21,6 +19,8 @@
 #include "cli/hosts/migration.h"
 #include "cli/hosts/ring_conf.h"
 #include "cli/setup/setup.h"
+#include "cluster/value.h"
+#include "common/format.h"
 #include "common/host.h"
 #include "quorum/corosync/corosync_file.h"
 

@@ -9,17 +9,17 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "cli/base/format.h"
-#include "cli/doctor/devices.h"
 #include "cli/doctor/remote_settings.h"
-#include "cli/doctor/value.h"
 #include "cli/domain/delta.h"
 #include "cli/hosts/arguments.h"
 #include "cli/hosts/change.h"
 #include "cli/hosts/member.h"
 #include "cli/setup/ids.h"
+#include "cluster/devices.h"
+#include "cluster/value.h"
 #include "common/alloc.h"
 #include "common/file.h"
+#include "common/format.h"
 #include "common/text.h"
 #include "quorum/fencing/topology.h"
 

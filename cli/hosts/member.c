@@ -10,17 +10,17 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cli/base/format.h"
 #include "cli/doctor/remote_settings.h"
 #include "cli/domain/hosts.h"
 #include "cli/hosts/services.h"
-#include "cli/status/site_state.h"
+#include "cluster/site_state.h"
 #include "common/alloc.h"
 #include "common/file.h"
+#include "common/format.h"
 #include "common/hex.h"
 #include "common/host.h"
-#include "common/remote_hosts.h"
 #include "common/port.h"
+#include "common/remote_hosts.h"
 #include "pacemaker/cib.h"
 #include "quorum/api/settings.h"
 #include "quorum/corosync/corosync_file.h"

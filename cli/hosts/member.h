@@ -9,8 +9,8 @@
 #ifndef VRMS_CLI_HOSTS_MEMBER_H
 #define VRMS_CLI_HOSTS_MEMBER_H
 
-#include "cli/base/gather.h"
 #include "cli/base/task.h"
+#include "cluster/gather.h"
 
 /* Each file in this directory has the password of one fence device. */
 #define VRMS_FENCE_SECRETS   VRMS_CONFDIR "/fence"

@@ -5,15 +5,15 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#include "cli/base/format.h"
-#include "cli/doctor/value.h"
 #include "cli/domain/hosts.h"
 #include "cli/hosts/change.h"
 #include "cli/hosts/cib_remote.h"
 #include "cli/hosts/member.h"
 #include "cli/hosts/ring_conf.h"
 #include "cli/planning/votes.h"
+#include "cluster/value.h"
 #include "common/clock.h"
+#include "common/format.h"
 #include "common/remote_hosts.h"
 #include "pacemaker/cib_change.h"
 #include "quorum/fencing/host_policy.h"

@@ -6,9 +6,9 @@
 #include <errno.h>
 #include <inttypes.h>
 
-#include "cli/base/format.h"
-#include "cli/doctor/value.h"
+#include "cluster/value.h"
 #include "common/alloc.h"
+#include "common/format.h"
 #include "common/utf8.h"
 
 #define NODE    "nodelist.node"

@@ -9,10 +9,10 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "cli/base/format.h"
 #include "common/child.h"
 #include "common/clock.h"
 #include "common/file.h"
+#include "common/format.h"
 #include "common/host.h"
 #include "common/process.h"
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The table of vrms node add and vrms node remove. */
-#include "cli/doctor/value.h"
 #include "cli/domain/hosts.h"
 #include "cli/hosts/change.h"
+#include "cluster/value.h"
 
 static const struct vrms_param options[] = {
     {"address", VRMS_LIST_IN(struct vrms_change_settings, addresses), .value = "ADDRESS",

@@ -5,11 +5,11 @@
 #include <sys/param.h>
 #include <time.h>
 
-#include "cli/base/format.h"
 #include "cli/maintenance/balance_input.h"
 #include "cli/maintenance/balance_store.h"
-#include "cli/status/balancer.h"
+#include "cli/status/balancer_status.h"
 #include "common/field.h"
+#include "common/format.h"
 #include "common/printable.h"
 #include "common/units.h"
 

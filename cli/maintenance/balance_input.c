@@ -6,7 +6,7 @@
 
 #include "agents/vm/vm_obstacle.h"
 #include "cli/domain/explain.h"
-#include "cli/status/balancer.h"
+#include "cli/status/balancer_status.h"
 #include "common/alloc.h"
 #include "common/field.h"
 #include "quorum/watch/load.h"

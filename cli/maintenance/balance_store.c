@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/maintenance/balance_store.h"
 
-#include "cli/base/format.h"
 #include "cli/planning/context.h"
-#include "cli/status/balancer.h"
+#include "cluster/balancer.h"
 #include "common/field.h"
+#include "common/format.h"
 #include "pacemaker/cib_change.h"
 #include "pacemaker/cib_edit.h"
 

@@ -1,4 +1,4 @@
-/* balance_store.h - writes the balancer's properties (cli/status/balancer.h) into the live CIB.
+/* balance_store.h - writes the balancer's properties (cluster/balancer.h) into the live CIB.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */

@@ -7,18 +7,18 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/base/format.h"
 #include "cli/base/text_page.h"
-#include "cli/planning/batch.h"
 #include "cli/maintenance/balance.h"
 #include "cli/maintenance/host_restart.h"
-#include "common/printable.h"
-#include "cli/status/rows.h"
-#include "cli/planning/proof.h"
 #include "cli/planning/barred.h"
+#include "cli/planning/batch.h"
+#include "cli/planning/proof.h"
 #include "cli/planning/relocate.h"
+#include "cli/status/rows.h"
 #include "common/alloc.h"
 #include "common/field.h"
+#include "common/format.h"
+#include "common/printable.h"
 #include "quorum/api/ipc.h"
 
 enum { PARALLEL = 2, REBALANCE_MOVES = 20, REHEARSALS = 6, NAMES_SHOWN = 5 };

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/maintenance/fence_luns.h"
 
-#include "cli/doctor/devices.h"
 #include "cli/doctor/facts.h"
-#include "cli/doctor/value.h"
 #include "cli/domain/delta.h"
 #include "cli/planning/scheduler.h"
+#include "cluster/devices.h"
+#include "cluster/value.h"
 #include "common/alloc.h"
 #include "common/clock.h"
 #include "common/device.h"

@@ -7,15 +7,15 @@
 #include <inttypes.h>
 #include <time.h>
 
-#include "cli/base/format.h"
-#include "cli/doctor/devices.h"
+#include "cli/doctor/print.h"
 #include "cli/maintenance/fence_luns.h"
 #include "cli/maintenance/host_restart.h"
 #include "cli/maintenance/remote_host.h"
-#include "cli/doctor/print.h"
-#include "common/confirm.h"
-#include "common/printable.h"
+#include "cluster/devices.h"
 #include "common/child.h"
+#include "common/confirm.h"
+#include "common/format.h"
+#include "common/printable.h"
 #include "pacemaker/cib_change.h"
 #include "quorum/api/ipc.h"
 

@@ -3,14 +3,14 @@
 
 #include <errno.h>
 
-#include "cli/base/format.h"
-#include "cli/base/gather.h"
 #include "cli/doctor/facts.h"
+#include "cluster/gather.h"
 #include "common/alloc.h"
 #include "common/child.h"
 #include "common/clock.h"
 #include "common/field.h"
 #include "common/file.h"
+#include "common/format.h"
 #include "common/local_time.h"
 #include "common/port.h"
 #include "common/xml.h"

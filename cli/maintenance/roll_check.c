@@ -6,7 +6,7 @@
 
 #include "cli/domain/move.h"
 #include "cli/planning/votes.h"
-#include "cli/status/roll_record.h"
+#include "cluster/roll_record.h"
 #include "common/array.h"
 #include "common/field.h"
 

@@ -8,8 +8,8 @@
 #ifndef VRMS_CLI_MAINTENANCE_ROLL_CHECK_H
 #define VRMS_CLI_MAINTENANCE_ROLL_CHECK_H
 
-#include "cli/base/format.h"
 #include "cli/maintenance/drain.h"
+#include "common/format.h"
 
 /* Returns 0, or -EAGAIN with the reason if the status (cli/status/snapshot.h) shows a host, a VM or
  * a heartbeat in trouble.  A host that is drained and a VM that is stopped on purpose are none. */

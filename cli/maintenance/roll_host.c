@@ -9,7 +9,7 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
-#include "cli/status/roll_record.h"
+#include "cluster/roll_record.h"
 #include "common/alloc.h"
 #include "common/child.h"
 #include "common/field.h"

@@ -13,8 +13,8 @@
 #define VRMS_CLI_MAINTENANCE_ROLL_HOST_H
 
 #include "cli/base/command.h"
-#include "cli/base/gather.h"
 #include "cli/maintenance/roll_rule.h"
+#include "cluster/gather.h"
 
 /* This limit only catches a program or a request that hangs. */
 enum { VRMS_ROLL_CALL_MS = 300000 };

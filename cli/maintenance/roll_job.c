@@ -4,15 +4,15 @@
 #include <errno.h>
 #include <time.h>
 
-#include "cli/base/cib_query.h"
 #include "cli/doctor/probe.h"
 #include "cli/maintenance/host_restart.h"
 #include "cli/maintenance/remote_host.h"
 #include "cli/maintenance/roll_check.h"
 #include "cli/maintenance/roll_host.h"
-#include "cli/status/roll_record.h"
-#include "cli/status/site_state.h"
 #include "cli/status/snapshot.h"
+#include "cluster/cib_query.h"
+#include "cluster/roll_record.h"
+#include "cluster/site_state.h"
 #include "common/child.h"
 #include "common/field.h"
 #include "common/file.h"

@@ -7,17 +7,17 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include "cli/base/cib_query.h"
 #include "cli/base/command.h"
-#include "cli/base/format.h"
 #include "cli/doctor/facts.h"
 #include "cli/domain/lookup.h"
 #include "cli/maintenance/remote_host.h"
 #include "cli/maintenance/site_host.h"
-#include "cli/status/site_state.h"
+#include "cluster/cib_query.h"
+#include "cluster/site_state.h"
 #include "common/clock.h"
 #include "common/confirm.h"
 #include "common/field.h"
+#include "common/format.h"
 #include "common/printable.h"
 #include "common/xml.h"
 #include "pacemaker/cib_change.h"

@@ -7,16 +7,16 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "cli/base/format.h"
 #include "cli/doctor/facts.h"
 #include "cli/doctor/probe.h"
 #include "cli/domain/lookup.h"
 #include "cli/maintenance/remote_host.h"
 #include "cli/maintenance/roll_host.h"
-#include "cli/status/site_state.h"
+#include "cluster/site_state.h"
 #include "common/clock.h"
 #include "common/field.h"
 #include "common/file.h"
+#include "common/format.h"
 #include "common/host.h"
 #include "common/log.h"
 #include "common/printable.h"

@@ -10,7 +10,7 @@
 #ifndef VRMS_CLI_MAINTENANCE_SITE_HOST_H
 #define VRMS_CLI_MAINTENANCE_SITE_HOST_H
 
-#include "cli/base/gather.h"
+#include "cluster/gather.h"
 
 /* Unlike pacemakerd, which also prints the version, this program runs only as a daemon. */
 #define VRMS_SITE_PACEMAKER "pacemaker-based"
@@ -28,7 +28,7 @@ enum {
  * has one.  The command is that of a roll.  The request's "action" is one of:
  *
  *   state    changes nothing
- *   off      begins to go off; the argument "record" is described in cli/status/site_state.h
+ *   off      begins to go off; the argument "record" is described in cluster/site_state.h
  *   release  lets Pacemaker start on a host that has booted
  *   on       does the same, and stops a host from going off unless it is powering off already
  */

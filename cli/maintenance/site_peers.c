@@ -4,9 +4,9 @@
  */
 #include <signal.h>
 
-#include "cli/base/cib_query.h"
 #include "cli/maintenance/site_host.h"
-#include "cli/status/site_state.h"
+#include "cluster/cib_query.h"
+#include "cluster/site_state.h"
 #include "common/field.h"
 #include "common/log.h"
 #include "common/process.h"

@@ -5,13 +5,13 @@
 #include <errno.h>
 #include <unistd.h>
 
-#include "cli/base/cib_query.h"
-#include "cli/base/format.h"
 #include "cli/maintenance/roll_host.h"
 #include "cli/maintenance/site_host.h"
-#include "cli/status/site_state.h"
+#include "cluster/cib_query.h"
+#include "cluster/site_state.h"
 #include "common/clock.h"
 #include "common/field.h"
+#include "common/format.h"
 #include "common/host.h"
 #include "common/log.h"
 #include "common/process.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The table of vrms plan, drain, undrain, rebalance and place. */
 #include "cli/planning/context.h"
-#include "cli/status/balancer.h"
+#include "cluster/balancer.h"
 
 enum { MOVES_MAX = 1000000 };
 

@@ -4,21 +4,21 @@
 #include <errno.h>
 
 #include "cli/base/command.h"
+#include "cli/base/text_page.h"
 #include "cli/doctor/facts.h"
 #include "cli/doctor/probe.h"
-#include "cli/base/cache.h"
 #include "cli/metrics/samples.h"
 #include "cli/status/answers.h"
-#include "cli/status/snapshot.h"
 #include "cli/status/losses.h"
-#include "cli/base/text_page.h"
 #include "cli/status/repository.h"
+#include "cli/status/snapshot.h"
+#include "cluster/cache.h"
 #include "common/clock.h"
 #include "common/file.h"
 #include "common/xml.h"
 #include "config.h"
-#include "quorum/corosync/corosync_file.h"
 #include "quorum/api/ipc.h"
+#include "quorum/corosync/corosync_file.h"
 
 #define COUNTERS VRMS_STATEDIR "/counters.json"
 

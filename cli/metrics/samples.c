@@ -2,8 +2,8 @@
 #include "cli/metrics/samples.h"
 
 #include "cli/status/losses.h"
-#include "cli/base/format.h"
 #include "common/field.h"
+#include "common/format.h"
 
 static double seconds(const json_t *object, const char *key_ms)
 {

@@ -4,9 +4,9 @@
 #include <stdarg.h>
 #include <xxhash.h>
 
-#include "cli/base/format.h"
 #include "common/alloc.h"
 #include "common/field.h"
+#include "common/format.h"
 #include "common/printable.h"
 
 enum { TEXT_BYTES_MAX = 4000, SUBJECT_COLUMNS_MAX = 160 };

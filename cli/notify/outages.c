@@ -3,8 +3,8 @@
 
 #include <sys/param.h>
 
-#include "cli/base/format.h"
 #include "common/field.h"
+#include "common/format.h"
 #include "common/units.h"
 
 enum { OUTCOME_S = 60, FAILURES_EVERY_S = 3600, VMS_SHOWN = 30, TIMELINES_SHOWN = 3 };

@@ -2,8 +2,8 @@
 #include "cli/notify/problems.h"
 
 #include "backup/policy/status.h"
-#include "cli/base/format.h"
 #include "common/field.h"
+#include "common/format.h"
 #include "common/printable.h"
 
 enum {

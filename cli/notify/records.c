@@ -7,9 +7,9 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "cli/base/cache.h"
 #include "cli/notify/ledger.h"
 #include "cli/status/answers.h"
+#include "cluster/cache.h"
 #include "common/clock.h"
 #include "common/field.h"
 #include "common/file.h"

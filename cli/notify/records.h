@@ -16,7 +16,7 @@
 #ifndef VRMS_CLI_NOTIFY_RECORDS_H
 #define VRMS_CLI_NOTIFY_RECORDS_H
 
-#include "cli/base/gather.h"
+#include "cluster/gather.h"
 
 /* The last four members describe the last exchange with the hosts. */
 struct vrms_notify_records {

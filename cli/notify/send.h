@@ -17,8 +17,8 @@
 #ifndef VRMS_CLI_NOTIFY_SEND_H
 #define VRMS_CLI_NOTIFY_SEND_H
 
-#include "cli/base/format.h"
-#include "cli/base/gather.h"
+#include "cluster/gather.h"
+#include "common/format.h"
 
 /* The time limit for the request "notify-send", which is longer than that of a delivery. */
 enum { VRMS_NOTIFY_SEND_ANSWER_MS = 30000 };

@@ -4,8 +4,8 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "cli/base/format.h"
 #include "cli/planning/report.h"
+#include "common/format.h"
 #include "common/printable.h"
 #include "common/style.h"
 

@@ -7,8 +7,8 @@
 #include <libgen.h>
 
 #include "cli/doctor/beat_place.h"
-#include "cli/doctor/devices.h"
 #include "cli/setup/setup.h"
+#include "cluster/devices.h"
 #include "common/alloc.h"
 #include "common/device.h"
 #include "common/printable.h"

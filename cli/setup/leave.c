@@ -4,11 +4,11 @@
 #include <unistd.h>
 
 #include "cli/base/command.h"
-#include "cli/base/format.h"
 #include "cli/setup/leave_cib.h"
 #include "cli/setup/setup.h"
 #include "common/alloc.h"
 #include "common/child.h"
+#include "common/format.h"
 #include "common/host.h"
 #include "lvm/group.h"
 #include "pacemaker/cib_change.h"

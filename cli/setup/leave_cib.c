@@ -3,9 +3,9 @@
 
 #include <errno.h>
 
-#include "cli/doctor/value.h"
 #include "cli/planning/scheduler.h"
 #include "cli/setup/ids.h"
+#include "cluster/value.h"
 #include "common/alloc.h"
 #include "common/parse.h"
 #include "pacemaker/cib_allowed.h"

@@ -6,8 +6,8 @@
 #include <errno.h>
 #include <sys/param.h>
 
-#include "cli/doctor/devices.h"
 #include "cli/setup/editor.h"
+#include "cluster/devices.h"
 #include "quorum/fencing/topology.h"
 
 static const char *param_of(const struct vrms_cib *cib, int device, const char *name)

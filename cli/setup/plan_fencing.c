@@ -7,9 +7,9 @@
 #include <inttypes.h>
 #include <sys/param.h>
 
-#include "cli/doctor/devices.h"
 #include "cli/doctor/fenceable.h"
 #include "cli/setup/editor.h"
+#include "cluster/devices.h"
 #include "quorum/fencing/topology.h"
 
 #define LEVEL   "fencing-level"

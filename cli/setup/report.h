@@ -20,7 +20,7 @@
 
 #include <stdio.h>
 
-#include "cli/base/gather.h"
+#include "cluster/gather.h"
 #include "common/field.h"
 
 /* Makes the digest of the last period of observe mode in a journal and its rotated files.  `is_on`

@@ -10,8 +10,8 @@
 #include "cli/doctor/check.h"
 #include "cli/setup/report.h"
 #include "cli/status/losses.h"
-#include "cli/base/format.h"
 #include "common/child.h"
+#include "common/format.h"
 
 enum {
 	SIM_MS = 60000,

@@ -5,10 +5,10 @@
 #include <libvirt/virterror.h>
 #include <unistd.h>
 
-#include "cli/status/definitions.h"
 #include "cli/doctor/checkup.h"
 #include "cli/status/losses.h"
-#include "cli/status/definitions_store.h"
+#include "cluster/definitions.h"
+#include "cluster/definitions_store.h"
 #include "common/alloc.h"
 #include "common/child.h"
 #include "common/clock.h"
@@ -19,8 +19,8 @@
 #include "hypervisor/libvirt_connect.h"
 #include "quorum/api/gather.h"
 #include "quorum/api/ipc.h"
-#include "quorum/watch/load.h"
 #include "quorum/api/settings.h"
+#include "quorum/watch/load.h"
 
 enum {
 	LIBVIRT_MS = 2000,

@@ -1,6 +1,6 @@
 /* answers.h - answers, for this host, the questions that the status commands send to all hosts.
  *
- * Only a host itself can ask its libvirt and read its journal.  cli/base/gather.h carries the
+ * Only a host itself can ask its libvirt and read its journal.  cluster/gather.h carries the
  * questions, and cli/answer.c calls these functions.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
@@ -8,8 +8,8 @@
 #ifndef VRMS_CLI_STATUS_ANSWERS_H
 #define VRMS_CLI_STATUS_ANSWERS_H
 
-#include "cli/base/gather.h"
 #include "cli/status/overview.h"
+#include "cluster/gather.h"
 
 /* corosync holds this file while it runs.  Source: corosync_flock() in its exec/main.c. */
 #define VRMS_COROSYNC_PID_FILE "/run/corosync.pid"
@@ -48,9 +48,6 @@ vrms_gather_answer_fn vrms_answer_losses;
 /* Answers "links" with corosync's links to the other nodes, as {links: [{node, link, connected,
  * latency_us}]}. */
 vrms_gather_answer_fn vrms_answer_links;
-
-/* Answers "definitions", which cli/status/definitions_sync.h describes. */
-vrms_gather_answer_fn vrms_answer_definitions;
 
 /* Returns {journal, hypervisor} from the running vrmsd, or else from its settings file.  If the
  * file cannot be read, it returns {error}. */

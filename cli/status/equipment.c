@@ -4,10 +4,10 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
-#include "cli/doctor/devices.h"
 #include "cli/doctor/fenceable.h"
 #include "cli/status/answers.h"
 #include "cli/status/overview.h"
+#include "cluster/devices.h"
 #include "common/field.h"
 #include "hypervisor/domain_xml.h"
 #include "lvm/call.h"

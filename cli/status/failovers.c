@@ -3,12 +3,12 @@
 #include <errno.h>
 #include <time.h>
 
-#include "cli/base/gather.h"
-#include "common/printable.h"
+#include "cli/base/text_page.h"
 #include "cli/status/commands.h"
 #include "cli/status/losses.h"
-#include "cli/base/text_page.h"
+#include "cluster/gather.h"
 #include "common/field.h"
+#include "common/printable.h"
 
 enum { ANSWER_MS = 20000, NAMES_SHOWN = 3 };
 

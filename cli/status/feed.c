@@ -8,10 +8,10 @@
 #include <unistd.h>
 
 #include "cli/status/snapshot.h"
-#include "cli/base/format.h"
 #include "common/clock.h"
 #include "common/field.h"
 #include "common/fork.h"
+#include "common/format.h"
 
 enum { PERIOD_MS = 2000, PAUSE_MS_MIN = 500, SNAPSHOT_LIMIT_S = 60, CHANGES_MAX = 50 };
 

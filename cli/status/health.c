@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/status/health.h"
 
-#include "cli/base/format.h"
-#include "cli/doctor/devices.h"
 #include "cli/doctor/fenceable.h"
 #include "cli/planning/votes.h"
+#include "cluster/devices.h"
 #include "common/field.h"
+#include "common/format.h"
 
 /* Returns whether a fence of the host would fail, so that Pacemaker starts nothing.  A dummy device
  * reports success; that is the doctor's error.  The doctor also knows what the running fencer

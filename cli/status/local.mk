@@ -1,12 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 
 vrms_SOURCES += \
-	cli/status/balancer.c cli/status/balancer.h \
-	cli/status/definitions.c cli/status/definitions.h \
-	cli/status/definitions_change.c cli/status/definitions_change.h \
 	cli/status/overview.c cli/status/overview.h \
 	cli/status/answers.c cli/status/answers.h \
+	cli/status/balancer_status.c cli/status/balancer_status.h \
 	cli/status/commands.h \
+	cli/status/definitions_jobs.c \
 	cli/status/equipment.c cli/status/equipment.h \
 	cli/status/failovers.c \
 	cli/status/feed.c cli/status/feed.h \
@@ -19,17 +18,14 @@ vrms_SOURCES += \
 	cli/status/node.c \
 	cli/status/problems.c \
 	cli/status/repository.c cli/status/repository.h \
-	cli/status/roll_record.c cli/status/roll_record.h \
 	cli/status/rows.h \
 	cli/status/rows_answers.c \
 	cli/status/rows_cib.c \
 	cli/status/rows_plan.c \
 	cli/status/screen.c cli/status/screen.h \
 	cli/status/screen_tables.c \
-	cli/status/definitions_sync.c cli/status/definitions_sync.h \
-	cli/status/site_state.c cli/status/site_state.h \
+	cli/status/site_problem.c cli/status/site_problem.h \
 	cli/status/status.c \
-	cli/status/definitions_store.c cli/status/definitions_store.h \
 	cli/status/table.c \
 	cli/status/terminal.c cli/status/terminal.h \
 	cli/status/top.c

@@ -7,8 +7,8 @@
 #include <time.h>
 
 #include "cli/status/incidents.h"
-#include "cli/base/format.h"
 #include "common/field.h"
+#include "common/format.h"
 #include "hypervisor/start_mark.h"
 
 enum {

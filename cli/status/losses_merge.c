@@ -4,8 +4,8 @@
 
 #include <sys/param.h>
 
-#include "cli/base/format.h"
 #include "common/field.h"
+#include "common/format.h"
 #include "common/parse.h"
 #include "common/units.h"
 #include "hypervisor/start_mark.h"

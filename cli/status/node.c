@@ -3,12 +3,12 @@
 #include <errno.h>
 #include <limits.h>
 
-#include "cli/base/gather.h"
-#include "common/printable.h"
 #include "cli/status/commands.h"
-#include "cli/status/snapshot.h"
 #include "cli/status/screen.h"
+#include "cli/status/snapshot.h"
+#include "cluster/gather.h"
 #include "common/field.h"
+#include "common/printable.h"
 #include "common/units.h"
 
 enum { LINKS_MS = 3000, NAMES_SHOWN = 12 };

@@ -5,13 +5,13 @@
 #include <grp.h>
 #include <unistd.h>
 
-#include "cli/status/answers.h"
-#include "cli/base/cib_query.h"
-#include "cli/base/gather.h"
 #include "cli/domain/lookup.h"
-#include "cli/status/definitions.h"
-#include "cli/status/definitions_store.h"
+#include "cli/status/answers.h"
 #include "cli/status/rows.h"
+#include "cluster/cib_query.h"
+#include "cluster/definitions.h"
+#include "cluster/definitions_store.h"
+#include "cluster/gather.h"
 #include "common/field.h"
 #include "common/file.h"
 #include "common/remote_hosts.h"

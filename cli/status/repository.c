@@ -7,12 +7,12 @@
 #include <unistd.h>
 
 #include "backup/policy/policy.h"
-#include "cli/base/cache.h"
 #include "cli/status/answers.h"
-#include "cli/base/format.h"
+#include "cluster/cache.h"
 #include "common/child.h"
 #include "common/clock.h"
 #include "common/field.h"
+#include "common/format.h"
 #include "common/text.h"
 
 #define CONF VRMS_CONFDIR "/backup.conf"

@@ -2,12 +2,12 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#include "cli/doctor/devices.h"
 #include "cli/maintenance/fence_luns.h"
 #include "cli/storage/commands.h"
 #include "cli/storage/luns.h"
-#include "cli/volume/peers.h"
 #include "cli/vm/disks.h"
+#include "cli/volume/peers.h"
+#include "cluster/devices.h"
 #include "common/device.h"
 #include "lvm/group.h"
 

@@ -3,19 +3,19 @@
  * the disks, the definition and the resource. */
 #include "cli/vm/add.h"
 
-#include "cli/domain/disk_guard.h"
-#include "cli/status/definitions.h"
-#include "common/printable.h"
 #include "cli/domain/backups.h"
+#include "cli/domain/disk_guard.h"
+#include "cli/domain/hosts.h"
 #include "cli/vm/commands.h"
 #include "cli/vm/config_file.h"
 #include "cli/vm/disks.h"
-#include "cli/domain/hosts.h"
 #include "cli/vm/fit.h"
 #include "cli/vm/resource.h"
 #include "cli/vm/start_order.h"
 #include "cli/vm/sync.h"
 #include "cli/vm/users.h"
+#include "cluster/definitions.h"
+#include "common/printable.h"
 #include "hypervisor/domain_identity.h"
 
 enum { NAME_BYTES_MAX = 200 }; /* libvirt makes file names from a VM's name. */

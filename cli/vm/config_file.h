@@ -1,7 +1,7 @@
 /* config_file.h - stores a VM's definition where the hosts find it.
  *
  * A VM can only fail over to a host that has its definition.  The definition of a resource is a
- * file that vrmsd synchronizes (cli/status/definitions.h) or that lies in a shared folder.  libvirt
+ * file that vrmsd synchronizes (cluster/definitions.h) or that lies in a shared folder.  libvirt
  * keeps the definition of any other VM.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later

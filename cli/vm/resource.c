@@ -6,11 +6,11 @@
 #include "cli/domain/backups.h"
 #include "cli/domain/hosts.h"
 #include "cli/domain/requests.h"
-#include "cli/status/balancer.h"
 #include "cli/vm/start_order.h"
+#include "cluster/balancer.h"
+#include "common/alloc.h"
 #include "pacemaker/cib_allowed.h"
 #include "pacemaker/cib_edit.h"
-#include "common/alloc.h"
 
 /* This score is above every rank of a fail-over list (placement/io/cib_write.h) and below the usual
  * stickiness. */

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/vm/stray.h"
 
-#include "cli/base/gather.h"
 #include "cli/domain/disk_guard.h"
 #include "cli/domain/hosts.h"
 #include "cli/vm/preview.h"
+#include "cluster/gather.h"
 #include "pacemaker/cib_off.h"
 
 static bool is_stopped_resource(struct vrms_task *task, struct vrms_managed_vm *vm)

@@ -3,8 +3,8 @@
 
 #include <unistd.h>
 
-#include "cli/status/definitions_store.h"
 #include "cli/vm/commands.h"
+#include "cluster/definitions_store.h"
 #include "pacemaker/cib_definition.h"
 
 static bool is_kept(const char *path)

@@ -1,5 +1,5 @@
 /* sync.h - makes the commands of "vrms vm" work on the current version of a definition that vrmsd
- * keeps (cli/status/definitions.h).  For any other definition these functions do nothing.
+ * keeps (cluster/definitions.h).  For any other definition these functions do nothing.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -8,7 +8,7 @@
 
 #include "cli/domain/delta.h"
 #include "cli/domain/lookup.h"
-#include "cli/status/definitions.h"
+#include "cluster/definitions.h"
 
 /* Takes up edits by hand and fetches the current version, before a command reads the VM's file.
  * Returns -ESTALE if this host's copy stays outdated. */

@@ -6,15 +6,15 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
-#include "cli/base/cib_query.h"
 #include "cli/volume/writer.h"
+#include "cluster/cib_query.h"
 #include "common/child.h"
+#include "common/host.h"
+#include "common/remote_hosts.h"
 #include "lvm/call.h"
 #include "lvm/domain.h"
 #include "lvm/group.h"
 #include "lvm/mapping.h"
-#include "common/host.h"
-#include "common/remote_hosts.h"
 
 enum { ASK_MS = 90000 };
 

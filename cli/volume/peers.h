@@ -9,8 +9,8 @@
 #ifndef VRMS_CLI_VOLUME_PEERS_H
 #define VRMS_CLI_VOLUME_PEERS_H
 
-#include "cli/base/gather.h"
 #include "cli/base/task.h"
+#include "cluster/gather.h"
 
 /* Answers one request for this host.  vrmsd's children also call it for everything else that they
  * need from LVM, because even reading metadata asks device-mapper about multipath devices. */

@@ -10,8 +10,8 @@
 #ifndef VRMS_CLI_VOLUME_VOLUMES_H
 #define VRMS_CLI_VOLUME_VOLUMES_H
 
-#include "cli/base/gather.h"
 #include "cli/base/task.h"
+#include "cluster/gather.h"
 #include "lvm/mapping.h"
 
 /* Creates a volume with an empty qcow2 image of disk_bytes, maps it on this host and adds it to

@@ -4,7 +4,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "cli/base/gather.h"
+#include "cluster/gather.h"
 #include "common/remote_hosts.h"
 #include "common/shut_out_marks.h"
 #include "common/xml.h"

@@ -2,7 +2,7 @@
  *
  * A record is the JSON object {name, version, replaces: [stamp], xml}.  It lacks "xml" after a
  * removal, and "replaces" if one of the first releases has made it.  The record of FOLDER/NAME.xml
- * is in FOLDER/.state/NAME.json.  Only cli/status/definitions_store.h writes these files; the
+ * is in FOLDER/.state/NAME.json.  Only cluster/definitions_store.h writes these files; the
  * resource agent reads them here, without a lock.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later

@@ -6,7 +6,7 @@
  * the version that they have.  Of two changes to one version, all hosts therefore take the first
  * and refuse the second.
  *
- * The module is pure.  cli/status/definitions_store.h applies its decisions to the files.
+ * The module is pure.  cluster/definitions_store.h applies its decisions to the files.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */

@@ -9,7 +9,7 @@
  * which is "" for any ring host.  A reply with "error" is a refusal.
  *
  *   {command: "gather", question, arguments, host?, timeout_ms}        -> {hosts}
- *       asks the ring, or the remote host itself, as in cli/base/gather.h.
+ *       asks the ring, or the remote host itself, as in cluster/gather.h.
  *   {command: "view", host, have?}                                     -> {view, hosts}
  *       waits until the view of a remote host (quorum/watch/remote_views.h) differs from "have",
  *       for VRMS_RELAY_VIEW_MS at most.  "hosts" is the list of common/remote_hosts.h.

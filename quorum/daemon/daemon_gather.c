@@ -48,7 +48,7 @@ struct row {
 	bool needs_root; /* it changes something, or its answer is not for the group haclient */
 	bool is_ordered; /* its requests are answered one by one, in corosync's order of delivery */
 	/* Answers from memory and must not block, with the contract of vrms_gather_answer_fn in
-	 * cli/base/gather.h.  If it is NULL, the job "vrms answer NAME" answers. */
+	 * cluster/gather.h.  If it is NULL, the job "vrms answer NAME" answers. */
 	int (*answer)(struct vrms_daemon *daemon, const json_t *arguments, json_t **ret_answer,
 		      struct vrms_error *error);
 };

@@ -3,7 +3,7 @@
  *
  * It connects the protocol of quorum/api/gather.h to a CPG group.  vrmsd answers a request from
  * memory if it can, and otherwise runs "vrms answer NAME" as a job.  The client's side is in
- * cli/base/gather.h.
+ * cluster/gather.h.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */

@@ -6,7 +6,7 @@
 
 #include "cli/hosts/ring_conf.h"
 #include "cli/planning/votes.h"
-#include "cli/status/roll_record.h"
+#include "cluster/roll_record.h"
 #include "pacemaker/cib_allowed.h"
 #include "pacemaker/cib_definition.h"
 #include "pacemaker/cib_hold.h"

@@ -78,7 +78,7 @@ parsers.lines             = agents/vm/vm_devices backup/site/site_save cli/docto
 # The parsers and these files are compiled with the sanitizers.  All others come from the archives of
 # the ordinary build.
 others = $(addprefix lib/common/,array error names units xml xml_read) $(addprefix backup/repository/,coder format) \
-	backup/policy/civil backup/remote/s3_sign cli/base/format cli/domain/hardware cli/import/description cli/status/roll_record \
+	backup/policy/civil backup/remote/s3_sign lib/common/format cli/domain/hardware cli/import/description cluster/roll_record \
 	lib/pacemaker/cib_site lib/pacemaker/cib_versions lib/placement/core/model lib/placement/io/cib_moves lib/placement/io/declared \
 	quorum/daemon/daemon_gather simulator/import/input simulator/scenario/scenario* lab/node/setup
 # A target includes these, and names those in lib/ without that directory.

@@ -3,12 +3,9 @@
 status_tests = tests/unit/cli/test_load tests/unit/cli/test_definitions_sync \
 	tests/unit/cli/test_definition_rule
 UNIT_TESTS += $(status_tests)
-status_test_libs = $(DEFINITION_LIBS) $(PLACEMENT_LIBS) $(QUORUM_WATCH_LIBS) $(DOMAIN_XML_LIBS) $(XXHASH_LIBS) $(JANSSON_LIBS)
+status_test_libs = $(PLACEMENT_LIBS) $(CLUSTER_LIBS)
 $(status_tests): LDADD = $(status_test_libs) $(CHECK_LIBS)
 $(status_tests): $(filter %.a,$(status_test_libs))
-
-tests_unit_cli_test_definitions_sync_SOURCES = tests/unit/cli/test_definitions_sync.c cli/status/definitions_sync.c \
-	cli/status/definitions_change.c cli/status/definitions_store.c cli/base/cache.c cli/base/format.c
 
 cli_vm_tests = \
 	tests/unit/cli/test_xml_edit \
@@ -17,7 +14,6 @@ cli_vm_tests = \
 UNIT_TESTS += $(cli_vm_tests)
 $(cli_vm_tests): LDADD = $(CLI_VM_LIBS) $(CHECK_LIBS)
 $(cli_vm_tests): $(filter %.a,$(CLI_VM_LIBS))
-tests_unit_cli_test_delta_SOURCES = tests/unit/cli/test_delta.c cli/base/format.c
 
 import_test = tests/unit/cli/test_import
 UNIT_TESTS += $(import_test)
@@ -29,15 +25,15 @@ UNIT_TESTS += $(notify_tests)
 $(notify_tests): LDADD = $(COMMON_LIBS) $(XXHASH_LIBS) $(JANSSON_LIBS) $(CHECK_LIBS)
 $(notify_tests): $(filter %.a,$(COMMON_LIBS))
 tests_unit_cli_test_notify_ledger_SOURCES = tests/unit/cli/test_notify_ledger.c cli/notify/ledger.c \
-	cli/notify/draft.c cli/notify/outages.c cli/notify/problems.c cli/base/format.c
+	cli/notify/draft.c cli/notify/outages.c cli/notify/problems.c
 
 hosts_test = tests/unit/cli/test_hosts
 UNIT_TESTS += $(hosts_test)
-hosts_test_libs = $(QUORUM_FENCING_LIBS) $(CLI_VM_LIBS) $(ZLIB_LIBS)
+hosts_test_libs = $(CLUSTER_LIBS) $(CLI_VM_LIBS)
 $(hosts_test): LDADD = $(hosts_test_libs) $(CHECK_LIBS)
 $(hosts_test): $(filter %.a,$(hosts_test_libs))
 tests_unit_cli_test_hosts_SOURCES = tests/unit/cli/test_hosts.c cli/hosts/cib_hosts.c cli/hosts/ring_conf.c \
-	cli/hosts/cib_remote.c cli/doctor/remote_settings.c cli/doctor/mentions.c cli/doctor/devices.c cli/base/format.c
+	cli/hosts/cib_remote.c cli/doctor/remote_settings.c cli/doctor/mentions.c
 
 probe_test = tests/unit/cli/test_probe_cluster
 UNIT_TESTS += $(probe_test)
@@ -45,7 +41,7 @@ probe_test_libs = $(BACKUP_LIBS) $(hosts_test_libs)
 $(probe_test): LDADD = $(probe_test_libs) $(CHECK_LIBS)
 $(probe_test): $(filter %.a,$(probe_test_libs))
 tests_unit_cli_test_probe_cluster_SOURCES = tests/unit/cli/test_probe_cluster.c cli/doctor/probe_cluster.c \
-	cli/doctor/check.c cli/doctor/devices.c cli/base/format.c
+	cli/doctor/check.c
 
 roll_test = tests/unit/cli/test_roll_rule
 UNIT_TESTS += $(roll_test)

@@ -6,8 +6,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cli/status/definitions_change.h"
-#include "cli/status/definitions_store.h"
+#include "cluster/definitions_change.h"
+#include "cluster/definitions_store.h"
 #include "common/field.h"
 #include "common/file.h"
 #include "quorum/api/gather.h"

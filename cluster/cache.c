@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "cli/base/cache.h"
+#include "cluster/cache.h"
 
-#include "cli/base/format.h"
 #include "common/alloc.h"
 #include "common/clock.h"
 #include "common/field.h"
 #include "common/file.h"
+#include "common/format.h"
 
 #define FOLDER "/run/vrms"
 

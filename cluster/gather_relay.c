@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "cli/base/gather_relay.h"
+#include "cluster/gather_relay.h"
 
 #include <unistd.h>
 

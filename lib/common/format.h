@@ -6,8 +6,8 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#ifndef VRMS_CLI_BASE_FORMAT_H
-#define VRMS_CLI_BASE_FORMAT_H
+#ifndef VRMS_COMMON_FORMAT_H
+#define VRMS_COMMON_FORMAT_H
 
 #include <jansson.h>
 #include <stdint.h>

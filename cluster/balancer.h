@@ -1,14 +1,16 @@
-/* balancer.h - the balancer's settings in the CIB, and its state as the hosts report it.
+/* balancer.h - the balancer's settings in the CIB.
  *
  * The settings are cluster properties in a set of their own.  The record of a failed migration is
  * there too, so that it outlasts a change of the host that decides.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#ifndef VRMS_CLI_STATUS_BALANCER_H
-#define VRMS_CLI_STATUS_BALANCER_H
+#ifndef VRMS_CLUSTER_BALANCER_H
+#define VRMS_CLUSTER_BALANCER_H
 
-#include "cli/status/overview.h"
+#include <jansson.h>
+
+#include "pacemaker/cib.h"
 
 /* This is the id of the property set, the property with the mode, and the meta attribute with which
  * a VM opts out. */
@@ -25,12 +27,5 @@ enum { VRMS_BALANCE_REST_MAX_S = 7 * 86400 };
 /* Returns {mode, threshold_pct, rest_s, demoted}, with paused_until_s during a pause and with
  * failed_resource for a day after a failed move.  A value that is not valid counts as not set. */
 json_t *vrms_balancer_settings(const struct vrms_cib *cib, int64_t now_s);
-
-/* Returns the settings with the further members that vrms-balancer(8) lists, or NULL if the
- * overview has no CIB. */
-json_t *vrms_balancer_status(const struct vrms_overview *overview, int64_t now_s);
-
-/* Returns whether the host's answer comes from a vrmsd that has the balancer and measures load. */
-bool vrms_balancer_is_measured(const json_t *answer);
 
 #endif

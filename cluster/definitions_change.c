@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "cli/status/definitions_change.h"
+#include "cluster/definitions_change.h"
 
 #include <errno.h>
 #include <sys/param.h>
 
-#include "cli/status/definitions_store.h"
+#include "cluster/definitions_store.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/field.h"

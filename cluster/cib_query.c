@@ -4,7 +4,7 @@
  * query returns the parts with their content.  The other returns an outline: the same parts and the
  * elements around them, all without children, which shows where each part belongs.
  * Source: cib_process_xpath() of Pacemaker 2.1 and 3.0. */
-#include "cli/base/cib_query.h"
+#include "cluster/cib_query.h"
 
 #include <errno.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "cli/status/definitions_store.h"
+#include "cluster/definitions_store.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -10,7 +10,7 @@
 #include <unistd.h>
 #include <xxhash.h>
 
-#include "cli/base/cache.h"
+#include "cluster/cache.h"
 #include "common/field.h"
 #include "common/file.h"
 #include "hypervisor/domain_xml.h"

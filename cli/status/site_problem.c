@@ -1,35 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "cli/status/site_state.h"
+#include "cli/status/site_problem.h"
 
-#include <unistd.h>
-
+#include "cluster/site_state.h"
 #include "common/array.h"
 #include "common/field.h"
 #include "pacemaker/cib_site.h"
 
 enum { HOSTS_SHOWN = 3 };
-
-/* The first mark is renamed to the second, so they are looked for in that order. */
-enum vrms_site_state vrms_site_state(void)
-{
-	if (access(VRMS_SITE_STOPPING_MARK, F_OK) == 0) {
-		return VRMS_SITE_STOPPING;
-	}
-	if (access(VRMS_SITE_POWERING_OFF_MARK, F_OK) == 0) {
-		return VRMS_SITE_POWERING_OFF;
-	}
-	if (access(VRMS_SITE_RECORD, F_OK) < 0) {
-		return VRMS_SITE_ON;
-	}
-	return access(VRMS_SITE_WAITING_MARK, F_OK) == 0 ? VRMS_SITE_WAITING : VRMS_SITE_BOOTING;
-}
-
-json_t *vrms_site_record(void)
-{
-	json_auto_t *record = json_load_file(VRMS_SITE_RECORD, 0, NULL);
-
-	return json_is_array(json_object_get(record, "hosts")) ? json_incref(record) : NULL;
-}
 
 static struct vrms_format describe_wait(const struct vrms_overview *overview)
 {

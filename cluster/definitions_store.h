@@ -12,8 +12,8 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#ifndef VRMS_CLI_STATUS_DEFINITIONS_STORE_H
-#define VRMS_CLI_STATUS_DEFINITIONS_STORE_H
+#ifndef VRMS_CLUSTER_DEFINITIONS_STORE_H
+#define VRMS_CLUSTER_DEFINITIONS_STORE_H
 
 #include "hypervisor/definition_record.h"
 

@@ -1,10 +1,10 @@
-/* gather_relay.h - sends a question of cli/base/gather.h to the hosts that this host's vrmsd does
+/* gather_relay.h - sends a question of cluster/gather.h to the hosts that this host's vrmsd does
  * not reach, through their relays (quorum/api/relay.h).
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#ifndef VRMS_CLI_BASE_GATHER_RELAY_H
-#define VRMS_CLI_BASE_GATHER_RELAY_H
+#ifndef VRMS_CLUSTER_GATHER_RELAY_H
+#define VRMS_CLUSTER_GATHER_RELAY_H
 
 #include <jansson.h>
 #include <stdbool.h>

@@ -19,10 +19,10 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#ifndef VRMS_CLI_STATUS_ROLL_RECORD_H
-#define VRMS_CLI_STATUS_ROLL_RECORD_H
+#ifndef VRMS_CLUSTER_ROLL_RECORD_H
+#define VRMS_CLUSTER_ROLL_RECORD_H
 
-#include "cli/base/format.h"
+#include "common/format.h"
 #include "pacemaker/cib.h"
 
 #define VRMS_ROLL "vrms-roll"

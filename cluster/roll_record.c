@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "cli/status/roll_record.h"
+#include "cluster/roll_record.h"
 
 #include <errno.h>
 

@@ -7,10 +7,10 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#ifndef VRMS_CLI_STATUS_DEFINITIONS_CHANGE_H
-#define VRMS_CLI_STATUS_DEFINITIONS_CHANGE_H
+#ifndef VRMS_CLUSTER_DEFINITIONS_CHANGE_H
+#define VRMS_CLUSTER_DEFINITIONS_CHANGE_H
 
-#include "cli/status/definitions_sync.h"
+#include "cluster/definitions_sync.h"
 #include "hypervisor/definition_record.h"
 
 /* One definition as the cluster has it.  The caller sets the first four members. */

@@ -1,23 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "cli/status/definitions.h"
+#include "cluster/definitions.h"
 
 #include <errno.h>
-#include <unistd.h>
 
-#include "cli/status/answers.h"
-#include "cli/status/commands.h"
-#include "cli/status/definitions_store.h"
-#include "cli/base/format.h"
-#include "cli/base/cib_query.h"
 #include "common/field.h"
 #include "common/host.h"
 #include "common/remote_hosts.h"
 #include "pacemaker/cib_change.h"
 #include "pacemaker/cib_definition.h"
 #include "quorum/api/ipc.h"
-#include "quorum/api/vm_socket.h"
 
-enum { ANSWER_MS = 20000, COMPARE_S = 600, RECORD_TRIES = 60, RECORD_PAUSE_MS = 100 };
+enum { ANSWER_MS = 20000, RECORD_TRIES = 60, RECORD_PAUSE_MS = 100 };
 
 /* Only the ring gets changes in one order, so it alone decides on them.  A remote host compares its
  * copies only with the ring, or all remote hosts would ask each other when a site starts. */
@@ -53,7 +46,7 @@ static void pass_on(const json_t *change)
 	}
 }
 
-static const struct vrms_sync *peers(void)
+const struct vrms_sync *vrms_definitions_peers(void)
 {
 	static struct vrms_sync sync = {.folder = VRMS_DEFINITIONS_FOLDER,
 					.ask = ask,
@@ -63,7 +56,7 @@ static const struct vrms_sync *peers(void)
 	return &sync;
 }
 
-static int check_quorum(struct vrms_error *error)
+int vrms_definitions_check_quorum(struct vrms_error *error)
 {
 	json_auto_t *status = NULL;
 	int rc = vrms_ipc_ask(json_pack("{s:s}", "command", "status"), &status, error);
@@ -110,23 +103,23 @@ int vrms_definitions_settle(const struct vrms_cib *cib, struct vrms_shared_defin
 	if (rc < 0) {
 		return rc;
 	}
-	rc = check_quorum(error);
+	rc = vrms_definitions_check_quorum(error);
 	definition->recorded = vrms_definitions_recorded(cib, definition->name);
 	definition->is_cib_unknown = cib == NULL;
-	return rc < 0 ? rc : vrms_change_settle(peers(), definition, error);
+	return rc < 0 ? rc : vrms_change_settle(vrms_definitions_peers(), definition, error);
 }
 
 int vrms_definitions_send(struct vrms_shared_definition *definition, const char *xml,
 			  struct vrms_error *error)
 {
-	return vrms_change_send(peers(), definition, xml, error);
+	return vrms_change_send(vrms_definitions_peers(), definition, xml, error);
 }
 
 int vrms_definitions_find_edits(json_t *names, struct vrms_error *error)
 {
-	int rc = check_quorum(error);
+	int rc = vrms_definitions_check_quorum(error);
 
-	return rc < 0 ? rc : vrms_sync_find_edits(peers(), names, error);
+	return rc < 0 ? rc : vrms_sync_find_edits(vrms_definitions_peers(), names, error);
 }
 
 /* ---- the versions in the CIB */
@@ -191,108 +184,7 @@ int vrms_definitions_record(const struct vrms_cib *cib, const json_t *stamps, bo
 	return 0;
 }
 
-/* ---- what vrmsd runs */
-
 int vrms_answer_definitions(const json_t *arguments, json_t **ret_answer, struct vrms_error *error)
 {
-	return vrms_sync_answer(peers(), arguments, ret_answer, error);
-}
-
-/* Adds the definitions whose copy has the recorded XML under a lesser number. */
-static void add_misnumbered(const struct vrms_cib *cib, const json_t *stamps, json_t *names)
-{
-	for (int i = 0; cib != NULL && i < vrms_cib_resource_count(cib); i++) {
-		const struct vrms_definition_name name =
-		    vrms_definitions_name(vrms_cib_definition_path(cib, i));
-		const struct vrms_stamp own = vrms_stamp_parse(vrms_field_text(stamps, name.text));
-		const struct vrms_stamp recorded =
-		    vrms_stamp_parse(vrms_cib_definition_version(cib, i));
-
-		if (vrms_stamp_has_same_xml(own, recorded) &&
-		    vrms_stamp_compare(own, recorded) < 0) {
-			json_object_set_new(names, name.text, json_true());
-		}
-	}
-}
-
-/* Takes up the edits of these definitions, and records the versions of all.  A definition that
- * fails does not keep the others from their turn. */
-static int take_up_and_record(json_t *edited, struct vrms_error *error)
-{
-	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
-	json_auto_t *copies = vrms_store_copies(VRMS_DEFINITIONS_FOLDER), *stamps = json_object();
-	struct vrms_error why;
-	int rc = 0;
-
-	if (json_object_size(copies) + json_object_size(edited) == 0) {
-		return 0;
-	}
-	/* Pacemaker does not run yet while the host starts, and the CIB then stays NULL. */
-	(void)!vrms_cib_query_for_display(&cib, &why);
-	VRMS_EACH_MEMBER (name, copy, copies) {
-		json_object_set(stamps, name, json_array_get(copy, 0));
-	}
-	add_misnumbered(cib, stamps, edited);
-	VRMS_EACH_MEMBER (name, unused, edited) {
-		struct vrms_shared_definition definition VRMS_CLEANUP(
-		    vrms_shared_definition_done) = {.name = name};
-
-		if (vrms_definitions_settle(cib, &definition, &why) < 0) {
-			rc =
-			    vrms_error_set(error, -EAGAIN, "an edit is not taken up: %s", why.text);
-		} else {
-			vrms_field_set_text(stamps, name,
-					    vrms_record_stamp(definition.record).text);
-		}
-	}
-	if (vrms_definitions_record(cib, stamps, true, &why) < 0) {
-		return vrms_error_set(error, -EAGAIN, "not recorded in the CIB: %s", why.text);
-	}
-	return rc;
-}
-
-int vrms_command_take_up_edits(const struct vrms_call *call, struct vrms_error *error)
-{
-	json_auto_t *none = json_object(), *own = NULL;
-
-	(void)call;
-	alarm(COMPARE_S);
-	int rc = vrms_sync_answer(peers(), none, &own, error);
-	json_t *edited = json_object_get(own, "edited");
-
-	return rc < 0 || json_object_size(edited) == 0 ? rc : take_up_and_record(edited, error);
-}
-
-/* vrmsd logs as a warning whatever this command writes to VRMS_VM_SOCKET_FD
- * (quorum/daemon/daemon_jobs.h). */
-int vrms_command_compare_definitions(const struct vrms_call *call, struct vrms_error *error)
-{
-	json_auto_t *edited = json_object();
-	struct vrms_error why, why_not_taken;
-
-	(void)call;
-	(void)error;
-	alarm(COMPARE_S);
-	bool is_quorate = check_quorum(&why) == 0;
-	int others = vrms_sync_compare(peers(), is_quorate, edited, &why);
-	int rc = is_quorate ? take_up_and_record(edited, &why_not_taken) : 0;
-	int64_t confirmed_s = vrms_store_confirmed_s(VRMS_DEFINITIONS_FOLDER);
-
-	if (others == 0 && vrms_remote_is_this_host()) {
-		others = vrms_error_set(&why, -EHOSTUNREACH, "no host of the ring has answered");
-	}
-	if (others < 0) {
-		dprintf(VRMS_VM_SOCKET_FD, "not compared with all hosts: %s", why.text);
-		return VRMS_EXIT_ERROR;
-	}
-	if (rc < 0) {
-		dprintf(VRMS_VM_SOCKET_FD, "%s", why_not_taken.text);
-		return VRMS_EXIT_ERROR;
-	}
-	if (others == 0 && confirmed_s != 0) {
-		dprintf(VRMS_VM_SOCKET_FD,
-			"no other host answers; this host starts VMs from its own copies, as of %s",
-			vrms_format_date(confirmed_s).text);
-	}
-	return VRMS_EXIT_OK;
+	return vrms_sync_answer(vrms_definitions_peers(), arguments, ret_answer, error);
 }

@@ -1,18 +1,19 @@
 /* definitions.h - keeps the XML definitions of VMs in /etc/vrms/vm/NAME.xml on every host, so that
  * the cluster needs no shared folder for them.
  *
- * This module connects cli/status/definitions_change.h to vrmsd, which carries the requests, and to
+ * This module connects cluster/definitions_change.h to vrmsd, which carries the requests, and to
  * the CIB, which records the current versions.  To read a definition, read its file.  A name is 1
  * to 200 bytes of UTF-8 without '/' and control characters, and does not begin with a dot.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#ifndef VRMS_CLI_STATUS_DEFINITIONS_H
-#define VRMS_CLI_STATUS_DEFINITIONS_H
+#ifndef VRMS_CLUSTER_DEFINITIONS_H
+#define VRMS_CLUSTER_DEFINITIONS_H
 
 #include <limits.h>
 
-#include "cli/status/definitions_change.h"
+#include "cluster/definitions_change.h"
+#include "cluster/gather.h"
 #include "pacemaker/cib.h"
 
 #define VRMS_DEFINITIONS_FOLDER VRMS_CONFDIR "/vm"
@@ -43,5 +44,14 @@ VRMS_MUST_CHECK int vrms_definitions_find_edits(json_t *names, struct vrms_error
  * can_wait: while a VM migrates, the versions are left to the next run of vrmsd's job. */
 VRMS_MUST_CHECK int vrms_definitions_record(const struct vrms_cib *cib, const json_t *stamps,
 					    bool can_wait, struct vrms_error *error);
+
+/* Returns this host's directory and its way to the other hosts, for cluster/definitions_sync.h. */
+const struct vrms_sync *vrms_definitions_peers(void);
+
+/* Returns 0, -ENOTCONN if this partition has no quorum, or an error of vrms_ipc_ask(). */
+VRMS_MUST_CHECK int vrms_definitions_check_quorum(struct vrms_error *error);
+
+/* Answers "definitions", which cluster/definitions_sync.h describes. */
+vrms_gather_answer_fn vrms_answer_definitions;
 
 #endif

@@ -5,8 +5,8 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#ifndef VRMS_CLI_BASE_CIB_QUERY_H
-#define VRMS_CLI_BASE_CIB_QUERY_H
+#ifndef VRMS_CLUSTER_CIB_QUERY_H
+#define VRMS_CLUSTER_CIB_QUERY_H
 
 #include "pacemaker/cib.h"
 

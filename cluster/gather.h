@@ -1,6 +1,6 @@
 /* gather.h - sends a named request, a "question", to one host or to all hosts and collects the
  * answers.  vrmsd carries the request, so the commands need no ssh between the hosts.  Where
- * Corosync does not reach, to and from remote hosts, it travels as in cli/base/gather_relay.h.
+ * Corosync does not reach, to and from remote hosts, it travels as in cluster/gather_relay.h.
  *
  * Every question has a row in quorum/daemon/daemon_gather.c.  A question that vrmsd does not
  * answer from its own memory has a second row in cli/answer.c, and vrmsd runs "vrms answer
@@ -8,8 +8,8 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#ifndef VRMS_CLI_BASE_GATHER_H
-#define VRMS_CLI_BASE_GATHER_H
+#ifndef VRMS_CLUSTER_GATHER_H
+#define VRMS_CLUSTER_GATHER_H
 
 #include <jansson.h>
 #include <stdbool.h>

@@ -5,8 +5,8 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#ifndef VRMS_CLI_BASE_CACHE_H
-#define VRMS_CLI_BASE_CACHE_H
+#ifndef VRMS_CLUSTER_CACHE_H
+#define VRMS_CLUSTER_CACHE_H
 
 #include <jansson.h>
 #include <stdint.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "cli/base/format.h"
+#include "common/format.h"
 
 #include <stdarg.h>
 #include <string.h>

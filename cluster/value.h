@@ -5,8 +5,8 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#ifndef VRMS_CLI_DOCTOR_VALUE_H
-#define VRMS_CLI_DOCTOR_VALUE_H
+#ifndef VRMS_CLUSTER_VALUE_H
+#define VRMS_CLUSTER_VALUE_H
 
 #include "common/field.h"
 #include "common/parse.h"

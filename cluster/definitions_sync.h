@@ -1,5 +1,5 @@
-/* definitions_sync.h - brings the definitions of VMs (cli/status/definitions_store.h) to the same
- * version on all hosts.  cli/status/definitions_change.h makes new versions.
+/* definitions_sync.h - brings the definitions of VMs (cluster/definitions_store.h) to the same
+ * version on all hosts.  cluster/definitions_change.h makes new versions.
  *
  * One host asks and the others answer.  A request has one of these forms:
  *
@@ -13,8 +13,8 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#ifndef VRMS_CLI_STATUS_DEFINITIONS_SYNC_H
-#define VRMS_CLI_STATUS_DEFINITIONS_SYNC_H
+#ifndef VRMS_CLUSTER_DEFINITIONS_SYNC_H
+#define VRMS_CLUSTER_DEFINITIONS_SYNC_H
 
 #include <jansson.h>
 #include <stdbool.h>

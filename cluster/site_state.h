@@ -13,13 +13,11 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#ifndef VRMS_CLI_STATUS_SITE_STATE_H
-#define VRMS_CLI_STATUS_SITE_STATE_H
+#ifndef VRMS_CLUSTER_SITE_STATE_H
+#define VRMS_CLUSTER_SITE_STATE_H
 
 #include <jansson.h>
 
-#include "cli/base/format.h"
-#include "cli/status/overview.h"
 #include "quorum/api/ipc.h"
 
 #define VRMS_SITE_RECORD            VRMS_STATEDIR "/site-off.json"
@@ -40,12 +38,5 @@ enum vrms_site_state vrms_site_state(void);
 
 /* Returns a new reference to the record, or NULL if it is missing or damaged. */
 json_t *vrms_site_record(void);
-
-/* Returns the id of the status's problem, "site.off" or "site.waiting", and sets its text.  Returns
- * NULL while the site is on. */
-const char *vrms_site_problem(const struct vrms_overview *overview, struct vrms_format *ret_text);
-
-/* Returns whether a problem with this id is to be expected beside that one. */
-bool vrms_site_explains(const char *id);
 
 #endif

@@ -5,8 +5,8 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#ifndef VRMS_CLI_DOCTOR_DEVICES_H
-#define VRMS_CLI_DOCTOR_DEVICES_H
+#ifndef VRMS_CLUSTER_DEVICES_H
+#define VRMS_CLUSTER_DEVICES_H
 
 #include "pacemaker/cib.h"
 

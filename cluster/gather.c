@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "cli/base/gather.h"
+#include "cluster/gather.h"
 
 #include <errno.h>
 
-#include "cli/base/gather_relay.h"
+#include "cluster/gather_relay.h"
 #include "common/alloc.h"
 #include "common/child.h"
 #include "common/clock.h"

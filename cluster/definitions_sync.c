@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "cli/status/definitions_sync.h"
+#include "cluster/definitions_sync.h"
 
 #include <errno.h>
 #include <xxhash.h>
 
-#include "cli/status/definitions_store.h"
+#include "cluster/definitions_store.h"
 #include "common/alloc.h"
 #include "common/field.h"
 

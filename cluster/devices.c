@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Source: Pacemaker Explained, "Special Options for Fencing Resources" and "Fencing Topologies". */
-#include "cli/doctor/devices.h"
+#include "cluster/devices.h"
 
 #include <fnmatch.h>
 #include <zlib.h>
 
-#include "cli/doctor/value.h"
+#include "cluster/value.h"
 #include "common/alloc.h"
 #include "common/xml.h"
 #include "quorum/fencing/topology.h"

@@ -1,0 +1,19 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+
+# The logic about the whole cluster that vrms and vrms-backup share.
+noinst_LIBRARIES += cluster/libvrms-cluster.a
+cluster_libvrms_cluster_a_SOURCES = \
+	cluster/balancer.c cluster/balancer.h \
+	cluster/cache.c cluster/cache.h \
+	cluster/cib_query.c cluster/cib_query.h \
+	cluster/definitions.c cluster/definitions.h \
+	cluster/definitions_change.c cluster/definitions_change.h \
+	cluster/definitions_store.c cluster/definitions_store.h \
+	cluster/definitions_sync.c cluster/definitions_sync.h \
+	cluster/devices.c cluster/devices.h \
+	cluster/gather.c cluster/gather.h \
+	cluster/gather_relay.c cluster/gather_relay.h \
+	cluster/roll_record.c cluster/roll_record.h \
+	cluster/site_state.c cluster/site_state.h \
+	cluster/value.h
+CLUSTER_LIBS = cluster/libvrms-cluster.a $(DEFINITION_LIBS) $(QUORUM_WATCH_LIBS) $(XXHASH_LIBS) $(ZLIB_LIBS)
