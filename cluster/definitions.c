@@ -98,7 +98,7 @@ struct vrms_stamp vrms_definitions_recorded(const struct vrms_cib *cib, const ch
 int vrms_definitions_settle(const struct vrms_cib *cib, struct vrms_shared_definition *definition,
 			    struct vrms_error *error)
 {
-	int rc = vrms_change_check(definition->name, NULL, error);
+	int rc = vrms_shared_definition_check(definition->name, NULL, error);
 
 	if (rc < 0) {
 		return rc;
@@ -106,13 +106,14 @@ int vrms_definitions_settle(const struct vrms_cib *cib, struct vrms_shared_defin
 	rc = vrms_definitions_check_quorum(error);
 	definition->recorded = vrms_definitions_recorded(cib, definition->name);
 	definition->is_cib_unknown = cib == NULL;
-	return rc < 0 ? rc : vrms_change_settle(vrms_definitions_peers(), definition, error);
+	return rc < 0 ? rc
+		      : vrms_shared_definition_settle(vrms_definitions_peers(), definition, error);
 }
 
 int vrms_definitions_send(struct vrms_shared_definition *definition, const char *xml,
 			  struct vrms_error *error)
 {
-	return vrms_change_send(vrms_definitions_peers(), definition, xml, error);
+	return vrms_shared_definition_send(vrms_definitions_peers(), definition, xml, error);
 }
 
 int vrms_definitions_find_edits(json_t *names, struct vrms_error *error)

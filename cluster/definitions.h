@@ -27,13 +27,13 @@ struct vrms_definition_name vrms_definitions_name(const char *path);
 /* Returns the version that the CIB records for a definition.  `cib` may be NULL. */
 struct vrms_stamp vrms_definitions_recorded(const struct vrms_cib *cib, const char *name);
 
-/* Calls vrms_change_settle() with what the CIB says, which is NULL if Pacemaker does not answer.
- * Further errors are -ECONNREFUSED (no vrmsd runs here) and -ENOTCONN (no quorum). */
+/* Calls vrms_shared_definition_settle() with what the CIB says, which is NULL if Pacemaker does not
+ * answer. Further errors are -ECONNREFUSED (no vrmsd runs here) and -ENOTCONN (no quorum). */
 VRMS_MUST_CHECK int vrms_definitions_settle(const struct vrms_cib *cib,
 					    struct vrms_shared_definition *definition,
 					    struct vrms_error *error);
 
-/* These call vrms_change_send() and vrms_sync_find_edits(). */
+/* These call vrms_shared_definition_send() and vrms_sync_find_edits(). */
 VRMS_MUST_CHECK int vrms_definitions_send(struct vrms_shared_definition *definition,
 					  const char *xml, struct vrms_error *error);
 VRMS_MUST_CHECK int vrms_definitions_find_edits(json_t *names, struct vrms_error *error);

@@ -115,7 +115,7 @@ static int make_record(const char *name, const char *xml, const struct vrms_vers
 	return rc;
 }
 
-int vrms_change_check(const char *name, const char *xml, struct vrms_error *error)
+int vrms_shared_definition_check(const char *name, const char *xml, struct vrms_error *error)
 {
 	json_auto_t *record = NULL;
 
@@ -217,8 +217,9 @@ static int send_change(const struct vrms_sync *peers, struct vrms_shared_definit
 	return rc;
 }
 
-int vrms_change_send(const struct vrms_sync *peers, struct vrms_shared_definition *definition,
-		     const char *xml, struct vrms_error *error)
+int vrms_shared_definition_send(const struct vrms_sync *peers,
+				struct vrms_shared_definition *definition, const char *xml,
+				struct vrms_error *error)
 {
 	return send_change(peers, definition, xml, NULL, error);
 }
@@ -337,8 +338,9 @@ static int settle_once(const struct vrms_sync *peers, struct vrms_shared_definit
 	return rc < 0 ? rc : 1;
 }
 
-int vrms_change_settle(const struct vrms_sync *peers, struct vrms_shared_definition *definition,
-		       struct vrms_error *error)
+int vrms_shared_definition_settle(const struct vrms_sync *peers,
+				  struct vrms_shared_definition *definition,
+				  struct vrms_error *error)
 {
 	for (int round = 0; round < SETTLE_ROUNDS_MAX; round++) {
 		int rc = settle_once(peers, definition, error);

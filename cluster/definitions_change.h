@@ -31,20 +31,21 @@ void vrms_shared_definition_done(struct vrms_shared_definition *definition);
  * Returns 0, -ESTALE if the current version may be on a host that does not answer, -EAGAIN if
  * others keep changing the definition, -EIO if this host cannot read its store, or an error of the
  * transport. */
-VRMS_MUST_CHECK int vrms_change_settle(const struct vrms_sync *peers,
-				       struct vrms_shared_definition *definition,
-				       struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_shared_definition_settle(const struct vrms_sync *peers,
+						  struct vrms_shared_definition *definition,
+						  struct vrms_error *error);
 
-/* Replaces the version that vrms_change_settle() has found, and updates definition->record.  A NULL
- * xml removes the definition.
+/* Replaces the version that vrms_shared_definition_settle() has found, and updates
+ * definition->record.  A NULL xml removes the definition.
  *
  * Returns 0 when at least one host has stored the change and none has refused it.  Returns -EAGAIN
  * if another change has come first, -EIO if no host has confirmed it, -EINVAL or -EFBIG. */
-VRMS_MUST_CHECK int vrms_change_send(const struct vrms_sync *peers,
-				     struct vrms_shared_definition *definition, const char *xml,
-				     struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_shared_definition_send(const struct vrms_sync *peers,
+						struct vrms_shared_definition *definition,
+						const char *xml, struct vrms_error *error);
 
-/* Checks the name and the XML as vrms_change_send() does, and sends nothing. */
-VRMS_MUST_CHECK int vrms_change_check(const char *name, const char *xml, struct vrms_error *error);
+/* Checks the name and the XML as vrms_shared_definition_send() does, and sends nothing. */
+VRMS_MUST_CHECK int vrms_shared_definition_check(const char *name, const char *xml,
+						 struct vrms_error *error);
 
 #endif

@@ -51,7 +51,7 @@ void vrms_cli_warn_of_readers(const char *file)
  * still opens. */
 static int open_with(const struct vrms_cli *cli, struct vrms_open *open, struct vrms_error *error)
 {
-	const struct vrms_store *store = open->remote != NULL ? vrms_remote_port(open->remote)
+	const struct vrms_store *store = open->remote != NULL ? vrms_offsite_port(open->remote)
 							      : vrms_store_posix_port(open->posix);
 	struct vrms_secret secret = {open->secret, open->secret_size};
 	int rc = vrms_repository_open(store, open->secret != NULL ? &secret : NULL,
@@ -105,7 +105,7 @@ void vrms_open_done(struct vrms_open *open)
 	vrms_repository_close(open->repository);
 	vrms_lock_release(open->lock);
 	vrms_store_posix_close(open->posix);
-	vrms_remote_close(open->remote);
+	vrms_offsite_close(open->remote);
 	if (open->secret != NULL) {
 		explicit_bzero(open->secret, open->secret_size);
 	}
@@ -183,7 +183,7 @@ static int open_remote(const struct vrms_cli *cli, const struct vrms_policies *p
 		       const struct vrms_policy_remote *settings, struct vrms_open *open,
 		       struct vrms_error *error)
 {
-	struct vrms_remote_request request = {settings, cli->as_of, cli->stop, warn_of_request};
+	struct vrms_offsite_request request = {settings, cli->as_of, cli->stop, warn_of_request};
 	struct vrms_cli keyed = *cli;
 
 	if (cli->key_file == NULL && cli->key_command == NULL) {
@@ -194,17 +194,17 @@ static int open_remote(const struct vrms_cli *cli, const struct vrms_policies *p
 				 &open->secret_size, error);
 
 	if (rc == 0) {
-		rc = vrms_remote_open(&request, &open->remote, error);
+		rc = vrms_offsite_open(&request, &open->remote, error);
 	}
 	if (rc < 0) {
 		return rc;
 	}
 	rc = open_with(&keyed, open, error);
 	if (rc == 0) {
-		rc = vrms_remote_authenticate(open->remote, open->repository, error);
+		rc = vrms_offsite_authenticate(open->remote, open->repository, error);
 	}
 	return rc < 0 ? vrms_error_wrap(error, rc, "the copy of %s",
-					vrms_local_time(vrms_remote_time_s(open->remote)).text)
+					vrms_local_time(vrms_offsite_time_s(open->remote)).text)
 		      : 0;
 }
 

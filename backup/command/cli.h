@@ -45,7 +45,7 @@ struct vrms_cli {
 /* The repository that --repository or VRMS_BACKUP_REPOSITORY names, open and locked.  A remote can
  * only be read, and has neither `posix` nor `lock`. */
 struct vrms_open {
-	struct vrms_remote *remote; /* NULL for a directory */
+	struct vrms_offsite *remote; /* NULL for a directory */
 	struct vrms_store_posix *posix;
 	struct vrms_lock *lock;
 	struct vrms_repository *repository;

@@ -82,7 +82,7 @@ static void print_loss(const char *text)
 /* The site's secrets go only into an encrypted repository. */
 static bool is_withheld(const struct vrms_copy *copy, const char *vm)
 {
-	return vrms_site_is_secret(vm) && !vrms_repository_config(copy->to)->is_encrypted;
+	return vrms_saved_site_is_secret(vm) && !vrms_repository_config(copy->to)->is_encrypted;
 }
 
 /* Each VM's points on their own.  Returns how many were left out. */
@@ -224,6 +224,6 @@ int vrms_command_copy(const struct vrms_cli *cli, struct vrms_error *error)
 	if (remote == NULL && cli->rate_bytes > 0) {
 		return vrms_error_set(error, -EINVAL, "--rate is only for a copy to a remote");
 	}
-	return remote != NULL ? vrms_remote_copy(cli, remote, error)
+	return remote != NULL ? vrms_offsite_copy(cli, remote, error)
 			      : copy_to_directory(cli, error);
 }

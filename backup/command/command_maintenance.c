@@ -173,7 +173,7 @@ static struct vrms_retention find_rules(const struct vrms_cli *cli,
 	    policies != NULL ? vrms_policies_find(policies, vm) : NULL;
 
 	/* The site is saved only when it changes, so the rules for VMs do not suit it. */
-	if (policies != NULL && vrms_site_is_point(vm)) {
+	if (policies != NULL && vrms_saved_site_is_point(vm)) {
 		return (struct vrms_retention){{[VRMS_KEEP_LAST] = 10,
 						[VRMS_KEEP_DAILY] = 31,
 						[VRMS_KEEP_MONTHLY] = 24,

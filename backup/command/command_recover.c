@@ -283,7 +283,7 @@ static int keep_report(const struct vrms_cli *cli, const json_t *report, const c
 		       struct vrms_error *error)
 {
 	struct vrms_open open VRMS_CLEANUP(vrms_open_done) = {0};
-	struct vrms_site_files files VRMS_CLEANUP(vrms_site_files_done) = {0};
+	struct vrms_saved_site_files files VRMS_CLEANUP(vrms_saved_site_files_done) = {0};
 	char *text VRMS_CLEANUP(vrms_freep) = VRMS_ALLOCATED(json_dumps(report, JSON_INDENT(1)));
 	struct vrms_cli patient = *cli;
 
@@ -298,9 +298,10 @@ static int keep_report(const struct vrms_cli *cli, const json_t *report, const c
 		printf("the repository cannot be written, so the report is kept in %s\n", path);
 		return vrms_file_write(path, text, strlen(text), 0644, error);
 	}
-	vrms_site_files_add(&files, "report.json", text);
+	vrms_saved_site_files_add(&files, "report.json", text);
 	return rc < 0 ? vrms_error_wrap(error, rc, "the report is not kept")
-		      : vrms_site_write(open.repository, VRMS_SITE_REPORT, &files, summary, error);
+		      : vrms_saved_site_write(open.repository, VRMS_SAVED_SITE_REPORT, &files,
+					      summary, error);
 }
 
 /* A scheduled rehearsal is about the newest points, whichever its plan names. */
@@ -383,12 +384,14 @@ static int show_report(const struct vrms_cli *cli, struct vrms_error *error)
 	struct vrms_open open VRMS_CLEANUP(vrms_open_done) = {0};
 	struct vrms_point point VRMS_CLEANUP(vrms_point_done) = {0};
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = vrms_open_point(cli, "recover",
-				 cli->argument_count > 0 ? cli->arguments[0] : VRMS_SITE_REPORT,
-				 &open, &point, error);
+	int rc =
+	    vrms_open_point(cli, "recover",
+			    cli->argument_count > 0 ? cli->arguments[0] : VRMS_SAVED_SITE_REPORT,
+			    &open, &point, error);
 
 	if (rc == 0) {
-		rc = vrms_site_read_file(open.repository, &point, "report.json", &text, error);
+		rc =
+		    vrms_saved_site_read_file(open.repository, &point, "report.json", &text, error);
 	}
 	if (rc < 0) {
 		return rc == -ENOENT && open.repository != NULL
@@ -429,40 +432,41 @@ int vrms_command_recover(const struct vrms_cli *cli, struct vrms_error *error)
 /* ---- The schedule */
 
 static int save_if_changed(const struct vrms_cli *cli, const char *name,
-			   const struct vrms_site_files *files, struct vrms_error *error)
+			   const struct vrms_saved_site_files *files, struct vrms_error *error)
 {
 	struct vrms_open open VRMS_CLEANUP(vrms_open_done) = {0};
 	int rc = vrms_open_repository(cli, VRMS_LOCK_READER, "schedule", &open, error);
 
 	if (rc < 0 || files->count == 0 ||
-	    (vrms_site_is_secret(name) && !vrms_repository_config(open.repository)->is_encrypted) ||
-	    vrms_site_is_saved(open.repository, name, files)) {
+	    (vrms_saved_site_is_secret(name) &&
+	     !vrms_repository_config(open.repository)->is_encrypted) ||
+	    vrms_saved_site_is_saved(open.repository, name, files)) {
 		return rc;
 	}
 	vrms_open_done(&open);
 	rc = vrms_open_repository(cli, VRMS_LOCK_WRITER, "saving the site", &open, error);
-	return rc < 0 ? rc : vrms_site_write(open.repository, name, files, NULL, error);
+	return rc < 0 ? rc : vrms_saved_site_write(open.repository, name, files, NULL, error);
 }
 
 int vrms_care_save_site(const struct vrms_policy_world *world, struct vrms_error *error)
 {
-	struct vrms_site_files open VRMS_CLEANUP(vrms_site_files_done) = {0};
-	struct vrms_site_files secret VRMS_CLEANUP(vrms_site_files_done) = {0};
+	struct vrms_saved_site_files open VRMS_CLEANUP(vrms_saved_site_files_done) = {0};
+	struct vrms_saved_site_files secret VRMS_CLEANUP(vrms_saved_site_files_done) = {0};
 
 	if (world->cli.dry_run || world->cluster == NULL ||
 	    !vrms_cluster_has_quorum(world->cluster) || atomic_load(world->cli.stop)) {
 		return 0;
 	}
 	char *name VRMS_CLEANUP(vrms_freep) =
-	    vrms_xasprintf(VRMS_SITE_PREFIX "%s", vrms_cluster_node(world->cluster));
-	int rc = vrms_site_collect(vrms_cluster_cib(world->cluster),
-				   vrms_getenv("VRMS_SITE_ROOT", ""), &open, &secret, error);
+	    vrms_xasprintf(VRMS_SAVED_SITE_PREFIX "%s", vrms_cluster_node(world->cluster));
+	int rc = vrms_saved_site_collect(vrms_cluster_cib(world->cluster),
+					 vrms_getenv("VRMS_SITE_ROOT", ""), &open, &secret, error);
 
 	if (rc == 0) {
 		rc = save_if_changed(&world->cli, name, &open, error);
 	}
 	if (rc == 0) {
-		vrms_xappendf(&name, VRMS_SITE_SECRETS);
+		vrms_xappendf(&name, VRMS_SAVED_SITE_SECRETS);
 		rc = save_if_changed(&world->cli, name, &secret, error);
 	}
 	return rc < 0 ? vrms_error_wrap(error, rc, "saving the site") : 0;
@@ -476,7 +480,7 @@ static int find_last_rehearsal(const struct vrms_cli *cli, int64_t *ret_time_s,
 	int rc = vrms_open_repository(cli, VRMS_LOCK_READER, "schedule", &open, error);
 
 	if (rc == 0) {
-		rc = vrms_points_read(open.repository, VRMS_SITE_REPORT, &list, error);
+		rc = vrms_points_read(open.repository, VRMS_SAVED_SITE_REPORT, &list, error);
 	}
 	*ret_time_s = list.count > 0 ? list.points[list.count - 1].time_s : VRMS_SCHEDULE_NEVER;
 	return rc;
@@ -514,8 +518,9 @@ const char *vrms_care_failed_rehearsal(const struct vrms_point_list *list)
 	const char *note = "";
 
 	for (size_t i = 0; i < list->count; i++) {
-		note =
-		    strcmp(list->points[i].vm, VRMS_SITE_REPORT) == 0 ? list->points[i].note : note;
+		note = strcmp(list->points[i].vm, VRMS_SAVED_SITE_REPORT) == 0
+			   ? list->points[i].note
+			   : note;
 	}
 	return strncmp(note, FAILED, strlen(FAILED)) == 0 ? note : NULL;
 }

@@ -102,8 +102,8 @@ static int copy(const struct vrms_cli *cli, const struct vrms_policy_remote *rem
 	return result.findings > 0;
 }
 
-int vrms_remote_copy(const struct vrms_cli *cli, const struct vrms_policy_remote *remote,
-		     struct vrms_error *error)
+int vrms_offsite_copy(const struct vrms_cli *cli, const struct vrms_policy_remote *remote,
+		      struct vrms_error *error)
 {
 	struct vrms_policy_remote own = *remote;
 
@@ -117,7 +117,7 @@ int vrms_remote_copy(const struct vrms_cli *cli, const struct vrms_policy_remote
 }
 
 static int64_t due_since(const struct vrms_policy_remote *remote,
-			 const struct vrms_remote_record *record)
+			 const struct vrms_offsite_record *record)
 {
 	return vrms_schedule_due_since(&remote->copy, vrms_zone_here(),
 				       record->copied_s > 0 ? record->copied_s
@@ -130,11 +130,11 @@ static int is_due(const struct vrms_cli *cli, const struct vrms_policy_remote *r
 		  struct vrms_error *error)
 {
 	struct vrms_open open VRMS_CLEANUP(vrms_open_done) = {0};
-	struct vrms_remote_record record;
+	struct vrms_offsite_record record;
 	int rc = vrms_open_repository(cli, VRMS_LOCK_READER, "schedule", &open, error);
 
 	if (rc == 0) {
-		rc = vrms_remote_record_read(open.repository, remote, &record, error);
+		rc = vrms_offsite_record_read(open.repository, remote, &record, error);
 	}
 	if (rc < 0) {
 		return rc;
@@ -143,7 +143,7 @@ static int is_due(const struct vrms_cli *cli, const struct vrms_policy_remote *r
 	       llabs(vrms_clock_date_s() - record.failed_s) >= RETRY_S;
 }
 
-int vrms_remotes_run_due(const struct vrms_cli *cli, const struct vrms_policies *policies)
+int vrms_offsite_run_due(const struct vrms_cli *cli, const struct vrms_policies *policies)
 {
 	int failed = 0;
 
@@ -165,7 +165,7 @@ int vrms_remotes_run_due(const struct vrms_cli *cli, const struct vrms_policies 
 	return failed;
 }
 
-static void print_record(const char *name, const struct vrms_remote_record *record)
+static void print_record(const char *name, const struct vrms_offsite_record *record)
 {
 	if (record->copied_s == 0) {
 		printf("remote %s: there is no complete copy\n", name);
@@ -183,7 +183,7 @@ static void print_record(const char *name, const struct vrms_remote_record *reco
 	}
 }
 
-int vrms_remotes_status(struct vrms_repository *repository, const struct vrms_policies *policies,
+int vrms_offsite_status(struct vrms_repository *repository, const struct vrms_policies *policies,
 			bool is_printing, uint32_t *ret_alarms, struct vrms_error *error)
 {
 	uint32_t alarms = 0;
@@ -192,8 +192,8 @@ int vrms_remotes_status(struct vrms_repository *repository, const struct vrms_po
 	for (size_t i = 0;
 	     i < policies->remote_count && !vrms_repository_store(repository)->is_distant; i++) {
 		const struct vrms_policy_remote *remote = &policies->remotes[i];
-		struct vrms_remote_record record;
-		int rc = vrms_remote_record_read(repository, remote, &record, error);
+		struct vrms_offsite_record record;
+		int rc = vrms_offsite_record_read(repository, remote, &record, error);
 
 		if (rc < 0) {
 			return rc;
@@ -210,12 +210,12 @@ int vrms_remotes_status(struct vrms_repository *repository, const struct vrms_po
 	return 0;
 }
 
-int vrms_remote_list_copies(const struct vrms_cli *cli, struct vrms_error *error)
+int vrms_offsite_list_copies(const struct vrms_cli *cli, struct vrms_error *error)
 {
 	struct vrms_policies *policies VRMS_CLEANUP(vrms_policies_freep) = NULL;
 	struct vrms_s3 *s3 VRMS_CLEANUP(vrms_s3_closep) = NULL;
 	struct vrms_s3_versions versions VRMS_CLEANUP(vrms_s3_versions_done) = {0};
-	struct vrms_remote_copies copies VRMS_CLEANUP(vrms_remote_copies_done) = {0};
+	struct vrms_offsite_copies copies VRMS_CLEANUP(vrms_offsite_copies_done) = {0};
 	json_auto_t *rows = json_array();
 	const struct vrms_policy_remote *remote;
 	int rc = vrms_cli_find_remote(cli, cli->repository, &policies, &remote, error);
@@ -232,7 +232,7 @@ int vrms_remote_list_copies(const struct vrms_cli *cli, struct vrms_error *error
 		rc = vrms_s3_list(s3, VRMS_STATE_PREFIX, &versions, error);
 	}
 	if (rc == 0) {
-		rc = vrms_remote_copies_find(&versions, &copies, error);
+		rc = vrms_offsite_copies_find(&versions, &copies, error);
 	}
 	for (size_t i = 0; i < copies.count; i++) {
 		int64_t time_s = copies.rows[i].time_ms / 1000;

@@ -9,21 +9,21 @@
 #include "backup/policy/status.h"
 
 /* "copy --to NAME".  Returns 1 if the repository is damaged. */
-VRMS_MUST_CHECK int vrms_remote_copy(const struct vrms_cli *cli,
-				     const struct vrms_policy_remote *remote,
-				     struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_offsite_copy(const struct vrms_cli *cli,
+				      const struct vrms_policy_remote *remote,
+				      struct vrms_error *error);
 
 /* Makes the copies that are due.  It prints the reason of each failure, and returns their number.
  */
-int vrms_remotes_run_due(const struct vrms_cli *cli, const struct vrms_policies *policies);
+int vrms_offsite_run_due(const struct vrms_cli *cli, const struct vrms_policies *policies);
 
 /* Finds the alarms of all remotes, without asking a server.  With is_printing it prints a line for
  * each remote. */
-VRMS_MUST_CHECK int vrms_remotes_status(struct vrms_repository *repository,
+VRMS_MUST_CHECK int vrms_offsite_status(struct vrms_repository *repository,
 					const struct vrms_policies *policies, bool is_printing,
 					uint32_t *ret_alarms, struct vrms_error *error);
 
 /* "list --copies". */
-VRMS_MUST_CHECK int vrms_remote_list_copies(const struct vrms_cli *cli, struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_offsite_list_copies(const struct vrms_cli *cli, struct vrms_error *error);
 
 #endif

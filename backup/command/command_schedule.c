@@ -345,7 +345,7 @@ static int run_due(const struct vrms_cli *cli, struct vrms_error *error)
 		rc = found < 0 ? found : rc | found;
 	}
 	failed +=
-	    vrms_policy_is_keeper(&world) ? vrms_remotes_run_due(&world.cli, world.policies) : 0;
+	    vrms_policy_is_keeper(&world) ? vrms_offsite_run_due(&world.cli, world.policies) : 0;
 	failed += run_for_site(vrms_care_rehearse, &world);
 	if (rc >= 0 && is_stopped(cli)) {
 		rc = vrms_error_set(error, -ECANCELED, "cancelled");

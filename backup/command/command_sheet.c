@@ -87,9 +87,9 @@ static void print_indented(const char *text)
 /* Returns the time of the last complete copy to the remote, or 0. */
 static int64_t copied_s(const struct sheet *sheet, const struct vrms_policy_remote *remote)
 {
-	struct vrms_remote_record record;
+	struct vrms_offsite_record record;
 
-	return vrms_remote_record_read(sheet->repository, remote, &record, NULL) < 0
+	return vrms_offsite_record_read(sheet->repository, remote, &record, NULL) < 0
 		   ? 0
 		   : record.copied_s;
 }
@@ -147,12 +147,12 @@ static void print_places(const struct sheet *sheet)
 	}
 }
 
-static void print_vms(const struct vrms_site *site)
+static void print_vms(const struct vrms_saved_site *site)
 {
 	struct list vms = {"VMs in start order"};
 
 	for (size_t i = 0; i < site->vm_count; i++) {
-		const struct vrms_site_vm *vm = &site->vms[i];
+		const struct vrms_saved_site_vm *vm = &site->vms[i];
 
 		if (vm->point != NULL) {
 			list_add(&vms, vm->name,
@@ -164,7 +164,7 @@ static void print_vms(const struct vrms_site *site)
 	list_end(&vms);
 }
 
-static void print_missing(const struct sheet *sheet, const struct vrms_site *site)
+static void print_missing(const struct sheet *sheet, const struct vrms_saved_site *site)
 {
 	const struct vrms_policies *policies = sheet->world->policies;
 	struct list missing = {"Not in the repository"};
@@ -181,7 +181,7 @@ static void print_missing(const struct sheet *sheet, const struct vrms_site *sit
 		}
 	}
 	for (size_t i = 0; i < site->vm_count; i++) {
-		const struct vrms_site_vm *vm = &site->vms[i];
+		const struct vrms_saved_site_vm *vm = &site->vms[i];
 
 		if (vm->point == NULL || vm->point->gaps.count > 0) {
 			list_add(&missing, vm->name,
@@ -291,8 +291,8 @@ static int print_steps(const struct sheet *sheet, struct vrms_error *error)
 
 static int print_sheet(const struct sheet *sheet, struct vrms_error *error)
 {
-	struct vrms_site site VRMS_CLEANUP(vrms_site_done) = {0};
-	int rc = vrms_site_read(sheet->repository, NULL, &site, error);
+	struct vrms_saved_site site VRMS_CLEANUP(vrms_saved_site_done) = {0};
+	int rc = vrms_saved_site_read(sheet->repository, NULL, &site, error);
 
 	if (rc < 0) {
 		return rc;

@@ -118,14 +118,14 @@ static int list_points(const struct vrms_cli *cli, struct vrms_error *error)
 	struct vrms_open open VRMS_CLEANUP(vrms_open_done) = {0};
 	struct vrms_point_list list VRMS_CLEANUP(vrms_point_list_done) = {0};
 	const char *vm = cli->argument_count > 0 ? cli->arguments[0] : NULL;
-	bool is_site = vm != NULL && strcmp(vm, VRMS_SITE_PREFIX) == 0;
+	bool is_site = vm != NULL && strcmp(vm, VRMS_SAVED_SITE_PREFIX) == 0;
 	int rc = vrms_open_repository(cli, VRMS_LOCK_READER, "list", &open, error);
 
 	if (rc == 0) {
 		rc = vrms_points_read(open.repository, is_site ? NULL : vm, &list, error);
 	}
 	if (vm == NULL || is_site) {
-		vrms_site_filter(&list, is_site);
+		vrms_saved_site_filter(&list, is_site);
 	}
 	if (rc == 0 && vm != NULL && list.count == 0 && list.damaged_count == 0) {
 		rc = vrms_error_set(error, -ENOENT, "no backup of VM '%s'", vm);
@@ -141,7 +141,7 @@ static int list_points(const struct vrms_cli *cli, struct vrms_error *error)
 
 int vrms_command_list(const struct vrms_cli *cli, struct vrms_error *error)
 {
-	return cli->copies ? vrms_remote_list_copies(cli, error) : list_points(cli, error);
+	return cli->copies ? vrms_offsite_list_copies(cli, error) : list_points(cli, error);
 }
 
 static void print_part(const struct vrms_point_part *part)
@@ -345,7 +345,7 @@ static int add_up(struct vrms_repository *repository, struct totals *totals,
 			totals->pack_bytes += vrms_index_pack(index, i).pack_bytes;
 		}
 	}
-	vrms_site_filter(&list, false);
+	vrms_saved_site_filter(&list, false);
 	for (size_t i = 0; i < list.count && rc == 0; i++) {
 		totals->points++;
 		totals->disk_bytes += vrms_point_disk_bytes(&list.points[i]);

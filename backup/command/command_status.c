@@ -269,7 +269,7 @@ static int report_vm(struct report *report, const char *vm, const struct vrms_po
 	const struct vrms_cli *cli = &report->world->cli;
 	struct row row = {.vm = vm, .points = points, .count = count};
 
-	if (vrms_site_is_point(vm) ||
+	if (vrms_saved_site_is_point(vm) ||
 	    (cli->argument_count > 0 && strcmp(cli->arguments[0], vm) != 0)) {
 		return 0;
 	}
@@ -361,7 +361,7 @@ static int tell_status(const struct vrms_cli *cli, struct vrms_error *error)
 		rc = vrms_status_read(open.repository, &record, error);
 	}
 	if (rc == 0) {
-		rc = vrms_remotes_status(open.repository, world.policies,
+		rc = vrms_offsite_status(open.repository, world.policies,
 					 rows == NULL && !cli->nagios, &report.copy_alarms, error);
 	}
 	if (rc < 0) {

@@ -14,7 +14,7 @@
 /* The time in a name is an estimate of the server's, and may be so far ahead of it. */
 enum { NAME_AHEAD_S = 2 };
 
-void vrms_remote_copies_done(struct vrms_remote_copies *copies)
+void vrms_offsite_copies_done(struct vrms_offsite_copies *copies)
 {
 	free(copies->rows);
 	memset(copies, 0, sizeof(*copies));
@@ -25,7 +25,7 @@ static bool is_state(const char *key)
 	return fnmatch(VRMS_STATE_PREFIX "*", key, FNM_PATHNAME) == 0;
 }
 
-struct vrms_state_key vrms_remote_state_key(const char *name, const char *text, size_t size)
+struct vrms_state_key vrms_offsite_state_key(const char *name, const char *text, size_t size)
 {
 	struct vrms_state_key key = {""};
 	uint8_t digest[VRMS_DIGEST_BYTES];
@@ -41,7 +41,7 @@ struct vrms_state_key vrms_remote_state_key(const char *name, const char *text, 
 
 static int compare_times(const void *a, const void *b)
 {
-	const struct vrms_remote_copy *first = a, *second = b;
+	const struct vrms_offsite_copy *first = a, *second = b;
 
 	return first->time_ms != second->time_ms
 		   ? (first->time_ms > second->time_ms ? 1 : -1)
@@ -49,7 +49,7 @@ static int compare_times(const void *a, const void *b)
 }
 
 /* Returns false if the key has only delete markers, or no state's name. */
-static bool describe_copy(struct vrms_remote_copy *copy)
+static bool describe_copy(struct vrms_offsite_copy *copy)
 {
 	struct tm parts = {0};
 
@@ -69,17 +69,17 @@ static bool describe_copy(struct vrms_remote_copy *copy)
 	return false;
 }
 
-int vrms_remote_copies_find(const struct vrms_s3_versions *versions,
-			    struct vrms_remote_copies *ret_copies, struct vrms_error *error)
+int vrms_offsite_copies_find(const struct vrms_s3_versions *versions,
+			     struct vrms_offsite_copies *ret_copies, struct vrms_error *error)
 {
-	struct vrms_remote_copy *rows = calloc(versions->count + 1, sizeof(*rows));
+	struct vrms_offsite_copy *rows = calloc(versions->count + 1, sizeof(*rows));
 	size_t count = 0;
 
 	if (rows == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
 	for (size_t i = 0; i < versions->count;) {
-		struct vrms_remote_copy *copy = &rows[count];
+		struct vrms_offsite_copy *copy = &rows[count];
 
 		copy->versions =
 		    vrms_s3_versions_of(versions, versions->rows[i].key, &copy->version_count);
@@ -87,12 +87,12 @@ int vrms_remote_copies_find(const struct vrms_s3_versions *versions,
 		count += describe_copy(copy);
 	}
 	qsort(rows, count, sizeof(*rows), compare_times);
-	*ret_copies = (struct vrms_remote_copies){rows, count};
+	*ret_copies = (struct vrms_offsite_copies){rows, count};
 	return 0;
 }
 
-int vrms_remote_state_fetch(struct vrms_s3 *s3, const struct vrms_remote_copy *copy,
-			    struct vrms_s3_state *ret_state, struct vrms_error *error)
+int vrms_offsite_state_fetch(struct vrms_s3 *s3, const struct vrms_offsite_copy *copy,
+			     struct vrms_s3_state *ret_state, struct vrms_error *error)
 {
 	struct vrms_error why;
 	int refused = 0;
@@ -116,7 +116,7 @@ int vrms_remote_state_fetch(struct vrms_s3 *s3, const struct vrms_remote_copy *c
 		if (rc < 0) {
 			return vrms_error_set(error, rc, "%s", why.text);
 		}
-		if (strcmp(vrms_remote_state_key(copy->name, text, version->bytes).text,
+		if (strcmp(vrms_offsite_state_key(copy->name, text, version->bytes).text,
 			   version->key) == 0) {
 			rc = vrms_s3_state_decode(text, version->bytes, ret_state, error);
 			return rc < 0 ? rc : (int)i;
@@ -126,23 +126,23 @@ int vrms_remote_state_fetch(struct vrms_s3 *s3, const struct vrms_remote_copy *c
 			   : vrms_error_set(error, -EBADMSG, "its list of files is damaged");
 }
 
-struct vrms_s3_state_owner vrms_remote_owner(const struct vrms_repository *repository)
+struct vrms_s3_state_owner vrms_offsite_owner(const struct vrms_repository *repository)
 {
 	return (struct vrms_s3_state_owner){vrms_repository_config(repository)->id,
 					    vrms_repository_master(repository)};
 }
 
-int vrms_remote_check_owner(struct vrms_s3 *s3, const struct vrms_s3_versions *versions,
-			    const struct vrms_s3_state_owner *owner, struct vrms_error *error)
+int vrms_offsite_check_owner(struct vrms_s3 *s3, const struct vrms_s3_versions *versions,
+			     const struct vrms_s3_state_owner *owner, struct vrms_error *error)
 {
-	struct vrms_remote_copies copies VRMS_CLEANUP(vrms_remote_copies_done) = {0};
+	struct vrms_offsite_copies copies VRMS_CLEANUP(vrms_offsite_copies_done) = {0};
 	bool has_others = false;
-	int rc = vrms_remote_copies_find(versions, &copies, error);
+	int rc = vrms_offsite_copies_find(versions, &copies, error);
 
 	for (size_t i = copies.count; i-- > 0 && rc == 0;) {
 		struct vrms_s3_state state VRMS_CLEANUP(vrms_s3_state_done) = {0};
 
-		rc = vrms_remote_state_fetch(s3, &copies.rows[i], &state, error);
+		rc = vrms_offsite_state_fetch(s3, &copies.rows[i], &state, error);
 		if (rc >= 0 && vrms_s3_state_is_signed(&state, copies.rows[i].name, owner)) {
 			return 0;
 		}
@@ -162,16 +162,16 @@ struct prune {
 	struct vrms_s3 *s3;
 	const struct vrms_s3_state_owner *owner;
 	struct vrms_s3_versions versions;
-	struct vrms_remote_copies copies;
+	struct vrms_offsite_copies copies;
 	bool *stays; /* There is one flag for each version. */
-	struct vrms_remote_pruned pruned;
+	struct vrms_offsite_pruned pruned;
 	struct vrms_error refusal; /* It says why a copy stays although its lock has ended. */
 };
 
 static void prune_done(struct prune *prune)
 {
 	free(prune->stays);
-	vrms_remote_copies_done(&prune->copies);
+	vrms_offsite_copies_done(&prune->copies);
 	vrms_s3_versions_done(&prune->versions);
 }
 
@@ -251,9 +251,9 @@ static int prune_copies(struct prune *prune, struct vrms_error *error)
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
 	for (size_t i = count; i-- > 0;) {
-		const struct vrms_remote_copy *copy = &prune->copies.rows[i];
+		const struct vrms_offsite_copy *copy = &prune->copies.rows[i];
 		struct vrms_s3_state state VRMS_CLEANUP(vrms_s3_state_done) = {0};
-		int rc = vrms_remote_state_fetch(prune->s3, copy, &state, error);
+		int rc = vrms_offsite_state_fetch(prune->s3, copy, &state, error);
 
 		if (rc ==
 		    -EBADMSG) { /* Such a version is deleted like any other that is not needed. */
@@ -323,9 +323,9 @@ static int has_all_states(const struct prune *prune, const char *newest_key,
 	return rc < 0 ? rc : vrms_s3_versions_of(&prune->versions, newest_key, &count) != NULL;
 }
 
-int vrms_remote_prune(struct vrms_s3 *s3, const struct vrms_s3_state_owner *owner,
-		      const char *newest_key, struct vrms_remote_pruned *ret_pruned,
-		      struct vrms_error *error)
+int vrms_offsite_prune(struct vrms_s3 *s3, const struct vrms_s3_state_owner *owner,
+		       const char *newest_key, struct vrms_offsite_pruned *ret_pruned,
+		       struct vrms_error *error)
 {
 	static const int64_t no_rules[VRMS_KEEP_COUNT];
 	struct prune prune VRMS_CLEANUP(prune_done) = {.s3 = s3, .owner = owner};
@@ -345,7 +345,7 @@ int vrms_remote_prune(struct vrms_s3 *s3, const struct vrms_s3_state_owner *owne
 	if (prune.stays == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	rc = vrms_remote_copies_find(&prune.versions, &prune.copies, error);
+	rc = vrms_offsite_copies_find(&prune.versions, &prune.copies, error);
 	if (rc == 0) {
 		rc = prune_copies(&prune, error);
 	}

@@ -14,7 +14,7 @@ enum { VRMS_STATE_NAME_BYTES = sizeof(VRMS_STATE_PREFIX "20261220T050000Z") };
 /* The key of a state is its name, "-" and the hash of its content.  Anybody with the credentials
  * can add versions to a key, and MinIO even lets a client choose their times (the header
  * X-Minio-Source-Mtime).  The hash tells the true version from those. */
-struct vrms_remote_copy {
+struct vrms_offsite_copy {
 	const struct vrms_s3_version *versions; /* They point into the listing. */
 	size_t version_count;
 	char name[VRMS_STATE_NAME_BYTES]; /* The state is signed with this name. */
@@ -22,8 +22,8 @@ struct vrms_remote_copy {
 			    name. */
 };
 
-struct vrms_remote_copies {
-	struct vrms_remote_copy *rows; /* The rows are sorted from old to new. */
+struct vrms_offsite_copies {
+	struct vrms_offsite_copy *rows; /* The rows are sorted from old to new. */
 	size_t count;
 };
 
@@ -32,28 +32,29 @@ struct vrms_state_key {
 };
 
 /* Returns the key for a state's name and content, or "" for lack of memory. */
-struct vrms_state_key vrms_remote_state_key(const char *name, const char *text, size_t size);
+struct vrms_state_key vrms_offsite_state_key(const char *name, const char *text, size_t size);
 
-void vrms_remote_copies_done(struct vrms_remote_copies *copies); /* accepts a zeroed one */
-VRMS_MUST_CHECK int vrms_remote_copies_find(const struct vrms_s3_versions *versions,
-					    struct vrms_remote_copies *ret_copies,
-					    struct vrms_error *error);
+void vrms_offsite_copies_done(struct vrms_offsite_copies *copies); /* accepts a zeroed one */
+VRMS_MUST_CHECK int vrms_offsite_copies_find(const struct vrms_s3_versions *versions,
+					     struct vrms_offsite_copies *ret_copies,
+					     struct vrms_error *error);
 
 /* Fetches and decodes a state.  Its signature is not checked.  Returns the number of the true
  * version, or -EBADMSG if there is none. */
-VRMS_MUST_CHECK int vrms_remote_state_fetch(struct vrms_s3 *s3, const struct vrms_remote_copy *copy,
-					    struct vrms_s3_state *ret_state,
-					    struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_offsite_state_fetch(struct vrms_s3 *s3,
+					     const struct vrms_offsite_copy *copy,
+					     struct vrms_s3_state *ret_state,
+					     struct vrms_error *error);
 
-struct vrms_s3_state_owner vrms_remote_owner(const struct vrms_repository *repository);
+struct vrms_s3_state_owner vrms_offsite_owner(const struct vrms_repository *repository);
 
 /* Returns -EEXIST if the listing has copies, and all of them are of other repositories. */
-VRMS_MUST_CHECK int vrms_remote_check_owner(struct vrms_s3 *s3,
-					    const struct vrms_s3_versions *versions,
-					    const struct vrms_s3_state_owner *owner,
-					    struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_offsite_check_owner(struct vrms_s3 *s3,
+					     const struct vrms_s3_versions *versions,
+					     const struct vrms_s3_state_owner *owner,
+					     struct vrms_error *error);
 
-struct vrms_remote_pruned {
+struct vrms_offsite_pruned {
 	uint64_t copies, bytes;
 };
 
@@ -61,8 +62,9 @@ struct vrms_remote_pruned {
  * versions that no remaining copy needs.  A version that the server refuses to delete stays until a
  * later call.  Without rules nothing is deleted.  `newest_key` is the state that has just been
  * written.  Returns -EACCES at the end if the server has refused to delete an unlocked copy. */
-VRMS_MUST_CHECK int vrms_remote_prune(struct vrms_s3 *s3, const struct vrms_s3_state_owner *owner,
-				      const char *newest_key, struct vrms_remote_pruned *ret_pruned,
-				      struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_offsite_prune(struct vrms_s3 *s3, const struct vrms_s3_state_owner *owner,
+				       const char *newest_key,
+				       struct vrms_offsite_pruned *ret_pruned,
+				       struct vrms_error *error);
 
 #endif

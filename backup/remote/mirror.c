@@ -173,7 +173,7 @@ static int list_files(struct run *run, struct vrms_error *error)
 static int connect_remote(struct run *run, struct vrms_error *error)
 {
 	const struct vrms_mirror *mirror = run->mirror;
-	struct vrms_s3_state_owner owner = vrms_remote_owner(mirror->repository);
+	struct vrms_s3_state_owner owner = vrms_offsite_owner(mirror->repository);
 
 	if (owner.master == NULL && !mirror->remote->allows_unencrypted) {
 		return vrms_error_set(
@@ -187,7 +187,7 @@ static int connect_remote(struct run *run, struct vrms_error *error)
 		rc = vrms_s3_list(run->s3, "", &run->versions, error);
 	}
 	if (rc == 0) {
-		rc = vrms_remote_check_owner(run->s3, &run->versions, &owner, error);
+		rc = vrms_offsite_check_owner(run->s3, &run->versions, &owner, error);
 	}
 	if (rc == 0) { /* The test's lock must outlast the test, whatever the remote's own is. */
 		rc = vrms_s3_test_lock(run->s3, vrms_s3_now_s(run->s3) + 3600, error);
@@ -232,7 +232,7 @@ static int check_points(struct run *run, struct vrms_error *error)
 
 static int commit(struct run *run, int64_t until_s, struct vrms_error *error)
 {
-	struct vrms_s3_state_owner owner = vrms_remote_owner(run->mirror->repository);
+	struct vrms_s3_state_owner owner = vrms_offsite_owner(run->mirror->repository);
 	char *text VRMS_CLEANUP(vrms_freep) = NULL, *id VRMS_CLEANUP(vrms_freep) = NULL;
 	char name[sizeof(VRMS_STATE_PREFIX) + sizeof(struct vrms_s3_time)];
 
@@ -249,7 +249,7 @@ static int commit(struct run *run, int64_t until_s, struct vrms_error *error)
 	struct vrms_s3_body body = vrms_s3_body_of(text, strlen(text));
 	int64_t own_until_s = vrms_s3_now_s(run->s3) + run->mirror->remote->lock_ms / 1000;
 
-	run->key = vrms_remote_state_key(name, text, strlen(text));
+	run->key = vrms_offsite_state_key(name, text, strlen(text));
 	rc = run->key.text[0] == '\0'
 		 ? vrms_error_set(error, -ENOMEM, "out of memory")
 		 : vrms_s3_put(run->s3, run->key.text, &body, own_until_s, &id, error);
@@ -294,8 +294,8 @@ static int send_copy(struct run *run, struct vrms_error *error)
 
 static int copy_and_prune(struct run *run, struct vrms_error *error)
 {
-	struct vrms_s3_state_owner owner = vrms_remote_owner(run->mirror->repository);
-	struct vrms_remote_pruned pruned = {0};
+	struct vrms_s3_state_owner owner = vrms_offsite_owner(run->mirror->repository);
+	struct vrms_offsite_pruned pruned = {0};
 	int rc = connect_remote(run, error);
 
 	if (rc == 0) {
@@ -307,7 +307,7 @@ static int copy_and_prune(struct run *run, struct vrms_error *error)
 	if (rc < 0 || run->result.findings > 0) {
 		return rc;
 	}
-	rc = vrms_remote_prune(run->s3, &owner, run->key.text, &pruned, error);
+	rc = vrms_offsite_prune(run->s3, &owner, run->key.text, &pruned, error);
 	run->result.removed_copies = pruned.copies;
 	run->result.freed_bytes = pruned.bytes;
 	return rc < 0 ? vrms_error_wrap(error, rc, "the copy is complete, but pruning failed") : 0;
@@ -317,12 +317,12 @@ int vrms_mirror_run(const struct vrms_mirror *mirror, struct vrms_mirror_result 
 		    struct vrms_error *error)
 {
 	struct run run VRMS_CLEANUP(run_done) = {.mirror = mirror};
-	struct vrms_remote_record record;
+	struct vrms_offsite_record record;
 	int64_t start_s = vrms_clock_date_s();
 	int rc = open_notes(&run, error);
 
 	if (rc == 0) {
-		rc = vrms_remote_record_read(mirror->repository, mirror->remote, &record, error);
+		rc = vrms_offsite_record_read(mirror->repository, mirror->remote, &record, error);
 	}
 	if (rc < 0) {
 		return rc;
@@ -343,8 +343,8 @@ int vrms_mirror_run(const struct vrms_mirror *mirror, struct vrms_mirror_result 
 		record.failed_s = 0;
 		record.failure[0] = '\0';
 	}
-	int noted = vrms_remote_record_write(vrms_store_posix_port(run.notes), mirror->remote,
-					     &record, rc < 0 ? NULL : error);
+	int noted = vrms_offsite_record_write(vrms_store_posix_port(run.notes), mirror->remote,
+					      &record, rc < 0 ? NULL : error);
 
 	*ret_result = run.result;
 	return rc < 0 ? rc : noted;

@@ -8,9 +8,9 @@
 #include "common/field.h"
 #include "common/utf8.h"
 
-int vrms_remote_record_read(struct vrms_repository *repository,
-			    const struct vrms_policy_remote *remote,
-			    struct vrms_remote_record *ret_record, struct vrms_error *error)
+int vrms_offsite_record_read(struct vrms_repository *repository,
+			     const struct vrms_policy_remote *remote,
+			     struct vrms_offsite_record *ret_record, struct vrms_error *error)
 {
 	json_auto_t *value = NULL;
 	struct vrms_error why;
@@ -24,7 +24,7 @@ int vrms_remote_record_read(struct vrms_repository *repository,
 	}
 	const json_t *own = vrms_field_is(value, "url", remote->url) ? value : NULL;
 
-	*ret_record = (struct vrms_remote_record){
+	*ret_record = (struct vrms_offsite_record){
 	    .copied_s = vrms_field_int(own, "copied_s"),
 	    .until_s = vrms_field_int(own, "until_s"),
 	    .failed_s = vrms_field_int(own, "failed_s"),
@@ -37,11 +37,11 @@ int vrms_remote_record_read(struct vrms_repository *repository,
 	return 0;
 }
 
-int vrms_remote_record_write(const struct vrms_store *notes,
-			     const struct vrms_policy_remote *remote,
-			     const struct vrms_remote_record *record, struct vrms_error *error)
+int vrms_offsite_record_write(const struct vrms_store *notes,
+			      const struct vrms_policy_remote *remote,
+			      const struct vrms_offsite_record *record, struct vrms_error *error)
 {
-	struct vrms_remote_record mended = *record;
+	struct vrms_offsite_record mended = *record;
 
 	vrms_utf8_mend(mended.failure);
 	json_auto_t *value =

@@ -15,7 +15,7 @@
 #define VRMS_REMOTES_PATH "remotes"
 
 /* Times are in seconds since 1970, and 0 means never. */
-struct vrms_remote_record {
+struct vrms_offsite_record {
 	int64_t copied_s;    /* The last complete copy began at this time. */
 	int64_t until_s;     /* All of that copy is locked until this time. */
 	int64_t failed_s;    /* An attempt failed then, and no copy has succeeded since. */
@@ -24,15 +24,15 @@ struct vrms_remote_record {
 };
 
 /* A record that is missing, is damaged or was made for another URL reads as all zeros. */
-VRMS_MUST_CHECK int vrms_remote_record_read(struct vrms_repository *repository,
-					    const struct vrms_policy_remote *remote,
-					    struct vrms_remote_record *ret_record,
-					    struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_offsite_record_read(struct vrms_repository *repository,
+					     const struct vrms_policy_remote *remote,
+					     struct vrms_offsite_record *ret_record,
+					     struct vrms_error *error);
 
 /* `notes` is the store of the directory remotes/NAME, whose write lock the caller holds. */
-VRMS_MUST_CHECK int vrms_remote_record_write(const struct vrms_store *notes,
-					     const struct vrms_policy_remote *remote,
-					     const struct vrms_remote_record *record,
-					     struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_offsite_record_write(const struct vrms_store *notes,
+					      const struct vrms_policy_remote *remote,
+					      const struct vrms_offsite_record *record,
+					      struct vrms_error *error);
 
 #endif

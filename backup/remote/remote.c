@@ -19,12 +19,12 @@ enum {
 };
 
 struct file {
-	struct vrms_remote *remote;
+	struct vrms_offsite *remote;
 	const struct vrms_s3_state_file *row;
 	struct vrms_cache_file cached;
 };
 
-struct vrms_remote {
+struct vrms_offsite {
 	struct vrms_store port;
 	struct vrms_s3 *s3;
 	void (*warn)(const char *text);
@@ -52,7 +52,7 @@ static int fetch(void *context, void *buffer, size_t size, uint64_t offset)
 static int read_file(void *opened, void *buffer, size_t size, uint64_t offset)
 {
 	struct file *file = opened;
-	const struct vrms_remote *remote = file->remote;
+	const struct vrms_offsite *remote = file->remote;
 
 	if (offset > file->row->bytes || size > file->row->bytes - offset) {
 		return -EBADMSG;
@@ -71,7 +71,7 @@ static int read_file(void *opened, void *buffer, size_t size, uint64_t offset)
 static int open_file(void *context, const char *path, void **ret_file, uint64_t *ret_bytes,
 		     struct vrms_error *error)
 {
-	struct vrms_remote *remote = context;
+	struct vrms_offsite *remote = context;
 	const struct vrms_s3_state_file *row = vrms_s3_state_find(&remote->state, path);
 
 	if (row == NULL) {
@@ -90,7 +90,7 @@ static void close_file(void *file)
 static int list_folder(void *context, const char *folder, struct vrms_store_list *ret_list,
 		       struct vrms_error *error)
 {
-	const struct vrms_s3_state *state = &((const struct vrms_remote *)context)->state;
+	const struct vrms_s3_state *state = &((const struct vrms_offsite *)context)->state;
 	struct vrms_store_list list = {0};
 	size_t length = strlen(folder);
 
@@ -132,7 +132,7 @@ static int refuse_publish(void *context, const char *from, const char *to, struc
 	return refuse_change(context, to, error);
 }
 
-static int make_caches(struct vrms_remote *remote, struct vrms_error *error)
+static int make_caches(struct vrms_offsite *remote, struct vrms_error *error)
 {
 	uint64_t data_chunks = 0, metadata_chunks = 0;
 
@@ -158,20 +158,20 @@ static int make_caches(struct vrms_remote *remote, struct vrms_error *error)
 	return rc < 0 ? rc : vrms_cache_new(metadata_chunks, &remote->metadata, error);
 }
 
-static int pick_copy(struct vrms_remote *remote, const char *as_of, struct vrms_error *error)
+static int pick_copy(struct vrms_offsite *remote, const char *as_of, struct vrms_error *error)
 {
 	bool is_key =
 	    as_of != NULL && strncmp(as_of, VRMS_STATE_PREFIX, strlen(VRMS_STATE_PREFIX)) == 0;
 	int64_t as_of_s = INT64_MAX;
 	struct vrms_s3_versions versions VRMS_CLEANUP(vrms_s3_versions_done) = {0};
-	struct vrms_remote_copies copies VRMS_CLEANUP(vrms_remote_copies_done) = {0};
-	int rc = as_of != NULL && !is_key ? vrms_remote_date_parse(as_of, &as_of_s, error) : 0;
+	struct vrms_offsite_copies copies VRMS_CLEANUP(vrms_offsite_copies_done) = {0};
+	int rc = as_of != NULL && !is_key ? vrms_offsite_date_parse(as_of, &as_of_s, error) : 0;
 
 	if (rc == 0) {
 		rc = vrms_s3_list(remote->s3, is_key ? as_of : VRMS_STATE_PREFIX, &versions, error);
 	}
 	if (rc == 0) {
-		rc = vrms_remote_copies_find(&versions, &copies, error);
+		rc = vrms_offsite_copies_find(&versions, &copies, error);
 	}
 	if (rc < 0) {
 		return rc;
@@ -187,7 +187,7 @@ static int pick_copy(struct vrms_remote *remote, const char *as_of, struct vrms_
 			continue;
 		}
 		strcpy(remote->name, copies.rows[i].name);
-		rc = vrms_remote_state_fetch(remote->s3, &copies.rows[i], &remote->state, error);
+		rc = vrms_offsite_state_fetch(remote->s3, &copies.rows[i], &remote->state, error);
 		return rc < 0 ? vrms_error_wrap(error, rc,
 						"the copy of %s cannot be read (--as-of selects an "
 						"earlier one)",
@@ -198,10 +198,10 @@ static int pick_copy(struct vrms_remote *remote, const char *as_of, struct vrms_
 			      vrms_local_time(remote->time_s).text);
 }
 
-int vrms_remote_open(const struct vrms_remote_request *request, struct vrms_remote **ret_remote,
-		     struct vrms_error *error)
+int vrms_offsite_open(const struct vrms_offsite_request *request, struct vrms_offsite **ret_remote,
+		      struct vrms_error *error)
 {
-	struct vrms_remote *remote VRMS_CLEANUP(vrms_remote_closep) = calloc(1, sizeof(*remote));
+	struct vrms_offsite *remote VRMS_CLEANUP(vrms_offsite_closep) = calloc(1, sizeof(*remote));
 
 	if (remote == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
@@ -233,7 +233,7 @@ int vrms_remote_open(const struct vrms_remote_request *request, struct vrms_remo
 	return rc;
 }
 
-void vrms_remote_close(struct vrms_remote *remote)
+void vrms_offsite_close(struct vrms_offsite *remote)
 {
 	if (remote == NULL) {
 		return;
@@ -246,20 +246,20 @@ void vrms_remote_close(struct vrms_remote *remote)
 	free(remote);
 }
 
-const struct vrms_store *vrms_remote_port(const struct vrms_remote *remote)
+const struct vrms_store *vrms_offsite_port(const struct vrms_offsite *remote)
 {
 	return &remote->port;
 }
 
-int64_t vrms_remote_time_s(const struct vrms_remote *remote)
+int64_t vrms_offsite_time_s(const struct vrms_offsite *remote)
 {
 	return remote->time_s;
 }
 
-int vrms_remote_authenticate(const struct vrms_remote *remote,
-			     const struct vrms_repository *repository, struct vrms_error *error)
+int vrms_offsite_authenticate(const struct vrms_offsite *remote,
+			      const struct vrms_repository *repository, struct vrms_error *error)
 {
-	struct vrms_s3_state_owner owner = vrms_remote_owner(repository);
+	struct vrms_s3_state_owner owner = vrms_offsite_owner(repository);
 
 	if (!vrms_s3_state_is_signed(&remote->state, remote->name, &owner)) {
 		return vrms_error_set(error, -EBADMSG,
@@ -269,7 +269,7 @@ int vrms_remote_authenticate(const struct vrms_remote *remote,
 	return 0;
 }
 
-int vrms_remote_date_parse(const char *text, int64_t *ret_time_s, struct vrms_error *error)
+int vrms_offsite_date_parse(const char *text, int64_t *ret_time_s, struct vrms_error *error)
 {
 	static const char *const forms[] = {"%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M:%S",
 					    "%Y-%m-%d %H:%M", "%Y-%m-%dT%H:%M", "%Y-%m-%d"};

@@ -36,7 +36,7 @@ static int64_t end_of_new_lock(const struct vrms_s3 *s3)
 
 static int write_notes(const struct vrms_upload *upload, struct vrms_error *error)
 {
-	struct vrms_s3_state_owner owner = vrms_remote_owner(upload->repository);
+	struct vrms_s3_state_owner owner = vrms_offsite_owner(upload->repository);
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	int rc = vrms_s3_state_encode(upload->state, vrms_s3_remote(upload->s3)->url, &owner, &text,
 				      error);
@@ -47,7 +47,7 @@ static int write_notes(const struct vrms_upload *upload, struct vrms_error *erro
 /* Without usable notes every file is read again and compared with the bucket. */
 static void read_notes(const struct vrms_upload *upload, struct vrms_s3_state *ret_state)
 {
-	struct vrms_s3_state_owner owner = vrms_remote_owner(upload->repository);
+	struct vrms_s3_state_owner owner = vrms_offsite_owner(upload->repository);
 	uint8_t *text VRMS_CLEANUP(vrms_freep) = NULL;
 	size_t size;
 

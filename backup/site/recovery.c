@@ -43,7 +43,7 @@ void vrms_recovery_done(struct vrms_recovery *recovery)
 		virConnectClose(recovery->libvirt);
 	}
 	vrms_cluster_close(recovery->cluster);
-	vrms_site_done(&recovery->site);
+	vrms_saved_site_done(&recovery->site);
 	vrms_recovery_plan_done(&recovery->plan);
 }
 

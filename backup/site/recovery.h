@@ -56,7 +56,7 @@ struct vrms_recovery {
 	bool is_rehearsal;
 	struct vrms_recovery_plan plan;
 
-	struct vrms_site site;
+	struct vrms_saved_site site;
 	virConnectPtr libvirt;
 	struct vrms_cluster *cluster; /* the new one; NULL when none answers */
 	const char *here;             /* this host's name in it */

@@ -256,14 +256,15 @@ static int read_saved_domain(const struct vrms_recovery *recovery,
 	char *name VRMS_CLEANUP(vrms_freep) = vrms_xasprintf("vm/%s.xml", vm->resource);
 	char *saved VRMS_CLEANUP(vrms_freep) = NULL;
 	char *configured VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = vrms_site_read_file(recovery->repository, &vm->point, "domain.xml", &saved, error);
+	int rc = vrms_saved_site_read_file(recovery->repository, &vm->point, "domain.xml", &saved,
+					   error);
 
 	if (rc < 0) {
 		return rc;
 	}
 	if (recovery->site.point != NULL &&
-	    vrms_site_read_file(recovery->repository, recovery->site.point, name, &configured,
-				NULL) == 0) {
+	    vrms_saved_site_read_file(recovery->repository, recovery->site.point, name, &configured,
+				      NULL) == 0) {
 		return vrms_domain_xml_keep_processor(saved, configured, ret_xml, error);
 	}
 	*ret_xml = VRMS_TAKE(saved);
@@ -318,7 +319,7 @@ static void set_point(struct vrms_recovery_section *section, const struct vrms_p
 static int read_vm(struct vrms_recovery *recovery, struct vrms_recovery_vm *vm,
 		   struct vrms_error *error)
 {
-	const struct vrms_site_vm *old = vrms_site_find(&recovery->site, vm->name);
+	const struct vrms_saved_site_vm *old = vrms_saved_site_find(&recovery->site, vm->name);
 	int rc = vrms_point_read(recovery->repository, vm->section->point ?: vm->name, &vm->point,
 				 error);
 
@@ -389,7 +390,7 @@ static void add_site_vms(struct vrms_recovery *recovery)
 		is_new = is_new && recovery->plan.sections[i]->kind != VRMS_RECOVERY_VM;
 	}
 	for (size_t i = 0; i < recovery->site.vm_count; i++) {
-		const struct vrms_site_vm *old = &recovery->site.vms[i];
+		const struct vrms_saved_site_vm *old = &recovery->site.vms[i];
 
 		if (old->point == NULL) {
 			vrms_recovery_find(
@@ -474,7 +475,7 @@ int vrms_recovery_resolve(struct vrms_recovery *recovery, struct vrms_error *err
 	struct vrms_recovery_section *site = vrms_recovery_plan_need(plan, VRMS_RECOVERY_SITE, "");
 
 	recovery->start_ms = vrms_now_ms();
-	int rc = vrms_site_read(recovery->repository, site->point, &recovery->site, error);
+	int rc = vrms_saved_site_read(recovery->repository, site->point, &recovery->site, error);
 
 	if (rc < 0) {
 		return rc;

@@ -17,26 +17,26 @@
 static const char empty_cib[] = "<cib><configuration><crm_config/><nodes/><resources/>"
 				"<constraints/></configuration></cib>";
 
-bool vrms_site_is_point(const char *name)
+bool vrms_saved_site_is_point(const char *name)
 {
-	return strncmp(name, VRMS_SITE_PREFIX, strlen(VRMS_SITE_PREFIX)) == 0 ||
-	       strcmp(name, VRMS_SITE_REPORT) == 0;
+	return strncmp(name, VRMS_SAVED_SITE_PREFIX, strlen(VRMS_SAVED_SITE_PREFIX)) == 0 ||
+	       strcmp(name, VRMS_SAVED_SITE_REPORT) == 0;
 }
 
-bool vrms_site_is_secret(const char *name)
+bool vrms_saved_site_is_secret(const char *name)
 {
 	const char *last = strrchr(name, '/');
 
-	return vrms_site_is_point(name) && last != strchr(name, '/') &&
-	       strcmp(last, VRMS_SITE_SECRETS) == 0;
+	return vrms_saved_site_is_point(name) && last != strchr(name, '/') &&
+	       strcmp(last, VRMS_SAVED_SITE_SECRETS) == 0;
 }
 
-void vrms_site_filter(struct vrms_point_list *list, bool keeps_site)
+void vrms_saved_site_filter(struct vrms_point_list *list, bool keeps_site)
 {
 	size_t kept = 0;
 
 	for (size_t i = 0; i < list->count; i++) {
-		if (vrms_site_is_point(list->points[i].vm) == keeps_site) {
+		if (vrms_saved_site_is_point(list->points[i].vm) == keeps_site) {
 			list->points[kept++] = list->points[i];
 		} else {
 			vrms_point_done(&list->points[i]);
@@ -45,8 +45,8 @@ void vrms_site_filter(struct vrms_point_list *list, bool keeps_site)
 	list->count = kept;
 }
 
-int vrms_site_read_file(struct vrms_repository *repository, const struct vrms_point *point,
-			const char *name, char **ret_text, struct vrms_error *error)
+int vrms_saved_site_read_file(struct vrms_repository *repository, const struct vrms_point *point,
+			      const char *name, char **ret_text, struct vrms_error *error)
 {
 	const struct vrms_point_part *part = vrms_point_find_file(point, name);
 	uint8_t *data = NULL;
@@ -61,7 +61,7 @@ int vrms_site_read_file(struct vrms_repository *repository, const struct vrms_po
 	return 0;
 }
 
-void vrms_site_done(struct vrms_site *site)
+void vrms_saved_site_done(struct vrms_saved_site *site)
 {
 	for (size_t i = 0; i < site->vm_count; i++) {
 		free(site->vms[i].name);
@@ -72,7 +72,8 @@ void vrms_site_done(struct vrms_site *site)
 	vrms_point_list_done(&site->points);
 }
 
-const struct vrms_site_vm *vrms_site_find(const struct vrms_site *site, const char *vm)
+const struct vrms_saved_site_vm *vrms_saved_site_find(const struct vrms_saved_site *site,
+						      const char *vm)
 {
 	for (size_t i = 0; i < site->vm_count; i++) {
 		if (strcmp(site->vms[i].name, vm) == 0) {
@@ -93,7 +94,7 @@ static bool has_definitions(const struct vrms_point *point)
 }
 
 /* A new cluster may have saved itself already, while it is still empty. */
-static int choose_point(const char *name, struct vrms_site *site, struct vrms_error *error)
+static int choose_point(const char *name, struct vrms_saved_site *site, struct vrms_error *error)
 {
 	char vm[VRMS_VM_BYTES_MAX + 1] = "";
 	uint64_t sequence = 0;
@@ -105,7 +106,8 @@ static int choose_point(const char *name, struct vrms_site *site, struct vrms_er
 					      : strcmp(point->vm, vm) == 0 &&
 						    (sequence == 0 || sequence == point->sequence);
 
-		if (is_wanted && vrms_site_is_point(point->vm) && !vrms_site_is_secret(point->vm) &&
+		if (is_wanted && vrms_saved_site_is_point(point->vm) &&
+		    !vrms_saved_site_is_secret(point->vm) &&
 		    (site->point == NULL || point->time_s >= site->point->time_s)) {
 			site->point = point;
 		}
@@ -117,7 +119,7 @@ static int choose_point(const char *name, struct vrms_site *site, struct vrms_er
 }
 
 static int add_saved_vms(struct vrms_repository *repository, const struct vrms_cib *cib,
-			 struct vrms_site *site, struct vrms_error *error)
+			 struct vrms_saved_site *site, struct vrms_error *error)
 {
 	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
 		const char *id = vrms_cib_resource(cib, i)->id;
@@ -128,7 +130,7 @@ static int add_saved_vms(struct vrms_repository *repository, const struct vrms_c
 		if (!vrms_cib_is_vm(cib, i)) {
 			continue;
 		}
-		int rc = vrms_site_read_file(repository, site->point, file, &xml, error);
+		int rc = vrms_saved_site_read_file(repository, site->point, file, &xml, error);
 
 		if (rc == 0) {
 			rc = vrms_domain_xml_parse(xml, strlen(xml), file, &domain, error);
@@ -138,10 +140,10 @@ static int add_saved_vms(struct vrms_repository *repository, const struct vrms_c
 		}
 		const char *name = domain != NULL ? domain->name : id;
 
-		if (vrms_site_find(site, name) == NULL) {
+		if (vrms_saved_site_find(site, name) == NULL) {
 			*VRMS_APPEND(site->vms, site->vm_count) =
-			    (struct vrms_site_vm){vrms_xstrdup(name), vrms_xstrdup(id),
-						  .is_in_cluster = true};
+			    (struct vrms_saved_site_vm){vrms_xstrdup(name), vrms_xstrdup(id),
+							.is_in_cluster = true};
 		}
 	}
 	return 0;
@@ -157,7 +159,7 @@ static char *adopt_resource(struct vrms_repository *repository, const struct vrm
 	char *resource = NULL, *merged = NULL;
 	bool sets_managed;
 
-	if (vrms_site_read_file(repository, point, "cluster.xml", &config, NULL) < 0 ||
+	if (vrms_saved_site_read_file(repository, point, "cluster.xml", &config, NULL) < 0 ||
 	    vrms_cluster_config_merge(*cib, config, &merged, &sets_managed, NULL) < 0) {
 		return NULL;
 	}
@@ -183,24 +185,24 @@ static const struct vrms_point *newest_of(const struct vrms_point *points, size_
 /* A VM that the site's point lacks belongs to the site if one of its hosts has backed it up later.
  * A constraint between two such VMs gets in with the second of them. */
 static void add_backed_up_vms(struct vrms_repository *repository, const struct vrms_cib *saved,
-			      struct vrms_site *site, char **cib)
+			      struct vrms_saved_site *site, char **cib)
 {
 	for (size_t i = 0, count; i < site->points.count; i += count) {
 		count = vrms_point_list_count_of_vm(&site->points, i);
 		const struct vrms_point *point = newest_of(&site->points.points[i], count);
-		const struct vrms_site_vm *known = vrms_site_find(site, point->vm);
+		const struct vrms_saved_site_vm *known = vrms_saved_site_find(site, point->vm);
 
 		if (known != NULL) {
 			site->vms[known - site->vms].point = point;
-		} else if (!vrms_site_is_point(point->vm)) {
+		} else if (!vrms_saved_site_is_point(point->vm)) {
 			char *resource = adopt_resource(repository, point, cib);
 			bool is_later =
 			    site->point == NULL || (point->time_s > site->point->time_s &&
 						    vrms_cib_find_node(saved, point->host) >= 0);
 
 			*VRMS_APPEND(site->vms, site->vm_count) =
-			    (struct vrms_site_vm){vrms_xstrdup(point->vm), resource, point,
-						  resource != NULL && is_later};
+			    (struct vrms_saved_site_vm){vrms_xstrdup(point->vm), resource, point,
+							resource != NULL && is_later};
 		}
 	}
 }
@@ -221,7 +223,7 @@ static void remove_transient(xmlNode *parent)
 	}
 }
 
-static int open_cluster(const char *cib, struct vrms_site *site, struct vrms_error *error)
+static int open_cluster(const char *cib, struct vrms_saved_site *site, struct vrms_error *error)
 {
 	struct vrms_cib_edit edit VRMS_CLEANUP(vrms_cib_edit_done) = {0};
 	int rc = vrms_cib_edit_open(&edit, cib, error);
@@ -244,12 +246,12 @@ static int64_t priority_of(const struct vrms_cib *cib, int resource)
 }
 
 /* Swaps the VM of a resource to the place *sorted, unless it is before that place already. */
-static void place_next(struct vrms_site *site, int resource, size_t *sorted)
+static void place_next(struct vrms_saved_site *site, int resource, size_t *sorted)
 {
 	const struct vrms_cib *cib = vrms_cluster_cib(site->cluster);
 
 	for (size_t i = *sorted; i < site->vm_count; i++) {
-		struct vrms_site_vm vm = site->vms[i];
+		struct vrms_saved_site_vm vm = site->vms[i];
 
 		if (vrms_cib_find_resource(cib, vm.resource) == resource) {
 			vm.is_stopped = vrms_cib_is_stopped(cib, resource);
@@ -260,7 +262,7 @@ static void place_next(struct vrms_site *site, int resource, size_t *sorted)
 }
 
 /* Takes the VM with the highest priority, after all that it waits for, and so on. */
-static void sort_vms(struct vrms_site *site)
+static void sort_vms(struct vrms_saved_site *site)
 {
 	const struct vrms_cib *cib = vrms_cluster_cib(site->cluster);
 	int *order VRMS_CLEANUP(vrms_freep) = NULL;
@@ -291,7 +293,7 @@ static void sort_vms(struct vrms_site *site)
 	}
 }
 
-static int read_vms(struct vrms_repository *repository, char **text, struct vrms_site *site,
+static int read_vms(struct vrms_repository *repository, char **text, struct vrms_saved_site *site,
 		    struct vrms_error *error)
 {
 	struct vrms_cib *saved VRMS_CLEANUP(vrms_cib_freep) = NULL;
@@ -312,8 +314,8 @@ static int read_vms(struct vrms_repository *repository, char **text, struct vrms
 	return rc;
 }
 
-int vrms_site_read(struct vrms_repository *repository, const char *point, struct vrms_site *site,
-		   struct vrms_error *error)
+int vrms_saved_site_read(struct vrms_repository *repository, const char *point,
+			 struct vrms_saved_site *site, struct vrms_error *error)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	int rc = vrms_points_read(repository, NULL, &site->points, error);
@@ -323,7 +325,7 @@ int vrms_site_read(struct vrms_repository *repository, const char *point, struct
 	}
 	rc = choose_point(point, site, error);
 	if (rc == 0 && site->point != NULL) {
-		rc = vrms_site_read_file(repository, site->point, "cib.xml", &text, error);
+		rc = vrms_saved_site_read_file(repository, site->point, "cib.xml", &text, error);
 	}
 	if (rc < 0) {
 		return rc;

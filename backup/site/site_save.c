@@ -53,7 +53,7 @@ static const struct {
     {"/etc/libvirt/secrets/*", SECRET},
 };
 
-void vrms_site_files_done(struct vrms_site_files *files)
+void vrms_saved_site_files_done(struct vrms_saved_site_files *files)
 {
 	for (size_t i = 0; i < files->count; i++) {
 		free((void *)(uintptr_t)files->rows[i].name);
@@ -63,24 +63,25 @@ void vrms_site_files_done(struct vrms_site_files *files)
 }
 
 /* Takes the data over. */
-static void add(struct vrms_site_files *files, const char *name, char *data, size_t size)
+static void add(struct vrms_saved_site_files *files, const char *name, char *data, size_t size)
 {
 	*VRMS_APPEND(files->rows, files->count) =
 	    (struct vrms_job_file){vrms_xstrdup(name), data, size};
 }
 
-void vrms_site_files_add(struct vrms_site_files *files, const char *name, const char *text)
+void vrms_saved_site_files_add(struct vrms_saved_site_files *files, const char *name,
+			       const char *text)
 {
 	add(files, name, vrms_xstrdup(text), strlen(text));
 }
 
 /* The original is saved as a secret only if the open text lacks something of it. */
-static void add_both(struct vrms_site_files *open, struct vrms_site_files *secret, const char *name,
-		     const char *open_text, const char *original)
+static void add_both(struct vrms_saved_site_files *open, struct vrms_saved_site_files *secret,
+		     const char *name, const char *open_text, const char *original)
 {
-	vrms_site_files_add(open, name, open_text);
+	vrms_saved_site_files_add(open, name, open_text);
 	if (strcmp(open_text, original) != 0) {
-		vrms_site_files_add(secret, name, original);
+		vrms_saved_site_files_add(secret, name, original);
 	}
 }
 
@@ -130,7 +131,7 @@ static char *redact_settings(const char *text)
 }
 
 static int add_file(const char *path, const char *name, enum secrecy secrecy,
-		    struct vrms_site_files *open, struct vrms_site_files *secret,
+		    struct vrms_saved_site_files *open, struct vrms_saved_site_files *secret,
 		    struct vrms_error *error)
 {
 	char *data VRMS_CLEANUP(vrms_freep) = NULL;
@@ -150,8 +151,8 @@ static int add_file(const char *path, const char *name, enum secrecy secrecy,
 	return 0;
 }
 
-static int add_settings(const char *root, struct vrms_site_files *open,
-			struct vrms_site_files *secret, struct vrms_error *error)
+static int add_settings(const char *root, struct vrms_saved_site_files *open,
+			struct vrms_saved_site_files *secret, struct vrms_error *error)
 {
 	int rc = 0;
 
@@ -191,8 +192,8 @@ static bool is_open_pair(const struct vrms_cib *cib, const xmlNode *pair)
 }
 
 /* The status and the epoch are left out, because they change all the time. */
-static void add_cib(const struct vrms_cib *cib, struct vrms_site_files *open,
-		    struct vrms_site_files *secret)
+static void add_cib(const struct vrms_cib *cib, struct vrms_saved_site_files *open,
+		    struct vrms_saved_site_files *secret)
 {
 	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_new("cib");
 	xmlNode *root = xmlDocGetRootElement(document);
@@ -214,8 +215,8 @@ static void add_cib(const struct vrms_cib *cib, struct vrms_site_files *open,
 }
 
 /* A definition may hold the password of the VM's screen (libvirt, formatdomain, "passwd"). */
-static void add_definition(const char *resource, const char *xml, struct vrms_site_files *open,
-			   struct vrms_site_files *secret)
+static void add_definition(const char *resource, const char *xml,
+			   struct vrms_saved_site_files *open, struct vrms_saved_site_files *secret)
 {
 	char *name VRMS_CLEANUP(vrms_freep) = vrms_xasprintf("vm/%s.xml", resource);
 	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = VRMS_ALLOCATED(vrms_xml_parse(xml));
@@ -232,8 +233,9 @@ static void add_definition(const char *resource, const char *xml, struct vrms_si
 	add_both(open, secret, name, redacted ?: xml, xml);
 }
 
-int vrms_site_collect(const struct vrms_cib *cib, const char *root, struct vrms_site_files *open,
-		      struct vrms_site_files *secret, struct vrms_error *error)
+int vrms_saved_site_collect(const struct vrms_cib *cib, const char *root,
+			    struct vrms_saved_site_files *open,
+			    struct vrms_saved_site_files *secret, struct vrms_error *error)
 {
 	add_cib(cib, open, secret);
 	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
@@ -248,8 +250,8 @@ int vrms_site_collect(const struct vrms_cib *cib, const char *root, struct vrms_
 	return add_settings(root, open, secret, error);
 }
 
-bool vrms_site_is_saved(struct vrms_repository *repository, const char *name,
-			const struct vrms_site_files *files)
+bool vrms_saved_site_is_saved(struct vrms_repository *repository, const char *name,
+			      const struct vrms_saved_site_files *files)
 {
 	struct vrms_point point VRMS_CLEANUP(vrms_point_done) = {0};
 
@@ -261,7 +263,7 @@ bool vrms_site_is_saved(struct vrms_repository *repository, const char *name,
 		const struct vrms_job_file *file = &files->rows[i];
 		char *saved VRMS_CLEANUP(vrms_freep) = NULL;
 
-		if (vrms_site_read_file(repository, &point, file->name, &saved, NULL) < 0 ||
+		if (vrms_saved_site_read_file(repository, &point, file->name, &saved, NULL) < 0 ||
 		    vrms_point_find(&point, file->name)->bytes != file->size ||
 		    memcmp(saved, file->data, file->size) != 0) {
 			return false;
@@ -270,8 +272,9 @@ bool vrms_site_is_saved(struct vrms_repository *repository, const char *name,
 	return true;
 }
 
-int vrms_site_write(struct vrms_repository *repository, const char *name,
-		    const struct vrms_site_files *files, const char *note, struct vrms_error *error)
+int vrms_saved_site_write(struct vrms_repository *repository, const char *name,
+			  const struct vrms_saved_site_files *files, const char *note,
+			  struct vrms_error *error)
 {
 	struct vrms_point point VRMS_CLEANUP(vrms_point_done) = {0};
 	/* Without earlier points the newest generation is taken, so that the site keeps no old
@@ -288,7 +291,7 @@ int vrms_site_write(struct vrms_repository *repository, const char *name,
 					    .consistency = "offline",
 					    .checkpoint = ""};
 
-	if (vrms_site_is_secret(name) && !vrms_repository_config(repository)->is_encrypted) {
+	if (vrms_saved_site_is_secret(name) && !vrms_repository_config(repository)->is_encrypted) {
 		return vrms_error_set(error, -EPERM, "'%s' needs an encrypted repository", name);
 	}
 	return vrms_take_run(repository, &plan, &point, error);

@@ -248,9 +248,10 @@ int vrms_config_put(struct vrms_task *task, const struct vrms_managed_vm *vm, co
 		    const char *old)
 {
 	const char *path = vm->config;
-	int rc = is_synchronized(path)
-		     ? vrms_change_check(vrms_definitions_name(path).text, xml, task->error)
-		     : 0;
+	int rc =
+	    is_synchronized(path)
+		? vrms_shared_definition_check(vrms_definitions_name(path).text, xml, task->error)
+		: 0;
 
 	if (rc < 0) {
 		return rc;

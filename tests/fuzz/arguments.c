@@ -41,7 +41,7 @@ FUZZ(arguments)
 	fuzz_ok(check_param(&task, in->text));
 	fuzz_ok(read_peers(in->text, &(struct vrms_guest_nets){0}, &fuzz_error));
 	fuzz_ok(read_axis(in->text, &(struct axis){0}, &fuzz_error));
-	fuzz_ok(vrms_remote_date_parse(in->text, &(int64_t){0}, &fuzz_error));
+	fuzz_ok(vrms_offsite_date_parse(in->text, &(int64_t){0}, &fuzz_error));
 	fuzz_ok(vrms_outers_init(&outers, in->text, false, &fuzz_error));
 	free(outers.text);
 	vrms_field_set_text(mail, "to", in->text);

@@ -128,14 +128,14 @@ START_TEST(a_date_is_local_unless_it_ends_in_z)
 	int64_t time_s;
 
 	setenv("TZ", "CET-1", 1);
-	ck_assert_int_eq(vrms_remote_date_parse("2026-12-20T05:00Z", &time_s, NULL), 0);
+	ck_assert_int_eq(vrms_offsite_date_parse("2026-12-20T05:00Z", &time_s, NULL), 0);
 	ck_assert_int_eq(time_s, 1797742800);
-	ck_assert_int_eq(vrms_remote_date_parse("2026-12-20 06:00:07", &time_s, NULL), 0);
+	ck_assert_int_eq(vrms_offsite_date_parse("2026-12-20 06:00:07", &time_s, NULL), 0);
 	ck_assert_int_eq(time_s, 1797742807);
-	ck_assert_int_eq(vrms_remote_date_parse("2026-12-20", &time_s, NULL), 0);
+	ck_assert_int_eq(vrms_offsite_date_parse("2026-12-20", &time_s, NULL), 0);
 	ck_assert_int_eq(time_s, 1797742800 - 6 * 3600);
-	ck_assert_int_eq(vrms_remote_date_parse("2026-12-20 05:00+02", &time_s, NULL), -EINVAL);
-	ck_assert_int_eq(vrms_remote_date_parse("26-12-20", &time_s, NULL), -EINVAL);
+	ck_assert_int_eq(vrms_offsite_date_parse("2026-12-20 05:00+02", &time_s, NULL), -EINVAL);
+	ck_assert_int_eq(vrms_offsite_date_parse("26-12-20", &time_s, NULL), -EINVAL);
 }
 END_TEST
 

@@ -81,14 +81,14 @@ static int settle(const char *ring, struct vrms_shared_definition *definition)
 	struct vrms_sync spread = among(ring);
 
 	definition->recorded = recorded;
-	return vrms_change_settle(&spread, definition, &error);
+	return vrms_shared_definition_settle(&spread, definition, &error);
 }
 
 static int change(const char *ring, struct vrms_shared_definition *definition, const char *xml)
 {
 	struct vrms_sync spread = among(ring);
 
-	return vrms_change_send(&spread, definition, xml, &error);
+	return vrms_shared_definition_send(&spread, definition, xml, &error);
 }
 
 static int put(const char *ring, const char *name, const char *xml)
@@ -211,9 +211,10 @@ START_TEST(a_remote_host_gets_only_the_change_that_the_ring_has_taken)
 	ck_assert(settle("abc", &first) == 0 && settle("abc", &second) == 0);
 	ck_assert_int_eq(change("ab", &first, XML("not passed on")), 0);
 	usleep(2000); /* The second change gets the greater number. */
-	ck_assert_int_eq(vrms_change_send(&ring, &second, XML("refused"), &error), -EAGAIN);
+	ck_assert_int_eq(vrms_shared_definition_send(&ring, &second, XML("refused"), &error),
+			 -EAGAIN);
 	ck_assert_int_lt(access("c/web.xml", F_OK), 0);
-	ck_assert_int_eq(vrms_change_send(&ring, &first, XML("taken"), &error), 0);
+	ck_assert_int_eq(vrms_shared_definition_send(&ring, &first, XML("taken"), &error), 0);
 	ck_assert(all_have(XML("taken")));
 }
 END_TEST
@@ -259,8 +260,9 @@ START_TEST(a_file_may_be_edited_again_while_its_first_edit_is_taken_up)
 
 	ck_assert_int_eq(put("abc", "web", XML("1")), 0);
 	edit("c/web.xml", XML("first edit"));
-	ck_assert_int_eq(vrms_change_settle(&(struct vrms_sync){"a", "a", ask_and_edit_again}, &web,
-					    &error),
+	ck_assert_int_eq(vrms_shared_definition_settle(&(struct vrms_sync){"a", "a",
+									   ask_and_edit_again},
+						       &web, &error),
 			 0);
 	ck_assert(all_have(XML("second edit")) && has_conflict("c", NULL));
 }
