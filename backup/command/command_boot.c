@@ -62,7 +62,7 @@ static void print_exports(const struct vrms_point *point, const struct vrms_serv
 			char *uri VRMS_CLEANUP(vrms_freep) =
 			    vrms_serve_uri(serve->socket, part->name);
 
-			printf("%s\n", uri != NULL ? uri : "out of memory");
+			printf("%s\n", uri);
 		}
 	}
 	fflush(stdout);

@@ -23,6 +23,7 @@
 #include "common/printable.h"
 #include "common/progress.h"
 #include "common/units.h"
+#include "common/alloc.h"
 
 enum { THREADS = 2 };
 
@@ -190,14 +191,11 @@ static struct vrms_retention find_rules(const struct vrms_cli *cli,
 
 /* Judges the points first .. first + count - 1, which are of one VM.  The decisions are
  * appended to `report`, or printed when that is NULL. */
-static int judge_vm(const struct vrms_retention *retention, const struct vrms_point *points,
-		    size_t count, bool tells_all, json_t *report, bool *ret_removes)
+static void judge_vm(const struct vrms_retention *retention, const struct vrms_point *points,
+		     size_t count, bool tells_all, json_t *report, bool *ret_removes)
 {
-	struct vrms_retention_point *rows = calloc(count + 1, sizeof(*rows));
+	struct vrms_retention_point *rows = vrms_xcalloc(count, sizeof(*rows));
 
-	if (rows == NULL) {
-		return -ENOMEM;
-	}
 	for (size_t i = 0; i < count; i++) {
 		rows[i].sequence = points[i].sequence;
 		rows[i].time_s = points[i].time_s;
@@ -213,15 +211,12 @@ static int judge_vm(const struct vrms_retention *retention, const struct vrms_po
 		}
 	}
 	free(rows);
-	return 0;
 }
 
-static int judge(const struct vrms_cli *cli, const struct vrms_policies *policies,
-		 const struct vrms_point_list *list, json_t *report, bool *removes)
+static void judge(const struct vrms_cli *cli, const struct vrms_policies *policies,
+		  const struct vrms_point_list *list, json_t *report, bool *removes)
 {
-	int rc = 0;
-
-	for (size_t first = 0, count; first < list->count && rc == 0; first += count) {
+	for (size_t first = 0, count; first < list->count; first += count) {
 		const char *vm = list->points[first].vm;
 
 		count = vrms_point_list_count_of_vm(list, first);
@@ -229,11 +224,10 @@ static int judge(const struct vrms_cli *cli, const struct vrms_policies *policie
 		    strcmp(cli->arguments[0], vm) == 0) {
 			struct vrms_retention rules = find_rules(cli, policies, vm);
 
-			rc = judge_vm(&rules, &list->points[first], count, policies == NULL, report,
-				      removes + first);
+			judge_vm(&rules, &list->points[first], count, policies == NULL, report,
+				 removes + first);
 		}
 	}
-	return rc;
 }
 
 /* Removes the points and leaves in the list what stays, in front. */
@@ -335,10 +329,8 @@ int vrms_care_prune(const struct vrms_cli *cli, const struct vrms_policies *poli
 		    "(\"remove\" the point, or --force)",
 		    list.damaged[0]);
 	}
-	removes = calloc(list.count + 1, sizeof(*removes));
-	if (removes == NULL || judge(cli, policies, &list, report, removes) < 0) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
+	removes = vrms_xcalloc(list.count, sizeof(*removes));
+	judge(cli, policies, &list, report, removes);
 	kept = remove_points(cli, open.repository, &list, removes, error);
 	rc = kept < 0 ? kept : sweep(cli, open.repository, &list, (size_t)kept, report, error);
 	if (rc >= 0 && !cli->dry_run) {

@@ -17,6 +17,7 @@
 #include "backup/vm/known_vms.h"
 #include "backup/vm/live_base.h"
 #include "backup/disk/take.h"
+#include "common/alloc.h"
 
 struct release {
 	struct vrms_live *live;
@@ -69,9 +70,8 @@ static int release_running(struct vrms_repository *repository, const struct vrms
 {
 	struct vrms_point_list points VRMS_CLEANUP(vrms_point_list_done) = {0};
 	struct vrms_live_bases *bases VRMS_CLEANUP(vrms_freep) =
-	    calloc(vm->drive_count + 1, sizeof(*bases));
-	int rc = bases != NULL ? vrms_points_read(repository, vm->name, &points, error)
-			       : vrms_error_set(error, -ENOMEM, "out of memory");
+	    vrms_xcalloc(vm->drive_count, sizeof(*bases));
+	int rc = vrms_points_read(repository, vm->name, &points, error);
 
 	if (rc == 0) {
 		rc = vrms_live_bases_find(release->live, vm, &points, bases, error);

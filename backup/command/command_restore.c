@@ -26,6 +26,7 @@
 #include "common/units.h"
 #include "hypervisor/overlay.h"
 #include "lvm/group.h"
+#include "common/alloc.h"
 
 enum { THREADS = 4, EXIT_LOSSES = 1 };
 
@@ -79,16 +80,15 @@ static int note_move(struct request *request, const struct vrms_restore_place *p
 		return 0;
 	}
 	const char *name = strrchr(path, '/');
-	char folder[PATH_MAX], real[PATH_MAX], *absolute;
+	char folder[PATH_MAX], real[PATH_MAX];
 
 	snprintf(folder, sizeof(folder), "%.*s/", (int)(name - path), path);
 	if (place->path[0] != '/' && realpath(folder, real) == NULL) {
 		return vrms_error_errno(error, -errno, "%s", place->path);
 	}
-	if (asprintf(&absolute, "%s%s", place->path[0] != '/' ? real : path,
-		     place->path[0] != '/' ? name : "") < 0) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
+	char *absolute =
+	    place->path[0] == '/' ? vrms_xstrdup(path) : vrms_xasprintf("%s%s", real, name);
+
 	request->moves[request->move_count++] =
 	    (struct vrms_definition_disk){place->part->name, absolute, place->format,
 					  place->is_luks};
@@ -244,11 +244,8 @@ static int find_places(struct request *request, struct vrms_error *error)
 {
 	size_t count = request->point->part_count;
 
-	request->places = calloc(count + 1, sizeof(*request->places));
-	request->moves = calloc(count + 1, sizeof(*request->moves));
-	if (request->places == NULL || request->moves == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
+	request->places = vrms_xcalloc(count + 1, sizeof(*request->places));
+	request->moves = vrms_xcalloc(count + 1, sizeof(*request->moves));
 	for (size_t i = 0; i < count; i++) {
 		struct vrms_restore_place *place = &request->places[request->place_count];
 		int rc = vrms_restore_place_find(&request->target, &request->point->parts[i], place,

@@ -21,6 +21,7 @@
 #include "lvm/domain.h"
 #include "lvm/mapping.h"
 #include "pacemaker/cib_off.h"
+#include "common/alloc.h"
 
 void vrms_take_files_done(struct vrms_take_files *files)
 {
@@ -130,9 +131,8 @@ static int ask_cluster(void *context, struct vrms_error *error)
 
 static int begin_cluster(struct cluster_file *file, struct vrms_error *error)
 {
-	file->async = vrms_async_new();
-	return file->async != NULL ? vrms_async_start(file->async, ask_cluster, file, error)
-				   : vrms_error_set(error, -ENOMEM, "out of memory");
+	file->async = VRMS_ALLOCATED(vrms_async_new());
+	return vrms_async_start(file->async, ask_cluster, file, error);
 }
 
 static int gather(void *context, const struct vrms_job_file **ret_files, size_t *ret_count,
@@ -278,10 +278,9 @@ static int take_shut_off(struct vrms_repository *repository, const struct vrms_t
 			 struct vrms_point *ret_point, struct vrms_error *error)
 {
 	struct vrms_take_image *images VRMS_CLEANUP(vrms_freep) =
-	    calloc(vm->drive_count, sizeof(*images));
+	    vrms_xcalloc(vm->drive_count, sizeof(*images));
 	struct vrms_lv_use volumes VRMS_CLEANUP(vrms_lv_use_done) = {0};
-	int rc = images != NULL ? begin_off(take->confirm_context, vm, inventory, error)
-				: vrms_error_set(error, -ENOMEM, "out of memory");
+	int rc = begin_off(take->confirm_context, vm, inventory, error);
 
 	if (rc < 0) {
 		return rc;

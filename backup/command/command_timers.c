@@ -9,6 +9,7 @@
 #include "backup/command/command_policy.h"
 #include "common/child.h"
 #include "common/file.h"
+#include "common/alloc.h"
 
 enum { TEXT_BYTES = 64 << 10, SYSTEMCTL_MS = 60000 };
 
@@ -66,11 +67,10 @@ static int switch_on(struct vrms_error *error)
 int vrms_install_timers(const struct vrms_cli *cli, struct vrms_error *error)
 {
 	struct vrms_policy_world world VRMS_CLEANUP(vrms_policy_world_done) = {0};
-	struct drop_in *drop_in VRMS_CLEANUP(vrms_freep) = calloc(1, sizeof(*drop_in));
+	struct drop_in *drop_in VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(1, sizeof(*drop_in));
 	const char *folder = cli->output != NULL ? cli->output : folder_default;
 	char path[4096];
-	int rc = drop_in != NULL ? vrms_policy_world_read(cli, false, &world, error)
-				 : vrms_error_set(error, -ENOMEM, "out of memory");
+	int rc = vrms_policy_world_read(cli, false, &world, error);
 
 	if (rc < 0) {
 		return rc;

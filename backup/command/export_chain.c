@@ -12,6 +12,7 @@
 #include "backup/disk/restore.h"
 #include "common/file.h"
 #include "common/word_list.h"
+#include "common/alloc.h"
 
 enum { THREADS = 4 };
 
@@ -27,13 +28,14 @@ static bool is_wanted(const struct vrms_cli *cli, const char *disk)
 	return cli->disks.count == 0 || vrms_word_list_has(cli->disks.rows, cli->disks.count, disk);
 }
 
-/* "DIR/VM-DISK-7.qcow2"; NULL: out of memory. */
+/* "DIR/VM-DISK-7.qcow2" */
 static char *image_path(const struct chain *chain, size_t i, const char *part)
 {
 	char ending[32];
 
 	snprintf(ending, sizeof(ending), "-%" PRIu64 ".qcow2", chain->points[i].sequence);
-	return vrms_point_part_path(chain->cli->output, chain->points[i].vm, part, ending);
+	return VRMS_ALLOCATED(
+	    vrms_point_part_path(chain->cli->output, chain->points[i].vm, part, ending));
 }
 
 /* base: the same disk one point before, in the image `below`; NULL: none. */
@@ -79,9 +81,6 @@ static int export_part(const struct chain *chain, size_t i, const struct vrms_po
 
 	base = base != NULL && base->is_disk ? base : NULL;
 	below = base != NULL ? image_path(chain, i - 1, part->name) : NULL;
-	if (path == NULL || (base != NULL && below == NULL)) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
 	image.below = below != NULL ? strrchr(below, '/') + 1 : NULL;
 	return export_disk(chain, part, base, &image, error);
 }
@@ -91,10 +90,9 @@ static int export_file(const struct chain *chain, const struct vrms_point_part *
 		       struct vrms_error *error)
 {
 	uint8_t *data VRMS_CLEANUP(vrms_freep) = NULL;
-	char *path VRMS_CLEANUP(vrms_freep) =
-	    vrms_point_part_path(chain->cli->output, chain->points[0].vm, part->name, "");
-	int rc = path != NULL ? vrms_restore_read(chain->repository, part, &data, error)
-			      : vrms_error_set(error, -ENOMEM, "out of memory");
+	char *path VRMS_CLEANUP(vrms_freep) = VRMS_ALLOCATED(
+	    vrms_point_part_path(chain->cli->output, chain->points[0].vm, part->name, ""));
+	int rc = vrms_restore_read(chain->repository, part, &data, error);
 
 	return rc < 0 ? rc : vrms_file_write(path, data, part->bytes, 0600, error);
 }

@@ -9,6 +9,7 @@
 
 #include "backup/command/restore_cluster.h"
 #include "common/file.h"
+#include "common/alloc.h"
 
 /* Lists the disks of a definition that were restored, and returns their number.  When the VM is put
  * back as a whole, a disk that the definition has elsewhere is pointed at the restored image. */
@@ -118,9 +119,9 @@ int vrms_restore_amend(const struct vrms_restore_request *request,
 {
 	const struct vrms_known_vms *vms = &request->restored_vm->known;
 	struct vrms_definition_disk *rows VRMS_CLEANUP(vrms_freep) =
-	    calloc(count + 1, sizeof(*rows));
+	    vrms_xcalloc(count, sizeof(*rows));
 	bool keeps_libvirts = request->restored_vm->is_defined && !request->cli->define;
-	int rc = rows != NULL ? 0 : vrms_error_set(error, -ENOMEM, "out of memory");
+	int rc = 0;
 
 	for (size_t i = 0; i < vms->count && rc == 0; i++) {
 		const struct vrms_known_vm *vm = &vms->rows[i];

@@ -13,6 +13,7 @@
 #include "common/word_list.h"
 #include "lvm/call.h"
 #include "lvm/group.h"
+#include "common/alloc.h"
 
 void vrms_restore_place_done(struct vrms_restore_place *place)
 {
@@ -83,7 +84,7 @@ bool vrms_restore_is_in_place(const struct vrms_restore_request *request)
 	return request->cli->define && request->cli->name == NULL && request->cli->output == NULL;
 }
 
-/* Returns DIR/VM-DISK.FORMAT for a disk and DIR/VM-NAME for a file, or NULL for lack of memory. */
+/* Returns DIR/VM-DISK.FORMAT for a disk and DIR/VM-NAME for a file. */
 static char *default_path(const struct vrms_restore_request *request,
 			  const struct vrms_restore_place *place)
 {
@@ -92,8 +93,9 @@ static char *default_path(const struct vrms_restore_request *request,
 	if (place->part->is_disk) {
 		snprintf(ending, sizeof(ending), ".%s", place->format);
 	}
-	return vrms_point_part_path(request->cli->output, request->cli->name ?: request->point->vm,
-				    place->part->name, ending);
+	return VRMS_ALLOCATED(vrms_point_part_path(request->cli->output,
+						   request->cli->name ?: request->point->vm,
+						   place->part->name, ending));
 }
 
 /* Sets the path, and looks for it among the things of the VM. */
@@ -107,9 +109,9 @@ static int set_path(const struct vrms_restore_request *request, struct vrms_rest
 	snprintf(absolute, sizeof(absolute), "%s%s%s", is_relative ? folder : "",
 		 is_relative ? "/" : "", path);
 	free(place->path);
-	place->path = strdup(path);
+	place->path = vrms_xstrdup(path);
 	vrms_inventory_done(&place->inventory);
-	if (place->path == NULL || vrms_inventory_read_image(&place->inventory, absolute, "") < 0) {
+	if (vrms_inventory_read_image(&place->inventory, absolute, "") < 0) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
 	if (place->inventory.count == 0) {
@@ -192,11 +194,9 @@ static int may_create(const struct vrms_restore_request *request, const char *pa
 	if (is_known || !is_image_name(path)) {
 		return is_known;
 	}
-	char *folder VRMS_CLEANUP(vrms_freep) = strndup(path, (size_t)(strrchr(path, '/') - path));
+	char *folder VRMS_CLEANUP(vrms_freep) =
+	    VRMS_ALLOCATED(strndup(path, (size_t)(strrchr(path, '/') - path)));
 
-	if (folder == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
 	if (is_sealed || vrms_known_vms_is_pool_folder(vms, folder)) {
 		return 1;
 	}
@@ -263,8 +263,8 @@ static int find_file(const struct vrms_restore_request *request, struct vrms_res
 
 	place->file = may_follow && (is_named || place->own_item != NULL)
 			  ? vrms_target_path_resolve(path)
-			  : strdup(place->path);
-	return place->file != NULL ? 0 : vrms_error_set(error, -ENOMEM, "out of memory");
+			  : vrms_xstrdup(place->path);
+	return 0;
 }
 
 int vrms_restore_place_find(const struct vrms_restore_request *request,
@@ -284,8 +284,7 @@ int vrms_restore_place_find(const struct vrms_restore_request *request,
 	} else if (request->cli->output != NULL) {
 		char *path VRMS_CLEANUP(vrms_freep) = default_path(request, place);
 
-		rc = path != NULL ? set_path(request, place, path, error)
-				  : vrms_error_set(error, -ENOMEM, "out of memory");
+		rc = set_path(request, place, path, error);
 	} else if (!part->is_disk) {
 		return 0;
 	} else if (vrms_restore_is_in_place(request) && part->source[0] != '\0') {

@@ -11,6 +11,7 @@
 
 #include "common/cleanup.h"
 #include "common/file.h"
+#include "common/alloc.h"
 
 /* These files in sysfs give a block device a name that is the same on every host and after every
  * boot.  Sources: Linux, Documentation/ABI/testing/sysfs-block-dm, sysfs-block-loop and
@@ -42,7 +43,6 @@ static char *describe(const char *path, bool is_below)
 	char *real VRMS_CLEANUP(vrms_freep) = NULL;
 	char name[PATH_MAX], state[80] = "";
 	struct stat status;
-	char *text;
 
 	if (stat(path, &status) < 0) {
 		snprintf(name, sizeof(name), "-");
@@ -54,38 +54,23 @@ static char *describe(const char *path, bool is_below)
 		snprintf(state, sizeof(state), "\t%jd.%09ld %jd", (intmax_t)status.st_mtim.tv_sec,
 			 status.st_mtim.tv_nsec, (intmax_t)status.st_size);
 	}
-	return asprintf(&text, "%s\t%s%s", real != NULL ? real : path, name,
-			is_below ? state : "") < 0
-		   ? NULL
-		   : text;
-}
-
-/* The data file is a part of the image's identity, so it extends the second field. */
-static char *describe_top(const char *image, const char *data_file)
-{
-	char *top VRMS_CLEANUP(vrms_freep) = describe(image, false);
-	char *text;
-
-	if (top == NULL || data_file == NULL) {
-		return VRMS_TAKE(top);
-	}
-	char *data VRMS_CLEANUP(vrms_freep) = describe(data_file, false);
-
-	return data == NULL || asprintf(&text, "%s+%s", top, strrchr(data, '\t') + 1) < 0 ? NULL
-											  : text;
+	return vrms_xasprintf("%s\t%s%s", real != NULL ? real : path, name, is_below ? state : "");
 }
 
 char *vrms_chain_describe(const char *image, const char *data_file, const char *const *below)
 {
-	char *text = describe_top(image, data_file);
+	char *text = describe(image, false);
 
-	for (size_t i = 0; text != NULL && below != NULL && below[i] != NULL; i++) {
-		char *before VRMS_CLEANUP(vrms_freep) = text;
+	/* The data file is a part of the image's identity, so it extends the second field. */
+	if (data_file != NULL) {
+		char *data VRMS_CLEANUP(vrms_freep) = describe(data_file, false);
+
+		vrms_xappendf(&text, "+%s", strrchr(data, '\t') + 1);
+	}
+	for (size_t i = 0; below != NULL && below[i] != NULL; i++) {
 		char *next VRMS_CLEANUP(vrms_freep) = describe(below[i], true);
 
-		if (next == NULL || asprintf(&text, "%s\n%s", before, next) < 0) {
-			return NULL;
-		}
+		vrms_xappendf(&text, "\n%s", next);
 	}
 	return text;
 }

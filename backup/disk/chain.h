@@ -18,7 +18,6 @@
  *
  * `data_file` is the external data file of the image, or NULL.
  * `below` lists the backing files up to a NULL, and may be NULL itself.  The caller frees the text.
- * NULL means a lack of memory.
  */
 char *vrms_chain_describe(const char *image, const char *data_file, const char *const *below);
 

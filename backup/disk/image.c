@@ -14,6 +14,7 @@
 #include "common/clock.h"
 #include "common/device.h"
 #include "common/field.h"
+#include "common/alloc.h"
 
 /* A process that held the image may just be ending: a killed backup's, a VM's. */
 enum { QEMU_IMG_MS = 60000, CONNECTIONS = 2, LOCK_WAIT_MS = 5000, LOCK_LOOK_MS = 100 };
@@ -69,7 +70,7 @@ static bool has_flag(const json_t *bitmap, const char *wanted)
 
 /* "in-use": QEMU was killed, what the bitmap holds is not all; without "auto" it
  * was not recording. */
-static int take_bitmaps(const json_t *data, struct vrms_image *image)
+static void take_bitmaps(const json_t *data, struct vrms_image *image)
 {
 	json_t *list = json_object_get(data, "bitmaps");
 	const char *compat = json_string_value(json_object_get(data, "compat"));
@@ -77,11 +78,8 @@ static int take_bitmaps(const json_t *data, struct vrms_image *image)
 
 	image->can_bitmap =
 	    strcmp(image->format, "qcow2") == 0 && compat != NULL && strcmp(compat, "0.10") != 0;
-	image->bitmaps = calloc(json_array_size(list) + 1, sizeof(char *));
-	image->broken = calloc(json_array_size(list) + 1, sizeof(char *));
-	if (image->bitmaps == NULL || image->broken == NULL) {
-		return -ENOMEM;
-	}
+	image->bitmaps = vrms_xcalloc(json_array_size(list) + 1, sizeof(char *));
+	image->broken = vrms_xcalloc(json_array_size(list) + 1, sizeof(char *));
 	VRMS_EACH (bitmap, list) {
 		const char *name = json_string_value(json_object_get(bitmap, "name"));
 		bool is_good = !has_flag(bitmap, "in-use") && has_flag(bitmap, "auto");
@@ -90,23 +88,19 @@ static int take_bitmaps(const json_t *data, struct vrms_image *image)
 		if (name == NULL) {
 			continue;
 		}
-		*place = strdup(name);
-		if (*place == NULL) {
-			return -ENOMEM;
-		}
+		*place = vrms_xstrdup(name);
 		good_count += is_good;
 		broken_count += !is_good;
 	}
-	return 0;
 }
 
 /* chain: one entry for each image, the upper one first. */
-static int take_below(const json_t *chain, struct vrms_image *image)
+static void take_below(const json_t *chain, struct vrms_image *image)
 {
 	size_t count = json_array_size(chain);
 
-	image->below = calloc(count + 1, sizeof(char *));
-	for (size_t i = 1; image->below != NULL && i < count; i++) {
+	image->below = vrms_xcalloc(count + 1, sizeof(char *));
+	for (size_t i = 1; i < count; i++) {
 		const char *name =
 		    json_string_value(json_object_get(json_array_get(chain, i), "filename"));
 		const char *format =
@@ -118,12 +112,8 @@ static int take_below(const json_t *chain, struct vrms_image *image)
 		    format != NULL && strcmp(format, named != NULL ? named : "raw") != 0) {
 			image->is_guessed = true;
 		}
-		image->below[i - 1] = strdup(name != NULL ? name : "");
-		if (image->below[i - 1] == NULL) {
-			return -ENOMEM;
-		}
+		image->below[i - 1] = vrms_xstrdup(name != NULL ? name : "");
 	}
-	return image->below != NULL ? 0 : -ENOMEM;
 }
 
 static int take_info(const char *text, struct vrms_image *image, struct vrms_error *error)
@@ -144,12 +134,10 @@ static int take_info(const char *text, struct vrms_image *image, struct vrms_err
 		return vrms_error_set(error, -EPROTO, "qemu-img says neither format nor size");
 	}
 	image->bytes = (uint64_t)bytes;
-	image->format = strdup(format);
-	image->data_file = data_file != NULL ? strdup(data_file) : NULL;
-	if (image->format == NULL || (data_file != NULL && image->data_file == NULL) ||
-	    take_bitmaps(data, image) < 0 || take_below(chain, image) < 0) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
+	image->format = vrms_xstrdup(format);
+	image->data_file = vrms_xstrdup(data_file);
+	take_bitmaps(data, image);
+	take_below(chain, image);
 	return 0;
 }
 
@@ -210,9 +198,8 @@ static int inspect(const char *path, const char *format, struct vrms_image *ret_
 		rc = say_why(&result, error);
 	}
 	if (rc == 0) {
-		image.path = strdup(path);
-		rc = image.path == NULL ? vrms_error_set(error, -ENOMEM, "out of memory")
-					: take_info(result.output, &image, error);
+		image.path = vrms_xstrdup(path);
+		rc = take_info(result.output, &image, error);
 	}
 	if (rc < 0) {
 		return vrms_error_wrap(error, rc, "image '%s'", path);
@@ -245,23 +232,23 @@ int vrms_image_inspect(const char *path, const char *format, struct vrms_image *
 }
 
 /* A comma in a value is written twice (qemu(1), -drive). */
-static void print_option(FILE *stream, const char *name, const json_t *value)
+static void print_option(char **options, const char *name, const json_t *value)
 {
 	if (value == NULL) {
 		return;
 	}
-	fprintf(stream, ",%s=", name);
+	vrms_xappendf(options, ",%s=", name);
 	if (json_is_boolean(value)) {
-		fputs(json_is_true(value) ? "on" : "off", stream);
+		vrms_xappendf(options, "%s", json_is_true(value) ? "on" : "off");
 	} else if (json_is_integer(value)) {
-		fprintf(stream, "%" JSON_INTEGER_FORMAT, json_integer_value(value));
+		vrms_xappendf(options, "%" JSON_INTEGER_FORMAT, json_integer_value(value));
 	}
 	for (const char *at = json_string_value(value); at != NULL && *at != '\0'; at++) {
-		fprintf(stream, *at == ',' ? "%c," : "%c", *at);
+		vrms_xappendf(options, *at == ',' ? "%c," : "%c", *at);
 	}
 }
 
-static int print_layout(const json_t *info, bool is_upgrading, struct vrms_image_layout *layout)
+static void print_layout(const json_t *info, bool is_upgrading, struct vrms_image_layout *layout)
 {
 	/* Source: qemu-img(1), the options of qcow2, and ImageInfoSpecificQCow2 of QEMU's QAPI. */
 	static const char *const names[][2] = {
@@ -271,21 +258,14 @@ static int print_layout(const json_t *info, bool is_upgrading, struct vrms_image
 	};
 	const json_t *data = json_object_get(json_object_get(info, "format-specific"), "data");
 	const char *data_file = json_string_value(json_object_get(data, "data-file"));
-	size_t size;
-	FILE *stream = open_memstream(&layout->options, &size);
 
-	if (stream == NULL) {
-		return -ENOMEM;
-	}
-	fputs(!is_upgrading && vrms_field_is(data, "compat", "0.10") ? "compat=0.10" : "compat=1.1",
-	      stream);
-	print_option(stream, "cluster_size", json_object_get(info, "cluster-size"));
+	layout->options = vrms_xstrdup(
+	    !is_upgrading && vrms_field_is(data, "compat", "0.10") ? "compat=0.10" : "compat=1.1");
+	print_option(&layout->options, "cluster_size", json_object_get(info, "cluster-size"));
 	for (size_t i = 0; i < VRMS_COUNT_OF(names); i++) {
-		print_option(stream, names[i][0], json_object_get(data, names[i][1]));
+		print_option(&layout->options, names[i][0], json_object_get(data, names[i][1]));
 	}
-	layout->data_file = data_file != NULL ? strdup(data_file) : NULL;
-	return fclose(stream) != 0 || (data_file != NULL && layout->data_file == NULL) ? -ENOMEM
-										       : 0;
+	layout->data_file = vrms_xstrdup(data_file);
 }
 
 int vrms_image_read_layout(const char *path, bool is_upgrading, struct vrms_image_layout *layout,
@@ -307,9 +287,8 @@ int vrms_image_read_layout(const char *path, bool is_upgrading, struct vrms_imag
 	if (info == NULL) {
 		return vrms_error_set(error, -EPROTO, "image '%s': qemu-img prints no JSON", path);
 	}
-	return print_layout(info, is_upgrading, layout) < 0
-		   ? vrms_error_set(error, -ENOMEM, "out of memory")
-		   : 0;
+	print_layout(info, is_upgrading, layout);
+	return 0;
 }
 
 /* What the guest sees stays as it is, and so does the file's date: by that the agent knows whether
@@ -396,13 +375,10 @@ int vrms_image_set_chain(struct vrms_image *image, const struct vrms_image_layer
 		return 0;
 	}
 	free_names(image->below);
-	image->below = calloc(count + 1, sizeof(char *));
+	image->below = vrms_xcalloc(count + 1, sizeof(char *));
 	image->is_guessed = false;
-	for (size_t i = 0; image->below != NULL && i < count; i++) {
-		image->below[i] = strdup(layers[i].path);
-		if (image->below[i] == NULL) {
-			return -ENOMEM;
-		}
+	for (size_t i = 0; i < count; i++) {
+		image->below[i] = vrms_xstrdup(layers[i].path);
 	}
 	/* null ends the chain, and a raw image has no such option. */
 	image->backing =
@@ -413,7 +389,7 @@ int vrms_image_set_chain(struct vrms_image *image, const struct vrms_image_layer
 			return -ENOMEM;
 		}
 	}
-	return image->below != NULL ? 0 : -ENOMEM;
+	return 0;
 }
 
 /* Returns the name by which qemu-nbd opens the image, or NULL for lack of memory. */
@@ -423,9 +399,8 @@ static char *describe_shared(const struct vrms_image *image)
 	    describe_layer(image->path, image->format, json_incref(image->backing));
 	char *text VRMS_CLEANUP(vrms_freep) =
 	    value != NULL ? json_dumps(value, JSON_COMPACT) : NULL;
-	char *name = NULL;
 
-	return text != NULL && asprintf(&name, "json:%s", text) >= 0 ? name : NULL;
+	return text != NULL ? vrms_xasprintf("json:%s", text) : NULL;
 }
 
 static int start_server(const struct vrms_image *image, const char *bitmap,
@@ -437,7 +412,7 @@ static int start_server(const struct vrms_image *image, const char *bitmap,
 	size_t count = 4;
 
 	if (vrms_image_is_uri(image->path)) {
-		name = strdup(image->path);
+		name = vrms_xstrdup(image->path);
 		snprintf(format, sizeof(format), "--format=%s", image->format);
 		argv[count++] = format;
 	} else {

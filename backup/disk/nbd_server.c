@@ -18,6 +18,7 @@
 #include "common/clock.h"
 #include "common/file.h"
 #include "common/fork.h"
+#include "common/alloc.h"
 
 enum { START_MS = 20000, STOP_MS = 20000, POLL_MS = 5, ARGUMENTS_MAX = 32, LEFT_S = 60 };
 
@@ -161,13 +162,10 @@ int vrms_nbd_server_start(const char *const *argv, struct vrms_nbd_server **ret_
 			  struct vrms_error *error)
 {
 	struct vrms_nbd_server *server VRMS_CLEANUP(vrms_nbd_server_stopp) =
-	    calloc(1, sizeof(*server));
+	    vrms_xcalloc(1, sizeof(*server));
 	const char *root = access("/run", W_OK) == 0 ? "/run" : "/tmp";
 	int rc;
 
-	if (server == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
 	server->words = -1;
 	clear_leftovers(root);
 	snprintf(server->folder, sizeof(server->folder), "%s/vrms-backup.XXXXXX", root);

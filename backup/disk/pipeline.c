@@ -7,6 +7,7 @@
 
 #include "backup/disk/pipeline_line.h"
 #include "common/progress.h"
+#include "common/alloc.h"
 
 enum { THREADS_MAX = 16 };
 
@@ -253,11 +254,11 @@ static unsigned int start_threads(struct vrms_line *line, pthread_t *threads)
 int vrms_pipeline_run(const struct vrms_pipeline *pipeline, struct vrms_pipeline_result *ret_result,
 		      struct vrms_error *error)
 {
-	struct vrms_line *line = malloc(sizeof(*line));
+	struct vrms_line *line = vrms_xcalloc(1, sizeof(*line));
 	struct vrms_error text = {0};
 	pthread_t threads[THREADS_MAX];
 	unsigned int started = 0;
-	int rc = line == NULL ? -ENOMEM : line_init(line, pipeline);
+	int rc = line_init(line, pipeline);
 
 	if (rc == 0) {
 		for (size_t i = 0; i < pipeline->extents->count; i++) {
@@ -281,10 +282,8 @@ int vrms_pipeline_run(const struct vrms_pipeline *pipeline, struct vrms_pipeline
 		text = line->error;
 		*ret_result = line->result;
 	}
-	if (line != NULL) {
-		line_done(line);
-		free(line);
-	}
+	line_done(line);
+	free(line);
 	return rc < 0 ? vrms_error_set(error, rc, "%s",
 				       text.text[0] != '\0' ? text.text : "out of memory")
 		      : 0;

@@ -9,6 +9,7 @@
 #include "backup/repository/file_io.h"
 #include "backup/disk/source.h"
 #include "common/file.h"
+#include "common/alloc.h"
 
 enum { IN_FLIGHT = 1 };
 
@@ -122,11 +123,11 @@ int vrms_source_file_open(const char *path, struct vrms_source *ret_source,
 		return vrms_error_set(error, -EINVAL,
 				      "image '%s': neither a file nor a block device", path);
 	}
-	source = calloc(1, sizeof(*source));
-	if (bytes < 0 || source == NULL || (source->path = strdup(path)) == NULL) {
-		free(source);
-		return vrms_error_set(error, -ENOMEM, "image '%s': out of memory", path);
+	if (bytes < 0) {
+		return vrms_error_errno(error, -errno, "image '%s'", path);
 	}
+	source = vrms_xcalloc(1, sizeof(*source));
+	source->path = vrms_xstrdup(path);
 	posix_fadvise(fd, 0, 0, POSIX_FADV_SEQUENTIAL);
 	source->fd = fd;
 	fd = -1;

@@ -7,6 +7,7 @@
 #include <libnbd.h>
 
 #include "backup/disk/source.h"
+#include "common/alloc.h"
 
 enum {
 	CONNECTIONS_MAX = 8,
@@ -314,10 +315,7 @@ static int open_first(struct nbd_source *source, const struct vrms_nbd_options *
 			return vrms_error_set(error, -ENOENT, "the NBD server has no '%s'",
 					      options->dirty_bitmap);
 		}
-		source->bitmap = strdup(options->dirty_bitmap);
-		if (source->bitmap == NULL) {
-			return vrms_error_set(error, -ENOMEM, "out of memory");
-		}
+		source->bitmap = vrms_xstrdup(options->dirty_bitmap);
 	}
 	return 0;
 }
@@ -342,13 +340,9 @@ static int open_all(struct nbd_source *source, const struct vrms_nbd_options *op
 int vrms_source_nbd_open(const struct vrms_nbd_options *options, struct vrms_source *ret_source,
 			 struct vrms_error *error)
 {
-	struct nbd_source *source = calloc(1, sizeof(*source));
-	int rc;
+	struct nbd_source *source = vrms_xcalloc(1, sizeof(*source));
+	int rc = open_all(source, options, error);
 
-	if (source == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
-	rc = open_all(source, options, error);
 	if (rc < 0) {
 		nbd_source_close(source);
 		return rc;

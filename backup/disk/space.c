@@ -16,6 +16,7 @@
 #include "backup/repository/tree.h"
 #include "common/device.h"
 #include "common/file.h"
+#include "common/alloc.h"
 
 /* A qcow2 image's own tables are about a 4000th of its data. */
 enum { OVERHEAD_SHARE = 4096, MIB = 1 << 20 };
@@ -206,13 +207,9 @@ int vrms_space_check_folder(struct vrms_repository *repository, const struct vrm
 			    const char *folder, struct vrms_error *error)
 {
 	struct vrms_space_want wants[VRMS_SPACE_WANTS_MAX];
-	char *path VRMS_CLEANUP(vrms_freep) = NULL;
+	char *path VRMS_CLEANUP(vrms_freep) = vrms_xasprintf("%s/new", folder);
 	size_t count = 0;
 
-	if (asprintf(&path, "%s/new", folder) < 0) {
-		path = NULL;
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
 	for (size_t i = 0; i < point->part_count && count < VRMS_SPACE_WANTS_MAX; i++) {
 		if (point->parts[i].is_disk) {
 			wants[count++] = (struct vrms_space_want){path, &point->parts[i]};

@@ -15,6 +15,7 @@
 #include "backup/disk/target_path.h"
 #include "common/device.h"
 #include "common/file.h"
+#include "common/alloc.h"
 
 enum { LANES = 8, ALIGN = 4096 };
 
@@ -126,12 +127,9 @@ static int open_file(struct file_target *target, uint64_t bytes, struct vrms_err
 int vrms_target_file_open(const char *path, uint64_t bytes, bool is_overwriting,
 			  struct vrms_target *ret_target, struct vrms_error *error)
 {
-	struct file_target *target = calloc(1, sizeof(*target));
+	struct file_target *target = vrms_xcalloc(1, sizeof(*target));
 	int rc;
 
-	if (target == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
 	target->direct = -1;
 	target->buffered = -1;
 	rc = vrms_target_path_init(&target->path, path, is_overwriting, error);

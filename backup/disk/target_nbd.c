@@ -18,6 +18,7 @@
 #include "common/child.h"
 #include "common/device.h"
 #include "common/file.h"
+#include "common/alloc.h"
 
 enum { LANES = 4, ZERO_BYTES_MAX = 1 << 30, CREATE_MS = 60000 };
 
@@ -268,11 +269,8 @@ static int finish_open(struct nbd_target *target, int rc, bool is_zeroed,
 int vrms_target_nbd_open(const char *uri, uint64_t bytes, struct vrms_target *ret_target,
 			 struct vrms_error *error)
 {
-	struct nbd_target *target = calloc(1, sizeof(*target));
+	struct nbd_target *target = vrms_xcalloc(1, sizeof(*target));
 
-	if (target == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
 	return finish_open(target, connect_lanes(target, uri, bytes, error), false, ret_target);
 }
 
@@ -281,12 +279,8 @@ int vrms_target_uri_open(const char *uri, uint64_t bytes, struct vrms_target *re
 {
 	const char *const argv[] = {
 	    "qemu-nbd", "--persistent", "--shared=8", "--format=raw", "--cache=none", uri, NULL};
-	struct nbd_target *target = calloc(1, sizeof(*target));
+	struct nbd_target *target = vrms_xcalloc(1, sizeof(*target));
 	struct vrms_san_key_buffer buffer = {0};
-
-	if (target == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
 	int rc =
 	    vrms_nbd_server_start(vrms_san_key_command(uri, argv, &buffer), &target->server, error);
 
@@ -346,13 +340,9 @@ static int refuse_mounted(const char *path, struct vrms_error *error)
 int vrms_target_qcow2_open(const struct vrms_qcow2 *image, struct vrms_target *ret_target,
 			   struct vrms_error *error)
 {
-	struct nbd_target *target = calloc(1, sizeof(*target));
-	int rc;
+	struct nbd_target *target = vrms_xcalloc(1, sizeof(*target));
+	int rc = vrms_target_path_init(&target->path, image->path, image->is_overwriting, error);
 
-	if (target == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
-	rc = vrms_target_path_init(&target->path, image->path, image->is_overwriting, error);
 	if (rc == 0 && target->path.is_device) {
 		vrms_device_forget(image->path);
 		rc = refuse_mounted(image->path, error);
@@ -371,12 +361,8 @@ int vrms_target_qcow2_open(const struct vrms_qcow2 *image, struct vrms_target *r
 int vrms_target_existing_open(const char *path, const char *format, uint64_t bytes,
 			      struct vrms_target *ret_target, struct vrms_error *error)
 {
-	struct nbd_target *target = calloc(1, sizeof(*target));
+	struct nbd_target *target = vrms_xcalloc(1, sizeof(*target));
 	struct stat status;
-
-	if (target == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
 	int rc = vrms_target_path_init(&target->path, path, true, error);
 
 	if (rc == 0 && target->path.is_device) {

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "backup/repository/file_io.h"
+#include "common/alloc.h"
 
 enum { LINKS_MAX = 40 }; /* path_resolution(7) */
 
@@ -35,12 +36,8 @@ int vrms_target_path_init(struct vrms_target_path *path, const char *final, bool
 				      final);
 	}
 	path->is_device = is_there && S_ISBLK(status.st_mode);
-	path->final = strdup(final);
-	if (path->final == NULL ||
-	    (!path->is_device && asprintf(&path->partial, "%s" VRMS_TARGET_PARTIAL, final) < 0)) {
-		path->partial = NULL;
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
+	path->final = vrms_xstrdup(final);
+	path->partial = path->is_device ? NULL : vrms_xasprintf("%s" VRMS_TARGET_PARTIAL, final);
 	/* A restore that broke off has left the old image under the partial name. */
 	path->has_old = is_there || (is_overwriting && lstat(path->partial, &status) == 0 &&
 				     S_ISREG(status.st_mode));
@@ -54,9 +51,9 @@ int vrms_target_path_init(struct vrms_target_path *path, const char *final, bool
 
 char *vrms_target_path_resolve(const char *path)
 {
-	char *at = strdup(path);
+	char *at = vrms_xstrdup(path);
 
-	for (int i = 0; at != NULL && i < LINKS_MAX; i++) {
+	for (int i = 0; i < LINKS_MAX; i++) {
 		char link[PATH_MAX];
 		ssize_t length = readlink(at, link, sizeof(link));
 		const char *slash = strrchr(at, '/');
@@ -67,9 +64,7 @@ char *vrms_target_path_resolve(const char *path)
 		char *before VRMS_CLEANUP(vrms_freep) = at;
 		int folder_length = link[0] == '/' || slash == NULL ? 0 : (int)(slash + 1 - before);
 
-		if (asprintf(&at, "%.*s%.*s", folder_length, before, (int)length, link) < 0) {
-			return NULL;
-		}
+		at = vrms_xasprintf("%.*s%.*s", folder_length, before, (int)length, link);
 	}
 	return at;
 }

@@ -29,7 +29,7 @@ VRMS_MUST_CHECK int vrms_target_path_init(struct vrms_target_path *path, const c
 					  bool is_overwriting, struct vrms_error *error);
 
 /* Returns the path at the end of a chain of symbolic links, where no file need exist.  The caller
- * frees it.  NULL means a lack of memory. */
+ * frees it. */
 char *vrms_target_path_resolve(const char *path);
 
 /* Makes an empty file that only its owner can read, for a program that keeps the mode of what it

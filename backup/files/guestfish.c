@@ -18,6 +18,7 @@
 #include "common/child.h"
 #include "common/file.h"
 #include "common/printable.h"
+#include "common/alloc.h"
 
 enum {
 	BUFFER_BYTES = 1 << 16,
@@ -163,11 +164,9 @@ static int start_child(struct vrms_guestfish *fish, struct vrms_error *error)
 int vrms_guestfish_start(const atomic_bool *stop, struct vrms_guestfish **ret_fish,
 			 struct vrms_error *error)
 {
-	struct vrms_guestfish *fish VRMS_CLEANUP(vrms_guestfish_endp) = calloc(1, sizeof(*fish));
+	struct vrms_guestfish *fish VRMS_CLEANUP(vrms_guestfish_endp) =
+	    vrms_xcalloc(1, sizeof(*fish));
 
-	if (fish == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
 	fish->stop = stop;
 	fish->answers_fd = fish->messages_fd = -1;
 	int rc = choose_user(fish, error);

@@ -18,6 +18,7 @@
 #include "common/file.h"
 #include "common/printable.h"
 #include "common/progress.h"
+#include "common/alloc.h"
 
 struct vrms_unpack {
 	struct archive *writer;
@@ -52,14 +53,12 @@ void vrms_unpack_free(struct vrms_unpack *unpack)
 
 static struct vrms_unpack *unpack_new(struct archive *writer)
 {
-	struct vrms_unpack *unpack VRMS_CLEANUP(vrms_unpack_freep) = calloc(1, sizeof(*unpack));
+	struct vrms_unpack *unpack = vrms_xcalloc(1, sizeof(*unpack));
 
-	if (unpack == NULL) {
-		archive_write_free(writer);
-		return NULL;
-	}
-	*unpack = (struct vrms_unpack){.writer = writer, .tar_fd = -1, .links = json_object()};
-	return writer != NULL && unpack->links != NULL ? VRMS_TAKE(unpack) : NULL;
+	unpack->writer = VRMS_ALLOCATED(writer);
+	unpack->tar_fd = -1;
+	unpack->links = VRMS_ALLOCATED(json_object());
+	return unpack;
 }
 
 /* libarchive's texts may quote the guest's names. */
@@ -95,8 +94,7 @@ int vrms_unpack_to_folder(const char *path, struct vrms_unpack **ret_unpack,
 {
 	struct vrms_unpack *unpack VRMS_CLEANUP(vrms_unpack_freep) =
 	    unpack_new(archive_write_disk_new());
-	int rc = unpack != NULL ? vrms_file_mkdir_all(path, 0700, error)
-				: vrms_error_set(error, -ENOMEM, "out of memory");
+	int rc = vrms_file_mkdir_all(path, 0700, error);
 
 	if (rc < 0) {
 		return rc;
@@ -140,9 +138,6 @@ int vrms_unpack_to_tar(const char *path, struct vrms_unpack **ret_unpack, struct
 	    unpack_new(archive_write_new());
 	bool is_file = strcmp(path, "-") != 0;
 
-	if (unpack == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
 	if (!is_file && isatty(STDOUT_FILENO)) {
 		return vrms_error_set(error, -EINVAL, "a tar file is not written to a terminal");
 	}
@@ -286,11 +281,9 @@ static int add_entry(struct vrms_unpack *unpack, const char *path, struct archiv
 int vrms_unpack_add_file(struct vrms_unpack *unpack, const char *path, const struct stat *status,
 			 const struct vrms_unpack_source *source, struct vrms_error *error)
 {
-	struct archive_entry *entry VRMS_CLEANUP(archive_entry_freep) = archive_entry_new();
+	struct archive_entry *entry VRMS_CLEANUP(archive_entry_freep) =
+	    VRMS_ALLOCATED(archive_entry_new());
 
-	if (entry == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
 	archive_entry_set_mode(entry, status->st_mode);
 	archive_entry_set_uid(entry, status->st_uid);
 	archive_entry_set_gid(entry, status->st_gid);
@@ -336,13 +329,11 @@ static ssize_t read_content(void *context, const void **ret_data, struct vrms_er
 int vrms_unpack_add_archive(struct vrms_unpack *unpack, const char *path,
 			    const struct vrms_unpack_source *source, struct vrms_error *error)
 {
-	struct archive *reader VRMS_CLEANUP(archive_read_freep) = archive_read_new();
+	struct archive *reader VRMS_CLEANUP(archive_read_freep) =
+	    VRMS_ALLOCATED(archive_read_new());
 	struct input input = {.source = source, .reader = reader};
 	struct archive_entry *entry;
 
-	if (reader == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
 	archive_read_support_format_tar(reader);
 	int state = archive_read_open(reader, &input, NULL, read_source, NULL);
 

@@ -11,6 +11,7 @@
 #include "backup/repository/document.h"
 #include "common/field.h"
 #include "common/utf8.h"
+#include "common/alloc.h"
 
 /* A loss is reported for a week.  A point that the source has not had for a year is forgotten. */
 enum { REPORT_LOSS_S = 7 * 86400, REMEMBER_S = 366 * 86400, SUSPICIOUS_LOSS_MIN = 3 };
@@ -37,15 +38,13 @@ void vrms_fetched_free(struct vrms_fetched *fetched)
 int vrms_fetched_read(struct vrms_repository *repository, const char *place,
 		      struct vrms_fetched **ret_fetched, struct vrms_error *error)
 {
-	struct vrms_fetched *fetched VRMS_CLEANUP(vrms_fetched_freep) = calloc(1, sizeof(*fetched));
+	struct vrms_fetched *fetched VRMS_CLEANUP(vrms_fetched_freep) =
+	    vrms_xcalloc(1, sizeof(*fetched));
 	const char *origin;
 	json_t *row;
 	void *next;
 	int rc;
 
-	if (fetched == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
 	fetched->place = vrms_utf8_is(place) ? place : "?";
 	rc = vrms_document_read(vrms_repository_store(repository), path,
 				vrms_repository_master(repository), &fetched->rows, error);

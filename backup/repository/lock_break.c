@@ -14,6 +14,7 @@
 #include "backup/repository/lock_file.h"
 #include "backup/repository/lock_watch.h"
 #include "common/clock.h"
+#include "common/alloc.h"
 
 enum { POLL_MS = 500 };
 
@@ -21,10 +22,7 @@ enum { POLL_MS = 500 };
 static int open_locks(const char *root, char **ret_folder, DIR **ret_stream,
 		      struct vrms_error *error)
 {
-	if (asprintf(ret_folder, "%s/locks", root) < 0) {
-		*ret_folder = NULL;
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
+	*ret_folder = vrms_xasprintf("%s/locks", root);
 	int fd = vrms_lock_folder_open(*ret_folder, error);
 
 	if (fd == -ENOENT && access(root, F_OK) == 0) { /* A copy may lack the empty folder. */

@@ -8,6 +8,7 @@
 #include "common/progress.h"
 
 #include "common/bytes.h"
+#include "common/alloc.h"
 
 /* A node's name and the generation it was met in. */
 struct met {
@@ -25,17 +26,11 @@ struct vrms_walk {
 int vrms_walk_new(struct vrms_repository *repository, struct vrms_walk **ret_walk,
 		  struct vrms_error *error)
 {
-	struct vrms_walk *walk VRMS_CLEANUP(vrms_walk_freep) = calloc(1, sizeof(*walk));
+	struct vrms_walk *walk VRMS_CLEANUP(vrms_walk_freep) = vrms_xcalloc(1, sizeof(*walk));
 	int rc;
 
-	if (walk == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
 	walk->slot_count = 1024;
-	walk->slots = calloc(walk->slot_count, sizeof(*walk->slots));
-	if (walk->slots == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
+	walk->slots = vrms_xcalloc(walk->slot_count, sizeof(*walk->slots));
 	rc = vrms_block_reader_new(repository, &walk->reader, error);
 	if (rc == 0) {
 		*ret_walk = VRMS_TAKE(walk);

@@ -10,6 +10,7 @@
 #include "common/child.h"
 #include "common/clock.h"
 #include "common/thread.h"
+#include "common/alloc.h"
 
 enum { ASK_MS = 5000, SETTLE_MS = 2000, AGAIN_S = 60 };
 static const char lasts[] = "150s"; /* two tries within it */
@@ -67,14 +68,11 @@ struct vrms_announce *vrms_announce_begin(const char *what)
 		return NULL;
 	}
 	vrms_sleep_ms(SETTLE_MS);
-	own = calloc(1, sizeof(*own));
-	if (own == NULL) {
-		return NULL;
-	}
+	own = vrms_xcalloc(1, sizeof(*own));
 	pthread_mutex_init(&own->lock, NULL);
 	vrms_thread_condition_init(&own->wake);
-	own->what = strdup(what);
-	if (own->what == NULL || pthread_create(&own->thread, NULL, announce_thread, own) != 0) {
+	own->what = vrms_xstrdup(what);
+	if (pthread_create(&own->thread, NULL, announce_thread, own) != 0) {
 		free_announce(own);
 		return NULL;
 	}

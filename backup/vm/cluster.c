@@ -16,6 +16,7 @@
 #include "pacemaker/cib.h"
 #include "pacemaker/cib_change.h"
 #include "pacemaker/controller.h"
+#include "common/alloc.h"
 
 enum { ASK_MS = 30000, CHANGE_MS = 90000, DOMAIN_XML_BYTES_MAX = 4 << 20 };
 
@@ -36,8 +37,8 @@ static int ask_name(char **ret_name, struct vrms_error *error)
 
 	if (rc == -ENOENT) {
 		vrms_error_clear(error);
-		*ret_name = strdup(vrms_remote_own_name() ?: vrms_host_name());
-		return *ret_name != NULL ? 0 : vrms_error_set(error, -ENOMEM, "out of memory");
+		*ret_name = vrms_xstrdup(vrms_remote_own_name() ?: vrms_host_name());
+		return 0;
 	}
 	if (rc == 0 && result.exit_code != 0) {
 		return vrms_error_set(error, -ENOTCONN, "crm_node: exit code %d", result.exit_code);
@@ -63,13 +64,10 @@ int vrms_cluster_parse(const char *cib, const char *node, struct vrms_cluster **
 		       struct vrms_error *error)
 {
 	struct vrms_cluster *cluster VRMS_CLEANUP(vrms_cluster_closep) =
-	    calloc(1, sizeof(*cluster));
-	int rc;
+	    vrms_xcalloc(1, sizeof(*cluster));
+	int rc = vrms_cib_read(cib, strlen(cib), "CIB", &cluster->cib, error);
 
-	if (cluster == NULL || (cluster->node = strdup(node)) == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
-	rc = vrms_cib_read(cib, strlen(cib), "CIB", &cluster->cib, error);
+	cluster->node = vrms_xstrdup(node);
 	if (rc == 0) {
 		*ret_cluster = VRMS_TAKE(cluster);
 	}
@@ -79,9 +77,8 @@ int vrms_cluster_parse(const char *cib, const char *node, struct vrms_cluster **
 int vrms_cluster_open_saved(struct vrms_cluster **ret_cluster, struct vrms_error *error)
 {
 	struct vrms_cluster *cluster VRMS_CLEANUP(vrms_cluster_closep) =
-	    calloc(1, sizeof(*cluster));
-	int rc = cluster == NULL ? vrms_error_set(error, -ENOMEM, "out of memory")
-				 : vrms_cib_read_saved(&cluster->cib, error);
+	    vrms_xcalloc(1, sizeof(*cluster));
+	int rc = vrms_cib_read_saved(&cluster->cib, error);
 
 	if (rc == 0) {
 		*ret_cluster = VRMS_TAKE(cluster);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/word_list.h"
+#include "common/alloc.h"
 
 static bool has_slice(const struct vrms_inventory *inventory, const char *target)
 {
@@ -144,12 +145,9 @@ int vrms_drives_apply_chain(const struct vrms_inventory *inventory, const char *
 			    struct vrms_image *image, struct vrms_error *error)
 {
 	struct vrms_image_layer *layers VRMS_CLEANUP(vrms_freep) =
-	    calloc(inventory->count + 1, sizeof(*layers));
+	    vrms_xcalloc(inventory->count + 1, sizeof(*layers));
 	size_t count = 0, tops = 0;
 
-	if (layers == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
 	VRMS_EACH_ITEM (item, inventory) {
 		if (strcmp(item->target, target) != 0 ||
 		    (item->kind != VRMS_ITEM_DISK && item->kind != VRMS_ITEM_BACKING)) {

@@ -9,6 +9,7 @@
 #include "common/cleanup.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
+#include "common/alloc.h"
 
 static void add_backup_disk(xmlNode *disks, const struct vrms_job_xml_disk *disk)
 {
@@ -40,7 +41,7 @@ char *vrms_job_xml_backup(const struct vrms_job_xml_disk *disks, size_t count, c
 	for (size_t i = 0; i < count; i++) {
 		add_backup_disk(list, &disks[i]);
 	}
-	return vrms_xml_print_document(document, VRMS_XML_INDENT);
+	return VRMS_ALLOCATED(vrms_xml_print_document(document, VRMS_XML_INDENT));
 }
 
 char *vrms_job_xml_checkpoint(const char *name, int64_t time_s,
@@ -62,7 +63,7 @@ char *vrms_job_xml_checkpoint(const char *name, int64_t time_s,
 			     disks[i].has_bitmap ? "bitmap" : "no", "bitmap",
 			     disks[i].has_bitmap ? name : NULL, NULL);
 	}
-	return vrms_xml_print_document(document, VRMS_XML_INDENT);
+	return VRMS_ALLOCATED(vrms_xml_print_document(document, VRMS_XML_INDENT));
 }
 
 bool vrms_job_xml_has_socket(const char *xml, const char *socket)

@@ -27,8 +27,8 @@ struct vrms_job_xml_disk {
 /* The NBD server exports the changed blocks of a disk with a base under this bitmap name. */
 #define VRMS_JOB_XML_EXPORT_BITMAP "vrms-changed"
 
-/* Returns the <domainbackup> for pull mode over a unix socket.  The caller frees it.  NULL means a
- * lack of memory.  Source: libvirt, formatbackup. */
+/* Returns the <domainbackup> for pull mode over a unix socket.  The caller frees it.
+ * Source: libvirt, formatbackup. */
 char *vrms_job_xml_backup(const struct vrms_job_xml_disk *disks, size_t count, const char *socket);
 
 /* Whether the <domainbackup> that libvirt reports for a job uses that socket. */

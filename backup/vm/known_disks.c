@@ -11,6 +11,7 @@
 #include "backup/repository/point_name.h"
 #include "common/field.h"
 #include "common/file.h"
+#include "common/alloc.h"
 
 static int find_record(const char *vm, char ret_path[PATH_MAX], struct vrms_error *error)
 {
@@ -44,12 +45,8 @@ static bool has_path(const json_t *paths, const char *path)
 
 static int write_record(const char *file, const json_t *paths, struct vrms_error *error)
 {
-	char *text VRMS_CLEANUP(vrms_freep) = json_dumps(paths, JSON_INDENT(1));
-	char *folder VRMS_CLEANUP(vrms_freep) = strdup(file);
-
-	if (text == NULL || folder == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
+	char *text VRMS_CLEANUP(vrms_freep) = VRMS_ALLOCATED(json_dumps(paths, JSON_INDENT(1)));
+	char *folder VRMS_CLEANUP(vrms_freep) = vrms_xstrdup(file);
 	int rc = vrms_file_mkdir_all(dirname(folder), 0755, error);
 
 	return rc < 0 ? rc : vrms_file_write(file, text, strlen(text), 0600, error);

@@ -14,6 +14,7 @@
 #include "common/xml.h"
 #include "common/xml_read.h"
 #include "hypervisor/overlay.h"
+#include "common/alloc.h"
 
 static void disconnect(struct vrms_inventory_host *host)
 {
@@ -141,13 +142,11 @@ void vrms_known_vms_done(struct vrms_known_vms *vms)
 static int add(struct vrms_known_vms *vms, const char *xml, const char *file, const char *overlays,
 	       struct vrms_error *error)
 {
-	struct vrms_known_vm *vm = VRMS_TRY_APPEND(vms->rows, vms->count);
+	struct vrms_known_vm *vm = VRMS_APPEND(vms->rows, vms->count);
 
-	if (vm == NULL || (vm->xml = strdup(xml)) == NULL ||
-	    (file != NULL && (vm->file = strdup(file)) == NULL) ||
-	    (overlays != NULL && (vm->overlays = strdup(overlays)) == NULL)) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
+	vm->xml = vrms_xstrdup(xml);
+	vm->file = vrms_xstrdup(file);
+	vm->overlays = vrms_xstrdup(overlays);
 	return vrms_domain_xml_parse(xml, strlen(xml), file ?: "libvirt", &vm->parsed, error);
 }
 

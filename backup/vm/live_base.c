@@ -8,6 +8,7 @@
 #include "backup/disk/plan.h"
 #include "backup/disk/take.h"
 #include "backup/vm/job_xml.h"
+#include "common/alloc.h"
 
 struct search {
 	struct vrms_live *live;
@@ -22,13 +23,12 @@ static void search_done(struct search *search)
 	free(search->rows);
 }
 
-static int search_init(struct search *search)
+static void search_init(struct search *search)
 {
-	search->rows = calloc(search->vm->drive_count + 1, sizeof(*search->rows));
-	for (size_t i = 0; search->rows != NULL && i < search->vm->drive_count; i++) {
+	search->rows = vrms_xcalloc(search->vm->drive_count + 1, sizeof(*search->rows));
+	for (size_t i = 0; i < search->vm->drive_count; i++) {
 		search->rows[i].target = search->vm->drives[i].target;
 	}
-	return search->rows != NULL ? 0 : -ENOMEM;
 }
 
 static const char *last_bitmap(const struct search *search, const char *disk)
@@ -48,8 +48,7 @@ static int call(const struct search *search, const char *name,
 	char *xml VRMS_CLEANUP(vrms_freep) =
 	    vrms_job_xml_checkpoint(name, 1, search->rows, search->vm->drive_count);
 
-	return xml != NULL ? function(search->live, xml, error)
-			   : vrms_error_set(error, -ENOMEM, "out of memory");
+	return function(search->live, xml, error);
 }
 
 static int remove_marked(const struct search *search, const char *name, struct vrms_error *error)
@@ -112,13 +111,10 @@ static int sort_out(const struct search *search, const char *name, const bool *w
 static int find_name(const struct search *search, const char *name, struct vrms_error *error)
 {
 	size_t count = search->vm->drive_count;
-	bool *wanted VRMS_CLEANUP(vrms_freep) = calloc(count + 1, sizeof(*wanted));
-	bool *good VRMS_CLEANUP(vrms_freep) = calloc(count + 1, sizeof(*good));
+	bool *wanted VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(count + 1, sizeof(*wanted));
+	bool *good VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(count + 1, sizeof(*good));
 	int rc;
 
-	if (wanted == NULL || good == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
 	for (size_t i = 0; i < count; i++) {
 		const char *disk = search->vm->drives[i].target;
 
@@ -184,9 +180,7 @@ int vrms_live_bases_find(struct vrms_live *live, const struct vrms_domain_xml *v
 	int rc = vrms_live_each(live, VRMS_TAKE_BITMAP_PREFIX, clear_leftover, &search, error);
 
 	memset(ret_bases, 0, vm->drive_count * sizeof(*ret_bases));
-	if (rc == 0 && search_init(&search) < 0) {
-		rc = vrms_error_set(error, -ENOMEM, "out of memory");
-	}
+	search_init(&search);
 	for (size_t i = 0; i < vm->drive_count && rc == 0; i++) {
 		const char *last = last_bitmap(&search, vm->drives[i].target);
 		const char *full = vrms_take_full_bitmap(points, vm->drives[i].target);
@@ -231,9 +225,7 @@ int vrms_live_bases_retire(struct vrms_live *live, const struct vrms_domain_xml 
 	struct search search VRMS_CLEANUP(search_done) = {live, vm, points, NULL, NULL};
 	int rc = forget_all(live, error);
 
-	if (rc == 0 && search_init(&search) < 0) {
-		rc = vrms_error_set(error, -ENOMEM, "out of memory");
-	}
+	search_init(&search);
 	for (size_t i = 0; i < vm->drive_count; i++) {
 		const char *full = kept_full(&search, point, vm->drives[i].target);
 
@@ -254,9 +246,7 @@ void vrms_live_bases_clear(struct vrms_live *live, const struct vrms_domain_xml 
 	struct search search VRMS_CLEANUP(search_done) = {live, vm, points, NULL, NULL};
 	char **const lists[] = {image->bitmaps, image->broken};
 
-	if (search_init(&search) < 0) {
-		return;
-	}
+	search_init(&search);
 	mark_only(&search, disk);
 	for (size_t k = 0; k < VRMS_COUNT_OF(lists); k++) {
 		for (char **name = lists[k]; name != NULL && *name != NULL; name++) {

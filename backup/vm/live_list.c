@@ -14,6 +14,7 @@
 #include "hypervisor/definition_record.h"
 #include "pacemaker/cib_change.h"
 #include "pacemaker/cib_definition.h"
+#include "common/alloc.h"
 
 void vrms_live_list_done(struct vrms_live_list *list)
 {
@@ -52,7 +53,7 @@ static struct vrms_cib *read_cib(void)
 
 /* Adds the cluster's VMs that libvirt does not know.  A VM that is off and has no file on this host
  * is added too: it cannot be backed up, and that has to be noticed. */
-static int add_stopped(struct vrms_live_list *list, struct vrms_error *error)
+static void add_stopped(struct vrms_live_list *list)
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = read_cib();
 
@@ -68,13 +69,8 @@ static int add_stopped(struct vrms_live_list *list, struct vrms_error *error)
 		    vrms_live_list_find(list, name) != NULL) {
 			continue;
 		}
-		struct vrms_live_vm *vm = VRMS_TRY_APPEND(list->rows, list->count);
-
-		if (vm == NULL || (vm->name = strdup(name)) == NULL) {
-			return vrms_error_set(error, -ENOMEM, "out of memory");
-		}
+		VRMS_APPEND(list->rows, list->count)->name = vrms_xstrdup(name);
 	}
-	return 0;
 }
 
 /* An outdated copy may name disks that the VM no longer has. */
@@ -116,19 +112,18 @@ int vrms_stopped_read(const char *vm, char **ret_xml, struct vrms_error *error)
 }
 
 /* One that ends meanwhile is left out. */
-static int add(struct vrms_live_list *list, virDomainPtr domain)
+static void add(struct vrms_live_list *list, virDomainPtr domain)
 {
 	struct vrms_live_vm *vm = &list->rows[list->count];
 	int state, reason;
 
 	if (virDomainGetState(domain, &state, &reason, 0) < 0) {
-		return 0;
+		return;
 	}
-	vm->name = strdup(virDomainGetName(domain));
+	vm->name = vrms_xstrdup(virDomainGetName(domain));
 	vm->is_active = state != VIR_DOMAIN_SHUTOFF && state != VIR_DOMAIN_CRASHED;
 	vm->is_arriving = state == VIR_DOMAIN_PAUSED && reason == VIR_DOMAIN_PAUSED_MIGRATION;
-	list->count += vm->name != NULL;
-	return vm->name != NULL ? 0 : -ENOMEM;
+	list->count++;
 }
 
 static int compare(const void *a, const void *b)
@@ -151,11 +146,9 @@ int vrms_live_list_read(const char *uri, struct vrms_live_list *ret_list, struct
 	}
 	count = virConnectListAllDomains(connection, &domains, 0);
 	rc = count < 0 ? vrms_live_error(-EIO, error) : 0;
-	list.rows = calloc((size_t)(count > 0 ? count : 0) + 1, sizeof(*list.rows));
+	list.rows = vrms_xcalloc((size_t)(count > 0 ? count : 0) + 1, sizeof(*list.rows));
 	for (int i = 0; i < count; i++) {
-		if (rc == 0 && (list.rows == NULL || add(&list, domains[i]) < 0)) {
-			rc = vrms_error_set(error, -ENOMEM, "out of memory");
-		}
+		add(&list, domains[i]);
 		virDomainFree(domains[i]);
 	}
 	free(domains);
@@ -163,10 +156,7 @@ int vrms_live_list_read(const char *uri, struct vrms_live_list *ret_list, struct
 	if (rc < 0) {
 		return rc;
 	}
-	rc = add_stopped(&list, error);
-	if (rc < 0) {
-		return rc;
-	}
+	add_stopped(&list);
 	qsort(list.rows, list.count, sizeof(*list.rows), compare);
 	*ret_list = list;
 	memset(&list, 0, sizeof(list));

@@ -12,6 +12,7 @@
 #include "backup/disk/target_path.h"
 #include "backup/vm/qemu_guest.h"
 #include "common/child.h"
+#include "common/alloc.h"
 
 enum { CREATE_MS = 60000, THREADS = 4 };
 
@@ -23,15 +24,14 @@ static char *name_below(const char *socket, const char *disk)
 	char *uri VRMS_CLEANUP(vrms_freep) = vrms_serve_uri(socket, disk);
 	json_t *value VRMS_CLEANUP(json_decrefp) = NULL;
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	char *name;
 
-	if (uri == NULL || strchr(uri, '%') == NULL) {
+	if (strchr(uri, '%') == NULL) {
 		return VRMS_TAKE(uri);
 	}
 	value = json_pack("{s:{s:s,s:s,s:{s:s,s:s}}}", "file", "driver", "nbd", "export", disk,
 			  "server", "type", "unix", "path", socket);
 	text = json_dumps(value, JSON_COMPACT | JSON_ENSURE_ASCII);
-	return text != NULL && asprintf(&name, "json:%s", text) >= 0 ? name : NULL;
+	return text != NULL ? vrms_xasprintf("json:%s", text) : NULL;
 }
 
 static int make_image(const struct vrms_overlays *overlays, const struct vrms_point_part *part,
@@ -60,10 +60,7 @@ static int name_image(struct vrms_overlays *overlays, const struct vrms_point_pa
 	if (overlays->count == VRMS_OVERLAY_MAX) {
 		return vrms_error_set(error, -E2BIG, "more than %d disks", VRMS_OVERLAY_MAX);
 	}
-	path = vrms_point_part_path(folder, name, part->name, ".qcow2");
-	if (path == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
+	path = VRMS_ALLOCATED(vrms_point_part_path(folder, name, part->name, ".qcow2"));
 	if (access(path, F_OK) == 0) {
 		rc = vrms_error_set(error, -EEXIST, "'%s' exists", path);
 		free(path);

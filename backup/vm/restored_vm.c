@@ -8,6 +8,7 @@
 
 #include "backup/disk/restore.h"
 #include "common/remote_hosts.h"
+#include "common/alloc.h"
 
 void vrms_restored_vm_done(struct vrms_restored_vm *restored_vm)
 {
@@ -75,10 +76,7 @@ int vrms_restored_vm_probe(struct vrms_restored_vm *restored_vm, struct vrms_err
 	/* The resource agents start VMs as transient domains, so libvirt does not know a cluster's
 	 * VM while it is off. */
 	if (restored_vm->old_xml == NULL && find_old(restored_vm) != NULL) {
-		restored_vm->old_xml = strdup(find_old(restored_vm)->xml);
-		if (restored_vm->old_xml == NULL) {
-			return vrms_error_set(error, -ENOMEM, "out of memory");
-		}
+		restored_vm->old_xml = vrms_xstrdup(find_old(restored_vm)->xml);
 	}
 	if (rc < 0 || restored_vm->old_xml == NULL) {
 		return rc;
@@ -162,39 +160,31 @@ static int choose_nvram(struct vrms_restored_vm *restored_vm, const struct vrms_
 	int rc = vrms_inventory_read(&inventory, restored_vm->saved, "domain.xml", NULL, error);
 	const struct vrms_item *saved = vrms_inventory_find(&inventory, VRMS_ITEM_NVRAM, NULL);
 	const struct vrms_item *old = find_old_state(restored_vm, VRMS_ITEM_NVRAM);
-	int length;
 
 	if (rc < 0 || saved == NULL) {
 		return rc;
 	}
 	if (vrms_point_find_file(point, "nvram") != NULL && restored_vm->folder != NULL) {
-		length = asprintf(&restored_vm->nvram, "%s/%s-nvram", restored_vm->folder,
-				  restored_vm->vm);
+		restored_vm->nvram =
+		    vrms_xasprintf("%s/%s-nvram", restored_vm->folder, restored_vm->vm);
 	} else if (old != NULL) {
-		length = asprintf(&restored_vm->nvram, "%s", old->name);
+		restored_vm->nvram = vrms_xstrdup(old->name);
 	} else { /* Source: libvirt, qemuDomainNVRAMPathFormat(). */
-		length =
-		    asprintf(&restored_vm->nvram, "/var/lib/libvirt/qemu/nvram/%s_VARS.%s",
-			     restored_vm->vm, strcmp(saved->format, "qcow2") == 0 ? "qcow2" : "fd");
-	}
-	if (length < 0) {
-		restored_vm->nvram = NULL;
-		return vrms_error_set(error, -ENOMEM, "out of memory");
+		restored_vm->nvram =
+		    vrms_xasprintf("/var/lib/libvirt/qemu/nvram/%s_VARS.%s", restored_vm->vm,
+				   strcmp(saved->format, "qcow2") == 0 ? "qcow2" : "fd");
 	}
 	return 0;
 }
 
 /* The saved path of the TPM's state is ignored for the same reason. */
-static int choose_tpm_folder(struct vrms_restored_vm *restored_vm, struct vrms_error *error)
+static void choose_tpm_folder(struct vrms_restored_vm *restored_vm)
 {
 	const struct vrms_item *old = find_old_state(restored_vm, VRMS_ITEM_TPM_STATE);
 
-	if (old == NULL || old->is_default) {
-		return 0;
+	if (old != NULL && !old->is_default) {
+		restored_vm->tpm_folder = vrms_xstrdup(old->name);
 	}
-	restored_vm->tpm_folder = strdup(old->name);
-	return restored_vm->tpm_folder != NULL ? 0
-					       : vrms_error_set(error, -ENOMEM, "out of memory");
 }
 
 int vrms_restored_vm_plan(struct vrms_restored_vm *restored_vm, struct vrms_repository *repository,
@@ -231,8 +221,8 @@ int vrms_restored_vm_plan(struct vrms_restored_vm *restored_vm, struct vrms_repo
 	if (rc < 0) {
 		return rc;
 	}
-	rc = choose_nvram(restored_vm, point, error);
-	return rc < 0 ? rc : choose_tpm_folder(restored_vm, error);
+	choose_tpm_folder(restored_vm);
+	return choose_nvram(restored_vm, point, error);
 }
 
 /* Names the disks that a renamed VM does not get, because the point does not hold them.
@@ -275,13 +265,12 @@ static int make_xml(const struct vrms_restored_vm *restored_vm,
 		    const struct vrms_definition *wanted, char **ret_xml, struct vrms_error *error)
 {
 	const char **placed VRMS_CLEANUP(vrms_freep) =
-	    calloc(wanted->disk_count + 1, sizeof(*placed));
+	    vrms_xcalloc(wanted->disk_count + 1, sizeof(*placed));
 	char *edited VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = placed != NULL ? vrms_definition_edit(restored_vm->saved, wanted, &edited, error)
-				: vrms_error_set(error, -ENOMEM, "out of memory");
+	int rc = vrms_definition_edit(restored_vm->saved, wanted, &edited, error);
 	struct vrms_sanitize_domain domain = {edited, restored_vm->old_xml, placed};
 
-	for (size_t i = 0; placed != NULL && i < wanted->disk_count; i++) {
+	for (size_t i = 0; i < wanted->disk_count; i++) {
 		placed[i] = wanted->disks[i].target;
 	}
 	return rc < 0 ? rc

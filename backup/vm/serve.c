@@ -20,6 +20,7 @@
 #include "common/clock.h"
 #include "common/file.h"
 #include "common/fork.h"
+#include "common/alloc.h"
 
 enum {
 	ARGUMENTS_MAX = 22,
@@ -97,34 +98,24 @@ static bool is_plain(char c)
 	       strchr("-._~/@:", c) != NULL;
 }
 
-static void print_escaped(const char *text, FILE *to)
+static void append_escaped(char **uri, const char *text)
 {
 	for (; *text != '\0'; text++) {
 		if (is_plain(*text)) {
-			fputc(*text, to);
+			vrms_xappendf(uri, "%c", *text);
 		} else {
-			fprintf(to, "%%%02X", (unsigned int)(unsigned char)*text);
+			vrms_xappendf(uri, "%%%02X", (unsigned int)(unsigned char)*text);
 		}
 	}
 }
 
 char *vrms_serve_uri(const char *socket, const char *disk)
 {
-	char *uri = NULL;
-	size_t size;
-	FILE *to = open_memstream(&uri, &size);
+	char *uri = vrms_xstrdup("nbd+unix:///");
 
-	if (to == NULL) {
-		return NULL;
-	}
-	fputs("nbd+unix:///", to);
-	print_escaped(disk, to);
-	fputs("?socket=", to);
-	print_escaped(socket, to);
-	if (fclose(to) != 0) {
-		free(uri);
-		return NULL;
-	}
+	append_escaped(&uri, disk);
+	vrms_xappendf(&uri, "?socket=");
+	append_escaped(&uri, socket);
 	return uri;
 }
 
@@ -134,19 +125,14 @@ static void add(struct command *command, const char *argument)
 }
 
 /* name=value; nothing without a value. */
-static int add_setting(struct command *command, const char *name, const char *value)
+static void add_setting(struct command *command, const char *name, const char *value)
 {
-	char *text;
+	if (value != NULL) {
+		char *text = vrms_xasprintf("%s=%s", name, value);
 
-	if (value == NULL) {
-		return 0;
+		command->settings[command->setting_count++] = text;
+		add(command, text);
 	}
-	if (asprintf(&text, "%s=%s", name, value) < 0) {
-		return -ENOMEM;
-	}
-	command->settings[command->setting_count++] = text;
-	add(command, text);
-	return 0;
 }
 
 static int build(const struct vrms_serve *serve, bool ends_with_last, struct command *command,
@@ -172,18 +158,16 @@ static int build(const struct vrms_serve *serve, bool ends_with_last, struct com
 	}
 	add(command, serve->is_writable ? "--filter=cow" : "--readonly");
 	add(command, command->plugin);
-	if (add_setting(command, "repository", serve->repository) < 0 ||
-	    add_setting(command, "config", serve->config) < 0 ||
-	    add_setting(command, "as-of", serve->as_of) < 0 ||
-	    add_setting(command, "point", point) < 0 ||
-	    add_setting(command, "key-file", serve->key_file) < 0 ||
-	    add_setting(command, "key-command", serve->key_command) < 0 ||
-	    add_setting(command, "disk", serve->disk) < 0 ||
-	    add_setting(command, "outlives", serve->outlives ? "yes" : NULL) < 0 ||
-	    add_setting(command, "patience", ends_with_last ? patience_s : NULL) < 0 ||
-	    add_setting(command, "ready", ends_with_last ? command->ready_path : NULL) < 0) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
+	add_setting(command, "repository", serve->repository);
+	add_setting(command, "config", serve->config);
+	add_setting(command, "as-of", serve->as_of);
+	add_setting(command, "point", point);
+	add_setting(command, "key-file", serve->key_file);
+	add_setting(command, "key-command", serve->key_command);
+	add_setting(command, "disk", serve->disk);
+	add_setting(command, "outlives", serve->outlives ? "yes" : NULL);
+	add_setting(command, "patience", ends_with_last ? patience_s : NULL);
+	add_setting(command, "ready", ends_with_last ? command->ready_path : NULL);
 	if (access(command->plugin, R_OK) < 0) {
 		return vrms_error_errno(error, -errno, "%s", command->plugin);
 	}

@@ -35,7 +35,7 @@ VRMS_MUST_CHECK int vrms_serve_socket_of_vm(const char *vm, uint64_t sequence, c
 					    struct vrms_error *error);
 
 /* The address of a disk there, as NBD's tools take it.  Source: RFC 3986, 2.1; the NBD URI
- * specification.  The caller frees it; NULL: out of memory. */
+ * specification.  The caller frees it. */
 char *vrms_serve_uri(const char *socket, const char *disk);
 
 /* Removes the socket of a server that was killed.

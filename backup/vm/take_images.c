@@ -14,6 +14,7 @@
 #include "backup/vm/drives.h"
 #include "common/clock.h"
 #include "common/device.h"
+#include "common/alloc.h"
 
 enum { QUIET_WAIT_MS = 5000, LOOK_MS = 100 };
 
@@ -92,9 +93,6 @@ static int plan_disk(struct run *run, size_t i, struct vrms_error *error)
 	}
 	disk->chain = vrms_chain_describe(wanted->path, disk->image.data_file,
 					  (const char *const *)disk->image.below);
-	if (disk->chain == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
 	plan.bytes = disk->image.bytes;
 	plan.bitmaps = (const char *const *)disk->image.bitmaps;
 	plan.no_bitmap = disk->image.can_bitmap ? NULL : "the image's format keeps no bitmap";
@@ -203,11 +201,8 @@ static int prepare(struct run *run, struct vrms_error *error)
 	if (rc == 0) {
 		rc = vrms_take_name_bitmap(run->repository, run->bitmap, error);
 	}
-	run->disks = calloc(run->image_count + 1, sizeof(*run->disks));
-	run->job_disks = calloc(run->image_count + 1, sizeof(*run->job_disks));
-	if (rc == 0 && (run->disks == NULL || run->job_disks == NULL)) {
-		rc = vrms_error_set(error, -ENOMEM, "out of memory");
-	}
+	run->disks = vrms_xcalloc(run->image_count + 1, sizeof(*run->disks));
+	run->job_disks = vrms_xcalloc(run->image_count + 1, sizeof(*run->job_disks));
 	return rc;
 }
 

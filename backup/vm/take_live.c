@@ -20,6 +20,7 @@
 #include "common/clock.h"
 #include "common/file.h"
 #include "hypervisor/backup_job.h"
+#include "common/alloc.h"
 
 enum {
 	CONNECTIONS = 2,
@@ -81,15 +82,11 @@ static int run_init(struct run *run, struct vrms_error *error)
 	size_t count = run->vm->drive_count + 1;
 	int rc = vrms_points_read(run->repository, run->request->take->vm, &run->points, error);
 
-	run->bases = calloc(count, sizeof(*run->bases));
-	run->disks = calloc(count, sizeof(*run->disks));
-	run->rows = calloc(count, sizeof(*run->rows));
-	run->job_disks = calloc(count, sizeof(*run->job_disks));
-	run->scratches = calloc(count, sizeof(*run->scratches));
-	if (rc == 0 && (run->bases == NULL || run->disks == NULL || run->rows == NULL ||
-			run->job_disks == NULL || run->scratches == NULL)) {
-		rc = vrms_error_set(error, -ENOMEM, "out of memory");
-	}
+	run->bases = vrms_xcalloc(count, sizeof(*run->bases));
+	run->disks = vrms_xcalloc(count, sizeof(*run->disks));
+	run->rows = vrms_xcalloc(count, sizeof(*run->rows));
+	run->job_disks = vrms_xcalloc(count, sizeof(*run->job_disks));
+	run->scratches = vrms_xcalloc(count, sizeof(*run->scratches));
 	return rc < 0 ? rc : vrms_take_name_bitmap(run->repository, run->checkpoint, error);
 }
 
@@ -112,8 +109,7 @@ static int look_at_image(const struct run *run, const struct vrms_domain_drive *
 	    vrms_chain_describe(drive->path, disk->image.data_file,
 				disk->image.below != NULL ? (const char *const *)disk->image.below
 							  : (const char *const *)drive->below);
-	return rc == 0 && disk->chain == NULL ? vrms_error_set(error, -ENOMEM, "out of memory")
-					      : rc;
+	return rc;
 }
 
 static int plan_disk(struct run *run, size_t i, struct vrms_error *error)
@@ -153,29 +149,26 @@ static int plan_disk(struct run *run, size_t i, struct vrms_error *error)
 
 /* Where QEMU can certainly write: beside the image, unless told otherwise.
  * The VM agent tells a scratch file from a snapshot by its name (agents/vm/vm_overlay.c). */
-static int name_scratch(struct run *run, size_t i, struct vrms_error *error)
+static void name_scratch(struct run *run, size_t i)
 {
 	const struct vrms_domain_drive *disk = &run->vm->drives[i];
 	const char *slash = strrchr(disk->path, '/');
 	int length = slash != NULL && slash > disk->path ? (int)(slash - disk->path) : 0;
 	const char *folder = run->request->scratch_folder;
-	char *scratch;
 
 	if (folder == NULL && (length == 0 || strncmp(disk->path, "/dev/", 5) == 0 ||
 			       vrms_image_is_uri(disk->path))) {
 		folder = "/var/tmp";
 	}
-	if (asprintf(&scratch, "%.*s/.%s.%s.%s.scratch",
-		     folder != NULL ? (int)strlen(folder) : length,
-		     folder != NULL ? folder : disk->path, run->checkpoint,
-		     strlen(run->vm->name) <= NAME_BYTES_MAX ? run->vm->name : run->vm->uuid,
-		     disk->target) < 0) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
+	char *scratch =
+	    vrms_xasprintf("%.*s/.%s.%s.%s.scratch", folder != NULL ? (int)strlen(folder) : length,
+			   folder != NULL ? folder : disk->path, run->checkpoint,
+			   strlen(run->vm->name) <= NAME_BYTES_MAX ? run->vm->name : run->vm->uuid,
+			   disk->target);
+
 	run->scratches[i] = scratch;
 	run->rows[i].scratch = scratch;
 	vrms_live_guard_clear_old(scratch);
-	return 0;
 }
 
 static void say(const struct run *run, const char *text)
@@ -368,9 +361,6 @@ static int prepare_checkpoints(struct run *run, char **ret_xml, struct vrms_erro
 		    vrms_job_xml_checkpoint(disk->bitmap, 0, run->rows, run->vm->drive_count);
 
 		run->rows[i].has_bitmap = false;
-		if (xml == NULL) {
-			return vrms_error_set(error, -ENOMEM, "out of memory");
-		}
 		if (number++ == 0) {
 			*ret_xml = VRMS_TAKE(xml);
 			continue;
@@ -394,8 +384,7 @@ static int begin(struct run *run, struct vrms_error *error)
 	char *checkpoint VRMS_CLEANUP(vrms_freep) = NULL;
 	struct vrms_error why = {0};
 	int frozen, thawed = 0;
-	int rc = backup != NULL ? prepare_checkpoints(run, &checkpoint, error)
-				: vrms_error_set(error, -ENOMEM, "out of memory");
+	int rc = prepare_checkpoints(run, &checkpoint, error);
 
 	if (rc < 0) {
 		return rc;
@@ -574,7 +563,7 @@ int vrms_take_live(struct vrms_repository *repository, const struct vrms_take_li
 	for (size_t i = 0; i < run.vm->drive_count && rc == 0; i++) {
 		rc = plan_disk(&run, i, error);
 		if (rc == 0) {
-			rc = name_scratch(&run, i, error);
+			name_scratch(&run, i);
 		}
 	}
 	if (rc == 0) {

@@ -11,6 +11,7 @@
 
 #include "backup/disk/restore.h"
 #include "common/file.h"
+#include "common/alloc.h"
 
 /* libvirt's own folder for a TPM has a subfolder for each version.  A folder that the definition
  * names holds the file itself.  Sources: libvirt, qemu_tpm.c; swtpm, swtpm_nvstore.c. */
@@ -74,10 +75,9 @@ static int put_file(const struct work *work, const char *name, const char *path,
 	if (rc < 0 || !work->is_writing) {
 		return rc;
 	}
-	char *folder VRMS_CLEANUP(vrms_freep) = strdup(path);
+	char *folder VRMS_CLEANUP(vrms_freep) = vrms_xstrdup(path);
 
-	rc = folder == NULL ? vrms_error_set(error, -ENOMEM, "out of memory")
-			    : vrms_file_mkdir_all(dirname(folder), 0711, error);
+	rc = vrms_file_mkdir_all(dirname(folder), 0711, error);
 	if (rc < 0) {
 		return rc;
 	}

@@ -1,8 +1,14 @@
 /* alloc.h - allocation that ends the program when no memory is left.
  *
  * The command vrms, the lab, the simulator and the planner can do nothing useful without memory, so
- * they use these functions and do not check the result.  vrmsd, the agents and the backup must go
- * on or clean up; they call the C library and return -ENOMEM.
+ * they use these functions and do not check the result.  vrmsd and the agents must go on or clean
+ * up; they call the C library and return -ENOMEM.
+ *
+ * vrms-backup uses these functions for small allocations, because it has to tolerate being killed
+ * at any moment anyway: a point counts only when it is complete, and another process thaws the
+ * guest (backup/vm/live_guard.h).  It returns -ENOMEM for large buffers, for sizes that a file or a
+ * server states, in that guard, and in all files that nbdkit's plugin links, which serves the disks
+ * of running VMs.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */

@@ -12,6 +12,10 @@ needs "nbdkit nbdcopy nbdinfo qemu-img qemu-io" "nbdkit libnbd-bin qemu-utils"
 if ldd ./backup/nbdkit-vrms-backup-plugin.so | grep -q 'libasan\|libubsan'; then
 	skip "the plugin was built with sanitizers"
 fi
+# The plugin serves the disks of running VMs, so a failed allocation must not end it (common/alloc.h).
+nm ./backup/nbdkit-vrms-backup-plugin.so |
+	awk '/ vrms_error_set$/ { has_names = 1 } / vrms_out_of_memory$/ { exits = 1 } END { exit exits || !has_names }' ||
+	fail "the plugin links common/alloc.c, or has no symbols"
 VRMS_LIBEXECDIR=$(pwd)/backup
 export VRMS_LIBEXECDIR
 work=$(mktemp -d "${TMPDIR:-/tmp}/backup-serve.XXXXXX")
