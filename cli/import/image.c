@@ -8,6 +8,8 @@
 #include "common/bytes.h"
 #include "common/parse.h"
 #include "common/utf8.h"
+#include "common/hex.h"
+#include "hypervisor/image_header.h"
 
 #define ENCRYPTED "the disk is encrypted; decrypt it on the old system first"
 #define CUT_SHORT \
@@ -38,18 +40,6 @@ static int set_name(json_t *object, const char *key, const char *text, struct vr
 		vrms_field_set_text(object, key, name);
 	}
 	return rc;
-}
-
-static int take_name(const struct vrms_import_image *image, uint64_t offset, uint64_t size,
-		     json_t *layer, const char *key, struct vrms_error *error)
-{
-	if (size == 0 || !has_bytes(image, offset, size)) {
-		return vrms_error_set(error, -EINVAL, "the header is damaged");
-	}
-	char *text VRMS_CLEANUP(vrms_freep) =
-	    VRMS_ALLOCATED(strndup((const char *)image->head + offset, size));
-
-	return set_name(layer, key, text, error);
 }
 
 /* VirtualBox links a snapshot to its parent only by a UUID, which is all zeros if there is none. */
@@ -209,56 +199,33 @@ static int read_vmdk(const struct vrms_import_image *image, json_t *layer, struc
 
 /* ---- QEMU's formats */
 
-static int read_qcow2_extensions(const struct vrms_import_image *image, json_t *layer,
-				 struct vrms_error *error)
+static int read_qemu_header(const struct vrms_import_image *image, const char *format,
+			    json_t *layer, struct vrms_error *error)
 {
-	const uint32_t backing_format = 0xe2792aca, data_file = 0x44415441;
-	bool is_v3 = vrms_be_get(image->head + 4, 4) >= 3;
-	bool has_data_file = is_v3 && (image->head[79] & 4) != 0;
-	uint64_t at = is_v3 ? vrms_be_get(image->head + 100, 4) : 72;
+	struct vrms_image_header header VRMS_CLEANUP(vrms_image_header_done) = {0};
+	size_t crypt_method = strcmp(format, "qcow") == 0 ? 36 : 32;
 
-	while (has_bytes(image, at, 8) && vrms_be_get(image->head + at, 4) != 0) {
-		uint64_t type = vrms_be_get(image->head + at, 4);
-		uint64_t size = vrms_be_get(image->head + at + 4, 4);
-		const char *key = type == backing_format               ? "parent_format"
-				  : type == data_file && has_data_file ? "data_file"
-								       : NULL;
-
-		if (key != NULL && take_name(image, at + 8, size, layer, key, error) < 0) {
-			return -EINVAL;
-		}
-		at += 8 + (size + 7) / 8 * 8;
-	}
-	return has_data_file && !vrms_field_has(layer, "data_file")
-		   ? vrms_error_set(error, -EINVAL, "the image does not name its data file")
-		   : 0;
-}
-
-static int read_qcow(const struct vrms_import_image *image, json_t *layer, struct vrms_error *error)
-{
-	bool is_first = vrms_field_is(layer, "format", "qcow");
-	uint64_t name = vrms_be_get(image->head + 8, 8), size = vrms_be_get(image->head + 16, 4);
-
-	if (vrms_be_get(image->head + (is_first ? 36 : 32), 4) != 0) {
+	if (strcmp(format, "qed") != 0 && vrms_be_get(image->head + crypt_method, 4) != 0) {
 		return vrms_error_set(error, -ENOTSUP, ENCRYPTED);
 	}
-	if (name != 0 && size != 0 && take_name(image, name, size, layer, "parent", error) < 0) {
-		return -EINVAL;
+	if (vrms_image_header_parse(image->head, image->head_bytes, format, &header) < 0) {
+		return vrms_error_set(error, -EINVAL, "the header is damaged");
 	}
-	return is_first ? 0 : read_qcow2_extensions(image, layer, error);
-}
-
-static int read_qed(const struct vrms_import_image *image, json_t *layer, struct vrms_error *error)
-{
-	enum { HAS_BACKING = 1, BACKING_IS_RAW = 4 };
-
-	if ((image->head[16] & BACKING_IS_RAW) != 0) {
-		vrms_field_set_text(layer, "parent_format", "raw");
+	if (header.needs_data_file && header.data_file_count == 0) {
+		return vrms_error_set(error, -EINVAL, "the image does not name its data file");
 	}
-	return (image->head[16] & HAS_BACKING) == 0
-		   ? 0
-		   : take_name(image, vrms_le32_get(image->head + 56),
-			       vrms_le32_get(image->head + 60), layer, "parent", error);
+	const char *const names[][2] = {
+	    {"parent", header.backing},
+	    {"parent_format", header.backing_format},
+	    {"data_file", header.needs_data_file ? header.data_files[0] : NULL},
+	};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(names); i++) {
+		if (names[i][1] != NULL && set_name(layer, names[i][0], names[i][1], error) < 0) {
+			return -EINVAL;
+		}
+	}
+	return 0;
 }
 
 /* ---- Microsoft's and VirtualBox's formats */
@@ -293,9 +260,9 @@ static void read_vdi_uuids(const struct vrms_import_image *image, json_t *layer)
 	enum { UUID_IMAGE = 392, UUID_LINK = 424, UUID_BYTES = 16 };
 	char own[2 * UUID_BYTES + 1] = "", link[2 * UUID_BYTES + 1] = "";
 
-	for (size_t i = 0; i < UUID_BYTES && has_bytes(image, 0, SECTOR); i++) {
-		snprintf(own + 2 * i, 3, "%02x", image->head[UUID_IMAGE + i]);
-		snprintf(link + 2 * i, 3, "%02x", image->head[UUID_LINK + i]);
+	if (has_bytes(image, 0, SECTOR)) {
+		vrms_hex_print(image->head + UUID_IMAGE, UUID_BYTES, own);
+		vrms_hex_print(image->head + UUID_LINK, UUID_BYTES, link);
 	}
 	set_uuid(layer, "uuid", own);
 	set_uuid(layer, "parent_uuid", link);
@@ -342,16 +309,6 @@ static const char *recognize(const struct vrms_import_image *image)
 		const char *format, *magic;
 		size_t offset;
 	} magics[] = {
-	    {"vmdk", "KDMV"},
-	    {"vmdk", "COWD"},
-	    {"vmdk", "# Disk DescriptorFile"},
-	    {"qcow2", "QFI\xfb"},
-	    {"qed", "QED"},
-	    {"vhdx", "vhdxfile"},
-	    {"vpc", "conectix"},
-	    {"vdi", "\x7f\x10\xda\xbe", 64},
-	    {"parallels", "WithoutFreeSpace"},
-	    {"parallels", "WithouFreSpacExt"},
 	    {"bochs", "Bochs Virtual HD Image"},
 	    {"cloop", "#!/bin/sh\n#V2.0 Format"},
 	    {"luks", "LUKS\xba\xbe"},
@@ -362,9 +319,10 @@ static const char *recognize(const struct vrms_import_image *image)
 	    {"zip", "PK\x03\x04"},
 	    {"tar", "ustar", 257},
 	};
+	const char *format = vrms_image_header_recognize(image->head, image->head_bytes);
 
-	if (has_magic(image, 0, "QFI\xfb") && has_magic(image, 7, "\x01")) {
-		return "qcow";
+	if (format != NULL) {
+		return format;
 	}
 	for (size_t i = 0; i < VRMS_COUNT_OF(magics); i++) {
 		if (has_magic(image, magics[i].offset, magics[i].magic)) {
@@ -427,11 +385,9 @@ int vrms_import_image_read(const struct vrms_import_image *image, json_t *layer,
 	if (strcmp(format, "vmdk") == 0) {
 		return read_vmdk(image, layer, error);
 	}
-	if (strcmp(format, "qcow2") == 0 || strcmp(format, "qcow") == 0) {
-		return read_qcow(image, layer, error);
-	}
-	if (strcmp(format, "qed") == 0) {
-		return read_qed(image, layer, error);
+	if (strcmp(format, "qcow2") == 0 || strcmp(format, "qcow") == 0 ||
+	    strcmp(format, "qed") == 0) {
+		return read_qemu_header(image, format, layer, error);
 	}
 	if (strcmp(format, "vdi") == 0) {
 		read_vdi_uuids(image, layer);

@@ -1,8 +1,8 @@
 /* image.h - reads from a stranger's disk image everything that makes QEMU open another file.
  *
- * Unlike hypervisor/image_header.h, which lists the files of the cluster's own VMs, this module
- * refuses whatever it does not understand, and whatever QEMU would read wrongly without an error.
- * It does no I/O.
+ * hypervisor/image_header.h parses QEMU's own formats.  This module also refuses whatever it does
+ * not understand, and whatever QEMU would read wrongly without an error.  It therefore checks each
+ * line of a VMDK descriptor, from which the other module only picks the names.  It does no I/O.
  *
  * Sources: QEMU's docs/interop/qcow2.txt and qed_spec.txt, and block/vmdk.c, vpc.c, vdi.c, vhdx.c.
  *

@@ -11,7 +11,9 @@
 #ifndef VRMS_HYPERVISOR_IMAGE_HEADER_H
 #define VRMS_HYPERVISOR_IMAGE_HEADER_H
 
+#include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 #include <sys/types.h>
 
 #include "common/error.h"
@@ -22,6 +24,7 @@ struct vrms_image_header {
 	char *backing_format; /* NULL when the image does not state it */
 	char **data_files;
 	size_t data_file_count;
+	bool needs_data_file; /* A qcow2 image may need one without naming it. */
 };
 
 /* Fills a zeroed header, which the caller releases in every case.  The header stays empty, and the
@@ -34,7 +37,13 @@ VRMS_MUST_CHECK int vrms_image_header_read(const char *path, const char *format,
 /* Does the same for an image that begins at this offset, a multiple of 4096 bytes. */
 VRMS_MUST_CHECK int vrms_image_header_read_at(const char *path, off_t offset, const char *format,
 					      struct vrms_image_header *header);
+/* Does the same for the first bytes of an image, which the caller has read. */
+VRMS_MUST_CHECK int vrms_image_header_parse(const uint8_t *head, size_t size, const char *format,
+					    struct vrms_image_header *header);
 void vrms_image_header_done(struct vrms_image_header *header);
+
+/* Returns QEMU's name of the format that these first bytes suggest, or NULL. */
+const char *vrms_image_header_recognize(const uint8_t *head, size_t size);
 
 /* Gives QEMU's name of the format that the file's first bytes suggest, or "raw".  Returns 0,
  * -ENOMEM, or the error of open() or read(). */

@@ -69,6 +69,9 @@ create -f qcow2 -o "data_file=$work/other/data.raw" data.qcow2 8M
 expect 1 "$OUTSIDE" -- import data.qcow2
 create -f qcow2 -u -b 'json:{"driver":"null-co"}' -F raw top.qcow2 8M
 expect 1 "lacks its parent disk" -- import top.qcow2
+# A second extension with the parent's format takes the place of the table of features.
+printf '\342\171\052\312' | dd of=top.qcow2 bs=1 seek=128 conv=notrunc status=none
+expect 1 "the header is damaged" -- import top.qcow2
 write_conf bad "$work/other/secret.vmdk"
 expect 1 "$OUTSIDE" -- import bad.conf
 write_conf bad local:../other/secret.vmdk
