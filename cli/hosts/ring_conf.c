@@ -10,6 +10,7 @@
 #include "common/alloc.h"
 #include "common/format.h"
 #include "common/utf8.h"
+#include "quorum/corosync/corosync_file.h"
 
 #define NODE    "nodelist.node"
 #define HEADING "# Written by \"vrms cluster create\".  See corosync.conf(5)."
@@ -18,78 +19,43 @@
  * that sets each key or ends the nodelist.  Each node has the indexes ":first" and ":last", which
  * no key of the file can be called. */
 struct parser {
-	json_t *conf, *node;
-	char section[128];
+	json_t *conf;
+	json_t *node; /* NULL outside a node's section */
 	json_int_t line;
 };
 
-static bool enter(struct parser *parser, const char *name)
+static int take(void *context, const char *section, const char *key, const char *value,
+		struct vrms_error *error)
 {
-	size_t used = strlen(parser->section), room = sizeof(parser->section) - used;
+	struct parser *parser = context;
+	bool is_node = strcmp(section, NODE) == 0;
 
-	/* leave() would take a name with a dot for two sections. */
-	if (strchr(name, '.') != NULL || (size_t)snprintf(parser->section + used, room, "%s%s",
-							  used > 0 ? "." : "", name) >= room) {
-		return false;
-	}
-	if (strcmp(parser->section, NODE) == 0) {
-		parser->node = json_pack("{sI}", ":first", parser->line);
-		json_array_append_new(json_object_get(parser->conf, "nodes"), parser->node);
-	}
-	return true;
-}
-
-static bool leave(struct parser *parser)
-{
-	char *dot = strrchr(parser->section, '.');
-
-	if (parser->section[0] == '\0') {
-		return false;
-	}
-	if (strcmp(parser->section, NODE) == 0) {
-		vrms_field_set_int(parser->node, ":last", parser->line);
-		if (!vrms_field_has(parser->node, "name")) {
-			vrms_field_set_text(parser->node, "name",
-					    vrms_field_text(parser->node, "ring0_addr"));
-		}
-	} else if (strcmp(parser->section, "nodelist") == 0) {
-		vrms_field_set_int(json_object_get(parser->conf, "at"), "nodelist", parser->line);
-	}
-	*(dot != NULL ? dot : parser->section) = '\0';
-	return true;
-}
-
-static bool take_line(struct parser *parser, char *text)
-{
-	char *colon = strchr(text, ':'), *brace = strchr(text, '{');
-
-	if (text[0] == '\0' || text[0] == '#') {
-		return true;
-	}
-	if (brace != NULL) {
-		*brace = '\0';
-		return brace[1] == '\0' && enter(parser, vrms_utf8_trim(text));
-	}
-	if (colon == NULL) {
-		return strcmp(text, "}") == 0 && leave(parser);
-	}
-	*colon = '\0';
-	const char *key = vrms_utf8_trim(text), *value = vrms_utf8_trim(colon + 1);
-	char *path VRMS_CLEANUP(vrms_freep) = vrms_xasprintf("%s.%s", parser->section, key);
-
-	if (strcmp(parser->section, NODE) == 0) {
+	(void)error;
+	if (is_node && key != NULL) {
 		vrms_field_set_text(parser->node, key, value);
-	} else {
+	} else if (is_node) {
+		json_t *node = VRMS_TAKE(parser->node);
+
+		vrms_field_set_int(node, ":last", parser->line);
+		if (!vrms_field_has(node, "name")) {
+			vrms_field_set_text(node, "name", vrms_field_text(node, "ring0_addr"));
+		}
+	} else if (key != NULL) {
+		char *path VRMS_CLEANUP(vrms_freep) = vrms_xasprintf("%s.%s", section, key);
+
 		vrms_field_set_text(parser->conf, path, value);
 		vrms_field_set_int(json_object_get(parser->conf, "at"), path, parser->line);
+	} else if (strcmp(section, "nodelist") == 0) {
+		vrms_field_set_int(json_object_get(parser->conf, "at"), "nodelist", parser->line);
 	}
-	return true;
+	return 0;
 }
 
 int vrms_ring_conf_parse(const char *text, json_t **ret_conf, struct vrms_error *error)
 {
 	json_auto_t *conf = json_pack("{s[]s[]s{}}", "lines", "nodes", "at");
 	struct parser parser = {.conf = conf};
+	struct vrms_corosync_reader reader = {.take = take, .context = &parser};
 
 	for (const char *end; *text != '\0'; text = end + (*end == '\n'), parser.line++) {
 		end = strchrnul(text, '\n');
@@ -97,17 +63,18 @@ int vrms_ring_conf_parse(const char *text, json_t **ret_conf, struct vrms_error 
 		    vrms_xasprintf("%.*s", (int)(end - text), text);
 
 		json_array_append_new(json_object_get(conf, "lines"), json_string_nocheck(line));
-		if (!take_line(&parser, vrms_utf8_trim(line))) {
-			return vrms_error_set(
-			    error, -EINVAL,
-			    "corosync.conf:%d: the line is neither \"key: value\" "
-			    "nor the start or end of a section",
-			    (int)parser.line + 1);
+		if (vrms_corosync_reader_line(&reader, vrms_utf8_trim(line), error) < 0) {
+			return vrms_error_wrap(error, -EINVAL, "corosync.conf:%d",
+					       (int)parser.line + 1);
+		}
+		if (parser.node == NULL && strcmp(reader.section, NODE) == 0) {
+			parser.node = json_pack("{sI}", ":first", parser.line);
+			json_array_append_new(json_object_get(conf, "nodes"), parser.node);
 		}
 	}
-	if (parser.section[0] != '\0') {
+	if (reader.section[0] != '\0') {
 		return vrms_error_set(error, -EINVAL, "corosync.conf: the section %s does not end",
-				      parser.section);
+				      reader.section);
 	}
 	*ret_conf = json_incref(conf);
 	return 0;

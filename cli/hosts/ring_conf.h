@@ -1,8 +1,7 @@
 /* ring_conf.h - makes the text of corosync.conf(5), adds or removes a host, and counts the votes.
  *
  * Only the lines that have to change are touched, so the administrator's comments and layout stay.
- * The reader in quorum/corosync/corosync_file.h does not serve for that, because it keeps no
- * positions and accepts comments that Corosync does not.  Nothing here does I/O.
+ * Nothing here does I/O.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */

@@ -11,16 +11,14 @@
 
 enum { FILE_BYTES_MAX = 1 << 20 };
 
-struct reader {
-	char section[128];
-	vrms_corosync_file_take *take;
-	void *context;
-};
-
-static int enter(struct reader *reader, const char *name, struct vrms_error *error)
+static int enter(struct vrms_corosync_reader *reader, const char *name, struct vrms_error *error)
 {
 	size_t used = strlen(reader->section), room = sizeof(reader->section) - used;
 
+	/* leave() would take a name with a dot for two sections. */
+	if (name[0] == '\0' || strchr(name, '.') != NULL) {
+		return vrms_error_set(error, -EINVAL, "\"%s\" is not the name of a section", name);
+	}
 	if ((size_t)snprintf(reader->section + used, room, "%s%s", used > 0 ? "." : "", name) >=
 	    room) {
 		return vrms_error_set(error, -ENAMETOOLONG, "sections too deep");
@@ -28,7 +26,7 @@ static int enter(struct reader *reader, const char *name, struct vrms_error *err
 	return 0;
 }
 
-static int leave(struct reader *reader, struct vrms_error *error)
+static int leave(struct vrms_corosync_reader *reader, struct vrms_error *error)
 {
 	char *dot = strrchr(reader->section, '.');
 
@@ -41,18 +39,22 @@ static int leave(struct reader *reader, struct vrms_error *error)
 	return rc;
 }
 
-static int take_line(struct reader *reader, char *text, struct vrms_error *error)
+int vrms_corosync_reader_line(struct vrms_corosync_reader *reader, char *text,
+			      struct vrms_error *error)
 {
-	char *last = text + strlen(text) - 1, *colon = strchr(text, ':');
+	char *brace = strchr(text, '{'), *colon = strchr(text, ':');
 
-	if (*last == '{') {
-		*last = '\0';
+	if (text[0] == '\0' || text[0] == '#') {
+		return 0;
+	}
+	if (brace != NULL && brace[1] == '\0') {
+		*brace = '\0';
 		return enter(reader, vrms_utf8_trim(text), error);
 	}
 	if (strcmp(text, "}") == 0) {
 		return leave(reader, error);
 	}
-	if (colon == NULL) {
+	if (brace != NULL || colon == NULL) {
 		return vrms_error_set(error, -EINVAL, "\"%s\" is neither key: value nor a section",
 				      text);
 	}
@@ -66,7 +68,7 @@ int vrms_corosync_file_read(const char *path, vrms_corosync_file_take *take, voi
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	struct vrms_ini ini VRMS_CLEANUP(vrms_ini_done) = {0};
-	struct reader reader = {.take = take, .context = context};
+	struct vrms_corosync_reader reader = {.take = take, .context = context};
 	int rc = vrms_text_read_some(path, FILE_BYTES_MAX, &text, error);
 
 	if (rc < 0) {
@@ -77,7 +79,7 @@ int vrms_corosync_file_read(const char *path, vrms_corosync_file_take *take, voi
 		return rc;
 	}
 	while (vrms_ini_next(&ini)) {
-		rc = take_line(&reader, ini.text, error);
+		rc = vrms_corosync_reader_line(&reader, ini.text, error);
 		if (rc < 0) {
 			return vrms_ini_fail(&ini, rc, error);
 		}

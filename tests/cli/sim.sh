@@ -401,6 +401,8 @@ printf 'quorum {\n expected_votes: 5\n}\n' >"$work/votes.conf"
 check "or counts them" "$sim" scenario --corosync-conf "$work/votes.conf" --output "$work/votes.sim"
 check "by their votes" grep -qx 'nodes = 5' "$work/votes.sim"
 check "so is a brace too many" says 1 'without a section' "$sim" scenario --corosync-conf "$work/corosync.conf"
+printf 'totem { token: 3000 }\n' >"$work/line.conf"
+check "a section on one line is refused, as by Corosync" says 1 'line.conf:1: ' "$sim" scenario --corosync-conf "$work/line.conf"
 
 stalls=$srcdir/doc/examples/sim/stalls.sim
 check "an unknown policy is a usage error" says 2 'neither model nor pacemaker' \

@@ -54,6 +54,7 @@ START_TEST(a_quorum_device_excludes_two_node_and_a_broken_file_is_refused)
 	ck_assert_int_eq(vrms_ring_conf_parse("totem {\n", &conf, NULL), -EINVAL);
 	ck_assert_int_eq(vrms_ring_conf_parse("}\n", &conf, NULL), -EINVAL);
 	ck_assert_int_eq(vrms_ring_conf_parse("nodelist { node {\n}\n}\n", &conf, NULL), -EINVAL);
+	ck_assert_int_eq(vrms_ring_conf_parse("totem {\n{\n}\n}\n", &conf, NULL), -EINVAL);
 }
 END_TEST
 
