@@ -10,10 +10,10 @@ static const double HALF_LIFE_MS = 600000.0;
 static const double SMART_ANSWERS = 4, SMART_EVERY_MS = 10000;
 
 static const struct {
-	const char *name, *limits;
+	const char *name;
 	bool is_counted;
 } signals[VRMS_HEALTH_COUNT] = {
-#define VRMS_HEALTH_ROW(NAME, name, limits, counted, what) {#name, limits, counted},
+#define VRMS_HEALTH_ROW(NAME, name, limits, counted, what) {#name, counted},
     VRMS_HEALTH_SIGNALS(VRMS_HEALTH_ROW)
 #undef VRMS_HEALTH_ROW
 };
@@ -21,11 +21,6 @@ static const struct {
 const char *vrms_health_name(enum vrms_health_signal signal)
 {
 	return signals[signal].name;
-}
-
-const char *vrms_health_default_limits(enum vrms_health_signal signal)
-{
-	return signals[signal].limits;
 }
 
 bool vrms_health_is_counted(enum vrms_health_signal signal)

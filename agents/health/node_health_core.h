@@ -78,7 +78,6 @@ struct vrms_health_state {
 };
 
 const char *vrms_health_name(enum vrms_health_signal signal);
-const char *vrms_health_default_limits(enum vrms_health_signal signal);
 bool vrms_health_is_counted(enum vrms_health_signal signal);
 const char *vrms_health_colour_name(enum vrms_health_colour colour);
 

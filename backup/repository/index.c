@@ -21,7 +21,6 @@ void vrms_index_unload(struct vrms_index *index)
 	vrms_pack_table_done(&index->packs);
 	memset(&index->packs, 0, sizeof(index->packs));
 	index->damaged_count = 0;
-	index->adopted_count = 0;
 }
 
 void vrms_index_free(struct vrms_index *index)
@@ -123,7 +122,6 @@ static int adopt_pack(struct vrms_index *index, const struct vrms_pack_list_row 
 	if (rc < 0) {
 		return rc;
 	}
-	index->adopted_count++;
 	return vrms_index_take(index, segment);
 }
 
@@ -272,11 +270,6 @@ uint32_t vrms_index_pack_count(struct vrms_index *index)
 bool vrms_index_pack_is_missing(struct vrms_index *index, uint32_t row)
 {
 	return index->packs.is_missing[row];
-}
-
-size_t vrms_index_adopted_count(const struct vrms_index *index)
-{
-	return index->adopted_count;
 }
 
 uint64_t vrms_index_entry_count(struct vrms_index *index)

@@ -25,7 +25,6 @@ VRMS_MUST_CHECK int vrms_index_open(const struct vrms_store *store,
 				    const struct vrms_id *repository, struct vrms_index **ret_index,
 				    struct vrms_error *error);
 void vrms_index_free(struct vrms_index *index); /* accepts NULL */
-VRMS_DEFINE_CLEANUP(struct vrms_index *, vrms_index_free);
 
 /* Finds at most max copies of a block.  Returns their number, or -errno of a read. */
 VRMS_MUST_CHECK int vrms_index_find(struct vrms_index *index, const struct vrms_name *name,
@@ -46,9 +45,6 @@ VRMS_MUST_CHECK int vrms_copies_find(struct vrms_index *index, const struct vrms
 struct vrms_index_pack vrms_index_pack(struct vrms_index *index, uint32_t row);
 uint32_t vrms_index_pack_count(struct vrms_index *index);
 bool vrms_index_pack_is_missing(struct vrms_index *index, uint32_t row);
-
-/* How many packs no index file named. */
-size_t vrms_index_adopted_count(const struct vrms_index *index);
 
 /* How many index files are damaged, by reading all of them. */
 size_t vrms_index_check(struct vrms_index *index);

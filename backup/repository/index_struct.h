@@ -19,7 +19,6 @@ struct vrms_index {
 	size_t segment_count;
 	struct vrms_pack_table packs;
 	size_t damaged_count;
-	size_t adopted_count;
 };
 
 /* Takes the segment over, also when it fails.  Returns 0 or -ENOMEM. */

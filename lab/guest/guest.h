@@ -66,7 +66,6 @@ enum vrms_guest_order {
 
 VRMS_MUST_CHECK int vrms_guest_order_parse(const char *text, enum vrms_guest_order *ret_order,
 					   struct vrms_error *error);
-const char *vrms_guest_order_text(enum vrms_guest_order order);
 
 /* Leaves an order on a disk (host path); a running guest obeys within about a second. */
 VRMS_MUST_CHECK int vrms_guest_order_write(const char *path, enum vrms_guest_order order,

@@ -49,11 +49,6 @@ int vrms_guest_kind_parse(const char *text, enum vrms_guest_kind *ret_kind,
 	return vrms_error_set(error, -EINVAL, "\"%s\" is not a guest (bootsector, linux)", text);
 }
 
-const char *vrms_guest_order_text(enum vrms_guest_order order)
-{
-	return orders[order];
-}
-
 int vrms_guest_order_parse(const char *text, enum vrms_guest_order *ret_order,
 			   struct vrms_error *error)
 {

@@ -27,7 +27,6 @@ static void read_resource(const xmlNode *element, struct vrms_lab_resource *reso
 	resource->failed = vrms_xml_has(element, "failed", "true");
 	resource->blocked = vrms_xml_has(element, "blocked", "true");
 	resource->managed = vrms_xml_has(element, "managed", "true");
-	resource->orphaned = vrms_xml_has(element, "orphaned", "true");
 	VRMS_XML_FOR_EACH (node, element, "node") {
 		if (resource->node_count++ == 0) {
 			get(node, "name", resource->node);

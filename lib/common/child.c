@@ -392,7 +392,6 @@ int vrms_child_run(const struct vrms_child_spec *spec, struct vrms_child_result 
 	int rc = start(&child, spec);
 	if (rc == 0) {
 		rc = follow(&child, spec);
-		result->timed_out = rc == -ETIMEDOUT;
 		result->exit_code = reap(child.pid);
 	}
 	if (!spec->passthrough) {

@@ -68,8 +68,7 @@ struct vrms_child_spec {
 };
 
 struct vrms_child_result {
-	int exit_code; /* 0..255, or 128 + signal */
-	bool timed_out;
+	int exit_code;      /* 0..255, or 128 + signal */
 	char *output;       /* standard output, NUL-terminated and cut at output_max; NULL with
 			       passthrough */
 	size_t output_size; /* without that NUL: a program may print some itself */

@@ -2,7 +2,6 @@
 #include "common/clock.h"
 
 #include <errno.h>
-#include <sys/param.h>
 #include <time.h>
 
 static int64_t read_us(clockid_t id)
@@ -136,10 +135,4 @@ bool vrms_deadline_pause_within(const struct vrms_deadline *deadline, int64_t pa
 	}
 	vrms_clock_sleep_ms(deadline->clock, pause_ms);
 	return true;
-}
-
-bool vrms_deadline_back_off(struct vrms_deadline *deadline, int64_t first_ms, int64_t longest_ms)
-{
-	deadline->pause_ms = MIN(MAX(2 * deadline->pause_ms, first_ms), longest_ms);
-	return vrms_deadline_pause(deadline, deadline->pause_ms);
 }

@@ -57,8 +57,7 @@ struct timespec vrms_timespec_in(clockid_t id, int64_t ms);
 
 struct vrms_deadline {
 	const struct vrms_clock *clock;
-	int64_t end_ms;   /* on `clock` */
-	int64_t pause_ms; /* the last pause of vrms_deadline_back_off(); 0 before the first */
+	int64_t end_ms; /* on `clock` */
 };
 
 /* A deadline `ms` from now, or at the time `end_ms`.  A NULL clock means the system's. */
@@ -75,8 +74,5 @@ bool vrms_deadline_pause(const struct vrms_deadline *deadline, int64_t pause_ms)
 
 /* Like vrms_deadline_pause(), but returns false if the pause would end after the deadline. */
 bool vrms_deadline_pause_within(const struct vrms_deadline *deadline, int64_t pause_ms);
-
-/* Like vrms_deadline_pause(), with a pause that doubles from `first_ms` up to `longest_ms`. */
-bool vrms_deadline_back_off(struct vrms_deadline *deadline, int64_t first_ms, int64_t longest_ms);
 
 #endif

@@ -357,13 +357,6 @@ struct vrms_item *vrms_inventory_put(struct vrms_inventory *inventory, struct vr
 	return copy;
 }
 
-int vrms_inventory_add(struct vrms_inventory *inventory, const struct vrms_item *item)
-{
-	inventory->host = &vrms_inventory_here;
-	vrms_inventory_put(inventory, *item);
-	return inventory->lacks_memory ? -ENOMEM : 0;
-}
-
 const struct vrms_item *vrms_inventory_find(const struct vrms_inventory *inventory,
 					    enum vrms_item_kind kind, const char *target)
 {

@@ -130,11 +130,6 @@ struct _xmlNode;
 VRMS_MUST_CHECK int vrms_inventory_read_chains(struct vrms_inventory *inventory,
 					       const struct _xmlNode *domain);
 
-/* Adds a copy of an item that another host has listed, and looks for it on this host.  Only kind,
- * use and name have to be set.  Returns 0 or -ENOMEM. */
-VRMS_MUST_CHECK int vrms_inventory_add(struct vrms_inventory *inventory,
-				       const struct vrms_item *item);
-
 void vrms_inventory_done(struct vrms_inventory *inventory);
 
 /* Returns the first item of that kind that belongs to the disk `target`, or NULL.  The target NULL

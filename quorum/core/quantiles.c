@@ -63,11 +63,6 @@ static uint32_t quantile_of(const struct vrms_sketch *sketches, unsigned count,
 	return maximum;
 }
 
-uint32_t vrms_sketch_quantile(const struct vrms_sketch *sketch, uint32_t part_per_million)
-{
-	return quantile_of(sketch, 1, part_per_million);
-}
-
 void vrms_history_init(struct vrms_history *history)
 {
 	memset(history, 0, sizeof(*history));

@@ -32,19 +32,17 @@ struct vrms_history {
 /* Counts one measurement; 0..2^32-1 in any unit. */
 void vrms_sketch_add(struct vrms_sketch *sketch, uint32_t value);
 
-/* The value that a share of all measurements does not exceed; 0 when there is none.
- *
- * part_per_million: 0..1000000; 500000 is the median, 1000000 the maximum (exact).
- */
-uint32_t vrms_sketch_quantile(const struct vrms_sketch *sketch, uint32_t part_per_million);
-
 /* Empties the history; a zeroed one is empty too. */
 void vrms_history_init(struct vrms_history *history);
 
 /* Counts a measurement made at now_ms (monotonic, never going back), forgetting what is too old. */
 void vrms_history_add(struct vrms_history *history, int64_t now_ms, uint32_t value);
 
-/* Quantiles over the last ten minutes, and over the last 24 hours. */
+/* Quantiles over the last ten minutes, and over the last 24 hours: the value that a share of all
+ * measurements does not exceed; 0 when there is none.
+ *
+ * part_per_million: 0..1000000; 500000 is the median, 1000000 the maximum (exact).
+ */
 uint32_t vrms_history_minutes_quantile(const struct vrms_history *history,
 				       uint32_t part_per_million);
 uint32_t vrms_history_hours_quantile(const struct vrms_history *history, uint32_t part_per_million);

@@ -48,7 +48,6 @@ VRMS_MUST_CHECK int vrms_ringwatch_start(struct vrms_ringwatch **ret_watch, bool
 
 /* Accepts NULL.  A thread that waits for corosync for longer than a second is left behind. */
 void vrms_ringwatch_free(struct vrms_ringwatch *watch);
-VRMS_DEFINE_CLEANUP(struct vrms_ringwatch *, vrms_ringwatch_free);
 
 /* False: there is no sample. */
 bool vrms_ringwatch_take(struct vrms_ringwatch *watch, struct vrms_ringwatch_sample *ret_sample);

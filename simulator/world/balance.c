@@ -82,7 +82,6 @@ void vrms_sim_balance_settle(struct vrms_sim_world *world, int index)
 	double sum = 0, squares = 0, highest = 0;
 	int count = 0;
 
-	failure->settled = true;
 	for (int i = 0; i < world->node_count; i++) {
 		if (counts(&world->node[i])) {
 			double load = share(world, i);

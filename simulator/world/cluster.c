@@ -150,7 +150,6 @@ void vrms_sim_cluster_ring_up(struct vrms_sim_world *world, int index)
 
 	struct vrms_sim_membership membership = {.at_us = world->now_us,
 						 .members = ring->count,
-						 .lowest = ring->member[0],
 						 .quorate = ring->quorate};
 
 	vrms_sim_record_membership(&world->record, &membership);
@@ -234,7 +233,6 @@ static void assign_failure(struct vrms_sim_world *world, int vm, int failure)
 	if (failure >= 0) {
 		world->record.failure[failure].vms++;
 		world->record.failure[failure].waiting++;
-		world->record.failure[failure].settled = false;
 	}
 }
 

@@ -410,7 +410,6 @@ static void stop_done(struct vrms_sim_world *world, int vm)
 	item->begun = false;
 	if (vrms_sim_chance(world, world->settings->stop_failure_pct)) {
 		/* Nobody knows whether it still runs: only a fence makes sure. */
-		world->record.failed_stops++;
 		vrms_sim_note(world, VRMS_SIM_STEP_STOP_FAILED, node, vm);
 		item->state = VRMS_SIM_VM_FAILED;
 		world->node[node].fence_wanted = true;

@@ -42,11 +42,6 @@ void vrms_sim_queue_free(struct vrms_sim_queue *queue)
 	}
 }
 
-size_t vrms_sim_queue_count(const struct vrms_sim_queue *queue)
-{
-	return queue->count;
-}
-
 /* Appends an entry to the day that its time belongs to as seen from now. */
 static inline void file_entry(struct vrms_sim_queue *queue, uint32_t index)
 {

@@ -41,7 +41,4 @@ void vrms_sim_queue_push(struct vrms_sim_queue *queue, const struct vrms_sim_eve
 /* Takes the earliest event out; false when there is none. */
 bool vrms_sim_queue_pop(struct vrms_sim_queue *queue, struct vrms_sim_event *ret_event);
 
-/* How many are pending. */
-size_t vrms_sim_queue_count(const struct vrms_sim_queue *queue);
-
 #endif

@@ -89,15 +89,15 @@ struct vrms_sim_failure {
 	int64_t at_us, detected_us, asked_us, fenced_us, started_us, running_us;
 	int32_t node, vm;
 	int16_t fault;
-	bool settled, no_room; /* no_room: some VM of it found no host at first */
-	int32_t vms, waiting;  /* displaced; not yet running again */
-	double bound;          /* lowest possible highest load, when they were placed */
+	bool no_room;         /* some VM of it found no host at first */
+	int32_t vms, waiting; /* displaced; not yet running again */
+	double bound;         /* lowest possible highest load, when they were placed */
 	double max_over_mean, cv, jain, gap; /* of memory, once all run again; -1: not known */
 };
 
 struct vrms_sim_membership {
 	int64_t at_us;
-	int32_t members, lowest; /* lowest node */
+	int32_t members;
 	bool quorate;
 };
 
@@ -186,7 +186,7 @@ struct vrms_sim_record {
 	int64_t fences, needless_fences, failed_fences, refused_fences;
 	int64_t mistakes, reformed;
 	struct vrms_sim_series mistake_ms;
-	int64_t migrations, starts, failed_starts, failed_stops, quorum_losses;
+	int64_t migrations, starts, failed_starts, quorum_losses;
 	int64_t token_changes, token_us_min, token_us_max; /* in force on the lowest node */
 	double token_sum;                                  /* us times us of simulated time */
 	int64_t token_since_us, token_us;

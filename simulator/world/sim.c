@@ -164,9 +164,7 @@ static void form_first_ring(struct vrms_sim_world *world)
 	world->has_quorum = ring->quorate;
 	vrms_sim_ring_run(world, index);
 
-	struct vrms_sim_membership membership = {.members = count,
-						 .lowest = ring->member[0],
-						 .quorate = ring->quorate};
+	struct vrms_sim_membership membership = {.members = count, .quorate = ring->quorate};
 
 	vrms_sim_record_membership(&world->record, &membership);
 }

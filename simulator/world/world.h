@@ -184,7 +184,7 @@ struct vrms_sim_vm {
 
 /* A membership of totem, from its forming to the end of the last member's belief in it. */
 struct vrms_sim_ring {
-	bool used, operational, announced;
+	bool used, operational;
 	uint32_t stamp;   /* grows whenever the timers of its members are void */
 	uint32_t turn;    /* grows whenever the token's way is void */
 	int left;         /* members that said good-bye */

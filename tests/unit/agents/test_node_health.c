@@ -132,11 +132,11 @@ START_TEST(limits_are_two_numbers_or_off)
 		ck_assert_msg(vrms_health_limits_parse(wrong[i], &read, &error) == -EINVAL,
 			      "\"%s\" was taken", wrong[i]);
 	}
+#define LIMITS(NAME, name, limits, counted, what) limits,
+	const char *const defaults[] = {VRMS_HEALTH_SIGNALS(LIMITS)};
+
 	for (int i = 0; i < VRMS_HEALTH_COUNT; i++) {
-		ck_assert_int_eq(vrms_health_limits_parse(vrms_health_default_limits(
-							      (enum vrms_health_signal)i),
-							  &read, &error),
-				 0);
+		ck_assert_int_eq(vrms_health_limits_parse(defaults[i], &read, &error), 0);
 	}
 }
 END_TEST

@@ -248,7 +248,7 @@ START_TEST(a_large_index_file_that_is_damaged_is_made_anew)
 	begin();
 	make_large_pack();
 	ck_assert_int_eq(vrms_index_open(&watched.port, &repository, &index, &error), 0);
-	ck_assert_uint_eq(vrms_index_adopted_count(index), 1);
+	ck_assert_uint_eq(vrms_index_pack_count(index), 1);
 	ck_assert_int_eq(vrms_index_save(index, &error), 0);
 	ck_assert_uint_eq(vrms_index_check(index), 0);
 	vrms_index_free(index);

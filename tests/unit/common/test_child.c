@@ -36,7 +36,6 @@ START_TEST(output_errors_and_exit_code_come_back)
 	ck_assert_int_eq(result.exit_code, 7);
 	ck_assert_str_eq(result.output, "out\n");
 	ck_assert_str_eq(result.errors, "err\n");
-	ck_assert(!result.timed_out);
 	vrms_child_result_done(&result);
 	ck_assert_int_eq(shell("kill -9 $$", NULL, 5000), 0);
 	ck_assert_int_eq(result.exit_code, 128 + 9);
@@ -85,7 +84,6 @@ START_TEST(at_the_deadline_the_whole_group_ends)
 	pid_t pid = 0;
 
 	ck_assert_int_eq(shell("sleep 60 & echo $!; wait", NULL, 2000), -ETIMEDOUT);
-	ck_assert(result.timed_out);
 	ck_assert_int_lt(now_ms() - begin_ms, 30000);
 	ck_assert_str_eq(error.text, "sh: not finished after 2000 ms");
 	ck_assert_int_eq(sscanf(result.output, "%d", &pid), 1);

@@ -52,16 +52,6 @@ START_TEST(a_pause_within_the_deadline_ends_at_it_or_before)
 }
 END_TEST
 
-START_TEST(a_back_off_doubles_up_to_its_limit)
-{
-	struct vrms_deadline deadline = vrms_deadline_in(&fake, 100);
-
-	while (vrms_deadline_back_off(&deadline, 10, 50)) {
-	}
-	ck_assert_int_eq(time_ms, 1000 + 10 + 20 + 40 + 50);
-}
-END_TEST
-
 START_TEST(without_a_clock_a_deadline_counts_on_the_systems)
 {
 	int64_t begin_us = vrms_now_us();
@@ -86,5 +76,5 @@ START_TEST(a_time_in_the_future_is_normalized)
 END_TEST
 
 UNIT_MAIN("clock", the_last_pause_may_end_after_the_deadline, no_pause_begins_at_the_deadline,
-	  a_pause_within_the_deadline_ends_at_it_or_before, a_back_off_doubles_up_to_its_limit,
+	  a_pause_within_the_deadline_ends_at_it_or_before,
 	  without_a_clock_a_deadline_counts_on_the_systems, a_time_in_the_future_is_normalized)

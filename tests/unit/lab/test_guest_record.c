@@ -75,12 +75,13 @@ END_TEST
 START_TEST(every_order_and_kind_reads_back)
 {
 	struct vrms_error error = {.text = ""};
+	const char *const orders[VRMS_GUEST_ORDER_COUNT] = {"obey",   "deaf", "panic", "watchdog",
+							    "reboot", "off",  "hang"};
 
 	for (int i = 0; i < VRMS_GUEST_ORDER_COUNT; i++) {
 		enum vrms_guest_order order;
-		const char *text = vrms_guest_order_text((enum vrms_guest_order)i);
 
-		ck_assert_int_eq(vrms_guest_order_parse(text, &order, &error), 0);
+		ck_assert_int_eq(vrms_guest_order_parse(orders[i], &order, &error), 0);
 		ck_assert_int_eq((int)order, i);
 	}
 	for (int i = 0; i < VRMS_GUEST_KIND_COUNT; i++) {

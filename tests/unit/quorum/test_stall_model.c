@@ -9,6 +9,13 @@
 #include "common/random.h"
 #include "tests/unit/unit.h"
 
+static uint32_t sketch_quantile(const struct vrms_sketch *sketch, uint32_t part_per_million)
+{
+	const struct vrms_history history = {.minutes = {*sketch}};
+
+	return vrms_history_minutes_quantile(&history, part_per_million);
+}
+
 START_TEST(a_quantile_is_never_too_small_and_at_most_a_sixteenth_too_large)
 {
 	for (uint64_t exact = 0; exact < UINT32_MAX; exact = exact * 5 / 4 + 1) {
@@ -18,7 +25,7 @@ START_TEST(a_quantile_is_never_too_small_and_at_most_a_sixteenth_too_large)
 		vrms_sketch_add(&sketch, (uint32_t)exact);
 		vrms_sketch_add(&sketch, (uint32_t)exact);
 		vrms_sketch_add(&sketch, UINT32_MAX);
-		uint32_t median = vrms_sketch_quantile(&sketch, 500000);
+		uint32_t median = sketch_quantile(&sketch, 500000);
 
 		ck_assert_uint_ge(median, exact);
 		ck_assert_uint_le(median, exact + exact / 16 + 1);
@@ -31,7 +38,7 @@ START_TEST(an_empty_sketch_has_quantile_zero)
 	struct vrms_sketch sketch;
 
 	memset(&sketch, 0, sizeof(sketch));
-	ck_assert_uint_eq(vrms_sketch_quantile(&sketch, 999000), 0);
+	ck_assert_uint_eq(sketch_quantile(&sketch, 999000), 0);
 }
 END_TEST
 
@@ -42,7 +49,7 @@ START_TEST(the_largest_value_is_exact)
 	memset(&sketch, 0, sizeof(sketch));
 	vrms_sketch_add(&sketch, 1234567);
 	vrms_sketch_add(&sketch, 3);
-	ck_assert_uint_eq(vrms_sketch_quantile(&sketch, 1000000), 1234567);
+	ck_assert_uint_eq(sketch_quantile(&sketch, 1000000), 1234567);
 }
 END_TEST
 
@@ -261,10 +268,10 @@ START_TEST(small_values_have_exact_quantiles)
 	for (uint32_t value = 0; value < 20; value++) {
 		vrms_sketch_add(&sketch, value + 5);
 	}
-	ck_assert_uint_eq(vrms_sketch_quantile(&sketch, 0), 5);
+	ck_assert_uint_eq(sketch_quantile(&sketch, 0), 5);
 	for (uint32_t i = 1; i < 20; i++) {
-		ck_assert_uint_eq(vrms_sketch_quantile(&sketch, 50000 * i), 4 + i);
-		ck_assert_uint_eq(vrms_sketch_quantile(&sketch, 50000 * i + 1), 5 + i);
+		ck_assert_uint_eq(sketch_quantile(&sketch, 50000 * i), 4 + i);
+		ck_assert_uint_eq(sketch_quantile(&sketch, 50000 * i + 1), 5 + i);
 	}
 }
 END_TEST

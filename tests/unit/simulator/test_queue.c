@@ -78,7 +78,11 @@ START_TEST(order_is_that_of_time_and_then_of_pushing)
 
 		vrms_sim_queue_push(queue, &event);
 	}
-	ck_assert_uint_eq(vrms_sim_queue_count(queue), PENDING);
+	struct vrms_sim_event left;
+
+	for (int i = 0; i <= PENDING; i++) {
+		ck_assert_int_eq(vrms_sim_queue_pop(queue, &left), i < PENDING);
+	}
 }
 END_TEST
 
