@@ -57,11 +57,8 @@ bool vrms_san_is_idle(const struct vrms_san *san)
 int vrms_san_set_attribute(const char *name, const char *value, int64_t timeout_ms,
 			   struct vrms_error *error)
 {
-	const char *const argv[] = {"attrd_updater", "-n", name, value != NULL ? "-U" : "-D",
-				    value,           NULL};
-	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = timeout_ms};
-
-	return vrms_child_check(&spec, error);
+	return VRMS_CHILD_CHECK(timeout_ms, error, "attrd_updater", "-n", name,
+				value != NULL ? "-U" : "-D", value);
 }
 
 static bool is_in_standby(const struct vrms_san *san)
@@ -147,14 +144,10 @@ static enum vrms_san_fence_status evaluate_history(const xmlNode *root, time_t s
 /* With --broadcast the other members send their history, which the next query then includes. */
 static enum vrms_san_fence_status query_fencer(const char *node, time_t since, bool broadcasts)
 {
-	const char *const argv[] = {"stonith_admin",
-				    "--history",
-				    node,
-				    "--verbose",
-				    "--output-as=xml",
-				    broadcasts ? "--broadcast" : NULL,
-				    NULL};
-	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = TOOL_MS};
+	const struct vrms_child_spec spec = {.argv = VRMS_ARGV("stonith_admin", "--history", node,
+							       "--verbose", "--output-as=xml",
+							       broadcasts ? "--broadcast" : NULL),
+					     .timeout_ms = TOOL_MS};
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 
 	if (vrms_child_run(&spec, &result, NULL) < 0 || result.exit_code != 0) {

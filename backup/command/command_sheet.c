@@ -21,6 +21,7 @@
 #include "common/local_time.h"
 #include "common/printable.h"
 #include "config.h"
+#include "common/field.h"
 
 enum { COLUMNS = 80, LIST_LINES_MAX = 4, MORE_COLUMNS = 16 };
 
@@ -121,8 +122,6 @@ static bool has_copy(const struct sheet *sheet)
 static void print_places(const struct sheet *sheet)
 {
 	char id[VRMS_ID_TEXT_BYTES];
-	const char *place;
-	json_t *time_s;
 
 	vrms_id_print(&vrms_repository_config(sheet->repository)->id, id);
 	printf("Repository: %s, id %s\n", vrms_printable(sheet->world->cli.repository).text, id);
@@ -133,8 +132,7 @@ static void print_places(const struct sheet *sheet)
 		printf("Copy: remote %s, made %s\n", remote->name,
 		       made_s > 0 ? vrms_local_time(made_s).text : "NEVER");
 	}
-	json_object_foreach(vrms_status_copies(sheet->record), place, time_s)
-	{
+	VRMS_EACH_MEMBER (place, time_s, vrms_status_copies(sheet->record)) {
 		printf("Copy: %s", vrms_printable(place).text);
 		if (json_integer_value(time_s) > 0) {
 			printf(", made %s (needs its own sheet if encrypted)",

@@ -58,16 +58,6 @@ bool vrms_image_is_same(const char *path, const char *other)
 	       (S_ISBLK(a.st_mode) && S_ISBLK(b.st_mode) && a.st_rdev == b.st_rdev);
 }
 
-static bool has_flag(const json_t *bitmap, const char *wanted)
-{
-	VRMS_EACH (flag, json_object_get(bitmap, "flags")) {
-		if (json_is_string(flag) && strcmp(json_string_value(flag), wanted) == 0) {
-			return true;
-		}
-	}
-	return false;
-}
-
 /* "in-use": QEMU was killed, what the bitmap holds is not all; without "auto" it
  * was not recording. */
 static void take_bitmaps(const json_t *data, struct vrms_image *image)
@@ -82,7 +72,9 @@ static void take_bitmaps(const json_t *data, struct vrms_image *image)
 	image->broken = vrms_xcalloc(json_array_size(list) + 1, sizeof(char *));
 	VRMS_EACH (bitmap, list) {
 		const char *name = json_string_value(json_object_get(bitmap, "name"));
-		bool is_good = !has_flag(bitmap, "in-use") && has_flag(bitmap, "auto");
+		const json_t *flags = json_object_get(bitmap, "flags");
+		bool is_good =
+		    !vrms_field_lists(flags, "in-use") && vrms_field_lists(flags, "auto");
 		char **place = is_good ? &image->bitmaps[good_count] : &image->broken[broken_count];
 
 		if (name == NULL) {

@@ -31,14 +31,10 @@ struct place {
 
 static uint64_t find_leftover(const char *path)
 {
-	char *partial VRMS_CLEANUP(vrms_freep) = NULL;
+	char *partial VRMS_CLEANUP(vrms_freep) = vrms_xasprintf("%s" VRMS_TARGET_PARTIAL, path);
 	struct stat status;
 
-	if (asprintf(&partial, "%s" VRMS_TARGET_PARTIAL, path) < 0) {
-		partial = NULL;
-	}
-	return partial != NULL && stat(partial, &status) == 0 ? (uint64_t)status.st_blocks * 512
-							      : 0;
+	return stat(partial, &status) == 0 ? (uint64_t)status.st_blocks * 512 : 0;
 }
 
 static void find_place(const char *path, struct place *ret_place)

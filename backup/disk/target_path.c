@@ -12,6 +12,7 @@
 
 #include "backup/repository/file_io.h"
 #include "common/alloc.h"
+#include "common/file.h"
 
 enum { LINKS_MAX = 40 }; /* path_resolution(7) */
 
@@ -112,7 +113,7 @@ int vrms_target_path_set_aside(struct vrms_target_path *path, bool is_new, struc
 
 	if (rc == 0) {
 		path->is_set_aside = true;
-		rc = vrms_io_sync_parent(AT_FDCWD, path->final);
+		rc = vrms_file_sync_parent(path->final);
 	}
 	return rc < 0 ? vrms_error_errno(error, rc, "renaming '%s'", path->final) : 0;
 }
@@ -132,7 +133,7 @@ int vrms_target_path_publish(struct vrms_target_path *path, struct vrms_error *e
 		return vrms_error_errno(error, rc, "'%s'", path->final);
 	}
 	path->is_published = true;
-	rc = vrms_io_sync_parent(AT_FDCWD, path->final);
+	rc = vrms_file_sync_parent(path->final);
 	return rc < 0 ? vrms_error_errno(error, rc, "'%s'", path->final) : 0;
 }
 

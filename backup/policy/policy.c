@@ -13,6 +13,7 @@
 #include "common/ini.h"
 #include "common/param.h"
 #include "common/utf8.h"
+#include "common/word_list.h"
 
 #define VERIFY_ALL_MS (90 * 86400000LL)
 /* Nobody can shorten a lock, so a slip of the pen must not set one of a century. */
@@ -542,17 +543,7 @@ bool vrms_policy_window_has(const struct vrms_policy_window *window, int64_t loc
 
 bool vrms_policy_excludes(const struct vrms_policy *policy, const char *disk)
 {
-	size_t length = strlen(disk);
-
-	for (const char *at = policy->exclude; *at != '\0';) {
-		size_t word = strcspn(at, " \t");
-
-		if (word == length && strncmp(at, disk, length) == 0) {
-			return true;
-		}
-		at += word + strspn(at + word, " \t");
-	}
-	return false;
+	return vrms_text_has_word(policy->exclude, " \t", disk);
 }
 
 static struct vrms_retention retention_of(const int64_t *keep)

@@ -113,13 +113,6 @@ void vrms_coder_free(struct vrms_coder *coder)
 	free(coder);
 }
 
-bool vrms_block_is_zero(const void *data, size_t size)
-{
-	const uint8_t *bytes = data;
-
-	return size == 0 || (bytes[0] == 0 && memcmp(bytes, bytes + 1, size - 1) == 0);
-}
-
 static bool hash_sha256(struct vrms_coder *coder, const void *data, size_t size, uint8_t *out)
 {
 	return EVP_DigestInit_ex2(coder->digest, coder->sha256, NULL) == 1 &&
@@ -159,7 +152,7 @@ int vrms_coder_name(struct vrms_coder *coder, const void *data, size_t size,
 	};
 	struct vrms_name name = {{0}};
 
-	if (!vrms_block_is_zero(data, size) &&
+	if (!vrms_bytes_are_zero(data, size) &&
 	    !hashes[coder->config.hash](coder, data, size, name.bytes)) {
 		return vrms_error_set(error, -EIO, "the hash function failed");
 	}

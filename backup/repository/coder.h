@@ -32,9 +32,6 @@ VRMS_MUST_CHECK int vrms_coder_new(const struct vrms_coder_config *config,
 void vrms_coder_free(struct vrms_coder *coder); /* accepts NULL */
 VRMS_DEFINE_CLEANUP(struct vrms_coder *, vrms_coder_free);
 
-/* True when all bytes are zero. */
-bool vrms_block_is_zero(const void *data, size_t size);
-
 /* The name of a block; all zeros have the zero name.  Returns 0 or -EIO. */
 VRMS_MUST_CHECK int vrms_coder_name(struct vrms_coder *coder, const void *data, size_t size,
 				    struct vrms_name *ret_name, struct vrms_error *error);

@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -51,18 +50,6 @@ int vrms_io_write(int fd, const void *buffer, size_t size, uint64_t offset)
 		}
 	}
 	return 0;
-}
-
-int vrms_io_sync_parent(int folder, const char *path)
-{
-	char *copy VRMS_CLEANUP(vrms_freep) = strdup(path);
-	int fd VRMS_CLEANUP(vrms_closep) = -1;
-
-	if (copy == NULL) {
-		return -ENOMEM;
-	}
-	fd = openat(folder, dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	return fd < 0 || fsync(fd) < 0 ? -errno : 0;
 }
 
 int vrms_io_rename(int old_folder, const char *old_name, int folder, const char *name)

@@ -18,10 +18,6 @@ VRMS_MUST_CHECK int vrms_io_read(int fd, void *buffer, size_t size, uint64_t off
 /* All of it, or -errno. */
 VRMS_MUST_CHECK int vrms_io_write(int fd, const void *buffer, size_t size, uint64_t offset);
 
-/* Makes the names in the folder that holds `path` durable.
- * folder: an open one that path is relative to, or AT_FDCWD. */
-VRMS_MUST_CHECK int vrms_io_sync_parent(int folder, const char *path);
-
 /* As renameat(2), but returns 0 or -errno.  When an NFS server's answer is lost, the repeated
  * request fails with ENOENT although the file was renamed (rename(2), BUGS).  That is a success. */
 VRMS_MUST_CHECK int vrms_io_rename(int old_folder, const char *old_name, int folder,

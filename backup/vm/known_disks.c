@@ -33,16 +33,6 @@ static json_t *read_record(const char *file)
 	return json_is_array(paths) ? json_incref(paths) : json_array();
 }
 
-static bool has_path(const json_t *paths, const char *path)
-{
-	VRMS_EACH (known, paths) {
-		if (json_is_string(known) && strcmp(json_string_value(known), path) == 0) {
-			return true;
-		}
-	}
-	return false;
-}
-
 static int write_record(const char *file, const json_t *paths, struct vrms_error *error)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = VRMS_ALLOCATED(json_dumps(paths, JSON_INDENT(1)));
@@ -66,7 +56,8 @@ int vrms_known_disks_add(const struct vrms_point *point, struct vrms_error *erro
 	for (size_t i = 0; i < point->part_count; i++) {
 		const struct vrms_point_part *part = &point->parts[i];
 
-		if (part->is_disk && part->source[0] == '/' && !has_path(paths, part->source)) {
+		if (part->is_disk && part->source[0] == '/' &&
+		    !vrms_field_lists(paths, part->source)) {
 			json_array_append_new(paths, json_string(part->source));
 		}
 	}
@@ -78,5 +69,5 @@ bool vrms_known_disks_has(const char *vm, const char *path)
 	char file[PATH_MAX];
 	json_auto_t *paths = find_record(vm, file, NULL) == 0 ? read_record(file) : NULL;
 
-	return has_path(paths, path);
+	return vrms_field_lists(paths, path);
 }

@@ -21,6 +21,7 @@
 #include "common/file.h"
 #include "common/fork.h"
 #include "common/alloc.h"
+#include "common/host.h"
 
 enum {
 	ARGUMENTS_MAX = 22,
@@ -138,12 +139,10 @@ static void add_setting(struct command *command, const char *name, const char *v
 static int build(const struct vrms_serve *serve, bool ends_with_last, struct command *command,
 		 struct vrms_error *error)
 {
-	const char *folder = getenv("VRMS_LIBEXECDIR"); /* for runs from a build tree */
+	const char *folder =
+	    vrms_getenv("VRMS_LIBEXECDIR", VRMS_LIBEXECDIR); /* for runs from a build tree */
 	char point[300];
 
-	if (folder == NULL || folder[0] == '\0') {
-		folder = VRMS_LIBEXECDIR;
-	}
 	snprintf(command->plugin, sizeof(command->plugin), "%s/%s", folder, plugin_file);
 	snprintf(point, sizeof(point), "%s@%" PRIu64, serve->vm, serve->sequence);
 	add(command, program);

@@ -3,6 +3,8 @@
 
 #include <stdio.h>
 
+#include "common/format.h"
+
 #define QEMU_NAMESPACE "http://libvirt.org/schemas/domain/qemu/1.0"
 
 enum { PROXMOX_BUS = 6, PROXMOX_SCSI_SLOT = 5, SLOT_COUNT = 32, SATA_PORTS = 6 };
@@ -13,16 +15,9 @@ struct builder {
 	bool is_taken[SLOT_COUNT]; /* the slots of the bus on which the devices are placed */
 };
 
-struct number {
-	char text[24];
-};
-
-static struct number number(int64_t value)
+static struct vrms_format number(int64_t value)
 {
-	struct number result;
-
-	snprintf(result.text, sizeof(result.text), "%lld", (long long)value);
-	return result;
+	return vrms_format("%lld", (long long)value);
 }
 
 /* ---- buses */

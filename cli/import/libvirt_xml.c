@@ -8,6 +8,7 @@
 #include "common/alloc.h"
 #include "common/parse.h"
 #include "hypervisor/inventory.h"
+#include "common/word_list.h"
 
 /* A list of names has a blank before and after each of them. */
 #define PLACE " address alias boot acpi "
@@ -79,12 +80,9 @@ static bool is_among(const char *list, const void *name)
 
 static const char *find_word(const char *const *words, size_t count, const char *word)
 {
-	for (size_t i = 0; i < count; i++) {
-		if (strcmp(words[i], word) == 0) {
-			return words[i];
-		}
-	}
-	return NULL;
+	int index = vrms_word_list_find(words, count, word);
+
+	return index >= 0 ? words[index] : NULL;
 }
 
 /* Copies an element with those of its children that are listed, or with all for NULL.  Comments and

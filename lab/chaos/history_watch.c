@@ -17,6 +17,7 @@
 #include "lab/node/internal.h"
 #include "lab/node/process.h"
 #include "lab/node/tail.h"
+#include "common/clock.h"
 
 enum {
 	POLL_MS = 80,
@@ -42,14 +43,6 @@ struct vrms_lab_history_watch {
 	pthread_mutex_t mutex; /* guards the history */
 	struct vrms_lab_history history;
 };
-
-static int64_t wall_ms(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_REALTIME, &now);
-	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
 
 /* The hosts take the first free slots.  If the area cannot be read, all hosts seem silent, as they
  * do to the second opinion. */
@@ -133,13 +126,13 @@ static void *run(void *context)
 	while (!watch->is_ending) {
 		json_auto_t *message = vrms_lab_receiver_next(watch->listener, POLL_MS);
 		uint64_t sequences[VRMS_LAB_NODES_MAX];
-		int64_t begin_ms = wall_ms();
+		int64_t begin_ms = vrms_wall_ms();
 
 		memcpy(sequences, watch->sequences, sizeof(sequences));
 		read_slots(watch, RING_BLOCK, vrms_lab_ring_count(watch->lab), sequences);
 		read_slots(watch, REMOTE_BLOCK, vrms_lab_remote_count(watch->lab), sequences);
 		pthread_mutex_lock(&watch->mutex);
-		int64_t now_ms = wall_ms();
+		int64_t now_ms = vrms_wall_ms();
 
 		take_beats(watch, sequences, now_ms);
 		take_logs(watch, now_ms);
@@ -211,7 +204,7 @@ int vrms_lab_history_watch_start(const struct vrms_lab *lab,
 	watch->history.host_count = vrms_lab_node_count(lab);
 	watch->history.ring_count = vrms_lab_ring_count(lab);
 	watch->history.token_ms = vrms_lab_cluster_token_ms(lab);
-	watch->begin_ms = watch->sampled_ms = wall_ms();
+	watch->begin_ms = watch->sampled_ms = vrms_wall_ms();
 	for (int i = 0; i < watch->history.host_count; i++) {
 		watch->beats_ms[i] = watch->begin_ms;
 	}

@@ -15,6 +15,7 @@
 #include "common/clock.h"
 #include "common/file.h"
 #include "lab/node/internal.h"
+#include "common/bytes.h"
 
 /* Source: RFC 7143, 11.2 to 11.7.  Digests are not handled, because tgt does not offer them by
  * default. */
@@ -50,23 +51,9 @@ struct connection {
 	struct command command[TAGS];
 };
 
-static uint32_t get32(const uint8_t *at)
-{
-	uint32_t value;
-
-	memcpy(&value, at, sizeof(value));
-	return ntohl(value);
-}
-
-static void put32(uint8_t *at, uint32_t value)
-{
-	value = htonl(value);
-	memcpy(at, &value, sizeof(value));
-}
-
 static size_t body_bytes(const uint8_t *pdu)
 {
-	return pdu[AT_LENGTHS] * 4U + ((get32(pdu + AT_LENGTHS) & 0xffffff) + 3) / 4 * 4;
+	return pdu[AT_LENGTHS] * 4U + ((vrms_be32_get(pdu + AT_LENGTHS) & 0xffffff) + 3) / 4 * 4;
 }
 
 static bool is_register(const struct command *command)
@@ -86,8 +73,8 @@ static bool is_affected(const struct connection *connection, const struct comman
 		return connection->portal == 0 && command->opcode != INQUIRY &&
 		       command->opcode != PR_IN && command->opcode != PR_OUT;
 	case VRMS_LAB_ARRAY_FULL:
-		return is_register(command) &&
-		       (get32(body + AT_NEW_KEY) | get32(body + AT_NEW_KEY + 4)) != 0;
+		return is_register(command) && (vrms_be32_get(body + AT_NEW_KEY) |
+						vrms_be32_get(body + AT_NEW_KEY + 4)) != 0;
 	case VRMS_LAB_ARRAY_UNSAVED:
 		return is_register(command);
 	default:
@@ -135,7 +122,8 @@ static void filter_response(struct vrms_lab_array_lun *lun, const struct command
 	if (command->state != VRMS_LAB_ARRAY_NORMAL &&
 	    (is_done || command->state != VRMS_LAB_ARRAY_UNSAVED)) {
 		pdu[AT_STATUS] = responses[command->state].status;
-		put32(pdu + AT_LENGTHS, pdu[AT_STATUS] == CHECK_CONDITION ? sizeof(sense) : 0);
+		vrms_be32_put(pdu + AT_LENGTHS,
+			      pdu[AT_STATUS] == CHECK_CONDITION ? sizeof(sense) : 0);
 		memcpy(pdu + HEADER_BYTES, sense, sizeof(sense));
 	}
 }
@@ -149,15 +137,15 @@ static void filter_reservations(struct vrms_lab_array_lun *lun, const struct com
 		return;
 	}
 	if (!lun->has_base) {
-		lun->base = get32(body);
+		lun->base = vrms_be32_get(body);
 		lun->has_base = true;
 	}
-	put32(body, get32(body) - lun->base);
+	vrms_be32_put(body, vrms_be32_get(body) - lun->base);
 }
 
 static void filter_pdu(struct connection *connection, uint8_t *pdu)
 {
-	struct command *command = &connection->command[get32(pdu + AT_TAG) % TAGS];
+	struct command *command = &connection->command[vrms_be32_get(pdu + AT_TAG) % TAGS];
 	int opcode = pdu[0] & OPCODE_MASK;
 
 	pthread_mutex_lock(&connection->lock);

@@ -53,10 +53,7 @@ struct service {
 
 static bool is_corosync_ready(void)
 {
-	static const char *const argv[] = {"corosync-cfgtool", "-s", NULL};
-	struct vrms_child_spec spec = {.argv = argv, .timeout_ms = PROBE_TIMEOUT_MS};
-
-	return vrms_child_check(&spec, NULL) == 0;
+	return VRMS_CHILD_CHECK(PROBE_TIMEOUT_MS, NULL, "corosync-cfgtool", "-s") == 0;
 }
 
 static bool is_listening(const char *path)

@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/array.h"
 #include "common/child.h"
 #include "common/file.h"
 #include "common/process.h"

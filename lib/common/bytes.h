@@ -1,4 +1,4 @@
-/* bytes.h - little-endian and big-endian integers at any address.
+/* bytes.h - little-endian and big-endian integers at any address, and runs of zeros.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -6,6 +6,7 @@
 #define VRMS_COMMON_BYTES_H
 
 #include <endian.h>
+#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 
@@ -48,10 +49,20 @@ static inline uint64_t vrms_be_get(const uint8_t *from, size_t size)
 	return value;
 }
 
+static inline uint32_t vrms_be32_get(const uint8_t *from)
+{
+	return (uint32_t)vrms_be_get(from, 4);
+}
+
 static inline void vrms_be32_put(uint8_t *to, uint32_t value)
 {
 	value = htobe32(value);
 	memcpy(to, &value, sizeof(value));
+}
+
+static inline bool vrms_bytes_are_zero(const uint8_t *bytes, size_t size)
+{
+	return size == 0 || (bytes[0] == 0 && memcmp(bytes, bytes + 1, size - 1) == 0);
 }
 
 #endif

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "common/parse.h"
+#include "common/word_list.h"
 
 enum { LINE_WIDTH = 80, LEFT_WIDTH_MAX = 26, FACTS_BYTES = 512 };
 
@@ -123,7 +124,7 @@ static bool is_grouped(const struct vrms_command *command, const char *name)
 {
 	for (const struct vrms_command_group *group = command->groups;
 	     group != NULL && group->heading != NULL; group++) {
-		if (vrms_command_is_named(group->names, name)) {
+		if (vrms_text_has_word(group->names, " ", name)) {
 			return true;
 		}
 	}

@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/word_list.h"
+
 enum { HELP = 1, VERSION = 2, FIRST_OPTION = 256 };
 
 /* getopt's view of a command's options. */
@@ -36,7 +38,7 @@ const struct vrms_param *vrms_command_option(const struct vrms_command *command,
 		const struct vrms_param *option = &command->options[i];
 
 		if ((command->takes == NULL ||
-		     vrms_command_is_named(command->takes, option->name)) &&
+		     vrms_text_has_word(command->takes, " ", option->name)) &&
 		    n-- == 0) {
 			return option;
 		}

@@ -3,18 +3,6 @@
 
 #include <string.h>
 
-bool vrms_command_is_named(const char *list, const char *name)
-{
-	size_t length = strlen(name);
-
-	for (const char *at = list; (at = strstr(at, name)) != NULL; at += length) {
-		if ((at == list || at[-1] == ' ') && (at[length] == '\0' || at[length] == ' ')) {
-			return true;
-		}
-	}
-	return false;
-}
-
 const struct vrms_command *vrms_command_part(const struct vrms_command *command, size_t n)
 {
 	for (vrms_command_rows *const *rows = command->parts; rows != NULL && *rows != NULL;

@@ -9,9 +9,6 @@
 
 enum { VRMS_COMMAND_PATH_BYTES = 256 };
 
-/* Returns whether a list of names between blanks has this one. */
-bool vrms_command_is_named(const char *list, const char *name);
-
 /* The n-th option that the command takes, in the table's order; NULL: there are no more. */
 const struct vrms_param *vrms_command_option(const struct vrms_command *command, size_t n);
 

@@ -4,13 +4,9 @@
 
 #include <errno.h>
 #include <string.h>
+#include <sys/param.h>
 
 enum { NAME_MAX_LENGTH = 32 };
-
-static size_t least(size_t a, size_t b)
-{
-	return a < b ? a : b;
-}
 
 /* How many letters are wrong, missing, too many, or changed places with the next.
  * Source: the "optimal string alignment" form of Damerau's and Levenshtein's distance. */
@@ -30,10 +26,10 @@ static size_t distance(const char *a, const char *b)
 
 		row[0] = i;
 		for (size_t k = 1; k <= b_length; k++) {
-			row[k] = least(above[k - 1] + (a[i - 1] != b[k - 1]),
-				       least(above[k], row[k - 1]) + 1);
+			row[k] = MIN(above[k - 1] + (a[i - 1] != b[k - 1]),
+				     MIN(above[k], row[k - 1]) + 1);
 			if (i > 1 && k > 1 && a[i - 1] == b[k - 2] && a[i - 2] == b[k - 1]) {
-				row[k] = least(row[k], second[k - 2] + 1);
+				row[k] = MIN(row[k], second[k - 2] + 1);
 			}
 		}
 	}

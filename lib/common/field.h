@@ -108,6 +108,17 @@ static inline json_t *vrms_field_need(json_t *object, const char *key, json_t *(
 			 json_object_iter_value(json_object_key_to_iter(key));             \
 		     (key##_in = key##_in == NULL ? key : NULL) != NULL;)
 
+/* Tells whether an array has that string. */
+static inline bool vrms_field_lists(const json_t *array, const char *text)
+{
+	VRMS_EACH (row, array) {
+		if (json_is_string(row) && strcmp(json_string_value(row), text) == 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
 /* Returns the first object of an array whose member `key` is that text, or NULL. */
 static inline json_t *vrms_field_find(const json_t *array, const char *key, const char *text)
 {

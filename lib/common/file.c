@@ -118,8 +118,7 @@ static int fill(int fd, const void *data, size_t size, mode_t mode)
 	return 0;
 }
 
-/* fsync of the folder that holds `path`: only then the rename survives a power cut. */
-static int sync_folder_of(const char *path)
+int vrms_file_sync_parent(const char *path)
 {
 	char *folder VRMS_CLEANUP(vrms_freep) = strdup(path);
 
@@ -175,7 +174,7 @@ int vrms_file_write(const char *path, const void *data, size_t size, mode_t mode
 		unlink(temporary);
 		return vrms_error_errno(error, rc, "%s", path);
 	}
-	rc = sync_folder_of(path);
+	rc = vrms_file_sync_parent(path);
 	if (rc < 0) {
 		return vrms_error_errno(error, rc, "directory of %s", path);
 	}
@@ -187,7 +186,7 @@ int vrms_file_rename(const char *from, const char *to, struct vrms_error *error)
 	if (rename(from, to) < 0) {
 		return vrms_error_errno(error, -errno, "%s", to);
 	}
-	int rc = sync_folder_of(to);
+	int rc = vrms_file_sync_parent(to);
 
 	return rc < 0 ? vrms_error_errno(error, rc, "directory of %s", to) : 0;
 }

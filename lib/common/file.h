@@ -32,6 +32,10 @@ VRMS_MUST_CHECK int vrms_file_write(const char *path, const void *data, size_t s
  * file has its new name all the same.  Both are of one folder. */
 VRMS_MUST_CHECK int vrms_file_rename(const char *from, const char *to, struct vrms_error *error);
 
+/* Syncs the folder that holds `path`, so that a new name survives a power cut.  Returns 0 or a
+ * negative errno. */
+VRMS_MUST_CHECK int vrms_file_sync_parent(const char *path);
+
 /* mkdir -p; an existing folder is success. */
 VRMS_MUST_CHECK int vrms_file_mkdir_all(const char *path, mode_t mode, struct vrms_error *error);
 

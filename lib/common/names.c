@@ -5,8 +5,7 @@
 #include <errno.h>
 #include <string.h>
 
-/* FNV-1a (Fowler, Noll, Vo): short strings, no need to resist an attacker. */
-static uint32_t hash(const char *text)
+uint32_t vrms_names_hash(const char *text)
 {
 	uint32_t value = 2166136261u;
 
@@ -44,7 +43,7 @@ void vrms_names_done(struct vrms_names *names)
 /* The slot that holds the name, or the free one where it would go. */
 static uint32_t locate(const struct vrms_names *names, const char *name)
 {
-	uint32_t at = hash(name) & names->slot_mask;
+	uint32_t at = vrms_names_hash(name) & names->slot_mask;
 
 	while (names->slot[at] >= 0 && strcmp(names->name[names->slot[at]], name) != 0) {
 		at = (at + 1) & names->slot_mask;

@@ -30,4 +30,8 @@ int vrms_names_find(const struct vrms_names *names, const char *name);
  */
 int vrms_names_add(struct vrms_names *names, const char *name);
 
+/* Returns the FNV-1a hash (Fowler, Noll, Vo), which does not resist an attacker.  It must not
+ * change, because programs of different releases choose their locks by it (lvm/host_lock.c). */
+uint32_t vrms_names_hash(const char *text);
+
 #endif

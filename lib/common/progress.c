@@ -83,13 +83,9 @@ static void *show(void *argument)
 	pthread_mutex_lock(&line.lock);
 	while (!line.is_ending) {
 		uint64_t done_bytes, total_bytes;
-		struct timespec until;
+		struct timespec until = vrms_timespec_in(CLOCK_REALTIME, wait_ms);
 		char text[80];
 
-		clock_gettime(CLOCK_REALTIME, &until);
-		until.tv_nsec += wait_ms % 1000 * 1000000;
-		until.tv_sec += wait_ms / 1000 + until.tv_nsec / 1000000000;
-		until.tv_nsec %= 1000000000;
 		pthread_cond_timedwait(&line.wake, &line.lock, &until);
 		done_bytes = atomic_load(&line.done_bytes);
 		total_bytes = atomic_load(&line.total_bytes);

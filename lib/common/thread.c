@@ -64,7 +64,5 @@ void vrms_thread_condition_init(pthread_cond_t *condition)
 
 struct timespec vrms_thread_in_ms(int64_t ms)
 {
-	int64_t at_ms = vrms_clock_now_ms(vrms_clock_system()) + ms;
-
-	return (struct timespec){.tv_sec = at_ms / 1000, .tv_nsec = at_ms % 1000 * 1000000};
+	return vrms_timespec_in(CLOCK_MONOTONIC, ms);
 }

@@ -1,26 +1,47 @@
-/* word_list.h - looks a word up in an array of strings, such as a table of allowed names.
+/* word_list.h - looks a word up in an array of strings or in a text.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #ifndef VRMS_COMMON_WORD_LIST_H
 #define VRMS_COMMON_WORD_LIST_H
 
+#include <errno.h>
 #include <stdbool.h>
 #include <string.h>
 
 #include "common/cleanup.h"
 
-static inline bool vrms_word_list_has(const char *const *words, size_t count, const char *word)
+/* Returns the index of the word, or -ENOENT. */
+static inline int vrms_word_list_find(const char *const *words, size_t count, const char *word)
 {
 	for (size_t i = 0; i < count; i++) {
 		if (strcmp(words[i], word) == 0) {
-			return true;
+			return (int)i;
 		}
 	}
-	return false;
+	return -ENOENT;
+}
+
+static inline bool vrms_word_list_has(const char *const *words, size_t count, const char *word)
+{
+	return vrms_word_list_find(words, count, word) >= 0;
 }
 
 /* The same for an array whose size the compiler knows. */
 #define VRMS_WORD_LIST_HAS(words, word) vrms_word_list_has(words, VRMS_COUNT_OF(words), word)
+
+/* Tells whether the word is one of those in the text, which any of the `separators` divides. */
+static inline bool vrms_text_has_word(const char *text, const char *separators, const char *word)
+{
+	while (*text != '\0') {
+		size_t length = strcspn(text, separators);
+
+		if (length == strlen(word) && strncmp(text, word, length) == 0) {
+			return true;
+		}
+		text += length + strspn(text + length, separators);
+	}
+	return false;
+}
 
 #endif

@@ -11,6 +11,7 @@
 #include "common/file.h"
 #include "common/xml_read.h"
 #include "hypervisor/inventory_parts.h"
+#include "common/word_list.h"
 
 #define TEXT(...) vrms_inventory_text(inventory, __VA_ARGS__)
 
@@ -476,22 +477,11 @@ static const struct vrms_inventory_rule rules[] = {
     {"*/controller/master", "startport", guest},
 };
 
-static bool has_word(const char *words, const char *word)
-{
-	size_t length = strlen(word);
-
-	for (const char *at = words; (at = strstr(at, word)) != NULL; at++) {
-		if ((at == words || at[-1] == ' ') && (at[length] == ' ' || at[length] == '\0')) {
-			return true;
-		}
-	}
-	return words[0] == '*';
-}
-
 const struct vrms_inventory_rule *vrms_inventory_rule_for(const char *element, const char *value)
 {
 	for (size_t i = 0; i < VRMS_COUNT_OF(rules); i++) {
-		if (has_word(rules[i].values, value) &&
+		if ((rules[i].values[0] == '*' ||
+		     vrms_text_has_word(rules[i].values, " ", value)) &&
 		    fnmatch(rules[i].element, element, 0) == 0) {
 			return &rules[i];
 		}

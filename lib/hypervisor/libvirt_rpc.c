@@ -12,6 +12,7 @@
 
 #include "common/bytes.h"
 #include "common/file.h"
+#include "common/hex.h"
 
 /* A message, all numbers 32-bit big-endian:
  *
@@ -68,11 +69,6 @@ struct session {
 
 /* --- XDR ----------------------------------------------------------------- */
 
-static uint32_t load_u32(const uint8_t *at)
-{
-	return (uint32_t)vrms_be_get(at, 4);
-}
-
 static size_t padded(size_t bytes)
 {
 	return (bytes + 3) & ~(size_t)3;
@@ -116,7 +112,7 @@ static uint32_t take_u32(struct message *message)
 		return 0;
 	}
 	message->at += 4;
-	return load_u32(message->bytes + message->at - 4);
+	return vrms_be32_get(message->bytes + message->at - 4);
 }
 
 /* An optional string; a NULL one and a broken one are "". */
@@ -139,28 +135,17 @@ static void take_text(struct message *message, char *buffer, size_t buffer_bytes
 	message->at += bytes;
 }
 
-static int nibble(char c)
-{
-	if (c >= '0' && c <= '9') {
-		return c - '0';
-	}
-	if (c >= 'a' && c <= 'f') {
-		return c - 'a' + 10;
-	}
-	return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
-}
-
 static int parse_uuid(const char *text, uint8_t uuid[UUID_BYTES])
 {
 	const char *at = text;
 
 	for (size_t i = 0; i < UUID_BYTES; i++) {
-		int high = nibble(at[0]);
-		int low = high < 0 ? -1 : nibble(at[1]);
-		if (low < 0) {
+		char pair[3] = "";
+
+		memcpy(pair, at, strnlen(at, 2));
+		if (vrms_hex_parse(pair, &uuid[i], 1) < 0) {
 			return -EINVAL;
 		}
-		uuid[i] = (uint8_t)(high << 4 | low);
 		at += 2;
 		if ((i == 3 || i == 5 || i == 7 || i == 9) && *at++ != '-') {
 			return -EINVAL;
@@ -279,17 +264,17 @@ static int check_reply(const struct session *session, struct message *reply, uin
 {
 	const uint8_t *bytes = reply->bytes;
 
-	if (load_u32(bytes + AT_PROGRAM) != REMOTE_PROGRAM ||
-	    load_u32(bytes + AT_VERSION) != REMOTE_VERSION ||
-	    load_u32(bytes + AT_PROCEDURE) != procedure ||
-	    load_u32(bytes + AT_TYPE) != TYPE_REPLY ||
-	    load_u32(bytes + AT_SERIAL) != session->serial) {
+	if (vrms_be32_get(bytes + AT_PROGRAM) != REMOTE_PROGRAM ||
+	    vrms_be32_get(bytes + AT_VERSION) != REMOTE_VERSION ||
+	    vrms_be32_get(bytes + AT_PROCEDURE) != procedure ||
+	    vrms_be32_get(bytes + AT_TYPE) != TYPE_REPLY ||
+	    vrms_be32_get(bytes + AT_SERIAL) != session->serial) {
 		return vrms_error_set(error, -EBADMSG, "libvirtd answered something else");
 	}
 
 	reply->at = AT_PAYLOAD;
 	reply->bad = false;
-	switch (load_u32(bytes + AT_STATUS)) {
+	switch (vrms_be32_get(bytes + AT_STATUS)) {
 	case STATUS_OK:
 		return 0;
 	case STATUS_ERROR:
@@ -302,7 +287,7 @@ static int check_reply(const struct session *session, struct message *reply, uin
 /* Sends the call in `message` and puts the reply in its place. */
 static int exchange(struct session *session, struct message *message, struct vrms_error *error)
 {
-	uint32_t procedure = load_u32(message->bytes + AT_PROCEDURE);
+	uint32_t procedure = vrms_be32_get(message->bytes + AT_PROCEDURE);
 	int rc = send_call(session, message, error);
 	if (rc < 0) {
 		return rc;
@@ -313,7 +298,7 @@ static int exchange(struct session *session, struct message *message, struct vrm
 	if (rc < 0) {
 		return rc;
 	}
-	size_t bytes = load_u32(message->bytes + AT_BYTES);
+	size_t bytes = vrms_be32_get(message->bytes + AT_BYTES);
 	if (bytes < AT_PAYLOAD || bytes > sizeof(message->bytes)) {
 		return vrms_error_set(error, -EBADMSG, "libvirtd announced a message of %zu bytes",
 				      bytes);

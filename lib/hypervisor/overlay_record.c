@@ -6,7 +6,6 @@
 #include "common/alloc.h"
 #include "common/cleanup.h"
 #include "common/field.h"
-#include "common/xml.h"
 
 enum { KEY_BYTES = 128 };
 

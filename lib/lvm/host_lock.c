@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "common/file.h"
+#include "common/names.h"
 
 #define FOLDER    "/run/vrms"
 #define LOCK_FILE FOLDER "/lvm-seats"
@@ -14,16 +15,10 @@
 /* A volume has a byte for its users, and a byte for its gate GATE_OFFSET behind that. */
 enum { AT_WRITER = 0, AT_VOLUMES = 2, GATE_OFFSET = 1 << 30 };
 
-/* The hash is FNV-1a.  Two volumes that share a byte would only keep each other mapped for
- * longer. */
+/* Two volumes that share a byte would only keep each other mapped for longer. */
 static off_t byte_of(const char *path)
 {
-	uint32_t hash = 2166136261U;
-
-	for (; *path != '\0'; path++) {
-		hash = (hash ^ (unsigned char)*path) * 16777619U;
-	}
-	return AT_VOLUMES + (off_t)(hash >> 2);
+	return AT_VOLUMES + (off_t)(vrms_names_hash(path) >> 2);
 }
 
 static int set(int fd, int command, short type, off_t at)

@@ -147,13 +147,11 @@ int vrms_lv_mappings(json_t **ret_mappings, struct vrms_error *error)
 static int remove_mapping(const struct vrms_lv *lv, bool retries, int64_t timeout_ms,
 			  struct vrms_error *error)
 {
-	const struct vrms_child_spec spec = {.argv = VRMS_ARGV("dmsetup", "remove", lv->mapping,
-							       retries ? "--retry" : NULL),
-					     .timeout_ms = timeout_ms};
-
-	return vrms_child_check(&spec, error) < 0
-		   ? vrms_error_wrap(error, -EBUSY, "/dev/%s/%s is in use", lv->group, lv->name)
-		   : 0;
+	if (VRMS_CHILD_CHECK(timeout_ms, error, "dmsetup", "remove", lv->mapping,
+			     retries ? "--retry" : NULL) < 0) {
+		return vrms_error_wrap(error, -EBUSY, "/dev/%s/%s is in use", lv->group, lv->name);
+	}
+	return 0;
 }
 
 int vrms_lv_unmap(const char *path, int64_t timeout_ms, struct vrms_error *error)
@@ -179,11 +177,8 @@ int vrms_lv_unmap_all(struct vrms_error *error)
 {
 	json_auto_t *mappings = NULL;
 	int rc = vrms_vg_is_any() ? vrms_lv_mappings(&mappings, error) : 0;
-	const char *path;
-	json_t *is_open;
 
-	json_object_foreach(mappings, path, is_open)
-	{
+	VRMS_EACH_MEMBER (path, is_open, mappings) {
 		int one = json_is_true(is_open) ? vrms_error_set(error, -EBUSY, "%s is open", path)
 						: vrms_lv_unmap(path, VRMS_LV_UNMAP_MS, error);
 

@@ -74,21 +74,11 @@ static bool is_name(const char *name)
 	return name[0] != '\0' && memchr(name, '\0', VRMS_BEAT_NAME_BYTES) != NULL;
 }
 
-static bool is_zero(const uint8_t *record)
-{
-	for (size_t i = 0; i < VRMS_BEAT_RECORD_BYTES; i++) {
-		if (record[i] != 0) {
-			return false;
-		}
-	}
-	return true;
-}
-
 /* What a header and a slot have in common. */
 static int open_record(const uint8_t *record, const char *magic, const char *what,
 		       struct vrms_error *error)
 {
-	if (is_zero(record)) {
+	if (vrms_bytes_are_zero(record, VRMS_BEAT_RECORD_BYTES)) {
 		return vrms_error_set(error, -ENODATA, "%s: empty", what);
 	}
 	if (memcmp(record + AT_MAGIC, magic, MAGIC_BYTES) != 0) {

@@ -15,6 +15,7 @@
 #include "common/device.h"
 #include "common/file.h"
 #include "quorum/beat/beat_handle.h"
+#include "common/bytes.h"
 
 enum { BUFFER_ALIGN = 4096, BLOCK_BYTES_MAX = 4096, PROBE_BYTES = 1 << 20 };
 
@@ -103,11 +104,6 @@ static int measure(int fd, const char *path, uint64_t *ret_bytes, uint32_t *ret_
 	return 0;
 }
 
-static bool is_zero(const uint8_t *bytes, size_t count)
-{
-	return count == 0 || (bytes[0] == 0 && memcmp(bytes, bytes + 1, count - 1) == 0);
-}
-
 /* File systems, partition tables and LVM announce themselves at the start, md and DRBD also at
  * the end. */
 static int refuse_used(int fd, const char *path, uint64_t bytes, struct vrms_error *error)
@@ -129,7 +125,7 @@ static int refuse_used(int fd, const char *path, uint64_t bytes, struct vrms_err
 		return vrms_error_set(error, -EEXIST, "%s: is the heartbeat area of cluster \"%s\"",
 				      path, header.cluster);
 	}
-	if (!is_zero(probe, length)) {
+	if (!vrms_bytes_are_zero(probe, length)) {
 		return vrms_error_set(error, -EEXIST, "%s: looks used: its start is not all zeros",
 				      path);
 	}
@@ -138,7 +134,7 @@ static int refuse_used(int fd, const char *path, uint64_t bytes, struct vrms_err
 	if (rc < 0) {
 		return rc;
 	}
-	if (!is_zero(probe, length)) {
+	if (!vrms_bytes_are_zero(probe, length)) {
 		return vrms_error_set(error, -EEXIST, "%s: looks used: its end is not all zeros",
 				      path);
 	}

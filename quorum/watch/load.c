@@ -98,11 +98,9 @@ static json_t *sum_hour(const json_t *series, int64_t now_ms)
 
 json_t *vrms_load_hour(json_t *memory, int64_t now_ms)
 {
-	json_t *hour = json_object(), *series;
-	const char *name;
+	json_t *hour = json_object();
 
-	json_object_foreach(memory, name, series)
-	{
+	VRMS_EACH_MEMBER (name, series, memory) {
 		json_object_set_new(hour, name, sum_hour(series, now_ms));
 	}
 	return hour;
@@ -111,11 +109,9 @@ json_t *vrms_load_hour(json_t *memory, int64_t now_ms)
 json_t *vrms_load_history(json_t *memory, int64_t now_ms)
 {
 	int64_t used_ms[VRMS_LOAD_SLOTS] = {0}, watched_ms[VRMS_LOAD_SLOTS] = {0};
-	json_t *history = json_array(), *series;
-	const char *name;
+	json_t *history = json_array();
 
-	json_object_foreach(memory, name, series)
-	{
+	VRMS_EACH_MEMBER (name, series, memory) {
 		VRMS_EACH (slot, json_object_get(series, "slots")) {
 			int64_t ago = now_ms / VRMS_LOAD_SLOT_MS - vrms_field_int(slot, "slot");
 			int64_t ran_ms = vrms_field_int(slot, "ran_ms");

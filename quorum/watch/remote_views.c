@@ -6,7 +6,6 @@
 
 #include "common/field.h"
 #include "common/file.h"
-#include "common/xml.h"
 
 static json_t *describe_vm(const struct vrms_cib_vm *vm)
 {

@@ -7,7 +7,6 @@
 
 #include "common/child.h"
 #include "common/clock.h"
-#include "common/xml.h"
 #include "quorum/fencing/cib_fencing.h"
 #include "quorum/watch/vm_fail_count.h"
 

@@ -10,6 +10,7 @@
 #include "common/array.h"
 #include "simulator/calibrate/calibrate.h"
 #include "simulator/calibrate/line.h"
+#include "common/word_list.h"
 
 static const char *const trials[] = {"power-cut", "freeze", "qemu-kill"};
 
@@ -42,16 +43,6 @@ void vrms_sim_samples_add(struct vrms_sim_samples *samples, const struct vrms_si
 	*VRMS_APPEND(samples->item, samples->count) = *sample;
 }
 
-static int find_word(const char *const *words, int count, const char *word)
-{
-	for (int i = 0; i < count; i++) {
-		if (strcmp(words[i], word) == 0) {
-			return i;
-		}
-	}
-	return -ENOENT;
-}
-
 /* ",LOAD", ",LOAD,WAIT" or nothing. */
 static bool read_conditions(const char *text, struct vrms_sim_sample *sample)
 {
@@ -81,8 +72,8 @@ static int parse_line(const char *text, struct vrms_sim_samples *samples, struct
 		return vrms_error_set(error, -EINVAL,
 				      "\"%s\" is not round,fault,step,vm,ms,load,wait_us", text);
 	}
-	sample.trial = find_word(trials, VRMS_SIM_TRIAL_COUNT, trial);
-	sample.step = find_word(steps, VRMS_SIM_TRIAL_STEP_COUNT, step);
+	sample.trial = vrms_word_list_find(trials, VRMS_SIM_TRIAL_COUNT, trial);
+	sample.step = vrms_word_list_find(steps, VRMS_SIM_TRIAL_STEP_COUNT, step);
 	if (sample.trial < 0 || sample.step < 0) {
 		return vrms_error_set(error, -EINVAL, "there is no \"%s\"",
 				      sample.trial < 0 ? trial : step);

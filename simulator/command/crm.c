@@ -14,21 +14,16 @@
 #include "common/field.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
+#include "common/format.h"
 
 enum { TIMEOUT_MS = 30000, RUNNING_ELSEWHERE_RC = 7, TEXT_BYTES = 96 };
 
 /* ---- the CIB */
 
-struct vm_id { /* a VM as the CIB may have it, by its number: "vm:101" is no XML ID */
-	char text[32];
-};
-
-static struct vm_id vm_id(int vm)
+/* a VM as the CIB may have it, by its number: "vm:101" is no XML ID */
+static struct vrms_format vm_id(int vm)
 {
-	struct vm_id id;
-
-	snprintf(id.text, sizeof(id.text), "vm-%d", vm);
-	return id;
+	return vrms_format("vm-%d", vm);
 }
 
 static void add_pair(xmlNode *parent, const char *name, const char *value)
@@ -97,7 +92,7 @@ static void add_resources(xmlNode *configuration, const struct vrms_sim_view *vi
 	add_pair(add_set(fence, "meta_attributes", "fence-device"), "target-role", "Stopped");
 	for (int i = 0; i < view->scenario->vm_count; i++) {
 		const struct vrms_sim_vm_spec *spec = &view->scenario->vm[i];
-		struct vm_id id = vm_id(i);
+		struct vrms_format id = vm_id(i);
 		xmlNode *vm = vrms_xml_add(resources, "primitive", "id", id.text, "class", "ocf",
 					   "provider", "vrms", "type", "VirtualMachine", NULL);
 		xmlNode *meta = add_set(vm, "meta_attributes", id.text);
@@ -219,7 +214,7 @@ static void add_operation(xmlNode *resource, const char *vm, const char *task, i
 static void add_history(xmlNode *resources, const struct vrms_sim_view *view, int vm)
 {
 	const struct vrms_sim_view_vm *shown = &view->vm[vm];
-	struct vm_id id = vm_id(vm);
+	struct vrms_format id = vm_id(vm);
 	const char *name = id.text;
 	xmlNode *resource = vrms_xml_add(resources, "lrm_resource", "id", name, "class", "ocf",
 					 "provider", "vrms", "type", "VirtualMachine", NULL);

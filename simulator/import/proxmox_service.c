@@ -207,11 +207,7 @@ static int read_service(const struct vrms_sim_folder *folder, const char *name, 
 
 int vrms_sim_proxmox_services(const struct vrms_sim_folder *folder)
 {
-	const char *name;
-	json_t *service;
-
-	json_object_foreach(folder->services, name, service)
-	{
+	VRMS_EACH_MEMBER (name, service, folder->services) {
 		int rc = read_service(folder, name, service);
 
 		if (rc < 0) {

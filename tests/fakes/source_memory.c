@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "backup/repository/coder.h"
+#include "common/bytes.h"
 
 static int content(void *context, struct vrms_extents *ret_extents, struct vrms_error *error)
 {
@@ -18,8 +19,8 @@ static int content(void *context, struct vrms_extents *ret_extents, struct vrms_
 		struct vrms_extent extent = {
 		    .offset = at,
 		    .bytes = size,
-		    .kind = vrms_block_is_zero(memory->data + at, size) ? VRMS_EXTENT_ZERO
-									: VRMS_EXTENT_DATA,
+		    .kind = vrms_bytes_are_zero(memory->data + at, size) ? VRMS_EXTENT_ZERO
+									 : VRMS_EXTENT_DATA,
 		};
 
 		rc = vrms_extents_append(ret_extents, &extent);

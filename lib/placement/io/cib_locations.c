@@ -17,6 +17,7 @@
 #include "placement/io/cib_import.h"
 #include "placement/io/cib_moves.h"
 #include "placement/io/cib_write.h"
+#include "common/word_list.h"
 
 struct vrms_draft_rule *vrms_cib_add_rule(const struct vrms_cib_import *import,
 					  const xmlNode *constraint, enum vrms_rule_kind kind)
@@ -42,12 +43,9 @@ void vrms_cib_add_vm(const struct vrms_cib_import *import, struct vrms_draft_lis
 	}
 	const char *name = import->draft->vm[import->vm[resource]].name;
 
-	for (int i = 0; i < list->count; i++) {
-		if (strcmp(list->name[i], name) == 0) {
-			return;
-		}
+	if (!vrms_word_list_has(list->name, (size_t)list->count, name)) {
+		vrms_draft_list_add(list, name);
 	}
-	vrms_draft_list_add(list, name);
 }
 
 bool vrms_cib_is_promoted_role(const char *role)

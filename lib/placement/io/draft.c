@@ -6,6 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/word_list.h"
+
 void vrms_draft_done(struct vrms_draft *draft)
 {
 	for (int r = 0; r < draft->rule_count; r++) {
@@ -70,12 +72,7 @@ bool vrms_draft_parse_ratio(const char *text, int64_t *ret_permille)
 
 int vrms_draft_find_dim(const struct vrms_draft *draft, const char *name)
 {
-	for (int d = 0; d < draft->dim_count; d++) {
-		if (strcmp(draft->dim_name[d], name) == 0) {
-			return d;
-		}
-	}
-	return -ENOENT;
+	return vrms_word_list_find(draft->dim_name, (size_t)draft->dim_count, name);
 }
 
 int vrms_draft_dim(struct vrms_draft *draft, const char *name, int line, struct vrms_error *error)
@@ -106,12 +103,9 @@ struct vrms_draft_node *vrms_draft_find_node(const struct vrms_draft *draft, con
 
 const char *vrms_draft_domain(const struct vrms_draft_node *node, const char *kind)
 {
-	for (int i = 0; i < node->domain_count; i++) {
-		if (strcmp(node->kind[i], kind) == 0) {
-			return node->value[i];
-		}
-	}
-	return NULL;
+	int index = vrms_word_list_find(node->kind, (size_t)node->domain_count, kind);
+
+	return index >= 0 ? node->value[index] : NULL;
 }
 
 void vrms_draft_add_domain(struct vrms_draft_node *node, const char *kind, const char *value)

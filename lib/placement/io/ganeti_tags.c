@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "placement/io/ganeti.h"
+#include "common/word_list.h"
 
 enum { PREFER_SCORE = 100 };
 
@@ -43,21 +44,6 @@ static void each_tag(const char *tags, const char *prefix,
 	}
 }
 
-static bool has_tag(const char *tags, const char *tag)
-{
-	size_t length = strlen(tag);
-
-	for (const char *at = tags; *at != '\0';) {
-		size_t size = strcspn(at, ",");
-
-		if (size == length && strncmp(at, tag, size) == 0) {
-			return true;
-		}
-		at += size + (at[size] == ',');
-	}
-	return false;
-}
-
 static void add_domain(struct vrms_draft *draft, const char *tag, int node)
 {
 	vrms_draft_add_domain(&draft->node[node], vrms_draft_keep(draft, tag, strcspn(tag, ":")),
@@ -68,7 +54,7 @@ static void add_domain(struct vrms_draft *draft, const char *tag, int node)
 static void add_apart(struct vrms_draft *draft, const char *tag, int vm)
 {
 	for (int v = 0; v < vm; v++) {
-		if (has_tag(draft->vm[v].tags, tag)) {
+		if (vrms_text_has_word(draft->vm[v].tags, ",", tag)) {
 			return;
 		}
 	}
@@ -77,7 +63,7 @@ static void add_apart(struct vrms_draft *draft, const char *tag, int vm)
 
 	rule->spec.soft = true;
 	for (int v = vm; v < draft->vm_count; v++) {
-		if (has_tag(draft->vm[v].tags, tag)) {
+		if (vrms_text_has_word(draft->vm[v].tags, ",", tag)) {
 			vrms_draft_list_add(&rule->vms, draft->vm[v].name);
 		}
 	}
@@ -91,7 +77,7 @@ static void add_wish(struct vrms_draft *draft, const char *tag, int vm)
 	rule->spec.score = PREFER_SCORE;
 	vrms_draft_list_add(&rule->vms, draft->vm[vm].name);
 	for (int n = 0; n < draft->node_count; n++) {
-		if (has_tag(draft->node[n].tags, tag)) {
+		if (vrms_text_has_word(draft->node[n].tags, ",", tag)) {
 			vrms_draft_list_add(&rule->nodes, draft->node[n].name);
 		}
 	}

@@ -17,6 +17,7 @@
 
 #include "common/parse.h"
 #include "placement/io/ganeti.h"
+#include "common/word_list.h"
 
 enum { DIM_MEMORY = 0, DIM_CPU = 1 };
 enum section { GROUPS, NODES, INSTANCES, TAGS, POLICIES };
@@ -121,16 +122,6 @@ static int read_node(struct vrms_ganeti *reader, struct vrms_error *error)
 	return 0;
 }
 
-static bool is_any_of(const char *text, const char *const *words)
-{
-	for (; *words != NULL; words++) {
-		if (strcmp(text, *words) == 0) {
-			return true;
-		}
-	}
-	return false;
-}
-
 /* Where the instance's disks allow it to run: its two nodes, or those of its group. */
 static void add_disk_rule(const struct vrms_ganeti *reader, const struct vrms_draft_node *home)
 {
@@ -169,7 +160,7 @@ static int check_home(const struct vrms_ganeti *reader, const char *what, const 
 
 static void add_instance(const struct vrms_ganeti *reader, int64_t memory, int64_t cpus)
 {
-	static const char *const local_disks[] = {"plain", "file", NULL};
+	static const char *const local_disks[] = {"plain", "file"};
 	struct vrms_draft *draft = reader->draft;
 	struct vrms_draft_vm *vm = VRMS_APPEND(draft->vm, draft->vm_count);
 	struct vrms_draft_node *home = vrms_draft_find_node(reader->draft, reader->field[6]);
@@ -180,7 +171,7 @@ static void add_instance(const struct vrms_ganeti *reader, int64_t memory, int64
 	vm->line = reader->line;
 	vm->spec.demand[DIM_MEMORY] = memory;
 	vm->spec.demand[DIM_CPU] = cpus;
-	vm->spec.pinned = is_any_of(reader->field[8], local_disks);
+	vm->spec.pinned = VRMS_WORD_LIST_HAS(local_disks, reader->field[8]);
 	if (home->state != VRMS_NODE_OFFLINE) {
 		home->other[DIM_MEMORY] -= memory;
 	}
@@ -191,7 +182,7 @@ static void add_instance(const struct vrms_ganeti *reader, int64_t memory, int64
 
 static int read_instance(struct vrms_ganeti *reader, struct vrms_error *error)
 {
-	static const char *const down[] = {"ADMIN_down", "ADMIN_offline", "USER_down", NULL};
+	static const char *const down[] = {"ADMIN_down", "ADMIN_offline", "USER_down"};
 	int64_t memory, cpus;
 	int rc = need(reader, 9, "instance", error);
 
@@ -202,7 +193,8 @@ static int read_instance(struct vrms_ganeti *reader, struct vrms_error *error)
 	     (rc = check_home(reader, "secondary", reader->field[7], error)) < 0)) {
 		return rc;
 	}
-	if (!is_any_of(reader->field[4], down)) { /* one that is down on purpose uses nothing */
+	/* one that is down on purpose uses nothing */
+	if (!VRMS_WORD_LIST_HAS(down, reader->field[4])) {
 		add_instance(reader, memory, cpus);
 	}
 	return 0;

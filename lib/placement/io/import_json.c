@@ -64,14 +64,10 @@ static int line_of_name(struct reader *reader, const char *name)
 /* Every key must be known: a misspelt one would silently change the plan. */
 static int check_keys(const struct reader *reader, json_t *object, const char *const *known)
 {
-	const char *key;
-	json_t *value;
-
 	if (!json_is_object(object)) {
 		return fail(reader, -EINVAL, "must be an object");
 	}
-	json_object_foreach(object, key, value)
-	{
+	VRMS_EACH_MEMBER (key, value, object) {
 		size_t i = 0;
 
 		while (known[i] != NULL && strcmp(known[i], key) != 0) {
@@ -159,8 +155,7 @@ static int get_truth(const struct reader *reader, json_t *object, const char *ke
 static int get_amounts(const struct reader *reader, json_t *object, const char *key,
 		       int64_t amounts[VRMS_DIM_MAX], uint32_t *ret_given)
 {
-	json_t *list = json_object_get(object, key), *value;
-	const char *name;
+	json_t *list = json_object_get(object, key);
 
 	if (list == NULL || json_is_null(list)) {
 		return 0;
@@ -168,8 +163,7 @@ static int get_amounts(const struct reader *reader, json_t *object, const char *
 	if (!json_is_object(list)) {
 		return fail(reader, -EINVAL, "%s: must be an object", key);
 	}
-	json_object_foreach(list, name, value)
-	{
+	VRMS_EACH_MEMBER (name, value, list) {
 		int dim = vrms_draft_find_dim(reader->draft, name);
 
 		if (dim < 0 || !is_whole(value, &amounts[dim])) {
@@ -228,14 +222,10 @@ static int read_dimension(const struct reader *reader, json_t *object)
 static int read_overcommit(const struct reader *reader, json_t *ratios,
 			   struct vrms_draft_node *node)
 {
-	const char *name;
-	json_t *ratio;
-
 	if (ratios != NULL && !json_is_object(ratios)) {
 		return fail(reader, -EINVAL, "overcommit: must be an object");
 	}
-	json_object_foreach(ratios, name, ratio)
-	{
+	VRMS_EACH_MEMBER (name, ratio, ratios) {
 		int dim = vrms_draft_find_dim(reader->draft, name), rc;
 
 		if (dim < 0) {
@@ -273,14 +263,10 @@ static int read_state(const struct reader *reader, json_t *object, enum vrms_nod
 
 static int read_domains(const struct reader *reader, json_t *list, struct vrms_draft_node *node)
 {
-	const char *kind;
-	json_t *value;
-
 	if (list != NULL && !json_is_object(list)) {
 		return fail(reader, -EINVAL, "domains: must be an object");
 	}
-	json_object_foreach(list, kind, value)
-	{
+	VRMS_EACH_MEMBER (kind, value, list) {
 		if (!json_is_string(value) || node->domain_count == VRMS_DOMAIN_MAX) {
 			return fail(reader, -EINVAL,
 				    "domains: '%s': must be a text, and one of at most %d", kind,
@@ -334,14 +320,12 @@ static int read_vm(const struct reader *reader, json_t *object)
 static int read_names(const struct reader *reader, json_t *object, const char *key,
 		      struct vrms_draft_list *list)
 {
-	json_t *names = json_object_get(object, key), *value;
-	size_t i;
+	json_t *names = json_object_get(object, key);
 
 	if (names != NULL && !json_is_array(names)) {
 		return fail(reader, -EINVAL, "%s: must be a list of names", key);
 	}
-	json_array_foreach(names, i, value)
-	{
+	VRMS_EACH (value, names) {
 		if (!json_is_string(value)) {
 			return fail(reader, -EINVAL, "%s: must be a list of names", key);
 		}

@@ -11,11 +11,8 @@ enum { IDLE = 20 };
 static json_int_t mean_of(json_t *numbers)
 {
 	json_int_t sum = 0, count = (json_int_t)json_object_size(numbers);
-	const char *name;
-	json_t *number;
 
-	json_object_foreach(numbers, name, number)
-	{
+	VRMS_EACH_MEMBER (name, number, numbers) {
 		sum += json_integer_value(number);
 	}
 	return count > 0 ? sum / count : 0;
