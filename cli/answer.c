@@ -23,45 +23,20 @@
 #include "cli/volume/volumes.h"
 #include "cluster/definitions.h"
 #include "cluster/gather.h"
-#include "common/utf8.h"
+#include "cluster/verbs.h"
+#include "quorum/api/questions.h"
 
-/* quorum/daemon/daemon_gather.c says who may ask each of these questions through vrmsd. */
-static const struct {
+#define ROW(name, access, handler) {name, handler},
+static const struct question {
 	const char *name;
 	vrms_gather_answer_fn *answer;
-} questions[] = {
-    {"definitions", vrms_answer_definitions},
-    {"host", vrms_answer_host},
-    {"links", vrms_answer_links},
-    {"losses", vrms_answer_losses},
-    {"notify-records", vrms_notify_records_answer},
-    {"notify-send", vrms_notify_send_answer},
-    {"member", vrms_member_answer},
-    {"site", vrms_site_answer},
-    {"storage", vrms_peers_answer},
-    {"trial", vrms_setup_report_answer},
-    {"vm", vrms_requests_answer},
-    {"volume", vrms_volumes_answer},
-    {"checkup", vrms_checkup_answer},
-    {"facts", vrms_facts_answer},
-    {"reboot", vrms_reboot_answer},
-    {"roll", vrms_roll_answer},
-};
+} questions[] = {VRMS_QUESTIONS(ROW)};
 
-/* Returns {"answer": ...} or {"error": ...}. */
-static json_t *answer(const char *question, const json_t *arguments)
+static json_t *answer(const char *name, const json_t *arguments)
 {
-	struct vrms_error error = {VRMS_GATHER_UNKNOWN_QUESTION};
-	json_t *result = NULL;
+	const struct question *question = VRMS_VERB_FIND(questions, name, NULL);
 
-	for (size_t i = 0; i < VRMS_COUNT_OF(questions); i++) {
-		if (strcmp(questions[i].name, question) == 0 &&
-		    questions[i].answer(arguments, &result, &error) >= 0) {
-			return json_pack("{s:o}", "answer", result);
-		}
-	}
-	vrms_utf8_mend(error.text);
-	return json_pack("{s:s}", "error", error.text);
+	return vrms_reply_make(name, question != NULL ? question->answer : NULL, arguments);
 }
 
 static int run_answer(const struct vrms_call *call, struct vrms_error *error)

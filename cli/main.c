@@ -2,6 +2,7 @@
 #include "cli/base/command.h"
 #include "cli/maintenance/roll_job.h"
 #include "cli/notify/commands.h"
+#include "cluster/gather.h"
 #include "config.h"
 
 static const struct vrms_command *backup_rows(void)
@@ -89,5 +90,6 @@ int main(int argc, char **argv)
 	    .words = words,
 	};
 
+	vrms_gather_use_own_program();
 	return vrms_program_run(&program, argc, argv);
 }

@@ -20,17 +20,18 @@ static bool is_for_ring(const json_t *arguments)
 	       (vrms_field_has(arguments, "sums") && vrms_remote_is_this_host());
 }
 
-static int ask(const json_t *arguments, const char *host, json_t **ret_hosts,
+static int ask(const json_t *arguments, const char *host, struct vrms_replies *replies,
 	       struct vrms_error *error)
 {
-	int rc = host == NULL && is_for_ring(arguments)
-		     ? vrms_gather_ring("definitions", arguments, ANSWER_MS, ret_hosts, error)
-		     : vrms_gather("definitions", arguments, host, ANSWER_MS, ret_hosts, error);
-	const json_t *first = rc < 0 ? NULL : json_object_iter_value(json_object_iter(*ret_hosts));
+	bool is_ordered = host == NULL && is_for_ring(arguments);
+	const struct vrms_question question = {"definitions", arguments, ANSWER_MS, host,
+					       .route =
+						   is_ordered ? VRMS_VIA_RING : VRMS_VIA_VRMSD};
+	int rc = vrms_gather(&question, replies, error);
 
-	if (vrms_field_has(first, "alone")) {
-		rc = vrms_error_set(error, -ECONNREFUSED, "%s", vrms_field_text(first, "alone"));
-		json_decref(VRMS_TAKE(*ret_hosts));
+	if (replies->alone != NULL) {
+		rc = vrms_error_set(error, -ECONNREFUSED, "%s", replies->alone);
+		vrms_replies_done(replies);
 	}
 	return rc;
 }
@@ -39,10 +40,12 @@ static int ask(const json_t *arguments, const char *host, json_t **ret_hosts,
  * comparison, and until then the CIB keeps it from starting the VM. */
 static void pass_on(const json_t *change)
 {
-	json_auto_t *hosts = vrms_remote_hosts(), *answers = NULL;
+	json_auto_t *hosts = vrms_remote_hosts();
+	struct vrms_replies answers VRMS_CLEANUP(vrms_replies_done) = {0};
 
 	if (hosts != NULL) {
-		(void)!vrms_gather("definitions", change, NULL, ANSWER_MS, &answers, NULL);
+		vrms_gather(&(struct vrms_question){"definitions", change, ANSWER_MS}, &answers,
+			    NULL);
 	}
 }
 

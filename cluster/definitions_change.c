@@ -17,28 +17,30 @@ void vrms_shared_definition_done(struct vrms_shared_definition *definition)
 	json_decref(VRMS_TAKE(definition->conflicts));
 }
 
-static struct vrms_stamp stamp_in(const json_t *body, const char *name)
+static struct vrms_stamp stamp_in(const struct vrms_reply *reply, const char *name)
 {
-	return vrms_stamp_parse(vrms_field_text(vrms_sync_member(body, "have"), name));
+	return vrms_stamp_parse(vrms_field_text(json_object_get(reply->answer, "have"), name));
 }
 
-/* Gets the record that a host has, which may be newer by now than its index in `body` says. */
-static int fetch(const struct vrms_sync *peers, const char *host, const json_t *body,
-		 const char *name, json_t **ret_record, struct vrms_error *error)
+/* Gets the record that a host has, which may be newer by now than its index in the reply says. */
+static int fetch(const struct vrms_sync *peers, const struct vrms_reply *reply, const char *name,
+		 json_t **ret_record, struct vrms_error *error)
 {
-	json_auto_t *have = json_copy(vrms_sync_member(body, "have")), *records = NULL;
-	json_auto_t *hosts = NULL;
+	json_auto_t *have = json_copy(json_object_get(reply->answer, "have")), *records = NULL;
+	struct vrms_replies hosts VRMS_CLEANUP(vrms_replies_done) = {0};
+	const char *host = reply->host;
 	int part = vrms_store_part_of(name), rc;
 	json_t *record;
 
-	if (vrms_field_true(body, "self")) {
+	if (reply->is_self) {
 		rc = vrms_store_read(peers->folder, part, &records, NULL, error);
 		record = json_object_get(records, name);
 	} else {
 		json_object_del(have, name);
 		rc = vrms_sync_ask(peers, json_pack("{s:i, s:O}", "part", part, "have", have), host,
 				   &hosts, error);
-		record = vrms_field_find(vrms_sync_member(json_object_get(hosts, host), "records"),
+		record = vrms_field_find(json_object_get(vrms_replies_find(&hosts, host)->answer,
+							 "records"),
 					 "name", name);
 	}
 	if (rc < 0) {
@@ -54,37 +56,36 @@ static int fetch(const struct vrms_sync *peers, const char *host, const json_t *
 
 /* Asks all hosts about the definition, and sets its record to the newest version. */
 static int find_newest(const struct vrms_sync *peers, struct vrms_shared_definition *definition,
-		       json_t **ret_hosts, struct vrms_error *error)
+		       struct vrms_replies *replies, struct vrms_error *error)
 {
-	const char *name = definition->name, *source = NULL;
+	const char *name = definition->name;
+	const struct vrms_reply *source = NULL;
 	struct vrms_stamp newest = {""};
 	int rc =
 	    vrms_sync_ask(peers,
 			  json_pack("{s:i, s:s}", "part", vrms_store_part_of(name), "name", name),
-			  NULL, ret_hosts, error);
+			  NULL, replies, error);
 
 	if (rc < 0) {
 		return rc;
 	}
 	vrms_shared_definition_done(definition);
 	definition->conflicts = json_object();
-	VRMS_EACH_MEMBER (host, body, *ret_hosts) {
-		struct vrms_stamp stamp = stamp_in(body, name);
+	VRMS_EACH_REPLY (reply, replies) {
+		struct vrms_stamp stamp = stamp_in(reply, name);
 		int order = vrms_stamp_compare(stamp, newest);
 
-		if (vrms_field_true(body, "self") && !vrms_field_has(body, "answer")) {
-			return vrms_error_set(error, -EIO, "%s: %s", host,
-					      vrms_field_text(body, "error"));
+		if (reply->is_self && reply->answer == NULL) {
+			return vrms_error_set(error, -EIO, "%s: %s", reply->host, reply->failure);
 		}
-		if (order > 0 || (order == 0 && source != NULL && vrms_field_true(body, "self"))) {
+		if (order > 0 || (order == 0 && source != NULL && reply->is_self)) {
 			newest = stamp;
-			source = host;
+			source = reply;
 		}
-		json_object_set(definition->conflicts, host, vrms_sync_member(body, "conflicts"));
+		json_object_set(definition->conflicts, reply->host,
+				json_object_get(reply->answer, "conflicts"));
 	}
-	return source == NULL ? 0
-			      : fetch(peers, source, json_object_get(*ret_hosts, source), name,
-				      &definition->record, error);
+	return source == NULL ? 0 : fetch(peers, source, name, &definition->record, error);
 }
 
 /* ---- sending a change */
@@ -128,12 +129,14 @@ int vrms_shared_definition_check(const char *name, const char *xml, struct vrms_
 static void withdraw(const struct vrms_sync *peers, const json_t *refused, const char *host)
 {
 	const char *name = vrms_field_text(refused, "name");
-	json_auto_t *index = NULL, *first = NULL, *record = NULL, *hosts = NULL;
+	json_auto_t *first = NULL, *record = NULL;
+	struct vrms_replies hosts VRMS_CLEANUP(vrms_replies_done) = {0};
+	struct vrms_replies index VRMS_CLEANUP(vrms_replies_done) = {0};
 	struct vrms_error ignored;
 
 	if (vrms_sync_ask(peers, json_pack("{s:i}", "part", vrms_store_part_of(name)), host, &index,
 			  &ignored) < 0 ||
-	    fetch(peers, host, json_object_get(index, host), name, &first, &ignored) < 0) {
+	    fetch(peers, vrms_replies_find(&index, host), name, &first, &ignored) < 0) {
 		return;
 	}
 	const struct vrms_version base = vrms_record_version(first);
@@ -151,20 +154,20 @@ static void withdraw(const struct vrms_sync *peers, const json_t *refused, const
 /* Evaluates the hosts' answers to a change.  A host whose version is older than the one that the
  * change replaces has no say. */
 static int count_answers(const struct vrms_sync *peers, const json_t *record, const json_t *base,
-			 const json_t *hosts, struct vrms_error *error)
+			 const struct vrms_replies *hosts, struct vrms_error *error)
 {
 	const char *name = vrms_field_text(record, "name"), *refuser = NULL, *failure = "";
 	bool is_taken = false;
 
-	VRMS_EACH_MEMBER (host, body, hosts) {
-		struct vrms_stamp has = stamp_in(body, name);
+	VRMS_EACH_REPLY (reply, hosts) {
+		struct vrms_stamp has = stamp_in(reply, name);
 
 		if (vrms_stamp_compare(has, vrms_record_stamp(record)) == 0) {
 			is_taken = true;
 		} else if (vrms_stamp_compare(has, vrms_record_stamp(base)) > 0) {
-			refuser = host;
-		} else if (vrms_field_true(body, "self")) {
-			failure = vrms_field_text(body, "error");
+			refuser = reply->host;
+		} else if (reply->is_self) {
+			failure = reply->failure ?: "";
 		}
 	}
 	if (refuser == NULL) {
@@ -193,7 +196,8 @@ static int send_change(const struct vrms_sync *peers, struct vrms_shared_definit
 	const struct vrms_version history = vrms_version_after(&base);
 	int64_t number = MAX(edited_on == NULL ? vrms_wall_ms() : 0,
 			     vrms_stamp_number(definition->recorded) + 1);
-	json_auto_t *record = NULL, *hosts = NULL;
+	json_auto_t *record = NULL;
+	struct vrms_replies hosts VRMS_CLEANUP(vrms_replies_done) = {0};
 	int rc = make_record(definition->name, xml, &history, number, &record, error);
 
 	if (rc < 0) {
@@ -206,7 +210,7 @@ static int send_change(const struct vrms_sync *peers, struct vrms_shared_definit
 	if (rc < 0) {
 		return rc;
 	}
-	rc = count_answers(peers, record, definition->record, hosts, error);
+	rc = count_answers(peers, record, definition->record, &hosts, error);
 	if (rc == 0 && peers->pass_on != NULL) {
 		peers->pass_on(change);
 	}
@@ -228,17 +232,17 @@ int vrms_shared_definition_send(const struct vrms_sync *peers,
 
 /* Returns the XML of the latest edit of a copy that has the newest version, or NULL.  `edited_on`
  * receives the hosts that have this very edit. */
-static const char *choose_edit(const struct vrms_shared_definition *definition, const json_t *hosts,
-			       json_t *edited_on)
+static const char *choose_edit(const struct vrms_shared_definition *definition,
+			       const struct vrms_replies *hosts, json_t *edited_on)
 {
 	const struct vrms_stamp newest = vrms_record_stamp(definition->record);
 	const json_t *latest = NULL;
 
-	VRMS_EACH_MEMBER (host, body, hosts) {
-		const json_t *edit = vrms_sync_member(body, "edit");
+	VRMS_EACH_REPLY (reply, hosts) {
+		const json_t *edit = json_object_get(reply->answer, "edit");
 
 		if (edit != NULL &&
-		    vrms_stamp_compare(stamp_in(body, definition->name), newest) == 0 &&
+		    vrms_stamp_compare(stamp_in(reply, definition->name), newest) == 0 &&
 		    (latest == NULL ||
 		     vrms_field_int(edit, "modified_ms") > vrms_field_int(latest, "modified_ms"))) {
 			latest = edit;
@@ -246,11 +250,10 @@ static const char *choose_edit(const struct vrms_shared_definition *definition, 
 	}
 	const json_t *xml = json_object_get(latest, "xml");
 
-	VRMS_EACH_MEMBER (host, body, hosts) {
-		if (json_equal(xml, json_object_get(vrms_sync_member(body, "edit"), "xml"))) {
-			json_object_set_new(edited_on,
-					    vrms_field_text(json_object_get(body, "answer"),
-							    "host"),
+	VRMS_EACH_REPLY (reply, hosts) {
+		if (json_equal(xml,
+			       json_object_get(json_object_get(reply->answer, "edit"), "xml"))) {
+			json_object_set_new(edited_on, vrms_field_text(reply->answer, "host"),
 					    json_true());
 		}
 	}
@@ -259,23 +262,23 @@ static const char *choose_edit(const struct vrms_shared_definition *definition, 
 
 /* Sends the newest version if a host lacks it.  Returns 1 if a host has taken it. */
 static int spread(const struct vrms_sync *peers, const struct vrms_shared_definition *definition,
-		  const json_t *hosts, struct vrms_error *error)
+		  const struct vrms_replies *hosts, struct vrms_error *error)
 {
 	const struct vrms_stamp newest = vrms_record_stamp(definition->record);
-	json_auto_t *answers = NULL;
+	struct vrms_replies answers VRMS_CLEANUP(vrms_replies_done) = {0};
 
-	VRMS_EACH_MEMBER (host, body, hosts) {
-		if (!vrms_field_has(body, "answer") ||
-		    vrms_stamp_compare(stamp_in(body, definition->name), newest) == 0) {
+	VRMS_EACH_REPLY (reply, hosts) {
+		if (reply->answer == NULL ||
+		    vrms_stamp_compare(stamp_in(reply, definition->name), newest) == 0) {
 			continue;
 		}
 		int rc =
-		    answers != NULL
+		    answers.count > 0
 			? 0
 			: vrms_sync_ask(peers, json_pack("{s:[O]}", "records", definition->record),
 					NULL, &answers, error);
 
-		if (rc < 0 || vrms_field_has(json_object_get(answers, host), "answer")) {
+		if (rc < 0 || vrms_replies_find(&answers, reply->host)->answer != NULL) {
 			return rc < 0 ? rc : 1;
 		}
 	}
@@ -283,15 +286,15 @@ static int spread(const struct vrms_sync *peers, const struct vrms_shared_defini
 }
 
 /* Without the CIB, only the hosts can tell which version is current, so all of them have to. */
-static int check_all_answer(const struct vrms_shared_definition *definition, const json_t *hosts,
-			    struct vrms_error *error)
+static int check_all_answer(const struct vrms_shared_definition *definition,
+			    const struct vrms_replies *hosts, struct vrms_error *error)
 {
-	VRMS_EACH_MEMBER (host, body, hosts) {
+	VRMS_EACH_REPLY (reply, hosts) {
 		if (definition->is_cib_unknown && !definition->gives_up_recorded &&
-		    !vrms_field_has(body, "answer")) {
+		    reply->answer == NULL) {
 			return vrms_error_set(error, -ESTALE,
-					      "%s may have a newer definition of \"%s\": %s", host,
-					      definition->name, vrms_field_text(body, "error"));
+					      "%s may have a newer definition of \"%s\": %s",
+					      reply->host, definition->name, reply->failure);
 		}
 	}
 	return 0;
@@ -301,17 +304,18 @@ static int check_all_answer(const struct vrms_shared_definition *definition, con
 static int settle_once(const struct vrms_sync *peers, struct vrms_shared_definition *definition,
 		       struct vrms_error *error)
 {
-	json_auto_t *hosts = NULL, *edited_on = json_object();
+	json_auto_t *edited_on = json_object();
+	struct vrms_replies hosts VRMS_CLEANUP(vrms_replies_done) = {0};
 	int rc = find_newest(peers, definition, &hosts, error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	rc = spread(peers, definition, hosts, error);
+	rc = spread(peers, definition, &hosts, error);
 	if (rc != 0) {
 		return rc;
 	}
-	const char *edit = choose_edit(definition, hosts, edited_on);
+	const char *edit = choose_edit(definition, &hosts, edited_on);
 	const char *xml = edit ?: json_string_value(json_object_get(definition->record, "xml"));
 	const struct vrms_definition_copy best = {vrms_record_stamp(definition->record),
 						  vrms_record_stamp_of(0, xml ?: "")};
@@ -330,7 +334,7 @@ static int settle_once(const struct vrms_sync *peers, struct vrms_shared_definit
 	if (edit == NULL && vrms_stamp_compare(best.taken, definition->recorded) >= 0) {
 		return 0;
 	}
-	rc = check_all_answer(definition, hosts, error);
+	rc = check_all_answer(definition, &hosts, error);
 	if (rc < 0) {
 		return rc;
 	}

@@ -145,26 +145,24 @@ int vrms_sync_answer(const struct vrms_sync *peers, const json_t *arguments, jso
 }
 
 int vrms_sync_ask(const struct vrms_sync *peers, json_t *arguments, const char *host,
-		  json_t **ret_hosts, struct vrms_error *error)
+		  struct vrms_replies *replies, struct vrms_error *error)
 {
-	int rc = peers->ask(arguments, host, ret_hosts, error);
+	int rc = peers->ask(arguments, host, replies, error);
 
 	json_decref(arguments);
-	if (rc == 0 && host != NULL &&
-	    !vrms_field_has(json_object_get(*ret_hosts, host), "answer")) {
-		return vrms_error_set(error, -EREMOTEIO, "%s: %s", host,
-				      vrms_field_text(json_object_get(*ret_hosts, host), "error"));
+	if (rc == 0 && host != NULL) {
+		return vrms_reply_check(vrms_replies_find(replies, host), error);
 	}
 	return rc;
 }
 
 int vrms_sync_find_edits(const struct vrms_sync *peers, json_t *names, struct vrms_error *error)
 {
-	json_auto_t *hosts = NULL;
+	struct vrms_replies hosts VRMS_CLEANUP(vrms_replies_done) = {0};
 	int rc = vrms_sync_ask(peers, json_object(), NULL, &hosts, error);
 
-	VRMS_EACH_MEMBER (host, body, hosts) {
-		json_object_update(names, vrms_sync_member(body, "edited"));
+	VRMS_EACH_REPLY (reply, &hosts) {
+		json_object_update(names, json_object_get(reply->answer, "edited"));
 	}
 	return rc;
 }
@@ -176,7 +174,9 @@ int vrms_sync_find_edits(const struct vrms_sync *peers, json_t *names, struct vr
 static int exchange(const struct vrms_sync *peers, const char *host, int part,
 		    struct vrms_error *error)
 {
-	json_auto_t *own = NULL, *hosts = NULL, *taken = NULL;
+	json_auto_t *own = NULL;
+	struct vrms_replies hosts VRMS_CLEANUP(vrms_replies_done) = {0};
+	struct vrms_replies taken VRMS_CLEANUP(vrms_replies_done) = {0};
 	int rc = vrms_store_read(peers->folder, part, &own, NULL, error);
 
 	if (rc < 0) {
@@ -187,8 +187,9 @@ static int exchange(const struct vrms_sync *peers, const char *host, int part,
 	if (rc < 0) {
 		return rc;
 	}
-	const json_t *theirs = vrms_sync_member(json_object_get(hosts, host), "records");
-	json_auto_t *ours = newer_than(own, vrms_sync_member(json_object_get(hosts, host), "have"));
+	const json_t *answer = vrms_replies_find(&hosts, host)->answer;
+	const json_t *theirs = json_object_get(answer, "records");
+	json_auto_t *ours = newer_than(own, json_object_get(answer, "have"));
 
 	rc = take_all(peers->folder, theirs, VRMS_STORE_COPY, NULL, error);
 	if (rc < 0) {
@@ -223,23 +224,25 @@ static int sync_host(const struct vrms_sync *peers, const char *host, const json
 static int sync_round(const struct vrms_sync *peers, bool confirms, json_t *own, json_t *edited,
 		      struct vrms_error *error)
 {
-	json_auto_t *hosts = NULL;
+	struct vrms_replies hosts VRMS_CLEANUP(vrms_replies_done) = {0};
 	int agreeing = 0;
 	int rc = vrms_sync_ask(peers, json_pack("{s:O, s:b}", "sums", own, "quorate", confirms),
 			       NULL, &hosts, error);
 
-	VRMS_EACH_MEMBER (host, body, hosts) {
-		json_object_update(edited, vrms_sync_member(body, "edited"));
-		if (vrms_field_true(body, "self") || !vrms_field_has(body, "answer")) {
+	VRMS_EACH_REPLY (reply, &hosts) {
+		json_object_update(edited, json_object_get(reply->answer, "edited"));
+		if (reply->is_self || reply->answer == NULL) {
 			continue;
 		}
-		if (json_equal(vrms_sync_member(body, "sums"), own)) {
+		if (json_equal(json_object_get(reply->answer, "sums"), own)) {
 			agreeing++;
 			continue;
 		}
 		rc = -EAGAIN;
-		if (sync_host(peers, host, vrms_sync_member(body, "sums"), own, error) == 0) {
-			vrms_error_set(error, rc, "the definitions of %s keep changing", host);
+		if (sync_host(peers, reply->host, json_object_get(reply->answer, "sums"), own,
+			      error) == 0) {
+			vrms_error_set(error, rc, "the definitions of %s keep changing",
+				       reply->host);
 		}
 	}
 	return rc < 0 ? rc : agreeing;

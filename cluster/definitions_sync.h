@@ -16,17 +16,14 @@
 #ifndef VRMS_CLUSTER_DEFINITIONS_SYNC_H
 #define VRMS_CLUSTER_DEFINITIONS_SYNC_H
 
-#include <jansson.h>
-#include <stdbool.h>
-
-#include "common/error.h"
+#include "cluster/reply.h"
 
 struct vrms_sync {
 	const char *folder;
 	const char *host; /* the name by which this host recognizes its own edits */
 	/* Sends a request as vrms_gather() does.  A NULL host means all hosts, including this one.
 	 */
-	int (*ask)(const json_t *arguments, const char *host, json_t **ret_hosts,
+	int (*ask)(const json_t *arguments, const char *host, struct vrms_replies *replies,
 		   struct vrms_error *error);
 	/* If ask() sends changes only to some hosts, this sends one that they have taken to the
 	 * others.  It may be NULL. */
@@ -39,13 +36,8 @@ VRMS_MUST_CHECK int vrms_sync_answer(const struct vrms_sync *peers, const json_t
 
 /* Sends a request and releases `arguments`.  If one host is named, its error is an error here. */
 VRMS_MUST_CHECK int vrms_sync_ask(const struct vrms_sync *peers, json_t *arguments,
-				  const char *host, json_t **ret_hosts, struct vrms_error *error);
-
-/* Returns a member of one host's answer, or NULL. */
-static inline json_t *vrms_sync_member(const json_t *body, const char *key)
-{
-	return json_object_get(json_object_get(body, "answer"), key);
-}
+				  const char *host, struct vrms_replies *replies,
+				  struct vrms_error *error);
 
 /* Adds {name: true} to `names` for each definition that was edited by hand on any host. */
 VRMS_MUST_CHECK int vrms_sync_find_edits(const struct vrms_sync *peers, json_t *names,

@@ -9,32 +9,23 @@
 #include "common/clock.h"
 #include "common/field.h"
 #include "common/host.h"
-#include "common/nodelist.h"
 #include "common/remote_hosts.h"
 #include "common/utf8.h"
 #include "quorum/api/gather.h"
 #include "quorum/api/ipc.h"
 
-enum { NAME_BYTES = 256, PAUSE_MS_MIN = 3, PAUSE_MS_MAX = 500, OUTPUT_BYTES_MAX = 1 << 30 };
+#define SSH "ssh -o BatchMode=yes -o ConnectTimeout=10 -o ServerAliveInterval=10 -l root"
 
-const char *vrms_gather_own_name(void)
+enum { PAUSE_MS_MIN = 3, PAUSE_MS_MAX = 500, OUTPUT_BYTES_MAX = 1 << 30, SSH_FAILED = 255 };
+
+/* ---- without vrmsd */
+
+static const char *own_program;
+
+/* vrms need not be installed or in PATH, and an upgrade may have replaced its file. */
+void vrms_gather_use_own_program(void)
 {
-	static char own[NAME_BYTES];
-	char *name VRMS_CLEANUP(vrms_freep) = NULL;
-	cmap_handle_t map;
-	uint32_t position;
-
-	if (vrms_remote_is_this_host()) {
-		return vrms_remote_own_name();
-	}
-	if (cmap_initialize(&map) == CS_OK) {
-		if (cmap_get_uint32(map, "nodelist.local_node_pos", &position) == CS_OK) {
-			name = vrms_nodelist_name(map, position);
-		}
-		cmap_finalize(map);
-	}
-	snprintf(own, sizeof(own), "%s", name != NULL ? name : vrms_host_name());
-	return own;
+	own_program = "/proc/self/exe";
 }
 
 /* Corosync's node list may have the host's name without its domain: corosync.conf(5), "name". */
@@ -45,60 +36,121 @@ static bool is_this_host(const char *host, const char *own)
 	return strncasecmp(host, own, length) == 0 && (own[length] == '\0' || own[length] == '.');
 }
 
-int vrms_gather_run_answer(const char *question, const json_t *arguments, int64_t timeout_ms,
-			   bool is_attached, json_t **ret_body, struct vrms_error *error)
+static int explain_no_answer(const struct vrms_question *question,
+			     const struct vrms_child_result *result, struct vrms_error *why)
+{
+	if (question->route == VRMS_VIA_SSH) {
+		return vrms_error_set(why, result->exit_code == SSH_FAILED ? -EHOSTUNREACH : -EIO,
+				      "\"ssh root@%s vrms\" has to work without a password: %s",
+				      question->host, vrms_child_last_line(result->errors));
+	}
+	if (question->route == VRMS_VIA_SYSTEMD) {
+		return vrms_error_set(why, -EIO, "%s", result->errors);
+	}
+	return vrms_error_set(why, -EPROTO, "\"vrms answer %s\" has ended without an answer",
+			      question->name);
+}
+
+/* Runs a command that leads to "vrms answer", and takes its output as the host's reply. */
+static struct vrms_reply *ask_program(const struct vrms_question *question, const char *host,
+				      struct vrms_child_spec spec, struct vrms_replies *replies)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	char *input VRMS_CLEANUP(vrms_freep) = json_dumps(arguments, JSON_COMPACT);
-	/* The program need not be installed or in PATH, and an upgrade may have replaced its file.
-	 */
-	const char *const argv[] = {"vrms", "answer", question, NULL};
-	const struct vrms_child_spec spec = {.argv = argv,
-					     .program = "/proc/self/exe",
-					     .input = input,
-					     .timeout_ms = timeout_ms,
-					     .output_max = OUTPUT_BYTES_MAX,
-					     .dies_with_parent = is_attached};
-	int rc = vrms_child_run(&spec, &result, error);
+	char *input VRMS_CLEANUP(vrms_freep) = json_dumps(question->arguments, JSON_COMPACT);
+	struct vrms_error why;
 
-	if (is_attached && result.errors != NULL) {
+	spec.input = question->arguments != NULL ? input : "{}";
+	spec.timeout_ms = question->timeout_ms;
+	int rc = vrms_child_run(&spec, &result, &why);
+
+	if (spec.dies_with_parent && result.errors != NULL) {
 		fputs(result.errors, stderr);
 	}
 	if (rc < 0) {
-		return rc;
+		return vrms_replies_fail(replies, host, rc, why.text);
 	}
-	json_auto_t *body = json_loads(result.output, 0, NULL);
+	/* Over ssh, the login scripts of root may print lines before the answer. */
+	json_auto_t *body = json_loads(vrms_child_last_line(result.output), 0, NULL);
 
 	if (!json_is_object(body)) {
-		return vrms_error_set(error, -EPROTO,
-				      "\"vrms answer %s\" has ended without an answer", question);
+		rc = explain_no_answer(question, &result, &why);
+		return vrms_replies_fail(replies, host, rc, why.text);
 	}
-	*ret_body = VRMS_TAKE(body);
-	return 0;
+	return vrms_replies_unpack(replies, host, question->name, body);
 }
 
-/* Answers for this host alone.  `why` is the reason why vrmsd does not carry the request. */
-static json_t *gather_alone(const char *question, const json_t *arguments, const char *host,
-			    int64_t timeout_ms, const char *why)
+static void ask_over_ssh(const struct vrms_question *question, struct vrms_replies *replies)
 {
-	struct vrms_error error;
-	json_t *body = NULL;
-	const char *own = vrms_gather_own_name();
+	char *line VRMS_CLEANUP(vrms_freep) =
+	    vrms_xasprintf("exec %s \"$@\"", vrms_getenv("VRMS_SSH", SSH));
+	char *command VRMS_CLEANUP(vrms_freep) = vrms_xasprintf("vrms answer %s", question->name);
+	const struct vrms_child_spec spec = {
+	    .argv = VRMS_ARGV("sh", "-c", line, "sh", question->host, command)};
+	struct vrms_reply *reply = ask_program(question, question->host, spec, replies);
 
-	if (host != NULL && !is_this_host(host, own) && !is_this_host(host, vrms_host_name())) {
-		return json_pack("{s:{s:s+}}", host, "error", "the host cannot be asked: ", why);
+	reply->is_self = false;
+	if (reply->is_too_old) {
+		reply->failure = VRMS_GATHER_TOO_OLD;
 	}
-	if (vrms_gather_run_answer(question, arguments, timeout_ms, true, &body, &error) < 0) {
-		body = json_pack("{s:s}", "error", error.text);
-	}
-	/* Only vrmsd can answer such a question, so its absence is the error. */
-	if (vrms_field_is(body, "error", VRMS_GATHER_UNKNOWN_QUESTION)) {
-		vrms_field_set_text(body, "error", why);
-	}
-	json_object_set_new(body, "self", json_true());
-	vrms_field_set_text(body, "alone", why);
-	return json_pack("{s:o}", host ?: own, body);
 }
+
+static struct vrms_reply *ask_child(const struct vrms_question *question,
+				    struct vrms_replies *replies)
+{
+	const struct vrms_child_spec unconfined = {
+	    .argv = VRMS_ARGV(VRMS_UNCONFINED_VRMS, "answer", question->name)};
+	const struct vrms_child_spec plain = {.argv = VRMS_ARGV("vrms", "answer", question->name),
+					      .program = own_program,
+					      .output_max = OUTPUT_BYTES_MAX,
+					      .dies_with_parent =
+						  question->route != VRMS_VIA_CHILD};
+	struct vrms_reply *reply =
+	    ask_program(question, question->host ?: vrms_own_name(question->cib),
+			question->route == VRMS_VIA_SYSTEMD ? unconfined : plain, replies);
+
+	reply->is_self = reply->is_direct = true;
+	return reply;
+}
+
+static void call_here(const struct vrms_question *question, bool has_vrmsd_failed,
+		      struct vrms_replies *replies)
+{
+	json_auto_t *arguments = json_copy((json_t *)question->arguments) ?: json_object();
+
+	if (has_vrmsd_failed) {
+		json_object_set_new(arguments, "no_daemon", json_true());
+	}
+	json_auto_t *body = vrms_reply_make(question->name, question->answer_here, arguments);
+	const char *host = question->host ?: vrms_replies_find(replies, NULL)->host;
+	struct vrms_reply *reply =
+	    vrms_replies_unpack(replies, host ?: vrms_own_name(question->cib), question->name,
+				body);
+
+	reply->is_self = reply->is_direct = true;
+}
+
+/* Answers for this host alone.  `why` is the reason why vrmsd has not taken the request. */
+static void gather_alone(const struct vrms_question *question, struct vrms_error *why,
+			 struct vrms_replies *replies)
+{
+	const char *host = question->host;
+
+	if (host != NULL && !is_this_host(host, vrms_own_name(NULL)) &&
+	    !is_this_host(host, vrms_host_name())) {
+		vrms_error_wrap(why, -EREMOTEIO, "the host cannot be asked");
+		vrms_replies_fail(replies, host, -EREMOTEIO, why->text);
+		return;
+	}
+	struct vrms_reply *reply = ask_child(question, replies);
+
+	replies->alone = vrms_replies_text(replies, why->text);
+	/* Only vrmsd can answer such a question, so its absence is the error. */
+	if (reply->answer == NULL && reply->is_too_old) {
+		reply->failure = replies->alone;
+	}
+}
+
+/* ---- through vrmsd */
 
 /* Polls vrmsd for the answers to a request; vrmsd enforces the time limit.  Each pause is a quarter
  * of the wait so far, which costs little time and little processor. */
@@ -158,11 +210,12 @@ static bool asks_own_group(const json_t *hosts, const char *host, bool asks_remo
 	return host == NULL || !vrms_field_true(vrms_remote_find(hosts, host), "remote");
 }
 
-static int gather(const char *question, const json_t *arguments, const char *host,
-		  bool asks_remotes, int64_t timeout_ms, json_t **ret_hosts,
-		  struct vrms_error *error)
+static int ask_vrmsd(const struct vrms_question *question, struct vrms_replies *replies,
+		     struct vrms_error *error)
 {
-	json_auto_t *given = arguments != NULL ? json_incref((json_t *)arguments) : json_object();
+	const char *host = question->host;
+	bool asks_remotes = question->route != VRMS_VIA_RING;
+	json_auto_t *given = json_incref((json_t *)question->arguments) ?: json_object();
 	json_auto_t *hosts = vrms_remote_hosts(), *id = NULL;
 	json_auto_t *answers = json_object();
 	struct vrms_error why = {""};
@@ -174,17 +227,16 @@ static int gather(const char *question, const json_t *arguments, const char *hos
 	if (host != NULL && !vrms_utf8_is(host)) {
 		return vrms_error_set(error, -EINVAL, "the host's name is not UTF-8");
 	}
-	json_auto_t *request =
-	    json_pack("{s:s, s:s, s:O, s:s*, s:I}", "command", "gather", "question", question,
-		      "arguments", given, "host", host, "timeout_ms", (json_int_t)timeout_ms);
+	json_auto_t *request = json_pack("{s:s, s:s, s:O, s:s*, s:I}", "command", "gather",
+					 "question", question->name, "arguments", given, "host",
+					 host, "timeout_ms", (json_int_t)question->timeout_ms);
 	int rc = asks_own_group(hosts, host, asks_remotes) ? begin(request, &id, &why) : 0;
 
 	if (rc < 0) {
 		return vrms_error_set(error, rc, "%s", why.text);
 	}
 	if (rc == 1) {
-		*ret_hosts =
-		    VRMS_ALLOCATED(gather_alone(question, given, host, timeout_ms, why.text));
+		gather_alone(question, &why, replies);
 		return 0;
 	}
 	struct vrms_gather_calls *calls =
@@ -193,22 +245,50 @@ static int gather(const char *question, const json_t *arguments, const char *hos
 
 	rc = id == NULL ? 0 : collect(id, answers, error);
 	vrms_gather_calls_end(calls, answers);
-	if (rc == 0) {
-		*ret_hosts = VRMS_TAKE(answers);
+	if (rc < 0) {
+		return rc;
 	}
-	return rc;
+	if (host != NULL) {
+		vrms_replies_fail(replies, host, -EREMOTEIO, "no answer");
+	}
+	VRMS_EACH_MEMBER (name, body, answers) {
+		vrms_replies_unpack(replies, vrms_node_name(question->cib, name), question->name,
+				    body);
+	}
+	return 0;
 }
 
-int vrms_gather(const char *question, const json_t *arguments, const char *host, int64_t timeout_ms,
-		json_t **ret_hosts, struct vrms_error *error)
+static void ask_vrmsd_or_here(const struct vrms_question *question, struct vrms_replies *replies)
 {
-	return gather(question, arguments, host, true, timeout_ms, ret_hosts, error);
+	struct vrms_error why;
+	int rc = ask_vrmsd(question, replies, &why);
+	const struct vrms_reply *own = vrms_replies_find(replies, NULL);
+
+	if (rc < 0) {
+		replies->alone = vrms_replies_text(replies, why.text);
+	}
+	/* While the ring is broken, vrmsd does not deliver even this host's answer. */
+	if (replies->count == 0 ||
+	    (own->is_self && own->answer == NULL && !question->keeps_own_failure)) {
+		call_here(question, rc < 0, replies);
+	}
 }
 
-int vrms_gather_ring(const char *question, const json_t *arguments, int64_t timeout_ms,
-		     json_t **ret_hosts, struct vrms_error *error)
+int vrms_gather(const struct vrms_question *question, struct vrms_replies *replies,
+		struct vrms_error *error)
 {
-	return gather(question, arguments, NULL, false, timeout_ms, ret_hosts, error);
+	if (question->route == VRMS_VIA_SSH) {
+		ask_over_ssh(question, replies);
+	} else if (question->route == VRMS_VIA_CHILD || question->route == VRMS_VIA_SYSTEMD) {
+		ask_child(question, replies);
+	} else if (question->route == VRMS_VIA_CALL) {
+		call_here(question, false, replies);
+	} else if (question->answer_here != NULL) {
+		ask_vrmsd_or_here(question, replies);
+	} else {
+		return ask_vrmsd(question, replies, error);
+	}
+	return 0;
 }
 
 int vrms_gather_for_relay(const json_t *request, json_t **ret_hosts, struct vrms_error *error)
@@ -221,29 +301,25 @@ int vrms_gather_for_relay(const json_t *request, json_t **ret_hosts, struct vrms
 	}
 	/* A refusal would make the client send the request again, to another host of the ring. */
 	if (collect(id, answers, error) < 0) {
-		json_object_set_new(answers, vrms_gather_own_name(),
+		json_object_set_new(answers, vrms_own_name(NULL),
 				    json_pack("{s:s}", "error", error->text));
 	}
 	*ret_hosts = VRMS_TAKE(answers);
 	return 0;
 }
 
-int vrms_gather_one(const char *question, const json_t *arguments, const char *host,
-		    int64_t timeout_ms, json_t **ret_answer, struct vrms_error *error)
+int vrms_gather_one(const struct vrms_question *question, json_t **ret_answer,
+		    struct vrms_error *error)
 {
-	json_auto_t *hosts = NULL;
-	int rc = vrms_gather(question, arguments, host, timeout_ms, &hosts, error);
+	struct vrms_replies replies VRMS_CLEANUP(vrms_replies_done) = {0};
+	int rc = vrms_gather(question, &replies, error);
+	const struct vrms_reply *reply = vrms_replies_find(&replies, question->host);
 
+	if (ret_answer != NULL) {
+		*ret_answer = json_incref(reply->answer);
+	}
 	if (rc < 0) {
 		return rc;
 	}
-	const json_t *body = json_object_get(hosts, host);
-	const char *why = json_string_value(json_object_get(body, "error"));
-
-	if (json_object_get(body, "answer") == NULL) {
-		return vrms_error_set(error, -EREMOTEIO, "%s: %s", host,
-				      why != NULL ? why : "no answer");
-	}
-	*ret_answer = json_incref(json_object_get(body, "answer"));
-	return 0;
+	return vrms_reply_check(reply, error);
 }

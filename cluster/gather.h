@@ -2,75 +2,76 @@
  * answers.  vrmsd carries the request, so the commands need no ssh between the hosts.  Where
  * Corosync does not reach, to and from remote hosts, it travels as in cluster/gather_relay.h.
  *
- * Every question has a row in quorum/daemon/daemon_gather.c.  A question that vrmsd does not
- * answer from its own memory has a second row in cli/answer.c, and vrmsd runs "vrms answer
- * QUESTION" for it as root.
+ * quorum/api/questions.h lists the questions, for which vrmsd runs "vrms answer QUESTION" as root.
+ * The request "vm" can also use libvirt's own connections (cluster/gather_vm.h).
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #ifndef VRMS_CLUSTER_GATHER_H
 #define VRMS_CLUSTER_GATHER_H
 
-#include <jansson.h>
-#include <stdbool.h>
-#include <stdint.h>
+#include "cluster/node_name.h"
+#include "cluster/reply.h"
 
-#include "common/error.h"
+#define VRMS_GATHER_TOO_OLD "its VRMS is too old: upgrade it first"
 
-/* The error of "vrms answer" for a question that has no row. */
-#define VRMS_GATHER_UNKNOWN_QUESTION "vrms knows no such question"
+/* The beginning of a command line that runs vrms outside vrmsd's systemd unit. */
+#define VRMS_UNCONFINED_VRMS                                                                     \
+	"systemd-run", "--quiet", "--wait", "--pipe", "--collect", "--setenv=VRMS_UNCONFINED=1", \
+	    "--", "vrms"
 
-/* Answers a question for this host.  `arguments` is an object that comes from another host or user,
- * so the function must check each member.
+enum vrms_gather_route {
+	/* vrmsd asks the members of the ring, and the remote hosts that are online or answer. */
+	VRMS_VIA_VRMSD,
+	/* vrmsd asks only the members of the ring, which get all requests in the same order. */
+	VRMS_VIA_RING,
+	/* Only the function `answer_here` is called. */
+	VRMS_VIA_CALL,
+	/* A child runs "vrms answer" as this user, and goes on if this process ends. */
+	VRMS_VIA_CHILD,
+	/* systemd runs "vrms answer" on this host, outside vrmsd's unit. */
+	VRMS_VIA_SYSTEMD,
+	/* ssh runs "vrms answer" on `host`.  The reply has -EHOSTUNREACH if ssh itself fails. */
+	VRMS_VIA_SSH,
+};
+
+struct vrms_question {
+	const char *name;
+	const json_t *arguments;    /* an object, or NULL */
+	int64_t timeout_ms;         /* a day at most */
+	const char *host;           /* NULL for all hosts that the route reaches */
+	const struct vrms_cib *cib; /* spells the hosts' names in the replies; may be NULL */
+	enum vrms_gather_route route;
+	/* If vrmsd fails, or does not deliver this host's answer, this function answers for this
+	 * host.  vrmsd may have run the request too, so a repetition must change nothing.  After a
+	 * failure of vrmsd the function gets the further argument "no_daemon": true. */
+	vrms_gather_answer_fn *answer_here;
+	bool keeps_own_failure; /* `answer_here` is called only if there is no reply at all. */
+};
+
+/* Makes children run this very program, instead of the vrms in PATH.  Only vrms may call it. */
+void vrms_gather_use_own_program(void);
+
+/* Sends the question and waits until each host has answered or left, or until the time is over.
+ * Where no vrmsd runs, a child answers for this host, and `alone` in the replies has the reason.
  *
- * ret_answer: a new object of at most VRMS_GATHER_BYTES_MAX (quorum/api/gather.h) as compact JSON.
- */
-typedef int vrms_gather_answer_fn(const json_t *arguments, json_t **ret_answer,
-				  struct vrms_error *error);
-
-/* Returns Pacemaker's name for this host, or its host name while corosync does not answer.  The
- * text is valid until the next call. */
-const char *vrms_gather_own_name(void);
-
-/* Sends the question and waits until each host has answered or left, or until timeout_ms (a day at
- * most) is over.
- *
- * arguments: a borrowed object, or NULL.
- * host:      a name in corosync's node list or that of a remote host, or NULL for all members of
- *            the ring and all remote hosts that are online or answer.
- * ret_hosts: {HOST: {"answer": OBJECT} or {"error": TEXT}}.  The entry of this host has
- *            "self": true.  When no vrmsd carried the question, a child of this process has
- *            answered for this host only, and the entry has the reason as "alone": TEXT.  The
- *            content of an answer has not been checked.
+ * replies: receives the replies.  After a success it has one for the question's `host`.
  * Errors: -EREMOTEIO when vrmsd refuses (only root may ask this, or too many are asking), -E2BIG,
- * and those of vrms_ipc_ask() except -ECONNREFUSED.
+ * and those of vrms_ipc_ask() except -ECONNREFUSED.  An error adds no reply.  A question that has
+ * `answer_here`, or whose route needs no vrmsd, never returns one.
  */
-VRMS_MUST_CHECK int vrms_gather(const char *question, const json_t *arguments, const char *host,
-				int64_t timeout_ms, json_t **ret_hosts, struct vrms_error *error);
-
-/* Does the same for the members of the ring alone, which get all requests in the same order. */
-VRMS_MUST_CHECK int vrms_gather_ring(const char *question, const json_t *arguments,
-				     int64_t timeout_ms, json_t **ret_hosts,
-				     struct vrms_error *error);
+int vrms_gather(const struct vrms_question *question, struct vrms_replies *replies,
+		struct vrms_error *error);
 
 /* Hands another host's command "gather" (quorum/api/relay.h) to this host's vrmsd, and collects the
  * answers.  After an error no host has been asked. */
 VRMS_MUST_CHECK int vrms_gather_for_relay(const json_t *request, json_t **ret_hosts,
 					  struct vrms_error *error);
 
-/* Returns the answer of one host.  An error on that host is -EREMOTEIO. */
-VRMS_MUST_CHECK int vrms_gather_one(const char *question, const json_t *arguments, const char *host,
-				    int64_t timeout_ms, json_t **ret_answer,
-				    struct vrms_error *error);
-
-/* Runs "vrms answer QUESTION" on this host without vrmsd, as this user and in this environment.
- *
- * is_attached: the child is killed when this process ends, and its standard error is passed on.
- * ret_body:    {"answer": OBJECT} or {"error": TEXT}.
- * Errors: -EPROTO when the child printed no answer, and those of vrms_child_run().
+/* Asks the question's `host`, and also returns its failure as vrms_reply_check() does.  ret_answer
+ * may be NULL.  It receives a new reference to the reply's answer, or NULL, also after a failure.
  */
-VRMS_MUST_CHECK int vrms_gather_run_answer(const char *question, const json_t *arguments,
-					   int64_t timeout_ms, bool is_attached, json_t **ret_body,
-					   struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_gather_one(const struct vrms_question *question, json_t **ret_answer,
+				    struct vrms_error *error);
 
 #endif

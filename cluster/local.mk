@@ -13,7 +13,11 @@ cluster_libvrms_cluster_a_SOURCES = \
 	cluster/devices.c cluster/devices.h \
 	cluster/gather.c cluster/gather.h \
 	cluster/gather_relay.c cluster/gather_relay.h \
+	cluster/gather_vm.c cluster/gather_vm.h \
+	cluster/node_name.c cluster/node_name.h \
+	cluster/reply.c cluster/reply.h \
 	cluster/roll_record.c cluster/roll_record.h \
 	cluster/site_state.c cluster/site_state.h \
-	cluster/value.h
+	cluster/value.h \
+	cluster/verbs.c cluster/verbs.h
 CLUSTER_LIBS = cluster/libvrms-cluster.a $(DEFINITION_LIBS) $(QUORUM_WATCH_LIBS) $(XXHASH_LIBS) $(ZLIB_LIBS)

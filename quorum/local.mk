@@ -69,6 +69,7 @@ QUORUM_FENCING_LIBS = quorum/libvrms-quorum-fencing.a $(PACEMAKER_CIB_LIBS) $(CM
 noinst_LIBRARIES += quorum/libvrms-quorum-api.a
 quorum_libvrms_quorum_api_a_SOURCES = \
 	quorum/api/gather.c quorum/api/gather.h \
+	quorum/api/questions.h \
 	quorum/api/ipc.c quorum/api/ipc.h \
 	quorum/api/ipc_client.c \
 	quorum/api/relay.c quorum/api/relay.h \

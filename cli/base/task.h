@@ -18,10 +18,11 @@
 #include <stdio.h>
 
 #include "cli/base/command.h"
+#include "cluster/reply.h"
 #include "common/child.h"
+#include "common/columns.h"
 #include "common/field.h"
 #include "pacemaker/cib.h"
-#include "common/columns.h"
 
 enum {
 	/* The command has done its work, but the requested state does not hold (exit status 2). */
@@ -70,10 +71,9 @@ struct vrms_task {
 	char *cib_text; /* Both are NULL when no Pacemaker answers on this host. */
 	struct vrms_cib *cib;
 	const char *here;            /* this host's node name, once known */
-	json_t *domains;             /* {host: its answer to the request "domains"} */
+	struct vrms_replies domains; /* to the request "domains"; empty until it is sent */
 	struct vrms_managed_vm *vms; /* all VMs known so far (cli/domain/lookup.h) */
 	const char *why_outdated;    /* why `vms` may lack resources of the cluster, or NULL */
-	json_t *silent;              /* {host: why its libvirt did not answer} */
 	/* The CIB that the scheduler predicted for the last change (cli/vm/preview.h). */
 	const char *simulated_cib;
 	json_t *report; /* what --json prints */

@@ -145,7 +145,8 @@ static json_t *find_newest(json_t *answers)
 		}
 	}
 	if (owner == NULL || vrms_field_is(best, "id", vrms_field_text(cached, "id")) ||
-	    vrms_gather_one("checkup", NULL, owner, FETCH_MS, &fetched, NULL) < 0) {
+	    vrms_gather_one(&(struct vrms_question){"checkup", NULL, FETCH_MS, owner}, &fetched,
+			    NULL) < 0) {
 		return VRMS_TAKE(cached);
 	}
 	vrms_cache_write(NAME, fetched);

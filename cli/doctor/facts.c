@@ -57,11 +57,6 @@ int vrms_facts_add_cib(struct vrms_doctor_facts *facts, const char *path, struct
 	return rc;
 }
 
-json_t *vrms_facts_own_name(void)
-{
-	return json_string(vrms_gather_own_name());
-}
-
 /* The request takes no arguments, because the probes run as root.  Only the CIB names what they
  * read, and never the host that asks. */
 int vrms_facts_answer(const json_t *arguments, json_t **ret_answer, struct vrms_error *error)
@@ -83,8 +78,8 @@ int vrms_facts_answer(const json_t *arguments, json_t **ret_answer, struct vrms_
 	json_t *ring = NULL;
 
 	(void)arguments;
-	json_t *facts = json_pack("{s:i, s:o, s:s}", "format", VRMS_FACTS_FORMAT, "host",
-				  vrms_facts_own_name(), "uname", vrms_host_name());
+	json_t *facts = json_pack("{s:i, s:s, s:s}", "format", VRMS_FACTS_FORMAT, "host",
+				  vrms_own_name(NULL), "uname", vrms_host_name());
 
 	if (facts == NULL) {
 		return vrms_error_set(error, -EILSEQ, "this host's name is not UTF-8");
@@ -127,19 +122,20 @@ void vrms_facts_choose_ring(struct vrms_doctor_facts *facts)
 
 /* Adds each host's clock offset and token floor, from its answer to the request "pulse".  A clock
  * is wrong by at least the amount by which its reading lies outside the duration of the request. */
-static void add_pulses(const json_t *answers)
+static void add_pulses(const struct vrms_cib *cib, const struct vrms_replies *facts)
 {
-	json_auto_t *pulses = NULL;
+	struct vrms_replies pulses VRMS_CLEANUP(vrms_replies_done) = {0};
 	int64_t from_ms = vrms_wall_ms();
 
-	if (vrms_gather("pulse", NULL, NULL, PULSE_MS, &pulses, NULL) < 0) {
+	if (vrms_gather(&(struct vrms_question){"pulse", NULL, PULSE_MS, .cib = cib}, &pulses,
+			NULL) < 0) {
 		return;
 	}
 	int64_t to_ms = vrms_wall_ms();
 
-	VRMS_EACH_MEMBER (name, body, pulses) {
-		const json_t *host = json_object_get(json_object_get(answers, name), "answer");
-		const json_t *pulse = json_object_get(body, "answer");
+	VRMS_EACH_REPLY (reply, &pulses) {
+		const json_t *host = vrms_replies_find(facts, reply->host)->answer;
+		const json_t *pulse = reply->answer;
 		int64_t ms = vrms_value_int(pulse, "wall_ms");
 
 		if (pulse != NULL) {
@@ -164,54 +160,39 @@ static void insert_sorted(json_t *hosts, json_t *host)
 	json_array_insert(hosts, at, host);
 }
 
-/* vrmsd calls a node by its number where corosync.conf gives it no name. */
-static const char *node_name_of(const struct vrms_cib *cib, const char *name)
-{
-	for (int i = 0; cib != NULL && i < vrms_cib_node_count(cib); i++) {
-		if (vrms_value_is(vrms_cib_node(cib, i)->id, name)) {
-			return vrms_cib_node(cib, i)->name;
-		}
-	}
-	return name;
-}
-
 static int ask_hosts(struct vrms_doctor_facts *facts, struct vrms_error *error)
 {
-	json_auto_t *answers = NULL;
-	int rc = vrms_gather("facts", NULL, NULL, vrms_facts_limit_ms(facts->cib, VRMS_FACTS_MS),
-			     &answers, error);
+	/* A vrmsd that hangs or fails is a finding, so the doctor goes on with this host alone. */
+	const struct vrms_question question = {"facts",
+					       NULL,
+					       vrms_facts_limit_ms(facts->cib, VRMS_FACTS_MS),
+					       .cib = facts->cib,
+					       .answer_here = vrms_facts_answer,
+					       .keeps_own_failure = true};
+	struct vrms_replies replies VRMS_CLEANUP(vrms_replies_done) = {0};
+	int rc = vrms_gather(&question, &replies, error);
 
-	if (rc < 0) { /* a hanging vrmsd is a finding, so go on with this host alone */
-		struct vrms_error why = *error;
-		json_t *body;
-
-		rc = vrms_facts_answer(NULL, &body, error);
-		if (rc < 0) {
-			return rc;
-		}
-		answers = json_pack("{s:{s:o, s:b, s:s}}", vrms_field_text(body, "host"), "answer",
-				    body, "self", 1, "alone", why.text);
-		vrms_error_clear(error);
-	} else {
-		add_pulses(answers);
+	if (replies.alone == NULL) {
+		add_pulses(facts->cib, &replies);
 	}
 	json_array_clear(facts->hosts);
-	VRMS_EACH_MEMBER (name, body, answers) {
-		json_t *host =
-		    vrms_field_has(body, "answer") ? json_object_get(body, "answer") : body;
+	VRMS_EACH_REPLY (reply, &replies) {
+		json_auto_t *host =
+		    json_incref(reply->answer)
+			?: json_pack("{s:s, s:o*, s:s*}", "error", reply->failure, "self",
+				     reply->is_self ? json_true() : NULL, "alone", replies.alone);
 
-		/* Use the name that corosync has for another host, and not the name in its answer.
-		 */
-		if (!vrms_field_has(body, "alone") || host == body) {
-			vrms_field_set_text(host, "host", node_name_of(facts->cib, name));
+		/* The name in another host's answer is not believed. */
+		if (replies.alone == NULL || reply->answer == NULL) {
+			vrms_field_set_text(host, "host", reply->host);
 		}
-		if (vrms_field_true(body, "self")) {
+		if (reply->is_self) {
 			json_object_set(facts->cluster, "asker", json_object_get(host, "host"));
-			vrms_field_copy(facts->cluster, body, "alone");
+			json_object_set_new(facts->cluster, "alone", json_string(replies.alone));
 		}
 		insert_sorted(facts->hosts, host);
 	}
-	return 0;
+	return rc;
 }
 
 static bool has_duplicate_vm(const struct vrms_doctor_facts *facts)
@@ -299,10 +280,10 @@ static bool has_node(const struct vrms_cib *cib, const json_t *entry)
 {
 	const char *name = vrms_probe_node_name(entry);
 
-	return vrms_cib_find_node(cib, name[0] != '\0'
-					   ? name
-					   : node_name_of(cib, vrms_field_text(entry, "nodeid"))) >=
-	       0;
+	return vrms_cib_find_node(cib,
+				  name[0] != '\0'
+				      ? name
+				      : vrms_node_name(cib, vrms_field_text(entry, "nodeid"))) >= 0;
 }
 
 json_t *vrms_doctor_quick_check(const struct vrms_cib *cib)

@@ -42,9 +42,6 @@ VRMS_MUST_CHECK int vrms_facts_read_cib(const char *path, struct vrms_cib **ret_
 VRMS_MUST_CHECK int vrms_facts_add_cib(struct vrms_doctor_facts *facts, const char *path,
 				       struct vrms_error *error);
 
-/* Returns this host's name in corosync, or else its host name, as a new JSON string. */
-json_t *vrms_facts_own_name(void);
-
 /* Sets the member "ring" of the cluster's facts to the corosync.conf that most hosts have, unless
  * it is set already. */
 void vrms_facts_choose_ring(struct vrms_doctor_facts *facts);

@@ -61,18 +61,18 @@ static void note_unchecked(struct vrms_task *task, const char *host)
 json_t *vrms_active_domains(struct vrms_task *task, json_t *inactive)
 {
 	json_t *active = vrms_task_own(task, json_object());
-	json_t *answers =
+	const struct vrms_replies replies =
 	    vrms_hosts_ask_reachable(task, json_pack("{ss si}", "verb", "domains", "timeout_ms",
 						     VRMS_DOMAINS_ASK_MS));
 
-	VRMS_EACH_MEMBER (host, answer, answers) {
-		if (vrms_field_has(answer, "failure")) {
-			note_unchecked(task, host);
+	VRMS_EACH_REPLY (reply, &replies) {
+		if (reply->failure != NULL) {
+			note_unchecked(task, reply->host);
 		}
-		VRMS_EACH (row, json_object_get(answer, "domains")) {
+		VRMS_EACH (row, json_object_get(reply->answer, "domains")) {
 			const char *name = vrms_field_text(row, "name");
 
-			vrms_field_set_text(row, "host", host);
+			vrms_field_set_text(row, "host", reply->host);
 			if (vrms_field_is(row, "state", "stopped")) {
 				json_array_append(inactive, row);
 			} else if (!vrms_field_has(active, name)) {

@@ -1,8 +1,7 @@
 /* hosts.h - sends a request (requests.h) to a host and returns the answer.
  *
- * "vrms vm" works from any host, so it has to reach the libvirt and the files of the others.  This
- * host answers in a child process, and another host answers through vrmsd (cluster/gather.h).  If
- * no vrmsd answers for a host, a child connects to its libvirt by the URI that migrations use.
+ * "vrms vm" works from any host, so it has to reach the libvirt and the files of the others.  These
+ * functions supply cluster/gather_vm.h with the CIB and the options of a task.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -47,14 +46,12 @@ VRMS_MUST_CHECK int vrms_hosts_inspect(struct vrms_task *task, const struct vrms
 				       const char *host, const char *key, json_t **ret_info,
 				       struct vrms_xml_edit *definition);
 
-/* Sends the request to all online hosts and returns {host: answer}.  The answer of a host that has
- * failed or is silent has the reason in "failure". */
-json_t *vrms_hosts_ask_all(struct vrms_task *task, const struct vrms_managed_vm *vm,
-			   json_t *request);
+/* Sends the request to all online hosts (vrms_gather_vm()).  The replies belong to the task. */
+struct vrms_replies vrms_hosts_ask_all(struct vrms_task *task, const struct vrms_managed_vm *vm,
+				       json_t *request);
 
-/* Also returns the answers of hosts that run vrmsd but not Pacemaker, because they can have
- * domains. Those answers have "offline": true, and are left out if they have failed. */
-json_t *vrms_hosts_ask_reachable(struct vrms_task *task, json_t *request);
+/* Also returns the replies of hosts that run vrmsd but not Pacemaker, unless they have failed. */
+struct vrms_replies vrms_hosts_ask_reachable(struct vrms_task *task, json_t *request);
 
 #define VRMS_REQUEST(verb) json_pack("{ss}", "verb", verb)
 

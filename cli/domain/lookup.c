@@ -166,17 +166,15 @@ static bool is_resource(const struct vrms_task *task, const char *name)
 
 void vrms_managed_vms_ask_hosts(struct vrms_task *task)
 {
-	if (task->domains != NULL) {
+	if (task->domains.count > 0) {
 		return;
 	}
 	task->domains = vrms_hosts_ask_reachable(task, VRMS_REQUEST("domains"));
-	task->silent = vrms_task_own(task, json_object());
-	VRMS_EACH_MEMBER (host, answer, task->domains) {
-		json_object_set(task->silent, host, json_object_get(answer, "failure"));
-		VRMS_EACH (row, json_object_get(answer, "domains")) {
+	VRMS_EACH_REPLY (reply, &task->domains) {
+		VRMS_EACH (row, json_object_get(reply->answer, "domains")) {
 			const struct vrms_managed_vm vm = {.name = vrms_field_text(row, "name"),
 							   .uuid = vrms_field_text(row, "uuid"),
-							   .host = host,
+							   .host = reply->host,
 							   .state = vrms_field_text(row, "state"),
 							   .disks = json_object_get(row, "disks")};
 
@@ -251,14 +249,15 @@ int vrms_managed_vm_find(struct vrms_task *task, const char *word,
 	for (const struct vrms_managed_vm *at = task->vms; at != NULL; at = at->next) {
 		vrms_command_guess_add(&guess, at->name);
 	}
-	const char *silent = json_object_iter_key(json_object_iter(task->silent));
 	const char *hint = "";
 
 	if (guess.name != NULL) {
 		hint = vrms_task_text(task, "; did you mean '%s'?", guess.name);
-	} else if (silent != NULL) {
-		hint = vrms_task_text(task, " (%s: %s)", silent,
-				      vrms_field_text(task->silent, silent));
+	}
+	VRMS_EACH_REPLY (reply, &task->domains) {
+		if (hint[0] == '\0' && reply->failure != NULL) {
+			hint = vrms_task_text(task, " (%s: %s)", reply->host, reply->failure);
+		}
 	}
 	return vrms_error_set(task->error, rc, "unknown VM '%s'%s", word, hint);
 }

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "cli/volume/peers.h"
+#include "cluster/verbs.h"
 #include "common/child.h"
 #include "common/clock.h"
 #include "common/file.h"
@@ -262,7 +263,7 @@ static int end_waiting(struct vrms_request_call *call)
 enum need { HOST, MAYBE_LIBVIRT, LIBVIRT, ANY_DOMAIN, DOMAIN };
 
 /* The answer to a request about a domain also has the domain's "state" after the request, and an
- * "illness" if the domain has failed. */
+ * "illness" if the domain has failed.  cluster/gather_vm.c lists the verbs that may be repeated. */
 static const struct handler {
 	const char *name;
 	enum need need;
@@ -339,16 +340,12 @@ int vrms_requests_answer(const json_t *request, json_t **ret_answer, struct vrms
 {
 	json_t *answer = json_object();
 	struct vrms_request_call call = {.request = request, .answer = answer, .error = error};
-	const char *name = vrms_field_text(request, "verb");
-	int rc = vrms_error_set(error, -ENOSYS, "this vrms does not know the request '%s'", name);
+	const struct handler *handler =
+	    VRMS_VERB_FIND(handlers, vrms_field_text(request, "verb"), error);
 
 	virSetErrorFunc(NULL, ignore_error);
-	for (size_t i = 0; i < VRMS_COUNT_OF(handlers); i++) {
-		rc = strcmp(handlers[i].name, name) == 0 ? handle(&handlers[i], &call) : rc;
-	}
-	if (rc < 0) {
-		json_object_set_new(answer, "failure", vrms_json_message("%s", error->text));
-	}
+	int rc = handler != NULL ? handle(handler, &call) : -ENOSYS;
+
 	if (call.domain != NULL) {
 		virDomainFree(call.domain);
 	}
@@ -356,5 +353,5 @@ int vrms_requests_answer(const json_t *request, json_t **ret_answer, struct vrms
 		virConnectClose(call.connection);
 	}
 	*ret_answer = answer;
-	return 0;
+	return rc;
 }

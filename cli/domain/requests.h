@@ -28,8 +28,7 @@ struct vrms_request_call {
 	struct vrms_error *error;
 };
 
-/* Answers one request.  It never fails, but puts an error into the answer's "failure", so that the
- * caller can tell an error from a host that does not answer. */
+/* Answers one request.  It also returns an answer when it fails (cluster/reply.h). */
 vrms_gather_answer_fn vrms_requests_answer;
 
 /* Checks whether this host can run the domain in "xml".  "planned" is {path: true} for the disks

@@ -204,7 +204,7 @@ static int look_at_host(struct vrms_change *change, json_t **ret_look)
 		return rc;
 	}
 	if (!vrms_field_has(*ret_look, "has_remoted")) {
-		return vrms_error_set(error, -EIO, "%s: " VRMS_MEMBER_TOO_OLD, change->host);
+		return vrms_error_set(error, -EIO, "%s: " VRMS_GATHER_TOO_OLD, change->host);
 	}
 	if (!vrms_field_true(*ret_look, "has_remoted")) {
 		return vrms_error_set(
@@ -262,7 +262,7 @@ static int plan_key(struct vrms_change *change)
 
 		rc = rc < 0 ? rc : vrms_change_look(change, name, VRMS_REQUEST("look"), &look);
 		if (rc == 0 && !vrms_field_has(look, "has_remoted")) {
-			rc = vrms_error_set(task->error, -EIO, "%s: " VRMS_MEMBER_TOO_OLD, name);
+			rc = vrms_error_set(task->error, -EIO, "%s: " VRMS_GATHER_TOO_OLD, name);
 		}
 		if (rc == 0 && is_used && vrms_field_has(look, "remote_key") &&
 		    !json_equal(json_object_get(look, "remote_key"),

@@ -260,7 +260,7 @@ int vrms_change_check_entry(struct vrms_change *change, const json_t *conf, cons
 		return rc;
 	}
 	if (!vrms_field_has(*ret_look, "hostname")) {
-		return vrms_error_set(task->error, -EIO, "%s: " VRMS_MEMBER_TOO_OLD, host);
+		return vrms_error_set(task->error, -EIO, "%s: " VRMS_GATHER_TOO_OLD, host);
 	}
 	const char *name = vrms_field_text(*ret_look, "hostname");
 	const json_t *taken = vrms_ring_conf_find_local(json_object_get(conf, "nodes"), name);

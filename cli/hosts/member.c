@@ -14,6 +14,7 @@
 #include "cli/domain/hosts.h"
 #include "cli/hosts/services.h"
 #include "cluster/site_state.h"
+#include "cluster/verbs.h"
 #include "common/alloc.h"
 #include "common/file.h"
 #include "common/format.h"
@@ -25,16 +26,9 @@
 #include "quorum/api/settings.h"
 #include "quorum/corosync/corosync_file.h"
 
-#define SSH   "ssh -o BatchMode=yes -o ConnectTimeout=10 -o ServerAliveInterval=10 -l root"
 #define ASIDE ".before-vrms"
 
-enum {
-	FILE_BYTES_MAX = 1 << 20,
-	CIB_BYTES_MAX = 1 << 28,
-	CONNECT_MS = 60000,
-	RUN_MS = 900000,
-	SSH_FAILED = 255
-};
+enum { FILE_BYTES_MAX = 1 << 20, CIB_BYTES_MAX = 1 << 28, CONNECT_MS = 60000, RUN_MS = 900000 };
 
 /* ---- files */
 
@@ -259,7 +253,7 @@ static int look(const json_t *request, json_t *answer, struct vrms_error *error)
 	int rc = vrms_member_add_file(files, VRMS_COROSYNC_FILE, VRMS_COROSYNC_FILE, error);
 
 	json_object_set(answer, "conf", json_array_get(files, 0) ?: json_null());
-	json_object_set_new(answer, "name", vrms_json_message("%s", vrms_gather_own_name()));
+	json_object_set_new(answer, "name", vrms_json_message("%s", vrms_own_name(NULL)));
 	json_object_set_new(answer, "hostname", vrms_json_message("%s", vrms_host_name()));
 	json_object_set_new(answer, "is_remote", json_boolean(vrms_services_runs_remote()));
 	json_object_set_new(answer, "domains", list_domains());
@@ -451,72 +445,35 @@ static int undo(const json_t *request, json_t *answer, struct vrms_error *error)
 
 int vrms_member_answer(const json_t *request, json_t **ret_answer, struct vrms_error *error)
 {
-	static const struct {
-		const char *name;
-		int (*run)(const json_t *request, json_t *answer, struct vrms_error *error);
-	} verbs[] = {{"look", look},   {"write", write_files},     {"reset", reset},
-		     {"start", start}, {"leave", leave},           {"setup", setup},
-		     {"undo", undo},   {"libvirt", reach_libvirt}, {"start-remote", start_remote}};
-	json_auto_t *answer = json_object();
+	static const struct vrms_verb verbs[] = {
+	    {"look", look},   {"write", write_files},     {"reset", reset},
+	    {"start", start}, {"leave", leave},           {"setup", setup},
+	    {"undo", undo},   {"libvirt", reach_libvirt}, {"start-remote", start_remote}};
+	const struct vrms_verb *verb =
+	    VRMS_VERB_FIND(verbs, vrms_field_text(request, "verb"), NULL);
 
-	for (size_t i = 0; i < VRMS_COUNT_OF(verbs); i++) {
-		if (vrms_field_is(request, "verb", verbs[i].name)) {
-			int rc = verbs[i].run(request, answer, error);
-
-			if (rc == 0) {
-				*ret_answer = json_incref(answer);
-			}
-			return rc;
-		}
+	if (verb == NULL) {
+		return vrms_error_set(error, -EINVAL, VRMS_GATHER_UNKNOWN_QUESTION);
 	}
-	return vrms_error_set(error, -EINVAL, VRMS_GATHER_UNKNOWN_QUESTION);
+	return vrms_verb_run(verb, request, ret_answer, error);
 }
 
 /* ---- asking */
 
-static int ask_over_ssh(struct vrms_task *task, const char *host, const json_t *request,
-			json_t **ret_answer)
+int vrms_member_ask(struct vrms_task *task, const char *host, json_t *request, json_t **ret_answer)
 {
-	const char *line = vrms_task_text(task, "exec %s \"$@\"", vrms_getenv("VRMS_SSH", SSH));
-	const struct vrms_child_spec spec = {
-	    .argv = VRMS_ARGV("sh", "-c", line, "sh", host, "vrms answer member"),
-	    .input = vrms_task_adopt(task, VRMS_ALLOCATED(json_dumps(request, JSON_COMPACT))),
-	    .timeout_ms = RUN_MS};
-	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	int rc = vrms_child_run(&spec, &result, task->error);
+	bool is_here = strcasecmp(host, vrms_hosts_here(task)) == 0;
+	const struct vrms_question question = {"member",
+					       vrms_task_own(task, request),
+					       RUN_MS,
+					       host,
+					       .route = is_here ? VRMS_VIA_CALL : VRMS_VIA_SSH,
+					       .answer_here = vrms_member_answer};
+	json_t *answer = NULL;
+	int rc = vrms_gather_one(&question, &answer, task->error);
 
 	if (rc < 0) {
 		return rc;
-	}
-	/* The login scripts of root may print lines before the answer. */
-	json_auto_t *body = json_loads(vrms_child_last_line(result.output), 0, NULL);
-
-	if (vrms_field_has(body, "answer")) {
-		*ret_answer = json_incref(json_object_get(body, "answer"));
-		return 0;
-	}
-	if (vrms_field_is(body, "error", VRMS_GATHER_UNKNOWN_QUESTION)) {
-		return vrms_error_set(task->error, -EIO, VRMS_MEMBER_TOO_OLD);
-	}
-	if (vrms_field_has(body, "error")) {
-		return vrms_error_set(task->error, -EIO, "%s", vrms_field_text(body, "error"));
-	}
-	return vrms_error_set(task->error, result.exit_code == SSH_FAILED ? -EHOSTUNREACH : -EIO,
-			      "\"ssh root@%s vrms\" has to work without a password: %s", host,
-			      vrms_child_last_line(result.errors));
-}
-
-int vrms_member_ask(struct vrms_task *task, const char *host, json_t *request, json_t **ret_answer)
-{
-	json_t *answer = NULL;
-
-	vrms_task_own(task, request);
-	int rc = strcasecmp(host, vrms_hosts_here(task)) == 0
-		     ? vrms_member_answer(request, &answer, task->error)
-		     : ask_over_ssh(task, host, request, &answer);
-
-	if (rc < 0) {
-		return vrms_error_wrap(task->error, rc, "%s", host);
 	}
 	vrms_task_own(task, answer);
 	if (ret_answer != NULL) {

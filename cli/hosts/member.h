@@ -15,7 +15,6 @@
 /* Each file in this directory has the password of one fence device. */
 #define VRMS_FENCE_SECRETS   VRMS_CONFDIR "/fence"
 #define VRMS_MEMBER_RING_KEY "/etc/corosync/authkey"
-#define VRMS_MEMBER_TOO_OLD  "its VRMS is too old: upgrade it first"
 
 /* The member "verb" of a request says what the host does:
  *
@@ -47,7 +46,8 @@ vrms_gather_answer_fn vrms_member_answer;
 
 /* Sends a request to a host, which may be this one, and takes over its reference.  The answer
  * belongs to the task, and ret_answer may be NULL.
- * Errors: -EHOSTUNREACH when ssh does not get through, and -EIO when the host reports a failure. */
+ * Errors: -EHOSTUNREACH when ssh does not get through, and -EREMOTEIO when the host reports a
+ * failure. */
 VRMS_MUST_CHECK int vrms_member_ask(struct vrms_task *task, const char *host, json_t *request,
 				    json_t **ret_answer);
 

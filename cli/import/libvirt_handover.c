@@ -114,7 +114,7 @@ static int retire_old(struct vrms_handover *handover, struct side *old)
 static void forget_vms(struct vrms_task *task)
 {
 	task->vms = NULL;
-	task->domains = NULL;
+	task->domains = (struct vrms_replies){0};
 }
 
 /* ---- the VM stays on the old host */

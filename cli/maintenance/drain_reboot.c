@@ -45,11 +45,9 @@ static int reboot_if_empty(const char *host, int64_t away_s, struct vrms_error *
  * drained and runs no domain.  Without "now" it only answers whether it could reboot at all. */
 int vrms_reboot_answer(const json_t *arguments, json_t **ret_answer, struct vrms_error *error)
 {
-	json_auto_t *own = vrms_facts_own_name();
-	struct vrms_error why = {""};
+	const char *own = vrms_own_name(NULL);
 
-	if (own == NULL ||
-	    strcasecmp(json_string_value(own), vrms_field_text(arguments, "host")) != 0) {
+	if (strcasecmp(own, vrms_field_text(arguments, "host")) != 0) {
 		return vrms_error_set(error, -EINVAL, "the order to reboot names another host");
 	}
 	if (!vrms_host_has_systemd()) {
@@ -57,31 +55,34 @@ int vrms_reboot_answer(const json_t *arguments, json_t **ret_answer, struct vrms
 				      "the host has no systemd to ask for a reboot");
 	}
 	*ret_answer = json_object();
-	if (vrms_field_true(arguments, "now") &&
-	    reboot_if_empty(json_string_value(own),
-			    MIN(vrms_field_int(arguments, "away_s"), AWAY_S_MAX), &why) < 0) {
-		vrms_field_set_text(*ret_answer, "refused", vrms_printable(why.text).text);
+	if (!vrms_field_true(arguments, "now")) {
+		return 0;
 	}
-	return 0;
+	return reboot_if_empty(own, MIN(vrms_field_int(arguments, "away_s"), AWAY_S_MAX), error);
 }
 
 static int request_reboot(const struct vrms_restart *restart, bool now, struct vrms_error *error)
 {
 	json_auto_t *arguments = json_pack("{s:s, s:b, s:I}", "host", restart->host, "now", now,
 					   "away_s", (json_int_t)(restart->timeout_ms / 1000));
-	json_auto_t *answer = NULL;
-	int rc = vrms_gather_one("reboot", arguments, restart->host, REQUEST_MS, &answer, error);
+	const struct vrms_question question = {"reboot", arguments, REQUEST_MS, restart->host};
+	struct vrms_replies replies VRMS_CLEANUP(vrms_replies_done) = {0};
+	int rc = vrms_gather(&question, &replies, error);
+	const struct vrms_reply *reply = vrms_replies_find(&replies, restart->host);
 
+	if (reply->answer != NULL && reply->failure != NULL) {
+		return vrms_error_set(error, -EPERM, "%s does not reboot: %s",
+				      vrms_printable(restart->host).text,
+				      vrms_printable(reply->failure).text);
+	}
+	if (rc == 0) {
+		rc = vrms_reply_check(reply, error);
+	}
 	if (rc < 0 && now && !restart->is_self) { /* it may have rebooted before it answered */
 		fprintf(stderr, "%s; waiting for it all the same\n",
 			vrms_printable(error->text).text);
 		vrms_error_clear(error);
 		return 0;
-	}
-	if (vrms_field_has(answer, "refused")) {
-		return vrms_error_set(error, -EPERM, "%s does not reboot: %s",
-				      vrms_printable(restart->host).text,
-				      vrms_printable(vrms_field_text(answer, "refused")).text);
 	}
 	return rc;
 }

@@ -377,9 +377,7 @@ static int check_fenceable(struct vrms_task *task, const char *text)
 		return rc;
 	}
 	const char *input =
-	    vrms_task_adopt(task,
-			    vrms_host_policy_storage_input(cib, json_string_value(vrms_task_own(
-								    task, vrms_facts_own_name()))));
+	    vrms_task_adopt(task, vrms_host_policy_storage_input(cib, vrms_own_name(NULL)));
 
 	if (input == NULL) {
 		return 0;

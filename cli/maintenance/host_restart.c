@@ -47,7 +47,8 @@ int64_t vrms_restart_boot_id(const char *host, struct vrms_error *error)
 {
 	json_auto_t *pulse = NULL;
 
-	return vrms_gather_one("pulse", NULL, host, PULSE_MS, &pulse, error) < 0
+	return vrms_gather_one(&(struct vrms_question){"pulse", NULL, PULSE_MS, host}, &pulse,
+			       error) < 0
 		   ? 0
 		   : vrms_field_int(pulse, "boot");
 }
@@ -167,7 +168,9 @@ static int find_obstacle(const struct vrms_restart *restart, const struct vrms_c
 	if (restart->boot == 0) {
 		return 0;
 	}
-	rc = vrms_gather_one("facts", NULL, restart->host, vrms_facts_limit_ms(cib, VRMS_FACTS_MS),
+	rc = vrms_gather_one(&(struct vrms_question){"facts", NULL,
+						     vrms_facts_limit_ms(cib, VRMS_FACTS_MS),
+						     restart->host},
 			     &facts, error);
 	return rc < 0 ? rc : vrms_restart_check_domains(facts, restart->is_drained, error);
 }
@@ -184,7 +187,6 @@ static int check_dispensable(const struct vrms_restart *restart, const struct vr
 
 static int find_host(struct vrms_restart *restart, struct vrms_error *error)
 {
-	json_auto_t *own = vrms_facts_own_name();
 	int rc = vrms_facts_read_cib(NULL, &restart->cib, error);
 
 	if (rc < 0) {
@@ -198,8 +200,7 @@ static int find_host(struct vrms_restart *restart, struct vrms_error *error)
 	}
 	restart->steps = json_array();
 	restart->host = vrms_cib_node(restart->cib, restart->node)->name;
-	restart->is_self =
-	    vrms_cib_find_node(restart->cib, json_string_value(own)) == restart->node;
+	restart->is_self = vrms_cib_find_node(restart->cib, vrms_own_name(NULL)) == restart->node;
 	restart->was_drained = vrms_cib_node(restart->cib, restart->node)->is_standby;
 	restart->boot = vrms_restart_boot_id(restart->host, &restart->no_boot);
 	return check_dispensable(restart, restart->cib, error);

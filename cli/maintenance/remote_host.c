@@ -32,7 +32,7 @@ static bool is_disconnected(const char *host)
 	int rc = vrms_facts_read_cib(NULL, &cib, &why);
 
 	if (rc < 0) {
-		return rc == -ENOTCONN && strcasecmp(host, vrms_gather_own_name()) == 0;
+		return rc == -ENOTCONN && strcasecmp(host, vrms_own_name(NULL)) == 0;
 	}
 	int node = vrms_cib_find_node(cib, host);
 

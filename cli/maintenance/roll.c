@@ -35,7 +35,8 @@ struct roll {
 	json_t *record;  /* the CIB's, or NULL */
 	json_t *wanted;  /* the record of the new roll */
 	json_t *command; /* its words */
-	json_t *status, *answers;
+	json_t *status;
+	struct vrms_replies replies;
 };
 
 static void roll_done(struct roll *roll)
@@ -45,7 +46,7 @@ static void roll_done(struct roll *roll)
 	json_decref(roll->wanted);
 	json_decref(roll->command);
 	json_decref(roll->status);
-	json_decref(roll->answers);
+	vrms_replies_done(&roll->replies);
 }
 
 static void say(struct vrms_format line)
@@ -110,22 +111,21 @@ static int watch(const json_t *begun, struct vrms_error *error)
 /* Sends the request "roll" to all hosts. */
 static int ask_hosts(struct roll *roll, const json_t *arguments, struct vrms_error *error)
 {
-	json_decref(VRMS_TAKE(roll->answers));
-	return vrms_gather("roll", arguments, NULL, VRMS_ROLL_CALL_MS, &roll->answers, error);
+	vrms_replies_done(&roll->replies);
+	return vrms_gather(&(struct vrms_question){"roll", arguments, VRMS_ROLL_CALL_MS},
+			   &roll->replies, error);
 }
 
 static int find_answer(const struct roll *roll, const char *host, const json_t **ret_answer,
 		       struct vrms_error *error)
 {
-	const json_t *body = json_object_get(roll->answers, host);
+	const struct vrms_reply *reply = vrms_replies_find(&roll->replies, host);
 
-	*ret_answer = json_object_get(body, "answer");
-	if (*ret_answer == NULL || vrms_field_has(body, "alone")) {
+	*ret_answer = reply->answer;
+	if (*ret_answer == NULL || roll->replies.alone != NULL) {
 		return vrms_error_set(error, -ENOTCONN,
 				      "%s needs a running vrmsd that knows \"vrms roll\": %s", host,
-				      json_string_value(json_object_get(body, "alone")
-							    ?: json_object_get(body, "error"))
-					  ?: "it does not answer");
+				      roll->replies.alone ?: reply->failure);
 	}
 	return 0;
 }
@@ -187,7 +187,7 @@ static int add_host(struct roll *roll, const char *name, struct vrms_error *erro
 static int add_unnamed_hosts(struct roll *roll, struct vrms_error *error)
 {
 	int count = vrms_cib_node_count(roll->cib), rc = 0;
-	int self = vrms_cib_find_node(roll->cib, vrms_gather_own_name());
+	int self = vrms_cib_find_node(roll->cib, vrms_own_name(NULL));
 
 	for (int i = 1; rc == 0 && i <= count; i++) {
 		const struct vrms_cib_node *node = vrms_cib_node(roll->cib, (self + i) % count);

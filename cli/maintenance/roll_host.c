@@ -78,7 +78,7 @@ static int store(const char *path, const json_t *content, struct vrms_error *err
 
 static int store_order(const json_t *arguments, struct vrms_error *error)
 {
-	bool takes_part = vrms_roll_find(arguments, "hosts", vrms_gather_own_name()) >= 0;
+	bool takes_part = vrms_roll_find(arguments, "hosts", vrms_own_name(NULL)) >= 0;
 	json_auto_t *order = json_pack("{s:s, s:b, s:O*}", "id", vrms_field_text(arguments, "id"),
 				       "takes_part", takes_part, "command",
 				       takes_part ? json_object_get(arguments, "command") : NULL);
@@ -160,7 +160,7 @@ static enum vrms_roll_command read_result(const json_t *order, json_int_t attemp
 	    has_ended
 		? vrms_format("has ended with status %lld", vrms_field_int(result, "status")).text
 		: "was interrupted",
-	    vrms_gather_own_name());
+	    vrms_own_name(NULL));
 	return VRMS_ROLL_COMMAND_FAILED;
 }
 

@@ -47,7 +47,7 @@ int vrms_roll_read_cib(struct vrms_cib **ret_cib, struct vrms_error *error)
 	if (rc < 0) {
 		return rc;
 	}
-	int self = vrms_cib_find_node(cib, vrms_gather_own_name());
+	int self = vrms_cib_find_node(cib, vrms_own_name(NULL));
 
 	if (self < 0 || vrms_cib_controller(cib) < 0 || !vrms_cib_node(cib, self)->is_online ||
 	    (vrms_cib_node(cib, self)->kind == VRMS_CIB_NODE_MEMBER &&
@@ -98,7 +98,7 @@ static int look(struct job *job, struct vrms_error *error)
 	    .is_site_going_off = site == VRMS_SITE_STOPPING || site == VRMS_SITE_POWERING_OFF,
 	    .absent = vrms_roll_find_absent(job->cib, host),
 	    .last_obstacle = vrms_field_text(record, "reason"),
-	    .is_own_turn = strcasecmp(host, vrms_gather_own_name()) == 0,
+	    .is_own_turn = strcasecmp(host, vrms_own_name(NULL)) == 0,
 	    .is_ordered = vrms_field_true(job->order, "takes_part"),
 	    .stays_drained = vrms_roll_find(record, "drained", host) >= 0,
 	    .failure = job->failure.text};
@@ -305,7 +305,7 @@ static bool is_remote_bystander(const json_t *order)
 
 	return vrms_roll_is_open(record) &&
 	       vrms_field_is(record, "id", vrms_field_text(order, "id")) &&
-	       strcasecmp(vrms_roll_host(record), vrms_gather_own_name()) != 0;
+	       strcasecmp(vrms_roll_host(record), vrms_own_name(NULL)) != 0;
 }
 
 static bool has_ended_phase(const json_t *record, const char *host)
@@ -319,7 +319,8 @@ static bool has_ended_phase(const json_t *record, const char *host)
 	json_auto_t *answer = NULL;
 
 	return vrms_field_is(record, "phase", "command") &&
-	       vrms_gather_one("roll", arguments, host, VRMS_ROLL_CALL_MS, &answer, NULL) == 0 &&
+	       vrms_gather_one(&(struct vrms_question){"roll", arguments, VRMS_ROLL_CALL_MS, host},
+			       &answer, NULL) == 0 &&
 	       vrms_field_true(answer, "has_run");
 }
 

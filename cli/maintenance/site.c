@@ -37,32 +37,22 @@ static void say(struct vrms_format line)
 	fflush(stdout);
 }
 
-/* Returns the member of the answers that belongs to this host, or NULL. */
-static const json_t *own_body(const json_t *hosts)
-{
-	VRMS_EACH_MEMBER (name, body, hosts) {
-		if (vrms_field_true(body, "self")) {
-			return body;
-		}
-	}
-	return NULL;
-}
-
 /* ---- vrms site off */
 
 /* Returns the names of the hosts that are in Corosync's ring or online in Pacemaker. */
 static json_t *list_hosts(const struct vrms_cib *cib)
 {
-	json_auto_t *ring = NULL;
+	struct vrms_replies ring VRMS_CLEANUP(vrms_replies_done) = {0};
 	json_t *names = json_array();
 
-	if (vrms_gather_ring("pulse", NULL, PULSE_MS, &ring, NULL) < 0) {
-		ring = json_pack("{s:n}", vrms_gather_own_name());
+	if (vrms_gather(&(struct vrms_question){"pulse", NULL, PULSE_MS, .route = VRMS_VIA_RING},
+			&ring, NULL) < 0) {
+		vrms_replies_fail(&ring, vrms_own_name(NULL), -ENOTCONN, "vrmsd does not answer");
 	}
-	VRMS_EACH_MEMBER (name, body, ring) {
-		if (cib == NULL || vrms_cib_find_node(cib, name) < 0 ||
-		    !vrms_cib_node(cib, vrms_cib_find_node(cib, name))->is_online) {
-			json_array_append_new(names, json_string(name));
+	VRMS_EACH_REPLY (reply, &ring) {
+		if (cib == NULL || vrms_cib_find_node(cib, reply->host) < 0 ||
+		    !vrms_cib_node(cib, vrms_cib_find_node(cib, reply->host))->is_online) {
+			json_array_append_new(names, json_string(reply->host));
 		}
 	}
 	for (int node = 0; cib != NULL && node < vrms_cib_node_count(cib); node++) {
@@ -191,50 +181,42 @@ static int print_plan(const struct vrms_cib *cib, const json_t *hosts, const jso
 }
 
 /* Sends the request to all hosts.  If vrmsd has not delivered it to this host, this process answers
- * it, so that the VMs stop in any case.
- *
- * ret_is_direct: this host's detached process descends from the command, not from vrmsd. */
-static int send_off(const json_t *record, json_t **ret_answers, bool *ret_is_direct,
-		    struct vrms_error *error)
+ * it, so that the VMs stop in any case.  A second request changes nothing (site_host.h). */
+static int send_off(const json_t *record, struct vrms_replies *replies, struct vrms_error *error)
 {
 	json_auto_t *arguments = json_pack("{s:s, s:O}", "action", "off", "record", record);
-	json_t *answer = NULL;
-	struct vrms_error why;
+	const struct vrms_question question = {"site", arguments, VRMS_SITE_CALL_MS,
+					       .answer_here = vrms_site_answer};
 
-	if (vrms_gather("site", arguments, NULL, VRMS_SITE_CALL_MS, ret_answers, &why) < 0) {
-		fprintf(stderr, "%s\n", vrms_printable(why.text).text);
-		*ret_answers = json_object();
+	vrms_gather(&question, replies, NULL);
+	const struct vrms_reply *own = vrms_replies_find(replies, NULL);
+
+	if (replies->alone != NULL) {
+		fprintf(stderr, "%s\n", vrms_printable(replies->alone).text);
 	}
-	const json_t *own = own_body(*ret_answers);
-
-	*ret_is_direct = vrms_site_answered_state(own) == 0 || vrms_field_has(own, "alone");
-	if (vrms_site_answered_state(own) != 0) {
-		return 0;
+	if (own->failure != NULL) {
+		return vrms_error_set(error, own->rc, "%s", own->failure);
 	}
-	int rc = vrms_site_answer(arguments, &answer, error);
-
-	json_object_set_new(*ret_answers, vrms_gather_own_name(),
-			    json_pack("{s:o*}", "answer", answer));
-	return rc;
+	return 0;
 }
 
 /* Returns whether all hosts have taken the request. */
-static bool print_answers(const json_t *hosts, const json_t *answers)
+static bool print_answers(const json_t *hosts, const struct vrms_replies *answers)
 {
 	bool have_all = true;
 
 	VRMS_EACH (host, hosts) {
 		const char *name = json_string_value(host);
-		const json_t *body = json_object_get(answers, name);
-		const json_t *answer = json_object_get(body, "answer");
+		const struct vrms_reply *reply = vrms_replies_find(answers, name);
+		const json_t *answer = reply->answer;
 
 		if (answer == NULL) {
 			have_all = false;
 			say(vrms_format("%s has not answered (%s). If it stays on, power it off "
 					"when the VMs are off.",
 					name,
-					json_string_value(json_object_get(body, "error"))
-					    ?: "vrmsd does not reach it"));
+					reply->host != NULL ? reply->failure
+							    : "vrmsd does not reach it"));
 		} else if (!vrms_field_is(answer, "warning", "")) {
 			say(vrms_format("%s will not wait for the other hosts when it boots: %s",
 					name, vrms_field_text(answer, "warning")));
@@ -277,14 +259,13 @@ static void watch_vms(json_t *vms)
 
 static int go_off(const json_t *record, const json_t *hosts, json_t *vms, struct vrms_error *error)
 {
-	json_auto_t *answers = NULL;
-	bool is_direct = false;
-	int rc = send_off(record, &answers, &is_direct, error);
+	struct vrms_replies answers VRMS_CLEANUP(vrms_replies_done) = {0};
+	int rc = send_off(record, &answers, error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	bool have_all = print_answers(hosts, answers);
+	bool have_all = print_answers(hosts, &answers);
 
 	say(vrms_format("The site goes off even if this command ends. While VMs still run, \"vrms "
 			"site on\" takes that back."));
@@ -298,7 +279,7 @@ static int go_off(const json_t *record, const json_t *hosts, json_t *vms, struct
 	}
 	say(vrms_format("The hosts are powering off."));
 	/* systemd would kill the detached process when upsmon, which called this command, ends. */
-	rc = is_direct ? vrms_site_join(error) : 0;
+	rc = vrms_replies_find(&answers, NULL)->is_direct ? vrms_site_join(error) : 0;
 	return rc < 0 ? rc : have_all ? VRMS_EXIT_OK : VRMS_EXIT_NOT_SO;
 }
 
@@ -344,10 +325,10 @@ static int run_off(const struct vrms_call *call, struct vrms_error *error)
 /* ---- vrms site on */
 
 /* Returns whether any host is in one of the two states. */
-static bool is_any(const json_t *answers, int one, int other)
+static bool is_any(const struct vrms_replies *answers, int one, int other)
 {
-	VRMS_EACH_MEMBER (name, body, answers) {
-		int state = vrms_site_answered_state(body);
+	VRMS_EACH_REPLY (reply, answers) {
+		int state = vrms_site_answered_state(reply);
 
 		if (state == one || state == other) {
 			return true;
@@ -357,11 +338,12 @@ static bool is_any(const json_t *answers, int one, int other)
 }
 
 /* Sends the request, and fails if a host is powering off. */
-static int ask_unless_late(const char *action, json_t **ret_answers, struct vrms_error *error)
+static int ask_unless_late(const char *action, struct vrms_replies *replies,
+			   struct vrms_error *error)
 {
-	int rc = vrms_site_ask(action, VRMS_SITE_CALL_MS, ret_answers, error);
+	int rc = vrms_site_ask(action, VRMS_SITE_CALL_MS, replies, error);
 
-	if (rc == 0 && is_any(*ret_answers, VRMS_SITE_POWERING_OFF, VRMS_SITE_POWERING_OFF)) {
+	if (rc == 0 && is_any(replies, VRMS_SITE_POWERING_OFF, VRMS_SITE_POWERING_OFF)) {
 		return vrms_error_set(error, -EALREADY,
 				      "hosts are powering off already; switch them on again, and "
 				      "repeat this command if any host has stayed on");
@@ -385,19 +367,19 @@ static int end_standby(struct vrms_error *error)
 
 /* The standby can be ended only through a running Pacemaker.  A host that has booted meanwhile has
  * none, and would get all VMs if it started Pacemaker while the others stay in standby. */
-static int check_own_pacemaker(const json_t *answers, struct vrms_error *error)
+static int check_own_pacemaker(const struct vrms_replies *answers, struct vrms_error *error)
 {
 	if (!json_is_false(
-		json_object_get(json_object_get(own_body(answers), "answer"), "runs_pacemaker"))) {
+		json_object_get(vrms_replies_find(answers, NULL)->answer, "runs_pacemaker"))) {
 		return 0;
 	}
-	VRMS_EACH_MEMBER (name, body, answers) {
-		if (vrms_site_answered_state(body) == VRMS_SITE_STOPPING &&
-		    vrms_field_true(json_object_get(body, "answer"), "runs_pacemaker")) {
+	VRMS_EACH_REPLY (reply, answers) {
+		if (vrms_site_answered_state(reply) == VRMS_SITE_STOPPING &&
+		    vrms_field_true(reply->answer, "runs_pacemaker")) {
 			return vrms_error_set(error, -ENOTCONN,
 					      "Pacemaker does not run on this host; run this "
 					      "command on %s",
-					      vrms_printable(name).text);
+					      vrms_printable(reply->host).text);
 		}
 	}
 	return 0;
@@ -405,11 +387,12 @@ static int check_own_pacemaker(const json_t *answers, struct vrms_error *error)
 
 static int run_on(const struct vrms_call *call, struct vrms_error *error)
 {
-	json_auto_t *before = NULL, *after = NULL;
+	struct vrms_replies before VRMS_CLEANUP(vrms_replies_done) = {0};
+	struct vrms_replies after VRMS_CLEANUP(vrms_replies_done) = {0};
 	int status = VRMS_EXIT_OK, rc = ask_unless_late("state", &before, error);
 
 	(void)call;
-	rc = rc < 0 ? rc : check_own_pacemaker(before, error);
+	rc = rc < 0 ? rc : check_own_pacemaker(&before, error);
 	if (rc < 0) {
 		return rc;
 	}
@@ -417,20 +400,20 @@ static int run_on(const struct vrms_call *call, struct vrms_error *error)
 	if (rc < 0) {
 		return rc;
 	}
-	VRMS_EACH_MEMBER (name, body, after) {
-		if (vrms_site_answered_state(body) == 0) {
+	VRMS_EACH_REPLY (reply, &after) {
+		if (vrms_site_answered_state(reply) == 0) {
 			status = VRMS_EXIT_NOT_SO;
 			say(vrms_format("%s has not answered (%s). Run this command there too.",
-					name, vrms_field_text(body, "error")));
+					reply->host, reply->failure ?: ""));
 		}
 	}
 	rc = end_standby(error);
 	if (rc < 0) {
 		return rc;
 	}
-	if (rc > 0 || is_any(before, VRMS_SITE_STOPPING, VRMS_SITE_STOPPING)) {
+	if (rc > 0 || is_any(&before, VRMS_SITE_STOPPING, VRMS_SITE_STOPPING)) {
 		puts("The site stays on, and Pacemaker starts the VMs again.");
-	} else if (is_any(before, VRMS_SITE_WAITING, VRMS_SITE_BOOTING)) {
+	} else if (is_any(&before, VRMS_SITE_WAITING, VRMS_SITE_BOOTING)) {
 		puts("Pacemaker starts now. It fences the missing hosts and then starts the VMs.");
 	} else {
 		puts("The site is on already.");

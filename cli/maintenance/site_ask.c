@@ -6,17 +6,17 @@
 #include "common/field.h"
 #include "common/process.h"
 
-int vrms_site_ask(const char *action, int64_t timeout_ms, json_t **ret_hosts,
+int vrms_site_ask(const char *action, int64_t timeout_ms, struct vrms_replies *replies,
 		  struct vrms_error *error)
 {
 	json_auto_t *arguments = json_pack("{s:s}", "action", action);
 
-	return vrms_gather("site", arguments, NULL, timeout_ms, ret_hosts, error);
+	return vrms_gather(&(struct vrms_question){"site", arguments, timeout_ms}, replies, error);
 }
 
-int vrms_site_answered_state(const json_t *body)
+int vrms_site_answered_state(const struct vrms_reply *reply)
 {
-	return (int)vrms_field_int(json_object_get(body, "answer"), "state");
+	return (int)vrms_field_int(reply->answer, "state");
 }
 
 bool vrms_site_runs(const char *program)

@@ -185,18 +185,12 @@ int vrms_site_answer(const json_t *arguments, json_t **ret_answer, struct vrms_e
 
 /* ---- the return */
 
-/* A host with an older release neither goes off nor waits. */
-static bool is_too_old(const json_t *body)
-{
-	return strstr(vrms_field_text(body, "error"), "knows no question") != NULL;
-}
-
 /* Returns whether a host runs Pacemaker and is not going off. */
-static bool has_one_started(const json_t *answers)
+static bool has_one_started(const struct vrms_replies *answers)
 {
-	VRMS_EACH_MEMBER (name, body, answers) {
-		if (vrms_field_true(json_object_get(body, "answer"), "runs_pacemaker") &&
-		    !is_going_off(vrms_site_answered_state(body))) {
+	VRMS_EACH_REPLY (reply, answers) {
+		if (vrms_field_true(reply->answer, "runs_pacemaker") &&
+		    !is_going_off(vrms_site_answered_state(reply))) {
 			return true;
 		}
 	}
@@ -206,26 +200,26 @@ static bool has_one_started(const json_t *answers)
 /* Returns the hosts of the record that Pacemaker has to wait for.  There are none once a host runs
  * Pacemaker, because it has then decided about those that are missing.  That may be a host
  * that was down before and is not in the record, and it must not run the VMs alone from its old
- * CIB.  A host with an older release counts as ready when its vrmsd answers. */
+ * CIB.  A host with an older release neither goes off nor waits, so it counts as ready when its
+ * vrmsd answers. */
 static json_t *list_awaited(const json_t *record, bool *ret_is_one_going_off)
 {
-	json_auto_t *answers = NULL;
+	struct vrms_replies answers VRMS_CLEANUP(vrms_replies_done) = {0};
 	json_t *awaited = json_array();
 
-	if (vrms_site_ask("state", VRMS_SITE_STATE_MS, &answers, NULL) < 0) {
-		answers = json_object();
+	vrms_site_ask("state", VRMS_SITE_STATE_MS, &answers, NULL);
+	VRMS_EACH_REPLY (reply, &answers) {
+		*ret_is_one_going_off |= is_going_off(vrms_site_answered_state(reply));
 	}
-	VRMS_EACH_MEMBER (name, body, answers) {
-		*ret_is_one_going_off |= is_going_off(vrms_site_answered_state(body));
-	}
-	if (has_one_started(answers) && !*ret_is_one_going_off) {
+	if (has_one_started(&answers) && !*ret_is_one_going_off) {
 		return awaited;
 	}
 	VRMS_EACH (name, json_object_get(record, "hosts")) {
-		const json_t *body = json_object_get(answers, json_string_value(name) ?: "");
+		const struct vrms_reply *reply =
+		    vrms_replies_find(&answers, json_string_value(name) ?: "");
 
-		if (vrms_site_answered_state(body) != VRMS_SITE_WAITING &&
-		    !vrms_field_true(body, "self") && !is_too_old(body)) {
+		if (vrms_site_answered_state(reply) != VRMS_SITE_WAITING && !reply->is_self &&
+		    !reply->is_too_old) {
 			json_array_append(awaited, name);
 		}
 	}
@@ -319,20 +313,20 @@ static json_t *fetch_record(void)
 	}
 	do {
 		bool is_quorate = has_quorum();
-		json_auto_t *answers = NULL;
+		struct vrms_replies answers VRMS_CLEANUP(vrms_replies_done) = {0};
 		bool have_all = vrms_site_ask("state", SILENT_MS, &answers, NULL) == 0;
 
-		if (has_one_started(answers)) {
+		if (has_one_started(&answers)) {
 			return NULL;
 		}
-		VRMS_EACH_MEMBER (name, body, answers) {
-			json_t *record = json_object_get(json_object_get(body, "answer"), "record");
+		VRMS_EACH_REPLY (reply, &answers) {
+			json_t *record = json_object_get(reply->answer, "record");
 
 			if (json_is_array(json_object_get(record, "hosts"))) {
 				return json_incref(record);
 			}
-			have_all = have_all && !vrms_field_has(body, "alone") &&
-				   (vrms_field_has(body, "answer") || is_too_old(body));
+			have_all = have_all && answers.alone == NULL &&
+				   (reply->answer != NULL || reply->is_too_old);
 		}
 		if (!is_quorate) {
 			for_silent = vrms_deadline_in(NULL, SILENT_MS);
@@ -357,7 +351,8 @@ static void add_unknown_remotes(json_t *record)
 /* All hosts are released at the same moment, so that the VMs do not crowd onto the first ones. */
 static int wait_and_release(bool is_copy, struct vrms_error *error)
 {
-	json_auto_t *record = vrms_site_record(), *answers = NULL;
+	json_auto_t *record = vrms_site_record();
+	struct vrms_replies answers VRMS_CLEANUP(vrms_replies_done) = {0};
 
 	if (record == NULL) {
 		(void)release(NULL);

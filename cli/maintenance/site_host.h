@@ -35,11 +35,11 @@ enum {
 vrms_gather_answer_fn vrms_site_answer;
 
 /* Sends that request without further arguments to all hosts, as vrms_gather() does. */
-VRMS_MUST_CHECK int vrms_site_ask(const char *action, int64_t timeout_ms, json_t **ret_hosts,
-				  struct vrms_error *error);
+int vrms_site_ask(const char *action, int64_t timeout_ms, struct vrms_replies *replies,
+		  struct vrms_error *error);
 
-/* Returns the state in one host's member of the answers, or 0 if the host has not told it. */
-int vrms_site_answered_state(const json_t *body);
+/* Returns the state in a host's reply, or 0 if the host has not told it. */
+int vrms_site_answered_state(const struct vrms_reply *reply);
 
 /* Returns whether a program of that name runs on this host. */
 bool vrms_site_runs(const char *program);

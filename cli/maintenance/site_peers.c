@@ -23,15 +23,18 @@ enum {
 /* A host that has not taken the request yet counts too, because it may only be slower. */
 bool vrms_site_may_others_run_vms(void)
 {
-	json_auto_t *arguments = json_pack("{s:s}", "action", "state"), *hosts = NULL;
+	json_auto_t *arguments = json_pack("{s:s}", "action", "state");
+	struct vrms_replies hosts VRMS_CLEANUP(vrms_replies_done) = {0};
 
-	if (vrms_gather_ring("site", arguments, VRMS_SITE_STATE_MS, &hosts, NULL) < 0) {
+	if (vrms_gather(&(struct vrms_question){"site", arguments, VRMS_SITE_STATE_MS,
+						.route = VRMS_VIA_RING},
+			&hosts, NULL) < 0) {
 		return false;
 	}
-	VRMS_EACH_MEMBER (name, body, hosts) {
-		const json_t *answer = json_object_get(body, "answer");
+	VRMS_EACH_REPLY (reply, &hosts) {
+		const json_t *answer = reply->answer;
 
-		if (!vrms_field_true(body, "self") && vrms_field_true(answer, "runs_pacemaker") &&
+		if (!reply->is_self && vrms_field_true(answer, "runs_pacemaker") &&
 		    vrms_field_int(answer, "state") != VRMS_SITE_POWERING_OFF) {
 			return true;
 		}

@@ -112,15 +112,14 @@ static void wait_for_resources(void)
 /* Hosts that have a UPS each must not wait for each other. */
 static bool have_others_gone(void)
 {
-	json_auto_t *hosts = NULL;
+	struct vrms_replies hosts VRMS_CLEANUP(vrms_replies_done) = {0};
 
 	if (vrms_site_ask("state", VRMS_SITE_STATE_MS, &hosts, NULL) < 0) {
 		return false;
 	}
-	VRMS_EACH_MEMBER (name, body, hosts) {
-		if (vrms_field_has(body, "alone") ||
-		    (!vrms_field_true(body, "self") &&
-		     !vrms_field_true(json_object_get(body, "answer"), "runs_upsd"))) {
+	VRMS_EACH_REPLY (reply, &hosts) {
+		if (hosts.alone != NULL ||
+		    (!reply->is_self && !vrms_field_true(reply->answer, "runs_upsd"))) {
 			return false;
 		}
 	}

@@ -48,7 +48,7 @@ static void scrape_done(struct scrape *scrape)
 static json_t *ask_corosync(json_t *nothing)
 {
 	char *name VRMS_CLEANUP(vrms_freep) = NULL;
-	json_t *ring = json_pack("{s:o}", "node", vrms_facts_own_name());
+	json_t *ring = json_pack("{s:s}", "node", vrms_own_name(NULL));
 	uint32_t token_ms, consensus_ms;
 	cmap_handle_t map;
 

@@ -216,19 +216,20 @@ static int run_mute(const struct vrms_call *call, struct vrms_error *error)
 /* Has each host send to the target.  Returns an exit status or a negative errno. */
 static int test_target(const char *name, json_t *target, struct vrms_error *error)
 {
-	json_auto_t *arguments = json_pack("{s:O}", "target", target), *hosts = NULL;
-	int rc =
-	    vrms_gather("notify-send", arguments, NULL, VRMS_NOTIFY_SEND_ANSWER_MS, &hosts, error);
+	json_auto_t *arguments = json_pack("{s:O}", "target", target);
+	struct vrms_replies hosts VRMS_CLEANUP(vrms_replies_done) = {0};
+	int rc = vrms_gather(&(struct vrms_question){"notify-send", arguments,
+						     VRMS_NOTIFY_SEND_ANSWER_MS},
+			     &hosts, error);
 
-	VRMS_EACH_MEMBER (host, body, hosts) {
-		bool is_sent = vrms_field_has(body, "answer");
+	VRMS_EACH_REPLY (reply, &hosts) {
+		bool is_sent = reply->answer != NULL;
 
-		printf("%s from %s: %s%s\n", name, vrms_printable(host).text,
-		       is_sent ? "sent" : "failed: ",
-		       vrms_printable(vrms_field_text(body, "error")).text);
-		if (vrms_field_has(body, "alone")) {
+		printf("%s from %s: %s%s\n", name, vrms_printable(reply->host).text,
+		       is_sent ? "sent" : "failed: ", vrms_printable(reply->failure ?: "").text);
+		if (hosts.alone != NULL) {
 			printf("%s from the other hosts: not tried: %s\n", name,
-			       vrms_printable(vrms_field_text(body, "alone")).text);
+			       vrms_printable(hosts.alone).text);
 		}
 		rc = is_sent ? rc : VRMS_EXIT_NOT_SO;
 	}

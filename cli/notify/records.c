@@ -169,32 +169,30 @@ int vrms_notify_records_answer(const json_t *arguments, json_t **ret_answer,
 
 /* ---- the asking side */
 
-static bool comes_before(const json_t *bodies, const char *host, const char *other)
+static bool comes_before(const struct vrms_reply *one, const struct vrms_reply *other)
 {
-	bool runs = vrms_field_true(json_object_get(json_object_get(bodies, host), "answer"),
-				    "pacemaker"),
-	     other_runs = vrms_field_true(json_object_get(json_object_get(bodies, other), "answer"),
-					  "pacemaker");
+	bool runs = vrms_field_true(one->answer, "pacemaker");
+	bool other_runs = vrms_field_true(other->answer, "pacemaker");
 
-	return runs != other_runs ? runs : strcmp(host, other) < 0;
+	return runs != other_runs ? runs : strcmp(one->host, other->host) < 0;
 }
 
-static void take_answer(struct vrms_notify_records *records, const json_t *bodies, const char *host)
+static void take_answer(struct vrms_notify_records *records, const struct vrms_replies *replies,
+			const struct vrms_reply *reply)
 {
-	const json_t *body = json_object_get(bodies, host),
-		     *answer = json_object_get(body, "answer");
+	const json_t *answer = reply->answer;
 	size_t at = 0;
 
-	json_object_set(records->failed, "the other hosts", json_object_get(body, "alone"));
+	json_object_set_new(records->failed, "the other hosts", json_string(replies->alone));
 	if (answer == NULL) {
-		vrms_field_set_text(records->failed, host, vrms_field_text(body, "error"));
+		vrms_field_set_text(records->failed, reply->host, reply->failure);
 		return;
 	}
 	VRMS_EACH (other, records->hosts) {
-		at += comes_before(bodies, json_string_value(other), host);
+		at += comes_before(vrms_replies_find(replies, json_string_value(other)), reply);
 	}
-	json_array_insert_new(records->hosts, at, json_string(host));
-	records->is_sender = at == 0 ? vrms_field_true(body, "self") : records->is_sender;
+	json_array_insert_new(records->hosts, at, json_string(reply->host));
+	records->is_sender = at == 0 ? reply->is_self : records->is_sender;
 	records->is_busy = records->is_busy || vrms_field_true(answer, "busy");
 	merge(records->all, json_object_get(answer, "records"));
 }
@@ -206,8 +204,9 @@ static int exchange(struct vrms_notify_records *records, json_t *offered, json_t
 {
 	json_auto_t *arguments =
 	    json_pack("{s:o, s:O*}", "have", list_changes(records->all), "records", offered);
-	json_auto_t *bodies = NULL;
-	int rc = vrms_gather("notify-records", arguments, NULL, ANSWER_MS, &bodies, error);
+	struct vrms_replies replies VRMS_CLEANUP(vrms_replies_done) = {0};
+	int rc = vrms_gather(&(struct vrms_question){"notify-records", arguments, ANSWER_MS},
+			     &replies, error);
 
 	if (rc < 0) {
 		return rc;
@@ -215,15 +214,14 @@ static int exchange(struct vrms_notify_records *records, json_t *offered, json_t
 	json_array_clear(records->hosts);
 	json_object_clear(records->failed);
 	records->is_sender = records->is_busy = false;
-	VRMS_EACH_MEMBER (host, body, bodies) {
-		take_answer(records, bodies, host);
+	VRMS_EACH_REPLY (reply, &replies) {
+		take_answer(records, &replies, reply);
 	}
-	VRMS_EACH_MEMBER (host, body, bodies) {
-		const json_t *have = json_object_get(json_object_get(body, "answer"), "have");
+	VRMS_EACH_REPLY (reply, &replies) {
+		const json_t *have = json_object_get(reply->answer, "have");
 
 		if (json_array_size(records->hosts) == 0) {
-			return vrms_error_set(error, -EREMOTEIO, "%s: %s", host,
-					      vrms_field_text(body, "error"));
+			return vrms_reply_check(reply, error);
 		}
 		if (have != NULL && lacking != NULL) {
 			json_object_update_new(lacking, find_newer(records->all, have));

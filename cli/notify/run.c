@@ -29,13 +29,10 @@ static int send_from_any(const struct vrms_notify_records *records, json_t *targ
 	const json_t *host =
 	    json_array_get(records->hosts, 1 + (size_t)vrms_clock_date_s() / 60 % others);
 	json_auto_t *arguments = json_pack("{s:O, s:O*}", "target", target, "message", message);
-	json_auto_t *answer = NULL;
-	struct vrms_error ignored;
+	const struct vrms_question question = {"notify-send", arguments, VRMS_NOTIFY_SEND_ANSWER_MS,
+					       json_string_value(host)};
 
-	return vrms_gather_one("notify-send", arguments, json_string_value(host),
-			       VRMS_NOTIFY_SEND_ANSWER_MS, &answer, &ignored) < 0
-		   ? rc
-		   : 0;
+	return vrms_gather_one(&question, NULL, NULL) < 0 ? rc : 0;
 }
 
 /* Stores the ledger if it differs from the stored one. */

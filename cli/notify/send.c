@@ -197,7 +197,7 @@ int vrms_notify_send(const json_t *target, const json_t *message, struct vrms_er
 
 static json_t *make_test_message(void)
 {
-	struct vrms_format subject = vrms_format("Test of VRMS from %s", vrms_gather_own_name());
+	struct vrms_format subject = vrms_format("Test of VRMS from %s", vrms_own_name(NULL));
 
 	return json_pack("{s:s, s:I, s:s, s:b, s:s, s:s}", "id",
 			 vrms_format("test-%lld", (long long)vrms_wall_us()).text, "at_s",

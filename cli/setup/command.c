@@ -173,18 +173,19 @@ static void print_measured(const char *name, const json_t *host)
 
 static int offer_tuning(struct vrms_setup *setup, const struct settings *settings)
 {
-	json_auto_t *hosts = NULL;
-	int rc =
-	    vrms_gather("facts", NULL, NULL, vrms_facts_limit_ms(setup->facts.cib, VRMS_FACTS_MS),
-			&hosts, setup->error);
+	struct vrms_replies hosts VRMS_CLEANUP(vrms_replies_done) = {0};
+	int rc = vrms_gather(&(struct vrms_question){"facts", NULL,
+						     vrms_facts_limit_ms(setup->facts.cib,
+									 VRMS_FACTS_MS)},
+			     &hosts, setup->error);
 
 	if (rc < 0) {
 		return vrms_error_wrap(setup->error, rc, "all but the tuning is set up");
 	}
 	puts("\n# Tuning: a dead host is noticed after 2.2 tokens, and a host that freezes\n"
 	     "# for two tokens is fenced. vrmsd would set the longest token that a host needs:");
-	VRMS_EACH_MEMBER (name, body, hosts) {
-		print_measured(name, json_object_get(body, "answer"));
+	VRMS_EACH_REPLY (reply, &hosts) {
+		print_measured(reply->host, reply->answer);
 	}
 	if (!may_ask(settings) ||
 	    vrms_confirm("Let vrmsd shorten the token of the whole cluster?", false, NULL) < 0) {
@@ -263,13 +264,13 @@ static int note_errors(struct vrms_setup *setup)
 static void find_left(struct vrms_setup *setup)
 {
 	const struct vrms_cib *cib = setup->facts.cib;
-	json_auto_t *answers = NULL;
-	int rc = vrms_gather("pulse", NULL, NULL, VRMS_FACTS_MS, &answers, NULL);
+	struct vrms_replies answers VRMS_CLEANUP(vrms_replies_done) = {0};
 
+	vrms_gather(&(struct vrms_question){"pulse", NULL, VRMS_FACTS_MS, .cib = cib}, &answers,
+		    NULL);
 	for (int i = 0; cib != NULL && i < vrms_cib_node_count(cib); i++) {
 		const struct vrms_cib_node *node = vrms_cib_node(cib, i);
-		const json_t *pulse =
-		    rc < 0 ? NULL : json_object_get(json_object_get(answers, node->name), "answer");
+		const json_t *pulse = vrms_replies_find(&answers, node->name)->answer;
 		bool is_left =
 		    setup->observe_only
 			? !vrms_field_true(pulse, "trial")

@@ -44,9 +44,11 @@ static const struct {
 static int collect(const struct settings *settings, json_t *digests, json_t *unread,
 		   struct vrms_error *error)
 {
-	json_auto_t *hosts = NULL;
+	struct vrms_replies hosts VRMS_CLEANUP(vrms_replies_done) = {0};
 	int rc =
-	    settings->from != NULL ? 0 : vrms_gather("trial", NULL, NULL, ANSWER_MS, &hosts, error);
+	    settings->from != NULL
+		? 0
+		: vrms_gather(&(struct vrms_question){"trial", NULL, ANSWER_MS}, &hosts, error);
 
 	if (rc < 0) {
 		return rc;
@@ -62,11 +64,11 @@ static int collect(const struct settings *settings, json_t *digests, json_t *unr
 			json_array_append(digests, digest);
 		}
 	}
-	VRMS_EACH_MEMBER (host, body, hosts) {
-		if (vrms_field_find(digests, "host", host) == NULL) {
-			vrms_field_set_text(json_object_get(body, "answer"), "host", host);
-			json_array_append(digests, json_object_get(body, "answer"));
-			json_object_set(unread, host, json_object_get(body, "error"));
+	VRMS_EACH_REPLY (reply, &hosts) {
+		if (vrms_field_find(digests, "host", reply->host) == NULL) {
+			vrms_field_set_text(reply->answer, "host", reply->host);
+			json_array_append(digests, reply->answer);
+			json_object_set_new(unread, reply->host, json_string(reply->failure));
 		}
 	}
 	if (json_array_size(digests) == 0) {

@@ -16,22 +16,20 @@ enum { ANSWER_MS = 20000, NAMES_SHOWN = 3 };
  * could not be read. */
 static int ask_members(json_t *observations, json_t *unread, struct vrms_error *error)
 {
-	json_auto_t *hosts = NULL;
-	int rc = vrms_gather("losses", NULL, NULL, ANSWER_MS, &hosts, error);
+	struct vrms_replies hosts VRMS_CLEANUP(vrms_replies_done) = {0};
+	int rc = vrms_gather(&(struct vrms_question){"losses", NULL, ANSWER_MS}, &hosts, error);
 	bool has_one = false;
 
-	VRMS_EACH_MEMBER (host, body, hosts) {
-		has_one = has_one || vrms_field_has(body, "answer");
-		json_array_extend(observations,
-				  json_object_get(json_object_get(body, "answer"), "losses"));
-		json_object_set(unread, host, json_object_get(body, "error"));
-		json_object_set(unread, "other hosts", json_object_get(body, "alone"));
+	VRMS_EACH_REPLY (reply, &hosts) {
+		has_one = has_one || reply->answer != NULL;
+		json_array_extend(observations, json_object_get(reply->answer, "losses"));
+		json_object_set_new(unread, reply->host, json_string(reply->failure));
+		json_object_set_new(unread, "other hosts", json_string(hosts.alone));
 	}
 	if (rc == 0 && !has_one) {
-		const json_t *body = json_object_iter_value(json_object_iter(hosts));
-
-		return vrms_error_set(error, -EIO, "no journal could be read: %s",
-				      vrms_printable(vrms_field_text(body, "error")).text);
+		return vrms_error_set(
+		    error, -EIO, "no journal could be read: %s",
+		    vrms_printable(hosts.count > 0 ? hosts.rows->failure : "").text);
 	}
 	return rc;
 }

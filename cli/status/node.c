@@ -54,8 +54,9 @@ static void find_links(json_t *host, const json_t *hosts)
 	json_auto_t *answer = NULL;
 	struct vrms_error error;
 
-	if (vrms_gather_one("links", NULL, vrms_field_text(host, "name"), LINKS_MS, &answer,
-			    &error) < 0) {
+	if (vrms_gather_one(&(struct vrms_question){"links", NULL, LINKS_MS,
+						    vrms_field_text(host, "name")},
+			    &answer, &error) < 0) {
 		vrms_field_set_text(host, "no_links", error.text);
 		return;
 	}

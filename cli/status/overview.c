@@ -20,26 +20,6 @@
 
 enum { ANSWER_MS = 3000, CONFIGS_MS = 3000 };
 
-/* Returns the host's name as the CIB spells it, which may be without the domain. */
-static const char *name_host(const struct vrms_cib *cib, const char *name)
-{
-	char *first VRMS_CLEANUP(vrms_freep) = strndup(name, strcspn(name, "."));
-
-	if (cib == NULL) {
-		return name;
-	}
-	int node = vrms_cib_find_node(cib, name);
-
-	node = node >= 0 ? node : vrms_cib_find_node(cib, first);
-	for (int i = 0; node < 0 && i < vrms_cib_node_count(cib); i++) {
-		const char *id = vrms_cib_node(cib, i)->id;
-
-		/* If corosync's node list has no names, a host is known by its id. */
-		node = id != NULL && strcmp(id, name) == 0 ? i : node;
-	}
-	return node >= 0 ? vrms_cib_node(cib, node)->name : name;
-}
-
 /* Returns why the host's libvirt has not answered, or NULL.  A host that only votes needs none. */
 static json_t *libvirt_error_of(const struct vrms_cib *cib, const char *host, const json_t *answer)
 {
@@ -51,37 +31,31 @@ static json_t *libvirt_error_of(const struct vrms_cib *cib, const char *host, co
 
 static void ask_hosts(struct vrms_overview *overview, const json_t *arguments)
 {
-	json_auto_t *given = json_object(), *hosts = NULL;
+	json_auto_t *given = json_object();
 	json_auto_t *copies = vrms_store_copies(VRMS_DEFINITIONS_FOLDER);
-	struct vrms_error error;
+	struct vrms_replies replies VRMS_CLEANUP(vrms_replies_done) = {0};
+	struct vrms_question question = {"host", given, ANSWER_MS, .cib = overview->cib,
+					 .answer_here = vrms_answer_host};
 
 	json_object_update(given, (json_t *)arguments);
 	json_object_set_new(given, "copies_digest", vrms_answer_copies_digest(copies));
-	if (!vrms_field_is(given, "only", "")) {
-		hosts = json_pack("{s:{s:b}}", vrms_field_text(given, "only"), "self", true);
-	} else if (vrms_field_true(given, "no_daemon") ||
-		   vrms_gather("host", given, NULL, ANSWER_MS, &hosts, &error) < 0) {
-
-		hosts = json_pack("{s:{s:b}}", vrms_gather_own_name(), "self", true);
-		json_object_set_new(given, "no_daemon", json_true());
+	if (!vrms_field_is(given, "only", "") || vrms_field_true(given, "no_daemon")) {
+		question.route = VRMS_VIA_CALL;
 	}
-	VRMS_EACH_MEMBER (name, body, hosts) {
-		const char *host = name_host(overview->cib, name);
-		json_t *answer;
+	if (!vrms_field_is(given, "only", "")) {
+		question.host = vrms_own_name_in(overview->cib, vrms_field_text(given, "only"));
+	}
+	vrms_gather(&question, &replies, NULL);
+	VRMS_EACH_REPLY (reply, &replies) {
+		json_auto_t *failure = json_string(reply->failure);
 
-		/* While the ring is broken, vrmsd does not deliver even this host's answer. */
-		if (vrms_field_true(body, "self") && !vrms_field_has(body, "answer") &&
-		    vrms_answer_host(given, &answer, &error) == 0) {
-			json_object_set_new(body, "answer", answer);
+		if (vrms_field_true(reply->answer, "same_copies")) {
+			json_object_set(reply->answer, "copies", copies);
 		}
-		answer = json_object_get(body, "answer");
-		if (vrms_field_true(answer, "same_copies")) {
-			json_object_set(answer, "copies", copies);
-		}
-		json_object_set(overview->answers, host, answer);
-		json_object_set(overview->silent, host,
-				answer == NULL ? json_object_get(body, "error")
-					       : libvirt_error_of(overview->cib, host, answer));
+		json_object_set(overview->answers, reply->host, reply->answer);
+		json_object_set(overview->silent, reply->host,
+				failure
+				    ?: libvirt_error_of(overview->cib, reply->host, reply->answer));
 	}
 }
 

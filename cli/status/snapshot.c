@@ -27,9 +27,9 @@ static json_t *without_daemon(const struct vrms_cib *cib, const char *why)
 {
 
 	return json_pack("{s:b, s:s, s:b, s:b, s:i, s:i, s:{}, s:[], s:s}", "ok", true, "node",
-			 vrms_format("%s", vrms_gather_own_name()).text, "attached", false,
-			 "quorate", vrms_cib_has_quorum(cib, true), "ring", 0, "ring_age_ms", 0,
-			 "tuning", "members", "no_vrmsd", why);
+			 vrms_format("%s", vrms_own_name(NULL)).text, "attached", false, "quorate",
+			 vrms_cib_has_quorum(cib, true), "ring", 0, "ring_age_ms", 0, "tuning",
+			 "members", "no_vrmsd", why);
 }
 
 static json_t *ask_backups(const json_t *before)

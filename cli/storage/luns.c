@@ -113,25 +113,26 @@ static bool has_no_label(const char *path)
 int vrms_luns_check_no_group(struct vrms_task *task, const struct vrms_luns *luns)
 {
 	json_auto_t *request = json_pack("{ss ss}", "verb", "volumes", "group", luns->group);
-	json_auto_t *hosts = NULL;
-	int rc = vrms_gather("storage", request, NULL, ASK_MS, &hosts, task->error);
+	struct vrms_replies hosts VRMS_CLEANUP(vrms_replies_done) = {0};
+	int rc =
+	    vrms_gather(&(struct vrms_question){"storage", request, ASK_MS}, &hosts, task->error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	VRMS_EACH_MEMBER (host, body, hosts) {
-		const char *reason = vrms_field_text(body, "error");
+	VRMS_EACH_REPLY (reply, &hosts) {
+		const char *reason = reply->failure;
 
-		if (vrms_field_has(body, "answer")) {
+		if (reply->answer != NULL) {
 			return vrms_error_set(
 			    task->error, -ESTALE,
 			    "%s has a group %s that this host does not see: run \"vrms "
 			    "storage add %s\" there first",
-			    host, luns->group, luns->group);
+			    reply->host, luns->group, luns->group);
 		}
 		if (json_array_size(luns->listed) == 0 && strstr(reason, VRMS_VG_UNKNOWN) == NULL) {
 			return vrms_error_set(task->error, -ESTALE,
-					      "%s may have a group %s already: %s", host,
+					      "%s may have a group %s already: %s", reply->host,
 					      luns->group, reason);
 		}
 	}

@@ -120,9 +120,11 @@ static int ask_host(struct vrms_task *task, const char *verb, json_t **ret_answe
 		json_array_append_new(json_object_get(request, "paths"),
 				      json_string(task->args[i]));
 	}
-	return task->options.on == NULL ? vrms_peers_answer(request, ret_answer, task->error)
-					: vrms_gather_one("storage", request, task->options.on,
-							  MAP_MS, ret_answer, task->error);
+	return task->options.on == NULL
+		   ? vrms_peers_answer(request, ret_answer, task->error)
+		   : vrms_gather_one(&(struct vrms_question){"storage", request, MAP_MS,
+							     task->options.on},
+				     ret_answer, task->error);
 }
 
 static int work_activate(struct vrms_task *task)
@@ -159,7 +161,7 @@ static int work_tidy(struct vrms_task *task)
 	closefrom(STDERR_FILENO + 1);
 	if (vrms_peers_is_confined()) {
 		return vrms_task_spawn(task,
-				       VRMS_ARGV(VRMS_PEERS_UNCONFINED, "storage", "tidy",
+				       VRMS_ARGV(VRMS_UNCONFINED_VRMS, "storage", "tidy",
 						 task->options.mappings ? "--mappings" : NULL));
 	}
 	if (task->options.mappings) {

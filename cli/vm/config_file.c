@@ -167,13 +167,13 @@ static int check_copies(struct vrms_task *task, const struct vrms_managed_vm *vm
 {
 	json_t *request =
 	    json_pack("{ss ss ss}", "verb", "compare", "path", vm->config, "xml", xml);
-	json_t *answers = vrms_hosts_ask_all(task, vm, request);
+	const struct vrms_replies replies = vrms_hosts_ask_all(task, vm, request);
 	json_auto_t *problems = json_array();
 
-	VRMS_EACH_MEMBER (host, answer, answers) {
-		if (vrms_fit_may_run_on(task, vm, host) &&
-		    (is_synchronized(vm->config) || !vrms_field_true(answer, "afar"))) {
-			vrms_hosts_add_problems(host, answer, NULL, problems);
+	VRMS_EACH_REPLY (reply, &replies) {
+		if (reply->failure != NULL && vrms_fit_may_run_on(task, vm, reply->host) &&
+		    (is_synchronized(vm->config) || reply->is_self || !reply->is_direct)) {
+			VRMS_PROBLEM(problems, "%s: %s", reply->host, reply->failure);
 		}
 	}
 	return report_problems(

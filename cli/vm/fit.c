@@ -39,11 +39,12 @@ bool vrms_fit_may_run_on(struct vrms_task *task, const struct vrms_managed_vm *v
 }
 
 static void report_unchecked(struct vrms_task *task, const struct vrms_managed_vm *vm,
-			     const json_t *answers)
+			     const struct vrms_replies *replies)
 {
 	for (int i = 0; task->cib != NULL && i < vrms_cib_node_count(task->cib); i++) {
 		const struct vrms_cib_node *node = vrms_cib_node(task->cib, i);
-		bool is_remote = vrms_field_true(json_object_get(answers, node->name), "afar");
+		const struct vrms_reply *reply = vrms_replies_find(replies, node->name);
+		bool is_remote = reply->is_direct && !reply->is_self;
 
 		if ((is_remote || !node->is_online) && node->kind != VRMS_CIB_NODE_GUEST &&
 		    vrms_fit_may_run_on(task, vm, node->name)) {
@@ -102,16 +103,16 @@ static int pin_machine_type(struct vrms_task *task, struct vrms_xml_edit *defini
 }
 
 /* Returns libvirt's reason if some host refuses the definition and none accepts it, or NULL. */
-static const char *find_refusal(json_t *fits)
+static const char *find_refusal(const struct vrms_replies *replies)
 {
 	const char *reason = NULL;
 
-	VRMS_EACH_MEMBER (host, fit, fits) {
-		if (vrms_field_true(fit, "valid")) {
+	VRMS_EACH_REPLY (reply, replies) {
+		if (vrms_field_true(reply->answer, "valid")) {
 			return NULL;
 		}
-		if (vrms_field_has(fit, "invalid")) {
-			reason = vrms_field_text(fit, "invalid");
+		if (vrms_field_has(reply->answer, "invalid")) {
+			reason = vrms_field_text(reply->answer, "invalid");
 		}
 	}
 	return reason;
@@ -146,17 +147,22 @@ static void keep_to_able_hosts(struct vrms_task *task, const struct vrms_managed
 	}
 }
 
-static int report_problems(struct vrms_task *task, const struct vrms_managed_vm *vm, json_t *fits,
-			   json_t *home, json_t *unable)
+static int report_problems(struct vrms_task *task, const struct vrms_managed_vm *vm,
+			   const struct vrms_replies *replies, json_t *fits, json_t *home,
+			   json_t *unable)
 {
 	json_auto_t *problems = json_array();
 	bool has_several = json_object_size(fits) > 1;
 
 	VRMS_EACH_MEMBER (host, fit, fits) {
+		const char *failure = vrms_replies_find(replies, host)->failure;
 		size_t before = json_array_size(problems);
 
+		if (failure != NULL) {
+			VRMS_PROBLEM(problems, "%s: %s", host, failure);
+		}
 		vrms_hosts_add_problems(host, fit, home, problems);
-		if (json_array_size(problems) > before && !vrms_field_has(fit, "failure")) {
+		if (json_array_size(problems) > before && failure == NULL) {
 			json_object_set_new(unable, host, json_true());
 		}
 	}
@@ -199,33 +205,35 @@ int vrms_fit_check(struct vrms_task *task, const struct vrms_managed_vm *vm,
 
 	vrms_task_progress(task, "asking the hosts");
 	json_object_set_new(request, "validate", json_boolean(step != VRMS_FIT_AGAIN));
-	json_t *answers = vrms_hosts_ask_all(task, vm, request);
+	const struct vrms_replies replies = vrms_hosts_ask_all(task, vm, request);
 
-	VRMS_EACH_MEMBER (host, fit, answers) {
+	VRMS_EACH_REPLY (reply, &replies) {
+		const char *host = reply->host;
+
 		if (!vrms_fit_may_run_on(task, vm, host)) {
 			continue;
 		}
 		/* A host that only votes needs no libvirt.  The new VM is kept away from it too. */
-		if (vm->id != NULL && task->options.only == NULL &&
-		    vrms_field_has(fit, "failure") && vrms_fit_only_votes(task, host)) {
+		if (vm->id != NULL && task->options.only == NULL && reply->failure != NULL &&
+		    vrms_fit_only_votes(task, host)) {
 			json_object_set_new(unable, host, json_true());
 		} else {
-			json_object_set(fits, host, fit);
+			json_object_set(fits, host, reply->answer ?: json_null());
 		}
 	}
 	json_t *home =
 	    json_object_get(fits, vm->host) ?: json_object_iter_value(json_object_iter(fits));
 
-	if (step == VRMS_FIT_EDITED && find_refusal(answers) != NULL) {
+	if (step == VRMS_FIT_EDITED && find_refusal(&replies) != NULL) {
 		return vrms_error_set(task->error, -EINVAL, "libvirt refuses the definition: %s",
-				      find_refusal(answers));
+				      find_refusal(&replies));
 	}
 	if (step != VRMS_FIT_AGAIN) {
-		report_unchecked(task, vm, answers);
+		report_unchecked(task, vm, &replies);
 		report_local_state(task, vm, fits, home);
 	}
 	allow_unsafe_migration(vm, fits, home);
-	int rc = report_problems(task, vm, fits, home, unable);
+	int rc = report_problems(task, vm, &replies, fits, home, unable);
 
 	return rc < 0 || vm->id == NULL || step == VRMS_FIT_AGAIN
 		   ? rc

@@ -260,12 +260,14 @@ int vrms_work_log(struct vrms_task *task)
 		return rc;
 	}
 	vrms_task_exit_on_signal(true);
-	json_t *answers = vrms_hosts_ask_all(task, vm, VRMS_REQUEST("events"));
+	const struct vrms_replies replies = vrms_hosts_ask_all(task, vm, VRMS_REQUEST("events"));
 
-	VRMS_EACH_MEMBER (host, answer, answers) {
-		if (json_array_size(json_object_get(answer, "events")) > 0) {
-			vrms_task_print(task, "events", "--- journal of %s", host);
-			vrms_task_print_all(task, "events", json_object_get(answer, "events"));
+	VRMS_EACH_REPLY (reply, &replies) {
+		json_t *events = json_object_get(reply->answer, "events");
+
+		if (json_array_size(events) > 0) {
+			vrms_task_print(task, "events", "--- journal of %s", reply->host);
+			vrms_task_print_all(task, "events", events);
 		}
 	}
 	const char *host = last_host(task, vm);

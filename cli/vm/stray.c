@@ -145,19 +145,20 @@ int vrms_command_find_domain(const struct vrms_call *call, struct vrms_error *er
 {
 	json_auto_t *request =
 	    json_pack("{ss ss ss*}", "verb", "state", "name", call->argv[0], "uri", call->argv[2]);
-	json_auto_t *hosts = NULL;
-	int rc = vrms_gather("vm", request, NULL, VRMS_DOMAINS_ASK_MS, &hosts, error);
+	struct vrms_replies replies VRMS_CLEANUP(vrms_replies_done) = {0};
+	int rc = vrms_gather(&(struct vrms_question){"vm", request, VRMS_DOMAINS_ASK_MS}, &replies,
+			     error);
 
-	VRMS_EACH_MEMBER (host, entry, hosts) {
-		const json_t *answer = json_object_get(entry, "answer");
+	VRMS_EACH_REPLY (reply, &replies) {
+		const json_t *answer = reply->answer;
 		/* An older release gives no UUID. */
 		bool is_same = strcmp(call->argv[1], "any") == 0 ||
 			       !vrms_field_has(answer, "uuid") ||
 			       vrms_field_is(answer, "uuid", call->argv[1]);
 
-		if (is_same && !vrms_field_true(entry, "self") && vrms_field_has(answer, "state") &&
+		if (is_same && !reply->is_self && vrms_field_has(answer, "state") &&
 		    !vrms_field_is(answer, "state", "stopped")) {
-			puts(host);
+			puts(reply->host);
 			break;
 		}
 	}

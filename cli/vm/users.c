@@ -57,7 +57,9 @@ static json_t *ask_for_old_host(struct vrms_task *task, const char *host, json_t
 	json_t *others = json_array(), *answer = NULL;
 
 	vrms_managed_vms_ask_hosts(task);
-	VRMS_EACH (row, json_object_get(json_object_get(task->domains, host), "domains")) {
+	const struct vrms_reply *listed = vrms_replies_find(&task->domains, host);
+
+	VRMS_EACH (row, json_object_get(listed->answer, "domains")) {
 		json_array_append_new(others,
 				      json_pack("{ss sO* sb}", "name", vrms_field_text(row, "name"),
 						"disks", json_object_get(row, "disks"), "read_only",
@@ -66,8 +68,7 @@ static json_t *ask_for_old_host(struct vrms_task *task, const char *host, json_t
 	json_t *request =
 	    json_pack("{ss sO so}", "verb", "users", "subjects", subjects, "others", others);
 
-	return vrms_hosts_ask(task, NULL, NULL, request, &answer) < 0 ||
-		       vrms_field_has(task->silent, host)
+	return vrms_hosts_ask(task, NULL, NULL, request, &answer) < 0 || listed->failure != NULL
 		   ? NULL
 		   : answer;
 }
@@ -83,11 +84,12 @@ static json_t *ask(struct vrms_task *task, json_t *subjects, int timeout_ms)
 	if (timeout_ms > 0) {
 		vrms_field_set_int(request, "timeout_ms", timeout_ms);
 	}
-	json_t *answers = vrms_hosts_ask_reachable(task, request);
+	const struct vrms_replies replies = vrms_hosts_ask_reachable(task, request);
 
-	VRMS_EACH_MEMBER (host, given, answers) {
-		bool is_old = strstr(vrms_field_text(given, "failure"), "know the request") != NULL;
-		const json_t *answer = is_old ? ask_for_old_host(task, host, subjects) : given;
+	VRMS_EACH_REPLY (reply, &replies) {
+		const char *host = reply->host;
+		const json_t *answer =
+		    reply->is_too_old ? ask_for_old_host(task, host, subjects) : reply->answer;
 
 		VRMS_EACH (conflict, json_object_get(answer, "conflicts")) {
 			vrms_field_set_text(conflict, "host", host);
@@ -96,8 +98,8 @@ static json_t *ask(struct vrms_task *task, json_t *subjects, int timeout_ms)
 		json_object_set(result, "unknown", json_object_get(answer, "unknown"));
 		/* A host that only votes needs no libvirt.  One that hangs may still have domains.
 		 */
-		if (!vrms_field_true(answer, "listed") && !vrms_field_true(given, "offline") &&
-		    (vrms_field_has(given, "failure") || !vrms_fit_only_votes(task, host))) {
+		if (!vrms_field_true(answer, "listed") && !reply->is_offline &&
+		    (reply->failure != NULL || !vrms_fit_only_votes(task, host))) {
 			vrms_field_set_text(result, "silent", host);
 		}
 	}

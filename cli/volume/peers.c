@@ -8,6 +8,7 @@
 
 #include "cli/volume/writer.h"
 #include "cluster/cib_query.h"
+#include "cluster/verbs.h"
 #include "common/child.h"
 #include "common/host.h"
 #include "common/remote_hosts.h"
@@ -156,10 +157,7 @@ static int store(const json_t *request, json_t *answer, struct vrms_error *error
 			     error);
 }
 
-static const struct {
-	const char *name;
-	int (*run)(const json_t *request, json_t *answer, struct vrms_error *error);
-} handlers[] = {
+static const struct vrms_verb handlers[] = {
     {"map", map},           {"unmap", unmap},
     {"refresh", refresh},   {"mappings", report_mappings},
     {"check", check_free},  {"labels", report_labels},
@@ -169,24 +167,15 @@ static const struct {
 
 static int answer_unconfined(const json_t *request, json_t **ret_answer, struct vrms_error *error)
 {
-	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	char *input VRMS_CLEANUP(vrms_freep) = json_dumps(request, JSON_COMPACT);
-	const struct vrms_child_spec spec = {.argv = VRMS_ARGV(VRMS_PEERS_UNCONFINED, "answer",
-							       "storage"),
-					     .input = input,
-					     .timeout_ms = ASK_MS};
-	int rc = vrms_child_run(&spec, &result, error);
-	if (rc < 0) {
-		return rc;
-	}
-	json_auto_t *body = json_loads(result.output, 0, NULL);
+	const struct vrms_question question = {"storage", request, ASK_MS, vrms_host_name(),
+					       .route = VRMS_VIA_SYSTEMD};
+	struct vrms_replies replies VRMS_CLEANUP(vrms_replies_done) = {0};
 
-	if (!vrms_field_has(body, "answer")) {
-		return vrms_error_set(error, -EIO, "%s",
-				      body != NULL ? vrms_field_text(body, "error")
-						   : result.errors);
+	vrms_gather(&question, &replies, NULL);
+	if (replies.rows->failure != NULL) {
+		return vrms_error_set(error, -EIO, "%s", replies.rows->failure);
 	}
-	*ret_answer = json_incref(json_object_get(body, "answer"));
+	*ret_answer = json_incref(replies.rows->answer);
 	return 0;
 }
 
@@ -204,17 +193,13 @@ int vrms_peers_answer(const json_t *request, json_t **ret_answer, struct vrms_er
 	if (vrms_peers_is_confined()) {
 		return answer_unconfined(request, ret_answer, error);
 	}
-	for (size_t i = 0; i < VRMS_COUNT_OF(handlers); i++) {
-		if (vrms_field_is(request, "verb", handlers[i].name)) {
-			json_auto_t *answer = json_object();
-			int rc = handlers[i].run(request, answer, error);
+	const struct vrms_verb *verb =
+	    VRMS_VERB_FIND(handlers, vrms_field_text(request, "verb"), error);
 
-			*ret_answer = rc < 0 ? NULL : VRMS_TAKE(answer);
-			return rc;
-		}
+	if (verb == NULL) {
+		return -ENOSYS;
 	}
-	return vrms_error_set(error, -ENOSYS, "this vrms does not know the request '%s'",
-			      vrms_field_text(request, "verb"));
+	return vrms_verb_run(verb, request, ret_answer, error);
 }
 
 /* vm-watch's list of the remote hosts may be missing or late, so the CIB says who had to answer. */
@@ -244,7 +229,7 @@ static int check_remote_hosts(const json_t *answers, bool needs_all, struct vrms
 int vrms_peers_ask(struct vrms_task *task, json_t *request, bool needs_all, json_t **ret_answers)
 {
 	json_t *answers = vrms_task_own(task, json_object()), *listed = NULL;
-	json_auto_t *hosts = NULL;
+	struct vrms_replies replies VRMS_CLEANUP(vrms_replies_done) = {0};
 
 	vrms_task_own(task, request);
 	if (ret_answers != NULL) {
@@ -256,14 +241,13 @@ int vrms_peers_ask(struct vrms_task *task, json_t *request, bool needs_all, json
 		return rc;
 	}
 	json_object_set_new(request, "lacks_relay_key", json_boolean(!vrms_remote_has_relay_key()));
-	rc = vrms_gather("storage", request, NULL, ASK_MS, &hosts, task->error);
-	VRMS_EACH_MEMBER (host, body, hosts) {
-		bool is_alone = vrms_field_has(body, "alone");
-
-		if (is_alone ||
-		    json_object_set(answers, host, json_object_get(body, "answer")) < 0) {
-			rc = vrms_error_set(task->error, -EREMOTEIO, "%s: %s", host,
-					    vrms_field_text(body, is_alone ? "alone" : "error"));
+	rc =
+	    vrms_gather(&(struct vrms_question){"storage", request, ASK_MS}, &replies, task->error);
+	VRMS_EACH_REPLY (reply, &replies) {
+		if (replies.alone != NULL ||
+		    json_object_set(answers, reply->host, reply->answer) < 0) {
+			rc = vrms_error_set(task->error, -EREMOTEIO, "%s: %s", reply->host,
+					    replies.alone ?: reply->failure);
 		}
 	}
 	VRMS_EACH (name, listed) {

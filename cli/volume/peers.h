@@ -25,10 +25,7 @@ VRMS_MUST_CHECK int vrms_peers_ask(struct vrms_task *task, json_t *request, bool
 				   json_t **ret_answers);
 
 /* Returns whether this process runs in vrmsd's systemd unit, which may not use device-mapper.  Such
- * a process has to run its work with the command in VRMS_PEERS_UNCONFINED. */
+ * a process has to run its work with the command in VRMS_UNCONFINED_VRMS. */
 bool vrms_peers_is_confined(void);
-#define VRMS_PEERS_UNCONFINED                                                                    \
-	"systemd-run", "--quiet", "--wait", "--pipe", "--collect", "--setenv=VRMS_UNCONFINED=1", \
-	    "--", "vrms"
 
 #endif

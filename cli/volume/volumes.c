@@ -412,8 +412,6 @@ int vrms_volumes_answer(const json_t *request, json_t **ret_answer, struct vrms_
 	vrms_task_init(&task, &options, stderr, error);
 	int rc = take_step(&task, request);
 
-	*ret_answer = json_pack("{si so sO*}", "errno", rc < 0 ? -rc : 0, "text",
-				vrms_json_message("%s", rc < 0 ? error->text : ""), "notes",
-				json_object_get(task.report, "notes"));
-	return 0;
+	*ret_answer = json_pack("{sO*}", "notes", json_object_get(task.report, "notes"));
+	return rc;
 }

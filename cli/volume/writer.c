@@ -158,15 +158,13 @@ int vrms_writer_ask_ring(struct vrms_task *task, json_t *request)
 				      "this host knows of no host of the ring that is online");
 	}
 	vrms_field_set_int(request, "lock_ms", lock_limit_ms(task));
-	int rc = vrms_gather_one("volume", request, host, timeout_ms, &answer, task->error);
-	json_int_t number = vrms_field_int(answer, "errno");
+	int rc = vrms_gather_one(&(struct vrms_question){"volume", request, timeout_ms, host},
+				 &answer, task->error);
 
 	VRMS_EACH (note, json_object_get(answer, "notes")) {
 		vrms_task_print(task, "notes", "%s", json_string_value(note) ?: "");
 	}
-	return number <= 0 ? rc
-			   : vrms_error_set(task->error, -(int)MIN(number, EHWPOISON), "%s: %s",
-					    host, vrms_field_text(answer, "text"));
+	return rc;
 }
 
 int vrms_writer_begin(struct vrms_writer *writer, struct vrms_task *task)

@@ -6,6 +6,7 @@
 
 #include "common/field.h"
 #include "common/utf8.h"
+#include "quorum/api/questions.h"
 #include "quorum/daemon/gather_group.h"
 #include "quorum/daemon/job.h"
 
@@ -45,52 +46,28 @@ struct vrms_daemon_gather {
 
 struct row {
 	const char *name;
-	bool needs_root; /* it changes something, or its answer is not for the group haclient */
-	bool is_ordered; /* its requests are answered one by one, in corosync's order of delivery */
-	/* Answers from memory and must not block, with the contract of vrms_gather_answer_fn in
-	 * cluster/gather.h.  If it is NULL, the job "vrms answer NAME" answers. */
-	int (*answer)(struct vrms_daemon *daemon, const json_t *arguments, json_t **ret_answer,
-		      struct vrms_error *error);
+	enum vrms_question_access access;
 };
 
-static int answer_pulse(struct vrms_daemon *daemon, const json_t *arguments, json_t **ret_answer,
-			struct vrms_error *error)
+#define ROW(name, access, handler) {name, access},
+static const struct row rows[] = {{"pulse", VRMS_ACCESS_CLIENTS}, VRMS_QUESTIONS(ROW)};
+
+static json_t *answer_pulse(const struct vrms_daemon *daemon)
 {
-	(void)arguments;
-	*ret_answer = json_pack("{s:b, s:I, s:I, s:I}", "trial", daemon->settings->trial, "boot",
-				(json_int_t)daemon->boot, "wall_ms", (json_int_t)vrms_wall_ms(),
-				"token_floor_ms", (json_int_t)daemon->settings->token_floor_ms);
-	return *ret_answer != NULL ? 0 : vrms_error_set(error, -ENOMEM, "out of memory");
+	return json_pack("{s:b, s:I, s:I, s:I}", "trial", daemon->settings->trial, "boot",
+			 (json_int_t)daemon->boot, "wall_ms", (json_int_t)vrms_wall_ms(),
+			 "token_floor_ms", (json_int_t)daemon->settings->token_floor_ms);
 }
-
-static const struct row rows[] = {
-    {.name = "definitions", .needs_root = true, .is_ordered = true},
-    {.name = "pulse", .answer = answer_pulse},
-    {.name = "reboot", .needs_root = true},
-    {.name = "roll", .needs_root = true},
-    {.name = "checkup"},
-    {.name = "facts"},
-    {.name = "host"},
-    {.name = "links"},
-    {.name = "losses"},
-    {.name = "notify-records", .needs_root = true},
-    {.name = "notify-send", .needs_root = true},
-    {.name = "site", .needs_root = true},
-    {.name = "storage", .needs_root = true},
-    {.name = "trial"},
-    {.name = "vm", .needs_root = true},
-    {.name = "volume", .needs_root = true},
-};
 
 /* Returns 0, -ENOENT, or -EPERM if only root may send the request. */
 static int find_row(const char *name, bool is_root, const struct row **ret_row,
 		    struct vrms_error *error)
 {
 	for (size_t i = 0; i < VRMS_COUNT_OF(rows); i++) {
-		if (strcmp(rows[i].name, name) != 0) {
+		if (strcmp(rows[i].name, name) != 0 || rows[i].access == VRMS_ACCESS_SSH) {
 			continue;
 		}
-		if (rows[i].needs_root && !is_root) {
+		if (rows[i].access != VRMS_ACCESS_CLIENTS && !is_root) {
 			return vrms_error_set(error, -EPERM, "only root may ask \"%s\"", name);
 		}
 		*ret_row = &rows[i];
@@ -171,15 +148,16 @@ static int hand_to_child(struct vrms_daemon_gather *gather, const struct row *ro
 {
 	char *input VRMS_CLEANUP(vrms_freep) = json_dumps(request->arguments, JSON_COMPACT);
 	struct question question = {row->name, input, request->timeout_ms, ticket};
+	bool is_ordered = row->access == VRMS_ACCESS_ORDERED;
 	size_t first = 1 + (request->is_from_root ? 0 : CHILDREN_MAX - CHILDREN_OF_OTHERS_MAX);
 
-	if (row->is_ordered && gather->waiting_count < WAITING_MAX) {
+	if (is_ordered && gather->waiting_count < WAITING_MAX) {
 		question.input = VRMS_TAKE(input);
 		gather->waiting[gather->waiting_count++] = question;
 		start_waiting(gather);
 		return 0;
 	}
-	for (size_t i = first; !row->is_ordered && i < VRMS_COUNT_OF(gather->children); i++) {
+	for (size_t i = first; !is_ordered && i < VRMS_COUNT_OF(gather->children); i++) {
 		if (gather->children[i].job.pid == 0) {
 			return start_child(gather, &gather->children[i], &question, error);
 		}
@@ -196,8 +174,8 @@ static void on_asked(void *context, const struct vrms_gather_request *request,
 	json_t *answer = NULL;
 	int rc = find_row(request->name, request->is_from_root, &row, &error);
 
-	if (rc == 0 && row->answer != NULL) {
-		(void)row->answer(daemon, request->arguments, &answer, &error);
+	if (rc == 0 && strcmp(row->name, "pulse") == 0) {
+		answer = answer_pulse(daemon);
 	} else if (rc == 0 && hand_to_child(daemon->gather, row, request, ticket, &error) == 0) {
 		return;
 	}

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 
 status_tests = tests/unit/cli/test_load tests/unit/cli/test_definitions_sync \
-	tests/unit/cli/test_definition_rule
+	tests/unit/cli/test_definition_rule tests/unit/cli/test_reply
 UNIT_TESTS += $(status_tests)
 status_test_libs = $(PLACEMENT_LIBS) $(CLUSTER_LIBS)
 $(status_tests): LDADD = $(status_test_libs) $(CHECK_LIBS)

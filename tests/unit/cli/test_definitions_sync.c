@@ -21,11 +21,10 @@ static const char *deaf = "";      /* these members do not answer */
 static struct vrms_stamp recorded; /* in the CIB */
 static struct vrms_error error;
 
-static int ask(const json_t *arguments, const char *host, json_t **ret_hosts,
+static int ask(const json_t *arguments, const char *host, struct vrms_replies *replies,
 	       struct vrms_error *why)
 {
 	ck_assert_uint_le(json_dumpb(arguments, NULL, 0, JSON_COMPACT), VRMS_GATHER_BYTES_MAX);
-	*ret_hosts = json_object();
 	for (const char *at = members; *at != '\0'; at++) {
 		const char name[] = {*at, '\0'};
 		json_t *answer = NULL;
@@ -38,10 +37,11 @@ static int ask(const json_t *arguments, const char *host, json_t **ret_hosts,
 
 			ck_assert_uint_le(json_dumpb(answer, NULL, 0, JSON_COMPACT),
 					  VRMS_GATHER_BYTES_MAX);
-			json_object_set_new(*ret_hosts, name,
-					    json_pack("{s:o*, s:s*, s:b}", "answer", answer,
-						      "error", rc < 0 ? why->text : NULL, "self",
-						      at == members));
+			json_auto_t *body =
+			    json_pack("{s:o*, s:s*, s:b}", "answer", answer, "error",
+				      rc < 0 ? why->text : NULL, "self", at == members);
+
+			vrms_replies_unpack(replies, name, "definitions", body);
 		}
 	}
 	return 0;
@@ -245,13 +245,13 @@ START_TEST(an_edit_is_taken_up_before_a_change_and_of_two_edits_none_is_lost)
 }
 END_TEST
 
-static int ask_and_edit_again(const json_t *arguments, const char *host, json_t **ret_hosts,
-			      struct vrms_error *why)
+static int ask_and_edit_again(const json_t *arguments, const char *host,
+			      struct vrms_replies *replies, struct vrms_error *why)
 {
 	if (vrms_field_true(arguments, "change")) {
 		edit("c/web.xml", XML("second edit"));
 	}
-	return ask(arguments, host, ret_hosts, why);
+	return ask(arguments, host, replies, why);
 }
 
 START_TEST(a_file_may_be_edited_again_while_its_first_edit_is_taken_up)
