@@ -4,7 +4,7 @@
  */
 #include "cli/hosts/change.h"
 #include "cli/maintenance/fence_luns.h"
-#include "cli/planning/scheduler.h"
+#include "pacemaker/scheduler.h"
 #include "cluster/value.h"
 #include "common/alloc.h"
 #include "pacemaker/cib_change.h"

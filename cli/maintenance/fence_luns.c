@@ -3,7 +3,7 @@
 
 #include "cli/doctor/facts.h"
 #include "cli/domain/delta.h"
-#include "cli/planning/scheduler.h"
+#include "pacemaker/scheduler.h"
 #include "cluster/devices.h"
 #include "cluster/value.h"
 #include "common/alloc.h"

@@ -10,7 +10,7 @@
 #ifndef VRMS_CLI_PLANNING_DRY_RUN_H
 #define VRMS_CLI_PLANNING_DRY_RUN_H
 
-#include "cli/planning/scheduler.h"
+#include "cli/planning/simulated.h"
 
 struct vrms_dry_run {
 	char *cib;      /* the simulated cluster's current CIB; NULL for the running cluster */

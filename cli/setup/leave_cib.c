@@ -3,7 +3,7 @@
 
 #include <errno.h>
 
-#include "cli/planning/scheduler.h"
+#include "pacemaker/scheduler.h"
 #include "cli/setup/ids.h"
 #include "cluster/value.h"
 #include "common/alloc.h"

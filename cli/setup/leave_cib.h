@@ -80,7 +80,7 @@ VRMS_MUST_CHECK int vrms_leave_replace(struct vrms_cib_edit *edit, const char *c
 /* Asks Pacemaker's scheduler what it would do next with `cib`.  Returns the actions on the
  * resources that `edit` has, except fence devices, as [{action: "stop", id: "web",
  * text: "stop web"}].  A start that is blocked is left out, because it does not happen.
- * cli/planning/scheduler.h lists the errors. */
+ * pacemaker/scheduler.h lists the errors. */
 VRMS_MUST_CHECK int vrms_leave_simulate(const struct vrms_cib_edit *edit, const char *cib,
 					json_t **ret_actions, struct vrms_error *error);
 

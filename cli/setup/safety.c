@@ -6,7 +6,7 @@
 #include <errno.h>
 #include <sys/mman.h>
 
-#include "cli/planning/scheduler.h"
+#include "pacemaker/scheduler.h"
 #include "cli/setup/leave_cib.h"
 #include "cli/setup/setup.h"
 #include "common/child.h"

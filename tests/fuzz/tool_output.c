@@ -4,7 +4,7 @@
  */
 #include "tests/fuzz/fuzz.h"
 
-#include "cli/planning/scheduler.h"
+#include "cli/planning/simulated.h"
 #include "cli/status/answers.h"
 #include "pacemaker/controller.h"
 

@@ -6,12 +6,15 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#ifndef VRMS_CLI_PLANNING_SCHEDULER_H
-#define VRMS_CLI_PLANNING_SCHEDULER_H
+#ifndef VRMS_PACEMAKER_SCHEDULER_H
+#define VRMS_PACEMAKER_SCHEDULER_H
 
 #include <libxml/tree.h>
+#include <stdbool.h>
+#include <stdint.h>
 
-#include "placement/core/model.h"
+#include "common/cleanup.h"
+#include "common/error.h"
 
 /* Nothing is written when the scheduler has not answered after this time.  It gets as much again
  * for each 256 KiB of the CIB. */
@@ -63,19 +66,5 @@ VRMS_MUST_CHECK int vrms_scheduler_settle(const char *prepared, const char *cons
  * zeroed. */
 VRMS_MUST_CHECK int vrms_scheduler_simulate(const char *cib, struct vrms_simulation *simulation,
 					    struct vrms_error *error);
-
-/* Sets where[vm] to the node on which each VM of the model ends up, or to VRMS_NODE_NONE.  A group
- * counts as running only when all its members run. */
-void vrms_simulation_where(const struct vrms_simulation *simulation, const struct vrms_model *model,
-			   int *where);
-
-/* Counts the resources of any kind that ran at the start and run on fewer hosts, or on none, at the
- * end.  `names` gets the first few of their ids, separated by commas. */
-int vrms_simulation_stopped(const struct vrms_simulation *simulation, char *names, size_t size);
-
-/* Counts and names in the same way the model's VMs that have left their host by other means than a
- * live migration. */
-int vrms_simulation_interrupted(const struct vrms_simulation *simulation,
-				const struct vrms_model *model, char *names, size_t size);
 
 #endif
