@@ -177,12 +177,12 @@ static int write_versions(void *context, const char *before, char **ret_after,
 int vrms_definitions_record(const struct vrms_cib *cib, const json_t *stamps, bool can_wait,
 			    struct vrms_error *error)
 {
-	const struct vrms_cib_retry retry = {RECORD_TRIES, RECORD_PAUSE_MS};
+	const struct vrms_cib_commit commit = {write_versions, &(struct versions){stamps, can_wait},
+					       .tries = RECORD_TRIES, .pause_ms = RECORD_PAUSE_MS};
 
 	for (int i = 0; cib != NULL && i < vrms_cib_resource_count(cib); i++) {
 		if (version_to_record(cib, i, stamps) != NULL) {
-			return vrms_cib_update(retry, write_versions,
-					       &(struct versions){stamps, can_wait}, error);
+			return vrms_cib_commit(&commit, error);
 		}
 	}
 	return 0;

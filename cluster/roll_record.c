@@ -11,8 +11,6 @@
 #include "pacemaker/cib_change.h"
 #include "pacemaker/cib_edit.h"
 
-enum { TRIES = 50, STALE_MS = 200 };
-
 static const struct {
 	const char *key;
 	json_type type;
@@ -146,8 +144,9 @@ int vrms_roll_change(json_t **record, json_t *changes, struct vrms_error *error)
 		vrms_field_set_text(owned, "reason",
 				    vrms_printable(vrms_field_text(owned, "reason")).text);
 	}
-	int rc = vrms_cib_update((struct vrms_cib_retry){TRIES, STALE_MS}, edit_record,
-				 &(struct change){*record, owned}, error);
+	const struct vrms_cib_commit commit = {edit_record, &(struct change){*record, owned},
+					       .pause_ms = 200};
+	int rc = vrms_cib_commit(&commit, error);
 
 	if (rc == 0) {
 		*record = *record ?: json_object();

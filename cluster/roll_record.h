@@ -33,7 +33,7 @@ json_t *vrms_roll_read(const struct vrms_cib *cib);
 
 /* Sets the members of `changes` in the live CIB and in *record, unless the CIB's record is no
  * longer *record, which is NULL for none.  It takes the reference to `changes`.
- * Returns 0, -EAGAIN if somebody else has changed the record, or an error of vrms_cib_update(). */
+ * Returns 0, -EAGAIN if somebody else has changed the record, or an error of vrms_cib_commit(). */
 VRMS_MUST_CHECK int vrms_roll_change(json_t **record, json_t *changes, struct vrms_error *error);
 
 /* Returns whether the roll is running or can be continued.  The record may be NULL. */

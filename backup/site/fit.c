@@ -17,14 +17,12 @@
 #include "common/array.h"
 #include "common/field.h"
 #include "common/units.h"
-#include "common/xml_read.h"
+#include "common/xml.h"
 #include "hypervisor/inventory.h"
 #include "hypervisor/local_path.h"
 #include "lvm/call.h"
 #include "lvm/group.h"
-#include "pacemaker/cib_change.h"
-
-enum { SIMULATE_MS = 300000 };
+#include "pacemaker/effects.h"
 
 /* ---- What a definition needs of the host */
 
@@ -320,42 +318,39 @@ static void note_left_out(struct vrms_recovery *recovery, const char *text)
 	}
 }
 
-static bool would_run(const xmlNode *status, const char *resource)
+static bool would_run(const struct vrms_instance *instances, size_t count, const char *resource)
 {
-	for (const xmlNode *at = status; at != NULL; at = vrms_xml_walk(status, at)) {
-		if (vrms_xml_is_named(at, "resource") && vrms_xml_has(at, "id", resource)) {
-			return vrms_xml_has(at, "active", "true");
+	for (size_t i = 0; i < count; i++) {
+		if (strcmp(instances[i].id, resource) == 0) {
+			return instances[i].host != NULL;
 		}
 	}
 	return false;
 }
 
-/* Pacemaker stops a running VM for which the constraints or the hosts' sizes leave no place. */
+/* Pacemaker stops a running VM for which the constraints or the hosts' sizes leave no place.  A
+ * stop of another resource is only noted, because the recovered VMs may be meant to displace it. */
 static int simulate(struct vrms_recovery *recovery, struct vrms_recovery_vm *const *vms,
-		    size_t count, const char *cib, struct vrms_error *error)
+		    size_t count, const char *before, const char *after, struct vrms_error *error)
 {
-	const struct vrms_child_spec spec = {
-	    .argv = VRMS_ARGV("crm_simulate", "--xml-pipe", "--simulate", "--output-as=xml"),
-	    .input = cib,
-	    .timeout_ms = SIMULATE_MS,
-	    .output_max = 256 << 20,
-	};
-	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	int rc = vrms_child_run(&spec, &result, error);
+	const struct vrms_effect_policy policy = {vrms_effect_is_no_outage,
+						  .depth = VRMS_SCHEDULER_STEP};
+	struct vrms_effects effects VRMS_CLEANUP(vrms_effects_done) = {0};
+	struct vrms_instance *instances VRMS_CLEANUP(vrms_freep) = NULL;
+	int rc = vrms_effects_find(before, after, &policy, &effects, error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_parse(result.output);
-	const xmlNode *status =
-	    vrms_xml_child(xmlDocGetRootElement(document), "revised_cluster_status");
-
-	if (status == NULL) {
-		return vrms_error_set(error, -EINVAL, "crm_simulate ended with %d: %s",
-				      result.exit_code, vrms_child_last_line(result.errors));
+	for (size_t i = 0; i < effects.count; i++) {
+		vrms_recovery_find(recovery, false, "Pacemaker would %s '%s'%s",
+				   effects.rows[i].verb, effects.rows[i].id,
+				   vrms_effect_when(&effects.rows[i]));
 	}
+	size_t known = vrms_simulation_instances(&effects.now, &instances);
+
 	for (size_t i = 0; i < count; i++) {
-		if (vms[i]->section->is_started && !would_run(status, vms[i]->resource)) {
+		if (vms[i]->section->is_started && !would_run(instances, known, vms[i]->resource)) {
 			vrms_recovery_find(
 			    recovery, true,
 			    "%s: Pacemaker would stop it: check its constraints, the "
@@ -371,6 +366,7 @@ static int check_cluster(struct vrms_recovery *recovery, struct vrms_recovery_vm
 {
 	const struct vrms_cib *now = vrms_cluster_cib(recovery->cluster);
 	char *cib VRMS_CLEANUP(vrms_freep) = VRMS_ALLOCATED(vrms_xml_print(vrms_cib_root(now), 0));
+	char *before VRMS_CLEANUP(vrms_freep) = vrms_xstrdup(cib);
 	int rc = vrms_resource_edit(recovery, VRMS_RESOURCE_ADD, vms, count, &cib, error);
 
 	check_host_names(recovery, now);
@@ -384,7 +380,7 @@ static int check_cluster(struct vrms_recovery *recovery, struct vrms_recovery_vm
 	if (vrms_cib_node_count(now) > 1) {
 		note_local_places(recovery);
 	}
-	return simulate(recovery, vms, count, cib, error);
+	return simulate(recovery, vms, count, before, cib, error);
 }
 
 void vrms_fit_check(struct vrms_recovery *recovery)

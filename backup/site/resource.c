@@ -16,8 +16,6 @@
 
 #define CLAIMS "vrms-recover"
 
-enum { TRIES = 50, TRY_MS = 100 };
-
 /* ---- Hosts */
 
 static bool is_successor(const struct vrms_recovery_plan *plan, const char *host)
@@ -367,8 +365,7 @@ int vrms_resource_write(const struct vrms_recovery *recovery, enum vrms_resource
 	struct change change = {recovery, step, vms, count};
 
 	for (;;) {
-		int rc = vrms_cib_update((struct vrms_cib_retry){TRIES, TRY_MS}, edit_live, &change,
-					 error);
+		int rc = vrms_cib_commit(&(struct vrms_cib_commit){edit_live, &change}, error);
 
 		if (rc != -EINPROGRESS) {
 			return rc;

@@ -78,7 +78,7 @@ VRMS_MUST_CHECK int vrms_cluster_set_managed(const char *resource, const char *v
  *
  * ret_sets_managed: it also says whether the resource is managed.
  * Returns 0, -EBADMSG (no such document), -EPERM (the resource runs no VM), or an error of
- * vrms_cib_change(). */
+ * vrms_cib_commit(). */
 VRMS_MUST_CHECK int vrms_cluster_put_config(const char *text, bool *ret_sets_managed,
 					    struct vrms_error *error);
 

@@ -384,7 +384,8 @@ static int edit_cib(void *context, const char *before, char **ret_after, struct 
 int vrms_cluster_put_config(const char *text, bool *ret_sets_managed, struct vrms_error *error)
 {
 	struct update update = {text, ret_sets_managed};
-	int rc = vrms_cib_update((struct vrms_cib_retry){.tries = TRIES}, edit_cib, &update, error);
+	int rc =
+	    vrms_cib_commit(&(struct vrms_cib_commit){edit_cib, &update, .tries = TRIES}, error);
 
 	return rc < 0 ? vrms_error_wrap(error, rc, "cluster configuration") : 0;
 }

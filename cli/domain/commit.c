@@ -9,8 +9,6 @@
 #include "pacemaker/controller.h"
 
 enum {
-	TRIES = 60,
-	STALE_MS = 100,
 	POLL_MS_MIN = 40,
 	POLL_MS_MAX = 1000,
 	IDLE_POLL_MS = 2000,
@@ -33,36 +31,48 @@ void vrms_commit_print(struct vrms_task *task, const struct vrms_deltas *deltas)
 	vrms_task_print_lines(task, "commands", VRMS_ALLOCATED(text));
 }
 
-static int attempt(struct vrms_task *task, struct vrms_deltas *deltas, bool rereads,
-		   vrms_commit_check *check, void *context)
+int vrms_commit_read(void *reader, const char **ret_cib, struct vrms_error *error)
 {
-	char *after VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = rereads ? vrms_task_refresh(task) : 0;
+	struct vrms_task *task = reader;
+	int rc = vrms_task_refresh(task);
+
+	(void)error;
+	*ret_cib = task->cib_text;
+	return rc;
+}
+
+struct change {
+	struct vrms_task *task;
+	struct vrms_deltas *deltas;
+	vrms_commit_check *check;
+	void *context;
+};
+
+static int apply(void *context, const char *before, char **ret_after, struct vrms_error *error)
+{
+	const struct change *change = context;
+	struct vrms_task *task = change->task;
+	int rc = change->check == NULL ? 0 : change->check(task, change->deltas, change->context);
 
 	if (rc < 0) {
 		return rc;
 	}
-	rc = check == NULL ? 0 : check(task, deltas, context);
-	if (rc < 0) {
-		return rc;
-	}
-	rc = vrms_deltas_apply(deltas, task->cib_text, &after, task->error);
-	return rc < 0 || task->options.dry_run != NULL
-		   ? rc
-		   : vrms_cib_change(task->cib_text, after, task->error);
+	return vrms_deltas_apply(change->deltas, before, ret_after, error);
 }
 
 int vrms_commit_checked(struct vrms_task *task, struct vrms_deltas *deltas, bool rereads,
 			vrms_commit_check *check, void *context)
 {
-	struct vrms_cib_retry retry = {.tries = TRIES};
+	const struct vrms_cib_commit commit = {apply,
+					       &(struct change){task, deltas, check, context},
+					       .is_dry_run = task->options.dry_run != NULL,
+					       .before = rereads ? NULL : task->cib_text,
+					       .read = vrms_commit_read,
+					       .reader = task};
 	int rc = 0;
 
 	if (deltas->count > 0 && (task->options.dry_run == NULL || !rereads)) {
-		do {
-			rc = attempt(task, deltas, rereads || retry.tries < TRIES, check, context);
-			retry.pause_ms = retry.tries < TRIES ? STALE_MS : 0;
-		} while (vrms_cib_should_retry(&retry, rc));
+		rc = vrms_cib_commit(&commit, task->error);
 	}
 	if (rc == 0 && task->options.dry_run != NULL) {
 		vrms_commit_print(task, deltas);

@@ -24,6 +24,9 @@ typedef int vrms_commit_check(struct vrms_task *task, struct vrms_deltas *deltas
 VRMS_MUST_CHECK int vrms_commit_checked(struct vrms_task *task, struct vrms_deltas *deltas,
 					bool rereads, vrms_commit_check *check, void *context);
 
+/* Serves as read() of a struct vrms_cib_commit whose reader is a task, and refreshes its CIB. */
+VRMS_MUST_CHECK int vrms_commit_read(void *reader, const char **ret_cib, struct vrms_error *error);
+
 /* Commits one change that needs no other argument than its resource. */
 VRMS_MUST_CHECK int vrms_commit_one(struct vrms_task *task, enum vrms_delta_kind kind,
 				    const char *id);

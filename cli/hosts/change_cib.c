@@ -2,51 +2,22 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
+#include "cli/domain/commit.h"
 #include "cli/hosts/change.h"
 #include "cli/maintenance/fence_luns.h"
-#include "pacemaker/scheduler.h"
 #include "cluster/value.h"
 #include "common/alloc.h"
 #include "pacemaker/cib_change.h"
 
-enum { TRIES = 60, STALE_MS = 200 };
-
-static bool is_migrated(const xmlNode *transition, const char *resource)
-{
-	VRMS_XML_FOR_EACH (action, transition, NULL) {
-		if (vrms_xml_has(action, "op", "migrate_to") &&
-		    vrms_xml_has(action, "resource", resource)) {
-			return true;
-		}
-	}
-	return false;
-}
-
 /* The host's connection and the instances of a clone on the host itself do not count, because they
  * go with the host. */
-static int check_nothing_stops(struct vrms_change *change, const char *after)
+static bool is_allowed(void *context, const struct vrms_action *action)
 {
-	struct vrms_task *task = change->task;
-	struct vrms_simulation simulation VRMS_CLEANUP(vrms_simulation_done) = {0};
-	int rc = vrms_scheduler_step(after, VRMS_SCHEDULER_MS, &simulation, task->error);
-	const xmlNode *transition =
-	    vrms_xml_child(xmlDocGetRootElement(simulation.before), "transition");
+	const struct vrms_change *change = context;
 
-	VRMS_XML_FOR_EACH (action, transition, "rsc_action") {
-		const char *name = vrms_xml_get(action, "resource") ?: "";
-		int resource = vrms_cib_find_resource(
-		    task->cib, vrms_task_text(task, "%.*s", (int)strcspn(name, ":"), name));
-
-		if (vrms_xml_has(action, "op", "stop") && resource >= 0 &&
-		    !vrms_value_is(vrms_cib_resource(task->cib, resource)->class, "stonith") &&
-		    !vrms_xml_has(action, "node", change->host) &&
-		    !(change->is_remote && vrms_value_is(change->host, name)) &&
-		    !is_migrated(transition, name)) {
-			return vrms_error_set(task->error, -EBUSY, "Pacemaker would stop %s on %s",
-					      name, vrms_xml_get(action, "node"));
-		}
-	}
-	return rc;
+	return action->kind != VRMS_ACTION_STOP || action->is_device || action->is_blocked ||
+	       vrms_value_is(change->host, action->host) ||
+	       (change->is_remote && vrms_value_is(change->host, action->id));
 }
 
 static bool has_unfencing(const xmlNode *resources)
@@ -73,9 +44,17 @@ static void hold_if_needed(struct vrms_host_edit *host)
 	}
 }
 
-int vrms_change_preview(struct vrms_change *change, vrms_host_editor *editor,
-			const char **ret_after, json_t **ret_changes)
+struct request {
+	struct vrms_change *change;
+	vrms_host_editor *editor;
+	const char *after;
+	json_t *changes;
+};
+
+static int edit_host(void *context, const char *before, char **ret_after, struct vrms_error *error)
 {
+	struct request *request = context;
+	const struct vrms_change *change = request->change;
 	struct vrms_task *task = change->task;
 	struct vrms_host_edit host = {.cib = task->cib,
 				      .host = change->host,
@@ -83,45 +62,53 @@ int vrms_change_preview(struct vrms_change *change, vrms_host_editor *editor,
 				      .is_remote = change->is_remote,
 				      .address = change->address,
 				      .changes = vrms_task_own(task, json_array())};
-	char *after = NULL;
-	int rc = vrms_cib_edit_open(&host.edit, task->cib_text, task->error);
+	int rc = vrms_cib_edit_open(&host.edit, before, error);
 
-	rc = rc < 0 ? rc : editor(&host, task->error);
+	if (rc == 0) {
+		rc = request->editor(&host, error);
+	}
 	if (rc == 0) {
 		hold_if_needed(&host);
-		rc = vrms_cib_edit_text(&host.edit, &after, task->error);
+		rc = vrms_cib_edit_text(&host.edit, ret_after, error);
 	}
 	vrms_cib_edit_done(&host.edit);
-	*ret_after = vrms_task_adopt(task, after) ?: task->cib_text;
-	*ret_changes = host.changes;
-	return rc < 0 || after == NULL || change->skips_scheduler
-		   ? rc
-		   : check_nothing_stops(change, after);
+	request->after = vrms_task_adopt(task, vrms_xstrdup(*ret_after)) ?: before;
+	request->changes = host.changes;
+	return rc == 0 && *ret_after == NULL ? VRMS_CIB_SKIP : rc;
 }
 
-static int try_commit(struct vrms_change *change, vrms_host_editor *editor)
+static int submit(struct request *request, bool is_preview)
 {
-	struct vrms_task *task = change->task;
-	const char *after;
-	json_t *changes;
-	int rc = vrms_task_refresh(task);
+	struct vrms_change *change = request->change;
+	const struct vrms_effect_policy policy = {is_allowed, .context = change,
+						  .depth = VRMS_SCHEDULER_STEP,
+						  .keeps_probes = true};
+	const struct vrms_cib_commit commit = {edit_host,
+					       request,
+					       .policy = change->skips_scheduler ? NULL : &policy,
+					       .is_dry_run = is_preview,
+					       .before = is_preview ? change->task->cib_text : NULL,
+					       .read = vrms_commit_read,
+					       .reader = change->task,
+					       .pause_ms = 200};
 
-	if (rc < 0) {
-		return rc;
-	}
-	rc = vrms_change_preview(change, editor, &after, &changes);
-	return rc < 0 || after == task->cib_text
-		   ? rc
-		   : vrms_cib_change(task->cib_text, after, task->error);
+	return vrms_cib_commit(&commit, change->task->error);
+}
+
+int vrms_change_preview(struct vrms_change *change, vrms_host_editor *editor,
+			const char **ret_after, json_t **ret_changes)
+{
+	struct request request = {change, editor};
+	int rc = submit(&request, true);
+
+	*ret_after = request.after;
+	*ret_changes = request.changes;
+	return rc;
 }
 
 int vrms_change_commit(struct vrms_change *change, vrms_host_editor *editor)
 {
-	struct vrms_cib_retry retry = {.tries = TRIES, .pause_ms = STALE_MS};
-	int rc;
+	int rc = submit(&(struct request){change, editor}, false);
 
-	do {
-		rc = try_commit(change, editor);
-	} while (vrms_cib_should_retry(&retry, rc));
 	return rc < 0 ? rc : vrms_fence_luns_release(change->task);
 }

@@ -41,6 +41,8 @@ static int edit_properties(void *properties, const char *before, char **ret_afte
 
 int vrms_balance_store(json_t *properties, struct vrms_error *error)
 {
-	return vrms_cib_update((struct vrms_cib_retry){VRMS_PLANNING_TRIES, VRMS_PLANNING_STALE_MS},
-			       edit_properties, properties, error);
+	const struct vrms_cib_commit commit = {edit_properties, properties,
+					       .tries = VRMS_PLANNING_TRIES};
+
+	return vrms_cib_commit(&commit, error);
 }

@@ -10,7 +10,7 @@
 #include "common/error.h"
 
 /* Sets all properties of {name: text or integer} in one change, and deletes those that are null.
- * Returns 0 or an error of vrms_cib_update(). */
+ * Returns 0 or an error of vrms_cib_commit(). */
 VRMS_MUST_CHECK int vrms_balance_store(json_t *properties, struct vrms_error *error);
 
 #endif

@@ -2,8 +2,7 @@
 #include "cli/maintenance/fence_luns.h"
 
 #include "cli/doctor/facts.h"
-#include "cli/domain/delta.h"
-#include "pacemaker/scheduler.h"
+#include "cli/domain/commit.h"
 #include "cluster/devices.h"
 #include "cluster/value.h"
 #include "common/alloc.h"
@@ -18,7 +17,7 @@
 #define LUN_AGENT   "SanLun"
 #define BETWEEN     ", \t\n"
 
-enum { TRIES = 60, STALE_MS = 100, POLL_MS = 500, UNFENCE_MS = 120000, MONITOR_MS = 60000 };
+enum { POLL_MS = 500, UNFENCE_MS = 120000, MONITOR_MS = 60000 };
 
 /* ---- lists of LUNs */
 
@@ -115,15 +114,16 @@ void vrms_fence_luns_hold(struct vrms_cib_edit *edit)
 			    NULL, "requires", "fencing");
 }
 
-/* Returns the CIB with the new values, which are {id of the nvpair: value}, and with or without the
- * default that keeps the resources running.  The result is NULL after an error. */
-static const char *edit_cib(struct vrms_task *task, const json_t *values, bool holds)
+/* Makes the CIB with the new values, which are {id of the nvpair: value}, and with the default that
+ * keeps the resources running.  If `values` is NULL, it removes that default. */
+static int edit_cib(const json_t *values, const char *before, char **ret_after,
+		    struct vrms_error *error)
 {
 	struct vrms_cib_edit edit VRMS_CLEANUP(vrms_cib_edit_done) = {0};
-	char *text = NULL;
+	int rc = vrms_cib_edit_open(&edit, before, error);
 
-	if (vrms_cib_edit_open(&edit, task->cib_text, task->error) < 0) {
-		return NULL;
+	if (rc < 0) {
+		return rc;
 	}
 	for (xmlNode *at = edit.configuration; at != NULL;
 	     at = vrms_xml_walk(edit.configuration, at)) {
@@ -135,101 +135,81 @@ static const char *edit_cib(struct vrms_task *task, const json_t *values, bool h
 	}
 	vrms_cib_edit_remove(vrms_xml_child(edit.configuration, "rsc_defaults"),
 			     VRMS_DEVICES_LUN_CHANGE);
-	if (holds) {
+	if (values != NULL) {
 		vrms_fence_luns_hold(&edit);
 	}
 	edit.changed = true;
-	return vrms_cib_edit_text(&edit, &text, task->error) < 0 ? NULL
-								 : vrms_task_adopt(task, text);
+	return vrms_cib_edit_text(&edit, ret_after, error);
 }
 
-static int check_action(struct vrms_task *task, const xmlNode *action, bool may_unfence)
+/* A migration ends with a stop on its source. */
+static bool stops_and_fences_nothing(void *context, const struct vrms_action *action)
 {
-	if (!may_unfence && vrms_xml_is_named(action, "fencing_action")) {
-		return vrms_error_set(task->error, -EBUSY, "%s is not unfenced yet",
-				      vrms_xml_get(action, "target"));
-	}
-	if (!vrms_xml_has(action, "op", "stop")) {
-		return 0;
-	}
-	const char *name = vrms_xml_get(action, "resource") ?: "";
-	int resource =
-	    vrms_cib_find_resource(task->cib,
-				   vrms_task_text(task, "%.*s", (int)strcspn(name, ":"), name));
-
-	if (may_unfence && vrms_devices_is_enabled(task->cib, resource)) {
-		return 0;
-	}
-	return vrms_error_set(task->error, -EBUSY, "Pacemaker would stop %s on %s", name,
-			      vrms_xml_get(action, "node"));
+	(void)context;
+	return action->is_blocked ||
+	       (action->kind != VRMS_ACTION_STOP && action->kind != VRMS_ACTION_MIGRATE &&
+		action->kind != VRMS_ACTION_FENCE);
 }
 
-/* Asks the scheduler.  Returns -EBUSY when it would stop a resource, or fence or unfence a node.
- * With may_unfence it may do the latter, and restart the fence devices.  The CIB keeps its probes,
- * because they cause the unfencing. */
-static int check_transition(struct vrms_task *task, const char *cib, bool may_unfence)
+static bool stops_only_devices(void *cib, const struct vrms_action *action)
 {
-	struct vrms_simulation simulation VRMS_CLEANUP(vrms_simulation_done) = {0};
-	int rc = cib == NULL
-		     ? -EINVAL
-		     : vrms_scheduler_step(cib, VRMS_SCHEDULER_MS, &simulation, task->error);
-
-	VRMS_XML_FOR_EACH (action,
-			   vrms_xml_child(xmlDocGetRootElement(simulation.before), "transition"),
-			   NULL) {
-		rc = rc < 0 ? rc : check_action(task, action, may_unfence);
-	}
-	return rc;
+	return action->kind == VRMS_ACTION_FENCE || stops_and_fences_nothing(NULL, action) ||
+	       vrms_devices_is_enabled(cib, vrms_cib_find_resource(cib, action->id));
 }
+
+struct update {
+	struct vrms_task *task;
+	const json_t *old, *values;
+};
 
 /* A list that was computed from an old value would drop the LUN that another command has added. */
-static int check_unchanged(struct vrms_task *task, const json_t *old, const json_t *values)
+static int set_values(void *context, const char *before, char **ret_after, struct vrms_error *error)
 {
-	json_t *now = find_lists(task, FENCE_AGENT);
+	const struct update *update = context;
+	json_t *now = find_lists(update->task, FENCE_AGENT);
 
-	json_object_update(now, find_lists(task, LUN_AGENT));
-	VRMS_EACH_MEMBER (id, value, values) {
-		if (!json_equal(json_object_get(now, id), json_object_get(old, id))) {
-			return vrms_error_set(task->error, -EAGAIN,
+	json_object_update(now, find_lists(update->task, LUN_AGENT));
+	VRMS_EACH_MEMBER (id, value, update->values) {
+		if (!json_equal(json_object_get(now, id), json_object_get(update->old, id))) {
+			return vrms_error_set(error, -EAGAIN,
 					      "somebody else has changed the LUNs in %s meanwhile",
 					      id);
 		}
 	}
-	return 0;
+	return edit_cib(update->values, before, ret_after, error);
 }
 
 static int write_values(struct vrms_task *task, const json_t *old, const json_t *values)
 {
-	struct vrms_cib_retry retry = {.tries = TRIES, .pause_ms = STALE_MS};
-	int rc;
+	const struct vrms_cib_commit commit = {set_values, &(struct update){task, old, values},
+					       .read = vrms_commit_read, .reader = task};
 
-	do {
-		rc = vrms_task_refresh(task);
-		if (rc < 0) {
-			return rc;
-		}
-		rc = check_unchanged(task, old, values);
-		if (rc < 0) {
-			return rc;
-		}
-		const char *after = edit_cib(task, values, true);
-
-		rc = after == NULL ? -EINVAL : vrms_cib_change(task->cib_text, after, task->error);
-	} while (vrms_cib_should_retry(&retry, rc));
-	return rc;
+	return vrms_cib_commit(&commit, task->error);
 }
 
+static int end_hold(void *context, const char *before, char **ret_after, struct vrms_error *error)
+{
+	const struct vrms_task *task = context;
+
+	if (!vrms_devices_has_lun_change(task->cib)) {
+		return VRMS_CIB_SKIP;
+	}
+	return edit_cib(NULL, before, ret_after, error);
+}
+
+/* The unfencing that this waits for is pending with and without the default.  The wait does not
+ * look past a maintenance, because the default must not stay for as long as that may last. */
 static int try_release(struct vrms_task *task)
 {
-	int rc = vrms_task_refresh(task);
+	const struct vrms_effect_policy policy = {stops_and_fences_nothing,
+						  .depth = VRMS_SCHEDULER_STEP,
+						  .keeps_probes = true, .counts_pending = true,
+						  .ignores_maintenance = true};
+	const struct vrms_cib_commit commit = {end_hold,       task,
+					       &policy,        .read = vrms_commit_read,
+					       .reader = task, .tries = 1};
 
-	if (rc < 0 || !vrms_devices_has_lun_change(task->cib)) {
-		return rc;
-	}
-	const char *after = edit_cib(task, NULL, false);
-
-	rc = check_transition(task, after, false);
-	return rc < 0 ? rc : vrms_cib_change(task->cib_text, after, task->error);
+	return vrms_cib_commit(&commit, task->error);
 }
 
 /* While no resource requires unfencing, Pacemaker compares a node's unfencing with the device's
@@ -402,9 +382,16 @@ static int check_change(struct vrms_task *task, const struct change *change)
 	if (json_object_size(values) == 0) {
 		return 0;
 	}
-	const char *after = edit_cib(task, values, true);
-	int rc = check_transition(task, after, true);
+	/* Pending stops count, because try_release() would have to wait for them. */
+	const struct vrms_effect_policy policy = {stops_only_devices, .context = task->cib,
+						  .depth = VRMS_SCHEDULER_STEP,
+						  .keeps_probes = true, .counts_pending = true};
+	char *after VRMS_CLEANUP(vrms_freep) = NULL;
+	int rc = edit_cib(values, task->cib_text, &after, task->error);
 
+	if (rc == 0) {
+		rc = vrms_effects_check(task->cib_text, after, &policy, task->error);
+	}
 	if (rc < 0) {
 		return vrms_error_wrap(
 		    task->error, rc,

@@ -508,13 +508,12 @@ static int dispatch(const struct vrms_call *call, struct vrms_error *error)
 static int run_roll(const struct vrms_call *call, struct vrms_error *error)
 {
 	const struct options *options = call->settings;
-	struct vrms_cib_retry retry = {options->stop || options->cancel ? VRMS_PLANNING_TRIES : 1,
-				       0};
+	int tries = options->stop || options->cancel ? VRMS_PLANNING_TRIES : 1;
 	int rc;
 
 	do { /* A stop must not be lost because the roll has just taken a step. */
 		rc = dispatch(call, error);
-	} while (vrms_cib_should_retry(&retry, rc == -EAGAIN ? -ESTALE : rc));
+	} while ((rc == -EAGAIN || rc == -ESTALE) && --tries > 0);
 	if (rc > 0) {
 		return rc;
 	}

@@ -2,10 +2,14 @@
 #include "cli/planning/dry_run.h"
 
 #include <errno.h>
+#include <string.h>
 
 #include "common/alloc.h"
+#include "common/format.h"
 #include "pacemaker/cib_change.h"
 #include "pacemaker/controller.h"
+
+enum { TRIES = 20, NAMES_SHOWN = 5 };
 
 int vrms_dry_run_begin(struct vrms_dry_run *cluster, const char *cib, struct vrms_error *error)
 {
@@ -27,8 +31,7 @@ int vrms_dry_run_settle(struct vrms_dry_run *cluster, struct vrms_error *error)
 	if (cluster->is_stable) {
 		return 0;
 	}
-	int rc =
-	    vrms_scheduler_settle(cluster->cib, NULL, 0, VRMS_SCHEDULER_MS, &simulation, error);
+	int rc = vrms_scheduler_run(cluster->cib, VRMS_SCHEDULER_SETTLE, &simulation, error);
 
 	if (rc == 0) {
 		adopt(cluster, &simulation, true);
@@ -60,73 +63,95 @@ int vrms_dry_run_query(const struct vrms_dry_run *cluster, char **ret_text,
 	return rc < 0 ? vrms_error_set(error, rc, "%s", why.text) : 0;
 }
 
-/* Returns -ECANCELED if the simulation stops or restarts more resources than Pacemaker would with
- * the unchanged CIB `before`.  Restarts count only when there is a model. */
-static int check_disruption(const char *before, const struct vrms_simulation *simulation,
-			    const struct vrms_model *model, struct vrms_error *error)
+int vrms_dry_run_find_vm(const struct vrms_model *model, const char *id, const char *group)
 {
-	struct vrms_simulation unchanged VRMS_CLEANUP(vrms_simulation_done) = {0};
-	char stopped[300], restarted[300] = "", already[300];
-	int stops = vrms_simulation_stopped(simulation, stopped, sizeof(stopped)), rc;
-	int restarts = model == NULL ? 0
-				     : vrms_simulation_interrupted(simulation, model, restarted,
-								   sizeof(restarted));
+	int vm = vrms_model_find_vm(model, id);
 
-	if (stops <= 0 && restarts <= 0) {
-		return 0;
+	return vm < 0 && group != NULL ? vrms_model_find_vm(model, group) : vm;
+}
+
+/* Names the resources that share the fate of the first. */
+static int refuse(void *context, const struct vrms_effects *effects, struct vrms_error *error)
+{
+	const struct vrms_action *first = &effects->rows[0];
+	struct vrms_format names = vrms_format("%s", first->id);
+
+	(void)context;
+	for (size_t i = 1, shown = 1; i < effects->count && shown <= NAMES_SHOWN; i++) {
+		const struct vrms_action *at = &effects->rows[i];
+
+		if (at->is_outage != first->is_outage || at->is_deferred != first->is_deferred ||
+		    strcmp(at->id, effects->rows[i - 1].id) == 0) {
+			continue;
+		}
+		if (shown++ < NAMES_SHOWN) {
+			vrms_format_append(&names, ", %s", at->id);
+		} else {
+			vrms_format_append(&names, " ...");
+		}
 	}
-	rc = vrms_scheduler_simulate(before, &unchanged, error);
-	if (rc < 0) {
-		return rc;
-	}
-	if (stops > vrms_simulation_stopped(&unchanged, already, sizeof(already))) {
-		return vrms_error_set(error, -ECANCELED, "Pacemaker would stop %s", stopped);
-	}
-	if (restarts > 0 &&
-	    restarts > vrms_simulation_interrupted(&unchanged, model, already, sizeof(already))) {
-		return vrms_error_set(error, -ECANCELED,
-				      "Pacemaker would stop %s and start it elsewhere", restarted);
-	}
-	return 0;
+	return vrms_error_set(error, -ECANCELED, "Pacemaker would stop %s%s%s", names.text,
+			      first->is_outage ? "" : " and start it elsewhere",
+			      vrms_effect_when(first));
+}
+
+static bool interrupts_nothing(void *model, const struct vrms_action *action)
+{
+	return !action->is_outage && (action->kind != VRMS_ACTION_STOP || action->is_blocked ||
+				      vrms_dry_run_find_vm(model, action->id, action->group) < 0);
 }
 
 int vrms_dry_run_check(const char *before, const char *after, const struct vrms_model *model,
 		       struct vrms_error *error)
 {
-	struct vrms_simulation simulation VRMS_CLEANUP(vrms_simulation_done) = {0};
-	int rc = vrms_scheduler_simulate(after, &simulation, error);
+	const struct vrms_effect_policy policy = {interrupts_nothing, refuse, (void *)model,
+						  VRMS_SCHEDULER_SETTLE,
+						  .cancels_on_failure = true};
 
-	if (rc < 0) {
-		return vrms_error_wrap(error, -ECANCELED, "nothing is written");
-	}
-	rc = check_disruption(before, &simulation, model, error);
-	return rc == 0 || rc == -ECANCELED
-		   ? rc
-		   : vrms_error_wrap(error, -ECANCELED, "nothing is written");
+	return vrms_effects_check(before, after, &policy, error);
 }
 
-int vrms_dry_run_change(struct vrms_dry_run *cluster, const char *before, const char *after,
-			struct vrms_error *error)
+static int edit_moves(void *moves, const char *before, char **ret_after, struct vrms_error *error)
 {
-	struct vrms_simulation simulation VRMS_CLEANUP(vrms_simulation_done) = {0};
-	int rc;
+	return vrms_cib_write_moves(before, moves, ret_after, error);
+}
 
-	if (cluster->cib == NULL) {
-		rc = after == NULL ? 0 : vrms_dry_run_check(before, after, NULL, error);
-		return rc < 0 ? rc : vrms_cib_change(before, after, error);
+int vrms_dry_run_steer(struct vrms_dry_run *cluster, const char *before,
+		       const struct vrms_cib_moves *moves, struct vrms_error *error)
+{
+	bool is_live = cluster->cib == NULL;
+	/* Move constraints end with the command.  Only the ban of a host outlasts a maintenance. */
+	const struct vrms_effect_policy policy = {vrms_effect_is_no_outage,
+						  refuse,
+						  .depth = is_live ? VRMS_SCHEDULER_SETTLE
+								   : VRMS_SCHEDULER_STEP,
+						  .keeps_probes = !is_live,
+						  .ignores_maintenance = moves->close == NULL,
+						  .cancels_on_failure = is_live};
+
+	if (is_live) {
+		const struct vrms_cib_commit commit = {edit_moves, (void *)moves, &policy,
+						       .before = before,
+						       .tries = before != NULL ? 1 : TRIES};
+
+		return vrms_cib_commit(&commit, error);
 	}
-	if (after == NULL) {
-		return 0;
+	struct vrms_effects effects VRMS_CLEANUP(vrms_effects_done) = {0};
+	char *after VRMS_CLEANUP(vrms_freep) = NULL;
+	int rc = vrms_cib_write_moves(before ?: cluster->cib, moves, &after, error);
+
+	if (rc < 0 || after == NULL) {
+		return rc;
 	}
-	rc = vrms_scheduler_step(after, VRMS_SCHEDULER_MS, &simulation, error);
+	rc = vrms_effects_find(before ?: cluster->cib, after, &policy, &effects, error);
 	if (rc < 0) {
 		return rc;
 	}
-	rc = check_disruption(before, &simulation, NULL, error);
-	if (rc == 0) {
-		adopt(cluster, &simulation, simulation.is_stable);
+	if (effects.count > 0) {
+		return refuse(NULL, &effects, error);
 	}
-	return rc;
+	adopt(cluster, &effects.now, effects.now.is_stable);
+	return 0;
 }
 
 int vrms_dry_run_is_idle(struct vrms_dry_run *cluster, const char *controller, bool *ret_idle,

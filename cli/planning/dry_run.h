@@ -10,7 +10,9 @@
 #ifndef VRMS_CLI_PLANNING_DRY_RUN_H
 #define VRMS_CLI_PLANNING_DRY_RUN_H
 
-#include "cli/planning/simulated.h"
+#include "pacemaker/effects.h"
+#include "placement/core/model.h"
+#include "placement/io/cib_moves.h"
 
 struct vrms_dry_run {
 	char *cib;      /* the simulated cluster's current CIB; NULL for the running cluster */
@@ -30,20 +32,25 @@ void vrms_dry_run_done(struct vrms_dry_run *cluster); /* accepts a zeroed one */
 VRMS_MUST_CHECK int vrms_dry_run_query(const struct vrms_dry_run *cluster, char **ret_text,
 				       struct vrms_error *error);
 
-/* Changes the CIB from `before` to `after`, unless Pacemaker would then stop a running resource.
+/* Writes the moves into the CIB, unless Pacemaker would then stop a running resource.  `before` is
+ * the CIB for which they were planned, or NULL if they hold whatever others change meanwhile.
  *
- * Returns 0, an error of vrms_cib_change() such as -ESTALE, or -ECANCELED when the scheduler would
+ * Returns 0, an error of vrms_cib_commit() such as -ESTALE, or -ECANCELED when the scheduler would
  * stop a resource or does not answer in time.  With -ECANCELED and -ESTALE nothing was
  * changed.  After -ETIMEDOUT the change may have been made.
  */
-VRMS_MUST_CHECK int vrms_dry_run_change(struct vrms_dry_run *cluster, const char *before,
-					const char *after, struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_dry_run_steer(struct vrms_dry_run *cluster, const char *before,
+				       const struct vrms_cib_moves *moves,
+				       struct vrms_error *error);
 
-/* Checks that a change stops no running resource.  With a model it also checks that the model's VMs
+/* Checks that a change stops no running resource, and that the model's VMs
  * move only by live migration.  Returns 0, or -ECANCELED with an error text that names the
  * resources. */
 VRMS_MUST_CHECK int vrms_dry_run_check(const char *before, const char *after,
 				       const struct vrms_model *model, struct vrms_error *error);
+
+/* Returns the model's VM for a resource or else for its group, which may be NULL, or -ENOENT. */
+int vrms_dry_run_find_vm(const struct vrms_model *model, const char *id, const char *group);
 
 /* Asks whether the DC, which runs on the node `controller`, is idle.  A simulated cluster first
  * runs until it is stable, and is then always idle. */

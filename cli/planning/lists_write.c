@@ -21,55 +21,29 @@ int vrms_lists_count(const struct vrms_planning *planning)
 	return lists;
 }
 
-/* The hosts on which the VMs end up without the lists and with them. */
-struct comparison {
-	int *was;          /* [vm] its node without the lists */
-	int *is;           /* [vm] its node with the lists */
-	bool is_simulated; /* was[] comes from a simulation, and not from the current status */
-};
-
-static int simulate(const char *cib, const struct vrms_model *model, int *where, int *ret_stopped,
-		    struct vrms_error *error)
+/* Returns the running VM that the action takes from its host now, or a negative number. */
+static int displaced_vm(const struct vrms_model *model, const struct vrms_action *action)
 {
-	struct vrms_simulation simulation VRMS_CLEANUP(vrms_simulation_done) = {0};
-	char names[300];
-	int rc = vrms_scheduler_simulate(cib, &simulation, error);
+	int vm = vrms_dry_run_find_vm(model, action->id, action->group);
+	bool leaves = action->kind == VRMS_ACTION_STOP || action->kind == VRMS_ACTION_MIGRATE;
 
-	if (rc == 0) {
-		vrms_simulation_where(&simulation, model, where);
-		*ret_stopped = vrms_simulation_stopped(&simulation, names, sizeof(names));
+	if (vm < 0 || !leaves || action->is_blocked || action->is_deferred) {
+		return -ENOENT;
 	}
-	return rc;
+	return vrms_model_vm_host(model, vm) >= 0 ? vm : -ENOENT;
 }
 
-/* Returns 1 if the lists would stop more resources once a maintenance ends, 0 if not, or an error.
- */
-static int stops_later(const struct vrms_planning *planning, struct vrms_error *error)
+static bool is_allowed(void *model, const struct vrms_action *action)
 {
-	char *after VRMS_CLEANUP(vrms_freep) = vrms_scheduler_end_maintenance(planning->after);
-	int *where VRMS_CLEANUP(vrms_freep) =
-	    vrms_xcalloc((size_t)vrms_model_vm_count(planning->model), sizeof(*where));
-	int with = 0, without = 0;
-	int rc = after != NULL ? simulate(after, planning->model, where, &with, error) : 0;
-
-	if (rc < 0 || with == 0) {
-		return rc;
-	}
-	char *before VRMS_CLEANUP(vrms_freep) = vrms_scheduler_end_maintenance(planning->cib);
-
-	rc = simulate(before ?: planning->cib, planning->model, where, &without, error);
-	return rc < 0 ? rc : with > without;
+	return !action->is_outage && displaced_vm(model, action) < 0;
 }
 
-static bool is_moved(const struct comparison *comparison, int vm)
+/* Deferred effects count only once there are no others, whose cure may end them too. */
+static bool has_outage(const struct vrms_effects *effects)
 {
-	return comparison->was[vm] >= 0 && comparison->is[vm] != comparison->was[vm];
-}
-
-static bool is_any_moved(const struct vrms_model *model, const struct comparison *comparison)
-{
-	for (int vm = 0; vm < vrms_model_vm_count(model); vm++) {
-		if (is_moved(comparison, vm)) {
+	for (size_t i = 0; i < effects->count; i++) {
+		if (effects->rows[i].is_outage &&
+		    effects->rows[i].is_deferred == effects->rows[0].is_deferred) {
 			return true;
 		}
 	}
@@ -77,15 +51,17 @@ static bool is_any_moved(const struct vrms_model *model, const struct comparison
 }
 
 /* Removes the lists of the VMs that would move, and returns how many of them had one. */
-static int unlist_moved(struct vrms_planning *planning, const struct comparison *comparison)
+static int unlist_moved(struct vrms_planning *planning, const struct vrms_effects *effects)
 {
 	int unlisted = 0;
 
-	for (int vm = 0; vm < vrms_model_vm_count(planning->model); vm++) {
-		int count;
+	for (size_t i = 0; i < effects->count; i++) {
+		int vm = displaced_vm(planning->model, &effects->rows[i]), count = 0;
 
-		vrms_failover_list(planning->lists, vm, &count);
-		if (is_moved(comparison, vm) && count > 0) {
+		if (vm >= 0) {
+			vrms_failover_list(planning->lists, vm, &count);
+		}
+		if (count > 0) {
 			vrms_failover_forget(planning->lists, vm);
 			planning->unlisted[vm] = true;
 			unlisted++;
@@ -97,11 +73,13 @@ static int unlist_moved(struct vrms_planning *planning, const struct comparison 
 /* Writes the lists into planning->after and simulates the result.  If a VM would move or stop, it
  * switches off the counting of sizes or removes lists, and returns TRY_AGAIN.  Otherwise it returns
  * 0 or an error. */
-static int try_to_write(struct vrms_planning *planning, struct comparison *comparison,
-			struct vrms_cib_write_config *config, struct vrms_error *error)
+static int try_to_write(struct vrms_planning *planning, struct vrms_cib_write_config *config,
+			struct vrms_error *error)
 {
 	const struct vrms_model *model = planning->model;
-	int stopped, ignored;
+	const struct vrms_effect_policy policy = {is_allowed, .context = planning->model,
+						  .depth = VRMS_SCHEDULER_SETTLE};
+	struct vrms_effects effects VRMS_CLEANUP(vrms_effects_done) = {0};
 
 	free(VRMS_TAKE(planning->after));
 	int rc =
@@ -110,28 +88,15 @@ static int try_to_write(struct vrms_planning *planning, struct comparison *compa
 	if (rc < 0 || planning->after == NULL) {
 		return rc;
 	}
-	rc = simulate(planning->after, model, comparison->is, &stopped, error);
-	if (rc < 0) {
+	rc = vrms_effects_find(planning->cib, planning->after, &policy, &effects, error);
+	if (rc < 0 || effects.count == 0) {
 		return rc;
 	}
-	if (is_any_moved(model, comparison) && !comparison->is_simulated) {
-		rc = simulate(planning->cib, model, comparison->was, &ignored, error);
-		if (rc < 0) {
-			return rc;
-		}
-		comparison->is_simulated = true;
-	}
-	if (!is_any_moved(model, comparison) && (stopped == 0 || comparison->is_simulated)) {
-		stopped = stops_later(planning, error);
-		if (stopped <= 0) {
-			return stopped;
-		}
-	}
-	if (stopped > 0 && !config->count_nothing) {
+	if (has_outage(&effects) && !config->count_nothing) {
 		config->count_nothing = true;
 		return TRY_AGAIN;
 	}
-	if (unlist_moved(planning, comparison) > 0 && vrms_lists_count(planning) > 0) {
+	if (unlist_moved(planning, &effects) > 0 && vrms_lists_count(planning) > 0) {
 		return TRY_AGAIN;
 	}
 	return vrms_error_set(error, -ECANCELED,
@@ -145,10 +110,6 @@ int vrms_lists_write(struct vrms_planning *planning, struct vrms_error *error)
 	    .exclusive = planning->is_exclusive,
 	    .count_nothing = planning->notes.unlimited[0] != '\0' || planning->ignores_sizes,
 	};
-	int vms = vrms_model_vm_count(planning->model);
-	int *was VRMS_CLEANUP(vrms_freep) = vrms_xcalloc((size_t)vms, sizeof(*was));
-	int *is VRMS_CLEANUP(vrms_freep) = vrms_xcalloc((size_t)vms, sizeof(*is));
-	struct comparison comparison = {.was = was, .is = is};
 
 	if (planning->notes.undeclared[0] != '\0') {
 		return vrms_error_set(
@@ -157,11 +118,8 @@ int vrms_lists_write(struct vrms_planning *planning, struct vrms_error *error)
 		    "--node HOST --utilization --name SIZE --update N\" declares one",
 		    planning->notes.undeclared);
 	}
-	for (int vm = 0; vm < vms; vm++) {
-		was[vm] = vrms_model_vm_host(planning->model, vm);
-	}
 	for (int i = 0; i < REWRITES_MAX; i++) {
-		int rc = try_to_write(planning, &comparison, &config, error);
+		int rc = try_to_write(planning, &config, error);
 
 		if (rc != TRY_AGAIN) {
 			return rc;
@@ -170,37 +128,52 @@ int vrms_lists_write(struct vrms_planning *planning, struct vrms_error *error)
 	return vrms_error_set(error, -ECANCELED, "Pacemaker would move VMs that run");
 }
 
-static int refresh_once(const struct vrms_planning_options *options, struct vrms_error *error)
-{
-	struct vrms_planning planning VRMS_CLEANUP(vrms_planning_close) = {0};
-	int rc = vrms_planning_open(&planning, options, error);
+struct refresh {
+	struct vrms_planning planning;
+	const struct vrms_planning_options *options;
+};
 
-	if (rc < 0 || !planning.facts.has_lists) {
-		return rc;
+static int read_cluster(void *reader, const char **ret_cib, struct vrms_error *error)
+{
+	struct refresh *refresh = reader;
+
+	vrms_planning_close(&refresh->planning);
+	int rc = vrms_planning_open(&refresh->planning, refresh->options, error);
+
+	*ret_cib = refresh->planning.text;
+	return rc;
+}
+
+static int renew(void *context, const char *before, char **ret_after, struct vrms_error *error)
+{
+	struct vrms_planning *planning = context;
+
+	(void)before;
+	if (!planning->facts.has_lists) {
+		return VRMS_CIB_SKIP;
 	}
-	vrms_planning_list(&planning, 1, false);
-	if (vrms_lists_count(&planning) == 0) {
-		return 0;
-	}
-	rc = vrms_lists_write(&planning, error);
-	return rc < 0 || planning.after == NULL
-		   ? rc
-		   : vrms_cib_change(planning.text, planning.after, error);
+	vrms_planning_list(planning, 1, false);
+	int rc = vrms_lists_count(planning) == 0 ? 0 : vrms_lists_write(planning, error);
+
+	*ret_after = VRMS_TAKE(planning->after);
+	return rc == 0 && *ret_after == NULL ? VRMS_CIB_SKIP : rc;
 }
 
 int vrms_planning_refresh_lists(const struct vrms_planning_options *given, struct vrms_error *error)
 {
 	struct vrms_planning_options options = *given;
-	struct vrms_cib_retry retry = {2 * VRMS_PLANNING_TRIES, VRMS_PLANNING_STALE_MS};
-	int rc;
+	struct refresh refresh = {.options = &options};
+	const struct vrms_cib_commit commit = {renew, &refresh.planning, .read = read_cluster,
+					       .reader = &refresh,
+					       .tries = 2 * VRMS_PLANNING_TRIES};
 
 	/* Like those of "vrms plan", these lists depend on the VMs' sizes and not on their measured
 	 * load. */
 	options.load = NULL;
 	options.denied = NULL;
 	options.keep = true; /* exclusive lists stay exclusive */
-	do {
-		rc = refresh_once(&options, error);
-	} while (vrms_cib_should_retry(&retry, rc));
+	int rc = vrms_cib_commit(&commit, error);
+
+	vrms_planning_close(&refresh.planning);
 	return rc < 0 ? vrms_error_wrap(error, rc, "fail-over lists") : 0;
 }

@@ -99,41 +99,55 @@ static int write_file(struct vrms_planning *planning, const struct vrms_planning
 	return vrms_file_write(options->write, text, strlen(text), 0600, error);
 }
 
-static int write_live(struct vrms_planning *planning, const struct vrms_planning_options *options,
-		      struct vrms_report *report, struct vrms_error *error)
-{
-	int rc = 0;
+struct attempt {
+	struct vrms_planning *planning;
+	const struct vrms_planning_options *options;
+	struct vrms_report *report;
+};
 
-	if (!options->dry_run) {
-		rc = vrms_cib_change(planning->text, planning->after, error);
-	} else if (planning->after != NULL) {
-		rc = vrms_cib_diff(planning->text, planning->after, &report->patch, error);
-	}
-	if (rc == 0) {
-		report->change = planning->after == NULL ? VRMS_REPORT_UNCHANGED
-				 : options->dry_run      ? VRMS_REPORT_WOULD_CHANGE
-							 : VRMS_REPORT_CHANGED;
-	}
+static int read_cluster(void *reader, const char **ret_cib, struct vrms_error *error)
+{
+	const struct attempt *attempt = reader;
+	const struct vrms_planning_options *options = attempt->options;
+	bool writes = options->apply || options->clear || options->write != NULL;
+
+	vrms_planning_close(attempt->planning);
+	int rc = writes ? vrms_planning_open(attempt->planning, options, error)
+			: vrms_planning_open_to_read(attempt->planning, options, error);
+
+	*ret_cib = attempt->planning->text;
 	return rc;
 }
 
-/* One attempt; -ESTALE: somebody else has changed the CIB meanwhile. */
-static int attempt(struct vrms_planning *planning, const struct vrms_planning_options *options,
-		   struct vrms_report *report, struct vrms_error *error)
+/* The scheduler is asked while the lists are made or cleared. */
+static int make_plan(void *context, const char *before, char **ret_after, struct vrms_error *error)
 {
-	bool writes = options->apply || options->clear || options->write != NULL;
-	int rc = writes ? vrms_planning_open(planning, options, error)
-			: vrms_planning_open_to_read(planning, options, error);
+	const struct attempt *attempt = context;
+	const struct vrms_planning_options *options = attempt->options;
+	struct vrms_planning *planning = attempt->planning;
+	struct vrms_report *report = attempt->report;
+	int rc = plan(planning, options, report, error);
 
-	rc = rc < 0 ? rc : plan(planning, options, report, error);
 	if (rc == 0 && options->clear && planning->cib != NULL) {
 		rc = vrms_planning_clear(planning, error);
 	}
 	if (rc == 0 && options->write != NULL) {
 		rc = write_file(planning, options, error);
 	}
-	if (rc == 0 && (options->apply || (options->clear && options->write == NULL))) {
-		rc = write_live(planning, options, report, error);
+	if (rc < 0) {
+		return rc;
+	}
+	if (!options->apply && !(options->clear && options->write == NULL)) {
+		return VRMS_CIB_SKIP;
+	}
+	if (planning->after == NULL) {
+		report->change = VRMS_REPORT_UNCHANGED;
+	} else if (options->dry_run) {
+		report->change = VRMS_REPORT_WOULD_CHANGE;
+		rc = vrms_cib_diff(before, planning->after, &report->patch, error);
+	} else {
+		report->change = VRMS_REPORT_CHANGED;
+		*ret_after = vrms_xstrdup(planning->after);
 	}
 	return rc;
 }
@@ -153,12 +167,16 @@ int vrms_command_plan(const struct vrms_call *call, struct vrms_error *error)
 		return rc;
 	}
 	if (rc == 0) {
-		struct vrms_cib_retry retry = {VRMS_PLANNING_TRIES, STALE_MS};
+		struct attempt attempt = {&planning, &options, &report};
+		const struct vrms_cib_commit commit = {make_plan,
+						       &attempt,
+						       .is_dry_run = options.dry_run,
+						       .read = read_cluster,
+						       .reader = &attempt,
+						       .tries = VRMS_PLANNING_TRIES,
+						       .pause_ms = STALE_MS};
 
-		do {
-			vrms_planning_close(&planning);
-			rc = attempt(&planning, &options, &report, error);
-		} while (vrms_cib_should_retry(&retry, rc));
+		rc = vrms_cib_commit(&commit, error);
 	}
 	if (rc == 0) {
 		rc = vrms_planning_show(&options, &report, error);

@@ -20,6 +20,31 @@ enum {
 	PAIRS_MS = 10000,
 };
 
+/* Sets where[vm] to the node on which each VM of the model ends up, or to VRMS_NODE_NONE.  A group
+ * counts as running only when all its members run. */
+static void read_hosts(const struct vrms_simulation *simulation, const struct vrms_model *model,
+		       int *where)
+{
+	struct vrms_instance *rows VRMS_CLEANUP(vrms_freep) = NULL;
+	size_t count = vrms_simulation_instances(simulation, &rows);
+	int vms = vrms_model_vm_count(model);
+	bool *is_seen VRMS_CLEANUP(vrms_freep) = vrms_xcalloc((size_t)vms, sizeof(bool));
+
+	for (int vm = 0; vm < vms; vm++) {
+		where[vm] = VRMS_NODE_NONE;
+	}
+	for (size_t i = 0; i < count; i++) {
+		int vm = vrms_dry_run_find_vm(model, rows[i].id, rows[i].group);
+		int node = vrms_model_find_node(model, rows[i].host ?: "");
+
+		if (vm >= 0) {
+			where[vm] =
+			    node < 0 || (is_seen[vm] && where[vm] != node) ? VRMS_NODE_NONE : node;
+			is_seen[vm] = true;
+		}
+	}
+}
+
 /* Estimates the time of one simulation.  A run of crm_simulate was measured to take 25 ms to start,
  * and 1 ms for every 30 pairs of a VM and a host. */
 static int64_t simulation_cost_ms(const struct vrms_model *model)
@@ -46,7 +71,7 @@ static int simulate_loss(struct vrms_planning *planning,
 
 	return rc < 0 ? rc
 		      : vrms_scheduler_settle(prepared, options->fail, options->fail_count,
-					      VRMS_SCHEDULER_MS, simulation, error);
+					      simulation, error);
 }
 
 void vrms_proof_follow(struct vrms_planning *planning, const struct vrms_planning_options *options,
@@ -88,7 +113,7 @@ void vrms_proof_fail(struct vrms_planning *planning, const struct vrms_planning_
 				  planning->outcome);
 		return;
 	}
-	vrms_simulation_where(&simulation, planning->model, where);
+	read_hosts(&simulation, planning->model, where);
 	for (int vm = 0; vm < vms; vm++) {
 		down += where[vm] < 0;
 	}
@@ -152,12 +177,11 @@ static int verify_case(struct verification *verification, int index, struct vrms
 	for (int k = 0; k < 2 && found->node[k] >= 0; k++) {
 		lost[count++] = vrms_model_node_name(planning->model, found->node[k]);
 	}
-	rc = vrms_scheduler_settle(verification->cib, lost, count, VRMS_SCHEDULER_MS, &simulation,
-				   error);
+	rc = vrms_scheduler_settle(verification->cib, lost, count, &simulation, error);
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_simulation_where(&simulation, planning->model, verification->where);
+	read_hosts(&simulation, planning->model, verification->where);
 	for (int vm = 0; vm < vrms_model_vm_count(planning->model); vm++) {
 		down +=
 		    verification->where[vm] < 0 && vrms_planner_where(planning->planner, vm) >= 0;

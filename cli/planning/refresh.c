@@ -60,6 +60,7 @@ static int write_lists(const struct vrms_planning *planning,
 		       const struct vrms_planning_options *options, struct finding *finding,
 		       struct vrms_error *error)
 {
+	const struct vrms_cib_commit commit = {.before = planning->text, .after = planning->after};
 	int rc;
 
 	finding->state = "stale";
@@ -72,7 +73,7 @@ static int write_lists(const struct vrms_planning *planning,
 	if (options->dry_run) {
 		return 0;
 	}
-	rc = planning->after == NULL ? 0 : vrms_cib_change(planning->text, planning->after, error);
+	rc = planning->after == NULL ? 0 : vrms_cib_commit(&commit, error);
 	finding->state = rc == 0 ? "written" : finding->state;
 	return rc;
 }

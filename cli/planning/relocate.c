@@ -249,7 +249,6 @@ static int compare(const struct course *course, struct vrms_error *error)
 static int write_batch(const struct vrms_planning *planning, struct course *course,
 		       const struct vrms_planning_options *options, struct vrms_error *error)
 {
-	char *after VRMS_CLEANUP(vrms_freep) = NULL;
 	const struct vrms_quantity until =
 	    vrms_utc_date_in(options->timeout_ms / 1000 + LIFE_SPARE_S);
 	struct vrms_cib_moves steering = {.moves = course->moves,
@@ -262,10 +261,7 @@ static int write_batch(const struct vrms_planning *planning, struct course *cour
 	    course->cluster->cib == NULL ? vrms_move_owner_register() : NULL;
 
 	steering.mover = mover;
-	rc = vrms_cib_write_moves(planning->text, &steering, &after, error);
-	if (rc == 0 && after != NULL) {
-		rc = vrms_dry_run_change(course->cluster, planning->text, after, error);
-	}
+	rc = vrms_dry_run_steer(course->cluster, planning->text, &steering, error);
 	if (rc == 0) {
 		memcpy(course->until, until.text, sizeof(course->until));
 	}
@@ -479,7 +475,7 @@ static int carry_out(const struct vrms_relocation *steer, struct course *course,
 	rc = do_moves(steer, course, error);
 	if (rc == 0 &&
 	    (course->until[0] != '\0' || steer->close != NULL || steer->reopen != NULL)) {
-		rc = vrms_steering_write(course->cluster, &end, error);
+		rc = vrms_dry_run_steer(course->cluster, NULL, &end, error);
 		if (rc == 0) {
 			course->first = course->end; /* all have arrived before */
 			course->empty = steer->close;

@@ -30,25 +30,6 @@ int vrms_steering_pause(int64_t ms, struct vrms_error *error)
 						   : 0;
 }
 
-int vrms_steering_write(struct vrms_dry_run *cluster, const struct vrms_cib_moves *steering,
-			struct vrms_error *error)
-{
-	struct vrms_cib_retry retry = {2 * VRMS_PLANNING_TRIES, VRMS_PLANNING_STALE_MS};
-	int rc;
-
-	do {
-		char *before VRMS_CLEANUP(vrms_freep) = NULL;
-		char *after VRMS_CLEANUP(vrms_freep) = NULL;
-
-		rc = vrms_dry_run_query(cluster, &before, error);
-		rc = rc < 0 ? rc : vrms_cib_write_moves(before, steering, &after, error);
-		if (rc == 0) {
-			rc = vrms_dry_run_change(cluster, before, after, error);
-		}
-	} while (vrms_cib_should_retry(&retry, rc));
-	return rc;
-}
-
 static bool has_migration(const struct vrms_cib *cib)
 {
 	for (int resource = 0; resource < vrms_cib_resource_count(cib); resource++) {
@@ -96,12 +77,14 @@ static int remove_moves(void *context, const char *before, char **ret_after,
 
 int vrms_steering_withdraw(int64_t timeout_ms, struct vrms_error *error)
 {
-	const struct vrms_cib_retry retry = {2 * VRMS_PLANNING_TRIES, VRMS_PLANNING_STALE_MS};
 	struct vrms_deadline deadline = vrms_deadline_in(NULL, timeout_ms);
 	bool was_quiet = false;
+	const struct vrms_cib_commit commit = {remove_moves, &was_quiet,
+					       .tries = 2 * VRMS_PLANNING_TRIES,
+					       .pause_ms = VRMS_PLANNING_STALE_MS};
 
 	for (int failures = 0;;) {
-		int rc = vrms_cib_update(retry, remove_moves, &was_quiet, error);
+		int rc = vrms_cib_commit(&commit, error);
 
 		failures = rc == -EAGAIN ? 0 : failures + 1;
 		if (rc == 0 || failures == FAILURES_MAX) {

@@ -15,12 +15,6 @@ sigset_t vrms_steering_signals(void);
 /* Sleeps.  Returns -EINTR if one of those signals is pending or arrives. */
 VRMS_MUST_CHECK int vrms_steering_pause(int64_t ms, struct vrms_error *error);
 
-/* Changes the CIB to say just this, whoever else changes it at the same time.  Returns the same as
- * vrms_dry_run_change(). */
-VRMS_MUST_CHECK int vrms_steering_write(struct vrms_dry_run *cluster,
-					const struct vrms_cib_moves *steering,
-					struct vrms_error *error);
-
 /* Removes all move constraints from the running cluster after a failure, even if Pacemaker then
  * stops a resource.
  *

@@ -41,60 +41,49 @@ static const struct vrms_leave_step all_steps[] = {
     {vrms_leave_resume, .probes_first = true},
 };
 
-/* Refuses a change after which Pacemaker would do more than migrate the remaining resources.  A
- * start is refused too, because the VM may be running without the new agent having seen it. */
-static int ask_scheduler(const struct vrms_cib_edit *edit, const char *cib,
-			 struct vrms_error *error)
+/* A start is not allowed, because the VM may be running without the new agent having seen it. */
+static bool is_allowed(void *context, const struct vrms_action *action)
 {
-	json_auto_t *actions = NULL;
-	int rc = vrms_leave_simulate(edit, cib, &actions, error);
-
-	VRMS_EACH (action, actions) {
-		if (!vrms_field_is(action, "action", "migrate")) {
-			return vrms_error_set(error, -EBUSY,
-					      "Pacemaker would %s, so the next step is not taken",
-					      vrms_field_text(action, "text"));
-		}
-	}
-	return rc;
+	return action->kind == VRMS_ACTION_MIGRATE || vrms_leave_is_negligible(context, action);
 }
 
-/* Applies a step to *cib, and to the cluster unless this is a dry run. */
-static int try_step(const struct vrms_leave_step *step, bool dry_run, char **cib,
-		    struct vrms_error *error)
+static int refuse(void *context, const struct vrms_effects *effects, struct vrms_error *error)
 {
+	const struct vrms_action *first = &effects->rows[0];
+
+	(void)context;
+	return vrms_error_set(error, -EBUSY,
+			      "Pacemaker would %s %s%s, so the next step is not taken", first->verb,
+			      first->id, vrms_effect_when(first));
+}
+
+struct attempt {
+	const struct vrms_leave_step *step;
+	char *after, *text; /* the changed CIB or NULL, and the description of the change */
+};
+
+static int edit_step(void *context, const char *before, char **ret_after, struct vrms_error *error)
+{
+	struct attempt *attempt = context;
 	struct vrms_cib_edit edit VRMS_CLEANUP(vrms_cib_edit_done) = {0};
-	char *after VRMS_CLEANUP(vrms_freep) = NULL;
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	size_t size;
-	int rc = vrms_cib_edit_open(&edit, *cib, error);
+	int rc = vrms_cib_edit_open(&edit, before, error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	FILE *out = VRMS_ALLOCATED(open_memstream(&text, &size));
+	free(VRMS_TAKE(attempt->after));
+	free(VRMS_TAKE(attempt->text));
+	FILE *out = VRMS_ALLOCATED(open_memstream(&attempt->text, &size));
 
-	rc = step->change(&edit, out, error);
+	rc = attempt->step->change(&edit, out, error);
 	fclose(out);
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_cib_edit_text(&edit, &after, error);
-	if (rc < 0 || after == NULL) {
-		return rc;
-	}
-	rc = dry_run && step->probes_first ? 0 : ask_scheduler(&edit, after, error);
-	if (rc < 0) {
-		return rc;
-	}
-	rc = dry_run ? 0 : vrms_cib_change(*cib, after, error);
-	if (rc < 0) {
-		return rc;
-	}
-	fputs(text, stdout);
-	free(*cib);
-	*cib = VRMS_TAKE(after);
-	return 0;
+	rc = vrms_cib_edit_text(&edit, ret_after, error);
+	attempt->after = vrms_xstrdup(*ret_after);
+	return edit.changed ? rc : VRMS_CIB_SKIP;
 }
 
 static int fetch_when_idle(char **cib, struct vrms_error *error)
@@ -115,24 +104,55 @@ static int fetch_when_idle(char **cib, struct vrms_error *error)
 	return rc;
 }
 
-static int take_step(const struct vrms_leave_step *step, char **cib, struct vrms_error *error)
+static int read_when_idle(void *reader, const char **ret_cib, struct vrms_error *error)
 {
-	struct vrms_cib_retry retry = {.tries = 10, .pause_ms = 1000};
-	int rc = step->probes_first && vrms_leave_is_paused(*cib)
-		     ? run_program(WORDS("crm_resource", "--refresh"), error)
-		     : 0;
+	char **cib = reader;
+	int rc = fetch_when_idle(cib, error);
 
-	if (rc < 0) {
-		return rc;
+	*ret_cib = *cib;
+	return rc;
+}
+
+/* Applies a step to *cib, and to the cluster unless this is a dry run. */
+static int take_step(const struct vrms_leave_step *step, bool dry_run, char **cib,
+		     struct vrms_error *error)
+{
+	struct attempt attempt = {step};
+	/* Our own maintenance hides the restarts for the new agent on purpose.  New probes remove
+	 * them, which a dry run cannot show, and the step that ends the maintenance excuses no
+	 * action. */
+	const struct vrms_effect_policy policy = {is_allowed, refuse,
+						  .counts_pending = step->probes_first,
+						  .ignores_maintenance =
+						      vrms_leave_is_paused(*cib)};
+	bool probes = step->probes_first && !dry_run;
+	/* --refresh returns before all hosts have probed, so a refusal is retried too. */
+	const struct vrms_cib_commit commit = {edit_step,
+					       &attempt,
+					       .policy =
+						   dry_run && step->probes_first ? NULL : &policy,
+					       .is_dry_run = dry_run,
+					       .before = dry_run ? *cib : NULL,
+					       .read = read_when_idle,
+					       .reader = cib,
+					       .tries = 10,
+					       .pause_ms = 1000,
+					       .retries_busy = probes};
+	int rc = 0;
+
+	if (probes && vrms_leave_is_paused(*cib)) {
+		rc = run_program(WORDS("crm_resource", "--refresh"), error);
 	}
-	do {
-		rc = fetch_when_idle(cib, error);
-		if (rc < 0) {
-			return rc;
-		}
-		rc = try_step(step, false, cib, error);
-		/* --refresh returns before all hosts have probed, so a refusal is retried too. */
-	} while (vrms_cib_should_retry(&retry, rc == -EBUSY && step->probes_first ? -ESTALE : rc));
+	if (rc == 0) {
+		rc = vrms_cib_commit(&commit, error);
+	}
+	if (rc == 0 && attempt.after != NULL) {
+		fputs(attempt.text, stdout);
+		free(*cib);
+		*cib = VRMS_TAKE(attempt.after);
+	}
+	free(attempt.after);
+	free(attempt.text);
 	return rc;
 }
 
@@ -143,7 +163,7 @@ int vrms_leave_take_steps(const struct vrms_leave_step *steps, size_t count, boo
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < count; i++) {
-		rc = take_step(&steps[i], &cib, error);
+		rc = take_step(&steps[i], false, &cib, error);
 	}
 	*ret_is_paused = vrms_leave_is_paused(cib);
 	return rc;
@@ -171,7 +191,7 @@ static int take_steps(bool is_whole, bool dry_run, char **cib, struct vrms_error
 			   : rc;
 	}
 	for (size_t i = 0; i < count; i++) {
-		int rc = try_step(&all_steps[i], true, cib, error);
+		int rc = take_step(&all_steps[i], true, cib, error);
 
 		if (rc < 0) {
 			return rc;

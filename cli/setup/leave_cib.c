@@ -3,7 +3,6 @@
 
 #include <errno.h>
 
-#include "pacemaker/scheduler.h"
 #include "cli/setup/ids.h"
 #include "cluster/value.h"
 #include "common/alloc.h"
@@ -58,43 +57,11 @@ static void drop(struct vrms_cib_edit *edit, xmlNode *element)
 	edit->changed = true;
 }
 
-int vrms_leave_simulate(const struct vrms_cib_edit *edit, const char *cib, json_t **ret_actions,
-			struct vrms_error *error)
+bool vrms_leave_is_negligible(void *context, const struct vrms_action *action)
 {
-	xmlDoc *output VRMS_CLEANUP(xmlFreeDocp) = NULL;
-	char *prepared VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = vrms_scheduler_prepare(cib, &prepared, error);
-
-	if (rc < 0) {
-		return rc;
-	}
-	rc = vrms_scheduler_foresee(prepared, &output, error);
-	if (rc < 0) {
-		return rc;
-	}
-	const xmlNode *actions = vrms_xml_child(xmlDocGetRootElement(output), "actions");
-
-	*ret_actions = json_array();
-	VRMS_XML_FOR_EACH (at, actions, "rsc_action") {
-		const char *instance = vrms_xml_get(at, "resource") ?: "";
-		const char *action = vrms_xml_get(at, "action") ?: "?";
-		char id[1024];
-
-		snprintf(id, sizeof(id), "%.*s", (int)strcspn(instance, ":"), instance);
-		const xmlNode *resource = vrms_leave_find(edit, id);
-		const char *template = vrms_xml_get(resource, "template");
-		const xmlNode *agent =
-		    template != NULL ? vrms_leave_find(edit, template) : resource;
-
-		bool waits = strcmp(action, "start") == 0 && vrms_xml_has(at, "blocked", "true");
-
-		if (resource != NULL && !waits && !vrms_xml_has(agent, "class", "stonith")) {
-			json_array_append_new(*ret_actions,
-					      json_pack("{s:s, s:s, s:s++}", "action", action, "id",
-							id, "text", action, " ", id));
-		}
-	}
-	return 0;
+	(void)context;
+	return action->is_device || action->is_orphan ||
+	       (action->kind == VRMS_ACTION_START && action->is_blocked);
 }
 
 /* ---- resources */

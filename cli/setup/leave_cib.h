@@ -12,6 +12,7 @@
 #include <stdio.h>
 
 #include "pacemaker/cib_edit.h"
+#include "pacemaker/effects.h"
 
 /* The id of the nvpair with which "vrms leave" sets maintenance-mode.  By this id a new run
  * recognizes and continues an interrupted one. */
@@ -77,12 +78,9 @@ bool vrms_leave_levels(struct vrms_cib_edit *edit);
 VRMS_MUST_CHECK int vrms_leave_replace(struct vrms_cib_edit *edit, const char *cib,
 				       struct vrms_error *error);
 
-/* Asks Pacemaker's scheduler what it would do next with `cib`.  Returns the actions on the
- * resources that `edit` has, except fence devices, as [{action: "stop", id: "web",
- * text: "stop web"}].  A start that is blocked is left out, because it does not happen.
- * pacemaker/scheduler.h lists the errors. */
-VRMS_MUST_CHECK int vrms_leave_simulate(const struct vrms_cib_edit *edit, const char *cib,
-					json_t **ret_actions, struct vrms_error *error);
+/* Allows the actions on fence devices and on deleted resources, and a start that is blocked,
+ * because it does not happen. */
+bool vrms_leave_is_negligible(void *context, const struct vrms_action *action);
 
 /* Returns the next element of the configuration whose attribute has that value.  With `at` NULL it
  * returns the first. */

@@ -6,7 +6,6 @@
 #include <errno.h>
 #include <sys/mman.h>
 
-#include "pacemaker/scheduler.h"
 #include "cli/setup/leave_cib.h"
 #include "cli/setup/setup.h"
 #include "common/child.h"
@@ -71,52 +70,26 @@ const char *vrms_setup_end_maintenance(const char *cib)
 
 /* A start or a migration does no harm, unless Pacemaker is wrong about where the VM runs.  Both
  * would then end in a second copy. */
-static int check_action(struct vrms_setup *setup, const json_t *action, const char *when)
+static int review(void *context, const struct vrms_effects *effects, struct vrms_error *error)
 {
-	const char *text = vrms_field_text(action, "text");
+	struct vrms_setup *setup = context;
 
-	if (!vrms_setup_has_word("migrate start", vrms_field_text(action, "action"))) {
-		return vrms_error_set(setup->error, -EBUSY, "Pacemaker would %s%s", text, when);
-	}
-	const char *conflict = vrms_setup_locate(setup, vrms_field_text(action, "id")).conflict;
+	for (size_t i = 0; i < effects->count; i++) {
+		const struct vrms_action *at = &effects->rows[i];
+		const char *text = VRMS_SETUP_TEXT("%s %s", at->verb, at->id);
+		const char *when = vrms_effect_when(at);
 
-	return conflict == NULL
-		   ? 0
-		   : vrms_error_set(setup->error, -EBUSY, "Pacemaker would %s%s, but %s", text,
-				    when, conflict);
-}
-
-/* Appends to `effects` what Pacemaker would do with `after` and not with `before`. */
-static int compare(struct vrms_setup *setup, const char *before, const char *after,
-		   const char *when, json_t *effects)
-{
-	struct vrms_cib_edit edit VRMS_CLEANUP(vrms_cib_edit_done) = {0};
-	json_auto_t *anyway = NULL, *actions = NULL;
-	int rc = vrms_cib_edit_open(&edit, after, setup->error);
-
-	if (rc < 0) {
-		return rc;
-	}
-	rc = vrms_leave_simulate(&edit, after, &actions, setup->error);
-	if (rc < 0 || json_array_size(actions) == 0) {
-		return rc;
-	}
-	rc = vrms_leave_simulate(&edit, before, &anyway, setup->error);
-	if (rc < 0) {
-		return rc;
-	}
-	VRMS_EACH (action, actions) {
-		const char *text = vrms_field_text(action, "text");
-
-		if (vrms_field_find(anyway, "text", text) != NULL) {
-			continue;
+		if (at->kind != VRMS_ACTION_START && at->kind != VRMS_ACTION_MIGRATE) {
+			return vrms_error_set(error, -EBUSY, "Pacemaker would %s%s", text, when);
 		}
-		rc = check_action(setup, action, when);
-		if (rc < 0) {
-			return rc;
+		const char *conflict = vrms_setup_locate(setup, at->id).conflict;
+
+		if (conflict != NULL) {
+			return vrms_error_set(error, -EBUSY, "Pacemaker would %s%s, but %s", text,
+					      when, conflict);
 		}
-		if (!vrms_field_has(effects, text)) {
-			json_object_set_new(effects, text,
+		if (!vrms_field_has(setup->effects, text)) {
+			json_object_set_new(setup->effects, text,
 					    json_sprintf("Pacemaker will %s%s.", text, when));
 		}
 	}
@@ -125,17 +98,15 @@ static int compare(struct vrms_setup *setup, const char *before, const char *aft
 
 int vrms_setup_simulate(struct vrms_setup *setup, const char *before, const char *after)
 {
-	json_auto_t *effects = json_object();
-	const char *managed = vrms_setup_end_maintenance(after);
-	int rc = compare(setup, before, after, "", effects);
+	const struct vrms_effect_policy policy = {vrms_leave_is_negligible, review, setup};
+	json_auto_t *earlier = setup->effects;
 
-	if (rc == 0 && managed != after) {
-		rc = compare(setup, vrms_setup_end_maintenance(before), managed,
-			     " when the maintenance ends", effects);
-	}
-	if (rc == 0) {
+	setup->effects = json_object();
+	int rc = vrms_effects_check(before, after, &policy, setup->error);
+
+	if (rc < 0) {
 		json_decref(setup->effects);
-		setup->effects = json_incref(effects);
+		setup->effects = json_incref(earlier);
 	}
 	return rc;
 }
@@ -202,18 +173,19 @@ static int replace_configuration(void *context, const char *before, char **ret_a
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_cib_edit_text(&now, ret_after, error);
-	return rc < 0 ? rc : vrms_setup_simulate(setup, before, *ret_after);
+	return vrms_cib_edit_text(&now, ret_after, error);
 }
 
 int vrms_setup_commit(struct vrms_setup *setup)
 {
-	const struct vrms_cib_retry retry = {.tries = 20, .pause_ms = 1000};
+	const struct vrms_effect_policy policy = {vrms_leave_is_negligible, review, setup};
+	const struct vrms_cib_commit commit = {replace_configuration, setup, &policy, .tries = 20,
+					       .pause_ms = 1000};
 
 	if (setup->after == setup->before) {
 		return 0;
 	}
-	int rc = vrms_cib_update(retry, replace_configuration, setup, setup->error);
+	int rc = vrms_cib_commit(&commit, setup->error);
 
 	return rc == 0 || rc == -ENOLINK || rc == -ETIMEDOUT
 		   ? rc

@@ -8,33 +8,22 @@
 
 /* ---- what would happen */
 
-/* Runs the scheduler on a CIB text with the changes, if any, for one transition or until the
- * cluster is stable. */
-static int schedule(struct vrms_task *task, const struct vrms_deltas *deltas, const char *cib,
-		    bool until_stable, struct vrms_simulation *result)
+int vrms_preview_simulate(struct vrms_task *task, const struct vrms_deltas *deltas,
+			  const char **cib)
 {
+	struct vrms_simulation result VRMS_CLEANUP(vrms_simulation_done) = {0};
 	char *after VRMS_CLEANUP(vrms_freep) = NULL, *prepared VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = deltas == NULL ? 0 : vrms_deltas_apply(deltas, cib, &after, task->error);
+	int rc = deltas == NULL ? 0 : vrms_deltas_apply(deltas, *cib, &after, task->error);
 
 	if (rc < 0) {
 		return rc;
 	}
 	vrms_task_progress(task, "asking Pacemaker's scheduler");
-	rc = vrms_scheduler_prepare(after ?: cib, &prepared, task->error);
+	rc = vrms_scheduler_prepare(after ?: *cib, &prepared, task->error);
 	if (rc < 0) {
 		return rc;
 	}
-	return until_stable ? vrms_scheduler_settle(prepared, NULL, 0, VRMS_SCHEDULER_MS, result,
-						    task->error)
-			    : vrms_scheduler_step(prepared, VRMS_SCHEDULER_MS, result, task->error);
-}
-
-int vrms_preview_simulate(struct vrms_task *task, const struct vrms_deltas *deltas,
-			  const char **cib)
-{
-	struct vrms_simulation result VRMS_CLEANUP(vrms_simulation_done) = {0};
-	int rc = schedule(task, deltas, *cib, true, &result);
-
+	rc = vrms_scheduler_run(prepared, VRMS_SCHEDULER_SETTLE, &result, task->error);
 	if (rc == 0) {
 		*cib = vrms_task_text(task, "%s", result.cib);
 	}
@@ -132,72 +121,56 @@ int vrms_preview_check_capacity(struct vrms_task *task, const struct vrms_deltas
  * reported.  The selected VMs are expected to be affected. */
 static const char *affected_name(const struct vrms_task *task, const char *id)
 {
-	int resource = vrms_cib_find_resource(task->cib, id);
-
 	for (const struct vrms_managed_vm *at = task->vms; at != NULL; at = at->next) {
 		if (strcmp(at->id ?: "", id) == 0) {
 			return at->is_selected ? NULL : at->name;
 		}
 	}
-	/* It does not matter on which host a fence device is monitored. */
-	return resource >= 0 &&
-		       strcmp(vrms_cib_resource(task->cib, resource)->class ?: "", "stonith") == 0
-		   ? NULL
-		   : id;
+	return id;
 }
 
-/* Returns {message: true} for each stop or move in the first transition.  The source is
- * <rsc_action> in Pacemaker's API schema of crm_simulate. */
-static json_t *list_effects(struct vrms_task *task, const struct vrms_simulation *result)
+/* It does not matter on which host a fence device is monitored.  The end of a maintenance makes
+ * Pacemaker place the VMs anew in any case, so a live migration at that time is not reported. */
+static bool is_expected(void *task, const struct vrms_action *action)
 {
-	const xmlNode *actions = vrms_xml_child(xmlDocGetRootElement(result->before), "actions");
-	json_t *effects = vrms_task_own(task, json_object());
+	bool disturbs = action->kind == VRMS_ACTION_STOP || action->kind == VRMS_ACTION_DEMOTE ||
+			(action->kind == VRMS_ACTION_MIGRATE && !action->is_deferred);
 
-	VRMS_XML_FOR_EACH (at, actions, "rsc_action") {
-		const char *name = affected_name(task, vrms_xml_get(at, "resource") ?: "?");
-		const char *action = vrms_xml_get(at, "action") ?: "?",
-			   *to = vrms_xml_get(at, "dest");
-
-		if (name != NULL && strcmp(action, "start") != 0 &&
-		    strcmp(action, "promote") != 0 && strcmp(action, "reload") != 0) {
-			const char *effect =
-			    vrms_task_text(task, "%s would %s%s%s", name,
-					   strcmp(action, "move") == 0 ? "stop and move" : action,
-					   to != NULL ? " to " : "", to ?: "");
-
-			json_object_set_new(effects, effect, json_true());
-		}
-	}
-	return effects;
+	return !disturbs || action->is_device || affected_name(task, action->instance) == NULL;
 }
 
-/* Actions that Pacemaker is about to take anyway are not effects of the change, so the CIB is also
- * simulated without it.  `reported` has the effects that an earlier attempt has shown. */
+/* `reported` has the effects that an earlier attempt has shown. */
 static int confirm_effects(struct vrms_task *task, const struct vrms_deltas *deltas,
 			   json_t *reported)
 {
-	struct vrms_simulation with VRMS_CLEANUP(vrms_simulation_done) = {0};
-	struct vrms_simulation without VRMS_CLEANUP(vrms_simulation_done) = {0};
+	const struct vrms_effect_policy policy = {is_expected, .context = task,
+						  .depth = VRMS_SCHEDULER_STEP};
+	struct vrms_effects effects VRMS_CLEANUP(vrms_effects_done) = {0};
+	char *after VRMS_CLEANUP(vrms_freep) = NULL;
 	size_t known = json_object_size(reported);
-	int rc = schedule(task, deltas, task->cib_text, false, &with);
+	int rc = vrms_deltas_apply(deltas, task->cib_text, &after, task->error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	json_t *effects = list_effects(task, &with);
-
-	rc = json_object_size(effects) == 0 ? 0
-					    : schedule(task, NULL, task->cib_text, false, &without);
+	vrms_task_progress(task, "asking Pacemaker's scheduler");
+	rc = vrms_effects_find(task->cib_text, after ?: task->cib_text, &policy, &effects,
+			       task->error);
 	if (rc < 0) {
 		return rc;
 	}
-	const json_t *anyway = list_effects(task, &without);
+	task->simulated_cib = vrms_task_text(task, "%s", effects.now.cib);
+	for (size_t i = 0; i < effects.count; i++) {
+		const struct vrms_action *at = &effects.rows[i];
+		const char *text =
+		    vrms_task_text(task, "%s would %s%s%s%s", affected_name(task, at->instance),
+				   strcmp(at->verb, "move") == 0 ? "stop and move" : at->verb,
+				   at->target[0] != '\0' ? " to " : "", at->target,
+				   vrms_effect_when(at));
 
-	task->simulated_cib = vrms_task_text(task, "%s", with.cib);
-	VRMS_EACH_MEMBER (effect, value, effects) {
-		if (!vrms_field_has(anyway, effect) && !vrms_field_has(reported, effect)) {
-			json_object_set(reported, effect, value);
-			vrms_task_print(task, "effects", "%s", effect);
+		if (!vrms_field_has(reported, text)) {
+			json_object_set_new(reported, text, json_true());
+			vrms_task_print(task, "effects", "%s", text);
 		}
 	}
 	rc = json_object_size(reported) == known

@@ -10,6 +10,8 @@
 #include "common/file.h"
 
 enum {
+	TRIES = 60,
+	PAUSE_MS = 100,
 	ASK_MS = 30000,
 	DIFF_BYTES_PER_LIMIT = 4 << 20, /* crm_diff gets ASK_MS again for each of these */
 	DIFFERS = 1,                    /* crm_diff: there is a difference */
@@ -104,7 +106,7 @@ static int send_patch(const char *patch, struct vrms_error *error)
 			      vrms_cibadmin_last_error(&result));
 }
 
-int vrms_cib_change(const char *before, const char *after, struct vrms_error *error)
+static int write_change(const char *before, const char *after, struct vrms_error *error)
 {
 	char *patch VRMS_CLEANUP(vrms_freep) = NULL;
 
@@ -132,49 +134,51 @@ int vrms_cib_change(const char *before, const char *after, struct vrms_error *er
 	return rc;
 }
 
-bool vrms_cib_should_retry(struct vrms_cib_retry *retry, int rc)
+static int try_commit(const struct vrms_cib_commit *commit, const char *before, bool *ret_is_stale,
+		      struct vrms_error *error)
 {
-	if (rc != -ESTALE || --retry->tries <= 0) {
-		return false;
+	char *fetched VRMS_CLEANUP(vrms_freep) = NULL;
+	char *edited VRMS_CLEANUP(vrms_freep) = NULL;
+	int rc = 0;
+
+	if (before == NULL && commit->read != NULL) {
+		rc = commit->read(commit->reader, &before, error);
+	} else if (before == NULL) {
+		rc = vrms_cib_fetch_joined(NULL, NULL, &fetched, error);
+		before = fetched;
 	}
-	vrms_clock_sleep_ms(vrms_clock_system(), retry->pause_ms);
-	return true;
-}
+	if (rc == 0 && commit->edit != NULL) {
+		rc = commit->edit(commit->context, before, &edited, error);
+	}
+	const char *after = edited ?: commit->after;
 
-int vrms_cib_update(struct vrms_cib_retry retry, vrms_cib_editor *edit, void *context,
-		    struct vrms_error *error)
-{
-	int rc;
-
-	do {
-		char *before VRMS_CLEANUP(vrms_freep) = NULL;
-		char *after VRMS_CLEANUP(vrms_freep) = NULL;
-
-		rc = vrms_cib_fetch_joined(NULL, NULL, &before, error);
-		if (rc < 0) {
-			return rc;
-		}
-		rc = edit(context, before, &after, error);
-		if (rc < 0) {
-			return rc;
-		}
-		rc = vrms_cib_change(before, after, error);
-	} while (vrms_cib_should_retry(&retry, rc));
+	if (rc == 0 && after != NULL && commit->policy != NULL) {
+		rc = vrms_effects_check(before, after, commit->policy, error);
+	}
+	if (rc != 0 || commit->is_dry_run) {
+		return rc == VRMS_CIB_SKIP ? 0 : rc;
+	}
+	rc = write_change(before, after, error);
+	*ret_is_stale = rc == -ESTALE;
 	return rc;
 }
 
-static int change_nothing(void *context, const char *before, char **ret_after,
-			  struct vrms_error *error)
+int vrms_cib_commit(const struct vrms_cib_commit *commit, struct vrms_error *error)
 {
-	(void)context;
-	(void)before;
-	(void)error;
-	*ret_after = NULL;
-	return 0;
+	int tries = commit->after != NULL ? 1 : commit->tries ?: TRIES;
+
+	for (int i = 1;; i++) {
+		bool is_stale = false;
+		int rc = try_commit(commit, i == 1 ? commit->before : NULL, &is_stale, error);
+
+		if (i >= tries || !(is_stale || (rc == -EBUSY && commit->retries_busy))) {
+			return rc;
+		}
+		vrms_clock_sleep_ms(vrms_clock_system(), commit->pause_ms ?: i > 1 ? PAUSE_MS : 0);
+	}
 }
 
 int vrms_cib_confirm(struct vrms_error *error)
 {
-	return vrms_cib_update((struct vrms_cib_retry){.tries = 20, .pause_ms = 250},
-			       change_nothing, NULL, error);
+	return vrms_cib_commit(&(struct vrms_cib_commit){.tries = 20, .pause_ms = 250}, error);
 }

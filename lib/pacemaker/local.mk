@@ -25,5 +25,6 @@ lib_pacemaker_libvrms_pacemaker_a_SOURCES = \
 	lib/pacemaker/cib_versions.c lib/pacemaker/cib_versions.h \
 	lib/pacemaker/cibadmin.c lib/pacemaker/cibadmin.h \
 	lib/pacemaker/controller.c lib/pacemaker/controller.h \
+	lib/pacemaker/effects.c lib/pacemaker/effects.h \
 	lib/pacemaker/scheduler.c lib/pacemaker/scheduler.h
 PACEMAKER_CIB_LIBS = lib/pacemaker/libvrms-pacemaker.a $(COMMON_LIBS) $(XML_LIBS)

@@ -7,7 +7,7 @@
 #include <sys/mman.h>
 #include <sys/param.h>
 
-#include "common/alloc.h"
+#include "common/array.h"
 #include "common/child.h"
 #include "common/clock.h"
 #include "common/file.h"
@@ -17,7 +17,6 @@
 
 enum {
 	OUTPUT_BYTES_MAX = 1 << 30,
-	TRANSITIONS_MAX = 12, /* a cluster that is not stable by then never will be */
 	LOST_MAX = 8,
 	OPTIONS = 6,
 	BYTES_PER_LIMIT = 1 << 18,
@@ -122,6 +121,9 @@ static bool suspends_management(const xmlNode *pair)
 
 char *vrms_scheduler_end_maintenance(const char *cib)
 {
+	if (strstr(cib, "maintenance") == NULL && strstr(cib, "is-managed") == NULL) {
+		return NULL; /* Parsing a large CIB is slow. */
+	}
 	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_parse(cib);
 	xmlNode *root = xmlDocGetRootElement(document);
 	bool has_changed = false;
@@ -198,10 +200,9 @@ static char *lose_remote_hosts(const char *text, const char **lost, int *count)
 void vrms_simulation_done(struct vrms_simulation *simulation)
 {
 	free(simulation->cib);
-	if (simulation->before != simulation->last) {
-		xmlFreeDoc(simulation->before);
+	for (int i = 0; i < simulation->output_count; i++) {
+		xmlFreeDoc(simulation->outputs[i]);
 	}
-	xmlFreeDoc(simulation->last);
 	*simulation = (struct vrms_simulation){0};
 }
 
@@ -261,17 +262,15 @@ static int simulate_transition(const char *cib, const char *const *lost, int cou
 	if (rc < 0) {
 		return rc;
 	}
-	if (simulation->last != simulation->before) {
-		xmlFreeDoc(simulation->last);
-	}
-	simulation->last = vrms_xml_parse(result.output);
-	simulation->before = simulation->before ?: simulation->last;
+	xmlDoc *output = vrms_xml_parse(result.output);
+
+	simulation->outputs[simulation->output_count++] = output;
 	/* With --node-fail, crm_simulate 3.0.0 prints no revised status.  The next transition,
 	 * which always follows a loss, provides it. */
 	const char *status = count > 0 || only_plans ? "cluster_status" : "revised_cluster_status";
 
-	if (result.exit_code != 0 || part_of(simulation->last, status) == NULL) {
-		return report_failure(simulation->last, result.errors, error);
+	if (result.exit_code != 0 || part_of(output, status) == NULL) {
+		return report_failure(output, result.errors, error);
 	}
 	free(VRMS_TAKE(simulation->cib));
 	return vrms_file_read(path, OUTPUT_BYTES_MAX, &simulation->cib, NULL, error);
@@ -290,58 +289,45 @@ static bool has_no_effect(const xmlDoc *output)
 	       vrms_xml_child(part_of(output, "actions"), NULL) == NULL;
 }
 
-/* crm_simulate copies the CIB for each action, and a drain may move hundreds of VMs or
- * connections. */
-static int64_t scale_limit(const char *prepared, int64_t limit_ms)
-{
-	return limit_ms * (1 + (int64_t)strlen(prepared) / BYTES_PER_LIMIT);
-}
-
-static int run_transitions(const char *prepared, const char *const *lost, int count, int most,
-			   int64_t limit_ms, struct vrms_simulation *simulation,
+static int run_transitions(const char *cib, const char *const *lost, int count,
+			   enum vrms_scheduler_depth depth, struct vrms_simulation *simulation,
 			   struct vrms_error *error)
 {
-	struct vrms_deadline deadline = vrms_deadline_in(NULL, scale_limit(prepared, limit_ms));
+	/* crm_simulate copies the CIB for each action, and a drain may move hundreds of VMs or
+	 * connections. */
+	int64_t limit_ms = VRMS_SCHEDULER_MS * (1 + (int64_t)strlen(cib) / BYTES_PER_LIMIT);
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, limit_ms);
+	int most = depth == VRMS_SCHEDULER_SETTLE ? VRMS_TRANSITIONS_MAX : 1;
 
 	*simulation = (struct vrms_simulation){0};
 	for (int i = 0; i < most && !simulation->is_stable; i++) {
 		int64_t left_ms = vrms_deadline_left_ms(&deadline);
-		int rc = left_ms == 0 ? vrms_error_set(error, -ETIMEDOUT, "no time is left")
-				      : simulate_transition(simulation->cib ?: prepared, lost,
-							    i == 0 ? count : 0, false, left_ms,
-							    simulation, error);
+
+		if (left_ms == 0) {
+			return vrms_error_set(error, -ETIMEDOUT,
+					      "Pacemaker's scheduler: no time is left");
+		}
+		int rc =
+		    simulate_transition(simulation->cib ?: cib, lost, i == 0 ? count : 0,
+					depth == VRMS_SCHEDULER_PLAN, left_ms, simulation, error);
 
 		if (rc < 0) {
 			return vrms_error_wrap(error, rc, "Pacemaker's scheduler");
 		}
-		simulation->is_stable = (i > 0 || count == 0) && has_no_effect(simulation->last);
+		simulation->is_stable =
+		    (i > 0 || count == 0) && has_no_effect(simulation->outputs[i]);
 	}
 	return 0;
 }
 
-int vrms_scheduler_step(const char *prepared, int64_t limit_ms, struct vrms_simulation *simulation,
-			struct vrms_error *error)
+int vrms_scheduler_run(const char *cib, enum vrms_scheduler_depth depth,
+		       struct vrms_simulation *simulation, struct vrms_error *error)
 {
-	return run_transitions(prepared, NULL, 0, 1, limit_ms, simulation, error);
-}
-
-int vrms_scheduler_foresee(const char *prepared, xmlDoc **ret_output, struct vrms_error *error)
-{
-	struct vrms_simulation simulation VRMS_CLEANUP(vrms_simulation_done) = {0};
-	int rc = simulate_transition(prepared, NULL, 0, true,
-				     scale_limit(prepared, VRMS_SCHEDULER_MS), &simulation, error);
-
-	if (rc < 0) {
-		return vrms_error_wrap(error, rc, "Pacemaker's scheduler");
-	}
-	*ret_output = VRMS_TAKE(simulation.before);
-	simulation.last = NULL;
-	return 0;
+	return run_transitions(cib, NULL, 0, depth, simulation, error);
 }
 
 int vrms_scheduler_settle(const char *prepared, const char *const *lost, int count,
-			  int64_t limit_ms, struct vrms_simulation *simulation,
-			  struct vrms_error *error)
+			  struct vrms_simulation *simulation, struct vrms_error *error)
 {
 	const char **members VRMS_CLEANUP(vrms_freep) =
 	    vrms_xcalloc((size_t)count + 1, sizeof(*members));
@@ -351,17 +337,137 @@ int vrms_scheduler_settle(const char *prepared, const char *const *lost, int cou
 	}
 	char *reduced VRMS_CLEANUP(vrms_freep) = lose_remote_hosts(prepared, members, &count);
 
-	return run_transitions(reduced ?: prepared, members, count, TRANSITIONS_MAX, limit_ms,
+	return run_transitions(reduced ?: prepared, members, count, VRMS_SCHEDULER_SETTLE,
 			       simulation, error);
 }
 
-int vrms_scheduler_simulate(const char *cib, struct vrms_simulation *simulation,
-			    struct vrms_error *error)
-{
-	char *prepared VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = vrms_scheduler_prepare(cib, &prepared, error);
+/* ---- reading the result */
 
-	return rc < 0
-		   ? rc
-		   : vrms_scheduler_settle(prepared, NULL, 0, VRMS_SCHEDULER_MS, simulation, error);
+static const xmlNode *final_resources(const struct vrms_simulation *simulation)
+{
+	return resources_of(simulation->outputs[simulation->output_count - 1],
+			    "revised_cluster_status");
+}
+
+/* The instance has no id if the element is not a <resource>. */
+static struct vrms_instance read_instance(const xmlNode *at)
+{
+	if (!vrms_xml_is_named(at, "resource")) {
+		return (struct vrms_instance){0};
+	}
+	return (struct vrms_instance){.id = vrms_xml_get(at, "id"),
+				      .group = vrms_xml_is_named(at->parent, "group")
+						   ? vrms_xml_get(at->parent, "id")
+						   : NULL,
+				      .host = vrms_xml_get(vrms_xml_child(at, "node"), "name")};
+}
+
+size_t vrms_simulation_instances(const struct vrms_simulation *simulation,
+				 struct vrms_instance **ret_instances)
+{
+	const xmlNode *resources = final_resources(simulation);
+	size_t count = 0;
+
+	*ret_instances = NULL;
+	for (const xmlNode *at = resources; at != NULL; at = vrms_xml_walk(resources, at)) {
+		struct vrms_instance instance = read_instance(at);
+
+		if (instance.id != NULL) {
+			*VRMS_APPEND(*ret_instances, count) = instance;
+		}
+	}
+	return count;
+}
+
+/* The sum of a primitive's instances in one status. */
+struct tally {
+	int instances, orphans;
+	int active; /* A promoted instance counts twice, so that a demotion is seen. */
+	bool is_device;
+	const char *group;
+};
+
+static struct tally count_instances(const xmlNode *resources, const char *id)
+{
+	struct tally tally = {0};
+	size_t length = strlen(id);
+
+	for (const xmlNode *at = resources; at != NULL; at = vrms_xml_walk(resources, at)) {
+		struct vrms_instance instance = read_instance(at);
+
+		if (instance.id == NULL || strncmp(instance.id, id, length) != 0 ||
+		    strcspn(instance.id, ":") != length) {
+			continue;
+		}
+		bool is_promoted =
+		    vrms_xml_has(at, "role", "Promoted") || vrms_xml_has(at, "role", "Master");
+
+		tally.instances++;
+		tally.orphans += vrms_xml_has(at, "orphaned", "true");
+		tally.active += instance.host != NULL ? 1 + is_promoted : 0;
+		tally.is_device =
+		    strncmp(vrms_xml_get(at, "resource_agent") ?: "", "stonith:", 8) == 0;
+		tally.group = instance.group;
+	}
+	return tally;
+}
+
+static enum vrms_action_kind kind_of(const char *verb)
+{
+	static const char *const verbs[] = {"start", "promote", "reload", "migrate", "demote"};
+
+	for (enum vrms_action_kind kind = 0; kind <= VRMS_ACTION_DEMOTE; kind++) {
+		if (strcmp(verb, verbs[kind]) == 0) {
+			return kind;
+		}
+	}
+	return strcmp(verb, "re-promote") == 0 ? VRMS_ACTION_DEMOTE : VRMS_ACTION_STOP;
+}
+
+/* Source: rsc_action_default() and rsc_action_item_xml() in Pacemaker's pcmk_output.c. */
+static struct vrms_action read_action(const struct vrms_simulation *simulation, xmlNode *at)
+{
+	const char *instance = vrms_xml_get(at, "resource") ?: "?";
+	const char *verb = vrms_xml_get(at, "action") ?: "?";
+	char *id VRMS_CLEANUP(vrms_freep) =
+	    VRMS_ALLOCATED(strndup(instance, strcspn(instance, ":")));
+	const xmlNode *end = final_resources(simulation);
+	struct tally first =
+	    count_instances(resources_of(simulation->outputs[0], "cluster_status"), id);
+
+	vrms_xml_set(at, "id", id); /* The document owns all texts of an action. */
+	return (struct vrms_action){
+.kind = kind_of(verb),
+.verb = verb,
+.id = vrms_xml_get(at, "id") ?: instance,
+.instance = instance,
+.group = first.group ?: "",
+.host = vrms_xml_get(at, "source") ?: vrms_xml_get(at, "node") ?: "",
+.target = vrms_xml_get(at, "dest") ?: "",
+.is_blocked = vrms_xml_has(at, "blocked", "true"),
+.is_device = first.is_device,
+.is_orphan = first.orphans > 0 && first.orphans == first.instances,
+.is_outage = end != NULL && !first.is_device && count_instances(end, id).active < first.active,
+};
+}
+
+size_t vrms_simulation_actions(struct vrms_simulation *simulation, struct vrms_action **ret_actions)
+{
+	struct vrms_action fence = {VRMS_ACTION_FENCE, "fence",     .id = "",
+				    .instance = "",    .group = "", .target = ""};
+	size_t count = 0;
+
+	*ret_actions = NULL;
+	for (int i = 0; i < simulation->output_count; i++) {
+		const xmlDoc *output = simulation->outputs[i];
+
+		VRMS_XML_FOR_EACH (at, part_of(output, "transition"), "fencing_action") {
+			fence.host = vrms_xml_get(at, "target") ?: "";
+			*VRMS_APPEND(*ret_actions, count) = fence;
+		}
+		VRMS_XML_FOR_EACH (at, part_of(output, "actions"), "rsc_action") {
+			*VRMS_APPEND(*ret_actions, count) = read_action(simulation, at);
+		}
+	}
+	return count;
 }

@@ -54,3 +54,18 @@ luns_are "$lun/1"
 echo "$other_adds; exit 1" >crm_resource.once
 refused "vrms fence remove-lun" "$vrms" fence add-lun $lun/2
 luns_are "$lun/1 $lun/3 $lun/2"
+
+# ---- A resource that itself requires unfencing would restart, at once or after its maintenance.
+make_cluster
+sed -i 's|</primitive>|<meta_attributes id="m"><nvpair id="p" name="provides" value="unfencing"/></meta_attributes>&\
+<primitive id="web" class="ocf" provider="pacemaker" type="Dummy"><meta_attributes id="w">\
+<nvpair id="r" name="requires" value="unfencing"/><nvpair id="h" name="maintenance" value="false"/></meta_attributes>&|' cib.xml
+crm_simulate -x cib.xml -X --save-graph graph.xml >/dev/null
+# Unlike the controller, crm_simulate does not record an unfencing.
+digests=$(sed -n 's/.*CRM_meta_digests_all="\([^"]*\)".*/\1/p' graph.xml)
+sed -i "s|</node_state>|<transient_attributes id='1'><instance_attributes id='t'><nvpair id='u' name='#node-unfenced' value='1'/>\
+<nvpair id='d' name='#digests-all' value='$digests'/></instance_attributes></transient_attributes>&|" cib.xml
+refused "would stop web" "$vrms" fence add-lun --timeout 1s $lun/2
+sed -i 's/"maintenance" value="false"/"maintenance" value="true"/' cib.xml
+refused "when the maintenance ends" "$vrms" fence add-lun --timeout 1s $lun/2
+luns_are "$lun/1"

@@ -125,6 +125,9 @@ expect 1 "takes it for stopped" -- vm remove --force --delete-disks --yes --tras
 cp before.xml cib.xml
 expect 1 "resource 'web' or" "resource 'db'" -- vm stop web
 expect 1 "$WEB would stop" "--yes" -- vm stop db
+CIB_file=cib.xml crm_resource --resource web --meta --set-parameter maintenance --parameter-value true >/dev/null
+expect 1 "$WEB would stop when the maintenance ends" -- vm stop db
+cp before.xml cib.xml
 expect 0 "pcs resource meta web target-role=Stopped" -- vm stop --dry-run=pcs -- "$WEB"
 expect 1 "n1: no bridge nowhere0" -- add --net nowhere0
 expect 1 "is used by $WEB" -- add --disk top.qcow2

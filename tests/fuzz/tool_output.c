@@ -4,7 +4,7 @@
  */
 #include "tests/fuzz/fuzz.h"
 
-#include "cli/planning/simulated.h"
+#include "pacemaker/scheduler.h"
 #include "cli/status/answers.h"
 #include "pacemaker/controller.h"
 
@@ -64,7 +64,6 @@ FUZZ(tool_output)
 						struct vrms_ocf_call){.clock = vrms_clock_system()},
 					    .resource = "r0"};
 	struct vrms_drbd_minor minors[VRMS_DRBD_VOLUMES_MAX];
-	char names[32];
 
 	fuzz_child_output = fuzz_file_content = in->text;
 	run_probes(in->text);
@@ -77,8 +76,12 @@ FUZZ(tool_output)
 	query_fencer("a", 1700000000, false);
 	query_client(&fence);
 	run_scheduler(&fence, "");
-	if (fuzz_ok(vrms_scheduler_step("", VRMS_SCHEDULER_MS, &simulation, &fuzz_error))) {
-		assert(vrms_simulation_stopped(&simulation, names, sizeof(names)) > 0 ||
-		       names[0] == '\0');
+	if (fuzz_ok(vrms_scheduler_run("", VRMS_SCHEDULER_STEP, &simulation, &fuzz_error))) {
+		struct vrms_action *actions VRMS_CLEANUP(vrms_freep) = NULL;
+		struct vrms_instance *instances VRMS_CLEANUP(vrms_freep) = NULL;
+		size_t count = vrms_simulation_actions(&simulation, &actions);
+
+		assert(count > 0 || actions == NULL);
+		vrms_simulation_instances(&simulation, &instances);
 	}
 }

@@ -11,6 +11,7 @@ HYGIENE_TESTS = \
 	tests/hygiene/links-and-examples.sh \
 	tests/hygiene/metadata.sh \
 	tests/hygiene/names.sh \
+	tests/hygiene/one-reader.sh \
 	tests/hygiene/options.sh \
 	tests/hygiene/pure.sh \
 	tests/hygiene/runner.sh \

@@ -76,6 +76,13 @@ START_TEST(a_query_passes_its_options_and_tells_failures_apart)
 }
 END_TEST
 
+static int change(const char *before, const char *after)
+{
+	const struct vrms_cib_commit commit = {.before = before, .after = after, .tries = 1};
+
+	return vrms_cib_commit(&commit, &error);
+}
+
 struct edits {
 	int count, rc;
 	const char *after;
@@ -95,13 +102,13 @@ static int edit(void *context, const char *before, char **ret_after, struct vrms
 /* patch: the script for "cibadmin --patch". */
 static void expect_update(const char *patch, struct edits edits, int rc, int count)
 {
+	const struct vrms_cib_commit commit = {edit, &edits, .tries = 3, .pause_ms = 1};
 	char script[300];
 
 	snprintf(script, sizeof(script),
 		 "[ $1 = --patch ] || exec echo '<cib><configuration/></cib>'\n%s", patch);
 	fake("cibadmin", script);
-	ck_assert_int_eq(vrms_cib_update((struct vrms_cib_retry){.tries = 3}, edit, &edits, &error),
-			 rc);
+	ck_assert_int_eq(vrms_cib_commit(&commit, &error), rc);
 	ck_assert_int_eq(edits.count, count);
 }
 
@@ -115,6 +122,7 @@ START_TEST(an_update_is_repeated_only_while_its_patch_is_stale)
 	expect_update("exit 1", (struct edits){.after = "x"}, -EIO, 1);
 	expect_update("exit 1", (struct edits){0}, 0, 1);
 	expect_update("exit 0", (struct edits){.rc = -ESTALE}, -ESTALE, 1);
+	expect_update("exit 1", (struct edits){.after = "x", .rc = VRMS_CIB_SKIP}, 0, 1);
 	remove_folder();
 }
 END_TEST
@@ -133,9 +141,9 @@ static int change_with_versions(const char *of_dc, const char *local)
 	    "echo \"<cib epoch='7' num_updates='$n'/>\"",
 	    of_dc, local);
 	fake("cibadmin", script);
-	return vrms_cib_change("<cib epoch='7' num_updates='5' dc-uuid='1'><configuration><nodes>"
-			       "<node id='1' uname='n1'/></nodes></configuration></cib>",
-			       "x", &error);
+	return change("<cib epoch='7' num_updates='5' dc-uuid='1'><configuration><nodes>"
+		      "<node id='1' uname='n1'/></nodes></configuration></cib>",
+		      "x");
 }
 
 START_TEST(no_patch_is_sent_for_a_copy_that_differs_from_that_of_the_dc)
@@ -160,31 +168,29 @@ START_TEST(no_patch_is_sent_for_the_copy_of_a_node_that_has_not_joined)
 
 	fake("crm_diff", "echo patch; exit 1");
 	fake("cibadmin", "echo \"<cib epoch='7'/>\"");
-	ck_assert_int_eq(vrms_cib_change(from_disk, "x", &error), -EIO);
+	ck_assert_int_eq(change(from_disk, "x"), -EIO);
 	fake("cibadmin", "echo \"<cib epoch='9'/>\"");
-	ck_assert_int_eq(vrms_cib_change(from_disk, "x", &error), -ESTALE);
+	ck_assert_int_eq(change(from_disk, "x"), -ESTALE);
 	setenv("CIB_file", "saved.xml", 1);
-	ck_assert_int_eq(vrms_cib_change(from_disk, "x", &error), 0);
+	ck_assert_int_eq(change(from_disk, "x"), 0);
 	remove_folder();
 }
 END_TEST
 
 START_TEST(an_editor_never_sees_the_copy_of_a_node_that_has_not_joined)
 {
-	const struct vrms_cib_retry once = {.tries = 1};
 	struct edits edits = {0};
+	const struct vrms_cib_commit once = {edit, &edits, .tries = 1};
 
 	fake("cibadmin", "echo '<cib have-quorum=\"1\"><configuration/></cib>'");
-	ck_assert_int_eq(vrms_cib_update(once, edit, &edits, &error), -EIO);
+	ck_assert_int_eq(vrms_cib_commit(&once, &error), -EIO);
 	ck_assert_ptr_nonnull(strstr(error.text, "has not joined"));
 	pauses_left = 1;
 	fake("cibadmin", "mkdir $0.once && old=' have-quorum=\"0\"'\n"
 			 "echo \"<cib$old><configuration/></cib>\"");
-	ck_assert_int_eq(vrms_cib_update(once, edit, &edits, &error), 0);
+	ck_assert_int_eq(vrms_cib_commit(&once, &error), 0);
 	ck_assert_int_eq(edits.count, 1);
-	ck_assert_int_eq(vrms_cib_change("<cib have-quorum='0'><configuration/></cib>", NULL,
-					 &error),
-			 -ENOTCONN);
+	ck_assert_int_eq(change("<cib have-quorum='0'><configuration/></cib>", NULL), -ENOTCONN);
 	remove_folder();
 }
 END_TEST
@@ -202,10 +208,10 @@ static void expect_in_partition(const char *silent, const char *quorumtool, int 
 		 "case $* in --patch*) : >%s;; *'--node '%s*) exit 124;; esac; echo '<cib/>'", sent,
 		 silent);
 	fake("cibadmin", script);
-	ck_assert_int_eq(vrms_cib_change("<cib have-quorum='1' dc-uuid='1'><configuration><nodes>"
-					 "<node id='1' uname='n1'/><node id='2' uname='n2'/>"
-					 "<node id='3' uname='n3'/></nodes></configuration></cib>",
-					 "x", &error),
+	ck_assert_int_eq(change("<cib have-quorum='1' dc-uuid='1'><configuration><nodes>"
+				"<node id='1' uname='n1'/><node id='2' uname='n2'/>"
+				"<node id='3' uname='n3'/></nodes></configuration></cib>",
+				"x"),
 			 rc);
 	ck_assert_int_eq(unlink(sent) == 0, is_sent);
 }
@@ -233,10 +239,10 @@ static int keep_with_epochs(int of_dc, int of_peer)
 	    "case $* in *n2*) e=%d;; *) e=%d;; esac; echo \"<cib epoch='$e' num_updates='7'/>\"",
 	    of_peer, of_dc);
 	fake("cibadmin", script);
-	return vrms_cib_change("<cib epoch='9' have-quorum='1' dc-uuid='1'><configuration><nodes>"
-			       "<node id='1' uname='n1'/><node id='2' uname='n2'/></nodes>"
-			       "</configuration></cib>",
-			       NULL, &error);
+	return change("<cib epoch='9' have-quorum='1' dc-uuid='1'><configuration><nodes>"
+		      "<node id='1' uname='n1'/><node id='2' uname='n2'/></nodes>"
+		      "</configuration></cib>",
+		      NULL);
 }
 
 START_TEST(nothing_to_change_holds_only_for_the_newest_configuration)
@@ -260,10 +266,10 @@ START_TEST(one_of_two_nodes_waits_for_the_fence_but_not_for_ever)
 	fake("crm_diff", "echo patch; exit 1");
 	fake("cibadmin", "echo '<cib/>'");
 	pauses_left = 3;
-	ck_assert_int_eq(vrms_cib_change(race, "x", &error), 0);
+	ck_assert_int_eq(change(race, "x"), 0);
 	ck_assert_int_lt(pauses_left, 0);
 	pauses_left = 3;
-	ck_assert_int_eq(vrms_cib_change(race, "x", &error), 0);
+	ck_assert_int_eq(change(race, "x"), 0);
 	ck_assert_int_eq(pauses_left, 3);
 	remove_folder();
 }
