@@ -115,23 +115,12 @@ static int edit_record(void *context, const char *before, char **ret_after,
 	if (found != change->expected && !json_equal(found, change->expected)) {
 		return vrms_error_set(error, -EAGAIN, "somebody else has just changed the roll");
 	}
-	xmlNode *config = vrms_cib_edit_section(&edit, "crm_config", "nodes");
-	xmlNode *set = vrms_xml_find(config, "cluster_property_set", "id", VRMS_ROLL)
-			   ?: vrms_xml_add(config, "cluster_property_set", "id", VRMS_ROLL, NULL);
-
 	VRMS_EACH_MEMBER (key, value, change->members) {
 		struct vrms_format name = vrms_format(VRMS_ROLL "-%s", key);
 		char *text VRMS_CLEANUP(vrms_freep) = print_member(value);
-		/* crm and pcs may have moved the property into another set. */
-		xmlNode *pair = vrms_cib_edit_find_pair(config, "cluster_property_set", name.text);
 
-		if (text[0] != '\0') {
-			edit.changed |= vrms_cib_set_nvpair(pair != NULL ? pair->parent : set,
-							    name.text, name.text, text);
-		} else if (pair != NULL) {
-			vrms_xml_remove(pair);
-			edit.changed = true;
-		}
+		vrms_cib_edit_property(&edit, VRMS_ROLL, name.text, name.text,
+				       text[0] != '\0' ? text : NULL);
 	}
 	return vrms_cib_edit_text(&edit, ret_after, error);
 }

@@ -182,17 +182,20 @@ int vrms_resource_adapt(struct vrms_recovery *recovery, struct vrms_recovery_vm 
 
 /* ---- Writing */
 
-static xmlNode *find_claim(const xmlNode *crm_config, const struct vrms_recovery_vm *vm)
+/* A NULL host removes the claim. */
+static void set_claim(struct vrms_cib_edit *edit, const struct vrms_recovery_vm *vm,
+		      const char *host)
 {
 	char *name VRMS_CLEANUP(vrms_freep) = vrms_xasprintf(CLAIMS "-%s", vm->resource);
 
-	return vrms_cib_nvpair(vrms_xml_find(crm_config, "cluster_property_set", "id", CLAIMS),
-			       name);
+	vrms_cib_edit_property(edit, CLAIMS, name, name, host);
 }
 
 const char *vrms_resource_claimant(const struct vrms_cib *cib, const struct vrms_recovery_vm *vm)
 {
-	return vrms_xml_get(find_claim(vrms_cib_section(cib, "crm_config"), vm), "value");
+	char *name VRMS_CLEANUP(vrms_freep) = vrms_xasprintf(CLAIMS "-%s", vm->resource);
+
+	return vrms_cib_property(cib, name);
 }
 
 bool vrms_resource_exists(const struct vrms_cib *cib, const struct vrms_recovery_vm *vm)
@@ -205,8 +208,6 @@ static int claim(const struct vrms_recovery *recovery, const struct vrms_cib *ci
 		 struct vrms_error *error)
 {
 	const struct vrms_cib *checked = vrms_cluster_cib(recovery->cluster);
-	xmlNode *crm_config = vrms_cib_edit_section(edit, "crm_config", "nodes");
-	char *name VRMS_CLEANUP(vrms_freep) = vrms_xasprintf(CLAIMS "-%s", vm->resource);
 
 	if (strcmp(vrms_resource_claimant(cib, vm) ?: "",
 		   vrms_resource_claimant(checked, vm) ?: "") != 0 ||
@@ -214,26 +215,8 @@ static int claim(const struct vrms_recovery *recovery, const struct vrms_cib *ci
 		return vrms_error_set(error, -EBUSY, "another host has begun to recover '%s'",
 				      vm->name);
 	}
-	xmlNode *set = vrms_xml_find(crm_config, "cluster_property_set", "id", CLAIMS)
-			   ?: vrms_xml_add(crm_config, "cluster_property_set", "id", CLAIMS, NULL);
-
-	edit->changed |= vrms_cib_set_nvpair(set, name, name, recovery->here);
+	set_claim(edit, vm, recovery->here);
 	return 0;
-}
-
-static void release(const struct vrms_recovery_vm *vm, struct vrms_cib_edit *edit)
-{
-	xmlNode *pair = find_claim(vrms_xml_child(edit->configuration, "crm_config"), vm);
-
-	if (pair != NULL) {
-		xmlNode *set = pair->parent;
-
-		vrms_xml_remove(pair);
-		if (vrms_xml_child(set, NULL) == NULL) {
-			vrms_xml_remove(set);
-		}
-		edit->changed = true;
-	}
 }
 
 /* A constraint that names a missing resource is left for the VM that brings that resource.  One
@@ -320,7 +303,7 @@ int vrms_resource_edit(const struct vrms_recovery *recovery, enum vrms_resource_
 			add_constraints(now, vms[i], false, &edit);
 		} else {
 			add_constraints(now, vms[i], true, &edit);
-			release(vms[i], &edit);
+			set_claim(&edit, vms[i], NULL);
 		}
 	}
 	if (rc < 0) {

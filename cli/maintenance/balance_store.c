@@ -17,24 +17,11 @@ static int edit_properties(void *properties, const char *before, char **ret_afte
 	if (rc < 0) {
 		return rc;
 	}
-	xmlNode *config = vrms_cib_edit_section(&edit, "crm_config", "nodes");
-	xmlNode *set =
-	    vrms_xml_find(config, "cluster_property_set", "id", VRMS_BALANCE)
-		?: vrms_xml_add(config, "cluster_property_set", "id", VRMS_BALANCE, NULL);
-
 	VRMS_EACH_MEMBER (name, value, properties) {
-		/* crm and pcs may have written the property into another set. */
-		xmlNode *pair = vrms_cib_edit_find_pair(config, "cluster_property_set", name);
 		struct vrms_format number = vrms_format("%lld", json_integer_value(value));
+		const char *text = json_is_integer(value) ? number.text : json_string_value(value);
 
-		if (!json_is_null(value)) {
-			edit.changed |=
-			    vrms_cib_set_nvpair(pair != NULL ? pair->parent : set, NULL, name,
-						json_string_value(value) ?: number.text);
-		} else if (pair != NULL) {
-			vrms_xml_remove(pair);
-			edit.changed = true;
-		}
+		vrms_cib_edit_property(&edit, VRMS_BALANCE, NULL, name, text);
 	}
 	return vrms_cib_edit_text(&edit, ret_after, error);
 }

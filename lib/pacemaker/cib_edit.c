@@ -102,6 +102,25 @@ xmlNode *vrms_cib_edit_find_pair(xmlNode *parent, const char *sets, const char *
 	return pair;
 }
 
+void vrms_cib_edit_property(struct vrms_cib_edit *edit, const char *set_id, const char *id,
+			    const char *name, const char *value)
+{
+	const char *sets = "cluster_property_set";
+	xmlNode *config = vrms_cib_edit_section(edit, "crm_config", "nodes");
+	xmlNode *pair = vrms_cib_edit_find_pair(config, sets, name);
+	xmlNode *set = pair != NULL ? pair->parent : vrms_xml_find(config, sets, "id", set_id);
+
+	if (value != NULL) {
+		set = set ?: vrms_xml_add(config, sets, "id", set_id, NULL);
+		edit->changed |= vrms_cib_set_nvpair(set, id, name, value);
+	} else if (pair != NULL) {
+		bool is_last = vrms_xml_has(set, "id", set_id) && xmlChildElementCount(set) == 1;
+
+		vrms_xml_remove(is_last ? set : pair);
+		edit->changed = true;
+	}
+}
+
 char *vrms_cib_edit_text_of(xmlNode *parent, const char *prefix)
 {
 	xmlDoc *ours VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_new("ours");
