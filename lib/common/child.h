@@ -89,15 +89,17 @@ VRMS_MUST_CHECK int vrms_child_run(const struct vrms_child_spec *spec,
 /* As vrms_child_run(), and a non-zero exit is -EIO with the last line of its stderr as text. */
 VRMS_MUST_CHECK int vrms_child_check(const struct vrms_child_spec *spec, struct vrms_error *error);
 
-/* The short form of vrms_child_check() for a program that needs only arguments and a time limit:
+/* These are the short forms for a program that needs only arguments and a time limit:
  *
  *	rc = VRMS_CHILD_CHECK(10000, error, "systemctl", "reload", unit);
+ *	rc = VRMS_CHILD_RUN(5000, &result, error, "crm_node", "--name");
  */
-#define VRMS_CHILD_CHECK(limit_ms, error, ...)                                                   \
-	vrms_child_check(&(struct vrms_child_spec){.argv =                                       \
-						       (const char *const[]){__VA_ARGS__, NULL}, \
-						   .timeout_ms = (limit_ms)},                    \
-			 error)
+#define VRMS_CHILD_SPEC(limit_ms, ...) \
+	(&(struct vrms_child_spec){.argv = VRMS_ARGV(__VA_ARGS__), .timeout_ms = (limit_ms)})
+#define VRMS_CHILD_CHECK(limit_ms, error, ...) \
+	vrms_child_check(VRMS_CHILD_SPEC(limit_ms, __VA_ARGS__), error)
+#define VRMS_CHILD_RUN(limit_ms, result, error, ...) \
+	vrms_child_run(VRMS_CHILD_SPEC(limit_ms, __VA_ARGS__), result, error)
 
 /* Cuts the newlines off the end of a captured text, and returns its last line. */
 const char *vrms_child_last_line(char *text);

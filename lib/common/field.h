@@ -57,6 +57,12 @@ static inline bool vrms_field_has(const json_t *object, const char *key)
 	return value != NULL && !json_is_null(value);
 }
 
+/* Returns the number of elements of a member that is an array. */
+static inline size_t vrms_field_count(const json_t *object, const char *key)
+{
+	return json_array_size(json_object_get(object, key));
+}
+
 static inline void vrms_field_set_int(json_t *object, const char *key, json_int_t number)
 {
 	json_object_set_new(object, key, json_integer(number));
@@ -71,6 +77,12 @@ static inline void vrms_field_add(json_t *object, const char *key, json_int_t nu
 static inline void vrms_field_set_text(json_t *object, const char *key, const char *text)
 {
 	json_object_set_new(object, key, text == NULL ? json_null() : json_string(text));
+}
+
+/* Appends a string to an array.  A text that is NULL or is not UTF-8 is left out. */
+static inline void vrms_field_append(json_t *array, const char *text)
+{
+	json_array_append_new(array, json_string(text));
 }
 
 /* Copies a member from another object, if that object has it. */

@@ -229,3 +229,16 @@ int vrms_file_mkdir_all(const char *path, mode_t mode, struct vrms_error *error)
 	}
 	return 0;
 }
+
+int vrms_file_write_text(const char *path, const char *text, mode_t mode, struct vrms_error *error)
+{
+	return vrms_file_write(path, text, strlen(text), mode, error);
+}
+
+int vrms_file_remove(const char *path, struct vrms_error *error)
+{
+	if (unlink(path) < 0 && errno != ENOENT) {
+		return vrms_error_errno(error, -errno, "%s", path);
+	}
+	return 0;
+}

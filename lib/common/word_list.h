@@ -1,4 +1,4 @@
-/* word_list.h - looks a word up in an array of strings or in a text.
+/* word_list.h - compares words, and looks them up in an array of strings or in a text.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -10,6 +10,18 @@
 #include <string.h>
 
 #include "common/cleanup.h"
+
+/* Tells whether the text begins with the prefix.  A NULL text does not. */
+static inline bool vrms_starts_with(const char *text, const char *prefix)
+{
+	return text != NULL && strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+/* Tells whether the text is that word.  A NULL text is not. */
+static inline bool vrms_text_is(const char *text, const char *word)
+{
+	return text != NULL && strcmp(text, word) == 0;
+}
 
 /* Returns the index of the word, or -ENOENT. */
 static inline int vrms_word_list_find(const char *const *words, size_t count, const char *word)

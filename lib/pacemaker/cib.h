@@ -163,6 +163,22 @@ int vrms_cib_find_resource(const struct vrms_cib *cib, const char *id); /* or NO
 /* Does a primitive run a virtual machine?  By its agent: VirtualMachine, VirtualDomain or Xen. */
 bool vrms_cib_is_vm(const struct vrms_cib *cib, int resource);
 
+/* Returns the first VM among the resources from that number on, or NONE.  The CIB may be NULL. */
+int vrms_cib_next_vm(const struct vrms_cib *cib, int resource);
+
+/* Loops over the VMs of a CIB, which may be NULL, and declares `vm` for the resource's number. */
+#define VRMS_EACH_VM(vm, cib) \
+	for (int vm = vrms_cib_next_vm(cib, 0); vm >= 0; vm = vrms_cib_next_vm(cib, vm + 1))
+
+/* These loop over the nodes and the resources of a CIB, which must not be NULL.  They declare `row`
+ * for a pointer to the struct and `row`_at for its number.  A break works as in VRMS_EACH(). */
+#define VRMS_EACH_NODE(row, cib)     VRMS_CIB_EACH(row, cib, vrms_cib_node)
+#define VRMS_EACH_RESOURCE(row, cib) VRMS_CIB_EACH(row, cib, vrms_cib_resource)
+#define VRMS_CIB_EACH(row, cib, kind)                                                   \
+	for (int row##_at = 0, row##_in = 0; !row##_in && row##_at < kind##_count(cib); \
+	     row##_at++)                                                                \
+		for (const struct kind *row = kind(cib, row##_at); (row##_in = !row##_in);)
+
 /* Is it the connection of a remote host, a primitive of the agent ocf:pacemaker:remote? */
 bool vrms_cib_is_connection(const struct vrms_cib *cib, int resource);
 

@@ -128,6 +128,16 @@ bool vrms_cib_is_vm(const struct vrms_cib *cib, int resource)
 	return vrms_cib_is_vm_agent(cib->resource[resource].type);
 }
 
+int vrms_cib_next_vm(const struct vrms_cib *cib, int resource)
+{
+	for (; cib != NULL && resource < cib->resource_count; resource++) {
+		if (vrms_cib_is_vm(cib, resource)) {
+			return resource;
+		}
+	}
+	return VRMS_CIB_NONE;
+}
+
 bool vrms_cib_is_promotable(const struct vrms_cib *cib, int resource)
 {
 	return vrms_xml_is_named(cib->resource[resource].element, "master") ||

@@ -239,7 +239,18 @@ START_TEST(a_missing_program_is_enoent_even_when_detached)
 }
 END_TEST
 
-UNIT_MAIN("child", a_started_program_gets_exactly_its_descriptors,
+START_TEST(the_short_form_passes_arguments_and_the_time_limit)
+{
+	ck_assert_int_eq(VRMS_CHILD_RUN(5000, &result, &error, "echo", "a", "b"), 0);
+	ck_assert_str_eq(result.output, "a b\n");
+	vrms_child_result_done(&result);
+	ck_assert_int_eq(VRMS_CHILD_RUN(1, &result, &error, "sleep", "10"), -ETIMEDOUT);
+	vrms_child_result_done(&result);
+}
+END_TEST
+
+UNIT_MAIN("child", the_short_form_passes_arguments_and_the_time_limit,
+	  a_started_program_gets_exactly_its_descriptors,
 	  a_started_program_is_in_the_group_that_was_asked_for,
 	  a_missing_program_is_enoent_even_when_detached, output_errors_and_exit_code_come_back,
 	  input_reaches_the_program_and_none_is_an_empty_one,

@@ -220,7 +220,25 @@ START_TEST(a_file_written_as_a_second_begins_is_not_from_the_future)
 }
 END_TEST
 
-UNIT_MAIN("file", what_is_written_is_read, a_failed_write_leaves_the_old_file_and_nothing_else,
+START_TEST(a_file_can_be_removed_twice_but_a_folder_cannot)
+{
+	struct vrms_error error;
+	struct stat status;
+
+	make_folder();
+	ck_assert_int_eq(vrms_file_write_text("a", "text", 0600, &error), 0);
+	ck_assert_int_eq(stat("a", &status), 0);
+	ck_assert_int_eq(status.st_size, 4);
+	ck_assert_int_eq(vrms_file_remove("a", &error), 0);
+	ck_assert_int_eq(vrms_file_remove("a", &error), 0);
+	ck_assert_int_eq(vrms_file_remove(".", &error), -EISDIR);
+	ck_assert_str_eq(error.text, ".: Is a directory");
+	remove_folder();
+}
+END_TEST
+
+UNIT_MAIN("file", a_file_can_be_removed_twice_but_a_folder_cannot, what_is_written_is_read,
+	  a_failed_write_leaves_the_old_file_and_nothing_else,
 	  a_pipe_or_device_is_written_to_and_stays_one, larger_than_allowed_is_refused,
 	  a_file_that_is_known_to_be_too_large_is_not_read,
 	  files_of_proc_and_large_files_are_read_whole, missing_files_and_folders_are_named,

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 
+#include "common/word_list.h"
 #include "tests/unit/unit.h"
 
 static int parse_int(const char *text, int64_t *ret_value)
@@ -216,7 +217,19 @@ START_TEST(a_list_is_split_at_blanks_and_a_long_word_is_cut)
 }
 END_TEST
 
-UNIT_MAIN("parse", a_list_is_split_at_blanks_and_a_long_word_is_cut, integers_are_read_whole,
+START_TEST(a_missing_text_matches_no_word_and_no_prefix)
+{
+	ck_assert(vrms_starts_with("vrms-a", "vrms-"));
+	ck_assert(!vrms_starts_with("vrms", "vrms-"));
+	ck_assert(!vrms_starts_with(NULL, ""));
+	ck_assert(vrms_text_is("on", "on"));
+	ck_assert(!vrms_text_is("only", "on"));
+	ck_assert(!vrms_text_is(NULL, ""));
+}
+END_TEST
+
+UNIT_MAIN("parse", a_missing_text_matches_no_word_and_no_prefix,
+	  a_list_is_split_at_blanks_and_a_long_word_is_cut, integers_are_read_whole,
 	  what_is_not_quite_an_integer_is_refused, integers_outside_the_limits_are_a_range_error,
 	  the_text_quotes_the_input, booleans_in_every_spelling_of_the_cluster,
 	  durations_in_every_unit, what_is_not_a_duration_is_refused,

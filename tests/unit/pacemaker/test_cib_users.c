@@ -6,6 +6,7 @@
 
 #include "backup/vm/cluster.h"
 #include "common/child.h"
+#include "common/field.h"
 #include "common/file.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
@@ -271,7 +272,37 @@ START_TEST(pacemaker_sees_the_same)
 }
 END_TEST
 
-UNIT_MAIN("pacemaker_cib_users", the_reader_knows_where_each_vm_is,
-	  placement_and_simulator_put_them_there, backups_are_left_to_the_host_that_runs_it,
-	  failures_are_told_where_it_is_meant_to_run, the_second_opinion_finds_the_fence_beside_it,
-	  values_are_those_that_pacemaker_inherits, pacemaker_sees_the_same)
+START_TEST(the_loops_visit_each_row_once_and_end_at_a_break)
+{
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = read_cib();
+	json_auto_t *seen = json_pack("{s:[]}", "vms");
+	json_t *ids = json_object_get(seen, "vms");
+	size_t vm_count = 0;
+	int node_count = 0;
+
+	VRMS_EACH_VM (vm, cib) {
+		vrms_field_append(ids, vrms_cib_resource(cib, vm)->id);
+	}
+	VRMS_EACH_RESOURCE (resource, cib) {
+		ck_assert(vrms_field_lists(ids, resource->id) == vrms_cib_is_vm(cib, resource_at));
+		vm_count += vrms_cib_is_vm(cib, resource_at);
+	}
+	ck_assert_uint_ge(vm_count, VRMS_COUNT_OF(vms));
+	ck_assert_uint_eq(vrms_field_count(seen, "vms"), vm_count);
+	ck_assert_int_eq(vrms_cib_next_vm(NULL, 0), VRMS_CIB_NONE);
+	VRMS_EACH_NODE (node, cib) {
+		ck_assert_ptr_eq(node, vrms_cib_node(cib, node_count));
+		node_count++;
+		if (node_at == 1) {
+			break;
+		}
+	}
+	ck_assert_int_eq(node_count, 2);
+}
+END_TEST
+
+UNIT_MAIN("pacemaker_cib_users", the_loops_visit_each_row_once_and_end_at_a_break,
+	  the_reader_knows_where_each_vm_is, placement_and_simulator_put_them_there,
+	  backups_are_left_to_the_host_that_runs_it, failures_are_told_where_it_is_meant_to_run,
+	  the_second_opinion_finds_the_fence_beside_it, values_are_those_that_pacemaker_inherits,
+	  pacemaker_sees_the_same)
