@@ -8,8 +8,6 @@
 #ifndef VRMS_CLUSTER_BALANCER_H
 #define VRMS_CLUSTER_BALANCER_H
 
-#include <jansson.h>
-
 #include "pacemaker/cib.h"
 
 /* This is the id of the property set, the property with the mode, and the meta attribute with which
@@ -24,8 +22,17 @@
 
 enum { VRMS_BALANCE_REST_MAX_S = 7 * 86400 };
 
-/* Returns {mode, threshold_pct, rest_s, demoted}, with paused_until_s during a pause and with
- * failed_resource for a day after a failed move.  A value that is not valid counts as not set. */
-json_t *vrms_balancer_settings(const struct vrms_cib *cib, int64_t now_s);
+struct vrms_balancer_settings {
+	const char *mode; /* off, advise or act */
+	bool is_off, acts, is_demoted;
+	int64_t threshold_pct, rest_s;
+	int64_t paused_until_s;      /* 0 unless the balancer is paused */
+	bool has_failed;             /* A move has failed within the last day. */
+	const char *failed_resource; /* of that move, or NULL */
+};
+
+/* Reads the settings, whose texts are borrowed from the CIB.  A value that is not valid counts as
+ * not set. */
+struct vrms_balancer_settings vrms_balancer_settings(const struct vrms_cib *cib, int64_t now_s);
 
 #endif

@@ -179,7 +179,7 @@ static int show_history(const struct vrms_overview *overview, struct vrms_error 
 	struct vrms_balancer_load load;
 	int slots = 0;
 
-	VRMS_EACH (vm, overview->vms) {
+	VRMS_EACH_VM_ROW (vm, overview) {
 		int measured = vrms_balance_load_of(overview, vm, &load);
 
 		slots = MAX(slots, measured);
@@ -191,15 +191,14 @@ static int show_history(const struct vrms_overview *overview, struct vrms_error 
 	for (int slot = 0; slot < slots; slot++) {
 		printf(",t%d", slot * (VRMS_BALANCER_SLOT_MS / 1000));
 	}
-	VRMS_EACH (vm, overview->vms) {
-		if (!vrms_field_true(vm, "protected") || vrms_field_is(vm, "state", "stopped")) {
+	VRMS_EACH_VM_ROW (vm, overview) {
+		if (!vm->is_protected || vm->state == VRMS_VM_STOPPED) {
 			continue;
 		}
 		vrms_balance_load_of(overview, vm, &load);
-		printf("\n%s", vrms_printable(vrms_field_text(vm, "resource")).text);
+		printf("\n%s", vrms_printable(vm->id).text);
 		for (int slot = slots - 1; slot >= 0; slot--) {
-			printf(",%.1f",
-			       100 * load.slot[slot] / MAX(vrms_field_real(vm, "cpus"), 1));
+			printf(",%.1f", 100 * load.slot[slot] / (double)MAX(vm->size.cpus, 1));
 		}
 	}
 	putchar('\n');
@@ -239,7 +238,7 @@ static int run(const struct vrms_planning_options *options, bool *ret_holds,
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_overview_ask(&overview, wanted, error);
+	rc = vrms_overview_read(&overview, wanted, error);
 	if (rc < 0) {
 		return rc;
 	}

@@ -15,14 +15,15 @@ static_assert((int)VRMS_LOAD_SLOTS == VRMS_BALANCER_SLOTS &&
 		  (int)VRMS_LOAD_SLOT_MS == VRMS_BALANCER_SLOT_MS,
 	      "the balancer counts in the slots of vm-watch");
 
-static const json_t *series_on(const json_t *answer, const json_t *vm)
+static const json_t *series_on(const json_t *answer, const struct vrms_vm_row *vm)
 {
-	return json_object_get(json_object_get(answer, "slots"), vrms_field_text(vm, "domain"));
+	return json_object_get(json_object_get(answer, "slots"), vm->domain);
 }
 
 /* Returns the VM's load in a slot, or -1 if no host has measured it.  A domain outside the cluster
  * may have a namesake on another host, so only its own host counts. */
-static double join_slot(const struct vrms_overview *overview, const json_t *vm, int slot)
+static double join_slot(const struct vrms_overview *overview, const struct vrms_vm_row *vm,
+			int slot)
 {
 	double sum = 0;
 	int count = 0;
@@ -32,7 +33,7 @@ static double join_slot(const struct vrms_overview *overview, const json_t *vm, 
 		    json_array_get(json_object_get(series_on(answer, vm), "slots"), (size_t)slot);
 
 		if (json_is_integer(load) && json_integer_value(load) >= 0 &&
-		    (vrms_field_true(vm, "protected") || vrms_field_is(vm, "host", host))) {
+		    (vm->is_protected || strcmp(vm->host, host) == 0)) {
 			sum += json_number_value(load) / 1000;
 			count++;
 		}
@@ -40,11 +41,10 @@ static double join_slot(const struct vrms_overview *overview, const json_t *vm, 
 	return count > 0 ? sum / count : -1;
 }
 
-int vrms_balance_load_of(const struct vrms_overview *overview, const json_t *vm,
+int vrms_balance_load_of(const struct vrms_overview *overview, const struct vrms_vm_row *vm,
 			 struct vrms_balancer_load *ret_load)
 {
-	const json_t *series =
-	    series_on(json_object_get(overview->answers, vrms_field_text(vm, "host")), vm);
+	const json_t *series = series_on(json_object_get(overview->answers, vm->host), vm);
 	int measured = 0, count = 0;
 	double sum = 0;
 
@@ -68,17 +68,17 @@ int vrms_balance_load_of(const struct vrms_overview *overview, const json_t *vm,
 	return count;
 }
 
-static const char *find_hold(const struct vrms_overview *overview, const json_t *vm, int resource,
-			     const json_t *settings)
+static const char *find_hold(const struct vrms_overview *overview, const struct vrms_vm_row *vm,
+			     const struct vrms_balancer_settings *settings)
 {
-	const json_t *answer = json_object_get(overview->answers, vrms_field_text(vm, "host"));
+	const json_t *answer = json_object_get(overview->answers, vm->host);
 	const json_t *jobs = json_object_get(answer, "jobs");
-	const json_t *job = vrms_field_find(jobs, "vm", vrms_field_text(vm, "domain"));
+	const json_t *job = vrms_field_find(jobs, "vm", vm->domain ?: "");
 
-	if (!vrms_cib_is_true(vrms_cib_meta(overview->cib, resource, VRMS_BALANCE), true)) {
+	if (!vrms_cib_is_true(vrms_cib_meta(overview->cib, vm->resource, VRMS_BALANCE), true)) {
 		return "it is excluded from balancing";
 	}
-	if (!vrms_field_is(vm, "state", "running")) {
+	if (vm->state != VRMS_VM_RUNNING) {
 		return "it is paused or changing its state";
 	}
 	if (!json_is_array(jobs)) {
@@ -88,16 +88,16 @@ static const char *find_hold(const struct vrms_overview *overview, const json_t 
 		return vrms_field_is(job, "kind", "backup") ? "its backup is running"
 							    : "libvirt is running a job for it";
 	}
-	if (vrms_field_is(settings, "failed_resource", vrms_field_text(vm, "resource"))) {
+	if (settings->failed_resource != NULL && strcmp(settings->failed_resource, vm->id) == 0) {
 		return "its last migration failed less than a day ago";
 	}
 	/* Other agents let Pacemaker restart a VM whose migration has failed. */
-	if (strcmp(vrms_cib_resource(overview->cib, resource)->provider ?: "", "vrms") != 0) {
+	if (strcmp(vrms_cib_resource(overview->cib, vm->resource)->provider ?: "", "vrms") != 0) {
 		return "its resource agent is not ocf:vrms:VirtualMachine";
 	}
-	int node = vrms_cib_find_node(overview->cib, vrms_field_text(vm, "host"));
+	int node = vrms_cib_find_node(overview->cib, vm->host);
 
-	if (vrms_vm_hold_obstacle_in(overview->cib, resource, node) != NULL) {
+	if (vrms_vm_hold_obstacle_in(overview->cib, vm->resource, node) != NULL) {
 		return "Pacemaker would restart it if its migration failed";
 	}
 	return NULL;
@@ -106,15 +106,14 @@ static const char *find_hold(const struct vrms_overview *overview, const json_t 
 /* A VM that the model does not have under its own name is outside the cluster, in a group or being
  * stopped.  Its load stays on its host. */
 static void take_vm(struct vrms_balance_input *input, const struct vrms_overview *overview,
-		    const struct vrms_model *model, const json_t *row, const json_t *settings,
-		    int64_t now_s)
+		    const struct vrms_model *model, const struct vrms_vm_row *row,
+		    const struct vrms_balancer_settings *settings, int64_t now_s)
 {
-	int vm = vrms_model_find_vm(model, vrms_field_text(row, "resource"));
-	int resource = vrms_cib_find_resource(overview->cib, vrms_field_text(row, "resource"));
-	int node = vrms_model_find_node(model, vrms_field_text(row, "host"));
+	int vm = vrms_model_find_vm(model, row->id);
+	int node = vrms_model_find_node(model, row->host);
 	struct vrms_balancer_load load;
 
-	if (node < 0 || vrms_field_is(row, "state", "stopped")) {
+	if (node < 0 || row->state == VRMS_VM_STOPPED) {
 		return;
 	}
 	int slots = vrms_balance_load_of(overview, row, &load);
@@ -125,14 +124,15 @@ static void take_vm(struct vrms_balance_input *input, const struct vrms_overview
 		return;
 	}
 	input->vms[vm].load = load;
-	input->vms[vm].memory_bytes = vrms_field_int(row, "memory_bytes");
-	input->vms[vm].stay_ms = 1000 * (now_s - MIN(vrms_field_int(row, "since_s"), now_s));
-	input->vms[vm].has_migrated = vrms_explain_has_migrated(overview->cib, resource);
-	input->vms[vm].hold = find_hold(overview, row, resource, settings);
+	input->vms[vm].memory_bytes = row->size.memory_bytes;
+	input->vms[vm].stay_ms = 1000 * (now_s - MIN(row->since_s, now_s));
+	input->vms[vm].has_migrated = vrms_explain_has_migrated(overview->cib, row->resource);
+	input->vms[vm].hold = find_hold(overview, row, settings);
 }
 
 void vrms_balance_input_init(struct vrms_balance_input *input, const struct vrms_overview *overview,
-			     const struct vrms_model *model, const json_t *settings, int64_t now_s)
+			     const struct vrms_model *model,
+			     const struct vrms_balancer_settings *settings, int64_t now_s)
 {
 	size_t vms = (size_t)vrms_model_vm_count(model),
 	       nodes = (size_t)vrms_model_node_count(model);
@@ -143,8 +143,8 @@ void vrms_balance_input_init(struct vrms_balance_input *input, const struct vrms
 	input->rule = (struct vrms_balancer_input){
 	    .vms = input->vms,
 	    .hosts = input->hosts,
-	    .threshold_pct = (int)vrms_field_int(settings, "threshold_pct"),
-	    .rest_ms = 1000 * vrms_field_int(settings, "rest_s"),
+	    .threshold_pct = (int)settings->threshold_pct,
+	    .rest_ms = 1000 * settings->rest_s,
 	};
 	for (size_t vm = 0; vm < vms; vm++) {
 		input->vms[vm].hold = "it is a resource group or not a VM";
@@ -158,7 +158,7 @@ void vrms_balance_input_init(struct vrms_balance_input *input, const struct vrms
 			input->hosts[node].processors = vrms_field_real(answer, "processors");
 		}
 	}
-	VRMS_EACH (row, overview->vms) {
+	VRMS_EACH_VM_ROW (row, overview) {
 		take_vm(input, overview, model, row, settings, now_s);
 	}
 }

@@ -9,6 +9,7 @@
 #define VRMS_CLI_MAINTENANCE_BALANCE_INPUT_H
 
 #include "cli/status/overview.h"
+#include "cluster/balancer.h"
 #include "placement/core/balancer.h"
 
 struct vrms_balance_input {
@@ -20,14 +21,14 @@ struct vrms_balance_input {
 
 /* Fills in the load of one of the overview's VMs.  A slot without a measurement gets the mean of
  * the others.  Returns the number of slots up to the oldest one that was measured. */
-int vrms_balance_load_of(const struct vrms_overview *overview, const json_t *vm,
+int vrms_balance_load_of(const struct vrms_overview *overview, const struct vrms_vm_row *vm,
 			 struct vrms_balancer_load *ret_load);
 
 /* overview: was asked for "jobs" and "slots".
- * model:    is made of the overview's CIB.
- * settings: are those of vrms_balancer_settings(). */
+ * model:    is made of the overview's CIB. */
 void vrms_balance_input_init(struct vrms_balance_input *input, const struct vrms_overview *overview,
-			     const struct vrms_model *model, const json_t *settings, int64_t now_s);
+			     const struct vrms_model *model,
+			     const struct vrms_balancer_settings *settings, int64_t now_s);
 void vrms_balance_input_done(struct vrms_balance_input *input); /* accepts a zeroed one */
 
 #endif

@@ -9,7 +9,7 @@
 #include "cli/maintenance/balance_store.h"
 #include "cli/planning/batch.h"
 #include "cli/planning/relocate.h"
-#include "cluster/balancer.h"
+#include "cli/status/rows.h"
 #include "cluster/roll_record.h"
 #include "common/clock.h"
 #include "common/field.h"
@@ -23,7 +23,8 @@ enum { REFUSALS_MAX = 4, KEPT_SHOWN = 8 };
 struct round {
 	const struct vrms_overview *overview;
 	const struct vrms_planning_options *options;
-	json_t *settings, *result;
+	struct vrms_balancer_settings settings;
+	json_t *result;
 	struct vrms_model *model;
 	struct vrms_planner *planner;
 	struct vrms_balance_input input;
@@ -37,7 +38,6 @@ static void round_done(struct round *round)
 	vrms_planner_free(round->planner);
 	vrms_model_free(round->model);
 	free(round->reasons);
-	json_decref(round->settings);
 	json_decref(round->result);
 }
 
@@ -45,10 +45,7 @@ static void round_done(struct round *round)
 
 static const char *name_of(const struct round *round, int vm)
 {
-	const char *id = vrms_model_vm_name(round->model, vm);
-	const json_t *row = vrms_field_find(round->overview->vms, "resource", id);
-
-	return row != NULL ? vrms_field_text(row, "name") : id;
+	return vrms_rows_vm_name(round->overview, vrms_model_vm_name(round->model, vm));
 }
 
 static void conclude(const struct round *round, const char *state, struct vrms_format text)
@@ -135,10 +132,9 @@ static bool is_rolling(const struct vrms_cib *cib)
  */
 static struct vrms_format find_obstacle(const struct round *round)
 {
-	if (vrms_field_has(round->settings, "paused_until_s")) {
-		return vrms_format(
-		    "the balancer is paused until %s",
-		    vrms_format_date(vrms_field_int(round->settings, "paused_until_s")).text);
+	if (round->settings.paused_until_s != 0) {
+		return vrms_format("the balancer is paused until %s",
+				   vrms_format_date(round->settings.paused_until_s).text);
 	}
 	if (is_rolling(round->overview->cib)) {
 		return vrms_format("a roll is under way");
@@ -146,17 +142,15 @@ static struct vrms_format find_obstacle(const struct round *round)
 	if (vrms_cib_is_true(vrms_cib_property(round->overview->cib, "maintenance-mode"), false)) {
 		return vrms_format("the cluster is in maintenance mode");
 	}
-	VRMS_EACH (host, round->overview->hosts) {
-		if (vrms_field_is(host, "state", "lost") ||
-		    vrms_field_is(host, "state", "leaving")) {
-			return vrms_format("%s is %s", vrms_field_text(host, "name"),
-					   vrms_field_text(host, "state"));
+	VRMS_EACH_HOST_ROW (host, round->overview) {
+		if (host->state == VRMS_HOST_LOST || host->state == VRMS_HOST_LEAVING) {
+			return vrms_format("%s is %s", host->name,
+					   vrms_host_state_name(host->state));
 		}
 	}
-	VRMS_EACH (vm, round->overview->vms) {
-		if (vrms_field_is(vm, "state", "down") && vrms_field_true(vm, "managed")) {
-			return vrms_format("%s is down and may need the free capacity",
-					   vrms_field_text(vm, "name"));
+	VRMS_EACH_VM_ROW (vm, round->overview) {
+		if (vm->state == VRMS_VM_DOWN && vm->is_managed) {
+			return vrms_format("%s is down and may need the free capacity", vm->name);
 		}
 	}
 	return vrms_format("%s", "");
@@ -184,11 +178,11 @@ static int check_quiet(const struct vrms_planning *planning, struct vrms_error *
 /* The checks of a move take a while, in which an administrator may have held the balancer back. */
 static bool is_still_wanted(const struct vrms_cib *cib, const struct vrms_planning_options *options)
 {
-	json_auto_t *settings = vrms_balancer_settings(cib, time(NULL));
+	struct vrms_balancer_settings settings = vrms_balancer_settings(cib, time(NULL));
 	int resource = vrms_cib_find_resource(cib, options->names[0]);
 
-	return vrms_field_is(settings, "mode", options->mode) &&
-	       !vrms_field_has(settings, "paused_until_s") && !is_rolling(cib) &&
+	return strcmp(settings.mode, options->mode) == 0 && settings.paused_until_s == 0 &&
+	       !is_rolling(cib) &&
 	       vrms_cib_is_true(vrms_cib_meta(cib, resource, VRMS_BALANCE), true);
 }
 
@@ -278,7 +272,7 @@ static bool is_on(const char *resource, const char *host)
 /* The VM rests for a day.  A second failure within that day ends the mode "act". */
 static void note_failure(const struct round *round, const char *why)
 {
-	bool is_second = vrms_field_has(round->settings, "failed_resource");
+	bool is_second = round->settings.failed_resource != NULL;
 	json_auto_t *properties = json_pack("{s:s, s:I}", VRMS_BALANCE_FAILED,
 					    vrms_model_vm_name(round->model, round->decision.vm),
 					    VRMS_BALANCE_FAILED_AT, (json_int_t)time(NULL));
@@ -384,7 +378,7 @@ static int try_move(struct round *round, json_t *denied, struct vrms_error *erro
 	struct vrms_planning planning VRMS_CLEANUP(vrms_planning_close) = {0};
 
 	options.names = (char **)names;
-	options.mode = vrms_field_text(round->settings, "mode");
+	options.mode = round->settings.mode;
 	options.denied = denied;
 	options.is_automatic = true;
 	int rc = vrms_planning_open(&planning, &options, error);
@@ -407,9 +401,8 @@ static int try_move(struct round *round, json_t *denied, struct vrms_error *erro
 	if (rc < 0) {
 		return rc;
 	}
-	return vrms_field_is(round->settings, "mode", "act") && !options.dry_run
-		   ? migrate(round, &steer, error)
-		   : advise(round, &planning, &options, error);
+	return round->settings.acts && !options.dry_run ? migrate(round, &steer, error)
+							: advise(round, &planning, &options, error);
 }
 
 static void decide(struct round *round)
@@ -442,6 +435,10 @@ static void relieve(struct round *round)
 
 static int evaluate(struct round *round, struct vrms_error *error)
 {
+	if (round->settings.is_off) {
+		conclude(round, "off", vrms_format("the balancer is off"));
+		return 0;
+	}
 	int rc = vrms_import_look(round->overview->cib, NULL, NULL, NULL, &round->model, error);
 
 	if (rc < 0) {
@@ -450,7 +447,7 @@ static int evaluate(struct round *round, struct vrms_error *error)
 	round->planner = vrms_planner_new(round->model);
 	round->reasons =
 	    vrms_xcalloc((size_t)vrms_model_vm_count(round->model), sizeof(*round->reasons));
-	vrms_balance_input_init(&round->input, round->overview, round->model, round->settings,
+	vrms_balance_input_init(&round->input, round->overview, round->model, &round->settings,
 				time(NULL));
 	decide(round);
 	struct vrms_format obstacle = find_obstacle(round);
@@ -477,13 +474,8 @@ int vrms_balance_once(const struct vrms_overview *overview,
 	    .settings = vrms_balancer_settings(overview->cib, time(NULL)),
 	    .result = json_object(),
 	};
-	int rc = 0;
+	int rc = evaluate(&round, error);
 
-	if (vrms_field_is(round.settings, "mode", "off")) {
-		conclude(&round, "off", vrms_format("the balancer is off"));
-	} else {
-		rc = evaluate(&round, error);
-	}
 	if (rc < 0) {
 		return rc;
 	}

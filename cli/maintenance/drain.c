@@ -328,7 +328,7 @@ static json_t *measure(void)
 	struct vrms_error error;
 
 	if (vrms_ipc_ask(json_pack("{s:s}", "command", "status"), &status, &error) < 0 ||
-	    vrms_overview_read(&overview, &error) < 0) {
+	    vrms_overview_read(&overview, NULL, &error) < 0) {
 		return NULL;
 	}
 	return vrms_rows_load(&overview);
@@ -342,12 +342,12 @@ static void print_drained(const char *host)
 	json_auto_t *left = json_array();
 	struct vrms_error error;
 	struct vrms_format result = vrms_format("%s is drained", host);
-	bool is_known = vrms_overview_read(&overview, &error) == 0 &&
+	bool is_known = vrms_overview_read(&overview, NULL, &error) == 0 &&
 			vrms_field_has(json_object_get(overview.answers, host), "domains");
 
-	VRMS_EACH (vm, overview.vms) {
-		if (vrms_field_is(vm, "host", host) && !vrms_field_is(vm, "state", "stopped")) {
-			json_array_append(left, json_object_get(vm, "name"));
+	VRMS_EACH_VM_ROW (vm, &overview) {
+		if (strcmp(vm->host, host) == 0 && vm->state != VRMS_VM_STOPPED) {
+			vrms_field_append(left, vm->name);
 		}
 	}
 	if (json_array_size(left) > 0) {

@@ -11,7 +11,6 @@
 #include "cli/maintenance/roll_check.h"
 #include "cli/maintenance/roll_host.h"
 #include "cli/maintenance/roll_job.h"
-#include "cli/status/snapshot.h"
 #include "cluster/roll_record.h"
 #include "common/clock.h"
 #include "common/confirm.h"
@@ -35,7 +34,7 @@ struct roll {
 	json_t *record;  /* the CIB's, or NULL */
 	json_t *wanted;  /* the record of the new roll */
 	json_t *command; /* its words */
-	json_t *status;
+	struct vrms_snapshot snapshot;
 	struct vrms_replies replies;
 };
 
@@ -45,7 +44,7 @@ static void roll_done(struct roll *roll)
 	json_decref(roll->record);
 	json_decref(roll->wanted);
 	json_decref(roll->command);
-	json_decref(roll->status);
+	vrms_snapshot_done(&roll->snapshot);
 	vrms_replies_done(&roll->replies);
 }
 
@@ -236,7 +235,7 @@ static int read_arguments(struct roll *roll, char *const *words, struct vrms_err
 static int check_vms(const struct roll *roll, struct vrms_error *error)
 {
 	json_auto_t *problems = json_array();
-	int rc = vrms_roll_check_vms(roll->wanted, roll->status, problems, error);
+	int rc = vrms_roll_check_vms(roll->wanted, &roll->snapshot, problems, error);
 
 	VRMS_EACH (problem, problems) {
 		say(vrms_format("%s.", json_string_value(problem)));
@@ -278,7 +277,7 @@ static int rehearse_turn(const struct roll *roll, const json_t *record,
 	struct vrms_roll_turn turn VRMS_CLEANUP(vrms_roll_turn_done) = {0};
 
 	vrms_roll_turn_init(&turn, record, cluster);
-	int rc = vrms_roll_turn_plan(&turn, record, roll->status, error);
+	int rc = vrms_roll_turn_plan(&turn, record, &roll->snapshot, error);
 
 	if (rc < 0) {
 		return rc;
@@ -352,10 +351,12 @@ static int launch(struct roll *roll, struct vrms_error *error)
 static int read_healthy_status(struct roll *roll, struct vrms_error *error)
 {
 	for (int looks = 1;; looks++) {
-		json_decref(VRMS_TAKE(roll->status));
-		int rc = vrms_snapshot_take(NULL, &roll->status, error);
+		vrms_snapshot_done(&roll->snapshot);
+		int rc = vrms_snapshot_read(&roll->snapshot, NULL, error);
 
-		rc = rc < 0 ? rc : vrms_roll_check_health(roll->status, error);
+		if (rc == 0) {
+			rc = vrms_roll_check_health(&roll->snapshot, error);
+		}
 		if (rc != -EAGAIN || looks == HEALTH_LOOKS) {
 			return rc;
 		}

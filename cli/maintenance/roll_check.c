@@ -10,7 +10,7 @@
 #include "common/array.h"
 #include "common/field.h"
 
-int vrms_roll_check_health(const json_t *status, struct vrms_error *error)
+int vrms_roll_check_health(const struct vrms_snapshot *snapshot, struct vrms_error *error)
 {
 	/* The ids of cli/status/problems.c.  There "site.off" takes the place of most others. */
 	static const char *const troubles[] = {
@@ -24,7 +24,8 @@ int vrms_roll_check_health(const json_t *status, struct vrms_error *error)
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(troubles); i++) {
 		const json_t *problem =
-		    vrms_field_find(json_object_get(status, "problems"), "id", troubles[i]);
+		    vrms_field_find(json_object_get(snapshot->status, "problems"), "id",
+				    troubles[i]);
 
 		if (problem != NULL) {
 			return vrms_error_set(error, -EAGAIN, "the cluster is not healthy (%s)",
@@ -88,8 +89,8 @@ static void add_hindrance(json_t *problems, const char *vm, const char *host, co
 				  vrms_format("%s on %s cannot migrate: %s", vm, host, why).text));
 }
 
-int vrms_roll_check_vms(const json_t *record, const json_t *status, json_t *problems,
-			struct vrms_error *error)
+int vrms_roll_check_vms(const json_t *record, const struct vrms_snapshot *snapshot,
+			json_t *problems, struct vrms_error *error)
 {
 	struct vrms_task task VRMS_CLEANUP(vrms_task_done) = {0};
 
@@ -108,11 +109,10 @@ int vrms_roll_check_vms(const json_t *record, const json_t *status, json_t *prob
 			add_hindrance(problems, vm->name, vm->host, why);
 		}
 	}
-	VRMS_EACH (vm, json_object_get(status, "vms")) {
-		if (!vrms_field_true(vm, "protected") && !vrms_field_is(vm, "state", "stopped") &&
-		    vrms_roll_find(record, "hosts", vrms_field_text(vm, "host")) >= 0) {
-			add_hindrance(problems, vrms_field_text(vm, "name"),
-				      vrms_field_text(vm, "host"), "it runs outside the cluster");
+	VRMS_EACH_VM_ROW (vm, &snapshot->overview) {
+		if (!vm->is_protected && vm->state != VRMS_VM_STOPPED &&
+		    vrms_roll_find(record, "hosts", vm->host) >= 0) {
+			add_hindrance(problems, vm->name, vm->host, "it runs outside the cluster");
 		}
 	}
 	vrms_error_clear(error);
@@ -187,10 +187,11 @@ static int allow_homeless(struct vrms_roll_turn *turn, struct vrms_error *error)
 }
 
 /* A host that reboots has no vote, which the plan for a drained host does not consider. */
-static int weigh_risk(struct vrms_roll_turn *turn, const json_t *status, struct vrms_error *error)
+static int weigh_risk(struct vrms_roll_turn *turn, const struct vrms_snapshot *snapshot,
+		      struct vrms_error *error)
 {
 	const struct vrms_cib *cib = turn->drain.planning.live;
-	const json_t *votes = json_object_get(status, "votes");
+	const json_t *votes = json_object_get(snapshot->status, "votes");
 	int lost[2] = {vrms_cib_find_node(cib, turn->host)};
 
 	if (!vrms_votes_outlast(votes, cib, lost, 1)) {
@@ -200,10 +201,8 @@ static int weigh_risk(struct vrms_roll_turn *turn, const json_t *status, struct 
 	if (!turn->drain.survives) {
 		turn->risk = vrms_format("the loss of another host would leave VMs down");
 	}
-	VRMS_EACH (host, json_object_get(status, "hosts")) {
-		const char *name = vrms_field_text(host, "name");
-
-		lost[1] = vrms_cib_find_node(cib, name);
+	VRMS_EACH_HOST_ROW (host, &snapshot->overview) {
+		lost[1] = vrms_cib_find_node(cib, host->name);
 		if (lost[1] < 0 || lost[1] == lost[0]) {
 			continue;
 		}
@@ -211,15 +210,16 @@ static int weigh_risk(struct vrms_roll_turn *turn, const json_t *status, struct 
 			turn->risk = vrms_format("the loss of another host would end the quorum");
 			return 0;
 		}
-		if (vrms_field_is(json_object_get(host, "if_lost"), "barred", "no fence device")) {
-			turn->risk = vrms_format("nothing could fence %s if it were lost", name);
+		if (host->if_lost.lacks_fence) {
+			turn->risk =
+			    vrms_format("nothing could fence %s if it were lost", host->name);
 		}
 	}
 	return 0;
 }
 
-int vrms_roll_turn_plan(struct vrms_roll_turn *turn, const json_t *record, const json_t *status,
-			struct vrms_error *error)
+int vrms_roll_turn_plan(struct vrms_roll_turn *turn, const json_t *record,
+			const struct vrms_snapshot *snapshot, struct vrms_error *error)
 {
 	int rc = deny_later_hosts(turn, record, error);
 
@@ -235,5 +235,5 @@ int vrms_roll_turn_plan(struct vrms_roll_turn *turn, const json_t *record, const
 		rc = vrms_drain_foresee(&turn->options, &turn->drain, error);
 	}
 	return rc < 0 ? vrms_error_wrap(error, rc, "%s cannot be drained", turn->host)
-		      : weigh_risk(turn, status, error);
+		      : weigh_risk(turn, snapshot, error);
 }

@@ -9,15 +9,17 @@
 #define VRMS_CLI_MAINTENANCE_ROLL_CHECK_H
 
 #include "cli/maintenance/drain.h"
+#include "cli/status/snapshot.h"
 #include "common/format.h"
 
-/* Returns 0, or -EAGAIN with the reason if the status (cli/status/snapshot.h) shows a host, a VM or
+/* Returns 0, or -EAGAIN with the reason if the snapshot shows a host, a VM or
  * a heartbeat in trouble.  A host that is drained and a VM that is stopped on purpose are none. */
-VRMS_MUST_CHECK int vrms_roll_check_health(const json_t *status, struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_roll_check_health(const struct vrms_snapshot *snapshot,
+					   struct vrms_error *error);
 
 /* Appends a sentence to `problems` for each VM on the record's hosts that cannot migrate to any
  * other host. */
-VRMS_MUST_CHECK int vrms_roll_check_vms(const json_t *record, const json_t *status,
+VRMS_MUST_CHECK int vrms_roll_check_vms(const json_t *record, const struct vrms_snapshot *snapshot,
 					json_t *problems, struct vrms_error *error);
 
 /* The turn of one host.  The struct points into itself, so it must not be copied. */
@@ -37,7 +39,8 @@ void vrms_roll_turn_init(struct vrms_roll_turn *turn, const json_t *record,
  * can take it.  Returns -EPERM if the other hosts have no quorum without this one, and otherwise
  * the same as vrms_drain_foresee(). */
 VRMS_MUST_CHECK int vrms_roll_turn_plan(struct vrms_roll_turn *turn, const json_t *record,
-					const json_t *status, struct vrms_error *error);
+					const struct vrms_snapshot *snapshot,
+					struct vrms_error *error);
 void vrms_roll_turn_done(struct vrms_roll_turn *turn); /* accepts a zeroed one */
 
 #endif

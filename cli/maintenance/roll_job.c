@@ -9,7 +9,6 @@
 #include "cli/maintenance/remote_host.h"
 #include "cli/maintenance/roll_check.h"
 #include "cli/maintenance/roll_host.h"
-#include "cli/status/snapshot.h"
 #include "cluster/cib_query.h"
 #include "cluster/roll_record.h"
 #include "cluster/site_state.h"
@@ -138,16 +137,22 @@ static int check_idle(const struct job *job, struct vrms_error *why)
 static int check_ready(struct job *job, enum vrms_roll_action action, struct vrms_error *why)
 {
 	bool goes_away = action == VRMS_ROLL_DO_COMMAND || action == VRMS_ROLL_DO_REBOOT;
-	json_auto_t *status = NULL;
+	struct vrms_snapshot snapshot VRMS_CLEANUP(vrms_snapshot_done) = {0};
 	int rc = check_idle(job, why);
 
-	rc = rc < 0 ? rc : vrms_snapshot_take(NULL, &status, why);
-	rc = rc < 0 ? rc : vrms_roll_check_health(status, why);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_snapshot_read(&snapshot, NULL, why);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_roll_check_health(&snapshot, why);
 	if (rc < 0) {
 		return rc;
 	}
 	if (goes_away || action == VRMS_ROLL_DO_DRAIN) {
-		rc = vrms_roll_turn_plan(&job->turn, job->record, status, why);
+		rc = vrms_roll_turn_plan(&job->turn, job->record, &snapshot, why);
 	}
 	if (rc == 0 && job->turn.risk.text[0] != '\0' && vrms_field_int(job->record, "risk") == 0) {
 		return vrms_error_set(why, -EAGAIN, "%s", job->turn.risk.text);

@@ -133,7 +133,7 @@ static void collect_host(struct scrape *scrape)
 	struct vrms_overview *overview = &scrape->overview;
 	struct vrms_error error;
 
-	if (vrms_overview_ask(overview, wanted, &error) < 0) {
+	if (vrms_overview_read(overview, wanted, &error) < 0) {
 		fprintf(stderr, "vrms metrics: %s\n", error.text);
 	}
 	const char *self = json_object_iter_key(json_object_iter(overview->answers));
@@ -143,21 +143,18 @@ static void collect_host(struct scrape *scrape)
 		return;
 	}
 	VRMS_SHEET_SET(scrape->sheet, libvirt_up, !vrms_field_has(overview->silent, self));
-	VRMS_EACH (vm, overview->vms) {
-		if (vrms_field_is(vm, "host", self)) {
+	VRMS_EACH_VM_ROW (vm, overview) {
+		if (strcmp(vm->host, self) == 0) {
 			vrms_samples_of_vm(scrape->sheet, vm);
 		}
 	}
 	/* Prometheus's increase() misses the first step of a counter that did not exist before, so
 	 * the counters start at 0. */
-	VRMS_EACH (host, overview->hosts) {
-		VRMS_SHEET_ADD(scrape->sheet, fences_total, 0, vrms_field_text(host, "name"),
-			       "fenced");
-		VRMS_SHEET_ADD(scrape->sheet, fences_total, 0, vrms_field_text(host, "name"),
-			       "failed");
+	VRMS_EACH_HOST_ROW (host, overview) {
+		VRMS_SHEET_ADD(scrape->sheet, fences_total, 0, host->name, "fenced");
+		VRMS_SHEET_ADD(scrape->sheet, fences_total, 0, host->name, "failed");
+		scrape->is_coordinator |= host->is_controller && strcmp(host->name, self) == 0;
 	}
-	scrape->is_coordinator =
-	    vrms_field_true(vrms_field_find(overview->hosts, "name", self), "controller");
 	if (overview->cib != NULL && scrape->daemon == NULL) {
 		VRMS_SHEET_SET(scrape->sheet, quorate, vrms_cib_has_quorum(overview->cib, false));
 	}
@@ -172,18 +169,18 @@ static void collect_cluster(struct scrape *scrape)
 	if (!scrape->is_coordinator && scrape->overview.cib != NULL) {
 		return;
 	}
-	json_auto_t *known = json_pack("{s:o*}", "backups",
-				       vrms_repository_status(VRMS_REPOSITORY_LONG_WAIT)),
-		    *status = NULL;
+	json_auto_t *known =
+	    json_pack("{s:o*}", "backups", vrms_repository_status(VRMS_REPOSITORY_LONG_WAIT));
+	struct vrms_snapshot snapshot VRMS_CLEANUP(vrms_snapshot_done) = {0};
 	struct vrms_error error;
 
 	vrms_samples_of_backups(scrape->sheet, json_object_get(known, "backups"));
-	if (vrms_snapshot_take(known, &status, &error) < 0) {
+	if (vrms_snapshot_read(&snapshot, known, &error) < 0) {
 		return;
 	}
-	vrms_samples_of_problems(scrape->sheet, status);
+	vrms_samples_of_problems(scrape->sheet, snapshot.status);
 	if (scrape->is_coordinator) {
-		vrms_samples_of_cluster(scrape->sheet, status);
+		vrms_samples_of_cluster(scrape->sheet, &snapshot);
 	}
 }
 

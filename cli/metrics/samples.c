@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/metrics/samples.h"
 
+#include <math.h>
+
 #include "cli/status/losses.h"
+#include "cli/status/rows.h"
 #include "common/field.h"
 #include "common/format.h"
 
@@ -55,16 +58,15 @@ void vrms_samples_of_daemon(json_t *sheet, const json_t *daemon)
 		       vrms_field_real(tuning, "expected_disturbances"));
 }
 
-void vrms_samples_of_vm(json_t *sheet, const json_t *vm)
+void vrms_samples_of_vm(json_t *sheet, const struct vrms_vm_row *vm)
 {
-	const char *name = vrms_field_text(vm, "name");
+	const char *name = vm->name;
 
-	VRMS_SHEET_SET(sheet, vm_info, 1, name, vrms_field_text(vm, "resource"),
-		       vrms_field_text(vm, "state"), vrms_field_text(vm, "host"));
-	if (vrms_field_has(vm, "since_s")) {
-		VRMS_SHEET_SET(sheet, vm_state_since_seconds, vrms_field_real(vm, "since_s"), name);
+	VRMS_SHEET_SET(sheet, vm_info, 1, name, vm->id, vrms_vm_state_name(vm->state), vm->host);
+	if (vm->since_s != 0) {
+		VRMS_SHEET_SET(sheet, vm_state_since_seconds, vm->since_s, name);
 	}
-	if (vrms_field_true(vm, "protected")) {
+	if (vm->is_protected) {
 		VRMS_SHEET_ADD(sheet, vm_downtime_seconds_total, 0, name, "host");
 		VRMS_SHEET_ADD(sheet, vm_downtime_seconds_total, 0, name, "vm");
 		VRMS_SHEET_ADD(sheet, vm_downtime_seconds_total, 0, name, "planned");
@@ -96,9 +98,9 @@ static void add_failover(json_t *sheet, const char *node, const json_t *timeline
 	}
 }
 
-static void add_plan(json_t *sheet, const json_t *status)
+static void add_plan(json_t *sheet, const struct vrms_snapshot *snapshot)
 {
-	const json_t *hosts = json_object_get(status, "hosts");
+	const json_t *status = snapshot->status;
 	const json_t *findings = json_object_get(json_object_get(status, "checkup"), "findings");
 
 	VRMS_SHEET_SET(sheet, plan_survives_hosts, vrms_field_real(status, "survives"));
@@ -106,14 +108,13 @@ static void add_plan(json_t *sheet, const json_t *status)
 		       vrms_field_find(findings, "id", "plan.stale") == NULL &&
 			   vrms_field_find(json_object_get(status, "problems"), "id",
 					   "plan.unwritten") == NULL);
-	VRMS_EACH (host, hosts) {
-		const json_t *loss = json_object_get(host, "if_lost");
-		json_int_t down = (json_int_t)json_array_size(json_object_get(loss, "down"));
+	VRMS_EACH_HOST_ROW (host, &snapshot->overview) {
+		const struct vrms_host_loss *loss = &host->if_lost;
+		int down = (int)json_array_size(loss->down);
 
-		if (loss != NULL) {
-			down +=
-			    vrms_field_has(loss, "barred") ? vrms_field_int(loss, "restart") : 0;
-			VRMS_SHEET_SET(sheet, plan_vms_down, down, vrms_field_text(host, "name"));
+		if (host->is_planned) {
+			down += loss->barred != NULL ? loss->restart_count : 0;
+			VRMS_SHEET_SET(sheet, plan_vms_down, down, host->name);
 		}
 	}
 }
@@ -156,18 +157,17 @@ void vrms_samples_of_problems(json_t *sheet, const json_t *status)
 	}
 }
 
-void vrms_samples_of_cluster(json_t *sheet, const json_t *status)
+void vrms_samples_of_cluster(json_t *sheet, const struct vrms_snapshot *snapshot)
 {
+	const json_t *status = snapshot->status;
 	json_auto_t *last = json_object();
 
 	/* Each host exports its own VMs.  Those on no online host are added here, and those of a
 	 * remote host without vrmsd, whose load is not known. */
-	VRMS_EACH (vm, json_object_get(status, "vms")) {
-		const json_t *host = vrms_field_find(json_object_get(status, "hosts"), "name",
-						     vrms_field_text(vm, "host"));
+	VRMS_EACH_VM_ROW (vm, &snapshot->overview) {
+		const struct vrms_host_row *host = vm->host_row;
 
-		if (!vrms_field_true(host, "online") ||
-		    (vrms_field_true(host, "remote") && !vrms_field_has(host, "cpu"))) {
+		if (host == NULL || !host->is_online || (host->is_remote && isnan(host->cpu))) {
 			vrms_samples_of_vm(sheet, vm);
 		}
 	}
@@ -178,7 +178,7 @@ void vrms_samples_of_cluster(json_t *sheet, const json_t *status)
 		add_failover(sheet, node, timeline);
 	}
 	if (vrms_field_has(status, "survives")) {
-		add_plan(sheet, status);
+		add_plan(sheet, snapshot);
 	}
 	add_doctor(sheet, json_object_get(status, "checkup"));
 }

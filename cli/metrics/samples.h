@@ -1,4 +1,4 @@
-/* samples.h - converts the JSON objects that describe a host and its cluster into samples on a
+/* samples.h - converts what is known about a host and its cluster into samples on a
  * sheet (cli/metrics/sheet.h).  The functions do no I/O.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
@@ -7,15 +7,16 @@
 #define VRMS_CLI_METRICS_SAMPLES_H
 
 #include "cli/metrics/sheet.h"
+#include "cli/status/snapshot.h"
 
 /* Adds the samples from vrmsd's answer to "status". */
 void vrms_samples_of_daemon(json_t *sheet, const json_t *daemon);
 
 /* Adds the samples of one VM row of cli/status/overview.h. */
-void vrms_samples_of_vm(json_t *sheet, const json_t *vm);
+void vrms_samples_of_vm(json_t *sheet, const struct vrms_vm_row *vm);
 
 /* Adds the samples of the whole cluster from a snapshot.  Only the DC exports them. */
-void vrms_samples_of_cluster(json_t *sheet, const json_t *status);
+void vrms_samples_of_cluster(json_t *sheet, const struct vrms_snapshot *snapshot);
 
 /* Adds the samples from the result of vrms_repository_status(), which may be NULL. */
 void vrms_samples_of_backups(json_t *sheet, const json_t *backups);

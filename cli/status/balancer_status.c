@@ -33,21 +33,30 @@ json_t *vrms_balancer_status(const struct vrms_overview *overview, int64_t now_s
 	if (overview->cib == NULL) {
 		return NULL;
 	}
-	json_t *status = vrms_balancer_settings(overview->cib, now_s);
+	struct vrms_balancer_settings settings = vrms_balancer_settings(overview->cib, now_s);
+	json_t *status = json_pack("{s:s, s:i, s:i, s:b}", "mode", settings.mode, "threshold_pct",
+				   (int)settings.threshold_pct, "rest_s", (int)settings.rest_s,
+				   "demoted", settings.is_demoted);
+
+	if (settings.paused_until_s != 0) {
+		vrms_field_set_int(status, "paused_until_s", settings.paused_until_s);
+	}
+	if (settings.has_failed) {
+		vrms_field_set_text(status, "failed_resource", settings.failed_resource);
+	}
 	json_t *moves = vrms_field_need(status, "moves", json_array);
 	json_t *unmeasured = vrms_field_need(status, "unmeasured", json_array);
 
-	VRMS_EACH (host, overview->hosts) {
-		const char *name = vrms_field_text(host, "name");
-		const json_t *answer = json_object_get(overview->answers, name);
+	VRMS_EACH_HOST_ROW (host, overview) {
+		const json_t *answer = json_object_get(overview->answers, host->name);
 		const json_t *report =
 		    json_object_get(json_object_get(answer, "daemon"), "balancer");
 
-		if (vrms_field_true(host, "online") && !vrms_balancer_is_measured(answer)) {
-			json_array_append_new(unmeasured, json_string(name));
+		if (host->is_online && !vrms_balancer_is_measured(answer)) {
+			vrms_field_append(unmeasured, host->name);
 		}
 		if (vrms_field_true(report, "decides")) {
-			vrms_field_set_text(status, "decided_by", name);
+			vrms_field_set_text(status, "decided_by", host->name);
 			vrms_field_copy(status, report, "decision");
 			vrms_field_copy(status, report, "overloaded_s");
 		}

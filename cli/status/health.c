@@ -10,10 +10,10 @@
 /* Returns whether a fence of the host would fail, so that Pacemaker starts nothing.  A dummy device
  * reports success; that is the doctor's error.  The doctor also knows what the running fencer
  * offers, and which hosts without VMs matter. */
-static bool lacks_fence(const json_t *status, const struct vrms_cib *cib, const json_t *host,
-			int node)
+static bool lacks_fence(const json_t *status, const struct vrms_cib *cib,
+			const struct vrms_host_row *host)
 {
-	enum vrms_obstacle_kind kind = vrms_fence_obstacle(cib, node, NULL).kind;
+	enum vrms_obstacle_kind kind = vrms_fence_obstacle(cib, host->node, NULL).kind;
 
 	if (!vrms_devices_are_on(cib) || kind == VRMS_OBSTACLE_DUMMY) {
 		return false;
@@ -21,92 +21,46 @@ static bool lacks_fence(const json_t *status, const struct vrms_cib *cib, const 
 	VRMS_EACH (finding, json_object_get(json_object_get(status, "checkup"), "findings")) {
 		if (vrms_field_is(finding, "id", "fence.uncovered") &&
 		    vrms_field_is(finding, "level", "error") &&
-		    vrms_field_is(finding, "object", vrms_field_text(host, "name"))) {
+		    vrms_field_is(finding, "object", host->name)) {
 			return true;
 		}
 	}
 	return kind == VRMS_OBSTACLE_NO_DEVICE ||
-	       (kind != VRMS_OBSTACLE_NONE && vrms_field_int(host, "vms") > 0);
+	       (kind != VRMS_OBSTACLE_NONE && host->vm_count > 0);
 }
 
-/* Returns the reason why Pacemaker would restart no VM after the loss of this host, however much
- * capacity is free, or NULL if there is none. */
-static const char *find_obstacle(const json_t *status, const struct vrms_cib *cib,
-				 const json_t *host)
+/* Finds out whether Pacemaker would restart no VM after the loss of this host, however much
+ * capacity is free. */
+static void find_obstacle(const json_t *status, const struct vrms_cib *cib,
+			  struct vrms_host_row *host)
 {
-	int node = vrms_cib_find_node(cib, vrms_field_text(host, "name"));
+	struct vrms_host_loss *loss = &host->if_lost;
 
-	if (!vrms_votes_outlast(json_object_get(status, "votes"), cib, &node, 1) ||
+	if (!vrms_votes_outlast(json_object_get(status, "votes"), cib, &host->node, 1) ||
 	    (json_is_false(json_object_get(status, "quorate")) &&
 	     vrms_cib_no_quorum_policy(cib) != VRMS_CIB_NO_QUORUM_IGNORE)) {
-		return "no quorum";
+		loss->barred = "no quorum";
+	} else if (host->state == VRMS_HOST_MAINTENANCE && host->vm_count > 0) {
+		loss->barred = "in maintenance";
+	} else if (lacks_fence(status, cib, host)) {
+		loss->barred = "no fence device";
+		loss->lacks_fence = true;
 	}
-	if (vrms_field_is(host, "state", "maintenance") && vrms_field_int(host, "vms") > 0) {
-		return "in maintenance";
-	}
-	return lacks_fence(status, cib, host, node) ? "no fence device" : NULL;
+	loss->is_survived = loss->barred == NULL && loss->why == NULL;
 }
 
-void vrms_health_find_obstacles(const json_t *status, const struct vrms_overview *overview)
+void vrms_health_find_obstacles(const json_t *status, struct vrms_overview *overview)
 {
-	VRMS_EACH (host, overview->hosts) {
-		json_t *loss = json_object_get(host, "if_lost");
-
-		if (loss != NULL) {
-			vrms_field_set_text(loss, "barred",
-					    find_obstacle(status, overview->cib, host));
+	VRMS_EACH_HOST_ROW (host, overview) {
+		if (host->is_planned) {
+			find_obstacle(status, overview->cib, host);
 		}
 	}
-	VRMS_EACH (vm, overview->vms) {
-		const json_t *host =
-		    vrms_field_find(overview->hosts, "name", vrms_field_text(vm, "host"));
-		const json_t *loss = json_object_get(host, "if_lost");
-
-		if (vrms_field_true(vm, "managed") && vrms_field_has(loss, "barred")) {
-			json_object_set(vm, "stays_down", json_object_get(loss, "barred"));
+	VRMS_EACH_VM_ROW (vm, overview) {
+		if (vm->is_managed && vm->host_row != NULL) {
+			vm->stays_down = vm->host_row->if_lost.barred ?: vm->stays_down;
 		}
 	}
-}
-
-/* Returns the words that follow the names of the VMs that would stay down. */
-static const char *describe_down(const json_t *loss)
-{
-	static const char *const words[][3] = {
-	    {"no room", "finds no room", "find no room"},
-	    {"no other host", "has no other host", "have no other host"},
-	    {"not managed", "is not managed", "are not managed"},
-	};
-	bool is_one = json_array_size(json_object_get(loss, "down")) == 1;
-
-	for (size_t i = 0; i < VRMS_COUNT_OF(words); i++) {
-		if (vrms_field_is(loss, "why", words[i][0])) {
-			return words[i][is_one ? 1 : 2];
-		}
-	}
-	return is_one ? "stays down" : "stay down";
-}
-
-static struct vrms_format describe_loss(const json_t *loss)
-{
-	const json_t *down = json_object_get(loss, "down");
-	json_int_t restart = vrms_field_int(loss, "restart"),
-		   moves = vrms_field_int(loss, "migrations");
-	const char *start = restart == 1 ? "starts" : "start";
-
-	if (vrms_field_has(loss, "barred")) {
-		return vrms_format("%s: nothing starts again", vrms_field_text(loss, "barred"));
-	}
-	if (json_array_size(down) > 0) {
-		return vrms_format("%lld %s again, %s %s", restart, start,
-				   vrms_format_list(down, 1).text, describe_down(loss));
-	}
-	if (moves > 0) {
-		return vrms_format("%lld %s again after %lld migration%s", restart, start, moves,
-				   moves == 1 ? "" : "s");
-	}
-	return restart == 0 ? vrms_format("-")
-			    : vrms_format("%s %s again elsewhere",
-					  vrms_format_vm_count(restart).text, start);
 }
 
 /* The plan checks of vrmsd and of the doctor ask Pacemaker's scheduler, which knows more than the
@@ -132,28 +86,18 @@ static bool has_failed_plan_check(const json_t *status, const struct vrms_overvi
 }
 
 /* Evaluates the loss of each host, and returns the last clause of the verdict. */
-static struct vrms_format evaluate_losses(json_t *status, const struct vrms_overview *overview)
+static struct vrms_format evaluate_losses(json_t *status, struct vrms_overview *overview)
 {
 	json_auto_t *fatal = json_array();
 	size_t known = 0;
 	bool is_doubtful = has_failed_plan_check(status, overview);
 
 	vrms_health_find_obstacles(status, overview);
-	VRMS_EACH (host, overview->hosts) {
-		json_t *loss = json_object_get(host, "if_lost");
-
-		if (loss == NULL) {
-			continue;
+	VRMS_EACH_HOST_ROW (host, overview) {
+		known += host->is_planned;
+		if (host->is_planned && !host->if_lost.is_survived) {
+			vrms_field_append(fatal, host->name);
 		}
-		vrms_field_set_text(loss, "text", describe_loss(loss).text);
-		bool is_fatal = vrms_field_has(loss, "barred") ||
-				json_array_size(json_object_get(loss, "down")) > 0;
-
-		json_object_set_new(loss, "survived", json_boolean(!is_fatal));
-		if (is_fatal) {
-			json_array_append(fatal, json_object_get(host, "name"));
-		}
-		known++;
 	}
 	json_object_set_new(status, "survives",
 			    known == 0 ? json_null()
@@ -176,11 +120,10 @@ static struct vrms_format count_vms(const struct vrms_overview *overview)
 {
 	int running = 0, expected = 0;
 
-	VRMS_EACH (vm, overview->vms) {
-		if (overview->cib == NULL || vrms_field_true(vm, "protected")) {
-			running += vrms_field_is(vm, "state", "running") ||
-				   vrms_field_is(vm, "state", "migrating");
-			expected += !vrms_field_is(vm, "state", "stopped");
+	VRMS_EACH_VM_ROW (vm, overview) {
+		if (overview->cib == NULL || vm->is_protected) {
+			running += vm->state == VRMS_VM_RUNNING || vm->state == VRMS_VM_MIGRATING;
+			expected += vm->state != VRMS_VM_STOPPED;
 		}
 	}
 	return running == expected
@@ -189,7 +132,7 @@ static struct vrms_format count_vms(const struct vrms_overview *overview)
 		   : vrms_format("%d of %s run", running, vrms_format_vm_count(expected).text);
 }
 
-void vrms_health_evaluate(json_t *status, const struct vrms_overview *overview)
+void vrms_health_evaluate(json_t *status, struct vrms_overview *overview)
 {
 	const json_t *votes = json_object_get(status, "votes");
 	struct vrms_format losses = evaluate_losses(status, overview);

@@ -8,13 +8,13 @@
 
 #include "cli/status/overview.h"
 
-/* Adds the members survives, problems, health and verdict to a snapshot.  It also completes the
- * if_lost of each host with a sentence about the consequences. */
-void vrms_health_evaluate(json_t *status, const struct vrms_overview *overview);
+/* Adds the members survives, problems, health and verdict to a snapshot.  It also calls
+ * vrms_health_find_obstacles(). */
+void vrms_health_evaluate(json_t *status, struct vrms_overview *overview);
 
-/* Sets "barred" in the if_lost of each host, and "stays_down" of the VMs that it concerns.  Of the
+/* Completes the if_lost of each host, and sets stays_down of the VMs on a barred one.  Of the
  * snapshot it reads "votes", and "quorate" and "checkup" if they are there. */
-void vrms_health_find_obstacles(const json_t *status, const struct vrms_overview *overview);
+void vrms_health_find_obstacles(const json_t *status, struct vrms_overview *overview);
 
 /* Returns [{id, level, text, mend, names}], the worst first.  Hosts or VMs that have the same
  * problem share one entry. */

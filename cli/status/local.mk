@@ -21,6 +21,7 @@ vrms_SOURCES += \
 	cli/status/rows.h \
 	cli/status/rows_answers.c \
 	cli/status/rows_cib.c \
+	cli/status/rows_json.c \
 	cli/status/rows_plan.c \
 	cli/status/screen.c cli/status/screen.h \
 	cli/status/screen_tables.c \

@@ -72,7 +72,7 @@ struct vrms_domain_xml *vrms_overview_config(const char *path)
 		   : NULL;
 }
 
-/* Takes an array of paths and returns {path: {domain: the name in that file}}. */
+/* Takes an array of paths and returns {path: the domain's name in that file}. */
 static json_t *read_configs(json_t *paths)
 {
 	json_t *found = json_object();
@@ -83,7 +83,7 @@ static json_t *read_configs(json_t *paths)
 		    vrms_overview_config(path);
 
 		if (xml != NULL) {
-			json_object_set_new(found, path, json_pack("{s:s}", "domain", xml->name));
+			vrms_field_set_text(found, path, xml->name);
 		}
 	}
 	return found;
@@ -95,15 +95,20 @@ static void find_domains(struct vrms_overview *overview)
 {
 	json_auto_t *paths = json_array();
 
-	VRMS_EACH (vm, overview->vms) {
-		if (!vrms_field_has(vm, "domain") && vrms_field_has(vm, "config")) {
-			json_array_append(paths, json_object_get(vm, "config"));
+	VRMS_EACH_VM_ROW (vm, overview) {
+		if (vm->domain == NULL && vm->config != NULL) {
+			json_array_append_new(paths, json_string(vm->config));
 		}
 	}
 	json_auto_t *found = vrms_run_within(read_configs, paths, CONFIGS_MS);
 
-	VRMS_EACH (vm, overview->vms) {
-		json_object_update(vm, json_object_get(found, vrms_field_text(vm, "config")));
+	overview->domains = json_object();
+	VRMS_EACH_VM_ROW (vm, overview) {
+		vrms_field_set_text(overview->domains, vm->id,
+				    json_string_value(json_object_get(found, vm->config))
+					?: vm->domain);
+		vm->domain = json_string_value(json_object_get(overview->domains, vm->id));
+		vm->name = vm->domain ?: vm->id;
 	}
 }
 
@@ -126,13 +131,10 @@ static void explain_no_cib(struct vrms_overview *overview)
 	}
 }
 
-int vrms_overview_ask(struct vrms_overview *overview, const json_t *arguments,
-		      struct vrms_error *error)
+int vrms_overview_read(struct vrms_overview *overview, const json_t *arguments,
+		       struct vrms_error *error)
 {
-	*overview = (struct vrms_overview){.hosts = json_array(),
-					   .vms = json_array(),
-					   .answers = json_object(),
-					   .silent = json_object()};
+	*overview = (struct vrms_overview){.answers = json_object(), .silent = json_object()};
 
 	int rc = vrms_cib_query_for_display(&overview->cib, &overview->no_cib);
 
@@ -154,17 +156,24 @@ int vrms_overview_ask(struct vrms_overview *overview, const json_t *arguments,
 	return 0;
 }
 
-int vrms_overview_read(struct vrms_overview *overview, struct vrms_error *error)
-{
-	return vrms_overview_ask(overview, NULL, error);
-}
-
 void vrms_overview_done(struct vrms_overview *overview)
 {
-	json_decref(overview->hosts);
-	json_decref(overview->vms);
+	VRMS_EACH_HOST_ROW (host, overview) {
+		json_decref(host->cpu_history);
+		json_decref(host->if_lost.down);
+	}
+	VRMS_EACH_VM_ROW (vm, overview) {
+		json_decref(vm->after);
+		json_decref(vm->waits_for);
+		json_decref(vm->also_on);
+		json_decref(vm->why);
+	}
+	free(overview->hosts);
+	free(overview->vms);
+	json_decref(overview->domains);
 	json_decref(overview->answers);
 	json_decref(overview->silent);
+	vrms_model_free(overview->model);
 	vrms_cib_free(overview->cib);
 	*overview = (struct vrms_overview){0};
 }

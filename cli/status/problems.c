@@ -7,6 +7,7 @@
 #include "cli/doctor/checkup.h"
 #include "cli/domain/explain.h"
 #include "cli/status/health.h"
+#include "cli/status/rows.h"
 #include "cli/status/site_problem.h"
 #include "cluster/definitions.h"
 #include "cluster/devices.h"
@@ -64,67 +65,54 @@ static struct vrms_format on_host(const json_t *status, const char *host, const 
 		   : vrms_format("on %s: %s", host, fix);
 }
 
-/* Adds a problem if the state of a host or VM is one.  `what` is "host." or "vm.". */
-static void add_state(json_t *found, const json_t *status, const char *what, const json_t *row)
+/* The problem that follows from a state of a host or VM.  A harmless state has no id. */
+struct kind {
+	const char *id, *level, *text, *fix;
+	bool needs_journal; /* the fix reads what vrmsd has recorded */
+};
+
+static const struct kind host_kinds[VRMS_HOST_STATE_COUNT] = {
+    [VRMS_HOST_LOST] = {"host.lost", "error", "lost, and not fenced yet", "vrms explain fence ",
+			true},
+    [VRMS_HOST_OFFLINE] = {"host.offline", "warning", "offline", "vrms node show "},
+    [VRMS_HOST_DRAINED] = {"host.drained", "warning", "drained", "vrms undrain "},
+    [VRMS_HOST_WAITING] = {"host.waiting", "warning", "waits for its storage", "crm_mon -1 -A"},
+    [VRMS_HOST_JOINING] = {"host.joining", "warning", "has not finished joining", "crm_mon -1 -A"},
+    [VRMS_HOST_LEAVING] = {"host.leaving", "warning", "shutting down", "crm_mon -1 -A"},
+    [VRMS_HOST_MAINTENANCE] = {"host.maintenance", "warning", "in maintenance", "vrms doctor"},
+    [VRMS_HOST_ILL] = {"host.ill", "warning", "takes no VMs for its health", "crm_mon -1 -A"},
+};
+
+static const struct kind vm_kinds[VRMS_VM_STATE_COUNT] = {
+    [VRMS_VM_DOWN] = {"vm.down", "error", "down, and meant to run", "vrms vm show "},
+    [VRMS_VM_LOST] = {"vm.lost", "error", "on a lost host", "vrms failovers", true},
+    [VRMS_VM_FAILED] = {"vm.failed", "error", "failed", "vrms vm show "},
+    [VRMS_VM_PAUSED] = {"vm.paused", "warning", "paused", "vrms vm resume "},
+};
+
+static void add_state(json_t *found, const json_t *status, const char *name,
+		      const struct kind *kind)
 {
-	static const struct {
-		const char *id, *level, *text, *fix;
-		bool needs_journal; /* the fix reads what vrmsd has recorded */
-	} kinds[] = {
-	    {"host.lost", "error", "lost, and not fenced yet", "vrms explain fence ", true},
-	    {"host.offline", "warning", "offline", "vrms node show "},
-	    {"host.drained", "warning", "drained", "vrms undrain "},
-	    {"host.waiting", "warning", "waits for its storage", "crm_mon -1 -A"},
-	    {"host.joining", "warning", "has not finished joining", "crm_mon -1 -A"},
-	    {"host.leaving", "warning", "shutting down", "crm_mon -1 -A"},
-	    {"host.maintenance", "warning", "in maintenance", "vrms doctor"},
-	    {"host.ill", "warning", "takes no VMs for its health", "crm_mon -1 -A"},
-	    {"vm.down", "error", "down, and meant to run", "vrms vm show "},
-	    {"vm.lost", "error", "on a lost host", "vrms failovers", true},
-	    {"vm.failed", "error", "failed", "vrms vm show "},
-	    {"vm.paused", "warning", "paused", "vrms vm resume "},
-	};
+	bool lacks_journal = kind->needs_journal && vrms_field_has(status, "no_vrmsd");
 
-	for (size_t i = 0; i < VRMS_COUNT_OF(kinds); i++) {
-		if (strncmp(kinds[i].id, what, strlen(what)) == 0 &&
-		    vrms_field_is(row, "state", kinds[i].id + strlen(what))) {
-			bool lacks_journal =
-			    kinds[i].needs_journal && vrms_field_has(status, "no_vrmsd");
-
-			add(found, vrms_field_text(row, "name"), kinds[i].id, kinds[i].level,
-			    lacks_journal ? "crm_mon -1 -m" : kinds[i].fix, "%s", kinds[i].text);
-		}
-	}
-	if (vrms_field_has(row, "waits_for")) {
-		add(found, vrms_field_text(row, "name"), "vm.waiting", "warning", "vrms vm show ",
-		    "waiting for %s",
-		    vrms_format_list(json_object_get(row, "waits_for"), NAMES_SHOWN).text);
+	if (kind->id != NULL) {
+		add(found, name, kind->id, kind->level, lacks_journal ? "crm_mon -1 -m" : kind->fix,
+		    "%s", kind->text);
 	}
 }
 
 /* "vrms undrain" ends only the standby that the configuration has, not one in the status. */
-static bool has_transient_standby(const struct vrms_cib *cib, const json_t *host)
+static bool has_transient_standby(const struct vrms_cib *cib, int node)
 {
-	int node =
-	    cib == NULL ? VRMS_CIB_NONE : vrms_cib_find_node(cib, vrms_field_text(host, "name"));
 	const xmlNode *all =
-	    node < 0 ? NULL
-		     : vrms_xml_child(vrms_cib_node(cib, node)->state, "transient_attributes");
+	    vrms_xml_child(vrms_cib_node(cib, node)->state, "transient_attributes");
 
 	for (const xmlNode *at = all; at != NULL; at = vrms_xml_walk(all, at)) {
 		if (vrms_xml_has(at, "name", "standby")) {
-			return vrms_field_is(host, "state", "drained");
+			return true;
 		}
 	}
 	return false;
-}
-
-static bool has_site_standby(const struct vrms_cib *cib, const json_t *host)
-{
-	int node =
-	    cib == NULL ? VRMS_CIB_NONE : vrms_cib_find_node(cib, vrms_field_text(host, "name"));
-
-	return node >= 0 && vrms_field_true(host, "online") && vrms_cib_site_has_standby(cib, node);
 }
 
 /* A host that is offline has its own problem.  A quorum device, or a host that only votes, is not
@@ -136,8 +124,8 @@ static void add_votes(json_t *found, const json_t *status, const struct vrms_ove
 	bool is_ignored = overview->cib != NULL &&
 			  vrms_cib_no_quorum_policy(overview->cib) == VRMS_CIB_NO_QUORUM_IGNORE;
 
-	VRMS_EACH (host, overview->hosts) {
-		missing -= !vrms_field_true(host, "online") && !vrms_field_true(host, "remote");
+	VRMS_EACH_HOST_ROW (host, overview) {
+		missing -= !host->is_online && !host->is_remote;
 	}
 	if (!vrms_field_true(status, "quorate")) {
 		add(found, NULL, "quorum.none", "error", "corosync-quorumtool -s", "%s",
@@ -214,22 +202,25 @@ static void add_failures(json_t *found, const struct vrms_cib *cib, int resource
 
 static void add_vms(json_t *found, const json_t *status, const struct vrms_overview *overview)
 {
-	VRMS_EACH (vm, overview->vms) {
-		const char *name = vrms_field_text(vm, "name");
+	VRMS_EACH_VM_ROW (vm, overview) {
+		const char *name = vm->name;
 
-		if (vrms_field_true(vm, "protected")) {
-			add_state(found, status, "vm.", vm);
-		} else if (overview->cib != NULL && !vrms_field_is(vm, "state", "stopped")) {
+		if (vm->is_protected) {
+			add_state(found, status, name, &vm_kinds[vm->state]);
+		} else if (overview->cib != NULL && vm->state != VRMS_VM_STOPPED) {
 			add(found, name, "vm.unprotected", "note",
-			    on_host(status, vrms_field_text(vm, "host"), "vrms vm import ").text,
-			    "not protected");
+			    on_host(status, vm->host, "vrms vm import ").text, "not protected");
 		}
-		if (vrms_field_has(vm, "also_on")) {
+		if (vm->state == VRMS_VM_WAITING) {
+			add(found, name, "vm.waiting", "warning", "vrms vm show ", "waiting for %s",
+			    vrms_format_list(vm->waits_for, NAMES_SHOWN).text);
+		}
+		if (vm->also_on != NULL) {
 			add(found, name, "vm.stray", "error", "vrms vm show ",
 			    "running on %s without Pacemaker's knowledge",
-			    vrms_format_list(json_object_get(vm, "also_on"), NAMES_SHOWN).text);
+			    vrms_format_list(vm->also_on, NAMES_SHOWN).text);
 		}
-		if (json_is_false(json_object_get(vm, "listed"))) {
+		if (vm->next_host != NULL && !vm->is_listed) {
 			add(found, name, "plan.unwritten", "note", "vrms plan --apply",
 			    "no fail-over list");
 		}
@@ -335,21 +326,23 @@ static void add_hosts(json_t *found, const json_t *status, const struct vrms_ove
 	bool is_alone =
 	    json_object_size(overview->answers) < 2 || !vrms_field_true(status, "quorate");
 
-	VRMS_EACH (host, overview->hosts) {
-		if (has_site_standby(overview->cib, host)) {
-			add(found, vrms_field_text(host, "name"), "site.standby", "warning",
-			    "vrms site on", "still in the standby of \"vrms site off\"");
-		} else if (has_transient_standby(overview->cib, host)) {
-			add(found, vrms_field_text(host, "name"), "host.drained", "warning",
+	VRMS_EACH_HOST_ROW (host, overview) {
+		bool is_drained = host->state == VRMS_HOST_DRAINED;
+
+		if (host->node >= 0 && host->is_online &&
+		    vrms_cib_site_has_standby(overview->cib, host->node)) {
+			add(found, host->name, "site.standby", "warning", "vrms site on",
+			    "still in the standby of \"vrms site off\"");
+		} else if (is_drained && has_transient_standby(overview->cib, host->node)) {
+			add(found, host->name, "host.drained", "warning",
 			    "crm_attribute --lifetime reboot --name standby --delete --node ",
 			    "in standby until Pacemaker restarts");
-		} else if (vrms_field_is(host, "state", "drained") &&
-			   vrms_field_is(roll, "state", "running") &&
-			   vrms_field_is(roll, "host", vrms_field_text(host, "name"))) {
-			add(found, vrms_field_text(host, "name"), "host.drained", "warning",
-			    "vrms roll --wait", "drained for the roll");
+		} else if (is_drained && vrms_field_is(roll, "state", "running") &&
+			   vrms_field_is(roll, "host", host->name)) {
+			add(found, host->name, "host.drained", "warning", "vrms roll --wait",
+			    "drained for the roll");
 		} else {
-			add_state(found, status, "host.", host);
+			add_state(found, status, host->name, &host_kinds[host->state]);
 		}
 	}
 	add_daemon(found, status, status, self);
@@ -376,7 +369,7 @@ static void add_hosts(json_t *found, const json_t *status, const struct vrms_ove
 		}
 	}
 	VRMS_EACH_MEMBER (name, row, overview->silent) {
-		if (json_is_string(row) && vrms_field_find(overview->hosts, "name", name) != NULL) {
+		if (json_is_string(row) && vrms_rows_find_host(overview, name) != NULL) {
 			add(found, name, "host.silent", "warning",
 			    on_host(status, name, "systemctl status vrmsd libvirtd virtqemud").text,
 			    "%s", json_string_value(row));
@@ -389,7 +382,7 @@ static struct vrms_format describe_age(json_int_t age_s)
 	return vrms_format(" (as of %s ago)", vrms_units_age(age_s).text);
 }
 
-static void add_backups(json_t *found, const json_t *status)
+static void add_backups(json_t *found, const json_t *status, const struct vrms_overview *overview)
 {
 	static const char *const alarms[][2] = {
 #define ROW(name, word, text) {word, text},
@@ -400,7 +393,12 @@ static void add_backups(json_t *found, const json_t *status)
 	json_int_t age_s = vrms_field_int(status, "at_s") - vrms_field_int(backups, "at_s");
 	struct vrms_format age =
 	    age_s > BACKUPS_OLD_S ? describe_age(age_s) : vrms_format("%s", "");
+	json_auto_t *host_of = json_object();
 
+	/* Of several VMs with one name, the first counts. */
+	for (size_t i = overview->vm_count; i-- > 0;) {
+		vrms_field_set_text(host_of, overview->vms[i].name, overview->vms[i].host);
+	}
 	if (backups != NULL && !vrms_field_has(backups, "vms")) {
 		add(found, NULL, "backup.unknown", "warning", "vrms backup status",
 		    "the state of the backups is not known%s", age.text);
@@ -408,18 +406,17 @@ static void add_backups(json_t *found, const json_t *status)
 	VRMS_EACH (row, json_object_get(backups, "vms")) {
 		const char *first =
 		    json_string_value(json_array_get(json_object_get(row, "alarms"), 0));
-		const json_t *vm = vrms_field_find(json_object_get(status, "vms"), "name",
-						   vrms_field_text(row, "vm"));
+		const char *name = vrms_field_text(row, "vm");
 		/* Only a VM's own host can read its disks while it runs. */
 		struct vrms_format take =
-		    on_host(status, vrms_field_text(vm, "host"), "vrms backup take ");
+		    on_host(status, vrms_field_text(host_of, name), "vrms backup take ");
 
 		for (size_t i = 0; first != NULL && i < VRMS_COUNT_OF(alarms); i++) {
 			bool is_due = i == VRMS_STATUS_NO_BACKUP || i == VRMS_STATUS_LATE ||
 				      i == VRMS_STATUS_TOO_OLD;
 
 			if (strcmp(first, alarms[i][0]) == 0) {
-				add(found, vrms_field_text(row, "vm"), "backup.alarm", "warning",
+				add(found, name, "backup.alarm", "warning",
 				    is_due ? take.text : "vrms backup status", "%s%s", alarms[i][1],
 				    age.text);
 			}
@@ -544,7 +541,7 @@ json_t *vrms_health_problems(const json_t *status, const struct vrms_overview *o
 		add_failures(found, overview->cib, i);
 	}
 	add_doctor(found, status);
-	add_backups(found, status);
+	add_backups(found, status, overview);
 	add_notifications(found, overview);
 	add_roll(found, json_object_get(status, "roll"));
 	add_balancer(found, json_object_get(status, "balancer"));

@@ -2,57 +2,62 @@
 /* Creates the host and VM rows of an overview from the CIB. */
 #include <assert.h>
 #include <errno.h>
+#include <math.h>
 
 #include "cli/status/rows.h"
 #include "common/field.h"
 #include "common/xml.h"
 
-static const char *state_of_host(const struct vrms_cib *cib, int number)
+static enum vrms_host_state state_of_host(const struct vrms_cib *cib, int number)
 {
 	const struct vrms_cib_node *node = vrms_cib_node(cib, number);
 
 	if (!node->is_online) {
 		bool fences = vrms_cib_is_true(vrms_cib_property(cib, "stonith-enabled"), true);
 
-		return fences && !node->is_leaving && node->is_unclean ? "lost" : "offline";
+		return fences && !node->is_leaving && node->is_unclean ? VRMS_HOST_LOST
+								       : VRMS_HOST_OFFLINE;
 	}
 	if (node->is_maintenance) {
-		return "maintenance";
+		return VRMS_HOST_MAINTENANCE;
 	}
 	const char *storage = vrms_cib_node_attribute(cib, number, "vrms-storage");
 
 	if (storage != NULL && strcmp(storage, "waiting") == 0) {
-		return "waiting";
+		return VRMS_HOST_WAITING;
 	}
 	if (node->is_standby) {
 		const char *standby = vrms_cib_node_attribute(cib, number, "standby");
 
-		return vrms_cib_is_true(standby, standby != NULL) ? "drained" : "joining";
+		return vrms_cib_is_true(standby, standby != NULL) ? VRMS_HOST_DRAINED
+								  : VRMS_HOST_JOINING;
 	}
-	return node->is_leaving ? "leaving" : node->is_unhealthy ? "ill" : "online";
+	return node->is_leaving     ? VRMS_HOST_LEAVING
+	       : node->is_unhealthy ? VRMS_HOST_ILL
+				    : VRMS_HOST_ONLINE;
 }
 
-static const char *state_of_vm(const struct vrms_cib *cib, int resource, int host)
+static enum vrms_vm_state state_of_vm(const struct vrms_cib *cib, int resource, int host)
 {
 	if (host < 0) {
-		return vrms_cib_is_stopped(cib, resource) ? "stopped" : "down";
+		return vrms_cib_is_stopped(cib, resource) ? VRMS_VM_STOPPED : VRMS_VM_DOWN;
 	}
 	struct vrms_cib_run run = vrms_cib_run(cib, resource, host);
 
 	if (!vrms_cib_node(cib, host)->is_online) {
-		return "lost";
+		return VRMS_VM_LOST;
 	}
 	if (run.is_moving || run.is_leaving) {
-		return "migrating";
+		return VRMS_VM_MIGRATING;
 	}
 	if (run.is_busy) {
-		return run.is_running ? "stopping" : "starting";
+		return run.is_running ? VRMS_VM_STOPPING : VRMS_VM_STARTING;
 	}
-	return run.is_stuck ? "failed" : "running";
+	return run.is_stuck ? VRMS_VM_FAILED : VRMS_VM_RUNNING;
 }
 
 /* Returns the time at which the VM started on its host, or of its last stop if it runs nowhere. */
-static json_t *find_since(const struct vrms_cib *cib, int resource, int host)
+static int64_t find_since(const struct vrms_cib *cib, int resource, int host)
 {
 	long since_s = host < 0 ? 0 : vrms_cib_run(cib, resource, host).since_s;
 
@@ -61,13 +66,14 @@ static json_t *find_since(const struct vrms_cib *cib, int resource, int host)
 
 		since_s = there_s > since_s ? there_s : since_s;
 	}
-	return since_s > 0 ? json_integer(since_s) : json_null();
+	return since_s > 0 ? since_s : 0;
 }
 
 /* Takes a utilization attribute as the agents write it, with memory in MiB.  libvirt's values
  * replace it later. */
-static int take_size(void *row, const char *name, const char *value, int line)
+static int take_size(void *context, const char *name, const char *value, int line)
 {
+	struct vrms_row_size *size = context;
 	json_int_t amount = strtoll(value, NULL, 10);
 
 	(void)line;
@@ -75,32 +81,53 @@ static int take_size(void *row, const char *name, const char *value, int line)
 		return 0;
 	}
 	if (strcmp(name, "cpu") == 0) {
-		vrms_field_set_int(row, "cpus", amount);
+		size->cpus = amount;
 	} else if (strcmp(name, "hv_memory") == 0 || strcmp(name, "host_memory") == 0 ||
 		   strcmp(name, "memory") == 0) {
-		vrms_field_set_int(row, "memory_bytes", amount << 20);
+		size->memory_bytes = amount << 20;
 	}
 	return 0;
 }
 
-static json_t *describe_vm(const struct vrms_overview *overview, int resource)
+static void add_host(struct vrms_overview *overview, int number)
 {
 	const struct vrms_cib *cib = overview->cib;
-	const char *id = vrms_cib_resource(cib, resource)->id;
-	int host = vrms_cib_host(cib, resource);
-	const char *name = host < 0 ? NULL : vrms_cib_node(cib, host)->name;
-	const json_t *domains =
-	    json_object_get(json_object_get(overview->answers, name), "resources");
-	json_t *vm =
-	    json_pack("{s:s, s:s, s:O?, s:s?, s:s, s:s?, s:n, s:b, s:b, s:o}", "name", id,
-		      "resource", id, "domain", json_object_get(domains, id), "config",
-		      vrms_cib_param(cib, resource, host, "config"), "state",
-		      state_of_vm(cib, resource, host), "host", name, "next_host", "protected",
-		      true, "managed", vrms_cib_is_managed(cib, resource, host), "since_s",
-		      find_since(cib, resource, host));
+	const struct vrms_cib_node *node = vrms_cib_node(cib, number);
+	struct vrms_host_row *host = VRMS_APPEND(overview->hosts, overview->host_count);
 
-	(void)!vrms_cib_resource_sizes(cib, resource, take_size, vm);
-	return vm;
+	host->name = node->name;
+	host->id = node->id;
+	host->node = number;
+	host->state = state_of_host(cib, number);
+	host->is_online = node->is_online;
+	host->is_remote = node->kind == VRMS_CIB_NODE_REMOTE;
+	host->is_controller = vrms_cib_controller(cib) == number;
+	int holder = host->is_remote ? vrms_cib_connection(cib, number).holder : VRMS_CIB_NONE;
+
+	host->holder = holder < 0 ? NULL : vrms_cib_node(cib, holder)->name;
+	(void)!vrms_cib_node_sizes(cib, number, take_size, &host->size);
+}
+
+static void add_vm(struct vrms_overview *overview, int resource)
+{
+	const struct vrms_cib *cib = overview->cib;
+	struct vrms_vm_row *vm = VRMS_APPEND(overview->vms, overview->vm_count);
+	int host = vrms_cib_host(cib, resource);
+
+	vm->id = vrms_cib_resource(cib, resource)->id;
+	vm->resource = resource;
+	vm->host = host < 0 ? "" : vrms_cib_node(cib, host)->name;
+	const json_t *answer = json_object_get(overview->answers, vm->host);
+
+	vm->domain =
+	    json_string_value(json_object_get(json_object_get(answer, "resources"), vm->id));
+	vm->config = vrms_cib_param(cib, resource, host, "config");
+	vm->state = state_of_vm(cib, resource, host);
+	vm->is_protected = true;
+	vm->is_managed = vrms_cib_is_managed(cib, resource, host);
+	vm->since_s = find_since(cib, resource, host);
+	vm->load = NAN;
+	(void)!vrms_cib_resource_sizes(cib, resource, take_size, &vm->size);
 }
 
 /* A Pacemaker that has just started reads its configuration from disk, but has no resource
@@ -124,14 +151,12 @@ static bool is_joining(const struct vrms_overview *overview)
 static void forget_states(struct vrms_overview *overview)
 {
 	vrms_error_set(&overview->no_plan, -EAGAIN, "this host's Pacemaker has not joined yet");
-	VRMS_EACH (host, overview->hosts) {
-		vrms_field_set_text(host, "state", "unknown");
-		json_object_set_new(host, "online",
-				    json_boolean(vrms_field_has(overview->answers,
-								vrms_field_text(host, "name"))));
+	VRMS_EACH_HOST_ROW (host, overview) {
+		host->state = VRMS_HOST_UNKNOWN;
+		host->is_online = vrms_field_has(overview->answers, host->name);
 	}
-	VRMS_EACH (vm, overview->vms) {
-		vrms_field_set_text(vm, "state", "unknown");
+	VRMS_EACH_VM_ROW (vm, overview) {
+		vm->state = VRMS_VM_UNKNOWN;
 	}
 }
 
@@ -141,29 +166,13 @@ void vrms_rows_of_cib(struct vrms_overview *overview)
 
 	assert(cib != NULL);
 	for (int i = 0; i < vrms_cib_node_count(cib); i++) {
-		const struct vrms_cib_node *node = vrms_cib_node(cib, i);
-
-		if (node->kind == VRMS_CIB_NODE_GUEST) {
-			continue;
+		if (vrms_cib_node(cib, i)->kind != VRMS_CIB_NODE_GUEST) {
+			add_host(overview, i);
 		}
-		json_t *host =
-		    json_pack("{s:s, s:s?, s:s, s:b, s:b, s:b, s:i}", "name", node->name, "id",
-			      node->id, "state", state_of_host(cib, i), "online", node->is_online,
-			      "remote", node->kind == VRMS_CIB_NODE_REMOTE, "controller",
-			      vrms_cib_controller(cib) == i, "vms", 0);
-
-		if (node->kind == VRMS_CIB_NODE_REMOTE) {
-			int holder = vrms_cib_connection(cib, i).holder;
-
-			vrms_field_set_text(host, "holder",
-					    holder < 0 ? NULL : vrms_cib_node(cib, holder)->name);
-		}
-		(void)!vrms_cib_node_sizes(cib, i, take_size, host);
-		json_array_append_new(overview->hosts, host);
 	}
 	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
 		if (vrms_cib_is_vm(cib, i)) {
-			json_array_append_new(overview->vms, describe_vm(overview, i));
+			add_vm(overview, i);
 		}
 	}
 	if (is_joining(overview)) {

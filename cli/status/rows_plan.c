@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Runs the planner to find out what the loss of each host would mean for its VMs. */
 #include <assert.h>
+#include <math.h>
 
 #include "cli/status/rows.h"
 #include "common/alloc.h"
@@ -9,12 +10,11 @@
 #include "placement/io/import.h"
 
 /* The planner knows a VM in a group by the group's name. */
-static const char *planned_as(const struct vrms_cib *cib, const json_t *vm)
+static const char *planned_as(const struct vrms_cib *cib, const struct vrms_vm_row *vm)
 {
-	int resource = vrms_cib_find_resource(cib, vrms_field_text(vm, "resource"));
-
-	return resource < 0 ? ""
-			    : vrms_cib_resource(cib, vrms_cib_resource(cib, resource)->top)->id;
+	return vm->is_protected
+		   ? vrms_cib_resource(cib, vrms_cib_resource(cib, vm->resource)->top)->id
+		   : "";
 }
 
 /* What becomes of a VM when its host is lost. */
@@ -57,44 +57,45 @@ static int first_listed(const struct vrms_model *model, const int *written, int 
 }
 
 /* Records that the VM would stay down.  The loss has a reason only if all its VMs have the same. */
-static void add_down(json_t *loss, json_t *vm, enum vrms_planner_lack lack)
+static void add_down(struct vrms_host_loss *loss, struct vrms_vm_row *vm,
+		     enum vrms_planner_lack lack)
 {
-	json_t *down = json_object_get(loss, "down");
-	const char *why = !vrms_field_true(vm, "managed")   ? "not managed"
-			  : lack == VRMS_PLANNER_LACKS_ROOM ? "no room"
-			  : lack == VRMS_PLANNER_LACKS_NODE ? "no other host"
-							    : "stays down";
+	enum { UNMANAGED, NO_ROOM, NO_HOST, OTHER, SEVERAL };
+	static const struct vrms_down_reason reasons[] = {
+	    [UNMANAGED] = {"not managed", "is not managed", "are not managed"},
+	    [NO_ROOM] = {"no room", "finds no room", "find no room"},
+	    [NO_HOST] = {"no other host", "has no other host", "have no other host"},
+	    [OTHER] = {"stays down", "stays down", "stay down"},
+	    [SEVERAL] = {NULL, "stays down", "stay down"},
+	};
+	int why = !vm->is_managed                   ? UNMANAGED
+		  : lack == VRMS_PLANNER_LACKS_ROOM ? NO_ROOM
+		  : lack == VRMS_PLANNER_LACKS_NODE ? NO_HOST
+						    : OTHER;
 
-	vrms_field_set_text(vm, "stays_down", why);
-	vrms_field_set_text(loss, "why",
-			    json_array_size(down) == 0 || vrms_field_is(loss, "why", why) ? why
-											  : NULL);
-	json_array_append(down, json_object_get(vm, "name"));
+	vm->stays_down = reasons[why].name;
+	loss->why = &reasons[loss->why == NULL || loss->why == &reasons[why] ? why : SEVERAL];
+	vrms_field_append(loss->down, vm->name);
 }
 
 static void add_next_hosts(struct vrms_overview *overview, const struct vrms_model *model,
 			   const struct fate *fates, const int *written)
 {
-	VRMS_EACH (row, overview->vms) {
+	VRMS_EACH_VM_ROW (row, overview) {
 		int vm = vrms_model_find_vm(model, planned_as(overview->cib, row));
-		json_t *loss = json_object_get(vrms_field_find(overview->hosts, "name",
-							       vrms_field_text(row, "host")),
-					       "if_lost");
 
-		if (vm < 0 || loss == NULL) {
+		if (vm < 0 || row->host_row == NULL || !row->host_row->is_planned) {
 			continue;
 		}
-		if (fates[vm].to < 0 || !vrms_field_true(row, "managed")) {
-			add_down(loss, row, fates[vm].lack);
+		if (fates[vm].to < 0 || !row->is_managed) {
+			add_down(&row->host_row->if_lost, row, fates[vm].lack);
 			continue;
 		}
 		int listed = first_listed(model, written, vm);
 
-		vrms_field_set_text(row, "next_host",
-				    vrms_model_node_name(model,
-							 listed >= 0 ? listed : fates[vm].to));
-		json_object_set_new(row, "listed", json_boolean(listed >= 0));
-		vrms_field_add(loss, "restart", 1);
+		row->next_host = vrms_model_node_name(model, listed >= 0 ? listed : fates[vm].to);
+		row->is_listed = listed >= 0;
+		row->host_row->if_lost.restart_count++;
 	}
 }
 
@@ -114,18 +115,17 @@ static void plan(struct vrms_overview *overview, const struct vrms_model *model)
 	for (size_t vm = 0; vm < count; vm++) {
 		fates[vm].to = VRMS_NODE_NONE;
 	}
-	VRMS_EACH (host, overview->hosts) {
-		int node = vrms_model_find_node(model, vrms_field_text(host, "name"));
+	VRMS_EACH_HOST_ROW (host, overview) {
+		int node = vrms_model_find_node(model, host->name);
 
-		if (node >= 0 && vrms_field_true(host, "online")) {
+		if (node >= 0 && host->is_online) {
 			const struct vrms_case *found =
 			    vrms_failover_find(lists, node, VRMS_NODE_NONE);
 
 			simulate_loss(planner, model, lists, node, fates);
-			json_object_set_new(host, "if_lost",
-					    json_pack("{s:i, s:[], s:i}", "restart", 0, "down",
-						      "migrations",
-						      found != NULL ? found->shifts : 0));
+			host->is_planned = true;
+			host->if_lost.down = json_array();
+			host->if_lost.migration_count = found != NULL ? found->shifts : 0;
 		}
 	}
 	vrms_cib_look_at_lists(vrms_cib_section(overview->cib, "constraints"), model, written);
@@ -134,18 +134,17 @@ static void plan(struct vrms_overview *overview, const struct vrms_model *model)
 
 void vrms_rows_add_plan(struct vrms_overview *overview)
 {
-	struct vrms_model *model VRMS_CLEANUP(vrms_model_freep) = NULL;
 	struct vrms_error error;
 
 	assert(overview->cib != NULL);
 	if (overview->no_plan.text[0] != '\0') {
 		return;
 	}
-	if (vrms_import_look(overview->cib, NULL, NULL, NULL, &model, &error) < 0) {
+	if (vrms_import_look(overview->cib, NULL, NULL, NULL, &overview->model, &error) < 0) {
 		overview->no_plan = error;
 		return;
 	}
-	plan(overview, model);
+	plan(overview, overview->model);
 }
 
 json_t *vrms_rows_load(const struct vrms_overview *overview)
@@ -155,13 +154,13 @@ json_t *vrms_rows_load(const struct vrms_overview *overview)
 	VRMS_EACH_MEMBER (host, answer, overview->answers) {
 		json_object_set(processors, host, json_object_get(answer, "processors"));
 	}
-	VRMS_EACH (vm, overview->vms) {
-		json_int_t load = (json_int_t)(1000 * vrms_field_real(vm, "load_hour"));
+	VRMS_EACH_VM_ROW (vm, overview) {
+		json_int_t load = isnan(vm->load_hour) ? 0 : (json_int_t)(1000 * vm->load_hour);
 
-		if (vrms_field_true(vm, "protected") && vrms_field_has(vm, "load_hour")) {
+		if (vm->is_protected && !isnan(vm->load_hour)) {
 			vrms_field_add(vms, planned_as(overview->cib, vm), load);
-		} else if (vrms_field_is(vm, "state", "running")) {
-			vrms_field_add(other, vrms_field_text(vm, "host"), load);
+		} else if (vm->state == VRMS_VM_RUNNING) {
+			vrms_field_add(other, vm->host, load);
 		}
 	}
 	if (json_object_size(vms) == 0 || json_object_size(processors) == 0) {

@@ -13,6 +13,7 @@
 #include "cli/status/health.h"
 #include "cli/status/losses.h"
 #include "cli/status/repository.h"
+#include "cli/status/rows.h"
 #include "cluster/gather.h"
 #include "cluster/roll_record.h"
 #include "common/field.h"
@@ -43,19 +44,20 @@ static json_t *ask_backups(const json_t *before)
 
 /* Tells an offline host's row when it left.  The latest report counts, because a host that was
  * itself away has missed what happened since.  Reports of the same moment add up. */
-static void add_absence(json_t *hosts, const json_t *absence)
+static void add_absence(const struct vrms_overview *overview, const json_t *absence)
 {
-	json_t *row = vrms_field_find(hosts, "name", vrms_field_text(absence, "host"));
-	json_int_t at_s = vrms_field_int(absence, "at_ms") / 1000;
-	json_int_t later_s = at_s - vrms_field_int(row, "offline_since_s");
+	struct vrms_host_row *host =
+	    vrms_rows_find_host(overview, vrms_field_text(absence, "host"));
 
-	if (row == NULL || vrms_field_true(row, "online") || later_s < -SAME_ABSENCE_S) {
+	if (host == NULL || host->is_online) {
 		return;
 	}
-	if (later_s > SAME_ABSENCE_S || vrms_field_true(absence, "fenced")) {
-		vrms_field_set_int(row, "offline_since_s", at_s);
-		vrms_field_copy(row, absence, "fenced");
-		vrms_field_copy(row, absence, "orderly");
+	json_int_t later_s =
+	    vrms_field_int(absence, "at_ms") / 1000 - vrms_field_int(host->absence, "at_ms") / 1000;
+
+	if (later_s > SAME_ABSENCE_S ||
+	    (later_s >= -SAME_ABSENCE_S && vrms_field_true(absence, "fenced"))) {
+		host->absence = absence;
 	}
 }
 
@@ -69,7 +71,7 @@ static void add_answers(json_t *status, const struct vrms_overview *overview)
 		json_array_extend(vrms_field_need(status, "vm_failures", json_array),
 				  json_object_get(answer, "vm_failures"));
 		VRMS_EACH (absence, json_object_get(answer, "absences")) {
-			add_absence(overview->hosts, absence);
+			add_absence(overview, absence);
 		}
 		VRMS_EACH (job, json_object_get(answer, "jobs")) {
 			vrms_field_set_text(job, "host", host);
@@ -82,13 +84,6 @@ static void add_answers(json_t *status, const struct vrms_overview *overview)
 			vrms_answer_keep_last(timelines, VRMS_LOSSES_BURST_MS));
 	json_object_set(status, "last_failover",
 			json_array_get(timelines, json_array_size(timelines) - 1));
-	VRMS_EACH (member, json_object_get(status, "members")) {
-		json_t *row =
-		    vrms_field_find(overview->hosts, "name", vrms_field_text(member, "name"));
-
-		vrms_field_copy(row, member, "need_ms");
-		json_object_set(row, "need_reason", json_object_get(member, "reason"));
-	}
 }
 
 static void add_doctor(json_t *status, const struct vrms_overview *overview)
@@ -109,64 +104,85 @@ static void add_doctor(json_t *status, const struct vrms_overview *overview)
 			    vrms_checkup_find(overview->cib, overview->answers, findings));
 }
 
-static void add_reasons(const struct vrms_overview *overview)
+/* Adds what is only shown to the rows, and writes them into the status. */
+static void add_rows(json_t *status, struct vrms_overview *overview)
 {
 	int count = 0;
 
-	VRMS_EACH (vm, overview->vms) {
-		if (vrms_field_is(vm, "state", "down") && !vrms_field_has(vm, "why") &&
-		    count++ < REASONS_MAX) {
-			int resource =
-			    vrms_cib_find_resource(overview->cib, vrms_field_text(vm, "resource"));
-
-			json_object_set_new(vm, "why",
-					    vrms_explain_not_running(overview->cib, resource));
+	VRMS_EACH_HOST_ROW (host, overview) {
+		host->member =
+		    vrms_field_find(json_object_get(status, "members"), "name", host->name);
+		json_array_append_new(json_object_get(status, "hosts"), vrms_rows_host_json(host));
+	}
+	VRMS_EACH_VM_ROW (vm, overview) {
+		if (vm->state == VRMS_VM_DOWN && vm->why == NULL && count++ < REASONS_MAX) {
+			vm->why = vrms_explain_not_running(overview->cib, vm->resource);
 		}
+		json_array_append_new(json_object_get(status, "vms"),
+				      vrms_rows_vm_json(overview, vm));
 	}
 }
 
-int vrms_snapshot_take(const json_t *before, json_t **ret_status, struct vrms_error *error)
+int vrms_snapshot_read(struct vrms_snapshot *snapshot, const json_t *before,
+		       struct vrms_error *error)
 {
-	struct vrms_overview overview VRMS_CLEANUP(vrms_overview_done) = {0};
+	struct vrms_overview *overview = &snapshot->overview;
 	json_auto_t *status = NULL;
 	struct vrms_error why = {""};
 	bool has_daemon = vrms_ipc_ask(json_pack("{s:s}", "command", "status"), &status, &why) == 0;
 	json_auto_t *wanted = json_pack("{s:b, s:b, s:b, s:b}", "jobs", true, "probes", true,
 					"losses", true, "no_daemon", !has_daemon);
-	int rc = vrms_overview_ask(&overview, wanted, error);
+	int rc = vrms_overview_read(overview, wanted, error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	if (!has_daemon && overview.cib == NULL) {
+	if (!has_daemon && overview->cib == NULL) {
 		return vrms_error_set(error, -ENOTCONN,
 				      "%s, and Pacemaker does not answer (%s); \"vrms vm list\" "
 				      "shows this host's VMs",
-				      why.text, overview.no_cib.text);
+				      why.text, overview->no_cib.text);
 	}
-	status = has_daemon ? status : without_daemon(overview.cib, why.text);
+	status = has_daemon ? status : without_daemon(overview->cib, why.text);
 	vrms_field_set_text(status, "cluster",
-			    overview.cib == NULL ? NULL
-						 : vrms_cib_property(overview.cib, "cluster-name"));
+			    overview->cib == NULL
+				? NULL
+				: vrms_cib_property(overview->cib, "cluster-name"));
 	vrms_field_set_int(status, "at_s", time(NULL));
-	json_object_set_new(status, "votes", vrms_votes_count(overview.cib));
-	if (overview.cib != NULL) {
+	json_object_set_new(status, "votes", vrms_votes_count(overview->cib));
+	if (overview->cib != NULL) {
 		json_object_set_new(status, "fence_devices",
-				    vrms_equipment_fence_devices(overview.cib));
+				    vrms_equipment_fence_devices(overview->cib));
 	}
-	json_object_set(status, "hosts", overview.hosts);
-	json_object_set(status, "vms", overview.vms);
+	json_object_update_new(status, json_pack("{s:[], s:[]}", "hosts", "vms"));
 	json_object_set_new(status, "backups", ask_backups(before));
 	if (vrms_field_true(json_object_get(status, "backups"), "slow")) {
 		vrms_checkup_ask_again(); /* that run waits longer, and caches the answer */
 	}
 	json_object_set_new(status, "balancer",
-			    vrms_balancer_status(&overview, time(NULL)) ?: json_null());
-	json_object_set_new(status, "roll", vrms_roll_status(overview.cib));
-	add_doctor(status, &overview);
-	add_reasons(&overview);
-	add_answers(status, &overview);
-	vrms_health_evaluate(status, &overview);
-	*ret_status = VRMS_TAKE(status);
+			    vrms_balancer_status(overview, time(NULL)) ?: json_null());
+	json_object_set_new(status, "roll", vrms_roll_status(overview->cib));
+	add_doctor(status, overview);
+	add_answers(status, overview);
+	vrms_health_evaluate(status, overview);
+	add_rows(status, overview);
+	snapshot->status = VRMS_TAKE(status);
 	return 0;
+}
+
+void vrms_snapshot_done(struct vrms_snapshot *snapshot)
+{
+	vrms_overview_done(&snapshot->overview);
+	json_decref(VRMS_TAKE(snapshot->status));
+}
+
+int vrms_snapshot_take(const json_t *before, json_t **ret_status, struct vrms_error *error)
+{
+	struct vrms_snapshot snapshot VRMS_CLEANUP(vrms_snapshot_done) = {0};
+	int rc = vrms_snapshot_read(&snapshot, before, error);
+
+	if (rc == 0) {
+		*ret_status = VRMS_TAKE(snapshot.status);
+	}
+	return rc;
 }

@@ -9,14 +9,21 @@
 #ifndef VRMS_CLI_STATUS_SNAPSHOT_H
 #define VRMS_CLI_STATUS_SNAPSHOT_H
 
-#include <jansson.h>
+#include "cli/status/overview.h"
 
-#include "common/error.h"
+struct vrms_snapshot {
+	struct vrms_overview overview; /* for code that decides */
+	json_t *status;                /* for display */
+};
 
-/* Takes a snapshot.  `before` is the previous one or NULL; its state of the backups, which is slow
- * to obtain, is reused for a minute.
- * Returns 0, -ENOTCONN if neither vrmsd nor Pacemaker runs here, or an error of
- * vrms_overview_read(). */
+/* Takes a snapshot.  `before` is the previous status or NULL; its state of the backups, which is
+ * slow to obtain, is reused for a minute.  Returns 0, -ENOTCONN if neither vrmsd nor Pacemaker runs
+ * here, or an error of vrms_overview_read().  Call vrms_snapshot_done() in every case. */
+VRMS_MUST_CHECK int vrms_snapshot_read(struct vrms_snapshot *snapshot, const json_t *before,
+				       struct vrms_error *error);
+void vrms_snapshot_done(struct vrms_snapshot *snapshot); /* accepts a zeroed one */
+
+/* Does the same for a caller that only shows the status, and frees the overview at once. */
 VRMS_MUST_CHECK int vrms_snapshot_take(const json_t *before, json_t **ret_status,
 				       struct vrms_error *error);
 

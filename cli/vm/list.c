@@ -5,6 +5,7 @@
 
 #include "cli/planning/votes.h"
 #include "cli/status/health.h"
+#include "cli/status/rows.h"
 #include "cli/status/screen.h"
 #include "cli/domain/backups.h"
 #include "cli/vm/commands.h"
@@ -13,21 +14,19 @@
 
 enum { BACKUPS_MS = 2000, NAMES_SHOWN = 2 };
 
-static bool is_wanted(const struct vrms_task *task, const json_t *vm)
+static bool is_wanted(const struct vrms_task *task, const struct vrms_vm_row *vm)
 {
-	const char *state = vrms_field_text(vm, "state"), *name = vrms_field_text(vm, "name");
-	const char *pattern = task->arg_count > 0 ? task->args[0] : name;
+	const char *pattern = task->arg_count > 0 ? task->args[0] : vm->name;
 
-	if (task->options.failed && strcmp(state, "failed") != 0 && strcmp(state, "down") != 0 &&
-	    strcmp(state, "lost") != 0) {
+	if (task->options.failed && vm->state != VRMS_VM_FAILED && vm->state != VRMS_VM_DOWN &&
+	    vm->state != VRMS_VM_LOST) {
 		return false;
 	}
-	if (task->options.on != NULL &&
-	    strcasecmp(task->options.on, vrms_field_text(vm, "host")) != 0) {
+	if (task->options.on != NULL && strcasecmp(task->options.on, vm->host) != 0) {
 		return false;
 	}
-	return strcmp(pattern, name) == 0 || fnmatch(pattern, name, 0) == 0 ||
-	       fnmatch(pattern, vrms_field_text(vm, "resource"), 0) == 0;
+	return strcmp(pattern, vm->name) == 0 || fnmatch(pattern, vm->name, 0) == 0 ||
+	       fnmatch(pattern, vm->id, 0) == 0;
 }
 
 static const char *age(struct vrms_task *task, long long time_s)
@@ -81,7 +80,7 @@ static int read_overview(struct vrms_task *task, struct vrms_overview *overview)
 		setenv("LIBVIRT_DEFAULT_URI", task->options.connect, true);
 	}
 	vrms_task_exit_on_signal(true);
-	int rc = vrms_overview_read(overview, task->error);
+	int rc = vrms_overview_read(overview, NULL, task->error);
 
 	if (rc == 0 && overview->cib != NULL) {
 		json_auto_t *status = json_pack("{s:o}", "votes", vrms_votes_count(overview->cib));
@@ -105,12 +104,12 @@ int vrms_work_list(struct vrms_task *task)
 	}
 	const char *silent = json_object_iter_key(json_object_iter(overview.silent));
 
-	if (task->cib == NULL && silent != NULL && json_array_size(overview.vms) == 0) {
+	if (task->cib == NULL && silent != NULL && overview.vm_count == 0) {
 		return vrms_error_set(task->error, -ENOTCONN,
 				      "neither Pacemaker nor libvirt answers: %s",
 				      vrms_field_text(overview.silent, silent));
 	}
-	if (overview.hides_cluster && json_array_size(overview.vms) == 0) {
+	if (overview.hides_cluster && overview.vm_count == 0) {
 		return vrms_error_set(task->error, -ENOTCONN, "the cluster's VMs are not known: %s",
 				      overview.no_cib.text);
 	}
@@ -120,13 +119,14 @@ int vrms_work_list(struct vrms_task *task)
 			       json_pack("{s[] sO}", "vms", "silent", overview.silent));
 	vrms_columns_add(&table, "vm", "state", "host", "since", "memory", "cpus", "backup",
 			 "next host");
-	VRMS_EACH (vm, overview.vms) {
-		json_t *backup_s = json_object_get(backups, vrms_field_text(vm, "name"));
-
+	VRMS_EACH_VM_ROW (vm, &overview) {
 		if (is_wanted(task, vm)) {
-			json_object_set(vm, "backup_s", backup_s ?: json_null());
-			add_row(task, &table, vm, backups != NULL);
-			vrms_task_report(task, "vms", json_incref(vm));
+			json_t *row = vrms_rows_vm_json(&overview, vm);
+
+			json_object_set(row, "backup_s",
+					json_object_get(backups, vm->name) ?: json_null());
+			add_row(task, &table, row, backups != NULL);
+			vrms_task_report(task, "vms", row);
 		}
 	}
 	vrms_task_print_table(task, &table);

@@ -36,6 +36,10 @@
 	(VRMS_TRY_RESERVE(array, count) < 0 ? vrms_out_of_memory() : (void)0)
 #define VRMS_APPEND(array, count) VRMS_ALLOCATED(VRMS_TRY_APPEND(array, count))
 
+/* Loops over the array with `row` as a pointer to each element.  The body must not append. */
+#define VRMS_EACH_IN(row, array, count) \
+	for (__typeof__(*(array)) *row = (array); (count) > 0 && row < (array) + (count); row++)
+
 /* The function behind the macros.  `array_pointer` is the address of the array's pointer. */
 VRMS_MUST_CHECK int vrms_array_reserve(void *array_pointer, size_t count, size_t size);
 

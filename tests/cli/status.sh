@@ -192,6 +192,15 @@ expect 0 "vrms vm resume -- '-数据 库'" "web1: running on n2 without" "a?[2Jb
 	"2 false losses" "n2: missing for a short token: no beats" "beat_device = X" "slower: consensus is set" \
 	"may not survive" "backup of web4 on n1 for 4.0 s, 1 MiB of 2.0 GiB left" -- vrms status
 
+# A state or size that no libvirt reports is not passed on, and does not hide a second copy.  A VM
+# outside the cluster lacks the members that are null for one inside it.
+cluster '/<lrm_resource id="vm3"/d' 'at("n1").domains.web1 = {state: "migrating", memory_bytes: "much", cpus: -1} |
+	at("n2").domains["web1", "loose"] = {state: "running"} | del(at("n3").domains.web3)'
+holds '(.vms[0] | .state == "unknown" and .also_on == ["n2"] and .memory_bytes == 1073741824 and (has("cpus") | not)) and
+	(.vms[2] | with_entries(select(.value == null)) | keys) == ["host", "next_host", "since_s"] and
+	.vms[9] == {name: "loose", resource: null, domain: "loose", state: "running", host: "n2", protected: false, managed: false}' \
+	vrms status --json
+
 # Sizes are level, and the three VMs of n1 are busy; web1 was so on n2, before it came.
 cluster '' '(at("n1").load | .web4, .web7).used_ms = 3400000 | at("n1").load.web1 = {used_ms: 0, ran_ms: 5000} |
 	at("n2").load.web1 = {used_ms: 3400000, ran_ms: 3500000}'
