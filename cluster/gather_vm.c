@@ -4,7 +4,6 @@
 #include <errno.h>
 
 #include "agents/vm/vm_peers.h"
-#include "cluster/verbs.h"
 #include "common/alloc.h"
 #include "common/array.h"
 #include "common/field.h"
@@ -72,15 +71,6 @@ int vrms_gather_vm_uri(const json_t *params, const char *host, char **ret_uri,
 	return rc;
 }
 
-static bool only_reads(const json_t *request)
-{
-	static const char *const verbs[] = {"log",   "events",  "compare", "inventory",
-					    "users", "connect", "domains", "fit",
-					    "model", "state",   "look",    "job"};
-
-	return VRMS_VERB_FIND(verbs, vrms_field_text(request, "verb"), NULL) != NULL;
-}
-
 static void ask_libvirt(const struct vrms_vm_hosts *hosts, const char *host, const json_t *request,
 			struct vrms_replies *replies)
 {
@@ -110,8 +100,7 @@ static void choose(const struct vrms_vm_hosts *hosts, const char *host, const js
 {
 	struct vrms_reply reply = *vrms_replies_find(all, host);
 
-	if (reply.answer == NULL && !reply.is_direct &&
-	    (only_reads(request) || !vrms_reply_is_lost(&reply))) {
+	if (reply.answer == NULL && !reply.is_direct) {
 		ask_libvirt(hosts, host, request, all);
 		reply = *vrms_replies_find(all, host);
 	}

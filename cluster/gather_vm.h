@@ -31,8 +31,7 @@ VRMS_MUST_CHECK int vrms_gather_vm_uri(const json_t *params, const char *host, c
 
 /* Sends the request to one host, or with NULL to this host and then all others that are online.
  * Each of them gets a reply, in that order.  The request receives "uri" and "timeout_ms" if it
- * lacks them.  A verb that changes a domain must go to one host, and is not repeated when its
- * answer has been lost. */
+ * lacks them.  If vrmsd loses an answer, the host's libvirt gets the request a second time. */
 void vrms_gather_vm(const struct vrms_vm_hosts *hosts, const char *host, json_t *request,
 		    struct vrms_replies *ret_replies);
 

@@ -123,20 +123,3 @@ struct vrms_reply *vrms_replies_unpack(struct vrms_replies *replies, const char 
 	reply.is_self = vrms_field_true(body, "self");
 	return set(replies, host, reply);
 }
-
-/* Released hosts tell this only by their messages, which are in quorum/api/gather.c,
- * quorum/api/relay.c and quorum/daemon/daemon_gather.c. */
-bool vrms_reply_is_lost(const struct vrms_reply *reply)
-{
-	static const char *const signs[] = {"not answered in time",      "before it answered",
-					    "before the answer",         "without an answer",
-					    "the answer cannot be read", "no room for more answers",
-					    "forgotten the question",    "vrmsd does not answer"};
-
-	for (size_t i = 0; reply->answer == NULL && i < VRMS_COUNT_OF(signs); i++) {
-		if (strstr(reply->failure, signs[i]) != NULL) {
-			return true;
-		}
-	}
-	return false;
-}

@@ -83,7 +83,4 @@ struct vrms_reply *vrms_replies_fail(struct vrms_replies *replies, const char *h
 /* Returns a copy of the text in valid UTF-8, which lives as long as the replies. */
 const char *vrms_replies_text(struct vrms_replies *replies, const char *text);
 
-/* Returns whether the host may have carried the request out, although its answer is missing. */
-bool vrms_reply_is_lost(const struct vrms_reply *reply);
-
 #endif

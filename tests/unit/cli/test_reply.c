@@ -24,7 +24,7 @@ START_TEST(each_form_is_unpacked)
 	static const struct {
 		const char *question, *body, *failure;
 		int rc;
-		bool has_answer, is_too_old, is_lost;
+		bool has_answer, is_too_old;
 	} rows[] = {
 	    {"vm", "{'answer': {}}", NULL, 0, true},
 	    {"vm", "{'error': 'no vrmsd runs there'}", "no vrmsd runs there", -EREMOTEIO},
@@ -41,10 +41,10 @@ START_TEST(each_form_is_unpacked)
 	     -EREMOTEIO, .is_too_old = true},
 	    {"vm", "{'answer': {'failure': 'does not know the request'}}",
 	     "does not know the request", -EREMOTEIO, true, true},
-	    {"vm", "{'answer': []}", unread, -EREMOTEIO, .is_lost = true},
-	    {"vm", "{'answer': null, 'error': 1}", unread, -EREMOTEIO, .is_lost = true},
-	    {"vm", "[]", unread, -EREMOTEIO, .is_lost = true},
-	    {"vm", "no JSON", unread, -EREMOTEIO, .is_lost = true},
+	    {"vm", "{'answer': []}", unread, -EREMOTEIO},
+	    {"vm", "{'answer': null, 'error': 1}", unread, -EREMOTEIO},
+	    {"vm", "[]", unread, -EREMOTEIO},
+	    {"vm", "no JSON", unread, -EREMOTEIO},
 	};
 	struct vrms_replies replies VRMS_CLEANUP(vrms_replies_done) = {0};
 
@@ -58,7 +58,6 @@ START_TEST(each_form_is_unpacked)
 		ck_assert_int_eq(reply->rc, rows[i].rc);
 		ck_assert_int_eq(reply->answer != NULL, rows[i].has_answer);
 		ck_assert_int_eq(reply->is_too_old, rows[i].is_too_old);
-		ck_assert_int_eq(vrms_reply_is_lost(reply), rows[i].is_lost);
 	}
 	ck_assert_uint_eq(replies.count, 1);
 	ck_assert_str_eq(vrms_replies_find(&replies, "A")->host, "a");
@@ -144,14 +143,14 @@ static bool reaches_libvirt(const char *verb, const char *why)
 	return vrms_replies_find(&replies, "b")->failure == NULL;
 }
 
-START_TEST(a_change_whose_answer_is_lost_is_not_repeated)
+START_TEST(libvirt_is_asked_when_vrmsd_brings_no_answer)
 {
 	ck_assert(reaches_libvirt("start", "no vrmsd runs there, or an older one"));
 	ck_assert(reaches_libvirt("state", "the host has not answered in time"));
-	ck_assert(!reaches_libvirt("start", "the host has not answered in time"));
-	ck_assert(!reaches_libvirt("destroy", "its vrmsd left before it answered"));
+	ck_assert(reaches_libvirt("start", "the host has not answered in time"));
+	ck_assert(reaches_libvirt("destroy", "its vrmsd left before it answered"));
 }
 END_TEST
 
-UNIT_MAIN("reply", a_change_whose_answer_is_lost_is_not_repeated, each_form_is_unpacked,
+UNIT_MAIN("reply", libvirt_is_asked_when_vrmsd_brings_no_answer, each_form_is_unpacked,
 	  each_failure_is_packed_as_released, names_are_spelled_as_in_the_cib)
