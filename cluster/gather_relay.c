@@ -3,6 +3,7 @@
 
 #include <unistd.h>
 
+#include "cluster/reply.h"
 #include "common/alloc.h"
 #include "common/field.h"
 #include "common/file.h"
@@ -70,17 +71,6 @@ static void begin_call(struct call *call, const json_t *hosts, const json_t *rem
 	call->has_thread = vrms_thread_start(&job, NULL, &call->thread, &call->error) == 0;
 }
 
-/* Takes only an answer or an error from what another host has sent, and never its "self". */
-static void add_entry(json_t *answers, const char *host, const json_t *body, const char *why)
-{
-	json_t *answer = json_object_get(body, "answer");
-	const char *error = json_string_value(json_object_get(body, "error"));
-
-	json_object_set_new(answers, host,
-			    json_is_object(answer) ? json_pack("{s:O}", "answer", answer)
-						   : json_pack("{s:s}", "error", error ?: why));
-}
-
 static void take_reply(const struct call *call, json_t *answers)
 {
 	const char *named = json_string_value(json_object_get(call->request, "host"));
@@ -90,19 +80,21 @@ static void take_reply(const struct call *call, json_t *answers)
 	if (named != NULL || call->remote != NULL) {
 		if (named != NULL || !call->is_unreached ||
 		    vrms_field_true(call->remote, "online")) {
-			add_entry(answers, named ?: vrms_field_text(call->remote, "name"),
-				  json_object_iter_value(json_object_iter((json_t *)bodies)), why);
+			vrms_reply_add_body(answers, named ?: vrms_field_text(call->remote, "name"),
+					    json_object_iter_value(
+						json_object_iter((json_t *)bodies)),
+					    why);
 		}
 		return;
 	}
 	VRMS_EACH_MEMBER (name, body, bodies) {
 		if (!vrms_field_true(vrms_remote_find(call->hosts, name), "remote")) {
-			add_entry(answers, name, body, why);
+			vrms_reply_add_body(answers, name, body, why);
 		}
 	}
 	VRMS_EACH (host, call->hosts) {
 		if (call->reply == NULL && !vrms_field_true(host, "remote")) {
-			add_entry(answers, vrms_field_text(host, "name"), NULL, why);
+			vrms_reply_add_body(answers, vrms_field_text(host, "name"), NULL, why);
 		}
 	}
 }

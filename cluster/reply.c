@@ -59,6 +59,16 @@ json_t *vrms_reply_make(const char *question, vrms_gather_answer_fn *handler,
 	return json_pack("{s:O}", "answer", answer);
 }
 
+void vrms_reply_add_body(json_t *bodies, const char *host, const json_t *body, const char *why)
+{
+	json_t *answer = json_object_get(body, "answer");
+	const char *error = json_string_value(json_object_get(body, "error"));
+
+	json_object_set_new(bodies, host,
+			    json_is_object(answer) ? json_pack("{s:O}", "answer", answer)
+						   : json_pack("{s:s}", "error", error ?: why));
+}
+
 static json_t *own(struct vrms_replies *replies, json_t *value)
 {
 	replies->owned = replies->owned ?: json_array();

@@ -73,6 +73,10 @@ VRMS_MUST_CHECK int vrms_reply_check(const struct vrms_reply *reply, struct vrms
 json_t *vrms_reply_make(const char *question, vrms_gather_answer_fn *handler,
 			const json_t *arguments);
 
+/* Adds a body that another host has sent to {host: body}.  It takes only the answer or the error,
+ * and never "self".  `why` is the error if the body has neither. */
+void vrms_reply_add_body(json_t *bodies, const char *host, const json_t *body, const char *why);
+
 /* These set a host's reply from a borrowed body, which may be malformed, or to a failure.  The
  * result is valid until the next reply is set. */
 struct vrms_reply *vrms_replies_unpack(struct vrms_replies *replies, const char *host,

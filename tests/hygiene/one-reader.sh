@@ -15,6 +15,8 @@ cat >"$work/rows" <<'END'
 "(rsc|node|fencing)_action";find("rsc_action");cli cluster backup lib;lib/pacemaker/scheduler.c;get the actions from pacemaker/effects.h
 "(revised_)?cluster_status";find("cluster_status");cli cluster backup lib;lib/pacemaker/scheduler.c;use vrms_simulation_instances()
 vrms_simulation_actions\(;vrms_simulation_actions(a);cli cluster backup;;judge a change with pacemaker/effects.h
+(json_object_get|vrms_field_[a-z]+)\(.*"answer"\);json_object_get(body, "answer");cli cluster backup;cluster/reply.c;take the answer from a struct vrms_reply
+(answer|body), "(self|alone|failure|errno|refused)"\);vrms_field_has(reply->answer, "failure");cli cluster backup;cluster/reply.c;take the failure from a struct vrms_reply
 END
 
 # Prints the lines of a tree that break the current row, and fails if there are any.
