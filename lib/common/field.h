@@ -20,6 +20,12 @@ static inline const char *vrms_field_text(const json_t *object, const char *key)
 	return text != NULL ? text : "";
 }
 
+/* Returns the member `inner` of the member `key`, or NULL. */
+static inline json_t *vrms_field_inner(const json_t *object, const char *key, const char *inner)
+{
+	return json_object_get(json_object_get(object, key), inner);
+}
+
 static inline bool vrms_field_is(const json_t *object, const char *key, const char *text)
 {
 	return strcmp(vrms_field_text(object, key), text) == 0;
@@ -68,6 +74,11 @@ static inline void vrms_field_set_int(json_t *object, const char *key, json_int_
 	json_object_set_new(object, key, json_integer(number));
 }
 
+static inline void vrms_field_set_bool(json_t *object, const char *key, bool value)
+{
+	json_object_set_new(object, key, json_boolean(value));
+}
+
 static inline void vrms_field_add(json_t *object, const char *key, json_int_t number)
 {
 	vrms_field_set_int(object, key, vrms_field_int(object, key) + number);
@@ -91,6 +102,16 @@ static inline void vrms_field_copy(json_t *to, const json_t *from, const char *k
 	json_object_set(to, key, json_object_get(from, key));
 }
 
+/* Does the same with each of the keys that follow `from`. */
+#define VRMS_FIELD_COPY(to, from, ...) \
+	vrms_field_copy_all(to, from, (const char *const[]){__VA_ARGS__, NULL})
+static inline void vrms_field_copy_all(json_t *to, const json_t *from, const char *const *keys)
+{
+	for (; *keys != NULL; keys++) {
+		vrms_field_copy(to, from, *keys);
+	}
+}
+
 /* Returns a borrowed reference to the member.  If it is missing, it is first created by `make`,
  * which is json_object or json_array. */
 static inline json_t *vrms_field_need(json_t *object, const char *key, json_t *(*make)(void))
@@ -99,6 +120,25 @@ static inline json_t *vrms_field_need(json_t *object, const char *key, json_t *(
 		json_object_set_new(object, key, make());
 	}
 	return json_object_get(object, key);
+}
+
+/* Appends a value to a member that is an array or is missing, and takes over the reference. */
+static inline void vrms_field_push(json_t *object, const char *key, json_t *value)
+{
+	json_array_append_new(vrms_field_need(object, key, json_array), value);
+}
+
+/* Inserts an object into an array that is sorted by the integer member `key`, behind its equals. It
+ * takes over the reference. */
+static inline void vrms_field_insert_by(json_t *array, json_t *row, const char *key)
+{
+	size_t at = json_array_size(array);
+
+	while (at > 0 &&
+	       vrms_field_int(json_array_get(array, at - 1), key) > vrms_field_int(row, key)) {
+		at--;
+	}
+	json_array_insert_new(array, at, row);
 }
 
 /* Loops over a JSON array, which may be NULL.  It declares `row` for the element and `row`_at for
