@@ -124,7 +124,8 @@ backup_libvrms_backup_live_a_SOURCES = \
 	backup/vm/known_disks.c backup/vm/known_disks.h \
 	backup/vm/known_vms.c backup/vm/known_vms.h
 backup_libvrms_backup_live_a_CPPFLAGS = $(AM_CPPFLAGS) -DVRMS_LIBEXECDIR='"$(vrmslibexecdir)"'
-BACKUP_LIVE_LIBS = backup/libvrms-backup-live.a $(DEFINITION_LIBS) lib/pacemaker/libvrms-pacemaker.a \
+BACKUP_LIVE_LIBS = backup/libvrms-backup-live.a $(CLUSTER_LIBS) agents/libvrms-vm.a $(VM_LIBS) \
+	lib/pacemaker/libvrms-pacemaker.a \
 	lib/hypervisor/libvrms-libvirt.a $(DOMAIN_XML_LIBS) $(BACKUP_LIBS) $(LIBVIRT_QEMU_LIBS) $(LIBVIRT_LIBS)
 
 # Single files out of a restore point.

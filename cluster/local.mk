@@ -19,5 +19,6 @@ cluster_libvrms_cluster_a_SOURCES = \
 	cluster/roll_record.c cluster/roll_record.h \
 	cluster/site_state.c cluster/site_state.h \
 	cluster/value.h \
-	cluster/verbs.c cluster/verbs.h
+	cluster/verbs.c cluster/verbs.h \
+	cluster/vm_fit.c cluster/vm_fit.h
 CLUSTER_LIBS = cluster/libvrms-cluster.a $(DEFINITION_LIBS) $(QUORUM_WATCH_LIBS) $(XXHASH_LIBS) $(ZLIB_LIBS)

@@ -3,22 +3,19 @@
 
 #include <errno.h>
 #include <fnmatch.h>
-#include <net/if.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
-#include <libvirt/virterror.h>
-
 #include "backup/disk/space.h"
 #include "backup/site/resource.h"
 #include "backup/vm/cluster_config.h"
-#include "backup/vm/live.h"
+#include "cluster/vm_fit.h"
 #include "common/array.h"
 #include "common/field.h"
 #include "common/units.h"
 #include "common/xml.h"
-#include "hypervisor/inventory.h"
+#include "common/xml_read.h"
 #include "hypervisor/local_path.h"
 #include "lvm/call.h"
 #include "lvm/group.h"
@@ -26,35 +23,11 @@
 
 /* ---- What a definition needs of the host */
 
-static bool has_network(virConnectPtr libvirt, const char *name)
-{
-	virNetworkPtr network = virNetworkLookupByName(libvirt, name);
-	bool is_active = network != NULL && virNetworkIsActive(network) == 1;
-
-	if (network != NULL) {
-		virNetworkFree(network);
-	}
-	return is_active;
-}
-
 static bool is_saved_disk(const struct vrms_recovery_vm *vm, const char *target)
 {
 	const struct vrms_point_part *part = vrms_point_find(&vm->point, target ?: "");
 
 	return part != NULL && part->is_disk;
-}
-
-static bool is_lacking(virConnectPtr libvirt, const struct vrms_recovery_vm *vm,
-		       const struct vrms_item *item)
-{
-	if (item->is_optional || item->is_created || is_saved_disk(vm, item->target)) {
-		return false;
-	}
-	if (item->kind == VRMS_ITEM_INTERFACE) {
-		return item->use != VRMS_USE_WRITE && if_nametoindex(item->name) == 0;
-	}
-	return item->kind == VRMS_ITEM_NETWORK ? !has_network(libvirt, item->name)
-					       : item->error < 0;
 }
 
 static bool has_name(const struct vrms_item *item, const char *pattern)
@@ -92,14 +65,12 @@ static bool needs_trust(const struct vrms_item *item, const struct stat *status,
 	       !(is_file && item->kind == VRMS_ITEM_DISK && has_name(item, "*.iso"));
 }
 
-/* The restore chooses the places of the UEFI variables and the TPM state itself. */
 static void check_reach(struct vrms_recovery *recovery, struct vrms_recovery_vm *vm,
 			const struct vrms_item *item, bool is_fresh)
 {
 	struct stat status;
 
-	if (item->name[0] != '/' || item->kind == VRMS_ITEM_NVRAM ||
-	    item->kind == VRMS_ITEM_TPM_STATE) {
+	if (item->name[0] != '/') {
 		return;
 	}
 	bool is_there = stat(item->name, &status) == 0 || lstat(item->name, &status) == 0;
@@ -116,10 +87,10 @@ static void check_reach(struct vrms_recovery *recovery, struct vrms_recovery_vm 
 	}
 }
 
-/* Lists what the sanitized definition needs.  The old disks are left out, because their server may
+/* Returns the sanitized definition.  The old disks are left out, because their server may
  * be gone, and would be waited for. */
-static int list_items(const struct vrms_recovery *recovery, const struct vrms_recovery_vm *vm,
-		      struct vrms_inventory *inventory, struct vrms_error *error)
+static int sanitize(const struct vrms_recovery *recovery, const struct vrms_recovery_vm *vm,
+		    char **ret_xml, struct vrms_error *error)
 {
 	const struct vrms_sanitizer silent = {recovery->sanitizer.is_trusted};
 	xmlDoc *copy VRMS_CLEANUP(xmlFreeDocp) = VRMS_ALLOCATED(xmlCopyDoc(vm->domain, 1));
@@ -131,58 +102,47 @@ static int list_items(const struct vrms_recovery *recovery, const struct vrms_re
 		}
 	}
 	char *saved VRMS_CLEANUP(vrms_freep) = VRMS_ALLOCATED(vrms_xml_print(root, 0));
-	char *xml VRMS_CLEANUP(vrms_freep) = NULL;
 	const struct vrms_sanitize_domain domain = {saved, NULL, (const char *const[]){NULL}};
-	int rc = vrms_sanitize_definition(&silent, &domain, &xml, error);
 
-	return rc < 0
-		   ? rc
-		   : vrms_inventory_read(inventory, xml, "domain.xml", &vrms_inventory_here, error);
+	return vrms_sanitize_definition(&silent, &domain, ret_xml, error);
 }
 
-static void check_items(struct vrms_recovery *recovery, struct vrms_recovery_vm *vm, bool is_fresh)
+static int check_definition(struct vrms_recovery *recovery, struct vrms_recovery_vm *vm,
+			    bool is_fresh, struct vrms_error *error)
 {
 	struct vrms_inventory inventory VRMS_CLEANUP(vrms_inventory_done) = {0};
-	struct vrms_error why;
+	char *xml VRMS_CLEANUP(vrms_freep) = NULL, *machine VRMS_CLEANUP(vrms_freep) = NULL;
+	const struct vrms_fit_host host = {recovery->libvirt, vrms_lvm_volumes};
 
-	if (list_items(recovery, vm, &inventory, &why) < 0) {
-		vrms_recovery_find(recovery, true, "%s: %s", vm->name, why.text);
+	if (sanitize(recovery, vm, &xml, error) < 0 ||
+	    vrms_fit_read(&host, xml, &inventory, error) < 0) {
+		return -EINVAL;
 	}
 	VRMS_EACH_ITEM (item, &inventory) {
-		if (is_lacking(recovery->libvirt, vm, item)) {
+		/* The restore chooses the places of the UEFI variables and the TPM state itself. */
+		if (item->kind == VRMS_ITEM_NVRAM || item->kind == VRMS_ITEM_TPM_STATE) {
+			continue;
+		}
+		int rc = vrms_fit_check_item(&host, &inventory, item, error);
+
+		if (rc == -ENOENT) {
 			vrms_recovery_find(recovery, true, "%s: this host lacks the %s '%s'",
 					   vm->name, item->what, item->name);
-		} else if (!recovery->is_rehearsal && vm->section->definition == NULL) {
+		} else if (rc < 0) {
+			vrms_recovery_find(recovery, true, "%s: %s", vm->name, error->text);
+		}
+		if (!recovery->is_rehearsal && vm->section->definition == NULL) {
 			check_reach(recovery, vm, item, is_fresh);
 		}
 	}
-}
+	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_parse(xml);
+	int rc = vrms_fit_check_machine(host.connection, xmlDocGetRootElement(document), &machine,
+					error);
 
-static void check_machine(struct vrms_recovery *recovery, const struct vrms_recovery_vm *vm)
-{
-	const xmlNode *root = xmlDocGetRootElement(vm->domain), *cpu = vrms_xml_child(root, "cpu");
-	const xmlNode *os = vrms_xml_child(vrms_xml_child(root, "os"), "type");
-	const char *arch = vrms_xml_get(os, "arch"), *machine = vrms_xml_get(os, "machine");
-	char *capabilities VRMS_CLEANUP(vrms_freep) =
-	    virConnectGetDomainCapabilities(recovery->libvirt, NULL, arch, machine,
-					    vrms_xml_get(root, "type"), 0);
-	struct vrms_error why;
-
-	if (capabilities != NULL && vrms_xml_has(root, "type", "kvm") &&
-	    vrms_xml_child(cpu, "model") != NULL && !vrms_xml_has(cpu, "mode", "host-model")) {
-		char *text VRMS_CLEANUP(vrms_freep) = VRMS_ALLOCATED(vrms_xml_print(cpu, 0));
-
-		if (virConnectCompareHypervisorCPU(recovery->libvirt, NULL, arch, machine, "kvm",
-						   text, 0) == VIR_CPU_COMPARE_INCOMPATIBLE) {
-			vrms_recovery_find(recovery, true, "%s: this host lacks the CPU model '%s'",
-					   vm->name,
-					   vrms_xml_text(vrms_xml_child(cpu, "model")) ?: "");
-		}
+	if (rc < 0) {
+		return rc;
 	}
-	if (capabilities == NULL && virGetLastErrorCode() != VIR_ERR_NO_SUPPORT) {
-		vrms_live_error(-EIO, &why);
-		vrms_recovery_find(recovery, true, "%s: %s", vm->name, why.text);
-	}
+	return vrms_fit_check_memory(host.connection, vm->memory_bytes >> 20, error);
 }
 
 /* ---- What all VMs need together */
@@ -404,9 +364,10 @@ void vrms_fit_check(struct vrms_recovery *recovery)
 		bool is_fresh =
 		    is_missing && (cib == NULL || vrms_resource_claimant(cib, vm) == NULL);
 
-		if (recovery->is_rehearsal || (is_missing && vrms_recovery_is_here(recovery, vm))) {
-			check_items(recovery, vm, is_fresh);
-			check_machine(recovery, vm);
+		if ((recovery->is_rehearsal ||
+		     (is_missing && vrms_recovery_is_here(recovery, vm))) &&
+		    check_definition(recovery, vm, is_fresh, &why) < 0) {
+			vrms_recovery_find(recovery, true, "%s: %s", vm->name, why.text);
 		}
 		if (is_missing && vm->is_usable) {
 			*VRMS_APPEND(missing, missing_count) = vm;

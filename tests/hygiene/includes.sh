@@ -33,7 +33,7 @@ quorum/api: common hypervisor quorum/core quorum/fencing
 quorum/daemon: common lvm hypervisor quorum/core quorum/beat quorum/corosync quorum/fencing quorum/api
 quorum/watch: common lvm hypervisor pacemaker quorum/core quorum/fencing quorum/api
 quorum/verdict: common ocf hypervisor pacemaker quorum/core quorum/beat quorum/corosync quorum/fencing quorum/api
-cluster: common hypervisor pacemaker agents/vm placement/core quorum/fencing quorum/api quorum/watch
+cluster: common lvm hypervisor pacemaker agents/vm placement/core quorum/fencing quorum/api quorum/watch
 simulator/scenario: common quorum/core
 simulator/world: common placement/core quorum/core simulator/scenario
 simulator/import: common hypervisor pacemaker placement/core placement/io quorum/core quorum/corosync simulator/scenario simulator/world
@@ -44,7 +44,7 @@ backup/repository: common
 backup/disk: common backup/repository
 backup/policy: common backup/repository
 backup/remote: common backup/repository backup/policy
-backup/vm: common hypervisor pacemaker backup/repository backup/disk backup/policy
+backup/vm: cluster common hypervisor pacemaker backup/repository backup/disk backup/policy
 backup/files: common
 backup/site: cluster common lvm hypervisor pacemaker agents/vm backup/repository backup/disk backup/vm
 backup/command: cluster common backup/site lvm hypervisor pacemaker backup/repository backup/disk backup/files backup/policy backup/remote backup/vm
