@@ -7,6 +7,9 @@
 #include "common/alloc.h"
 #include "common/array.h"
 #include "common/field.h"
+#include "common/host.h"
+#include "pacemaker/cib_allowed.h"
+#include "pacemaker/cib_current.h"
 
 enum { ASK_MS = 90000 };
 
@@ -45,6 +48,20 @@ json_t *vrms_gather_vm_params(const struct vrms_cib *cib, int resource)
 		json_object_set_new(params, names[i], json_string(value));
 	}
 	return params;
+}
+
+struct vrms_vm_hosts vrms_other_hosts(const struct vrms_cib *cib, const json_t *params)
+{
+	cib = vrms_cib_is_file() ? NULL : cib;
+	return (struct vrms_vm_hosts){cib, cib != NULL ? vrms_own_name(cib) : vrms_host_name(),
+				      params, .wants_offline = true, .are_others = true};
+}
+
+bool vrms_host_only_votes(const struct vrms_cib *cib, const char *host)
+{
+	int node = cib == NULL ? VRMS_CIB_NONE : vrms_cib_find_node(cib, host);
+
+	return node >= 0 && vrms_cib_only_votes(cib, node);
 }
 
 static const char *param(const json_t *params, const char *name)
@@ -104,6 +121,9 @@ static void choose(const struct vrms_vm_hosts *hosts, const char *host, const js
 		ask_libvirt(hosts, host, request, all);
 		reply = *vrms_replies_find(all, host);
 	}
+	if (reply.is_direct && reply.rc == -ENOENT && hosts->are_others) {
+		return;
+	}
 	if (reply.is_direct && reply.rc == -ETIMEDOUT) {
 		reply.failure = "libvirt or the storage does not answer";
 	}
@@ -130,7 +150,9 @@ void vrms_gather_vm(const struct vrms_vm_hosts *hosts, const char *host, json_t 
 		vrms_replies_fail(&all, host, -EREMOTEIO, why.text);
 	}
 	*ret_replies = (struct vrms_replies){0};
-	choose(hosts, host ?: hosts->here, request, &all, ret_replies);
+	if (!hosts->are_others) {
+		choose(hosts, host ?: hosts->here, request, &all, ret_replies);
+	}
 	for (int i = 0; host == NULL && cib != NULL && i < vrms_cib_node_count(cib); i++) {
 		const struct vrms_cib_node *node = vrms_cib_node(cib, i);
 

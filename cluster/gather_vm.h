@@ -18,7 +18,16 @@ struct vrms_vm_hosts {
 	/* Hosts that run vrmsd but not Pacemaker can have domains.  This adds their replies with
 	 * is_offline, unless they have failed. */
 	bool wants_offline;
+	bool are_others; /* See vrms_other_hosts(). */
 };
+
+/* Returns the hosts for vrms-backup, which looks at this host itself.  Its package does not need
+ * vrms, so a host that only a missing vrms could ask gets no reply.  `cib` may be NULL. */
+struct vrms_vm_hosts vrms_other_hosts(const struct vrms_cib *cib, const json_t *params);
+
+/* Returns whether constraints keep all VMs off the host, which then needs no libvirt.  `cib` may be
+ * NULL. */
+bool vrms_host_only_votes(const struct vrms_cib *cib, const char *host);
 
 /* Returns a new {name: value} of the resource's parameters that say how libvirt is reached and how
  * the VM migrates.  With VRMS_CIB_NONE it has those on which all VMs agree, and `cib` may be NULL.

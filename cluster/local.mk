@@ -20,5 +20,6 @@ cluster_libvrms_cluster_a_SOURCES = \
 	cluster/site_state.c cluster/site_state.h \
 	cluster/value.h \
 	cluster/verbs.c cluster/verbs.h \
-	cluster/vm_fit.c cluster/vm_fit.h
+	cluster/vm_fit.c cluster/vm_fit.h \
+	cluster/vm_off.c cluster/vm_off.h
 CLUSTER_LIBS = cluster/libvrms-cluster.a $(DEFINITION_LIBS) $(QUORUM_WATCH_LIBS) $(XXHASH_LIBS) $(ZLIB_LIBS)

@@ -6,25 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/clock.h"
-#include "common/remote_hosts.h"
+#include "backup/command/cli.h"
+#include "cluster/vm_off.h"
 #include "pacemaker/cib_change.h"
 #include "pacemaker/cib_off.h"
-
-const char *vrms_cluster_read_saved(struct vrms_cluster **ret_saved)
-{
-	int rc = vrms_cluster_open_saved(ret_saved, NULL);
-
-	if (vrms_remote_is_this_host()) {
-		return "Pacemaker is not connected to this remote host";
-	}
-	if (rc == 0) {
-		return vrms_cib_why_outdated(NULL, vrms_cluster_cib(*ret_saved));
-	}
-	return rc == -ENOENT || rc == -EACCES
-		   ? NULL
-		   : "Pacemaker does not answer on this host, and its cib.xml is damaged";
-}
 
 int vrms_cluster_save(const char *vm, char **ret_text, struct vrms_error *error)
 {
@@ -43,127 +28,24 @@ int vrms_cluster_save(const char *vm, char **ret_text, struct vrms_error *error)
 	return resource != NULL ? vrms_cluster_config(cluster, vm, resource, ret_text, error) : 0;
 }
 
-static int refuse_on(const struct vrms_cluster *cluster, const char *vm, const char *resource,
-		     struct vrms_error *error)
-{
-	const char *node = vrms_cluster_active_on(cluster, resource);
-
-	if (node != NULL) {
-		return vrms_error_set(error, -EREMOTE, "VM '%s' runs on host '%s' (resource '%s')",
-				      vm, node, resource);
-	}
-	return !vrms_cluster_lacks_quorum(cluster)
-		   ? 0
-		   : vrms_error_set(error, -EREMOTE,
-				    "VM '%s' may run elsewhere (resource '%s'): this partition has "
-				    "no quorum",
-				    vm, resource);
-}
-
-static int refuse_unknown(struct vrms_cluster_guard guard, int rc, const char *why,
-			  struct vrms_error *error)
-{
-	return vrms_error_set(error, rc, "another host may run this VM or use its disks: %s%s", why,
-			      guard.can_force ? "; if you know that none does, use --force" : "");
-}
-
-static int refuse_outdated(struct vrms_cluster_guard guard, const char *why,
-			   struct vrms_error *error)
-{
-	return why == NULL || !guard.needs_all_vms ? 0
-						   : refuse_unknown(guard, -ENOTCONN, why, error);
-}
-
 static const char *resource_of(const struct vrms_cluster *cluster, const char *vm)
 {
 	return cluster == NULL || vm == NULL ? NULL : vrms_cluster_resource(cluster, vm);
 }
 
-/* Pacemaker does not answer: there is none, or it is stopped on this host only and the VM runs on
- * another.  The CIB that it left on the disk tells whether the VM is its.  A remote host has no
- * such file, so any VM may be the cluster's. */
-static int check_saved(struct vrms_cluster_guard guard, struct vrms_error *error)
-{
-	struct vrms_cluster *saved VRMS_CLEANUP(vrms_cluster_closep) = NULL;
-	const char *why = vrms_cluster_read_saved(&saved), *resource = resource_of(saved, guard.vm);
-
-	if (guard.vm != NULL && vrms_remote_is_this_host()) {
-		return vrms_error_set(error, -ENOTCONN, "VM '%s' may run elsewhere: %s", guard.vm,
-				      why);
-	}
-	return resource == NULL
-		   ? refuse_outdated(guard, why, error)
-		   : vrms_error_set(error, -EREMOTE,
-				    "VM '%s' may run elsewhere (resource '%s'): Pacemaker does not "
-				    "answer on this host",
-				    guard.vm, resource);
-}
-
-static int check_live(struct vrms_cluster_guard guard, const struct vrms_cluster *cluster,
-		      const char *resource, struct vrms_error *error)
-{
-	const struct vrms_cib *cib = vrms_cluster_cib(cluster);
-
-	if (guard.vm != NULL && vrms_cib_is_unjoined(cib)) {
-		return vrms_error_set(error, -ENOTCONN, "VM '%s' may run elsewhere: %s", guard.vm,
-				      vrms_cib_why_outdated(cib, NULL));
-	}
-	if (resource == NULL) {
-		return refuse_outdated(guard, vrms_cib_why_outdated(cib, NULL), error);
-	}
-	int rc = refuse_on(cluster, guard.vm, resource, error);
-
-	return rc < 0 ? rc : vrms_cib_check_off(cib, vrms_cib_find_resource(cib, resource), error);
-}
-
-/* Decides from one copy of the CIB, and then has the cluster confirm that copy.  *ret_cluster stays
- * NULL if Pacemaker does not answer.  Returns -EAGAIN or -ESTALE if the CIB has to be read again.
- */
-static int check_once(struct vrms_cluster_guard guard, struct vrms_cluster **ret_cluster,
-		      struct vrms_error *error)
-{
-	struct vrms_cluster *cluster VRMS_CLEANUP(vrms_cluster_closep) = NULL;
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = vrms_cib_fetch(&text, error);
-
-	if (rc == -ENOTCONN) {
-		vrms_error_clear(error);
-		return check_saved(guard, error);
-	}
-	rc = rc < 0 ? rc : vrms_cluster_parse(text, "", &cluster, error);
-	if (rc < 0) {
-		return rc;
-	}
-	const char *resource = resource_of(cluster, guard.vm);
-
-	rc = check_live(guard, cluster, resource, error);
-	if (rc < 0) {
-		return rc;
-	}
-	if (resource != NULL || guard.needs_all_vms) {
-		rc = vrms_cib_check_current(text, false, error);
-	}
-	if (rc < 0) {
-		guard.can_force = guard.can_force && resource == NULL;
-		return refuse_unknown(guard, rc, error->text, error);
-	}
-	*ret_cluster = VRMS_TAKE(cluster);
-	return 0;
-}
-
+/* *ret_cluster stays NULL after an error, and if Pacemaker does not answer. */
 static int check(struct vrms_cluster_guard guard, struct vrms_cluster **ret_cluster,
 		 struct vrms_error *error)
 {
-	const struct vrms_deadline deadline = vrms_deadline_in(NULL, VRMS_CIB_OFF_WAIT_MS);
-	int rc;
+	const struct vrms_off_guard off = {guard.vm, NULL, guard.needs_all_vms, guard.can_force,
+					   guard.stop};
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	int rc = vrms_off_check_cib(off, &text, &cib, error);
 
-	do {
-		if (guard.stop != NULL && atomic_load(guard.stop)) {
-			return vrms_error_set(error, -ECANCELED, "cancelled");
-		}
-		rc = check_once(guard, ret_cluster, error);
-	} while ((rc == -EAGAIN || rc == -ESTALE) &&
-		 vrms_deadline_pause(&deadline, VRMS_CIB_OFF_POLL_MS));
+	if (rc == 0) {
+		*ret_cluster = vrms_cluster_new(VRMS_TAKE(cib), "");
+	}
 	return rc;
 }
 
@@ -187,8 +69,9 @@ int vrms_cluster_refuse_active(struct vrms_cluster_guard guard, struct vrms_clus
 		    guard.vm);
 	}
 	if (resource >= 0 || guard.needs_all_vms || guard.leads_to_start) {
-		rc = vrms_cluster_refuse_domain(cluster, guard.vm,
-						resource >= 0 ? NULL : guard.uuid, error);
+		rc =
+		    vrms_cluster_refuse_domain(cluster, guard.vm, resource >= 0 ? NULL : guard.uuid,
+					       vrms_cli_note, error);
 	}
 	if (rc == 0 && ret_cluster != NULL) {
 		*ret_cluster = VRMS_TAKE(cluster);
@@ -206,10 +89,12 @@ static int check_held(const char *vm, const char *resource, struct vrms_error *e
 		return rc;
 	}
 	const struct vrms_cib *cib = vrms_cluster_cib(cluster);
+	int index = vrms_cib_find_resource(cib, resource);
 
-	rc = refuse_on(cluster, vm, resource, error);
-	return rc < 0 ? rc
-		      : vrms_cib_check_stopped(cib, vrms_cib_find_resource(cib, resource), error);
+	if (index >= 0 && vrms_off_refuse_active(cib, vm, index, error) < 0) {
+		return -EREMOTE;
+	}
+	return vrms_cib_check_stopped(cib, index, error);
 }
 
 static int hold(const char *vm, const atomic_bool *stop, struct vrms_cluster_pause *pause,

@@ -46,10 +46,6 @@ VRMS_MUST_CHECK int vrms_cluster_refuse_active(struct vrms_cluster_guard guard,
 					       struct vrms_cluster **ret_cluster,
 					       struct vrms_error *error);
 
-/* Opens the CIB that Pacemaker has left on this host's disk, if that is possible.  Returns NULL if
- * this host is on its own, and otherwise why it may not know the cluster's VMs, as a clause. */
-const char *vrms_cluster_read_saved(struct vrms_cluster **ret_saved);
-
 /* Has Pacemaker leave the VM's resource alone, when there is one.
  * Returns -EREMOTE when it is, or may be, active somewhere. */
 VRMS_MUST_CHECK int vrms_cluster_pause_begin(const char *vm, const atomic_bool *stop,

@@ -259,7 +259,7 @@ int vrms_guest_boot(struct vrms_workspace *workspace, struct vrms_error *error)
 	}
 	if (rc == 0) {
 		rc = vrms_cluster_refuse_domain(workspace->recovery->cluster, workspace->vm->name,
-						NULL, error);
+						NULL, NULL, error);
 	}
 	if (rc == 0) {
 		rc = vrms_restored_vm_put_state(&restored, workspace->recovery->repository,

@@ -130,7 +130,7 @@ static int check_vm(const struct vrms_recovery *recovery, const struct vrms_reco
 		rc = refuse_shared_target(recovery, vm, error);
 	}
 	if (rc == 0) {
-		rc = vrms_cluster_refuse_domain(recovery->cluster, vm->name, NULL, error);
+		rc = vrms_cluster_refuse_domain(recovery->cluster, vm->name, NULL, NULL, error);
 	}
 	return rc < 0 ? rc : vrms_workspace_check_targets(&workspace, error);
 }

@@ -5,20 +5,18 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/param.h>
 
+#include "cluster/vm_off.h"
 #include "common/child.h"
-#include "common/file.h"
+#include "common/field.h"
 #include "common/host.h"
 #include "common/remote_hosts.h"
-#include "common/xml.h"
-#include "common/xml_read.h"
 #include "pacemaker/cib.h"
 #include "pacemaker/cib_change.h"
 #include "pacemaker/controller.h"
 #include "common/alloc.h"
 
-enum { ASK_MS = 30000, CHANGE_MS = 90000, DOMAIN_XML_BYTES_MAX = 4 << 20 };
+enum { ASK_MS = 30000, CHANGE_MS = 90000 };
 
 struct vrms_cluster {
 	struct vrms_cib *cib;
@@ -60,30 +58,36 @@ int vrms_cluster_open(struct vrms_cluster **ret_cluster, struct vrms_error *erro
 	return rc < 0 ? rc : vrms_cluster_parse(cib, node, ret_cluster, error);
 }
 
+struct vrms_cluster *vrms_cluster_new(struct vrms_cib *cib, const char *node)
+{
+	if (cib == NULL) {
+		return NULL;
+	}
+	struct vrms_cluster *cluster = vrms_xcalloc(1, sizeof(*cluster));
+
+	*cluster = (struct vrms_cluster){cib, vrms_xstrdup(node)};
+	return cluster;
+}
+
 int vrms_cluster_parse(const char *cib, const char *node, struct vrms_cluster **ret_cluster,
 		       struct vrms_error *error)
 {
-	struct vrms_cluster *cluster VRMS_CLEANUP(vrms_cluster_closep) =
-	    vrms_xcalloc(1, sizeof(*cluster));
-	int rc = vrms_cib_read(cib, strlen(cib), "CIB", &cluster->cib, error);
+	struct vrms_cib *parsed = NULL;
+	int rc = vrms_cib_read(cib, strlen(cib), "CIB", &parsed, error);
 
-	cluster->node = vrms_xstrdup(node);
 	if (rc == 0) {
-		*ret_cluster = VRMS_TAKE(cluster);
+		*ret_cluster = vrms_cluster_new(parsed, node);
 	}
 	return rc;
 }
 
-int vrms_cluster_open_saved(struct vrms_cluster **ret_cluster, struct vrms_error *error)
+const char *vrms_cluster_read_saved(struct vrms_cluster **ret_saved)
 {
-	struct vrms_cluster *cluster VRMS_CLEANUP(vrms_cluster_closep) =
-	    vrms_xcalloc(1, sizeof(*cluster));
-	int rc = vrms_cib_read_saved(&cluster->cib, error);
+	struct vrms_cib *cib = NULL;
+	const char *why = vrms_off_read_saved(&cib);
 
-	if (rc == 0) {
-		*ret_cluster = VRMS_TAKE(cluster);
-	}
-	return rc;
+	*ret_saved = vrms_cluster_new(cib, NULL);
+	return why;
 }
 
 void vrms_cluster_close(struct vrms_cluster *cluster)
@@ -112,11 +116,6 @@ bool vrms_cluster_has_quorum(const struct vrms_cluster *cluster)
 	return vrms_cib_controller(cluster->cib) >= 0 && has_quorum(cluster);
 }
 
-bool vrms_cluster_lacks_quorum(const struct vrms_cluster *cluster)
-{
-	return vrms_cib_controller(cluster->cib) >= 0 && !has_quorum(cluster);
-}
-
 bool vrms_cluster_is_coordinator(const struct vrms_cluster *cluster)
 {
 	int controller = vrms_cib_controller(cluster->cib);
@@ -126,52 +125,9 @@ bool vrms_cluster_is_coordinator(const struct vrms_cluster *cluster)
 
 /* ---- the VM */
 
-/* Does the file that the resource starts its domain from name this VM? */
-static bool config_names(const char *path, const char *vm)
-{
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = NULL;
-	size_t bytes;
-
-	if (vrms_file_read(path, DOMAIN_XML_BYTES_MAX, &text, &bytes, NULL) < 0 ||
-	    vrms_xml_read(text, bytes, path, &document, NULL) < 0) {
-		return false;
-	}
-	const xmlNode *root = xmlDocGetRootElement(document);
-	const char *name = vrms_xml_text(vrms_xml_child(root, "name"));
-
-	return vrms_xml_is_named(root, "domain") && name != NULL && strcmp(name, vm) == 0;
-}
-
-static int find_resource(const struct vrms_cib *cib, const char *vm)
-{
-	int named = VRMS_CIB_NONE, count = vrms_cib_resource_count(cib);
-	/* The search reads files, so it begins where it most likely ends. */
-	int first = MAX(vrms_cib_find_resource(cib, vm), 0);
-
-	for (int n = 0; n < count; n++) {
-		int i = (first + n) % count;
-		const struct vrms_cib_resource *resource = vrms_cib_resource(cib, i);
-		const char *path;
-
-		if (resource->kind != VRMS_CIB_PRIMITIVE || !vrms_cib_is_vm(cib, i)) {
-			continue;
-		}
-		path = vrms_cib_param(cib, i, VRMS_CIB_NONE, "config");
-		if (path != NULL && config_names(path, vm)) {
-			return i;
-		}
-		/* Its name alone is second best: another one's file may say better. */
-		if (named < 0 && strcmp(resource->id, vm) == 0) {
-			named = i;
-		}
-	}
-	return named;
-}
-
 const char *vrms_cluster_resource(const struct vrms_cluster *cluster, const char *vm)
 {
-	int found = find_resource(cluster->cib, vm);
+	int found = vrms_off_find_resource(cluster->cib, vm);
 
 	return found < 0 ? NULL : vrms_cib_resource(cluster->cib, found)->id;
 }
@@ -183,7 +139,7 @@ const struct vrms_cib *vrms_cluster_cib(const struct vrms_cluster *cluster)
 
 const char *vrms_cluster_param(const struct vrms_cluster *cluster, const char *vm, const char *name)
 {
-	int found = cluster != NULL ? find_resource(cluster->cib, vm) : VRMS_CIB_NONE;
+	int found = cluster != NULL ? vrms_off_find_resource(cluster->cib, vm) : VRMS_CIB_NONE;
 
 	return found < 0 ? NULL : vrms_cib_param(cluster->cib, found, VRMS_CIB_NONE, name);
 }
@@ -209,22 +165,22 @@ int vrms_cluster_set_managed(const char *resource, const char *value, struct vrm
 }
 
 int vrms_cluster_refuse_domain(const struct vrms_cluster *cluster, const char *vm, const char *uuid,
-			       struct vrms_error *error)
+			       void (*note)(const char *text), struct vrms_error *error)
 {
-	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	const struct vrms_child_spec spec = {
-	    .argv = VRMS_ARGV("vrms", "find-domain", "--", vm,
-			      uuid != NULL && uuid[0] != '\0' ? uuid : "any",
-			      vrms_cluster_param(cluster, vm, "hypervisor")),
-	    .timeout_ms = ASK_MS,
-	};
+	const struct vrms_cib *cib = cluster != NULL ? cluster->cib : NULL;
+	int resource = vrms_off_find_resource(cib, vm);
+	json_auto_t *params = vrms_gather_vm_params(cib, resource), *notes = json_array();
+	const struct vrms_vm_hosts hosts = vrms_other_hosts(cib, params);
+	json_auto_t *active = vrms_off_find_domains(&hosts, vm, uuid, NULL, notes);
+	const char *host = vrms_field_text(json_object_get(active, vm), "host");
 
-	if (vrms_child_run(&spec, &result, NULL) < 0 || result.output_size == 0) {
+	for (size_t i = 0; note != NULL && i < json_array_size(notes); i++) {
+		note(json_string_value(json_array_get(notes, i)));
+	}
+	if (host[0] == '\0') {
 		return 0;
 	}
-	const char *host = vrms_child_last_line(result.output);
-
-	if (vrms_cluster_resource(cluster, vm) == NULL) {
+	if (resource < 0) {
 		return vrms_error_set(error, -EREMOTE, "VM '%s' runs on host '%s'", vm, host);
 	}
 	return vrms_error_set(error, -EBUSY,

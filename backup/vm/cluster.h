@@ -23,15 +23,14 @@ VRMS_MUST_CHECK int vrms_cluster_open(struct vrms_cluster **ret_cluster, struct 
 /* The same from a CIB and this node's name.  Returns -EINVAL when it is no CIB. */
 VRMS_MUST_CHECK int vrms_cluster_parse(const char *cib, const char *node,
 				       struct vrms_cluster **ret_cluster, struct vrms_error *error);
-/* Does the same with vrms_cib_read_saved().  The result does not know this node's name. */
-VRMS_MUST_CHECK int vrms_cluster_open_saved(struct vrms_cluster **ret_cluster,
-					    struct vrms_error *error);
+/* Takes over a CIB that has been read.  Returns NULL for NULL. */
+struct vrms_cluster *vrms_cluster_new(struct vrms_cib *cib, const char *node);
+/* Does what vrms_off_read_saved() does.  The result does not know this node's name. */
+const char *vrms_cluster_read_saved(struct vrms_cluster **ret_saved);
 void vrms_cluster_close(struct vrms_cluster *cluster); /* accepts NULL */
 VRMS_DEFINE_CLEANUP(struct vrms_cluster *, vrms_cluster_close);
 
 bool vrms_cluster_has_quorum(const struct vrms_cluster *cluster);
-/* It has a coordinator, who says that it has none: others may run VMs that are off here. */
-bool vrms_cluster_lacks_quorum(const struct vrms_cluster *cluster);
 /* True on exactly one node of a partition: where Pacemaker's coordinator is. */
 bool vrms_cluster_is_coordinator(const struct vrms_cluster *cluster);
 
@@ -60,11 +59,11 @@ VRMS_MUST_CHECK int vrms_cluster_config(const struct vrms_cluster *cluster, cons
 					const char *resource, char **ret_text,
 					struct vrms_error *error);
 
-/* Pacemaker knows nothing of a domain that virsh or "boot" has started, so this asks libvirt on the
- * other hosts, as far as vrms and vrmsd reach them.  If one runs a domain of this name and UUID, it
- * returns -EBUSY for a VM with a resource and -EREMOTE for another.  NULL and "" match any UUID. */
+/* Asks the other hosts as vrms_off_find_domains() does.  If one runs the domain, it returns -EBUSY
+ * for a VM with a resource and -EREMOTE for another.  `note` may be NULL. */
 VRMS_MUST_CHECK int vrms_cluster_refuse_domain(const struct vrms_cluster *cluster, const char *vm,
-					       const char *uuid, struct vrms_error *error);
+					       const char *uuid, void (*note)(const char *text),
+					       struct vrms_error *error);
 
 /* Waits up to a minute until Pacemaker has nothing left to do. */
 VRMS_MUST_CHECK int vrms_cluster_wait_idle(struct vrms_error *error);

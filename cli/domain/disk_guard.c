@@ -4,83 +4,47 @@
 #include <errno.h>
 
 #include "cli/domain/hosts.h"
-#include "common/clock.h"
 #include "common/field.h"
-#include "pacemaker/cib_allowed.h"
 #include "pacemaker/cib_off.h"
 
-static int check_stopped_resource(struct vrms_task *task, const struct vrms_managed_vm *vm)
+/* Only a sleep that is longer than zero obeys --timeout. */
+static int on_wait(void *task)
 {
-	int resource = vrms_managed_vm_resource(task, vm);
-
-	if (resource < 0 || vm->host != NULL) {
-		return 0;
-	}
-	return vrms_cib_has_quorum(task->cib, true)
-		   ? vrms_cib_check_off(task->cib, resource, task->error)
-		   : vrms_error_set(task->error, -ENOTCONN,
-				    "%s may run elsewhere: this partition has no quorum", vm->name);
+	return vrms_task_sleep(task, 1);
 }
 
+/* The state of a VM that Pacemaker runs is known too. */
 static int await_known_state(struct vrms_task *task, struct vrms_managed_vm *vm)
 {
-	const struct vrms_deadline deadline = vrms_deadline_in(NULL, VRMS_CIB_OFF_WAIT_MS);
-	int rc;
+	const struct vrms_off_guard guard = {vm->name, vm->id, .on_wait = on_wait, .context = task};
+	int rc = vrms_off_check_cib(guard, &task->cib_text, &task->cib, task->error);
 
 	vrms_managed_vm_locate(task, vm);
-	while ((rc = check_stopped_resource(task, vm)) == -EAGAIN &&
-	       !vrms_deadline_has_passed(&deadline)) {
-		rc = vrms_task_sleep(task, VRMS_CIB_OFF_POLL_MS)
-			 ?: vrms_managed_vm_refresh(task, vm);
-		if (rc < 0) {
-			return rc;
-		}
-	}
-	return rc;
+	return rc == -EREMOTE && vm->host != NULL ? 0 : rc;
 }
 
-/* A host that only votes needs no libvirt.  A command may ask several times, but says this once. */
-static void note_unchecked(struct vrms_task *task, const char *host)
+/* A command may ask several times, but names a silent host once. */
+static void note_once(struct vrms_task *task, const json_t *text)
 {
-	int node = task->cib == NULL ? VRMS_CIB_NONE : vrms_cib_find_node(task->cib, host);
-	const char *text = vrms_task_text(
-	    task,
-	    "libvirt on %s does not answer, so a VM that was started there by hand is not seen",
-	    host);
-
 	VRMS_EACH (note, json_object_get(task->report, "notes")) {
-		if (strcmp(json_string_value(note) ?: "", text) == 0) {
+		if (json_equal(note, text)) {
 			return;
 		}
 	}
-	if (node >= 0 && !vrms_cib_only_votes(task->cib, node)) {
-		vrms_task_print(task, "notes", "%s", text);
-	}
+	vrms_task_print(task, "notes", "%s", json_string_value(text));
 }
 
-json_t *vrms_active_domains(struct vrms_task *task, json_t *inactive)
+json_t *vrms_active_domains(struct vrms_task *task, const struct vrms_managed_vm *vm,
+			    json_t *inactive)
 {
-	json_t *active = vrms_task_own(task, json_object());
-	const struct vrms_replies replies =
-	    vrms_hosts_ask_reachable(task, json_pack("{ss si}", "verb", "domains", "timeout_ms",
-						     VRMS_DOMAINS_ASK_MS));
+	const struct vrms_vm_hosts hosts = vrms_hosts_reachable(task, vm);
+	json_auto_t *notes = json_array();
+	json_t *active = vrms_off_find_domains(&hosts, NULL, NULL, inactive, notes);
 
-	VRMS_EACH_REPLY (reply, &replies) {
-		if (reply->failure != NULL) {
-			note_unchecked(task, reply->host);
-		}
-		VRMS_EACH (row, json_object_get(reply->answer, "domains")) {
-			const char *name = vrms_field_text(row, "name");
-
-			vrms_field_set_text(row, "host", reply->host);
-			if (vrms_field_is(row, "state", "stopped")) {
-				json_array_append(inactive, row);
-			} else if (!vrms_field_has(active, name)) {
-				json_object_set(active, name, row);
-			}
-		}
+	VRMS_EACH (note, notes) {
+		note_once(task, note);
 	}
-	return active;
+	return vrms_task_own(task, active);
 }
 
 const char *vrms_managed_vm_other_disk(const struct vrms_managed_vm *vm, const json_t *domain)
@@ -115,7 +79,7 @@ int vrms_managed_vm_check_no_domain(struct vrms_task *task, const struct vrms_ma
 	if (vm->id == NULL || vm->host != NULL) {
 		return 0;
 	}
-	const json_t *domain = json_object_get(vrms_active_domains(task, NULL), vm->name);
+	const json_t *domain = json_object_get(vrms_active_domains(task, vm, NULL), vm->name);
 
 	return domain == NULL ? 0 : vrms_managed_vm_refuse_domain(task, vm, domain);
 }

@@ -6,6 +6,7 @@
 #define VRMS_CLI_DOMAIN_DISK_GUARD_H
 
 #include "cli/domain/lookup.h"
+#include "cluster/vm_off.h"
 
 /* Fails unless vm->state can be trusted by a command that reads, changes or deletes the disks.  For
  * a resource, it may wait for a probe and then update the task's CIB and the state.  Another VM has
@@ -17,11 +18,10 @@ VRMS_MUST_CHECK int vrms_managed_vm_check_disks(struct vrms_task *task, struct v
 VRMS_MUST_CHECK int vrms_managed_vm_check_no_domain(struct vrms_task *task,
 						    const struct vrms_managed_vm *vm);
 
-/* These are the parts of that check.  The first asks the hosts, and returns {name: domain}, where
- * each domain has its "host" and its "disks".  It appends the other domains to the array
- * `inactive`, which may be NULL.  The second sets the error. */
-enum { VRMS_DOMAINS_ASK_MS = 10000 };
-json_t *vrms_active_domains(struct vrms_task *task, json_t *inactive);
+/* These are the parts of that check.  The first calls vrms_off_find_domains() for all domains, and
+ * reaches libvirt by the parameters of `vm`, which may be NULL.  The second sets the error. */
+json_t *vrms_active_domains(struct vrms_task *task, const struct vrms_managed_vm *vm,
+			    json_t *inactive);
 int vrms_managed_vm_refuse_domain(struct vrms_task *task, const struct vrms_managed_vm *vm,
 				  const json_t *domain);
 

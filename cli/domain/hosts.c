@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/domain/hosts.h"
 
-#include "cluster/gather_vm.h"
 #include "common/command_parts.h"
 
 const char *vrms_hosts_here(struct vrms_task *task)
@@ -89,6 +88,12 @@ int vrms_hosts_uri(struct vrms_task *task, const struct vrms_managed_vm *vm, con
 		*ret_uri = vrms_task_adopt(task, uri);
 	}
 	return rc;
+}
+
+struct vrms_vm_hosts vrms_hosts_reachable(struct vrms_task *task, const struct vrms_managed_vm *vm)
+{
+	return (struct vrms_vm_hosts){task->cib, vrms_hosts_here(task), params_of(task, vm),
+				      .wants_offline = true};
 }
 
 static struct vrms_replies ask(struct vrms_task *task, const struct vrms_managed_vm *vm,

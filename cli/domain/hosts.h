@@ -9,6 +9,7 @@
 #define VRMS_CLI_DOMAIN_HOSTS_H
 
 #include "cli/domain/lookup.h"
+#include "cluster/gather_vm.h"
 
 /* Returns the name that Pacemaker has for this host. */
 const char *vrms_hosts_here(struct vrms_task *task);
@@ -52,6 +53,10 @@ struct vrms_replies vrms_hosts_ask_all(struct vrms_task *task, const struct vrms
 
 /* Also returns the replies of hosts that run vrmsd but not Pacemaker, unless they have failed. */
 struct vrms_replies vrms_hosts_ask_reachable(struct vrms_task *task, json_t *request);
+
+/* Returns those hosts for a function of cluster/, until the CIB is read again.  `vm` may be NULL.
+ */
+struct vrms_vm_hosts vrms_hosts_reachable(struct vrms_task *task, const struct vrms_managed_vm *vm);
 
 #define VRMS_REQUEST(verb) json_pack("{ss}", "verb", verb)
 

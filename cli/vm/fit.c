@@ -19,13 +19,6 @@ bool vrms_fit_is_banned(const struct vrms_task *task, const struct vrms_managed_
 	return node < 0 || (resource >= 0 && !vrms_cib_may_run(task->cib, resource, node));
 }
 
-bool vrms_fit_only_votes(const struct vrms_task *task, const char *host)
-{
-	int node = task->cib == NULL ? VRMS_CIB_NONE : vrms_cib_find_node(task->cib, host);
-
-	return node >= 0 && vrms_cib_only_votes(task->cib, node);
-}
-
 bool vrms_fit_may_run_on(struct vrms_task *task, const struct vrms_managed_vm *vm, const char *host)
 {
 	if (vm->id == NULL) {
@@ -215,7 +208,7 @@ int vrms_fit_check(struct vrms_task *task, const struct vrms_managed_vm *vm,
 		}
 		/* A host that only votes needs no libvirt.  The new VM is kept away from it too. */
 		if (vm->id != NULL && task->options.only == NULL && reply->failure != NULL &&
-		    vrms_fit_only_votes(task, host)) {
+		    vrms_host_only_votes(task->cib, host)) {
 			json_object_set_new(unable, host, json_true());
 		} else {
 			json_object_set(fits, host, reply->answer ?: json_null());

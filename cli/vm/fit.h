@@ -11,9 +11,6 @@
 bool vrms_fit_is_banned(const struct vrms_task *task, const struct vrms_managed_vm *vm,
 			const char *host);
 
-/* Returns whether constraints keep all of the cluster's VMs off the host. */
-bool vrms_fit_only_votes(const struct vrms_task *task, const char *host);
-
 /* Returns whether the VM that the command adds or edits may run on the host, also by --only. */
 bool vrms_fit_may_run_on(struct vrms_task *task, const struct vrms_managed_vm *vm,
 			 const char *host);

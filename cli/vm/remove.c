@@ -132,7 +132,7 @@ static int remove_vm(struct vrms_task *task, struct vrms_managed_vm *vm)
 		return rc < 0 ? rc : vrms_backups_set_policy(task, vm->name, NULL);
 	}
 	const json_t *domain = task->options.delete_disks || was_stopped
-				   ? json_object_get(vrms_active_domains(task, NULL), vm->name)
+				   ? json_object_get(vrms_active_domains(task, vm, NULL), vm->name)
 				   : NULL;
 
 	if (domain != NULL && vm->host == NULL) {

@@ -38,7 +38,7 @@ bool vrms_stray_is_possible(struct vrms_task *task, struct vrms_managed_vm *firs
  * answer, because Pacemaker may start or stop it meanwhile. */
 static int find_all(struct vrms_task *task, json_t *strays, json_t *inactive)
 {
-	const json_t *active = vrms_active_domains(task, inactive);
+	const json_t *active = vrms_active_domains(task, NULL, inactive);
 
 	for (struct vrms_managed_vm *at = task->vms; at != NULL; at = at->next) {
 		if (is_stopped_resource(task, at)) {

@@ -23,7 +23,7 @@ VRMS_MUST_CHECK int vrms_stray_check_start(struct vrms_task *task, struct vrms_m
 VRMS_MUST_CHECK int vrms_stray_check_stop(struct vrms_task *task);
 
 /* "vrms find-domain NAME UUID|any [URI]" prints another host on which the domain runs, if vrmsd
- * reaches one. vrms-backup calls it. */
+ * reaches one.  The vrms-backup of older releases calls it. */
 vrms_command_run vrms_command_find_domain;
 
 #endif

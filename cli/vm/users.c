@@ -99,7 +99,7 @@ static json_t *ask(struct vrms_task *task, json_t *subjects, int timeout_ms)
 		/* A host that only votes needs no libvirt.  One that hangs may still have domains.
 		 */
 		if (!vrms_field_true(answer, "listed") && !reply->is_offline &&
-		    (reply->failure != NULL || !vrms_fit_only_votes(task, host))) {
+		    (reply->failure != NULL || !vrms_host_only_votes(task->cib, host))) {
 			vrms_field_set_text(result, "silent", host);
 		}
 	}
