@@ -117,6 +117,11 @@ static void choose(const struct vrms_vm_hosts *hosts, const char *host, const js
 {
 	struct vrms_reply reply = *vrms_replies_find(all, host);
 
+	if (hosts->are_others && all->alone != NULL &&
+	    !vrms_field_has(hosts->params, "remoteuri") &&
+	    !vrms_field_has(hosts->params, "migration_transport")) {
+		return;
+	}
 	if (reply.answer == NULL && !reply.is_direct) {
 		ask_libvirt(hosts, host, request, all);
 		reply = *vrms_replies_find(all, host);
@@ -150,7 +155,7 @@ void vrms_gather_vm(const struct vrms_vm_hosts *hosts, const char *host, json_t 
 		vrms_replies_fail(&all, host, -EREMOTEIO, why.text);
 	}
 	*ret_replies = (struct vrms_replies){0};
-	if (!hosts->are_others) {
+	if (host != NULL || !hosts->are_others) {
 		choose(hosts, host ?: hosts->here, request, &all, ret_replies);
 	}
 	for (int i = 0; host == NULL && cib != NULL && i < vrms_cib_node_count(cib); i++) {

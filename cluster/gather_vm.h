@@ -21,8 +21,9 @@ struct vrms_vm_hosts {
 	bool are_others; /* See vrms_other_hosts(). */
 };
 
-/* Returns the hosts for vrms-backup, which looks at this host itself.  Its package does not need
- * vrms, so a host that only a missing vrms could ask gets no reply.  `cib` may be NULL. */
+/* Returns the hosts for vrms-backup, which looks at this host itself.  It also serves clusters
+ * that have no way to ask a host, which then gets no reply: no vrmsd runs here, and either vrms is
+ * not installed or `params` does not say how to reach libvirt.  `cib` may be NULL. */
 struct vrms_vm_hosts vrms_other_hosts(const struct vrms_cib *cib, const json_t *params);
 
 /* Returns whether constraints keep all VMs off the host, which then needs no libvirt.  `cib` may be

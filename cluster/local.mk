@@ -21,5 +21,7 @@ cluster_libvrms_cluster_a_SOURCES = \
 	cluster/value.h \
 	cluster/verbs.c cluster/verbs.h \
 	cluster/vm_fit.c cluster/vm_fit.h \
-	cluster/vm_off.c cluster/vm_off.h
+	cluster/vm_off.c cluster/vm_off.h \
+	cluster/vm_users.c cluster/vm_users.h \
+	cluster/vm_users_here.c cluster/vm_users_here.h
 CLUSTER_LIBS = cluster/libvrms-cluster.a $(DEFINITION_LIBS) $(QUORUM_WATCH_LIBS) $(XXHASH_LIBS) $(ZLIB_LIBS)

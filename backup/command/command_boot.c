@@ -366,6 +366,7 @@ int vrms_command_boot(const struct vrms_cli *cli, struct vrms_error *error)
 	boot.restored_vm.connect = cli->connect;
 	boot.restored_vm.sanitizer = (struct vrms_sanitizer){cli->trust, vrms_cli_note};
 	boot.restored_vm.old_state = VRMS_VM_STATE_KEEP;
+	boot.restored_vm.is_forced = cli->force;
 	boot.restored_vm.vm = boot.name;
 	boot.restored_vm.is_renamed = cli->name != NULL;
 	if (rc == 0) {

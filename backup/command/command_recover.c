@@ -117,6 +117,7 @@ static int open_session(const struct vrms_cli *cli, struct session *session,
 	recovery->say = say;
 	recovery->sanitizer = (struct vrms_sanitizer){cli->trust, vrms_cli_note};
 	recovery->dead_host = cli->take_over;
+	recovery->is_forced = cli->force;
 	recovery->is_rehearsal = cli->rehearse;
 	rc = vrms_recovery_resolve(recovery, error);
 	if (rc == 0 && recovery->site.vm_count == 0) {

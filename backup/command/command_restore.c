@@ -508,6 +508,7 @@ static int prepare(struct request *request, struct vrms_error *error)
 	request->restored_vm.connect = cli->connect;
 	request->restored_vm.vm = vm_name(request);
 	request->restored_vm.is_renamed = cli->name != NULL;
+	request->restored_vm.is_forced = cli->force;
 	request->restored_vm.is_replacing = cli->overwrite;
 	/* With --output the UEFI variables are one of the places, and are checked as such. */
 	request->restored_vm.old_state =
@@ -555,15 +556,18 @@ int vrms_command_restore(const struct vrms_cli *cli, struct vrms_error *error)
 	struct vrms_point point VRMS_CLEANUP(vrms_point_done) = {0};
 	struct request request VRMS_CLEANUP(request_done) = {.cli = cli, .point = &point};
 	char purpose[80];
-	int rc;
 
 	snprintf(purpose, sizeof(purpose), "a restore of %.50s", cli->arguments[0]);
-	rc = vrms_open_point(cli, purpose, cli->arguments[0], &open, &point, error);
+	int rc = vrms_open_point(cli, purpose, cli->arguments[0], &open, &point, error);
 	request.repository = open.repository;
 	request.target =
 	    (struct vrms_restore_request){cli, &point, &request.restored_vm, open.repository};
 	if (rc == 0) {
 		rc = prepare(&request, error);
+	}
+	if (rc == 0) {
+		rc = vrms_restore_refuse_doubt(&request.target, request.places, request.place_count,
+					       error);
 	}
 	if (rc == 0) {
 		rc = restore_in_cluster(&request, error);

@@ -127,7 +127,7 @@ int vrms_restore_amend(const struct vrms_restore_request *request,
 		const struct vrms_known_vm *vm = &vms->rows[i];
 		struct vrms_definition disks = {.disks = rows};
 
-		if (vm->is_own && (vm->file != NULL || keeps_libvirts)) {
+		if (vm->file != NULL || keeps_libvirts) {
 			disks.disk_count = list_disks(request, vm, places, count, rows);
 		}
 		rc = disks.disk_count > 0 ? amend(request, vm, &disks, error) : 0;

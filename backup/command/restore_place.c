@@ -166,16 +166,15 @@ static bool is_named_after(const char *path, const char *vm)
 	return strncmp(name, vm, strlen(vm)) == 0 && !isalnum((unsigned char)name[strlen(vm)]);
 }
 
-/* Returns 1 when a disk that the VM does not have now may be created at the path, and 0 when not.
+/* Returns whether a disk that the VM does not have now may be created at the path.
  *
  * The path is believed when this host has backed up the disk from there, or when the repository is
  * encrypted, because only a holder of the key can write a point into it.  Otherwise the image has
  * to lie in a folder that is meant for images.  In a shared group, beside other disks and where the
  * administrator works, it also has to be named after the VM that was asked for. */
-static int may_create(const struct vrms_restore_request *request, const char *path,
-		      struct vrms_error *error)
+static bool may_create(const struct vrms_restore_request *request, const char *path)
 {
-	struct vrms_known_vms *vms = &request->restored_vm->known;
+	const struct vrms_known_vms *vms = &request->restored_vm->known;
 	bool is_sealed = vrms_repository_config(request->repository)->is_encrypted;
 	bool is_known = vrms_known_disks_has(request->point->vm, path);
 	json_auto_t *volume = NULL;
@@ -189,7 +188,7 @@ static int may_create(const struct vrms_restore_request *request, const char *pa
 		       is_named_after(path, request->point->vm);
 	}
 	if (vrms_sanitize_is_system_path(path) || lstat(path, &status) == 0) {
-		return 0;
+		return false;
 	}
 	if (is_known || !is_image_name(path)) {
 		return is_known;
@@ -198,13 +197,12 @@ static int may_create(const struct vrms_restore_request *request, const char *pa
 	    VRMS_ALLOCATED(strndup(path, (size_t)(strrchr(path, '/') - path)));
 
 	if (is_sealed || vrms_known_vms_is_pool_folder(vms, folder)) {
-		return 1;
+		return true;
 	}
 	if (!is_named_after(path, request->point->vm)) {
-		return 0;
+		return false;
 	}
-	return vrms_image_is_same(folder, ".") ? 1
-					       : vrms_known_vms_is_disk_folder(vms, folder, error);
+	return vrms_image_is_same(folder, ".") || vrms_known_vms_is_disk_folder(vms, folder);
 }
 
 static int put_back(const struct vrms_restore_request *request, struct vrms_restore_place *place,
@@ -224,11 +222,10 @@ static int put_back(const struct vrms_restore_request *request, struct vrms_rest
 	if (request->cli->trust) {
 		return 0;
 	}
-	rc = may_create(request, part->source, error);
-	if (rc != 0) {
-		return rc < 0 ? rc
-			      : vrms_known_vms_refuse_conflict(&request->restored_vm->known,
-							       place->inventory.items, error);
+	if (may_create(request, part->source)) {
+		return vrms_known_vms_refuse_conflict(&request->restored_vm->known,
+						      place->inventory.items, NULL,
+						      !request->cli->force, error);
 	}
 	return vrms_error_set(error, -EPERM,
 			      "disk '%s' was at '%s', which is no disk of a VM '%s' on this host: "

@@ -73,6 +73,22 @@ bool vrms_restore_may_replace(const struct vrms_restore_request *request,
 	return request->cli->overwrite;
 }
 
+int vrms_restore_refuse_doubt(const struct vrms_restore_request *request,
+			      const struct vrms_restore_place *places, size_t count,
+			      struct vrms_error *error)
+{
+	const char *doubt = request->restored_vm->known.doubt.text;
+
+	if (doubt[0] == '\0' || getenv(VRMS_USERS_CONFIRMED) != NULL ||
+	    !vrms_restore_may_replace(request, places, count)) {
+		return 0;
+	}
+	return vrms_error_set(error, -EAGAIN,
+			      "%s; or restore to another path; if you know that no other VM uses "
+			      "the disks, use --force",
+			      doubt);
+}
+
 /* Opens a target on the network, where only raw data is written.  Another format is refused,
  * because a VM that had a qcow2 image there would find a raw disk. */
 static int open_network(const struct vrms_restore_request *request,
@@ -165,8 +181,7 @@ static bool has_backing_file(const struct vrms_known_vms *vms,
 	for (size_t i = 0; i < vms->count; i++) {
 		const struct vrms_known_vm *vm = &vms->rows[i];
 		const struct vrms_item *item =
-		    vm->is_own ? vrms_inventory_find_same(&vm->inventory, place->inventory.items)
-			       : NULL;
+		    vrms_inventory_find_same(&vm->inventory, place->inventory.items);
 
 		if (item != NULL &&
 		    vrms_inventory_find(&vm->inventory, VRMS_ITEM_BACKING, item->target) != NULL) {
@@ -184,7 +199,8 @@ static int refuse_others(const struct vrms_restore_request *request, const struc
 	if (item->error == -ENOENT && !vrms_lv_is(item->name)) {
 		return 0;
 	}
-	int rc = vrms_known_vms_refuse_conflict(&request->restored_vm->known, item, error);
+	int rc = vrms_known_vms_refuse_conflict(&request->restored_vm->known, item, NULL,
+						!request->cli->force, error);
 
 	return rc == -EBUSY
 		   ? vrms_error_set(

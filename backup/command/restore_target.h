@@ -24,6 +24,12 @@ VRMS_MUST_CHECK int vrms_restore_check_target(const struct vrms_restore_request 
 bool vrms_restore_may_replace(const struct vrms_restore_request *request,
 			      const struct vrms_restore_place *places, size_t count);
 
+/* Returns -EAGAIN if such a restore could hit a VM that the checks have not seen.  It comes after
+ * all of them, so that its advice of --force hides no known conflict. */
+VRMS_MUST_CHECK int vrms_restore_refuse_doubt(const struct vrms_restore_request *request,
+					      const struct vrms_restore_place *places, size_t count,
+					      struct vrms_error *error);
+
 /* Returns -EBUSY when a QEMU on any host with the same file system has the place open. */
 VRMS_MUST_CHECK int vrms_restore_refuse_open(const struct vrms_restore_place *place,
 					     struct vrms_error *error);

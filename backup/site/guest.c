@@ -30,6 +30,7 @@ static int plan_vm(const struct vrms_workspace *workspace, struct vrms_restored_
 	const struct vrms_recovery_vm *vm = workspace->vm;
 
 	restored->connect = workspace->recovery->connect;
+	restored->is_forced = workspace->recovery->is_forced;
 	restored->vm = vm->name;
 	restored->folder = vm->nvram_directory;
 	restored->saved = VRMS_ALLOCATED(vrms_xml_print(xmlDocGetRootElement(vm->domain), 0));

@@ -53,6 +53,7 @@ struct vrms_recovery {
 	void (*say)(const char *text); /* prints a line of progress */
 	struct vrms_sanitizer sanitizer;
 	const char *dead_host; /* whose claims may be taken over, or NULL */
+	bool is_forced;        /* See struct vrms_restored_vm. */
 	bool is_rehearsal;
 	struct vrms_recovery_plan plan;
 

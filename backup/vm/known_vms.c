@@ -5,16 +5,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include <libvirt/libvirt.h>
-#include <libvirt/virterror.h>
-
 #include "backup/disk/image.h"
 #include "backup/vm/live_list.h"
 #include "common/array.h"
+#include "common/field.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
 #include "hypervisor/overlay.h"
 #include "common/alloc.h"
+
+enum { ASK_MS = 30000 };
 
 static void disconnect(struct vrms_inventory_host *host)
 {
@@ -26,10 +26,7 @@ static void disconnect(struct vrms_inventory_host *host)
 static struct vrms_inventory_host connect_host(const char *uri)
 {
 	vrms_live_silence();
-	virConnectPtr connection = virConnectOpenReadOnly(uri);
-
-	return (struct vrms_inventory_host){connection != NULL ? vrms_inventory_find_volume : NULL,
-					    connection};
+	return vrms_users_host(virConnectOpenReadOnly(uri), false);
 }
 
 int vrms_known_vm_inventory(const char *uri, const char *xml, struct vrms_inventory *inventory,
@@ -135,147 +132,164 @@ void vrms_known_vms_done(struct vrms_known_vms *vms)
 		vrms_inventory_done(&vms->rows[i].inventory);
 	}
 	free(vms->rows);
+	json_decref(vms->resources);
+	json_decref(vms->definitions);
 	disconnect(&vms->host);
 	memset(vms, 0, sizeof(*vms));
 }
 
-static int add(struct vrms_known_vms *vms, const char *xml, const char *file, const char *overlays,
+/* `resource` is VRMS_CIB_NONE for a definition of libvirt. */
+static int add(struct vrms_known_vms *vms, const char *name, const char *xml, int resource,
 	       struct vrms_error *error)
 {
+	json_array_append_new(vms->definitions, json_string_nocheck(xml));
+	if (strcmp(name, vms->name) != 0) {
+		return 0;
+	}
 	struct vrms_known_vm *vm = VRMS_APPEND(vms->rows, vms->count);
 
 	vm->xml = vrms_xstrdup(xml);
-	vm->file = vrms_xstrdup(file);
-	vm->overlays = vrms_xstrdup(overlays);
-	return vrms_domain_xml_parse(xml, strlen(xml), file ?: "libvirt", &vm->parsed, error);
-}
-
-static int add_resources(struct vrms_known_vms *vms, const struct vrms_cib *cib,
-			 struct vrms_error *error)
-{
-	int rc = 0;
-
-	for (int i = 0; cib != NULL && i < vrms_cib_resource_count(cib) && rc == 0; i++) {
-		char name[VRMS_DOMAIN_NAME_BYTES];
-		char *xml VRMS_CLEANUP(vrms_freep) =
-		    vrms_cib_is_vm(cib, i) ? vrms_stopped_describe(cib, i, name) : NULL;
-
-		rc = xml != NULL ? add(vms, xml, vrms_cib_param(cib, i, VRMS_CIB_NONE, "config"),
-				       vrms_cib_meta(cib, i, VRMS_OVERLAY_ATTRIBUTE), error)
-				 : 0;
+	if (resource >= 0) {
+		vm->file =
+		    vrms_xstrdup(vrms_cib_param(vms->cib, resource, VRMS_CIB_NONE, "config"));
+		vm->overlays =
+		    vrms_xstrdup(vrms_cib_meta(vms->cib, resource, VRMS_OVERLAY_ATTRIBUTE));
 	}
-	return rc;
-}
+	int rc = vrms_domain_xml_parse(xml, strlen(xml), vm->file ?: "libvirt", &vm->parsed, error);
 
-static int add_domain(struct vrms_known_vms *vms, virDomainPtr domain, unsigned int flags,
-		      struct vrms_error *error)
-{
-	char *xml VRMS_CLEANUP(vrms_freep) = virDomainGetXMLDesc(domain, flags);
-
-	if (xml == NULL) { /* A transient domain may have ended since it was listed. */
-		return virGetLastErrorCode() == VIR_ERR_NO_DOMAIN ? 0
-								  : vrms_live_error(-EIO, error);
+	if (rc < 0) {
+		return rc;
 	}
-	return add(vms, xml, NULL, NULL, error);
+	return vrms_inventory_read(&vm->inventory, xml, "definition", &vms->host, error);
 }
 
-static int add_domains(struct vrms_known_vms *vms, struct vrms_error *error)
+static int add_resource(struct vrms_known_vms *vms, int resource, struct vrms_error *error)
 {
-	virDomainPtr *domains VRMS_CLEANUP(vrms_freep) = NULL;
-	int count = vms->host.context != NULL
-			? virConnectListAllDomains(vms->host.context, &domains, 0)
-			: 0;
-	int rc = count < 0 ? vrms_live_error(-EIO, error) : 0;
+	char name[VRMS_DOMAIN_NAME_BYTES];
+	char *xml VRMS_CLEANUP(vrms_freep) = vrms_stopped_describe(vms->cib, resource, name);
+	const char *config = vrms_cib_param(vms->cib, resource, VRMS_CIB_NONE, "config");
 
-	for (int i = 0; i < count; i++) {
-		if (rc == 0) {
-			rc = add_domain(vms, domains[i], VIR_DOMAIN_XML_INACTIVE, error);
-		}
-		if (rc == 0 && virDomainIsActive(domains[i]) == 1) {
-			rc = add_domain(vms, domains[i], 0, error);
-		}
-		virDomainFree(domains[i]);
+	json_array_append_new(vms->resources,
+			      json_pack("{ss ss*}", "name", name, "config", config));
+	if (xml == NULL && strcmp(name, vms->name) != 0) {
+		vms->unreadable = vrms_cib_resource(vms->cib, resource)->id;
 	}
-	return rc;
-}
-
-static int read_inventories(struct vrms_known_vms *vms, bool is_own, struct vrms_error *error)
-{
-	int rc = 0;
-
-	for (size_t i = 0; i < vms->count && rc == 0; i++) {
-		struct vrms_known_vm *vm = &vms->rows[i];
-
-		if (vm->is_own == is_own) {
-			rc = vrms_inventory_read(&vm->inventory, vm->xml, vm->parsed->name,
-						 &vms->host, error);
-		}
-	}
-	return rc;
-}
-
-static int read_other_inventories(struct vrms_known_vms *vms, struct vrms_error *error)
-{
-	int rc = vms->has_all_inventories ? 0 : read_inventories(vms, false, error);
-
-	vms->has_all_inventories = rc == 0;
-	return rc;
+	return xml == NULL ? 0 : add(vms, name, xml, resource, error);
 }
 
 int vrms_known_vms_read(const char *uri, const struct vrms_cib *cib, const char *own_name,
 			struct vrms_known_vms *vms, struct vrms_error *error)
 {
-	int rc = add_resources(vms, cib, error);
+	*vms = (struct vrms_known_vms){.name = own_name,
+				       .cib = cib,
+				       .host = connect_host(uri),
+				       .resources = json_array(),
+				       .definitions = json_array()};
+	json_auto_t *domains = vrms_users_list_domains(vms->host.context);
 
-	if (rc < 0) {
-		return rc;
+	if (domains == NULL && vms->host.context != NULL) {
+		return vrms_live_error(-EIO, error);
 	}
-	vms->host = connect_host(uri);
-	rc = add_domains(vms, error);
-	if (rc < 0) {
-		return rc;
+	for (int i = 0; cib != NULL && i < vrms_cib_resource_count(cib); i++) {
+		if (vrms_cib_is_vm(cib, i) && add_resource(vms, i, error) < 0) {
+			return -EINVAL;
+		}
 	}
-	for (size_t i = 0; i < vms->count; i++) {
-		vms->rows[i].is_own = strcmp(vms->rows[i].parsed->name, own_name) == 0;
+	VRMS_EACH (row, domains) {
+		const char *name = vrms_field_text(row, "name");
+
+		if (!vrms_field_has(row, "xml")) {
+			return vrms_error_set(error, -EIO, "libvirt does not describe VM '%s'",
+					      name);
+		}
+		if (add(vms, name, vrms_field_text(row, "xml"), VRMS_CIB_NONE, error) < 0) {
+			return -EINVAL;
+		}
 	}
-	return read_inventories(vms, true, error);
+	return 0;
 }
 
 const struct vrms_known_vm *vrms_known_vms_find_own(const struct vrms_known_vms *vms,
 						    const struct vrms_item *item)
 {
 	for (size_t i = 0; i < vms->count; i++) {
-		if (vms->rows[i].is_own &&
-		    vrms_inventory_find_same(&vms->rows[i].inventory, item) != NULL) {
+		if (vrms_inventory_find_same(&vms->rows[i].inventory, item) != NULL) {
 			return &vms->rows[i];
 		}
 	}
 	return NULL;
 }
 
-int vrms_known_vms_refuse_conflict(struct vrms_known_vms *vms, const struct vrms_item *item,
-				   struct vrms_error *error)
+static void note_doubt(struct vrms_known_vms *vms, const struct vrms_conflicts *found)
 {
-	int rc = read_other_inventories(vms, error);
-
-	for (size_t i = 0; i < vms->count && rc == 0; i++) {
-		VRMS_EACH_ITEM (other, &vms->rows[i].inventory) {
-			if (!vms->rows[i].is_own && vrms_item_conflicts(item, other)) {
-				return vrms_error_set(error, -EBUSY, "VM '%s' uses '%s' as its %s",
-						      vms->rows[i].parsed->name, item->name,
-						      other->what);
-			}
-		}
+	if (found->silent != NULL) {
+		vrms_error_set(&vms->doubt, -EAGAIN,
+			       "it is not known which disks the VMs on %s use: make its libvirt "
+			       "and vrmsd answer, or fence it",
+			       found->silent);
+	} else if (found->unknown != NULL || vms->unreadable != NULL) {
+		vrms_error_set(&vms->doubt, -EAGAIN,
+			       "it is not known which disks %s uses: make its definition and its "
+			       "images readable",
+			       found->unknown ?: vms->unreadable);
 	}
-	return rc;
+}
+
+/* A path that is not UTF-8 cannot be sent to the other hosts, but this host still compares it. */
+static json_t *new_subjects(const char *name, const char *path, const char *xml)
+{
+	json_t *disks = json_object();
+
+	if (xml == NULL) {
+		json_object_set_new_nocheck(disks, path, json_string("raw"));
+	}
+	return json_pack("[{so* so* so}]", "name", json_string(name), "xml",
+			 json_string_nocheck(xml), "disks", disks);
+}
+
+int vrms_known_vms_refuse_conflict(struct vrms_known_vms *vms, const struct vrms_item *item,
+				   const char *xml, bool asks_hosts, struct vrms_error *error)
+{
+	json_auto_t *params = vrms_gather_vm_params(vms->cib, VRMS_CIB_NONE);
+	json_auto_t *subjects = new_subjects(vms->name, item->name, xml);
+	const struct vrms_users_question question = {
+	    vrms_other_hosts(asks_hosts ? vms->cib : NULL, params),
+	    subjects,
+	    vms->resources,
+	    ASK_MS,
+	    vrms_users_host(vms->host.context, asks_hosts),
+	};
+	struct vrms_conflicts found VRMS_CLEANUP(vrms_conflicts_done) = vrms_users_find(&question);
+
+	for (size_t i = 0; i < found.count; i++) {
+		const struct vrms_conflict *at = &found.rows[i];
+
+		if (xml != NULL && (at->ours.kind != item->kind || at->ours.use != item->use ||
+				    strcmp(at->ours.target, item->target) != 0)) {
+			continue;
+		}
+		vrms_error_set(error, -EBUSY, "VM '%s' uses '%s' as its %s", at->user,
+			       at->ours.name, at->theirs.what);
+		if (strcmp(at->host, question.hosts.here) != 0) {
+			vrms_error_set(
+			    error, -EBUSY,
+			    "%s on host '%s' (if that is another disk there, use --force)",
+			    error->text, at->host);
+		}
+		return -EBUSY;
+	}
+	if (asks_hosts) {
+		note_doubt(vms, &found);
+	}
+	return 0;
 }
 
 static bool is_of_another_vm(void *vms, const char *path)
 {
-	struct vrms_inventory image VRMS_CLEANUP(vrms_inventory_done) = {0};
+	struct vrms_error why;
 
-	return vrms_inventory_read_image(&image, path, "") == 0 &&
-	       vrms_known_vms_refuse_conflict(vms, image.items, NULL) == -EBUSY;
+	return vrms_known_vms_refuse_conflict(vms, &(struct vrms_item){.name = path}, NULL, false,
+					      &why) < 0;
 }
 
 int vrms_known_vms_refuse_base(struct vrms_known_vms *vms, const struct vrms_item *disk,
@@ -289,9 +303,9 @@ int vrms_known_vms_refuse_base(struct vrms_known_vms *vms, const struct vrms_ite
 		   : vrms_overlay_refuse_base(disk, own->file, own->overlays, &clones, error);
 }
 
-static bool has_disk_in(const struct vrms_known_vm *vm, const char *folder)
+static bool has_disk_in(const struct vrms_inventory *inventory, const char *folder)
 {
-	VRMS_EACH_ITEM (item, &vm->inventory) {
+	VRMS_EACH_ITEM (item, inventory) {
 		if (item->kind != VRMS_ITEM_DISK || item->use == VRMS_USE_READ ||
 		    item->name[0] != '/') {
 			continue;
@@ -332,13 +346,16 @@ bool vrms_known_vms_is_pool_folder(const struct vrms_known_vms *vms, const char 
 	return is_found;
 }
 
-int vrms_known_vms_is_disk_folder(struct vrms_known_vms *vms, const char *folder,
-				  struct vrms_error *error)
+bool vrms_known_vms_is_disk_folder(const struct vrms_known_vms *vms, const char *folder)
 {
-	int rc = read_other_inventories(vms, error);
+	VRMS_EACH (xml, vms->definitions) {
+		struct vrms_inventory inventory VRMS_CLEANUP(vrms_inventory_done) = {0};
 
-	for (size_t i = 0; i < vms->count && rc == 0; i++) {
-		rc = has_disk_in(&vms->rows[i], folder);
+		if (vrms_inventory_read(&inventory, json_string_value(xml), "definition",
+					&vms->host, NULL) == 0 &&
+		    has_disk_in(&inventory, folder)) {
+			return true;
+		}
 	}
-	return rc;
+	return false;
 }

@@ -1,8 +1,7 @@
-/* known_vms.h - collects the definitions that libvirt of this host and the cluster have, with their
- * inventories.
+/* known_vms.h - collects the definitions that libvirt of this host and the cluster have for one VM.
  *
- * A restore asks them which disks belong to its own VM, and whether another VM depends on something
- * that it would replace.  The inventories of the other VMs are read only when they are needed, so
+ * A restore asks them which disks belong to its own VM, and asks cluster/vm_users.h whether another
+ * VM depends on something that it would replace.  Other VMs' images are read only then, so
  * that a restore to a new place does not wait for storage that hangs.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
@@ -11,9 +10,8 @@
 #define VRMS_BACKUP_VM_KNOWN_VMS_H
 
 #include "backup/vm/live.h"
+#include "cluster/vm_users.h"
 #include "hypervisor/domain_xml.h"
-#include "hypervisor/inventory.h"
-#include "pacemaker/cib.h"
 
 /* One definition.  A VM has up to three: its resource's file, and libvirt's for the next start and
  * for the present run. */
@@ -23,18 +21,22 @@ struct vrms_known_vm {
 	char *overlays; /* the resource's VRMS_OVERLAY_ATTRIBUTE, or NULL */
 	struct vrms_domain_xml *parsed;
 	struct vrms_inventory inventory;
-	bool is_own; /* It has the name of the VM that is restored. */
 };
 
 struct vrms_known_vms {
 	struct vrms_known_vm *rows; /* The cluster's files come first. */
 	size_t count;
+	/* This says why the hosts may have missed a conflict, and what to do.  It is empty
+	 * otherwise. */
+	struct vrms_error doubt;
 	/* The rest is private. */
+	const char *name, *unreadable;
+	const struct vrms_cib *cib;
 	struct vrms_inventory_host host;
-	bool has_all_inventories;
+	json_t *resources, *definitions; /* of all VMs */
 };
 
-/* Fills a zeroed list, which must not move afterwards.  `uri` is that of libvirt, or NULL for its
+/* Fills a zeroed list, which borrows `cib` and the name.  `uri` is that of libvirt, or NULL for its
  * default, and `cib` is NULL outside a cluster.  A host without libvirt has no VMs of its own, and
  * a resource whose file this host cannot read is left out. */
 VRMS_MUST_CHECK int vrms_known_vms_read(const char *uri, const struct vrms_cib *cib,
@@ -46,10 +48,12 @@ void vrms_known_vms_done(struct vrms_known_vms *vms);
 const struct vrms_known_vm *vrms_known_vms_find_own(const struct vrms_known_vms *vms,
 						    const struct vrms_item *item);
 
-/* Returns -EBUSY when the item conflicts with one of another VM. */
+/* Returns -EBUSY when the item conflicts with one of another VM.  The item belongs to the
+ * definition `xml`, or with NULL it is a path that will be written.  Without asks_hosts only this
+ * host compares, and no doubt is recorded.  `error` must not be NULL. */
 VRMS_MUST_CHECK int vrms_known_vms_refuse_conflict(struct vrms_known_vms *vms,
-						   const struct vrms_item *item,
-						   struct vrms_error *error);
+						   const struct vrms_item *item, const char *xml,
+						   bool asks_hosts, struct vrms_error *error);
 
 /* Applies vrms_overlay_refuse_base() if the file of the own VM's resource has this disk. */
 VRMS_MUST_CHECK int vrms_known_vms_refuse_base(struct vrms_known_vms *vms,
@@ -59,9 +63,8 @@ VRMS_MUST_CHECK int vrms_known_vms_refuse_base(struct vrms_known_vms *vms,
 /* Whether the folder is that of an active storage pool, or libvirt's default folder for images. */
 bool vrms_known_vms_is_pool_folder(const struct vrms_known_vms *vms, const char *folder);
 
-/* Returns 1 when the folder holds a disk of any VM, 0 when not, or a negative errno. */
-VRMS_MUST_CHECK int vrms_known_vms_is_disk_folder(struct vrms_known_vms *vms, const char *folder,
-						  struct vrms_error *error);
+/* Whether the folder holds a disk of any VM. */
+bool vrms_known_vms_is_disk_folder(const struct vrms_known_vms *vms, const char *folder);
 
 /* Reads the inventory of one definition, and asks libvirt at `uri` for the paths of its volumes. */
 VRMS_MUST_CHECK int vrms_known_vm_inventory(const char *uri, const char *xml,

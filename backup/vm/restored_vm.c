@@ -47,12 +47,7 @@ static int ask_libvirt(struct vrms_restored_vm *restored_vm, struct vrms_error *
 /* Returns the definition from which the old VM starts, or NULL. */
 static const struct vrms_known_vm *find_old(const struct vrms_restored_vm *restored_vm)
 {
-	for (size_t i = 0; i < restored_vm->known.count; i++) {
-		if (restored_vm->known.rows[i].is_own) {
-			return &restored_vm->known.rows[i];
-		}
-	}
-	return NULL;
+	return restored_vm->known.count > 0 ? restored_vm->known.rows : NULL;
 }
 
 int vrms_restored_vm_probe(struct vrms_restored_vm *restored_vm, struct vrms_error *error)
@@ -365,7 +360,11 @@ static int refuse_conflicts(struct vrms_restored_vm *restored_vm,
 
 		if (rc == 0 && vrms_item_is_storage(item) && !is_new && !is_host_file &&
 		    find_placed(wanted, item->target) == NULL) {
-			rc = vrms_known_vms_refuse_conflict(&restored_vm->known, item, error);
+			/* A restore to a new place does not wait for the hosts because of a CD. */
+			bool asks_hosts = !restored_vm->is_forced && item->use != VRMS_USE_READ;
+
+			rc = vrms_known_vms_refuse_conflict(&restored_vm->known, item, xml,
+							    asks_hosts, error);
 			rc = rc < 0 ? rc : refuse_outdated_disk(restored_vm, item, error);
 		}
 	}

@@ -9,6 +9,7 @@
 #include "cli/domain/disk_guard.h"
 #include "cli/domain/hosts.h"
 #include "cli/domain/requests.h"
+#include "cluster/vm_users.h"
 #include "common/child.h"
 #include "common/file.h"
 #include "common/text.h"
@@ -269,6 +270,7 @@ int vrms_backups_restore(struct vrms_task *task, const struct vrms_managed_vm *v
 	if (command_line.count == ARGS_MAX) {
 		return vrms_error_set(task->error, -E2BIG, "%s has too many disks", vm->name);
 	}
+	setenv(VRMS_USERS_CONFIRMED, "1", 1);
 	return vrms_task_spawn(task, command_line.argv);
 }
 

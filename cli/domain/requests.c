@@ -9,6 +9,7 @@
 
 #include "cli/volume/peers.h"
 #include "cluster/verbs.h"
+#include "cluster/vm_users_here.h"
 #include "common/child.h"
 #include "common/clock.h"
 #include "common/file.h"
@@ -99,6 +100,18 @@ static int list_domains(struct vrms_request_call *call)
 	}
 	json_object_set_new(call->answer, "domains", rows);
 	return check_libvirt(call, count >= 0);
+}
+
+static int report_inventory(struct vrms_request_call *call)
+{
+	return vrms_users_answer_inventory(call->connection, call->request, call->answer,
+					   call->error);
+}
+
+static int report_users(struct vrms_request_call *call)
+{
+	vrms_users_answer(vrms_users_host(call->connection, true), call->request, call->answer);
+	return 0;
 }
 
 static int report_xml(struct vrms_request_call *call, const char *key, unsigned int flags)
@@ -275,8 +288,8 @@ static const struct handler {
     {"events", HOST, report_events},
     {"compare", HOST, compare_file},
     {"take", HOST, vrms_request_take},
-    {"inventory", MAYBE_LIBVIRT, vrms_request_inventory},
-    {"users", MAYBE_LIBVIRT, vrms_request_users},
+    {"inventory", MAYBE_LIBVIRT, report_inventory},
+    {"users", MAYBE_LIBVIRT, report_users},
     {"connect", LIBVIRT},
     {"domains", LIBVIRT, list_domains},
     {"fit", LIBVIRT, vrms_request_fit},

@@ -48,22 +48,6 @@ int vrms_request_fit(struct vrms_request_call *call);
 /* Undefines a domain, and keeps its UEFI variables and its TPM's state.  Returns 0 or -1. */
 int vrms_request_undefine(virDomainPtr domain);
 
-/* Answers with the "items" of the domain in "xml".  Each has the "kind", "use", "name", "what",
- * "target", "depth" and "format" of struct vrms_item, and says whether it is "missing", "local" by
- * vrms_path_is_local(), or "misread" because it does not have its stated format.  A disk has the
- * format that its content suggests in "found". */
-int vrms_request_inventory(struct vrms_request_call *call);
-
-/* Compares the VMs in "subjects" with this host's domains and with the VMs in "others".  A VM has a
- * "name", and its "xml", the path of its "config", or its "disks" as {path: format}, which it
- * writes unless "read_only" is set.  One of the others may be "active".  A subject may have an
- * "old" form, whose items are not compared.
- *
- * Each of the answer's "conflicts" has the "subject" with its item in "ours", and the "user" with
- * its item in "theirs" and with "active".  "listed" says that libvirt has listed its domains, and
- * "unknown" names a VM that may use more than could be read. */
-int vrms_request_users(struct vrms_request_call *call);
-
 /* Answers with the "type", "arch" and "machine" for a new domain.  The request may specify the
  * "type". */
 int vrms_request_model(struct vrms_request_call *call);

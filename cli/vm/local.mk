@@ -40,7 +40,7 @@ vrms_SOURCES += \
 	cli/vm/sync.c cli/vm/sync.h \
 	cli/vm/table.c \
 	cli/domain/requests.c cli/domain/requests.h \
-	cli/domain/requests_fit.c cli/domain/requests_users.c \
+	cli/domain/requests_fit.c \
 	cli/vm/users.c cli/vm/users.h \
 	cli/vm/commands.h
 vrms_LDADD += agents/libvrms-vm.a $(VM_LIBS) $(LIBVIRT_ADAPTER_LIBS) $(BACKUP_LIBS) $(CLI_VM_LIBS)

@@ -292,14 +292,11 @@ static int check_unshared(struct vrms_task *task, const struct vrms_xml_edit *de
 				      "nothing is reverted: %s uses %s or is based on it",
 				      vrms_field_text(users.of_path, path), path);
 	}
-	if (users.silent != NULL) {
-		vrms_task_print(task, "notes", "the libvirt of %s does not say which disks it uses",
-				users.silent);
+	if (users.unknown == NULL && users.silent == NULL) {
+		return 0;
 	}
-	return users.unknown == NULL
-		   ? 0
-		   : vrms_task_confirm(task, "it is not known whether %s uses these disks",
-				       users.unknown);
+	return vrms_task_confirm(task, "it is not known whether %s uses these disks",
+				 users.unknown ?: users.silent);
 }
 
 /* `id` is NULL for a VM outside the cluster.  A resource is found by its id alone, because

@@ -5,6 +5,7 @@
 #include "cli/domain/hosts.h"
 #include "cli/vm/fit.h"
 #include "cli/vm/sync.h"
+#include "cluster/vm_users.h"
 #include "hypervisor/overlay.h"
 #include "lvm/domain.h"
 
@@ -49,61 +50,20 @@ static json_t *list_resources(const struct vrms_task *task)
 	return rows;
 }
 
-/* A host with an older VRMS does not know the request.  It lists the paths of its domains' disks,
- * and this host compares those.  The list does not tell a disk from a CD-ROM or a shareable disk,
- * so all count as read.  What a resource writes is known from its definition. */
-static json_t *ask_for_old_host(struct vrms_task *task, const char *host, json_t *subjects)
+/* Takes over `subjects`, and the result belongs to the task. */
+static struct vrms_conflicts ask(struct vrms_task *task, json_t *subjects, int timeout_ms)
 {
-	json_t *others = json_array(), *answer = NULL;
+	json_auto_t *resources = list_resources(task);
+	const struct vrms_users_question question = {vrms_hosts_reachable(task, NULL),
+						     vrms_task_own(task, subjects), resources,
+						     timeout_ms};
+	struct vrms_conflicts found = vrms_users_find(&question);
 
-	vrms_managed_vms_ask_hosts(task);
-	const struct vrms_reply *listed = vrms_replies_find(&task->domains, host);
-
-	VRMS_EACH (row, json_object_get(listed->answer, "domains")) {
-		json_array_append_new(others,
-				      json_pack("{ss sO* sb}", "name", vrms_field_text(row, "name"),
-						"disks", json_object_get(row, "disks"), "read_only",
-						true));
+	if (found.rows != NULL) {
+		vrms_task_adopt(task, found.rows);
 	}
-	json_t *request =
-	    json_pack("{ss sO so}", "verb", "users", "subjects", subjects, "others", others);
-
-	return vrms_hosts_ask(task, NULL, NULL, request, &answer) < 0 || listed->failure != NULL
-		   ? NULL
-		   : answer;
-}
-
-/* Returns {"conflicts": [...], "unknown": VM, "silent": host}, and takes over `subjects`.  Each
- * conflict also has the "host" that has found it.  timeout_ms is 0 for the usual limit. */
-static json_t *ask(struct vrms_task *task, json_t *subjects, int timeout_ms)
-{
-	json_t *result = vrms_task_own(task, json_pack("{s[]}", "conflicts"));
-	json_t *request = json_pack("{ss sO so}", "verb", "users", "subjects",
-				    vrms_task_own(task, subjects), "others", list_resources(task));
-
-	if (timeout_ms > 0) {
-		vrms_field_set_int(request, "timeout_ms", timeout_ms);
-	}
-	const struct vrms_replies replies = vrms_hosts_ask_reachable(task, request);
-
-	VRMS_EACH_REPLY (reply, &replies) {
-		const char *host = reply->host;
-		const json_t *answer =
-		    reply->is_too_old ? ask_for_old_host(task, host, subjects) : reply->answer;
-
-		VRMS_EACH (conflict, json_object_get(answer, "conflicts")) {
-			vrms_field_set_text(conflict, "host", host);
-			json_array_append(json_object_get(result, "conflicts"), conflict);
-		}
-		json_object_set(result, "unknown", json_object_get(answer, "unknown"));
-		/* A host that only votes needs no libvirt.  One that hangs may still have domains.
-		 */
-		if (!vrms_field_true(answer, "listed") && !reply->is_offline &&
-		    (reply->failure != NULL || !vrms_host_only_votes(task->cib, host))) {
-			vrms_field_set_text(result, "silent", host);
-		}
-	}
-	return result;
+	vrms_task_own(task, found.owned);
+	return found;
 }
 
 struct vrms_users vrms_users_of_paths(struct vrms_task *task, const json_t *paths, const char *but)
@@ -113,15 +73,12 @@ struct vrms_users vrms_users_of_paths(struct vrms_task *task, const json_t *path
 	VRMS_EACH (path, paths) {
 		vrms_field_set_text(disks, json_string_value(path), "raw");
 	}
-	const json_t *result = ask(task, json_pack("[{ss so}]", "name", but, "disks", disks), 0);
-	struct vrms_users users = {vrms_task_own(task, json_object()),
-				   json_string_value(json_object_get(result, "unknown")),
-				   json_string_value(json_object_get(result, "silent"))};
+	const struct vrms_conflicts found =
+	    ask(task, json_pack("[{ss so}]", "name", but, "disks", disks), 0);
+	struct vrms_users users = {vrms_task_own(task, json_object()), found.unknown, found.silent};
 
-	VRMS_EACH (conflict, json_object_get(result, "conflicts")) {
-		json_object_set(users.of_path,
-				vrms_field_text(json_object_get(conflict, "ours"), "name"),
-				json_object_get(conflict, "user"));
+	for (size_t i = 0; i < found.count; i++) {
+		vrms_field_set_text(users.of_path, found.rows[i].ours.name, found.rows[i].user);
 	}
 	for (const struct vrms_managed_vm *at = task->vms; at != NULL; at = at->next) {
 		if (at->id != NULL && at->uuid == NULL && strcmp(at->name, but) != 0) {
@@ -133,30 +90,7 @@ struct vrms_users vrms_users_of_paths(struct vrms_task *task, const json_t *path
 
 /* ---- deciding */
 
-struct conflict {
-	const char *subject, *user, *host;
-	bool is_active; /* The other VM runs. */
-	struct vrms_item ours, theirs;
-};
-
-static struct vrms_item read_item(const json_t *row)
-{
-	return (struct vrms_item){(enum vrms_item_kind)vrms_field_int(row, "kind"),
-				  (enum vrms_item_use)vrms_field_int(row, "use"),
-				  vrms_field_text(row, "what"), vrms_field_text(row, "name")};
-}
-
-static struct conflict read_conflict(const json_t *row)
-{
-	return (struct conflict){vrms_field_text(row, "subject"),
-				 vrms_field_text(row, "user"),
-				 vrms_field_text(row, "host"),
-				 vrms_field_true(row, "active"),
-				 read_item(json_object_get(row, "ours")),
-				 read_item(json_object_get(row, "theirs"))};
-}
-
-static const char *describe(struct vrms_task *task, const struct conflict *conflict)
+static const char *describe(struct vrms_task *task, const struct vrms_conflict *conflict)
 {
 	const struct vrms_item *ours = &conflict->ours, *theirs = &conflict->theirs;
 	bool has_other_name = strcmp(ours->name, theirs->name) != 0;
@@ -171,7 +105,7 @@ static const char *describe(struct vrms_task *task, const struct conflict *confl
 
 /* A device or a port belongs to one host, so two VMs can both have it if they never meet. */
 static bool can_meet(struct vrms_task *task, const struct vrms_managed_vm *vm,
-		     const struct conflict *conflict)
+		     const struct vrms_conflict *conflict)
 {
 	const struct vrms_managed_vm *user = task->vms;
 
@@ -182,7 +116,7 @@ static bool can_meet(struct vrms_task *task, const struct vrms_managed_vm *vm,
 	       (user == NULL || !vrms_fit_is_banned(task, user, conflict->host));
 }
 
-static int refuse_storage(struct vrms_task *task, const struct conflict *conflict)
+static int refuse_storage(struct vrms_task *task, const struct vrms_conflict *conflict)
 {
 	const char *advice = conflict->ours.use == VRMS_USE_READ ? ", which runs and writes to it"
 			     : conflict->theirs.use == VRMS_USE_READ ? ", so it must not change"
@@ -199,13 +133,13 @@ int vrms_users_check_definition(struct vrms_task *task, const struct vrms_manage
 	if (vrms_vg_check_domain(xml, old, task->error) < 0) {
 		return -EPERM;
 	}
-	const json_t *result =
+	const struct vrms_conflicts found =
 	    ask(task,
 		json_pack("[{ss ss s{ss*}}]", "name", vm->name, "xml", xml, "old", "xml", old), 0);
 	json_auto_t *notes = json_object();
 
-	VRMS_EACH (row, json_object_get(result, "conflicts")) {
-		const struct conflict conflict = read_conflict(row);
+	for (size_t i = 0; i < found.count; i++) {
+		const struct vrms_conflict conflict = found.rows[i];
 		const char *text = describe(task, &conflict);
 
 		if (vrms_item_is_storage(&conflict.ours)) {
@@ -248,11 +182,13 @@ int vrms_users_check_start(struct vrms_task *task, const struct vrms_managed_vm 
 							json_object_get(info, "definition")));
 		}
 	}
-	const json_t *result =
-	    json_array_size(subjects) == 0 ? NULL : ask(task, json_incref(subjects), START_ASK_MS);
+	if (json_array_size(subjects) == 0) {
+		return 0;
+	}
+	const struct vrms_conflicts found = ask(task, json_incref(subjects), START_ASK_MS);
 
-	VRMS_EACH (row, json_object_get(result, "conflicts")) {
-		const struct conflict conflict = read_conflict(row);
+	for (size_t i = 0; i < found.count; i++) {
+		const struct vrms_conflict conflict = found.rows[i];
 
 		if (vrms_item_is_storage(&conflict.ours) &&
 		    (conflict.is_active || conflict.theirs.use == VRMS_USE_READ)) {
@@ -291,9 +227,7 @@ int vrms_users_refuse_bases(struct vrms_task *task, const struct vrms_managed_vm
 	    vrms_cib_meta(task->cib, vrms_managed_vm_resource(task, vm), VRMS_OVERLAY_ATTRIBUTE);
 
 	VRMS_EACH (row, items) {
-		struct vrms_item item = read_item(row);
-
-		item.target = vrms_field_text(row, "target");
+		struct vrms_item item = vrms_users_read_item(row);
 		int rc =
 		    vrms_overlay_refuse_base(&item, vm->config, recorded, &clones, task->error);
 

@@ -1,8 +1,5 @@
 /* users.h - keeps the commands from giving away, changing or deleting what another VM uses.
- *
- * Each host compares by its own inventory (hypervisor/inventory.h), because only that host knows
- * its pools, its links and the headers of its images.  It compares with the domains of its libvirt
- * and with the definitions of all resources.
+ * cluster/vm_users.h finds the conflicts, and this module says what each means for a command.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -12,7 +9,7 @@
 #include "cli/domain/lookup.h"
 #include "hypervisor/inventory.h"
 
-/* Gives the items of a definition on this host, as vrms_request_inventory() describes them. */
+/* Gives the items of a definition on this host, as vrms_users_answer_inventory() describes them. */
 VRMS_MUST_CHECK int vrms_users_list_items(struct vrms_task *task, const char *xml,
 					  json_t **ret_items);
 

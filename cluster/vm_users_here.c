@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The requests that list what a VM uses on this host, and which other VMs use the same. */
+#include "cluster/vm_users_here.h"
+
+#include <errno.h>
 #include <libvirt/virterror.h>
 
-#include "cli/domain/requests.h"
 #include "common/alloc.h"
+#include "common/field.h"
 #include "common/text.h"
+#include "common/utf8.h"
 #include "hypervisor/domain_xml.h"
 #include "hypervisor/local_path.h"
 #include "lvm/domain.h"
@@ -12,29 +15,29 @@
 /* An answer has a size limit, and nobody reads more conflicts than these. */
 enum { CONFLICTS_MAX = 500 };
 
-static int read_xml(const struct vrms_request_call *call, const char *xml,
-		    struct vrms_inventory *inventory)
+struct vrms_inventory_host vrms_users_host(virConnectPtr connection, bool reads_volumes)
 {
-	const struct vrms_inventory_host host = {call->connection == NULL
-						     ? NULL
-						     : vrms_inventory_find_volume,
-						 call->connection, vrms_lv_read_header};
-
-	return vrms_inventory_read(inventory, xml, "definition", &host, call->error);
+	return (struct vrms_inventory_host){connection == NULL ? NULL : vrms_inventory_find_volume,
+					    connection, reads_volumes ? vrms_lv_read_header : NULL};
 }
 
 static json_t *describe_item(const struct vrms_item *item)
 {
-	return json_pack("{si si so ss ss si}", "kind", item->kind, "use", item->use, "name",
-			 vrms_json_message("%s", item->name), "what", item->what, "target",
-			 item->target, "depth", item->depth);
+	char *name VRMS_CLEANUP(vrms_freep) = vrms_xstrdup(item->name);
+
+	vrms_utf8_mend(name);
+	return json_pack("{si si ss ss ss si}", "kind", item->kind, "use", item->use, "name", name,
+			 "what", item->what, "target", item->target, "depth", item->depth);
 }
 
-int vrms_request_inventory(struct vrms_request_call *call)
+int vrms_users_answer_inventory(virConnectPtr connection, const json_t *request, json_t *answer,
+				struct vrms_error *error)
 {
 	struct vrms_inventory inventory VRMS_CLEANUP(vrms_inventory_done) = {0};
-	json_t *rows = vrms_field_need(call->answer, "items", json_array);
-	int rc = read_xml(call, vrms_field_text(call->request, "xml"), &inventory);
+	json_t *rows = vrms_field_need(answer, "items", json_array);
+	const struct vrms_inventory_host host = vrms_users_host(connection, true);
+	int rc = vrms_inventory_read(&inventory, vrms_field_text(request, "xml"), "definition",
+				     &host, error);
 
 	VRMS_EACH_ITEM (item, &inventory) {
 		json_t *row = describe_item(item);
@@ -61,7 +64,7 @@ struct subject {
 };
 
 struct search {
-	struct vrms_request_call *call;
+	json_t *answer;
 	struct subject *subjects;
 	size_t count;
 };
@@ -75,8 +78,8 @@ static void search_done(struct search *search)
 	free(search->subjects);
 }
 
-/* Reads a VM in any of the forms that vrms_request_users() accepts. */
-static int read_vm(const struct vrms_request_call *call, json_t *vm,
+/* Reads a VM in any of the forms that vrms_users_answer() accepts. */
+static int read_vm(const struct vrms_inventory_host *host, json_t *vm,
 		   struct vrms_inventory *inventory)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
@@ -89,14 +92,14 @@ static int read_vm(const struct vrms_request_call *call, json_t *vm,
 	for (size_t i = 0; vrms_field_true(vm, "read_only") && i < inventory->count; i++) {
 		inventory->items[i].use = VRMS_USE_READ;
 	}
-	if (vrms_field_has(vm, "config")) {
-		int rc = vrms_text_read(vrms_field_text(vm, "config"), VRMS_DOMAIN_XML_BYTES_MAX,
-					&text, NULL, NULL);
-
-		return rc < 0 ? rc : read_xml(call, text, inventory);
+	if (vrms_field_has(vm, "config") &&
+	    vrms_text_read(vrms_field_text(vm, "config"), VRMS_DOMAIN_XML_BYTES_MAX, &text, NULL,
+			   NULL) < 0) {
+		return -ENOENT;
 	}
-	return vrms_field_has(vm, "xml") ? read_xml(call, vrms_field_text(vm, "xml"), inventory)
-					 : 0;
+	const char *xml = text ?: json_string_value(json_object_get(vm, "xml"));
+
+	return xml == NULL ? 0 : vrms_inventory_read(inventory, xml, "definition", host, NULL);
 }
 
 static bool had_before(const struct subject *subject, const struct vrms_item *item)
@@ -113,7 +116,7 @@ static bool had_before(const struct subject *subject, const struct vrms_item *it
 static void compare_item(const struct search *search, const char *name, bool is_active,
 			 const struct vrms_item *theirs)
 {
-	json_t *conflicts = json_object_get(search->call->answer, "conflicts");
+	json_t *conflicts = json_object_get(search->answer, "conflicts");
 
 	for (const struct subject *at = search->subjects; at < search->subjects + search->count;
 	     at++) {
@@ -123,7 +126,7 @@ static void compare_item(const struct search *search, const char *name, bool is_
 				continue;
 			}
 			if (json_array_size(conflicts) == CONFLICTS_MAX) {
-				vrms_field_set_text(search->call->answer, "unknown", name);
+				vrms_field_set_text(search->answer, "unknown", name);
 				return;
 			}
 			json_array_append_new(conflicts,
@@ -145,67 +148,75 @@ static void compare(const struct search *search, const char *name, bool is_activ
 		if (theirs->header_error < 0 && theirs->header_error != -EILSEQ &&
 		    theirs->header_error != -EMEDIUMTYPE &&
 		    (search->count == 0 || strcmp(search->subjects[0].name, name) != 0)) {
-			vrms_field_set_text(search->call->answer, "unknown", name);
+			vrms_field_set_text(search->answer, "unknown", name);
 		}
 	}
 }
 
-static void compare_domain(const struct search *search, virDomainPtr domain, bool is_active)
+static void add_domain(virDomainPtr domain, bool is_active, json_t *rows)
 {
-	struct vrms_inventory inventory VRMS_CLEANUP(vrms_inventory_done) = {0};
 	char *xml VRMS_CLEANUP(vrms_freep) =
 	    virDomainGetXMLDesc(domain, is_active ? 0 : VIR_DOMAIN_XML_INACTIVE);
 
-	if (xml == NULL ? virGetLastErrorCode() != VIR_ERR_NO_DOMAIN
-			: read_xml(search->call, xml, &inventory) < 0) {
-		vrms_field_set_text(search->call->answer, "unknown", virDomainGetName(domain));
+	/* A transient domain may have ended since it was listed. */
+	if (xml != NULL || virGetLastErrorCode() != VIR_ERR_NO_DOMAIN) {
+		json_array_append_new(rows,
+				      json_pack("{ss sb so*}", "name", virDomainGetName(domain),
+						"active", is_active, "xml", json_string(xml)));
 	}
-	compare(search, virDomainGetName(domain), is_active, &inventory);
 }
 
-/* A domain that runs may have other disks than it will have at its next start. */
-static void compare_domains(const struct search *search)
+json_t *vrms_users_list_domains(virConnectPtr connection)
 {
-	virConnectPtr connection = search->call->connection;
 	virDomainPtr *domains VRMS_CLEANUP(vrms_freep) = NULL;
 	int count = connection == NULL ? -1 : virConnectListAllDomains(connection, &domains, 0);
+	json_t *rows = count < 0 ? NULL : json_array();
 
-	json_object_set_new(search->call->answer, "listed", json_boolean(count >= 0));
 	for (int i = 0; i < count; i++) {
-		if (virDomainIsActive(domains[i]) != 0) {
-			compare_domain(search, domains[i], true);
-		}
 		if (virDomainIsPersistent(domains[i]) != 0) {
-			compare_domain(search, domains[i], false);
+			add_domain(domains[i], false, rows);
+		}
+		if (virDomainIsActive(domains[i]) != 0) {
+			add_domain(domains[i], true, rows);
 		}
 		virDomainFree(domains[i]);
 	}
+	return rows;
 }
 
-int vrms_request_users(struct vrms_request_call *call)
+void vrms_users_answer(struct vrms_inventory_host host, const json_t *request, json_t *answer)
 {
-	json_t *subjects = json_object_get(call->request, "subjects");
+	json_auto_t *domains = vrms_users_list_domains(host.context);
+	json_t *subjects = json_object_get(request, "subjects");
 	struct search search VRMS_CLEANUP(
-	    search_done) = {call,
+	    search_done) = {answer,
 			    vrms_xcalloc(json_array_size(subjects) + 1, sizeof(struct subject))};
 
-	vrms_field_need(call->answer, "conflicts", json_array);
+	vrms_field_need(answer, "conflicts", json_array);
 	VRMS_EACH (row, subjects) {
 		struct subject *subject = &search.subjects[search.count++];
 
 		/* A definition that this host lacks has no conflicts here. */
 		subject->name = vrms_field_text(row, "name");
-		(void)read_vm(call, row, &subject->inventory);
-		(void)read_vm(call, json_object_get(row, "old"), &subject->old);
+		(void)read_vm(&host, row, &subject->inventory);
+		(void)read_vm(&host, json_object_get(row, "old"), &subject->old);
 	}
-	compare_domains(&search);
-	VRMS_EACH (row, json_object_get(call->request, "others")) {
+	json_object_set_new(answer, "listed", json_boolean(domains != NULL));
+	VRMS_EACH (row, domains) {
 		struct vrms_inventory inventory VRMS_CLEANUP(vrms_inventory_done) = {0};
 
-		if (read_vm(call, row, &inventory) == 0) {
+		if (!vrms_field_has(row, "xml") || read_vm(&host, row, &inventory) < 0) {
+			vrms_field_set_text(answer, "unknown", vrms_field_text(row, "name"));
+		}
+		compare(&search, vrms_field_text(row, "name"), vrms_field_true(row, "active"),
+			&inventory);
+	}
+	VRMS_EACH (row, json_object_get(request, "others")) {
+		struct vrms_inventory inventory VRMS_CLEANUP(vrms_inventory_done) = {0};
+
+		if (read_vm(&host, row, &inventory) == 0) {
 			compare(&search, vrms_field_text(row, "name"),
 				vrms_field_true(row, "active"), &inventory);
 		}
 	}
-	return 0;
 }
