@@ -8,6 +8,7 @@ CLI_TESTS = \
 	tests/cli/backup_cluster.sh \
 	tests/cli/backup_copy.sh \
 	tests/cli/backup_device.sh \
+	tests/cli/disk_guard.sh \
 	tests/cli/backup_file_server.sh \
 	tests/cli/backup_format.sh \
 	tests/cli/backup_disk_full.sh \

@@ -14,5 +14,6 @@ EXTRA_DIST += tests/fakes/clock_step.c tests/fakes/bad_disk.c
 check_PROGRAMS += tests/fakes/vrmsd_stand_in
 tests_fakes_vrmsd_stand_in_LDADD = $(QUORUM_WATCH_LIBS)
 EXTRA_DIST += tests/fakes/cluster.py tests/fakes/stand_in.sh
-stand_in_tests = tests/cli/balancer.log tests/cli/site.log tests/cli/status.log tests/cli/metrics.log tests/lab/page-file.log
+stand_in_tests = tests/cli/disk_guard.log \
+	tests/cli/balancer.log tests/cli/site.log tests/cli/status.log tests/cli/metrics.log tests/lab/page-file.log
 $(stand_in_tests): tests/fakes/vrmsd_stand_in
