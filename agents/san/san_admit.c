@@ -118,11 +118,13 @@ static int refuse_admission(const struct vrms_san *san, const struct survey *sur
 		    survey->uncertainty.text);
 	}
 	int rc = vrms_san_note_fence(san, error);
-	return rc < 0 ? rc
-		      : vrms_error_set(error, -EACCES,
-				       "this node was fenced here: reboot it, or let it in with "
-				       "fence_vrms_scsi --action=on --plug=%s",
-				       san->node->name);
+	if (rc < 0) {
+		return rc;
+	}
+	return vrms_error_set(error, -EACCES,
+			      "this node was fenced here: reboot it, or let it in with "
+			      "fence_vrms_scsi --action=on --plug=%s",
+			      san->node->name);
 }
 
 static int begin_new_epoch(const struct vrms_san *san, struct vrms_error *error)
@@ -188,8 +190,10 @@ int vrms_san_admit(const struct vrms_san *san, bool is_unfencing, struct vrms_er
 		resolve_uncertainty(san, &survey);
 	}
 	if (survey.worst >= VRMS_SAN_UNCERTAIN) {
-		rc = is_unfencing ? begin_new_epoch(san, error)
-				  : refuse_admission(san, &survey, error);
+		if (!is_unfencing) {
+			return refuse_admission(san, &survey, error);
+		}
+		rc = begin_new_epoch(san, error);
 		if (rc < 0) {
 			return rc;
 		}
@@ -207,9 +211,11 @@ int vrms_san_renew(const struct vrms_san *san, struct vrms_error *error)
 
 	evaluate(san, &survey, VRMS_SAN_STATUS_UNKNOWN);
 	resolve_uncertainty(san, &survey);
+	if (survey.worst >= VRMS_SAN_UNCERTAIN) {
+		return refuse_admission(san, &survey, error);
+	}
 	if (survey.worst != VRMS_SAN_FORGOTTEN) {
-		return survey.worst >= VRMS_SAN_UNCERTAIN ? refuse_admission(san, &survey, error)
-							  : survey_rc;
+		return survey_rc;
 	}
 	int rc = vrms_san_each(san, register_one, &survey, error);
 	if (rc == 0) {

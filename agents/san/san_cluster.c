@@ -73,11 +73,9 @@ int vrms_san_standby_begin(const struct vrms_san *san, struct vrms_error *error)
 {
 	int rc = vrms_san_set_attribute(WAITING, "waiting", TOOL_MS, error);
 
-	if (rc < 0) {
-		return rc;
+	if (rc == 0 && !is_in_standby(san)) {
+		rc = vrms_san_set_attribute("standby", OUR_STANDBY, TOOL_MS, error);
 	}
-	rc =
-	    is_in_standby(san) ? 0 : vrms_san_set_attribute("standby", OUR_STANDBY, TOOL_MS, error);
 	if (rc < 0) {
 		return rc;
 	}

@@ -53,8 +53,10 @@ static int preempt_on_decider(const struct vrms_san *san, const struct vrms_san 
 	if (rc == 0) {
 		rc = vrms_san_run(lun, &san->access, job, error);
 	}
-	return rc < 0 ? vrms_error_wrap(error, rc, "%s", vrms_san_lun_name(lun, name, sizeof(name)))
-		      : 0;
+	if (rc < 0) {
+		return vrms_error_wrap(error, rc, "%s", vrms_san_lun_name(lun, name, sizeof(name)));
+	}
+	return 0;
 }
 
 /* On a LUN that the kernel holds, only a registered path can fence.  Pacemaker may ask a host that
@@ -82,9 +84,10 @@ static int win_race(const struct vrms_san *san, struct vrms_pr_job *job, struct 
 	if (rc == 0) {
 		rc = preempt_on_decider(san, &own, job, error);
 	}
-	return rc == -EKEYREVOKED && vrms_san_renew(&own, &ignored) == 0
-		   ? preempt_on_decider(san, &own, job, error)
-		   : rc;
+	if (rc == -EKEYREVOKED && vrms_san_renew(&own, &ignored) == 0) {
+		return preempt_on_decider(san, &own, job, error);
+	}
+	return rc;
 }
 
 /* The hosts of a cluster are taken to agree on this. */

@@ -272,9 +272,10 @@ static int postpone(const struct vrms_san *san, struct vrms_error *error)
 		return rc;
 	}
 	rc = start_process(san, false, error);
-	return rc < 0 ? rc
-		      : vrms_error_set(error, 0, "in standby until the storage answers: %s",
-				       cause.text);
+	if (rc < 0) {
+		return rc;
+	}
+	return vrms_error_set(error, 0, "in standby until the storage answers: %s", cause.text);
 }
 
 int vrms_san_unfence_self(const struct vrms_san *san, struct vrms_error *error)

@@ -286,8 +286,10 @@ static int log_in_path(const char *url, const struct vrms_san_access *access,
 	if (code <= 0 || code == SESSION_EXISTS) {
 		return code < 0 ? code : 0;
 	}
-	return code == NO_CONNECTION || code == CONNECTION_TIMEOUT || code == PDU_TIMEOUT ? -EAGAIN
-											  : -EIO;
+	if (code == NO_CONNECTION || code == CONNECTION_TIMEOUT || code == PDU_TIMEOUT) {
+		return -EAGAIN;
+	}
+	return -EIO;
 }
 
 static int log_in_lun(const struct vrms_san_lun *lun, const struct vrms_san_access *access,
@@ -313,10 +315,11 @@ int vrms_san_kernel_log_in(const struct vrms_san *san, struct vrms_error *error)
 	for (size_t i = 0; rc == 0 && i < san->luns.count; i++) {
 		struct vrms_san_wait wait = vrms_san_wait_begin(&san->luns.luns[i], &san->access);
 
+		if (vrms_san_is_kernels(wait.lun)) {
+			continue;
+		}
 		do {
-			rc = vrms_san_is_kernels(wait.lun)
-				 ? 0
-				 : log_in_lun(wait.lun, &san->access, error);
+			rc = log_in_lun(wait.lun, &san->access, error);
 		} while (vrms_san_wait_again(&wait, rc, error));
 	}
 	return rc;

@@ -28,9 +28,11 @@ static int modify(cib_t *cib, const char *text)
 {
 	xmlDoc *element VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_parse(text);
 
-	return element == NULL ? -EBADMSG
-			       : cib->cmds->modify(cib, "status", xmlDocGetRootElement(element),
-						   cib_can_create | cib_sync_call);
+	if (element == NULL) {
+		return -EBADMSG;
+	}
+	return cib->cmds->modify(cib, "status", xmlDocGetRootElement(element),
+				 cib_can_create | cib_sync_call);
 }
 
 static int change(cib_t *cib, const char *option, const char *text)

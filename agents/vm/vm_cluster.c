@@ -63,8 +63,10 @@ static int change_status(const struct vrms_vm *vm, const char *option, const cha
 	int rc = vrms_vm_run_program(vm, VRMS_ARGV(program, option, text),
 				     vrms_vm_cluster_limit_ms(vm), &result, error);
 
-	return rc < 0 || result.exit_code == 0 ? rc
-					       : vrms_error_set(error, -EIO, "%s", result.errors);
+	if (rc < 0 || result.exit_code == 0) {
+		return rc;
+	}
+	return vrms_error_set(error, -EIO, "%s", result.errors);
 }
 
 int vrms_vm_cluster_modify(const struct vrms_vm *vm, const char *xml, struct vrms_error *error)

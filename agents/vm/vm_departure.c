@@ -23,8 +23,10 @@ int vrms_vm_departure_note(const struct vrms_vm *vm, struct vrms_error *error)
 
 	int rc = make_path(vm, path);
 
-	return rc < 0 ? vrms_error_errno(error, rc, "the note of the migration's target")
-		      : vrms_vm_file_write(path, vm->call->migrate_target, error);
+	if (rc < 0) {
+		return vrms_error_errno(error, rc, "the note of the migration's target");
+	}
+	return vrms_vm_file_write(path, vm->call->migrate_target, error);
 }
 
 /* A migrate_to that outlasts the connection of a remote host is recorded after remote_node_up() has

@@ -43,9 +43,10 @@ static int query(const struct vrms_vm *vm, const char *xpath, xmlDoc **ret_answe
 		vrms_error_clear(error);
 		return 0;
 	}
-	return rc < 0 ? rc
-		      : vrms_xml_read(result.output, strlen(result.output), "cibadmin", ret_answer,
-				      error);
+	if (rc < 0) {
+		return rc;
+	}
+	return vrms_xml_read(result.output, strlen(result.output), "cibadmin", ret_answer, error);
 }
 
 static int query_target(const struct vrms_vm *vm, const char *target, xmlDoc **ret_answer,

@@ -89,7 +89,9 @@ int vrms_vm_overlays_write(const struct vrms_vm *vm, const json_t *record, struc
 	if (vrms_vm_run_program(vm, argv, timeout_ms(vm), &result, error) < 0) {
 		return -EIO;
 	}
-	return result.exit_code == 0 ? 0
-				     : vrms_error_set(error, -EIO, "crm_resource: %s",
-						      vrms_child_last_line(result.errors));
+	if (result.exit_code != 0) {
+		return vrms_error_set(error, -EIO, "crm_resource: %s",
+				      vrms_child_last_line(result.errors));
+	}
+	return 0;
 }

@@ -144,7 +144,10 @@ static int restore_from(struct vrms_vm *vm, const char *path, struct vrms_error 
 	if (rc < 0 && !vrms_vm_may_still_happen(rc) && vrms_file_rename(aside, path, &other) < 0) {
 		vrms_log(LOG_ERR, "%s", other.text);
 	}
-	return rc < 0 ? vrms_error_wrap(error, rc, "restoring %s", path) : 1;
+	if (rc < 0) {
+		return vrms_error_wrap(error, rc, "restoring %s", path);
+	}
+	return 1;
 }
 
 /* The VM has run elsewhere since the save, or a backup has replaced a disk.  A guest that resumed
@@ -173,7 +176,10 @@ int vrms_vm_restore_memory(struct vrms_vm *vm, const char *name, struct vrms_err
 		return rc;
 	}
 	if (access(path, F_OK) < 0) {
-		return errno == ENOENT ? 0 : vrms_error_errno(error, -errno, "%s", path);
+		if (errno != ENOENT) {
+			return vrms_error_errno(error, -errno, "%s", path);
+		}
+		return 0;
 	}
 	return disks_changed_ns(vm) > changed_ns(path, false) ? set_aside(path, error)
 							      : restore_from(vm, path, error);

@@ -33,9 +33,10 @@ static int run(const struct vrms_vm *vm, const char *const *argv, int64_t timeou
 	if (vrms_vm_run_program(vm, argv, timeout_ms + 1, &result, error) < 0) {
 		return -EIO;
 	}
-	return result.exit_code == 0
-		   ? 0
-		   : vrms_error_set(error, -EIO, "%s", vrms_child_last_line(result.errors));
+	if (result.exit_code != 0) {
+		return vrms_error_set(error, -EIO, "%s", vrms_child_last_line(result.errors));
+	}
+	return 0;
 }
 
 /* --- Mapping ---------------------------------------------------------------------------------- */

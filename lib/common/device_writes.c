@@ -205,9 +205,10 @@ static int check_in_flight(dev_t device, struct vrms_error *error)
 	if (writes == NULL) {
 		return vrms_error_set(error, -EIO, "sysfs does not show its writes in flight");
 	}
-	return strcmp(writes, " 0") == 0
-		   ? 0
-		   : vrms_error_set(error, -EBUSY, "writes in flight:%s", writes);
+	if (strcmp(writes, " 0") != 0) {
+		return vrms_error_set(error, -EBUSY, "writes in flight:%s", writes);
+	}
+	return 0;
 }
 
 /* ---- the test */

@@ -28,7 +28,10 @@ static int call_in_child(void (*work)(void *data), void *shared, int64_t timeout
 		vrms_fork_end(child, 0, 0);
 		return vrms_error_set(error, -ETIMEDOUT, "no answer");
 	}
-	return code == 0 ? 0 : vrms_error_set(error, -ECHILD, "a child process has died");
+	if (code != 0) {
+		return vrms_error_set(error, -ECHILD, "a child process has died");
+	}
+	return 0;
 }
 
 int vrms_fork_call(void (*work)(void *data), void *data, size_t bytes, int64_t timeout_ms,

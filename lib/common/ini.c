@@ -13,7 +13,10 @@ int vrms_ini_begin(struct vrms_ini *ini, const char *path, const char *text,
 {
 	*ini = (struct vrms_ini){.path = path, .source = text, .copy = strdup(text)};
 	ini->next = ini->copy;
-	return ini->copy == NULL ? vrms_error_set(error, -ENOMEM, "%s: out of memory", path) : 0;
+	if (ini->copy == NULL) {
+		return vrms_error_set(error, -ENOMEM, "%s: out of memory", path);
+	}
+	return 0;
 }
 
 void vrms_ini_done(struct vrms_ini *ini)

@@ -161,7 +161,10 @@ int vrms_text_read(const char *path, size_t size_max, char **ret_text, size_t *r
 	size_t size;
 	int rc = vrms_file_read(path, size_max, &text, &size, error);
 
-	rc = rc < 0 ? rc : vrms_text_clean(&text, &size, path, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_text_clean(&text, &size, path, error);
 	if (rc < 0) {
 		return rc;
 	}

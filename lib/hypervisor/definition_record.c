@@ -52,8 +52,10 @@ int vrms_record_overrule(const char *key, struct vrms_stamp recorded, struct vrm
 	char path[PATH_MAX];
 	int rc = vrms_vm_cache_path(NULL, key, "overruled", path, sizeof(path));
 
-	return rc < 0 ? vrms_error_errno(error, rc, "%s", key)
-		      : vrms_vm_file_write(path, recorded.text, error);
+	if (rc < 0) {
+		return vrms_error_errno(error, rc, "%s", key);
+	}
+	return vrms_vm_file_write(path, recorded.text, error);
 }
 
 bool vrms_record_is_overruled(const char *key, struct vrms_stamp recorded)

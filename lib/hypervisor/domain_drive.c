@@ -144,8 +144,9 @@ int vrms_domain_drive_read(const xmlNode *node, struct vrms_domain_drive *drive)
 	    .is_encrypted = vrms_xml_child(node, "encryption") != NULL ||
 			    vrms_xml_child(source, "encryption") != NULL,
 	};
-	return drive->target == NULL || drive->type == NULL || drive->path == NULL ||
-		       drive->format == NULL || drive->pool == NULL || drive->volume == NULL
-		   ? -ENOMEM
-		   : read_below(node, &drive->below);
+	if (drive->target == NULL || drive->type == NULL || drive->path == NULL ||
+	    drive->format == NULL || drive->pool == NULL || drive->volume == NULL) {
+		return -ENOMEM;
+	}
+	return read_below(node, &drive->below);
 }

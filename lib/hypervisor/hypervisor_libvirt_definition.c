@@ -107,17 +107,16 @@ static int print_mark(const char *resource, char text[MARK_BYTES], struct vrms_e
 {
 	int size = snprintf(text, MARK_BYTES, "<resource>%s</resource>", resource);
 
-	return size < 0 || size >= MARK_BYTES
-		   ? vrms_error_set(error, -ENAMETOOLONG, "resource \"%.64s...\"", resource)
-		   : 0;
+	if (size < 0 || size >= MARK_BYTES) {
+		return vrms_error_set(error, -ENAMETOOLONG, "resource \"%.64s...\"", resource);
+	}
+	return 0;
 }
 
 static int on_mark(struct vrms_libvirt_call *call, virDomainPtr domain)
 {
 	return virDomainSetMetadata(domain, VIR_DOMAIN_METADATA_ELEMENT, call->text, "vrms",
-				    VRMS_DOMAIN_MARK_SPACE, VIR_DOMAIN_AFFECT_LIVE) < 0
-		   ? -1
-		   : 0;
+				    VRMS_DOMAIN_MARK_SPACE, VIR_DOMAIN_AFFECT_LIVE);
 }
 
 static int mark(struct vrms_hypervisor *hypervisor, const char *uuid, const char *resource,

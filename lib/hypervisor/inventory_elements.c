@@ -550,5 +550,8 @@ int vrms_inventory_read(struct vrms_inventory *inventory, const char *xml, const
 	}
 	inventory->host = host;
 	walk(inventory, (struct vrms_item){0}, "", xmlDocGetRootElement(document));
-	return inventory->lacks_memory ? vrms_error_errno(error, -ENOMEM, "%s", origin) : 0;
+	if (inventory->lacks_memory) {
+		return vrms_error_errno(error, -ENOMEM, "%s", origin);
+	}
+	return 0;
 }

@@ -343,8 +343,10 @@ int vrms_overlay_refuse(const struct vrms_overlay_base *image, const char *confi
 		return refuse(image, config, overlay,
 			      "the resource's meta attribute " VRMS_OVERLAY_ATTRIBUTE, error);
 	}
-	return find_beside(image, config, overlay) ? refuse(image, config, overlay, NULL, error)
-						   : 0;
+	if (find_beside(image, config, overlay)) {
+		return refuse(image, config, overlay, NULL, error);
+	}
+	return 0;
 }
 
 int vrms_overlay_refuse_base(const struct vrms_item *disk, const char *config, const char *recorded,

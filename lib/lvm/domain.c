@@ -59,8 +59,10 @@ int vrms_lv_use_image(struct vrms_lv_use *use, const char *path, const char *for
 		struct vrms_inventory inventory VRMS_CLEANUP(vrms_inventory_done) = {0};
 
 		rc = vrms_inventory_read_image(&inventory, path, format);
-		rc = rc < 0 ? vrms_error_errno(error, rc, "%s", path)
-			    : map_new(use, &inventory, error);
+		if (rc < 0) {
+			return vrms_error_errno(error, rc, "%s", path);
+		}
+		rc = map_new(use, &inventory, error);
 	}
 	return rc;
 }
@@ -151,9 +153,10 @@ static int check_header(const json_t *segment, const char *group, const char *pa
 	if (header.backing != NULL && names_volume(header.backing, group, path)) {
 		return vrms_error_set(error, -EBUSY, "%s is the backing file of %s", path, overlay);
 	}
-	return rc == 0 || rc == -EILSEQ || rc == -EBADMSG || rc == -ENOENT
-		   ? 0
-		   : vrms_error_errno(error, rc, "reading the header of %s", overlay);
+	if (rc != 0 && rc != -EILSEQ && rc != -EBADMSG && rc != -ENOENT) {
+		return vrms_error_errno(error, rc, "reading the header of %s", overlay);
+	}
+	return 0;
 }
 
 static int check_headers(const char *group, const char *path, struct vrms_error *error)
@@ -162,7 +165,10 @@ static int check_headers(const char *group, const char *path, struct vrms_error 
 	int rc = list_first_segments(group, &segments, error);
 
 	VRMS_EACH_MEMBER (overlay, segment, segments) {
-		rc = rc < 0 ? rc : check_header(segment, group, path, error);
+		rc = check_header(segment, group, path, error);
+		if (rc < 0) {
+			return rc;
+		}
 	}
 	return rc;
 }
@@ -234,7 +240,10 @@ int vrms_vg_check_path(const char *path, struct vrms_error *error)
 	struct vrms_inventory inventory VRMS_CLEANUP(vrms_inventory_done) = {0};
 	int rc = vrms_inventory_read_image(&inventory, path, "raw");
 
-	return rc < 0 ? vrms_error_errno(error, rc, "%s", path) : check_luns(&inventory, error);
+	if (rc < 0) {
+		return vrms_error_errno(error, rc, "%s", path);
+	}
+	return check_luns(&inventory, error);
 }
 
 /* libvirt takes a disk without a format for raw. */
@@ -311,9 +320,11 @@ static int check_change(const struct vrms_item *item, const struct vrms_inventor
 static int read_domain(struct vrms_inventory *inventory, const char *xml, struct vrms_error *error)
 {
 	vrms_inventory_done(inventory);
-	return vrms_vg_is_any() ? vrms_inventory_read(inventory, xml, "the definition",
-						      &vrms_inventory_here, error)
-				: 0;
+	if (vrms_vg_is_any()) {
+		return vrms_inventory_read(inventory, xml, "the definition", &vrms_inventory_here,
+					   error);
+	}
+	return 0;
 }
 
 int vrms_vg_check_domain(const char *xml, const char *old_xml, struct vrms_error *error)
@@ -326,7 +337,9 @@ int vrms_vg_check_domain(const char *xml, const char *old_xml, struct vrms_error
 		rc = read_domain(&old, old_xml, error);
 	}
 	VRMS_EACH_ITEM (item, &inventory) {
-		rc = rc < 0 ? rc : check_change(item, &old, error);
+		if (rc == 0) {
+			rc = check_change(item, &old, error);
+		}
 	}
 	return rc < 0 ? rc : check_luns(&inventory, error);
 }
@@ -338,7 +351,10 @@ int vrms_lv_use_for_start(struct vrms_lv_use *use, const char *xml, struct vrms_
 
 	while (rc > 0) {
 		rc = read_domain(&inventory, xml, error);
-		rc = rc < 0 ? rc : map_new(use, &inventory, error);
+		if (rc < 0) {
+			return rc;
+		}
+		rc = map_new(use, &inventory, error);
 	}
 	return rc < 0 ? rc : vrms_vg_check_start(&inventory, error);
 }

@@ -165,7 +165,10 @@ int vrms_vg_check_devices(const json_t *devices, struct vrms_error *error)
 					      path);
 		}
 	}
-	return json_array_size(devices) > 0 ? 0 : vrms_error_set(error, -EINVAL, "no \"devices\"");
+	if (json_array_size(devices) == 0) {
+		return vrms_error_set(error, -EINVAL, "no \"devices\"");
+	}
+	return 0;
 }
 
 int vrms_vg_devices(const char *group, json_t *devices, struct vrms_error *error)
@@ -205,13 +208,17 @@ int vrms_vg_store(const char *group, json_t *devices, struct vrms_error *error)
 	char path[PATH_MAX];
 	int rc = name_file(group, path, error);
 
-	if (rc < 0 || text == NULL) {
-		return rc < 0 ? rc : vrms_error_set(error, -ENOMEM, "out of memory");
+	if (rc < 0) {
+		return rc;
+	}
+	if (text == NULL) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
 	if (json_array_size(devices) == 0) {
-		return unlink(path) < 0 && errno != ENOENT
-			   ? vrms_error_errno(error, -errno, "%s", path)
-			   : 0;
+		if (unlink(path) < 0 && errno != ENOENT) {
+			return vrms_error_errno(error, -errno, "%s", path);
+		}
+		return 0;
 	}
 	rc = vrms_vg_check_devices(devices, error);
 	if (rc < 0) {

@@ -37,7 +37,10 @@ int vrms_host_lock_open(struct vrms_error *error)
 	}
 	int fd = open(LOCK_FILE, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 
-	return fd < 0 ? vrms_error_errno(error, -errno, LOCK_FILE) : fd;
+	if (fd < 0) {
+		return vrms_error_errno(error, -errno, LOCK_FILE);
+	}
+	return fd;
 }
 
 bool vrms_host_lock_take_writer(int fd)
@@ -58,7 +61,10 @@ int vrms_host_lock_share_volume(int fd, const char *path, struct vrms_error *err
 {
 	int rc = set(fd, F_OFD_SETLKW, F_RDLCK, byte_of(path));
 
-	return rc < 0 ? vrms_error_errno(error, rc, LOCK_FILE) : 0;
+	if (rc < 0) {
+		return vrms_error_errno(error, rc, LOCK_FILE);
+	}
+	return 0;
 }
 
 bool vrms_host_lock_own_volume(int fd, const char *path)
@@ -70,5 +76,8 @@ int vrms_host_lock_enter_gate(int fd, const char *path, bool is_alone, struct vr
 {
 	int rc = set(fd, F_OFD_SETLKW, is_alone ? F_WRLCK : F_RDLCK, byte_of(path) + GATE_OFFSET);
 
-	return rc < 0 ? vrms_error_errno(error, rc, LOCK_FILE) : 0;
+	if (rc < 0) {
+		return vrms_error_errno(error, rc, LOCK_FILE);
+	}
+	return 0;
 }

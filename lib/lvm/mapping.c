@@ -124,10 +124,12 @@ static int list_mappings(int64_t timeout_ms, json_t **ret_mappings, struct vrms_
 					     .timeout_ms = timeout_ms};
 	int rc = vrms_child_run(&spec, &result, error);
 
-	if (rc < 0 || result.exit_code != 0) {
-		return rc < 0 ? -EIO
-			      : vrms_error_set(error, -EIO, "dmsetup: %.*s",
-					       (int)strcspn(result.errors, "\n"), result.errors);
+	if (rc < 0) {
+		return -EIO;
+	}
+	if (result.exit_code != 0) {
+		return vrms_error_set(error, -EIO, "dmsetup: %.*s",
+				      (int)strcspn(result.errors, "\n"), result.errors);
 	}
 	*ret_mappings = json_object();
 	for (char *rest = result.output, *line; (line = strsep(&rest, "\n")) != NULL;) {
@@ -168,9 +170,10 @@ int vrms_lv_unmap(const char *path, int64_t timeout_ms, struct vrms_error *error
 		return vrms_error_set(error, -EBUSY, "%s is in use by a command", path);
 	}
 	rc = list_mappings(timeout_ms, &mappings, error);
-	return json_object_get(mappings, path) == NULL
-		   ? rc
-		   : remove_mapping(&lv, true, timeout_ms, error);
+	if (json_object_get(mappings, path) == NULL) {
+		return rc;
+	}
+	return remove_mapping(&lv, true, timeout_ms, error);
 }
 
 int vrms_lv_unmap_all(struct vrms_error *error)
@@ -179,8 +182,11 @@ int vrms_lv_unmap_all(struct vrms_error *error)
 	int rc = vrms_vg_is_any() ? vrms_lv_mappings(&mappings, error) : 0;
 
 	VRMS_EACH_MEMBER (path, is_open, mappings) {
-		int one = json_is_true(is_open) ? vrms_error_set(error, -EBUSY, "%s is open", path)
-						: vrms_lv_unmap(path, VRMS_LV_UNMAP_MS, error);
+		if (json_is_true(is_open)) {
+			rc = vrms_error_set(error, -EBUSY, "%s is open", path);
+			continue;
+		}
+		int one = vrms_lv_unmap(path, VRMS_LV_UNMAP_MS, error);
 
 		rc = one < 0 ? one : rc;
 	}
@@ -245,8 +251,9 @@ static int prepare_mapping(const struct vrms_lv_use *use, json_t *devices, struc
 		if (rc < 0) {
 			return rc;
 		}
-		rc = vrms_field_has(groups, lv.group) ? 0
-						      : vrms_vg_devices(lv.group, devices, error);
+		if (!vrms_field_has(groups, lv.group)) {
+			rc = vrms_vg_devices(lv.group, devices, error);
+		}
 		json_object_set_new(groups, lv.group, json_true());
 		has_old = drop_old_mapping(use, json_string_value(path), &lv) || has_old;
 		if (rc < 0) {
@@ -261,10 +268,11 @@ static int enter_gates(const json_t *paths, bool is_alone, struct vrms_error *er
 {
 	int fd = vrms_host_lock_open(error);
 
+	if (fd < 0) {
+		return fd;
+	}
 	VRMS_EACH (path, paths) {
-		int rc = fd < 0 ? 0
-				: vrms_host_lock_enter_gate(fd, json_string_value(path), is_alone,
-							    error);
+		int rc = vrms_host_lock_enter_gate(fd, json_string_value(path), is_alone, error);
 
 		if (rc < 0) {
 			close(fd);
@@ -334,7 +342,8 @@ int vrms_lv_refresh(const char *path, struct vrms_error *error)
 		return rc;
 	}
 	rc = vrms_vg_devices(lv.group, devices, error);
-	return rc < 0
-		   ? rc
-		   : vrms_lvm_run(devices, VRMS_ARGV("lvchange", "--refresh", path), gate, error);
+	if (rc < 0) {
+		return rc;
+	}
+	return vrms_lvm_run(devices, VRMS_ARGV("lvchange", "--refresh", path), gate, error);
 }

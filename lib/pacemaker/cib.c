@@ -131,7 +131,10 @@ static int fill(struct vrms_cib *cib, struct vrms_error *error)
 	}
 	int rc = vrms_cib_add_nodes(cib, error);
 
-	return rc == -ENOMEM ? vrms_error_set(error, rc, "out of memory") : rc;
+	if (rc == -ENOMEM) {
+		return vrms_error_set(error, rc, "out of memory");
+	}
+	return rc;
 }
 
 int vrms_cib_from_tree(const xmlNode *root, const char *source, struct vrms_cib **ret_cib,

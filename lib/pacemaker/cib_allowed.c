@@ -39,10 +39,11 @@ static bool is_safe_pattern(const char *pattern)
 
 int vrms_cib_pattern_compile(const char *pattern, regex_t *ret_expression)
 {
-	return is_safe_pattern(pattern) && regcomp(ret_expression, pattern + (pattern[0] == '!'),
-						   REG_EXTENDED | REG_NOSUB) == 0
-		   ? 0
-		   : -EINVAL;
+	if (!is_safe_pattern(pattern) ||
+	    regcomp(ret_expression, pattern + (pattern[0] == '!'), REG_EXTENDED | REG_NOSUB) != 0) {
+		return -EINVAL;
+	}
+	return 0;
 }
 
 /* ---- the resources that a constraint names */

@@ -127,9 +127,11 @@ static int add_listed(struct vrms_cib *cib, struct vrms_error *error)
 		    .resource = is_remote && name != NULL ? bundle_of(cib, name) : VRMS_CIB_NONE,
 		};
 
-		rc = name == NULL ? vrms_error_set(error, -EINVAL, "%s:%d: a node has no uname",
-						   cib->source, node.line)
-				  : add_node(cib, &node);
+		if (name == NULL) {
+			return vrms_error_set(error, -EINVAL, "%s:%d: a node has no uname",
+					      cib->source, node.line);
+		}
+		rc = add_node(cib, &node);
 	}
 	return rc;
 }
@@ -158,9 +160,10 @@ int vrms_cib_add_nodes(struct vrms_cib *cib, struct vrms_error *error)
 	/* This table is large, but only the rows of the nodes that a caller asks about are ever
 	 * touched. */
 	cib->history = calloc(count * ((size_t)cib->resource_count + 1), sizeof(const xmlNode *));
-	return cib->is_node_read == NULL || cib->is_history_read == NULL || cib->history == NULL
-		   ? -ENOMEM
-		   : 0;
+	if (cib->is_node_read == NULL || cib->is_history_read == NULL || cib->history == NULL) {
+		return -ENOMEM;
+	}
+	return 0;
 }
 
 int vrms_cib_node_count(const struct vrms_cib *cib)

@@ -249,9 +249,11 @@ static int simulate_transition(const char *cib, const char *const *lost, int cou
 					     .output_max = OUTPUT_BYTES_MAX};
 	int used = OPTIONS;
 
-	if (fd < 0 || count > LOST_MAX) {
-		return fd < 0 ? vrms_error_errno(error, -errno, "copy of the CIB")
-			      : vrms_error_set(error, -E2BIG, "%d hosts lost at once", count);
+	if (fd < 0) {
+		return vrms_error_errno(error, -errno, "copy of the CIB");
+	}
+	if (count > LOST_MAX) {
+		return vrms_error_set(error, -E2BIG, "%d hosts lost at once", count);
 	}
 	snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
 	for (int i = 0; i < count; i++) {

@@ -81,7 +81,10 @@ static int take_lun(char *word, struct vrms_san_lun *lun, struct vrms_error *err
 		}
 		lun->paths[lun->path_count++] = path;
 	}
-	return lun->path_count > 0 ? 0 : vrms_error_set(error, -EINVAL, "has no portal");
+	if (lun->path_count == 0) {
+		return vrms_error_set(error, -EINVAL, "has no portal");
+	}
+	return 0;
 }
 
 int vrms_san_luns_parse(const char *text, struct vrms_san_luns *ret_luns, struct vrms_error *error)

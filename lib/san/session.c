@@ -24,9 +24,10 @@ static int add_device(const struct vrms_san_lun *lun, unsigned path,
 	int rc = vrms_kernel_add(kernel, lun->paths[path], error);
 
 	kernel->timeout_ms = MAX(access->timeout_ms << access->slowness, access->command_ms);
-	return rc < 0 || lun->id == NULL || kernel->count == 0 || strcmp(lun->id, kernel->id) == 0
-		   ? rc
-		   : vrms_error_set(error, -ESTALE, "the LUN is %s, not %s", kernel->id, lun->id);
+	if (rc < 0 || lun->id == NULL || kernel->count == 0 || strcmp(lun->id, kernel->id) == 0) {
+		return rc;
+	}
+	return vrms_error_set(error, -ESTALE, "the LUN is %s, not %s", kernel->id, lun->id);
 }
 
 int vrms_san_session_open(const struct vrms_san_lun *lun, unsigned path,
@@ -70,9 +71,11 @@ int vrms_san_session_read_keys(struct vrms_san_session *session, struct vrms_pr_
 		return vrms_error_wrap(error, -ENOTSUP, "%s",
 				       vrms_pr_reason_text(VRMS_PR_REASON_UNSUPPORTED));
 	}
-	return answer == VRMS_PR_GOOD ? 0
-				      : vrms_error_wrap(error, vrms_iscsi_errno_of(answer),
-							"READ KEYS or RESERVATION");
+	if (answer != VRMS_PR_GOOD) {
+		return vrms_error_wrap(error, vrms_iscsi_errno_of(answer),
+				       "READ KEYS or RESERVATION");
+	}
+	return 0;
 }
 
 int vrms_san_session_identify(struct vrms_san_session *session, char id[VRMS_ISCSI_ID_BYTES],
@@ -82,7 +85,10 @@ int vrms_san_session_identify(struct vrms_san_session *session, char id[VRMS_ISC
 		return vrms_iscsi_identify(session->iscsi, id, error);
 	}
 	strcpy(id, session->kernel.id);
-	return id[0] != '\0' ? 0 : vrms_error_set(error, -ENODATA, "the LUN has no identifier");
+	if (id[0] == '\0') {
+		return vrms_error_set(error, -ENODATA, "the LUN has no identifier");
+	}
+	return 0;
 }
 
 int vrms_san_session_read(struct vrms_san_session *session, struct vrms_error *error)
@@ -164,9 +170,10 @@ static int wait_for_turn(const char *id, int *ret_fd, struct vrms_error *error)
 	}
 	snprintf(path, sizeof(path), FOLDER "/paths-%.*s", (int)strcspn(id, "/"), id);
 	*ret_fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-	return *ret_fd < 0 || flock(*ret_fd, LOCK_EX) < 0
-		   ? vrms_error_errno(error, -errno, "%s", path)
-		   : 0;
+	if (*ret_fd < 0 || flock(*ret_fd, LOCK_EX) < 0) {
+		return vrms_error_errno(error, -errno, "%s", path);
+	}
+	return 0;
 }
 
 int vrms_san_kernel_run(const struct vrms_san_lun *lun, const struct vrms_san_access *access,

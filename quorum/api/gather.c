@@ -287,13 +287,14 @@ int vrms_gather_begin(struct vrms_gather *gather, const struct vrms_gather_reque
 		      request->is_from_root, "timeout_ms", (json_int_t)request->timeout_ms);
 	/* If the only host already counts as failed, the request is not sent.  The host could
 	 * otherwise act on a request that the client believes to have failed. */
-	int rc = host_count == 1 && !waits(slots)
-		     ? 0
-		     : send_message(gather, head, request->arguments, error);
 
-	if (rc < 0) {
-		forget(gather, open_request);
-		return rc;
+	if (host_count > 1 || waits(slots)) {
+		int rc = send_message(gather, head, request->arguments, error);
+
+		if (rc < 0) {
+			forget(gather, open_request);
+			return rc;
+		}
 	}
 	*ret_id = open_request->id;
 	return 0;

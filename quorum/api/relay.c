@@ -105,7 +105,10 @@ int vrms_relay_connect(const char *address, int64_t timeout_ms, struct vrms_erro
 		return vrms_error_set(error, fd, "no vrmsd listens on port %s of %s", port,
 				      address);
 	}
-	return fd < 0 ? vrms_error_errno(error, fd, "port %s of %s", port, address) : fd;
+	if (fd < 0) {
+		return vrms_error_errno(error, fd, "port %s of %s", port, address);
+	}
+	return fd;
 }
 
 /* Source: tcp(7).  A socket of another family refuses these options, and needs none of them. */
@@ -174,9 +177,10 @@ static int give_key(gnutls_session_t session, const char *identity, gnutls_datum
 	bool is_root = strcmp(identity, ROOT) == 0;
 
 	link->is_root = link->is_root && is_root;
-	return read_key(is_root ? link->keys->of_root : link->keys->of_others, ret_key, NULL) < 0
-		   ? -1
-		   : 0;
+	if (read_key(is_root ? link->keys->of_root : link->keys->of_others, ret_key, NULL) < 0) {
+		return -1;
+	}
+	return 0;
 }
 
 /* Returns a code of GnuTLS.  Only a client has a key at this point. */
@@ -195,8 +199,10 @@ static int set_credentials(struct link *link, const gnutls_datum_t *key)
 	}
 	code = gnutls_psk_set_client_credentials(link->client, link->is_root ? ROOT : OTHERS, key,
 						 GNUTLS_PSK_KEY_RAW);
-	return code < 0 ? code
-			: gnutls_credentials_set(link->session, GNUTLS_CRD_PSK, link->client);
+	if (code < 0) {
+		return code;
+	}
+	return gnutls_credentials_set(link->session, GNUTLS_CRD_PSK, link->client);
 }
 
 static int shake_hands(struct link *link, unsigned side, const gnutls_datum_t *key)
@@ -204,8 +210,14 @@ static int shake_hands(struct link *link, unsigned side, const gnutls_datum_t *k
 	int code = gnutls_init(&link->session,
 			       side | GNUTLS_NONBLOCK | GNUTLS_NO_SIGNAL | GNUTLS_NO_TICKETS);
 
-	code = code < 0 ? code : gnutls_priority_set_direct(link->session, PRIORITIES, NULL);
-	code = code < 0 ? code : set_credentials(link, side == GNUTLS_CLIENT ? key : NULL);
+	if (code < 0) {
+		return code;
+	}
+	code = gnutls_priority_set_direct(link->session, PRIORITIES, NULL);
+	if (code < 0) {
+		return code;
+	}
+	code = set_credentials(link, side == GNUTLS_CLIENT ? key : NULL);
 	if (code < 0) {
 		return code;
 	}
@@ -229,11 +241,13 @@ static int open_link(struct link *link, unsigned side, struct vrms_error *error)
 	if (code == GNUTLS_E_AGAIN) {
 		return vrms_error_set(error, -ENOTCONN, "the host has not answered in time");
 	}
-	return code == 0 ? 0
-			 : vrms_error_set(error, -ENOTCONN,
-					  "the TLS handshake has failed; is %s the same on both "
-					  "hosts? (%s)",
-					  key_path(link), gnutls_strerror(code));
+	if (code != 0) {
+		return vrms_error_set(error, -ENOTCONN,
+				      "the TLS handshake has failed; is %s the same on both "
+				      "hosts? (%s)",
+				      key_path(link), gnutls_strerror(code));
+	}
+	return 0;
 }
 
 /* ---- messages */
@@ -320,7 +334,10 @@ int vrms_relay_ask(int fd, const struct vrms_relay_keys *keys, bool is_root, con
 	}
 	link.deadline = deadline;
 	rc = send_object(&link, request, error);
-	rc = rc < 0 ? rc : receive_object(&link, REPLY_BYTES_MAX, &reply, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = receive_object(&link, REPLY_BYTES_MAX, &reply, error);
 	if (rc < 0) {
 		return rc;
 	}
@@ -344,10 +361,13 @@ int vrms_relay_ask_ring(const json_t *hosts, const json_t *request, int64_t time
 		    vrms_relay_connect(vrms_field_text(host, "address"), VRMS_RELAY_CONNECT_MS,
 				       error);
 
-		rc = fd < 0 ? fd
-			    : vrms_relay_ask(fd, &vrms_relay_keys, geteuid() == 0, request,
-					     timeout_ms, ret_reply, error);
-		if (fd >= 0 && rc != -ENOTCONN && rc != -EREMOTEIO) {
+		if (fd < 0) {
+			rc = fd;
+			continue;
+		}
+		rc = vrms_relay_ask(fd, &vrms_relay_keys, geteuid() == 0, request, timeout_ms,
+				    ret_reply, error);
+		if (rc != -ENOTCONN && rc != -EREMOTEIO) {
 			break;
 		}
 	}
@@ -367,7 +387,10 @@ int vrms_relay_answer(int fd, const struct vrms_relay_keys *keys, const char *ow
 	struct vrms_error why = {"out of memory"};
 	int rc = open_link(&link, GNUTLS_SERVER, error);
 
-	rc = rc < 0 ? rc : receive_object(&link, VRMS_IPC_BYTES_MAX, &request, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = receive_object(&link, VRMS_IPC_BYTES_MAX, &request, error);
 	if (rc < 0) {
 		return rc;
 	}

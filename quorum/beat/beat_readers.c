@@ -57,12 +57,13 @@ static int check_writes(const struct vrms_beat_readers *readers, uint32_t id,
 				      "so its release is unknown; " FORCE_HINT,
 				      id);
 	}
-	return is_writing(readers, slot)
-		   ? 0
-		   : vrms_error_set(error, -EAGAIN,
-				    "%s writes no heartbeat and could return with an older "
-				    "release: start it or remove it first; " FORCE_HINT,
-				    vrms_printable(readers->now->beats[slot].name).text);
+	if (!is_writing(readers, slot)) {
+		return vrms_error_set(error, -EAGAIN,
+				      "%s writes no heartbeat and could return with an older "
+				      "release: start it or remove it first; " FORCE_HINT,
+				      vrms_printable(readers->now->beats[slot].name).text);
+	}
+	return 0;
 }
 
 int vrms_beat_check_readers(const struct vrms_beat_readers *readers, struct vrms_error *error)

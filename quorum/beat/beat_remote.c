@@ -45,7 +45,10 @@ int vrms_beat_area_read_own(struct vrms_beat_area *san, unsigned slot, const cha
 {
 	int rc = vrms_beat_handle_read_start(san, san->header.block_bytes, error);
 
-	rc = rc < 0 ? rc : vrms_beat_handle_read_slots(san, slot, 1, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_beat_handle_read_slots(san, slot, 1, error);
 	if (rc < 0) {
 		return rc;
 	}
@@ -134,9 +137,10 @@ static int assign(struct vrms_beat_area *san, struct vrms_beat_remotes *remotes,
 	for (unsigned i = 0; index < 0 && i < remotes->count; i++) {
 		index = remotes->states[i] == VRMS_SLOT_FREE ? (int)i : index;
 	}
-	rc = index < 0 ? index
-		       : vrms_beat_area_write(san, VRMS_BEAT_SLOTS + (unsigned)index, beat,
-					      &latency_us, error);
+	if (index < 0) {
+		return index;
+	}
+	rc = vrms_beat_area_write(san, VRMS_BEAT_SLOTS + (unsigned)index, beat, &latency_us, error);
 	if (rc == 0 && header.remote_count != san->header.remote_count) {
 		rc = vrms_beat_handle_write_header(san, header, error);
 	}

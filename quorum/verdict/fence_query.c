@@ -48,9 +48,11 @@ static xmlDoc *run_xml(const char *const *argv, const char *input, const char *s
 	if (vrms_child_run(&spec, &result, error) < 0) {
 		return NULL;
 	}
-	int rc = result.exit_code != 0
-		     ? fail(subject, argv[0], result.exit_code, error)
-		     : vrms_xml_read(result.output, result.output_size, argv[0], &document, error);
+	if (result.exit_code != 0) {
+		fail(subject, argv[0], result.exit_code, error);
+		return NULL;
+	}
+	int rc = vrms_xml_read(result.output, result.output_size, argv[0], &document, error);
 
 	return rc < 0 ? NULL : document;
 }

@@ -36,7 +36,10 @@ static int read_domain(const char *config, char *name, size_t bytes, bool *ret_h
 	size_t text_bytes = 0;
 	int rc = vrms_file_read(config, VRMS_DOMAIN_XML_BYTES_MAX, &text, &text_bytes, error);
 
-	rc = rc < 0 ? rc : vrms_domain_xml_parse(text, text_bytes, config, &xml, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_domain_xml_parse(text, text_bytes, config, &xml, error);
 	if (rc < 0) {
 		return rc;
 	}

@@ -73,10 +73,11 @@ int vrms_vm_reports_send(struct vrms_vm_reports *reports, pcmk_ipc_api_t *contro
 		vrms_error_set(why, -EPERM, "left to its monitor, which has on-fail=%s", on_fail);
 		return 1;
 	}
-	int rc = controller == NULL || node[0] == '\0'
-		     ? ENOTCONN
-		     : pcmk_controld_api_fail(controller, node, holder, resource->id, NULL, "ocf",
-					      resource->provider, resource->type);
+	if (controller == NULL || node[0] == '\0') {
+		return vrms_error_set(why, -EIO, "%s", pcmk_rc_str(ENOTCONN));
+	}
+	int rc = pcmk_controld_api_fail(controller, node, holder, resource->id, NULL, "ocf",
+					resource->provider, resource->type);
 
 	if (rc != 0) {
 		return vrms_error_set(why, -EIO, "%s", pcmk_rc_str(rc));

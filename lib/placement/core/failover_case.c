@@ -36,8 +36,10 @@ int vrms_failover_fail(struct vrms_failover *failover, int first, int second)
 {
 	int count = vrms_state_fail(failover->state, first, failover->displaced, 0);
 
-	return second < 0 ? count
-			  : vrms_state_fail(failover->state, second, failover->displaced, count);
+	if (second >= 0) {
+		return vrms_state_fail(failover->state, second, failover->displaced, count);
+	}
+	return count;
 }
 
 void vrms_failover_revive(struct vrms_failover *failover, int node)
