@@ -9,7 +9,6 @@
 #include <linux/fs.h>
 #include <linux/loop.h>
 #include <scsi/sg.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
@@ -56,14 +55,12 @@ bool vrms_device_is_lasting(const char *path)
 
 char *vrms_device_attribute(dev_t device, const char *name)
 {
-	char path[128];
-	char *text;
+	char *text =
+	    vrms_file_load(PATH_MAX, "/sys/dev/block/%u:%u/%s", major(device), minor(device), name);
 
-	snprintf(path, sizeof(path), "/sys/dev/block/%u:%u/%s", major(device), minor(device), name);
-	if (vrms_file_read(path, PATH_MAX, &text, NULL, NULL) < 0) {
-		return NULL;
+	if (text != NULL) {
+		text[strcspn(text, "\n")] = '\0';
 	}
-	text[strcspn(text, "\n")] = '\0';
 	return text;
 }
 

@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <glob.h>
 #include <libgen.h>
 #include <limits.h>
 #include <linux/dm-ioctl.h>
@@ -153,12 +152,9 @@ static bool attribute_is(dev_t device, const char *name, const char *value)
 
 static size_t count_entries(dev_t device, const char *folder)
 {
-	glob_t found VRMS_CLEANUP(globfree) = {0};
-	char pattern[128];
+	glob_t found VRMS_CLEANUP(globfree) = vrms_glob(GLOB_NOSORT, "/sys/dev/block/%u:%u/%s/*",
+							major(device), minor(device), folder);
 
-	snprintf(pattern, sizeof(pattern), "/sys/dev/block/%u:%u/%s/*", major(device),
-		 minor(device), folder);
-	(void)glob(pattern, GLOB_NOSORT, NULL, &found);
 	return found.gl_pathc;
 }
 
@@ -290,16 +286,16 @@ int vrms_device_await_writes(const char *path, vrms_device_may_share *may_share,
 int vrms_device_await_stack(const char *path, const struct vrms_deadline *deadline,
 			    struct vrms_error *error)
 {
-	glob_t found VRMS_CLEANUP(globfree) = {0};
 	char name[PATH_MAX];
 	struct stat status;
 
 	if (stat(path, &status) < 0 || !S_ISBLK(status.st_mode)) {
 		return 0;
 	}
-	snprintf(name, sizeof(name), "/sys/dev/block/%u:%u/{holders/*/dev,*/partition}",
-		 major(status.st_rdev), minor(status.st_rdev));
-	(void)glob(name, GLOB_BRACE, NULL, &found);
+	glob_t found VRMS_CLEANUP(globfree) =
+	    vrms_glob(GLOB_BRACE, "/sys/dev/block/%u:%u/{holders/*/dev,*/partition}",
+		      major(status.st_rdev), minor(status.st_rdev));
+
 	for (size_t i = 0; i < found.gl_pathc; i++) {
 		snprintf(name, sizeof(name), "/dev/%s", basename(dirname(found.gl_pathv[i])));
 		int rc = vrms_device_await_stack(name, deadline, error);

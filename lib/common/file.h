@@ -5,6 +5,7 @@
 #ifndef VRMS_COMMON_FILE_H
 #define VRMS_COMMON_FILE_H
 
+#include <glob.h>
 #include <stddef.h>
 #include <sys/types.h>
 
@@ -19,6 +20,14 @@
  */
 VRMS_MUST_CHECK int vrms_file_read(const char *path, size_t size_max, char **ret_text,
 				   size_t *ret_size, struct vrms_error *error);
+
+/* Reads the file at the formatted path for a caller that needs no reason.  Returns the text, which
+ * the caller frees, or NULL. */
+char *vrms_file_load(size_t size_max, const char *format, ...) VRMS_PRINTF(2, 3);
+
+/* Lists the paths that match the formatted pattern, with the flags of glob(3).  A failure is not
+ * told from a lack of matches.  The caller releases the list with globfree(). */
+glob_t vrms_glob(int flags, const char *format, ...) VRMS_PRINTF(2, 3);
 
 /* Replaces a file: temporary file beside it, fsync, rename, fsync of the folder.
  *

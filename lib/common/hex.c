@@ -15,26 +15,19 @@ void vrms_hex_print(const uint8_t *bytes, size_t size, char *text)
 	text[2 * size] = '\0';
 }
 
+/* The caller has checked that the character is a hexadecimal digit. */
 static int hex_digit(char c)
 {
-	if (c >= '0' && c <= '9') {
+	if (c <= '9') {
 		return c - '0';
 	}
-	if (c >= 'a' && c <= 'f') {
-		return c - 'a' + 10;
-	}
-	return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
+	return c - (c >= 'a' ? 'a' : 'A') + 10;
 }
 
 int vrms_hex_parse(const char *text, uint8_t *ret_bytes, size_t size)
 {
-	if (strlen(text) != 2 * size) {
+	if (strlen(text) != 2 * size || strspn(text, "0123456789abcdefABCDEF") != 2 * size) {
 		return -EINVAL;
-	}
-	for (size_t i = 0; i < 2 * size; i++) {
-		if (hex_digit(text[i]) < 0) {
-			return -EINVAL;
-		}
 	}
 	for (size_t i = 0; i < size; i++) {
 		ret_bytes[i] = (uint8_t)(hex_digit(text[2 * i]) << 4 | hex_digit(text[2 * i + 1]));

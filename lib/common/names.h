@@ -31,7 +31,8 @@ int vrms_names_find(const struct vrms_names *names, const char *name);
 int vrms_names_add(struct vrms_names *names, const char *name);
 
 /* Returns the FNV-1a hash (Fowler, Noll, Vo), which does not resist an attacker.  It must not
- * change, because programs of different releases choose their locks by it (lvm/host_lock.c). */
+ * change, because programs of different releases choose their locks by it (lvm/host_lock.c) and
+ * name the versions of definitions in the CIB by it (pacemaker/cib_definition.c). */
 uint32_t vrms_names_hash(const char *text);
 
 #endif

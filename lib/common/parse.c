@@ -31,6 +31,16 @@ int vrms_int_parse(const char *text, int64_t minimum, int64_t maximum, int64_t *
 	return 0;
 }
 
+int64_t vrms_int_or(const char *text, int64_t minimum, int64_t maximum, int64_t fallback)
+{
+	int64_t value = 0;
+
+	if (text == NULL || vrms_int_parse(text, minimum, maximum, &value, NULL) < 0) {
+		return fallback;
+	}
+	return value;
+}
+
 int vrms_bool_parse(const char *text, bool *ret_value, struct vrms_error *error)
 {
 	static const struct {

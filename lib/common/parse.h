@@ -19,6 +19,9 @@
 VRMS_MUST_CHECK int vrms_int_parse(const char *text, int64_t minimum, int64_t maximum,
 				   int64_t *ret_value, struct vrms_error *error);
 
+/* Returns that integer, or the fallback for a text that is NULL, no integer or out of range. */
+int64_t vrms_int_or(const char *text, int64_t minimum, int64_t maximum, int64_t fallback);
+
 /* Reads yes/no, true/false, on/off, 1/0, y/n, t/f in any case.
  * Source: OCF 1.1 "boolean"; crm_is_true() of Pacemaker and ocf_is_true of resource-agents.
  */

@@ -59,14 +59,9 @@ static void take(struct vrms_printable *printable, const char *name)
 struct vrms_printable vrms_printable(const char *name)
 {
 	struct vrms_printable printable = {.columns = 0};
-	locale_t all = all_characters(), before;
+	/* Without the locale, uselocale(3) changes nothing, and only ASCII can be printed. */
+	locale_t before = uselocale(all_characters());
 
-	/* Without the locale, only ASCII can be printed. */
-	if (all == (locale_t)0) {
-		take(&printable, name);
-		return printable;
-	}
-	before = uselocale(all);
 	take(&printable, name);
 	uselocale(before);
 	return printable;

@@ -77,19 +77,18 @@ void vrms_progress_doing(const char *doing)
 
 static void *show(void *argument)
 {
-	int64_t start_ms = vrms_clock_now_ms(vrms_clock_system()), wait_ms = FIRST_MS;
+	int64_t start_ms = vrms_now_ms(), wait_ms = FIRST_MS;
 
 	(void)argument;
 	pthread_mutex_lock(&line.lock);
 	while (!line.is_ending) {
-		uint64_t done_bytes, total_bytes;
 		struct timespec until = vrms_timespec_in(CLOCK_REALTIME, wait_ms);
 		char text[80];
 
 		pthread_cond_timedwait(&line.wake, &line.lock, &until);
-		done_bytes = atomic_load(&line.done_bytes);
-		total_bytes = atomic_load(&line.total_bytes);
-		int64_t took_ms = vrms_clock_now_ms(vrms_clock_system()) - start_ms;
+		uint64_t done_bytes = atomic_load(&line.done_bytes);
+		uint64_t total_bytes = atomic_load(&line.total_bytes);
+		int64_t took_ms = vrms_now_ms() - start_ms;
 
 		if (line.doing != NULL) {
 			fprintf(stderr, "\r\033[K%s: %s, %" PRId64 " s", line.what, line.doing,

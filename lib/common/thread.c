@@ -37,6 +37,9 @@ int vrms_thread_start(const struct vrms_thread_job *job, bool *is_realtime, pthr
 	if (rc < 0) {
 		return vrms_error_errno(error, rc, "thread");
 	}
+	if (ret_thread == NULL) {
+		return -pthread_detach(thread);
+	}
 	*ret_thread = thread;
 	return 0;
 }

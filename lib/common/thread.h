@@ -24,7 +24,7 @@ struct vrms_thread_job {
  *
  * is_realtime: NULL: as the caller.  Whether SCHED_RR is wanted; set to false, and the thread runs
  *              as the caller, when the kernel refuses it.
- * ret_thread:  to be joined or detached.
+ * ret_thread:  to be joined; NULL detaches the thread.
  * Returns 0 or a negative errno (source: pthread_create(3)).
  */
 VRMS_MUST_CHECK int vrms_thread_start(const struct vrms_thread_job *job, bool *is_realtime,

@@ -126,6 +126,18 @@ static inline xmlNode *vrms_xml_walk(const xmlNode *root, const xmlNode *at)
 	return (xmlNode *)at;
 }
 
+/* Works like vrms_xml_find(), but searches `top` itself and all elements below it. */
+static inline xmlNode *vrms_xml_search(const xmlNode *top, const char *name, const char *attribute,
+				       const char *value)
+{
+	const xmlNode *at = value == NULL ? NULL : top;
+
+	while (at != NULL && !(vrms_xml_is_named(at, name) && vrms_xml_has(at, attribute, value))) {
+		at = vrms_xml_walk(top, at);
+	}
+	return (xmlNode *)at;
+}
+
 /* Returns the element's line in the parsed text, or 0 when that is not known. */
 static inline int vrms_xml_line(const xmlNode *element)
 {

@@ -85,14 +85,13 @@ int vrms_xml_read_without(const char *text, size_t bytes, const char *source,
 			  struct vrms_error *error)
 {
 	struct reading reading = {.is_unwanted = is_unwanted};
-	xmlParserCtxt *context;
-	xmlDoc *document;
 	int rc = 0;
 
 	if (bytes > INT_MAX) {
 		return vrms_error_set(error, -EFBIG, "%s: larger than 2 GiB", source);
 	}
-	context = xmlNewParserCtxt();
+	xmlParserCtxt *context = xmlNewParserCtxt();
+
 	if (context == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
@@ -102,9 +101,10 @@ int vrms_xml_read_without(const char *text, size_t bytes, const char *source,
 	if (is_unwanted != NULL) {
 		context->sax->endElementNs = on_element_end;
 	}
-	document = xmlCtxtReadMemory(context, text, (int)bytes, source, NULL,
-				     XML_PARSE_NOERROR | XML_PARSE_NOWARNING | XML_PARSE_NONET |
-					 XML_PARSE_HUGE | XML_PARSE_BIG_LINES | XML_PARSE_NOBLANKS);
+	xmlDoc *document =
+	    xmlCtxtReadMemory(context, text, (int)bytes, source, NULL,
+			      XML_PARSE_NOERROR | XML_PARSE_NOWARNING | XML_PARSE_NONET |
+				  XML_PARSE_HUGE | XML_PARSE_BIG_LINES | XML_PARSE_NOBLANKS);
 	if (document == NULL || reading.refusal != NULL) {
 		rc = report(context, context->input == NULL ? 0 : context->input->line, source,
 			    error);

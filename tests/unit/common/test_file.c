@@ -237,7 +237,22 @@ START_TEST(a_file_can_be_removed_twice_but_a_folder_cannot)
 }
 END_TEST
 
-UNIT_MAIN("file", a_file_can_be_removed_twice_but_a_folder_cannot, what_is_written_is_read,
+START_TEST(a_formatted_path_is_read_and_listed)
+{
+	glob_t one VRMS_CLEANUP(globfree) = vrms_glob(GLOB_BRACE, "/proc/%s/{com?,none}", "self");
+	glob_t none VRMS_CLEANUP(globfree) = vrms_glob(0, "/proc/self/none*");
+	char *text VRMS_CLEANUP(vrms_freep) = vrms_file_load(64, "/proc/%s/comm", "self");
+
+	ck_assert_uint_eq(one.gl_pathc, 1);
+	ck_assert_uint_eq(none.gl_pathc, 0);
+	ck_assert_ptr_nonnull(text);
+	ck_assert_ptr_null(vrms_file_load(1, "%s", one.gl_pathv[0]));
+	ck_assert_ptr_null(vrms_file_load(64, "/proc/self/none"));
+}
+END_TEST
+
+UNIT_MAIN("file", a_formatted_path_is_read_and_listed,
+	  a_file_can_be_removed_twice_but_a_folder_cannot, what_is_written_is_read,
 	  a_failed_write_leaves_the_old_file_and_nothing_else,
 	  a_pipe_or_device_is_written_to_and_stays_one, larger_than_allowed_is_refused,
 	  a_file_that_is_known_to_be_too_large_is_not_read,

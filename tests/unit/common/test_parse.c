@@ -228,7 +228,17 @@ START_TEST(a_missing_text_matches_no_word_and_no_prefix)
 }
 END_TEST
 
-UNIT_MAIN("parse", a_missing_text_matches_no_word_and_no_prefix,
+START_TEST(a_missing_or_wrong_integer_gives_the_fallback)
+{
+	ck_assert_int_eq(vrms_int_or("9", 1, 9, -1), 9);
+	ck_assert_int_eq(vrms_int_or("10", 1, 9, -1), -1);
+	ck_assert_int_eq(vrms_int_or("9s", 1, 9, -1), -1);
+	ck_assert_int_eq(vrms_int_or(NULL, 1, 9, -1), -1);
+}
+END_TEST
+
+UNIT_MAIN("parse", a_missing_or_wrong_integer_gives_the_fallback,
+	  a_missing_text_matches_no_word_and_no_prefix,
 	  a_list_is_split_at_blanks_and_a_long_word_is_cut, integers_are_read_whole,
 	  what_is_not_quite_an_integer_is_refused, integers_outside_the_limits_are_a_range_error,
 	  the_text_quotes_the_input, booleans_in_every_spelling_of_the_cluster,

@@ -25,6 +25,12 @@ static void *note_policy(void *context)
 	return NULL;
 }
 
+static void *write_message(void *fd)
+{
+	(void)!write(*(int *)fd, &(char){MESSAGE}, 1);
+	return NULL;
+}
+
 static void *sleep_long(void *context)
 {
 	(void)context;
@@ -157,7 +163,19 @@ START_TEST(a_child_hears_its_parents_end)
 }
 END_TEST
 
-UNIT_MAIN("thread", a_thread_has_the_scheduling_of_its_caller,
+START_TEST(a_thread_runs_without_a_handle)
+{
+	int fds[2];
+	const struct vrms_thread_job job = {write_message, &fds[1], STACK_BYTES};
+	char word;
+
+	ck_assert_int_eq(pipe(fds), 0);
+	ck_assert_int_eq(vrms_thread_start(&job, NULL, NULL, NULL), 0);
+	ck_assert_int_eq(read(fds[0], &word, 1), 1);
+}
+END_TEST
+
+UNIT_MAIN("thread", a_thread_runs_without_a_handle, a_thread_has_the_scheduling_of_its_caller,
 	  a_realtime_thread_is_one_or_says_that_it_is_not,
 	  where_realtime_is_refused_it_runs_all_the_same, a_stack_that_is_too_small_is_an_error,
 	  a_thread_that_does_not_end_is_left_behind_in_time,

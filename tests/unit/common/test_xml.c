@@ -140,7 +140,21 @@ START_TEST(a_document_that_lacks_a_change_is_not_printed)
 }
 END_TEST
 
-UNIT_MAIN("xml", children_are_found_by_name_and_attribute, a_loop_may_remove_its_child,
-	  a_comment_is_no_text, texts_and_values_are_escaped,
+START_TEST(a_search_covers_its_top_and_all_below_it)
+{
+	xmlDoc *tree VRMS_CLEANUP(xmlFreeDocp) =
+	    vrms_xml_parse("<a><b id='1'><c id='1'/></b><d id='2'/></a>");
+	xmlNode *top = vrms_xml_child(xmlDocGetRootElement(tree), "b");
+
+	ck_assert_ptr_eq(vrms_xml_search(top, NULL, "id", "1"), top);
+	ck_assert_ptr_eq(vrms_xml_search(top->parent, "c", "id", "1"), top->children);
+	ck_assert_ptr_null(vrms_xml_search(top, NULL, "id", "2"));
+	ck_assert_ptr_null(vrms_xml_search(top, NULL, "id", NULL));
+	ck_assert_ptr_null(vrms_xml_search(NULL, NULL, "id", "1"));
+}
+END_TEST
+
+UNIT_MAIN("xml", a_search_covers_its_top_and_all_below_it, children_are_found_by_name_and_attribute,
+	  a_loop_may_remove_its_child, a_comment_is_no_text, texts_and_values_are_escaped,
 	  children_and_copies_keep_the_namespace, a_document_is_printed_with_its_declaration,
 	  no_element_is_accepted_everywhere, a_document_that_lacks_a_change_is_not_printed)
