@@ -35,16 +35,15 @@ struct vrms_version vrms_record_version(const json_t *record)
 struct vrms_definition_copy vrms_record_read_copy(const char *path)
 {
 	const char *file = basename(path), *ending = strrchr(file, '.') ?: file;
-	char *xml VRMS_CLEANUP(vrms_freep) = NULL;
 	char record_path[PATH_MAX];
 
 	snprintf(record_path, sizeof(record_path), "%.*s.state/%.*s.json", (int)(file - path), path,
 		 (int)(ending - file), file);
 	json_auto_t *record = json_load_file(record_path, 0, NULL);
-	int rc = vrms_file_read(path, VRMS_DOMAIN_XML_BYTES_MAX, &xml, NULL, NULL);
+	char *xml VRMS_CLEANUP(vrms_freep) = vrms_file_load(VRMS_DOMAIN_XML_BYTES_MAX, "%s", path);
 
 	return (struct vrms_definition_copy){vrms_record_stamp(record),
-					     vrms_record_stamp_of(0, rc < 0 ? "" : xml)};
+					     vrms_record_stamp_of(0, xml ?: "")};
 }
 
 int vrms_record_overrule(const char *key, struct vrms_stamp recorded, struct vrms_error *error)

@@ -25,7 +25,7 @@ static xmlNode *find_entry(const xmlNode *domain, const char *name)
 
 static void complete_interface(xmlNode *interface)
 {
-	const xmlNode *port = vrms_xml_child(interface, "virtualport");
+	xmlNode *port = vrms_xml_child(interface, "virtualport");
 	const char *id = vrms_xml_has(port, "type", "802.1Qbg")      ? "instanceid"
 			 : vrms_xml_has(port, "type", "openvswitch") ? "interfaceid"
 								     : NULL;
@@ -37,9 +37,7 @@ static void complete_interface(xmlNode *interface)
 		vrms_xml_set(vrms_xml_ensure(interface, "mac"), "address", text);
 	}
 	if (id != NULL && vrms_xml_get(vrms_xml_child(port, "parameters"), id) == NULL) {
-		vrms_xml_set(vrms_xml_ensure(vrms_xml_child(interface, "virtualport"),
-					     "parameters"),
-			     id, draw_uuid(text));
+		vrms_xml_set(vrms_xml_ensure(port, "parameters"), id, draw_uuid(text));
 	}
 }
 

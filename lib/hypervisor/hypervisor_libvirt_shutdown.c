@@ -48,16 +48,13 @@ static int run_shutdown(struct vrms_worker_job *job)
 	return vrms_libvirt_run_separately(shutdown->uri, &shutdown->id, job, shut_down);
 }
 
-/* Waits for the pending request.  If it has ended, *ret_is_done is set and its result is
+/* Waits for the pending request.  If it has ended, libvirt->shutdown is cleared and its result is
  * returned. */
-static int collect(struct vrms_libvirt *libvirt, int64_t deadline_ms, bool *ret_is_done,
-		   struct vrms_error *error)
+static int collect(struct vrms_libvirt *libvirt, int64_t deadline_ms, struct vrms_error *error)
 {
 	struct vrms_worker_job *job = libvirt->shutdown;
 
-	*ret_is_done =
-	    vrms_worker_wait(libvirt->shutdowns, libvirt->clock, deadline_ms, false) == 0;
-	if (!*ret_is_done) {
+	if (vrms_worker_wait(libvirt->shutdowns, libvirt->clock, deadline_ms, false) != 0) {
 		return vrms_error_set(error, -EINPROGRESS, "the guest's agent has been asked");
 	}
 	int rc = job->rc;
@@ -73,11 +70,10 @@ int vrms_libvirt_shut_down(struct vrms_hypervisor *hypervisor, const char *uuid,
 			   struct vrms_error *error)
 {
 	struct vrms_libvirt *libvirt = vrms_libvirt_of(hypervisor);
-	bool is_done = true;
 
 	if (libvirt->shutdown != NULL) {
-		int rc = collect(libvirt, 0, &is_done, error);
-		if (!is_done) {
+		int rc = collect(libvirt, 0, error);
+		if (libvirt->shutdown != NULL) {
 			return rc;
 		}
 	}
@@ -95,5 +91,5 @@ int vrms_libvirt_shut_down(struct vrms_hypervisor *hypervisor, const char *uuid,
 		return vrms_error_errno(error, rc, "a thread for the shutdown");
 	}
 	libvirt->shutdown = &shutdown->job;
-	return collect(libvirt, hypervisor->deadline_ms, &is_done, error);
+	return collect(libvirt, hypervisor->deadline_ms, error);
 }

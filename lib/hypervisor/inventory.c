@@ -164,16 +164,16 @@ static const char *key_of_device(struct vrms_inventory *inventory, const char *n
 static const char *identify_scsi_device(struct vrms_inventory *inventory, const char *name,
 					const struct stat *status)
 {
-	char *wwid VRMS_CLEANUP(vrms_freep) = NULL;
 	const char *folder =
 	    S_ISCHR(status->st_mode)
 		? TEXT("/sys/dev/char/%u:%u/device", major(status->st_rdev), minor(status->st_rdev))
 	    : after(name, "/sys/bus/scsi/devices/") != NULL ? name
 							    : NULL;
 
-	if (folder == NULL ||
-	    vrms_file_read(TEXT("%s/wwid", folder), PATH_MAX, &wwid, NULL, NULL) < 0 ||
-	    strcspn(wwid, "\n") == 0) {
+	char *wwid VRMS_CLEANUP(vrms_freep) =
+	    folder == NULL ? NULL : vrms_file_load(PATH_MAX, "%s/wwid", folder);
+
+	if (wwid == NULL || strcspn(wwid, "\n") == 0) {
 		return NULL;
 	}
 	return TEXT("wwid %.*s", (int)strcspn(wwid, "\n"), wwid);

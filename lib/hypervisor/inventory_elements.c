@@ -3,7 +3,6 @@
  * applies it.  tests/unit/hypervisor/test_inventory_schema.c compares it with libvirt's schema. */
 #include <errno.h>
 #include <fnmatch.h>
-#include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
@@ -170,23 +169,15 @@ static void read_endpoint(struct vrms_inventory *inventory, struct vrms_item ite
 	vrms_inventory_put(inventory, item);
 }
 
-static unsigned long number_of(const xmlNode *element, const char *name, int base)
-{
-	return strtoul(vrms_xml_get(element, name) ?: "0", NULL, base);
-}
-
 /* Returns the node of the first USB device whose uevent has this text, or NULL. */
 static const char *find_usb(struct vrms_inventory *inventory, const char *product)
 {
-	glob_t found VRMS_CLEANUP(globfree) = {0};
+	glob_t found VRMS_CLEANUP(globfree) = vrms_glob(0, "/sys/bus/usb/devices/*/uevent");
 
-	(void)glob("/sys/bus/usb/devices/*/uevent", 0, NULL, &found);
 	for (size_t i = 0; i < found.gl_pathc; i++) {
-		char *text VRMS_CLEANUP(vrms_freep) = NULL;
-		const char *name =
-		    vrms_file_read(found.gl_pathv[i], PATH_MAX, &text, NULL, NULL) < 0
-			? NULL
-			: strstr(text, "DEVNAME=");
+		char *text VRMS_CLEANUP(vrms_freep) =
+		    vrms_file_load(PATH_MAX, "%s", found.gl_pathv[i]);
+		const char *name = strstr(text ?: "", "DEVNAME=");
 
 		if (name != NULL && strstr(text, product) != NULL) {
 			name += strlen("DEVNAME=");
@@ -201,12 +192,12 @@ static void name_usb(struct vrms_inventory *inventory, struct vrms_item *item,
 		     const xmlNode *source)
 {
 	const xmlNode *address = vrms_xml_child(source, "address");
-	unsigned long vendor = number_of(vrms_xml_child(source, "vendor"), "id", 0);
-	unsigned long product = number_of(vrms_xml_child(source, "product"), "id", 0);
+	unsigned long vendor = vrms_inventory_number(vrms_xml_child(source, "vendor"), "id");
+	unsigned long product = vrms_inventory_number(vrms_xml_child(source, "product"), "id");
 
 	if (address != NULL) {
-		item->name = TEXT("/dev/bus/usb/%03lu/%03lu", number_of(address, "bus", 0),
-				  number_of(address, "device", 0));
+		item->name = TEXT("/dev/bus/usb/%03lu/%03lu", vrms_inventory_number(address, "bus"),
+				  vrms_inventory_number(address, "device"));
 		return;
 	}
 	item->name = inventory->host == NULL
@@ -234,10 +225,11 @@ static void read_hostdev(struct vrms_inventory *inventory, struct vrms_item item
 		item.what = "LUN";
 		item.name = vrms_inventory_uri(inventory, source);
 	} else if (adapter != NULL) {
-		item.name =
-		    TEXT("/sys/bus/scsi/devices/%s:%lu:%lu:%lu",
-			 adapter + strcspn(adapter, "0123456789"), number_of(address, "bus", 0),
-			 number_of(address, "target", 0), number_of(address, "unit", 0));
+		item.name = TEXT("/sys/bus/scsi/devices/%s:%lu:%lu:%lu",
+				 adapter + strcspn(adapter, "0123456789"),
+				 vrms_inventory_number(address, "bus"),
+				 vrms_inventory_number(address, "target"),
+				 vrms_inventory_number(address, "unit"));
 	} else if (vrms_xml_get(address, "uuid") != NULL) {
 		item.name = TEXT("/sys/bus/mdev/devices/%s", vrms_xml_get(address, "uuid"));
 	} else if (vrms_xml_get(address, "device") != NULL ||

@@ -35,4 +35,10 @@ void vrms_inventory_read_tpm(struct vrms_inventory *inventory, struct vrms_item 
 /* Returns the path in sysfs of the PCI device with this <address>. */
 const char *vrms_inventory_pci_path(struct vrms_inventory *inventory, const xmlNode *address);
 
+/* Reads an attribute as a decimal, octal or hexadecimal number.  A missing one is 0. */
+static inline unsigned long vrms_inventory_number(const xmlNode *element, const char *name)
+{
+	return strtoul(vrms_xml_get(element, name) ?: "0", NULL, 0);
+}
+
 #endif

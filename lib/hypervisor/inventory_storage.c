@@ -3,9 +3,9 @@
  * variables and the state of a TPM. */
 #include <errno.h>
 #include <jansson.h>
-#include <stdlib.h>
 
 #include "common/file.h"
+#include "common/word_list.h"
 #include "common/xml_read.h"
 #include "hypervisor/domain_xml.h"
 #include "hypervisor/image_header.h"
@@ -36,29 +36,25 @@ const char *vrms_inventory_uri(struct vrms_inventory *inventory, const xmlNode *
 		    snapshot != NULL ? "@" : "", snapshot ?: "");
 }
 
-static unsigned long number_of(const xmlNode *element, const char *name)
-{
-	return strtoul(vrms_xml_get(element, name) ?: "0", NULL, 0);
-}
-
 const char *vrms_inventory_pci_path(struct vrms_inventory *inventory, const xmlNode *address)
 {
-	return TEXT("/sys/bus/pci/devices/%04lx:%02lx:%02lx.%lx", number_of(address, "domain"),
-		    number_of(address, "bus"), number_of(address, "slot"),
-		    number_of(address, "function"));
+	return TEXT("/sys/bus/pci/devices/%04lx:%02lx:%02lx.%lx",
+		    vrms_inventory_number(address, "domain"), vrms_inventory_number(address, "bus"),
+		    vrms_inventory_number(address, "slot"),
+		    vrms_inventory_number(address, "function"));
 }
 
 /* libvirt keeps the definition of an active pool below /run, inside a <poolstate>, and that of a
  * persistent pool below /etc (storageStateInitialize()). */
-static xmlDoc *read_pool(struct vrms_inventory *inventory, const char *pool)
+static xmlDoc *read_pool(const char *pool)
 {
 	static const char *const folders[] = {"/run/libvirt/storage", "/etc/libvirt/storage"};
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(folders) && strchr(pool, '/') == NULL; i++) {
-		char *text VRMS_CLEANUP(vrms_freep) = NULL;
+		char *text VRMS_CLEANUP(vrms_freep) =
+		    vrms_file_load(VRMS_DOMAIN_XML_BYTES_MAX, "%s/%s.xml", folders[i], pool);
 
-		if (vrms_file_read(TEXT("%s/%s.xml", folders[i], pool), VRMS_DOMAIN_XML_BYTES_MAX,
-				   &text, NULL, NULL) == 0) {
+		if (text != NULL) {
 			return vrms_xml_parse(text);
 		}
 	}
@@ -70,7 +66,7 @@ static const char *find_volume(struct vrms_inventory *inventory, const char *nam
 			       const char *volume)
 {
 	const struct vrms_inventory_host *host = inventory->host;
-	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = read_pool(inventory, name);
+	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = read_pool(name);
 	const xmlNode *root = document == NULL ? NULL : xmlDocGetRootElement(document);
 	const xmlNode *pool = vrms_xml_child(root, "pool") ?: root;
 	const char *type = TEXT(" %s ", vrms_xml_get(pool, "type") ?: "");
@@ -145,14 +141,14 @@ static const char *name_from_json(struct vrms_inventory *inventory, const char *
 static const char *name_from_header(struct vrms_inventory *inventory, const char *image,
 				    const char *name)
 {
-	if (strncmp(name, "json:", strlen("json:")) == 0) {
+	if (vrms_starts_with(name, "json:")) {
 		name = name_from_json(inventory, name);
 	}
-	if (strncmp(name, "rbd:", strlen("rbd:")) == 0) {
+	if (vrms_starts_with(name, "rbd:")) {
 		name += strlen("rbd:");
 		return TEXT("rbd:///%.*s", (int)strcspn(name, ":"), name);
 	}
-	if (strncmp(name, "file:", strlen("file:")) == 0) {
+	if (vrms_starts_with(name, "file:")) {
 		name += strlen("file:");
 	} else if (name[strcspn(name, ":/")] == ':') {
 		return TEXT("%s", name);

@@ -4,7 +4,6 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fnmatch.h>
-#include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -120,11 +119,11 @@ void vrms_overlay_forget(const char *path)
 
 static bool names_raw_disk(const char *config, const char *file)
 {
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	char *text VRMS_CLEANUP(vrms_freep) =
+	    vrms_file_load(VRMS_DOMAIN_XML_BYTES_MAX, "%s", config);
 	struct vrms_inventory inventory VRMS_CLEANUP(vrms_inventory_done) = {0};
 
-	if (vrms_file_read(config, VRMS_DOMAIN_XML_BYTES_MAX, &text, NULL, NULL) < 0 ||
-	    vrms_inventory_read(&inventory, text, config, NULL, NULL) < 0) {
+	if (text == NULL || vrms_inventory_read(&inventory, text, config, NULL, NULL) < 0) {
 		return false;
 	}
 	VRMS_EACH_ITEM (item, &inventory) {
@@ -140,14 +139,11 @@ static bool names_raw_disk(const char *config, const char *file)
  * file that looks like an overlay. */
 static bool is_raw_disk(const char *config, const char *file)
 {
-	char pattern[PATH_MAX + 8];
-	glob_t found VRMS_CLEANUP(globfree) = {0};
 	bool is_raw = false;
 	const char *slash = strrchr(config, '/');
+	glob_t found VRMS_CLEANUP(globfree) =
+	    vrms_glob(0, "%.*s/*.xml", slash == NULL ? 0 : (int)(slash - config), config);
 
-	(void)snprintf(pattern, sizeof(pattern), "%.*s/*.xml",
-		       slash == NULL ? 0 : (int)(slash - config), config);
-	(void)glob(pattern, 0, NULL, &found);
 	for (size_t i = 0; i < found.gl_pathc && !is_raw; i++) {
 		is_raw = names_raw_disk(found.gl_pathv[i], file);
 	}

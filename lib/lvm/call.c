@@ -14,6 +14,7 @@
 #include "common/clock.h"
 #include "common/field.h"
 #include "common/file.h"
+#include "common/word_list.h"
 #include "lvm/group.h"
 
 enum {
@@ -63,7 +64,7 @@ static int set_error(const char *command, const struct vrms_child_result *result
 		line += strspn(line, " ");
 		if (line[0] != '\0' && strstr(line, "WARNING:") == NULL &&
 		    strstr(line, " leaked on ") == NULL) {
-			json_array_append_new(lines, json_string(line));
+			vrms_field_append(lines, line);
 		}
 	}
 	char *text VRMS_CLEANUP(vrms_freep) = vrms_lvm_join(lines, "", " ");
@@ -169,13 +170,9 @@ int64_t vrms_lvm_number(const json_t *row, const char *field)
 static const char *our_tag(const char *tags)
 {
 	static const char *const ours[] = {VRMS_LV_READY, VRMS_LV_NEW, VRMS_LV_DIRTY, VRMS_LV_GONE};
-	json_auto_t *all = json_sprintf(",%s,", tags);
 
-	for (size_t i = 0; all != NULL && i < VRMS_COUNT_OF(ours); i++) {
-		char one[32];
-
-		snprintf(one, sizeof(one), ",%s,", ours[i]);
-		if (strstr(json_string_value(all), one) != NULL) {
+	for (size_t i = 0; i < VRMS_COUNT_OF(ours); i++) {
+		if (vrms_text_has_word(tags, ",", ours[i])) {
 			return ours[i];
 		}
 	}

@@ -120,7 +120,6 @@ int vrms_lv_read_header(const struct vrms_item *image, struct vrms_image_header 
 {
 	static json_t *groups;
 	json_auto_t *path = strcmp(image->format, "qcow2") == 0 ? vrms_lv_of_item(image) : NULL;
-	struct vrms_error error;
 	struct vrms_lv lv;
 
 	if (path == NULL || vrms_lv_read(json_string_value(path), &lv, NULL) < 0) {
@@ -129,7 +128,7 @@ int vrms_lv_read_header(const struct vrms_item *image, struct vrms_image_header 
 	groups = groups ?: json_object();
 	if (json_object_get(groups, lv.group) == NULL) {
 		json_auto_t *listed = NULL;
-		int rc = list_first_segments(lv.group, &listed, &error);
+		int rc = list_first_segments(lv.group, &listed, NULL);
 
 		json_object_set(groups, lv.group, rc < 0 ? json_null() : listed);
 	}

@@ -3,7 +3,6 @@
 
 #include <ctype.h>
 #include <errno.h>
-#include <glob.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
@@ -131,16 +130,15 @@ uint64_t vrms_lv_bytes_for(uint64_t disk_bytes)
 
 json_t *vrms_vg_names(void)
 {
-	glob_t found VRMS_CLEANUP(globfree) = {0};
+	glob_t found VRMS_CLEANUP(globfree) = vrms_glob(0, "%s/*.json", VRMS_VG_FOLDER);
 	json_t *names = json_array();
 
-	(void)glob(VRMS_VG_FOLDER "/*.json", 0, NULL, &found);
 	for (size_t i = 0; i < found.gl_pathc; i++) {
 		char *name = found.gl_pathv[i] + sizeof(VRMS_VG_FOLDER);
 
 		*strrchr(name, '.') = '\0';
 		if (vrms_vg_check_name(name, VRMS_VG_NAME_MAX, NULL) == 0) {
-			json_array_append_new(names, json_string(name));
+			vrms_field_append(names, name);
 		}
 	}
 	return names;
@@ -215,15 +213,12 @@ int vrms_vg_store(const char *group, json_t *devices, struct vrms_error *error)
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
 	if (json_array_size(devices) == 0) {
-		if (unlink(path) < 0 && errno != ENOENT) {
-			return vrms_error_errno(error, -errno, "%s", path);
-		}
-		return 0;
+		return vrms_file_remove(path, error);
 	}
 	rc = vrms_vg_check_devices(devices, error);
 	if (rc < 0) {
 		return rc;
 	}
 	rc = vrms_file_mkdir_all(VRMS_VG_FOLDER, 0755, error);
-	return rc < 0 ? rc : vrms_file_write(path, text, strlen(text), 0644, error);
+	return rc < 0 ? rc : vrms_file_write_text(path, text, 0644, error);
 }

@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdint.h>
 #include <unistd.h>
 
 #include "common/file.h"
@@ -25,7 +24,15 @@ static int set(int fd, int command, short type, off_t at)
 {
 	struct flock lock = {.l_type = type, .l_start = at, .l_len = 1};
 
-	return fcntl(fd, command, &lock) < 0 ? -errno : 0;
+	return fcntl(fd, command, &lock);
+}
+
+static int wait_for(int fd, short type, off_t at, struct vrms_error *error)
+{
+	if (set(fd, F_OFD_SETLKW, type, at) < 0) {
+		return vrms_error_errno(error, -errno, LOCK_FILE);
+	}
+	return 0;
 }
 
 int vrms_host_lock_open(struct vrms_error *error)
@@ -59,12 +66,7 @@ bool vrms_host_lock_has_writer(void)
 
 int vrms_host_lock_share_volume(int fd, const char *path, struct vrms_error *error)
 {
-	int rc = set(fd, F_OFD_SETLKW, F_RDLCK, byte_of(path));
-
-	if (rc < 0) {
-		return vrms_error_errno(error, rc, LOCK_FILE);
-	}
-	return 0;
+	return wait_for(fd, F_RDLCK, byte_of(path), error);
 }
 
 bool vrms_host_lock_own_volume(int fd, const char *path)
@@ -74,10 +76,5 @@ bool vrms_host_lock_own_volume(int fd, const char *path)
 
 int vrms_host_lock_enter_gate(int fd, const char *path, bool is_alone, struct vrms_error *error)
 {
-	int rc = set(fd, F_OFD_SETLKW, is_alone ? F_WRLCK : F_RDLCK, byte_of(path) + GATE_OFFSET);
-
-	if (rc < 0) {
-		return vrms_error_errno(error, rc, LOCK_FILE);
-	}
-	return 0;
+	return wait_for(fd, is_alone ? F_WRLCK : F_RDLCK, byte_of(path) + GATE_OFFSET, error);
 }

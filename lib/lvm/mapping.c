@@ -2,7 +2,6 @@
 #include "lvm/mapping.h"
 
 #include <errno.h>
-#include <glob.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,12 +20,7 @@
 
 bool vrms_lv_use_has(const struct vrms_lv_use *use, const char *path)
 {
-	VRMS_EACH (used, use->paths) {
-		if (strcmp(json_string_value(used), path) == 0) {
-			return true;
-		}
-	}
-	return false;
+	return vrms_field_lists(use->paths, path);
 }
 
 int vrms_lv_use_add(struct vrms_lv_use *use, const char *path, struct vrms_error *error)
@@ -41,7 +35,7 @@ int vrms_lv_use_add(struct vrms_lv_use *use, const char *path, struct vrms_error
 		}
 		use->paths = json_array();
 	}
-	json_array_append_new(use->paths, json_string(path));
+	vrms_field_append(use->paths, path);
 	return vrms_host_lock_share_volume(use->host_lock_fd, path, error);
 }
 
@@ -49,15 +43,11 @@ int vrms_lv_use_add(struct vrms_lv_use *use, const char *path, struct vrms_error
  */
 static char *read_wwid(dev_t device)
 {
-	glob_t found VRMS_CLEANUP(globfree) = {0};
-	char pattern[128], *wwid = NULL;
+	glob_t found VRMS_CLEANUP(globfree) =
+	    vrms_glob(GLOB_BRACE, "/sys/dev/block/%u:%u/{,slaves/*/}device/wwid", major(device),
+		      minor(device));
 
-	snprintf(pattern, sizeof(pattern), "/sys/dev/block/%u:%u/{,slaves/*/}device/wwid",
-		 major(device), minor(device));
-	return glob(pattern, GLOB_BRACE, NULL, &found) == 0 &&
-		       vrms_file_read(found.gl_pathv[0], PATH_MAX, &wwid, NULL, NULL) == 0
-		   ? wwid
-		   : NULL;
+	return found.gl_pathc > 0 ? vrms_file_load(PATH_MAX, "%s", found.gl_pathv[0]) : NULL;
 }
 
 /* A device that is missing may be any LUN. */
@@ -118,13 +108,9 @@ static void take_mapping(char *line, json_t *mappings)
 static int list_mappings(int64_t timeout_ms, json_t **ret_mappings, struct vrms_error *error)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	const struct vrms_child_spec spec = {.argv = VRMS_ARGV("dmsetup", "info", "-c",
-							       "--noheadings", "--separator=:",
-							       "-o", "open,uuid,blkdevs_used,name"),
-					     .timeout_ms = timeout_ms};
-	int rc = vrms_child_run(&spec, &result, error);
 
-	if (rc < 0) {
+	if (VRMS_CHILD_RUN(timeout_ms, &result, error, "dmsetup", "info", "-c", "--noheadings",
+			   "--separator=:", "-o", "open,uuid,blkdevs_used,name") < 0) {
 		return -EIO;
 	}
 	if (result.exit_code != 0) {

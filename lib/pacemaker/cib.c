@@ -76,12 +76,7 @@ enum vrms_cib_no_quorum vrms_cib_no_quorum_policy(const struct vrms_cib *cib)
  * execution date, as in crm_simulate. */
 static int64_t time_of(const xmlNode *root)
 {
-	const char *text = vrms_xml_get(root, "execution-date");
-	int64_t seconds;
-
-	return text != NULL && vrms_int_parse(text, 1, INT64_MAX / 2, &seconds, NULL) == 0
-		   ? seconds
-		   : (int64_t)time(NULL);
+	return vrms_int_or(vrms_xml_get(root, "execution-date"), 1, INT64_MAX / 2, time(NULL));
 }
 
 /* Indexes the elements of that name in a section by their ids. */
@@ -141,14 +136,14 @@ int vrms_cib_from_tree(const xmlNode *root, const char *source, struct vrms_cib 
 		       struct vrms_error *error)
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = calloc(1, sizeof(*cib));
-	int rc;
 
 	if (cib == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
 	cib->root = root;
 	cib->source = source;
-	rc = fill(cib, error);
+	int rc = fill(cib, error);
+
 	if (rc < 0) {
 		return rc;
 	}

@@ -72,6 +72,9 @@ bool vrms_cib_has_quorum(const struct vrms_cib *cib, bool fallback);
 VRMS_MUST_CHECK int vrms_cib_score_parse(const char *text, int64_t *ret_score,
 					 struct vrms_error *error);
 
+/* Parses a score.  Returns the fallback when the text is NULL or is not a score. */
+int64_t vrms_cib_score_or(const char *text, int64_t fallback);
+
 /* ---- nodes */
 
 enum vrms_cib_node_kind {
@@ -264,6 +267,9 @@ bool vrms_cib_is_barred(const struct vrms_cib *cib, int resource, int node);
  * template.  Returns 0 or what take() returned below it. */
 int vrms_cib_each_named(const struct vrms_cib *cib, const char *name,
 			int (*take)(void *context, int resource), void *context);
+
+/* Tells whether such a name stands for the resource, or for a group, clone or bundle around it. */
+bool vrms_cib_name_covers(const struct vrms_cib *cib, const char *name, int resource);
 
 /* Does a <rule> hold for the node?  node, resource: or NONE.
  *

@@ -66,10 +66,17 @@ static int stop_at_subject(void *context, int resource)
 	return 0;
 }
 
+bool vrms_cib_name_covers(const struct vrms_cib *cib, const char *name, int resource)
+{
+	struct subject subject = {cib, resource};
+
+	return vrms_cib_each_named(cib, name, stop_at_subject, &subject) < 0;
+}
+
 /* Returns true if the name stands for the subject, or for its group or clone. */
 static bool is_named(struct subject subject, const char *name)
 {
-	return vrms_cib_each_named(subject.cib, name, stop_at_subject, &subject) < 0;
+	return vrms_cib_name_covers(subject.cib, name, subject.resource);
 }
 
 static bool is_matched(struct subject subject, const char *pattern)
@@ -315,15 +322,10 @@ bool vrms_cib_may_run(const struct vrms_cib *cib, int resource, int node)
 
 bool vrms_cib_only_votes(const struct vrms_cib *cib, int node)
 {
-	bool has_vm = false;
-
-	for (int i = 0; i < cib->resource_count; i++) {
-		if (vrms_cib_is_vm(cib, i)) {
-			if (vrms_cib_may_run(cib, i, node)) {
-				return false;
-			}
-			has_vm = true;
+	VRMS_EACH_VM (vm, cib) {
+		if (vrms_cib_may_run(cib, vm, node)) {
+			return false;
 		}
 	}
-	return has_vm;
+	return vrms_cib_next_vm(cib, 0) != VRMS_CIB_NONE;
 }

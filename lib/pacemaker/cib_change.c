@@ -82,7 +82,7 @@ int vrms_cib_diff(const char *before, const char *after, char **ret_patch, struc
 	}
 	if (result.exit_code != DIFFERS) {
 		return vrms_error_set(error, -EIO, "crm_diff: exit code %d %s", result.exit_code,
-				      vrms_cibadmin_last_error(&result));
+				      vrms_child_last_line(result.errors));
 	}
 	remove_digest(result.output);
 	*ret_patch = VRMS_TAKE(result.output);
@@ -92,9 +92,8 @@ int vrms_cib_diff(const char *before, const char *after, char **ret_patch, struc
 static int send_patch(const char *patch, struct vrms_error *error)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	int rc = run_program((const char *const[]){"cibadmin", "--patch", "--sync-call",
-						   "--xml-pipe", NULL},
-			     patch, ASK_MS, &result, error);
+	int rc = run_program(VRMS_ARGV("cibadmin", "--patch", "--sync-call", "--xml-pipe"), patch,
+			     ASK_MS, &result, error);
 
 	if (rc < 0 || result.exit_code == 0) {
 		return rc;
@@ -103,7 +102,7 @@ static int send_patch(const char *patch, struct vrms_error *error)
 		return vrms_error_set(error, -ESTALE, "the CIB was changed by somebody else");
 	}
 	return vrms_error_set(error, -EIO, "cibadmin --patch: %s",
-			      vrms_cibadmin_last_error(&result));
+			      vrms_child_last_line(result.errors));
 }
 
 static int write_change(const char *before, const char *after, struct vrms_error *error)
@@ -174,7 +173,7 @@ int vrms_cib_commit(const struct vrms_cib_commit *commit, struct vrms_error *err
 		if (i >= tries || !(is_stale || (rc == -EBUSY && commit->retries_busy))) {
 			return rc;
 		}
-		vrms_clock_sleep_ms(vrms_clock_system(), commit->pause_ms ?: i > 1 ? PAUSE_MS : 0);
+		vrms_sleep_ms(commit->pause_ms ?: i > 1 ? PAUSE_MS : 0);
 	}
 }
 

@@ -177,9 +177,7 @@ static bool is_in_fence_race(const struct vrms_cib *cib)
 {
 	int online = 0, unclean = 0;
 
-	for (int i = 0; i < vrms_cib_node_count(cib); i++) {
-		const struct vrms_cib_node *node = vrms_cib_node(cib, i);
-
+	VRMS_EACH_NODE (node, cib) {
 		online += node->kind == VRMS_CIB_NODE_MEMBER && node->is_online;
 		unclean += node->kind == VRMS_CIB_NODE_MEMBER && node->is_unclean;
 	}
@@ -190,10 +188,12 @@ static bool is_in_fence_race(const struct vrms_cib *cib)
 bool vrms_cib_has_lost_quorum(void)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	const char *const argv[] = {"corosync-quorumtool", "-s", "-i", NULL};
-	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = ASK_VERSION_MS};
 
-	return !vrms_cib_is_file() && vrms_child_run(&spec, &result, NULL) == 0 &&
+	if (vrms_cib_is_file()) {
+		return false;
+	}
+	return VRMS_CHILD_RUN(ASK_VERSION_MS, &result, NULL, "corosync-quorumtool", "-s", "-i") ==
+		   0 &&
 	       result.exit_code == NOT_QUORATE;
 }
 

@@ -59,9 +59,6 @@ const xmlNode *vrms_cib_pair(const struct vrms_cib *cib, const xmlNode *element,
 const char *vrms_cib_value(const struct vrms_cib *cib, const xmlNode *element, const char *sets,
 			   const char *name);
 
-/* Parses a score.  Returns the fallback when the text is NULL or is not a score. */
-int64_t vrms_cib_score_or(const char *text, int64_t fallback);
-
 /* Returns the element that an id-ref refers to, or NULL when that does not exist.  An element
  * without an id-ref is returned itself. */
 const xmlNode *vrms_cib_resolve_ref(const struct vrms_cib *cib, const xmlNode *element);

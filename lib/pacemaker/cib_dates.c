@@ -67,12 +67,7 @@ static int64_t read_date(const char *text)
 
 static int amount_of(const xmlNode *duration, const char *name)
 {
-	const char *text = vrms_xml_get(duration, name);
-	int64_t amount;
-
-	return text == NULL || vrms_int_parse(text, -100000, 100000, &amount, NULL) < 0
-		   ? 0
-		   : (int)amount;
+	return (int)vrms_int_or(vrms_xml_get(duration, name), -100000, 100000, 0);
 }
 
 static int64_t add_duration(int64_t start, const xmlNode *duration)
@@ -132,18 +127,18 @@ static bool is_in_spec(const xmlNode *spec, int64_t now)
 
 bool vrms_cib_date_holds(const xmlNode *expression, int64_t now)
 {
-	const char *operation = vrms_xml_get(expression, "operation");
+	const char *operation = vrms_xml_get(expression, "operation") ?: "";
 	const xmlNode *duration = vrms_xml_child(expression, "duration");
 	int64_t start = read_date(vrms_xml_get(expression, "start"));
 	int64_t end = read_date(vrms_xml_get(expression, "end"));
 
-	if (operation != NULL && strcasecmp(operation, "date_spec") == 0) {
+	if (strcasecmp(operation, "date_spec") == 0) {
 		return is_in_spec(vrms_xml_child(expression, "date_spec"), now);
 	}
-	if (operation != NULL && strcasecmp(operation, "gt") == 0) {
+	if (strcasecmp(operation, "gt") == 0) {
 		return start >= 0 && now > start;
 	}
-	if (operation != NULL && strcasecmp(operation, "lt") == 0) {
+	if (strcasecmp(operation, "lt") == 0) {
 		return end >= 0 && now < end;
 	}
 	if (start >= 0 && end < 0 && duration != NULL) {

@@ -5,26 +5,18 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/names.h"
+
 #define PREFIX "vrms_definition_"
 #define COPIED PREFIX "template" /* marks an operation of ours with the hash of its settings */
 
 enum { ID_BYTES = 640 };
 
-static uint32_t hash_of(const char *text)
-{
-	uint32_t hash = 2166136261U; /* FNV-1a */
-
-	for (; *text != '\0'; text++) {
-		hash = (hash ^ (unsigned char)*text) * 16777619U;
-	}
-	return hash;
-}
-
 struct vrms_cib_definition_key vrms_cib_definition_key(const char *path)
 {
 	struct vrms_cib_definition_key key;
 
-	snprintf(key.text, sizeof(key.text), PREFIX "%08x", hash_of(path));
+	snprintf(key.text, sizeof(key.text), PREFIX "%08x", vrms_names_hash(path));
 	return key;
 }
 
@@ -37,16 +29,6 @@ const char *vrms_cib_definition_path(const struct vrms_cib *cib, int resource)
 }
 
 /* ---- the start operation, as unpack_template() in Pacemaker's lib/pengine/complex.c finds it */
-
-static xmlNode *find(const xmlNode *top, const char *name, const char *attribute, const char *value)
-{
-	const xmlNode *at = top;
-
-	while (at != NULL && !(vrms_xml_is_named(at, name) && vrms_xml_has(at, attribute, value))) {
-		at = vrms_xml_walk(top, at);
-	}
-	return (xmlNode *)at;
-}
 
 static const xmlNode *resources_of(const xmlNode *at)
 {
@@ -73,7 +55,9 @@ static xmlNode *operations_of(const xmlNode *primitive)
 	xmlNode *own = vrms_xml_child(primitive, "operations");
 	const char *shared = vrms_xml_get(own ?: template_operations(primitive), "id-ref");
 
-	return shared == NULL ? own : find(resources_of(primitive), "operations", "id", shared);
+	return shared == NULL
+		   ? own
+		   : vrms_xml_search(resources_of(primitive), "operations", "id", shared);
 }
 
 static xmlNode *op_in(const xmlNode *operations, const char *name)
@@ -136,7 +120,8 @@ static struct vrms_cib_definition_key settings_of(const xmlNode *op, bool is_mod
 		const char *name = (const char *)at->name;
 
 		if (is_setting(at)) {
-			sum += hash_of(name) ^ hash_of(vrms_xml_get(op, name) ?: "");
+			sum +=
+			    vrms_names_hash(name) ^ vrms_names_hash(vrms_xml_get(op, name) ?: "");
 		}
 	}
 	VRMS_XML_FOR_EACH (set, op, NULL) {
@@ -144,7 +129,7 @@ static struct vrms_cib_definition_key settings_of(const xmlNode *op, bool is_mod
 				     ?: is_model ? vrms_xml_get(set, "id")
 						 : NULL;
 
-		sum += id == NULL ? 0 : hash_of(id);
+		sum += id == NULL ? 0 : vrms_names_hash(id);
 	}
 	snprintf(settings.text, sizeof(settings.text), "%08x", sum);
 	return settings;
@@ -203,13 +188,12 @@ void vrms_cib_definition_copy_settings(xmlNode *op)
 
 bool vrms_cib_definition_disturbs_migration(const struct vrms_cib *cib)
 {
-	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
-		for (int i = 0;
-		     vrms_cib_node(cib, node)->is_online && i < vrms_cib_resource_count(cib); i++) {
-			const struct vrms_cib_run run = vrms_cib_run(cib, i, node);
+	VRMS_EACH_NODE (node, cib) {
+		for (int i = 0; node->is_online && i < vrms_cib_resource_count(cib); i++) {
+			const struct vrms_cib_run run = vrms_cib_run(cib, i, node_at);
 
 			if (run.is_moving ||
-			    (run.is_leaving && vrms_cib_is_managed(cib, i, node))) {
+			    (run.is_leaving && vrms_cib_is_managed(cib, i, node_at))) {
 				return true;
 			}
 		}
@@ -223,7 +207,7 @@ static xmlNode *add(xmlNode *parent, const char *name, const char *stem, const c
 	char id[ID_BYTES];
 
 	snprintf(id, sizeof(id), "%s%s", stem, ending);
-	for (int i = 2; find(resources_of(parent), NULL, "id", id) != NULL; i++) {
+	for (int i = 2; vrms_xml_search(resources_of(parent), NULL, "id", id) != NULL; i++) {
 		snprintf(id, sizeof(id), "%s%s-%d", stem, ending, i);
 	}
 	return vrms_xml_add(parent, name, "id", id, NULL);
@@ -237,7 +221,8 @@ static xmlNode *add_start(xmlNode *primitive, const char *stem)
 
 	if (list == NULL || vrms_xml_find(list, "op", "name", "start") != NULL ||
 	    (start_in(template_operations(list->parent)) != NULL &&
-	     find(resources_of(list), "operations", "id-ref", vrms_xml_get(list, "id")) != NULL)) {
+	     vrms_xml_search(resources_of(list), "operations", "id-ref",
+			     vrms_xml_get(list, "id")) != NULL)) {
 		return NULL;
 	}
 	xmlNode *start = add(list, "op", stem, "-start");
@@ -265,7 +250,7 @@ void vrms_cib_definition_record(struct vrms_cib_edit *edit, const char *resource
 				const char *version)
 {
 	const struct vrms_cib_definition_key key = vrms_cib_definition_key(path);
-	xmlNode *primitive = find(edit->configuration, "primitive", "id", resource);
+	xmlNode *primitive = vrms_xml_search(edit->configuration, "primitive", "id", resource);
 	xmlNode *present = start_in(operations_of(primitive));
 	char stem[ID_BYTES - 64];
 

@@ -65,12 +65,12 @@ int64_t vrms_cib_health_score(const struct vrms_cib *cib, int node)
 {
 	const char *strategy = vrms_cib_property(cib, "node-health-strategy");
 	const struct vrms_cib_node *of = vrms_cib_node(cib, node);
-	struct scores scores;
 
 	if (strategy == NULL || strcasecmp(strategy, "none") == 0) {
 		return 0;
 	}
-	scores = scores_of(cib, strategy);
+	const struct scores scores = scores_of(cib, strategy);
+
 	return scores.base + sum(of->element, &scores) +
 	       sum(vrms_xml_child(of->state, "transient_attributes"), &scores);
 }

@@ -28,14 +28,10 @@ static bool is_named(const xmlNode *set, const char *prefix, const char *resourc
 
 static bool is_host_fenced(const struct vrms_cib *cib, const xmlNode *hold)
 {
-	VRMS_XML_FOR_EACH (pair, hold, "nvpair") {
-		if (vrms_xml_has(pair, "name", VRMS_CIB_HOLD_HOST)) {
-			int node = vrms_cib_find_node(cib, vrms_xml_get(pair, "value"));
+	const xmlNode *pair = vrms_xml_find(hold, "nvpair", "name", VRMS_CIB_HOLD_HOST);
+	int node = vrms_cib_find_node(cib, vrms_xml_get(pair, "value"));
 
-			return node >= 0 && vrms_cib_is_fenced(cib, node);
-		}
-	}
-	return false;
+	return node >= 0 && vrms_cib_is_fenced(cib, node);
 }
 
 /* The end date keeps the XPath from selecting a hold that has been renewed meanwhile. */

@@ -225,8 +225,7 @@ static const xmlNode *find_state(struct vrms_cib *cib, const struct vrms_cib_nod
 			cib->next_state = vrms_xml_next(at, "node_state");
 			return at;
 		}
-		at = vrms_xml_next(at, "node_state");
-		at = at == NULL ? first : at;
+		at = vrms_xml_next(at, "node_state") ?: first;
 		if (at == begin) {
 			break;
 		}
@@ -238,10 +237,8 @@ static const xmlNode *find_state(struct vrms_cib *cib, const struct vrms_cib_nod
  * up.  Later versions store the time at which it came up, or 0 when it is down. */
 static bool is_up(const char *text)
 {
-	int64_t since;
-
 	return text != NULL && (strcasecmp(text, "online") == 0 || vrms_cib_is_true(text, false) ||
-				(vrms_int_parse(text, 1, INT64_MAX, &since, NULL) == 0));
+				vrms_int_or(text, 1, INT64_MAX, 0) > 0);
 }
 
 bool vrms_cib_state_is_remote(const xmlNode *state)
@@ -342,7 +339,6 @@ static void read_remote(const struct vrms_cib *cib, int number, struct vrms_cib_
 static void read_node(struct vrms_cib *cib, int number)
 {
 	struct vrms_cib_node *node = &cib->node[number];
-	const char *standby, *leaving;
 
 	cib->is_node_read[number] = true;
 	node->state = find_state(cib, node);
@@ -355,12 +351,14 @@ static void read_node(struct vrms_cib *cib, int number)
 	}
 	/* "standby" may also hold a lifetime such as "reboot", so every value that is not false
 	 * counts. */
-	standby = vrms_cib_node_attribute(cib, number, "standby");
+	const char *standby = vrms_cib_node_attribute(cib, number, "standby");
+
 	node->is_standby = node->is_standby || vrms_cib_is_true(standby, standby != NULL);
 	node->is_maintenance =
 	    node->is_maintenance || cib->is_maintenance ||
 	    vrms_cib_is_true(vrms_cib_node_attribute(cib, number, "maintenance"), false);
-	leaving = vrms_cib_node_attribute(cib, number, "shutdown");
+	const char *leaving = vrms_cib_node_attribute(cib, number, "shutdown");
+
 	node->is_leaving = node->is_leaving || (leaving != NULL && strcmp(leaving, "0") != 0);
 	node->is_unhealthy = vrms_cib_health_score(cib, number) < 0;
 }
@@ -397,14 +395,10 @@ struct vrms_cib_connection vrms_cib_connection(const struct vrms_cib *cib, int n
 	struct vrms_cib_connection connection = {
 	    .holder = holder,
 	    .address = server ?: vrms_cib_param(cib, of->resource, holder, "addr") ?: of->name,
-	    .port = VRMS_CIB_REMOTE_PORT,
+	    .port = (int)vrms_int_or(port, 1, UINT16_MAX, VRMS_CIB_REMOTE_PORT),
 	    .is_fenced = is_fenced(of->state),
 	};
-	int64_t number;
 
-	if (port != NULL && vrms_int_parse(port, 1, UINT16_MAX, &number, NULL) == 0) {
-		connection.port = (int)number;
-	}
 	for (int i = 0; i < cib->node_count && !connection.has_failed; i++) {
 		connection.has_failed = cib->node[i].kind == VRMS_CIB_NODE_MEMBER &&
 					vrms_cib_failed_call(cib, of->resource, i) >= 0;

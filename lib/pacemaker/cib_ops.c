@@ -27,15 +27,8 @@ bool vrms_cib_op_fits(const struct vrms_cib_op *op, const xmlNode *expression)
 static const xmlNode *operations_of(const struct vrms_cib *cib, const xmlNode *element)
 {
 	const xmlNode *own = vrms_xml_child(element, "operations");
-	const char *id = vrms_xml_get(own, "id-ref");
 
-	for (const xmlNode *at = cib->resources; id != NULL && at != NULL;
-	     at = vrms_xml_walk(cib->resources, at)) {
-		if (vrms_xml_has(at, "id", id)) {
-			return at;
-		}
-	}
-	return own;
+	return vrms_xml_search(cib->resources, NULL, "id", vrms_xml_get(own, "id-ref")) ?: own;
 }
 
 static const xmlNode *find_op(const struct vrms_cib *cib, const xmlNode *element, const char *name)

@@ -43,7 +43,6 @@ static void read_ids(struct vrms_cib *cib)
 const xmlNode *vrms_cib_resolve_ref(const struct vrms_cib *cib, const xmlNode *element)
 {
 	const char *id = vrms_xml_get(element, "id-ref");
-	int index;
 
 	if (id == NULL) {
 		return element;
@@ -51,7 +50,8 @@ const xmlNode *vrms_cib_resolve_ref(const struct vrms_cib *cib, const xmlNode *e
 	if (!cib->are_ids_read) {
 		read_ids((struct vrms_cib *)cib);
 	}
-	index = cib->ids.slot == NULL ? -1 : vrms_names_find(&cib->ids, id);
+	int index = cib->ids.slot == NULL ? -1 : vrms_names_find(&cib->ids, id);
+
 	return index >= 0 && xmlStrEqual(cib->element[index]->name, element->name)
 		   ? cib->element[index]
 		   : NULL;
@@ -73,12 +73,12 @@ static const xmlNode *pair_in(const struct vrms_cib *cib, const xmlNode *set, co
 {
 	VRMS_XML_FOR_EACH (at, set, "nvpair") {
 		const char *called = vrms_xml_get(at, "name"); /* a reference may rename the pair */
-		const xmlNode *pair;
 
 		if (called != NULL && strcmp(called, name) != 0) {
 			continue; /* the usual case, which needs no look-up */
 		}
-		pair = vrms_cib_resolve_ref(cib, at);
+		const xmlNode *pair = vrms_cib_resolve_ref(cib, at);
+
 		if ((called != NULL || vrms_xml_has(pair, "name", name)) && pair != NULL &&
 		    !vrms_xml_has(pair, "value", "#default")) {
 			return pair;

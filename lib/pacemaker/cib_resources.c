@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Lists the resources, and reads whether Pacemaker manages them and wants them to run. */
 #include <errno.h>
-#include <string.h>
 #include <strings.h>
 
 #include "common/array.h"
+#include "common/word_list.h"
 #include "common/xml.h"
 #include "pacemaker/cib_data.h"
 
@@ -56,13 +56,12 @@ static int add_inside(struct vrms_cib *cib, const xmlNode *around, int parent, i
 {
 	VRMS_XML_FOR_EACH (at, depth > 4 ? NULL : around, NULL) {
 		for (size_t i = 0; i < VRMS_COUNT_OF(kinds); i++) {
-			int number;
-
 			if (!vrms_xml_is_named(at, kinds[i].name) ||
 			    vrms_xml_get(at, "id") == NULL) {
 				continue;
 			}
-			number = add_resource(cib, at, kinds[i].kind, parent);
+			int number = add_resource(cib, at, kinds[i].kind, parent);
+
 			if (number < 0 || (kinds[i].kind != VRMS_CIB_PRIMITIVE &&
 					   add_inside(cib, at, number, depth + 1) < 0)) {
 				return -ENOMEM;
@@ -75,12 +74,11 @@ static int add_inside(struct vrms_cib *cib, const xmlNode *around, int parent, i
 
 int vrms_cib_add_resources(struct vrms_cib *cib)
 {
-	int count;
-
 	if (add_inside(cib, cib->resources, VRMS_CIB_NONE, 0) < 0) {
 		return -ENOMEM;
 	}
-	count = cib->resource_count;
+	int count = cib->resource_count;
+
 	cib->resource_of = calloc((size_t)count + 1, sizeof(int));
 	if (cib->resource_of == NULL || vrms_names_init(&cib->resource_ids, count) < 0) {
 		return -ENOMEM;
@@ -115,12 +113,7 @@ bool vrms_cib_is_vm_agent(const char *type)
 {
 	static const char *const types[] = {"VirtualMachine", "VirtualDomain", "Xen"};
 
-	for (size_t i = 0; type != NULL && i < VRMS_COUNT_OF(types); i++) {
-		if (strcmp(type, types[i]) == 0) {
-			return true;
-		}
-	}
-	return false;
+	return type != NULL && VRMS_WORD_LIST_HAS(types, type);
 }
 
 bool vrms_cib_is_vm(const struct vrms_cib *cib, int resource)

@@ -158,16 +158,17 @@ static int check_part(const struct vrms_cib *cib, const xmlNode *part, struct vr
 static int check(const struct vrms_cib *cib, const xmlNode *rule, struct vrms_cib_scope scope,
 		 int depth, bool *ret_holds)
 {
-	const char *role;
-	bool is_any, is_unknown = false;
+	bool is_unknown = false;
 
 	rule = vrms_cib_resolve_ref(cib, rule);
-	role = vrms_xml_get(rule, "role");
+	const char *role = vrms_xml_get(rule, "role");
+
 	if (rule == NULL || depth > DEPTH_MAX ||
 	    (role != NULL && strcasecmp(role, "Started") != 0)) {
 		return -ENOTSUP;
 	}
-	is_any = vrms_xml_has(rule, "boolean-op", "or");
+	bool is_any = vrms_xml_has(rule, "boolean-op", "or");
+
 	VRMS_XML_FOR_EACH (at, rule, NULL) {
 		bool holds = !is_any;
 		int rc = check_part(cib, at, scope, depth, &holds);

@@ -9,6 +9,7 @@
 #include <sys/param.h>
 
 #include "common/parse.h"
+#include "common/word_list.h"
 #include "common/xml.h"
 #include "pacemaker/cib_data.h"
 
@@ -22,14 +23,6 @@ enum {
 	OCF_FAILED_PROMOTED = 9
 };
 
-static bool is_one_of(const char *text, const char *const *names)
-{
-	while (*names != NULL && strcmp(text, *names) != 0) {
-		names++;
-	}
-	return *names != NULL;
-}
-
 static long number_of(const xmlNode *operation, const char *name, long fallback)
 {
 	const char *text = vrms_xml_get(operation, name);
@@ -42,14 +35,14 @@ static long number_of(const xmlNode *operation, const char *name, long fallback)
 /* Sets the state in which a finished operation has left the resource. */
 static void apply_result(const xmlNode *operation, struct vrms_cib_run *run)
 {
-	static const char *const starts[] = {"start", "migrate_from", NULL};
+	static const char *const starts[] = {"start", "migrate_from"};
 	const char *name = vrms_xml_get(operation, "operation");
 	long rc = number_of(operation, "rc-code", OCF_ERROR);
 	bool is_moving_out = strcmp(name, "migrate_to") == 0;
 	bool is_probe = strcmp(name, "monitor") == 0 && vrms_xml_has(operation, "interval", "0");
 
 	run->is_stuck = run->is_leaving = run->needs_stop = false;
-	if (is_one_of(name, starts)) {
+	if (VRMS_WORD_LIST_HAS(starts, name)) {
 		run->is_running = rc == OCF_SUCCESS;
 		run->needs_stop = !run->is_running;
 	} else if (strcmp(name, "stop") == 0 || is_moving_out) {
@@ -69,9 +62,9 @@ static void apply_result(const xmlNode *operation, struct vrms_cib_run *run)
 
 static struct vrms_cib_run read_history(const xmlNode *history)
 {
-	static const char *const moves[] = {"migrate_to", "migrate_from", NULL};
+	static const char *const moves[] = {"migrate_to", "migrate_from"};
 	static const char *const changes[] = {"start",  "stop",    "migrate_to", "migrate_from",
-					      "reload", "promote", "demote",     NULL};
+					      "reload", "promote", "demote"};
 	struct vrms_cib_run run = {.call = -1};
 	const xmlNode *failure = NULL;
 	bool is_starting = false;
@@ -93,8 +86,8 @@ static struct vrms_cib_run read_history(const xmlNode *history)
 			run.since_s = MAX(run.since_s, number_of(at, "last-rc-change", 0));
 		}
 		if (vrms_xml_has(at, "op-status", "-1")) {
-			run.is_busy = run.is_busy || is_one_of(operation, changes);
-			run.is_moving = run.is_moving || is_one_of(operation, moves);
+			run.is_busy = run.is_busy || VRMS_WORD_LIST_HAS(changes, operation);
+			run.is_moving = run.is_moving || VRMS_WORD_LIST_HAS(moves, operation);
 			is_starting = is_starting || strcmp(operation, "start") == 0;
 		} else if (call > run.call) {
 			run.call = call;

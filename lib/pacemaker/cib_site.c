@@ -55,9 +55,8 @@ bool vrms_cib_site_is_going_off(const struct vrms_cib *cib)
 
 bool vrms_cib_site_is_written(const struct vrms_cib *cib)
 {
-	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
-		if (vrms_cib_node(cib, node)->is_unclean &&
-		    !has_attribute(cib, node, "maintenance")) {
+	VRMS_EACH_NODE (node, cib) {
+		if (node->is_unclean && !has_attribute(cib, node_at, "maintenance")) {
 			return false;
 		}
 	}
@@ -191,12 +190,9 @@ static int64_t *earliest(int64_t *free_ms, int64_t count)
 int64_t vrms_cib_site_stop_ms(const struct vrms_cib *cib, int cores)
 {
 	int resources = vrms_cib_resource_count(cib);
-	int64_t actions = 2LL * MAX(cores, 1), limit = 0, end_ms = 0;
+	const char *limit = vrms_cib_property(cib, "node-action-limit");
+	int64_t actions = vrms_int_or(limit, 1, INT32_MAX, 2LL * MAX(cores, 1)), end_ms = 0;
 
-	if (vrms_int_parse(vrms_cib_property(cib, "node-action-limit") ?: "", 1, INT32_MAX, &limit,
-			   NULL) == 0) {
-		actions = limit;
-	}
 	actions = MIN(actions, resources);
 	int *vms VRMS_CLEANUP(vrms_freep) = NULL;
 	int count = vrms_cib_start_order(cib, &vms);

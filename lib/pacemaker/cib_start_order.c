@@ -41,30 +41,6 @@ struct search {
 
 static int visit(void *context, int resource);
 
-struct membership {
-	const struct vrms_cib *cib;
-	int resource;
-};
-
-static int stop_at_container(void *context, int named)
-{
-	const struct membership *member = context;
-	int at = member->resource;
-
-	while (at >= 0 && at != named) {
-		at = vrms_cib_resource(member->cib, at)->parent;
-	}
-	return at >= 0 ? -1 : 0;
-}
-
-/* Whether a name in a constraint stands for the resource, or for a group or clone around it. */
-static bool names(const struct vrms_cib *cib, const char *name, int resource)
-{
-	struct membership member = {cib, resource};
-
-	return vrms_cib_each_named(cib, name, stop_at_container, &member) < 0;
-}
-
 /* The sets of a constraint start one after another, and so do the members of a set unless it has
  * sequential=false (Pacemaker Explained, "Ordering Sets of Resources"). */
 static void visit_sets_before(struct search *search, const xmlNode *order, const xmlNode *own)
@@ -83,13 +59,13 @@ static void visit_sets_before(struct search *search, const xmlNode *order, const
 static void follow_constraint(struct search *search, const xmlNode *order, int resource)
 {
 	if (!vrms_xml_has(order, "first-action", "stop") &&
-	    names(search->cib, vrms_xml_get(order, "then"), resource)) {
+	    vrms_cib_name_covers(search->cib, vrms_xml_get(order, "then"), resource)) {
 		(void)vrms_cib_each_named(search->cib, vrms_xml_get(order, "first"), visit, search);
 	}
 	for (const xmlNode *at = order; at != NULL; at = vrms_xml_walk(order, at)) {
 		if (vrms_xml_is_named(at, "resource_ref") &&
 		    !vrms_xml_has(at->parent, "action", "stop") &&
-		    names(search->cib, vrms_xml_get(at, "id"), resource)) {
+		    vrms_cib_name_covers(search->cib, vrms_xml_get(at, "id"), resource)) {
 			visit_sets_before(search, order, at);
 		}
 	}

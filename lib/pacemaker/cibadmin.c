@@ -4,24 +4,11 @@
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <string.h>
 
 enum {
 	ASK_MS = 30000,
 	NO_SUCH_OBJECT = 105, /* CRM_EX_NOSUCH */
 };
-
-const char *vrms_cibadmin_last_error(struct vrms_child_result *result)
-{
-	char *text = result->errors, *line;
-	size_t length = text == NULL ? 0 : strlen(text);
-
-	while (length > 0 && text[length - 1] == '\n') {
-		text[--length] = '\0';
-	}
-	line = text == NULL ? NULL : strrchr(text, '\n');
-	return line != NULL ? line + 1 : text != NULL ? text : "";
-}
 
 int vrms_cibadmin_query(const struct vrms_cibadmin_query *query, struct vrms_child_result *answer,
 			struct vrms_error *error)
@@ -56,7 +43,8 @@ int vrms_cibadmin_query(const struct vrms_cibadmin_query *query, struct vrms_chi
 		return rc;
 	}
 	rc = query->xpath != NULL && answer->exit_code == NO_SUCH_OBJECT ? -ENXIO : -ENOTCONN;
-	return vrms_error_set(error, rc, "cibadmin --query: %s", vrms_cibadmin_last_error(answer));
+	return vrms_error_set(error, rc, "cibadmin --query: %s",
+			      answer->errors != NULL ? vrms_child_last_line(answer->errors) : "");
 }
 
 int vrms_cibadmin_has(int64_t timeout_ms, const char *format, ...)

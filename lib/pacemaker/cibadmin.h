@@ -41,7 +41,4 @@ int vrms_cibadmin_has(int64_t timeout_ms, const char *format, ...) VRMS_PRINTF(2
  * Returns 0, -ENOTCONN (no cluster runs here, or cibadmin is missing), -ETIMEDOUT or -ENOMEM. */
 VRMS_MUST_CHECK int vrms_cib_fetch(char **ret_text, struct vrms_error *error);
 
-/* Returns the last line of a Pacemaker program's standard error, without its line feed. */
-const char *vrms_cibadmin_last_error(struct vrms_child_result *result);
-
 #endif

@@ -13,8 +13,7 @@
 static int crmadmin(const char *option, const char *node, int64_t timeout_ms,
 		    struct vrms_child_result *result, struct vrms_error *error)
 {
-	const char *const argv[] = {"crmadmin", option, node, NULL};
-	const struct vrms_child_spec spec = {.argv = argv,
+	const struct vrms_child_spec spec = {.argv = VRMS_ARGV("crmadmin", option, node),
 					     .timeout_ms = timeout_ms,
 					     .dies_with_parent = true};
 	int rc = vrms_child_run(&spec, result, error);
@@ -54,9 +53,8 @@ int vrms_controller_is_idle(const char *node, int64_t timeout_ms, bool *ret_idle
 int vrms_controller_wait_idle(int wait_s, int limit_s, struct vrms_error *error)
 {
 	char timeout[16];
-	const char *const argv[] = {"crm_resource", "--wait", "--timeout", timeout, NULL};
-	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = (int64_t)limit_s * 1000};
 
 	snprintf(timeout, sizeof(timeout), "%ds", wait_s);
-	return vrms_child_check(&spec, error);
+	return VRMS_CHILD_CHECK((int64_t)limit_s * 1000, error, "crm_resource", "--wait",
+				"--timeout", timeout);
 }

@@ -70,11 +70,10 @@ static void disable_thresholds(const xmlNode *root)
 	    (int64_t)vrms_cib_resource_count(cib) * vrms_cib_node_count(cib) < MANY_PAIRS) {
 		return;
 	}
-	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
-		const struct vrms_cib_resource *at = vrms_cib_resource(cib, i);
-
-		if (at->kind == VRMS_CIB_PRIMITIVE && !has_failed_anywhere(cib, i)) {
-			override_meta(at, "migration-threshold", "0");
+	VRMS_EACH_RESOURCE (resource, cib) {
+		if (resource->kind == VRMS_CIB_PRIMITIVE &&
+		    !has_failed_anywhere(cib, resource_at)) {
+			override_meta(resource, "migration-threshold", "0");
 		}
 	}
 }

@@ -4,7 +4,6 @@
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <glob.h>
 #include <limits.h>
 #include <scsi/sg.h>
 #include <stdio.h>
@@ -35,13 +34,9 @@ static bool attribute_begins(dev_t device, const char *attribute, const char *pr
 }
 
 /* The pattern is relative to the device's directory in sysfs. */
-static void list(dev_t device, const char *pattern, glob_t *found)
+static glob_t list(dev_t device, const char *pattern)
 {
-	char path[PATH_MAX];
-
-	snprintf(path, sizeof(path), "/sys/dev/block/%u:%u/%s", major(device), minor(device),
-		 pattern);
-	(void)glob(path, 0, NULL, found);
+	return vrms_glob(0, "/sys/dev/block/%u:%u/%s", major(device), minor(device), pattern);
 }
 
 /* Returns the number of the device that has this directory in sysfs, or 0 if it has just gone. */
@@ -99,16 +94,16 @@ int vrms_kernel_add(struct vrms_kernel_lun *lun, const char *device, struct vrms
 	dev_t number = S_ISBLK(status.st_mode) ? status.st_rdev : 0;
 
 	if (attribute_begins(number, "dm/uuid", "mpath-")) {
-		list(number, "slaves/*", &found);
+		found = list(number, "slaves/*");
 	} else if (attribute_begins(number, "device/scsi_level", "")) {
-		list(number, "holders/*", &found);
+		found = list(number, "holders/*");
 		/* A link may point to one path of a multipath device.  Its other paths need the
 		 * key, too. */
 		dev_t holder = found.gl_pathc == 1 ? number_of(found.gl_pathv[0]) : 0;
 		bool is_part = attribute_begins(holder, "dm/uuid", "mpath-");
 
 		globfree(&found);
-		list(is_part ? holder : number, is_part ? "slaves/*" : "device/block/*", &found);
+		found = list(is_part ? holder : number, is_part ? "slaves/*" : "device/block/*");
 	} else {
 		return vrms_error_set(error, -EINVAL,
 				      "%s is neither a whole SCSI disk nor a multipath device",
@@ -122,12 +117,11 @@ int vrms_kernel_add(struct vrms_kernel_lun *lun, const char *device, struct vrms
 
 static char *find_volume(dev_t device)
 {
-	glob_t found VRMS_CLEANUP(globfree) = {0};
+	glob_t found VRMS_CLEANUP(globfree) = list(device, "holders/*");
 	char *name = attribute_begins(device, "dm/uuid", "LVM-")
 			 ? vrms_device_attribute(device, "dm/name")
 			 : NULL;
 
-	list(device, "holders/*", &found);
 	for (size_t i = 0; name == NULL && i < found.gl_pathc; i++) {
 		name = find_volume(number_of(found.gl_pathv[i]));
 	}

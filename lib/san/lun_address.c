@@ -116,8 +116,7 @@ int vrms_san_luns_parse(const char *text, struct vrms_san_luns *ret_luns, struct
 
 void vrms_san_luns_done(struct vrms_san_luns *luns)
 {
-	free(luns->text);
-	luns->text = NULL;
+	free(VRMS_TAKE(luns->text));
 	luns->count = 0;
 }
 

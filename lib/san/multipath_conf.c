@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "san/multipath_conf.h"
 
-#include <glob.h>
 #include <string.h>
 
 #include "common/file.h"
@@ -26,17 +25,15 @@ static void read_line(char *line, json_t *keys)
 
 json_t *vrms_multipath_reservation_keys(const char *pattern)
 {
-	glob_t files VRMS_CLEANUP(globfree) = {0};
+	glob_t files VRMS_CLEANUP(globfree) = vrms_glob(GLOB_BRACE, "%s", pattern);
 	json_t *keys = json_array();
 
-	(void)glob(pattern, GLOB_BRACE, NULL, &files);
 	for (size_t i = 0; i < files.gl_pathc; i++) {
-		char *text VRMS_CLEANUP(vrms_freep) = NULL;
+		char *text VRMS_CLEANUP(vrms_freep) =
+		    vrms_file_load(FILE_BYTES_MAX, "%s", files.gl_pathv[i]);
 
-		if (vrms_file_read(files.gl_pathv[i], FILE_BYTES_MAX, &text, NULL, NULL) == 0) {
-			for (char *rest = text; rest != NULL;) {
-				read_line(strsep(&rest, "\n"), keys);
-			}
+		for (char *rest = text; rest != NULL;) {
+			read_line(strsep(&rest, "\n"), keys);
 		}
 	}
 	return keys;

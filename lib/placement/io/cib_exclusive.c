@@ -193,12 +193,11 @@ json_t *vrms_cib_extra_hosts(const struct vrms_cib *cib, const struct vrms_model
 	json_auto_t *confined = read_confined(vrms_cib_section(cib, "constraints"));
 	json_t *extra = json_object();
 
-	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
-		const struct vrms_cib_resource *at = vrms_cib_resource(cib, i);
-
-		if (at->top == i) {
-			json_object_set_new(extra, at->id,
-					    find_extra(cib, i, json_object_get(confined, at->id),
+	VRMS_EACH_RESOURCE (resource, cib) {
+		if (resource->top == resource_at) {
+			json_object_set_new(extra, resource->id,
+					    find_extra(cib, resource_at,
+						       json_object_get(confined, resource->id),
 						       model, lists));
 		}
 	}

@@ -8,7 +8,6 @@
 #include <errno.h>
 #include <regex.h>
 #include <stdlib.h>
-#include <string.h>
 #include <strings.h>
 
 #include "common/xml.h"
@@ -98,11 +97,10 @@ static int each_matching(struct targets *targets, const xmlNode *constraint, con
 					  "constraint '%s': rsc-pattern '%s'",
 					  vrms_xml_get(constraint, "id") ?: "", pattern);
 	}
-	for (int i = 0; i < vrms_cib_resource_count(import->cib); i++) {
-		const struct vrms_cib_resource *at = vrms_cib_resource(import->cib, i);
-
-		if (at->top == i && (regexec(&expression, at->id, 0, NULL, 0) == 0) != inverted) {
-			take_target(targets, i);
+	VRMS_EACH_RESOURCE (resource, import->cib) {
+		if (resource->top == resource_at &&
+		    (regexec(&expression, resource->id, 0, NULL, 0) == 0) != inverted) {
+			take_target(targets, resource_at);
 		}
 	}
 	regfree(&expression);
