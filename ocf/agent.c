@@ -60,12 +60,7 @@ static const char *lookup_or(const char *name, const char *fallback)
 /* An integer that Pacemaker sets; what is not one counts as not set. */
 static int64_t integer_or(const char *text, int64_t fallback)
 {
-	int64_t value;
-
-	if (text == NULL || vrms_int_parse(text, 0, INT64_MAX / 2, &value, NULL) < 0) {
-		return fallback;
-	}
-	return value;
+	return vrms_int_or(text, 0, INT64_MAX / 2, fallback);
 }
 
 static int64_t recommended_timeout_ms(const struct vrms_ocf_action *action)

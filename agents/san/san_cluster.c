@@ -142,13 +142,11 @@ static enum vrms_san_fence_status evaluate_history(const xmlNode *root, time_t s
 /* With --broadcast the other members send their history, which the next query then includes. */
 static enum vrms_san_fence_status query_fencer(const char *node, time_t since, bool broadcasts)
 {
-	const struct vrms_child_spec spec = {.argv = VRMS_ARGV("stonith_admin", "--history", node,
-							       "--verbose", "--output-as=xml",
-							       broadcasts ? "--broadcast" : NULL),
-					     .timeout_ms = TOOL_MS};
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 
-	if (vrms_child_run(&spec, &result, NULL) < 0 || result.exit_code != 0) {
+	if (VRMS_CHILD_RUN(TOOL_MS, &result, NULL, "stonith_admin", "--history", node, "--verbose",
+			   "--output-as=xml", broadcasts ? "--broadcast" : NULL) < 0 ||
+	    result.exit_code != 0) {
 		return VRMS_SAN_STATUS_UNKNOWN;
 	}
 	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_parse(result.output);

@@ -249,13 +249,10 @@ static int64_t deadline_of(const struct vrms_ocf_call *call)
 /* Since when the monitors have had no answer; now, if the last one had one. */
 static int64_t read_silent_since(const struct vrms_ocf_call *call, const char *path)
 {
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	int64_t now_ms = vrms_clock_now_ms(call->clock), since_ms;
+	int64_t now_ms = vrms_clock_now_ms(call->clock);
+	char *text VRMS_CLEANUP(vrms_freep) = vrms_file_load(STATE_BYTES_MAX, "%s", path);
 
-	return vrms_file_read(path, STATE_BYTES_MAX, &text, NULL, NULL) == 0 &&
-		       vrms_int_parse(text, 0, now_ms, &since_ms, NULL) == 0
-		   ? since_ms
-		   : now_ms;
+	return vrms_int_or(text, 0, now_ms, now_ms);
 }
 
 static int judge(const struct vrms_ocf_call *call, const struct vrms_san_lun_config *config,

@@ -36,9 +36,8 @@ static bool has_old_mark(const struct vrms_san_lun *lun)
 {
 	char ending[PATH_MAX];
 	bool is_marked = false;
-	glob_t found VRMS_CLEANUP(globfree) = {0};
+	glob_t found VRMS_CLEANUP(globfree) = vrms_glob(0, "/run/vrms/SanLun-*.keys");
 
-	(void)glob("/run/vrms/SanLun-*.keys", 0, NULL, &found);
 	snprintf(ending, sizeof(ending), "/%s\n", vrms_san_lun_unit(lun));
 	for (size_t i = 0; i < found.gl_pathc && !is_marked; i++) {
 		char *text VRMS_CLEANUP(vrms_freep) = NULL;

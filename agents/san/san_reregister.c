@@ -61,18 +61,17 @@ static int write_pid_files(struct poller *poller, struct vrms_error *error)
 	snprintf(poller->pid, sizeof(poller->pid), "%d\n", (int)getpid());
 	for (size_t i = 0; rc == 0 && i < poller->san.luns.count; i++) {
 		name_pid_file(&poller->san.luns.luns[i], path);
-		rc = vrms_file_write(path, poller->pid, strlen(poller->pid), 0644, error);
+		rc = vrms_file_write_text(path, poller->pid, 0644, error);
 	}
 	return rc;
 }
 
 static bool is_newest(const struct poller *poller, size_t index, char path[PATH_MAX])
 {
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-
 	name_pid_file(&poller->san.luns.luns[index], path);
-	return vrms_file_read(path, PID_BYTES, &text, NULL, NULL) == 0 &&
-	       strcmp(text, poller->pid) == 0;
+	char *text VRMS_CLEANUP(vrms_freep) = vrms_file_load(PID_BYTES, "%s", path);
+
+	return text != NULL && strcmp(text, poller->pid) == 0;
 }
 
 static void remove_pid_files(const struct poller *poller)
@@ -191,14 +190,13 @@ static int poll_once(struct poller *poller, struct vrms_error *error)
 	bool is_healthy = poller->is_admitted && poller->last_rc == 0;
 	int rc = is_healthy ? poll_lun(san, poller->next_lun++ % san->luns.count, &round, error)
 			    : vrms_san_each(san, poll_lun, &round, error);
-	bool is_lost = round.is_lost;
 
-	if (!is_wanted(poller, is_lost)) {
+	if (!is_wanted(poller, round.is_lost)) {
 		return -ECANCELED;
 	}
 	if (!poller->is_admitted && rc == 0) {
 		rc = admit_late(poller, error);
-	} else if (poller->is_admitted && is_lost) {
+	} else if (poller->is_admitted && round.is_lost) {
 		rc = vrms_san_renew(&poller->san, error);
 	}
 	if (rc == 0 && !poller->is_standby_over) {

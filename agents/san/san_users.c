@@ -2,7 +2,6 @@
 #include "agents/san/san_users.h"
 
 #include <errno.h>
-#include <glob.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
@@ -60,10 +59,9 @@ static bool names_target(const struct vrms_san *san, const char *folder, const c
 
 bool vrms_san_kernel_uses(const struct vrms_san *san)
 {
-	glob_t found VRMS_CLEANUP(globfree) = {0};
+	glob_t found VRMS_CLEANUP(globfree) = vrms_glob(GLOB_NOSORT, "/sys/class/iscsi_session/*");
 	bool is_used = san->shares_keys;
 
-	glob("/sys/class/iscsi_session/*", GLOB_NOSORT, NULL, &found);
 	for (size_t i = 0; i < found.gl_pathc && !is_used; i++) {
 		is_used = names_target(san, found.gl_pathv[i], "targetname");
 	}
@@ -74,11 +72,8 @@ bool vrms_san_kernel_uses(const struct vrms_san *san)
  * guest. */
 static bool holds_block_device(const char *process)
 {
-	glob_t found VRMS_CLEANUP(globfree) = {0};
-	char path[PATH_MAX];
+	glob_t found VRMS_CLEANUP(globfree) = vrms_glob(GLOB_NOSORT, "%s/fd/*", process);
 
-	snprintf(path, sizeof(path), "%s/fd/*", process);
-	glob(path, GLOB_NOSORT, NULL, &found);
 	for (size_t i = 0; i < found.gl_pathc; i++) {
 		struct stat status;
 
@@ -161,12 +156,10 @@ int vrms_san_drop_mappings(const struct vrms_san *san, struct vrms_error *error)
 static int await_disk(const char *name, const struct vrms_deadline *deadline,
 		      struct vrms_error *error)
 {
-	glob_t found VRMS_CLEANUP(globfree) = {0};
+	glob_t found VRMS_CLEANUP(globfree) = vrms_glob(0, "/sys/block/%s/holders/*", name);
 	char path[PATH_MAX];
 	int rc = 0;
 
-	snprintf(path, sizeof(path), "/sys/block/%s/holders/*", name);
-	(void)glob(path, 0, NULL, &found);
 	for (size_t i = 0; rc == 0 && i < MAX(found.gl_pathc, 1); i++) {
 		snprintf(path, sizeof(path), "/dev/%s",
 			 found.gl_pathc > 0 ? basename(found.gl_pathv[i]) : name);
@@ -179,15 +172,14 @@ static int await_disk(const char *name, const struct vrms_deadline *deadline,
 static int await_sessions(const struct vrms_san_lun *lun, const struct vrms_deadline *deadline,
 			  struct vrms_error *error)
 {
-	glob_t disks VRMS_CLEANUP(globfree) = {0};
 	const char *unit = vrms_san_lun_unit(lun);
 	size_t target_bytes = strcspn(unit, "/");
+	glob_t disks VRMS_CLEANUP(globfree) =
+	    vrms_glob(0, "/sys/class/iscsi_session/*/device/target*/*:%ld/block/*",
+		      strtol(unit + target_bytes + 1, NULL, 10));
 	char path[PATH_MAX];
 	int rc = 0;
 
-	snprintf(path, sizeof(path), "/sys/class/iscsi_session/*/device/target*/*:%ld/block/*",
-		 strtol(unit + target_bytes + 1, NULL, 10));
-	(void)glob(path, 0, NULL, &disks);
 	for (size_t i = 0; rc == 0 && i < disks.gl_pathc; i++) {
 		const char *disk = disks.gl_pathv[i];
 
@@ -248,17 +240,15 @@ static int run_iscsiadm(const char *url, const char *action, const struct vrms_s
 	const char *address = vrms_san_url_address(url);
 	const char *unit = address + strcspn(address, "/") + 1;
 	char portal[NAME_BYTES], target[NAME_BYTES];
-	const char *const argv[] = {"iscsiadm", "-m",   "node", "-T", target,
-				    "-p",       portal, action, NULL};
 	int64_t left_ms = access->deadline_ms - vrms_clock_now_ms(access->clock);
-	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = MIN(left_ms, ISCSIADM_MS)};
 
 	snprintf(portal, sizeof(portal), "%.*s", (int)strcspn(address, "/"), address);
 	snprintf(target, sizeof(target), "%.*s", (int)strcspn(unit, "/"), unit);
 	if (left_ms <= 0) {
 		return vrms_error_set(error, -ETIMEDOUT, "no time is left to log in to %s", target);
 	}
-	int rc = vrms_child_run(&spec, &result, error);
+	int rc = VRMS_CHILD_RUN(MIN(left_ms, ISCSIADM_MS), &result, error, "iscsiadm", "-m", "node",
+				"-T", target, "-p", portal, action);
 	if (rc == -ENOENT) {
 		return vrms_error_set(error, rc,
 				      "iscsiadm is not installed (Debian package: open-iscsi)");

@@ -39,11 +39,7 @@ static const struct vrms_item *find_base(const struct vrms_vm *vm,
 					 const struct vrms_inventory *ours, const char *path)
 {
 	struct vrms_inventory theirs VRMS_CLEANUP(vrms_inventory_done) = {0};
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-
-	if (vrms_file_read(path, VRMS_DOMAIN_XML_BYTES_MAX, &text, NULL, NULL) < 0) {
-		return NULL;
-	}
+	char *text VRMS_CLEANUP(vrms_freep) = vrms_file_load(VRMS_DOMAIN_XML_BYTES_MAX, "%s", path);
 	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_parse(text);
 	const xmlNode *domain = xmlDocGetRootElement(document);
 	char *name VRMS_CLEANUP(vrms_freep) = vrms_xml_content(vrms_xml_child(domain, "name"));
@@ -70,15 +66,13 @@ static int search(const struct vrms_vm *vm, int fd)
 {
 	struct vrms_inventory ours VRMS_CLEANUP(vrms_inventory_done) = {0};
 	const char *config = vm->config->config;
-	glob_t found VRMS_CLEANUP(globfree) = {0};
-	char pattern[PATH_MAX + sizeof("*.xml")];
 
 	if (vrms_inventory_read(&ours, vm->xml_text, config, &vrms_inventory_here, NULL) < 0) {
 		return EXIT_FAILURE;
 	}
-	(void)snprintf(pattern, sizeof(pattern), "%.*s*.xml", (int)(basename(config) - config),
-		       config);
-	(void)glob(pattern, 0, NULL, &found);
+	glob_t found VRMS_CLEANUP(globfree) =
+	    vrms_glob(0, "%.*s*.xml", (int)(basename(config) - config), config);
+
 	(void)glob("/etc/libvirt/qemu/*.xml", GLOB_APPEND, NULL, &found);
 	for (size_t i = 0; i < found.gl_pathc; i++) {
 		const struct vrms_item *base = find_base(vm, &ours, found.gl_pathv[i]);

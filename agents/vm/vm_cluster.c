@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <strings.h>
 #include <sys/param.h>
 
@@ -79,14 +78,9 @@ int vrms_vm_cluster_delete(const struct vrms_vm *vm, const char *xpath, struct v
 	return change_status(vm, "--delete", xpath, error);
 }
 
-static bool query(const struct vrms_vm *vm, const char *xpath, struct vrms_child_result *answer)
-{
-	return vrms_vm_cluster_query(vm, xpath, QUERY_MS, answer, NULL) == 0;
-}
-
 static bool is_leaving(const xmlNode *state)
 {
-	return state->next != NULL && vrms_xml_is_named(state->next, "nvpair");
+	return vrms_xml_is_named(state->next, "nvpair");
 }
 
 /* The first element of that name with the same value of the attribute as `like`, or NULL. */
@@ -178,7 +172,8 @@ static void poll_once(const struct vrms_vm *vm, struct vrms_vm_cluster *cluster)
 
 	(void)snprintf(xpath, sizeof(xpath), XPATH, vm->call->instance, vm->call->instance,
 		       vm->call->instance);
-	xmlDoc *answer = query(vm, xpath, &result) ? vrms_xml_parse(result.output) : NULL;
+	int rc = vrms_vm_cluster_query(vm, xpath, QUERY_MS, &result, NULL);
+	xmlDoc *answer = rc == 0 ? vrms_xml_parse(result.output) : NULL;
 
 	if (answer == NULL) {
 		return;
@@ -204,13 +199,13 @@ void vrms_vm_cluster_poll(const struct vrms_vm *vm, struct vrms_vm_cluster *clus
 const char *vrms_vm_cluster_obstacle(const struct vrms_vm *vm)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	int rc = vrms_vm_cluster_query(vm, NULL, QUERY_MS, &result, NULL);
 
-	return vrms_vm_hold_obstacle(query(vm, NULL, &result) ? result.output : NULL,
-				     vm->call->instance, vm->call->migrate_source);
+	return vrms_vm_hold_obstacle(rc == 0 ? result.output : NULL, vm->call->instance,
+				     vm->call->migrate_source);
 }
 
 void vrms_vm_cluster_done(struct vrms_vm_cluster *cluster)
 {
-	xmlFreeDoc(cluster->first);
-	cluster->first = NULL;
+	xmlFreeDoc(VRMS_TAKE(cluster->first));
 }

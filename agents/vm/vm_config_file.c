@@ -13,7 +13,6 @@
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include <errno.h>
-#include <libvirt/libvirt.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -67,15 +66,13 @@ static int replace_config(const char *path, const char *text, struct vrms_error 
 {
 	char *target VRMS_CLEANUP(vrms_freep) = realpath(path, NULL);
 	struct stat status;
-	mode_t mode = 0600;
 
 	if (target == NULL) {
 		return vrms_error_errno(error, -errno, "%s", path);
 	}
-	if (stat(target, &status) == 0) {
-		mode = status.st_mode & 07777;
-	}
-	return vrms_file_write(target, text, strlen(text), mode, error);
+	mode_t mode = stat(target, &status) == 0 ? status.st_mode & 07777 : 0600;
+
+	return vrms_file_write_text(target, text, mode, error);
 }
 
 static int save_config(struct vrms_vm *vm, const char *uuid, bool *ret_is_written,

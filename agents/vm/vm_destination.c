@@ -62,7 +62,7 @@ static int query_target(const struct vrms_vm *vm, const char *target, xmlDoc **r
 /* cibadmin prints a single match as the root, and several as its children. */
 static const xmlNode *find(const xmlDoc *answer, const char *name)
 {
-	const xmlNode *root = answer == NULL ? NULL : xmlDocGetRootElement(answer);
+	const xmlNode *root = xmlDocGetRootElement(answer);
 
 	return vrms_xml_is_named(root, name) ? root : vrms_xml_child(root, name);
 }
@@ -80,7 +80,7 @@ static int write_record(const struct vrms_vm *vm, const char *key, struct vrms_e
 	(void)snprintf(id, sizeof(id), ID, vm->call->instance);
 	const xmlNode *record = vrms_xml_add(xmlDocGetRootElement(document), ELEMENT, "id", id,
 					     "target", vm->call->migrate_target, "key", key, NULL);
-	char *text VRMS_CLEANUP(vrms_freep) = record == NULL ? NULL : vrms_xml_print(record, 0);
+	char *text VRMS_CLEANUP(vrms_freep) = vrms_xml_print(record, 0);
 
 	if (text == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
@@ -167,8 +167,7 @@ void vrms_vm_destination_select_arrived(const struct vrms_vm *vm, const char *ta
 static bool may_run_on(struct vrms_vm *vm, const char *name, const xmlNode *record)
 {
 	xmlDoc *target VRMS_CLEANUP(xmlFreeDocp) = NULL;
-	struct vrms_error ignored = {.text = ""};
-	bool is_known = query_target(vm, name, &target, &ignored) == 0;
+	bool is_known = query_target(vm, name, &target, NULL) == 0;
 	const xmlNode *state = find(target, "node_state");
 
 	if (last_key(target) != NULL && !vrms_xml_has(record, "key", last_key(target))) {

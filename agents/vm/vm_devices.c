@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "agents/vm/vm_devices.h"
 
-#include <errno.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
@@ -13,6 +12,7 @@
 #include "common/file.h"
 #include "common/log.h"
 #include "common/process.h"
+#include "common/word_list.h"
 
 enum { RECORD_BYTES_MAX = 1 << 20 };
 
@@ -88,9 +88,9 @@ static bool is_vm(pid_t pid)
 {
 	char *name VRMS_CLEANUP(vrms_freep) = vrms_process_read(pid, "comm", NULL);
 
-	return name != NULL && (strncmp(name, "qemu-system-", strlen("qemu-system-")) == 0 ||
-				strncmp(name, "qemu:", strlen("qemu:")) == 0 ||
-				strcmp(name, "qemu-kvm\n") == 0 || strcmp(name, "kvm\n") == 0);
+	return name != NULL &&
+	       (vrms_starts_with(name, "qemu-system-") || vrms_starts_with(name, "qemu:") ||
+		strcmp(name, "qemu-kvm\n") == 0 || strcmp(name, "kvm\n") == 0);
 }
 
 static int await_device(const struct vrms_vm *vm, const char *path, int64_t deadline_ms,
@@ -133,7 +133,7 @@ static int await_configured(const struct vrms_vm *vm, int64_t deadline_ms, struc
 	for (size_t i = 0; rc == 0 && vm->xml != NULL && i < vm->xml->drive_count; i++) {
 		const struct vrms_domain_drive *drive = &vm->xml->drives[i];
 
-		if (!drive->is_readonly && strncmp(drive->path, "/dev/", strlen("/dev/")) == 0) {
+		if (!drive->is_readonly && vrms_starts_with(drive->path, "/dev/")) {
 			rc = await_device(vm, drive->path, deadline_ms, error);
 		}
 	}

@@ -55,11 +55,8 @@ static bool is_plain_monitor(int argc, char **argv)
 
 static int64_t quick_ms(void)
 {
-	int64_t timeout_ms;
+	int64_t timeout_ms = vrms_int_or(getenv(TIMEOUT), 1, INT32_MAX, TIMEOUT_MS_DEFAULT);
 
-	if (vrms_int_parse(vrms_getenv(TIMEOUT, ""), 1, INT32_MAX, &timeout_ms, NULL) < 0) {
-		timeout_ms = TIMEOUT_MS_DEFAULT;
-	}
 	return MIN(timeout_ms / QUICK_SHARE, QUICK_MS_MAX);
 }
 

@@ -45,10 +45,7 @@ static bool is_in_set(struct subject *subject, const xmlNode *constraint)
 
 static int64_t score_of(const xmlNode *element, int64_t fallback)
 {
-	const char *text = vrms_xml_get(element, "score");
-	int64_t score;
-
-	return text != NULL && vrms_cib_score_parse(text, &score, NULL) == 0 ? score : fallback;
+	return vrms_cib_score_or(vrms_xml_get(element, "score"), fallback);
 }
 
 /* ---- location constraints */

@@ -8,10 +8,10 @@
 #include <unistd.h>
 
 #include "agents/libexec.h"
+#include "agents/vm/vm_cluster.h"
 #include "agents/vm/vm_ready.h"
 #include "common/log.h"
 #include "common/parse.h"
-#include "pacemaker/cib_change.h"
 #include "pacemaker/cib_start_order.h"
 
 #define ATTRIBUTE "--name=vrms-booting-%s"
@@ -143,13 +143,10 @@ static void append(char list[VRMS_AWAITED_BYTES], const char *id)
 bool vrms_vm_order_ask(const struct vrms_vm *vm, char ret_awaited[VRMS_AWAITED_BYTES],
 		       int64_t *ret_limit_ms)
 {
-	const struct vrms_cibadmin_query query = {.timeout_ms = call_ms(vm),
-						  .run = vm->host->run_program,
-						  .context = vm->host->context};
 	struct vrms_child_result answer VRMS_CLEANUP(vrms_child_result_done) = {0};
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 
-	if (vrms_cibadmin_query(&query, &answer, NULL) < 0 ||
+	if (vrms_vm_cluster_query(vm, NULL, call_ms(vm), &answer, NULL) < 0 ||
 	    vrms_cib_read(answer.output, strlen(answer.output), "CIB", &cib, NULL) < 0) {
 		return false;
 	}

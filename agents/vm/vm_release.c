@@ -33,13 +33,6 @@ enum {
 #define REFRESH(resource, node) \
 	"crm_resource", "--refresh", "--force", "--resource", resource, "--node", node
 
-static bool run(const char *const *argv)
-{
-	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = PROGRAM_MS};
-
-	return vrms_child_check(&spec, NULL) == 0;
-}
-
 /* part: an XPath below the hold, or "" for all of it. */
 static bool delete_from_hold(const char *resource, const char *part)
 {
@@ -48,7 +41,7 @@ static bool delete_from_hold(const char *resource, const char *part)
 	(void)snprintf(xpath, sizeof(xpath),
 		       "/cib/configuration//meta_attributes[@id='" VRMS_CIB_ABORT_PREFIX "%s']%s",
 		       resource, part);
-	return run(VRMS_ARGV("cibadmin", "--delete", "--xpath", xpath));
+	return VRMS_CHILD_CHECK(PROGRAM_MS, NULL, "cibadmin", "--delete", "--xpath", xpath) == 0;
 }
 
 /* crm_resource prints "Cleaned up" when it has sent the request, and then waits for a reply that
@@ -132,7 +125,7 @@ static void delete_old_migrations(const char *resource, const char *node)
 		     "/lrm_rsc_op[@operation='migrate_to'][@migrate_target='%s'][@op-status!='-1']"
 		     "[../lrm_rsc_op[@operation='stop'][@rc-code='0']/@call-id > @call-id]",
 		     resource, node);
-	if (!run(VRMS_ARGV(program, "--delete-all", xpath))) {
+	if (VRMS_CHILD_CHECK(PROGRAM_MS, NULL, program, "--delete-all", xpath) < 0) {
 		vrms_log(LOG_WARNING, "%s: the records of its earlier migrations cannot be deleted",
 			 resource);
 	}
@@ -148,7 +141,7 @@ static bool settle(const char *resource, const char *node, bool is_late)
 		return true;
 	}
 	vrms_log(LOG_NOTICE, "%s: its failed migration was recorded; refreshing it", resource);
-	(void)run(VRMS_ARGV(REFRESH(resource, node)));
+	(void)!VRMS_CHILD_CHECK(PROGRAM_MS, NULL, REFRESH(resource, node));
 	return false;
 }
 

@@ -23,24 +23,6 @@ static void one_line(char *text)
 	}
 }
 
-static int check_result(const char *script, struct vrms_child_result *result,
-			struct vrms_error *error)
-{
-	char *message = result->output;
-
-	if (result->exit_code == 0) {
-		return 0;
-	}
-	if (message == NULL || message[0] == '\0') {
-		message = result->errors;
-	}
-	if (message != NULL) {
-		one_line(message);
-	}
-	return vrms_error_set(error, -EIO, "monitor script \"%s\" exited with %d: %.300s", script,
-			      result->exit_code, message == NULL ? "" : message);
-}
-
 static int run_script(struct vrms_vm *vm, const char *script, struct vrms_error *error)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
@@ -49,7 +31,17 @@ static int run_script(struct vrms_vm *vm, const char *script, struct vrms_error 
 	if (vrms_vm_run_program(vm, VRMS_ARGV(script), timeout_ms, &result, error) < 0) {
 		return vrms_error_wrap(error, -EIO, "monitor script \"%s\"", script);
 	}
-	return check_result(script, &result, error);
+	if (result.exit_code == 0) {
+		return 0;
+	}
+	char *message =
+	    result.output != NULL && result.output[0] != '\0' ? result.output : result.errors;
+
+	if (message != NULL) {
+		one_line(message);
+	}
+	return vrms_error_set(error, -EIO, "monitor script \"%s\" exited with %d: %.300s", script,
+			      result.exit_code, message ?: "");
 }
 
 int vrms_vm_run_scripts(struct vrms_vm *vm, struct vrms_error *error)

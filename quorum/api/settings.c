@@ -12,8 +12,6 @@
 
 enum { FILE_BYTES_MAX = 65536 };
 
-#define FIELD(field, type) VRMS_PARAM_FIELD(struct vrms_settings, field, type)
-
 /* The first ones in the order of enum vrms_settings_tuning; then other words for no and yes. */
 static const char *const tuning_words[] = {"no",    "yes",  "always", "observe", "off", "on",
 					   "false", "true", "0",      "1",       NULL};
@@ -24,9 +22,7 @@ static const struct vrms_param table[] = {
     {
 	.name = "tuning",
 	.reloadable = true,
-	.type = VRMS_PARAM_CHOICE,
-	.offset = FIELD(tuning, int),
-	.choices = tuning_words,
+	VRMS_CHOICE_IN(struct vrms_settings, tuning, tuning_words),
 	.fallback = "yes",
 	.shortdesc = "Whether vrmsd shortens Corosync's token: yes, observe, always or no",
 	.longdesc =
@@ -41,8 +37,7 @@ static const struct vrms_param table[] = {
     },
     {
 	.name = "trial",
-	.type = VRMS_PARAM_BOOLEAN,
-	.offset = FIELD(trial, bool),
+	VRMS_FLAG_IN(struct vrms_settings, trial),
 	.fallback = "no",
 	.shortdesc = "Run a trial for vrms report, which changes nothing",
 	.longdesc = "Whatever the other settings say, vrmsd does not change the token, report "
@@ -53,8 +48,7 @@ static const struct vrms_param table[] = {
     {
 	.name = "longest_pause",
 	.reloadable = true,
-	.type = VRMS_PARAM_DURATION_MS,
-	.offset = FIELD(longest_pause_ms, int64_t),
+	VRMS_DURATION_IN(struct vrms_settings, longest_pause_ms),
 	.fallback = "0",
 	.minimum = 0,
 	.maximum = 600000,
@@ -67,8 +61,7 @@ static const struct vrms_param table[] = {
     {
 	.name = "token_floor",
 	.reloadable = true,
-	.type = VRMS_PARAM_DURATION_MS,
-	.offset = FIELD(token_floor_ms, int64_t),
+	VRMS_DURATION_IN(struct vrms_settings, token_floor_ms),
 	.fallback = "200ms",
 	.minimum = 150,
 	.maximum = 60000,
@@ -78,8 +71,7 @@ static const struct vrms_param table[] = {
     {
 	.name = "token_load_floor",
 	.reloadable = true,
-	.type = VRMS_PARAM_DURATION_MS,
-	.offset = FIELD(token_load_floor_ms, int64_t),
+	VRMS_DURATION_IN(struct vrms_settings, token_load_floor_ms),
 	.fallback = "1s",
 	.minimum = 150,
 	.maximum = 60000,
@@ -90,8 +82,7 @@ static const struct vrms_param table[] = {
     {
 	.name = "warmup",
 	.reloadable = true,
-	.type = VRMS_PARAM_DURATION_MS,
-	.offset = FIELD(warmup_ms, int64_t),
+	VRMS_DURATION_IN(struct vrms_settings, warmup_ms),
 	.fallback = "45s",
 	.minimum = 1000,
 	.maximum = 86400000,
@@ -101,8 +92,7 @@ static const struct vrms_param table[] = {
     {
 	.name = "shorten_after",
 	.reloadable = true,
-	.type = VRMS_PARAM_DURATION_MS,
-	.offset = FIELD(shorten_after_ms, int64_t),
+	VRMS_DURATION_IN(struct vrms_settings, shorten_after_ms),
 	.fallback = "15s",
 	.minimum = 1000,
 	.maximum = 86400000,
@@ -113,8 +103,7 @@ static const struct vrms_param table[] = {
     {
 	.name = "hysteresis",
 	.reloadable = true,
-	.type = VRMS_PARAM_INTEGER,
-	.offset = FIELD(hysteresis_pct, int64_t),
+	VRMS_INTEGER_IN(struct vrms_settings, hysteresis_pct),
 	.fallback = "15",
 	.minimum = 0,
 	.maximum = 50,
@@ -124,8 +113,7 @@ static const struct vrms_param table[] = {
     {
 	.name = "false_loss_every",
 	.reloadable = true,
-	.type = VRMS_PARAM_DURATION_MS,
-	.offset = FIELD(false_loss_every_ms, int64_t),
+	VRMS_DURATION_IN(struct vrms_settings, false_loss_every_ms),
 	.fallback = "87660h",
 	.minimum = 60000,
 	.maximum = 3155760000000,
@@ -137,8 +125,7 @@ static const struct vrms_param table[] = {
     {
 	.name = "false_loss_start",
 	.reloadable = true,
-	.type = VRMS_PARAM_DURATION_MS,
-	.offset = FIELD(false_loss_start_ms, int64_t),
+	VRMS_DURATION_IN(struct vrms_settings, false_loss_start_ms),
 	.fallback = "720h",
 	.minimum = 60000,
 	.maximum = 3155760000000,
@@ -151,8 +138,7 @@ static const struct vrms_param table[] = {
     {
 	.name = "second_opinion",
 	.reloadable = true,
-	.type = VRMS_PARAM_BOOLEAN,
-	.offset = FIELD(second_opinion, bool),
+	VRMS_FLAG_IN(struct vrms_settings, second_opinion),
 	.fallback = "no",
 	.shortdesc = "Declare that fence_vrms_verdict precedes the fence devices",
 	.longdesc = "vrmsd normally reads this from the CIB, so you need the setting only when "
@@ -164,8 +150,7 @@ static const struct vrms_param table[] = {
     {
 	.name = "false_loss_every_guarded",
 	.reloadable = true,
-	.type = VRMS_PARAM_DURATION_MS,
-	.offset = FIELD(false_loss_every_guarded_ms, int64_t),
+	VRMS_DURATION_IN(struct vrms_settings, false_loss_every_guarded_ms),
 	.fallback = "720h",
 	.minimum = 60000,
 	.maximum = 3155760000000,
@@ -176,8 +161,7 @@ static const struct vrms_param table[] = {
     {
 	.name = "disturbance_every",
 	.reloadable = true,
-	.type = VRMS_PARAM_DURATION_MS,
-	.offset = FIELD(disturbance_every_ms, int64_t),
+	VRMS_DURATION_IN(struct vrms_settings, disturbance_every_ms),
 	.fallback = "1h",
 	.minimum = 10000,
 	.maximum = 3155760000000,
@@ -188,8 +172,7 @@ static const struct vrms_param table[] = {
     {
 	.name = "probe_interval",
 	.reloadable = true,
-	.type = VRMS_PARAM_DURATION_MS,
-	.offset = FIELD(probe_interval_ms, int64_t),
+	VRMS_DURATION_IN(struct vrms_settings, probe_interval_ms),
 	.fallback = "3s",
 	.minimum = 20,
 	.maximum = 60000,
@@ -202,8 +185,7 @@ static const struct vrms_param table[] = {
     },
     {
 	.name = "realtime",
-	.type = VRMS_PARAM_BOOLEAN,
-	.offset = FIELD(realtime, bool),
+	VRMS_FLAG_IN(struct vrms_settings, realtime),
 	.fallback = "yes",
 	.shortdesc = "Run with real-time priority",
 	.longdesc =
@@ -213,8 +195,7 @@ static const struct vrms_param table[] = {
     },
     {
 	.name = "remote_name",
-	.type = VRMS_PARAM_STRING,
-	.offset = FIELD(remote_name, const char *),
+	VRMS_STRING_IN(struct vrms_settings, remote_name),
 	.shortdesc = "Name of this host, if it runs under pacemaker_remote",
 	.longdesc =
 	    "This is the id of the host's resource ocf:pacemaker:remote. vrmsd then runs without "
@@ -223,24 +204,21 @@ static const struct vrms_param table[] = {
     },
     {
 	.name = "cluster_name",
-	.type = VRMS_PARAM_STRING,
-	.offset = FIELD(cluster_name, const char *),
+	VRMS_STRING_IN(struct vrms_settings, cluster_name),
 	.shortdesc = "Name of the cluster, on a remote host",
 	.longdesc = "This is the cluster_name in the corosync.conf of the ring. The heartbeat area "
 		    "and the keys of SCSI reservations depend on it.",
     },
     {
 	.name = "beat_device",
-	.type = VRMS_PARAM_STRING,
-	.offset = FIELD(beat_device, const char *),
+	VRMS_STRING_IN(struct vrms_settings, beat_device),
 	.shortdesc = "Heartbeat area",
 	.longdesc = "The device or file that vrms setup or vrms san init has prepared. By default "
 		    "the host writes no heartbeat.",
     },
     {
 	.name = "beat_interval",
-	.type = VRMS_PARAM_DURATION_MS,
-	.offset = FIELD(beat_interval_ms, int64_t),
+	VRMS_DURATION_IN(struct vrms_settings, beat_interval_ms),
 	.fallback = "150ms",
 	.minimum = 50,
 	.maximum = 10000,
@@ -249,8 +227,7 @@ static const struct vrms_param table[] = {
     },
     {
 	.name = "silent_intervals",
-	.type = VRMS_PARAM_INTEGER,
-	.offset = FIELD(silent_intervals, int64_t),
+	VRMS_INTEGER_IN(struct vrms_settings, silent_intervals),
 	.fallback = "4",
 	.minimum = 2,
 	.maximum = 100,
@@ -259,8 +236,7 @@ static const struct vrms_param table[] = {
     },
     {
 	.name = "ask_fencer",
-	.type = VRMS_PARAM_BOOLEAN,
-	.offset = FIELD(ask_fencer, bool),
+	VRMS_FLAG_IN(struct vrms_settings, ask_fencer),
 	.fallback = "yes",
 	.reloadable = true,
 	.shortdesc = "Ask for the fence of a remote host that is silent",
@@ -269,9 +245,7 @@ static const struct vrms_param table[] = {
     },
     {
 	.name = "shared_switches",
-	.type = VRMS_PARAM_CHOICE,
-	.offset = FIELD(shared_switches, int),
-	.choices = switches_words,
+	VRMS_CHOICE_IN(struct vrms_settings, shared_switches, switches_words),
 	.fallback = "auto",
 	.reloadable = true,
 	.shortdesc = "Whether storage and network share their switches: auto, yes or no",
@@ -282,8 +256,7 @@ static const struct vrms_param table[] = {
     },
     {
 	.name = "guest_interfaces",
-	.type = VRMS_PARAM_STRING,
-	.offset = FIELD(guest_interfaces, const char *),
+	VRMS_STRING_IN(struct vrms_settings, guest_interfaces),
 	.shortdesc = "Bridges and other interfaces that guests need",
 	.longdesc = "When the two hosts of a cluster lose contact, the one on which fewer of these "
 		    "interfaces have lost their carrier fences first. The default is every bridge "
@@ -292,8 +265,7 @@ static const struct vrms_param table[] = {
     },
     {
 	.name = "guest_addresses",
-	.type = VRMS_PARAM_STRING,
-	.offset = FIELD(guest_addresses, const char *),
+	VRMS_STRING_IN(struct vrms_settings, guest_addresses),
 	.shortdesc = "IP addresses that answer pings when the guests' networks work",
 	.longdesc = "List the same addresses on both hosts, separated by spaces, for example the "
 		    "routers of those networks. An address that does not answer counts like an "
@@ -301,16 +273,14 @@ static const struct vrms_param table[] = {
     },
     {
 	.name = "journal",
-	.type = VRMS_PARAM_STRING,
-	.offset = FIELD(journal, const char *),
+	VRMS_STRING_IN(struct vrms_settings, journal),
 	.fallback = VRMS_LOGDIR "/journal.jsonl",
 	.shortdesc = "Path of the journal",
 	.longdesc = "Each line of the file is one JSON object.",
     },
     {
 	.name = "journal_size",
-	.type = VRMS_PARAM_INTEGER,
-	.offset = FIELD(journal_mib, int64_t),
+	VRMS_INTEGER_IN(struct vrms_settings, journal_mib),
 	.fallback = "16",
 	.minimum = 1,
 	.maximum = 1024,
@@ -319,8 +289,7 @@ static const struct vrms_param table[] = {
     },
     {
 	.name = "journal_keep",
-	.type = VRMS_PARAM_INTEGER,
-	.offset = FIELD(journal_keep, int64_t),
+	VRMS_INTEGER_IN(struct vrms_settings, journal_keep),
 	.fallback = "4",
 	.minimum = 1,
 	.maximum = 9,
@@ -329,8 +298,7 @@ static const struct vrms_param table[] = {
     },
     {
 	.name = "vm_watch",
-	.type = VRMS_PARAM_BOOLEAN,
-	.offset = FIELD(vm_watch, bool),
+	VRMS_FLAG_IN(struct vrms_settings, vm_watch),
 	.fallback = "yes",
 	.shortdesc = "Watch VMs",
 	.longdesc = "With yes, vrmsd reports the failure of a VM to Pacemaker as soon as it "
@@ -339,16 +307,14 @@ static const struct vrms_param table[] = {
     },
     {
 	.name = "hypervisor",
-	.type = VRMS_PARAM_STRING,
-	.offset = FIELD(hypervisor, const char *),
+	VRMS_STRING_IN(struct vrms_settings, hypervisor),
 	.fallback = "qemu:///system",
 	.shortdesc = "libvirt URI of this host",
 	.longdesc = "vrmsd watches the VMs through a read-only connection to this URI.",
     },
     {
 	.name = "vm_flap_count",
-	.type = VRMS_PARAM_INTEGER,
-	.offset = FIELD(vm_flap_count, int64_t),
+	VRMS_INTEGER_IN(struct vrms_settings, vm_flap_count),
 	.fallback = "5",
 	.minimum = 1,
 	.maximum = 16,
@@ -357,8 +323,7 @@ static const struct vrms_param table[] = {
     },
     {
 	.name = "vm_flap_window",
-	.type = VRMS_PARAM_DURATION_MS,
-	.offset = FIELD(vm_flap_window_ms, int64_t),
+	VRMS_DURATION_IN(struct vrms_settings, vm_flap_window_ms),
 	.fallback = "10min",
 	.minimum = 1000,
 	.maximum = 86400000,
@@ -367,9 +332,7 @@ static const struct vrms_param table[] = {
     },
     {
 	.name = "plan",
-	.type = VRMS_PARAM_CHOICE,
-	.offset = FIELD(plan, int),
-	.choices = plan_words,
+	VRMS_CHOICE_IN(struct vrms_settings, plan, plan_words),
 	.fallback = "advise",
 	.shortdesc = "Fail-over plan: off, advise or keep",
 	.longdesc =
@@ -380,8 +343,7 @@ static const struct vrms_param table[] = {
     },
     {
 	.name = "plan_interval",
-	.type = VRMS_PARAM_DURATION_MS,
-	.offset = FIELD(plan_interval_ms, int64_t),
+	VRMS_DURATION_IN(struct vrms_settings, plan_interval_ms),
 	.fallback = "1min",
 	.minimum = 5000,
 	.maximum = 86400000,
@@ -392,8 +354,7 @@ static const struct vrms_param table[] = {
     {
 	.name = "doctor_interval",
 	.reloadable = true,
-	.type = VRMS_PARAM_DURATION_MS,
-	.offset = FIELD(doctor_interval_ms, int64_t),
+	VRMS_DURATION_IN(struct vrms_settings, doctor_interval_ms),
 	.fallback = "10min",
 	.maximum = 3600000,
 	.shortdesc = "Time between two runs of the doctor's checks",

@@ -246,11 +246,9 @@ static void on_reload(cmap_handle_t handle, cmap_track_handle_t track, int32_t e
 static bool does_refuse_reload(void)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	const char *const argv[] = {"corosync", "-v", NULL};
-	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = VERSION_MS};
 
-	return vrms_child_run(&spec, &result, NULL) == 0 && result.output != NULL &&
-	       vrms_corosync_refuses_reload(result.output);
+	return VRMS_CHILD_RUN(VERSION_MS, &result, NULL, "corosync", "-v") == 0 &&
+	       result.output != NULL && vrms_corosync_refuses_reload(result.output);
 }
 
 static int open_cmap(struct vrms_corosync *cluster, struct vrms_error *error)

@@ -35,11 +35,5 @@ void vrms_notify(const char *state)
 
 int64_t vrms_notify_watchdog_ms(void)
 {
-	const char *text = getenv("WATCHDOG_USEC");
-	int64_t value_us = 0;
-
-	if (text == NULL || vrms_int_parse(text, 1, INT64_MAX, &value_us, NULL) < 0) {
-		return 0;
-	}
-	return value_us / 2000;
+	return vrms_int_or(getenv("WATCHDOG_USEC"), 1, INT64_MAX, 0) / 2000;
 }

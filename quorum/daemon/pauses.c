@@ -29,17 +29,14 @@ static void remember(struct vrms_pauses *pauses, int64_t at_s, uint32_t us)
 	pauses->longest_us = us > pauses->longest_us ? us : pauses->longest_us;
 }
 
-static void read_file(struct vrms_pauses *pauses, const char *path,
+static void read_file(struct vrms_pauses *pauses, const char *suffix,
 		      void (*take)(void *context, int64_t age_ms, uint32_t us), void *context)
 {
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	char *text VRMS_CLEANUP(vrms_freep) =
+	    vrms_file_load(2 * FILE_BYTES_MAX, "%s%s", pauses->path, suffix);
 	int64_t now_s = time(NULL);
 
-	if (vrms_file_read(path, 2 * FILE_BYTES_MAX, &text, NULL, NULL) < 0) {
-		return;
-	}
-	for (char *state, *line = strtok_r(text, "\n", &state); line != NULL;
-	     line = strtok_r(NULL, "\n", &state)) {
+	for (char *rest = text, *line; (line = strsep(&rest, "\n")) != NULL;) {
 		json_auto_t *object = json_loads(line, 0, NULL);
 		json_int_t at_s = vrms_field_int(object, "at_s"), us = vrms_field_int(object, "us");
 
@@ -58,7 +55,6 @@ struct vrms_pauses *vrms_pauses_open(const char *journal, const char *node,
 {
 	struct vrms_pauses *pauses = calloc(1, sizeof(*pauses));
 	const char *slash = strrchr(journal, '/');
-	char old[sizeof(pauses->path) + 4];
 
 	if (pauses == NULL) {
 		return NULL;
@@ -66,9 +62,8 @@ struct vrms_pauses *vrms_pauses_open(const char *journal, const char *node,
 	snprintf(pauses->path, sizeof(pauses->path), "%.*spauses.jsonl",
 		 slash == NULL ? 0 : (int)(slash - journal) + 1, journal);
 	snprintf(pauses->node, sizeof(pauses->node), "%s", node);
-	snprintf(old, sizeof(old), "%s.1", pauses->path);
-	read_file(pauses, old, take, context);
-	read_file(pauses, pauses->path, take, context);
+	read_file(pauses, ".1", take, context);
+	read_file(pauses, "", take, context);
 	return pauses;
 }
 

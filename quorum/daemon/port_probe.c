@@ -93,17 +93,14 @@ static void *run_lookup(void *probe)
 static void begin_lookup(struct vrms_port_probe *probe)
 {
 	const struct vrms_thread_job job = {run_lookup, probe, STACK_BYTES};
-	pthread_t thread;
 
 	probe->is_looking_up = true;
 	if (resolve(probe, AI_NUMERICHOST)) {
 		return;
 	}
 	probe->owner_count++;
-	if (vrms_thread_start(&job, NULL, &thread, NULL) < 0) {
+	if (vrms_thread_start(&job, NULL, NULL, NULL) < 0) {
 		probe->owner_count--;
-	} else {
-		pthread_detach(thread);
 	}
 }
 
@@ -126,8 +123,7 @@ static void end_lookup(struct vrms_port_probe *probe)
 	memcpy(&probe->address, chosen->ai_addr, chosen->ai_addrlen);
 	(void)getnameinfo(chosen->ai_addr, chosen->ai_addrlen, probe->text, sizeof(probe->text),
 			  NULL, 0, NI_NUMERICHOST);
-	freeaddrinfo(probe->found);
-	probe->found = NULL;
+	freeaddrinfo(VRMS_TAKE(probe->found));
 }
 
 /* ---- probes */

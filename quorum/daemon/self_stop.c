@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <glob.h>
 #include <limits.h>
 #include <poll.h>
 #include <signal.h>
@@ -20,6 +19,7 @@
 #include "common/log.h"
 #include "common/process.h"
 #include "common/shut_out_marks.h"
+#include "common/word_list.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
 #include "hypervisor/domain_xml.h"
@@ -86,14 +86,11 @@ static bool kill_vm(struct vrms_daemon *daemon, const char *name, const char *lu
 	struct vrms_qemu_process process VRMS_CLEANUP(vrms_qemu_process_done) =
 	    VRMS_QEMU_PROCESS_NONE;
 	struct vrms_vm_row *vm = vrms_vm_row_need(daemon, name);
-	char *status VRMS_CLEANUP(vrms_freep) = NULL;
-	char path[PATH_MAX];
+	char *status VRMS_CLEANUP(vrms_freep) =
+	    vrms_file_load(VRMS_DOMAIN_XML_BYTES_MAX, "%s/%s.xml", roots->run, name);
 
-	snprintf(path, sizeof(path), "%s/%s.xml", roots->run, name);
-	int rc = vrms_file_read(path, VRMS_DOMAIN_XML_BYTES_MAX, &status, NULL, NULL);
-
-	if (!vrms_self_stop_must_kill(rc < 0 ? "" : status,
-				      vm != NULL && vm->resource.id[0] != '\0', luns) ||
+	if (!vrms_self_stop_must_kill(status ?: "", vm != NULL && vm->resource.id[0] != '\0',
+				      luns) ||
 	    vrms_qemu_process_find(roots, name, &process, NULL) < 0) {
 		return false;
 	}
@@ -112,13 +109,11 @@ static bool kill_vm(struct vrms_daemon *daemon, const char *name, const char *lu
  * were still alive. */
 static unsigned kill_vms(struct vrms_daemon *daemon, const char *luns)
 {
-	glob_t files VRMS_CLEANUP(globfree) = {0};
-	char pattern[PATH_MAX];
+	glob_t files VRMS_CLEANUP(globfree) =
+	    vrms_glob(GLOB_PERIOD, "%s/*.xml", vrms_qemu_roots_system()->run);
 	unsigned count = 0;
 
 	/* The names are taken from the status files, because those of the pid files are escaped. */
-	snprintf(pattern, sizeof(pattern), "%s/*.xml", vrms_qemu_roots_system()->run);
-	(void)glob(pattern, GLOB_PERIOD, NULL, &files);
 	for (size_t i = 0; daemon->vms != NULL && i < files.gl_pathc; i++) {
 		char *name = strrchr(files.gl_pathv[i], '/') + 1;
 
@@ -167,11 +162,6 @@ static void kill_pacemaker(void)
 }
 
 /* ---- deciding */
-
-static bool reports(const struct vrms_self_stop *stop, const char *word)
-{
-	return strncmp(stop->line, word, strlen(word)) == 0;
-}
 
 /* The mark is an empty file, which can be created on a full file system too. */
 static void set_mark(const char *path, bool is_set)
@@ -230,11 +220,12 @@ static void decide(struct vrms_daemon *daemon)
 	const struct vrms_self_stop *stop = daemon->self_stop;
 
 	if (!stop->is_fenced) {
-		if (reports(stop, "out ") ||
-		    (reports(stop, "maybe ") && vrms_self_stop_confirms_fence(daemon))) {
+		if (vrms_starts_with(stop->line, "out ") ||
+		    (vrms_starts_with(stop->line, "maybe ") &&
+		     vrms_self_stop_confirms_fence(daemon))) {
 			stop_host(daemon);
 		}
-	} else if (reports(stop, "in ") || access(VRMS_SHUT_OUT_MARK, F_OK) < 0) {
+	} else if (vrms_starts_with(stop->line, "in ") || access(VRMS_SHUT_OUT_MARK, F_OK) < 0) {
 		resume_host(daemon);
 	} else {
 		/* The hold stays while this host is apart.  One of two hosts has quorum on its own,
@@ -251,9 +242,8 @@ static void end_child(struct vrms_daemon *daemon)
 
 	if (stop->fd >= 0) {
 		(void)qb_loop_poll_del(daemon->loop, stop->fd);
-		close(stop->fd);
+		vrms_closep(&stop->fd);
 		kill(stop->child, SIGKILL);
-		stop->fd = -1;
 		stop->input_bytes = 0;
 		stop->line[0] = '\0';
 	}

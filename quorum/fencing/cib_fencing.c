@@ -9,17 +9,6 @@
 #include "pacemaker/cib_versions.h"
 #include "quorum/fencing/topology.h"
 
-/* Returns the element of that kind and id anywhere below `root`, or NULL. */
-static const xmlNode *find(const xmlNode *root, const char *kind, const char *id)
-{
-	const xmlNode *at = id == NULL ? NULL : root;
-
-	while (at != NULL && !(vrms_xml_is_named(at, kind) && vrms_xml_has(at, "id", id))) {
-		at = vrms_xml_walk(root, at);
-	}
-	return at;
-}
-
 /* ---- settings that depend on rules
  *
  * Each host's fencer evaluates the rules of a device's parameters for its own host, and a rule with
@@ -32,8 +21,8 @@ static const xmlNode *resolve(const struct vrms_cib *cib, const xmlNode *element
 	const char *id = vrms_xml_get(element, "id-ref");
 
 	return id == NULL ? element
-			  : find(vrms_xml_child(vrms_cib_root(cib), "configuration"),
-				 (const char *)element->name, id);
+			  : vrms_xml_search(vrms_xml_child(vrms_cib_root(cib), "configuration"),
+					    (const char *)element->name, "id", id);
 }
 
 /* Turns a value into a number, of which the lowest is the worst. */
@@ -55,16 +44,11 @@ struct search {
 /* Of two sets with equal scores, the resource's own wins over that of its template. */
 static int64_t rank_of(const xmlNode *set, bool is_template)
 {
-	int64_t score;
-
 	if (vrms_xml_is_named(set, "cluster_property_set") &&
 	    vrms_xml_has(set, "id", "cib-bootstrap-options")) {
 		return INT64_MAX;
 	}
-	if (vrms_cib_score_parse(vrms_xml_get(set, "score") ?: "0", &score, NULL) < 0) {
-		score = 0;
-	}
-	return 2 * score + (is_template ? 0 : 1);
+	return 2 * vrms_cib_score_or(vrms_xml_get(set, "score"), 0) + (is_template ? 0 : 1);
 }
 
 /* A value is left out only if an earlier set always overrides it. */
@@ -261,9 +245,9 @@ static const char *on_fail_of_monitor(const xmlNode *resource)
 const char *vrms_cib_fencing_on_fail(const xmlNode *root, const char *resource)
 {
 	const xmlNode *configuration = vrms_xml_child(root, "configuration");
-	const xmlNode *primitive = find(configuration, "primitive", resource);
+	const xmlNode *primitive = vrms_xml_search(configuration, "primitive", "id", resource);
 	const xmlNode *template =
-	    find(configuration, "template", vrms_xml_get(primitive, "template"));
+	    vrms_xml_search(configuration, "template", "id", vrms_xml_get(primitive, "template"));
 	const char *value = on_fail_of_monitor(primitive) ?: on_fail_of_monitor(template);
 
 	return value ?: on_fail_in(vrms_xml_child(configuration, "op_defaults"), "meta_attributes") ?: "restart";

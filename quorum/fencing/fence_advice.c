@@ -46,12 +46,9 @@ static bool is_tied(const struct adviser *adviser, int verdict, int device)
 	const struct vrms_cib *cib = adviser->cib;
 
 	VRMS_XML_FOR_EACH (at, vrms_cib_section(cib, "constraints"), "rsc_colocation") {
-		const char *text = vrms_xml_get(at, "score");
-		int64_t score;
-
 		if (vrms_xml_has(at, "rsc", id_of(adviser, verdict)) &&
-		    vrms_xml_has(at, "with-rsc", id_of(adviser, device)) && text != NULL &&
-		    vrms_cib_score_parse(text, &score, NULL) == 0 && score == VRMS_CIB_INFINITY) {
+		    vrms_xml_has(at, "with-rsc", id_of(adviser, device)) &&
+		    vrms_cib_score_or(vrms_xml_get(at, "score"), 0) == VRMS_CIB_INFINITY) {
 			return true;
 		}
 	}
@@ -156,10 +153,8 @@ static void check_pair(const struct adviser *adviser)
 
 static bool has_opinion(const struct vrms_cib *cib)
 {
-	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
-		const char *type = vrms_cib_resource(cib, i)->type;
-
-		if (type != NULL && strcmp(type, "fence_vrms_verdict") == 0) {
+	VRMS_EACH_RESOURCE (resource, cib) {
+		if (strcmp(resource->type ?: "", "fence_vrms_verdict") == 0) {
 			return true;
 		}
 	}

@@ -2,7 +2,6 @@
 #include "quorum/fencing/guest_nets.h"
 
 #include <errno.h>
-#include <glob.h>
 #include <limits.h>
 #include <netdb.h>
 #include <netinet/icmp6.h>
@@ -39,11 +38,9 @@ struct vrms_guest_nets {
 
 static bool has_carrier(const char *folder, const char *name)
 {
-	char path[PATH_MAX];
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	char *text VRMS_CLEANUP(vrms_freep) = vrms_file_load(4096, "%s/%s/carrier", folder, name);
 
-	snprintf(path, sizeof(path), "%s/%s/carrier", folder, name);
-	return vrms_file_read(path, 4096, &text, NULL, NULL) == 0 && text[0] == '1';
+	return text != NULL && text[0] == '1';
 }
 
 /* Returns true if a port of the bridge that is not a guest's has a carrier, or `fallback` if there
@@ -51,10 +48,8 @@ static bool has_carrier(const char *folder, const char *name)
 static bool has_uplink(const char *folder, const char *name, bool fallback)
 {
 	char path[PATH_MAX];
-	glob_t ports VRMS_CLEANUP(globfree) = {0};
+	glob_t ports VRMS_CLEANUP(globfree) = vrms_glob(0, "%s/%s/brif/*", folder, name);
 
-	snprintf(path, sizeof(path), "%s/%s/brif/*", folder, name);
-	(void)glob(path, 0, NULL, &ports);
 	for (size_t i = 0; i < ports.gl_pathc; i++) {
 		const char *port = strrchr(ports.gl_pathv[i], '/') + 1;
 
@@ -72,12 +67,9 @@ static bool has_uplink(const char *folder, const char *name, bool fallback)
 
 static uint32_t count_down_bridges(const char *folder)
 {
-	char pattern[PATH_MAX];
-	glob_t all VRMS_CLEANUP(globfree) = {0};
+	glob_t all VRMS_CLEANUP(globfree) = vrms_glob(0, "%s/*", folder);
 	uint32_t count = 0;
 
-	snprintf(pattern, sizeof(pattern), "%s/*", folder);
-	(void)glob(pattern, 0, NULL, &all);
 	for (size_t i = 0; i < all.gl_pathc; i++) {
 		count += !has_uplink(folder, strrchr(all.gl_pathv[i], '/') + 1, true);
 	}
@@ -145,8 +137,7 @@ static int ping(const struct peer *peer)
 	if (fd >= 0 &&
 	    (connect(fd, (const struct sockaddr *)&peer->address, sizeof(peer->address)) < 0 ||
 	     send(fd, is_v4 ? echo4 : echo6, sizeof(echo4), 0) < 0)) {
-		close(fd);
-		return -1;
+		vrms_closep(&fd);
 	}
 	return fd;
 }
@@ -209,7 +200,6 @@ int vrms_guest_nets_start(const char *names, const char *addresses,
 	const struct vrms_thread_job job = {.run = run,
 					    .context = nets,
 					    .stack_bytes = STACK_BYTES};
-	pthread_t thread;
 
 	if (nets == NULL || (names != NULL && (nets->names = strdup(names)) == NULL)) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
@@ -219,11 +209,10 @@ int vrms_guest_nets_start(const char *names, const char *addresses,
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_thread_start(&job, NULL, &thread, error);
+	rc = vrms_thread_start(&job, NULL, NULL, error);
 	if (rc < 0) {
 		return rc;
 	}
-	pthread_detach(thread);
 	*ret_nets = VRMS_TAKE(nets);
 	return 0;
 }

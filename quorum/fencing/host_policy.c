@@ -17,23 +17,19 @@ static bool is(const char *text, const char *word)
 
 static void weigh(const struct vrms_cib *cib, int node, struct vrms_host_policy *host_policy)
 {
-	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
-		const struct vrms_cib_resource *resource = vrms_cib_resource(cib, i);
-
+	VRMS_EACH_RESOURCE (resource, cib) {
 		/* Fence devices are left out.  With a default priority, the rank would otherwise
 		 * depend on where they happen to run. */
 		if (resource->kind != VRMS_CIB_PRIMITIVE || is(resource->class, "stonith") ||
-		    !vrms_cib_run(cib, i, node).is_running) {
+		    !vrms_cib_run(cib, resource_at, node).is_running) {
 			continue;
 		}
-		const char *text = vrms_cib_meta(cib, i, "priority");
-		int64_t score;
+		int64_t score = vrms_cib_score_or(vrms_cib_meta(cib, resource_at, "priority"), 0);
 
-		if (text != NULL && vrms_cib_score_parse(text, &score, NULL) == 0 &&
-		    llabs(host_policy->priority + score) < INT32_MAX) {
+		if (llabs(host_policy->priority + score) < INT32_MAX) {
 			host_policy->priority += (int32_t)score;
 		}
-		host_policy->vm_count += vrms_cib_is_vm(cib, i);
+		host_policy->vm_count += vrms_cib_is_vm(cib, resource_at);
 	}
 }
 
@@ -44,12 +40,9 @@ struct vrms_host_policy vrms_host_policy_read(const struct vrms_cib *cib, const 
 	    .watchdog_ms = wait == NULL ? 0 : vrms_topology_ms(wait, -1),
 	    .resets_at_once = vrms_cib_no_quorum_policy(cib) == VRMS_CIB_NO_QUORUM_FENCE,
 	};
-	int here = vrms_cib_find_node(cib, node), member_count = 0;
+	int here = vrms_cib_find_node(cib, node);
 
-	for (int i = 0; i < vrms_cib_node_count(cib) && member_count <= 2; i++) {
-		member_count += vrms_cib_node(cib, i)->kind == VRMS_CIB_NODE_MEMBER;
-	}
-	if (here >= 0 && member_count == 2) {
+	if (here >= 0 && vrms_cib_count_nodes(cib, VRMS_CIB_NODE_MEMBER) == 2) {
 		weigh(cib, here, &host_policy);
 	}
 	return host_policy;

@@ -96,13 +96,11 @@ void vrms_remote_facts_read(const struct vrms_cib *cib, const char *node,
 	struct vrms_remote_policy *policy = &facts->policy;
 	int here = vrms_cib_find_node(cib, node);
 
-	for (int i = 0; i < vrms_cib_node_count(cib); i++) {
-		const struct vrms_cib_node *other = vrms_cib_node(cib, i);
-
+	VRMS_EACH_NODE (other, cib) {
 		if (other->kind == VRMS_CIB_NODE_REMOTE &&
 		    strlen(other->name) < VRMS_REMOTE_FACTS_NAME_BYTES &&
 		    facts->count < VRMS_REMOTE_FACTS_HOSTS_MAX) {
-			read_host(cib, i, &facts->hosts[facts->count++]);
+			read_host(cib, other_at, &facts->hosts[facts->count++]);
 		}
 	}
 	if (facts->count == 0) {

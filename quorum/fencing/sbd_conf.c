@@ -15,7 +15,7 @@ static char *copy_from(const char *path, const char *wanted)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	char *copy = NULL;
-	struct vrms_ini ini;
+	struct vrms_ini ini VRMS_CLEANUP(vrms_ini_done) = {0};
 
 	if (vrms_text_read(path, FILE_BYTES_MAX, &text, NULL, NULL) < 0 ||
 	    vrms_ini_begin(&ini, path, text, NULL) < 0) {
@@ -30,7 +30,6 @@ static char *copy_from(const char *path, const char *wanted)
 			copy = strdup(vrms_ini_unquote(value));
 		}
 	}
-	vrms_ini_done(&ini);
 	return copy;
 }
 

@@ -1,17 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "quorum/fencing/storage_route.h"
 
-#include <glob.h>
 #include <ifaddrs.h>
 #include <limits.h>
 #include <mntent.h>
 #include <netdb.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "common/file.h"
 #include "common/port.h"
+#include "common/word_list.h"
 
 enum { LAYERS_MAX = 8, LINE_BYTES = 4096 };
 
@@ -21,40 +20,25 @@ struct search {
 	int same_count, other_count; /* of the storage's servers */
 };
 
-/* The caller frees the result with globfree(). */
-static glob_t find(const char *root, const char *pattern)
-{
-	char path[PATH_MAX];
-	glob_t found = {0};
-
-	snprintf(path, sizeof(path), "%s%s", root, pattern);
-	(void)glob(path, 0, NULL, &found);
-	return found;
-}
-
 /* Linux links an interface to those below it (Documentation/ABI/testing/sysfs-class-net).  A bridge
  * has its guests' ports below it too, which are no devices and have nothing below them. */
 static bool step_down(const char *root, char name[IF_NAMESIZE])
 {
 	static const char *const kinds[] = {"lower_*", "device"};
-	bool is_found = false;
 
-	for (size_t i = 0; i < VRMS_COUNT_OF(kinds) && !is_found; i++) {
-		char pattern[PATH_MAX];
+	for (size_t i = 0; i < VRMS_COUNT_OF(kinds); i++) {
+		glob_t found VRMS_CLEANUP(globfree) =
+		    vrms_glob(0, "%s/sys/class/net/%s/lower_*/%s", root, name, kinds[i]);
 
-		snprintf(pattern, sizeof(pattern), "/sys/class/net/%s/lower_*/%s", name, kinds[i]);
-		glob_t found = find(root, pattern);
-
-		is_found = found.gl_pathc > 0;
-		if (is_found) {
+		if (found.gl_pathc > 0) {
 			char *path = found.gl_pathv[0];
 
 			*strrchr(path, '/') = '\0';
 			snprintf(name, IF_NAMESIZE, "%s", strrchr(path, '/') + strlen("/lower_"));
+			return true;
 		}
-		globfree(&found);
 	}
-	return is_found;
+	return false;
 }
 
 static bool find_interface(const char *root, const char *address, char name[IF_NAMESIZE])
@@ -100,23 +84,21 @@ static void count_server(struct search *search, const char *text)
 /* Counts the server in each of the files that begins with `prefix`. */
 static void count_servers(struct search *search, const char *pattern, const char *prefix)
 {
-	glob_t found = find(search->root, pattern);
+	glob_t found VRMS_CLEANUP(globfree) = vrms_glob(0, "%s%s", search->root, pattern);
 
 	for (size_t i = 0; i < found.gl_pathc; i++) {
-		char *text VRMS_CLEANUP(vrms_freep) = NULL;
-		size_t bytes;
+		char *text VRMS_CLEANUP(vrms_freep) =
+		    vrms_file_load(LINE_BYTES, "%s", found.gl_pathv[i]);
 
-		if (vrms_file_read(found.gl_pathv[i], LINE_BYTES, &text, &bytes, NULL) == 0 &&
-		    strncmp(text, prefix, strlen(prefix)) == 0) {
+		if (vrms_starts_with(text, prefix)) {
 			count_server(search, text + strlen(prefix));
 		}
 	}
-	globfree(&found);
 }
 
 static void count_block_servers(struct search *search)
 {
-	glob_t adapters = find(search->root, "/sys/class/fc_remote_ports/*");
+	glob_t adapters = vrms_glob(0, "%s/sys/class/fc_remote_ports/*", search->root);
 
 	search->other_count += (int)adapters.gl_pathc;
 	globfree(&adapters);
@@ -160,7 +142,7 @@ bool vrms_storage_route_is_shared(const char *root, const char *device, const ch
 	if (!find_interface(root, address, search.interface)) {
 		return false;
 	}
-	if (strncmp(device, "/dev/", strlen("/dev/")) == 0) {
+	if (vrms_starts_with(device, "/dev/")) {
 		count_block_servers(&search);
 	} else {
 		count_file_server(&search, device);

@@ -7,6 +7,7 @@
 #include "common/child.h"
 #include "common/file.h"
 #include "common/parse.h"
+#include "common/word_list.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
 #include "pacemaker/cib_change.h"
@@ -77,23 +78,16 @@ uint32_t vrms_fence_query_node_id(const struct vrms_cib *cib, const char *node)
 {
 	int index = vrms_cib_find_node(cib, node);
 	const struct vrms_cib_node *found = index < 0 ? NULL : vrms_cib_node(cib, index);
-	int64_t id;
 
-	if (found == NULL || found->kind != VRMS_CIB_NODE_MEMBER || found->id == NULL ||
-	    vrms_int_parse(found->id, 1, UINT32_MAX, &id, NULL) < 0) {
+	if (found == NULL || found->kind != VRMS_CIB_NODE_MEMBER) {
 		return 0;
 	}
-	return (uint32_t)id;
+	return (uint32_t)vrms_int_or(found->id, 1, UINT32_MAX, 0);
 }
 
 static bool is_word(const char *text, const char *word)
 {
 	return text != NULL && strcasecmp(text, word) == 0;
-}
-
-static bool begins_with(const char *text, const char *prefix)
-{
-	return text != NULL && strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
 enum vrms_verdict_policy vrms_fence_query_policy(const struct vrms_cib *cib)
@@ -163,8 +157,8 @@ static bool has_fence(const xmlNode *root, const char *target, struct vrms_error
 		const char *task = vrms_xml_get(at, "task");
 
 		if (vrms_xml_is_named(at, "node_action") &&
-		    is_word(vrms_xml_get(at, "node"), target) && begins_with(task, "Fence (") &&
-		    !is_word(task, "Fence (on)")) {
+		    is_word(vrms_xml_get(at, "node"), target) &&
+		    vrms_starts_with(task, "Fence (") && !is_word(task, "Fence (on)")) {
 			vrms_error_set(detail, 0, "%s", vrms_xml_get(at, "reason") ?: task);
 			return true;
 		}
@@ -192,9 +186,7 @@ static int run_scheduler(struct vrms_fence_query *query, const char *cib_text)
 /* While a member is lost or joins, this host's CIB may still be that of its own partition. */
 static bool is_ring_settled(const struct vrms_cib *cib)
 {
-	for (int i = 0; i < vrms_cib_node_count(cib); i++) {
-		const struct vrms_cib_node *node = vrms_cib_node(cib, i);
-
+	VRMS_EACH_NODE (node, cib) {
 		if (node->kind == VRMS_CIB_NODE_MEMBER &&
 		    (node->is_online ? !vrms_xml_has(node->state, "join", "member")
 				     : node->is_unclean)) {

@@ -38,8 +38,7 @@ struct verdict_config {
 static const struct vrms_param params[] = {
     {
 	.name = "device",
-	.type = VRMS_PARAM_STRING,
-	.offset = VRMS_PARAM_FIELD(struct verdict_config, device, const char *),
+	VRMS_STRING_IN(struct verdict_config, device),
 	.required = true,
 	.option = 'd',
 	.shortdesc = "Heartbeat area",
@@ -47,8 +46,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "cluster",
-	.type = VRMS_PARAM_STRING,
-	.offset = VRMS_PARAM_FIELD(struct verdict_config, cluster, const char *),
+	VRMS_STRING_IN(struct verdict_config, cluster),
 	.option = 'C',
 	.shortdesc = "Cluster name",
 	.longdesc = "When set, the agent refuses to read a heartbeat area that was created for "
@@ -56,8 +54,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "grace",
-	.type = VRMS_PARAM_DURATION_MS,
-	.offset = VRMS_PARAM_FIELD(struct verdict_config, grace_ms, int64_t),
+	VRMS_DURATION_IN(struct verdict_config, grace_ms),
 	.fallback = "2s",
 	.minimum = 0,
 	.maximum = 600000,
@@ -70,8 +67,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "silent_intervals",
-	.type = VRMS_PARAM_INTEGER,
-	.offset = VRMS_PARAM_FIELD(struct verdict_config, silent_count, int64_t),
+	VRMS_INTEGER_IN(struct verdict_config, silent_count),
 	.fallback = "4",
 	.minimum = 2,
 	.maximum = 100,
@@ -82,8 +78,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "read_timeout",
-	.type = VRMS_PARAM_DURATION_MS,
-	.offset = VRMS_PARAM_FIELD(struct verdict_config, read_timeout_ms, int64_t),
+	VRMS_DURATION_IN(struct verdict_config, read_timeout_ms),
 	.fallback = "500ms",
 	.minimum = 50,
 	.maximum = 60000,
@@ -95,8 +90,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "seen",
-	.type = VRMS_PARAM_STRING,
-	.offset = VRMS_PARAM_FIELD(struct verdict_config, seen, const char *),
+	VRMS_STRING_IN(struct verdict_config, seen),
 	.fallback = VRMS_SEEN_PATH,
 	.advanced = true,
 	.option = 'S',
@@ -107,8 +101,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "journal_socket",
-	.type = VRMS_PARAM_STRING,
-	.offset = VRMS_PARAM_FIELD(struct verdict_config, journal, const char *),
+	VRMS_STRING_IN(struct verdict_config, journal),
 	.fallback = VRMS_VERDICT_SOCKET_PATH,
 	.advanced = true,
 	.option = 'J',
@@ -119,8 +112,7 @@ static const struct vrms_param params[] = {
     },
     {
 	.name = "cib_file",
-	.type = VRMS_PARAM_STRING,
-	.offset = VRMS_PARAM_FIELD(struct verdict_config, cib_file, const char *),
+	VRMS_STRING_IN(struct verdict_config, cib_file),
 	.fallback = "/var/lib/pacemaker/cib/cib.xml",
 	.advanced = true,
 	.option = 'F',

@@ -44,9 +44,8 @@ static bool could_run_a_vm(const void *cib)
 {
 	bool has_vms = false;
 
-	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
-		const char *config =
-		    vrms_cib_is_vm(cib, i) ? vrms_cib_param(cib, i, VRMS_CIB_NONE, "config") : NULL;
+	VRMS_EACH_VM (vm, cib) {
+		const char *config = vrms_cib_param(cib, vm, VRMS_CIB_NONE, "config");
 
 		if (config != NULL && has_disks(config)) {
 			return true;
@@ -91,9 +90,8 @@ static uint32_t find_racer(const struct vrms_race_client *race, const struct vrm
 	if (ring->self != 0) {
 		return ring->is_pair && ring->self != race->target ? ring->self : 0;
 	}
-	for (int i = 0; i < vrms_cib_node_count(race->cib); i++) {
-		uint32_t id =
-		    vrms_fence_query_node_id(race->cib, vrms_cib_node(race->cib, i)->name);
+	VRMS_EACH_NODE (node, race->cib) {
+		uint32_t id = vrms_fence_query_node_id(race->cib, node->name);
 
 		count += id != 0;
 		self = id != 0 && id != race->target ? id : self;

@@ -207,8 +207,7 @@ static void stop_child(struct vrms_sensors *sensors, int which)
 	}
 	/* A child that sleeps in the kernel is left to init. */
 	(void)vrms_fork_end(sensors->pids[which], 0, 0);
-	close(sensors->fds[which]);
-	sensors->fds[which] = -1;
+	vrms_closep(&sensors->fds[which]);
 }
 
 int vrms_sensors_start(const struct vrms_sensors_config *config, struct vrms_sensors **ret_sensors,

@@ -107,7 +107,6 @@ struct vrms_cib *vrms_cib_copy_fetch(void)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	struct vrms_cib *cib = NULL;
-	struct vrms_error error;
 	FILE *in = open_copy();
 	size_t room = 0;
 
@@ -118,7 +117,6 @@ struct vrms_cib *vrms_cib_copy_fetch(void)
 
 	fclose(in);
 	/* A truncated copy is not well-formed XML, so the parser refuses it. */
-	return bytes > 0 && vrms_cib_read(text, (size_t)bytes, "live CIB", &cib, &error) == 0
-		   ? cib
-		   : NULL;
+	return bytes > 0 && vrms_cib_read(text, (size_t)bytes, "live CIB", &cib, NULL) == 0 ? cib
+											    : NULL;
 }

@@ -43,11 +43,9 @@ static void add_pending(const xmlNode *history, const char *node, const char *lo
  * for them. */
 static void add_waits(const struct vrms_cib *cib, const char *lost, json_t *waits)
 {
-	for (int n = 0; n < vrms_cib_node_count(cib); n++) {
-		const struct vrms_cib_node *node = vrms_cib_node(cib, n);
-
+	VRMS_EACH_NODE (node, cib) {
 		for (int i = 0; node->is_online && i < vrms_cib_resource_count(cib); i++) {
-			add_pending(vrms_cib_history(cib, i, n), node->name, lost, waits);
+			add_pending(vrms_cib_history(cib, i, node_at), node->name, lost, waits);
 		}
 	}
 }
@@ -89,9 +87,8 @@ void vrms_cib_events_send_losses(struct vrms_cib_events *events, const struct vr
 	if (json_array_size(events->waits) > 0) {
 		send_ended_actions(events, cib);
 	}
-	for (int n = 0; n < vrms_cib_node_count(cib); n++) {
-		const struct vrms_cib_node *node = vrms_cib_node(cib, n);
-		bool is_online = is_present(cib, n);
+	VRMS_EACH_NODE (node, cib) {
+		bool is_online = is_present(cib, node_at);
 		bool is_lost = vrms_field_true(events->online, node->name) && !is_online;
 
 		if (node->kind == VRMS_CIB_NODE_MEMBER && node->id != NULL &&
@@ -106,10 +103,10 @@ void vrms_cib_events_send_losses(struct vrms_cib_events *events, const struct vr
 		send_event(events, VRMS_VM_MESSAGE_DISPLACED, node->name, "", "");
 		add_waits(cib, node->name, events->waits);
 		for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
-			struct vrms_cib_run run = vrms_cib_run(cib, i, n);
+			struct vrms_cib_run run = vrms_cib_run(cib, i, node_at);
 
 			if ((run.is_running || run.is_busy) && vrms_cib_is_vm(cib, i) &&
-			    !vrms_cib_is_stopped(cib, i) && vrms_cib_host(cib, i) == n) {
+			    !vrms_cib_is_stopped(cib, i) && vrms_cib_host(cib, i) == node_at) {
 				send_event(events, VRMS_VM_MESSAGE_DISPLACED, node->name,
 					   vrms_cib_resource(cib, i)->id, "");
 			}
@@ -174,10 +171,9 @@ void vrms_cib_events_probe_targets(struct vrms_cib_events *events, const struct 
 {
 	json_t *departures = json_object();
 
-	for (int n = 0; n < vrms_cib_node_count(cib); n++) {
-		for (int r = 0;
-		     vrms_cib_node(cib, n)->is_unclean && r < vrms_cib_resource_count(cib); r++) {
-			note_departure(events->departures, cib, r, n, departures);
+	VRMS_EACH_NODE (node, cib) {
+		for (int r = 0; node->is_unclean && r < vrms_cib_resource_count(cib); r++) {
+			note_departure(events->departures, cib, r, node_at, departures);
 		}
 	}
 	VRMS_EACH_MEMBER (xpath, name, events->departures) {
@@ -229,9 +225,7 @@ static json_t *describe_hosts(const struct vrms_cib *cib)
 	    json_pack("[s?, s?, i]", vrms_xml_get(vrms_cib_root(cib), "epoch"),
 		      vrms_xml_get(vrms_cib_root(cib), "have-quorum"), vrms_cib_controller(cib));
 
-	for (int i = 0; i < vrms_cib_node_count(cib); i++) {
-		const struct vrms_cib_node *node = vrms_cib_node(cib, i);
-
+	VRMS_EACH_NODE (node, cib) {
 		json_array_append_new(states,
 				      json_pack("[b, b, b, b, b]", node->is_online,
 						node->is_standby, node->is_unhealthy,
@@ -248,8 +242,8 @@ void vrms_cib_events_send_changes(struct vrms_cib_events *events, const struct v
 
 	events->states = describe_hosts(cib);
 	events->places = json_object();
-	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
-		int host = vrms_cib_is_vm(cib, i) ? vrms_cib_host(cib, i) : VRMS_CIB_NONE;
+	VRMS_EACH_VM (i, cib) {
+		int host = vrms_cib_host(cib, i);
 
 		if (host < 0) {
 			continue;

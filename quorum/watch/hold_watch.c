@@ -8,8 +8,7 @@
 
 static void delete_hold(const char *resource, const char *xpath)
 {
-	const char *const argv[] = {VRMS_CIB_DELETE(xpath), NULL};
-	const struct vrms_child_spec spec = {.argv = argv,
+	const struct vrms_child_spec spec = {.argv = VRMS_ARGV(VRMS_CIB_DELETE(xpath)),
 					     .closes_other_fds = true,
 					     .is_detached = true};
 

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "quorum/watch/load_watch.h"
 
-#include <string.h>
-
 #include "common/clock.h"
 #include "common/file.h"
 #include "common/log.h"
@@ -17,8 +15,7 @@ static void save(const json_t *memory, bool *is_failing)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = json_dumps(memory, JSON_COMPACT);
 	struct vrms_error error = {"out of memory"};
-	bool fails =
-	    text == NULL || vrms_file_write(VRMS_LOAD_PATH, text, strlen(text), 0600, &error) < 0;
+	bool fails = text == NULL || vrms_file_write_text(VRMS_LOAD_PATH, text, 0600, &error) < 0;
 
 	if (fails && !*is_failing) {
 		vrms_log(LOG_WARNING, "the load of VMs is not kept: %s", error.text);
@@ -56,11 +53,6 @@ int vrms_load_watch_start(const char *uri, struct vrms_error *error)
 	const struct vrms_thread_job job = {.run = run,
 					    .context = (void *)uri,
 					    .stack_bytes = STACK_BYTES};
-	pthread_t thread;
-	int rc = vrms_thread_start(&job, NULL, &thread, error);
 
-	if (rc == 0) {
-		pthread_detach(thread);
-	}
-	return rc;
+	return vrms_thread_start(&job, NULL, NULL, error);
 }

@@ -65,16 +65,15 @@ json_t *vrms_remote_views_list_hosts(const struct vrms_cib *cib)
 {
 	json_t *hosts = json_array();
 
-	for (int i = 0; i < vrms_cib_node_count(cib); i++) {
-		const struct vrms_cib_node *node = vrms_cib_node(cib, i);
+	VRMS_EACH_NODE (node, cib) {
 		bool is_remote = node->kind == VRMS_CIB_NODE_REMOTE;
 
 		if (node->kind != VRMS_CIB_NODE_GUEST) {
 			json_array_append_new(
-			    hosts,
-			    json_pack("{s:s, s:s, s:b, s:b}", "name", node->name, "address",
-				      is_remote ? vrms_cib_connection(cib, i).address : node->name,
-				      "remote", is_remote, "online", node->is_online));
+			    hosts, json_pack("{s:s, s:s, s:b, s:b}", "name", node->name, "address",
+					     is_remote ? vrms_cib_connection(cib, node_at).address
+						       : node->name,
+					     "remote", is_remote, "online", node->is_online));
 		}
 	}
 	return hosts;
@@ -95,7 +94,7 @@ bool vrms_remote_views_store(const char *path, const json_t *content, mode_t mod
 {
 	char *text VRMS_CLEANUP(vrms_freep) = json_dumps(content, JSON_COMPACT);
 
-	return text != NULL && vrms_file_write(path, text, strlen(text), mode, NULL) == 0;
+	return text != NULL && vrms_file_write_text(path, text, mode, NULL) == 0;
 }
 
 /* Returns whether the file has the content now.  Somebody may have deleted it since `old`. */
@@ -112,13 +111,13 @@ static void write_views(const struct vrms_remote_views *views, const struct vrms
 	uint32_t members = hash_members(views->hosts);
 
 	(void)!vrms_file_mkdir_all(views->folder, 0700, NULL);
-	for (int i = 0; i < vrms_cib_node_count(cib); i++) {
-		const char *name = vrms_cib_node(cib, i)->name;
+	VRMS_EACH_NODE (node, cib) {
+		const char *name = node->name;
 
-		if (vrms_cib_node(cib, i)->kind != VRMS_CIB_NODE_REMOTE || strchr(name, '/')) {
+		if (node->kind != VRMS_CIB_NODE_REMOTE || strchr(name, '/')) {
 			continue;
 		}
-		json_auto_t *view = describe_view(cib, i, members);
+		json_auto_t *view = describe_view(cib, node_at, members);
 		g_autofree char *path = g_build_filename(views->folder, name, NULL);
 
 		if (update(path, json_object_get(views->by_name, name), view, 0600)) {

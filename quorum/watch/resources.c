@@ -174,7 +174,7 @@ uint32_t vrms_resources_keep_storage(const struct vrms_resources *resources, con
 	uint32_t hash = text == NULL ? 0 : g_str_hash(text) | 1U << 31;
 
 	if (text != NULL && hash != old &&
-	    vrms_file_write(VRMS_HOST_POLICY_STORAGE_PATH, text, strlen(text), 0600, NULL) < 0) {
+	    vrms_file_write_text(VRMS_HOST_POLICY_STORAGE_PATH, text, 0600, NULL) < 0) {
 		return old;
 	}
 	return hash;
