@@ -218,7 +218,7 @@ void vrms_task_print(struct vrms_task *task, const char *key, const char *format
 		clear_progress(task);
 		/* The output of --dry-run is a shell script, so all lines but its commands are
 		 * comments. */
-		fputs(task->options.dry_run != NULL && strcmp(key, "commands") != 0 ? "# " : "",
+		fputs(task->options.script_tool != NULL && strcmp(key, "commands") != 0 ? "# " : "",
 		      task->out);
 		print_line(json_string_value(line), task->out);
 	}
@@ -268,7 +268,7 @@ int vrms_task_confirm(struct vrms_task *task, const char *format, ...)
 	const char *warning = vrms_task_adopt(task, format_text(format, values));
 
 	va_end(values);
-	if (task->options.yes || task->options.dry_run != NULL || task->is_undoing) {
+	if (task->options.yes || task->options.dry_run || task->is_undoing) {
 		return 0;
 	}
 	if (!isatty(STDIN_FILENO) || task->options.json) {
@@ -330,7 +330,7 @@ void vrms_task_print_command(struct vrms_task *task, const char *const *argv)
 
 int vrms_task_call(struct vrms_task *task, const char *const *argv)
 {
-	if (task->options.dry_run != NULL) {
+	if (task->options.dry_run) {
 		vrms_task_print_command(task, argv);
 		return 0;
 	}
@@ -347,7 +347,7 @@ int vrms_task_spawn(struct vrms_task *task, const char *const *argv)
 	pid_t pid;
 	int status = -1, rc = vrms_task_sleep(task, 0);
 
-	if (rc < 0 || task->options.dry_run != NULL) {
+	if (rc < 0 || task->options.dry_run) {
 		return rc < 0 ? rc : vrms_task_call(task, argv);
 	}
 	clear_progress(task);
@@ -403,7 +403,7 @@ void vrms_task_push_undo(struct vrms_task *task, vrms_task_undo_fn *run, const c
 
 	va_end(values);
 	assert(task->undo_count < VRMS_TASK_UNDOS_MAX);
-	if (task->options.dry_run == NULL && !task->is_undoing) {
+	if (!task->options.dry_run && !task->is_undoing) {
 		task->undos[task->undo_count++] = (struct vrms_task_undo){run, what, old, command};
 	}
 }
@@ -470,13 +470,25 @@ void vrms_task_done(struct vrms_task *task)
 	json_decref(task->owned);
 }
 
+static void init_for_call(struct vrms_task *task, const struct vrms_call *call,
+			  struct vrms_error *error)
+{
+	static const struct vrms_task_options none;
+
+	vrms_task_init(task, call->command->settings_bytes > 0 ? call->settings : &none, stdout,
+		       error);
+	task->options.dry_run |= task->options.script_tool != NULL;
+	task->call = call;
+	task->settings = call->settings;
+	task->args = call->argv;
+	task->arg_count = call->argc;
+}
+
 int vrms_task_run(const struct vrms_call *call, vrms_task_work *work, struct vrms_error *error)
 {
-	struct vrms_task task;
+	struct vrms_task task VRMS_CLEANUP(vrms_task_done) = {0};
 
-	vrms_task_init(&task, call->settings, stdout, error);
-	task.args = call->argv;
-	task.arg_count = call->argc;
+	init_for_call(&task, call, error);
 	catch_signals();
 	int rc = check_and_work(&task, work);
 
@@ -493,6 +505,10 @@ int vrms_task_run(const struct vrms_call *call, vrms_task_work *work, struct vrm
 		json_dumpf(task.report, stdout, JSON_INDENT(1));
 		putchar('\n');
 	}
-	vrms_task_done(&task);
 	return rc == VRMS_TASK_NOT_SO ? VRMS_EXIT_NOT_SO : rc;
+}
+
+int vrms_task_command(const struct vrms_call *call, struct vrms_error *error)
+{
+	return vrms_task_run(call, call->command->work, error);
 }

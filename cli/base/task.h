@@ -18,6 +18,7 @@
 #include <stdio.h>
 
 #include "cli/base/command.h"
+#include "cli/base/options.h"
 #include "cluster/reply.h"
 #include "common/child.h"
 #include "common/columns.h"
@@ -28,26 +29,6 @@ enum {
 	/* The command has done its work, but the requested state does not hold (exit status 2). */
 	VRMS_TASK_NOT_SO = -EDOM,
 	VRMS_TASK_UNDOS_MAX = 128,
-};
-
-/* The options of all commands.  cli/vm/table.c and cli/storage/table.c say which command takes
- * which.  `priority` is -1 when it is not given. */
-struct vrms_task_options {
-	const char *connect, *dry_run, *on, *only, *os, *iso, *prefer, *backup, *virt_type;
-	const char *config_folder, *trash, *repository, *key_file, *balance;
-	struct vrms_texts disks, nets, params, apart, together;
-	struct vrms_texts after;
-	const char *to, *name, *firmware, *bus, *state_dir;
-	struct vrms_texts source_dirs;
-	bool base;
-	const char *ready;
-	int64_t ready_timeout_ms;
-	uint64_t memory_bytes;
-	int64_t cpu_count, priority, timeout_ms, for_ms, stop_timeout_ms;
-	bool json, yes, all, failed, force, cold, no_wait, serial, vnc, show_cmd, running;
-	bool no_watchdog, no_agent, no_start, no_save, keep_disks, delete_disks, wipe, mappings;
-	bool virtio, no_virtio;
-	const char *ova;
 };
 
 struct vrms_task;
@@ -64,6 +45,9 @@ struct vrms_task_undo {
 
 struct vrms_task {
 	struct vrms_task_options options;
+	const struct vrms_call *call;       /* NULL in a task of vrms_task_init() */
+	void *settings;                     /* the structure with the command's own options */
+	struct vrms_vm_options *vm_options; /* is read through cli/domain/options.h */
 	char **args;
 	int arg_count;
 	FILE *out; /* where vrms_task_print() prints */
@@ -95,6 +79,10 @@ typedef int vrms_task_work(struct vrms_task *task);
 /* Runs work() in a new task, undoes its steps if it fails, and prints the report for --json.  It
  * returns what a vrms_command_run returns. */
 int vrms_task_run(const struct vrms_call *call, vrms_task_work *work, struct vrms_error *error);
+
+/* A command's row names its work with this macro, to have it run by vrms_task_run(). */
+#define VRMS_TASK(function) .run = vrms_task_command, .work = function
+vrms_command_run vrms_task_command;
 
 /* These set up and free a task for a caller that only uses some steps of "vrms vm", as "vrms drain"
  * does.  vrms_task_done() accepts a zeroed task. */

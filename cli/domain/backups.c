@@ -80,8 +80,8 @@ static int build(struct command_line *command_line, const char *command, const c
 static int build_for_task(struct vrms_task *task, struct command_line *command_line,
 			  const char *command)
 {
-	return build(command_line, command, task->options.repository, task->options.key_file,
-		     task->error);
+	return build(command_line, command, vrms_vm_options(task)->repository,
+		     vrms_vm_options(task)->key_file, task->error);
 }
 
 /* Runs vrms-backup and parses its output.  Exit status 3 reports an alarm, and the output is valid
@@ -213,9 +213,9 @@ int vrms_backups_take(struct vrms_task *task, const struct vrms_managed_vm *vm, 
 	json_auto_t *request =
 	    json_pack("{ss ss ss sb ss* ss* ss* si}", "verb", "take", "name", vm->name, "note",
 		      note, "keep", is_kept, "uri", vrms_hosts_param(task, vm, "hypervisor"),
-		      "repository", vrms_task_path(task, task->options.repository), "key_file",
-		      vrms_task_path(task, task->options.key_file), "timeout_ms",
-		      VRMS_GATHER_TIMEOUT_MS_MAX);
+		      "repository", vrms_task_path(task, vrms_vm_options(task)->repository),
+		      "key_file", vrms_task_path(task, vrms_vm_options(task)->key_file),
+		      "timeout_ms", VRMS_GATHER_TIMEOUT_MS_MAX);
 	const char *host = vm->host ?: vrms_hosts_here(task);
 	json_t *answer = NULL;
 	int rc = build_take(&command_line, request, task->error);
@@ -231,7 +231,7 @@ int vrms_backups_take(struct vrms_task *task, const struct vrms_managed_vm *vm, 
 	if (vrms_task_sleep(task, 0) < 0) {
 		return -EINTR;
 	}
-	if (task->options.dry_run != NULL) {
+	if (task->options.dry_run) {
 		vrms_task_print(task, "notes", "on %s:", host);
 		vrms_task_print_command(task, command_line.argv);
 		return 0;
@@ -318,7 +318,7 @@ int vrms_backups_set_policy(struct vrms_task *task, const char *vm, const char *
 	text = vrms_task_text(task, "%s%s", text,
 			      how_often == NULL ? "" : section_of(task, vm, how_often));
 	rc = vrms_policies_parse(text, POLICIES, &policies, task->error);
-	if (rc == 0 && task->options.dry_run != NULL) {
+	if (rc == 0 && task->options.dry_run) {
 		vrms_script_write(task, POLICIES, text, false);
 		return 0;
 	}

@@ -26,7 +26,7 @@ void vrms_commit_print(struct vrms_task *task, const struct vrms_deltas *deltas)
 	size_t size;
 	FILE *out = VRMS_ALLOCATED(open_memstream(&text, &size));
 
-	vrms_deltas_print(deltas, strcmp(task->options.dry_run ?: "", "pcs") == 0, out);
+	vrms_deltas_print(deltas, strcmp(task->options.script_tool ?: "", "pcs") == 0, out);
 	fclose(out);
 	vrms_task_print_lines(task, "commands", VRMS_ALLOCATED(text));
 }
@@ -65,16 +65,16 @@ int vrms_commit_checked(struct vrms_task *task, struct vrms_deltas *deltas, bool
 {
 	const struct vrms_cib_commit commit = {apply,
 					       &(struct change){task, deltas, check, context},
-					       .is_dry_run = task->options.dry_run != NULL,
+					       .is_dry_run = task->options.dry_run,
 					       .before = rereads ? NULL : task->cib_text,
 					       .read = vrms_commit_read,
 					       .reader = task};
 	int rc = 0;
 
-	if (deltas->count > 0 && (task->options.dry_run == NULL || !rereads)) {
+	if (deltas->count > 0 && (!task->options.dry_run || !rereads)) {
 		rc = vrms_cib_commit(&commit, task->error);
 	}
-	if (rc == 0 && task->options.dry_run != NULL) {
+	if (rc == 0 && task->options.dry_run) {
 		vrms_commit_print(task, deltas);
 	}
 	vrms_deltas_done(deltas);
@@ -144,7 +144,7 @@ int vrms_commit_await(struct vrms_task *task, struct vrms_managed_vm *vm, const 
 {
 	int64_t began_ms = vrms_task_elapsed_ms(task), asked_ms = 0, busy_ms = 0, delay_ms = 0;
 
-	if (task->options.dry_run != NULL) {
+	if (task->options.dry_run) {
 		return vrms_task_call(task, VRMS_ARGV("crm_resource", "--wait"));
 	}
 	if (vrms_duration_parse(vrms_cib_property(task->cib, "transition-delay") ?: "0", &delay_ms,

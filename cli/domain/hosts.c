@@ -40,9 +40,10 @@ json_t *vrms_hosts_common_params(struct vrms_task *task)
 {
 	json_t *params = vrms_task_own(task, vrms_gather_vm_params(task->cib, VRMS_CIB_NONE));
 
-	json_object_set_new(params, "hypervisor", json_string(task->options.connect));
-	for (size_t i = 0; i < task->options.params.count; i++) {
-		const char *pair = task->options.params.rows[i], *end = strchrnul(pair, '=');
+	json_object_set_new(params, "hypervisor", json_string(vrms_vm_options(task)->connect));
+	for (size_t i = 0; i < vrms_vm_options(task)->params.count; i++) {
+		const char *pair = vrms_vm_options(task)->params.rows[i],
+			   *end = strchrnul(pair, '=');
 
 		json_object_setn_new(params, pair, (size_t)(end - pair),
 				     json_string(end + (*end == '=')));
@@ -184,7 +185,7 @@ int vrms_hosts_act(struct vrms_task *task, struct vrms_managed_vm *vm, const cha
 	json_t *answer = NULL;
 	int rc;
 
-	if (task->options.dry_run != NULL && strcmp(verb, "state") != 0) {
+	if (task->options.dry_run && strcmp(verb, "state") != 0) {
 		rc = vrms_hosts_virsh(task, vm, verb, argv);
 		return rc < 0 ? rc : vrms_task_call(task, argv);
 	}

@@ -298,7 +298,8 @@ static int mark(struct vrms_task *task, bool *ret_is_typed)
 	int rc = 0;
 
 	*ret_is_typed = task->arg_count > 0;
-	if (*ret_is_typed ? task->options.all : !task->options.all && task->options.on == NULL) {
+	if (*ret_is_typed ? vrms_vm_options(task)->all
+			  : !vrms_vm_options(task)->all && vrms_vm_options(task)->on == NULL) {
 		return vrms_error_set(task->error, -EINVAL,
 				      "which VMs? Either names, --all or --on HOST");
 	}
@@ -320,7 +321,7 @@ int vrms_managed_vms_select(struct vrms_task *task, const char *verb,
 			    struct vrms_managed_vm **ret_first)
 {
 	struct vrms_managed_vm **end = ret_first;
-	const char *on = task->options.on;
+	const char *on = vrms_vm_options(task)->on;
 	bool is_typed = true;
 	int count = 0;
 
@@ -499,7 +500,7 @@ void vrms_managed_vm_report(struct vrms_task *task, const struct vrms_managed_vm
 {
 	const char *through = vm->id != NULL ? "Pacemaker" : "libvirt";
 
-	if (task->options.dry_run != NULL) {
+	if (task->options.dry_run) {
 		return;
 	}
 	if (what == NULL) {

@@ -10,7 +10,7 @@
 #define VRMS_CLI_DOMAIN_LOOKUP_H
 
 #include "cli/domain/xml_edit.h"
-#include "cli/base/task.h"
+#include "cli/domain/options.h"
 #include "pacemaker/cib_current.h"
 
 /* The progress of a guest that the command shuts down itself (cli/vm/shutdown.h).  The times count

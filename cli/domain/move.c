@@ -360,5 +360,5 @@ int vrms_vm_moves_follow(struct vrms_task *task, struct vrms_vm_moves *moves, bo
 			return may_abort ? give_up(task, moves, ended) : ended;
 		}
 	} while (rc == VRMS_TASK_NOT_SO && is_any_held_by_agent(task, moves));
-	return rc < 0 || task->options.dry_run != NULL ? rc : report_failure(task, moves);
+	return rc < 0 || task->options.dry_run ? rc : report_failure(task, moves);
 }

@@ -62,16 +62,10 @@ static int run_steps(struct vrms_change *change)
 	return 0;
 }
 
-/* vrms_task_run() hands nothing but the task to its work. */
-static struct {
-	const struct vrms_change_settings *settings;
-	vrms_change_step *plan;
-} current;
-
-static int work(struct vrms_task *task)
+int vrms_change_run(struct vrms_task *task, vrms_change_step *plan)
 {
-	struct vrms_change change = {.task = task, .settings = current.settings};
-	int rc = current.plan(&change);
+	struct vrms_change change = {.task = task};
+	int rc = plan(&change);
 
 	if (rc < 0) {
 		return rc;
@@ -83,18 +77,11 @@ static int work(struct vrms_task *task)
 			vrms_task_print(task, "steps", "   - %s", json_string_value(line));
 		}
 	}
-	if (change.settings->dry_run) {
+	if (task->options.dry_run) {
 		return 0;
 	}
 	rc = vrms_task_confirm(task, "these steps change the cluster");
 	return rc < 0 ? rc : run_steps(&change);
-}
-
-int vrms_change_run(const struct vrms_call *call, vrms_change_step *plan, struct vrms_error *error)
-{
-	current.settings = call->settings;
-	current.plan = plan;
-	return vrms_task_run(call, work, error);
 }
 
 /* ---- looking at the cluster */
@@ -148,6 +135,7 @@ void vrms_change_find_others(struct vrms_change *change)
 
 int vrms_change_name_host(struct vrms_change *change, const char *host)
 {
+	bool wants_remote = change->settings != NULL && change->settings->remote;
 	struct vrms_task *task = change->task;
 	const json_t *entry = vrms_ring_conf_find(change->conf, host);
 	int found = vrms_cib_find_node(task->cib, host);
@@ -162,9 +150,8 @@ int vrms_change_name_host(struct vrms_change *change, const char *host)
 		return vrms_error_set(task->error, -EINVAL, "%s is a guest node, and no host",
 				      host);
 	}
-	change->is_remote =
-	    node != NULL ? node->kind == VRMS_CIB_NODE_REMOTE : change->settings->remote;
-	if (change->settings->remote && (entry != NULL || !change->is_remote)) {
+	change->is_remote = node != NULL ? node->kind == VRMS_CIB_NODE_REMOTE : wants_remote;
+	if (wants_remote && (entry != NULL || !change->is_remote)) {
 		return vrms_error_set(task->error, -EEXIST,
 				      "%s is a host of the ring: run \"vrms node remove %s\" first",
 				      host, host);

@@ -14,39 +14,32 @@
 
 enum { VRMS_CHANGE_STEPS_MAX = 16 };
 
-struct vrms_change_settings {
-	struct vrms_task_options task;
+/* The options of "vrms node add" and "vrms node remove". */
+struct vrms_node_options {
+	struct vrms_task_options common;
 	struct vrms_texts addresses;
-	bool dry_run, remote;
+	bool remote;
 };
 
 /* The options that each of the commands has. */
-#define VRMS_CHANGE_OPTIONS                                                         \
-	{"yes", VRMS_FLAG_IN(struct vrms_change_settings, task.yes), .option = 'y', \
-	 .shortdesc = "do not ask"},                                                \
-	    {"dry-run", VRMS_FLAG_IN(struct vrms_change_settings, dry_run),         \
-	     .shortdesc = "show what would be done, and change nothing"},           \
-	{                                                                           \
-		"json", VRMS_FLAG_IN(struct vrms_change_settings, task.json),       \
-		    .shortdesc = "print JSON"                                       \
-	}
+#define VRMS_CHANGE_OPTIONS VRMS_OPTION_YES, VRMS_OPTION_DRY_RUN, VRMS_OPTION_JSON
 
 struct vrms_change;
 typedef int vrms_change_step(struct vrms_change *change);
 
 struct vrms_change {
 	struct vrms_task *task;
-	const struct vrms_change_settings *settings;
-	const char *host, *id; /* the host's name, and its node id or NULL */
-	bool is_remote;        /* A remote host's id is its name. */
-	const char *address;   /* of a new remote host */
-	const json_t *conf;    /* this host's corosync.conf (ring_conf.h) */
-	const char *conf_text; /* the text that all hosts are to have */
-	json_t *others;        /* the names of the other hosts that are online; this one is last */
-	json_t *offline;       /* those of the other hosts in corosync.conf */
-	int64_t votes;         /* of `others` */
-	json_t *daemon;        /* the status of this host's vrmsd, or NULL */
-	json_t *files;         /* what a new host gets (member.h) */
+	const struct vrms_node_options *settings; /* NULL except in "vrms node add" */
+	const char *host, *id;                    /* the host's name, and its node id or NULL */
+	bool is_remote;                           /* A remote host's id is its name. */
+	const char *address;                      /* of a new remote host */
+	const json_t *conf;                       /* this host's corosync.conf (ring_conf.h) */
+	const char *conf_text;                    /* the text that all hosts are to have */
+	json_t *others;  /* the names of the other hosts that are online; this one is last */
+	json_t *offline; /* those of the other hosts in corosync.conf */
+	int64_t votes;   /* of `others` */
+	json_t *daemon;  /* the status of this host's vrmsd, or NULL */
+	json_t *files;   /* what a new host gets (member.h) */
 	bool has_exclusive_lists;
 	bool skips_scheduler; /* in vrms_change_preview() */
 	const char *closing;  /* is printed after the last step, or NULL */
@@ -59,8 +52,8 @@ struct vrms_change {
 	int step_count;
 };
 
-/* Runs plan() and then the steps.  call->settings begins with a struct vrms_change_settings. */
-int vrms_change_run(const struct vrms_call *call, vrms_change_step *plan, struct vrms_error *error);
+/* Runs plan() and then the steps. */
+int vrms_change_run(struct vrms_task *task, vrms_change_step *plan);
 
 /* Reads the CIB and corosync.conf, and refuses a cluster without quorum or a bad name.  `host` may
  * be NULL. */

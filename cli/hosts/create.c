@@ -31,14 +31,14 @@ enum {
 };
 
 struct settings {
-	struct vrms_change_settings change;
+	struct vrms_task_options common;
 	const char *links[LINKS], *beats, *backups;
 	int64_t token_ms;
 };
 
 static const struct settings *settings_of(const struct vrms_change *change)
 {
-	return (const struct settings *)change->settings;
+	return change->task->settings;
 }
 
 /* ---- the steps */
@@ -326,9 +326,9 @@ static int plan(struct vrms_change *change)
 	return rc;
 }
 
-static int run(const struct vrms_call *call, struct vrms_error *error)
+static int run(struct vrms_task *task)
 {
-	return vrms_change_run(call, plan, error);
+	return vrms_change_run(task, plan);
 }
 
 #define EXAMPLE "vrms cluster create vms node1 node2 node3 --link1 %h-b --beats /srv/beats"
@@ -353,8 +353,7 @@ static const struct vrms_command *create_rows(void)
 	    {"create", "NAME HOST...", "make a cluster of hosts that belong to none",
 	     .details = "ADDRESSES has one address or name for each host, with commas between "
 			"them,\nor is one name in which %h stands for each host.",
-	     .options = options, .option_count = VRMS_COUNT_OF(options),
-	     .settings_bytes = sizeof(struct settings), .example = EXAMPLE, .run = run},
+	     VRMS_OPTIONS(options, struct settings), .example = EXAMPLE, VRMS_TASK(run)},
 	    {NULL},
 	};
 

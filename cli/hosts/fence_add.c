@@ -26,7 +26,8 @@
 enum { PASSWORD_BYTES_MAX = 1024, TRY_MS = 120000, STATUS_OFF = 2 };
 
 struct settings {
-	struct vrms_change_settings change;
+	struct vrms_task_options common;
+	struct vrms_texts params;
 	const char *address, *user, *password_file, *domain;
 };
 
@@ -310,7 +311,7 @@ static struct device *new_device(struct vrms_task *task, const char *id)
 /* Describes the device of change->host.  `script` is NULL for a kind without a login. */
 static int describe_host(struct vrms_change *change, const char *address, const char *script)
 {
-	const struct settings *settings = (const struct settings *)change->settings;
+	const struct settings *settings = change->task->settings;
 	struct vrms_task *task = change->task;
 	struct device *device =
 	    new_device(task, vrms_task_text(task, "fence-%s-%s", kind->name, change->host));
@@ -426,8 +427,10 @@ static int describe_san(struct vrms_change *change, const struct settings *setti
 
 static int take_params(struct vrms_task *task, const struct device *device)
 {
-	for (size_t i = 0; i < task->options.params.count; i++) {
-		const char *param = task->options.params.rows[i];
+	const struct settings *settings = task->settings;
+
+	for (size_t i = 0; i < settings->params.count; i++) {
+		const char *param = settings->params.rows[i];
 		const char *name = vrms_task_text(task, "%.*s", (int)strcspn(param, "="), param);
 
 		if (fnmatch("+([a-z0-9_])=?*", param, FNM_EXTMATCH) != 0) {
@@ -460,7 +463,7 @@ static int take_params(struct vrms_task *task, const struct device *device)
 
 static int describe(struct vrms_change *change)
 {
-	const struct settings *settings = (const struct settings *)change->settings;
+	const struct settings *settings = change->task->settings;
 	struct vrms_task *task = change->task;
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(kinds); i++) {
@@ -521,9 +524,9 @@ static int plan(struct vrms_change *change)
 	return kind->script != NULL ? vrms_change_reach_others(change) : 0;
 }
 
-static int run(const struct vrms_call *call, struct vrms_error *error)
+static int run(struct vrms_task *task)
 {
-	return vrms_change_run(call, plan, error);
+	return vrms_change_run(task, plan);
 }
 
 const struct vrms_command *vrms_fence_add_rows(void)
@@ -537,7 +540,7 @@ const struct vrms_command *vrms_fence_add_rows(void)
 	     .shortdesc = "read the user's password from this file (default: ask for it)"},
 	    {"domain", VRMS_STRING_IN(struct settings, domain), .value = "NAME",
 	     .shortdesc = "the host's domain in the outer libvirt (default: the host's name)"},
-	    {"param", VRMS_LIST_IN(struct settings, change.task.params), .value = "NAME=VALUE",
+	    {"param", VRMS_LIST_IN(struct settings, params), .value = "NAME=VALUE",
 	     .shortdesc = "set another parameter of the fence agent"},
 	    VRMS_CHANGE_OPTIONS,
 	};
@@ -546,9 +549,9 @@ const struct vrms_command *vrms_fence_add_rows(void)
 	     .details =
 		 "TYPE is ipmi, redfish or libvirt with hosts as TARGET, or san with LUNs.\n"
 		 "Separate the controllers' addresses by commas, or write %h for the host's name.",
-	     .options = options, .option_count = VRMS_COUNT_OF(options),
-	     .settings_bytes = sizeof(struct settings),
-	     .example = "vrms fence add ipmi node2 --address 192.0.2.12 --user admin", .run = run},
+	     VRMS_OPTIONS(options, struct settings),
+	     .example = "vrms fence add ipmi node2 --address 192.0.2.12 --user admin",
+	     VRMS_TASK(run)},
 	    {NULL},
 	};
 

@@ -5,19 +5,18 @@
 #include "cluster/value.h"
 
 static const struct vrms_param options[] = {
-    {"address", VRMS_LIST_IN(struct vrms_change_settings, addresses), .value = "ADDRESS",
+    {"address", VRMS_LIST_IN(struct vrms_node_options, addresses), .value = "ADDRESS",
      .shortdesc = "the host's address, once for each link (default: found from its routes)"},
-    {"remote", VRMS_FLAG_IN(struct vrms_change_settings, remote),
+    {"remote", VRMS_FLAG_IN(struct vrms_node_options, remote),
      .shortdesc = "run the host under pacemaker_remote, outside Corosync's ring"},
     VRMS_CHANGE_OPTIONS,
 };
 
-#define OPTIONS(names)                                              \
-	.options = options, .option_count = VRMS_COUNT_OF(options), \
-	.settings_bytes = sizeof(struct vrms_change_settings), .takes = names
+#define OPTIONS(names) VRMS_OPTIONS(options, struct vrms_node_options), .takes = names
 
 static int plan_add(struct vrms_change *change)
 {
+	change->settings = change->task->settings;
 	int rc = vrms_change_open(change, change->task->args[0]);
 
 	if (rc < 0) {
@@ -32,23 +31,24 @@ static int plan_add(struct vrms_change *change)
 				 : vrms_node_add_ring_plan(change);
 }
 
-static int run_add(const struct vrms_call *call, struct vrms_error *error)
+static int run_add(struct vrms_task *task)
 {
-	return vrms_change_run(call, plan_add, error);
+	return vrms_change_run(task, plan_add);
 }
 
-static int run_remove(const struct vrms_call *call, struct vrms_error *error)
+static int run_remove(struct vrms_task *task)
 {
-	return vrms_change_run(call, vrms_node_remove_plan, error);
+	return vrms_change_run(task, vrms_node_remove_plan);
 }
 
 const struct vrms_command *vrms_node_change_rows(void)
 {
 	static const struct vrms_command rows[] = {
-	    {"add", "HOST", "bring a new or reinstalled host into the cluster", .run = run_add,
+	    {"add", "HOST", "bring a new or reinstalled host into the cluster", VRMS_TASK(run_add),
 	     .example = "vrms node add node4", OPTIONS("address remote yes dry-run json")},
 	    {"remove", "HOST", "take a running or a dead host out of the cluster",
-	     .run = run_remove, .example = "vrms node remove node3", OPTIONS("yes dry-run json")},
+	     VRMS_TASK(run_remove), .example = "vrms node remove node3",
+	     OPTIONS("yes dry-run json")},
 	    {NULL},
 	};
 

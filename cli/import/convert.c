@@ -356,7 +356,7 @@ static int copy(struct vrms_task *task, const json_t *chain, const char *name,
 	    .total_bytes = target->bytes,
 	};
 
-	if (task->options.dry_run != NULL) {
+	if (task->options.dry_run) {
 		vrms_task_print_command(task, run.argv);
 		return 0;
 	}

@@ -81,7 +81,7 @@ bool vrms_import_has_suffix(const char *word)
 static int describe_image(struct import *import)
 {
 	struct vrms_import_job *job = import->job;
-	const struct vrms_task_options *options = &import->task->options;
+	const struct vrms_vm_options *options = vrms_vm_options(import->task);
 	struct vrms_import_description *vm = &job->vm;
 	const char *format = vrms_import_image_suffix(job->source) ?: "raw";
 	struct vrms_error *error = import->task->error;
@@ -145,7 +145,7 @@ static int describe(struct import *import)
 
 static void apply_hardware_options(struct import *import)
 {
-	const struct vrms_task_options *options = &import->task->options;
+	const struct vrms_vm_options *options = vrms_vm_options(import->task);
 	struct vrms_import_description *vm = &import->job->vm;
 
 	if (options->os != NULL) {
@@ -169,7 +169,7 @@ static void apply_hardware_options(struct import *import)
 /* Returns the FILE of --disk KEY=FILE, or NULL. */
 static const char *find_named(const struct vrms_task *task, const char *key)
 {
-	const struct vrms_texts *texts = &task->options.disks;
+	const struct vrms_texts *texts = &vrms_vm_options(task)->disks;
 
 	for (size_t i = 0; i < texts->count; i++) {
 		if (strncmp(texts->rows[i], key, strlen(key)) == 0 &&
@@ -187,7 +187,7 @@ static int check_named(const struct import *import)
 	for (size_t i = 0; i <= import->job->vm.disk_count; i++) {
 		count += find_named(import->task, disk_of(import, i)->key) != NULL;
 	}
-	return count == import->task->options.disks.count
+	return count == vrms_vm_options(import->task)->disks.count
 		   ? 0
 		   : vrms_error_set(import->task->error, -EINVAL,
 				    "each --disk must be KEY=FILE or KEY=none for another disk of "
@@ -236,7 +236,7 @@ static int examine_disk(struct import *import, struct vrms_import_disk *disk,
 		return rc;
 	}
 	/* The running VM writes to the top of each chain. */
-	if (task->options.base) {
+	if (vrms_vm_options(task)->base) {
 		json_array_remove(copy->chain, count - 1);
 		if (count == 1) {
 			return 0;
@@ -259,7 +259,7 @@ static void examine(struct import *import)
 
 	job->vm.nvram.bytes = 0; /* Proxmox may state a larger size than the file has. */
 	vrms_import_note_problem(job, check_named(import));
-	if (!task->options.base) {
+	if (!vrms_vm_options(task)->base) {
 		vrms_import_note_problem(job, vrms_import_check_off(task, import->source.path));
 	}
 	for (size_t i = 0; i < import->count; i++) {
@@ -275,11 +275,11 @@ static void examine(struct import *import)
 	if (json_array_size(job->problems) > 0) {
 		return;
 	}
-	if (task->options.base && !has_base) {
+	if (vrms_vm_options(task)->base && !has_base) {
 		vrms_import_note_problem(
 		    job, vrms_error_set(task->error, -EINVAL,
 					"--base needs a snapshot of the VM, and no disk has one"));
-	} else if (import->is_image && task->options.firmware == NULL &&
+	} else if (import->is_image && vrms_vm_options(task)->firmware == NULL &&
 		   job->vm.disks[0].bytes >= 1 << 20) {
 		vrms_import_note_problem(job, vrms_import_needs_uefi(task, job->copies[0].chain,
 								     &job->vm.is_uefi));
@@ -343,8 +343,7 @@ static int plan_disks(struct import *import)
 		if (copy->is_left_out || copy->kept_count > 0) {
 			continue;
 		}
-		if (access(copy->to, F_OK) == 0 &&
-		    !(had_record && import->task->options.dry_run != NULL)) {
+		if (access(copy->to, F_OK) == 0 && !(had_record && import->task->options.dry_run)) {
 			return vrms_error_set(import->task->error, -EEXIST,
 					      "the new disk %s exists already", copy->to);
 		}
@@ -421,13 +420,13 @@ static int make_disks(struct import *import)
 	for (size_t i = 0; i < import->count; i++) {
 		struct vrms_import_copy *copy = &job->copies[i];
 
-		if (task->options.base && json_array_size(copy->chain) == 0) {
+		if (vrms_vm_options(task)->base && json_array_size(copy->chain) == 0) {
 			json_object_del(job->new_vm.plan, copy->to ?: "");
 			copy->is_left_out = true;
 		}
 	}
-	int rc = task->options.base ? vrms_disks_make(task, job->new_vm.plan, NULL)
-				    : vrms_new_vm_make_disks(task, &job->new_vm);
+	int rc = vrms_vm_options(task)->base ? vrms_disks_make(task, job->new_vm.plan, NULL)
+					     : vrms_new_vm_make_disks(task, &job->new_vm);
 
 	for (size_t i = 0; rc == 0 && i < import->count; i++) {
 		if (!job->copies[i].is_left_out && job->copies[i].kept_count == 0) {
@@ -444,7 +443,7 @@ static int convert_and_check(struct import *import, const struct vrms_import_dis
 {
 	struct vrms_import_check check VRMS_CLEANUP(vrms_import_check_done) = {0};
 	struct vrms_task *task = import->task;
-	int rc = task->options.dry_run != NULL || task->options.base ||
+	int rc = task->options.dry_run || vrms_vm_options(task)->base ||
 			 find_named(task, disk->key) != NULL
 		     ? 0
 		     : vrms_import_check_begin(&check, import->sums, disk->file,
@@ -466,7 +465,7 @@ static int copy_disk(struct import *import, size_t index)
 	const struct vrms_import_disk *disk = disk_of(import, index);
 	const struct vrms_import_target target = {copy->to, format_of(import, index), disk->bytes,
 						  copy->kept_count};
-	int rc = task->options.dry_run != NULL
+	int rc = task->options.dry_run
 		     ? 0
 		     : vrms_lv_use_image(&use, copy->to, target.format, task->error);
 
@@ -498,7 +497,7 @@ static int copy_disks(struct import *import)
 	for (size_t i = 0; rc == 0 && i < import->count; i++) {
 		rc = vrms_import_check_after_copy(import->task, &copies[i]);
 	}
-	return rc < 0 || import->task->options.base
+	return rc < 0 || vrms_vm_options(import->task)->base
 		   ? rc
 		   : vrms_import_check_off(import->task, import->source.path);
 }
@@ -570,11 +569,11 @@ int vrms_import_files(struct vrms_import_job *job)
 	if (rc < 0) {
 		return rc;
 	}
-	if (task->options.base) {
+	if (vrms_vm_options(task)->base) {
 		vrms_task_print(task, "results",
 				"%s: the disks below the snapshot %s copied; shut the VM down, and "
 				"repeat this command here without --base",
-				job->vm.name, task->options.dry_run != NULL ? "would be" : "are");
+				job->vm.name, task->options.dry_run ? "would be" : "are");
 		return 0;
 	}
 	return start(&import);

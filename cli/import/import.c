@@ -26,13 +26,14 @@ static bool names_vm(const struct vrms_task *task, const char *word)
 		return true;
 	}
 	vrms_task_init(&scratch, &task->options, task->out, &ignored);
+	scratch.vm_options = task->vm_options;
 	return vrms_managed_vms_open(&scratch) == 0 &&
 	       vrms_managed_vm_find(&scratch, word, &vm) == 0;
 }
 
 static int adopt(struct vrms_task *task)
 {
-	const struct vrms_task_options *options = &task->options;
+	const struct vrms_vm_options *options = vrms_vm_options(task);
 
 	if (options->name != NULL || options->memory_bytes > 0 || options->cpu_count > 0 ||
 	    options->to != NULL || options->nets.count > 0 || options->disks.count > 0 ||
@@ -84,8 +85,11 @@ static int import_one(struct vrms_task *task, json_t *answers)
 static int run_source(struct vrms_task *command, int index, json_t *answers)
 {
 	struct vrms_task task VRMS_CLEANUP(vrms_task_done) = {0};
+	/* The steps change the options, which must not affect the next source. */
+	struct vrms_vm_options options = *vrms_vm_options(command);
 
 	vrms_task_init(&task, &command->options, command->out, command->error);
+	task.vm_options = &options;
 	task.args = &command->args[index];
 	task.arg_count = 1;
 	vrms_field_set_text(task.report, "source", task.args[0]);
@@ -105,8 +109,8 @@ static int run_source(struct vrms_task *command, int index, json_t *answers)
 
 static void print_summary(struct vrms_task *task)
 {
-	const char *success = task->options.dry_run != NULL ? "can be imported"
-			      : task->options.base          ? "base copied"
+	const char *success = task->options.dry_run         ? "can be imported"
+			      : vrms_vm_options(task)->base ? "base copied"
 							    : "imported";
 
 	VRMS_EACH (report, json_object_get(task->report, "sources")) {
@@ -130,7 +134,7 @@ int vrms_work_import(struct vrms_task *task)
 	if (task->arg_count == 1) {
 		return names_vm(task, task->args[0]) ? adopt(task) : run_source(task, 0, answers);
 	}
-	if (task->options.name != NULL || task->options.disks.count > 0) {
+	if (vrms_vm_options(task)->name != NULL || vrms_vm_options(task)->disks.count > 0) {
 		return vrms_error_set(task->error, -EINVAL, "--name and --disk are for one source");
 	}
 	for (int i = 0; i < task->arg_count && (rc = vrms_task_sleep(task, 0)) == 0; i++) {
@@ -141,5 +145,5 @@ int vrms_work_import(struct vrms_task *task)
 		   ? 0
 		   : vrms_error_set(task->error, rc < 0 ? rc : -EIO, "%d of %d sources %s imported",
 				    task->arg_count - done_count, task->arg_count,
-				    task->options.dry_run != NULL ? "cannot be" : "were not");
+				    task->options.dry_run ? "cannot be" : "were not");
 }

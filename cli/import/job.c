@@ -27,7 +27,7 @@ void vrms_import_note_problem(struct vrms_import_job *job, int rc)
 
 int vrms_import_warn(struct vrms_task *task, const char *danger)
 {
-	if (task->options.yes || task->options.dry_run != NULL) {
+	if (task->options.yes || task->options.dry_run) {
 		vrms_task_print(task, "notes", "%s", danger);
 	}
 	return vrms_task_confirm(task, "%s", danger);
@@ -35,7 +35,7 @@ int vrms_import_warn(struct vrms_task *task, const char *danger)
 
 void vrms_import_apply_options(struct vrms_import_job *job)
 {
-	const struct vrms_task_options *options = &job->task->options;
+	const struct vrms_vm_options *options = vrms_vm_options(job->task);
 	struct vrms_import_description *vm = &job->vm;
 
 	if (options->name != NULL) {
@@ -99,7 +99,7 @@ bool vrms_import_is_plain_net(const char *text)
 
 static const char *find_mapping(const struct vrms_import_job *job, const char *network)
 {
-	const struct vrms_texts *nets = &job->task->options.nets;
+	const struct vrms_texts *nets = &vrms_vm_options(job->task)->nets;
 	size_t length = strlen(network);
 
 	for (size_t i = 0; i < nets->count; i++) {
@@ -118,7 +118,7 @@ void vrms_import_map_networks(struct vrms_import_job *job)
 {
 	struct vrms_task *task = job->task;
 	bool may_ask = isatty(STDIN_FILENO) && !task->options.json && !task->options.yes &&
-		       task->options.dry_run == NULL && json_array_size(job->problems) == 0;
+		       !task->options.dry_run && json_array_size(job->problems) == 0;
 
 	for (size_t i = 0; i < job->vm.card_count; i++) {
 		const char *network = network_of(task, &job->vm.cards[i]);
@@ -150,7 +150,7 @@ void vrms_import_map_networks(struct vrms_import_job *job)
 
 const char *vrms_import_directory(struct vrms_task *task)
 {
-	const char *to = task->options.to ?: "";
+	const char *to = vrms_vm_options(task)->to ?: "";
 
 	return strchr(to, '/') == NULL && to[0] != '.'
 		   ? NULL
@@ -174,12 +174,12 @@ int vrms_import_place(struct vrms_import_job *job, const char *target, const cha
 			   ? 0
 			   : vrms_error_errno(task->error, -errno, "--to %s", directory);
 	}
-	if (task->options.to == NULL && json_array_size(groups) != 1) {
+	if (vrms_vm_options(task)->to == NULL && json_array_size(groups) != 1) {
 		return vrms_error_set(task->error, -EINVAL,
 				      "where shall the disks go? Say --to /DIRECTORY%s",
 				      json_array_size(groups) > 1 ? " or --to GROUP" : "");
 	}
-	return vrms_disks_name_volume(task, task->options.to, job->vm.name, ret_path);
+	return vrms_disks_name_volume(task, vrms_vm_options(task)->to, job->vm.name, ret_path);
 }
 
 /* ---- the definition */
@@ -232,7 +232,7 @@ static void list_images(const struct vrms_import_job *job, struct vrms_xml_edit_
 
 int vrms_import_adapt_definition(struct vrms_import_job *job)
 {
-	const struct vrms_task_options *options = &job->task->options;
+	const struct vrms_vm_options *options = vrms_vm_options(job->task);
 	struct vrms_xml_edit *definition = &job->new_vm.definition;
 	struct vrms_xml_edit_disk images[VRMS_IMPORT_DISKS_MAX];
 

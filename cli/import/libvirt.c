@@ -137,7 +137,7 @@ static int64_t find_size(const struct move *move, const char *target)
 
 static int check_options(const struct move *move)
 {
-	const struct vrms_task_options *options = &move->task->options;
+	const struct vrms_vm_options *options = vrms_vm_options(move->task);
 	const struct vrms_import_job *job = move->job;
 	bool loses_card = false;
 
@@ -298,7 +298,7 @@ static int plan(struct move *move)
 	if (rc < 0) {
 		return rc;
 	}
-	task->options.no_start = !move->runs;
+	vrms_vm_options(task)->no_start = !move->runs;
 	rc = vrms_new_vm_check(task, &job->new_vm);
 	return rc < 0 ? rc : find_nvram(move);
 }
@@ -561,7 +561,7 @@ int vrms_import_libvirt_host(struct vrms_import_job *job)
 	vrms_task_print(task, "effects", "%s",
 			move.runs ? "the VM is migrated while it runs"
 				  : "the VM is off and stays off");
-	return task->options.dry_run != NULL ? 0 : move_vm(&move);
+	return task->options.dry_run ? 0 : move_vm(&move);
 }
 
 int vrms_import_libvirt_file(struct vrms_import_job *job)

@@ -355,8 +355,7 @@ static int end_earlier_run(struct vrms_handover *handover, const char *text)
 		return vrms_error_set(task->error, -EINVAL, "%s is damaged, or of a later release",
 				      path);
 	}
-	if (!vrms_field_is(handover->record, "uri", handover->uri) ||
-	    task->options.dry_run != NULL) {
+	if (!vrms_field_is(handover->record, "uri", handover->uri) || task->options.dry_run) {
 		return vrms_error_set(task->error, -EBUSY,
 				      "an import of %s from %s is unfinished: run that one again, "
 				      "without --dry-run",
@@ -414,13 +413,13 @@ int vrms_handover_open(struct vrms_handover *handover)
 	const char *own_uri = NULL;
 
 	vrms_delta_id_of(handover->old_name, id);
-	handover->directory = vrms_task_text(task, "%s/%s", task->options.state_dir, id);
+	handover->directory = vrms_task_text(task, "%s/%s", vrms_vm_options(task)->state_dir, id);
 	if (vrms_hosts_uri(task, NULL, NULL, &own_uri) < 0 ||
 	    vrms_import_connect(task, own_uri, &handover->here) < 0 ||
 	    vrms_import_connect(task, handover->uri, &handover->old) < 0) {
 		return -EIO;
 	}
-	int rc = task->options.dry_run != NULL ? 0 : lock(handover);
+	int rc = task->options.dry_run ? 0 : lock(handover);
 
 	if (rc < 0) {
 		return rc;

@@ -40,9 +40,9 @@ int vrms_import_record_open(struct vrms_import_record *record, struct vrms_task 
 			    const char *name)
 {
 	record->task = task;
-	record->directory = vrms_task_text(task, "%s/%s", task->options.state_dir, name);
+	record->directory = vrms_task_text(task, "%s/%s", vrms_vm_options(task)->state_dir, name);
 	record->path = vrms_task_text(task, "%s/record.json", record->directory);
-	int rc = task->options.dry_run != NULL ? 0 : lock(record);
+	int rc = task->options.dry_run ? 0 : lock(record);
 
 	if (rc < 0) {
 		return rc;
@@ -138,7 +138,7 @@ int vrms_import_record_store(struct vrms_import_record *record)
 	json_auto_t *stored = json_pack("{si sO}", "version", VERSION, "disks", record->disks);
 	char *text VRMS_CLEANUP(vrms_freep) = VRMS_ALLOCATED(json_dumps(stored, JSON_INDENT(1)));
 
-	return record->task->options.dry_run != NULL
+	return record->task->options.dry_run
 		   ? 0
 		   : vrms_file_write(record->path, text, strlen(text), 0600, record->task->error);
 }
@@ -228,7 +228,7 @@ int vrms_import_record_put(struct vrms_import_record *record, const struct vrms_
 int vrms_import_record_remove(struct vrms_task *task, const char *path, const char *unused)
 {
 	(void)unused;
-	if (task->options.dry_run != NULL) {
+	if (task->options.dry_run) {
 		return 0;
 	}
 	if (unlink(path) < 0 && errno != ENOENT) {

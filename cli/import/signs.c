@@ -164,7 +164,7 @@ int vrms_import_check_chain(const struct vrms_import_job *job, const struct vrms
 				      "writes the name into the image",
 				      vrms_field_text(json_array_get(copy->chain, 0), "path"));
 	}
-	if (task->options.base) {
+	if (vrms_vm_options(task)->base) {
 		return 0;
 	}
 	copy->newer = find_newer(task, copy->chain);
@@ -224,7 +224,7 @@ int vrms_import_check_after_copy(struct vrms_task *task, const struct vrms_impor
 {
 	int rc = vrms_import_check_still(task, copy->chain);
 
-	if (rc < 0 || task->options.base || copy->top == NULL) {
+	if (rc < 0 || vrms_vm_options(task)->base || copy->top == NULL) {
 		return rc;
 	}
 	const char *newer = copy->newer == NULL ? find_newer(task, copy->chain) : NULL;

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "backup/disk/image_lock.h"
+#include "cli/domain/options.h"
 #include "cli/import/image.h"
 #include "common/alloc.h"
 #include "common/file.h"
@@ -54,7 +55,7 @@ static const char *granted_for(const char *text, const char *storage)
 
 static bool is_granted(struct vrms_task *task, const char *path)
 {
-	const struct vrms_texts *texts = &task->options.source_dirs;
+	const struct vrms_texts *texts = &vrms_vm_options(task)->source_dirs;
 
 	for (size_t i = 0; i < texts->count; i++) {
 		if (is_below(path, real_path(task, granted_for(texts->rows[i], NULL)))) {
@@ -149,7 +150,7 @@ static int find_in_storage(const struct vrms_import_source *source, const char *
 			   const char *name, const char **ret_path)
 {
 	struct vrms_task *task = source->task;
-	const struct vrms_texts *texts = &task->options.source_dirs;
+	const struct vrms_texts *texts = &vrms_vm_options(task)->source_dirs;
 	const char *last = strrchr(name, '/') != NULL ? strrchr(name, '/') + 1 : name;
 	bool is_proxmox = fnmatch("vm-*", last, 0) == 0 || fnmatch("base-*", last, 0) == 0;
 	const char *const names[] = {name, vrms_task_text(task, "images/%s", name), last};

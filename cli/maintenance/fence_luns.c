@@ -515,36 +515,21 @@ static int work_remove(struct vrms_task *task)
 	return rc < 0 ? rc : vrms_fence_luns_remove(task, luns);
 }
 
-static int run_add(const struct vrms_call *call, struct vrms_error *error)
-{
-	return vrms_task_run(call, work_add, error);
-}
-
-static int run_remove(const struct vrms_call *call, struct vrms_error *error)
-{
-	return vrms_task_run(call, work_remove, error);
-}
-
 static const struct vrms_param options[] = {
-    {"timeout", VRMS_DURATION_IN(struct vrms_task_options, timeout_ms), .value = "TIME",
-     .minimum = 1000, .maximum = 86400000,
-     .shortdesc = "how long to wait for the hosts to be unfenced, by default 2min"},
-    {"yes", VRMS_FLAG_IN(struct vrms_task_options, yes), .option = 'y',
-     .shortdesc = "answer yes to every question"},
-    {"json", VRMS_FLAG_IN(struct vrms_task_options, json), .shortdesc = "print JSON"},
+    VRMS_OPTION_TIMEOUT(1000, "how long to wait for the hosts to be unfenced, by default 2min"),
+    VRMS_OPTION_YES,
+    VRMS_OPTION_JSON,
 };
 
 const struct vrms_command *vrms_fence_luns_rows(void)
 {
 	static const struct vrms_command rows[] = {
 	    {"add-lun", "LUN...", "add LUNs to the storage fence, without restarting the VMs",
-	     .options = options, .option_count = VRMS_COUNT_OF(options), .takes = "timeout json",
-	     .settings_bytes = sizeof(struct vrms_task_options), .run = run_add,
+	     VRMS_COMMON_OPTIONS(options), .takes = "timeout json", VRMS_TASK(work_add),
 	     .example = "vrms fence add-lun /dev/mapper/lun2"},
 	    {"remove-lun", "LUN...",
-	     "remove LUNs from the storage fence, without restarting the VMs", .options = options,
-	     .option_count = VRMS_COUNT_OF(options),
-	     .settings_bytes = sizeof(struct vrms_task_options), .run = run_remove,
+	     "remove LUNs from the storage fence, without restarting the VMs",
+	     VRMS_COMMON_OPTIONS(options), VRMS_TASK(work_remove),
 	     .example = "vrms fence remove-lun /dev/mapper/lun2"},
 	    {0},
 	};

@@ -19,6 +19,12 @@
 
 enum { MAP_MS = 90000, STEP_BYTES_MIN = 64 << 20 };
 
+struct settings {
+	struct vrms_task_options common;
+	const char *on;
+	bool wipe, mappings;
+};
+
 static int work_create(struct vrms_task *task)
 {
 	struct vrms_lv_use use VRMS_CLEANUP(vrms_lv_use_done) = {0};
@@ -42,6 +48,7 @@ static int work_create(struct vrms_task *task)
 
 static int work_delete(struct vrms_task *task)
 {
+	const struct settings *settings = task->settings;
 	const char *path = task->args[0];
 	struct vrms_lv lv;
 	int rc = vrms_lv_read(path, &lv, task->error);
@@ -58,7 +65,7 @@ static int work_delete(struct vrms_task *task)
 		return rc;
 	}
 	rc = vrms_task_confirm(task, "%s would be deleted for good", path);
-	return rc < 0 ? rc : vrms_volumes_delete(task, path, task->options.wipe);
+	return rc < 0 ? rc : vrms_volumes_delete(task, path, settings->wipe);
 }
 
 /* A volume stops growing at twice the size that its disk needs, so that one VM with internal
@@ -114,17 +121,17 @@ static int work_prepare(struct vrms_task *task)
 /* Sends a request about the volumes on the command line to this host, or to that of --on. */
 static int ask_host(struct vrms_task *task, const char *verb, json_t **ret_answer)
 {
+	const struct settings *settings = task->settings;
 	json_auto_t *request = json_pack("{ss s[]}", "verb", verb, "paths");
 
 	for (int i = 0; i < task->arg_count; i++) {
 		json_array_append_new(json_object_get(request, "paths"),
 				      json_string(task->args[i]));
 	}
-	return task->options.on == NULL
-		   ? vrms_peers_answer(request, ret_answer, task->error)
-		   : vrms_gather_one(&(struct vrms_question){"storage", request, MAP_MS,
-							     task->options.on},
-				     ret_answer, task->error);
+	return settings->on == NULL ? vrms_peers_answer(request, ret_answer, task->error)
+				    : vrms_gather_one(&(struct vrms_question){"storage", request,
+									      MAP_MS, settings->on},
+						      ret_answer, task->error);
 }
 
 static int work_activate(struct vrms_task *task)
@@ -152,6 +159,7 @@ static int work_deactivate(struct vrms_task *task)
 
 static int work_tidy(struct vrms_task *task)
 {
+	const struct settings *settings = task->settings;
 	json_auto_t *groups = vrms_vg_names();
 	int rc = 0;
 
@@ -160,15 +168,14 @@ static int work_tidy(struct vrms_task *task)
 	(void)setpriority(PRIO_PROCESS, 0, 0);
 	closefrom(STDERR_FILENO + 1);
 	if (vrms_peers_is_confined()) {
-		return vrms_task_spawn(task,
-				       VRMS_ARGV(VRMS_UNCONFINED_VRMS, "storage", "tidy",
-						 task->options.mappings ? "--mappings" : NULL));
+		return vrms_task_spawn(task, VRMS_ARGV(VRMS_UNCONFINED_VRMS, "storage", "tidy",
+						       settings->mappings ? "--mappings" : NULL));
 	}
-	if (task->options.mappings) {
+	if (settings->mappings) {
 		(void)!vrms_lv_unmap_all(NULL); /* The mappings of running VMs stay. */
 	}
 	/* vrmsd runs this when a host boots, and hundreds of them must not queue for the lock. */
-	if (task->options.mappings && vrms_remote_is_this_host()) {
+	if (settings->mappings && vrms_remote_is_this_host()) {
 		return 0;
 	}
 	VRMS_EACH (group, groups) {
@@ -179,23 +186,20 @@ static int work_tidy(struct vrms_task *task)
 	return rc;
 }
 
-#define FLAG(field) VRMS_FLAG_IN(struct vrms_task_options, field)
-
 static const struct vrms_param options[] = {
-    {"on", VRMS_STRING_IN(struct vrms_task_options, on), .value = "HOST",
+    {"on", VRMS_STRING_IN(struct settings, on), .value = "HOST",
      .shortdesc = "do it on that host, not on this one"},
-    {"wipe", FLAG(wipe), .shortdesc = "overwrite the volume with zeros before it is freed"},
-    {"mappings", FLAG(mappings),
+    {"wipe", VRMS_FLAG_IN(struct settings, wipe),
+     .shortdesc = "overwrite the volume with zeros before it is freed"},
+    {"mappings", VRMS_FLAG_IN(struct settings, mappings),
      .shortdesc = "also deactivate this host's volumes that are not open"},
-    {"timeout", VRMS_DURATION_IN(struct vrms_task_options, timeout_ms), .value = "TIME",
-     .minimum = 100, .maximum = 86400000,
-     .shortdesc = "how long to wait for the storage lock, by default 2min"},
-    {"yes", FLAG(yes), .option = 'y', .shortdesc = "answer yes to every question"},
-    {"json", FLAG(json), .shortdesc = "print JSON"},
+    VRMS_OPTION_TIMEOUT(100, "how long to wait for the storage lock, by default 2min"),
+    VRMS_OPTION_YES,
+    VRMS_OPTION_JSON,
 };
 
 /* A host that already knows a group can read and map it while its vrmsd is down. */
-static int check_and_work(struct vrms_task *task, vrms_task_work *work)
+static int check_and_work(struct vrms_task *task)
 {
 	json_t *hosts;
 
@@ -204,61 +208,48 @@ static int check_and_work(struct vrms_task *task, vrms_task_work *work)
 	}
 	int rc = vrms_vg_is_any() ? 0 : vrms_writer_hosts(task, &hosts);
 
-	return rc < 0 ? rc : work(task);
+	return rc < 0 ? rc : task->call->command->work(task);
+}
+
+static int run(const struct vrms_call *call, struct vrms_error *error)
+{
+	return vrms_task_run(call, check_and_work, error);
 }
 
 /* clang-format off */
-#define COMMANDS(X) /* name, work, arguments, options, summary, arguments of the example */ \
-	X(add, vrms_storage_work_add, "GROUP [DEVICE]...", "timeout yes", \
-	  "create a volume group on blank shared LUNs, or add LUNs to one", " vms /dev/mapper/lun1") \
-	X(list, vrms_storage_work_list, NULL, "", "list the volume groups and their free space", "") \
-	X(show, vrms_storage_work_show, "GROUP", "", \
-	  "show a group's volumes with their VMs and hosts", " vms") \
-	X(reduce, vrms_storage_work_reduce, "GROUP DEVICE...", "timeout yes", \
-	  "take empty or lost LUNs out of a group", " vms /dev/mapper/lun2") \
-	X(remove, vrms_storage_work_remove, "GROUP", "timeout yes", "remove an empty group", " vms") \
-	X(create, work_create, "VOLUME SIZE", "timeout", \
-	  "create an empty volume, which is named /dev/GROUP/NAME", " /dev/vms/data 40G") \
-	X(delete, work_delete, "VOLUME", "wipe timeout yes", "delete a volume that no VM uses", \
-	  " /dev/vms/data --wipe") \
-	X(extend, work_extend, "VOLUME", "timeout", "enlarge a full volume by a tenth", \
-	  " /dev/vms/data") \
-	X(activate, work_activate, "VOLUME...", "on", "make volumes available as devices on a host", \
-	  " /dev/vms/data") \
-	X(deactivate, work_deactivate, "VOLUME...", "on", "remove the devices of volumes from a host", \
-	  " /dev/vms/data --on kvm2") \
-	X(tidy, work_tidy, NULL, "mappings timeout", \
-	  "free the volumes that were deleted or never finished", " --mappings") \
-	X(prepare, work_prepare, "VOLUME SIZE", "", NULL, "")
+#define ROW(name, function, arguments, names, summary, example_arguments) \
+	{#name, arguments, summary, VRMS_OPTIONS(options, struct settings), .takes = names " json", \
+	 .run = run, .work = function, .example = "vrms storage " #name example_arguments}
+
+static const struct vrms_command commands[] = {
+    ROW(add, vrms_storage_work_add, "GROUP [DEVICE]...", "timeout yes",
+	"create a volume group on blank shared LUNs, or add LUNs to one", " vms /dev/mapper/lun1"),
+    ROW(list, vrms_storage_work_list, NULL, "", "list the volume groups and their free space", ""),
+    ROW(show, vrms_storage_work_show, "GROUP", "",
+	"show a group's volumes with their VMs and hosts", " vms"),
+    ROW(reduce, vrms_storage_work_reduce, "GROUP DEVICE...", "timeout yes",
+	"take empty or lost LUNs out of a group", " vms /dev/mapper/lun2"),
+    ROW(remove, vrms_storage_work_remove, "GROUP", "timeout yes", "remove an empty group", " vms"),
+    ROW(create, work_create, "VOLUME SIZE", "timeout",
+	"create an empty volume, which is named /dev/GROUP/NAME", " /dev/vms/data 40G"),
+    ROW(delete, work_delete, "VOLUME", "wipe timeout yes", "delete a volume that no VM uses",
+	" /dev/vms/data --wipe"),
+    ROW(extend, work_extend, "VOLUME", "timeout", "enlarge a full volume by a tenth",
+	" /dev/vms/data"),
+    ROW(activate, work_activate, "VOLUME...", "on", "make volumes available as devices on a host",
+	" /dev/vms/data"),
+    ROW(deactivate, work_deactivate, "VOLUME...", "on", "remove the devices of volumes from a host",
+	" /dev/vms/data --on kvm2"),
+    ROW(tidy, work_tidy, NULL, "mappings timeout",
+	"free the volumes that were deleted or never finished", " --mappings"),
+    ROW(prepare, work_prepare, "VOLUME SIZE", "", NULL, ""),
+    {NULL},
+};
 /* clang-format on */
-
-#define RUN(name, work, ...)                                                          \
-	static int check_and_##name(struct vrms_task *task)                           \
-	{                                                                             \
-		return check_and_work(task, work);                                    \
-	}                                                                             \
-	static int run_##name(const struct vrms_call *call, struct vrms_error *error) \
-	{                                                                             \
-		return vrms_task_run(call, check_and_##name, error);                  \
-	}
-COMMANDS(RUN)
-
-#define ROW(name, work, arguments, names, summary, words)    \
-	{#name,                                              \
-	 arguments,                                          \
-	 summary,                                            \
-	 .options = options,                                 \
-	 .option_count = VRMS_COUNT_OF(options),             \
-	 .takes = names " json",                             \
-	 .settings_bytes = sizeof(struct vrms_task_options), \
-	 .example = "vrms storage " #name words,             \
-	 .run = run_##name},
 
 static const struct vrms_command *command_rows(void)
 {
-	static const struct vrms_command rows[] = {COMMANDS(ROW){NULL}};
-
-	return rows;
+	return commands;
 }
 
 const struct vrms_command *vrms_storage_rows(void)

@@ -73,7 +73,7 @@ static int check_unique(struct vrms_task *task, const struct vrms_new_vm *new_vm
 static int register_vm(struct vrms_task *task, struct vrms_new_vm *new_vm)
 {
 	const struct vrms_domain_xml *domain = new_vm->definition.domain;
-	const char *folder = task->options.config_folder ?: VRMS_DEFINITIONS_FOLDER;
+	const char *folder = vrms_vm_options(task)->config_folder ?: VRMS_DEFINITIONS_FOLDER;
 	struct vrms_managed_vm vm = {.name = vrms_task_text(task, "%s", domain->name),
 				     .uuid = vrms_task_text(task, "%s", domain->uuid),
 				     .state = "stopped",
@@ -85,15 +85,15 @@ static int register_vm(struct vrms_task *task, struct vrms_new_vm *new_vm)
 		vm.id = vrms_task_text(task, "%s", id);
 		vm.config = vrms_task_text(task, "%s/%s.xml", vrms_task_path(task, folder),
 					   vrms_delta_is_storable(vm.name) ? vm.name : id);
-		vm.host = new_vm->imported == NULL || task->options.no_start
+		vm.host = new_vm->imported == NULL || vrms_vm_options(task)->no_start
 			      ? NULL
 			      : new_vm->imported->host;
 		vrms_resource_choose_params(task, &vm);
 	} else {
 		vm.host = vrms_hosts_here(task);
 	}
-	if (task->options.backup == NULL && !vrms_backups_has_policy(task, vm.name)) {
-		task->options.backup = "daily";
+	if (vrms_vm_options(task)->backup == NULL && !vrms_backups_has_policy(task, vm.name)) {
+		vrms_vm_options(task)->backup = "daily";
 	}
 	int rc = vrms_resource_check_options(task, vm.id != NULL);
 
@@ -151,7 +151,7 @@ int vrms_new_vm_check(struct vrms_task *task, struct vrms_new_vm *new_vm)
 		return rc;
 	}
 	rc = check_inventory(task, new_vm);
-	if (rc < 0 || new_vm->vm->id == NULL || task->options.no_start) {
+	if (rc < 0 || new_vm->vm->id == NULL || vrms_vm_options(task)->no_start) {
 		return rc;
 	}
 	vrms_resource_create(task, new_vm->vm, definition, true, &deltas);
@@ -186,17 +186,18 @@ static void report_created(struct vrms_task *task, const struct vrms_new_vm *new
 	const struct vrms_managed_vm *vm = new_vm->vm;
 	const struct vrms_domain_xml *domain = new_vm->definition.domain;
 	struct vrms_deltas deltas VRMS_CLEANUP(vrms_deltas_done) = {0};
-	int rc = vm->id == NULL && task->options.backup != NULL
-		     ? vrms_backups_set_policy(task, vm->name, task->options.backup)
+	int rc = vm->id == NULL && vrms_vm_options(task)->backup != NULL
+		     ? vrms_backups_set_policy(task, vm->name, vrms_vm_options(task)->backup)
 		     : 0;
-	bool is_scheduled = strcmp(task->options.backup ?: "no", "no") != 0;
+	bool is_scheduled = strcmp(vrms_vm_options(task)->backup ?: "no", "no") != 0;
 	const char *problem = NULL;
 
 	if (rc < 0 || (is_scheduled && vrms_backups_check(task) < 0)) {
 		vrms_task_print(task, "notes", "--backup %s is not in force: %s",
-				task->options.backup, task->error->text);
+				vrms_vm_options(task)->backup, task->error->text);
 	} else if (is_scheduled && (problem = vrms_backups_find_timer_problem()) != NULL) {
-		vrms_task_print(task, "notes", "--backup %s: %s", task->options.backup, problem);
+		vrms_task_print(task, "notes", "--backup %s: %s", vrms_vm_options(task)->backup,
+				problem);
 	}
 	for (size_t i = 0; i < domain->drive_count; i++) {
 		if (vrms_domain_drive_is_raw_lun(&domain->drives[i])) {
@@ -204,9 +205,9 @@ static void report_created(struct vrms_task *task, const struct vrms_new_vm *new
 					domain->drives[i].target);
 		}
 	}
-	if (vm->id != NULL && task->options.dry_run == NULL) {
-		vrms_resource_create(task, vm, &new_vm->definition, !task->options.no_start,
-				     &deltas);
+	if (vm->id != NULL && !task->options.dry_run) {
+		vrms_resource_create(task, vm, &new_vm->definition,
+				     !vrms_vm_options(task)->no_start, &deltas);
 		vrms_commit_print(task, &deltas);
 	}
 	vrms_preview_update_lists(task);
@@ -228,7 +229,7 @@ int vrms_new_vm_make_disks(struct vrms_task *task, struct vrms_new_vm *new_vm)
 {
 	int rc = vrms_disks_make(task, new_vm->plan, new_vm->original);
 
-	if (rc < 0 || json_object_size(new_vm->plan) == 0 || task->options.dry_run != NULL) {
+	if (rc < 0 || json_object_size(new_vm->plan) == 0 || task->options.dry_run) {
 		return rc;
 	}
 	/* The hosts are checked again now that the disks exist.  A folder that every host has may
@@ -257,7 +258,8 @@ static int define_vm(struct vrms_task *task, const struct vrms_new_vm *new_vm)
 	if (rc < 0 || vm->id == NULL) {
 		return rc;
 	}
-	vrms_resource_create(task, vm, &new_vm->definition, !task->options.no_start, &deltas);
+	vrms_resource_create(task, vm, &new_vm->definition, !vrms_vm_options(task)->no_start,
+			     &deltas);
 	vrms_vm_sync_add_version(task, vm, &deltas);
 	return vrms_preview_commit(task, &deltas);
 }
@@ -272,7 +274,7 @@ int vrms_new_vm_start(struct vrms_task *task, struct vrms_new_vm *new_vm)
 	}
 	vrms_task_push_undo(task, undo_create, vm->name, NULL, "vrms vm remove --force %s",
 			    vrms_task_argument(task, vm->name));
-	if (!task->options.no_start &&
+	if (!vrms_vm_options(task)->no_start &&
 	    (vm->id != NULL ? vrms_power_await(task, vm) : vrms_hosts_act(task, vm, "start")) < 0) {
 		return vrms_error_wrap(task->error, -EIO, "%s is not added", vm->name);
 	}
@@ -296,7 +298,7 @@ static int create_vm(struct vrms_task *task, struct vrms_new_vm *new_vm)
 int vrms_new_vm_open(struct vrms_task *task, struct vrms_new_vm *new_vm, const char *name,
 		     bool is_windows)
 {
-	const char *type = task->options.virt_type;
+	const char *type = vrms_vm_options(task)->virt_type;
 	json_t *model = NULL;
 	int rc = vrms_hosts_ask(task, NULL, NULL,
 				json_pack("{ss ss*}", "verb", "model", "type", type), &model);
@@ -317,13 +319,13 @@ int vrms_new_vm_open(struct vrms_task *task, struct vrms_new_vm *new_vm, const c
 
 void vrms_new_vm_add_devices(struct vrms_task *task, struct vrms_new_vm *new_vm)
 {
-	if (!task->options.no_watchdog) {
+	if (!vrms_vm_options(task)->no_watchdog) {
 		/* In a cluster the agent sees the pause and reports a failure, and Pacemaker
 		 * restarts the VM. */
 		vrms_xml_edit_add_watchdog(&new_vm->definition,
 					   task->cib != NULL ? "pause" : "reset");
 	}
-	if (!task->options.no_agent) {
+	if (!vrms_vm_options(task)->no_agent) {
 		vrms_xml_edit_add_agent(&new_vm->definition);
 	}
 }
@@ -333,12 +335,12 @@ static int read_definition(struct vrms_task *task, struct vrms_new_vm *new_vm, b
 	const char *word = task->args[0];
 
 	if (strchr(word, '/') != NULL || strcasecmp(strrchr(word, '.') ?: "", ".xml") == 0) {
-		return task->options.virt_type != NULL
+		return vrms_vm_options(task)->virt_type != NULL
 			   ? vrms_error_set(task->error, -EINVAL, "--virt-type: %s has its own",
 					    word)
 			   : vrms_managed_vm_read_file(task, word, &new_vm->definition);
 	}
-	if (task->options.memory_bytes == 0) {
+	if (vrms_vm_options(task)->memory_bytes == 0) {
 		return vrms_error_set(
 		    task->error, -EINVAL,
 		    "a new VM needs --memory; the name of a file has a '/' or ends in .xml");
@@ -350,7 +352,7 @@ static int read_definition(struct vrms_task *task, struct vrms_new_vm *new_vm, b
 
 int vrms_work_add(struct vrms_task *task)
 {
-	const struct vrms_task_options *options = &task->options;
+	const struct vrms_vm_options *options = vrms_vm_options(task);
 	struct vrms_new_vm new_vm VRMS_CLEANUP(vrms_new_vm_done) = {
 	    .plan = vrms_task_own(task, json_object())};
 	struct vrms_xml_edit *definition = &new_vm.definition;
@@ -392,7 +394,7 @@ static int check_original(struct vrms_task *task, struct vrms_managed_vm *origin
 	if (rc < 0 || vrms_managed_vm_is(original, "stopped")) {
 		return rc;
 	}
-	return task->options.running
+	return vrms_vm_options(task)->running
 		   ? vrms_backups_check(task)
 		   : vrms_error_set(task->error, -EBUSY,
 				    "%s runs: stop it, or --running clones it from a restore point",
@@ -447,8 +449,8 @@ static int release_imported(struct vrms_task *task, struct vrms_managed_vm *vm)
 	/* The administrator is also asked if Pacemaker would move this VM. */
 	vm->is_selected = false;
 	VRMS_DELTA(&deltas, UNHOLD, vm->id);
-	return task->options.dry_run != NULL ? vrms_commit(task, &deltas)
-					     : vrms_preview_commit(task, &deltas);
+	return task->options.dry_run ? vrms_commit(task, &deltas)
+				     : vrms_preview_commit(task, &deltas);
 }
 
 /* The resource is held until Pacemaker has found the VM running and is known to leave it so.  This
@@ -457,7 +459,7 @@ static int create_for_import(struct vrms_task *task, const struct vrms_new_vm *n
 {
 	struct vrms_managed_vm *vm = new_vm->vm;
 	struct vrms_deltas deltas = {0};
-	bool runs = !task->options.no_start;
+	bool runs = !vrms_vm_options(task)->no_start;
 	int rc = vrms_config_put(task, vm, new_vm->definition.text, NULL);
 
 	if (rc < 0) {
@@ -487,7 +489,7 @@ static int create_for_import(struct vrms_task *task, const struct vrms_new_vm *n
 static int refuse_served(struct vrms_task *task, const char *name, const char *live_xml)
 {
 	json_t *items = NULL;
-	int rc = task->options.force ? 0 : vrms_users_list_items(task, live_xml, &items);
+	int rc = vrms_vm_options(task)->force ? 0 : vrms_users_list_items(task, live_xml, &items);
 
 	VRMS_EACH (item, items) {
 		if (vrms_field_int(item, "kind") == VRMS_ITEM_BACKING &&
@@ -532,7 +534,7 @@ static int read_imported(struct vrms_task *task, struct vrms_new_vm *new_vm, jso
 	if (rc < 0) {
 		return rc;
 	}
-	task->options.no_start = vrms_managed_vm_is(old, "stopped");
+	vrms_vm_options(task)->no_start = vrms_managed_vm_is(old, "stopped");
 	return vrms_xml_edit_open(&new_vm->definition, vrms_field_text(*ret_info, "definition"),
 				  old->name, task->error);
 }

@@ -17,7 +17,7 @@
 static int report_problems(struct vrms_task *task, const json_t *problems, const char *text)
 {
 	vrms_task_print_all(task, "reasons", problems);
-	return json_array_size(problems) == 0 || task->options.force
+	return json_array_size(problems) == 0 || vrms_vm_options(task)->force
 		   ? 0
 		   : vrms_error_set(task->error, -ENODEV, "%s", text);
 }
@@ -222,7 +222,7 @@ static int explain_new(struct vrms_task *task, int rc)
 
 int vrms_config_check_new(struct vrms_task *task, const struct vrms_managed_vm *vm)
 {
-	if (vm->id == NULL || task->options.dry_run != NULL) {
+	if (vm->id == NULL || task->options.dry_run) {
 		return 0;
 	}
 	const struct vrms_definition_name name = vrms_definitions_name(vm->config);
@@ -259,7 +259,7 @@ int vrms_config_put(struct vrms_task *task, const struct vrms_managed_vm *vm, co
 	if (vm->id != NULL && old == NULL && access(path, F_OK) == 0) {
 		return check_unchanged(task, path, "", NULL);
 	}
-	if (task->options.dry_run != NULL) {
+	if (task->options.dry_run) {
 		return print_put(task, vm, xml, old == NULL);
 	}
 	if (vm->id == NULL) {
@@ -284,9 +284,9 @@ int vrms_config_remove(struct vrms_task *task, const char *path)
 		vrms_task_print(task, "notes", "%s stays: vrmsd does not keep it", path);
 		return 0;
 	}
-	if (task->options.dry_run != NULL) {
+	if (task->options.dry_run) {
 		return vrms_task_call(task, VRMS_ARGV("vrms", "vm", "remove", "--trash",
-						      task->options.trash, path));
+						      vrms_vm_options(task)->trash, path));
 	}
 	/* The CIB no longer has the resource, so no version in it can keep the file from going. */
 	int rc = vrms_task_refresh(task);

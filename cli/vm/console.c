@@ -55,7 +55,7 @@ int vrms_work_console(struct vrms_task *task)
 {
 	struct vrms_managed_vm *vm = NULL;
 	const char *argv[VRMS_HOSTS_ARGS_MAX];
-	int rc = task->options.vnc && task->options.serial
+	int rc = vrms_vm_options(task)->vnc && vrms_vm_options(task)->serial
 		     ? vrms_error_set(task->error, -EINVAL, "one of --serial and --vnc")
 		     : vrms_managed_vm_open(task, &vm);
 
@@ -66,11 +66,11 @@ int vrms_work_console(struct vrms_task *task)
 		return vrms_error_set(task->error, -ESRCH,
 				      "%s does not run; \"vrms vm show\" says why", vm->name);
 	}
-	if (task->options.vnc) {
+	if (vrms_vm_options(task)->vnc) {
 		return print_viewer(task, vm);
 	}
 	while ((rc = vrms_hosts_virsh(task, vm, "console", argv)) > 0) {
-		if (task->options.show_cmd || task->options.json) {
+		if (vrms_vm_options(task)->show_cmd || task->options.json) {
 			vrms_task_print_command(task, argv);
 			return 0;
 		}

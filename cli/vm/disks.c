@@ -142,7 +142,7 @@ int vrms_disks_plan_volume(struct vrms_task *task, struct vrms_xml_edit *definit
 static int plan_text(struct vrms_task *task, struct vrms_xml_edit *definition, const char *text,
 		     bool is_windows, json_t *plan)
 {
-	struct vrms_xml_edit_disk disk = {.is_cdrom = text == task->options.iso};
+	struct vrms_xml_edit_disk disk = {.is_cdrom = text == vrms_vm_options(task)->iso};
 	struct vrms_disk_request request = {0};
 	int rc = disk.is_cdrom ? 0 : vrms_disks_parse_request(task, text, &request);
 
@@ -166,16 +166,16 @@ static int plan_text(struct vrms_task *task, struct vrms_xml_edit *definition, c
 int vrms_disks_plan_new(struct vrms_task *task, struct vrms_xml_edit *definition, bool is_windows,
 			json_t *plan)
 {
-	const struct vrms_texts *texts = &task->options.disks;
+	const struct vrms_texts *texts = &vrms_vm_options(task)->disks;
 
 	if (definition->domain->drive_count + texts->count >= VRMS_XML_EDIT_DISKS_MAX &&
-	    (texts->count > 0 || task->options.iso != NULL)) {
+	    (texts->count > 0 || vrms_vm_options(task)->iso != NULL)) {
 		return vrms_error_set(task->error, -E2BIG,
 				      "so many disks have to be described in a file");
 	}
-	for (size_t i = 0; i < texts->count + (task->options.iso != NULL); i++) {
+	for (size_t i = 0; i < texts->count + (vrms_vm_options(task)->iso != NULL); i++) {
 		int rc = plan_text(task, definition,
-				   i == texts->count ? task->options.iso : texts->rows[i],
+				   i == texts->count ? vrms_vm_options(task)->iso : texts->rows[i],
 				   is_windows, plan);
 
 		if (rc < 0) {
@@ -217,7 +217,7 @@ static int plan_copy(struct vrms_task *task, struct vrms_xml_edit *definition,
 	const char *path = place_copy(task, requested, entry, stem);
 
 	if (drive->is_encrypted || drive->device == VRMS_DRIVE_LUN ||
-	    (from[0] == '\0' && !task->options.running)) {
+	    (from[0] == '\0' && !vrms_vm_options(task)->running)) {
 		return vrms_error_set(
 		    task->error, -ENOTSUP,
 		    "the disk %s is encrypted, passed through, or has no path: it "
@@ -350,8 +350,8 @@ int vrms_disks_plan_copies(struct vrms_task *task, struct vrms_xml_edit *definit
 {
 	json_auto_t *requested = json_object();
 
-	for (size_t i = 0; i < task->options.disks.count; i++) {
-		const char *text = task->options.disks.rows[i], *end = strchr(text, '=');
+	for (size_t i = 0; i < vrms_vm_options(task)->disks.count; i++) {
+		const char *text = vrms_vm_options(task)->disks.rows[i], *end = strchr(text, '=');
 
 		if (end == NULL ||
 		    json_object_setn_new(requested, text, (size_t)(end - text),
@@ -374,7 +374,7 @@ int vrms_disks_plan_copies(struct vrms_task *task, struct vrms_xml_edit *definit
 static int delete_file(struct vrms_task *task, const char *path, const char *old)
 {
 	(void)old;
-	if (task->options.dry_run != NULL) {
+	if (task->options.dry_run) {
 		return vrms_task_call(task, VRMS_ARGV("rm", path));
 	}
 	if (vrms_image_is_written(path)) {
@@ -390,7 +390,7 @@ static int delete_file(struct vrms_task *task, const char *path, const char *old
  * created meanwhile, and would make it readable for everybody. */
 static int create_file(struct vrms_task *task, const char *path)
 {
-	if (task->options.dry_run != NULL) {
+	if (task->options.dry_run) {
 		vrms_task_print(task, "commands", "(umask 077; set -C; : >%s)",
 				vrms_task_quote(task, path));
 		return 0;

@@ -199,7 +199,7 @@ int vrms_disks_plan_deletion(struct vrms_task *task, const struct vrms_xml_edit 
 			continue;
 		}
 		json_array_append(paths, candidate);
-		if (task->options.wipe && !vrms_lv_is(path)) {
+		if (vrms_vm_options(task)->wipe && !vrms_lv_is(path)) {
 			vrms_task_print(task, "notes", "%s is not wiped: it is no volume", path);
 		}
 	}

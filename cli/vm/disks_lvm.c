@@ -58,11 +58,12 @@ int vrms_disks_name_volume(struct vrms_task *task, const char *group, const char
 int vrms_disks_delete_volume(struct vrms_task *task, const char *path, const char *unused)
 {
 	(void)unused;
-	if (task->options.dry_run != NULL) {
-		return vrms_task_call(task, VRMS_ARGV("vrms", "storage", "delete", path,
-						      task->options.wipe ? "--wipe" : NULL));
+	if (task->options.dry_run) {
+		return vrms_task_call(task,
+				      VRMS_ARGV("vrms", "storage", "delete", path,
+						vrms_vm_options(task)->wipe ? "--wipe" : NULL));
 	}
-	int rc = vrms_volumes_delete(task, path, task->options.wipe);
+	int rc = vrms_volumes_delete(task, path, vrms_vm_options(task)->wipe);
 
 	return rc == -ENOENT || rc == 0
 		   ? 0
@@ -81,7 +82,7 @@ int vrms_disks_make_volume(struct vrms_task *task, const char *path, const json_
 	if (rc < 0) {
 		return rc;
 	}
-	if (task->options.dry_run != NULL) {
+	if (task->options.dry_run) {
 		vrms_task_print_command(task, VRMS_ARGV("vrms", "storage", "create", path,
 							vrms_task_text(task, "%" PRIu64, bytes)));
 		vrms_task_print_command(task, VRMS_ARGV("vrms", "storage", "activate", path,
@@ -100,7 +101,7 @@ int vrms_disks_make_volume(struct vrms_task *task, const char *path, const json_
 						     "--target-is-zero", "-t", "none", "-f", format,
 						     "-O", "qcow2", from, path));
 	}
-	return rc < 0 || task->options.dry_run != NULL ? rc : vrms_volumes_mark_ready(task, path);
+	return rc < 0 || task->options.dry_run ? rc : vrms_volumes_mark_ready(task, path);
 }
 
 static int resize_image(struct vrms_task *task, const struct vrms_domain_drive *drive,
@@ -206,7 +207,7 @@ int vrms_disks_grow(struct vrms_task *task, struct vrms_managed_vm *vm,
 	if (rc < 0) {
 		return rc;
 	}
-	if (task->options.dry_run != NULL) {
+	if (task->options.dry_run) {
 		vrms_task_print(task, "effects", "%s would grow to %" PRIu64 " MiB", drive->path,
 				bytes >> 20);
 		/* No single program grows a disk safely, whether or not the VM runs. */

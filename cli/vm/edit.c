@@ -52,8 +52,9 @@ static int run_editor(struct vrms_task *task, struct revision *revision)
 	if (rc < 0) {
 		return rc;
 	}
-	const char *dry_run = VRMS_TAKE(task->options.dry_run);
+	bool dry_run = task->options.dry_run;
 
+	task->options.dry_run = false;
 	rc = vrms_task_spawn(task, VRMS_ARGV("sh", "-c", editor, "sh", path));
 	task->options.dry_run = dry_run;
 	if (rc < 0) {
@@ -86,8 +87,8 @@ static int apply_disk_options(struct vrms_task *task, struct revision *revision,
 {
 	int rc = 0;
 
-	for (size_t i = 0; rc == 0 && i < task->options.disks.count; i++) {
-		const char *text = task->options.disks.rows[i];
+	for (size_t i = 0; rc == 0 && i < vrms_vm_options(task)->disks.count; i++) {
+		const char *text = vrms_vm_options(task)->disks.rows[i];
 		struct vrms_disk_request request = {0};
 
 		if (vrms_disks_parse_request(task, text, &request) <= 0 || request.target == NULL) {
@@ -163,14 +164,14 @@ static int use_virtio(struct vrms_task *task, struct revision *revision)
 /* Returns the number of devices that --virtio or --no-virtio has changed. */
 static int change_models(struct vrms_task *task, struct revision *revision)
 {
-	if (task->options.virtio && task->options.no_virtio) {
+	if (vrms_vm_options(task)->virtio && vrms_vm_options(task)->no_virtio) {
 		return vrms_error_set(task->error, -EINVAL,
 				      "--virtio and --no-virtio exclude each other");
 	}
-	if (task->options.no_virtio) {
+	if (vrms_vm_options(task)->no_virtio) {
 		return vrms_hardware_undo_virtio(&revision->new, task->error);
 	}
-	return task->options.virtio ? use_virtio(task, revision) : 0;
+	return vrms_vm_options(task)->virtio ? use_virtio(task, revision) : 0;
 }
 
 static int apply_options(struct vrms_task *task, struct revision *revision, bool resizes)
@@ -181,8 +182,8 @@ static int apply_options(struct vrms_task *task, struct revision *revision, bool
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_xml_edit_resize(new, task->options.memory_bytes >> 20, task->options.cpu_count,
-				  task->error);
+	rc = vrms_xml_edit_resize(new, vrms_vm_options(task)->memory_bytes >> 20,
+				  vrms_vm_options(task)->cpu_count, task->error);
 	if (rc < 0) {
 		return rc;
 	}
@@ -201,7 +202,7 @@ static int apply_options(struct vrms_task *task, struct revision *revision, bool
 
 static int revise(struct vrms_task *task, struct revision *revision)
 {
-	const struct vrms_task_options *options = &task->options;
+	const struct vrms_vm_options *options = vrms_vm_options(task);
 	struct vrms_deltas requested VRMS_CLEANUP(vrms_deltas_done) = {0};
 	bool resizes = options->memory_bytes > 0 || options->cpu_count > 0;
 	bool has_options =
@@ -284,7 +285,8 @@ static int check_new_hosts(struct vrms_task *task, const struct vrms_managed_vm 
 {
 	struct vrms_xml_edit definition VRMS_CLEANUP(vrms_xml_edit_done) = {0};
 
-	return task->options.only == NULL || vrms_managed_vm_read(task, vm, &definition) < 0
+	return vrms_vm_options(task)->only == NULL ||
+		       vrms_managed_vm_read(task, vm, &definition) < 0
 		   ? 0
 		   : vrms_fit_check(task, vm, &definition, NULL, VRMS_FIT_AGAIN);
 }
@@ -307,7 +309,7 @@ static int write_definition(struct vrms_task *task, const struct revision *revis
 
 static int plan_resource(struct vrms_task *task, struct revision *revision)
 {
-	const struct vrms_task_options *options = &task->options;
+	const struct vrms_vm_options *options = vrms_vm_options(task);
 	const struct vrms_xml_edit *old = &revision->old, *new = &revision->new;
 	bool is_resized = new->text != NULL &&
 			  (new->memory_mib != old->memory_mib || new->cpu_count != old->cpu_count);
@@ -333,14 +335,14 @@ static int set_backup_policy(struct vrms_task *task, const struct vrms_managed_v
 		return rc;
 	}
 	rc = vrms_backups_check(task);
-	return rc < 0 ? rc : vrms_backups_set_policy(task, vm->name, task->options.backup);
+	return rc < 0 ? rc : vrms_backups_set_policy(task, vm->name, vrms_vm_options(task)->backup);
 }
 
 static int apply(struct vrms_task *task, struct revision *revision)
 {
 	const struct vrms_managed_vm *vm = revision->vm;
 	bool is_redefined = revision->new.text != NULL;
-	bool sets_policy = vm->id == NULL && task->options.backup != NULL;
+	bool sets_policy = vm->id == NULL && vrms_vm_options(task)->backup != NULL;
 	int rc = vrms_disks_make(task, revision->plan, NULL);
 
 	if (rc < 0) {

@@ -374,7 +374,7 @@ static int write_held(struct export_job *job)
 int vrms_work_export(struct vrms_task *task)
 {
 	struct export_job job VRMS_CLEANUP(
-	    export_done) = {.task = task, .ova = vrms_task_path(task, task->options.ova)};
+	    export_done) = {.task = task, .ova = vrms_task_path(task, vrms_vm_options(task)->ova)};
 	struct stat status;
 
 	if (job.ova == NULL) {

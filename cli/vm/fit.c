@@ -24,8 +24,8 @@ bool vrms_fit_may_run_on(struct vrms_task *task, const struct vrms_managed_vm *v
 	if (vm->id == NULL) {
 		return strcmp(host, vm->host) == 0;
 	}
-	if (task->options.only != NULL) {
-		return strstr(vrms_task_text(task, ",%s,", task->options.only),
+	if (vrms_vm_options(task)->only != NULL) {
+		return strstr(vrms_task_text(task, ",%s,", vrms_vm_options(task)->only),
 			      vrms_task_text(task, ",%s,", host)) != NULL;
 	}
 	return !vrms_fit_is_banned(task, vm, host);
@@ -132,11 +132,11 @@ static void keep_to_able_hosts(struct vrms_task *task, const struct vrms_managed
 		}
 	}
 	if (is_narrower && able[0] != '\0') {
-		task->options.only = able + 1;
+		vrms_vm_options(task)->only = able + 1;
 		vrms_task_print(task, "notes",
 				"%s is kept to %s; \"vrms vm edit --only\" allows more hosts once "
 				"they can start it",
-				vm->name, task->options.only);
+				vm->name, vrms_vm_options(task)->only);
 	}
 }
 
@@ -160,13 +160,13 @@ static int report_problems(struct vrms_task *task, const struct vrms_managed_vm 
 		}
 	}
 	vrms_task_print_all(task, "reasons", problems);
-	if (json_array_size(problems) > 0 && !task->options.force) {
+	if (json_array_size(problems) > 0 && !vrms_vm_options(task)->force) {
 		return vrms_error_set(task->error, -ENODEV, "%s can run %s%s",
 				      has_several ? "not every host" : "no host", vm->name,
 				      has_several ? "; --only NODE,... keeps it to the others"
 						  : "");
 	}
-	if (vm->id != NULL && task->options.only == NULL) {
+	if (vm->id != NULL && vrms_vm_options(task)->only == NULL) {
 		keep_to_able_hosts(task, vm, unable);
 	}
 	return 0;
@@ -207,8 +207,8 @@ int vrms_fit_check(struct vrms_task *task, const struct vrms_managed_vm *vm,
 			continue;
 		}
 		/* A host that only votes needs no libvirt.  The new VM is kept away from it too. */
-		if (vm->id != NULL && task->options.only == NULL && reply->failure != NULL &&
-		    vrms_host_only_votes(task->cib, host)) {
+		if (vm->id != NULL && vrms_vm_options(task)->only == NULL &&
+		    reply->failure != NULL && vrms_host_only_votes(task->cib, host)) {
 			json_object_set_new(unable, host, json_true());
 		} else {
 			json_object_set(fits, host, reply->answer ?: json_null());
@@ -248,7 +248,7 @@ VRMS_PRINTF(2, 3) static void ignore_message(void *context, const char *format, 
 int vrms_fit_check_schema(struct vrms_task *task, const struct vrms_xml_edit *old,
 			  const struct vrms_xml_edit *new)
 {
-	if (task->options.force || access(SCHEMA, R_OK) < 0) {
+	if (vrms_vm_options(task)->force || access(SCHEMA, R_OK) < 0) {
 		return 0;
 	}
 	xmlRelaxNGParserCtxt *parser VRMS_CLEANUP(xmlRelaxNGFreeParserCtxtp) =

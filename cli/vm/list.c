@@ -18,11 +18,12 @@ static bool is_wanted(const struct vrms_task *task, const struct vrms_vm_row *vm
 {
 	const char *pattern = task->arg_count > 0 ? task->args[0] : vm->name;
 
-	if (task->options.failed && vm->state != VRMS_VM_FAILED && vm->state != VRMS_VM_DOWN &&
-	    vm->state != VRMS_VM_LOST) {
+	if (vrms_vm_options(task)->failed && vm->state != VRMS_VM_FAILED &&
+	    vm->state != VRMS_VM_DOWN && vm->state != VRMS_VM_LOST) {
 		return false;
 	}
-	if (task->options.on != NULL && strcasecmp(task->options.on, vm->host) != 0) {
+	if (vrms_vm_options(task)->on != NULL &&
+	    strcasecmp(vrms_vm_options(task)->on, vm->host) != 0) {
 		return false;
 	}
 	return strcmp(pattern, vm->name) == 0 || fnmatch(pattern, vm->name, 0) == 0 ||
@@ -76,8 +77,8 @@ static json_t *read_backups(struct vrms_task *task)
 
 static int read_overview(struct vrms_task *task, struct vrms_overview *overview)
 {
-	if (task->options.connect != NULL) {
-		setenv("LIBVIRT_DEFAULT_URI", task->options.connect, true);
+	if (vrms_vm_options(task)->connect != NULL) {
+		setenv("LIBVIRT_DEFAULT_URI", vrms_vm_options(task)->connect, true);
 	}
 	vrms_task_exit_on_signal(true);
 	int rc = vrms_overview_read(overview, NULL, task->error);
@@ -88,9 +89,9 @@ static int read_overview(struct vrms_task *task, struct vrms_overview *overview)
 		vrms_health_find_obstacles(status, overview);
 	}
 	task->cib = VRMS_TAKE(overview->cib);
-	return rc < 0 || task->options.on == NULL
+	return rc < 0 || vrms_vm_options(task)->on == NULL
 		   ? rc
-		   : vrms_hosts_find(task, task->options.on, &task->options.on);
+		   : vrms_hosts_find(task, vrms_vm_options(task)->on, &vrms_vm_options(task)->on);
 }
 
 int vrms_work_list(struct vrms_task *task)

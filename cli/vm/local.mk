@@ -6,6 +6,7 @@ cli_libvrms_vm_core_a_SOURCES = \
 	cli/domain/xml_edit.c cli/domain/xml_edit.h \
 	cli/domain/delta.c cli/domain/delta.h cli/domain/delta_print.c \
 	cli/domain/hardware.c cli/domain/hardware.h \
+	cli/domain/options.c cli/domain/options.h \
 	cli/domain/ovf_write.c cli/domain/ovf_write.h \
 	cli/domain/explain.c cli/domain/explain.h
 CLI_VM_LIBS = cli/libvrms-vm-core.a $(PLACEMENT_IO_LIBS) $(DOMAIN_XML_LIBS) $(JANSSON_LIBS) $(QB_LIBS)

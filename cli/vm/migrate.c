@@ -31,7 +31,7 @@ static int check_scheduler(struct vrms_task *task, struct vrms_vm_move *move)
 			?: "a constraint holds the VM on its host; \"vrms vm show\" lists them");
 		return 0;
 	}
-	if (!task->options.cold && !vrms_preview_has_migrated(cib, id)) {
+	if (!vrms_vm_options(task)->cold && !vrms_preview_has_migrated(cib, id)) {
 		VRMS_PROBLEM(
 		    move->problems,
 		    "%s: Pacemaker would stop it on the way: it lacks allow-migrate, or stands "
@@ -76,7 +76,7 @@ static int check_target(struct vrms_task *task, struct vrms_vm_move *move)
 		return rc;
 	}
 	rc = move->vm->id == NULL ? 0 : check_scheduler(task, move);
-	if (rc == 0 && json_array_size(move->problems) == known && !task->options.force) {
+	if (rc == 0 && json_array_size(move->problems) == known && !vrms_vm_options(task)->force) {
 		vrms_vm_move_check_target(task, move);
 	}
 	return rc;
@@ -86,7 +86,7 @@ static int choose_host(struct vrms_task *task, struct vrms_vm_move *move)
 {
 	json_t *hosts = move->to != NULL ? vrms_task_own(task, json_pack("{sb}", move->to, true))
 					 : rank_hosts(task, move);
-	int rc = task->options.force ? 0 : vrms_vm_move_check_source(task, move);
+	int rc = vrms_vm_options(task)->force ? 0 : vrms_vm_move_check_source(task, move);
 	void *at = json_array_size(move->problems) > 0 ? NULL : json_object_iter(hosts);
 
 	for (; rc == 0 && at != NULL; at = json_object_iter_next(hosts, at)) {
@@ -150,7 +150,7 @@ static int migrate_resource(struct vrms_task *task, struct vrms_vm_move *move)
 		return rc;
 	}
 	rc = unmove(task, vm->id, NULL);
-	if (rc < 0 || task->options.dry_run != NULL) {
+	if (rc < 0 || task->options.dry_run) {
 		return rc;
 	}
 	task->undo_count--;
@@ -188,7 +188,7 @@ static int migrate_standalone(struct vrms_task *task, struct vrms_vm_move *move)
 
 static int check_request(struct vrms_task *task, const struct vrms_managed_vm *vm, const char *to)
 {
-	if (vm->id == NULL && (to == NULL || task->options.cold)) {
+	if (vm->id == NULL && (to == NULL || vrms_vm_options(task)->cold)) {
 		return vrms_error_set(
 		    task->error, -EINVAL,
 		    "%s is no resource: it moves only live, and to a host that is named", vm->name);
@@ -204,7 +204,7 @@ static int check_request(struct vrms_task *task, const struct vrms_managed_vm *v
 static int prepare(struct vrms_task *task, struct vrms_vm_move *move)
 {
 	int resource = vrms_managed_vm_resource(task, move->vm);
-	bool waits = !task->options.force && task->options.dry_run == NULL;
+	bool waits = !vrms_vm_options(task)->force && !task->options.dry_run;
 	json_auto_t *online = json_object();
 
 	/* A file system in the VM's group moves with the VM. */
@@ -219,7 +219,7 @@ static int migrate(struct vrms_task *task, struct vrms_managed_vm *vm, const cha
 	struct vrms_vm_move move = {.vm = vm,
 				    .from = vm->host,
 				    .to = to,
-				    .is_cold = task->options.cold,
+				    .is_cold = vrms_vm_options(task)->cold,
 				    .problems = vrms_task_own(task, json_array())};
 	int rc = check_request(task, vm, to);
 
@@ -234,10 +234,10 @@ static int migrate(struct vrms_task *task, struct vrms_managed_vm *vm, const cha
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vm->id == NULL       ? migrate_standalone(task, &move)
-	     : task->options.cold ? vrms_power_cycle(task, vm, move.to, false)
-				  : migrate_resource(task, &move);
-	if (rc < 0 || task->options.dry_run != NULL) {
+	rc = vm->id == NULL                ? migrate_standalone(task, &move)
+	     : vrms_vm_options(task)->cold ? vrms_power_cycle(task, vm, move.to, false)
+					   : migrate_resource(task, &move);
+	if (rc < 0 || task->options.dry_run) {
 		return rc;
 	}
 	json_t *request = json_pack("{ss sb}", "verb", "job", "completed", true), *job = NULL;
@@ -256,7 +256,7 @@ static int migrate(struct vrms_task *task, struct vrms_managed_vm *vm, const cha
 static int take_target(struct vrms_task *task, const char **ret_to)
 {
 	struct vrms_managed_vm *vm;
-	int least = task->options.all || task->options.on != NULL ? 1 : 2;
+	int least = vrms_vm_options(task)->all || vrms_vm_options(task)->on != NULL ? 1 : 2;
 	const char *last = task->arg_count < least ? NULL : task->args[task->arg_count - 1];
 
 	if (last == NULL || strpbrk(last, "*?[") != NULL ||

@@ -34,7 +34,7 @@ static int start_standalone(struct vrms_task *task, struct vrms_managed_vm *vm)
 {
 	const struct vrms_managed_vm *unread = task->vms;
 
-	if (!vrms_managed_vm_is(vm, "stopped") && task->options.dry_run == NULL) {
+	if (!vrms_managed_vm_is(vm, "stopped") && !task->options.dry_run) {
 		return 0;
 	}
 	while (unread != NULL && unread->uuid != NULL) {
@@ -228,8 +228,8 @@ static int await_standalone(struct vrms_task *task, struct vrms_managed_vm *vm)
 	int64_t began_ms = vrms_task_elapsed_ms(task);
 	int rc = 0;
 
-	for (int n = 1;
-	     rc == 0 && task->options.dry_run == NULL && !vrms_managed_vm_is(vm, "stopped"); n++) {
+	for (int n = 1; rc == 0 && !task->options.dry_run && !vrms_managed_vm_is(vm, "stopped");
+	     n++) {
 		vrms_task_progress(task, "%s: stopping", vm->name);
 		rc = vrms_task_sleep(task, POLL_MS);
 		if (rc == 0 && task->options.timeout_ms == 0 &&
@@ -267,9 +267,7 @@ static int is_switched_off(struct vrms_task *task, struct vrms_managed_vm *vm, v
 static int await_off(struct vrms_task *task, struct vrms_managed_vm *vm, bool force)
 {
 	bool was_up = vrms_managed_vm_is(vm, "running");
-	int rc = force && was_up && task->options.dry_run != NULL
-		     ? vrms_hosts_act(task, vm, "destroy")
-		     : 0;
+	int rc = force && was_up && task->options.dry_run ? vrms_hosts_act(task, vm, "destroy") : 0;
 
 	if (force && vm->uuid == NULL) {
 		vrms_task_print(task, "notes",
@@ -285,7 +283,7 @@ static int await_off(struct vrms_task *task, struct vrms_managed_vm *vm, bool fo
 
 static int plan_stop(struct vrms_task *task, struct vrms_managed_vm *vm, struct vrms_deltas *deltas)
 {
-	int64_t for_ms = task->options.for_ms;
+	int64_t for_ms = vrms_vm_options(task)->for_ms;
 
 	vm->is_selected = true;
 	if (vm->id == NULL && for_ms > 0) {
@@ -394,7 +392,7 @@ int vrms_power_cycle(struct vrms_task *task, struct vrms_managed_vm *vm, const c
 			    "%s",
 			    id, id);
 	rc = stop_and_start(task, vm, force);
-	if (rc < 0 || task->options.dry_run != NULL) {
+	if (rc < 0 || task->options.dry_run) {
 		return rc;
 	}
 	task->undo_count--;
@@ -420,9 +418,9 @@ static int restart(struct vrms_task *task, struct vrms_managed_vm *vm)
 		return rc;
 	}
 	if (vm->id != NULL) {
-		return vrms_power_cycle(task, vm, vm->host, task->options.force);
+		return vrms_power_cycle(task, vm, vm->host, vrms_vm_options(task)->force);
 	}
-	rc = stop_standalone(task, vm, task->options.force);
+	rc = stop_standalone(task, vm, vrms_vm_options(task)->force);
 	if (rc < 0) {
 		return rc;
 	}
@@ -537,13 +535,14 @@ int vrms_work_start(struct vrms_task *task)
  * stop for a time orders a later start, and is therefore checked first. */
 static int stop_checked(struct vrms_task *task, struct vrms_managed_vm *first)
 {
-	bool needs_check = vrms_stray_is_possible(task, first), is_timed = task->options.for_ms > 0;
+	bool needs_check = vrms_stray_is_possible(task, first),
+	     is_timed = vrms_vm_options(task)->for_ms > 0;
 	int rc = needs_check && is_timed ? vrms_stray_check_stop(task) : 0;
 
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_power_off(task, first, task->options.force);
+	rc = vrms_power_off(task, first, vrms_vm_options(task)->force);
 	if (rc < 0 || !needs_check || is_timed || task->options.no_wait) {
 		return rc;
 	}
@@ -559,10 +558,11 @@ int vrms_work_stop(struct vrms_task *task)
 	if (rc < 0) {
 		return rc;
 	}
-	if (task->options.for_ms > 0 && !task->options.no_wait) {
+	if (vrms_vm_options(task)->for_ms > 0 && !task->options.no_wait) {
 		result =
 		    vrms_task_text(task, "stopped until %s",
-				   vrms_task_time(task, time(NULL) + task->options.for_ms / 1000));
+				   vrms_task_time(task, time(NULL) +
+							    vrms_vm_options(task)->for_ms / 1000));
 	}
 	rc = stop_checked(task, first);
 	for (; rc == 0 && first != NULL; first = first->next_selected) {

@@ -204,7 +204,7 @@ static int claim_moves(struct vrms_task *task, struct vrms_deltas *deltas)
 	if (rc < 0 || vrms_relocate_is_busy(&facts)) {
 		return rc < 0 ? rc : vrms_relocate_refuse(&facts, task->error);
 	}
-	if (deltas->mover == NULL && task->options.dry_run == NULL) {
+	if (deltas->mover == NULL && !task->options.dry_run) {
 		deltas->mover = vrms_task_adopt(task, vrms_move_owner_register());
 	}
 	return 0;
@@ -250,7 +250,7 @@ void vrms_preview_update_lists(struct vrms_task *task)
 	const struct vrms_planning_options options = planner_options(task, &live);
 	struct vrms_error reason = {""};
 
-	if (task->cib != NULL && task->options.dry_run == NULL && !task->options.no_wait &&
+	if (task->cib != NULL && !task->options.dry_run && !task->options.no_wait &&
 	    vrms_relocate_run(&(struct vrms_relocation){.options = &options}, &reason) < 0) {
 		vrms_task_print(task, "notes", "%s; \"vrms plan --apply\" writes them anew",
 				reason.text);

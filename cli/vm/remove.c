@@ -40,16 +40,16 @@ static void empty_trash(const char *folder)
 static int save_definition(struct vrms_task *task, const char *name, const char *config,
 			   const char *xml)
 {
-	const char *folder = task->options.trash;
+	const char *folder = vrms_vm_options(task)->trash;
 	const char *path =
 	    vrms_task_text(task, "%s/%.200s.removed-%s.xml", folder, name, vrms_task_date(task, 0));
 
 	/* The line that a dry run prints for a file of vrmsd saves that file too. */
 	if (xml == NULL ||
-	    (task->options.dry_run != NULL && vrms_definitions_name(config).text[0] != '\0')) {
+	    (task->options.dry_run && vrms_definitions_name(config).text[0] != '\0')) {
 		return 0;
 	}
-	if (task->options.dry_run != NULL) {
+	if (task->options.dry_run) {
 		vrms_task_print_command(task, VRMS_ARGV("mkdir", "-p", "--", folder));
 		vrms_script_write(task, path, xml, false);
 		return 0;
@@ -76,7 +76,7 @@ static int ask_for_name(struct vrms_task *task, const struct vrms_managed_vm *vm
 	VRMS_EACH (path, paths) {
 		vrms_task_print(task, "effects", "%s would be deleted", json_string_value(path));
 	}
-	if (json_array_size(paths) == 0 || task->options.dry_run != NULL ||
+	if (json_array_size(paths) == 0 || task->options.dry_run ||
 	    strcmp(vrms_task_prompt(task, "To delete these files for good, type the VM's name:"),
 		   vm->name) == 0) {
 		return 0;
@@ -88,22 +88,22 @@ static int ask_for_name(struct vrms_task *task, const struct vrms_managed_vm *vm
 static int plan(struct vrms_task *task, struct vrms_managed_vm *vm,
 		struct vrms_xml_edit *definition, json_t *paths)
 {
-	if (task->options.wipe && !task->options.delete_disks) {
+	if (vrms_vm_options(task)->wipe && !vrms_vm_options(task)->delete_disks) {
 		return vrms_error_set(task->error, -EINVAL, "--wipe needs --delete-disks");
 	}
 	/* An outdated copy may name disks that the VM no longer has. */
-	int rc = task->options.delete_disks ? vrms_vm_sync_for_reading(task, vm) : 0;
+	int rc = vrms_vm_options(task)->delete_disks ? vrms_vm_sync_for_reading(task, vm) : 0;
 
 	if (rc < 0) {
 		return rc;
 	}
 	rc = vrms_managed_vm_read(task, vm, definition);
 	/* It must be possible to remove a resource whose definition cannot be read. */
-	if (rc < 0 && vm->id != NULL && !task->options.delete_disks) {
+	if (rc < 0 && vm->id != NULL && !vrms_vm_options(task)->delete_disks) {
 		vrms_task_print(task, "notes", "%s", task->error->text);
 		return 0;
 	}
-	if (rc < 0 || !task->options.delete_disks) {
+	if (rc < 0 || !vrms_vm_options(task)->delete_disks) {
 		return rc;
 	}
 	rc = vrms_managed_vm_check_disks(task, vm);
@@ -123,7 +123,7 @@ static int remove_vm(struct vrms_task *task, struct vrms_managed_vm *vm)
 	if (rc < 0 && !is_transient) {
 		return rc;
 	}
-	rc = vrms_power_off(task, vm, task->options.force);
+	rc = vrms_power_off(task, vm, vrms_vm_options(task)->force);
 	if (rc < 0) {
 		return rc;
 	}
@@ -131,12 +131,12 @@ static int remove_vm(struct vrms_task *task, struct vrms_managed_vm *vm)
 		rc = is_transient ? 0 : vrms_hosts_act(task, vm, "undefine");
 		return rc < 0 ? rc : vrms_backups_set_policy(task, vm->name, NULL);
 	}
-	const json_t *domain = task->options.delete_disks || was_stopped
+	const json_t *domain = vrms_vm_options(task)->delete_disks || was_stopped
 				   ? json_object_get(vrms_active_domains(task, vm, NULL), vm->name)
 				   : NULL;
 
 	if (domain != NULL && vm->host == NULL) {
-		if (task->options.delete_disks) {
+		if (vrms_vm_options(task)->delete_disks) {
 			return vrms_managed_vm_refuse_domain(task, vm, domain);
 		}
 		vrms_task_print(task, "notes", "%s goes on running on %s, outside the cluster",
@@ -164,7 +164,7 @@ static int remove_definition(struct vrms_task *task, const char *name)
 	if (path == NULL || task->cib == NULL || vrms_config_is_used(task, path)) {
 		return -ENOENT;
 	}
-	if (task->options.delete_disks) {
+	if (vrms_vm_options(task)->delete_disks) {
 		return vrms_error_set(
 		    task->error, -EINVAL,
 		    "--delete-disks: %s has no resource, so nothing shows that the "
@@ -185,7 +185,7 @@ static int remove_definition(struct vrms_task *task, const char *name)
 		return rc;
 	}
 	rc = vrms_config_remove(task, path);
-	if (rc == 0 && task->options.dry_run == NULL) {
+	if (rc == 0 && !task->options.dry_run) {
 		vrms_task_print(task, "results",
 				"%s had no resource and is removed; its disks stay", path);
 	}
@@ -198,7 +198,7 @@ int vrms_work_remove(struct vrms_task *task)
 	struct vrms_managed_vm *vm = NULL;
 	json_auto_t *paths = json_array();
 
-	if (task->options.keep_disks && task->options.delete_disks) {
+	if (vrms_vm_options(task)->keep_disks && vrms_vm_options(task)->delete_disks) {
 		return vrms_error_set(task->error, -EINVAL,
 				      "one of --keep-disks and --delete-disks");
 	}

@@ -83,7 +83,7 @@ static int find_nodes(struct vrms_task *task, const char **list)
 
 int vrms_resource_check_options(struct vrms_task *task, bool is_resource)
 {
-	struct vrms_task_options *options = &task->options;
+	struct vrms_vm_options *options = vrms_vm_options(task);
 
 	if (!is_resource &&
 	    (options->priority >= 0 || options->stop_timeout_ms > 0 || options->prefer != NULL ||
@@ -212,7 +212,7 @@ static int64_t migration_ms(const struct vrms_xml_edit *definition)
 static void add_options(struct vrms_task *task, const struct vrms_managed_vm *vm,
 			const struct vrms_xml_edit *resized, struct vrms_deltas *deltas)
 {
-	const struct vrms_task_options *options = &task->options;
+	const struct vrms_vm_options *options = vrms_vm_options(task);
 	const char *id = vm->id;
 
 	if (options->priority >= 0) {
@@ -262,7 +262,7 @@ void vrms_resource_create(struct vrms_task *task, const struct vrms_managed_vm *
 	/* With Pacemaker's default time-out of 20 s, a slow guest would get its host fenced. */
 	VRMS_DELTA(deltas, TIMEOUT, id, "start", "90s");
 	VRMS_DELTA(deltas, TIMEOUT, id, "stop",
-		   seconds(task, task->options.stop_timeout_ms ?: 90000));
+		   seconds(task, vrms_vm_options(task)->stop_timeout_ms ?: 90000));
 	VRMS_DELTA(deltas, TIMEOUT, id, "monitor", "30s");
 	VRMS_DELTA(deltas, TIMEOUT, id, "migrate_to", seconds(task, migration_ms(definition)));
 	VRMS_DELTA(deltas, TIMEOUT, id, "migrate_from", "60s");
@@ -282,22 +282,23 @@ void vrms_resource_create(struct vrms_task *task, const struct vrms_managed_vm *
 void vrms_resource_change(struct vrms_task *task, const struct vrms_managed_vm *vm,
 			  const struct vrms_xml_edit *resized, struct vrms_deltas *deltas)
 {
-	for (size_t i = 0; i < task->options.params.count; i++) {
-		const char *pair = task->options.params.rows[i], *end = strchrnul(pair, '=');
+	for (size_t i = 0; i < vrms_vm_options(task)->params.count; i++) {
+		const char *pair = vrms_vm_options(task)->params.rows[i],
+			   *end = strchrnul(pair, '=');
 
 		VRMS_DELTA(deltas, PARAM, vm->id,
 			   vrms_task_text(task, "%.*s", (int)(end - pair), pair), end + 1);
 	}
-	if (task->options.stop_timeout_ms > 0) {
+	if (vrms_vm_options(task)->stop_timeout_ms > 0) {
 		VRMS_DELTA(deltas, TIMEOUT, vm->id, "stop",
-			   seconds(task, task->options.stop_timeout_ms));
+			   seconds(task, vrms_vm_options(task)->stop_timeout_ms));
 	}
 	if (resized != NULL &&
 	    migration_ms(resized) > vrms_managed_vm_timeout_ms(task, vm, "migrate_to")) {
 		VRMS_DELTA(deltas, TIMEOUT, vm->id, "migrate_to",
 			   seconds(task, migration_ms(resized)));
 	}
-	if (task->options.prefer != NULL &&
+	if (vrms_vm_options(task)->prefer != NULL &&
 	    vrms_delta_find(task->cib, VRMS_DELTA_PREFER_PREFIX, vm->id) != NULL) {
 		VRMS_DELTA(deltas, UNPREFER, vm->id);
 	}

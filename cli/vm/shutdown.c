@@ -92,7 +92,7 @@ int vrms_shutdown_begin(struct vrms_task *task, struct vrms_managed_vm *first, s
 	for (struct vrms_managed_vm *at = first; at != NULL && count > 0;
 	     at = at->next_selected, count--) {
 		at->shutdown = (struct vrms_managed_vm_shutdown){
-		    .is_held = task->options.dry_run == NULL && can_shut_down(task, at)};
+		    .is_held = !task->options.dry_run && can_shut_down(task, at)};
 		has_holds = has_holds || at->shutdown.is_held;
 	}
 	if (!has_holds) {

@@ -328,7 +328,7 @@ static int revert(struct vrms_task *task, struct vrms_managed_vm *vm, const json
 {
 	const char *before = name_by_time(task, VRMS_POINT_BEFORE_RESTORE);
 	bool was_up = !vrms_managed_vm_is(vm, "stopped");
-	int rc = vrms_power_off(task, vm, task->options.force);
+	int rc = vrms_power_off(task, vm, vrms_vm_options(task)->force);
 
 	if (rc < 0) {
 		return rc;
@@ -342,7 +342,7 @@ static int revert(struct vrms_task *task, struct vrms_managed_vm *vm, const json
 		vrms_task_push_undo(task, start_again, vm->name, vm->id, "vrms vm start %s",
 				    vrms_task_argument(task, vm->name));
 	}
-	if (!task->options.no_save) {
+	if (!vrms_vm_options(task)->no_save) {
 		rc = save_state(task, vm, before);
 		if (rc < 0) {
 			return vrms_error_wrap(task->error, rc,
@@ -401,7 +401,7 @@ static int plan_revert(struct vrms_task *task, struct vrms_managed_vm *vm, const
 		return rc;
 	}
 	rc = check_unshared(task, &definition, items);
-	return rc < 0 || !task->options.no_save
+	return rc < 0 || !vrms_vm_options(task)->no_save
 		   ? rc
 		   : vrms_task_confirm(task, "the present content of the disks would be lost");
 }

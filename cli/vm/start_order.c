@@ -5,7 +5,7 @@
 #include "pacemaker/cib_definition.h"
 #include "pacemaker/cib_start_order.h"
 
-bool vrms_start_order_is_asked(const struct vrms_task_options *options)
+bool vrms_start_order_is_asked(const struct vrms_vm_options *options)
 {
 	return options->after.count > 0 || options->ready != NULL || options->ready_timeout_ms > 0;
 }
@@ -34,7 +34,7 @@ static int find_awaited(struct vrms_task *task, const struct vrms_managed_vm *vm
 
 static int check_options(struct vrms_task *task, const struct vrms_managed_vm *vm)
 {
-	struct vrms_task_options *options = &task->options;
+	struct vrms_vm_options *options = vrms_vm_options(task);
 	struct vrms_ready ready;
 	int resource = vrms_managed_vm_resource(task, vm);
 
@@ -109,8 +109,8 @@ static json_t *change_awaited(struct vrms_task *task, const char *id, int resour
 	json_t *old = read_awaited(task, resource), *new = vrms_task_own(task, json_object());
 	bool keeps_old = true;
 
-	for (size_t i = 0; i < task->options.after.count; i++) {
-		const char *first = task->options.after.rows[i];
+	for (size_t i = 0; i < vrms_vm_options(task)->after.count; i++) {
+		const char *first = vrms_vm_options(task)->after.rows[i];
 
 		keeps_old = keeps_old && first[0] != '\0';
 		json_object_set_new(new, first, json_true());
@@ -129,7 +129,7 @@ static json_t *change_awaited(struct vrms_task *task, const char *id, int resour
 	json_t *all = vrms_task_own(task, keeps_old ? json_copy(old) : json_object());
 
 	json_object_update(all, new);
-	if (task->options.after.count > 0) {
+	if (vrms_vm_options(task)->after.count > 0) {
 		write_awaited(task, id, all, deltas);
 	}
 	return all;
@@ -165,7 +165,7 @@ static void raise_priorities(struct vrms_task *task, json_t *ids, int64_t priori
 void vrms_start_order_change(struct vrms_task *task, const struct vrms_managed_vm *vm,
 			     struct vrms_deltas *deltas)
 {
-	const struct vrms_task_options *options = &task->options;
+	const struct vrms_vm_options *options = vrms_vm_options(task);
 	int resource = vrms_managed_vm_resource(task, vm);
 	json_t *awaited = change_awaited(task, vm->id, resource, deltas);
 
@@ -205,7 +205,7 @@ static void announce_priorities(struct vrms_task *task, const struct vrms_manage
 
 int vrms_start_order_check(struct vrms_task *task, const struct vrms_managed_vm *vm)
 {
-	int rc = vrms_start_order_is_asked(&task->options) ? check_options(task, vm) : 0;
+	int rc = vrms_start_order_is_asked(vrms_vm_options(task)) ? check_options(task, vm) : 0;
 
 	if (rc == 0 && vm->id != NULL) {
 		announce_priorities(task, vm);

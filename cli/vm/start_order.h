@@ -19,7 +19,7 @@ VRMS_MUST_CHECK int vrms_start_order_check(struct vrms_task *task,
 					   const struct vrms_managed_vm *vm);
 
 /* Whether one of the options is given. */
-bool vrms_start_order_is_asked(const struct vrms_task_options *options);
+bool vrms_start_order_is_asked(const struct vrms_vm_options *options);
 
 /* Appends the changes that the options ask for.  Since an order passes no priority on, they also
  * raise the priority of the awaited VMs to that of this VM. */

@@ -41,7 +41,7 @@ void vrms_vm_sync_add_version(struct vrms_task *task, const struct vrms_managed_
 {
 	struct vrms_stamp stamp = vrms_record_read_copy(vm->config).taken;
 
-	if (is_kept(vm->config) && vrms_stamp_is_set(stamp) && task->options.dry_run == NULL) {
+	if (is_kept(vm->config) && vrms_stamp_is_set(stamp) && !task->options.dry_run) {
 		VRMS_DELTA(deltas, VERSION, vm->id, vm->config,
 			   vrms_task_text(task, "%s", stamp.text));
 	}
@@ -107,7 +107,7 @@ int vrms_vm_sync_for_reading(struct vrms_task *task, const struct vrms_managed_v
 	if (!is_kept(vm->config)) {
 		return 0;
 	}
-	int rc = task->options.dry_run != NULL ? 0 : settle_here(task, vm->config, false);
+	int rc = task->options.dry_run ? 0 : settle_here(task, vm->config, false);
 
 	if (rc < 0 && rc != -ECONNREFUSED) {
 		return rc;
@@ -146,7 +146,7 @@ int vrms_vm_sync_for_start(struct vrms_task *task, const struct vrms_managed_vm 
 		if (!has_answer && is_kept(at->config)) {
 			rc = confirm_start(task, at->config, why.text);
 		} else if (vrms_field_has(edited, vrms_definitions_name(at->config).text)) {
-			rc = task->options.dry_run != NULL
+			rc = task->options.dry_run
 				 ? vrms_task_call(task, VRMS_ARGV("vrms", "vm", "sync", at->config))
 				 : settle(task, at->config, false, NULL);
 		}
@@ -202,9 +202,10 @@ int vrms_work_sync(struct vrms_task *task)
 	if (rc < 0) {
 		return rc;
 	}
-	rc = settle_here(task, path, task->options.force);
+	rc = settle_here(task, path, vrms_vm_options(task)->force);
 	if (rc < 0) {
-		return task->options.force && state_here(task, path) == VRMS_DEFINITION_OUTDATED
+		return vrms_vm_options(task)->force &&
+			       state_here(task, path) == VRMS_DEFINITION_OUTDATED
 			   ? overrule(task, path)
 			   : rc;
 	}

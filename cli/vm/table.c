@@ -9,14 +9,13 @@
 #include "cli/vm/stray.h"
 #include "common/utf8.h"
 
-#define FLAG(field)       VRMS_FLAG_IN(struct vrms_task_options, field)
-#define TEXT(field, word) VRMS_STRING_IN(struct vrms_task_options, field), .value = word
-#define LIST(field, word) VRMS_LIST_IN(struct vrms_task_options, field), .value = word
-#define COUNT(field)      VRMS_INTEGER_IN(struct vrms_task_options, field), .value = "N"
-#define TIME(field)       VRMS_DURATION_IN(struct vrms_task_options, field), .value = "TIME"
+#define FLAG(field)       VRMS_FLAG_IN(struct vrms_vm_options, field)
+#define TEXT(field, word) VRMS_STRING_IN(struct vrms_vm_options, field), .value = word
+#define LIST(field, word) VRMS_LIST_IN(struct vrms_vm_options, field), .value = word
+#define COUNT(field)      VRMS_INTEGER_IN(struct vrms_vm_options, field), .value = "N"
+#define TIME(field)       VRMS_DURATION_IN(struct vrms_vm_options, field), .value = "TIME"
 #define DAY_MS            INT64_C(86400000)
 
-static const char *const dialects[] = {"crm", "pcs", NULL};
 static const char *const policies[] = {VRMS_BACKUPS_INTERVALS, NULL};
 static const char *const firmwares[] = {"bios", "uefi", NULL};
 static const char *const buses[] = {"sata", "virtio", "ide", NULL};
@@ -36,7 +35,7 @@ static const struct vrms_param options[] = {
     {"show-cmd", FLAG(show_cmd), .shortdesc = "only print the command"},
     {"running", FLAG(running),
      .shortdesc = "clone a running VM, from a restore point that is made now"},
-    {"memory", VRMS_SIZE_IN(struct vrms_task_options, memory_bytes), .value = "SIZE",
+    {"memory", VRMS_SIZE_IN(struct vrms_vm_options, memory_bytes), .value = "SIZE",
      .minimum = 1 << 20, .maximum = INT64_C(1) << 46,
      .shortdesc = "the size of the VM's memory, such as 4G"},
     {"cpus", COUNT(cpu_count), .minimum = 1, .maximum = 4096,
@@ -108,15 +107,14 @@ static const struct vrms_param options[] = {
      .shortdesc = "the backup repository, if it is not the one in backup.conf"},
     {"key-file", TEXT(key_file, "FILE"), .environment = "VRMS_BACKUP_KEY_FILE",
      .shortdesc = "the key of an encrypted repository"},
-    {"no-wait", FLAG(no_wait), .shortdesc = "return at once, and do not wait for the result"},
-    {"timeout", TIME(timeout_ms), .minimum = 100, .maximum = DAY_MS,
-     .shortdesc = "wait no longer than this"},
-    {"yes", FLAG(yes), .option = 'y', .shortdesc = "answer yes to every question"},
-    {"dry-run", TEXT(dry_run, "TOOL"), .value_optional = true, .choices = dialects,
-     .shortdesc = "change nothing, and print the commands that would do the same"},
+    {"no-wait", FLAG(common.no_wait),
+     .shortdesc = "return at once, and do not wait for the result"},
+    VRMS_OPTION_TIMEOUT(100, "wait no longer than this"),
+    VRMS_OPTION_YES,
+    VRMS_OPTION_DRY_RUN_SCRIPT,
     {"connect", TEXT(connect, "URI"),
      .shortdesc = "the URI of this host's libvirt, if no resource names one"},
-    {"json", FLAG(json), .shortdesc = "print JSON"},
+    VRMS_OPTION_JSON,
 };
 
 static int check_text(const struct vrms_param *option, const char *text, struct vrms_error *error)
@@ -137,8 +135,14 @@ static int check_text(const struct vrms_param *option, const char *text, struct 
 	return 0;
 }
 
+static int work(struct vrms_task *task)
+{
+	task->vm_options = task->settings;
+	return task->call->command->work(task);
+}
+
 /* Checks all text options first, because they are written into XML and JSON. */
-static int run(const struct vrms_call *call, vrms_task_work *work, struct vrms_error *error)
+static int run(const struct vrms_call *call, struct vrms_error *error)
 {
 	for (size_t i = 0; i < VRMS_COUNT_OF(options); i++) {
 		const void *field = (const char *)call->settings + options[i].offset;
@@ -169,103 +173,93 @@ static int run(const struct vrms_call *call, vrms_task_work *work, struct vrms_e
 	"With --force the command goes on although a host lacks something that the VM needs."
 #define RESTORES "force no-save" POINTS WAITS
 
+#define TAKES(names) VRMS_OPTIONS(options, struct vrms_vm_options), .takes = names " connect json"
+
 /* clang-format off */
-#define COMMANDS(X) /* name, arguments, options, summary, details, example */ \
-	X(list, "[PATTERN]", "on failed" POINTS, "list the VMs of all hosts", NULL, \
-	  "vrms vm list --on kvm1 'web*'") \
-	X(show, "VM", POINTS, "show one VM in full, and why it does not run", NULL, \
-	  "vrms vm show web1") \
-	X(start, "[VM]...", "all on no-wait" WAITS, "start VMs", NULL, "vrms vm start web1 db1") \
-	X(stop, "[VM]...", "all on force for no-wait" WAITS, "shut VMs down", SWITCHES_OFF, \
-	  "vrms vm stop web1 --for 2h") \
-	X(restart, "[VM]...", "all on force" WAITS, "stop VMs, and start them on the same host", \
-	  SWITCHES_OFF, "vrms vm restart web1") \
-	X(migrate, "[VM]... [HOST]", "all on cold force" WAITS, \
-	  "move running VMs to another host", \
-	  "By default the planner chooses the host. Ctrl-C leaves the VM where it was. With " \
-	  "--force the command neither checks the hosts first nor waits for a running backup.", \
-	  "vrms vm migrate web1 kvm2") \
-	X(console, "VM", "serial vnc show-cmd", "open a VM's serial console or screen, on any host", \
-	  NULL, "vrms vm console web1 --vnc") \
-	X(pause, "[VM]...", "all on" ASKS, "pause the processors of VMs", NULL, \
-	  "vrms vm pause web1") \
-	X(resume, "[VM]...", "all on" ASKS, "resume paused VMs", NULL, "vrms vm resume web1") \
-	X(add, "FILE.xml|NAME", "memory cpus disk net iso os virt-type no-watchdog no-agent " \
-	  "no-start config-folder no-wait" RESOURCE WAITS, \
-	  "create a VM with its disks, its definition and its resource", \
-	  "DISK is PATH[,size=SIZE][,format=qcow2|raw], and a disk with a size is created. Or it " \
-	  "is [TARGET=][GROUP:]SIZE, such as vda=40G, for a new volume (see vrms storage).\n" \
-	  OVERRULES, "vrms vm add web1 --memory 4G --net br0 --disk /srv/vm/web1.qcow2,size=40G") \
-	X(import, "SOURCE...", "to net name memory cpus disk source-dir firmware bus os base " \
-	  "state-dir virt-type no-watchdog no-agent no-start config-folder" RESOURCE WAITS, \
-	  "bring VMs from VMware, Proxmox, Hyper-V or libvirt into the cluster", \
-	  "SOURCE is an .ova, .ovf or .vmx file, a .conf file of Proxmox, or a disk image. Or it " \
-	  "is a VM of this host's libvirt, which is taken while it runs. --net OLD=BRIDGE says " \
-	  "where the cards on the old network go. DISK is KEY=FILE, which says where a disk of " \
-	  "the source is, or KEY=none. --dry-run shows the networks and the keys.\n" OVERRULES, \
-	  "vrms vm import web1.ova --to /srv/vm --net 'VM Network=br0'\n" \
-	  "vrms vm import web1 --backup daily") \
-	X(edit, "VM", "memory cpus disk virtio no-virtio" RESOURCE ASKS, \
-	  "change a VM's definition or its resource", \
-	  "DISK is TARGET=SIZE, such as vda=80G. That disk grows, or is created as a volume. If " \
-	  "no option is given, the definition is opened in $EDITOR.\n" OVERRULES, \
-	  "vrms vm edit web1 --memory 8G --disk vda=80G") \
-	X(sync, "VM|FILE", "force", "bring a VM's definition up to date on all hosts", \
-	  "Changes that were made to the file by hand are passed on. With --force the command " \
-	  "goes on although the current version cannot be fetched.", "vrms vm sync web1") \
-	X(clone, "VM NEW", "running disk no-start config-folder no-wait" RESOURCE POINTS WAITS, \
-	  "create another VM with copies of a VM's disks", \
-	  "DISK is TARGET=FILE, such as vda=/srv/new.qcow2, and says where that copy goes.\n" \
-	  OVERRULES, "vrms vm clone web1 web2 --running") \
-	X(export, "VM", "ova", "write a stopped VM into an OVA file for other systems", NULL, \
-	  "vrms vm export web2 --ova /srv/web2.ova") \
-	X(remove, "VM", "keep-disks delete-disks wipe trash force" WAITS, \
-	  "stop a VM and remove it from the cluster", SWITCHES_OFF, \
-	  "vrms vm remove web2 --delete-disks") \
-	X(backup, "VM", "dry-run" POINTS, \
-	  "back a VM up now, from any host; the restore point is pruned like others", NULL, \
-	  "vrms vm backup web1") \
-	X(snapshot, "VM [NAME]", "dry-run" POINTS, \
-	  "make a restore point of a VM's disks that is never pruned", NULL, \
-	  "vrms vm snapshot web1 before-upgrade") \
-	X(snapshots, "VM", POINTS, "list only the snapshots of a VM", NULL, \
-	  "vrms vm snapshots web1") \
-	X(points, "VM", POINTS, "list the restore points of a VM, both backups and snapshots", NULL, \
-	  "vrms vm points web1") \
-	X(restore, "VM POINT", RESTORES, "put the disks of a restore point back into a VM", \
-	  "POINT is written as \"vrms vm points\" prints it, such as web1@3. It may also be @3, " \
-	  "latest, or the name of a snapshot. The VM is stopped, its present disks are saved as " \
-	  "a snapshot, and the VM is started again if it ran. For a VM that no longer exists, " \
-	  "use \"vrms backup restore\".\n" SWITCHES_OFF, \
-	  "vrms vm restore web1 web1@3\nvrms vm restore web1 before-upgrade") \
-	X(log, "VM", "", "show what the hosts' journals and QEMU's log say about a VM", NULL, \
-	  "vrms vm log web1")
-/* clang-format on */
-
-#define RUN(name, ...)                                                                \
-	static int run_##name(const struct vrms_call *call, struct vrms_error *error) \
-	{                                                                             \
-		return run(call, vrms_work_##name, error);                            \
-	}
-COMMANDS(RUN)
-
-#define OPTIONS(names)                                              \
-	.options = options, .option_count = VRMS_COUNT_OF(options), \
-	.takes = names " connect json", .settings_bytes = sizeof(struct vrms_task_options)
-
 #define ROW(name, arguments, names, summary, details, lines) \
-	{#name, arguments, summary, details, OPTIONS(names), .run = run_##name, .example = lines},
+	{#name, arguments, summary, details, TAKES(names), .run = run, .work = vrms_work_##name, \
+	 .example = lines}
+
+static const struct vrms_command commands[] = {
+    /* This is the earlier name of restore. */
+    {"revert", "VM POINT", .details = "This is another name for \"vrms vm restore\".",
+     TAKES(RESTORES), .run = run, .work = vrms_work_restore},
+    ROW(list, "[PATTERN]", "on failed" POINTS, "list the VMs of all hosts", NULL,
+	"vrms vm list --on kvm1 'web*'"),
+    ROW(show, "VM", POINTS, "show one VM in full, and why it does not run", NULL,
+	"vrms vm show web1"),
+    ROW(start, "[VM]...", "all on no-wait" WAITS, "start VMs", NULL, "vrms vm start web1 db1"),
+    ROW(stop, "[VM]...", "all on force for no-wait" WAITS, "shut VMs down", SWITCHES_OFF,
+	"vrms vm stop web1 --for 2h"),
+    ROW(restart, "[VM]...", "all on force" WAITS, "stop VMs, and start them on the same host",
+	SWITCHES_OFF, "vrms vm restart web1"),
+    ROW(migrate, "[VM]... [HOST]", "all on cold force" WAITS,
+	"move running VMs to another host",
+	"By default the planner chooses the host. Ctrl-C leaves the VM where it was. With "
+	"--force the command neither checks the hosts first nor waits for a running backup.",
+	"vrms vm migrate web1 kvm2"),
+    ROW(console, "VM", "serial vnc show-cmd", "open a VM's serial console or screen, on any host",
+	NULL, "vrms vm console web1 --vnc"),
+    ROW(pause, "[VM]...", "all on" ASKS, "pause the processors of VMs", NULL,
+	"vrms vm pause web1"),
+    ROW(resume, "[VM]...", "all on" ASKS, "resume paused VMs", NULL, "vrms vm resume web1"),
+    ROW(add, "FILE.xml|NAME", "memory cpus disk net iso os virt-type no-watchdog no-agent "
+	"no-start config-folder no-wait" RESOURCE WAITS,
+	"create a VM with its disks, its definition and its resource",
+	"DISK is PATH[,size=SIZE][,format=qcow2|raw], and a disk with a size is created. Or it "
+	"is [TARGET=][GROUP:]SIZE, such as vda=40G, for a new volume (see vrms storage).\n"
+	OVERRULES, "vrms vm add web1 --memory 4G --net br0 --disk /srv/vm/web1.qcow2,size=40G"),
+    ROW(import, "SOURCE...", "to net name memory cpus disk source-dir firmware bus os base "
+	"state-dir virt-type no-watchdog no-agent no-start config-folder" RESOURCE WAITS,
+	"bring VMs from VMware, Proxmox, Hyper-V or libvirt into the cluster",
+	"SOURCE is an .ova, .ovf or .vmx file, a .conf file of Proxmox, or a disk image. Or it "
+	"is a VM of this host's libvirt, which is taken while it runs. --net OLD=BRIDGE says "
+	"where the cards on the old network go. DISK is KEY=FILE, which says where a disk of "
+	"the source is, or KEY=none. --dry-run shows the networks and the keys.\n" OVERRULES,
+	"vrms vm import web1.ova --to /srv/vm --net 'VM Network=br0'\n"
+	"vrms vm import web1 --backup daily"),
+    ROW(edit, "VM", "memory cpus disk virtio no-virtio" RESOURCE ASKS,
+	"change a VM's definition or its resource",
+	"DISK is TARGET=SIZE, such as vda=80G. That disk grows, or is created as a volume. If "
+	"no option is given, the definition is opened in $EDITOR.\n" OVERRULES,
+	"vrms vm edit web1 --memory 8G --disk vda=80G"),
+    ROW(sync, "VM|FILE", "force", "bring a VM's definition up to date on all hosts",
+	"Changes that were made to the file by hand are passed on. With --force the command "
+	"goes on although the current version cannot be fetched.", "vrms vm sync web1"),
+    ROW(clone, "VM NEW", "running disk no-start config-folder no-wait" RESOURCE POINTS WAITS,
+	"create another VM with copies of a VM's disks",
+	"DISK is TARGET=FILE, such as vda=/srv/new.qcow2, and says where that copy goes.\n"
+	OVERRULES, "vrms vm clone web1 web2 --running"),
+    ROW(export, "VM", "ova", "write a stopped VM into an OVA file for other systems", NULL,
+	"vrms vm export web2 --ova /srv/web2.ova"),
+    ROW(remove, "VM", "keep-disks delete-disks wipe trash force" WAITS,
+	"stop a VM and remove it from the cluster", SWITCHES_OFF,
+	"vrms vm remove web2 --delete-disks"),
+    ROW(backup, "VM", "dry-run" POINTS,
+	"back a VM up now, from any host; the restore point is pruned like others", NULL,
+	"vrms vm backup web1"),
+    ROW(snapshot, "VM [NAME]", "dry-run" POINTS,
+	"make a restore point of a VM's disks that is never pruned", NULL,
+	"vrms vm snapshot web1 before-upgrade"),
+    ROW(snapshots, "VM", POINTS, "list only the snapshots of a VM", NULL,
+	"vrms vm snapshots web1"),
+    ROW(points, "VM", POINTS, "list the restore points of a VM, both backups and snapshots", NULL,
+	"vrms vm points web1"),
+    ROW(restore, "VM POINT", RESTORES, "put the disks of a restore point back into a VM",
+	"POINT is written as \"vrms vm points\" prints it, such as web1@3. It may also be @3, "
+	"latest, or the name of a snapshot. The VM is stopped, its present disks are saved as "
+	"a snapshot, and the VM is started again if it ran. For a VM that no longer exists, "
+	"use \"vrms backup restore\".\n" SWITCHES_OFF,
+	"vrms vm restore web1 web1@3\nvrms vm restore web1 before-upgrade"),
+    ROW(log, "VM", "", "show what the hosts' journals and QEMU's log say about a VM", NULL,
+	"vrms vm log web1"),
+    {NULL},
+};
+/* clang-format on */
 
 static const struct vrms_command *command_rows(void)
 {
-	static const struct vrms_command rows[] = {
-	    /* This is the earlier name of restore. */
-	    {"revert", "VM POINT", .details = "This is another name for \"vrms vm restore\".",
-	     OPTIONS(RESTORES), .run = run_restore},
-	    COMMANDS(ROW){NULL},
-	};
-
-	return rows;
+	return commands;
 }
 
 const struct vrms_command *vrms_vm_rows(void)
@@ -317,15 +311,12 @@ static int offer_points(struct vrms_task *task, const char *vm, const char *begu
 	return rc;
 }
 
-/* The task's arguments are the kind of name, its beginning, and the command's first argument. */
-static int offer_names(struct vrms_task *task)
+static int offer_names(struct vrms_task *task, const char *kind, const char *begun)
 {
-	const char *kind = task->args[0], *begun = task->args[1];
 	bool wants_hosts = strstr(kind, "HOST") != NULL;
 
-	vrms_task_exit_on_signal(true);
 	if (strcmp(kind, "POINT") == 0) {
-		return offer_points(task, task->args[2], begun);
+		return offer_points(task, task->args[0], begun);
 	}
 	if ((!wants_hosts && strstr(kind, "VM") == NULL) || vrms_managed_vms_open(task) < 0 ||
 	    task->cib == NULL) {
@@ -349,17 +340,16 @@ static void give_up(int number)
 
 void vrms_vm_offer(const struct vrms_call *call, const char *kind, const char *begun)
 {
-	struct vrms_task_options settings = {0};
+	struct vrms_task task VRMS_CLEANUP(vrms_task_done) = {0};
 	struct vrms_error ignored;
 
-	if (call->command->options == options) {
-		settings.repository =
-		    ((const struct vrms_task_options *)call->settings)->repository;
-		settings.key_file = ((const struct vrms_task_options *)call->settings)->key_file;
+	vrms_task_init(&task, &(struct vrms_task_options){0}, stdout, &ignored);
+	task.args = call->argv;
+	/* Only the restore points depend on options, namely those for the repository. */
+	if (call->command->options == options && strcmp(kind, "POINT") == 0) {
+		task.vm_options = call->settings;
 	}
 	signal(SIGALRM, give_up); /* A cluster that hangs must not hang the shell. */
 	alarm(OFFER_S);
-	vrms_task_run(&(struct vrms_call){.settings = &settings,
-					  .argv = (char **)VRMS_ARGV(kind, begun, call->argv[0])},
-		      offer_names, &ignored);
+	offer_names(&task, kind, begun);
 }

@@ -150,7 +150,7 @@ int vrms_users_check_definition(struct vrms_task *task, const struct vrms_manage
 					      text, vm->name);
 		} else if (conflict.ours.kind != VRMS_ITEM_MAC && !can_meet(task, vm, &conflict)) {
 			continue;
-		} else if (!task->options.force) {
+		} else if (!vrms_vm_options(task)->force) {
 			return vrms_error_set(task->error, -EBUSY, "%s; --force gives it to both",
 					      text);
 		}

@@ -14,6 +14,7 @@
 #include "common/param.h"
 
 struct vrms_command;
+struct vrms_task; /* is defined by a program that uses .work */
 
 /* What a command is run with. */
 struct vrms_call {
@@ -59,6 +60,9 @@ struct vrms_command {
 	vrms_command_run *run;
 	vrms_command_rows *const *parts; /* the commands below this one, up to a NULL */
 	const char *program;             /* is exec()ed with the same words */
+
+	/* Commands that share one .run as their frame name their own part here. */
+	int (*work)(struct vrms_task *task);
 
 	vrms_command_offer *offer; /* also for the commands below; NULL: that of the one above */
 	const char *example;       /* for --help: whole command lines, separated by newlines */
