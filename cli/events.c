@@ -4,16 +4,14 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/param.h>
 #include <sys/stat.h>
 #include <time.h>
 
-#include "cli/base/command.h"
+#include "cli/base/task.h"
 #include "cli/base/journal_text.h"
 #include "common/alloc.h"
 #include "common/clock.h"
 #include "common/field.h"
-#include "common/format.h"
 #include "common/local_time.h"
 #include "common/printable.h"
 #include "quorum/api/settings.h"
@@ -24,7 +22,6 @@ enum {
 	CONTEXT_AFTER_MS = 60000,
 	CONTEXT_BEFORE_MS = 5000,
 	HELD_MAX = 16,
-	PIECE_COLUMNS = 100,
 };
 
 struct reader {
@@ -75,18 +72,6 @@ static void print_step(struct reader *reader, const json_t *line)
 	reader->last_ms = at_ms;
 }
 
-/* Prints a text of the journal without control characters.  It may be longer than
- * vrms_printable() allows, so it is printed in pieces. */
-static void print_text(const char *text)
-{
-	while (*text != '\0') {
-		int bytes = MAX(1, vrms_printable_fitting_bytes(text, PIECE_COLUMNS));
-
-		fputs(vrms_printable(vrms_format("%.*s", bytes, text).text).text, stdout);
-		text += bytes;
-	}
-}
-
 static void print_line(struct reader *reader, json_t *line)
 {
 	if (reader->as_json) {
@@ -101,8 +86,7 @@ static void print_line(struct reader *reader, json_t *line)
 	print_step(reader, line);
 	printf("%-8s %-10s ", vrms_printable(vrms_field_text(line, "node")).text,
 	       vrms_printable(vrms_field_text(line, "event")).text);
-	print_text(sentence);
-	putchar('\n');
+	vrms_printable_line(sentence, stdout);
 }
 
 static void take_line(struct reader *reader, const char *text)
@@ -184,9 +168,10 @@ static int read_journal(struct reader *reader, struct vrms_error *error)
 }
 
 struct settings {
+	struct vrms_task_options common;
 	const char *file;
 	int64_t since_ms; /* ago; -1: from the beginning */
-	bool follow, json;
+	bool follow;
 };
 
 /* Reads the journal that the options name, or else the one of vrmsd's settings. */
@@ -197,7 +182,7 @@ static int read_chosen_journal(const struct settings *options, struct reader *re
 
 	reader->since_ms = options->since_ms >= 0 ? vrms_wall_ms() - options->since_ms : 0;
 	reader->follow = options->follow;
-	reader->as_json = options->json;
+	reader->as_json = options->common.json;
 	snprintf(reader->path, sizeof(reader->path), "%s", options->file ?: "");
 	if (reader->path[0] == '\0') {
 		int rc = vrms_settings_load(VRMS_SETTINGS_PATH, &settings, error);
@@ -211,11 +196,11 @@ static int read_chosen_journal(const struct settings *options, struct reader *re
 	return read_journal(reader, error);
 }
 
-static int run_events(const struct vrms_call *call, struct vrms_error *error)
+static int run_events(struct vrms_task *task)
 {
 	struct reader reader = {.take = print_line};
 
-	return read_chosen_journal(call->settings, &reader, error);
+	return read_chosen_journal(task->settings, &reader, task->error);
 }
 
 /* A line is part of the story when it names the node or VM, or happened around one that does and
@@ -267,18 +252,19 @@ static void take_of_story(struct reader *reader, json_t *line)
 	}
 }
 
-static int run_explain(const struct vrms_call *call, struct vrms_error *error)
+static int run_explain(struct vrms_task *task)
 {
 	json_auto_t *held = json_array();
-	struct story story = {.name = call->argv[1],
+	struct story story = {.name = task->args[1],
 			      .held = held,
-			      .is_fence = strcmp(call->argv[0], "fence") == 0};
+			      .is_fence = strcmp(task->args[0], "fence") == 0};
 	struct reader reader = {.take = take_of_story, .context = &story, .has_steps = true};
 
-	if (!story.is_fence && strcmp(call->argv[0], "vm") != 0) {
-		return vrms_error_set(error, -EINVAL, "'%s' is not fence or vm", call->argv[0]);
+	if (!story.is_fence && strcmp(task->args[0], "vm") != 0) {
+		return vrms_error_set(task->error, -EINVAL, "'%s' is not fence or vm",
+				      task->args[0]);
 	}
-	int rc = read_chosen_journal(call->settings, &reader, error);
+	int rc = read_chosen_journal(task->settings, &reader, task->error);
 
 	if (rc < 0) {
 		return rc;
@@ -302,23 +288,19 @@ const struct vrms_command *vrms_events_rows(void)
 	    {.name = "follow",
 	     VRMS_FLAG_IN(struct settings, follow),
 	     .shortdesc = "keep printing new events as they are written"},
-	    {.name = "json",
-	     VRMS_FLAG_IN(struct settings, json),
-	     .shortdesc = "print each record as a line of JSON, with all its members"},
+	    VRMS_OPTION_JSON_AS("print each record as a line of JSON, with all its members"),
 	    {.name = "file",
 	     VRMS_STRING_IN(struct settings, file),
 	     .value = "JOURNAL",
 	     .shortdesc = "read this file instead of this host's journal"},
 	};
 	static const struct vrms_command rows[] = {
-	    {"events", "", "show this host's journal", .run = run_events,
-	     .example = "vrms events --since 2h --follow", .options = options,
-	     .option_count = VRMS_COUNT_OF(options), .settings_bytes = sizeof(struct settings)},
+	    {"events", "", "show this host's journal", VRMS_PLAIN_TASK(run_events),
+	     .example = "vrms events --since 2h --follow", VRMS_OPTIONS(options, struct settings)},
 	    {"explain", "fence|vm NAME", "show what was observed and decided about a host or a VM",
-	     .run = run_explain,
+	     VRMS_PLAIN_TASK(run_explain),
 	     .example = "vrms explain fence kvm2\nvrms explain vm web1 --since 1d",
-	     .options = options, .option_count = VRMS_COUNT_OF(options),
-	     .settings_bytes = sizeof(struct settings)},
+	     VRMS_OPTIONS(options, struct settings)},
 	    {NULL},
 	};
 

@@ -10,7 +10,6 @@
 
 #include "cli/base/command.h"
 #include "cli/base/task.h"
-#include "cli/base/text_page.h"
 #include "cli/hosts/arguments.h"
 #include "cli/volume/writer.h"
 #include "common/alloc.h"
@@ -26,8 +25,9 @@ enum { SILENT_INTERVALS = 10 }; /* before a slot is freed */
 enum { ALL_SLOTS = VRMS_BEAT_SLOTS + VRMS_BEAT_REMOTE_SLOTS };
 
 struct settings {
+	struct vrms_task_options common;
 	const char *cluster;
-	bool force, json;
+	bool force;
 };
 
 /* All slots of an area, by their numbers. */
@@ -140,9 +140,9 @@ static json_t *encode_slot(const struct slots *slots, unsigned slot)
 			 "write_us", (json_int_t)beat->last_us, "remote", beat->is_remote);
 }
 
-static void print_json(const struct vrms_beat_header *header, const struct slots *slots)
+static json_t *encode_area(const struct vrms_beat_header *header, const struct slots *slots)
 {
-	json_auto_t *area =
+	json_t *area =
 	    json_pack("{s:o, s:i, s:I, s:[]}", "cluster", vrms_json_message("%s", header->cluster),
 		      "version", (int)header->version, "read_us",
 		      (json_int_t)slots->ring.latency_us, "slots");
@@ -153,27 +153,28 @@ static void print_json(const struct vrms_beat_header *header, const struct slots
 					      encode_slot(slots, slot));
 		}
 	}
-	vrms_page_print_json(area, false);
+	return area;
 }
 
-static int show(const char *device, bool as_json, struct vrms_error *error)
+static int show(struct vrms_task *task)
 {
 	struct vrms_beat_area *san VRMS_CLEANUP(vrms_beat_area_freep) = NULL;
 	struct slots *slots VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(1, sizeof(*slots));
-	int rc = vrms_beat_area_open(device, NULL, false, &san, error);
+	int rc = vrms_beat_area_open(task->args[1], NULL, false, &san, task->error);
 
-	rc = rc < 0 ? rc : read_slots(san, slots, error);
+	rc = rc < 0 ? rc : read_slots(san, slots, task->error);
 	if (rc < 0) {
 		return rc;
 	}
 	const struct vrms_beat_header *header = vrms_beat_area_header(san);
 
-	if (as_json) {
-		print_json(header, slots);
+	if (task->options.json) {
+		task->result = encode_area(header, slots);
 		return 0;
 	}
 	printf("%s: heartbeat area of the cluster \"%s\", version %" PRIu32 ", read in %.1f ms\n",
-	       device, header->cluster, header->version, (double)slots->ring.latency_us / 1000);
+	       task->args[1], header->cluster, header->version,
+	       (double)slots->ring.latency_us / 1000);
 	for (unsigned slot = 0; slot < ALL_SLOTS; slot++) {
 		print_slot(slots, slot);
 	}
@@ -232,12 +233,11 @@ static int find_node(const struct slots *slots, const char *node, struct vrms_er
 	return found >= 0 ? found : vrms_error_set(error, found, "'%s' has no slot", node);
 }
 
-static int free_slot(struct vrms_beat_area *san, struct slots *slots, const struct vrms_call *call,
-		     struct vrms_error *error)
+static int free_slot(struct vrms_task *task, struct vrms_beat_area *san, struct slots *slots)
 {
-	const struct settings *settings = call->settings;
-	const char *node = call->argv[2];
-	int found = find_node(slots, node, error);
+	const struct settings *settings = task->settings;
+	const char *node = task->args[2];
+	int found = find_node(slots, node, task->error);
 
 	if (found < 0) {
 		return found;
@@ -247,22 +247,22 @@ static int free_slot(struct vrms_beat_area *san, struct slots *slots, const stru
 
 	if (!settings->force && is_configured(before.node_id)) {
 		return vrms_error_set(
-		    error, -EBUSY,
+		    task->error, -EBUSY,
 		    "'%s' is still in corosync's nodelist; --force frees its slot "
 		    "all the same",
 		    node);
 	}
 	vrms_sleep_ms(SILENT_INTERVALS * before.interval_ms);
-	int rc = read_slots(san, slots, error);
+	int rc = read_slots(san, slots, task->error);
 
 	if (rc == 0 && (state_of(slots, slot) != VRMS_SLOT_VALID ||
 			beat_of(slots, slot)->sequence != before.sequence)) {
-		return vrms_error_set(error, -EBUSY,
+		return vrms_error_set(task->error, -EBUSY,
 				      "'%s' still writes heartbeats: stop its vrmsd first", node);
 	}
-	rc = rc < 0 ? rc : vrms_beat_area_clear(san, slot, error);
+	rc = rc < 0 ? rc : vrms_beat_area_clear(san, slot, task->error);
 	if (rc == 0) {
-		printf("%s: slot %u of %s is free\n", call->argv[1], slot,
+		printf("%s: slot %u of %s is free\n", task->args[1], slot,
 		       before.is_remote ? node : vrms_format("node %" PRIu32, before.node_id).text);
 	}
 	return rc;
@@ -318,102 +318,96 @@ static int await_readers(struct vrms_beat_area *san, const struct slots *first, 
 	return rc;
 }
 
-static int upgrade(struct vrms_beat_area *san, struct slots *slots, const struct vrms_call *call,
-		   struct vrms_error *error)
+static int upgrade(struct vrms_task *task, struct vrms_beat_area *san, struct slots *slots)
 {
-	const struct settings *settings = call->settings;
-	struct vrms_task task VRMS_CLEANUP(vrms_task_done) = {0};
+	const struct settings *settings = task->settings;
 	struct vrms_writer writer VRMS_CLEANUP(vrms_writer_done) = {0};
 	int rc = 0;
 
-	vrms_task_init(&task, &(struct vrms_task_options){0}, stdout, error);
 	if (vrms_beat_area_header(san)->version < VRMS_BEAT_VERSION) {
-		rc = await_readers(san, slots, settings->force, error);
-		rc = rc < 0 ? rc : lock_area(slots, &task, &writer);
-		rc = rc < 0 ? rc : vrms_beat_area_upgrade(san, error);
+		rc = await_readers(san, slots, settings->force, task->error);
+		rc = rc < 0 ? rc : lock_area(slots, task, &writer);
+		rc = rc < 0 ? rc : vrms_beat_area_upgrade(san, task->error);
 	}
 	if (rc == 0) {
-		printf("%s: the heartbeat area has version %d\n", call->argv[1], VRMS_BEAT_VERSION);
+		printf("%s: the heartbeat area has version %d\n", task->args[1], VRMS_BEAT_VERSION);
 	}
 	return rc;
 }
 
-static int assign(struct vrms_beat_area *san, struct slots *slots, const struct vrms_call *call,
-		  struct vrms_error *error)
+static int assign(struct vrms_task *task, struct vrms_beat_area *san, struct slots *slots)
 {
-	struct vrms_task task VRMS_CLEANUP(vrms_task_done) = {0};
 	struct vrms_writer writer VRMS_CLEANUP(vrms_writer_done) = {0};
 	int rc = 0;
 
-	vrms_task_init(&task, &(struct vrms_task_options){0}, stdout, error);
-	for (int i = 2; rc == 0 && i < call->argc; i++) {
-		int slot = find_node(slots, call->argv[i], NULL);
+	for (int i = 2; rc == 0 && i < task->arg_count; i++) {
+		int slot = find_node(slots, task->args[i], NULL);
 
 		rc = slot >= 0 && slot < VRMS_BEAT_SLOTS
-			 ? vrms_error_set(error, -EEXIST, "'%s' has slot %d as a host of the ring",
-					  call->argv[i], slot)
-			 : vrms_arguments_check_host(&task, call->argv[i]);
+			 ? vrms_error_set(task->error, -EEXIST,
+					  "'%s' has slot %d as a host of the ring", task->args[i],
+					  slot)
+			 : vrms_arguments_check_host(task, task->args[i]);
 	}
-	rc = rc < 0 ? rc : lock_area(slots, &task, &writer);
-	for (int i = 2; rc == 0 && i < call->argc; i++) {
+	rc = rc < 0 ? rc : lock_area(slots, task, &writer);
+	for (int i = 2; rc == 0 && i < task->arg_count; i++) {
 		unsigned slot;
 
-		rc = vrms_beat_area_assign(san, call->argv[i], &slot, error);
+		rc = vrms_beat_area_assign(san, task->args[i], &slot, task->error);
 		if (rc == 0) {
-			printf("%s: %s has slot %u\n", call->argv[1], call->argv[i], slot);
+			printf("%s: %s has slot %u\n", task->args[1], task->args[i], slot);
 		}
 	}
 	return rc;
 }
 
 /* Runs any verb but "show". */
-static int change(const struct vrms_call *call, struct vrms_error *error)
+static int change(struct vrms_task *task)
 {
-	const struct settings *settings = call->settings;
-	const char *verb = call->argv[0];
+	const struct settings *settings = task->settings;
+	const char *verb = task->args[0];
 
 	if (strcmp(verb, "init") == 0) {
-		return init(call->argv[1], settings->cluster, settings->force, error);
+		return init(task->args[1], settings->cluster, settings->force, task->error);
 	}
 	struct vrms_beat_area *san VRMS_CLEANUP(vrms_beat_area_freep) = NULL;
 	struct slots *slots VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(1, sizeof(*slots));
 	bool frees = strcmp(verb, "free") == 0;
 	/* The lock and the node list are those of this host's cluster. */
 	char *cluster VRMS_CLEANUP(vrms_freep) = frees ? NULL : find_cluster_name();
-	int rc = vrms_beat_area_open(call->argv[1], cluster, true, &san, error);
+	int rc = vrms_beat_area_open(task->args[1], cluster, true, &san, task->error);
 
-	rc = rc < 0 ? rc : read_slots(san, slots, error);
+	rc = rc < 0 ? rc : read_slots(san, slots, task->error);
 	if (rc < 0) {
 		return rc;
 	}
 	return (frees                         ? free_slot
 		: strcmp(verb, "assign") == 0 ? assign
-					      : upgrade)(san, slots, call, error);
+					      : upgrade)(task, san, slots);
 }
 
-static int run_san(const struct vrms_call *call, struct vrms_error *error)
+static int run_san(struct vrms_task *task)
 {
-	const struct settings *settings = call->settings;
-	const char *verb = call->argv[0];
+	const char *verb = task->args[0];
 
 	if (fnmatch("@(init|show|free|upgrade|assign)", verb, FNM_EXTMATCH) != 0) {
-		return vrms_error_set(error, -EINVAL,
+		return vrms_error_set(task->error, -EINVAL,
 				      "'%s' is not init, show, free, upgrade or assign", verb);
 	}
-	if (strcmp(verb, "assign") == 0 ? call->argc < 3
-					: call->argc != (strcmp(verb, "free") == 0 ? 3 : 2)) {
-		return vrms_error_set(error, -EINVAL,
+	if (strcmp(verb, "assign") == 0 ? task->arg_count < 3
+					: task->arg_count != (strcmp(verb, "free") == 0 ? 3 : 2)) {
+		return vrms_error_set(task->error, -EINVAL,
 				      "free takes DEVICE HOST; assign takes DEVICE HOST...; init, "
 				      "show and upgrade take DEVICE");
 	}
 	if (strcmp(verb, "show") == 0) {
-		return show(call->argv[1], settings->json, error);
+		return show(task);
 	}
-	int saved = vrms_divert_begin(settings->json);
-	int rc = change(call, error);
+	int saved = vrms_divert_begin(task->options.json);
+	int rc = change(task);
 
 	vrms_divert_end(saved);
-	return rc == 0 && settings->json ? show(call->argv[1], true, error) : rc;
+	return rc == 0 && task->options.json ? show(task) : rc;
 }
 
 const struct vrms_command *vrms_san_rows(void)
@@ -428,15 +422,13 @@ const struct vrms_command *vrms_san_rows(void)
 	     .shortdesc = "with init, overwrite the present content; with free, free the slot of a "
 			  "host that is still in corosync.conf; with upgrade, go on although a "
 			  "host writes no heartbeat"},
-	    {.name = "json",
-	     VRMS_FLAG_IN(struct settings, json),
-	     .shortdesc = "print the area as JSON"},
+	    VRMS_OPTION_JSON_AS("print the area as JSON"),
 	};
 	static const struct vrms_command rows[] = {
 	    {"san", "init|show|free|upgrade|assign DEVICE [HOST...]",
-	     "manage the heartbeat area and its slots", .run = run_san,
-	     .example = "vrms san show /dev/mapper/heartbeats", .options = options,
-	     .option_count = VRMS_COUNT_OF(options), .settings_bytes = sizeof(struct settings)},
+	     "manage the heartbeat area and its slots", VRMS_PLAIN_TASK(run_san),
+	     .example = "vrms san show /dev/mapper/heartbeats",
+	     VRMS_OPTIONS(options, struct settings)},
 	    {NULL},
 	};
 

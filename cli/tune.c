@@ -4,8 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/base/command.h"
-#include "cli/base/text_page.h"
+#include "cli/base/task.h"
 #include "cli/setup/setup.h"
 #include "common/field.h"
 #include "common/units.h"
@@ -179,21 +178,16 @@ static void print_status(const json_t *reply)
 	print_machines(json_object_get(reply, "machines"));
 }
 
-struct settings {
-	bool json;
-};
-
-static int show_status(const struct settings *settings, struct vrms_error *error)
+static int show_status(struct vrms_task *task)
 {
 	json_auto_t *reply = NULL;
-	int rc = vrms_ipc_ask(json_pack("{s:s}", "command", "status"), &reply, error);
+	int rc = vrms_ipc_ask(json_pack("{s:s}", "command", "status"), &reply, task->error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	if (settings->json) {
-		vrms_page_print_json(reply, false);
-	} else {
+	task->result = json_incref(reply);
+	if (!task->options.json) {
 		print_status(reply);
 	}
 	return VRMS_EXIT_OK;
@@ -213,79 +207,73 @@ static const struct position {
     {"off", false, false, "This holds until vrmsd restarts; \"vrms tune no\" lasts."},
 };
 
-static int switch_tuning(const struct position *to, const struct settings *settings,
-			 struct vrms_error *error)
+static int switch_tuning(struct vrms_task *task, const struct position *to)
 {
 	json_auto_t *reply = NULL;
-	int rc = to->lasts ? vrms_setup_save_tuning(to->word, error) : 1;
+	int rc = to->lasts ? vrms_setup_save_tuning(task, to->word) : 1;
 
 	/* A reload alone would not end "on" or "off" if the file has had this word before. */
 	if (rc > 0) {
 		rc = vrms_ipc_ask(json_pack("{s:s, s:b, s:b}", "command", "tune", "on", to->is_on,
 					    "observe", strcmp(to->word, "observe") == 0),
-				  &reply, error);
+				  &reply, task->error);
 	}
 	if (rc < 0) {
 		return rc;
 	}
-	json_auto_t *result = json_pack("{s:s, s:b, s:b}", "tuning", to->word, "lasts", to->lasts,
-					"in_force", reply != NULL);
+	task->result = json_pack("{s:s, s:b, s:b}", "tuning", to->word, "lasts", to->lasts,
+				 "in_force", reply != NULL);
 
-	if (settings->json) {
-		vrms_page_print_json(result, false);
-	} else if (to->lasts) {
-		printf("This host's vrmsd.conf now has \"tuning = %s\"%s.\n%s\n", to->word,
-		       reply != NULL ? "" : ", but vrmsd does not run", to->meaning);
+	if (to->lasts) {
+		VRMS_SAY(task, "This host's vrmsd.conf now has \"tuning = %s\"%s.", to->word,
+			 reply != NULL ? "" : ", but vrmsd does not run");
 	} else {
-		printf("tuning is %s on this host\n%s\n", to->word, to->meaning);
+		VRMS_SAY(task, "tuning is %s on this host", to->word);
 	}
+	VRMS_SAY(task, "%s", to->meaning);
 	return VRMS_EXIT_OK;
 }
 
-static int run_tune(const struct vrms_call *call, struct vrms_error *error)
+static int run_tune(struct vrms_task *task)
 {
-	const char *word = call->argv[0];
+	const char *word = task->args[0];
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(positions); i++) {
 		if (strcasecmp(word, positions[i].word) == 0) {
-			return switch_tuning(&positions[i], call->settings, error);
+			return switch_tuning(task, &positions[i]);
 		}
 	}
 	return strcmp(word, "status") == 0
-		   ? show_status(call->settings, error)
-		   : vrms_error_set(error, -EINVAL, "'%s' is not yes, observe, no or status", word);
+		   ? show_status(task)
+		   : vrms_error_set(task->error, -EINVAL, "'%s' is not yes, observe, no or status",
+				    word);
 }
 
-static int run_announce(const struct vrms_call *call, struct vrms_error *error)
+static int run_announce(struct vrms_task *task)
 {
 	static const struct vrms_param duration = {.type = VRMS_PARAM_DURATION_MS};
-	const struct settings *settings = call->settings;
 	json_auto_t *reply = NULL;
 	int64_t for_ms;
-	int rc = vrms_param_read(&duration, call->argv[0], &for_ms, error);
+	int rc = vrms_param_read(&duration, task->args[0], &for_ms, task->error);
 
 	if (rc < 0) {
 		return rc;
 	}
 	rc = vrms_ipc_ask(json_pack("{s:s, s:I, s:s}", "command", "announce", "for_ms",
-				    (json_int_t)for_ms, "what", call->argv[1]),
-			  &reply, error);
+				    (json_int_t)for_ms, "what", task->args[1]),
+			  &reply, task->error);
 	if (rc < 0) {
 		return rc;
 	}
-	if (settings->json) {
-		vrms_page_print_json(reply, false);
-	} else {
-		printf("this host needs a token of %lld ms now\n",
-		       vrms_field_int(reply, "need_ms"));
-	}
+	task->result = json_incref(reply);
+	VRMS_SAY(task, "this host needs a token of %lld ms now", vrms_field_int(reply, "need_ms"));
 	return VRMS_EXIT_OK;
 }
 
 const struct vrms_command *vrms_daemon_rows(void)
 {
 	static const struct vrms_param options[] = {
-	    {"json", VRMS_FLAG_IN(struct settings, json), .shortdesc = "print JSON"},
+	    VRMS_OPTION_JSON,
 	};
 	static const struct vrms_command rows[] = {
 	    {"tune", "yes|observe|no|status",
@@ -294,12 +282,12 @@ const struct vrms_command *vrms_daemon_rows(void)
 	     "  yes      vrmsd shortens the token as far as all hosts tolerate it\n"
 	     "  observe  vrmsd measures and follows the other hosts, but asks for nothing\n"
 	     "  no       the whole cluster keeps the token of corosync.conf",
-	     options, VRMS_COUNT_OF(options), .settings_bytes = sizeof(struct settings),
-	     .run = run_tune, .example = "vrms tune status\nvrms tune yes"},
+	     VRMS_COMMON_OPTIONS(options), VRMS_PLAIN_TASK(run_tune),
+	     .example = "vrms tune status\nvrms tune yes"},
 	    {"announce", "TIME WHAT", "lengthen the token for a time, ahead of a heavy load",
-	     "WHAT describes the load for the journal. A TIME of 0 ends the announcement.", options,
-	     VRMS_COUNT_OF(options), .settings_bytes = sizeof(struct settings), .run = run_announce,
-	     .ends_at_argument = true, .example = "vrms announce 30min 'firmware update'"},
+	     "WHAT describes the load for the journal. A TIME of 0 ends the announcement.",
+	     VRMS_COMMON_OPTIONS(options), VRMS_PLAIN_TASK(run_announce), .ends_at_argument = true,
+	     .example = "vrms announce 30min 'firmware update'"},
 	    {NULL},
 	};
 

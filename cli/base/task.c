@@ -9,16 +9,18 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "cli/base/text_page.h"
 #include "common/array.h"
 #include "common/child.h"
 #include "common/clock.h"
+#include "common/confirm.h"
 #include "common/format.h"
 #include "common/local_time.h"
 #include "common/printable.h"
 #include "common/utf8.h"
 #include "pacemaker/cib_change.h"
 
-enum { CALL_MS = 120000, PIECE_BYTES = 400 };
+enum { CALL_MS = 120000 };
 
 static volatile sig_atomic_t is_interrupted, exits_on_signal;
 
@@ -183,24 +185,6 @@ void vrms_task_progress(struct vrms_task *task, const char *format, ...)
 	}
 }
 
-/* Prints the line in pieces of whole characters, because vrms_printable() cuts a long text. */
-static void print_line(const char *text, FILE *out)
-{
-	while (*text != '\0') {
-		char piece[PIECE_BYTES + 1];
-		size_t length = strnlen(text, PIECE_BYTES);
-
-		while ((text[length] & 0xc0) == 0x80) {
-			length--;
-		}
-		snprintf(piece, sizeof(piece), "%.*s", (int)length, text);
-		fputs(vrms_printable(piece).text, out);
-		text += length;
-	}
-	fputc('\n', out);
-	fflush(out);
-}
-
 void vrms_task_report(struct vrms_task *task, const char *key, json_t *entry)
 {
 	json_array_append_new(vrms_field_need(task->report, key, json_array), entry);
@@ -220,7 +204,8 @@ void vrms_task_print(struct vrms_task *task, const char *key, const char *format
 		 * comments. */
 		fputs(task->options.script_tool != NULL && strcmp(key, "commands") != 0 ? "# " : "",
 		      task->out);
-		print_line(json_string_value(line), task->out);
+		vrms_printable_line(json_string_value(line), task->out);
+		fflush(task->out);
 	}
 	vrms_task_report(task, key, line);
 }
@@ -285,30 +270,62 @@ int vrms_task_confirm(struct vrms_task *task, const char *format, ...)
 		   : vrms_error_set(task->error, -ECANCELED, "not done");
 }
 
-/* A caller that blocks these signals, as cli/planning/relocate.c does, receives them here. */
-static void sleep_or_take_signal(int64_t ms)
+int vrms_task_ask(struct vrms_task *task, const char *question)
 {
-	static const int numbers[] = {SIGINT, SIGTERM, SIGHUP};
-	const struct timespec time = {.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000};
-	sigset_t blocked, awaited;
+	return vrms_confirm(question, task->options.yes || task->options.dry_run, task->error);
+}
 
+bool vrms_task_is_interactive(const struct vrms_task *task)
+{
+	return !task->options.yes && !task->options.json && !task->options.dry_run &&
+	       isatty(STDIN_FILENO);
+}
+
+bool vrms_task_offer(const struct vrms_task *task, const char *question)
+{
+	return vrms_task_is_interactive(task) && vrms_confirm(question, false, NULL) == 0;
+}
+
+/* ---- sleeping */
+
+static sigset_t interrupting_signals(void)
+{
+	sigset_t set;
+
+	sigemptyset(&set);
+	sigaddset(&set, SIGINT);
+	sigaddset(&set, SIGTERM);
+	sigaddset(&set, SIGHUP);
+	return set;
+}
+
+void vrms_task_hold_signals(void)
+{
+	const sigset_t set = interrupting_signals();
+
+	sigprocmask(SIG_BLOCK, &set, NULL);
+}
+
+int vrms_task_pause(int64_t ms, struct vrms_error *error)
+{
+	const struct timespec time = {.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000};
+	sigset_t held = interrupting_signals(), blocked;
+
+	/* The mask may also be inherited from a command that has started this one. */
 	sigprocmask(SIG_BLOCK, NULL, &blocked);
-	sigemptyset(&awaited);
-	for (size_t i = 0; i < VRMS_COUNT_OF(numbers); i++) {
-		if (sigismember(&blocked, numbers[i]) == 1) {
-			sigaddset(&awaited, numbers[i]);
-		}
-	}
-	if (sigtimedwait(&awaited, NULL, &time) > 0) {
+	sigandset(&held, &held, &blocked);
+	if (sigtimedwait(&held, NULL, &time) > 0) {
 		is_interrupted = true;
+		return vrms_error_set(error, -EINTR, "interrupted");
 	}
+	return 0;
 }
 
 int vrms_task_sleep(struct vrms_task *task, int64_t ms)
 {
 	int64_t limit_ms = task->options.timeout_ms;
 
-	sleep_or_take_signal(is_interrupted && !task->is_undoing ? 0 : ms);
+	(void)!vrms_task_pause(is_interrupted && !task->is_undoing ? 0 : ms, NULL);
 	if (task->is_undoing) {
 		return 0;
 	}
@@ -431,6 +448,7 @@ void vrms_task_undo_all(struct vrms_task *task)
 		}
 	}
 	*task->error = first;
+	json_object_set_new(task->report, "error", vrms_json_message("%s", first.text));
 }
 
 static int check_and_work(struct vrms_task *task, vrms_task_work *work)
@@ -467,6 +485,7 @@ void vrms_task_done(struct vrms_task *task)
 	vrms_cib_free(task->cib);
 	free(task->cib_text);
 	json_decref(task->report);
+	json_decref(task->result);
 	json_decref(task->owned);
 }
 
@@ -494,7 +513,6 @@ int vrms_task_run(const struct vrms_call *call, vrms_task_work *work, struct vrm
 
 	if (rc < 0) {
 		vrms_task_undo_all(&task);
-		json_object_set_new(task.report, "error", vrms_json_message("%s", error->text));
 		snprintf(error->text, sizeof(error->text), "%.511s",
 			 vrms_printable(error->text).text);
 	}
@@ -511,4 +529,17 @@ int vrms_task_run(const struct vrms_call *call, vrms_task_work *work, struct vrm
 int vrms_task_command(const struct vrms_call *call, struct vrms_error *error)
 {
 	return vrms_task_run(call, call->command->work, error);
+}
+
+int vrms_task_plain_command(const struct vrms_call *call, struct vrms_error *error)
+{
+	struct vrms_task task VRMS_CLEANUP(vrms_task_done) = {0};
+
+	init_for_call(&task, call, error);
+	int rc = call->command->work(&task);
+
+	if (task.options.json && task.result != NULL) {
+		vrms_page_print_json(task.result, false);
+	}
+	return rc;
 }

@@ -61,6 +61,7 @@ struct vrms_task {
 	/* The CIB that the scheduler predicted for the last change (cli/vm/preview.h). */
 	const char *simulated_cib;
 	json_t *report; /* what --json prints */
+	json_t *result; /* what a plain task prints instead, or NULL; the task frees it */
 	/* The JSON values and the memory that are freed with the task. */
 	json_t *owned;
 	void **blocks;
@@ -83,6 +84,12 @@ int vrms_task_run(const struct vrms_call *call, vrms_task_work *work, struct vrm
 /* A command's row names its work with this macro, to have it run by vrms_task_run(). */
 #define VRMS_TASK(function) .run = vrms_task_command, .work = function
 vrms_command_run vrms_task_command;
+
+/* A plain task is for a command that registers no undo steps.  A signal ends its process, until
+ * vrms_task_hold_signals() is called.  Its work may return an exit status, and --json prints
+ * task->result if the work has set it. */
+#define VRMS_PLAIN_TASK(function) .run = vrms_task_plain_command, .work = function
+vrms_command_run vrms_task_plain_command;
 
 /* These set up and free a task for a caller that only uses some steps of "vrms vm", as "vrms drain"
  * does.  vrms_task_done() accepts a zeroed task. */
@@ -117,6 +124,9 @@ void vrms_task_print(struct vrms_task *task, const char *key, const char *format
 void vrms_task_print_all(struct vrms_task *task, const char *key, const json_t *lines);
 void vrms_task_print_lines(struct vrms_task *task, const char *key, const char *text);
 
+/* Prints a line of a plain task, unless --json is given.  Its control characters are masked. */
+#define VRMS_SAY(task, ...) vrms_task_print(task, "notes", __VA_ARGS__)
+
 /* Prints the table, unless --json is given. */
 void vrms_task_print_table(const struct vrms_task *task, const struct vrms_columns *table);
 /* Appends an entry to the report's array `key`, which only --json prints.  It takes over the
@@ -130,13 +140,28 @@ void vrms_task_progress(struct vrms_task *task, const char *format, ...) VRMS_PR
  * when there is neither a terminal nor --yes. */
 VRMS_MUST_CHECK int vrms_task_confirm(struct vrms_task *task, const char *format, ...)
     VRMS_PRINTF(2, 3);
+/* Asks whether to carry out a plan that has been printed.  Returns the same, but asks in spite of
+ * --json. */
+VRMS_MUST_CHECK int vrms_task_ask(struct vrms_task *task, const char *question);
+/* Returns whether optional questions are asked, which takes a terminal and none of --yes, --json
+ * and --dry-run. */
+bool vrms_task_is_interactive(const struct vrms_task *task);
+/* Returns true if the task is interactive and the administrator answers yes. */
+bool vrms_task_offer(const struct vrms_task *task, const char *question);
 /* Shows the question and returns one line from standard input, or "" if there is none. */
 const char *vrms_task_prompt(struct vrms_task *task, const char *question);
 
 /* Lets a signal end the process at once.  This is allowed only while nothing needs to be undone. */
 void vrms_task_exit_on_signal(bool may_end);
 
-/* Sleeps, and returns -EINTR if a signal has arrived or VRMS_TASK_NOT_SO if --timeout is over.
+/* Blocks SIGINT, SIGTERM and SIGHUP for the rest of the process, so that only a pause or a sleep
+ * receives them. */
+void vrms_task_hold_signals(void);
+/* Sleeps, and returns -EINTR if a held signal is pending or arrives.  Each signal ends only one
+ * pause, so the clean-up after it can wait until a second one comes. */
+VRMS_MUST_CHECK int vrms_task_pause(int64_t ms, struct vrms_error *error);
+
+/* Pauses, and returns -EINTR if a signal has arrived or VRMS_TASK_NOT_SO if --timeout is over.
  * With 0 ms it only checks for a signal. */
 VRMS_MUST_CHECK int vrms_task_sleep(struct vrms_task *task, int64_t ms);
 
@@ -155,7 +180,8 @@ void vrms_task_print_command(struct vrms_task *task, const char *const *argv);
 void vrms_task_push_undo(struct vrms_task *task, vrms_task_undo_fn *run, const char *what,
 			 const char *old, const char *format, ...) VRMS_PRINTF(5, 6);
 
-/* Runs those steps, and keeps the task's error.  vrms_task_run() does this itself. */
+/* Runs those steps, and puts the task's error into the report.  vrms_task_run() does this itself.
+ */
 void vrms_task_undo_all(struct vrms_task *task);
 
 /* Returns a new JSON string with the formatted text.  Bytes that are not valid UTF-8 are replaced.

@@ -5,12 +5,11 @@
 #include <errno.h>
 #include <time.h>
 
-#include "cli/base/command.h"
+#include "cli/base/task.h"
 #include "cli/doctor/checkup.h"
 #include "cli/doctor/facts.h"
 #include "cli/doctor/mute.h"
 #include "cli/doctor/print.h"
-#include "common/confirm.h"
 #include "common/local_time.h"
 #include "common/printable.h"
 #include "common/child.h"
@@ -19,15 +18,16 @@
 enum { PLUGIN_UNKNOWN = 3, COMMAND_MS = 600000, MUTE_DAYS_MAX = 3653 };
 
 struct settings {
+	struct vrms_task_options common;
 	const char *state, *corosync_conf, *from, *to, *fix;
-	bool all, json, script, plugin, facts, yes;
+	bool all, script, plugin, facts;
 };
 
 static const struct vrms_param options[] = {
     {.name = "all",
      VRMS_FLAG_IN(struct settings, all),
      .shortdesc = "show every finding, and the checks that are muted, fine or without facts"},
-    {.name = "json", VRMS_FLAG_IN(struct settings, json), .shortdesc = "print JSON"},
+    VRMS_OPTION_JSON,
     {.name = "nagios",
      VRMS_FLAG_IN(struct settings, plugin),
      .shortdesc = "print one line for a monitoring system, and exit with 0 (good), 1 (warning), 2 "
@@ -42,10 +42,7 @@ static const struct vrms_param options[] = {
      VRMS_STRING_IN(struct settings, fix),
      .value = "ID",
      .shortdesc = "show this check's fixes, ask, run them, and check again"},
-    {.name = "yes",
-     VRMS_FLAG_IN(struct settings, yes),
-     .option = 'y',
-     .shortdesc = "answer yes to every question"},
+    VRMS_OPTION_YES,
     {.name = "facts", VRMS_FLAG_IN(struct settings, facts), .shortdesc = "print this host's facts"},
     {.name = "facts-to",
      VRMS_STRING_IN(struct settings, to),
@@ -99,7 +96,9 @@ static int check_settings(const struct settings *settings, struct vrms_error *er
 {
 	bool fixes = settings->fix != NULL;
 
-	if ((settings->json || settings->facts) + settings->script + settings->plugin + fixes > 1) {
+	if ((settings->common.json || settings->facts) + settings->script + settings->plugin +
+		fixes >
+	    1) {
 		return vrms_error_set(error, -EINVAL,
 				      "give one of --json, --facts, --script, --nagios, --fix");
 	}
@@ -200,32 +199,31 @@ static int show_fixes(const struct settings *settings, json_t *lines, struct vrm
 	return json_array_size(found) > 0 ? VRMS_EXIT_NOT_SO : VRMS_EXIT_OK;
 }
 
-static int fix(const struct settings *settings, struct vrms_error *error)
+static int fix(struct vrms_task *task, const struct settings *settings)
 {
 	json_auto_t *lines = json_array();
-	int rc = show_fixes(settings, lines, error);
+	int rc = show_fixes(settings, lines, task->error);
 
 	if (rc != VRMS_EXIT_NOT_SO) {
 		return rc;
 	}
 	fflush(stdout);
 	if (json_array_size(lines) == 0) {
-		return vrms_error_set(error, -ENOTSUP,
+		return vrms_error_set(task->error, -ENOTSUP,
 				      "%s is fixed by hand, or on the host that is named",
 				      settings->fix);
 	}
-	rc = vrms_confirm("Run the commands that are for this host or the cluster?", settings->yes,
-			  error);
+	rc = vrms_task_ask(task, "Run the commands that are for this host or the cluster?");
 	if (rc < 0) {
 		return rc;
 	}
 	VRMS_EACH (line, lines) {
-		rc = VRMS_CHILD_CHECK(COMMAND_MS, error, "sh", "-c", json_string_value(line));
+		rc = VRMS_CHILD_CHECK(COMMAND_MS, task->error, "sh", "-c", json_string_value(line));
 		if (rc < 0) {
 			return rc;
 		}
 	}
-	return show_fixes(settings, NULL, error);
+	return show_fixes(settings, NULL, task->error);
 }
 
 static enum vrms_level worst_of(const json_t *report)
@@ -244,24 +242,24 @@ static int print_for_plugin(const json_t *report, int rc, struct vrms_error *err
 	return (int)worst_of(report);
 }
 
-static int run_doctor(const struct vrms_call *call, struct vrms_error *error)
+static int run_doctor(struct vrms_task *task)
 {
-	const struct settings *settings = call->settings;
+	const struct settings *settings = task->settings;
 	json_auto_t *report = NULL;
-	int rc = check_settings(settings, error);
+	int rc = check_settings(settings, task->error);
 
 	if (rc < 0) {
-		return settings->plugin ? print_for_plugin(NULL, rc, error) : rc;
+		return settings->plugin ? print_for_plugin(NULL, rc, task->error) : rc;
 	}
 	if (settings->fix != NULL) {
-		return fix(settings, error);
+		return fix(task, settings);
 	}
-	rc = settings->facts ? vrms_facts_answer(NULL, &report, error)
-			     : run_checks(settings, &report, error);
+	rc = settings->facts ? vrms_facts_answer(NULL, &report, task->error)
+			     : run_checks(settings, &report, task->error);
 	if (settings->plugin || rc < 0) {
-		return settings->plugin ? print_for_plugin(report, rc, error) : rc;
+		return settings->plugin ? print_for_plugin(report, rc, task->error) : rc;
 	}
-	if (settings->json || settings->facts) {
+	if (settings->common.json || settings->facts) {
 		json_dumpf(report, stdout, JSON_INDENT(2));
 		putchar('\n');
 	} else if (settings->script) {
@@ -270,32 +268,31 @@ static int run_doctor(const struct vrms_call *call, struct vrms_error *error)
 		vrms_doctor_print(report, settings->all);
 	}
 	fflush(stdout);
-	rc = check_has_cib(report, error);
+	rc = check_has_cib(report, task->error);
 	return rc < 0 ? rc : worst_of(report) > VRMS_NOTE ? VRMS_EXIT_NOT_SO : VRMS_EXIT_OK;
 }
 
-static int run_explain(const struct vrms_call *call, struct vrms_error *error)
+static int run_explain(struct vrms_task *task)
 {
 	const struct vrms_check *check;
 
-	if (call->argc == 0) {
+	if (task->arg_count == 0) {
 		for (size_t i = 0; (check = vrms_check_at(i)) != NULL; i++) {
 			printf("%-8s %s\n", vrms_level_name(check->level), check->id);
 		}
 		return VRMS_EXIT_OK;
 	}
-	int rc = check_id(call->argv[0], error);
+	int rc = check_id(task->args[0], task->error);
 
 	if (rc == 0) {
-		vrms_doctor_print_check(vrms_check_find(call->argv[0]));
+		vrms_doctor_print_check(vrms_check_find(task->args[0]));
 	}
 	return rc;
 }
 
-static int run_manual(const struct vrms_call *call, struct vrms_error *error)
+static int run_manual(struct vrms_task *task)
 {
-	(void)call;
-	(void)error;
+	(void)task;
 	vrms_doctor_print_manual();
 	return VRMS_EXIT_OK;
 }
@@ -349,56 +346,55 @@ struct request {
 	int64_t until_s;
 };
 
-static int parse_mute(const struct vrms_call *call, struct request *request,
-		      struct vrms_error *error)
+static int parse_mute(struct vrms_task *task, struct request *request)
 {
-	int at = call->argc == 4 || (call->argc == 3 && span_s_of(call->argv[1]) == 0 &&
-				     span_s_of(call->argv[2]) > 0)
+	int at = task->arg_count == 4 || (task->arg_count == 3 && span_s_of(task->args[1]) == 0 &&
+					  span_s_of(task->args[2]) > 0)
 		     ? 2
 		     : 1;
-	int64_t span_s = span_s_of(call->argv[at]);
+	int64_t span_s = span_s_of(task->args[at]);
 
-	*request =
-	    (struct request){.id = call->argv[0],
-			     .object = at == 2 ? call->argv[1] : NULL,
-			     .why = at + 1 < call->argc ? call->argv[at + 1] : "no reason given",
-			     .until_s = time(NULL) + span_s};
+	*request = (struct request){.id = task->args[0],
+				    .object = at == 2 ? task->args[1] : NULL,
+				    .why = at + 1 < task->arg_count ? task->args[at + 1]
+								    : "no reason given",
+				    .until_s = time(NULL) + span_s};
 	if (span_s <= 0 || span_s > (int64_t)MUTE_DAYS_MAX * VRMS_DAY_S) {
-		return vrms_error_set(error, -EINVAL,
+		return vrms_error_set(task->error, -EINVAL,
 				      "'%s' is no time such as 2h, 3d or 2w (ten years at most)",
-				      vrms_printable(call->argv[at]).text);
+				      vrms_printable(task->args[at]).text);
 	}
-	return check_id_and_live(call->above->settings, request->id, "mute", error);
+	return check_id_and_live(task->call->above->settings, request->id, "mute", task->error);
 }
 
-static int run_mute(const struct vrms_call *call, struct vrms_error *error)
+static int run_mute(struct vrms_task *task)
 {
 	json_auto_t *report = NULL;
 	json_auto_t *found = json_array();
 	char name[VRMS_MUTE_NAME_BYTES];
 	struct request request;
-	int rc = parse_mute(call, &request, error);
+	int rc = parse_mute(task, &request);
 
 	if (rc < 0) {
 		return rc;
 	}
-	rc = remove_mutes("name", "", error);
+	rc = remove_mutes("name", "", task->error);
 	if (rc < 0) {
 		return rc;
 	}
-	rc = run_checks(call->above->settings, &report, error);
+	rc = run_checks(task->call->above->settings, &report, task->error);
 	if (rc < 0) {
 		return rc;
 	}
 	pick(found, json_object_get(report, "findings"), request.id, request.object);
 	pick(found, json_object_get(report, "muted"), request.id, request.object);
 	if (json_array_size(found) == 0) {
-		return vrms_error_set(error, -ENOENT, "%s finds nothing%s", request.id,
+		return vrms_error_set(task->error, -ENOENT, "%s finds nothing%s", request.id,
 				      request.object != NULL
 					  ? " with that object (--json shows them)"
 					  : "");
 	}
-	rc = vrms_cib_confirm(error);
+	rc = vrms_cib_confirm(task->error);
 	if (rc < 0) {
 		return rc;
 	}
@@ -408,7 +404,7 @@ static int run_mute(const struct vrms_call *call, struct vrms_error *error)
 	/* Mutes have a property set of their own, which crm and pcs do not validate against
 	 * Pacemaker's list of properties. */
 	vrms_mute_name(request.id, request.object, name);
-	rc = VRMS_CHILD_CHECK(COMMAND_MS, error, "crm_attribute", "--set-name", "vrms-doctor",
+	rc = VRMS_CHILD_CHECK(COMMAND_MS, task->error, "crm_attribute", "--set-name", "vrms-doctor",
 			      "--name", name, "--update", value);
 	VRMS_EACH (finding, rc == 0 ? found : NULL) {
 		printf("muted until %s: %s\n", vrms_local_time(request.until_s).text,
@@ -417,20 +413,21 @@ static int run_mute(const struct vrms_call *call, struct vrms_error *error)
 	return rc;
 }
 
-static int run_unmute(const struct vrms_call *call, struct vrms_error *error)
+static int run_unmute(struct vrms_task *task)
 {
 	char name[VRMS_MUTE_NAME_BYTES];
-	int rc = check_id_and_live(call->above->settings, call->argv[0], "unmute", error);
+	int rc =
+	    check_id_and_live(task->call->above->settings, task->args[0], "unmute", task->error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_mute_name(call->argv[0], call->argv[1], name);
-	rc = call->argc == 1 ? remove_mutes("id", call->argv[0], error)
-			     : remove_mutes("name", name, error);
+	vrms_mute_name(task->args[0], task->args[1], name);
+	rc = task->arg_count == 1 ? remove_mutes("id", task->args[0], task->error)
+				  : remove_mutes("name", name, task->error);
 	return rc > 0   ? VRMS_EXIT_OK
 	       : rc < 0 ? rc
-			: vrms_error_set(error, -ENOENT, "there is no such mute");
+			: vrms_error_set(task->error, -ENOENT, "there is no such mute");
 }
 
 static void offer_checks(const struct vrms_call *call, const char *kind, const char *begun)
@@ -449,13 +446,13 @@ static const struct vrms_command *part_rows(void)
 {
 	static const struct vrms_command rows[] = {
 	    {"explain", "[ID]", "explain what a check looks for, or list all checks",
-	     .run = run_explain, .example = "vrms doctor explain fence.off"},
+	     VRMS_PLAIN_TASK(run_explain), .example = "vrms doctor explain fence.off"},
 	    {"mute", "ID [OBJECT] TIME [WHY]",
-	     "hide a check's present findings for a time, such as 2w", .run = run_mute,
+	     "hide a check's present findings for a time, such as 2w", VRMS_PLAIN_TASK(run_mute),
 	     .example = "vrms doctor mute fence.off 2w 'the new PDU is ordered'"},
-	    {"unmute", "ID [OBJECT]", "show a muted check's findings again", .run = run_unmute,
-	     .example = "vrms doctor unmute fence.off"},
-	    {"manual", "", .run = run_manual},
+	    {"unmute", "ID [OBJECT]", "show a muted check's findings again",
+	     VRMS_PLAIN_TASK(run_unmute), .example = "vrms doctor unmute fence.off"},
+	    {"manual", "", VRMS_PLAIN_TASK(run_manual)},
 	    {0},
 	};
 
@@ -467,8 +464,7 @@ const struct vrms_command *vrms_doctor_rows(void)
 	static vrms_command_rows *const parts[] = {part_rows, NULL};
 	static const struct vrms_command rows[] = {
 	    {"doctor", "", "find what would prevent a fail-over, and show how to fix it",
-	     .options = options, .option_count = VRMS_COUNT_OF(options),
-	     .settings_bytes = sizeof(struct settings), .run = run_doctor, .parts = parts,
+	     VRMS_OPTIONS(options, struct settings), VRMS_PLAIN_TASK(run_doctor), .parts = parts,
 	     .offer = offer_checks, .example = "vrms doctor\nvrms doctor --fix fence.off"},
 	    {0},
 	};

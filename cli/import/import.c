@@ -98,8 +98,6 @@ static int run_source(struct vrms_task *command, int index, json_t *answers)
 
 	if (rc < 0) {
 		vrms_task_undo_all(&task);
-		json_object_set_new(task.report, "error",
-				    vrms_json_message("%s", task.error->text));
 	}
 	json_object_set_new(task.report, "holds", json_boolean(rc == 0));
 	vrms_field_set_int(task.report, "took_ms", vrms_now_ms() - began_ms);

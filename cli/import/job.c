@@ -117,8 +117,7 @@ static const char *find_mapping(const struct vrms_import_job *job, const char *n
 void vrms_import_map_networks(struct vrms_import_job *job)
 {
 	struct vrms_task *task = job->task;
-	bool may_ask = isatty(STDIN_FILENO) && !task->options.json && !task->options.yes &&
-		       !task->options.dry_run && json_array_size(job->problems) == 0;
+	bool may_ask = vrms_task_is_interactive(task) && json_array_size(job->problems) == 0;
 
 	for (size_t i = 0; i < job->vm.card_count; i++) {
 		const char *network = network_of(task, &job->vm.cards[i]);

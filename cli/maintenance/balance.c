@@ -13,7 +13,7 @@
 #include "common/printable.h"
 #include "common/units.h"
 
-enum { NAMES_SHOWN = 8, PIECE_COLUMNS = 100 };
+enum { NAMES_SHOWN = 8 };
 
 static bool changes_settings(const struct vrms_planning_options *options)
 {
@@ -39,11 +39,11 @@ static int check_options(const struct vrms_planning_options *options, struct vrm
 				      "--state, --fill, --max-moves, --parallel and --force do not "
 				      "apply to the balancer");
 	}
-	if (options->history && options->json) {
+	if (options->history && options->common.json) {
 		return vrms_error_set(error, -EINVAL,
 				      "--history prints CSV, so it takes no --json");
 	}
-	if (options->dry_run && !options->once) {
+	if (options->common.dry_run && !options->once) {
 		return vrms_error_set(error, -EINVAL,
 				      "of the balancer's options, only --once takes --dry-run");
 	}
@@ -81,38 +81,26 @@ static int store_settings(const struct vrms_planning_options *options, struct vr
 
 /* ---- output */
 
-/* A line may be longer than vrms_printable() allows, so it is printed in pieces. */
-static void print_line(struct vrms_format line)
-{
-	for (const char *rest = line.text; *rest != '\0';) {
-		int bytes = MAX(1, vrms_printable_fitting_bytes(rest, PIECE_COLUMNS));
-
-		fputs(vrms_printable(vrms_format("%.*s", bytes, rest).text).text, stdout);
-		rest += bytes;
-	}
-	putchar('\n');
-}
-
-static void print_reasons(const json_t *decision)
+static void print_reasons(struct vrms_task *task, const json_t *decision)
 {
 	VRMS_EACH (text, json_object_get(decision, "refused")) {
-		print_line(vrms_format("  refused: %s", json_string_value(text) ?: ""));
+		VRMS_SAY(task, "  refused: %s", json_string_value(text) ?: "");
 	}
 	VRMS_EACH_MEMBER (vm, reason, json_object_get(decision, "kept")) {
-		print_line(vrms_format("  %s stays: %s", vm, json_string_value(reason) ?: ""));
+		VRMS_SAY(task, "  %s stays: %s", vm, json_string_value(reason) ?: "");
 	}
 	if (vrms_field_has(decision, "command")) {
-		print_line(vrms_format("  to move it: %s", vrms_field_text(decision, "command")));
+		VRMS_SAY(task, "  to move it: %s", vrms_field_text(decision, "command"));
 	}
 }
 
-static void print_dated(const json_t *decision)
+static void print_dated(struct vrms_task *task, const json_t *decision)
 {
-	print_line(vrms_format("  %s  %s", vrms_format_date(vrms_field_int(decision, "at_s")).text,
-			       vrms_field_text(decision, "text")));
+	VRMS_SAY(task, "  %s  %s", vrms_format_date(vrms_field_int(decision, "at_s")).text,
+		 vrms_field_text(decision, "text"));
 }
 
-static void print_settings(const json_t *status)
+static void print_settings(struct vrms_task *task, const json_t *status)
 {
 	printf("The balancer's mode is %s.  A host is overloaded above %lld %%, and a VM rests for "
 	       "%s.\n",
@@ -126,27 +114,28 @@ static void print_settings(const json_t *status)
 		       vrms_format_date(vrms_field_int(status, "paused_until_s")).text);
 	}
 	if (json_array_size(json_object_get(status, "unmeasured")) > 0) {
-		print_line(vrms_format(
-		    "It leaves out %s, where vrmsd is too old or does not report the load.",
-		    vrms_format_list(json_object_get(status, "unmeasured"), NAMES_SHOWN).text));
+		VRMS_SAY(task,
+			 "It leaves out %s, where vrmsd is too old or does not report the load.",
+			 vrms_format_list(json_object_get(status, "unmeasured"), NAMES_SHOWN).text);
 	}
-	print_line(
-	    vrms_field_has(status, "decided_by")
-		? vrms_format("%s makes the decisions.", vrms_field_text(status, "decided_by"))
-		: vrms_format("No host makes decisions.  That takes quorum, and this release "
-			      "of vrmsd on the host with the lowest node id."));
+	if (vrms_field_has(status, "decided_by")) {
+		VRMS_SAY(task, "%s makes the decisions.", vrms_field_text(status, "decided_by"));
+	} else {
+		VRMS_SAY(task, "No host makes decisions.  That takes quorum, and this release "
+			       "of vrmsd on the host with the lowest node id.");
+	}
 }
 
-static void print_decisions(const json_t *status)
+static void print_decisions(struct vrms_task *task, const json_t *status)
 {
 	if (vrms_field_has(status, "decision")) {
 		puts("Last decision:");
-		print_dated(json_object_get(status, "decision"));
-		print_reasons(json_object_get(status, "decision"));
+		print_dated(task, json_object_get(status, "decision"));
+		print_reasons(task, json_object_get(status, "decision"));
 	}
 	VRMS_EACH (move, json_object_get(status, "moves")) {
 		fputs(move_at == 0 ? "Last moves:\n" : "", stdout);
-		print_dated(move);
+		print_dated(task, move);
 	}
 }
 
@@ -158,17 +147,17 @@ static int print_json(const json_t *object, struct vrms_error *error)
 	return 0;
 }
 
-static int show_status(const struct vrms_overview *overview,
-		       const struct vrms_planning_options *options, struct vrms_error *error)
+static int show_status(struct vrms_task *task, const struct vrms_overview *overview,
+		       bool has_decisions)
 {
 	json_auto_t *status = vrms_balancer_status(overview, time(NULL));
 
-	if (options->json) {
-		return print_json(status, error);
+	if (task->options.json) {
+		return print_json(status, task->error);
 	}
-	print_settings(status);
-	if (options->status) {
-		print_decisions(status);
+	print_settings(task, status);
+	if (has_decisions) {
+		print_decisions(task, status);
 	}
 	return 0;
 }
@@ -205,63 +194,58 @@ static int show_history(const struct vrms_overview *overview, struct vrms_error 
 	return 0;
 }
 
-static int decide_once(const struct vrms_overview *overview,
-		       const struct vrms_planning_options *options, bool *ret_holds,
-		       struct vrms_error *error)
+static int decide_once(struct vrms_task *task, const struct vrms_overview *overview,
+		       bool *ret_holds)
 {
 	json_auto_t *decision = NULL;
-	int rc = vrms_balance_once(overview, options, &decision, error);
+	int rc = vrms_balance_once(overview, task->settings, &decision, task->error);
 
 	if (rc < 0) {
 		return rc;
 	}
 	*ret_holds = !vrms_field_has(decision, "host") || vrms_field_is(decision, "state", "moved");
-	if (options->json) {
-		return print_json(decision, error);
+	if (task->options.json) {
+		return print_json(decision, task->error);
 	}
-	print_line(vrms_format("%s", vrms_field_text(decision, "text")));
-	print_reasons(decision);
+	VRMS_SAY(task, "%s", vrms_field_text(decision, "text"));
+	print_reasons(task, decision);
 	return 0;
 }
 
-static int run(const struct vrms_planning_options *options, bool *ret_holds,
-	       struct vrms_error *error)
+static int run(struct vrms_task *task, bool *ret_holds)
 {
+	const struct vrms_planning_options *options = vrms_planning_options_of(task);
 	struct vrms_overview overview VRMS_CLEANUP(vrms_overview_done) = {0};
 	json_auto_t *wanted = json_pack("{s:b, s:b}", "jobs", options->once, "slots",
 					options->once || options->history);
-	int rc = check_options(options, error);
+	int rc = check_options(options, task->error);
 
 	if (rc == 0 && changes_settings(options)) {
-		rc = store_settings(options, error);
+		rc = store_settings(options, task->error);
 	}
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_overview_read(&overview, wanted, error);
+	rc = vrms_overview_read(&overview, wanted, task->error);
 	if (rc < 0) {
 		return rc;
 	}
 	if (overview.cib == NULL) {
-		return vrms_error_set(error, -ENOTCONN,
+		return vrms_error_set(task->error, -ENOTCONN,
 				      "Pacemaker does not answer on this host: %s",
 				      overview.no_cib.text);
 	}
 	if (options->once) {
-		return decide_once(&overview, options, ret_holds, error);
+		return decide_once(task, &overview, ret_holds);
 	}
-	return options->history ? show_history(&overview, error)
-				: show_status(&overview, options, error);
+	return options->history ? show_history(&overview, task->error)
+				: show_status(task, &overview, options->status);
 }
 
-int vrms_command_balance(const struct vrms_call *call, struct vrms_error *error)
+int vrms_command_balance(struct vrms_task *task)
 {
-	struct vrms_planning_options options;
 	bool holds = true;
+	int rc = run(task, &holds);
 
-	vrms_planning_options_init(&options, call);
-	int rc = run(&options, &holds, error);
-
-	vrms_planning_options_done(&options);
-	return vrms_planning_conclude(rc, holds, error);
+	return vrms_planning_conclude(rc, holds, task->error);
 }

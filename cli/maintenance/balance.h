@@ -12,7 +12,7 @@
 /* Returns whether one of the balancer's options was given. */
 bool vrms_balance_is_requested(const struct vrms_planning_options *options);
 
-vrms_command_run vrms_command_balance;
+vrms_task_work vrms_command_balance;
 
 /* Makes one decision, and carries it out if the mode is "act" and this is no dry run.
  *

@@ -401,8 +401,9 @@ static int try_move(struct round *round, json_t *denied, struct vrms_error *erro
 	if (rc < 0) {
 		return rc;
 	}
-	return round->settings.acts && !options.dry_run ? migrate(round, &steer, error)
-							: advise(round, &planning, &options, error);
+	return round->settings.acts && !options.common.dry_run
+		   ? migrate(round, &steer, error)
+		   : advise(round, &planning, &options, error);
 }
 
 static void decide(struct round *round)

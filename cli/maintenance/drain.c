@@ -7,7 +7,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/base/text_page.h"
 #include "cli/maintenance/balance.h"
 #include "cli/maintenance/host_restart.h"
 #include "cli/planning/barred.h"
@@ -18,7 +17,6 @@
 #include "common/alloc.h"
 #include "common/field.h"
 #include "common/format.h"
-#include "common/printable.h"
 #include "quorum/api/ipc.h"
 
 enum { PARALLEL = 2, REBALANCE_MOVES = 20, REHEARSALS = 6, NAMES_SHOWN = 5 };
@@ -278,7 +276,7 @@ static int look_ahead(const struct vrms_planning_options *options, struct course
 static bool is_carried_out(const struct vrms_planning_options *options,
 			   const struct course_ahead *ahead)
 {
-	return ahead->holds && options->state == NULL && !options->dry_run;
+	return ahead->holds && options->state == NULL && !options->common.dry_run;
 }
 
 /* Plans on the cluster as it is, and shows that. */
@@ -336,7 +334,7 @@ static json_t *measure(void)
 
 /* The admin may switch the host off next, so the last line names the VMs that are still there,
  * such as those outside the cluster. */
-static void print_drained(const char *host)
+static void print_drained(struct vrms_task *task, const char *host)
 {
 	struct vrms_overview overview VRMS_CLEANUP(vrms_overview_done) = {0};
 	json_auto_t *left = json_array();
@@ -356,44 +354,43 @@ static void print_drained(const char *host)
 	} else {
 		vrms_format_append(&result, " and runs no VM%s", is_known ? "" : " of the cluster");
 	}
-	printf("%s.\n", vrms_printable(result.text).text);
+	VRMS_SAY(task, "%s.", result.text);
 }
 
-static void print_done(const struct job *job, const struct vrms_planning_options *options)
+static void print_done(struct vrms_task *task, const struct job *job)
 {
 	if (job->closes) {
-		print_drained(options->names[0]);
+		print_drained(task, task->args[0]);
 	} else {
 		puts(job->question == VRMS_REPORT_PLACE ? "The VMs are placed."
 							: "Rebalancing is done.");
 	}
 }
 
-static int run(const struct vrms_call *call, const struct job *job, struct vrms_error *error)
+static int run(struct vrms_task *task, const struct job *job)
 {
-	struct vrms_planning_options options;
+	struct vrms_planning_options *options = vrms_planning_options_of(task);
 	struct course_ahead ahead = {0};
 
-	vrms_planning_options_init(&options, call);
-	options.load = job->decide == rebalance && options.state == NULL ? measure() : NULL;
-	int rc = preview(job, &options, &ahead, error);
+	options->load = job->decide == rebalance && options->state == NULL
+			    ? vrms_task_own(task, measure())
+			    : NULL;
+	int rc = preview(job, options, &ahead, task->error);
 
 	vrms_dry_run_done(&ahead.cluster);
-	if (rc == 0 && is_carried_out(&options, &ahead)) {
-		struct vrms_relocation steer = relocation_of(job, &options);
+	if (rc == 0 && is_carried_out(options, &ahead)) {
+		struct vrms_relocation steer = relocation_of(job, options);
 
 		steer.decide = ahead.by_itself ? NULL : steer.decide;
-		rc = vrms_relocate_run(&steer, error);
+		rc = vrms_relocate_run(&steer, task->error);
 	}
-	if (rc == 0 && job->decide == rebalance && json_object_size(options.denied) > 0) {
-		rc = vrms_error_set(error, -ECANCELED, "not all planned moves were possible");
+	if (rc == 0 && job->decide == rebalance && json_object_size(options->denied) > 0) {
+		rc = vrms_error_set(task->error, -ECANCELED, "not all planned moves were possible");
 	}
-	if (rc == 0 && is_carried_out(&options, &ahead) && !options.json) {
-		print_done(job, &options);
+	if (rc == 0 && is_carried_out(options, &ahead) && !options->common.json) {
+		print_done(task, job);
 	}
-	rc = vrms_planning_conclude(rc, ahead.holds, error);
-	vrms_planning_options_done(&options);
-	return rc;
+	return vrms_planning_conclude(rc, ahead.holds, task->error);
 }
 
 static const struct job drain_job = {.decide = drain,
@@ -476,34 +473,34 @@ int vrms_drain_carry_out(const struct vrms_planning_options *options,
 	return rc < 0 ? rc : vrms_relocate_run(&steer, error);
 }
 
-int vrms_command_drain(const struct vrms_call *call, struct vrms_error *error)
+int vrms_command_drain(struct vrms_task *task)
 {
-	const struct vrms_planning_options *options = call->settings;
+	const struct vrms_planning_options *options = task->settings;
 
 	if (options->reboot && options->force) {
-		return vrms_error_set(error, -EINVAL,
+		return vrms_error_set(task->error, -EINVAL,
 				      "--force is not for --reboot: drain the host with it first");
 	}
-	return options->reboot ? vrms_command_reboot(call, error) : run(call, &drain_job, error);
+	return options->reboot ? vrms_command_reboot(task) : run(task, &drain_job);
 }
 
-int vrms_command_rebalance(const struct vrms_call *call, struct vrms_error *error)
+int vrms_command_rebalance(struct vrms_task *task)
 {
 	static const struct job job = {.decide = rebalance,
 				       .decide_live = rebalance,
 				       .question = VRMS_REPORT_REBALANCE};
 
-	return vrms_balance_is_requested(call->settings) ? vrms_command_balance(call, error)
-							 : run(call, &job, error);
+	return vrms_balance_is_requested(task->settings) ? vrms_command_balance(task)
+							 : run(task, &job);
 }
 
-int vrms_command_place(const struct vrms_call *call, struct vrms_error *error)
+int vrms_command_place(struct vrms_task *task)
 {
 	static const struct job job = {.decide = place,
 				       .decide_live = place_live,
 				       .question = VRMS_REPORT_PLACE};
 
-	return run(call, &job, error);
+	return run(task, &job);
 }
 
 static int read_standby(const struct vrms_planning_options *options, bool *ret_is_standby,
@@ -524,42 +521,36 @@ static int read_standby(const struct vrms_planning_options *options, bool *ret_i
 	return rc;
 }
 
-static void print_undrained(const struct vrms_planning_options *options, bool was_standby)
+static void print_undrained(struct vrms_task *task, bool was_standby)
 {
-	struct vrms_printable host = vrms_printable(options->names[0]);
-	json_auto_t *result =
-	    json_pack("{s:s, s:b, s:b, s:b}", "host", options->names[0], "was_drained", was_standby,
-		      "changed", was_standby && !options->dry_run, "holds", true);
+	const char *host = task->args[0];
+	bool has_changed = was_standby && !task->options.dry_run;
 
-	if (options->json) {
-		vrms_page_print_json(result, false);
-	} else if (!was_standby || options->dry_run) {
-		printf("%s %s.\n", host.text,
-		       was_standby ? "would leave standby" : "is not in standby");
+	task->result = json_pack("{s:s, s:b, s:b, s:b}", "host", host, "was_drained", was_standby,
+				 "changed", has_changed, "holds", true);
+	if (has_changed) {
+		VRMS_SAY(task, "%s has left standby. \"vrms rebalance --fill %s\" moves VMs back.",
+			 host, host);
 	} else {
-		printf("%s has left standby. \"vrms rebalance --fill %s\" moves VMs back.\n",
-		       host.text, host.text);
+		VRMS_SAY(task, "%s %s.", host,
+			 was_standby ? "would leave standby" : "is not in standby");
 	}
 }
 
-int vrms_command_undrain(const struct vrms_call *call, struct vrms_error *error)
+int vrms_command_undrain(struct vrms_task *task)
 {
-	struct vrms_planning_options options;
+	const struct vrms_planning_options *options = vrms_planning_options_of(task);
 	bool was_standby = false;
+	int rc = read_standby(options, &was_standby, task->error);
 
-	vrms_planning_options_init(&options, call);
-	int rc = read_standby(&options, &was_standby, error);
+	if (rc == 0 && !options->common.dry_run) {
+		const struct vrms_relocation steer = {.options = options,
+						      .reopen = options->names[0]};
 
-	if (rc == 0 && !options.dry_run) {
-		const struct vrms_relocation steer = {.options = &options,
-						      .reopen = options.names[0]};
-
-		rc = vrms_relocate_run(&steer, error);
+		rc = vrms_relocate_run(&steer, task->error);
 	}
 	if (rc == 0) {
-		print_undrained(&options, was_standby);
+		print_undrained(task, was_standby);
 	}
-	rc = vrms_planning_conclude(rc, true, error);
-	vrms_planning_options_done(&options);
-	return rc;
+	return vrms_planning_conclude(rc, true, task->error);
 }

@@ -63,8 +63,9 @@ int vrms_reboot_answer(const json_t *arguments, json_t **ret_answer, struct vrms
 
 static int request_reboot(const struct vrms_restart *restart, bool now, struct vrms_error *error)
 {
-	json_auto_t *arguments = json_pack("{s:s, s:b, s:I}", "host", restart->host, "now", now,
-					   "away_s", (json_int_t)(restart->timeout_ms / 1000));
+	json_auto_t *arguments =
+	    json_pack("{s:s, s:b, s:I}", "host", restart->host, "now", now, "away_s",
+		      (json_int_t)(restart->task->options.timeout_ms / 1000));
 	const struct vrms_question question = {"reboot", arguments, REQUEST_MS, restart->host};
 	struct vrms_replies replies VRMS_CLEANUP(vrms_replies_done) = {0};
 	int rc = vrms_gather(&question, &replies, error);
@@ -116,29 +117,24 @@ static void print_next_host(const struct vrms_restart *restart)
 			next = node->name;
 		}
 	}
-	printf("%s has rebooted and is back.\n", vrms_printable(restart->host).text);
+	VRMS_SAY(restart->task, "%s has rebooted and is back.", restart->host);
 	if (next != NULL) {
-		printf("next: vrms drain %s --reboot\n", vrms_printable(next).text);
+		VRMS_SAY(restart->task, "next: vrms drain %s --reboot", next);
 	}
 }
 
-int vrms_command_reboot(const struct vrms_call *call, struct vrms_error *error)
+int vrms_command_reboot(struct vrms_task *task)
 {
-	const struct vrms_planning_options *options = call->settings;
-	struct vrms_restart restart = {.call = call,
-				       .host = call->argv[0],
-				       .timeout_ms = options->timeout_ms,
-				       .parallel = options->parallel,
-				       .json = options->json,
-				       .dry_run = options->dry_run};
+	const struct vrms_planning_options *options = task->settings;
+	struct vrms_restart restart = {.task = task, .parallel = options->parallel};
 
 	if (options->state != NULL) {
-		return vrms_error_set(error, -EINVAL,
+		return vrms_error_set(task->error, -EINVAL,
 				      "--reboot is for the running cluster, not for --state");
 	}
-	int rc = vrms_restart_run(&restart, check_can_reboot, reboot_and_wait, error);
+	int rc = vrms_restart_run(&restart, check_can_reboot, reboot_and_wait);
 
-	if (rc == 0 && !restart.dry_run && !restart.is_self && !restart.json) {
+	if (rc == 0 && !task->options.dry_run && !restart.is_self) {
 		print_next_host(&restart);
 	}
 	return vrms_restart_close(&restart, rc);

@@ -13,7 +13,6 @@
 #include "cli/maintenance/remote_host.h"
 #include "cluster/devices.h"
 #include "common/child.h"
-#include "common/confirm.h"
 #include "common/format.h"
 #include "common/printable.h"
 #include "pacemaker/cib_change.h"
@@ -26,27 +25,13 @@ enum {
 	POLL_MS = 250
 };
 
-struct settings {
-	int64_t timeout_ms;
-	bool yes, dry_run, json;
-};
-
 static const struct vrms_param options[] = {
-    {.name = "timeout",
-     VRMS_DURATION_IN(struct settings, timeout_ms),
-     .value = "TIME",
-     .fallback = "20min",
-     .minimum = 1000,
-     .maximum = 86400000,
-     .shortdesc = "how long to wait for one step of moves, and for the host to come back"},
-    {.name = "yes",
-     VRMS_FLAG_IN(struct settings, yes),
-     .option = 'y',
-     .shortdesc = "answer yes to every question"},
-    {.name = "dry-run",
-     VRMS_FLAG_IN(struct settings, dry_run),
-     .shortdesc = "show what would be done, and change nothing"},
-    {.name = "json", VRMS_FLAG_IN(struct settings, json), .shortdesc = "print JSON"},
+    VRMS_OPTION_TIMEOUT(1000,
+			"how long to wait for one step of moves, and for the host to come back",
+			.fallback = "20min"),
+    VRMS_OPTION_YES,
+    VRMS_OPTION_DRY_RUN,
+    VRMS_OPTION_JSON,
 };
 
 static bool may_stay_on(const struct vrms_restart *restart)
@@ -63,7 +48,6 @@ static bool may_stay_on(const struct vrms_restart *restart)
 
 static int check_and_confirm(struct vrms_restart *restart, struct vrms_error *error)
 {
-	const struct settings *settings = restart->call->settings;
 	struct vrms_devices devices = vrms_devices_of(restart->cib, restart->node);
 	struct vrms_printable host = vrms_printable(restart->host);
 
@@ -93,7 +77,7 @@ static int check_and_confirm(struct vrms_restart *restart, struct vrms_error *er
 		fprintf(stderr, "VMs outside the cluster are not seen, and would end: %s\n",
 			vrms_printable(restart->no_boot.text).text);
 	}
-	return vrms_confirm("Go on?", settings->yes || settings->dry_run, error);
+	return vrms_task_ask(restart->task, "Go on?");
 }
 
 static bool is_beating(const char *host)
@@ -124,7 +108,7 @@ static int check_silence(const struct vrms_restart *restart, struct vrms_error *
 		if (boot != 0 || !is_beating(restart->host)) {
 			return 0;
 		}
-		if (vrms_restart_sleep(POLL_MS, error) < 0) {
+		if (vrms_task_pause(POLL_MS, error) < 0) {
 			return -EINTR;
 		}
 	}
@@ -170,14 +154,14 @@ static int prove(struct vrms_restart *restart, struct vrms_error *error)
 	if (rc < 0) {
 		return rc;
 	}
-	if (vrms_restart_sleep(0, error) < 0) {
+	if (vrms_task_pause(0, error) < 0) {
 		return -EINTR;
 	}
 	/* Pacemaker would fence a connected remote host a second time, when it sees the connection
 	 * break before the device has reported.  Without vrmsd only that break shows the boot. */
 	if (restart->boot != 0) {
 		rc = vrms_remote_host_disconnect(restart->cib, restart->node,
-						 restart->timeout_ms / 1000, error);
+						 restart->task->options.timeout_ms / 1000, error);
 	}
 	rc = rc < 0 ? rc : fence(restart, error);
 	if (rc != 0) {
@@ -204,21 +188,16 @@ static int prove(struct vrms_restart *restart, struct vrms_error *error)
 	return rc;
 }
 
-static int run_test(const struct vrms_call *call, struct vrms_error *error)
+static int run_test(struct vrms_task *task)
 {
-	const struct settings *settings = call->settings;
-	struct vrms_restart restart = {.call = call,
-				       .host = call->argv[0],
-				       .timeout_ms = settings->timeout_ms,
-				       .json = settings->json,
-				       .dry_run = settings->dry_run};
-	int rc = vrms_restart_run(&restart, check_and_confirm, prove, error);
+	struct vrms_restart restart = {.task = task};
+	int rc = vrms_restart_run(&restart, check_and_confirm, prove);
 
-	if (rc == 0 && !settings->json) {
-		printf(settings->dry_run
-			   ? "The fence of %s can be tested. Nothing was changed.\n"
-			   : "The test has passed: %s was fenced and has come back.\n",
-		       vrms_printable(restart.host).text);
+	if (rc == 0 && task->options.dry_run) {
+		VRMS_SAY(task, "The fence of %s can be tested. Nothing was changed.", restart.host);
+	} else if (rc == 0) {
+		VRMS_SAY(task, "The test has passed: %s was fenced and has come back.",
+			 restart.host);
 	}
 	return vrms_restart_close(&restart, rc);
 }
@@ -227,8 +206,7 @@ static const struct vrms_command *part_rows(void)
 {
 	static const struct vrms_command rows[] = {
 	    {"test", "HOST", "drain a host, fence it, and wait until it is back",
-	     .options = options, .option_count = VRMS_COUNT_OF(options),
-	     .settings_bytes = sizeof(struct settings), .run = run_test,
+	     VRMS_COMMON_OPTIONS(options), VRMS_PLAIN_TASK(run_test),
 	     .example = "vrms fence test kvm2"},
 	    {0},
 	};

@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <inttypes.h>
-#include <signal.h>
 
 #include "cli/doctor/check.h"
 #include "cli/doctor/probe.h"
@@ -19,17 +18,6 @@
 
 enum { PULSE_MS = 5000, POLL_MS = 500 };
 
-int vrms_restart_sleep(int64_t ms, struct vrms_error *error)
-{
-	sigset_t held; /* the drain has blocked the signals that interrupt a command */
-
-	sigprocmask(SIG_BLOCK, NULL, &held);
-	sigdelset(&held, SIGCHLD);
-	return sigtimedwait(&held, NULL, &(struct timespec){ms / 1000, ms % 1000 * 1000000}) > 0
-		   ? vrms_error_set(error, -EINTR, "interrupted")
-		   : 0;
-}
-
 int64_t vrms_restart_step(struct vrms_restart *restart, const char *what)
 {
 	int64_t took_ms = vrms_now_ms() - restart->step_ms;
@@ -37,8 +25,8 @@ int64_t vrms_restart_step(struct vrms_restart *restart, const char *what)
 	restart->step_ms += took_ms;
 	json_array_append_new(restart->steps,
 			      json_pack("{s:s, s:I}", "step", what, "ms", (json_int_t)took_ms));
-	fprintf(restart->json ? stderr : stdout, "%6.1f s  %s is %s\n", (double)took_ms / 1000,
-		vrms_printable(restart->host).text, what);
+	fprintf(restart->task->options.json ? stderr : stdout, "%6.1f s  %s is %s\n",
+		(double)took_ms / 1000, vrms_printable(restart->host).text, what);
 	fflush(stdout);
 	return took_ms;
 }
@@ -212,7 +200,8 @@ static int find_host(struct vrms_restart *restart, struct vrms_error *error)
 static int run_subcommand(const struct vrms_restart *restart, const char *name, const char *option,
 			  const char *last)
 {
-	const struct vrms_call *top = restart->call;
+	struct vrms_task *task = restart->task;
+	const struct vrms_call *top = task->call;
 
 	while (top->above != NULL) {
 		top = top->above;
@@ -222,20 +211,20 @@ static int run_subcommand(const struct vrms_restart *restart, const char *name, 
 					     .failed_status = VRMS_EXIT_ERROR,
 					     .names_command = true};
 	bool moves = strcmp(name, "undrain") != 0;
-	char timeout[48], parallel[48];
+	const char *timeout =
+	    vrms_task_text(task, "--timeout=%" PRId64 "ms", task->options.timeout_ms);
+	const char *parallel = vrms_task_text(task, "--parallel=%" PRId64, restart->parallel);
 	const char *const words[] = {
 	    "vrms", name, moves ? timeout : NULL, moves && restart->parallel > 0 ? parallel : NULL,
 	    option, last, restart->host};
 	char *argv[VRMS_COUNT_OF(words) + 1] = {NULL};
 	int argc = 0;
 
-	snprintf(timeout, sizeof(timeout), "--timeout=%" PRId64 "ms", restart->timeout_ms);
-	snprintf(parallel, sizeof(parallel), "--parallel=%" PRId64, restart->parallel);
 	for (size_t i = 0; i < VRMS_COUNT_OF(words); i++) {
 		argv[argc] = (char *)words[i];
 		argc += words[i] != NULL;
 	}
-	int saved = vrms_divert_begin(restart->json);
+	int saved = vrms_divert_begin(task->options.json);
 	int status = vrms_program_run(&program, argc, argv);
 
 	vrms_divert_end(saved);
@@ -246,7 +235,7 @@ static int run_subcommand(const struct vrms_restart *restart, const char *name, 
 static int wait_for_idle(const struct vrms_restart *restart, struct vrms_cib **cib,
 			 struct vrms_error *error)
 {
-	struct vrms_deadline deadline = vrms_deadline_in(NULL, restart->timeout_ms);
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, restart->task->options.timeout_ms);
 
 	for (bool is_idle = false; !vrms_deadline_has_passed(&deadline);) {
 		vrms_cib_free(VRMS_TAKE(*cib));
@@ -257,7 +246,7 @@ static int wait_for_idle(const struct vrms_restart *restart, struct vrms_cib **c
 		}
 		int dc = vrms_cib_controller(*cib);
 
-		if (vrms_restart_sleep(POLL_MS, error) < 0) {
+		if (vrms_task_pause(POLL_MS, error) < 0) {
 			return -EINTR;
 		}
 		rc = vrms_controller_is_idle(dc >= 0 ? vrms_cib_node(*cib, dc)->name : "",
@@ -272,12 +261,12 @@ static int wait_for_idle(const struct vrms_restart *restart, struct vrms_cib **c
 static int drain(struct vrms_restart *restart, struct vrms_error *error)
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
-	const char *option = restart->dry_run ? "--dry-run" : NULL;
+	const char *option = restart->task->options.dry_run ? "--dry-run" : NULL;
 
 	restart->step_ms = vrms_now_ms();
 	int rc = restart->was_drained ? 0 : run_subcommand(restart, "drain", option, "--");
 
-	if (rc != 0 || restart->dry_run) {
+	if (rc != 0 || restart->task->options.dry_run) {
 		return rc;
 	}
 	restart->is_drained = true;
@@ -289,7 +278,7 @@ static int drain(struct vrms_restart *restart, struct vrms_error *error)
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_restart_sleep(0, error);
+	rc = vrms_task_pause(0, error);
 	if (rc == 0) {
 		vrms_restart_step(restart, "empty");
 	}
@@ -298,12 +287,12 @@ static int drain(struct vrms_restart *restart, struct vrms_error *error)
 
 int vrms_restart_wait(struct vrms_restart *restart, struct vrms_error *error)
 {
-	struct vrms_deadline deadline = vrms_deadline_in(NULL, restart->timeout_ms);
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, restart->task->options.timeout_ms);
 	bool was_away = false;
 	int rc = 0;
 
 	for (; rc == 0 && !vrms_deadline_has_passed(&deadline);
-	     rc = vrms_restart_sleep(POLL_MS, error)) {
+	     rc = vrms_task_pause(POLL_MS, error)) {
 		struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 		int64_t boot = restart->boot != 0 ? vrms_restart_boot_id(restart->host, NULL) : 0;
 		int node = vrms_facts_read_cib(NULL, &cib, NULL) < 0
@@ -328,12 +317,14 @@ int vrms_restart_wait(struct vrms_restart *restart, struct vrms_error *error)
 			return 0;
 		}
 	}
-	return rc < 0
-		   ? rc
-		   : vrms_error_set(error, -ETIMEDOUT,
-				    "%s is not back from a boot after %" PRId64
-				    " s; do Pacemaker and vrmsd start there?",
-				    vrms_printable(restart->host).text, restart->timeout_ms / 1000);
+	if (rc < 0) {
+		return rc;
+	}
+	return vrms_error_set(error, -ETIMEDOUT,
+			      "%s is not back from a boot after %" PRId64
+			      " s; do Pacemaker and vrmsd start there?",
+			      vrms_printable(restart->host).text,
+			      restart->task->options.timeout_ms / 1000);
 }
 
 static int undrain(struct vrms_restart *restart, struct vrms_error *error)
@@ -360,11 +351,12 @@ static int undrain(struct vrms_restart *restart, struct vrms_error *error)
 	return rc;
 }
 
-int vrms_restart_run(struct vrms_restart *restart, vrms_restart_fn *prepare, vrms_restart_fn *act,
-		     struct vrms_error *error)
+int vrms_restart_run(struct vrms_restart *restart, vrms_restart_fn *prepare, vrms_restart_fn *act)
 {
 	vrms_restart_fn *const steps[] = {find_host, prepare, drain};
+	struct vrms_error *error = restart->task->error;
 
+	restart->host = restart->task->args[0];
 	for (size_t i = 0; i < VRMS_COUNT_OF(steps); i++) {
 		int rc = steps[i](restart, error);
 
@@ -372,7 +364,7 @@ int vrms_restart_run(struct vrms_restart *restart, vrms_restart_fn *prepare, vrm
 			return rc;
 		}
 	}
-	if (restart->dry_run) {
+	if (restart->task->options.dry_run) {
 		return 0;
 	}
 	int rc = act(restart, error);
@@ -389,15 +381,11 @@ int vrms_restart_close(struct vrms_restart *restart, int rc)
 			"%s stays drained until: vrms undrain %s; vrms rebalance --fill %s\n",
 			host.text, host.text, host.text);
 	}
-	if (restart->json && restart->steps != NULL) {
-		json_auto_t *all =
-		    json_pack("{s:s, s:O, s:b, s:b}", "host", restart->host, "steps",
+	if (restart->steps != NULL) {
+		restart->task->result =
+		    json_pack("{s:s, s:o, s:b, s:b}", "host", restart->host, "steps",
 			      restart->steps, "drained", restart->is_drained, "holds", rc == 0);
-
-		json_dumpf(all, stdout, JSON_INDENT(2));
-		putchar('\n');
 	}
-	json_decref(restart->steps);
 	vrms_cib_free(restart->cib);
 	return rc;
 }

@@ -9,17 +9,17 @@
 #ifndef VRMS_CLI_MAINTENANCE_HOST_RESTART_H
 #define VRMS_CLI_MAINTENANCE_HOST_RESTART_H
 
-#include "cli/base/command.h"
+#include "cli/base/task.h"
 #include "cli/doctor/facts.h"
 
 /* The caller sets the members above the empty line. */
 struct vrms_restart {
-	const struct vrms_call *call; /* the command that is running */
-	const char *host;
-	int64_t timeout_ms; /* for a batch of migrations, and for the host to come back */
-	int64_t parallel;   /* migrations at a time; 0 or less for the default */
-	bool json, dry_run;
+	/* The task's argument is the host.  Its time-out is for a batch of migrations, and for the
+	 * host to come back. */
+	struct vrms_task *task;
+	int64_t parallel; /* migrations at a time; 0 or less for the default */
 
+	const char *host;
 	struct vrms_cib *cib; /* as it was before */
 	int node;
 	bool is_self, was_drained, is_drained;
@@ -43,12 +43,13 @@ typedef int vrms_restart_fn(struct vrms_restart *restart, struct vrms_error *err
  * Returns 0, a negative errno or an exit status.  Call vrms_restart_close() in every case.
  */
 VRMS_MUST_CHECK int vrms_restart_run(struct vrms_restart *restart, vrms_restart_fn *prepare,
-				     vrms_restart_fn *act, struct vrms_error *error);
+				     vrms_restart_fn *act);
 
 /* Waits until the host is online after a new boot. */
 VRMS_MUST_CHECK int vrms_restart_wait(struct vrms_restart *restart, struct vrms_error *error);
 
-/* Prints what the administrator still has to do, frees the members, and returns rc. */
+/* Prints what the administrator still has to do, sets the task's result, frees the members, and
+ * returns rc. */
 int vrms_restart_close(struct vrms_restart *restart, int rc);
 
 /* Prints that a step is done, and returns how many milliseconds it took. */
@@ -57,9 +58,6 @@ int64_t vrms_restart_step(struct vrms_restart *restart, const char *what);
 /* Asks the host's vrmsd for a number that changes with each boot.  Returns 0 if it does not answer.
  */
 int64_t vrms_restart_boot_id(const char *host, struct vrms_error *error);
-
-/* Sleeps, and returns -EINTR if a signal such as Ctrl-C is pending or arrives. */
-VRMS_MUST_CHECK int vrms_restart_sleep(int64_t ms, struct vrms_error *error);
 
 /* Returns -EBUSY if a host's facts have a running domain.  Domains that are cluster resources count
  * only if `of_cluster` is set. */
@@ -72,7 +70,7 @@ VRMS_MUST_CHECK int vrms_restart_check_inhibitors(struct vrms_error *error);
 
 /* drain_reboot.c has "vrms drain --reboot", which takes the options of cli/planning/context.h, and
  * the answer to the request "reboot". */
-vrms_command_run vrms_command_reboot;
+vrms_task_work vrms_command_reboot;
 vrms_gather_answer_fn vrms_reboot_answer;
 
 #endif

@@ -13,7 +13,6 @@
 #include "cli/maintenance/roll_job.h"
 #include "cluster/roll_record.h"
 #include "common/clock.h"
-#include "common/confirm.h"
 #include "common/field.h"
 #include "common/printable.h"
 #include "pacemaker/cib_change.h"
@@ -24,11 +23,12 @@ enum { POLL_MS = 2000, JOIN_MS = 60000, TIMEOUT_S = 1800, HEALTH_LOOKS = 4 };
 enum { RING_HOSTS_MAX = 32, TURNS_OF_MANY = 3 };
 
 struct options {
-	int64_t timeout_ms; /* -1: not given */
-	bool all, accept_risk, dry_run, stop, resume, cancel, wait, yes;
+	struct vrms_task_options common;
+	bool all, accept_risk, stop, resume, cancel, wait;
 };
 
 struct roll {
+	struct vrms_task *task;
 	const struct options *options;
 	struct vrms_cib *cib;
 	json_t *record;  /* the CIB's, or NULL */
@@ -48,30 +48,24 @@ static void roll_done(struct roll *roll)
 	vrms_replies_done(&roll->replies);
 }
 
-static void say(struct vrms_format line)
-{
-	puts(vrms_printable(line.text).text);
-	fflush(stdout);
-}
-
 /* ---- watching */
 
-static int print_end(const json_t *record, struct vrms_error *error)
+static int print_end(struct vrms_task *task, const json_t *record)
 {
 	const json_t *hosts = json_object_get(record, "hosts");
 	const char *last = json_string_value(json_array_get(hosts, json_array_size(hosts) - 1));
 
 	if (vrms_field_is(record, "state", "finished")) {
-		say(vrms_format(
-		    "The roll is finished. \"vrms rebalance --fill %s\" moves VMs to its "
-		    "last host.",
-		    last ?: ""));
+		VRMS_SAY(task,
+			 "The roll is finished. \"vrms rebalance --fill %s\" moves VMs to its "
+			 "last host.",
+			 last ?: "");
 		return VRMS_EXIT_OK;
 	}
 	if (!vrms_roll_is_open(record)) {
-		vrms_error_set(error, -ECANCELED, "the roll was cancelled");
+		vrms_error_set(task->error, -ECANCELED, "the roll was cancelled");
 	} else {
-		vrms_error_set(error, -ECANCELED,
+		vrms_error_set(task->error, -ECANCELED,
 			       "the roll has stopped: %s; \"vrms roll --continue\" goes on",
 			       vrms_printable(vrms_field_text(record, "reason")).text);
 	}
@@ -79,7 +73,7 @@ static int print_end(const json_t *record, struct vrms_error *error)
 }
 
 /* The CIB cannot be read while COMMAND restarts this host's Pacemaker, so an error ends nothing. */
-static int watch(const json_t *begun, struct vrms_error *error)
+static int watch(struct vrms_task *task, const json_t *begun)
 {
 	struct vrms_format shown = {""};
 
@@ -90,17 +84,18 @@ static int watch(const json_t *begun, struct vrms_error *error)
 		json_auto_t *record = vrms_roll_read(cib);
 
 		if (rc == 0 && !vrms_field_is(record, "id", vrms_field_text(begun, "id"))) {
-			return print_end(NULL, error);
+			return print_end(task, NULL);
 		}
 		struct vrms_format now =
 		    rc < 0 ? vrms_format("the progress is not known: %s", why.text)
 			   : vrms_roll_describe(record);
 
 		if (strcmp(now.text, shown.text) != 0) {
-			say(shown = now);
+			shown = now;
+			VRMS_SAY(task, "%s", now.text);
 		}
 		if (rc == 0 && !vrms_field_is(record, "state", "running")) {
-			return print_end(record, error);
+			return print_end(task, record);
 		}
 	}
 }
@@ -197,8 +192,8 @@ static int add_unnamed_hosts(struct roll *roll, struct vrms_error *error)
 		}
 		rc = find_answer(roll, node->name, &answer, error);
 		if (rc == 0 && !vrms_field_is(answer, "need", "")) {
-			say(vrms_format("%s needs a reboot: %s.", node->name,
-					vrms_field_text(answer, "need")));
+			VRMS_SAY(roll->task, "%s needs a reboot: %s.", node->name,
+				 vrms_field_text(answer, "need"));
 		} else if (!roll->options->all) {
 			continue;
 		}
@@ -238,7 +233,7 @@ static int check_vms(const struct roll *roll, struct vrms_error *error)
 	int rc = vrms_roll_check_vms(roll->wanted, &roll->snapshot, problems, error);
 
 	VRMS_EACH (problem, problems) {
-		say(vrms_format("%s.", json_string_value(problem)));
+		VRMS_SAY(roll->task, "%s.", json_string_value(problem));
 	}
 	return rc < 0 || json_array_size(problems) == 0
 		   ? rc
@@ -247,7 +242,7 @@ static int check_vms(const struct roll *roll, struct vrms_error *error)
 				    "hosts out");
 }
 
-static void print_turn(const struct vrms_roll_turn *turn, json_int_t number)
+static void print_turn(struct vrms_task *task, const struct vrms_roll_turn *turn, json_int_t number)
 {
 	const struct vrms_planning *planning = &turn->drain.planning;
 	json_auto_t *targets = json_object();
@@ -267,7 +262,7 @@ static void print_turn(const struct vrms_roll_turn *turn, json_int_t number)
 	if (turn->risk.text[0] != '\0') {
 		vrms_format_append(&line, "; while it is away, %s", turn->risk.text);
 	}
-	say(line);
+	VRMS_SAY(task, "%s", line.text);
 }
 
 /* Simulates the turn of the next host in `cluster`.  Returns 1 if it has a risk. */
@@ -282,7 +277,7 @@ static int rehearse_turn(const struct roll *roll, const json_t *record,
 	if (rc < 0) {
 		return rc;
 	}
-	print_turn(&turn, vrms_field_int(record, "done") + 1);
+	print_turn(roll->task, &turn, vrms_field_int(record, "done") + 1);
 	const struct vrms_relocation back = {
 	    .options = &turn.options,
 	    .reopen = vrms_roll_find(record, "drained", turn.host) < 0 ? turn.host : NULL};
@@ -302,7 +297,7 @@ static int rehearse(const struct roll *roll, struct vrms_error *error)
 	for (; vrms_roll_host(record)[0] != '\0'; vrms_field_add(record, "done", 1)) {
 		if (vrms_field_int(record, "done") == TURNS_OF_MANY &&
 		    vrms_cib_count_nodes(roll->cib, VRMS_CIB_NODE_REMOTE) > RING_HOSTS_MAX) {
-			say(vrms_format("Each further host is checked when its turn comes."));
+			VRMS_SAY(roll->task, "Each further host is checked when its turn comes.");
 			break;
 		}
 		int rc = rehearse_turn(roll, record, &cluster, error);
@@ -328,17 +323,18 @@ static int set_running(struct roll *roll, json_t *changes, struct vrms_error *er
 	if (rc < 0) {
 		return rc;
 	}
-	say(vrms_format("The roll goes on without this command. \"vrms roll --wait\" follows it "
-			"from any host."));
-	return watch(roll->record, error);
+	VRMS_SAY(roll->task,
+		 "The roll goes on without this command. \"vrms roll --wait\" follows it "
+		 "from any host.");
+	return watch(roll->task, roll->record);
 }
 
 /* The record comes before the orders, because a host drops an order that has no record. */
 static int launch(struct roll *roll, struct vrms_error *error)
 {
 	json_auto_t *order = json_copy(roll->wanted);
-	int rc = vrms_confirm("Reboot these hosts in turn?",
-			      roll->options->yes || !isatty(STDIN_FILENO), error);
+	int rc =
+	    isatty(STDIN_FILENO) ? vrms_task_ask(roll->task, "Reboot these hosts in turn?") : 0;
 
 	json_object_set(order, "command", roll->command);
 	rc = rc < 0 ? rc : vrms_roll_change(&roll->record, json_incref(roll->wanted), error);
@@ -379,8 +375,7 @@ static int begin(struct roll *roll, char *const *words, struct vrms_error *error
 		      "reason", "the hosts have not been told yet", "hosts", "drained", "phase",
 		      "wait", "done", 0, "boot", 0, "attempt", 1, "risk", options->accept_risk,
 		      "since", (json_int_t)time(NULL), "timeout",
-		      (json_int_t)(options->timeout_ms < 0 ? TIMEOUT_S
-							   : options->timeout_ms / 1000));
+		      (json_int_t)(options->common.timeout_ms / 1000 ?: TIMEOUT_S));
 	int rc = read_healthy_status(roll, error);
 
 	rc = rc < 0 ? rc : ask_hosts(roll, NULL, error);
@@ -394,7 +389,7 @@ static int begin(struct roll *roll, char *const *words, struct vrms_error *error
 	}
 	rc = check_vms(roll, error);
 	rc = rc < 0 ? rc : rehearse(roll, error);
-	return rc < 0 || options->dry_run ? rc : launch(roll, error);
+	return rc < 0 || options->common.dry_run ? rc : launch(roll, error);
 }
 
 /* ---- a roll that exists */
@@ -406,7 +401,7 @@ static int resume(struct roll *roll, struct vrms_error *error)
 	const char *absent = vrms_roll_find_absent(roll->cib, "");
 
 	if (vrms_field_is(roll->record, "state", "running")) {
-		return watch(roll->record, error);
+		return watch(roll->task, roll->record);
 	}
 	if (absent != NULL) {
 		return vrms_error_set(error, -EAGAIN, "%s is not in the cluster", absent);
@@ -429,8 +424,8 @@ static int resume(struct roll *roll, struct vrms_error *error)
 	if (roll->options->accept_risk) {
 		vrms_field_set_int(changes, "risk", 1);
 	}
-	if (roll->options->timeout_ms >= 0) {
-		vrms_field_set_int(changes, "timeout", roll->options->timeout_ms / 1000);
+	if (roll->options->common.timeout_ms > 0) {
+		vrms_field_set_int(changes, "timeout", roll->options->common.timeout_ms / 1000);
 	}
 	return set_running(roll, changes, error);
 }
@@ -450,10 +445,10 @@ static int halt(struct roll *roll, struct vrms_error *error)
 			     error);
 
 	if (rc == 0) {
-		say(vrms_format(
-		    "The roll is %s at %s. A migration, command or reboot that has begun "
-		    "goes on, and a drained host stays drained.",
-		    vrms_field_text(roll->record, "state"), vrms_roll_host(roll->record)));
+		VRMS_SAY(roll->task,
+			 "The roll is %s at %s. A migration, command or reboot that has begun "
+			 "goes on, and a drained host stays drained.",
+			 vrms_field_text(roll->record, "state"), vrms_roll_host(roll->record));
 	}
 	return rc;
 }
@@ -467,8 +462,8 @@ static int read_first_cib(struct roll *roll, struct vrms_error *error)
 	if (rc != -ENOTCONN || !roll->options->wait) {
 		return rc;
 	}
-	say(vrms_format(
-	    "This host is not in the cluster. The command waits a minute for it to join."));
+	VRMS_SAY(roll->task,
+		 "This host is not in the cluster. The command waits a minute for it to join.");
 	while (rc == -ENOTCONN && vrms_deadline_pause(&deadline, POLL_MS)) {
 		vrms_error_clear(error);
 		rc = vrms_roll_read_cib(&roll->cib, error);
@@ -476,49 +471,50 @@ static int read_first_cib(struct roll *roll, struct vrms_error *error)
 	return rc;
 }
 
-static int dispatch(const struct vrms_call *call, struct vrms_error *error)
+static int dispatch(struct vrms_task *task)
 {
-	const struct options *options = call->settings;
-	struct roll roll VRMS_CLEANUP(roll_done) = {.options = options};
+	const struct options *options = task->settings;
+	struct roll roll VRMS_CLEANUP(roll_done) = {.task = task, .options = options};
 	int verbs = options->stop + options->resume + options->cancel + options->wait;
 
-	if (verbs > 1 || (verbs == 1 && (call->argc > 0 || options->all || options->dry_run))) {
+	if (verbs > 1 ||
+	    (verbs == 1 && (task->arg_count > 0 || options->all || options->common.dry_run))) {
 		return vrms_error_set(
-		    error, -EINVAL,
+		    task->error, -EINVAL,
 		    "--stop, --continue, --cancel and --wait go neither with each "
 		    "other nor with hosts, a command, --all or --dry-run");
 	}
-	int rc = read_first_cib(&roll, error);
+	int rc = read_first_cib(&roll, task->error);
 
 	if (rc < 0) {
 		return rc;
 	}
 	roll.record = vrms_roll_read(roll.cib);
 	if (verbs == 0) {
-		return begin(&roll, call->argv, error);
+		return begin(&roll, task->args, task->error);
 	}
 	if (options->wait && roll.record != NULL) {
-		return watch(roll.record, error);
+		return watch(roll.task, roll.record);
 	}
 	if (!vrms_roll_is_open(roll.record)) {
-		return vrms_error_set(error, -ENOENT, "no roll is under way");
+		return vrms_error_set(task->error, -ENOENT, "no roll is under way");
 	}
-	return options->resume ? resume(&roll, error) : halt(&roll, error);
+	return options->resume ? resume(&roll, task->error) : halt(&roll, task->error);
 }
 
-static int run_roll(const struct vrms_call *call, struct vrms_error *error)
+static int run_roll(struct vrms_task *task)
 {
-	const struct options *options = call->settings;
+	const struct options *options = task->settings;
 	int tries = options->stop || options->cancel ? VRMS_PLANNING_TRIES : 1;
 	int rc;
 
 	do { /* A stop must not be lost because the roll has just taken a step. */
-		rc = dispatch(call, error);
+		rc = dispatch(task);
 	} while ((rc == -EAGAIN || rc == -ESTALE) && --tries > 0);
 	if (rc > 0) {
 		return rc;
 	}
-	int status = vrms_planning_conclude(rc, true, error);
+	int status = vrms_planning_conclude(rc, true, task->error);
 
 	return rc == -ECANCELED ? VRMS_EXIT_NOT_SO : status;
 }
@@ -532,13 +528,8 @@ const struct vrms_command *vrms_roll_rows(void)
 	    {.name = "accept-risk",
 	     VRMS_FLAG_IN(struct options, accept_risk),
 	     .shortdesc = "go on although the cluster could not tolerate the loss of another host"},
-	    {.name = "timeout",
-	     VRMS_DURATION_IN(struct options, timeout_ms),
-	     .value = "TIME",
-	     .minimum = 1000,
-	     .maximum = 86400000,
-	     .absent = -1,
-	     .shortdesc = "stop the roll if one step takes longer than this (default: 30min)"},
+	    VRMS_OPTION_TIMEOUT(
+		1000, "stop the roll if one step takes longer than this (default: 30min)"),
 	    {.name = "stop",
 	     VRMS_FLAG_IN(struct options, stop),
 	     .shortdesc = "let the roll begin no further step"},
@@ -551,13 +542,8 @@ const struct vrms_command *vrms_roll_rows(void)
 	    {.name = "wait",
 	     VRMS_FLAG_IN(struct options, wait),
 	     .shortdesc = "follow the roll until it is finished or has stopped"},
-	    {.name = "yes",
-	     VRMS_FLAG_IN(struct options, yes),
-	     .option = 'y',
-	     .shortdesc = "do not ask for confirmation"},
-	    {.name = "dry-run",
-	     VRMS_FLAG_IN(struct options, dry_run),
-	     .shortdesc = "show what would be done, and change nothing"},
+	    VRMS_OPTION_YES,
+	    VRMS_OPTION_DRY_RUN,
 	};
 	static const struct vrms_command rows[] = {
 	    {"roll", "[HOST]... [-- COMMAND...]",
@@ -565,8 +551,7 @@ const struct vrms_command *vrms_roll_rows(void)
 	     .details = "Without names it takes the hosts that have a newer kernel installed, or "
 			"whose VMs run a deleted QEMU. COMMAND, such as an upgrade, runs as root "
 			"on each host before its reboot.",
-	     .options = options, .option_count = VRMS_COUNT_OF(options),
-	     .settings_bytes = sizeof(struct options), .run = run_roll,
+	     VRMS_OPTIONS(options, struct options), VRMS_PLAIN_TASK(run_roll),
 	     .example = "vrms roll --dry-run\nvrms roll kvm1 kvm2 --accept-risk"},
 	    {"roll-step", "", .run = vrms_command_roll_step},
 	    {"roll-command", "ATTEMPT", .run = vrms_command_roll_command},

@@ -129,7 +129,7 @@ void vrms_roll_turn_init(struct vrms_roll_turn *turn, const json_t *record,
 	    .cluster = cluster ?: &turn->options.live,
 	    .survive = -1,
 	    .moves = -1,
-	    .timeout_ms = 1000 * MIN(vrms_field_int(record, "timeout"), INT32_MAX),
+	    .common.timeout_ms = 1000 * MIN(vrms_field_int(record, "timeout"), INT32_MAX),
 	    .fixed = json_object(),
 	    .denied = json_object(),
 	    .names = &turn->host,
@@ -139,7 +139,8 @@ void vrms_roll_turn_init(struct vrms_roll_turn *turn, const json_t *record,
 void vrms_roll_turn_done(struct vrms_roll_turn *turn)
 {
 	vrms_drain_forecast_done(&turn->drain);
-	vrms_planning_options_done(&turn->options);
+	json_decref(turn->options.fixed);
+	json_decref(turn->options.denied);
 	free(turn->host);
 }
 

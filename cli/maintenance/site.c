@@ -7,7 +7,7 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include "cli/base/command.h"
+#include "cli/base/task.h"
 #include "cli/doctor/facts.h"
 #include "cli/domain/lookup.h"
 #include "cli/maintenance/remote_host.h"
@@ -15,7 +15,6 @@
 #include "cluster/cib_query.h"
 #include "cluster/site_state.h"
 #include "common/clock.h"
-#include "common/confirm.h"
 #include "common/field.h"
 #include "common/format.h"
 #include "common/printable.h"
@@ -26,16 +25,9 @@
 enum { POLL_MS = 500, PULSE_MS = 5000, NAMES_SHOWN = 12 };
 
 struct options {
+	struct vrms_task_options common;
 	int64_t boot_wait_ms;
-	bool yes, dry_run;
 };
-
-/* Prints a line that has names from the cluster in it. */
-static void say(struct vrms_format line)
-{
-	puts(vrms_printable(line.text).text);
-	fflush(stdout);
-}
 
 /* ---- vrms site off */
 
@@ -125,58 +117,60 @@ static json_t *list_vms(const struct vrms_cib *cib)
 	return vms;
 }
 
-static void print_exceptions(const struct vrms_cib *cib)
+static void print_exceptions(struct vrms_task *task, const struct vrms_cib *cib)
 {
 	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
 		const struct vrms_cib_node *host = vrms_cib_node(cib, node);
 
 		if (host->kind == VRMS_CIB_NODE_MEMBER && !host->is_online) {
-			say(vrms_format(
-			    "%s is offline. Do not switch it on before the others. If it "
-			    "is missing then, it is fenced before any VM starts.",
-			    host->name));
+			VRMS_SAY(task,
+				 "%s is offline. Do not switch it on before the others. If it "
+				 "is missing then, it is fenced before any VM starts.",
+				 host->name);
 		} else if (host->kind == VRMS_CIB_NODE_REMOTE && !host->is_online &&
 			   knows_remotes(cib)) {
-			say(vrms_format("%s is offline, and is not waited for at the return.",
-					host->name));
+			VRMS_SAY(task, "%s is offline, and is not waited for at the return.",
+				 host->name);
 		}
 	}
 	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
 		int host = vrms_cib_is_vm(cib, i) ? vrms_cib_host(cib, i) : -1;
 
 		if (host >= 0 && vrms_cib_site_is_left_running(cib, i, host)) {
-			say(vrms_format("%s is unmanaged, so Pacemaker does not shut it down "
-					"before %s powers off.",
-					vrms_cib_resource(cib, i)->id,
-					vrms_cib_node(cib, host)->name));
+			VRMS_SAY(task,
+				 "%s is unmanaged, so Pacemaker does not shut it down "
+				 "before %s powers off.",
+				 vrms_cib_resource(cib, i)->id, vrms_cib_node(cib, host)->name);
 		}
 	}
 }
 
-static int print_plan(const struct vrms_cib *cib, const json_t *hosts, const json_t *vms,
-		      struct vrms_error *error)
+static int print_plan(struct vrms_task *task, const struct vrms_cib *cib, const json_t *hosts,
+		      const json_t *vms)
 {
 	struct vrms_format names = vrms_format_list(hosts, NAMES_SHOWN);
 
 	if (cib == NULL) {
-		say(vrms_format("These hosts power off: %s. Pacemaker does not answer here, so the "
-				"time for the VMs is not known.",
-				names.text));
+		VRMS_SAY(task,
+			 "These hosts power off: %s. Pacemaker does not answer here, so the "
+			 "time for the VMs is not known.",
+			 names.text);
 		return 0;
 	}
 	int64_t vms_ms = vrms_cib_site_stop_ms(cib, (int)sysconf(_SC_NPROCESSORS_ONLN));
 
 	if (vms_ms < 0) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
+		return vrms_error_set(task->error, -ENOMEM, "out of memory");
 	}
 	int64_t vms_s = (vms_ms + 999) / 1000;
 
-	say(vrms_format("Pacemaker shuts down %s, and then these hosts power off: %s.",
-			vrms_format_vm_count((int64_t)json_object_size(vms)).text, names.text));
-	print_exceptions(cib);
-	say(vrms_format("The site needs up to %" PRId64 " s to go off: %" PRId64
-			" s if every VM uses up its stop time-out, and %d s for the hosts.",
-			vms_s + VRMS_SITE_HOSTS_MS / 1000, vms_s, VRMS_SITE_HOSTS_MS / 1000));
+	VRMS_SAY(task, "Pacemaker shuts down %s, and then these hosts power off: %s.",
+		 vrms_format_vm_count((int64_t)json_object_size(vms)).text, names.text);
+	print_exceptions(task, cib);
+	VRMS_SAY(task,
+		 "The site needs up to %" PRId64 " s to go off: %" PRId64
+		 " s if every VM uses up its stop time-out, and %d s for the hosts.",
+		 vms_s + VRMS_SITE_HOSTS_MS / 1000, vms_s, VRMS_SITE_HOSTS_MS / 1000);
 	return 0;
 }
 
@@ -201,7 +195,8 @@ static int send_off(const json_t *record, struct vrms_replies *replies, struct v
 }
 
 /* Returns whether all hosts have taken the request. */
-static bool print_answers(const json_t *hosts, const struct vrms_replies *answers)
+static bool print_answers(struct vrms_task *task, const json_t *hosts,
+			  const struct vrms_replies *answers)
 {
 	bool have_all = true;
 
@@ -212,26 +207,27 @@ static bool print_answers(const json_t *hosts, const struct vrms_replies *answer
 
 		if (answer == NULL) {
 			have_all = false;
-			say(vrms_format("%s has not answered (%s). If it stays on, power it off "
-					"when the VMs are off.",
-					name,
-					reply->host != NULL ? reply->failure
-							    : "vrmsd does not reach it"));
+			VRMS_SAY(task,
+				 "%s has not answered (%s). If it stays on, power it off "
+				 "when the VMs are off.",
+				 name,
+				 reply->host != NULL ? reply->failure : "vrmsd does not reach it");
 		} else if (!vrms_field_is(answer, "warning", "")) {
-			say(vrms_format("%s will not wait for the other hosts when it boots: %s",
-					name, vrms_field_text(answer, "warning")));
+			VRMS_SAY(task, "%s will not wait for the other hosts when it boots: %s",
+				 name, vrms_field_text(answer, "warning"));
 		}
 		if (vrms_field_true(answer, "runs_command")) {
-			say(vrms_format("%s runs the command of a roll, and waits up to %d minutes "
-					"for its end before it powers off.",
-					name, VRMS_SITE_COMMAND_MS / 60000));
+			VRMS_SAY(task,
+				 "%s runs the command of a roll, and waits up to %d minutes "
+				 "for its end before it powers off.",
+				 name, VRMS_SITE_COMMAND_MS / 60000);
 		}
 	}
 	return have_all;
 }
 
 /* Prints each VM of `vms` when it is off, until this host leaves the state "stopping". */
-static void watch_vms(json_t *vms)
+static void watch_vms(struct vrms_task *task, json_t *vms)
 {
 	int64_t began_ms = vrms_now_ms();
 
@@ -248,66 +244,66 @@ static void watch_vms(json_t *vms)
 			int vm = vrms_cib_find_resource(cib, id);
 
 			if (vm < 0 || vrms_cib_host(cib, vm) < 0) {
-				say(vrms_format("%6.1f s  %s is off on %s",
-						(double)(vrms_now_ms() - began_ms) / 1000, id,
-						json_string_value(host)));
+				VRMS_SAY(task, "%6.1f s  %s is off on %s",
+					 (double)(vrms_now_ms() - began_ms) / 1000, id,
+					 json_string_value(host));
 				json_object_del(vms, id);
 			}
 		}
 	}
 }
 
-static int go_off(const json_t *record, const json_t *hosts, json_t *vms, struct vrms_error *error)
+static int go_off(struct vrms_task *task, const json_t *record, const json_t *hosts, json_t *vms)
 {
 	struct vrms_replies answers VRMS_CLEANUP(vrms_replies_done) = {0};
-	int rc = send_off(record, &answers, error);
+	int rc = send_off(record, &answers, task->error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	bool have_all = print_answers(hosts, &answers);
+	bool have_all = print_answers(task, hosts, &answers);
 
-	say(vrms_format("The site goes off even if this command ends. While VMs still run, \"vrms "
-			"site on\" takes that back."));
-	watch_vms(vms);
+	VRMS_SAY(task, "The site goes off even if this command ends. While VMs still run, \"vrms "
+		       "site on\" takes that back.");
+	watch_vms(task, vms);
 	if (vrms_site_state() != VRMS_SITE_POWERING_OFF) {
-		say(vrms_format("%s",
-				vrms_site_state() != VRMS_SITE_STOPPING
-				    ? "\"vrms site on\" has taken the command back."
-				    : "This host has not begun to power off. Repeat the command."));
+		VRMS_SAY(task, "%s",
+			 vrms_site_state() != VRMS_SITE_STOPPING
+			     ? "\"vrms site on\" has taken the command back."
+			     : "This host has not begun to power off. Repeat the command.");
 		return VRMS_EXIT_NOT_SO;
 	}
-	say(vrms_format("The hosts are powering off."));
+	VRMS_SAY(task, "The hosts are powering off.");
 	/* systemd would kill the detached process when upsmon, which called this command, ends. */
-	rc = vrms_replies_find(&answers, NULL)->is_direct ? vrms_site_join(error) : 0;
+	rc = vrms_replies_find(&answers, NULL)->is_direct ? vrms_site_join(task->error) : 0;
 	return rc < 0 ? rc : have_all ? VRMS_EXIT_OK : VRMS_EXIT_NOT_SO;
 }
 
-static int run_off(const struct vrms_call *call, struct vrms_error *error)
+static int run_off(struct vrms_task *task)
 {
-	const struct options *options = call->settings;
+	const struct options *options = task->settings;
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
-	int rc = vrms_cib_query_for_display(&cib, error);
+	int rc = vrms_cib_query_for_display(&cib, task->error);
 
-	if (rc < 0 && options->dry_run) {
+	if (rc < 0 && task->options.dry_run) {
 		return rc;
 	}
-	vrms_error_clear(error);
+	vrms_error_clear(task->error);
 	if (cib != NULL && vrms_cib_is_unjoined(cib)) {
 		vrms_cib_free(VRMS_TAKE(cib));
 	}
-	if (!options->dry_run && geteuid() != 0) {
-		return vrms_error_set(error, -EPERM, "only root may switch the site off");
+	if (!task->options.dry_run && geteuid() != 0) {
+		return vrms_error_set(task->error, -EPERM, "only root may switch the site off");
 	}
 	json_auto_t *hosts = list_hosts(cib), *vms = list_vms(cib);
 	json_auto_t *remotes = vrms_remote_host_list(cib), *all = with_remotes(hosts, remotes);
 
 	signal(SIGPIPE, SIG_IGN); /* A reader that has gone must not stop the request. */
-	rc = print_plan(cib, all, vms, error);
-	if (rc < 0 || options->dry_run) {
+	rc = print_plan(task, cib, all, vms);
+	if (rc < 0 || task->options.dry_run) {
 		return rc;
 	}
-	rc = vrms_confirm("Switch the site off?", options->yes, error);
+	rc = vrms_task_ask(task, "Switch the site off?");
 	if (rc < 0) {
 		return rc;
 	}
@@ -319,7 +315,7 @@ static int run_off(const struct vrms_call *call, struct vrms_error *error)
 	if (knows_remotes(cib)) {
 		json_object_set(record, "remotes", remotes);
 	}
-	return go_off(record, all, vms, error);
+	return go_off(task, record, all, vms);
 }
 
 /* ---- vrms site on */
@@ -385,29 +381,28 @@ static int check_own_pacemaker(const struct vrms_replies *answers, struct vrms_e
 	return 0;
 }
 
-static int run_on(const struct vrms_call *call, struct vrms_error *error)
+static int run_on(struct vrms_task *task)
 {
 	struct vrms_replies before VRMS_CLEANUP(vrms_replies_done) = {0};
 	struct vrms_replies after VRMS_CLEANUP(vrms_replies_done) = {0};
-	int status = VRMS_EXIT_OK, rc = ask_unless_late("state", &before, error);
+	int status = VRMS_EXIT_OK, rc = ask_unless_late("state", &before, task->error);
 
-	(void)call;
-	rc = rc < 0 ? rc : check_own_pacemaker(&before, error);
+	rc = rc < 0 ? rc : check_own_pacemaker(&before, task->error);
 	if (rc < 0) {
 		return rc;
 	}
-	rc = ask_unless_late("on", &after, error);
+	rc = ask_unless_late("on", &after, task->error);
 	if (rc < 0) {
 		return rc;
 	}
 	VRMS_EACH_REPLY (reply, &after) {
 		if (vrms_site_answered_state(reply) == 0) {
 			status = VRMS_EXIT_NOT_SO;
-			say(vrms_format("%s has not answered (%s). Run this command there too.",
-					reply->host, reply->failure ?: ""));
+			VRMS_SAY(task, "%s has not answered (%s). Run this command there too.",
+				 reply->host, reply->failure ?: "");
 		}
 	}
-	rc = end_standby(error);
+	rc = end_standby(task->error);
 	if (rc < 0) {
 		return rc;
 	}
@@ -421,11 +416,10 @@ static int run_on(const struct vrms_call *call, struct vrms_error *error)
 	return status;
 }
 
-static int run_wait(const struct vrms_call *call, struct vrms_error *error)
+static int run_wait(struct vrms_task *task)
 {
-	(void)call;
 	setlinebuf(stdout); /* The log has to show each line during the wait. */
-	return vrms_site_wait_for_hosts(error);
+	return vrms_site_wait_for_hosts(task->error);
 }
 
 /* ---- the table */
@@ -439,23 +433,17 @@ static const struct vrms_command *site_rows(void)
 	     .fallback = "10min",
 	     .maximum = VRMS_SITE_BOOT_WAIT_MS_MAX,
 	     .shortdesc = "when the power returns, wait this long for a host that is missing"},
-	    {.name = "yes",
-	     VRMS_FLAG_IN(struct options, yes),
-	     .option = 'y',
-	     .shortdesc = "do not ask for confirmation"},
-	    {.name = "dry-run",
-	     VRMS_FLAG_IN(struct options, dry_run),
-	     .shortdesc = "only print how long the site needs to go off"},
+	    VRMS_OPTION_YES,
+	    VRMS_OPTION_DRY_RUN_AS("only print how long the site needs to go off"),
 	};
 	static const struct vrms_command rows[] = {
 	    {"off", "", "shut down all VMs where they are, and then power off all hosts",
 	     "When the hosts are switched on again, the same VMs start without any command.",
-	     .run = run_off, .options = options, .option_count = VRMS_COUNT_OF(options),
-	     .settings_bytes = sizeof(struct options),
+	     VRMS_PLAIN_TASK(run_off), VRMS_OPTIONS(options, struct options),
 	     .example = "vrms site off --dry-run\nvrms site off --yes"},
-	    {"on", "", "take \"site off\" back, or stop waiting for a missing host", .run = run_on,
-	     .example = "vrms site on"},
-	    {"wait", "", .run = run_wait},
+	    {"on", "", "take \"site off\" back, or stop waiting for a missing host",
+	     VRMS_PLAIN_TASK(run_on), .example = "vrms site on"},
+	    {"wait", "", VRMS_PLAIN_TASK(run_wait)},
 	    {NULL},
 	};
 

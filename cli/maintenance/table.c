@@ -41,13 +41,8 @@ static const struct vrms_param options[] = {
      .maximum = MOVES_MAX,
      .absent = -1,
      .shortdesc = "run this many live migrations at a time, by default 2"},
-    {.name = "timeout",
-     VRMS_DURATION_IN(struct vrms_planning_options, timeout_ms),
-     .value = "TIME",
-     .fallback = "10min",
-     .minimum = 1000,
-     .maximum = 86400000,
-     .shortdesc = "give up if Pacemaker takes longer than this for one step of moves"},
+    VRMS_OPTION_TIMEOUT(1000, "give up if Pacemaker takes longer than this for one step of moves",
+			.fallback = "10min"),
     {.name = "reboot",
      VRMS_FLAG_IN(struct vrms_planning_options, reboot),
      .later = true,
@@ -72,11 +67,7 @@ static const struct vrms_param options[] = {
      VRMS_STRING_IN(struct vrms_planning_options, write),
      .value = "FILE",
      .shortdesc = "write the CIB of --state, with the fail-over lists in it, to this file"},
-    {.name = "yes",
-     VRMS_FLAG_IN(struct vrms_planning_options, yes),
-     .option = 'y',
-     .later = true,
-     .shortdesc = "accepted for scripts; this command asks no question"},
+    VRMS_OPTION_YES_AS("accepted for scripts; this command asks no question"),
     {.name = "auto",
      VRMS_STRING_IN(struct vrms_planning_options, mode),
      .value = "MODE",
@@ -117,34 +108,31 @@ static const struct vrms_param options[] = {
      VRMS_FLAG_IN(struct vrms_planning_options, history),
      .later = true,
      .shortdesc = "print the VMs' load of the last four hours for vrms-sim"},
-    {.name = "dry-run",
-     VRMS_FLAG_IN(struct vrms_planning_options, dry_run),
-     .shortdesc = "show what would be done, and change nothing"},
-    {.name = "json", VRMS_FLAG_IN(struct vrms_planning_options, json), .shortdesc = "print JSON"},
+    VRMS_OPTION_DRY_RUN,
+    VRMS_OPTION_JSON,
 };
 
-#define OPTIONS(names)                                              \
-	.options = options, .option_count = VRMS_COUNT_OF(options), \
-	.settings_bytes = sizeof(struct vrms_planning_options), .takes = names
+#define OPTIONS(names) VRMS_OPTIONS(options, struct vrms_planning_options), .takes = names
 
 static const struct vrms_command rows[] = {
     {"plan", "", "show which failures the cluster survives, and where VMs would go",
      .details = "The options --apply, --keep and --clear change the running cluster, and --write "
 		"writes a copy of the CIB. Otherwise the command only shows the plan.",
-     .run = vrms_command_plan, .example = "vrms plan --fail kvm2\nvrms plan --apply",
+     VRMS_PLAIN_TASK(vrms_command_plan), .example = "vrms plan --fail kvm2\nvrms plan --apply",
      OPTIONS("state fail survive max-moves apply exclusive keep clear write timeout dry-run json")},
     {"drain", "HOST", "move all VMs off a host, and put the host into standby",
-     .run = vrms_command_drain, .example = "vrms drain kvm2 --dry-run\nvrms drain kvm2 --reboot",
+     VRMS_PLAIN_TASK(vrms_command_drain),
+     .example = "vrms drain kvm2 --dry-run\nvrms drain kvm2 --reboot",
      OPTIONS("state parallel reboot force timeout yes dry-run json")},
-    {"undrain", "HOST", "let a drained host take VMs again", .run = vrms_command_undrain,
+    {"undrain", "HOST", "let a drained host take VMs again", VRMS_PLAIN_TASK(vrms_command_undrain),
      OPTIONS("yes dry-run json"), .example = "vrms undrain kvm2"},
     {"rebalance", "", "level the hosts' load with a few live migrations",
-     .run = vrms_command_rebalance,
+     VRMS_PLAIN_TASK(vrms_command_rebalance),
      .example = "vrms rebalance --fill kvm2\nvrms rebalance --auto act",
      OPTIONS("state max-moves fill parallel force timeout auto threshold rest pause status once "
 	     "history yes dry-run json")},
     {"place", "VM...", "find hosts for VMs that run nowhere, and make room if necessary",
-     .run = vrms_command_place, .example = "vrms place db1",
+     VRMS_PLAIN_TASK(vrms_command_place), .example = "vrms place db1",
      OPTIONS("state force timeout yes dry-run json")},
     {NULL},
 };

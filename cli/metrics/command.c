@@ -3,7 +3,7 @@
 #include <corosync/cmap.h>
 #include <errno.h>
 
-#include "cli/base/command.h"
+#include "cli/base/task.h"
 #include "cli/base/text_page.h"
 #include "cli/doctor/facts.h"
 #include "cli/doctor/probe.h"
@@ -25,6 +25,7 @@
 enum { COROSYNC_MS = 2000 };
 
 struct settings {
+	struct vrms_task_options common;
 	const char *output;
 };
 
@@ -184,7 +185,7 @@ static void collect_cluster(struct scrape *scrape)
 	}
 }
 
-static int run_metrics(const struct vrms_call *call, struct vrms_error *error)
+static int run_metrics(struct vrms_task *task)
 {
 	static const struct {
 		const char *name;
@@ -195,7 +196,7 @@ static int run_metrics(const struct vrms_call *call, struct vrms_error *error)
 		     {"cluster", collect_cluster}};
 	struct scrape scrape VRMS_CLEANUP(scrape_done) = {.sheet = json_object(),
 							  .ring = json_object()};
-	const struct settings *settings = call->settings;
+	const struct settings *settings = task->settings;
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(parts); i++) {
 		int64_t began_ms = vrms_now_ms();
@@ -208,7 +209,7 @@ static int run_metrics(const struct vrms_call *call, struct vrms_error *error)
 	    vrms_sheet_print(scrape.sheet, vrms_field_text(scrape.ring, "cluster"));
 
 	/* The node exporter runs as another user and must be able to read the file. */
-	return vrms_page_write_file(settings->output ?: "-", text, 0644, error);
+	return vrms_page_write_file(settings->output ?: "-", text, 0644, task->error);
 }
 
 const struct vrms_command *vrms_metrics_rows(void)
@@ -220,10 +221,10 @@ const struct vrms_command *vrms_metrics_rows(void)
 	     .shortdesc = "write to this file, for the node exporter; it is replaced atomically"},
 	};
 	static const struct vrms_command rows[] = {
-	    {"metrics", "", "print this host's metrics for Prometheus", .run = run_metrics,
+	    {"metrics", "", "print this host's metrics for Prometheus",
+	     VRMS_PLAIN_TASK(run_metrics),
 	     .example = "vrms metrics --output /var/lib/prometheus/node-exporter/vrms.prom",
-	     .options = options, .option_count = VRMS_COUNT_OF(options),
-	     .settings_bytes = sizeof(struct settings)},
+	     VRMS_OPTIONS(options, struct settings)},
 	    {NULL},
 	};
 

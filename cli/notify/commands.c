@@ -17,6 +17,12 @@
 
 enum { TARGETS_MAX = 8, SECRET_BYTES_MAX = 4096, MUTE_MS_MAX = 7 * 86400000 };
 
+struct settings {
+	struct vrms_task_options common;
+	const char *server, *from, *login_file;
+	int format, level;
+};
+
 static const char *const formats[] = {"json", "text", "slack", "discord", NULL};
 static const char *const levels[] = {"warning", "error", NULL};
 
@@ -87,7 +93,7 @@ static int add_login(json_t *target, const char *path, struct vrms_error *error)
 }
 
 static int fill_target(json_t *target, const char *kind, const char *address,
-		       const struct vrms_notify_options *options, struct vrms_error *error)
+		       const struct settings *options, struct vrms_error *error)
 {
 	bool is_mail = strcmp(kind, "mail") == 0;
 
@@ -141,17 +147,17 @@ static int store_target(json_t *target, const char *address, struct vrms_error *
 	return rc;
 }
 
-static int run_add(const struct vrms_call *call, struct vrms_error *error)
+static int run_add(struct vrms_task *task)
 {
 	char *address VRMS_CLEANUP(vrms_freep) = NULL;
 	json_auto_t *target = json_object();
-	int rc = take_address(call->argv[0], &address, error);
+	int rc = take_address(task->args[0], &address, task->error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	rc = fill_target(target, call->command->name, address, call->settings, error);
-	return rc < 0 ? rc : store_target(target, address, error);
+	rc = fill_target(target, task->call->command->name, address, task->settings, task->error);
+	return rc < 0 ? rc : store_target(target, address, task->error);
 }
 
 /* Opens the records, and checks that the named target exists unless the name is NULL. */
@@ -169,42 +175,42 @@ static int open_with_target(struct vrms_notify_records *records, const char *nam
 	return rc;
 }
 
-static int run_remove(const struct vrms_call *call, struct vrms_error *error)
+static int run_remove(struct vrms_task *task)
 {
 	struct vrms_notify_records records VRMS_CLEANUP(vrms_notify_records_done) = {0};
 	json_auto_t *nothing = json_object();
-	int rc = open_with_target(&records, call->argv[0], error);
+	int rc = open_with_target(&records, task->args[0], task->error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	rc = change(&records, call->argv[0], nothing, error);
+	rc = change(&records, task->args[0], nothing, task->error);
 	if (rc == 0) {
-		printf("Removed the target %s.\n", call->argv[0]);
+		printf("Removed the target %s.\n", task->args[0]);
 	}
 	return rc;
 }
 
-static int run_mute(const struct vrms_call *call, struct vrms_error *error)
+static int run_mute(struct vrms_task *task)
 {
 	struct vrms_notify_records records VRMS_CLEANUP(vrms_notify_records_done) = {0};
 	int64_t ms = 0;
 
-	if (strcmp(call->argv[0], "off") != 0 &&
-	    (vrms_duration_parse(call->argv[0], &ms, NULL) < 0 || ms < 0 || ms > MUTE_MS_MAX)) {
-		return vrms_error_set(error, -EINVAL,
+	if (strcmp(task->args[0], "off") != 0 &&
+	    (vrms_duration_parse(task->args[0], &ms, NULL) < 0 || ms < 0 || ms > MUTE_MS_MAX)) {
+		return vrms_error_set(task->error, -EINVAL,
 				      "'%s' is neither \"off\" nor a time of at most 168h, such as "
 				      "30min or 2h",
-				      vrms_printable(call->argv[0]).text);
+				      vrms_printable(task->args[0]).text);
 	}
 	json_int_t until_s = ms == 0 ? 0 : vrms_clock_date_s() + ms / 1000;
 	json_auto_t *mute = json_pack("{s:I}", "until_s", until_s);
-	int rc = vrms_notify_records_open(&records, error);
+	int rc = vrms_notify_records_open(&records, task->error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	rc = change(&records, "mute", mute, error);
+	rc = change(&records, "mute", mute, task->error);
 	if (rc == 0 && ms == 0) {
 		puts("Messages are sent again.");
 	} else if (rc == 0) {
@@ -236,10 +242,10 @@ static int test_target(const char *name, json_t *target, struct vrms_error *erro
 	return rc;
 }
 
-static int run_test(const struct vrms_call *call, struct vrms_error *error)
+static int run_test(struct vrms_task *task)
 {
 	struct vrms_notify_records records VRMS_CLEANUP(vrms_notify_records_done) = {0};
-	int status = open_with_target(&records, call->argv[0], error);
+	int status = open_with_target(&records, task->args[0], task->error);
 
 	if (status < 0) {
 		return status;
@@ -247,12 +253,12 @@ static int run_test(const struct vrms_call *call, struct vrms_error *error)
 	json_auto_t *targets = vrms_notify_records_targets(&records);
 
 	if (json_object_size(targets) == 0) {
-		return vrms_error_set(error, -ENOENT,
+		return vrms_error_set(task->error, -ENOENT,
 				      "there is no target; see \"vrms notify add\"");
 	}
 	VRMS_EACH_MEMBER (name, target, targets) {
-		bool is_wanted = call->argc == 0 || strcmp(name, call->argv[0]) == 0;
-		int rc = is_wanted ? test_target(name, target, error) : VRMS_EXIT_OK;
+		bool is_wanted = task->arg_count == 0 || strcmp(name, task->args[0]) == 0;
+		int rc = is_wanted ? test_target(name, target, task->error) : VRMS_EXIT_OK;
 
 		if (rc < 0) {
 			return rc;
@@ -264,46 +270,44 @@ static int run_test(const struct vrms_call *call, struct vrms_error *error)
 
 static const struct vrms_param options[] = {
     {.name = "server",
-     VRMS_STRING_IN(struct vrms_notify_options, server),
+     VRMS_STRING_IN(struct settings, server),
      .value = "URL",
      .fallback = "smtp://localhost",
      .shortdesc = "the mail server, as smtp://HOST[:PORT] or smtps://HOST[:PORT]"},
     {.name = "from",
-     VRMS_STRING_IN(struct vrms_notify_options, from),
+     VRMS_STRING_IN(struct settings, from),
      .value = "ADDRESS",
      .shortdesc = "the sender's address (default: vrms@ and the host's name)"},
     {.name = "login-file",
-     VRMS_STRING_IN(struct vrms_notify_options, login_file),
+     VRMS_STRING_IN(struct settings, login_file),
      .value = "FILE",
      .shortdesc = "log in with the line USER:PASSWORD of this file"},
     {.name = "format",
-     VRMS_CHOICE_IN(struct vrms_notify_options, format, formats),
+     VRMS_CHOICE_IN(struct settings, format, formats),
      .fallback = "json",
      .shortdesc = "the form of the request's body"},
     {.name = "level",
-     VRMS_CHOICE_IN(struct vrms_notify_options, level, levels),
+     VRMS_CHOICE_IN(struct settings, level, levels),
      .fallback = "warning",
      .shortdesc = "the lowest level of the messages that are sent"},
-    {.name = "json", VRMS_FLAG_IN(struct vrms_notify_options, json), .shortdesc = "print JSON"},
+    VRMS_OPTION_JSON,
 };
 
-#define OPTIONS(names)                                              \
-	.options = options, .option_count = VRMS_COUNT_OF(options), \
-	.settings_bytes = sizeof(struct vrms_notify_options), .takes = names
+#define OPTIONS(names) VRMS_OPTIONS(options, struct settings), .takes = names
 
 #define FROM_INPUT "With - as the URL, it is read from standard input, where no other user sees it."
 
 static const struct vrms_command *add_rows(void)
 {
 	static const struct vrms_command rows[] = {
-	    {"mail", "ADDRESS", "send the messages to a mail address", .run = run_add,
+	    {"mail", "ADDRESS", "send the messages to a mail address", VRMS_PLAIN_TASK(run_add),
 	     OPTIONS("server from login-file level"),
 	     .example = "vrms notify add mail ops@example.org --server smtps://mail.example.org"},
-	    {"webhook", "URL", "post the messages to a URL", FROM_INPUT, .run = run_add,
+	    {"webhook", "URL", "post the messages to a URL", FROM_INPUT, VRMS_PLAIN_TASK(run_add),
 	     OPTIONS("format login-file level"),
 	     .example = "vrms notify add webhook --format slack - </root/webhook-url"},
 	    {"heartbeat", "URL", "call a URL every minute while the cluster has quorum", FROM_INPUT,
-	     .run = run_add, OPTIONS("login-file"),
+	     VRMS_PLAIN_TASK(run_add), OPTIONS("login-file"),
 	     .example = "vrms notify add heartbeat https://watch.example.org/ping"},
 	    {NULL},
 	};
@@ -319,14 +323,15 @@ static const struct vrms_command *notify_rows(void)
 	     .summary = "add a target: mail, webhook, heartbeat",
 	     .parts = add_parts,
 	     .example = "vrms notify add mail ops@example.org"},
-	    {"test", "[TARGET]", "send a test message from every host", .run = run_test,
+	    {"test", "[TARGET]", "send a test message from every host", VRMS_PLAIN_TASK(run_test),
 	     .example = "vrms notify test"},
 	    {"list", "", "show the targets, the open problems and the last messages",
-	     .run = vrms_command_notify_list, OPTIONS("json"), .example = "vrms notify list"},
-	    {"remove", "TARGET", "remove a target", .run = run_remove,
+	     VRMS_PLAIN_TASK(vrms_command_notify_list), OPTIONS("json"),
+	     .example = "vrms notify list"},
+	    {"remove", "TARGET", "remove a target", VRMS_PLAIN_TASK(run_remove),
 	     .example = "vrms notify remove mail-6b7f42"},
 	    {"mute", "TIME", "hold all messages back for a time, such as 2h; \"off\" ends that",
-	     .run = run_mute, .example = "vrms notify mute 2h"},
+	     VRMS_PLAIN_TASK(run_mute), .example = "vrms notify mute 2h"},
 	    {"run", "", .run = vrms_command_notify_run},
 	    {NULL},
 	};

@@ -5,15 +5,9 @@
 #ifndef VRMS_CLI_NOTIFY_COMMANDS_H
 #define VRMS_CLI_NOTIFY_COMMANDS_H
 
-#include "cli/base/command.h"
+#include "cli/base/task.h"
 
-struct vrms_notify_options {
-	const char *server, *from, *login_file;
-	int format, level;
-	bool json;
-};
-
-vrms_command_run vrms_command_notify_list;
+vrms_task_work vrms_command_notify_list;
 
 /* Spreads the records, and on the sender makes and delivers the messages.  vrmsd runs it on each
  * host, and runs it again soon if it returns VRMS_EXIT_NOT_SO. */

@@ -124,21 +124,17 @@ static void print(const json_t *all)
 	vrms_page_print(&page);
 }
 
-int vrms_command_notify_list(const struct vrms_call *call, struct vrms_error *error)
+int vrms_command_notify_list(struct vrms_task *task)
 {
-	const struct vrms_notify_options *options = call->settings;
 	struct vrms_notify_records records VRMS_CLEANUP(vrms_notify_records_done) = {0};
-	int rc = vrms_notify_records_open(&records, error);
+	int rc = vrms_notify_records_open(&records, task->error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	json_auto_t *all = describe(&records);
-
-	if (options->json) {
-		vrms_page_print_json(all, false);
-	} else {
-		print(all);
+	task->result = describe(&records);
+	if (!task->options.json) {
+		print(task->result);
 	}
 	return VRMS_EXIT_OK;
 }

@@ -39,7 +39,7 @@ static int open_task(const struct vrms_batch *batch, struct vrms_task *task,
 		     struct vrms_error *error)
 {
 	/* With `json` the task prints nothing. */
-	const struct vrms_task_options options = {.timeout_ms = batch->options->timeout_ms,
+	const struct vrms_task_options options = {.timeout_ms = batch->options->common.timeout_ms,
 						  .json = batch->is_recovery ||
 							  batch->options->is_automatic};
 

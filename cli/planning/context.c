@@ -22,24 +22,18 @@ static bool has_many_hosts(const struct vrms_planning *planning)
 	       vrms_model_node_count(planning->model) > RING_HOSTS_MAX;
 }
 
-void vrms_planning_options_init(struct vrms_planning_options *options, const struct vrms_call *call)
+struct vrms_planning_options *vrms_planning_options_of(struct vrms_task *task)
 {
-	*options = *(const struct vrms_planning_options *)call->settings;
+	struct vrms_planning_options *options = task->settings;
+
 	options->fail = options->failing.rows;
 	options->fail_count = (int)options->failing.count;
-	options->names = call->argv;
-	options->name_count = call->argc;
+	options->names = task->args;
+	options->name_count = task->arg_count;
 	options->cluster = &options->live;
-	options->fixed = json_object();
-	options->denied = json_object();
-}
-
-void vrms_planning_options_done(struct vrms_planning_options *options)
-{
-	json_decref(options->fixed);
-	json_decref(options->load);
-	json_decref(options->denied);
-	options->fixed = options->denied = options->load = NULL;
+	options->fixed = vrms_task_own(task, json_object());
+	options->denied = vrms_task_own(task, json_object());
+	return options;
 }
 
 void vrms_planning_close(struct vrms_planning *planning)
@@ -234,7 +228,7 @@ void vrms_planning_note(struct vrms_planning *planning, const char *text)
 int vrms_planning_show(const struct vrms_planning_options *options,
 		       const struct vrms_report *report, struct vrms_error *error)
 {
-	if (!options->json) {
+	if (!options->common.json) {
 		vrms_report_print(report);
 		return 0;
 	}

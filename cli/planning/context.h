@@ -6,7 +6,7 @@
 #ifndef VRMS_CLI_PLANNING_CONTEXT_H
 #define VRMS_CLI_PLANNING_CONTEXT_H
 
-#include "cli/base/command.h"
+#include "cli/base/task.h"
 #include "cli/planning/report.h"
 #include "cli/planning/dry_run.h"
 #include "common/alloc.h"
@@ -20,15 +20,15 @@ enum {
 
 /* All the commands' options; which of them a command takes is in cli/maintenance/table.c. */
 struct vrms_planning_options {
-	struct vrms_dry_run *cluster; /* what stands for the cluster when `state` is NULL */
+	struct vrms_task_options common; /* Its time-out is for one batch of moves. */
+	struct vrms_dry_run *cluster;    /* what stands for the cluster when `state` is NULL */
 	const char *state, *fill;
 	struct vrms_texts failing;
 	const char **fail; /* the rows of failing, which the call has */
 	int fail_count;
 	int64_t survive, moves, parallel; /* -1: not given */
-	int64_t timeout_ms;               /* for one batch of moves */
 	const char *write;                /* file for the CIB with the plan in it */
-	bool json, exclusive, clear, apply, keep, reboot, force, dry_run, yes;
+	bool exclusive, clear, apply, keep, reboot, force;
 	const char *mode;                         /* these three lines are the balancer's options */
 	int64_t threshold_pct, rest_ms, pause_ms; /* -1: not given */
 	bool status, once, history;
@@ -68,13 +68,11 @@ struct vrms_planning {
 	int *indices; /* nodes or VMs named on the command line */
 };
 
-vrms_command_run vrms_command_plan, vrms_command_drain, vrms_command_undrain,
-    vrms_command_rebalance, vrms_command_place;
+vrms_task_work vrms_command_plan, vrms_command_drain, vrms_command_undrain, vrms_command_rebalance,
+    vrms_command_place;
 
-/* From the call's settings and arguments, which must outlive them. */
-void vrms_planning_options_init(struct vrms_planning_options *options,
-				const struct vrms_call *call);
-void vrms_planning_options_done(struct vrms_planning_options *options);
+/* Completes the task's settings with its arguments, and returns them. */
+struct vrms_planning_options *vrms_planning_options_of(struct vrms_task *task);
 
 /* The cluster from the file of --state, or the live one; call _close in every case. */
 VRMS_MUST_CHECK int vrms_planning_open(struct vrms_planning *planning,

@@ -58,7 +58,7 @@ int vrms_make_room_simulate(const char *cib, const struct vrms_model *model, int
 {
 	json_auto_t *stuck = json_incref(fixed) ?: json_object();
 	const struct vrms_planning_options options = {.survive = -1,
-						      .timeout_ms = BATCH_MS,
+						      .common.timeout_ms = BATCH_MS,
 						      .fixed = stuck};
 	const struct vrms_relocation relocation = vrms_make_room_relocation(&options);
 	size_t vms = (size_t)vrms_model_vm_count(model) + 1;

@@ -30,7 +30,7 @@ static int check_options(const struct vrms_planning_options *options, struct vrm
 		    error, -EINVAL,
 		    "--max-moves only shows moves here; \"vrms rebalance\" does them");
 	}
-	if (options->dry_run && !live) {
+	if (options->common.dry_run && !live) {
 		return vrms_error_set(error, -EINVAL, "--dry-run is for --apply, --keep, --clear");
 	}
 	if (options->exclusive && !options->apply && options->write == NULL) {
@@ -142,7 +142,7 @@ static int make_plan(void *context, const char *before, char **ret_after, struct
 	}
 	if (planning->after == NULL) {
 		report->change = VRMS_REPORT_UNCHANGED;
-	} else if (options->dry_run) {
+	} else if (options->common.dry_run) {
 		report->change = VRMS_REPORT_WOULD_CHANGE;
 		rc = vrms_cib_diff(before, planning->after, &report->patch, error);
 	} else {
@@ -152,38 +152,33 @@ static int make_plan(void *context, const char *before, char **ret_after, struct
 	return rc;
 }
 
-int vrms_command_plan(const struct vrms_call *call, struct vrms_error *error)
+int vrms_command_plan(struct vrms_task *task)
 {
-	struct vrms_planning_options options;
+	const struct vrms_planning_options *options = vrms_planning_options_of(task);
 	struct vrms_planning planning = {0};
 	struct vrms_report report = {0};
+	int rc = check_options(options, task->error);
 
-	vrms_planning_options_init(&options, call);
-	int rc = check_options(&options, error);
-
-	if (rc == 0 && options.keep) {
-		rc = vrms_refresh_plan(&options, error);
-		vrms_planning_options_done(&options);
-		return rc;
+	if (rc == 0 && options->keep) {
+		return vrms_refresh_plan(options, task->error);
 	}
 	if (rc == 0) {
-		struct attempt attempt = {&planning, &options, &report};
+		struct attempt attempt = {&planning, options, &report};
 		const struct vrms_cib_commit commit = {make_plan,
 						       &attempt,
-						       .is_dry_run = options.dry_run,
+						       .is_dry_run = options->common.dry_run,
 						       .read = read_cluster,
 						       .reader = &attempt,
 						       .tries = VRMS_PLANNING_TRIES,
 						       .pause_ms = STALE_MS};
 
-		rc = vrms_cib_commit(&commit, error);
+		rc = vrms_cib_commit(&commit, task->error);
 	}
 	if (rc == 0) {
-		rc = vrms_planning_show(&options, &report, error);
+		rc = vrms_planning_show(options, &report, task->error);
 	}
-	rc = vrms_planning_conclude(rc, report.holds || options.clear, error);
+	rc = vrms_planning_conclude(rc, report.holds || options->clear, task->error);
 	free(report.patch);
 	vrms_planning_close(&planning);
-	vrms_planning_options_done(&options);
 	return rc;
 }

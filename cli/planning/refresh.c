@@ -70,7 +70,7 @@ static int write_lists(const struct vrms_planning *planning,
 			 "setup has left the first lists out, and says why when it is repeated");
 		return 0;
 	}
-	if (options->dry_run) {
+	if (options->common.dry_run) {
 		return 0;
 	}
 	rc = planning->after == NULL ? 0 : vrms_cib_commit(&commit, error);
@@ -87,7 +87,7 @@ static int make_room(const struct vrms_planning_options *options, struct finding
 	finding->state = "room";
 	snprintf(finding->text, sizeof(finding->text), "%d live migrations make room for VMs",
 		 finding->moves);
-	return options->dry_run ? 0 : vrms_relocate_run(&steer, error);
+	return options->common.dry_run ? 0 : vrms_relocate_run(&steer, error);
 }
 
 /* Does Pacemaker's scheduler agree that more VMs would run then? */
@@ -120,8 +120,8 @@ static int look(struct vrms_planning *planning, const struct vrms_planning_optio
 {
 	struct vrms_report report = {.holds = true};
 	bool frozen = false;
-	int rc = options->dry_run ? vrms_planning_open_to_read(planning, options, error)
-				  : vrms_planning_open(planning, options, error);
+	int rc = options->common.dry_run ? vrms_planning_open_to_read(planning, options, error)
+					 : vrms_planning_open(planning, options, error);
 
 	rc = rc < 0 ? rc : is_frozen(planning, finding, &frozen, error);
 	if (rc < 0 || frozen) {

@@ -2,7 +2,6 @@
 #include "cli/planning/relocate.h"
 
 #include <errno.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -208,7 +207,7 @@ static int wait_for(const struct course *course, int64_t timeout_ms, struct vrms
 			return vrms_error_set(error, -ETIMEDOUT, "not done within %lld s",
 					      (long long)timeout_ms / 1000);
 		}
-		rc = vrms_steering_pause(POLL_MS, error);
+		rc = vrms_task_pause(POLL_MS, error);
 		if (rc < 0) {
 			return rc;
 		}
@@ -250,7 +249,7 @@ static int write_batch(const struct vrms_planning *planning, struct course *cour
 		       const struct vrms_planning_options *options, struct vrms_error *error)
 {
 	const struct vrms_quantity until =
-	    vrms_utc_date_in(options->timeout_ms / 1000 + LIFE_SPARE_S);
+	    vrms_utc_date_in(options->common.timeout_ms / 1000 + LIFE_SPARE_S);
 	struct vrms_cib_moves steering = {.moves = course->moves,
 					  .move_count = course->end - course->first,
 					  .until = until.text,
@@ -368,7 +367,7 @@ static int go_round(const struct vrms_relocation *steer, struct course *course, 
 		    struct vrms_error *error)
 {
 	struct vrms_planning planning = {0};
-	int64_t timeout_ms = steer->options->timeout_ms;
+	int64_t timeout_ms = steer->options->common.timeout_ms;
 	bool is_live = course->cluster->cib == NULL;
 	int undone = 0;
 	int rc = vrms_planning_open(&planning, steer->options, error);
@@ -411,14 +410,14 @@ static int yield_to_failover(const struct vrms_relocation *steer, struct course 
 	forget(course);
 	course->has_lost_host = true;
 	if (course->until[0] != '\0') {
-		int rc = vrms_steering_withdraw(steer->options->timeout_ms, error);
+		int rc = vrms_steering_withdraw(steer->options->common.timeout_ms, error);
 
 		if (rc < 0) {
 			return rc;
 		}
 		course->until[0] = '\0';
 	}
-	return wait_for(course, steer->options->timeout_ms, error);
+	return wait_for(course, steer->options->common.timeout_ms, error);
 }
 
 static int do_moves(const struct vrms_relocation *steer, struct course *course,
@@ -428,9 +427,9 @@ static int do_moves(const struct vrms_relocation *steer, struct course *course,
 	bool done = steer->decide == NULL;
 
 	/* A fail-over under way comes first. */
-	rc = done ? 0 : wait_for(course, steer->options->timeout_ms, error);
+	rc = done ? 0 : wait_for(course, steer->options->common.timeout_ms, error);
 	for (int round = 0; rc == 0 && !done && round < ROUNDS_MAX; round++) {
-		rc = vrms_steering_pause(0, error); /* the last one may not have had to wait */
+		rc = vrms_task_pause(0, error); /* the last one may not have had to wait */
 		rc = rc < 0 || steer->go_on == NULL ? rc : steer->go_on(steer->context, error);
 		rc = rc < 0 ? rc : go_round(steer, course, &done, error);
 		stale = rc == -ESTALE ? stale + 1 : 0;
@@ -438,7 +437,7 @@ static int do_moves(const struct vrms_relocation *steer, struct course *course,
 			if (steer->options->is_automatic) {
 				forget(course); /* the change may forbid the move */
 			}
-			rc = vrms_steering_pause(VRMS_PLANNING_STALE_MS, error);
+			rc = vrms_task_pause(VRMS_PLANNING_STALE_MS, error);
 		} else if (steer->options->is_automatic) {
 			continue;
 		} else if (rc == -EHOSTDOWN) {
@@ -481,13 +480,13 @@ static int carry_out(const struct vrms_relocation *steer, struct course *course,
 			course->empty = steer->close;
 			return steer->close == NULL
 				   ? 0
-				   : wait_for(course, steer->options->timeout_ms, error);
+				   : wait_for(course, steer->options->common.timeout_ms, error);
 		}
 	}
 	if (rc < 0 && course->until[0] != '\0') {
 		undone = course->cluster->cib != NULL
 			     ? 0
-			     : vrms_steering_withdraw(steer->options->timeout_ms, &later);
+			     : vrms_steering_withdraw(steer->options->common.timeout_ms, &later);
 		if (undone < 0) {
 			fprintf(stderr, "the moves stay in the CIB until %s: %s\n", course->until,
 				later.text);
@@ -499,12 +498,11 @@ static int carry_out(const struct vrms_relocation *steer, struct course *course,
 int vrms_relocate_run(const struct vrms_relocation *steer, struct vrms_error *error)
 {
 	struct course course = {0};
-	const sigset_t set = vrms_steering_signals();
 	int rc;
 
-	/* Signals wait until vrms_steering_pause(), so that what is in the CIB is known at every
+	/* Signals wait until vrms_task_pause(), so that what is in the CIB is known at every
 	 * moment. */
-	sigprocmask(SIG_BLOCK, &set, NULL);
+	vrms_task_hold_signals();
 	rc = carry_out(steer, &course, error);
 	course_done(&course);
 	return rc < 0 ? rc : vrms_planning_refresh_lists(steer->options, error);

@@ -10,26 +10,6 @@
 
 enum { POLL_MS = 1000, FAILURES_MAX = 10 };
 
-sigset_t vrms_steering_signals(void)
-{
-	sigset_t set;
-
-	sigemptyset(&set);
-	sigaddset(&set, SIGINT);
-	sigaddset(&set, SIGTERM);
-	sigaddset(&set, SIGHUP);
-	return set;
-}
-
-int vrms_steering_pause(int64_t ms, struct vrms_error *error)
-{
-	const struct timespec time = {.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000};
-	const sigset_t set = vrms_steering_signals();
-
-	return sigtimedwait(&set, NULL, &time) > 0 ? vrms_error_set(error, -EINTR, "interrupted")
-						   : 0;
-}
-
 static bool has_migration(const struct vrms_cib *cib)
 {
 	for (int resource = 0; resource < vrms_cib_resource_count(cib); resource++) {
@@ -93,7 +73,7 @@ int vrms_steering_withdraw(int64_t timeout_ms, struct vrms_error *error)
 		if (rc == -EAGAIN && !was_quiet && vrms_deadline_has_passed(&deadline)) {
 			return -ETIMEDOUT;
 		}
-		if (vrms_steering_pause(POLL_MS, error) < 0) {
+		if (vrms_task_pause(POLL_MS, error) < 0) {
 			return -EINTR;
 		}
 	}

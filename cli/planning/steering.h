@@ -5,15 +5,7 @@
 #ifndef VRMS_CLI_PLANNING_STEERING_H
 #define VRMS_CLI_PLANNING_STEERING_H
 
-#include <signal.h>
-
 #include "cli/planning/context.h"
-
-/* Returns the signals that end a relocation, which blocks them. */
-sigset_t vrms_steering_signals(void);
-
-/* Sleeps.  Returns -EINTR if one of those signals is pending or arrives. */
-VRMS_MUST_CHECK int vrms_steering_pause(int64_t ms, struct vrms_error *error);
 
 /* Removes all move constraints from the running cluster after a failure, even if Pacemaker then
  * stops a resource.

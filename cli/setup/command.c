@@ -6,16 +6,13 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "cli/base/command.h"
 #include "cli/base/task.h"
-#include "cli/base/text_page.h"
 #include "cli/doctor/facts.h"
 #include "cli/doctor/print.h"
 #include "cli/setup/leave_cib.h"
 #include "cli/setup/setup.h"
 #include "cluster/devices.h"
 #include "cluster/gather.h"
-#include "common/confirm.h"
 #include "common/divert.h"
 #include "common/file.h"
 #include "common/format.h"
@@ -24,13 +21,12 @@
 #include "common/units.h"
 
 struct settings {
-	const char *beats, *tuning, *plan, *backups, *dry_run, *from, *write;
+	struct vrms_task_options common;
+	const char *beats, *tuning, *plan, *backups, *from, *write;
 	int64_t overcommit;
-	bool observe, change_over, undo, yes, json;
-	json_t *result; /* what --json prints, or NULL */
+	bool observe, change_over, undo;
 };
 
-static const char *const tools[] = {"crm", "pcs", NULL};
 static const char *const tunings[] = {"yes", "observe", "no", NULL};
 static const char *const plans[] = {"keep", "advise", NULL};
 
@@ -69,19 +65,10 @@ static const struct vrms_param options[] = {
     {.name = "undo",
      VRMS_FLAG_IN(struct settings, undo),
      .shortdesc = "undo the changes to the cluster and to this host"},
-    {.name = "yes",
-     VRMS_FLAG_IN(struct settings, yes),
-     .option = 'y',
-     .shortdesc = "make the changes without asking; optional features such as tuning stay off"},
-    {.name = "dry-run",
-     VRMS_STRING_IN(struct settings, dry_run),
-     .value = "TOOL",
-     .value_optional = true,
-     .choices = tools,
-     .shortdesc = "change nothing, and print the commands that would do the same"},
-    {.name = "json",
-     VRMS_FLAG_IN(struct settings, json),
-     .shortdesc = "print the steps and the result as JSON"},
+    VRMS_OPTION_YES_AS(
+	"make the changes without asking; optional features such as tuning stay off"),
+    VRMS_OPTION_DRY_RUN_SCRIPT,
+    VRMS_OPTION_JSON_AS("print the steps and the result as JSON"),
     {.name = "facts-from",
      VRMS_STRING_IN(struct settings, from),
      .value = "DIR",
@@ -92,18 +79,10 @@ static const struct vrms_param options[] = {
      .shortdesc = "with --facts-from, write the resulting CIB to this file"},
 };
 
-static bool is_dry_run(const struct settings *settings)
-{
-	return settings->dry_run != NULL || settings->from != NULL;
-}
-
-static bool may_ask(const struct settings *settings)
-{
-	return !settings->yes && !settings->json && !is_dry_run(settings) && isatty(STDIN_FILENO);
-}
-
 static const char *find_misuse(const struct settings *settings)
 {
+	const char *tool = settings->common.script_tool;
+
 	if (settings->observe + (settings->undo || settings->change_over) +
 		(settings->beats != NULL || settings->tuning != NULL || settings->plan != NULL ||
 		 settings->backups != NULL) >
@@ -118,8 +97,7 @@ static const char *find_misuse(const struct settings *settings)
 	if (settings->tuning != NULL && !vrms_setup_has_word("yes observe no", settings->tuning)) {
 		return "--tuning is yes, observe or no";
 	}
-	if (settings->dry_run != NULL && settings->dry_run[0] != '\0' &&
-	    !vrms_setup_has_word("crm pcs", settings->dry_run)) {
+	if (tool != NULL && tool[0] != '\0' && !vrms_setup_has_word("crm pcs", tool)) {
 		return "--dry-run prints lines of crm or of pcs";
 	}
 	if (settings->from != NULL) {
@@ -128,11 +106,10 @@ static const char *find_misuse(const struct settings *settings)
 	if (settings->write != NULL) {
 		return "--write needs --facts-from";
 	}
-	if (settings->dry_run == NULL &&
-	    (getenv("CIB_file") != NULL || getenv("CIB_shadow") != NULL)) {
+	if (tool == NULL && (getenv("CIB_file") != NULL || getenv("CIB_shadow") != NULL)) {
 		return "this host would be changed for a CIB in a file: add --dry-run";
 	}
-	return settings->dry_run == NULL && geteuid() != 0 ? "only root can set a host up" : NULL;
+	return tool == NULL && geteuid() != 0 ? "only root can set a host up" : NULL;
 }
 
 /* ---- the beat area */
@@ -141,12 +118,13 @@ static int plan_beats(struct vrms_setup *setup, const struct settings *settings)
 {
 	const char *typed = settings->beats;
 
-	if (typed == NULL && setup->beats == NULL && may_ask(settings)) {
-		typed = vrms_setup_ask(
-		    "Each host writes a sign of life to the heartbeat area: an empty "
-		    "LUN of 1 MiB or more, or a\n"
-		    "new file on shared storage, with the same path on all "
-		    "hosts.\nIts path (Enter for none): ");
+	if (typed == NULL && setup->beats == NULL && vrms_task_is_interactive(setup->task)) {
+		fputs("Each host writes a sign of life to the heartbeat area: an empty LUN of 1 "
+		      "MiB or more, or a\nnew file on shared storage, with the same path on all "
+		      "hosts.\n",
+		      stderr);
+		typed = vrms_task_prompt(setup->task, "Its path (Enter for none):");
+		typed = typed[0] != '\0' ? typed : NULL;
 	}
 	int rc = vrms_setup_choose_beats(setup, typed);
 
@@ -171,7 +149,7 @@ static void print_measured(const char *name, const json_t *host)
 	       vrms_field_int(tuning, "configured_ms"));
 }
 
-static int offer_tuning(struct vrms_setup *setup, const struct settings *settings)
+static int offer_tuning(struct vrms_setup *setup)
 {
 	struct vrms_replies hosts VRMS_CLEANUP(vrms_replies_done) = {0};
 	int rc = vrms_gather(&(struct vrms_question){"facts", NULL,
@@ -187,8 +165,7 @@ static int offer_tuning(struct vrms_setup *setup, const struct settings *setting
 	VRMS_EACH_REPLY (reply, &hosts) {
 		print_measured(reply->host, reply->answer);
 	}
-	if (!may_ask(settings) ||
-	    vrms_confirm("Let vrmsd shorten the token of the whole cluster?", false, NULL) < 0) {
+	if (!vrms_task_offer(setup->task, "Let vrmsd shorten the token of the whole cluster?")) {
 		puts("# This host asks for no shorter token until \"vrms tune yes\".");
 		return 0;
 	}
@@ -213,8 +190,8 @@ static void print_line(const char *before, const char *text)
 static void print_steps(const struct vrms_setup *setup, const struct settings *settings)
 {
 	bool has_only_pcs = access("/usr/sbin/crm", X_OK) < 0 && access("/usr/sbin/pcs", X_OK) == 0;
-	bool is_pcs = vrms_value_is(settings->dry_run, "pcs") ||
-		      (has_only_pcs && !vrms_value_is(settings->dry_run, "crm"));
+	bool is_pcs = vrms_value_is(settings->common.script_tool, "pcs") ||
+		      (has_only_pcs && !vrms_value_is(settings->common.script_tool, "crm"));
 	const char *why = "";
 	bool is_list =
 	    true; /* the steps of an undo or a change-over have no empty lines between them */
@@ -294,27 +271,24 @@ static void print_left(const struct vrms_setup *setup, const char *command, cons
 				   .text);
 }
 
-static void report_steps(const struct vrms_setup *setup, json_t *result)
-{
-	json_array_extend(json_object_get(result, "steps"), setup->steps);
-	json_array_extend(json_object_get(result, "notes"), setup->notes);
-	json_object_update(json_object_get(result, "effects"), setup->effects);
-}
-
 /* Prints the steps and asks for confirmation.  Returns 1 if they are to be applied, 0 after a dry
  * run, or a negative errno. */
 static int propose(struct vrms_setup *setup, const struct settings *settings)
 {
+	struct vrms_task *task = setup->task;
+
 	print_steps(setup, settings);
-	report_steps(setup, settings->result);
-	if (is_dry_run(settings)) {
+	json_array_extend(json_object_get(task->result, "steps"), setup->steps);
+	json_array_extend(json_object_get(task->result, "notes"), setup->notes);
+	json_object_update(json_object_get(task->result, "effects"), setup->effects);
+	if (task->options.dry_run) {
 		return settings->write == NULL
 			   ? 0
 			   : vrms_file_write(settings->write, setup->after, strlen(setup->after),
 					     0600, setup->error);
 	}
-	bool yes = settings->yes || json_array_size(setup->steps) == 0;
-	int rc = vrms_confirm("Make these changes?", yes, setup->error);
+	fflush(stdout);
+	int rc = json_array_size(setup->steps) > 0 ? vrms_task_ask(task, "Make these changes?") : 0;
 
 	return rc < 0 ? rc : 1;
 }
@@ -344,7 +318,7 @@ static int plan_cluster_undo(struct vrms_setup *setup, const struct settings *se
 		if (rc < 0) {
 			return rc;
 		}
-		rc = vrms_setup_restart(setup, is_dry_run(settings) ? setup->after : NULL);
+		rc = vrms_setup_restart(setup, setup->task->options.dry_run ? setup->after : NULL);
 		if (rc < 0) {
 			return rc;
 		}
@@ -419,7 +393,8 @@ static int offer_change_over(struct vrms_setup *setup, const struct settings *se
 	}
 	puts("\n# VMs can change over from VirtualDomain to ocf:vrms:VirtualMachine while they "
 	     "run.");
-	rc = may_ask(settings) ? vrms_setup_plan_change_over(setup, false) : -ECANCELED;
+	rc = vrms_task_is_interactive(setup->task) ? vrms_setup_plan_change_over(setup, false)
+						   : -ECANCELED;
 	if (rc == 0 && propose(setup, settings) > 0) {
 		return vrms_setup_apply_change_over(setup, false);
 	}
@@ -453,7 +428,7 @@ static int apply(struct vrms_setup *setup, const struct settings *settings)
 	bool offers = setup->tuning_observes && setup->beats != NULL && settings->tuning == NULL &&
 		      !vrms_remote_is_this_host();
 
-	rc = offers ? offer_tuning(setup, settings) : 0;
+	rc = offers ? offer_tuning(setup) : 0;
 	return rc == 0 && vrms_setup_can_change_over(setup->facts.cib)
 		   ? offer_change_over(setup, settings)
 		   : rc;
@@ -466,12 +441,12 @@ static int protect(struct vrms_setup *setup, const struct settings *settings)
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_setup_choose_plan(setup, settings->plan, may_ask(settings));
+	vrms_setup_choose_plan(setup, settings->plan);
 	rc = settings->from != NULL ? 0 : vrms_setup_plan_host(setup, settings->tuning);
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_setup_plan_backups(setup, settings->backups, may_ask(settings));
+	rc = vrms_setup_plan_backups(setup, settings->backups);
 	if (rc < 0) {
 		return rc;
 	}
@@ -523,16 +498,16 @@ static int check_cluster(struct vrms_setup *setup)
 	return 0;
 }
 
-static int set_up(const struct settings *settings, struct vrms_error *error)
+static int set_up(struct vrms_task *task, const struct settings *settings)
 {
-	struct vrms_setup setup VRMS_CLEANUP(vrms_setup_done) = {.error = error,
-								 .overcommit = settings->overcommit,
-								 .observe_only = settings->observe};
+	struct vrms_setup setup VRMS_CLEANUP(vrms_setup_done) = vrms_setup_begin(task);
 	const char *misuse = find_misuse(settings);
 
 	if (misuse != NULL) {
-		return vrms_error_set(error, -EINVAL, "%s", misuse);
+		return vrms_error_set(task->error, -EINVAL, "%s", misuse);
 	}
+	setup.overcommit = settings->overcommit;
+	setup.observe_only = settings->observe;
 	setup.facts.keeps_probes = settings->write != NULL;
 	int rc = vrms_setup_open(&setup, settings->from);
 
@@ -555,31 +530,27 @@ static int set_up(const struct settings *settings, struct vrms_error *error)
 	      : settings->observe   ? observe
 				    : protect)(&setup, settings);
 	if (rc >= 0) {
-		vrms_error_clear(error);
+		vrms_error_clear(task->error);
 	}
-	json_object_set(settings->result, "left", setup.left);
+	json_object_set(task->result, "left", setup.left);
 	return rc;
 }
 
-static int run_setup(const struct vrms_call *call, struct vrms_error *error)
+static int run_setup(struct vrms_task *task)
 {
-	struct settings *settings = call->settings;
-	json_auto_t *result = !settings->json
-				  ? NULL
-				  : json_pack("{s:b, s:[], s:[], s:{}}", "dry_run",
-					      is_dry_run(settings), "steps", "notes", "effects");
-	int saved = vrms_divert_begin(settings->json);
+	const struct settings *settings = task->settings;
 
-	settings->result = result;
-	int rc = set_up(settings, error);
+	task->options.dry_run |= settings->from != NULL;
+	task->result = json_pack("{s:b, s:[], s:[], s:{}}", "dry_run", task->options.dry_run,
+				 "steps", "notes", "effects");
+	int saved = vrms_divert_begin(task->options.json);
+	int rc = set_up(task, settings);
 
 	vrms_divert_end(saved);
-	if (result != NULL) {
-		json_object_update_new(result,
-				       json_pack("{s:b, s:o*}", "holds", rc == 0, "error",
-						 rc < 0 ? vrms_json_message("%s", error->text)
-							: NULL));
-		vrms_page_print_json(result, false);
+	json_object_set_new(task->result, "holds", json_boolean(rc == 0));
+	if (rc < 0) {
+		json_object_set_new(task->result, "error",
+				    vrms_json_message("%s", task->error->text));
 	}
 	return rc;
 }
@@ -588,9 +559,9 @@ const struct vrms_command *vrms_setup_rows(void)
 {
 	static const struct vrms_command rows[] = {
 	    {"setup", "", "protect this cluster's VMs: show the changes, ask, and make them",
-	     .details = "Run it on each host; see vrms-setup(8).", .options = options,
-	     .option_count = VRMS_COUNT_OF(options), .settings_bytes = sizeof(struct settings),
-	     .run = run_setup, .example = "vrms setup --dry-run\nvrms setup"},
+	     .details = "Run it on each host; see vrms-setup(8).",
+	     VRMS_OPTIONS(options, struct settings), VRMS_PLAIN_TASK(run_setup),
+	     .example = "vrms setup --dry-run\nvrms setup"},
 	    {0},
 	};
 

@@ -525,21 +525,21 @@ int vrms_setup_undo_host(struct vrms_setup *setup)
 				     : rc;
 }
 
-int vrms_setup_save_tuning(const char *word, struct vrms_error *error)
+int vrms_setup_save_tuning(struct vrms_task *task, const char *word)
 {
-	struct vrms_setup setup VRMS_CLEANUP(vrms_setup_done) = {.error = error};
+	struct vrms_setup setup VRMS_CLEANUP(vrms_setup_done) = vrms_setup_begin(task);
 	struct vrms_settings now VRMS_CLEANUP(vrms_settings_done) = {0};
 	int rc = vrms_setup_open_host(&setup);
 
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_settings_load(setup.conf_path, &now, error);
+	rc = vrms_settings_load(setup.conf_path, &now, task->error);
 	if (rc < 0) {
 		return rc;
 	}
 	if (now.trial) {
-		return vrms_error_set(error, -EPERM,
+		return vrms_error_set(task->error, -EPERM,
 				      "this host only watches: \"vrms setup\" ends the trial");
 	}
 	setup.conf_after = conf_set(setup.conf_before, "tuning", word);
@@ -547,22 +547,22 @@ int vrms_setup_save_tuning(const char *word, struct vrms_error *error)
 	if (rc < 0 || setup.daemon == 0) {
 		return rc;
 	}
-	return kill(setup.daemon, SIGHUP) < 0 ? vrms_error_errno(error, -errno, "vrmsd") : 1;
+	return kill(setup.daemon, SIGHUP) < 0 ? vrms_error_errno(task->error, -errno, "vrmsd") : 1;
 }
 
-int vrms_setup_forget_host(struct vrms_error *error)
+int vrms_setup_forget_host(struct vrms_task *task)
 {
-	struct vrms_setup setup VRMS_CLEANUP(vrms_setup_done) = {.error = error};
+	struct vrms_setup setup VRMS_CLEANUP(vrms_setup_done) = vrms_setup_begin(task);
 	int rc = vrms_setup_open_host(&setup);
 
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_error_clear(error);
+	vrms_error_clear(task->error);
 	if (setup.record == NULL) {
 		return 0;
 	}
 	setup.conf_after = conf_undo(setup.conf_before);
 	rc = save_conf(&setup);
-	return rc < 0 ? rc : remove_file(RECORD, error);
+	return rc < 0 ? rc : remove_file(RECORD, task->error);
 }

@@ -3,12 +3,11 @@
 #include <errno.h>
 #include <unistd.h>
 
-#include "cli/base/command.h"
+#include "cli/base/task.h"
 #include "cli/setup/leave_cib.h"
 #include "cli/setup/setup.h"
 #include "common/alloc.h"
 #include "common/child.h"
-#include "common/format.h"
 #include "common/host.h"
 #include "lvm/group.h"
 #include "pacemaker/cib_change.h"
@@ -16,12 +15,6 @@
 #include "quorum/api/ipc.h"
 
 enum { IDLE_S = 600, PROGRAM_MS = 660000 };
-
-#define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
-
-struct settings {
-	bool dry_run;
-};
 
 static int run_program(const char *const *argv, struct vrms_error *error)
 {
@@ -141,7 +134,7 @@ static int take_step(const struct vrms_leave_step *step, bool dry_run, char **ci
 	int rc = 0;
 
 	if (probes && vrms_leave_is_paused(*cib)) {
-		rc = run_program(WORDS("crm_resource", "--refresh"), error);
+		rc = run_program(VRMS_ARGV("crm_resource", "--refresh"), error);
 	}
 	if (rc == 0) {
 		rc = vrms_cib_commit(&commit, error);
@@ -174,7 +167,7 @@ static int take_steps(bool is_whole, bool dry_run, char **cib, struct vrms_error
 	size_t count = is_whole ? VRMS_COUNT_OF(all_steps) : 1;
 
 	if (is_whole && strstr(*cib, "type=\"VirtualMachine\"") != NULL &&
-	    run_program(WORDS("crm_resource", "--show-metadata", "ocf:heartbeat:VirtualDomain"),
+	    run_program(VRMS_ARGV("crm_resource", "--show-metadata", "ocf:heartbeat:VirtualDomain"),
 			error) < 0) {
 		return vrms_error_set(error, -ENOENT,
 				      "ocf:heartbeat:VirtualDomain is missing: install "
@@ -239,25 +232,23 @@ static int leave_cluster(bool is_whole, bool dry_run, struct vrms_error *error)
 /* ---- this host */
 
 /* Prints the command and runs it.  If it fails, this prints the reason and returns false. */
-static bool print_and_run(const char *const *argv, bool dry_run)
+static bool print_and_run(struct vrms_task *task, const char *const *argv)
 {
 	struct vrms_error why = {""};
 
-	for (size_t i = 0; argv[i] != NULL; i++) {
-		vrms_shell_print(argv[i], stdout);
-		putchar(argv[i + 1] != NULL ? ' ' : '\n');
-	}
-	if (!dry_run && run_program(argv, &why) < 0) {
+	vrms_task_print_command(task, argv);
+	if (!task->options.dry_run && run_program(argv, &why) < 0) {
 		printf("left to you: %s\n", why.text);
 		return false;
 	}
 	return true;
 }
 
-static bool switch_off(const char *unit, bool dry_run)
+static bool switch_off(struct vrms_task *task, const char *unit)
 {
-	return !vrms_host_has_systemd() || run_program(WORDS("systemctl", "cat", unit), NULL) < 0 ||
-	       print_and_run(WORDS("systemctl", "disable", "--now", unit), dry_run);
+	return !vrms_host_has_systemd() ||
+	       run_program(VRMS_ARGV("systemctl", "cat", unit), NULL) < 0 ||
+	       print_and_run(task, VRMS_ARGV("systemctl", "disable", "--now", unit));
 }
 
 /* Returns true if no vrmsd runs.  One that systemd has not started cannot be stopped here, so it is
@@ -277,10 +268,10 @@ static bool is_daemon_gone(void)
 
 /* Releases the backup bitmaps of the VMs that run on this host.  A VM that is only defined here may
  * have its images open on another host. */
-static bool release_bitmaps(bool dry_run)
+static bool release_bitmaps(struct vrms_task *task)
 {
 	struct vrms_child_result list VRMS_CLEANUP(vrms_child_result_done) = {0};
-	const struct vrms_child_spec spec = {.argv = WORDS("virsh", "list", "--name"),
+	const struct vrms_child_spec spec = {.argv = VRMS_ARGV("virsh", "list", "--name"),
 					     .timeout_ms = PROGRAM_MS};
 	struct vrms_error why = {""};
 	bool is_done = true;
@@ -298,65 +289,64 @@ static bool release_bitmaps(bool dry_run)
 	for (char *rest, *vm = strtok_r(list.output, "\n", &rest); vm != NULL;
 	     vm = strtok_r(NULL, "\n", &rest)) {
 		is_done =
-		    print_and_run(WORDS("vrms-backup", "release", "--", vm), dry_run) && is_done;
+		    print_and_run(task, VRMS_ARGV("vrms-backup", "release", "--", vm)) && is_done;
 	}
 	return is_done;
 }
 
-static int leave_host(bool dry_run, struct vrms_error *error)
+static int leave_host(struct vrms_task *task)
 {
-	if (!dry_run && geteuid() != 0) {
-		return vrms_error_set(error, -EPERM, "only root can stop this host's services");
+	if (!task->options.dry_run && geteuid() != 0) {
+		return vrms_error_set(task->error, -EPERM,
+				      "only root can stop this host's services");
 	}
-	bool is_done = switch_off("vrms-backup.timer", dry_run);
+	bool is_done = switch_off(task, "vrms-backup.timer");
 
-	is_done = switch_off("vrms-backup.service", dry_run) && is_done;
-	is_done = release_bitmaps(dry_run) && is_done;
-	is_done = switch_off("vrmsd.service", dry_run) && is_done;
-	if (!dry_run && !is_daemon_gone()) {
+	is_done = switch_off(task, "vrms-backup.service") && is_done;
+	is_done = release_bitmaps(task) && is_done;
+	is_done = switch_off(task, "vrmsd.service") && is_done;
+	if (!task->options.dry_run && !is_daemon_gone()) {
 		return VRMS_EXIT_NOT_SO;
 	}
-	int rc = dry_run ? 0 : vrms_setup_forget_host(error);
+	int rc = task->options.dry_run ? 0 : vrms_setup_forget_host(task);
 
 	return rc < 0 ? rc : is_done ? VRMS_EXIT_OK : VRMS_EXIT_NOT_SO;
 }
 
-static int run_leave(const struct vrms_call *call, struct vrms_error *error)
+static int run_leave(struct vrms_task *task)
 {
-	const struct settings *settings = call->settings;
-	const char *what = call->argv[0];
+	const char *what = task->args[0];
 	bool is_host = strcmp(what, "host") == 0, is_whole = strcmp(what, "cluster") == 0;
 
 	if (!is_host && !is_whole && strcmp(what, "fencing") != 0) {
-		return vrms_error_set(error, -EINVAL, "'%s' is not host, fencing or cluster", what);
+		return vrms_error_set(task->error, -EINVAL, "'%s' is not host, fencing or cluster",
+				      what);
 	}
 	if ((is_host || is_whole) && vrms_vg_is_any()) {
 		return vrms_error_set(
-		    error, -EBUSY,
+		    task->error, -EBUSY,
 		    "no other agent activates volumes: move those disks into files and give the "
 		    "groups up (vrms storage list); see vrms-leave(8)");
 	}
-	if (settings->dry_run) {
+	if (task->options.dry_run) {
 		puts("a dry run; these would be the steps:");
 	}
-	return is_host ? leave_host(settings->dry_run, error)
-		       : leave_cluster(is_whole, settings->dry_run, error);
+	return is_host ? leave_host(task)
+		       : leave_cluster(is_whole, task->options.dry_run, task->error);
 }
 
 const struct vrms_command *vrms_leave_rows(void)
 {
 	static const struct vrms_param options[] = {
-	    {.name = "dry-run",
-	     VRMS_FLAG_IN(struct settings, dry_run),
-	     .shortdesc = "show what would be done, and change nothing"},
+	    VRMS_OPTION_DRY_RUN,
 	};
 	static const struct vrms_command rows[] = {
 	    {"leave", "host|fencing|cluster",
 	     "remove VRMS from the cluster while the VMs keep running",
 	     .details = "First run \"vrms leave host\" on every host, and then \"vrms leave "
 			"cluster\" once. See vrms-leave(8).",
-	     .run = run_leave, .example = "vrms leave host --dry-run", .options = options,
-	     .option_count = VRMS_COUNT_OF(options), .settings_bytes = sizeof(struct settings)},
+	     VRMS_PLAIN_TASK(run_leave), .example = "vrms leave host --dry-run",
+	     VRMS_COMMON_OPTIONS(options)},
 	    {NULL},
 	};
 

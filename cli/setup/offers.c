@@ -9,7 +9,6 @@
 #include "cli/doctor/print.h"
 #include "cli/domain/backups.h"
 #include "cli/setup/setup.h"
-#include "common/confirm.h"
 #include "common/host.h"
 #include "common/ini.h"
 #include "common/printable.h"
@@ -27,7 +26,7 @@ static bool is_open(const struct vrms_setup *setup, const char *answer)
 	return answer == NULL && (hosts == NULL || vrms_setup_has_word(hosts, setup->host));
 }
 
-void vrms_setup_choose_plan(struct vrms_setup *setup, const char *typed, bool may_ask)
+void vrms_setup_choose_plan(struct vrms_setup *setup, const char *typed)
 {
 	setup->plan = typed ?: vrms_cib_property(setup->facts.cib, VRMS_SETUP_PLAN);
 	if (!vrms_setup_has_word("keep advise", setup->plan ?: "")) {
@@ -36,12 +35,11 @@ void vrms_setup_choose_plan(struct vrms_setup *setup, const char *typed, bool ma
 	if (!is_open(setup, setup->plan) || vrms_setup_conf_has(setup, "plan")) {
 		return;
 	}
-	if (may_ask &&
-	    vrms_confirm(
+	if (vrms_task_offer(
+		setup->task,
 		"vrmsd can keep the fail-over lists current, so that each new VM gets one. It "
 		"then\n"
-		"also migrates VMs where one that has failed over finds no room. Allow that?",
-		false, NULL) == 0) {
+		"also migrates VMs where one that has failed over finds no room. Allow that?")) {
 		setup->plan = "keep";
 	} else {
 		vrms_setup_note(setup,
@@ -84,11 +82,12 @@ static const char *ask_repository(struct vrms_setup *setup)
 		const char *question =
 		    VRMS_SETUP_TEXT("Take scheduled backups into %s?", vrms_printable(known).text);
 
-		return vrms_confirm(question, false, NULL) == 0 ? known : NULL;
+		return vrms_task_offer(setup->task, question) ? known : NULL;
 	}
-	return vrms_setup_ask(
-	    "Scheduled backups need a repository: a directory on shared storage, with the same\n"
-	    "path on all hosts. Its path (Enter for no backups): ");
+	fputs("Scheduled backups need a repository: a directory on shared storage, with the same\n",
+	      stderr);
+	text = vrms_task_prompt(setup->task, "path on all hosts. Its path (Enter for no backups):");
+	return text[0] != '\0' ? text : NULL;
 }
 
 static bool is_empty(const char *folder)
@@ -188,7 +187,7 @@ static void plan_timer(struct vrms_setup *setup)
 	}
 }
 
-int vrms_setup_plan_backups(struct vrms_setup *setup, const char *typed, bool may_ask)
+int vrms_setup_plan_backups(struct vrms_setup *setup, const char *typed)
 {
 	const char *recorded = vrms_cib_property(setup->facts.cib, VRMS_SETUP_BACKUPS);
 	const char *path = typed ?: recorded;
@@ -200,7 +199,7 @@ int vrms_setup_plan_backups(struct vrms_setup *setup, const char *typed, bool ma
 	}
 	if (is_open(setup, path) && !has_timer() &&
 	    vrms_setup_shell("command -v vrms-backup", NULL) == 0) {
-		path = may_ask ? ask_repository(setup) : NULL;
+		path = vrms_task_is_interactive(setup->task) ? ask_repository(setup) : NULL;
 		if (path == NULL) {
 			vrms_setup_note(setup, "No timer takes scheduled backups before \"vrms "
 					       "setup --backups FOLDER\".");

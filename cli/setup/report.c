@@ -11,16 +11,15 @@
 #include "cli/doctor/facts.h"
 #include "cli/setup/setup.h"
 #include "common/printable.h"
-#include "cli/base/text_page.h"
 #include "common/alloc.h"
 #include "common/file.h"
 
 enum { ANSWER_MS = 60000 };
 
 struct settings {
+	struct vrms_task_options common;
 	struct vrms_texts files;
 	const char *html, *from;
-	bool json;
 };
 
 /* For each kind of failure, these are the checks whose findings mean that VMs would stay down or be
@@ -204,20 +203,20 @@ static int write_html(const json_t *report, const char *path, struct vrms_error 
 	return vrms_file_write(path, text, size, 0644, error);
 }
 
-static int run_report(const struct vrms_call *call, struct vrms_error *error)
+static int run_report(struct vrms_task *task)
 {
-	const struct settings *settings = call->settings;
+	const struct settings *settings = task->settings;
 	struct vrms_doctor_facts facts VRMS_CLEANUP(vrms_facts_done) = {0};
 	json_auto_t *digests = json_array();
 	json_auto_t *report = json_pack("{s:[], s:{}, s:[], s:[], s:[], s:[]}", "hosts", "unread",
 					"vm_failures", "not_survived", "no_backup", "findings");
-	int rc = collect(settings, digests, json_object_get(report, "unread"), error);
+	int rc = collect(settings, digests, json_object_get(report, "unread"), task->error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	rc = settings->from != NULL ? vrms_facts_load(&facts, settings->from, error)
-				    : vrms_facts_gather(&facts, error);
+	rc = settings->from != NULL ? vrms_facts_load(&facts, settings->from, task->error)
+				    : vrms_facts_gather(&facts, task->error);
 	if (rc < 0) {
 		return rc;
 	}
@@ -226,7 +225,7 @@ static int run_report(const struct vrms_call *call, struct vrms_error *error)
 	vrms_field_set_text(report, "cluster", vrms_field_text(ring, "totem.cluster_name"));
 	add_hosts(report, digests, &facts);
 	if (vrms_field_int(report, "configured_ms") == 0) {
-		return vrms_error_set(error, -ENODATA,
+		return vrms_error_set(task->error, -ENODATA,
 				      "in these journals vrmsd has never reached corosync");
 	}
 	add_findings(report, &facts);
@@ -234,17 +233,16 @@ static int run_report(const struct vrms_call *call, struct vrms_error *error)
 	rc = vrms_setup_report_replay(digests,
 				      (int)MAX(json_array_size(json_object_get(ring, "nodes")),
 					       json_array_size(digests)),
-				      report, error);
+				      report, task->error);
 	if (rc < 0) {
 		return rc;
 	}
-	rc = settings->html != NULL ? write_html(report, settings->html, error) : 0;
+	rc = settings->html != NULL ? write_html(report, settings->html, task->error) : 0;
 	if (rc < 0) {
 		return rc;
 	}
-	if (settings->json) {
-		vrms_page_print_json(report, false);
-	} else {
+	task->result = json_incref(report);
+	if (!task->options.json) {
 		vrms_setup_report_print(report);
 	}
 	return 0;
@@ -257,7 +255,7 @@ const struct vrms_command *vrms_setup_report_rows(void)
 	     VRMS_STRING_IN(struct settings, html),
 	     .value = "FILE",
 	     .shortdesc = "also write the report as a web page into this file"},
-	    {.name = "json", VRMS_FLAG_IN(struct settings, json), .shortdesc = "print JSON"},
+	    VRMS_OPTION_JSON,
 	    {.name = "file",
 	     VRMS_LIST_IN(struct settings, files),
 	     .value = "JOURNAL",
@@ -269,9 +267,9 @@ const struct vrms_command *vrms_setup_report_rows(void)
 		 "report on a directory of \"vrms doctor --facts-to\", not on the running cluster"},
 	};
 	static const struct vrms_command rows[] = {
-	    {"report", "", "show what a trial of VRMS has found", .options = options,
-	     .option_count = VRMS_COUNT_OF(options), .settings_bytes = sizeof(struct settings),
-	     .run = run_report, .example = "vrms report --html trial.html"},
+	    {"report", "", "show what a trial of VRMS has found",
+	     VRMS_OPTIONS(options, struct settings), VRMS_PLAIN_TASK(run_report),
+	     .example = "vrms report --html trial.html"},
 	    {0},
 	};
 

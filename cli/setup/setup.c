@@ -2,7 +2,6 @@
 #include "cli/setup/setup.h"
 
 #include <ctype.h>
-#include <limits.h>
 #include <malloc.h>
 
 #include "cli/doctor/facts.h"
@@ -16,8 +15,17 @@ struct vrms_check_ctx *vrms_setup_pool(void)
 {
 	static struct vrms_check_ctx pool;
 
-	pool.texts = pool.texts ?: json_array();
 	return &pool;
+}
+
+struct vrms_setup vrms_setup_begin(struct vrms_task *task)
+{
+	vrms_setup_pool()->texts = task->owned;
+	return (struct vrms_setup){.task = task,
+				   .error = task->error,
+				   .steps = vrms_task_own(task, json_array()),
+				   .notes = vrms_task_own(task, json_array()),
+				   .left = vrms_task_own(task, json_array())};
 }
 
 static bool is_looking_for_ring(void)
@@ -45,9 +53,6 @@ int vrms_setup_open(struct vrms_setup *setup, const char *folder)
 	/* Setup parses and frees the CIB many times.  glibc would spend a fifth of that time on
 	 * merging its fast bins: mallopt(3). */
 	(void)mallopt(M_MXFAST, 0);
-	setup->steps = json_array();
-	setup->notes = json_array();
-	setup->left = json_array();
 	int rc =
 	    folder != NULL ? vrms_facts_load(&setup->facts, folder, setup->error) : gather(setup);
 
@@ -88,12 +93,9 @@ int vrms_setup_restart(struct vrms_setup *setup, const char *cib)
 
 void vrms_setup_done(struct vrms_setup *setup)
 {
-	json_t *all[] = {setup->findings, setup->steps, setup->notes,
-			 setup->effects,  setup->left,  setup->record};
-
-	for (size_t i = 0; i < VRMS_COUNT_OF(all); i++) {
-		json_decref(all[i]);
-	}
+	json_decref(setup->findings);
+	json_decref(setup->effects);
+	json_decref(setup->record);
 	vrms_facts_done(&setup->facts);
 }
 
@@ -125,18 +127,6 @@ bool vrms_setup_has_word(const char *words, const char *word)
 		at += length;
 	}
 	return false;
-}
-
-const char *vrms_setup_ask(const char *question)
-{
-	char line[PATH_MAX];
-
-	fflush(stdout);
-	fputs(question, stderr);
-	if (fgets(line, sizeof(line), stdin) == NULL || line[0] == '\n') {
-		return NULL;
-	}
-	return VRMS_SETUP_TEXT("%.*s", (int)strcspn(line, "\n"), line);
 }
 
 bool vrms_setup_is_plain_path(const char *path)

@@ -9,17 +9,19 @@
 #ifndef VRMS_CLI_SETUP_SETUP_H
 #define VRMS_CLI_SETUP_SETUP_H
 
+#include "cli/base/task.h"
 #include "cli/doctor/check.h"
 #include "cli/setup/ids.h"
 
-/* Setup builds many short texts, and runs once in a process.  They are therefore kept in one pool
- * that is never freed.  The macros are vrms_check_text(), _shell() and _xml() on that pool. */
+/* Setup builds many short texts, and runs once in a process.  The macros are vrms_check_text(),
+ * _shell() and _xml() on a context that hands its texts to the task of vrms_setup_begin(). */
 struct vrms_check_ctx *vrms_setup_pool(void);
 #define VRMS_SETUP_TEXT(...)    vrms_check_text(vrms_setup_pool(), __VA_ARGS__)
 #define VRMS_SETUP_SHELL(...)   vrms_check_shell(vrms_setup_pool(), __VA_ARGS__)
 #define VRMS_SETUP_XML(element) vrms_check_xml(vrms_setup_pool(), element)
 
 struct vrms_setup {
+	struct vrms_task *task;
 	struct vrms_doctor_facts facts;
 	const json_t *ring; /* corosync.conf as most hosts have it, or NULL */
 	struct vrms_error *error;
@@ -53,8 +55,11 @@ struct vrms_setup {
 
 /* ---- setup.c */
 
+/* Returns the empty state of a run.  The task owns all texts that setup makes from now on. */
+struct vrms_setup vrms_setup_begin(struct vrms_task *task);
+
 /* Collects the facts and runs the doctor's checks.  If `folder` is not NULL, the facts come from
- * that folder of "vrms doctor --facts-to" and not from the cluster.  setup->error must be set.
+ * that folder of "vrms doctor --facts-to" and not from the cluster.
  * Call vrms_setup_done() even after a failure. */
 VRMS_MUST_CHECK int vrms_setup_open(struct vrms_setup *setup, const char *folder);
 void vrms_setup_done(struct vrms_setup *setup);
@@ -74,9 +79,6 @@ void vrms_setup_note(struct vrms_setup *setup, const char *text);
 /* Returns true if a list that is separated by spaces contains the word, in any case.  `words` may
  * be NULL. */
 bool vrms_setup_has_word(const char *words, const char *word);
-
-/* Returns the line that the administrator types, or NULL for an empty one. */
-const char *vrms_setup_ask(const char *question);
 
 /* Returns true if the path can stand as it is in the CIB and in a settings file. */
 bool vrms_setup_is_plain_path(const char *path);
@@ -129,9 +131,8 @@ VRMS_MUST_CHECK int vrms_setup_plan_cluster_undo(struct vrms_setup *setup);
 /* ---- offers.c: `typed` is the option's value or NULL.  Without it the answer that the CIB records
  * counts.  Without that, the administrator is asked or gets a note. */
 
-void vrms_setup_choose_plan(struct vrms_setup *setup, const char *typed, bool may_ask);
-VRMS_MUST_CHECK int vrms_setup_plan_backups(struct vrms_setup *setup, const char *typed,
-					    bool may_ask);
+void vrms_setup_choose_plan(struct vrms_setup *setup, const char *typed);
+VRMS_MUST_CHECK int vrms_setup_plan_backups(struct vrms_setup *setup, const char *typed);
 
 /* ---- change_over.c: with `is_back`, the VMs that were changed over get VirtualDomain again. */
 
@@ -175,10 +176,10 @@ VRMS_MUST_CHECK int vrms_setup_undo_host(struct vrms_setup *setup);
 
 /* Writes the setting "tuning" into vrmsd.conf, and lets a running vrmsd read the file again.
  * Returns 1 if a vrmsd runs, 0 if none does, or a negative errno. */
-VRMS_MUST_CHECK int vrms_setup_save_tuning(const char *word, struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_setup_save_tuning(struct vrms_task *task, const char *word);
 
 /* Removes setup's lines from vrmsd.conf and deletes this host's record.  vrmsd must not be running.
  */
-VRMS_MUST_CHECK int vrms_setup_forget_host(struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_setup_forget_host(struct vrms_task *task);
 
 #endif

@@ -6,16 +6,17 @@
 #ifndef VRMS_CLI_STATUS_COMMANDS_H
 #define VRMS_CLI_STATUS_COMMANDS_H
 
-#include "cli/base/command.h"
+#include "cli/base/task.h"
 
 struct vrms_status_options {
-	bool json, follow, nagios, read_only, storage;
+	struct vrms_task_options common;
+	bool follow, nagios, read_only, storage;
 	const char *html, *state;
 	int64_t since_ms; /* how far to look back; -1: no limit */
 	struct vrms_texts files;
 };
 
-vrms_command_run vrms_command_status, vrms_command_failovers, vrms_command_node_list,
+vrms_task_work vrms_command_status, vrms_command_failovers, vrms_command_node_list,
     vrms_command_node_show, vrms_command_top, vrms_command_checkup,
     vrms_command_compare_definitions, vrms_command_take_up_edits;
 

@@ -69,27 +69,26 @@ static int take_up_and_record(json_t *edited, struct vrms_error *error)
 	return rc;
 }
 
-int vrms_command_take_up_edits(const struct vrms_call *call, struct vrms_error *error)
+int vrms_command_take_up_edits(struct vrms_task *task)
 {
 	json_auto_t *none = json_object(), *own = NULL;
 
-	(void)call;
 	alarm(COMPARE_S);
-	int rc = vrms_sync_answer(vrms_definitions_peers(), none, &own, error);
+	int rc = vrms_sync_answer(vrms_definitions_peers(), none, &own, task->error);
 	json_t *edited = json_object_get(own, "edited");
 
-	return rc < 0 || json_object_size(edited) == 0 ? rc : take_up_and_record(edited, error);
+	return rc < 0 || json_object_size(edited) == 0 ? rc
+						       : take_up_and_record(edited, task->error);
 }
 
 /* vrmsd logs as a warning whatever this command writes to VRMS_VM_SOCKET_FD
  * (quorum/daemon/daemon_jobs.h). */
-int vrms_command_compare_definitions(const struct vrms_call *call, struct vrms_error *error)
+int vrms_command_compare_definitions(struct vrms_task *task)
 {
 	json_auto_t *edited = json_object();
 	struct vrms_error why, why_not_taken;
 
-	(void)call;
-	(void)error;
+	(void)task;
 	alarm(COMPARE_S);
 	bool is_quorate = vrms_definitions_check_quorum(&why) == 0;
 	int others = vrms_sync_compare(vrms_definitions_peers(), is_quorate, edited, &why);

@@ -112,12 +112,12 @@ static void print(const json_t *timelines, json_t *unread)
 	vrms_page_print(&page);
 }
 
-int vrms_command_failovers(const struct vrms_call *call, struct vrms_error *error)
+int vrms_command_failovers(struct vrms_task *task)
 {
-	const struct vrms_status_options *options = call->settings;
+	const struct vrms_status_options *options = task->settings;
 	json_auto_t *observations = json_array(), *unread = json_object();
-	int rc = options->files.count > 0 ? read_files(&options->files, observations, error)
-					  : ask_members(observations, unread, error);
+	int rc = options->files.count > 0 ? read_files(&options->files, observations, task->error)
+					  : ask_members(observations, unread, task->error);
 
 	if (rc < 0) {
 		return rc;
@@ -130,9 +130,8 @@ int vrms_command_failovers(const struct vrms_call *call, struct vrms_error *erro
 		   (int64_t)time(NULL) * 1000 - options->since_ms) {
 		json_array_remove(timelines, 0);
 	}
-	if (options->json) {
-		vrms_page_print_json(all, false);
-	} else {
+	task->result = json_incref(all);
+	if (!task->options.json) {
 		print(timelines, unread);
 	}
 	return VRMS_EXIT_OK;

@@ -31,16 +31,14 @@ static void add_problems(struct vrms_page *page, const json_t *status, const jso
 	}
 }
 
-int vrms_command_node_list(const struct vrms_call *call, struct vrms_error *error)
+int vrms_command_node_list(struct vrms_task *task)
 {
-	const struct vrms_status_options *options = call->settings;
 	struct vrms_page page VRMS_CLEANUP(vrms_page_done) = vrms_page_open();
 	json_auto_t *status = NULL;
-	int rc = vrms_snapshot_take(NULL, &status, error);
+	int rc = vrms_snapshot_take(NULL, &status, task->error);
 
-	if (rc == 0 && options->json) {
-		vrms_page_print_json(json_object_get(status, "hosts"), false);
-	} else if (rc == 0) {
+	task->result = json_incref(json_object_get(status, "hosts"));
+	if (rc == 0 && !task->options.json) {
 		vrms_screen_hosts(&page, json_object_get(status, "hosts"), INT_MAX);
 		add_problems(&page, status, NULL);
 		vrms_page_print(&page);
@@ -146,16 +144,15 @@ static json_t *find_host(const json_t *hosts, const char *name, struct vrms_erro
 	return NULL;
 }
 
-int vrms_command_node_show(const struct vrms_call *call, struct vrms_error *error)
+int vrms_command_node_show(struct vrms_task *task)
 {
-	const struct vrms_status_options *options = call->settings;
 	json_auto_t *status = NULL, *vms = json_array();
-	int rc = vrms_snapshot_take(NULL, &status, error);
+	int rc = vrms_snapshot_take(NULL, &status, task->error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	json_t *host = find_host(json_object_get(status, "hosts"), call->argv[0], error);
+	json_t *host = find_host(json_object_get(status, "hosts"), task->args[0], task->error);
 
 	if (host == NULL) {
 		return -ENOENT;
@@ -169,9 +166,8 @@ int vrms_command_node_show(const struct vrms_call *call, struct vrms_error *erro
 	if (!vrms_field_true(host, "remote")) {
 		find_links(host, json_object_get(status, "hosts"));
 	}
-	if (options->json) {
-		vrms_page_print_json(host, false);
-	} else {
+	task->result = json_incref(host);
+	if (!task->options.json) {
 		print_host(status, host);
 	}
 	return VRMS_EXIT_OK;

@@ -109,23 +109,22 @@ static int print_nagios_line(void)
 	return code;
 }
 
-int vrms_command_checkup(const struct vrms_call *call, struct vrms_error *error)
+int vrms_command_checkup(struct vrms_task *task)
 {
 	if (geteuid() != 0) {
-		return vrms_error_set(error, -EPERM, "only root's findings are kept");
+		return vrms_error_set(task->error, -EPERM, "only root's findings are kept");
 	}
 	/* This process shares vrmsd's memory limit, so the OOM killer must choose it first:
 	 * proc(5). */
 	FILE *score = fopen("/proc/self/oom_score_adj", "we");
 
-	(void)call;
 	if (score != NULL) {
 		fputs("1000", score);
 		fclose(score);
 	}
 	alarm(CHECKUP_S);
 	json_decref(vrms_repository_status(VRMS_REPOSITORY_UNCACHED));
-	return vrms_checkup_run(error);
+	return vrms_checkup_run(task->error);
 }
 
 /* The page is read later and elsewhere, so it is worth waiting for the doctor's checks and the
@@ -148,34 +147,36 @@ static int write_page(const char *path, struct vrms_error *error)
 	return rc < 0 ? rc : vrms_field_true(status, "quorate") ? VRMS_EXIT_OK : VRMS_EXIT_NOT_SO;
 }
 
-int vrms_command_status(const struct vrms_call *call, struct vrms_error *error)
+int vrms_command_status(struct vrms_task *task)
 {
-	const struct vrms_status_options *options = call->settings;
+	const struct vrms_status_options *options = task->settings;
 	json_auto_t *status = NULL;
 
-	if (options->storage && (!options->json || options->follow)) {
-		return vrms_error_set(error, -EINVAL, "--storage needs --json, without --follow");
+	if (options->storage && (!task->options.json || options->follow)) {
+		return vrms_error_set(task->error, -EINVAL,
+				      "--storage needs --json, without --follow");
 	}
 	/* Pacemaker's programs read the file of this variable instead of the cluster's CIB. */
 	if (options->state != NULL &&
 	    (access(options->state, R_OK) < 0 || setenv("CIB_file", options->state, true) < 0)) {
-		return vrms_error_errno(error, -errno, "%s", options->state);
+		return vrms_error_errno(task->error, -errno, "%s", options->state);
 	}
 	if (options->html != NULL) {
-		return options->json || options->follow || options->nagios
-			   ? vrms_error_set(error, -EINVAL, "--html goes with no other option")
-			   : write_page(options->html, error);
+		return task->options.json || options->follow || options->nagios
+			   ? vrms_error_set(task->error, -EINVAL,
+					    "--html goes with no other option")
+			   : write_page(options->html, task->error);
 	}
 	if (options->nagios) {
-		return options->json || options->follow
-			   ? vrms_error_set(error, -EINVAL,
+		return task->options.json || options->follow
+			   ? vrms_error_set(task->error, -EINVAL,
 					    "--nagios goes with neither --json nor --follow")
 			   : print_nagios_line();
 	}
 	if (options->follow) {
-		return follow(options->json, error);
+		return follow(task->options.json, task->error);
 	}
-	int rc = vrms_snapshot_take(NULL, &status, error);
+	int rc = vrms_snapshot_take(NULL, &status, task->error);
 
 	if (rc < 0) {
 		return rc;
@@ -183,9 +184,8 @@ int vrms_command_status(const struct vrms_call *call, struct vrms_error *error)
 	if (options->storage) {
 		vrms_equipment_add_storage(status);
 	}
-	if (options->json) {
-		vrms_page_print_json(status, false);
-	} else {
+	task->result = json_incref(status);
+	if (!task->options.json) {
 		print(status);
 	}
 	return vrms_field_true(status, "quorate") ? VRMS_EXIT_OK : VRMS_EXIT_NOT_SO;

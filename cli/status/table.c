@@ -35,21 +35,20 @@ static const struct vrms_param options[] = {
      .value = "FILE",
      .later = true,
      .shortdesc = "show a saved CIB, not that of the running cluster"},
-    {.name = "json", VRMS_FLAG_IN(struct vrms_status_options, json), .shortdesc = "print JSON"},
+    VRMS_OPTION_JSON,
 };
 
-#define OPTIONS(names)                                              \
-	.options = options, .option_count = VRMS_COUNT_OF(options), \
-	.settings_bytes = sizeof(struct vrms_status_options), .takes = names
+#define OPTIONS(names) VRMS_OPTIONS(options, struct vrms_status_options), .takes = names
 
 static const struct vrms_command *node_rows(void)
 {
 	static const struct vrms_command rows[] = {
 	    {"list", "",
 	     "list the hosts with their state, their load, and what their loss would cost",
-	     .run = vrms_command_node_list, OPTIONS("json"), .example = "vrms node list"},
+	     VRMS_PLAIN_TASK(vrms_command_node_list), OPTIONS("json"), .example = "vrms node list"},
 	    {"show", "HOST", "show a host's load, its links, the token that it needs, and its VMs",
-	     .run = vrms_command_node_show, OPTIONS("json"), .example = "vrms node show kvm2"},
+	     VRMS_PLAIN_TASK(vrms_command_node_show), OPTIONS("json"),
+	     .example = "vrms node show kvm2"},
 	    {NULL},
 	};
 
@@ -61,20 +60,21 @@ const struct vrms_command *vrms_status_rows(void)
 	static vrms_command_rows *const node_parts[] = {node_rows, vrms_node_change_rows, NULL};
 	static const struct vrms_command rows[] = {
 	    {"status", "", "show the cluster's health, its hosts and its VMs on one screen",
-	     .run = vrms_command_status, OPTIONS("follow nagios html storage state json"),
+	     VRMS_PLAIN_TASK(vrms_command_status), OPTIONS("follow nagios html storage state json"),
 	     .example = "vrms status --follow"},
 	    {"top", "", "watch the VMs by their load, with keys to act on them",
-	     .run = vrms_command_top, OPTIONS("read-only"), .example = "vrms top --read-only"},
+	     VRMS_PLAIN_TASK(vrms_command_top), OPTIONS("read-only"),
+	     .example = "vrms top --read-only"},
 	    {.name = "node",
 	     .summary = "list, show, add and remove hosts",
 	     .parts = node_parts,
 	     .example = "vrms node show kvm2"},
 	    {"failovers", "", "show each loss of a host, and how long its fail-over took",
-	     .run = vrms_command_failovers, OPTIONS("since file json"),
+	     VRMS_PLAIN_TASK(vrms_command_failovers), OPTIONS("since file json"),
 	     .example = "vrms failovers --since 7d"},
-	    {"checkup", "", .run = vrms_command_checkup},
-	    {"compare-definitions", "", .run = vrms_command_compare_definitions},
-	    {"take-up-edits", "", .run = vrms_command_take_up_edits},
+	    {"checkup", "", VRMS_PLAIN_TASK(vrms_command_checkup)},
+	    {"compare-definitions", "", VRMS_PLAIN_TASK(vrms_command_compare_definitions)},
+	    {"take-up-edits", "", VRMS_PLAIN_TASK(vrms_command_take_up_edits)},
 	    {NULL},
 	};
 

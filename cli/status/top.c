@@ -223,11 +223,11 @@ static bool press(void *context, int key)
 	return true;
 }
 
-int vrms_command_top(const struct vrms_call *call, struct vrms_error *error)
+int vrms_command_top(struct vrms_task *task)
 {
-	const struct vrms_status_options *options = call->settings;
+	const struct vrms_status_options *options = task->settings;
 	struct top top = {.is_read_only = options->read_only};
-	int rc = vrms_terminal_show(&(struct vrms_view){&top, draw, press}, error);
+	int rc = vrms_terminal_show(&(struct vrms_view){&top, draw, press}, task->error);
 
 	json_decref(top.vms);
 	json_decref(top.chosen);

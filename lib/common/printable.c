@@ -27,10 +27,13 @@ static bool changes_direction(wchar_t character)
 
 enum { CHARACTER_BYTES = 4 };
 
-static void take(struct vrms_printable *printable, const char *name)
+/* Returns the rest of the name that has not fitted. */
+static const char *take(struct vrms_printable *printable, const char *name)
 {
 	size_t used = 0, left = strlen(name);
 	mbstate_t state = {0};
+	/* Without the locale this changes nothing (uselocale(3)), and only ASCII is printed. */
+	locale_t before = uselocale(all_characters());
 
 	while (left > 0 && used + CHARACTER_BYTES < sizeof(printable->text)) {
 		wchar_t character;
@@ -54,17 +57,27 @@ static void take(struct vrms_printable *printable, const char *name)
 		left -= size;
 	}
 	printable->text[used] = '\0';
+	uselocale(before);
+	return name;
 }
 
 struct vrms_printable vrms_printable(const char *name)
 {
 	struct vrms_printable printable = {.columns = 0};
-	/* Without the locale, uselocale(3) changes nothing, and only ASCII can be printed. */
-	locale_t before = uselocale(all_characters());
 
 	take(&printable, name);
-	uselocale(before);
 	return printable;
+}
+
+void vrms_printable_line(const char *text, FILE *out)
+{
+	while (*text != '\0') {
+		struct vrms_printable piece = {.columns = 0};
+
+		text = take(&piece, text);
+		fputs(piece.text, out);
+	}
+	fputc('\n', out);
 }
 
 void vrms_printable_pad(const char *name, int columns)

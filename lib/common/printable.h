@@ -8,6 +8,8 @@
 #ifndef VRMS_COMMON_PRINTABLE_H
 #define VRMS_COMMON_PRINTABLE_H
 
+#include <stdio.h>
+
 /* A name in UTF-8 that is safe to print.  Question marks replace control characters (8-bit ones
  * too), line separators, changes of the writing direction, and bytes that are part of no character.
  * A very long name is cut.
@@ -26,5 +28,8 @@ int vrms_printable_fitting_bytes(const char *text, int columns);
 
 /* Prints the name to standard output, and fills up with blanks to so many columns. */
 void vrms_printable_pad(const char *name, int columns);
+
+/* Prints a text of any length as one safe line. */
+void vrms_printable_line(const char *text, FILE *out);
 
 #endif

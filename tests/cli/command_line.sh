@@ -175,6 +175,9 @@ done <<'END'
 2 vrms-sim sweep
 2 vrms-sim calibrate
 END
+# SIGTERM ends a command that has nothing to undo, as vrmsd expects of its jobs.
+expect 143 -- timeout --preserve-status -k 10 0.5 "$programs/vrms" events --follow --file /dev/null
+
 # Words of other programs, and slips.
 if [ -z "${PROGRAMS:-}" ]; then
 	expect 1 "here it is 'vrms drain'" -- run vrms node standby node1

@@ -12,8 +12,11 @@
 
 static void undo_and_leave(const char *cib)
 {
-	json_auto_t *steps = json_array(), *notes = json_array();
-	struct vrms_editor editor = {&(struct vrms_setup){.steps = steps, .notes = notes}};
+	struct vrms_task task VRMS_CLEANUP(vrms_task_done) = {0};
+
+	vrms_task_init(&task, &(struct vrms_task_options){0}, fuzz_nowhere, &fuzz_error);
+	struct vrms_setup setup = vrms_setup_begin(&task);
+	struct vrms_editor editor = {&setup};
 
 	if (fuzz_ok(vrms_cib_edit_open(&editor.edit, cib, &fuzz_error))) {
 		restore_values(&editor);
@@ -22,7 +25,6 @@ static void undo_and_leave(const char *cib)
 		fuzz_ok(vrms_leave_agents(&editor.edit, fuzz_nowhere, &fuzz_error));
 	}
 	vrms_cib_edit_done(&editor.edit);
-	json_array_clear(vrms_setup_pool()->texts);
 }
 
 /* The parts are the files of "vrms doctor --facts-from". */

@@ -17,6 +17,11 @@ cat >"$work/rows" <<'END'
 vrms_simulation_actions\(;vrms_simulation_actions(a);cli cluster backup;;judge a change with pacemaker/effects.h
 (json_object_get|vrms_field_[a-z]+)\(.*"answer"\);json_object_get(body, "answer");cli cluster backup;cluster/reply.c;take the answer from a struct vrms_reply
 (answer|body), "(self|alone|failure|errno|refused)"\);vrms_field_has(reply->answer, "failure");cli cluster backup;cluster/reply.c;take the failure from a struct vrms_reply
+\{(\.name = )?"(yes|json|dry-run|timeout)",( [A-Z_]+\(|$);{.name = "yes",;cli;cli/base/options.h;take the row from cli/base/options.h
+\.settings_bytes =;.settings_bytes = 1,;cli;cli/base/options.h;use VRMS_OPTIONS(), which checks where the common options lie
+vrms_confirm\(|fgets\(.*stdin;vrms_confirm(a);cli cluster;cli/base/task.c;ask through cli/base/task.h
+sigtimedwait\(|sigprocmask\(|sig_atomic_t;sigtimedwait(a);cli cluster;cli/base/task.c;sleep with vrms_task_sleep() or vrms_task_pause()
+sigaction\(;sigaction(a);cli cluster;cli/base/task.c cli/status/terminal.c;let the task catch signals
 END
 
 # Prints the lines of a tree that break the current row, and fails if there are any.
