@@ -265,9 +265,10 @@ int vrms_task_confirm(struct vrms_task *task, const char *format, ...)
 	const char *answer =
 	    vrms_task_prompt(task, vrms_task_text(task, "%c%s. Go on? [y/N]", first, warning + 1));
 
-	return strcasecmp(answer, "y") == 0 || strcasecmp(answer, "yes") == 0
-		   ? 0
-		   : vrms_error_set(task->error, -ECANCELED, "not done");
+	if (strcasecmp(answer, "y") != 0 && strcasecmp(answer, "yes") != 0) {
+		return vrms_error_set(task->error, -ECANCELED, "not done");
+	}
+	return 0;
 }
 
 int vrms_task_ask(struct vrms_task *task, const char *question)
@@ -332,10 +333,11 @@ int vrms_task_sleep(struct vrms_task *task, int64_t ms)
 	if (is_interrupted) {
 		return vrms_error_set(task->error, -EINTR, "interrupted");
 	}
-	return ms > 0 && limit_ms > 0 && vrms_task_elapsed_ms(task) > limit_ms
-		   ? vrms_error_set(task->error, VRMS_TASK_NOT_SO, "not done within %g s",
-				    (double)limit_ms / 1000)
-		   : 0;
+	if (ms > 0 && limit_ms > 0 && vrms_task_elapsed_ms(task) > limit_ms) {
+		return vrms_error_set(task->error, VRMS_TASK_NOT_SO, "not done within %g s",
+				      (double)limit_ms / 1000);
+	}
+	return 0;
 }
 
 /* ---- programs */
@@ -364,8 +366,11 @@ int vrms_task_spawn(struct vrms_task *task, const char *const *argv)
 	pid_t pid;
 	int status = -1, rc = vrms_task_sleep(task, 0);
 
-	if (rc < 0 || task->options.dry_run) {
-		return rc < 0 ? rc : vrms_task_call(task, argv);
+	if (rc < 0) {
+		return rc;
+	}
+	if (task->options.dry_run) {
+		return vrms_task_call(task, argv);
 	}
 	clear_progress(task);
 	rc = vrms_child_start(&spec, &pid);
@@ -379,7 +384,10 @@ int vrms_task_spawn(struct vrms_task *task, const char *const *argv)
 		return 0;
 	}
 	rc = vrms_task_sleep(task, 0);
-	return rc < 0 ? rc : vrms_error_set(task->error, -EIO, "%s has failed", argv[0]);
+	if (rc < 0) {
+		return rc;
+	}
+	return vrms_error_set(task->error, -EIO, "%s has failed", argv[0]);
 }
 
 /* ---- the run */

@@ -150,7 +150,8 @@ int vrms_page_write_file(const char *path, const char *text, mode_t mode, struct
 	if (strcmp(path, "-") != 0 && strcmp(path, "/dev/stdout") != 0) {
 		return vrms_file_write(path, text, strlen(text), mode, error);
 	}
-	return fputs(text, stdout) == EOF || fflush(stdout) != 0
-		   ? vrms_error_errno(error, -errno, "standard output")
-		   : 0;
+	if (fputs(text, stdout) == EOF || fflush(stdout) != 0) {
+		return vrms_error_errno(error, -errno, "standard output");
+	}
+	return 0;
 }

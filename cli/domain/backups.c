@@ -69,12 +69,13 @@ static int build(struct command_line *command_line, const char *command, const c
 		add_option(command_line, "--key-file", file->key_file);
 		add_option(command_line, "--key-command", file->key_command);
 	}
-	return repository[0] != '\0'
-		   ? 0
-		   : vrms_error_set(error, -ENOENT,
-				    "no repository for backups is named in " POLICIES
-				    ": run \"vrms setup --backups FOLDER\", or \"vrms backup "
-				    "init\" outside a cluster");
+	if (repository[0] == '\0') {
+		return vrms_error_set(error, -ENOENT,
+				      "no repository for backups is named in " POLICIES
+				      ": run \"vrms setup --backups FOLDER\", or \"vrms backup "
+				      "init\" outside a cluster");
+	}
+	return 0;
 }
 
 static int build_for_task(struct vrms_task *task, struct command_line *command_line,
@@ -106,7 +107,10 @@ static int read_json(const char *const *argv, int64_t timeout_ms, json_t **ret_v
 	for (char *rest = result.errors, *line; (line = strsep(&rest, "\n")) != NULL;) {
 		last = line[0] != '\0' ? line : last;
 	}
-	return *ret_value != NULL ? 0 : vrms_error_set(error, -EIO, "%s", last);
+	if (*ret_value == NULL) {
+		return vrms_error_set(error, -EIO, "%s", last);
+	}
+	return 0;
 }
 
 int vrms_backups_check(struct vrms_task *task)
@@ -322,7 +326,8 @@ int vrms_backups_set_policy(struct vrms_task *task, const char *vm, const char *
 		vrms_script_write(task, POLICIES, text, false);
 		return 0;
 	}
-	return rc < 0 ? rc
-		      : vrms_file_write(POLICIES, text, strlen(text), status.st_mode & 0777,
-					task->error);
+	if (rc < 0) {
+		return rc;
+	}
+	return vrms_file_write(POLICIES, text, strlen(text), status.st_mode & 0777, task->error);
 }

@@ -173,11 +173,12 @@ int vrms_commit_await(struct vrms_task *task, struct vrms_managed_vm *vm, const 
 			vrms_task_progress(task, "%s: %s", vm->name, what);
 		}
 		rc = vrms_task_sleep(task, pause_ms < POLL_MS_MAX ? pause_ms : POLL_MS_MAX);
+		if (rc < 0 && what != NULL && task->undo_count == 0) {
+			return vrms_error_wrap(task->error, rc, "Pacemaker goes on %s %s", what,
+					       vm->name);
+		}
 		if (rc < 0) {
-			return what == NULL || task->undo_count > 0
-				   ? rc
-				   : vrms_error_wrap(task->error, rc, "Pacemaker goes on %s %s",
-						     what, vm->name);
+			return rc;
 		}
 	}
 }
@@ -203,10 +204,11 @@ int vrms_commit_is_stopped(struct vrms_task *task, struct vrms_managed_vm *vm, v
 	if (!vrms_managed_vm_is(vm, "stopped") || *was_up) {
 		return vrms_managed_vm_is(vm, "stopped");
 	}
+	if (!vrms_commit_is_idle(task)) {
+		return 0;
+	}
 	/* The CIB is read once more, because it may have changed before Pacemaker became idle. */
-	return vrms_commit_is_idle(task)
-		   ? refresh_and_test(task, vm, vrms_commit_is_stopped, &(bool){true})
-		   : 0;
+	return refresh_and_test(task, vm, vrms_commit_is_stopped, &(bool){true});
 }
 
 static int runs_once(struct vrms_task *task, struct vrms_managed_vm *vm, void *context)
@@ -229,7 +231,8 @@ static int runs_once(struct vrms_task *task, struct vrms_managed_vm *vm, void *c
 
 int vrms_commit_is_settled(struct vrms_task *task, struct vrms_managed_vm *vm, void *context)
 {
-	return vrms_managed_vm_is(vm, "running") && vrms_commit_is_idle(task)
-		   ? refresh_and_test(task, vm, runs_once, context)
-		   : 0;
+	if (!vrms_managed_vm_is(vm, "running") || !vrms_commit_is_idle(task)) {
+		return 0;
+	}
+	return refresh_and_test(task, vm, runs_once, context);
 }

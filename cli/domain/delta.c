@@ -453,11 +453,13 @@ static int check_order(const struct vrms_cib_edit *edit, const struct vrms_delta
 	if (rc < 0) {
 		return vrms_error_errno(error, rc, "start order");
 	}
-	return rc == 0 ? 0
-		       : vrms_error_set(error, -ELOOP,
-					"%s cannot start after %s: %s already starts after %s, so "
-					"the start order would be a circle",
-					delta->resource, delta->name, delta->name, delta->resource);
+	if (rc > 0) {
+		return vrms_error_set(error, -ELOOP,
+				      "%s cannot start after %s: %s already starts after %s, so "
+				      "the start order would be a circle",
+				      delta->resource, delta->name, delta->name, delta->resource);
+	}
+	return 0;
 }
 
 static int apply_one(struct vrms_cib_edit *edit, const struct vrms_delta *delta,
@@ -535,7 +537,8 @@ int vrms_deltas_apply(const struct vrms_deltas *deltas, const char *before, char
 		return rc;
 	}
 	rc = vrms_cib_edit_text(&edit, move == NULL ? ret_after : &after, error);
-	return rc < 0 || move == NULL
-		   ? rc
-		   : add_move(move, deltas->mover, before, &after, ret_after, error);
+	if (rc < 0 || move == NULL) {
+		return rc;
+	}
+	return add_move(move, deltas->mover, before, &after, ret_after, error);
 }

@@ -134,9 +134,11 @@ int vrms_hosts_inspect(struct vrms_task *task, const struct vrms_managed_vm *vm,
 {
 	int rc = vrms_hosts_ask(task, vm, host, VRMS_REQUEST("look"), ret_info);
 
-	return rc < 0 ? rc
-		      : vrms_xml_edit_open(definition, vrms_field_text(*ret_info, key), vm->name,
-					   task->error);
+	if (rc < 0) {
+		return rc;
+	}
+	return vrms_xml_edit_open(definition, vrms_field_text(*ret_info, key), vm->name,
+				  task->error);
 }
 
 struct vrms_replies vrms_hosts_ask_all(struct vrms_task *task, const struct vrms_managed_vm *vm,

@@ -139,11 +139,13 @@ int vrms_managed_vms_open(struct vrms_task *task)
 	}
 	if (rc == -ENOTCONN) {
 		rc = vrms_cib_read_saved(&saved, task->error);
+		if (rc == -ENOENT) {
+			return 0;
+		}
 		if (rc < 0) {
-			return rc == -ENOENT ? 0
-					     : vrms_error_wrap(task->error, rc,
-							       "Pacemaker does not answer, and "
-							       "which VMs it has cannot be read");
+			return vrms_error_wrap(task->error, rc,
+					       "Pacemaker does not answer, and "
+					       "which VMs it has cannot be read");
 		}
 	}
 	if (rc == 0) {
@@ -290,7 +292,10 @@ static int mark_matches(struct vrms_task *task, const char *pattern)
 		match->is_selected = true;
 		count++;
 	}
-	return count > 0 ? 0 : vrms_error_set(task->error, -ENOENT, "no VM matches '%s'", pattern);
+	if (count == 0) {
+		return vrms_error_set(task->error, -ENOENT, "no VM matches '%s'", pattern);
+	}
+	return 0;
 }
 
 static int mark(struct vrms_task *task, bool *ret_is_typed)
@@ -377,25 +382,30 @@ int vrms_managed_vm_check_managed(struct vrms_task *task, const struct vrms_mana
 			: "Pacemaker does not manage it now (is-managed, or maintenance of the "
 			  "resource or its host)";
 	}
-	return reason == NULL ? 0 : vrms_error_set(task->error, -EPERM, "%s: %s", vm->name, reason);
+	if (reason != NULL) {
+		return vrms_error_set(task->error, -EPERM, "%s: %s", vm->name, reason);
+	}
+	return 0;
 }
 
 int vrms_managed_vm_confirm_standalone(struct vrms_task *task, const char *name)
 {
-	return task->why_outdated == NULL
-		   ? 0
-		   : vrms_task_confirm(
-			 task, "%s may have become a VM of the cluster and run elsewhere: %s", name,
-			 task->why_outdated);
+	if (task->why_outdated == NULL) {
+		return 0;
+	}
+	return vrms_task_confirm(task,
+				 "%s may have become a VM of the cluster and run elsewhere: %s",
+				 name, task->why_outdated);
 }
 
 int vrms_managed_vm_check_host(struct vrms_task *task, const struct vrms_managed_vm *vm)
 {
-	return vm->id != NULL || strcmp(vm->host, vrms_hosts_here(task)) == 0
-		   ? 0
-		   : vrms_error_set(task->error, -EREMOTE,
-				    "%s is a VM of %s alone: give this command there", vm->name,
-				    vm->host);
+	if (vm->id == NULL && strcmp(vm->host, vrms_hosts_here(task)) != 0) {
+		return vrms_error_set(task->error, -EREMOTE,
+				      "%s is a VM of %s alone: give this command there", vm->name,
+				      vm->host);
+	}
+	return 0;
 }
 
 int vrms_managed_vm_check_persistent(struct vrms_task *task, const struct vrms_managed_vm *vm)
@@ -404,10 +414,12 @@ int vrms_managed_vm_check_persistent(struct vrms_task *task, const struct vrms_m
 	int rc =
 	    vm->id != NULL ? 0 : vrms_hosts_ask(task, vm, vm->host, VRMS_REQUEST("look"), &info);
 
-	return json_is_false(json_object_get(info, "persistent"))
-		   ? vrms_error_set(task->error, -ENOTSUP,
-				    "%s is transient: libvirt forgets it when it stops", vm->name)
-		   : rc;
+	if (json_is_false(json_object_get(info, "persistent"))) {
+		return vrms_error_set(task->error, -ENOTSUP,
+				      "%s is transient: libvirt forgets it when it stops",
+				      vm->name);
+	}
+	return rc;
 }
 
 int64_t vrms_managed_vm_timeout_ms(const struct vrms_task *task, const struct vrms_managed_vm *vm,
@@ -490,9 +502,10 @@ int vrms_managed_vm_read(struct vrms_task *task, const struct vrms_managed_vm *v
 {
 	json_t *info = NULL;
 
-	return vm->id != NULL
-		   ? vrms_managed_vm_read_file(task, vm->config, definition)
-		   : vrms_hosts_inspect(task, vm, vm->host, "definition", &info, definition);
+	if (vm->id != NULL) {
+		return vrms_managed_vm_read_file(task, vm->config, definition);
+	}
+	return vrms_hosts_inspect(task, vm, vm->host, "definition", &info, definition);
 }
 
 void vrms_managed_vm_report(struct vrms_task *task, const struct vrms_managed_vm *vm,

@@ -33,9 +33,11 @@ int vrms_vm_check_members(const struct vrms_cib *cib, json_t *online, struct vrm
 {
 	int node = find_departed_host(cib, online);
 
-	return node < 0 ? 0
-			: vrms_error_set(error, -EHOSTDOWN, "%s has left the cluster",
-					 vrms_cib_node(cib, node)->name);
+	if (node >= 0) {
+		return vrms_error_set(error, -EHOSTDOWN, "%s has left the cluster",
+				      vrms_cib_node(cib, node)->name);
+	}
+	return 0;
 }
 
 /* ---- what the CIB says */
@@ -286,9 +288,10 @@ static int forget_attempt(struct vrms_task *task, const struct vrms_vm_move *mov
 	}
 	rc = vrms_task_call(task, VRMS_ARGV("crm_resource", "--refresh", "--force", "--resource",
 					    move->vm->id));
-	return rc < 0 ? rc
-		      : vrms_commit_await(task, move->vm, "turning back", vrms_commit_is_settled,
-					  NULL);
+	if (rc < 0) {
+		return rc;
+	}
+	return vrms_commit_await(task, move->vm, "turning back", vrms_commit_is_settled, NULL);
 }
 
 static int abort_held(struct vrms_task *task, struct vrms_vm_moves *moves)

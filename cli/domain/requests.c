@@ -24,8 +24,10 @@ enum { LOG_BYTES = 8192, EVENTS_MAX = 200, EVENTS_MS = 30000 };
 
 static int check_libvirt(const struct vrms_request_call *call, bool is_done)
 {
-	return is_done ? 0
-		       : vrms_error_set(call->error, -EIO, "libvirt: %s", virGetLastErrorMessage());
+	if (!is_done) {
+		return vrms_error_set(call->error, -EIO, "libvirt: %s", virGetLastErrorMessage());
+	}
+	return 0;
 }
 
 /* A transient domain disappears when it is switched off, so a missing domain counts as stopped.
@@ -134,9 +136,10 @@ static int inspect(struct vrms_request_call *call)
 					 "snapshots", snapshots > 0 ? snapshots : 0));
 	int rc = report_xml(call, "live", 0);
 
-	return rc < 0 ? rc
-		      : report_xml(call, "definition",
-				   VIR_DOMAIN_XML_SECURE | VIR_DOMAIN_XML_INACTIVE);
+	if (rc < 0) {
+		return rc;
+	}
+	return report_xml(call, "definition", VIR_DOMAIN_XML_SECURE | VIR_DOMAIN_XML_INACTIVE);
 }
 
 /* Answers with the statistics of an outgoing migration under libvirt's names (VIR_DOMAIN_JOB_*), if
@@ -257,9 +260,10 @@ static int compare_file(struct vrms_request_call *call)
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	int rc = vrms_file_read(path, VRMS_DOMAIN_XML_BYTES_MAX, &text, NULL, call->error);
 
-	return rc < 0 || strcmp(text, vrms_field_text(call->request, "xml")) == 0
-		   ? rc
-		   : vrms_error_set(call->error, -ESTALE, "%s is another file there", path);
+	if (rc < 0 || strcmp(text, vrms_field_text(call->request, "xml")) == 0) {
+		return rc;
+	}
+	return vrms_error_set(call->error, -ESTALE, "%s is another file there", path);
 }
 
 /* A guest that waits for other VMs is paused already.  It stays so once its mark says that it
@@ -311,10 +315,11 @@ static const struct handler {
 static int open_libvirt(enum need need, struct vrms_request_call *call)
 {
 	if (need == HOST) {
-		return vrms_field_true(call->request, "afar")
-			   ? vrms_error_set(call->error, -ENOTCONN,
-					    "no vrmsd answers for that host")
-			   : 0;
+		if (vrms_field_true(call->request, "afar")) {
+			return vrms_error_set(call->error, -ENOTCONN,
+					      "no vrmsd answers for that host");
+		}
+		return 0;
 	}
 	call->connection =
 	    vrms_libvirt_connect_to(json_string_value(json_object_get(call->request, "uri")), 0);

@@ -39,9 +39,11 @@ static int read_sizes(struct vrms_xml_edit *definition, const char *origin,
 	int rc =
 	    vrms_int_parse(vrms_utf8_trim(number), 1, INT32_MAX, &definition->cpu_count, error);
 
-	return rc < 0
-		   ? vrms_error_wrap(error, -EINVAL, "%s:%d: <vcpu>", origin, vrms_xml_line(cpus))
-		   : 0;
+	if (rc < 0) {
+		return vrms_error_wrap(error, -EINVAL, "%s:%d: <vcpu>", origin,
+				       vrms_xml_line(cpus));
+	}
+	return 0;
 }
 
 static int take_text(struct vrms_xml_edit *definition, char *text, const char *origin,

@@ -232,9 +232,10 @@ static int ask(struct vrms_task *task, const json_t *chain, const char *const *a
 	json_auto_t *answer = json_loadb(run.output, run.output_bytes, 0, NULL);
 
 	*ret_number = vrms_field_int(answer, key);
-	return rc < 0 || *ret_number > 0
-		   ? rc
-		   : vrms_error_set(task->error, -EINVAL, "qemu-img finds no size of the disk");
+	if (rc < 0 || *ret_number > 0) {
+		return rc;
+	}
+	return vrms_error_set(task->error, -EINVAL, "qemu-img finds no size of the disk");
 }
 
 /* QEMU reads zeros where the tables of these formats point beyond the end of the file, so an image
@@ -301,10 +302,12 @@ int vrms_import_measure(struct vrms_task *task, const json_t *chain, int64_t *re
 				vrms_field_text(top, "path"), vrms_units_capacity(stated).text);
 	}
 	rc = check_layers(task, chain);
-	return rc < 0 ? rc
-		      : ask(task, chain,
-			    VRMS_ARGV("qemu-img", "measure", "--output=json", "-O", "qcow2", name),
-			    "required", ret_needed_bytes);
+	if (rc < 0) {
+		return rc;
+	}
+	return ask(task, chain,
+		   VRMS_ARGV("qemu-img", "measure", "--output=json", "-O", "qcow2", name),
+		   "required", ret_needed_bytes);
 }
 
 static const char *name_beginning(struct vrms_task *task, const json_t *chain, int64_t bytes)

@@ -139,8 +139,10 @@ static int describe(struct import *import)
 		import->sums = vrms_task_own(import->task, json_object());
 		rc = vrms_import_manifest_read(&import->source, import->sums);
 	}
-	return rc < 0 ? rc
-		      : kind->read(text ?: own, size, job->source, &job->vm, import->task->error);
+	if (rc < 0) {
+		return rc;
+	}
+	return kind->read(text ?: own, size, job->source, &job->vm, import->task->error);
 }
 
 static void apply_hardware_options(struct import *import)
@@ -187,12 +189,14 @@ static int check_named(const struct import *import)
 	for (size_t i = 0; i <= import->job->vm.disk_count; i++) {
 		count += find_named(import->task, disk_of(import, i)->key) != NULL;
 	}
-	return count == vrms_vm_options(import->task)->disks.count
-		   ? 0
-		   : vrms_error_set(import->task->error, -EINVAL,
-				    "each --disk must be KEY=FILE or KEY=none for another disk of "
-				    "the VM, such as %s=FILE",
-				    import->job->vm.disks[0].key);
+	if (count != vrms_vm_options(import->task)->disks.count) {
+		return vrms_error_set(
+		    import->task->error, -EINVAL,
+		    "each --disk must be KEY=FILE or KEY=none for another disk of "
+		    "the VM, such as %s=FILE",
+		    import->job->vm.disks[0].key);
+	}
+	return 0;
 }
 
 static int examine_disk(struct import *import, struct vrms_import_disk *disk,
@@ -207,9 +211,11 @@ static int examine_disk(struct import *import, struct vrms_import_disk *disk,
 		return 0;
 	}
 	copy->chain = vrms_task_own(task, json_array());
-	int rc = disk->is_lun && named == NULL
-		     ? 0
-		     : vrms_import_source_chain(&import->source, disk, named, copy->chain);
+	int rc = 0;
+
+	if (!disk->is_lun || named != NULL) {
+		rc = vrms_import_source_chain(&import->source, disk, named, copy->chain);
+	}
 	size_t count = json_array_size(copy->chain);
 	const json_t *top = json_array_get(copy->chain, count - 1);
 
@@ -247,8 +253,10 @@ static int examine_disk(struct import *import, struct vrms_import_disk *disk,
 		return rc;
 	}
 	rc = vrms_import_check_still(task, copy->chain);
-	return rc < 0 ? rc
-		      : vrms_import_measure(task, copy->chain, &disk->bytes, &copy->needed_bytes);
+	if (rc < 0) {
+		return rc;
+	}
+	return vrms_import_measure(task, copy->chain, &disk->bytes, &copy->needed_bytes);
 }
 
 static void examine(struct import *import)
@@ -443,12 +451,14 @@ static int convert_and_check(struct import *import, const struct vrms_import_dis
 {
 	struct vrms_import_check check VRMS_CLEANUP(vrms_import_check_done) = {0};
 	struct vrms_task *task = import->task;
-	int rc = task->options.dry_run || vrms_vm_options(task)->base ||
-			 find_named(task, disk->key) != NULL
-		     ? 0
-		     : vrms_import_check_begin(&check, import->sums, disk->file,
-					       json_array_get(chain, json_array_size(chain) - 1),
-					       task->error);
+
+	if (task->options.dry_run || vrms_vm_options(task)->base ||
+	    find_named(task, disk->key) != NULL) {
+		return vrms_import_convert(task, chain, target);
+	}
+	int rc =
+	    vrms_import_check_begin(&check, import->sums, disk->file,
+				    json_array_get(chain, json_array_size(chain) - 1), task->error);
 
 	if (rc < 0) {
 		return rc;
@@ -465,10 +475,11 @@ static int copy_disk(struct import *import, size_t index)
 	const struct vrms_import_disk *disk = disk_of(import, index);
 	const struct vrms_import_target target = {copy->to, format_of(import, index), disk->bytes,
 						  copy->kept_count};
-	int rc = task->options.dry_run
-		     ? 0
-		     : vrms_lv_use_image(&use, copy->to, target.format, task->error);
+	int rc = 0;
 
+	if (!task->options.dry_run) {
+		rc = vrms_lv_use_image(&use, copy->to, target.format, task->error);
+	}
 	if (rc < 0) {
 		return rc;
 	}
@@ -481,8 +492,10 @@ static int copy_disk(struct import *import, size_t index)
 	if (rc == 0) {
 		rc = convert_and_check(import, disk, copy->chain, &target);
 	}
-	return rc < 0 ? vrms_error_wrap(task->error, rc, "the copy of the disk %s", disk->key)
-		      : vrms_import_record_put(&import->record, disk, copy, true);
+	if (rc < 0) {
+		return vrms_error_wrap(task->error, rc, "the copy of the disk %s", disk->key);
+	}
+	return vrms_import_record_put(&import->record, disk, copy, true);
 }
 
 /* The VM may have been started while the disks were copied. */
@@ -497,9 +510,10 @@ static int copy_disks(struct import *import)
 	for (size_t i = 0; rc == 0 && i < import->count; i++) {
 		rc = vrms_import_check_after_copy(import->task, &copies[i]);
 	}
-	return rc < 0 || vrms_vm_options(import->task)->base
-		   ? rc
-		   : vrms_import_check_off(import->task, import->source.path);
+	if (rc < 0 || vrms_vm_options(import->task)->base) {
+		return rc;
+	}
+	return vrms_import_check_off(import->task, import->source.path);
 }
 
 /* No record may name a disk that the guest has used. */

@@ -110,9 +110,10 @@ static int read_setting(char *line, json_t *layer, struct vrms_error *error)
 	if (strcmp(key, "ddb.uuid.image") == 0 || strcmp(key, "ddb.uuid.parent") == 0) {
 		set_uuid(layer, strcmp(key, "ddb.uuid.image") == 0 ? "uuid" : "parent_uuid", value);
 	}
-	return strcmp(key, "parentfilenamehint") == 0 && value[0] != '\0'
-		   ? set_name(layer, "parent", value, error)
-		   : 0;
+	if (strcmp(key, "parentfilenamehint") == 0 && value[0] != '\0') {
+		return set_name(layer, "parent", value, error);
+	}
+	return 0;
 }
 
 /* The extent that a sparse file's own descriptor names is that file, under whatever name. */
@@ -127,9 +128,12 @@ static int read_descriptor(const uint8_t *bytes, size_t size, bool is_embedded, 
 		size_t first = strcspn(line, " \t\v\f\r");
 		bool is_extent = (first == 2 && strncmp(line, "RW", first) == 0) ||
 				 strncmp(line, "RDONLY", strlen("RDONLY")) == 0;
-		int rc = line[0] == '\0' || line[0] == '#' || (is_extent && is_embedded) ? 0
-			 : is_extent ? read_extent(line, layer, error)
-				     : read_setting(line, layer, error);
+
+		if (line[0] == '\0' || line[0] == '#' || (is_extent && is_embedded)) {
+			continue;
+		}
+		int rc =
+		    is_extent ? read_extent(line, layer, error) : read_setting(line, layer, error);
 
 		if (rc < 0) {
 			return vrms_error_wrap(error, rc, "line %d of the descriptor", number);
@@ -164,11 +168,12 @@ int vrms_import_image_check_extent(const struct vrms_import_image *image, struct
 	     image->bytes < (uint64_t)vrms_le32_get(image->head + FREE_SECTOR) * SECTOR)) {
 		return vrms_error_set(error, -EINVAL, CUT_SHORT);
 	}
-	return has_magic(image, 0, "COWD") ||
-		       (has_magic(image, 0, "KDMV") && has_bytes(image, 0, SECTOR) &&
-			vrms_le64_get(image->head + 12) != 0)
-		   ? 0
-		   : vrms_error_set(error, -EINVAL, "the file is no sparse extent of a VMDK");
+	if (has_magic(image, 0, "COWD") ||
+	    (has_magic(image, 0, "KDMV") && has_bytes(image, 0, SECTOR) &&
+	     vrms_le64_get(image->head + 12) != 0)) {
+		return 0;
+	}
+	return vrms_error_set(error, -EINVAL, "the file is no sparse extent of a VMDK");
 }
 
 static int read_vmdk(const struct vrms_import_image *image, json_t *layer, struct vrms_error *error)
@@ -395,5 +400,8 @@ int vrms_import_image_read(const struct vrms_import_image *image, json_t *layer,
 	if (strcmp(format, "vdi") == 0 && is_short_vdi(image)) {
 		return vrms_error_set(error, -EINVAL, CUT_SHORT);
 	}
-	return is_differencing(image, format) ? vrms_error_set(error, -ENOTSUP, DIFFERENCING) : 0;
+	if (is_differencing(image, format)) {
+		return vrms_error_set(error, -ENOTSUP, DIFFERENCING);
+	}
+	return 0;
 }

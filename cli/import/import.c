@@ -139,9 +139,11 @@ int vrms_work_import(struct vrms_task *task)
 		done_count += run_source(task, i, answers) == 0;
 	}
 	print_summary(task);
-	return done_count == task->arg_count
-		   ? 0
-		   : vrms_error_set(task->error, rc < 0 ? rc : -EIO, "%d of %d sources %s imported",
-				    task->arg_count - done_count, task->arg_count,
-				    task->options.dry_run ? "cannot be" : "were not");
+	if (done_count != task->arg_count) {
+		return vrms_error_set(task->error, rc < 0 ? rc : -EIO,
+				      "%d of %d sources %s imported", task->arg_count - done_count,
+				      task->arg_count,
+				      task->options.dry_run ? "cannot be" : "were not");
+	}
+	return 0;
 }

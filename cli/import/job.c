@@ -169,9 +169,10 @@ int vrms_import_place(struct vrms_import_job *job, const char *target, const cha
 	}
 	if (directory != NULL) {
 		*ret_path = vrms_task_text(task, "%s/%s-%s.qcow2", directory, job->vm.name, target);
-		return access(vrms_task_text(task, "%s/.", directory), F_OK) == 0
-			   ? 0
-			   : vrms_error_errno(task->error, -errno, "--to %s", directory);
+		if (access(vrms_task_text(task, "%s/.", directory), F_OK) != 0) {
+			return vrms_error_errno(task->error, -errno, "--to %s", directory);
+		}
+		return 0;
 	}
 	if (vrms_vm_options(task)->to == NULL && json_array_size(groups) != 1) {
 		return vrms_error_set(task->error, -EINVAL,

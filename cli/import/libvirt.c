@@ -74,9 +74,11 @@ static int check_state(struct move *move)
 		reason =
 		    "has checkpoints of a backup: delete them with \"virsh checkpoint-delete\"";
 	}
-	return reason == NULL ? 0
-			      : vrms_error_set(move->task->error, -EBUSY, "%s %s",
-					       move->handover.old_name, reason);
+	if (reason != NULL) {
+		return vrms_error_set(move->task->error, -EBUSY, "%s %s", move->handover.old_name,
+				      reason);
+	}
+	return 0;
 }
 
 static int read_source(struct move *move)
@@ -107,9 +109,10 @@ static int read_source(struct move *move)
 	}
 	rc = vrms_import_read_domain(xml, job->source, &move->domain, &job->vm,
 				     &job->new_vm.definition, task->error);
-	return rc < 0 || job->vm.uuid[0] != '\0'
-		   ? rc
-		   : vrms_error_set(task->error, -EINVAL, "%s: the XML has no UUID", job->source);
+	if (rc < 0 || job->vm.uuid[0] != '\0') {
+		return rc;
+	}
+	return vrms_error_set(task->error, -EINVAL, "%s: the XML has no UUID", job->source);
 }
 
 /* Returns the size that the guest sees, or 0.  For a domain that is off, libvirt knows the size of
@@ -219,12 +222,13 @@ static int find_nvram(struct move *move)
 		return rc;
 	}
 	move->nvram = vrms_field_text(item, "name");
-	return lstat(move->nvram, &status) < 0 &&
-		       json_object_size(move->job->new_vm.plan) == move->job->vm.disk_count
-		   ? 0
-		   : vrms_error_set(task->error, -EEXIST,
-				    "this host has UEFI variables of a VM named %s already",
-				    move->job->vm.name);
+	if (lstat(move->nvram, &status) == 0 ||
+	    json_object_size(move->job->new_vm.plan) != move->job->vm.disk_count) {
+		return vrms_error_set(task->error, -EEXIST,
+				      "this host has UEFI variables of a VM named %s already",
+				      move->job->vm.name);
+	}
+	return 0;
 }
 
 /* Pacemaker and oVirt start transient domains from a definition of their own, which outlasts the
@@ -253,10 +257,11 @@ static int confirm(const struct move *move)
 {
 	const char *danger = find_danger(move);
 
-	return danger == NULL
-		   ? 0
-		   : vrms_import_warn(move->task, vrms_task_text(move->task, "%s %s",
-								 move->handover.old_name, danger));
+	if (danger == NULL) {
+		return 0;
+	}
+	return vrms_import_warn(move->task, vrms_task_text(move->task, "%s %s",
+							   move->handover.old_name, danger));
 }
 
 /* The administrator deletes the old disks after the import. */

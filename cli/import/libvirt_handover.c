@@ -64,12 +64,13 @@ static int find_side(const struct vrms_handover *handover, virConnectPtr connect
 	    virDomainGetState(side->domain, &side->state, &side->reason, 0) == 0) {
 		return 0;
 	}
-	int rc = virGetLastErrorCode() == VIR_ERR_NO_DOMAIN
-		     ? 0
-		     : vrms_import_libvirt_error(handover->task, connection == handover->old
-								     ? handover->uri
-								     : "this host's libvirt");
+	int rc = 0;
 
+	if (virGetLastErrorCode() != VIR_ERR_NO_DOMAIN) {
+		rc = vrms_import_libvirt_error(handover->task, connection == handover->old
+								   ? handover->uri
+								   : "this host's libvirt");
+	}
 	side_done(side);
 	return rc;
 }
@@ -201,13 +202,16 @@ static int restore_old(const struct vrms_handover *handover, const struct side *
 	int rc = 0;
 
 	if (vrms_field_has(handover->record, "carrier")) {
-		rc = vrms_field_is(handover->record, "carrier", title ?: "")
-			 ? virDomainDestroy(old->domain)
-			 : 0;
+		if (vrms_field_is(handover->record, "carrier", title ?: "")) {
+			rc = virDomainDestroy(old->domain);
+		}
 	} else if (old->state == VIR_DOMAIN_PAUSED && old->reason == VIR_DOMAIN_PAUSED_MIGRATION) {
 		rc = virDomainResume(old->domain);
 	}
-	return rc < 0 ? vrms_import_libvirt_error(handover->task, handover->uri) : 0;
+	if (rc < 0) {
+		return vrms_import_libvirt_error(handover->task, handover->uri);
+	}
+	return 0;
 }
 
 /* ---- the VM comes here */
@@ -228,8 +232,10 @@ static int start_copy(struct vrms_handover *handover)
 	virDomainPtr defined VRMS_CLEANUP(virDomainFreep) =
 	    virDomainDefineXML(handover->here, vrms_field_text(handover->record, "definition"));
 
-	return defined == NULL ? vrms_import_libvirt_error(handover->task, "the new definition")
-			       : 0;
+	if (defined == NULL) {
+		return vrms_import_libvirt_error(handover->task, "the new definition");
+	}
+	return 0;
 }
 
 static int take_over(struct vrms_handover *handover)
@@ -257,15 +263,15 @@ static int take_over(struct vrms_handover *handover)
 
 static int hand_over(struct vrms_handover *handover, bool is_of_earlier_run)
 {
-	int rc = !is_of_earlier_run
-		     ? 0
-		     : vrms_task_confirm(handover->task,
-					 "an earlier import has copied %s, and the old host no "
-					 "longer knows it; the copy must not be used if the VM has "
-					 "been moved elsewhere since",
-					 handover->old_name);
-
-	return rc < 0 ? rc : take_over(handover);
+	if (is_of_earlier_run &&
+	    vrms_task_confirm(handover->task,
+			      "an earlier import has copied %s, and the old host no "
+			      "longer knows it; the copy must not be used if the VM has "
+			      "been moved elsewhere since",
+			      handover->old_name) < 0) {
+		return -ECANCELED;
+	}
+	return take_over(handover);
 }
 
 /* Returns 1 if the VM is in the cluster now, and 0 if it is the old host's again.  After an error
@@ -327,10 +333,12 @@ int vrms_handover_settle(struct vrms_handover *handover, int rc)
 		*task->error = first;
 		return rc;
 	}
-	return outcome != 0 ? (outcome < 0 ? outcome : 0)
-			    : vrms_error_set(task->error, -EIO,
-					     "the old host has not given %s up, so it stays there",
-					     handover->old_name);
+	if (outcome == 0) {
+		return vrms_error_set(task->error, -EIO,
+				      "the old host has not given %s up, so it stays there",
+				      handover->old_name);
+	}
+	return outcome < 0 ? outcome : 0;
 }
 
 /* The earlier run may have been killed after it had created the resource, or the VM may have been
@@ -396,10 +404,11 @@ static int lock(struct vrms_handover *handover)
 	int fd VRMS_CLEANUP(vrms_closep) = open(handover->directory, O_RDONLY | O_CLOEXEC);
 
 	if (fd < 0 || flock(fd, LOCK_EX | LOCK_NB) < 0) {
-		return errno == EWOULDBLOCK
-			   ? vrms_error_set(task->error, -EBUSY, "%s is being imported already",
-					    handover->old_name)
-			   : vrms_error_errno(task->error, -errno, "%s", handover->directory);
+		if (errno == EWOULDBLOCK) {
+			return vrms_error_set(task->error, -EBUSY, "%s is being imported already",
+					      handover->old_name);
+		}
+		return vrms_error_errno(task->error, -errno, "%s", handover->directory);
 	}
 	handover->lock_fd = fd;
 	fd = -1;

@@ -255,7 +255,9 @@ static int perform(struct vrms_task *task, struct vrms_import_migration *migrati
 		virDomainJobInfo info;
 		char text[80];
 
-		rc = rc < 0 ? rc : vrms_task_sleep(task, POLL_MS / 20);
+		if (rc == 0) {
+			rc = vrms_task_sleep(task, POLL_MS / 20);
+		}
 		if (rc < 0) {
 			(void)virDomainAbortJob(migration->source);
 			vrms_sleep_ms(POLL_MS);
@@ -270,7 +272,10 @@ static int perform(struct vrms_task *task, struct vrms_import_migration *migrati
 	if (rc == 0 && job.rc < 0) {
 		*task->error = job.error;
 	}
-	return job.rc == 0 ? 0 : rc < 0 ? -EINTR : job.rc;
+	if (rc < 0 && job.rc < 0) {
+		return -EINTR;
+	}
+	return job.rc;
 }
 
 static int finish(struct vrms_task *task, struct vrms_import_migration *migration, int performed)

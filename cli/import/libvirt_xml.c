@@ -223,9 +223,10 @@ static int read_disk(const struct reading *reading, const xmlNode *element)
 	const char *file = basename(path ?: name ?: "");
 	int rc = VRMS_IMPORT_COPY(disk->key, target, reading->error);
 
-	return rc < 0
-		   ? rc
-		   : VRMS_IMPORT_COPY(disk->file, file[0] != '\0' ? file : target, reading->error);
+	if (rc < 0) {
+		return rc;
+	}
+	return VRMS_IMPORT_COPY(disk->file, file[0] != '\0' ? file : target, reading->error);
 }
 
 static int read_card(const struct reading *reading, xmlNode *element, const xmlNode *foreign)
@@ -253,10 +254,11 @@ static int read_card(const struct reading *reading, xmlNode *element, const xmlN
 	network = network ?: vrms_xml_get(source, "dev") ?: vrms_xml_get(foreign, "type");
 	int rc = VRMS_IMPORT_COPY(card->network, network, reading->error);
 
-	return rc < 0 ? rc
-		      : vrms_import_set_mac(card,
-					    vrms_xml_get(vrms_xml_child(foreign, "mac"), "address"),
-					    reading->error);
+	if (rc < 0) {
+		return rc;
+	}
+	return vrms_import_set_mac(card, vrms_xml_get(vrms_xml_child(foreign, "mac"), "address"),
+				   reading->error);
 }
 
 /* Gives a kept device its side on this host. */

@@ -89,9 +89,11 @@ int vrms_import_check_finish(struct vrms_import_check *check, struct vrms_task *
 		    "if the file is right, import the unpacked .ovf without the .mf beside it",
 		    check->name);
 	}
-	return status == SAME ? 0
-			      : vrms_error_set(task->error, -EIO,
-					       "%s cannot be read for its checksum", check->name);
+	if (status != SAME) {
+		return vrms_error_set(task->error, -EIO, "%s cannot be read for its checksum",
+				      check->name);
+	}
+	return 0;
 }
 
 void vrms_import_check_done(struct vrms_import_check *check)

@@ -254,12 +254,12 @@ static int read_disk(const struct reader *reader, const xmlNode *item)
 	if (has_word(resource, "/file/")) {
 		return read_file(reader, id, disk);
 	}
-	return resource[0] == '\0' && get_text(item, "VirtualQuantity") != NULL
-		   ? read_bytes(get_text(item, "VirtualQuantity"),
-				get_text(item, "AllocationUnits") ?: "byte", &disk->bytes,
-				reader->error)
-		   : vrms_error_set(reader->error, -EINVAL, "<DiskSection> has no disk '%.80s'",
-				    id);
+	if (resource[0] != '\0' || get_text(item, "VirtualQuantity") == NULL) {
+		return vrms_error_set(reader->error, -EINVAL, "<DiskSection> has no disk '%.80s'",
+				      id);
+	}
+	return read_bytes(get_text(item, "VirtualQuantity"),
+			  get_text(item, "AllocationUnits") ?: "byte", &disk->bytes, reader->error);
 }
 
 /* ---- network cards */
@@ -316,8 +316,10 @@ static int read_card(struct reader *reader, const xmlNode *item)
 	int rc = VRMS_IMPORT_COPY(card->network, get_text(item, "Connection") ?: "unnamed",
 				  reader->error);
 
-	return rc < 0 ? rc
-		      : vrms_import_set_mac(card,
+	if (rc < 0) {
+		return rc;
+	}
+	return vrms_import_set_mac(card,
 					    vrms_xml_get(adapter, "MACAddress")
 						?: get_text(item, "MACAddress")
 						?: get_text(item, "Address"),
@@ -335,10 +337,11 @@ static int read_cpus(const struct reader *reader, const xmlNode *item)
 	    get_small(get_text(item, "CoresPerSocket") ?: get_text(item, "cpu_per_socket"), 1);
 	vm->cpu_count = get_small(get_text(item, "num_of_sockets"), 0) * vm->cores_per_socket *
 			get_small(get_text(item, "threads_per_cpu"), 1);
-	return count == NULL || vrms_int_parse(count, 1, VRMS_IMPORT_CPUS_MAX, &vm->cpu_count,
-					       reader->error) == 0
-		   ? 0
-		   : -EINVAL;
+	if (count != NULL &&
+	    vrms_int_parse(count, 1, VRMS_IMPORT_CPUS_MAX, &vm->cpu_count, reader->error) != 0) {
+		return -EINVAL;
+	}
+	return 0;
 }
 
 static void read_other(struct vrms_import_description *vm, const xmlNode *item, int type)

@@ -76,9 +76,10 @@ int vrms_import_pairs_count(const struct vrms_import_pairs *pairs, const char *k
 {
 	const char *text = vrms_import_pairs_get(pairs, "%s", key);
 
-	return text == NULL || vrms_int_parse(text, 1, maximum, value, pairs->error) == 0
-		   ? 0
-		   : vrms_import_pairs_blame(pairs, key, -EINVAL);
+	if (text == NULL || vrms_int_parse(text, 1, maximum, value, pairs->error) == 0) {
+		return 0;
+	}
+	return vrms_import_pairs_blame(pairs, key, -EINVAL);
 }
 
 int vrms_import_pairs_blame(const struct vrms_import_pairs *pairs, const char *key, int rc)
@@ -88,9 +89,11 @@ int vrms_import_pairs_blame(const struct vrms_import_pairs *pairs, const char *k
 	if (rc >= 0) {
 		return rc;
 	}
-	return line == NULL ? vrms_error_wrap(pairs->error, rc, "%s: %s", pairs->origin, key)
-			    : vrms_error_wrap(pairs->error, rc, "%s:%lld: %s", pairs->origin,
-					      json_integer_value(line), key);
+	if (line == NULL) {
+		return vrms_error_wrap(pairs->error, rc, "%s: %s", pairs->origin, key);
+	}
+	return vrms_error_wrap(pairs->error, rc, "%s:%lld: %s", pairs->origin,
+			       json_integer_value(line), key);
 }
 
 /* Returns OpenSSL's name of a manifest's algorithm, or NULL. */

@@ -197,9 +197,10 @@ static int read_card(const struct vrms_import_pairs *pairs, int number,
 	const char *bridge = json_string_value(json_object_get(properties, "bridge")) ?: "nat";
 	int rc = VRMS_IMPORT_COPY(card->network, bridge, pairs->error);
 
-	return rc < 0
-		   ? rc
-		   : vrms_import_set_mac(card, vrms_field_text(properties, mac_key), pairs->error);
+	if (rc < 0) {
+		return rc;
+	}
+	return vrms_import_set_mac(card, vrms_field_text(properties, mac_key), pairs->error);
 }
 
 static int read_device(const struct vrms_import_pairs *pairs, const char *key,
@@ -283,9 +284,10 @@ static int check_importable(const struct vrms_import_pairs *pairs)
 	} else if (strcmp(GET("arch") ?: "x86_64", "x86_64") != 0) {
 		reason = "the VM is not for x86 processors";
 	}
-	return reason == NULL
-		   ? 0
-		   : vrms_error_set(pairs->error, -ENOTSUP, "%s: %s", pairs->origin, reason);
+	if (reason != NULL) {
+		return vrms_error_set(pairs->error, -ENOTSUP, "%s: %s", pairs->origin, reason);
+	}
+	return 0;
 }
 
 static int read_vm(const struct vrms_import_pairs *pairs, struct vrms_import_description *vm)

@@ -23,16 +23,17 @@ static int lock(struct vrms_import_record *record)
 	if (rc < 0) {
 		return rc;
 	}
-	int fd = open(record->directory, O_RDONLY | O_CLOEXEC);
+	int fd VRMS_CLEANUP(vrms_closep) = open(record->directory, O_RDONLY | O_CLOEXEC);
 
 	if (fd < 0 || flock(fd, LOCK_EX | LOCK_NB) < 0) {
-		rc = errno == EWOULDBLOCK
-			 ? vrms_error_set(error, -EBUSY, "another import of this VM is running")
-			 : vrms_error_errno(error, -errno, "%s", record->directory);
-		vrms_closep(&fd);
-		return rc;
+		if (errno == EWOULDBLOCK) {
+			return vrms_error_set(error, -EBUSY,
+					      "another import of this VM is running");
+		}
+		return vrms_error_errno(error, -errno, "%s", record->directory);
 	}
 	record->lock_fd = fd;
+	fd = -1;
 	return 0;
 }
 
@@ -138,9 +139,10 @@ int vrms_import_record_store(struct vrms_import_record *record)
 	json_auto_t *stored = json_pack("{si sO}", "version", VERSION, "disks", record->disks);
 	char *text VRMS_CLEANUP(vrms_freep) = VRMS_ALLOCATED(json_dumps(stored, JSON_INDENT(1)));
 
-	return record->task->options.dry_run
-		   ? 0
-		   : vrms_file_write(record->path, text, strlen(text), 0600, record->task->error);
+	if (record->task->options.dry_run) {
+		return 0;
+	}
+	return vrms_file_write(record->path, text, strlen(text), 0600, record->task->error);
 }
 
 static int delete_disk(struct vrms_task *task, const char *path)
@@ -193,18 +195,20 @@ int vrms_import_record_sweep(struct vrms_import_record *record,
 				json_object_set(kept, key, entry);
 			}
 		}
-		int rc = vrms_field_has(kept, key) || !is_ours(record->task, entry)
-			     ? 0
-			     : delete_disk(record->task, path);
+		if (vrms_field_has(kept, key) || !is_ours(record->task, entry)) {
+			continue;
+		}
+		int rc = delete_disk(record->task, path);
 
 		if (rc < 0) {
 			return rc;
 		}
 	}
 	record->disks = kept;
-	return json_object_size(kept) > 0
-		   ? vrms_import_record_store(record)
-		   : vrms_import_record_remove(record->task, record->path, NULL);
+	if (json_object_size(kept) > 0) {
+		return vrms_import_record_store(record);
+	}
+	return vrms_import_record_remove(record->task, record->path, NULL);
 }
 
 int vrms_import_record_put(struct vrms_import_record *record, const struct vrms_import_disk *disk,

@@ -56,13 +56,15 @@ int vrms_import_check_off(struct vrms_task *task, const char *path)
 	    fnmatch(".@(vmx|vmdk)", file.suffix, FNM_CASEFOLD | FNM_EXTMATCH) == 0) {
 		sign = find_named(task, file.directory, "", "@(*.vswp|*.vmdk.lck|.lck-*)");
 	}
-	return sign == NULL
-		   ? 0
-		   : vrms_error_set(task->error, -EBUSY,
-				    "the VM still runs, as %s shows; shut it down, or delete that "
-				    "file if a crash has left it.  --base copies the disks below "
-				    "a snapshot while the VM runs",
-				    sign);
+	if (sign != NULL) {
+		return vrms_error_set(
+		    task->error, -EBUSY,
+		    "the VM still runs, as %s shows; shut it down, or delete that "
+		    "file if a crash has left it.  --base copies the disks below "
+		    "a snapshot while the VM runs",
+		    sign);
+	}
+	return 0;
 }
 
 int vrms_import_check_still(struct vrms_task *task, const json_t *chain)
@@ -229,10 +231,12 @@ int vrms_import_check_after_copy(struct vrms_task *task, const struct vrms_impor
 	}
 	const char *newer = copy->newer == NULL ? find_newer(task, copy->chain) : NULL;
 
-	return newer == NULL
-		   ? vrms_import_check_off(task, copy->top)
-		   : vrms_error_set(task->error, -EBUSY,
-				    "the snapshot %s was made during the copy, and may have newer "
-				    "writes; import the VM again",
-				    newer);
+	if (newer != NULL) {
+		return vrms_error_set(
+		    task->error, -EBUSY,
+		    "the snapshot %s was made during the copy, and may have newer "
+		    "writes; import the VM again",
+		    newer);
+	}
+	return vrms_import_check_off(task, copy->top);
 }

@@ -136,12 +136,13 @@ static int confine(const struct vrms_import_source *source, const char *director
 /* Any file passes for raw data, also one that only happens to lie beside the source. */
 static int check_raw_name(const struct vrms_import_source *source, const char *path)
 {
-	return vrms_import_image_suffix(path) != NULL || is_granted(source->task, path)
-		   ? 0
-		   : vrms_error_set(source->task->error, -EPERM,
-				    "%s would be read as raw data, and is not named like a disk "
-				    "image; --source-dir allows that for a directory",
-				    path);
+	if (vrms_import_image_suffix(path) == NULL && !is_granted(source->task, path)) {
+		return vrms_error_set(source->task->error, -EPERM,
+				      "%s would be read as raw data, and is not named like a disk "
+				      "image; --source-dir allows that for a directory",
+				      path);
+	}
+	return 0;
 }
 
 /* Proxmox keeps a storage's files in images/ID, and the disks on LVM or ZFS are devices in one
@@ -266,7 +267,10 @@ int vrms_import_source_read_ova(struct vrms_import_source *source, const char **
 				      source->path, archive_error_string(archive) ?: "no reason");
 	}
 	*ret_text = text;
-	return text != NULL ? 0 : vrms_error_set(error, -EINVAL, "%s has no .ovf", source->path);
+	if (text == NULL) {
+		return vrms_error_set(error, -EINVAL, "%s has no .ovf", source->path);
+	}
+	return 0;
 }
 
 int vrms_import_source_place(const struct vrms_import_source *source, const char *name,
@@ -277,9 +281,10 @@ int vrms_import_source_place(const struct vrms_import_source *source, const char
 
 	if (source->members != NULL) {
 		*ret_place = json_object_get(source->members, name);
-		return *ret_place != NULL
-			   ? 0
-			   : vrms_error_set(task->error, -ENOENT, "the OVA has no file %s", name);
+		if (*ret_place == NULL) {
+			return vrms_error_set(task->error, -ENOENT, "the OVA has no file %s", name);
+		}
+		return 0;
 	}
 	int rc = confine(source, source->directory, name, &path);
 
@@ -347,7 +352,10 @@ static int add_layer(struct vrms_task *task, json_t *layer, const char *name, co
 	if (rc == 0) {
 		rc = vrms_import_image_read(&image, layer, task->error);
 	}
-	return rc < 0 ? vrms_error_wrap(task->error, rc, "%s", name) : 0;
+	if (rc < 0) {
+		return vrms_error_wrap(task->error, rc, "%s", name);
+	}
+	return 0;
 }
 
 static int add_member(const struct vrms_import_source *source, const struct vrms_import_disk *disk,
@@ -379,10 +387,11 @@ static int add_file(const struct vrms_import_source *source, const char *path, c
 	json_t *layer = json_pack("{ss}", "path", path);
 	int rc = add_layer(source->task, layer, path, format, chain);
 
-	return rc < 0 || is_named || vrms_import_is_device(path) ||
-		       !vrms_field_is(layer, "format", "raw")
-		   ? rc
-		   : check_raw_name(source, path);
+	if (rc < 0 || is_named || vrms_import_is_device(path) ||
+	    !vrms_field_is(layer, "format", "raw")) {
+		return rc;
+	}
+	return check_raw_name(source, path);
 }
 
 static int add_parent(const struct vrms_import_source *source, json_t *chain)

@@ -281,9 +281,10 @@ static int check_importable(const struct vrms_import_pairs *pairs)
 		return vrms_error_set(pairs->error, -EINVAL, "%s: memSize is missing",
 				      pairs->origin);
 	}
-	return reason == NULL
-		   ? 0
-		   : vrms_error_set(pairs->error, -ENOTSUP, "%s: %s", pairs->origin, reason);
+	if (reason != NULL) {
+		return vrms_error_set(pairs->error, -ENOTSUP, "%s: %s", pairs->origin, reason);
+	}
+	return 0;
 }
 
 static int read_vm(const struct vrms_import_pairs *pairs, struct vrms_import_description *vm)

@@ -117,14 +117,17 @@ static int check_inventory(struct vrms_task *task, struct vrms_new_vm *new_vm)
 	if (rc < 0) {
 		return rc;
 	}
-	rc = new_vm->vm->id == NULL ? 0
-				    : vrms_disks_plan_nvram(task, definition, items, new_vm->plan);
+	if (new_vm->vm->id != NULL) {
+		rc = vrms_disks_plan_nvram(task, definition, items, new_vm->plan);
+	}
 	if (rc < 0) {
 		return rc;
 	}
 	rc = vrms_users_check_definition(task, new_vm->vm, definition->text, NULL);
-	return rc < 0 ? rc
-		      : vrms_fit_check(task, new_vm->vm, definition, new_vm->plan, VRMS_FIT_NEW);
+	if (rc < 0) {
+		return rc;
+	}
+	return vrms_fit_check(task, new_vm->vm, definition, new_vm->plan, VRMS_FIT_NEW);
 }
 
 int vrms_new_vm_check(struct vrms_task *task, struct vrms_new_vm *new_vm)
@@ -177,8 +180,10 @@ static int undo_create(struct vrms_task *task, const char *name, const char *old
 	if (rc < 0) {
 		return rc;
 	}
-	return vm->id == NULL ? vrms_hosts_act(task, vm, "undefine")
-			      : vrms_commit_one(task, VRMS_DELTA_DELETE, vm->id);
+	if (vm->id == NULL) {
+		return vrms_hosts_act(task, vm, "undefine");
+	}
+	return vrms_commit_one(task, VRMS_DELTA_DELETE, vm->id);
 }
 
 static void report_created(struct vrms_task *task, const struct vrms_new_vm *new_vm)
@@ -186,12 +191,13 @@ static void report_created(struct vrms_task *task, const struct vrms_new_vm *new
 	const struct vrms_managed_vm *vm = new_vm->vm;
 	const struct vrms_domain_xml *domain = new_vm->definition.domain;
 	struct vrms_deltas deltas VRMS_CLEANUP(vrms_deltas_done) = {0};
-	int rc = vm->id == NULL && vrms_vm_options(task)->backup != NULL
-		     ? vrms_backups_set_policy(task, vm->name, vrms_vm_options(task)->backup)
-		     : 0;
 	bool is_scheduled = strcmp(vrms_vm_options(task)->backup ?: "no", "no") != 0;
 	const char *problem = NULL;
+	int rc = 0;
 
+	if (vm->id == NULL && vrms_vm_options(task)->backup != NULL) {
+		rc = vrms_backups_set_policy(task, vm->name, vrms_vm_options(task)->backup);
+	}
 	if (rc < 0 || (is_scheduled && vrms_backups_check(task) < 0)) {
 		vrms_task_print(task, "notes", "--backup %s is not in force: %s",
 				vrms_vm_options(task)->backup, task->error->text);
@@ -335,10 +341,11 @@ static int read_definition(struct vrms_task *task, struct vrms_new_vm *new_vm, b
 	const char *word = task->args[0];
 
 	if (strchr(word, '/') != NULL || strcasecmp(strrchr(word, '.') ?: "", ".xml") == 0) {
-		return vrms_vm_options(task)->virt_type != NULL
-			   ? vrms_error_set(task->error, -EINVAL, "--virt-type: %s has its own",
-					    word)
-			   : vrms_managed_vm_read_file(task, word, &new_vm->definition);
+		if (vrms_vm_options(task)->virt_type != NULL) {
+			return vrms_error_set(task->error, -EINVAL, "--virt-type: %s has its own",
+					      word);
+		}
+		return vrms_managed_vm_read_file(task, word, &new_vm->definition);
 	}
 	if (vrms_vm_options(task)->memory_bytes == 0) {
 		return vrms_error_set(
@@ -394,11 +401,13 @@ static int check_original(struct vrms_task *task, struct vrms_managed_vm *origin
 	if (rc < 0 || vrms_managed_vm_is(original, "stopped")) {
 		return rc;
 	}
-	return vrms_vm_options(task)->running
-		   ? vrms_backups_check(task)
-		   : vrms_error_set(task->error, -EBUSY,
-				    "%s runs: stop it, or --running clones it from a restore point",
-				    original->name);
+	if (!vrms_vm_options(task)->running) {
+		return vrms_error_set(
+		    task->error, -EBUSY,
+		    "%s runs: stop it, or --running clones it from a restore point",
+		    original->name);
+	}
+	return vrms_backups_check(task);
 }
 
 int vrms_work_clone(struct vrms_task *task)

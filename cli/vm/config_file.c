@@ -17,9 +17,10 @@
 static int report_problems(struct vrms_task *task, const json_t *problems, const char *text)
 {
 	vrms_task_print_all(task, "reasons", problems);
-	return json_array_size(problems) == 0 || vrms_vm_options(task)->force
-		   ? 0
-		   : vrms_error_set(task->error, -ENODEV, "%s", text);
+	if (json_array_size(problems) > 0 && !vrms_vm_options(task)->force) {
+		return vrms_error_set(task->error, -ENODEV, "%s", text);
+	}
+	return 0;
 }
 
 /* ---- writing the file */
@@ -34,21 +35,23 @@ static int check_unchanged(struct vrms_task *task, const char *path, const char 
 			   const char *old)
 {
 	if (old == NULL) {
-		return present == NULL
-			   ? 0
-			   : vrms_error_set(
-				 task->error, -EEXIST, "%s exists already%s", path,
-				 is_synchronized(path)
-				     ? "; if no resource uses it, \"vrms vm remove\" removes it"
-				     : "");
+		if (present != NULL) {
+			return vrms_error_set(
+			    task->error, -EEXIST, "%s exists already%s", path,
+			    is_synchronized(path)
+				? "; if no resource uses it, \"vrms vm remove\" removes it"
+				: "");
+		}
+		return 0;
 	}
 	char *text VRMS_CLEANUP(vrms_freep) = vrms_xstrdup(present ?: "");
 	size_t size = strlen(text);
 
-	return vrms_text_clean(&text, &size, path, NULL) == 0 && strcmp(text, old) == 0
-		   ? 0
-		   : vrms_error_set(task->error, -ESTALE, "somebody else has changed %s meanwhile",
-				    path);
+	if (vrms_text_clean(&text, &size, path, NULL) != 0 || strcmp(text, old) != 0) {
+		return vrms_error_set(task->error, -ESTALE,
+				      "somebody else has changed %s meanwhile", path);
+	}
+	return 0;
 }
 
 /* Replaces the current version on all hosts, if `accepts_any` is set or its XML is `old`. */
@@ -114,7 +117,10 @@ static int replace_shared(struct vrms_task *task, const char *path, const char *
 		return rc;
 	}
 	if (xml == NULL) {
-		return unlink(path) < 0 ? vrms_error_errno(task->error, -errno, "%s", path) : 0;
+		if (unlink(path) < 0) {
+			return vrms_error_errno(task->error, -errno, "%s", path);
+		}
+		return 0;
 	}
 	return vrms_file_write(real ?: path, xml, strlen(xml),
 			       stat(path, &status) == 0 ? status.st_mode & 0777 : 0600,
@@ -213,11 +219,12 @@ static int print_put(struct vrms_task *task, const struct vrms_managed_vm *vm, c
 
 static int explain_new(struct vrms_task *task, int rc)
 {
-	return rc != -ECONNREFUSED
-		   ? rc
-		   : vrms_error_wrap(task->error, rc,
-				     "name a shared directory by --config-folder, for nothing "
-				     "spreads the definition");
+	if (rc == -ECONNREFUSED) {
+		return vrms_error_wrap(task->error, rc,
+				       "name a shared directory by --config-folder, for nothing "
+				       "spreads the definition");
+	}
+	return rc;
 }
 
 int vrms_config_check_new(struct vrms_task *task, const struct vrms_managed_vm *vm)
@@ -239,20 +246,22 @@ int vrms_config_check_new(struct vrms_task *task, const struct vrms_managed_vm *
 	const char *directory =
 	    vrms_task_text(task, "%.*s/", (int)(strrchr(vm->config, '/') - vm->config), vm->config);
 
-	return access(directory, W_OK) == 0
-		   ? 0
-		   : vrms_error_errno(task->error, -errno, "%s", directory);
+	if (access(directory, W_OK) != 0) {
+		return vrms_error_errno(task->error, -errno, "%s", directory);
+	}
+	return 0;
 }
 
 int vrms_config_put(struct vrms_task *task, const struct vrms_managed_vm *vm, const char *xml,
 		    const char *old)
 {
 	const char *path = vm->config;
-	int rc =
-	    is_synchronized(path)
-		? vrms_shared_definition_check(vrms_definitions_name(path).text, xml, task->error)
-		: 0;
+	int rc = 0;
 
+	if (is_synchronized(path)) {
+		rc = vrms_shared_definition_check(vrms_definitions_name(path).text, xml,
+						  task->error);
+	}
 	if (rc < 0) {
 		return rc;
 	}

@@ -55,9 +55,11 @@ int vrms_work_console(struct vrms_task *task)
 {
 	struct vrms_managed_vm *vm = NULL;
 	const char *argv[VRMS_HOSTS_ARGS_MAX];
-	int rc = vrms_vm_options(task)->vnc && vrms_vm_options(task)->serial
-		     ? vrms_error_set(task->error, -EINVAL, "one of --serial and --vnc")
-		     : vrms_managed_vm_open(task, &vm);
+
+	if (vrms_vm_options(task)->vnc && vrms_vm_options(task)->serial) {
+		return vrms_error_set(task->error, -EINVAL, "one of --serial and --vnc");
+	}
+	int rc = vrms_managed_vm_open(task, &vm);
 
 	if (rc < 0) {
 		return rc;

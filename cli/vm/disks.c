@@ -33,9 +33,10 @@ static int plan_file(struct vrms_task *task, json_t *plan, const char *path, jso
 	if (json_object_set_new(plan, path, entry) < 0) {
 		reason = "is not UTF-8";
 	}
-	return reason == NULL
-		   ? 0
-		   : vrms_error_set(task->error, -EEXIST, "the new disk %s %s", path, reason);
+	if (reason != NULL) {
+		return vrms_error_set(task->error, -EEXIST, "the new disk %s %s", path, reason);
+	}
+	return 0;
 }
 
 /* The content of a disk never decides its format, because a guest can write anything into a raw
@@ -44,10 +45,13 @@ static int inspect_existing(struct vrms_task *task, struct vrms_xml_edit_disk *d
 {
 	const char *found = NULL;
 	struct stat status;
-	int rc = stat(disk->path, &status) < 0 ? -errno
-		 : S_ISDIR(status.st_mode)     ? -EISDIR
-					       : vrms_image_header_probe(disk->path, &found);
+	int rc = -EISDIR;
 
+	if (stat(disk->path, &status) < 0) {
+		rc = -errno;
+	} else if (!S_ISDIR(status.st_mode)) {
+		rc = vrms_image_header_probe(disk->path, &found);
+	}
 	if (rc < 0) {
 		return vrms_error_errno(task->error, rc, "%s%s", disk->path,
 					disk->is_cdrom ? "" : " (,size=SIZE makes a new disk)");
@@ -108,10 +112,11 @@ static int plan_disk(struct vrms_task *task, struct vrms_xml_edit_disk *disk, ui
 				      "%s: a volume holds qcow2; a raw one would show old data",
 				      disk->path);
 	}
-	return bytes == 0 ? 0
-			  : plan_file(task, plan, disk->path,
-				      json_pack("{ss sI}", "format", disk->format, "bytes",
-						(json_int_t)bytes));
+	if (bytes == 0) {
+		return 0;
+	}
+	return plan_file(task, plan, disk->path,
+			 json_pack("{ss sI}", "format", disk->format, "bytes", (json_int_t)bytes));
 }
 
 int vrms_disks_plan_volume(struct vrms_task *task, struct vrms_xml_edit *definition,
@@ -146,10 +151,11 @@ static int plan_text(struct vrms_task *task, struct vrms_xml_edit *definition, c
 	struct vrms_disk_request request = {0};
 	int rc = disk.is_cdrom ? 0 : vrms_disks_parse_request(task, text, &request);
 
-	if (rc != 0) {
-		return rc < 0
-			   ? rc
-			   : vrms_disks_plan_volume(task, definition, &request, is_windows, plan);
+	if (rc < 0) {
+		return rc;
+	}
+	if (rc > 0) {
+		return vrms_disks_plan_volume(task, definition, &request, is_windows, plan);
 	}
 	rc = read_disk(task, text, &disk, &request.bytes);
 	if (rc < 0) {
@@ -283,8 +289,9 @@ static int plan_nvram_copy(struct vrms_task *task, struct vrms_xml_edit *definit
 		vrms_task_print(
 		    task, "notes",
 		    "the UEFI variables are in no file of this host: the clone gets blank ones");
+		return 0;
 	}
-	return path == NULL ? 0 : plan_file(task, plan, path, json_incref(entry));
+	return plan_file(task, plan, path, json_incref(entry));
 }
 
 static int plan_copies(struct vrms_task *task, struct vrms_xml_edit *definition,
@@ -302,17 +309,18 @@ static int plan_copies(struct vrms_task *task, struct vrms_xml_edit *definition,
 			continue;
 		}
 		/* The disks of a VM that runs are read through its QEMU. */
-		rc = vrms_managed_vm_is(original, "stopped")
-			 ? vrms_disks_check_chain(task, items, drive)
-			 : 0;
+		if (vrms_managed_vm_is(original, "stopped")) {
+			rc = vrms_disks_check_chain(task, items, drive);
+		}
 		if (rc == 0) {
 			rc = plan_copy(task, definition, drive, vrms_disks_path(items, drive), stem,
 				       requested, plan);
 		}
 	}
-	return rc < 0 || nvram == NULL
-		   ? rc
-		   : plan_nvram_copy(task, definition, nvram, original, stem, requested, plan);
+	if (rc < 0 || nvram == NULL) {
+		return rc;
+	}
+	return plan_nvram_copy(task, definition, nvram, original, stem, requested, plan);
 }
 
 int vrms_disks_plan_nvram(struct vrms_task *task, struct vrms_xml_edit *definition,
@@ -362,11 +370,11 @@ int vrms_disks_plan_copies(struct vrms_task *task, struct vrms_xml_edit *definit
 	}
 	int rc = plan_copies(task, definition, original, stem, requested, plan);
 
-	return rc < 0 || json_object_size(requested) == 0
-		   ? rc
-		   : vrms_error_set(task->error, -ENOENT,
-				    "--disk: the VM has no disk '%s' of its own",
-				    json_object_iter_key(json_object_iter(requested)));
+	if (rc < 0 || json_object_size(requested) == 0) {
+		return rc;
+	}
+	return vrms_error_set(task->error, -ENOENT, "--disk: the VM has no disk '%s' of its own",
+			      json_object_iter_key(json_object_iter(requested)));
 }
 
 /* ---- creating and deleting */
@@ -381,9 +389,10 @@ static int delete_file(struct vrms_task *task, const char *path, const char *old
 		return vrms_error_set(task->error, -EBUSY, "%s stays: a process writes to it",
 				      path);
 	}
-	return unlink(path) < 0 && errno != ENOENT
-		   ? vrms_error_errno(task->error, -errno, "%s", path)
-		   : 0;
+	if (unlink(path) < 0 && errno != ENOENT) {
+		return vrms_error_errno(task->error, -errno, "%s", path);
+	}
+	return 0;
 }
 
 /* Creates the file before qemu-img fills it.  qemu-img would overwrite a file that somebody has
@@ -432,10 +441,12 @@ static int fill(struct vrms_task *task, const char *path, const json_t *entry)
 static int make_one(struct vrms_task *task, const char *path, const json_t *entry, bool uses_backup)
 {
 	struct vrms_lv_use source VRMS_CLEANUP(vrms_lv_use_done) = {0};
-	int rc = uses_backup ? 0
-			     : vrms_lv_use_image(&source, vrms_field_text(entry, "from"),
-						 vrms_field_text(entry, "format"), task->error);
+	int rc = 0;
 
+	if (!uses_backup) {
+		rc = vrms_lv_use_image(&source, vrms_field_text(entry, "from"),
+				       vrms_field_text(entry, "format"), task->error);
+	}
 	if (rc < 0) {
 		return rc;
 	}

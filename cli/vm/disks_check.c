@@ -34,23 +34,25 @@ static int check_format(struct vrms_task *task, const json_t *disk)
 				found);
 		return 0;
 	}
-	return stated[0] == '\0'
-		   ? vrms_error_set(task->error, -EINVAL,
-				    "%s begins like a %s image, and libvirt would take it for raw: "
-				    "give its format in <driver type='%s'/>",
-				    path, found, found)
-		   : vrms_error_set(
-			 task->error, -EINVAL,
-			 "the format of %s is given as %s, but it begins like a %s image", path,
-			 stated, found);
+	if (stated[0] == '\0') {
+		return vrms_error_set(
+		    task->error, -EINVAL,
+		    "%s begins like a %s image, and libvirt would take it for raw: "
+		    "give its format in <driver type='%s'/>",
+		    path, found, found);
+	}
+	return vrms_error_set(task->error, -EINVAL,
+			      "the format of %s is given as %s, but it begins like a %s image",
+			      path, stated, found);
 }
 
 int vrms_disks_check_formats(struct vrms_task *task, const json_t *items, const json_t *old_items)
 {
 	VRMS_EACH (item, items) {
-		int rc = vrms_field_int(item, "kind") != VRMS_ITEM_DISK || had_disk(old_items, item)
-			     ? 0
-			     : check_format(task, item);
+		if (vrms_field_int(item, "kind") != VRMS_ITEM_DISK || had_disk(old_items, item)) {
+			continue;
+		}
+		int rc = check_format(task, item);
 
 		if (rc < 0) {
 			return rc;
@@ -73,10 +75,11 @@ int vrms_disks_check_unowned(struct vrms_task *task, const char *path)
 				      "it is not known whether a VM uses %s: %s", path,
 				      task->why_outdated);
 	}
-	return users.unknown == NULL
-		   ? 0
-		   : vrms_error_set(task->error, -EAGAIN, "it is not known which disks %s uses",
-				    users.unknown);
+	if (users.unknown != NULL) {
+		return vrms_error_set(task->error, -EAGAIN, "it is not known which disks %s uses",
+				      users.unknown);
+	}
+	return 0;
 }
 
 const char *vrms_disks_path(const json_t *items, const struct vrms_domain_drive *drive)

@@ -26,7 +26,10 @@ int vrms_disks_parse_request(struct vrms_task *task, const char *text,
 		return 0;
 	}
 	if (vrms_volumes_parse_size(size, &ret_request->bytes, task->error) < 0) {
-		return size == text ? 0 : vrms_error_wrap(task->error, -EINVAL, "--disk");
+		if (size != text) {
+			return vrms_error_wrap(task->error, -EINVAL, "--disk");
+		}
+		return 0;
 	}
 	ret_request->target =
 	    equals == NULL ? NULL : vrms_task_text(task, "%.*s", (int)(equals - text), text);
@@ -65,9 +68,10 @@ int vrms_disks_delete_volume(struct vrms_task *task, const char *path, const cha
 	}
 	int rc = vrms_volumes_delete(task, path, vrms_vm_options(task)->wipe);
 
-	return rc == -ENOENT || rc == 0
-		   ? 0
-		   : vrms_error_wrap(task->error, rc, "%s stays (vrms storage delete)", path);
+	if (rc != -ENOENT && rc != 0) {
+		return vrms_error_wrap(task->error, rc, "%s stays (vrms storage delete)", path);
+	}
+	return 0;
 }
 
 int vrms_disks_make_volume(struct vrms_task *task, const char *path, const json_t *entry,
@@ -154,10 +158,11 @@ static int resize_held(struct vrms_task *task, struct vrms_managed_vm *vm,
 static int resize(struct vrms_task *task, struct vrms_managed_vm *vm,
 		  const struct vrms_domain_drive *drive, uint64_t bytes)
 {
-	int rc = vrms_lv_is(drive->path)
-		     ? vrms_volumes_extend(task, drive->path, vrms_lv_bytes_for(bytes))
-		     : 0;
+	int rc = 0;
 
+	if (vrms_lv_is(drive->path)) {
+		rc = vrms_volumes_extend(task, drive->path, vrms_lv_bytes_for(bytes));
+	}
 	if (rc < 0) {
 		return rc;
 	}
@@ -188,11 +193,12 @@ static int check_growth(struct vrms_task *task, const struct vrms_domain_drive *
 	}
 	int rc = vrms_volumes_disk_bytes(task, drive->path, vrms_disks_format(drive), &old_bytes);
 
-	return rc < 0 || bytes >= old_bytes
-		   ? rc
-		   : vrms_error_set(task->error, -EINVAL,
-				    "the disk %s has %" PRIu64 " MiB, and disks only grow",
-				    drive->target, old_bytes >> 20);
+	if (rc < 0 || bytes >= old_bytes) {
+		return rc;
+	}
+	return vrms_error_set(task->error, -EINVAL,
+			      "the disk %s has %" PRIu64 " MiB, and disks only grow", drive->target,
+			      old_bytes >> 20);
 }
 
 int vrms_disks_grow(struct vrms_task *task, struct vrms_managed_vm *vm,

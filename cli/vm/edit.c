@@ -242,9 +242,11 @@ static int check_edited(struct vrms_task *task, struct revision *revision)
 	    vrms_users_find_item(old, VRMS_ITEM_NVRAM, NULL) == NULL) {
 		rc = vrms_disks_plan_nvram(task, &revision->new, new, revision->plan);
 	}
-	return rc < 0 ? rc
-		      : vrms_users_check_definition(task, revision->vm, revision->new.text,
-						    revision->old.text);
+	if (rc < 0) {
+		return rc;
+	}
+	return vrms_users_check_definition(task, revision->vm, revision->new.text,
+					   revision->old.text);
 }
 
 static int check_definition(struct vrms_task *task, struct revision *revision)
@@ -275,9 +277,10 @@ static int check_definition(struct vrms_task *task, struct revision *revision)
 		return rc;
 	}
 	rc = vrms_fit_check(task, vm, &revision->new, revision->plan, VRMS_FIT_EDITED);
-	return rc < 0 || revision->editor_file == NULL
-		   ? rc
-		   : vrms_fit_check_schema(task, &revision->old, &revision->new);
+	if (rc < 0 || revision->editor_file == NULL) {
+		return rc;
+	}
+	return vrms_fit_check_schema(task, &revision->old, &revision->new);
 }
 
 /* --only may allow hosts that have never been checked. */
@@ -285,10 +288,11 @@ static int check_new_hosts(struct vrms_task *task, const struct vrms_managed_vm 
 {
 	struct vrms_xml_edit definition VRMS_CLEANUP(vrms_xml_edit_done) = {0};
 
-	return vrms_vm_options(task)->only == NULL ||
-		       vrms_managed_vm_read(task, vm, &definition) < 0
-		   ? 0
-		   : vrms_fit_check(task, vm, &definition, NULL, VRMS_FIT_AGAIN);
+	if (vrms_vm_options(task)->only == NULL ||
+	    vrms_managed_vm_read(task, vm, &definition) < 0) {
+		return 0;
+	}
+	return vrms_fit_check(task, vm, &definition, NULL, VRMS_FIT_AGAIN);
 }
 
 static int write_definition(struct vrms_task *task, const struct revision *revision)
@@ -322,9 +326,10 @@ static int plan_resource(struct vrms_task *task, struct revision *revision)
 		return rc;
 	}
 	vrms_resource_change(task, revision->vm, is_resized ? new : NULL, &revision->deltas);
-	return needs_more && revision->vm->host != NULL
-		   ? vrms_preview_check_capacity(task, &revision->deltas, revision->vm)
-		   : 0;
+	if (!needs_more || revision->vm->host == NULL) {
+		return 0;
+	}
+	return vrms_preview_check_capacity(task, &revision->deltas, revision->vm);
 }
 
 static int set_backup_policy(struct vrms_task *task, const struct vrms_managed_vm *vm)

@@ -117,7 +117,9 @@ static int plan(struct export_job *job)
 	choose_stem(job);
 	rc = vrms_users_list_items(task, job->definition.text, &items);
 	VRMS_EACH_HARD_DISK (disk, job->definition.devices) {
-		rc = rc < 0 ? rc : plan_disk(job, disk, items);
+		if (rc == 0) {
+			rc = plan_disk(job, disk, items);
+		}
 	}
 	if (vrms_hardware_is_uefi(job->definition.root)) {
 		vrms_task_print(task, "notes", "the UEFI variables are not exported");
@@ -170,10 +172,11 @@ static int convert(struct export_job *job, size_t i)
 				       job->sources[i], to));
 	/* qemu-img reports each failed write of a compressed VMDK as "Invalid argument". */
 	if (rc < 0) {
-		return statvfs(job->directory, &room) == 0 &&
-			       room.f_bavail * room.f_frsize < CHUNK_BYTES
-			   ? vrms_error_errno(task->error, -ENOSPC, "%s", job->ova)
-			   : rc;
+		if (statvfs(job->directory, &room) == 0 &&
+		    room.f_bavail * room.f_frsize < CHUNK_BYTES) {
+			return vrms_error_errno(task->error, -ENOSPC, "%s", job->ova);
+		}
+		return rc;
 	}
 	if (stat(to, &status) < 0) {
 		return vrms_error_errno(task->error, -errno, "%s", to);
@@ -202,7 +205,10 @@ static int pour(struct export_job *job, const char *name, EVP_MD_CTX *digest, ar
 						job->ova);
 		}
 	}
-	return got < 0 ? vrms_error_errno(task->error, -errno, "%s", in_directory(job, name)) : 0;
+	if (got < 0) {
+		return vrms_error_errno(task->error, -errno, "%s", in_directory(job, name));
+	}
+	return 0;
 }
 
 static int add_sum(struct export_job *job, const char *name, char **manifest)
@@ -236,9 +242,11 @@ static int write_texts(struct export_job *job, const char *ovf_name, const char 
 	for (size_t i = 0; rc == 0 && i <= job->disk_count; i++) {
 		rc = add_sum(job, i == 0 ? ovf_name : job->disks[i - 1].file, &manifest);
 	}
-	return rc < 0 ? rc
-		      : vrms_file_write(in_directory(job, manifest_name), manifest,
-					strlen(manifest), 0600, job->task->error);
+	if (rc < 0) {
+		return rc;
+	}
+	return vrms_file_write(in_directory(job, manifest_name), manifest, strlen(manifest), 0600,
+			       job->task->error);
 }
 
 /* ---- the archive */
@@ -292,9 +300,10 @@ static int pack(struct export_job *job, const char *const *texts, int fd)
 		archive_write_fail(tar); /* Closing would fill the rest of the member with zeros. */
 		return rc;
 	}
-	return archive_write_close(tar) != ARCHIVE_OK || fsync(fd) < 0
-		   ? vrms_error_errno(job->task->error, -errno, "%s", job->ova)
-		   : 0;
+	if (archive_write_close(tar) != ARCHIVE_OK || fsync(fd) < 0) {
+		return vrms_error_errno(job->task->error, -errno, "%s", job->ova);
+	}
+	return 0;
 }
 
 static int remove_tree(struct vrms_task *task, const char *path, const char *unused)
@@ -317,7 +326,10 @@ static int write_archive(struct export_job *job)
 	int fd VRMS_CLEANUP(vrms_closep) =
 	    open(whole, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 
-	rc = fd < 0 ? vrms_error_errno(task->error, -errno, "%s", whole) : pack(job, texts, fd);
+	if (fd < 0) {
+		return vrms_error_errno(task->error, -errno, "%s", whole);
+	}
+	rc = pack(job, texts, fd);
 	if (rc < 0) {
 		return rc;
 	}
@@ -325,8 +337,10 @@ static int write_archive(struct export_job *job)
 	int taken VRMS_CLEANUP(vrms_closep) =
 	    open(job->ova, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 
-	return taken < 0 ? vrms_error_errno(task->error, -errno, "%s", job->ova)
-			 : vrms_file_rename(whole, job->ova, task->error);
+	if (taken < 0) {
+		return vrms_error_errno(task->error, -errno, "%s", job->ova);
+	}
+	return vrms_file_rename(whole, job->ova, task->error);
 }
 
 static int write_ova(struct export_job *job)

@@ -228,9 +228,10 @@ int vrms_fit_check(struct vrms_task *task, const struct vrms_managed_vm *vm,
 	allow_unsafe_migration(vm, fits, home);
 	int rc = report_problems(task, vm, &replies, fits, home, unable);
 
-	return rc < 0 || vm->id == NULL || step == VRMS_FIT_AGAIN
-		   ? rc
-		   : pin_machine_type(task, definition, fits);
+	if (rc < 0 || vm->id == NULL || step == VRMS_FIT_AGAIN) {
+		return rc;
+	}
+	return pin_machine_type(task, definition, fits);
 }
 
 /* ---- the schema */

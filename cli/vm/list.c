@@ -89,9 +89,10 @@ static int read_overview(struct vrms_task *task, struct vrms_overview *overview)
 		vrms_health_find_obstacles(status, overview);
 	}
 	task->cib = VRMS_TAKE(overview->cib);
-	return rc < 0 || vrms_vm_options(task)->on == NULL
-		   ? rc
-		   : vrms_hosts_find(task, vrms_vm_options(task)->on, &vrms_vm_options(task)->on);
+	if (rc < 0 || vrms_vm_options(task)->on == NULL) {
+		return rc;
+	}
+	return vrms_hosts_find(task, vrms_vm_options(task)->on, &vrms_vm_options(task)->on);
 }
 
 int vrms_work_list(struct vrms_task *task)

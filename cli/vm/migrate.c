@@ -99,9 +99,11 @@ static int choose_host(struct vrms_task *task, struct vrms_vm_move *move)
 		}
 	}
 	vrms_task_print_all(task, "reasons", move->problems);
-	return rc < 0 ? rc
-		      : vrms_error_set(task->error, -ECANCELED, "%s cannot move, and stays on %s",
-				       move->vm->name, move->from);
+	if (rc < 0) {
+		return rc;
+	}
+	return vrms_error_set(task->error, -ECANCELED, "%s cannot move, and stays on %s",
+			      move->vm->name, move->from);
 }
 
 /* ---- the migration */
@@ -124,9 +126,10 @@ static int follow(struct vrms_task *task, struct vrms_vm_move *move)
 	}
 	/* After the loss of a host the command waits, so that the next VM's migration does not hold
 	 * up the fail-over. */
-	return rc < 0 || moves.lost == NULL
-		   ? rc
-		   : vrms_commit_await(task, move->vm, NULL, vrms_commit_is_settled, NULL);
+	if (rc < 0 || moves.lost == NULL) {
+		return rc;
+	}
+	return vrms_commit_await(task, move->vm, NULL, vrms_commit_is_settled, NULL);
 }
 
 static int migrate_resource(struct vrms_task *task, struct vrms_vm_move *move)

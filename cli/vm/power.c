@@ -122,10 +122,11 @@ static void tell_waiting(struct vrms_task *task, struct vrms_managed_vm *vm)
 
 int vrms_power_await(struct vrms_task *task, struct vrms_managed_vm *vm)
 {
-	int rc = task->options.no_wait
-		     ? 0
-		     : vrms_commit_await(task, vm, "starting", vrms_commit_is_running, NULL);
+	int rc = 0;
 
+	if (!task->options.no_wait) {
+		rc = vrms_commit_await(task, vm, "starting", vrms_commit_is_running, NULL);
+	}
 	if (rc == VRMS_TASK_NOT_SO && vm->host == NULL) {
 		vrms_preview_explain(task, task->cib_text, vm->id);
 	}
@@ -460,9 +461,10 @@ static int resume_one(struct vrms_task *task, struct vrms_managed_vm *vm)
 	if (!vrms_managed_vm_is(vm, "running") && !vrms_managed_vm_is(vm, "stopped")) {
 		rc = vrms_hosts_act(task, vm, "resume");
 	}
-	return rc < 0 || !has_entry(task, vm, VRMS_CIB_HOLD_PREFIX)
-		   ? rc
-		   : vrms_commit_release(task, vm->id, 0);
+	if (rc < 0 || !has_entry(task, vm, VRMS_CIB_HOLD_PREFIX)) {
+		return rc;
+	}
+	return vrms_commit_release(task, vm->id, 0);
 }
 
 /* ---- the commands */

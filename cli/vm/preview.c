@@ -173,10 +173,11 @@ static int confirm_effects(struct vrms_task *task, const struct vrms_deltas *del
 			vrms_task_print(task, "effects", "%s", text);
 		}
 	}
-	rc = json_object_size(reported) == known
-		 ? 0
-		 : vrms_task_confirm(task, "more would stop or move than was asked for");
-	return rc < 0 ? rc : vrms_task_sleep(task, 0);
+	if (json_object_size(reported) > known &&
+	    vrms_task_confirm(task, "more would stop or move than was asked for") < 0) {
+		return -ECANCELED;
+	}
+	return vrms_task_sleep(task, 0);
 }
 
 int vrms_preview_confirm(struct vrms_task *task, const struct vrms_deltas *deltas)
@@ -201,8 +202,11 @@ static int claim_moves(struct vrms_task *task, struct vrms_deltas *deltas)
 	}
 	int rc = vrms_cib_facts_read(task->cib_text, &facts, task->error);
 
-	if (rc < 0 || vrms_relocate_is_busy(&facts)) {
-		return rc < 0 ? rc : vrms_relocate_refuse(&facts, task->error);
+	if (rc < 0) {
+		return rc;
+	}
+	if (vrms_relocate_is_busy(&facts)) {
+		return vrms_relocate_refuse(&facts, task->error);
 	}
 	if (deltas->mover == NULL && !task->options.dry_run) {
 		deltas->mover = vrms_task_adopt(task, vrms_move_owner_register());

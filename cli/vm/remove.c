@@ -149,9 +149,11 @@ static int remove_vm(struct vrms_task *task, struct vrms_managed_vm *vm)
 		return vrms_error_wrap(task->error, rc, "%s is stopped, and not removed", vm->name);
 	}
 	rc = vrms_config_remove(task, vm->config);
-	return rc < 0 ? vrms_error_wrap(task->error, rc,
-					"the resource is gone; %s and the disks stay", vm->config)
-		      : 0;
+	if (rc < 0) {
+		return vrms_error_wrap(task->error, rc,
+				       "the resource is gone; %s and the disks stay", vm->config);
+	}
+	return 0;
 }
 
 /* Removes a definition whose resource was deleted by hand.  If there is no such definition, the

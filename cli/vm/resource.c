@@ -41,7 +41,10 @@ static int check_param(struct vrms_task *task, const char *pair)
 	}
 	int rc = vrms_param_read(param, end + 1, &config, task->error);
 
-	return rc < 0 ? vrms_error_wrap(task->error, rc, "--param %s", param->name) : 0;
+	if (rc < 0) {
+		return vrms_error_wrap(task->error, rc, "--param %s", param->name);
+	}
+	return 0;
 }
 
 static int find_partners(struct vrms_task *task, struct vrms_texts *names)

@@ -401,9 +401,10 @@ static int plan_revert(struct vrms_task *task, struct vrms_managed_vm *vm, const
 		return rc;
 	}
 	rc = check_unshared(task, &definition, items);
-	return rc < 0 || !vrms_vm_options(task)->no_save
-		   ? rc
-		   : vrms_task_confirm(task, "the present content of the disks would be lost");
+	if (rc < 0 || !vrms_vm_options(task)->no_save) {
+		return rc;
+	}
+	return vrms_task_confirm(task, "the present content of the disks would be lost");
 }
 
 int vrms_work_restore(struct vrms_task *task)

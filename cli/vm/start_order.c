@@ -51,9 +51,9 @@ static int check_options(struct vrms_task *task, const struct vrms_managed_vm *v
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < options->after.count; i++) {
-		rc = options->after.rows[i][0] == '\0'
-			 ? 0
-			 : find_awaited(task, vm, &options->after.rows[i]);
+		if (options->after.rows[i][0] != '\0') {
+			rc = find_awaited(task, vm, &options->after.rows[i]);
+		}
 	}
 	return rc;
 }

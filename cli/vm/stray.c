@@ -67,9 +67,10 @@ static int check_take_over(struct vrms_task *task, const struct vrms_managed_vm 
 		return vrms_error_wrap(task->error, vrms_managed_vm_refuse_domain(task, vm, domain),
 				       "a second copy could start");
 	}
-	return vrms_managed_vm_other_disk(vm, domain) == NULL
-		   ? 0
-		   : vrms_managed_vm_refuse_domain(task, vm, domain);
+	if (vrms_managed_vm_other_disk(vm, domain) != NULL) {
+		return vrms_managed_vm_refuse_domain(task, vm, domain);
+	}
+	return 0;
 }
 
 /* A booted VM leaves its definition behind.  It may have been given up, so this is no refusal. */

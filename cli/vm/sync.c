@@ -112,22 +112,23 @@ int vrms_vm_sync_for_reading(struct vrms_task *task, const struct vrms_managed_v
 	if (rc < 0 && rc != -ECONNREFUSED) {
 		return rc;
 	}
-	return state_here(task, vm->config) != VRMS_DEFINITION_OUTDATED
-		   ? 0
-		   : vrms_error_set(task->error, -ESTALE,
-				    "%s is outdated on this host; \"vrms vm sync\" fetches the "
-				    "current version",
-				    vm->config);
+	if (state_here(task, vm->config) == VRMS_DEFINITION_OUTDATED) {
+		return vrms_error_set(task->error, -ESTALE,
+				      "%s is outdated on this host; \"vrms vm sync\" fetches the "
+				      "current version",
+				      vm->config);
+	}
+	return 0;
 }
 
 /* Without vrmsd the other hosts cannot get an edit that was made on this one. */
 static int confirm_start(struct vrms_task *task, const char *path, const char *why)
 {
-	return state_here(task, path) != VRMS_DEFINITION_EDITED
-		   ? 0
-		   : vrms_task_confirm(
-			 task, "%s was edited on this host, and the others may lack the edit (%s)",
-			 path, why);
+	if (state_here(task, path) != VRMS_DEFINITION_EDITED) {
+		return 0;
+	}
+	return vrms_task_confirm(
+	    task, "%s was edited on this host, and the others may lack the edit (%s)", path, why);
 }
 
 int vrms_vm_sync_for_start(struct vrms_task *task, const struct vrms_managed_vm *first)
@@ -173,10 +174,12 @@ static int find_path(struct vrms_task *task, const char **ret_path)
 		return rc;
 	}
 	*ret_path = path;
-	return is_kept(path) ? 0
-			     : vrms_error_set(task->error, -EINVAL,
-					      "%s: vrmsd keeps only the definitions in %s", word,
-					      VRMS_DEFINITIONS_FOLDER);
+	if (!is_kept(path)) {
+		return vrms_error_set(task->error, -EINVAL,
+				      "%s: vrmsd keeps only the definitions in %s", word,
+				      VRMS_DEFINITIONS_FOLDER);
+	}
+	return 0;
 }
 
 static int overrule(struct vrms_task *task, const char *path)
@@ -204,10 +207,11 @@ int vrms_work_sync(struct vrms_task *task)
 	}
 	rc = settle_here(task, path, vrms_vm_options(task)->force);
 	if (rc < 0) {
-		return vrms_vm_options(task)->force &&
-			       state_here(task, path) == VRMS_DEFINITION_OUTDATED
-			   ? overrule(task, path)
-			   : rc;
+		if (vrms_vm_options(task)->force &&
+		    state_here(task, path) == VRMS_DEFINITION_OUTDATED) {
+			return overrule(task, path);
+		}
+		return rc;
 	}
 	const struct vrms_definition_copy copy = vrms_record_read_copy(path);
 
