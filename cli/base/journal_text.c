@@ -6,6 +6,7 @@
 
 #include "common/alloc.h"
 #include "common/field.h"
+#include "common/word_list.h"
 
 /* The first row that fits a record is used.  It fits if the record has the member `key` with that
  * value, and a value for each name in braces.  vrmsd(8) lists the records. */
@@ -122,28 +123,17 @@ static bool fill_in(const char *sentence, const json_t *record, FILE *out)
 	return out == NULL || fputs(sentence, out) >= 0;
 }
 
-static bool is_in_frame(const char *key)
+static void print_members(const json_t *record, FILE *out)
 {
 	static const char *const frame[] = {"v",    "seq",   "mono_ms", "wall",
 					    "node", "event", "text",    "reason"};
-
-	for (size_t i = 0; i < VRMS_COUNT_OF(frame); i++) {
-		if (strcmp(frame[i], key) == 0) {
-			return true;
-		}
-	}
-	return false;
-}
-
-static void print_members(const json_t *record, FILE *out)
-{
 	bool is_first = vrms_field_text(record, "text")[0] == '\0';
 
 	fputs(vrms_field_text(record, "text"), out);
 	VRMS_EACH_MEMBER (key, member, record) {
 		char *value VRMS_CLEANUP(vrms_freep) = format_value(member);
 
-		if (!is_in_frame(key) && value[0] != '\0') {
+		if (!VRMS_WORD_LIST_HAS(frame, key) && value[0] != '\0') {
 			fprintf(out, "%s%s: %s", is_first ? "" : "; ", key, value);
 			is_first = false;
 		}

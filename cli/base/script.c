@@ -3,6 +3,7 @@
 
 #include "common/alloc.h"
 #include "common/format.h"
+#include "common/word_list.h"
 
 #define END "END OF TEXT"
 
@@ -15,8 +16,7 @@ static const char *escape(struct vrms_task *task, const char *text, const char *
 	FILE *out = VRMS_ALLOCATED(open_memstream(&escaped, &size));
 
 	for (const char *at = text; at < end;) {
-		bool begins_end =
-		    (at == text || at[-1] == '\n') && strncmp(at, END, strlen(END)) == 0;
+		bool begins_end = (at == text || at[-1] == '\n') && vrms_starts_with(at, END);
 		size_t bytes =
 		    *at == '\n' ? at + strspn(at, "\n") < end : vrms_shell_safe_bytes(at);
 

@@ -112,6 +112,11 @@ const char *vrms_task_text(struct vrms_task *task, const char *format, ...)
 	return vrms_task_adopt(task, text);
 }
 
+const char *vrms_task_slice(struct vrms_task *task, const char *text, const char *end)
+{
+	return vrms_task_adopt(task, VRMS_ALLOCATED(strndup(text, (size_t)(end - text))));
+}
+
 static const char *join(struct vrms_task *task, const char *const *args)
 {
 	char *text = NULL;
@@ -151,11 +156,6 @@ const char *vrms_task_date(struct vrms_task *task, int64_t ms)
 	return vrms_task_text(task, "%s", vrms_utc_date_in((ms + 999) / 1000).text);
 }
 
-const char *vrms_task_time(struct vrms_task *task, int64_t time_s)
-{
-	return vrms_task_text(task, "%s", vrms_local_time(time_s).text);
-}
-
 int64_t vrms_task_elapsed_ms(const struct vrms_task *task)
 {
 	return vrms_now_ms() - task->began_ms;
@@ -187,7 +187,7 @@ void vrms_task_progress(struct vrms_task *task, const char *format, ...)
 
 void vrms_task_report(struct vrms_task *task, const char *key, json_t *entry)
 {
-	json_array_append_new(vrms_field_need(task->report, key, json_array), entry);
+	vrms_field_push(task->report, key, entry);
 }
 
 void vrms_task_print(struct vrms_task *task, const char *key, const char *format, ...)
@@ -446,9 +446,8 @@ void vrms_task_undo_all(struct vrms_task *task)
 		const struct vrms_task_undo *undo = &task->undos[--task->undo_count];
 
 		if (!is_stuck && undo->run(task, undo->what, undo->old) < 0) {
-			vrms_task_print(task, "notes",
-					"not everything was undone (%s); left to do:",
-					task->error->text);
+			VRMS_SAY(task,
+				 "not everything was undone (%s); left to do:", task->error->text);
 			is_stuck = true;
 		}
 		if (is_stuck) {
@@ -526,7 +525,7 @@ int vrms_task_run(const struct vrms_call *call, vrms_task_work *work, struct vrm
 	}
 	clear_progress(&task);
 	if (task.options.json) {
-		json_object_set_new(task.report, "holds", json_boolean(rc == 0));
+		vrms_field_set_bool(task.report, "holds", rc == 0);
 		vrms_field_set_int(task.report, "took_ms", vrms_task_elapsed_ms(&task));
 		json_dumpf(task.report, stdout, JSON_INDENT(1));
 		putchar('\n');

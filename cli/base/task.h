@@ -105,6 +105,8 @@ VRMS_MUST_CHECK int vrms_task_refresh(struct vrms_task *task);
 json_t *vrms_task_own(struct vrms_task *task, json_t *value);
 void *vrms_task_adopt(struct vrms_task *task, void *memory);
 const char *vrms_task_text(struct vrms_task *task, const char *format, ...) VRMS_PRINTF(2, 3);
+/* Returns a copy of the text up to `end`, which points into it. */
+const char *vrms_task_slice(struct vrms_task *task, const char *text, const char *end);
 /* These quote a word for the shell.  The second one is for a command's last argument, and puts "--"
  * before a word that begins with a dash. */
 const char *vrms_task_quote(struct vrms_task *task, const char *word);
@@ -113,8 +115,6 @@ const char *vrms_task_argument(struct vrms_task *task, const char *word);
 const char *vrms_task_path(struct vrms_task *task, const char *path);
 /* Returns the time `ms` milliseconds from now, in the format of Pacemaker's rules. */
 const char *vrms_task_date(struct vrms_task *task, int64_t ms);
-/* Formats seconds since the epoch as vrms_local_time() does.  0 gives "-". */
-const char *vrms_task_time(struct vrms_task *task, int64_t time_s);
 int64_t vrms_task_elapsed_ms(const struct vrms_task *task);
 
 /* Prints a line for the administrator, or with --json appends it to the report's array `key`.  The
@@ -124,7 +124,7 @@ void vrms_task_print(struct vrms_task *task, const char *key, const char *format
 void vrms_task_print_all(struct vrms_task *task, const char *key, const json_t *lines);
 void vrms_task_print_lines(struct vrms_task *task, const char *key, const char *text);
 
-/* Prints a line of a plain task, unless --json is given.  Its control characters are masked. */
+/* Prints a note, which a plain task leaves out with --json.  Its control characters are masked. */
 #define VRMS_SAY(task, ...) vrms_task_print(task, "notes", __VA_ARGS__)
 
 /* Prints the table, unless --json is given. */

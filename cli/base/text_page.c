@@ -148,7 +148,7 @@ int vrms_page_write_file(const char *path, const char *text, mode_t mode, struct
 {
 	/* /dev/stdout is a link, which must not be replaced when it leads to a file. */
 	if (strcmp(path, "-") != 0 && strcmp(path, "/dev/stdout") != 0) {
-		return vrms_file_write(path, text, strlen(text), mode, error);
+		return vrms_file_write_text(path, text, mode, error);
 	}
 	if (fputs(text, stdout) == EOF || fflush(stdout) != 0) {
 		return vrms_error_errno(error, -errno, "standard output");

@@ -102,13 +102,11 @@ static int read_json(const char *const *argv, int64_t timeout_ms, json_t **ret_v
 	*ret_value = result.exit_code == 0 || result.exit_code == 3
 			 ? json_loads(result.output, 0, NULL)
 			 : NULL;
-	const char *last = "vrms-backup has given no answer";
-
-	for (char *rest = result.errors, *line; (line = strsep(&rest, "\n")) != NULL;) {
-		last = line[0] != '\0' ? line : last;
-	}
 	if (*ret_value == NULL) {
-		return vrms_error_set(error, -EIO, "%s", last);
+		const char *last = vrms_child_last_line(result.errors);
+
+		return vrms_error_set(error, -EIO, "%s",
+				      last[0] != '\0' ? last : "vrms-backup has given no answer");
 	}
 	return 0;
 }
@@ -236,7 +234,7 @@ int vrms_backups_take(struct vrms_task *task, const struct vrms_managed_vm *vm, 
 		return -EINTR;
 	}
 	if (task->options.dry_run) {
-		vrms_task_print(task, "notes", "on %s:", host);
+		VRMS_SAY(task, "on %s:", host);
 		vrms_task_print_command(task, command_line.argv);
 		return 0;
 	}
@@ -329,5 +327,5 @@ int vrms_backups_set_policy(struct vrms_task *task, const char *vm, const char *
 	if (rc < 0) {
 		return rc;
 	}
-	return vrms_file_write(POLICIES, text, strlen(text), status.st_mode & 0777, task->error);
+	return vrms_file_write_text(POLICIES, text, status.st_mode & 0777, task->error);
 }

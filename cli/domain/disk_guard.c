@@ -23,17 +23,6 @@ static int await_known_state(struct vrms_task *task, struct vrms_managed_vm *vm)
 	return rc == -EREMOTE && vm->host != NULL ? 0 : rc;
 }
 
-/* A command may ask several times, but names a silent host once. */
-static void note_once(struct vrms_task *task, const json_t *text)
-{
-	VRMS_EACH (note, json_object_get(task->report, "notes")) {
-		if (json_equal(note, text)) {
-			return;
-		}
-	}
-	vrms_task_print(task, "notes", "%s", json_string_value(text));
-}
-
 json_t *vrms_active_domains(struct vrms_task *task, const struct vrms_managed_vm *vm,
 			    json_t *inactive)
 {
@@ -42,7 +31,12 @@ json_t *vrms_active_domains(struct vrms_task *task, const struct vrms_managed_vm
 	json_t *active = vrms_off_find_domains(&hosts, NULL, NULL, inactive, notes);
 
 	VRMS_EACH (note, notes) {
-		note_once(task, note);
+		const char *text = json_string_value(note);
+
+		/* A command may ask several times, but names a silent host once. */
+		if (!vrms_field_lists(json_object_get(task->report, "notes"), text)) {
+			VRMS_SAY(task, "%s", text);
+		}
 	}
 	return vrms_task_own(task, active);
 }

@@ -99,11 +99,7 @@ bool vrms_explain_applies_to(const struct vrms_cib *cib, const xmlNode *constrai
 
 static int64_t score_of(const xmlNode *element)
 {
-	int64_t score;
-
-	return vrms_cib_score_parse(vrms_xml_get(element, "score") ?: "0", &score, NULL) < 0
-		   ? 0
-		   : score;
+	return vrms_cib_score_or(vrms_xml_get(element, "score"), 0);
 }
 
 static bool bans(const struct vrms_cib *cib, const xmlNode *location, int node)
@@ -265,7 +261,7 @@ static void add_settings(const struct vrms_cib *cib, int resource, json_t *reaso
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(rows); i++) {
 		if (rows[i].holds) {
-			json_array_append_new(reasons, json_string(rows[i].text));
+			vrms_field_append(reasons, rows[i].text);
 		}
 	}
 	if (off != NULL && vrms_cib_rule_holds_now(cib, off, VRMS_CIB_NONE)) {

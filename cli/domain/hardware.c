@@ -3,10 +3,11 @@
 
 #include <errno.h>
 #include <limits.h>
-#include <stdio.h>
 
 #include "common/alloc.h"
+#include "common/format.h"
 #include "common/parse.h"
+#include "common/word_list.h"
 
 #define RECORD       "before-virtio"
 #define RECORD_SPACE "urn:vrms:before-virtio"
@@ -17,18 +18,12 @@ enum { SCSI_UNITS = 7, INDEX_MAX = 1 << 16 };
 
 static int number_of(const char *text, int fallback)
 {
-	int64_t number = fallback;
-
-	return text != NULL && vrms_int_parse(text, 0, INDEX_MAX, &number, NULL) == 0 ? (int)number
-										      : fallback;
+	return (int)vrms_int_or(text, 0, INDEX_MAX, fallback);
 }
 
 static void set_number(xmlNode *element, const char *name, int number)
 {
-	char text[16];
-
-	snprintf(text, sizeof(text), "%d", number);
-	vrms_xml_set(element, name, text);
+	vrms_xml_set(element, name, vrms_format("%d", number).text);
 }
 
 const char *vrms_hardware_target(const xmlNode *disk)
@@ -155,14 +150,10 @@ bool vrms_hardware_has_secure_boot(const xmlNode *domain)
 			    : vrms_xml_has(vrms_xml_child(os, "loader"), "secure", "yes");
 }
 
-static bool is_virtio(const char *model)
-{
-	return strncmp(model, "virtio", strlen("virtio")) == 0;
-}
-
 static bool is_emulated_card(const xmlNode *card)
 {
-	return !vrms_xml_has(card, "type", "hostdev") && !is_virtio(vrms_hardware_card_model(card));
+	return !vrms_xml_has(card, "type", "hostdev") &&
+	       !vrms_starts_with(vrms_hardware_card_model(card), "virtio");
 }
 
 static const char *mac_of(const xmlNode *card)
@@ -260,7 +251,8 @@ static int change_scsi(struct vrms_xml_edit *definition)
 	VRMS_XML_FOR_EACH (controller, definition->devices, "controller") {
 		const char *model = vrms_xml_get(controller, "model");
 
-		if (vrms_xml_has(controller, "type", "scsi") && !is_virtio(model ?: "")) {
+		if (vrms_xml_has(controller, "type", "scsi") &&
+		    !vrms_starts_with(model, "virtio")) {
 			note(definition, "controller", vrms_xml_get(controller, "index") ?: "0",
 			     model);
 			vrms_xml_set(controller, "model", "virtio-scsi");

@@ -213,7 +213,7 @@ void vrms_hosts_add_problems(const char *host, json_t *fit, json_t *home, json_t
 		VRMS_PROBLEM(problems, "%s: %s", host, json_string_value(problem) ?: "?");
 	}
 	VRMS_EACH_MEMBER (path, identity, json_object_get(fit, "unshared")) {
-		const json_t *there = json_object_get(json_object_get(home, "unshared"), path);
+		const json_t *there = vrms_field_inner(home, "unshared", path);
 
 		if (there != NULL && !json_equal(there, identity)) {
 			VRMS_PROBLEM(

@@ -94,8 +94,7 @@ static void identify(struct vrms_task *task, struct vrms_managed_vm *vm)
 	    vrms_domain_xml_parse(text, size, vm->config, &xml, NULL) < 0) {
 		const char *file = basename(vm->config), *dot = strrchr(file, '.');
 
-		vm->name =
-		    dot == NULL ? vm->id : vrms_task_text(task, "%.*s", (int)(dot - file), file);
+		vm->name = dot == NULL ? vm->id : vrms_task_slice(task, file, dot);
 		return;
 	}
 	vm->name = vrms_task_text(task, "%s", xml->name);
@@ -109,10 +108,7 @@ static void identify(struct vrms_task *task, struct vrms_managed_vm *vm)
 
 static void add_resources(struct vrms_task *task, const struct vrms_cib *cib)
 {
-	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
-		if (!vrms_cib_is_vm(cib, i)) {
-			continue;
-		}
+	VRMS_EACH_VM (i, cib) {
 		const char *config = vrms_cib_param(cib, i, VRMS_CIB_NONE, "config") ?: "";
 		struct vrms_managed_vm vm = {
 		    .id = vrms_task_text(task, "%s", vrms_cib_resource(cib, i)->id),
@@ -481,8 +477,7 @@ json_t *vrms_managed_vm_next_hosts(struct vrms_task *task, const struct vrms_man
 	}
 	for (int i = 0; i < count && list[i] != VRMS_NODE_NONE; i++) {
 		if (list[i] != vrms_model_vm_host(model, model_vm)) {
-			json_array_append_new(hosts,
-					      json_string(vrms_model_node_name(model, list[i])));
+			vrms_field_append(hosts, vrms_model_node_name(model, list[i]));
 		}
 	}
 	return hosts;

@@ -6,6 +6,7 @@
 #include "agents/vm/vm_obstacle.h"
 #include "cli/domain/hosts.h"
 #include "cli/domain/explain.h"
+#include "common/array.h"
 #include "pacemaker/cib_hold.h"
 #include "pacemaker/cib_edit.h"
 #include "cli/domain/commit.h"
@@ -17,14 +18,12 @@ static int find_departed_host(const struct vrms_cib *cib, json_t *online)
 {
 	int departed = VRMS_CIB_NONE;
 
-	for (int i = 0; i < vrms_cib_node_count(cib); i++) {
-		const struct vrms_cib_node *node = vrms_cib_node(cib, i);
-
+	VRMS_EACH_NODE (node, cib) {
 		if (!node->is_online && node->kind != VRMS_CIB_NODE_GUEST &&
 		    vrms_field_true(online, node->name)) {
-			departed = i;
+			departed = node_at;
 		}
-		json_object_set_new(online, node->name, json_boolean(node->is_online));
+		vrms_field_set_bool(online, node->name, node->is_online);
 	}
 	return departed;
 }
@@ -224,9 +223,7 @@ static const char *describe_outcome(struct vrms_task *task, const struct vrms_vm
 
 static int report_failure(struct vrms_task *task, const struct vrms_vm_moves *moves)
 {
-	for (int i = 0; i < moves->count; i++) {
-		const struct vrms_vm_move *move = &moves->rows[i];
-
+	VRMS_EACH_IN (move, moves->rows, moves->count) {
 		if ((move->has_arrived && move->failure == NULL) ||
 		    vrms_managed_vm_resource(task, move->vm) < 0) {
 			continue;
@@ -254,8 +251,7 @@ static int are_aborted(struct vrms_task *task, struct vrms_managed_vm *first, vo
 	bool is_busy = is_any_held_by_agent(task, moves);
 
 	(void)first;
-	for (int i = 0; i < moves->count; i++) {
-		const struct vrms_vm_move *move = &moves->rows[i];
+	VRMS_EACH_IN (move, moves->rows, moves->count) {
 		struct vrms_cib_run source = run_on(task, move, move->from);
 
 		if (source.is_moving && query_job_stats(task, move) != NULL) {

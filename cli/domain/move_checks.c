@@ -3,6 +3,7 @@
 #include "cli/domain/hosts.h"
 #include "cli/domain/move.h"
 #include "cli/domain/requests.h"
+#include "common/word_list.h"
 
 enum { JOB_POLL_MS = 1000 };
 
@@ -36,9 +37,8 @@ int vrms_vm_move_await_job(struct vrms_task *task, const struct vrms_vm_move *mo
 
 	for (; (kind = vrms_vm_move_query_job(task, move)) != NULL; polls++) {
 		if (polls == 0) {
-			vrms_task_print(task, "notes",
-					"%s: waiting for the end of its %s; --force does not wait",
-					name, kind);
+			VRMS_SAY(task, "%s: waiting for the end of its %s; --force does not wait",
+				 name, kind);
 		}
 		int rc = watch_hosts(task, polls == 0 ? 0 : JOB_POLL_MS, online);
 
@@ -112,11 +112,9 @@ int vrms_vm_move_check_source(struct vrms_task *task, struct vrms_vm_move *move)
 static void drop_known_cpu_problems(json_t *problems, const json_t *at_home)
 {
 	VRMS_EACH (known, at_home) {
-
 		for (size_t i = json_array_size(problems); i-- > 0;) {
 			if (json_equal(json_array_get(problems, i), known) &&
-			    strncmp(json_string_value(known) ?: "", "processor ",
-				    strlen("processor ")) == 0) {
+			    vrms_starts_with(json_string_value(known), "processor ")) {
 				json_array_remove(problems, i);
 			}
 		}

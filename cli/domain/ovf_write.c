@@ -2,10 +2,10 @@
 #include "cli/domain/ovf_write.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 
 #include "cli/domain/hardware.h"
 #include "common/alloc.h"
+#include "common/format.h"
 
 #define OVF_SPACE   "http://schemas.dmtf.org/ovf/envelope/1"
 #define CIM_SPACE   "http://schemas.dmtf.org/wbem/wscim/1/cim-schema/2/"
@@ -27,16 +27,9 @@ static const struct controller {
     {"sata", "20", "vmware.sata.ahci", VRMS_OVF_DISKS_MAX},
 };
 
-struct text {
-	char text[48];
-};
-
-static struct text numbered(const char *prefix, uint64_t number)
+static struct vrms_format numbered(const char *prefix, uint64_t number)
 {
-	struct text result;
-
-	snprintf(result.text, sizeof(result.text), "%s%" PRIu64, prefix, number);
-	return result;
+	return vrms_format("%s%" PRIu64, prefix, number);
 }
 
 static xmlNode *add_section(xmlNode *parent, const char *name, const char *info)

@@ -72,8 +72,8 @@ static json_t *describe(virDomainPtr domain)
 		json_object_set_new(json_object_get(row, "disks"), xml->drives[i].path,
 				    json_string(xml->drives[i].format));
 		if (xml->drives[i].is_readonly) {
-			json_object_set_new(vrms_field_need(row, "read_only_disks", json_object),
-					    xml->drives[i].path, json_true());
+			vrms_field_set_bool(vrms_field_need(row, "read_only_disks", json_object),
+					    xml->drives[i].path, true);
 		}
 	}
 	report_state(domain, row);
@@ -94,13 +94,12 @@ static int list_domains(struct vrms_request_call *call)
 {
 	virDomainPtr *domains VRMS_CLEANUP(vrms_freep) = NULL;
 	int count = virConnectListAllDomains(call->connection, &domains, 0);
-	json_t *rows = json_array();
+	json_t *rows = vrms_field_need(call->answer, "domains", json_array);
 
 	for (int i = 0; i < count; i++) {
 		json_array_append_new(rows, describe(domains[i]));
 		virDomainFree(domains[i]);
 	}
-	json_object_set_new(call->answer, "domains", rows);
 	return check_libvirt(call, count >= 0);
 }
 
@@ -235,13 +234,11 @@ static int report_log(struct vrms_request_call *call)
 static int report_events(struct vrms_request_call *call)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	const struct vrms_child_spec spec = {.argv =
-						 VRMS_ARGV("/proc/self/exe", "explain", "--", "vm",
-							   vrms_field_text(call->request, "name")),
-					     .timeout_ms = EVENTS_MS};
+	const char *name = vrms_field_text(call->request, "name");
 	long long most = vrms_field_int(call->request, "count") ?: EVENTS_MAX;
-	json_t *events = json_array();
-	int rc = vrms_child_run(&spec, &result, call->error);
+	json_t *events = vrms_field_need(call->answer, "events", json_array);
+	int rc = VRMS_CHILD_RUN(EVENTS_MS, &result, call->error, "/proc/self/exe", "explain", "--",
+				"vm", name);
 
 	for (char *rest = rc == 0 && result.exit_code == 0 ? result.output : NULL, *line;
 	     (line = strsep(&rest, "\n")) != NULL && rest != NULL;) {
@@ -250,7 +247,6 @@ static int report_events(struct vrms_request_call *call)
 			json_array_remove(events, 0);
 		}
 	}
-	json_object_set_new(call->answer, "events", events);
 	return rc;
 }
 

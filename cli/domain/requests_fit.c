@@ -106,7 +106,7 @@ static void validate(struct vrms_request_call *call, struct vrms_xml_edit *defin
 	if (domain != NULL || (virGetLastErrorCode() == VIR_ERR_XML_DETAIL &&
 			       strchrnul(message, '\n') == message + strlen(message) - 1 &&
 			       strstr(message, "name") != NULL)) {
-		json_object_set_new(call->answer, "valid", json_true());
+		vrms_field_set_bool(call->answer, "valid", true);
 	} else {
 		json_object_set_new(call->answer, "invalid", vrms_json_message("%s", message));
 	}

@@ -5,18 +5,17 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "common/format.h"
 #include "common/parse.h"
 #include "common/utf8.h"
+#include "common/word_list.h"
 #include "common/xml_read.h"
 #include "common/alloc.h"
 
 /* Sets the text of a child element, and adds that element if it is missing. */
 static xmlNode *put(xmlNode *parent, const char *name, const char *text)
 {
-	xmlNode *element = vrms_xml_ensure(parent, name);
-
-	vrms_xml_set_text(element, text);
-	return element;
+	return vrms_xml_set_text(vrms_xml_ensure(parent, name), text);
 }
 
 static int read_sizes(struct vrms_xml_edit *definition, const char *origin,
@@ -125,11 +124,6 @@ static xmlNode *find_disk(const struct vrms_xml_edit *definition, const char *ta
 	return NULL;
 }
 
-bool vrms_xml_edit_has_disk(const struct vrms_xml_edit *definition, const char *target)
-{
-	return find_disk(definition, target) != NULL;
-}
-
 void vrms_xml_edit_move_disk(struct vrms_xml_edit *definition, const char *target,
 			     const struct vrms_xml_edit_disk *disk)
 {
@@ -173,8 +167,8 @@ void vrms_xml_edit_add_disk(struct vrms_xml_edit *definition, const struct vrms_
 
 void vrms_xml_edit_add_net(struct vrms_xml_edit *definition, const char *net, bool is_windows)
 {
-	const char *type = strncmp(net, "network=", strlen("network=")) == 0 ? "network" : "bridge";
-	bool has_type = strncmp(net, type, strlen(type)) == 0 && net[strlen(type)] == '=';
+	const char *type = vrms_starts_with(net, "network=") ? "network" : "bridge";
+	bool has_type = vrms_starts_with(net, type) && net[strlen(type)] == '=';
 	xmlNode *element = vrms_xml_add(definition->devices, "interface", "type", type, NULL);
 
 	vrms_xml_add(element, "source", type, has_type ? net + strlen(type) + 1 : net, NULL);
@@ -202,7 +196,6 @@ int vrms_xml_edit_resize(struct vrms_xml_edit *definition, uint64_t memory_mib, 
 {
 	xmlNode *root = definition->root;
 	const xmlNode *cpu = vrms_xml_child(root, "cpu"), *bound = vrms_xml_child(cpu, "numa");
-	char number[24];
 
 	if (bound == NULL && cpu_count > 0) {
 		bound = vrms_xml_child(cpu, "topology") ?: vrms_xml_child(root, "vcpus") ?: vrms_xml_child(vrms_xml_child(root, "cputune"), "vcpupin");
@@ -213,13 +206,13 @@ int vrms_xml_edit_resize(struct vrms_xml_edit *definition, uint64_t memory_mib, 
 				      bound->name, vrms_xml_line(bound));
 	}
 	if (memory_mib > 0) {
-		snprintf(number, sizeof(number), "%" PRIu64, memory_mib);
-		vrms_xml_set(put(root, "memory", number), "unit", "MiB");
+		vrms_xml_set(put(root, "memory", vrms_format("%" PRIu64, memory_mib).text), "unit",
+			     "MiB");
 		vrms_xml_remove_all(root, "currentMemory");
 	}
 	if (cpu_count > 0) {
-		snprintf(number, sizeof(number), "%" PRId64, cpu_count);
-		vrms_xml_set(put(root, "vcpu", number), "current", NULL);
+		vrms_xml_set(put(root, "vcpu", vrms_format("%" PRId64, cpu_count).text), "current",
+			     NULL);
 	}
 	return 0;
 }

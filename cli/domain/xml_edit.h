@@ -55,7 +55,6 @@ struct vrms_xml_edit_disk {
 enum { VRMS_XML_EDIT_DISKS_MAX = 26 };
 void vrms_xml_edit_add_disk(struct vrms_xml_edit *definition, const struct vrms_xml_edit_disk *disk,
 			    bool is_windows);
-bool vrms_xml_edit_has_disk(const struct vrms_xml_edit *definition, const char *target);
 /* Adds a network card.  `net` is a bridge, or "network=NAME" for a network of libvirt. */
 void vrms_xml_edit_add_net(struct vrms_xml_edit *definition, const char *net, bool is_windows);
 

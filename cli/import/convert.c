@@ -12,11 +12,13 @@
 #include <unistd.h>
 
 #include "cli/import/source.h"
+#include "cli/vm/disks.h"
 #include "common/alloc.h"
 #include "common/clock.h"
 #include "common/file.h"
 #include "common/progress.h"
 #include "common/units.h"
+#include "common/word_list.h"
 
 enum { POLL_MS = 200, END_MS = 2000, OUTPUT_BYTES = 1 << 16, ERRORS_BYTES = 400 };
 
@@ -243,13 +245,11 @@ static int ask(struct vrms_task *task, const json_t *chain, const char *const *a
  * image.c checks a VDI.  Source of the exit statuses: qemu-img(1). */
 static int check_layers(struct vrms_task *task, const json_t *chain)
 {
+	static const char *const formats[] = {"qcow2", "vmdk", "qed", "parallels"};
 	enum { FAILED = 1, CORRUPT = 2, ONLY_LEAKS = 3 };
 
 	VRMS_EACH (layer, chain) {
-		if (!vrms_field_is(layer, "format", "qcow2") &&
-		    !vrms_field_is(layer, "format", "vmdk") &&
-		    !vrms_field_is(layer, "format", "qed") &&
-		    !vrms_field_is(layer, "format", "parallels")) {
+		if (!VRMS_WORD_LIST_HAS(formats, vrms_field_text(layer, "format"))) {
 			continue;
 		}
 		const char *name = name_of(task, describe_layers(chain, layer_at + 1));
@@ -296,10 +296,10 @@ int vrms_import_measure(struct vrms_task *task, const json_t *chain, int64_t *re
 	}
 	/* A raw image has no header, and the size in a description may be outdated. */
 	if (*ret_bytes < stated && vrms_field_is(top, "format", "raw")) {
-		vrms_task_print(task, "notes",
-				"%s is smaller than the %s that the description states, so it may "
-				"have been cut short",
-				vrms_field_text(top, "path"), vrms_units_capacity(stated).text);
+		VRMS_SAY(task,
+			 "%s is smaller than the %s that the description states, so it may "
+			 "have been cut short",
+			 vrms_field_text(top, "path"), vrms_units_capacity(stated).text);
 	}
 	rc = check_layers(task, chain);
 	if (rc < 0) {
@@ -349,11 +349,10 @@ static int copy(struct vrms_task *task, const json_t *chain, const char *name,
 	    vrms_field_text(json_array_get(chain, json_array_size(chain) - 1), "path");
 	bool is_new = target->kept_count == 0;
 	struct run run = {
-	    .argv = VRMS_ARGV("qemu-img", "convert", "-p", "-n", "-T",
-			      vrms_import_is_device(top) ? "none" : "writeback", "-t",
-			      vrms_import_is_device(target->path) ? "none" : "writeback", "-O",
-			      target->format, name, target->path,
-			      is_new ? "--target-is-zero" : "-Bbase", is_new ? NULL : "-Fqcow2"),
+	    .argv = VRMS_ARGV("qemu-img", "convert", "-p", "-n", "-T", vrms_disks_cache_mode(top),
+			      "-t", vrms_disks_cache_mode(target->path), "-O", target->format, name,
+			      target->path, is_new ? "--target-is-zero" : "-Bbase",
+			      is_new ? NULL : "-Fqcow2"),
 	    .chain = chain,
 	    .target = target->path,
 	    .total_bytes = target->bytes,

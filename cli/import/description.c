@@ -7,48 +7,39 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/array.h"
 #include "common/utf8.h"
 
-const char *vrms_import_bus_name(enum vrms_import_bus bus)
-{
-	static const char *const names[] = {
-	    [VRMS_IMPORT_LSILOGIC] = "scsi-lsilogic",
-	    [VRMS_IMPORT_BUSLOGIC] = "scsi-buslogic",
-	    [VRMS_IMPORT_LSISAS] = "scsi-lsisas",
-	    [VRMS_IMPORT_PVSCSI] = "scsi-pvscsi",
-	    [VRMS_IMPORT_LSI53C895A] = "scsi-lsi53c895a",
-	    [VRMS_IMPORT_MEGASAS] = "scsi-megasas",
-	    [VRMS_IMPORT_VIRTIO_SCSI] = "scsi-virtio",
-	    [VRMS_IMPORT_VIRTIO] = "virtio",
-	    [VRMS_IMPORT_SATA] = "sata",
-	    [VRMS_IMPORT_NVME] = "nvme",
-	    [VRMS_IMPORT_IDE] = "ide",
-	};
+const char *const vrms_import_bus_names[] = {
+    [VRMS_IMPORT_LSILOGIC] = "scsi-lsilogic",
+    [VRMS_IMPORT_BUSLOGIC] = "scsi-buslogic",
+    [VRMS_IMPORT_LSISAS] = "scsi-lsisas",
+    [VRMS_IMPORT_PVSCSI] = "scsi-pvscsi",
+    [VRMS_IMPORT_LSI53C895A] = "scsi-lsi53c895a",
+    [VRMS_IMPORT_MEGASAS] = "scsi-megasas",
+    [VRMS_IMPORT_VIRTIO_SCSI] = "scsi-virtio",
+    [VRMS_IMPORT_VIRTIO] = "virtio",
+    [VRMS_IMPORT_SATA] = "sata",
+    [VRMS_IMPORT_NVME] = "nvme",
+    [VRMS_IMPORT_IDE] = "ide",
+};
 
-	return names[bus];
-}
-
-const char *vrms_import_left_name(enum vrms_import_left left)
-{
-	static const char *const names[VRMS_IMPORT_LEFT_COUNT] = {
-	    [VRMS_IMPORT_LEFT_CDROM] = "cdrom",
-	    [VRMS_IMPORT_LEFT_FLOPPY] = "floppy",
-	    [VRMS_IMPORT_LEFT_SERIAL] = "serial",
-	    [VRMS_IMPORT_LEFT_PARALLEL] = "parallel",
-	    [VRMS_IMPORT_LEFT_SOUND] = "sound",
-	    [VRMS_IMPORT_LEFT_USB] = "usb device",
-	    [VRMS_IMPORT_LEFT_PCI] = "pci device",
-	    [VRMS_IMPORT_LEFT_SHARED_DIRECTORY] = "shared directory",
-	    [VRMS_IMPORT_LEFT_UNUSED_DISK] = "unused disk",
-	    [VRMS_IMPORT_LEFT_SNAPSHOTS] = "snapshots",
-	    [VRMS_IMPORT_LEFT_PENDING] = "pending changes",
-	    [VRMS_IMPORT_LEFT_ARGUMENTS] = "qemu arguments",
-	    [VRMS_IMPORT_LEFT_CLOUD_INIT] = "cloud-init drive",
-	    [VRMS_IMPORT_LEFT_PROPERTIES] = "ovf properties",
-	};
-
-	return names[left];
-}
+const char *const vrms_import_left_names[VRMS_IMPORT_LEFT_COUNT] = {
+    [VRMS_IMPORT_LEFT_CDROM] = "cdrom",
+    [VRMS_IMPORT_LEFT_FLOPPY] = "floppy",
+    [VRMS_IMPORT_LEFT_SERIAL] = "serial",
+    [VRMS_IMPORT_LEFT_PARALLEL] = "parallel",
+    [VRMS_IMPORT_LEFT_SOUND] = "sound",
+    [VRMS_IMPORT_LEFT_USB] = "usb device",
+    [VRMS_IMPORT_LEFT_PCI] = "pci device",
+    [VRMS_IMPORT_LEFT_SHARED_DIRECTORY] = "shared directory",
+    [VRMS_IMPORT_LEFT_UNUSED_DISK] = "unused disk",
+    [VRMS_IMPORT_LEFT_SNAPSHOTS] = "snapshots",
+    [VRMS_IMPORT_LEFT_PENDING] = "pending changes",
+    [VRMS_IMPORT_LEFT_ARGUMENTS] = "qemu arguments",
+    [VRMS_IMPORT_LEFT_CLOUD_INIT] = "cloud-init drive",
+    [VRMS_IMPORT_LEFT_PROPERTIES] = "ovf properties",
+};
 
 struct vrms_import_disk *vrms_import_add_disk(struct vrms_import_description *vm,
 					      struct vrms_error *error)
@@ -147,8 +138,7 @@ static void assume_slots(struct vrms_import_description *vm)
 	enum vrms_import_bus bus = vm->disks[0].bus;
 	int express = bus == VRMS_IMPORT_PVSCSI || bus == VRMS_IMPORT_LSISAS, older = 32;
 
-	for (size_t i = 0; i < vm->card_count; i++) {
-		struct vrms_import_card *card = &vm->cards[i];
+	VRMS_EACH_IN (card, vm->cards, vm->card_count) {
 		bool is_express =
 		    strcmp(card->model, "vmxnet3") == 0 || strcmp(card->model, "e1000e") == 0;
 
@@ -186,7 +176,7 @@ static int compare_disks(const void *first, const void *second)
 /* A slash is usual in the names of other systems, and libvirt allows none. */
 static void mend_name(struct vrms_import_description *vm, const char *origin)
 {
-	const char *file = strrchr(origin, '/') != NULL ? strrchr(origin, '/') + 1 : origin;
+	const char *file = basename(origin);
 	const char *end = strrchr(file, '.') ?: file + strlen(file);
 
 	if (vm->name[0] == '\0') {

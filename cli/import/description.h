@@ -116,9 +116,9 @@ typedef int vrms_import_reader(const char *text, size_t size, const char *origin
 			       struct vrms_import_description *vm, struct vrms_error *error);
 vrms_import_reader vrms_import_read_vmx, vrms_import_read_ovf, vrms_import_read_proxmox;
 
-/* These return the words of the report. */
-const char *vrms_import_bus_name(enum vrms_import_bus bus);
-const char *vrms_import_left_name(enum vrms_import_left left);
+/* These are the words of the report. */
+extern const char *const vrms_import_bus_names[];
+extern const char *const vrms_import_left_names[VRMS_IMPORT_LEFT_COUNT];
 
 /* Compares two disks by their controller and their place on it, with a result as of strcmp(). */
 int vrms_import_compare_addresses(const struct vrms_import_disk *a,

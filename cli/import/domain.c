@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/import/domain.h"
 
-#include <stdio.h>
-
 #include "common/format.h"
 
 #define QEMU_NAMESPACE "http://libvirt.org/schemas/domain/qemu/1.0"
@@ -58,7 +56,7 @@ enum vrms_import_bus vrms_import_new_bus(const struct vrms_import_description *v
 
 static const char *bus_word(enum vrms_import_bus bus)
 {
-	return bus <= VRMS_IMPORT_VIRTIO_SCSI ? "scsi" : vrms_import_bus_name(bus);
+	return bus <= VRMS_IMPORT_VIRTIO_SCSI ? "scsi" : vrms_import_bus_names[bus];
 }
 
 static char target_letter(const struct vrms_import_description *vm, size_t index)
@@ -161,7 +159,7 @@ static xmlNode *add_qemu_element(xmlNode *root, const char *name)
 static void place_in_vmware_slot(struct builder *builder, xmlNode *card, int index, int slot)
 {
 	xmlNode *root = builder->definition->root, *override = vrms_xml_child(root, "override");
-	char alias[24];
+	const struct vrms_format alias = vrms_format("ua-nic%d", index);
 
 	if (override == NULL) {
 		xmlNode *line = add_qemu_element(root, "commandline");
@@ -171,9 +169,9 @@ static void place_in_vmware_slot(struct builder *builder, xmlNode *card, int ind
 			     "ICH9-LPC.acpi-pci-hotplug-with-bridge-support=off", NULL);
 		override = add_qemu_element(root, "override");
 	}
-	snprintf(alias, sizeof(alias), "ua-nic%d", index);
-	vrms_xml_add(add_bridge(builder, "pcie-root-port", index), "alias", "name", alias, NULL);
-	vrms_xml_add(vrms_xml_add(vrms_xml_add(override, "device", "alias", alias, NULL),
+	vrms_xml_add(add_bridge(builder, "pcie-root-port", index), "alias", "name", alias.text,
+		     NULL);
+	vrms_xml_add(vrms_xml_add(vrms_xml_add(override, "device", "alias", alias.text, NULL),
 				  "frontend", NULL),
 		     "property", "name", "slot", "type", "unsigned", "value", number(slot).text,
 		     NULL);

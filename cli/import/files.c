@@ -13,6 +13,7 @@
 #include "cli/import/source.h"
 #include "cli/vm/config_file.h"
 #include "cli/vm/disks.h"
+#include "common/array.h"
 #include "common/clock.h"
 #include "common/file.h"
 #include "lvm/domain.h"
@@ -171,15 +172,7 @@ static void apply_hardware_options(struct import *import)
 /* Returns the FILE of --disk KEY=FILE, or NULL. */
 static const char *find_named(const struct vrms_task *task, const char *key)
 {
-	const struct vrms_texts *texts = &vrms_vm_options(task)->disks;
-
-	for (size_t i = 0; i < texts->count; i++) {
-		if (strncmp(texts->rows[i], key, strlen(key)) == 0 &&
-		    texts->rows[i][strlen(key)] == '=') {
-			return texts->rows[i] + strlen(key) + 1;
-		}
-	}
-	return NULL;
+	return vrms_import_find_value(&vrms_vm_options(task)->disks, key);
 }
 
 static int check_named(const struct import *import)
@@ -314,7 +307,7 @@ static int place_disk(struct import *import, size_t index)
 	if (job->new_vm.definition.root != NULL) {
 		return vrms_import_place(job, disk->key, &copy->to);
 	}
-	copy->bus = bus == disk->bus ? NULL : vrms_import_bus_name(bus);
+	copy->bus = bus == disk->bus ? NULL : vrms_import_bus_names[bus];
 	return vrms_import_place(job, vrms_import_target_of(&job->vm, index).text, &copy->to);
 }
 
@@ -371,26 +364,22 @@ static void print_notes(struct import *import)
 	struct vrms_task *task = import->task;
 
 	if (job->copies[0].bus != NULL) {
-		vrms_task_print(
-		    task, "notes",
-		    "QEMU cannot boot this VM from %s, so the guest needs the driver for "
-		    "SATA (ahci) when it boots",
-		    vrms_import_bus_name(vm->disks[0].bus));
+		VRMS_SAY(task,
+			 "QEMU cannot boot this VM from %s, so the guest needs the driver for "
+			 "SATA (ahci) when it boots",
+			 vrms_import_bus_names[vm->disks[0].bus]);
 	}
 	if (vm->board == VRMS_IMPORT_BOARD_VMWARE && vrms_import_is_i440fx(vm) &&
 	    vm->card_count > 0) {
-		vrms_task_print(task, "notes",
-				"the machine type with IDE lacks VMware's slots, so the network "
-				"cards get new names; --bus sata keeps their names instead");
+		VRMS_SAY(task, "the machine type with IDE lacks VMware's slots, so the network "
+			       "cards get new names; --bus sata keeps their names instead");
 	}
 	if (vm->is_uefi && import->count == vm->disk_count) {
-		vrms_task_print(task, "notes",
-				"the UEFI variables start blank, so the guest boots from "
-				"\\EFI\\BOOT\\BOOTX64.EFI");
+		VRMS_SAY(task, "the UEFI variables start blank, so the guest boots from "
+			       "\\EFI\\BOOT\\BOOTX64.EFI");
 	}
 	if (vm->has_tpm) {
-		vrms_task_print(task, "notes",
-				"the TPM starts empty, so BitLocker will ask for its recovery key");
+		VRMS_SAY(task, "the TPM starts empty, so BitLocker will ask for its recovery key");
 	}
 }
 
@@ -425,9 +414,7 @@ static int make_disks(struct import *import)
 		vrms_task_push_undo(task, vrms_import_record_remove, import->record.path, NULL,
 				    "rm %s", vrms_task_quote(task, import->record.path));
 	}
-	for (size_t i = 0; i < import->count; i++) {
-		struct vrms_import_copy *copy = &job->copies[i];
-
+	VRMS_EACH_IN (copy, job->copies, import->count) {
 		if (vrms_vm_options(task)->base && json_array_size(copy->chain) == 0) {
 			json_object_del(job->new_vm.plan, copy->to ?: "");
 			copy->is_left_out = true;
@@ -484,9 +471,8 @@ static int copy_disk(struct import *import, size_t index)
 		return rc;
 	}
 	if (copy->kept_count > 0) {
-		vrms_task_print(task, "notes",
-				"%s: %zu of %zu images were copied earlier, and have not changed",
-				disk->key, copy->kept_count, json_array_size(copy->chain));
+		VRMS_SAY(task, "%s: %zu of %zu images were copied earlier, and have not changed",
+			 disk->key, copy->kept_count, json_array_size(copy->chain));
 		rc = vrms_import_record_put(&import->record, disk, copy, false);
 	}
 	if (rc == 0) {

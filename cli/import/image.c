@@ -9,6 +9,7 @@
 #include "common/parse.h"
 #include "common/utf8.h"
 #include "common/hex.h"
+#include "common/word_list.h"
 #include "hypervisor/image_header.h"
 
 #define ENCRYPTED "the disk is encrypted; decrypt it on the old system first"
@@ -74,7 +75,7 @@ static int read_extent(const char *line, json_t *layer, struct vrms_error *error
 
 	vrms_field_add(layer, "bytes", sectors * SECTOR);
 	if (strcmp(type, "VMFSRDM") == 0 || strcmp(type, "VMFSRAW") == 0) {
-		json_object_set_new(layer, "lun", json_true());
+		vrms_field_set_bool(layer, "lun", true);
 	} else if (!is_flat && !is_sparse && strcmp(type, "SESPARSE") != 0) {
 		return vrms_error_set(error, -ENOTSUP, "an extent of the type %s cannot be read",
 				      type);
@@ -100,7 +101,7 @@ static int read_setting(char *line, json_t *layer, struct vrms_error *error)
 	}
 	value += value[0] == '"';
 	value[strcspn(value, "\"")] = '\0';
-	if (strncmp(key, "encryption.", strlen("encryption.")) == 0) {
+	if (vrms_starts_with(key, "encryption.")) {
 		return vrms_error_set(error, -ENOTSUP, ENCRYPTED);
 	}
 	if (strcmp(key, "cid") == 0 || strcmp(key, "parentcid") == 0) {
@@ -127,7 +128,7 @@ static int read_descriptor(const uint8_t *bytes, size_t size, bool is_embedded, 
 		char *line = vrms_utf8_trim(strsep(&rest, "\n"));
 		size_t first = strcspn(line, " \t\v\f\r");
 		bool is_extent = (first == 2 && strncmp(line, "RW", first) == 0) ||
-				 strncmp(line, "RDONLY", strlen("RDONLY")) == 0;
+				 vrms_starts_with(line, "RDONLY");
 
 		if (line[0] == '\0' || line[0] == '#' || (is_extent && is_embedded)) {
 			continue;

@@ -99,7 +99,7 @@ static int run_source(struct vrms_task *command, int index, json_t *answers)
 	if (rc < 0) {
 		vrms_task_undo_all(&task);
 	}
-	json_object_set_new(task.report, "holds", json_boolean(rc == 0));
+	vrms_field_set_bool(task.report, "holds", rc == 0);
 	vrms_field_set_int(task.report, "took_ms", vrms_now_ms() - began_ms);
 	vrms_task_report(command, "sources", json_incref(task.report));
 	return rc;

@@ -9,18 +9,14 @@
 #include "cli/import/domain.h"
 #include "cli/vm/disks_lvm.h"
 #include "common/units.h"
+#include "common/word_list.h"
 #include "lvm/group.h"
 
 void vrms_import_note_problem(struct vrms_import_job *job, int rc)
 {
 	json_auto_t *problem = vrms_json_message("%s", job->task->error->text);
 
-	VRMS_EACH (known, job->problems) {
-		if (json_equal(known, problem)) {
-			return;
-		}
-	}
-	if (rc < 0) {
+	if (rc < 0 && !vrms_field_lists(job->problems, json_string_value(problem))) {
 		json_array_append(job->problems, problem);
 	}
 }
@@ -28,7 +24,7 @@ void vrms_import_note_problem(struct vrms_import_job *job, int rc)
 int vrms_import_warn(struct vrms_task *task, const char *danger)
 {
 	if (task->options.yes || task->options.dry_run) {
-		vrms_task_print(task, "notes", "%s", danger);
+		VRMS_SAY(task, "%s", danger);
 	}
 	return vrms_task_confirm(task, "%s", danger);
 }
@@ -93,19 +89,27 @@ static bool has_one_network(const struct vrms_import_description *vm)
 
 bool vrms_import_is_plain_net(const char *text)
 {
-	return strchr(text, '=') == NULL || (strncmp(text, "network=", strlen("network=")) == 0 &&
-					     strchr(text, '=') == strrchr(text, '='));
+	return strchr(text, '=') == NULL ||
+	       (vrms_starts_with(text, "network=") && strchr(text, '=') == strrchr(text, '='));
+}
+
+const char *vrms_import_find_value(const struct vrms_texts *pairs, const char *key)
+{
+	for (size_t i = 0; i < pairs->count; i++) {
+		if (vrms_starts_with(pairs->rows[i], key) && pairs->rows[i][strlen(key)] == '=') {
+			return pairs->rows[i] + strlen(key) + 1;
+		}
+	}
+	return NULL;
 }
 
 static const char *find_mapping(const struct vrms_import_job *job, const char *network)
 {
 	const struct vrms_texts *nets = &vrms_vm_options(job->task)->nets;
-	size_t length = strlen(network);
+	const char *net = vrms_import_find_value(nets, network);
 
-	for (size_t i = 0; i < nets->count; i++) {
-		if (strncmp(nets->rows[i], network, length) == 0 && nets->rows[i][length] == '=') {
-			return nets->rows[i] + length + 1;
-		}
+	if (net != NULL) {
+		return net;
 	}
 	if (nets->count == 1 && vrms_import_is_plain_net(nets->rows[0]) &&
 	    has_one_network(&job->vm)) {
@@ -270,7 +274,7 @@ static void show_disk(struct vrms_import_job *job, const struct vrms_import_disk
 {
 	struct vrms_task *task = job->task;
 	size_t count = json_array_size(copy->chain);
-	const char *bus = vrms_import_bus_name(disk->bus);
+	const char *bus = vrms_import_bus_names[disk->bus];
 	const char *from = disk->file[0] == '\0' ? "empty"
 			   : count > 1
 			       ? vrms_task_text(task, "%s, a chain of %zu", disk->file, count)
@@ -320,8 +324,8 @@ static void show_left(struct vrms_import_job *job)
 
 	for (int i = 0; i < VRMS_IMPORT_LEFT_COUNT; i++) {
 		if (job->vm.left[i]) {
-			json_array_append_new(names, json_string(vrms_import_left_name(i)));
-			list = vrms_task_text(task, "%s, %s", list, vrms_import_left_name(i));
+			vrms_field_append(names, vrms_import_left_names[i]);
+			list = vrms_task_text(task, "%s, %s", list, vrms_import_left_names[i]);
 		}
 	}
 	if (list[0] != '\0') {
@@ -358,8 +362,7 @@ static int show_space(struct vrms_import_job *job)
 	if (needed <= available || json_array_size(job->problems) > 0) {
 		return 0;
 	}
-	vrms_task_print(task, "notes", "%s has only %s free", directory,
-			vrms_units_size(available).text);
+	VRMS_SAY(task, "%s has only %s free", directory, vrms_units_size(available).text);
 	return vrms_task_confirm(task, "the disks of %s may not fit", job->vm.name);
 }
 

@@ -51,6 +51,9 @@ VRMS_MUST_CHECK int vrms_import_check_own_file(const struct vrms_import_job *job
 					       const struct vrms_import_disk *disk,
 					       const struct vrms_import_copy *copy);
 
+/* Returns the VALUE of the first KEY=VALUE of an option that has this key, or NULL. */
+const char *vrms_import_find_value(const struct vrms_texts *pairs, const char *key);
+
 /* Applies --name, --memory and --cpus to the description. */
 void vrms_import_apply_options(struct vrms_import_job *job);
 

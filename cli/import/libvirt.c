@@ -4,7 +4,6 @@
  * is migrated in the same way, and keeps anybody from starting the VM meanwhile. */
 #include "cli/import/libvirt.h"
 
-#include <libvirt/virterror.h>
 #include <sys/stat.h>
 
 #include "cli/domain/hardware.h"
@@ -15,7 +14,9 @@
 #include "cli/import/libvirt_xml.h"
 #include "cli/vm/users.h"
 #include "common/alloc.h"
+#include "common/array.h"
 #include "common/file.h"
+#include "common/word_list.h"
 #include "common/xml_read.h"
 #include "lvm/domain.h"
 
@@ -46,8 +47,7 @@ static void move_done(struct move *move)
 static void report_dropped(struct vrms_task *task, const struct vrms_import_domain *domain)
 {
 	if (domain->dropped[0] != '\0') {
-		vrms_task_print(task, "notes", "these elements of the XML stay behind: %s",
-				domain->dropped);
+		VRMS_SAY(task, "these elements of the XML stay behind: %s", domain->dropped);
 	}
 }
 
@@ -274,11 +274,10 @@ static void report_pending_disks(const struct move *move)
 
 		if (vrms_hardware_is_hard_disk(disk) &&
 		    vrms_hardware_find_disk(move->domain.foreign.devices, target) == NULL) {
-			vrms_task_print(
-			    move->task, "notes",
-			    "the disk %s stays behind, because the VM would get it only "
-			    "at its next start",
-			    target);
+			VRMS_SAY(move->task,
+				 "the disk %s stays behind, because the VM would get it only "
+				 "at its next start",
+				 target);
 		}
 	}
 }
@@ -410,8 +409,7 @@ static int start_carrier(struct move *move)
 		if (start_carrier_with(move, machine, nvram) == 0) {
 			return 0;
 		}
-		vrms_task_print(move->task, "notes", "the UEFI variables stay behind: %s",
-				move->task->error->text);
+		VRMS_SAY(move->task, "the UEFI variables stay behind: %s", move->task->error->text);
 	}
 	return start_carrier_with(move, machine, NULL);
 }
@@ -425,8 +423,7 @@ static int make_disks(struct move *move)
 	json_t *plan = move->job->new_vm.plan, *paths = json_array();
 
 	json_object_set_new(move->handover.record, "disks", paths);
-	for (size_t i = 0; i < move->arriving.domain->drive_count; i++) {
-		const struct vrms_domain_drive *drive = &move->arriving.domain->drives[i];
+	VRMS_EACH_IN (drive, move->arriving.domain->drives, move->arriving.domain->drive_count) {
 		int64_t bytes = drive->has_source ? find_size(move, drive->target) : -1;
 
 		if (bytes == 0) {
@@ -437,11 +434,11 @@ static int make_disks(struct move *move)
 		}
 		if (bytes > 0) {
 			vrms_field_set_int(json_object_get(plan, drive->path), "bytes", bytes);
-			json_array_append_new(paths, json_string(drive->path));
+			vrms_field_append(paths, drive->path);
 		}
 	}
 	if (move->runs && move->nvram != NULL) {
-		json_array_append_new(paths, json_string(move->nvram)); /* libvirt creates it. */
+		vrms_field_append(paths, move->nvram); /* libvirt creates it. */
 	}
 	int rc = vrms_handover_save(&move->handover);
 
@@ -480,7 +477,7 @@ static int migrate(struct move *move)
 	if (rc < 0) {
 		return rc;
 	}
-	json_object_set_new(move->handover.record, "is_copied", json_true());
+	vrms_field_set_bool(move->handover.record, "is_copied", true);
 	rc = vrms_handover_save(&move->handover);
 	vrms_import_migration_confirm(&migration, rc < 0);
 	return rc;
@@ -529,14 +526,13 @@ int vrms_import_libvirt_host(struct vrms_import_job *job)
 {
 	struct vrms_task *task = job->task;
 	const char *mark = strchrnul(job->source, '#');
-	struct move move VRMS_CLEANUP(move_done) = {
-	    .job = job,
-	    .task = task,
-	    .handover = {task, vrms_task_text(task, "%.*s", (int)(mark - job->source), job->source),
-			 mark + (*mark != '\0'), .lock_fd = -1}};
+	struct move move VRMS_CLEANUP(
+	    move_done) = {.job = job,
+			  .task = task,
+			  .handover = {task, vrms_task_slice(task, job->source, mark),
+				       mark + (*mark != '\0'), .lock_fd = -1}};
 
-	if (strncmp(job->source, "qemu", strlen("qemu")) != 0 ||
-	    move.handover.old_name[0] == '\0') {
+	if (!vrms_starts_with(job->source, "qemu") || move.handover.old_name[0] == '\0') {
 		return vrms_error_set(
 		    task->error, -EINVAL,
 		    "a VM of another libvirt host is written like "

@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/import/libvirt_handover.h"
 
-#include <fcntl.h>
 #include <libvirt/virterror.h>
-#include <sys/file.h>
 #include <unistd.h>
 
 #include "cli/domain/delta.h"
 #include "cli/domain/hosts.h"
 #include "cli/domain/requests.h"
 #include "cli/import/libvirt_migration.h"
+#include "cli/import/record.h"
 #include "cli/vm/add.h"
 #include "cli/vm/disks.h"
 #include "common/alloc.h"
@@ -27,8 +26,7 @@ static const char *path_of(const struct vrms_handover *handover, const char *nam
 
 int vrms_handover_keep_old(struct vrms_handover *handover, const char *xml)
 {
-	return vrms_file_write(path_of(handover, OLD_XML), xml, strlen(xml), 0600,
-			       handover->task->error);
+	return vrms_file_write_text(path_of(handover, OLD_XML), xml, 0600, handover->task->error);
 }
 
 int vrms_handover_save(struct vrms_handover *handover)
@@ -37,8 +35,7 @@ int vrms_handover_save(struct vrms_handover *handover)
 	vrms_field_set_text(handover->record, "uri", handover->uri);
 	char *text VRMS_CLEANUP(vrms_freep) = VRMS_ALLOCATED(json_dumps(handover->record, 0));
 
-	return vrms_file_write(path_of(handover, RECORD), text, strlen(text), 0600,
-			       handover->task->error);
+	return vrms_file_write_text(path_of(handover, RECORD), text, 0600, handover->task->error);
 }
 
 /* ---- the two domains */
@@ -248,10 +245,10 @@ static int take_over(struct vrms_handover *handover)
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_task_print(task, "notes",
-			"%s is no longer defined on the old host; its disks stay there, and its "
-			"definition is kept in %s",
-			handover->old_name, path_of(handover, OLD_XML));
+	VRMS_SAY(task,
+		 "%s is no longer defined on the old host; its disks stay there, and its "
+		 "definition is kept in %s",
+		 handover->old_name, path_of(handover, OLD_XML));
 	forget_vms(task);
 	task->args = &name;
 	rc = vrms_new_vm_adopt(task);
@@ -324,10 +321,10 @@ int vrms_handover_settle(struct vrms_handover *handover, int rc)
 
 	task->is_undoing = false;
 	if (outcome < 0) {
-		vrms_task_print(task, "notes",
-				"the import of %s is unfinished, and the VM may be paused: run the "
-				"same command again on this host",
-				handover->old_name);
+		VRMS_SAY(task,
+			 "the import of %s is unfinished, and the VM may be paused: run the "
+			 "same command again on this host",
+			 handover->old_name);
 	}
 	if (rc < 0) {
 		*task->error = first;
@@ -369,8 +366,7 @@ static int end_earlier_run(struct vrms_handover *handover, const char *text)
 				      "without --dry-run",
 				      handover->old_name, vrms_field_text(handover->record, "uri"));
 	}
-	vrms_task_print(task, "notes", "an earlier import of %s was interrupted",
-			handover->old_name);
+	VRMS_SAY(task, "an earlier import of %s was interrupted", handover->old_name);
 	if (!is_in_cluster(handover)) {
 		int rc = decide(handover, true);
 
@@ -393,28 +389,6 @@ static int end_earlier_run(struct vrms_handover *handover, const char *text)
 	return 1;
 }
 
-static int lock(struct vrms_handover *handover)
-{
-	struct vrms_task *task = handover->task;
-	int rc = vrms_file_mkdir_all(handover->directory, 0755, task->error);
-
-	if (rc < 0) {
-		return rc;
-	}
-	int fd VRMS_CLEANUP(vrms_closep) = open(handover->directory, O_RDONLY | O_CLOEXEC);
-
-	if (fd < 0 || flock(fd, LOCK_EX | LOCK_NB) < 0) {
-		if (errno == EWOULDBLOCK) {
-			return vrms_error_set(task->error, -EBUSY, "%s is being imported already",
-					      handover->old_name);
-		}
-		return vrms_error_errno(task->error, -errno, "%s", handover->directory);
-	}
-	handover->lock_fd = fd;
-	fd = -1;
-	return 0;
-}
-
 int vrms_handover_open(struct vrms_handover *handover)
 {
 	struct vrms_task *task = handover->task;
@@ -428,7 +402,8 @@ int vrms_handover_open(struct vrms_handover *handover)
 	    vrms_import_connect(task, handover->uri, &handover->old) < 0) {
 		return -EIO;
 	}
-	int rc = task->options.dry_run ? 0 : lock(handover);
+	const char *busy = vrms_task_text(task, "%s is being imported already", handover->old_name);
+	int rc = vrms_import_lock(task, handover->directory, busy, &handover->lock_fd);
 
 	if (rc < 0) {
 		return rc;

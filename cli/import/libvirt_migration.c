@@ -12,6 +12,7 @@
 #include "common/file.h"
 #include "common/progress.h"
 #include "common/thread.h"
+#include "common/word_list.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
 #include "common/port.h"
@@ -79,7 +80,6 @@ static void *run_events(void *unused)
 static int start_events(struct vrms_task *task)
 {
 	static bool is_started;
-	pthread_t thread;
 
 	if (is_started) {
 		return 0;
@@ -89,9 +89,9 @@ static int start_events(struct vrms_task *task)
 		return vrms_import_libvirt_error(task, "libvirt's event loop");
 	}
 	int rc = vrms_thread_start(&(struct vrms_thread_job){run_events, NULL, STACK_BYTES}, NULL,
-				   &thread, task->error);
+				   NULL, task->error);
 
-	is_started = rc == 0 && pthread_detach(thread) == 0;
+	is_started = rc == 0;
 	return rc;
 }
 
@@ -123,9 +123,8 @@ static const char *find_own_address(struct vrms_task *task, const char *source_u
 		return NULL;
 	}
 	/* A source on the loopback interface is the end of a tunnel. */
-	return strncmp(route.from, "127.", strlen("127.")) != 0
-		   ? vrms_task_text(task, "%s", route.from)
-		   : NULL;
+	return !vrms_starts_with(route.from, "127.") ? vrms_task_text(task, "%s", route.from)
+						     : NULL;
 }
 
 static const xmlNode *find_x86(const xmlDoc *capabilities)
@@ -151,7 +150,7 @@ const char *vrms_import_common_machine(struct vrms_task *task, virConnectPtr her
 		const char *name = vrms_xml_text(our) ?: "";
 
 		VRMS_XML_FOR_EACH (their, find_x86(theirs), "machine") {
-			if (strncmp(name, "pc-i440fx-", strlen("pc-i440fx-")) == 0 &&
+			if (vrms_starts_with(name, "pc-i440fx-") &&
 			    strcmp(name, vrms_xml_text(their) ?: "") == 0 &&
 			    strverscmp(name, best ?: "") > 0) {
 				best = vrms_task_text(task, "%s", name);

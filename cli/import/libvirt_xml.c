@@ -135,8 +135,7 @@ static int refuse(const struct reading *reading, const xmlNode *element, const c
 
 static bool is_packaged_firmware(const char *path)
 {
-	return strncmp(path, "/usr/share/", strlen("/usr/share/")) == 0 &&
-	       strstr(path, "..") == NULL;
+	return vrms_starts_with(path, "/usr/share/") && strstr(path, "..") == NULL;
 }
 
 static int read_os(const struct reading *reading, xmlNode *root, const xmlNode *foreign)

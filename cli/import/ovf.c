@@ -11,6 +11,7 @@
 #include "common/alloc.h"
 #include "common/parse.h"
 #include "common/utf8.h"
+#include "common/word_list.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
 
@@ -47,8 +48,8 @@ static bool is_kind(const xmlNode *element, const char *kind)
 	const char *type = vrms_xml_get(element, "type") ?: "";
 
 	type = strchr(type, ':') != NULL ? strchr(type, ':') + 1 : type;
-	return vrms_xml_is_named(element, kind) || (strncmp(type, kind, strlen(kind)) == 0 &&
-						    strcmp(type + strlen(kind), "_Type") == 0);
+	return vrms_xml_is_named(element, kind) ||
+	       (vrms_starts_with(type, kind) && strcmp(type + strlen(kind), "_Type") == 0);
 }
 
 static const xmlNode *find_section(const xmlNode *parent, const char *kind)
@@ -81,11 +82,7 @@ static const char *get_text(const xmlNode *parent, const char *name)
 /* Returns a number that only gives an order or a kind, or `fallback`. */
 static int get_small(const char *text, int fallback)
 {
-	int64_t number = fallback;
-
-	return text != NULL && vrms_int_parse(text, 0, ADDRESS_MAX, &number, NULL) == 0
-		   ? (int)number
-		   : fallback;
+	return (int)vrms_int_or(text, 0, ADDRESS_MAX, fallback);
 }
 
 /* Returns the value of one of VMware's settings, or "". */
@@ -235,7 +232,7 @@ static int read_disk_element(const struct reader *reader, const xmlNode *element
 static int read_disk(const struct reader *reader, const xmlNode *item)
 {
 	const char *resource = get_text(item, "HostResource") ?: "";
-	const char *id = strrchr(resource, '/') != NULL ? strrchr(resource, '/') + 1 : resource;
+	const char *id = basename(resource);
 	const xmlNode *controller = find_controller(reader, item);
 	const xmlNode *element =
 	    vrms_xml_find(find_section(reader->root, "DiskSection"), "Disk", "diskId", id);

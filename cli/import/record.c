@@ -15,24 +15,26 @@
 
 enum { VERSION = 1 };
 
-static int lock(struct vrms_import_record *record)
+int vrms_import_lock(struct vrms_task *task, const char *directory, const char *refusal,
+		     int *ret_fd)
 {
-	struct vrms_error *error = record->task->error;
-	int rc = vrms_file_mkdir_all(record->directory, 0755, error);
+	if (task->options.dry_run) {
+		return 0;
+	}
+	int rc = vrms_file_mkdir_all(directory, 0755, task->error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	int fd VRMS_CLEANUP(vrms_closep) = open(record->directory, O_RDONLY | O_CLOEXEC);
+	int fd VRMS_CLEANUP(vrms_closep) = open(directory, O_RDONLY | O_CLOEXEC);
 
 	if (fd < 0 || flock(fd, LOCK_EX | LOCK_NB) < 0) {
 		if (errno == EWOULDBLOCK) {
-			return vrms_error_set(error, -EBUSY,
-					      "another import of this VM is running");
+			return vrms_error_set(task->error, -EBUSY, "%s", refusal);
 		}
-		return vrms_error_errno(error, -errno, "%s", record->directory);
+		return vrms_error_errno(task->error, -errno, "%s", directory);
 	}
-	record->lock_fd = fd;
+	*ret_fd = fd;
 	fd = -1;
 	return 0;
 }
@@ -43,7 +45,8 @@ int vrms_import_record_open(struct vrms_import_record *record, struct vrms_task 
 	record->task = task;
 	record->directory = vrms_task_text(task, "%s/%s", vrms_vm_options(task)->state_dir, name);
 	record->path = vrms_task_text(task, "%s/record.json", record->directory);
-	int rc = task->options.dry_run ? 0 : lock(record);
+	int rc = vrms_import_lock(task, record->directory, "another import of this VM is running",
+				  &record->lock_fd);
 
 	if (rc < 0) {
 		return rc;
@@ -142,7 +145,7 @@ int vrms_import_record_store(struct vrms_import_record *record)
 	if (record->task->options.dry_run) {
 		return 0;
 	}
-	return vrms_file_write(record->path, text, strlen(text), 0600, record->task->error);
+	return vrms_file_write_text(record->path, text, 0600, record->task->error);
 }
 
 static int delete_disk(struct vrms_task *task, const char *path)
@@ -153,8 +156,7 @@ static int delete_disk(struct vrms_task *task, const char *path)
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_task_print(task, "notes", "%s is of an earlier import, and cannot be used any more",
-			path);
+	VRMS_SAY(task, "%s is of an earlier import, and cannot be used any more", path);
 	return vrms_disks_delete(task, paths);
 }
 
@@ -235,14 +237,13 @@ int vrms_import_record_remove(struct vrms_task *task, const char *path, const ch
 	if (task->options.dry_run) {
 		return 0;
 	}
-	if (unlink(path) < 0 && errno != ENOENT) {
-		return vrms_error_errno(task->error, -errno, "%s", path);
-	}
+	int rc = vrms_file_remove(path, task->error);
+
 	/* As an undo step this runs after vrms_import_record_done(). */
-	if (task->is_undoing) {
-		rmdir(vrms_task_text(task, "%.*s", (int)(strrchr(path, '/') - path), path));
+	if (rc == 0 && task->is_undoing) {
+		rmdir(vrms_task_slice(task, path, strrchr(path, '/')));
 	}
-	return 0;
+	return rc;
 }
 
 /* The guest may have written to the disk, and a volume does not show whether it has. */

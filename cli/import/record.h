@@ -54,4 +54,9 @@ int vrms_import_record_store(struct vrms_import_record *record);
 /* Removes the record with this path.  It is also an undo step. */
 vrms_task_undo_fn vrms_import_record_remove;
 
+/* Creates the directory of an import's state and locks it, except in a dry run.  Returns -EBUSY
+ * with the text `refusal` if another process has the lock. */
+VRMS_MUST_CHECK int vrms_import_lock(struct vrms_task *task, const char *directory,
+				     const char *refusal, int *ret_fd);
+
 #endif

@@ -10,6 +10,7 @@
 #include "cli/import/image.h"
 #include "cli/import/source.h"
 #include "common/utf8.h"
+#include "common/word_list.h"
 
 VRMS_DEFINE_CLEANUP(DIR *, closedir);
 
@@ -23,8 +24,8 @@ static struct parts split(struct vrms_task *task, const char *path)
 {
 	const char *name = basename(path), *suffix = strrchr(name, '.') ?: strchr(name, '\0');
 
-	return (struct parts){vrms_task_text(task, "%.*s", (int)(name - path), path), name,
-			      vrms_task_text(task, "%.*s", (int)(suffix - name), name), suffix};
+	return (struct parts){vrms_task_slice(task, path, name), name,
+			      vrms_task_slice(task, name, suffix), suffix};
 }
 
 /* Returns the first file in the directory whose name is `stem` followed by the pattern. */
@@ -34,7 +35,7 @@ static const char *find_named(struct vrms_task *task, const char *directory, con
 	DIR *entries VRMS_CLEANUP(closedirp) = opendir(directory);
 
 	for (struct dirent *entry; entries != NULL && (entry = readdir(entries)) != NULL;) {
-		if (strncmp(entry->d_name, stem, strlen(stem)) == 0 &&
+		if (vrms_starts_with(entry->d_name, stem) &&
 		    fnmatch(pattern, entry->d_name + strlen(stem), FNM_CASEFOLD | FNM_EXTMATCH) ==
 			0) {
 			return vrms_task_text(task, "%s%s", directory, entry->d_name);
@@ -110,8 +111,8 @@ static const char *find_child(struct vrms_task *task, const char *directory, con
 	for (struct dirent *entry; entries != NULL && (entry = readdir(entries)) != NULL;) {
 		const char *name = entry->d_name;
 
-		if (name[0] == '.' || (vrms_import_image_suffix(name) == NULL &&
-				       strncmp(name, stem, strlen(stem)) != 0)) {
+		if (name[0] == '.' ||
+		    (vrms_import_image_suffix(name) == NULL && !vrms_starts_with(name, stem))) {
 			continue;
 		}
 		const char *path = vrms_task_text(task, "%s%s", directory, name);

@@ -28,7 +28,7 @@ static const char *real_path(struct vrms_task *task, const char *path)
 
 static const char *directory_of(struct vrms_task *task, const char *path)
 {
-	return vrms_task_text(task, "%.*s", (int)(strrchr(path, '/') - path), path);
+	return vrms_task_slice(task, path, strrchr(path, '/'));
 }
 
 /* Hidden files do not count, because a source may lie in a home directory. */
@@ -152,7 +152,7 @@ static int find_in_storage(const struct vrms_import_source *source, const char *
 {
 	struct vrms_task *task = source->task;
 	const struct vrms_texts *texts = &vrms_vm_options(task)->source_dirs;
-	const char *last = strrchr(name, '/') != NULL ? strrchr(name, '/') + 1 : name;
+	const char *last = basename(name);
 	bool is_proxmox = fnmatch("vm-*", last, 0) == 0 || fnmatch("base-*", last, 0) == 0;
 	const char *const names[] = {name, vrms_task_text(task, "images/%s", name), last};
 	struct stat status;
@@ -190,9 +190,8 @@ static int find_file(const struct vrms_import_source *source, const char *direct
 	}
 	const char *store = name + strlen(DATASTORES), *rest = strchr(store, '/');
 
-	return find_in_storage(source,
-			       vrms_task_text(source->task, "%.*s", (int)(rest - store), store),
-			       rest + 1, ret_path);
+	return find_in_storage(source, vrms_task_slice(source->task, store, rest), rest + 1,
+			       ret_path);
 }
 
 /* ---- an OVA */

@@ -11,6 +11,7 @@
 #include "common/alloc.h"
 #include "common/parse.h"
 #include "common/utf8.h"
+#include "common/word_list.h"
 
 #define GET(...) vrms_import_pairs_get(pairs, __VA_ARGS__)
 
@@ -275,7 +276,7 @@ static int check_importable(const struct vrms_import_pairs *pairs)
 	} else if ((GET("checkpoint.vmstate") ?: "")[0] != '\0') {
 		reason = "the VM is suspended, so its disks lack what is in its memory; resume it "
 			 "and shut it down";
-	} else if (strncmp(GET("guestos") ?: "", "arm-", strlen("arm-")) == 0) {
+	} else if (vrms_starts_with(GET("guestos"), "arm-")) {
 		reason = "the VM is not for x86 processors";
 	} else if (GET("memsize") == NULL) {
 		return vrms_error_set(pairs->error, -EINVAL, "%s: memSize is missing",

@@ -16,6 +16,7 @@
 #include "cli/vm/users.h"
 #include "cluster/definitions.h"
 #include "common/printable.h"
+#include "common/word_list.h"
 #include "hypervisor/domain_identity.h"
 
 enum { NAME_BYTES_MAX = 200 }; /* libvirt makes file names from a VM's name. */
@@ -199,16 +200,14 @@ static void report_created(struct vrms_task *task, const struct vrms_new_vm *new
 		rc = vrms_backups_set_policy(task, vm->name, vrms_vm_options(task)->backup);
 	}
 	if (rc < 0 || (is_scheduled && vrms_backups_check(task) < 0)) {
-		vrms_task_print(task, "notes", "--backup %s is not in force: %s",
-				vrms_vm_options(task)->backup, task->error->text);
+		VRMS_SAY(task, "--backup %s is not in force: %s", vrms_vm_options(task)->backup,
+			 task->error->text);
 	} else if (is_scheduled && (problem = vrms_backups_find_timer_problem()) != NULL) {
-		vrms_task_print(task, "notes", "--backup %s: %s", vrms_vm_options(task)->backup,
-				problem);
+		VRMS_SAY(task, "--backup %s: %s", vrms_vm_options(task)->backup, problem);
 	}
 	for (size_t i = 0; i < domain->drive_count; i++) {
 		if (vrms_domain_drive_is_raw_lun(&domain->drives[i])) {
-			vrms_task_print(task, "notes", "%s " VRMS_RAW_LUN_ADVICE,
-					domain->drives[i].target);
+			VRMS_SAY(task, "%s " VRMS_RAW_LUN_ADVICE, domain->drives[i].target);
 		}
 	}
 	if (vm->id != NULL && !task->options.dry_run) {
@@ -313,8 +312,7 @@ int vrms_new_vm_open(struct vrms_task *task, struct vrms_new_vm *new_vm, const c
 		return rc;
 	}
 	if (type == NULL && !vrms_field_is(model, "type", "kvm")) {
-		vrms_task_print(task, "notes", "this host has no KVM: %s is emulated, and slow",
-				name);
+		VRMS_SAY(task, "this host has no KVM: %s is emulated, and slow", name);
 	}
 	const struct vrms_xml_edit_model host = {name, vrms_field_text(model, "type"),
 						 vrms_field_text(model, "arch"),
@@ -429,11 +427,7 @@ int vrms_work_clone(struct vrms_task *task)
 		return rc;
 	}
 	new_vm.original_calls = vrms_managed_vm_sum_calls(task, new_vm.original);
-	rc = vrms_vm_sync_for_reading(task, new_vm.original);
-	if (rc < 0) {
-		return rc;
-	}
-	rc = vrms_managed_vm_read(task, new_vm.original, &new_vm.definition);
+	rc = vrms_vm_sync_read(task, new_vm.original, &new_vm.definition);
 	if (rc < 0) {
 		return rc;
 	}
@@ -502,7 +496,7 @@ static int refuse_served(struct vrms_task *task, const char *name, const char *l
 
 	VRMS_EACH (item, items) {
 		if (vrms_field_int(item, "kind") == VRMS_ITEM_BACKING &&
-		    strncmp(vrms_field_text(item, "name"), "nbd+unix:", strlen("nbd+unix:")) == 0) {
+		    vrms_starts_with(vrms_field_text(item, "name"), "nbd+unix:")) {
 			return vrms_error_set(
 			    task->error, -EBUSY,
 			    "%s could not start on another host, because its disk %s "
@@ -579,9 +573,8 @@ int vrms_new_vm_adopt(struct vrms_task *task)
 	 * start. */
 	if (vrms_field_true(info, "persistent") && !new_vm.definition.domain->loses_tpm_state &&
 	    vrms_hosts_act(task, new_vm.imported, "undefine") < 0) {
-		vrms_task_print(task, "notes",
-				"libvirt's own definition stays; never start it by virsh: %s",
-				task->error->text);
+		VRMS_SAY(task, "libvirt's own definition stays; never start it by virsh: %s",
+			 task->error->text);
 	}
 	report_created(task, &new_vm);
 	return 0;

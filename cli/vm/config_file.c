@@ -86,7 +86,7 @@ static int create_shared(struct vrms_task *task, const char *path, const char *x
 	if (fd < 0) {
 		return vrms_error_errno(task->error, -errno, "%s", path);
 	}
-	int rc = vrms_file_write(path, xml, strlen(xml), 0600, task->error);
+	int rc = vrms_file_write_text(path, xml, 0600, task->error);
 
 	if (rc < 0) {
 		unlink(path);
@@ -122,9 +122,9 @@ static int replace_shared(struct vrms_task *task, const char *path, const char *
 		}
 		return 0;
 	}
-	return vrms_file_write(real ?: path, xml, strlen(xml),
-			       stat(path, &status) == 0 ? status.st_mode & 0777 : 0600,
-			       task->error);
+	return vrms_file_write_text(real ?: path, xml,
+				    stat(path, &status) == 0 ? status.st_mode & 0777 : 0600,
+				    task->error);
 }
 
 /* Replaces the file's content `old` by `xml`.  NULL stands for a file that does not exist. */
@@ -290,7 +290,7 @@ int vrms_config_put(struct vrms_task *task, const struct vrms_managed_vm *vm, co
 int vrms_config_remove(struct vrms_task *task, const char *path)
 {
 	if (!is_synchronized(path)) {
-		vrms_task_print(task, "notes", "%s stays: vrmsd does not keep it", path);
+		VRMS_SAY(task, "%s stays: vrmsd does not keep it", path);
 		return 0;
 	}
 	if (task->options.dry_run) {

@@ -82,7 +82,7 @@ int vrms_work_console(struct vrms_task *task)
 		if (moved <= 0) {
 			return moved < 0 ? moved : rc;
 		}
-		vrms_task_print(task, "notes", "%s has moved to %s", vm->name, vm->host);
+		VRMS_SAY(task, "%s has moved to %s", vm->name, vm->host);
 	}
 	return rc;
 }

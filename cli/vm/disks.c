@@ -8,8 +8,10 @@
 
 #include "backup/disk/image_lock.h"
 #include "cli/domain/backups.h"
+#include "cli/domain/hardware.h"
 #include "cli/vm/users.h"
 #include "common/parse.h"
+#include "common/word_list.h"
 #include "hypervisor/image_header.h"
 #include "lvm/domain.h"
 #include "lvm/group.h"
@@ -23,12 +25,11 @@ enum { PLAN_MAX = VRMS_TASK_UNDOS_MAX - 8, DISK_BYTES_MIN = 1 << 20 };
 static int plan_file(struct vrms_task *task, json_t *plan, const char *path, json_t *entry)
 {
 	struct stat status;
-	const char *reason = lstat(path, &status) == 0 || json_object_get(plan, path) != NULL
-				 ? "exists already"
-			     : strncmp(path, "/dev/", strlen("/dev/")) == 0 && !vrms_lv_is(path)
-				 ? "would be a file among devices"
-			     : json_object_size(plan) == PLAN_MAX ? "is one too many"
-								  : NULL;
+	const char *reason =
+	    lstat(path, &status) == 0 || json_object_get(plan, path) != NULL ? "exists already"
+	    : vrms_starts_with(path, "/dev/") && !vrms_lv_is(path) ? "would be a file among devices"
+	    : json_object_size(plan) == PLAN_MAX                   ? "is one too many"
+								   : NULL;
 
 	if (json_object_set_new(plan, path, entry) < 0) {
 		reason = "is not UTF-8";
@@ -78,10 +79,10 @@ static int read_disk(struct vrms_task *task, const char *text, struct vrms_xml_e
 		     uint64_t *ret_bytes)
 {
 	for (const char *at; (at = strrchr(text, ',')) != NULL && strchr(at, '=') != NULL;
-	     text = vrms_task_text(task, "%.*s", (int)(at - text), text)) {
+	     text = vrms_task_slice(task, text, at)) {
 		if (strcmp(at, ",format=raw") == 0 || strcmp(at, ",format=qcow2") == 0) {
 			disk->format = strchr(at, '=') + 1;
-		} else if (strncmp(at, ",size=", strlen(",size=")) != 0 ||
+		} else if (!vrms_starts_with(at, ",size=") ||
 			   vrms_size_parse(strchr(at, '=') + 1, ret_bytes, NULL) < 0 ||
 			   *ret_bytes < DISK_BYTES_MIN || *ret_bytes > INT64_MAX) {
 			return vrms_error_set(task->error, -EINVAL,
@@ -124,8 +125,9 @@ int vrms_disks_plan_volume(struct vrms_task *task, struct vrms_xml_edit *definit
 {
 	struct vrms_xml_edit_disk disk = {.target = request->target};
 
-	if (disk.target != NULL && (fnmatch("[sv]d[a-z]", disk.target, 0) != 0 ||
-				    vrms_xml_edit_has_disk(definition, disk.target))) {
+	if (disk.target != NULL &&
+	    (fnmatch("[sv]d[a-z]", disk.target, 0) != 0 ||
+	     vrms_hardware_find_disk(definition->devices, disk.target) != NULL)) {
 		return vrms_error_set(task->error, -EINVAL,
 				      "--disk: '%s' is no free target of vda to vdz, or sda to sdz",
 				      disk.target);
@@ -255,7 +257,7 @@ static bool is_in_libvirts_folder(const json_t *nvram)
 static const char *place_nvram(struct vrms_task *task, const char *disk, const char *stem,
 			       const json_t *nvram)
 {
-	if (disk == NULL || disk[0] != '/' || strncmp(disk, "/dev/", strlen("/dev/")) == 0) {
+	if (disk == NULL || disk[0] != '/' || vrms_starts_with(disk, "/dev/")) {
 		return NULL;
 	}
 	return vrms_task_text(task, "%.*s/%s-nvram.%s", (int)(strrchr(disk, '/') - disk), disk,
@@ -286,8 +288,8 @@ static int plan_nvram_copy(struct vrms_task *task, struct vrms_xml_edit *definit
 	}
 	vrms_xml_edit_move_nvram(definition, path ?: "");
 	if (path == NULL) {
-		vrms_task_print(
-		    task, "notes",
+		VRMS_SAY(
+		    task,
 		    "the UEFI variables are in no file of this host: the clone gets blank ones");
 		return 0;
 	}
@@ -342,12 +344,12 @@ int vrms_disks_plan_nvram(struct vrms_task *task, struct vrms_xml_edit *definiti
 		return 0;
 	}
 	vrms_xml_edit_move_nvram(definition, path);
-	vrms_task_print(task, "notes", "the UEFI variables are kept in %s from the next start on%s",
-			path, exists ? ", as a copy of what they are now" : "");
+	VRMS_SAY(task, "the UEFI variables are kept in %s from the next start on%s", path,
+		 exists ? ", as a copy of what they are now" : "");
 	if (exists) {
 		json_t *entry = copy_of_nvram(nvram);
 
-		json_object_set_new(entry, "in_use", json_true());
+		vrms_field_set_bool(entry, "in_use", true);
 		json_object_set_new(plan, path, entry);
 	}
 	return vrms_xml_edit_serialize(definition, task->error);
@@ -389,10 +391,7 @@ static int delete_file(struct vrms_task *task, const char *path, const char *old
 		return vrms_error_set(task->error, -EBUSY, "%s stays: a process writes to it",
 				      path);
 	}
-	if (unlink(path) < 0 && errno != ENOENT) {
-		return vrms_error_errno(task->error, -errno, "%s", path);
-	}
-	return 0;
+	return vrms_file_remove(path, task->error);
 }
 
 /* Creates the file before qemu-img fills it.  qemu-img would overwrite a file that somebody has
@@ -414,6 +413,13 @@ static int create_file(struct vrms_task *task, const char *path)
 	return 0;
 }
 
+const char *vrms_disks_cache_mode(const char *path)
+{
+	struct stat status;
+
+	return stat(path, &status) == 0 && S_ISBLK(status.st_mode) ? "none" : "writeback";
+}
+
 /* "qemu-img convert" flushes its output only if it is given a cache mode.  The flush is needed,
  * because another host may start the VM. */
 static int fill(struct vrms_task *task, const char *path, const json_t *entry)
@@ -421,20 +427,16 @@ static int fill(struct vrms_task *task, const char *path, const json_t *entry)
 	const char *format = vrms_field_text(entry, "format"),
 		   *from = vrms_field_text(entry, "from");
 	const char *bytes = vrms_task_text(task, "%lld", vrms_field_int(entry, "bytes"));
-	struct stat status;
 
 	if (!vrms_field_has(entry, "from")) {
 		return vrms_task_call(task, VRMS_ARGV("qemu-img", "create", "-q", "-f", format,
 						      path, bytes));
 	}
-	/* This host's cache of a device may be older than what another host has written to it. */
-	const char *cache =
-	    stat(from, &status) == 0 && S_ISBLK(status.st_mode) ? "none" : "writeback";
 
 	return vrms_task_spawn(task,
 			       VRMS_ARGV("qemu-img", "convert", isatty(STDOUT_FILENO) ? "-p" : "-q",
-					 "-T", cache, "-t", "writeback", "-f", format, "-O", format,
-					 from, path,
+					 "-T", vrms_disks_cache_mode(from), "-t", "writeback", "-f",
+					 format, "-O", format, from, path,
 					 vrms_field_true(entry, "in_use") ? "-U" : NULL));
 }
 

@@ -70,4 +70,8 @@ VRMS_MUST_CHECK int vrms_disks_plan_deletion(struct vrms_task *task,
 					     const struct vrms_xml_edit *definition, json_t *paths);
 VRMS_MUST_CHECK int vrms_disks_delete(struct vrms_task *task, const json_t *paths);
 
+/* Returns qemu-img's cache mode for an image.  This host's cache of a device may be older than what
+ * another host has written to it. */
+const char *vrms_disks_cache_mode(const char *path);
+
 #endif

@@ -5,6 +5,7 @@
 #include "cli/vm/disks.h"
 #include "cli/vm/users.h"
 #include "common/alloc.h"
+#include "common/array.h"
 #include "lvm/group.h"
 
 static bool had_disk(const json_t *old_items, const json_t *disk)
@@ -29,9 +30,8 @@ static int check_format(struct vrms_task *task, const json_t *disk)
 		return 0;
 	}
 	if (strcmp(stated, "raw") == 0) {
-		vrms_task_print(task, "notes",
-				"%s begins like a %s image, but its format is given as raw", path,
-				found);
+		VRMS_SAY(task, "%s begins like a %s image, but its format is given as raw", path,
+			 found);
 		return 0;
 	}
 	if (stated[0] == '\0') {
@@ -134,9 +134,7 @@ bool vrms_disks_is_own(const struct vrms_xml_edit *definition, const json_t *ite
 {
 	json_int_t kind = vrms_field_int(item, "kind");
 
-	for (size_t i = 0; i < definition->domain->drive_count; i++) {
-		const struct vrms_domain_drive *drive = &definition->domain->drives[i];
-
+	VRMS_EACH_IN (drive, definition->domain->drives, definition->domain->drive_count) {
 		if (vrms_field_is(item, "target", drive->target)) {
 			return (kind == VRMS_ITEM_DISK || kind == VRMS_ITEM_DATA_FILE) &&
 			       vrms_field_int(item, "use") == VRMS_USE_WRITE &&
@@ -157,17 +155,15 @@ static void consider(struct vrms_task *task, const struct vrms_xml_edit *definit
 
 	if (!vrms_disks_is_own(definition, item)) {
 		if (kind == VRMS_ITEM_DISK) {
-			vrms_task_print(task, "notes", "%s stays: it is read-only or shareable",
-					path);
+			VRMS_SAY(task, "%s stays: it is read-only or shareable", path);
 		} else if (kind == VRMS_ITEM_TPM_STATE && !is_missing) {
-			vrms_task_print(task, "notes", "%s stays: it is the state of the TPM",
-					path);
+			VRMS_SAY(task, "%s stays: it is the state of the TPM", path);
 		}
 	} else if (vrms_lv_is(path) ||
 		   (path[0] == '/' && lstat(path, &status) == 0 && S_ISREG(status.st_mode))) {
-		json_array_append_new(candidates, json_string(path));
+		vrms_field_append(candidates, path);
 	} else if (kind != VRMS_ITEM_NVRAM || !is_missing) {
-		vrms_task_print(task, "notes", "%s stays: it is no plain file of this host", path);
+		VRMS_SAY(task, "%s stays: it is no plain file of this host", path);
 	}
 }
 
@@ -197,13 +193,13 @@ int vrms_disks_plan_deletion(struct vrms_task *task, const struct vrms_xml_edit 
 		const char *path = json_string_value(candidate);
 
 		if (vrms_field_has(users.of_path, path)) {
-			vrms_task_print(task, "notes", "%s stays: %s uses it", path,
-					vrms_field_text(users.of_path, path));
+			VRMS_SAY(task, "%s stays: %s uses it", path,
+				 vrms_field_text(users.of_path, path));
 			continue;
 		}
 		json_array_append(paths, candidate);
 		if (vrms_vm_options(task)->wipe && !vrms_lv_is(path)) {
-			vrms_task_print(task, "notes", "%s is not wiped: it is no volume", path);
+			VRMS_SAY(task, "%s is not wiped: it is no volume", path);
 		}
 	}
 	return 0;

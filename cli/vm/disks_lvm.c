@@ -31,10 +31,8 @@ int vrms_disks_parse_request(struct vrms_task *task, const char *text,
 		}
 		return 0;
 	}
-	ret_request->target =
-	    equals == NULL ? NULL : vrms_task_text(task, "%.*s", (int)(equals - text), text);
-	ret_request->group =
-	    colon == NULL ? NULL : vrms_task_text(task, "%.*s", (int)(colon - rest), rest);
+	ret_request->target = equals == NULL ? NULL : vrms_task_slice(task, text, equals);
+	ret_request->group = colon == NULL ? NULL : vrms_task_slice(task, rest, colon);
 	return 1;
 }
 

@@ -13,6 +13,7 @@
 #include "cli/vm/start_order.h"
 #include "cli/vm/sync.h"
 #include "cli/vm/users.h"
+#include "common/array.h"
 #include "hypervisor/domain_identity.h"
 #include "common/file.h"
 #include "common/alloc.h"
@@ -47,7 +48,7 @@ static int run_editor(struct vrms_task *task, struct revision *revision)
 		return vrms_error_errno(task->error, -errno, "%s", path);
 	}
 	revision->editor_file = path;
-	int rc = vrms_file_write(path, old, strlen(old), 0600, task->error);
+	int rc = vrms_file_write_text(path, old, 0600, task->error);
 
 	if (rc < 0) {
 		return rc;
@@ -70,9 +71,7 @@ static int run_editor(struct vrms_task *task, struct revision *revision)
 static const struct vrms_domain_drive *find_own(const struct vrms_xml_edit *definition,
 						const char *target)
 {
-	for (size_t i = 0; i < definition->domain->drive_count; i++) {
-		const struct vrms_domain_drive *drive = &definition->domain->drives[i];
-
+	VRMS_EACH_IN (drive, definition->domain->drives, definition->domain->drive_count) {
 		if (strcmp(drive->target, target) == 0 &&
 		    vrms_xml_edit_owns_disk(definition, drive)) {
 			return drive;
@@ -153,10 +152,10 @@ static int use_virtio(struct vrms_task *task, struct revision *revision)
 	}
 	rc = vrms_hardware_use_virtio(&revision->new, task->error);
 	if (rc > 0) {
-		vrms_task_print(task, "notes",
-				"the guest needs the drivers for virtio-scsi and virtio-net; if it "
-				"does not boot, use \"vrms vm edit --no-virtio %s\"",
-				vrms_task_argument(task, vm->name));
+		VRMS_SAY(task,
+			 "the guest needs the drivers for virtio-scsi and virtio-net; if it "
+			 "does not boot, use \"vrms vm edit --no-virtio %s\"",
+			 vrms_task_argument(task, vm->name));
 	}
 	return rc;
 }
@@ -215,12 +214,8 @@ static int revise(struct vrms_task *task, struct revision *revision)
 			     options->prefer != NULL || vrms_start_order_is_asked(options))) {
 		return 0;
 	}
-	int rc = vrms_vm_sync_for_reading(task, revision->vm);
+	int rc = vrms_vm_sync_read(task, revision->vm, &revision->old);
 
-	if (rc < 0) {
-		return rc;
-	}
-	rc = vrms_managed_vm_read(task, revision->vm, &revision->old);
 	if (rc < 0) {
 		return rc;
 	}
@@ -420,7 +415,7 @@ int vrms_work_edit(struct vrms_task *task)
 	}
 	rc = edit(task, &revision);
 	if (revision.editor_file != NULL && rc < 0) {
-		vrms_task_print(task, "notes", "your text is kept in %s", revision.editor_file);
+		VRMS_SAY(task, "your text is kept in %s", revision.editor_file);
 	} else if (revision.editor_file != NULL) {
 		unlink(revision.editor_file);
 	}

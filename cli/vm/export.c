@@ -21,6 +21,7 @@
 #include "cli/volume/volumes.h"
 #include "common/alloc.h"
 #include "common/file.h"
+#include "common/hex.h"
 #include "lvm/domain.h"
 
 enum { STEM_BYTES = 64, CHUNK_BYTES = 1 << 20 };
@@ -82,8 +83,7 @@ static int plan_disk(struct export_job *job, const xmlNode *element, const json_
 	const char *path = vrms_disks_path(items, drive);
 
 	if (drive->is_shareable || !drive->has_source) {
-		vrms_task_print(task, "notes", "the disk %s is shared or empty, and is left out",
-				drive->target);
+		VRMS_SAY(task, "the disk %s is shared or empty, and is left out", drive->target);
 		return 0;
 	}
 	if (drive->is_encrypted || path[0] == '\0' || i == VRMS_OVF_DISKS_MAX) {
@@ -105,12 +105,8 @@ static int plan(struct export_job *job)
 {
 	struct vrms_task *task = job->task;
 	json_t *items = NULL;
-	int rc = vrms_vm_sync_for_reading(task, job->vm);
+	int rc = vrms_vm_sync_read(task, job->vm, &job->definition);
 
-	if (rc < 0) {
-		return rc;
-	}
-	rc = vrms_managed_vm_read(task, job->vm, &job->definition);
 	if (rc < 0) {
 		return rc;
 	}
@@ -122,12 +118,11 @@ static int plan(struct export_job *job)
 		}
 	}
 	if (vrms_hardware_is_uefi(job->definition.root)) {
-		vrms_task_print(task, "notes", "the UEFI variables are not exported");
+		VRMS_SAY(task, "the UEFI variables are not exported");
 	}
 	if (job->definition.domain->has_tpm) {
-		vrms_task_print(task, "notes",
-				"the TPM is not exported: a guest that keeps a disk key in it will "
-				"ask for its recovery key");
+		VRMS_SAY(task, "the TPM is not exported: a guest that keeps a disk key in it will "
+			       "ask for its recovery key");
 	}
 	return rc;
 }
@@ -161,12 +156,9 @@ static int convert(struct export_job *job, size_t i)
 	if (rc < 0) {
 		return rc;
 	}
-	/* This host's cache of a device may be older than what another host has written to it. */
-	bool is_device = stat(job->sources[i], &status) == 0 && S_ISBLK(status.st_mode);
-
 	rc = vrms_task_spawn(task,
 			     VRMS_ARGV("qemu-img", "convert", isatty(STDOUT_FILENO) ? "-p" : "-q",
-				       "-T", is_device ? "none" : "writeback", "-f",
+				       "-T", vrms_disks_cache_mode(job->sources[i]), "-f",
 				       job->formats[i], "-O", "vmdk", "-o",
 				       "subformat=streamOptimized,adapter_type=lsilogic",
 				       job->sources[i], to));
@@ -215,6 +207,7 @@ static int add_sum(struct export_job *job, const char *name, char **manifest)
 {
 	EVP_MD_CTX *digest VRMS_CLEANUP(EVP_MD_CTX_freep) = VRMS_ALLOCATED(EVP_MD_CTX_new());
 	unsigned char sum[EVP_MAX_MD_SIZE];
+	char digits[2 * EVP_MAX_MD_SIZE + 1] = "";
 	unsigned int size = 0;
 
 	if (EVP_DigestInit_ex(digest, EVP_sha256(), NULL) != 1) {
@@ -223,11 +216,8 @@ static int add_sum(struct export_job *job, const char *name, char **manifest)
 	int rc = pour(job, name, digest, NULL);
 
 	EVP_DigestFinal_ex(digest, sum, &size);
-	vrms_xappendf(manifest, "SHA256(%s)= ", name);
-	for (unsigned int i = 0; i < size; i++) {
-		vrms_xappendf(manifest, "%02x", sum[i]);
-	}
-	vrms_xappendf(manifest, "\n");
+	vrms_hex_print(sum, size, digits);
+	vrms_xappendf(manifest, "SHA256(%s)= %s\n", name, digits);
 	return rc;
 }
 
@@ -236,8 +226,7 @@ static int write_texts(struct export_job *job, const char *ovf_name, const char 
 	char *ovf VRMS_CLEANUP(vrms_freep) =
 	    vrms_ovf_write(&job->definition, job->disks, job->disk_count);
 	char *manifest VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc =
-	    vrms_file_write(in_directory(job, ovf_name), ovf, strlen(ovf), 0600, job->task->error);
+	int rc = vrms_file_write_text(in_directory(job, ovf_name), ovf, 0600, job->task->error);
 
 	for (size_t i = 0; rc == 0 && i <= job->disk_count; i++) {
 		rc = add_sum(job, i == 0 ? ovf_name : job->disks[i - 1].file, &manifest);
@@ -245,8 +234,8 @@ static int write_texts(struct export_job *job, const char *ovf_name, const char 
 	if (rc < 0) {
 		return rc;
 	}
-	return vrms_file_write(in_directory(job, manifest_name), manifest, strlen(manifest), 0600,
-			       job->task->error);
+	return vrms_file_write_text(in_directory(job, manifest_name), manifest, 0600,
+				    job->task->error);
 }
 
 /* ---- the archive */

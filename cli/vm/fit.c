@@ -6,6 +6,7 @@
 
 #include "cli/doctor/check.h"
 #include "cli/domain/hosts.h"
+#include "common/word_list.h"
 #include "pacemaker/cib_allowed.h"
 
 #define SCHEMA "/usr/share/libvirt/schemas/domain.rng"
@@ -25,8 +26,7 @@ bool vrms_fit_may_run_on(struct vrms_task *task, const struct vrms_managed_vm *v
 		return strcmp(host, vm->host) == 0;
 	}
 	if (vrms_vm_options(task)->only != NULL) {
-		return strstr(vrms_task_text(task, ",%s,", vrms_vm_options(task)->only),
-			      vrms_task_text(task, ",%s,", host)) != NULL;
+		return vrms_text_has_word(vrms_vm_options(task)->only, ",", host);
 	}
 	return !vrms_fit_is_banned(task, vm, host);
 }
@@ -41,10 +41,9 @@ static void report_unchecked(struct vrms_task *task, const struct vrms_managed_v
 
 		if ((is_remote || !node->is_online) && node->kind != VRMS_CIB_NODE_GUEST &&
 		    vrms_fit_may_run_on(task, vm, node->name)) {
-			vrms_task_print(task, "notes", "%s %s", node->name,
-					is_remote
-					    ? "has no vrmsd: its files and bridges were not checked"
-					    : "is offline and was not checked");
+			VRMS_SAY(task, "%s %s", node->name,
+				 is_remote ? "has no vrmsd: its files and bridges were not checked"
+					   : "is offline and was not checked");
 		}
 	}
 }
@@ -59,15 +58,13 @@ static void report_local_state(struct vrms_task *task, const struct vrms_managed
 		bool is_shared = true;
 
 		VRMS_EACH_MEMBER (host, fit, fits) {
-			is_shared &=
-			    json_equal(json_object_get(json_object_get(fit, "state"), path), state);
+			is_shared &= json_equal(vrms_field_inner(fit, "state", path), state);
 		}
 		if (!is_shared) {
-			vrms_task_print(
-			    task, "notes",
-			    "the %s %s is not on shared storage, so %s finds a blank or an "
-			    "old one after a fail-over",
-			    vrms_field_text(state, "what"), path, vm->name);
+			VRMS_SAY(task,
+				 "the %s %s is not on shared storage, so %s finds a blank or an "
+				 "old one after a fail-over",
+				 vrms_field_text(state, "what"), path, vm->name);
 		}
 	}
 }
@@ -81,7 +78,7 @@ static int pin_machine_type(struct vrms_task *task, struct vrms_xml_edit *defini
 	VRMS_EACH_MEMBER (host, fit, fits) {
 		const char *own = json_string_value(json_object_get(fit, "machine"));
 
-		if (own == NULL && json_array_size(json_object_get(fit, "problems")) == 0) {
+		if (own == NULL && vrms_field_count(fit, "problems") == 0) {
 			return 0; /* This host does not say which version it has. */
 		}
 		if (own != NULL && (oldest == NULL || strverscmp(own, oldest) < 0)) {
@@ -120,11 +117,9 @@ static void keep_to_able_hosts(struct vrms_task *task, const struct vrms_managed
 	const char *able = "";
 	bool is_narrower = false;
 
-	for (int i = 0; i < vrms_cib_node_count(task->cib); i++) {
-		const struct vrms_cib_node *node = vrms_cib_node(task->cib, i);
-
+	VRMS_EACH_NODE (node, task->cib) {
 		if (vrms_field_has(unable, node->name) && strcmp(vm->host ?: "", node->name) != 0 &&
-		    (resource < 0 || vrms_check_must_be_ready(task->cib, resource, i))) {
+		    (resource < 0 || vrms_check_must_be_ready(task->cib, resource, node_at))) {
 			is_narrower = true;
 		} else if (node->kind != VRMS_CIB_NODE_GUEST &&
 			   vrms_fit_may_run_on(task, vm, node->name)) {
@@ -133,10 +128,10 @@ static void keep_to_able_hosts(struct vrms_task *task, const struct vrms_managed
 	}
 	if (is_narrower && able[0] != '\0') {
 		vrms_vm_options(task)->only = able + 1;
-		vrms_task_print(task, "notes",
-				"%s is kept to %s; \"vrms vm edit --only\" allows more hosts once "
-				"they can start it",
-				vm->name, vrms_vm_options(task)->only);
+		VRMS_SAY(task,
+			 "%s is kept to %s; \"vrms vm edit --only\" allows more hosts once "
+			 "they can start it",
+			 vm->name, vrms_vm_options(task)->only);
 	}
 }
 
@@ -156,7 +151,7 @@ static int report_problems(struct vrms_task *task, const struct vrms_managed_vm 
 		}
 		vrms_hosts_add_problems(host, fit, home, problems);
 		if (json_array_size(problems) > before && failure == NULL) {
-			json_object_set_new(unable, host, json_true());
+			vrms_field_set_bool(unable, host, true);
 		}
 	}
 	vrms_task_print_all(task, "reasons", problems);
@@ -197,7 +192,7 @@ int vrms_fit_check(struct vrms_task *task, const struct vrms_managed_vm *vm,
 	json_auto_t *fits = json_object(), *unable = json_object();
 
 	vrms_task_progress(task, "asking the hosts");
-	json_object_set_new(request, "validate", json_boolean(step != VRMS_FIT_AGAIN));
+	vrms_field_set_bool(request, "validate", step != VRMS_FIT_AGAIN);
 	const struct vrms_replies replies = vrms_hosts_ask_all(task, vm, request);
 
 	VRMS_EACH_REPLY (reply, &replies) {
@@ -209,7 +204,7 @@ int vrms_fit_check(struct vrms_task *task, const struct vrms_managed_vm *vm,
 		/* A host that only votes needs no libvirt.  The new VM is kept away from it too. */
 		if (vm->id != NULL && vrms_vm_options(task)->only == NULL &&
 		    reply->failure != NULL && vrms_host_only_votes(task->cib, host)) {
-			json_object_set_new(unable, host, json_true());
+			vrms_field_set_bool(unable, host, true);
 		} else {
 			json_object_set(fits, host, reply->answer ?: json_null());
 		}

@@ -133,16 +133,15 @@ int vrms_work_list(struct vrms_task *task)
 	}
 	vrms_task_print_table(task, &table);
 	if (overview.hides_cluster) {
-		vrms_task_print(task, "notes", "VMs of the cluster may be missing: %s",
-				overview.no_cib.text);
+		VRMS_SAY(task, "VMs of the cluster may be missing: %s", overview.no_cib.text);
 	}
 	if (silent != NULL) {
-		vrms_task_print(task, "notes", "libvirt was not heard on %s%s: %s", silent,
-				json_object_size(overview.silent) > 1 ? " and others" : "",
-				vrms_field_text(overview.silent, silent));
+		VRMS_SAY(task, "libvirt was not heard on %s%s: %s", silent,
+			 json_object_size(overview.silent) > 1 ? " and others" : "",
+			 vrms_field_text(overview.silent, silent));
 	}
 	if (backups == NULL) {
-		vrms_task_print(task, "notes", "backups are not known: %s", task->error->text);
+		VRMS_SAY(task, "backups are not known: %s", task->error->text);
 	}
 	return 0;
 }

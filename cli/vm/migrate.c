@@ -58,10 +58,10 @@ static json_t *rank_hosts(struct vrms_task *task, const struct vrms_vm_move *mov
 	const json_t *next = vrms_managed_vm_next_hosts(task, move->vm);
 
 	VRMS_EACH (host, next) {
-		json_object_set_new(hosts, json_string_value(host), json_true());
+		vrms_field_set_bool(hosts, json_string_value(host), true);
 	}
 	for (int i = 0; i < vrms_cib_node_count(task->cib); i++) {
-		json_object_set_new(hosts, vrms_cib_node(task->cib, i)->name, json_true());
+		vrms_field_set_bool(hosts, vrms_cib_node(task->cib, i)->name, true);
 	}
 	json_object_del(hosts, move->from);
 	return hosts;
@@ -146,8 +146,7 @@ static int migrate_resource(struct vrms_task *task, struct vrms_vm_move *move)
 	}
 	vrms_task_push_undo(task, unmove, vm->id, NULL,
 			    "crm configure delete " VRMS_CIB_MOVE_PREFIX "%s", vm->id);
-	vrms_task_print(task, "notes", "%s: migrating from %s to %s", vm->name, move->from,
-			move->to);
+	VRMS_SAY(task, "%s: migrating from %s to %s", vm->name, move->from, move->to);
 	rc = follow(task, move);
 	if (rc < 0) {
 		return rc;

@@ -9,6 +9,7 @@
 #include "cli/vm/sync.h"
 #include "cli/vm/users.h"
 #include "cli/domain/explain.h"
+#include "common/format.h"
 #include "pacemaker/cib_change.h"
 #include "pacemaker/cib_allowed.h"
 #include "pacemaker/cib_hold.h"
@@ -85,10 +86,9 @@ static int make_startable(struct vrms_task *task, struct vrms_managed_vm *vm)
 	}
 	vrms_preview_explain(task, cib, vm->id);
 	if (is_barred(task, vm)) {
-		vrms_task_print(
-		    task, "notes",
-		    "%s: those failures are from earlier starts; clearing their fail counts",
-		    vm->name);
+		VRMS_SAY(task,
+			 "%s: those failures are from earlier starts; clearing their fail counts",
+			 vm->name);
 		return vrms_task_call(task,
 				      VRMS_ARGV("crm_resource", "--cleanup", "--resource", vm->id));
 	}
@@ -115,8 +115,8 @@ static void tell_waiting(struct vrms_task *task, struct vrms_managed_vm *vm)
 	    vrms_hosts_ask(task, vm, vm->host, VRMS_REQUEST("state"), &answer) == 0 &&
 	    vrms_field_has(answer, "waits_for")) {
 		vm->state = vrms_hosts_state(answer);
-		vrms_task_print(task, "notes", "%s waits for %s, and then boots by itself",
-				vm->name, vrms_field_text(answer, "waits_for"));
+		VRMS_SAY(task, "%s waits for %s, and then boots by itself", vm->name,
+			 vrms_field_text(answer, "waits_for"));
 	}
 }
 
@@ -271,10 +271,10 @@ static int await_off(struct vrms_task *task, struct vrms_managed_vm *vm, bool fo
 	int rc = force && was_up && task->options.dry_run ? vrms_hosts_act(task, vm, "destroy") : 0;
 
 	if (force && vm->uuid == NULL) {
-		vrms_task_print(task, "notes",
-				"%s cannot be read here, so the domain is not known: the guest is "
-				"asked to shut down",
-				vm->config);
+		VRMS_SAY(task,
+			 "%s cannot be read here, so the domain is not known: the guest is "
+			 "asked to shut down",
+			 vm->config);
 		force = false;
 	}
 	vrms_commit_test *is_off = force ? is_switched_off : vrms_commit_is_stopped;
@@ -343,8 +343,7 @@ static int undo_cycle(struct vrms_task *task, const char *id, const char *old)
 	(void)old;
 	VRMS_DELTA(&deltas, UNOFF, id);
 	VRMS_DELTA(&deltas, UNMOVE, id);
-	vrms_task_print(task, "notes",
-			"Pacemaker finishes a stop that has begun, and starts the VM where it can");
+	VRMS_SAY(task, "Pacemaker finishes a stop that has begun, and starts the VM where it can");
 	return vrms_commit(task, &deltas);
 }
 
@@ -443,10 +442,10 @@ static int pause_one(struct vrms_task *task, struct vrms_managed_vm *vm)
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_task_print(task, "notes",
-			"%s has monitor_scripts: Pacemaker neither watches nor recovers it "
-			"until \"vrms vm resume\"",
-			vm->name);
+	VRMS_SAY(task,
+		 "%s has monitor_scripts: Pacemaker neither watches nor recovers it "
+		 "until \"vrms vm resume\"",
+		 vm->name);
 	rc = vrms_hosts_act(task, vm, "suspend");
 	return rc < 0 ? vrms_commit_release(task, vm->id, rc) : 0;
 }
@@ -561,10 +560,9 @@ int vrms_work_stop(struct vrms_task *task)
 		return rc;
 	}
 	if (vrms_vm_options(task)->for_ms > 0 && !task->options.no_wait) {
-		result =
-		    vrms_task_text(task, "stopped until %s",
-				   vrms_task_time(task, time(NULL) +
-							    vrms_vm_options(task)->for_ms / 1000));
+		int64_t end_s = time(NULL) + vrms_vm_options(task)->for_ms / 1000;
+
+		result = vrms_task_text(task, "stopped until %s", vrms_format_date(end_s).text);
 	}
 	rc = stop_checked(task, first);
 	for (; rc == 0 && first != NULL; first = first->next_selected) {

@@ -5,6 +5,7 @@
 #include "cli/planning/proof.h"
 #include "cli/planning/relocate.h"
 #include "cli/domain/explain.h"
+#include "common/array.h"
 
 /* ---- what would happen */
 
@@ -160,8 +161,7 @@ static int confirm_effects(struct vrms_task *task, const struct vrms_deltas *del
 		return rc;
 	}
 	task->simulated_cib = vrms_task_text(task, "%s", effects.now.cib);
-	for (size_t i = 0; i < effects.count; i++) {
-		const struct vrms_action *at = &effects.rows[i];
+	VRMS_EACH_IN (at, effects.rows, effects.count) {
 		const char *text =
 		    vrms_task_text(task, "%s would %s%s%s%s", affected_name(task, at->instance),
 				   strcmp(at->verb, "move") == 0 ? "stop and move" : at->verb,
@@ -169,7 +169,7 @@ static int confirm_effects(struct vrms_task *task, const struct vrms_deltas *del
 				   vrms_effect_when(at));
 
 		if (!vrms_field_has(reported, text)) {
-			json_object_set_new(reported, text, json_true());
+			vrms_field_set_bool(reported, text, true);
 			vrms_task_print(task, "effects", "%s", text);
 		}
 	}
@@ -256,7 +256,6 @@ void vrms_preview_update_lists(struct vrms_task *task)
 
 	if (task->cib != NULL && !task->options.dry_run && !task->options.no_wait &&
 	    vrms_relocate_run(&(struct vrms_relocation){.options = &options}, &reason) < 0) {
-		vrms_task_print(task, "notes", "%s; \"vrms plan --apply\" writes them anew",
-				reason.text);
+		VRMS_SAY(task, "%s; \"vrms plan --apply\" writes them anew", reason.text);
 	}
 }

@@ -60,11 +60,10 @@ static int save_definition(struct vrms_task *task, const char *name, const char 
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_file_write(path, xml, strlen(xml), 0600, task->error);
+	rc = vrms_file_write_text(path, xml, 0600, task->error);
 
 	if (rc == 0) {
-		vrms_task_print(task, "notes", "the definition is kept for %d days: %s", TRASH_DAYS,
-				path);
+		VRMS_SAY(task, "the definition is kept for %d days: %s", TRASH_DAYS, path);
 	}
 	return rc;
 }
@@ -91,19 +90,20 @@ static int plan(struct vrms_task *task, struct vrms_managed_vm *vm,
 	if (vrms_vm_options(task)->wipe && !vrms_vm_options(task)->delete_disks) {
 		return vrms_error_set(task->error, -EINVAL, "--wipe needs --delete-disks");
 	}
-	/* An outdated copy may name disks that the VM no longer has. */
-	int rc = vrms_vm_options(task)->delete_disks ? vrms_vm_sync_for_reading(task, vm) : 0;
+	if (!vrms_vm_options(task)->delete_disks) {
+		int rc = vrms_managed_vm_read(task, vm, definition);
 
-	if (rc < 0) {
+		/* It must be possible to remove a resource whose definition cannot be read. */
+		if (rc < 0 && vm->id != NULL) {
+			VRMS_SAY(task, "%s", task->error->text);
+			return 0;
+		}
 		return rc;
 	}
-	rc = vrms_managed_vm_read(task, vm, definition);
-	/* It must be possible to remove a resource whose definition cannot be read. */
-	if (rc < 0 && vm->id != NULL && !vrms_vm_options(task)->delete_disks) {
-		vrms_task_print(task, "notes", "%s", task->error->text);
-		return 0;
-	}
-	if (rc < 0 || !vrms_vm_options(task)->delete_disks) {
+	/* An outdated copy may name disks that the VM no longer has. */
+	int rc = vrms_vm_sync_read(task, vm, definition);
+
+	if (rc < 0) {
 		return rc;
 	}
 	rc = vrms_managed_vm_check_disks(task, vm);
@@ -139,8 +139,8 @@ static int remove_vm(struct vrms_task *task, struct vrms_managed_vm *vm)
 		if (vrms_vm_options(task)->delete_disks) {
 			return vrms_managed_vm_refuse_domain(task, vm, domain);
 		}
-		vrms_task_print(task, "notes", "%s goes on running on %s, outside the cluster",
-				vm->name, vrms_field_text(domain, "host"));
+		VRMS_SAY(task, "%s goes on running on %s, outside the cluster", vm->name,
+			 vrms_field_text(domain, "host"));
 	}
 	vrms_start_order_forget(task, vm->id, &deltas);
 	VRMS_DELTA(&deltas, DELETE, vm->id);

@@ -26,8 +26,7 @@ static int check_param(struct vrms_task *task, const char *pair)
 	const struct vrms_param *all = vrms_vm_params(&count);
 	const char *end = strchrnul(pair, '=');
 	const struct vrms_param *param =
-	    vrms_param_find(all, count, NULL,
-			    vrms_task_text(task, "%.*s", (int)(end - pair), pair));
+	    vrms_param_find(all, count, NULL, vrms_task_slice(task, pair, end));
 
 	if (*end == '\0' || param == NULL || param->required) {
 		return vrms_error_set(task->error, -EINVAL,
@@ -124,11 +123,9 @@ int vrms_resource_check_options(struct vrms_task *task, bool is_resource)
 
 static const char *find_peer(struct vrms_task *task)
 {
-	for (int i = 0; i < vrms_cib_node_count(task->cib); i++) {
-		const struct vrms_cib_node *node = vrms_cib_node(task->cib, i);
-
+	VRMS_EACH_NODE (node, task->cib) {
 		if (node->is_online && node->kind != VRMS_CIB_NODE_GUEST &&
-		    !vrms_cib_only_votes(task->cib, i) &&
+		    !vrms_cib_only_votes(task->cib, node_at) &&
 		    strcmp(node->name, vrms_hosts_here(task)) != 0) {
 			return node->name;
 		}
@@ -159,10 +156,10 @@ void vrms_resource_choose_params(struct vrms_task *task, struct vrms_managed_vm 
 		}
 	}
 	json_object_del(vm->params, "migration_transport");
-	vrms_task_print(task, "notes",
-			"the libvirt of %s answers by none of tls, tcp and ssh: %s can fail over, "
-			"but not migrate",
-			peer, vm->name);
+	VRMS_SAY(task,
+		 "the libvirt of %s answers by none of tls, tcp and ssh: %s can fail over, "
+		 "but not migrate",
+		 peer, vm->name);
 }
 
 static int note_name(void *names, const char *name, const char *value, int line)
@@ -289,8 +286,7 @@ void vrms_resource_change(struct vrms_task *task, const struct vrms_managed_vm *
 		const char *pair = vrms_vm_options(task)->params.rows[i],
 			   *end = strchrnul(pair, '=');
 
-		VRMS_DELTA(deltas, PARAM, vm->id,
-			   vrms_task_text(task, "%.*s", (int)(end - pair), pair), end + 1);
+		VRMS_DELTA(deltas, PARAM, vm->id, vrms_task_slice(task, pair, end), end + 1);
 	}
 	if (vrms_vm_options(task)->stop_timeout_ms > 0) {
 		VRMS_DELTA(deltas, TIMEOUT, vm->id, "stop",

@@ -4,6 +4,9 @@
 #include "cli/vm/commands.h"
 #include "cli/domain/hosts.h"
 #include "cli/domain/explain.h"
+#include "common/array.h"
+#include "common/format.h"
+#include "common/word_list.h"
 #include "placement/io/cib_write.h"
 #include "cli/vm/disks_lvm.h"
 #include "cli/vm/start_order.h"
@@ -22,9 +25,7 @@ static void show_devices(struct vrms_task *task, const struct vrms_xml_edit *def
 {
 	ITEM(task, "size", "%llu MiB, cpus: %lld", (unsigned long long)definition->memory_mib,
 	     (long long)definition->cpu_count);
-	for (size_t i = 0; i < definition->domain->drive_count; i++) {
-		const struct vrms_domain_drive *drive = &definition->domain->drives[i];
-
+	VRMS_EACH_IN (drive, definition->domain->drives, definition->domain->drive_count) {
 		ITEM(task, "disks", "%s %s (%s%s)", drive->target,
 		     !drive->has_source       ? "empty"
 		     : drive->path[0] != '\0' ? drive->path
@@ -103,7 +104,7 @@ static void show_constraints(struct vrms_task *task, int resource)
 	VRMS_XML_FOR_EACH (at, vrms_cib_section(task->cib, "constraints"), NULL) {
 		const char *text = vrms_xml_get(at, "id") ?: "?";
 
-		if (strncmp(text, VRMS_CIB_PREFIX, strlen(VRMS_CIB_PREFIX)) == 0 ||
+		if (vrms_starts_with(text, VRMS_CIB_PREFIX) ||
 		    !vrms_explain_applies_to(task->cib, at, resource)) {
 			continue;
 		}
@@ -174,7 +175,7 @@ static void show_backup(struct vrms_task *task, const struct vrms_managed_vm *vm
 	long long test_s = vrms_field_int(row, "test_s");
 
 	ITEM(task, "backup", "last: %s, restore test: %s%s",
-	     vrms_task_time(task, vrms_field_int(row, "last_s")), vrms_task_time(task, test_s),
+	     vrms_format_date(vrms_field_int(row, "last_s")).text, vrms_format_date(test_s).text,
 	     test_s == 0                         ? ""
 	     : vrms_field_true(row, "test_good") ? " (good)"
 						 : " (failed)");

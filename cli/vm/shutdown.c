@@ -200,10 +200,10 @@ static bool advance(struct vrms_task *task, struct vrms_managed_vm *vm)
 	}
 	if (now_ms >= shutdown->destroy_at_ms) {
 		if (vrms_hosts_act(task, vm, "destroy") == 0) {
-			vrms_task_print(task, "notes",
-					"%s did not shut down within its stop time-out, and was "
-					"switched off",
-					vm->name);
+			VRMS_SAY(task,
+				 "%s did not shut down within its stop time-out, and was "
+				 "switched off",
+				 vm->name);
 		}
 		return false;
 	}
@@ -277,8 +277,8 @@ int vrms_shutdown_finish(struct vrms_task *task, struct vrms_managed_vm *first, 
 	const struct vrms_error reason = *task->error;
 
 	if (release(task, first, true) < 0) {
-		vrms_task_print(task, "notes", "%s; Pacemaker goes on when the hold has expired",
-				task->error->text);
+		VRMS_SAY(task, "%s; Pacemaker goes on when the hold has expired",
+			 task->error->text);
 	}
 	*task->error = reason;
 	return rc;

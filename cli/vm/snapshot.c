@@ -10,9 +10,12 @@
 #include "cli/domain/disk_guard.h"
 #include "cli/vm/commands.h"
 #include "cli/vm/sync.h"
+#include "common/array.h"
 #include "common/file.h"
 #include "cli/vm/disks.h"
 #include "cli/vm/users.h"
+#include "common/format.h"
+#include "common/word_list.h"
 
 enum { LIST_MS = 300000, READ_MIB_PER_S = 200 };
 
@@ -60,8 +63,7 @@ static const json_t *find_numbered(struct vrms_task *task, const json_t *points,
 	for (size_t i = json_array_size(points); i-- > 0;) {
 		const char *note = vrms_field_text(json_array_get(points, i), "note");
 
-		if (strncmp(note, VRMS_POINT_BEFORE_RESTORE, strlen(VRMS_POINT_BEFORE_RESTORE)) !=
-		    0) {
+		if (!vrms_starts_with(note, VRMS_POINT_BEFORE_RESTORE)) {
 			return json_array_get(points, i);
 		}
 	}
@@ -74,8 +76,7 @@ static int choose_point(struct vrms_task *task, const char *vm, const json_t *po
 			const char *typed, const json_t **ret_point)
 {
 	const char *at = strrchr(typed, '@');
-	const char *owner =
-	    at == NULL ? NULL : vrms_task_text(task, "%.*s", (int)(at - typed), typed);
+	const char *owner = at == NULL ? NULL : vrms_task_slice(task, typed, at);
 	bool is_own = owner != NULL && (owner[0] == '\0' || strcmp(owner, vm) == 0);
 	const json_t *point = is_own ? find_numbered(task, points, at + 1) : NULL;
 
@@ -117,10 +118,10 @@ static void warn_raw_disks(struct vrms_task *task, const struct vrms_managed_vm 
 		long long mib = fd < 0 ? 0 : lseek(fd, 0, SEEK_END) / (1 << 20);
 
 		if (mib > 0) {
-			vrms_task_print(task, "notes",
-					"%s is raw and keeps no record of changes: all %lld MiB "
-					"are read, in %lld s at %d MiB/s",
-					drive->path, mib, mib / READ_MIB_PER_S + 1, READ_MIB_PER_S);
+			VRMS_SAY(task,
+				 "%s is raw and keeps no record of changes: all %lld MiB "
+				 "are read, in %lld s at %d MiB/s",
+				 drive->path, mib, mib / READ_MIB_PER_S + 1, READ_MIB_PER_S);
 		}
 	}
 }
@@ -173,10 +174,10 @@ int vrms_work_snapshot(struct vrms_task *task)
 			vrms_field_text(point, "consistency"),
 			(double)vrms_task_elapsed_ms(task) / 1000);
 	VRMS_EACH (need, json_object_get(point, "needs")) {
-		vrms_task_print(task, "notes", "the %s '%s' is not in the snapshot",
-				vrms_field_text(need, "name"), vrms_field_text(need, "source"));
+		VRMS_SAY(task, "the %s '%s' is not in the snapshot", vrms_field_text(need, "name"),
+			 vrms_field_text(need, "source"));
 	}
-	if (json_array_size(json_object_get(point, "missing")) > 0) {
+	if (vrms_field_count(point, "missing") > 0) {
 		return vrms_error_set(
 		    task->error, VRMS_TASK_NOT_SO,
 		    "the point is incomplete; \"vrms backup show\" names what it lacks");
@@ -201,7 +202,7 @@ int vrms_work_snapshots(struct vrms_task *task)
 			vrms_task_report(task, "snapshots", json_incref(point));
 			vrms_columns_add(&table, vrms_field_text(point, "note"),
 					 vrms_backups_name(task, "", point),
-					 vrms_task_time(task, vrms_field_int(point, "time")),
+					 vrms_format_date(vrms_field_int(point, "time")).text,
 					 vrms_field_text(point, "consistency"));
 		}
 	}
@@ -223,7 +224,7 @@ int vrms_work_points(struct vrms_task *task)
 	vrms_columns_add(&table, "point", "taken", "kind", "consistency", "name or note");
 	VRMS_EACH (point, points) {
 		vrms_columns_add(&table, vrms_backups_name(task, vm->name, point),
-				 vrms_task_time(task, vrms_field_int(point, "time")),
+				 vrms_format_date(vrms_field_int(point, "time")).text,
 				 vrms_field_true(point, "keep") ? "snapshot" : "backup",
 				 vrms_field_text(point, "consistency"),
 				 vrms_field_text(point, "note"));
@@ -241,8 +242,7 @@ static int match_disks(struct vrms_task *task, const struct vrms_xml_edit *defin
 	const struct vrms_domain_xml *domain = definition->domain;
 	const json_t *parts = json_object_get(point, "parts");
 
-	for (size_t i = 0; i < domain->drive_count; i++) {
-		const struct vrms_domain_drive *drive = &domain->drives[i];
+	VRMS_EACH_IN (drive, domain->drives, domain->drive_count) {
 		const json_t *part = vrms_field_find(parts, "name", drive->target);
 		const char *path = vrms_disks_path(items, drive);
 
@@ -349,7 +349,7 @@ static int revert(struct vrms_task *task, struct vrms_managed_vm *vm, const json
 					       "nothing is reverted (--no-save does without a "
 					       "snapshot of the present state)");
 		}
-		vrms_task_print(task, "notes", "the state until now is the snapshot '%s'", before);
+		VRMS_SAY(task, "the state until now is the snapshot '%s'", before);
 	}
 	/* A VM whose disks are half restored must not be started again. */
 	task->undo_count = 0;
@@ -378,11 +378,7 @@ static int plan_revert(struct vrms_task *task, struct vrms_managed_vm *vm, const
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_vm_sync_for_reading(task, vm);
-	if (rc < 0) {
-		return rc;
-	}
-	rc = vrms_managed_vm_read(task, vm, &definition);
+	rc = vrms_vm_sync_read(task, vm, &definition);
 	if (rc < 0) {
 		return rc;
 	}
@@ -433,7 +429,7 @@ int vrms_work_restore(struct vrms_task *task)
 	}
 	vrms_task_print(task, "results", "%s: its disks are those of %s, taken at %s", vm->name,
 			vrms_backups_name(task, vm->name, point),
-			vrms_task_time(task, vrms_field_int(point, "time")));
+			vrms_format_date(vrms_field_int(point, "time")).text);
 	vrms_managed_vm_report(task, vm, NULL);
 	return 0;
 }

@@ -65,7 +65,7 @@ static json_t *read_awaited(struct vrms_task *task, int resource)
 	const char *rest = vrms_cib_after(task->cib, resource);
 
 	for (int first; (first = vrms_cib_next_awaited(task->cib, &rest)) >= 0;) {
-		json_object_set_new(ids, vrms_cib_resource(task->cib, first)->id, json_true());
+		vrms_field_set_bool(ids, vrms_cib_resource(task->cib, first)->id, true);
 	}
 	return ids;
 }
@@ -113,7 +113,7 @@ static json_t *change_awaited(struct vrms_task *task, const char *id, int resour
 		const char *first = vrms_vm_options(task)->after.rows[i];
 
 		keeps_old = keeps_old && first[0] != '\0';
-		json_object_set_new(new, first, json_true());
+		vrms_field_set_bool(new, first, true);
 	}
 	json_object_del(new, "");
 	VRMS_EACH_MEMBER (first, value, old) {
@@ -137,10 +137,7 @@ static json_t *change_awaited(struct vrms_task *task, const char *id, int resour
 
 static int64_t priority_of(const struct vrms_cib *cib, int resource)
 {
-	const char *text = resource < 0 ? NULL : vrms_cib_meta(cib, resource, "priority");
-	int64_t priority;
-
-	return text != NULL && vrms_cib_score_parse(text, &priority, NULL) == 0 ? priority : 0;
+	return resource < 0 ? 0 : vrms_cib_score_or(vrms_cib_meta(cib, resource, "priority"), 0);
 }
 
 /* When room is short, Pacemaker would otherwise start a VM and leave the one that it needs down. */
@@ -153,7 +150,7 @@ static void raise_priorities(struct vrms_task *task, json_t *ids, int64_t priori
 		if (vrms_field_has(seen, id)) {
 			continue;
 		}
-		json_object_set_new(seen, id, json_true());
+		vrms_field_set_bool(seen, id, true);
 		if (priority_of(task->cib, resource) < priority) {
 			VRMS_DELTA(deltas, META, id, "priority",
 				   vrms_task_text(task, "%lld", (long long)priority));
@@ -195,10 +192,9 @@ static void announce_priorities(struct vrms_task *task, const struct vrms_manage
 	vrms_start_order_change(task, vm, &deltas);
 	for (size_t i = 0; i < deltas.count; i++) {
 		if (deltas.rows[i].kind == VRMS_DELTA_META) {
-			vrms_task_print(
-			    task, "notes",
-			    "%s will get the priority %s too, because %s starts after it",
-			    deltas.rows[i].resource, deltas.rows[i].value, vm->name);
+			VRMS_SAY(task,
+				 "%s will get the priority %s too, because %s starts after it",
+				 deltas.rows[i].resource, deltas.rows[i].value, vm->name);
 		}
 	}
 }
@@ -215,14 +211,11 @@ int vrms_start_order_check(struct vrms_task *task, const struct vrms_managed_vm 
 
 void vrms_start_order_forget(struct vrms_task *task, const char *id, struct vrms_deltas *deltas)
 {
-	for (int later = 0; later < vrms_cib_resource_count(task->cib); later++) {
-		json_t *ids = read_awaited(task, later);
+	VRMS_EACH_RESOURCE (later, task->cib) {
+		json_t *ids = read_awaited(task, later_at);
 
 		if (json_object_del(ids, id) == 0) {
-			write_awaited(task,
-				      vrms_task_text(task, "%s",
-						     vrms_cib_resource(task->cib, later)->id),
-				      ids, deltas);
+			write_awaited(task, vrms_task_text(task, "%s", later->id), ids, deltas);
 		}
 	}
 }

@@ -84,11 +84,10 @@ static void note_other_disks(struct vrms_task *task, const struct vrms_managed_v
 			: NULL;
 
 		if (disk != NULL) {
-			vrms_task_print(
-			    task, "notes",
-			    "%s starts without the disk '%s', which libvirt's definition on "
-			    "%s has; see vrms_failures(7)",
-			    vm->name, disk, vrms_field_text(domain, "host"));
+			VRMS_SAY(task,
+				 "%s starts without the disk '%s', which libvirt's definition on "
+				 "%s has; see vrms_failures(7)",
+				 vm->name, disk, vrms_field_text(domain, "host"));
 		}
 	}
 }

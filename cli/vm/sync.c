@@ -30,9 +30,8 @@ void vrms_vm_sync_record(struct vrms_task *task, const struct vrms_shared_defini
 	struct vrms_error why;
 
 	if (vrms_definitions_record(task->cib, stamps, can_wait, &why) < 0) {
-		vrms_task_print(task, "notes",
-				"the CIB does not record the new version of the definition yet: %s",
-				why.text);
+		VRMS_SAY(task, "the CIB does not record the new version of the definition yet: %s",
+			 why.text);
 	}
 }
 
@@ -76,9 +75,8 @@ static int settle(struct vrms_task *task, const char *path, bool gives_up_record
 	vrms_vm_sync_record(task, &definition, true);
 	VRMS_EACH_MEMBER (host, files, definition.conflicts) {
 		VRMS_EACH (file, files) {
-			vrms_task_print(task, "notes",
-					"%s has a conflicting edit that is not in force: %s", host,
-					json_string_value(file) ?: "?");
+			VRMS_SAY(task, "%s has a conflicting edit that is not in force: %s", host,
+				 json_string_value(file) ?: "?");
 		}
 	}
 	if (ret_stamp != NULL) {
@@ -102,10 +100,11 @@ static int settle_here(struct vrms_task *task, const char *path, bool gives_up_r
 	return rc;
 }
 
-int vrms_vm_sync_for_reading(struct vrms_task *task, const struct vrms_managed_vm *vm)
+int vrms_vm_sync_read(struct vrms_task *task, const struct vrms_managed_vm *vm,
+		      struct vrms_xml_edit *definition)
 {
 	if (!is_kept(vm->config)) {
-		return 0;
+		return vrms_managed_vm_read(task, vm, definition);
 	}
 	int rc = task->options.dry_run ? 0 : settle_here(task, vm->config, false);
 
@@ -118,7 +117,7 @@ int vrms_vm_sync_for_reading(struct vrms_task *task, const struct vrms_managed_v
 				      "current version",
 				      vm->config);
 	}
-	return 0;
+	return vrms_managed_vm_read(task, vm, definition);
 }
 
 /* Without vrmsd the other hosts cannot get an edit that was made on this one. */
@@ -184,7 +183,7 @@ static int find_path(struct vrms_task *task, const char **ret_path)
 
 static int overrule(struct vrms_task *task, const char *path)
 {
-	vrms_task_print(task, "notes", "%s", task->error->text);
+	VRMS_SAY(task, "%s", task->error->text);
 	int rc = vrms_record_overrule(vrms_cib_definition_key(path).text, recorded_for(task, path),
 				      task->error);
 

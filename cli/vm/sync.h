@@ -1,5 +1,5 @@
 /* sync.h - makes the commands of "vrms vm" work on the current version of a definition that vrmsd
- * keeps (cluster/definitions.h).  For any other definition these functions do nothing.
+ * keeps (cluster/definitions.h).  They synchronize no other definition.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -10,10 +10,10 @@
 #include "cli/domain/lookup.h"
 #include "cluster/definitions.h"
 
-/* Takes up edits by hand and fetches the current version, before a command reads the VM's file.
- * Returns -ESTALE if this host's copy stays outdated. */
-VRMS_MUST_CHECK int vrms_vm_sync_for_reading(struct vrms_task *task,
-					     const struct vrms_managed_vm *vm);
+/* Takes up edits by hand and fetches the current version, and then calls
+ * vrms_managed_vm_read().  Returns -ESTALE if this host's copy stays outdated. */
+VRMS_MUST_CHECK int vrms_vm_sync_read(struct vrms_task *task, const struct vrms_managed_vm *vm,
+				      struct vrms_xml_edit *definition);
 
 /* Takes up the edits by hand that any host has for `first` and the selected VMs after it. */
 VRMS_MUST_CHECK int vrms_vm_sync_for_start(struct vrms_task *task,

@@ -8,6 +8,7 @@
 #include "cli/vm/commands.h"
 #include "cli/vm/stray.h"
 #include "common/utf8.h"
+#include "common/word_list.h"
 
 #define FLAG(field)       VRMS_FLAG_IN(struct vrms_vm_options, field)
 #define TEXT(field, word) VRMS_STRING_IN(struct vrms_vm_options, field), .value = word
@@ -291,8 +292,7 @@ enum { OFFER_S = 3 };
 
 static void offer(const char *name, const char *begun)
 {
-	if (strncmp(name, begun, strlen(begun)) == 0 &&
-	    strcmp(vrms_printable(name).text, name) == 0) {
+	if (vrms_starts_with(name, begun) && strcmp(vrms_printable(name).text, name) == 0) {
 		puts(name);
 	}
 }

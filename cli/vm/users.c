@@ -6,6 +6,7 @@
 #include "cli/vm/fit.h"
 #include "cli/vm/sync.h"
 #include "cluster/vm_users.h"
+#include "common/array.h"
 #include "hypervisor/overlay.h"
 #include "lvm/domain.h"
 
@@ -59,9 +60,7 @@ static struct vrms_conflicts ask(struct vrms_task *task, json_t *subjects, int t
 						     timeout_ms};
 	struct vrms_conflicts found = vrms_users_find(&question);
 
-	if (found.rows != NULL) {
-		vrms_task_adopt(task, found.rows);
-	}
+	vrms_task_adopt(task, found.rows);
 	vrms_task_own(task, found.owned);
 	return found;
 }
@@ -138,26 +137,25 @@ int vrms_users_check_definition(struct vrms_task *task, const struct vrms_manage
 		json_pack("[{ss ss s{ss*}}]", "name", vm->name, "xml", xml, "old", "xml", old), 0);
 	json_auto_t *notes = json_object();
 
-	for (size_t i = 0; i < found.count; i++) {
-		const struct vrms_conflict conflict = found.rows[i];
-		const char *text = describe(task, &conflict);
+	VRMS_EACH_IN (conflict, found.rows, found.count) {
+		const char *text = describe(task, conflict);
 
-		if (vrms_item_is_storage(&conflict.ours)) {
-			if (conflict.ours.use != VRMS_USE_READ || conflict.is_active) {
-				return refuse_storage(task, &conflict);
+		if (vrms_item_is_storage(&conflict->ours)) {
+			if (conflict->ours.use != VRMS_USE_READ || conflict->is_active) {
+				return refuse_storage(task, conflict);
 			}
 			text = vrms_task_text(task, "%s, which cannot be started while %s has it",
 					      text, vm->name);
-		} else if (conflict.ours.kind != VRMS_ITEM_MAC && !can_meet(task, vm, &conflict)) {
+		} else if (conflict->ours.kind != VRMS_ITEM_MAC && !can_meet(task, vm, conflict)) {
 			continue;
 		} else if (!vrms_vm_options(task)->force) {
 			return vrms_error_set(task->error, -EBUSY, "%s; --force gives it to both",
 					      text);
 		}
-		json_object_set_new(notes, text, json_true());
+		vrms_field_set_bool(notes, text, true);
 	}
 	VRMS_EACH_MEMBER (text, unused, notes) {
-		vrms_task_print(task, "notes", "%s", text);
+		VRMS_SAY(task, "%s", text);
 	}
 	return 0;
 }
@@ -187,13 +185,11 @@ int vrms_users_check_start(struct vrms_task *task, const struct vrms_managed_vm 
 	}
 	const struct vrms_conflicts found = ask(task, json_incref(subjects), START_ASK_MS);
 
-	for (size_t i = 0; i < found.count; i++) {
-		const struct vrms_conflict conflict = found.rows[i];
-
-		if (vrms_item_is_storage(&conflict.ours) &&
-		    (conflict.is_active || conflict.theirs.use == VRMS_USE_READ)) {
-			return vrms_error_wrap(task->error, refuse_storage(task, &conflict),
-					       "%s is not started", conflict.subject);
+	VRMS_EACH_IN (conflict, found.rows, found.count) {
+		if (vrms_item_is_storage(&conflict->ours) &&
+		    (conflict->is_active || conflict->theirs.use == VRMS_USE_READ)) {
+			return vrms_error_wrap(task->error, refuse_storage(task, conflict),
+					       "%s is not started", conflict->subject);
 		}
 	}
 	return 0;
@@ -238,32 +234,26 @@ int vrms_users_refuse_bases(struct vrms_task *task, const struct vrms_managed_vm
 	return 0;
 }
 
-static int read_items(struct vrms_task *task, struct vrms_managed_vm *vm, json_t **ret_items)
-{
-	struct vrms_xml_edit definition VRMS_CLEANUP(vrms_xml_edit_done) = {0};
-	int rc = vrms_managed_vm_read(task, vm, &definition);
-
-	return rc < 0 ? rc : vrms_users_list_items(task, definition.text, ret_items);
-}
-
 int vrms_users_check_disks(struct vrms_task *task, struct vrms_managed_vm *vm)
 {
+	struct vrms_xml_edit definition VRMS_CLEANUP(vrms_xml_edit_done) = {0};
 	json_t *items = NULL;
 	int rc = vrms_managed_vm_check_disks(task, vm);
 
 	if (rc < 0 || vm->id == NULL || vm->host != NULL) {
 		return rc;
 	}
-	rc = vrms_vm_sync_for_reading(task, vm);
+	rc = vrms_vm_sync_read(task, vm, &definition);
 	if (rc < 0) {
 		return rc;
 	}
-	rc = read_items(task, vm, &items);
+	rc = vrms_users_list_items(task, definition.text, &items);
 	return rc < 0 ? rc : vrms_users_refuse_bases(task, vm, items);
 }
 
 int vrms_users_check_restart(struct vrms_task *task, struct vrms_managed_vm *vm)
 {
+	struct vrms_xml_edit definition VRMS_CLEANUP(vrms_xml_edit_done) = {0};
 	json_t *items = NULL;
 
 	/* The agent's stop writes the overlay into the definition. */
@@ -272,7 +262,8 @@ int vrms_users_check_restart(struct vrms_task *task, struct vrms_managed_vm *vm)
 		return 0;
 	}
 	/* A host that cannot read the definition leaves the search for snapshots to the agent. */
-	if (read_items(task, vm, &items) < 0) {
+	if (vrms_managed_vm_read(task, vm, &definition) < 0 ||
+	    vrms_users_list_items(task, definition.text, &items) < 0) {
 		vrms_error_clear(task->error);
 	}
 	return vrms_users_refuse_bases(task, vm, items);
