@@ -320,12 +320,12 @@ int vrms_backups_set_policy(struct vrms_task *task, const char *vm, const char *
 	text = vrms_task_text(task, "%s%s", text,
 			      how_often == NULL ? "" : section_of(task, vm, how_often));
 	rc = vrms_policies_parse(text, POLICIES, &policies, task->error);
-	if (rc == 0 && task->options.dry_run) {
-		vrms_script_write(task, POLICIES, text, false);
-		return 0;
-	}
 	if (rc < 0) {
 		return rc;
+	}
+	if (task->options.dry_run) {
+		vrms_script_write(task, POLICIES, text, false);
+		return 0;
 	}
 	return vrms_file_write_text(POLICIES, text, status.st_mode & 0777, task->error);
 }

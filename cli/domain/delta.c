@@ -403,7 +403,7 @@ static void change(struct vrms_cib_edit *edit, xmlNode *resource, const struct v
 	case VRMS_DELTA_OFF:
 		add_rule(edit, constrain(edit, delta), "-INFINITY", delta->until);
 		break;
-	case VRMS_DELTA_MOVE: /* add_move() writes it after all other changes. */
+	case VRMS_DELTA_MOVE: /* vrms_deltas_apply() writes it after all other changes. */
 		break;
 	case VRMS_DELTA_VERSION:
 		vrms_cib_definition_record(edit, delta->resource, delta->name, delta->value);
@@ -503,24 +503,6 @@ static int apply_one(struct vrms_cib_edit *edit, const struct vrms_delta *delta,
 	return rc;
 }
 
-/* Writes the move constraint.  A list contains at most one move. */
-static int add_move(const struct vrms_delta *delta, const char *mover, const char *before,
-		    char **after, char **ret_after, struct vrms_error *error)
-{
-	const struct vrms_cib_move move = {delta->resource, delta->name};
-	const struct vrms_cib_moves moves = {.moves = &move,
-					     .move_count = 1,
-					     .until = delta->until,
-					     .mover = mover};
-	char *moved = NULL;
-	int rc = vrms_cib_write_moves(*after ?: before, &moves, &moved, error);
-
-	if (rc == 0) {
-		*ret_after = moved ?: VRMS_TAKE(*after);
-	}
-	return rc;
-}
-
 int vrms_deltas_apply(const struct vrms_deltas *deltas, const char *before, char **ret_after,
 		      struct vrms_error *error)
 {
@@ -540,5 +522,17 @@ int vrms_deltas_apply(const struct vrms_deltas *deltas, const char *before, char
 	if (rc < 0 || move == NULL) {
 		return rc;
 	}
-	return add_move(move, deltas->mover, before, &after, ret_after, error);
+	/* A list contains at most one move. */
+	const struct vrms_cib_move row = {move->resource, move->name};
+	const struct vrms_cib_moves moves = {.moves = &row,
+					     .move_count = 1,
+					     .until = move->until,
+					     .mover = deltas->mover};
+	char *moved = NULL;
+
+	rc = vrms_cib_write_moves(after ?: before, &moves, &moved, error);
+	if (rc == 0) {
+		*ret_after = moved ?: VRMS_TAKE(after);
+	}
+	return rc;
 }

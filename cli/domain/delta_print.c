@@ -105,11 +105,6 @@ static void fill(const char *form, const struct vrms_delta *delta, FILE *out)
 	}
 }
 
-static bool is_part(const struct vrms_delta *delta)
-{
-	return delta->kind >= VRMS_DELTA_PARAM && delta->kind <= VRMS_DELTA_SIZE;
-}
-
 void vrms_deltas_print(const struct vrms_deltas *deltas, bool for_pcs, FILE *out)
 {
 	for (size_t i = 0; i < deltas->count;) {
@@ -120,11 +115,12 @@ void vrms_deltas_print(const struct vrms_deltas *deltas, bool for_pcs, FILE *out
 			continue;
 		}
 		fill((is_any ? any_node : lines[first->kind])[for_pcs], first, out);
-		for (; first->kind == VRMS_DELTA_CREATE && i < deltas->count &&
-		       is_part(&deltas->rows[i]);
-		     i++) {
+		for (; first->kind == VRMS_DELTA_CREATE && i < deltas->count; i++) {
 			const struct vrms_delta *part = &deltas->rows[i];
 
+			if (part->kind < VRMS_DELTA_PARAM || part->kind > VRMS_DELTA_SIZE) {
+				break;
+			}
 			if (part->kind != part[-1].kind) {
 				fill(headings[part->kind][for_pcs], part, out);
 			}

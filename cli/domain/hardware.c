@@ -319,13 +319,6 @@ int vrms_hardware_use_virtio(struct vrms_xml_edit *definition, struct vrms_error
 
 /* ---- back.  A device that has been removed in the meantime is passed over. */
 
-static void move_back(xmlNode *disk, const xmlNode *entry)
-{
-	vrms_xml_set(vrms_xml_child(disk, "target"), "bus", vrms_xml_get(entry, "model"));
-	vrms_xml_remove_all(disk, "address");
-	vrms_xml_add_copy(disk, vrms_xml_child(entry, "address"));
-}
-
 static void remove_unused_scsi(xmlNode *devices, int index)
 {
 	VRMS_XML_FOR_EACH (disk, devices, "disk") {
@@ -361,7 +354,11 @@ int vrms_hardware_undo_virtio(struct vrms_xml_edit *definition, struct vrms_erro
 		} else if (vrms_xml_is_named(entry, "controller")) {
 			vrms_xml_set(find_scsi(devices, number_of(key, -1)), "model", model);
 		} else {
-			move_back(vrms_hardware_find_disk(devices, key), entry);
+			xmlNode *disk = vrms_hardware_find_disk(devices, key);
+
+			vrms_xml_set(vrms_xml_child(disk, "target"), "bus", model);
+			vrms_xml_remove_all(disk, "address");
+			vrms_xml_add_copy(disk, vrms_xml_child(entry, "address"));
 		}
 		count++;
 	}

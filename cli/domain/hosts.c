@@ -11,11 +11,6 @@ const char *vrms_hosts_here(struct vrms_task *task)
 	return task->here;
 }
 
-static bool is_here(struct vrms_task *task, const char *host)
-{
-	return host == NULL || strcasecmp(host, vrms_hosts_here(task)) == 0;
-}
-
 int vrms_hosts_find(struct vrms_task *task, const char *name, const char **ret_name)
 {
 	struct vrms_command_guess guess = {.given = name};
@@ -156,8 +151,8 @@ int vrms_hosts_virsh(struct vrms_task *task, const struct vrms_managed_vm *vm, c
 		     const char *argv[VRMS_HOSTS_ARGS_MAX])
 {
 	const char *uri = NULL;
-	int count = 0,
-	    rc = vrms_hosts_uri(task, vm, is_here(task, vm->host) ? NULL : vm->host, &uri);
+	bool is_here = vm->host == NULL || strcasecmp(vm->host, vrms_hosts_here(task)) == 0;
+	int count = 0, rc = vrms_hosts_uri(task, vm, is_here ? NULL : vm->host, &uri);
 
 	memset(argv, 0, VRMS_HOSTS_ARGS_MAX * sizeof(*argv));
 	argv[count++] = "virsh";

@@ -290,16 +290,6 @@ static int forget_attempt(struct vrms_task *task, const struct vrms_vm_move *mov
 	return vrms_commit_await(task, move->vm, "turning back", vrms_commit_is_settled, NULL);
 }
 
-static int abort_held(struct vrms_task *task, struct vrms_vm_moves *moves)
-{
-	int rc = vrms_commit_await(task, moves->rows[0].vm, "turning back", are_aborted, moves);
-
-	for (int i = 0; rc == 0 && i < moves->count; i++) {
-		rc = moves->rows[i].has_arrived ? 0 : forget_attempt(task, &moves->rows[i]);
-	}
-	return rc;
-}
-
 static int abort_all(struct vrms_task *task, struct vrms_vm_moves *moves)
 {
 	struct vrms_deltas hold = {0}, release VRMS_CLEANUP(vrms_deltas_done) = {0};
@@ -320,7 +310,10 @@ static int abort_all(struct vrms_task *task, struct vrms_vm_moves *moves)
 	if (rc < 0) {
 		return rc;
 	}
-	rc = abort_held(task, moves);
+	rc = vrms_commit_await(task, moves->rows[0].vm, "turning back", are_aborted, moves);
+	for (int i = 0; rc == 0 && i < moves->count; i++) {
+		rc = moves->rows[i].has_arrived ? 0 : forget_attempt(task, &moves->rows[i]);
+	}
 	int released = vrms_commit(task, &release);
 
 	return released < 0 ? released : rc;

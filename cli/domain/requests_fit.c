@@ -10,7 +10,6 @@
 #include "cli/domain/requests.h"
 #include "cluster/vm_fit.h"
 #include "common/alloc.h"
-#include "common/file.h"
 #include "common/xml_read.h"
 #include "hypervisor/local_path.h"
 #include "common/host.h"

@@ -54,11 +54,6 @@ enum vrms_import_bus vrms_import_new_bus(const struct vrms_import_description *v
 	}
 }
 
-static const char *bus_word(enum vrms_import_bus bus)
-{
-	return bus <= VRMS_IMPORT_VIRTIO_SCSI ? "scsi" : vrms_import_bus_names[bus];
-}
-
 static char target_letter(const struct vrms_import_description *vm, size_t index)
 {
 	enum vrms_import_bus bus = vrms_import_new_bus(vm, &vm->disks[index]);
@@ -255,7 +250,8 @@ static void add_disk(struct builder *builder, size_t index, const struct vrms_xm
 
 	vrms_xml_add(element, "driver", "name", "qemu", "cache", "none", "error_policy", "stop",
 		     "rerror_policy", "stop", NULL);
-	vrms_xml_add(element, "target", "dev", name.text, "bus", bus_word(bus), NULL);
+	vrms_xml_add(element, "target", "dev", name.text, "bus",
+		     bus <= VRMS_IMPORT_VIRTIO_SCSI ? "scsi" : vrms_import_bus_names[bus], NULL);
 	vrms_xml_add(element, "boot", "order", number((int64_t)index + 1).text, NULL);
 	if (disk->serial[0] != '\0') {
 		vrms_xml_add_text(element, "serial", disk->serial);

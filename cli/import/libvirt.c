@@ -253,17 +253,6 @@ static const char *find_danger(const struct move *move)
 	return NULL;
 }
 
-static int confirm(const struct move *move)
-{
-	const char *danger = find_danger(move);
-
-	if (danger == NULL) {
-		return 0;
-	}
-	return vrms_import_warn(move->task, vrms_task_text(move->task, "%s %s",
-							   move->handover.old_name, danger));
-}
-
 /* The administrator deletes the old disks after the import. */
 static void report_pending_disks(const struct move *move)
 {
@@ -555,7 +544,12 @@ int vrms_import_libvirt_host(struct vrms_import_job *job)
 	if (rc < 0) {
 		return rc;
 	}
-	rc = confirm(&move);
+	const char *danger = find_danger(&move);
+
+	if (danger != NULL) {
+		rc = vrms_import_warn(task, vrms_task_text(task, "%s %s", move.handover.old_name,
+							   danger));
+	}
 	if (rc < 0) {
 		return rc;
 	}

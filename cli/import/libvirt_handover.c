@@ -235,11 +235,20 @@ static int start_copy(struct vrms_handover *handover)
 	return 0;
 }
 
-static int take_over(struct vrms_handover *handover)
+static int take_over(struct vrms_handover *handover, bool is_of_earlier_run)
 {
 	struct vrms_task *task = handover->task;
 	char *name = vrms_task_adopt(task, vrms_xstrdup(vrms_field_text(handover->record, "name")));
 	char **args = task->args;
+
+	if (is_of_earlier_run &&
+	    vrms_task_confirm(task,
+			      "an earlier import has copied %s, and the old host no "
+			      "longer knows it; the copy must not be used if the VM has "
+			      "been moved elsewhere since",
+			      handover->old_name) < 0) {
+		return -ECANCELED;
+	}
 	int rc = start_copy(handover);
 
 	if (rc < 0) {
@@ -257,19 +266,6 @@ static int take_over(struct vrms_handover *handover)
 }
 
 /* ---- the decision */
-
-static int hand_over(struct vrms_handover *handover, bool is_of_earlier_run)
-{
-	if (is_of_earlier_run &&
-	    vrms_task_confirm(handover->task,
-			      "an earlier import has copied %s, and the old host no "
-			      "longer knows it; the copy must not be used if the VM has "
-			      "been moved elsewhere since",
-			      handover->old_name) < 0) {
-		return -ECANCELED;
-	}
-	return take_over(handover);
-}
 
 /* Returns 1 if the VM is in the cluster now, and 0 if it is the old host's again.  After an error
  * the record stays. */
@@ -294,7 +290,7 @@ static int decide(struct vrms_handover *handover, bool is_of_earlier_run)
 	bool comes = is_copied && old.domain == NULL;
 
 	if (is_copied) {
-		rc = comes ? hand_over(handover, is_of_earlier_run)
+		rc = comes ? take_over(handover, is_of_earlier_run)
 			   : discard_copy(handover, is_of_earlier_run);
 	}
 	if (rc == 0) {
@@ -393,12 +389,11 @@ int vrms_handover_open(struct vrms_handover *handover)
 {
 	struct vrms_task *task = handover->task;
 	char id[VRMS_DELTA_ID_BYTES], *text VRMS_CLEANUP(vrms_freep) = NULL;
-	const char *own_uri = NULL;
+	const char *own_uri = vrms_hosts_param(task, NULL, "hypervisor");
 
 	vrms_delta_id_of(handover->old_name, id);
 	handover->directory = vrms_task_text(task, "%s/%s", vrms_vm_options(task)->state_dir, id);
-	if (vrms_hosts_uri(task, NULL, NULL, &own_uri) < 0 ||
-	    vrms_import_connect(task, own_uri, &handover->here) < 0 ||
+	if (vrms_import_connect(task, own_uri, &handover->here) < 0 ||
 	    vrms_import_connect(task, handover->uri, &handover->old) < 0) {
 		return -EIO;
 	}

@@ -9,7 +9,6 @@
 
 #include "common/alloc.h"
 #include "common/clock.h"
-#include "common/file.h"
 #include "common/progress.h"
 #include "common/thread.h"
 #include "common/word_list.h"
@@ -123,8 +122,7 @@ static const char *find_own_address(struct vrms_task *task, const char *source_u
 		return NULL;
 	}
 	/* A source on the loopback interface is the end of a tunnel. */
-	return !vrms_starts_with(route.from, "127.") ? vrms_task_text(task, "%s", route.from)
-						     : NULL;
+	return vrms_starts_with(route.from, "127.") ? NULL : vrms_task_text(task, "%s", route.from);
 }
 
 static const xmlNode *find_x86(const xmlDoc *capabilities)

@@ -8,7 +8,6 @@
 #include <iconv.h>
 
 #include "cli/import/pairs.h"
-#include "common/alloc.h"
 #include "common/parse.h"
 #include "common/utf8.h"
 #include "common/word_list.h"

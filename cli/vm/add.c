@@ -219,17 +219,6 @@ static void report_created(struct vrms_task *task, const struct vrms_new_vm *new
 	vrms_managed_vm_report(task, vm, NULL);
 }
 
-/* If the original was started during the copy, the copied disks are inconsistent. */
-static int check_still_off(struct vrms_task *task, const struct vrms_new_vm *new_vm)
-{
-	struct vrms_managed_vm *original = new_vm->original;
-
-	if (original == NULL || !vrms_managed_vm_is(original, "stopped")) {
-		return 0;
-	}
-	return vrms_managed_vm_check_stayed_off(task, original, new_vm->original_calls);
-}
-
 int vrms_new_vm_make_disks(struct vrms_task *task, struct vrms_new_vm *new_vm)
 {
 	int rc = vrms_disks_make(task, new_vm->plan, new_vm->original);
@@ -242,16 +231,37 @@ int vrms_new_vm_make_disks(struct vrms_task *task, struct vrms_new_vm *new_vm)
 	return vrms_fit_check(task, new_vm->vm, &new_vm->definition, NULL, VRMS_FIT_AGAIN);
 }
 
-static int define_vm(struct vrms_task *task, const struct vrms_new_vm *new_vm)
+static int define_vm(struct vrms_task *task, const struct vrms_new_vm *new_vm, bool is_held)
 {
 	const struct vrms_managed_vm *vm = new_vm->vm;
 	struct vrms_deltas deltas = {0};
+	int rc = vrms_config_put(task, vm, new_vm->definition.text, NULL);
+
+	if (rc < 0 || vm->id == NULL) {
+		return rc;
+	}
+	vrms_resource_create(task, vm, &new_vm->definition, !vrms_vm_options(task)->no_start,
+			     &deltas);
+	vrms_vm_sync_add_version(task, vm, &deltas);
+	if (is_held) {
+		VRMS_DELTA(&deltas, HOLD, vm->id);
+	}
+	return vrms_preview_commit(task, &deltas);
+}
+
+int vrms_new_vm_start(struct vrms_task *task, struct vrms_new_vm *new_vm)
+{
+	struct vrms_managed_vm *vm = new_vm->vm;
 	int rc = vm->id == NULL ? 0 : vrms_task_refresh(task);
 
 	if (rc < 0) {
 		return rc;
 	}
-	rc = check_still_off(task, new_vm);
+	/* If the original was started during the copy, the copied disks are inconsistent. */
+	if (new_vm->original != NULL && vrms_managed_vm_is(new_vm->original, "stopped")) {
+		rc = vrms_managed_vm_check_stayed_off(task, new_vm->original,
+						      new_vm->original_calls);
+	}
 	if (rc < 0) {
 		return rc;
 	}
@@ -259,21 +269,7 @@ static int define_vm(struct vrms_task *task, const struct vrms_new_vm *new_vm)
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_config_put(task, vm, new_vm->definition.text, NULL);
-	if (rc < 0 || vm->id == NULL) {
-		return rc;
-	}
-	vrms_resource_create(task, vm, &new_vm->definition, !vrms_vm_options(task)->no_start,
-			     &deltas);
-	vrms_vm_sync_add_version(task, vm, &deltas);
-	return vrms_preview_commit(task, &deltas);
-}
-
-int vrms_new_vm_start(struct vrms_task *task, struct vrms_new_vm *new_vm)
-{
-	struct vrms_managed_vm *vm = new_vm->vm;
-	int rc = define_vm(task, new_vm);
-
+	rc = define_vm(task, new_vm, false);
 	if (rc < 0) {
 		return rc;
 	}
@@ -461,19 +457,9 @@ static int release_imported(struct vrms_task *task, struct vrms_managed_vm *vm)
 static int create_for_import(struct vrms_task *task, const struct vrms_new_vm *new_vm)
 {
 	struct vrms_managed_vm *vm = new_vm->vm;
-	struct vrms_deltas deltas = {0};
 	bool runs = !vrms_vm_options(task)->no_start;
-	int rc = vrms_config_put(task, vm, new_vm->definition.text, NULL);
+	int rc = define_vm(task, new_vm, runs);
 
-	if (rc < 0) {
-		return rc;
-	}
-	vrms_resource_create(task, vm, &new_vm->definition, runs, &deltas);
-	vrms_vm_sync_add_version(task, vm, &deltas);
-	if (runs) {
-		VRMS_DELTA(&deltas, HOLD, vm->id);
-	}
-	rc = vrms_preview_commit(task, &deltas);
 	if (rc < 0 || !runs) {
 		return rc;
 	}

@@ -14,22 +14,6 @@
 #include "common/file.h"
 #include "common/text.h"
 
-static int report_problems(struct vrms_task *task, const json_t *problems, const char *text)
-{
-	vrms_task_print_all(task, "reasons", problems);
-	if (json_array_size(problems) > 0 && !vrms_vm_options(task)->force) {
-		return vrms_error_set(task->error, -ENODEV, "%s", text);
-	}
-	return 0;
-}
-
-/* ---- writing the file */
-
-static bool is_synchronized(const char *path)
-{
-	return vrms_definitions_name(path).text[0] != '\0';
-}
-
 /* Checks that a file, whose content is `present` or NULL, is what the command has read. */
 static int check_unchanged(struct vrms_task *task, const char *path, const char *present,
 			   const char *old)
@@ -38,7 +22,7 @@ static int check_unchanged(struct vrms_task *task, const char *path, const char 
 		if (present != NULL) {
 			return vrms_error_set(
 			    task->error, -EEXIST, "%s exists already%s", path,
-			    is_synchronized(path)
+			    vrms_vm_sync_keeps(path)
 				? "; if no resource uses it, \"vrms vm remove\" removes it"
 				: "");
 		}
@@ -130,7 +114,7 @@ static int replace_shared(struct vrms_task *task, const char *path, const char *
 /* Replaces the file's content `old` by `xml`.  NULL stands for a file that does not exist. */
 static int replace(struct vrms_task *task, const char *path, const char *xml, const char *old)
 {
-	if (is_synchronized(path)) {
+	if (vrms_vm_sync_keeps(path)) {
 		return replace_synchronized(task, path, xml, old, false);
 	}
 	return old == NULL ? create_shared(task, path, xml) : replace_shared(task, path, xml, old);
@@ -178,13 +162,17 @@ static int check_copies(struct vrms_task *task, const struct vrms_managed_vm *vm
 
 	VRMS_EACH_REPLY (reply, &replies) {
 		if (reply->failure != NULL && vrms_fit_may_run_on(task, vm, reply->host) &&
-		    (is_synchronized(vm->config) || reply->is_self || !reply->is_direct)) {
+		    (vrms_vm_sync_keeps(vm->config) || reply->is_self || !reply->is_direct)) {
 			VRMS_PROBLEM(problems, "%s: %s", reply->host, reply->failure);
 		}
 	}
-	return report_problems(
-	    task, problems,
-	    "the definition has not reached every host; --force leaves the copying to you");
+	vrms_task_print_all(task, "reasons", problems);
+	if (json_array_size(problems) > 0 && !vrms_vm_options(task)->force) {
+		return vrms_error_set(
+		    task->error, -ENODEV,
+		    "the definition has not reached every host; --force leaves the copying to you");
+	}
+	return 0;
 }
 
 /* Prints the lines of --dry-run.  A file that vrmsd synchronizes is edited by hand and taken up. */
@@ -206,7 +194,7 @@ static int print_put(struct vrms_task *task, const struct vrms_managed_vm *vm, c
 		vrms_script_pipe(task, argv, xml);
 		return 0;
 	}
-	if (!is_synchronized(path)) {
+	if (!vrms_vm_sync_keeps(path)) {
 		vrms_script_write(task, path, xml, is_new);
 		return 0;
 	}
@@ -239,7 +227,7 @@ int vrms_config_check_new(struct vrms_task *task, const struct vrms_managed_vm *
 	if (access(vm->config, F_OK) == 0) {
 		return check_unchanged(task, vm->config, "", NULL);
 	}
-	if (is_synchronized(vm->config)) {
+	if (vrms_vm_sync_keeps(vm->config)) {
 		return explain_new(task,
 				   vrms_definitions_settle(task->cib, &definition, task->error));
 	}
@@ -258,7 +246,7 @@ int vrms_config_put(struct vrms_task *task, const struct vrms_managed_vm *vm, co
 	const char *path = vm->config;
 	int rc = 0;
 
-	if (is_synchronized(path)) {
+	if (vrms_vm_sync_keeps(path)) {
 		rc = vrms_shared_definition_check(vrms_definitions_name(path).text, xml,
 						  task->error);
 	}
@@ -280,16 +268,16 @@ int vrms_config_put(struct vrms_task *task, const struct vrms_managed_vm *vm, co
 		return old == NULL ? explain_new(task, rc) : rc;
 	}
 	vrms_task_push_undo(task, undo_put, vrms_task_text(task, "%s%c%s", path, '\0', xml), old,
-			    old != NULL             ? "vrms vm edit %s # back to what it was"
-			    : is_synchronized(path) ? "vrms vm remove %s"
-						    : "rm %s",
+			    old != NULL                ? "vrms vm edit %s # back to what it was"
+			    : vrms_vm_sync_keeps(path) ? "vrms vm remove %s"
+						       : "rm %s",
 			    old != NULL ? vm->id : vrms_task_quote(task, path));
 	return check_copies(task, vm, xml);
 }
 
 int vrms_config_remove(struct vrms_task *task, const char *path)
 {
-	if (!is_synchronized(path)) {
+	if (!vrms_vm_sync_keeps(path)) {
 		VRMS_SAY(task, "%s stays: vrmsd does not keep it", path);
 		return 0;
 	}

@@ -15,7 +15,6 @@
 #include "hypervisor/image_header.h"
 #include "lvm/domain.h"
 #include "lvm/group.h"
-#include "cli/volume/volumes.h"
 #include "common/file.h"
 
 enum { PLAN_MAX = VRMS_TASK_UNDOS_MAX - 8, DISK_BYTES_MIN = 1 << 20 };
@@ -432,7 +431,6 @@ static int fill(struct vrms_task *task, const char *path, const json_t *entry)
 		return vrms_task_call(task, VRMS_ARGV("qemu-img", "create", "-q", "-f", format,
 						      path, bytes));
 	}
-
 	return vrms_task_spawn(task,
 			       VRMS_ARGV("qemu-img", "convert", isatty(STDOUT_FILENO) ? "-p" : "-q",
 					 "-T", vrms_disks_cache_mode(from), "-t", "writeback", "-f",

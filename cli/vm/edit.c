@@ -278,18 +278,6 @@ static int check_definition(struct vrms_task *task, struct revision *revision)
 	return vrms_fit_check_schema(task, &revision->old, &revision->new);
 }
 
-/* --only may allow hosts that have never been checked. */
-static int check_new_hosts(struct vrms_task *task, const struct vrms_managed_vm *vm)
-{
-	struct vrms_xml_edit definition VRMS_CLEANUP(vrms_xml_edit_done) = {0};
-
-	if (vrms_vm_options(task)->only == NULL ||
-	    vrms_managed_vm_read(task, vm, &definition) < 0) {
-		return 0;
-	}
-	return vrms_fit_check(task, vm, &definition, NULL, VRMS_FIT_AGAIN);
-}
-
 static int write_definition(struct vrms_task *task, const struct revision *revision)
 {
 	struct vrms_xml_edit now VRMS_CLEANUP(vrms_xml_edit_done) = {0};
@@ -378,6 +366,8 @@ static int apply(struct vrms_task *task, struct revision *revision)
 
 static int edit(struct vrms_task *task, struct revision *revision)
 {
+	struct vrms_xml_edit unchanged VRMS_CLEANUP(vrms_xml_edit_done) = {0};
+
 	/* --apart and --together refuse a selected VM, so the VM cannot be its own partner. */
 	revision->vm->is_selected = true;
 	int rc = vrms_resource_check_options(task, revision->vm->id != NULL);
@@ -395,8 +385,13 @@ static int edit(struct vrms_task *task, struct revision *revision)
 	if (rc < 0) {
 		return rc;
 	}
-	rc = revision->new.text == NULL ? check_new_hosts(task, revision->vm)
-					: check_definition(task, revision);
+	if (revision->new.text != NULL) {
+		rc = check_definition(task, revision);
+	} else if (vrms_vm_options(task)->only != NULL &&
+		   vrms_managed_vm_read(task, revision->vm, &unchanged) == 0) {
+		/* --only may allow hosts that have never been checked. */
+		rc = vrms_fit_check(task, revision->vm, &unchanged, NULL, VRMS_FIT_AGAIN);
+	}
 	if (rc < 0) {
 		return rc;
 	}

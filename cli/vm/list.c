@@ -36,21 +36,18 @@ static const char *age(struct vrms_task *task, long long time_s)
 			   : vrms_task_text(task, "%s", vrms_units_age(time(NULL) - time_s).text);
 }
 
-static const char *describe_state(struct vrms_task *task, const json_t *vm)
-{
-	const json_t *awaited = json_object_get(vm, "waits_for");
-
-	return awaited == NULL ? vrms_field_text(vm, "state")
-			       : vrms_task_text(task, "waiting for %s",
-						vrms_format_list(awaited, NAMES_SHOWN).text);
-}
-
 static void add_row(struct vrms_task *task, struct vrms_columns *table, const json_t *vm,
 		    bool knows_backups)
 {
+	const json_t *awaited = json_object_get(vm, "waits_for");
+	const char *state = vrms_field_text(vm, "state");
 	long long mib = vrms_field_int(vm, "memory_bytes") >> 20, cpus = vrms_field_int(vm, "cpus");
 
-	vrms_columns_add(table, vrms_field_text(vm, "name"), describe_state(task, vm),
+	if (awaited != NULL) {
+		state = vrms_task_text(task, "waiting for %s",
+				       vrms_format_list(awaited, NAMES_SHOWN).text);
+	}
+	vrms_columns_add(table, vrms_field_text(vm, "name"), state,
 			 json_string_value(json_object_get(vm, "host")) ?: "-",
 			 age(task, vrms_field_int(vm, "since_s")),
 			 mib == 0          ? "-"

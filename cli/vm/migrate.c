@@ -124,11 +124,11 @@ static int follow(struct vrms_task *task, struct vrms_vm_move *move)
 	if (rc == -EHOSTDOWN || rc == -EREMOTEIO || rc == -ETIMEDOUT) {
 		return VRMS_TASK_NOT_SO;
 	}
-	/* After the loss of a host the command waits, so that the next VM's migration does not hold
-	 * up the fail-over. */
 	if (rc < 0 || moves.lost == NULL) {
 		return rc;
 	}
+	/* After the loss of a host the command waits, so that the next VM's migration does not hold
+	 * up the fail-over. */
 	return vrms_commit_await(task, move->vm, NULL, vrms_commit_is_settled, NULL);
 }
 

@@ -45,8 +45,7 @@ static int save_definition(struct vrms_task *task, const char *name, const char 
 	    vrms_task_text(task, "%s/%.200s.removed-%s.xml", folder, name, vrms_task_date(task, 0));
 
 	/* The line that a dry run prints for a file of vrmsd saves that file too. */
-	if (xml == NULL ||
-	    (task->options.dry_run && vrms_definitions_name(config).text[0] != '\0')) {
+	if (xml == NULL || (task->options.dry_run && vrms_vm_sync_keeps(config))) {
 		return 0;
 	}
 	if (task->options.dry_run) {

@@ -72,8 +72,8 @@ static const json_t *find_numbered(struct vrms_task *task, const json_t *points,
 
 /* Takes "web1@3" as "vrms backup list" prints it, "@3", a snapshot's name, or "3", in this order.
  */
-static int choose_point(struct vrms_task *task, const char *vm, const json_t *points,
-			const char *typed, const json_t **ret_point)
+static const json_t *choose_point(struct vrms_task *task, const char *vm, const json_t *points,
+				  const char *typed)
 {
 	const char *at = strrchr(typed, '@');
 	const char *owner = at == NULL ? NULL : vrms_task_slice(task, typed, at);
@@ -81,15 +81,7 @@ static int choose_point(struct vrms_task *task, const char *vm, const json_t *po
 	const json_t *point = is_own ? find_numbered(task, points, at + 1) : NULL;
 
 	point = point ?: find_point(task, points, typed);
-	point = point != NULL || at != NULL ? point : find_numbered(task, points, typed);
-	if (point == NULL) {
-		return vrms_error_set(task->error, -ENOENT,
-				      "%s has no restore point '%s'; \"vrms vm points %s\" lists "
-				      "its points",
-				      vm, typed, vrms_task_argument(task, vm));
-	}
-	*ret_point = point;
-	return 0;
+	return point != NULL || at != NULL ? point : find_numbered(task, points, typed);
 }
 
 static const char *name_by_time(struct vrms_task *task, const char *prefix)
@@ -315,14 +307,6 @@ static int start_again(struct vrms_task *task, const char *name, const char *id)
 	return rc < 0 ? rc : vrms_power_on(task, vm);
 }
 
-static int save_state(struct vrms_task *task, const struct vrms_managed_vm *vm, const char *name)
-{
-	json_t *saved = NULL;
-	int rc = vrms_backups_take(task, vm, name, true, &saved);
-
-	return rc < 0 ? rc : vrms_task_sleep(task, 0);
-}
-
 static int revert(struct vrms_task *task, struct vrms_managed_vm *vm, const json_t *point,
 		  json_t *targets)
 {
@@ -343,7 +327,12 @@ static int revert(struct vrms_task *task, struct vrms_managed_vm *vm, const json
 				    vrms_task_argument(task, vm->name));
 	}
 	if (!vrms_vm_options(task)->no_save) {
-		rc = save_state(task, vm, before);
+		json_t *saved = NULL;
+
+		rc = vrms_backups_take(task, vm, before, true, &saved);
+		if (rc == 0) {
+			rc = vrms_task_sleep(task, 0);
+		}
 		if (rc < 0) {
 			return vrms_error_wrap(task->error, rc,
 					       "nothing is reverted (--no-save does without a "
@@ -413,11 +402,13 @@ int vrms_work_restore(struct vrms_task *task)
 	if (rc < 0) {
 		return rc;
 	}
-	const json_t *point = NULL;
+	const json_t *point = choose_point(task, vm->name, points, task->args[1]);
 
-	rc = choose_point(task, vm->name, points, task->args[1], &point);
-	if (rc < 0) {
-		return rc;
+	if (point == NULL) {
+		return vrms_error_set(
+		    task->error, -ENOENT,
+		    "%s has no restore point '%s'; \"vrms vm points %s\" lists its points",
+		    vm->name, task->args[1], vrms_task_argument(task, vm->name));
 	}
 	rc = plan_revert(task, vm, point, targets);
 	if (rc < 0) {

@@ -2,6 +2,7 @@
 #include "cli/vm/start_order.h"
 
 #include "agents/vm/vm_ready.h"
+#include "common/array.h"
 #include "pacemaker/cib_definition.h"
 #include "pacemaker/cib_start_order.h"
 
@@ -185,28 +186,23 @@ void vrms_start_order_change(struct vrms_task *task, const struct vrms_managed_v
 	}
 }
 
-static void announce_priorities(struct vrms_task *task, const struct vrms_managed_vm *vm)
-{
-	struct vrms_deltas deltas VRMS_CLEANUP(vrms_deltas_done) = {0};
-
-	vrms_start_order_change(task, vm, &deltas);
-	for (size_t i = 0; i < deltas.count; i++) {
-		if (deltas.rows[i].kind == VRMS_DELTA_META) {
-			VRMS_SAY(task,
-				 "%s will get the priority %s too, because %s starts after it",
-				 deltas.rows[i].resource, deltas.rows[i].value, vm->name);
-		}
-	}
-}
-
 int vrms_start_order_check(struct vrms_task *task, const struct vrms_managed_vm *vm)
 {
+	struct vrms_deltas deltas VRMS_CLEANUP(vrms_deltas_done) = {0};
 	int rc = vrms_start_order_is_asked(vrms_vm_options(task)) ? check_options(task, vm) : 0;
 
-	if (rc == 0 && vm->id != NULL) {
-		announce_priorities(task, vm);
+	if (rc < 0 || vm->id == NULL) {
+		return rc;
 	}
-	return rc;
+	vrms_start_order_change(task, vm, &deltas);
+	VRMS_EACH_IN (row, deltas.rows, deltas.count) {
+		if (row->kind == VRMS_DELTA_META) {
+			VRMS_SAY(task,
+				 "%s will get the priority %s too, because %s starts after it",
+				 row->resource, row->value, vm->name);
+		}
+	}
+	return 0;
 }
 
 void vrms_start_order_forget(struct vrms_task *task, const char *id, struct vrms_deltas *deltas)

@@ -2,7 +2,6 @@
 #include "cli/vm/stray.h"
 
 #include "cli/domain/disk_guard.h"
-#include "cli/domain/hosts.h"
 #include "cli/vm/preview.h"
 #include "cluster/gather.h"
 #include "pacemaker/cib_off.h"

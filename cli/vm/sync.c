@@ -7,7 +7,7 @@
 #include "cluster/definitions_store.h"
 #include "pacemaker/cib_definition.h"
 
-static bool is_kept(const char *path)
+bool vrms_vm_sync_keeps(const char *path)
 {
 	return vrms_definitions_name(path).text[0] != '\0';
 }
@@ -40,7 +40,7 @@ void vrms_vm_sync_add_version(struct vrms_task *task, const struct vrms_managed_
 {
 	struct vrms_stamp stamp = vrms_record_read_copy(vm->config).taken;
 
-	if (is_kept(vm->config) && vrms_stamp_is_set(stamp) && !task->options.dry_run) {
+	if (vrms_vm_sync_keeps(vm->config) && vrms_stamp_is_set(stamp) && !task->options.dry_run) {
 		VRMS_DELTA(deltas, VERSION, vm->id, vm->config,
 			   vrms_task_text(task, "%s", stamp.text));
 	}
@@ -56,7 +56,7 @@ const char *vrms_vm_sync_find_file(struct vrms_task *task, const char *name)
 			       : vrms_task_text(task, VRMS_DEFINITIONS_FOLDER "/%s.xml",
 						vrms_delta_is_storable(name) ? name : id);
 
-	return is_kept(path) && access(path, F_OK) == 0 ? path : NULL;
+	return vrms_vm_sync_keeps(path) && access(path, F_OK) == 0 ? path : NULL;
 }
 
 /* Brings all hosts to the current version, and reports the conflicts.  `ret_stamp` may be NULL. */
@@ -103,7 +103,7 @@ static int settle_here(struct vrms_task *task, const char *path, bool gives_up_r
 int vrms_vm_sync_read(struct vrms_task *task, const struct vrms_managed_vm *vm,
 		      struct vrms_xml_edit *definition)
 {
-	if (!is_kept(vm->config)) {
+	if (!vrms_vm_sync_keeps(vm->config)) {
 		return vrms_managed_vm_read(task, vm, definition);
 	}
 	int rc = task->options.dry_run ? 0 : settle_here(task, vm->config, false);
@@ -136,14 +136,14 @@ int vrms_vm_sync_for_start(struct vrms_task *task, const struct vrms_managed_vm 
 	json_auto_t *edited = json_object();
 	struct vrms_error why;
 
-	while (at != NULL && !is_kept(at->config)) {
+	while (at != NULL && !vrms_vm_sync_keeps(at->config)) {
 		at = at->next_selected;
 	}
 	bool has_answer = at != NULL && vrms_definitions_find_edits(edited, &why) == 0;
 	int rc = 0;
 
 	for (; rc == 0 && at != NULL; at = at->next_selected) {
-		if (!has_answer && is_kept(at->config)) {
+		if (!has_answer && vrms_vm_sync_keeps(at->config)) {
 			rc = confirm_start(task, at->config, why.text);
 		} else if (vrms_field_has(edited, vrms_definitions_name(at->config).text)) {
 			rc = task->options.dry_run
@@ -173,7 +173,7 @@ static int find_path(struct vrms_task *task, const char **ret_path)
 		return rc;
 	}
 	*ret_path = path;
-	if (!is_kept(path)) {
+	if (!vrms_vm_sync_keeps(path)) {
 		return vrms_error_set(task->error, -EINVAL,
 				      "%s: vrmsd keeps only the definitions in %s", word,
 				      VRMS_DEFINITIONS_FOLDER);

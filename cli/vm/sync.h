@@ -1,5 +1,5 @@
 /* sync.h - makes the commands of "vrms vm" work on the current version of a definition that vrmsd
- * keeps (cluster/definitions.h).  They synchronize no other definition.
+ * keeps (cluster/definitions.h).  Other definitions are not synchronized.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -31,5 +31,8 @@ void vrms_vm_sync_add_version(struct vrms_task *task, const struct vrms_managed_
 /* Returns the path of a definition that vrmsd keeps, given a VM's name or the path itself.  Returns
  * NULL if this host has no such file. */
 const char *vrms_vm_sync_find_file(struct vrms_task *task, const char *name);
+
+/* Returns whether vrmsd synchronizes the file.  The path may be NULL. */
+bool vrms_vm_sync_keeps(const char *path);
 
 #endif
