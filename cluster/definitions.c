@@ -109,8 +109,10 @@ int vrms_definitions_settle(const struct vrms_cib *cib, struct vrms_shared_defin
 	rc = vrms_definitions_check_quorum(error);
 	definition->recorded = vrms_definitions_recorded(cib, definition->name);
 	definition->is_cib_unknown = cib == NULL;
-	return rc < 0 ? rc
-		      : vrms_shared_definition_settle(vrms_definitions_peers(), definition, error);
+	if (rc < 0) {
+		return rc;
+	}
+	return vrms_shared_definition_settle(vrms_definitions_peers(), definition, error);
 }
 
 int vrms_definitions_send(struct vrms_shared_definition *definition, const char *xml,

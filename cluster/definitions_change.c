@@ -170,11 +170,13 @@ static int count_answers(const struct vrms_sync *peers, const json_t *record, co
 			failure = reply->failure ?: "";
 		}
 	}
+	if (refuser == NULL && is_taken) {
+		return 0;
+	}
 	if (refuser == NULL) {
-		return is_taken ? 0
-				: vrms_error_set(error, -EIO,
-						 "no host has stored the definition of \"%s\": %s",
-						 name, failure);
+		return vrms_error_set(error, -EIO,
+				      "no host has stored the definition of \"%s\": %s", name,
+				      failure);
 	}
 	if (is_taken) {
 		withdraw(peers, record, refuser);
@@ -272,14 +274,17 @@ static int spread(const struct vrms_sync *peers, const struct vrms_shared_defini
 		    vrms_stamp_compare(stamp_in(reply, definition->name), newest) == 0) {
 			continue;
 		}
-		int rc =
-		    answers.count > 0
-			? 0
-			: vrms_sync_ask(peers, json_pack("{s:[O]}", "records", definition->record),
-					NULL, &answers, error);
+		if (answers.count == 0) {
+			int rc = vrms_sync_ask(peers,
+					       json_pack("{s:[O]}", "records", definition->record),
+					       NULL, &answers, error);
 
-		if (rc < 0 || vrms_replies_find(&answers, reply->host)->answer != NULL) {
-			return rc < 0 ? rc : 1;
+			if (rc < 0) {
+				return rc;
+			}
+		}
+		if (vrms_replies_find(&answers, reply->host)->answer != NULL) {
+			return 1;
 		}
 	}
 	return 0;

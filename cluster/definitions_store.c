@@ -84,9 +84,10 @@ int vrms_store_check(const json_t *record, struct vrms_error *error)
 		return vrms_error_set(error, -EFBIG, "%s: a definition has %d KiB at most", name,
 				      VRMS_STORE_XML_BYTES / 1024);
 	}
-	return vrms_field_has(record, "xml")
-		   ? vrms_domain_xml_parse(xml, strlen(xml), name, &domain, error)
-		   : 0;
+	if (vrms_field_has(record, "xml")) {
+		return vrms_domain_xml_parse(xml, strlen(xml), name, &domain, error);
+	}
+	return 0;
 }
 
 /* Locks the store, and returns the descriptor that holds the lock or a negative errno. */
@@ -162,10 +163,11 @@ static char *read_edit(const char *folder, const char *name, const json_t *recor
 static int set_aside(const char *folder, const json_t *record, const char *xml,
 		     struct vrms_error *error)
 {
-	return xml == NULL || xml[0] == '\0' || vrms_field_is(record, "xml", xml)
-		   ? 0
-		   : vrms_file_write(conflict_of(folder, vrms_field_text(record, "name"), xml).text,
-				     xml, strlen(xml), 0600, error);
+	if (xml == NULL || xml[0] == '\0' || vrms_field_is(record, "xml", xml)) {
+		return 0;
+	}
+	return vrms_file_write(conflict_of(folder, vrms_field_text(record, "name"), xml).text, xml,
+			       strlen(xml), 0600, error);
 }
 
 /* Applies the pending record, if there is one. */
@@ -233,8 +235,11 @@ static int add_names(const char *path, const char *ending, int part, json_t *nam
 {
 	DIR *folder = opendir(path);
 
+	if (folder == NULL && errno == ENOENT) {
+		return 0;
+	}
 	if (folder == NULL) {
-		return errno == ENOENT ? 0 : vrms_error_errno(error, -errno, "%s", path);
+		return vrms_error_errno(error, -errno, "%s", path);
 	}
 	for (const struct dirent *entry; (entry = readdir(folder)) != NULL;) {
 		const char *dot = strrchr(entry->d_name, '.');

@@ -106,7 +106,10 @@ static int edit_record(void *context, const char *before, char **ret_after,
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 	int rc = vrms_cib_read(before, strlen(before), "live CIB", &cib, error);
 
-	rc = rc < 0 ? rc : vrms_cib_edit_open(&edit, before, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_cib_edit_open(&edit, before, error);
 	if (rc < 0) {
 		return rc;
 	}

@@ -117,11 +117,13 @@ static int add_address(struct vrms_change *change, json_t *entry, int link, cons
 		is_taken = is_taken || vrms_ring_conf_has_address(other, address);
 	}
 	vrms_field_set_text(entry, vrms_format("ring%d_addr", link).text, address);
-	return is_taken ? vrms_error_set(error, -EEXIST,
-					 "the ring has the address %s already: give --address once "
-					 "for each link",
-					 address)
-			: 0;
+	if (is_taken) {
+		return vrms_error_set(error, -EEXIST,
+				      "the ring has the address %s already: give --address once "
+				      "for each link",
+				      address);
+	}
+	return 0;
 }
 
 /* By default the host uses on each link the address from which it reaches this host's address.  If
@@ -151,10 +153,11 @@ static int make_entry(struct vrms_change *change, const json_t *look, json_t *en
 			return rc;
 		}
 	}
-	return given->count <= count
-		   ? 0
-		   : vrms_error_set(change->task->error, -EINVAL,
-				    "--address is given more often than the ring has links");
+	if (given->count > count) {
+		return vrms_error_set(change->task->error, -EINVAL,
+				      "--address is given more often than the ring has links");
+	}
+	return 0;
 }
 
 /* Corosync cannot change the address of a link by a reload (corosync.conf(5), "nodelist"). */
@@ -193,12 +196,15 @@ static int extend_conf(struct vrms_change *change, const json_t *look, json_t *d
 	}
 	change->conf_text = vrms_task_adopt(task, vrms_ring_conf_add(change->conf, entry));
 	rc = vrms_ring_conf_check(change->conf_text, task->error);
-	rc = rc < 0 ? rc : vrms_ring_conf_parse(change->conf_text, &conf, task->error);
-	return rc < 0 || vrms_ring_conf_has_quorum(conf, change->votes)
-		   ? rc
-		   : vrms_error_set(task->error, -EBUSY,
-				    "the cluster would have no quorum until %s has joined",
-				    change->host);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_ring_conf_parse(change->conf_text, &conf, task->error);
+	if (rc < 0 || vrms_ring_conf_has_quorum(conf, change->votes)) {
+		return rc;
+	}
+	return vrms_error_set(task->error, -EBUSY,
+			      "the cluster would have no quorum until %s has joined", change->host);
 }
 
 /* ---- the new host */
@@ -283,13 +289,14 @@ int vrms_add_check_fenceable(struct vrms_change *change, const char *after)
 	}
 	struct vrms_devices devices = vrms_devices_of(cib, vrms_cib_find_node(cib, change->host));
 
-	return devices.count > 0 || devices.by_watchdog
-		   ? 0
-		   : vrms_error_set(
-			 change->task->error, -ENODEV,
-			 "no device could fence %s: run \"vrms fence add\" for it first, "
-			 "or add it to a device's pcmk_host_map",
-			 change->host);
+	if (devices.count == 0 && !devices.by_watchdog) {
+		return vrms_error_set(
+		    change->task->error, -ENODEV,
+		    "no device could fence %s: run \"vrms fence add\" for it first, "
+		    "or add it to a device's pcmk_host_map",
+		    change->host);
+	}
+	return 0;
 }
 
 static int collect_matches(struct vrms_change *change, const char *pattern)
@@ -326,9 +333,9 @@ static int collect_backup_keys(struct vrms_change *change)
 		    fnmatch("*_file", name, 0) == 0) {
 			const char *path = vrms_ini_unquote(value);
 
-			rc = path[0] != '/'
-				 ? 0
-				 : vrms_member_add_file(change->files, path, path, error);
+			if (path[0] == '/') {
+				rc = vrms_member_add_file(change->files, path, path, error);
+			}
 		}
 	}
 	return rc;
@@ -339,9 +346,10 @@ int vrms_add_collect_shared_files(struct vrms_change *change)
 {
 	int rc = collect_backup_keys(change);
 
-	return rc < 0 ? rc
-		      : collect_matches(change,
-					"{" VRMS_SETUP_BACKUP_CONF "," VRMS_VG_FOLDER "/*.json}");
+	if (rc < 0) {
+		return rc;
+	}
+	return collect_matches(change, "{" VRMS_SETUP_BACKUP_CONF "," VRMS_VG_FOLDER "/*.json}");
 }
 
 /* A key that only Pacemaker's user can read stays so, because it gives root on the remote hosts. */
@@ -357,9 +365,11 @@ int vrms_add_collect_remote_keys(struct vrms_change *change)
 			       json_pack("{sssssi}", "owner",
 					 is_private ? VRMS_REMOTE_KEY_USER : "root", "group",
 					 VRMS_REMOTE_KEY_GROUP, "mode", is_private ? 0400 : 0640));
-	return rc < 0 ? rc
-		      : vrms_member_add_file(change->files, VRMS_REMOTE_RELAY_KEY_PATH,
-					     VRMS_REMOTE_RELAY_KEY_PATH, error);
+	if (rc < 0) {
+		return rc;
+	}
+	return vrms_member_add_file(change->files, VRMS_REMOTE_RELAY_KEY_PATH,
+				    VRMS_REMOTE_RELAY_KEY_PATH, error);
 }
 
 const char *vrms_add_settings_path(struct vrms_change *change)
@@ -397,7 +407,10 @@ static int plan_blank_host(struct vrms_change *change, const json_t *look)
 	const char *settings = vrms_add_settings_path(change);
 	int rc = check_is_free(change, look);
 
-	rc = rc < 0 ? rc : check_entry(change);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = check_entry(change);
 	if (rc < 0) {
 		return rc;
 	}

@@ -52,9 +52,11 @@ static int assign_slot(struct vrms_change *change)
 	int rc =
 	    vrms_member_run_vrms(VRMS_ARGV("vrms", "san", "upgrade", area), change->task->error);
 
-	return rc < 0 ? rc
-		      : vrms_member_run_vrms(VRMS_ARGV("vrms", "san", "assign", area, change->host),
-					     change->task->error);
+	if (rc < 0) {
+		return rc;
+	}
+	return vrms_member_run_vrms(VRMS_ARGV("vrms", "san", "assign", area, change->host),
+				    change->task->error);
 }
 
 static int share_key(struct vrms_change *change)
@@ -74,14 +76,19 @@ static int clear_host(struct vrms_change *change)
 
 	if (rc == 0 && node_of(change) >= 0 && !is_online(change)) {
 		rc = vrms_change_commit(change, vrms_cib_remote_disconnect);
-		rc = rc < 0 ? rc : vrms_task_refresh(change->task);
+		if (rc < 0) {
+			return rc;
+		}
+		rc = vrms_task_refresh(change->task);
 	}
-	if (rc == 0 && is_online(change)) {
+	if (rc < 0) {
+		return rc;
+	}
+	if (is_online(change)) {
 		return vrms_error_set(change->task->error, -EBUSY, "%s has come online meanwhile",
 				      change->host);
 	}
-	return rc < 0 ? rc
-		      : vrms_member_ask(change->task, change->host, VRMS_REQUEST("leave"), NULL);
+	return vrms_member_ask(change->task, change->host, VRMS_REQUEST("leave"), NULL);
 }
 
 static int edit_cib(struct vrms_change *change)
@@ -107,12 +114,14 @@ static int await_port(struct vrms_change *change)
 	int rc = 0;
 
 	while (rc == 0 && !vrms_remote_host_listens(connection.address, connection.port)) {
-		rc = vrms_deadline_has_passed(&deadline)
-			 ? vrms_error_set(task->error, -ETIMEDOUT,
-					  "TCP port %d of %s does not answer: look at the firewall "
-					  "and at the unit pacemaker_remote of %s",
-					  connection.port, connection.address, change->host)
-			 : vrms_task_sleep(task, POLL_MS);
+		if (vrms_deadline_has_passed(&deadline)) {
+			return vrms_error_set(
+			    task->error, -ETIMEDOUT,
+			    "TCP port %d of %s does not answer: look at the firewall "
+			    "and at the unit pacemaker_remote of %s",
+			    connection.port, connection.address, change->host);
+		}
+		rc = vrms_task_sleep(task, POLL_MS);
 	}
 	return rc;
 }
@@ -124,11 +133,12 @@ static int await_online(struct vrms_change *change)
 	int rc;
 
 	while ((rc = vrms_task_refresh(task)) == 0 && !is_online(change)) {
-		rc = vrms_deadline_has_passed(&deadline)
-			 ? vrms_error_set(task->error, -ETIMEDOUT,
-					  "Pacemaker has not connected to %s: see \"crm_mon -1\"",
-					  change->host)
-			 : vrms_task_sleep(task, POLL_MS);
+		if (vrms_deadline_has_passed(&deadline)) {
+			return vrms_error_set(
+			    task->error, -ETIMEDOUT,
+			    "Pacemaker has not connected to %s: see \"crm_mon -1\"", change->host);
+		}
+		rc = vrms_task_sleep(task, POLL_MS);
 		if (rc < 0) {
 			break;
 		}
@@ -154,7 +164,10 @@ static int connect_host(struct vrms_change *change)
 		rc = vrms_task_call(task, VRMS_ARGV("crm_resource", "--cleanup", "--resource",
 						    change->host));
 	}
-	rc = rc < 0 ? rc : vrms_change_commit(change, vrms_cib_remote_connect);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_change_commit(change, vrms_cib_remote_connect);
 	return rc < 0 ? rc : await_online(change);
 }
 
@@ -248,32 +261,49 @@ static int take_relay_key(struct vrms_change *change, const char *host, const js
 
 /* Debian's package makes a different key on each host, so all get this host's.  Once connections
  * exist, a key that is in use must not be replaced. */
-static int plan_key(struct vrms_change *change)
+static int compare_keys(struct vrms_change *change, const char *host, const json_t *own)
 {
 	struct vrms_task *task = change->task;
 	bool is_used =
 	    vrms_cib_node_count(task->cib) > vrms_cib_count_nodes(task->cib, VRMS_CIB_NODE_MEMBER);
+	json_t *look;
+	int rc = vrms_change_look(change, host, VRMS_REQUEST("look"), &look);
+
+	if (rc < 0) {
+		return rc;
+	}
+	if (!vrms_field_has(look, "has_remoted")) {
+		return vrms_error_set(task->error, -EIO, "%s: " VRMS_GATHER_TOO_OLD, host);
+	}
+	if (is_used && vrms_field_has(look, "remote_key") &&
+	    !json_equal(json_object_get(look, "remote_key"), json_object_get(own, "remote_key"))) {
+		return vrms_error_set(task->error, -EEXIST,
+				      VRMS_REMOTE_KEY
+				      " differs between this host and %s: copy the one that "
+				      "the remote hosts have",
+				      host);
+	}
+	return take_relay_key(change, host, look);
+}
+
+static int plan_key(struct vrms_change *change)
+{
+	json_t *own;
 	int rc = vrms_add_collect_remote_keys(change);
-	json_t *own = NULL, *look;
 
-	rc = rc < 0 ? rc : vrms_member_ask(task, vrms_hosts_here(task), VRMS_REQUEST("look"), &own);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_member_ask(change->task, vrms_hosts_here(change->task), VRMS_REQUEST("look"),
+			     &own);
+	if (rc < 0) {
+		return rc;
+	}
 	VRMS_EACH (other, change->others) {
-		const char *name = json_string_value(other);
-
-		rc = rc < 0 ? rc : vrms_change_look(change, name, VRMS_REQUEST("look"), &look);
-		if (rc == 0 && !vrms_field_has(look, "has_remoted")) {
-			rc = vrms_error_set(task->error, -EIO, "%s: " VRMS_GATHER_TOO_OLD, name);
+		rc = compare_keys(change, json_string_value(other), own);
+		if (rc < 0) {
+			return rc;
 		}
-		if (rc == 0 && is_used && vrms_field_has(look, "remote_key") &&
-		    !json_equal(json_object_get(look, "remote_key"),
-				json_object_get(own, "remote_key"))) {
-			rc = vrms_error_set(task->error, -EEXIST,
-					    VRMS_REMOTE_KEY
-					    " differs between this host and %s: copy the one that "
-					    "the remote hosts have",
-					    name);
-		}
-		rc = rc < 0 ? rc : take_relay_key(change, name, look);
 	}
 	if (!vrms_field_has(own, "remote_key")) {
 		json_t *file = make_key(VRMS_REMOTE_KEY, 0640);
@@ -288,7 +318,7 @@ static int plan_key(struct vrms_change *change)
 			 "Write the same " VRMS_REMOTE_KEY " and " VRMS_REMOTE_RELAY_KEY_PATH
 			 " on %s.",
 			 vrms_format_list(change->others, 32).text);
-	return rc;
+	return 0;
 }
 
 static int collect_settings(struct vrms_change *change)
@@ -325,7 +355,10 @@ static int plan_host(struct vrms_change *change, const json_t *look)
 		if (rc == 0 && node_of(change) >= 0) {
 			rc = vrms_cib_hosts_check_down(task->cib, node_of(change), task->error);
 		}
-		rc = rc < 0 ? rc : vrms_change_check_domains(change, look);
+		if (rc < 0) {
+			return rc;
+		}
+		rc = vrms_change_check_domains(change, look);
 		vrms_change_plan(change, clear_host, NULL,
 				 "Stop and disable any cluster services on %s.", change->host);
 	}
@@ -369,8 +402,14 @@ int vrms_node_add_remote_plan(struct vrms_change *change)
 			: ", and first upgrade that to version 2, which release 0.2 cannot read");
 	}
 	rc = plan_key(change);
-	rc = rc < 0 ? rc : plan_host(change, look);
-	rc = rc < 0 ? rc : plan_cib(change);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = plan_host(change, look);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = plan_cib(change);
 	if (rc < 0) {
 		return rc;
 	}

@@ -10,10 +10,10 @@ enum { HOSTS_MAX = 32 };
 
 int vrms_arguments_check_host(struct vrms_task *task, const char *host)
 {
-	return strlen(host) <= 63 &&
-		       fnmatch("[a-zA-Z0-9]*([a-zA-Z0-9._-])", host, FNM_EXTMATCH) == 0
-		   ? 0
-		   : vrms_error_set(task->error, -EINVAL, "'%s' is not a host name", host);
+	if (strlen(host) > 63 || fnmatch("[a-zA-Z0-9]*([a-zA-Z0-9._-])", host, FNM_EXTMATCH) != 0) {
+		return vrms_error_set(task->error, -EINVAL, "'%s' is not a host name", host);
+	}
+	return 0;
 }
 
 int vrms_arguments_hosts(struct vrms_task *task, json_t **ret_hosts)
@@ -54,10 +54,11 @@ int vrms_arguments_addresses(struct vrms_task *task, const char *option, const c
 		is_complete = is_complete && address[0] != '\0' && strchr(address, ',') == NULL;
 		json_array_append_new(*ret_addresses, vrms_json_message("%s", address));
 	}
-	return is_complete && (mark != NULL || rest == NULL)
-		   ? 0
-		   : vrms_error_set(task->error, -EINVAL,
-				    "%s takes one address for each host, with commas between them, "
-				    "or one name in which %%h stands for the host",
-				    option);
+	if (is_complete && (mark != NULL || rest == NULL)) {
+		return 0;
+	}
+	return vrms_error_set(task->error, -EINVAL,
+			      "%s takes one address for each host, with commas between them, "
+			      "or one name in which %%h stands for the host",
+			      option);
 }

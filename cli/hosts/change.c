@@ -46,7 +46,9 @@ static int run_steps(struct vrms_change *change)
 		vrms_task_progress(task, "step %d: %s", i + 1, change->steps[i].text);
 		int rc = vrms_task_sleep(task, 0);
 
-		rc = rc < 0 ? rc : change->steps[i].run(change);
+		if (rc == 0) {
+			rc = change->steps[i].run(change);
+		}
 		if (rc < 0) {
 			return vrms_error_wrap(task->error, rc,
 					       "step %d has failed, and the same command continues "
@@ -179,7 +181,9 @@ int vrms_change_open(struct vrms_change *change, const char *host)
 	/* The VMs may come from the saved CIB, which does not show that the cluster runs. */
 	int rc = vrms_managed_vms_open(task);
 
-	rc = rc < 0 ? rc : vrms_task_refresh(task);
+	if (rc == 0) {
+		rc = vrms_task_refresh(task);
+	}
 	if (rc < 0) {
 		return vrms_error_wrap(task->error, rc,
 				       "run this on a host of the running cluster");
@@ -258,12 +262,13 @@ int vrms_change_check_entry(struct vrms_change *change, const json_t *conf, cons
 				      name, taken != NULL ? ", which Corosync would take for " : "",
 				      vrms_field_text(taken, "name"));
 	}
-	return !vrms_field_has(*ret_look, "lacks")
-		   ? 0
-		   : vrms_error_set(task->error, -EADDRNOTAVAIL,
-				    "%s does not have the address %s: look at its interfaces and "
-				    "its /etc/hosts",
-				    host, vrms_field_text(*ret_look, "lacks"));
+	if (vrms_field_has(*ret_look, "lacks")) {
+		return vrms_error_set(task->error, -EADDRNOTAVAIL,
+				      "%s does not have the address %s: look at its interfaces and "
+				      "its /etc/hosts",
+				      host, vrms_field_text(*ret_look, "lacks"));
+	}
+	return 0;
 }
 
 int vrms_change_check_bare(struct vrms_change *change, const char *host, const json_t *look)
@@ -288,13 +293,14 @@ int vrms_change_check_bare(struct vrms_change *change, const char *host, const j
 				      "remove it from that cluster first",
 				      host);
 	}
-	return is_alone && !vrms_field_true(look, "has_resources")
-		   ? 0
-		   : vrms_error_set(
-			 change->task->error, -EEXIST,
-			 "%s belongs to another cluster: if that is over, stop Pacemaker "
-			 "and Corosync there, and delete its %s and %s",
-			 host, VRMS_COROSYNC_FILE, VRMS_SAVED_CIB);
+	if (!is_alone || vrms_field_true(look, "has_resources")) {
+		return vrms_error_set(
+		    change->task->error, -EEXIST,
+		    "%s belongs to another cluster: if that is over, stop Pacemaker "
+		    "and Corosync there, and delete its %s and %s",
+		    host, VRMS_COROSYNC_FILE, VRMS_SAVED_CIB);
+	}
+	return 0;
 }
 
 bool vrms_change_is_ours(struct vrms_change *change, const json_t *look)
@@ -330,11 +336,12 @@ int vrms_change_look(struct vrms_change *change, const char *host, json_t *reque
 				      "without this cluster's corosync.conf",
 				      host);
 	}
-	return vrms_value_is(name, host) || !is_ours ||
-		       vrms_ring_conf_find(change->conf, name) == NULL
-		   ? 0
-		   : vrms_error_set(task->error, -EEXIST,
-				    "ssh to %s reaches the host %s of this cluster", host, name);
+	if (!vrms_value_is(name, host) && is_ours &&
+	    vrms_ring_conf_find(change->conf, name) != NULL) {
+		return vrms_error_set(task->error, -EEXIST,
+				      "ssh to %s reaches the host %s of this cluster", host, name);
+	}
+	return 0;
 }
 
 /* A host that was offline during a removal still lists the removed host, and must not hand its
@@ -364,7 +371,10 @@ int vrms_change_reach_others(struct vrms_change *change)
 		int rc =
 		    vrms_change_look(change, json_string_value(other), VRMS_REQUEST("look"), &look);
 
-		rc = rc < 0 ? rc : check_conf_is_current(change, json_string_value(other), look);
+		if (rc < 0) {
+			return rc;
+		}
+		rc = check_conf_is_current(change, json_string_value(other), look);
 		if (rc < 0) {
 			return rc;
 		}
@@ -383,15 +393,16 @@ json_t *vrms_change_conf_file(const struct vrms_change *change)
 
 int vrms_change_ask_others(struct vrms_change *change, json_t *request)
 {
-	int rc = 0;
-
+	vrms_task_own(change->task, request);
 	VRMS_EACH (other, change->others) {
-		rc = rc < 0 ? rc
-			    : vrms_member_ask(change->task, json_string_value(other),
-					      json_incref(request), NULL);
+		int rc = vrms_member_ask(change->task, json_string_value(other),
+					 json_incref(request), NULL);
+
+		if (rc < 0) {
+			return rc;
+		}
 	}
-	json_decref(request);
-	return rc;
+	return 0;
 }
 
 /* This host's own Pacemaker may be starting too, and then does not answer at first. */
@@ -409,12 +420,13 @@ int vrms_change_await_join(struct vrms_change *change, const char *host)
 		    vrms_xml_has(vrms_cib_node(task->cib, node)->state, "join", "member")) {
 			break;
 		}
-		rc = vrms_deadline_has_passed(&deadline)
-			 ? vrms_error_set(task->error, -ETIMEDOUT,
-					  "%s has not joined: look at its firewall and at "
-					  "\"corosync-cfgtool -s\"",
-					  host)
-			 : vrms_task_sleep(task, POLL_MS);
+		if (vrms_deadline_has_passed(&deadline)) {
+			return vrms_error_set(task->error, -ETIMEDOUT,
+					      "%s has not joined: look at its firewall and at "
+					      "\"corosync-cfgtool -s\"",
+					      host);
+		}
+		rc = vrms_task_sleep(task, POLL_MS);
 	}
 	return rc;
 }

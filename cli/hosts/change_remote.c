@@ -25,13 +25,15 @@ int vrms_change_check_remote(struct vrms_change *change, const json_t *look)
 				      change->host, vrms_field_text(look, "remote_name"),
 				      vrms_field_text(look, "cluster_name"));
 	}
-	return !is_online || vrms_field_has(look, "remote_name") ||
-		       vrms_field_true(look, "is_connected")
-		   ? 0
-		   : vrms_error_set(task->error, -EEXIST,
-				    "%s is online, but ssh to that name reaches a machine to which "
-				    "no Pacemaker is connected",
-				    change->host);
+	if (is_online && !vrms_field_has(look, "remote_name") &&
+	    !vrms_field_true(look, "is_connected")) {
+		return vrms_error_set(
+		    task->error, -EEXIST,
+		    "%s is online, but ssh to that name reaches a machine to which "
+		    "no Pacemaker is connected",
+		    change->host);
+	}
+	return 0;
 }
 
 const char *vrms_change_beat_area(struct vrms_change *change)

@@ -518,11 +518,12 @@ int vrms_cib_hosts_check_down(const struct vrms_cib *cib, int node, struct vrms_
 			why = "has stopped Pacemaker without its VMs, which";
 		}
 	}
-	return why == NULL
-		   ? 0
-		   : vrms_error_set(error, -EBUSY,
-				    "%s %s may still run there: fence it with "
-				    "\"stonith_admin --fence %s\", or switch it off by hand "
-				    "and then run \"stonith_admin --confirm %s\"",
-				    host->name, why, host->name, host->name);
+	if (why != NULL) {
+		return vrms_error_set(error, -EBUSY,
+				      "%s %s may still run there: fence it with "
+				      "\"stonith_admin --fence %s\", or switch it off by hand "
+				      "and then run \"stonith_admin --confirm %s\"",
+				      host->name, why, host->name, host->name);
+	}
+	return 0;
 }

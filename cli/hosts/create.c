@@ -69,7 +69,9 @@ static int start(struct vrms_change *change)
 	int rc = vrms_change_ask_others(change, VRMS_REQUEST("start"));
 
 	VRMS_EACH (host, change->others) {
-		rc = rc < 0 ? rc : vrms_change_await_join(change, json_string_value(host));
+		if (rc == 0) {
+			rc = vrms_change_await_join(change, json_string_value(host));
+		}
 	}
 	return rc;
 }
@@ -150,12 +152,13 @@ static int find_this_host(struct vrms_task *task, const json_t *nodes)
 	const json_t *own = vrms_ring_conf_find_local(nodes, vrms_host_name());
 
 	task->here = own == NULL ? NULL : vrms_task_text(task, "%s", vrms_field_text(own, "name"));
-	return own != NULL
-		   ? 0
-		   : vrms_error_set(task->error, -EINVAL,
-				    "this is %s: run the command on one of the new cluster's "
-				    "hosts, and give them by their host names",
-				    vrms_host_name());
+	if (own == NULL) {
+		return vrms_error_set(task->error, -EINVAL,
+				      "this is %s: run the command on one of the new cluster's "
+				      "hosts, and give them by their host names",
+				      vrms_host_name());
+	}
+	return 0;
 }
 
 static int make_conf(struct vrms_change *change)
@@ -171,7 +174,10 @@ static int make_conf(struct vrms_change *change)
 	}
 	int rc = find_this_host(task, nodes);
 
-	rc = rc < 0 ? rc : add_link(change, nodes, 0);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = add_link(change, nodes, 0);
 	if (rc == 0 && settings->links[1] != NULL) {
 		rc = add_link(change, nodes, 1);
 	}
@@ -311,19 +317,25 @@ static int plan(struct vrms_change *change)
 {
 	int rc = check_arguments(change);
 
-	rc = rc < 0 ? rc : make_conf(change);
-	if (rc == 0 && geteuid() != 0) {
+	if (rc < 0) {
+		return rc;
+	}
+	rc = make_conf(change);
+	if (rc < 0) {
+		return rc;
+	}
+	if (geteuid() != 0) {
 		return vrms_error_set(change->task->error, -EPERM,
 				      "only root can create a cluster");
 	}
 	VRMS_EACH (node, json_object_get(change->conf, "nodes")) {
-		rc = rc < 0 ? rc : check_host(change, node);
+		rc = check_host(change, node);
+		if (rc < 0) {
+			return rc;
+		}
 	}
-	rc = rc < 0 ? rc : vrms_migration_check_cluster(change);
-	if (rc == 0) {
-		plan_steps(change);
-	}
-	return rc;
+	plan_steps(change);
+	return vrms_migration_check_cluster(change);
 }
 
 static int run(struct vrms_task *task)

@@ -212,12 +212,13 @@ static int ask_agent(struct vrms_change *change, const struct device *device, co
 		return vrms_error_set(task->error, -EIO, "%s: %s: %s", device->id, kind->agent,
 				      vrms_child_last_line(result.errors));
 	}
-	return !vrms_cib_hosts_is_in_ring(task->cib, vrms_cib_find_node(task->cib, device->host))
-		   ? 0
-		   : vrms_error_set(task->error, -EIO,
-				    "the device reports \"off\" while %s runs, so it controls "
-				    "another machine",
-				    device->host);
+	if (vrms_cib_hosts_is_in_ring(task->cib, vrms_cib_find_node(task->cib, device->host))) {
+		return vrms_error_set(task->error, -EIO,
+				      "the device reports \"off\" while %s runs, so it controls "
+				      "another machine",
+				      device->host);
+	}
+	return 0;
 }
 
 /* A wrong password must not replace one that works, so it is tried from a file of its own. */
@@ -322,10 +323,11 @@ static int describe_host(struct vrms_change *change, const char *address, const 
 		device->plug = settings->domain ?: device->host;
 		json_object_set_new(device->params, "pcmk_host_map",
 				    vrms_json_message("%s:%s", device->host, device->plug));
-		return strpbrk(device->plug, " ;,") == NULL
-			   ? 0
-			   : vrms_error_set(task->error, -EINVAL,
-					    "give the domain '%s' by its UUID", device->plug);
+		if (strpbrk(device->plug, " ;,") != NULL) {
+			return vrms_error_set(task->error, -EINVAL,
+					      "give the domain '%s' by its UUID", device->plug);
+		}
+		return 0;
 	}
 	json_object_set_new(device->params, "username", vrms_json_message("%s", settings->user));
 	vrms_field_set_text(device->params, "pcmk_host_list", device->host);
@@ -375,16 +377,28 @@ static int describe_power(struct vrms_change *change, const struct settings *set
 
 	if (rc == 0 && has_login) {
 		rc = find_controllers(task, settings->address, hosts, &addresses);
-		rc = rc < 0 ? rc : make_script(task, settings->password_file, &script);
+		if (rc < 0) {
+			return rc;
+		}
+		rc = make_script(task, settings->password_file, &script);
+	}
+	if (rc < 0) {
+		return rc;
 	}
 	VRMS_EACH (host, hosts) {
 		const char *address =
 		    json_string_value(json_array_get(addresses, host_at)) ?: settings->address;
 
-		rc = rc < 0 ? rc : vrms_change_name_host(change, json_string_value(host));
-		rc = rc < 0 ? rc : describe_host(change, address, script);
+		rc = vrms_change_name_host(change, json_string_value(host));
+		if (rc < 0) {
+			return rc;
+		}
+		rc = describe_host(change, address, script);
+		if (rc < 0) {
+			return rc;
+		}
 	}
-	return rc;
+	return 0;
 }
 
 static int describe_san(struct vrms_change *change, const struct settings *settings)

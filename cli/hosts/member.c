@@ -60,7 +60,10 @@ int vrms_member_add_file(json_t *files, const char *path, const char *as, struct
 	size_t size;
 
 	if (stat(path, &status) < 0) {
-		return errno == ENOENT ? 0 : vrms_error_errno(error, -errno, "%s", path);
+		if (errno == ENOENT) {
+			return 0;
+		}
+		return vrms_error_errno(error, -errno, "%s", path);
 	}
 	int rc = vrms_file_read(path, FILE_BYTES_MAX, &content, &size, error);
 
@@ -87,9 +90,10 @@ static int write_file(const json_t *file, struct vrms_error *error)
 		}
 		rc = vrms_file_write(aside, old, old_size, 0600, error);
 	}
-	return rc < 0 ? rc
-		      : vrms_file_write(path, content, size, vrms_field_int(file, "mode") & 0777,
-					error);
+	if (rc < 0) {
+		return rc;
+	}
+	return vrms_file_write(path, content, size, vrms_field_int(file, "mode") & 0777, error);
 }
 
 static int set_group(const json_t *file, struct vrms_error *error)
@@ -105,17 +109,19 @@ static int set_group(const json_t *file, struct vrms_error *error)
 		    "%s needs the group %s and its user, which Pacemaker's package makes", path,
 		    vrms_field_text(file, "group"));
 	}
-	return chown(path, owner->pw_uid, group->gr_gid) < 0 ||
-		       chmod(path, vrms_field_int(file, "mode") & 0777) < 0
-		   ? vrms_error_errno(error, -errno, "%s", path)
-		   : 0;
+	if (chown(path, owner->pw_uid, group->gr_gid) < 0 ||
+	    chmod(path, vrms_field_int(file, "mode") & 0777) < 0) {
+		return vrms_error_errno(error, -errno, "%s", path);
+	}
+	return 0;
 }
 
 static int set_aside(const char *path, struct vrms_error *error)
 {
-	return access(path, F_OK) < 0
-		   ? 0
-		   : vrms_file_rename(path, vrms_format("%s" ASIDE, path).text, error);
+	if (access(path, F_OK) < 0) {
+		return 0;
+	}
+	return vrms_file_rename(path, vrms_format("%s" ASIDE, path).text, error);
 }
 
 static int remove_matches(const char *pattern, struct vrms_error *error)
@@ -230,11 +236,13 @@ static int look_at_remote_role(json_t *answer, struct vrms_error *error)
 	json_auto_t *files = json_array();
 	int rc = vrms_member_add_file(files, VRMS_REMOTE_KEY, VRMS_REMOTE_KEY, error);
 
+	if (rc < 0) {
+		return rc;
+	}
 	json_object_set(answer, "remote_key", json_object_get(json_array_get(files, 0), "hex"));
 	json_array_clear(files);
-	rc = rc < 0 ? rc
-		    : vrms_member_add_file(files, VRMS_REMOTE_RELAY_KEY_PATH,
-					   VRMS_REMOTE_RELAY_KEY_PATH, error);
+	rc = vrms_member_add_file(files, VRMS_REMOTE_RELAY_KEY_PATH, VRMS_REMOTE_RELAY_KEY_PATH,
+				  error);
 	json_object_update_new(answer, json_pack("{sbsbsO*ss*ss*}", "has_remoted",
 						 vrms_services_has_remoted(), "is_connected",
 						 has_remote_connection("/proc/net/tcp") ||
@@ -327,25 +335,32 @@ static bool has_migration_host(void)
 static int reach_libvirt(const json_t *request, json_t *answer, struct vrms_error *error)
 {
 	json_t *reached = vrms_field_need(answer, "reached", json_object);
-	int rc = 0;
 
 	json_object_set_new(answer, "has_migration_host", json_boolean(has_migration_host()));
 	VRMS_EACH_MEMBER (uri, host, json_object_get(request, "uris")) {
-		rc = rc < 0 ? rc : reach(uri, json_string_value(host) ?: "", reached, error);
+		int rc = reach(uri, json_string_value(host) ?: "", reached, error);
+
+		if (rc < 0) {
+			return rc;
+		}
 	}
-	return rc;
+	return 0;
 }
 
 static int write_files(const json_t *request, json_t *answer, struct vrms_error *error)
 {
-	int rc = 0;
-
 	(void)answer;
 	VRMS_EACH (file, json_object_get(request, "files")) {
-		rc = rc < 0 ? rc : write_file(file, error);
-		rc = rc < 0 || !vrms_field_has(file, "group") ? rc : set_group(file, error);
+		int rc = write_file(file, error);
+
+		if (rc == 0 && vrms_field_has(file, "group")) {
+			rc = set_group(file, error);
+		}
+		if (rc < 0) {
+			return rc;
+		}
 	}
-	return rc;
+	return 0;
 }
 
 /* A saved CIB with a higher epoch would replace the cluster's.  Without cib.xml, Pacemaker falls
@@ -376,10 +391,21 @@ static int leave(const json_t *request, json_t *answer, struct vrms_error *error
 		return rc;
 	}
 	rc = set_aside(VRMS_MEMBER_RING_KEY, error);
-	rc = rc < 0 ? rc : set_aside(VRMS_REMOTE_KEY, error);
-	rc = rc < 0 ? rc : set_aside(VRMS_REMOTE_RELAY_KEY_PATH, error);
-	rc = rc < 0 || !vrms_remote_is_this_host() ? rc : set_aside(VRMS_SETTINGS_PATH, error);
-	rc = rc < 0 ? rc : remove_matches(VRMS_REMOTE_IDENTITY_PATH, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = set_aside(VRMS_REMOTE_KEY, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = set_aside(VRMS_REMOTE_RELAY_KEY_PATH, error);
+	if (rc == 0 && vrms_remote_is_this_host()) {
+		rc = set_aside(VRMS_SETTINGS_PATH, error);
+	}
+	if (rc < 0) {
+		return rc;
+	}
+	rc = remove_matches(VRMS_REMOTE_IDENTITY_PATH, error);
 	return rc < 0 ? rc : set_aside(VRMS_COROSYNC_FILE, error);
 }
 
@@ -406,9 +432,10 @@ static int run_vrms(const char *const *argv, struct vrms_error *error)
 	if (rc < 0) {
 		return rc;
 	}
-	return result.exit_code == VRMS_EXIT_OK || result.exit_code == VRMS_EXIT_NOT_SO
-		   ? result.exit_code
-		   : vrms_error_set(error, -EIO, "%s", vrms_child_last_line(result.errors));
+	if (result.exit_code != VRMS_EXIT_OK && result.exit_code != VRMS_EXIT_NOT_SO) {
+		return vrms_error_set(error, -EIO, "%s", vrms_child_last_line(result.errors));
+	}
+	return result.exit_code;
 }
 
 int vrms_member_run_vrms(const char *const *argv, struct vrms_error *error)

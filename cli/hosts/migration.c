@@ -158,7 +158,10 @@ static int add_vm_paths(struct vrms_change *change, json_t *paths, const struct 
 		}
 		remotes += is_remote;
 		rc = add_vm_path(task, paths, vm, other->name, change->host);
-		rc = rc < 0 ? rc : add_vm_path(task, paths, vm, change->host, other->name);
+		if (rc < 0) {
+			return rc;
+		}
+		rc = add_vm_path(task, paths, vm, change->host, other->name);
 	}
 	return rc;
 }

@@ -60,11 +60,12 @@ static int check_quorum_stays(struct vrms_change *change)
 				      "give sbd a disk first",
 				      change->host);
 	}
-	return !vrms_cib_hosts_is_in_ring(cib, node) || vrms_votes_outlast(votes, cib, &node, 1)
-		   ? 0
-		   : vrms_error_set(change->task->error, -EBUSY,
-				    "the other hosts would lose their quorum when %s stops",
-				    change->host);
+	if (vrms_cib_hosts_is_in_ring(cib, node) && !vrms_votes_outlast(votes, cib, &node, 1)) {
+		return vrms_error_set(change->task->error, -EBUSY,
+				      "the other hosts would lose their quorum when %s stops",
+				      change->host);
+	}
+	return 0;
 }
 
 /* ---- the steps */
@@ -89,7 +90,10 @@ static int check_may_leave(struct vrms_change *change)
 				      find_vm(change), change->host, change->host);
 	}
 	rc = vrms_change_look(change, change->host, VRMS_REQUEST("look"), &look);
-	rc = rc < 0 ? rc : vrms_change_check_domains(change, look);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_change_check_domains(change, look);
 	return rc < 0 || change->is_remote ? rc : check_quorum_stays(change);
 }
 
@@ -101,9 +105,10 @@ static int check_down(struct vrms_change *change)
 		return vrms_error_set(task->error, -EBUSY, "%s is still %s", change->host,
 				      change->is_remote ? "connected" : "a member of the ring");
 	}
-	return node_of(change) < 0
-		   ? 0
-		   : vrms_cib_hosts_check_down(task->cib, node_of(change), task->error);
+	if (node_of(change) < 0) {
+		return 0;
+	}
+	return vrms_cib_hosts_check_down(task->cib, node_of(change), task->error);
 }
 
 static int await_down(struct vrms_change *change)
@@ -117,7 +122,10 @@ static int await_down(struct vrms_change *change)
 		if (rc < 0 || check_down(change) == 0) {
 			break;
 		}
-		rc = vrms_deadline_has_passed(&deadline) ? -EBUSY : vrms_task_sleep(task, POLL_MS);
+		if (vrms_deadline_has_passed(&deadline)) {
+			return -EBUSY;
+		}
+		rc = vrms_task_sleep(task, POLL_MS);
 	}
 	return rc;
 }
@@ -126,7 +134,10 @@ static int leave(struct vrms_change *change)
 {
 	int rc = check_may_leave(change);
 
-	rc = rc < 0 ? rc : vrms_member_ask(change->task, change->host, VRMS_REQUEST("leave"), NULL);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_member_ask(change->task, change->host, VRMS_REQUEST("leave"), NULL);
 	return rc < 0 ? rc : await_down(change);
 }
 
@@ -138,7 +149,10 @@ static int disconnect(struct vrms_change *change)
 	if (rc == 0 && vrms_cib_hosts_is_in_ring(change->task->cib, node_of(change))) {
 		rc = check_may_leave(change);
 	}
-	rc = rc < 0 ? rc : vrms_change_commit(change, vrms_cib_remote_disconnect);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_change_commit(change, vrms_cib_remote_disconnect);
 	return rc < 0 ? rc : await_down(change);
 }
 
@@ -228,9 +242,11 @@ static int forget_node(struct vrms_change *change)
 {
 	int rc = change->is_remote ? forget_connection(change) : 0;
 
-	return rc < 0 ? rc
-		      : vrms_task_call(change->task,
-				       VRMS_ARGV("crm_node", "--force", "--remove", change->host));
+	if (rc < 0) {
+		return rc;
+	}
+	return vrms_task_call(change->task,
+			      VRMS_ARGV("crm_node", "--force", "--remove", change->host));
 }
 
 /* ---- the plan */
@@ -249,9 +265,11 @@ static int check_stays_out(struct vrms_change *change, const json_t *entry)
 	} else if (entry != NULL && vrms_ring_conf_starts_alone(change->conf, entry)) {
 		why = "without wait_for_all it could get quorum alone if it booted again";
 	}
-	return why == NULL ? 0
-			   : vrms_error_set(change->task->error, -EBUSY,
-					    "ssh does not reach %s, and %s", change->host, why);
+	if (why != NULL) {
+		return vrms_error_set(change->task->error, -EBUSY, "ssh does not reach %s, and %s",
+				      change->host, why);
+	}
+	return 0;
 }
 
 /* The keys of fence_scsi are made from the position in the node list (fence_scsi(8), key_value). */
@@ -309,15 +327,20 @@ static int plan_stop(struct vrms_change *change, const json_t *entry)
 	    node_of(change) >= 0 && vrms_cib_node(task->cib, node_of(change))->is_online;
 	bool is_in_ring = vrms_cib_hosts_is_in_ring(task->cib, node_of(change));
 	json_t *look = NULL;
-	int rc = is_online || node_of(change) < 0
-		     ? 0
-		     : vrms_cib_hosts_check_down(task->cib, node_of(change), task->error);
 
-	if (rc < 0 || (entry == NULL && !is_in_ring)) {
-		return rc < 0 ? rc : check_stays_out(change, entry);
+	if (!is_online && node_of(change) >= 0 &&
+	    vrms_cib_hosts_check_down(task->cib, node_of(change), task->error) < 0) {
+		return -EBUSY;
 	}
-	rc = check_quorum_stays(change);
-	rc = rc < 0 ? rc : vrms_change_look(change, change->host, VRMS_REQUEST("look"), &look);
+	if (entry == NULL && !is_in_ring) {
+		return check_stays_out(change, entry);
+	}
+	int rc = check_quorum_stays(change);
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_change_look(change, change->host, VRMS_REQUEST("look"), &look);
 	if (rc < 0) {
 		return rc == -EHOSTUNREACH && !is_in_ring ? check_stays_out(change, entry) : rc;
 	}
@@ -340,9 +363,12 @@ static int plan_remote_stop(struct vrms_change *change)
 	struct vrms_task *task = change->task;
 	bool is_online = vrms_cib_hosts_is_in_ring(task->cib, node_of(change));
 	json_t *look = NULL;
-	int rc = is_online ? 0 : check_down(change);
 
-	rc = rc < 0 ? rc : vrms_change_look(change, change->host, VRMS_REQUEST("look"), &look);
+	if (!is_online && check_down(change) < 0) {
+		return -EBUSY;
+	}
+	int rc = vrms_change_look(change, change->host, VRMS_REQUEST("look"), &look);
+
 	if (rc < 0 && (rc != -EHOSTUNREACH || is_online)) {
 		return rc;
 	}
@@ -448,7 +474,9 @@ int vrms_node_remove_plan(struct vrms_change *change)
 		return rc;
 	}
 	rc = change->is_remote ? plan_remote_stop(change) : plan_stop(change, entry);
-	rc = rc < 0 || change->is_remote ? rc : plan_ring(change, entry);
+	if (rc == 0 && !change->is_remote) {
+		rc = plan_ring(change, entry);
+	}
 	if (rc < 0) {
 		return rc;
 	}

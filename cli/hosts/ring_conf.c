@@ -196,11 +196,13 @@ int vrms_ring_conf_check(const char *text, struct vrms_error *error)
 		   expected - device < 2) {
 		why = "expected_votes would be too low for the votes of the quorum device";
 	}
-	return why == NULL ? 0
-			   : vrms_error_set(error, -EINVAL,
-					    "Corosync would not start with the new corosync.conf, "
-					    "because %s: change that on all hosts first",
-					    why);
+	if (why != NULL) {
+		return vrms_error_set(error, -EINVAL,
+				      "Corosync would not start with the new corosync.conf, "
+				      "because %s: change that on all hosts first",
+				      why);
+	}
+	return 0;
 }
 
 /* ---- edits, which replace a line by any number of lines and so keep all indexes valid */

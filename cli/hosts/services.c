@@ -90,7 +90,10 @@ static int start_daemon(const char *const *argv, struct vrms_error *error)
 					     .is_detached = true};
 	int rc = vrms_child_start(&spec, NULL);
 
-	return rc < 0 ? vrms_error_errno(error, rc, "%s", argv[0]) : 0;
+	if (rc < 0) {
+		return vrms_error_errno(error, rc, "%s", argv[0]);
+	}
+	return 0;
 }
 
 /* vrmsd reports that it is ready, as it does to systemd (sd_notify(3)), when this host has the VMs'
@@ -126,9 +129,10 @@ int vrms_services_start(bool with_vrmsd, struct vrms_error *error)
 	if (rc == 0 && with_vrmsd && find_daemon("vrmsd") == 0) {
 		rc = start_vrmsd(error);
 	}
-	return rc < 0 || find_daemon("pacemakerd") != 0
-		   ? rc
-		   : start_daemon(VRMS_ARGV("pacemakerd", "-f"), error);
+	if (rc < 0 || find_daemon("pacemakerd") != 0) {
+		return rc;
+	}
+	return start_daemon(VRMS_ARGV("pacemakerd", "-f"), error);
 }
 
 int vrms_services_start_remote(bool with_vrmsd, bool restarts_vrmsd, struct vrms_error *error)
@@ -142,9 +146,10 @@ int vrms_services_start_remote(bool with_vrmsd, bool restarts_vrmsd, struct vrms
 	if (rc == 0 && with_vrmsd && find_daemon("vrmsd") == 0) {
 		rc = start_vrmsd(error);
 	}
-	return rc < 0 || vrms_services_runs_remote()
-		   ? rc
-		   : start_daemon(VRMS_ARGV("pacemaker-remoted"), error);
+	if (rc < 0 || vrms_services_runs_remote()) {
+		return rc;
+	}
+	return start_daemon(VRMS_ARGV("pacemaker-remoted"), error);
 }
 
 bool vrms_services_has_remoted(void)

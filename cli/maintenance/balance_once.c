@@ -170,7 +170,10 @@ static int check_quiet(const struct vrms_planning *planning, struct vrms_error *
 	int rc = vrms_controller_is_idle(planning->facts.controller, VRMS_CONTROLLER_ASK_MS,
 					 &is_idle, error);
 
-	return rc < 0 || is_idle ? rc : vrms_error_set(error, -EBUSY, "Pacemaker is busy");
+	if (rc < 0 || is_idle) {
+		return rc;
+	}
+	return vrms_error_set(error, -EBUSY, "Pacemaker is busy");
 }
 
 /* ---- the move */
@@ -237,9 +240,10 @@ static int plan_move(struct vrms_planning *planning, const struct vrms_planning_
 				      "Pacemaker would restart %s if its migration to %s failed",
 				      options->names[0], options->names[2]);
 	}
-	return vrms_balancer_move(planning->planner, vm, to, planning->outcome)
-		   ? 0
-		   : vrms_error_set(error, -EBUSY, "the cluster has changed since the decision");
+	if (!vrms_balancer_move(planning->planner, vm, to, planning->outcome)) {
+		return vrms_error_set(error, -EBUSY, "the cluster has changed since the decision");
+	}
+	return 0;
 }
 
 /* Simulates the move with Pacemaker's scheduler.  Returns -EAGAIN if the VM would not stay on the

@@ -32,7 +32,10 @@ static int reboot_if_empty(const char *host, int64_t away_s, struct vrms_error *
 	}
 	vrms_probes_run(&(struct vrms_probe){"libvirt", vrms_probe_domains}, 1, call, facts);
 	rc = vrms_restart_check_domains(facts, true, why);
-	rc = rc < 0 ? rc : vrms_remote_host_disconnect(cib, node, away_s, why);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_remote_host_disconnect(cib, node, away_s, why);
 	if (rc < 0) {
 		return rc;
 	}

@@ -368,10 +368,10 @@ static int check_fenceable(struct vrms_task *task, const char *text)
 					     .timeout_ms = MONITOR_MS};
 
 	rc = vrms_child_run(&spec, &result, task->error);
-	return rc < 0 || result.exit_code == 0
-		   ? rc
-		   : vrms_error_set(task->error, -ENOTSUP, "%s",
-				    vrms_child_last_line(result.errors));
+	if (rc < 0 || result.exit_code == 0) {
+		return rc;
+	}
+	return vrms_error_set(task->error, -ENOTSUP, "%s", vrms_child_last_line(result.errors));
 }
 
 static int check_change(struct vrms_task *task, const struct change *change)
@@ -460,10 +460,11 @@ static int read_arguments(struct vrms_task *task, json_t *luns)
 	}
 	int rc = vrms_task_refresh(task);
 
-	return rc < 0 || json_object_size(find_lists(task, FENCE_AGENT)) > 0
-		   ? rc
-		   : vrms_error_set(task->error, -ENOENT,
-				    "the cluster has no fence device of the type " FENCE_AGENT);
+	if (rc < 0 || json_object_size(find_lists(task, FENCE_AGENT)) > 0) {
+		return rc;
+	}
+	return vrms_error_set(task->error, -ENOENT,
+			      "the cluster has no fence device of the type " FENCE_AGENT);
 }
 
 static int work_add(struct vrms_task *task)

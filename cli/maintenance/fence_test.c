@@ -163,7 +163,10 @@ static int prove(struct vrms_restart *restart, struct vrms_error *error)
 		rc = vrms_remote_host_disconnect(restart->cib, restart->node,
 						 restart->task->options.timeout_ms / 1000, error);
 	}
-	rc = rc < 0 ? rc : fence(restart, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = fence(restart, error);
 	if (rc != 0) {
 		return rc;
 	}

@@ -35,10 +35,11 @@ int64_t vrms_restart_boot_id(const char *host, struct vrms_error *error)
 {
 	json_auto_t *pulse = NULL;
 
-	return vrms_gather_one(&(struct vrms_question){"pulse", NULL, PULSE_MS, host}, &pulse,
-			       error) < 0
-		   ? 0
-		   : vrms_field_int(pulse, "boot");
+	if (vrms_gather_one(&(struct vrms_question){"pulse", NULL, PULSE_MS, host}, &pulse, error) <
+	    0) {
+		return 0;
+	}
+	return vrms_field_int(pulse, "boot");
 }
 
 /* Checks that the other hosts keep their quorum, without relying on a tie breaker.
@@ -81,9 +82,10 @@ static int check_votes(const struct vrms_cib *cib, int node, struct vrms_error *
 	}
 	json_auto_t *votes = vrms_votes_count(cib);
 
-	return vrms_votes_outlast(votes, cib, &node, 1)
-		   ? 0
-		   : vrms_error_set(error, -EPERM, "the other ring hosts would have no quorum");
+	if (!vrms_votes_outlast(votes, cib, &node, 1)) {
+		return vrms_error_set(error, -EPERM, "the other ring hosts would have no quorum");
+	}
+	return 0;
 }
 
 int vrms_restart_check_domains(const json_t *facts, bool of_cluster, struct vrms_error *error)
@@ -135,12 +137,17 @@ static int find_obstacle(const struct vrms_restart *restart, const struct vrms_c
 	int node = vrms_cib_find_node(cib, restart->host);
 	const struct vrms_cib_node *of = node >= 0 ? vrms_cib_node(cib, node) : NULL;
 	json_auto_t *facts = NULL;
-	int rc = of == NULL || !of->is_online
-		     ? vrms_error_set(error, -EHOSTDOWN, "the host is offline")
-		 : of->is_maintenance ? vrms_error_set(error, -EPERM, "the host is in maintenance")
-		 : restart->is_drained && !of->is_standby
-		     ? vrms_error_set(error, -EPERM, "somebody has ended its standby")
-		     : check_votes(cib, node, error);
+
+	if (of == NULL || !of->is_online) {
+		return vrms_error_set(error, -EHOSTDOWN, "the host is offline");
+	}
+	if (of->is_maintenance) {
+		return vrms_error_set(error, -EPERM, "the host is in maintenance");
+	}
+	if (restart->is_drained && !of->is_standby) {
+		return vrms_error_set(error, -EPERM, "somebody has ended its standby");
+	}
+	int rc = check_votes(cib, node, error);
 
 	if (rc < 0) {
 		return rc;
@@ -168,9 +175,11 @@ static int check_dispensable(const struct vrms_restart *restart, const struct vr
 {
 	int rc = find_obstacle(restart, cib, error);
 
-	return rc < 0 ? vrms_error_wrap(error, rc, "%s cannot be spared",
-					vrms_printable(restart->host).text)
-		      : 0;
+	if (rc < 0) {
+		return vrms_error_wrap(error, rc, "%s cannot be spared",
+				       vrms_printable(restart->host).text);
+	}
+	return 0;
 }
 
 static int find_host(struct vrms_restart *restart, struct vrms_error *error)

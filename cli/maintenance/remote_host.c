@@ -102,11 +102,12 @@ int vrms_remote_host_reconnect(const struct vrms_cib *cib, int node, struct vrms
 	    !vrms_remote_host_listens(connection.address, connection.port)) {
 		return 0;
 	}
-	int rc = !is_delayed
-		     ? 0
-		     : VRMS_CHILD_CHECK(CALL_MS, error, "crm_resource", "--cleanup", "--resource",
-					vrms_cib_resource(cib, host->resource)->id);
+	int rc = 0;
 
+	if (is_delayed) {
+		rc = VRMS_CHILD_CHECK(CALL_MS, error, "crm_resource", "--cleanup", "--resource",
+				      vrms_cib_resource(cib, host->resource)->id);
+	}
 	if (rc < 0 || end == NULL) {
 		return rc;
 	}

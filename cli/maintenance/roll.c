@@ -197,7 +197,9 @@ static int add_unnamed_hosts(struct roll *roll, struct vrms_error *error)
 		} else if (!roll->options->all) {
 			continue;
 		}
-		rc = rc < 0 ? rc : add_host(roll, node->name, error);
+		if (rc == 0) {
+			rc = add_host(roll, node->name, error);
+		}
 	}
 	return rc;
 }
@@ -235,11 +237,12 @@ static int check_vms(const struct roll *roll, struct vrms_error *error)
 	VRMS_EACH (problem, problems) {
 		VRMS_SAY(roll->task, "%s.", json_string_value(problem));
 	}
-	return rc < 0 || json_array_size(problems) == 0
-		   ? rc
-		   : vrms_error_set(error, -ECANCELED,
-				    "a roll stops no VM: stop these VMs yourself, or leave their "
-				    "hosts out");
+	if (rc < 0 || json_array_size(problems) == 0) {
+		return rc;
+	}
+	return vrms_error_set(error, -ECANCELED,
+			      "a roll stops no VM: stop these VMs yourself, or leave their "
+			      "hosts out");
 }
 
 static void print_turn(struct vrms_task *task, const struct vrms_roll_turn *turn, json_int_t number)
@@ -284,8 +287,10 @@ static int rehearse_turn(const struct roll *roll, const json_t *record,
 
 	vrms_dry_run_done(cluster);
 	rc = vrms_relocate_simulate(&back, turn.drain.cluster.cib, cluster, NULL, error);
-	return rc < 0 ? vrms_error_wrap(error, rc, "%s cannot be undrained", turn.host)
-		      : turn.risk.text[0] != '\0';
+	if (rc < 0) {
+		return vrms_error_wrap(error, rc, "%s cannot be undrained", turn.host);
+	}
+	return turn.risk.text[0] != '\0';
 }
 
 static int rehearse(const struct roll *roll, struct vrms_error *error)
@@ -307,11 +312,12 @@ static int rehearse(const struct roll *roll, struct vrms_error *error)
 		}
 		has_risk = has_risk || rc == 1;
 	}
-	return has_risk && !roll->options->accept_risk
-		   ? vrms_error_set(error, -ECANCELED,
-				    "the cluster cannot tolerate the loss of another host during "
-				    "this roll; --accept-risk begins it all the same")
-		   : 0;
+	if (has_risk && !roll->options->accept_risk) {
+		return vrms_error_set(error, -ECANCELED,
+				      "the cluster cannot tolerate the loss of another host during "
+				      "this roll; --accept-risk begins it all the same");
+	}
+	return 0;
 }
 
 static int set_running(struct roll *roll, json_t *changes, struct vrms_error *error)
@@ -337,9 +343,18 @@ static int launch(struct roll *roll, struct vrms_error *error)
 	    isatty(STDIN_FILENO) ? vrms_task_ask(roll->task, "Reboot these hosts in turn?") : 0;
 
 	json_object_set(order, "command", roll->command);
-	rc = rc < 0 ? rc : vrms_roll_change(&roll->record, json_incref(roll->wanted), error);
-	rc = rc < 0 ? rc : ask_hosts(roll, order, error);
-	rc = rc < 0 ? rc : check_orders(roll, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_roll_change(&roll->record, json_incref(roll->wanted), error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = ask_hosts(roll, order, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = check_orders(roll, error);
 	return rc < 0 ? rc : set_running(roll, json_object(), error);
 }
 
@@ -378,8 +393,14 @@ static int begin(struct roll *roll, char *const *words, struct vrms_error *error
 		      (json_int_t)(options->common.timeout_ms / 1000 ?: TIMEOUT_S));
 	int rc = read_healthy_status(roll, error);
 
-	rc = rc < 0 ? rc : ask_hosts(roll, NULL, error);
-	rc = rc < 0 ? rc : read_arguments(roll, words, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = ask_hosts(roll, NULL, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = read_arguments(roll, words, error);
 	if (rc < 0) {
 		return rc;
 	}
@@ -388,7 +409,10 @@ static int begin(struct roll *roll, char *const *words, struct vrms_error *error
 		return VRMS_EXIT_OK;
 	}
 	rc = check_vms(roll, error);
-	rc = rc < 0 ? rc : rehearse(roll, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = rehearse(roll, error);
 	return rc < 0 || options->common.dry_run ? rc : launch(roll, error);
 }
 
@@ -408,11 +432,17 @@ static int resume(struct roll *roll, struct vrms_error *error)
 	}
 	int rc = ask_hosts(roll, NULL, error);
 
-	rc = rc < 0 ? rc : check_orders(roll, error);
-	int64_t boot = rc < 0 ? 0 : vrms_restart_boot_id(host, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = check_orders(roll, error);
+	if (rc < 0) {
+		return rc;
+	}
+	int64_t boot = vrms_restart_boot_id(host, error);
 
 	if (boot == 0) {
-		return rc < 0 ? rc : -EIO;
+		return -EIO;
 	}
 	json_t *changes =
 	    json_pack("{s:I}", "attempt", vrms_field_int(roll->record, "attempt") + 1);

@@ -201,7 +201,10 @@ int vrms_roll_command_start(json_int_t attempt, struct vrms_error *error)
 					     .is_detached = true};
 	int rc = vrms_child_start(&spec, NULL);
 
-	return rc < 0 ? vrms_error_errno(error, rc, "%s", spec.argv[0]) : 0;
+	if (rc < 0) {
+		return vrms_error_errno(error, rc, "%s", spec.argv[0]);
+	}
+	return 0;
 }
 
 /* Returns the exit status.  The command has no time limit, because an upgrade that is killed
@@ -229,8 +232,11 @@ int vrms_command_roll_command(const struct vrms_call *call, struct vrms_error *e
 {
 	int64_t attempt = 0;
 	int rc = vrms_int_parse(call->argv[0], 0, INT64_MAX, &attempt, error);
-	int lock VRMS_CLEANUP(vrms_closep) =
-	    rc < 0 ? rc : vrms_roll_lock("roll-command", true, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	int lock VRMS_CLEANUP(vrms_closep) = vrms_roll_lock("roll-command", true, error);
 	json_auto_t *order = vrms_roll_order_read();
 
 	if (lock < 0 || read_result(order, attempt, NULL) != VRMS_ROLL_COMMAND_DUE) {
@@ -240,7 +246,10 @@ int vrms_command_roll_command(const struct vrms_call *call, struct vrms_error *e
 					(json_int_t)attempt);
 
 	rc = store(RESULT_PATH, result, error);
-	rc = rc < 0 ? rc : vrms_file_mkdir_all(VRMS_LOGDIR, 0755, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_file_mkdir_all(VRMS_LOGDIR, 0755, error);
 	if (rc < 0) {
 		return rc;
 	}

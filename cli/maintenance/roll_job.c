@@ -130,7 +130,10 @@ static int check_idle(const struct job *job, struct vrms_error *why)
 	    vrms_controller_is_idle(vrms_cib_node(job->cib, vrms_cib_controller(job->cib))->name,
 				    10 * VRMS_CONTROLLER_ASK_MS, &is_idle, why);
 
-	return rc < 0 || is_idle ? rc : vrms_error_set(why, -EINPROGRESS, "Pacemaker is busy");
+	if (rc < 0 || is_idle) {
+		return rc;
+	}
+	return vrms_error_set(why, -EINPROGRESS, "Pacemaker is busy");
 }
 
 /* Returns a negative errno if the action has to wait.  It leaves the drain's plan in the turn. */
@@ -204,8 +207,10 @@ static int drain(struct job *job, struct vrms_error *error)
 	int rc =
 	    vrms_drain_carry_out(&job->turn.options, &job->turn.drain, go_on_draining, job, error);
 
-	return rc < 0 ? vrms_error_wrap(error, rc, "%s is not drained", job->view.host)
-		      : enter(job, "command", error);
+	if (rc < 0) {
+		return vrms_error_wrap(error, rc, "%s is not drained", job->view.host);
+	}
+	return enter(job, "command", error);
 }
 
 static int pass_on(struct job *job, struct vrms_error *error)
@@ -285,16 +290,18 @@ static int take_step(struct job *job, struct vrms_error *error)
 	}
 	if (step.action == VRMS_ROLL_DO_WAIT) {
 		/* Recording a reason makes Pacemaker busy, which must not replace that reason. */
-		return ready == -EINPROGRESS && job->view.last_obstacle[0] != '\0'
-			   ? 0
-			   : note_reason(job, step.reason, error);
+		if (ready == -EINPROGRESS && job->view.last_obstacle[0] != '\0') {
+			return 0;
+		}
+		return note_reason(job, step.reason, error);
 	}
 	int rc = act(job, step.action, error);
 
 	/* The next run tries again if another command was moving VMs or changing the record. */
-	return rc == 0 || rc == -EBUSY || rc == -EAGAIN || rc == -ESTALE
-		   ? 0
-		   : fail(job, error->text, error);
+	if (rc != 0 && rc != -EBUSY && rc != -EAGAIN && rc != -ESTALE) {
+		return fail(job, error->text, error);
+	}
+	return 0;
 }
 
 /* The ring watches the roll.  Remote hosts read vrmsd's copy of the CIB until their turn comes,

@@ -276,7 +276,10 @@ static int go_off(struct vrms_task *task, const json_t *record, const json_t *ho
 	VRMS_SAY(task, "The hosts are powering off.");
 	/* systemd would kill the detached process when upsmon, which called this command, ends. */
 	rc = vrms_replies_find(&answers, NULL)->is_direct ? vrms_site_join(task->error) : 0;
-	return rc < 0 ? rc : have_all ? VRMS_EXIT_OK : VRMS_EXIT_NOT_SO;
+	if (rc < 0) {
+		return rc;
+	}
+	return have_all ? VRMS_EXIT_OK : VRMS_EXIT_NOT_SO;
 }
 
 static int run_off(struct vrms_task *task)
@@ -352,10 +355,11 @@ static int end_standby(struct vrms_error *error)
 {
 	int rc = vrms_cibadmin_has(VRMS_SITE_CALL_MS, "%s", VRMS_CIB_SITE_XPATH);
 
-	if (rc <= 0) {
-		return rc == 0 || rc == -ENOTCONN
-			   ? 0
-			   : vrms_error_errno(error, rc, "Pacemaker does not answer");
+	if (rc == 0 || rc == -ENOTCONN) {
+		return 0;
+	}
+	if (rc < 0) {
+		return vrms_error_errno(error, rc, "Pacemaker does not answer");
 	}
 	rc = VRMS_CHILD_CHECK(VRMS_SITE_CALL_MS, error, VRMS_CIB_DELETE(VRMS_CIB_SITE_XPATH));
 	return rc < 0 ? rc : 1;
@@ -387,7 +391,10 @@ static int run_on(struct vrms_task *task)
 	struct vrms_replies after VRMS_CLEANUP(vrms_replies_done) = {0};
 	int status = VRMS_EXIT_OK, rc = ask_unless_late("state", &before, task->error);
 
-	rc = rc < 0 ? rc : check_own_pacemaker(&before, task->error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = check_own_pacemaker(&before, task->error);
 	if (rc < 0) {
 		return rc;
 	}

@@ -37,8 +37,10 @@ enum {
 
 static int remove_file(const char *path, struct vrms_error *error)
 {
-	return unlink(path) < 0 && errno != ENOENT ? vrms_error_errno(error, -errno, "%s", path)
-						   : 0;
+	if (unlink(path) < 0 && errno != ENOENT) {
+		return vrms_error_errno(error, -errno, "%s", path);
+	}
+	return 0;
 }
 
 static int set_mark(const char *path, struct vrms_error *error)
@@ -141,9 +143,10 @@ static int release(struct vrms_error *error)
 {
 	enum vrms_site_state state = vrms_site_state();
 
-	return state == VRMS_SITE_BOOTING || state == VRMS_SITE_WAITING
-		   ? remove_file(VRMS_SITE_RECORD, error)
-		   : 0;
+	if (state == VRMS_SITE_BOOTING || state == VRMS_SITE_WAITING) {
+		return remove_file(VRMS_SITE_RECORD, error);
+	}
+	return 0;
 }
 
 /* The detached process has to be gone before the standby ends, or it would set it again. */
@@ -390,7 +393,8 @@ int vrms_site_wait_for_hosts(struct vrms_error *error)
 	json_auto_t *fetched = vrms_site_state() == VRMS_SITE_ON ? fetch_record() : NULL;
 	int rc = fetched != NULL ? write_record(fetched, error) : 0;
 
-	return rc < 0 || vrms_site_state() == VRMS_SITE_ON
-		   ? rc
-		   : wait_and_release(fetched != NULL, error);
+	if (rc < 0 || vrms_site_state() == VRMS_SITE_ON) {
+		return rc;
+	}
+	return wait_and_release(fetched != NULL, error);
 }

@@ -282,6 +282,8 @@ int vrms_batch_follow(const struct vrms_batch *batch, int *ret_undone, struct vr
 	if (rc != 0 && rc != VRMS_TASK_NOT_SO) {
 		return rc;
 	}
-	return moves.lost == NULL ? 0
-				  : vrms_error_set(error, -EHOSTDOWN, "%s was lost", moves.lost);
+	if (moves.lost != NULL) {
+		return vrms_error_set(error, -EHOSTDOWN, "%s was lost", moves.lost);
+	}
+	return 0;
 }

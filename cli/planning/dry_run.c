@@ -60,7 +60,10 @@ int vrms_dry_run_query(const struct vrms_dry_run *cluster, char **ret_text,
 		    error, -EIO,
 		    "no live cluster here (%s); a state can be given with --state FILE", why.text);
 	}
-	return rc < 0 ? vrms_error_set(error, rc, "%s", why.text) : 0;
+	if (rc < 0) {
+		return vrms_error_set(error, rc, "%s", why.text);
+	}
+	return 0;
 }
 
 int vrms_dry_run_find_vm(const struct vrms_model *model, const char *id, const char *group)

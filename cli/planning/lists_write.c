@@ -175,5 +175,8 @@ int vrms_planning_refresh_lists(const struct vrms_planning_options *given, struc
 	int rc = vrms_cib_commit(&commit, error);
 
 	vrms_planning_close(&refresh.planning);
-	return rc < 0 ? vrms_error_wrap(error, rc, "fail-over lists") : 0;
+	if (rc < 0) {
+		return vrms_error_wrap(error, rc, "fail-over lists");
+	}
+	return 0;
 }

@@ -69,9 +69,11 @@ static int simulate_loss(struct vrms_planning *planning,
 	int rc =
 	    vrms_scheduler_prepare(has_lists ? planning->after : planning->cib, &prepared, error);
 
-	return rc < 0 ? rc
-		      : vrms_scheduler_settle(prepared, options->fail, options->fail_count,
-					      simulation, error);
+	if (rc < 0) {
+		return rc;
+	}
+	return vrms_scheduler_settle(prepared, options->fail, options->fail_count, simulation,
+				     error);
 }
 
 void vrms_proof_follow(struct vrms_planning *planning, const struct vrms_planning_options *options,
@@ -254,12 +256,15 @@ static int verify_lists(struct vrms_planning *planning, const struct vrms_planni
 			struct vrms_report *report, struct vrms_error *error)
 {
 	bool writes = options->apply || options->keep || options->write != NULL;
-	int rc =
-	    !writes && simulation_cost_ms(planning->model) > SHOW_ONLY_MS
-		? vrms_error_set(&planning->why, -ETIMEDOUT,
-				 "Pacemaker's scheduler: a cluster of this size takes it too long")
-		: vrms_lists_write(planning, writes ? error : &planning->why);
+	int rc;
 
+	if (!writes && simulation_cost_ms(planning->model) > SHOW_ONLY_MS) {
+		rc = vrms_error_set(
+		    &planning->why, -ETIMEDOUT,
+		    "Pacemaker's scheduler: a cluster of this size takes it too long");
+	} else {
+		rc = vrms_lists_write(planning, writes ? error : &planning->why);
+	}
 	if (rc < 0 && writes) {
 		return rc;
 	}

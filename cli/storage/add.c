@@ -106,10 +106,11 @@ static int fence_on(struct vrms_task *task, const json_t *all)
 {
 	int rc = vrms_fence_luns_add(task, all);
 
-	return rc != -ENOTSUP
-		   ? rc
-		   : vrms_task_confirm(task, "a fenced host could write to the group: %s",
-				       vrms_task_text(task, "%s", task->error->text));
+	if (rc != -ENOTSUP) {
+		return rc;
+	}
+	return vrms_task_confirm(task, "a fenced host could write to the group: %s",
+				 vrms_task_text(task, "%s", task->error->text));
 }
 
 /* The LUNs are fenced before a volume can lie on them, and only after they were found blank,
@@ -126,9 +127,11 @@ static int join(const struct vrms_writer *writer, const struct vrms_luns *luns, 
 		return rc;
 	}
 	rc = vrms_luns_store(writer->task, luns->group, all);
-	return rc < 0 ? rc
-		      : vrms_luns_run(writer, luns->group, words,
-				      vrms_luns_without(writer->task, all, luns->members));
+	if (rc < 0) {
+		return rc;
+	}
+	return vrms_luns_run(writer, luns->group, words,
+			     vrms_luns_without(writer->task, all, luns->members));
 }
 
 /* The label of a LUN that has joined the group cannot be removed.  So if LVM has failed after it

@@ -219,11 +219,16 @@ int vrms_luns_unlabel(const struct vrms_writer *writer, const char *path, struct
 	json_auto_t *alone = json_pack("[s]", path);
 	uint64_t range[] = {0, LABEL_BYTES};
 	int rc = vrms_lvm_run(alone, VRMS_ARGV("pvremove", path), writer->host_lock_fd, error);
-	int fd VRMS_CLEANUP(vrms_closep) = rc < 0 ? -1 : open(path, O_WRONLY | O_EXCL | O_CLOEXEC);
 
-	return rc < 0 || (fd >= 0 && ioctl(fd, BLKZEROOUT, range) == 0 && fsync(fd) == 0)
-		   ? rc
-		   : vrms_error_errno(error, -errno, "%s", path);
+	if (rc < 0) {
+		return rc;
+	}
+	int fd VRMS_CLEANUP(vrms_closep) = open(path, O_WRONLY | O_EXCL | O_CLOEXEC);
+
+	if (fd < 0 || ioctl(fd, BLKZEROOUT, range) < 0 || fsync(fd) < 0) {
+		return vrms_error_errno(error, -errno, "%s", path);
+	}
+	return 0;
 }
 
 /* 16 MiB of metadata have room for about 25,000 volumes. */
@@ -234,7 +239,9 @@ int vrms_luns_label(const struct vrms_writer *writer, const char *path, struct v
 	 * labelled. */
 	int rc = vrms_luns_check_blank(path, error);
 
-	return rc < 0 ? rc
-		      : vrms_lvm_run(alone, VRMS_ARGV("pvcreate", "--metadatasize=16m", path),
-				     writer->host_lock_fd, error);
+	if (rc < 0) {
+		return rc;
+	}
+	return vrms_lvm_run(alone, VRMS_ARGV("pvcreate", "--metadatasize=16m", path),
+			    writer->host_lock_fd, error);
 }

@@ -62,10 +62,12 @@ static int check_empty(struct vrms_task *task, const struct vrms_luns *luns, con
 			json_array_append(paths, json_object_get(row, "lv_path"));
 		}
 	}
-	return json_array_size(paths) == 0
-		   ? rc
-		   : vrms_error_set(task->error, -ENOTEMPTY, "volumes still lie on these LUNs: %s",
-				    (char *)vrms_task_adopt(task, vrms_lvm_join(paths, "", " ")));
+	if (json_array_size(paths) > 0) {
+		return vrms_error_set(task->error, -ENOTEMPTY,
+				      "volumes still lie on these LUNs: %s",
+				      (char *)vrms_task_adopt(task, vrms_lvm_join(paths, "", " ")));
+	}
+	return rc;
 }
 
 /* Checks that the LUNs that this host misses are exactly the named ones, and that no other host
@@ -120,9 +122,11 @@ static int drop_lost(const struct vrms_writer *writer, const struct vrms_luns *l
 		return rc;
 	}
 	rc = vrms_luns_run(writer, luns->group, VRMS_ARGV("lvremove", "--yes"), doomed);
-	return rc < 0 ? rc
-		      : vrms_writer_run(writer, luns->group,
-					VRMS_ARGV("vgreduce", "--removemissing", luns->group));
+	if (rc < 0) {
+		return rc;
+	}
+	return vrms_writer_run(writer, luns->group,
+			       VRMS_ARGV("vgreduce", "--removemissing", luns->group));
 }
 
 static int reduce(const struct vrms_writer *writer, const struct vrms_luns *luns,
@@ -165,15 +169,18 @@ static int list_doomed(struct vrms_task *task, const char *group, json_t *doomed
 	VRMS_EACH_MEMBER (path, volume, volumes) {
 		if (rc == 0 && vrms_field_true(volume, "partial")) {
 			json_array_append_new(doomed, json_string(path));
-			rc = vrms_field_is(volume, "tag", "")
-				 ? vrms_error_set(task->error, -EPERM, "%s was not made by VRMS",
-						  path)
-				 : vrms_disks_check_unowned(task, path);
+			if (vrms_field_is(volume, "tag", "")) {
+				rc = vrms_error_set(task->error, -EPERM, "%s was not made by VRMS",
+						    path);
+			} else {
+				rc = vrms_disks_check_unowned(task, path);
+			}
 		}
 	}
-	return rc < 0 && json_array_size(doomed) > 0
-		   ? vrms_error_wrap(task->error, rc, "this host misses the LUN of a volume")
-		   : rc;
+	if (rc < 0 && json_array_size(doomed) > 0) {
+		return vrms_error_wrap(task->error, rc, "this host misses the LUN of a volume");
+	}
+	return rc;
 }
 
 static int confirm_reduction(struct vrms_task *task, json_t *named, json_t *doomed)
@@ -232,10 +239,12 @@ int vrms_storage_work_reduce(struct vrms_task *task)
 				json_string_value(device), luns.group);
 	}
 	rc = vrms_fence_luns_remove(task, named);
-	return rc == 0 ? 0
-		       : vrms_error_wrap(
-			     task->error, rc,
-			     "the fence device still has these LUNs (vrms fence remove-lun)");
+	if (rc < 0) {
+		return vrms_error_wrap(
+		    task->error, rc,
+		    "the fence device still has these LUNs (vrms fence remove-lun)");
+	}
+	return 0;
 }
 
 /* ---- remove */

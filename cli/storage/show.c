@@ -40,10 +40,11 @@ static int describe_group(struct vrms_task *task, const char *name, struct vrms_
 	vrms_columns_add(table, name, size_of(group, "bytes").text,
 			 size_of(group, "free_bytes").text, vrms_field_text(row, "lv_count"), luns);
 	vrms_task_report(task, "groups", group);
-	return vrms_lvm_number(row, "vg_missing_pv_count") == 0
-		   ? 0
-		   : vrms_error_set(task->error, VRMS_TASK_NOT_SO,
-				    "this host does not see all LUNs of %s", name);
+	if (vrms_lvm_number(row, "vg_missing_pv_count") != 0) {
+		return vrms_error_set(task->error, VRMS_TASK_NOT_SO,
+				      "this host does not see all LUNs of %s", name);
+	}
+	return 0;
 }
 
 static int list_groups(struct vrms_task *task, const json_t *names)

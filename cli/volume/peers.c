@@ -211,9 +211,10 @@ static int check_remote_hosts(const json_t *answers, bool needs_all, struct vrms
 		return 0;
 	}
 	if (vrms_cib_query_for_display(&cib, error) < 0) {
-		return needs_all
-			   ? vrms_error_wrap(error, -EHOSTDOWN, "the remote hosts are not known")
-			   : 0;
+		if (needs_all) {
+			return vrms_error_wrap(error, -EHOSTDOWN, "the remote hosts are not known");
+		}
+		return 0;
 	}
 	for (int i = 0; i < vrms_cib_node_count(cib); i++) {
 		const struct vrms_cib_node *node = vrms_cib_node(cib, i);

@@ -128,12 +128,12 @@ static int check_tag(struct vrms_task *task, const char *path, const char *tag)
 	json_auto_t *volume = NULL;
 	int rc = vrms_lvm_volume(path, &volume, task->error);
 
-	return rc < 0 || vrms_field_is(volume, "tag", tag)
-		   ? rc
-		   : vrms_error_set(
-			 task->error, -ENODEV,
-			 "%s is unchanged, because this host has just lost a LUN of its group",
-			 path);
+	if (rc < 0 || vrms_field_is(volume, "tag", tag)) {
+		return rc;
+	}
+	return vrms_error_set(task->error, -ENODEV,
+			      "%s is unchanged, because this host has just lost a LUN of its group",
+			      path);
 }
 
 /* Changes the volume's tag.  It must have the tag `from` or, if that is NULL, any tag of VRMS. */
@@ -167,7 +167,10 @@ static int flush(struct vrms_task *task, const char *path)
 {
 	int fd VRMS_CLEANUP(vrms_closep) = open(path, O_RDONLY | O_CLOEXEC);
 
-	return fd < 0 || fsync(fd) < 0 ? vrms_error_errno(task->error, -errno, "%s", path) : 0;
+	if (fd < 0 || fsync(fd) < 0) {
+		return vrms_error_errno(task->error, -errno, "%s", path);
+	}
+	return 0;
 }
 
 int vrms_volumes_mark_ready(struct vrms_task *task, const char *path)
@@ -196,9 +199,10 @@ static int extend(struct vrms_task *task, const char *path, uint64_t bytes)
 		return vrms_error_set(task->error, -EPERM,
 				      "%s is removed, not finished, or not made by VRMS", path);
 	}
-	return (uint64_t)vrms_field_int(volume, "bytes") >= bytes
-		   ? 0
-		   : vrms_writer_run(&writer, lv.group, VRMS_ARGV("lvextend", "-L", size, path));
+	if ((uint64_t)vrms_field_int(volume, "bytes") >= bytes) {
+		return 0;
+	}
+	return vrms_writer_run(&writer, lv.group, VRMS_ARGV("lvextend", "-L", size, path));
 }
 
 /* All hosts refresh their mappings, because the target of a migration has the volume mapped too.
@@ -207,9 +211,11 @@ int vrms_volumes_extend(struct vrms_task *task, const char *path, uint64_t bytes
 {
 	int rc = extend(task, path, bytes);
 
-	return rc < 0 ? rc
-		      : vrms_peers_ask(task, json_pack("{ss ss}", "verb", "refresh", "path", path),
-				       false, NULL);
+	if (rc < 0) {
+		return rc;
+	}
+	return vrms_peers_ask(task, json_pack("{ss ss}", "verb", "refresh", "path", path), false,
+			      NULL);
 }
 
 /* Returns -EBUSY unless every host has confirmed in its answer to "unmap" that it has unmapped the

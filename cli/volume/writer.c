@@ -29,7 +29,10 @@ static int ask_vrmsd(struct vrms_task *task, json_t *request, json_t **ret_reply
 	if (rc == -ECONNREFUSED) {
 		return vrms_error_wrap(task->error, rc, "volume groups need vrmsd");
 	}
-	return rc == -EREMOTEIO ? vrms_error_wrap(task->error, rc, "vrmsd's lock") : rc;
+	if (rc == -EREMOTEIO) {
+		return vrms_error_wrap(task->error, rc, "vrmsd's lock");
+	}
+	return rc;
 }
 
 /* Returns the names of the ring's hosts as a remote host knows them. */
@@ -51,19 +54,21 @@ int vrms_writer_hosts(struct vrms_task *task, json_t **ret_hosts)
 {
 	if (vrms_remote_is_this_host()) {
 		*ret_hosts = vrms_task_own(task, list_ring(false));
-		return json_array_size(*ret_hosts) > 0
-			   ? 0
-			   : vrms_error_set(task->error, -ENOTCONN,
-					    "this host's vrmsd has not reached the ring");
+		if (json_array_size(*ret_hosts) == 0) {
+			return vrms_error_set(task->error, -ENOTCONN,
+					      "this host's vrmsd has not reached the ring");
+		}
+		return 0;
 	}
 	json_auto_t *request = json_object();
 	json_t *reply = NULL;
 	int rc = ask_vrmsd(task, request, &reply);
 
 	*ret_hosts = json_object_get(vrms_task_own(task, reply), "hosts");
-	return rc < 0 || json_array_size(*ret_hosts) > 0
-		   ? rc
-		   : vrms_error_set(task->error, -ENOTCONN, "this host's vrmsd is in no ring");
+	if (rc < 0 || json_array_size(*ret_hosts) > 0) {
+		return rc;
+	}
+	return vrms_error_set(task->error, -ENOTCONN, "this host's vrmsd is in no ring");
 }
 
 /* Collects in `off` the ids of the hosts that are known to be down.  Both a fence and a clean stop
@@ -95,9 +100,11 @@ static int read_cib(struct vrms_task *task, json_int_t self, json_t *off)
 			json_array_append_new(off, json_integer(id));
 		}
 	}
-	return is_member ? 0
-			 : vrms_error_set(task->error, -EAGAIN,
-					  "this host has not joined Pacemaker's cluster");
+	if (!is_member) {
+		return vrms_error_set(task->error, -EAGAIN,
+				      "this host has not joined Pacemaker's cluster");
+	}
+	return 0;
 }
 
 /* Makes one attempt to get the lock.  *reply is vrmsd's last reply, and is replaced.  With -EAGAIN
@@ -132,9 +139,10 @@ static int try_lock(struct vrms_writer *writer, json_t *request, json_t **reply)
 				       json_pack("{sI}", "writer",
 						 (json_int_t)getpid() << 32 | arc4random()));
 	rc = ask_vrmsd(task, request, reply);
-	return rc < 0 || vrms_field_true(*reply, "held")
-		   ? rc
-		   : vrms_error_set(task->error, -EAGAIN, "%s", vrms_field_text(*reply, "why"));
+	if (rc < 0 || vrms_field_true(*reply, "held")) {
+		return rc;
+	}
+	return vrms_error_set(task->error, -EAGAIN, "%s", vrms_field_text(*reply, "why"));
 }
 
 static int64_t lock_limit_ms(const struct vrms_task *task)
