@@ -22,7 +22,7 @@ int vrms_verb_run(const struct vrms_verb *verb, const json_t *request, json_t **
 		  struct vrms_error *error)
 {
 	json_auto_t *answer = json_object();
-	int rc = verb->run(request, answer, error);
+	int rc = verb->run != NULL ? verb->run(request, answer, error) : 0;
 
 	if (rc >= 0) {
 		*ret_answer = VRMS_TAKE(answer);

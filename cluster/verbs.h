@@ -11,6 +11,7 @@
 
 struct vrms_verb {
 	const char *name;
+	/* This is NULL for a verb that has nothing to do. */
 	int (*run)(const json_t *request, json_t *answer, struct vrms_error *error);
 };
 

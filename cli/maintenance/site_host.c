@@ -13,6 +13,7 @@
 #include "cli/maintenance/remote_host.h"
 #include "cli/maintenance/roll_host.h"
 #include "cluster/site_state.h"
+#include "cluster/verbs.h"
 #include "common/clock.h"
 #include "common/field.h"
 #include "common/file.h"
@@ -106,10 +107,12 @@ static int write_record(const json_t *record, struct vrms_error *error)
 }
 
 /* A full disk must not keep a host running on a battery, so the host goes off without its record
- * if it has to, and `warning` then says why. */
-static int begin_going_off(const json_t *record, struct vrms_error *warning,
-			   struct vrms_error *error)
+ * if it has to, and the answer's "warning" then says why. */
+static int begin_going_off(const json_t *request, json_t *answer, struct vrms_error *error)
 {
+	const json_t *record = json_object_get(request, "record");
+	struct vrms_error warning = {""};
+
 	if (!json_is_array(json_object_get(record, "hosts"))) {
 		return vrms_error_set(error, -EINVAL, "the request does not list the hosts");
 	}
@@ -118,7 +121,9 @@ static int begin_going_off(const json_t *record, struct vrms_error *warning,
 
 	if (rc == 0 && vrms_site_state() != VRMS_SITE_POWERING_OFF) {
 		if (!vrms_remote_is_this_host()) { /* Only the ring waits at the return. */
-			(void)write_record(record, warning);
+			(void)write_record(record, &warning);
+			vrms_field_set_text(answer, "warning",
+					    vrms_format("%s", warning.text).text);
 		}
 		rc = set_mark(VRMS_SITE_STOPPING_MARK, error);
 	}
@@ -150,10 +155,12 @@ static int release(struct vrms_error *error)
 }
 
 /* The detached process has to be gone before the standby ends, or it would set it again. */
-static int stay_on(struct vrms_error *error)
+static int stay_on(const json_t *request, json_t *answer, struct vrms_error *error)
 {
 	int rc = remove_file(VRMS_SITE_STOPPING_MARK, error);
 
+	(void)request;
+	(void)answer;
 	if (rc < 0 || vrms_site_state() == VRMS_SITE_POWERING_OFF) {
 		return rc;
 	}
@@ -161,29 +168,38 @@ static int stay_on(struct vrms_error *error)
 	return rc < 0 ? rc : release(error);
 }
 
+static int end_wait(const json_t *request, json_t *answer, struct vrms_error *error)
+{
+	(void)request;
+	(void)answer;
+	return release(error);
+}
+
 int vrms_site_answer(const json_t *arguments, json_t **ret_answer, struct vrms_error *error)
 {
-	struct vrms_error warning = {""};
-	int rc = 0;
+	static const struct vrms_verb verbs[] = {{"off", begin_going_off},
+						 {"on", stay_on},
+						 {"release", end_wait},
+						 {"state", NULL}};
+	const struct vrms_verb *verb =
+	    VRMS_VERB_FIND(verbs, vrms_field_text(arguments, "action"), error);
 
-	if (vrms_field_is(arguments, "action", "off")) {
-		rc = begin_going_off(json_object_get(arguments, "record"), &warning, error);
-	} else if (vrms_field_is(arguments, "action", "on")) {
-		rc = stay_on(error);
-	} else if (vrms_field_is(arguments, "action", "release")) {
-		rc = release(error);
-	} else if (!vrms_field_is(arguments, "action", "state")) {
-		rc = vrms_error_set(error, -EINVAL, "the request has no known action");
+	if (verb == NULL) {
+		return -EINVAL;
 	}
-	if (rc == 0) {
-		*ret_answer =
-		    json_pack("{s:i, s:b, s:b, s:b, s:s, s:o*}", "state", vrms_site_state(),
-			      "runs_pacemaker", vrms_site_runs(VRMS_SITE_PACEMAKER), "runs_upsd",
-			      vrms_site_runs("upsd"), "runs_command",
-			      vrms_roll_command_is_running(), "warning",
-			      vrms_format("%s", warning.text).text, "record", vrms_site_record());
+	int rc = vrms_verb_run(verb, arguments, ret_answer, error);
+
+	if (rc < 0) {
+		return rc;
 	}
-	return rc;
+	json_t *state =
+	    json_pack("{s:i, s:b, s:b, s:b, s:s, s:o*}", "state", vrms_site_state(),
+		      "runs_pacemaker", vrms_site_runs(VRMS_SITE_PACEMAKER), "runs_upsd",
+		      vrms_site_runs("upsd"), "runs_command", vrms_roll_command_is_running(),
+		      "warning", "", "record", vrms_site_record());
+
+	json_object_update_missing_new(*ret_answer, state);
+	return 0;
 }
 
 /* ---- the return */

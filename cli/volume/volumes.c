@@ -10,11 +10,13 @@
 
 #include "cli/volume/peers.h"
 #include "cli/volume/writer.h"
+#include "cluster/verbs.h"
 #include "common/child.h"
 #include "common/device.h"
 #include "common/file.h"
 #include "common/parse.h"
 #include "common/remote_hosts.h"
+#include "common/word_list.h"
 #include "lvm/call.h"
 #include "lvm/domain.h"
 #include "lvm/group.h"
@@ -374,37 +376,49 @@ int vrms_volumes_delete(struct vrms_task *task, const char *path, bool wipes)
 
 /* ---- the steps that a ring host takes for a remote host */
 
-static bool is_tag(const char *text)
+static int take_reclaim(struct vrms_task *task, const json_t *request)
 {
-	return strcmp(text, VRMS_LV_NEW) == 0 || strcmp(text, VRMS_LV_READY) == 0 ||
-	       strcmp(text, VRMS_LV_DIRTY) == 0 || strcmp(text, VRMS_LV_GONE) == 0;
+	return vrms_volumes_reclaim(task, vrms_field_text(request, "group"));
 }
 
-static int take_step(struct vrms_task *task, const json_t *request)
+/* Creates or extends a volume. */
+static int take_allocation(struct vrms_task *task, const json_t *request)
 {
-	const char *path = vrms_field_text(request, "path"), *to = vrms_field_text(request, "to");
+	const char *path = vrms_field_text(request, "path");
 	json_int_t bytes = vrms_field_int(request, "bytes");
 	struct vrms_lv lv;
-
-	if (vrms_field_is(request, "verb", "reclaim")) {
-		return vrms_volumes_reclaim(task, vrms_field_text(request, "group"));
-	}
 	int rc = vrms_lv_read(path, &lv, task->error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	if (vrms_field_is(request, "verb", "create") && bytes > 0) {
+	if (bytes <= 0) {
+		return vrms_error_set(task->error, -EINVAL, "the request cannot be read");
+	}
+	if (vrms_field_is(request, "verb", "create")) {
 		return create(task, &lv, path, (uint64_t)bytes);
 	}
-	if (vrms_field_is(request, "verb", "extend") && bytes > 0) {
-		return extend(task, path, (uint64_t)bytes);
-	}
-	if (vrms_field_is(request, "verb", "retag") && is_tag(to)) {
-		return retag(task, path, json_string_value(json_object_get(request, "from")), to);
-	}
-	return vrms_error_set(task->error, -EINVAL, "the request cannot be read");
+	return extend(task, path, (uint64_t)bytes);
 }
+
+static int take_retag(struct vrms_task *task, const json_t *request)
+{
+	static const char *const tags[] = {VRMS_LV_NEW, VRMS_LV_READY, VRMS_LV_DIRTY, VRMS_LV_GONE};
+	const char *path = vrms_field_text(request, "path"), *to = vrms_field_text(request, "to");
+
+	if (!VRMS_WORD_LIST_HAS(tags, to)) {
+		return vrms_error_set(task->error, -EINVAL, "the request cannot be read");
+	}
+	return retag(task, path, json_string_value(json_object_get(request, "from")), to);
+}
+
+static const struct step {
+	const char *verb;
+	int (*take)(struct vrms_task *task, const json_t *request);
+} steps[] = {{"reclaim", take_reclaim},
+	     {"create", take_allocation},
+	     {"extend", take_allocation},
+	     {"retag", take_retag}};
 
 int vrms_volumes_answer(const json_t *request, json_t **ret_answer, struct vrms_error *error)
 {
@@ -416,8 +430,12 @@ int vrms_volumes_answer(const json_t *request, json_t **ret_answer, struct vrms_
 				      "only a host of the ring writes LVM's metadata");
 	}
 	vrms_task_init(&task, &options, stderr, error);
-	int rc = take_step(&task, request);
+	const struct step *step = VRMS_VERB_FIND(steps, vrms_field_text(request, "verb"), error);
+	int rc = -EINVAL;
 
+	if (step != NULL) {
+		rc = step->take(&task, request);
+	}
 	*ret_answer = json_pack("{sO*}", "notes", json_object_get(task.report, "notes"));
 	return rc;
 }

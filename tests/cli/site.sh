@@ -34,6 +34,17 @@ program corosync-quorumtool 'test -e $work/quorate'
 cp "$work/cib.xml" $SAVED_CIB
 export CIB_file=$work/none.xml
 
+# A request is run only if its verb and its arguments are known.
+answers() { vrms answer "$1" <<<"$2" | jq -e "$3" || fail "$2 does not give $3"; } # QUESTION REQUEST FILTER
+for action in state on release; do
+	answers site '{"action": "'$action'"}' '.answer | .state == 1 and .warning == ""'
+done
+answers site '{"action": "other"}' '.error | test("does not know")'
+answers volume '{"verb": "other"}' '.answer | .errno == 22 and (.text | test("does not know"))'
+for verb in create extend retag; do
+	answers volume '{"verb": "'$verb'"}' '.answer.errno > 0 and (.answer.text | test("does not know") | not)'
+done
+
 # A host whose cluster services are stopped waits for all hosts at the return.
 vrms site off --yes
 powers_off
