@@ -112,7 +112,7 @@ int vrms_migration_check_cluster(struct vrms_change *change)
 					"Each host reaches the libvirt of the others over %s.",
 					*transport);
 		}
-		if (rc != -EIO) {
+		if (rc != -EIO && rc != -EREMOTEIO) {
 			return rc;
 		}
 		VRMS_PROBLEM(failures, "%s", task->error->text);

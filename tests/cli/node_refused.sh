@@ -5,7 +5,7 @@
 set -eu
 # shellcheck source=tests/cli/lib.sh
 . "${srcdir:=.}/tests/cli/lib.sh"
-needs "cibadmin crm_simulate corosync python3" "pacemaker-cli-utils corosync python3"
+needs "cibadmin crm_simulate corosync python3 ip" "pacemaker-cli-utils corosync python3 iproute2"
 # shellcheck source=tests/fakes/stand_in.sh
 . "$srcdir/tests/fakes/stand_in.sh"
 exec </dev/null
@@ -92,5 +92,20 @@ mkdir -p /run/libvirt/qemu
 touch /run/libvirt/qemu/web1.pid
 expect 1 "step 2 has failed" "web1 runs on n3 outside Pacemaker's control" -- node remove n3 --yes
 expect 0 "n3 has left standby" -- vrms undrain n3
+
+# ---- a new cluster
+
+# The next transport is tried when a host does not reach libvirt over the first one.
+mount -t tmpfs none /var/lib
+rm /etc/corosync/corosync.conf
+ip address add 192.0.2.1/32 dev lo
+cat >"$work/bin/bare" <<'END'
+#!/bin/sh
+echo '{"answer": {"hostname": "n2"}}'
+END
+printf '#!/bin/sh\nexit 1\n' >"$work/bin/virsh"
+chmod +x "$work"/bin/*
+VRMS_SSH=bare expect 1 "by tls, tcp or ssh" -- \
+	unshare --uts sh -c 'hostname n1 && exec vrms cluster create vms n1 n2 --link0 192.0.2.1,192.0.2.2 --dry-run'
 
 [ "$failures" = 0 ]
