@@ -6,7 +6,6 @@ vrms_SOURCES += \
 	cli/hosts/arguments.c cli/hosts/arguments.h \
 	cli/hosts/change.c cli/hosts/change.h \
 	cli/hosts/change_cib.c \
-	cli/hosts/change_remote.c \
 	cli/hosts/cib_hosts.c cli/hosts/cib_hosts.h \
 	cli/hosts/cib_remote.c cli/hosts/cib_remote.h \
 	cli/hosts/create.c \

@@ -6,7 +6,6 @@
 #include "agents/vm/vm_obstacle.h"
 #include "cli/maintenance/balance.h"
 #include "cli/maintenance/balance_input.h"
-#include "cli/maintenance/balance_store.h"
 #include "cli/planning/batch.h"
 #include "cli/planning/relocate.h"
 #include "cli/status/rows.h"

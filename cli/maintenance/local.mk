@@ -4,7 +4,6 @@ vrms_SOURCES += \
 	cli/maintenance/balance.c cli/maintenance/balance.h \
 	cli/maintenance/balance_input.c cli/maintenance/balance_input.h \
 	cli/maintenance/balance_once.c \
-	cli/maintenance/balance_store.c cli/maintenance/balance_store.h \
 	cli/maintenance/drain.c cli/maintenance/drain.h \
 	cli/maintenance/fence_luns.c cli/maintenance/fence_luns.h \
 	cli/maintenance/fence_test.c \
@@ -16,7 +15,6 @@ vrms_SOURCES += \
 	cli/maintenance/roll_host.c cli/maintenance/roll_host.h \
 	cli/maintenance/roll_job.c cli/maintenance/roll_job.h \
 	cli/maintenance/site.c \
-	cli/maintenance/site_ask.c \
 	cli/maintenance/site_host.c cli/maintenance/site_host.h \
 	cli/maintenance/site_peers.c \
 	cli/maintenance/site_power_off.c \

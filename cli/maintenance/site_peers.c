@@ -1,4 +1,4 @@
-/* What a host that goes off does about hosts that still stop VMs, and about those that are lost.
+/* The part of site_host.h that finds out what the hosts are doing, and gives up on lost ones.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -19,6 +19,31 @@ enum {
 	POLL_MS = 1000,
 	FENCE_MS = 15000, /* the time that a fence still gets when Pacemaker is asked to stop */
 };
+
+int vrms_site_ask(const char *action, int64_t timeout_ms, struct vrms_replies *replies,
+		  struct vrms_error *error)
+{
+	json_auto_t *arguments = json_pack("{s:s}", "action", action);
+
+	return vrms_gather(&(struct vrms_question){"site", arguments, timeout_ms}, replies, error);
+}
+
+int vrms_site_answered_state(const struct vrms_reply *reply)
+{
+	return (int)vrms_field_int(reply->answer, "state");
+}
+
+bool vrms_site_runs(const char *program)
+{
+	struct vrms_process_walk walk VRMS_CLEANUP(vrms_process_walk_done) = {0};
+
+	while (vrms_process_next(&walk) > 0) {
+		if (vrms_process_is_named(walk.pid, program)) {
+			return true;
+		}
+	}
+	return false;
+}
 
 /* A host that has not taken the request yet counts too, because it may only be slower. */
 bool vrms_site_may_others_run_vms(void)
