@@ -7,6 +7,7 @@
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -241,4 +242,17 @@ int vrms_file_remove(const char *path, struct vrms_error *error)
 		return vrms_error_errno(error, -errno, "%s", path);
 	}
 	return 0;
+}
+
+int vrms_file_lock(const char *path, bool waits, struct vrms_error *error)
+{
+	int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+
+	if (fd < 0 || flock(fd, waits ? LOCK_EX : LOCK_EX | LOCK_NB) < 0) {
+		int rc = vrms_error_errno(error, -errno, "%s", path);
+
+		vrms_closep(&fd);
+		return rc;
+	}
+	return fd;
 }

@@ -6,6 +6,7 @@
 #define VRMS_COMMON_FILE_H
 
 #include <glob.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 
@@ -51,6 +52,10 @@ VRMS_MUST_CHECK int vrms_file_rename(const char *from, const char *to, struct vr
 /* Syncs the folder that holds `path`, so that a new name survives a power cut.  Returns 0 or a
  * negative errno. */
 VRMS_MUST_CHECK int vrms_file_sync_parent(const char *path);
+
+/* Takes an exclusive flock(2) on a file, which is created if necessary.  Returns the descriptor,
+ * -EWOULDBLOCK if the lock is held and `waits` is false, or another negative errno. */
+VRMS_MUST_CHECK int vrms_file_lock(const char *path, bool waits, struct vrms_error *error);
 
 /* mkdir -p; an existing folder is success. */
 VRMS_MUST_CHECK int vrms_file_mkdir_all(const char *path, mode_t mode, struct vrms_error *error);

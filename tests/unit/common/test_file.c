@@ -251,9 +251,23 @@ START_TEST(a_formatted_path_is_read_and_listed)
 }
 END_TEST
 
-UNIT_MAIN("file", a_formatted_path_is_read_and_listed,
-	  a_file_can_be_removed_twice_but_a_folder_cannot, what_is_written_is_read,
-	  a_failed_write_leaves_the_old_file_and_nothing_else,
+START_TEST(a_lock_is_held_until_its_descriptor_is_closed)
+{
+	make_folder();
+	int fd = vrms_file_lock("a", true, NULL);
+
+	ck_assert_int_eq(vrms_file_lock("a", false, NULL), -EWOULDBLOCK);
+	ck_assert_int_eq(close(fd), 0);
+	ck_assert_int_eq(close(vrms_file_lock("a", false, NULL)), 0);
+	ck_assert_int_eq(vrms_file_lock(".", false, NULL), -EISDIR);
+	ck_assert_int_eq(unlink("a"), 0);
+	remove_folder();
+}
+END_TEST
+
+UNIT_MAIN("file", a_lock_is_held_until_its_descriptor_is_closed,
+	  a_formatted_path_is_read_and_listed, a_file_can_be_removed_twice_but_a_folder_cannot,
+	  what_is_written_is_read, a_failed_write_leaves_the_old_file_and_nothing_else,
 	  a_pipe_or_device_is_written_to_and_stays_one, larger_than_allowed_is_refused,
 	  a_file_that_is_known_to_be_too_large_is_not_read,
 	  files_of_proc_and_large_files_are_read_whole, missing_files_and_folders_are_named,
