@@ -11,11 +11,7 @@ enum { DAY_S = 86400 };
 static int64_t read_number(const struct vrms_cib *cib, const char *name, int64_t maximum,
 			   int64_t fallback)
 {
-	const char *text = vrms_cib_property(cib, name);
-	int64_t number;
-
-	return text != NULL && vrms_int_parse(text, 1, maximum, &number, NULL) == 0 ? number
-										    : fallback;
+	return vrms_int_or(vrms_cib_property(cib, name), 1, maximum, fallback);
 }
 
 struct vrms_balancer_settings vrms_balancer_settings(const struct vrms_cib *cib, int64_t now_s)

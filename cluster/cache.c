@@ -19,7 +19,7 @@ int vrms_cache_save(const char *path, const json_t *object, struct vrms_error *e
 {
 	char *text VRMS_CLEANUP(vrms_freep) = VRMS_ALLOCATED(json_dumps(object, JSON_COMPACT));
 
-	return vrms_file_write(path, text, strlen(text), 0600, error);
+	return vrms_file_write_text(path, text, 0600, error);
 }
 
 void vrms_cache_write(const char *name, const json_t *object)

@@ -81,11 +81,9 @@ static char *fetch_without_empty_probes(void)
  */
 static char *read_saved(const char *path)
 {
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	char *text VRMS_CLEANUP(vrms_freep) = vrms_file_load(CIB_BYTES_MAX, "%s", path);
 
-	return vrms_file_read(path, CIB_BYTES_MAX, &text, NULL, NULL) == 0 && text[0] == '<'
-		   ? VRMS_TAKE(text)
-		   : NULL;
+	return text != NULL && text[0] == '<' ? VRMS_TAKE(text) : NULL;
 }
 
 int vrms_cib_query_for_display(struct vrms_cib **ret_cib, struct vrms_error *error)

@@ -105,8 +105,7 @@ static int make_record(const char *name, const char *xml, const struct vrms_vers
 		return vrms_error_set(error, -EINVAL, "a definition and its name must be UTF-8");
 	}
 	for (int i = 0; i < history->replaced_count; i++) {
-		json_array_append_new(json_object_get(record, "replaces"),
-				      json_string(history->replaced[i].text));
+		vrms_field_append(json_object_get(record, "replaces"), history->replaced[i].text);
 	}
 	int rc = vrms_store_check(record, error);
 
@@ -213,14 +212,15 @@ static int send_change(const struct vrms_sync *peers, struct vrms_shared_definit
 		return rc;
 	}
 	rc = count_answers(peers, record, definition->record, &hosts, error);
-	if (rc == 0 && peers->pass_on != NULL) {
+	if (rc < 0) {
+		return rc;
+	}
+	if (peers->pass_on != NULL) {
 		peers->pass_on(change);
 	}
-	if (rc == 0) {
-		json_decref(definition->record);
-		definition->record = VRMS_TAKE(record);
-	}
-	return rc;
+	json_decref(definition->record);
+	definition->record = VRMS_TAKE(record);
+	return 0;
 }
 
 int vrms_shared_definition_send(const struct vrms_sync *peers,
@@ -253,10 +253,9 @@ static const char *choose_edit(const struct vrms_shared_definition *definition,
 	const json_t *xml = json_object_get(latest, "xml");
 
 	VRMS_EACH_REPLY (reply, hosts) {
-		if (json_equal(xml,
-			       json_object_get(json_object_get(reply->answer, "edit"), "xml"))) {
-			json_object_set_new(edited_on, vrms_field_text(reply->answer, "host"),
-					    json_true());
+		if (json_equal(xml, vrms_field_inner(reply->answer, "edit", "xml"))) {
+			vrms_field_set_bool(edited_on, vrms_field_text(reply->answer, "host"),
+					    true);
 		}
 	}
 	return json_string_value(xml);

@@ -5,7 +5,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include <xxhash.h>
@@ -93,27 +92,12 @@ int vrms_store_check(const json_t *record, struct vrms_error *error)
 /* Locks the store, and returns the descriptor that holds the lock or a negative errno. */
 static int lock(const char *folder, struct vrms_error *error)
 {
-	struct path path = state_of(folder, "", "lock");
 	int rc = vrms_file_mkdir_all(state_of(folder, "", "").text, 0755, error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	int fd = open(path.text, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-
-	if (fd < 0 || flock(fd, LOCK_EX) < 0) {
-		rc = vrms_error_errno(error, -errno, "%s", path.text);
-		vrms_closep(&fd);
-		return rc;
-	}
-	return fd;
-}
-
-static int write_record(const char *folder, const json_t *record, const char *ending,
-			struct vrms_error *error)
-{
-	return vrms_cache_save(state_of(folder, vrms_field_text(record, "name"), ending).text,
-			       record, error);
+	return vrms_file_lock(state_of(folder, "", "lock").text, true, error);
 }
 
 static json_t *read_record(const char *folder, const char *name, const char *ending)
@@ -140,7 +124,7 @@ static int write_file(const char *folder, const json_t *record, struct vrms_erro
 	if (is_there && link(file.text, old.text) < 0) {
 		return vrms_error_errno(error, -errno, "%s", old.text);
 	}
-	return vrms_file_write(file.text, xml, strlen(xml), 0600, error);
+	return vrms_file_write_text(file.text, xml, 0600, error);
 }
 
 /* Returns the file's text if it differs from the record, and otherwise NULL.  The caller frees it.
@@ -166,8 +150,8 @@ static int set_aside(const char *folder, const json_t *record, const char *xml,
 	if (xml == NULL || xml[0] == '\0' || vrms_field_is(record, "xml", xml)) {
 		return 0;
 	}
-	return vrms_file_write(conflict_of(folder, vrms_field_text(record, "name"), xml).text, xml,
-			       strlen(xml), 0600, error);
+	return vrms_file_write_text(conflict_of(folder, vrms_field_text(record, "name"), xml).text,
+				    xml, 0600, error);
 }
 
 /* Applies the pending record, if there is one. */
@@ -250,7 +234,7 @@ static int add_names(const char *path, const char *ending, int part, json_t *nam
 		}
 		snprintf(name, sizeof(name), "%.*s", (int)(dot - entry->d_name), entry->d_name);
 		if (is_name(name) && (part == ALL_PARTS || vrms_store_part_of(name) == part)) {
-			json_object_set_new(names, name, json_true());
+			vrms_field_set_bool(names, name, true);
 		}
 	}
 	closedir(folder);
@@ -308,7 +292,8 @@ static int replace(const char *folder, const json_t *own, const json_t *record, 
 {
 	const char *name = vrms_field_text(record, "name");
 	char *edit VRMS_CLEANUP(vrms_freep) = is_own_edit ? read_edit(folder, name, own) : NULL;
-	int rc = write_record(folder, record, edit != NULL ? ".json" : ".new", error);
+	struct path path = state_of(folder, name, edit != NULL ? ".json" : ".new");
+	int rc = vrms_cache_save(path.text, record, error);
 
 	if (rc < 0) {
 		return rc;

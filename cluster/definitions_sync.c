@@ -119,7 +119,7 @@ static int answer_sums(const struct vrms_sync *peers, const json_t *arguments, j
 
 	VRMS_EACH_MEMBER (name, edit, edits) {
 		if (json_object_size(edited) < EDITED_MAX) {
-			json_object_set_new(edited, name, json_true());
+			vrms_field_set_bool(edited, name, true);
 		}
 	}
 	if (vrms_field_true(arguments, "quorate") &&

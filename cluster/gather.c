@@ -118,7 +118,7 @@ static void call_here(const struct vrms_question *question, bool has_vrmsd_faile
 	json_auto_t *arguments = json_copy((json_t *)question->arguments) ?: json_object();
 
 	if (has_vrmsd_failed) {
-		json_object_set_new(arguments, "no_daemon", json_true());
+		vrms_field_set_bool(arguments, "no_daemon", true);
 	}
 	json_auto_t *body = vrms_reply_make(question->name, question->answer_here, arguments);
 	const char *host = question->host ?: vrms_replies_find(replies, NULL)->host;

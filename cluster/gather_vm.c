@@ -17,10 +17,7 @@ static const char *common_param(const struct vrms_cib *cib, const char *name)
 {
 	const char *common = NULL;
 
-	for (int i = 0; cib != NULL && i < vrms_cib_resource_count(cib); i++) {
-		if (!vrms_cib_is_vm(cib, i)) {
-			continue;
-		}
+	VRMS_EACH_VM (i, cib) {
 		const char *value = vrms_cib_param(cib, i, VRMS_CIB_NONE, name);
 
 		if (value == NULL || (common != NULL && strcmp(common, value) != 0)) {

@@ -30,13 +30,11 @@ const char *vrms_own_name_in(const struct vrms_cib *cib, const char *own)
 		return own;
 	}
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	const struct vrms_child_spec spec = {.argv = VRMS_ARGV("crm_node", "--name"),
-					     .timeout_ms = NAME_MS};
 	char *first VRMS_CLEANUP(vrms_freep) = strndup(own, strcspn(own, "."));
 	int node = vrms_cib_find_node(cib, own);
 
 	node = node >= 0 ? node : vrms_cib_find_node(cib, first);
-	if (node < 0 && vrms_child_run(&spec, &result, NULL) == 0) {
+	if (node < 0 && VRMS_CHILD_RUN(NAME_MS, &result, NULL, "crm_node", "--name") == 0) {
 		node = vrms_cib_find_node(cib, vrms_child_last_line(result.output));
 	}
 	return node >= 0 ? vrms_cib_node(cib, node)->name : own;

@@ -4,7 +4,6 @@
 #include <errno.h>
 
 #include "common/alloc.h"
-#include "common/array.h"
 #include "common/field.h"
 #include "common/parse.h"
 #include "common/printable.h"
@@ -39,14 +38,11 @@ static const char *activity_of(const json_t *record)
 
 static json_t *parse_member(json_type type, const char *text)
 {
-	int64_t number = 0;
-
 	if (type == JSON_STRING) {
 		return json_string(text);
 	}
 	if (type == JSON_INTEGER) {
-		return json_integer(vrms_int_parse(text, 0, INT64_MAX, &number, NULL) < 0 ? -1
-											  : number);
+		return json_integer(vrms_int_or(text, 0, INT64_MAX, -1));
 	}
 	json_t *names = json_array();
 
@@ -172,7 +168,7 @@ int vrms_roll_find(const json_t *record, const char *key, const char *host)
 
 struct vrms_format vrms_roll_describe(const json_t *record)
 {
-	size_t count = json_array_size(json_object_get(record, "hosts"));
+	size_t count = vrms_field_count(record, "hosts");
 	struct vrms_format text =
 	    vrms_format("%lld of %zu host%s done", vrms_field_int(record, "done"), count,
 			count == 1 ? "" : "s");
@@ -193,7 +189,6 @@ struct vrms_format vrms_roll_describe(const json_t *record)
 
 json_t *vrms_roll_status(const struct vrms_cib *cib)
 {
-	static const char *const shown[] = {"state", "hosts", "done", "phase", "reason"};
 	json_auto_t *record = vrms_roll_read(cib);
 
 	if (!vrms_roll_is_open(record)) {
@@ -203,8 +198,6 @@ json_t *vrms_roll_status(const struct vrms_cib *cib)
 	    json_pack("{s:s, s:O, s:s}", "host", vrms_roll_host(record), "since_s",
 		      json_object_get(record, "since"), "text", vrms_roll_describe(record).text);
 
-	for (size_t i = 0; i < VRMS_COUNT_OF(shown); i++) {
-		vrms_field_copy(status, record, shown[i]);
-	}
+	VRMS_FIELD_COPY(status, record, "state", "hosts", "done", "phase", "reason");
 	return status;
 }

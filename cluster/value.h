@@ -30,10 +30,7 @@ static inline int64_t vrms_value_ms(const char *text, int64_t fallback_ms)
 /* Parses a number from 0 to 2^40.  Returns the fallback for NULL or anything else. */
 static inline int64_t vrms_value_number(const char *text, int64_t fallback)
 {
-	int64_t number;
-
-	return text != NULL && vrms_int_parse(text, 0, 1LL << 40, &number, NULL) == 0 ? number
-										      : fallback;
+	return vrms_int_or(text, 0, 1LL << 40, fallback);
 }
 
 /* Reads a member that is a JSON number or a string of digits, and limits it to +-2^50. */

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cluster/vm_users.h"
 
-#include "common/alloc.h"
 #include "common/array.h"
 #include "common/field.h"
 

@@ -201,7 +201,7 @@ void vrms_users_answer(struct vrms_inventory_host host, const json_t *request, j
 		(void)read_vm(&host, row, &subject->inventory);
 		(void)read_vm(&host, json_object_get(row, "old"), &subject->old);
 	}
-	json_object_set_new(answer, "listed", json_boolean(domains != NULL));
+	vrms_field_set_bool(answer, "listed", domains != NULL);
 	VRMS_EACH (row, domains) {
 		struct vrms_inventory inventory VRMS_CLEANUP(vrms_inventory_done) = {0};
 

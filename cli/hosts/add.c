@@ -15,12 +15,14 @@
 
 #include "cli/doctor/remote_settings.h"
 #include "cli/domain/hosts.h"
+#include "cli/hosts/cib_remote.h"
 #include "cli/hosts/member.h"
 #include "cli/hosts/migration.h"
 #include "cli/hosts/ring_conf.h"
 #include "cli/setup/setup.h"
 #include "cluster/devices.h"
 #include "cluster/value.h"
+#include "common/file.h"
 #include "common/format.h"
 #include "common/ini.h"
 #include "common/remote_hosts.h"
@@ -33,9 +35,14 @@ enum { CONF_BYTES_MAX = 1 << 20 };
 
 /* ---- the steps */
 
+static vrms_host_editor *editor_of(const struct vrms_change *change)
+{
+	return change->is_remote ? vrms_cib_remote_add : vrms_cib_hosts_add;
+}
+
 static int edit_cib(struct vrms_change *change)
 {
-	return vrms_change_commit(change, vrms_cib_hosts_add);
+	return vrms_change_commit(change, editor_of(change));
 }
 
 static int reset(struct vrms_change *change)
@@ -51,11 +58,8 @@ static int copy_files(struct vrms_change *change)
 
 static int start(struct vrms_change *change)
 {
-	struct vrms_task *task = change->task;
-	int rc =
-	    vrms_member_ask(task, change->host,
-			    json_pack("{sssb}", "verb", "start", "vrmsd", change->daemon != NULL),
-			    NULL);
+	json_t *request = json_pack("{sssb}", "verb", "start", "vrmsd", change->daemon != NULL);
+	int rc = vrms_member_ask(change->task, change->host, request, NULL);
 
 	return rc < 0 ? rc : vrms_change_await_join(change, change->host);
 }
@@ -68,7 +72,7 @@ static int admit(struct vrms_change *change)
 	if (rc < 0) {
 		return rc;
 	}
-	int node = vrms_cib_find_node(task->cib, change->host);
+	int node = vrms_change_node(change);
 
 	if (node < 0 || !vrms_cib_node(task->cib, node)->is_standby ||
 	    vrms_migration_check_host(change) == 0) {
@@ -90,14 +94,13 @@ static const json_t *own_entry(struct vrms_change *change)
 
 static const char *next_id(struct vrms_change *change)
 {
-	const struct vrms_cib *cib = change->task->cib;
 	int64_t last = 0;
 
 	VRMS_EACH (entry, json_object_get(change->conf, "nodes")) {
 		last = MAX(last, vrms_value_setting(entry, "nodeid", 0));
 	}
-	for (int i = 0; i < vrms_cib_node_count(cib); i++) {
-		last = MAX(last, vrms_value_number(vrms_cib_node(cib, i)->id, 0));
+	VRMS_EACH_NODE (node, change->task->cib) {
+		last = MAX(last, vrms_value_number(node->id, 0));
 	}
 	return vrms_task_text(change->task, "%" PRId64, last + 1);
 }
@@ -178,7 +181,6 @@ static int extend_conf(struct vrms_change *change, const json_t *look, json_t *d
 {
 	struct vrms_task *task = change->task;
 	json_auto_t *entry = json_pack("{ssss}", "name", change->host, "nodeid", change->id);
-	json_auto_t *conf = NULL;
 
 	if (json_array_size(change->offline) > 0) {
 		return vrms_error_set(
@@ -196,10 +198,8 @@ static int extend_conf(struct vrms_change *change, const json_t *look, json_t *d
 	}
 	change->conf_text = vrms_task_adopt(task, vrms_ring_conf_add(change->conf, entry));
 	rc = vrms_ring_conf_check(change->conf_text, task->error);
-	if (rc < 0) {
-		return rc;
-	}
-	rc = vrms_ring_conf_parse(change->conf_text, &conf, task->error);
+	const json_t *conf = vrms_change_parse_conf(change, change->conf_text);
+
 	if (rc < 0 || vrms_ring_conf_has_quorum(conf, change->votes)) {
 		return rc;
 	}
@@ -237,7 +237,7 @@ static int look_at_host(struct vrms_change *change, json_t **ret_look)
 
 static int check_is_free(struct vrms_change *change, const json_t *look)
 {
-	int node = vrms_cib_find_node(change->task->cib, change->host);
+	int node = vrms_change_node(change);
 	int rc = vrms_change_is_ours(change, look)
 		     ? 0
 		     : vrms_change_check_bare(change, change->host, look);
@@ -255,26 +255,13 @@ static int check_is_free(struct vrms_change *change, const json_t *look)
 	return rc < 0 ? rc : vrms_change_check_domains(change, look);
 }
 
-/* A node name need not be the host name, because Corosync also finds its entry by the addresses. */
-static int check_entry(struct vrms_change *change)
-{
-	json_auto_t *conf = NULL;
-	json_t *look;
-	int rc = vrms_ring_conf_parse(change->conf_text, &conf, change->task->error);
-
-	return rc < 0 ? rc : vrms_change_check_entry(change, conf, change->host, false, &look);
-}
-
 static bool sets_two_node(const struct vrms_change *change)
 {
-	json_auto_t *conf = NULL;
-
 	return !change->is_remote && vrms_ring_conf_find(change->conf, change->host) == NULL &&
-	       vrms_ring_conf_parse(change->conf_text, &conf, NULL) == 0 &&
-	       vrms_field_has(conf, "quorum.two_node");
+	       vrms_field_has(vrms_change_parse_conf(change, change->conf_text), "quorum.two_node");
 }
 
-int vrms_add_check_fenceable(struct vrms_change *change, const char *after)
+static int check_fenceable(struct vrms_change *change, const char *after)
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 	int rc = vrms_cib_read(after, strlen(after), "CIB", &cib, change->task->error);
@@ -299,17 +286,33 @@ int vrms_add_check_fenceable(struct vrms_change *change, const char *after)
 	return 0;
 }
 
+int vrms_add_plan_cib(struct vrms_change *change)
+{
+	const char *after;
+	json_t *changes;
+	int rc = vrms_change_preview(change, editor_of(change), &after, &changes);
+
+	if (rc < 0) {
+		return rc;
+	}
+	vrms_change_plan(change, edit_cib, changes, "Add %s to Pacemaker's configuration.",
+			 change->host);
+	rc = check_fenceable(change, after);
+	if (rc < 0 || !change->is_remote) {
+		return rc;
+	}
+	return vrms_remote_check_san(after, change->host, change->task->error);
+}
+
 static int collect_matches(struct vrms_change *change, const char *pattern)
 {
-	glob_t found = {0};
+	glob_t found VRMS_CLEANUP(globfree) = vrms_glob(GLOB_BRACE, "%s", pattern);
 	int rc = 0;
 
-	glob(pattern, GLOB_BRACE, NULL, &found);
 	for (size_t i = 0; rc == 0 && i < found.gl_pathc; i++) {
 		rc = vrms_member_add_file(change->files, found.gl_pathv[i], found.gl_pathv[i],
 					  change->task->error);
 	}
-	globfree(&found);
 	return rc;
 }
 
@@ -394,7 +397,7 @@ void vrms_add_plan_copy(struct vrms_change *change)
 
 void vrms_add_plan_last_steps(struct vrms_change *change)
 {
-	vrms_change_plan_setup(change, false);
+	vrms_change_plan_setup(change);
 	vrms_change_plan(change, admit, NULL, "Let %s run VMs, unless you have drained it.",
 			 change->host);
 	vrms_change_plan_lists(change);
@@ -405,12 +408,16 @@ static int plan_blank_host(struct vrms_change *change, const json_t *look)
 	const char *key = json_string_value(json_object_get(change->conf, "totem.keyfile"))
 			      ?: VRMS_MEMBER_RING_KEY;
 	const char *settings = vrms_add_settings_path(change);
+	const json_t *conf = vrms_change_parse_conf(change, change->conf_text);
+	json_t *answer;
 	int rc = check_is_free(change, look);
 
 	if (rc < 0) {
 		return rc;
 	}
-	rc = check_entry(change);
+	/* A node name need not be the host name, because Corosync also finds its entry by the
+	 * addresses. */
+	rc = vrms_change_check_entry(change, conf, change->host, false, &answer);
 	if (rc < 0) {
 		return rc;
 	}
@@ -433,8 +440,7 @@ static int plan_host(struct vrms_change *change, const json_t *look)
 	change->files = vrms_task_own(task, json_pack("[o]", vrms_change_conf_file(change)));
 	int rc = collect_matches(change, VRMS_FENCE_SECRETS "/*.sh");
 
-	if (rc == 0 &&
-	    !vrms_cib_hosts_is_in_ring(task->cib, vrms_cib_find_node(task->cib, change->host))) {
+	if (rc == 0 && !vrms_change_is_in_ring(change, change->host)) {
 		rc = plan_blank_host(change, look);
 	}
 	if (rc == 0 && vrms_cib_node_count(task->cib) >
@@ -448,8 +454,7 @@ static int plan_host(struct vrms_change *change, const json_t *look)
 static int plan_cluster(struct vrms_change *change, const json_t *look)
 {
 	const json_t *entry = vrms_ring_conf_find(change->conf, change->host);
-	json_t *details = vrms_task_own(change->task, json_array()), *changes;
-	const char *after;
+	json_t *details = vrms_task_own(change->task, json_array());
 	int rc = entry != NULL ? check_addresses_stay(change, entry)
 			       : extend_conf(change, look, details);
 
@@ -460,16 +465,11 @@ static int plan_cluster(struct vrms_change *change, const json_t *look)
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_change_preview(change, vrms_cib_hosts_add, &after, &changes);
-	if (rc < 0) {
-		return rc;
-	}
-	vrms_change_plan(change, edit_cib, changes, "Add %s to Pacemaker's configuration.",
-			 change->host);
+	rc = vrms_add_plan_cib(change);
 	vrms_change_plan(change, vrms_change_write_ring, details,
 			 "Write corosync.conf with %s on %s, and reload it.", change->host,
 			 vrms_format_list(change->others, 32).text);
-	return vrms_add_check_fenceable(change, after);
+	return rc;
 }
 
 int vrms_node_add_ring_plan(struct vrms_change *change)

@@ -16,8 +16,8 @@ VRMS_MUST_CHECK int vrms_add_collect_remote_keys(struct vrms_change *change);
 /* Returns the path of the settings of this host's vrmsd, or NULL if none runs. */
 const char *vrms_add_settings_path(struct vrms_change *change);
 
-/* Returns -ENODEV if no device of that CIB could fence the host. */
-VRMS_MUST_CHECK int vrms_add_check_fenceable(struct vrms_change *change, const char *cib);
+/* Plans the step that adds the host to the CIB.  Returns -ENODEV if no device could fence it. */
+VRMS_MUST_CHECK int vrms_add_plan_cib(struct vrms_change *change);
 
 /* Plans the step that copies change->files to the host. */
 void vrms_add_plan_copy(struct vrms_change *change);

@@ -7,7 +7,6 @@
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include <fnmatch.h>
-#include <unistd.h>
 
 #include "cli/doctor/remote_settings.h"
 #include "cli/domain/hosts.h"
@@ -18,7 +17,6 @@
 #include "cli/maintenance/remote_host.h"
 #include "cluster/value.h"
 #include "common/clock.h"
-#include "common/file.h"
 #include "common/format.h"
 #include "common/ini.h"
 #include "common/nodelist.h"
@@ -34,14 +32,9 @@ enum {
 	POLL_MS = 500
 };
 
-static int node_of(const struct vrms_change *change)
-{
-	return vrms_cib_find_node(change->task->cib, change->host);
-}
-
 static bool is_online(const struct vrms_change *change)
 {
-	return vrms_cib_hosts_is_in_ring(change->task->cib, node_of(change));
+	return vrms_change_is_in_ring(change, change->host);
 }
 
 /* ---- the steps */
@@ -74,7 +67,7 @@ static int clear_host(struct vrms_change *change)
 {
 	int rc = vrms_task_refresh(change->task);
 
-	if (rc == 0 && node_of(change) >= 0 && !is_online(change)) {
+	if (rc == 0 && vrms_change_node(change) >= 0 && !is_online(change)) {
 		rc = vrms_change_commit(change, vrms_cib_remote_disconnect);
 		if (rc < 0) {
 			return rc;
@@ -91,26 +84,21 @@ static int clear_host(struct vrms_change *change)
 	return vrms_member_ask(change->task, change->host, VRMS_REQUEST("leave"), NULL);
 }
 
-static int edit_cib(struct vrms_change *change)
-{
-	return vrms_change_commit(change, vrms_cib_remote_add);
-}
-
 static int start(struct vrms_change *change)
 {
-	return vrms_member_ask(change->task, change->host,
-			       json_pack("{sssbsb}", "verb", "start-remote", "vrmsd",
-					 change->daemon != NULL, "restart",
-					 vrms_field_find(change->files, "path",
-							 VRMS_SETTINGS_PATH) != NULL),
-			       NULL);
+	bool restarts = vrms_field_find(change->files, "path", VRMS_SETTINGS_PATH) != NULL;
+	json_t *request = json_pack("{sssbsb}", "verb", "start-remote", "vrmsd",
+				    change->daemon != NULL, "restart", restarts);
+
+	return vrms_member_ask(change->task, change->host, request, NULL);
 }
 
 static int await_port(struct vrms_change *change)
 {
 	struct vrms_task *task = change->task;
 	struct vrms_deadline deadline = vrms_deadline_in(NULL, PORT_MS);
-	struct vrms_cib_connection connection = vrms_cib_connection(task->cib, node_of(change));
+	struct vrms_cib_connection connection =
+	    vrms_cib_connection(task->cib, vrms_change_node(change));
 	int rc = 0;
 
 	while (rc == 0 && !vrms_remote_host_listens(connection.address, connection.port)) {
@@ -155,12 +143,12 @@ static int connect_host(struct vrms_change *change)
 	if (rc < 0 || is_online(change)) {
 		return rc;
 	}
-	if (node_of(change) < 0) {
+	if (vrms_change_node(change) < 0) {
 		return vrms_error_set(task->error, -ENOENT,
 				      "somebody has deleted the connection %s", change->host);
 	}
 	rc = await_port(change);
-	if (rc == 0 && vrms_cib_connection(task->cib, node_of(change)).has_failed) {
+	if (rc == 0 && vrms_cib_connection(task->cib, vrms_change_node(change)).has_failed) {
 		rc = vrms_task_call(task, VRMS_ARGV("crm_resource", "--cleanup", "--resource",
 						    change->host));
 	}
@@ -191,8 +179,8 @@ static int choose_address(struct vrms_change *change, const json_t *look)
 		return vrms_error_set(error, -EINVAL, "%s does not have the address %s",
 				      change->host, change->address);
 	}
-	if (given->count > 0 && node_of(change) >= 0 &&
-	    !vrms_value_is(vrms_cib_connection(change->task->cib, node_of(change)).address,
+	if (given->count > 0 && vrms_change_node(change) >= 0 &&
+	    !vrms_value_is(vrms_cib_connection(change->task->cib, vrms_change_node(change)).address,
 			   change->address)) {
 		return vrms_error_set(
 		    error, -EEXIST,
@@ -352,8 +340,9 @@ static int plan_host(struct vrms_change *change, const json_t *look)
 
 	if (!is_online(change)) {
 		rc = vrms_change_check_bare(change, change->host, look);
-		if (rc == 0 && node_of(change) >= 0) {
-			rc = vrms_cib_hosts_check_down(task->cib, node_of(change), task->error);
+		if (rc == 0 && vrms_change_node(change) >= 0) {
+			rc = vrms_cib_hosts_check_down(task->cib, vrms_change_node(change),
+						       task->error);
 		}
 		if (rc < 0) {
 			return rc;
@@ -367,21 +356,6 @@ static int plan_host(struct vrms_change *change, const json_t *look)
 	}
 	vrms_add_plan_copy(change);
 	return rc;
-}
-
-static int plan_cib(struct vrms_change *change)
-{
-	const char *after;
-	json_t *changes;
-	int rc = vrms_change_preview(change, vrms_cib_remote_add, &after, &changes);
-
-	if (rc < 0) {
-		return rc;
-	}
-	vrms_change_plan(change, edit_cib, changes, "Add %s to Pacemaker's configuration.",
-			 change->host);
-	rc = vrms_add_check_fenceable(change, after);
-	return rc < 0 ? rc : vrms_remote_check_san(after, change->host, change->task->error);
 }
 
 int vrms_node_add_remote_plan(struct vrms_change *change)
@@ -409,7 +383,7 @@ int vrms_node_add_remote_plan(struct vrms_change *change)
 	if (rc < 0) {
 		return rc;
 	}
-	rc = plan_cib(change);
+	rc = vrms_add_plan_cib(change);
 	if (rc < 0) {
 		return rc;
 	}

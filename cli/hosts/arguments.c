@@ -35,7 +35,7 @@ int vrms_arguments_hosts(struct vrms_task *task, json_t **ret_hosts)
 						      task->args[i]);
 			}
 		}
-		json_array_append_new(*ret_hosts, json_string(task->args[i]));
+		vrms_field_append(*ret_hosts, task->args[i]);
 	}
 	return 0;
 }

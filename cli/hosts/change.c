@@ -91,6 +91,18 @@ int vrms_change_run(struct vrms_task *task, vrms_change_step *plan)
 
 /* ---- looking at the cluster */
 
+int vrms_change_node(const struct vrms_change *change)
+{
+	return vrms_cib_find_node(change->task->cib, change->host);
+}
+
+bool vrms_change_is_in_ring(const struct vrms_change *change, const char *host)
+{
+	const struct vrms_cib *cib = change->task->cib;
+
+	return vrms_cib_hosts_is_in_ring(cib, vrms_cib_find_node(cib, host));
+}
+
 static int read_conf(struct vrms_change *change)
 {
 	struct vrms_task *task = change->task;
@@ -113,12 +125,11 @@ static int read_conf(struct vrms_change *change)
 }
 
 /* This host comes last, so its corosync.conf changes only when all others have theirs. */
-void vrms_change_find_others(struct vrms_change *change)
+static void find_others(struct vrms_change *change)
 {
 	struct vrms_task *task = change->task;
 
 	change->others = vrms_task_own(task, json_pack("[s]", vrms_hosts_here(task)));
-	change->votes = 0;
 	change->offline = vrms_task_own(task, json_array());
 	VRMS_EACH (entry, json_object_get(change->conf, "nodes")) {
 		const char *name = vrms_field_text(entry, "name");
@@ -126,8 +137,8 @@ void vrms_change_find_others(struct vrms_change *change)
 		if (vrms_value_is(change->host, name)) {
 			continue;
 		}
-		if (!vrms_cib_hosts_is_in_ring(task->cib, vrms_cib_find_node(task->cib, name))) {
-			json_array_append_new(change->offline, json_string(name));
+		if (!vrms_change_is_in_ring(change, name)) {
+			vrms_field_append(change->offline, name);
 			continue;
 		}
 		change->votes += vrms_ring_conf_votes(entry);
@@ -202,7 +213,7 @@ int vrms_change_open(struct vrms_change *change, const char *host)
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_change_find_others(change);
+	find_others(change);
 	if (vrms_ipc_ask(json_pack("{ss}", "command", "status"), &change->daemon, NULL) == 0) {
 		vrms_task_own(task, change->daemon);
 	}
@@ -226,15 +237,21 @@ int vrms_change_check_domains(struct vrms_change *change, const json_t *look)
 	return 0;
 }
 
+const json_t *vrms_change_parse_conf(const struct vrms_change *change, const char *text)
+{
+	json_t *conf = NULL;
+
+	(void)!vrms_ring_conf_parse(text, &conf, NULL);
+	return vrms_task_own(change->task, conf);
+}
+
 const json_t *vrms_change_conf_in(struct vrms_change *change, const json_t *look)
 {
 	size_t size;
 	char *text VRMS_CLEANUP(vrms_freep) =
 	    vrms_member_content(json_object_get(look, "conf"), &size);
-	json_t *conf = NULL;
 
-	return vrms_ring_conf_parse(text, &conf, NULL) < 0 ? NULL
-							   : vrms_task_own(change->task, conf);
+	return vrms_change_parse_conf(change, text);
 }
 
 int vrms_change_check_entry(struct vrms_change *change, const json_t *conf, const char *host,
@@ -245,7 +262,7 @@ int vrms_change_check_entry(struct vrms_change *change, const json_t *conf, cons
 	json_t *own = json_array();
 
 	for (int link = 0; link < VRMS_RING_LINKS_MAX; link++) {
-		json_array_append_new(own, json_string(vrms_ring_conf_address(entry, link)));
+		vrms_field_append(own, vrms_ring_conf_address(entry, link));
 	}
 	int rc =
 	    vrms_member_ask(task, host, json_pack("{ssso}", "verb", "look", "own", own), ret_look);
@@ -320,11 +337,10 @@ bool vrms_change_is_ours(struct vrms_change *change, const json_t *look)
 
 /* The settings of vrmsd say which remote host a machine is.  One without them has at least to be
  * connected if this host is online. */
-int vrms_change_check_remote(struct vrms_change *change, const json_t *look)
+static int check_remote(struct vrms_change *change, const json_t *look)
 {
 	struct vrms_task *task = change->task;
-	bool is_online =
-	    vrms_cib_hosts_is_in_ring(task->cib, vrms_cib_find_node(task->cib, change->host));
+	bool is_online = vrms_change_is_in_ring(change, change->host);
 
 	if (vrms_field_has(look, "remote_name") &&
 	    !(vrms_value_is(vrms_field_text(look, "remote_name"), change->host) &&
@@ -368,12 +384,12 @@ int vrms_change_look(struct vrms_change *change, const char *host, json_t *reque
 		return rc;
 	}
 	if (change->is_remote && vrms_value_is(change->host, host)) {
-		return vrms_change_check_remote(change, *ret_look);
+		return check_remote(change, *ret_look);
 	}
 	const char *name = vrms_field_text(*ret_look, "name");
 	bool is_ours = vrms_change_is_ours(change, *ret_look);
 
-	if (!is_ours && vrms_cib_hosts_is_in_ring(task->cib, vrms_cib_find_node(task->cib, host))) {
+	if (!is_ours && vrms_change_is_in_ring(change, host)) {
 		return vrms_error_set(task->error, -EEXIST,
 				      "%s is in the ring, but ssh to that name reaches a machine "
 				      "without this cluster's corosync.conf",
@@ -493,11 +509,17 @@ int vrms_change_write_ring(struct vrms_change *change)
 	return rc < 0 ? rc : vrms_task_call(change->task, VRMS_ARGV("corosync-cfgtool", "-R"));
 }
 
+static const char *host_to_set_up(struct vrms_change *change)
+{
+	return change->settings != NULL ? change->host : vrms_hosts_here(change->task);
+}
+
 /* The steps before make Pacemaker restart the fence devices.  Setup asks the scheduler once for its
  * plan and once before it writes, and fails if the devices have started in between.  In a cluster
  * that does not come to rest, that second question still keeps the VMs safe. */
-static int set_up_on(struct vrms_change *change, const char *host)
+static int set_up(struct vrms_change *change)
 {
+	const char *host = host_to_set_up(change);
 	json_t *answer;
 	int rc = vrms_controller_wait_idle(REST_S, 2 * REST_S, change->task->error);
 
@@ -514,25 +536,15 @@ static int set_up_on(struct vrms_change *change, const char *host)
 	return rc;
 }
 
-static int set_up_there(struct vrms_change *change)
-{
-	return set_up_on(change, change->host);
-}
-
-static int set_up_here(struct vrms_change *change)
-{
-	return set_up_on(change, vrms_hosts_here(change->task));
-}
-
-void vrms_change_plan_setup(struct vrms_change *change, bool on_this_host)
+void vrms_change_plan_setup(struct vrms_change *change)
 {
 	const struct vrms_cib *cib = change->task->cib;
 
 	if (vrms_cib_property(cib, VRMS_SETUP_HOSTS) != NULL ||
 	    vrms_check_find_type(cib, VRMS_DEVICES_VERDICT) >= 0) {
-		vrms_change_plan(change, on_this_host ? set_up_here : set_up_there, NULL,
+		vrms_change_plan(change, set_up, NULL,
 				 "Run \"vrms setup\" on %s, which also adjusts the second opinion.",
-				 on_this_host ? vrms_hosts_here(change->task) : change->host);
+				 host_to_set_up(change));
 	}
 }
 

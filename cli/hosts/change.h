@@ -62,8 +62,11 @@ VRMS_MUST_CHECK int vrms_change_open(struct vrms_change *change, const char *hos
 /* Sets `host`, `is_remote` and `id`, with the name as the CIB spells it. */
 VRMS_MUST_CHECK int vrms_change_name_host(struct vrms_change *change, const char *host);
 
-/* Sets `others`, `offline` and `votes` again, after `host` has changed. */
-void vrms_change_find_others(struct vrms_change *change);
+/* Returns the number of change->host in the task's CIB, or VRMS_CIB_NONE. */
+int vrms_change_node(const struct vrms_change *change);
+
+/* Asks vrms_cib_hosts_is_in_ring() about a host of the task's CIB. */
+bool vrms_change_is_in_ring(const struct vrms_change *change, const char *host);
 
 /* Checks that ssh reaches all other hosts that are online, and that their corosync.conf lists
  * every host that this host's does, apart from `host`. */
@@ -91,15 +94,14 @@ VRMS_MUST_CHECK int vrms_change_look(struct vrms_change *change, const char *hos
 VRMS_MUST_CHECK int vrms_change_check_entry(struct vrms_change *change, const json_t *conf,
 					    const char *host, bool needs_name, json_t **ret_look);
 
-/* Returns -EEXIST if the answer to "look" is not that of the remote host `host`, or of a new one.
- */
-VRMS_MUST_CHECK int vrms_change_check_remote(struct vrms_change *change, const json_t *look);
-
 /* Returns -EBUSY if the host's answer to "look" names a running VM of the cluster. */
 VRMS_MUST_CHECK int vrms_change_check_domains(struct vrms_change *change, const json_t *look);
 
-/* Returns the parsed corosync.conf of such an answer.  It is empty if the host has none, and NULL
- * if it cannot be parsed. */
+/* Parses the text of a corosync.conf.  The result belongs to the task, and is NULL on failure. */
+const json_t *vrms_change_parse_conf(const struct vrms_change *change, const char *text);
+
+/* Returns the parsed corosync.conf of an answer to "look".  It is empty if the host has none, and
+ * NULL if it cannot be parsed. */
 const json_t *vrms_change_conf_in(struct vrms_change *change, const json_t *look);
 
 /* Returns -EEXIST if the answer shows that the host belongs to a cluster.  Debian's packages start
@@ -128,8 +130,9 @@ json_t *vrms_change_name_offline(struct vrms_change *change);
 /* Writes conf_text on the other hosts that are online, and has corosync reload it. */
 vrms_change_step vrms_change_write_ring;
 
-/* These plan "vrms setup" on a host and "vrms plan --apply", in a cluster that has used them. */
-void vrms_change_plan_setup(struct vrms_change *change, bool on_this_host);
+/* These plan "vrms setup" and "vrms plan --apply", in a cluster that has used them.  Setup runs on
+ * the new host in "vrms node add", and otherwise on this host. */
+void vrms_change_plan_setup(struct vrms_change *change);
 void vrms_change_plan_lists(struct vrms_change *change);
 
 /* The plans of the commands.  The first two need vrms_change_open(). */

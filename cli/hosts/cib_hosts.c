@@ -48,17 +48,11 @@ xmlNode *vrms_cib_hosts_find_id(xmlNode *root, const char *id)
 
 static bool refers_to(const xmlNode *element, const char *id)
 {
-	static const char *const names[] = {"rsc", "with-rsc", "first", "then"};
-
 	if (vrms_xml_is_named(element, "obj_ref") || vrms_xml_is_named(element, "resource_ref")) {
 		return vrms_xml_has(element, "id", id);
 	}
-	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++) {
-		if (vrms_xml_has(element, names[i], id)) {
-			return true;
-		}
-	}
-	return false;
+	return vrms_xml_has(element, "rsc", id) || vrms_xml_has(element, "with-rsc", id) ||
+	       vrms_xml_has(element, "first", id) || vrms_xml_has(element, "then", id);
 }
 
 static xmlNode *find_reference(xmlNode *root, const char *id)
@@ -106,15 +100,13 @@ static void remove_from_list(struct vrms_host_edit *host, xmlNode *pair, const j
 {
 	const char *name = vrms_xml_get(pair, "name");
 	bool is_map = strcmp(name, "pcmk_host_map") == 0 || strcmp(name, "pcmk_delay_base") == 0;
+	const char *between = is_map ? ";" : " ";
 	xmlNode *owner = pair->parent->parent;
 	char *rest VRMS_CLEANUP(vrms_freep) = NULL;
 
 	VRMS_EACH_MEMBER (other, entry, mentions) {
 		if (!vrms_value_is(other, host->host)) {
-			vrms_xappendf(&rest, "%s%s",
-				      rest == NULL ? ""
-				      : is_map     ? ";"
-						   : " ",
+			vrms_xappendf(&rest, "%s%s", rest == NULL ? "" : between,
 				      json_string_value(entry));
 		}
 	}
@@ -255,9 +247,7 @@ static int count_if_all_listed(const struct vrms_host_edit *host, const json_t *
 {
 	int count = 0;
 
-	for (int i = 0; i < vrms_cib_node_count(host->cib); i++) {
-		const struct vrms_cib_node *node = vrms_cib_node(host->cib, i);
-
+	VRMS_EACH_NODE (node, host->cib) {
 		if (node->kind != VRMS_CIB_NODE_MEMBER || vrms_value_is(node->name, host->host)) {
 			continue;
 		}
@@ -340,7 +330,7 @@ static void add_own_levels(struct vrms_host_edit *host, xmlNode *topology, int i
 {
 	static const char *const types[] = {"ipmi", "redfish", "libvirt"};
 
-	for (size_t i = 0; i < sizeof(types) / sizeof(*types); i++) {
+	for (size_t i = 0; i < VRMS_COUNT_OF(types); i++) {
 		char *device VRMS_CLEANUP(vrms_freep) =
 		    vrms_xasprintf("fence-%s-%s", types[i], host->host);
 
@@ -504,6 +494,16 @@ bool vrms_cib_hosts_is_in_ring(const struct vrms_cib *cib, int node)
 	return vrms_cib_is_true(value, false) || vrms_value_number(value, 0) > 0;
 }
 
+const char *vrms_cib_hosts_find_vm(const struct vrms_cib *cib, int node)
+{
+	VRMS_EACH_VM (vm, cib) {
+		if (node >= 0 && vrms_cib_run(cib, vm, node).is_running) {
+			return vrms_cib_resource(cib, vm)->id;
+		}
+	}
+	return NULL;
+}
+
 int vrms_cib_hosts_check_down(const struct vrms_cib *cib, int node, struct vrms_error *error)
 {
 	const struct vrms_cib_node *host = vrms_cib_node(cib, node);
@@ -513,10 +513,8 @@ int vrms_cib_hosts_check_down(const struct vrms_cib *cib, int node, struct vrms_
 			   : vrms_xml_has(host->state, "expected", "down");
 	const char *why = is_down ? NULL : "was neither fenced nor stopped cleanly, so VMs";
 
-	for (int i = 0; why == NULL && i < vrms_cib_resource_count(cib); i++) {
-		if (vrms_cib_is_vm(cib, i) && vrms_cib_run(cib, i, node).is_running) {
-			why = "has stopped Pacemaker without its VMs, which";
-		}
+	if (is_down && vrms_cib_hosts_find_vm(cib, node) != NULL) {
+		why = "has stopped Pacemaker without its VMs, which";
 	}
 	if (why != NULL) {
 		return vrms_error_set(error, -EBUSY,

@@ -56,6 +56,9 @@ xmlNode *vrms_cib_hosts_find_id(xmlNode *root, const char *id);
  * remote host it returns true while Pacemaker is connected to it. */
 bool vrms_cib_hosts_is_in_ring(const struct vrms_cib *cib, int node);
 
+/* Returns the id of a VM that runs on the node, which may be VRMS_CIB_NONE, or NULL. */
+const char *vrms_cib_hosts_find_vm(const struct vrms_cib *cib, int node);
+
 /* Returns 0 if the node has been fenced or has stopped cleanly, and no resource may still be active
  * on it.  Otherwise the error -EBUSY says what the administrator has to do. */
 VRMS_MUST_CHECK int vrms_cib_hosts_check_down(const struct vrms_cib *cib, int node,

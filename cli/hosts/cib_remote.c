@@ -25,11 +25,8 @@ static xmlNode *add_part(const struct vrms_host_edit *host, xmlNode *parent, con
 static void add_op(const struct vrms_host_edit *host, xmlNode *operations, const char *name,
 		   const char *interval, const char *timeout)
 {
-	xmlNode *op = add_part(host, operations, "op", name);
-
-	vrms_xml_set(op, "name", name);
-	vrms_xml_set(op, "interval", interval);
-	vrms_xml_set(op, "timeout", timeout);
+	vrms_xml_add(operations, "op", "id", vrms_format("%s-%s", host->host, name).text, "name",
+		     name, "interval", interval, "timeout", timeout, NULL);
 }
 
 static void allow_on_ring(struct vrms_host_edit *host)
@@ -95,16 +92,7 @@ static void add_node(struct vrms_host_edit *host)
 
 static void set_property(struct vrms_host_edit *host, const char *name, const char *value)
 {
-	xmlNode *config = vrms_xml_child(host->edit.configuration, "crm_config");
-	xmlNode *pair = vrms_cib_edit_find_pair(config, "cluster_property_set", name);
-	xmlNode *set = pair != NULL ? pair->parent
-				    : vrms_xml_find(config, "cluster_property_set", "id",
-						    "cib-bootstrap-options");
-
-	vrms_cib_set_nvpair(set
-				?: vrms_xml_add(config, "cluster_property_set", "id",
-						"cib-bootstrap-options", NULL),
-			    NULL, name, value);
+	vrms_cib_edit_property(&host->edit, "cib-bootstrap-options", NULL, name, value);
 	VRMS_HOST_CHANGE(host, "set the property %s=%s", name, value);
 }
 

@@ -36,11 +36,6 @@ struct settings {
 	int64_t token_ms;
 };
 
-static const struct settings *settings_of(const struct vrms_change *change)
-{
-	return change->task->settings;
-}
-
 /* ---- the steps */
 
 /* An earlier setup would otherwise keep its heartbeat area and its repository. */
@@ -58,9 +53,9 @@ static int write_files(struct vrms_change *change)
 	if (getrandom(key, sizeof(key), 0) != sizeof(key)) {
 		return vrms_error_errno(change->task->error, -errno, "getrandom");
 	}
-	return vrms_change_ask_others(change, json_pack("{sss[oo]}", "verb", "write", "files",
-							vrms_member_file(VRMS_MEMBER_RING_KEY, key,
-									 sizeof(key), 0400),
+	json_t *file = vrms_member_file(VRMS_MEMBER_RING_KEY, key, sizeof(key), 0400);
+
+	return vrms_change_ask_others(change, json_pack("{sss[oo]}", "verb", "write", "files", file,
 							vrms_change_conf_file(change)));
 }
 
@@ -78,7 +73,7 @@ static int start(struct vrms_change *change)
 
 static int set_up(struct vrms_change *change)
 {
-	const struct settings *settings = settings_of(change);
+	const struct settings *settings = change->task->settings;
 
 	return vrms_change_ask_others(change, json_pack("{ss ss ss* ss*}", "verb", "setup", "plan",
 							"keep", "beats", settings->beats, "backups",
@@ -111,9 +106,10 @@ static const char *find_address(struct vrms_change *change, const json_t *names,
 static int add_link(struct vrms_change *change, json_t *nodes, int link)
 {
 	struct vrms_task *task = change->task;
+	const struct settings *settings = task->settings;
 	const char *option = vrms_task_text(task, "--link%d", link);
 	json_t *names;
-	int rc = vrms_arguments_addresses(task, option, settings_of(change)->links[link] ?: "%h",
+	int rc = vrms_arguments_addresses(task, option, settings->links[link] ?: "%h",
 					  change->others, &names);
 
 	for (size_t i = 0; rc == 0 && i < json_array_size(nodes); i++) {
@@ -146,24 +142,9 @@ static int add_link(struct vrms_change *change, json_t *nodes, int link)
 	return rc;
 }
 
-/* The CIB cannot tell which host this is, because Debian's own cluster calls each host node1. */
-static int find_this_host(struct vrms_task *task, const json_t *nodes)
-{
-	const json_t *own = vrms_ring_conf_find_local(nodes, vrms_host_name());
-
-	task->here = own == NULL ? NULL : vrms_task_text(task, "%s", vrms_field_text(own, "name"));
-	if (own == NULL) {
-		return vrms_error_set(task->error, -EINVAL,
-				      "this is %s: run the command on one of the new cluster's "
-				      "hosts, and give them by their host names",
-				      vrms_host_name());
-	}
-	return 0;
-}
-
 static int make_conf(struct vrms_change *change)
 {
-	const struct settings *settings = settings_of(change);
+	const struct settings *settings = change->task->settings;
 	struct vrms_task *task = change->task;
 	json_auto_t *nodes = json_array();
 	json_t *conf = NULL;
@@ -172,12 +153,18 @@ static int make_conf(struct vrms_change *change)
 		json_array_append_new(nodes, json_pack("{sOso}", "name", host, "nodeid",
 						       json_sprintf("%zu", host_at + 1)));
 	}
-	int rc = find_this_host(task, nodes);
+	/* The CIB cannot tell which host this is: Debian's own cluster calls each host node1. */
+	const json_t *own = vrms_ring_conf_find_local(nodes, vrms_host_name());
 
-	if (rc < 0) {
-		return rc;
+	if (own == NULL) {
+		return vrms_error_set(task->error, -EINVAL,
+				      "this is %s: run the command on one of the new cluster's "
+				      "hosts, and give them by their host names",
+				      vrms_host_name());
 	}
-	rc = add_link(change, nodes, 0);
+	task->here = vrms_task_text(task, "%s", vrms_field_text(own, "name"));
+	int rc = add_link(change, nodes, 0);
+
 	if (rc == 0 && settings->links[1] != NULL) {
 		rc = add_link(change, nodes, 1);
 	}
@@ -230,7 +217,7 @@ static int check_host(struct vrms_change *change, const json_t *node)
 	if (rc < 0) {
 		return rc;
 	}
-	if (json_array_size(json_object_get(look, "domains")) > 0) {
+	if (vrms_field_count(look, "domains") > 0) {
 		vrms_task_print(task, "notes",
 				"%s runs %s. The cluster does not protect VMs that you have not "
 				"added, and a fence of the host ends them.",
@@ -248,7 +235,7 @@ static int check_host(struct vrms_change *change, const json_t *node)
 
 static int check_arguments(struct vrms_change *change)
 {
-	const struct settings *settings = settings_of(change);
+	const struct settings *settings = change->task->settings;
 	struct vrms_task *task = change->task;
 	const char *name = task->args[0], *paths[] = {settings->beats, settings->backups};
 
@@ -276,7 +263,7 @@ static int check_arguments(struct vrms_change *change)
 
 static void plan_steps(struct vrms_change *change)
 {
-	const struct settings *settings = settings_of(change);
+	const struct settings *settings = change->task->settings;
 	struct vrms_task *task = change->task;
 	json_t *ring = vrms_task_own(task, json_array());
 	json_t *setup = vrms_task_own(task, json_array());
@@ -376,7 +363,7 @@ const struct vrms_command *vrms_cluster_rows(void)
 {
 	static vrms_command_rows *const parts[] = {create_rows, NULL};
 	static const struct vrms_command rows[] = {
-	    {.name = "cluster", .summary = "create a cluster", .parts = parts, .example = EXAMPLE},
+	    {"cluster", .summary = "create a cluster", .parts = parts, .example = EXAMPLE},
 	    {NULL},
 	};
 

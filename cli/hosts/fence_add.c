@@ -17,11 +17,11 @@
 #include "cli/setup/ids.h"
 #include "cluster/devices.h"
 #include "cluster/value.h"
+#include "cluster/verbs.h"
 #include "common/alloc.h"
 #include "common/file.h"
 #include "common/format.h"
 #include "common/text.h"
-#include "quorum/fencing/topology.h"
 
 enum { PASSWORD_BYTES_MAX = 1024, TRY_MS = 120000, STATUS_OFF = 2 };
 
@@ -160,9 +160,7 @@ static int add_device(struct vrms_host_edit *host, const struct device *device,
 	}
 	add_primitive(host, device);
 	add_constraints(host, device);
-	for (int i = 0; i < vrms_cib_node_count(host->cib); i++) {
-		const struct vrms_cib_node *node = vrms_cib_node(host->cib, i);
-
+	VRMS_EACH_NODE (node, host->cib) {
 		if (device->host == NULL ? node->kind != VRMS_CIB_NODE_GUEST
 					 : vrms_value_is(node->name, device->host)) {
 			add_level(host, device, node->name);
@@ -212,7 +210,7 @@ static int ask_agent(struct vrms_change *change, const struct device *device, co
 		return vrms_error_set(task->error, -EIO, "%s: %s: %s", device->id, kind->agent,
 				      vrms_child_last_line(result.errors));
 	}
-	if (vrms_cib_hosts_is_in_ring(task->cib, vrms_cib_find_node(task->cib, device->host))) {
+	if (vrms_change_is_in_ring(change, device->host)) {
 		return vrms_error_set(task->error, -EIO,
 				      "the device reports \"off\" while %s runs, so it controls "
 				      "another machine",
@@ -235,7 +233,7 @@ static int try_device(struct vrms_change *change, const struct device *device)
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_file_write(path, device->script, strlen(device->script), 0700, error);
+	rc = vrms_file_write_text(path, device->script, 0700, error);
 	if (rc == 0) {
 		rc = ask_agent(change, device, path);
 		unlink(path);
@@ -414,12 +412,11 @@ static int describe_san(struct vrms_change *change, const struct settings *setti
 	for (int i = 2; i < task->arg_count; i++) {
 		luns = vrms_task_text(task, "%s %s", luns, task->args[i]);
 	}
-	for (int i = 0; i < vrms_cib_resource_count(task->cib); i++) {
-		const struct vrms_cib_resource *other = vrms_cib_resource(task->cib, i);
-
+	VRMS_EACH_RESOURCE (other, task->cib) {
 		if (vrms_value_is(other->type, kind->agent) &&
 		    (strcmp(other->id, device->id) != 0 ||
-		     !vrms_value_is(vrms_cib_param(task->cib, i, VRMS_CIB_NONE, "luns"), luns))) {
+		     !vrms_value_is(vrms_cib_param(task->cib, other_at, VRMS_CIB_NONE, "luns"),
+				    luns))) {
 			return vrms_error_set(
 			    task->error, -EEXIST,
 			    "%s fences at the SAN already: use \"vrms fence add-lun\"", other->id);
@@ -428,10 +425,9 @@ static int describe_san(struct vrms_change *change, const struct settings *setti
 	VRMS_EACH (entry, json_object_get(change->conf, "nodes")) {
 		hosts = vrms_task_text(task, "%s %s", hosts, vrms_field_text(entry, "name"));
 	}
-	for (int i = 0; i < vrms_cib_node_count(task->cib); i++) {
-		if (vrms_cib_node(task->cib, i)->kind == VRMS_CIB_NODE_REMOTE) {
-			hosts =
-			    vrms_task_text(task, "%s %s", hosts, vrms_cib_node(task->cib, i)->name);
+	VRMS_EACH_NODE (node, task->cib) {
+		if (node->kind == VRMS_CIB_NODE_REMOTE) {
+			hosts = vrms_task_text(task, "%s %s", hosts, node->name);
 		}
 	}
 	vrms_field_set_text(device->params, "luns", luns);
@@ -480,11 +476,7 @@ static int describe(struct vrms_change *change)
 	const struct settings *settings = change->task->settings;
 	struct vrms_task *task = change->task;
 
-	for (size_t i = 0; i < VRMS_COUNT_OF(kinds); i++) {
-		if (strcmp(kinds[i].name, task->args[0]) == 0) {
-			kind = &kinds[i];
-		}
-	}
+	kind = VRMS_VERB_FIND(kinds, task->args[0], NULL);
 	if (kind == NULL) {
 		return vrms_error_set(task->error, -EINVAL,
 				      "'%s' is not ipmi, redfish, libvirt or san", task->args[0]);
@@ -522,7 +514,7 @@ static int plan(struct vrms_change *change)
 		return rc;
 	}
 	for (size_t i = 0; i < device_count; i++) {
-		json_array_append_new(ids, json_string(devices[i].id));
+		vrms_field_append(ids, devices[i].id);
 	}
 	vrms_change_plan(change, try_devices, NULL, "Try %s from this host; nothing is switched.",
 			 kind->agent);
@@ -534,7 +526,7 @@ static int plan(struct vrms_change *change)
 	}
 	vrms_change_plan(change, create, changes, "Configure the fence device%s %s.",
 			 device_count == 1 ? "" : "s", vrms_format_list(ids, 32).text);
-	vrms_change_plan_setup(change, true);
+	vrms_change_plan_setup(change);
 	return kind->script != NULL ? vrms_change_reach_others(change) : 0;
 }
 

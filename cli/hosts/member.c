@@ -126,17 +126,14 @@ static int set_aside(const char *path, struct vrms_error *error)
 
 static int remove_matches(const char *pattern, struct vrms_error *error)
 {
-	glob_t found = {0};
-	int rc = 0;
+	glob_t found VRMS_CLEANUP(globfree) = vrms_glob(GLOB_BRACE, "%s", pattern);
 
-	glob(pattern, GLOB_BRACE, NULL, &found);
-	for (size_t i = 0; rc == 0 && i < found.gl_pathc; i++) {
+	for (size_t i = 0; i < found.gl_pathc; i++) {
 		if (unlink(found.gl_pathv[i]) < 0) {
-			rc = vrms_error_errno(error, -errno, "%s", found.gl_pathv[i]);
+			return vrms_error_errno(error, -errno, "%s", found.gl_pathv[i]);
 		}
 	}
-	globfree(&found);
-	return rc;
+	return 0;
 }
 
 /* ---- the verbs */
@@ -197,9 +194,8 @@ static bool has_address(const char *name)
 static json_t *list_domains(void)
 {
 	json_t *names = json_array();
-	glob_t found = {0};
+	glob_t found VRMS_CLEANUP(globfree) = vrms_glob(0, "/run/libvirt/qemu/*.pid");
 
-	glob("/run/libvirt/qemu/*.pid", 0, NULL, &found);
 	for (size_t i = 0; i < found.gl_pathc; i++) {
 		const char *name = strrchr(found.gl_pathv[i], '/') + 1;
 
@@ -209,7 +205,6 @@ static json_t *list_domains(void)
 								name));
 		}
 	}
-	globfree(&found);
 	return names;
 }
 
@@ -217,13 +212,10 @@ static json_t *list_domains(void)
  * state 1 is ESTABLISHED (Documentation/networking/proc_net_tcp.rst). */
 static bool has_remote_connection(const char *table)
 {
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	char *text VRMS_CLEANUP(vrms_freep) = vrms_file_load(CIB_BYTES_MAX, "%s", table);
 	bool is_found = false;
 	unsigned port, state;
 
-	if (vrms_file_read(table, CIB_BYTES_MAX, &text, NULL, NULL) < 0) {
-		return false;
-	}
 	for (char *rest = text, *line; !is_found && (line = strsep(&rest, "\n")) != NULL;) {
 		is_found = sscanf(line, "%*s %*[0-9A-F]:%4x %*s %2x", &port, &state) == 2 &&
 			   port == VRMS_CIB_REMOTE_PORT && state == 1;
@@ -231,47 +223,47 @@ static bool has_remote_connection(const char *table)
 	return is_found;
 }
 
-static int look_at_remote_role(json_t *answer, struct vrms_error *error)
+static int look_at_key(json_t *answer, const char *name, const char *path, struct vrms_error *error)
 {
 	json_auto_t *files = json_array();
-	int rc = vrms_member_add_file(files, VRMS_REMOTE_KEY, VRMS_REMOTE_KEY, error);
+	int rc = vrms_member_add_file(files, path, path, error);
+
+	json_object_set(answer, name, json_object_get(json_array_get(files, 0), "hex"));
+	return rc;
+}
+
+static int look_at_remote_role(json_t *answer, struct vrms_error *error)
+{
+	int rc = look_at_key(answer, "remote_key", VRMS_REMOTE_KEY, error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	json_object_set(answer, "remote_key", json_object_get(json_array_get(files, 0), "hex"));
-	json_array_clear(files);
-	rc = vrms_member_add_file(files, VRMS_REMOTE_RELAY_KEY_PATH, VRMS_REMOTE_RELAY_KEY_PATH,
-				  error);
-	json_object_update_new(answer, json_pack("{sbsbsO*ss*ss*}", "has_remoted",
-						 vrms_services_has_remoted(), "is_connected",
-						 has_remote_connection("/proc/net/tcp") ||
-						     has_remote_connection("/proc/net/tcp6"),
-						 "relay_key",
-						 json_object_get(json_array_get(files, 0), "hex"),
-						 "remote_name", vrms_remote_own_name(),
+	vrms_field_set_bool(answer, "has_remoted", vrms_services_has_remoted());
+	vrms_field_set_bool(answer, "is_connected",
+			    has_remote_connection("/proc/net/tcp") ||
+				has_remote_connection("/proc/net/tcp6"));
+	json_object_update_new(answer, json_pack("{ss*ss*}", "remote_name", vrms_remote_own_name(),
 						 "cluster_name", vrms_remote_cluster_name()));
-	return rc;
+	return look_at_key(answer, "relay_key", VRMS_REMOTE_RELAY_KEY_PATH, error);
 }
 
 static int look(const json_t *request, json_t *answer, struct vrms_error *error)
 {
 	json_auto_t *files = json_array();
-	char *cib VRMS_CLEANUP(vrms_freep) = NULL;
+	char *cib VRMS_CLEANUP(vrms_freep) = vrms_file_load(CIB_BYTES_MAX, VRMS_SAVED_CIB);
 	int rc = vrms_member_add_file(files, VRMS_COROSYNC_FILE, VRMS_COROSYNC_FILE, error);
 
 	json_object_set(answer, "conf", json_array_get(files, 0) ?: json_null());
 	json_object_set_new(answer, "name", vrms_json_message("%s", vrms_own_name(NULL)));
 	json_object_set_new(answer, "hostname", vrms_json_message("%s", vrms_host_name()));
-	json_object_set_new(answer, "is_remote", json_boolean(vrms_services_runs_remote()));
+	vrms_field_set_bool(answer, "is_remote", vrms_services_runs_remote());
 	json_object_set_new(answer, "domains", list_domains());
-	json_object_set_new(answer, "has_resources",
-			    json_boolean(vrms_file_read(VRMS_SAVED_CIB, CIB_BYTES_MAX, &cib, NULL,
-							NULL) == 0 &&
-					 strstr(cib, "<primitive") != NULL));
+	vrms_field_set_bool(answer, "has_resources",
+			    cib != NULL && strstr(cib, "<primitive") != NULL);
 	VRMS_EACH (peer, json_object_get(request, "peers")) {
-		json_array_append_new(vrms_field_need(answer, "addresses", json_array),
-				      vrms_member_address_towards(json_string_value(peer)));
+		vrms_field_push(answer, "addresses",
+				vrms_member_address_towards(json_string_value(peer)));
 	}
 	VRMS_EACH (address, json_object_get(request, "own")) {
 		if (!has_address(json_string_value(address) ?: "")) {
@@ -290,13 +282,10 @@ static int look(const json_t *request, json_t *answer, struct vrms_error *error)
  * administrator's ssh-agent, which Pacemaker's agents do not have. */
 static int reach(const char *uri, const char *host, json_t *reached, struct vrms_error *error)
 {
-	const struct vrms_child_spec spec = {.argv = VRMS_ARGV("env", "-u", "SSH_AUTH_SOCK",
-							       "virsh", "--connect", uri,
-							       "capabilities; hostname"),
-					     .timeout_ms = CONNECT_MS};
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 
-	if (vrms_child_run(&spec, &result, error) < 0) {
+	if (VRMS_CHILD_RUN(CONNECT_MS, &result, error, "env", "-u", "SSH_AUTH_SOCK", "virsh",
+			   "--connect", uri, "capabilities; hostname") < 0) {
 		return vrms_error_wrap(error, -EIO, "%s", uri);
 	}
 	/* The host's UUID is the first one in the capabilities. */
@@ -319,11 +308,9 @@ static int reach(const char *uri, const char *host, json_t *reached, struct vrms
 
 static bool has_migration_host(void)
 {
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	char *text VRMS_CLEANUP(vrms_freep) =
+	    vrms_file_load(FILE_BYTES_MAX, "/etc/libvirt/qemu.conf");
 
-	if (vrms_file_read("/etc/libvirt/qemu.conf", FILE_BYTES_MAX, &text, NULL, NULL) < 0) {
-		return false;
-	}
 	for (char *rest = text, *line; (line = strsep(&rest, "\n")) != NULL;) {
 		if (fnmatch("*([ \t])migration_host[ \t=]*", line, FNM_EXTMATCH) == 0) {
 			return true;
@@ -336,7 +323,7 @@ static int reach_libvirt(const json_t *request, json_t *answer, struct vrms_erro
 {
 	json_t *reached = vrms_field_need(answer, "reached", json_object);
 
-	json_object_set_new(answer, "has_migration_host", json_boolean(has_migration_host()));
+	vrms_field_set_bool(answer, "has_migration_host", has_migration_host());
 	VRMS_EACH_MEMBER (uri, host, json_object_get(request, "uris")) {
 		int rc = reach(uri, json_string_value(host) ?: "", reached, error);
 
@@ -381,24 +368,17 @@ static int reset(const json_t *request, json_t *answer, struct vrms_error *error
 
 static int leave(const json_t *request, json_t *answer, struct vrms_error *error)
 {
+	static const char *const keys[] = {VRMS_MEMBER_RING_KEY, VRMS_REMOTE_KEY,
+					   VRMS_REMOTE_RELAY_KEY_PATH};
 	int rc = reset(request, answer, error);
 
 	if (rc < 0) {
 		return rc;
 	}
 	rc = remove_matches("{" VRMS_FENCE_SECRETS "/*," VRMS_STATEDIR "/notify.json}", error);
-	if (rc < 0) {
-		return rc;
+	for (size_t i = 0; rc == 0 && i < VRMS_COUNT_OF(keys); i++) {
+		rc = set_aside(keys[i], error);
 	}
-	rc = set_aside(VRMS_MEMBER_RING_KEY, error);
-	if (rc < 0) {
-		return rc;
-	}
-	rc = set_aside(VRMS_REMOTE_KEY, error);
-	if (rc < 0) {
-		return rc;
-	}
-	rc = set_aside(VRMS_REMOTE_RELAY_KEY_PATH, error);
 	if (rc == 0 && vrms_remote_is_this_host()) {
 		rc = set_aside(VRMS_SETTINGS_PATH, error);
 	}
@@ -459,7 +439,7 @@ static int setup(const json_t *request, json_t *answer, struct vrms_error *error
 	}
 	int rc = run_vrms(argv, error);
 
-	json_object_set_new(answer, "is_incomplete", json_boolean(rc == VRMS_EXIT_NOT_SO));
+	vrms_field_set_bool(answer, "is_incomplete", rc == VRMS_EXIT_NOT_SO);
 	return rc < 0 ? rc : 0;
 }
 
@@ -499,12 +479,9 @@ int vrms_member_ask(struct vrms_task *task, const char *host, json_t *request, j
 	json_t *answer = NULL;
 	int rc = vrms_gather_one(&question, &answer, task->error);
 
-	if (rc < 0) {
-		return rc;
-	}
 	vrms_task_own(task, answer);
 	if (ret_answer != NULL) {
 		*ret_answer = answer;
 	}
-	return 0;
+	return rc;
 }

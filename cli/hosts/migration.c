@@ -29,7 +29,7 @@ static void add_path(struct vrms_task *task, json_t *paths, const char *from, co
 static int check_pair(struct vrms_task *task, const json_t *answers, const char *from,
 		      const char *to, bool needs_names)
 {
-	const json_t *reached = json_object_get(json_object_get(answers, from), "reached");
+	const json_t *reached = vrms_field_inner(answers, from, "reached");
 	const json_t *target = json_object_get(reached, to);
 
 	if (vrms_field_is(json_object_get(reached, from), "uuid",
@@ -144,7 +144,7 @@ static int add_vm_paths(struct vrms_change *change, json_t *paths, const struct 
 			int resource)
 {
 	struct vrms_task *task = change->task;
-	int rc = 0, remotes = 0, own = vrms_cib_find_node(task->cib, change->host);
+	int rc = 0, remotes = 0, own = vrms_change_node(change);
 
 	for (int node = 0; rc == 0 && node < vrms_cib_node_count(task->cib); node++) {
 		const struct vrms_cib_node *other = vrms_cib_node(task->cib, node);
@@ -181,7 +181,7 @@ int vrms_migration_check_host(struct vrms_change *change)
 {
 	struct vrms_task *task = change->task;
 	json_auto_t *paths = json_object();
-	int node = vrms_cib_find_node(task->cib, change->host), rc = 0;
+	int node = vrms_change_node(change), rc = 0;
 	bool needs_names = false;
 
 	for (const struct vrms_managed_vm *vm = task->vms; rc == 0 && vm != NULL; vm = vm->next) {

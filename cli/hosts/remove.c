@@ -20,11 +20,6 @@
 
 enum { DOWN_MS = 120000, POLL_MS = 500, AGENT_MS = 120000 };
 
-static int node_of(const struct vrms_change *change)
-{
-	return vrms_cib_find_node(change->task->cib, change->host);
-}
-
 static const json_t *slot_of(const struct vrms_change *change)
 {
 	const json_t *beats = json_object_get(change->daemon, "beats");
@@ -33,24 +28,12 @@ static const json_t *slot_of(const struct vrms_change *change)
 		   ?: vrms_field_find(json_object_get(beats, "remotes"), "name", change->host);
 }
 
-static const char *find_vm(const struct vrms_change *change)
-{
-	const struct vrms_cib *cib = change->task->cib;
-
-	for (int i = 0; node_of(change) >= 0 && i < vrms_cib_resource_count(cib); i++) {
-		if (vrms_cib_is_vm(cib, i) && vrms_cib_run(cib, i, node_of(change)).is_running) {
-			return vrms_cib_resource(cib, i)->id;
-		}
-	}
-	return NULL;
-}
-
 /* corosync.conf does not show whether the quorum device votes, so the running corosync is asked. */
 static int check_quorum_stays(struct vrms_change *change)
 {
 	const struct vrms_cib *cib = change->task->cib;
 	json_auto_t *votes = vrms_votes_count(cib);
-	int node = node_of(change);
+	int node = vrms_change_node(change);
 
 	/* Source: sbd_cpg_membership_health_update() in sbd-cluster.c. */
 	if (vrms_cib_hosts_is_in_ring(cib, node) && vrms_cib_hosts_has_diskless_sbd(cib) &&
@@ -84,10 +67,12 @@ static int check_may_leave(struct vrms_change *change)
 	if (rc < 0) {
 		return rc;
 	}
-	if (find_vm(change) != NULL) {
+	const char *vm = vrms_cib_hosts_find_vm(change->task->cib, vrms_change_node(change));
+
+	if (vm != NULL) {
 		return vrms_error_set(change->task->error, -EBUSY,
-				      "%s still runs on %s; \"vrms drain %s\" says why",
-				      find_vm(change), change->host, change->host);
+				      "%s still runs on %s; \"vrms drain %s\" says why", vm,
+				      change->host, change->host);
 	}
 	rc = vrms_change_look(change, change->host, VRMS_REQUEST("look"), &look);
 	if (rc < 0) {
@@ -101,14 +86,14 @@ static int check_down(struct vrms_change *change)
 {
 	struct vrms_task *task = change->task;
 
-	if (vrms_cib_hosts_is_in_ring(task->cib, node_of(change))) {
+	if (vrms_change_is_in_ring(change, change->host)) {
 		return vrms_error_set(task->error, -EBUSY, "%s is still %s", change->host,
 				      change->is_remote ? "connected" : "a member of the ring");
 	}
-	if (node_of(change) < 0) {
+	if (vrms_change_node(change) < 0) {
 		return 0;
 	}
-	return vrms_cib_hosts_check_down(task->cib, node_of(change), task->error);
+	return vrms_cib_hosts_check_down(task->cib, vrms_change_node(change), task->error);
 }
 
 static int await_down(struct vrms_change *change)
@@ -146,7 +131,7 @@ static int disconnect(struct vrms_change *change)
 {
 	int rc = vrms_task_refresh(change->task);
 
-	if (rc == 0 && vrms_cib_hosts_is_in_ring(change->task->cib, node_of(change))) {
+	if (rc == 0 && vrms_change_is_in_ring(change, change->host)) {
 		rc = check_may_leave(change);
 	}
 	if (rc < 0) {
@@ -301,11 +286,9 @@ static int check_keys_stay(struct vrms_change *change, const json_t *entry)
  * step that runs it. */
 static int check_moves_are_live(struct vrms_change *change)
 {
-	const struct vrms_child_spec spec = {.argv = VRMS_ARGV("vrms", "drain", change->host,
-							       "--dry-run", "--json"),
-					     .timeout_ms = AGENT_MS};
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	int rc = vrms_child_run(&spec, &result, change->task->error);
+	int rc = VRMS_CHILD_RUN(AGENT_MS, &result, change->task->error, "vrms", "drain",
+				change->host, "--dry-run", "--json");
 	json_auto_t *plan = rc < 0 ? NULL : json_loads(result.output, 0, NULL);
 
 	VRMS_EACH (move, json_object_get(plan, "vms")) {
@@ -323,13 +306,13 @@ static int check_moves_are_live(struct vrms_change *change)
 static int plan_stop(struct vrms_change *change, const json_t *entry)
 {
 	struct vrms_task *task = change->task;
-	bool is_online =
-	    node_of(change) >= 0 && vrms_cib_node(task->cib, node_of(change))->is_online;
-	bool is_in_ring = vrms_cib_hosts_is_in_ring(task->cib, node_of(change));
+	int node = vrms_change_node(change);
+	bool is_online = node >= 0 && vrms_cib_node(task->cib, node)->is_online;
+	bool is_in_ring = vrms_change_is_in_ring(change, change->host);
 	json_t *look = NULL;
 
-	if (!is_online && node_of(change) >= 0 &&
-	    vrms_cib_hosts_check_down(task->cib, node_of(change), task->error) < 0) {
+	if (!is_online && node >= 0 &&
+	    vrms_cib_hosts_check_down(task->cib, node, task->error) < 0) {
 		return -EBUSY;
 	}
 	if (entry == NULL && !is_in_ring) {
@@ -360,8 +343,7 @@ static int plan_stop(struct vrms_change *change, const json_t *entry)
 /* A remote host that ssh does not reach cannot start VMs by itself, whatever files it keeps. */
 static int plan_remote_stop(struct vrms_change *change)
 {
-	struct vrms_task *task = change->task;
-	bool is_online = vrms_cib_hosts_is_in_ring(task->cib, node_of(change));
+	bool is_online = vrms_change_is_in_ring(change, change->host);
 	json_t *look = NULL;
 
 	if (!is_online && check_down(change) < 0) {
@@ -392,14 +374,13 @@ static int plan_ring(struct vrms_change *change, const json_t *entry)
 {
 	struct vrms_task *task = change->task;
 	json_t *details = vrms_change_name_offline(change);
-	bool may_pair = vrms_cib_hosts_may_pair(task->cib, node_of(change));
+	bool may_pair = vrms_cib_hosts_may_pair(task->cib, vrms_change_node(change));
 
 	if (entry != NULL) {
 		change->conf_text =
 		    vrms_task_adopt(task, vrms_ring_conf_remove(change->conf, entry, may_pair));
 	}
-	if (entry != NULL && !may_pair &&
-	    json_array_size(json_object_get(change->conf, "nodes")) == 3) {
+	if (entry != NULL && !may_pair && vrms_field_count(change->conf, "nodes") == 3) {
 		VRMS_PROBLEM(details, "leave two_node off, because no device fences both hosts");
 	}
 	vrms_change_plan(change, shrink_ring, details,
@@ -433,7 +414,7 @@ static int check_host(struct vrms_change *change, const json_t *entry, const jso
 				      "this is %s: run the command on a host that stays",
 				      change->host);
 	}
-	if (entry == NULL && node_of(change) < 0 && slot_of(change) == NULL &&
+	if (entry == NULL && vrms_change_node(change) < 0 && slot_of(change) == NULL &&
 	    json_array_size(changes) == 0) {
 		return vrms_error_set(task->error, -ENOENT,
 				      "the cluster has no host %s, and nothing is left of one",
@@ -486,14 +467,14 @@ int vrms_node_remove_plan(struct vrms_change *change)
 	}
 	vrms_change_plan(change, edit_cib, changes, "Take %s out of Pacemaker's configuration.",
 			 change->host);
-	if (node_of(change) >= 0) {
+	if (vrms_change_node(change) >= 0) {
 		vrms_change_plan(change, forget_node, NULL,
 				 "Delete the node %s with its attributes.", change->host);
 	}
 	if (change->is_remote) {
 		plan_storage(change);
 	}
-	vrms_change_plan_setup(change, true);
+	vrms_change_plan_setup(change);
 	vrms_change_plan_lists(change);
 	return 0;
 }

@@ -209,7 +209,7 @@ int vrms_ring_conf_check(const char *text, struct vrms_error *error)
 
 static int index_of(const json_t *conf, const char *path)
 {
-	const json_t *index = json_object_get(json_object_get(conf, "at"), path);
+	const json_t *index = vrms_field_inner(conf, "at", path);
 
 	return index != NULL ? (int)json_integer_value(index) : -1;
 }
@@ -266,7 +266,7 @@ static void set_two_node(const json_t *conf, json_t *lines, bool is_pair)
 static char *finish(const json_t *conf, json_t *lines, const json_t *node, int sign, bool may_pair)
 {
 	int64_t more = sign * vrms_ring_conf_votes(node);
-	int count = (int)json_array_size(json_object_get(conf, "nodes")) + sign;
+	int count = (int)vrms_field_count(conf, "nodes") + sign;
 	char *text = NULL;
 
 	add_to_number(conf, lines, "quorum.expected_votes", more);

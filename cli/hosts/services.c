@@ -74,7 +74,7 @@ int vrms_services_stop(bool disables, struct vrms_error *error)
 						  {"corosync", "corosync"}};
 	int rc = 0;
 
-	for (size_t i = 0; rc == 0 && i < sizeof(services) / sizeof(*services); i++) {
+	for (size_t i = 0; rc == 0 && i < VRMS_COUNT_OF(services); i++) {
 		rc = stop_service(services[i][0], services[i][1], disables, error);
 	}
 	return rc;

@@ -142,7 +142,7 @@ static void print_settings(struct vrms_task *task, const json_t *status)
 		printf("It is paused until %s.\n",
 		       vrms_format_date(vrms_field_int(status, "paused_until_s")).text);
 	}
-	if (json_array_size(json_object_get(status, "unmeasured")) > 0) {
+	if (vrms_field_count(status, "unmeasured") > 0) {
 		VRMS_SAY(task,
 			 "It leaves out %s, where vrmsd is too old or does not report the load.",
 			 vrms_format_list(json_object_get(status, "unmeasured"), NAMES_SHOWN).text);

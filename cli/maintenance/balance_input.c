@@ -17,7 +17,7 @@ static_assert((int)VRMS_LOAD_SLOTS == VRMS_BALANCER_SLOTS &&
 
 static const json_t *series_on(const json_t *answer, const struct vrms_vm_row *vm)
 {
-	return json_object_get(json_object_get(answer, "slots"), vm->domain);
+	return vrms_field_inner(answer, "slots", vm->domain);
 }
 
 /* Returns the VM's load in a slot, or -1 if no host has measured it.  A domain outside the cluster

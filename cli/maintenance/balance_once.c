@@ -210,6 +210,13 @@ static bool can_turn_back(const struct vrms_cib *cib, char *const *names)
 	       vrms_vm_is_probe_certain(cib, resource, vrms_cib_find_node(cib, names[2]));
 }
 
+static bool runs_on(const struct vrms_model *model, const char *resource, const char *host)
+{
+	int vm = vrms_model_find_vm(model, resource);
+
+	return vm >= 0 && vrms_model_vm_host(model, vm) == vrms_model_find_node(model, host);
+}
+
 /* Plans the move that options->names has as resource, source and target, while the VM is still on
  * the source.  The fourth name is from describe_members(), and it and options->mode date from the
  * decision. */
@@ -217,10 +224,9 @@ static int plan_move(struct vrms_planning *planning, const struct vrms_planning_
 		     struct vrms_error *error)
 {
 	int vm = vrms_model_find_vm(planning->model, options->names[0]);
-	int from = vrms_model_find_node(planning->model, options->names[1]);
 	int to = vrms_model_find_node(planning->model, options->names[2]);
 
-	if (vm < 0 || to < 0 || vrms_model_vm_host(planning->model, vm) != from) {
+	if (to < 0 || !runs_on(planning->model, options->names[0], options->names[1])) {
 		return 0;
 	}
 	if (!is_still_wanted(planning->live, options)) {
@@ -263,13 +269,8 @@ static bool is_on(const char *resource, const char *host)
 	struct vrms_planning now VRMS_CLEANUP(vrms_planning_close) = {0};
 	struct vrms_error error;
 
-	if (vrms_planning_open(&now, &options, &error) < 0) {
-		return false;
-	}
-	int vm = vrms_model_find_vm(now.model, resource);
-
-	return vm >= 0 &&
-	       vrms_model_vm_host(now.model, vm) == vrms_model_find_node(now.model, host);
+	return vrms_planning_open(&now, &options, &error) >= 0 &&
+	       runs_on(now.model, resource, host);
 }
 
 /* The VM rests for a day.  A second failure within that day ends the mode "act". */
@@ -336,12 +337,10 @@ static int advise(const struct round *round, struct vrms_planning *planning,
 	}
 	conclude_with_move(round, "advised", "should move",
 			   vrms_format(": %s", describe_effect(round).text).text);
-	vrms_field_set_text(
-	    round->result, "command",
-	    vrms_format("vrms vm migrate %s %s",
-			vrms_format_argument(name_of(round, round->decision.vm)).text,
-			options->names[2])
-		.text);
+	struct vrms_format vm = vrms_format_argument(name_of(round, round->decision.vm));
+
+	vrms_field_set_text(round->result, "command",
+			    vrms_format("vrms vm migrate %s %s", vm.text, options->names[2]).text);
 	return 0;
 }
 
@@ -362,8 +361,7 @@ static void note_refusal(struct round *round, const json_t *denied, const char *
 			}
 		}
 	}
-	json_array_append_new(vrms_field_need(round->result, "refused", json_array),
-			      json_string(vrms_format("%s", why).text));
+	vrms_field_push(round->result, "refused", json_string(vrms_format("%s", why).text));
 }
 
 /* Makes or advises the decision's move.  Returns -EAGAIN if a check has refused it, and another
@@ -393,10 +391,7 @@ static int try_move(struct round *round, json_t *denied, struct vrms_error *erro
 	if (rc < 0) {
 		return rc;
 	}
-	int vm = vrms_model_find_vm(planning.model, names[0]);
-
-	if (vm < 0 || vrms_model_vm_host(planning.model, vm) !=
-			  vrms_model_find_node(planning.model, names[1])) {
+	if (!runs_on(planning.model, names[0], names[1])) {
 		return vrms_error_set(error, -EBUSY, "%s has left that host since the decision",
 				      name_of(round, round->decision.vm));
 	}

@@ -111,9 +111,7 @@ static void print_next_host(const struct vrms_restart *restart)
 {
 	const char *next = NULL;
 
-	for (int i = 0; i < vrms_cib_node_count(restart->cib); i++) {
-		const struct vrms_cib_node *node = vrms_cib_node(restart->cib, i);
-
+	VRMS_EACH_NODE (node, restart->cib) {
 		if (node->kind != VRMS_CIB_NODE_GUEST && node->is_online &&
 		    strverscmp(node->name, restart->host) > 0 &&
 		    (next == NULL || strverscmp(node->name, next) < 0)) {

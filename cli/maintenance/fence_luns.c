@@ -8,6 +8,7 @@
 #include "common/alloc.h"
 #include "common/clock.h"
 #include "common/device.h"
+#include "lvm/call.h"
 #include "lvm/group.h"
 #include "pacemaker/cib_change.h"
 #include "pacemaker/cib_edit.h"
@@ -28,7 +29,7 @@ static json_t *split(struct vrms_task *task, const char *text, const char *betwe
 
 	for (const char *word; (word = strsep(&rest, between)) != NULL;) {
 		if (word[0] != '\0') {
-			json_array_append_new(words, json_string(word));
+			vrms_field_append(words, word);
 		}
 	}
 	return words;
@@ -68,13 +69,7 @@ static json_t *without(struct vrms_task *task, const json_t *luns, const json_t 
 
 static const char *join(struct vrms_task *task, const json_t *luns)
 {
-	const char *text = "";
-
-	VRMS_EACH (lun, luns) {
-		text = vrms_task_text(task, "%s%s%s", text, text[0] != '\0' ? " " : "",
-				      json_string_value(lun));
-	}
-	return text;
+	return vrms_task_adopt(task, VRMS_ALLOCATED(vrms_lvm_join(luns, "", " ")));
 }
 
 /* Returns the parameters "luns" of an agent's resources and templates as {id of the nvpair: value}.

@@ -12,7 +12,6 @@
 #include "common/printable.h"
 #include "common/remote_hosts.h"
 #include "common/clock.h"
-#include "common/file.h"
 #include "common/host.h"
 #include "pacemaker/controller.h"
 
@@ -33,10 +32,10 @@ int64_t vrms_restart_step(struct vrms_restart *restart, const char *what)
 
 int64_t vrms_restart_boot_id(const char *host, struct vrms_error *error)
 {
+	const struct vrms_question question = {"pulse", NULL, PULSE_MS, host};
 	json_auto_t *pulse = NULL;
 
-	if (vrms_gather_one(&(struct vrms_question){"pulse", NULL, PULSE_MS, host}, &pulse, error) <
-	    0) {
+	if (vrms_gather_one(&question, &pulse, error) < 0) {
 		return 0;
 	}
 	return vrms_field_int(pulse, "boot");
@@ -112,13 +111,9 @@ int vrms_restart_check_domains(const json_t *facts, bool of_cluster, struct vrms
  * without logind has no locks. */
 int vrms_restart_check_inhibitors(struct vrms_error *error)
 {
-	static const char *const argv[] = {"busctl",
-					   "get-property",
-					   "org.freedesktop.login1",
-					   "/org/freedesktop/login1",
-					   "org.freedesktop.login1.Manager",
-					   "BlockInhibited",
-					   NULL};
+	const char *const *argv =
+	    VRMS_ARGV("busctl", "get-property", "org.freedesktop.login1", "/org/freedesktop/login1",
+		      "org.freedesktop.login1.Manager", "BlockInhibited");
 	const struct vrms_probe_call call = {.limit_ms = VRMS_PROBE_MS};
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 

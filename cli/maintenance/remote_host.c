@@ -4,12 +4,10 @@
 #include <errno.h>
 
 #include "cli/doctor/facts.h"
-#include "cluster/gather.h"
 #include "common/alloc.h"
 #include "common/child.h"
 #include "common/clock.h"
 #include "common/field.h"
-#include "common/file.h"
 #include "common/format.h"
 #include "common/local_time.h"
 #include "common/port.h"

@@ -15,7 +15,6 @@
 #include "common/clock.h"
 #include "common/field.h"
 #include "common/printable.h"
-#include "pacemaker/cib_change.h"
 
 enum { POLL_MS = 2000, JOIN_MS = 60000, TIMEOUT_S = 1800, HEALTH_LOOKS = 4 };
 
@@ -110,33 +109,32 @@ static int ask_hosts(struct roll *roll, const json_t *arguments, struct vrms_err
 			   &roll->replies, error);
 }
 
-static int find_answer(const struct roll *roll, const char *host, const json_t **ret_answer,
-		       struct vrms_error *error)
+/* Returns NULL if the host has not answered. */
+static const json_t *find_answer(const struct roll *roll, const char *host,
+				 struct vrms_error *error)
 {
 	const struct vrms_reply *reply = vrms_replies_find(&roll->replies, host);
 
-	*ret_answer = reply->answer;
-	if (*ret_answer == NULL || roll->replies.alone != NULL) {
-		return vrms_error_set(error, -ENOTCONN,
-				      "%s needs a running vrmsd that knows \"vrms roll\": %s", host,
-				      roll->replies.alone ?: reply->failure);
+	if (reply->answer == NULL || roll->replies.alone != NULL) {
+		vrms_error_set(error, -ENOTCONN,
+			       "%s needs a running vrmsd that knows \"vrms roll\": %s", host,
+			       roll->replies.alone ?: reply->failure);
+		return NULL;
 	}
-	return 0;
+	return reply->answer;
 }
 
 /* Checks that each host that is not done has the order of the record. */
 static int check_orders(const struct roll *roll, struct vrms_error *error)
 {
 	VRMS_EACH (name, json_object_get(roll->record, "hosts")) {
-		const json_t *answer = NULL;
-
 		if ((json_int_t)name_at < vrms_field_int(roll->record, "done")) {
 			continue;
 		}
-		int rc = find_answer(roll, json_string_value(name), &answer, error);
+		const json_t *answer = find_answer(roll, json_string_value(name), error);
 
-		if (rc < 0) {
-			return rc;
+		if (answer == NULL) {
+			return -ENOTCONN;
 		}
 		if (!vrms_field_is(answer, "order", vrms_field_text(roll->record, "id"))) {
 			return vrms_error_set(error, -ENOENT,
@@ -150,29 +148,26 @@ static int check_orders(const struct roll *roll, struct vrms_error *error)
 static int add_host(struct roll *roll, const char *name, struct vrms_error *error)
 {
 	int number = vrms_cib_find_node(roll->cib, name);
-	const json_t *answer = NULL;
 
 	if (number < 0) {
 		return vrms_error_set(error, -ENOENT, "unknown host '%s'", name);
 	}
 	const struct vrms_cib_node *node = vrms_cib_node(roll->cib, number);
-	int rc = find_answer(roll, node->name, &answer, error);
 
-	if (rc < 0) {
-		return rc;
+	if (find_answer(roll, node->name, error) == NULL) {
+		return -ENOTCONN;
 	}
 	if (vrms_roll_find(roll->wanted, "hosts", name) >= 0) {
 		return vrms_error_set(error, -EINVAL, "%s is named twice", name);
 	}
-	json_array_append_new(json_object_get(roll->wanted, "hosts"), json_string(node->name));
+	vrms_field_append(json_object_get(roll->wanted, "hosts"), node->name);
 	/* The standby that an unfinished roll has left is not the administrator's. */
 	bool is_left = vrms_roll_is_open(roll->record) &&
 		       strcmp(vrms_roll_host(roll->record), node->name) == 0 &&
 		       vrms_roll_find(roll->record, "drained", name) < 0;
 
 	if (node->is_standby && !is_left) {
-		json_array_append_new(json_object_get(roll->wanted, "drained"),
-				      json_string(node->name));
+		vrms_field_append(json_object_get(roll->wanted, "drained"), node->name);
 	}
 	return 0;
 }
@@ -185,21 +180,22 @@ static int add_unnamed_hosts(struct roll *roll, struct vrms_error *error)
 
 	for (int i = 1; rc == 0 && i <= count; i++) {
 		const struct vrms_cib_node *node = vrms_cib_node(roll->cib, (self + i) % count);
-		const json_t *answer = NULL;
 
 		if (node->kind == VRMS_CIB_NODE_GUEST) {
 			continue;
 		}
-		rc = find_answer(roll, node->name, &answer, error);
-		if (rc == 0 && !vrms_field_is(answer, "need", "")) {
+		const json_t *answer = find_answer(roll, node->name, error);
+
+		if (answer == NULL) {
+			return -ENOTCONN;
+		}
+		if (!vrms_field_is(answer, "need", "")) {
 			VRMS_SAY(roll->task, "%s needs a reboot: %s.", node->name,
 				 vrms_field_text(answer, "need"));
 		} else if (!roll->options->all) {
 			continue;
 		}
-		if (rc == 0) {
-			rc = add_host(roll, node->name, error);
-		}
+		rc = add_host(roll, node->name, error);
 	}
 	return rc;
 }
@@ -552,25 +548,18 @@ static int run_roll(struct vrms_task *task)
 const struct vrms_command *vrms_roll_rows(void)
 {
 	static const struct vrms_param options[] = {
-	    {.name = "all",
-	     VRMS_FLAG_IN(struct options, all),
+	    {"all", VRMS_FLAG_IN(struct options, all),
 	     .shortdesc = "take all hosts, and not only those that need a reboot"},
-	    {.name = "accept-risk",
-	     VRMS_FLAG_IN(struct options, accept_risk),
+	    {"accept-risk", VRMS_FLAG_IN(struct options, accept_risk),
 	     .shortdesc = "go on although the cluster could not tolerate the loss of another host"},
 	    VRMS_OPTION_TIMEOUT(
 		1000, "stop the roll if one step takes longer than this (default: 30min)"),
-	    {.name = "stop",
-	     VRMS_FLAG_IN(struct options, stop),
+	    {"stop", VRMS_FLAG_IN(struct options, stop),
 	     .shortdesc = "let the roll begin no further step"},
-	    {.name = "continue",
-	     VRMS_FLAG_IN(struct options, resume),
+	    {"continue", VRMS_FLAG_IN(struct options, resume),
 	     .shortdesc = "go on with a roll that has stopped"},
-	    {.name = "cancel",
-	     VRMS_FLAG_IN(struct options, cancel),
-	     .shortdesc = "end the roll for good"},
-	    {.name = "wait",
-	     VRMS_FLAG_IN(struct options, wait),
+	    {"cancel", VRMS_FLAG_IN(struct options, cancel), .shortdesc = "end the roll for good"},
+	    {"wait", VRMS_FLAG_IN(struct options, wait),
 	     .shortdesc = "follow the roll until it is finished or has stopped"},
 	    VRMS_OPTION_YES,
 	    VRMS_OPTION_DRY_RUN,

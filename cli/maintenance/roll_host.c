@@ -5,10 +5,10 @@
 #include <fcntl.h>
 #include <glob.h>
 #include <limits.h>
-#include <sys/file.h>
 #include <sys/utsname.h>
 #include <unistd.h>
 
+#include "cluster/cache.h"
 #include "cluster/roll_record.h"
 #include "common/alloc.h"
 #include "common/child.h"
@@ -28,9 +28,9 @@
 static bool has_newer_kernel(void)
 {
 	struct utsname running;
-	glob_t found VRMS_CLEANUP(globfree) = {0};
+	glob_t found VRMS_CLEANUP(globfree) = vrms_glob(0, KERNELS "[0-9]*");
 
-	if (uname(&running) < 0 || glob(KERNELS "[0-9]*", 0, NULL, &found) != 0) {
+	if (uname(&running) < 0) {
 		return false;
 	}
 	for (size_t i = 0; i < found.gl_pathc; i++) {
@@ -47,11 +47,8 @@ static bool has_newer_kernel(void)
 /* Linux appends " (deleted)" to /proc/PID/exe when the file has been replaced (proc(5)). */
 static bool runs_deleted_qemu(void)
 {
-	glob_t found VRMS_CLEANUP(globfree) = {0};
+	glob_t found VRMS_CLEANUP(globfree) = vrms_glob(0, "/run/libvirt/qemu/*.pid");
 
-	if (glob("/run/libvirt/qemu/*.pid", 0, NULL, &found) != 0) {
-		return false;
-	}
 	for (size_t i = 0; i < found.gl_pathc; i++) {
 		char *pid VRMS_CLEANUP(vrms_freep) = NULL;
 		char program[PATH_MAX] = "";
@@ -70,10 +67,9 @@ static bool runs_deleted_qemu(void)
 
 static int store(const char *path, const json_t *content, struct vrms_error *error)
 {
-	char *text VRMS_CLEANUP(vrms_freep) = VRMS_ALLOCATED(json_dumps(content, JSON_COMPACT));
 	int rc = vrms_file_mkdir_all(VRMS_STATEDIR, 0755, error);
 
-	return rc < 0 ? rc : vrms_file_write(path, text, strlen(text), 0600, error);
+	return rc < 0 ? rc : vrms_cache_save(path, content, error);
 }
 
 static int store_order(const json_t *arguments, struct vrms_error *error)
@@ -103,9 +99,9 @@ int vrms_roll_answer(const json_t *arguments, json_t **ret_answer, struct vrms_e
 		enum vrms_roll_command state =
 		    vrms_roll_command_state(order, vrms_field_int(arguments, "attempt"), NULL);
 
-		json_object_set_new(*ret_answer, "has_run",
-				    json_boolean(state == VRMS_ROLL_COMMAND_DONE ||
-						 state == VRMS_ROLL_COMMAND_FAILED));
+		vrms_field_set_bool(*ret_answer, "has_run",
+				    state == VRMS_ROLL_COMMAND_DONE ||
+					state == VRMS_ROLL_COMMAND_FAILED);
 	}
 	return 0;
 }
@@ -128,16 +124,7 @@ void vrms_roll_order_drop(const json_t *order)
 
 int vrms_roll_lock(const char *name, bool waits, struct vrms_error *error)
 {
-	struct vrms_format path = vrms_format("/run/vrms/%s.lock", name);
-	int fd = open(path.text, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-
-	if (fd < 0 || flock(fd, waits ? LOCK_EX : LOCK_EX | LOCK_NB) < 0) {
-		int rc = vrms_error_errno(error, -errno, "%s", path.text);
-
-		vrms_closep(&fd);
-		return rc;
-	}
-	return fd;
+	return vrms_file_lock(vrms_format("/run/vrms/%s.lock", name).text, waits, error);
 }
 
 /* The caller holds the lock, so a result without an exit status is that of a run that has died. */
@@ -148,7 +135,7 @@ static enum vrms_roll_command read_result(const json_t *order, json_int_t attemp
 	bool is_ours = vrms_field_is(result, "id", vrms_field_text(order, "id"));
 	bool has_ended = vrms_field_has(result, "status");
 
-	if (json_array_size(json_object_get(order, "command")) == 0 ||
+	if (vrms_field_count(order, "command") == 0 ||
 	    (is_ours && has_ended && vrms_field_int(result, "status") == 0)) {
 		return VRMS_ROLL_COMMAND_DONE;
 	}

@@ -61,9 +61,7 @@ int vrms_roll_read_cib(struct vrms_cib **ret_cib, struct vrms_error *error)
 
 const char *vrms_roll_find_absent(const struct vrms_cib *cib, const char *host)
 {
-	for (int i = 0; i < vrms_cib_node_count(cib); i++) {
-		const struct vrms_cib_node *node = vrms_cib_node(cib, i);
-
+	VRMS_EACH_NODE (node, cib) {
 		if (node->kind != VRMS_CIB_NODE_GUEST && strcasecmp(node->name, host) != 0 &&
 		    (!node->is_online || node->is_leaving)) {
 			return node->name;
@@ -216,7 +214,7 @@ static int drain(struct job *job, struct vrms_error *error)
 static int pass_on(struct job *job, struct vrms_error *error)
 {
 	json_int_t done = vrms_field_int(job->record, "done") + 1;
-	bool is_last = (size_t)done == json_array_size(json_object_get(job->record, "hosts"));
+	bool is_last = (size_t)done == vrms_field_count(job->record, "hosts");
 
 	return vrms_roll_change(&job->record,
 				json_pack("{s:I, s:s, s:s, s:I, s:s}", "done", done, "state",

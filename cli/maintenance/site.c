@@ -9,7 +9,6 @@
 
 #include "cli/base/task.h"
 #include "cli/doctor/facts.h"
-#include "cli/domain/lookup.h"
 #include "cli/maintenance/remote_host.h"
 #include "cli/maintenance/site_host.h"
 #include "cluster/cib_query.h"
@@ -18,7 +17,6 @@
 #include "common/field.h"
 #include "common/format.h"
 #include "common/printable.h"
-#include "common/xml.h"
 #include "pacemaker/cib_change.h"
 #include "pacemaker/cib_site.h"
 
@@ -44,14 +42,14 @@ static json_t *list_hosts(const struct vrms_cib *cib)
 	VRMS_EACH_REPLY (reply, &ring) {
 		if (cib == NULL || vrms_cib_find_node(cib, reply->host) < 0 ||
 		    !vrms_cib_node(cib, vrms_cib_find_node(cib, reply->host))->is_online) {
-			json_array_append_new(names, json_string(reply->host));
+			vrms_field_append(names, reply->host);
 		}
 	}
 	for (int node = 0; cib != NULL && node < vrms_cib_node_count(cib); node++) {
 		const struct vrms_cib_node *host = vrms_cib_node(cib, node);
 
 		if (host->kind == VRMS_CIB_NODE_MEMBER && host->is_online) {
-			json_array_append_new(names, json_string(host->name));
+			vrms_field_append(names, host->name);
 		}
 	}
 	return names;
@@ -80,11 +78,9 @@ static json_t *list_awaited(const struct vrms_cib *live, json_t *hosts)
 	    (live == NULL && vrms_facts_read_cib(VRMS_SAVED_CIB, &saved, NULL) < 0)) {
 		return json_incref(hosts);
 	}
-	const struct vrms_cib *cib = live ?: saved;
-
-	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
-		if (vrms_cib_node(cib, node)->kind == VRMS_CIB_NODE_MEMBER) {
-			json_array_append_new(all, json_string(vrms_cib_node(cib, node)->name));
+	VRMS_EACH_NODE (node, live ?: saved) {
+		if (node->kind == VRMS_CIB_NODE_MEMBER) {
+			vrms_field_append(all, node->name);
 		}
 	}
 	return json_incref(2 * json_array_size(hosts) > json_array_size(all) ? hosts : all);
@@ -106,8 +102,8 @@ static json_t *list_vms(const struct vrms_cib *cib)
 {
 	json_t *vms = json_object();
 
-	for (int i = 0; cib != NULL && i < vrms_cib_resource_count(cib); i++) {
-		int host = vrms_cib_is_vm(cib, i) ? vrms_cib_site_pending_host(cib, i) : -1;
+	VRMS_EACH_VM (i, cib) {
+		int host = vrms_cib_site_pending_host(cib, i);
 
 		if (host >= 0) {
 			vrms_field_set_text(vms, vrms_cib_resource(cib, i)->id,
@@ -119,9 +115,7 @@ static json_t *list_vms(const struct vrms_cib *cib)
 
 static void print_exceptions(struct vrms_task *task, const struct vrms_cib *cib)
 {
-	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
-		const struct vrms_cib_node *host = vrms_cib_node(cib, node);
-
+	VRMS_EACH_NODE (host, cib) {
 		if (host->kind == VRMS_CIB_NODE_MEMBER && !host->is_online) {
 			VRMS_SAY(task,
 				 "%s is offline. Do not switch it on before the others. If it "
@@ -133,8 +127,8 @@ static void print_exceptions(struct vrms_task *task, const struct vrms_cib *cib)
 				 host->name);
 		}
 	}
-	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
-		int host = vrms_cib_is_vm(cib, i) ? vrms_cib_host(cib, i) : -1;
+	VRMS_EACH_VM (i, cib) {
+		int host = vrms_cib_host(cib, i);
 
 		if (host >= 0 && vrms_cib_site_is_left_running(cib, i, host)) {
 			VRMS_SAY(task,
@@ -434,11 +428,8 @@ static int run_wait(struct vrms_task *task)
 static const struct vrms_command *site_rows(void)
 {
 	static const struct vrms_param options[] = {
-	    {.name = "boot-wait",
-	     VRMS_DURATION_IN(struct options, boot_wait_ms),
-	     .value = "TIME",
-	     .fallback = "10min",
-	     .maximum = VRMS_SITE_BOOT_WAIT_MS_MAX,
+	    {"boot-wait", VRMS_DURATION_IN(struct options, boot_wait_ms), .value = "TIME",
+	     .fallback = "10min", .maximum = VRMS_SITE_BOOT_WAIT_MS_MAX,
 	     .shortdesc = "when the power returns, wait this long for a host that is missing"},
 	    VRMS_OPTION_YES,
 	    VRMS_OPTION_DRY_RUN_AS("only print how long the site needs to go off"),
@@ -461,9 +452,7 @@ const struct vrms_command *vrms_site_rows(void)
 {
 	static vrms_command_rows *const parts[] = {site_rows, NULL};
 	static const struct vrms_command rows[] = {
-	    {.name = "site",
-	     .summary = "switch all VMs and hosts off, and on again",
-	     .parts = parts,
+	    {"site", .summary = "switch all VMs and hosts off, and on again", .parts = parts,
 	     .example = "vrms site off --dry-run"},
 	    {NULL},
 	};

@@ -2,8 +2,6 @@
 #include "cli/maintenance/site_host.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <sys/file.h>
 #include <sys/param.h>
 #include <unistd.h>
 
@@ -21,7 +19,6 @@
 #include "common/host.h"
 #include "common/log.h"
 #include "common/printable.h"
-#include "common/process.h"
 #include "common/remote_hosts.h"
 
 /* The detached process holds the lock of this file. */
@@ -36,14 +33,6 @@ enum {
 	HOSTS_SHOWN = 8,
 };
 
-static int remove_file(const char *path, struct vrms_error *error)
-{
-	if (unlink(path) < 0 && errno != ENOENT) {
-		return vrms_error_errno(error, -errno, "%s", path);
-	}
-	return 0;
-}
-
 static int set_mark(const char *path, struct vrms_error *error)
 {
 	int rc = vrms_file_mkdir_all(VRMS_IPC_FOLDER, 0755, error);
@@ -51,34 +40,27 @@ static int set_mark(const char *path, struct vrms_error *error)
 	return rc < 0 ? rc : vrms_file_write(path, "", 0, 0644, error);
 }
 
-/* Returns a descriptor or a negative errno, which is -EWOULDBLOCK if LOCK_NB finds it taken. */
-static int take_lock(int flags, struct vrms_error *error)
+/* Returns a descriptor or a negative errno, as vrms_file_lock() does. */
+static int take_lock(bool waits, struct vrms_error *error)
 {
 	int rc = vrms_file_mkdir_all(VRMS_IPC_FOLDER, 0755, error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	int fd = open(LOCK, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-
-	if (fd < 0 || flock(fd, LOCK_EX | flags) < 0) {
-		rc = vrms_error_errno(error, -errno, LOCK);
-		vrms_closep(&fd);
-		return rc;
-	}
-	return fd;
+	return vrms_file_lock(LOCK, waits, error);
 }
 
 bool vrms_site_is_at_work(void)
 {
-	int lock VRMS_CLEANUP(vrms_closep) = take_lock(LOCK_NB, NULL);
+	int lock VRMS_CLEANUP(vrms_closep) = take_lock(false, NULL);
 
 	return lock == -EWOULDBLOCK;
 }
 
 int vrms_site_join(struct vrms_error *error)
 {
-	int lock VRMS_CLEANUP(vrms_closep) = take_lock(0, error);
+	int lock VRMS_CLEANUP(vrms_closep) = take_lock(true, error);
 
 	return MIN(lock, 0);
 }
@@ -103,7 +85,7 @@ static int write_record(const json_t *record, struct vrms_error *error)
 	}
 	int rc = vrms_file_mkdir_all(VRMS_STATEDIR, 0755, error);
 
-	return rc < 0 ? rc : vrms_file_write(VRMS_SITE_RECORD, text, strlen(text), 0644, error);
+	return rc < 0 ? rc : vrms_file_write_text(VRMS_SITE_RECORD, text, 0644, error);
 }
 
 /* A full disk must not keep a host running on a battery, so the host goes off without its record
@@ -116,7 +98,7 @@ static int begin_going_off(const json_t *request, json_t *answer, struct vrms_er
 	if (!json_is_array(json_object_get(record, "hosts"))) {
 		return vrms_error_set(error, -EINVAL, "the request does not list the hosts");
 	}
-	int lock VRMS_CLEANUP(vrms_closep) = take_lock(LOCK_NB, error);
+	int lock VRMS_CLEANUP(vrms_closep) = take_lock(false, error);
 	int rc = MIN(lock, 0);
 
 	if (rc == 0 && vrms_site_state() != VRMS_SITE_POWERING_OFF) {
@@ -149,7 +131,7 @@ static int release(struct vrms_error *error)
 	enum vrms_site_state state = vrms_site_state();
 
 	if (state == VRMS_SITE_BOOTING || state == VRMS_SITE_WAITING) {
-		return remove_file(VRMS_SITE_RECORD, error);
+		return vrms_file_remove(VRMS_SITE_RECORD, error);
 	}
 	return 0;
 }
@@ -157,7 +139,7 @@ static int release(struct vrms_error *error)
 /* The detached process has to be gone before the standby ends, or it would set it again. */
 static int stay_on(const json_t *request, json_t *answer, struct vrms_error *error)
 {
-	int rc = remove_file(VRMS_SITE_STOPPING_MARK, error);
+	int rc = vrms_file_remove(VRMS_SITE_STOPPING_MARK, error);
 
 	(void)request;
 	(void)answer;
@@ -270,8 +252,7 @@ static void await_hosts(const json_t *record, bool is_copy)
 {
 	int64_t wait_ms =
 	    MIN(MAX(vrms_field_int(record, "boot_wait_ms"), 0), VRMS_SITE_BOOT_WAIT_MS_MAX);
-	int64_t ask_ms =
-	    ASK_MS_PER_HOST * (int64_t)json_array_size(json_object_get(record, "hosts"));
+	int64_t ask_ms = ASK_MS_PER_HOST * (int64_t)vrms_field_count(record, "hosts");
 	struct vrms_deadline deadline = vrms_deadline_in(NULL, wait_ms);
 	json_auto_t *told = NULL;
 	bool has_limit = true;
@@ -391,7 +372,7 @@ static int wait_and_release(bool is_copy, struct vrms_error *error)
 		vrms_error_clear(error);
 	}
 	rc = release(error);
-	return rc < 0 ? rc : remove_file(VRMS_SITE_WAITING_MARK, error);
+	return rc < 0 ? rc : vrms_file_remove(VRMS_SITE_WAITING_MARK, error);
 }
 
 int vrms_site_wait_for_hosts(struct vrms_error *error)

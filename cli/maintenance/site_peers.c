@@ -57,10 +57,8 @@ bool vrms_site_may_others_run_vms(void)
 		return false;
 	}
 	VRMS_EACH_REPLY (reply, &hosts) {
-		const json_t *answer = reply->answer;
-
-		if (!reply->is_self && vrms_field_true(answer, "runs_pacemaker") &&
-		    vrms_field_int(answer, "state") != VRMS_SITE_POWERING_OFF) {
+		if (!reply->is_self && vrms_field_true(reply->answer, "runs_pacemaker") &&
+		    vrms_site_answered_state(reply) != VRMS_SITE_POWERING_OFF) {
 			return true;
 		}
 	}

@@ -14,7 +14,6 @@
 #include "common/format.h"
 #include "common/host.h"
 #include "common/log.h"
-#include "common/process.h"
 #include "common/remote_hosts.h"
 #include "pacemaker/cib_change.h"
 #include "pacemaker/cib_site.h"

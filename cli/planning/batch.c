@@ -92,8 +92,8 @@ static void deny(json_t *denied, const struct vrms_model *model, const char *vm,
 			if (strcmp(vm ?: vm_name, vm_name) == 0 &&
 			    strcmp(node ?: node_name, node_name) == 0 &&
 			    vrms_model_vm_host(model, v) != n) {
-				json_object_set_new(vrms_field_need(denied, vm_name, json_object),
-						    node_name, json_true());
+				vrms_field_set_bool(vrms_field_need(denied, vm_name, json_object),
+						    node_name, true);
 			}
 		}
 	}

@@ -8,7 +8,8 @@
 
 enum { REWRITES_MAX = 8, TRY_AGAIN = 1 };
 
-int vrms_lists_count(const struct vrms_planning *planning)
+/* Returns the number of VMs that have a list. */
+static int count_lists(const struct vrms_planning *planning)
 {
 	int lists = 0;
 
@@ -96,7 +97,7 @@ static int try_to_write(struct vrms_planning *planning, struct vrms_cib_write_co
 		config->count_nothing = true;
 		return TRY_AGAIN;
 	}
-	if (unlist_moved(planning, &effects) > 0 && vrms_lists_count(planning) > 0) {
+	if (unlist_moved(planning, &effects) > 0 && count_lists(planning) > 0) {
 		return TRY_AGAIN;
 	}
 	return vrms_error_set(error, -ECANCELED,
@@ -153,7 +154,7 @@ static int renew(void *context, const char *before, char **ret_after, struct vrm
 		return VRMS_CIB_SKIP;
 	}
 	vrms_planning_list(planning, 1, false);
-	int rc = vrms_lists_count(planning) == 0 ? 0 : vrms_lists_write(planning, error);
+	int rc = count_lists(planning) == 0 ? 0 : vrms_lists_write(planning, error);
 
 	*ret_after = VRMS_TAKE(planning->after);
 	return rc == 0 && *ret_after == NULL ? VRMS_CIB_SKIP : rc;

@@ -22,9 +22,6 @@
  */
 VRMS_MUST_CHECK int vrms_lists_write(struct vrms_planning *planning, struct vrms_error *error);
 
-/* Returns the number of VMs that have a list in planning->lists. */
-int vrms_lists_count(const struct vrms_planning *planning);
-
 /* Renews the lists of the running cluster after VMs have moved, provided that it has lists.  When
  * no VM has another host left, as while one of two hosts is drained, the old lists stay for the
  * time afterwards. */

@@ -10,6 +10,7 @@
 
 #include "common/child.h"
 #include "common/cleanup.h"
+#include "common/format.h"
 #include "common/remote_hosts.h"
 
 #define NAME "--name=vrms-mover"
@@ -18,12 +19,9 @@ enum { TIMEOUT_MS = 5000 };
 
 static bool register_pid(void)
 {
-	char value[64];
-	const char *const argv[] = {"attrd_updater", NAME, "--private", "--update", value, NULL};
-	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = TIMEOUT_MS};
-
-	snprintf(value, sizeof(value), "%d", (int)getpid());
-	return getenv("CIB_file") == NULL && vrms_child_check(&spec, NULL) == 0;
+	return getenv("CIB_file") == NULL &&
+	       VRMS_CHILD_CHECK(TIMEOUT_MS, NULL, "attrd_updater", NAME, "--private", "--update",
+				vrms_format("%d", (int)getpid()).text) == 0;
 }
 
 /* Queries the attribute of a node, or of this node when `node` is NULL.  The output has the form
@@ -36,10 +34,10 @@ static bool register_pid(void)
 static bool query(const char *node, struct vrms_child_result *result)
 {
 	const char *name = node ?: vrms_remote_own_name() ?: "localhost";
-	const char *const argv[] = {"attrd_updater", NAME, "--query", "--node", name, NULL};
-	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = TIMEOUT_MS};
+	int rc = VRMS_CHILD_RUN(TIMEOUT_MS, result, NULL, "attrd_updater", NAME, "--query",
+				"--node", name);
 
-	return vrms_child_run(&spec, result, NULL) == 0 &&
+	return rc == 0 &&
 	       (result->exit_code == 0 || strstr(result->errors, "does not exist") != NULL);
 }
 

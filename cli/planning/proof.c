@@ -226,10 +226,6 @@ static int verify_all_cases(struct vrms_planning *planning,
 	char *prepared VRMS_CLEANUP(vrms_freep) = NULL;
 	int *where VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(vms, sizeof(*where));
 	bool *is_constrained VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(vms, sizeof(*is_constrained));
-	struct verification verification = {.planning = planning,
-					    .options = options,
-					    .where = where,
-					    .is_constrained = is_constrained};
 	int rc = vrms_scheduler_prepare(cib, &prepared, error);
 
 	if (rc < 0) {
@@ -239,10 +235,10 @@ static int verify_all_cases(struct vrms_planning *planning,
 	if (rc < 0) {
 		return rc;
 	}
-	verification.cib = prepared;
+	struct verification verification = {planning, options, prepared, is_constrained, where};
+
 	for (int vm = 0; vm + 1 < (int)vms; vm++) {
-		verification.has_stopped_vm =
-		    verification.has_stopped_vm || vrms_planner_where(planning->planner, vm) < 0;
+		verification.has_stopped_vm |= vrms_planner_where(planning->planner, vm) < 0;
 	}
 	verify_cases(&verification, 1, SINGLES_MS);
 	verify_cases(&verification, 2, PAIRS_MS);

@@ -60,7 +60,7 @@ static void read_constraints(struct finder *finder)
 {
 	VRMS_XML_FOR_EACH (at, vrms_cib_section(finder->cib, "constraints"), NULL) {
 		if (!is_ban(at) && !vrms_cib_edit_begins(at, VRMS_CIB_PREFIX)) {
-			finder->all = finder->all || vrms_xml_get(at, "rsc-pattern") != NULL;
+			finder->all |= vrms_xml_get(at, "rsc-pattern") != NULL;
 			mark_named(finder, at);
 		}
 	}

@@ -11,13 +11,11 @@ enum { ASK_MS = 3000 };
  * Source: check_auto_tie_breaker() in corosync's exec/votequorum.c. */
 static json_t *find_tie_breaker(const json_t *members)
 {
-	static const char *const argv[] = {"corosync-cmapctl", "-g", "quorum.auto_tie_breaker_node",
-					   NULL};
-	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = ASK_MS};
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 	const char *best = NULL;
 
-	if (vrms_child_run(&spec, &result, NULL) < 0) {
+	if (VRMS_CHILD_RUN(ASK_MS, &result, NULL, "corosync-cmapctl", "-g",
+			   "quorum.auto_tie_breaker_node") < 0) {
 		return NULL;
 	}
 	char *setting = strstr(result.output, " = ");
@@ -38,12 +36,10 @@ static json_t *find_tie_breaker(const json_t *members)
 
 static json_t *ask_corosync(void)
 {
-	static const char *const argv[] = {"corosync-quorumtool", "-s", "-i", NULL};
-	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = ASK_MS};
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 	json_auto_t *votes = json_pack("{s:{}}", "of");
 
-	if (vrms_child_run(&spec, &result, NULL) < 0) {
+	if (VRMS_CHILD_RUN(ASK_MS, &result, NULL, "corosync-quorumtool", "-s", "-i") < 0) {
 		return NULL;
 	}
 	bool breaks_ties = strstr(result.output, " AutoTieBreaker") != NULL;
@@ -71,12 +67,9 @@ static json_t *ask_corosync(void)
 
 static json_t *guess(const struct vrms_cib *cib)
 {
-	int expected = 0, total = 0;
+	int expected = vrms_cib_count_nodes(cib, VRMS_CIB_NODE_MEMBER), total = 0;
 
-	for (int i = 0; i < vrms_cib_node_count(cib); i++) {
-		const struct vrms_cib_node *node = vrms_cib_node(cib, i);
-
-		expected += node->kind == VRMS_CIB_NODE_MEMBER;
+	VRMS_EACH_NODE (node, cib) {
 		total += node->kind == VRMS_CIB_NODE_MEMBER && node->is_online;
 	}
 	return json_pack("{s:i, s:i, s:i}", "expected", expected, "total", total, "needed",
@@ -92,7 +85,7 @@ json_t *vrms_votes_count(const struct vrms_cib *cib)
 
 static int64_t votes_of(const json_t *votes, const struct vrms_cib_node *node)
 {
-	const json_t *own = json_object_get(json_object_get(votes, "of"), node->id);
+	const json_t *own = vrms_field_inner(votes, "of", node->id);
 
 	if (node->kind != VRMS_CIB_NODE_MEMBER) {
 		return 0;

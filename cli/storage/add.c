@@ -17,8 +17,8 @@ static int choose(struct vrms_task *task, json_t *all, json_t *new)
 {
 	for (int i = 1; i < task->arg_count; i++) {
 		if (!vrms_luns_has(all, task->args[i])) {
-			json_array_append_new(all, json_string(task->args[i]));
-			json_array_append_new(new, json_string(task->args[i]));
+			vrms_field_append(all, task->args[i]);
+			vrms_field_append(new, task->args[i]);
 		}
 	}
 	int rc = vrms_vg_check_devices(all, task->error);
@@ -100,19 +100,6 @@ static void undo_lists(struct vrms_task *task, const struct vrms_luns *luns)
 	*task->error = failure;
 }
 
-/* All hosts store the devices before the group gets them.  The orphans join too, which finishes the
- * work of a command that was killed. */
-static int fence_on(struct vrms_task *task, const json_t *all)
-{
-	int rc = vrms_fence_luns_add(task, all);
-
-	if (rc != -ENOTSUP) {
-		return rc;
-	}
-	return vrms_task_confirm(task, "a fenced host could write to the group: %s",
-				 vrms_task_text(task, "%s", task->error->text));
-}
-
 /* The LUNs are fenced before a volume can lie on them, and only after they were found blank,
  * because the reservation would shut out another server that uses one. */
 static int join(const struct vrms_writer *writer, const struct vrms_luns *luns, json_t *all)
@@ -121,17 +108,24 @@ static int join(const struct vrms_writer *writer, const struct vrms_luns *luns, 
 	    json_array_size(luns->members) > 0
 		? VRMS_ARGV("vgextend", luns->group)
 		: VRMS_ARGV("vgcreate", "--setautoactivation=n", "--systemid=", luns->group);
-	int rc = fence_on(writer->task, all);
+	struct vrms_task *task = writer->task;
+	int rc = vrms_fence_luns_add(task, all);
 
+	if (rc == -ENOTSUP) {
+		rc = vrms_task_confirm(task, "a fenced host could write to the group: %s",
+				       task->error->text);
+	}
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_luns_store(writer->task, luns->group, all);
+	/* All hosts store the devices before the group gets them.  The orphans join too, which
+	 * finishes the work of a command that was killed. */
+	rc = vrms_luns_store(task, luns->group, all);
 	if (rc < 0) {
 		return rc;
 	}
 	return vrms_luns_run(writer, luns->group, words,
-			     vrms_luns_without(writer->task, all, luns->members));
+			     vrms_luns_without(task, all, luns->members));
 }
 
 /* The label of a LUN that has joined the group cannot be removed.  So if LVM has failed after it

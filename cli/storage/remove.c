@@ -168,7 +168,7 @@ static int list_doomed(struct vrms_task *task, const char *group, json_t *doomed
 	rc = vrms_managed_vms_open(task);
 	VRMS_EACH_MEMBER (path, volume, volumes) {
 		if (rc == 0 && vrms_field_true(volume, "partial")) {
-			json_array_append_new(doomed, json_string(path));
+			vrms_field_append(doomed, path);
 			if (vrms_field_is(volume, "tag", "")) {
 				rc = vrms_error_set(task->error, -EPERM, "%s was not made by VRMS",
 						    path);
@@ -198,7 +198,7 @@ static int confirm_reduction(struct vrms_task *task, json_t *named, json_t *doom
 					      "%s is no LUN of %s (vrms storage list)",
 					      task->args[i], group);
 		}
-		json_array_append_new(named, json_string(task->args[i]));
+		vrms_field_append(named, task->args[i]);
 	}
 	rc = list_doomed(task, group, doomed);
 	if (rc < 0) {

@@ -95,7 +95,7 @@ static json_t *describe_volume(struct vrms_task *task, const char *path, const j
 	}
 	VRMS_EACH_MEMBER (host, mapped, mappings) {
 		if (vrms_field_has(mapped, path)) {
-			json_array_append_new(json_object_get(row, "hosts"), json_string(host));
+			vrms_field_append(json_object_get(row, "hosts"), host);
 		}
 	}
 	return row;

@@ -123,15 +123,13 @@ static int ask_host(struct vrms_task *task, const char *verb, json_t **ret_answe
 {
 	const struct settings *settings = task->settings;
 	json_auto_t *request = json_pack("{ss s[]}", "verb", verb, "paths");
+	const struct vrms_question question = {"storage", request, MAP_MS, settings->on};
 
 	for (int i = 0; i < task->arg_count; i++) {
-		json_array_append_new(json_object_get(request, "paths"),
-				      json_string(task->args[i]));
+		vrms_field_append(json_object_get(request, "paths"), task->args[i]);
 	}
 	return settings->on == NULL ? vrms_peers_answer(request, ret_answer, task->error)
-				    : vrms_gather_one(&(struct vrms_question){"storage", request,
-									      MAP_MS, settings->on},
-						      ret_answer, task->error);
+				    : vrms_gather_one(&question, ret_answer, task->error);
 }
 
 static int work_activate(struct vrms_task *task)

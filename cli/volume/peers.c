@@ -9,7 +9,6 @@
 #include "cli/volume/writer.h"
 #include "cluster/cib_query.h"
 #include "cluster/verbs.h"
-#include "common/child.h"
 #include "common/host.h"
 #include "common/remote_hosts.h"
 #include "lvm/call.h"
@@ -216,9 +215,7 @@ static int check_remote_hosts(const json_t *answers, bool needs_all, struct vrms
 		}
 		return 0;
 	}
-	for (int i = 0; i < vrms_cib_node_count(cib); i++) {
-		const struct vrms_cib_node *node = vrms_cib_node(cib, i);
-
+	VRMS_EACH_NODE (node, cib) {
 		if (node->kind == VRMS_CIB_NODE_REMOTE && (needs_all || node->is_online) &&
 		    !vrms_field_has(answers, node->name)) {
 			return vrms_error_set(error, -EHOSTDOWN, "%s is away", node->name);
@@ -241,7 +238,7 @@ int vrms_peers_ask(struct vrms_task *task, json_t *request, bool needs_all, json
 	if (rc < 0) {
 		return rc;
 	}
-	json_object_set_new(request, "lacks_relay_key", json_boolean(!vrms_remote_has_relay_key()));
+	vrms_field_set_bool(request, "lacks_relay_key", !vrms_remote_has_relay_key());
 	rc =
 	    vrms_gather(&(struct vrms_question){"storage", request, ASK_MS}, &replies, task->error);
 	VRMS_EACH_REPLY (reply, &replies) {

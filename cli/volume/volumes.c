@@ -275,7 +275,7 @@ static int list_reclaimable(struct vrms_task *task, const char *group, json_t **
 	VRMS_EACH_MEMBER (path, volume, *ret_volumes) {
 		if (!vrms_field_is(volume, "tag", "") &&
 		    !vrms_field_is(volume, "tag", VRMS_LV_READY)) {
-			json_array_append_new(paths, json_string(path));
+			vrms_field_append(paths, path);
 		}
 	}
 	return rc;

@@ -88,8 +88,7 @@ static int read_cib(struct vrms_task *task, json_int_t self, json_t *off)
 		return vrms_error_wrap(task->error, rc, "the storage's lock needs Pacemaker");
 	}
 	json_array_clear(off);
-	for (int i = 0; i < vrms_cib_node_count(cib); i++) {
-		const struct vrms_cib_node *node = vrms_cib_node(cib, i);
+	VRMS_EACH_NODE (node, cib) {
 		json_int_t id =
 		    node->kind == VRMS_CIB_NODE_MEMBER ? strtoll(node->id ?: "", NULL, 10) : 0;
 
