@@ -59,8 +59,10 @@ static int run_answer(const struct vrms_call *call, struct vrms_error *error)
 	json_auto_t *body = answer(call->argv[0], arguments);
 	int rc = json_dumpf(body, out, JSON_COMPACT);
 
-	return fclose(out) != 0 || rc < 0 ? vrms_error_set(error, -EIO, "the answer is not written")
-					  : VRMS_EXIT_OK;
+	if (fclose(out) != 0 || rc < 0) {
+		return vrms_error_set(error, -EIO, "the answer is not written");
+	}
+	return VRMS_EXIT_OK;
 }
 
 const struct vrms_command *vrms_answer_rows(void)

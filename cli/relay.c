@@ -27,9 +27,10 @@ static json_t *answer_gather(const json_t *request, struct vrms_error *error)
 {
 	json_t *hosts = NULL;
 
-	return vrms_gather_for_relay(request, &hosts, error) < 0
-		   ? NULL
-		   : json_pack("{s:o}", "hosts", hosts);
+	if (vrms_gather_for_relay(request, &hosts, error) < 0) {
+		return NULL;
+	}
+	return json_pack("{s:o}", "hosts", hosts);
 }
 
 /* vm-watch replaces the file at each change, so it is read again only when it has a new inode. */

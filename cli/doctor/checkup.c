@@ -103,8 +103,11 @@ int vrms_checkup_run(struct vrms_error *error)
 	struct vrms_doctor_facts facts VRMS_CLEANUP(vrms_facts_done) = {0};
 	int rc = vrms_facts_gather(&facts, error);
 
-	if (rc < 0 || facts.cib == NULL) {
-		return rc < 0 ? rc : vrms_error_set(error, -ENOTCONN, "Pacemaker does not answer");
+	if (rc < 0) {
+		return rc;
+	}
+	if (facts.cib == NULL) {
+		return vrms_error_set(error, -ENOTCONN, "Pacemaker does not answer");
 	}
 	json_auto_t *report = vrms_doctor_evaluate(&facts);
 
@@ -125,8 +128,10 @@ int vrms_checkup_answer(const json_t *arguments, json_t **ret_answer, struct vrm
 {
 	(void)arguments;
 	*ret_answer = vrms_cache_read(NAME, VALID_MS);
-	return *ret_answer != NULL ? 0
-				   : vrms_error_set(error, -ENOENT, "the doctor has not looked");
+	if (*ret_answer == NULL) {
+		return vrms_error_set(error, -ENOENT, "the doctor has not looked");
+	}
+	return 0;
 }
 
 static json_t *find_newest(json_t *answers)

@@ -69,19 +69,21 @@ static bool has_files(const struct settings *settings)
 
 static int check_id(const char *id, struct vrms_error *error)
 {
-	return vrms_check_find(id) != NULL
-		   ? 0
-		   : vrms_error_set(error, -ENOENT,
-				    "no check '%s'; \"vrms doctor explain\" lists them",
-				    vrms_printable(id).text);
+	if (vrms_check_find(id) == NULL) {
+		return vrms_error_set(error, -ENOENT,
+				      "no check '%s'; \"vrms doctor explain\" lists them",
+				      vrms_printable(id).text);
+	}
+	return 0;
 }
 
 static int check_live(const struct settings *settings, const char *what, struct vrms_error *error)
 {
-	return has_files(settings) || settings->from != NULL
-		   ? vrms_error_set(error, -EINVAL, "%s is for the running cluster, not for files",
-				    what)
-		   : 0;
+	if (has_files(settings) || settings->from != NULL) {
+		return vrms_error_set(error, -EINVAL,
+				      "%s is for the running cluster, not for files", what);
+	}
+	return 0;
 }
 
 static int check_id_and_live(const struct settings *settings, const char *id, const char *what,
@@ -111,9 +113,13 @@ static int check_settings(const struct settings *settings, struct vrms_error *er
 		return vrms_error_set(error, -EINVAL,
 				      "--facts-to goes with neither --fix nor --facts");
 	}
-	return fixes             ? check_id_and_live(settings, settings->fix, "--fix", error)
-	       : settings->facts ? check_live(settings, "--facts", error)
-				 : 0;
+	if (fixes) {
+		return check_id_and_live(settings, settings->fix, "--fix", error);
+	}
+	if (settings->facts) {
+		return check_live(settings, "--facts", error);
+	}
+	return 0;
 }
 
 static int run_checks(const struct settings *settings, json_t **ret_report,
@@ -146,10 +152,11 @@ static int run_checks(const struct settings *settings, json_t **ret_report,
 
 static int check_has_cib(const json_t *report, struct vrms_error *error)
 {
-	return vrms_field_true(report, "no_cib")
-		   ? vrms_error_set(error, -ENOTCONN,
-				    "Pacemaker does not answer, so the cluster was not checked")
-		   : 0;
+	if (vrms_field_true(report, "no_cib")) {
+		return vrms_error_set(error, -ENOTCONN,
+				      "Pacemaker does not answer, so the cluster was not checked");
+	}
+	return 0;
 }
 
 /* Appends the findings of one check to `picked`.  If `object` is not NULL, only those about that
@@ -269,7 +276,10 @@ static int run_doctor(struct vrms_task *task)
 	}
 	fflush(stdout);
 	rc = check_has_cib(report, task->error);
-	return rc < 0 ? rc : worst_of(report) > VRMS_NOTE ? VRMS_EXIT_NOT_SO : VRMS_EXIT_OK;
+	if (rc < 0) {
+		return rc;
+	}
+	return worst_of(report) > VRMS_NOTE ? VRMS_EXIT_NOT_SO : VRMS_EXIT_OK;
 }
 
 static int run_explain(struct vrms_task *task)
@@ -425,9 +435,13 @@ static int run_unmute(struct vrms_task *task)
 	vrms_mute_name(task->args[0], task->args[1], name);
 	rc = task->arg_count == 1 ? remove_mutes("id", task->args[0], task->error)
 				  : remove_mutes("name", name, task->error);
-	return rc > 0   ? VRMS_EXIT_OK
-	       : rc < 0 ? rc
-			: vrms_error_set(task->error, -ENOENT, "there is no such mute");
+	if (rc == 0) {
+		return vrms_error_set(task->error, -ENOENT, "there is no such mute");
+	}
+	if (rc < 0) {
+		return rc;
+	}
+	return VRMS_EXIT_OK;
 }
 
 static void offer_checks(const struct vrms_call *call, const char *kind, const char *begun)

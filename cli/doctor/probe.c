@@ -96,11 +96,12 @@ int vrms_probe_output(const struct vrms_probe_call *call, const char *const *arg
 		return rc;
 	}
 	if (result.exit_code != 0 && result.exit_code != also) {
-		return result.errors[0] != '\0'
-			   ? vrms_error_set(call->error, -EIO, "%.*s",
-					    (int)strcspn(result.errors, "\n"), result.errors)
-			   : vrms_error_set(call->error, -EIO, "%s: exit status %d", argv[0],
-					    result.exit_code);
+		if (result.errors[0] != '\0') {
+			return vrms_error_set(call->error, -EIO, "%.*s",
+					      (int)strcspn(result.errors, "\n"), result.errors);
+		}
+		return vrms_error_set(call->error, -EIO, "%s: exit status %d", argv[0],
+				      result.exit_code);
 	}
 	*ret_output = VRMS_TAKE(result.output);
 	return 0;

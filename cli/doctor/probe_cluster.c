@@ -130,9 +130,10 @@ static int ask_json(const struct vrms_probe_call *call, const char *const *argv,
 	int rc = vrms_probe_output(call, argv, also, &text);
 
 	*ret_answer = rc < 0 ? NULL : json_loads(text, 0, NULL);
-	return rc == 0 && *ret_answer == NULL
-		   ? vrms_error_set(call->error, -EPROTO, "\"%s\" printed no JSON", argv[1])
-		   : rc;
+	if (rc == 0 && *ret_answer == NULL) {
+		return vrms_error_set(call->error, -EPROTO, "\"%s\" printed no JSON", argv[1]);
+	}
+	return rc;
 }
 
 static int ask_plan(const struct vrms_probe_call *call, const char *option, const char *value,
@@ -201,9 +202,11 @@ int vrms_probe_lists(const struct vrms_probe_call *call)
 {
 	static const char *const argv[] = {SELF, "plan", "--keep", "--dry-run", NULL};
 	json_auto_t *lists = NULL;
-	int rc = vrms_check_count_vms(call->cib) > 0
-		     ? ask_json(call, argv, VRMS_EXIT_NOT_SO, &lists)
-		     : 0;
+
+	if (vrms_check_count_vms(call->cib) == 0) {
+		return 0;
+	}
+	int rc = ask_json(call, argv, VRMS_EXIT_NOT_SO, &lists);
 
 	VRMS_XML_FOR_EACH (at, vrms_cib_section(call->cib, "constraints"), "rsc_location") {
 		bool is_exclusive = vrms_xml_has(at, "resource-discovery", "exclusive");

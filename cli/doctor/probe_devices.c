@@ -60,10 +60,10 @@ int vrms_probe_sbd(const struct vrms_probe_call *call)
 		char *disks VRMS_CLEANUP(vrms_freep) = copy_disks(call, i);
 
 		for (char *rest = disks, *disk; (disk = strsep(&rest, ",; ")) != NULL;) {
-			int rc =
-			    disk[0] == '/'
-				? read_header(call, disk, vrms_field_need(devices, id, json_object))
-				: 0;
+			if (disk[0] != '/') {
+				continue;
+			}
+			int rc = read_header(call, disk, vrms_field_need(devices, id, json_object));
 
 			if (rc < 0) {
 				return rc;

@@ -190,9 +190,10 @@ int vrms_probe_domains(const struct vrms_probe_call *call)
 	int count = connection != NULL ? virConnectListAllDomains(connection, &domains, 0) : -1;
 
 	if (count < 0) { /* a node that only votes may have no libvirt at all */
-		return access("/run/libvirt", F_OK) < 0 && access("/var/lib/libvirt", F_OK) < 0
-			   ? 0
-			   : failure(call);
+		if (access("/run/libvirt", F_OK) == 0 || access("/var/lib/libvirt", F_OK) == 0) {
+			return failure(call);
+		}
+		return 0;
 	}
 	for (int i = 0; i < count; i++) {
 		json_array_append_new(rows, describe_domain(domains[i]));

@@ -23,9 +23,10 @@ static int run_agent(const struct vrms_probe_call *call, const char *input, cons
 	int rc = vrms_child_run(&spec, result, call->error);
 
 	/* The action "status" exits with 2 for a node that is off. */
-	return rc < 0 || result->exit_code == 0 || result->exit_code == 2
-		   ? rc
-		   : vrms_error_set(call->error, -EIO, "%s", vrms_child_last_line(result->errors));
+	if (rc < 0 || result->exit_code == 0 || result->exit_code == 2) {
+		return rc;
+	}
+	return vrms_error_set(call->error, -EIO, "%s", vrms_child_last_line(result->errors));
 }
 
 int vrms_probe_reservations(const struct vrms_probe_call *call)
@@ -142,6 +143,8 @@ int vrms_probe_mappings(const struct vrms_probe_call *call)
 					    json_pack("{sO sb}", "path", path, "open", is_open));
 		}
 	}
-	return has_multipath ? find_queueing(call, vrms_field_need(found, "queueing", json_array))
-			     : rc;
+	if (has_multipath) {
+		return find_queueing(call, vrms_field_need(found, "queueing", json_array));
+	}
+	return rc;
 }

@@ -260,9 +260,11 @@ int vrms_probe_remote_key(const struct vrms_probe_call *call)
 	probe_relay_key(call->facts);
 	int rc = vrms_file_read(VRMS_REMOTE_KEY, 1 << 20, &key, &size, call->error);
 
+	if (rc == -ENOENT) {
+		return json_object_set_new(call->facts, "remote_key", json_object());
+	}
 	if (rc < 0 || stat(VRMS_REMOTE_KEY, &status) < 0) {
-		return rc == -ENOENT ? json_object_set_new(call->facts, "remote_key", json_object())
-				     : rc;
+		return rc;
 	}
 	/* pacemaker-remoted runs as root, and a key of another user is taken to be hacluster's. */
 	bool is_readable =

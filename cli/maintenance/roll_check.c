@@ -97,8 +97,11 @@ int vrms_roll_check_vms(const json_t *record, const struct vrms_snapshot *snapsh
 	vrms_task_init(&task, &(struct vrms_task_options){.json = true}, stderr, error);
 	int rc = vrms_managed_vms_open(&task);
 
-	if (rc < 0 || task.cib == NULL) {
-		return rc < 0 ? rc : vrms_error_set(error, -ENOTCONN, "Pacemaker does not answer");
+	if (rc < 0) {
+		return rc;
+	}
+	if (task.cib == NULL) {
+		return vrms_error_set(error, -ENOTCONN, "Pacemaker does not answer");
 	}
 	for (struct vrms_managed_vm *vm = task.vms; vm != NULL; vm = vm->next) {
 		bool leaves = vm->id != NULL && vm->host != NULL &&
@@ -173,9 +176,11 @@ static int allow_homeless(struct vrms_roll_turn *turn, struct vrms_error *error)
 	struct vrms_planning now VRMS_CLEANUP(vrms_planning_close) = {0};
 	int rc = vrms_planning_open(&now, &turn->options, error);
 
-	rc = rc < 0 ? rc
-		    : vrms_planning_find(&now, "host", VRMS_ARGV(turn->host), 1,
-					 vrms_model_find_node, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc =
+	    vrms_planning_find(&now, "host", VRMS_ARGV(turn->host), 1, vrms_model_find_node, error);
 	if (rc < 0 || !vrms_planner_is_alive(now.planner, now.indices[0])) {
 		return rc;
 	}
@@ -235,6 +240,8 @@ int vrms_roll_turn_plan(struct vrms_roll_turn *turn, const json_t *record,
 		json_object_clear(turn->options.denied);
 		rc = vrms_drain_foresee(&turn->options, &turn->drain, error);
 	}
-	return rc < 0 ? vrms_error_wrap(error, rc, "%s cannot be drained", turn->host)
-		      : weigh_risk(turn, snapshot, error);
+	if (rc < 0) {
+		return vrms_error_wrap(error, rc, "%s cannot be drained", turn->host);
+	}
+	return weigh_risk(turn, snapshot, error);
 }

@@ -113,9 +113,10 @@ static int fill_target(json_t *target, const char *kind, const char *address,
 	}
 	int rc = vrms_notify_check_target(target, error);
 
-	return rc < 0 || options->login_file == NULL
-		   ? rc
-		   : add_login(target, options->login_file, error);
+	if (rc < 0 || options->login_file == NULL) {
+		return rc;
+	}
+	return add_login(target, options->login_file, error);
 }
 
 /* The name follows from the address, so targets that are added on separated hosts never collide. */

@@ -244,8 +244,10 @@ int vrms_notify_records_open(struct vrms_notify_records *records, struct vrms_er
 		return rc;
 	}
 	rc = exchange(records, NULL, lacking, error);
-	return rc < 0 || json_object_size(lacking) == 0 ? rc
-							: exchange(records, lacking, NULL, error);
+	if (rc < 0 || json_object_size(lacking) == 0) {
+		return rc;
+	}
+	return exchange(records, lacking, NULL, error);
 }
 
 int vrms_notify_records_set(struct vrms_notify_records *records, const char *key,

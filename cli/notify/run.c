@@ -42,8 +42,10 @@ static int save(struct vrms_notify_records *records, const char *key, json_t *le
 	const json_t *stored = json_object_get(records->all, key);
 
 	vrms_field_copy(ledger, stored, "changed_ms");
-	return json_equal(ledger, stored) ? 0
-					  : vrms_notify_records_set(records, key, ledger, error);
+	if (json_equal(ledger, stored)) {
+		return 0;
+	}
+	return vrms_notify_records_set(records, key, ledger, error);
 }
 
 /* Sends one message, and notes the result in it.  Returns the result of vrms_notify_send(). */

@@ -82,9 +82,11 @@ static int check_device(const struct vrms_setup *setup, const char *path)
 		return vrms_error_set(setup->error, -EEXIST, "the heartbeat area is %s already",
 				      vrms_printable(setup->beats).text);
 	}
-	return why == NULL ? 0
-			   : vrms_error_set(setup->error, -EINVAL, "'%s' %s",
-					    vrms_printable(path).text, why);
+	if (why != NULL) {
+		return vrms_error_set(setup->error, -EINVAL, "'%s' %s", vrms_printable(path).text,
+				      why);
+	}
+	return 0;
 }
 
 const char *vrms_setup_beats_in(const struct vrms_cib *cib)
@@ -131,7 +133,8 @@ int vrms_setup_plan_beats(struct vrms_setup *setup, bool is_typed)
 
 int vrms_setup_apply_beats(struct vrms_setup *setup)
 {
-	return setup->makes_beat_area
-		   ? vrms_beat_area_init(setup->beats, cluster_name(setup), false, setup->error)
-		   : 0;
+	if (setup->makes_beat_area) {
+		return vrms_beat_area_init(setup->beats, cluster_name(setup), false, setup->error);
+	}
+	return 0;
 }

@@ -219,9 +219,9 @@ static int resume_if_probed(struct vrms_cib_edit *edit, FILE *out, struct vrms_e
 		bool is_new = vrms_value_is(vrms_cib_resource(cib, vm)->type, NEW);
 
 		for (int node = 0; rc == 0 && is_new && node < vrms_cib_node_count(cib); node++) {
-			rc = vrms_cib_node(cib, node)->kind != VRMS_CIB_NODE_GUEST
-				 ? check_probe(cib, vm, node, error)
-				 : 0;
+			if (vrms_cib_node(cib, node)->kind != VRMS_CIB_NODE_GUEST) {
+				rc = check_probe(cib, vm, node, error);
+			}
 		}
 	}
 	vrms_cib_free(VRMS_TAKE(cib));
@@ -425,8 +425,10 @@ int vrms_setup_apply_change_over(struct vrms_setup *setup, bool is_back)
 		}
 		*setup->error = why;
 	}
-	return rc < 0 && is_paused ? vrms_error_wrap(setup->error, rc,
-						     "the cluster stays in maintenance-mode until "
-						     "\"vrms setup --change-over --undo\" succeeds")
-				   : rc;
+	if (rc < 0 && is_paused) {
+		return vrms_error_wrap(setup->error, rc,
+				       "the cluster stays in maintenance-mode until "
+				       "\"vrms setup --change-over --undo\" succeeds");
+	}
+	return rc;
 }

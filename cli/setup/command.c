@@ -282,10 +282,11 @@ static int propose(struct vrms_setup *setup, const struct settings *settings)
 	json_array_extend(json_object_get(task->result, "notes"), setup->notes);
 	json_object_update(json_object_get(task->result, "effects"), setup->effects);
 	if (task->options.dry_run) {
-		return settings->write == NULL
-			   ? 0
-			   : vrms_file_write(settings->write, setup->after, strlen(setup->after),
-					     0600, setup->error);
+		if (settings->write == NULL) {
+			return 0;
+		}
+		return vrms_file_write(settings->write, setup->after, strlen(setup->after), 0600,
+				       setup->error);
 	}
 	fflush(stdout);
 	int rc = json_array_size(setup->steps) > 0 ? vrms_task_ask(task, "Make these changes?") : 0;
@@ -303,9 +304,10 @@ static int change_over(struct vrms_setup *setup, const struct settings *settings
 		return vrms_error_wrap(setup->error, rc, "no agent was changed");
 	}
 	rc = propose(setup, settings);
-	return rc <= 0 || json_array_size(setup->steps) == 0
-		   ? MIN(rc, 0)
-		   : vrms_setup_apply_change_over(setup, settings->undo);
+	if (rc <= 0 || json_array_size(setup->steps) == 0) {
+		return MIN(rc, 0);
+	}
+	return vrms_setup_apply_change_over(setup, settings->undo);
 }
 
 /* The agents change in steps of their own, before the one patch that reverts the rest. */
@@ -393,10 +395,11 @@ static int offer_change_over(struct vrms_setup *setup, const struct settings *se
 	}
 	puts("\n# VMs can change over from VirtualDomain to ocf:vrms:VirtualMachine while they "
 	     "run.");
-	rc = vrms_task_is_interactive(setup->task) ? vrms_setup_plan_change_over(setup, false)
-						   : -ECANCELED;
-	if (rc == 0 && propose(setup, settings) > 0) {
-		return vrms_setup_apply_change_over(setup, false);
+	if (vrms_task_is_interactive(setup->task)) {
+		rc = vrms_setup_plan_change_over(setup, false);
+		if (rc == 0 && propose(setup, settings) > 0) {
+			return vrms_setup_apply_change_over(setup, false);
+		}
 	}
 	if (rc < 0 && rc != -ECANCELED) {
 		print_line("# Not now: ", setup->error->text);
@@ -429,9 +432,10 @@ static int apply(struct vrms_setup *setup, const struct settings *settings)
 		      !vrms_remote_is_this_host();
 
 	rc = offers ? offer_tuning(setup) : 0;
-	return rc == 0 && vrms_setup_can_change_over(setup->facts.cib)
-		   ? offer_change_over(setup, settings)
-		   : rc;
+	if (rc == 0 && vrms_setup_can_change_over(setup->facts.cib)) {
+		return offer_change_over(setup, settings);
+	}
+	return rc;
 }
 
 static int protect(struct vrms_setup *setup, const struct settings *settings)

@@ -39,7 +39,10 @@ int vrms_setup_shell(const char *line, struct vrms_error *error)
 {
 	int rc = VRMS_CHILD_CHECK(COMMAND_MS, error, "sh", "-c", line);
 
-	return rc < 0 ? vrms_error_wrap(error, rc, "%s", line) : 0;
+	if (rc < 0) {
+		return vrms_error_wrap(error, rc, "%s", line);
+	}
+	return 0;
 }
 
 /* ---- reversible edits of vrmsd.conf */
@@ -150,11 +153,12 @@ static int find_daemon(struct vrms_setup *setup)
 	}
 	setup->daemon = (int)vrms_field_int(reply, "pid");
 	setup->conf_path = VRMS_SETUP_TEXT("%s", vrms_field_text(reply, "path"));
-	return is_daemon(setup->daemon, setup->conf_path)
-		   ? 0
-		   : vrms_error_set(setup->error, -EPROTO,
-				    "the running vrmsd is older than this command, or has a "
-				    "relative path to its settings: restart vrmsd");
+	if (!is_daemon(setup->daemon, setup->conf_path)) {
+		return vrms_error_set(setup->error, -EPROTO,
+				      "the running vrmsd is older than this command, or has a "
+				      "relative path to its settings: restart vrmsd");
+	}
+	return 0;
 }
 
 int vrms_setup_open_host(struct vrms_setup *setup)
@@ -380,8 +384,10 @@ static int save_record(struct vrms_setup *setup)
 
 static int remove_file(const char *path, struct vrms_error *error)
 {
-	return unlink(path) == 0 || errno == ENOENT ? 0
-						    : vrms_error_errno(error, -errno, "%s", path);
+	if (unlink(path) != 0 && errno != ENOENT) {
+		return vrms_error_errno(error, -errno, "%s", path);
+	}
+	return 0;
 }
 
 /* Replaces a settings file, or removes it if `text` is NULL.  Its mode and a link to it stay. */
@@ -396,19 +402,22 @@ static int save_file(const char *path, const char *text, struct vrms_error *erro
 	(void)stat(path, &status);
 	int rc = vrms_file_mkdir_all(VRMS_CONFDIR, 0755, error);
 
-	return rc < 0 ? rc
-		      : vrms_file_write(real ?: path, text, strlen(text), status.st_mode & 0777,
-					error);
+	if (rc < 0) {
+		return rc;
+	}
+	return vrms_file_write(real ?: path, text, strlen(text), status.st_mode & 0777, error);
 }
 
 static int save_conf(struct vrms_setup *setup)
 {
 	const char *backups = setup->backup_conf;
 	bool goes = setup->conf_after[0] == '\0' && vrms_field_true(setup->record, "made_conf");
-	int rc = backups != NULL ? save_file(VRMS_SETUP_BACKUP_CONF,
-					     backups[0] != '\0' ? backups : NULL, setup->error)
-				 : 0;
+	int rc = 0;
 
+	if (backups != NULL) {
+		rc = save_file(VRMS_SETUP_BACKUP_CONF, backups[0] != '\0' ? backups : NULL,
+			       setup->error);
+	}
 	if (rc < 0 || strcmp(setup->conf_after, setup->conf_before) == 0) {
 		return rc;
 	}
@@ -465,9 +474,10 @@ static int take_step(struct vrms_setup *setup, const json_t *step)
 			return rc;
 		}
 	}
-	return vrms_field_true(step, "run")
-		   ? vrms_setup_shell(vrms_field_text(step, "crm"), setup->error)
-		   : 0;
+	if (vrms_field_true(step, "run")) {
+		return vrms_setup_shell(vrms_field_text(step, "crm"), setup->error);
+	}
+	return 0;
 }
 
 /* The record is written first, so that an interrupted run can be undone. */
@@ -521,8 +531,10 @@ int vrms_setup_undo_host(struct vrms_setup *setup)
 		return rc;
 	}
 	rc = remove_file(RECORD, setup->error);
-	return rc == 0 && failed > 0 ? vrms_error_set(setup->error, -EIO, "all else was taken back")
-				     : rc;
+	if (rc == 0 && failed > 0) {
+		return vrms_error_set(setup->error, -EIO, "all else was taken back");
+	}
+	return rc;
 }
 
 int vrms_setup_save_tuning(struct vrms_task *task, const char *word)
@@ -547,7 +559,10 @@ int vrms_setup_save_tuning(struct vrms_task *task, const char *word)
 	if (rc < 0 || setup.daemon == 0) {
 		return rc;
 	}
-	return kill(setup.daemon, SIGHUP) < 0 ? vrms_error_errno(task->error, -errno, "vrmsd") : 1;
+	if (kill(setup.daemon, SIGHUP) < 0) {
+		return vrms_error_errno(task->error, -errno, "vrmsd");
+	}
+	return 1;
 }
 
 int vrms_setup_forget_host(struct vrms_task *task)

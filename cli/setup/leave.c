@@ -177,11 +177,12 @@ static int take_steps(bool is_whole, bool dry_run, char **cib, struct vrms_error
 		bool is_paused;
 		int rc = vrms_leave_take_steps(all_steps, count, &is_paused, error);
 
-		return rc < 0 && is_paused
-			   ? vrms_error_wrap(error, rc,
-					     "the cluster stays in maintenance-mode until this "
-					     "command succeeds")
-			   : rc;
+		if (rc < 0 && is_paused) {
+			return vrms_error_wrap(error, rc,
+					       "the cluster stays in maintenance-mode until this "
+					       "command succeeds");
+		}
+		return rc;
 	}
 	for (size_t i = 0; i < count; i++) {
 		int rc = take_step(&all_steps[i], true, cib, error);

@@ -249,9 +249,10 @@ int vrms_leave_placement(struct vrms_cib_edit *edit, FILE *out, struct vrms_erro
 
 int vrms_leave_pause(struct vrms_cib_edit *edit, FILE *out, struct vrms_error *error)
 {
-	return next_of_type(edit, NULL, "VirtualMachine") != NULL
-		   ? vrms_leave_begin_maintenance(edit, out, error)
-		   : 0;
+	if (next_of_type(edit, NULL, "VirtualMachine") != NULL) {
+		return vrms_leave_begin_maintenance(edit, out, error);
+	}
+	return 0;
 }
 
 bool vrms_leave_is_paused(const char *cib)
@@ -261,9 +262,10 @@ bool vrms_leave_is_paused(const char *cib)
 
 int vrms_leave_check_paused(const struct vrms_cib_edit *edit, struct vrms_error *error)
 {
-	return is_true(vrms_leave_find(edit, VRMS_LEAVE_PAUSE_ID))
-		   ? 0
-		   : vrms_error_set(error, -EBUSY, "somebody has ended maintenance-mode");
+	if (!is_true(vrms_leave_find(edit, VRMS_LEAVE_PAUSE_ID))) {
+		return vrms_error_set(error, -EBUSY, "somebody has ended maintenance-mode");
+	}
+	return 0;
 }
 
 /* "crm_resource --refresh" erases the history and the fail counts of all resources.  If Pacemaker

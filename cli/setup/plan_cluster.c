@@ -288,9 +288,10 @@ static int plan_lists(struct vrms_editor *editor)
 {
 	static vrms_editor_pass *const passes[] = {size_vms, add_lists, NULL};
 
-	return vrms_check_count_vms(editor->cib) > 0
-		   ? vrms_editor_try(editor->setup, passes, "No fail-over lists yet")
-		   : 0;
+	if (vrms_check_count_vms(editor->cib) == 0) {
+		return 0;
+	}
+	return vrms_editor_try(editor->setup, passes, "No fail-over lists yet");
 }
 
 /* A vrmsd that keeps the lists would otherwise write those that plan_lists() has left out. */

@@ -68,7 +68,10 @@ static int check_preconditions(struct vrms_editor *editor)
 		why = "by no-quorum-policy a host without quorum fences itself, which a second "
 		      "opinion would prevent";
 	}
-	return why == NULL ? 0 : vrms_error_set(editor->setup->error, -ENOTSUP, "%s", why);
+	if (why != NULL) {
+		return vrms_error_set(editor->setup->error, -ENOTSUP, "%s", why);
+	}
+	return 0;
 }
 
 static int check_devices(struct vrms_editor *editor)
@@ -98,7 +101,10 @@ static int check_devices(struct vrms_editor *editor)
 			}
 		}
 	}
-	return why == NULL ? 0 : vrms_error_set(editor->setup->error, -ENOTSUP, "%s", why);
+	if (why != NULL) {
+		return vrms_error_set(editor->setup->error, -ENOTSUP, "%s", why);
+	}
+	return 0;
 }
 
 /* ---- levels */

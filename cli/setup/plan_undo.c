@@ -150,18 +150,19 @@ static int plan_undo(struct vrms_setup *setup, bool keeps_stickiness)
 	setup->after = setup->before;
 	json_array_clear(setup->steps);
 	json_array_clear(setup->notes);
-	int rc = vrms_setup_has_word(missing, "lists")
-		     ? vrms_cib_write(setup->before, NULL, NULL, &config, &cleared, setup->error)
-		     : 0;
+	if (vrms_setup_has_word(missing, "lists")) {
+		int rc = vrms_cib_write(setup->before, NULL, NULL, &config, &cleared, setup->error);
 
-	if (rc < 0) {
-		return rc;
+		if (rc < 0) {
+			return rc;
+		}
 	}
 	if (cleared != NULL) {
 		setup->after = VRMS_SETUP_TEXT("%s", cleared);
 		vrms_setup_step(setup, "remove the fail-over lists", "", NULL);
 	}
-	rc = vrms_editor_run(setup, passes);
+	int rc = vrms_editor_run(setup, passes);
+
 	return rc < 0 ? rc : vrms_setup_simulate(setup, setup->before, setup->after);
 }
 
@@ -180,5 +181,8 @@ int vrms_setup_plan_cluster_undo(struct vrms_setup *setup)
 		rc = plan_undo(setup, true);
 		vrms_setup_note(setup, why);
 	}
-	return rc < 0 ? vrms_error_wrap(setup->error, rc, "nothing is taken back") : 0;
+	if (rc < 0) {
+		return vrms_error_wrap(setup->error, rc, "nothing is taken back");
+	}
+	return 0;
 }

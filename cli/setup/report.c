@@ -44,18 +44,19 @@ static int collect(const struct settings *settings, json_t *digests, json_t *unr
 		   struct vrms_error *error)
 {
 	struct vrms_replies hosts VRMS_CLEANUP(vrms_replies_done) = {0};
-	int rc =
-	    settings->from != NULL
-		? 0
-		: vrms_gather(&(struct vrms_question){"trial", NULL, ANSWER_MS}, &hosts, error);
 
-	if (rc < 0) {
-		return rc;
+	if (settings->from == NULL) {
+		int rc =
+		    vrms_gather(&(struct vrms_question){"trial", NULL, ANSWER_MS}, &hosts, error);
+
+		if (rc < 0) {
+			return rc;
+		}
 	}
 	for (size_t i = 0; i < settings->files.count; i++) {
 		json_auto_t *digest = NULL;
+		int rc = vrms_setup_report_digest(settings->files.rows[i], false, &digest, error);
 
-		rc = vrms_setup_report_digest(settings->files.rows[i], false, &digest, error);
 		if (rc < 0) {
 			return rc;
 		}

@@ -105,10 +105,11 @@ static int simulate(const struct replay *replay, const json_t *incident, json_t 
 		return vrms_error_wrap(replay->error, rc, "the replay needs the package vrms-sim");
 	}
 	*ret_figures = result.exit_code == 0 ? json_loads(result.output, 0, NULL) : NULL;
-	return *ret_figures != NULL
-		   ? 0
-		   : vrms_error_set(replay->error, -EIO, "the replay failed: %.*s",
-				    (int)strcspn(result.errors, "\n"), result.errors);
+	if (*ret_figures == NULL) {
+		return vrms_error_set(replay->error, -EIO, "the replay failed: %.*s",
+				      (int)strcspn(result.errors, "\n"), result.errors);
+	}
+	return 0;
 }
 
 static int replay_one(const struct replay *replay, json_t *incident)
@@ -118,10 +119,12 @@ static int replay_one(const struct replay *replay, json_t *incident)
 	bool is_stall = vrms_field_has(incident, "what");
 
 	vrms_field_set_int(incident, "token_ms", token_ms);
+	int rc = 0;
+
 	/* A stall of less than 0.8 tokens does not break the ring (quorum/core/tuner.h). */
-	int rc = is_stall && 10 * vrms_value_int(incident, "for_ms") < 8 * token_ms
-		     ? 0
-		     : simulate(replay, incident, &figures);
+	if (!is_stall || 10 * vrms_value_int(incident, "for_ms") >= 8 * token_ms) {
+		rc = simulate(replay, incident, &figures);
+	}
 	const json_t *detect = json_object_get(figures, "detect");
 
 	if (!is_stall) {

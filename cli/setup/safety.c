@@ -187,7 +187,8 @@ int vrms_setup_commit(struct vrms_setup *setup)
 	}
 	int rc = vrms_cib_commit(&commit, setup->error);
 
-	return rc == 0 || rc == -ENOLINK || rc == -ETIMEDOUT
-		   ? rc
-		   : vrms_error_wrap(setup->error, rc, "the CIB was not changed");
+	if (rc != 0 && rc != -ENOLINK && rc != -ETIMEDOUT) {
+		return vrms_error_wrap(setup->error, rc, "the CIB was not changed");
+	}
+	return rc;
 }

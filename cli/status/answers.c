@@ -312,8 +312,11 @@ int vrms_answer_links(const json_t *arguments, json_t **ret_answer, struct vrms_
 	int rc = vrms_child_run(&spec, &result, error);
 
 	(void)arguments;
-	if (rc < 0 || result.exit_code != 0) {
-		return rc < 0 ? rc : vrms_error_set(error, -ENOTCONN, "corosync does not answer");
+	if (rc < 0) {
+		return rc;
+	}
+	if (result.exit_code != 0) {
+		return vrms_error_set(error, -ENOTCONN, "corosync does not answer");
 	}
 	json_t *links = json_array();
 

@@ -77,8 +77,10 @@ int vrms_command_take_up_edits(struct vrms_task *task)
 	int rc = vrms_sync_answer(vrms_definitions_peers(), none, &own, task->error);
 	json_t *edited = json_object_get(own, "edited");
 
-	return rc < 0 || json_object_size(edited) == 0 ? rc
-						       : take_up_and_record(edited, task->error);
+	if (rc < 0 || json_object_size(edited) == 0) {
+		return rc;
+	}
+	return take_up_and_record(edited, task->error);
 }
 
 /* vrmsd logs as a warning whatever this command writes to VRMS_VM_SOCKET_FD

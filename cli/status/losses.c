@@ -529,7 +529,7 @@ static int read_file(struct reader *reader, const char *path, struct vrms_error 
 	     number++) {
 		is_journal = take_line(reader, text + strcspn(text, "{")) || is_journal;
 	}
-	int rc = ferror(in) != 0 ? vrms_error_errno(error, -errno, "%s", path) : 0;
+	int rc = ferror(in) != 0 ? -errno : 0;
 
 	fclose(in);
 	if (reader->is_rewritten) {
@@ -538,10 +538,14 @@ static int read_file(struct reader *reader, const char *path, struct vrms_error 
 		    "%s:%zu: \"mono_ms\" is no whole number, or \"wall\" no time in UTC", path,
 		    number);
 	}
-	return rc < 0 || is_journal || number == 0
-		   ? rc
-		   : vrms_error_set(error, -EINVAL, "%s: no journal of vrmsd (JSON lines in UTF-8)",
-				    path);
+	if (rc < 0) {
+		return vrms_error_errno(error, rc, "%s", path);
+	}
+	if (is_journal || number == 0) {
+		return 0;
+	}
+	return vrms_error_set(error, -EINVAL, "%s: no journal of vrmsd (JSON lines in UTF-8)",
+			      path);
 }
 
 int vrms_losses_read(const char *path, int old_files, json_t *incidents, json_t **ret_observations,

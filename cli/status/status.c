@@ -162,16 +162,18 @@ int vrms_command_status(struct vrms_task *task)
 		return vrms_error_errno(task->error, -errno, "%s", options->state);
 	}
 	if (options->html != NULL) {
-		return task->options.json || options->follow || options->nagios
-			   ? vrms_error_set(task->error, -EINVAL,
-					    "--html goes with no other option")
-			   : write_page(options->html, task->error);
+		if (task->options.json || options->follow || options->nagios) {
+			return vrms_error_set(task->error, -EINVAL,
+					      "--html goes with no other option");
+		}
+		return write_page(options->html, task->error);
 	}
 	if (options->nagios) {
-		return task->options.json || options->follow
-			   ? vrms_error_set(task->error, -EINVAL,
-					    "--nagios goes with neither --json nor --follow")
-			   : print_nagios_line();
+		if (task->options.json || options->follow) {
+			return vrms_error_set(task->error, -EINVAL,
+					      "--nagios goes with neither --json nor --follow");
+		}
+		return print_nagios_line();
 	}
 	if (options->follow) {
 		return follow(task->options.json, task->error);
