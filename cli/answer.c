@@ -32,13 +32,6 @@ static const struct question {
 	vrms_gather_answer_fn *answer;
 } questions[] = {VRMS_QUESTIONS(ROW)};
 
-static json_t *answer(const char *name, const json_t *arguments)
-{
-	const struct question *question = VRMS_VERB_FIND(questions, name, NULL);
-
-	return vrms_reply_make(name, question != NULL ? question->answer : NULL, arguments);
-}
-
 static int run_answer(const struct vrms_call *call, struct vrms_error *error)
 {
 	json_auto_t *arguments = json_loadf(stdin, JSON_REJECT_DUPLICATES, NULL);
@@ -56,7 +49,9 @@ static int run_answer(const struct vrms_call *call, struct vrms_error *error)
 		return vrms_error_errno(error, -errno, "standard output");
 	}
 	(void)dup2(STDERR_FILENO, STDOUT_FILENO);
-	json_auto_t *body = answer(call->argv[0], arguments);
+	const struct question *question = VRMS_VERB_FIND(questions, call->argv[0], NULL);
+	json_auto_t *body =
+	    vrms_reply_make(call->argv[0], question != NULL ? question->answer : NULL, arguments);
 	int rc = json_dumpf(body, out, JSON_COMPACT);
 
 	if (fclose(out) != 0 || rc < 0) {

@@ -5,7 +5,6 @@
 
 #include "cli/base/task.h"
 #include "cli/base/text_page.h"
-#include "cli/doctor/facts.h"
 #include "cli/doctor/probe.h"
 #include "cli/metrics/samples.h"
 #include "cli/status/answers.h"
@@ -15,9 +14,7 @@
 #include "cluster/cache.h"
 #include "common/clock.h"
 #include "common/file.h"
-#include "common/xml.h"
 #include "config.h"
-#include "quorum/api/ipc.h"
 #include "quorum/corosync/corosync_file.h"
 
 #define COUNTERS VRMS_STATEDIR "/counters.json"
@@ -70,13 +67,12 @@ static json_t *ask_corosync(json_t *nothing)
 
 static void collect_ring(struct scrape *scrape)
 {
-	bool is_up =
-	    vrms_ipc_ask(json_pack("{s:s}", "command", "status"), &scrape->daemon, NULL) == 0;
 	json_auto_t *file = NULL;
 
+	scrape->daemon = vrms_answer_ask_daemon("status");
 	VRMS_SHEET_SET(scrape->sheet, build_info, 1, PACKAGE_VERSION);
-	VRMS_SHEET_SET(scrape->sheet, vrmsd_up, is_up);
-	if (is_up) {
+	VRMS_SHEET_SET(scrape->sheet, vrmsd_up, scrape->daemon != NULL);
+	if (scrape->daemon != NULL) {
 		vrms_samples_of_daemon(scrape->sheet, scrape->daemon);
 	}
 	/* The label "cluster" must not change when corosync stops, so the name is also read from

@@ -15,7 +15,7 @@ static double seconds(const json_t *object, const char *key_ms)
 
 static void add_beats(json_t *sheet, const json_t *daemon, const char *kind)
 {
-	VRMS_EACH (slot, json_object_get(json_object_get(daemon, "beats"), kind)) {
+	VRMS_EACH (slot, vrms_field_inner(daemon, "beats", kind)) {
 		const char *node = vrms_field_text(slot, "name");
 
 		/* A node that has stopped beating in an orderly way has no age. */
@@ -41,7 +41,7 @@ void vrms_samples_of_daemon(json_t *sheet, const json_t *daemon)
 	if (vrms_field_true(daemon, "remote")) { /* It has no ring, and reads no heartbeats. */
 		return;
 	}
-	VRMS_SHEET_SET(sheet, members, json_array_size(json_object_get(daemon, "members")));
+	VRMS_SHEET_SET(sheet, members, vrms_field_count(daemon, "members"));
 	VRMS_SHEET_SET(sheet, tuning_on, vrms_field_true(tuning, "on"));
 	add_beats(sheet, daemon, "slots");
 	add_beats(sheet, daemon, "remotes");
@@ -101,7 +101,7 @@ static void add_failover(json_t *sheet, const char *node, const json_t *timeline
 static void add_plan(json_t *sheet, const struct vrms_snapshot *snapshot)
 {
 	const json_t *status = snapshot->status;
-	const json_t *findings = json_object_get(json_object_get(status, "checkup"), "findings");
+	const json_t *findings = vrms_field_inner(status, "checkup", "findings");
 
 	VRMS_SHEET_SET(sheet, plan_survives_hosts, vrms_field_real(status, "survives"));
 	VRMS_SHEET_SET(sheet, plan_current,
@@ -204,8 +204,7 @@ static void add_backup(json_t *sheet, const json_t *row)
 		VRMS_SHEET_SET(sheet, backup_alarm, 0, vm, "none");
 	}
 	VRMS_EACH (alarm, alarms) {
-		VRMS_SHEET_SET(sheet, backup_alarm, 1, vm,
-			       json_is_string(alarm) ? json_string_value(alarm) : "");
+		VRMS_SHEET_SET(sheet, backup_alarm, 1, vm, json_string_value(alarm) ?: "");
 	}
 }
 
@@ -239,7 +238,7 @@ static bool is_new(const struct counter *counter, const json_t *thing, const cha
 	struct vrms_format key =
 	    vrms_format("%lld %s %s", vrms_field_int(thing, "at_ms"), what, name);
 
-	json_object_set_new(counter->seen, key.text, json_true());
+	vrms_field_set_bool(counter->seen, key.text, true);
 	return !vrms_field_has(counter->before, key.text);
 }
 

@@ -7,7 +7,7 @@
 
 bool vrms_notify_is_pending(const json_t *message, const char *target)
 {
-	const json_t *fate = json_object_get(json_object_get(message, "to"), target);
+	const json_t *fate = vrms_field_inner(message, "to", target);
 
 	return fate != NULL && !vrms_field_has(fate, "sent_s");
 }

@@ -14,10 +14,7 @@ static json_t *describe_target(const char *name, const json_t *target)
 	json_t *row =
 	    json_pack("{s:s, s:s}", "name", name, "server", vrms_notify_target_server(target).text);
 
-	vrms_field_copy(row, target, "kind");
-	vrms_field_copy(row, target, "to");
-	vrms_field_copy(row, target, "format");
-	vrms_field_copy(row, target, "level");
+	VRMS_FIELD_COPY(row, target, "kind", "to", "format", "level");
 	return row;
 }
 
@@ -31,8 +28,7 @@ static json_t *describe(const struct vrms_notify_records *records)
 				"targets", "problems", "messages");
 
 	VRMS_EACH_MEMBER (name, target, targets) {
-		json_array_append_new(json_object_get(all, "targets"),
-				      describe_target(name, target));
+		vrms_field_push(all, "targets", describe_target(name, target));
 	}
 	for (size_t i = 0; i < VRMS_COUNT_OF(ledgers); i++) {
 		const json_t *ledger = json_object_get(records->all, ledgers[i]);

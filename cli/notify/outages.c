@@ -6,6 +6,7 @@
 #include "common/field.h"
 #include "common/format.h"
 #include "common/units.h"
+#include "common/word_list.h"
 
 enum { OUTCOME_S = 60, FAILURES_EVERY_S = 3600, VMS_SHOWN = 30, TIMELINES_SHOWN = 3 };
 
@@ -44,7 +45,7 @@ static json_t *recall(json_t *ledger, const char *member, json_int_t now_s)
 
 static void add_headline(struct vrms_notify_draft *draft, const char *text, bool is_outage)
 {
-	json_array_append_new(draft->headlines, json_string(text));
+	vrms_field_append(draft->headlines, text);
 	draft->has_bad_news = true;
 	draft->is_error = draft->is_error || is_outage;
 	draft->has_outage = draft->has_outage || is_outage;
@@ -60,12 +61,7 @@ static bool is_down(const json_t *status, const json_t *moved)
 	const json_t *vm = vrms_field_find(json_object_get(status, "vms"), "resource",
 					   vrms_field_text(moved, "resource"));
 
-	for (size_t i = 0; i < VRMS_COUNT_OF(states); i++) {
-		if (vrms_field_is(vm, "state", states[i])) {
-			return true;
-		}
-	}
-	return false;
+	return VRMS_WORD_LIST_HAS(states, vrms_field_text(vm, "state"));
 }
 
 static bool is_back(const json_t *loss)
@@ -132,23 +128,23 @@ static void report_loss(struct vrms_notify_draft *draft, const json_t *loss, boo
 				       vrms_field_text(step, "text"));
 	}
 	VRMS_EACH (vm, vms) {
+		const char *name = vrms_field_text(vm, "name");
+
 		if (vm_at == VMS_SHOWN) {
 			vrms_notify_draft_line(draft, "  and %zu more",
 					       json_array_size(vms) - vm_at);
 			break;
 		}
 		if (vrms_field_has(vm, "to")) {
-			vrms_notify_draft_line(draft, "  %s: runs on %s, was down for %s",
-					       vrms_field_text(vm, "name"),
+			vrms_notify_draft_line(draft, "  %s: runs on %s, was down for %s", name,
 					       vrms_field_text(vm, "to"),
 					       vrms_units_span(vrms_field_int(vm, "down_ms")).text);
 		} else if (vrms_field_has(vm, "waits_for")) {
 			vrms_notify_draft_line(
-			    draft, "  %s: waiting for %s", vrms_field_text(vm, "name"),
+			    draft, "  %s: waiting for %s", name,
 			    vrms_format_list(json_object_get(vm, "waits_for"), VMS_SHOWN).text);
 		} else {
-			vrms_notify_draft_line(draft, "  %s: not seen to start",
-					       vrms_field_text(vm, "name"));
+			vrms_notify_draft_line(draft, "  %s: not seen to start", name);
 		}
 	}
 	vrms_notify_draft_line(draft, "%s", "");
@@ -291,12 +287,11 @@ static bool count_failures(json_t *entries, const struct vrms_notify_draft *draf
 
 		vrms_field_set_int(entry, "count", vrms_field_amount(entry, "count") + 1);
 		if (at_ms > vrms_field_int(entry, "at_ms")) {
-			json_object_update_new(entry,
-					       json_pack("{s:I, s:I, s:s, s:s, s:b}", "seen_s",
-							 now_of(draft), "at_ms", at_ms, "text",
-							 summarize_failure(failure).text, "why",
-							 vrms_field_text(failure, "text"), "down",
-							 !vrms_field_has(failure, "to")));
+			vrms_field_set_int(entry, "seen_s", now_of(draft));
+			vrms_field_set_int(entry, "at_ms", at_ms);
+			vrms_field_set_text(entry, "text", summarize_failure(failure).text);
+			vrms_field_set_text(entry, "why", vrms_field_text(failure, "text"));
+			vrms_field_set_bool(entry, "down", !vrms_field_has(failure, "to"));
 		}
 	}
 	return is_waiting;
@@ -327,8 +322,7 @@ bool vrms_notify_outages_inherit(json_t *ledger, const json_t *other, json_int_t
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(members); i++) {
 		VRMS_EACH_MEMBER (key, entry, json_object_get(other, members[i])) {
-			const json_t *own =
-			    json_object_get(json_object_get(ledger, members[i]), key);
+			const json_t *own = vrms_field_inner(ledger, members[i], key);
 
 			if (now_s - vrms_field_amount(entry, "seen_s") < VRMS_NOTIFY_MEMORY_S &&
 			    (stage_of(entry) > stage_of(own) ||

@@ -22,9 +22,9 @@ static bool begins(const json_t *entry, const char *prefix)
 	return strncmp(vrms_field_text(entry, "id"), prefix, strlen(prefix)) == 0;
 }
 
-static const json_t *find_problem(const json_t *status, const char *id)
+static bool has_problem(const json_t *status, const char *id)
 {
-	return vrms_field_find(json_object_get(status, "problems"), "id", id);
+	return vrms_field_find(json_object_get(status, "problems"), "id", id) != NULL;
 }
 
 /* ---- the problems of this moment, as {key: {id, name, level, what, mend}} */
@@ -65,7 +65,7 @@ static void add_backup_alarms(json_t *open, const json_t *row)
 
 static json_t *list_open(const json_t *status)
 {
-	bool is_drained = find_problem(status, "host.drained") != NULL;
+	bool is_drained = has_problem(status, "host.drained");
 	json_t *open = json_object();
 
 	VRMS_EACH (problem, json_object_get(status, "problems")) {
@@ -85,7 +85,7 @@ static json_t *list_open(const json_t *status)
 			add_open(open, problem, "");
 		}
 	}
-	VRMS_EACH (row, json_object_get(json_object_get(status, "backups"), "vms")) {
+	VRMS_EACH (row, vrms_field_inner(status, "backups", "vms")) {
 		add_backup_alarms(open, row);
 	}
 	return open;
@@ -101,10 +101,8 @@ static bool is_hidden(const json_t *status, const json_t *entry)
 	if (begins(entry, "backup.alarm.")) {
 		return !vrms_field_has(json_object_get(status, "backups"), "vms");
 	}
-	if (find_problem(status, "pacemaker.silent") != NULL ||
-	    find_problem(status, "site.off") != NULL ||
-	    find_problem(status, "site.waiting") != NULL ||
-	    find_problem(status, "vrmsd.silent") != NULL) {
+	if (has_problem(status, "pacemaker.silent") || has_problem(status, "site.off") ||
+	    has_problem(status, "site.waiting") || has_problem(status, "vrmsd.silent")) {
 		return true;
 	}
 	if (begins(entry, "plan.fatal")) {
@@ -116,8 +114,7 @@ static bool is_hidden(const json_t *status, const json_t *entry)
 	if (host != NULL && !vrms_field_true(host, "online")) {
 		return true;
 	}
-	return (host != NULL || begins(entry, "vm.")) &&
-	       find_problem(status, "host.silent") != NULL;
+	return (host != NULL || begins(entry, "vm.")) && has_problem(status, "host.silent");
 }
 
 /* ---- the ledger's entries */
@@ -134,9 +131,7 @@ static void track(json_t *entries, const json_t *open, json_int_t now_s)
 		if (!vrms_field_has(entry, "id") || (vrms_field_is(problem, "level", "error") &&
 						     !vrms_field_is(entry, "level", "error"))) {
 			json_object_clear(entry);
-			vrms_field_copy(entry, problem, "id");
-			vrms_field_copy(entry, problem, "name");
-			vrms_field_copy(entry, problem, "level");
+			VRMS_FIELD_COPY(entry, problem, "id", "name", "level");
 			vrms_field_set_text(entry, "what",
 					    vrms_printable_cut(vrms_field_text(problem, "what"),
 							       WHAT_COLUMNS_MAX)
@@ -179,8 +174,7 @@ static void group(json_t *groups, const json_t *problem)
 {
 	json_t *row = vrms_field_need(groups, vrms_field_text(problem, "what"), json_object);
 
-	vrms_field_copy(row, problem, "level");
-	vrms_field_copy(row, problem, "mend");
+	VRMS_FIELD_COPY(row, problem, "level", "mend");
 	if (!vrms_field_is(problem, "name", "")) {
 		json_array_append(vrms_field_need(row, "names", json_array),
 				  json_object_get(problem, "name"));

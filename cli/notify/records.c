@@ -13,7 +13,6 @@
 #include "common/clock.h"
 #include "common/field.h"
 #include "common/file.h"
-#include "quorum/api/ipc.h"
 
 #define PATH        VRMS_NOTIFY_PATH
 #define RUN_DIR     "/run/vrms"
@@ -116,14 +115,6 @@ static bool is_sending(void)
 	return fd >= 0 && fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
 }
 
-static bool has_pacemaker(void)
-{
-	json_auto_t *status = NULL;
-
-	return vrms_ipc_ask(json_pack("{s:s}", "command", "status"), &status, NULL) == 0 &&
-	       vrms_field_true(json_object_get(status, "machines"), "pacemaker");
-}
-
 /* vrmsd answers several requests at a time, so the directory is locked during a change. */
 static int store(const json_t *offered, struct vrms_error *error)
 {
@@ -161,9 +152,12 @@ int vrms_notify_records_answer(const json_t *arguments, json_t **ret_answer,
 	if (rc < 0) {
 		return rc;
 	}
+	json_auto_t *status = vrms_answer_ask_daemon("status");
+
 	*ret_answer = json_pack("{s:o, s:o, s:b, s:b}", "have", list_changes(all), "records",
 				find_newer(all, json_object_get(arguments, "have")), "busy",
-				is_sending(), "pacemaker", has_pacemaker());
+				is_sending(), "pacemaker",
+				vrms_field_true(json_object_get(status, "machines"), "pacemaker"));
 	return 0;
 }
 

@@ -52,7 +52,7 @@ static int save(struct vrms_notify_records *records, const char *key, json_t *le
 static int attempt(const struct vrms_notify_records *records, const char *name, json_t *target,
 		   json_t *message)
 {
-	json_t *fate = json_object_get(json_object_get(message, "to"), name);
+	json_t *fate = vrms_field_inner(message, "to", name);
 	struct vrms_error why;
 	int rc = send_from_any(records, target, message, &why);
 
@@ -97,8 +97,7 @@ static int deliver(struct vrms_notify_records *records, const char *key, json_t 
 static bool has_failed(const json_t *ledger, const char *name)
 {
 	VRMS_EACH (message, json_object_get(ledger, "messages")) {
-		if (vrms_field_has(json_object_get(json_object_get(message, "to"), name),
-				   "error")) {
+		if (vrms_field_has(vrms_field_inner(message, "to", name), "error")) {
 			return true;
 		}
 	}
@@ -140,10 +139,7 @@ static json_t *keep_only_quorum(const json_t *status)
 	}
 	json_t *kept = json_pack("{s:[O*]}", "problems", none);
 
-	vrms_field_copy(kept, status, "at_s");
-	vrms_field_copy(kept, status, "cluster");
-	vrms_field_copy(kept, status, "node");
-	vrms_field_copy(kept, status, "verdict");
+	VRMS_FIELD_COPY(kept, status, "at_s", "cluster", "node", "verdict");
 	return kept;
 }
 

@@ -10,6 +10,7 @@
 #include "common/clock.h"
 #include "common/field.h"
 #include "common/host.h"
+#include "common/word_list.h"
 #include "config.h"
 
 /* Connecting has no shorter limit, because it includes the name's resolution and a mail server's
@@ -119,10 +120,9 @@ static long choose_starttls(const json_t *target)
 	if (vrms_field_has(target, "login")) {
 		return CURLUSESSL_ALL;
 	}
-	return strcmp(host.text, "localhost") == 0 || strcmp(host.text, "127.0.0.1") == 0 ||
-		       strcmp(host.text, "[::1]") == 0
-		   ? CURLUSESSL_NONE
-		   : CURLUSESSL_TRY;
+	bool is_local = vrms_text_has_word("localhost 127.0.0.1 [::1]", " ", host.text);
+
+	return is_local ? CURLUSESSL_NONE : CURLUSESSL_TRY;
 }
 
 static int send_mail(CURL *curl, const json_t *target, const json_t *message,
@@ -212,9 +212,8 @@ int vrms_notify_send_answer(const json_t *arguments, json_t **ret_answer, struct
 	    json_incref(json_object_get(arguments, "message")) ?: make_test_message();
 	int rc = vrms_notify_send(json_object_get(arguments, "target"), message, error);
 
-	if (rc < 0) {
-		return rc;
+	if (rc == 0) {
+		*ret_answer = json_object();
 	}
-	*ret_answer = json_object();
-	return 0;
+	return rc;
 }

@@ -105,19 +105,20 @@ static json_t *query_jobs(json_t *uri)
 	return jobs;
 }
 
-static json_t *ask_daemon(const char *command)
+json_t *vrms_answer_ask_daemon(const char *command)
 {
-	json_t *status = NULL;
+	json_t *reply = NULL;
 
-	return vrms_ipc_ask(json_pack("{s:s}", "command", command), &status, NULL) < 0 ? NULL
-										       : status;
+	/* The reply stays NULL after a failure. */
+	(void)!vrms_ipc_ask(json_pack("{s:s}", "command", command), &reply, NULL);
+	return reply;
 }
 
 json_t *vrms_answer_settings(bool asks_daemon)
 {
-	json_t *from_daemon = asks_daemon ? ask_daemon("settings") : NULL;
+	json_t *from_daemon = asks_daemon ? vrms_answer_ask_daemon("settings") : NULL;
 	const char *uri = getenv("LIBVIRT_DEFAULT_URI");
-	struct vrms_settings settings;
+	struct vrms_settings settings VRMS_CLEANUP(vrms_settings_done) = {0};
 	struct vrms_error error;
 
 	if (from_daemon != NULL) {
@@ -126,11 +127,8 @@ json_t *vrms_answer_settings(bool asks_daemon)
 	if (vrms_settings_load(VRMS_SETTINGS_PATH, &settings, &error) < 0) {
 		return json_pack("{s:s}", "error", error.text);
 	}
-	json_t *found = json_pack("{s:s, s:s}", "journal", settings.journal, "hypervisor",
-				  uri != NULL ? uri : settings.hypervisor);
-
-	vrms_settings_done(&settings);
-	return found;
+	return json_pack("{s:s, s:s}", "journal", settings.journal, "hypervisor",
+			 uri ?: settings.hypervisor);
 }
 
 /* Adds vrmsd's status to the answer.  To keep the answer small, it leaves out the parts that are
@@ -198,7 +196,7 @@ static void add_undelivered(json_t *undelivered, const json_t *records, const js
 	VRMS_EACH_MEMBER (name, fate, json_object_get(message, "to")) {
 		if (vrms_clock_date_s() - vrms_field_int(message, "at_s") >= UNDELIVERED_S &&
 		    json_equal(json_object_get(fate, "added_s"),
-			       json_object_get(json_object_get(records, name), "added_s"))) {
+			       vrms_field_inner(records, name, "added_s"))) {
 			json_object_set(undelivered, name, json_object_get(fate, "error"));
 		}
 	}
@@ -231,7 +229,7 @@ static void add_copies(json_t *answer, const json_t *arguments)
 	json_auto_t *digest = vrms_answer_copies_digest(copies);
 
 	if (json_equal(digest, json_object_get(arguments, "copies_digest"))) {
-		json_object_set_new(answer, "same_copies", json_true());
+		vrms_field_set_bool(answer, "same_copies", true);
 	} else {
 		json_object_set(answer, "copies", copies);
 	}
@@ -239,7 +237,8 @@ static void add_copies(json_t *answer, const json_t *arguments)
 
 int vrms_answer_host(const json_t *arguments, json_t **ret_answer, struct vrms_error *error)
 {
-	json_auto_t *status = vrms_field_true(arguments, "no_daemon") ? NULL : ask_daemon("status");
+	json_auto_t *status =
+	    vrms_field_true(arguments, "no_daemon") ? NULL : vrms_answer_ask_daemon("status");
 	json_auto_t *settings = vrms_answer_settings(status != NULL);
 	json_auto_t *load = json_load_file(VRMS_LOAD_PATH, 0, NULL);
 	const json_t *uri = json_object_get(settings, "hypervisor");
@@ -305,11 +304,9 @@ int vrms_answer_losses(const json_t *arguments, json_t **ret_answer, struct vrms
  * so a link's latency follows its "connected".  Source: cmap_keys(7). */
 int vrms_answer_links(const json_t *arguments, json_t **ret_answer, struct vrms_error *error)
 {
-	static const char *const argv[] = {"corosync-cmapctl", "-m", "stats", "stats.knet.node",
-					   NULL};
-	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = LINKS_MS};
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	int rc = vrms_child_run(&spec, &result, error);
+	int rc = VRMS_CHILD_RUN(LINKS_MS, &result, error, "corosync-cmapctl", "-m", "stats",
+				"stats.knet.node");
 
 	(void)arguments;
 	if (rc < 0) {

@@ -49,6 +49,9 @@ vrms_gather_answer_fn vrms_answer_losses;
  * latency_us}]}. */
 vrms_gather_answer_fn vrms_answer_links;
 
+/* Returns the reply of this host's vrmsd to a command without arguments, or NULL. */
+json_t *vrms_answer_ask_daemon(const char *command);
+
 /* Returns {journal, hypervisor} from the running vrmsd, or else from its settings file.  If the
  * file cannot be read, it returns {error}. */
 json_t *vrms_answer_settings(bool asks_daemon);

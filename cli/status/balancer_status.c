@@ -13,21 +13,6 @@ bool vrms_balancer_is_measured(const json_t *answer)
 	       vrms_field_int(answer, "processors") > 0;
 }
 
-/* Keeps the newest moves, in the order of their times. */
-static void insert_move(json_t *moves, json_t *move)
-{
-	size_t at = json_array_size(moves);
-
-	while (at > 0 && vrms_field_int(json_array_get(moves, at - 1), "at_s") >
-			     vrms_field_int(move, "at_s")) {
-		at--;
-	}
-	json_array_insert(moves, at, move);
-	if (json_array_size(moves) > MOVES_SHOWN) {
-		json_array_remove(moves, 0);
-	}
-}
-
 json_t *vrms_balancer_status(const struct vrms_overview *overview, int64_t now_s)
 {
 	if (overview->cib == NULL) {
@@ -49,20 +34,21 @@ json_t *vrms_balancer_status(const struct vrms_overview *overview, int64_t now_s
 
 	VRMS_EACH_HOST_ROW (host, overview) {
 		const json_t *answer = json_object_get(overview->answers, host->name);
-		const json_t *report =
-		    json_object_get(json_object_get(answer, "daemon"), "balancer");
+		const json_t *report = vrms_field_inner(answer, "daemon", "balancer");
 
 		if (host->is_online && !vrms_balancer_is_measured(answer)) {
 			vrms_field_append(unmeasured, host->name);
 		}
 		if (vrms_field_true(report, "decides")) {
 			vrms_field_set_text(status, "decided_by", host->name);
-			vrms_field_copy(status, report, "decision");
-			vrms_field_copy(status, report, "overloaded_s");
+			VRMS_FIELD_COPY(status, report, "decision", "overloaded_s");
 		}
 		VRMS_EACH (move, json_object_get(report, "moves")) {
-			insert_move(moves, move);
+			vrms_field_insert_by(moves, json_incref(move), "at_s");
 		}
+	}
+	while (json_array_size(moves) > MOVES_SHOWN) {
+		json_array_remove(moves, 0);
 	}
 	return status;
 }

@@ -28,7 +28,7 @@ static void add_misnumbered(const struct vrms_cib *cib, const json_t *stamps, js
 
 		if (vrms_stamp_has_same_xml(own, recorded) &&
 		    vrms_stamp_compare(own, recorded) < 0) {
-			json_object_set_new(names, name.text, json_true());
+			vrms_field_set_bool(names, name.text, true);
 		}
 	}
 }

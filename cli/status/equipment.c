@@ -20,16 +20,14 @@ static json_t *describe_device(const struct vrms_cib *cib, int device)
 	const struct vrms_cib_resource *resource = vrms_cib_resource(cib, device);
 	json_t *hosts = json_array(), *unable = json_array();
 
-	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
-		const struct vrms_cib_node *host = vrms_cib_node(cib, node);
-
+	VRMS_EACH_NODE (host, cib) {
 		if (host->kind == VRMS_CIB_NODE_GUEST ||
-		    !vrms_devices_can_fence(cib, device, node, VRMS_CIB_NONE)) {
+		    !vrms_devices_can_fence(cib, device, host_at, VRMS_CIB_NONE)) {
 			continue;
 		}
-		json_array_append_new(hosts, json_string(host->name));
-		if (vrms_fence_device_obstacle(cib, node, NULL, device) != VRMS_OBSTACLE_NONE) {
-			json_array_append_new(unable, json_string(host->name));
+		vrms_field_append(hosts, host->name);
+		if (vrms_fence_device_obstacle(cib, host_at, NULL, device) != VRMS_OBSTACLE_NONE) {
+			vrms_field_append(unable, host->name);
 		}
 	}
 	return json_pack("{s:s, s:s?, s:b, s:b, s:o, s:o}", "name", resource->id, "agent",
@@ -43,11 +41,9 @@ json_t *vrms_equipment_fence_devices(const struct vrms_cib *cib)
 {
 	json_t *rows = json_array();
 
-	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
-		const char *class = vrms_cib_resource(cib, i)->class;
-
-		if (class != NULL && strcmp(class, "stonith") == 0) {
-			json_array_append_new(rows, describe_device(cib, i));
+	VRMS_EACH_RESOURCE (resource, cib) {
+		if (strcmp(resource->class ?: "", "stonith") == 0) {
+			json_array_append_new(rows, describe_device(cib, resource_at));
 		}
 	}
 	return rows;
@@ -101,8 +97,8 @@ static json_t *find_disks(json_t *vms)
 			const char *source = drive->path[0] != '\0' ? drive->path : drive->type;
 
 			if (drive->has_source) {
-				json_array_append_new(vrms_field_need(vm, "disks", json_array),
-						      json_sprintf("%s %s", drive->target, source));
+				vrms_field_push(vm, "disks",
+						json_sprintf("%s %s", drive->target, source));
 				add_image(systems, drive->path);
 			}
 		}
@@ -128,11 +124,6 @@ static json_t *measure_group(json_t *name)
 			 (json_int_t)vrms_lvm_number(row, "lv_count"));
 }
 
-static json_t *late(const char *text)
-{
-	return json_pack("{s:s}", "error", text);
-}
-
 void vrms_equipment_add_storage(json_t *status)
 {
 	json_auto_t *found =
@@ -141,7 +132,8 @@ void vrms_equipment_add_storage(json_t *status)
 	json_t *storage = vrms_field_need(status, "storage", json_array);
 
 	if (found == NULL) {
-		json_array_append_new(storage, late("the VMs' files do not answer"));
+		json_array_append_new(storage,
+				      json_pack("{s:s}", "error", "the VMs' files do not answer"));
 	} else {
 		vrms_field_copy(status, found, "vms");
 	}
@@ -149,8 +141,8 @@ void vrms_equipment_add_storage(json_t *status)
 		json_array_append(storage, row);
 	}
 	VRMS_EACH (name, groups) {
-		json_t *row =
-		    vrms_run_within(measure_group, name, STORAGE_MS) ?: late("LVM does not answer");
+		json_t *row = vrms_run_within(measure_group, name, STORAGE_MS)
+				  ?: json_pack("{s:s}", "error", "LVM does not answer");
 
 		json_object_set(row, "name", name);
 		vrms_field_set_text(row, "kind", "group");

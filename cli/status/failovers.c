@@ -123,14 +123,13 @@ int vrms_command_failovers(struct vrms_task *task)
 		return rc;
 	}
 	json_auto_t *timelines = vrms_losses_merge(observations);
-	json_auto_t *all = json_pack("{s:O, s:O}", "failovers", timelines, "unread", unread);
 
 	while (options->since_ms >= 0 && json_array_size(timelines) > 0 &&
 	       vrms_field_int(json_array_get(timelines, 0), "at_ms") <
 		   (int64_t)time(NULL) * 1000 - options->since_ms) {
 		json_array_remove(timelines, 0);
 	}
-	task->result = json_incref(all);
+	task->result = json_pack("{s:O, s:O}", "failovers", timelines, "unread", unread);
 	if (!task->options.json) {
 		print(timelines, unread);
 	}

@@ -54,7 +54,7 @@ static json_t *describe_states(const json_t *status)
 				vrms_field_has(row, "host") ? " on " : "",
 				vrms_field_text(row, "host"));
 
-		json_object_set_new(states, description.text, json_true());
+		vrms_field_set_bool(states, description.text, true);
 	}
 	return states;
 }
@@ -63,7 +63,7 @@ static void set_status(struct vrms_feed *feed, json_t *status)
 {
 	json_auto_t *old = describe_states(feed->status), *new = describe_states(status);
 
-	feed->changes = feed->changes != NULL ? feed->changes : json_array();
+	feed->changes = feed->changes ?: json_array();
 	VRMS_EACH_MEMBER (text, value, new) {
 		if (json_object_size(old) > 0 && !vrms_field_has(old, text)) {
 			json_array_insert_new(feed->changes, 0,
@@ -117,9 +117,7 @@ bool vrms_feed_wait(struct vrms_feed *feed, int fd)
 	json_t *status = json_load_callback(read_some, feed, 0, NULL);
 
 	end_child(feed);
-	set_status(feed, status != NULL
-			     ? status
-			     : failure("the query of the cluster's status did not finish"));
+	set_status(feed, status ?: failure("the query of the cluster's status did not finish"));
 	now_ms = vrms_now_ms();
 	feed->due_ms = feed->due_ms > now_ms + PAUSE_MS_MIN ? feed->due_ms : now_ms + PAUSE_MS_MIN;
 	return true;

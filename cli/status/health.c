@@ -18,7 +18,7 @@ static bool lacks_fence(const json_t *status, const struct vrms_cib *cib,
 	if (!vrms_devices_are_on(cib) || kind == VRMS_OBSTACLE_DUMMY) {
 		return false;
 	}
-	VRMS_EACH (finding, json_object_get(json_object_get(status, "checkup"), "findings")) {
+	VRMS_EACH (finding, vrms_field_inner(status, "checkup", "findings")) {
 		if (vrms_field_is(finding, "id", "fence.uncovered") &&
 		    vrms_field_is(finding, "level", "error") &&
 		    vrms_field_is(finding, "object", host->name)) {
@@ -67,7 +67,7 @@ void vrms_health_find_obstacles(const json_t *status, struct vrms_overview *over
  * planner.  So their negative result overrides the planner's. */
 static bool has_failed_plan_check(const json_t *status, const struct vrms_overview *overview)
 {
-	VRMS_EACH (finding, json_object_get(json_object_get(status, "checkup"), "findings")) {
+	VRMS_EACH (finding, vrms_field_inner(status, "checkup", "findings")) {
 		if (vrms_field_is(finding, "id", "plan.one-loss") &&
 		    vrms_field_is(finding, "level", "error")) {
 			return true;
@@ -152,9 +152,9 @@ void vrms_health_evaluate(json_t *status, struct vrms_overview *overview)
 	}
 	vrms_field_set_text(status, "health",
 			    worst[0] == '\0' || strcmp(worst, "note") == 0 ? "ok" : worst);
-	vrms_field_set_text(status, "verdict",
-			    vrms_format("%s: %s, %s%s", name, count.text, count_vms(overview).text,
-					losses.text)
-				.text);
+	struct vrms_format verdict =
+	    vrms_format("%s: %s, %s%s", name, count.text, count_vms(overview).text, losses.text);
+
+	vrms_field_set_text(status, "verdict", verdict.text);
 	json_object_set_new(status, "problems", problems);
 }

@@ -2,11 +2,7 @@
 #include "cli/status/incidents.h"
 
 #include "common/field.h"
-
-static bool begins(const json_t *line, const char *key, const char *text)
-{
-	return strncmp(vrms_field_text(line, key), text, strlen(text)) == 0;
-}
+#include "common/word_list.h"
 
 static void end(json_t *open, const char *vm, const json_t *line, const char *host)
 {
@@ -27,8 +23,8 @@ static void take_vm(json_t *all, json_t *open, const json_t *line, json_int_t at
 	json_t *incident = json_object_get(open, vm);
 	bool has_failed =
 	    vrms_field_is(line, "state", "failed") || vrms_field_is(line, "state", "VM_FLAPPING");
-	bool has_stopped =
-	    vrms_field_is(line, "state", "libvirt") && begins(line, "reason", "VM_STOPPED_");
+	bool has_stopped = vrms_field_is(line, "state", "libvirt") &&
+			   vrms_starts_with(vrms_field_text(line, "reason"), "VM_STOPPED_");
 
 	if (vrms_field_is(line, "state", "VM_RUNNING")) {
 		end(open, vm, line, vrms_field_text(line, "node"));
@@ -37,21 +33,18 @@ static void take_vm(json_t *all, json_t *open, const json_t *line, json_int_t at
 	    !vrms_field_is(line, "resource", "")) {
 		incident = json_pack("{s:s, s:I, s:s, s:s}", "kind", "planned", "at_ms", at_ms,
 				     "vm", vm, "host", vrms_field_text(line, "node"));
-		vrms_field_copy(incident, line, "resource");
-		vrms_field_copy(incident, line, "mono_ms");
+		VRMS_FIELD_COPY(incident, line, "resource", "mono_ms");
 		json_object_set(open, vm, incident);
 		json_array_append_new(all, incident);
 	}
 	if (has_failed && vrms_field_is(incident, "kind", "planned")) {
 		vrms_field_set_text(incident, "kind", "vm");
-		vrms_field_copy(incident, line, "reason");
-		vrms_field_copy(incident, line, "text");
+		VRMS_FIELD_COPY(incident, line, "reason", "text");
 	}
 }
 
 static void take_start_elsewhere(json_t *open, const json_t *line)
 {
-
 	VRMS_EACH_MEMBER (vm, incident, open) {
 		if (vrms_field_is(incident, "resource", vrms_field_text(line, "started"))) {
 			end(open, vm, line, vrms_field_text(line, "on"));
@@ -67,7 +60,8 @@ void vrms_incidents_take(json_t *all, json_t *open, const json_t *line, json_int
 	} else if (vrms_field_is(line, "event", "cib") &&
 		   !vrms_field_is(line, "on", vrms_field_text(line, "node"))) {
 		take_start_elsewhere(open, line);
-	} else if (vrms_field_is(line, "event", "fence") && !begins(line, "text", "on by ")) {
+	} else if (vrms_field_is(line, "event", "fence") &&
+		   !vrms_starts_with(vrms_field_text(line, "text"), "on by ")) {
 		json_array_append_new(all,
 				      json_pack("{s:s, s:I, s:s, s:s}", "kind", "fence", "at_ms",
 						at_ms, "target", vrms_field_text(line, "target"),

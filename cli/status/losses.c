@@ -56,7 +56,7 @@ json_int_t vrms_losses_wall_ms(const json_t *line)
 
 static json_t *step_of(const json_t *observation, const char *name)
 {
-	return json_object_get(json_object_get(observation, "steps"), name);
+	return vrms_field_inner(observation, "steps", name);
 }
 
 /* Records a step.  Only the first of each name counts, and none long after the host's return. */
@@ -88,7 +88,7 @@ static void add_recovery(json_t *observation, const json_t *line)
 		json_t *had = vrms_field_need(observation, "had", json_object);
 
 		if (!vrms_field_is(line, "resource", "")) {
-			json_object_set_new(had, vrms_field_text(line, "resource"), json_true());
+			vrms_field_set_bool(had, vrms_field_text(line, "resource"), true);
 		}
 	}
 	for (size_t i = 0; i < VRMS_COUNT_OF(steps) && !is_unfencing; i++) {
@@ -128,7 +128,7 @@ static json_t *open_observation(struct reader *reader, const json_t *line)
 	bool has_restarted = vrms_field_is(line, "event", "member") && is_in_ring(reader, line);
 	bool is_over = vrms_field_true(pause, "is_over");
 
-	json_object_set_new(observation, "restarted", json_boolean(has_restarted));
+	vrms_field_set_bool(observation, "restarted", has_restarted);
 	/* An old pause had another cause, and so has one that is over, except after a restart. */
 	if (pause != NULL && (!is_over || has_restarted) &&
 	    reader->now_ms - beat_ms < 3 * reader->token_ms + (is_over ? HELLO_MS : GUESS_MS)) {
@@ -176,15 +176,14 @@ static void take_member(struct reader *reader, json_t *line)
 	} else if (strcmp(reason, "MEMBER_JOINED") == 0) {
 		take_join(reader, observation, line);
 	} else if (strncmp(reason, "MEMBER_BACK_", strlen("MEMBER_BACK_")) == 0) {
-		vrms_field_copy(step_of(observation, "back"), line, "text");
-		vrms_field_copy(step_of(observation, "back"), line, "reason");
+		VRMS_FIELD_COPY(step_of(observation, "back"), line, "text", "reason");
 	} else if (strcmp(reason, "QUORUM_GAINED") == 0) {
 		reader->has_no_quorum = false;
 	} else if (strcmp(reason, "QUORUM_LOST") == 0) {
 		reader->has_no_quorum = true;
 		VRMS_EACH_MEMBER (host, lost, reader->open) {
 			if (reader->now_ms - vrms_field_int(lost, "mono_ms") < QUORUM_MS) {
-				json_object_set_new(lost, "quorate", json_false());
+				vrms_field_set_bool(lost, "quorate", false);
 			}
 		}
 	}
@@ -261,7 +260,7 @@ static void take_beat(struct reader *reader, json_t *line)
 	json_int_t last_ms = reader->now_ms - vrms_field_amount(line, "unchanged_ms");
 
 	if (!vrms_field_is(line, "state", "silent")) {
-		json_object_set_new(json_object_get(reader->silent, host), "is_over", json_true());
+		vrms_field_set_bool(json_object_get(reader->silent, host), "is_over", true);
 		return;
 	}
 	json_object_set_new(reader->silent, host, json_pack("{s:I}", "beat_ms", last_ms));
@@ -382,7 +381,7 @@ static json_t *describe_start(const json_t *observation, const char *vm, json_in
 	if (has_ended) {
 		vrms_field_set_int(row, "after_ms", resumed_ms);
 	} else {
-		json_object_set_new(row, "waits", json_true());
+		vrms_field_set_bool(row, "waits", true);
 	}
 	return row;
 }
@@ -404,12 +403,11 @@ static void take_vm(struct reader *reader, json_t *line)
 		    vrms_field_int(reader->running, vm) - vrms_field_int(observation, "mono_ms");
 		json_t *had = json_object_get(observation, "had"),
 		       *started = json_object_get(observation, "started");
+		json_int_t fenced_ms = vrms_field_int(step_of(observation, "fenced"), "after_ms");
 		bool counts = had != NULL
 				  ? vrms_field_has(had, resource) && after_ms < STARTS_MS
 				  : resource[0] != '\0' && step_of(observation, "back") == NULL &&
-					after_ms < vrms_field_int(step_of(observation, "fenced"),
-								  "after_ms") +
-						       GUESS_MS;
+					after_ms < fenced_ms + GUESS_MS;
 		const json_t *known = json_object_get(started, resource);
 		bool is_open = known == NULL || vrms_field_true(known, "waits") ||
 			       vrms_field_int(known, "after_ms") == after_ms;

@@ -20,17 +20,6 @@ enum {
 	LOG_LAG_MS = 250,
 };
 
-static void insert_by(json_t *array, json_t *row, const char *key)
-{
-	size_t at = json_array_size(array);
-
-	while (at > 0 &&
-	       vrms_field_int(json_array_get(array, at - 1), key) > vrms_field_int(row, key)) {
-		at--;
-	}
-	json_array_insert_new(array, at, row);
-}
-
 static bool are_within(const json_t *one, const json_t *other, json_int_t ms)
 {
 	return llabs(vrms_field_int(one, "at_ms") - vrms_field_int(other, "at_ms")) < ms;
@@ -76,7 +65,7 @@ static void keep_earliest(json_t *loss, const json_t *observation, const char *k
 
 static const json_t *step_of(const json_t *loss, const char *name)
 {
-	return json_object_get(json_object_get(loss, "steps"), name);
+	return vrms_field_inner(loss, "steps", name);
 }
 
 static json_int_t ring_of(const json_t *loss)
@@ -219,9 +208,10 @@ static const char *find_why(const json_t *loss)
 
 static void add_step(json_t *timeline, const char *name, json_int_t after_ms, const char *text)
 {
-	insert_by(json_object_get(timeline, "steps"),
-		  json_pack("{s:s, s:I, s:s}", "step", name, "after_ms", after_ms, "text", text),
-		  "after_ms");
+	vrms_field_insert_by(json_object_get(timeline, "steps"),
+			     json_pack("{s:s, s:I, s:s}", "step", name, "after_ms", after_ms,
+				       "text", text),
+			     "after_ms");
 }
 
 /* Adds the first steps of a loss that no token time-out has shown, which is that of a remote or a
@@ -351,7 +341,7 @@ static json_t *list_awaited(const json_t *start)
 	char id[VRMS_AWAITED_BYTES];
 
 	while (vrms_next_word(&rest, id, sizeof(id))) {
-		json_array_append_new(ids, json_string(id));
+		vrms_field_append(ids, id);
 	}
 	return ids;
 }
@@ -361,8 +351,7 @@ static json_t *list_awaited(const json_t *start)
 static void add_placed(json_t *started, const json_t *loss)
 {
 	VRMS_EACH_MEMBER (resource, row, json_object_get(loss, "placed")) {
-		const json_t *own =
-		    json_object_get(json_object_get(loss, "witnesses"), vrms_field_text(row, "on"));
+		const json_t *own = vrms_field_inner(loss, "witnesses", vrms_field_text(row, "on"));
 
 		if (!vrms_field_has(own, resource) &&
 		    replaces(row, json_object_get(started, resource))) {
@@ -386,19 +375,18 @@ static int add_vms(json_t *timeline, const json_t *loss, json_int_t zero_ms)
 		json_object_clear(had);
 	}
 	VRMS_EACH_MEMBER (resource, row, started) {
-		if ((had == NULL || vrms_field_has(had, resource)) &&
-		    !vrms_field_true(row, "waits")) {
-			insert_by(vms,
-				  json_pack("{s:s, s:s, s:s?, s:s, s:I, s:o*}", "name",
-					    vrms_field_text(row, "vm"), "resource", resource,
-					    "from", from, "to",
-					    vrms_field_text(row, vrms_field_has(row, "on")
-								     ? "on"
-								     : "witness"),
-					    "down_ms", vrms_field_int(row, "after_ms") - zero_ms,
-					    "waited_for", list_awaited(row)),
-				  "down_ms");
+		if ((had != NULL && !vrms_field_has(had, resource)) ||
+		    vrms_field_true(row, "waits")) {
+			continue;
 		}
+		const char *to = vrms_field_text(row, vrms_field_has(row, "on") ? "on" : "witness");
+		json_t *vm =
+		    json_pack("{s:s, s:s, s:s?, s:s, s:I, s:o*}", "name",
+			      vrms_field_text(row, "vm"), "resource", resource, "from", from, "to",
+			      to, "down_ms", vrms_field_int(row, "after_ms") - zero_ms,
+			      "waited_for", list_awaited(row));
+
+		vrms_field_insert_by(vms, vm, "down_ms");
 	}
 	const json_t *last = json_array_get(vms, json_array_size(vms) - 1);
 
@@ -507,7 +495,7 @@ json_t *vrms_losses_merge(const json_t *observations)
 		}
 	}
 	VRMS_EACH (loss, distinct) {
-		insert_by(timelines, make_timeline(loss), "at_ms");
+		vrms_field_insert_by(timelines, make_timeline(loss), "at_ms");
 	}
 	return timelines;
 }

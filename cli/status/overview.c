@@ -63,13 +63,13 @@ struct vrms_domain_xml *vrms_overview_config(const char *path)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	struct vrms_domain_xml *xml = NULL;
-	struct vrms_error error;
 	size_t bytes = 0;
 
-	return vrms_file_read(path, VRMS_DOMAIN_XML_BYTES_MAX, &text, &bytes, &error) == 0 &&
-		       vrms_domain_xml_parse(text, bytes, path, &xml, &error) == 0
-		   ? xml
-		   : NULL;
+	if (vrms_file_read(path, VRMS_DOMAIN_XML_BYTES_MAX, &text, &bytes, NULL) < 0 ||
+	    vrms_domain_xml_parse(text, bytes, path, &xml, NULL) < 0) {
+		return NULL;
+	}
+	return xml;
 }
 
 /* Takes an array of paths and returns {path: the domain's name in that file}. */
@@ -97,7 +97,7 @@ static void find_domains(struct vrms_overview *overview)
 
 	VRMS_EACH_VM_ROW (vm, overview) {
 		if (vm->domain == NULL && vm->config != NULL) {
-			json_array_append_new(paths, json_string(vm->config));
+			vrms_field_append(paths, vm->config);
 		}
 	}
 	json_auto_t *found = vrms_run_within(read_configs, paths, CONFIGS_MS);

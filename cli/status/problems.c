@@ -52,8 +52,7 @@ static void add(json_t *found, const char *name, const char *id, const char *lev
 					      takes_name ? vrms_format_argument(name).text : "",
 					      "names"));
 	}
-	json_array_append_new(json_object_get(json_object_get(found, text), "names"),
-			      json_string(name));
+	vrms_field_push(json_object_get(found, text), "names", json_string(name));
 }
 
 /* Returns advice that works only on one host in the doctor's form, "on HOST: COMMAND".  It names no
@@ -107,12 +106,7 @@ static bool has_transient_standby(const struct vrms_cib *cib, int node)
 	const xmlNode *all =
 	    vrms_xml_child(vrms_cib_node(cib, node)->state, "transient_attributes");
 
-	for (const xmlNode *at = all; at != NULL; at = vrms_xml_walk(all, at)) {
-		if (vrms_xml_has(at, "name", "standby")) {
-			return true;
-		}
-	}
-	return false;
+	return vrms_xml_search(all, NULL, "name", "standby") != NULL;
 }
 
 /* A host that is offline has its own problem.  A quorum device, or a host that only votes, is not
@@ -186,8 +180,8 @@ static void add_failures(json_t *found, const struct vrms_cib *cib, int resource
 	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
 		if (is_vm ? vrms_cib_is_barred(cib, resource, node)
 			  : vrms_cib_failures(cib, resource, node) > 0) {
-			json_array_append_new(hosts, json_string(vrms_cib_node(cib, node)->name));
-			last = last != NULL ? last : vrms_explain_failure(cib, resource, node);
+			vrms_field_append(hosts, vrms_cib_node(cib, node)->name);
+			last = last ?: vrms_explain_failure(cib, resource, node);
 		}
 	}
 	if (json_array_size(hosts) > 0) {
@@ -274,7 +268,7 @@ static void add_daemon(json_t *found, const json_t *status, const json_t *daemon
 		add(found, host, "vrmsd.trouble", "warning", "", "%s",
 		    json_string_value(row) ?: "");
 	}
-	VRMS_EACH (vm, json_object_get(json_object_get(daemon, "machines"), "vms")) {
+	VRMS_EACH (vm, vrms_field_inner(daemon, "machines", "vms")) {
 		if (vrms_field_int(vm, "limited_ms") > 0) {
 			add(found, vrms_field_text(vm, "vm"), "vm.flapping", "warning",
 			    on_host(status, host, "vrms explain vm ").text,
@@ -384,11 +378,6 @@ static struct vrms_format describe_age(json_int_t age_s)
 
 static void add_backups(json_t *found, const json_t *status, const struct vrms_overview *overview)
 {
-	static const char *const alarms[][2] = {
-#define ROW(name, word, text) {word, text},
-	    VRMS_STATUS_ALARMS(ROW)
-#undef ROW
-	};
 	const json_t *backups = json_object_get(status, "backups");
 	json_int_t age_s = vrms_field_int(status, "at_s") - vrms_field_int(backups, "at_s");
 	struct vrms_format age =
@@ -411,14 +400,15 @@ static void add_backups(json_t *found, const json_t *status, const struct vrms_o
 		struct vrms_format take =
 		    on_host(status, vrms_field_text(host_of, name), "vrms backup take ");
 
-		for (size_t i = 0; first != NULL && i < VRMS_COUNT_OF(alarms); i++) {
+		for (enum vrms_status_alarm i = 0; first != NULL && i < VRMS_STATUS_ALARM_COUNT;
+		     i++) {
 			bool is_due = i == VRMS_STATUS_NO_BACKUP || i == VRMS_STATUS_LATE ||
 				      i == VRMS_STATUS_TOO_OLD;
 
-			if (strcmp(first, alarms[i][0]) == 0) {
+			if (strcmp(first, vrms_status_alarm_name(i)) == 0) {
 				add(found, name, "backup.alarm", "warning",
-				    is_due ? take.text : "vrms backup status", "%s%s", alarms[i][1],
-				    age.text);
+				    is_due ? take.text : "vrms backup status", "%s%s",
+				    vrms_status_alarm_text(i), age.text);
 			}
 		}
 	}
@@ -452,13 +442,12 @@ static void add_doctor(json_t *found, const json_t *status)
 	json_auto_t *reported = json_pack("{s:b}", "quorum.none", true);
 
 	VRMS_EACH_MEMBER (text, problem, found) {
-		json_object_set_new(reported,
-				    vrms_field_is(problem, "id", "host.lost")
-					? "fence.failed"
-					: vrms_field_text(problem, "id"),
-				    json_true());
+		const char *id = vrms_field_text(problem, "id");
+
+		vrms_field_set_bool(reported, strcmp(id, "host.lost") == 0 ? "fence.failed" : id,
+				    true);
 	}
-	VRMS_EACH (finding, json_object_get(json_object_get(status, "checkup"), "findings")) {
+	VRMS_EACH (finding, vrms_field_inner(status, "checkup", "findings")) {
 		const char *id = vrms_field_text(finding, "id");
 
 		if (vrms_checkup_is_urgent(finding) && !vrms_field_has(reported, id)) {
@@ -468,7 +457,7 @@ static void add_doctor(json_t *found, const json_t *status)
 			add(found, NULL, id, vrms_field_text(finding, "level"), "vrms doctor",
 			    "%s%s", vrms_field_text(finding, "text"),
 			    vrms_field_has(finding, "found_s") ? describe_age(age_s).text : "");
-			json_object_set_new(reported, id, json_true());
+			vrms_field_set_bool(reported, id, true);
 		}
 	}
 }

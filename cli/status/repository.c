@@ -50,12 +50,10 @@ static json_t *measure_space(json_t *nothing)
 
 static json_t *ask(int64_t timeout_ms)
 {
-	static const char *const argv[] = {"vrms-backup", "status", "--json", NULL};
-	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = timeout_ms};
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 	int64_t began_ms = vrms_now_ms();
 	struct vrms_error error;
-	int rc = vrms_child_run(&spec, &result, &error);
+	int rc = VRMS_CHILD_RUN(timeout_ms, &result, &error, "vrms-backup", "status", "--json");
 	json_t *backups =
 	    json_pack("{s:I, s:b, s:o?}", "at_s", (json_int_t)time(NULL), "slow", rc == -ETIMEDOUT,
 		      "vms", rc < 0 ? NULL : json_loads(result.output, 0, NULL));

@@ -78,7 +78,7 @@ static void take_domains(struct vrms_overview *overview, const char *host, const
 			 const json_t *of_domain)
 {
 	VRMS_EACH_MEMBER (name, domain, json_object_get(answer, "domains")) {
-		const json_t *load = json_object_get(json_object_get(answer, "load"), name);
+		const json_t *load = vrms_field_inner(answer, "load", name);
 		bool runs = state_of_domain(domain) == VRMS_VM_RUNNING;
 		struct vrms_vm_row *vm;
 

@@ -21,9 +21,7 @@ static enum vrms_host_state state_of_host(const struct vrms_cib *cib, int number
 	if (node->is_maintenance) {
 		return VRMS_HOST_MAINTENANCE;
 	}
-	const char *storage = vrms_cib_node_attribute(cib, number, "vrms-storage");
-
-	if (storage != NULL && strcmp(storage, "waiting") == 0) {
+	if (strcmp(vrms_cib_node_attribute(cib, number, "vrms-storage") ?: "", "waiting") == 0) {
 		return VRMS_HOST_WAITING;
 	}
 	if (node->is_standby) {
@@ -119,8 +117,7 @@ static void add_vm(struct vrms_overview *overview, int resource)
 	vm->host = host < 0 ? "" : vrms_cib_node(cib, host)->name;
 	const json_t *answer = json_object_get(overview->answers, vm->host);
 
-	vm->domain =
-	    json_string_value(json_object_get(json_object_get(answer, "resources"), vm->id));
+	vm->domain = json_string_value(vrms_field_inner(answer, "resources", vm->id));
 	vm->config = vrms_cib_param(cib, resource, host, "config");
 	vm->state = state_of_vm(cib, resource, host);
 	vm->is_protected = true;
@@ -170,10 +167,8 @@ void vrms_rows_of_cib(struct vrms_overview *overview)
 			add_host(overview, i);
 		}
 	}
-	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
-		if (vrms_cib_is_vm(cib, i)) {
-			add_vm(overview, i);
-		}
+	VRMS_EACH_VM (vm, cib) {
+		add_vm(overview, vm);
 	}
 	if (is_joining(overview)) {
 		forget_states(overview);

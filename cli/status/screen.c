@@ -32,11 +32,10 @@ static void add_problems(struct vrms_page *page, const json_t *problems)
 {
 	VRMS_EACH (problem, problems) {
 		if (page->is_live && vrms_page_rows_left(page) <= page->rows * 2 / 3) {
+			size_t more = json_array_size(problems) - problem_at;
+
 			vrms_page_entry(page, VRMS_STYLE_PLAIN, "",
-					vrms_format("and %zu more",
-						    json_array_size(problems) - problem_at)
-					    .text,
-					"vrms status");
+					vrms_format("and %zu more", more).text, "vrms status");
 			return;
 		}
 		vrms_screen_problem(page, problem);
@@ -155,13 +154,11 @@ void vrms_screen_status(struct vrms_page *page, const json_t *status)
 	}
 	add_checkup(&foot, status);
 	if (last != NULL) {
-		vrms_page_entry(
-		    &foot, VRMS_STYLE_PLAIN, "last failure",
-		    vrms_format("%s %s",
-				vrms_format_date(vrms_field_int(last, "at_ms") / 1000).text,
-				vrms_field_text(last, "text"))
-			.text,
-		    "vrms failovers");
+		struct vrms_format text = vrms_format_date(vrms_field_int(last, "at_ms") / 1000);
+
+		vrms_format_append(&text, " %s", vrms_field_text(last, "text"));
+		vrms_page_entry(&foot, VRMS_STYLE_PLAIN, "last failure", text.text,
+				"vrms failovers");
 	}
 	vrms_screen_verdict(page, status);
 	vrms_page_gap(page);

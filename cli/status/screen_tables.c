@@ -19,10 +19,7 @@ struct vrms_format vrms_screen_history(const json_t *host)
 	VRMS_EACH (share, json_object_get(host, "cpu_history")) {
 		double height = 8 * json_number_value(share);
 
-		vrms_format_append(&history, "%s",
-				   bars[height >= 7  ? 7
-					: height > 0 ? (int)height
-						     : 0]);
+		vrms_format_append(&history, "%s", bars[height > 0 ? (int)MIN(height, 7) : 0]);
 	}
 	return history;
 }
@@ -30,7 +27,7 @@ struct vrms_format vrms_screen_history(const json_t *host)
 static bool is_healthy(const json_t *host)
 {
 	return vrms_field_is(host, "state", "online") && vrms_field_real(host, "cpu") < BUSY &&
-	       json_is_true(json_object_get(json_object_get(host, "if_lost"), "survived"));
+	       json_is_true(vrms_field_inner(host, "if_lost", "survived"));
 }
 
 /* Appends a row of the table to the page. */

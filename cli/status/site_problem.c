@@ -2,8 +2,8 @@
 #include "cli/status/site_problem.h"
 
 #include "cluster/site_state.h"
-#include "common/array.h"
 #include "common/field.h"
+#include "common/word_list.h"
 #include "pacemaker/cib_site.h"
 
 enum { HOSTS_SHOWN = 3 };
@@ -45,10 +45,5 @@ bool vrms_site_explains(const char *id)
 	static const char *const kept[] = {"host.lost", "vm.lost",         "vm.failed",
 					   "vm.stray",  "resource.failed", "notify.failed"};
 
-	for (size_t i = 0; i < VRMS_COUNT_OF(kept); i++) {
-		if (strcmp(id, kept[i]) == 0) {
-			return false;
-		}
-	}
-	return true;
+	return !VRMS_WORD_LIST_HAS(kept, id);
 }

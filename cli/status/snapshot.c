@@ -14,11 +14,9 @@
 #include "cli/status/losses.h"
 #include "cli/status/repository.h"
 #include "cli/status/rows.h"
-#include "cluster/gather.h"
 #include "cluster/roll_record.h"
 #include "common/field.h"
 #include "common/format.h"
-#include "common/xml.h"
 #include "quorum/api/ipc.h"
 
 enum { REASONS_MAX = 10, BACKUPS_CACHE_S = 60, SAME_ABSENCE_S = 10 };
@@ -26,7 +24,6 @@ enum { REASONS_MAX = 10, BACKUPS_CACHE_S = 60, SAME_ABSENCE_S = 10 };
 /* Returns a substitute for vrmsd's status, with the keys that a vrmsd outside any ring reports. */
 static json_t *without_daemon(const struct vrms_cib *cib, const char *why)
 {
-
 	return json_pack("{s:b, s:s, s:b, s:b, s:i, s:i, s:{}, s:[], s:s}", "ok", true, "node",
 			 vrms_format("%s", vrms_own_name(NULL)).text, "attached", false, "quorate",
 			 vrms_cib_has_quorum(cib, true), "ring", 0, "ring_age_ms", 0, "tuning",
@@ -112,14 +109,13 @@ static void add_rows(json_t *status, struct vrms_overview *overview)
 	VRMS_EACH_HOST_ROW (host, overview) {
 		host->member =
 		    vrms_field_find(json_object_get(status, "members"), "name", host->name);
-		json_array_append_new(json_object_get(status, "hosts"), vrms_rows_host_json(host));
+		vrms_field_push(status, "hosts", vrms_rows_host_json(host));
 	}
 	VRMS_EACH_VM_ROW (vm, overview) {
 		if (vm->state == VRMS_VM_DOWN && vm->why == NULL && count++ < REASONS_MAX) {
 			vm->why = vrms_explain_not_running(overview->cib, vm->resource);
 		}
-		json_array_append_new(json_object_get(status, "vms"),
-				      vrms_rows_vm_json(overview, vm));
+		vrms_field_push(status, "vms", vrms_rows_vm_json(overview, vm));
 	}
 }
 
@@ -144,10 +140,10 @@ int vrms_snapshot_read(struct vrms_snapshot *snapshot, const json_t *before,
 				      why.text, overview->no_cib.text);
 	}
 	status = has_daemon ? status : without_daemon(overview->cib, why.text);
-	vrms_field_set_text(status, "cluster",
-			    overview->cib == NULL
-				? NULL
-				: vrms_cib_property(overview->cib, "cluster-name"));
+	const char *cluster =
+	    overview->cib != NULL ? vrms_cib_property(overview->cib, "cluster-name") : NULL;
+
+	vrms_field_set_text(status, "cluster", cluster);
 	vrms_field_set_int(status, "at_s", time(NULL));
 	json_object_set_new(status, "votes", vrms_votes_count(overview->cib));
 	if (overview->cib != NULL) {

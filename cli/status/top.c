@@ -130,7 +130,7 @@ static void run(const struct top *top, const char *command)
 			    vrms_field_has(top->chosen, "resource") ? "resource" : "name");
 
 	if (top->chosen != NULL) {
-		vrms_terminal_run((const char *const[]){"vrms", "vm", command, "--", name, NULL});
+		vrms_terminal_run(VRMS_ARGV("vrms", "vm", command, "--", name));
 	}
 }
 
