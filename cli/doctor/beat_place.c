@@ -50,8 +50,8 @@ const char *vrms_beat_place_find_provider(struct vrms_check_ctx *pool, const str
 					  const char *(*resolve)(const char *path))
 {
 	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
-		const char *type = vrms_cib_resource(cib, i)->type ?: "", *folder = NULL,
-			   *group = NULL;
+		const char *type = vrms_cib_resource(cib, i)->type ?: "";
+		const char *folder = NULL, *group = NULL;
 
 		if (strcmp(type, "Filesystem") == 0) {
 			folder = vrms_cib_param(cib, i, node, "directory");

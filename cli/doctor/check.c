@@ -156,11 +156,6 @@ void vrms_check_fix(struct vrms_check_ctx *ctx, const char *host, const char *li
 						    "undo", undo, "host", host));
 }
 
-static void add_change(struct vrms_check_ctx *ctx, json_t *change)
-{
-	json_array_append_new(vrms_field_need(ctx->last, "changes", json_array), change);
-}
-
 static const char *property_line(struct vrms_check_ctx *ctx, const char *name, const char *value)
 {
 	return value != NULL
@@ -171,7 +166,8 @@ static const char *property_line(struct vrms_check_ctx *ctx, const char *name, c
 void vrms_check_fix_property(struct vrms_check_ctx *ctx, const char *name, const char *value)
 {
 	name = vrms_cib_property_name(ctx->cib, name);
-	add_change(ctx, json_pack("{s:s, s:s?}", "property", name, "value", value));
+	vrms_field_push(ctx->last, "changes",
+			json_pack("{s:s, s:s?}", "property", name, "value", value));
 	vrms_check_fix(ctx, NULL, property_line(ctx, name, value),
 		       property_line(ctx, name, vrms_cib_property(ctx->cib, name)));
 }
@@ -191,9 +187,10 @@ static void fix_resource(struct vrms_check_ctx *ctx, bool is_meta, int resource,
 {
 	const char *id = vrms_cib_resource(ctx->cib, resource)->id;
 	const char *old = is_meta ? vrms_cib_meta(ctx->cib, resource, name)
-				  : vrms_cib_param(ctx->cib, resource, VRMS_CIB_NONE, name);
+				  : vrms_check_param(ctx->cib, resource, name);
 
-	add_change(ctx, json_pack("{s:s, s:s, s:s?}", "resource", id, is_meta ? "meta" : "param",
+	vrms_field_push(ctx->last, "changes",
+			json_pack("{s:s, s:s, s:s?}", "resource", id, is_meta ? "meta" : "param",
 				  name, "value", value));
 	vrms_check_fix(ctx, NULL, resource_line(ctx, is_meta, id, name, value),
 		       resource_line(ctx, is_meta, id, name, old));
@@ -239,7 +236,8 @@ void vrms_check_fix_op(struct vrms_check_ctx *ctx, int resource, const char *nam
 	const char *timeout =
 	    vrms_check_text(ctx, "timeout=\"%s\"", vrms_check_seconds(ctx, timeout_ms));
 
-	add_change(ctx, json_pack("{s:s, s:s, s:s, s:I}", "resource", of->id, "op", name,
+	vrms_field_push(ctx->last, "changes",
+			json_pack("{s:s, s:s, s:s, s:I}", "resource", of->id, "op", name,
 				  "interval", interval, "timeout_ms", (json_int_t)timeout_ms));
 	if (op != NULL) {
 		change_op(ctx, op, timeout);
@@ -314,6 +312,13 @@ const xmlNode *vrms_check_disabled_op(const xmlNode *resource, const char *name)
 		}
 	}
 	return NULL;
+}
+
+const json_t *vrms_check_active_domain(const json_t *facts, const char *name)
+{
+	const json_t *domain = vrms_field_find(json_object_get(facts, "domains"), "name", name);
+
+	return vrms_field_true(domain, "active") ? domain : NULL;
 }
 
 const char *vrms_check_resource_of(const json_t *facts, const json_t *domain)

@@ -14,6 +14,7 @@
 
 #include "cli/doctor/doctor.h"
 #include "cluster/value.h"
+#include "common/word_list.h"
 #include "common/xml.h"
 
 enum vrms_level { VRMS_NOTE, VRMS_WARNING, VRMS_ERROR };
@@ -98,6 +99,13 @@ const char *vrms_check_xml(struct vrms_check_ctx *ctx, const xmlNode *element);
 /* Formats a duration for Pacemaker, rounded up to whole seconds. */
 const char *vrms_check_seconds(struct vrms_check_ctx *ctx, int64_t ms);
 
+/* Returns a parameter of a resource without regard to a node, or NULL. */
+static inline const char *vrms_check_param(const struct vrms_cib *cib, int resource,
+					   const char *name)
+{
+	return vrms_cib_param(cib, resource, VRMS_CIB_NONE, name);
+}
+
 int vrms_check_count_vms(const struct vrms_cib *cib);
 bool vrms_check_may_migrate(const struct vrms_cib *cib, int vm); /* allow-migrate */
 /* Returns true if the host must already have everything that the VM needs.  It need not if the VM
@@ -113,6 +121,9 @@ bool vrms_check_only_votes(const struct vrms_check_ctx *ctx, const char *host);
 
 /* Returns the resource element's disabled <op> of that name, or NULL. */
 const xmlNode *vrms_check_disabled_op(const xmlNode *resource, const char *name);
+
+/* Returns the domain of that name in a host's facts if it runs there, or else NULL. */
+const json_t *vrms_check_active_domain(const json_t *facts, const char *name);
 
 /* Returns the id of the resource whose definition in a host's facts has the domain's name, or
  * NULL. */

@@ -13,8 +13,7 @@
 
 static const json_t *listed_for(const struct vrms_check_ctx *ctx, int node)
 {
-	return json_object_get(json_object_get(ctx->cluster, "fencers"),
-			       vrms_cib_node(ctx->cib, node)->name);
+	return vrms_field_inner(ctx->cluster, "fencers", vrms_cib_node(ctx->cib, node)->name);
 }
 
 static void advise_on_dummy(struct vrms_check_ctx *ctx, const char *id)
@@ -185,8 +184,7 @@ static void failing(struct vrms_check_ctx *ctx, int device, const char *id)
 
 	for (int node = 0; node < vrms_cib_node_count(ctx->cib); node++) {
 		if (vrms_cib_failures(ctx->cib, device, node) > 0) {
-			json_array_append_new(hosts,
-					      json_string(vrms_cib_node(ctx->cib, node)->name));
+			vrms_field_append(hosts, vrms_cib_node(ctx->cib, node)->name);
 		}
 	}
 	if (json_array_size(hosts) > 0) {
@@ -202,14 +200,7 @@ static bool is_left_out(const struct vrms_cib *cib, int device, int node)
 	struct vrms_topology_level levels[VRMS_TOPOLOGY_LEVELS_MAX];
 	int count = vrms_topology_levels(cib, vrms_cib_node(cib, node)->name, levels);
 
-	for (int i = 0; i < count; i++) {
-		for (int k = 0; k < levels[i].device_count; k++) {
-			if (levels[i].devices[k] == device) {
-				return false;
-			}
-		}
-	}
-	return count > 0;
+	return count > 0 && !vrms_fence_is_in_levels(levels, count, device);
 }
 
 static void unused(struct vrms_check_ctx *ctx, int device, const char *id)
@@ -217,15 +208,13 @@ static void unused(struct vrms_check_ctx *ctx, int device, const char *id)
 	json_auto_t *hosts = json_array();
 	bool is_used = false;
 
-	for (int node = 0; node < vrms_cib_node_count(ctx->cib); node++) {
-		const struct vrms_cib_node *host = vrms_cib_node(ctx->cib, node);
-
+	VRMS_EACH_NODE (host, ctx->cib) {
 		if (host->kind == VRMS_CIB_NODE_GUEST ||
-		    !vrms_devices_can_fence(ctx->cib, device, node, VRMS_CIB_NONE)) {
+		    !vrms_devices_can_fence(ctx->cib, device, host_at, VRMS_CIB_NONE)) {
 			continue;
 		}
-		if (is_left_out(ctx->cib, device, node)) {
-			json_array_append_new(hosts, json_string(host->name));
+		if (is_left_out(ctx->cib, device, host_at)) {
+			vrms_field_append(hosts, host->name);
 		} else {
 			is_used = true;
 		}
@@ -239,14 +228,6 @@ static void unused(struct vrms_check_ctx *ctx, int device, const char *id)
 	}
 }
 
-static bool is_tried(const struct vrms_check_ctx *ctx, int device, int node)
-{
-	return vrms_cib_node(ctx->cib, node)->kind != VRMS_CIB_NODE_GUEST &&
-	       vrms_fence_device_obstacle(ctx->cib, node, listed_for(ctx, node), device) ==
-		   VRMS_OBSTACLE_NONE &&
-	       !is_left_out(ctx->cib, device, node);
-}
-
 /* These agents ignore the name of the host to be fenced, and switch the board at their address. */
 static void wrong_host(struct vrms_check_ctx *ctx, int device, const char *id)
 {
@@ -255,13 +236,15 @@ static void wrong_host(struct vrms_check_ctx *ctx, int device, const char *id)
 	if (fnmatch("fence_@(ipmilan|ipmilanplus|idrac|imm|ilo|ilo[2-5]|redfish|amt)",
 		    vrms_cib_resource(ctx->cib, device)->type, FNM_EXTMATCH) != 0 ||
 	    vrms_devices_address(ctx->cib, device, VRMS_CIB_NONE) == NULL ||
-	    vrms_cib_param(ctx->cib, device, VRMS_CIB_NONE, "pcmk_host_argument") != NULL) {
+	    vrms_check_param(ctx->cib, device, "pcmk_host_argument") != NULL) {
 		return;
 	}
-	for (int node = 0; node < vrms_cib_node_count(ctx->cib); node++) {
-		if (is_tried(ctx, device, node)) {
-			json_array_append_new(hosts,
-					      json_string(vrms_cib_node(ctx->cib, node)->name));
+	VRMS_EACH_NODE (host, ctx->cib) {
+		if (host->kind != VRMS_CIB_NODE_GUEST &&
+		    vrms_fence_device_obstacle(ctx->cib, host_at, listed_for(ctx, host_at),
+					       device) == VRMS_OBSTACLE_NONE &&
+		    !is_left_out(ctx->cib, device, host_at)) {
+			vrms_field_append(hosts, host->name);
 		}
 	}
 	if (json_array_size(hosts) > 1) {
@@ -277,7 +260,7 @@ static void timeout_unit(struct vrms_check_ctx *ctx, int device, const char *id)
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(actions); i++) {
 		const char *name = vrms_check_text(ctx, "pcmk_%s_timeout", actions[i]);
-		const char *text = vrms_cib_param(ctx->cib, device, VRMS_CIB_NONE, name);
+		const char *text = vrms_check_param(ctx->cib, device, name);
 		int64_t read_ms = vrms_topology_timeout_reader(ctx->cib)(text, 0);
 		int64_t meant_ms = vrms_topology_ms(text, read_ms);
 
@@ -296,7 +279,7 @@ static void sbd_wait(struct vrms_check_ctx *ctx, int device, const char *id)
 	int64_t reboot_ms = vrms_devices_timeout_ms(ctx->cib, device, "pcmk_reboot_timeout");
 	int64_t limit_ms = MAX(off_ms, reboot_ms);
 
-	VRMS_EACH_MEMBER (disk, header, json_object_get(json_object_get(ctx->cluster, "sbd"), id)) {
+	VRMS_EACH_MEMBER (disk, header, vrms_field_inner(ctx->cluster, "sbd", id)) {
 		int64_t wait_s = vrms_value_int(header, "msgwait_s");
 		int64_t watchdog_s = vrms_value_int(header, "watchdog_s");
 
@@ -329,8 +312,8 @@ static bool is_on_ring(const struct vrms_check_ctx *ctx, int device, const char 
 	bool is_known = false;
 
 	VRMS_EACH (host, ctx->hosts) {
-		const json_t *way = json_object_get(json_object_get(host, "fence_ways"),
-						    vrms_cib_resource(ctx->cib, device)->id);
+		const json_t *way =
+		    vrms_field_inner(host, "fence_ways", vrms_cib_resource(ctx->cib, device)->id);
 
 		if (way != NULL && !vrms_field_is(host, "host", victim)) {
 			if (!vrms_field_true(way, "on_ring")) {

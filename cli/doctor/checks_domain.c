@@ -170,11 +170,6 @@ bool vrms_check_must_be_ready(const struct vrms_cib *cib, int vm, int node)
 	return is_provided ? vrms_cib_host(cib, vm) == node : vrms_cib_may_run(cib, vm, node);
 }
 
-static const json_t *definition_on(const json_t *host, const char *id)
-{
-	return json_object_get(json_object_get(host, "definitions"), id);
-}
-
 static bool is_candidate(const struct vrms_check_ctx *ctx, int vm, const json_t *host)
 {
 	int node = vrms_cib_find_node(ctx->cib, vrms_field_text(host, "host"));
@@ -190,7 +185,7 @@ static bool report_missing(struct vrms_check_ctx *ctx, int vm, const char *id, c
 	const char *why = NULL;
 
 	VRMS_EACH (host, ctx->hosts) {
-		const json_t *definition = definition_on(host, id);
+		const json_t *definition = vrms_field_inner(host, "definitions", id);
 
 		if (vrms_field_has(definition, key) && is_candidate(ctx, vm, host)) {
 			json_array_append(hosts, json_object_get(host, "host"));
@@ -212,7 +207,7 @@ static bool report_difference(struct vrms_check_ctx *ctx, int vm, const char *id
 	const json_t *first = NULL, *value = NULL;
 
 	VRMS_EACH (host, ctx->hosts) {
-		const json_t *own = json_object_get(definition_on(host, id), key);
+		const json_t *own = json_object_get(vrms_field_inner(host, "definitions", id), key);
 
 		if (own == NULL || json_equal(own, value)) {
 			continue;
@@ -230,27 +225,23 @@ static bool report_difference(struct vrms_check_ctx *ctx, int vm, const char *id
 	return false;
 }
 
-/* Another provider's agent may fetch the file at each start, as that of SEAPATH does. */
-static void lower_for_unknown_agent(struct vrms_check_ctx *ctx, int vm)
+static void config_missing(struct vrms_check_ctx *ctx, int vm, const char *id)
 {
+	const char *config = vrms_check_param(ctx->cib, vm, "config");
 	const char *provider = vrms_cib_resource(ctx->cib, vm)->provider ?: "vrms";
 
-	if (!vrms_value_is(provider, "vrms") && !vrms_value_is(provider, "heartbeat")) {
+	if (!report_missing(ctx, vm, id, "error") &&
+	    !report_difference(ctx, vm, id, "digest", "definitions")) {
+		return;
+	}
+	if (vrms_value_is(provider, "vrms") || vrms_value_is(provider, "heartbeat")) {
+		vrms_check_advise(ctx, "copy the right %s to each host", config ?: "file");
+	} else {
+		/* Another provider's agent may fetch the file at each start, as that of SEAPATH
+		 * does. */
 		vrms_check_set_level(ctx, VRMS_NOTE);
 		vrms_check_advise(ctx, "make sure that the agent from %s fetches the file itself",
 				  provider);
-	}
-}
-
-static void config_missing(struct vrms_check_ctx *ctx, int vm, const char *id)
-{
-	const char *config = vrms_cib_param(ctx->cib, vm, VRMS_CIB_NONE, "config");
-
-	if (report_missing(ctx, vm, id, "error") ||
-	    report_difference(ctx, vm, id, "digest", "definitions")) {
-		vrms_check_advise(ctx, "copy the right %s to each host",
-				  config != NULL ? config : "file");
-		lower_for_unknown_agent(ctx, vm);
 	}
 }
 
@@ -292,7 +283,7 @@ static void state_local(struct vrms_check_ctx *ctx, int vm, const char *id)
 static void shared(struct vrms_check_ctx *ctx, int vm, const char *id)
 {
 	VRMS_EACH (host, ctx->hosts) {
-		const json_t *definition = definition_on(host, id);
+		const json_t *definition = vrms_field_inner(host, "definitions", id);
 
 		if (vrms_field_has(definition, "conflict") && is_candidate(ctx, vm, host)) {
 			vrms_check_report(ctx, id, "%s: %s", id,
@@ -403,8 +394,7 @@ const struct vrms_check vrms_checks_domain[] = {
      .vm = network_missing},
     {"vm.device-missing", VRMS_ERROR, "cib definitions",
      "A host device, a socket, a pinned processor or the directory of a log file of the VM is "
-     "missing "
-     "on a host that may get it, so the VM does not start there.",
+     "missing on a host that may get it, so the VM does not start there.",
      .vm = device_missing},
     {"vm.state-local", VRMS_WARNING, "cib definitions",
      "The VM's UEFI variables or the state of its TPM lie on each host's own disk. After a "

@@ -13,22 +13,13 @@
 
 enum { TEST_DAYS = 180, DEFAULT_ATTEMPTS = 10, WANTED_ATTEMPTS = 1000 };
 
-static const json_t *history_of(const struct vrms_check_ctx *ctx, const char *name)
-{
-	return json_object_get(json_object_get(ctx->cluster, "fences"), name);
-}
-
-/* Returns true if the node is lost and not yet known to be off. */
-static bool is_unclean(const struct vrms_cib_node *node)
-{
-	return node->is_unclean && !vrms_xml_has(node->state, "join", "pending");
-}
-
 static void failed(struct vrms_check_ctx *ctx, int node, const char *name)
 {
-	const json_t *history = history_of(ctx, name);
+	const json_t *history = vrms_field_inner(ctx->cluster, "fences", name);
+	const struct vrms_cib_node *host = vrms_cib_node(ctx->cib, node);
+	bool is_lost = host->is_unclean && !vrms_xml_has(host->state, "join", "pending");
 
-	if (vrms_devices_are_on(ctx->cib) && is_unclean(vrms_cib_node(ctx->cib, node))) {
+	if (vrms_devices_are_on(ctx->cib) && is_lost) {
 		vrms_check_report(ctx, name, "%s is lost and not fenced: its VMs wait", name);
 		vrms_check_advise(ctx, "repair the device, then: stonith_admin --reboot %s", name);
 	} else if (vrms_value_is(vrms_cib_node_attribute(ctx->cib, node, VRMS_DEVICES_TESTED),
@@ -37,20 +28,18 @@ static void failed(struct vrms_check_ctx *ctx, int node, const char *name)
 				  name);
 		vrms_check_advise(ctx, "fix the plug or address, then: vrms fence test %s", name);
 	} else if (vrms_value_int(history, "failed_s") > vrms_value_int(history, "fenced_s")) {
-		vrms_check_report(ctx, name, "the last attempt to fence %s failed", name);
-		vrms_check_advise(ctx, "vrms explain fence %s; vrms fence test %s", name, name);
 		/* Pacemaker records a second opinion's refusal as a failure, too. */
-		if (vrms_check_find_type(ctx->cib, VRMS_DEVICES_VERDICT) >= 0 &&
-		    vrms_cib_node(ctx->cib, node)->is_online &&
+		if (vrms_check_find_type(ctx->cib, VRMS_DEVICES_VERDICT) >= 0 && host->is_online &&
 		    !vrms_field_true(history, "by_hand")) {
+			vrms_check_report(ctx, name,
+					  "%s came back unfenced: the second opinion spared it, "
+					  "or its device failed",
+					  name);
 			vrms_check_set_level(ctx, VRMS_NOTE);
-			vrms_field_set_text(
-			    ctx->last, "text",
-			    vrms_check_text(ctx,
-					    "%s came back unfenced: the second opinion spared it, "
-					    "or its device failed",
-					    name));
+		} else {
+			vrms_check_report(ctx, name, "the last attempt to fence %s failed", name);
 		}
+		vrms_check_advise(ctx, "vrms explain fence %s; vrms fence test %s", name, name);
 	}
 }
 
@@ -64,7 +53,7 @@ static struct test test_of(const struct vrms_check_ctx *ctx, int node)
 	char copy[64], *rest = copy;
 	struct test test;
 
-	snprintf(copy, sizeof(copy), "%s", record != NULL ? record : "");
+	snprintf(copy, sizeof(copy), "%s", record ?: "");
 	test.time_s = vrms_value_number(strsep(&rest, " "), 0);
 	test.digest = vrms_value_number(strsep(&rest, " "), -1);
 	test.took_ms = vrms_value_number(strsep(&rest, " "), 0);
@@ -74,7 +63,8 @@ static struct test test_of(const struct vrms_check_ctx *ctx, int node)
 static void untested(struct vrms_check_ctx *ctx, int node, const char *name)
 {
 	struct test test = test_of(ctx, node);
-	int64_t fenced_s = vrms_value_int(history_of(ctx, name), "fenced_s");
+	int64_t fenced_s =
+	    vrms_value_int(vrms_field_inner(ctx->cluster, "fences", name), "fenced_s");
 	int64_t last_s = fenced_s > test.time_s ? fenced_s : test.time_s;
 	int64_t days = (ctx->now_s - last_s) / VRMS_DAY_S;
 
@@ -167,7 +157,7 @@ static void beside_luns(struct vrms_check_ctx *ctx, const json_t *facts, const c
 
 	VRMS_EACH_MEMBER (id, definition, json_object_get(facts, "definitions")) {
 		if (vrms_field_true(definition, "on_file_server")) {
-			json_array_append_new(vms, json_string(id));
+			vrms_field_append(vms, id);
 		}
 	}
 	if (node >= 0 && json_array_size(vms) > 0 && has_only(ctx, node, vrms_devices_is_storage)) {
@@ -187,10 +177,10 @@ static bool has_delay(const struct vrms_check_ctx *ctx)
 	for (int i = 0; i < vrms_cib_resource_count(ctx->cib); i++) {
 		for (size_t k = 0; vrms_devices_is_real(ctx->cib, i) && k < VRMS_COUNT_OF(delays);
 		     k++) {
-			const char *delay = vrms_cib_param(ctx->cib, i, VRMS_CIB_NONE, delays[k]);
+			const char *delay = vrms_check_param(ctx->cib, i, delays[k]);
 
-			if (delay != NULL &&
-			    vrms_value_ms(delay, 1) > 0) { /* a map such as "node1:5s" counts too */
+			/* A map such as "node1:5s" counts too. */
+			if (delay != NULL && vrms_value_ms(delay, 1) > 0) {
 				return true;
 			}
 		}
@@ -257,10 +247,9 @@ static void verdict(struct vrms_check_ctx *ctx, int node, const char *name)
 static void attempts(struct vrms_check_ctx *ctx)
 {
 	static const char name[] = "stonith-max-attempts";
-	const char *text = vrms_cib_property(ctx->cib, name);
-	int64_t count;
+	int64_t count = vrms_cib_score_or(vrms_cib_property(ctx->cib, name), 0);
 
-	if (text == NULL || vrms_cib_score_parse(text, &count, NULL) < 0 || count < 1) {
+	if (count < 1) {
 		count = DEFAULT_ATTEMPTS;
 	}
 	if (count < WANTED_ATTEMPTS && vrms_check_find_type(ctx->cib, VRMS_DEVICES_VERDICT) >= 0) {
@@ -275,7 +264,7 @@ static void attempts(struct vrms_check_ctx *ctx)
 static bool is_pair(const struct vrms_check_ctx *ctx)
 {
 	return vrms_field_is(ctx->ring, "quorum.two_node", "1") &&
-	       json_array_size(json_object_get(ctx->ring, "nodes")) == 2;
+	       vrms_field_count(ctx->ring, "nodes") == 2;
 }
 
 /* Source: sbd_cpg_membership_health_update() in sbd-cluster.c. */
@@ -294,7 +283,7 @@ static void watchdog_pair(struct vrms_check_ctx *ctx)
 
 static void action_limit(struct vrms_check_ctx *ctx, int device, const char *id)
 {
-	const char *limit = vrms_cib_param(ctx->cib, device, VRMS_CIB_NONE, "pcmk_action_limit");
+	const char *limit = vrms_check_param(ctx->cib, device, "pcmk_action_limit");
 	int others = vrms_cib_count_nodes(ctx->cib, VRMS_CIB_NODE_MEMBER) +
 		     vrms_cib_count_nodes(ctx->cib, VRMS_CIB_NODE_REMOTE) - 1;
 
@@ -322,15 +311,14 @@ static void verdict_timeout(struct vrms_check_ctx *ctx, int device, const char *
 
 	/* The time-outs of two hosts are those of the fence race, which fence.pair checks. */
 	for (size_t i = 0; !is_pair(ctx) && i < VRMS_COUNT_OF(names); i++) {
-		const char *timeout = vrms_cib_param(ctx->cib, device, VRMS_CIB_NONE, names[i]);
+		const char *timeout = vrms_check_param(ctx->cib, device, names[i]);
 
 		if (vrms_topology_timeout_reader(ctx->cib)(timeout, 0) >= wanted_ms) {
 			continue;
 		}
 		if (!is_reported) {
 			vrms_check_report(ctx, id, "%s of %s is %s, and its grace calls for %s",
-					  names[i], id, timeout != NULL ? timeout : "not set",
-					  wanted);
+					  names[i], id, timeout ?: "not set", wanted);
 			is_reported = true;
 		}
 		vrms_check_fix_param(ctx, device, names[i], wanted);
@@ -343,7 +331,7 @@ static void take_advice(void *context, const struct vrms_fence_advice *advice)
 
 	/* The ids are compared by prefix, because fence.pair covers several kinds of advice.  One
 	 * of those is left to the check quorum.wait-for-all. */
-	if (strncmp(advice->id, ctx->check->id, strlen(ctx->check->id)) == 0) {
+	if (vrms_starts_with(advice->id, ctx->check->id)) {
 		vrms_check_report(ctx, strrchr(advice->id, '.') + 1, "%s", advice->text);
 		vrms_field_set_text(ctx->last, "mend", advice->fix);
 		vrms_check_set_level(ctx, advice->is_error ? VRMS_ERROR : VRMS_WARNING);

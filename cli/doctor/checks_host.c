@@ -41,14 +41,14 @@ static void daemon_problems(struct vrms_check_ctx *ctx, const json_t *facts, con
 		const char *id = vrms_field_text(problem, "id");
 
 		/* A problem that has a check of its own is reported there. */
-		if (ctx->find_check(id) == NULL && strncmp(id, "fence.pair.", 11) != 0) {
+		if (ctx->find_check(id) == NULL && !vrms_starts_with(id, "fence.pair.")) {
 			vrms_check_report(ctx, vrms_check_text(ctx, "%s/%s", name, id), "%s: %s",
 					  name, vrms_field_text(problem, "text"));
 			vrms_field_set_text(ctx->last, "mend", vrms_field_text(problem, "mend"));
 			vrms_check_set_level(ctx, vrms_level_of(problem));
 		}
 	}
-	if (json_array_size(json_object_get(daemon, "troubles")) > 0) {
+	if (vrms_field_count(daemon, "troubles") > 0) {
 		vrms_check_report(ctx, name, "%s: %s", name,
 				  vrms_check_list(ctx, json_object_get(daemon, "troubles")));
 		vrms_check_advise(ctx, "on %s: journalctl -u vrmsd", name);
@@ -61,8 +61,7 @@ static void add_mention(struct vrms_check_ctx *ctx, json_t *left, const char *ho
 	if (vrms_cib_find_node(ctx->cib, host) < 0 && host[0] != '\0') {
 		json_t *row = vrms_field_need(left, host, json_object);
 
-		json_array_append_new(vrms_field_need(row, "places", json_array),
-				      json_string(place));
+		vrms_field_push(row, "places", json_string(place));
 		vrms_field_add(row, "grave", !is_list);
 	}
 }
@@ -70,13 +69,13 @@ static void add_mention(struct vrms_check_ctx *ctx, json_t *left, const char *ho
 /* A fence device may also serve machines outside the cluster, so its lists alone make a note. */
 static void leftover(struct vrms_check_ctx *ctx)
 {
-	const xmlNode *root = vrms_cib_section(ctx->cib, "nodes");
+	const xmlNode *nodes = vrms_cib_section(ctx->cib, "nodes");
+	const xmlNode *root = nodes != NULL ? nodes->parent : NULL;
 	const json_t *daemon =
 	    json_object_get(json_object_iter_value(json_object_iter((json_t *)ctx->hosts)),
 			    "vrmsd");
 	json_auto_t *left = json_object();
 
-	root = root != NULL ? root->parent : NULL;
 	for (const xmlNode *at = root; at != NULL; at = vrms_xml_walk(root, at)) {
 		json_auto_t *mentions = vrms_mentions_in(at);
 
@@ -85,16 +84,16 @@ static void leftover(struct vrms_check_ctx *ctx)
 				    vrms_xml_is_named(at, "nvpair"));
 		}
 	}
-	VRMS_EACH (slot, json_object_get(json_object_get(daemon, "beats"), "slots")) {
+	VRMS_EACH (slot, vrms_field_inner(daemon, "beats", "slots")) {
+		const char *id = vrms_check_text(ctx, "%d", (int)vrms_field_int(slot, "id"));
+
 		if (!vrms_field_is(slot, "state", "fresh") &&
-		    vrms_xml_find(vrms_cib_section(ctx->cib, "nodes"), "node", "id",
-				  vrms_check_text(ctx, "%d", (int)vrms_field_int(slot, "id"))) ==
-			NULL) {
+		    vrms_xml_find(nodes, "node", "id", id) == NULL) {
 			add_mention(ctx, left, vrms_field_text(slot, "name"), "a heartbeat slot",
 				    false);
 		}
 	}
-	VRMS_EACH (slot, json_object_get(json_object_get(daemon, "beats"), "remotes")) {
+	VRMS_EACH (slot, vrms_field_inner(daemon, "beats", "remotes")) {
 		add_mention(ctx, left, vrms_field_text(slot, "name"), "a heartbeat slot", false);
 	}
 	VRMS_EACH_MEMBER (host, row, left) {
@@ -127,19 +126,18 @@ static void left_in_cib(struct vrms_check_ctx *ctx, int node, const char *name)
 
 static void offline(struct vrms_check_ctx *ctx, int node, const char *name)
 {
-	if (!vrms_cib_node(ctx->cib, node)->is_online) {
+	const struct vrms_cib_node *host = vrms_cib_node(ctx->cib, node);
+	const char *unit = host->kind == VRMS_CIB_NODE_REMOTE ? "pacemaker_remote" : "pacemaker";
+
+	if (!host->is_online) {
 		vrms_check_report(ctx, name, "%s is offline", name);
-		vrms_check_advise(ctx,
-				  vrms_cib_node(ctx->cib, node)->kind == VRMS_CIB_NODE_REMOTE
-				      ? "on %s: systemctl start pacemaker_remote"
-				      : "on %s: systemctl start pacemaker",
-				  name);
+		vrms_check_advise(ctx, "on %s: systemctl start %s", name, unit);
 	}
 }
 
 static const json_t *unit_of(const json_t *facts, const char *unit)
 {
-	return json_object_get(json_object_get(facts, "units"), unit);
+	return vrms_field_inner(facts, "units", unit);
 }
 
 static bool is_enabled(const json_t *facts, const char *unit)
@@ -314,9 +312,8 @@ static void loopback_name(struct vrms_check_ctx *ctx, const json_t *facts, const
 
 static bool have_common_vm(const struct vrms_cib *cib, int one, int other)
 {
-	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
-		if (vrms_cib_is_vm(cib, i) && vrms_cib_may_run(cib, i, other) &&
-		    vrms_cib_may_run(cib, i, one)) {
+	VRMS_EACH_VM (vm, cib) {
+		if (vrms_cib_may_run(cib, vm, other) && vrms_cib_may_run(cib, vm, one)) {
 			return true;
 		}
 	}

@@ -62,10 +62,9 @@ static void stale(struct vrms_check_ctx *ctx)
 
 static void ignored(struct vrms_check_ctx *ctx)
 {
-	const char *strategy = vrms_cib_property(ctx->cib, "placement-strategy");
+	const char *strategy = vrms_cib_property(ctx->cib, "placement-strategy") ?: "default";
 
-	if ((strategy == NULL || vrms_value_is(strategy, "default")) &&
-	    vrms_check_count_vms(ctx->cib) > 0) {
+	if (vrms_value_is(strategy, "default") && vrms_check_count_vms(ctx->cib) > 0) {
 		vrms_check_report(ctx, "", "Pacemaker counts no sizes and may overfill a host");
 		if (vrms_cib_count_nodes(ctx->cib, VRMS_CIB_NODE_REMOTE) > 0 &&
 		    vrms_cib_is_too_large_for_sizes(vrms_cib_node_count(ctx->cib),
@@ -80,10 +79,9 @@ static void ignored(struct vrms_check_ctx *ctx)
 
 static void health(struct vrms_check_ctx *ctx)
 {
-	const char *strategy = vrms_cib_property(ctx->cib, "node-health-strategy");
+	const char *strategy = vrms_cib_property(ctx->cib, "node-health-strategy") ?: "none";
 
-	if ((strategy == NULL || vrms_value_is(strategy, "none")) &&
-	    vrms_check_find_type(ctx->cib, "NodeHealth") >= 0) {
+	if (vrms_value_is(strategy, "none") && vrms_check_find_type(ctx->cib, "NodeHealth") >= 0) {
 		vrms_check_report(ctx, "", "Pacemaker ignores what NodeHealth finds");
 		vrms_check_advise(
 		    ctx, "crm_attribute --name node-health-strategy --update migrate-on-red");
@@ -110,8 +108,7 @@ static void beats(struct vrms_check_ctx *ctx, const json_t *facts, const char *n
 static void beats_place(struct vrms_check_ctx *ctx)
 {
 	int verdict = vrms_check_find_type(ctx->cib, VRMS_DEVICES_VERDICT);
-	const char *path =
-	    verdict >= 0 ? vrms_cib_param(ctx->cib, verdict, VRMS_CIB_NONE, "device") : NULL;
+	const char *path = verdict >= 0 ? vrms_check_param(ctx->cib, verdict, "device") : NULL;
 	const char *id =
 	    path != NULL ? vrms_beat_place_find_provider(ctx, ctx->cib, VRMS_CIB_NONE, path, NULL)
 			 : NULL;

@@ -20,11 +20,6 @@ static bool is_remote(const struct vrms_check_ctx *ctx, int node)
 	return node >= 0 && vrms_cib_node(ctx->cib, node)->kind == VRMS_CIB_NODE_REMOTE;
 }
 
-static bool has_remotes(const struct vrms_check_ctx *ctx)
-{
-	return vrms_cib_count_nodes(ctx->cib, VRMS_CIB_NODE_REMOTE) > 0;
-}
-
 static void without_quorum(struct vrms_check_ctx *ctx)
 {
 	json_auto_t *hosts = json_array();
@@ -35,7 +30,7 @@ static void without_quorum(struct vrms_check_ctx *ctx)
 	}
 	for (int i = 0; i < vrms_cib_node_count(ctx->cib); i++) {
 		if (is_remote(ctx, i) && !vrms_devices_of(ctx->cib, i).asks_first) {
-			json_array_append_new(hosts, json_string(vrms_cib_node(ctx->cib, i)->name));
+			vrms_field_append(hosts, vrms_cib_node(ctx->cib, i)->name);
 		}
 	}
 	if (json_array_size(hosts) == 0) {
@@ -64,9 +59,8 @@ static void connection(struct vrms_check_ctx *ctx, int node, const char *name)
 	if (!vrms_cib_is_recovered(ctx->cib, resource)) {
 		vrms_check_report(ctx, name, "nothing recovers the VMs of %s when it dies", name);
 		vrms_check_set_level(ctx, VRMS_ERROR);
-	} else if (vrms_value_ms(vrms_cib_param(ctx->cib, resource, VRMS_CIB_NONE,
-						"reconnect_interval"),
-				 0) == 0) {
+	} else if (vrms_value_ms(vrms_check_param(ctx->cib, resource, "reconnect_interval"), 0) ==
+		   0) {
 		vrms_check_report(ctx, name, "the connection %s has no reconnect_interval", name);
 	} else if (monitor.interval_ms + monitor.timeout_ms > SLOW_MONITOR_MS ||
 		   vrms_cib_op(ctx->cib, resource, "start").timeout_ms > SLOW_START_MS) {
@@ -122,7 +116,8 @@ static void luns(struct vrms_check_ctx *ctx, int node, const char *name)
 
 static void throttle(struct vrms_check_ctx *ctx)
 {
-	if (has_remotes(ctx) && vrms_remote_is_throttled(ctx->cib)) {
+	if (vrms_cib_count_nodes(ctx->cib, VRMS_CIB_NODE_REMOTE) > 0 &&
+	    vrms_remote_is_throttled(ctx->cib)) {
 		vrms_check_report(
 		    ctx, "",
 		    "one busy host of the ring slows the recovery of all remote hosts down");
@@ -147,11 +142,11 @@ static void probes(struct vrms_check_ctx *ctx)
 static void relay_key(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
 {
 	const json_t *own = json_object_get(facts, "relay_key");
-	size_t same = 0, all = 0;
+	int same = 0, all = 0;
 
 	VRMS_EACH (host, ctx->hosts) {
 		all += vrms_field_has(host, "relay_key");
-		same += json_equal(json_object_get(host, "relay_key"), own) ? 1 : 0;
+		same += json_equal(json_object_get(host, "relay_key"), own);
 	}
 	if (all > 0 && 2 * same <= all) {
 		vrms_check_report(ctx, name, VRMS_REMOTE_RELAY_KEY_PATH " of %s %s", name,
@@ -164,16 +159,14 @@ static void relay_key(struct vrms_check_ctx *ctx, const json_t *facts, const cha
 static void key(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
 {
 	const json_t *own = json_object_get(facts, "remote_key");
-	size_t same = 0, all = 0;
+	int same = 0, all = 0;
 
 	VRMS_EACH (host, ctx->hosts) {
 		all += vrms_field_has(host, "remote_key");
-		same += json_equal(json_object_get(json_object_get(host, "remote_key"), "digest"),
-				   json_object_get(own, "digest"))
-			    ? 1
-			    : 0;
+		same += json_equal(vrms_field_inner(host, "remote_key", "digest"),
+				   json_object_get(own, "digest"));
 	}
-	if (!has_remotes(ctx)) {
+	if (vrms_cib_count_nodes(ctx->cib, VRMS_CIB_NODE_REMOTE) == 0) {
 		return;
 	}
 	if (2 * same <= all || !vrms_field_true(own, "readable")) {
@@ -194,7 +187,7 @@ static void key(struct vrms_check_ctx *ctx, const json_t *facts, const char *nam
 static const json_t *area_of_ring(const struct vrms_check_ctx *ctx)
 {
 	VRMS_EACH (host, ctx->hosts) {
-		const json_t *area = json_object_get(json_object_get(host, "vrmsd"), "beats");
+		const json_t *area = vrms_field_inner(host, "vrmsd", "beats");
 
 		if (vrms_field_true(area, "open") &&
 		    !is_remote(ctx, vrms_cib_find_node(ctx->cib, vrms_field_text(host, "host")))) {

@@ -128,7 +128,7 @@ static void node_name(struct vrms_check_ctx *ctx, const json_t *facts, const cha
 {
 	const char *uname = vrms_field_text(facts, "uname"), *taken = NULL;
 
-	VRMS_EACH (node, json_object_get(json_object_get(facts, "corosync_conf"), "nodes")) {
+	VRMS_EACH (node, vrms_field_inner(facts, "corosync_conf", "nodes")) {
 		const char *entry = vrms_probe_node_name(node);
 
 		if (is_same_host(entry, uname) && (taken == NULL || strcmp(entry, name) == 0)) {
@@ -206,7 +206,7 @@ static bool are_names_apart(const struct vrms_check_ctx *ctx)
 		    vrms_field_text(vrms_field_find(names, "name", vrms_probe_node_name(node)),
 				    "address");
 
-		if (address[0] != '\0' && strncmp(address, "127.", 4) != 0) {
+		if (address[0] != '\0' && !vrms_starts_with(address, "127.")) {
 			return strcmp(address, link) != 0 &&
 			       !vrms_field_is(vrms_field_find(names, "name", link), "address",
 					      address);
@@ -222,15 +222,14 @@ static void shared(struct vrms_check_ctx *ctx)
 	if (!vrms_check_has_one_link(ctx) || are_names_apart(ctx)) {
 		return;
 	}
-	for (int i = 0; i < vrms_cib_resource_count(ctx->cib); i++) {
-		const char *options = vrms_cib_param(ctx->cib, i, VRMS_CIB_NONE, "migrate_options");
+	VRMS_EACH_VM (vm, ctx->cib) {
+		const char *options = vrms_check_param(ctx->cib, vm, "migrate_options") ?: "";
 
-		if (vrms_cib_is_vm(ctx->cib, i) && vrms_check_may_migrate(ctx->cib, i) &&
-		    vrms_cib_param(ctx->cib, i, VRMS_CIB_NONE, "migration_network_suffix") ==
-			NULL &&
-		    vrms_cib_param(ctx->cib, i, VRMS_CIB_NONE, "migrateuri") == NULL &&
-		    (options == NULL || strstr(options, "--migrateuri") == NULL)) {
-			json_array_append_new(vms, json_string(vrms_cib_resource(ctx->cib, i)->id));
+		if (vrms_check_may_migrate(ctx->cib, vm) &&
+		    vrms_check_param(ctx->cib, vm, "migration_network_suffix") == NULL &&
+		    vrms_check_param(ctx->cib, vm, "migrateuri") == NULL &&
+		    strstr(options, "--migrateuri") == NULL) {
+			vrms_field_append(vms, vrms_cib_resource(ctx->cib, vm)->id);
 		}
 	}
 	if (json_array_size(vms) > 0) {
@@ -256,7 +255,7 @@ static void unsigned_ring(struct vrms_check_ctx *ctx)
 
 static void link_down(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
 {
-	const json_t *down = json_object_get(json_object_get(facts, "corosync"), "links_down");
+	const json_t *down = vrms_field_inner(facts, "corosync", "links_down");
 
 	if (json_array_size(down) > 0) {
 		vrms_check_report(ctx, name, "%s has lost %s", name, vrms_check_list(ctx, down));
@@ -268,7 +267,7 @@ static void link_down(struct vrms_check_ctx *ctx, const json_t *facts, const cha
 
 static void conf_differs(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
 {
-	const json_t *unloaded = json_object_get(json_object_get(facts, "corosync"), "not_loaded");
+	const json_t *unloaded = vrms_field_inner(facts, "corosync", "not_loaded");
 
 	if (!json_equal(json_object_get(facts, "corosync_conf"), ctx->ring)) {
 		vrms_check_report(ctx, name, "corosync.conf of %s differs from that of the others",
@@ -322,16 +321,10 @@ static void no_vrmsd(struct vrms_check_ctx *ctx, const json_t *facts, const char
 	}
 }
 
-static const json_t *tuning_of(const json_t *facts)
-{
-	return json_object_get(json_object_get(facts, "vrmsd"), "tuning");
-}
-
 static void preconditions(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
 {
-	const json_t *tuning = tuning_of(facts);
-	const json_t *missing =
-	    json_array_get(json_object_get(json_object_get(tuning, "patience"), "missing"), 0);
+	const json_t *tuning = vrms_field_inner(facts, "vrmsd", "tuning");
+	const json_t *missing = json_array_get(vrms_field_inner(tuning, "patience", "missing"), 0);
 	bool is_forced = vrms_field_is(tuning, "mode", "always");
 
 	if (missing != NULL && !vrms_field_is(tuning, "mode", "no") &&
@@ -347,7 +340,7 @@ static void preconditions(struct vrms_check_ctx *ctx, const json_t *facts, const
 
 static void false_losses(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
 {
-	const json_t *tuning = tuning_of(facts);
+	const json_t *tuning = vrms_field_inner(facts, "vrmsd", "tuning");
 	double losses = vrms_field_real(tuning, "false_losses"),
 	       breaks = vrms_field_real(tuning, "disturbances");
 
@@ -362,10 +355,11 @@ static void false_losses(struct vrms_check_ctx *ctx, const json_t *facts, const 
 
 static void slow_node(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
 {
-	int64_t required_ms = vrms_value_int(tuning_of(facts), "need_ms"), others_ms = 0;
+	int64_t required_ms = vrms_value_int(vrms_field_inner(facts, "vrmsd", "tuning"), "need_ms");
+	int64_t others_ms = 0;
 
 	VRMS_EACH (other, ctx->hosts) {
-		int64_t ms = vrms_value_int(tuning_of(other), "need_ms");
+		int64_t ms = vrms_value_int(vrms_field_inner(other, "vrmsd", "tuning"), "need_ms");
 
 		others_ms = other != facts && ms > others_ms ? ms : others_ms;
 	}
@@ -426,9 +420,8 @@ const struct vrms_check vrms_checks_ring[] = {
     {"quorum.device", VRMS_ERROR, "ring qdevice_votes",
      "corosync.conf has a quorum device, but this host gets no vote from it. Either "
      "corosync-qdevice does not run here, it does not reach its server, or the device has no "
-     "votes. "
-     "The loss of one host then leaves the others without quorum. Where they have enough votes of "
-     "their own, this is a warning.",
+     "votes. The loss of one host then leaves the others without quorum. Where they have enough "
+     "votes of their own, this is a warning.",
      .host = qdevice},
     {"ring.node-name", VRMS_ERROR, "corosync_conf uname has_ring_address",
      "At its start, corosync finds its own entry in the node list by the host name, or else by an "

@@ -23,24 +23,12 @@ static void paths(struct vrms_check_ctx *ctx, const json_t *facts, const char *h
 					  "%s reaches %s over %" PRId64 " of %" PRId64 " paths",
 					  host, path, running, all);
 			if (running < all) {
-				json_object_set_new(ctx->last, "degraded", json_true());
+				vrms_field_set_bool(ctx->last, "degraded", true);
 			}
 		} else {
 			continue;
 		}
 		vrms_check_advise(ctx, "on %s: multipath -ll", host);
-	}
-}
-
-static void advise_adding(struct vrms_check_ctx *ctx, const char *path, const char *device)
-{
-	int resource = vrms_cib_find_resource(ctx->cib, device);
-
-	if (resource >= 0 &&
-	    vrms_value_is(vrms_cib_resource(ctx->cib, resource)->type, "fence_vrms_scsi")) {
-		vrms_check_advise(ctx, "vrms fence add-lun %s", path);
-	} else {
-		vrms_check_advise(ctx, "add %s to the LUNs of %s", path, device);
 	}
 }
 
@@ -52,11 +40,19 @@ static void unfenced(struct vrms_check_ctx *ctx)
 		json_object_update_missing(all, json_object_get(host, "luns"));
 	}
 	VRMS_EACH_MEMBER (path, lun, all) {
-		if (vrms_field_has(lun, "not_in")) {
-			vrms_check_report(ctx, path,
-					  "a fenced host could write on to the volumes on %s",
-					  path);
-			advise_adding(ctx, path, vrms_field_text(lun, "not_in"));
+		if (!vrms_field_has(lun, "not_in")) {
+			continue;
+		}
+		const char *id = vrms_field_text(lun, "not_in");
+		int device = vrms_cib_find_resource(ctx->cib, id);
+
+		vrms_check_report(ctx, path, "a fenced host could write on to the volumes on %s",
+				  path);
+		if (device >= 0 &&
+		    vrms_value_is(vrms_cib_resource(ctx->cib, device)->type, "fence_vrms_scsi")) {
+			vrms_check_advise(ctx, "vrms fence add-lun %s", path);
+		} else {
+			vrms_check_advise(ctx, "add %s to the LUNs of %s", path, id);
 		}
 	}
 }
@@ -106,7 +102,7 @@ static void reservations(struct vrms_check_ctx *ctx, const json_t *facts, const 
 				  vrms_field_text(found, "error"));
 		vrms_check_advise(ctx, "man vrms_luns");
 	}
-	if (json_array_size(json_object_get(found, "missing")) > 0) {
+	if (vrms_field_count(found, "missing") > 0) {
 		vrms_check_report(ctx, host, "%s has no key on %s", host,
 				  vrms_check_list(ctx, json_object_get(found, "missing")));
 		vrms_check_advise(ctx, "stonith_admin --unfence %s", host);
@@ -121,7 +117,7 @@ static void reservations(struct vrms_check_ctx *ctx, const json_t *facts, const 
 
 static void queue(struct vrms_check_ctx *ctx, const json_t *facts, const char *host)
 {
-	const json_t *names = json_object_get(json_object_get(facts, "mappings"), "queueing");
+	const json_t *names = vrms_field_inner(facts, "mappings", "queueing");
 
 	if (json_array_size(names) > 0) {
 		vrms_check_report(ctx, host, "%s queues for ever on %s when no path is left", host,
@@ -132,22 +128,18 @@ static void queue(struct vrms_check_ctx *ctx, const json_t *facts, const char *h
 	}
 }
 
-static const json_t *volumes_of(const json_t *facts)
-{
-	return json_object_get(json_object_get(facts, "mappings"), "volumes");
-}
-
 /* A volume that is open on all of its hosts is left out.  It has a cluster file system, or is the
  * root of hosts that were installed from one image. */
 static void lvm(struct vrms_check_ctx *ctx, const json_t *facts, const char *host)
 {
 	json_auto_t *paths = json_array();
 
-	VRMS_EACH_MEMBER (uuid, volume, volumes_of(facts)) {
+	VRMS_EACH_MEMBER (uuid, volume, vrms_field_inner(facts, "mappings", "volumes")) {
 		int host_count = 0;
 
 		VRMS_EACH (other, ctx->hosts) {
-			host_count += vrms_field_has(volumes_of(other), uuid);
+			host_count +=
+			    vrms_field_has(vrms_field_inner(other, "mappings", "volumes"), uuid);
 		}
 		if (host_count > 1 && !vrms_field_true(volume, "open")) {
 			json_array_append(paths, json_object_get(volume, "path"));
@@ -199,9 +191,8 @@ const struct vrms_check vrms_checks_san[] = {
      .host = reservations},
     {"san.queue", VRMS_WARNING, "mappings",
      "A multipath device has no_path_retry queue. When its last path fails, its VMs hang and do "
-     "not "
-     "fail over, and a stop of such a VM fails, so that the host is fenced. Mute this check for a "
-     "host that has only its own system on such a device.",
+     "not fail over, and a stop of such a VM fails, so that the host is fenced. Mute this check "
+     "for a host that has only its own system on such a device.",
      .host = queue},
     {"san.lvm", VRMS_WARNING, "mappings",
      "A logical volume of a group that VRMS does not manage is active on several hosts, as it is "

@@ -28,19 +28,16 @@ static int64_t advised_ms(const char *action)
 /* Returns the VM's domain if a host's facts show it as active there, or NULL. */
 static const json_t *active_on(const json_t *host, const char *id)
 {
-	const json_t *definition = json_object_get(json_object_get(host, "definitions"), id);
-	const json_t *domain = vrms_field_find(json_object_get(host, "domains"), "name",
-					       vrms_field_text(definition, "name"));
+	const json_t *definition = vrms_field_inner(host, "definitions", id);
 
-	return vrms_field_true(domain, "active") ? domain : NULL;
+	return vrms_check_active_domain(host, vrms_field_text(definition, "name"));
 }
 
 static bool has_hindrance(const struct vrms_check_ctx *ctx, const char *id)
 {
 	VRMS_EACH (host, ctx->hosts) {
 		if (vrms_field_has(active_on(host, id), "hindrance") ||
-		    vrms_field_has(json_object_get(json_object_get(host, "definitions"), id),
-				   "hindrance")) {
+		    vrms_field_has(vrms_field_inner(host, "definitions", id), "hindrance")) {
 			return true;
 		}
 	}
@@ -82,9 +79,8 @@ static void stop_timeout(struct vrms_check_ctx *ctx, int vm, const char *id)
 	size_t count;
 	const struct vrms_param *params = vrms_vm_params(&count);
 	const struct vrms_param *reserve = vrms_param_find(params, count, NULL, "destroy_reserve");
-	int64_t reserve_ms =
-	    vrms_value_ms(vrms_cib_param(ctx->cib, vm, VRMS_CIB_NONE, reserve->name),
-			  vrms_value_ms(reserve->fallback, 0));
+	int64_t reserve_ms = vrms_value_ms(vrms_check_param(ctx->cib, vm, reserve->name),
+					   vrms_value_ms(reserve->fallback, 0));
 	int64_t timeout_ms = vrms_cib_op(ctx->cib, vm, "stop").timeout_ms;
 	int64_t seen_ms = max_of_stops(ctx, vm, VRMS_CIB_NONE, "exec-time");
 	int64_t wanted_ms = 2 * seen_ms + reserve_ms;
@@ -111,7 +107,7 @@ static void timeouts(struct vrms_check_ctx *ctx, int vm, const char *id)
 
 	for (size_t i = 0; i < count; i++) {
 		if (vrms_cib_op(ctx->cib, vm, actions[i]).timeout_ms < advised_ms(actions[i])) {
-			json_array_append_new(tight, json_string(actions[i]));
+			vrms_field_append(tight, actions[i]);
 		}
 	}
 	if (json_array_size(tight) > 0) {
@@ -165,7 +161,7 @@ static void refused(struct vrms_check_ctx *ctx, int vm, const char *id)
 
 	(void)vm;
 	VRMS_EACH (host, ctx->hosts) {
-		const json_t *own = json_object_get(json_object_get(host, "definitions"), id);
+		const json_t *own = vrms_field_inner(host, "definitions", id);
 
 		if (!is_active && (active_on(host, id) != NULL || vrms_field_has(own, "refused"))) {
 			definition = own;
@@ -186,14 +182,12 @@ static void failed(struct vrms_check_ctx *ctx, int vm, const char *id)
 {
 	json_auto_t *hosts = json_array();
 
-	for (int node = 0; node < vrms_cib_node_count(ctx->cib); node++) {
-		if (vrms_cib_failures(ctx->cib, vm, node) > 0) {
-			const char *name = vrms_cib_node(ctx->cib, node)->name;
-			bool is_barred = vrms_cib_is_barred(ctx->cib, vm, node);
+	VRMS_EACH_NODE (host, ctx->cib) {
+		if (vrms_cib_failures(ctx->cib, vm, host_at) > 0) {
+			const char *note =
+			    vrms_cib_is_barred(ctx->cib, vm, host_at) ? " (now barred)" : "";
 
-			json_array_append_new(hosts,
-					      json_sprintf("%s%s", name,
-							   is_barred ? " (now barred)" : ""));
+			json_array_append_new(hosts, json_sprintf("%s%s", host->name, note));
 		}
 	}
 	if (json_array_size(hosts) > 0) {
@@ -204,15 +198,11 @@ static void failed(struct vrms_check_ctx *ctx, int vm, const char *id)
 
 static bool holds_vm(const struct vrms_check_ctx *ctx, int resource)
 {
-	for (int i = resource;
-	     i >= 0 && i < vrms_cib_resource_count(ctx->cib) &&
-	     vrms_cib_resource(ctx->cib, i)->top == vrms_cib_resource(ctx->cib, resource)->top;
-	     i++) {
-		if (vrms_cib_is_vm(ctx->cib, i)) {
-			return true;
-		}
-	}
-	return false;
+	/* The members of a group or clone follow it at once. */
+	int vm = resource >= 0 ? vrms_cib_next_vm(ctx->cib, resource) : VRMS_CIB_NONE;
+
+	return vm >= 0 &&
+	       vrms_cib_resource(ctx->cib, vm)->top == vrms_cib_resource(ctx->cib, resource)->top;
 }
 
 static void banned(struct vrms_check_ctx *ctx)
@@ -224,20 +214,20 @@ static void banned(struct vrms_check_ctx *ctx)
 				       ? vrms_xml_get(vrms_xml_child(rule, "expression"), "value")
 				       : vrms_xml_get(at, "node");
 
-		if (id == NULL || node == NULL || strncmp(id, "cli-", 4) != 0 ||
+		if (node == NULL || !vrms_starts_with(id, "cli-") ||
 		    vrms_xml_child(rule, "date_expression") != NULL ||
 		    !holds_vm(ctx, vrms_cib_find_resource(ctx->cib, vm))) {
 			continue;
 		}
-		vrms_check_report(ctx, vm, "%s %s %s for ever (%s)", vm,
-				  strncmp(id, "cli-prefer-", 11) == 0 ? "is drawn to"
-								      : "may not run on",
-				  node, id);
+		const char *effect =
+		    vrms_starts_with(id, "cli-prefer-") ? "is drawn to" : "may not run on";
+		const char *xml = vrms_check_xml(ctx, at);
+
+		vrms_check_report(ctx, vm, "%s %s %s for ever (%s)", vm, effect, node, id);
 		vrms_check_fix(ctx, NULL,
 			       vrms_check_shell(ctx, "crm_resource -r %s --clear --node %s", vm,
 						node),
-			       vrms_check_shell(ctx, "cibadmin -C -o constraints -X %s",
-						vrms_check_xml(ctx, at)));
+			       vrms_check_shell(ctx, "cibadmin -C -o constraints -X %s", xml));
 	}
 }
 
@@ -262,11 +252,9 @@ static void fix_attribute(struct vrms_check_ctx *ctx, int node, const char *name
 {
 	const struct vrms_cib_node *of = vrms_cib_node(ctx->cib, node);
 	const xmlNode *transient = vrms_xml_child(of->state, "transient_attributes");
-	const char *lifetime = "forever";
+	const char *lifetime =
+	    vrms_xml_search(transient, NULL, "name", name) != NULL ? "reboot" : "forever";
 
-	for (const xmlNode *at = transient; at != NULL; at = vrms_xml_walk(transient, at)) {
-		lifetime = vrms_xml_has(at, "name", name) ? "reboot" : lifetime;
-	}
 	vrms_check_fix(ctx, NULL,
 		       vrms_check_shell(ctx, "crm_attribute -N %s -l %s -n %s --delete", of->name,
 					lifetime, name),
@@ -294,18 +282,13 @@ static void node_left(struct vrms_check_ctx *ctx, int node, const char *name)
 	}
 }
 
-/* "vrms vm pause" and similar commands put a VM into maintenance by an attribute set of their own,
- * which they remove again. */
-static bool is_held(const struct vrms_check_ctx *ctx, const char *id)
-{
-	return vrms_delta_find(ctx->cib, VRMS_CIB_HOLD_PREFIX, id) != NULL;
-}
-
 static void vm_left(struct vrms_check_ctx *ctx, int vm, const char *id)
 {
 	if (vrms_cib_is_true(vrms_cib_meta(ctx->cib, vm, "maintenance"), false)) {
 		vrms_check_report(ctx, id, "%s is in maintenance, and not protected", id);
-		if (is_held(ctx, id)) {
+		/* "vrms vm pause" and similar commands put a VM into maintenance by an attribute
+		 * set of their own, which they remove again. */
+		if (vrms_delta_find(ctx->cib, VRMS_CIB_HOLD_PREFIX, id) != NULL) {
 			vrms_check_advise(ctx, "vrms vm resume %s", id);
 			vrms_check_set_level(ctx, VRMS_NOTE);
 		} else {
@@ -325,13 +308,9 @@ static void stickiness(struct vrms_check_ctx *ctx)
 {
 	json_auto_t *vms = json_array();
 
-	for (int i = 0; i < vrms_cib_resource_count(ctx->cib); i++) {
-		const char *text = vrms_cib_meta(ctx->cib, i, "resource-stickiness");
-		int64_t score;
-
-		if (vrms_cib_is_vm(ctx->cib, i) &&
-		    (text == NULL || vrms_cib_score_parse(text, &score, NULL) < 0 || score <= 0)) {
-			json_array_append_new(vms, json_string(vrms_cib_resource(ctx->cib, i)->id));
+	VRMS_EACH_VM (vm, ctx->cib) {
+		if (vrms_cib_score_or(vrms_cib_meta(ctx->cib, vm, "resource-stickiness"), 0) <= 0) {
+			vrms_field_append(vms, vrms_cib_resource(ctx->cib, vm)->id);
 		}
 	}
 	if (json_array_size(vms) > 0) {

@@ -41,18 +41,14 @@ static json_t *cluster_state(const struct vrms_cib *cib)
  * read, so the copy names "vrms doctor --fix" instead. */
 static json_t *shorten(const json_t *finding)
 {
-	static const char *const keys[] = {"id",   "level", "object",  "text",
-					   "mend", "host",  "found_s", "degraded"};
+	const char *id = vrms_field_text(finding, "id");
 	json_t *brief = json_object();
 
-	for (size_t i = 0; i < VRMS_COUNT_OF(keys); i++) {
-		vrms_field_copy(brief, finding, keys[i]);
-	}
+	VRMS_FIELD_COPY(brief, finding, "id", "level", "object", "text", "mend", "host", "found_s",
+			"degraded");
 	if (vrms_field_true(finding, "fix") &&
 	    strchr(vrms_field_text(finding, "mend"), '<') != NULL) {
-		json_object_set_new(brief, "mend",
-				    json_sprintf("vrms doctor --fix %s",
-						 vrms_field_text(finding, "id")));
+		json_object_set_new(brief, "mend", json_sprintf("vrms doctor --fix %s", id));
 	}
 	return brief;
 }
@@ -64,7 +60,7 @@ static bool is_new(json_t *seen, const json_t *finding)
 	json_t *texts = vrms_field_need(seen, vrms_field_text(finding, "id"), json_object);
 	bool was_seen = vrms_field_has(texts, vrms_field_text(finding, "text"));
 
-	json_object_set_new(texts, vrms_field_text(finding, "text"), json_true());
+	vrms_field_set_bool(texts, vrms_field_text(finding, "text"), true);
 	return !was_seen;
 }
 
@@ -215,16 +211,16 @@ static void add_probed(json_t *findings, const json_t *answers)
 static bool is_refuted(const json_t *finding, const json_t *answers)
 {
 	const char *object = vrms_field_text(finding, "object");
-	const json_t *daemon = json_object_get(json_object_get(answers, object), "daemon");
+	const json_t *daemon = vrms_field_inner(answers, object, "daemon");
 	int running = 0, troubled = 0;
 
 	if (vrms_field_is(finding, "id", "host.vrmsd")) {
 		return vrms_level_of(finding) == VRMS_ERROR &&
 		       vrms_field_true(daemon, "attached") &&
-		       json_array_size(json_object_get(daemon, "problems")) == 0;
+		       vrms_field_count(daemon, "problems") == 0;
 	}
 	VRMS_EACH_MEMBER (host, answer, answers) {
-		const json_t *domain = json_object_get(json_object_get(answer, "domains"), object);
+		const json_t *domain = vrms_field_inner(answer, "domains", object);
 
 		running += vrms_field_is(domain, "state", "running");
 		troubled += vrms_field_is(domain, "state", "paused") ||
@@ -239,9 +235,7 @@ static bool is_about_cib(const json_t *finding)
 {
 	const struct vrms_check *check = vrms_check_find(vrms_field_text(finding, "id"));
 
-	return check != NULL &&
-	       (strcmp(check->needs, "cib") == 0 || strcmp(check->needs, "losses") == 0 ||
-		strcmp(check->needs, "lists") == 0);
+	return check != NULL && vrms_text_has_word("cib losses lists", " ", check->needs);
 }
 
 bool vrms_checkup_is_urgent(const json_t *finding)
@@ -284,9 +278,8 @@ json_t *vrms_checkup_find(const struct vrms_cib *cib, json_t *answers, const jso
 	if (cached != NULL) {
 		vrms_field_set_int(checkup, "at_s",
 				   time(NULL) - vrms_field_int(cached, "age_ms") / 1000);
-		json_object_set_new(checkup, "current",
-				    json_boolean(
-					json_equal(state, json_object_get(cached, "mark"))));
+		vrms_field_set_bool(checkup, "current",
+				    json_equal(state, json_object_get(cached, "mark")));
 	}
 	add_probed(all, answers);
 	vrms_mutes_apply(mutes, all, time(NULL));
@@ -299,8 +292,7 @@ json_t *vrms_checkup_find(const struct vrms_cib *cib, json_t *answers, const jso
 		VRMS_EACH (finding, all) {
 			if ((int)vrms_level_of(finding) == level &&
 			    !vrms_field_has(finding, "muted") && is_new(seen, finding)) {
-				json_array_append_new(json_object_get(checkup, "findings"),
-						      shorten(finding));
+				vrms_field_push(checkup, "findings", shorten(finding));
 			}
 		}
 	}

@@ -97,10 +97,9 @@ static int check_id_and_live(const struct settings *settings, const char *id, co
 static int check_settings(const struct settings *settings, struct vrms_error *error)
 {
 	bool fixes = settings->fix != NULL;
+	bool is_json = settings->common.json || settings->facts;
 
-	if ((settings->common.json || settings->facts) + settings->script + settings->plugin +
-		fixes >
-	    1) {
+	if (is_json + settings->script + settings->plugin + fixes > 1) {
 		return vrms_error_set(error, -EINVAL,
 				      "give one of --json, --facts, --script, --nagios, --fix");
 	}
@@ -133,10 +132,9 @@ static int run_checks(const struct settings *settings, json_t **ret_report,
 		     ? vrms_facts_of_files(&facts, settings->state, settings->corosync_conf, error)
 		     : vrms_facts_gather(&facts, error);
 
-	if (rc < 0) {
-		return rc;
+	if (rc == 0 && settings->to != NULL) {
+		rc = vrms_facts_save(&facts, settings->to, error);
 	}
-	rc = settings->to != NULL ? vrms_facts_save(&facts, settings->to, error) : 0;
 	if (rc < 0) {
 		return rc;
 	}
@@ -144,9 +142,7 @@ static int run_checks(const struct settings *settings, json_t **ret_report,
 	if (settings->from == NULL && !has_files(settings)) {
 		vrms_checkup_store(&facts, *ret_report);
 	}
-	vrms_field_copy(*ret_report, facts.cluster, "alone");
-	vrms_field_copy(*ret_report, facts.cluster, "asker");
-	vrms_field_copy(*ret_report, facts.cluster, "no_cib");
+	VRMS_FIELD_COPY(*ret_report, facts.cluster, "alone", "asker", "no_cib");
 	return 0;
 }
 
@@ -183,12 +179,10 @@ static int show_fixes(const struct settings *settings, json_t *lines, struct vrm
 	if (rc < 0) {
 		return rc;
 	}
-	VRMS_EACH (id, json_object_get(report, "unjudged")) {
-		if (strcmp(json_string_value(id), settings->fix) == 0) {
-			return vrms_error_set(error, -ENODATA,
-					      "%s cannot be checked now: its facts are missing",
-					      settings->fix);
-		}
+	if (vrms_field_lists(json_object_get(report, "unjudged"), settings->fix)) {
+		return vrms_error_set(error, -ENODATA,
+				      "%s cannot be checked now: its facts are missing",
+				      settings->fix);
 	}
 	pick(found, json_object_get(report, "findings"), settings->fix, NULL);
 	VRMS_EACH (finding, found) {
@@ -358,16 +352,15 @@ struct request {
 
 static int parse_mute(struct vrms_task *task, struct request *request)
 {
-	int at = task->arg_count == 4 || (task->arg_count == 3 && span_s_of(task->args[1]) == 0 &&
-					  span_s_of(task->args[2]) > 0)
-		     ? 2
-		     : 1;
+	bool has_object =
+	    task->arg_count == 4 ||
+	    (task->arg_count == 3 && span_s_of(task->args[1]) == 0 && span_s_of(task->args[2]) > 0);
+	int at = has_object ? 2 : 1;
 	int64_t span_s = span_s_of(task->args[at]);
 
 	*request = (struct request){.id = task->args[0],
-				    .object = at == 2 ? task->args[1] : NULL,
-				    .why = at + 1 < task->arg_count ? task->args[at + 1]
-								    : "no reason given",
+				    .object = has_object ? task->args[1] : NULL,
+				    .why = task->args[at + 1] ?: "no reason given",
 				    .until_s = time(NULL) + span_s};
 	if (span_s <= 0 || span_s > (int64_t)MUTE_DAYS_MAX * VRMS_DAY_S) {
 		return vrms_error_set(task->error, -EINVAL,
@@ -381,7 +374,6 @@ static int run_mute(struct vrms_task *task)
 {
 	json_auto_t *report = NULL;
 	json_auto_t *found = json_array();
-	char name[VRMS_MUTE_NAME_BYTES];
 	struct request request;
 	int rc = parse_mute(task, &request);
 
@@ -413,9 +405,9 @@ static int run_mute(struct vrms_task *task)
 
 	/* Mutes have a property set of their own, which crm and pcs do not validate against
 	 * Pacemaker's list of properties. */
-	vrms_mute_name(request.id, request.object, name);
 	rc = VRMS_CHILD_CHECK(COMMAND_MS, task->error, "crm_attribute", "--set-name", "vrms-doctor",
-			      "--name", name, "--update", value);
+			      "--name", vrms_mute_name(request.id, request.object).text, "--update",
+			      value);
 	VRMS_EACH (finding, rc == 0 ? found : NULL) {
 		printf("muted until %s: %s\n", vrms_local_time(request.until_s).text,
 		       vrms_printable(vrms_field_text(finding, "text")).text);
@@ -425,16 +417,15 @@ static int run_mute(struct vrms_task *task)
 
 static int run_unmute(struct vrms_task *task)
 {
-	char name[VRMS_MUTE_NAME_BYTES];
+	struct vrms_format name = vrms_mute_name(task->args[0], task->args[1]);
 	int rc =
 	    check_id_and_live(task->call->above->settings, task->args[0], "unmute", task->error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_mute_name(task->args[0], task->args[1], name);
 	rc = task->arg_count == 1 ? remove_mutes("id", task->args[0], task->error)
-				  : remove_mutes("name", name, task->error);
+				  : remove_mutes("name", name.text, task->error);
 	if (rc == 0) {
 		return vrms_error_set(task->error, -ENOENT, "there is no such mute");
 	}
@@ -450,7 +441,7 @@ static void offer_checks(const struct vrms_call *call, const char *kind, const c
 
 	(void)call;
 	for (size_t i = 0; strstr(kind, "ID") != NULL && (check = vrms_check_at(i)) != NULL; i++) {
-		if (strncmp(check->id, begun, strlen(begun)) == 0) {
+		if (vrms_starts_with(check->id, begun)) {
 			puts(check->id);
 		}
 	}

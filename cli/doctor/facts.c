@@ -222,17 +222,16 @@ int vrms_facts_gather(struct vrms_doctor_facts *facts, struct vrms_error *error)
 
 	init_facts(facts);
 	if (vrms_facts_add_cib(facts, NULL, &why) < 0) {
-		json_object_set_new(facts->cluster, "no_cib", json_true());
+		vrms_field_set_bool(facts->cluster, "no_cib", true);
 	}
 	const struct vrms_cib *cib = facts->cib;
 	int rc = ask_hosts(facts, error);
 
-	if (rc < 0) {
-		return rc;
-	}
 	/* The hosts are probed at different moments, so a VM that has just migrated can appear on
 	 * two of them.  Ask again before that is reported. */
-	rc = has_duplicate_vm(facts) ? ask_hosts(facts, error) : 0;
+	if (rc == 0 && has_duplicate_vm(facts)) {
+		rc = ask_hosts(facts, error);
+	}
 	if (rc < 0) {
 		return rc;
 	}
@@ -280,15 +279,15 @@ static bool has_node(const struct vrms_cib *cib, const json_t *entry)
 {
 	const char *name = vrms_probe_node_name(entry);
 
-	return vrms_cib_find_node(cib,
-				  name[0] != '\0'
-				      ? name
-				      : vrms_node_name(cib, vrms_field_text(entry, "nodeid"))) >= 0;
+	if (name[0] == '\0') {
+		name = vrms_node_name(cib, vrms_field_text(entry, "nodeid"));
+	}
+	return vrms_cib_find_node(cib, name) >= 0;
 }
 
 json_t *vrms_doctor_quick_check(const struct vrms_cib *cib)
 {
-	json_t *ring = NULL;
+	json_auto_t *ring = NULL;
 	int rc = vrms_probe_read_ring(VRMS_COROSYNC_FILE, &ring, NULL);
 
 	/* A CIB from a file may belong to another cluster than this host's corosync.conf. */
@@ -299,6 +298,5 @@ json_t *vrms_doctor_quick_check(const struct vrms_cib *cib)
 					 is_ours ? ring : NULL);
 	json_auto_t *report = vrms_doctor_evaluate(&(struct vrms_doctor_facts){cib, cluster, NULL});
 
-	json_decref(ring);
 	return json_incref(json_object_get(report, "findings"));
 }

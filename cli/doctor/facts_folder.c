@@ -6,7 +6,6 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fnmatch.h>
-#include <limits.h>
 #include <sys/stat.h>
 
 #include "cli/doctor/facts.h"
@@ -61,11 +60,10 @@ static int is_known(const struct dirent *entry)
 static int load_file(struct vrms_doctor_facts *facts, const char *folder, const char *name,
 		     struct vrms_error *error)
 {
-	char path[PATH_MAX];
+	char *path VRMS_CLEANUP(vrms_freep) = vrms_xasprintf("%s/%s", folder, name);
 	json_t *ring = NULL;
 	int rc;
 
-	snprintf(path, sizeof(path), "%s/%s", folder, name);
 	if (strcmp(name, "cib.xml") == 0) {
 		rc = vrms_facts_add_cib(facts, path, error);
 	} else if (strcmp(name, "corosync.conf") == 0) {
@@ -105,10 +103,9 @@ int vrms_facts_load(struct vrms_doctor_facts *facts, const char *folder, struct 
 static int save(const char *folder, const char *name, char *text, struct vrms_error *error)
 {
 	char *owned VRMS_CLEANUP(vrms_freep) = VRMS_ALLOCATED(text);
-	char path[PATH_MAX];
+	char *path VRMS_CLEANUP(vrms_freep) = vrms_xasprintf("%s/%s", folder, name);
 
-	snprintf(path, sizeof(path), "%s/%s", folder, name);
-	return vrms_file_write(path, owned, strlen(owned), 0600, error);
+	return vrms_file_write_text(path, owned, 0600, error);
 }
 
 /* Returns the CIB without passwords, and without the digests of parameters, against which a
@@ -140,17 +137,16 @@ int vrms_facts_save(const struct vrms_doctor_facts *facts, const char *folder,
 	}
 	int rc = save(folder, "cluster.json", json_dumps(facts->cluster, JSON_INDENT(1)), error);
 
-	if (rc < 0) {
-		return rc;
+	if (rc == 0 && facts->cib != NULL) {
+		rc = save(folder, "cib.xml", without_secrets(facts->cib), error);
 	}
-	rc = facts->cib != NULL ? save(folder, "cib.xml", without_secrets(facts->cib), error) : 0;
 	if (rc < 0) {
 		return rc;
 	}
 	VRMS_EACH (host, facts->hosts) {
-		char name[40]; /* numbered, because a host's name is not safe as a file name */
+		/* The files are numbered, because a host's name is not safe as a file name. */
+		char *name VRMS_CLEANUP(vrms_freep) = vrms_xasprintf("host%zu.json", host_at + 1);
 
-		snprintf(name, sizeof(name), "host%zu.json", host_at + 1);
 		rc = save(folder, name, json_dumps(host, JSON_INDENT(1)), error);
 		if (rc < 0) {
 			return rc;

@@ -25,12 +25,6 @@ static bool needs_host(const struct vrms_cib *cib, int device)
 		       vrms_cib_resource(cib, device)->type, FNM_EXTMATCH) == 0;
 }
 
-/* meatware writes a message to the log and waits for meatclient(8). */
-static bool is_manual(const struct vrms_cib *cib, int device)
-{
-	return vrms_value_is(vrms_cib_resource(cib, device)->type, "meatware");
-}
-
 const char *vrms_fence_idle_action(const struct vrms_cib *cib, int device)
 {
 	static const char *const wanted[] = {"reboot", "off"};
@@ -59,10 +53,8 @@ static int count_others(const struct vrms_cib *cib, int node, bool only_online)
 {
 	int count = 0;
 
-	for (int i = 0; i < vrms_cib_node_count(cib); i++) {
-		const struct vrms_cib_node *other = vrms_cib_node(cib, i);
-
-		count += i != node && other->kind == VRMS_CIB_NODE_MEMBER &&
+	VRMS_EACH_NODE (other, cib) {
+		count += other_at != node && other->kind == VRMS_CIB_NODE_MEMBER &&
 			 (other->is_online || !only_online);
 	}
 	return count;
@@ -77,17 +69,15 @@ static enum vrms_obstacle_kind find_executor(const struct vrms_cib *cib, int nod
 	bool needs_online = count_others(cib, node, true) > 0;
 	enum vrms_obstacle_kind kind = VRMS_OBSTACLE_OTHER_HOSTS;
 
-	for (int from = 0; from < vrms_cib_node_count(cib); from++) {
-		const struct vrms_cib_node *other = vrms_cib_node(cib, from);
-
-		if (from == node || other->kind != VRMS_CIB_NODE_MEMBER ||
-		    !vrms_devices_can_fence(cib, device, node, from)) {
+	VRMS_EACH_NODE (other, cib) {
+		if (other_at == node || other->kind != VRMS_CIB_NODE_MEMBER ||
+		    !vrms_devices_can_fence(cib, device, node, other_at)) {
 			continue;
 		}
 		if ((needs_online && !other->is_online) ||
-		    vrms_cib_location_score(cib, device, from) < 0) {
+		    vrms_cib_location_score(cib, device, other_at) < 0) {
 			kind = kind == VRMS_OBSTACLE_FAILED ? kind : VRMS_OBSTACLE_BANNED;
-		} else if (vrms_cib_is_barred(cib, device, from) &&
+		} else if (vrms_cib_is_barred(cib, device, other_at) &&
 			   !vrms_devices_is_verdict(cib, device)) {
 			/* A second opinion that cannot read the heartbeats lets the fence go on. */
 			kind = VRMS_OBSTACLE_FAILED;
@@ -118,9 +108,12 @@ enum vrms_obstacle_kind vrms_fence_device_obstacle(const struct vrms_cib *cib, i
 	if (listed != NULL && !vrms_field_has(listed, vrms_cib_resource(cib, device)->id)) {
 		return VRMS_OBSTACLE_OTHER_HOSTS;
 	}
+	/* meatware writes a message to the log and waits for meatclient(8). */
+	bool is_manual = vrms_value_is(vrms_cib_resource(cib, device)->type, "meatware");
+
 	return is_ineffective(cib, device) ? VRMS_OBSTACLE_DUMMY
 	       : needs_host(cib, device)   ? VRMS_OBSTACLE_NEEDS_HOST
-	       : is_manual(cib, device)    ? VRMS_OBSTACLE_MANUAL
+	       : is_manual                 ? VRMS_OBSTACLE_MANUAL
 					   : VRMS_OBSTACLE_NONE;
 }
 
@@ -168,6 +161,18 @@ static void weigh(struct vrms_obstacle *answer, struct vrms_obstacle way)
 	     way.kind == VRMS_OBSTACLE_DUMMY)) {
 		*answer = way;
 	}
+}
+
+bool vrms_fence_is_in_levels(const struct vrms_topology_level *levels, int count, int device)
+{
+	for (int i = 0; i < count; i++) {
+		for (int k = 0; k < levels[i].device_count; k++) {
+			if (levels[i].devices[k] == device) {
+				return true;
+			}
+		}
+	}
+	return false;
 }
 
 static bool has_same_target(const xmlNode *one, const xmlNode *other)

@@ -48,6 +48,9 @@ struct vrms_obstacle vrms_fence_level_obstacle(const struct vrms_cib *cib, int n
 enum vrms_obstacle_kind vrms_fence_device_obstacle(const struct vrms_cib *cib, int node,
 						   const json_t *listed, int device);
 
+/* Returns true if one of the levels names the device. */
+bool vrms_fence_is_in_levels(const struct vrms_topology_level *levels, int count, int device);
+
 /* Returns the action, such as "status", that the device's parameters put in the place of a fence
  * and that switches nothing off, or NULL. */
 const char *vrms_fence_idle_action(const struct vrms_cib *cib, int device);

@@ -5,7 +5,6 @@
 #include <fnmatch.h>
 
 #include "common/alloc.h"
-#include "common/field.h"
 
 static const struct list {
 	const char *name;
@@ -36,10 +35,7 @@ static json_t *split(const struct list *list, const char *value)
 			strsep(&rest, list->between);
 		}
 		if (length > 0 && (list->behind == NULL || entry[length] != '\0')) {
-			char *host VRMS_CLEANUP(vrms_freep) =
-			    vrms_xasprintf("%.*s", (int)length, entry);
-
-			vrms_field_set_text(hosts, host, entry);
+			json_object_setn_new(hosts, entry, length, json_string(entry));
 		}
 	}
 	return hosts;

@@ -40,7 +40,7 @@ json_t *vrms_mutes_read(const struct vrms_cib *cib)
 	for (const xmlNode *at = root; at != NULL; at = vrms_xml_walk(root, at)) {
 		const char *name = vrms_xml_get(at, "name"), *value = vrms_xml_get(at, "value");
 
-		if (name != NULL && value != NULL && strncmp(name, PREFIX, strlen(PREFIX)) == 0) {
+		if (value != NULL && vrms_starts_with(name, PREFIX)) {
 			json_array_append_new(mutes, read_mute(name, value));
 		}
 	}
@@ -74,30 +74,26 @@ void vrms_mutes_apply(const json_t *mutes, json_t *findings, int64_t now_s)
 	}
 }
 
-void vrms_mute_name(const char *id, const char *object, char ret_name[VRMS_MUTE_NAME_BYTES])
+struct vrms_format vrms_mute_name(const char *id, const char *object)
 {
 	if (object == NULL) {
-		snprintf(ret_name, VRMS_MUTE_NAME_BYTES, PREFIX "%s", id);
-	} else {
-		snprintf(ret_name, VRMS_MUTE_NAME_BYTES, PREFIX "%s--%08lx", id, hash_of(object));
+		return vrms_format(PREFIX "%s", id);
 	}
+	return vrms_format(PREFIX "%s--%08lx", id, hash_of(object));
 }
 
 char *vrms_mute_value(const json_t *findings, int64_t until_s, const char *why)
 {
-	char *value = NULL;
-	size_t size;
-	FILE *out = VRMS_ALLOCATED(open_memstream(&value, &size));
+	char *value = vrms_xasprintf("%" PRId64, until_s);
 
-	fprintf(out, "%" PRId64, until_s);
 	VRMS_EACH (finding, findings) {
-		fprintf(out, "%c%08lx:%d", finding_at == 0 ? ' ' : ',',
-			hash_of(vrms_field_text(finding, "object")), (int)vrms_level_of(finding));
+		vrms_xappendf(&value, "%c%08lx:%d", finding_at == 0 ? ' ' : ',',
+			      hash_of(vrms_field_text(finding, "object")),
+			      (int)vrms_level_of(finding));
 	}
 	xmlChar *escaped = xmlURIEscapeStr(BAD_CAST why, BAD_CAST " ,:/");
 
-	fprintf(out, " %s", escaped != NULL ? (char *)escaped : "");
+	vrms_xappendf(&value, " %s", escaped != NULL ? (char *)escaped : "");
 	xmlFree(escaped);
-	fclose(out);
 	return value;
 }

@@ -15,8 +15,7 @@
 #define VRMS_CLI_DOCTOR_MUTE_H
 
 #include "cli/doctor/doctor.h"
-
-enum { VRMS_MUTE_NAME_BYTES = 96 };
+#include "common/format.h"
 
 /* Returns all mutes as [{name, id, until_s, marks, why}], including those that have expired.
  * "marks" is the list of hashes.  `cib` may be NULL. */
@@ -26,7 +25,7 @@ json_t *vrms_mutes_read(const struct vrms_cib *cib);
 void vrms_mutes_apply(const json_t *mutes, json_t *findings, int64_t now_s);
 
 /* Makes the name of the property.  `object` is NULL for a mute of all findings of the check. */
-void vrms_mute_name(const char *id, const char *object, char ret_name[VRMS_MUTE_NAME_BYTES]);
+struct vrms_format vrms_mute_name(const char *id, const char *object);
 
 /* Returns the value of a property that mutes these findings.  The caller frees it. */
 char *vrms_mute_value(const json_t *findings, int64_t until_s, const char *why);

@@ -33,17 +33,12 @@ static bool show(const char *text, FILE *out)
 	return is_same;
 }
 
-void vrms_doctor_print_text(const char *before, const char *text, const char *after)
-{
-	fputs(before, stdout);
-	(void)show(text, stdout);
-	fputs(after, stdout);
-}
-
 static void print_member(const char *before, const json_t *object, const char *key,
 			 const char *after)
 {
-	vrms_doctor_print_text(before, vrms_field_text(object, key), after);
+	fputs(before, stdout);
+	(void)show(vrms_field_text(object, key), stdout);
+	fputs(after, stdout);
 }
 
 bool vrms_doctor_can_fix(const json_t *finding)
@@ -103,11 +98,11 @@ static void print_muted_and_fine(const json_t *report)
 static void print_summary(const json_t *report, bool all)
 {
 	const json_t *muted = json_object_get(report, "muted");
-	size_t unjudged = json_array_size(json_object_get(report, "unjudged"));
+	size_t unjudged = vrms_field_count(report, "unjudged");
 	int64_t first_s = INT64_MAX;
 
-	printf("%zu %schecks are fine", json_array_size(json_object_get(report, "fine")),
-	       json_array_size(json_object_get(report, "findings")) > 0 ? "other " : "");
+	printf("%zu %schecks are fine", vrms_field_count(report, "fine"),
+	       vrms_field_count(report, "findings") > 0 ? "other " : "");
 	if (unjudged > 0) {
 		printf(", %zu without facts", unjudged);
 	}
@@ -190,19 +185,18 @@ void vrms_doctor_print_plugin(const json_t *report)
 	}
 	printf("VRMS %s - ", words[vrms_level_of(worst)]);
 	if (vrms_level_of(worst) == VRMS_NOTE) {
-		printf("%zu checks are fine", json_array_size(json_object_get(report, "fine")));
+		printf("%zu checks are fine", vrms_field_count(report, "fine"));
 	} else {
 		printf("%s: %s", vrms_field_text(worst, "id"), shown.text);
 	}
 	printf(" | errors=%zu warnings=%zu notes=%zu muted=%zu\n", counts[VRMS_ERROR],
-	       counts[VRMS_WARNING], counts[VRMS_NOTE],
-	       json_array_size(json_object_get(report, "muted")));
+	       counts[VRMS_WARNING], counts[VRMS_NOTE], vrms_field_count(report, "muted"));
 }
 
-static void print_wrapped(const char *text, int columns)
+static void print_wrapped(const char *text)
 {
-	while (strlen(text) > (size_t)columns) {
-		const char *blank = memrchr(text, ' ', (size_t)columns);
+	while (strlen(text) > COLUMNS) {
+		const char *blank = memrchr(text, ' ', COLUMNS);
 
 		printf("%.*s\n", (int)(blank - text), text);
 		text = blank + 1;
@@ -213,7 +207,7 @@ static void print_wrapped(const char *text, int columns)
 void vrms_doctor_print_check(const struct vrms_check *check)
 {
 	printf("%s (%s)\n\n", check->id, vrms_level_name(check->level));
-	print_wrapped(check->about, COLUMNS);
+	print_wrapped(check->about);
 }
 
 void vrms_doctor_print_manual(void)
@@ -229,7 +223,7 @@ void vrms_doctor_print_manual(void)
 	for (size_t i = 0; (check = vrms_check_at(i)) != NULL; i++) {
 		printf(".TP\n\\fB%s\\fR (%s; %s)\n", check->id, vrms_level_name(check->level),
 		       check->needs);
-		print_wrapped(check->about, COLUMNS);
+		print_wrapped(check->about);
 	}
 	puts(".SH SEE ALSO\n.BR vrms-doctor (8)");
 }

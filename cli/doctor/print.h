@@ -10,9 +10,6 @@
 
 #include "cli/doctor/check.h"
 
-/* Prints a text of any length with its control characters replaced, between two trusted texts. */
-void vrms_doctor_print_text(const char *before, const char *text, const char *after);
-
 /* Prints one finding.  Unless `is_whole` is set, "vrms doctor --fix" stands for a long fix. */
 void vrms_doctor_print_finding(const json_t *finding, bool is_whole);
 

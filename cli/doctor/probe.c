@@ -6,7 +6,6 @@
 #include <unistd.h>
 
 #include "common/alloc.h"
-#include "common/child.h"
 #include "common/clock.h"
 #include "common/utf8.h"
 
@@ -23,8 +22,7 @@ void vrms_probe_unseen(json_t *facts, const char *what, const char *why)
 
 	vrms_error_set(&copy, -EIO, "%s", why);
 	vrms_utf8_mend(copy.text);
-	json_array_append_new(vrms_field_need(facts, "unseen", json_array),
-			      json_pack("{s:s, s:s}", "what", what, "why", copy.text));
+	vrms_field_push(facts, "unseen", json_pack("{s:s, s:s}", "what", what, "why", copy.text));
 }
 
 static _Noreturn void run(const struct vrms_probe *probe, struct vrms_probe_call call, FILE *file)

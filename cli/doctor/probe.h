@@ -9,6 +9,7 @@
 #ifndef VRMS_CLI_DOCTOR_PROBE_H
 #define VRMS_CLI_DOCTOR_PROBE_H
 
+#include "common/child.h"
 #include "common/field.h"
 #include "pacemaker/cib.h"
 

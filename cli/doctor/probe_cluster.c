@@ -12,6 +12,7 @@
 #include "cli/doctor/check.h"
 #include "cli/doctor/probe.h"
 #include "cluster/devices.h"
+#include "common/host.h"
 #include "common/text.h"
 #include "common/xml_read.h"
 #include "pacemaker/cib_allowed.h"
@@ -70,7 +71,7 @@ int vrms_probe_fences(const struct vrms_probe_call *call)
 		    time_s > vrms_field_int(row, key)) {
 			vrms_field_set_int(row, key, time_s);
 			if (time_s == vrms_field_int(row, "failed_s")) {
-				json_object_set_new(row, "by_hand", json_boolean(by_hand));
+				vrms_field_set_bool(row, "by_hand", by_hand);
 			}
 		}
 	}
@@ -86,8 +87,7 @@ static json_t *find_remote(const struct vrms_probe_call *call, int node)
 	for (int i = 0; i < vrms_cib_resource_count(call->cib); i++) {
 		if (vrms_devices_can_fence(call->cib, i, node, VRMS_CIB_NONE) &&
 		    (call->node < 0 || vrms_cib_location_score(call->cib, i, call->node) < 0)) {
-			json_object_set_new(devices, vrms_cib_resource(call->cib, i)->id,
-					    json_true());
+			vrms_field_set_bool(devices, vrms_cib_resource(call->cib, i)->id, true);
 		}
 	}
 	return devices;
@@ -95,8 +95,7 @@ static json_t *find_remote(const struct vrms_probe_call *call, int node)
 
 int vrms_probe_fencers(const struct vrms_probe_call *call)
 {
-	for (int i = 0; i < vrms_cib_node_count(call->cib); i++) {
-		const struct vrms_cib_node *node = vrms_cib_node(call->cib, i);
+	VRMS_EACH_NODE (node, call->cib) {
 		xmlDoc *answer VRMS_CLEANUP(xmlFreeDocp) = NULL;
 
 		if (node->kind == VRMS_CIB_NODE_GUEST) {
@@ -108,7 +107,7 @@ int vrms_probe_fencers(const struct vrms_probe_call *call)
 			return rc;
 		}
 		const xmlNode *list = vrms_xml_child(xmlDocGetRootElement(answer), "list");
-		json_t *devices = find_remote(call, i);
+		json_t *devices = find_remote(call, node_at);
 
 		VRMS_XML_FOR_EACH (at, list, "item") {
 			const char *id = vrms_xml_text(at);
@@ -151,7 +150,8 @@ static int ask_plan(const struct vrms_probe_call *call, const char *option, cons
 static void add_unexamined(json_t *losses, const json_t *plan)
 {
 	VRMS_EACH (host, json_object_get(plan, "hosts")) {
-		json_auto_t *alone = json_pack("[s]", vrms_field_text(host, "name"));
+		const char *name = vrms_field_text(host, "name");
+		json_auto_t *alone = json_pack("[s]", name);
 		bool is_open =
 		    vrms_field_true(host, "alive") && vrms_field_int(plan, "not_examined") > 0;
 
@@ -159,8 +159,7 @@ static void add_unexamined(json_t *losses, const json_t *plan)
 			is_open = is_open && !json_equal(alone, json_object_get(loss, "nodes"));
 		}
 		if (is_open) {
-			json_array_append_new(losses, json_pack("{s:s}", "host",
-								vrms_field_text(host, "name")));
+			json_array_append_new(losses, json_pack("{s:s}", "host", name));
 		}
 	}
 }
@@ -187,8 +186,8 @@ int vrms_probe_losses(const struct vrms_probe_call *call)
 			continue;
 		}
 		if (json_array_size(losses) < NAMED_LOSSES_MAX) {
-			(void)ask_plan(call, "--fail", host,
-				       &after); /* on failure only the count is shown */
+			/* After a failure only the count is shown. */
+			(void)ask_plan(call, "--fail", host, &after);
 		}
 		json_array_append_new(losses, json_pack("{s:s, s:I, s:O*}", "host", host, "down",
 							vrms_field_int(loss, "down"), "vms",
@@ -227,7 +226,6 @@ int vrms_probe_backups(const struct vrms_probe_call *call)
 	static const char *const argv[] = {"vrms-backup", "status", "--json", NULL};
 	static const char conf[] = VRMS_CONFDIR "/backup.conf";
 	json_t *backups = vrms_field_need(call->facts, "backups", json_object), *rows;
-	const char *repository = getenv("VRMS_BACKUP_REPOSITORY");
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	struct vrms_policies *policies = NULL;
 	struct stat status;
@@ -240,9 +238,9 @@ int vrms_probe_backups(const struct vrms_probe_call *call)
 	if (rc < 0) {
 		return rc;
 	}
-	repository = (repository == NULL || repository[0] == '\0') && policies != NULL
-			 ? policies->repository
-			 : repository;
+	const char *repository =
+	    vrms_getenv("VRMS_BACKUP_REPOSITORY", policies != NULL ? policies->repository : "");
+
 	if (repository == NULL || repository[0] == '\0') {
 		return 0;
 	}

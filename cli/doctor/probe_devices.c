@@ -4,14 +4,11 @@
  */
 #include <errno.h>
 #include <inttypes.h>
-#include <netdb.h>
 #include <sys/socket.h>
 
 #include "cli/doctor/probe.h"
 #include "cluster/devices.h"
-#include "cluster/value.h"
 #include "common/alloc.h"
-#include "common/file.h"
 #include "common/port.h"
 #include "quorum/fencing/sbd_conf.h"
 
@@ -20,8 +17,7 @@ static int read_header(const struct vrms_probe_call *call, const char *disk, jso
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	int64_t watchdog_s = -1, wait_s = -1;
-	int rc = vrms_probe_output(call, (const char *const[]){"sbd", "-d", disk, "dump", NULL}, 0,
-				   &text);
+	int rc = vrms_probe_output(call, VRMS_ARGV("sbd", "-d", disk, "dump"), 0, &text);
 
 	if (rc < 0) {
 		return rc;
@@ -93,7 +89,7 @@ int vrms_probe_routes(const struct vrms_probe_call *call)
 	bool has_link = find_own_link(call->ring, &link);
 
 	if (call->ring != NULL) {
-		json_object_set_new(call->facts, "has_ring_address", json_boolean(has_link));
+		vrms_field_set_bool(call->facts, "has_ring_address", has_link);
 	}
 	if (!has_link || call->cib == NULL) {
 		return 0;

@@ -44,13 +44,10 @@ static const char *uri_of(const struct vrms_probe_call *call, int vm)
 /* Iterates over the VMs that libvirt runs.  VRMS_CIB_NONE both begins and ends the iteration. */
 static int next_vm(const struct vrms_probe_call *call, int vm)
 {
-	while (call->cib != NULL && ++vm < vrms_cib_resource_count(call->cib)) {
-		if (vrms_cib_is_vm(call->cib, vm) &&
-		    strcmp(vrms_cib_resource(call->cib, vm)->type, "Xen") != 0) {
-			return vm;
-		}
-	}
-	return VRMS_CIB_NONE;
+	do {
+		vm = vrms_cib_next_vm(call->cib, vm + 1);
+	} while (vm >= 0 && strcmp(vrms_cib_resource(call->cib, vm)->type, "Xen") == 0);
+	return vm;
 }
 
 static int failure(const struct vrms_probe_call *call)
@@ -106,7 +103,7 @@ static bool is_same_everywhere(const char *path)
 	struct statfs system;
 
 	if (vrms_lv_is(path) || strstr(path, "://") != NULL ||
-	    strncmp(path, "/dev/disk/by-id/", 16) == 0) {
+	    vrms_starts_with(path, "/dev/disk/by-id/")) {
 		return true;
 	}
 	return statfs(path, &system) == 0 &&
@@ -138,7 +135,7 @@ static void describe_active(virDomainPtr domain, json_t *row)
 	VRMS_EACH_ITEM (item, &inventory) {
 		if (vrms_item_is_storage(item) && item->use == VRMS_USE_WRITE &&
 		    is_same_everywhere(item->name)) {
-			json_array_append_new(owns, json_string(item->name));
+			vrms_field_append(owns, item->name);
 		}
 	}
 	json_object_update_new(row, json_pack("{s:o, s:I, s:b, s:s*}", "owns", owns, "memory_mib",
@@ -198,9 +195,9 @@ int vrms_probe_domains(const struct vrms_probe_call *call)
 	for (int i = 0; i < count; i++) {
 		json_array_append_new(rows, describe_domain(domains[i]));
 	}
-	json_object_set_new(call->facts, "uuid",
-			    json_string(
-				vrms_xml_text(vrms_xml_child(describe_host(connection), "uuid"))));
+	const char *uuid = vrms_xml_text(vrms_xml_child(describe_host(connection), "uuid"));
+
+	json_object_set_new(call->facts, "uuid", json_string(uuid));
 	return 0;
 }
 
@@ -221,7 +218,7 @@ static void add_space(const struct vrms_probe_call *call, const char *path, json
 	uint64_t used = system.f_blocks - system.f_bfree, all = used + system.f_bavail;
 
 	if (is_on_file_server(&system)) {
-		json_object_set_new(definition, "on_file_server", json_true());
+		vrms_field_set_bool(definition, "on_file_server", true);
 	}
 	snprintf(device, sizeof(device), "%jx", (uintmax_t)status.st_dev);
 	snprintf(copy, sizeof(copy), "%s", path);
@@ -288,10 +285,9 @@ static json_t *describe_definition(const struct vrms_probe_call *call, int vm,
 
 	vrms_field_set_int(row, "memory_mib", (json_int_t)definition.memory_mib);
 	vrms_field_set_int(row, "cpus", (json_int_t)definition.cpu_count);
-	add_fit(connection, text,
-		vrms_cib_is_true(vrms_cib_param(call->cib, vm, call->node, "start_resources"),
-				 false),
-		row);
+	const char *starts = vrms_cib_param(call->cib, vm, call->node, "start_resources");
+
+	add_fit(connection, text, vrms_cib_is_true(starts, false), row);
 	if (vrms_cib_param(call->cib, vm, call->node, "backingfile") != NULL) {
 		json_object_del(row, "disk"); /* the agent creates the disk at the start */
 		json_object_del(row, "unshared");
@@ -338,12 +334,11 @@ static void add_conflicts(const struct vrms_probe_call *call,
 	for (int vm = VRMS_CIB_NONE; (vm = next_vm(call, vm)) >= 0;) {
 		json_t *conflict = NULL;
 
-		for (int other = 0; conflict == NULL && other < vrms_cib_resource_count(call->cib);
-		     other++) {
-			conflict = other == vm
-				       ? NULL
-				       : find_conflict(&inventories[vm], &inventories[other],
-						       vrms_cib_resource(call->cib, other)->id);
+		VRMS_EACH_RESOURCE (other, call->cib) {
+			if (conflict == NULL && other_at != vm) {
+				conflict = find_conflict(&inventories[vm], &inventories[other_at],
+							 other->id);
+			}
 		}
 		json_object_set_new(json_object_get(rows, vrms_cib_resource(call->cib, vm)->id),
 				    "conflict", conflict);

@@ -12,14 +12,10 @@
 #include "common/nodelist.h"
 #include "common/remote_hosts.h"
 #include "common/parse.h"
+#include "common/word_list.h"
 #include "quorum/corosync/corosync_file.h"
 
 enum { KEY_BYTES = 256 };
-
-static bool begins(const char *text, const char *prefix)
-{
-	return strncmp(text, prefix, strlen(prefix)) == 0;
-}
 
 /* Validates the numbers that the checks calculate with.  Corosync itself does not start if one of
  * them is not a number. */
@@ -52,8 +48,8 @@ static int take_key(void *ring, const char *section, const char *key, const char
 	snprintf(path, sizeof(path), "%s.%s", section, key);
 	if (is_node) {
 		vrms_field_set_text(vrms_field_need(ring, "node", json_object), key, value);
-	} else if ((begins(path, "totem.") || begins(path, "quorum.")) && strcmp(key, "key") != 0 &&
-		   strcmp(key, "bindnetaddr") != 0) {
+	} else if ((vrms_starts_with(path, "totem.") || vrms_starts_with(path, "quorum.")) &&
+		   strcmp(key, "key") != 0 && strcmp(key, "bindnetaddr") != 0) {
 		vrms_field_set_text(ring, path, value);
 	}
 	return check_number(key, value, error);
@@ -87,9 +83,7 @@ const char *vrms_probe_node_name(const json_t *node)
 static int read_map(const struct vrms_probe_call *call, const char *name, json_t *map)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc =
-	    vrms_probe_output(call, (const char *const[]){"corosync-cmapctl", "-m", name, NULL}, 0,
-			      &text);
+	int rc = vrms_probe_output(call, VRMS_ARGV("corosync-cmapctl", "-m", name), 0, &text);
 
 	for (char *rest = text, *line; (line = strsep(&rest, "\n")) != NULL;) {
 		const char *value = strstr(line, ") = ");
@@ -110,21 +104,22 @@ static json_t *find_unloaded(const json_t *ring, const json_t *map)
 	char path[KEY_BYTES];
 
 	VRMS_EACH_MEMBER (key, value, ring) {
-		if (begins(key, "quorum.") && !json_equal(value, json_object_get(map, key))) {
-			json_array_append_new(unloaded, json_string(key));
+		if (vrms_starts_with(key, "quorum.") &&
+		    !json_equal(value, json_object_get(map, key))) {
+			vrms_field_append(unloaded, key);
 		}
 	}
 	VRMS_EACH (node, nodes) {
 		VRMS_EACH_MEMBER (key, value, node) {
 			snprintf(path, sizeof(path), "nodelist.node.%zu.%s", node_at, key);
 			if (!json_equal(value, json_object_get(map, path))) {
-				json_array_append_new(unloaded, json_string(path));
+				vrms_field_append(unloaded, path);
 			}
 		}
 	}
 	snprintf(path, sizeof(path), "nodelist.node.%zu.nodeid", json_array_size(nodes));
 	if (nodes != NULL && vrms_field_has(map, path)) {
-		json_array_append_new(unloaded, json_string("the removal of a node"));
+		vrms_field_append(unloaded, "the removal of a node");
 	}
 	return unloaded;
 }
@@ -176,14 +171,13 @@ int vrms_probe_corosync(const struct vrms_probe_call *call)
  * does not list a device that has never registered, and exits with 2 without quorum. */
 int vrms_probe_qdevice(const struct vrms_probe_call *call)
 {
-	static const char *const argv[] = {"corosync-quorumtool", "-s", "-i", NULL};
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	unsigned votes = 0;
 
 	if (!vrms_field_has(call->ring, "quorum.device.model")) {
 		return 0;
 	}
-	int rc = vrms_probe_output(call, argv, 2, &text);
+	int rc = vrms_probe_output(call, VRMS_ARGV("corosync-quorumtool", "-s", "-i"), 2, &text);
 
 	if (rc < 0) {
 		return rc;
@@ -200,7 +194,7 @@ static void add_name(json_t *names, const char *name, bool is_link)
 	json_t *known = vrms_field_find(names, "name", name);
 
 	if (known != NULL && is_link) {
-		json_object_set_new(known, "link", json_true());
+		vrms_field_set_bool(known, "link", true);
 	} else if (known == NULL && !vrms_nodelist_is_address(name)) {
 		json_array_append_new(names,
 				      json_pack("{s:s, s:b}", "name", name, "link", is_link));
@@ -213,17 +207,16 @@ static void read_hosts_line(char *line, const json_t *names)
 
 	line[strcspn(line, "#")] = '\0';
 	const char *address = strtok_r(line, " \t\r", &rest);
+	bool is_loopback = vrms_starts_with(address, "127.") || vrms_text_is(address, "::1");
 
 	for (const char *word;
 	     address != NULL && (word = strtok_r(NULL, " \t\r", &rest)) != NULL;) {
 		VRMS_EACH (row, names) {
 			if (!vrms_field_has(row, "address") &&
 			    strcasecmp(word, vrms_field_text(row, "name")) == 0) {
-				json_object_update_new(row,
-						       json_pack("{s:s, s:b, s:b}", "address",
-								 address, "in_hosts", 1, "loopback",
-								 begins(address, "127.") ||
-								     strcmp(address, "::1") == 0));
+				json_object_update_new(row, json_pack("{s:s, s:b, s:b}", "address",
+								      address, "in_hosts", 1,
+								      "loopback", is_loopback));
 			}
 		}
 	}
@@ -239,8 +232,9 @@ int vrms_probe_names(const struct vrms_probe_call *call)
 	add_name(names, vrms_host_name(), false);
 	VRMS_EACH (node, json_object_get(call->ring, "nodes")) {
 		VRMS_EACH_MEMBER (key, value, node) {
-			if (begins(key, "ring") || strcmp(key, "name") == 0) {
-				add_name(names, json_string_value(value), begins(key, "ring"));
+			if (vrms_starts_with(key, "ring") || strcmp(key, "name") == 0) {
+				add_name(names, json_string_value(value),
+					 vrms_starts_with(key, "ring"));
 			}
 		}
 	}

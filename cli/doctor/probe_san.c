@@ -7,7 +7,6 @@
 #include <stdio.h>
 
 #include "cli/doctor/probe.h"
-#include "common/child.h"
 #include "lvm/group.h"
 #include "quorum/fencing/host_policy.h"
 #include "san/multipath_conf.h"
@@ -60,8 +59,7 @@ int vrms_probe_reservations(const struct vrms_probe_call *call)
 		const char *end = strstr(line, ": " VRMS_PR_NO_KEY_TEXT);
 
 		if (end != NULL) {
-			json_array_append_new(vrms_field_need(found, "missing", json_array),
-					      json_stringn(line, (size_t)(end - line)));
+			vrms_field_push(found, "missing", json_stringn(line, (size_t)(end - line)));
 		}
 	}
 	return rc;
@@ -71,14 +69,12 @@ int vrms_probe_reservations(const struct vrms_probe_call *call)
 static int find_queueing(const struct vrms_probe_call *call, json_t *names)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc =
-	    vrms_probe_output(call,
-			      VRMS_ARGV("multipathd", "show", "maps", "raw", "format", "%Q:%n"), 0,
-			      &text);
+	const char *const *argv = VRMS_ARGV("multipathd", "show", "maps", "raw", "format", "%Q:%n");
+	int rc = vrms_probe_output(call, argv, 0, &text);
 
 	for (char *rest = text, *line; (line = strsep(&rest, "\n")) != NULL;) {
 		if (strncmp(line, "on:", strlen("on:")) == 0) {
-			json_array_append_new(names, json_string(line + strlen("on:")));
+			vrms_field_append(names, line + strlen("on:"));
 		}
 	}
 	return rc;
@@ -110,7 +106,7 @@ int vrms_probe_lvm_settings(const struct vrms_probe_call *call)
 	rc = vrms_probe_output(call, VRMS_ARGV("env", folder, HOST_SETTINGS), NOT_SET, &ours);
 	for (char *rest = hosts, *line; rc == 0 && (line = strsep(&rest, "\n")) != NULL;) {
 		if (strstr(ours, line) == NULL) {
-			json_array_append_new(lacking, json_string(line));
+			vrms_field_append(lacking, line);
 		}
 	}
 	return rc;

@@ -19,25 +19,19 @@
 #include "common/file.h"
 #include "common/host.h"
 #include "common/remote_hosts.h"
+#include "common/word_list.h"
 #include "lvm/group.h"
 #include "quorum/api/ipc.h"
 
 /* "systemctl show" prints NAME=VALUE, and an empty line between two units. */
 int vrms_probe_units(const struct vrms_probe_call *call)
 {
-	static const char *const argv[] = {
-	    "systemctl",
-	    "show",
-	    "--property=Id,LoadState,ActiveState,UnitFileState,After",
-	    "pacemaker.service",
-	    "pacemaker_remote.service",
-	    "corosync.service",
-	    "vrmsd.service",
-	    "libvirtd.service",
-	    "virtqemud.service",
-	    "libvirt-guests.service",
-	    "resource-agents-deps.target",
-	    NULL};
+	const char *const *argv =
+	    VRMS_ARGV("systemctl", "show",
+		      "--property=Id,LoadState,ActiveState,UnitFileState,After",
+		      "pacemaker.service", "pacemaker_remote.service", "corosync.service",
+		      "vrmsd.service", "libvirtd.service", "virtqemud.service",
+		      "libvirt-guests.service", "resource-agents-deps.target");
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	json_auto_t *unit = json_object();
 	int rc = vrms_host_has_systemd() ? vrms_probe_output(call, argv, 0, &text) : 0;
@@ -90,11 +84,11 @@ static void read_needrestart(char *text, json_t *found)
 
 		line[strcspn(line, "#")] = '\0';
 		if (sscanf(line, " $nrconf{restart} = %*1['\"]%c", &mode) == 1) {
-			json_object_set_new(found, "automatic", json_boolean(mode == 'a'));
+			vrms_field_set_bool(found, "automatic", mode == 'a');
 		}
 		for (size_t i = 0; i < VRMS_COUNT_OF(daemons); i++) {
 			if (strstr(line, daemons[i]) != NULL) {
-				json_object_set_new(found, daemons[i], json_true());
+				vrms_field_set_bool(found, daemons[i], true);
 			}
 		}
 	}
@@ -126,22 +120,18 @@ static json_t *describe_lun(const char *path)
 	struct stat status;
 	bool is_there = stat(path, &status) == 0 && S_ISBLK(status.st_mode);
 	json_t *row = json_pack("{sb}", "missing", !is_there);
-	char pattern[128];
 
 	if (is_there) {
-		snprintf(pattern, sizeof(pattern), "/sys/dev/block/%u:%u/{,slaves/*/}device/state",
-			 major(status.st_rdev), minor(status.st_rdev));
-		(void)glob(pattern, GLOB_BRACE, NULL, &states);
+		states = vrms_glob(GLOB_BRACE, "/sys/dev/block/%u:%u/{,slaves/*/}device/state",
+				   major(status.st_rdev), minor(status.st_rdev));
 	}
 	for (size_t i = 0; i < states.gl_pathc; i++) {
-		char *state VRMS_CLEANUP(vrms_freep) = NULL;
+		char *state VRMS_CLEANUP(vrms_freep) =
+		    vrms_file_load(128, "%s", states.gl_pathv[i]);
 
 		vrms_field_add(row, "paths", 1);
 		vrms_field_add(row, "running",
-			       vrms_file_read(states.gl_pathv[i], sizeof(pattern), &state, NULL,
-					      NULL) == 0 &&
-				   (strcmp(state, "running\n") == 0 ||
-				    strcmp(state, "live\n") == 0));
+			       vrms_text_is(state, "running\n") || vrms_text_is(state, "live\n"));
 	}
 	return row;
 }
@@ -222,10 +212,10 @@ int vrms_probe_versions(const struct vrms_probe_call *call)
 
 		if (stat(programs[i][1], &status) == 0 &&
 		    vrms_probe_output(call, programs[i] + 1, 0, &text) == 0) {
-			json_array_append_new(vrms_field_need(call->facts, "versions", json_array),
-					      json_pack("{s:s, s:o, s:I}", "name", programs[i][0],
-							"version", version_in(text), "since_s",
-							(json_int_t)status.st_ctime));
+			vrms_field_push(call->facts, "versions",
+					json_pack("{s:s, s:o, s:I}", "name", programs[i][0],
+						  "version", version_in(text), "since_s",
+						  (json_int_t)status.st_ctime));
 		}
 	}
 	return 0;
@@ -237,19 +227,10 @@ static int digest_of(const char *key, size_t size)
 	return (int)(crc32(0, (const Bytef *)key, (uInt)size) & 0xffff);
 }
 
-static void probe_relay_key(json_t *facts)
-{
-	char *key VRMS_CLEANUP(vrms_freep) = NULL;
-	size_t size;
-
-	if (vrms_file_read(VRMS_REMOTE_RELAY_KEY_PATH, 1 << 20, &key, &size, NULL) == 0) {
-		vrms_field_set_int(facts, "relay_key", digest_of(key, size));
-	}
-}
-
 int vrms_probe_remote_key(const struct vrms_probe_call *call)
 {
 	const struct group *group = getgrnam(VRMS_REMOTE_KEY_GROUP);
+	char *relay_key VRMS_CLEANUP(vrms_freep) = NULL;
 	char *key VRMS_CLEANUP(vrms_freep) = NULL;
 	struct stat status;
 	size_t size;
@@ -257,7 +238,9 @@ int vrms_probe_remote_key(const struct vrms_probe_call *call)
 	if (call->cib == NULL || vrms_cib_count_nodes(call->cib, VRMS_CIB_NODE_REMOTE) == 0) {
 		return 0;
 	}
-	probe_relay_key(call->facts);
+	if (vrms_file_read(VRMS_REMOTE_RELAY_KEY_PATH, 1 << 20, &relay_key, &size, NULL) == 0) {
+		vrms_field_set_int(call->facts, "relay_key", digest_of(relay_key, size));
+	}
 	int rc = vrms_file_read(VRMS_REMOTE_KEY, 1 << 20, &key, &size, call->error);
 
 	if (rc == -ENOENT) {
@@ -278,15 +261,12 @@ int vrms_probe_remote_key(const struct vrms_probe_call *call)
 
 int vrms_probe_vrmsd(const struct vrms_probe_call *call)
 {
-	static const char *const keys[] = {"attached", "tuning", "beats", "problems", "troubles"};
 	json_t *found = vrms_field_need(call->facts, "vrmsd", json_object);
 	json_auto_t *status = NULL;
 
 	if (vrms_ipc_ask(json_pack("{s:s}", "command", "status"), &status, call->error) < 0) {
 		vrms_field_set_text(found, "error", call->error->text);
 	}
-	for (size_t i = 0; i < VRMS_COUNT_OF(keys); i++) {
-		vrms_field_copy(found, status, keys[i]);
-	}
+	VRMS_FIELD_COPY(found, status, "attached", "tuning", "beats", "problems", "troubles");
 	return 0;
 }

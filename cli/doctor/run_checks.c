@@ -38,16 +38,15 @@ const struct vrms_check *vrms_check_find(const char *id)
 
 static bool has_needs(const struct vrms_check_ctx *ctx, const json_t *host)
 {
-	for (const char *at = ctx->check->needs; *at != '\0'; at += *at == ' ') {
-		size_t length = strcspn(at, " ");
-		bool is_cib = length == 3 && strncmp(at, "cib", 3) == 0;
+	const char *rest = ctx->check->needs;
 
-		if (is_cib ? ctx->cib == NULL
-			   : json_object_getn(ctx->cluster, at, length) == NULL &&
-				 json_object_getn(host, at, length) == NULL) {
+	for (char fact[32]; vrms_next_word(&rest, fact, sizeof(fact));) {
+		bool is_known = json_object_get(ctx->cluster, fact) != NULL ||
+				json_object_get(host, fact) != NULL;
+
+		if (strcmp(fact, "cib") == 0 ? ctx->cib == NULL : !is_known) {
 			return false;
 		}
-		at += length;
 	}
 	return true;
 }
@@ -114,9 +113,8 @@ json_t *vrms_doctor_evaluate(const struct vrms_doctor_facts *facts)
 		bool is_evaluated = run_check(&ctx);
 
 		if (json_array_size(findings) == before) {
-			json_array_append_new(json_object_get(report,
-							      is_evaluated ? "fine" : "unjudged"),
-					      json_string(ctx.check->id));
+			vrms_field_push(report, is_evaluated ? "fine" : "unjudged",
+					json_string(ctx.check->id));
 		}
 	}
 	json_auto_t *mutes = vrms_mutes_read(facts->cib);
@@ -124,10 +122,9 @@ json_t *vrms_doctor_evaluate(const struct vrms_doctor_facts *facts)
 	vrms_mutes_apply(mutes, findings, ctx.now_s);
 	for (int level = VRMS_ERROR; level >= VRMS_NOTE; level--) {
 		VRMS_EACH (finding, findings) {
-			if ((int)vrms_level_of(finding) == level) {
-				const char *key =
-				    vrms_field_has(finding, "muted") ? "muted" : "findings";
+			const char *key = vrms_field_has(finding, "muted") ? "muted" : "findings";
 
+			if ((int)vrms_level_of(finding) == level) {
 				json_array_append(json_object_get(report, key), finding);
 			}
 		}

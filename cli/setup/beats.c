@@ -19,9 +19,8 @@
 static bool is_fenced_lun(const struct vrms_cib *cib, const char *path)
 {
 	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
-		char *luns VRMS_CLEANUP(vrms_freep) =
-		    vrms_xstrdup(vrms_cib_param(cib, i, VRMS_CIB_NONE, "luns")
-				     ?: vrms_cib_param(cib, i, VRMS_CIB_NONE, "devices") ?: "");
+		char *luns VRMS_CLEANUP(vrms_freep) = vrms_xstrdup(
+		    vrms_check_param(cib, i, "luns") ?: vrms_check_param(cib, i, "devices"));
 
 		for (char *rest = luns; rest != NULL;) {
 			if (vrms_device_is_same(path, strsep(&rest, VRMS_DEVICES_BETWEEN_LUNS))) {
@@ -93,7 +92,7 @@ const char *vrms_setup_beats_in(const struct vrms_cib *cib)
 {
 	int verdict = vrms_check_find_type(cib, VRMS_DEVICES_VERDICT);
 
-	return verdict >= 0 ? vrms_cib_param(cib, verdict, VRMS_CIB_NONE, "device")
+	return verdict >= 0 ? vrms_check_param(cib, verdict, "device")
 			    : vrms_cib_property(cib, VRMS_SETUP_BEATS);
 }
 

@@ -315,14 +315,11 @@ static int foresee(struct vrms_setup *setup, struct vrms_cib_edit *edit)
 	const char *text = VRMS_SETUP_XML(edit->root);
 	int rc = vrms_cib_read(text, strlen(text), "CIB", &cib, setup->error);
 
+	for (int i = 0; rc == 0 && i < vrms_cib_resource_count(cib); i++) {
+		rc = check_resource(setup, cib, i);
+	}
 	if (rc < 0) {
 		return rc;
-	}
-	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
-		rc = check_resource(setup, cib, i);
-		if (rc < 0) {
-			return rc;
-		}
 	}
 	for (xmlNode *at = edit->root; at != NULL; at = vrms_xml_walk(edit->root, at)) {
 		const char *id =
@@ -332,20 +329,6 @@ static int foresee(struct vrms_setup *setup, struct vrms_cib_edit *edit)
 		if (vm >= 0 && vrms_cib_is_vm(cib, vm)) {
 			vrms_xml_set(at, "provider", vrms_cib_resource(cib, vm)->provider);
 			vrms_xml_set(at, "type", vrms_cib_resource(cib, vm)->type);
-		}
-	}
-	return 0;
-}
-
-static int check_hosts(struct vrms_setup *setup)
-{
-	for (int i = 0; i < vrms_cib_node_count(setup->facts.cib); i++) {
-		const struct vrms_cib_node *node = vrms_cib_node(setup->facts.cib, i);
-
-		if (node->kind != VRMS_CIB_NODE_GUEST && !node->is_online) {
-			return vrms_error_set(
-			    setup->error, -EHOSTDOWN,
-			    "%s is offline, so the new agent cannot be tried there", node->name);
 		}
 	}
 	return 0;
@@ -376,26 +359,28 @@ int vrms_setup_plan_change_over(struct vrms_setup *setup, bool is_back)
 	if (!has_work && !vrms_leave_is_paused(setup->before)) {
 		return 0;
 	}
-	int rc = is_back ? 0 : check_hosts(setup);
-
-	if (rc < 0) {
-		return rc;
+	VRMS_EACH_NODE (node, setup->facts.cib) {
+		if (!is_back && node->kind != VRMS_CIB_NODE_GUEST && !node->is_online) {
+			return vrms_error_set(
+			    setup->error, -EHOSTDOWN,
+			    "%s is offline, so the new agent cannot be tried there", node->name);
+		}
 	}
 	FILE *out = VRMS_ALLOCATED(open_memstream(&text, &size));
+	int rc = edit_copy(setup, &edit, is_back, out);
 
-	rc = edit_copy(setup, &edit, is_back, out);
 	fclose(out);
 	if (rc < 0) {
 		return rc;
 	}
 	for (char *rest, *line = strtok_r(text, "\n", &rest); line != NULL;
 	     line = strtok_r(NULL, "\n", &rest)) {
-		vrms_setup_step(setup, line, "", NULL);
+		VRMS_SETUP_DESCRIBE(setup, "%s", line);
 	}
 	setup->after = VRMS_SETUP_XML(edit.root);
 	/* The way back may translate parameters, which only the real probes can put into the
 	 * history. */
-	return is_back ? 0 : vrms_setup_simulate(setup, setup->before, setup->after);
+	return is_back ? 0 : vrms_setup_simulate(setup);
 }
 
 /* ---- applying */

@@ -8,7 +8,6 @@
 
 #include "cli/base/task.h"
 #include "cli/doctor/facts.h"
-#include "cli/doctor/print.h"
 #include "cli/setup/leave_cib.h"
 #include "cli/setup/setup.h"
 #include "cluster/devices.h"
@@ -90,8 +89,7 @@ static const char *find_misuse(const struct settings *settings)
 		return "--observe, --undo and --change-over do not go with --beats, --tuning, "
 		       "--plan or --backups, and --observe stands alone";
 	}
-	if (settings->plan != NULL && strcmp(settings->plan, "keep") != 0 &&
-	    strcmp(settings->plan, "advise") != 0) {
+	if (settings->plan != NULL && !vrms_text_has_word("keep advise", " ", settings->plan)) {
 		return "--plan is keep or advise";
 	}
 	if (settings->tuning != NULL && !vrms_setup_has_word("yes observe no", settings->tuning)) {
@@ -135,8 +133,8 @@ static int plan_beats(struct vrms_setup *setup, const struct settings *settings)
 
 static void print_measured(const char *name, const json_t *host)
 {
-	const json_t *tuning = json_object_get(json_object_get(host, "vrmsd"), "tuning");
-	const json_t *delays = json_object_get(json_object_get(tuning, "measured"), "scheduling");
+	const json_t *tuning = vrms_field_inner(host, "vrmsd", "tuning");
+	const json_t *delays = vrms_field_inner(tuning, "measured", "scheduling");
 
 	printf("#   %s: ", vrms_printable(name).text);
 	if (!vrms_field_has(delays, "tail")) {
@@ -152,10 +150,9 @@ static void print_measured(const char *name, const json_t *host)
 static int offer_tuning(struct vrms_setup *setup)
 {
 	struct vrms_replies hosts VRMS_CLEANUP(vrms_replies_done) = {0};
-	int rc = vrms_gather(&(struct vrms_question){"facts", NULL,
-						     vrms_facts_limit_ms(setup->facts.cib,
-									 VRMS_FACTS_MS)},
-			     &hosts, setup->error);
+	int64_t limit_ms = vrms_facts_limit_ms(setup->facts.cib, VRMS_FACTS_MS);
+	int rc =
+	    vrms_gather(&(struct vrms_question){"facts", NULL, limit_ms}, &hosts, setup->error);
 
 	if (rc < 0) {
 		return vrms_error_wrap(setup->error, rc, "all but the tuning is set up");
@@ -184,7 +181,8 @@ static int offer_tuning(struct vrms_setup *setup)
 
 static void print_line(const char *before, const char *text)
 {
-	vrms_doctor_print_text(before, text, "\n");
+	fputs(before, stdout);
+	vrms_printable_line(text, stdout);
 }
 
 static void print_steps(const struct vrms_setup *setup, const struct settings *settings)
@@ -193,8 +191,8 @@ static void print_steps(const struct vrms_setup *setup, const struct settings *s
 	bool is_pcs = vrms_value_is(settings->common.script_tool, "pcs") ||
 		      (has_only_pcs && !vrms_value_is(settings->common.script_tool, "crm"));
 	const char *why = "";
-	bool is_list =
-	    true; /* the steps of an undo or a change-over have no empty lines between them */
+	/* The steps of an undo or a change-over have no empty lines between them. */
+	bool is_list = true;
 
 	VRMS_EACH (step, setup->steps) {
 		if (!vrms_field_is(step, "why", why)) {
@@ -227,9 +225,8 @@ static int note_errors(struct vrms_setup *setup)
 		    !vrms_setup_has_word(
 			"fence.verdict fence.pair host.vrmsd ring.no-vrmsd remote.without-quorum",
 			vrms_field_text(finding, "id"))) {
-			vrms_setup_note(setup,
-					VRMS_SETUP_TEXT("Left to you, see \"vrms doctor\": %s.",
-							vrms_field_text(finding, "text")));
+			VRMS_SETUP_NOTE(setup, "Left to you, see \"vrms doctor\": %s.",
+					vrms_field_text(finding, "text"));
 			count++;
 		}
 	}
@@ -248,27 +245,24 @@ static void find_left(struct vrms_setup *setup)
 	for (int i = 0; cib != NULL && i < vrms_cib_node_count(cib); i++) {
 		const struct vrms_cib_node *node = vrms_cib_node(cib, i);
 		const json_t *pulse = vrms_replies_find(&answers, node->name)->answer;
-		bool is_left =
-		    setup->observe_only
-			? !vrms_field_true(pulse, "trial")
-			: pulse != NULL ||
-			      vrms_setup_has_word(vrms_cib_property(cib, VRMS_SETUP_HOSTS),
-						  node->name);
+		bool is_set_up =
+		    vrms_setup_has_word(vrms_cib_property(cib, VRMS_SETUP_HOSTS), node->name);
+		bool is_left = setup->observe_only ? !vrms_field_true(pulse, "trial")
+						   : pulse != NULL || is_set_up;
 
 		if (is_left && node->kind != VRMS_CIB_NODE_GUEST &&
 		    strcasecmp(node->name, setup->host) != 0) {
-			json_array_append_new(setup->left, json_string(node->name));
+			vrms_field_append(setup->left, node->name);
 		}
 	}
 }
 
 static void print_left(const struct vrms_setup *setup, const char *command, const char *otherwise)
 {
-	print_line("\n", json_array_size(setup->left) == 0
-			     ? otherwise
-			     : vrms_format("%s is done. Left: \"%s\" on %s.", setup->host, command,
-					   vrms_format_list(setup->left, 32).text)
-				   .text);
+	struct vrms_format left = vrms_format("%s is done. Left: \"%s\" on %s.", setup->host,
+					      command, vrms_format_list(setup->left, 32).text);
+
+	print_line("\n", json_array_size(setup->left) == 0 ? otherwise : left.text);
 }
 
 /* Prints the steps and asks for confirmation.  Returns 1 if they are to be applied, 0 after a dry
@@ -285,8 +279,7 @@ static int propose(struct vrms_setup *setup, const struct settings *settings)
 		if (settings->write == NULL) {
 			return 0;
 		}
-		return vrms_file_write(settings->write, setup->after, strlen(setup->after), 0600,
-				       setup->error);
+		return vrms_file_write_text(settings->write, setup->after, 0600, setup->error);
 	}
 	fflush(stdout);
 	int rc = json_array_size(setup->steps) > 0 ? vrms_task_ask(task, "Make these changes?") : 0;
@@ -338,9 +331,8 @@ static int undo(struct vrms_setup *setup, const struct settings *settings)
 	if (setup->facts.cib == NULL) {
 		vrms_setup_note(setup, "Pacemaker does not answer: the cluster's part stays.");
 	} else if (setup->after != setup->before && setup->beats != NULL) {
-		vrms_setup_note(setup,
-				VRMS_SETUP_TEXT("The journals and the heartbeat area %s stay.",
-						setup->beats));
+		VRMS_SETUP_NOTE(setup, "The journals and the heartbeat area %s stay.",
+				setup->beats);
 	}
 	vrms_setup_plan_host_undo(setup);
 	rc = propose(setup, settings);
@@ -422,11 +414,8 @@ static int apply(struct vrms_setup *setup, const struct settings *settings)
 		return rc;
 	}
 	rc = vrms_setup_commit(setup);
-	if (rc < 0) {
+	if (rc < 0 || json_array_size(setup->left) > 0) {
 		return rc;
-	}
-	if (json_array_size(setup->left) > 0) {
-		return 0;
 	}
 	bool offers = setup->tuning_observes && setup->beats != NULL && settings->tuning == NULL &&
 		      !vrms_remote_is_this_host();
@@ -551,7 +540,7 @@ static int run_setup(struct vrms_task *task)
 	int rc = set_up(task, settings);
 
 	vrms_divert_end(saved);
-	json_object_set_new(task->result, "holds", json_boolean(rc == 0));
+	vrms_field_set_bool(task->result, "holds", rc == 0);
 	if (rc < 0) {
 		json_object_set_new(task->result, "error",
 				    vrms_json_message("%s", task->error->text));

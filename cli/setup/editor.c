@@ -93,15 +93,12 @@ static int run_pass(struct vrms_editor *editor, vrms_editor_pass *pass)
 int vrms_editor_run(struct vrms_setup *setup, vrms_editor_pass *const *passes)
 {
 	struct vrms_editor editor VRMS_CLEANUP(editor_done) = {.setup = setup};
+	int rc = 0;
 
-	for (; *passes != NULL; passes++) {
-		int rc = run_pass(&editor, *passes);
-
-		if (rc < 0) {
-			return rc;
-		}
+	for (; rc == 0 && *passes != NULL; passes++) {
+		rc = run_pass(&editor, *passes);
 	}
-	return 0;
+	return rc;
 }
 
 static int run_and_check(struct vrms_setup *setup, vrms_editor_pass *const *passes)
@@ -112,8 +109,8 @@ static int run_and_check(struct vrms_setup *setup, vrms_editor_pass *const *pass
 	if (rc < 0 || setup->after == before) {
 		return rc;
 	}
-	rc = vrms_setup_validate(setup, setup->after);
-	return rc < 0 ? rc : vrms_setup_simulate(setup, setup->before, setup->after);
+	rc = vrms_setup_validate(setup);
+	return rc < 0 ? rc : vrms_setup_simulate(setup);
 }
 
 static void restore(json_t *array, json_t *saved)
@@ -136,7 +133,7 @@ int vrms_editor_try(struct vrms_setup *setup, vrms_editor_pass *const *passes, c
 	restore(setup->steps, steps);
 	restore(setup->notes, notes);
 	restore(setup->findings, findings);
-	vrms_setup_note(setup, VRMS_SETUP_TEXT("%s: %s.", failure, setup->error->text));
+	VRMS_SETUP_NOTE(setup, "%s: %s.", failure, setup->error->text);
 	return 0;
 }
 
@@ -145,7 +142,7 @@ const char *vrms_editor_id(struct vrms_editor *editor, const char *word)
 	char base[256];
 
 	snprintf(base, sizeof(base), "%s%s",
-		 strstr(word, VRMS_SETUP_PREFIX) == word ? "" : VRMS_SETUP_PREFIX, word);
+		 vrms_starts_with(word, VRMS_SETUP_PREFIX) ? "" : VRMS_SETUP_PREFIX, word);
 	for (char *at = base; *at != '\0'; at++) {
 		*at = (isascii(*at) && isalnum(*at)) || *at == '_' || *at == '.' ? *at : '-';
 	}
@@ -339,12 +336,10 @@ void vrms_editor_attribute(struct vrms_editor *editor, enum vrms_editor_kind kin
 		return;
 	}
 	const char *exact = command_for_own_sets(editor, owner, forms[kind].sets, name);
+	const char *crm = VRMS_SETUP_SHELL("crm resource %s %s set %s %s", forms[kind].crm,
+					   resource, name, value);
+	const char *pcs = VRMS_SETUP_SHELL("pcs %s %s %s %s=%s", forms[kind].pcs[0],
+					   forms[kind].pcs[1], resource, name, value);
 
-	vrms_setup_step(editor->setup, editor->why,
-			exact
-			    ?: VRMS_SETUP_SHELL("crm resource %s %s set %s %s", forms[kind].crm,
-						resource, name, value),
-			exact
-			    ?: VRMS_SETUP_SHELL("pcs %s %s %s %s=%s", forms[kind].pcs[0],
-						forms[kind].pcs[1], resource, name, value));
+	vrms_setup_step(editor->setup, editor->why, exact ?: crm, exact ?: pcs);
 }

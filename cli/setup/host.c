@@ -56,7 +56,7 @@ int vrms_setup_shell(const char *line, struct vrms_error *error)
 static const char *names_in(const char *text)
 {
 	const char *names = "", *name;
-	struct vrms_ini ini;
+	struct vrms_ini ini VRMS_CLEANUP(vrms_ini_done) = {0};
 	char *value;
 
 	if (vrms_ini_begin(&ini, "", text, NULL) < 0) {
@@ -67,7 +67,6 @@ static const char *names_in(const char *text)
 			names = VRMS_SETUP_TEXT("%s %s", names, name);
 		}
 	}
-	vrms_ini_done(&ini);
 	return names;
 }
 
@@ -115,7 +114,7 @@ static const char *conf_undo(const char *text)
 	const char *names = names_in(theirs); /* vrmsd refuses a name that comes twice */
 
 	for (const char *line; (line = next_line(&theirs)) != NULL;) {
-		const char *name = strstr(line, OLD) == line ? names_in(line + strlen(OLD)) : "";
+		const char *name = vrms_starts_with(line, OLD) ? names_in(line + strlen(OLD)) : "";
 
 		if (name[0] != '\0' && !vrms_setup_has_word(names, name + 1)) {
 			names = VRMS_SETUP_TEXT("%s%s", names, name);
@@ -136,7 +135,7 @@ static bool is_daemon(int pid, const char *path)
 	char *status VRMS_CLEANUP(vrms_freep) = vrms_process_read(pid, "status", NULL);
 	char *words VRMS_CLEANUP(vrms_freep) = vrms_process_read(pid, "cmdline", &size);
 
-	return status != NULL && words != NULL && strstr(status, "Name:\tvrmsd\n") == status &&
+	return status != NULL && words != NULL && vrms_starts_with(status, "Name:\tvrmsd\n") &&
 	       strstr(status, "\nUid:\t0\t") != NULL &&
 	       (strcmp(path, VRMS_SETTINGS_PATH) == 0 ||
 		(path[0] == '/' && memmem(words, size, path, strlen(path) + 1) != NULL));
@@ -309,7 +308,7 @@ static void plan_fixes(struct vrms_setup *setup)
 							       vrms_field_text(finding, "text")),
 					       vrms_field_text(finding, "mend"),
 					       vrms_field_text(finding, "undo"));
-			json_object_set_new(finding, "mended", json_true());
+			vrms_field_set_bool(finding, "mended", true);
 		}
 	}
 }
@@ -342,10 +341,8 @@ static void plan_backup_conf_undo(struct vrms_setup *setup)
 	if (vrms_text_read(VRMS_SETUP_BACKUP_CONF, BACKUP_CONF_BYTES_MAX, &text, NULL, NULL) == 0 &&
 	    strstr(text, NEW) != NULL) {
 		setup->backup_conf = conf_undo(text);
-		vrms_setup_step(setup,
-				"remove the repository from " VRMS_SETUP_BACKUP_CONF
-				"; the backups stay",
-				"", NULL);
+		VRMS_SETUP_DESCRIBE(setup, "remove the repository from " VRMS_SETUP_BACKUP_CONF
+					   "; the backups stay");
 	}
 }
 
@@ -357,9 +354,7 @@ void vrms_setup_plan_host_undo(struct vrms_setup *setup)
 		return;
 	}
 	setup->conf_after = conf_undo(setup->conf_before);
-	vrms_setup_step(setup,
-			VRMS_SETUP_TEXT("remove the lines of vrms setup from %s", setup->conf_path),
-			"", NULL);
+	VRMS_SETUP_DESCRIBE(setup, "remove the lines of vrms setup from %s", setup->conf_path);
 	plan_backup_conf_undo(setup);
 	if (setup->daemon != 0) {
 		bool stops = vrms_field_true(setup->record, "started");
@@ -379,15 +374,7 @@ static int save_record(struct vrms_setup *setup)
 	    VRMS_ALLOCATED(json_dumps(setup->record, JSON_INDENT(1)));
 	int rc = vrms_file_mkdir_all(VRMS_STATEDIR, 0755, setup->error);
 
-	return rc < 0 ? rc : vrms_file_write(RECORD, text, strlen(text), 0644, setup->error);
-}
-
-static int remove_file(const char *path, struct vrms_error *error)
-{
-	if (unlink(path) != 0 && errno != ENOENT) {
-		return vrms_error_errno(error, -errno, "%s", path);
-	}
-	return 0;
+	return rc < 0 ? rc : vrms_file_write_text(RECORD, text, 0644, setup->error);
 }
 
 /* Replaces a settings file, or removes it if `text` is NULL.  Its mode and a link to it stay. */
@@ -397,7 +384,7 @@ static int save_file(const char *path, const char *text, struct vrms_error *erro
 	struct stat status = {.st_mode = 0644};
 
 	if (text == NULL) {
-		return remove_file(path, error);
+		return vrms_file_remove(path, error);
 	}
 	(void)stat(path, &status);
 	int rc = vrms_file_mkdir_all(VRMS_CONFDIR, 0755, error);
@@ -405,7 +392,7 @@ static int save_file(const char *path, const char *text, struct vrms_error *erro
 	if (rc < 0) {
 		return rc;
 	}
-	return vrms_file_write(real ?: path, text, strlen(text), status.st_mode & 0777, error);
+	return vrms_file_write_text(real ?: path, text, status.st_mode & 0777, error);
 }
 
 static int save_conf(struct vrms_setup *setup)
@@ -530,7 +517,7 @@ int vrms_setup_undo_host(struct vrms_setup *setup)
 	if (rc < 0) {
 		return rc;
 	}
-	rc = remove_file(RECORD, setup->error);
+	rc = vrms_file_remove(RECORD, setup->error);
 	if (rc == 0 && failed > 0) {
 		return vrms_error_set(setup->error, -EIO, "all else was taken back");
 	}
@@ -579,5 +566,5 @@ int vrms_setup_forget_host(struct vrms_task *task)
 	}
 	setup.conf_after = conf_undo(setup.conf_before);
 	rc = save_conf(&setup);
-	return rc < 0 ? rc : remove_file(RECORD, task->error);
+	return rc < 0 ? rc : vrms_file_remove(RECORD, task->error);
 }

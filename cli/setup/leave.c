@@ -79,8 +79,10 @@ static int edit_step(void *context, const char *before, char **ret_after, struct
 	return edit.changed ? rc : VRMS_CIB_SKIP;
 }
 
-static int fetch_when_idle(char **cib, struct vrms_error *error)
+/* `reader` points to the text of a CIB, which is replaced. */
+static int read_when_idle(void *reader, const char **ret_cib, struct vrms_error *error)
 {
+	char **cib = reader;
 	char *fresh = NULL;
 
 	fflush(stdout);
@@ -93,16 +95,8 @@ static int fetch_when_idle(char **cib, struct vrms_error *error)
 	if (rc == 0) {
 		free(*cib);
 		*cib = fresh;
+		*ret_cib = fresh;
 	}
-	return rc;
-}
-
-static int read_when_idle(void *reader, const char **ret_cib, struct vrms_error *error)
-{
-	char **cib = reader;
-	int rc = fetch_when_idle(cib, error);
-
-	*ret_cib = *cib;
 	return rc;
 }
 
@@ -207,7 +201,9 @@ static int leave_cluster(bool is_whole, bool dry_run, struct vrms_error *error)
 	if (rc < 0) {
 		return rc;
 	}
-	rc = dry_run ? 0 : fetch_when_idle(&cib, error);
+	const char *text = cib;
+
+	rc = dry_run ? 0 : read_when_idle(&cib, &text, error);
 	if (rc < 0) {
 		return rc;
 	}
@@ -215,7 +211,7 @@ static int leave_cluster(bool is_whole, bool dry_run, struct vrms_error *error)
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_cib_edit_open(&edit, cib, error);
+	rc = vrms_cib_edit_open(&edit, text, error);
 	if (rc < 0) {
 		return rc;
 	}
@@ -272,9 +268,6 @@ static bool is_daemon_gone(void)
 static bool release_bitmaps(struct vrms_task *task)
 {
 	struct vrms_child_result list VRMS_CLEANUP(vrms_child_result_done) = {0};
-	const struct vrms_child_spec spec = {.argv = VRMS_ARGV("virsh", "list", "--name"),
-					     .timeout_ms = PROGRAM_MS};
-	struct vrms_error why = {""};
 	bool is_done = true;
 
 	if (getenv("VRMS_BACKUP_REPOSITORY") == NULL &&
@@ -283,7 +276,8 @@ static bool release_bitmaps(struct vrms_task *task)
 		     "VRMS_BACKUP_REPOSITORY and repeat");
 		return true;
 	}
-	if (vrms_child_run(&spec, &list, &why) < 0 || list.exit_code != 0) {
+	if (VRMS_CHILD_RUN(PROGRAM_MS, &list, NULL, "virsh", "list", "--name") < 0 ||
+	    list.exit_code != 0) {
 		puts("left to you: the bitmaps of backups, since \"virsh list\" fails");
 		return false;
 	}
@@ -338,9 +332,7 @@ static int run_leave(struct vrms_task *task)
 
 const struct vrms_command *vrms_leave_rows(void)
 {
-	static const struct vrms_param options[] = {
-	    VRMS_OPTION_DRY_RUN,
-	};
+	static const struct vrms_param options[] = {VRMS_OPTION_DRY_RUN};
 	static const struct vrms_command rows[] = {
 	    {"leave", "host|fencing|cluster",
 	     "remove VRMS from the cluster while the VMs keep running",

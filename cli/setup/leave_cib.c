@@ -21,7 +21,7 @@ xmlNode *vrms_leave_next(const struct vrms_cib_edit *edit, const xmlNode *at, co
 	if (value == NULL) {
 		return NULL;
 	}
-	at = at != NULL ? at : edit->configuration;
+	at = at ?: edit->configuration;
 	do {
 		at = vrms_xml_walk(edit->configuration, at);
 	} while (at != NULL && !vrms_xml_has(at, name, value));
@@ -45,10 +45,7 @@ static xmlNode *next_of_type(const struct vrms_cib_edit *edit, xmlNode *at, cons
 
 static bool is_true(const xmlNode *pair)
 {
-	const char *text = vrms_xml_get(pair, "value");
-	bool value = false;
-
-	return text != NULL && vrms_bool_parse(text, &value, NULL) == 0 && value;
+	return vrms_cib_is_true(vrms_xml_get(pair, "value"), false);
 }
 
 static void drop(struct vrms_cib_edit *edit, xmlNode *element)
@@ -388,11 +385,7 @@ static const struct {
  * given twice. */
 static void add_options(xmlNode *pair, const char *options)
 {
-	char words[64];
-
-	snprintf(words, sizeof(words), "%s", options);
-	for (char *rest, *word = strtok_r(words, " ", &rest); word != NULL;
-	     word = strtok_r(NULL, " ", &rest)) {
+	for (char word[64]; vrms_next_word(&options, word, sizeof(word));) {
 		const char *value = vrms_xml_get(pair, "value") ?: "", *at = strstr(value, word);
 
 		while (at != NULL && at[strlen(word)] != ' ' && at[strlen(word)] != '\0') {

@@ -6,7 +6,6 @@
 #include <errno.h>
 
 #include "backup/policy/policy.h"
-#include "cli/doctor/print.h"
 #include "cli/domain/backups.h"
 #include "cli/setup/setup.h"
 #include "common/host.h"
@@ -35,11 +34,10 @@ void vrms_setup_choose_plan(struct vrms_setup *setup, const char *typed)
 	if (!is_open(setup, setup->plan) || vrms_setup_conf_has(setup, "plan")) {
 		return;
 	}
-	if (vrms_task_offer(
-		setup->task,
-		"vrmsd can keep the fail-over lists current, so that each new VM gets one. It "
-		"then\n"
-		"also migrates VMs where one that has failed over finds no room. Allow that?")) {
+	if (vrms_task_offer(setup->task,
+			    "vrmsd can keep the fail-over lists current, so that each new VM gets "
+			    "one. It then\nalso migrates VMs where one that has failed over finds "
+			    "no room. Allow that?")) {
 		setup->plan = "keep";
 	} else {
 		vrms_setup_note(setup,
@@ -115,15 +113,14 @@ static void note_rest(struct vrms_setup *setup)
 	const struct vrms_cib *cib = setup->facts.cib;
 	json_auto_t *without = json_array();
 
-	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
-		if (vrms_cib_is_vm(cib, i) && vrms_cib_meta(cib, i, VRMS_BACKUPS_META) == NULL) {
-			json_array_append_new(without, json_string(vrms_cib_resource(cib, i)->id));
+	VRMS_EACH_VM (vm, cib) {
+		if (vrms_cib_meta(cib, vm, VRMS_BACKUPS_META) == NULL) {
+			vrms_field_append(without, vrms_cib_resource(cib, vm)->id);
 		}
 	}
 	if (json_array_size(without) > 0) {
-		vrms_setup_note(
-		    setup, VRMS_SETUP_TEXT("For backups of %s: \"vrms vm edit VM --backup daily\".",
-					   vrms_check_list(vrms_setup_pool(), without)));
+		VRMS_SETUP_NOTE(setup, "For backups of %s: \"vrms vm edit VM --backup daily\".",
+				vrms_check_list(vrms_setup_pool(), without));
 	}
 	vrms_setup_note(setup,
 			"Old backups stay until backup.conf says \"prune = daily\" on each host.");
@@ -213,8 +210,8 @@ int vrms_setup_plan_backups(struct vrms_setup *setup, const char *typed)
 		setup->repository = path;
 		plan_timer(setup);
 	} else if (typed == NULL) { /* the VMs are protected all the same */
-		vrms_setup_note(setup, VRMS_SETUP_TEXT("No scheduled backups on %s: %s.",
-						       setup->host, setup->error->text));
+		VRMS_SETUP_NOTE(setup, "No scheduled backups on %s: %s.", setup->host,
+				setup->error->text);
 		setup->is_incomplete = true;
 		return 0;
 	}

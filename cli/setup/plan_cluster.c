@@ -73,16 +73,12 @@ static int update_record(struct vrms_editor *editor)
 		vrms_editor_record(editor, VRMS_SETUP_HOSTS, hosts);
 	}
 	if (editor->edit.changed) {
-		vrms_setup_step(setup,
-				"The property set " VRMS_SETUP_RECORD
-				" notes this host, and old values for --undo.",
-				"", NULL);
+		VRMS_SETUP_DESCRIBE(setup, "The property set " VRMS_SETUP_RECORD
+					   " notes this host, and old values for --undo.");
 	}
-	for (int i = 0; i < vrms_cib_node_count(editor->cib); i++) {
-		const struct vrms_cib_node *node = vrms_cib_node(editor->cib, i);
-
+	VRMS_EACH_NODE (node, editor->cib) {
 		if (node->kind == VRMS_CIB_NODE_MEMBER && !vrms_setup_has_word(hosts, node->name)) {
-			json_array_append_new(setup->left, json_string(node->name));
+			vrms_field_append(setup->left, node->name);
 		}
 	}
 	return 0;
@@ -98,12 +94,10 @@ static int note_name(void *names, const char *name, const char *value, int line)
 }
 
 /* Returns the names of a node's utilization attributes as {name: true}, or those of a resource if
- * `node` is VRMS_CIB_NONE.  The result belongs to setup's pool. */
+ * `node` is VRMS_CIB_NONE.  The result belongs to the task. */
 static json_t *sizes_of(struct vrms_editor *editor, int node, int resource)
 {
-	json_t *names = json_object();
-
-	json_array_append_new(vrms_setup_pool()->texts, names);
+	json_t *names = vrms_task_own(editor->setup->task, json_object());
 	int rc = node >= 0 ? vrms_cib_node_sizes(editor->cib, node, note_name, names)
 			   : vrms_cib_resource_sizes(editor->cib, resource, note_name, names);
 
@@ -119,10 +113,9 @@ static int64_t host_size(const struct vrms_editor *editor, const json_t *facts, 
 	if (strcmp(name, "cpu") != 0) {
 		return mib - MAX(RESERVE_MIB, mib / 16);
 	}
-	return vrms_value_int(facts, "processors") *
-	       (vrms_cib_property(editor->cib, "vrms-overcommit-cpu") != NULL
-		    ? 1
-		    : editor->setup->overcommit);
+	bool has_ratio = vrms_cib_property(editor->cib, "vrms-overcommit-cpu") != NULL;
+
+	return vrms_value_int(facts, "processors") * (has_ratio ? 1 : editor->setup->overcommit);
 }
 
 /* Both VM agents write these utilization attributes by default. */
@@ -165,7 +158,7 @@ static void size_vm(struct vrms_editor *editor, const char *id, const json_t *de
 {
 	const json_t *host =
 	    vrms_field_find(editor->setup->facts.hosts, "host", editor->setup->host);
-	const json_t *definition = json_object_get(json_object_get(host, "definitions"), id);
+	const json_t *definition = vrms_field_inner(host, "definitions", id);
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(sizes); i++) {
 		int64_t size = vrms_value_int(definition, i == 0 ? "cpus" : "memory_mib");
@@ -181,13 +174,12 @@ static int size_vms(struct vrms_editor *editor)
 {
 	const json_t *declared = NULL;
 
-	for (int i = 0; i < vrms_cib_node_count(editor->cib); i++) {
-		const struct vrms_cib_node *node = vrms_cib_node(editor->cib, i);
-
-		if (node->kind == VRMS_CIB_NODE_GUEST || vrms_cib_only_votes(editor->cib, i)) {
+	VRMS_EACH_NODE (node, editor->cib) {
+		if (node->kind == VRMS_CIB_NODE_GUEST ||
+		    vrms_cib_only_votes(editor->cib, node_at)) {
 			continue;
 		}
-		declared = sizes_of(editor, i, VRMS_CIB_NONE);
+		declared = sizes_of(editor, node_at, VRMS_CIB_NONE);
 		if (json_object_size(declared) == 0) {
 			return vrms_error_set(
 			    editor->setup->error, -ENOTSUP, "%s declares no size %s", node->name,
@@ -200,10 +192,9 @@ static int size_vms(struct vrms_editor *editor)
 		return 0;
 	}
 	editor->why = "The sizes of VMs, from their definitions.";
-	for (int i = 0; i < vrms_cib_resource_count(editor->cib); i++) {
-		if (vrms_cib_is_vm(editor->cib, i) &&
-		    json_object_size(sizes_of(editor, VRMS_CIB_NONE, i)) == 0) {
-			size_vm(editor, vrms_cib_resource(editor->cib, i)->id, declared);
+	VRMS_EACH_VM (vm, editor->cib) {
+		if (json_object_size(sizes_of(editor, VRMS_CIB_NONE, vm)) == 0) {
+			size_vm(editor, vrms_cib_resource(editor->cib, vm)->id, declared);
 		}
 	}
 	return 0;
@@ -216,19 +207,14 @@ static int size_vms(struct vrms_editor *editor)
  * administrator. */
 static int plan_in(struct vrms_setup *setup, const char *cib, const char *path)
 {
-	const char *const argv[] = {"/proc/self/exe", "plan", "--state", path,
-				    "--write",        path,   NULL};
-	const struct vrms_child_spec spec = {
-	    .argv = argv,
-	    .timeout_ms = vrms_facts_limit_ms(setup->facts.cib, PLAN_MS),
-	};
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	int rc = vrms_file_write(path, cib, strlen(cib), 0600, setup->error);
+	int rc = vrms_file_write_text(path, cib, 0600, setup->error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_child_run(&spec, &result, setup->error);
+	rc = VRMS_CHILD_RUN(vrms_facts_limit_ms(setup->facts.cib, PLAN_MS), &result, setup->error,
+			    "/proc/self/exe", "plan", "--state", path, "--write", path);
 	if (rc < 0) {
 		return rc;
 	}
@@ -247,8 +233,8 @@ static int plan_in(struct vrms_setup *setup, const char *cib, const char *path)
 /* The plan does not move VMs that are in maintenance, so it also has to hold without that. */
 static int make_lists(struct vrms_setup *setup, const char *path, char **ret_cib)
 {
-	const char *managed = vrms_setup_end_maintenance(setup->after);
-	int rc = managed != setup->after ? plan_in(setup, managed, path) : 0;
+	char *managed VRMS_CLEANUP(vrms_freep) = vrms_scheduler_end_maintenance(setup->after);
+	int rc = managed != NULL ? plan_in(setup, managed, path) : 0;
 
 	if (rc < 0) {
 		return rc;

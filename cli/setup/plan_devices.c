@@ -4,16 +4,10 @@
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include <errno.h>
-#include <sys/param.h>
 
 #include "cli/setup/editor.h"
 #include "cluster/devices.h"
 #include "quorum/fencing/topology.h"
-
-static const char *param_of(const struct vrms_cib *cib, int device, const char *name)
-{
-	return vrms_cib_param(cib, device, VRMS_CIB_NONE, name);
-}
 
 /* ---- reboots
  *
@@ -44,8 +38,9 @@ static const char *find_other_action(const struct vrms_cib *cib, int device)
 static void raise_timeout(struct vrms_editor *editor, int device, const char *name, int64_t ms,
 			  int64_t default_ms)
 {
-	if (vrms_topology_timeout_reader(editor->cib)(param_of(editor->cib, device, name),
-						      default_ms) < ms) {
+	const char *now = vrms_check_param(editor->cib, device, name);
+
+	if (vrms_topology_timeout_reader(editor->cib)(now, default_ms) < ms) {
 		vrms_editor_attribute(editor, VRMS_EDITOR_PARAM,
 				      vrms_cib_resource(editor->cib, device)->id, name,
 				      vrms_check_seconds(vrms_setup_pool(), ms));
@@ -69,19 +64,19 @@ int vrms_setup_keep_reboot(struct vrms_editor *editor, int device, bool is_new)
 		return vrms_error_set(editor->setup->error, -ENOTSUP, "%s", why);
 	}
 	if (why != NULL) {
-		vrms_setup_note(editor->setup, VRMS_SETUP_TEXT("Left to you: %s.", why));
+		VRMS_SETUP_NOTE(editor->setup, "Left to you: %s.", why);
 	}
 	int64_t default_ms =
 	    vrms_topology_ms(vrms_cib_property(cib, "stonith-timeout"), VRMS_TOPOLOGY_TIMEOUT_MS);
 	/* Later runs keep a short pcmk_off_timeout, which vrms_failures(7) recommends. */
-	int64_t reboot_ms = vrms_topology_timeout_reader(
-	    cib)(param_of(cib, device, "pcmk_reboot_timeout"), is_new ? default_ms : 0);
-	const char *retries = param_of(cib, device, "pcmk_reboot_retries");
+	const char *timeout = vrms_check_param(cib, device, "pcmk_reboot_timeout");
+	int64_t reboot_ms = vrms_topology_timeout_reader(cib)(timeout, is_new ? default_ms : 0);
+	const char *retries = vrms_check_param(cib, device, "pcmk_reboot_retries");
 
 	editor->why = "Behind a second opinion a reboot is an off and an on, which get its limits.";
 	raise_timeout(editor, device, "pcmk_off_timeout", reboot_ms, default_ms);
 	raise_timeout(editor, device, "pcmk_on_timeout", reboot_ms, default_ms);
-	if (retries != NULL && param_of(cib, device, "pcmk_off_retries") == NULL) {
+	if (retries != NULL && vrms_check_param(cib, device, "pcmk_off_retries") == NULL) {
 		vrms_editor_attribute(editor, VRMS_EDITOR_PARAM, vrms_cib_resource(cib, device)->id,
 				      "pcmk_off_retries", retries);
 	}
@@ -118,10 +113,8 @@ static int find_sparing(const struct vrms_cib *cib, const int *devices, int coun
 /* Returns a resource that is no VM and that another host would take over, such as an address. */
 static const char *find_other_resource(const struct vrms_cib *cib)
 {
-	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
-		const struct vrms_cib_resource *of = vrms_cib_resource(cib, i);
-
-		if (of->kind == VRMS_CIB_PRIMITIVE && !vrms_cib_is_vm(cib, i) &&
+	VRMS_EACH_RESOURCE (of, cib) {
+		if (of->kind == VRMS_CIB_PRIMITIVE && !vrms_cib_is_vm(cib, of_at) &&
 		    !vrms_value_is(of->class, "stonith") && !vrms_value_is(of->provider, "vrms") &&
 		    vrms_cib_resource(cib, of->top)->kind != VRMS_CIB_CLONE) {
 			return of->id;
@@ -174,28 +167,24 @@ static const char *find_danger_on(const struct vrms_cib *cib, int node, bool *ne
 /* Returns why a host that has lost its quorum must stop its resources itself, or NULL. */
 static const char *find_danger(const struct vrms_cib *cib, bool *needs_vrmsd)
 {
-	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
-		const struct vrms_cib_resource *of = vrms_cib_resource(cib, i);
-
+	VRMS_EACH_RESOURCE (of, cib) {
 		if (of->kind == VRMS_CIB_PRIMITIVE && !vrms_value_is(of->class, "stonith") &&
 		    vrms_cib_resource(cib, of->top)->kind != VRMS_CIB_CLONE &&
-		    vrms_value_is(vrms_cib_meta(cib, i, "requires"), "quorum")) {
+		    vrms_value_is(vrms_cib_meta(cib, of_at, "requires"), "quorum")) {
 			return VRMS_SETUP_TEXT(
 			    "%s has requires=quorum, so with freeze it runs on two "
 			    "hosts until the fence",
 			    of->id);
 		}
 	}
-	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
-		const char *why = vrms_cib_node(cib, node)->kind != VRMS_CIB_NODE_GUEST
-				      ? find_danger_on(cib, node, needs_vrmsd)
-				      : NULL;
+	const char *why = NULL;
 
-		if (why != NULL) {
-			return why;
+	VRMS_EACH_NODE (node, cib) {
+		if (why == NULL && node->kind != VRMS_CIB_NODE_GUEST) {
+			why = find_danger_on(cib, node_at, needs_vrmsd);
 		}
 	}
-	return NULL;
+	return why;
 }
 
 static bool has_spare_level(const struct vrms_cib *cib)
@@ -217,13 +206,11 @@ int vrms_setup_plan_policy(struct vrms_editor *editor)
 			      : find_danger(editor->cib, &needs_vrmsd);
 
 	if (why != NULL) {
-		vrms_setup_note(
-		    editor->setup,
-		    VRMS_SETUP_TEXT("%s: %s.",
-				    policy == VRMS_CIB_NO_QUORUM_FREEZE
-					? "Left to you, set no-quorum-policy to stop"
-					: "no-quorum-policy stays, and so does the token",
-				    why));
+		VRMS_SETUP_NOTE(editor->setup, "%s: %s.",
+				policy == VRMS_CIB_NO_QUORUM_FREEZE
+				    ? "Left to you, set no-quorum-policy to stop"
+				    : "no-quorum-policy stays, and so does the token",
+				why);
 		return 0;
 	}
 	/* A host that is not set up may lack the vrmsd that ends its VMs.  Or it may run one that

@@ -155,18 +155,6 @@ static bool is_for_host(const struct vrms_editor *editor, int device, int node)
 	       vrms_field_has(listed, id);
 }
 
-static bool is_in_a_level(const struct vrms_topology_level *levels, int count, int device)
-{
-	for (int i = 0; i < count; i++) {
-		for (int k = 0; k < levels[i].device_count; k++) {
-			if (levels[i].devices[k] == device) {
-				return true;
-			}
-		}
-	}
-	return false;
-}
-
 static void add_level(struct vrms_editor *editor, const char *host, const char *device)
 {
 	const char *index = VRMS_SETUP_TEXT("%" PRId64, last_index(editor, host) + 1);
@@ -198,26 +186,25 @@ static void add_levels_of(struct vrms_editor *editor, int node)
 		bool listens = vrms_value_is(device->type, "fence_kdump");
 
 		if (listens != (i < resources) || !is_for_host(editor, i % resources, node) ||
-		    is_in_a_level(levels, count, i % resources)) {
+		    vrms_fence_is_in_levels(levels, count, i % resources)) {
 			continue;
 		}
 		if (count == 0 || (are_ours && !listens)) {
 			add_level(editor, host, device->id);
 		} else {
-			vrms_setup_note(
-			    editor->setup,
-			    VRMS_SETUP_TEXT("%s is in no fencing level of %s, so Pacemaker "
-					    "does not use it for that host.",
-					    device->id, host));
+			VRMS_SETUP_NOTE(editor->setup,
+					"%s is in no fencing level of %s, so Pacemaker "
+					"does not use it for that host.",
+					device->id, host);
 		}
 	}
 }
 
 static int add_levels(struct vrms_editor *editor)
 {
-	for (int node = 0; node < vrms_cib_node_count(editor->cib); node++) {
-		if (vrms_cib_node(editor->cib, node)->kind != VRMS_CIB_NODE_GUEST) {
-			add_levels_of(editor, node);
+	VRMS_EACH_NODE (node, editor->cib) {
+		if (node->kind != VRMS_CIB_NODE_GUEST) {
+			add_levels_of(editor, node_at);
 		}
 	}
 	return 0;
@@ -245,7 +232,7 @@ static int keep_reboots(struct vrms_editor *editor)
 		bool is_new = needs_verdict(editor, at);
 
 		if (!is_new) {
-			device = strstr(device, VERDICT) == device ? next_device(&devices) : NULL;
+			device = vrms_starts_with(device, VERDICT) ? next_device(&devices) : NULL;
 		}
 		int found = devices[0] == '\0' ? vrms_cib_find_resource(editor->cib, device)
 					       : VRMS_CIB_NONE;
@@ -361,7 +348,7 @@ static void add_verdict(struct vrms_editor *editor, const char *id, const char *
 			 id, "class", "stonith", "type", VRMS_DEVICES_VERDICT, NULL);
 	const char *words = "", *name = VRMS_SETUP_SHELL("%s", id);
 
-	json_object_set_new(editor->ids, id, json_true());
+	vrms_field_set_bool(editor->ids, id, true);
 	for (size_t i = 0; i < VRMS_COUNT_OF(params) && params[i][1] != NULL; i++) {
 		vrms_editor_pair(editor, verdict, PARAMS, params[i][0], params[i][1]);
 		words = VRMS_SETUP_TEXT("%s %s=%s", words, params[i][0],
@@ -392,7 +379,7 @@ static void put_first(struct vrms_editor *editor, xmlNode *level, json_t *verdic
 	const char *hosts = json_string_value(json_object_get(row, "hosts"));
 
 	if (hosts == NULL && known >= 0) {
-		hosts = vrms_cib_param(editor->cib, known, VRMS_CIB_NONE, "pcmk_host_list");
+		hosts = vrms_check_param(editor->cib, known, "pcmk_host_list");
 	}
 	if (target != NULL && !vrms_setup_has_word(hosts, target)) {
 		vrms_field_set_text(row, "hosts",
@@ -536,7 +523,7 @@ static int add_level_steps(struct vrms_editor *editor)
 /* Raises a duration parameter of a second opinion to at least that value. */
 static void raise_param(struct vrms_editor *editor, int resource, const char *name, int64_t ms)
 {
-	const char *now = vrms_cib_param(editor->cib, resource, VRMS_CIB_NONE, name);
+	const char *now = vrms_check_param(editor->cib, resource, name);
 
 	if (vrms_value_ms(now, 0) < ms) {
 		vrms_editor_attribute(editor, VRMS_EDITOR_PARAM,

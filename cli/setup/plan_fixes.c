@@ -12,24 +12,20 @@ enum { QUICK_RING_HOSTS = 4 /* a larger ring is still synchronising after 50 ms:
 static bool is_confirmed(struct vrms_editor *editor, const char *id)
 {
 	const struct vrms_setup_vm vm = vrms_setup_locate(editor->setup, id);
-	const char *note = NULL;
 
 	if (vm.conflict != NULL) {
-		note =
-		    VRMS_SETUP_TEXT("%s gets neither a monitor nor allow-migrate: Pacemaker has it "
-				    "on %s, but %s. Run \"%s\" and repeat the command.",
-				    id, vm.host ?: "no host", vm.conflict,
-				    VRMS_SETUP_SHELL("crm_resource --refresh -r %s", id));
+		VRMS_SETUP_NOTE(editor->setup,
+				"%s gets neither a monitor nor allow-migrate: Pacemaker has it "
+				"on %s, but %s. Run \"%s\" and repeat the command.",
+				id, vm.host ?: "no host", vm.conflict,
+				VRMS_SETUP_SHELL("crm_resource --refresh -r %s", id));
 	} else if (!vm.is_known) {
-		note =
-		    VRMS_SETUP_TEXT("VMs get a monitor and allow-migrate only in a run that sees "
-				    "their definitions and libvirt on %s.",
-				    vm.host ?: editor->setup->host);
+		VRMS_SETUP_NOTE(editor->setup,
+				"VMs get a monitor and allow-migrate only in a run that sees "
+				"their definitions and libvirt on %s.",
+				vm.host ?: editor->setup->host);
 	}
-	if (note != NULL) {
-		vrms_setup_note(editor->setup, note);
-	}
-	return note == NULL;
+	return vm.conflict == NULL && vm.is_known;
 }
 
 /* ---- operations */
@@ -83,11 +79,10 @@ static xmlNode *add_op(struct vrms_editor *editor, int resource, const char *nam
 	    vrms_check_disabled_op(of->template, name) != NULL ||
 	    vrms_xml_get(vrms_xml_child(of->template, "operations"), "id-ref") != NULL ||
 	    vrms_editor_is_shared(editor, list)) {
-		vrms_setup_note(
-		    editor->setup,
-		    VRMS_SETUP_TEXT("%s gets no operation %s: it shares its operations, "
-				    "or has that one disabled.",
-				    of->id, name));
+		VRMS_SETUP_NOTE(editor->setup,
+				"%s gets no operation %s: it shares its operations, "
+				"or has that one disabled.",
+				of->id, name);
 		return NULL;
 	}
 	if (list == NULL) {
@@ -109,10 +104,9 @@ static xmlNode *find_op(struct vrms_editor *editor, const json_t *findings, int 
 	const char *other = old != NULL ? find_bystander(editor, findings, old, name) : NULL;
 
 	if (other != NULL) {
-		vrms_setup_note(
-		    editor->setup,
-		    VRMS_SETUP_TEXT("The operation %s of %s stays, because %s shares it.", name, id,
-				    other));
+		VRMS_SETUP_NOTE(editor->setup,
+				"The operation %s of %s stays, because %s shares it.", name, id,
+				other);
 		return NULL;
 	}
 	if (old != NULL) {
@@ -158,25 +152,11 @@ static bool fix_op(struct vrms_editor *editor, const json_t *findings, int resou
 
 /* ---- the other changes */
 
-static bool fix_meta(struct vrms_editor *editor, int resource, const json_t *change)
-{
-	const char *id = vrms_field_text(change, "resource"),
-		   *name = vrms_field_text(change, "meta");
-
-	if (vrms_cib_meta(editor->cib, resource, name) != NULL) {
-		return false; /* the administrator has set another value */
-	}
-	if (strcmp(name, "allow-migrate") == 0 && !is_confirmed(editor, id)) {
-		return false;
-	}
-	vrms_editor_attribute(editor, VRMS_EDITOR_META, id, name, vrms_field_text(change, "value"));
-	return true;
-}
-
 static bool apply_change(struct vrms_editor *editor, const json_t *findings, const json_t *change)
 {
-	const char *id = vrms_field_text(change, "resource"),
-		   *value = vrms_field_text(change, "value");
+	const char *id = vrms_field_text(change, "resource");
+	const char *value = vrms_field_text(change, "value");
+	const char *meta = vrms_field_text(change, "meta");
 	int resource = vrms_cib_find_resource(editor->cib, id);
 
 	if (vrms_field_has(change, "op")) {
@@ -191,7 +171,14 @@ static bool apply_change(struct vrms_editor *editor, const json_t *findings, con
 				      vrms_field_text(change, "param"), value);
 		return true;
 	}
-	return fix_meta(editor, resource, change);
+	if (vrms_cib_meta(editor->cib, resource, meta) != NULL) {
+		return false; /* the administrator has set another value */
+	}
+	if (strcmp(meta, "allow-migrate") == 0 && !is_confirmed(editor, id)) {
+		return false;
+	}
+	vrms_editor_attribute(editor, VRMS_EDITOR_META, id, meta, value);
+	return true;
 }
 
 static void fix_findings(struct vrms_editor *editor, const json_t *findings)
@@ -210,7 +197,7 @@ static void fix_findings(struct vrms_editor *editor, const json_t *findings)
 			is_fixed = apply_change(editor, findings, change) && is_fixed;
 		}
 		if (is_fixed) {
-			json_object_set_new(finding, "mended", json_true());
+			vrms_field_set_bool(finding, "mended", true);
 		}
 	}
 }
@@ -227,15 +214,14 @@ int vrms_setup_plan_further_fixes(struct vrms_editor *editor)
 
 int vrms_setup_plan_fixes(struct vrms_editor *editor)
 {
+	int members = vrms_cib_count_nodes(editor->setup->facts.cib, VRMS_CIB_NODE_MEMBER);
+
 	fix_findings(editor, editor->setup->findings);
 	if (vrms_value_ms(vrms_cib_property(editor->cib, "transition-delay"), 0) == 0) {
 		editor->why =
 		    "Pacemaker may otherwise sleep for a second between a loss and the fence.";
 		vrms_editor_property(editor, "transition-delay",
-				     vrms_cib_count_nodes(editor->setup->facts.cib,
-							  VRMS_CIB_NODE_MEMBER) > QUICK_RING_HOSTS
-					 ? "300ms"
-					 : "50ms");
+				     members > QUICK_RING_HOSTS ? "300ms" : "50ms");
 	}
 	return 0;
 }

@@ -8,11 +8,6 @@
 #include "cli/setup/editor.h"
 #include "placement/io/cib_write.h"
 
-static void add_step(struct vrms_editor *editor, const char *text)
-{
-	vrms_setup_step(editor->setup, text, "", NULL);
-}
-
 /* Returns a name such as "stop of web" or "no-quorum-policy of the cluster". */
 static const char *name_of(const xmlNode *element)
 {
@@ -35,14 +30,14 @@ static void restore(struct vrms_editor *editor, const char *key, const char *val
 	const char *name = VRMS_SETUP_TEXT("%.*s", (int)(id - key), key);
 
 	if (!vrms_xml_has(element, name, VRMS_SETUP_TEXT("%.*s", (int)(old - values), values))) {
-		vrms_setup_note(editor->setup, VRMS_SETUP_TEXT("%s was changed since, and stays.",
-							       name_of(element)));
+		VRMS_SETUP_NOTE(editor->setup, "%s was changed since, and stays.",
+				name_of(element));
 	} else if (*old == '\0') {
 		vrms_xml_set(element, name, NULL);
-		add_step(editor, VRMS_SETUP_TEXT("remove the %s of %s", name, name_of(element)));
+		VRMS_SETUP_DESCRIBE(editor->setup, "remove the %s of %s", name, name_of(element));
 	} else {
 		vrms_xml_set(element, name, old + 1);
-		add_step(editor, VRMS_SETUP_TEXT("set %s back to %s", name_of(element), old + 1));
+		VRMS_SETUP_DESCRIBE(editor->setup, "set %s back to %s", name_of(element), old + 1);
 	}
 }
 
@@ -53,33 +48,31 @@ static int restore_values(struct vrms_editor *editor)
 	VRMS_XML_FOR_EACH (at, record, "nvpair") {
 		const char *name = vrms_xml_get(at, "name") ?: "";
 
-		if (strstr(name, VRMS_SETUP_WAS) == name) {
+		if (vrms_starts_with(name, VRMS_SETUP_WAS)) {
 			restore(editor, name + strlen(VRMS_SETUP_WAS),
 				vrms_xml_get(at, "value") ?: "");
 		}
 	}
 	if (record != NULL) {
 		vrms_leave_drop(&editor->edit, record);
-		add_step(editor, "remove the property set " VRMS_SETUP_RECORD);
+		VRMS_SETUP_DESCRIBE(editor->setup, "remove the property set " VRMS_SETUP_RECORD);
 	}
 	return 0;
 }
 
 static int drop_fencing(struct vrms_editor *editor)
 {
-	for (int i = 0; i < vrms_cib_resource_count(editor->cib); i++) {
-		const struct vrms_cib_resource *device = vrms_cib_resource(editor->cib, i);
-
+	VRMS_EACH_RESOURCE (device, editor->cib) {
 		if (vrms_cib_edit_begins(device->element, VRMS_SETUP_PREFIX) &&
 		    vrms_value_is(device->class, "stonith")) {
 			vrms_leave_drop(&editor->edit, vrms_leave_find(&editor->edit, device->id));
-			add_step(editor,
-				 VRMS_SETUP_TEXT("remove %s, also from levels and constraints",
-						 device->id));
+			VRMS_SETUP_DESCRIBE(editor->setup,
+					    "remove %s, also from levels and constraints",
+					    device->id);
 		}
 	}
 	if (vrms_leave_levels(&editor->edit)) {
-		add_step(editor, VRMS_LEAVE_LEVELS_STEP);
+		VRMS_SETUP_DESCRIBE(editor->setup, VRMS_LEAVE_LEVELS_STEP);
 	}
 	return 0;
 }
@@ -117,7 +110,7 @@ static void prune(struct vrms_editor *editor, xmlNode *parent, const char *secti
 			continue;
 		}
 		if (vrms_xml_get(at, "name") != NULL) {
-			add_step(editor, VRMS_SETUP_TEXT("remove %s", name_of(at)));
+			VRMS_SETUP_DESCRIBE(editor->setup, "remove %s", name_of(at));
 		}
 		vrms_xml_remove(at);
 		editor->edit.changed = true;
@@ -159,11 +152,11 @@ static int plan_undo(struct vrms_setup *setup, bool keeps_stickiness)
 	}
 	if (cleared != NULL) {
 		setup->after = VRMS_SETUP_TEXT("%s", cleared);
-		vrms_setup_step(setup, "remove the fail-over lists", "", NULL);
+		VRMS_SETUP_DESCRIBE(setup, "remove the fail-over lists");
 	}
 	int rc = vrms_editor_run(setup, passes);
 
-	return rc < 0 ? rc : vrms_setup_simulate(setup, setup->before, setup->after);
+	return rc < 0 ? rc : vrms_setup_simulate(setup);
 }
 
 int vrms_setup_plan_cluster_undo(struct vrms_setup *setup)

@@ -108,8 +108,7 @@ static void add_hosts(json_t *report, const json_t *digests, const struct vrms_d
 		}
 	}
 	VRMS_EACH (host, vrms_field_int(report, "configured_ms") == 0 ? facts->hosts : NULL) {
-		raise_to(report, json_object_get(json_object_get(host, "vrmsd"), "tuning"),
-			 "configured_ms");
+		raise_to(report, vrms_field_inner(host, "vrmsd", "tuning"), "configured_ms");
 	}
 	for (int i = 0; facts->cib != NULL && i < vrms_cib_node_count(facts->cib); i++) {
 		const struct vrms_cib_node *node = vrms_cib_node(facts->cib, i);
@@ -137,16 +136,15 @@ static void add_findings(json_t *report, const struct vrms_doctor_facts *facts)
 			json_array_append(json_object_get(report, "findings"), finding);
 		}
 	}
-	json_object_set_new(report, "judged",
-			    json_boolean(facts->cib != NULL &&
-					 vrms_field_has(facts->cluster, "losses")));
+	vrms_field_set_bool(report, "judged",
+			    facts->cib != NULL && vrms_field_has(facts->cluster, "losses"));
 	for (size_t i = 0; i < VRMS_COUNT_OF(dangers); i++) {
 		VRMS_EACH (finding, all) {
 			if (vrms_setup_has_word(dangers[i].ids, vrms_field_text(finding, "id"))) {
-				json_array_append_new(json_object_get(report, "not_survived"),
-						      json_pack("{s:s, s:s}", "failure",
-								dangers[i].failure, "text",
-								vrms_field_text(finding, "text")));
+				vrms_field_push(report, "not_survived",
+						json_pack("{s:s, s:s}", "failure",
+							  dangers[i].failure, "text",
+							  vrms_field_text(finding, "text")));
 			}
 		}
 	}
@@ -155,8 +153,7 @@ static void add_findings(json_t *report, const struct vrms_doctor_facts *facts)
 static const char *domain_of(const struct vrms_doctor_facts *facts, const char *resource)
 {
 	VRMS_EACH (host, facts->hosts) {
-		const json_t *definition =
-		    json_object_get(json_object_get(host, "definitions"), resource);
+		const json_t *definition = vrms_field_inner(host, "definitions", resource);
 
 		if (vrms_field_has(definition, "name")) {
 			return vrms_field_text(definition, "name");
@@ -167,28 +164,24 @@ static const char *domain_of(const struct vrms_doctor_facts *facts, const char *
 
 static void add_backups(json_t *report, const struct vrms_doctor_facts *facts)
 {
-	const json_t *rows = json_object_get(json_object_get(facts->cluster, "backups"), "vms");
+	const json_t *rows = vrms_field_inner(facts->cluster, "backups", "vms");
 	json_auto_t *vms = json_object();
 
-	for (int i = 0; facts->cib != NULL && i < vrms_cib_resource_count(facts->cib); i++) {
-		if (vrms_cib_is_vm(facts->cib, i)) {
-			json_object_set_new(vms,
-					    domain_of(facts, vrms_cib_resource(facts->cib, i)->id),
-					    json_true());
-		}
+	VRMS_EACH_VM (vm, facts->cib) {
+		vrms_field_set_bool(vms, domain_of(facts, vrms_cib_resource(facts->cib, vm)->id),
+				    true);
 	}
 	VRMS_EACH (host, facts->hosts) {
 		VRMS_EACH (domain, json_object_get(host, "domains")) {
-			json_object_set_new(vms, vrms_field_text(domain, "name"), json_true());
+			vrms_field_set_bool(vms, vrms_field_text(domain, "name"), true);
 		}
 	}
 	VRMS_EACH_MEMBER (name, unused, vms) {
 		if (vrms_field_int(vrms_field_find(rows, "vm", name), "points") == 0) {
-			json_array_append_new(json_object_get(report, "no_backup"),
-					      json_string(name));
+			vrms_field_push(report, "no_backup", json_string(name));
 		}
 	}
-	json_object_set_new(report, "has_repository", json_boolean(rows != NULL));
+	vrms_field_set_bool(report, "has_repository", rows != NULL);
 }
 
 static int write_html(const json_t *report, const char *path, struct vrms_error *error)
@@ -231,10 +224,9 @@ static int run_report(struct vrms_task *task)
 	}
 	add_findings(report, &facts);
 	add_backups(report, &facts);
-	rc = vrms_setup_report_replay(digests,
-				      (int)MAX(json_array_size(json_object_get(ring, "nodes")),
-					       json_array_size(digests)),
-				      report, task->error);
+	size_t host_count = MAX(vrms_field_count(ring, "nodes"), json_array_size(digests));
+
+	rc = vrms_setup_report_replay(digests, (int)host_count, report, task->error);
 	if (rc < 0) {
 		return rc;
 	}

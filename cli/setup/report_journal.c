@@ -39,7 +39,7 @@ static void append(struct reader *reader, const char *key, json_t *row, size_t c
 		}
 	}
 	json_array_remove(rows, least);
-	json_object_set_new(reader->digest, "cut", json_true());
+	vrms_field_set_bool(reader->digest, "cut", true);
 }
 
 static void add_required_token(struct reader *reader, json_int_t at_ms, json_int_t token_ms)
@@ -86,7 +86,7 @@ static void take_event(struct reader *reader, const json_t *line, json_int_t at_
 				 vrms_field_text(line, "text")),
 		       FAILURES_MAX);
 	} else if (strcmp(event, "unrecorded") == 0) {
-		json_object_set_new(reader->digest, "cut", json_true());
+		vrms_field_set_bool(reader->digest, "cut", true);
 	}
 }
 
@@ -95,7 +95,7 @@ static void take_line(struct reader *reader, const json_t *line)
 	json_int_t at_ms = vrms_losses_wall_ms(line);
 
 	if (reader->is_torn && !vrms_field_is(line, "event", "start")) {
-		json_object_set_new(reader->digest, "cut", json_true());
+		vrms_field_set_bool(reader->digest, "cut", true);
 	}
 	reader->is_torn = reader->observe_only && (at_ms == 0 || vrms_field_is(line, "event", ""));
 	if (vrms_field_is(line, "event", "start")) {
@@ -109,8 +109,7 @@ static void take_line(struct reader *reader, const json_t *line)
 	}
 	if (!vrms_field_has(reader->digest, "from_ms")) {
 		vrms_field_set_int(reader->digest, "from_ms", at_ms);
-		json_object_set_new(reader->digest, "cut",
-				    json_boolean(!vrms_field_is(line, "event", "start")));
+		vrms_field_set_bool(reader->digest, "cut", !vrms_field_is(line, "event", "start"));
 	}
 	vrms_field_set_int(reader->digest, "to_ms", at_ms);
 	vrms_field_set_text(reader->digest, "host", vrms_field_text(line, "node"));

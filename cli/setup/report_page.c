@@ -45,20 +45,21 @@ static void add_row(json_t *section, const char *label, const char *text, bool i
 	vrms_field_add(section, "bad", is_bad);
 }
 
+/* Adds a row with a formatted text. */
+#define ADD_ROW(section, label, is_bad, ...) \
+	add_row(section, label, vrms_format(__VA_ARGS__).text, is_bad)
+
 static void add_losses(json_t *sections, const json_t *report)
 {
 	const json_t *losses = json_object_get(report, "losses");
 	json_t *section = add_section(sections, "Losses of hosts", json_array_size(losses), "");
 
 	VRMS_EACH (loss, losses) {
-		add_row(
-		    section, date(loss, "at_ms").text,
-		    vrms_format("%s %s: noticed after about %s, with tuning after %s (token %s)",
-				vrms_field_text(loss, "host"), vrms_field_text(loss, "why"),
-				span(loss, "noticed_ms").text, span(loss, "tuned_ms").text,
-				span(loss, "token_ms").text)
-			.text,
-		    false);
+		ADD_ROW(section, date(loss, "at_ms").text, false,
+			"%s %s: noticed after about %s, with tuning after %s (token %s)",
+			vrms_field_text(loss, "host"), vrms_field_text(loss, "why"),
+			span(loss, "noticed_ms").text, span(loss, "tuned_ms").text,
+			span(loss, "token_ms").text);
 	}
 }
 
@@ -72,36 +73,29 @@ static const char *outcome_of(const json_t *stall)
 
 static void add_stalls(json_t *sections, const json_t *report)
 {
-	json_t *section =
-	    add_section(sections, "False alarms with tuning",
-			(size_t)vrms_field_int(report, "false_alarms"),
-			vrms_format("Harmless delays below a second, not listed: %lld.",
-				    vrms_field_int(report, "harmless"))
-			    .text);
+	struct vrms_format lead = vrms_format("Harmless delays below a second, not listed: %lld.",
+					      vrms_field_int(report, "harmless"));
+	json_t *section = add_section(sections, "False alarms with tuning",
+				      (size_t)vrms_field_int(report, "false_alarms"), lead.text);
 	int64_t fatal_ms = 0;
 
 	VRMS_EACH (stall, json_object_get(report, "stalls")) {
 		bool is_host = vrms_field_is(stall, "what", "host"),
 		     is_fenced = vrms_field_is(stall, "outcome", "fenced");
 
-		add_row(section, date(stall, "at_ms").text,
-			vrms_format("%s %s %s: %s (token %s)", vrms_field_text(stall, "host"),
-				    is_host ? "froze for" : "missed the token for at least",
-				    span(stall, "for_ms").text, outcome_of(stall),
-				    span(stall, "token_ms").text)
-			    .text,
-			is_fenced);
+		ADD_ROW(section, date(stall, "at_ms").text, is_fenced, "%s %s %s: %s (token %s)",
+			vrms_field_text(stall, "host"),
+			is_host ? "froze for" : "missed the token for at least",
+			span(stall, "for_ms").text, outcome_of(stall),
+			span(stall, "token_ms").text);
 		if (is_host && is_fenced && vrms_value_int(stall, "for_ms") > fatal_ms) {
 			fatal_ms = vrms_value_int(stall, "for_ms");
 		}
 	}
 	if (fatal_ms > 0) {
-		add_row(
-		    section, "before tuning",
-		    vrms_format("find the cause, or write longest_pause = %llds into vrmsd.conf",
-				(long long)fatal_ms / 1000 + 1)
-			.text,
-		    true);
+		ADD_ROW(section, "before tuning", true,
+			"find the cause, or write longest_pause = %llds into vrmsd.conf",
+			(long long)fatal_ms / 1000 + 1);
 	}
 }
 
@@ -144,19 +138,14 @@ static json_t *make_sections(const json_t *report)
 					  : "");
 
 	VRMS_EACH (failure, failures) {
-		add_row(section, date(failure, "at_ms").text,
-			vrms_format("%s: %s", vrms_field_text(failure, "vm"),
-				    vrms_field_text(failure, "text"))
-			    .text,
-			false);
+		ADD_ROW(section, date(failure, "at_ms").text, false, "%s: %s",
+			vrms_field_text(failure, "vm"), vrms_field_text(failure, "text"));
 	}
 	section = add_section(sections, "Findings of vrms doctor", json_array_size(findings), "");
 	VRMS_EACH (finding, findings) {
-		add_row(section, vrms_field_text(finding, "level"),
-			vrms_format("%s (%s)", vrms_field_text(finding, "text"),
-				    vrms_field_text(finding, "id"))
-			    .text,
-			vrms_level_of(finding) == VRMS_ERROR);
+		ADD_ROW(section, vrms_field_text(finding, "level"),
+			vrms_level_of(finding) == VRMS_ERROR, "%s (%s)",
+			vrms_field_text(finding, "text"), vrms_field_text(finding, "id"));
 	}
 	VRMS_EACH (each, sections) {
 		if (vrms_field_has(each, "more")) {
@@ -175,17 +164,15 @@ static json_t *make_sections(const json_t *report)
 static json_t *make_head(const json_t *report)
 {
 	time_t end_s = vrms_value_int(report, "to_ms") / 1000;
+	int64_t span_ms = vrms_value_int(report, "to_ms") - vrms_value_int(report, "from_ms");
+	const char *cluster = vrms_field_text(report, "cluster");
 	struct tm parts = {.tm_zone = ""};
 
 	localtime_r(&end_s, &parts);
 	json_t *head = json_pack(
 	    "[o, o, o]",
-	    json_sprintf("Trial of %s: %s",
-			 vrms_field_is(report, "cluster", "") ? "the cluster"
-							      : vrms_field_text(report, "cluster"),
-			 vrms_units_span(vrms_value_int(report, "to_ms") -
-					 vrms_value_int(report, "from_ms"))
-			     .text),
+	    json_sprintf("Trial of %s: %s", cluster[0] == '\0' ? "the cluster" : cluster,
+			 vrms_units_span(span_ms).text),
 	    json_sprintf("%s to %s %s, on %s", date(report, "from_ms").text,
 			 date(report, "to_ms").text, parts.tm_zone,
 			 vrms_format_list(json_object_get(report, "hosts"), ROWS_MAX).text),

@@ -96,10 +96,8 @@ static int simulate(const struct replay *replay, const json_t *incident, json_t 
 	    replay->host_count, replay->host_count == 2 ? "yes" : "no",
 	    vrms_value_int(incident, "token_ms"), replay->configured_ms * 22 / 10, FAULT_MS,
 	    fault_of(incident, for_ms).text);
-	int rc = vrms_child_run(&(struct vrms_child_spec){.argv = argv,
-							  .input = scenario.text,
-							  .timeout_ms = SIM_MS},
-				&result, replay->error);
+	const struct vrms_child_spec spec = {argv, .input = scenario.text, .timeout_ms = SIM_MS};
+	int rc = vrms_child_run(&spec, &result, replay->error);
 
 	if (rc < 0) {
 		return vrms_error_wrap(replay->error, rc, "the replay needs the package vrms-sim");
@@ -137,13 +135,12 @@ static int replay_one(const struct replay *replay, json_t *incident)
 		return rc;
 	}
 	const json_t *mistakes = json_object_get(figures, "mistakes");
+	json_int_t fences = vrms_field_int(json_object_get(figures, "fence"), "count");
+	json_int_t losses = vrms_field_int(detect, "count") + vrms_field_int(mistakes, "count");
 
 	vrms_field_set_text(incident, "outcome",
-			    vrms_field_int(json_object_get(figures, "fence"), "count") > 0
-				? "fenced"
-			    : vrms_field_int(detect, "count") + vrms_field_int(mistakes, "count") >
-				    0
-				? "spared"
+			    fences > 0                                 ? "fenced"
+			    : losses > 0                               ? "spared"
 			    : vrms_field_int(mistakes, "reformed") > 0 ? "disturbed"
 								       : "borne");
 	return rc;
@@ -209,21 +206,19 @@ static void add_losses(struct replay *replay)
 
 	VRMS_EACH (timeline, timelines) {
 		const json_t *steps = json_object_get(timeline, "steps");
+		const json_t *back = vrms_field_find(steps, "step", "back");
+		const json_t *noticed = vrms_field_find(steps, "step", "noticed");
 		json_t *row = json_pack("{s:I, s:s}", "at_ms", vrms_field_int(timeline, "at_ms"),
 					"host", vrms_field_text(timeline, "host"));
 
 		if (strstr(vrms_field_text(timeline, "why"), "came back alive") != NULL) {
 			vrms_field_set_text(row, "what", "ring");
-			vrms_field_set_int(row, "for_ms",
-					   vrms_field_int(vrms_field_find(steps, "step", "back"),
-							  "after_ms"));
+			vrms_field_set_int(row, "for_ms", vrms_field_int(back, "after_ms"));
 			add_stall(replay, row);
 			continue;
 		}
 		vrms_field_copy(row, timeline, "why");
-		vrms_field_set_int(row, "noticed_ms",
-				   vrms_field_int(vrms_field_find(steps, "step", "noticed"),
-						  "after_ms"));
+		vrms_field_set_int(row, "noticed_ms", vrms_field_int(noticed, "after_ms"));
 		json_array_append_new(replay->losses, row);
 	}
 }

@@ -16,14 +16,6 @@ enum { EXIT_INVALID_CIB = 78 /* CRM_EX_CONFIG in Pacemaker's results.h */ };
 
 /* ---- libvirt */
 
-/* Returns the VM's domain in a host's facts if it runs there, or else NULL. */
-static const json_t *find_active(const json_t *host, const char *name)
-{
-	const json_t *domain = vrms_field_find(json_object_get(host, "domains"), "name", name);
-
-	return vrms_field_true(domain, "active") ? domain : NULL;
-}
-
 struct vrms_setup_vm vrms_setup_locate(const struct vrms_setup *setup, const char *id)
 {
 	const struct vrms_cib *cib = setup->facts.cib;
@@ -33,8 +25,7 @@ struct vrms_setup_vm vrms_setup_locate(const struct vrms_setup *setup, const cha
 	const char *name = "";
 
 	VRMS_EACH (host, setup->facts.hosts) {
-		const json_t *definition =
-		    json_object_get(json_object_get(host, "definitions"), id);
+		const json_t *definition = vrms_field_inner(host, "definitions", id);
 
 		name = name[0] != '\0' ? name : vrms_field_text(definition, "name");
 	}
@@ -43,7 +34,7 @@ struct vrms_setup_vm vrms_setup_locate(const struct vrms_setup *setup, const cha
 	}
 	vm.is_known = vm.host == NULL;
 	VRMS_EACH (host, setup->facts.hosts) {
-		const json_t *domain = find_active(host, name);
+		const json_t *domain = vrms_check_active_domain(host, name);
 		const char *here = vrms_field_text(host, "host");
 
 		if (vrms_value_is(vm.host, here) && vrms_field_has(host, "domains")) {
@@ -60,13 +51,6 @@ struct vrms_setup_vm vrms_setup_locate(const struct vrms_setup *setup, const cha
 }
 
 /* ---- the scheduler */
-
-const char *vrms_setup_end_maintenance(const char *cib)
-{
-	char *managed VRMS_CLEANUP(vrms_freep) = vrms_scheduler_end_maintenance(cib);
-
-	return managed != NULL ? VRMS_SETUP_TEXT("%s", managed) : cib;
-}
 
 /* A start or a migration does no harm, unless Pacemaker is wrong about where the VM runs.  Both
  * would then end in a second copy. */
@@ -96,13 +80,13 @@ static int review(void *context, const struct vrms_effects *effects, struct vrms
 	return 0;
 }
 
-int vrms_setup_simulate(struct vrms_setup *setup, const char *before, const char *after)
+int vrms_setup_simulate(struct vrms_setup *setup)
 {
 	const struct vrms_effect_policy policy = {vrms_leave_is_negligible, review, setup};
 	json_auto_t *earlier = setup->effects;
 
 	setup->effects = json_object();
-	int rc = vrms_effects_check(before, after, &policy, setup->error);
+	int rc = vrms_effects_check(setup->before, setup->after, &policy, setup->error);
 
 	if (rc < 0) {
 		json_decref(setup->effects);
@@ -115,11 +99,11 @@ int vrms_setup_simulate(struct vrms_setup *setup, const char *before, const char
 
 /* crm_simulate upgrades a CIB until some schema accepts it (cli_config_update()).  A change of a
  * CIB in a file is validated as in the cluster, by the schema that the CIB names. */
-int vrms_setup_validate(struct vrms_setup *setup, const char *cib)
+int vrms_setup_validate(struct vrms_setup *setup)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 	char *copy VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = vrms_scheduler_prepare(cib, &copy, setup->error);
+	int rc = vrms_scheduler_prepare(setup->after, &copy, setup->error);
 
 	if (rc < 0) {
 		return rc;
@@ -129,13 +113,8 @@ int vrms_setup_validate(struct vrms_setup *setup, const char *cib)
 	if (fd < 0 || dprintf(fd, "%s", copy) < 0) {
 		return vrms_error_errno(setup->error, -errno, "copy of the CIB");
 	}
-	const struct vrms_child_spec spec = {
-	    .argv =
-		VRMS_ARGV("env", "--unset=CIB_shadow",
-			  VRMS_SETUP_TEXT("CIB_file=/proc/self/fd/%d", fd), "cibadmin", "--bump"),
-	    .timeout_ms = VRMS_SCHEDULER_MS};
-
-	rc = vrms_child_run(&spec, &result, setup->error);
+	rc = VRMS_CHILD_RUN(VRMS_SCHEDULER_MS, &result, setup->error, "env", "--unset=CIB_shadow",
+			    VRMS_SETUP_TEXT("CIB_file=/proc/self/fd/%d", fd), "cibadmin", "--bump");
 	if (rc < 0 || result.exit_code == 0) {
 		return rc;
 	}

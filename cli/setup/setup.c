@@ -5,9 +5,9 @@
 #include <malloc.h>
 
 #include "cli/doctor/facts.h"
+#include "cli/status/answers.h"
 #include "common/clock.h"
 #include "common/remote_hosts.h"
-#include "quorum/api/ipc.h"
 
 enum { RING_MS = 15000, POLL_MS = 200 };
 
@@ -30,10 +30,9 @@ struct vrms_setup vrms_setup_begin(struct vrms_task *task)
 
 static bool is_looking_for_ring(void)
 {
-	json_auto_t *status = NULL;
+	json_auto_t *status = vrms_answer_ask_daemon("status");
 
-	return vrms_ipc_ask(json_pack("{s:s}", "command", "status"), &status, NULL) == 0 &&
-	       !vrms_field_true(status, "attached");
+	return status != NULL && !vrms_field_true(status, "attached");
 }
 
 /* A remote host gets the facts of the other hosts through the ring.  The vrmsd of a new remote host
@@ -108,12 +107,9 @@ json_t *vrms_setup_step(struct vrms_setup *setup, const char *why, const char *c
 
 void vrms_setup_note(struct vrms_setup *setup, const char *text)
 {
-	VRMS_EACH (note, setup->notes) {
-		if (strcmp(json_string_value(note), text) == 0) {
-			return;
-		}
+	if (!vrms_field_lists(setup->notes, text)) {
+		vrms_field_append(setup->notes, text);
 	}
-	json_array_append_new(setup->notes, json_string(text));
 }
 
 bool vrms_setup_has_word(const char *words, const char *word)

@@ -76,6 +76,11 @@ json_t *vrms_setup_step(struct vrms_setup *setup, const char *why, const char *c
 /* Adds a note, unless it is there already. */
 void vrms_setup_note(struct vrms_setup *setup, const char *text);
 
+/* These add a note with a formatted text, and a step that has such a text and no command. */
+#define VRMS_SETUP_NOTE(setup, ...) vrms_setup_note(setup, VRMS_SETUP_TEXT(__VA_ARGS__))
+#define VRMS_SETUP_DESCRIBE(setup, ...) \
+	vrms_setup_step(setup, VRMS_SETUP_TEXT(__VA_ARGS__), "", NULL)
+
 /* Returns true if a list that is separated by spaces contains the word, in any case.  `words` may
  * be NULL. */
 bool vrms_setup_has_word(const char *words, const char *word);
@@ -94,17 +99,13 @@ struct vrms_setup_vm {
 };
 struct vrms_setup_vm vrms_setup_locate(const struct vrms_setup *setup, const char *id);
 
-/* Returns the CIB with every node and resource managed, or `cib` itself if they all are. */
-const char *vrms_setup_end_maintenance(const char *cib);
+/* Asks Pacemaker's scheduler about the change from setup->before to setup->after, now and after all
+ * maintenance has ended.  Returns -EBUSY if the change would stop or restart a resource, or could
+ * start a second copy of a VM.  Otherwise it replaces setup->effects. */
+VRMS_MUST_CHECK int vrms_setup_simulate(struct vrms_setup *setup);
 
-/* Asks Pacemaker's scheduler about a change, now and after all maintenance has ended.  Returns
- * -EBUSY if the change would stop or restart a resource, or could start a second copy of a VM.
- * Otherwise it replaces setup->effects. */
-VRMS_MUST_CHECK int vrms_setup_simulate(struct vrms_setup *setup, const char *before,
-					const char *after);
-
-/* Returns -ENOTSUP if the schema that the CIB names does not allow it. */
-VRMS_MUST_CHECK int vrms_setup_validate(struct vrms_setup *setup, const char *cib);
+/* Returns -ENOTSUP if the schema that setup->after names does not allow it. */
+VRMS_MUST_CHECK int vrms_setup_validate(struct vrms_setup *setup);
 
 /* Writes setup->after to the cluster in one patch.  Returns -ESTALE if the configuration has
  * changed since setup->before was read. */
