@@ -12,25 +12,9 @@
 
 int vrms_roll_check_health(const struct vrms_snapshot *snapshot, struct vrms_error *error)
 {
-	/* The ids of cli/status/problems.c.  There "site.off" takes the place of most others. */
-	static const char *const troubles[] = {
-	    "vrmsd.silent",   "vrmsd.detached",  "pacemaker.silent", "quorum.none",
-	    "quorum.missing", "host.lost",       "host.offline",     "host.waiting",
-	    "host.joining",   "host.leaving",    "host.maintenance", "host.ill",
-	    "vm.down",        "vm.lost",         "vm.failed",        "vm.stray",
-	    "beats.failed",   "beats.contested", "plan.failed",      "definitions.outdated",
-	    "site.off",       "site.waiting",    "site.standby",
-	};
-
-	for (size_t i = 0; i < VRMS_COUNT_OF(troubles); i++) {
-		const json_t *problem =
-		    vrms_field_find(json_object_get(snapshot->status, "problems"), "id",
-				    troubles[i]);
-
-		if (problem != NULL) {
-			return vrms_error_set(error, -EAGAIN, "the cluster is not healthy (%s)",
-					      vrms_field_text(problem, "text"));
-		}
+	if (snapshot->blocker != NULL) {
+		return vrms_error_set(error, -EAGAIN, "the cluster is not healthy (%s)",
+				      snapshot->blocker);
 	}
 	return 0;
 }
@@ -197,10 +181,9 @@ static int weigh_risk(struct vrms_roll_turn *turn, const struct vrms_snapshot *s
 		      struct vrms_error *error)
 {
 	const struct vrms_cib *cib = turn->drain.planning.live;
-	const json_t *votes = json_object_get(snapshot->status, "votes");
 	int lost[2] = {vrms_cib_find_node(cib, turn->host)};
 
-	if (!vrms_votes_outlast(votes, cib, lost, 1)) {
+	if (!vrms_votes_outlast(snapshot->votes, cib, lost, 1)) {
 		return vrms_error_set(error, -EPERM, "the other hosts have no quorum without %s",
 				      turn->host);
 	}
@@ -212,7 +195,7 @@ static int weigh_risk(struct vrms_roll_turn *turn, const struct vrms_snapshot *s
 		if (lost[1] < 0 || lost[1] == lost[0]) {
 			continue;
 		}
-		if (!vrms_votes_outlast(votes, cib, lost, 2)) {
+		if (!vrms_votes_outlast(snapshot->votes, cib, lost, 2)) {
 			turn->risk = vrms_format("the loss of another host would end the quorum");
 			return 0;
 		}

@@ -132,7 +132,7 @@ static struct vrms_format count_vms(const struct vrms_overview *overview)
 		   : vrms_format("%d of %s run", running, vrms_format_vm_count(expected).text);
 }
 
-void vrms_health_evaluate(json_t *status, struct vrms_overview *overview)
+void vrms_health_evaluate(json_t *status, struct vrms_overview *overview, const char **ret_blocker)
 {
 	const json_t *votes = json_object_get(status, "votes");
 	struct vrms_format losses = evaluate_losses(status, overview);
@@ -142,7 +142,7 @@ void vrms_health_evaluate(json_t *status, struct vrms_overview *overview)
 			vrms_field_int(votes, "total"), vrms_field_int(votes, "expected"));
 	const char *name =
 	    vrms_field_text(status, vrms_field_has(status, "cluster") ? "cluster" : "node");
-	json_t *problems = vrms_health_problems(status, overview);
+	json_t *problems = vrms_health_problems(status, overview, ret_blocker);
 	const char *worst = vrms_field_text(json_array_get(problems, 0), "level");
 
 	if (!vrms_field_true(status, "attached") && overview->cib == NULL) {

@@ -24,16 +24,31 @@
 
 enum { NAMES_SHOWN = 3, DEFINITIONS_OLD_S = 300, BACKUPS_OLD_S = 60, OVERLOADED_LONG_S = 900 };
 
-/* Records a problem.  Problems with the same text become one, which lists all their names.
+/* A blocker is a problem during which no host may go into maintenance.  Of several, the one that is
+ * latest in this list is named, because it is the likeliest cause of the others. */
+enum blocker {
+	BLOCKER_NONE,
+	BLOCKER_SITE,
+	BLOCKER_DEFINITION,
+	BLOCKER_PLAN,
+	BLOCKER_BEATS,
+	BLOCKER_VM,
+	BLOCKER_HOST,
+	BLOCKER_ABSENCE, /* of a host */
+	BLOCKER_QUORUM,
+	BLOCKER_DAEMON,
+};
+
+/* Records and returns a problem.  Those with the same text become one, with all their names.
  *
- * found:  the problems so far, as {text: problem}.
+ * found:  the problems so far, as {text: problem}.  Their member "blocker" is not shown.
  * name:   the host or VM that has the problem, or NULL for the cluster.
  * fix:    the command that helps.  If it ends in a blank, the first name is appended to it.
  * format: the text, which is printed behind the names.
  */
 VRMS_PRINTF(6, 7)
-static void add(json_t *found, const char *name, const char *id, const char *level, const char *fix,
-		const char *format, ...)
+static json_t *add(json_t *found, const char *name, const char *id, const char *level,
+		   const char *fix, const char *format, ...)
 {
 	bool takes_name = name != NULL && fix[0] != '\0' && fix[strlen(fix) - 1] == ' ';
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
@@ -53,6 +68,12 @@ static void add(json_t *found, const char *name, const char *id, const char *lev
 					      "names"));
 	}
 	vrms_field_push(json_object_get(found, text), "names", json_string(name));
+	return json_object_get(found, text);
+}
+
+static void block(enum blocker blocker, json_t *problem)
+{
+	vrms_field_set_int(problem, "blocker", blocker);
 }
 
 /* Returns advice that works only on one host in the doctor's form, "on HOST: COMMAND".  It names no
@@ -66,27 +87,34 @@ static struct vrms_format on_host(const json_t *status, const char *host, const 
 
 /* The problem that follows from a state of a host or VM.  A harmless state has no id. */
 struct kind {
+	enum blocker blocker;
 	const char *id, *level, *text, *fix;
 	bool needs_journal; /* the fix reads what vrmsd has recorded */
 };
 
 static const struct kind host_kinds[VRMS_HOST_STATE_COUNT] = {
-    [VRMS_HOST_LOST] = {"host.lost", "error", "lost, and not fenced yet", "vrms explain fence ",
-			true},
-    [VRMS_HOST_OFFLINE] = {"host.offline", "warning", "offline", "vrms node show "},
-    [VRMS_HOST_DRAINED] = {"host.drained", "warning", "drained", "vrms undrain "},
-    [VRMS_HOST_WAITING] = {"host.waiting", "warning", "waits for its storage", "crm_mon -1 -A"},
-    [VRMS_HOST_JOINING] = {"host.joining", "warning", "has not finished joining", "crm_mon -1 -A"},
-    [VRMS_HOST_LEAVING] = {"host.leaving", "warning", "shutting down", "crm_mon -1 -A"},
-    [VRMS_HOST_MAINTENANCE] = {"host.maintenance", "warning", "in maintenance", "vrms doctor"},
-    [VRMS_HOST_ILL] = {"host.ill", "warning", "takes no VMs for its health", "crm_mon -1 -A"},
+    [VRMS_HOST_LOST] = {BLOCKER_ABSENCE, "host.lost", "error", "lost, and not fenced yet",
+			"vrms explain fence ", true},
+    [VRMS_HOST_OFFLINE] = {BLOCKER_ABSENCE, "host.offline", "warning", "offline",
+			   "vrms node show "},
+    [VRMS_HOST_DRAINED] = {BLOCKER_NONE, "host.drained", "warning", "drained", "vrms undrain "},
+    [VRMS_HOST_WAITING] = {BLOCKER_HOST, "host.waiting", "warning", "waits for its storage",
+			   "crm_mon -1 -A"},
+    [VRMS_HOST_JOINING] = {BLOCKER_HOST, "host.joining", "warning", "has not finished joining",
+			   "crm_mon -1 -A"},
+    [VRMS_HOST_LEAVING] = {BLOCKER_HOST, "host.leaving", "warning", "shutting down",
+			   "crm_mon -1 -A"},
+    [VRMS_HOST_MAINTENANCE] = {BLOCKER_HOST, "host.maintenance", "warning", "in maintenance",
+			       "vrms doctor"},
+    [VRMS_HOST_ILL] = {BLOCKER_HOST, "host.ill", "warning", "takes no VMs for its health",
+		       "crm_mon -1 -A"},
 };
 
 static const struct kind vm_kinds[VRMS_VM_STATE_COUNT] = {
-    [VRMS_VM_DOWN] = {"vm.down", "error", "down, and meant to run", "vrms vm show "},
-    [VRMS_VM_LOST] = {"vm.lost", "error", "on a lost host", "vrms failovers", true},
-    [VRMS_VM_FAILED] = {"vm.failed", "error", "failed", "vrms vm show "},
-    [VRMS_VM_PAUSED] = {"vm.paused", "warning", "paused", "vrms vm resume "},
+    [VRMS_VM_DOWN] = {BLOCKER_VM, "vm.down", "error", "down, and meant to run", "vrms vm show "},
+    [VRMS_VM_LOST] = {BLOCKER_VM, "vm.lost", "error", "on a lost host", "vrms failovers", true},
+    [VRMS_VM_FAILED] = {BLOCKER_VM, "vm.failed", "error", "failed", "vrms vm show "},
+    [VRMS_VM_PAUSED] = {BLOCKER_NONE, "vm.paused", "warning", "paused", "vrms vm resume "},
 };
 
 static void add_state(json_t *found, const json_t *status, const char *name,
@@ -95,8 +123,9 @@ static void add_state(json_t *found, const json_t *status, const char *name,
 	bool lacks_journal = kind->needs_journal && vrms_field_has(status, "no_vrmsd");
 
 	if (kind->id != NULL) {
-		add(found, name, kind->id, kind->level, lacks_journal ? "crm_mon -1 -m" : kind->fix,
-		    "%s", kind->text);
+		block(kind->blocker,
+		      add(found, name, kind->id, kind->level,
+			  lacks_journal ? "crm_mon -1 -m" : kind->fix, "%s", kind->text));
 	}
 }
 
@@ -122,13 +151,15 @@ static void add_votes(json_t *found, const json_t *status, const struct vrms_ove
 		missing -= !host->is_online && !host->is_remote;
 	}
 	if (!vrms_field_true(status, "quorate")) {
-		add(found, NULL, "quorum.none", "error", "corosync-quorumtool -s", "%s",
-		    is_ignored ? "there is no quorum, which no-quorum-policy ignores"
-			       : "without quorum no VM is started");
+		block(BLOCKER_QUORUM,
+		      add(found, NULL, "quorum.none", "error", "corosync-quorumtool -s", "%s",
+			  is_ignored ? "there is no quorum, which no-quorum-policy ignores"
+				     : "without quorum no VM is started"));
 	} else if (missing > 0) {
-		add(found, NULL, "quorum.missing", "warning", "corosync-quorumtool -s",
-		    "only %lld of %lld votes are present", vrms_field_int(votes, "total"),
-		    vrms_field_int(votes, "expected"));
+		block(BLOCKER_QUORUM,
+		      add(found, NULL, "quorum.missing", "warning", "corosync-quorumtool -s",
+			  "only %lld of %lld votes are present", vrms_field_int(votes, "total"),
+			  vrms_field_int(votes, "expected")));
 	}
 }
 
@@ -139,25 +170,29 @@ static void add_cluster(json_t *found, const json_t *status, const struct vrms_o
 				 vrms_check_find_type(overview->cib, VRMS_DEVICES_VERDICT) >= 0;
 		const char *start = is_set_up ? "systemctl start vrmsd" : "vrms setup";
 
-		add(found, NULL, "vrmsd.silent", "warning",
-		    access(VRMS_IPC_PATH, F_OK) < 0 ? start : "systemctl status vrmsd",
-		    "%s: load, token and other hosts' libvirt not known",
-		    vrms_field_text(status, "no_vrmsd"));
+		block(BLOCKER_DAEMON,
+		      add(found, NULL, "vrmsd.silent", "warning",
+			  access(VRMS_IPC_PATH, F_OK) < 0 ? start : "systemctl status vrmsd",
+			  "%s: load, token and other hosts' libvirt not known",
+			  vrms_field_text(status, "no_vrmsd")));
 	} else if (!vrms_field_true(status, "attached") && vrms_field_true(status, "remote")) {
-		add(found, NULL, "vrmsd.detached", "error", "systemctl status pacemaker_remote",
-		    "no ring host is connected to this remote host");
+		block(BLOCKER_DAEMON, add(found, NULL, "vrmsd.detached", "error",
+					  "systemctl status pacemaker_remote",
+					  "no ring host is connected to this remote host"));
 	} else if (!vrms_field_true(status, "attached")) {
-		add(found, NULL, "vrmsd.detached", "error", "systemctl status corosync",
-		    "vrmsd is not connected to corosync");
+		block(BLOCKER_DAEMON,
+		      add(found, NULL, "vrmsd.detached", "error", "systemctl status corosync",
+			  "vrmsd is not connected to corosync"));
 	}
 	add_votes(found, status, overview);
 	if (overview->cib == NULL) {
-		add(found, NULL, "pacemaker.silent", "error", "systemctl status pacemaker",
-		    "Pacemaker does not answer here");
+		block(BLOCKER_DAEMON,
+		      add(found, NULL, "pacemaker.silent", "error", "systemctl status pacemaker",
+			  "Pacemaker does not answer here"));
 	}
 	if (overview->no_plan.text[0] != '\0') {
-		add(found, NULL, "plan.failed", "warning", "vrms plan", "no plan: %s",
-		    overview->no_plan.text);
+		block(BLOCKER_PLAN, add(found, NULL, "plan.failed", "warning", "vrms plan",
+					"no plan: %s", overview->no_plan.text));
 	}
 	if (vrms_field_has(status, "survives") && vrms_field_int(status, "survives") == 0 &&
 	    vrms_field_true(status, "quorate")) {
@@ -210,9 +245,9 @@ static void add_vms(json_t *found, const json_t *status, const struct vrms_overv
 			    vrms_format_list(vm->waits_for, NAMES_SHOWN).text);
 		}
 		if (vm->also_on != NULL) {
-			add(found, name, "vm.stray", "error", "vrms vm show ",
-			    "running on %s without Pacemaker's knowledge",
-			    vrms_format_list(vm->also_on, NAMES_SHOWN).text);
+			block(BLOCKER_VM, add(found, name, "vm.stray", "error", "vrms vm show ",
+					      "running on %s without Pacemaker's knowledge",
+					      vrms_format_list(vm->also_on, NAMES_SHOWN).text));
 		}
 		if (vm->next_host != NULL && !vm->is_listed) {
 			add(found, name, "plan.unwritten", "note", "vrms plan --apply",
@@ -242,15 +277,16 @@ static void add_detection(json_t *found, const json_t *status, const json_t *dae
 		    "%lld false losses seen: hosts were lost that lived", false_losses);
 	}
 	if (beats != NULL && (!vrms_field_true(beats, "open") || vrms_field_true(beats, "late"))) {
-		add(found, host, "beats.failed", "warning",
-		    on_host(status, host, "vrms tune status").text,
-		    "the heartbeat area does not answer%s%s",
-		    vrms_field_is(beats, "text", "") ? "" : ": ", vrms_field_text(beats, "text"));
+		block(BLOCKER_BEATS, add(found, host, "beats.failed", "warning",
+					 on_host(status, host, "vrms tune status").text,
+					 "the heartbeat area does not answer%s%s",
+					 vrms_field_is(beats, "text", "") ? "" : ": ",
+					 vrms_field_text(beats, "text")));
 	}
 	if (vrms_field_true(beats, "contested")) {
-		add(found, host, "beats.contested", "error",
-		    on_host(status, host, "vrms tune status").text,
-		    "another daemon writes heartbeats under this host's id");
+		block(BLOCKER_BEATS, add(found, host, "beats.contested", "error",
+					 on_host(status, host, "vrms tune status").text,
+					 "another daemon writes heartbeats under this host's id"));
 	}
 }
 
@@ -298,17 +334,21 @@ static void add_definitions(json_t *found, const struct vrms_cib *cib, const cha
 		enum vrms_definition_state state =
 		    vrms_definition_state_of(copy,
 					     vrms_stamp_parse(vrms_cib_definition_version(cib, i)));
-		bool is_outdated = state == VRMS_DEFINITION_OUTDATED;
 
-		if (state != VRMS_DEFINITION_CURRENT) {
-			add(found, host,
-			    is_outdated ? "definitions.outdated" : "definitions.edited", "warning",
-			    vrms_format("vrms vm sync %s",
-					vrms_format_argument(vrms_cib_resource(cib, i)->id).text)
-				.text,
-			    "%s %s", path,
-			    is_outdated ? "is outdated, so the VM does not start there"
-					: "has an edit that the other hosts lack");
+		if (state == VRMS_DEFINITION_CURRENT) {
+			continue;
+		}
+		const char *id = vrms_cib_resource(cib, i)->id;
+		struct vrms_format fix =
+		    vrms_format("vrms vm sync %s", vrms_format_argument(id).text);
+
+		if (state == VRMS_DEFINITION_OUTDATED) {
+			block(BLOCKER_DEFINITION,
+			      add(found, host, "definitions.outdated", "warning", fix.text,
+				  "%s is outdated, so the VM does not start there", path));
+		} else {
+			add(found, host, "definitions.edited", "warning", fix.text,
+			    "%s has an edit that the other hosts lack", path);
 		}
 	}
 }
@@ -325,8 +365,9 @@ static void add_hosts(json_t *found, const json_t *status, const struct vrms_ove
 
 		if (host->node >= 0 && host->is_online &&
 		    vrms_cib_site_has_standby(overview->cib, host->node)) {
-			add(found, host->name, "site.standby", "warning", "vrms site on",
-			    "still in the standby of \"vrms site off\"");
+			block(BLOCKER_SITE,
+			      add(found, host->name, "site.standby", "warning", "vrms site on",
+				  "still in the standby of \"vrms site off\""));
 		} else if (is_drained && has_transient_standby(overview->cib, host->node)) {
 			add(found, host->name, "host.drained", "warning",
 			    "crm_attribute --lifetime reboot --name standby --delete --node ",
@@ -497,25 +538,23 @@ static void add_site(json_t *found, const struct vrms_overview *overview)
 {
 	struct vrms_format text;
 	const char *id = vrms_site_problem(overview, &text);
-	json_auto_t *all = json_copy(found);
 
-	if (id == NULL) {
-		return;
+	if (id != NULL) {
+		vrms_site_drop_explained(found);
+		block(BLOCKER_SITE,
+		      add(found, NULL, id, "warning", "vrms site on", "%s", text.text));
 	}
-	VRMS_EACH_MEMBER (key, problem, all) {
-		if (vrms_site_explains(vrms_field_text(problem, "id"))) {
-			json_object_del(found, key);
-		}
-	}
-	add(found, NULL, id, "warning", "vrms site on", "%s", text.text);
 }
 
-json_t *vrms_health_problems(const json_t *status, const struct vrms_overview *overview)
+json_t *vrms_health_problems(const json_t *status, const struct vrms_overview *overview,
+			     const char **ret_blocker)
 {
 	static const char *const levels[] = {"error", "warning", "note"};
 	json_auto_t *found = json_object();
 	json_t *problems = json_array();
+	json_int_t highest = BLOCKER_NONE;
 
+	*ret_blocker = NULL;
 	add_cluster(found, status, overview);
 	if (overview->cib != NULL) {
 		bool is_pair = vrms_field_int(json_object_get(status, "votes"), "expected") == 2;
@@ -548,6 +587,11 @@ json_t *vrms_health_problems(const json_t *status, const struct vrms_overview *o
 				vrms_format_append(&list, ": %s", text);
 				vrms_field_set_text(problem, "text", list.text);
 			}
+			if (vrms_field_int(problem, "blocker") > highest) {
+				highest = vrms_field_int(problem, "blocker");
+				*ret_blocker = vrms_field_text(problem, "text");
+			}
+			json_object_del(problem, "blocker");
 			json_array_append(problems, problem);
 		}
 	}

@@ -39,11 +39,16 @@ const char *vrms_site_problem(const struct vrms_overview *overview, struct vrms_
 	return NULL;
 }
 
-bool vrms_site_explains(const char *id)
+void vrms_site_drop_explained(json_t *problems)
 {
 	/* These are faults at any time. */
 	static const char *const kept[] = {"host.lost", "vm.lost",         "vm.failed",
 					   "vm.stray",  "resource.failed", "notify.failed"};
+	json_auto_t *all = json_copy(problems);
 
-	return !VRMS_WORD_LIST_HAS(kept, id);
+	VRMS_EACH_MEMBER (text, problem, all) {
+		if (!VRMS_WORD_LIST_HAS(kept, vrms_field_text(problem, "id"))) {
+			json_object_del(problems, text);
+		}
+	}
 }

@@ -12,7 +12,7 @@
  * NULL while the site is on. */
 const char *vrms_site_problem(const struct vrms_overview *overview, struct vrms_format *ret_text);
 
-/* Returns whether a problem with this id is to be expected beside that one. */
-bool vrms_site_explains(const char *id);
+/* Removes the problems that are to be expected beside that one from {text: problem}. */
+void vrms_site_drop_explained(json_t *problems);
 
 #endif

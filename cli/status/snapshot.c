@@ -145,7 +145,8 @@ int vrms_snapshot_read(struct vrms_snapshot *snapshot, const json_t *before,
 
 	vrms_field_set_text(status, "cluster", cluster);
 	vrms_field_set_int(status, "at_s", time(NULL));
-	json_object_set_new(status, "votes", vrms_votes_count(overview->cib));
+	snapshot->votes = vrms_votes_count(overview->cib);
+	json_object_set(status, "votes", snapshot->votes);
 	if (overview->cib != NULL) {
 		json_object_set_new(status, "fence_devices",
 				    vrms_equipment_fence_devices(overview->cib));
@@ -160,7 +161,7 @@ int vrms_snapshot_read(struct vrms_snapshot *snapshot, const json_t *before,
 	json_object_set_new(status, "roll", vrms_roll_status(overview->cib));
 	add_doctor(status, overview);
 	add_answers(status, overview);
-	vrms_health_evaluate(status, overview);
+	vrms_health_evaluate(status, overview, &snapshot->blocker);
 	add_rows(status, overview);
 	snapshot->status = VRMS_TAKE(status);
 	return 0;
@@ -169,7 +170,9 @@ int vrms_snapshot_read(struct vrms_snapshot *snapshot, const json_t *before,
 void vrms_snapshot_done(struct vrms_snapshot *snapshot)
 {
 	vrms_overview_done(&snapshot->overview);
-	json_decref(VRMS_TAKE(snapshot->status));
+	json_decref(snapshot->status);
+	json_decref(snapshot->votes);
+	*snapshot = (struct vrms_snapshot){0};
 }
 
 int vrms_snapshot_take(const json_t *before, json_t **ret_status, struct vrms_error *error)

@@ -12,8 +12,12 @@
 #include "cli/status/overview.h"
 
 struct vrms_snapshot {
-	struct vrms_overview overview; /* for code that decides */
-	json_t *status;                /* for display */
+	json_t *status; /* is for display, and the other members are for code that decides */
+	struct vrms_overview overview;
+	json_t *votes; /* the result of vrms_votes_count() */
+	/* The text of the problem that keeps hosts from going into maintenance, or NULL.  It is
+	 * borrowed from the status. */
+	const char *blocker;
 };
 
 /* Takes a snapshot.  `before` is the previous status or NULL; its state of the backups, which is

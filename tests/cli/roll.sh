@@ -42,6 +42,12 @@ roll 2 "the loss of another host would leave VMs down" n1 --dry-run
 roll 1 "unknown host 'n9'" n1 n9
 roll 1 "no roll is under way" --stop
 vrms status --json | jq -e '.roll == null and (.hosts | length) == 3'
+
+# The status lists the error about the VM first, but the refusal names the host that has caused it.
+crm_attribute --name stonith-enabled --update false
+sed -i '/<node_state id="2"/s/"online" in_ccm="true"/"offline" in_ccm="false"/' "$CIB_file"
+roll 1 "the cluster is not healthy (n2: offline)" n1 --dry-run
+vrms status --json | jq -e '.problems | (.[0].id | startswith("vm.")) and all(has("blocker") | not)'
 no_stand_in
 [ "$failures" = 0 ]
 
