@@ -1,6 +1,6 @@
 #!/bin/sh
 # What the documents name is there: files and folders, targets of make, options of configure; and
-# the journal's events are those of the manual.
+# the journal's events are those of the manual.  HACKING.md stays short.
 # Environment: srcdir (from make).
 # SPDX-License-Identifier: GPL-2.0-or-later
 set -eu
@@ -45,7 +45,13 @@ check_events() { # SOURCES... MANUAL
 	comm -13 "$work/written" "$work/told" | sed "s|^|$1: nobody writes the event |"
 }
 
+check_map() { # DOCUMENT
+	[ "$(wc -c <"$1")" -le 13000 ] || echo "$1: longer than 13 KB; move the details to doc/internals/"
+	awk 'length > 120 { print FILENAME ":" FNR ": wider than 120 columns" }' "$1"
+}
+
 check() {
+	check_map "$srcdir/HACKING.md"
 	for document in "$srcdir/README.md" "$srcdir/HACKING.md" "$srcdir"/doc/figures.md "$srcdir"/doc/internals/*.md; do
 		check_paths "$document"
 		check_targets "$document"
@@ -60,10 +66,12 @@ printf 'See quorum/nothing.c, `make nothing` and --enable-nothing.\n' >"$work/wr
 {
 	check_paths "$work/wrong.md"
 	check_targets "$work/wrong.md"
+	printf '%13001s' x >"$work/long.md"
+	check_map "$work/long.md"
 	sed '/^\.It Va vm-watch/d; s/^\.It Va load/.It Va burden/' "$srcdir/quorum/vrmsd.8" >"$work/wrong.8"
 	check_events "$work/wrong.8"
 } >"$work/self-test"
-for wanted in 'no quorum/nothing.c' 'no target nothing' 'no option --enable-nothing' \
+for wanted in 'no quorum/nothing.c' 'no target nothing' 'no option --enable-nothing' 'longer than' 'wider than' \
 	'not among its events: vm-watch' 'not among its events: load' 'writes the event burden'; do
 	if ! grep -qF -- "$wanted" "$work/self-test"; then
 		echo "self-test: not seen: $wanted"
