@@ -15,14 +15,14 @@ static_assert((int)VRMS_LOAD_SLOTS == VRMS_BALANCER_SLOTS &&
 		  (int)VRMS_LOAD_SLOT_MS == VRMS_BALANCER_SLOT_MS,
 	      "the balancer counts in the slots of vm-watch");
 
-static const json_t *series_on(const json_t *answer, const struct vrms_vm_row *vm)
+static const json_t *series_on(const json_t *answer, const struct vrms_status_vm *vm)
 {
 	return vrms_field_inner(answer, "slots", vm->domain);
 }
 
 /* Returns the VM's load in a slot, or -1 if no host has measured it.  A domain outside the cluster
  * may have a namesake on another host, so only its own host counts. */
-static double join_slot(const struct vrms_overview *overview, const struct vrms_vm_row *vm,
+static double join_slot(const struct vrms_overview *overview, const struct vrms_status_vm *vm,
 			int slot)
 {
 	double sum = 0;
@@ -41,7 +41,7 @@ static double join_slot(const struct vrms_overview *overview, const struct vrms_
 	return count > 0 ? sum / count : -1;
 }
 
-int vrms_balance_load_of(const struct vrms_overview *overview, const struct vrms_vm_row *vm,
+int vrms_balance_load_of(const struct vrms_overview *overview, const struct vrms_status_vm *vm,
 			 struct vrms_balancer_load *ret_load)
 {
 	const json_t *series = series_on(json_object_get(overview->answers, vm->host), vm);
@@ -68,7 +68,7 @@ int vrms_balance_load_of(const struct vrms_overview *overview, const struct vrms
 	return count;
 }
 
-static const char *find_hold(const struct vrms_overview *overview, const struct vrms_vm_row *vm,
+static const char *find_hold(const struct vrms_overview *overview, const struct vrms_status_vm *vm,
 			     const struct vrms_balancer_settings *settings)
 {
 	const json_t *answer = json_object_get(overview->answers, vm->host);
@@ -106,7 +106,7 @@ static const char *find_hold(const struct vrms_overview *overview, const struct 
 /* A VM that the model does not have under its own name is outside the cluster, in a group or being
  * stopped.  Its load stays on its host. */
 static void take_vm(struct vrms_balance_input *input, const struct vrms_overview *overview,
-		    const struct vrms_model *model, const struct vrms_vm_row *row,
+		    const struct vrms_model *model, const struct vrms_status_vm *row,
 		    const struct vrms_balancer_settings *settings, int64_t now_s)
 {
 	int vm = vrms_model_find_vm(model, row->id);

@@ -21,7 +21,7 @@ struct vrms_balance_input {
 
 /* Fills in the load of one of the overview's VMs.  A slot without a measurement gets the mean of
  * the others.  Returns the number of slots up to the oldest one that was measured. */
-int vrms_balance_load_of(const struct vrms_overview *overview, const struct vrms_vm_row *vm,
+int vrms_balance_load_of(const struct vrms_overview *overview, const struct vrms_status_vm *vm,
 			 struct vrms_balancer_load *ret_load);
 
 /* overview: was asked for "jobs" and "slots".

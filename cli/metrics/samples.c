@@ -58,7 +58,7 @@ void vrms_samples_of_daemon(json_t *sheet, const json_t *daemon)
 		       vrms_field_real(tuning, "expected_disturbances"));
 }
 
-void vrms_samples_of_vm(json_t *sheet, const struct vrms_vm_row *vm)
+void vrms_samples_of_vm(json_t *sheet, const struct vrms_status_vm *vm)
 {
 	const char *name = vm->name;
 
@@ -165,7 +165,7 @@ void vrms_samples_of_cluster(json_t *sheet, const struct vrms_snapshot *snapshot
 	/* Each host exports its own VMs.  Those on no online host are added here, and those of a
 	 * remote host without vrmsd, whose load is not known. */
 	VRMS_EACH_VM_ROW (vm, &snapshot->overview) {
-		const struct vrms_host_row *host = vm->host_row;
+		const struct vrms_status_host *host = vm->host_row;
 
 		if (host == NULL || !host->is_online || (host->is_remote && isnan(host->cpu))) {
 			vrms_samples_of_vm(sheet, vm);

@@ -13,7 +13,7 @@
 void vrms_samples_of_daemon(json_t *sheet, const json_t *daemon);
 
 /* Adds the samples of one VM row of cli/status/overview.h. */
-void vrms_samples_of_vm(json_t *sheet, const struct vrms_vm_row *vm);
+void vrms_samples_of_vm(json_t *sheet, const struct vrms_status_vm *vm);
 
 /* Adds the samples of the whole cluster from a snapshot.  Only the DC exports them. */
 void vrms_samples_of_cluster(json_t *sheet, const struct vrms_snapshot *snapshot);

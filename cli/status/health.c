@@ -11,7 +11,7 @@
  * reports success; that is the doctor's error.  The doctor also knows what the running fencer
  * offers, and which hosts without VMs matter. */
 static bool lacks_fence(const json_t *status, const struct vrms_cib *cib,
-			const struct vrms_host_row *host)
+			const struct vrms_status_host *host)
 {
 	enum vrms_obstacle_kind kind = vrms_fence_obstacle(cib, host->node, NULL).kind;
 
@@ -32,7 +32,7 @@ static bool lacks_fence(const json_t *status, const struct vrms_cib *cib,
 /* Finds out whether Pacemaker would restart no VM after the loss of this host, however much
  * capacity is free. */
 static void find_obstacle(const json_t *status, const struct vrms_cib *cib,
-			  struct vrms_host_row *host)
+			  struct vrms_status_host *host)
 {
 	struct vrms_host_loss *loss = &host->if_lost;
 

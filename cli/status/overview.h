@@ -20,7 +20,7 @@
 #include "pacemaker/cib.h"
 #include "placement/core/model.h"
 
-enum vrms_host_state {
+enum vrms_status_host_state {
 	VRMS_HOST_UNKNOWN,
 	VRMS_HOST_ONLINE,
 	VRMS_HOST_OFFLINE,
@@ -34,7 +34,7 @@ enum vrms_host_state {
 	VRMS_HOST_STATE_COUNT
 };
 
-enum vrms_vm_state {
+enum vrms_status_vm_state {
 	VRMS_VM_UNKNOWN,
 	VRMS_VM_RUNNING, /* This state and the next three are those that libvirt can report. */
 	VRMS_VM_PAUSED,
@@ -67,10 +67,10 @@ struct vrms_row_size {
 	int64_t memory_bytes, cpus;
 };
 
-struct vrms_host_row {
+struct vrms_status_host {
 	const char *name, *id;
 	int node; /* in the CIB, or VRMS_CIB_NONE without one */
-	enum vrms_host_state state;
+	enum vrms_status_host_state state;
 	bool is_online, is_remote, is_controller;
 	const char *holder; /* of the connection to a remote host */
 	struct vrms_row_size size;
@@ -85,14 +85,14 @@ struct vrms_host_row {
 };
 
 /* A VM outside the cluster has a row for each host on which it is defined. */
-struct vrms_vm_row {
+struct vrms_status_vm {
 	const char *name; /* the domain's name, or the resource's id if that is unknown */
 	const char *id;   /* of the resource; "" outside the cluster */
 	const char *host; /* "" if it has none */
 	const char *domain, *config, *trouble;
-	int resource;                   /* in the CIB, or VRMS_CIB_NONE */
-	struct vrms_host_row *host_row; /* NULL if `host` is not among the overview's hosts */
-	enum vrms_vm_state state;
+	int resource;                      /* in the CIB, or VRMS_CIB_NONE */
+	struct vrms_status_host *host_row; /* NULL if `host` is not among the overview's hosts */
+	enum vrms_status_vm_state state;
 	bool is_protected, is_managed;
 	int64_t since_s; /* counts from 1970 */
 	struct vrms_row_size size;
@@ -103,8 +103,8 @@ struct vrms_vm_row {
 };
 
 struct vrms_overview {
-	struct vrms_host_row *hosts; /* in the order of the CIB */
-	struct vrms_vm_row *vms;     /* likewise, with the VMs outside the cluster last */
+	struct vrms_status_host *hosts; /* in the order of the CIB */
+	struct vrms_status_vm *vms;     /* likewise, with the VMs outside the cluster last */
 	size_t host_count, vm_count;
 	json_t *domains;          /* {resource id: the domain's name, or null} */
 	struct vrms_model *model; /* of the CIB, if the planner has run */

@@ -25,17 +25,18 @@ void vrms_rows_add_plan(struct vrms_overview *overview);
 json_t *vrms_rows_load(const struct vrms_overview *overview);
 
 /* Returns the row of the host with exactly that name, or NULL. */
-struct vrms_host_row *vrms_rows_find_host(const struct vrms_overview *overview, const char *name);
+struct vrms_status_host *vrms_rows_find_host(const struct vrms_overview *overview,
+					     const char *name);
 
 /* Returns the name of the VM with that resource id, or else the id. */
 const char *vrms_rows_vm_name(const struct vrms_overview *overview, const char *id);
 
 /* These return the word for a state. */
-const char *vrms_host_state_name(enum vrms_host_state state);
-const char *vrms_vm_state_name(enum vrms_vm_state state);
+const char *vrms_host_state_name(enum vrms_status_host_state state);
+const char *vrms_vm_state_name(enum vrms_status_vm_state state);
 
 /* These return a row as a new object, with the members that vrms-status(8) lists. */
-json_t *vrms_rows_host_json(const struct vrms_host_row *host);
-json_t *vrms_rows_vm_json(const struct vrms_overview *overview, const struct vrms_vm_row *vm);
+json_t *vrms_rows_host_json(const struct vrms_status_host *host);
+json_t *vrms_rows_vm_json(const struct vrms_overview *overview, const struct vrms_status_vm *vm);
 
 #endif

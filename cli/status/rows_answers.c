@@ -11,7 +11,7 @@
 
 enum { MONITOR_MS_MAX = 60000 };
 
-struct vrms_host_row *vrms_rows_find_host(const struct vrms_overview *overview, const char *name)
+struct vrms_status_host *vrms_rows_find_host(const struct vrms_overview *overview, const char *name)
 {
 	VRMS_EACH_HOST_ROW (host, overview) {
 		if (strcmp(host->name, name) == 0) {
@@ -27,9 +27,9 @@ const char *vrms_rows_vm_name(const struct vrms_overview *overview, const char *
 }
 
 /* A word that hypervisor/domain_stats.h does not have gives the unknown state. */
-static enum vrms_vm_state state_of_domain(const json_t *domain)
+static enum vrms_status_vm_state state_of_domain(const json_t *domain)
 {
-	for (enum vrms_vm_state state = VRMS_VM_RUNNING; state <= VRMS_VM_STOPPED; state++) {
+	for (enum vrms_status_vm_state state = VRMS_VM_RUNNING; state <= VRMS_VM_STOPPED; state++) {
 		if (vrms_field_is(domain, "state", vrms_vm_state_name(state))) {
 			return state;
 		}
@@ -50,10 +50,10 @@ static json_t *name_vms(const struct vrms_overview *overview, const char *ids)
 }
 
 /* Takes what the libvirt of the VM's own host reports. */
-static void take_facts(const struct vrms_overview *overview, struct vrms_vm_row *vm,
+static void take_facts(const struct vrms_overview *overview, struct vrms_status_vm *vm,
 		       const json_t *domain, const json_t *load)
 {
-	enum vrms_vm_state state = state_of_domain(domain);
+	enum vrms_status_vm_state state = state_of_domain(domain);
 
 	vm->size.memory_bytes =
 	    MAX(vrms_field_amount(domain, "memory_bytes"), 0) ?: vm->size.memory_bytes;
@@ -80,17 +80,17 @@ static void take_domains(struct vrms_overview *overview, const char *host, const
 	VRMS_EACH_MEMBER (name, domain, json_object_get(answer, "domains")) {
 		const json_t *load = vrms_field_inner(answer, "load", name);
 		bool runs = state_of_domain(domain) == VRMS_VM_RUNNING;
-		struct vrms_vm_row *vm;
+		struct vrms_status_vm *vm;
 
 		if (vrms_field_has(of_domain, name)) {
 			vm = &overview->vms[vrms_field_int(of_domain, name)];
 		} else {
 			vm = VRMS_APPEND(overview->vms, overview->vm_count);
-			*vm = (struct vrms_vm_row){.name = name,
-						   .id = "",
-						   .host = host,
-						   .domain = name,
-						   .resource = VRMS_CIB_NONE};
+			*vm = (struct vrms_status_vm){.name = name,
+						      .id = "",
+						      .host = host,
+						      .domain = name,
+						      .resource = VRMS_CIB_NONE};
 		}
 		if (runs && vm->state == VRMS_VM_UNKNOWN && vm->host[0] == '\0') {
 			vm->state = VRMS_VM_RUNNING;
@@ -106,7 +106,7 @@ static void take_domains(struct vrms_overview *overview, const char *host, const
 }
 
 /* Returns whether the libvirt of the VM's host has answered, and does not run the VM. */
-static bool has_ended(const struct vrms_overview *overview, const struct vrms_vm_row *vm)
+static bool has_ended(const struct vrms_overview *overview, const struct vrms_status_vm *vm)
 {
 	const json_t *answer = json_object_get(overview->answers, vm->host);
 	const json_t *domains = json_object_get(answer, "domains");
@@ -123,7 +123,7 @@ static bool has_ended(const struct vrms_overview *overview, const struct vrms_vm
 	return uri == NULL || vrms_field_is(answer, "hypervisor", uri);
 }
 
-static bool is_monitored(const struct vrms_cib *cib, const struct vrms_vm_row *vm)
+static bool is_monitored(const struct vrms_cib *cib, const struct vrms_status_vm *vm)
 {
 	int64_t interval_ms = vrms_cib_op(cib, vm->resource, "monitor").interval_ms;
 
@@ -134,7 +134,7 @@ static bool is_monitored(const struct vrms_cib *cib, const struct vrms_vm_row *v
  * Without a frequent monitor, libvirt's answer takes precedence.  With one it does not, because the
  * answer is younger than the CIB and Pacemaker itself may have stopped or moved the VM between the
  * two. */
-static void correct_ended(const struct vrms_overview *overview, struct vrms_vm_row *vm)
+static void correct_ended(const struct vrms_overview *overview, struct vrms_status_vm *vm)
 {
 	if (!vm->is_protected || vm->state != VRMS_VM_RUNNING || is_monitored(overview->cib, vm) ||
 	    !has_ended(overview, vm)) {
@@ -177,7 +177,7 @@ static void add_hour(const struct vrms_overview *overview)
 	}
 }
 
-static void take_host(struct vrms_host_row *host, const json_t *answer)
+static void take_host(struct vrms_status_host *host, const json_t *answer)
 {
 	int64_t processors = vrms_field_amount(answer, "processors");
 	bool measures = vrms_field_has(json_object_get(answer, "daemon"), "machines");
@@ -213,7 +213,7 @@ static void add_sums(const struct vrms_overview *overview)
 		host->memory = host->is_online && host->size.memory_bytes > 0 ? 0 : NAN;
 	}
 	VRMS_EACH_VM_ROW (vm, overview) {
-		struct vrms_host_row *host = vm->host_row;
+		struct vrms_status_host *host = vm->host_row;
 
 		if (host != NULL && vm->state != VRMS_VM_STOPPED && vm->state != VRMS_VM_DOWN) {
 			host->vm_count++;
@@ -244,10 +244,10 @@ void vrms_rows_add_answers(struct vrms_overview *overview)
 	VRMS_EACH_MEMBER (host, answer, overview->answers) {
 		if (overview->cib == NULL) {
 			*VRMS_APPEND(overview->hosts, overview->host_count) =
-			    (struct vrms_host_row){.name = host,
-						   .node = VRMS_CIB_NONE,
-						   .state = VRMS_HOST_ONLINE,
-						   .is_online = true};
+			    (struct vrms_status_host){.name = host,
+						      .node = VRMS_CIB_NONE,
+						      .state = VRMS_HOST_ONLINE,
+						      .is_online = true};
 		}
 		take_domains(overview, host, answer, of_domain);
 	}

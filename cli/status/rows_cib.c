@@ -8,7 +8,7 @@
 #include "common/field.h"
 #include "common/xml.h"
 
-static enum vrms_host_state state_of_host(const struct vrms_cib *cib, int number)
+static enum vrms_status_host_state state_of_host(const struct vrms_cib *cib, int number)
 {
 	const struct vrms_cib_node *node = vrms_cib_node(cib, number);
 
@@ -35,7 +35,7 @@ static enum vrms_host_state state_of_host(const struct vrms_cib *cib, int number
 				    : VRMS_HOST_ONLINE;
 }
 
-static enum vrms_vm_state state_of_vm(const struct vrms_cib *cib, int resource, int host)
+static enum vrms_status_vm_state state_of_vm(const struct vrms_cib *cib, int resource, int host)
 {
 	if (host < 0) {
 		return vrms_cib_is_stopped(cib, resource) ? VRMS_VM_STOPPED : VRMS_VM_DOWN;
@@ -91,7 +91,7 @@ static void add_host(struct vrms_overview *overview, int number)
 {
 	const struct vrms_cib *cib = overview->cib;
 	const struct vrms_cib_node *node = vrms_cib_node(cib, number);
-	struct vrms_host_row *host = VRMS_APPEND(overview->hosts, overview->host_count);
+	struct vrms_status_host *host = VRMS_APPEND(overview->hosts, overview->host_count);
 
 	host->name = node->name;
 	host->id = node->id;
@@ -109,7 +109,7 @@ static void add_host(struct vrms_overview *overview, int number)
 static void add_vm(struct vrms_overview *overview, int resource)
 {
 	const struct vrms_cib *cib = overview->cib;
-	struct vrms_vm_row *vm = VRMS_APPEND(overview->vms, overview->vm_count);
+	struct vrms_status_vm *vm = VRMS_APPEND(overview->vms, overview->vm_count);
 	int host = vrms_cib_host(cib, resource);
 
 	vm->id = vrms_cib_resource(cib, resource)->id;

@@ -4,7 +4,7 @@
 #include "common/field.h"
 #include "common/format.h"
 
-const char *vrms_host_state_name(enum vrms_host_state state)
+const char *vrms_host_state_name(enum vrms_status_host_state state)
 {
 	static const char *const names[] = {
 	    [VRMS_HOST_UNKNOWN] = "unknown",         [VRMS_HOST_ONLINE] = "online",
@@ -16,7 +16,7 @@ const char *vrms_host_state_name(enum vrms_host_state state)
 	return names[state];
 }
 
-const char *vrms_vm_state_name(enum vrms_vm_state state)
+const char *vrms_vm_state_name(enum vrms_status_vm_state state)
 {
 	static const char *const names[] = {
 	    [VRMS_VM_UNKNOWN] = "unknown",    [VRMS_VM_RUNNING] = "running",
@@ -92,7 +92,7 @@ static json_t *loss_json(const struct vrms_host_loss *loss)
 	return make_object(members, VRMS_COUNT_OF(members));
 }
 
-json_t *vrms_rows_host_json(const struct vrms_host_row *host)
+json_t *vrms_rows_host_json(const struct vrms_status_host *host)
 {
 	bool is_in_cib = host->node >= 0;
 	const struct member members[] = {
@@ -121,7 +121,7 @@ json_t *vrms_rows_host_json(const struct vrms_host_row *host)
 	return make_object(members, VRMS_COUNT_OF(members));
 }
 
-json_t *vrms_rows_vm_json(const struct vrms_overview *overview, const struct vrms_vm_row *vm)
+json_t *vrms_rows_vm_json(const struct vrms_overview *overview, const struct vrms_status_vm *vm)
 {
 	const struct member members[] = {
 	    {"name", json_string(vm->name)},

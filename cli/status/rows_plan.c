@@ -10,7 +10,7 @@
 #include "placement/io/import.h"
 
 /* The planner knows a VM in a group by the group's name. */
-static const char *planned_as(const struct vrms_cib *cib, const struct vrms_vm_row *vm)
+static const char *planned_as(const struct vrms_cib *cib, const struct vrms_status_vm *vm)
 {
 	return vm->is_protected
 		   ? vrms_cib_resource(cib, vrms_cib_resource(cib, vm->resource)->top)->id
@@ -57,7 +57,7 @@ static int first_listed(const struct vrms_model *model, const int *written, int 
 }
 
 /* Records that the VM would stay down.  The loss has a reason only if all its VMs have the same. */
-static void add_down(struct vrms_host_loss *loss, struct vrms_vm_row *vm,
+static void add_down(struct vrms_host_loss *loss, struct vrms_status_vm *vm,
 		     enum vrms_planner_lack lack)
 {
 	enum { UNMANAGED, NO_ROOM, NO_HOST, OTHER, SEVERAL };

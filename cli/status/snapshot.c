@@ -43,7 +43,7 @@ static json_t *ask_backups(const json_t *before)
  * itself away has missed what happened since.  Reports of the same moment add up. */
 static void add_absence(const struct vrms_overview *overview, const json_t *absence)
 {
-	struct vrms_host_row *host =
+	struct vrms_status_host *host =
 	    vrms_rows_find_host(overview, vrms_field_text(absence, "host"));
 
 	if (host == NULL || host->is_online) {

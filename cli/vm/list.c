@@ -14,7 +14,7 @@
 
 enum { BACKUPS_MS = 2000, NAMES_SHOWN = 2 };
 
-static bool is_wanted(const struct vrms_task *task, const struct vrms_vm_row *vm)
+static bool is_wanted(const struct vrms_task *task, const struct vrms_status_vm *vm)
 {
 	const char *pattern = task->arg_count > 0 ? task->args[0] : vm->name;
 
