@@ -36,10 +36,7 @@ static void add_pair(xmlNode *parent, const char *name, const char *value)
 
 static xmlNode *add_set(xmlNode *parent, const char *kind, const char *owner)
 {
-	char id[TEXT_BYTES];
-
-	snprintf(id, sizeof(id), "%s-%s", owner, kind);
-	return vrms_xml_add(parent, kind, "id", id, NULL);
+	return vrms_xml_add(parent, kind, "id", vrms_format("%s-%s", owner, kind).text, NULL);
 }
 
 static void add_utilization(xmlNode *parent, const char *owner, int64_t memory)
