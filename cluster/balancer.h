@@ -8,6 +8,8 @@
 #ifndef VRMS_CLUSTER_BALANCER_H
 #define VRMS_CLUSTER_BALANCER_H
 
+#include <jansson.h>
+
 #include "pacemaker/cib.h"
 
 /* This is the id of the property set, the property with the mode, and the meta attribute with which
@@ -34,5 +36,9 @@ struct vrms_balancer_settings {
 /* Reads the settings, whose texts are borrowed from the CIB.  A value that is not valid counts as
  * not set. */
 struct vrms_balancer_settings vrms_balancer_settings(const struct vrms_cib *cib, int64_t now_s);
+
+/* Sets these properties, as {name: text or integer}, in one change of the live CIB,
+ * and deletes those that are null.  Returns 0 or an error of vrms_cib_commit(). */
+VRMS_MUST_CHECK int vrms_balance_store(json_t *properties, struct vrms_error *error);
 
 #endif

@@ -14,10 +14,6 @@ bool vrms_balance_is_requested(const struct vrms_planning_options *options);
 
 vrms_task_work vrms_command_balance;
 
-/* Sets the properties {name: text or integer} of cluster/balancer.h in one change of the live CIB,
- * and deletes those that are null.  Returns 0 or an error of vrms_cib_commit(). */
-VRMS_MUST_CHECK int vrms_balance_store(json_t *properties, struct vrms_error *error);
-
 /* Makes one decision, and carries it out if the mode is "act" and this is no dry run.
  *
  * overview:     has a CIB, and was asked for "jobs" and "slots".
