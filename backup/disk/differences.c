@@ -119,10 +119,12 @@ static void *compare_thread(void *argument)
 	const struct vrms_restore *restore = comparison->restore;
 	struct vrms_coder_config config = vrms_repository_coder_config(restore->repository);
 	struct run run = {.data = malloc(RUN_BYTES)};
-	struct vrms_error error = {0};
-	int rc = run.data != NULL ? vrms_coder_new(&config, &run.coder, &error)
-				  : vrms_error_set(&error, -ENOMEM, "out of memory");
+	struct vrms_error error = {"out of memory"};
+	int rc = -ENOMEM;
 
+	if (run.data != NULL) {
+		rc = vrms_coder_new(&config, &run.coder, &error);
+	}
 	pthread_mutex_lock(&comparison->lock);
 	run.lane = comparison->lane_count++;
 	while (rc == 0 && comparison->rc == 0 && comparison->next_offset < restore->part->bytes) {

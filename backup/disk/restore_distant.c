@@ -70,13 +70,18 @@ static int salvage(struct plan *plan, int rc, uint64_t offset, uint64_t bytes)
 static int write_zeros(struct plan *plan, uint64_t offset, uint64_t bytes, struct vrms_error *error)
 {
 	const struct vrms_target *target = plan->restore->target;
-	int rc = target->is_zeroed || bytes == 0
-		     ? 0
-		     : target->zero(target->context, 0, cut(plan, offset, bytes), offset);
 
-	vrms_progress_add(bytes > 0 ? cut(plan, offset, bytes) : 0);
-	return rc < 0 ? vrms_error_errno(error, rc, "writing at %llu", (unsigned long long)offset)
-		      : 0;
+	if (bytes == 0) {
+		return 0;
+	}
+	bytes = cut(plan, offset, bytes);
+	int rc = target->is_zeroed ? 0 : target->zero(target->context, 0, bytes, offset);
+
+	vrms_progress_add(bytes);
+	if (rc < 0) {
+		return vrms_error_errno(error, rc, "writing at %llu", (unsigned long long)offset);
+	}
+	return 0;
 }
 
 /* Adds the blocks of one level 0 node to the plan, and writes the zeros between them. */
@@ -90,8 +95,10 @@ static int plan_leaf(struct plan *plan, struct vrms_block_reader *reader,
 	    vrms_tree_cursor_leaf(cursor, start / plan->block_bytes / VRMS_TREE_FAN, &names, error);
 
 	if (rc < 0) {
-		return salvage(plan, rc, start, bytes) < 0 ? rc
-							   : write_zeros(plan, start, bytes, error);
+		if (salvage(plan, rc, start, bytes) < 0) {
+			return rc;
+		}
+		return write_zeros(plan, start, bytes, error);
 	}
 	for (uint64_t at = start; at < start + bytes && rc == 0; at += plan->block_bytes, names++) {
 		struct vrms_want want = want_of(plan, names);
@@ -116,9 +123,10 @@ static int plan_leaf(struct plan *plan, struct vrms_block_reader *reader,
 		rc = write_zeros(plan, zeros, at - zeros, error);
 		zeros = at + plan->block_bytes;
 	}
-	return rc < 0 || zeros >= start + bytes
-		   ? rc
-		   : write_zeros(plan, zeros, start + bytes - zeros, error);
+	if (rc < 0 || zeros >= start + bytes) {
+		return rc;
+	}
+	return write_zeros(plan, zeros, start + bytes - zeros, error);
 }
 
 static int compare_places(const void *a, const void *b)
@@ -181,8 +189,10 @@ static int write_buffer(struct worker *worker, uint64_t offset, size_t size,
 
 	pthread_mutex_unlock(&plan->lanes[worker->lane]);
 	vrms_progress_add(size);
-	return rc < 0 ? vrms_error_errno(error, rc, "writing at %llu", (unsigned long long)offset)
-		      : 0;
+	if (rc < 0) {
+		return vrms_error_errno(error, rc, "writing at %llu", (unsigned long long)offset);
+	}
+	return 0;
 }
 
 static int restore_request(struct worker *worker, const struct wanted *blocks, size_t count,
@@ -218,10 +228,11 @@ static void *work_thread(void *argument)
 	struct worker worker = {plan, .buffer = aligned_alloc(VRMS_STORE_ALIGN, WRITE_BYTES)};
 	struct vrms_error error = {"out of memory"};
 	const struct wanted *blocks;
-	int rc = worker.buffer != NULL
-		     ? vrms_block_reader_new(plan->restore->repository, &worker.reader, &error)
-		     : -ENOMEM;
+	int rc = -ENOMEM;
 
+	if (worker.buffer != NULL) {
+		rc = vrms_block_reader_new(plan->restore->repository, &worker.reader, &error);
+	}
 	pthread_mutex_lock(&plan->lock);
 	worker.lane = plan->thread_count++ % plan->lane_count;
 	pthread_mutex_unlock(&plan->lock);
@@ -262,7 +273,10 @@ static int restore_section(struct plan *plan, uint64_t start, struct vrms_error 
 				   plan) == 0) {
 		work_thread(plan);
 	}
-	return plan->rc < 0 ? vrms_error_set(error, plan->rc, "%s", plan->error.text) : 0;
+	if (plan->rc < 0) {
+		return vrms_error_set(error, plan->rc, "%s", plan->error.text);
+	}
+	return 0;
 }
 
 int vrms_restore_distant(const struct vrms_restore *restore, struct vrms_error *error)
@@ -276,8 +290,11 @@ int vrms_restore_distant(const struct vrms_restore *restore, struct vrms_error *
 	};
 	struct wanted *blocks VRMS_CLEANUP(vrms_freep) =
 	    calloc(SECTION_BYTES / plan.block_bytes, sizeof(*blocks));
-	int rc = blocks != NULL ? 0 : vrms_error_set(error, -ENOMEM, "out of memory");
+	int rc = 0;
 
+	if (blocks == NULL) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
 	plan.blocks = blocks;
 	for (size_t i = 0; i < LANES_MAX; i++) {
 		plan.lanes[i] = (pthread_mutex_t)PTHREAD_MUTEX_INITIALIZER;

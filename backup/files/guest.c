@@ -60,10 +60,12 @@ int vrms_guest_launch(struct vrms_guestfish *fish, struct vrms_error *error)
 {
 	int rc = vrms_guestfish_ask(fish, VRMS_ARGV("launch"), NULL, error);
 
-	return rc == -EIO ? vrms_error_wrap(error, rc,
-					    "libguestfs does not start (it needs a kernel in /boot "
-					    "that every user can read; try libguestfs-test-tool)")
-			  : rc;
+	if (rc == -EIO) {
+		return vrms_error_wrap(error, rc,
+				       "libguestfs does not start (it needs a kernel in /boot "
+				       "that every user can read; try libguestfs-test-tool)");
+	}
+	return rc;
 }
 
 /* A parent's path is shorter than those below it. */
@@ -119,9 +121,11 @@ static int mount_root(struct vrms_guestfish *fish, const char *device, struct vr
 {
 	int rc = vrms_guestfish_ask(fish, VRMS_ARGV("mount-ro", device, "/"), NULL, error);
 
-	return rc < 0
-		   ? vrms_error_wrap(error, rc, "file system '%.100s'", vrms_printable(device).text)
-		   : 0;
+	if (rc < 0) {
+		return vrms_error_wrap(error, rc, "file system '%.100s'",
+				       vrms_printable(device).text);
+	}
+	return 0;
 }
 
 static int mount_only_one(struct vrms_guestfish *fish, struct vrms_error *error)
@@ -145,12 +149,14 @@ static int mount_only_one(struct vrms_guestfish *fish, struct vrms_error *error)
 		return vrms_error_set(error, -ENOENT,
 				      "libguestfs finds no file system on the disks");
 	}
-	return count == 1 ? mount_root(fish, device, error)
-			  : vrms_error_set(error, -EINVAL,
-					   "the disks have %zu file systems and not exactly one "
-					   "operating system: choose with --filesystem among those "
-					   "that \"files\" lists without a path",
-					   count);
+	if (count != 1) {
+		return vrms_error_set(error, -EINVAL,
+				      "the disks have %zu file systems and not exactly one "
+				      "operating system: choose with --filesystem among those "
+				      "that \"files\" lists without a path",
+				      count);
+	}
+	return mount_root(fish, device, error);
 }
 
 int vrms_guest_mount(struct vrms_guestfish *fish, const char *device,
@@ -230,10 +236,11 @@ static int read_status(struct vrms_guestfish *fish, const char *path, struct sta
 	    .st_size = number_of(&table, "st_size"),
 	    .st_mtime = number_of(&table, "st_mtime_sec"),
 	};
-	return S_ISREG(ret_status->st_mode) || S_ISDIR(ret_status->st_mode)
-		   ? 0
-		   : vrms_error_set(error, -EINVAL, "'%.200s' is neither a file nor a directory",
-				    vrms_printable(path).text);
+	if (!S_ISREG(ret_status->st_mode) && !S_ISDIR(ret_status->st_mode)) {
+		return vrms_error_set(error, -EINVAL, "'%.200s' is neither a file nor a directory",
+				      vrms_printable(path).text);
+	}
+	return 0;
 }
 
 int vrms_guest_check_path(struct vrms_guestfish *fish, const char *path, struct vrms_error *error)

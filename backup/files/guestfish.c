@@ -158,7 +158,10 @@ static int start_child(struct vrms_guestfish *fish, struct vrms_error *error)
 	fish->commands = fdopen(input[1], "w");
 	int rc = fish->commands != NULL ? spawn(fish, input_fd, output_fd) : -ENOMEM;
 
-	return rc < 0 ? vrms_error_errno(error, rc, "starting guestfish") : 0;
+	if (rc < 0) {
+		return vrms_error_errno(error, rc, "starting guestfish");
+	}
+	return 0;
 }
 
 int vrms_guestfish_start(const atomic_bool *stop, struct vrms_guestfish **ret_fish,
@@ -216,9 +219,10 @@ const char *vrms_guestfish_socket(const struct vrms_guestfish *fish)
 
 int vrms_guestfish_grant(const struct vrms_guestfish *fish, struct vrms_error *error)
 {
-	return chmod(fish->socket, 0600) < 0 || chown(fish->socket, fish->user, fish->group) < 0
-		   ? vrms_error_errno(error, -errno, "%s", fish->socket)
-		   : 0;
+	if (chmod(fish->socket, 0600) < 0 || chown(fish->socket, fish->user, fish->group) < 0) {
+		return vrms_error_errno(error, -errno, "%s", fish->socket);
+	}
+	return 0;
 }
 
 /* Returns the first error of libguestfs among the last command's messages, or else their first
@@ -241,7 +245,10 @@ int vrms_guestfish_check(struct vrms_guestfish *fish, struct vrms_error *error)
 {
 	struct vrms_printable message = last_message(fish);
 
-	return message.text[0] != '\0' ? vrms_error_set(error, -EIO, "%s", message.text) : 0;
+	if (message.text[0] != '\0') {
+		return vrms_error_set(error, -EIO, "%s", message.text);
+	}
+	return 0;
 }
 
 static int explain_end(struct vrms_guestfish *fish, struct vrms_error *error)
@@ -256,9 +263,10 @@ static int explain_end(struct vrms_guestfish *fish, struct vrms_error *error)
 				      "libguestfs is not installed (Debian packages: guestfish "
 				      "libguestfs-xfs)");
 	}
-	return vrms_guestfish_check(fish, error) < 0
-		   ? -EIO
-		   : vrms_error_set(error, -EIO, "guestfish ended with status %d", exit_code);
+	if (vrms_guestfish_check(fish, error) < 0) {
+		return -EIO;
+	}
+	return vrms_error_set(error, -EIO, "guestfish ended with status %d", exit_code);
 }
 
 static int fill(struct vrms_guestfish *fish, struct vrms_error *error)

@@ -67,8 +67,10 @@ static int fail(struct archive *archive, struct vrms_error *error)
 	struct vrms_printable text = vrms_printable(archive_error_string(archive) ?: "failed");
 	int number = archive_errno(archive);
 
-	return number > 0 && number != EILSEQ ? vrms_error_errno(error, -number, "%s", text.text)
-					      : vrms_error_set(error, -EIO, "%s", text.text);
+	if (number > 0 && number != EILSEQ) {
+		return vrms_error_errno(error, -number, "%s", text.text);
+	}
+	return vrms_error_set(error, -EIO, "%s", text.text);
 }
 
 static int claim_folder(DIR *folder, const char *path, struct vrms_error *error)
@@ -86,7 +88,10 @@ static int claim_folder(DIR *folder, const char *path, struct vrms_error *error)
 					      path);
 		}
 	}
-	return fchmod(dirfd(folder), 0700) < 0 ? vrms_error_errno(error, -errno, "'%s'", path) : 0;
+	if (fchmod(dirfd(folder), 0700) < 0) {
+		return vrms_error_errno(error, -errno, "'%s'", path);
+	}
+	return 0;
 }
 
 int vrms_unpack_to_folder(const char *path, struct vrms_unpack **ret_unpack,
@@ -243,9 +248,10 @@ static int copy_data(struct vrms_unpack *unpack, int64_t bytes,
 	if (size < 0) {
 		return (int)size;
 	}
-	return size > 0 || bytes > 0
-		   ? vrms_error_set(error, -EIO, "the content does not have the file's size")
-		   : 0;
+	if (size > 0 || bytes > 0) {
+		return vrms_error_set(error, -EIO, "the content does not have the file's size");
+	}
+	return 0;
 }
 
 static int add_entry(struct vrms_unpack *unpack, const char *path, struct archive_entry *entry,
@@ -273,9 +279,10 @@ static int add_entry(struct vrms_unpack *unpack, const char *path, struct archiv
 		return rc;
 	}
 	unpack->totals.files += archive_entry_filetype(entry) != AE_IFDIR;
-	return archive_write_finish_entry(unpack->writer) != ARCHIVE_OK
-		   ? fail(unpack->writer, error)
-		   : 0;
+	if (archive_write_finish_entry(unpack->writer) != ARCHIVE_OK) {
+		return fail(unpack->writer, error);
+	}
+	return 0;
 }
 
 int vrms_unpack_add_file(struct vrms_unpack *unpack, const char *path, const struct stat *status,
@@ -313,8 +320,10 @@ static la_ssize_t read_source(struct archive *reader, void *context, const void 
 
 static int fail_input(const struct input *input, struct vrms_error *error)
 {
-	return input->rc < 0 ? vrms_error_set(error, input->rc, "%s", input->error.text)
-			     : fail(input->reader, error);
+	if (input->rc < 0) {
+		return vrms_error_set(error, input->rc, "%s", input->error.text);
+	}
+	return fail(input->reader, error);
 }
 
 static ssize_t read_content(void *context, const void **ret_data, struct vrms_error *error)

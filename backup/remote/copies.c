@@ -104,9 +104,11 @@ int vrms_offsite_state_fetch(struct vrms_s3 *s3, const struct vrms_offsite_copy 
 			continue;
 		}
 		char *text VRMS_CLEANUP(vrms_freep) = malloc(version->bytes + 1);
-		int rc = text == NULL ? vrms_error_set(&why, -ENOMEM, "out of memory")
-				      : vrms_s3_get(s3, version->key, version->id, text,
-						    version->bytes, 0, &why);
+
+		if (text == NULL) {
+			return vrms_error_set(error, -ENOMEM, "out of memory");
+		}
+		int rc = vrms_s3_get(s3, version->key, version->id, text, version->bytes, 0, &why);
 
 		/* An intruder's version may be unreadable, as with a key of its own (SSE-C). */
 		if (rc == -EACCES || rc == -ENOENT || rc == -EPROTO) {
@@ -122,8 +124,10 @@ int vrms_offsite_state_fetch(struct vrms_s3 *s3, const struct vrms_offsite_copy 
 			return rc < 0 ? rc : (int)i;
 		}
 	}
-	return refused < 0 ? vrms_error_set(error, refused, "%s", why.text)
-			   : vrms_error_set(error, -EBADMSG, "its list of files is damaged");
+	if (refused < 0) {
+		return vrms_error_set(error, refused, "%s", why.text);
+	}
+	return vrms_error_set(error, -EBADMSG, "its list of files is damaged");
 }
 
 struct vrms_s3_state_owner vrms_offsite_owner(const struct vrms_repository *repository)
@@ -147,7 +151,9 @@ int vrms_offsite_check_owner(struct vrms_s3 *s3, const struct vrms_s3_versions *
 			return 0;
 		}
 		has_others |= rc >= 0;
-		rc = rc >= 0 || rc == -EBADMSG ? 0 : rc;
+		if (rc >= 0 || rc == -EBADMSG) {
+			rc = 0;
+		}
 	}
 	if (rc == 0 && has_others) {
 		return vrms_error_set(error, -EEXIST,
@@ -204,12 +210,16 @@ static void keep_files(struct prune *prune, const struct vrms_s3_state *state)
 static int delete_version(struct prune *prune, const struct vrms_s3_version *version,
 			  struct vrms_error *error)
 {
-	int rc = is_young(prune, version)
-		     ? -EACCES
-		     : vrms_s3_delete(prune->s3, version->key, version->id, error);
+	if (is_young(prune, version)) {
+		return 0;
+	}
+	int rc = vrms_s3_delete(prune->s3, version->key, version->id, error);
 
-	prune->pruned.bytes += rc == 0 ? version->bytes : 0;
-	return rc == -EACCES ? 0 : rc < 0 ? rc : 1;
+	if (rc < 0) {
+		return rc == -EACCES ? 0 : rc;
+	}
+	prune->pruned.bytes += version->bytes;
+	return 1;
 }
 
 /* Deletes the state of a copy, and returns as delete_version() does.  A lock and a missing
@@ -228,7 +238,10 @@ static int delete_copy(struct prune *prune, const struct vrms_s3_version *state,
 	if (rc == 0 && vrms_s3_is_locked(prune->s3, state->key, state->id, before_s, NULL) == 0) {
 		prune->refusal = why;
 	}
-	return rc < 0 ? vrms_error_set(error, rc, "%s", why.text) : rc;
+	if (rc < 0) {
+		return vrms_error_set(error, rc, "%s", why.text);
+	}
+	return rc;
 }
 
 /* The rules are applied to the owner's copies alone, so forged states cannot push them out.  Every
@@ -267,9 +280,9 @@ static int prune_copies(struct prune *prune, struct vrms_error *error)
 		rc = 0;
 		if (vrms_s3_state_is_signed(&state, copy->name, prune->owner)) {
 			own[--first] = (struct vrms_retention_point){i, copy->time_ms / 1000};
-			rc = is_kept(prune, own + first, count - first)
-				 ? 0
-				 : delete_copy(prune, version, error);
+			if (!is_kept(prune, own + first, count - first)) {
+				rc = delete_copy(prune, version, error);
+			}
 		}
 		if (rc < 0) {
 			return rc;

@@ -65,9 +65,10 @@ static int open_notes(struct run *run, struct vrms_error *error)
 
 static int add_file(struct run *run, const char *path, uint64_t bytes, struct vrms_error *error)
 {
-	return vrms_s3_state_add(&run->state, path, bytes) != NULL
-		   ? 0
-		   : vrms_error_set(error, -ENOMEM, "out of memory");
+	if (vrms_s3_state_add(&run->state, path, bytes) == NULL) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	return 0;
 }
 
 static bool is_document(const char *name)
@@ -250,9 +251,10 @@ static int commit(struct run *run, int64_t until_s, struct vrms_error *error)
 	int64_t own_until_s = vrms_s3_now_s(run->s3) + run->mirror->remote->lock_ms / 1000;
 
 	run->key = vrms_offsite_state_key(name, text, strlen(text));
-	rc = run->key.text[0] == '\0'
-		 ? vrms_error_set(error, -ENOMEM, "out of memory")
-		 : vrms_s3_put(run->s3, run->key.text, &body, own_until_s, &id, error);
+	if (run->key.text[0] == '\0') {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	rc = vrms_s3_put(run->s3, run->key.text, &body, own_until_s, &id, error);
 	run->result.until_s = rc == 0 ? until_s : 0;
 	return rc;
 }
@@ -310,7 +312,10 @@ static int copy_and_prune(struct run *run, struct vrms_error *error)
 	rc = vrms_offsite_prune(run->s3, &owner, run->key.text, &pruned, error);
 	run->result.removed_copies = pruned.copies;
 	run->result.freed_bytes = pruned.bytes;
-	return rc < 0 ? vrms_error_wrap(error, rc, "the copy is complete, but pruning failed") : 0;
+	if (rc < 0) {
+		return vrms_error_wrap(error, rc, "the copy is complete, but pruning failed");
+	}
+	return 0;
 }
 
 int vrms_mirror_run(const struct vrms_mirror *mirror, struct vrms_mirror_result *ret_result,

@@ -188,11 +188,13 @@ static int pick_copy(struct vrms_offsite *remote, const char *as_of, struct vrms
 		}
 		strcpy(remote->name, copies.rows[i].name);
 		rc = vrms_offsite_state_fetch(remote->s3, &copies.rows[i], &remote->state, error);
-		return rc < 0 ? vrms_error_wrap(error, rc,
-						"the copy of %s cannot be read (--as-of selects an "
-						"earlier one)",
-						vrms_local_time(remote->time_s).text)
-			      : 0;
+		if (rc < 0) {
+			return vrms_error_wrap(error, rc,
+					       "the copy of %s cannot be read (--as-of selects an "
+					       "earlier one)",
+					       vrms_local_time(remote->time_s).text);
+		}
+		return 0;
 	}
 	return vrms_error_set(error, -ENOENT, "the oldest copy is of %s",
 			      vrms_local_time(remote->time_s).text);

@@ -59,7 +59,10 @@ static int put(struct vrms_s3 *s3, const char *key, const struct vrms_s3_body *b
 				      "the server does not lock objects: it keeps no versions");
 	}
 	*ret_id = strdup(answer.version);
-	return *ret_id != NULL ? 0 : vrms_error_set(error, -ENOMEM, "out of memory");
+	if (*ret_id == NULL) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	return 0;
 }
 
 int vrms_s3_put(struct vrms_s3 *s3, const char *key, const struct vrms_s3_body *body,
@@ -248,7 +251,10 @@ int vrms_s3_test_lock(struct vrms_s3 *s3, int64_t until_s, struct vrms_error *er
 				      "the server does not lock objects: a lock was not extended, "
 				      "was shortened, or is not in compliance mode");
 	}
-	return rc < 0 ? vrms_error_wrap(error, rc, "the object lock cannot be tested") : 0;
+	if (rc < 0) {
+		return vrms_error_wrap(error, rc, "the object lock cannot be tested");
+	}
+	return 0;
 }
 
 /* Returns 1 if the lock has not protected the version, or else 0. */

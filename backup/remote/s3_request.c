@@ -150,10 +150,11 @@ static size_t on_data(char *data, size_t one, size_t size, void *context)
 	struct vrms_s3_answer *answer = attempt->answer;
 
 	(void)one;
-	attempt->rc =
-	    answer->size + size > MAX(attempt->request->answer_bytes_max, ANSWER_BYTES_MIN)
-		? -EFBIG
-		: VRMS_TRY_RESERVE(answer->data, answer->size + size + 1);
+	if (answer->size + size > MAX(attempt->request->answer_bytes_max, ANSWER_BYTES_MIN)) {
+		attempt->rc = -EFBIG;
+		return 0;
+	}
+	attempt->rc = VRMS_TRY_RESERVE(answer->data, answer->size + size + 1);
 	if (attempt->rc < 0) {
 		return 0;
 	}

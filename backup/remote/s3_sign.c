@@ -34,10 +34,11 @@ static const char *take_line(struct vrms_ini *ini, struct vrms_s3_credentials *c
 	if (field[0] != '\0') {
 		return "the file has more than one pair of credentials";
 	}
-	return snprintf(field, VRMS_S3_CREDENTIAL_BYTES, "%s", vrms_ini_unquote(value)) <
-		       VRMS_S3_CREDENTIAL_BYTES
-		   ? NULL
-		   : "the value is too long";
+	if (snprintf(field, VRMS_S3_CREDENTIAL_BYTES, "%s", vrms_ini_unquote(value)) >=
+	    VRMS_S3_CREDENTIAL_BYTES) {
+		return "the value is too long";
+	}
+	return NULL;
 }
 
 int vrms_s3_credentials_read(const char *path, struct vrms_s3_credentials *ret_credentials,

@@ -168,11 +168,12 @@ static int add_version(const xmlNode *element, struct vrms_s3_versions *versions
 	    vrms_hex_parse(digits, version->md5, sizeof(version->md5)) < 0) {
 		memset(version->md5, 0, sizeof(version->md5));
 	}
-	return version->time_ms > 0 && version->key[0] != '\0' && version->id[0] != '\0' &&
-		       strlen(version->key) < VRMS_S3_TEXT_BYTES &&
-		       strlen(version->id) < VRMS_S3_TEXT_BYTES
-		   ? 0
-		   : -EPROTO;
+	if (version->time_ms <= 0 || version->key[0] == '\0' || version->id[0] == '\0' ||
+	    strlen(version->key) >= VRMS_S3_TEXT_BYTES ||
+	    strlen(version->id) >= VRMS_S3_TEXT_BYTES) {
+		return -EPROTO;
+	}
+	return 0;
 }
 
 /* Finds the place after the page whose rows begin at `first`.  Its last key is better than
@@ -255,15 +256,19 @@ int vrms_s3_page_parse(const char *xml, size_t size, struct vrms_s3_marker *mark
 		       struct vrms_s3_versions *versions, struct vrms_error *error)
 {
 	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = NULL;
-	int rc = read_xml(xml, size, &document) < 0
-		     ? -EPROTO
-		     : read_page(xmlDocGetRootElement(document), marker, versions);
+	int rc = -EPROTO;
 
+	if (read_xml(xml, size, &document) == 0) {
+		rc = read_page(xmlDocGetRootElement(document), marker, versions);
+	}
 	if (rc == -EPROTO) {
 		return vrms_error_set(error, rc,
 				      "the server's answer is no valid list of versions");
 	}
-	return rc < 0 ? vrms_error_errno(error, rc, "list of versions") : rc;
+	if (rc < 0) {
+		return vrms_error_errno(error, rc, "list of versions");
+	}
+	return rc;
 }
 
 int64_t vrms_s3_retention_parse(const char *xml, size_t size)

@@ -156,11 +156,11 @@ static int decode_file(const json_t *row, struct vrms_s3_state *state)
 	}
 	file->until_s = vrms_field_int(row, "locked_until");
 	file->is_damaged = vrms_field_true(row, "damaged");
-	return vrms_hex_parse(vrms_field_text(row, "md5"), file->md5, sizeof(file->md5)) < 0 ||
-		       vrms_hex_parse(vrms_field_text(row, "head"), file->head,
-				      sizeof(file->head)) < 0
-		   ? -EBADMSG
-		   : 0;
+	if (vrms_hex_parse(vrms_field_text(row, "md5"), file->md5, sizeof(file->md5)) < 0 ||
+	    vrms_hex_parse(vrms_field_text(row, "head"), file->head, sizeof(file->head)) < 0) {
+		return -EBADMSG;
+	}
+	return 0;
 }
 
 static int decode(const char *text, size_t size, struct vrms_s3_state *state)

@@ -185,8 +185,9 @@ static int open_source(struct source *source, struct vrms_s3_state_file *file,
 	}
 	EVP_MD_CTX *digest = EVP_MD_CTX_new();
 
-	rc =
-	    piece != NULL && digest != NULL && EVP_DigestInit(digest, EVP_md5()) == 1 ? 0 : -ENOMEM;
+	if (piece == NULL || digest == NULL || EVP_DigestInit(digest, EVP_md5()) != 1) {
+		rc = -ENOMEM;
+	}
 	memset(file->head, 0, sizeof(file->head));
 	for (uint64_t at = 0; at < file->bytes && rc == 0; at += PIECE_BYTES) {
 		size_t size = MIN(PIECE_BYTES, file->bytes - at);
@@ -201,7 +202,10 @@ static int open_source(struct source *source, struct vrms_s3_state_file *file,
 		EVP_DigestFinal(digest, file->md5, NULL);
 	}
 	EVP_MD_CTX_free(digest);
-	return rc < 0 ? vrms_error_errno(error, rc, "%s", file->path) : 0;
+	if (rc < 0) {
+		return vrms_error_errno(error, rc, "%s", file->path);
+	}
+	return 0;
 }
 
 /* A copy that was killed may have sent the file without noting it.  Its lock is then unknown. */
@@ -215,7 +219,10 @@ static int place_file(struct work *work, struct source *source, struct vrms_s3_s
 	if (version != NULL) {
 		file->until_s = 0;
 		file->id = strdup(version->id);
-		return file->id != NULL ? 0 : vrms_error_set(error, -ENOMEM, "out of memory");
+		if (file->id == NULL) {
+			return vrms_error_set(error, -ENOMEM, "out of memory");
+		}
+		return 0;
 	}
 	memcpy(body.md5, file->md5, sizeof(body.md5));
 	file->until_s = end_of_new_lock(upload->s3);
@@ -260,9 +267,10 @@ static int send_file(struct work *work, struct vrms_s3_state_file *file, struct 
 		*file = before;
 		/* A backup may have joined index files meanwhile.  Packs can be read without them.
 		 */
-		return rc == -ENOENT && is_below(file->path, "index/")
-			   ? 0
-			   : tolerate_damage(work, rc, error);
+		if (rc == -ENOENT && is_below(file->path, "index/")) {
+			return 0;
+		}
+		return tolerate_damage(work, rc, error);
 	}
 	if (file->id == NULL || memcmp(file->md5, before.md5, sizeof(file->md5)) != 0) {
 		file->id = NULL;
@@ -325,9 +333,13 @@ static void *work_thread(void *argument)
 		int rc = must_pause(work, row) ? -EINPROGRESS : 0;
 
 		pthread_mutex_unlock(&work->lock);
-		rc = rc < 0 ? rc : work->job(work, &file, &error);
+		if (rc == 0) {
+			rc = work->job(work, &file, &error);
+		}
 		pthread_mutex_lock(&work->lock);
-		rc = rc < 0 ? rc : finish_job(work, row, &file, &error);
+		if (rc == 0) {
+			rc = finish_job(work, row, &file, &error);
+		}
 		if (rc < 0 && (work->rc == 0 || work->rc == -EINPROGRESS)) {
 			work->rc = rc;
 			work->error = error;
@@ -346,7 +358,10 @@ static int run(struct work *work, struct vrms_error *error)
 	vrms_progress_clear();
 	int rc = write_notes(work->upload, error);
 
-	return work->rc < 0 ? vrms_error_set(error, work->rc, "%s", work->error.text) : rc;
+	if (work->rc < 0) {
+		return vrms_error_set(error, work->rc, "%s", work->error.text);
+	}
+	return rc;
 }
 
 int vrms_upload_files(struct vrms_upload *upload, struct vrms_error *error)

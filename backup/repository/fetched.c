@@ -79,10 +79,11 @@ int vrms_fetched_write(const struct vrms_fetched *fetched, struct vrms_repositor
 {
 	int rc = vrms_repository_guard(repository, error);
 
-	return rc < 0
-		   ? rc
-		   : vrms_document_write(vrms_repository_store(repository), path,
-					 vrms_repository_master(repository), fetched->rows, error);
+	if (rc < 0) {
+		return rc;
+	}
+	return vrms_document_write(vrms_repository_store(repository), path,
+				   vrms_repository_master(repository), fetched->rows, error);
 }
 
 /* The hash covers only those fields that later versions of this program will write in the same way.
@@ -134,13 +135,14 @@ int vrms_fetched_note(struct vrms_fetched *fetched, const struct vrms_id *from, 
 	char source[VRMS_ID_TEXT_BYTES];
 
 	vrms_id_print(from, source);
-	return json_object_set_new(fetched->rows, origin,
-				   json_pack("{s:s,s:s,s:s,s:I,s:I}", "from", source, "place",
-					     fetched->place, "vm", point->vm, "number",
-					     (json_int_t)point->sequence, "seen_s",
-					     (json_int_t)now_s)) == 0
-		   ? 0
-		   : -ENOMEM;
+	if (json_object_set_new(fetched->rows, origin,
+				json_pack("{s:s,s:s,s:s,s:I,s:I}", "from", source, "place",
+					  fetched->place, "vm", point->vm, "number",
+					  (json_int_t)point->sequence, "seen_s",
+					  (json_int_t)now_s)) != 0) {
+		return -ENOMEM;
+	}
+	return 0;
 }
 
 static bool is_from(const struct vrms_fetched *fetched, const json_t *row, const char *source)

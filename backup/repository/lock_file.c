@@ -52,8 +52,10 @@ static int create_in_place(const char *path, const char *text)
 	}
 	int rc = vrms_io_write(fd, text, TEXT_BYTES, 0);
 
-	if (rc < 0 || fsync(fd) < 0) {
-		rc = rc < 0 ? rc : -errno;
+	if (rc == 0 && fsync(fd) < 0) {
+		rc = -errno;
+	}
+	if (rc < 0) {
 		unlink(path);
 	}
 	return rc;
@@ -67,7 +69,10 @@ int vrms_lock_folder_open(const char *folder, struct vrms_error *error)
 		return vrms_error_set(error, -ENOTDIR,
 				      "%s: a symbolic link or a file, not a directory", folder);
 	}
-	return fd < 0 ? vrms_error_errno(error, -errno, "%s", folder) : fd;
+	if (fd < 0) {
+		return vrms_error_errno(error, -errno, "%s", folder);
+	}
+	return fd;
 }
 
 int vrms_lock_file_make(const char *folder, const char *name, const struct vrms_lock_holder *holder,
@@ -100,7 +105,10 @@ int vrms_lock_file_make(const char *folder, const char *name, const struct vrms_
 	if (rc < 0 && rc != -EEXIST) {
 		rc = create_in_place(path, text);
 	}
-	return rc < 0 && rc != -EEXIST ? vrms_error_errno(error, rc, "%s", path) : rc;
+	if (rc < 0 && rc != -EEXIST) {
+		return vrms_error_errno(error, rc, "%s", path);
+	}
+	return rc;
 }
 
 int vrms_lock_file_beat(int fd, const struct vrms_lock_holder *holder)

@@ -187,8 +187,10 @@ static int heal(struct chaos *chaos, struct vrms_error *error)
 					       chaos->settings.bound_ms / 1000);
 		}
 	}
-	return error->text[0] == '\0' ? vrms_error_set(error, -EINTR, "interrupted")
-				      : vrms_error_wrap(error, -EINTR, "interrupted");
+	if (error->text[0] == '\0') {
+		return vrms_error_set(error, -EINTR, "interrupted");
+	}
+	return vrms_error_wrap(error, -EINTR, "interrupted");
 }
 
 /* ---- rounds */
@@ -354,8 +356,10 @@ static int prepare(struct chaos *chaos, struct vrms_error *error)
 	}
 	vrms_random_init(&chaos->generator.random, (uint64_t)chaos->settings.seed);
 	rc = choose_kinds(chaos, error);
-	return rc < 0 ? rc
-		      : vrms_lab_observer_start(chaos->lab, &chaos->vms, &chaos->observer, error);
+	if (rc < 0) {
+		return rc;
+	}
+	return vrms_lab_observer_start(chaos->lab, &chaos->vms, &chaos->observer, error);
 }
 
 /* Waits for a healthy cluster, and has it send its notifications to the history. */
@@ -366,9 +370,10 @@ static int begin(struct chaos *chaos, struct vrms_error *error)
 	if (rc == 0 && vrms_lab_has_vrmsd(chaos->lab)) {
 		rc = vrms_lab_history_watch_start(chaos->lab, &chaos->watch, error);
 	}
-	return rc < 0 ? rc
-		      : script(chaos, (const char *[]){"begin", VRMS_LAB_RECEIVER_URL, NULL}, NULL,
-			       error);
+	if (rc < 0) {
+		return rc;
+	}
+	return script(chaos, (const char *[]){"begin", VRMS_LAB_RECEIVER_URL, NULL}, NULL, error);
 }
 
 /* A late fence or a second message shows in the next round, which the last round does not have.  So

@@ -211,7 +211,9 @@ int vrms_lab_history_watch_start(const struct vrms_lab *lab,
 	pthread_mutex_init(&watch->mutex, NULL);
 	int rc = open_sources(watch, error);
 
-	rc = rc < 0 ? rc : vrms_thread_start(&job, NULL, &watch->thread, error);
+	if (rc == 0) {
+		rc = vrms_thread_start(&job, NULL, &watch->thread, error);
+	}
 	if (rc < 0) {
 		release(watch);
 		return rc;

@@ -45,7 +45,9 @@ static int run_observe(const struct vrms_call *call, struct vrms_error *error)
 	struct vrms_lab_observed vms = {0};
 	int rc = vrms_lab_open_as_root(call, &lab, error);
 
-	rc = rc < 0 ? rc : vrms_lab_observed_read(lab, &vms, error);
+	if (rc == 0) {
+		rc = vrms_lab_observed_read(lab, &vms, error);
+	}
 	if (rc == 0 && vms.count == 0) {
 		return vrms_error_set(error, -EINVAL, "lab \"%s\" has no VM (vrms-lab vm add NAME)",
 				      vrms_lab_name(lab));

@@ -54,9 +54,10 @@ static int apply_event(const struct vrms_lab *lab, const struct event *event, in
 		poll(NULL, 0, (int)duration_ms); /* a signal ends it early */
 		array->state = VRMS_LAB_ARRAY_NORMAL;
 	}
-	return event->comes_on || (event->goes_off && duration_ms >= 0)
-		   ? vrms_lab_iscsi_start(lab, error)
-		   : 0;
+	if (event->comes_on || (event->goes_off && duration_ms >= 0)) {
+		return vrms_lab_iscsi_start(lab, error);
+	}
+	return 0;
 }
 
 static int run_array(const struct vrms_call *call, struct vrms_error *error)

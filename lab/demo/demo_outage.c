@@ -172,9 +172,10 @@ static int watch(struct experiment *experiment, const struct scenario *scenario,
 		}
 	} while (!vrms_deadline_has_passed(&deadline) && (missing > 0 || !is_deadly(scenario)));
 	outcome->back_ms = is_deadly(scenario) ? vrms_now_ms() - began_ms : 0;
-	return missing == 0
-		   ? 0
-		   : vrms_error_set(error, -ETIMEDOUT, "%d machines did not come back", missing);
+	if (missing != 0) {
+		return vrms_error_set(error, -ETIMEDOUT, "%d machines did not come back", missing);
+	}
+	return 0;
 }
 
 /* A VM was not interrupted if its guest still counts and has not booted again. */
@@ -350,11 +351,12 @@ static int run_scenarios(struct experiment *experiment, struct vrms_error *error
 		}
 	}
 	print_table(experiment);
-	return harm == 0
-		   ? 0
-		   : vrms_error_set(
-			 error, -EIO,
-			 "with vrmsd's tuning the cluster stopped %d VMs of living hosts", harm);
+	if (harm != 0) {
+		return vrms_error_set(
+		    error, -EIO, "with vrmsd's tuning the cluster stopped %d VMs of living hosts",
+		    harm);
+	}
+	return 0;
 }
 
 /* Runs all scenarios in a new lab.  Returns -EIO if a VM of a live host was stopped under vrmsd's

@@ -93,9 +93,11 @@ int vrms_lab_lvm_set_up_mounts(struct vrms_error *error)
 	}
 	int rc = vrms_file_write("/etc/lvm/lvm.conf", settings, strlen(settings), 0644, error);
 
-	return rc < 0 ? rc
-		      : vrms_file_write("/usr/local/sbin/lvm", vrms_lab_mapper_script,
-					strlen(vrms_lab_mapper_script), 0755, error);
+	if (rc < 0) {
+		return rc;
+	}
+	return vrms_file_write("/usr/local/sbin/lvm", vrms_lab_mapper_script,
+			       strlen(vrms_lab_mapper_script), 0755, error);
 }
 
 /* Makes a device node for a free loop device in /dev, and opens it.  Returns the descriptor or -1.
@@ -164,7 +166,10 @@ static int map(const char *path, const char *image, const struct loop_info64 *ra
 		rc = attach(loop, &config, name, path);
 		unlink(name);
 	}
-	return rc < 0 && rc != -EEXIST ? vrms_error_errno(error, rc, "%s on %s", path, image) : 0;
+	if (rc < 0 && rc != -EEXIST) {
+		return vrms_error_errno(error, rc, "%s on %s", path, image);
+	}
+	return 0;
 }
 
 int vrms_lab_lvm_attach(struct vrms_error *error)
@@ -190,8 +195,10 @@ int vrms_lab_lvm_make_group(const struct vrms_lab *lab, struct vrms_error *error
 				   &(struct vrms_child_spec){.argv = argv, .timeout_ms = GROUP_MS},
 				   &result, error);
 
-	return rc < 0 || result.exit_code == 0 ? rc
-					       : vrms_error_set(error, -EIO, "%s", result.errors);
+	if (rc < 0 || result.exit_code == 0) {
+		return rc;
+	}
+	return vrms_error_set(error, -EIO, "%s", result.errors);
 }
 
 /* The internal command "node-map", which mapper.sh calls.  It creates a loop device, or gives an
@@ -212,9 +219,10 @@ static int run_map(const struct vrms_call *call, struct vrms_error *error)
 	if (loop < 0) {
 		return map(call->argv[0], call->argv[1], &range, error);
 	}
-	return ioctl(loop, LOOP_SET_STATUS64, &range) < 0
-		   ? vrms_error_errno(error, -errno, "%s", call->argv[0])
-		   : 0;
+	if (ioctl(loop, LOOP_SET_STATUS64, &range) < 0) {
+		return vrms_error_errno(error, -errno, "%s", call->argv[0]);
+	}
+	return 0;
 }
 
 const struct vrms_command *vrms_lab_lvm_rows(void)

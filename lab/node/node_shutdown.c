@@ -22,9 +22,11 @@ int vrms_lab_shutdown_prepare(struct vrms_error *error)
 				     "esac\n";
 	int rc = vrms_file_mkdir_all(VRMS_LAB_STAND_INS, 0755, error);
 
-	return rc < 0 ? rc
-		      : vrms_file_write(VRMS_LAB_STAND_INS "/systemctl", script, strlen(script),
-					0755, error);
+	if (rc < 0) {
+		return rc;
+	}
+	return vrms_file_write(VRMS_LAB_STAND_INS "/systemctl", script, strlen(script), 0755,
+			       error);
 }
 
 /* Returns the first process of this name, which is older than the children that it has forked. */

@@ -130,7 +130,10 @@ static int read_time(const struct import *import, int resource, const char *name
 	}
 	int rc = value == NULL ? 0 : vrms_duration_us_parse(value, ret_us, import->error);
 
-	return rc < 0 ? vrms_error_wrap(import->error, rc, "%s", name) : 0;
+	if (rc < 0) {
+		return vrms_error_wrap(import->error, rc, "%s", name);
+	}
+	return 0;
 }
 
 /* Marks the nodes that the device can fence.  The delay for each is the sum of the fencer's

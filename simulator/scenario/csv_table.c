@@ -297,9 +297,11 @@ int vrms_csv_table_text(const struct vrms_csv_table *table, int column, const ch
 {
 	assert(column >= 0 && column < VRMS_CSV_TABLE_COLUMNS);
 	*ret_text = vrms_csv_row_cell(&table->row, table->column[column]);
-	return is_error(*ret_text)
-		   ? vrms_error_set(error, -EINVAL, "%s is an error of the spreadsheet", *ret_text)
-		   : 0;
+	if (is_error(*ret_text)) {
+		return vrms_error_set(error, -EINVAL, "%s is an error of the spreadsheet",
+				      *ret_text);
+	}
+	return 0;
 }
 
 /* Returns the decimal separator that the numbers of the whole file use, or 0 if none of them shows
