@@ -112,7 +112,6 @@ static bool is_same_image(const char *a, const char *b)
 const char *vrms_chain_refuse(const char *then, const char *now, bool reads_whole_chain)
 {
 	size_t then_count = count_lines(then), now_count = count_lines(now);
-	const char *then_below, *now_below;
 
 	if (then[0] == '\0') {
 		return "the last point does not say of which image it is";
@@ -129,9 +128,8 @@ const char *vrms_chain_refuse(const char *then, const char *now, bool reads_whol
 	if (!is_same_image(then, now)) {
 		return "the disk is another image now";
 	}
-	then_below = strchr(then, '\n');
-	now_below = strchr(now, '\n');
-	return strcmp(then_below != NULL ? then_below : "", now_below != NULL ? now_below : "") == 0
-		   ? NULL
-		   : "an image below it is another one, or was changed";
+	if (strcmp(strchrnul(then, '\n'), strchrnul(now, '\n')) != 0) {
+		return "an image below it is another one, or was changed";
+	}
+	return NULL;
 }

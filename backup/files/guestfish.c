@@ -155,8 +155,8 @@ static int start_child(struct vrms_guestfish *fish, struct vrms_error *error)
 	}
 	int input_fd VRMS_CLEANUP(vrms_closep) = input[0];
 
-	fish->commands = fdopen(input[1], "w");
-	int rc = fish->commands != NULL ? spawn(fish, input_fd, output_fd) : -ENOMEM;
+	fish->commands = VRMS_ALLOCATED(fdopen(input[1], "w"));
+	int rc = spawn(fish, input_fd, output_fd);
 
 	if (rc < 0) {
 		return vrms_error_errno(error, rc, "starting guestfish");
@@ -205,9 +205,8 @@ void vrms_guestfish_end(struct vrms_guestfish *fish)
 	vrms_closep(&fish->messages_fd);
 	/* rm(1) is safe in a tree that another user can change meanwhile. */
 	if (fish->folder[0] != '\0') {
-		int rc = VRMS_CHILD_CHECK(END_MS, NULL, "rm", "-rf", fish->folder);
-
-		(void)rc; /* What remains is in /tmp, and closed to other users. */
+		/* What remains is in /tmp, and closed to other users. */
+		(void)!VRMS_CHILD_CHECK(END_MS, NULL, "rm", "-rf", fish->folder);
 	}
 	free(fish);
 }

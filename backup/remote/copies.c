@@ -5,11 +5,11 @@
 #include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 #include <time.h>
 
 #include "backup/policy/schedule_facts.h"
-#include "common/array.h"
 
 /* The time in a name is an estimate of the server's, and may be so far ahead of it. */
 enum { NAME_AHEAD_S = 2 };

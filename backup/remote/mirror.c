@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "backup/remote/record.h"
@@ -12,6 +11,7 @@
 #include "backup/repository/mirrored.h"
 #include "backup/repository/session.h"
 #include "backup/repository/verify.h"
+#include "common/alloc.h"
 #include "common/clock.h"
 #include "common/utf8.h"
 
@@ -63,12 +63,9 @@ static int open_notes(struct run *run, struct vrms_error *error)
 	return rc < 0 ? rc : vrms_session_clear_leftovers(vrms_store_posix_port(run->notes), error);
 }
 
-static int add_file(struct run *run, const char *path, uint64_t bytes, struct vrms_error *error)
+static void add_file(struct run *run, const char *path, uint64_t bytes)
 {
-	if (vrms_s3_state_add(&run->state, path, bytes) == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
-	return 0;
+	(void)VRMS_ALLOCATED(vrms_s3_state_add(&run->state, path, bytes));
 }
 
 static bool is_document(const char *name)
@@ -110,8 +107,8 @@ static int add_directory(struct run *run, const char *directory,
 		snprintf(path, sizeof(path), "%s/%s", directory, list.rows[i].name);
 		if (is_wanted(list.rows[i].name) && list.rows[i].bytes <= INDEX_BYTES_MAX &&
 		    vrms_utf8_is(path)) {
-			rc = add_file(run, strcmp(directory, ".") == 0 ? list.rows[i].name : path,
-				      list.rows[i].bytes, error);
+			add_file(run, strcmp(directory, ".") == 0 ? list.rows[i].name : path,
+				 list.rows[i].bytes);
 		}
 	}
 	return rc;
@@ -143,7 +140,7 @@ static int add_packs(struct run *run, struct vrms_error *error)
 
 		vrms_pack_path(&pack.pack, path);
 		if (!vrms_index_pack_is_missing(index, row)) {
-			rc = add_file(run, path, pack.pack_bytes, error);
+			add_file(run, path, pack.pack_bytes);
 		}
 	}
 	return rc;

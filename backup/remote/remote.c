@@ -11,6 +11,7 @@
 #include "backup/remote/cache.h"
 #include "backup/remote/copies.h"
 #include "common/local_time.h"
+#include "common/word_list.h"
 
 enum {
 	DATA_CHUNKS = 1024,
@@ -160,8 +161,7 @@ static int make_caches(struct vrms_offsite *remote, struct vrms_error *error)
 
 static int pick_copy(struct vrms_offsite *remote, const char *as_of, struct vrms_error *error)
 {
-	bool is_key =
-	    as_of != NULL && strncmp(as_of, VRMS_STATE_PREFIX, strlen(VRMS_STATE_PREFIX)) == 0;
+	bool is_key = vrms_starts_with(as_of, VRMS_STATE_PREFIX);
 	int64_t as_of_s = INT64_MAX;
 	struct vrms_s3_versions versions VRMS_CLEANUP(vrms_s3_versions_done) = {0};
 	struct vrms_offsite_copies copies VRMS_CLEANUP(vrms_offsite_copies_done) = {0};

@@ -67,21 +67,14 @@ static int64_t parse_time(const char *text)
 
 static const char *text_of(const xmlNode *parent, const char *name)
 {
-	const char *text = vrms_xml_text(vrms_xml_child(parent, name));
-
-	return text != NULL ? text : "";
-}
-
-static void free_version(struct vrms_s3_version *version)
-{
-	free(version->key);
-	free(version->id);
+	return vrms_xml_text(vrms_xml_child(parent, name)) ?: "";
 }
 
 void vrms_s3_versions_done(struct vrms_s3_versions *versions)
 {
 	for (size_t i = 0; i < versions->count; i++) {
-		free_version(&versions->rows[i]);
+		free(versions->rows[i].key);
+		free(versions->rows[i].id);
 	}
 	free(versions->rows);
 	memset(versions, 0, sizeof(*versions));

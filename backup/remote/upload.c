@@ -9,8 +9,10 @@
 #include <sys/param.h>
 
 #include "backup/repository/async_call.h"
+#include "common/alloc.h"
 #include "common/clock.h"
 #include "common/progress.h"
+#include "common/word_list.h"
 
 enum { PIECE_BYTES = 1 << 20, NOTE_EVERY_MS = 30000 };
 
@@ -76,16 +78,11 @@ static const struct vrms_s3_version *find_version(const struct vrms_upload *uplo
 	return NULL;
 }
 
-static bool is_below(const char *path, const char *directory)
-{
-	return strncmp(path, directory, strlen(directory)) == 0;
-}
-
 /* Packs and index files never change, so one that is in the bucket is not read again. */
 static bool is_settled(const struct vrms_s3_state_file *file)
 {
 	return file->id != NULL && !file->is_damaged &&
-	       (is_below(file->path, "packs/") || is_below(file->path, "index/"));
+	       (vrms_starts_with(file->path, "packs/") || vrms_starts_with(file->path, "index/"));
 }
 
 static int check_blocks(struct vrms_repository *repository, const struct vrms_id *pack,
@@ -218,10 +215,7 @@ static int place_file(struct work *work, struct source *source, struct vrms_s3_s
 
 	if (version != NULL) {
 		file->until_s = 0;
-		file->id = strdup(version->id);
-		if (file->id == NULL) {
-			return vrms_error_set(error, -ENOMEM, "out of memory");
-		}
+		file->id = vrms_xstrdup(version->id);
 		return 0;
 	}
 	memcpy(body.md5, file->md5, sizeof(body.md5));
@@ -256,7 +250,8 @@ static int send_file(struct work *work, struct vrms_s3_state_file *file, struct 
 	if (is_settled(file)) {
 		return 0;
 	}
-	int rc = is_below(file->path, "packs/") ? check_pack(repository, file->path, error) : 0;
+	int rc =
+	    vrms_starts_with(file->path, "packs/") ? check_pack(repository, file->path, error) : 0;
 
 	file->is_damaged = rc < 0;
 	rc = tolerate_damage(work, rc, error);
@@ -267,7 +262,7 @@ static int send_file(struct work *work, struct vrms_s3_state_file *file, struct 
 		*file = before;
 		/* A backup may have joined index files meanwhile.  Packs can be read without them.
 		 */
-		if (rc == -ENOENT && is_below(file->path, "index/")) {
+		if (rc == -ENOENT && vrms_starts_with(file->path, "index/")) {
 			return 0;
 		}
 		return tolerate_damage(work, rc, error);
@@ -317,7 +312,7 @@ static bool must_pause(const struct work *work, const struct vrms_s3_state_file 
 	const struct vrms_upload *upload = work->upload;
 
 	return work->job == send_file && upload->pause_at_ms > 0 && upload->sent_files > 0 &&
-	       next->id == NULL && is_below(next->path, "packs/") &&
+	       next->id == NULL && vrms_starts_with(next->path, "packs/") &&
 	       vrms_now_ms() >= upload->pause_at_ms;
 }
 
@@ -380,8 +375,7 @@ int vrms_upload_files(struct vrms_upload *upload, struct vrms_error *error)
 
 			*file = *known;
 			file->path = path;
-			file->id =
-			    strdup(known->id); /* Without memory the file is looked for again. */
+			file->id = vrms_xstrdup(known->id);
 		}
 		vrms_progress_expect(is_settled(file) ? 0 : file->bytes);
 	}

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include "backup/repository/document.h"
@@ -43,11 +44,11 @@ int vrms_fetched_read(struct vrms_repository *repository, const char *place,
 	const char *origin;
 	json_t *row;
 	void *next;
-	int rc;
 
 	fetched->place = vrms_utf8_is(place) ? place : "?";
-	rc = vrms_document_read(vrms_repository_store(repository), path,
-				vrms_repository_master(repository), &fetched->rows, error);
+	int rc = vrms_document_read(vrms_repository_store(repository), path,
+				    vrms_repository_master(repository), &fetched->rows, error);
+
 	/* The document can be started anew, because each fetched point records its origin too. */
 	if (rc == -ENOENT || vrms_store_is_damage(rc)) {
 		vrms_error_clear(error);
@@ -60,9 +61,7 @@ int vrms_fetched_read(struct vrms_repository *repository, const char *place,
 	}
 	json_object_foreach(fetched->rows, origin, row)
 	{
-		int64_t seen_s = vrms_field_int(row, "seen_s");
-
-		fetched->last_s = seen_s > fetched->last_s ? seen_s : fetched->last_s;
+		fetched->last_s = MAX(fetched->last_s, vrms_field_int(row, "seen_s"));
 	}
 	json_object_foreach_safe(fetched->rows, next, origin, row)
 	{
@@ -91,12 +90,10 @@ int vrms_fetched_write(const struct vrms_fetched *fetched, struct vrms_repositor
 int vrms_fetched_origin(const struct vrms_point *point, char *ret_origin, struct vrms_error *error)
 {
 	json_t *parts = json_array();
-	json_t *value VRMS_CLEANUP(json_decrefp) =
+	json_auto_t *value =
 	    json_pack("[s,s,I,I,o]", point->vm, point->uuid, (json_int_t)point->sequence,
 		      (json_int_t)point->time_s, parts);
-	char *line VRMS_CLEANUP(vrms_freep) = NULL;
 	uint8_t digest[VRMS_DIGEST_BYTES];
-	int rc;
 
 	for (size_t i = 0; i < point->part_count && value != NULL; i++) {
 		const struct vrms_point_part *part = &point->parts[i];
@@ -108,11 +105,13 @@ int vrms_fetched_origin(const struct vrms_point *point, char *ret_origin, struct
 			return vrms_error_set(error, -ENOMEM, "out of memory");
 		}
 	}
-	line = value != NULL ? json_dumps(value, JSON_COMPACT) : NULL;
+	char *line VRMS_CLEANUP(vrms_freep) = json_dumps(value, JSON_COMPACT);
+
 	if (line == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	rc = vrms_digest(line, strlen(line), digest, error);
+	int rc = vrms_digest(line, strlen(line), digest, error);
+
 	vrms_hex_print(digest, VRMS_ID_BYTES, ret_origin);
 	return rc;
 }
@@ -171,15 +170,11 @@ static struct point_counts count(const struct vrms_fetched *fetched, const char 
 		}
 		if (seen_s == now_s) {
 			point_counts.here++;
-			point_counts.newest_here = sequence > point_counts.newest_here
-						       ? sequence
-						       : point_counts.newest_here;
+			point_counts.newest_here = MAX(point_counts.newest_here, sequence);
 		} else if (now_s - seen_s <= REPORT_LOSS_S) {
 			point_counts.gone++;
 			point_counts.gone_since_last += seen_s == fetched->last_s;
-			point_counts.newest_gone = sequence > point_counts.newest_gone
-						       ? sequence
-						       : point_counts.newest_gone;
+			point_counts.newest_gone = MAX(point_counts.newest_gone, sequence);
 		}
 	}
 	return point_counts;
@@ -220,14 +215,14 @@ int vrms_fetched_report_losses(const struct vrms_fetched *fetched, const struct 
 	vrms_id_print(from, source);
 	VRMS_EACH_MEMBER (origin, row, fetched->rows) {
 		const char *vm = vrms_field_text(row, "vm");
-		struct point_counts point_counts;
 		char line[400];
 
 		if (json_object_get(reported, vm) != NULL || !is_from(fetched, row, source)) {
 			continue;
 		}
 		json_object_set_new(reported, vm, json_true());
-		point_counts = count(fetched, source, vm, now_s);
+		struct point_counts point_counts = count(fetched, source, vm, now_s);
+
 		if (describe(&point_counts, vm, line, sizeof(line))) {
 			report(line);
 			losses++;

@@ -5,9 +5,7 @@
  */
 #include <dirent.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -19,11 +17,10 @@
 enum { POLL_MS = 500 };
 
 /* *ret_stream is NULL when the repository has no folder for locks. */
-static int open_locks(const char *root, char **ret_folder, DIR **ret_stream,
+static int open_locks(const char *root, const char *folder, DIR **ret_stream,
 		      struct vrms_error *error)
 {
-	*ret_folder = vrms_xasprintf("%s/locks", root);
-	int fd = vrms_lock_folder_open(*ret_folder, error);
+	int fd = vrms_lock_folder_open(folder, error);
 
 	if (fd == -ENOENT && access(root, F_OK) == 0) { /* A copy may lack the empty folder. */
 		vrms_error_clear(error);
@@ -33,19 +30,15 @@ static int open_locks(const char *root, char **ret_folder, DIR **ret_stream,
 	if (fd < 0) {
 		return fd;
 	}
-	*ret_stream = fdopendir(fd);
-	if (*ret_stream == NULL) {
-		close(fd);
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
+	*ret_stream = VRMS_ALLOCATED(fdopendir(fd));
 	return 0;
 }
 
 int vrms_lock_break_all(const char *root, struct vrms_error *error)
 {
-	char *folder VRMS_CLEANUP(vrms_freep) = NULL;
+	char *folder VRMS_CLEANUP(vrms_freep) = vrms_xasprintf("%s/locks", root);
 	DIR *stream;
-	int count = 0, rc = open_locks(root, &folder, &stream, error);
+	int count = 0, rc = open_locks(root, folder, &stream, error);
 
 	if (rc < 0 || stream == NULL) {
 		return rc;
@@ -72,11 +65,10 @@ static void check_lock(struct search *search, const char *name, struct vrms_erro
 {
 	char path[4096];
 	struct vrms_lock_holder other;
-	uint64_t first;
-	int rc;
 
 	snprintf(path, sizeof(path), "%s/%s", search->folder, name);
-	rc = vrms_lock_holder_read(path, &other);
+	int rc = vrms_lock_holder_read(path, &other);
+
 	if (name[0] == '.' || rc == -ENOENT) {
 		return;
 	}
@@ -92,7 +84,8 @@ static void check_lock(struct search *search, const char *name, struct vrms_erro
 		search->removed++;
 		return;
 	}
-	first = vrms_lock_watch_first(&search->watch, name, other.beat);
+	uint64_t first = vrms_lock_watch_first(&search->watch, name, other.beat);
+
 	if (vrms_lock_holder_is_near(&other) || first != other.beat) {
 		search->alive++;
 	} else {
@@ -106,22 +99,20 @@ static void check_lock(struct search *search, const char *name, struct vrms_erro
 int vrms_lock_break_dead(const char *root, const atomic_bool *stop, int *ret_alive,
 			 struct vrms_error *error)
 {
-	struct search search = {0};
-	char *folder VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = 0;
+	char *folder VRMS_CLEANUP(vrms_freep) = vrms_xasprintf("%s/locks", root);
+	struct search search = {.folder = folder};
 
 	do {
 		DIR *stream;
 
-		free(folder);
 		if (search.unsure > 0) {
 			vrms_sleep_ms(POLL_MS);
 		}
-		rc = open_locks(root, &folder, &stream, error);
+		int rc = open_locks(root, folder, &stream, error);
+
 		if (rc < 0 || stream == NULL) {
 			return rc;
 		}
-		search.folder = folder;
 		search.alive = search.unsure = 0;
 		for (const struct dirent *row = readdir(stream); row != NULL;
 		     row = readdir(stream)) {

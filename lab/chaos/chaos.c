@@ -18,9 +18,9 @@
 #include "lab/chaos/history_watch.h"
 #include "lab/chaos/receiver.h"
 #include "lab/cluster/cluster.h"
-#include "lab/node/internal.h"
 #include "lab/node/command_rows.h"
 #include "lab/chaos/observer.h"
+#include "lab/node/internal.h"
 
 extern const char vrms_lab_chaos_script[]; /* lab/chaos/chaos.sh, by lab/guest/files.S */
 
@@ -124,7 +124,7 @@ static int check_vms(const struct chaos *chaos, struct vrms_error *error)
 static int check_growth(struct chaos *chaos, struct vrms_error *error)
 {
 	char *counts VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = script(chaos, (const char *[]){"measure", NULL}, &counts, error);
+	int rc = script(chaos, VRMS_ARGV("measure"), &counts, error);
 
 	if (rc == 0 && chaos->first_counts == NULL) {
 		chaos->first_counts = VRMS_TAKE(counts);
@@ -144,7 +144,7 @@ static int check_growth(struct chaos *chaos, struct vrms_error *error)
 /* Repairs the lab.  Returns 0 if the cluster has recovered by now. */
 static int repair_and_check(struct chaos *chaos, struct vrms_error *error)
 {
-	int rc = script(chaos, (const char *[]){"mend", NULL}, NULL, error);
+	int rc = script(chaos, VRMS_ARGV("mend"), NULL, error);
 
 	if (rc < 0) {
 		return rc;
@@ -160,7 +160,7 @@ static int repair_and_check(struct chaos *chaos, struct vrms_error *error)
 				      vrms_lab_node_name(chaos->lab, unreported));
 	}
 	rc = check_growth(chaos, error);
-	return rc < 0 ? rc : script(chaos, (const char *[]){"tidy", NULL}, NULL, error);
+	return rc < 0 ? rc : script(chaos, VRMS_ARGV("tidy"), NULL, error);
 }
 
 static int heal(struct chaos *chaos, struct vrms_error *error)
@@ -233,9 +233,9 @@ static int run_round(struct chaos *chaos, struct vrms_error *error)
 	int rc = injected < 0 ? injected : heal(chaos, error);
 	int64_t took_ms = vrms_now_ms() - healed_ms;
 
-	chaos->slowest_ms = took_ms > chaos->slowest_ms ? took_ms : chaos->slowest_ms;
+	chaos->slowest_ms = MAX(chaos->slowest_ms, took_ms);
 	printf(" %s after %.1f s\n", rc < 0 ? "ended" : "well", (double)took_ms / 1000);
-	return rc < 0 ? rc : script(chaos, (const char *[]){"sample", NULL}, NULL, error);
+	return rc < 0 ? rc : script(chaos, VRMS_ARGV("sample"), NULL, error);
 }
 
 static void print_growth(const struct chaos *chaos)
@@ -243,7 +243,7 @@ static void print_growth(const struct chaos *chaos)
 	char *table VRMS_CLEANUP(vrms_freep) = NULL;
 	struct vrms_error error;
 
-	if (script(chaos, (const char *[]){"growth", NULL}, &table, &error) < 0) {
+	if (script(chaos, VRMS_ARGV("growth"), &table, &error) < 0) {
 		vrms_lab_complain(error.text);
 		return;
 	}
@@ -290,7 +290,7 @@ static void keep_logs(const struct chaos *chaos)
 		vrms_lab_complain("no directory for the logs: they stay in the lab's own");
 		return;
 	}
-	if (script(chaos, (const char *[]){"keep", folder, NULL}, NULL, &error) < 0) {
+	if (script(chaos, VRMS_ARGV("keep", folder), NULL, &error) < 0) {
 		vrms_lab_complain(error.text);
 		return;
 	}
@@ -304,7 +304,7 @@ static void keep_logs(const struct chaos *chaos)
 static unsigned find_features(const struct chaos *chaos)
 {
 	const struct vrms_lab *lab = chaos->lab;
-	bool has_order = script(chaos, (const char *[]){"has_order", NULL}, NULL, NULL) == 0;
+	bool has_order = script(chaos, VRMS_ARGV("has_order"), NULL, NULL) == 0;
 
 	return (vrms_lab_has_vrmsd(lab) ? VRMS_CHAOS_VRMSD : 0U) |
 	       (vrms_lab_has_iscsi(lab) ? VRMS_CHAOS_LUNS : VRMS_CHAOS_FOLDER) |
@@ -316,8 +316,7 @@ static unsigned find_features(const struct chaos *chaos)
 
 static int choose_kinds(struct chaos *chaos, struct vrms_error *error)
 {
-	char *list VRMS_CLEANUP(vrms_freep) =
-	    chaos->settings.only == NULL ? NULL : vrms_xstrdup(chaos->settings.only);
+	char *list VRMS_CLEANUP(vrms_freep) = vrms_xstrdup(chaos->settings.only);
 
 	for (char *rest = list; rest != NULL;) {
 		const char *name = strsep(&rest, ",");
@@ -373,7 +372,7 @@ static int begin(struct chaos *chaos, struct vrms_error *error)
 	if (rc < 0) {
 		return rc;
 	}
-	return script(chaos, (const char *[]){"begin", VRMS_LAB_RECEIVER_URL, NULL}, NULL, error);
+	return script(chaos, VRMS_ARGV("begin", VRMS_LAB_RECEIVER_URL), NULL, error);
 }
 
 /* A late fence or a second message shows in the next round, which the last round does not have.  So
@@ -387,7 +386,7 @@ static int check_end(struct chaos *chaos, struct vrms_error *error)
 	}
 	int rc = heal(chaos, error);
 
-	return rc < 0 ? rc : script(chaos, (const char *[]){"check_leaks", NULL}, NULL, error);
+	return rc < 0 ? rc : script(chaos, VRMS_ARGV("check_leaks"), NULL, error);
 }
 
 static int run_rounds(struct chaos *chaos, struct vrms_error *error)
@@ -408,7 +407,7 @@ static int run_rounds(struct chaos *chaos, struct vrms_error *error)
 	print_summary(chaos);
 	if (rc == 0) {
 		puts("no rule was broken");
-		return script(chaos, (const char *[]){"end", NULL}, NULL, error);
+		return script(chaos, VRMS_ARGV("end"), NULL, error);
 	}
 	if (rc != -EINTR) {
 		keep_logs(chaos);

@@ -106,7 +106,8 @@ static bool has_turn(struct vrms_chaos_generator *generator, enum vrms_chaos_rol
 	return false;
 }
 
-static int draw_kind(struct vrms_chaos_generator *generator, enum vrms_chaos_role role)
+static struct vrms_chaos_action draw_action(struct vrms_chaos_generator *generator,
+					    enum vrms_chaos_role role, struct vrms_chaos_action aim)
 {
 	int chosen = 0, equals = 0;
 
@@ -124,7 +125,8 @@ static int draw_kind(struct vrms_chaos_generator *generator, enum vrms_chaos_rol
 	}
 	assert(equals > 0); /* Every role has a kind that needs nothing. */
 	generator->counts[chosen]++;
-	return chosen;
+	aim.kind = chosen;
+	return aim;
 }
 
 /* Draws all of an action but its kind. */
@@ -141,13 +143,6 @@ static struct vrms_chaos_action draw_aim(struct vrms_chaos_generator *generator)
 	    (action.node + 1 + below(generator, generator->node_count - 1)) % generator->node_count;
 	action.vm = below(generator, generator->vm_count);
 	return action;
-}
-
-static struct vrms_chaos_action draw_action(struct vrms_chaos_generator *generator,
-					    enum vrms_chaos_role role, struct vrms_chaos_action aim)
-{
-	aim.kind = draw_kind(generator, role);
-	return aim;
 }
 
 int vrms_chaos_draw(struct vrms_chaos_generator *generator,

@@ -2,7 +2,6 @@
 #include "lab/chaos/history.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 

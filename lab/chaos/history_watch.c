@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "common/alloc.h"
+#include "common/field.h"
 #include "common/file.h"
 #include "common/thread.h"
 #include "lab/chaos/receiver.h"
@@ -102,8 +103,7 @@ static void take_message(struct vrms_lab_history_watch *watch, const json_t *mes
 		return;
 	}
 	json_object_set_new(watch->ids, id, json_true());
-	char *text VRMS_CLEANUP(vrms_freep) =
-	    vrms_xstrdup(json_string_value(json_object_get(message, "text")) ?: "");
+	char *text VRMS_CLEANUP(vrms_freep) = vrms_xstrdup(vrms_field_text(message, "text"));
 
 	for (char *rest = text; rest != NULL;) {
 		struct tm lost = {.tm_isdst = -1};
@@ -164,7 +164,7 @@ static int open_sources(struct vrms_lab_history_watch *watch, struct vrms_error 
 	if (watch->log < 0) {
 		return vrms_error_errno(error, -errno, "%s", log.text);
 	}
-	watch->listener = vrms_lab_receiver_open(lab, error);
+	watch->listener = vrms_lab_network_listen(lab, VRMS_LAB_RECEIVER_PORT, error);
 	if (watch->listener < 0) {
 		return watch->listener;
 	}

@@ -9,12 +9,7 @@
 #include "common/array.h"
 #include "common/file.h"
 
-enum { HTTP_PORT = 80, READ_BYTES = 16384, REQUEST_BYTES_MAX = 1 << 20, SILENCE_MS = 2000 };
-
-int vrms_lab_receiver_open(const struct vrms_lab *lab, struct vrms_error *error)
-{
-	return vrms_lab_network_listen(lab, HTTP_PORT, error);
-}
+enum { READ_BYTES = 16384, REQUEST_BYTES_MAX = 1 << 20, SILENCE_MS = 2000 };
 
 /* A JSON object shows where it ends, so the headers are not needed. */
 static json_t *read_body(int fd)

@@ -13,8 +13,7 @@
 
 #define VRMS_LAB_RECEIVER_URL "http://" VRMS_LAB_SWITCH_ADDRESS "/"
 
-/* Returns the listening socket, or a negative errno. */
-VRMS_MUST_CHECK int vrms_lab_receiver_open(const struct vrms_lab *lab, struct vrms_error *error);
+enum { VRMS_LAB_RECEIVER_PORT = 80 };
 
 /* Waits up to timeout_ms for a request, and confirms it.  Returns its body, which the caller
  * releases, or NULL if no whole request with JSON has come. */

@@ -68,11 +68,10 @@ static int read_vm(const struct experiment *experiment, int vm, struct vrms_gues
 static int run_on(const struct experiment *experiment, int node, const char *script,
 		  struct vrms_error *error)
 {
-	const char *const argv[] = {"sh", "-c", script, NULL};
-	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = ASK_MS};
+	const struct vrms_child_spec *spec = VRMS_CHILD_SPEC(ASK_MS, "sh", "-c", script);
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 
-	return vrms_lab_node_run(experiment->run.lab, node, &spec, &result, error);
+	return vrms_lab_node_run(experiment->run.lab, node, spec, &result, error);
 }
 
 /* Restarts vrmsd on all nodes, so that it forgets the last outage as it would after an hour. */
@@ -297,21 +296,18 @@ static int run_scenario(struct experiment *experiment, const struct scenario *sc
 	return 0;
 }
 
-static void print_cell(const struct scenario *scenario, const struct outcome *outcome,
-		       char cell[96])
+static void print_cell(const struct scenario *scenario, const struct outcome *outcome, FILE *out)
 {
-	char harm[64] = "";
-
-	if (outcome->stopped + outcome->fenced > 0) {
-		snprintf(harm, sizeof(harm), "%s%d of %d VMs stopped, %d hosts fenced",
-			 is_deadly(scenario) ? "; " : "", outcome->stopped, VMS, outcome->fenced);
-	}
 	if (is_deadly(scenario)) {
-		snprintf(cell, 96, "VMs back after %.1f s%s", (double)outcome->back_ms / 1000,
-			 harm);
-	} else {
-		snprintf(cell, 96, "%s", harm[0] == '\0' ? "all VMs run on" : harm);
+		fprintf(out, "VMs back after %.1f s", (double)outcome->back_ms / 1000);
 	}
+	if (outcome->stopped + outcome->fenced > 0) {
+		fprintf(out, "%s%d of %d VMs stopped, %d hosts fenced",
+			is_deadly(scenario) ? "; " : "", outcome->stopped, VMS, outcome->fenced);
+	} else if (!is_deadly(scenario)) {
+		fputs("all VMs run on", out);
+	}
+	fputs(" | ", out);
 }
 
 /* Prints the results as a Markdown table, for doc/figures.md. */
@@ -323,14 +319,11 @@ static void print_table(const struct experiment *experiment)
 		     "|---|---|---|---|\n");
 	for (size_t i = 0; i < VRMS_COUNT_OF(scenarios); i++) {
 		const struct outcome *outcome = experiment->outcomes[i];
-		char cells[VRMS_FIGURES_SETTING_COUNT][96];
 
-		print_cell(&scenarios[i], &outcome[VRMS_FIGURES_DEFAULTS],
-			   cells[VRMS_FIGURES_DEFAULTS]);
-		print_cell(&scenarios[i], &outcome[VRMS_FIGURES_TUNED], cells[VRMS_FIGURES_TUNED]);
-		fprintf(out, "| %s | %s | %s | %lld ms |\n", scenarios[i].text,
-			cells[VRMS_FIGURES_DEFAULTS], cells[VRMS_FIGURES_TUNED],
-			(long long)outcome[VRMS_FIGURES_TUNED].token_ms);
+		fprintf(out, "| %s | ", scenarios[i].text);
+		print_cell(&scenarios[i], &outcome[VRMS_FIGURES_DEFAULTS], out);
+		print_cell(&scenarios[i], &outcome[VRMS_FIGURES_TUNED], out);
+		fprintf(out, "%lld ms |\n", (long long)outcome[VRMS_FIGURES_TUNED].token_ms);
 	}
 }
 

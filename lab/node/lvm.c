@@ -7,7 +7,6 @@
 #include <limits.h>
 #include <linux/loop.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/ioctl.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
@@ -91,13 +90,12 @@ int vrms_lab_lvm_set_up_mounts(struct vrms_error *error)
 		return vrms_error_errno(error, -errno,
 					"the node's own /dev, /etc/lvm and /usr/local/sbin");
 	}
-	int rc = vrms_file_write("/etc/lvm/lvm.conf", settings, strlen(settings), 0644, error);
+	int rc = vrms_file_write_text("/etc/lvm/lvm.conf", settings, 0644, error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	return vrms_file_write("/usr/local/sbin/lvm", vrms_lab_mapper_script,
-			       strlen(vrms_lab_mapper_script), 0755, error);
+	return vrms_file_write_text("/usr/local/sbin/lvm", vrms_lab_mapper_script, 0755, error);
 }
 
 /* Makes a device node for a free loop device in /dev, and opens it.  Returns the descriptor or -1.
@@ -188,12 +186,10 @@ int vrms_lab_lvm_attach(struct vrms_error *error)
 
 int vrms_lab_lvm_make_group(const struct vrms_lab *lab, struct vrms_error *error)
 {
-	static const char *const argv[] = {"vrms",    "storage", "add", "san",
-					   (LUN "1"), (LUN "2"), NULL};
+	const struct vrms_child_spec *spec =
+	    VRMS_CHILD_SPEC(GROUP_MS, "vrms", "storage", "add", "san", (LUN "1"), (LUN "2"));
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	int rc = vrms_lab_node_run(lab, 0,
-				   &(struct vrms_child_spec){.argv = argv, .timeout_ms = GROUP_MS},
-				   &result, error);
+	int rc = vrms_lab_node_run(lab, 0, spec, &result, error);
 
 	if (rc < 0 || result.exit_code == 0) {
 		return rc;

@@ -2,7 +2,6 @@
 #include "lab/node/node_shutdown.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "common/child.h"
 #include "common/file.h"
@@ -25,8 +24,7 @@ int vrms_lab_shutdown_prepare(struct vrms_error *error)
 	if (rc < 0) {
 		return rc;
 	}
-	return vrms_file_write(VRMS_LAB_STAND_INS "/systemctl", script, strlen(script), 0755,
-			       error);
+	return vrms_file_write_text(VRMS_LAB_STAND_INS "/systemctl", script, 0755, error);
 }
 
 /* Returns the first process of this name, which is older than the children that it has forked. */

@@ -75,5 +75,5 @@ int vrms_sim_arguments_write_json(const struct vrms_sim_arguments *arguments, co
 		puts(text);
 		return 0;
 	}
-	return vrms_file_write(arguments->json, text, strlen(text), 0644, error);
+	return vrms_file_write_text(arguments->json, text, 0644, error);
 }

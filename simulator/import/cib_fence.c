@@ -9,8 +9,10 @@
 #include <fnmatch.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/parse.h"
+#include "common/word_list.h"
 #include "common/xml.h"
 #include "simulator/import/cluster_import.h"
 #include "simulator/scenario/settings.h"
@@ -58,18 +60,13 @@ static enum vrms_sim_device_kind kind_of(const char *type)
 static int64_t level_of(const struct import *import, const char *device)
 {
 	const xmlNode *topology = vrms_cib_section(import->cib, "fencing-topology");
-	size_t length = strlen(device);
 
-	for (const xmlNode *at = vrms_xml_child(topology, "fencing-level"); at != NULL;
-	     at = vrms_xml_next(at, "fencing-level")) {
-		const char *name = vrms_xml_get(at, "devices"), *index = vrms_xml_get(at, "index");
+	VRMS_XML_FOR_EACH (at, topology, "fencing-level") {
+		int64_t level = strtol(vrms_xml_get(at, "index") ?: "", NULL, 10);
+		const char *devices = vrms_xml_get(at, "devices") ?: "";
 
-		for (name = name == NULL ? "" : name; *(name += strspn(name, ", ")) != '\0';
-		     name += strcspn(name, ", ")) {
-			if (strcspn(name, ", ") == length && strncmp(name, device, length) == 0 &&
-			    index != NULL && strtol(index, NULL, 10) > 0) {
-				return strtol(index, NULL, 10);
-			}
+		if (level > 0 && vrms_text_has_word(devices, ", ", device)) {
+			return level;
 		}
 	}
 	return 1;
@@ -162,11 +159,9 @@ static int read_targets(const struct import *import, int resource, struct vrms_s
 		}
 		node->fenceable |= device->kind != VRMS_SIM_DEVICE_VERDICT;
 		rc = read_time(import, resource, "pcmk_delay_base", node->name, &base_us);
-		*delay_us = base_us + agent_us > *delay_us ? base_us + agent_us : *delay_us;
+		*delay_us = MAX(*delay_us, base_us + agent_us);
 		/* pcmk_delay_max limits the sum of the base and the random part. */
-		if (most_us - base_us > device->delay_random_us) {
-			device->delay_random_us = most_us - base_us;
-		}
+		device->delay_random_us = MAX(device->delay_random_us, most_us - base_us);
 	}
 	if (is_own && device->delay_us > 0) {
 		vrms_sim_scenario_note(
@@ -192,7 +187,7 @@ static void take_longer(const struct import *import, const char *device, const c
 				       "longest %s counts for all hosts",
 				       device, what);
 	}
-	*own_us = *own_us > other_us ? *own_us : other_us;
+	*own_us = MAX(*own_us, other_us);
 }
 
 static int add_device(const struct import *import, const struct vrms_sim_device *device)
@@ -234,8 +229,7 @@ static struct vrms_sim_device new_device(const char *name, enum vrms_sim_device_
 static int read_device(const struct import *import, int resource)
 {
 	const struct vrms_cib_resource *from = vrms_cib_resource(import->cib, resource);
-	struct vrms_sim_device device =
-	    new_device(from->id, kind_of(from->type == NULL ? "" : from->type));
+	struct vrms_sim_device device = new_device(from->id, kind_of(from->type ?: ""));
 	int rc = read_time(import, resource, "pcmk_reboot_timeout", NULL, &device.timeout_us);
 
 	if (rc < 0) {
@@ -258,8 +252,7 @@ static int read_device(const struct import *import, int resource)
 
 static bool is_device(const struct vrms_cib_resource *resource)
 {
-	return resource->kind == VRMS_CIB_PRIMITIVE && resource->class != NULL &&
-	       strcmp(resource->class, "stonith") == 0;
+	return resource->kind == VRMS_CIB_PRIMITIVE && vrms_text_is(resource->class, "stonith");
 }
 
 /* Handles stonith-watchdog-timeout and the nodes without a device.  In a cluster without any

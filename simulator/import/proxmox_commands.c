@@ -52,9 +52,7 @@ static int kind_of(const char *command, const char *word)
 
 static const char *next_word(char **rest)
 {
-	const char *word = vrms_ini_word(rest, " \t");
-
-	return word == NULL ? "" : word;
+	return vrms_ini_word(rest, " \t") ?: "";
 }
 
 static bool is_move(int kind)

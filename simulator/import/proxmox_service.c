@@ -10,6 +10,7 @@
 
 #include "common/array.h"
 #include "common/field.h"
+#include "common/word_list.h"
 #include "simulator/scenario/csv_number.h"
 #include "simulator/import/proxmox_folder.h"
 
@@ -47,11 +48,10 @@ void vrms_sim_proxmox_fault(const struct vrms_sim_folder *folder, int64_t at_us,
 void vrms_sim_proxmox_note_others(const struct vrms_sim_folder *folder, const char *file,
 				  json_t *object, const char *known)
 {
-	for (void *at = json_object_iter(object); at != NULL;
-	     at = json_object_iter_next(object, at)) {
+	VRMS_EACH_MEMBER (key, value, object) {
 		char word[80];
 
-		snprintf(word, sizeof(word), " %.70s ", json_object_iter_key(at));
+		snprintf(word, sizeof(word), " %.70s ", key);
 		if (strstr(known, word) == NULL) {
 			vrms_sim_scenario_note(folder->scenario, "%s:%sis not modelled", file,
 					       word);
@@ -68,12 +68,9 @@ int vrms_sim_proxmox_size(const struct vrms_sim_folder *folder, struct vrms_sim_
 					   [VRMS_SIM_MEMORY] = "mem"};
 	struct vrms_sim_vm_spec *vm = &folder->scenario->vm[size.vm];
 
-	size.which = 0;
-	while (size.which < VRMS_SIM_SIZES && strcmp(keys[size.which], key) != 0) {
-		size.which++;
-	}
+	size.which = vrms_word_list_find(keys, VRMS_COUNT_OF(keys), key);
 	size.value *= strstr(key, "mem") != NULL ? unit : 1;
-	if (size.which == VRMS_SIM_SIZES || !(size.value >= 0 && size.value <= number_max)) {
+	if (size.which < 0 || !(size.value >= 0 && size.value <= number_max)) {
 		return vrms_error_set(folder->error, -EINVAL, "\"%s %g\" is no size", key,
 				      size.value);
 	}
@@ -87,24 +84,17 @@ int vrms_sim_proxmox_size(const struct vrms_sim_folder *folder, struct vrms_sim_
 	return 0;
 }
 
-static int read_size(const struct vrms_sim_folder *folder, const json_t *object, const char *key,
-		     struct vrms_sim_size size)
-{
-	int rc = vrms_sim_proxmox_number(object, key, &size.value, folder->error);
-
-	return rc < 0 ? rc : vrms_sim_proxmox_size(folder, size, key, 1);
-}
-
 static int read_sizes(const struct vrms_sim_folder *folder, const json_t *stats, const char *file,
 		      struct vrms_sim_size size)
 {
 	json_t *object = json_object_get(stats, folder->scenario->vm[size.vm].name);
 
-	for (void *at = json_object_iter(object); at != NULL;
-	     at = json_object_iter_next(object, at)) {
-		const char *key = json_object_iter_key(at);
-		int rc = read_size(folder, object, key, size);
+	VRMS_EACH_MEMBER (key, value, object) {
+		int rc = vrms_sim_proxmox_number(object, key, &size.value, folder->error);
 
+		if (rc == 0) {
+			rc = vrms_sim_proxmox_size(folder, size, key, 1);
+		}
 		if (rc < 0) {
 			return vrms_error_wrap(folder->error, rc, "its %s", file);
 		}
@@ -149,9 +139,9 @@ int vrms_sim_proxmox_add(const struct vrms_sim_folder *folder, const char *name,
 	}
 	scenario->vm[vm].host = host;
 	scenario->vm[vm].stopped = scenario->vm[vm].disabled = true;
-	if (strncmp(name, "fa:", 3) == 0) {
+	if (vrms_starts_with(name, "fa:")) {
 		read_failing(scenario, &scenario->vm[vm]);
-	} else if (strncmp(name, "ct:", 3) == 0) {
+	} else if (vrms_starts_with(name, "ct:")) {
 		vrms_sim_scenario_note(
 		    scenario, "containers migrate live like VMs; Proxmox stops and starts them");
 	}
@@ -174,18 +164,10 @@ static int read_service(const struct vrms_sim_folder *folder, const char *name, 
 	if (vm < 0) {
 		return vm;
 	}
-	int rc = vrms_sim_proxmox_number(service, "failback", &failback, folder->error);
-
-	if (rc < 0) {
-		return rc;
-	}
-	rc = vrms_sim_proxmox_number(service, "max_restart", &restarts, folder->error);
-	if (rc < 0) {
-		return rc;
-	}
-	rc = vrms_sim_proxmox_number(service, "max_relocate", &relocations, folder->error);
-	if (rc < 0) {
-		return rc;
+	if (vrms_sim_proxmox_number(service, "failback", &failback, folder->error) < 0 ||
+	    vrms_sim_proxmox_number(service, "max_restart", &restarts, folder->error) < 0 ||
+	    vrms_sim_proxmox_number(service, "max_relocate", &relocations, folder->error) < 0) {
+		return -EINVAL;
 	}
 	struct vrms_sim_vm_spec *spec = &folder->scenario->vm[vm];
 

@@ -106,23 +106,16 @@ int vrms_sim_downtime_worst(const struct vrms_sim_result *result, int *ret_vms, 
 
 void vrms_sim_format_escape(FILE *out, const char *text)
 {
+	static const char special[] = "<>&\"";
+	static const char *const entities[] = {"&lt;", "&gt;", "&amp;", "&quot;"};
+
 	for (; *text != '\0'; text++) {
-		switch (*text) {
-		case '<':
-			fputs("&lt;", out);
-			break;
-		case '>':
-			fputs("&gt;", out);
-			break;
-		case '&':
-			fputs("&amp;", out);
-			break;
-		case '"':
-			fputs("&quot;", out);
-			break;
-		default:
+		const char *found = strchr(special, *text);
+
+		if (found != NULL) {
+			fputs(entities[found - special], out);
+		} else {
 			fputc(*text, out);
-			break;
 		}
 	}
 }

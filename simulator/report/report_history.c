@@ -5,6 +5,7 @@
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 
+#include "common/field.h"
 #include "simulator/report/report.h"
 #include "simulator/report/format.h"
 
@@ -103,8 +104,7 @@ void vrms_sim_report_history(json_t *figures, const struct vrms_sim_scenario *sc
 	add_spans(vms, scenario, &record->outages, rows, false);
 	add_spans(vms, scenario, &record->stays, rows, true);
 	for (int i = 0; i < scenario->note_count; i++) {
-		json_array_append_new(json_object_get(figures, "notes"),
-				      json_string(scenario->note[i]));
+		vrms_field_append(json_object_get(figures, "notes"), scenario->note[i]);
 	}
 	for (size_t i = 0; i < record->step_count && i < rows; i++) {
 		json_array_append_new(json_object_get(figures, "timeline"),

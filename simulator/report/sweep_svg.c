@@ -26,7 +26,7 @@ struct decades {
 };
 
 struct label {
-	double x, y, point_x, point_y;
+	double x, y, point_y;
 	char text[48];
 };
 
@@ -175,14 +175,13 @@ static void put_mark(FILE *out, double x, double y, size_t series, const char *t
  * an equal label. */
 static void put_label(struct picture *picture, struct label label)
 {
-	label.x = label.point_x;
 	label.y = label.point_y - 11;
 	for (int i = 0; i < picture->label_count; i++) {
 		const struct label *other = &picture->label[i];
 		double reach = (double)(strlen(label.text) + strlen(other->text)) * LETTER / 2;
 
 		if (strcmp(label.text, other->text) == 0 &&
-		    hypot(label.point_x - other->point_x, label.point_y - other->point_y) < 26) {
+		    hypot(label.x - other->x, label.point_y - other->point_y) < 26) {
 			return;
 		}
 		if (fabs(label.x - other->x) < reach && fabs(label.y - other->y) < 12) {
@@ -207,13 +206,13 @@ static void put_series(struct picture *picture, int first, size_t series, bool o
 		if (cell->detections == 0 || !are_alike(cell, &picture->cells[first])) {
 			continue;
 		}
-		struct label label = {.point_x = x_of(picture, cell->detect_p50_ms),
+		struct label label = {.x = x_of(picture, cell->detect_p50_ms),
 				      .point_y =
 					  y_of(picture, of_fences ? cell->needless_per_node_year
 								  : cell->mistakes_per_node_year)};
 
 		series_of(cell, label.text);
-		put_mark(picture->out, label.point_x, label.point_y, series, cell->label);
+		put_mark(picture->out, label.x, label.point_y, series, cell->label);
 		put_label(picture, label);
 	}
 }

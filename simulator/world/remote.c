@@ -335,8 +335,7 @@ static bool has_trouble(const struct vrms_sim_remotes *remotes)
 	const struct vrms_sim_world *world = remotes->world;
 
 	for (int i = 0; i < remotes->rule.host_count && world->settings->vrmsd; i++) {
-		const struct vrms_sim_node *node =
-		    &world->node[remotes->world->connections[i].node];
+		const struct vrms_sim_node *node = &world->node[world->connections[i].node];
 
 		if ((node->up || node->state != VRMS_SIM_OFFLINE) &&
 		    (remotes->rule.hosts[i].state != VRMS_REASON_REMOTE_WATCHED ||
@@ -418,7 +417,7 @@ void vrms_sim_remote_begin(struct vrms_sim_world *world)
 	for (int i = 0; i < world->node_count; i++) {
 		if (vrms_sim_is_remote(world, i)) {
 			struct vrms_sim_connection *connection =
-			    &remotes->world->connections[remotes->rule.host_count++];
+			    &world->connections[remotes->rule.host_count++];
 
 			connection->node = i;
 			vrms_sim_connection_hold(world, connection,
