@@ -75,11 +75,15 @@ static int add_disk(struct reading *reading, const char *name, struct vrms_error
 	    .export = name,
 	    .connections = 1,
 	};
-	int rc = reading->first_client.close == NULL
-		     ? vrms_source_nbd_open(&options, &reading->first_client, error)
-		     : 0;
 
-	return rc < 0 ? rc : vrms_guest_add_disk(reading->fish, name, error);
+	if (reading->first_client.close == NULL) {
+		int rc = vrms_source_nbd_open(&options, &reading->first_client, error);
+
+		if (rc < 0) {
+			return rc;
+		}
+	}
+	return vrms_guest_add_disk(reading->fish, name, error);
 }
 
 /* The appliance gets all disks, because a volume group may span them. */
@@ -122,10 +126,12 @@ int vrms_command_files(const struct vrms_cli *cli, struct vrms_error *error)
 		return vrms_guest_print_filesystems(reading.fish, stdout, error);
 	}
 	rc = vrms_guest_mount(reading.fish, cli->filesystem, vrms_cli_note, error);
-	return rc < 0 ? rc
-		      : vrms_guest_print_path(reading.fish,
-					      cli->argument_count > 1 ? cli->arguments[1] : "/",
-					      stdout, error);
+	if (rc < 0) {
+		return rc;
+	}
+	return vrms_guest_print_path(reading.fish,
+				     cli->argument_count > 1 ? cli->arguments[1] : "/", stdout,
+				     error);
 }
 
 /* Nothing is written unless all paths exist. */

@@ -43,9 +43,11 @@ static int run(const struct vrms_hooked *backup, const char *setting, const char
 	if (rc < 0) {
 		return vrms_error_wrap(error, -EIO, "%s", setting);
 	}
-	return result.exit_code == 0 ? 0
-				     : vrms_error_set(error, -EIO, "%s ended with status %d",
-						      setting, result.exit_code);
+	if (result.exit_code != 0) {
+		return vrms_error_set(error, -EIO, "%s ended with status %d", setting,
+				      result.exit_code);
+	}
+	return 0;
 }
 
 int vrms_hook_before(const struct vrms_hooked *backup, struct vrms_error *error)

@@ -81,7 +81,10 @@ static int read_plan(const char *path, struct vrms_recovery_plan *plan, struct v
 			return 0;
 		}
 	}
-	return rc < 0 ? rc : vrms_error_set(error, -EINVAL, "%s: the plan has no [vm]", path);
+	if (rc < 0) {
+		return rc;
+	}
+	return vrms_error_set(error, -EINVAL, "%s: the plan has no [vm]", path);
 }
 
 static void override(char **setting, const char *option)
@@ -255,8 +258,10 @@ static int recover(const struct vrms_cli *cli, const char *path, struct vrms_err
 	}
 	recovery->start_ms += vrms_now_ms() - asked_ms;
 	rc = vrms_recover_run(recovery, &result, error);
-	return rc < 0 ? vrms_error_set(error, rc, "%.400s; the same command goes on", error->text)
-		      : tell_result(cli, &result, error);
+	if (rc < 0) {
+		return vrms_error_set(error, rc, "%.400s; the same command goes on", error->text);
+	}
+	return tell_result(cli, &result, error);
 }
 
 /* ---- Rehearsals */
@@ -300,9 +305,11 @@ static int keep_report(const struct vrms_cli *cli, const json_t *report, const c
 		return vrms_file_write(path, text, strlen(text), 0644, error);
 	}
 	vrms_saved_site_files_add(&files, "report.json", text);
-	return rc < 0 ? vrms_error_wrap(error, rc, "the report is not kept")
-		      : vrms_saved_site_write(open.repository, VRMS_SAVED_SITE_REPORT, &files,
-					      summary, error);
+	if (rc < 0) {
+		return vrms_error_wrap(error, rc, "the report is not kept");
+	}
+	return vrms_saved_site_write(open.repository, VRMS_SAVED_SITE_REPORT, &files, summary,
+				     error);
 }
 
 /* A scheduled rehearsal is about the newest points, whichever its plan names. */
@@ -330,9 +337,10 @@ static int run_rehearsal(const struct vrms_cli *cli, const char *path, bool take
 		return rc;
 	}
 	tell_findings(&session.recovery);
-	return session.recovery.vm_count == 0
-		   ? vrms_error_set(error, -ENOENT, "no VM is to be recovered")
-		   : vrms_rehearse(&session.recovery, &rehearsal, ret_report, error);
+	if (session.recovery.vm_count == 0) {
+		return vrms_error_set(error, -ENOENT, "no VM is to be recovered");
+	}
+	return vrms_rehearse(&session.recovery, &rehearsal, ret_report, error);
 }
 
 /* A scheduled rehearsal that cannot begin leaves a report too, so that it raises an alarm and is
@@ -394,10 +402,11 @@ static int show_report(const struct vrms_cli *cli, struct vrms_error *error)
 		rc =
 		    vrms_saved_site_read_file(open.repository, &point, "report.json", &text, error);
 	}
+	if (rc == -ENOENT && open.repository != NULL) {
+		return vrms_error_wrap(error, rc, "no report of a rehearsal");
+	}
 	if (rc < 0) {
-		return rc == -ENOENT && open.repository != NULL
-			   ? vrms_error_wrap(error, rc, "no report of a rehearsal")
-			   : rc;
+		return rc;
 	}
 	json_auto_t *report = json_loads(text, 0, NULL);
 
@@ -425,9 +434,11 @@ int vrms_command_recover(const struct vrms_cli *cli, struct vrms_error *error)
 	if (cli->report || cli->rehearse) {
 		return cli->report ? show_report(cli, error) : rehearse(cli, path, false, error);
 	}
-	return path != NULL ? recover(cli, path, error)
-			    : vrms_error_set(error, -EINVAL,
-					     "name the plan; \"recover --plan FILE\" writes one");
+	if (path == NULL) {
+		return vrms_error_set(error, -EINVAL,
+				      "name the plan; \"recover --plan FILE\" writes one");
+	}
+	return recover(cli, path, error);
 }
 
 /* ---- The schedule */
@@ -470,7 +481,10 @@ int vrms_care_save_site(const struct vrms_policy_world *world, struct vrms_error
 		vrms_xappendf(&name, VRMS_SAVED_SITE_SECRETS);
 		rc = save_if_changed(&world->cli, name, &secret, error);
 	}
-	return rc < 0 ? vrms_error_wrap(error, rc, "saving the site") : 0;
+	if (rc < 0) {
+		return vrms_error_wrap(error, rc, "saving the site");
+	}
+	return 0;
 }
 
 static int find_last_rehearsal(const struct vrms_cli *cli, int64_t *ret_time_s,
@@ -507,11 +521,11 @@ int vrms_care_rehearse(const struct vrms_policy_world *world, struct vrms_error 
 	cli.rehearse = true;
 	cli.argument_count = 0;
 	cli.memory_bytes = (uint64_t)policies->rehearse_bytes;
-	return cli.dry_run
-		   ? 0
-		   : rehearse(&cli,
-			      policies->rehearse_plan[0] != '\0' ? policies->rehearse_plan : NULL,
-			      true, error);
+	if (cli.dry_run) {
+		return 0;
+	}
+	return rehearse(&cli, policies->rehearse_plan[0] != '\0' ? policies->rehearse_plan : NULL,
+			true, error);
 }
 
 const char *vrms_care_failed_rehearsal(const struct vrms_point_list *list)

@@ -306,9 +306,10 @@ static int print_sheet(const struct sheet *sheet, struct vrms_error *error)
 	if (rc < 0) {
 		return rc;
 	}
-	return fflush(stdout) != 0 || ferror(stdout)
-		   ? vrms_error_set(error, -EIO, "the sheet could not be written")
-		   : 0;
+	if (fflush(stdout) != 0 || ferror(stdout)) {
+		return vrms_error_set(error, -EIO, "the sheet could not be written");
+	}
+	return 0;
 }
 
 /* The sheet is good without the note, so a repository that is read-only or busy is no error. */

@@ -23,10 +23,12 @@ static int read_saved(struct vrms_repository *repository, const struct vrms_poin
 {
 	const struct vrms_point_part *part = vrms_point_find_file(point, VRMS_CLUSTER_FILE);
 	uint8_t *data = NULL;
-	int rc = part != NULL
-		     ? vrms_restore_read(repository, part, &data, error)
-		     : vrms_error_set(error, -ENOENT,
+
+	if (part == NULL) {
+		return vrms_error_set(error, -ENOENT,
 				      "the point has no cluster configuration: the VM was in none");
+	}
+	int rc = vrms_restore_read(repository, part, &data, error);
 
 	*ret_text = (char *)data;
 	return rc;
@@ -138,8 +140,10 @@ static int try_merge(const char *config, struct vrms_error *error)
 	bool sets_managed;
 	int rc = vrms_cib_fetch(&before, error);
 
-	return rc < 0 ? rc
-		      : vrms_cluster_config_merge(before, config, &after, &sets_managed, error);
+	if (rc < 0) {
+		return rc;
+	}
+	return vrms_cluster_config_merge(before, config, &after, &sets_managed, error);
 }
 
 /* Decides which definition file the resource will name.  The path that the cluster has now takes
@@ -176,10 +180,11 @@ static int adapt_config(const struct vrms_restore_request *request,
 			struct vrms_error *error)
 {
 	const struct vrms_cluster *cluster = request->restored_vm->cluster;
-	int rc = vrms_cluster_resource(cluster, request->point->vm) == NULL
-		     ? adopt_constraints(repository, request->point, saved, error)
-		     : 0;
+	int rc = 0;
 
+	if (vrms_cluster_resource(cluster, request->point->vm) == NULL) {
+		rc = adopt_constraints(repository, request->point, saved, error);
+	}
 	if (rc < 0) {
 		return rc;
 	}
@@ -338,9 +343,10 @@ int vrms_restore_forget_agents_memory(const struct vrms_restored_vm *restored_vm
 		return 0;
 	}
 	snprintf(path, sizeof(path), "%s/%s.state", folder, restored_vm->vm);
-	if (unlink(path) < 0) {
-		return errno == ENOENT ? 0 : vrms_error_errno(error, -errno, "%s", path);
+	if (unlink(path) == 0) {
+		printf("the saved memory '%s' is removed: it belongs to the old disks\n", path);
+	} else if (errno != ENOENT) {
+		return vrms_error_errno(error, -errno, "%s", path);
 	}
-	printf("the saved memory '%s' is removed: it belongs to the old disks\n", path);
 	return 0;
 }

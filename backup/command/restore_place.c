@@ -291,7 +291,8 @@ int vrms_restore_place_find(const struct vrms_restore_request *request,
 				      "disk '%s': where to? (--disk %s=PATH or --output DIR)",
 				      part->name, part->name);
 	}
-	return rc < 0 ? rc
-		      : find_file(request, place, named != NULL || request->cli->output == NULL,
-				  error);
+	if (rc < 0) {
+		return rc;
+	}
+	return find_file(request, place, named != NULL || request->cli->output == NULL, error);
 }

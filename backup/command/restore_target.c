@@ -36,9 +36,10 @@ static int check_volume(const struct vrms_restore_request *request,
 	if (rc < 0) {
 		return rc == -ENOENT ? 0 : rc;
 	}
-	return request->cli->overwrite
-		   ? 1
-		   : vrms_error_set(error, -EEXIST, "'%s' exists; --overwrite replaces it", path);
+	if (!request->cli->overwrite) {
+		return vrms_error_set(error, -EEXIST, "'%s' exists; --overwrite replaces it", path);
+	}
+	return 1;
 }
 
 int vrms_restore_volume_prepare(const struct vrms_restore_request *request,
@@ -142,11 +143,12 @@ static int check_own_disk(const struct vrms_restore_request *request,
 				      place->path);
 	}
 	if (item->kind != VRMS_ITEM_DISK) {
-		return takes_place_of_top(request, place)
-			   ? 0
-			   : vrms_error_set(error, -EBUSY,
-					    "the VM uses '%s' as its %s, not as a disk",
-					    place->path, item->what);
+		if (!takes_place_of_top(request, place)) {
+			return vrms_error_set(error, -EBUSY,
+					      "the VM uses '%s' as its %s, not as a disk",
+					      place->path, item->what);
+		}
+		return 0;
 	}
 	int rc = vrms_known_vms_refuse_base(&request->restored_vm->known, item, error);
 
@@ -202,12 +204,13 @@ static int refuse_others(const struct vrms_restore_request *request, const struc
 	int rc = vrms_known_vms_refuse_conflict(&request->restored_vm->known, item, NULL,
 						!request->cli->force, error);
 
-	return rc == -EBUSY
-		   ? vrms_error_set(
-			 error, rc,
-			 "%.300s: restore to another path, or choose the other disks with --disk",
-			 error->text)
-		   : rc;
+	if (rc == -EBUSY) {
+		return vrms_error_set(
+		    error, rc,
+		    "%.300s: restore to another path, or choose the other disks with --disk",
+		    error->text);
+	}
+	return rc;
 }
 
 /* Checks a file or a block device.  Returns 1 for a device, and 0 for a file. */
@@ -345,10 +348,11 @@ int vrms_restore_check_target(const struct vrms_restore_request *request,
 		return rc;
 	}
 	if (!place->part->is_disk) {
-		return !request->cli->overwrite && access(place->file, F_OK) == 0
-			   ? vrms_error_set(error, -EEXIST, "'%s' exists; --overwrite replaces it",
-					    place->path)
-			   : 0;
+		if (!request->cli->overwrite && access(place->file, F_OK) == 0) {
+			return vrms_error_set(error, -EEXIST,
+					      "'%s' exists; --overwrite replaces it", place->path);
+		}
+		return 0;
 	}
 	/* A damaged first block is dealt with when the disk is read. */
 	place->is_luks =

@@ -65,9 +65,10 @@ static const char *find_obstacle(const json_t *info, uint64_t bytes)
 	if (vrms_field_true(info, "encrypted")) {
 		return "the image is encrypted";
 	}
-	return json_array_size(json_object_get(info, "snapshots")) > 0
-		   ? "the image has internal snapshots"
-		   : NULL;
+	if (vrms_field_count(info, "snapshots") > 0) {
+		return "the image has internal snapshots";
+	}
+	return NULL;
 }
 
 /* A device cannot grow, so it needs room for the image with all of its clusters. */
@@ -107,10 +108,12 @@ static int check_qcow2(const struct vrms_restore_place *place, uint64_t *ret_clu
 		return vrms_error_set(error, -ENOSPC, "the image could outgrow its device");
 	}
 	/* Damaged metadata may be the very reason for the restore. */
-	return VRMS_CHILD_CHECK(QEMU_IMG_MS, NULL, "qemu-img", "check", "-q", "-f", "qcow2", "--",
-				place->file) < 0
-		   ? vrms_error_set(error, -EBADMSG, "the image does not pass \"qemu-img check\"")
-		   : 0;
+	if (VRMS_CHILD_CHECK(QEMU_IMG_MS, NULL, "qemu-img", "check", "-q", "-f", "qcow2", "--",
+			     place->file) < 0) {
+		return vrms_error_set(error, -EBADMSG,
+				      "the image does not pass \"qemu-img check\"");
+	}
+	return 0;
 }
 
 static int open_existing(const struct vrms_restore_request *request,
@@ -123,9 +126,11 @@ static int open_existing(const struct vrms_restore_request *request,
 	int rc =
 	    strcmp(place->format, "qcow2") == 0 ? check_qcow2(place, ret_cluster_bytes, error) : 0;
 
-	return rc < 0 ? rc
-		      : vrms_target_existing_open(place->file, place->format, place->part->bytes,
-						  &place->target, error);
+	if (rc < 0) {
+		return rc;
+	}
+	return vrms_target_existing_open(place->file, place->format, place->part->bytes,
+					 &place->target, error);
 }
 
 int vrms_restore_compare(const struct vrms_restore_request *request,
@@ -212,7 +217,10 @@ int vrms_restore_spare_partial(const struct vrms_restore *restore,
 	}
 	int rc = vrms_restore_rehearse(restore, error);
 
-	return rc < 0 ? vrms_error_wrap(error, rc, "'%s' is kept", partial) : 0;
+	if (rc < 0) {
+		return vrms_error_wrap(error, rc, "'%s' is kept", partial);
+	}
+	return 0;
 }
 
 void vrms_restore_note_set_aside(const struct vrms_restore_place *places, size_t count)

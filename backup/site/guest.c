@@ -36,9 +36,10 @@ static int plan_vm(const struct vrms_workspace *workspace, struct vrms_restored_
 	restored->saved = VRMS_ALLOCATED(vrms_xml_print(xmlDocGetRootElement(vm->domain), 0));
 	int rc = vrms_restored_vm_probe(restored, error);
 
-	return rc < 0 ? rc
-		      : vrms_restored_vm_plan(restored, workspace->recovery->repository, &vm->point,
-					      error);
+	if (rc < 0) {
+		return rc;
+	}
+	return vrms_restored_vm_plan(restored, workspace->recovery->repository, &vm->point, error);
 }
 
 int vrms_guest_describe(const struct vrms_workspace *workspace, bool is_first,
@@ -101,9 +102,10 @@ static int find_domain(const struct vrms_workspace *workspace, virDomainPtr *ret
 		       struct vrms_error *error)
 {
 	*ret_domain = virDomainLookupByName(workspace->recovery->libvirt, workspace->vm->name);
-	return *ret_domain == NULL && virGetLastErrorCode() != VIR_ERR_NO_DOMAIN
-		   ? vrms_live_error(-ENOTCONN, error)
-		   : 0;
+	if (*ret_domain == NULL && virGetLastErrorCode() != VIR_ERR_NO_DOMAIN) {
+		return vrms_live_error(-ENOTCONN, error);
+	}
+	return 0;
 }
 
 enum stage { ON_OVERLAY, COPYING, COPIED, ON_TARGET };
@@ -266,8 +268,10 @@ int vrms_guest_boot(struct vrms_workspace *workspace, struct vrms_error *error)
 		rc = vrms_restored_vm_put_state(&restored, workspace->recovery->repository,
 						&workspace->vm->point, error);
 	}
-	return rc < 0 || !workspace->vm->section->is_started ? rc
-							     : start(workspace, &restored, error);
+	if (rc < 0 || !workspace->vm->section->is_started) {
+		return rc;
+	}
+	return start(workspace, &restored, error);
 }
 
 /* ---- Moving */
@@ -287,11 +291,12 @@ static int begin_copy(struct vrms_workspace *workspace, virDomainPtr domain, siz
 	vrms_definition_place(root, target);
 	char *xml VRMS_CLEANUP(vrms_freep) = VRMS_ALLOCATED(vrms_xml_print(root, 0));
 
-	return virDomainBlockCopy(domain, target->target, xml, NULL, 0,
-				  VIR_DOMAIN_BLOCK_COPY_REUSE_EXT |
-				      VIR_DOMAIN_BLOCK_COPY_TRANSIENT_JOB) < 0
-		   ? vrms_live_error(-EIO, error)
-		   : 0;
+	if (virDomainBlockCopy(domain, target->target, xml, NULL, 0,
+			       VIR_DOMAIN_BLOCK_COPY_REUSE_EXT |
+				   VIR_DOMAIN_BLOCK_COPY_TRANSIENT_JOB) < 0) {
+		return vrms_live_error(-EIO, error);
+	}
+	return 0;
 }
 
 static int wait_copied(const struct vrms_workspace *workspace, virDomainPtr domain, size_t disk,
@@ -364,9 +369,10 @@ static int move_live(struct vrms_workspace *workspace, virDomainPtr domain, size
 	if (rc < 0 || left < 0) {
 		return rc < 0 ? rc : left;
 	}
-	return vrms_workspace_is_moved(workspace, disk)
-		   ? 0
-		   : vrms_error_set(error, -EIO, "QEMU has not switched to the copy");
+	if (!vrms_workspace_is_moved(workspace, disk)) {
+		return vrms_error_set(error, -EIO, "QEMU has not switched to the copy");
+	}
+	return 0;
 }
 
 static int move_offline(struct vrms_workspace *workspace, size_t disk, struct vrms_error *error)

@@ -182,7 +182,10 @@ static int read_setting(struct reader *reader, struct vrms_error *error)
 		}
 		reader->set_keys |= 1U << i;
 		rc = read_value(reader->section, &keys[i], vrms_ini_unquote(value), error);
-		return rc < 0 ? vrms_error_wrap(error, -EINVAL, "%s", name) : 0;
+		if (rc < 0) {
+			return vrms_error_wrap(error, -EINVAL, "%s", name);
+		}
+		return 0;
 	}
 	return vrms_error_set(error, -EINVAL, "[%s] has no setting '%s'",
 			      kinds[reader->section->kind].word, name);

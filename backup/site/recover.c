@@ -339,8 +339,10 @@ static int write_definition(const struct job *job, struct vrms_error *error)
 		return rc;
 	}
 	rc = vrms_file_write(path, xml, strlen(xml), 0600, error);
-	return rc < 0 || !is_copied ? rc
-				    : VRMS_CHILD_CHECK(SYNC_MS, error, "vrms", "vm", "sync", path);
+	if (rc < 0 || !is_copied) {
+		return rc;
+	}
+	return VRMS_CHILD_CHECK(SYNC_MS, error, "vrms", "vm", "sync", path);
 }
 
 /* Pacemaker probes a new resource on all hosts before it starts it, and so finds the running guest

@@ -109,7 +109,10 @@ int vrms_recovery_pause(const struct vrms_recovery *recovery, struct vrms_error 
 {
 	resume_guests(recovery);
 	vrms_sleep_ms(LOOK_MS);
-	return atomic_load(recovery->stop) ? vrms_error_set(error, -ECANCELED, "interrupted") : 0;
+	if (atomic_load(recovery->stop)) {
+		return vrms_error_set(error, -ECANCELED, "interrupted");
+	}
+	return 0;
 }
 
 bool vrms_recovery_is_here(const struct vrms_recovery *recovery, const struct vrms_recovery_vm *vm)

@@ -85,10 +85,11 @@ static int map_directory(struct vrms_recovery *recovery, const char *path, const
 {
 	int rc = map_storage(recovery, path, ret_place, error);
 
-	return rc == 0 && is_device(*ret_place)
-		   ? vrms_error_set(error, -EINVAL, "'%s' needs a directory: add [storage %s]",
-				    path, path)
-		   : rc;
+	if (rc == 0 && is_device(*ret_place)) {
+		return vrms_error_set(error, -EINVAL, "'%s' needs a directory: add [storage %s]",
+				      path, path);
+	}
+	return rc;
 }
 
 /* The repository chooses the name and the content of the file.  Without the suffix of an image, it

@@ -50,9 +50,13 @@ int vrms_saved_site_read_file(struct vrms_repository *repository, const struct v
 {
 	const struct vrms_point_part *part = vrms_point_find_file(point, name);
 	uint8_t *data = NULL;
-	int rc = part != NULL ? vrms_restore_read(repository, part, &data, error)
-			      : vrms_error_set(error, -ENOENT, "the point has no '%s'", name);
+	int rc;
 
+	if (part == NULL) {
+		rc = vrms_error_set(error, -ENOENT, "the point has no '%s'", name);
+	} else {
+		rc = vrms_restore_read(repository, part, &data, error);
+	}
 	if (rc < 0) {
 		return vrms_error_wrap(error, rc, "%s@%llu", point->vm,
 				       (unsigned long long)point->sequence);
@@ -112,10 +116,12 @@ static int choose_point(const char *name, struct vrms_saved_site *site, struct v
 			site->point = point;
 		}
 	}
-	return rc == 0 && name != NULL && site->point == NULL
-		   ? vrms_error_set(error, -ENOENT,
-				    "'%s' is no point of a site; \"list site/\" shows them", name)
-		   : rc;
+	if (rc == 0 && name != NULL && site->point == NULL) {
+		return vrms_error_set(error, -ENOENT,
+				      "'%s' is no point of a site; \"list site/\" shows them",
+				      name);
+	}
+	return rc;
 }
 
 static int add_saved_vms(struct vrms_repository *repository, const struct vrms_cib *cib,

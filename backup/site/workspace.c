@@ -42,13 +42,18 @@ static int sync_directory_of(const char *path, struct vrms_error *error)
 	    vrms_xasprintf("%.*s/", (int)(strrchr(path, '/') - path), path);
 	int fd VRMS_CLEANUP(vrms_closep) = open(directory, O_RDONLY | O_CLOEXEC);
 
-	return fd < 0 || fsync(fd) < 0 ? vrms_error_errno(error, -errno, "%s", directory) : 0;
+	if (fd < 0 || fsync(fd) < 0) {
+		return vrms_error_errno(error, -errno, "%s", directory);
+	}
+	return 0;
 }
 
 static int remove_file(const char *path, struct vrms_error *error)
 {
-	return unlink(path) < 0 && errno != ENOENT ? vrms_error_errno(error, -errno, "%s", path)
-						   : 0;
+	if (unlink(path) < 0 && errno != ENOENT) {
+		return vrms_error_errno(error, -errno, "%s", path);
+	}
+	return 0;
 }
 
 /* What must not change between two runs.  The time tells apart the points of two repositories. */
@@ -87,7 +92,10 @@ int vrms_workspace_open(const struct vrms_recovery *recovery, const struct vrms_
 	json_auto_t *work = describe_work(vm);
 
 	if (access(path, F_OK) < 0) {
-		return errno == ENOENT ? 0 : vrms_error_errno(error, -errno, "%s", path);
+		if (errno != ENOENT) {
+			return vrms_error_errno(error, -errno, "%s", path);
+		}
+		return 0;
 	}
 	workspace->state = json_load_file(path, 0, NULL);
 	if (json_integer_value(json_object_get(workspace->state, "format")) != FORMAT ||
@@ -267,17 +275,21 @@ static int find_target(const struct vrms_workspace *workspace, const char *targe
 		struct stat file, second;
 
 		if (lstat(target, &file) < 0) {
-			return errno == ENOENT ? 0 : vrms_error_errno(error, -errno, "%s", target);
+			if (errno != ENOENT) {
+				return vrms_error_errno(error, -errno, "%s", target);
+			}
+			return 0;
 		}
 		is_own = workspace->state != NULL && lstat(link, &second) == 0 &&
 			 file.st_dev == second.st_dev && file.st_ino == second.st_ino;
 	}
-	return is_own
-		   ? 1
-		   : vrms_error_set(error, -EEXIST,
-				    "'%s' exists and is not known to be of this recovery: remove "
-				    "it, or choose another place in the plan",
-				    target);
+	if (!is_own) {
+		return vrms_error_set(error, -EEXIST,
+				      "'%s' exists and is not known to be of this recovery: remove "
+				      "it, or choose another place in the plan",
+				      target);
+	}
+	return 1;
 }
 
 int vrms_workspace_check_targets(const struct vrms_workspace *workspace, struct vrms_error *error)
@@ -305,8 +317,10 @@ static int create_file(const char *target, struct vrms_error *error)
 	if (rc < 0) {
 		return rc;
 	}
-	return link(second, target) < 0 ? vrms_error_errno(error, -errno, "%s", target)
-					: sync_directory_of(target, error);
+	if (link(second, target) < 0) {
+		return vrms_error_errno(error, -errno, "%s", target);
+	}
+	return sync_directory_of(target, error);
 }
 
 static int create_volume(struct vrms_workspace *workspace, const char *target, const char *bytes,
@@ -355,9 +369,11 @@ int vrms_workspace_make_target(struct vrms_workspace *workspace, size_t disk,
 		return rc;
 	}
 	rc = vrms_workspace_map(workspace, disk, error);
-	return rc < 0 ? rc
-		      : VRMS_CHILD_CHECK(STORAGE_MS, error, "qemu-img", "create", "-q", "-f",
-					 target->format, target->path, bytes);
+	if (rc < 0) {
+		return rc;
+	}
+	return VRMS_CHILD_CHECK(STORAGE_MS, error, "qemu-img", "create", "-q", "-f", target->format,
+				target->path, bytes);
 }
 
 /* ---- The end */

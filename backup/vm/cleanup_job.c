@@ -75,10 +75,11 @@ static int undo(struct work *work, struct vrms_error *error)
 /* Makes one attempt, and returns 0 when nothing is left to undo. */
 static int try_cleanup(struct work *work, struct vrms_error *error)
 {
-	int rc = work->live != NULL
-		     ? 0
-		     : vrms_live_open(work->note->uri, work->note->vm, &work->live, error);
+	int rc = 0;
 
+	if (work->live == NULL) {
+		rc = vrms_live_open(work->note->uri, work->note->vm, &work->live, error);
+	}
 	if (rc < 0) {
 		/* If the VM has migrated or ended, its job has ended too. */
 		return rc == -ENOENT ? 0 : rc;

@@ -115,7 +115,10 @@ int vrms_cluster_config(const struct vrms_cluster *cluster, const char *vm, cons
 		}
 	}
 	*ret_text = vrms_xml_print(root, VRMS_XML_INDENT);
-	return *ret_text != NULL ? 0 : vrms_error_set(error, -ENOMEM, "out of memory");
+	if (*ret_text == NULL) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	return 0;
 }
 
 /* ---- Writing back */
@@ -387,5 +390,8 @@ int vrms_cluster_put_config(const char *text, bool *ret_sets_managed, struct vrm
 	int rc =
 	    vrms_cib_commit(&(struct vrms_cib_commit){edit_cib, &update, .tries = TRIES}, error);
 
-	return rc < 0 ? vrms_error_wrap(error, rc, "cluster configuration") : 0;
+	if (rc < 0) {
+		return vrms_error_wrap(error, rc, "cluster configuration");
+	}
+	return 0;
 }

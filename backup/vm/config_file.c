@@ -32,9 +32,10 @@ int vrms_config_file_find(const char *config, char **ret_resource, char **ret_pa
 	pair = next_pair(root, root);
 	*ret_resource = vrms_xml_attribute(root, "resource");
 	*ret_path = pair != NULL ? vrms_xml_attribute(pair, "value") : NULL;
-	return *ret_resource == NULL || (pair != NULL && *ret_path == NULL)
-		   ? vrms_error_set(error, -ENOMEM, "out of memory")
-		   : 0;
+	if (*ret_resource == NULL || (pair != NULL && *ret_path == NULL)) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	return 0;
 }
 
 int vrms_config_file_move(char **config, const char *path, struct vrms_error *error)

@@ -25,7 +25,10 @@ int vrms_definition_read(const char *text, xmlDoc **ret_document, struct vrms_er
 int vrms_definition_print(xmlDoc *document, char **ret_text, struct vrms_error *error)
 {
 	*ret_text = vrms_xml_print_document(document, VRMS_XML_INDENT);
-	return *ret_text != NULL ? 0 : vrms_error_set(error, -ENOMEM, "out of memory");
+	if (*ret_text == NULL) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	return 0;
 }
 
 const struct vrms_definition_disk *vrms_definition_find(const struct vrms_definition *wanted,

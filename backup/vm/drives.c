@@ -38,10 +38,11 @@ static const char *find_obstacle(const struct vrms_domain_drive *drive,
 		return "a LUN that is passed through (device='lun') can be saved only while the VM "
 		       "is off";
 	}
-	return is_active && drive->is_readonly && drive->path[0] != '/'
-		   ? "a read-only disk that is no file of this host can be saved only while the VM "
-		     "is off"
-		   : NULL;
+	if (is_active && drive->is_readonly && drive->path[0] != '/') {
+		return "a read-only disk that is no file of this host can be saved only while the "
+		       "VM is off";
+	}
+	return NULL;
 }
 
 /* Whether the host has to provide the item for this VM in particular.  That is not so for packaged
@@ -136,9 +137,10 @@ int vrms_drives_choose(struct vrms_domain_xml *vm, const struct vrms_drives_choi
 	if (vm->drive_count == 0) {
 		return refuse_empty(ret_gaps, error);
 	}
-	return name_needs(choice->inventory, ret_gaps) < 0
-		   ? vrms_error_set(error, -ENOMEM, "out of memory")
-		   : 0;
+	if (name_needs(choice->inventory, ret_gaps) < 0) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	return 0;
 }
 
 int vrms_drives_apply_chain(const struct vrms_inventory *inventory, const char *target,
@@ -165,7 +167,8 @@ int vrms_drives_apply_chain(const struct vrms_inventory *inventory, const char *
 			layers[count++] = (struct vrms_image_layer){item->name, item->format};
 		}
 	}
-	return tops > 0 && vrms_image_set_chain(image, layers, count) < 0
-		   ? vrms_error_set(error, -ENOMEM, "out of memory")
-		   : 0;
+	if (tops > 0 && vrms_image_set_chain(image, layers, count) < 0) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	return 0;
 }

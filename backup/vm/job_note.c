@@ -37,10 +37,11 @@ int vrms_private_folder(char *ret_path, size_t size, struct vrms_error *error)
 	if (mkdir(ret_path, 0700) < 0 && errno != EEXIST) {
 		return vrms_error_errno(error, -errno, "%s", ret_path);
 	}
-	return lstat(ret_path, &status) == 0 && S_ISDIR(status.st_mode) &&
-		       status.st_uid == geteuid() && (status.st_mode & 077) == 0
-		   ? 0
-		   : vrms_error_set(error, -EPERM, "%s is not a directory of our own", ret_path);
+	if (lstat(ret_path, &status) != 0 || !S_ISDIR(status.st_mode) ||
+	    status.st_uid != geteuid() || (status.st_mode & 077) != 0) {
+		return vrms_error_set(error, -EPERM, "%s is not a directory of our own", ret_path);
+	}
+	return 0;
 }
 
 int vrms_job_note_lock(const char *vm, int wait_ms, int *ret_fd, struct vrms_error *error)

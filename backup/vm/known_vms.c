@@ -298,9 +298,10 @@ int vrms_known_vms_refuse_base(struct vrms_known_vms *vms, const struct vrms_ite
 	const struct vrms_known_vm *own = vrms_known_vms_find_own(vms, disk);
 	const struct vrms_overlay_clones clones = {is_of_another_vm, vms};
 
-	return own == NULL || own->file == NULL
-		   ? 0
-		   : vrms_overlay_refuse_base(disk, own->file, own->overlays, &clones, error);
+	if (own != NULL && own->file != NULL) {
+		return vrms_overlay_refuse_base(disk, own->file, own->overlays, &clones, error);
+	}
+	return 0;
 }
 
 static bool has_disk_in(const struct vrms_inventory *inventory, const char *folder)

@@ -128,11 +128,13 @@ static int choose_uuid(struct vrms_restored_vm *restored_vm, const struct vrms_d
 		vrms_error_clear(error);
 		return 0;
 	}
-	return rc < 0 ? rc
-		      : vrms_error_set(error, -EEXIST,
-				       "VM '%s' of this host has its UUID: restore it as another "
-				       "(--name)",
-				       vrms_live_name(live));
+	if (rc < 0) {
+		return rc;
+	}
+	return vrms_error_set(error, -EEXIST,
+			      "VM '%s' of this host has its UUID: restore it as another "
+			      "(--name)",
+			      vrms_live_name(live));
 }
 
 /* Returns the path that the old VM has on this host for an item of that kind, or NULL. */
@@ -187,9 +189,11 @@ int vrms_restored_vm_plan(struct vrms_restored_vm *restored_vm, struct vrms_repo
 {
 	const struct vrms_point_part *part = vrms_point_find_file(point, "domain.xml");
 	uint8_t *text = (uint8_t *)restored_vm->saved;
-	int rc = text != NULL   ? 0
-		 : part != NULL ? vrms_restore_read(repository, part, &text, error)
-				: vrms_error_set(error, -ENOENT, "the point has no 'domain.xml'");
+
+	if (text == NULL && part == NULL) {
+		return vrms_error_set(error, -ENOENT, "the point has no 'domain.xml'");
+	}
+	int rc = text != NULL ? 0 : vrms_restore_read(repository, part, &text, error);
 
 	if (rc < 0) {
 		return rc;
@@ -268,8 +272,10 @@ static int make_xml(const struct vrms_restored_vm *restored_vm,
 	for (size_t i = 0; i < wanted->disk_count; i++) {
 		placed[i] = wanted->disks[i].target;
 	}
-	return rc < 0 ? rc
-		      : vrms_sanitize_definition(&restored_vm->sanitizer, &domain, ret_xml, error);
+	if (rc < 0) {
+		return rc;
+	}
+	return vrms_sanitize_definition(&restored_vm->sanitizer, &domain, ret_xml, error);
 }
 
 static const struct vrms_definition_disk *find_placed(const struct vrms_definition *wanted,
@@ -304,13 +310,14 @@ static int check_encryption(const struct vrms_restored_vm *restored_vm,
 		int rc = vrms_restore_is_luks(repository, point,
 					      vrms_point_find(point, drive->target), error);
 
-		if (rc != 0) {
-			return rc < 0 ? rc
-				      : vrms_error_set(
-					    error, -EINVAL,
-					    "the point holds disk '%s' as an encrypted image, "
-					    "which only \"restore --format raw\" can give back",
-					    drive->target);
+		if (rc < 0) {
+			return rc;
+		}
+		if (rc > 0) {
+			return vrms_error_set(error, -EINVAL,
+					      "the point holds disk '%s' as an encrypted image, "
+					      "which only \"restore --format raw\" can give back",
+					      drive->target);
 		}
 		vrms_sanitize_note(&restored_vm->sanitizer,
 				   "disk '%s' was encrypted, and the restored image is not",
@@ -365,12 +372,16 @@ static int refuse_conflicts(struct vrms_restored_vm *restored_vm,
 
 			rc = vrms_known_vms_refuse_conflict(&restored_vm->known, item, xml,
 							    asks_hosts, error);
-			rc = rc < 0 ? rc : refuse_outdated_disk(restored_vm, item, error);
+			if (rc == 0) {
+				rc = refuse_outdated_disk(restored_vm, item, error);
+			}
 		}
 	}
-	return rc == -EBUSY
-		   ? vrms_error_wrap(error, rc, "the restored VM would share storage with another")
-		   : rc;
+	if (rc == -EBUSY) {
+		return vrms_error_wrap(error, rc,
+				       "the restored VM would share storage with another");
+	}
+	return rc;
 }
 
 static struct vrms_vm_state state_of(const struct vrms_restored_vm *restored_vm)
