@@ -134,7 +134,6 @@ int vrms_command_serve(const struct vrms_cli *cli, struct vrms_error *error)
 
 struct boot {
 	const struct vrms_cli *cli;
-	struct vrms_repository *repository;
 	struct vrms_point point;
 	struct vrms_overlays overlays;
 	const char *name;
@@ -251,8 +250,7 @@ static int start_vm(struct boot *boot, struct vrms_error *error)
 	    .disk_count = boot->overlays.count,
 	    .pauses_on_error = true,
 	};
-	int rc = vrms_restored_vm_define(&boot->restored_vm, boot->repository, &boot->point, &disks,
-					 &xml, error);
+	int rc = vrms_restored_vm_define(&boot->restored_vm, &disks, &xml, error);
 
 	if (rc == 0) {
 		rc = vrms_live_open(boot->cli->connect, boot->name, &boot->live, error);
@@ -260,7 +258,7 @@ static int start_vm(struct boot *boot, struct vrms_error *error)
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_restored_vm_put_state(&boot->restored_vm, boot->repository, &boot->point, error);
+	rc = vrms_restored_vm_put_state(&boot->restored_vm, error);
 	if (rc == 0) {
 		rc = vrms_live_start(boot->live, error);
 	}
@@ -361,7 +359,6 @@ int vrms_command_boot(const struct vrms_cli *cli, struct vrms_error *error)
 	struct vrms_overlays_place place;
 	int rc = vrms_open_point(cli, "boot", cli->arguments[0], &open, &boot.point, error);
 
-	boot.repository = open.repository;
 	boot.name = cli->name != NULL ? cli->name : boot.point.vm;
 	boot.restored_vm.connect = cli->connect;
 	boot.restored_vm.sanitizer = (struct vrms_sanitizer){cli->trust, vrms_cli_note};

@@ -25,7 +25,8 @@ int vrms_cluster_save(const char *vm, char **ret_text, struct vrms_error *error)
 		return vrms_error_set(error, rc, "%s", why.text);
 	}
 	resource = cluster == NULL ? NULL : vrms_cluster_resource(cluster, vm);
-	return resource != NULL ? vrms_cluster_config(cluster, vm, resource, ret_text, error) : 0;
+	*ret_text = resource != NULL ? vrms_cluster_config(cluster, vm, resource) : NULL;
+	return 0;
 }
 
 static const char *resource_of(const struct vrms_cluster *cluster, const char *vm)

@@ -39,22 +39,18 @@ static void say(const char *text)
 	fflush(stdout);
 }
 
-/* Returns the descriptor that holds the lock. */
-static int lock_host(struct vrms_error *error)
+/* The lock lasts until the caller closes *fd, which it also does after a failure. */
+static int lock_host(int *fd, struct vrms_error *error)
 {
-	int fd VRMS_CLEANUP(vrms_closep) = open(LOCK_PATH, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-
-	if (fd < 0) {
+	*fd = open(LOCK_PATH, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	if (*fd < 0) {
 		return vrms_error_errno(error, -errno, LOCK_PATH);
 	}
-	if (flock(fd, LOCK_EX | LOCK_NB) < 0) {
+	if (flock(*fd, LOCK_EX | LOCK_NB) < 0) {
 		return vrms_error_set(error, -EBUSY,
 				      "another recovery or rehearsal runs on this host");
 	}
-	int held = fd;
-
-	fd = -1;
-	return held;
+	return 0;
 }
 
 struct session {
@@ -76,15 +72,10 @@ static int read_plan(const char *path, struct vrms_recovery_plan *plan, struct v
 	if (rc == 0) {
 		rc = vrms_recovery_plan_parse(text, path, plan, error);
 	}
-	for (size_t i = 0; rc == 0 && i < plan->count; i++) {
-		if (plan->sections[i]->kind == VRMS_RECOVERY_VM) {
-			return 0;
-		}
+	if (rc == 0 && vrms_recovery_plan_find(plan, VRMS_RECOVERY_VM, NULL) == NULL) {
+		return vrms_error_set(error, -EINVAL, "%s: the plan has no [vm]", path);
 	}
-	if (rc < 0) {
-		return rc;
-	}
-	return vrms_error_set(error, -EINVAL, "%s: the plan has no [vm]", path);
+	return rc;
 }
 
 static void override(char **setting, const char *option)
@@ -181,7 +172,7 @@ static int write_plan(const struct vrms_cli *cli, struct vrms_error *error)
 	    "# \"vrms-backup recover --dry-run FILE\".\n%s%s",
 	    findings, sections);
 
-	rc = vrms_file_write(cli->plan, text, strlen(text), 0644, error);
+	rc = vrms_file_write_text(cli->plan, text, 0644, error);
 	if (rc == 0) {
 		tell_findings(&session.recovery);
 		printf("%s is written, with %zu VMs to recover\n", cli->plan,
@@ -226,14 +217,15 @@ static int recover(const struct vrms_cli *cli, const char *path, struct vrms_err
 	struct vrms_recovery *recovery = &session.recovery;
 	struct vrms_recover_result result;
 	size_t new_count;
+	int lock VRMS_CLEANUP(vrms_closep) = -1;
 	int rc = read_plan(path, &recovery->plan, error);
 
-	if (rc < 0) {
-		return rc;
+	if (rc == 0 && !cli->dry_run) {
+		rc = lock_host(&lock, error);
 	}
-	int lock VRMS_CLEANUP(vrms_closep) = cli->dry_run ? -1 : lock_host(error);
-
-	rc = lock < 0 && !cli->dry_run ? lock : open_session(cli, &session, error);
+	if (rc == 0) {
+		rc = open_session(cli, &session, error);
+	}
 	if (rc < 0) {
 		return rc;
 	}
@@ -279,10 +271,9 @@ static char *summarize(const json_t *report)
 	return vrms_xasprintf(
 	    "%s after %.1f s: of %zu VMs %zu showed a sign of life and %zu failed; %zu things do "
 	    "not fit",
-	    json_is_true(json_object_get(report, "passed")) ? "passed" : FAILED,
-	    (double)json_integer_value(json_object_get(report, "took_ms")) / 1e3,
-	    json_array_size(vms), work_count, failed_count,
-	    json_array_size(json_object_get(report, "problems")));
+	    vrms_field_true(report, "passed") ? "passed" : FAILED,
+	    (double)vrms_field_int(report, "took_ms") / 1e3, json_array_size(vms), work_count,
+	    failed_count, vrms_field_count(report, "problems"));
 }
 
 static int keep_report(const struct vrms_cli *cli, const json_t *report, const char *summary,
@@ -302,7 +293,7 @@ static int keep_report(const struct vrms_cli *cli, const json_t *report, const c
 		    vrms_xasprintf("%s.report", cli->arguments[0]);
 
 		printf("the repository cannot be written, so the report is kept in %s\n", path);
-		return vrms_file_write(path, text, strlen(text), 0644, error);
+		return vrms_file_write_text(path, text, 0644, error);
 	}
 	vrms_saved_site_files_add(&files, "report.json", text);
 	if (rc < 0) {
@@ -330,9 +321,12 @@ static int run_rehearsal(const struct vrms_cli *cli, const char *path, bool take
 		free(VRMS_TAKE(plan->sections[i]->point));
 		free(VRMS_TAKE(plan->sections[i]->as_of));
 	}
-	int lock VRMS_CLEANUP(vrms_closep) = lock_host(error);
+	int lock VRMS_CLEANUP(vrms_closep) = -1;
 
-	rc = lock < 0 ? lock : open_session(cli, &session, error);
+	rc = lock_host(&lock, error);
+	if (rc == 0) {
+		rc = open_session(cli, &session, error);
+	}
 	if (rc < 0) {
 		return rc;
 	}
@@ -366,7 +360,7 @@ static int rehearse(const struct vrms_cli *cli, const char *path, bool is_schedu
 	printf("the rehearsal %s\n", summary);
 	vrms_cli_report(cli, json_incref(report));
 	rc = keep_report(cli, report, summary, error);
-	return rc < 0 ? rc : !json_is_true(json_object_get(report, "passed"));
+	return rc < 0 ? rc : !vrms_field_true(report, "passed");
 }
 
 static void print_report(const json_t *report)
@@ -374,7 +368,7 @@ static void print_report(const json_t *report)
 	char *summary VRMS_CLEANUP(vrms_freep) = summarize(report);
 
 	printf("the rehearsal of %s on %s %s\n",
-	       vrms_local_time(json_integer_value(json_object_get(report, "time_s"))).text,
+	       vrms_local_time(vrms_field_int(report, "time_s")).text,
 	       vrms_printable(vrms_field_text(report, "host")).text, summary);
 	VRMS_EACH (problem, json_object_get(report, "problems")) {
 		printf("does not fit: %s\n", vrms_printable(json_string_value(problem) ?: "").text);
@@ -383,7 +377,7 @@ static void print_report(const json_t *report)
 		printf("%-20s %-8s %6.1f s  %s\n",
 		       vrms_printable(vrms_field_text(vm, "point")).text,
 		       vrms_printable(vrms_field_text(vm, "result")).text,
-		       (double)json_integer_value(json_object_get(vm, "took_ms")) / 1e3,
+		       (double)vrms_field_int(vm, "took_ms") / 1e3,
 		       vrms_printable(vrms_field_text(vm, "text")).text);
 	}
 }
@@ -415,7 +409,7 @@ static int show_report(const struct vrms_cli *cli, struct vrms_error *error)
 	}
 	print_report(report);
 	vrms_cli_report(cli, json_incref(report));
-	return !json_is_true(json_object_get(report, "passed"));
+	return !vrms_field_true(report, "passed");
 }
 
 int vrms_command_recover(const struct vrms_cli *cli, struct vrms_error *error)

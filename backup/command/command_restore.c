@@ -292,8 +292,7 @@ static int define(struct request *request, struct vrms_error *error)
 {
 	struct vrms_definition disks = {.disks = request->moves, .disk_count = request->move_count};
 
-	return vrms_restored_vm_define(&request->restored_vm, request->repository, request->point,
-				       &disks, &request->xml, error);
+	return vrms_restored_vm_define(&request->restored_vm, &disks, &request->xml, error);
 }
 
 /* Does the VM of that name get other disks, or other content in one of its own? */
@@ -418,8 +417,7 @@ static int replace_all(struct request *request, struct vrms_error *error)
 	if (rc < 0 || !request->cli->define) {
 		return rc;
 	}
-	rc = vrms_restored_vm_put_state(&request->restored_vm, request->repository, request->point,
-					error);
+	rc = vrms_restored_vm_put_state(&request->restored_vm, error);
 	if (rc == 0) {
 		printf("VM '%s' defined\n", vm_name(request));
 	}
@@ -492,8 +490,7 @@ static int check_definition(struct request *request, struct vrms_error *error)
 	char *xml VRMS_CLEANUP(vrms_freep) = NULL;
 
 	request->restored_vm.sanitizer.note = NULL;
-	int rc = vrms_restored_vm_describe(&request->restored_vm, request->repository,
-					   request->point, &disks, &xml, error);
+	int rc = vrms_restored_vm_describe(&request->restored_vm, &disks, &xml, error);
 
 	request->restored_vm.sanitizer.note = vrms_cli_note;
 	return rc;
@@ -538,8 +535,7 @@ static int prepare(struct request *request, struct vrms_error *error)
 					   request->point, error);
 	}
 	if (rc == 0 && cli->cluster_config) {
-		rc = vrms_restore_cluster_read(&request->target, request->repository,
-					       &request->config, error);
+		rc = vrms_restore_cluster_read(&request->target, &request->config, error);
 	}
 	if (rc == 0) {
 		rc = vrms_restore_cluster_check(&request->target,

@@ -309,7 +309,7 @@ static int run_for_site(int (*job)(const struct vrms_policy_world *, struct vrms
 /* Where remote hosts run the VMs, every host that can become the DC may be without libvirt. */
 static bool needs_libvirt(const struct vrms_cluster *cluster)
 {
-	const struct vrms_cib *cib = cluster != NULL ? vrms_cluster_cib(cluster) : NULL;
+	const struct vrms_cib *cib = vrms_cluster_cib(cluster);
 	int here =
 	    cib != NULL ? vrms_cib_find_node(cib, vrms_cluster_node(cluster)) : VRMS_CIB_NONE;
 

@@ -371,7 +371,7 @@ static void warn(json_t *names, const char *name, const char *text)
 {
 	fflush(stdout);
 	fprintf(stderr, "vrms-backup: warning: %s\n", text);
-	json_array_append_new(names, json_string(name));
+	vrms_field_append(names, name);
 }
 
 json_t *vrms_sheet_warn(const struct vrms_policy_world *world, struct vrms_repository *repository,

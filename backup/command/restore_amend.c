@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -48,7 +47,7 @@ static int write_file(const char *path, const char *xml, struct vrms_error *erro
 	if (file == NULL || stat(file, &status) < 0) {
 		return vrms_error_errno(error, -errno, "%s", path);
 	}
-	int rc = vrms_file_write(file, xml, strlen(xml), status.st_mode & 0777, error);
+	int rc = vrms_file_write_text(file, xml, status.st_mode & 0777, error);
 
 	if (rc < 0) {
 		return rc;

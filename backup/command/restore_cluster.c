@@ -14,6 +14,7 @@
 #include "backup/vm/cluster_config.h"
 #include "backup/vm/config_file.h"
 #include "common/file.h"
+#include "common/word_list.h"
 #include "pacemaker/cib_change.h"
 
 enum { SYNC_MS = 120000 };
@@ -121,8 +122,7 @@ static int check_file(const struct vrms_restore_request *request, const char *pa
 	    (status.st_mode & S_IWOTH) != 0 ||
 	    (vrms_cli_refuse_remote(request->cli, NULL) == 0 &&
 	     (realpath(request->cli->repository, repository) == NULL ||
-	      (strncmp(real, repository, strlen(repository)) == 0 &&
-	       real[strlen(repository)] == '/'))) ||
+	      (vrms_starts_with(real, repository) && real[strlen(repository)] == '/'))) ||
 	    is_of_another(real, request->point->vm)) {
 		return vrms_error_set(
 		    error, -EPERM,
@@ -175,15 +175,14 @@ static int choose_config_file(const struct vrms_restore_request *request, char *
 }
 
 /* Turns the saved configuration, which it may extend, into the one that this cluster gets. */
-static int adapt_config(const struct vrms_restore_request *request,
-			struct vrms_repository *repository, char **saved, char **ret_config,
+static int adapt_config(const struct vrms_restore_request *request, char **saved, char **ret_config,
 			struct vrms_error *error)
 {
 	const struct vrms_cluster *cluster = request->restored_vm->cluster;
 	int rc = 0;
 
 	if (vrms_cluster_resource(cluster, request->point->vm) == NULL) {
-		rc = adopt_constraints(repository, request->point, saved, error);
+		rc = adopt_constraints(request->repository, request->point, saved, error);
 	}
 	if (rc < 0) {
 		return rc;
@@ -193,13 +192,12 @@ static int adapt_config(const struct vrms_restore_request *request,
 	return rc < 0 ? rc : choose_config_file(request, ret_config, error);
 }
 
-int vrms_restore_cluster_read(const struct vrms_restore_request *request,
-			      struct vrms_repository *repository, char **ret_config,
+int vrms_restore_cluster_read(const struct vrms_restore_request *request, char **ret_config,
 			      struct vrms_error *error)
 {
 	char *saved VRMS_CLEANUP(vrms_freep) = NULL;
 	char *config VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = read_saved(repository, request->point, &saved, error);
+	int rc = read_saved(request->repository, request->point, &saved, error);
 
 	if (rc < 0) {
 		return rc;
@@ -212,7 +210,7 @@ int vrms_restore_cluster_read(const struct vrms_restore_request *request,
 	if (rc < 0) {
 		return rc;
 	}
-	rc = adapt_config(request, repository, &saved, &config, error);
+	rc = adapt_config(request, &saved, &config, error);
 	if (rc < 0) {
 		return vrms_error_wrap(error, rc, "cluster configuration");
 	}
@@ -247,7 +245,7 @@ static int name_file(const struct vrms_restore_request *request,
 	char first[PATH_MAX];
 
 	if (folder == NULL && disks->disk_count > 0 &&
-	    strncmp(disks->disks[0].path, "/dev/", 5) != 0) {
+	    !vrms_starts_with(disks->disks[0].path, "/dev/")) {
 		snprintf(first, sizeof(first), "%s", disks->disks[0].path);
 		folder = dirname(first);
 	}
@@ -260,7 +258,7 @@ static int name_file(const struct vrms_restore_request *request,
 
 void vrms_restore_share_file(const char *path)
 {
-	if (strncmp(path, VRMS_CONFDIR "/vm/", strlen(VRMS_CONFDIR "/vm/")) == 0) {
+	if (vrms_starts_with(path, VRMS_CONFDIR "/vm/")) {
 		(void)!VRMS_CHILD_CHECK(SYNC_MS, NULL, "vrms", "vm", "sync", path);
 	}
 }
@@ -284,7 +282,7 @@ int vrms_restore_cluster_file(const struct vrms_restore_request *request, const 
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_file_write(path, xml, strlen(xml), 0600, error);
+	rc = vrms_file_write_text(path, xml, 0600, error);
 	if (rc < 0) {
 		return rc;
 	}

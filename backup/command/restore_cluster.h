@@ -18,8 +18,7 @@
  * when the resource runs no VM or another VM.
  */
 VRMS_MUST_CHECK int vrms_restore_cluster_read(const struct vrms_restore_request *request,
-					      struct vrms_repository *repository, char **ret_config,
-					      struct vrms_error *error);
+					      char **ret_config, struct vrms_error *error);
 
 /* Makes sure that the resource's parameter "config" names a file that describes the VM as it is
  * defined now.  If necessary, it writes such a file and replaces *config.  `xml` is the new

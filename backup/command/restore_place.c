@@ -49,12 +49,12 @@ static int find_disk_option(const struct vrms_cli *cli, const char *disk, const 
 static int check_disk(const struct vrms_restore_request *request, const char *row,
 		      struct vrms_error *error)
 {
-	const struct vrms_point_part *part;
 	const char *equals = strchr(row, '=');
 	char name[64];
 
 	snprintf(name, sizeof(name), "%.*s", (int)strcspn(row, "="), row);
-	part = vrms_point_find(request->point, name);
+	const struct vrms_point_part *part = vrms_point_find(request->point, name);
+
 	if (part == NULL) {
 		return vrms_error_set(error, -ENOENT, "%s@%" PRIu64 " has no disk '%s'",
 				      request->point->vm, request->point->sequence, name);
@@ -163,7 +163,7 @@ static bool is_named_after(const char *path, const char *vm)
 {
 	const char *name = strrchr(path, '/') + 1;
 
-	return strncmp(name, vm, strlen(vm)) == 0 && !isalnum((unsigned char)name[strlen(vm)]);
+	return vrms_starts_with(name, vm) && !isalnum((unsigned char)name[strlen(vm)]);
 }
 
 /* Returns whether a disk that the VM does not have now may be created at the path.
@@ -255,8 +255,8 @@ static int find_file(const struct vrms_restore_request *request, struct vrms_res
 	}
 	/* A device keeps its name, and stat(2) obeys fs.protected_symlinks where readlink(2) does
 	 * not. */
-	bool may_follow =
-	    is_there ? S_ISREG(status.st_mode) : errno == ENOENT && strncmp(path, "/dev/", 5) != 0;
+	bool may_follow = is_there ? S_ISREG(status.st_mode)
+				   : errno == ENOENT && !vrms_starts_with(path, "/dev/");
 
 	place->file = may_follow && (is_named || place->own_item != NULL)
 			  ? vrms_target_path_resolve(path)

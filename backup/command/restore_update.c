@@ -17,7 +17,6 @@
 #include "common/field.h"
 #include "common/file.h"
 #include "common/units.h"
-#include "lvm/domain.h"
 #include "lvm/group.h"
 
 enum { SECTOR_BYTES = 512, CLUSTER_BYTES_DEFAULT = 64 << 10, QEMU_IMG_MS = 600000 };
@@ -53,7 +52,7 @@ bool vrms_restore_may_update(const struct vrms_restore_request *request,
 /* Returns what a new image would not have, or NULL.  Source: ImageInfo of QEMU's QAPI. */
 static const char *find_obstacle(const json_t *info, uint64_t bytes)
 {
-	const json_t *data = json_object_get(json_object_get(info, "format-specific"), "data");
+	const json_t *data = vrms_field_inner(info, "format-specific", "data");
 
 	if ((uint64_t)vrms_field_int(info, "virtual-size") != bytes) {
 		return "the image has another size";
@@ -84,14 +83,10 @@ static int check_qcow2(const struct vrms_restore_place *place, uint64_t *ret_clu
 		       struct vrms_error *error)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	const struct vrms_child_spec spec = {
-	    .argv =
-		VRMS_ARGV("qemu-img", "info", "--output=json", "-f", "qcow2", "--", place->file),
-	    .timeout_ms = QEMU_IMG_MS,
-	};
 
 	vrms_device_forget(place->file);
-	int rc = vrms_child_run(&spec, &result, error);
+	int rc = VRMS_CHILD_RUN(QEMU_IMG_MS, &result, error, "qemu-img", "info", "--output=json",
+				"-f", "qcow2", "--", place->file);
 
 	if (rc < 0) {
 		return rc;

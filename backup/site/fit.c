@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <fnmatch.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -169,8 +168,6 @@ static void check_space(struct vrms_recovery *recovery, struct vrms_recovery_vm 
 	json_auto_t *groups = json_object();
 	size_t count = 0;
 	struct vrms_error why;
-	const char *group;
-	json_t *bytes;
 
 	for (size_t i = 0; i < vm_count; i++) {
 		for (size_t k = 0; k < vms[i]->disk_count; k++) {
@@ -180,11 +177,8 @@ static void check_space(struct vrms_recovery *recovery, struct vrms_recovery_vm 
 			struct vrms_lv lv;
 
 			if (vrms_lv_is(path) && vrms_lv_parse(path, &lv)) {
-				json_int_t sum =
-				    json_integer_value(json_object_get(groups, lv.group));
-
-				sum += (json_int_t)vrms_lv_bytes_for(part->bytes);
-				json_object_set_new(groups, lv.group, json_integer(sum));
+				vrms_field_add(groups, lv.group,
+					       (json_int_t)vrms_lv_bytes_for(part->bytes));
 			} else if (count < VRMS_SPACE_WANTS_MAX) {
 				wants[count++] = (struct vrms_space_want){path, part};
 			}
@@ -193,8 +187,7 @@ static void check_space(struct vrms_recovery *recovery, struct vrms_recovery_vm 
 	if (vrms_space_check(recovery->repository, wants, count, &why) < 0) {
 		vrms_recovery_find(recovery, true, "%s", why.text);
 	}
-	json_object_foreach(groups, group, bytes)
-	{
+	VRMS_EACH_MEMBER (group, bytes, groups) {
 		check_group(recovery, group, json_integer_value(bytes));
 	}
 }
@@ -345,8 +338,7 @@ static int check_cluster(struct vrms_recovery *recovery, struct vrms_recovery_vm
 
 void vrms_fit_check(struct vrms_recovery *recovery)
 {
-	const struct vrms_cib *cib =
-	    recovery->cluster != NULL ? vrms_cluster_cib(recovery->cluster) : NULL;
+	const struct vrms_cib *cib = vrms_cluster_cib(recovery->cluster);
 	struct vrms_recovery_vm **missing VRMS_CLEANUP(vrms_freep) = NULL;
 	struct vrms_recovery_vm **fresh VRMS_CLEANUP(vrms_freep) = NULL;
 	size_t missing_count = 0, fresh_count = 0;

@@ -2,7 +2,6 @@
 #include "backup/site/guest.h"
 
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include <libvirt/virterror.h>
@@ -42,8 +41,7 @@ static int plan_vm(const struct vrms_workspace *workspace, struct vrms_restored_
 	return vrms_restored_vm_plan(restored, workspace->recovery->repository, &vm->point, error);
 }
 
-int vrms_guest_describe(const struct vrms_workspace *workspace, bool is_first,
-			const struct vrms_sanitizer *sanitizer, char **ret_xml,
+int vrms_guest_describe(const struct vrms_workspace *workspace, bool is_first, char **ret_xml,
 			struct vrms_error *error)
 {
 	const struct vrms_recovery_vm *vm = workspace->vm;
@@ -51,7 +49,7 @@ int vrms_guest_describe(const struct vrms_workspace *workspace, bool is_first,
 	struct vrms_restored_vm restored VRMS_CLEANUP(vrms_restored_vm_done) = {
 	    .old_state = is_first ? VRMS_VM_STATE_REFUSE : VRMS_VM_STATE_KEEP,
 	    .sanitizer = {workspace->recovery->sanitizer.is_trusted,
-			  sanitizer != NULL ? sanitizer->note : NULL},
+			  is_first ? workspace->recovery->sanitizer.note : NULL},
 	};
 	int rc = plan_vm(workspace, &restored, error);
 
@@ -61,8 +59,7 @@ int vrms_guest_describe(const struct vrms_workspace *workspace, bool is_first,
 	if (is_first && restored.is_defined) {
 		return vrms_error_set(error, -EEXIST, "libvirt of this host has a VM of that name");
 	}
-	return vrms_restored_vm_describe(&restored, workspace->recovery->repository, &vm->point,
-					 &disks, ret_xml, error);
+	return vrms_restored_vm_describe(&restored, &disks, ret_xml, error);
 }
 
 /* Without discard='unmap', the block copy writes all zeros out and so fills a sparse target (QEMU,
@@ -239,8 +236,7 @@ static int start(struct vrms_workspace *workspace, struct vrms_restored_vm *rest
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_restored_vm_describe(restored, workspace->recovery->repository,
-				       &workspace->vm->point, &disks, &xml, error);
+	rc = vrms_restored_vm_describe(restored, &disks, &xml, error);
 	return rc < 0 ? rc : create_domain(workspace, xml, error);
 }
 
@@ -265,8 +261,7 @@ int vrms_guest_boot(struct vrms_workspace *workspace, struct vrms_error *error)
 						NULL, NULL, error);
 	}
 	if (rc == 0) {
-		rc = vrms_restored_vm_put_state(&restored, workspace->recovery->repository,
-						&workspace->vm->point, error);
+		rc = vrms_restored_vm_put_state(&restored, error);
 	}
 	if (rc < 0 || !workspace->vm->section->is_started) {
 		return rc;

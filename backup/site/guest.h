@@ -13,10 +13,9 @@
 /* Returns the definition with the final disks, which the caller frees.
  *
  * is_first: the VM has not been claimed yet.  Then -EEXIST says that libvirt knows its name, or
- * that its UEFI variables or TPM state exist. */
+ * that its UEFI variables or TPM state exist.  Only then are the sanitizer's notes printed. */
 VRMS_MUST_CHECK int vrms_guest_describe(const struct vrms_workspace *workspace, bool is_first,
-					const struct vrms_sanitizer *sanitizer, char **ret_xml,
-					struct vrms_error *error);
+					char **ret_xml, struct vrms_error *error);
 
 /* Restores the UEFI variables and the TPM state, and starts the guest if the plan says so.  A guest
  * that an earlier run has started goes on.  Returns 1 when it has started the guest now. */

@@ -66,7 +66,8 @@ struct vrms_recovery_section *vrms_recovery_plan_find(const struct vrms_recovery
 						      const char *name)
 {
 	for (size_t i = 0; i < plan->count; i++) {
-		if (plan->sections[i]->kind == kind && strcmp(plan->sections[i]->name, name) == 0) {
+		if (plan->sections[i]->kind == kind &&
+		    (name == NULL || strcmp(plan->sections[i]->name, name) == 0)) {
 			return plan->sections[i];
 		}
 	}
@@ -213,14 +214,6 @@ int vrms_recovery_plan_parse(const char *text, const char *path, struct vrms_rec
 
 /* ---- Printing */
 
-void vrms_recovery_plan_comment(char **text, const char *comment)
-{
-	char *line VRMS_CLEANUP(vrms_freep) = vrms_xstrdup(comment);
-
-	vrms_utf8_mask_controls(line);
-	vrms_xappendf(text, "# %s\n", line);
-}
-
 /* A line feed in a name from the repository must not begin a setting of its own. */
 static void print_word(char **text, const char *before, const char *word, const char *after)
 {
@@ -246,7 +239,10 @@ static void print_section(char **text, struct vrms_recovery_section *section)
 	vrms_xappendf(text, "[%s", kinds[section->kind].word);
 	print_word(text, section->name[0] != '\0' ? " " : "", section->name, "]\n");
 	if (section->comment != NULL) {
-		vrms_recovery_plan_comment(text, section->comment);
+		char *line VRMS_CLEANUP(vrms_freep) = vrms_xstrdup(section->comment);
+
+		vrms_utf8_mask_controls(line); /* The text may come from the repository. */
+		vrms_xappendf(text, "# %s\n", line);
 	}
 	for (const struct key *key = keys; key < keys + VRMS_COUNT_OF(keys); key++) {
 		void *field = field_of(section, key);
@@ -268,17 +264,13 @@ char *vrms_recovery_plan_print(const struct vrms_recovery_plan *plan)
 	char *text = vrms_xstrdup("");
 
 	for (enum vrms_recovery_kind kind = 0; kind < VRMS_RECOVERY_KIND_COUNT; kind++) {
-		bool is_first = true;
-
+		if (vrms_recovery_plan_find(plan, kind, NULL) != NULL) {
+			vrms_xappendf(&text, "\n# %s\n", kinds[kind].help);
+		}
 		for (size_t i = 0; i < plan->count; i++) {
-			if (plan->sections[i]->kind != kind) {
-				continue;
+			if (plan->sections[i]->kind == kind) {
+				print_section(&text, plan->sections[i]);
 			}
-			if (is_first) {
-				vrms_xappendf(&text, "\n# %s\n", kinds[kind].help);
-			}
-			is_first = false;
-			print_section(&text, plan->sections[i]);
 		}
 	}
 	return text;

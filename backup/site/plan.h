@@ -50,16 +50,13 @@ VRMS_MUST_CHECK int vrms_recovery_plan_parse(const char *text, const char *path,
 /* Returns the text that _parse() reads back.  The caller frees it. */
 char *vrms_recovery_plan_print(const struct vrms_recovery_plan *plan);
 
-/* The first function returns NULL when there is no such section, and the second then adds it. */
+/* The first function returns NULL when there is no such section, and the second then adds it.  For
+ * the first one, the name NULL stands for any name. */
 struct vrms_recovery_section *vrms_recovery_plan_find(const struct vrms_recovery_plan *plan,
 						      enum vrms_recovery_kind kind,
 						      const char *name);
 struct vrms_recovery_section *vrms_recovery_plan_need(struct vrms_recovery_plan *plan,
 						      enum vrms_recovery_kind kind,
 						      const char *name);
-
-/* Appends "# TEXT" as one line.  The text may come from the repository, so its control characters
- * are masked. */
-void vrms_recovery_plan_comment(char **text, const char *comment);
 
 #endif

@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "agents/vm/vm_ready.h"
@@ -18,6 +17,7 @@
 #include "common/file.h"
 #include "common/parse.h"
 #include "common/port.h"
+#include "common/word_list.h"
 #include "pacemaker/controller.h"
 
 enum { SYNC_MS = 120000, ADOPT_MS = 600000, IDLE_S = 3600, PING_S = 1 };
@@ -83,7 +83,7 @@ static int check_unclaimed(const struct vrms_workspace *workspace, struct vrms_e
 		return vrms_error_set(error, -EEXIST, "the cluster has another resource '%s'",
 				      vm->resource);
 	}
-	return vrms_guest_describe(workspace, true, &recovery->sanitizer, &xml, error);
+	return vrms_guest_describe(workspace, true, &xml, error);
 }
 
 /* The files do not exist yet, and a link or a second mount may give their directory two names. */
@@ -327,10 +327,9 @@ static int boot_all(struct jobs *jobs, struct vrms_error *error)
 static int write_definition(const struct job *job, struct vrms_error *error)
 {
 	const char *path = job->vm->definition_path;
-	bool is_copied = strncmp(path, VRMS_RECOVERY_DEFINITIONS "/",
-				 strlen(VRMS_RECOVERY_DEFINITIONS "/")) == 0;
+	bool is_copied = vrms_starts_with(path, VRMS_RECOVERY_DEFINITIONS "/");
 	char *xml VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = vrms_guest_describe(&job->workspace, false, NULL, &xml, error);
+	int rc = vrms_guest_describe(&job->workspace, false, &xml, error);
 
 	if (rc == 0 && is_copied) {
 		rc = vrms_file_mkdir_all(VRMS_RECOVERY_DEFINITIONS, 0755, error);
@@ -338,7 +337,7 @@ static int write_definition(const struct job *job, struct vrms_error *error)
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_file_write(path, xml, strlen(xml), 0600, error);
+	rc = vrms_file_write_text(path, xml, 0600, error);
 	if (rc < 0 || !is_copied) {
 		return rc;
 	}

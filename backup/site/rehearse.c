@@ -12,6 +12,7 @@
 #include "backup/vm/vm_state.h"
 #include "common/alloc.h"
 #include "common/clock.h"
+#include "common/field.h"
 #include "common/file.h"
 #include "common/units.h"
 #include "common/utf8.h"
@@ -31,7 +32,7 @@ struct guest {
 	char *console;
 	bool has_agent;
 	int64_t start_ms;
-	json_t *result; /* NULL until it is decided; the report owns it */
+	bool is_decided;
 };
 
 struct run {
@@ -64,8 +65,7 @@ static void remove_networks(virConnectPtr libvirt)
 
 /* A network without <forward> and <ip> connects its guests only with each other.  Source: libvirt's
  * formatnetwork, "Network config with no gateway addresses". */
-static int isolate(struct run *run, const char *network, const char **ret_name,
-		   struct vrms_error *error)
+static int isolate(struct run *run, const char *network, struct vrms_error *error)
 {
 	if (json_object_get(run->networks, network) == NULL) {
 		char *name VRMS_CLEANUP(vrms_freep) =
@@ -81,7 +81,6 @@ static int isolate(struct run *run, const char *network, const char **ret_name,
 		virNetworkFree(made);
 		json_object_set_new(run->networks, network, json_string(name));
 	}
-	*ret_name = json_string_value(json_object_get(run->networks, network));
 	return 0;
 }
 
@@ -90,12 +89,11 @@ static int add_interfaces(struct run *run, const xmlNode *saved, xmlNode *root,
 {
 	VRMS_XML_FOR_EACH (old, vrms_xml_child(saved, "devices"), "interface") {
 		char *network VRMS_CLEANUP(vrms_freep) = vrms_recovery_network_of(old);
-		const char *name = NULL;
 		const char *tag =
 		    vrms_xml_get(vrms_xml_child(vrms_xml_child(old, "vlan"), "tag"), "id");
 
 		vrms_xappendf(&network, " %s", tag ?: "");
-		int rc = isolate(run, network, &name, error);
+		int rc = isolate(run, network, error);
 
 		if (rc < 0) {
 			return rc;
@@ -103,7 +101,8 @@ static int add_interfaces(struct run *run, const xmlNode *saved, xmlNode *root,
 		xmlNode *card = vrms_xml_add(vrms_xml_child(root, "devices"), "interface", "type",
 					     "network", NULL);
 
-		vrms_xml_add(card, "source", "network", name, NULL);
+		vrms_xml_add(card, "source", "network", vrms_field_text(run->networks, network),
+			     NULL);
 		vrms_xml_add_copy(card, vrms_xml_child(old, "mac"));
 		vrms_xml_add_copy(card, vrms_xml_child(old, "model"));
 		/* Guests name a card by its PCI address. */
@@ -128,7 +127,6 @@ static void end_guest(struct run *run, struct guest *guest)
 	}
 	vrms_overlays_done(&guest->overlays);
 	vrms_test_folder_remove(&guest->folder);
-	guest->folder = (struct vrms_test_folder){0};
 	free(VRMS_TAKE(guest->console));
 }
 
@@ -137,12 +135,13 @@ static void decide(struct run *run, struct guest *guest, const char *result, con
 	char *mended VRMS_CLEANUP(vrms_freep) = vrms_xstrdup(text);
 
 	vrms_utf8_mend(mended);
-	guest->result = json_pack("{s:s, s:s, s:s, s:I, s:s}", "vm", guest->vm->name, "point",
-				  guest->vm->section->point ?: "", "result", result, "took_ms",
-				  (json_int_t)(vrms_now_ms() - guest->start_ms), "text", mended);
-	json_array_append_new(run->results, guest->result);
-	run->has_failed |= strcmp(result, "failed") == 0 || guest->result == NULL;
-	guest->result = guest->result ?: json_null();
+	json_t *row = json_pack("{s:s, s:s, s:s, s:I, s:s}", "vm", guest->vm->name, "point",
+				guest->vm->section->point ?: "", "result", result, "took_ms",
+				(json_int_t)(vrms_now_ms() - guest->start_ms), "text", mended);
+
+	run->has_failed |= strcmp(result, "failed") == 0 || row == NULL;
+	json_array_append_new(run->results, row);
+	guest->is_decided = true;
 	vrms_recovery_say(run->recovery, "%s %s: %s", guest->vm->name, result, text);
 }
 
@@ -259,11 +258,11 @@ static bool make_way(struct run *run, const struct guest *guest)
 	bool is_any_open = false;
 
 	for (const struct guest *first = run->guests; first < guest; first++) {
-		if (first->result == NULL &&
+		if (!first->is_decided &&
 		    vrms_recovery_follows(run->recovery, guest->vm, first->vm)) {
 			return false;
 		}
-		is_any_open |= first->result == NULL;
+		is_any_open |= !first->is_decided;
 	}
 	if (is_any_open) {
 		return guest->vm->memory_bytes <= run->free_bytes;
@@ -313,7 +312,7 @@ static int run_guests(struct run *run, struct vrms_error *error)
 			begin_guest(run, next++);
 		}
 		for (struct guest *guest = run->guests; guest < next; guest++) {
-			if (guest->result == NULL) {
+			if (!guest->is_decided) {
 				watch_guest(run, guest);
 				is_pending = true;
 			}
@@ -343,7 +342,7 @@ static json_t *list_findings(const struct vrms_recovery *recovery, bool are_prob
 
 	for (size_t i = 0; i < recovery->finding_count; i++) {
 		if (recovery->findings[i].is_problem == are_problems) {
-			json_array_append_new(texts, json_string(recovery->findings[i].text));
+			vrms_field_append(texts, recovery->findings[i].text);
 		}
 	}
 	return texts;

@@ -34,7 +34,7 @@ static char *directory_of(const char *path)
 
 static bool is_device(const char *path)
 {
-	return strncmp(path, "/dev/", 5) == 0;
+	return vrms_starts_with(path, "/dev/");
 }
 
 /* A directory stays if it is there.  Devices go to the group of their name, or to the only one. */
@@ -123,14 +123,13 @@ static int place_disk(struct vrms_recovery *recovery, struct vrms_recovery_vm *v
 			   ? vrms_xasprintf("%s/%s", place, lv.name)
 			   : vrms_xasprintf("%s/%s-%s", place, stem, part->name);
 		is_raw = false;
-	} else if (!is_device(part->source) && (is_raw || strcmp(part->format, "qcow2") == 0)) {
-		path = is_image_name(name)
-			   ? vrms_xasprintf("%s/%s", place, name)
-			   : VRMS_ALLOCATED(vrms_point_part_path(place, vm->name, part->name,
-								 is_raw ? ".raw" : ".qcow2"));
+	} else if (!is_device(part->source) && is_image_name(name) &&
+		   (is_raw || strcmp(part->format, "qcow2") == 0)) {
+		path = vrms_xasprintf("%s/%s", place, name);
 	} else {
-		path = VRMS_ALLOCATED(vrms_point_part_path(place, vm->name, part->name, ".qcow2"));
-		is_raw = false;
+		is_raw = is_raw && !is_device(part->source);
+		path = VRMS_ALLOCATED(
+		    vrms_point_part_path(place, vm->name, part->name, is_raw ? ".raw" : ".qcow2"));
 	}
 	vm->disks[vm->disk_count++] =
 	    (struct vrms_definition_disk){part->name, path, is_raw ? "raw" : "qcow2"};
@@ -143,8 +142,7 @@ static int place_nvram(struct vrms_recovery *recovery, struct vrms_recovery_vm *
 	const xmlNode *os = vrms_xml_child(xmlDocGetRootElement(vm->domain), "os");
 	const char *path = vrms_xml_text(vrms_xml_child(os, "nvram")), *place;
 
-	if (path == NULL || path[0] != '/' ||
-	    strncmp(path, LIBVIRT_NVRAM, strlen(LIBVIRT_NVRAM)) == 0) {
+	if (path == NULL || path[0] != '/' || vrms_starts_with(path, LIBVIRT_NVRAM)) {
 		return 0;
 	}
 	int rc = map_directory(recovery, path, &place, error);
@@ -189,7 +187,7 @@ static void map_interface(struct vrms_recovery *recovery, xmlNode *interface)
 	struct vrms_recovery_section *section =
 	    vrms_recovery_plan_need(&recovery->plan, VRMS_RECOVERY_NETWORK, old);
 	const char *to = section->to = section->to ?: vrms_xstrdup(old);
-	bool is_network = strncmp(to, "network=", 8) == 0;
+	bool is_network = vrms_starts_with(to, "network=");
 
 	if (to[0] == '\0') {
 		vrms_recovery_find(recovery, true, "[network %s] has no new network", old);
@@ -224,7 +222,7 @@ static void drop_missing_disk(struct vrms_recovery *recovery, const struct vrms_
 {
 	xmlNode *source = vrms_xml_child(disk, "source");
 	const char *path = vrms_xml_get(source, "file") ?: vrms_xml_get(source, "dev");
-	const char *target = vrms_xml_get(vrms_xml_child(disk, "target"), "dev") ?: "";
+	const char *target = vrms_definition_target(disk) ?: "";
 
 	if (path == NULL || vrms_point_find(&vm->point, target) != NULL ||
 	    access(path, F_OK) == 0) {
@@ -385,11 +383,8 @@ static void resolve_vm(struct vrms_recovery *recovery, struct vrms_recovery_vm *
 
 static void add_site_vms(struct vrms_recovery *recovery)
 {
-	bool is_new = true;
+	bool is_new = vrms_recovery_plan_find(&recovery->plan, VRMS_RECOVERY_VM, NULL) == NULL;
 
-	for (size_t i = 0; i < recovery->plan.count; i++) {
-		is_new = is_new && recovery->plan.sections[i]->kind != VRMS_RECOVERY_VM;
-	}
 	for (size_t i = 0; i < recovery->site.vm_count; i++) {
 		const struct vrms_saved_site_vm *old = &recovery->site.vms[i];
 
@@ -418,8 +413,7 @@ static void add_site_vms(struct vrms_recovery *recovery)
  * hosts are assumed to have as much. */
 static void choose_hosts(struct vrms_recovery *recovery)
 {
-	const struct vrms_cib *cib =
-	    recovery->cluster != NULL ? vrms_cluster_cib(recovery->cluster) : NULL;
+	const struct vrms_cib *cib = vrms_cluster_cib(recovery->cluster);
 	const uint64_t free_bytes = vrms_recovery_free_memory();
 	const char *host = recovery->here;
 	uint64_t used_bytes = 0;

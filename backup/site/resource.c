@@ -34,8 +34,7 @@ static bool is_successor(const struct vrms_recovery_plan *plan, const char *host
 static const char *guess_host(const struct vrms_recovery *recovery, const char *name)
 {
 	const struct vrms_cib *old = vrms_cluster_cib(recovery->site.cluster);
-	const struct vrms_cib *cib =
-	    recovery->cluster != NULL ? vrms_cluster_cib(recovery->cluster) : NULL;
+	const struct vrms_cib *cib = vrms_cluster_cib(recovery->cluster);
 
 	if (cib == NULL || vrms_cib_find_node(cib, name) >= 0) {
 		return name;
@@ -111,13 +110,10 @@ static void take_constraints(struct vrms_recovery *recovery, struct vrms_recover
 static int cut_out(struct vrms_recovery *recovery, struct vrms_recovery_vm *vm, const char *id,
 		   xmlDoc **ret_config, struct vrms_error *error)
 {
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = vrms_cluster_config(recovery->site.cluster, vm->name, id, &text, error);
+	char *text VRMS_CLEANUP(vrms_freep) =
+	    vrms_cluster_config(recovery->site.cluster, vm->name, id);
+	int rc = vrms_xml_read(text, strlen(text), "cib.xml", ret_config, error);
 
-	if (rc < 0) {
-		return rc;
-	}
-	rc = vrms_xml_read(text, strlen(text), "cib.xml", ret_config, error);
 	if (rc == 0) {
 		take_constraints(recovery, vm, xmlDocGetRootElement(*ret_config));
 	}
@@ -173,10 +169,8 @@ int vrms_resource_adapt(struct vrms_recovery *recovery, struct vrms_recovery_vm 
 	    VRMS_ALLOCATED(vrms_xml_print(xmlDocGetRootElement(config), 0));
 
 	rc = vrms_sanitize_cluster_config(&recovery->sanitizer,
-					  recovery->cluster != NULL
-					      ? vrms_cluster_cib(recovery->cluster)
-					      : old,
-					  text, &vm->config, error);
+					  vrms_cluster_cib(recovery->cluster) ?: old, text,
+					  &vm->config, error);
 	return rc < 0 ? rc : vrms_config_file_move(&vm->config, vm->definition_path, error);
 }
 

@@ -9,6 +9,7 @@
 #include "backup/vm/cluster_config.h"
 #include "backup/vm/config_file.h"
 #include "common/array.h"
+#include "common/word_list.h"
 #include "hypervisor/domain_xml.h"
 #include "pacemaker/cib_edit.h"
 #include "pacemaker/cib_hold.h"
@@ -19,7 +20,7 @@ static const char empty_cib[] = "<cib><configuration><crm_config/><nodes/><resou
 
 bool vrms_saved_site_is_point(const char *name)
 {
-	return strncmp(name, VRMS_SAVED_SITE_PREFIX, strlen(VRMS_SAVED_SITE_PREFIX)) == 0 ||
+	return vrms_starts_with(name, VRMS_SAVED_SITE_PREFIX) ||
 	       strcmp(name, VRMS_SAVED_SITE_REPORT) == 0;
 }
 
@@ -90,7 +91,7 @@ const struct vrms_saved_site_vm *vrms_saved_site_find(const struct vrms_saved_si
 static bool has_definitions(const struct vrms_point *point)
 {
 	for (size_t i = 0; i < point->part_count; i++) {
-		if (strncmp(point->parts[i].name, "vm/", 3) == 0) {
+		if (vrms_starts_with(point->parts[i].name, "vm/")) {
 			return true;
 		}
 	}
@@ -180,8 +181,7 @@ static char *adopt_resource(struct vrms_repository *repository, const struct vrm
 static const struct vrms_point *newest_of(const struct vrms_point *points, size_t count)
 {
 	for (size_t i = count; i-- > 0;) {
-		if (strncmp(points[i].note, VRMS_POINT_BEFORE_RESTORE,
-			    strlen(VRMS_POINT_BEFORE_RESTORE)) != 0) {
+		if (!vrms_starts_with(points[i].note, VRMS_POINT_BEFORE_RESTORE)) {
 			return &points[i];
 		}
 	}

@@ -4,7 +4,6 @@
 #include <glob.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "backup/disk/take.h"
 #include "backup/site/site.h"
@@ -185,10 +184,10 @@ static bool is_open_pair(const struct vrms_cib *cib, const xmlNode *pair)
 
 	return !sounds_secret(name) &&
 	       (!vrms_xml_is_named(pair->parent, "instance_attributes") ||
-		vrms_xml_is_named(owner, "node") || strncmp(name, "pcmk_", 5) == 0 ||
+		vrms_xml_is_named(owner, "node") || vrms_starts_with(name, "pcmk_") ||
 		VRMS_WORD_LIST_HAS(harmless, name) ||
 		(resource >= 0 && vrms_cib_is_vm(cib, resource)) ||
-		strncmp(vrms_xml_get(owner, "type") ?: "", "Virtual", 7) == 0);
+		vrms_starts_with(vrms_xml_get(owner, "type"), "Virtual"));
 }
 
 /* The status and the epoch are left out, because they change all the time. */

@@ -2,7 +2,6 @@
 #include "backup/site/workspace.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -38,20 +37,10 @@ static char *second_link_of(const char *target)
 
 static int sync_directory_of(const char *path, struct vrms_error *error)
 {
-	char *directory VRMS_CLEANUP(vrms_freep) =
-	    vrms_xasprintf("%.*s/", (int)(strrchr(path, '/') - path), path);
-	int fd VRMS_CLEANUP(vrms_closep) = open(directory, O_RDONLY | O_CLOEXEC);
+	int rc = vrms_file_sync_parent(path);
 
-	if (fd < 0 || fsync(fd) < 0) {
-		return vrms_error_errno(error, -errno, "%s", directory);
-	}
-	return 0;
-}
-
-static int remove_file(const char *path, struct vrms_error *error)
-{
-	if (unlink(path) < 0 && errno != ENOENT) {
-		return vrms_error_errno(error, -errno, "%s", path);
+	if (rc < 0) {
+		return vrms_error_errno(error, rc, "%.*s/", (int)(strrchr(path, '/') - path), path);
 	}
 	return 0;
 }
@@ -63,7 +52,7 @@ static json_t *describe_work(const struct vrms_recovery_vm *vm)
 	    json_pack("[I I]", (json_int_t)vm->point.sequence, (json_int_t)vm->point.time_s);
 
 	for (size_t i = 0; i < vm->disk_count; i++) {
-		json_array_append_new(work, json_string(vm->disks[i].path));
+		vrms_field_append(work, vm->disks[i].path);
 	}
 	return work;
 }
@@ -74,7 +63,7 @@ static int write_state(struct vrms_workspace *workspace, struct vrms_error *erro
 	char *text VRMS_CLEANUP(vrms_freep) =
 	    VRMS_ALLOCATED(json_dumps(workspace->state, JSON_INDENT(1)));
 
-	return vrms_file_write(path, text, strlen(text), 0600, error);
+	return vrms_file_write_text(path, text, 0600, error);
 }
 
 int vrms_workspace_open(const struct vrms_recovery *recovery, const struct vrms_recovery_vm *vm,
@@ -98,7 +87,7 @@ int vrms_workspace_open(const struct vrms_recovery *recovery, const struct vrms_
 		return 0;
 	}
 	workspace->state = json_load_file(path, 0, NULL);
-	if (json_integer_value(json_object_get(workspace->state, "format")) != FORMAT ||
+	if (vrms_field_int(workspace->state, "format") != FORMAT ||
 	    !json_equal(json_object_get(workspace->state, "work"), work)) {
 		return vrms_error_set(error, -ESTALE,
 				      "its recovery was begun with another point or other disks "
@@ -150,7 +139,7 @@ static int clear_leftovers(struct vrms_workspace *workspace, const char *socket,
 	while (vrms_nbd_server_probe(socket) == 0 && vrms_deadline_pause(&deadline, POLL_MS)) {
 	}
 	for (size_t i = 0; i < workspace->vm->disk_count && rc == 0; i++) {
-		rc = remove_file(workspace->overlays[i], error);
+		rc = vrms_file_remove(workspace->overlays[i], error);
 	}
 	return rc;
 }
@@ -221,7 +210,7 @@ bool vrms_workspace_is_moved(const struct vrms_workspace *workspace, size_t disk
 int vrms_workspace_note_moved(const struct vrms_workspace *workspace, size_t disk,
 			      struct vrms_error *error)
 {
-	int rc = remove_file(workspace->overlays[disk], error);
+	int rc = vrms_file_remove(workspace->overlays[disk], error);
 
 	return rc < 0 ? rc : sync_directory_of(workspace->overlays[disk], error);
 }
@@ -245,13 +234,13 @@ static int identify_volume(const char *path, json_t **ret_uuid, struct vrms_erro
 	if (rc < 0) {
 		return rc == -ENOENT ? -ENODEV : rc;
 	}
-	VRMS_EACH (row, rows) {
-		if (vrms_field_is(row, "lv_name", lv.name)) {
-			*ret_uuid = json_incref(json_object_get(row, "lv_uuid"));
-			return 0;
-		}
+	const json_t *row = vrms_field_find(rows, "lv_name", lv.name);
+
+	if (row == NULL) {
+		return -ENOENT;
 	}
-	return -ENOENT;
+	*ret_uuid = json_incref(json_object_get(row, "lv_uuid"));
+	return 0;
 }
 
 /* Returns 1 for a target that this recovery has created, 0 when there is none, or -EEXIST. */
@@ -267,9 +256,7 @@ static int find_target(const struct vrms_workspace *workspace, const char *targe
 		if (rc < 0) {
 			return rc == -ENOENT ? 0 : rc;
 		}
-		is_own =
-		    json_equal(uuid, json_object_get(json_object_get(workspace->state, "volumes"),
-						     target));
+		is_own = json_equal(uuid, vrms_field_inner(workspace->state, "volumes", target));
 	} else {
 		char *link VRMS_CLEANUP(vrms_freep) = second_link_of(target);
 		struct stat file, second;
@@ -409,12 +396,12 @@ int vrms_workspace_remove(const struct vrms_workspace *workspace, struct vrms_er
 	for (size_t i = 0; i < workspace->vm->disk_count && rc == 0; i++) {
 		char *link VRMS_CLEANUP(vrms_freep) = second_link_of(workspace->vm->disks[i].path);
 
-		rc = remove_file(link, error);
+		rc = vrms_file_remove(link, error);
 	}
 	for (size_t i = 0; i < VRMS_COUNT_OF(names) && rc == 0; i++) {
 		char *path VRMS_CLEANUP(vrms_freep) = path_in(workspace, names[i]);
 
-		rc = remove_file(path, error);
+		rc = vrms_file_remove(path, error);
 	}
 	if (rc == 0 && rmdir(workspace->path) < 0 && errno != ENOENT && errno != ENOTEMPTY) {
 		return vrms_error_errno(error, -errno, "%s", workspace->path);

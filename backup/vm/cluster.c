@@ -134,7 +134,7 @@ const char *vrms_cluster_resource(const struct vrms_cluster *cluster, const char
 
 const struct vrms_cib *vrms_cluster_cib(const struct vrms_cluster *cluster)
 {
-	return cluster->cib;
+	return cluster != NULL ? cluster->cib : NULL;
 }
 
 const char *vrms_cluster_param(const struct vrms_cluster *cluster, const char *vm, const char *name)

@@ -41,6 +41,7 @@ const char *vrms_cluster_resource(const struct vrms_cluster *cluster, const char
 /* This host's name in the cluster.  Borrowed. */
 const char *vrms_cluster_node(const struct vrms_cluster *cluster);
 
+/* Returns NULL when the cluster is NULL. */
 const struct vrms_cib *vrms_cluster_cib(const struct vrms_cluster *cluster);
 
 /* A parameter of a VM's resource; NULL: no cluster, no resource, or not set.  Borrowed. */
@@ -54,10 +55,8 @@ const char *vrms_cluster_active_on(const struct vrms_cluster *cluster, const cha
 const char *vrms_cluster_managed(const struct vrms_cluster *cluster, const char *resource);
 
 /* The primitive (in the bare group or clone that holds it), its template, and all constraints that
- * name it, as a document <vrms-cluster-config>.  The caller frees *ret_text. */
-VRMS_MUST_CHECK int vrms_cluster_config(const struct vrms_cluster *cluster, const char *vm,
-					const char *resource, char **ret_text,
-					struct vrms_error *error);
+ * name it, as a document <vrms-cluster-config>.  The caller frees the text. */
+char *vrms_cluster_config(const struct vrms_cluster *cluster, const char *vm, const char *resource);
 
 /* Asks the other hosts as vrms_off_find_domains() does.  If one runs the domain, it returns -EBUSY
  * for a VM with a resource and -EREMOTE for another.  `note` may be NULL. */

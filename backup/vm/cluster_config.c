@@ -6,6 +6,8 @@
 #include <string.h>
 
 #include "backup/vm/cluster.h"
+#include "common/alloc.h"
+#include "common/word_list.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
 #include "pacemaker/cib_change.h"
@@ -38,29 +40,26 @@ const char *vrms_cluster_managed(const struct vrms_cluster *cluster, const char 
 
 typedef bool name_check(const void *context, const char *name);
 
-/* Whether the check holds for at least one of the resources that the constraint names, or with
- * is_all for all of them. */
-static bool check_resource_names(const xmlNode *constraint, name_check *check, const void *context,
-				 bool is_all)
+/* Returns the first of the constraint's resources for which the check holds, or NULL. */
+static const char *find_name(const xmlNode *constraint, name_check *check, const void *context)
 {
 	static const char *const attributes[] = {"rsc", "with-rsc", "first", "then"};
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(attributes); i++) {
 		const char *name = vrms_xml_get(constraint, attributes[i]);
 
-		if (name != NULL && check(context, name) != is_all) {
-			return !is_all;
+		if (name != NULL && check(context, name)) {
+			return name;
 		}
 	}
 	for (const xmlNode *at = constraint; at != NULL; at = vrms_xml_walk(constraint, at)) {
-		const char *name =
-		    vrms_xml_is_named(at, "resource_ref") ? vrms_xml_get(at, "id") : NULL;
+		const char *name = vrms_xml_get(at, "id");
 
-		if (name != NULL && check(context, name) != is_all) {
-			return !is_all;
+		if (vrms_xml_is_named(at, "resource_ref") && name != NULL && check(context, name)) {
+			return name;
 		}
 	}
-	return is_all;
+	return NULL;
 }
 
 static bool is_same(const void *context, const char *name)
@@ -71,25 +70,22 @@ static bool is_same(const void *context, const char *name)
 /* ---- Saving */
 
 /* Copies the primitive, and wraps it in otherwise empty copies of the groups and clones that
- * contain it, so that a restore can put it back into them.  Returns NULL for lack of memory. */
+ * contain it, so that a restore can put it back into them. */
 static xmlNode *copy_with_place(const xmlNode *primitive, xmlDoc *document)
 {
-	xmlNode *made = xmlDocCopyNode((xmlNode *)primitive, document, 1);
+	xmlNode *made = VRMS_ALLOCATED(xmlDocCopyNode((xmlNode *)primitive, document, 1));
 
 	for (const xmlNode *at = primitive->parent;
-	     made != NULL && at != NULL && !vrms_xml_is_named(at, "resources"); at = at->parent) {
-		xmlNode *around = xmlDocCopyNode((xmlNode *)at, document, 2);
+	     at != NULL && !vrms_xml_is_named(at, "resources"); at = at->parent) {
+		xmlNode *around = VRMS_ALLOCATED(xmlDocCopyNode((xmlNode *)at, document, 2));
 
-		if (around != NULL) {
-			xmlAddChild(around, made);
-		}
+		xmlAddChild(around, made);
 		made = around;
 	}
 	return made;
 }
 
-int vrms_cluster_config(const struct vrms_cluster *cluster, const char *vm, const char *resource,
-			char **ret_text, struct vrms_error *error)
+char *vrms_cluster_config(const struct vrms_cluster *cluster, const char *vm, const char *resource)
 {
 	const struct vrms_cib *cib = vrms_cluster_cib(cluster);
 	int number = vrms_cib_find_resource(cib, resource);
@@ -105,20 +101,14 @@ int vrms_cluster_config(const struct vrms_cluster *cluster, const char *vm, cons
 		const struct vrms_cib_resource *own = vrms_cib_resource(cib, number);
 
 		vrms_xml_add_copy(resources, own->template);
-		if (xmlAddChild(resources, copy_with_place(own->element, document)) == NULL) {
-			return vrms_error_set(error, -ENOMEM, "out of memory");
-		}
+		xmlAddChild(resources, copy_with_place(own->element, document));
 	}
 	VRMS_XML_FOR_EACH (constraint, vrms_cib_section(cib, "constraints"), NULL) {
-		if (check_resource_names(constraint, is_same, resource, false)) {
+		if (find_name(constraint, is_same, resource) != NULL) {
 			vrms_xml_add_copy(others, constraint);
 		}
 	}
-	*ret_text = vrms_xml_print(root, VRMS_XML_INDENT);
-	if (*ret_text == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
-	return 0;
+	return VRMS_ALLOCATED(vrms_xml_print(root, VRMS_XML_INDENT));
 }
 
 /* ---- Writing back */
@@ -217,38 +207,30 @@ static void merge_resource(struct merging *merging)
 	merging->edit.changed = true;
 }
 
-/* Whether the configuration has a resource, a template, a tag or any other element with that id. */
-static bool has_id(const void *context, const char *name)
-{
-	return find(context, NULL, name) != NULL;
-}
-
 bool vrms_cluster_config_has(const struct vrms_cib *cib, const char *id)
 {
-	return has_id(vrms_xml_child(vrms_cib_root(cib), "configuration"), id);
+	return find(vrms_xml_child(vrms_cib_root(cib), "configuration"), NULL, id) != NULL;
 }
 
-struct missing_resource {
-	const struct vrms_cib *cib;
-	const char *own, **ret_name;
+/* A constraint may name its own resource, and any element of the configuration, such as a tag. */
+struct present {
+	const xmlNode *configuration;
+	const char *own;
 };
 
 static bool is_missing(const void *context, const char *name)
 {
-	const struct missing_resource *missing_resource = context;
+	const struct present *present = context;
 
-	*missing_resource->ret_name = name;
-	return strcmp(name, missing_resource->own) != 0 &&
-	       !vrms_cluster_config_has(missing_resource->cib, name);
+	return strcmp(name, present->own) != 0 && find(present->configuration, NULL, name) == NULL;
 }
 
 const char *vrms_cluster_config_missing_resource(const struct vrms_cib *cib,
 						 const xmlNode *constraint, const char *own)
 {
-	const char *name = NULL;
-	struct missing_resource missing_resource = {cib, own, &name};
+	const struct present present = {vrms_xml_child(vrms_cib_root(cib), "configuration"), own};
 
-	return check_resource_names(constraint, is_missing, &missing_resource, false) ? name : NULL;
+	return find_name(constraint, is_missing, &present);
 }
 
 void vrms_cluster_config_adopt(char **config, const char *other)
@@ -262,22 +244,19 @@ void vrms_cluster_config_adopt(char **config, const char *other)
 		return;
 	}
 	VRMS_XML_FOR_EACH (at, vrms_xml_child(xmlDocGetRootElement(theirs), "constraints"), NULL) {
-		if (check_resource_names(at, is_same, resource, false) &&
+		if (find_name(at, is_same, resource) != NULL &&
 		    find(to, (const char *)at->name, vrms_xml_get(at, "id")) == NULL) {
 			vrms_xml_add_copy(to, at);
 		}
 	}
-	char *text = vrms_xml_print(root, VRMS_XML_INDENT);
-
-	if (text != NULL) {
-		free(*config);
-		*config = text;
-	}
+	free(*config);
+	*config = VRMS_ALLOCATED(vrms_xml_print(root, VRMS_XML_INDENT));
 }
 
 static void merge_constraints(struct merging *merging)
 {
 	xmlNode *section = vrms_cib_edit_section(&merging->edit, "constraints", "fencing-topology");
+	const struct present present = {merging->edit.configuration, merging->resource};
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(constraints); i++) {
 		VRMS_XML_FOR_EACH (at, vrms_xml_child(merging->saved, "constraints"),
@@ -285,11 +264,9 @@ static void merge_constraints(struct merging *merging)
 			const char *id = vrms_xml_get(at, "id");
 			xmlNode *own = find(section, constraints[i], id);
 
-			if (id == NULL ||
-			    !check_resource_names(at, is_same, merging->resource, false) ||
-			    (own != NULL &&
-			     !check_resource_names(own, is_same, merging->resource, false)) ||
-			    !check_resource_names(at, has_id, merging->edit.configuration, true)) {
+			if (id == NULL || find_name(at, is_same, merging->resource) == NULL ||
+			    (own != NULL && find_name(own, is_same, merging->resource) == NULL) ||
+			    find_name(at, is_missing, &present) != NULL) {
 				continue;
 			}
 			if (own != NULL) {
@@ -316,10 +293,10 @@ static int check_resource(const struct merging *merging, bool may_be_absent,
 	if (rc < 0 || (resource == NULL && may_be_absent)) {
 		return rc;
 	}
-	if (resource == NULL || !vrms_cib_is_vm(cib, number) || resource->provider == NULL ||
-	    resource->class == NULL || strcmp(resource->class, "ocf") != 0 ||
-	    (strcmp(resource->provider, "vrms") != 0 &&
-	     strcmp(resource->provider, "heartbeat") != 0)) {
+	if (resource == NULL || !vrms_cib_is_vm(cib, number) ||
+	    !vrms_text_is(resource->class, "ocf") ||
+	    (!vrms_text_is(resource->provider, "vrms") &&
+	     !vrms_text_is(resource->provider, "heartbeat"))) {
 		return vrms_error_set(error, -EPERM, "resource '%s' runs no VM", merging->resource);
 	}
 	return 0;
@@ -327,8 +304,6 @@ static int check_resource(const struct merging *merging, bool may_be_absent,
 
 static int merge_all(struct merging *merging, char **ret_text, struct vrms_error *error)
 {
-	int rc;
-
 	merging->resource = vrms_xml_get(merging->saved, "resource");
 	merging->primitive =
 	    find(vrms_xml_child(merging->saved, "resources"), "primitive", merging->resource);
@@ -336,7 +311,8 @@ static int merge_all(struct merging *merging, char **ret_text, struct vrms_error
 	    merging->primitive == NULL) {
 		return vrms_error_set(error, -EBADMSG, "names no resource that it holds");
 	}
-	rc = check_resource(merging, true, error);
+	int rc = check_resource(merging, true, error);
+
 	if (rc < 0) {
 		return rc;
 	}

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "backup/vm/config_file.h"
 
-#include <errno.h>
 #include <string.h>
 
 #include "backup/vm/definition_xml.h"
+#include "common/alloc.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
 
@@ -30,11 +30,8 @@ int vrms_config_file_find(const char *config, char **ret_resource, char **ret_pa
 		return rc;
 	}
 	pair = next_pair(root, root);
-	*ret_resource = vrms_xml_attribute(root, "resource");
-	*ret_path = pair != NULL ? vrms_xml_attribute(pair, "value") : NULL;
-	if (*ret_resource == NULL || (pair != NULL && *ret_path == NULL)) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
+	*ret_resource = VRMS_ALLOCATED(vrms_xml_attribute(root, "resource"));
+	*ret_path = pair != NULL ? VRMS_ALLOCATED(vrms_xml_attribute(pair, "value")) : NULL;
 	return 0;
 }
 
@@ -51,5 +48,6 @@ int vrms_config_file_move(char **config, const char *path, struct vrms_error *er
 		vrms_xml_set(pair, "value", path);
 	}
 	free(*config);
-	return vrms_definition_print(document, config, error);
+	*config = vrms_definition_print(document);
+	return 0;
 }

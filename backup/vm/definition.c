@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "backup/vm/definition_xml.h"
+#include "common/alloc.h"
 #include "common/xml.h"
 #include "hypervisor/domain_identity.h"
 #include "hypervisor/inventory.h"
@@ -29,15 +30,11 @@ static int release_device(xmlNode *device, const struct vrms_sanitizer *sanitize
 {
 	struct vrms_inventory inventory VRMS_CLEANUP(vrms_inventory_done) = {0};
 	xmlDoc *alone VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_new("domain");
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 
 	vrms_xml_add_copy(vrms_xml_ensure(xmlDocGetRootElement(alone), "devices"), device);
-	int rc = vrms_definition_print(alone, &text, error);
+	char *text VRMS_CLEANUP(vrms_freep) = vrms_definition_print(alone);
+	int rc = vrms_inventory_read(&inventory, text, "domain.xml", NULL, error);
 
-	if (rc < 0) {
-		return rc;
-	}
-	rc = vrms_inventory_read(&inventory, text, "domain.xml", NULL, error);
 	VRMS_EACH_ITEM (item, &inventory) {
 		if (!is_original_only(item)) {
 			continue;
@@ -137,7 +134,8 @@ static bool is_exclusive(const xmlNode *disk)
 static void edit_disks(xmlNode *devices, const struct vrms_definition *wanted)
 {
 	VRMS_XML_FOR_EACH (disk, devices, "disk") {
-		const struct vrms_definition_disk *place = vrms_definition_find(wanted, disk);
+		const struct vrms_definition_disk *place =
+		    vrms_definition_find(wanted, vrms_definition_target(disk));
 
 		if (place != NULL) {
 			move_disk(disk, place);
@@ -182,7 +180,8 @@ int vrms_definition_edit(const char *saved, const struct vrms_definition *wanted
 	place_tpm(vrms_xml_child(root, "devices"), wanted->tpm_folder);
 	place_nvram(root, wanted->nvram);
 	edit_disks(vrms_xml_child(root, "devices"), wanted);
-	return vrms_definition_print(document, ret_text, error);
+	*ret_text = vrms_definition_print(document);
+	return 0;
 }
 
 /* Removes what a <disk> says about the inside of its old image.  An empty <backingStore> says that
@@ -216,11 +215,13 @@ int vrms_definition_amend(const char *present, const struct vrms_definition *wan
 	if (rc < 0) {
 		return rc;
 	}
-	char *before VRMS_CLEANUP(vrms_freep) = vrms_xml_print_document(document, VRMS_XML_UTF8);
+	char *before VRMS_CLEANUP(vrms_freep) =
+	    VRMS_ALLOCATED(vrms_xml_print_document(document, VRMS_XML_UTF8));
 
 	vrms_domain_identity_new_generation(root);
 	VRMS_XML_FOR_EACH (disk, vrms_xml_child(root, "devices"), "disk") {
-		const struct vrms_definition_disk *place = vrms_definition_find(wanted, disk);
+		const struct vrms_definition_disk *place =
+		    vrms_definition_find(wanted, vrms_definition_target(disk));
 
 		if (place != NULL && place->path != NULL) {
 			move_disk(disk, place);
@@ -228,11 +229,9 @@ int vrms_definition_amend(const char *present, const struct vrms_definition *wan
 			forget_old_image(disk, place);
 		}
 	}
-	char *after VRMS_CLEANUP(vrms_freep) = vrms_xml_print_document(document, VRMS_XML_UTF8);
+	char *after VRMS_CLEANUP(vrms_freep) =
+	    VRMS_ALLOCATED(vrms_xml_print_document(document, VRMS_XML_UTF8));
 
-	if (before == NULL || after == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
 	*ret_text = strcmp(before, after) != 0 ? VRMS_TAKE(after) : NULL;
 	return 0;
 }

@@ -5,28 +5,30 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#include <stdlib.h>
 #include <string.h>
 
 #include "backup/vm/definition_xml.h"
+#include "common/parse.h"
+#include "common/word_list.h"
 #include "common/xml.h"
 
 static const char firmware_folder[] = "/usr/share/";
 
-static void copy_attributes(const xmlNode *from, xmlNode *to, const char *const *names)
+/* The names are separated by blanks. */
+static void copy_attributes(const xmlNode *from, xmlNode *to, const char *names)
 {
-	for (size_t i = 0; names[i] != NULL; i++) {
-		const char *value = vrms_xml_get(from, names[i]);
+	for (char name[16]; vrms_next_word(&names, name, sizeof(name));) {
+		const char *value = vrms_xml_get(from, name);
 
 		if (value != NULL && value[0] != '\0') {
-			vrms_xml_set(to, names[i], value);
+			vrms_xml_set(to, name, value);
 		}
 	}
 }
 
 /* Copies an element with only the named attributes.  Its text is copied when it has no child
  * elements. */
-static xmlNode *copy_element(const xmlNode *from, xmlNode *parent, const char *const *names)
+static xmlNode *copy_element(const xmlNode *from, xmlNode *parent, const char *names)
 {
 	if (from == NULL) {
 		return NULL;
@@ -53,13 +55,11 @@ static void copy_whole(const xmlNode *root, xmlNode *parent, const char *name)
  * package.  Otherwise libvirt chooses the firmware. */
 static void add_loader(const xmlNode *os, xmlNode *new_os, const char *nvram)
 {
-	static const char *const attributes[] = {"type", "secure", NULL};
 	const xmlNode *loader = vrms_xml_child(os, "loader");
 	char *path VRMS_CLEANUP(vrms_freep) = vrms_xml_content(loader);
 
-	if (path != NULL && strncmp(path, firmware_folder, strlen(firmware_folder)) == 0 &&
-	    strstr(path, "/../") == NULL) {
-		vrms_xml_set(copy_element(loader, new_os, attributes), "readonly", "yes");
+	if (vrms_starts_with(path, firmware_folder) && strstr(path, "/../") == NULL) {
+		vrms_xml_set(copy_element(loader, new_os, "type secure"), "readonly", "yes");
 	} else if (vrms_xml_has(os, "firmware", "efi") || vrms_xml_has(loader, "type", "pflash")) {
 		vrms_xml_set(new_os, "firmware", "efi");
 		/* libvirt chooses by these features, such as Secure Boot. */
@@ -78,29 +78,25 @@ static void add_loader(const xmlNode *os, xmlNode *new_os, const char *nvram)
 
 static void add_os(const xmlNode *root, xmlNode *new_root, const char *nvram)
 {
-	static const char *const attributes[] = {"arch", "machine", NULL};
-	static const char *const dev[] = {"dev", NULL};
 	const xmlNode *os = vrms_xml_child(root, "os");
 	xmlNode *new_os = vrms_xml_add(new_root, "os", NULL);
 
-	copy_element(vrms_xml_child(os, "type"), new_os, attributes);
+	copy_element(vrms_xml_child(os, "type"), new_os, "arch machine");
 	add_loader(os, new_os, nvram);
 	VRMS_XML_FOR_EACH (boot, os, "boot") {
-		copy_element(boot, new_os, dev);
+		copy_element(boot, new_os, "dev");
 	}
 }
 
 static void add_disk(const xmlNode *disk, xmlNode *devices,
 		     const struct vrms_definition_disk *place)
 {
-	static const char *const target[] = {"dev", "bus", NULL};
-	static const char *const boot[] = {"order", NULL};
 	xmlNode *node = vrms_xml_add(devices, "disk", "device", "disk", NULL);
 
 	vrms_xml_add(node, "driver", "name", "qemu", "type", place->format, NULL);
 	vrms_definition_place(node, place);
-	copy_element(vrms_xml_child(disk, "target"), node, target);
-	copy_element(vrms_xml_child(disk, "boot"), node, boot);
+	copy_element(vrms_xml_child(disk, "target"), node, "dev bus");
+	copy_element(vrms_xml_child(disk, "boot"), node, "order");
 }
 
 /* Adds the devices by which the test sees the guest come up, and a screen. */
@@ -118,18 +114,17 @@ static void add_consoles(xmlNode *devices, const char *console)
 static void add_devices(const xmlNode *root, xmlNode *new_root,
 			const struct vrms_definition *wanted, const char *console)
 {
-	static const char *const controller[] = {"type", "index", "model", NULL};
 	xmlNode *new_devices = vrms_xml_add(new_root, "devices", NULL);
 
 	VRMS_XML_FOR_EACH (node, vrms_xml_child(root, "devices"), NULL) {
 		const struct vrms_definition_disk *place =
-		    vrms_xml_is_named(node, "disk") ? vrms_definition_find(wanted, node) : NULL;
+		    vrms_definition_find(wanted, vrms_definition_target(node));
 
-		if (place != NULL) {
+		if (vrms_xml_is_named(node, "disk") && place != NULL) {
 			add_disk(node, new_devices, place);
 		} else if (vrms_xml_is_named(node, "controller") &&
 			   vrms_xml_has(node, "type", "scsi")) {
-			copy_element(node, new_devices, controller);
+			copy_element(node, new_devices, "type index model");
 		} else if (vrms_xml_is_named(node, "rng")) {
 			/* A guest may wait for entropy before it prints anything. */
 			vrms_xml_add(vrms_xml_add(new_devices, "rng", "model", "virtio", NULL),
@@ -142,9 +137,6 @@ static void add_devices(const xmlNode *root, xmlNode *new_root,
 int vrms_definition_for_test(const char *saved, const struct vrms_definition *wanted,
 			     const char *console, char **ret_text, struct vrms_error *error)
 {
-	static const char *const unit[] = {"unit", NULL}, *const none[] = {NULL};
-	static const char *const clock[] = {"offset", "timezone", NULL};
-	static const char *const type[] = {"type", NULL};
 	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = NULL;
 	xmlDoc *test_domain VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_new("domain");
 	int rc = vrms_definition_read(saved, &document, error);
@@ -154,14 +146,15 @@ int vrms_definition_for_test(const char *saved, const struct vrms_definition *wa
 	if (rc < 0) {
 		return rc;
 	}
-	copy_attributes(root, new_root, type);
+	copy_attributes(root, new_root, "type");
 	vrms_xml_add_text(new_root, "name", wanted->name);
-	copy_element(vrms_xml_child(root, "memory"), new_root, unit);
-	copy_element(vrms_xml_child(root, "vcpu"), new_root, none);
+	copy_element(vrms_xml_child(root, "memory"), new_root, "unit");
+	copy_element(vrms_xml_child(root, "vcpu"), new_root, "");
 	add_os(root, new_root, wanted->nvram);
 	copy_whole(root, new_root, "features");
 	copy_whole(root, new_root, "cpu");
-	copy_element(vrms_xml_child(root, "clock"), new_root, clock);
+	copy_element(vrms_xml_child(root, "clock"), new_root, "offset timezone");
 	add_devices(root, new_root, wanted, console);
-	return vrms_definition_print(test_domain, ret_text, error);
+	*ret_text = vrms_definition_print(test_domain);
+	return 0;
 }

@@ -5,6 +5,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "common/alloc.h"
+#include "common/word_list.h"
 #include "common/xml_read.h"
 
 int vrms_definition_read(const char *text, xmlDoc **ret_document, struct vrms_error *error)
@@ -22,22 +24,21 @@ int vrms_definition_read(const char *text, xmlDoc **ret_document, struct vrms_er
 	return 0;
 }
 
-int vrms_definition_print(xmlDoc *document, char **ret_text, struct vrms_error *error)
+char *vrms_definition_print(const xmlDoc *document)
 {
-	*ret_text = vrms_xml_print_document(document, VRMS_XML_INDENT);
-	if (*ret_text == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
-	return 0;
+	return VRMS_ALLOCATED(vrms_xml_print_document(document, VRMS_XML_INDENT));
+}
+
+const char *vrms_definition_target(const xmlNode *disk)
+{
+	return vrms_xml_get(vrms_xml_child(disk, "target"), "dev");
 }
 
 const struct vrms_definition_disk *vrms_definition_find(const struct vrms_definition *wanted,
-							const xmlNode *disk)
+							const char *target)
 {
-	const xmlNode *target = vrms_xml_child(disk, "target");
-
 	for (size_t i = 0; i < wanted->disk_count; i++) {
-		if (vrms_xml_has(target, "dev", wanted->disks[i].target)) {
+		if (vrms_text_is(target, wanted->disks[i].target)) {
 			return &wanted->disks[i];
 		}
 	}

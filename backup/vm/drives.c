@@ -2,7 +2,6 @@
 #include "backup/vm/drives.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "common/word_list.h"
@@ -18,7 +17,7 @@ static bool has_slice(const struct vrms_inventory *inventory, const char *target
 	return false;
 }
 
-/* Returns the reason why a disk cannot be backed up now, or NULL.
+/* Returns the reason why a disk is not backed up now, or NULL.
  *
  * The backup of a running VM relies on QEMU's block layer, and a guest's commands to a
  * passed-through SCSI device bypass that layer (QEMU, scsi-block).  libvirt makes no backup of a
@@ -30,6 +29,9 @@ static const char *find_obstacle(const struct vrms_domain_drive *drive,
 {
 	bool is_active = choice->is_active;
 
+	if (vrms_word_list_has(choice->excluded, choice->excluded_count, drive->target)) {
+		return VRMS_GAP_EXCLUDED;
+	}
 	if ((!is_active || drive->is_readonly) && has_slice(choice->inventory, drive->target)) {
 		return "a disk with <slices> can be saved only while the VM runs and may write to "
 		       "it";
@@ -53,7 +55,7 @@ static bool is_needed(const struct vrms_item *item)
 	case VRMS_ITEM_DISK:
 		return item->target[0] == '\0';
 	case VRMS_ITEM_FILE:
-		return strncmp(item->name, "/usr/share/", strlen("/usr/share/")) != 0;
+		return !vrms_starts_with(item->name, "/usr/share/");
 	case VRMS_ITEM_DEVICE:
 		return item->use != VRMS_USE_READ || strstr(item->name, "/scsi/") != NULL;
 	default:
@@ -61,45 +63,40 @@ static bool is_needed(const struct vrms_item *item)
 	}
 }
 
-static bool is_excluded(const struct vrms_drives_choice *choice, const char *name)
+static void add_gap(struct vrms_point_gaps *gaps, const char *name, const char *reason,
+		    bool is_of_host)
 {
-	return vrms_word_list_has(choice->excluded, choice->excluded_count, name);
-}
-
-static int name_needs(const struct vrms_inventory *inventory, struct vrms_point_gaps *gaps)
-{
-	VRMS_EACH_ITEM (item, inventory) {
-		if (is_needed(item) &&
-		    vrms_point_gaps_add(gaps, item->what, item->name, true) < 0) {
-			return -ENOMEM;
-		}
+	if (vrms_point_gaps_add(gaps, name, reason, is_of_host) < 0) {
+		vrms_out_of_memory();
 	}
-	return 0;
 }
 
-/* Returns 1 when the drive is backed up, 0 when it is not, or -ENOMEM. */
-static int choose_drive(struct vrms_domain_drive *drive, const struct vrms_drives_choice *choice,
-			struct vrms_point_gaps *gaps)
+/* Returns whether the drive is backed up. */
+static bool choose_drive(struct vrms_domain_drive *drive, const struct vrms_drives_choice *choice,
+			 struct vrms_point_gaps *gaps)
 {
 	const struct vrms_item *item =
 	    vrms_inventory_find(choice->inventory, VRMS_ITEM_DISK, drive->target);
 
 	if (!drive->has_source) {
-		return 0;
+		return false;
 	}
 	if (drive->device == VRMS_DRIVE_REMOVABLE) {
-		return item != NULL
-			   ? vrms_point_gaps_add(gaps, "removable medium", item->name, true)
-			   : 0;
+		if (item != NULL) {
+			add_gap(gaps, "removable medium", item->name, true);
+		}
+		return false;
 	}
 	if (drive->volume[0] != '\0' && item != NULL && item->name[0] == '/' &&
 	    vrms_point_set_text(&drive->path, item->name) < 0) {
-		return -ENOMEM;
+		vrms_out_of_memory();
 	}
-	const char *obstacle =
-	    is_excluded(choice, drive->target) ? VRMS_GAP_EXCLUDED : find_obstacle(drive, choice);
+	const char *obstacle = find_obstacle(drive, choice);
 
-	return obstacle != NULL ? vrms_point_gaps_add(gaps, drive->target, obstacle, false) : 1;
+	if (obstacle != NULL) {
+		add_gap(gaps, drive->target, obstacle, false);
+	}
+	return obstacle == NULL;
 }
 
 static int refuse_empty(const struct vrms_point_gaps *gaps, struct vrms_error *error)
@@ -123,12 +120,7 @@ int vrms_drives_choose(struct vrms_domain_xml *vm, const struct vrms_drives_choi
 		}
 	}
 	for (size_t i = 0; i < vm->drive_count;) {
-		int rc = choose_drive(&vm->drives[i], choice, ret_gaps);
-
-		if (rc < 0) {
-			return vrms_error_set(error, rc, "out of memory");
-		}
-		if (rc > 0) {
+		if (choose_drive(&vm->drives[i], choice, ret_gaps)) {
 			i++;
 		} else {
 			vrms_domain_xml_drop_drive(vm, i);
@@ -137,8 +129,10 @@ int vrms_drives_choose(struct vrms_domain_xml *vm, const struct vrms_drives_choi
 	if (vm->drive_count == 0) {
 		return refuse_empty(ret_gaps, error);
 	}
-	if (name_needs(choice->inventory, ret_gaps) < 0) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
+	VRMS_EACH_ITEM (item, choice->inventory) {
+		if (is_needed(item)) {
+			add_gap(ret_gaps, item->what, item->name, true);
+		}
 	}
 	return 0;
 }

@@ -115,22 +115,21 @@ int vrms_job_note_read(int fd, struct vrms_job_note *ret_note, struct vrms_error
 int vrms_job_note_write(int fd, const struct vrms_job_note *note, struct vrms_error *error)
 {
 	json_t *scratches = json_array();
-	json_t *value VRMS_CLEANUP(json_decrefp) = NULL;
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	size_t size;
 
 	for (size_t i = 0; i < note->scratch_count; i++) {
-		json_array_append_new(scratches, json_string(note->scratches[i]));
+		vrms_field_append(scratches, note->scratches[i]);
 	}
-	value = json_pack("{s:s,s:s,s:s,s:s,s:b,s:b,s:o}", "uri", note->uri ?: "", "vm", note->vm,
-			  "checkpoint", note->checkpoint, "socket", note->socket, "has_checkpoint",
-			  (int)note->has_checkpoint, "has_begun", (int)note->has_begun, "scratches",
-			  scratches);
-	text = value != NULL ? json_dumps(value, JSON_COMPACT) : NULL;
+	json_auto_t *value = json_pack("{s:s,s:s,s:s,s:s,s:b,s:b,s:o}", "uri", note->uri ?: "",
+				       "vm", note->vm, "checkpoint", note->checkpoint, "socket",
+				       note->socket, "has_checkpoint", (int)note->has_checkpoint,
+				       "has_begun", (int)note->has_begun, "scratches", scratches);
+	char *text VRMS_CLEANUP(vrms_freep) = json_dumps(value, JSON_COMPACT);
+
 	if (text == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	size = strlen(text);
+	size_t size = strlen(text);
+
 	if (pwrite(fd, text, size, 0) != (ssize_t)size || ftruncate(fd, (off_t)size) < 0) {
 		return vrms_error_errno(error, errno != 0 ? -errno : -EIO, "a note in /run");
 	}

@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "backup/vm/known_disks.h"
 
-#include <errno.h>
 #include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "backup/repository/point_name.h"
 #include "common/field.h"
@@ -39,7 +37,7 @@ static int write_record(const char *file, const json_t *paths, struct vrms_error
 	char *folder VRMS_CLEANUP(vrms_freep) = vrms_xstrdup(file);
 	int rc = vrms_file_mkdir_all(dirname(folder), 0755, error);
 
-	return rc < 0 ? rc : vrms_file_write(file, text, strlen(text), 0600, error);
+	return rc < 0 ? rc : vrms_file_write_text(file, text, 0600, error);
 }
 
 int vrms_known_disks_add(const struct vrms_point *point, struct vrms_error *error)
@@ -58,7 +56,7 @@ int vrms_known_disks_add(const struct vrms_point *point, struct vrms_error *erro
 
 		if (part->is_disk && part->source[0] == '/' &&
 		    !vrms_field_lists(paths, part->source)) {
-			json_array_append_new(paths, json_string(part->source));
+			vrms_field_append(paths, part->source);
 		}
 	}
 	return json_array_size(paths) > old_count ? write_record(file, paths, error) : 0;

@@ -324,7 +324,7 @@ static bool has_disk_in(const struct vrms_inventory *inventory, const char *fold
 static bool has_folder(virStoragePoolPtr pool, const char *folder)
 {
 	char *xml VRMS_CLEANUP(vrms_freep) = virStoragePoolGetXMLDesc(pool, 0);
-	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = xml != NULL ? vrms_xml_parse(xml) : NULL;
+	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_parse(xml);
 	const xmlNode *target = vrms_xml_child(xmlDocGetRootElement(document), "target");
 	const char *path = vrms_xml_text(vrms_xml_child(target, "path"));
 

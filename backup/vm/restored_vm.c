@@ -2,11 +2,11 @@
 #include "backup/vm/restored_vm.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "backup/disk/restore.h"
+#include "backup/vm/definition_xml.h"
 #include "common/remote_hosts.h"
 #include "common/alloc.h"
 
@@ -102,7 +102,6 @@ static int choose_uuid(struct vrms_restored_vm *restored_vm, const struct vrms_d
 		       struct vrms_error *error)
 {
 	struct vrms_live *live VRMS_CLEANUP(vrms_live_closep) = NULL;
-	int rc;
 
 	if (restored_vm->old != NULL && !restored_vm->is_replacing && restored_vm->is_renamed) {
 		return vrms_error_set(error, -EEXIST, "there is a VM '%s' already",
@@ -123,7 +122,8 @@ static int choose_uuid(struct vrms_restored_vm *restored_vm, const struct vrms_d
 		return make_uuid(restored_vm->uuid, error);
 	}
 	memcpy(restored_vm->uuid, saved->uuid, sizeof(restored_vm->uuid));
-	rc = vrms_live_open(restored_vm->connect, saved->uuid, &live, error);
+	int rc = vrms_live_open(restored_vm->connect, saved->uuid, &live, error);
+
 	if (rc == -ENOENT) {
 		vrms_error_clear(error);
 		return 0;
@@ -198,6 +198,8 @@ int vrms_restored_vm_plan(struct vrms_restored_vm *restored_vm, struct vrms_repo
 	if (rc < 0) {
 		return rc;
 	}
+	restored_vm->repository = repository;
+	restored_vm->point = point;
 	restored_vm->saved = (char *)text;
 	if (strchr(restored_vm->vm, '/') != NULL) {
 		return vrms_error_set(error, -EINVAL, "'%s' cannot be a VM's name",
@@ -226,9 +228,10 @@ int vrms_restored_vm_plan(struct vrms_restored_vm *restored_vm, struct vrms_repo
 
 /* Names the disks that a renamed VM does not get, because the point does not hold them.
  * vrms_definition_edit() leaves them out, since two VMs that write to one disk destroy it. */
-static void report_omitted_disks(const struct vrms_restored_vm *restored_vm,
-				 const struct vrms_point *point)
+static void report_omitted_disks(const struct vrms_restored_vm *restored_vm)
 {
+	const struct vrms_point *point = restored_vm->point;
+
 	for (size_t i = 0; restored_vm->is_renamed && i < point->gaps.count; i++) {
 		/* A device of the host is reported when it is removed. */
 		if (point->gaps.rows[i].is_of_host) {
@@ -278,21 +281,9 @@ static int make_xml(const struct vrms_restored_vm *restored_vm,
 	return vrms_sanitize_definition(&restored_vm->sanitizer, &domain, ret_xml, error);
 }
 
-static const struct vrms_definition_disk *find_placed(const struct vrms_definition *wanted,
-						      const char *target)
-{
-	for (size_t i = 0; i < wanted->disk_count; i++) {
-		if (strcmp(wanted->disks[i].target, target) == 0) {
-			return &wanted->disks[i];
-		}
-	}
-	return NULL;
-}
-
 /* Tells the administrator which disks lose their encryption, and refuses to give the guest the
  * encrypted bytes of an image that QEMU would no longer decrypt. */
 static int check_encryption(const struct vrms_restored_vm *restored_vm,
-			    struct vrms_repository *repository, const struct vrms_point *point,
 			    const struct vrms_definition *wanted, struct vrms_error *error)
 {
 	const struct vrms_known_vm *old = find_old(restored_vm);
@@ -301,14 +292,16 @@ static int check_encryption(const struct vrms_restored_vm *restored_vm,
 		const struct vrms_domain_drive *drive = &restored_vm->saved_parsed->drives[i];
 		const struct vrms_domain_drive *now =
 		    old != NULL ? vrms_domain_xml_find_drive(old->parsed, drive->target) : NULL;
-		const struct vrms_definition_disk *placed = find_placed(wanted, drive->target);
+		const struct vrms_definition_disk *placed =
+		    vrms_definition_find(wanted, drive->target);
 
 		if (placed == NULL || placed->is_luks ||
 		    !(drive->is_encrypted || (now != NULL && now->is_encrypted))) {
 			continue;
 		}
-		int rc = vrms_restore_is_luks(repository, point,
-					      vrms_point_find(point, drive->target), error);
+		int rc =
+		    vrms_restore_is_luks(restored_vm->repository, restored_vm->point,
+					 vrms_point_find(restored_vm->point, drive->target), error);
 
 		if (rc < 0) {
 			return rc;
@@ -366,7 +359,7 @@ static int refuse_conflicts(struct vrms_restored_vm *restored_vm,
 		bool is_host_file = item->kind == VRMS_ITEM_FILE && item->use == VRMS_USE_READ;
 
 		if (rc == 0 && vrms_item_is_storage(item) && !is_new && !is_host_file &&
-		    find_placed(wanted, item->target) == NULL) {
+		    vrms_definition_find(wanted, item->target) == NULL) {
 			/* A restore to a new place does not wait for the hosts because of a CD. */
 			bool asks_hosts = !restored_vm->is_forced && item->use != VRMS_USE_READ;
 
@@ -391,13 +384,12 @@ static struct vrms_vm_state state_of(const struct vrms_restored_vm *restored_vm)
 }
 
 int vrms_restored_vm_describe(struct vrms_restored_vm *restored_vm,
-			      struct vrms_repository *repository, const struct vrms_point *point,
 			      const struct vrms_definition *disks, char **ret_xml,
 			      struct vrms_error *error)
 {
 	struct vrms_definition wanted = *disks;
 	struct vrms_vm_state state = state_of(restored_vm);
-	int rc = vrms_vm_state_check(repository, point, &state, error);
+	int rc = vrms_vm_state_check(restored_vm->repository, restored_vm->point, &state, error);
 
 	if (rc < 0) {
 		return rc;
@@ -407,9 +399,9 @@ int vrms_restored_vm_describe(struct vrms_restored_vm *restored_vm,
 	wanted.nvram = restored_vm->nvram;
 	wanted.tpm_folder = restored_vm->tpm_folder;
 	wanted.sanitizer = &restored_vm->sanitizer;
-	report_omitted_disks(restored_vm, point);
+	report_omitted_disks(restored_vm);
 	report_detached_disks(restored_vm);
-	rc = check_encryption(restored_vm, repository, point, &wanted, error);
+	rc = check_encryption(restored_vm, &wanted, error);
 	if (rc < 0) {
 		return rc;
 	}
@@ -421,20 +413,17 @@ int vrms_restored_vm_describe(struct vrms_restored_vm *restored_vm,
 }
 
 int vrms_restored_vm_define(struct vrms_restored_vm *restored_vm,
-			    struct vrms_repository *repository, const struct vrms_point *point,
 			    const struct vrms_definition *disks, char **ret_xml,
 			    struct vrms_error *error)
 {
-	int rc = vrms_restored_vm_describe(restored_vm, repository, point, disks, ret_xml, error);
+	int rc = vrms_restored_vm_describe(restored_vm, disks, ret_xml, error);
 
 	return rc < 0 ? rc : vrms_live_define(restored_vm->connect, *ret_xml, error);
 }
 
-int vrms_restored_vm_put_state(const struct vrms_restored_vm *restored_vm,
-			       struct vrms_repository *repository, const struct vrms_point *point,
-			       struct vrms_error *error)
+int vrms_restored_vm_put_state(const struct vrms_restored_vm *restored_vm, struct vrms_error *error)
 {
 	struct vrms_vm_state state = state_of(restored_vm);
 
-	return vrms_vm_state_put(repository, point, &state, error);
+	return vrms_vm_state_put(restored_vm->repository, restored_vm->point, &state, error);
 }

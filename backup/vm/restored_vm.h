@@ -33,6 +33,8 @@ struct vrms_restored_vm {
 	 * now. */
 	struct vrms_cluster *cluster; /* NULL when no cluster answers */
 	struct vrms_known_vms known;
+	struct vrms_repository *repository;
+	const struct vrms_point *point;
 	/* libvirt knows the old VM.  Otherwise old_xml may come from the file that its resource
 	 * names. */
 	bool is_defined;
@@ -50,7 +52,8 @@ void vrms_restored_vm_done(struct vrms_restored_vm *restored_vm); /* accepts a z
 
 /* Reads the saved definition, and chooses the UUID and the path for the UEFI variables.  Call it
  * after _probe(); it changes nothing on the host.  Returns -EEXIST when another VM has the UUID or
- * the name, or -ENOENT when the point has no definition. */
+ * the name, or -ENOENT when the point has no definition.  The repository and the point stay in use
+ * by _define(), _describe() and _put_state(). */
 VRMS_MUST_CHECK int vrms_restored_vm_plan(struct vrms_restored_vm *restored_vm,
 					  struct vrms_repository *repository,
 					  const struct vrms_point *point, struct vrms_error *error);
@@ -64,22 +67,16 @@ VRMS_MUST_CHECK int vrms_restored_vm_probe(struct vrms_restored_vm *restored_vm,
  * *ret_xml, which is the new definition.  Returns -EBUSY when the definition would give the VM
  * storage of another VM. */
 VRMS_MUST_CHECK int vrms_restored_vm_define(struct vrms_restored_vm *restored_vm,
-					    struct vrms_repository *repository,
-					    const struct vrms_point *point,
 					    const struct vrms_definition *disks, char **ret_xml,
 					    struct vrms_error *error);
 
 /* Does the same, but does not give the definition to libvirt. */
 VRMS_MUST_CHECK int vrms_restored_vm_describe(struct vrms_restored_vm *restored_vm,
-					      struct vrms_repository *repository,
-					      const struct vrms_point *point,
 					      const struct vrms_definition *disks, char **ret_xml,
 					      struct vrms_error *error);
 
 /* Restores the UEFI variables and the TPM state. */
 VRMS_MUST_CHECK int vrms_restored_vm_put_state(const struct vrms_restored_vm *restored_vm,
-					       struct vrms_repository *repository,
-					       const struct vrms_point *point,
 					       struct vrms_error *error);
 
 #endif

@@ -55,12 +55,13 @@ static bool is_known(const struct context *context, const char *name, const char
 	const char *now = own < 0 ? NULL : vrms_cib_param(context->cib, own, VRMS_CIB_NONE, name);
 
 	now = own < 0 || now != NULL ? now : vrms_cib_meta(context->cib, own, name);
-	return now != NULL && strcmp(now, value) == 0;
+	return vrms_text_is(now, value);
 }
 
 static bool accept_element(const struct context *context, const xmlNode *node)
 {
-	const char *name = vrms_xml_get(node, "name"), *value = vrms_xml_get(node, "value");
+	const char *name = vrms_xml_get(node, "name") ?: "?";
+	const char *value = vrms_xml_get(node, "value") ?: "";
 	const char *other = vrms_xml_get(node, "id-ref");
 
 	if (other != NULL && !vrms_cluster_config_has(context->cib, other)) {
@@ -72,8 +73,6 @@ static bool accept_element(const struct context *context, const xmlNode *node)
 	    vrms_xml_is_named(node->parent, "template")) {
 		return VRMS_WORD_LIST_HAS(allowed_children, (const char *)node->name);
 	}
-	name = name != NULL ? name : "?";
-	value = value != NULL ? value : "";
 	if (context->sanitizer->is_trusted || !vrms_xml_is_named(node, "nvpair") ||
 	    is_harmless(node->parent, name, value) || is_known(context, name, value)) {
 		return true;
@@ -176,5 +175,6 @@ int vrms_sanitize_cluster_config(const struct vrms_sanitizer *sanitizer, const s
 	VRMS_XML_FOR_EACH (at, vrms_xml_child(root, "constraints"), NULL) {
 		report_constraint(&context, at);
 	}
-	return vrms_definition_print(document, ret_text, error);
+	*ret_text = vrms_definition_print(document);
+	return 0;
 }

@@ -50,7 +50,7 @@ void vrms_sanitize_note(const struct vrms_sanitizer *sanitizer, const char *form
 static bool begins_with(const char *path, const char *const *prefixes, size_t count)
 {
 	for (size_t i = 0; i < count && strstr(path, "/../") == NULL; i++) {
-		if (strncmp(path, prefixes[i], strlen(prefixes[i])) == 0) {
+		if (vrms_starts_with(path, prefixes[i])) {
 			return true;
 		}
 	}
@@ -61,7 +61,6 @@ static bool begins_with(const char *path, const char *const *prefixes, size_t co
 bool vrms_sanitize_is_system_path(const char *path)
 {
 	char there[PATH_MAX], real[PATH_MAX], whole[2 * PATH_MAX + 1];
-	size_t length;
 
 	if (path[0] != '/' || strlen(path) >= sizeof(there) || strstr(path, "/../") != NULL) {
 		return true;
@@ -76,8 +75,7 @@ bool vrms_sanitize_is_system_path(const char *path)
 		}
 		*slash = '\0';
 	}
-	length = strlen(there);
-	snprintf(whole, sizeof(whole), "%s%s/", real, path + length);
+	snprintf(whole, sizeof(whole), "%s%s/", real, path + strlen(there));
 	return BEGINS_WITH(whole, system_folders);
 }
 
@@ -296,10 +294,9 @@ int vrms_sanitize_definition(const struct vrms_sanitizer *sanitizer,
 	xmlDoc *known VRMS_CLEANUP(xmlFreeDocp) = NULL;
 	int rc = vrms_definition_read(domain->saved, &saved, error);
 
-	if (rc < 0) {
-		return rc;
+	if (rc == 0 && domain->known != NULL) {
+		rc = vrms_definition_read(domain->known, &known, error);
 	}
-	rc = domain->known != NULL ? vrms_definition_read(domain->known, &known, error) : 0;
 	if (rc < 0) {
 		return rc;
 	}
@@ -308,5 +305,6 @@ int vrms_sanitize_definition(const struct vrms_sanitizer *sanitizer,
 
 		sanitize_children(&context, xmlDocGetRootElement(saved));
 	}
-	return vrms_definition_print(saved, ret_text, error);
+	*ret_text = vrms_definition_print(saved);
+	return 0;
 }

@@ -31,8 +31,7 @@ static void empty(int folder)
 {
 	DIR *stream VRMS_CLEANUP(close_streamp) = fdopendir(dup(folder));
 
-	for (const struct dirent *row = stream != NULL ? readdir(stream) : NULL; row != NULL;
-	     row = readdir(stream)) {
+	for (const struct dirent *row; stream != NULL && (row = readdir(stream)) != NULL;) {
 		/* This fails for "." and "..", which are folders. */
 		unlinkat(folder, row->d_name, 0);
 	}
@@ -58,8 +57,7 @@ static void clear_old(const char *root)
 {
 	DIR *stream VRMS_CLEANUP(close_streamp) = opendir(root);
 
-	for (const struct dirent *row = stream != NULL ? readdir(stream) : NULL; row != NULL;
-	     row = readdir(stream)) {
+	for (const struct dirent *row; stream != NULL && (row = readdir(stream)) != NULL;) {
 		int folder VRMS_CLEANUP(vrms_closep) = -1;
 
 		if (strncmp(row->d_name, prefix, strlen(prefix)) != 0) {
@@ -80,13 +78,13 @@ int vrms_test_folder_make(const char *root, struct vrms_test_folder *ret_folder,
 	char *absolute VRMS_CLEANUP(vrms_freep) = realpath(root, NULL);
 	struct vrms_test_folder folder = {.lock = -1};
 	char lock_path[220];
-	int length;
 
 	if (absolute == NULL) {
 		return vrms_error_errno(error, -errno, "%s", root);
 	}
 	clear_old(absolute);
-	length = snprintf(folder.path, sizeof(folder.path), "%s/%sXXXXXX", absolute, prefix);
+	int length = snprintf(folder.path, sizeof(folder.path), "%s/%sXXXXXX", absolute, prefix);
+
 	if (length >= (int)sizeof(folder.path)) {
 		return vrms_error_set(error, -ENAMETOOLONG, "%s: the name is too long", root);
 	}

@@ -103,9 +103,8 @@ END_TEST
 START_TEST(what_is_saved_is_the_resource_and_what_names_it)
 {
 	struct vrms_cluster *made VRMS_CLEANUP(vrms_cluster_closep) = cluster("n1");
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	char *text VRMS_CLEANUP(vrms_freep) = vrms_cluster_config(made, "inner", "inner");
 
-	ck_assert_int_eq(vrms_cluster_config(made, "inner", "inner", &text, NULL), 0);
 	ck_assert_ptr_nonnull(strstr(text, "<group id=\"g\">"));
 	ck_assert_ptr_nonnull(strstr(text, "value=\"64\""));
 	ck_assert_ptr_nonnull(strstr(text, "\"l1\""));
@@ -124,7 +123,7 @@ static char *merged(const char *vm, const char *into, int expected)
 	struct vrms_error error = {0};
 	bool says_managed;
 
-	ck_assert_int_eq(vrms_cluster_config(made, vm, vm, &saved, NULL), 0);
+	saved = vrms_cluster_config(made, vm, vm);
 	ck_assert_int_eq(vrms_cluster_config_merge(into, saved, &after, &says_managed, &error),
 			 expected);
 	return after;
