@@ -20,6 +20,21 @@
 
 enum { ANSWER_MS = 3000, CONFIGS_MS = 3000 };
 
+/* Drops a domain that the CIB does not have, unless another host replies under the short name. */
+static const char *name_host(const struct vrms_cib *cib, const struct vrms_replies *replies,
+			     const char *name)
+{
+	char *first VRMS_CLEANUP(vrms_freep) = VRMS_ALLOCATED(strndup(name, strcspn(name, ".")));
+
+	if (cib == NULL || vrms_cib_find_node(cib, name) >= 0 ||
+	    vrms_replies_find(replies, first)->host != NULL) {
+		return name;
+	}
+	int node = vrms_cib_find_node(cib, first);
+
+	return node >= 0 ? vrms_cib_node(cib, node)->name : name;
+}
+
 /* Returns why the host's libvirt has not answered, or NULL.  A host that only votes needs none. */
 static json_t *libvirt_error_of(const struct vrms_cib *cib, const char *host, const json_t *answer)
 {
@@ -47,15 +62,15 @@ static void ask_hosts(struct vrms_overview *overview, const json_t *arguments)
 	}
 	vrms_gather(&question, &replies, NULL);
 	VRMS_EACH_REPLY (reply, &replies) {
+		const char *host = name_host(overview->cib, &replies, reply->host);
 		json_auto_t *failure = json_string(reply->failure);
 
 		if (vrms_field_true(reply->answer, "same_copies")) {
 			json_object_set(reply->answer, "copies", copies);
 		}
-		json_object_set(overview->answers, reply->host, reply->answer);
-		json_object_set(overview->silent, reply->host,
-				failure
-				    ?: libvirt_error_of(overview->cib, reply->host, reply->answer));
+		json_object_set(overview->answers, host, reply->answer);
+		json_object_set(overview->silent, host,
+				failure ?: libvirt_error_of(overview->cib, host, reply->answer));
 	}
 }
 

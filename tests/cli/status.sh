@@ -61,6 +61,12 @@ expect 1 "needs a terminal" -- vrms top
 holds '.tuning.token_ms == 3000 and (.vms[1] | .resource == "vm2" and .since_s == 1700000000 and
 	(.next_host | IN("n1", "n3")))' vrms status --json
 
+# Corosync's names may have a domain that the CIB lacks.  A namesake in another domain stays apart.
+cluster '' '.gathered.hosts |= with_entries(.key += ".example.org")'
+holds '.health == "ok" and all(.hosts[]; has("cpu"))' vrms status --json
+cluster '' '.gathered.hosts["n2.example.org"] = .gathered.hosts.n2'
+holds '.vms[1].also_on == ["n2.example.org"]' vrms status --json
+
 # An earlier migration away stays in a host's history.
 away='<lrm_rsc_op id="m" operation="migrate_to" interval="0" call-id="0" rc-code="0" op-status="0" last-rc-change="9"/>'
 cluster "/vm[14]_start_0/s|</lrm_resource>|$away&|; /vm4_start_0/s/op-status=.0./op-status='-1'/" .
