@@ -39,6 +39,9 @@ int vrms_new_vm_confirm_standalone(struct vrms_task *task)
 
 int vrms_new_vm_check_name(struct vrms_task *task, const char *name)
 {
+	if (name[0] == '\0') {
+		return vrms_error_set(task->error, -EINVAL, "the VM's name is empty");
+	}
 	if (strlen(name) > NAME_BYTES_MAX || strchr(name, '/') != NULL || name[0] == '.' ||
 	    name[0] == ' ' || name[strlen(name) - 1] == ' ' ||
 	    strcmp(vrms_printable(name).text, name) != 0) {

@@ -34,6 +34,7 @@ expect 1 "--source-dir local=DIR" "--net vmbr0.7=BRIDGE" "these 2 reasons" -- im
 expect 1 "web.vmx: not imported: which bridge" "shop.conf: not imported" "2 of 2 sources" -- import web.vmx shop.conf
 expect 1 "where shall the disks go" -- "$vrms" vm import web.vmx --dry-run
 expect 1 "such as scsi0:0=FILE" -- import web.vmx --disk sda=none
+expect 1 "the VM's name is empty" -- import web.vmx --name ''
 touch a.vma.zst a.xva
 expect 1 "vma extract" "xva-img" -- import a.vma.zst a.xva
 expect 1 "absent.ova: No such file" -- import absent.ova
