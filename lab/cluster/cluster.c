@@ -7,11 +7,12 @@
 
 #include "common/alloc.h"
 #include "common/clock.h"
+#include "common/format.h"
 #include "common/xml.h"
+#include "lab/node/config_files.h"
 #include "lab/node/internal.h"
 #include "lab/node/iscsi.h"
 #include "lab/node/node.h"
-#include "lab/node/config_files.h"
 
 enum {
 	ASK_TIMEOUT_MS = 30000,
@@ -121,7 +122,7 @@ static int run_anywhere(const struct vrms_lab *lab, const char *const *argv, con
 		if (rc == -EHOSTDOWN || rc == -ETIMEDOUT || rc == EXIT_DISCONNECTED) {
 			continue;
 		}
-		if (rc == 0 && error != NULL) {
+		if (rc == 0) {
 			vrms_error_clear(error); /* of the nodes that did not answer */
 		}
 		return rc;
@@ -175,11 +176,9 @@ static void add_settings(xmlNode *parent, const char *set, const char *prefix,
 	xmlNode *element = vrms_xml_add(parent, set, "id", prefix, NULL);
 
 	for (size_t i = 0; i < count; i++) {
-		char id[128];
-
-		snprintf(id, sizeof(id), "%s-%s", prefix, settings[i].name);
-		vrms_xml_add(element, "nvpair", "id", id, "name", settings[i].name, "value",
-			     settings[i].value, NULL);
+		vrms_xml_add(element, "nvpair", "id",
+			     vrms_format("%s-%s", prefix, settings[i].name).text, "name",
+			     settings[i].name, "value", settings[i].value, NULL);
 	}
 }
 
@@ -206,17 +205,14 @@ static void add_properties(xmlNode *parent, const struct vrms_lab *lab)
 	add_settings(parent, "cluster_property_set", "cib-bootstrap-options", all, count);
 }
 
-enum { HOSTS_SIZE = VRMS_LAB_NODES_MAX * VRMS_LAB_NODE_NAME_SIZE };
-
-static void list_hosts(const struct vrms_lab *lab, char hosts[HOSTS_SIZE])
+static struct vrms_format list_hosts(const struct vrms_lab *lab)
 {
-	size_t length = 0;
+	struct vrms_format hosts = {""};
 
-	hosts[0] = '\0';
 	for (int i = 0; i < vrms_lab_node_count(lab); i++) {
-		length += (size_t)snprintf(hosts + length, HOSTS_SIZE - length, "%s%s",
-					   i > 0 ? " " : "", vrms_lab_node_name(lab, i));
+		vrms_format_append(&hosts, "%s%s", i > 0 ? " " : "", vrms_lab_node_name(lab, i));
 	}
+	return hosts;
 }
 
 /* Two hosts wait for multiples of the time that a fence may take: vrms_failures(7). */
@@ -227,10 +223,9 @@ static bool has_claims(const struct vrms_lab *lab)
 
 static void add_fence(xmlNode *parent, const struct vrms_lab *lab)
 {
-	char hosts[HOSTS_SIZE];
+	struct vrms_format hosts = list_hosts(lab);
 
-	list_hosts(lab, hosts);
-	struct setting params[3] = {{"pcmk_host_list", hosts}};
+	struct setting params[3] = {{"pcmk_host_list", hosts.text}};
 	size_t count = 1;
 
 	if (vrms_lab_has_vrmsd(lab)) {
@@ -266,9 +261,10 @@ static int detection_s(const struct vrms_lab *lab)
 /* The second opinion; a refusal is an answer, not a failure to be tried again. */
 static void add_verdict(xmlNode *parent, const struct vrms_lab *lab, const char *id)
 {
-	char hosts[HOSTS_SIZE], grace[16], timeout[16], set[64];
+	struct vrms_format hosts = list_hosts(lab);
+	char grace[16], timeout[16];
 	const struct setting params[] = {
-	    {"pcmk_host_list", hosts}, /* else each fence waits for its status on every node */
+	    {"pcmk_host_list", hosts.text}, /* else each fence waits for its status on every node */
 	    {"device", VRMS_LAB_BEAT_AREA},
 	    {"cluster", vrms_lab_name(lab)},
 	    {"grace", grace},
@@ -279,31 +275,29 @@ static void add_verdict(xmlNode *parent, const struct vrms_lab *lab, const char 
 	    {"pcmk_action_limit", has_claims(lab) ? "1" : "-1"},
 	};
 
-	list_hosts(lab, hosts);
 	snprintf(grace, sizeof(grace), "%ds", detection_s(lab));
 	snprintf(timeout, sizeof(timeout), "%ds", detection_s(lab) + (has_claims(lab) ? 360 : 20));
-	snprintf(set, sizeof(set), "%s-params", id);
 	xmlNode *primitive = vrms_xml_add(parent, "primitive", "id", id, "class", "stonith", "type",
 					  "fence_vrms_verdict", NULL);
 
-	add_settings(primitive, "instance_attributes", set, params, VRMS_COUNT_OF(params));
+	add_settings(primitive, "instance_attributes", vrms_format("%s-params", id).text, params,
+		     VRMS_COUNT_OF(params));
 }
 
 /* Cuts a node off from its LUNs at once; its power goes behind that, in nobody's way. */
 static void add_san(xmlNode *parent, const struct vrms_lab *lab)
 {
-	char luns[VRMS_LAB_LUNS_TEXT_SIZE], hosts[HOSTS_SIZE];
+	struct vrms_format hosts = list_hosts(lab);
+	struct vrms_format luns = vrms_lab_iscsi_luns(lab);
 	const struct setting params[] = {
-	    {"luns", luns},
-	    {"pcmk_host_list", hosts}, /* else each fence waits for the agent's list first */
+	    {"luns", luns.text},
+	    {"pcmk_host_list", hosts.text}, /* else each fence waits for the agent's list first */
 	    {"portal_timeout", "2s"},
 	    {"settle", "100ms"},
 	    {"behind", "fence_vrms_lab -o off -n $VRMS_FENCE_NODE"},
 	};
 	const struct setting meta[] = {{"provides", "unfencing"}};
 
-	list_hosts(lab, hosts);
-	vrms_lab_iscsi_luns_print(lab, luns);
 	xmlNode *primitive = vrms_xml_add(parent, "primitive", "id", "san", "class", "stonith",
 					  "type", "fence_vrms_scsi", NULL);
 
@@ -327,12 +321,12 @@ static const char *verdict_of(int level)
 
 static void add_level(xmlNode *parent, const struct vrms_lab *lab, const char *node, int level)
 {
-	char id[64], index[16], both[64];
+	char both[64];
 
-	snprintf(id, sizeof(id), "level-%s-%d", node, level + 1);
-	snprintf(index, sizeof(index), "%d", level + 1);
 	snprintf(both, sizeof(both), "%s,%s", verdict_of(level), device_of(lab, level));
-	vrms_xml_add(parent, "fencing-level", "id", id, "target", node, "index", index, "devices",
+	vrms_xml_add(parent, "fencing-level", "id",
+		     vrms_format("level-%s-%d", node, level + 1).text, "target", node, "index",
+		     vrms_format("%d", level + 1).text, "devices",
 		     vrms_lab_has_vrmsd(lab) ? both : device_of(lab, level), NULL);
 }
 
@@ -355,20 +349,18 @@ static void add_nodes(xmlNode *parent, const struct vrms_lab *lab)
 	xmlNode *nodes = vrms_xml_add(parent, "nodes", NULL);
 
 	for (int i = 0; i < vrms_lab_node_count(lab); i++) {
-		char id[16], prefix[64];
 
-		snprintf(id, sizeof(id), "%d", i + 1);
-		snprintf(prefix, sizeof(prefix), "%s-capacity", vrms_lab_node_name(lab, i));
 		const char *name = vrms_lab_node_name(lab, i);
-		xmlNode *node = vrms_xml_add(nodes, "node", "id", id, "uname", name, NULL);
+		xmlNode *node = vrms_xml_add(nodes, "node", "id", vrms_format("%d", i + 1).text,
+					     "uname", name, NULL);
 
 		if (i >= vrms_lab_ring_count(lab)) {
 			vrms_xml_set(node, "id", name);
 			vrms_xml_set(node, "type", "remote");
 		}
 		if (!lab->setup.without_sizes) {
-			add_settings(node, "utilization", prefix, capacity,
-				     VRMS_COUNT_OF(capacity));
+			add_settings(node, "utilization", vrms_format("%s-capacity", name).text,
+				     capacity, VRMS_COUNT_OF(capacity));
 		}
 	}
 }
@@ -380,27 +372,26 @@ static void add_connection(xmlNode *parent, const struct vrms_lab *lab, int inde
 					 : lab->setup.is_shared   ? &shared_connection
 								  : &vrmsd_connection;
 	const char *name = vrms_lab_node_name(lab, index);
-	char id[64], address[32];
+	char address[32];
 	const struct setting params[] = {{"server", address},
 					 {"reconnect_interval", times->reconnect_interval}};
 	xmlNode *primitive = vrms_xml_add(parent, "primitive", "id", name, "class", "ocf",
 					  "provider", "pacemaker", "type", "remote", NULL);
 
 	snprintf(address, sizeof(address), "10.77.0.%d", index + 1);
-	snprintf(id, sizeof(id), "%s-params", name);
-	add_settings(primitive, "instance_attributes", id, params, VRMS_COUNT_OF(params));
+	add_settings(primitive, "instance_attributes", vrms_format("%s-params", name).text, params,
+		     VRMS_COUNT_OF(params));
 	if (vrms_lab_has_vrmsd(lab)) {
-		snprintf(id, sizeof(id), "%s-meta", name);
-		add_settings(primitive, "meta_attributes", id, &waits_for_fence, 1);
+		add_settings(primitive, "meta_attributes", vrms_format("%s-meta", name).text,
+			     &waits_for_fence, 1);
 	}
 	xmlNode *operations = vrms_xml_add(primitive, "operations", NULL);
 
-	snprintf(id, sizeof(id), "%s-monitor", name);
-	vrms_xml_add(operations, "op", "id", id, "name", "monitor", "interval",
-		     times->monitor_interval, "timeout", times->monitor_timeout, NULL);
-	snprintf(id, sizeof(id), "%s-start", name);
-	vrms_xml_add(operations, "op", "id", id, "name", "start", "interval", "0", "timeout",
-		     times->start_timeout, NULL);
+	vrms_xml_add(operations, "op", "id", vrms_format("%s-monitor", name).text, "name",
+		     "monitor", "interval", times->monitor_interval, "timeout",
+		     times->monitor_timeout, NULL);
+	vrms_xml_add(operations, "op", "id", vrms_format("%s-start", name).text, "name", "start",
+		     "interval", "0", "timeout", times->start_timeout, NULL);
 }
 
 static void add_resources(xmlNode *parent, const struct vrms_lab *lab)
@@ -429,14 +420,13 @@ static void add_ties(xmlNode *parent, const struct vrms_lab *lab)
 
 	for (int level = 0; vrms_lab_has_vrmsd(lab) && device_of(lab, level) != NULL; level++) {
 		const char *verdict = verdict_of(level), *device = device_of(lab, level);
-		char id[64];
 
-		snprintf(id, sizeof(id), "%s-with-%s", verdict, device);
-		vrms_xml_add(constraints, "rsc_colocation", "id", id, "rsc", verdict, "with-rsc",
-			     device, "score", "INFINITY", NULL);
-		snprintf(id, sizeof(id), "%s-after-%s", verdict, device);
-		vrms_xml_add(constraints, "rsc_order", "id", id, "first", device, "then", verdict,
-			     NULL);
+		vrms_xml_add(constraints, "rsc_colocation", "id",
+			     vrms_format("%s-with-%s", verdict, device).text, "rsc", verdict,
+			     "with-rsc", device, "score", "INFINITY", NULL);
+		vrms_xml_add(constraints, "rsc_order", "id",
+			     vrms_format("%s-after-%s", verdict, device).text, "first", device,
+			     "then", verdict, NULL);
 	}
 }
 

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "common/file.h"
+#include "common/format.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
 #include "lab/cluster/cluster.h"
@@ -39,14 +40,13 @@ static int copy_linux_file(const struct vrms_lab *lab, const char *name, struct 
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	struct vrms_lab_path to = vrms_lab_path(lab, "san/guest/%s", name);
-	char from[VRMS_LAB_PATH_SIZE];
 	size_t size;
 
-	snprintf(from, sizeof(from), "%s/%s", CACHE, name);
 	if (access(to.text, R_OK) == 0) {
 		return 0;
 	}
-	int rc = vrms_file_read(from, LINUX_FILE_BYTES_MAX, &text, &size, error);
+	int rc = vrms_file_read(vrms_format("%s/%s", CACHE, name).text, LINUX_FILE_BYTES_MAX, &text,
+				&size, error);
 	return rc < 0 ? rc : vrms_file_write(to.text, text, size, 0644, error);
 }
 
@@ -77,7 +77,7 @@ int vrms_lab_vm_files_create(const struct vrms_lab *lab, const struct vrms_lab_v
 {
 	struct vrms_lab_vm copy = *given;
 	struct vrms_lab_vm *vm = &copy;
-	char target[128];
+	struct vrms_format target = vrms_lab_iscsi_target(lab);
 	int rc = vrms_file_mkdir_all(vrms_lab_path(lab, "san/vm").text, 0755, error);
 
 	if (rc == 0) {
@@ -93,8 +93,7 @@ int vrms_lab_vm_files_create(const struct vrms_lab *lab, const struct vrms_lab_v
 					     : vrms_guest_disk_create(disk.text, error);
 	}
 	if (rc == 0 && vm->lun != 0) {
-		vrms_lab_iscsi_target_print(lab, target, sizeof(target));
-		vm->target = target;
+		vm->target = target.text;
 	}
 	if (rc == 0 && vrms_lab_has_locks(lab)) {
 		vm->has_lease = true;
@@ -103,26 +102,25 @@ int vrms_lab_vm_files_create(const struct vrms_lab *lab, const struct vrms_lab_v
 	char *xml VRMS_CLEANUP(vrms_freep) = vrms_lab_vm_domain_xml(vm);
 
 	return rc < 0 ? rc
-		      : vrms_file_write(vrms_lab_vm_xml_path(lab, vm->name).text, xml, strlen(xml),
-					0644, error);
+		      : vrms_file_write_text(vrms_lab_vm_xml_path(lab, vm->name).text, xml, 0644,
+					     error);
 }
 
 int vrms_lab_vm_files_remove(const struct vrms_lab *lab, const char *vm, struct vrms_error *error)
 {
-	int rc = vrms_lab_remove_file(vrms_lab_vm_xml_path(lab, vm).text, error);
+	int rc = vrms_file_remove(vrms_lab_vm_xml_path(lab, vm).text, error);
 
-	rc = rc < 0 ? rc : vrms_lab_remove_file(vrms_lab_vm_disk_path(lab, vm).text, error);
-	return rc < 0
-		   ? rc
-		   : vrms_lab_remove_file(vrms_lab_path(lab, "san/disk/%s.serial", vm).text, error);
+	rc = rc < 0 ? rc : vrms_file_remove(vrms_lab_vm_disk_path(lab, vm).text, error);
+	return rc < 0 ? rc
+		      : vrms_file_remove(vrms_lab_path(lab, "san/disk/%s.serial", vm).text, error);
 }
 
 int vrms_lab_vm_memory_mib(const struct vrms_lab *lab, const char *vm)
 {
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	char *text VRMS_CLEANUP(vrms_freep) =
+	    vrms_file_load(DOMAIN_BYTES_MAX, "%s", vrms_lab_vm_xml_path(lab, vm).text);
 
-	if (vrms_file_read(vrms_lab_vm_xml_path(lab, vm).text, DOMAIN_BYTES_MAX, &text, NULL,
-			   NULL) < 0) {
+	if (text == NULL) {
 		return 0;
 	}
 	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_parse(text);

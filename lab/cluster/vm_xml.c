@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/alloc.h"
+#include "common/format.h"
 #include "common/xml.h"
 #include "lab/node/iscsi.h"
 
@@ -65,10 +66,8 @@ const char *vrms_lab_agent_resource(enum vrms_lab_agent agent)
 
 static void add_memory(xmlNode *parent, const struct vrms_lab_vm *vm)
 {
-	char memory[16];
-
-	snprintf(memory, sizeof(memory), "%d", vm->memory_mib);
-	vrms_xml_set_text(vrms_xml_add(parent, "memory", "unit", "MiB", NULL), memory);
+	vrms_xml_set_text(vrms_xml_add(parent, "memory", "unit", "MiB", NULL),
+			  vrms_format("%d", vm->memory_mib).text);
 	vrms_xml_add_text(parent, "vcpu", "1");
 }
 
@@ -91,18 +90,16 @@ static void add_os(xmlNode *parent, const struct vrms_lab_vm *vm)
 /* A LUN, which QEMU connects to itself. */
 static void add_network_disk(xmlNode *parent, const struct vrms_lab_vm *vm)
 {
-	char name[256], initiator[96 + VRMS_LAB_VM_NAME_MAX];
-
-	snprintf(name, sizeof(name), "%s/%d", vm->target, vm->lun);
-	snprintf(initiator, sizeof(initiator), "iqn.2026-01.local.vrms-lab.vm:%s", vm->name);
 	xmlNode *disk = vrms_xml_add(parent, "disk", "type", "network", "device", "disk", NULL);
 
 	vrms_xml_add(disk, "driver", "name", "qemu", "type", "raw", "cache", "none", "error_policy",
 		     "stop", "rerror_policy", "stop", NULL);
-	xmlNode *source = vrms_xml_add(disk, "source", "protocol", "iscsi", "name", name, NULL);
+	xmlNode *source = vrms_xml_add(disk, "source", "protocol", "iscsi", "name",
+				       vrms_format("%s/%d", vm->target, vm->lun).text, NULL);
 
 	vrms_xml_add(source, "host", "name", VRMS_LAB_ISCSI_PORTAL, "port", "3260", NULL);
-	vrms_xml_add(vrms_xml_add(source, "initiator", NULL), "iqn", "name", initiator, NULL);
+	vrms_xml_add(vrms_xml_add(source, "initiator", NULL), "iqn", "name",
+		     vrms_format("iqn.2026-01.local.vrms-lab.vm:%s", vm->name).text, NULL);
 	vrms_xml_add(disk, "target", "dev", "vda", "bus", "virtio", NULL);
 }
 
@@ -140,9 +137,6 @@ static void add_disk(xmlNode *parent, const struct vrms_lab_vm *vm)
 
 static void add_devices(xmlNode *parent, const struct vrms_lab_vm *vm)
 {
-	char console[64 + VRMS_LAB_VM_NAME_MAX];
-
-	snprintf(console, sizeof(console), "/srv/disk/%s.serial", vm->name);
 	xmlNode *devices = vrms_xml_add(parent, "devices", NULL);
 
 	vrms_xml_add_text(devices, "emulator", "/usr/bin/qemu-system-x86_64");
@@ -158,7 +152,8 @@ static void add_devices(xmlNode *parent, const struct vrms_lab_vm *vm)
 	}
 	xmlNode *serial = vrms_xml_add(devices, "serial", "type", "file", NULL);
 
-	vrms_xml_add(serial, "source", "path", console, "append", "on", NULL);
+	vrms_xml_add(serial, "source", "path", vrms_format("/srv/disk/%s.serial", vm->name).text,
+		     "append", "on", NULL);
 	vrms_xml_add(devices, "panic", "model", "isa", NULL);
 	vrms_xml_add(devices, "watchdog", "model", "ib700", "action", "pause", NULL);
 }
@@ -195,31 +190,26 @@ static void add_pair(xmlNode *parent, const char *prefix, const char *name, cons
 	vrms_xml_add(parent, "nvpair", "id", id, "name", name, "value", value, NULL);
 }
 
-static bool names_same(const char *pair, const char *other)
-{
-	size_t length = strcspn(pair, "=");
-
-	return strncmp(pair, other, length + 1) == 0;
-}
-
 static bool is_overridden(const struct vrms_lab_vm *vm, const char *pair, size_t first)
 {
 	for (size_t i = first; i < vm->param_count; i++) {
-		if (names_same(pair, vm->params[i])) {
+		if (strncmp(pair, vm->params[i], strcspn(pair, "=") + 1) == 0) {
 			return true;
 		}
 	}
 	return false;
 }
 
-/* "name=value"; an empty value leaves the parameter out. */
-static void add_param(xmlNode *parent, const char *prefix, const char *pair)
+/* "name=value"; an empty value leaves the parameter out, and so does one of the same name in
+ * vm->params from `first` on. */
+static void add_param(xmlNode *parent, const struct vrms_lab_vm *vm, const char *prefix,
+		      const char *pair, size_t first)
 {
 	char name[128];
 	const char *value = strchr(pair, '=') + 1;
 
 	snprintf(name, sizeof(name), "%.*s", (int)(value - pair - 1), pair);
-	if (value[0] != '\0') {
+	if (value[0] != '\0' && !is_overridden(vm, pair, first)) {
 		add_pair(parent, prefix, name, value);
 	}
 }
@@ -232,29 +222,20 @@ static void add_params(xmlNode *parent, const struct vrms_lab_vm *vm)
 	snprintf(config, sizeof(config), "config=/srv/vm/%s.xml", vm->name);
 	xmlNode *attributes = vrms_xml_add(parent, "instance_attributes", "id", prefix, NULL);
 
-	if (!is_overridden(vm, config, 0)) {
-		add_param(attributes, prefix, config);
-	}
+	add_param(attributes, vm, prefix, config, 0);
 	for (size_t i = 0; i < VRMS_COUNT_OF(lab_params); i++) {
-		if (!is_overridden(vm, lab_params[i], 0)) {
-			add_param(attributes, prefix, lab_params[i]);
-		}
+		add_param(attributes, vm, prefix, lab_params[i], 0);
 	}
 	for (size_t i = 0; i < vm->param_count; i++) {
-		if (!is_overridden(vm, vm->params[i], i + 1)) {
-			add_param(attributes, prefix, vm->params[i]);
-		}
+		add_param(attributes, vm, prefix, vm->params[i], i + 1);
 	}
 }
 
 static void add_operation(xmlNode *parent, const struct vrms_lab_vm *vm, const char *name,
 			  const char *interval, const char *timeout)
 {
-	char id[VRMS_LAB_VM_NAME_MAX + 32];
-
-	snprintf(id, sizeof(id), "%s-%s", vm->name, name);
-	vrms_xml_add(parent, "op", "id", id, "name", name, "interval", interval, "timeout", timeout,
-		     NULL);
+	vrms_xml_add(parent, "op", "id", vrms_format("%s-%s", vm->name, name).text, "name", name,
+		     "interval", interval, "timeout", timeout, NULL);
 }
 
 static void add_operations(xmlNode *parent, const struct vrms_lab_vm *vm)
@@ -286,17 +267,15 @@ char *vrms_lab_vm_template_xml(const struct vrms_lab_vm *vm)
 {
 	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = VRMS_ALLOCATED(vrms_xml_new("template"));
 	xmlNode *template = xmlDocGetRootElement(document);
-	char id[VRMS_LAB_VM_NAME_MAX + 32];
 
-	snprintf(id, sizeof(id), "%s-template", vm->name);
-	vrms_xml_set(template, "id", id);
+	vrms_xml_set(template, "id", vrms_format("%s-template", vm->name).text);
 	describe_resource(template, vm);
 	return VRMS_ALLOCATED(vrms_xml_print(template, VRMS_XML_INDENT));
 }
 
 static void fill_primitive(xmlNode *primitive, const struct vrms_lab_vm *vm)
 {
-	char id[VRMS_LAB_VM_NAME_MAX + 32], memory[16];
+	char id[VRMS_LAB_VM_NAME_MAX + 32];
 
 	vrms_xml_set(primitive, "id", vm->name);
 	if (vm->has_template) {
@@ -309,11 +288,10 @@ static void fill_primitive(xmlNode *primitive, const struct vrms_lab_vm *vm)
 	add_pair(vrms_xml_add(primitive, "meta_attributes", "id", id, NULL), id, "allow-migrate",
 		 "true");
 	snprintf(id, sizeof(id), "%s-utilization", vm->name);
-	snprintf(memory, sizeof(memory), "%d", vm->memory_mib);
 	xmlNode *utilization = vrms_xml_add(primitive, "utilization", "id", id, NULL);
 
 	add_pair(utilization, id, "cpu", "1");
-	add_pair(utilization, id, "hv_memory", memory);
+	add_pair(utilization, id, "hv_memory", vrms_format("%d", vm->memory_mib).text);
 }
 
 char *vrms_lab_vm_primitive_xml(const struct vrms_lab_vm *vm)
@@ -337,12 +315,11 @@ char *vrms_lab_vm_located_xml(const struct vrms_lab_vm *vm)
 
 	/* The scores stay below the lab's resource-stickiness, so a VM does not move back. */
 	for (size_t i = 0; i < vm->host_count; i++) {
-		char id[VRMS_LAB_VM_NAME_MAX + 32], score[24];
-
-		snprintf(id, sizeof(id), "%s-on-%s", vm->name, vm->hosts[i]);
-		snprintf(score, sizeof(score), "%zu", vm->host_count - i);
-		vrms_xml_add(constraints, "rsc_location", "id", id, "rsc", vm->name, "node",
-			     vm->hosts[i], "score", score, "resource-discovery", "exclusive", NULL);
+		vrms_xml_add(constraints, "rsc_location", "id",
+			     vrms_format("%s-on-%s", vm->name, vm->hosts[i]).text, "rsc", vm->name,
+			     "node", vm->hosts[i], "score",
+			     vrms_format("%zu", vm->host_count - i).text, "resource-discovery",
+			     "exclusive", NULL);
 	}
 	return VRMS_ALLOCATED(vrms_xml_print(configuration, VRMS_XML_INDENT));
 }

@@ -40,7 +40,7 @@ static const struct vrms_param up_options[] = {
      .maximum = VRMS_LAB_NODES_MAX - 1,
      .shortdesc = "add this many remote hosts, which run pacemaker-remoted and no Corosync"},
     {.name = "token",
-     VRMS_INTEGER_IN(struct up_settings, options.token_ms),
+     VRMS_INTEGER_IN(struct up_settings, options.setup.token_ms),
      .value = "MS",
      .minimum = VRMS_LAB_TOKEN_MS_MIN,
      .maximum = VRMS_LAB_TOKEN_MS_MAX,
@@ -54,7 +54,7 @@ static const struct vrms_param up_options[] = {
      VRMS_FLAG_IN(struct up_settings, options.without_libvirt),
      .shortdesc = "start no libvirtd, which makes room for many hosts"},
     {.name = "vrmsd",
-     VRMS_FLAG_IN(struct up_settings, options.with_vrmsd),
+     VRMS_FLAG_IN(struct up_settings, options.setup.has_vrmsd),
      .shortdesc = "start vrmsd, with a heartbeat area in the shared directory"},
     {.name = "san",
      VRMS_CHOICE_IN(struct up_settings, san, sans),
@@ -63,7 +63,7 @@ static const struct vrms_param up_options[] = {
      .shortdesc = "where the disks are: in files, on LUNs with fencing at the storage, or in a "
 		  "volume group"},
     {.name = "locks",
-     VRMS_FLAG_IN(struct up_settings, options.with_locks),
+     VRMS_FLAG_IN(struct up_settings, options.setup.has_locks),
      .shortdesc = "put the VMs under libvirt's lock manager (virtlockd)"},
     {.name = "host-prefix",
      VRMS_STRING_IN(struct up_settings, options.host_prefix),
@@ -71,16 +71,16 @@ static const struct vrms_param up_options[] = {
      .value = "WORD",
      .shortdesc = "call the hosts WORD1, WORD2 and so on, instead of node1, node2"},
     {.name = "qemu-user",
-     VRMS_FLAG_IN(struct up_settings, options.with_qemu_user),
+     VRMS_FLAG_IN(struct up_settings, options.setup.has_qemu_user),
      .shortdesc = "run QEMU as libvirt's own user and not as root"},
     {.name = "shared",
-     VRMS_FLAG_IN(struct up_settings, options.is_shared),
+     VRMS_FLAG_IN(struct up_settings, options.setup.is_shared),
      .shortdesc = "use no real-time priority, because other labs run too"},
     {.name = "no-sizes",
-     VRMS_FLAG_IN(struct up_settings, options.without_sizes),
+     VRMS_FLAG_IN(struct up_settings, options.setup.without_sizes),
      .shortdesc = "declare no utilization for the hosts"},
     {.name = "boot-delay",
-     VRMS_DURATION_IN(struct up_settings, options.boot_delay_ms),
+     VRMS_DURATION_IN(struct up_settings, options.setup.boot_delay_ms),
      .value = "TIME",
      .absent = -1,
      .shortdesc = "the time from off to on in a power cycle (default: 5s)"},
@@ -127,10 +127,10 @@ static int complete(struct vrms_lab *lab, const struct vrms_lab_options *options
 	};
 	int rc = vrms_lab_cluster_configure(lab, error);
 
-	if (rc == 0 && options->remote_count > 0) {
-		rc = vrms_lab_wait_members(lab, options->node_count, &wait, error);
+	if (rc == 0 && options->setup.remote_count > 0) {
+		rc = vrms_lab_wait_members(lab, options->setup.node_count, &wait, error);
 	}
-	return rc == 0 && options->with_lvm ? vrms_lab_lvm_make_group(lab, error) : rc;
+	return rc == 0 && options->setup.has_lvm ? vrms_lab_lvm_make_group(lab, error) : rc;
 }
 
 static int run_up(const struct vrms_call *call, struct vrms_error *error)
@@ -144,22 +144,24 @@ static int run_up(const struct vrms_call *call, struct vrms_error *error)
 
 	vrms_lab_options_init(&defaults);
 	options.place = context->place;
-	options.remote_count = (int)up->remote_count;
-	options.node_count =
-	    (up->ring_count > 0 ? (int)up->ring_count : defaults.node_count) + options.remote_count;
-	if (options.node_count > VRMS_LAB_NODES_MAX) {
+	options.setup.remote_count = (int)up->remote_count;
+	options.setup.node_count =
+	    (up->ring_count > 0 ? (int)up->ring_count : defaults.setup.node_count) +
+	    options.setup.remote_count;
+	if (options.setup.node_count > VRMS_LAB_NODES_MAX) {
 		vrms_error_set(error, -ERANGE,
 			       "--nodes and --remotes make %d hosts, but a lab has at most %d",
-			       options.node_count, VRMS_LAB_NODES_MAX);
+			       options.setup.node_count, VRMS_LAB_NODES_MAX);
 		return VRMS_LAB_EXIT_USAGE;
 	}
 	options.stages_of = up->stages_of.rows;
 	options.stage_of_count = up->stages_of.count;
-	options.boot_delay_ms =
-	    options.boot_delay_ms >= 0 ? options.boot_delay_ms : defaults.boot_delay_ms;
+	options.setup.boot_delay_ms = options.setup.boot_delay_ms >= 0
+					  ? options.setup.boot_delay_ms
+					  : defaults.setup.boot_delay_ms;
 	options.timeout_ms = options.timeout_ms > 0 ? options.timeout_ms : defaults.timeout_ms;
-	options.with_iscsi = strcmp(sans[up->san], "iscsi") == 0;
-	options.with_lvm = strcmp(sans[up->san], "lvm") == 0;
+	options.setup.has_iscsi = strcmp(sans[up->san], "iscsi") == 0;
+	options.setup.has_lvm = strcmp(sans[up->san], "lvm") == 0;
 	options.interrupted = context->interrupted;
 	options.progress = isatty(STDERR_FILENO) ? show_progress : NULL;
 	options.progress_context = last;
@@ -173,8 +175,8 @@ static int run_up(const struct vrms_call *call, struct vrms_error *error)
 	if (!options.without_wait && complete(lab, &options, start_ms, error) < 0) {
 		return give_up(lab, error);
 	}
-	printf("lab %s: %d node%s %s after %.1f s\n", vrms_lab_name(lab), options.node_count,
-	       options.node_count > 1 ? "s" : "", options.without_wait ? "booted" : "online",
+	printf("lab %s: %d node%s %s after %.1f s\n", vrms_lab_name(lab), options.setup.node_count,
+	       options.setup.node_count > 1 ? "s" : "", options.without_wait ? "booted" : "online",
 	       (double)(vrms_now_ms() - start_ms) / 1000);
 	return VRMS_LAB_EXIT_OK;
 }

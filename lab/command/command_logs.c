@@ -49,7 +49,6 @@ static void add_source(struct sources *sources, const char *node, const char *lo
 
 	snprintf(source->name, sizeof(source->name), "%s %s", node, log);
 	snprintf(source->path.text, sizeof(source->path.text), "%s", path);
-	source->text = NULL;
 }
 
 /* index -1: all nodes and the power switch. */
@@ -115,7 +114,6 @@ static void follow(const struct sources *sources, struct vrms_error *error)
 	for (size_t i = 0; i < sources->count; i++) {
 		argv[count++] = sources->items[i].path.text;
 	}
-	argv[count] = NULL;
 	fflush(stdout);
 	execvp(argv[0], (char *const *)argv);
 	vrms_error_errno(error, -errno, "tail");

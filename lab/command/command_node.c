@@ -11,6 +11,7 @@
 
 #include "common/file.h"
 #include "common/fork.h"
+#include "common/word_list.h"
 #include "lab/node/command_rows.h"
 #include "lab/node/internal.h"
 #include "lab/node/network.h"
@@ -132,28 +133,6 @@ static int run_shell(const struct vrms_call *call, struct vrms_error *error)
 
 /* ---- power ---- */
 
-static const struct {
-	const char *name;
-	enum vrms_lab_power action;
-} buttons[] = {
-    {"off", VRMS_LAB_POWER_OFF},
-    {"on", VRMS_LAB_POWER_ON},
-    {"cycle", VRMS_LAB_POWER_CYCLE},
-    {"status", VRMS_LAB_POWER_STATUS},
-};
-
-static int find_button(const char *name, enum vrms_lab_power *ret_action, struct vrms_error *error)
-{
-	for (size_t i = 0; i < VRMS_COUNT_OF(buttons); i++) {
-		if (strcmp(buttons[i].name, name) == 0) {
-			*ret_action = buttons[i].action;
-			return 0;
-		}
-	}
-	return vrms_error_set(error, -EINVAL, "power \"%.32s\": it knows off, on, cycle and status",
-			      name);
-}
-
 /* The switch may have been killed, and then nothing in the lab can be fenced: somebody who
  * works the buttons by hand gets it back. */
 static int revive_switch(const struct vrms_lab *lab, struct vrms_error *error)
@@ -182,16 +161,20 @@ static int press(struct vrms_lab *lab, const char *name, enum vrms_lab_power act
 static int run_power(const struct vrms_call *call, struct vrms_error *error)
 {
 	struct vrms_lab *lab VRMS_CLEANUP(vrms_lab_freep) = NULL;
-	enum vrms_lab_power action = VRMS_LAB_POWER_STATUS;
+	int action = vrms_word_list_find(vrms_lab_power_names, VRMS_COUNT_OF(vrms_lab_power_names),
+					 call->argv[0]);
 
-	if (find_button(call->argv[0], &action, error) < 0) {
+	if (action < 0) {
+		vrms_error_set(error, -EINVAL,
+			       "power \"%.32s\": it knows off, on, cycle and status",
+			       call->argv[0]);
 		return VRMS_LAB_EXIT_USAGE;
 	}
 	int rc = vrms_lab_open_as_root(call, &lab, error);
 
 	rc = rc < 0 ? rc : revive_switch(lab, error);
 	for (char **name = call->argv + 1; rc == 0 && *name != NULL; name++) {
-		rc = press(lab, *name, action, error);
+		rc = press(lab, *name, (enum vrms_lab_power)action, error);
 	}
 	return rc;
 }

@@ -8,6 +8,7 @@
 
 #include "common/alloc.h"
 #include "common/file.h"
+#include "common/format.h"
 #include "common/process.h"
 #include "lab/node/command_rows.h"
 #include "lab/node/internal.h"
@@ -62,10 +63,8 @@ static int look_at_node(const struct vrms_lab *lab, int index, struct node_view 
 		bool is_inside = vrms_lab_process_pid_ns(walk.pid) == node->init.pid_ns;
 
 		for (int i = 0; is_inside && i < SERVICES; i++) {
-			char name[16];
-
-			snprintf(name, sizeof(name), "%.15s", services[i]);
-			node->is_service_running[i] |= vrms_process_is_named(walk.pid, name);
+			node->is_service_running[i] |=
+			    vrms_process_is_named(walk.pid, vrms_format("%.15s", services[i]).text);
 		}
 	}
 	return rc;
@@ -94,10 +93,8 @@ static int look(const struct vrms_lab *lab, struct view *view, struct vrms_error
 	view->lab = lab;
 	view->has_switch = vrms_lab_network_is_there(lab);
 	view->has_power_switch = vrms_lab_powerd_is_running(lab);
-	if (vrms_file_read(vrms_lab_path(lab, "run/partition").text, PARTITION_BYTES_MAX,
-			   &view->partition, NULL, NULL) < 0) {
-		view->partition = NULL;
-	}
+	view->partition =
+	    vrms_file_load(PARTITION_BYTES_MAX, "%s/run/partition", vrms_lab_dir(lab));
 	for (int i = 0; i < vrms_lab_node_count(lab); i++) {
 		int rc = look_at_node(lab, i, &view->nodes[i], error);
 		if (rc < 0) {
@@ -138,22 +135,20 @@ static json_t *describe_node(const struct view *view, int index)
 {
 	const struct node_view *node = &view->nodes[index];
 	json_t *running = json_array();
-	char addresses[VRMS_LAB_NETWORKS][32];
 
 	for (int i = 0; i < SERVICES; i++) {
 		if (node->is_service_running[i]) {
 			json_array_append_new(running, json_string(services[i]));
 		}
 	}
-	for (int i = 0; i < VRMS_LAB_NETWORKS; i++) {
-		snprintf(addresses[i], sizeof(addresses[i]), "10.77.%d.%d", i, index + 1);
-	}
 	return json_pack("{s:s, s:s, s:i, s:[s,s], s:s, s:b, s:b, s:b, s:o}", "name",
 			 vrms_lab_node_name(view->lab, index), "power",
 			 vrms_lab_node_state_name(node->state), "pid",
 			 node->state != VRMS_LAB_NODE_OFF ? (int)node->init.pid : 0, "addresses",
-			 addresses[0], addresses[1], "cluster", vrms_lab_member_name(&node->member),
-			 "online", node->member.is_online && !node->member.is_pending, "dc",
+			 vrms_format("10.77.0.%d", index + 1).text,
+			 vrms_format("10.77.1.%d", index + 1).text, "cluster",
+			 vrms_lab_member_name(&node->member), "online",
+			 node->member.is_online && !node->member.is_pending, "dc",
 			 node->member.is_dc, "remote", index >= vrms_lab_ring_count(view->lab),
 			 "running", running);
 }

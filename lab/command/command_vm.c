@@ -8,21 +8,24 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/array.h"
 #include "common/clock.h"
 #include "common/file.h"
+#include "common/format.h"
 #include "common/parse.h"
 #include "lab/cluster/cluster.h"
-#include "lab/node/command_rows.h"
-#include "lab/guest/vm.h"
 #include "lab/cluster/vm_files.h"
+#include "lab/guest/vm.h"
+#include "lab/node/command_rows.h"
 
 enum { STOP_WAIT_MS = 150000 };
 
 struct add_settings {
 	int64_t memory_mib; /* 0: not given */
-	const char *agent, *guest, *monitor, *deadline, *disk;
+	const char *agent, *guest;
+	struct vrms_lab_vm vm; /* with the options that need no conversion */
 	struct vrms_texts params, hosts;
-	bool files_only, has_template;
+	bool files_only;
 };
 
 struct list_settings {
@@ -57,18 +60,14 @@ static int describe(const struct add_settings *settings, struct vrms_lab_vm *vm,
 	int rc = vrms_lab_agent_parse(settings->agent, &vm->agent, error);
 
 	rc = rc < 0 ? rc : vrms_guest_kind_parse(settings->guest, &vm->guest, error);
-	rc = rc < 0 ? rc : check_duration("monitor", settings->monitor, error);
-	rc = rc < 0 ? rc : check_duration("deadline", settings->deadline, error);
+	rc = rc < 0 ? rc : check_duration("monitor", vm->monitor, error);
+	rc = rc < 0 ? rc : check_duration("deadline", vm->deadline, error);
 	for (size_t i = 0; rc == 0 && i < settings->params.count; i++) {
 		rc = add_param(vm, settings->params.rows[i], error);
 	}
 	vm->memory_mib = (int)settings->memory_mib;
-	vm->monitor = settings->monitor;
-	vm->deadline = settings->deadline;
 	vm->hosts = settings->hosts.rows;
 	vm->host_count = settings->hosts.count;
-	vm->disk = settings->disk;
-	vm->has_template = settings->has_template;
 	return rc;
 }
 
@@ -76,7 +75,7 @@ static int run_add(const struct vrms_call *call, struct vrms_error *error)
 {
 	const struct add_settings *settings = call->settings;
 	struct vrms_lab *lab VRMS_CLEANUP(vrms_lab_freep) = NULL;
-	struct vrms_lab_vm vm = {0};
+	struct vrms_lab_vm vm = settings->vm;
 
 	if (describe(settings, &vm, error) < 0) {
 		return VRMS_LAB_EXIT_USAGE;
@@ -116,9 +115,7 @@ static void print_rows(const struct vrms_lab *lab, const struct vrms_lab_view *v
 {
 	printf("%-16s %-8s %-10s %6s  %-10s %5s %8s %5s\n", "NAME", "NODE", "STATE", "MEMORY",
 	       "AGENT", "BOOTS", "TICKS", "FAILS");
-	for (size_t i = 0; i < view->count; i++) {
-		const struct vrms_lab_resource *vm = &view->resources[i];
-
+	VRMS_EACH_IN (vm, view->resources, view->count) {
 		if (!vrms_lab_resource_is_vm(vm)) {
 			continue;
 		}
@@ -135,8 +132,7 @@ static void print_json(const struct vrms_lab *lab, const struct vrms_lab_view *v
 {
 	json_auto_t *list = json_array();
 
-	for (size_t i = 0; i < view->count; i++) {
-		const struct vrms_lab_resource *vm = &view->resources[i];
+	VRMS_EACH_IN (vm, view->resources, view->count) {
 		struct vrms_guest_record guest = read_guest(lab, vm->name);
 
 		if (vrms_lab_resource_is_vm(vm)) {
@@ -189,24 +185,21 @@ static int is_stopped(const struct vrms_lab *lab, const char *name, struct vrms_
 /* To delete what is not there succeeds. */
 static int delete_template(const struct vrms_lab *lab, const char *name, struct vrms_error *error)
 {
-	char xml[VRMS_LAB_VM_NAME_MAX + 64];
 	const char *argv[] = {"cibadmin", "--delete", "--scope", "resources", "--xml-pipe", NULL};
 
-	snprintf(xml, sizeof(xml), "<template id='%s-template'/>", name);
-	return vrms_lab_cluster_run(lab, argv, xml, NULL, error);
+	return vrms_lab_cluster_run(lab, argv,
+				    vrms_format("<template id='%s-template'/>", name).text, NULL,
+				    error);
 }
 
 /* Deletes the constraints of "vm add --on", which would keep the resource from being deleted. */
 static int delete_locations(const struct vrms_lab *lab, const char *name, struct vrms_error *error)
 {
-	char xpath[2 * VRMS_LAB_VM_NAME_MAX + 64];
+	struct vrms_format xpath =
+	    vrms_format("//rsc_location[@rsc='%s' and starts-with(@id, '%s-on-')]", name, name);
+	const char *argv[] = {"cibadmin", "--delete-all", "--force", "--xpath", xpath.text, NULL};
 
-	snprintf(xpath, sizeof(xpath), "//rsc_location[@rsc='%s' and starts-with(@id, '%s-on-')]",
-		 name, name);
-	return vrms_lab_cluster_run(lab,
-				    VRMS_ARGV("cibadmin", "--delete-all", "--force", "--xpath",
-					      xpath),
-				    NULL, NULL, error);
+	return vrms_lab_cluster_run(lab, argv, NULL, NULL, error);
 }
 
 static int delete_resource(const struct vrms_lab *lab, const char *name, struct vrms_error *error)
@@ -310,15 +303,15 @@ static const struct vrms_param add_options[] = {
      .value = "NAME=VALUE",
      .shortdesc = "a parameter of the agent"},
     {.name = "monitor",
-     VRMS_STRING_IN(struct add_settings, monitor),
+     VRMS_STRING_IN(struct add_settings, vm.monitor),
      .value = "TIME",
      .shortdesc = "the interval of the monitor (default: 10s)"},
     {.name = "deadline",
-     VRMS_STRING_IN(struct add_settings, deadline),
+     VRMS_STRING_IN(struct add_settings, vm.deadline),
      .value = "TIME",
      .shortdesc = "the time-out of start and stop (default: 90s)"},
     {.name = "disk",
-     VRMS_STRING_IN(struct add_settings, disk),
+     VRMS_STRING_IN(struct add_settings, vm.disk),
      .value = "PATH",
      .shortdesc = "the disk's path on the hosts (default: /srv/disk/NAME.raw)"},
     {.name = "on",
@@ -327,7 +320,7 @@ static const struct vrms_param add_options[] = {
      .value = "HOST",
      .shortdesc = "let it run only on the hosts so named, and prefer them in this order"},
     {.name = "template",
-     VRMS_FLAG_IN(struct add_settings, has_template),
+     VRMS_FLAG_IN(struct add_settings, vm.has_template),
      .shortdesc = "take the agent, parameters and operations from a resource template"},
     {.name = "files-only",
      VRMS_FLAG_IN(struct add_settings, files_only),

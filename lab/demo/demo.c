@@ -15,10 +15,11 @@
 #include "lab/demo/cpu_idle.h"
 #include "lab/demo/demo_run.h"
 
-enum { NODES_DEFAULT = 3, VMS_DEFAULT = 6, CUTS_DEFAULT = 1, DETAILS_CUTS_MAX = 2 };
+enum { VMS_DEFAULT = 6, DETAILS_CUTS_MAX = 2 };
+static const char NODES_DEFAULT[] = "3", CUTS_DEFAULT[] = "1";
 
 /* What --full stands for: enough cuts for a median. */
-static const int64_t full_node_counts[] = {3, 8}, full_cut_counts[] = {8, 5};
+static const char FULL_NODES[] = "3,8", FULL_CUTS[] = "8,5";
 
 static int64_t cuts_of(const struct vrms_demo_settings *settings, size_t size)
 {
@@ -186,53 +187,37 @@ static int read_list(const char *value, int64_t least, int64_t most, int64_t *nu
 	return *ret_count > 0 ? 0 : vrms_error_set(error, -EINVAL, "\"%s\": no number", value);
 }
 
-static void set_full(struct vrms_demo_settings *settings)
-{
-	settings->size_count = VRMS_COUNT_OF(full_node_counts);
-	settings->cut_count_count = VRMS_COUNT_OF(full_cut_counts);
-	memcpy(settings->node_counts, full_node_counts, sizeof(full_node_counts));
-	memcpy(settings->cut_counts, full_cut_counts, sizeof(full_cut_counts));
-}
-
 /* As given on the command line. */
 struct given {
 	const char *nodes, *cuts, *agent;
-	int64_t vm_count; /* -1: not given */
-	int64_t token_ms, remote_count;
-	bool full, json, keep, is_shared;
+	struct vrms_demo_settings plain; /* Its vm_count is -1 if that is not given. */
+	bool full;
 };
 
 /* --shared says something about the machine, not about the demo. */
 static bool is_short(const struct given *given)
 {
-	return given->nodes == NULL && given->cuts == NULL && given->vm_count < 0 &&
-	       given->token_ms == 0 && given->remote_count == 0 &&
-	       strcmp(given->agent, "vrms") == 0 && !given->full && !given->json && !given->keep;
+	return given->nodes == NULL && given->cuts == NULL && given->plain.vm_count < 0 &&
+	       given->plain.token_ms == 0 && given->plain.remote_count == 0 &&
+	       strcmp(given->agent, "vrms") == 0 && !given->full && !given->plain.json &&
+	       !given->plain.keep;
 }
 
 static int read_settings(const struct given *given, struct vrms_demo_settings *settings,
 			 struct vrms_error *error)
 {
+	const char *nodes = given->full ? FULL_NODES : NODES_DEFAULT;
+	const char *cuts = given->full ? FULL_CUTS : CUTS_DEFAULT;
 	int rc = vrms_lab_agent_parse(given->agent, &settings->agent, error);
 
-	settings->node_counts[settings->size_count++] = NODES_DEFAULT;
-	settings->cut_counts[settings->cut_count_count++] = CUTS_DEFAULT;
-	settings->vm_count = given->vm_count >= 0 ? given->vm_count : VMS_DEFAULT;
-	settings->token_ms = given->token_ms;
-	settings->remote_count = given->remote_count;
-	settings->json = given->json;
-	settings->keep = given->keep;
-	settings->is_shared = given->is_shared;
-	if (given->full) {
-		set_full(settings);
-	}
-	if (rc == 0 && given->nodes != NULL) {
-		rc = read_list(given->nodes, 2, 16, settings->node_counts, &settings->size_count,
-			       error);
+	settings->vm_count = given->plain.vm_count >= 0 ? given->plain.vm_count : VMS_DEFAULT;
+	if (rc == 0) {
+		rc = read_list(given->nodes ?: nodes, 2, 16, settings->node_counts,
+			       &settings->size_count, error);
 		rc = rc < 0 ? vrms_error_wrap(error, rc, "--nodes") : 0;
 	}
-	if (rc == 0 && given->cuts != NULL) {
-		rc = read_list(given->cuts, 1, VRMS_FIGURES_CUTS_MAX, settings->cut_counts,
+	if (rc == 0) {
+		rc = read_list(given->cuts ?: cuts, 1, VRMS_FIGURES_CUTS_MAX, settings->cut_counts,
 			       &settings->cut_count_count, error);
 		rc = rc < 0 ? vrms_error_wrap(error, rc, "--cuts") : 0;
 	}
@@ -278,10 +263,11 @@ static int measure(const struct vrms_lab_context *context,
 static int run_demo(const struct vrms_call *call, struct vrms_error *error)
 {
 	const struct vrms_lab_context *context = vrms_lab_context_of(call);
-	struct vrms_demo_settings settings = {0};
+	const struct given *given = call->settings;
+	struct vrms_demo_settings settings = given->plain;
 	struct vrms_error may_sleep;
 
-	if (read_settings(call->settings, &settings, error) < 0) {
+	if (read_settings(given, &settings, error) < 0) {
 		return VRMS_LAB_EXIT_USAGE;
 	}
 	int awake VRMS_CLEANUP(vrms_closep) = vrms_lab_stay_awake(VRMS_LAB_AWAKE_PATH, &may_sleep);
@@ -289,8 +275,8 @@ static int run_demo(const struct vrms_call *call, struct vrms_error *error)
 	if (awake < 0) {
 		vrms_lab_complain(may_sleep.text); /* a warning: it goes on */
 	}
-	return is_short(call->settings) ? vrms_demo_short_play(context, settings.is_shared, error)
-					: measure(context, &settings, error);
+	return is_short(given) ? vrms_demo_short_play(context, settings.is_shared, error)
+			       : measure(context, &settings, error);
 }
 
 static const struct vrms_param options[] = {
@@ -300,7 +286,7 @@ static const struct vrms_param options[] = {
      .value = "COUNT[,COUNT...]",
      .shortdesc = "the number of hosts in each cluster, 2 to 16 (default: 3)"},
     {.name = "remotes",
-     VRMS_INTEGER_IN(struct given, remote_count),
+     VRMS_INTEGER_IN(struct given, plain.remote_count),
      .later = true,
      .value = "COUNT",
      .minimum = 2,
@@ -314,14 +300,14 @@ static const struct vrms_param options[] = {
      VRMS_FLAG_IN(struct given, full),
      .shortdesc = "make 8 cuts with 3 hosts and 5 cuts with 8, in about 25 minutes"},
     {.name = "vms",
-     VRMS_INTEGER_IN(struct given, vm_count),
+     VRMS_INTEGER_IN(struct given, plain.vm_count),
      .value = "COUNT",
      .minimum = 0,
      .maximum = VRMS_DEMO_VMS_MAX,
      .absent = -1,
      .shortdesc = "the number of VMs; with 0 no libvirtd runs (default: 6)"},
     {.name = "token",
-     VRMS_INTEGER_IN(struct given, token_ms),
+     VRMS_INTEGER_IN(struct given, plain.token_ms),
      .value = "MS",
      .minimum = 100,
      .maximum = 60000,
@@ -334,13 +320,13 @@ static const struct vrms_param options[] = {
      .fallback = "vrms",
      .shortdesc = "the VMs' resource agent: vrms, or heartbeat for comparison"},
     {.name = "shared",
-     VRMS_FLAG_IN(struct given, is_shared),
+     VRMS_FLAG_IN(struct given, plain.is_shared),
      .shortdesc = "use no real-time priority, because other labs run too"},
     {.name = "json",
-     VRMS_FLAG_IN(struct given, json),
+     VRMS_FLAG_IN(struct given, plain.json),
      .shortdesc = "print the results as JSON at the end"},
     {.name = "keep",
-     VRMS_FLAG_IN(struct given, keep),
+     VRMS_FLAG_IN(struct given, plain.keep),
      .shortdesc = "leave the labs running afterwards"},
 };
 

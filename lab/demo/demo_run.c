@@ -8,6 +8,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "common/array.h"
 #include "common/clock.h"
 #include "lab/cluster/cluster.h"
 #include "lab/cluster/vm_files.h"
@@ -77,12 +78,12 @@ static int start_lab(struct vrms_demo_run *run, int node_count, int vm_count,
 
 	vrms_lab_options_init(&options);
 	options.place = run->context->place;
-	options.remote_count = (int)run->settings->remote_count;
-	options.node_count = node_count + options.remote_count;
+	options.setup.remote_count = (int)run->settings->remote_count;
+	options.setup.node_count = node_count + options.setup.remote_count;
 	options.without_libvirt = vm_count == 0;
-	options.with_vrmsd = !run->without_vrmsd;
-	options.token_ms = run->settings->token_ms;
-	options.is_shared = run->settings->is_shared;
+	options.setup.has_vrmsd = !run->without_vrmsd;
+	options.setup.token_ms = run->settings->token_ms;
+	options.setup.is_shared = run->settings->is_shared;
 	options.timeout_ms = UP_TIMEOUT_MS;
 	options.interrupted = run->context->interrupted;
 	options.progress = vrms_demo_progress;
@@ -92,7 +93,7 @@ static int start_lab(struct vrms_demo_run *run, int node_count, int vm_count,
 		return rc;
 	}
 	run->demo.node_count = vrms_lab_node_count(run->lab);
-	run->demo.remote_count = options.remote_count;
+	run->demo.remote_count = options.setup.remote_count;
 	for (int i = 0; i < run->demo.node_count; i++) {
 		run->node_names[i] = vrms_lab_node_name(run->lab, i);
 	}
@@ -141,8 +142,7 @@ static int add_vms(struct vrms_demo_run *run, int count, struct vrms_error *erro
 	return rc;
 }
 
-/* Sets where each VM runs; returns how many run, or a negative errno. */
-static int locate(struct vrms_demo_run *run, bool after, struct vrms_error *error)
+int vrms_demo_locate(struct vrms_demo_run *run, bool after, struct vrms_error *error)
 {
 	struct vrms_lab_view view VRMS_CLEANUP(vrms_lab_view_done) = {0};
 	int running = 0;
@@ -169,9 +169,7 @@ static int count_living(struct vrms_demo_run *run)
 {
 	int living = 0;
 
-	for (int i = 0; i < run->demo.vm_count; i++) {
-		struct vrms_demo_vm *vm = &run->demo.vms[i];
-
+	VRMS_EACH_IN (vm, run->demo.vms, run->demo.vm_count) {
 		living += vrms_lab_vm_record_read(run->lab, vm->name, &vm->before) == 0 &&
 			  vm->before.tick_count >= 2;
 	}
@@ -184,7 +182,7 @@ static int wait_until_all_run(struct vrms_demo_run *run, struct vrms_error *erro
 
 	for (;;) {
 		/* A node that was just back may still be unknown to Pacemaker. */
-		int running = run->demo.vm_count == 0 ? 0 : locate(run, false, error);
+		int running = run->demo.vm_count == 0 ? 0 : vrms_demo_locate(run, false, error);
 
 		if (running < 0) {
 			return running;
@@ -290,9 +288,7 @@ static bool has_failed_everywhere(const struct vrms_demo *demo, const struct vrm
 {
 	int failures = 0;
 
-	for (size_t i = 0; i < demo->timeline.count; i++) {
-		const struct vrms_timeline_event *event = &demo->timeline.events[i];
-
+	VRMS_EACH_IN (event, demo->timeline.events, demo->timeline.count) {
 		failures +=
 		    event->kind == VRMS_TIMELINE_VM_FAILED && strcmp(event->subject, vm->name) == 0;
 	}
@@ -307,9 +303,7 @@ static int count_decided(struct vrms_demo_run *run)
 {
 	int count = 0;
 
-	for (int i = 0; i < run->demo.vm_count; i++) {
-		struct vrms_demo_vm *vm = &run->demo.vms[i];
-
+	VRMS_EACH_IN (vm, run->demo.vms, run->demo.vm_count) {
 		if (vm->node_before == run->demo.victim) {
 			watch_lost(run, vm);
 		} else {
@@ -362,12 +356,10 @@ static int judge(struct vrms_demo_run *run, struct vrms_error *error)
 		return 0;
 	}
 	do {
-		running = locate(run, true, error);
+		running = vrms_demo_locate(run, true, error);
 	} while (all_live && running >= 0 && running < run->demo.vm_count &&
 		 !vrms_deadline_has_passed(&deadline) && vrms_demo_pause(run, 300, error) == 0);
-	for (int i = 0; i < run->demo.vm_count; i++) {
-		struct vrms_demo_vm *vm = &run->demo.vms[i];
-
+	VRMS_EACH_IN (vm, run->demo.vms, run->demo.vm_count) {
 		(void)!vrms_lab_vm_record_read(run->lab, vm->name, &vm->last);
 		all_live = all_live && vm->node_after >= 0;
 	}
@@ -416,9 +408,7 @@ int vrms_demo_settle(struct vrms_demo_run *run, struct vrms_error *error)
 static void forget_cut(struct vrms_demo_run *run)
 {
 	close_logs(run);
-	for (int i = 0; i < run->demo.vm_count; i++) {
-		struct vrms_demo_vm *vm = &run->demo.vms[i];
-
+	VRMS_EACH_IN (vm, run->demo.vms, run->demo.vm_count) {
 		memset(&vm->first, 0, sizeof(vm->first));
 		memset(&vm->last, 0, sizeof(vm->last));
 		vm->node_after = -1;

@@ -70,6 +70,10 @@ VRMS_MUST_CHECK int vrms_demo_bring_up(struct vrms_demo_run *run, int node_count
 /* Everything is on, and every VM runs: whatever was before. */
 VRMS_MUST_CHECK int vrms_demo_settle(struct vrms_demo_run *run, struct vrms_error *error);
 
+/* Sets node_before or node_after of each VM.  Returns how many run, or a negative errno. */
+VRMS_MUST_CHECK int vrms_demo_locate(struct vrms_demo_run *run, bool after,
+				     struct vrms_error *error);
+
 /* The index of the DC; -1: there is none, or nobody says. */
 int vrms_demo_find_dc(const struct vrms_demo_run *run);
 

@@ -69,10 +69,9 @@ static const struct scene scenes[] = {
 struct act {
 	struct vrms_demo_run run;
 	const struct scene *scene;
-	int64_t off_ms;    /* when a host that hung was seen to be off; 0: not yet */
-	bool is_lost[VMS]; /* ran on the victim */
-	bool is_back[VMS];
-	int64_t back_ms[VMS]; /* after the cut */
+	int64_t off_ms;       /* when a host that hung was seen to be off; 0: not yet */
+	bool is_lost[VMS];    /* ran on the victim */
+	int64_t back_ms[VMS]; /* after the cut; -1: not yet */
 	int64_t took_ms;      /* until the last one was back */
 	struct vrms_guest_record before[VMS];
 };
@@ -96,10 +95,10 @@ static int bring_up(struct act *act, struct vrms_error *error)
 	snprintf(name, sizeof(name), "%.28s-san",
 		 options.place.name != NULL ? options.place.name : "demo");
 	options.place.name = name;
-	options.node_count = NODES;
-	options.token_ms = TOKEN_MS;
+	options.setup.node_count = NODES;
+	options.setup.token_ms = TOKEN_MS;
 	options.timeout_ms = UP_TIMEOUT_MS;
-	options.with_iscsi = true;
+	options.setup.has_iscsi = true;
 	options.interrupted = act->run.context->interrupted;
 	return vrms_lab_up(&options, &act->run.lab, error);
 }
@@ -137,7 +136,7 @@ static int shorten_silence(const struct act *act, struct vrms_error *error)
 	return vrms_lab_cluster_modify(act->run.lab, "resources", xml, error);
 }
 
-static int add_vms(const struct act *act, struct vrms_error *error)
+static int add_vms(struct act *act, struct vrms_error *error)
 {
 	int rc = vrms_lab_cluster_configure(act->run.lab, error);
 
@@ -145,25 +144,9 @@ static int add_vms(const struct act *act, struct vrms_error *error)
 	for (int i = 0; rc == 0 && i < VMS; i++) {
 		struct vrms_lab_vm vm = {.memory_mib = 16};
 
+		strcpy(act->run.demo.vms[act->run.demo.vm_count++].name, vm_names[i]);
 		rc = vrms_lab_vm_complete(act->run.lab, vm_names[i], &vm, error);
 		rc = rc < 0 ? rc : vrms_lab_vm_add(act->run.lab, &vm, error);
-	}
-	return rc;
-}
-
-/* Where each VM runs: an index, or -1. */
-static int locate(const struct act *act, int nodes[VMS], struct vrms_error *error)
-{
-	struct vrms_lab_view view VRMS_CLEANUP(vrms_lab_view_done) = {0};
-	int rc = vrms_lab_cluster_view(act->run.lab, &view, error);
-
-	for (int i = 0; rc == 0 && i < VMS; i++) {
-		const struct vrms_lab_resource *vm = vrms_lab_view_find(&view, vm_names[i]);
-
-		nodes[i] = -1;
-		if (vm != NULL && vrms_lab_resource_is_settled(vm)) {
-			(void)!vrms_lab_node_index(act->run.lab, vm->node, &nodes[i], NULL);
-		}
 	}
 	return rc;
 }
@@ -171,19 +154,19 @@ static int locate(const struct act *act, int nodes[VMS], struct vrms_error *erro
 static int wait_until_all_run(struct act *act, struct vrms_error *error)
 {
 	struct vrms_deadline deadline = vrms_deadline_in(NULL, SETTLE_TIMEOUT_MS);
-	int nodes[VMS];
+	const struct vrms_demo_vm *vms = act->run.demo.vms;
 	int running;
 
 	do {
 		int rc = vrms_demo_pause(&act->run, POLL_MS, error);
 
-		rc = rc < 0 ? rc : locate(act, nodes, error);
+		rc = rc < 0 ? rc : vrms_demo_locate(&act->run, false, error);
 		if (rc < 0) {
 			return rc;
 		}
 		running = 0;
 		for (int i = 0; i < VMS; i++) {
-			running += nodes[i] >= 0 &&
+			running += vms[i].node_before >= 0 &&
 				   vrms_lab_vm_record_read(act->run.lab, vm_names[i],
 							   &act->before[i]) == 0 &&
 				   act->before[i].tick_count >= 2;
@@ -192,10 +175,10 @@ static int wait_until_all_run(struct act *act, struct vrms_error *error)
 	if (running < VMS) {
 		return vrms_error_set(error, -ETIMEDOUT, "only %d of %d VMs run", running, VMS);
 	}
-	act->run.demo.victim = nodes[0];
+	act->run.demo.victim = vms[0].node_before;
 	for (int i = 0; i < VMS; i++) {
-		act->is_lost[i] = nodes[i] == act->run.demo.victim;
-		act->is_back[i] = false;
+		act->is_lost[i] = vms[i].node_before == act->run.demo.victim;
+		act->back_ms[i] = -1;
 	}
 	/* A fence that is asked for before its devices have started fails. */
 	return vrms_lab_cluster_wait_idle(act->run.lab, REST_TIMEOUT_MS, error);
@@ -259,14 +242,13 @@ static int count_back(struct act *act)
 	for (int i = 0; i < VMS; i++) {
 		struct vrms_guest_record now;
 
-		if (act->is_lost[i] && !act->is_back[i] &&
+		if (act->is_lost[i] && act->back_ms[i] < 0 &&
 		    vrms_lab_vm_record_read(act->run.lab, vm_names[i], &now) == 0 &&
 		    now.boot_count > act->before[i].boot_count) {
-			act->is_back[i] = true;
 			act->back_ms[i] = vrms_now_ms() - act->run.cut_ms;
 			act->took_ms = act->back_ms[i];
 		}
-		missing += act->is_lost[i] && !act->is_back[i];
+		missing += act->is_lost[i] && act->back_ms[i] < 0;
 	}
 	return missing;
 }
@@ -322,7 +304,7 @@ static void tell_end(struct act *act)
 		    (double)act->off_ms / 1000);
 	}
 	for (int i = 0; i < VMS; i++) {
-		if (act->is_back[i]) {
+		if (act->back_ms[i] >= 0) {
 			vrms_demo_show_note(&act->run.style, "%5.1f s  %s counts again",
 					    (double)act->back_ms[i] / 1000, vm_names[i]);
 		}

@@ -9,6 +9,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/array.h"
+
 enum { BAR_CELLS = 24 };
 
 enum ink { INK_NONE, INK_BOLD, INK_DIM, INK_RED, INK_GREEN, INK_YELLOW, INK_BLUE };
@@ -82,9 +84,7 @@ int vrms_demo_load_mib(const struct vrms_demo *demo, int node, bool after)
 {
 	int sum = 0;
 
-	for (int i = 0; i < demo->vm_count; i++) {
-		const struct vrms_demo_vm *vm = &demo->vms[i];
-
+	VRMS_EACH_IN (vm, demo->vms, demo->vm_count) {
 		if ((after ? vm->node_after : vm->node_before) == node) {
 			sum += vm->memory_mib;
 		}
@@ -117,8 +117,7 @@ static void show_bar(const struct vrms_demo_style *style, int share_pct)
 static void show_names(const struct vrms_demo_style *style, const struct vrms_demo *demo, int node,
 		       bool after)
 {
-	for (int i = 0; i < demo->vm_count; i++) {
-		const struct vrms_demo_vm *vm = &demo->vms[i];
+	VRMS_EACH_IN (vm, demo->vms, demo->vm_count) {
 		bool moved = after && vm->node_before == demo->victim;
 
 		if ((after ? vm->node_after : vm->node_before) == node) {
@@ -190,7 +189,7 @@ static void print_sentence(FILE *out, const struct vrms_demo *demo,
 		fprintf(out, "The guest in %s runs again.", event->subject);
 		break;
 	default:
-		fputs(vrms_timeline_kind_text(event->kind), out);
+		break;
 	}
 }
 
@@ -308,9 +307,7 @@ static json_t *json_events(const struct vrms_demo *demo)
 {
 	json_t *list = json_array();
 
-	for (size_t i = 0; i < demo->timeline.count; i++) {
-		const struct vrms_timeline_event *event = &demo->timeline.events[i];
-
+	VRMS_EACH_IN (event, demo->timeline.events, demo->timeline.count) {
 		if (!is_of_story(demo, event)) {
 			continue;
 		}
@@ -327,9 +324,7 @@ static json_t *json_vms(const struct vrms_demo *demo)
 {
 	json_t *list = json_array();
 
-	for (int i = 0; i < demo->vm_count; i++) {
-		const struct vrms_demo_vm *vm = &demo->vms[i];
-
+	VRMS_EACH_IN (vm, demo->vms, demo->vm_count) {
 		json_array_append_new(
 		    list,
 		    json_pack("{s:s, s:i, s:s?, s:s?, s:b, s:b}", "name", vm->name, "memory_mib",

@@ -8,6 +8,8 @@
 #include <string.h>
 
 #include "common/clock.h"
+#include "common/format.h"
+#include "lab/cluster/cluster.h"
 #include "lab/demo/demo_run.h"
 
 enum {
@@ -80,31 +82,16 @@ static int switch_node(struct vrms_demo_run *run, int node, const char *word,
 	}
 }
 
-static int64_t configured_ms(const struct vrms_demo_run *run)
-{
-	enum { TOKEN_MS = 3000, COEFFICIENT_MS = 650 }; /* corosync.conf(5) */
-
-	return run->settings->token_ms != 0
-		   ? run->settings->token_ms
-		   : TOKEN_MS + COEFFICIENT_MS * (run->demo.node_count - 2);
-}
-
 static bool is_wanted(const struct vrms_demo_run *run, enum vrms_figures_setting setting,
 		      const struct tokens *tokens)
 {
+	int64_t configured_ms = vrms_lab_cluster_token_ms(run->lab);
+
 	if (tokens->low_ms != tokens->high_ms) {
 		return false;
 	}
-	return setting == VRMS_FIGURES_DEFAULTS ? tokens->low_ms == configured_ms(run)
-						: tokens->low_ms < configured_ms(run);
-}
-
-static void show_token(struct vrms_demo_run *run, const struct tokens *tokens)
-{
-	char text[64];
-
-	snprintf(text, sizeof(text), "token %" PRId64 " ms", tokens->high_ms);
-	vrms_demo_progress(run, text);
+	return setting == VRMS_FIGURES_DEFAULTS ? tokens->low_ms == configured_ms
+						: tokens->low_ms < configured_ms;
 }
 
 static int wait_token(struct vrms_demo_run *run, enum vrms_figures_setting setting,
@@ -123,7 +110,8 @@ static int wait_token(struct vrms_demo_run *run, enum vrms_figures_setting setti
 		if (!is_read || now.high_ms != last.high_ms || now.low_ms != last.low_ms) {
 			since_ms = now_ms;
 			last = now;
-			show_token(run, &now);
+			vrms_demo_progress(run,
+					   vrms_format("token %" PRId64 " ms", now.high_ms).text);
 		}
 		bool is_steady = setting == VRMS_FIGURES_DEFAULTS || now_ms - since_ms >= steady_ms;
 		bool is_late = settings->tuning_until_ms > 0 && now_ms > settings->tuning_until_ms;

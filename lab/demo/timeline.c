@@ -6,20 +6,16 @@
 
 enum { DAY_SECONDS = 86400, HALF_A_YEAR_DAYS = 183 };
 
-struct kind_row {
-	const char *text, *word;
-};
-
-static const struct kind_row kinds[VRMS_TIMELINE_KIND_COUNT] = {
-    [VRMS_TIMELINE_CUT] = {"power cut", "cut"},
-    [VRMS_TIMELINE_TOKEN_LOST] = {"token lost", "token_lost"},
-    [VRMS_TIMELINE_MEMBERSHIP] = {"new membership", "membership"},
-    [VRMS_TIMELINE_FENCE_ASKED] = {"fencing asked for", "fence_asked"},
-    [VRMS_TIMELINE_FENCED] = {"fenced", "fenced"},
-    [VRMS_TIMELINE_VM_START] = {"start ordered", "vm_start"},
-    [VRMS_TIMELINE_VM_STARTED] = {"started", "vm_started"},
-    [VRMS_TIMELINE_VM_FAILED] = {"start failed", "vm_failed"},
-    [VRMS_TIMELINE_GUEST_LIVES] = {"guest lives", "guest_lives"},
+static const char *const kinds[VRMS_TIMELINE_KIND_COUNT] = {
+    [VRMS_TIMELINE_CUT] = "cut",
+    [VRMS_TIMELINE_TOKEN_LOST] = "token_lost",
+    [VRMS_TIMELINE_MEMBERSHIP] = "membership",
+    [VRMS_TIMELINE_FENCE_ASKED] = "fence_asked",
+    [VRMS_TIMELINE_FENCED] = "fenced",
+    [VRMS_TIMELINE_VM_START] = "vm_start",
+    [VRMS_TIMELINE_VM_STARTED] = "vm_started",
+    [VRMS_TIMELINE_VM_FAILED] = "vm_failed",
+    [VRMS_TIMELINE_GUEST_LIVES] = "guest_lives",
 };
 
 /* A line that has `marker` and, somewhere behind it, `also` is such an event; the subject is the
@@ -246,12 +242,7 @@ const struct vrms_timeline_event *vrms_timeline_find(const struct vrms_timeline 
 	return NULL;
 }
 
-const char *vrms_timeline_kind_text(enum vrms_timeline_kind kind)
-{
-	return kinds[kind].text;
-}
-
 const char *vrms_timeline_kind_word(enum vrms_timeline_kind kind)
 {
-	return kinds[kind].word;
+	return kinds[kind];
 }

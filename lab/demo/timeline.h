@@ -70,8 +70,7 @@ const struct vrms_timeline_event *vrms_timeline_find(const struct vrms_timeline 
 						     enum vrms_timeline_kind kind,
 						     const char *subject);
 
-/* "power cut", "token lost" ...: for people; and "token_lost" ...: for programs. */
-const char *vrms_timeline_kind_text(enum vrms_timeline_kind kind);
+/* Returns the word for programs, such as "token_lost". */
 const char *vrms_timeline_kind_word(enum vrms_timeline_kind kind);
 
 #endif

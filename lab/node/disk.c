@@ -83,20 +83,6 @@ static const struct file files[] = {
     {"var/lib/pacemaker/cib/cib.xml", 0600, CLUSTER, RING, true, vrms_lab_render_cib},
 };
 
-static const struct vrms_lab_disk_mount mounts[] = {
-    {"etc/corosync", false},   {"etc/pacemaker", false},    {"etc/libvirt", true},
-    {"etc/hosts", false},      {"etc/hostname", true},      {"etc/machine-id", true},
-    {"root", false},           {"var/lib/corosync", false}, {"var/lib/pacemaker", false},
-    {"var/lib/libvirt", true}, {"var/cache/libvirt", true}, {"var/log", false},
-    {"etc/vrms", false},       {"var/lib/vrms", false},
-};
-
-const struct vrms_lab_disk_mount *vrms_lab_disk_mounts(size_t *ret_count)
-{
-	*ret_count = VRMS_COUNT_OF(mounts);
-	return mounts;
-}
-
 /* Source: Pacemaker's CRM_DAEMON_USER and CRM_DAEMON_GROUP as Debian builds it. */
 static int own(const char *path, mode_t mode, enum owner owner, struct vrms_error *error)
 {
@@ -139,7 +125,7 @@ static int lay_file(const struct vrms_lab *lab, int index, const struct file *fi
 		return 0;
 	}
 	char *text VRMS_CLEANUP(vrms_freep) = file->render(&lab->setup, index);
-	int rc = vrms_file_write(path.text, text, strlen(text), file->mode, error);
+	int rc = vrms_file_write_text(path.text, text, file->mode, error);
 	return rc < 0 ? rc : own(path.text, file->mode, file->owner, error);
 }
 
@@ -166,8 +152,8 @@ int vrms_lab_disk_lay_blank(const struct vrms_lab *lab, int index, struct vrms_e
 	int rc = vrms_lab_disk_lay(lab, index, error);
 
 	for (size_t i = 0; rc == 0 && i < VRMS_COUNT_OF(of_cluster); i++) {
-		rc = vrms_lab_remove_file(
-		    vrms_lab_path(lab, "nodes/%s/%s", name, of_cluster[i]).text, error);
+		rc = vrms_file_remove(vrms_lab_path(lab, "nodes/%s/%s", name, of_cluster[i]).text,
+				      error);
 	}
 	return rc;
 }

@@ -21,16 +21,4 @@ VRMS_MUST_CHECK int vrms_lab_disk_lay_blank(const struct vrms_lab *lab, int inde
 /* The folder that plays the SAN. */
 VRMS_MUST_CHECK int vrms_lab_san_lay(const struct vrms_lab *lab, struct vrms_error *error);
 
-/* What of a node's disk appears where in the node.
- *
- * A row's target is "/" and its path on the disk; optional: skipped where the
- * machine has no such file to mount over.
- */
-struct vrms_lab_disk_mount {
-	const char *path;
-	bool is_optional;
-};
-
-const struct vrms_lab_disk_mount *vrms_lab_disk_mounts(size_t *ret_count);
-
 #endif

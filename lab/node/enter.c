@@ -71,14 +71,5 @@ int vrms_lab_enter_run(int fd, int flags, const struct vrms_child_spec *spec,
 {
 	struct child_work work = {.spec = spec, .result = result};
 
-	*result = (struct vrms_child_result){0};
-	return vrms_lab_enter(fd, flags, run_child, &work, error);
-}
-
-int vrms_lab_enter_check(int fd, int flags, const struct vrms_child_spec *spec,
-			 struct vrms_error *error)
-{
-	struct child_work work = {.spec = spec};
-
 	return vrms_lab_enter(fd, flags, run_child, &work, error);
 }

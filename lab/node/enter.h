@@ -21,10 +21,8 @@ typedef int vrms_lab_enter_work(void *context, struct vrms_error *error);
 VRMS_MUST_CHECK int vrms_lab_enter(int fd, int flags, vrms_lab_enter_work *work, void *context,
 				   struct vrms_error *error);
 
-/* vrms_child_run() and vrms_child_check() in there. */
+/* Calls vrms_child_run() in there with a zeroed result, or vrms_child_check() if that is NULL. */
 VRMS_MUST_CHECK int vrms_lab_enter_run(int fd, int flags, const struct vrms_child_spec *spec,
 				       struct vrms_child_result *result, struct vrms_error *error);
-VRMS_MUST_CHECK int vrms_lab_enter_check(int fd, int flags, const struct vrms_child_spec *spec,
-					 struct vrms_error *error);
 
 #endif

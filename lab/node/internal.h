@@ -42,9 +42,6 @@ VRMS_MUST_CHECK int vrms_lab_place_resolve(const struct vrms_lab_place *place,
 VRMS_MUST_CHECK int vrms_lab_lock(const char *path, int64_t timeout_ms, int *ret_fd,
 				  struct vrms_error *error);
 
-/* Removes a file.  It is no error if there is none. */
-VRMS_MUST_CHECK int vrms_lab_remove_file(const char *path, struct vrms_error *error);
-
 /* -ESHUTDOWN once somebody has begun to take the lab down: from then on nothing is started. */
 VRMS_MUST_CHECK int vrms_lab_check_open(const struct vrms_lab *lab, struct vrms_error *error);
 

@@ -14,8 +14,9 @@
 #include "common/clock.h"
 #include "common/file.h"
 #include "common/fork.h"
-#include "lab/node/array.h"
+#include "common/format.h"
 #include "lab/guest/guest.h"
+#include "lab/node/array.h"
 #include "lab/node/internal.h"
 #include "lab/node/process.h"
 
@@ -35,22 +36,20 @@ static struct vrms_lab_path socket_setting(const struct vrms_lab *lab)
 	return text;
 }
 
-void vrms_lab_iscsi_target_print(const struct vrms_lab *lab, char *text, size_t size)
+struct vrms_format vrms_lab_iscsi_target(const struct vrms_lab *lab)
 {
-	snprintf(text, size, "iqn.2026-01.local.vrms-lab:%s", vrms_lab_name(lab));
+	return vrms_format("iqn.2026-01.local.vrms-lab:%s", vrms_lab_name(lab));
 }
 
-void vrms_lab_iscsi_luns_print(const struct vrms_lab *lab, char text[VRMS_LAB_LUNS_TEXT_SIZE])
+struct vrms_format vrms_lab_iscsi_luns(const struct vrms_lab *lab)
 {
-	char target[VRMS_LAB_NAME_MAX + 32];
-	size_t used = 0;
+	struct vrms_format luns = {""};
 
-	vrms_lab_iscsi_target_print(lab, target, sizeof(target));
 	for (int lun = 1; lun <= VRMS_LAB_LUNS; lun++) {
-		used += (size_t)snprintf(text + used, VRMS_LAB_LUNS_TEXT_SIZE - used,
-					 "%siscsi://" VRMS_LAB_ISCSI_PORTAL "/%s/%d",
-					 lun > 1 ? " " : "", target, lun);
+		vrms_format_append(&luns, "%siscsi://" VRMS_LAB_ISCSI_PORTAL "/%s/%d",
+				   lun > 1 ? " " : "", vrms_lab_iscsi_target(lab).text, lun);
 	}
+	return luns;
 }
 
 /* ---- the disks ---- */
@@ -101,11 +100,9 @@ static bool is_owned(const struct vrms_lab *lab, int lun)
 static int give(const struct vrms_lab *lab, int lun, const char *disk_path,
 		struct vrms_error *error)
 {
-	char target[32];
-
-	snprintf(target, sizeof(target), "../lun/%d.raw", lun);
 	unlink(owner_path(lab, lun).text);
-	if (symlink(disk_path, owner_path(lab, lun).text) < 0 || symlink(target, disk_path) < 0) {
+	if (symlink(disk_path, owner_path(lab, lun).text) < 0 ||
+	    symlink(vrms_format("../lun/%d.raw", lun).text, disk_path) < 0) {
 		return vrms_error_errno(error, -errno, "%s", disk_path);
 	}
 	return vrms_guest_order_write(disk_path, VRMS_GUEST_OBEY, error);
@@ -225,11 +222,9 @@ static int change_lun(const struct vrms_lab *lab, const char *operation, int lun
 
 static int serve_luns(const struct vrms_lab *lab, struct vrms_error *error)
 {
-	char target[VRMS_LAB_NAME_MAX + 32];
-
-	vrms_lab_iscsi_target_print(lab, target, sizeof(target));
-	const char *add[] = {"tgtadm", "-C",  "0",     "--lld", "iscsi", "--mode", "target",
-			     "--op",   "new", "--tid", "1",     "-T",    target,   NULL};
+	struct vrms_format target = vrms_lab_iscsi_target(lab);
+	const char *add[] = {"tgtadm", "-C",  "0",     "--lld", "iscsi", "--mode",    "target",
+			     "--op",   "new", "--tid", "1",     "-T",    target.text, NULL};
 	const char *bind[] = {"tgtadm", "-C",   "0",     "--lld", "iscsi", "--mode", "target",
 			      "--op",   "bind", "--tid", "1",     "-I",    "ALL",    NULL};
 	int rc = run_admin(lab, add, error);

@@ -8,9 +8,10 @@
 #ifndef VRMS_LAB_NODE_ISCSI_H
 #define VRMS_LAB_NODE_ISCSI_H
 
+#include "common/format.h"
 #include "lab/node/lab.h"
 
-enum { VRMS_LAB_LUNS = 8, VRMS_LAB_LUNS_TEXT_SIZE = 1024 };
+enum { VRMS_LAB_LUNS = 8 };
 
 #define VRMS_LAB_ISCSI_PORTAL "10.77.2.254"
 
@@ -26,10 +27,10 @@ VRMS_MUST_CHECK int vrms_lab_iscsi_power_off(const struct vrms_lab *lab, struct 
 VRMS_MUST_CHECK int vrms_lab_iscsi_stop(const struct vrms_lab *lab, struct vrms_error *error);
 
 /* The name of the lab's target. */
-void vrms_lab_iscsi_target_print(const struct vrms_lab *lab, char *text, size_t size);
+struct vrms_format vrms_lab_iscsi_target(const struct vrms_lab *lab);
 
 /* All LUNs as fence_vrms_scsi wants them. */
-void vrms_lab_iscsi_luns_print(const struct vrms_lab *lab, char text[VRMS_LAB_LUNS_TEXT_SIZE]);
+struct vrms_format vrms_lab_iscsi_luns(const struct vrms_lab *lab);
 
 /* Gives a LUN to the disk at this host path (a link): the one that it has, or one that is free.
  *

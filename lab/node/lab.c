@@ -216,12 +216,6 @@ int vrms_lab_lock(const char *path, int64_t timeout_ms, int *ret_fd, struct vrms
 	return 0;
 }
 
-int vrms_lab_remove_file(const char *path, struct vrms_error *error)
-{
-	return unlink(path) < 0 && errno != ENOENT ? vrms_error_errno(error, -errno, "%s", path)
-						   : 0;
-}
-
 int vrms_lab_check_open(const struct vrms_lab *lab, struct vrms_error *error)
 {
 	if (access(vrms_lab_path(lab, "run/closing").text, F_OK) == 0) {

@@ -31,24 +31,43 @@ struct vrms_lab_place {
 	    *stage; /* NULL: the installed programs; else a tree made by make install DESTDIR= */
 };
 
+enum {
+	VRMS_LAB_PREFIX_MAX = 4, /* The names of network devices contain those of the hosts. */
+	VRMS_LAB_ID_SIZE = 17,   /* 16 hexadecimal digits and the NUL */
+	VRMS_LAB_DIR_SIZE = 256, /* with the NUL */
+	VRMS_LAB_TOKEN_MS_MIN = 100,
+	VRMS_LAB_TOKEN_MS_MAX = 600000,
+};
+
+struct vrms_lab_setup {
+	char name[VRMS_LAB_NAME_MAX + 1];
+	char id[VRMS_LAB_ID_SIZE];     /* random; tells this lab's processes from another's */
+	char stage[VRMS_LAB_DIR_SIZE]; /* "": none */
+	char stage_of[VRMS_LAB_NODES_MAX][VRMS_LAB_DIR_SIZE]; /* "": the lab's */
+	char host_prefix[VRMS_LAB_PREFIX_MAX + 1];            /* "": VRMS_LAB_PREFIX */
+	int node_count;
+	int remote_count; /* So many of them, the last ones, are remote hosts. */
+	int64_t token_ms; /* 0: corosync's default */
+	int64_t boot_delay_ms;
+	bool has_libvirt;
+	bool has_vrmsd;
+	bool has_iscsi;     /* VMs on LUNs of a target, SAN fencing before power */
+	bool has_lvm;       /* lab/node/lvm.h */
+	bool has_qemu_user; /* QEMU without root */
+	bool has_locks;     /* VMs under libvirt's lock manager */
+	bool is_shared;     /* other labs run beside it */
+	bool without_sizes; /* nodes declare none */
+};
+
 struct vrms_lab_options {
 	struct vrms_lab_place place;
+	/* Its texts stay empty, and has_libvirt does not count.  has_lvm brings vrmsd along. */
+	struct vrms_lab_setup setup;
 	const char *const *stages_of; /* "NODE=DIR": a stage in place of the lab's */
 	size_t stage_of_count;
-	int node_count;        /* 1..VRMS_LAB_NODES_MAX */
-	int remote_count;      /* So many of them, the last ones, are remote hosts. */
-	int64_t token_ms;      /* 0: corosync's default; else token, with token_coefficient 0 */
-	int64_t boot_delay_ms; /* between the two halves of a power cycle, as a real machine has */
-	int64_t timeout_ms;    /* for all of it; > 0 */
-	bool without_libvirt;  /* nodes run corosync and pacemaker only */
-	bool with_lvm;         /* lab/node/lvm.h; brings vrmsd along */
-	bool with_iscsi;       /* a target outside the nodes; SAN fencing before power */
+	int64_t timeout_ms;      /* for all of it; > 0 */
+	bool without_libvirt;    /* nodes run corosync and pacemaker only */
 	const char *host_prefix; /* NULL: "node" */
-	bool with_qemu_user;     /* QEMU without root */
-	bool with_locks;         /* VMs under libvirt's lock manager */
-	bool with_vrmsd;         /* and vrmsd, with a beat area in the shared folder */
-	bool is_shared;          /* other labs run beside it: no real-time priority */
-	bool without_sizes;      /* nodes declare none, as on hosts where nobody has */
 	bool without_wait;       /* return once the nodes have booted, not once all are online */
 	/* Set by a signal handler: up gives up and takes down what it started.  NULL: never. */
 	const volatile sig_atomic_t *interrupted;
@@ -135,6 +154,8 @@ enum vrms_lab_power {
 	VRMS_LAB_POWER_CYCLE,  /* off, then on after the boot delay */
 	VRMS_LAB_POWER_STATUS, /* changes nothing */
 };
+
+extern const char *const vrms_lab_power_names[VRMS_LAB_POWER_STATUS + 1];
 
 enum vrms_lab_node_state {
 	VRMS_LAB_NODE_OFF,

@@ -13,7 +13,7 @@
 
 #include "common/array.h"
 #include "common/file.h"
-#include "lab/node/disk.h"
+#include "common/format.h"
 #include "lab/node/internal.h"
 #include "lab/node/lvm.h"
 #include "lab/node/node_shutdown.h"
@@ -120,22 +120,36 @@ static int bind(const char *source, const char *target, bool is_optional, struct
 	return 0;
 }
 
+/* What of a node's disk appears where in the node.
+ *
+ * A row's target is "/" and its path on the disk; optional: skipped where the
+ * machine has no such file to mount over.
+ */
+struct disk_mount {
+	const char *path;
+	bool is_optional;
+};
+
+static const struct disk_mount disk_mounts[] = {
+    {"etc/corosync", false},   {"etc/pacemaker", false},    {"etc/libvirt", true},
+    {"etc/hosts", false},      {"etc/hostname", true},      {"etc/machine-id", true},
+    {"root", false},           {"var/lib/corosync", false}, {"var/lib/pacemaker", false},
+    {"var/lib/libvirt", true}, {"var/cache/libvirt", true}, {"var/log", false},
+    {"etc/vrms", false},       {"var/lib/vrms", false},
+};
+
 static int bind_disk(const struct vrms_lab *lab, int index, struct vrms_error *error)
 {
-	size_t count = 0;
-	const struct vrms_lab_disk_mount *mounts = vrms_lab_disk_mounts(&count);
 	/* Something to mount on, where VRMS is not installed. */
 	int rc = vrms_file_mkdir_all("/etc/vrms", 0755, error);
 
 	rc = rc < 0 ? rc : vrms_file_mkdir_all("/var/lib/vrms", 0755, error);
-	for (size_t i = 0; rc == 0 && i < count; i++) {
-		char target[64];
-
-		snprintf(target, sizeof(target), "/%s", mounts[i].path);
+	for (size_t i = 0; rc == 0 && i < VRMS_COUNT_OF(disk_mounts); i++) {
 		rc = bind(vrms_lab_path(lab, "nodes/%s/%s", vrms_lab_node_name(lab, index),
-					mounts[i].path)
+					disk_mounts[i].path)
 			      .text,
-			  target, mounts[i].is_optional, error);
+			  vrms_format("/%s", disk_mounts[i].path).text, disk_mounts[i].is_optional,
+			  error);
 	}
 	return rc < 0 ? rc : bind(vrms_lab_san_path(lab), "/srv", false, error);
 }

@@ -57,7 +57,7 @@ static int open_switch(const struct vrms_lab *lab, struct vrms_error *error)
 
 /* Runs a program with `input` on the switch. */
 static int run_on_switch(const struct vrms_lab *lab, const char *const *argv, const char *input,
-			 struct vrms_error *error)
+			 struct vrms_child_result *result, struct vrms_error *error)
 {
 	struct vrms_child_spec spec = {.argv = argv, .input = input, .timeout_ms = TIMEOUT_MS};
 	int fd VRMS_CLEANUP(vrms_closep) = open_switch(lab, error);
@@ -65,28 +65,20 @@ static int run_on_switch(const struct vrms_lab *lab, const char *const *argv, co
 	if (fd < 0) {
 		return fd;
 	}
-	return vrms_lab_enter_check(fd, CLONE_NEWNET, &spec, error);
+	return vrms_lab_enter_run(fd, CLONE_NEWNET, &spec, result, error);
 }
 
 static int run_ip(const struct vrms_lab *lab, const char *batch, struct vrms_error *error)
 {
-	static const char *const argv[] = {"ip", "-batch", "-", NULL};
-
-	return run_on_switch(lab, argv, batch, error);
+	return run_on_switch(lab, VRMS_ARGV("ip", "-batch", "-"), batch, NULL, error);
 }
 
 /* As run_ip(), going on after lines that fail: for things that may be gone already. */
 static int force_ip(const struct vrms_lab *lab, const char *batch, struct vrms_error *error)
 {
-	static const char *const argv[] = {"ip", "-force", "-batch", "-", NULL};
-	struct vrms_child_spec spec = {.argv = argv, .input = batch, .timeout_ms = TIMEOUT_MS};
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	int fd VRMS_CLEANUP(vrms_closep) = open_switch(lab, error);
 
-	if (fd < 0) {
-		return fd;
-	}
-	return vrms_lab_enter_run(fd, CLONE_NEWNET, &spec, &result, error);
+	return run_on_switch(lab, VRMS_ARGV("ip", "-force", "-batch", "-"), batch, &result, error);
 }
 
 /* In a thread of its own: makes the namespace and nails it to the path. */
@@ -195,10 +187,9 @@ static int each_cable(const struct vrms_lab *lab, int index, const char *verb, c
 	char *batch VRMS_CLEANUP(vrms_freep) = NULL;
 
 	for (int network = 0; network < CABLES_MAX; network = next_cable(lab, network)) {
-		char port[VRMS_LAB_PORT_SIZE];
+		struct vrms_format port = vrms_lab_port(index, network);
 
-		vrms_lab_port_print(index, network, port);
-		vrms_xappendf(&batch, "%s %s%s\n", verb, port, rest);
+		vrms_xappendf(&batch, "%s %s%s\n", verb, port.text, rest);
 	}
 	return force_ip(lab, batch, error);
 }
@@ -209,14 +200,13 @@ int vrms_lab_network_plug(const struct vrms_lab *lab, int index, pid_t pid,
 	char *batch VRMS_CLEANUP(vrms_freep) = NULL;
 
 	for (int network = 0; network < CABLES_MAX; network = next_cable(lab, network)) {
-		char port[VRMS_LAB_PORT_SIZE];
+		struct vrms_format port = vrms_lab_port(index, network);
 
-		vrms_lab_port_print(index, network, port);
 		vrms_xappendf(&batch,
 			      "link add %s type veth peer name eth%d address 52:54:00:77:%02x:%02x "
 			      "netns %d\n"
 			      "link set %s master net%d addrgenmode none up\n",
-			      port, network, network, index + 1, (int)pid, port, network);
+			      port.text, network, network, index + 1, (int)pid, port.text, network);
 	}
 	return run_ip(lab, batch, error);
 }
@@ -254,12 +244,11 @@ static int check_san(const struct vrms_lab *lab, struct vrms_error *error)
 static int set_port(const struct vrms_lab *lab, int index, int network, bool is_plugged,
 		    struct vrms_error *error)
 {
-	char batch[64];
-	char port[VRMS_LAB_PORT_SIZE];
+	struct vrms_format batch =
+	    vrms_format("link set %s %s\n", vrms_lab_port(index, network).text,
+			is_plugged ? "up" : "down");
 
-	vrms_lab_port_print(index, network, port);
-	snprintf(batch, sizeof(batch), "link set %s %s\n", port, is_plugged ? "up" : "down");
-	return run_ip(lab, batch, error);
+	return run_ip(lab, batch.text, error);
 }
 
 int vrms_lab_network_san_set(const struct vrms_lab *lab, int index, bool is_plugged,
@@ -279,16 +268,15 @@ int vrms_lab_network_guests_set(const struct vrms_lab *lab, int index, bool is_p
 int vrms_lab_network_san_slow(const struct vrms_lab *lab, int index, int64_t rate_kbit,
 			      struct vrms_error *error)
 {
-	char port[VRMS_LAB_PORT_SIZE];
+	struct vrms_format port = vrms_lab_port(index, SAN_NETWORK);
 	char rate[32];
-	const char *slow[] = {"tc",   "qdisc", "replace", "dev",   port,    "root",  "tbf",
-			      "rate", rate,    "burst",   "1600b", "limit", "200kb", NULL};
-	const char *normal[] = {"tc", "qdisc", "del", "dev", port, "root", NULL};
+	const char *slow[] = {"tc",   "qdisc", "replace", "dev",   port.text, "root",  "tbf",
+			      "rate", rate,    "burst",   "1600b", "limit",   "200kb", NULL};
+	const char *normal[] = {"tc", "qdisc", "del", "dev", port.text, "root", NULL};
 	int rc = check_san(lab, error);
 
-	vrms_lab_port_print(index, SAN_NETWORK, port);
 	snprintf(rate, sizeof(rate), "%lldkbit", (long long)rate_kbit);
-	return rc < 0 ? rc : run_on_switch(lab, rate_kbit > 0 ? slow : normal, NULL, error);
+	return rc < 0 ? rc : run_on_switch(lab, rate_kbit > 0 ? slow : normal, NULL, NULL, error);
 }
 
 static int apply(const struct vrms_lab *lab, const struct vrms_lab_partition *partition,
@@ -297,7 +285,7 @@ static int apply(const struct vrms_lab *lab, const struct vrms_lab_partition *pa
 	static const char *const argv[] = {"nft", "-f", "-", NULL};
 	char *rules VRMS_CLEANUP(vrms_freep) = vrms_lab_partition_rules(partition);
 
-	return run_on_switch(lab, argv, rules, error);
+	return run_on_switch(lab, argv, rules, NULL, error);
 }
 
 int vrms_lab_partition(struct vrms_lab *lab, const char *spec, int network,
@@ -315,8 +303,7 @@ int vrms_lab_partition(struct vrms_lab *lab, const char *spec, int network,
 	if (rc < 0) {
 		return rc;
 	}
-	return vrms_file_write(vrms_lab_path(lab, "run/partition").text, text, strlen(text), 0600,
-			       error);
+	return vrms_file_write_text(vrms_lab_path(lab, "run/partition").text, text, 0600, error);
 }
 
 int vrms_lab_heal(struct vrms_lab *lab, struct vrms_error *error)
@@ -324,5 +311,5 @@ int vrms_lab_heal(struct vrms_lab *lab, struct vrms_error *error)
 	struct vrms_lab_partition whole = {.network = -1};
 	int rc = apply(lab, &whole, error);
 
-	return rc < 0 ? rc : vrms_lab_remove_file(vrms_lab_path(lab, "run/partition").text, error);
+	return rc < 0 ? rc : vrms_file_remove(vrms_lab_path(lab, "run/partition").text, error);
 }

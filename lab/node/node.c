@@ -10,6 +10,7 @@
 
 #include "common/clock.h"
 #include "common/file.h"
+#include "common/format.h"
 #include "common/process.h"
 #include "lab/node/enter.h"
 #include "lab/node/internal.h"
@@ -187,10 +188,8 @@ static int prove_death(const struct vrms_lab *lab, int index, uint64_t pid_ns,
 static int end_all_processes(const struct vrms_lab *lab, int index,
 			     const struct vrms_lab_process *init, struct vrms_error *error)
 {
-	char path[64];
-
-	snprintf(path, sizeof(path), "/proc/%d/ns/pid", (int)init->pid);
-	int pin VRMS_CLEANUP(vrms_closep) = open(path, O_RDONLY | O_CLOEXEC);
+	int pin VRMS_CLEANUP(vrms_closep) =
+	    open(vrms_format("/proc/%d/ns/pid", (int)init->pid).text, O_RDONLY | O_CLOEXEC);
 	int rc = vrms_lab_process_kill(init, DEATH_TIMEOUT_MS, error);
 
 	return rc < 0 ? rc : prove_death(lab, index, init->pid_ns, error);
@@ -227,7 +226,7 @@ int vrms_lab_node_kill(const struct vrms_lab *lab, int index, struct vrms_error 
 			return rc;
 		}
 	}
-	return vrms_lab_remove_file(record_path(lab, index).text, error);
+	return vrms_file_remove(record_path(lab, index).text, error);
 }
 
 /* Signals all processes, because SIGCONT also has to discard a SIGSTOP that is still pending.

@@ -33,15 +33,8 @@ enum {
 	    CLONE_NEWNS | CLONE_NEWUTS | CLONE_NEWIPC | CLONE_NEWPID | CLONE_NEWNET
 };
 
-enum vrms_lab_boot {
-	VRMS_LAB_BOOT_GOING_ON,
-	VRMS_LAB_BOOT_DONE,
-	VRMS_LAB_BOOT_FAILED,
-};
-
-/* How far the boot of a running node is; a failed one leaves its reason in error. */
-VRMS_MUST_CHECK int vrms_lab_node_boot_state(const struct vrms_lab *lab, int index,
-					     enum vrms_lab_boot *ret_boot,
+/* Returns 1 while the node boots, 0 if it has booted or is off, and -EIO if its boot has failed. */
+VRMS_MUST_CHECK int vrms_lab_node_is_booting(const struct vrms_lab *lab, int index,
 					     struct vrms_error *error);
 
 /* Takes the lock of a node, without which nobody changes its power. */

@@ -231,27 +231,27 @@ int vrms_lab_node_start(const struct vrms_lab *lab, int index, struct vrms_error
 	return rc;
 }
 
-int vrms_lab_node_boot_state(const struct vrms_lab *lab, int index, enum vrms_lab_boot *ret_boot,
-			     struct vrms_error *error)
+int vrms_lab_node_is_booting(const struct vrms_lab *lab, int index, struct vrms_error *error)
 {
 	struct vrms_lab_process init;
 	int rc = vrms_lab_node_find(lab, index, &init, error);
 
+	if (rc == -ESRCH) {
+		vrms_error_clear(error);
+		return 0;
+	}
 	if (rc < 0) {
-		return rc == -ESRCH ? vrms_error_set(error, -EHOSTDOWN, "%s is off",
-						     vrms_lab_node_name(lab, index))
-				    : rc;
+		return rc;
 	}
 	char *text VRMS_CLEANUP(vrms_freep) =
 	    vrms_process_read(init.pid, "root" VRMS_LAB_BOOT_STATE, NULL);
 
 	if (text == NULL) {
-		*ret_boot = VRMS_LAB_BOOT_GOING_ON;
-	} else if (strcmp(text, "booted") == 0) {
-		*ret_boot = VRMS_LAB_BOOT_DONE;
-	} else {
-		*ret_boot = VRMS_LAB_BOOT_FAILED;
-		vrms_error_set(error, -EIO, "%s: boot %s", vrms_lab_node_name(lab, index), text);
+		return 1;
+	}
+	if (strcmp(text, "booted") != 0) {
+		return vrms_error_set(error, -EIO, "%s: boot %s", vrms_lab_node_name(lab, index),
+				      text);
 	}
 	return 0;
 }

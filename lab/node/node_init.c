@@ -186,20 +186,18 @@ static int start_vrmsd(const struct order *order, struct service *service, struc
 static int start_services(const struct order *order, struct vrms_error *error)
 {
 	bool with_libvirt = order->with_libvirt;
-	static const char *const corosync[] = {"corosync", "-f", NULL};
-	static const char *const libvirtd[] = {"libvirtd", "--listen", NULL};
-	static const char *const vrmsd[] = {"vrmsd", "-c", VRMS_LAB_VRMSD_SETTINGS, NULL};
-	static const char *const virtlockd[] = {"virtlockd", NULL};
-	static const char *const pacemakerd[] = {"pacemakerd", "-f", NULL};
 	static const char *const remoted[] = {"pacemaker-remoted", NULL};
 	/* Two start side by side; Pacemaker needs both. */
 	struct service services[] = {
-	    {"corosync", corosync, is_corosync_ready, VRMS_LAB_SHARE_RING, -20, 0},
-	    {"libvirtd", libvirtd, is_libvirtd_ready, VRMS_LAB_SHARE_ALL, -10, 0},
-	    {"pacemakerd", pacemakerd, NULL, VRMS_LAB_SHARE_REST, -10, 0},
+	    {"corosync", VRMS_ARGV("corosync", "-f"), is_corosync_ready, VRMS_LAB_SHARE_RING, -20,
+	     0},
+	    {"libvirtd", VRMS_ARGV("libvirtd", "--listen"), is_libvirtd_ready, VRMS_LAB_SHARE_ALL,
+	     -10, 0},
+	    {"pacemakerd", VRMS_ARGV("pacemakerd", "-f"), NULL, VRMS_LAB_SHARE_REST, -10, 0},
 	    /* It measures what corosync gets. */
-	    {"vrmsd", vrmsd, NULL, VRMS_LAB_SHARE_RING, -20, 0},
-	    {"virtlockd", virtlockd, is_virtlockd_ready, VRMS_LAB_SHARE_ALL, -10, 0},
+	    {"vrmsd", VRMS_ARGV("vrmsd", "-c", VRMS_LAB_VRMSD_SETTINGS), NULL, VRMS_LAB_SHARE_RING,
+	     -20, 0},
+	    {"virtlockd", VRMS_ARGV("virtlockd"), is_virtlockd_ready, VRMS_LAB_SHARE_ALL, -10, 0},
 	};
 	/* The disk says what a node is.  A blank one runs only libvirt, until "vrms node add"
 	 * starts the rest. */
@@ -252,7 +250,7 @@ static void tell(const char *state)
 {
 	struct vrms_error error;
 
-	if (vrms_file_write(VRMS_LAB_BOOT_STATE, state, strlen(state), 0644, &error) < 0) {
+	if (vrms_file_write_text(VRMS_LAB_BOOT_STATE, state, 0644, &error) < 0) {
 		fprintf(stderr, "%s\n", error.text);
 	}
 }
@@ -336,7 +334,6 @@ static int run_init(const struct vrms_call *call, struct vrms_error *error)
 	char **argv = call->argv;
 	int64_t number = 0;
 	sigset_t all;
-	sigset_t none;
 
 	if (getpid() != 1 || vrms_int_parse(argv[2], 1, VRMS_LAB_NODES_MAX, &number, error) < 0) {
 		vrms_error_set(error, -EPERM,
@@ -345,12 +342,11 @@ static int run_init(const struct vrms_call *call, struct vrms_error *error)
 	}
 	prctl(PR_SET_NAME, "vrms-lab-init");
 	sigfillset(&all);
-	sigemptyset(&none);
 	sigprocmask(SIG_SETMASK, &all, NULL);
 	pid_t boot_pid = vrms_fork(0, NULL, NULL);
 
 	if (boot_pid == 0) {
-		sigprocmask(SIG_SETMASK, &none, NULL);
+		sigprocmask(SIG_UNBLOCK, &all, NULL);
 		const struct order order = {
 		    .index = (int)number - 1,
 		    .with_libvirt = call->argc > 3 && strcmp(argv[3], "libvirt") == 0,

@@ -8,9 +8,9 @@
 #include "common/alloc.h"
 #include "lab/node/setup.h"
 
-void vrms_lab_port_print(int index, int network, char port[VRMS_LAB_PORT_SIZE])
+struct vrms_format vrms_lab_port(int index, int network)
 {
-	snprintf(port, VRMS_LAB_PORT_SIZE, "n%d-%d", index + 1, network);
+	return vrms_format("n%d-%d", index + 1, network);
 }
 
 static uint32_t all_nodes(int node_count)
@@ -81,7 +81,7 @@ static void print_group(char **text, uint32_t bits, int network)
 	const char *separator = "";
 
 	for (int i = 0; i < VRMS_LAB_NODES_MAX; i++) {
-		char name[VRMS_LAB_PORT_SIZE];
+		char name[VRMS_LAB_NODE_NAME_SIZE];
 
 		if ((bits >> i & 1) == 0) {
 			continue;
@@ -90,8 +90,7 @@ static void print_group(char **text, uint32_t bits, int network)
 			vrms_lab_node_name_print(VRMS_LAB_PREFIX, i, name);
 			vrms_xappendf(text, "%s%s", separator, name);
 		} else {
-			vrms_lab_port_print(i, network, name);
-			vrms_xappendf(text, "%s\"%s\"", separator, name);
+			vrms_xappendf(text, "%s\"%s\"", separator, vrms_lab_port(i, network).text);
 		}
 		separator = ",";
 	}

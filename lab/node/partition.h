@@ -9,6 +9,7 @@
 
 #include <stdint.h>
 
+#include "common/format.h"
 #include "lab/node/lab.h"
 
 struct vrms_lab_partition {
@@ -31,13 +32,11 @@ char *vrms_lab_partition_print(const struct vrms_lab_partition *partition);
 
 /* Input of nft -f that replaces the lab's bridge filter; with no groups it lets all through.
  *
- * Ports are named by vrms_lab_port_print().
+ * Ports are named by vrms_lab_port().
  */
 char *vrms_lab_partition_rules(const struct vrms_lab_partition *partition);
 
-enum { VRMS_LAB_PORT_SIZE = 16 };
-
 /* Name of a node's port on the switch: "n1-0" for node1 on network 0. */
-void vrms_lab_port_print(int index, int network, char port[VRMS_LAB_PORT_SIZE]);
+struct vrms_format vrms_lab_port(int index, int network);
 
 #endif

@@ -116,22 +116,23 @@ static int press(const struct vrms_lab *lab, int index, enum vrms_lab_power acti
 	return 0;
 }
 
+const char *const vrms_lab_power_names[] = {
+    [VRMS_LAB_POWER_OFF] = "off",
+    [VRMS_LAB_POWER_ON] = "on",
+    [VRMS_LAB_POWER_CYCLE] = "cycle",
+    [VRMS_LAB_POWER_STATUS] = "status",
+};
+
 int vrms_lab_power(struct vrms_lab *lab, int index, enum vrms_lab_power action,
 		   enum vrms_lab_node_state *ret_state, struct vrms_error *error)
 {
-	static const char *const names[] = {
-	    [VRMS_LAB_POWER_OFF] = "off",
-	    [VRMS_LAB_POWER_ON] = "on",
-	    [VRMS_LAB_POWER_CYCLE] = "cycle",
-	    [VRMS_LAB_POWER_STATUS] = "status",
-	};
 	enum vrms_lab_node_state state;
 	int64_t start_ms = vrms_now_ms();
 	int rc = press(lab, index, action, error);
 
 	if (action != VRMS_LAB_POWER_STATUS) {
 		vrms_lab_power_note(lab, "%s %s, by hand: %s (%lld ms)",
-				    vrms_lab_node_name(lab, index), names[action],
+				    vrms_lab_node_name(lab, index), vrms_lab_power_names[action],
 				    rc < 0 && error != NULL ? error->text
 				    : rc < 0                ? "failed"
 							    : "done",

@@ -17,6 +17,7 @@
 #include "common/child.h"
 #include "common/clock.h"
 #include "common/file.h"
+#include "common/format.h"
 #include "lab/node/command_rows.h"
 #include "lab/node/internal.h"
 #include "lab/node/node.h"
@@ -48,7 +49,7 @@ static struct vrms_lab_path socket_path(const struct vrms_lab *lab)
 struct servant {
 	const struct vrms_lab *lab;
 	int fd;
-	char asker[VRMS_LAB_NODE_NAME_SIZE]; /* a node's name, or "admin" */
+	const char *asker; /* a node's name, or "admin" */
 };
 
 static void answer_ok(const struct servant *servant, const char *lines)
@@ -273,15 +274,14 @@ static int identify(struct servant *servant, struct vrms_error *error)
 	}
 	uint64_t pid_ns = peer.pid > 0 ? vrms_lab_process_pid_ns(peer.pid) : 0;
 	if (pid_ns != 0 && pid_ns == vrms_lab_process_pid_ns(getpid())) {
-		snprintf(servant->asker, sizeof(servant->asker), "admin");
+		servant->asker = "admin";
 		return 0;
 	}
 	for (int i = 0; pid_ns != 0 && i < vrms_lab_node_count(servant->lab); i++) {
 		struct vrms_lab_process init;
 		if (vrms_lab_node_find(servant->lab, i, &init, NULL) == 0 &&
 		    init.pid_ns == pid_ns) {
-			snprintf(servant->asker, sizeof(servant->asker), "%s",
-				 vrms_lab_node_name(servant->lab, i));
+			servant->asker = vrms_lab_node_name(servant->lab, i);
 			return 0;
 		}
 	}
@@ -430,16 +430,14 @@ int vrms_lab_powerd_set_dead(const struct vrms_lab *lab, int index, bool is_dead
 	struct vrms_lab_path path = dead_path(lab, index);
 
 	return is_dead ? vrms_file_write(path.text, "", 0, 0600, error)
-		       : vrms_lab_remove_file(path.text, error);
+		       : vrms_file_remove(path.text, error);
 }
 
 int vrms_lab_powerd_set_delay(const struct vrms_lab *lab, int index, int64_t delay_ms,
 			      struct vrms_error *error)
 {
-	char text[32];
-
-	snprintf(text, sizeof(text), "%lld", (long long)delay_ms);
-	return vrms_file_write(delay_path(lab, index).text, text, strlen(text), 0600, error);
+	return vrms_file_write_text(delay_path(lab, index).text,
+				    vrms_format("%lld", (long long)delay_ms).text, 0600, error);
 }
 
 bool vrms_lab_powerd_is_running(const struct vrms_lab *lab)

@@ -13,6 +13,7 @@
 #include "common/alloc.h"
 #include "common/clock.h"
 #include "common/file.h"
+#include "common/format.h"
 #include "common/host.h"
 
 enum { RECORD_BYTES_MAX = 4096, DAEMON_KILL_MS = 10000 };
@@ -26,14 +27,12 @@ bool vrms_lab_process_is_stopped(pid_t pid)
 
 uint64_t vrms_lab_process_pid_ns(pid_t pid)
 {
-	char path[64];
 	struct stat status;
 
 	if (!vrms_process_is_alive(pid)) {
 		return 0;
 	}
-	snprintf(path, sizeof(path), "/proc/%d/ns/pid", (int)pid);
-	return stat(path, &status) < 0 ? 0 : status.st_ino;
+	return stat(vrms_format("/proc/%d/ns/pid", (int)pid).text, &status) < 0 ? 0 : status.st_ino;
 }
 
 bool vrms_lab_process_is_ns_init(pid_t pid)
@@ -87,7 +86,7 @@ int vrms_lab_process_save(const char *path, const struct vrms_lab_process *proce
 		      "boot_id", process->boot_id);
 	char *text VRMS_CLEANUP(vrms_freep) = VRMS_ALLOCATED(json_dumps(json, 0));
 
-	return vrms_file_write(path, text, strlen(text), 0600, error);
+	return vrms_file_write_text(path, text, 0600, error);
 }
 
 int vrms_lab_process_load(const char *path, struct vrms_lab_process *ret_process,

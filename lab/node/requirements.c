@@ -8,6 +8,7 @@
 
 #include "common/alloc.h"
 #include "common/fork.h"
+#include "common/format.h"
 #include "lab/node/internal.h"
 #include "lab/node/node.h"
 
@@ -45,34 +46,25 @@ static bool is_installed(const char *program)
 
 	for (const char *folder = strtok_r(folders, ":", &rest); folder != NULL;
 	     folder = strtok_r(NULL, ":", &rest)) {
-		char path[256];
-
-		snprintf(path, sizeof(path), "%s/%s", folder, program);
-		if (access(path, X_OK) == 0) {
+		if (access(vrms_format("%s/%s", folder, program).text, X_OK) == 0) {
 			return true;
 		}
 	}
 	return false;
 }
 
-static bool is_needed(const struct program *program, const struct vrms_lab_setup *setup)
+static int check_programs(const struct vrms_lab_setup *setup, struct vrms_error *error)
 {
 	const bool needed[] = {
 	    [ALWAYS] = true,        [LIBVIRT] = setup->has_libvirt, [ISCSI] = setup->has_iscsi,
 	    [LVM] = setup->has_lvm, [LOCKS] = setup->has_locks,
 	};
-
-	return needed[program->when];
-}
-
-static int check_programs(const struct vrms_lab_setup *setup, struct vrms_error *error)
-{
 	char *missing VRMS_CLEANUP(vrms_freep) = NULL;
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(programs); i++) {
 		const struct program *program = &programs[i];
 
-		if (is_needed(program, setup) && !is_installed(program->name)) {
+		if (needed[program->when] && !is_installed(program->name)) {
 			vrms_xappendf(&missing, "%s%s (Debian package: %s)",
 				      missing != NULL ? ", " : "", program->name, program->package);
 		}

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/field.h"
 #include "common/parse.h"
 
 enum { FORMAT = 1 };
@@ -169,51 +170,25 @@ static int check_numbers(const struct vrms_lab_setup *setup, struct vrms_error *
 	return 0;
 }
 
-/* The texts of a parsed file; borrowed from its json_t. */
-struct texts {
-	const char *name;
-	const char *id;
-	const char *stage;
-};
-
-static int check_texts(const struct texts *texts, struct vrms_error *error)
-{
-	int rc = vrms_lab_name_check(texts->name, error);
-
-	if (rc == 0) {
-		rc = check_id(texts->id, error);
-	}
-	if (rc == 0 && texts->stage[0] != '\0') {
-		rc = vrms_lab_dir_check(texts->stage, "stage", error);
-	}
-	return rc;
-}
-
 int vrms_lab_setup_parse(const char *text, struct vrms_lab_setup *ret_setup,
 			 struct vrms_error *error)
 {
 	struct vrms_lab_setup setup = {.name = ""};
-	struct texts texts = {.name = ""};
+	const char *name = "", *id = "", *stage = "";
 	json_error_t why;
 	json_int_t token_ms = 0;
 	json_int_t boot_delay_ms = 0;
 	int format = 0;
-	int has_libvirt = 0;
-	int has_vrmsd = 0;
-	int has_iscsi = 0;
-	int has_locks = 0;
-	int is_shared = 0;
-	int without_sizes = 0;
+	int flag = 0; /* Unpacking only checks the types of the flags. */
 	json_t *json VRMS_CLEANUP(json_decrefp) = json_loads(text, JSON_REJECT_DUPLICATES, &why);
 
 	if (json == NULL ||
 	    json_unpack_ex(json, &why, 0,
 			   "{s:i, s:s, s:s, s:s, s:i, s:I, s:I, s:b, s?b, s?b, s?b, s?b, s?b, s?i}",
-			   "format", &format, "name", &texts.name, "id", &texts.id, "stage",
-			   &texts.stage, "nodes", &setup.node_count, "token_ms", &token_ms,
-			   "boot_delay_ms", &boot_delay_ms, "libvirt", &has_libvirt, "vrmsd",
-			   &has_vrmsd, "iscsi", &has_iscsi, "locks", &has_locks, "shared",
-			   &is_shared, "no_sizes", &without_sizes, "remotes",
+			   "format", &format, "name", &name, "id", &id, "stage", &stage, "nodes",
+			   &setup.node_count, "token_ms", &token_ms, "boot_delay_ms",
+			   &boot_delay_ms, "libvirt", &flag, "vrmsd", &flag, "iscsi", &flag,
+			   "locks", &flag, "shared", &flag, "no_sizes", &flag, "remotes",
 			   &setup.remote_count) < 0) {
 		return vrms_error_set(error, -EINVAL, "line %d: %s", why.line, why.text);
 	}
@@ -223,30 +198,33 @@ int vrms_lab_setup_parse(const char *text, struct vrms_lab_setup *ret_setup,
 	}
 	setup.token_ms = token_ms;
 	setup.boot_delay_ms = boot_delay_ms;
-	setup.has_libvirt = has_libvirt != 0;
-	setup.has_vrmsd = has_vrmsd != 0;
-	setup.has_iscsi = has_iscsi != 0;
+	setup.has_libvirt = vrms_field_true(json, "libvirt");
+	setup.has_vrmsd = vrms_field_true(json, "vrmsd");
+	setup.has_iscsi = vrms_field_true(json, "iscsi");
 	setup.has_qemu_user = json_is_true(json_object_get(json, "qemu_user"));
 	setup.has_lvm = json_is_true(json_object_get(json, "lvm"));
-	setup.has_locks = has_locks != 0;
-	setup.is_shared = is_shared != 0;
-	setup.without_sizes = without_sizes != 0;
-	int rc = check_texts(&texts, error);
+	setup.has_locks = vrms_field_true(json, "locks");
+	setup.is_shared = vrms_field_true(json, "shared");
+	setup.without_sizes = vrms_field_true(json, "no_sizes");
+	int rc = vrms_lab_name_check(name, error);
+	if (rc == 0) {
+		rc = check_id(id, error);
+	}
+	if (rc == 0 && stage[0] != '\0') {
+		rc = vrms_lab_dir_check(stage, "stage", error);
+	}
 	rc = rc < 0 ? rc : check_numbers(&setup, error);
 	rc = rc < 0
 		 ? rc
-		 : vrms_lab_setup_set_prefix(&setup,
-					     json_string_value(json_object_get(json, "host_prefix"))
-						 ?: "",
-					     error);
+		 : vrms_lab_setup_set_prefix(&setup, vrms_field_text(json, "host_prefix"), error);
 	rc = rc < 0 ? rc : read_stages(json_object_get(json, "stage_of"), &setup, error);
 	if (rc < 0) {
 		return rc;
 	}
 	/* All three were checked to fit. */
-	strcpy(setup.name, texts.name);
-	strcpy(setup.id, texts.id);
-	strcpy(setup.stage, texts.stage);
+	strcpy(setup.name, name);
+	strcpy(setup.id, id);
+	strcpy(setup.stage, stage);
 	*ret_setup = setup;
 	return 0;
 }

@@ -14,34 +14,6 @@
 
 #define VRMS_LAB_PREFIX "node"
 
-enum {
-	VRMS_LAB_PREFIX_MAX = 4, /* The names of network devices contain those of the hosts. */
-	VRMS_LAB_ID_SIZE = 17,   /* 16 hexadecimal digits and the NUL */
-	VRMS_LAB_DIR_SIZE = 256, /* with the NUL */
-	VRMS_LAB_TOKEN_MS_MIN = 100,
-	VRMS_LAB_TOKEN_MS_MAX = 600000,
-};
-
-struct vrms_lab_setup {
-	char name[VRMS_LAB_NAME_MAX + 1];
-	char id[VRMS_LAB_ID_SIZE];     /* random; tells this lab's processes from another's */
-	char stage[VRMS_LAB_DIR_SIZE]; /* "": none */
-	char stage_of[VRMS_LAB_NODES_MAX][VRMS_LAB_DIR_SIZE]; /* "": the lab's */
-	char host_prefix[VRMS_LAB_PREFIX_MAX + 1];            /* "": VRMS_LAB_PREFIX */
-	int node_count;
-	int remote_count; /* So many of them, the last ones, are remote hosts. */
-	int64_t token_ms; /* 0: corosync's default */
-	int64_t boot_delay_ms;
-	bool has_libvirt;
-	bool has_vrmsd;
-	bool has_iscsi;     /* VMs on LUNs of a target, SAN fencing before power */
-	bool has_lvm;       /* lab/node/lvm.h */
-	bool has_qemu_user; /* QEMU without root */
-	bool has_locks;     /* VMs under libvirt's lock manager */
-	bool is_shared;     /* other labs run beside it */
-	bool without_sizes; /* nodes declare none */
-};
-
 /* Checks a lab's name: a lower case letter, then letters, digits and '-'. */
 VRMS_MUST_CHECK int vrms_lab_name_check(const char *name, struct vrms_error *error);
 

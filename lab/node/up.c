@@ -25,8 +25,7 @@
 void vrms_lab_options_init(struct vrms_lab_options *options)
 {
 	*options = (struct vrms_lab_options){
-	    .node_count = 3,
-	    .boot_delay_ms = 5000,
+	    .setup = {.node_count = 3, .boot_delay_ms = 5000},
 	    .timeout_ms = 300000,
 	};
 }
@@ -86,23 +85,12 @@ static int take_stage_of(const char *text, struct vrms_lab_setup *setup, struct 
 static int make_setup(const struct vrms_lab_options *options, const char *name,
 		      struct vrms_lab_setup *ret_setup, struct vrms_error *error)
 {
-	struct vrms_lab_setup setup = {
-	    .node_count = options->node_count,
-	    .remote_count = options->remote_count,
-	    .token_ms = options->token_ms,
-	    .boot_delay_ms = options->boot_delay_ms,
-	    .has_libvirt = !options->without_libvirt,
-	    .has_vrmsd = options->with_vrmsd || options->with_lvm,
-	    .has_lvm = options->with_lvm,
-	    .has_iscsi = options->with_iscsi,
-	    .has_locks = options->with_locks,
-	    .has_qemu_user = options->with_qemu_user,
-	    .is_shared = options->is_shared,
-	    .without_sizes = options->without_sizes,
-	};
+	struct vrms_lab_setup setup = options->setup;
 	const char *stage = options->place.stage;
 	int rc = make_id(setup.id, error);
 
+	setup.has_libvirt = !options->without_libvirt;
+	setup.has_vrmsd |= setup.has_lvm;
 	if (rc == 0) {
 		rc = vrms_lab_setup_set_prefix(&setup, options->host_prefix ?: "", error);
 	}
@@ -190,8 +178,7 @@ static int write_state(const struct vrms_lab *lab, struct vrms_error *error)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = VRMS_ALLOCATED(vrms_lab_setup_print(&lab->setup));
 
-	int rc =
-	    vrms_file_write(vrms_lab_path(lab, "lab.json").text, text, strlen(text), 0644, error);
+	int rc = vrms_file_write_text(vrms_lab_path(lab, "lab.json").text, text, 0644, error);
 	rc = rc < 0 ? rc : vrms_lab_remove_tree(vrms_lab_path(lab, "run").text, error);
 	rc = rc < 0 ? rc : vrms_file_mkdir_all(vrms_lab_path(lab, "run").text, 0700, error);
 	return rc < 0 ? rc : vrms_file_mkdir_all(vrms_lab_path(lab, "log").text, 0755, error);

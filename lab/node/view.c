@@ -58,7 +58,7 @@ int vrms_lab_view_parse(const char *text, const char *prefix, struct vrms_lab_vi
 	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_parse(text);
 	const xmlNode *root = xmlDocGetRootElement(document);
 
-	if (root == NULL || !vrms_xml_is_named(root, "pacemaker-result")) {
+	if (!vrms_xml_is_named(root, "pacemaker-result")) {
 		return vrms_error_set(error, -EINVAL,
 				      "crm_mon: its answer is not a cluster's state");
 	}

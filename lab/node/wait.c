@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/clock.h"
+#include "common/format.h"
 #include "lab/node/node.h"
 #include "lab/node/view.h"
 
@@ -25,11 +26,8 @@ int vrms_lab_wait_check(const struct vrms_lab_wait *wait, struct vrms_error *err
 static int pause_for(struct vrms_lab_wait wait, int64_t ms, const char *activity,
 		     const char *too_late, const char *names, struct vrms_error *error)
 {
-	char text[NAMES_SIZE + 32];
-
-	snprintf(text, sizeof(text), "%s: %s", activity, names);
 	if (wait.progress != NULL) {
-		wait.progress(wait.progress_context, text);
+		wait.progress(wait.progress_context, vrms_format("%s: %s", activity, names).text);
 	}
 	int rc = vrms_lab_wait_check(&wait, error);
 
@@ -52,20 +50,12 @@ static int list_booting(const struct vrms_lab *lab, char names[NAMES_SIZE],
 {
 	names[0] = '\0';
 	for (int i = 0; i < vrms_lab_node_count(lab); i++) {
-		enum vrms_lab_boot boot = VRMS_LAB_BOOT_GOING_ON;
-		int rc = vrms_lab_node_boot_state(lab, i, &boot, error);
+		int rc = vrms_lab_node_is_booting(lab, i, error);
 
-		if (rc == -EHOSTDOWN) {
-			vrms_error_clear(error);
-			continue;
-		}
 		if (rc < 0) {
 			return rc;
 		}
-		if (boot == VRMS_LAB_BOOT_FAILED) {
-			return -EIO;
-		}
-		if (boot == VRMS_LAB_BOOT_GOING_ON) {
+		if (rc > 0) {
 			add_name(names, vrms_lab_node_name(lab, i));
 		}
 	}
