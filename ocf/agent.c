@@ -52,11 +52,6 @@ static const char *lookup_environment(void *context, const char *name)
 	return getenv(variable);
 }
 
-static const char *lookup_or(const char *name, const char *fallback)
-{
-	return lookup_environment(NULL, name) ?: fallback;
-}
-
 /* An integer that Pacemaker sets; what is not one counts as not set. */
 static int64_t integer_or(const char *text, int64_t fallback)
 {
@@ -83,9 +78,9 @@ static void call_init(struct vrms_ocf_call *call, const struct vrms_ocf_action *
 	*call = (struct vrms_ocf_call){
 	    .action = action->name,
 	    .instance = vrms_getenv("OCF_RESOURCE_INSTANCE", "default"),
-	    .node = lookup_or("CRM_meta_on_node", ""),
-	    .migrate_source = lookup_or("CRM_meta_migrate_source", ""),
-	    .migrate_target = lookup_or("CRM_meta_migrate_target", ""),
+	    .node = vrms_getenv("OCF_RESKEY_CRM_meta_on_node", ""),
+	    .migrate_source = vrms_getenv("OCF_RESKEY_CRM_meta_migrate_source", ""),
+	    .migrate_target = vrms_getenv("OCF_RESKEY_CRM_meta_migrate_target", ""),
 	    .interval_ms = integer_or(lookup_environment(NULL, "CRM_meta_interval"), 0),
 	    .timeout_ms = integer_or(lookup_environment(NULL, "CRM_meta_timeout"),
 				     recommended_timeout_ms(action)),

@@ -19,10 +19,7 @@ static void print_parameter(const struct vrms_param *param, FILE *out)
 	}
 	fprintf(out, " Fl \\-%s%s\n", name,
 		param->type == VRMS_PARAM_BOOLEAN ? "" : " Ns = Ns Ar value");
-	vrms_mdoc_text_print(out, param->shortdesc);
-	fputs(".Pp\n", out);
-	vrms_mdoc_text_print(out, param->longdesc);
-	vrms_mdoc_param_facts_print(out, param);
+	vrms_mdoc_param_print(out, param);
 	if (param->obsoletes != NULL) {
 		fputs("Older name:\n.Cm", out);
 		vrms_mdoc_argument_print(out, param->obsoletes);

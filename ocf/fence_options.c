@@ -165,15 +165,13 @@ int vrms_fence_options_read_lines(const struct vrms_fence_agent *agent, FILE *in
 	return 0;
 }
 
-/* What getopt_long(3) wants to know, and the rows it is about; row i has the value
+/* What getopt_long(3) wants to know; row i has the value
  * FIRST_VALUE + i in both the long and the short form.
  */
 struct getopt_tables {
 	struct option longs[VRMS_FENCE_OPTIONS_MAX + 1];
 	char names[VRMS_FENCE_OPTIONS_MAX][LONG_NAME_BYTES];
-	const struct vrms_param *rows[VRMS_FENCE_OPTIONS_MAX];
 	char shorts[2 * VRMS_FENCE_OPTIONS_MAX + 1];
-	size_t count;
 };
 
 enum { FIRST_VALUE = 256 };
@@ -184,18 +182,15 @@ static void build_getopt_tables(const struct vrms_fence_agent *agent, struct get
 	char *letters = made->shorts;
 
 	memset(made, 0, sizeof(*made));
-	for (size_t i = 0; (param = vrms_fence_param_at(agent, i)) != NULL &&
-			   made->count < VRMS_FENCE_OPTIONS_MAX;
-	     i++) {
+	for (size_t i = 0;
+	     (param = vrms_fence_param_at(agent, i)) != NULL && i < VRMS_FENCE_OPTIONS_MAX; i++) {
 		bool is_flag = param->type == VRMS_PARAM_BOOLEAN;
-		size_t n = made->count++;
 
-		vrms_fence_long_option_print(param, made->names[n], LONG_NAME_BYTES);
-		made->rows[n] = param;
-		made->longs[n] = (struct option){
-		    .name = made->names[n],
+		vrms_fence_long_option_print(param, made->names[i], LONG_NAME_BYTES);
+		made->longs[i] = (struct option){
+		    .name = made->names[i],
 		    .has_arg = is_flag ? no_argument : required_argument,
-		    .val = FIRST_VALUE + (int)n,
+		    .val = FIRST_VALUE + (int)i,
 		};
 		if (param->option != '\0') {
 			*letters++ = param->option;
@@ -207,14 +202,13 @@ static void build_getopt_tables(const struct vrms_fence_agent *agent, struct get
 }
 
 /* The row of what getopt_long() returned; NULL when it was no option of ours. */
-static const struct vrms_param *row_of(const struct getopt_tables *tables, int value)
+static const struct vrms_param *row_of(const struct vrms_fence_agent *agent, int value)
 {
-	if (value >= FIRST_VALUE) {
-		return tables->rows[value - FIRST_VALUE];
-	}
-	for (size_t i = 0; i < tables->count; i++) {
-		if (tables->rows[i]->option != '\0' && tables->rows[i]->option == value) {
-			return tables->rows[i];
+	const struct vrms_param *param;
+
+	for (size_t i = 0; (param = vrms_fence_param_at(agent, i)) != NULL; i++) {
+		if (value == FIRST_VALUE + (int)i || value == param->option) {
+			return param;
 		}
 	}
 	return NULL;
@@ -228,7 +222,7 @@ int vrms_fence_options_read_argv(const struct vrms_fence_agent *agent, int argc,
 
 	build_getopt_tables(agent, &tables);
 	while ((value = getopt_long(argc, argv, tables.shorts, tables.longs, NULL)) != -1) {
-		const struct vrms_param *row = value == '?' ? NULL : row_of(&tables, value);
+		const struct vrms_param *row = value == '?' ? NULL : row_of(agent, value);
 
 		if (row == NULL) {
 			return vrms_error_set(error, -EINVAL, "try --help");

@@ -7,10 +7,7 @@ static void print_parameter(const struct vrms_param *param, FILE *out)
 	fputs(".It Cm", out);
 	vrms_mdoc_argument_print(out, param->name);
 	fputc('\n', out);
-	vrms_mdoc_text_print(out, param->shortdesc);
-	fputs(".Pp\n", out);
-	vrms_mdoc_text_print(out, param->longdesc);
-	vrms_mdoc_param_facts_print(out, param);
+	vrms_mdoc_param_print(out, param);
 }
 
 static void print_column(FILE *out, const char *macro, const char *text)

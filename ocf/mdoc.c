@@ -100,11 +100,14 @@ void vrms_mdoc_head_print(FILE *out, const char *title, const char *section,
 	fputc('\n', out);
 }
 
-void vrms_mdoc_param_facts_print(FILE *out, const struct vrms_param *param)
+void vrms_mdoc_param_print(FILE *out, const struct vrms_param *param)
 {
 	char limits[256];
 	char sentence[300];
 
+	vrms_mdoc_text_print(out, param->shortdesc);
+	fputs(".Pp\n", out);
+	vrms_mdoc_text_print(out, param->longdesc);
 	vrms_param_limits_print(param, limits, sizeof(limits));
 	if (param->fallback != NULL && *param->fallback != '\0') {
 		fputs("Default:\n.Ql", out);

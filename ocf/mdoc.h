@@ -23,8 +23,8 @@ void vrms_mdoc_argument_print(FILE *out, const char *text);
 void vrms_mdoc_head_print(FILE *out, const char *title, const char *section,
 			  const char *description);
 
-/* Writes default, limits and other columns of a row, as a list item's last paragraph. */
-void vrms_mdoc_param_facts_print(FILE *out, const struct vrms_param *param);
+/* Prints both descriptions of a parameter, and then its default, limits and properties. */
+void vrms_mdoc_param_print(FILE *out, const struct vrms_param *param);
 
 /* Writes a section made of mdoc source; nothing for NULL. */
 void vrms_mdoc_section_print(FILE *out, const char *title, const char *source);

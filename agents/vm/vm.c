@@ -428,7 +428,7 @@ void vrms_vm_forget_cache(struct vrms_vm *vm)
 	struct vrms_error error = {.text = ""};
 
 	if (vrms_vm_cache_path(NULL, vm->call->instance, "state", path, sizeof(path)) == 0 &&
-	    vrms_vm_cache_remove(path, &error) < 0) {
+	    vrms_file_remove(path, &error) < 0) {
 		vrms_log(LOG_WARNING, "%s", error.text);
 	}
 }

@@ -7,6 +7,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <spawn.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/pidfd.h>
@@ -52,16 +53,7 @@ static int open_input(const char *input)
 		return open("/dev/null", O_RDONLY | O_CLOEXEC);
 	}
 	int fd VRMS_CLEANUP(vrms_closep) = memfd_create("child-input", MFD_CLOEXEC);
-	for (size_t left = strlen(input); fd >= 0 && left > 0;) {
-		ssize_t put = write(fd, input, left);
-
-		if (put < 0) {
-			return -1;
-		}
-		input += put;
-		left -= (size_t)put;
-	}
-	if (fd < 0 || lseek(fd, 0, SEEK_SET) < 0) {
+	if (fd < 0 || dprintf(fd, "%s", input) < 0 || lseek(fd, 0, SEEK_SET) < 0) {
 		return -1;
 	}
 	int taken = fd;
@@ -310,7 +302,7 @@ static int pump_once(struct child *child, int64_t until_ms)
 	    {.fd = child->streams[1].fd, .events = POLLIN},
 	    {.fd = child->pidfd, .events = POLLIN},
 	};
-	int64_t left_ms = until_ms - vrms_clock_now_ms(vrms_clock_system());
+	int64_t left_ms = until_ms - vrms_now_ms();
 	int wait_ms = left_ms < 0 ? 0 : left_ms > 60000 ? 60000 : (int)left_ms;
 	bool read_something = false;
 
@@ -335,7 +327,7 @@ static int pump_until(struct child *child, int64_t until_ms)
 
 	do {
 		rc = pump_once(child, until_ms);
-		if (rc == 0 && vrms_clock_now_ms(vrms_clock_system()) >= until_ms) {
+		if (rc == 0 && vrms_now_ms() >= until_ms) {
 			return -ETIMEDOUT;
 		}
 	} while (rc == 0);
@@ -347,12 +339,10 @@ static int pump_until(struct child *child, int64_t until_ms)
  */
 static void end_group(struct child *child)
 {
-	const struct vrms_clock *clock = vrms_clock_system();
-
 	kill(-child->pid, SIGTERM);
-	(void)!pump_until(child, vrms_clock_now_ms(clock) + TERM_GRACE_MS);
+	(void)!pump_until(child, vrms_now_ms() + TERM_GRACE_MS);
 	kill(-child->pid, SIGKILL);
-	(void)!pump_until(child, vrms_clock_now_ms(clock) + KILL_GRACE_MS);
+	(void)!pump_until(child, vrms_now_ms() + KILL_GRACE_MS);
 }
 
 /* Does not wait: after KILL_GRACE_MS an unkillable process is left to init. */
@@ -361,18 +351,6 @@ static int reap(pid_t pid)
 	int exit_code = vrms_fork_wait(pid, 0);
 
 	return exit_code < 0 ? 128 + SIGKILL : exit_code;
-}
-
-/* Lets the started program run and takes its output. */
-static int follow(struct child *child, const struct vrms_child_spec *spec)
-{
-	int64_t until_ms = vrms_clock_now_ms(vrms_clock_system()) + spec->timeout_ms;
-	int rc = pump_until(child, until_ms);
-
-	if (rc < 0) {
-		end_group(child);
-	}
-	return rc;
 }
 
 /* A captured stream is a text even when the program said nothing. */
@@ -391,7 +369,10 @@ int vrms_child_run(const struct vrms_child_spec *spec, struct vrms_child_result 
 	memset(result, 0, sizeof(*result));
 	int rc = start(&child, spec);
 	if (rc == 0) {
-		rc = follow(&child, spec);
+		rc = pump_until(&child, vrms_now_ms() + spec->timeout_ms);
+		if (rc < 0) {
+			end_group(&child);
+		}
 		result->exit_code = reap(child.pid);
 	}
 	if (!spec->passthrough) {

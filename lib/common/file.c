@@ -45,10 +45,7 @@ static int read_all(int fd, size_t size_max, char **ret_text, size_t *ret_size)
 		if (rc < 0) {
 			return rc;
 		}
-		ssize_t got = read(fd, text + size, capacity - size - 1);
-		if (got < 0 && errno == EINTR) {
-			continue;
-		}
+		ssize_t got = TEMP_FAILURE_RETRY(read(fd, text + size, capacity - size - 1));
 		if (got < 0) {
 			return -errno;
 		}
@@ -91,11 +88,8 @@ int vrms_file_read(const char *path, size_t size_max, char **ret_text, size_t *r
 static int write_all(int fd, const char *data, size_t size)
 {
 	while (size > 0) {
-		ssize_t put = write(fd, data, size);
+		ssize_t put = TEMP_FAILURE_RETRY(write(fd, data, size));
 
-		if (put < 0 && errno == EINTR) {
-			continue;
-		}
 		if (put < 0) {
 			return -errno;
 		}
@@ -199,10 +193,7 @@ static int make_folder(const char *path, mode_t mode)
 	if (mkdir(path, mode) == 0) {
 		return 0;
 	}
-	if (errno != EEXIST) {
-		return -errno;
-	}
-	if (stat(path, &status) < 0) {
+	if (errno != EEXIST || stat(path, &status) < 0) {
 		return -errno;
 	}
 	return S_ISDIR(status.st_mode) ? 0 : -ENOTDIR;

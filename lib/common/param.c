@@ -119,19 +119,6 @@ static int read_string(const struct vrms_param *param, const char *text, void *f
 	return 0;
 }
 
-static int read_integer(const struct vrms_param *param, const char *text, void *field,
-			struct vrms_error *error)
-{
-	int64_t value;
-	int rc = vrms_int_parse(text, INT64_MIN, INT64_MAX, &value, error);
-
-	rc = rc < 0 ? rc : check_limits(param, text, value, error);
-	if (rc == 0) {
-		*(int64_t *)field = value;
-	}
-	return rc;
-}
-
 /* Pacemaker knows no days and weeks, so vrms_duration_parse() refuses them.  They are passed to it
  * in their ISO 8601 form. */
 static int parse_duration(const char *text, int64_t *ret_ms, struct vrms_error *error)
@@ -151,15 +138,24 @@ static int parse_duration(const char *text, int64_t *ret_ms, struct vrms_error *
 		   : vrms_error_set(error, -ERANGE, "\"%s\" is too long a duration", text);
 }
 
-static int read_duration(const struct vrms_param *param, const char *text, void *field,
-			 struct vrms_error *error)
+/* Reads an integer or a duration. */
+static int read_int64(const struct vrms_param *param, const char *text, void *field,
+		      struct vrms_error *error)
 {
-	int64_t value_ms;
-	int rc = parse_duration(text, &value_ms, error);
+	int64_t value;
+	int rc;
 
-	rc = rc < 0 ? rc : check_limits(param, text, value_ms, error);
+	if (param->type == VRMS_PARAM_INTEGER) {
+		rc = vrms_int_parse(text, INT64_MIN, INT64_MAX, &value, error);
+	} else if (param->type == VRMS_PARAM_DURATION_MS) {
+		rc = parse_duration(text, &value, error);
+	} else {
+		rc = vrms_duration_us_parse(text, &value, error);
+	}
+
+	rc = rc < 0 ? rc : check_limits(param, text, value, error);
 	if (rc == 0) {
-		*(int64_t *)field = value_ms;
+		*(int64_t *)field = value;
 	}
 	return rc;
 }
@@ -183,27 +179,13 @@ static int read_choice(const struct vrms_param *param, const char *text, void *f
 	return 0;
 }
 
-/* Milliseconds are too coarse for a network: "150us" counts in full. */
-static int read_duration_us(const struct vrms_param *param, const char *text, void *field,
-			    struct vrms_error *error)
-{
-	int64_t value_us;
-	int rc = vrms_duration_us_parse(text, &value_us, error);
-
-	rc = rc < 0 ? rc : check_limits(param, text, value_us, error);
-	if (rc == 0) {
-		*(int64_t *)field = value_us;
-	}
-	return rc;
-}
-
 static int read_size(const struct vrms_param *param, const char *text, void *field,
 		     struct vrms_error *error)
 {
 	uint64_t bytes = 0;
 	int rc = vrms_size_parse(text, &bytes, error);
 
-	if (rc == 0 && is_limited(param)) {
+	if (rc == 0) {
 		rc = check_limits(param, text, bytes > INT64_MAX ? INT64_MAX : (int64_t)bytes,
 				  error);
 	}
@@ -250,10 +232,10 @@ static int read_list(const struct vrms_param *param, const char *text, void *fie
 }
 
 static vrms_param_reader *const readers[] = {
-    [VRMS_PARAM_STRING] = read_string,   [VRMS_PARAM_INTEGER] = read_integer,
-    [VRMS_PARAM_BOOLEAN] = read_boolean, [VRMS_PARAM_DURATION_MS] = read_duration,
+    [VRMS_PARAM_STRING] = read_string,   [VRMS_PARAM_INTEGER] = read_int64,
+    [VRMS_PARAM_BOOLEAN] = read_boolean, [VRMS_PARAM_DURATION_MS] = read_int64,
     [VRMS_PARAM_CHOICE] = read_choice,   [VRMS_PARAM_SIZE] = read_size,
-    [VRMS_PARAM_LIST] = read_list,       [VRMS_PARAM_DURATION_US] = read_duration_us,
+    [VRMS_PARAM_LIST] = read_list,       [VRMS_PARAM_DURATION_US] = read_int64,
     [VRMS_PARAM_NUMBER] = read_number,
 };
 

@@ -14,12 +14,9 @@ int vrms_int_parse(const char *text, int64_t minimum, int64_t maximum, int64_t *
 	char *end = NULL;
 
 	/* strtoll() skips blanks and accepts an empty text; we do not. */
-	if (!isdigit((unsigned char)*digits)) {
-		return vrms_error_set(error, -EINVAL, "\"%s\" is not an integer", text);
-	}
 	errno = 0;
 	long long value = strtoll(text, &end, 10);
-	if (*end != '\0') {
+	if (!isdigit((unsigned char)*digits) || *end != '\0') {
 		return vrms_error_set(error, -EINVAL, "\"%s\" is not an integer", text);
 	}
 	if (errno == ERANGE || value < minimum || value > maximum) {

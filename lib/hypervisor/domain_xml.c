@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "common/array.h"
+#include "common/word_list.h"
 #include "common/xml.h"
 
 VRMS_DEFINE_CLEANUP(xmlXPathContext *, xmlXPathFreeContext);
@@ -45,20 +46,15 @@ int vrms_uuid_normalise(const char *text, char ret_uuid[VRMS_UUID_TEXT_BYTES])
 static const char tpm_without_state[] =
     "/domain/devices/tpm/backend[@type='emulator' and not(@persistent_state)]";
 
-static void free_list(struct vrms_string_list *list)
-{
-	for (size_t i = 0; i < list->count; i++) {
-		free(list->items[i]);
-	}
-	free(list->items);
-}
-
 void vrms_domain_xml_free(struct vrms_domain_xml *xml)
 {
 	if (xml == NULL) {
 		return;
 	}
-	free_list(&xml->disks);
+	VRMS_EACH_IN (disk, xml->disks.items, xml->disks.count) {
+		free(*disk);
+	}
+	free(xml->disks.items);
 	while (xml->drive_count > 0) {
 		vrms_domain_drive_done(&xml->drives[--xml->drive_count]);
 	}
@@ -87,10 +83,8 @@ void vrms_domain_xml_drop_drive(struct vrms_domain_xml *xml, size_t index)
 
 static int list_add(struct vrms_string_list *list, const char *text)
 {
-	for (size_t i = 0; i < list->count; i++) {
-		if (strcmp(list->items[i], text) == 0) {
-			return 0;
-		}
+	if (vrms_word_list_has((const char *const *)list->items, list->count, text)) {
+		return 0;
 	}
 
 	char **item = VRMS_TRY_APPEND(list->items, list->count);

@@ -187,10 +187,9 @@ static int create(struct vrms_hypervisor *hypervisor, const char *xml, bool is_p
 	return vrms_libvirt_run(hypervisor, NULL, &call, error);
 }
 
-static int on_destroy(struct vrms_libvirt_call *call, virDomainPtr domain)
+static int on_destroy(virDomainPtr domain)
 {
-	(void)call;
-	return virDomainDestroyFlags(domain, VIR_DOMAIN_DESTROY_DEFAULT) < 0 ? -1 : 0;
+	return virDomainDestroyFlags(domain, VIR_DOMAIN_DESTROY_DEFAULT);
 }
 
 static int destroy(struct vrms_hypervisor *hypervisor, const char *uuid, struct vrms_error *error)
@@ -198,17 +197,15 @@ static int destroy(struct vrms_hypervisor *hypervisor, const char *uuid, struct 
 	return vrms_libvirt_do(hypervisor, uuid, on_destroy, error);
 }
 
-static int on_resume(struct vrms_libvirt_call *call, virDomainPtr domain)
+static int on_resume(virDomainPtr domain)
 {
 	int state = VIR_DOMAIN_NOSTATE;
 
-	(void)call;
 	if (virDomainGetState(domain, &state, NULL, 0) < 0) {
 		return -1;
 	}
-	int rc = state == VIR_DOMAIN_PMSUSPENDED ? virDomainPMWakeup(domain, 0)
-						 : virDomainResume(domain);
-	return rc < 0 ? -1 : 0;
+	return state == VIR_DOMAIN_PMSUSPENDED ? virDomainPMWakeup(domain, 0)
+					       : virDomainResume(domain);
 }
 
 static int resume(struct vrms_hypervisor *hypervisor, const char *uuid, struct vrms_error *error)

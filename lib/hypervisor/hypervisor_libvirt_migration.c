@@ -267,12 +267,6 @@ static int poll_migration(struct vrms_hypervisor *hypervisor, const char *uuid,
 	return rc == -ESRCH ? 0 : rc;
 }
 
-static int on_abort(struct vrms_libvirt_call *call, virDomainPtr domain)
-{
-	(void)call;
-	return virDomainAbortJob(domain) < 0 ? -1 : 0;
-}
-
 /* Another connection, for when the first one hangs in a question: nothing is more urgent. */
 static int abort_afresh(struct vrms_hypervisor *hypervisor, const char *uuid,
 			struct vrms_error *error)
@@ -285,7 +279,7 @@ static int abort_afresh(struct vrms_hypervisor *hypervisor, const char *uuid,
 		return rc;
 	}
 	fresh->deadline_ms = hypervisor->deadline_ms;
-	return vrms_libvirt_do(fresh, uuid, on_abort, error);
+	return vrms_libvirt_do(fresh, uuid, virDomainAbortJob, error);
 }
 
 static int abort_migration(struct vrms_hypervisor *hypervisor, const char *uuid,
@@ -293,13 +287,12 @@ static int abort_migration(struct vrms_hypervisor *hypervisor, const char *uuid,
 {
 	return vrms_worker_is_stuck(vrms_libvirt_of(hypervisor)->calls)
 		   ? abort_afresh(hypervisor, uuid, error)
-		   : vrms_libvirt_do(hypervisor, uuid, on_abort, error);
+		   : vrms_libvirt_do(hypervisor, uuid, virDomainAbortJob, error);
 }
 
-static int on_post_copy(struct vrms_libvirt_call *call, virDomainPtr domain)
+static int on_post_copy(virDomainPtr domain)
 {
-	(void)call;
-	return virDomainMigrateStartPostCopy(domain, 0) < 0 ? -1 : 0;
+	return virDomainMigrateStartPostCopy(domain, 0);
 }
 
 static int switch_to_post_copy(struct vrms_hypervisor *hypervisor, const char *uuid,
@@ -321,15 +314,9 @@ static int set_downtime(struct vrms_hypervisor *hypervisor, const char *uuid, in
 	return vrms_libvirt_run(hypervisor, uuid, &call, error);
 }
 
-static int on_suspend(struct vrms_libvirt_call *call, virDomainPtr domain)
-{
-	(void)call;
-	return virDomainSuspend(domain) < 0 ? -1 : 0;
-}
-
 static int suspend(struct vrms_hypervisor *hypervisor, const char *uuid, struct vrms_error *error)
 {
-	return vrms_libvirt_do(hypervisor, uuid, on_suspend, error);
+	return vrms_libvirt_do(hypervisor, uuid, virDomainSuspend, error);
 }
 
 static int open_peer(struct vrms_hypervisor *hypervisor, const char *uri,

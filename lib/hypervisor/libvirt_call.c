@@ -32,20 +32,15 @@ int vrms_libvirt_take_error(struct vrms_error *error)
 
 /* --- In the worker's thread -------------------------------------------------------------- */
 
-static void disconnect(struct vrms_libvirt *libvirt)
-{
-	if (libvirt->connection != NULL) {
-		(void)virConnectClose(libvirt->connection);
-		libvirt->connection = NULL;
-	}
-}
-
 static int connect_to(struct vrms_libvirt *libvirt, struct vrms_error *error)
 {
 	if (libvirt->connection != NULL && virConnectIsAlive(libvirt->connection) == 1) {
 		return 0;
 	}
-	disconnect(libvirt);
+	if (libvirt->connection != NULL) {
+		(void)virConnectClose(libvirt->connection);
+		libvirt->connection = NULL;
+	}
 	libvirt->connection = vrms_libvirt_connect_to(libvirt->uri, 0);
 	if (libvirt->connection != NULL) {
 		return 0;
@@ -183,11 +178,15 @@ int vrms_libvirt_run(struct vrms_hypervisor *hypervisor, const char *uuid,
 	return rc;
 }
 
-int vrms_libvirt_do(struct vrms_hypervisor *hypervisor, const char *uuid,
-		    int (*on_domain)(struct vrms_libvirt_call *, virDomainPtr),
-		    struct vrms_error *error)
+static int on_action(struct vrms_libvirt_call *call, virDomainPtr domain)
 {
-	struct vrms_libvirt_call call = {.on_domain = on_domain};
+	return call->action(domain) < 0 ? -1 : 0;
+}
+
+int vrms_libvirt_do(struct vrms_hypervisor *hypervisor, const char *uuid,
+		    int (*action)(virDomainPtr), struct vrms_error *error)
+{
+	struct vrms_libvirt_call call = {.on_domain = on_action, .action = action};
 
 	return vrms_libvirt_run(hypervisor, uuid, &call, error);
 }

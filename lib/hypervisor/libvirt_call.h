@@ -31,8 +31,9 @@ struct vrms_libvirt_call {
 	/* One of the two.  They return 0, or -1 with libvirt's error set, or another -errno. */
 	int (*on_connection)(struct vrms_libvirt_call *call, virConnectPtr connection);
 	int (*on_domain)(struct vrms_libvirt_call *call, virDomainPtr domain);
-	struct vrms_domain_id id; /* the domain: by UUID, or by name when that is "" */
-	const char *text;         /* XML, path, name */
+	int (*action)(virDomainPtr domain); /* of vrms_libvirt_do() */
+	struct vrms_domain_id id;           /* the domain: by UUID, or by name when that is "" */
+	const char *text;                   /* XML, path, name */
 	unsigned int flags;
 	int64_t number;
 
@@ -52,8 +53,7 @@ VRMS_MUST_CHECK int vrms_libvirt_run(struct vrms_hypervisor *hypervisor, const c
 
 /* Makes a call for the domain and runs it, for those without further inputs or results. */
 VRMS_MUST_CHECK int vrms_libvirt_do(struct vrms_hypervisor *hypervisor, const char *uuid,
-				    int (*on_domain)(struct vrms_libvirt_call *, virDomainPtr),
-				    struct vrms_error *error);
+				    int (*action)(virDomainPtr), struct vrms_error *error);
 
 /* libvirt's error of this thread. */
 int vrms_libvirt_take_error(struct vrms_error *error);

@@ -97,10 +97,6 @@ static void put_string(struct message *message, const char *text)
 {
 	size_t bytes = strlen(text);
 
-	if (bytes > sizeof(message->bytes)) {
-		message->bad = true;
-		return;
-	}
 	put_u32(message, (uint32_t)bytes);
 	put_bytes(message, text, bytes);
 }

@@ -296,14 +296,13 @@ static pid_t read_pid_file(const char *run, const char *name)
 {
 	char path[PATH_BYTES];
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	int64_t pid;
 
 	if (!name_pid_file(run, name, path) ||
 	    vrms_file_read(path, PID_FILE_BYTES_MAX, &text, NULL, NULL) < 0) {
 		return 0;
 	}
 	text[strcspn(text, "\n")] = '\0';
-	return vrms_int_parse(text, 1, INT32_MAX, &pid, NULL) == 0 ? (pid_t)pid : 0;
+	return (pid_t)vrms_int_or(text, 1, INT32_MAX, 0);
 }
 
 static int scan(const struct vrms_qemu_roots *roots, const char *name,

@@ -241,29 +241,25 @@ static int read_text(const char *path, int64_t now_s, char **ret_text, struct ti
 }
 
 /* Takes the next line off *text; it must start with "<key> ". */
-static int take_line(char **text, const char *key, const char **ret_value)
+static const char *take_line(char **text, const char *key)
 {
 	size_t length = strlen(key);
 	char *end = strchr(*text, '\n');
 
 	if (end == NULL || strncmp(*text, key, length) != 0 || (*text)[length] != ' ') {
-		return -EBADMSG;
+		return NULL;
 	}
 	*end = '\0';
-	*ret_value = *text + length + 1;
+	const char *value = *text + length + 1;
 	*text = end + 1;
-	return 0;
+	return value;
 }
 
 static int take_text(char **text, const char *key, char *field, size_t field_bytes)
 {
-	const char *value;
+	const char *value = take_line(text, key);
 
-	int rc = take_line(text, key, &value);
-	if (rc < 0) {
-		return rc;
-	}
-	if (strlen(value) >= field_bytes) {
+	if (value == NULL || strlen(value) >= field_bytes) {
 		return -EBADMSG;
 	}
 	strcpy(field, value);
@@ -272,12 +268,11 @@ static int take_text(char **text, const char *key, char *field, size_t field_byt
 
 static int take_config_id(char **text, struct vrms_vm_config_id *id)
 {
-	const char *value;
+	const char *value = take_line(text, "config-id");
 	int end = -1;
 
-	int rc = take_line(text, "config-id", &value);
-	if (rc < 0) {
-		return rc;
+	if (value == NULL) {
+		return -EBADMSG;
 	}
 	int count =
 	    sscanf(value, "%" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNd64 " %" SCNd64 "%n",
@@ -305,10 +300,10 @@ static int check_params(char *text, char *const *environment)
 	size_t count = 0;
 
 	while (*text != '\0') {
-		const char *param;
-		int rc = take_line(&text, "param", &param);
-		if (rc < 0) {
-			return rc;
+		const char *param = take_line(&text, "param");
+
+		if (param == NULL) {
+			return -EBADMSG;
 		}
 		if (!has_param(environment, param)) {
 			return -ESTALE;
@@ -353,13 +348,5 @@ int vrms_vm_cache_read(const char *path, char *const *environment, int64_t now_s
 		return vrms_error_errno(error, rc, "%s", path);
 	}
 	*ret_cache = cache;
-	return 0;
-}
-
-int vrms_vm_cache_remove(const char *path, struct vrms_error *error)
-{
-	if (unlink(path) < 0 && errno != ENOENT) {
-		return vrms_error_errno(error, -errno, "%s", path);
-	}
 	return 0;
 }

@@ -4,7 +4,8 @@
  * agent writes it after a start, migrate_from or monitor that found the domain
  * healthy and the parameters valid; the front end reads it.  It holds the
  * parameters it was made for: a call with any other parameter, with a changed
- * configuration file, or long after it was written does not get it.
+ * configuration file, or long after it was written does not get it.  The agent removes
+ * it before a stop, before a migration away, and when the domain is not healthy.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -77,9 +78,5 @@ VRMS_MUST_CHECK int vrms_vm_cache_write(const char *path, const struct vrms_vm_c
  */
 VRMS_MUST_CHECK int vrms_vm_cache_read(const char *path, char *const *environment, int64_t now_s,
 				       struct vrms_vm_cache *ret_cache, struct vrms_error *error);
-
-/* Removes the file: before a stop, before a migration away, and when the domain is not healthy.
- * A missing one is success. */
-VRMS_MUST_CHECK int vrms_vm_cache_remove(const char *path, struct vrms_error *error);
 
 #endif

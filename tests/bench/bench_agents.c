@@ -12,8 +12,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "hypervisor/vm_cache.h"
+#include "common/file.h"
 #include "common/parse.h"
+#include "hypervisor/vm_cache.h"
 #include "tests/bench/measure.h"
 
 enum { ROUNDS_MAX = 1000, ROUNDS = 30 };
@@ -115,7 +116,7 @@ static int forget(struct vrms_error *error)
 	char path[PATH_MAX];
 
 	int rc = vrms_vm_cache_path(NULL, INSTANCE, "state", path, sizeof(path));
-	return rc < 0 ? rc : vrms_vm_cache_remove(path, error);
+	return rc < 0 ? rc : vrms_file_remove(path, error);
 }
 
 static int measure(const struct options *options, const struct bench_case *bench, pid_t libvirtd,

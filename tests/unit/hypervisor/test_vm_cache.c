@@ -213,9 +213,9 @@ END_TEST
 START_TEST(removing_is_for_good_and_can_be_repeated)
 {
 	begin();
-	ck_assert_int_eq(vrms_vm_cache_remove(path, NULL), 0);
+	ck_assert_int_eq(vrms_file_remove(path, NULL), 0);
 	ck_assert_int_eq(read_now(), -ENOENT);
-	ck_assert_int_eq(vrms_vm_cache_remove(path, NULL), 0);
+	ck_assert_int_eq(vrms_file_remove(path, NULL), 0);
 	end();
 }
 END_TEST
