@@ -16,7 +16,7 @@ static bool is_allowed(void *context, const struct vrms_action *action)
 	const struct vrms_change *change = context;
 
 	return action->kind != VRMS_ACTION_STOP || action->is_device || action->is_blocked ||
-	       vrms_value_is(change->host, action->host) ||
+	       action->is_guest || vrms_value_is(change->host, action->host) ||
 	       (change->is_remote && vrms_value_is(change->host, action->id));
 }
 

@@ -57,7 +57,7 @@ static void drop(struct vrms_cib_edit *edit, xmlNode *element)
 bool vrms_leave_is_negligible(void *context, const struct vrms_action *action)
 {
 	(void)context;
-	return action->is_device || action->is_orphan ||
+	return action->is_device || action->is_orphan || action->is_guest ||
 	       (action->kind == VRMS_ACTION_START && action->is_blocked);
 }
 

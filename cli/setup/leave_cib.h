@@ -78,8 +78,8 @@ bool vrms_leave_levels(struct vrms_cib_edit *edit);
 VRMS_MUST_CHECK int vrms_leave_replace(struct vrms_cib_edit *edit, const char *cib,
 				       struct vrms_error *error);
 
-/* Allows the actions on fence devices and on deleted resources, and a start that is blocked,
- * because it does not happen. */
+/* Allows the actions on fence devices, deleted resources and connections to guest nodes, and a
+ * start that is blocked, because it does not happen. */
 bool vrms_leave_is_negligible(void *context, const struct vrms_action *action);
 
 /* Returns the next element of the configuration whose attribute has that value.  With `at` NULL it

@@ -435,21 +435,26 @@ static struct vrms_action read_action(const struct vrms_simulation *simulation, 
 	const xmlNode *end = final_resources(simulation);
 	struct tally first =
 	    count_instances(resources_of(simulation->outputs[0], "cluster_status"), id);
+	const xmlNode *nodes =
+	    vrms_xml_child(part_of(simulation->outputs[0], "cluster_status"), "nodes");
+	const xmlNode *node = vrms_xml_find(nodes, "node", "name", id);
+	bool has_fewer = end != NULL && count_instances(end, id).active < first.active;
 
 	vrms_xml_set(at, "id", id); /* The document owns all texts of an action. */
 	return (struct vrms_action){
-.kind = kind_of(verb),
-.verb = verb,
-.id = vrms_xml_get(at, "id") ?: instance,
-.instance = instance,
-.group = first.group ?: "",
-.host = vrms_xml_get(at, "source") ?: vrms_xml_get(at, "node") ?: "",
-.target = vrms_xml_get(at, "dest") ?: "",
-.is_blocked = vrms_xml_has(at, "blocked", "true"),
-.is_device = first.is_device,
-.is_orphan = first.orphans > 0 && first.orphans == first.instances,
-.is_outage = end != NULL && !first.is_device && count_instances(end, id).active < first.active,
-};
+	    .kind = kind_of(verb),
+	    .verb = verb,
+	    .id = vrms_xml_get(at, "id") ?: instance,
+	    .instance = instance,
+	    .group = first.group ?: "",
+	    .host = vrms_xml_get(at, "source") ?: vrms_xml_get(at, "node") ?: "",
+	    .target = vrms_xml_get(at, "dest") ?: "",
+	    .is_blocked = vrms_xml_has(at, "blocked", "true"),
+	    .is_device = first.is_device,
+	    .is_guest = vrms_xml_get(node, "id_as_resource") != NULL,
+	    .is_orphan = first.orphans > 0 && first.orphans == first.instances,
+	    .is_outage = has_fewer && !first.is_device,
+	};
 }
 
 size_t vrms_simulation_actions(struct vrms_simulation *simulation, struct vrms_action **ret_actions)

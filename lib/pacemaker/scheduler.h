@@ -96,6 +96,7 @@ struct vrms_action {
 	const char *host, *target; /* where it happens, and where the resource goes */
 	bool is_blocked;           /* Pacemaker cannot carry it out yet */
 	bool is_device;            /* the resource is a fence device */
+	bool is_guest;             /* it is a guest node's connection, which follows its VM */
 	bool is_orphan;            /* the resource is not in the configuration */
 	/* In the end the resource runs, or is promoted, on fewer hosts.  This is never set for a
 	 * fence device or with VRMS_SCHEDULER_PLAN. */

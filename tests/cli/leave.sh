@@ -55,6 +55,23 @@ cluster '<rsc_location id="r" rsc="web"><rule id="r1" score="-INFINITY"><express
 expect 1 "Pacemaker would stop web" -- ./vrms leave cluster
 holds '//nvpair[@name="vrms-good"] and //template[@provider="vrms"]'
 
+# An action that is already due would prevent the last step, so the maintenance does not begin.
+cluster '<rsc_order id="late" first="web" then="verdict-power"/>'
+sed -i 's|<primitive id="web".*>|&<meta_attributes id="a"><nvpair id="a1" name="target-role" value="Stopped"/></meta_attributes>|
+	s|\(<primitive id="verdict-power".*\)/>|\1><meta_attributes id="b"><nvpair id="b1" name="is-managed" value="false"/></meta_attributes></primitive>|' "$CIB_file"
+expect 1 "Pacemaker would stop web" -- ./vrms leave cluster --dry-run
+
+# Without its list a VM migrates, and Pacemaker moves the connection to its guest node along.
+cluster ''
+sed -i 's|</nodes>|<node id="2" uname="n2"/>&|' "$CIB_file"
+cibadmin --create --scope resources --xml-text '<primitive id="db" class="ocf" provider="vrms" type="VirtualMachine"><meta_attributes id="a">
+ <nvpair id="a1" name="remote-node" value="guest"/><nvpair id="a2" name="allow-migrate" value="true"/></meta_attributes></primitive>'
+cibadmin --create --scope constraints --xml-text '<constraints><rsc_location id="vrms-plan-n1-2" rsc="db" node="n1" score="80"/>
+ <rsc_location id="none" rsc="healths" node="guest" score="-INFINITY"/><rsc_location id="other" rsc="db" node="n2" score="50"/></constraints>'
+crm_simulate -x "$CIB_file" --node-up n2 -X >/dev/null
+sed -i '/<node id="guest"/d' "$CIB_file" # crm_simulate has added it as a member.
+expect 2 "end maintenance-mode" -- ./vrms leave cluster --dry-run
+
 cluster ''
 cp "$CIB_file" "$work/before"
 expect 2 "remove verdict" "kind: change to" "end maintenance-mode" -- ./vrms leave cluster --dry-run
