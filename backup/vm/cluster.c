@@ -9,53 +9,31 @@
 #include "cluster/vm_off.h"
 #include "common/child.h"
 #include "common/field.h"
-#include "common/host.h"
-#include "common/remote_hosts.h"
 #include "pacemaker/cib.h"
 #include "pacemaker/cib_change.h"
 #include "pacemaker/controller.h"
 #include "common/alloc.h"
 
-enum { ASK_MS = 30000, CHANGE_MS = 90000 };
+enum { CHANGE_MS = 90000 };
 
 struct vrms_cluster {
 	struct vrms_cib *cib;
 	char *node;
 };
 
-/* Debian has crm_node in the package pacemaker, which a remote host cannot install. */
-static int ask_name(char **ret_name, struct vrms_error *error)
-{
-	const struct vrms_child_spec spec = {
-	    .argv = (const char *const[]){"crm_node", "--name", NULL},
-	    .timeout_ms = ASK_MS,
-	};
-	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	int rc = vrms_remote_is_this_host() ? -ENOENT : vrms_child_run(&spec, &result, error);
-
-	if (rc == -ENOENT) {
-		vrms_error_clear(error);
-		*ret_name = vrms_xstrdup(vrms_remote_own_name() ?: vrms_host_name());
-		return 0;
-	}
-	if (rc == 0 && result.exit_code != 0) {
-		return vrms_error_set(error, -ENOTCONN, "crm_node: exit code %d", result.exit_code);
-	}
-	if (rc == 0) {
-		result.output[strcspn(result.output, "\n")] = '\0';
-		*ret_name = VRMS_TAKE(result.output);
-	}
-	return rc;
-}
-
 int vrms_cluster_open(struct vrms_cluster **ret_cluster, struct vrms_error *error)
 {
 	char *cib VRMS_CLEANUP(vrms_freep) = NULL;
-	char *node VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = ask_name(&node, error);
+	int rc = vrms_cib_fetch(&cib, error);
 
-	rc = rc < 0 ? rc : vrms_cib_fetch(&cib, error);
-	return rc < 0 ? rc : vrms_cluster_parse(cib, node, ret_cluster, error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_cluster_parse(cib, NULL, ret_cluster, error);
+	if (rc == 0) {
+		(*ret_cluster)->node = vrms_xstrdup(vrms_own_name((*ret_cluster)->cib));
+	}
+	return rc;
 }
 
 struct vrms_cluster *vrms_cluster_new(struct vrms_cib *cib, const char *node)
