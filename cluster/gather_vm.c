@@ -117,6 +117,7 @@ static void choose(const struct vrms_vm_hosts *hosts, const char *host, const js
 	if (hosts->are_others && all->alone != NULL &&
 	    !vrms_field_has(hosts->params, "remoteuri") &&
 	    !vrms_field_has(hosts->params, "migration_transport")) {
+		chosen->alone = all->alone;
 		return;
 	}
 	if (reply.answer == NULL && !reply.is_direct) {
@@ -124,6 +125,7 @@ static void choose(const struct vrms_vm_hosts *hosts, const char *host, const js
 		reply = *vrms_replies_find(all, host);
 	}
 	if (reply.is_direct && reply.rc == -ENOENT && hosts->are_others) {
+		chosen->alone = all->alone ?: reply.failure;
 		return;
 	}
 	if (reply.is_direct && reply.rc == -ETIMEDOUT) {

@@ -70,9 +70,10 @@ static const json_t *ask_for_old_host(const struct vrms_users_question *question
 	}
 	VRMS_EACH (row, json_object_get(listed, "domains")) {
 		json_array_append_new(others,
-				      json_pack("{ss sO* sb}", "name", vrms_field_text(row, "name"),
-						"disks", json_object_get(row, "disks"), "read_only",
-						true));
+				      json_pack("{ss sO* sb sb}", "name",
+						vrms_field_text(row, "name"), "disks",
+						json_object_get(row, "disks"), "read_only", true,
+						"active", !vrms_field_is(row, "state", "stopped")));
 	}
 	return ask_one(question, question->hosts.here, new_request(question->subjects, others),
 		       found);
@@ -115,6 +116,7 @@ struct vrms_conflicts vrms_users_find(const struct vrms_users_question *question
 	struct vrms_replies replies VRMS_CLEANUP(vrms_replies_done) =
 	    ask(question, NULL, request, &found);
 
+	found.alone = replies.alone;
 	VRMS_EACH_REPLY (reply, &replies) {
 		const json_t *answer = reply->is_too_old
 					   ? ask_for_old_host(question, reply->host, &found)

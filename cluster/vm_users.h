@@ -40,6 +40,7 @@ struct vrms_conflicts {
 	size_t count;
 	const char *unknown; /* a VM that may use more than could be read, or NULL */
 	const char *silent;  /* an online host whose libvirt has not answered, or NULL */
+	const char *alone;   /* why vrms_other_hosts() has left out an online host, or NULL */
 	json_t *owned;       /* holds the texts */
 };
 

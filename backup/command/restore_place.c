@@ -224,8 +224,7 @@ static int put_back(const struct vrms_restore_request *request, struct vrms_rest
 	}
 	if (may_create(request, part->source)) {
 		return vrms_known_vms_refuse_conflict(&request->restored_vm->known,
-						      place->inventory.items, NULL,
-						      !request->cli->force, error);
+						      place->inventory.items, NULL, true, error);
 	}
 	return vrms_error_set(error, -EPERM,
 			      "disk '%s' was at '%s', which is no disk of a VM '%s' on this host: "

@@ -78,8 +78,12 @@ int vrms_restore_refuse_doubt(const struct vrms_restore_request *request,
 			      struct vrms_error *error)
 {
 	const char *doubt = request->restored_vm->known.doubt.text;
+	const char *note = request->restored_vm->known.note.text;
 
-	if (doubt[0] == '\0' || getenv(VRMS_USERS_CONFIRMED) != NULL ||
+	if (note[0] != '\0') {
+		vrms_cli_note(note);
+	}
+	if (doubt[0] == '\0' || request->cli->force || getenv(VRMS_USERS_CONFIRMED) != NULL ||
 	    !vrms_restore_may_replace(request, places, count)) {
 		return 0;
 	}
@@ -200,8 +204,8 @@ static int refuse_others(const struct vrms_restore_request *request, const struc
 	if (item->error == -ENOENT && !vrms_lv_is(item->name)) {
 		return 0;
 	}
-	int rc = vrms_known_vms_refuse_conflict(&request->restored_vm->known, item, NULL,
-						!request->cli->force, error);
+	int rc =
+	    vrms_known_vms_refuse_conflict(&request->restored_vm->known, item, NULL, true, error);
 
 	if (rc == -EBUSY) {
 		return vrms_error_set(

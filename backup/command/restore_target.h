@@ -25,7 +25,8 @@ bool vrms_restore_may_replace(const struct vrms_restore_request *request,
 			      const struct vrms_restore_place *places, size_t count);
 
 /* Returns -EAGAIN if such a restore could hit a VM that the checks have not seen.  It comes after
- * all of them, so that its advice of --force hides no known conflict. */
+ * all of them, so that its advice of --force hides no known conflict.  Hosts that could not be
+ * asked at all only cause a note. */
 VRMS_MUST_CHECK int vrms_restore_refuse_doubt(const struct vrms_restore_request *request,
 					      const struct vrms_restore_place *places, size_t count,
 					      struct vrms_error *error);

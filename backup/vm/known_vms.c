@@ -11,10 +11,12 @@
 #include "common/field.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
+#include "hypervisor/local_path.h"
 #include "hypervisor/overlay.h"
+#include "lvm/group.h"
 #include "common/alloc.h"
 
-enum { ASK_MS = 30000 };
+enum { ASK_MS = 30000, FORCED_ASK_MS = 10000 };
 
 static void disconnect(struct vrms_inventory_host *host)
 {
@@ -222,6 +224,11 @@ const struct vrms_known_vm *vrms_known_vms_find_own(const struct vrms_known_vms 
 
 static void note_doubt(struct vrms_known_vms *vms, const struct vrms_conflicts *found)
 {
+	if (found->alone != NULL) {
+		vrms_error_set(&vms->note, -ENOTCONN,
+			       "the other hosts are not asked who uses the disks: %s",
+			       found->alone);
+	}
 	if (found->silent != NULL) {
 		vrms_error_set(&vms->doubt, -EAGAIN,
 			       "it is not known which disks the VMs on %s use: make its libvirt "
@@ -247,6 +254,15 @@ static json_t *new_subjects(const char *name, const char *path, const char *xml)
 			 json_string_nocheck(xml), "disks", disks);
 }
 
+/* The same path can be another disk on another host.  That is not risked while a VM runs on it. */
+static bool can_force(const struct vrms_conflict *conflict)
+{
+	const char *path = conflict->ours.name;
+
+	return !conflict->is_active &&
+	       (vrms_path_is_local(path) || (strncmp(path, "/dev/", 5) == 0 && !vrms_lv_is(path)));
+}
+
 int vrms_known_vms_refuse_conflict(struct vrms_known_vms *vms, const struct vrms_item *item,
 				   const char *xml, bool asks_hosts, struct vrms_error *error)
 {
@@ -256,10 +272,11 @@ int vrms_known_vms_refuse_conflict(struct vrms_known_vms *vms, const struct vrms
 	    vrms_other_hosts(asks_hosts ? vms->cib : NULL, params),
 	    subjects,
 	    vms->resources,
-	    ASK_MS,
-	    vrms_users_host(vms->host.context, asks_hosts),
+	    vms->is_forced ? FORCED_ASK_MS : ASK_MS,
+	    vrms_users_host(vms->host.context, asks_hosts && !vms->is_forced),
 	};
 	struct vrms_conflicts found VRMS_CLEANUP(vrms_conflicts_done) = vrms_users_find(&question);
+	int rc = 0;
 
 	for (size_t i = 0; i < found.count; i++) {
 		const struct vrms_conflict *at = &found.rows[i];
@@ -268,28 +285,34 @@ int vrms_known_vms_refuse_conflict(struct vrms_known_vms *vms, const struct vrms
 				    strcmp(at->ours.target, item->target) != 0)) {
 			continue;
 		}
-		vrms_error_set(error, -EBUSY, "VM '%s' uses '%s' as its %s", at->user,
-			       at->ours.name, at->theirs.what);
-		if (strcmp(at->host, question.hosts.here) != 0) {
-			vrms_error_set(
-			    error, -EBUSY,
-			    "%s on host '%s' (if that is another disk there, use --force)",
-			    error->text, at->host);
+		if (strcmp(at->host, question.hosts.here) == 0) {
+			return vrms_error_set(error, -EBUSY, "VM '%s' uses '%s' as its %s",
+					      at->user, at->ours.name, at->theirs.what);
 		}
-		return -EBUSY;
+		bool is_final = !can_force(at);
+
+		if (is_final || !vms->is_forced) {
+			rc = vrms_error_set(error, -EBUSY,
+					    "VM '%s' uses '%s' as its %s on host '%s'%s", at->user,
+					    at->ours.name, at->theirs.what, at->host,
+					    is_final
+						? ""
+						: " (if that is another disk there, use --force)");
+		}
+		if (is_final) {
+			return rc;
+		}
 	}
 	if (asks_hosts) {
 		note_doubt(vms, &found);
 	}
-	return 0;
+	return rc;
 }
 
 static bool is_of_another_vm(void *vms, const char *path)
 {
-	struct vrms_error why;
-
 	return vrms_known_vms_refuse_conflict(vms, &(struct vrms_item){.name = path}, NULL, false,
-					      &why) < 0;
+					      NULL) < 0;
 }
 
 int vrms_known_vms_refuse_base(struct vrms_known_vms *vms, const struct vrms_item *disk,

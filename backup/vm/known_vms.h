@@ -29,6 +29,8 @@ struct vrms_known_vms {
 	/* This says why the hosts may have missed a conflict, and what to do.  It is empty
 	 * otherwise. */
 	struct vrms_error doubt;
+	struct vrms_error note; /* This says why the other hosts were left out, or is empty. */
+	bool is_forced; /* The caller sets this for --force, after the list has been read. */
 	/* The rest is private. */
 	const char *name, *unreadable;
 	const struct vrms_cib *cib;
@@ -50,7 +52,7 @@ const struct vrms_known_vm *vrms_known_vms_find_own(const struct vrms_known_vms 
 
 /* Returns -EBUSY when the item conflicts with one of another VM.  The item belongs to the
  * definition `xml`, or with NULL it is a path that will be written.  Without asks_hosts only this
- * host compares, and no doubt is recorded.  `error` must not be NULL. */
+ * host compares, and no doubt is recorded. */
 VRMS_MUST_CHECK int vrms_known_vms_refuse_conflict(struct vrms_known_vms *vms,
 						   const struct vrms_item *item, const char *xml,
 						   bool asks_hosts, struct vrms_error *error);

@@ -67,6 +67,7 @@ int vrms_restored_vm_probe(struct vrms_restored_vm *restored_vm, struct vrms_err
 	if (rc < 0) {
 		return rc;
 	}
+	restored_vm->known.is_forced = restored_vm->is_forced;
 	rc = ask_libvirt(restored_vm, error);
 	/* The resource agents start VMs as transient domains, so libvirt does not know a cluster's
 	 * VM while it is off. */
@@ -361,7 +362,7 @@ static int refuse_conflicts(struct vrms_restored_vm *restored_vm,
 		if (rc == 0 && vrms_item_is_storage(item) && !is_new && !is_host_file &&
 		    vrms_definition_find(wanted, item->target) == NULL) {
 			/* A restore to a new place does not wait for the hosts because of a CD. */
-			bool asks_hosts = !restored_vm->is_forced && item->use != VRMS_USE_READ;
+			bool asks_hosts = item->use != VRMS_USE_READ;
 
 			rc = vrms_known_vms_refuse_conflict(&restored_vm->known, item, xml,
 							    asks_hosts, error);

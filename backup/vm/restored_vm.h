@@ -24,7 +24,7 @@ struct vrms_restored_vm {
 	bool is_renamed;     /* it becomes another VM than the saved one */
 	const char *folder;  /* absolute, for its files; NULL means libvirt's own */
 	bool is_replacing;   /* an existing VM of that name may be replaced */
-	bool is_forced;      /* The other hosts are not asked who uses its storage. */
+	bool is_forced;      /* See struct vrms_known_vms. */
 	enum vrms_vm_state_old
 	    old_state; /* what to do about UEFI variables and TPM state that exist */
 	struct vrms_sanitizer sanitizer;

@@ -204,6 +204,17 @@ expect 0 "its disks are those of web@1" -- vrms vm restore web web@1 --yes
 situation "defines n2 other" n2_own_images
 expect 1 "on host 'n2'" "use --force" -- restore
 expect 0 -- restore --force
+for release in : n2_old; do
+	situation "runs n2 other" $release
+	expect 1 "VM 'other' uses" "on host 'n2'" -- restore --force
+done
+situation "defines n2 other"
+sed -i "s|type='file'|type='network'|; s|<source [^>]*>|<source protocol='nbd' name='a'><host transport='unix' socket='$now/nbd'/></source>|" n2.xml
+expect 1 "VM 'other' uses" -- vrms-backup restore web --disk "vda=nbd+unix:///a?socket=$now/nbd" --force
+situation
+program crm_node 'exit 1'
+expect 1 "VM 'web' uses" -- restore --name twin
+program crm_node 'echo n1'
 situation "defines n1 other"
 expect 1 "VM 'other' uses" -- restore --force
 ln images/web.raw $'\xff'
@@ -212,13 +223,13 @@ situation "runs n2 web"
 expect 0 n2 -- vrms find-domain web any
 situation no_vrmsd
 sed -i /remoteuri/d cib.xml
-expect 0 -- restore
+expect 0 "other hosts are not asked" "corosync does not answer" -- restore
 situation
 no_stand_in
 rm $work/bin/vrms
 ln -s "$(command -v cat)" "$(command -v qemu-img)" "$(command -v qemu-nbd)" $work/bin
 without_vrms() { PATH=$work/bin restore; }
-expect 0 -- without_vrms
+expect 0 "other hosts are not asked" -- without_vrms
 situation no_cluster "no_libvirt n1"
 rm $work/bin/{cibadmin,crm_node}
 expect 0 -- without_vrms

@@ -7,11 +7,11 @@
 
 ASK=node1
 backup() { in_node "$ASK" vrms-backup "$@" --repository /srv/repository; }
-restore() { backup restore web --disk vda=/srv/web.raw --overwrite; }
+restore() { backup restore web --disk vda=/srv/web.raw --overwrite "$@"; }
 
 disk_is_kept() {
 	local said
-	! said=$(restore 2>&1) || fail "the restore is not refused: $said"
+	! said=$(restore "$@" 2>&1) || fail "the restore is not refused: $said"
 	contains "the restore" "$said" "VM 'outside' uses '/srv/web.raw' as its disk on host 'node2'"
 	said=$(in_node "$ASK" vrms vm remove web --delete-disks --dry-run 2>&1)
 	contains "the removal" "$said" "/srv/web.raw stays: outside uses it"
@@ -32,6 +32,7 @@ outside_vm_keeps_its_disk() {
 	in_node node2 virsh start outside
 	in_node node2 virsh undefine outside
 	disk_is_kept
+	disk_is_kept --force
 	in_node node2 virsh destroy outside
 	restore
 }
