@@ -12,6 +12,7 @@
 #include "agents/drbd/drbd_node.h"
 #include "agents/drbd/drbd_score_cache.h"
 #include "common/log.h"
+#include "common/word_list.h"
 #include "config.h"
 
 enum {
@@ -97,14 +98,6 @@ static bool is_primary(const struct view *view)
 	return view->state.exists && view->state.role == VRMS_DRBD_PRIMARY;
 }
 
-static void say_reason(const struct view *view, struct vrms_error *error)
-{
-	if (view->judgement.reason[0] != '\0') {
-		(void)vrms_error_set(error, 0, "%s: %s", view->node.resource,
-				     view->judgement.reason);
-	}
-}
-
 /* Degraded is for the eyes of those who watch; a probe asks what runs. */
 static enum vrms_ocf_exit plain_code(enum vrms_ocf_exit code)
 {
@@ -138,7 +131,10 @@ static int run_monitor(const struct vrms_ocf_call *call, const void *config,
 	*ret_exit = call->is_probe ? plain_code(view.judgement.code) : view.judgement.code;
 	if (call->is_probe || *ret_exit != plain_code(*ret_exit) ||
 	    *ret_exit == VRMS_OCF_FAILED_PROMOTED) {
-		say_reason(&view, error);
+		if (view.judgement.reason[0] != '\0') {
+			(void)vrms_error_set(error, 0, "%s: %s", view.node.resource,
+					     view.judgement.reason);
+		}
 	} else if (*ret_exit == VRMS_OCF_NOT_RUNNING) {
 		(void)vrms_error_set(error, 0, "%s is not configured in the kernel",
 				     view.node.resource);
@@ -415,9 +411,7 @@ static int run_demote(const struct vrms_ocf_call *call, const void *config,
 
 static bool is_notified(const struct vrms_ocf_call *call, const char *name, const char *value)
 {
-	const char *given = call->lookup(call->lookup_context, name);
-
-	return given != NULL && strcmp(given, value) == 0;
+	return vrms_text_is(call->lookup(call->lookup_context, name), value);
 }
 
 /* A peer that starts cannot mend a connection that this node has given up.  After a split brain

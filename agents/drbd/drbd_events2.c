@@ -59,13 +59,11 @@ static const char *text_of(const struct event *event, const char *key)
 static int number_of(const struct event *event, const char *key, int *ret_number,
 		     struct vrms_error *error)
 {
-	int64_t number;
-
-	if (vrms_int_parse(text_of(event, key), 0, INT_MAX, &number, NULL) < 0) {
+	*ret_number = (int)vrms_int_or(text_of(event, key), 0, INT_MAX, -1);
+	if (*ret_number < 0) {
 		return vrms_error_set(error, -EPROTO, "events2: a %s without a proper %s",
 				      event->words[1], key);
 	}
-	*ret_number = (int)number;
 	return 0;
 }
 
@@ -102,16 +100,6 @@ static int too_big(const struct vrms_drbd_resource *resource, struct vrms_error 
 {
 	return vrms_error_set(error, -E2BIG, "%s: more than %d volumes or %d peers", resource->name,
 			      VRMS_DRBD_VOLUMES_MAX, VRMS_DRBD_PEERS_MAX);
-}
-
-static int take_resource(const struct event *event, struct vrms_drbd_resource *resource,
-			 struct vrms_error *error)
-{
-	(void)error;
-	resource->exists = true;
-	resource->role = vrms_drbd_role_parse(text_of(event, "role"));
-	resource->suspended = parse_suspended(text_of(event, "suspended"));
-	return 0;
 }
 
 static int take_device(const struct event *event, struct vrms_drbd_resource *resource,
@@ -197,21 +185,21 @@ static int take_peer_device(const struct event *event, struct vrms_drbd_resource
 static int take(const struct event *event, struct vrms_drbd_resource *resource,
 		struct vrms_error *error)
 {
-	static const struct {
-		const char *kind;
-		int (*take)(const struct event *, struct vrms_drbd_resource *, struct vrms_error *);
-	} kinds[] = {
-	    {"resource", take_resource},
-	    {"device", take_device},
-	    {"connection", take_connection},
-	    {"peer-device", take_peer_device},
-	};
+	const char *kind = event->words[1];
 
-	for (size_t i = 0; i < VRMS_COUNT_OF(kinds); i++) {
-		if (strcmp(event->words[1], kinds[i].kind) == 0 &&
-		    strcmp(text_of(event, "name"), resource->name) == 0) {
-			return kinds[i].take(event, resource, error);
-		}
+	if (strcmp(text_of(event, "name"), resource->name) != 0) {
+		return 0;
+	}
+	if (strcmp(kind, "resource") == 0) {
+		resource->exists = true;
+		resource->role = vrms_drbd_role_parse(text_of(event, "role"));
+		resource->suspended = parse_suspended(text_of(event, "suspended"));
+	} else if (strcmp(kind, "device") == 0) {
+		return take_device(event, resource, error);
+	} else if (strcmp(kind, "connection") == 0) {
+		return take_connection(event, resource, error);
+	} else if (strcmp(kind, "peer-device") == 0) {
+		return take_peer_device(event, resource, error);
 	}
 	return 0;
 }

@@ -53,14 +53,13 @@ static bool is_known_module(void)
 static int quick_monitor(void)
 {
 	const char *name = getenv("OCF_RESKEY_drbd_resource");
-	const char *const argv[] = {"drbdsetup", "events2", "--now", name, NULL};
-	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = QUICK_MS};
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 	struct vrms_drbd_resource state;
 	struct vrms_drbd_judgement judgement;
 
 	vrms_drbd_resource_init(&state, name);
-	if (!is_known_module() || vrms_child_run(&spec, &result, NULL) < 0 ||
+	if (!is_known_module() ||
+	    VRMS_CHILD_RUN(QUICK_MS, &result, NULL, "drbdsetup", "events2", "--now", name) < 0 ||
 	    result.exit_code != 0 || vrms_drbd_events2_parse(result.output, &state, NULL) < 0) {
 		return -1;
 	}

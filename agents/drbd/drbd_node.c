@@ -39,9 +39,10 @@ static int run(const struct vrms_drbd_node *node, const char *const argv[],
 /* --- State ------------------------------------------------------------------------------- */
 
 /* The volumes' minors by the configuration: "drbdadm sh-minor" has a line for each volume. */
-static int read_minors(const struct vrms_drbd_node *node, struct vrms_drbd_minor *minors,
-		       size_t *ret_count, struct vrms_error *error)
+static int look_at_proc(const struct vrms_drbd_node *node, const char *proc,
+			struct vrms_drbd_resource *state, struct vrms_error *error)
 {
+	struct vrms_drbd_minor minors[VRMS_DRBD_VOLUMES_MAX];
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 	const char *const plain[] = {"drbdadm", "sh-minor", node->resource, NULL};
 	const char *const with_config[] = {"drbdadm",  "-c",           node->drbdconf,
@@ -65,18 +66,7 @@ static int read_minors(const struct vrms_drbd_node *node, struct vrms_drbd_minor
 		count++;
 		at = end;
 	}
-	*ret_count = count;
-	return 0;
-}
-
-static int look_at_proc(const struct vrms_drbd_node *node, const char *proc,
-			struct vrms_drbd_resource *state, struct vrms_error *error)
-{
-	struct vrms_drbd_minor minors[VRMS_DRBD_VOLUMES_MAX];
-	size_t count = 0;
-	int rc = read_minors(node, minors, &count, error);
-
-	return rc < 0 ? rc : vrms_drbd_proc_parse(proc, minors, count, state, error);
+	return vrms_drbd_proc_parse(proc, minors, count, state, error);
 }
 
 static int ask_drbdsetup(const struct vrms_drbd_node *node, const char *const argv[],
@@ -213,9 +203,8 @@ static int check_versions(const struct vrms_drbd_node *node, struct vrms_error *
 {
 	struct vrms_drbd_version module, tools;
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	const char *const argv[] = {"drbdadm", "--version", NULL};
 	char *proc VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = run(node, argv, &result, error);
+	int rc = run(node, VRMS_ARGV("drbdadm", "--version"), &result, error);
 
 	if (rc == 0) {
 		rc = vrms_drbd_tools_version_parse(result.output, &tools, error);
@@ -248,13 +237,13 @@ int vrms_drbd_check_installed(const struct vrms_drbd_node *node, struct vrms_err
 
 int vrms_drbd_load_module(const struct vrms_drbd_node *node, struct vrms_error *error)
 {
-	const char *const argv[] = {"modprobe", "drbd", NULL};
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 
 	if (access(node->proc_path, F_OK) == 0) {
 		return 0;
 	}
-	int rc = run(node, argv, &result, error);
+	int rc = run(node, VRMS_ARGV("modprobe", "drbd"), &result, error);
+
 	if (rc == 0 && access(node->proc_path, F_OK) != 0) {
 		rc = vrms_error_set(error, -ENOENT, "the kernel's drbd module cannot be loaded: %s",
 				    last_words(result.errors));
@@ -285,20 +274,16 @@ void vrms_drbd_publish_score(const struct vrms_drbd_node *node, int score, bool 
 	char text[16];
 	struct vrms_error error = {.text = ""};
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	const char *const set[] = {"crm_attribute", "--promotion", "--lifetime", "reboot",
-				   "--update",      text,          NULL};
-	const char *const delete[] = {"crm_attribute", "--promotion", "--lifetime",
-				      "reboot",        "--delete",    NULL};
 
 	(void)snprintf(text, sizeof(text), "%d", score);
 	if (!always && vrms_drbd_was_told(node->call->instance, score)) {
 		return;
 	}
 	int64_t left_ms = vrms_ocf_call_left_ms(node->call, TELL_RESERVE_MS);
-	const struct vrms_child_spec spec = {.argv = score > 0 ? set : delete,
-					     .timeout_ms = left_ms < TELL_MS_MAX ? left_ms + 200
-										 : TELL_MS_MAX};
-	int rc = vrms_child_run(&spec, &result, &error);
+	int64_t timeout_ms = left_ms < TELL_MS_MAX ? left_ms + 200 : TELL_MS_MAX;
+	int rc = VRMS_CHILD_RUN(timeout_ms, &result, &error, "crm_attribute", "--promotion",
+				"--lifetime", "reboot", score > 0 ? "--update" : "--delete",
+				score > 0 ? text : NULL);
 	if (rc < 0 || result.exit_code != 0) {
 		(void)vrms_drbd_remember_told(node->call->instance, -1, NULL);
 		vrms_log(LOG_WARNING, "%s: the promotion score %d could not be published: %s",

@@ -57,12 +57,10 @@ void vrms_drbd_forget_left_behind(const char *instance)
 void vrms_drbd_recall_left_behind(const char *instance, struct vrms_drbd_resource *state)
 {
 	char path[PATH_MAX], text[16];
-	char *kept VRMS_CLEANUP(vrms_freep) = NULL;
 
 	path_of(instance, "behind", path, sizeof(path));
-	unsigned int before = vrms_file_read(path, 64, &kept, NULL, NULL) == 0
-				  ? (unsigned int)strtoul(kept, NULL, 16)
-				  : 0;
+	char *kept VRMS_CLEANUP(vrms_freep) = vrms_file_load(64, "%s", path);
+	unsigned int before = kept != NULL ? (unsigned int)strtoul(kept, NULL, 16) : 0;
 
 	state->left_behind = before;
 	state->left_behind = vrms_drbd_left_behind(state);

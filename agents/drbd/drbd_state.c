@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/word_list.h"
+
 static const char *const disk_names[VRMS_DRBD_DISK_COUNT] = {
     [VRMS_DRBD_DISK_OTHER] = "unknown",
     [VRMS_DRBD_DISKLESS] = "Diskless",
@@ -55,12 +57,9 @@ static const char *const replication_names[VRMS_DRBD_REPLICATION_COUNT] = {
 /* Index of the word, or 0: the first name of each table is no word of DRBD's. */
 static size_t index_of(const char *word, const char *const *names, size_t count)
 {
-	for (size_t i = 1; i < count; i++) {
-		if (strcmp(word, names[i]) == 0) {
-			return i;
-		}
-	}
-	return 0;
+	int index = vrms_word_list_find(names, count, word);
+
+	return index < 0 ? 0 : (size_t)index;
 }
 
 enum vrms_drbd_role vrms_drbd_role_parse(const char *word)

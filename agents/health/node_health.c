@@ -140,15 +140,13 @@ static const struct vrms_param params[] = {
 
 static const char *limits_text(const struct health_config *config, enum vrms_health_signal signal)
 {
-	switch (signal) {
-#define CASE(NAME, name, limits, counted, what) \
-	case VRMS_HEALTH_##NAME:                \
-		return config->name;
-		VRMS_HEALTH_SIGNALS(CASE)
-#undef CASE
-	default:
-		return "off";
-	}
+	const char *const texts[] = {
+#define TEXT(NAME, name, limits, counted, what) [VRMS_HEALTH_##NAME] = config->name,
+	    VRMS_HEALTH_SIGNALS(TEXT)
+#undef TEXT
+	};
+
+	return texts[signal];
 }
 
 static int check_config(const void *config_of_call, struct vrms_error *error)
@@ -242,10 +240,9 @@ static void publish(struct look *look, enum vrms_health_signal signal)
 static void withdraw(struct look *look, enum vrms_health_signal signal)
 {
 	char name[64];
-	const char *const argv[] = {"attrd_updater", "--name", name, "--delete", NULL};
 
 	name_attribute(signal, name);
-	if (run_tool(look, argv) == 0) {
+	if (run_tool(look, VRMS_ARGV("attrd_updater", "--name", name, "--delete")) == 0) {
 		look->memory.told[signal] = -1;
 	}
 	look->memory.states[signal] = (struct vrms_health_state){.colour = VRMS_HEALTH_GREEN};
@@ -289,17 +286,22 @@ static bool sample(struct look *look, const struct vrms_health_sources *sources,
 	return true;
 }
 
+static void publish_amount(const struct look *look, const char *name, int64_t amount, int64_t *told)
+{
+	char text[32];
+
+	(void)snprintf(text, sizeof(text), "%" PRId64, amount);
+	if (*told != amount &&
+	    run_tool(look, VRMS_ARGV("crm_attribute", "--name", name, "--utilization", "--node",
+				     look->call->node, "--update", text)) == 0) {
+		*told = amount;
+	}
+}
+
 static void publish_capacity(struct look *look, const struct vrms_health_sources *sources)
 {
-	char cpu[32], memory[32];
 	int64_t cpu_count, memory_mib;
 	struct vrms_error error = {.text = ""};
-	const char *const set_cpu[] = {"crm_attribute", "--name", "cpu",
-				       "--utilization", "--node", look->call->node,
-				       "--update",      cpu,      NULL};
-	const char *const set_memory[] = {"crm_attribute", "--name", "hv_memory",
-					  "--utilization", "--node", look->call->node,
-					  "--update",      memory,   NULL};
 
 	if (vrms_health_capacity(sources, &cpu_count, &memory_mib, &error) < 0) {
 		vrms_log(LOG_WARNING, "capacity: %s", error.text);
@@ -307,14 +309,8 @@ static void publish_capacity(struct look *look, const struct vrms_health_sources
 	}
 	memory_mib -= look->config->host_reserve;
 	memory_mib = memory_mib > 0 ? memory_mib : 0;
-	(void)snprintf(cpu, sizeof(cpu), "%" PRId64, cpu_count);
-	(void)snprintf(memory, sizeof(memory), "%" PRId64, memory_mib);
-	if (look->memory.told_cpu_count != cpu_count && run_tool(look, set_cpu) == 0) {
-		look->memory.told_cpu_count = cpu_count;
-	}
-	if (look->memory.told_memory_mib != memory_mib && run_tool(look, set_memory) == 0) {
-		look->memory.told_memory_mib = memory_mib;
-	}
+	publish_amount(look, "cpu", cpu_count, &look->memory.told_cpu_count);
+	publish_amount(look, "hv_memory", memory_mib, &look->memory.told_memory_mib);
 }
 
 static void take_all(struct look *look)
@@ -451,10 +447,10 @@ static int run_stop(const struct vrms_ocf_call *call, const void *config,
 			}
 		}
 	}
-	return rename(look.path, look.stopped_path) == 0 || unlink(look.path) == 0 ||
-		       errno == ENOENT
-		   ? 0
-		   : vrms_error_errno(error, -errno, "%s", look.path);
+	if (rename(look.path, look.stopped_path) == 0) {
+		return 0;
+	}
+	return vrms_file_remove(look.path, error);
 }
 
 static int run_validate(const struct vrms_ocf_call *call, const void *config_of_call,

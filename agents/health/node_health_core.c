@@ -167,9 +167,6 @@ static const char *find_row(const char *text, const char *name)
 		if (strncmp(word, name, size) == 0 && word[size] == ':') {
 			return word + size + 1;
 		}
-		if (*line == '\0') {
-			break;
-		}
 	}
 	return NULL;
 }

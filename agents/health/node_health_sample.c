@@ -7,6 +7,7 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "hypervisor/libvirt_rpc.h"
@@ -174,11 +175,6 @@ static void free_san_read(struct vrms_worker_job *job)
 	free(job);
 }
 
-static int64_t earlier(int64_t a_ms, int64_t b_ms)
-{
-	return a_ms < b_ms ? a_ms : b_ms;
-}
-
 static int read_san_latency(const struct vrms_health_sources *sources, double *ret_value,
 			    struct vrms_error *error)
 {
@@ -200,7 +196,7 @@ static int read_san_latency(const struct vrms_health_sources *sources, double *r
 		free_san_read(&read_job->job);
 	} else {
 		rc = vrms_worker_wait(worker, sources->clock,
-				      earlier(begin_ms + SAN_MS_MAX, sources->deadline_ms), true);
+				      MIN(begin_ms + SAN_MS_MAX, sources->deadline_ms), true);
 		*ret_value = (double)(vrms_clock_now_ms(sources->clock) - begin_ms);
 		if (rc == 0) {
 			*ret_value = read_job->job.rc < 0 ? SAN_FAILED_MS : *ret_value;
@@ -227,8 +223,8 @@ static int read_libvirtd(const struct vrms_health_sources *sources, double *ret_
 	    .uuid = "00000000-0000-0000-0000-000000000000",
 	};
 	struct vrms_libvirt_answer answer;
-	int64_t deadline_ms =
-	    earlier(vrms_clock_now_ms(sources->clock) + LIBVIRT_MS_MAX, sources->deadline_ms);
+	int64_t now_ms = vrms_clock_now_ms(sources->clock);
+	int64_t deadline_ms = MIN(now_ms + LIBVIRT_MS_MAX, sources->deadline_ms);
 	int fd VRMS_CLEANUP(vrms_closep) = vrms_libvirt_connect(vrms_libvirt_sockets(), error);
 	int rc = fd < 0
 		     ? fd

@@ -155,12 +155,12 @@ static int run_monitor(const struct vrms_fence_call *call, const void *config,
 	return ask_for_lists(call, config, &outers, error);
 }
 
-/* True when an earlier host has shown the domain: it is on where any says so. */
-static bool was_listed(const struct vrms_outers *outers, size_t before, const char *uuid)
+/* True when the list of one of the first `before` hosts contains the text. */
+static bool was_listed(const struct vrms_outers *outers, size_t before, const char *text)
 {
 	for (size_t i = 0; i < before; i++) {
 		if (outers->hosts[i].names != NULL &&
-		    strstr(outers->hosts[i].names, uuid) != NULL) {
+		    strstr(outers->hosts[i].names, text) != NULL) {
 			return true;
 		}
 	}
@@ -172,13 +172,7 @@ static bool is_on_anywhere(const struct vrms_outers *outers, const char *uuid)
 	char part[64];
 
 	(void)snprintf(part, sizeof(part), "%s on\n", uuid);
-	for (size_t i = 0; i < outers->count; i++) {
-		if (outers->hosts[i].names != NULL &&
-		    strstr(outers->hosts[i].names, part) != NULL) {
-			return true;
-		}
-	}
-	return false;
+	return was_listed(outers, outers->count, part);
 }
 
 /* "name,uuid" for list, "name,uuid,ON" for list-status. */

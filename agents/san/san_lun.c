@@ -156,12 +156,6 @@ static void state_path(const struct vrms_ocf_call *call, const char *ending, cha
 	}
 }
 
-/* "storage:2" is an instance of the clone "storage"; attributes are per node anyway. */
-static int base_length(const char *instance)
-{
-	return (int)strcspn(instance, ":");
-}
-
 static int publish_one(const char *name, const char *value)
 {
 	struct vrms_error error = {""};
@@ -174,7 +168,8 @@ static int publish_one(const char *name, const char *value)
 
 static void print_names(const struct vrms_ocf_call *call, char names[3][160])
 {
-	int length = base_length(call->instance);
+	/* "storage:2" is an instance of the clone "storage"; attributes are per node anyway. */
+	int length = (int)strcspn(call->instance, ":");
 
 	snprintf(names[0], 160, "#health-vrms-%.*s", length, call->instance);
 	snprintf(names[1], 160, "%.*s-latency-ms", length, call->instance);
@@ -196,8 +191,12 @@ static void publish(const struct vrms_ocf_call *call, const struct vrms_san_lun_
 	while (rounded_ms < latency_ms) {
 		rounded_ms *= 2;
 	}
-	snprintf(text, sizeof(text), "%s %lld %u/%u", vrms_lun_health_name(look->health),
-		 (long long)(latency_ms < 0 ? -1 : rounded_ms), look->good_count, look->path_count);
+	char latency[24], counts[32];
+
+	snprintf(latency, sizeof(latency), "%lld", (long long)(latency_ms < 0 ? -1 : rounded_ms));
+	snprintf(counts, sizeof(counts), "%u/%u", look->good_count, look->path_count);
+	snprintf(text, sizeof(text), "%s %s %s", vrms_lun_health_name(look->health), latency,
+		 counts);
 	state_path(call, "", path);
 	if (!call->is_probe && look->health == VRMS_LUN_GREEN &&
 	    vrms_file_read(path, STATE_BYTES_MAX, &before, NULL, NULL) == 0 &&
@@ -205,9 +204,6 @@ static void publish(const struct vrms_ocf_call *call, const struct vrms_san_lun_
 		return;
 	}
 	print_names(call, names);
-	char latency[24], counts[32];
-	snprintf(latency, sizeof(latency), "%lld", (long long)(latency_ms < 0 ? -1 : rounded_ms));
-	snprintf(counts, sizeof(counts), "%u/%u", look->good_count, look->path_count);
 	int rc = publish_one(names[0], vrms_lun_health_name(look->health));
 	rc = publish_one(names[1], latency) < 0 ? -EIO : rc;
 	rc = publish_one(names[2], counts) < 0 ? -EIO : rc;
@@ -353,8 +349,7 @@ static int run_stop(const struct vrms_ocf_call *call, const void *config_,
 		withdraw(call);
 	}
 	state_path(call, "", path);
-	return unlink(path) < 0 && errno != ENOENT ? vrms_error_errno(error, -errno, "%s", path)
-						   : 0;
+	return vrms_file_remove(path, error);
 }
 
 static int run_validate(const struct vrms_ocf_call *call, const void *config,

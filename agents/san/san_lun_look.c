@@ -350,17 +350,6 @@ static void time_in_child(void *context)
 	timed->latency_us = time_path(timed->path, timed->id, timed->reads, &timed->trouble);
 }
 
-static struct timed time_path_within(const char *path, const char *id, int64_t reads,
-				     int64_t timeout_ms)
-{
-	struct timed timed = {path, id, reads};
-
-	if (vrms_fork_call(time_in_child, &timed, sizeof(timed), timeout_ms, &timed.trouble) < 0) {
-		timed.latency_us = -ETIMEDOUT;
-	}
-	return timed;
-}
-
 static bool may_come_back(int64_t rc, const struct vrms_san_lun_times *times)
 {
 	return rc == -ETIMEDOUT || rc == -EIO || rc == -ENXIO || rc == -ENOLINK ||
@@ -376,8 +365,12 @@ static struct timed time_path_patiently(const char *path, const char *id,
 	for (bool is_first = true;; is_first = false) {
 		int64_t now_ms = vrms_now_ms();
 		int64_t until_ms = MIN(MAX(end_ms, now_ms) + CHILD_MS, times->deadline_ms);
-		struct timed timed =
-		    time_path_within(path, id, looking->config->reads, MAX(until_ms - now_ms, 0));
+		struct timed timed = {path, id, looking->config->reads};
+
+		if (vrms_fork_call(time_in_child, &timed, sizeof(timed), MAX(until_ms - now_ms, 0),
+				   &timed.trouble) < 0) {
+			timed.latency_us = -ETIMEDOUT;
+		}
 
 		if (!may_come_back(timed.latency_us, times) ||
 		    vrms_now_ms() + 2 * AGAIN_MS >= end_ms) {

@@ -40,11 +40,10 @@ static bool has_old_mark(const struct vrms_san_lun *lun)
 
 	snprintf(ending, sizeof(ending), "/%s\n", vrms_san_lun_unit(lun));
 	for (size_t i = 0; i < found.gl_pathc && !is_marked; i++) {
-		char *text VRMS_CLEANUP(vrms_freep) = NULL;
+		char *text VRMS_CLEANUP(vrms_freep) =
+		    vrms_file_load(MARKS_BYTES_MAX, "%s", found.gl_pathv[i]);
 
-		is_marked =
-		    vrms_file_read(found.gl_pathv[i], MARKS_BYTES_MAX, &text, NULL, NULL) == 0 &&
-		    strstr(text, ending) != NULL;
+		is_marked = text != NULL && strstr(text, ending) != NULL;
 	}
 	return is_marked;
 }

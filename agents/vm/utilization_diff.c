@@ -58,10 +58,9 @@ static int add_pair(xmlNode *update, const xmlNode *primitive, const xmlNode *pa
 }
 
 static int compare_set(struct vrms_utilization_diff *diff, const xmlNode *primitive,
-		       const char *name, uint64_t number)
+		       const xmlNode *pair, const char *name, uint64_t number)
 {
 	char value[32];
-	const xmlNode *pair = find_pair(primitive, name);
 
 	(void)snprintf(value, sizeof(value), "%" PRIu64, number);
 	if (vrms_xml_has(pair, "value", value)) {
@@ -70,13 +69,6 @@ static int compare_set(struct vrms_utilization_diff *diff, const xmlNode *primit
 	int rc = diff->update == NULL ? copy_id(primitive, &diff->update) : 0;
 
 	return rc < 0 ? rc : add_pair(diff->update, primitive, pair, name, value);
-}
-
-static int compare_unset(xmlNode **removal, const xmlNode *primitive, const char *name)
-{
-	const xmlNode *pair = find_pair(primitive, name);
-
-	return pair == NULL ? 0 : copy_id(pair, removal);
 }
 
 int vrms_utilization_compare(const struct vrms_utilization *wanted, const xmlNode *primitive,
@@ -92,10 +84,11 @@ int vrms_utilization_compare(const struct vrms_utilization *wanted, const xmlNod
 	}
 	for (int i = 0; i < VRMS_UTILIZATION_COUNT && rc == 0; i++) {
 		const char *name = vrms_utilization_name((enum vrms_utilization_what)i);
+		const xmlNode *pair = find_pair(primitive, name);
 		if (wanted->items[i].wish == VRMS_UTILIZATION_SET) {
-			rc = compare_set(&diff, primitive, name, wanted->items[i].value);
-		} else if (wanted->items[i].wish == VRMS_UTILIZATION_UNSET) {
-			rc = compare_unset(&diff.removals[i], primitive, name);
+			rc = compare_set(&diff, primitive, pair, name, wanted->items[i].value);
+		} else if (wanted->items[i].wish == VRMS_UTILIZATION_UNSET && pair != NULL) {
+			rc = copy_id(pair, &diff.removals[i]);
 		}
 	}
 	if (rc < 0) {

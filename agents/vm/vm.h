@@ -46,6 +46,9 @@ struct vrms_vm {
 
 	/* Filled by a start: the resources for which the guest is created paused (vm_order.h). */
 	char awaited[VRMS_AWAITED_BYTES];
+
+	/* The answer of an action that returns 0.  Only the monitor changes it from success. */
+	enum vrms_ocf_exit exit_code;
 };
 
 /* Finds out who the machine is: by config and by the memory of what was started here; where neither
@@ -175,22 +178,13 @@ VRMS_MUST_CHECK int vrms_vm_start_resources(const struct vrms_vm *vm,
 					    struct vrms_hypervisor *hypervisor,
 					    struct vrms_error *error);
 
-/* --- The actions; each follows vrms_ocf_action_run's contract ---------------------- */
+/* --- The actions; each returns 0 or a negative errno ------------------------------- */
 
-VRMS_MUST_CHECK int vrms_vm_start(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit,
-				  struct vrms_error *error);
-VRMS_MUST_CHECK int vrms_vm_stop(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit,
-				 struct vrms_error *error);
-VRMS_MUST_CHECK int vrms_vm_monitor(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit,
-				    struct vrms_error *error);
-VRMS_MUST_CHECK int vrms_vm_migrate_to(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit,
-				       struct vrms_error *error);
-VRMS_MUST_CHECK int vrms_vm_migrate_from(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit,
-					 struct vrms_error *error);
-VRMS_MUST_CHECK int vrms_vm_reload(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit,
-				   struct vrms_error *error);
-VRMS_MUST_CHECK int vrms_vm_validate(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit,
-				     struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_vm_start(struct vrms_vm *vm, struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_vm_stop(struct vrms_vm *vm, struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_vm_monitor(struct vrms_vm *vm, struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_vm_migrate_to(struct vrms_vm *vm, struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_vm_migrate_from(struct vrms_vm *vm, struct vrms_error *error);
 
 /* The action that call->action names.  -EOPNOTSUPP: none of the above. */
 VRMS_MUST_CHECK int vrms_vm_run_action(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit,

@@ -93,22 +93,6 @@ static bool sets_utilization(const char *action)
 	       strcmp(action, "status") == 0 || strcmp(action, "migrate_from") == 0;
 }
 
-/* Returns 0, or -errno of parameters that are wrong on every host. */
-static int read_config(const struct vrms_ocf_call *call, struct vrms_vm_config *config,
-		       struct vrms_error *error)
-{
-	struct vrms_error warning = {.text = ""};
-
-	if (strcmp(call->action, "start") == 0) {
-		return vrms_vm_config_read_for_start(call, config, error);
-	}
-	vrms_vm_config_read_leniently(call, config, &warning);
-	if (warning.text[0] != '\0') {
-		vrms_log(LOG_WARNING, "%s: %s", call->instance, warning.text);
-	}
-	return 0;
-}
-
 static int run_in_time(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit, struct vrms_error *error)
 {
 	struct vrms_hypervisor *hypervisor VRMS_CLEANUP(vrms_hypervisor_libvirt_freep) = NULL;
@@ -141,8 +125,16 @@ static int run(const struct vrms_ocf_call *call, const void *given, enum vrms_oc
 
 	if (strcmp(call->action, "validate-all") == 0) {
 		vm.config = given;
+	} else if (strcmp(call->action, "start") == 0) {
+		/* This fails for parameters that are wrong on every host. */
+		rc = vrms_vm_config_read_for_start(call, &config, error);
 	} else {
-		rc = read_config(call, &config, error);
+		struct vrms_error warning = {.text = ""};
+
+		vrms_vm_config_read_leniently(call, &config, &warning);
+		if (warning.text[0] != '\0') {
+			vrms_log(LOG_WARNING, "%s: %s", call->instance, warning.text);
+		}
 	}
 	if (rc < 0) {
 		return rc;

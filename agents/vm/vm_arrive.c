@@ -83,7 +83,7 @@ static void forget_mark(struct vrms_vm *vm, const struct vrms_domain_id *id)
 	}
 }
 
-int vrms_vm_migrate_from(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit, struct vrms_error *error)
+int vrms_vm_migrate_from(struct vrms_vm *vm, struct vrms_error *error)
 {
 	struct vrms_vm_look look;
 	int rc = vrms_vm_identify(vm, error);
@@ -107,6 +107,5 @@ int vrms_vm_migrate_from(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit, struc
 	}
 	vrms_log(LOG_INFO, "%s: migrated here from host %s", look.domain.id.name,
 		 vm->call->migrate_source);
-	*ret_exit = VRMS_OCF_SUCCESS;
 	return 0;
 }

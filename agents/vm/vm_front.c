@@ -60,12 +60,6 @@ static int64_t quick_ms(void)
 	return MIN(timeout_ms / QUICK_SHARE, QUICK_MS_MAX);
 }
 
-/* Only the socket that libvirt itself would use for this URI is known here. */
-static bool is_local_system(const char *uri)
-{
-	return strcmp(uri, "qemu:///system") == 0;
-}
-
 static bool read_cache(struct vrms_vm_cache *cache)
 {
 	char path[PATH_MAX];
@@ -78,8 +72,9 @@ static bool read_cache(struct vrms_vm_cache *cache)
 	    vrms_vm_cache_path(NULL, instance, "state", path, sizeof(path)) < 0) {
 		return false;
 	}
+	/* Only the socket that libvirt itself would use for this URI is known here. */
 	return vrms_vm_cache_read(path, environ, vrms_clock_date_s(), cache, NULL) == 0 &&
-	       is_local_system(cache->uri);
+	       strcmp(cache->uri, "qemu:///system") == 0;
 }
 
 /* True only when the domain certainly runs well; false: who knows. */

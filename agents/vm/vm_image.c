@@ -14,6 +14,7 @@
 
 enum {
 	ARGUMENT_COUNT_MAX = 64,
+	FORMAT_BYTES = 32,
 	PROGRAM_PERCENT = 80, /* of the time left */
 };
 
@@ -48,43 +49,29 @@ static int run(struct vrms_vm *vm, const char *const *argv, char **ret_output,
 }
 
 /* qemu-img wants the format said: a raw backing file is never to be probed. */
-static int get_format(struct vrms_vm *vm, char *buffer, size_t buffer_bytes,
-		      struct vrms_error *error)
+static int create_image(struct vrms_vm *vm, const char *path, struct vrms_error *error)
 {
-	const char *const argv[] = {"qemu-img", "info",
-				    "-U",       "--output=json",
-				    "--",       vm->config->backingfile,
-				    NULL};
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = run(vm, argv, &text, error);
+	int rc =
+	    run(vm,
+		VRMS_ARGV("qemu-img", "info", "-U", "--output=json", "--", vm->config->backingfile),
+		&text, error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	json_t *info = json_loads(text == NULL ? "" : text, 0, NULL);
+	json_auto_t *info = json_loads(text == NULL ? "" : text, 0, NULL);
 	const char *format = json_string_value(json_object_get(info, "format"));
-	int length = format == NULL ? -1 : snprintf(buffer, buffer_bytes, "%s", format);
-	json_decref(info);
-	if (length < 0 || (size_t)length >= buffer_bytes) {
+
+	if (format == NULL || strlen(format) >= FORMAT_BYTES) {
 		return vrms_error_set(error, -EIO,
 				      "backingfile: qemu-img does not know the format of "
 				      "%s",
 				      vm->config->backingfile);
 	}
-	return 0;
-}
+	const char *const *argv = VRMS_ARGV("qemu-img", "create", "-q", "-f", "qcow2", "-b",
+					    vm->config->backingfile, "-F", format, "--", path);
 
-static int create_image(struct vrms_vm *vm, const char *path, struct vrms_error *error)
-{
-	char format[32];
-	int rc = get_format(vm, format, sizeof(format), error);
-
-	if (rc < 0) {
-		return rc;
-	}
-	const char *const argv[] = {
-	    "qemu-img", "create", "-q", "-f", "qcow2", "-b", vm->config->backingfile,
-	    "-F",       format,   "--", path, NULL};
 	return run(vm, argv, NULL, error);
 }
 
@@ -110,8 +97,7 @@ static int copy_in(struct vrms_vm *vm, const char *path, struct vrms_error *erro
 		}
 		argv[count++] = folder;
 	}
-	argv[count++] = "/";
-	argv[count] = NULL;
+	argv[count] = "/";
 	return run(vm, argv, NULL, error);
 }
 

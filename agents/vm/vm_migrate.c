@@ -397,7 +397,7 @@ static void journey_done(struct vrms_journey *journey)
 	}
 }
 
-int vrms_vm_migrate_to(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit, struct vrms_error *error)
+int vrms_vm_migrate_to(struct vrms_vm *vm, struct vrms_error *error)
 {
 	struct vrms_vm_look look;
 	struct vrms_journey journey VRMS_CLEANUP(journey_done) = {.vm = vm, .id = &look.domain.id};
@@ -413,7 +413,6 @@ int vrms_vm_migrate_to(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit, struct 
 	if (has_left_already(vm, &look)) {
 		vrms_log(LOG_NOTICE, "%s: has migrated to host %s already", vrms_vm_name(vm),
 			 vm->call->migrate_target);
-		*ret_exit = VRMS_OCF_SUCCESS;
 		return 0;
 	}
 	rc = check_departure(&look, error);
@@ -436,6 +435,5 @@ int vrms_vm_migrate_to(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit, struct 
 	}
 	vrms_log(LOG_INFO, "%s: migrated to host %s in %lld ms", look.domain.id.name,
 		 vm->call->migrate_target, (long long)(vrms_vm_now_ms(vm) - journey.started_ms));
-	*ret_exit = VRMS_OCF_SUCCESS;
 	return 0;
 }

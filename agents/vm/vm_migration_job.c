@@ -159,9 +159,8 @@ static void help_it_converge(struct vrms_journey *journey,
 	}
 	if (is_late && options->on_timeout == VRMS_MIGRATE_TIMEOUT_SUSPEND) {
 		suspend(journey);
-	} else if (is_late && (journey->flags & VIR_MIGRATE_POSTCOPY) != 0) {
-		switch_to_post_copy(journey);
-	} else if (journey->wants_post_copy && progress->pass_count > 1) {
+	} else if ((is_late && (journey->flags & VIR_MIGRATE_POSTCOPY) != 0) ||
+		   (journey->wants_post_copy && progress->pass_count > 1)) {
 		switch_to_post_copy(journey);
 	}
 }

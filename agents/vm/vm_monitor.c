@@ -26,24 +26,9 @@ enum {
 	UNASKED_MS_MAX = 10 * 60 * 1000,
 };
 
-static int say(enum vrms_ocf_exit *ret_exit, enum vrms_ocf_exit code)
-{
-	*ret_exit = code;
-	return 0;
-}
-
 static int64_t answer_until_ms(const struct vrms_vm *vm)
 {
 	return vrms_vm_share_up_to_ms(vm, ANSWER_PERCENT, ANSWER_MS_MAX);
-}
-
-/* Config is not set, and never was while something ran here. */
-static int judge_unknown(enum vrms_ocf_exit *ret_exit, struct vrms_error *error)
-{
-	vrms_log(LOG_WARNING, "%s: nothing runs here that is known to be this resource",
-		 error->text);
-	vrms_error_clear(error);
-	return say(ret_exit, VRMS_OCF_NOT_RUNNING);
 }
 
 /* --- Paused by an I/O error -------------------------------------------------------- */
@@ -162,12 +147,12 @@ static int ping_agent(struct vrms_vm *vm, const struct vrms_vm_look *look, struc
 }
 
 static int check_services(struct vrms_vm *vm, const struct vrms_vm_look *look,
-			  enum vrms_ocf_exit *ret_exit, struct vrms_error *error)
+			  struct vrms_error *error)
 {
 	vrms_vm_wait_take_over(vm, &look->domain);
 	/* A guest that waits for another VM, or still boots, cannot answer yet. */
 	if (vrms_vm_order_follow(vm, &look->domain)) {
-		return say(ret_exit, VRMS_OCF_SUCCESS);
+		return 0;
 	}
 	int rc = ping_agent(vm, look, error);
 
@@ -189,19 +174,20 @@ static int check_services(struct vrms_vm *vm, const struct vrms_vm_look *look,
 		}
 		vrms_vm_save_config(vm, look->id.uuid);
 	}
-	return say(ret_exit, VRMS_OCF_SUCCESS);
+	return 0;
 }
 
 /* --- The three kinds of answers ------------------------------------------------------- */
 
 static int judge_process(struct vrms_vm *vm, const struct vrms_vm_look *look,
-			 enum vrms_ocf_exit *ret_exit, struct vrms_error *error)
+			 struct vrms_error *error)
 {
 	if (!look->is_active) {
 		vrms_log(LOG_WARNING,
 			 "%s: libvirt: %s; there is no QEMU process, so it does not run",
 			 look->id.name, look->no_libvirt.text);
-		return say(ret_exit, VRMS_OCF_NOT_RUNNING);
+		vm->exit_code = VRMS_OCF_NOT_RUNNING;
+		return 0;
 	}
 	if (look->process_state == VRMS_QEMU_STOPPED) {
 		return vrms_error_set(error, -EIO,
@@ -210,11 +196,10 @@ static int judge_process(struct vrms_vm *vm, const struct vrms_vm_look *look,
 	}
 	vrms_log(LOG_WARNING, "%s: libvirt: %s; its QEMU, process %d, runs", look->id.name,
 		 look->no_libvirt.text, (int)look->pid);
-	return check_services(vm, look, ret_exit, error);
+	return check_services(vm, look, error);
 }
 
-static int judge_inactive(struct vrms_vm *vm, const struct vrms_vm_look *look,
-			  enum vrms_ocf_exit *ret_exit)
+static int judge_inactive(struct vrms_vm *vm, const struct vrms_vm_look *look)
 {
 	if (vrms_vm_health_is_failure(look->health)) {
 		vrms_log(LOG_WARNING, "%s: is off, it has %s", look->id.name,
@@ -224,7 +209,8 @@ static int judge_inactive(struct vrms_vm *vm, const struct vrms_vm_look *look,
 		vrms_vm_forbid_autostart(vm, &look->domain);
 	}
 	vrms_vm_forget(vm);
-	return say(ret_exit, VRMS_OCF_NOT_RUNNING);
+	vm->exit_code = VRMS_OCF_NOT_RUNNING;
+	return 0;
 }
 
 /* A guest whose kernel has panicked may be described to boot again: libvirt does that, after it has
@@ -243,33 +229,36 @@ static bool boots_again(struct vrms_vm *vm, const struct vrms_vm_look *look)
 }
 
 static int judge_active(struct vrms_vm *vm, const struct vrms_vm_look *look,
-			enum vrms_ocf_exit *ret_exit, struct vrms_error *error)
+			struct vrms_error *error)
 {
 	if (look->health == VRMS_VM_IO_ERROR) {
 		vrms_vm_forget_cache(vm);
 		if (vrms_vm_extend_full_volumes(
 			vm, &look->id)) { /* its services cannot have answered */
-			return say(ret_exit, VRMS_OCF_SUCCESS);
+			return 0;
 		}
-		return is_io_error_tolerated(vm, &look->id, error)
-			   ? check_services(vm, look, ret_exit, error)
-			   : -EIO;
+		return is_io_error_tolerated(vm, &look->id, error) ? check_services(vm, look, error)
+								   : -EIO;
 	}
 	if (vrms_vm_health_is_failure(look->health) && !boots_again(vm, look)) {
 		vrms_vm_forget_cache(vm);
 		return vrms_error_set(error, -EIO, "domain \"%s\" is %s", look->id.name,
 				      vrms_vm_health_text(look->health));
 	}
-	return check_services(vm, look, ret_exit, error);
+	return check_services(vm, look, error);
 }
 
-int vrms_vm_monitor(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit, struct vrms_error *error)
+int vrms_vm_monitor(struct vrms_vm *vm, struct vrms_error *error)
 {
 	struct vrms_vm_look look;
 	int rc = vrms_vm_identify(vm, error);
 
 	if (rc < 0) {
-		return judge_unknown(ret_exit, error);
+		/* Config is not set, and never was while something ran here. */
+		vrms_log(LOG_WARNING, "%s: nothing runs here that is known to be this resource",
+			 error->text);
+		vm->exit_code = VRMS_OCF_NOT_RUNNING;
+		return 0;
 	}
 	if (vm->config_rc < 0) {
 		vrms_log(LOG_WARNING, "%s: %s", vrms_vm_name(vm), vm->config_error.text);
@@ -292,13 +281,12 @@ int vrms_vm_monitor(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit, struct vrm
 		vrms_vm_departure_report(vm);
 	}
 	if (look.source == VRMS_VM_BY_PROCESS) {
-		return judge_process(vm, &look, ret_exit, error);
+		return judge_process(vm, &look, error);
 	}
 	if (look.is_orphan) {
 		return vrms_error_set(
 		    error, -EIO, "QEMU of \"%s\", process %d, runs, but libvirt does not know it",
 		    look.id.name, (int)look.pid);
 	}
-	return look.is_active ? judge_active(vm, &look, ret_exit, error)
-			      : judge_inactive(vm, &look, ret_exit);
+	return look.is_active ? judge_active(vm, &look, error) : judge_inactive(vm, &look);
 }

@@ -173,16 +173,6 @@ static int make_migrate_uri(const char *local_uri, const char *host, int64_t por
 	return 0;
 }
 
-/* libvirt's QEMU driver wants a scheme: "10.0.0.2" and "node2-mig:49200" have none. */
-static bool lacks_scheme(const char *local_uri, const char *uri)
-{
-	if (!has_driver(local_uri, "qemu") || strstr(uri, "://") != NULL) {
-		return false;
-	}
-	/* "tcp:node2:49152" is libvirt's old way to write it. */
-	return strncmp(uri, "tcp:", 4) != 0;
-}
-
 static int use_pattern(const char *local_uri, const char *pattern, const char *node,
 		       char ret_uri[VRMS_URI_BYTES], struct vrms_error *error)
 {
@@ -192,7 +182,10 @@ static int use_pattern(const char *local_uri, const char *pattern, const char *n
 	if (rc < 0) {
 		return rc;
 	}
-	bool is_plain = lacks_scheme(local_uri, text);
+	/* libvirt's QEMU driver wants a scheme: "10.0.0.2" and "node2-mig:49200" have none.
+	 * "tcp:node2:49152" is libvirt's old way to write it. */
+	bool is_plain = has_driver(local_uri, "qemu") && strstr(text, "://") == NULL &&
+			strncmp(text, "tcp:", 4) != 0;
 	const char *colon = strchr(text, ':');
 	bool is_ipv6 =
 	    is_plain && text[0] != '[' && colon != NULL && strchr(colon + 1, ':') != NULL;

@@ -214,7 +214,7 @@ static int start_it(struct vrms_vm *vm, const struct vrms_vm_look *look, struct 
 
 /* After it runs: what the other actions want to know, and what inside it must be up. */
 static int finish(struct vrms_vm *vm, const struct vrms_domain_view *domain,
-		  enum vrms_ocf_exit *ret_exit, struct vrms_error *error)
+		  struct vrms_error *error)
 {
 	vrms_vm_remember(vm, &domain->id);
 	vrms_vm_note_devices(vm);
@@ -224,7 +224,6 @@ static int finish(struct vrms_vm *vm, const struct vrms_domain_view *domain,
 		vrms_vm_forget_cache(vm);
 		return rc;
 	}
-	*ret_exit = VRMS_OCF_SUCCESS;
 	return 0;
 }
 
@@ -250,7 +249,7 @@ static int start_in_spite_of_restarts(struct vrms_vm *vm, struct vrms_vm_look *l
 	return rc;
 }
 
-int vrms_vm_start(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit, struct vrms_error *error)
+int vrms_vm_start(struct vrms_vm *vm, struct vrms_error *error)
 {
 	struct vrms_vm_look look;
 	struct vrms_domain_view domain;
@@ -273,7 +272,7 @@ int vrms_vm_start(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit, struct vrms_
 	}
 	if (rc > 0) {
 		vrms_vm_destination_clear_if_here(vm);
-		return finish(vm, &look.domain, ret_exit, error);
+		return finish(vm, &look.domain, error);
 	}
 	if (outdated_rc < 0) {
 		*error = outdated;
@@ -288,5 +287,5 @@ int vrms_vm_start(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit, struct vrms_
 	if (rc == 0) {
 		rc = vrms_vm_order_begin(vm, &domain, error);
 	}
-	return rc < 0 ? rc : finish(vm, &domain, ret_exit, error);
+	return rc < 0 ? rc : finish(vm, &domain, error);
 }

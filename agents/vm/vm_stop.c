@@ -276,22 +276,10 @@ static int stop_by_libvirt(struct vrms_vm *vm, const struct vrms_vm_look *look,
 static int stop_by_process(struct vrms_vm *vm, const struct vrms_vm_look *look,
 			   struct vrms_error *error)
 {
-	if (!look->is_active) {
-		return 0;
-	}
 	vrms_log(LOG_NOTICE, "%s: %s; ending its QEMU, process %d", look->id.name,
 		 look->is_orphan ? "libvirt does not know it" : look->no_libvirt.text,
 		 (int)look->pid);
 	return end_process(vm, &look->id, error);
-}
-
-static int stop_what_was_seen(struct vrms_vm *vm, const struct vrms_vm_look *look,
-			      struct vrms_error *error)
-{
-	if (look->source == VRMS_VM_BY_PROCESS || look->is_orphan) {
-		return stop_by_process(vm, look, error);
-	}
-	return look->is_active ? stop_by_libvirt(vm, look, error) : 0;
 }
 
 static int64_t look_until_ms(const struct vrms_vm *vm)
@@ -308,18 +296,6 @@ static int first_look(struct vrms_vm *vm, struct vrms_vm_look *look, struct vrms
 	}
 	return vrms_vm_look_patiently(vm, vrms_vm_share_up_to_ms(vm, REACH_PERCENT, REACH_MS_MAX),
 				      look, error);
-}
-
-/* Config is not set, and never was while something ran here.  A stop that fails would cost the
- * node. */
-static int judge_unknown(const struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit,
-			 struct vrms_error *error)
-{
-	vrms_log(LOG_NOTICE, "%s: nothing of resource \"%s\" was started on this host", error->text,
-		 vm->call->instance);
-	vrms_error_clear(error);
-	*ret_exit = VRMS_OCF_SUCCESS;
-	return 0;
 }
 
 /* Libvirt holds a machine's lock while it starts it, and a start may hang in the storage until long
@@ -353,7 +329,11 @@ static int stop_all(struct vrms_vm *vm, struct vrms_vm_look *look, struct vrms_e
 	}
 
 	while (rc == 0 && look->is_active && vrms_ocf_call_left_ms(vm->call, EXIT_RESERVE_MS) > 0) {
-		rc = stop_what_was_seen(vm, look, error);
+		if (look->source == VRMS_VM_BY_PROCESS || look->is_orphan) {
+			rc = stop_by_process(vm, look, error);
+		} else {
+			rc = stop_by_libvirt(vm, look, error);
+		}
 		if (rc < 0) {
 			return rc;
 		}
@@ -382,13 +362,17 @@ static void leave_nothing_to_start(struct vrms_vm *vm, const struct vrms_domain_
 	}
 }
 
-int vrms_vm_stop(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit, struct vrms_error *error)
+int vrms_vm_stop(struct vrms_vm *vm, struct vrms_error *error)
 {
 	struct vrms_vm_look look;
 	int rc = vrms_vm_identify(vm, error);
 
 	if (rc < 0) {
-		return judge_unknown(vm, ret_exit, error);
+		/* Config is not set, and never was while something ran here.  A stop that fails
+		 * would cost the node. */
+		vrms_log(LOG_NOTICE, "%s: nothing of resource \"%s\" was started on this host",
+			 error->text, vm->call->instance);
+		return 0;
 	}
 	vrms_vm_forget_cache(vm);
 	(void)vrms_vm_order_dismiss(vm);
@@ -409,6 +393,5 @@ int vrms_vm_stop(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit, struct vrms_e
 	vrms_vm_forget(vm);
 	vrms_vm_unmap_volumes(vm);
 	vrms_vm_departure_report(vm);
-	*ret_exit = VRMS_OCF_SUCCESS;
 	return 0;
 }

@@ -186,23 +186,6 @@ static int with_cib(const struct vrms_utilization *wanted, bool *ret_changed,
 	return rc;
 }
 
-static void report(const struct vrms_utilization *wanted, int rc, bool changed,
-		   const struct vrms_error *error)
-{
-	if (rc < 0) {
-		vrms_log(LOG_WARNING, "%s: utilization not updated: %s", wanted->resource,
-			 error->text);
-	} else if (changed) {
-		for (int i = 0; i < VRMS_UTILIZATION_COUNT; i++) {
-			char word[VRMS_UTILIZATION_WORD_BYTES];
-			vrms_utilization_word(wanted, (enum vrms_utilization_what)i, word);
-			if (word[0] != '\0') {
-				vrms_log(LOG_INFO, "%s: utilization %s", wanted->resource, word);
-			}
-		}
-	}
-}
-
 int main(int argc, char **argv)
 {
 	struct options options = {.exit_code = VRMS_OCF_ERR_GENERIC, .timeout_ms = TIMEOUT_MS_MAX};
@@ -221,6 +204,17 @@ int main(int argc, char **argv)
 	if (rc == 0) {
 		rc = vrms_utilization_record(&options.wanted, &error);
 	}
-	report(&options.wanted, rc, changed, &error);
+	if (rc < 0) {
+		vrms_log(LOG_WARNING, "%s: utilization not updated: %s", options.wanted.resource,
+			 error.text);
+	}
+	for (int i = 0; rc >= 0 && changed && i < VRMS_UTILIZATION_COUNT; i++) {
+		char word[VRMS_UTILIZATION_WORD_BYTES];
+
+		vrms_utilization_word(&options.wanted, (enum vrms_utilization_what)i, word);
+		if (word[0] != '\0') {
+			vrms_log(LOG_INFO, "%s: utilization %s", options.wanted.resource, word);
+		}
+	}
 	return (int)options.exit_code;
 }

@@ -47,14 +47,6 @@ static int check_access(const char *name, const char *path, int mode, struct vrm
 	return 0;
 }
 
-static bool is_program_in(const char *folder, size_t length, const char *program)
-{
-	char path[4096];
-	int size = snprintf(path, sizeof(path), "%.*s/%s", (int)length, folder, program);
-
-	return size > 0 && (size_t)size < sizeof(path) && access(path, X_OK) == 0;
-}
-
 static int check_program(const char *name, const char *program, struct vrms_error *error)
 {
 	const char *folder = getenv("PATH");
@@ -62,7 +54,10 @@ static int check_program(const char *name, const char *program, struct vrms_erro
 	while (folder != NULL && *folder != '\0') {
 		size_t length = strcspn(folder, ":");
 
-		if (is_program_in(folder, length, program)) {
+		char path[4096];
+		int size = snprintf(path, sizeof(path), "%.*s/%s", (int)length, folder, program);
+
+		if (size > 0 && (size_t)size < sizeof(path) && access(path, X_OK) == 0) {
 			return 0;
 		}
 		folder += length + (folder[length] == ':' ? 1 : 0);
@@ -101,7 +96,7 @@ static int check_scripts(const struct vrms_vm_config *config, struct vrms_error 
 	return rc;
 }
 
-int vrms_vm_validate(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit, struct vrms_error *error)
+static int validate(struct vrms_vm *vm, struct vrms_error *error)
 {
 	const struct vrms_vm_config *config = vm->config;
 	int rc = vrms_vm_identify(vm, error);
@@ -125,16 +120,15 @@ int vrms_vm_validate(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit, struct vr
 	if (rc == 0) {
 		rc = check_scripts(config, error);
 	}
-	*ret_exit = VRMS_OCF_SUCCESS;
 	return rc;
 }
 
 /* Every action reads the parameters anew.  One that makes no sense is said: as a failure it would
  * end a machine that runs. */
-int vrms_vm_reload(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit, struct vrms_error *error)
+static int reload(struct vrms_vm *vm, struct vrms_error *error)
 {
 	vrms_vm_forget_cache(vm);
-	if (vrms_vm_validate(vm, ret_exit, error) < 0) {
+	if (validate(vm, error) < 0) {
 		vrms_log(LOG_WARNING, "%s: %s", vrms_vm_name(vm), error->text);
 	}
 	vrms_vm_order_reload(vm);
@@ -143,21 +137,23 @@ int vrms_vm_reload(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit, struct vrms
 
 static const struct {
 	const char *name;
-	int (*run)(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit, struct vrms_error *error);
+	int (*run)(struct vrms_vm *vm, struct vrms_error *error);
 } runners[] = {
     {"start", vrms_vm_start},           {"stop", vrms_vm_stop},
     {"monitor", vrms_vm_monitor},       {"status", vrms_vm_monitor},
     {"migrate_to", vrms_vm_migrate_to}, {"migrate_from", vrms_vm_migrate_from},
-    {"reload-agent", vrms_vm_reload},   {"validate-all", vrms_vm_validate},
+    {"reload-agent", reload},           {"validate-all", validate},
 };
 
 int vrms_vm_run_action(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit, struct vrms_error *error)
 {
 	for (size_t i = 0; i < VRMS_COUNT_OF(runners); i++) {
 		if (strcmp(runners[i].name, vm->call->action) == 0) {
-			int rc = runners[i].run(vm, ret_exit, error);
+			vm->exit_code = VRMS_OCF_SUCCESS;
+			int rc = runners[i].run(vm, error);
 
 			if (rc == 0) {
+				*ret_exit = vm->exit_code;
 				vrms_error_clear(error); /* of detours that led nowhere */
 			}
 			return rc;

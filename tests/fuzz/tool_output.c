@@ -63,7 +63,6 @@ FUZZ(tool_output)
 	const struct vrms_drbd_node drbd = {.call = &(
 						struct vrms_ocf_call){.clock = vrms_clock_system()},
 					    .resource = "r0"};
-	struct vrms_drbd_minor minors[VRMS_DRBD_VOLUMES_MAX];
 
 	fuzz_child_output = fuzz_file_content = in->text;
 	run_probes(in->text);
@@ -71,7 +70,8 @@ FUZZ(tool_output)
 	fuzz_ok(vrms_controller_is_idle(NULL, 1000, &(bool){false}, &fuzz_error));
 	free(vrms_move_owner_register());
 	find_owner("a");
-	fuzz_ok(read_minors(&drbd, minors, &(size_t){0}, &fuzz_error));
+	fuzz_ok(
+	    look_at_proc(&drbd, "version: 8.4.11\n", &(struct vrms_drbd_resource){0}, &fuzz_error));
 	last_words(strdupa(in->text));
 	query_fencer("a", 1700000000, false);
 	query_client(&fence);
