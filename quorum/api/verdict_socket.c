@@ -10,7 +10,8 @@
 
 #include "common/file.h"
 
-static int make_socket(const char *path, struct sockaddr_un *address, int *ret_fd)
+/* Returns the descriptor or a negative errno. */
+static int make_socket(const char *path, struct sockaddr_un *address)
 {
 	*address = (struct sockaddr_un){.sun_family = AF_UNIX};
 	if (strlen(path) >= sizeof(address->sun_path)) {
@@ -22,18 +23,16 @@ static int make_socket(const char *path, struct sockaddr_un *address, int *ret_f
 	if (fd < 0) {
 		return -errno;
 	}
-	*ret_fd = fd;
-	return 0;
+	return fd;
 }
 
 int vrms_verdict_socket_open(const char *path, int *ret_fd)
 {
-	int fd VRMS_CLEANUP(vrms_closep) = -1;
 	struct sockaddr_un address;
-	int rc = make_socket(path, &address, &fd);
+	int fd VRMS_CLEANUP(vrms_closep) = make_socket(path, &address);
 
-	if (rc < 0) {
-		return rc;
+	if (fd < 0) {
+		return fd;
 	}
 	if (connect(fd, (const struct sockaddr *)&address, sizeof(address)) < 0) {
 		return -errno;
@@ -60,17 +59,16 @@ int vrms_verdict_socket_send(int fd, json_t *object)
 
 int vrms_verdict_socket_listen(const char *path, int *ret_fd, struct vrms_error *error)
 {
-	int fd VRMS_CLEANUP(vrms_closep) = -1;
 	struct sockaddr_un address;
-	int rc = make_socket(path, &address, &fd);
+	int fd VRMS_CLEANUP(vrms_closep) = make_socket(path, &address);
 
-	if (rc < 0) {
-		return vrms_error_errno(error, rc, "%s", path);
+	if (fd < 0) {
+		return vrms_error_errno(error, fd, "%s", path);
 	}
 	unlink(path);
 	mode_t old_mask = umask(0177);
 
-	rc = bind(fd, (const struct sockaddr *)&address, sizeof(address)) < 0 ? -errno : 0;
+	int rc = bind(fd, (const struct sockaddr *)&address, sizeof(address)) < 0 ? -errno : 0;
 	umask(old_mask);
 	if (rc < 0) {
 		return vrms_error_errno(error, rc, "%s", path);

@@ -7,6 +7,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "common/file.h"
 #include "common/utf8.h"
 
 enum { BUFFER_BYTES = 1 << 20 };
@@ -52,16 +53,14 @@ int vrms_vm_socket_send(int fd, const struct vrms_vm_message *word)
 					  .cmsg_len = CMSG_LEN(sizeof(int))}};
 	struct iovec part = {.iov_base = (void *)word, .iov_len = sizeof(*word)};
 	struct msghdr message = {.msg_iov = &part, .msg_iovlen = 1};
-	ssize_t sent;
 
 	if (word->process.pid > 0) {
 		memcpy(CMSG_DATA(&control.head), &word->process.pidfd, sizeof(int));
 		message.msg_control = &control;
 		message.msg_controllen = sizeof(control);
 	}
-	do {
-		sent = sendmsg(fd, &message, MSG_NOSIGNAL);
-	} while (sent < 0 && errno == EINTR);
+	ssize_t sent = TEMP_FAILURE_RETRY(sendmsg(fd, &message, MSG_NOSIGNAL));
+
 	return sent < 0 ? -errno : 0;
 }
 
@@ -97,20 +96,16 @@ int vrms_vm_socket_receive(int fd, struct vrms_vm_message *ret_word)
 				 .msg_iovlen = 1,
 				 .msg_control = &control,
 				 .msg_controllen = sizeof(control)};
-	ssize_t got;
 
-	do {
-		got = recvmsg(fd, &message, MSG_CMSG_CLOEXEC);
-	} while (got < 0 && errno == EINTR);
+	ssize_t got = TEMP_FAILURE_RETRY(recvmsg(fd, &message, MSG_CMSG_CLOEXEC));
+
 	if (got <= 0) {
 		return got == 0 || errno == ECONNRESET ? -EPIPE : -errno;
 	}
 	int descriptor = take_descriptor(&message);
 
 	if (got != sizeof(*ret_word) || (message.msg_flags & MSG_TRUNC) != 0) {
-		if (descriptor >= 0) {
-			close(descriptor);
-		}
+		vrms_closep(&descriptor);
 		return -EBADMSG;
 	}
 	ret_word->process.pidfd = descriptor; /* a number of this process, or none */

@@ -44,11 +44,8 @@ struct piece {
 /* The whole of it or an error: a short transfer of a few kilobytes is one. */
 static int read_all(int fd, const char *path, struct piece piece, struct vrms_error *error)
 {
-	ssize_t got;
+	ssize_t got = TEMP_FAILURE_RETRY(pread(fd, piece.bytes, piece.count, piece.offset));
 
-	do {
-		got = pread(fd, piece.bytes, piece.count, piece.offset);
-	} while (got < 0 && errno == EINTR);
 	if (got < 0) {
 		return vrms_error_errno(error, -errno, "%s: read", path);
 	}
@@ -61,11 +58,8 @@ static int read_all(int fd, const char *path, struct piece piece, struct vrms_er
 
 static int write_all(int fd, const char *path, struct piece piece, struct vrms_error *error)
 {
-	ssize_t put;
+	ssize_t put = TEMP_FAILURE_RETRY(pwrite(fd, piece.bytes, piece.count, piece.offset));
 
-	do {
-		put = pwrite(fd, piece.bytes, piece.count, piece.offset);
-	} while (put < 0 && errno == EINTR);
 	if (put < 0) {
 		return vrms_error_errno(error, -errno, "%s: write", path);
 	}
@@ -401,11 +395,18 @@ int vrms_beat_area_find_slot(const struct vrms_beat_area_view *view, uint32_t no
 	return 0;
 }
 
+/* Writes the handle's block into a slot. */
+static int write_slot(struct vrms_beat_area *san, unsigned slot, struct vrms_error *error)
+{
+	uint32_t bytes = san->header.block_bytes;
+	const struct piece piece = {san->block, bytes, (off_t)bytes * (1 + (off_t)slot)};
+
+	return write_all(san->fd, san->path, piece, error);
+}
+
 int vrms_beat_area_write(struct vrms_beat_area *san, unsigned slot, struct vrms_beat *beat,
 			 int64_t *ret_latency_us, struct vrms_error *error)
 {
-	uint32_t block_bytes = san->header.block_bytes;
-
 	memcpy(beat->area_id, san->header.area_id, VRMS_BEAT_ID_BYTES);
 	int rc = vrms_beat_encode(beat, san->block, error);
 
@@ -414,10 +415,7 @@ int vrms_beat_area_write(struct vrms_beat_area *san, unsigned slot, struct vrms_
 	}
 	int64_t begin_us = vrms_now_us();
 
-	rc = write_all(san->fd, san->path,
-		       (struct piece){san->block, block_bytes,
-				      (off_t)block_bytes * (1 + (off_t)slot)},
-		       error);
+	rc = write_slot(san, slot, error);
 	if (rc < 0) {
 		return rc;
 	}
@@ -427,12 +425,8 @@ int vrms_beat_area_write(struct vrms_beat_area *san, unsigned slot, struct vrms_
 
 int vrms_beat_area_clear(struct vrms_beat_area *san, unsigned slot, struct vrms_error *error)
 {
-	uint32_t bytes = san->header.block_bytes;
-
-	memset(san->block, 0, bytes);
-	return write_all(san->fd, san->path,
-			 (struct piece){san->block, bytes, (off_t)bytes * (1 + (off_t)slot)},
-			 error);
+	memset(san->block, 0, san->header.block_bytes);
+	return write_slot(san, slot, error);
 }
 
 int vrms_beat_handle_read_slots(struct vrms_beat_area *san, unsigned first, unsigned count,

@@ -378,17 +378,6 @@ static int send_bytes(struct vrms_corosync *cluster, uint8_t *bytes)
 	return vrms_corosync_errno(cpg_mcast_joined(cluster->cpg, CPG_TYPE_AGREED, &piece, 1));
 }
 
-static void flush(void *context);
-
-static void retry_later(struct vrms_corosync *cluster)
-{
-	if (!cluster->is_retrying &&
-	    qb_loop_timer_add(cluster->loop, QB_LOOP_HIGH, RETRY_MS * 1000000ULL, cluster, flush,
-			      &cluster->retry) == 0) {
-		cluster->is_retrying = true;
-	}
-}
-
 /* In order: a report must not overtake an older one. */
 static void flush(void *context)
 {
@@ -401,7 +390,9 @@ static void flush(void *context)
 			cluster->queue_count * sizeof(cluster->queue[0]));
 	}
 	if (cluster->queue_count > 0) {
-		retry_later(cluster);
+		cluster->is_retrying =
+		    qb_loop_timer_add(cluster->loop, QB_LOOP_HIGH, RETRY_MS * 1000000ULL, cluster,
+				      flush, &cluster->retry) == 0;
 	}
 }
 

@@ -9,18 +9,15 @@
 
 static const char magic[4] = {'V', 'R', 'M', '1'};
 
-enum { AT_KIND = 4, AT_REASON = 6, AT_VALUES = 8 };
+/* The kind and the reason behind it have 16 bits each. */
+enum { AT_KIND = 4, AT_VALUES = 8 };
 
 _Static_assert(AT_VALUES + 8 * VRMS_MESSAGE_VALUES == VRMS_MESSAGE_BYTES, "the values end it");
 
 void vrms_message_encode(const struct vrms_message *message, uint8_t bytes[VRMS_MESSAGE_BYTES])
 {
-	uint16_t kind = htole16((uint16_t)message->kind);
-	uint16_t reason = htole16((uint16_t)message->reason);
-
 	memcpy(bytes, magic, sizeof(magic));
-	memcpy(bytes + AT_KIND, &kind, sizeof(kind));
-	memcpy(bytes + AT_REASON, &reason, sizeof(reason));
+	vrms_le32_put(bytes + AT_KIND, (uint32_t)message->reason << 16 | (uint16_t)message->kind);
 	for (unsigned i = 0; i < VRMS_MESSAGE_VALUES; i++) {
 		vrms_le64_put(bytes + AT_VALUES + 8 * i, (uint64_t)message->values[i]);
 	}
@@ -29,15 +26,13 @@ void vrms_message_encode(const struct vrms_message *message, uint8_t bytes[VRMS_
 int vrms_message_decode(const void *bytes_, size_t size, struct vrms_message *ret_message)
 {
 	const uint8_t *bytes = bytes_;
-	uint16_t kind, reason;
 
 	if (size != VRMS_MESSAGE_BYTES || memcmp(bytes, magic, sizeof(magic)) != 0) {
 		return -EBADMSG;
 	}
-	memcpy(&kind, bytes + AT_KIND, sizeof(kind));
-	memcpy(&reason, bytes + AT_REASON, sizeof(reason));
-	kind = le16toh(kind);
-	reason = le16toh(reason);
+	uint32_t kind = vrms_le32_get(bytes + AT_KIND) & 0xffff;
+	uint32_t reason = vrms_le32_get(bytes + AT_KIND) >> 16;
+
 	if (kind < VRMS_MESSAGE_REPORT || kind > VRMS_MESSAGE_BYE) {
 		return -EBADMSG;
 	}

@@ -240,7 +240,7 @@ static void *run(void *context)
 int vrms_ringwatch_start(struct vrms_ringwatch **ret_watch, bool is_realtime,
 			 struct vrms_error *error)
 {
-	struct vrms_ringwatch *watch = calloc(1, sizeof(*watch));
+	struct vrms_ringwatch *watch VRMS_CLEANUP(vrms_freep) = calloc(1, sizeof(*watch));
 	const struct vrms_thread_job job = {.run = run,
 					    .context = watch,
 					    .stack_bytes = STACK_BYTES};
@@ -249,10 +249,7 @@ int vrms_ringwatch_start(struct vrms_ringwatch **ret_watch, bool is_realtime,
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
 	if (pipe2(watch->fds, O_CLOEXEC | O_NONBLOCK) < 0) {
-		int rc = vrms_error_errno(error, -errno, "pipe");
-
-		free(watch);
-		return rc;
+		return vrms_error_errno(error, -errno, "pipe");
 	}
 	pthread_mutex_init(&watch->mutex, NULL);
 	vrms_thread_condition_init(&watch->wake);
@@ -261,10 +258,9 @@ int vrms_ringwatch_start(struct vrms_ringwatch **ret_watch, bool is_realtime,
 	if (rc < 0) {
 		close(watch->fds[0]);
 		close(watch->fds[1]);
-		free(watch);
 		return rc;
 	}
-	*ret_watch = watch;
+	*ret_watch = VRMS_TAKE(watch);
 	return 0;
 }
 

@@ -16,16 +16,12 @@ static void guard(int fd)
 {
 	struct vrms_error error;
 	char word;
-	ssize_t got;
 
 	/* What ends the daemon must not end its guardian. */
 	signal(SIGTERM, SIG_IGN);
 	signal(SIGINT, SIG_IGN);
 	signal(SIGHUP, SIG_IGN);
-	do {
-		got = read(fd, &word, 1);
-	} while (got < 0 && errno == EINTR);
-	if (got == 1) {
+	if (TEMP_FAILURE_RETRY(read(fd, &word, 1)) == 1) {
 		_exit(EXIT_SUCCESS);
 	}
 	vrms_log(LOG_WARNING, "vrmsd has died: the configured token goes back into force");

@@ -46,7 +46,6 @@ struct vrms_daemon {
 	struct vrms_tuner *tuner;
 	struct vrms_members *members;
 	struct vrms_stall *stall;
-	bool stall_is_realtime;
 	struct vrms_ringwatch *ringwatch;
 	int64_t holds_until_ms; /* the token may be held as before its last change */
 	struct vrms_ringwatch_sample pending[VRMS_DAEMON_PENDING_MAX]; /* not yet believed */

@@ -114,25 +114,6 @@ void vrms_daemon_probe(struct vrms_daemon *daemon)
 	}
 }
 
-/* The span of the values in force, with the configured one for who has not said his. */
-static void find_span(const struct vrms_daemon *daemon, int64_t *ret_low_ms, int64_t *ret_high_ms)
-{
-	int64_t low_ms = daemon->applied_ms;
-	int64_t high_ms = daemon->applied_ms;
-
-	for (unsigned i = 0; i < daemon->report_count; i++) {
-		int64_t value_ms = daemon->reports[i].applied_ms;
-
-		low_ms = value_ms > 0 && value_ms < low_ms ? value_ms : low_ms;
-		high_ms = value_ms > high_ms ? value_ms : high_ms;
-	}
-	if (daemon->report_count < daemon->ring_count && daemon->configured_ms > high_ms) {
-		high_ms = daemon->configured_ms;
-	}
-	*ret_low_ms = low_ms;
-	*ret_high_ms = high_ms;
-}
-
 bool vrms_daemon_is_first_of_group(const struct vrms_daemon *daemon)
 {
 	if (vrms_daemon_is_remote(daemon)) {
@@ -154,13 +135,24 @@ int64_t vrms_daemon_probe_wait_ms(const struct vrms_daemon *daemon)
 {
 	int64_t node_count = daemon->ring_count > 0 ? daemon->ring_count : 1;
 	int64_t wait_ms = daemon->settings->probe_interval_ms * node_count;
-	int64_t low_ms, high_ms;
 
 	wait_ms = wait_ms < PROBE_MS_MAX ? wait_ms : PROBE_MS_MAX;
 	if (daemon->cluster == NULL) {
 		return wait_ms;
 	}
-	find_span(daemon, &low_ms, &high_ms);
+	/* The span of the values in force, with the configured one for who has not said his. */
+	int64_t low_ms = daemon->applied_ms;
+	int64_t high_ms = daemon->applied_ms;
+
+	for (unsigned i = 0; i < daemon->report_count; i++) {
+		int64_t value_ms = daemon->reports[i].applied_ms;
+
+		low_ms = value_ms > 0 && value_ms < low_ms ? value_ms : low_ms;
+		high_ms = value_ms > high_ms ? value_ms : high_ms;
+	}
+	if (daemon->report_count < daemon->ring_count && daemon->configured_ms > high_ms) {
+		high_ms = daemon->configured_ms;
+	}
 	if (high_ms <= 2 * low_ms || !vrms_daemon_is_first_of_group(daemon)) {
 		return wait_ms;
 	}

@@ -19,14 +19,10 @@ enum { AT_ONCE_MAX = 32 };
 /* The agent's own words, and none of the journal's frame. */
 static json_t *without_frame(const json_t *object)
 {
-	static const char *const keys[] = {"target",   "action", "state",    "at_ms",
-					   "after_ms", "beat",   "sequence", "unchanged_ms",
-					   "member",   "reason", "trouble",  "text"};
 	json_t *fields = json_object();
 
-	for (size_t i = 0; fields != NULL && i < VRMS_COUNT_OF(keys); i++) {
-		json_object_set(fields, keys[i], json_object_get(object, keys[i])); /* or nothing */
-	}
+	VRMS_FIELD_COPY(fields, object, "target", "action", "state", "at_ms", "after_ms", "beat",
+			"sequence", "unchanged_ms", "member", "reason", "trouble", "text");
 	return fields;
 }
 
@@ -93,7 +89,6 @@ void vrms_daemon_hear_no_verdicts(struct vrms_daemon *daemon)
 {
 	if (daemon->verdict_fd >= 0) {
 		(void)qb_loop_poll_del(daemon->loop, daemon->verdict_fd);
-		close(daemon->verdict_fd);
-		daemon->verdict_fd = -1;
+		vrms_closep(&daemon->verdict_fd);
 	}
 }

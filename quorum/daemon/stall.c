@@ -59,7 +59,7 @@ static void *measure(void *context)
 
 int vrms_stall_start(struct vrms_stall **ret_stall, bool *is_realtime, struct vrms_error *error)
 {
-	struct vrms_stall *stall = calloc(1, sizeof(*stall));
+	struct vrms_stall *stall VRMS_CLEANUP(vrms_freep) = calloc(1, sizeof(*stall));
 	const struct vrms_thread_job job = {.run = measure,
 					    .context = stall,
 					    .stack_bytes = STACK_BYTES};
@@ -68,20 +68,16 @@ int vrms_stall_start(struct vrms_stall **ret_stall, bool *is_realtime, struct vr
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
 	if (pipe2(stall->fds, O_CLOEXEC | O_NONBLOCK) < 0) {
-		int rc = vrms_error_errno(error, -errno, "pipe");
-
-		free(stall);
-		return rc;
+		return vrms_error_errno(error, -errno, "pipe");
 	}
 	int rc = vrms_thread_start(&job, is_realtime, &stall->thread, error);
 
 	if (rc < 0) {
 		close(stall->fds[0]);
 		close(stall->fds[1]);
-		free(stall);
 		return rc;
 	}
-	*ret_stall = stall;
+	*ret_stall = VRMS_TAKE(stall);
 	return 0;
 }
 

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "common/field.h"
+#include "common/file.h"
 #include "common/log.h"
 #include "quorum/daemon/daemon_claim.h"
 #include "quorum/daemon/daemon_lock.h"
@@ -330,9 +331,8 @@ static void end_helper(struct vrms_daemon *daemon)
 
 	if (vms->fd >= 0) {
 		(void)qb_loop_poll_del(daemon->loop, vms->fd);
-		close(vms->fd);
+		vrms_closep(&vms->fd);
 		kill(vms->helper, SIGKILL);
-		vms->fd = -1;
 	}
 	vms->has_libvirt = vms->was_libvirt_missed = false;
 	set_pacemaker(daemon, false);

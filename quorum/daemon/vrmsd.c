@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -58,17 +59,6 @@ static int64_t tuner_last_ms, probe_last_ms;
 static struct vrms_settings settings_;
 static const char *settings_path;
 static bool begins_anew; /* when it has left */
-
-static void every(qb_loop_t *loop, int64_t ms, qb_loop_timer_dispatch_fn function)
-{
-	qb_loop_timer_handle handle;
-
-	if (qb_loop_timer_add(loop, QB_LOOP_HIGH, (uint64_t)ms * 1000000, &daemon_, function,
-			      &handle) < 0) {
-		vrms_log(LOG_ERR, "the main loop takes no timer");
-		qb_loop_stop(loop);
-	}
-}
 
 /* Looks often, because the wait may become shorter meanwhile. */
 static void check_probe(struct vrms_daemon *daemon, int64_t now_ms)
@@ -118,9 +108,14 @@ static void on_tick(void *context)
 	int64_t now_ms = vrms_now_ms();
 
 	int64_t wait_ms = vrms_daemon_probe_wait_ms(daemon);
+	qb_loop_timer_handle handle;
 
 	/* libqb spins for up to a millisecond before a timer is due: few timers, few ticks. */
-	every(daemon->loop, wait_ms < TICK_MS ? wait_ms : TICK_MS, on_tick);
+	if (qb_loop_timer_add(daemon->loop, QB_LOOP_HIGH, (uint64_t)MIN(wait_ms, TICK_MS) * 1000000,
+			      daemon, on_tick, &handle) < 0) {
+		vrms_log(LOG_ERR, "the main loop takes no timer");
+		qb_loop_stop(daemon->loop);
+	}
 	vrms_daemon_check_journal(daemon, now_ms);
 	vrms_daemon_connect(daemon);
 	vrms_daemon_check_token(daemon);
@@ -233,15 +228,6 @@ static void become_urgent(bool is_realtime)
 	}
 }
 
-/* FNV-1a: only has to differ. */
-static uint64_t mix(uint64_t digest, const char *text)
-{
-	for (const char *at = text; *at != '\0'; at++) {
-		digest = (digest ^ (uint8_t)*at) * 1099511628211ULL;
-	}
-	return digest;
-}
-
 /* The start time of pid 1 counts too, because a node that is a set of namespaces boots without its
  * kernel.  The digest must not change between versions: claims and other hosts remember it. */
 static int read_boot(struct vrms_daemon *daemon, struct vrms_error *error)
@@ -255,7 +241,13 @@ static int read_boot(struct vrms_daemon *daemon, struct vrms_error *error)
 		return rc;
 	}
 	snprintf(text, sizeof(text), "%s\n%" PRIu64, kernel, init.start_ticks);
-	daemon->boot = mix(14695981039346656037ULL, text) & INT64_MAX;
+	/* FNV-1a: only has to differ. */
+	uint64_t digest = 14695981039346656037ULL;
+
+	for (const char *at = text; *at != '\0'; at++) {
+		digest = (digest ^ (uint8_t)*at) * 1099511628211ULL;
+	}
+	daemon->boot = digest & INT64_MAX;
 	return 0;
 }
 
@@ -276,13 +268,13 @@ static int publish_identity(const struct vrms_settings *settings, struct vrms_er
 
 static int measure_for_token(struct vrms_daemon *daemon, struct vrms_error *error)
 {
-	daemon->stall_is_realtime = daemon->settings->realtime;
-	int rc = vrms_stall_start(&daemon->stall, &daemon->stall_is_realtime, error);
+	bool is_realtime = daemon->settings->realtime;
+	int rc = vrms_stall_start(&daemon->stall, &is_realtime, error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	if (daemon->settings->realtime && !daemon->stall_is_realtime) {
+	if (daemon->settings->realtime && !is_realtime) {
 		vrms_log(LOG_WARNING, "scheduling is measured without real-time priority");
 	}
 	rc = vrms_ringwatch_start(&daemon->ringwatch, daemon->settings->realtime, error);
@@ -423,17 +415,6 @@ static int begin_anew(char **argv)
 	return EXIT_FAILURE;
 }
 
-static int restore(void)
-{
-	struct vrms_error error;
-
-	if (vrms_totem_restore(RESTORE_STEP_MS, &error) < 0) {
-		/* No corosync, no token: nothing to put back. */
-		vrms_log(LOG_INFO, "%s", error.text);
-	}
-	return EXIT_SUCCESS;
-}
-
 static void usage(FILE *out)
 {
 	fputs("usage: vrmsd [-c FILE] [-t] [-v]\n"
@@ -458,39 +439,6 @@ struct call {
 /* Returns GO_ON, or the status to exit with. */
 enum { GO_ON = -1 };
 
-static int take_option(int option, struct call *call)
-{
-	switch (option) {
-	case 'c':
-		call->path = optarg;
-		return GO_ON;
-	case 't':
-		call->is_test = true;
-		return GO_ON;
-	case 'v':
-		call->is_verbose = true;
-		return GO_ON;
-	case 'r':
-		call->is_restore = true;
-		return GO_ON;
-	case 'e':
-		vrms_settings_print_example();
-		return EXIT_SUCCESS;
-	case 'm':
-		vrms_settings_print_man();
-		return EXIT_SUCCESS;
-	case 'V':
-		puts("vrmsd " PACKAGE_VERSION);
-		return EXIT_SUCCESS;
-	case 'h':
-		usage(stdout);
-		return EXIT_SUCCESS;
-	default:
-		usage(stderr);
-		return 2;
-	}
-}
-
 static int take_options(int argc, char **argv, struct call *call)
 {
 	static const struct option options[] = {
@@ -506,10 +454,34 @@ static int take_options(int argc, char **argv, struct call *call)
 	};
 
 	for (int option; (option = getopt_long(argc, argv, "c:tvVh", options, NULL)) != -1;) {
-		int status = take_option(option, call);
-
-		if (status != GO_ON) {
-			return status;
+		switch (option) {
+		case 'c':
+			call->path = optarg;
+			break;
+		case 't':
+			call->is_test = true;
+			break;
+		case 'v':
+			call->is_verbose = true;
+			break;
+		case 'r':
+			call->is_restore = true;
+			break;
+		case 'e':
+			vrms_settings_print_example();
+			return EXIT_SUCCESS;
+		case 'm':
+			vrms_settings_print_man();
+			return EXIT_SUCCESS;
+		case 'V':
+			puts("vrmsd " PACKAGE_VERSION);
+			return EXIT_SUCCESS;
+		case 'h':
+			usage(stdout);
+			return EXIT_SUCCESS;
+		default:
+			usage(stderr);
+			return 2;
 		}
 	}
 	if (optind != argc) {
@@ -530,9 +502,12 @@ int main(int argc, char **argv)
 	}
 	if (call.is_restore) { /* whatever the settings have become */
 		vrms_log_open("vrmsd", call.is_verbose);
-		status = restore();
+		if (vrms_totem_restore(RESTORE_STEP_MS, &error) < 0) {
+			/* No corosync, no token: nothing to put back. */
+			vrms_log(LOG_INFO, "%s", error.text);
+		}
 		vrms_log_close();
-		return status;
+		return EXIT_SUCCESS;
 	}
 	if (vrms_settings_load(call.path, &settings_, &error) < 0) {
 		fprintf(stderr, "vrmsd: %s\n", error.text);

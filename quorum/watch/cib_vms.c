@@ -5,18 +5,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/word_list.h"
 #include "common/xml.h"
 
 static void copy(char *to, size_t bytes, const char *text)
 {
 	snprintf(to, bytes, "%s", text == NULL ? "" : text);
-}
-
-/* The agents that know what vrmsd tells Pacemaker. */
-static bool is_ours(const char *type)
-{
-	return type != NULL &&
-	       (strcmp(type, "VirtualMachine") == 0 || strcmp(type, "VirtualDomain") == 0);
 }
 
 /* Call numbers begin again with each executor, but the key of an operation names its controller
@@ -37,9 +31,19 @@ static void identify_run(const xmlNode *history, char ret_run[VRMS_VM_RUN_MAX])
 	}
 }
 
-static struct vrms_cib_vm read_vm(const struct vrms_cib *cib, int resource, int node)
+bool vrms_cib_vms_read(const struct vrms_cib *cib, int resource, int node,
+		       struct vrms_cib_vm *ret_vm)
 {
-	const struct vrms_cib_resource *from = vrms_cib_resource(cib, resource);
+	const struct vrms_cib_resource *from =
+	    resource < 0 ? NULL : vrms_cib_resource(cib, resource);
+
+	/* Only these two agents know what vrmsd tells Pacemaker. */
+	if (from == NULL || from->kind != VRMS_CIB_PRIMITIVE ||
+	    !(vrms_text_is(from->type, "VirtualMachine") ||
+	      vrms_text_is(from->type, "VirtualDomain")) ||
+	    strlen(from->id) >= sizeof(ret_vm->resource.id)) {
+		return false;
+	}
 	const char *policy = vrms_cib_param(cib, resource, node, "on_io_error");
 	struct vrms_cib_vm vm = {.call = -1};
 
@@ -61,20 +65,7 @@ static struct vrms_cib_vm read_vm(const struct vrms_cib *cib, int resource, int 
 				       vrms_cib_is_managed(cib, resource, node) &&
 				       !vrms_cib_is_stopped(cib, resource);
 	}
-	return vm;
-}
-
-bool vrms_cib_vms_read(const struct vrms_cib *cib, int resource, int node,
-		       struct vrms_cib_vm *ret_vm)
-{
-	const struct vrms_cib_resource *from =
-	    resource < 0 ? NULL : vrms_cib_resource(cib, resource);
-
-	if (from == NULL || from->kind != VRMS_CIB_PRIMITIVE || !is_ours(from->type) ||
-	    strlen(from->id) >= sizeof(ret_vm->resource.id)) {
-		return false;
-	}
-	*ret_vm = read_vm(cib, resource, node);
+	*ret_vm = vm;
 	return true;
 }
 

@@ -372,27 +372,13 @@ static gboolean on_remote_report(void *context)
 }
 
 /* Behind what the CIB has to say already: that may be the beginning of a stop. */
-static void queue_report(struct vrms_pacemaker *pacemaker, const struct vrms_vm_message *message,
-			 GSourceFunc send)
+void vrms_pacemaker_fail(struct vrms_pacemaker *pacemaker, const struct vrms_vm_message *message)
 {
+	GSourceFunc send = message->kind == VRMS_VM_MESSAGE_FAIL ? on_report : on_remote_report;
 	struct report *report = g_new0(struct report, 1);
 
 	*report = (struct report){pacemaker, *message};
 	g_idle_add_full(G_PRIORITY_DEFAULT, send, report, g_free);
-}
-
-void vrms_pacemaker_fail(struct vrms_pacemaker *pacemaker, const char *domain, unsigned incident)
-{
-	struct vrms_vm_message message = {.incident = incident};
-
-	g_strlcpy(message.domain, domain, sizeof(message.domain));
-	queue_report(pacemaker, &message, on_report);
-}
-
-void vrms_pacemaker_fail_remote(struct vrms_pacemaker *pacemaker,
-				const struct vrms_vm_message *message)
-{
-	queue_report(pacemaker, message, on_remote_report);
 }
 
 int vrms_pacemaker_start(int fd, struct vrms_pacemaker **ret_pacemaker, struct vrms_error *error)

@@ -23,19 +23,17 @@ struct vrms_pacemaker; /* opaque */
 VRMS_MUST_CHECK int vrms_pacemaker_start(int fd, struct vrms_pacemaker **ret_pacemaker,
 					 struct vrms_error *error);
 
-/* Tells the controller of this node that the resource that runs `domain` has failed.
+/* For a message FAIL, tells this node's controller that the resource of its domain has failed.
  *
  * Nothing is told when the cluster has begun an operation on it meanwhile.  The outcome comes
  * as a REPORTED word.
  *
  * incident: its number, > 0.  One that the controller has taken already is not told again: each
  *           time would count against the resource's migration-threshold.
+ *
+ * A message REMOTE_FAIL is handled as vm_reports.h says, and answered with REMOTE_REPORTED.
  */
-void vrms_pacemaker_fail(struct vrms_pacemaker *pacemaker, const char *domain, unsigned incident);
-
-/* Handles a message REMOTE_FAIL as vm_reports.h says, and answers with REMOTE_REPORTED. */
-void vrms_pacemaker_fail_remote(struct vrms_pacemaker *pacemaker,
-				const struct vrms_vm_message *message);
+void vrms_pacemaker_fail(struct vrms_pacemaker *pacemaker, const struct vrms_vm_message *message);
 
 /* The CIB as it is now, borrowed until the main loop goes on; NULL: not connected. */
 xmlNode *vrms_pacemaker_cib(const struct vrms_pacemaker *pacemaker);

@@ -402,13 +402,12 @@ static void live_once(struct watch *watch)
 	}
 	if (register_all(watch, connection) < 0) {
 		put_all(watch, VRMS_VM_MESSAGE_LIBVIRT, false, virGetLastErrorMessage());
-		disconnect(watch, connection);
-		return;
+	} else {
+		put_all(watch, VRMS_VM_MESSAGE_LIBVIRT, true, watch->uri);
+		want_list(watch);
+		stay(watch, connection);
+		put_all(watch, VRMS_VM_MESSAGE_LIBVIRT, false, "connection closed");
 	}
-	put_all(watch, VRMS_VM_MESSAGE_LIBVIRT, true, watch->uri);
-	want_list(watch);
-	stay(watch, connection);
-	put_all(watch, VRMS_VM_MESSAGE_LIBVIRT, false, "connection closed");
 	disconnect(watch, connection);
 }
 

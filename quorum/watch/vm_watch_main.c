@@ -38,10 +38,8 @@ static gboolean on_word(gint fd, GIOCondition condition, gpointer pacemaker)
 	const struct vrms_vm_message word = receive(fd);
 
 	(void)condition;
-	if (word.kind == VRMS_VM_MESSAGE_FAIL) {
-		vrms_pacemaker_fail(pacemaker, word.domain, word.incident);
-	} else if (word.kind == VRMS_VM_MESSAGE_REMOTE_FAIL) {
-		vrms_pacemaker_fail_remote(pacemaker, &word);
+	if (word.kind == VRMS_VM_MESSAGE_FAIL || word.kind == VRMS_VM_MESSAGE_REMOTE_FAIL) {
+		vrms_pacemaker_fail(pacemaker, &word);
 	}
 	return G_SOURCE_CONTINUE;
 }
@@ -107,17 +105,6 @@ static int follow_cluster(struct vrms_error *error)
 	return rc;
 }
 
-static int start(const char *uri, struct vrms_error *error)
-{
-	int rc = vrms_vm_watch_start(uri, VRMS_VM_SOCKET_FD, error);
-
-	rc = rc < 0 ? rc : follow_cluster(error);
-	if (rc == 0 && vrms_load_watch_start(uri, error) < 0) {
-		vrms_log(LOG_WARNING, "the load of VMs is not measured: %s", error->text);
-	}
-	return rc;
-}
-
 int main(int argc, char **argv)
 {
 	struct vrms_error error;
@@ -127,9 +114,13 @@ int main(int argc, char **argv)
 		return 2;
 	}
 	vrms_log_open("vm-watch", false);
-	if (start(argv[1], &error) < 0) {
+	if (vrms_vm_watch_start(argv[1], VRMS_VM_SOCKET_FD, &error) < 0 ||
+	    follow_cluster(&error) < 0) {
 		vrms_log(LOG_ERR, "%s", error.text);
 		return EXIT_FAILURE;
+	}
+	if (vrms_load_watch_start(argv[1], &error) < 0) {
+		vrms_log(LOG_WARNING, "the load of VMs is not measured: %s", error.text);
 	}
 	for (;;) {
 		g_main_context_iteration(NULL, TRUE);

@@ -218,18 +218,27 @@ static struct vrms_pacemaker *start(int *ret_line)
 	return pacemaker;
 }
 
+static void report_vm1(struct vrms_pacemaker *to, unsigned incident)
+{
+	const struct vrms_vm_message message = {.kind = VRMS_VM_MESSAGE_FAIL,
+						.domain = "vm1",
+						.incident = incident};
+
+	vrms_pacemaker_fail(to, &message);
+}
+
 START_TEST(an_incident_that_is_told_twice_is_one_failure)
 {
 	struct vrms_vm_message word;
 	int line;
 	struct vrms_pacemaker *pacemaker = start(&line);
 
-	vrms_pacemaker_fail(pacemaker, "vm1", 1);
-	vrms_pacemaker_fail(pacemaker, "vm1", 1); /* vrmsd had no answer for a second */
+	report_vm1(pacemaker, 1);
+	report_vm1(pacemaker, 1); /* vrmsd had no answer for a second */
 	ck_assert(hear(line, VRMS_VM_MESSAGE_REPORTED, &word));
 	ck_assert(word.yes);
 	ck_assert_msg(fail_count == 1, "the fail count would be %u", fail_count);
-	vrms_pacemaker_fail(pacemaker, "vm1", 2);
+	report_vm1(pacemaker, 2);
 	ck_assert(hear(line, VRMS_VM_MESSAGE_REPORTED, &word));
 	ck_assert_uint_eq(fail_count, 2);
 }
@@ -242,12 +251,12 @@ START_TEST(a_report_that_the_controller_did_not_take_is_made_again)
 	struct vrms_pacemaker *pacemaker = start(&line);
 
 	fail_rc = ENOTCONN;
-	vrms_pacemaker_fail(pacemaker, "vm1", 1);
+	report_vm1(pacemaker, 1);
 	ck_assert(hear(line, VRMS_VM_MESSAGE_REPORTED, &word));
 	ck_assert(!word.yes);
 	ck_assert_str_ne(word.text, "");
 	fail_rc = 0;
-	vrms_pacemaker_fail(pacemaker, "vm1", 1);
+	report_vm1(pacemaker, 1);
 	ck_assert(hear(line, VRMS_VM_MESSAGE_REPORTED, &word));
 	ck_assert(word.yes);
 	ck_assert_uint_eq(fail_count, 2);
