@@ -499,28 +499,21 @@ static const uint8_t *best_of(const struct scsi_data *page)
 	return best;
 }
 
-/* Sends it until no unit attention comes any more. */
-static enum vrms_pr_answer inquire(struct vrms_iscsi *session, struct scsi_task **ret_task,
-				   struct vrms_error *error)
-{
-	enum vrms_pr_answer answer = VRMS_PR_AGAIN;
-
-	for (int i = 0; i < ATTENTIONS_MAX && answer == VRMS_PR_AGAIN; i++) {
-
-		free_task(*ret_task);
-		*ret_task = iscsi_inquiry_task(session->context, session->lun, 1,
-					       SCSI_INQUIRY_PAGECODE_DEVICE_IDENTIFICATION,
-					       VPD_BYTES, note_end, begin(session));
-		answer = finish(session, *ret_task, error);
-	}
-	return answer;
-}
-
 int vrms_iscsi_identify(struct vrms_iscsi *session, char id[VRMS_ISCSI_ID_BYTES],
 			struct vrms_error *error)
 {
 	struct scsi_task *task VRMS_CLEANUP(free_taskp) = NULL;
-	int rc = vrms_iscsi_errno_of(inquire(session, &task, error));
+	enum vrms_pr_answer answer = VRMS_PR_AGAIN;
+
+	/* The command is sent until no unit attention comes any more. */
+	for (int i = 0; i < ATTENTIONS_MAX && answer == VRMS_PR_AGAIN; i++) {
+		free_task(task);
+		task = iscsi_inquiry_task(session->context, session->lun, 1,
+					  SCSI_INQUIRY_PAGECODE_DEVICE_IDENTIFICATION, VPD_BYTES,
+					  note_end, begin(session));
+		answer = finish(session, task, error);
+	}
+	int rc = vrms_iscsi_errno_of(answer);
 
 	if (rc < 0) {
 		return vrms_error_wrap(error, rc, "INQUIRY");

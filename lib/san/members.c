@@ -8,17 +8,6 @@
 #include "common/nodelist.h"
 #include "common/remote_hosts.h"
 
-/* The name of one place in the nodelist: "name", or the address in old configurations. */
-static int read_node(cmap_handle_t handle, uint32_t place, struct vrms_san_node *node)
-{
-	char *name VRMS_CLEANUP(vrms_freep) =
-	    vrms_nodelist_string(handle, place, "name")
-		?: vrms_nodelist_string(handle, place, "ring0_addr");
-
-	snprintf(node->name, sizeof(node->name), "%s", name ?: "");
-	return name != NULL ? 0 : -ENOENT;
-}
-
 static int read_all(cmap_handle_t handle, struct vrms_san_cluster *cluster,
 		    struct vrms_error *error)
 {
@@ -33,7 +22,16 @@ static int read_all(cmap_handle_t handle, struct vrms_san_cluster *cluster,
 		struct vrms_san_node node = {.id = vrms_nodelist_id(handle, place), .place = place};
 
 		/* Places may be missing after a node was removed. */
-		if (node.id != 0 && read_node(handle, place, &node) == 0) {
+		if (node.id == 0) {
+			continue;
+		}
+		/* Old configurations have only the address. */
+		char *node_name VRMS_CLEANUP(vrms_freep) =
+		    vrms_nodelist_string(handle, place, "name")
+			?: vrms_nodelist_string(handle, place, "ring0_addr");
+
+		if (node_name != NULL) {
+			snprintf(node.name, sizeof(node.name), "%s", node_name);
 			cluster->nodes[cluster->node_count++] = node;
 		}
 	}
