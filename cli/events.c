@@ -14,6 +14,7 @@
 #include "common/field.h"
 #include "common/local_time.h"
 #include "common/printable.h"
+#include "common/word_list.h"
 #include "quorum/api/settings.h"
 
 enum {
@@ -30,8 +31,7 @@ struct reader {
 	int64_t since_ms; /* wall clock; 0: everything */
 	/* Prints the line if it is wanted. */
 	void (*take)(struct reader *reader, json_t *line);
-	void *context;
-	bool has_steps; /* a column with the time since the line before */
+	struct story *story; /* of "vrms explain", or NULL */
 	int64_t last_ms;
 };
 
@@ -49,21 +49,9 @@ static int64_t wall_ms_of(const json_t *line)
 	return (int64_t)timegm(&parts) * 1000 + ms;
 }
 
-static bool is_one_of(const char *text, const char *const *list)
+/* A story has a column with the time since the line before. */
+static void print_step(struct reader *reader, int64_t at_ms)
 {
-	while (*list != NULL && strcmp(*list, text) != 0) {
-		list++;
-	}
-	return *list != NULL;
-}
-
-static void print_step(struct reader *reader, const json_t *line)
-{
-	int64_t at_ms = wall_ms_of(line);
-
-	if (!reader->has_steps) {
-		return;
-	}
 	if (reader->last_ms == 0 || at_ms - reader->last_ms > CONTEXT_AFTER_MS) {
 		printf("%11s ", "");
 	} else {
@@ -83,7 +71,9 @@ static void print_line(struct reader *reader, json_t *line)
 	int64_t at_ms = wall_ms_of(line);
 
 	printf("%s.%03d ", vrms_local_time(at_ms / 1000).text, (int)(at_ms % 1000));
-	print_step(reader, line);
+	if (reader->story != NULL) {
+		print_step(reader, at_ms);
+	}
 	printf("%-8s %-10s ", vrms_printable(vrms_field_text(line, "node")).text,
 	       vrms_printable(vrms_field_text(line, "event")).text);
 	vrms_printable_line(sentence, stdout);
@@ -225,9 +215,8 @@ static bool names(const struct story *story, const json_t *line)
 
 static void take_of_story(struct reader *reader, json_t *line)
 {
-	static const char *const of_cluster[] = {"ring",  "token",      "member",
-						 "beats", "configured", NULL};
-	struct story *story = reader->context;
+	static const char *const of_cluster[] = {"ring", "token", "member", "beats", "configured"};
+	struct story *story = reader->story;
 	int64_t at_ms = wall_ms_of(line);
 
 	if (names(story, line)) {
@@ -240,7 +229,8 @@ static void take_of_story(struct reader *reader, json_t *line)
 		story->until_ms = at_ms + CONTEXT_AFTER_MS;
 		story->count++;
 		print_line(reader, line);
-	} else if (story->is_fence && is_one_of(vrms_field_text(line, "event"), of_cluster)) {
+	} else if (story->is_fence &&
+		   VRMS_WORD_LIST_HAS(of_cluster, vrms_field_text(line, "event"))) {
 		if (at_ms <= story->until_ms) {
 			print_line(reader, line);
 		} else {
@@ -258,7 +248,7 @@ static int run_explain(struct vrms_task *task)
 	struct story story = {.name = task->args[1],
 			      .held = held,
 			      .is_fence = strcmp(task->args[0], "fence") == 0};
-	struct reader reader = {.take = take_of_story, .context = &story, .has_steps = true};
+	struct reader reader = {.take = take_of_story, .story = &story};
 
 	if (!story.is_fence && strcmp(task->args[0], "vm") != 0) {
 		return vrms_error_set(task->error, -EINVAL, "'%s' is not fence or vm",

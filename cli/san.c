@@ -149,8 +149,7 @@ static json_t *encode_area(const struct vrms_beat_header *header, const struct s
 
 	for (unsigned slot = 0; slot < ALL_SLOTS; slot++) {
 		if (state_of(slots, slot) != VRMS_SLOT_FREE) {
-			json_array_append_new(json_object_get(area, "slots"),
-					      encode_slot(slots, slot));
+			vrms_field_push(area, "slots", encode_slot(slots, slot));
 		}
 	}
 	return area;

@@ -54,17 +54,6 @@ void vrms_planning_close(struct vrms_planning *planning)
 	*planning = (struct vrms_planning){0};
 }
 
-/* The file's text, if it is XML: behind blanks it begins with '<'. */
-static int keep_cib(struct vrms_planning *planning, const char *path, struct vrms_error *error)
-{
-	int rc = vrms_text_read(path, CIB_BYTES_MAX, &planning->file, NULL, error);
-
-	if (rc == 0 && planning->file[strspn(planning->file, " \t\r\n")] == '<') {
-		planning->cib = planning->file;
-	}
-	return rc;
-}
-
 static void keep_lean(struct vrms_planning *planning, const struct vrms_cib *lean)
 {
 	free(planning->file);
@@ -80,7 +69,11 @@ static int load_file(struct vrms_planning *planning, const char *path, bool only
 	if (rc < 0) {
 		return rc;
 	}
-	rc = keep_cib(planning, path, error);
+	rc = vrms_text_read(path, CIB_BYTES_MAX, &planning->file, NULL, error);
+	/* The text is a CIB if it begins with '<' behind blanks. */
+	if (rc == 0 && planning->file[strspn(planning->file, " \t\r\n")] == '<') {
+		planning->cib = planning->file;
+	}
 	if (rc < 0 || !only_reads || planning->cib == NULL) {
 		return rc;
 	}

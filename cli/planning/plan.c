@@ -87,16 +87,13 @@ static int plan(struct vrms_planning *planning, const struct vrms_planning_optio
 static int write_file(struct vrms_planning *planning, const struct vrms_planning_options *options,
 		      struct vrms_error *error)
 {
-	const char *text;
-
 	if (planning->cib == NULL) {
 		return vrms_error_set(error, -EINVAL, "%s: not a CIB", options->state);
 	}
 	if (planning->lists == NULL) {
 		return vrms_error_set(error, -EINVAL, "--write: not with --fail alone");
 	}
-	text = planning->after != NULL ? planning->after : planning->cib;
-	return vrms_file_write(options->write, text, strlen(text), 0600, error);
+	return vrms_file_write_text(options->write, planning->after ?: planning->cib, 0600, error);
 }
 
 struct attempt {

@@ -24,9 +24,9 @@ struct finding {
 	int survives, moves;
 };
 
-/* Why nothing may be touched now; false: it may. */
-static int is_frozen(const struct vrms_planning *planning, struct finding *finding,
-		     bool *ret_frozen, struct vrms_error *error)
+/* Writes into finding->text why nothing may be touched now, or leaves it empty. */
+static int check_frozen(const struct vrms_planning *planning, struct finding *finding,
+			struct vrms_error *error)
 {
 	bool idle = false;
 	int rc = vrms_controller_is_idle(planning->facts.controller, VRMS_CONTROLLER_ASK_MS, &idle,
@@ -38,9 +38,7 @@ static int is_frozen(const struct vrms_planning *planning, struct finding *findi
 			  : !idle                                   ? "the cluster is not idle"
 								    : NULL;
 
-	*ret_frozen = why != NULL;
 	if (why != NULL) {
-		finding->state = "frozen";
 		snprintf(finding->text, sizeof(finding->text), "%s", why);
 	}
 	return rc;
@@ -119,12 +117,11 @@ static int look(struct vrms_planning *planning, const struct vrms_planning_optio
 		struct finding *finding, struct vrms_error *error)
 {
 	struct vrms_report report = {.holds = true};
-	bool frozen = false;
 	int rc = options->common.dry_run ? vrms_planning_open_to_read(planning, options, error)
 					 : vrms_planning_open(planning, options, error);
 
-	rc = rc < 0 ? rc : is_frozen(planning, finding, &frozen, error);
-	if (rc < 0 || frozen) {
+	rc = rc < 0 ? rc : check_frozen(planning, finding, error);
+	if (rc < 0 || finding->text[0] != '\0') {
 		return rc;
 	}
 	rc = vrms_make_room_decide(planning, options, error);

@@ -464,7 +464,7 @@ static int carry_out(const struct vrms_relocation *steer, struct course *course,
 {
 	const struct vrms_cib_moves end = {.close = steer->close, .reopen = steer->reopen};
 	struct vrms_error later;
-	int rc, undone;
+	int rc;
 
 	course->told = json_object();
 	course->online = json_object();
@@ -483,28 +483,23 @@ static int carry_out(const struct vrms_relocation *steer, struct course *course,
 				   : wait_for(course, steer->options->common.timeout_ms, error);
 		}
 	}
-	if (rc < 0 && course->until[0] != '\0') {
-		undone = course->cluster->cib != NULL
-			     ? 0
-			     : vrms_steering_withdraw(steer->options->common.timeout_ms, &later);
-		if (undone < 0) {
-			fprintf(stderr, "the moves stay in the CIB until %s: %s\n", course->until,
-				later.text);
-		}
+	if (rc < 0 && course->until[0] != '\0' && course->cluster->cib == NULL &&
+	    vrms_steering_withdraw(steer->options->common.timeout_ms, &later) < 0) {
+		fprintf(stderr, "the moves stay in the CIB until %s: %s\n", course->until,
+			later.text);
 	}
 	return rc;
 }
 
 int vrms_relocate_run(const struct vrms_relocation *steer, struct vrms_error *error)
 {
-	struct course course = {0};
+	struct course course VRMS_CLEANUP(course_done) = {0};
 	int rc;
 
 	/* Signals wait until vrms_task_pause(), so that what is in the CIB is known at every
 	 * moment. */
 	vrms_task_hold_signals();
 	rc = carry_out(steer, &course, error);
-	course_done(&course);
 	return rc < 0 ? rc : vrms_planning_refresh_lists(steer->options, error);
 }
 

@@ -172,11 +172,10 @@ static json_t *notes_of(const struct vrms_report *report, bool *ok)
 static json_t *next_loss_of(const struct vrms_report *next, bool *ok)
 {
 	const struct vrms_loss *worst = &next->survival->worst;
-	json_t *loss = json_object();
 
-	set(loss, "nodes", node_names(next->model, worst->node, worst->count, ok), ok);
-	set(loss, "down", json_integer(worst->down), ok);
-	return loss;
+	return json_pack("{s:o, s:i}", "nodes",
+			 node_names(next->model, worst->node, worst->count, ok), "down",
+			 worst->down);
 }
 
 int vrms_report_json(const struct vrms_report *report, struct vrms_error *error)

@@ -77,15 +77,12 @@ static const char *plural(int64_t count)
 }
 
 /* The widest name, for a column. */
-static int widest(const char *(*get)(const struct vrms_model *, int),
-		  const struct vrms_model *model, int count, int least)
+static int widest(const struct vrms_model *model, int least)
 {
 	int columns = least;
 
-	for (int i = 0; i < count; i++) {
-		int one = vrms_printable(get(model, i)).columns;
-
-		columns = one > columns ? one : columns;
+	for (int i = 0; i < vrms_model_node_count(model); i++) {
+		columns = MAX(columns, vrms_printable(vrms_model_node_name(model, i)).columns);
 	}
 	return columns < COLUMN_MAX ? columns : COLUMN_MAX;
 }
@@ -119,8 +116,7 @@ static void print_hosts(const struct vrms_report *report)
 {
 	const int64_t *after = report->trim != NULL ? report->trim->after : report->outcome->after;
 	int dims = vrms_model_dim_count(report->model);
-	int columns =
-	    widest(vrms_model_node_name, report->model, vrms_model_node_count(report->model), 14);
+	int columns = widest(report->model, 14);
 
 	for (int d = 0; d < dims; d++) {
 		const char *name = vrms_model_dim_name(report->model, d);
@@ -218,14 +214,13 @@ static void print_down(const struct vrms_report *report, const struct vrms_case 
 	int shown = 0;
 
 	for (int i = 0; i < found->detail_count && shown < NAMES_SHOWN; i++) {
-		int vm = detail[i].to < 0 ? 0 : -1;
+		for (int k = 0; detail[i].to < 0 && shown < NAMES_SHOWN; k++, shown++) {
+			int vm = vrms_failover_detail_vm(report->lists, &detail[i], k);
 
-		for (int k = 0; vm >= 0 && shown < NAMES_SHOWN; k++) {
-			vm = vrms_failover_detail_vm(report->lists, &detail[i], k);
-			if (vm >= 0) {
-				column = print_word(column, vrms_model_vm_name(report->model, vm));
-				shown++;
+			if (vm < 0) {
+				break;
 			}
+			column = print_word(column, vrms_model_vm_name(report->model, vm));
 		}
 	}
 	if (shown < found->down) {
@@ -292,7 +287,7 @@ static void print_failure(const struct vrms_report *report, int index, int width
 static void print_failures(const struct vrms_report *report)
 {
 	int nodes = vrms_model_node_count(report->model);
-	int width = MIN(2 * widest(vrms_model_node_name, report->model, nodes, 4) + 3, 24);
+	int width = MIN(2 * widest(report->model, 4) + 3, 24);
 	int shown = 0, hidden = 0, plain = 0;
 
 	printf("\n%-*s  %-*s  its VMs\n", width + 2, "Loss of", LOAD_COLUMNS, "fullest host");
