@@ -10,14 +10,10 @@
 /* The rank that a score stands for, or -1. */
 static int rank_of(const xmlNode *location)
 {
-	const char *text = vrms_xml_get(location, "score");
-	int64_t score;
+	int64_t score = vrms_int_or(vrms_xml_get(location, "score"), VRMS_CIB_SCORE_STEP,
+				    VRMS_CIB_SCORE_STEP * VRMS_LIST_MAX, -1);
 
-	if (text == NULL || vrms_int_parse(text, VRMS_CIB_SCORE_STEP,
-					   VRMS_CIB_SCORE_STEP * VRMS_LIST_MAX, &score, NULL) < 0) {
-		return -1;
-	}
-	return VRMS_LIST_MAX - (int)(score / VRMS_CIB_SCORE_STEP);
+	return score < 0 ? -1 : VRMS_LIST_MAX - (int)(score / VRMS_CIB_SCORE_STEP);
 }
 
 static void read_members(const xmlNode *location, const struct vrms_model *model, int node,

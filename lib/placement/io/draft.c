@@ -110,7 +110,8 @@ const char *vrms_draft_domain(const struct vrms_draft_node *node, const char *ki
 
 void vrms_draft_add_domain(struct vrms_draft_node *node, const char *kind, const char *value)
 {
-	if (vrms_draft_domain(node, kind) == NULL && node->domain_count < VRMS_DOMAIN_MAX) {
+	if (value != NULL && vrms_draft_domain(node, kind) == NULL &&
+	    node->domain_count < VRMS_DOMAIN_MAX) {
 		node->kind[node->domain_count] = kind;
 		node->value[node->domain_count++] = value;
 	}
@@ -225,14 +226,14 @@ static int add_vms(const struct vrms_draft *draft, struct vrms_model *model,
 
 /* Indices of the names; find is one of vrms_model_find_*(). */
 static int resolve(const struct vrms_model *model, const struct vrms_draft_list *list,
-		   int (*find)(const struct vrms_model *, const char *), int *indices,
-		   const char **ret_unknown)
+		   int (*find)(const struct vrms_model *, const char *), const char *what,
+		   int *indices, struct vrms_error *error)
 {
 	for (int i = 0; i < list->count; i++) {
 		indices[i] = find(model, list->name[i]);
 		if (indices[i] < 0) {
-			*ret_unknown = list->name[i];
-			return -EINVAL;
+			return vrms_error_set(error, -EINVAL, "unknown %s '%s'", what,
+					      list->name[i]);
 		}
 	}
 	return 0;
@@ -244,15 +245,10 @@ static int add_rule(const struct vrms_draft_rule *rule, struct vrms_model *model
 	int *vms VRMS_CLEANUP(vrms_freep) = vrms_xcalloc((size_t)rule->vms.count, sizeof(int));
 	int *nodes VRMS_CLEANUP(vrms_freep) = vrms_xcalloc((size_t)rule->nodes.count, sizeof(int));
 	struct vrms_rule_spec spec = rule->spec;
-	const char *unknown;
 
-	if (resolve(model, &rule->vms, vrms_model_find_vm, vms, &unknown) < 0) {
-		return vrms_error_set(error, -EINVAL, "rule '%s': unknown vm '%s'", rule->name,
-				      unknown);
-	}
-	if (resolve(model, &rule->nodes, vrms_model_find_node, nodes, &unknown) < 0) {
-		return vrms_error_set(error, -EINVAL, "rule '%s': unknown node '%s'", rule->name,
-				      unknown);
+	if (resolve(model, &rule->vms, vrms_model_find_vm, "vm", vms, error) < 0 ||
+	    resolve(model, &rule->nodes, vrms_model_find_node, "node", nodes, error) < 0) {
+		return vrms_error_wrap(error, -EINVAL, "rule '%s'", rule->name);
 	}
 	spec.name = rule->name;
 	spec.vms = vms;

@@ -73,7 +73,8 @@ struct vrms_draft_node *vrms_draft_find_node(const struct vrms_draft *draft, con
 /* The domain of a kind that the node is in; NULL: in none. */
 const char *vrms_draft_domain(const struct vrms_draft_node *node, const char *kind);
 
-/* Puts the node into a domain, unless it has one of that kind or VRMS_DOMAIN_MAX already. */
+/* Puts the node into a domain, unless it has one of that kind or VRMS_DOMAIN_MAX already.
+ * A NULL value changes nothing. */
 void vrms_draft_add_domain(struct vrms_draft_node *node, const char *kind, const char *value);
 
 /* Appends a rule with the limit 1 and without VMs and nodes; valid until the next call. */

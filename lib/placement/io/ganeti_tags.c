@@ -8,21 +8,16 @@ enum { PREFER_SCORE = 100 };
 
 void vrms_ganeti_read_tag(struct vrms_ganeti *reader, const char *line)
 {
-	static const char apart[] = "htools:iextags:", domain[] = "htools:nlocation:",
-			  wish[] = "htools:desiredlocation:";
 	struct {
 		const char *prefix, **list;
 		int *count;
-	} const kinds[] = {{apart, reader->apart_tag, &reader->apart_count},
-			   {domain, reader->domain_tag, &reader->domain_count},
-			   {wish, reader->wish_tag, &reader->wish_count}};
+	} const kinds[] = {{"htools:iextags:", reader->apart_tag, &reader->apart_count},
+			   {"htools:nlocation:", reader->domain_tag, &reader->domain_count},
+			   {"htools:desiredlocation:", reader->wish_tag, &reader->wish_count}};
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(kinds); i++) {
-		size_t size = strlen(kinds[i].prefix);
-
-		if (strncmp(line, kinds[i].prefix, size) == 0 &&
-		    *kinds[i].count < VRMS_GANETI_TAGS) {
-			kinds[i].list[(*kinds[i].count)++] = line + size;
+		if (vrms_starts_with(line, kinds[i].prefix) && *kinds[i].count < VRMS_GANETI_TAGS) {
+			kinds[i].list[(*kinds[i].count)++] = line + strlen(kinds[i].prefix);
 		}
 	}
 }

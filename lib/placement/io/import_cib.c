@@ -16,11 +16,6 @@
 /* Node attributes that name a failure domain. */
 static const char *const domain_kinds[] = {"rack", "room", "site", "zone", "row", "chassis"};
 
-static int fail(const struct vrms_cib_import *import, int line, int rc)
-{
-	return vrms_draft_fail(import->draft, line, rc, import->error);
-}
-
 /* ---- sizes */
 
 struct sizes {
@@ -37,7 +32,7 @@ static int take_size(void *context, const char *name, const char *value, int lin
 
 	if (rc < 0) {
 		vrms_error_wrap(import->error, rc, "utilization '%s'", name);
-		return fail(import, line, rc);
+		return vrms_draft_fail(import->draft, line, rc, import->error);
 	}
 	dim = vrms_draft_dim(import->draft, name, line, import->error);
 	if (dim < 0) {
@@ -84,27 +79,18 @@ static enum vrms_node_state state_of(const struct vrms_cib_node *node)
 									  : VRMS_NODE_ONLINE;
 }
 
-static void read_domain(const struct vrms_cib *cib, int from, struct vrms_draft_node *node,
-			const char *kind)
-{
-	const char *value = vrms_cib_node_attribute(cib, from, kind);
-
-	if (value != NULL) {
-		vrms_draft_add_domain(node, kind, value);
-	}
-}
-
 static void read_domains(const struct vrms_cib *cib, int from, struct vrms_draft_node *node)
 {
 	for (size_t i = 0; i < VRMS_COUNT_OF(domain_kinds); i++) {
-		read_domain(cib, from, node, domain_kinds[i]);
+		vrms_draft_add_domain(node, domain_kinds[i],
+				      vrms_cib_node_attribute(cib, from, domain_kinds[i]));
 	}
 	/* And whatever a constraint calls one. */
 	VRMS_XML_FOR_EACH (at, vrms_cib_section(cib, "constraints"), "rsc_colocation") {
 		const char *kind = vrms_xml_get(at, "node-attribute");
 
 		if (kind != NULL && kind[0] != '#') {
-			read_domain(cib, from, node, kind);
+			vrms_draft_add_domain(node, kind, vrms_cib_node_attribute(cib, from, kind));
 		}
 	}
 }
@@ -154,18 +140,6 @@ static bool is_unmanaged(const struct vrms_cib *cib, int resource)
 	return !vrms_cib_is_managed(cib, resource, VRMS_CIB_NONE);
 }
 
-static int read_priority(const struct vrms_cib_import *import, int resource, int64_t *ret_priority)
-{
-	const char *text = vrms_cib_meta(import->cib, resource, "priority");
-
-	if (text != NULL && vrms_cib_score_parse(text, ret_priority, import->error) < 0) {
-		vrms_error_wrap(import->error, -EINVAL, "vm '%s': priority",
-				vrms_cib_resource(import->cib, resource)->id);
-		return fail(import, vrms_cib_resource(import->cib, resource)->line, -EINVAL);
-	}
-	return 0;
-}
-
 /* The first of its members that runs says where it is. */
 static int host_of(const struct vrms_cib *cib, int top)
 {
@@ -200,9 +174,11 @@ static int read_vm(const struct vrms_cib_import *import, int top)
 		}
 		return 0;
 	}
-	rc = read_priority(import, top, &spec.priority);
-	if (rc < 0) {
-		return rc;
+	const char *priority = vrms_cib_meta(cib, top, "priority");
+
+	if (priority != NULL && vrms_cib_score_parse(priority, &spec.priority, import->error) < 0) {
+		vrms_error_wrap(import->error, -EINVAL, "vm '%s': priority", from->id);
+		return vrms_draft_fail(import->draft, from->line, -EINVAL, import->error);
 	}
 	spec.cold = has_primitive(cib, top, is_cold);
 	spec.pinned = host >= 0 && has_primitive(cib, top, is_unmanaged);

@@ -126,12 +126,7 @@ static int get_text(const struct reader *reader, json_t *object, const char *key
 
 static int get_whole(const struct reader *reader, json_t *object, const char *key, int64_t *ret)
 {
-	json_t *value = json_object_get(object, key);
-
-	if (value == NULL || json_is_null(value)) {
-		return 0;
-	}
-	if (!is_whole(value, ret)) {
+	if (vrms_field_has(object, key) && !is_whole(json_object_get(object, key), ret)) {
 		return fail(reader, -EINVAL, "%s: must be a whole number", key);
 	}
 	return 0;
@@ -157,10 +152,7 @@ static int get_amounts(const struct reader *reader, json_t *object, const char *
 {
 	json_t *list = json_object_get(object, key);
 
-	if (list == NULL || json_is_null(list)) {
-		return 0;
-	}
-	if (!json_is_object(list)) {
+	if (vrms_field_has(object, key) && !json_is_object(list)) {
 		return fail(reader, -EINVAL, "%s: must be an object", key);
 	}
 	VRMS_EACH_MEMBER (name, value, list) {
