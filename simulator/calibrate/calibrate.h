@@ -103,11 +103,11 @@ VRMS_MUST_CHECK int vrms_sim_calibrate_fit(struct vrms_sim_scenario *scenario,
 int vrms_sim_samples_last_round(const struct vrms_sim_samples *samples);
 
 /* Both distributions side by side, and how busy the lab's machine was.  Returns how many medians
- * differ by more than 15 % and 100 ms; the rows as JSON in *ret_rows when that is not NULL.
+ * differ by more than 15 % and 100 ms; the rows are appended to the array `rows` when that is not
+ * NULL.
  */
 int vrms_sim_calibrate_compare(const struct vrms_sim_samples *lab,
-			       const struct vrms_sim_samples *simulated, FILE *out,
-			       json_t **ret_rows);
+			       const struct vrms_sim_samples *simulated, FILE *out, json_t *rows);
 
 /* Sorts; the value that a share (0..1) does not exceed; 0 when there is none. */
 double vrms_sim_quantile(double *value, size_t count, double share);

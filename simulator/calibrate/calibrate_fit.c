@@ -13,18 +13,14 @@
 #include "common/array.h"
 #include "simulator/calibrate/calibrate.h"
 #include "simulator/scenario/settings.h"
+#include "simulator/world/record.h"
 
 enum { RETRY_FROM_MS = 600 }; /* the controller's sleep is a second; no scheduler takes as long */
 
-struct spans {
-	double *ms;
-	size_t count;
-	double wakeups; /* so many waits of a woken thread are the load's, and left out */
-};
-
-/* Time from one step to another of each failure of these trials that had both. */
+/* Time from one step to another of each failure of these trials that had both.  So many `wakeups`
+ * of a thread are the load's, and left out. */
 static void collect(const struct vrms_sim_samples *samples, unsigned trial_bits, int from, int to,
-		    struct spans *spans)
+		    double wakeups, struct vrms_sim_series *spans)
 {
 	for (size_t i = 0; i < samples->count; i++) {
 		const struct vrms_sim_sample *end = &samples->item[i];
@@ -39,9 +35,9 @@ static void collect(const struct vrms_sim_samples *samples, unsigned trial_bits,
 			if (begin->step == from && begin->round == end->round &&
 			    begin->trial == end->trial &&
 			    (begin->vm == end->vm || begin->vm == 0 || end->vm == 0)) {
-				*VRMS_APPEND(spans->ms, spans->count) =
-				    fmax(0,
-					 end->ms - begin->ms - spans->wakeups * end->wait_us / 1e3);
+				double ms = end->ms - begin->ms - wakeups * end->wait_us / 1e3;
+
+				vrms_sim_series_add(spans, fmax(0, ms));
 				break;
 			}
 		}
@@ -56,105 +52,79 @@ enum {
 };
 
 /* Leaves those that are on one side of the controller's sleep; returns their share. */
-static double keep(struct spans *spans, bool slept)
+static double keep(struct vrms_sim_series *spans, bool slept)
 {
 	size_t kept = 0, all = spans->count;
 
 	for (size_t i = 0; i < all; i++) {
-		if ((spans->ms[i] >= RETRY_FROM_MS) == slept) {
-			spans->ms[kept++] = spans->ms[i];
+		if ((spans->value[i] >= RETRY_FROM_MS) == slept) {
+			spans->value[kept++] = spans->value[i];
 		}
 	}
 	spans->count = kept;
 	return all > 0 ? (double)kept / (double)all : 0;
 }
 
-static int store(struct vrms_sim_scenario *scenario, const char *section, const char *key,
-		 const char *value, FILE *out, const char **last, struct vrms_error *error)
-{
-	char text[128];
-
-	if (*last == NULL || strcmp(*last, section) != 0) {
-		fprintf(out, "\n[%s]\n", section);
-		*last = section;
-	}
-	fprintf(out, "%s = %s\n", key, value);
-	snprintf(text, sizeof(text), "%s.%s=%s", section, key, value);
-	return vrms_sim_settings_assign(&scenario->settings, text, error);
-}
-
 struct learned {
 	double scheduler_ms, retry_pct, retry_ms, fence_ms, power_off_ms, notice_ms, cleanup_ms,
-	    start_ms, elsewhere_ms;
+	    start_ms, elsewhere_ms, wakeup_us, event_ms;
 };
 
-static double median(struct spans *spans)
+/* Returns the median and frees the values.  Their count stays. */
+static double take_median(struct vrms_sim_series *spans)
 {
-	return vrms_sim_quantile(spans->ms, spans->count, 0.5);
+	double *value VRMS_CLEANUP(vrms_freep) = VRMS_TAKE(spans->value);
+
+	return vrms_sim_quantile(value, spans->count, 0.5);
 }
 
 static void learn(const struct vrms_sim_samples *samples, double wakeups, struct learned *learned)
 {
-	struct spans decided = {0}, again = {0}, fenced = {0}, ended = {0}, noticed = {0},
-		     cleaned = {0}, started = {.wakeups = wakeups}, moved = {.wakeups = wakeups};
+	struct vrms_sim_series decided = {0}, again = {0}, fenced = {0}, ended = {0}, noticed = {0},
+			       cleaned = {0}, started = {0}, moved = {0};
 
-	collect(samples, HOST, VRMS_SIM_TRIAL_MEMBERSHIP, VRMS_SIM_TRIAL_DECIDED, &decided);
+	collect(samples, HOST, VRMS_SIM_TRIAL_MEMBERSHIP, VRMS_SIM_TRIAL_DECIDED, 0, &decided);
 
-	collect(samples, HOST, VRMS_SIM_TRIAL_MEMBERSHIP, VRMS_SIM_TRIAL_DECIDED, &again);
-	collect(samples, POWER, VRMS_SIM_TRIAL_DECIDED, VRMS_SIM_TRIAL_FENCED, &fenced);
+	collect(samples, HOST, VRMS_SIM_TRIAL_MEMBERSHIP, VRMS_SIM_TRIAL_DECIDED, 0, &again);
+	collect(samples, POWER, VRMS_SIM_TRIAL_DECIDED, VRMS_SIM_TRIAL_FENCED, 0, &fenced);
 	/* A frozen host still runs: the switch has to end it. */
-	collect(samples, FREEZE, VRMS_SIM_TRIAL_DECIDED, VRMS_SIM_TRIAL_FENCED, &ended);
+	collect(samples, FREEZE, VRMS_SIM_TRIAL_DECIDED, VRMS_SIM_TRIAL_FENCED, 0, &ended);
 	/* The fence of a remote host begins with vrmsd's request. */
-	collect(samples, POWER, VRMS_SIM_TRIAL_ASKED, VRMS_SIM_TRIAL_FENCED, &fenced);
-	collect(samples, FREEZE, VRMS_SIM_TRIAL_ASKED, VRMS_SIM_TRIAL_FENCED, &ended);
-	collect(samples, KILL, VRMS_SIM_TRIAL_NOTICED, VRMS_SIM_TRIAL_DECIDED, &noticed);
-	collect(samples, KILL, VRMS_SIM_TRIAL_DECIDED, VRMS_SIM_TRIAL_STARTED, &cleaned);
-	collect(samples, KILL, VRMS_SIM_TRIAL_STARTED, VRMS_SIM_TRIAL_RUNNING, &started);
-	collect(samples, HOST, VRMS_SIM_TRIAL_STARTED, VRMS_SIM_TRIAL_RUNNING, &moved);
+	collect(samples, POWER, VRMS_SIM_TRIAL_ASKED, VRMS_SIM_TRIAL_FENCED, 0, &fenced);
+	collect(samples, FREEZE, VRMS_SIM_TRIAL_ASKED, VRMS_SIM_TRIAL_FENCED, 0, &ended);
+	collect(samples, KILL, VRMS_SIM_TRIAL_NOTICED, VRMS_SIM_TRIAL_DECIDED, 0, &noticed);
+	collect(samples, KILL, VRMS_SIM_TRIAL_DECIDED, VRMS_SIM_TRIAL_STARTED, 0, &cleaned);
+	collect(samples, KILL, VRMS_SIM_TRIAL_STARTED, VRMS_SIM_TRIAL_RUNNING, wakeups, &started);
+	collect(samples, HOST, VRMS_SIM_TRIAL_STARTED, VRMS_SIM_TRIAL_RUNNING, wakeups, &moved);
 	learned->retry_pct = 100 * keep(&decided, true);
-	learned->retry_ms = median(&decided);
 	(void)keep(&again, false);
-	learned->scheduler_ms = again.count > 0 ? median(&again) : median(&noticed);
-	learned->retry_ms = fmax(0, learned->retry_ms - learned->scheduler_ms);
-	learned->fence_ms = fenced.count > 0 ? median(&fenced) : median(&ended);
-	learned->power_off_ms = fmax(0, median(&ended) - learned->fence_ms);
-	learned->notice_ms = median(&noticed); /* the scheduler's time after a report */
-	learned->cleanup_ms = median(&cleaned);
-	learned->start_ms = median(&started);
-	learned->elsewhere_ms = fmax(0, median(&moved) - learned->start_ms);
-	free(decided.ms);
-	free(again.ms);
-	free(fenced.ms);
-	free(ended.ms);
-	free(noticed.ms);
-	free(cleaned.ms);
-	free(started.ms);
-	free(moved.ms);
+	double again_ms = take_median(&again), ended_ms = take_median(&ended);
+
+	learned->notice_ms = take_median(&noticed); /* the scheduler's time after a report */
+	learned->scheduler_ms = again.count > 0 ? again_ms : learned->notice_ms;
+	learned->retry_ms = fmax(0, take_median(&decided) - learned->scheduler_ms);
+	learned->fence_ms = fenced.count > 0 ? take_median(&fenced) : ended_ms;
+	learned->power_off_ms = fmax(0, ended_ms - learned->fence_ms);
+	learned->cleanup_ms = take_median(&cleaned);
+	learned->start_ms = take_median(&started);
+	learned->elsewhere_ms = fmax(0, take_median(&moved) - learned->start_ms);
 }
 
-/* When a QEMU's death is reported, after it. */
-static bool is_notice(const struct vrms_sim_sample *sample, double *ret_ms)
+static void learn_delays(const struct vrms_sim_samples *samples, struct learned *learned)
 {
-	*ret_ms = sample->ms;
-	return sample->trial == VRMS_SIM_TRIAL_KILL && sample->step == VRMS_SIM_TRIAL_NOTICED;
-}
+	struct vrms_sim_series waits = {0}, events = {0};
 
-static bool is_wait(const struct vrms_sim_sample *sample, double *ret_us)
-{
-	*ret_us = sample->wait_us;
-	return sample->wait_us > 0;
-}
-
-static double median_of(const struct vrms_sim_samples *samples,
-			bool (*take)(const struct vrms_sim_sample *sample, double *ret_value))
-{
-	double *value VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(samples->count, sizeof(*value));
-	size_t count = 0;
-
-	for (size_t i = 0; i < samples->count; i++) {
-		count += take(&samples->item[i], &value[count]) ? 1 : 0;
+	VRMS_EACH_IN (sample, samples->item, samples->count) {
+		if (sample->wait_us > 0) {
+			vrms_sim_series_add(&waits, sample->wait_us);
+		}
+		if (sample->trial == VRMS_SIM_TRIAL_KILL &&
+		    sample->step == VRMS_SIM_TRIAL_NOTICED) {
+			vrms_sim_series_add(&events, sample->ms);
+		}
 	}
-	return vrms_sim_quantile(value, count, 0.5);
+	learned->wakeup_us = take_median(&waits);
+	learned->event_ms = take_median(&events); /* from a QEMU's death to its report */
 }
 
 int vrms_sim_calibrate_fit(struct vrms_sim_scenario *scenario,
@@ -162,10 +132,10 @@ int vrms_sim_calibrate_fit(struct vrms_sim_scenario *scenario,
 			   struct vrms_error *error)
 {
 	struct learned learned = {0};
-	const char *last = NULL;
 	int rc = 0;
 
 	learn(samples, (double)scenario->settings.vm_start_wakeups, &learned);
+	learn_delays(samples, &learned);
 	/* What the scheduler needs for each VM and node is in the scenario already. */
 	double pairs_ms = (double)scenario->vm_count * scenario->node_count *
 			  (double)scenario->settings.scheduler_per_vm_node_ns / 1e6;
@@ -187,8 +157,8 @@ int vrms_sim_calibrate_fit(struct vrms_sim_scenario *scenario,
 	    {"pacemaker", "sync_retry", "ms", learned.retry_ms},
 	    {"pacemaker", "fence_overhead", "ms", learned.fence_ms},
 	    {"host", "power_off", "ms", learned.power_off_ms},
-	    {"host", "wakeup", "us", median_of(samples, is_wait)},
-	    {"vrmsd", "vm_event", "ms", median_of(samples, is_notice)},
+	    {"host", "wakeup", "us", learned.wakeup_us},
+	    {"vrmsd", "vm_event", "ms", learned.event_ms},
 	    {"vm", "start", "ms", learned.start_ms},
 	    {"vm", "start_elsewhere", "ms", learned.elsewhere_ms},
 	    {"vm", "cleanup", "ms", learned.cleanup_ms},
@@ -198,10 +168,15 @@ int vrms_sim_calibrate_fit(struct vrms_sim_scenario *scenario,
 		"# Fitted by \"vrms-sim calibrate\" to %zu samples of a lab; not a prediction.\n",
 		samples->count);
 	for (size_t i = 0; rc == 0 && i < VRMS_COUNT_OF(rows); i++) {
-		char value[32];
+		char text[128];
 
-		snprintf(value, sizeof(value), "%.0f%s", rows[i].value, rows[i].unit);
-		rc = store(scenario, rows[i].section, rows[i].key, value, out, &last, error);
+		if (i == 0 || strcmp(rows[i - 1].section, rows[i].section) != 0) {
+			fprintf(out, "\n[%s]\n", rows[i].section);
+		}
+		fprintf(out, "%s = %.0f%s\n", rows[i].key, rows[i].value, rows[i].unit);
+		snprintf(text, sizeof(text), "%s.%s=%.0f%s", rows[i].section, rows[i].key,
+			 rows[i].value, rows[i].unit);
+		rc = vrms_sim_settings_assign(&scenario->settings, text, error);
 	}
 	return rc;
 }

@@ -9,7 +9,6 @@
 #include <errno.h>
 #include <math.h>
 #include <signal.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -17,11 +16,11 @@
 #include "common/child.h"
 #include "common/clock.h"
 #include "common/field.h"
+#include "common/format.h"
 #include "simulator/calibrate/calibrate.h"
 #include "simulator/calibrate/wakeup.h"
 
 enum {
-	ARGUMENTS_MAX = 16,
 	COMMAND_TIMEOUT_MS = 330000,
 	STEADY_TIMEOUT_MS = 120000,
 	RECOVER_TIMEOUT_MS = 30000,
@@ -30,7 +29,9 @@ enum {
 	NAME_BYTES = 32,
 };
 
-#define LAB "calibrate"
+/* Runs "vrms-lab --lab calibrate ...". */
+#define LAB(ret_output, error, ...) \
+	run_lab(VRMS_ARGV("vrms-lab", "--lab", "calibrate", __VA_ARGS__), ret_output, error)
 
 struct drive {
 	const struct vrms_sim_scenario *scenario;
@@ -64,21 +65,10 @@ static int64_t ms_of_day(void)
 	       now.tv_nsec / 1000000;
 }
 
-/* Runs "vrms-lab --lab calibrate ..."; the arguments end with NULL. */
-static int lab(char **ret_output, struct vrms_error *error, ...)
+static int run_lab(const char *const *argv, char **ret_output, struct vrms_error *error)
 {
-	const char *argv[ARGUMENTS_MAX] = {"vrms-lab", "--lab", LAB};
 	struct vrms_child_spec spec = {.argv = argv, .timeout_ms = COMMAND_TIMEOUT_MS};
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	va_list list;
-	int count = 3;
-
-	va_start(list, error);
-	while (count < ARGUMENTS_MAX - 1 && (argv[count] = va_arg(list, const char *)) != NULL) {
-		count++;
-	}
-	va_end(list);
-	argv[count] = NULL;
 	int rc = vrms_child_run(&spec, &result, error);
 
 	if (rc < 0) {
@@ -105,7 +95,7 @@ static int home_of(const struct drive *drive, int vm)
 static int count_at_home(const struct drive *drive, struct vrms_error *error)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = lab(&text, error, "vm", "list", "--json", NULL);
+	int rc = LAB(&text, error, "vm", "list", "--json");
 	json_auto_t *list = rc < 0 ? NULL : json_loads(text, 0, NULL);
 	int count = 0;
 
@@ -123,7 +113,7 @@ static int count_at_home(const struct drive *drive, struct vrms_error *error)
 static int wait_until_steady(const struct drive *drive, struct vrms_error *error)
 {
 	struct vrms_deadline deadline = vrms_deadline_in(NULL, STEADY_TIMEOUT_MS);
-	int rc = lab(NULL, error, "wait", "--timeout", "120s", NULL);
+	int rc = LAB(NULL, error, "wait", "--timeout", "120s");
 
 	while (rc == 0) {
 		int count = count_at_home(drive, error);
@@ -154,10 +144,10 @@ static int add_vms(const struct drive *drive, struct vrms_error *error)
 
 		snprintf(name, sizeof(name), "vm%d", vm);
 		snprintf(node, sizeof(node), "node%d", home_of(drive, vm));
-		rc = lab(NULL, error, "vm", "add", name, NULL);
+		rc = LAB(NULL, error, "vm", "add", name);
 		rc = rc < 0 ? rc
-			    : lab(NULL, error, "exec", "node1", "crm_resource", "--move",
-				  "--resource", name, "--node", node, NULL);
+			    : LAB(NULL, error, "exec", "node1", "crm_resource", "--move",
+				  "--resource", name, "--node", node);
 	}
 	return rc;
 }
@@ -165,21 +155,14 @@ static int add_vms(const struct drive *drive, struct vrms_error *error)
 static int bring_up(const struct drive *drive, struct vrms_error *error)
 {
 	const struct vrms_sim_settings *settings = &drive->scenario->settings;
-	char nodes[NAME_BYTES], remotes[NAME_BYTES], token[NAME_BYTES];
-	int rc;
+	int token_ms = (int)(vrms_sim_token_us(settings, drive->ring_count) / 1000);
+	int rc = LAB(NULL, error, "up", "-n", vrms_format("%d", drive->ring_count).text,
+		     "--remotes", vrms_format("%d", drive->remote_count).text, "--token",
+		     vrms_format("%d", token_ms).text, settings->vrmsd ? "--vrmsd" : NULL);
 
-	snprintf(nodes, sizeof(nodes), "%d", drive->ring_count);
-	snprintf(remotes, sizeof(remotes), "%d", drive->remote_count);
-	snprintf(token, sizeof(token), "%d",
-		 (int)(vrms_sim_token_us(settings, drive->ring_count) / 1000));
-	rc = lab(NULL, error, "up", "-n", nodes, "--remotes", remotes, "--token", token,
-		 settings->vrmsd ? "--vrmsd" : NULL, NULL);
 	for (int i = 1; rc == 0 && settings->vrmsd && !settings->tuner && i <= drive->ring_count;
 	     i++) {
-		char node[NAME_BYTES];
-
-		snprintf(node, sizeof(node), "node%d", i);
-		rc = lab(NULL, error, "exec", node, "vrms", "tune", "off", NULL);
+		rc = LAB(NULL, error, "exec", vrms_format("node%d", i).text, "vrms", "tune", "off");
 	}
 	rc = rc < 0 ? rc : add_vms(drive, error);
 	return rc < 0 ? rc : wait_until_steady(drive, error);
@@ -190,7 +173,7 @@ static int find_dc(struct vrms_error *error)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	int dc = 0;
-	int rc = lab(&text, error, "exec", "node1", "crmadmin", "--quiet", "--dc_lookup", NULL);
+	int rc = LAB(&text, error, "exec", "node1", "crmadmin", "--quiet", "--dc_lookup");
 
 	if (rc == 0 && (sscanf(text, "node%d", &dc) != 1 || dc < 1)) {
 		rc = vrms_error_set(error, -EIO, "crmadmin names no DC: \"%.*s\"",
@@ -221,7 +204,6 @@ static int choose_node(const struct drive *drive, int round, struct vrms_error *
 static int make_fault(const struct drive *drive, struct vrms_sim_lab_fault *fault, char *victim,
 		      struct vrms_error *error)
 {
-	char command[128], *output VRMS_CLEANUP(vrms_freep) = NULL;
 	int vm = pair_of(fault->round) % drive->vm_count + 1;
 	int host = choose_node(drive, fault->round, error);
 
@@ -235,17 +217,14 @@ static int make_fault(const struct drive *drive, struct vrms_sim_lab_fault *faul
 	}
 	fault->at_ms = ms_of_day();
 	if (fault->trial == VRMS_SIM_TRIAL_POWER) {
-		return lab(NULL, error, "power", "off", victim, NULL);
+		return LAB(NULL, error, "power", "off", victim);
 	}
 	if (fault->trial == VRMS_SIM_TRIAL_FREEZE) {
-		return lab(NULL, error, "freeze", victim, NULL);
+		return LAB(NULL, error, "freeze", victim);
 	}
-	char node[NAME_BYTES];
-
 	snprintf(victim, NAME_BYTES, "vm%d", vm);
-	snprintf(node, sizeof(node), "node%d", home_of(drive, vm));
-	snprintf(command, sizeof(command), "kill -9 $(cat /run/libvirt/qemu/%s.pid)", victim);
-	return lab(&output, error, "exec", node, "sh", "-c", command, NULL);
+	return LAB(NULL, error, "exec", vrms_format("node%d", home_of(drive, vm)).text, "sh", "-c",
+		   vrms_format("kill -9 $(cat /run/libvirt/qemu/%s.pid)", victim).text);
 }
 
 /* VMs that are expected to be started anew. */
@@ -272,9 +251,7 @@ static int count_running(const struct vrms_sim_samples *samples,
 		const struct vrms_sim_sample *sample = &samples->item[i];
 
 		count += sample->round == fault->round && sample->trial == fault->trial &&
-				 sample->step == VRMS_SIM_TRIAL_RUNNING
-			     ? 1
-			     : 0;
+			 sample->step == VRMS_SIM_TRIAL_RUNNING;
 	}
 	return count;
 }
@@ -290,7 +267,7 @@ static int watch(const struct drive *drive, const struct vrms_sim_lab_fault *fau
 		char *text VRMS_CLEANUP(vrms_freep) = NULL;
 
 		vrms_sleep_ms(2 * POLL_MS);
-		int rc = lab(&text, error, "logs", "-n", "3000", NULL);
+		int rc = LAB(&text, error, "logs", "-n", "3000");
 
 		if (rc == 0) {
 			vrms_sim_lab_log_parse(text, fault, drive->samples);
@@ -357,12 +334,12 @@ static int make_trial(const struct drive *drive, int round, int trial, struct vr
 		rc = 0;
 	}
 	if (rc == 0 && trial == VRMS_SIM_TRIAL_KILL) {
-		rc = lab(NULL, error, "exec", "node1", "crm_resource", "--cleanup", "--resource",
-			 victim, NULL);
+		rc = LAB(NULL, error, "exec", "node1", "crm_resource", "--cleanup", "--resource",
+			 victim);
 	} else if (rc == 0) {
 		/* It is off already, unless it was not fenced. */
-		rc = lab(NULL, error, "power", "off", victim, NULL);
-		rc = rc < 0 ? rc : lab(NULL, error, "power", "on", victim, NULL);
+		rc = LAB(NULL, error, "power", "off", victim);
+		rc = rc < 0 ? rc : LAB(NULL, error, "power", "on", victim);
 	}
 	return rc < 0 ? rc : wait_until_steady(drive, error);
 }
@@ -398,7 +375,7 @@ int vrms_sim_lab_measure(const struct vrms_sim_scenario *scenario, int rounds,
 		rc = check_interrupted(error);
 		rc = rc < 0 ? rc : make_trial(&drive, round, trial, error);
 	}
-	if (lab(NULL, &later, "down", NULL) < 0 && rc == 0) {
+	if (LAB(NULL, &later, "down") < 0 && rc == 0) {
 		rc = vrms_error_set(error, -EIO, "%s", later.text);
 	}
 	sigprocmask(SIG_SETMASK, &before, NULL); /* a signal that waited ends the program here */

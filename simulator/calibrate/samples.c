@@ -11,6 +11,7 @@
 #include "simulator/calibrate/calibrate.h"
 #include "simulator/calibrate/line.h"
 #include "common/word_list.h"
+#include "simulator/world/record.h"
 
 static const char *const trials[] = {"power-cut", "freeze", "qemu-kill"};
 
@@ -122,26 +123,16 @@ int vrms_sim_samples_last_round(const struct vrms_sim_samples *samples)
 	return last;
 }
 
-static int compare_numbers(const void *left, const void *right)
-{
-	double one = *(const double *)left, other = *(const double *)right;
-
-	return one < other ? -1 : one > other;
-}
-
 double vrms_sim_quantile(double *value, size_t count, double share)
 {
-	double rank = ceil(share * (double)count) - 1;
+	struct vrms_sim_series series = {.value = value, .count = count};
+	double quantile = vrms_sim_series_quantile(&series, share);
 
-	if (count == 0) {
-		return 0;
-	}
-	qsort(value, count, sizeof(*value), compare_numbers);
 	/* The median of an even number lies between the middle two. */
-	if (share == 0.5 && count % 2 == 0) {
+	if (share == 0.5 && count > 0 && count % 2 == 0) {
 		return (value[count / 2 - 1] + value[count / 2]) / 2;
 	}
-	return value[rank > 0 ? (size_t)rank : 0];
+	return quantile;
 }
 
 struct row {
@@ -203,48 +194,37 @@ static bool print_row(FILE *out, int trial, int step, const struct row *lab,
 	return agrees;
 }
 
-static double load_of(const struct vrms_sim_sample *sample)
+static void print_condition(FILE *out, const char *text, struct vrms_sim_series *series)
 {
-	return sample->load;
-}
+	if (series->count > 0) {
+		double median = vrms_sim_quantile(series->value, series->count, 0.5);
 
-static double wait_ms_of(const struct vrms_sim_sample *sample)
-{
-	return sample->wait_us / 1e3;
+		fprintf(out, "%s %.2f to %.2f, median %.2f\n", text, series->value[0],
+			series->value[series->count - 1], median);
+	}
+	free(series->value);
 }
 
 /* Others at work on the lab's machine disturb what is measured there. */
 static void print_conditions(FILE *out, const struct vrms_sim_samples *lab)
 {
-	static const struct {
-		const char *text;
-		double (*of)(const struct vrms_sim_sample *sample);
-	} conditions[] = {{"load average of the lab's machine:", load_of},
-			  {"ms that a woken thread waited there:", wait_ms_of}};
-	double *value = vrms_xcalloc(lab->count, sizeof(*value));
+	struct vrms_sim_series loads = {0}, waits = {0};
 
-	for (size_t i = 0; i < VRMS_COUNT_OF(conditions); i++) {
-		size_t count = 0;
-
-		for (size_t j = 0; j < lab->count; j++) {
-			value[count] = conditions[i].of(&lab->item[j]);
-			count += value[count] > 0 ? 1 : 0;
+	VRMS_EACH_IN (sample, lab->item, lab->count) {
+		if (sample->load > 0) {
+			vrms_sim_series_add(&loads, sample->load);
 		}
-		if (count > 0) {
-			double median = vrms_sim_quantile(value, count, 0.5);
-
-			fprintf(out, "%s %.2f to %.2f, median %.2f\n", conditions[i].text, value[0],
-				value[count - 1], median);
+		if (sample->wait_us > 0) {
+			vrms_sim_series_add(&waits, sample->wait_us / 1e3);
 		}
 	}
-	free(value);
+	print_condition(out, "load average of the lab's machine:", &loads);
+	print_condition(out, "ms that a woken thread waited there:", &waits);
 }
 
 int vrms_sim_calibrate_compare(const struct vrms_sim_samples *lab,
-			       const struct vrms_sim_samples *simulated, FILE *out,
-			       json_t **ret_rows)
+			       const struct vrms_sim_samples *simulated, FILE *out, json_t *rows)
 {
-	json_t *rows = json_array();
 	int outside = 0;
 
 	fprintf(out, "%-25s %-9s %31s   %31s  %16s\n", "ms after the fault", "basis",
@@ -269,10 +249,5 @@ int vrms_sim_calibrate_compare(const struct vrms_sim_samples *lab,
 						"simulated", describe(&other), "agrees", agrees));
 	}
 	print_conditions(out, lab);
-	if (ret_rows != NULL) {
-		*ret_rows = rows;
-	} else {
-		json_decref(rows);
-	}
 	return outside;
 }

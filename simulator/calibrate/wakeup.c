@@ -4,26 +4,21 @@
 #include <sys/prctl.h>
 #include <time.h>
 
-enum { SLEEP_NS = 1000000, SLACK_NS = 1 };
+#include "common/clock.h"
 
-static double us_between(const struct timespec *from, const struct timespec *to)
-{
-	return (double)(to->tv_sec - from->tv_sec) * 1e6 +
-	       (double)(to->tv_nsec - from->tv_nsec) / 1e3;
-}
+enum { SLEEP_NS = 1000000, SLACK_NS = 1 };
 
 static void *sleep_and_note(void *context)
 {
 	static const struct timespec nap = {.tv_nsec = SLEEP_NS};
 	struct vrms_sim_wakeup *wakeup = context;
-	struct timespec before, after;
 
 	(void)prctl(PR_SET_TIMERSLACK, SLACK_NS); /* of this thread: 50 us by default */
 	while (!atomic_load(&wakeup->is_over)) {
-		clock_gettime(CLOCK_MONOTONIC, &before);
+		int64_t before_us = vrms_now_us();
+
 		(void)clock_nanosleep(CLOCK_MONOTONIC, 0, &nap, NULL);
-		clock_gettime(CLOCK_MONOTONIC, &after);
-		wakeup->waited_us += us_between(&before, &after) - SLEEP_NS / 1e3;
+		wakeup->waited_us += (double)(vrms_now_us() - before_us) - SLEEP_NS / 1e3;
 		wakeup->count++;
 	}
 	return NULL;

@@ -88,14 +88,14 @@ static int compare(const struct vrms_sim_arguments *arguments,
 		   struct vrms_error *error)
 {
 	struct vrms_sim_samples simulated VRMS_CLEANUP(vrms_sim_samples_done) = {0};
-	json_auto_t *rows = NULL;
+	json_auto_t *rows = json_array();
 	int rc = vrms_sim_trial_simulate(scenario, lab, &simulated, error);
 
 	if (rc < 0) {
 		return VRMS_SIM_EXIT_FAILED;
 	}
 	int outside = vrms_sim_calibrate_compare(lab, &simulated,
-						 arguments->json == NULL ? stdout : stderr, &rows);
+						 arguments->json == NULL ? stdout : stderr, rows);
 
 	if (arguments->json != NULL) {
 		json_auto_t *report = json_pack("{s:O, s:i}", "rows", rows, "outside", outside);

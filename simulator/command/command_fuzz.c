@@ -80,7 +80,7 @@ static int keep(struct vrms_sim_scenario *scenario, int64_t seed, int plant, int
 /* One seed.  Returns 1 when a rule broke, 0 when none did, or -errno. */
 static int try_seed(int64_t seed, int plant, const char *folder, struct vrms_error *error)
 {
-	struct vrms_sim_scenario scenario;
+	struct vrms_sim_scenario scenario VRMS_CLEANUP(vrms_sim_scenario_done);
 	struct vrms_sim_broken broken;
 	int rc = vrms_sim_fuzz_make((uint64_t)seed, &scenario, error);
 
@@ -93,9 +93,8 @@ static int try_seed(int64_t seed, int plant, const char *folder, struct vrms_err
 		printf("seed %" PRId64 ": %s at %.3f s: %s\n", seed,
 		       vrms_sim_rule_word((enum vrms_sim_rule)rule), (double)broken.at_us / 1e6,
 		       vrms_sim_rule_text((enum vrms_sim_rule)rule));
-		rc = folder == NULL ? 0 : keep(&scenario, seed, plant, rule, folder, error);
+		rc = keep(&scenario, seed, plant, rule, folder, error);
 	}
-	vrms_sim_scenario_done(&scenario);
 	if (rule < VRMS_SIM_FUZZ_NONE) {
 		return rule;
 	}

@@ -143,9 +143,11 @@ int vrms_sim_command_run(const struct vrms_call *call, struct vrms_error *error)
 	return simulate(arguments, &scenario, error);
 }
 
-static void print_table(const struct vrms_param *table, size_t count, const char *section)
+static void print_table(const struct vrms_sim_table *settings, const char *section)
 {
-	for (size_t i = 0; i < count; i++) {
+	const struct vrms_param *table = settings->rows;
+
+	for (size_t i = 0; i < settings->count; i++) {
 		const char *name = section != NULL ? section : table[i].section;
 
 		if (i == 0 || (section == NULL && strcmp(name, table[i - 1].section) != 0)) {
@@ -163,19 +165,12 @@ static void print_table(const struct vrms_param *table, size_t count, const char
 
 int vrms_sim_command_settings(const struct vrms_call *call, struct vrms_error *error)
 {
-	const struct vrms_param *table;
-	size_t count;
-
 	(void)call;
 	(void)error;
-	table = vrms_sim_settings_table(&count);
-	print_table(table, count, NULL);
-	table = vrms_sim_device_table(&count);
-	print_table(table, count, "device NAME");
-	table = vrms_sim_node_table(&count);
-	print_table(table, count, "node NAME");
-	table = vrms_sim_vm_table(&count);
-	print_table(table, count, "vm NAME");
+	print_table(&vrms_sim_settings_table, NULL);
+	print_table(&vrms_sim_device_table, "device NAME");
+	print_table(&vrms_sim_node_table, "node NAME");
+	print_table(&vrms_sim_vm_table, "vm NAME");
 	printf(
 	    "\n# [rule NAME]\n# kind: of nodes prefer, only, avoid, never; of VMs together, apart\n"
 	    "# kind = apart\n# vms = VM VM\n# nodes = NODE:PRIORITY NODE\n");

@@ -52,20 +52,15 @@ static int read_axis(const char *text, struct axis *axis, struct vrms_error *err
 static void choose_values(const struct axis *axes, int axis_count, int index,
 			  char (*texts)[SETTING_BYTES], struct vrms_sim_cell *cell)
 {
-	size_t used = 0;
-
 	for (int i = 0; i < axis_count; i++) {
 		const char *value = axes[i].value[index % axes[i].count];
 		const char *dot = strchr(axes[i].key, '.');
+		size_t used = strlen(cell->label);
 
 		index /= axes[i].count;
 		snprintf(texts[i], SETTING_BYTES, "%s=%s", axes[i].key, value);
-		used +=
-		    (size_t)snprintf(cell->label + used, sizeof(cell->label) - used, "%s%s=%s",
-				     i == 0 ? "" : " ", dot == NULL ? axes[i].key : dot + 1, value);
-		if (used >= sizeof(cell->label)) {
-			used = sizeof(cell->label) - 1;
-		}
+		snprintf(cell->label + used, sizeof(cell->label) - used, "%s%s=%s",
+			 i == 0 ? "" : " ", dot == NULL ? axes[i].key : dot + 1, value);
 	}
 }
 

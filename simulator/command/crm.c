@@ -28,10 +28,9 @@ static struct vrms_format vm_id(int vm)
 
 static void add_pair(xmlNode *parent, const char *name, const char *value)
 {
-	char id[TEXT_BYTES];
-
-	snprintf(id, sizeof(id), "%s-%s", vrms_xml_get(parent, "id"), name);
-	vrms_xml_add(parent, "nvpair", "id", id, "name", name, "value", value, NULL);
+	vrms_xml_add(parent, "nvpair", "id",
+		     vrms_format("%s-%s", vrms_xml_get(parent, "id"), name).text, "name", name,
+		     "value", value, NULL);
 }
 
 static xmlNode *add_set(xmlNode *parent, const char *kind, const char *owner)
@@ -41,10 +40,8 @@ static xmlNode *add_set(xmlNode *parent, const char *kind, const char *owner)
 
 static void add_utilization(xmlNode *parent, const char *owner, int64_t memory)
 {
-	char text[32];
-
-	snprintf(text, sizeof(text), "%" PRId64, memory >> 20);
-	add_pair(add_set(parent, "utilization", owner), "memory", text);
+	add_pair(add_set(parent, "utilization", owner), "memory",
+		 vrms_format("%" PRId64, memory >> 20).text);
 }
 
 static void add_options(xmlNode *configuration, const struct vrms_sim_settings *settings)
@@ -66,10 +63,8 @@ static void add_nodes(xmlNode *configuration, const struct vrms_sim_view *view)
 
 	for (int i = 0; i < view->scenario->node_count; i++) {
 		const struct vrms_sim_node_spec *spec = &view->scenario->node[i];
-		char id[16];
-
-		snprintf(id, sizeof(id), "%d", i + 1);
-		xmlNode *node = vrms_xml_add(nodes, "node", "id", id, "uname", spec->name, NULL);
+		xmlNode *node = vrms_xml_add(nodes, "node", "id", vrms_format("%d", i + 1).text,
+					     "uname", spec->name, NULL);
 
 		add_utilization(node, spec->name, spec->memory);
 		if (view->node[i].standby) {
@@ -83,7 +78,6 @@ static void add_resources(xmlNode *configuration, const struct vrms_sim_view *vi
 	xmlNode *resources = vrms_xml_add(configuration, "resources", NULL);
 	xmlNode *fence = vrms_xml_add(resources, "primitive", "id", "fence-device", "class",
 				      "stonith", "type", "fence_vrms_lab", NULL);
-	char text[32];
 
 	/* Known, so that nodes can be fenced; not started, so that it is nobody's load. */
 	add_pair(add_set(fence, "meta_attributes", "fence-device"), "target-role", "Stopped");
@@ -96,8 +90,7 @@ static void add_resources(xmlNode *configuration, const struct vrms_sim_view *vi
 
 		add_pair(meta, "allow-migrate", "true");
 		add_pair(meta, "target-role", view->vm[i].wanted ? "Started" : "Stopped");
-		snprintf(text, sizeof(text), "%" PRId64, spec->priority);
-		add_pair(meta, "priority", text);
+		add_pair(meta, "priority", vrms_format("%" PRId64, spec->priority).text);
 		add_utilization(vm, id.text, spec->memory);
 	}
 }
@@ -105,11 +98,9 @@ static void add_resources(xmlNode *configuration, const struct vrms_sim_view *vi
 static void add_location(xmlNode *constraints, const struct vrms_sim_scenario *scenario, int vm,
 			 int node, const char *score)
 {
-	char id[TEXT_BYTES];
-
-	snprintf(id, sizeof(id), "likes-%d-%d", vm, node);
-	vrms_xml_add(constraints, "rsc_location", "id", id, "rsc", vm_id(vm).text, "node",
-		     scenario->node[node].name, "score", score, NULL);
+	vrms_xml_add(constraints, "rsc_location", "id", vrms_format("likes-%d-%d", vm, node).text,
+		     "rsc", vm_id(vm).text, "node", scenario->node[node].name, "score", score,
+		     NULL);
 }
 
 static void add_colocation(xmlNode *constraints, const struct vrms_sim_scenario *scenario, int vm,
@@ -117,21 +108,19 @@ static void add_colocation(xmlNode *constraints, const struct vrms_sim_scenario 
 {
 	const struct vrms_sim_vm_spec *one = &scenario->vm[vm], *two = &scenario->vm[other];
 	bool apart = (one->apart & two->apart) != 0;
-	char id[TEXT_BYTES];
 
 	if (!apart && (one->together == 0 || one->together != two->together)) {
 		return;
 	}
-	snprintf(id, sizeof(id), "with-%d-%d", vm, other);
-	vrms_xml_add(constraints, "rsc_colocation", "id", id, "rsc", vm_id(vm).text, "with-rsc",
-		     vm_id(other).text, "score", apart ? "-INFINITY" : "INFINITY", NULL);
+	vrms_xml_add(constraints, "rsc_colocation", "id", vrms_format("with-%d-%d", vm, other).text,
+		     "rsc", vm_id(vm).text, "with-rsc", vm_id(other).text, "score",
+		     apart ? "-INFINITY" : "INFINITY", NULL);
 }
 
 /* Above resource-stickiness, unless the VM is to stay where it is. */
 static void add_locations(xmlNode *constraints, const struct vrms_sim_scenario *scenario, int vm)
 {
 	int64_t weight = scenario->vm[vm].stays ? 1 : 2000;
-	char score[32];
 
 	for (int node = 0; node < scenario->node_count; node++) {
 		int64_t likes = vrms_sim_scenario_score(scenario, vm, node);
@@ -139,8 +128,8 @@ static void add_locations(xmlNode *constraints, const struct vrms_sim_scenario *
 		if (likes == VRMS_SIM_FORBIDDEN) {
 			add_location(constraints, scenario, vm, node, "-INFINITY");
 		} else if (likes > 0) {
-			snprintf(score, sizeof(score), "%" PRId64, likes * weight);
-			add_location(constraints, scenario, vm, node, score);
+			add_location(constraints, scenario, vm, node,
+				     vrms_format("%" PRId64, likes * weight).text);
 		}
 	}
 }
@@ -169,14 +158,13 @@ static void add_constraints(xmlNode *configuration, const struct vrms_sim_view *
 	add_rules(constraints, view);
 	for (int i = 0; i < view->scenario->vm_count * VRMS_SIM_VIEW_BANS; i++) {
 		int vm = i / VRMS_SIM_VIEW_BANS, node = view->vm[vm].ban[i % VRMS_SIM_VIEW_BANS];
-		char id[TEXT_BYTES];
 
 		if (node < 0) {
 			continue;
 		}
-		snprintf(id, sizeof(id), "ban-%d", i);
-		vrms_xml_add(constraints, "rsc_location", "id", id, "rsc", vm_id(vm).text, "node",
-			     view->scenario->node[node].name, "score", "-INFINITY", NULL);
+		vrms_xml_add(constraints, "rsc_location", "id", vrms_format("ban-%d", i).text,
+			     "rsc", vm_id(vm).text, "node", view->scenario->node[node].name,
+			     "score", "-INFINITY", NULL);
 	}
 }
 
@@ -186,7 +174,7 @@ static void add_operation(xmlNode *resource, const char *vm, const char *task, i
 	/* 193 is "not known yet" with status -1, pending; 7 after a success, or 1, is a failure. */
 	const char *status = rc == 193 ? "-1" : rc == 0 ? "0" : "4";
 	bool repeats = strcmp(task, "monitor") == 0;
-	char id[TEXT_BYTES], key[TEXT_BYTES], text[TEXT_BYTES];
+	char id[TEXT_BYTES], key[TEXT_BYTES];
 
 	snprintf(id, sizeof(id), "%s_%s", vm, repeats ? "monitor" : call == 1 ? "first" : "last");
 	snprintf(key, sizeof(key), "%s_%s_%s", vm, task, repeats ? monitor : once);
@@ -194,15 +182,12 @@ static void add_operation(xmlNode *resource, const char *vm, const char *task, i
 	    vrms_xml_add(resource, "lrm_rsc_op", "id", id, "operation", task, "operation_key", key,
 			 "interval", repeats ? monitor : once, NULL);
 
-	snprintf(text, sizeof(text), "%d", call);
-	vrms_xml_set(op, "call-id", text);
-	snprintf(text, sizeof(text), "%d", rc);
-	vrms_xml_set(op, "rc-code", text);
+	vrms_xml_set(op, "call-id", vrms_format("%d", call).text);
+	vrms_xml_set(op, "rc-code", vrms_format("%d", rc).text);
 	vrms_xml_set(op, "op-status", status);
 	vrms_xml_set(op, "transition-key", "1:1:0:00000000-0000-0000-0000-000000000000");
-	snprintf(text, sizeof(text), "%s:%d;1:1:0:00000000-0000-0000-0000-000000000000", status,
-		 rc);
-	vrms_xml_set(op, "transition-magic", text);
+	vrms_xml_set(op, "transition-magic",
+		     vrms_format("%s:%d;%s", status, rc, vrms_xml_get(op, "transition-key")).text);
 	/* Of no parameters at all: without it Pacemaker believes that they have changed. */
 	vrms_xml_set(op, "op-digest", "f2317cad3d54cec5d7d7aa7d0bf35cf8");
 	vrms_xml_set(op, "crm_feature_set", "3.16.2");
@@ -265,7 +250,6 @@ static char *make_cib(const struct vrms_sim_view *view)
 {
 	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = VRMS_ALLOCATED(vrms_xml_new("cib"));
 	xmlNode *cib = xmlDocGetRootElement(document);
-	char dc[16];
 
 	vrms_xml_set(cib, "crm_feature_set", "3.16.2");
 	vrms_xml_set(cib, "validate-with", "pacemaker-3.9");
@@ -273,8 +257,7 @@ static char *make_cib(const struct vrms_sim_view *view)
 	vrms_xml_set(cib, "epoch", "1");
 	vrms_xml_set(cib, "num_updates", "0");
 	vrms_xml_set(cib, "have-quorum", view->quorate ? "1" : "0");
-	snprintf(dc, sizeof(dc), "%d", view->dc + 1);
-	vrms_xml_set(cib, "dc-uuid", dc);
+	vrms_xml_set(cib, "dc-uuid", vrms_format("%d", view->dc + 1).text);
 
 	xmlNode *configuration = vrms_xml_add(cib, "configuration", NULL);
 

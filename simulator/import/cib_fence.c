@@ -217,10 +217,8 @@ static int add_device(const struct import *import, const struct vrms_sim_device 
 static struct vrms_sim_device new_device(const char *name, enum vrms_sim_device_kind kind)
 {
 	struct vrms_sim_device device = {0};
-	size_t count;
-	const struct vrms_param *table = vrms_sim_device_table(&count);
 
-	vrms_params_default(table, count, &device);
+	vrms_params_default(vrms_sim_device_table.rows, vrms_sim_device_table.count, &device);
 	snprintf(device.name, sizeof(device.name), "%s", name);
 	device.kind = (int)kind;
 	return device;

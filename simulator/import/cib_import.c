@@ -81,7 +81,7 @@ struct import {
 	struct vrms_sim_scenario *scenario;
 	const struct vrms_cib *cib;
 	const char *path;
-	unsigned *operations_seen; /* a bit for each row of operations[] */
+	unsigned operations_seen; /* a bit for each row of operations[] */
 	struct vrms_error *error;
 };
 
@@ -152,10 +152,9 @@ static int store(const struct vrms_param *setting, void *base, const char *value
 
 static int assign(const struct import *import, int line, const char *key, const char *value)
 {
-	size_t count;
-	const struct vrms_param *table = vrms_sim_settings_table(&count);
-	int rc = store(vrms_param_find(table, count, "pacemaker", key), &import->scenario->settings,
-		       translate(value), import->error);
+	const struct vrms_sim_table *table = &vrms_sim_settings_table;
+	int rc = store(vrms_param_find(table->rows, table->count, "pacemaker", key),
+		       &import->scenario->settings, translate(value), import->error);
 
 	if (rc < 0 && line > 0) {
 		return vrms_error_wrap(import->error, rc, "%s:%d", import->path, line);
@@ -189,7 +188,7 @@ static bool is_recurring(const xmlNode *operation)
 	return interval != NULL && vrms_duration_parse(interval, &ms, NULL) == 0 && ms > 0;
 }
 
-static int read_operation(const struct import *import, size_t row, const xmlNode *element,
+static int read_operation(struct import *import, size_t row, const xmlNode *element,
 			  const char *value)
 {
 	const struct vrms_sim_settings *settings = &import->scenario->settings;
@@ -198,22 +197,20 @@ static int read_operation(const struct import *import, size_t row, const xmlNode
 	int64_t before_us = *fields[row];
 	int rc = assign(import, vrms_xml_line(element), operations[row].setting, value);
 
-	if ((*import->operations_seen >> row & 1) != 0 && *fields[row] != before_us) {
+	if ((import->operations_seen >> row & 1) != 0 && *fields[row] != before_us) {
 		vrms_sim_scenario_note(import->scenario,
 				       "VMs differ in the %s of %s: the last one's counts for all",
 				       operations[row].attribute, operations[row].operation);
 	}
-	*import->operations_seen |= 1U << row;
+	import->operations_seen |= 1U << row;
 	return rc;
 }
 
-static int read_operations(const struct import *import, const xmlNode *element)
+static int read_operations(struct import *import, const xmlNode *element)
 {
-	const xmlNode *list = vrms_xml_child(element, "operations");
 	int rc = 0;
 
-	for (const xmlNode *at = vrms_xml_child(list, "op"); at != NULL && rc == 0;
-	     at = vrms_xml_next(at, "op")) {
+	VRMS_XML_FOR_EACH (at, vrms_xml_child(element, "operations"), "op") {
 		for (size_t i = 0; i < VRMS_COUNT_OF(operations) && rc == 0; i++) {
 			const char *value = vrms_xml_get(at, operations[i].attribute);
 
@@ -231,8 +228,7 @@ static int read_operations(const struct import *import, const xmlNode *element)
 /* A node that takes no guests is told so at the beginning, also one that is off. */
 static void read_nodes(const struct import *import)
 {
-	for (int i = 0; i < vrms_cib_node_count(import->cib); i++) {
-		const struct vrms_cib_node *from = vrms_cib_node(import->cib, i);
+	VRMS_EACH_NODE (from, import->cib) {
 		int node = vrms_sim_scenario_node(import->scenario, from->name);
 		const struct vrms_sim_fault fault = {.kind = VRMS_SIM_FAULT_STANDBY,
 						     .link = -1,
@@ -241,7 +237,7 @@ static void read_nodes(const struct import *import)
 		bool is_closed =
 		    from->is_online
 			? from->is_standby || from->is_leaving || from->is_unhealthy
-			: vrms_cib_is_true(vrms_cib_node_attribute(import->cib, i, "standby"),
+			: vrms_cib_is_true(vrms_cib_node_attribute(import->cib, from_at, "standby"),
 					   false);
 
 		if (node < 0) {
@@ -257,7 +253,7 @@ static void read_nodes(const struct import *import)
 	}
 }
 
-static int read_resources(const struct import *import)
+static int read_resources(struct import *import)
 {
 	const struct vrms_cib *cib = import->cib;
 	int rc = 0;
@@ -316,11 +312,7 @@ int vrms_sim_cib_import(struct vrms_sim_scenario *scenario, const char *path,
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	struct vrms_import_notes notes = {.count = 0};
-	unsigned operations_seen = 0;
-	struct import import = {.scenario = scenario,
-				.path = path,
-				.operations_seen = &operations_seen,
-				.error = error};
+	struct import import = {.scenario = scenario, .path = path, .error = error};
 	size_t bytes;
 	int rc = vrms_import_file(path, &notes, &model, error);
 

@@ -105,11 +105,7 @@ static int close_node(struct vrms_sim_scenario *scenario, struct place *place,
 static int leave(struct vrms_sim_scenario *scenario, struct place *place, struct vrms_error *error)
 {
 	if (strcmp(place->path, "nodelist.node") == 0) {
-		int rc = close_node(scenario, place, error);
-
-		if (rc < 0) {
-			return rc;
-		}
+		return close_node(scenario, place, error);
 	}
 	/* Source: corosync-qdevice(8): the algorithm is ffsplit unless another is named. */
 	if (strcmp(place->path, "quorum.device") == 0 &&
@@ -146,7 +142,13 @@ static int take_node(struct place *place, const char *key, const char *value,
 		     struct vrms_error *error)
 {
 	bool is_node = strcmp(place->path, "nodelist.node") == 0;
-	int rc = 0;
+	int rc = 0, link;
+
+	/* "ring1_addr" of a node: two links at least. */
+	if (is_node && sscanf(key, "ring%d_addr", &link) == 1 && link >= place->links &&
+	    link < VRMS_SIM_LINKS_MAX) {
+		place->links = link + 1;
+	}
 
 	if (is_node && (strcmp(key, "name") == 0 ||
 			(strcmp(key, "ring0_addr") == 0 && place->node[0] == '\0'))) {
@@ -162,17 +164,6 @@ static int take_node(struct place *place, const char *key, const char *value,
 	return rc < 0 ? vrms_error_wrap(error, rc, "%s", key) : 0;
 }
 
-/* "ring1_addr" of a node: two links at least. */
-static void count_link(struct place *place, const char *key)
-{
-	int link;
-
-	if (strcmp(place->path, "nodelist.node") == 0 && sscanf(key, "ring%d_addr", &link) == 1 &&
-	    link >= place->links && link < VRMS_SIM_LINKS_MAX) {
-		place->links = link + 1;
-	}
-}
-
 static int take(void *context, const char *section, const char *key, const char *value,
 		struct vrms_error *error)
 {
@@ -182,7 +173,6 @@ static int take(void *context, const char *section, const char *key, const char 
 	if (key == NULL) {
 		return leave(place->scenario, place, error);
 	}
-	count_link(place, key);
 	int rc = take_node(place, key, value, error);
 
 	return rc < 0 ? rc : store(place->scenario, place, key, value, error);

@@ -10,7 +10,7 @@
 #include "common/array.h"
 #include "common/field.h"
 
-enum { LINE_BYTES_MAX = 1 << 16, IDS_MAX = 4096, SAME_CRASH_US = 2000000 };
+enum { IDS_MAX = 4096, SAME_CRASH_US = 2000000 };
 
 /* A line of a journal. */
 struct entry {
@@ -23,7 +23,7 @@ struct entry {
 struct host {
 	char name[VRMS_SIM_NAME_BYTES];
 	int node; /* in the scenario; -1: none yet */
-	bool lost, left, returning, restarted;
+	bool lost, left, restarted;
 	int64_t silent_us; /* its last beat, while it is silent; -1: it beats */
 	int64_t fault_us;  /* when it was struck */
 	int64_t fresh_us;  /* its first beat after that; -1 */
@@ -40,11 +40,8 @@ struct vrms_sim_journal {
 
 bool vrms_sim_journal_is(const char *text)
 {
-	const char *end;
-
 	text += strspn(text, " \t\r\n");
-	end = strchr(text, '\n');
-	size_t length = end == NULL ? strlen(text) : (size_t)(end - text);
+	size_t length = strcspn(text, "\n");
 
 	return text[0] == '{' && memmem(text, length, "\"mono_ms\"", 9) != NULL &&
 	       memmem(text, length, "\"event\"", 7) != NULL;
@@ -54,6 +51,7 @@ struct vrms_sim_journal *vrms_sim_journal_new(void)
 {
 	struct vrms_sim_journal *journal = vrms_xcalloc(1, sizeof(*journal));
 
+	journal->token_us = 3000000;
 	for (int i = 0; i < IDS_MAX; i++) {
 		journal->host[i].node = -1;
 		journal->host[i].silent_us = -1;
@@ -64,9 +62,6 @@ struct vrms_sim_journal *vrms_sim_journal_new(void)
 
 void vrms_sim_journal_free(struct vrms_sim_journal *journal)
 {
-	if (journal == NULL) {
-		return;
-	}
 	for (size_t i = 0; i < journal->count; i++) {
 		json_decref(journal->entry[i].line);
 	}
@@ -191,7 +186,7 @@ static void settle(const struct vrms_sim_journal *journal, struct vrms_sim_scena
 		add_fault(journal, scenario, VRMS_SIM_FAULT_ISOLATE, host->node, host->fault_us, 0);
 		add_fault(journal, scenario, VRMS_SIM_FAULT_RECONNECT, host->node, back_us, 0);
 	}
-	host->lost = host->returning = host->restarted = false;
+	host->lost = host->restarted = false;
 	host->silent_us = host->fresh_us = -1;
 }
 
@@ -253,11 +248,10 @@ static int take_vm(struct vrms_sim_journal *journal, struct vrms_sim_scenario *s
 		   const struct entry *entry, struct vrms_error *error)
 {
 	const struct host *host = by_name(journal, vrms_field_text(entry->line, "node"));
-	int known = vrms_sim_scenario_vm(scenario, vrms_field_text(entry->line, "vm"));
+	int vm = vrms_sim_scenario_vm(scenario, vrms_field_text(entry->line, "vm"));
 	bool managed = strcmp(vrms_field_text(entry->line, "state"), "managed") == 0;
-	int vm = known;
 
-	if (known < 0 && managed && host != NULL) {
+	if (vm < 0 && managed && host != NULL) {
 		vm = vrms_sim_scenario_add_vm(scenario, vrms_field_text(entry->line, "vm"), error);
 		if (vm >= 0) {
 			scenario->vm[vm].host = host->node;
@@ -325,9 +319,6 @@ static int learn_nodes(struct vrms_sim_journal *journal, struct vrms_sim_scenari
 			}
 			snprintf(host->name, sizeof(host->name), "%s", name);
 		}
-	}
-	if (journal->token_us == 0) {
-		journal->token_us = 3000000;
 	}
 	return 0;
 }

@@ -17,7 +17,7 @@ bool vrms_sim_journal_is(const char *text);
 
 /* Frees nothing of the scenario. */
 struct vrms_sim_journal *vrms_sim_journal_new(void);
-void vrms_sim_journal_free(struct vrms_sim_journal *journal); /* accepts NULL */
+void vrms_sim_journal_free(struct vrms_sim_journal *journal);
 
 /* Takes in the lines of one file.  -EINVAL names file and line; with skip_bad they are counted in
  * the scenario. */

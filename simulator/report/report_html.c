@@ -167,12 +167,11 @@ static void put_times(const struct vrms_sim_page *page)
 static void put_settings(const struct vrms_sim_page *page, bool changed)
 {
 	struct vrms_sim_settings defaults = {0};
-	size_t count;
-	const struct vrms_param *table = vrms_sim_settings_table(&count);
+	const struct vrms_param *table = vrms_sim_settings_table.rows;
 
-	vrms_params_default(table, count, &defaults);
+	vrms_params_default(table, vrms_sim_settings_table.count, &defaults);
 	fputs("<ul class=\"columns\">\n", page->out);
-	for (size_t i = 0; i < count; i++) {
+	for (size_t i = 0; i < vrms_sim_settings_table.count; i++) {
 		char value[64], fallback[64];
 
 		vrms_param_print(&table[i], &page->scenario->settings, value, sizeof(value));
@@ -187,12 +186,11 @@ static void put_settings(const struct vrms_sim_page *page, bool changed)
 
 static void put_device(FILE *out, const struct vrms_sim_device *device)
 {
-	size_t count;
-	const struct vrms_param *table = vrms_sim_device_table(&count);
+	const struct vrms_param *table = vrms_sim_device_table.rows;
 
 	fputs("<p>Fence device <code>", out);
 	vrms_sim_format_escape(out, device->name);
-	for (size_t i = 0; i < count; i++) {
+	for (size_t i = 0; i < vrms_sim_device_table.count; i++) {
 		char value[64];
 
 		vrms_param_print(&table[i], device, value, sizeof(value));

@@ -88,11 +88,10 @@ static json_t *mistakes(struct vrms_sim_result *result)
 {
 	struct vrms_sim_record *record = &result->record;
 	double node_years = (double)result->simulated_us / YEAR_US * result->node_count;
-	json_t *duration = quantiles(&record->mistake_ms);
 
 	return json_pack("{s:I, s:o, s:o, s:I}", "count", (json_int_t)record->mistakes,
 			 "per_node_year", number((double)record->mistakes / node_years), "duration",
-			 duration, "reformed", (json_int_t)record->reformed);
+			 quantiles(&record->mistake_ms), "reformed", (json_int_t)record->reformed);
 }
 
 /* From one moment to the next; null where one of them did not come. */

@@ -53,32 +53,20 @@ bool vrms_sim_fault_is_of_network(enum vrms_sim_fault_kind kind)
 	       kind == VRMS_SIM_FAULT_RECONNECT;
 }
 
-static int find_node(const struct vrms_sim_scenario *scenario, const char *name, int32_t *ret_node,
-		     struct vrms_error *error)
+/* `kind` is a letter of vrms_sim_fault_subject(): 'v' for a VM, or 'n' for a node. */
+static int find(const struct vrms_sim_scenario *scenario, char kind, const char *name,
+		int32_t *ret_index, struct vrms_error *error)
 {
-	int node = name == NULL ? -ENOENT : vrms_sim_scenario_node(scenario, name);
+	const char *what = kind == 'v' ? "VM" : "node";
 
-	if (node < 0) {
-		return vrms_error_set(error, -ENOENT,
-				      name == NULL ? "a node is missing"
-						   : "there is no node \"%s\"",
-				      name);
+	if (name == NULL) {
+		return vrms_error_set(error, -ENOENT, "a %s is missing", what);
 	}
-	*ret_node = node;
-	return 0;
-}
-
-static int find_vm(const struct vrms_sim_scenario *scenario, const char *name, int32_t *ret_vm,
-		   struct vrms_error *error)
-{
-	int vm = name == NULL ? -ENOENT : vrms_sim_scenario_typed_vm(scenario, name);
-
-	if (vm < 0) {
-		return vrms_error_set(error, -ENOENT,
-				      name == NULL ? "a VM is missing" : "there is no VM \"%s\"",
-				      name);
+	*ret_index = kind == 'v' ? vrms_sim_scenario_typed_vm(scenario, name)
+				 : vrms_sim_scenario_node(scenario, name);
+	if (*ret_index < 0) {
+		return vrms_error_set(error, -ENOENT, "there is no %s \"%s\"", what, name);
 	}
-	*ret_vm = vm;
 	return 0;
 }
 
@@ -127,7 +115,7 @@ static int read_groups(struct vrms_sim_scenario *scenario, char **rest,
 			group++;
 			continue;
 		}
-		int rc = find_node(scenario, word, &node, error);
+		int rc = find(scenario, 'n', word, &node, error);
 
 		if (rc < 0) {
 			return rc;
@@ -146,13 +134,11 @@ static int read_subject(struct vrms_sim_scenario *scenario, char **rest,
 	const char *subject = vrms_sim_fault_subject((enum vrms_sim_fault_kind)fault->kind);
 	int rc = 0;
 
-	if (subject[0] == 'n') {
-		rc = find_node(scenario, vrms_ini_word(rest, " \t"), &fault->first, error);
-	} else if (subject[0] == 'v') {
-		rc = find_vm(scenario, vrms_ini_word(rest, " \t"), &fault->first, error);
+	if (subject[0] == 'n' || subject[0] == 'v') {
+		rc = find(scenario, subject[0], vrms_ini_word(rest, " \t"), &fault->first, error);
 	}
 	if (rc == 0 && subject[0] != '0' && subject[1] == 'n') {
-		rc = find_node(scenario, vrms_ini_word(rest, " \t"), &fault->second, error);
+		rc = find(scenario, 'n', vrms_ini_word(rest, " \t"), &fault->second, error);
 	}
 	return rc;
 }

@@ -59,11 +59,9 @@ int64_t vrms_sim_consensus_us(const struct vrms_sim_settings *settings, int64_t 
 
 void vrms_sim_scenario_init(struct vrms_sim_scenario *scenario)
 {
-	size_t count;
-	const struct vrms_param *table = vrms_sim_settings_table(&count);
-
 	memset(scenario, 0, sizeof(*scenario));
-	vrms_params_default(table, count, &scenario->settings);
+	vrms_params_default(vrms_sim_settings_table.rows, vrms_sim_settings_table.count,
+			    &scenario->settings);
 }
 
 void vrms_sim_scenario_done(struct vrms_sim_scenario *scenario)
@@ -165,8 +163,6 @@ int vrms_sim_scenario_add_node(struct vrms_sim_scenario *scenario, const char *n
 {
 	int index = vrms_sim_scenario_node(scenario, name);
 	int rc = check_name(name, error);
-	size_t count;
-	const struct vrms_param *table = vrms_sim_node_table(&count);
 
 	if (index >= 0 || rc < 0) {
 		return index >= 0 ? index : rc;
@@ -179,18 +175,16 @@ int vrms_sim_scenario_add_node(struct vrms_sim_scenario *scenario, const char *n
 	}
 	struct vrms_sim_node_spec *node = VRMS_APPEND(scenario->node, scenario->node_count);
 
-	vrms_params_default(table, count, node);
+	vrms_params_default(vrms_sim_node_table.rows, vrms_sim_node_table.count, node);
 	snprintf(node->name, sizeof(node->name), "%s", name);
 	return scenario->node_count - 1;
 }
 
 static int append_vm(struct vrms_sim_scenario *scenario, const char *name)
 {
-	size_t count;
-	const struct vrms_param *table = vrms_sim_vm_table(&count);
 	struct vrms_sim_vm_spec *vm = VRMS_APPEND(scenario->vm, scenario->vm_count);
 
-	vrms_params_default(table, count, vm);
+	vrms_params_default(vrms_sim_vm_table.rows, vrms_sim_vm_table.count, vm);
 	vm->host = -1;
 	vm->fails_on = -1;
 	vm->restarts = vm->relocations = 1;
@@ -256,33 +250,28 @@ static void fill_in(struct vrms_sim_scenario *scenario)
 	}
 }
 
-/* Merge sort: equal times keep the order of the file, on every machine. */
+/* Equal times keep the order of the file, on every machine. */
+static int compare_faults(const void *left, const void *right)
+{
+	const struct vrms_sim_fault *a = *(void *const *)left, *b = *(void *const *)right;
+
+	return a->at_us != b->at_us ? (a->at_us < b->at_us ? -1 : 1) : (a > b) - (a < b);
+}
+
 static void sort_faults(struct vrms_sim_scenario *scenario)
 {
 	size_t count = scenario->fault_count;
-	struct vrms_sim_fault *from = scenario->fault;
-	struct vrms_sim_fault *to = vrms_xcalloc(count, sizeof(*to));
+	struct vrms_sim_fault *unsorted VRMS_CLEANUP(vrms_freep) = scenario->fault;
+	void **order VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(count, sizeof(*order));
 
-	for (size_t width = 1; width < count; width *= 2) {
-		for (size_t start = 0; start < count; start += 2 * width) {
-			size_t middle = start + width < count ? start + width : count;
-			size_t end = start + 2 * width < count ? start + 2 * width : count;
-			size_t left = start, right = middle;
-
-			for (size_t out = start; out < end; out++) {
-				bool take_left =
-				    left < middle &&
-				    (right == end || from[left].at_us <= from[right].at_us);
-
-				to[out] = take_left ? from[left++] : from[right++];
-			}
-		}
-		struct vrms_sim_fault *swap = from;
-		from = to;
-		to = swap;
+	for (size_t i = 0; i < count; i++) {
+		order[i] = &unsorted[i];
 	}
-	scenario->fault = from;
-	free(to);
+	qsort(order, count, sizeof(*order), compare_faults);
+	scenario->fault = vrms_xcalloc(count, sizeof(*unsorted));
+	for (size_t i = 0; i < count; i++) {
+		scenario->fault[i] = *(struct vrms_sim_fault *)order[i];
+	}
 }
 
 int vrms_sim_scenario_populate(struct vrms_sim_scenario *scenario, struct vrms_error *error)

@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/ini.h"
 #include "common/utf8.h"
@@ -15,8 +16,7 @@
 /* What the section at hand fills. */
 struct section {
 	char name[64];
-	const struct vrms_param *table;
-	size_t count;
+	const struct vrms_sim_table *table;
 	const char *table_section; /* NULL: the rows have none */
 	void *base;
 	struct vrms_sim_vm_spec *vm; /* [vm NAME]: "host" is not in the table */
@@ -28,9 +28,7 @@ struct section {
 static int open_device(struct vrms_sim_scenario *scenario, const char *name,
 		       struct section *section, struct vrms_error *error)
 {
-	struct vrms_sim_device *device;
-
-	section->table = vrms_sim_device_table(&section->count);
+	section->table = &vrms_sim_device_table;
 	for (int i = 0; i < scenario->device_count; i++) {
 		if (strcasecmp(scenario->device[i].name, name) == 0) {
 			return vrms_error_set(error, -EEXIST, "device \"%s\" is there twice", name);
@@ -39,13 +37,10 @@ static int open_device(struct vrms_sim_scenario *scenario, const char *name,
 	if (scenario->device_count == VRMS_SIM_DEVICES_MAX) {
 		return vrms_error_set(error, -ENOSPC, "more than %d devices", VRMS_SIM_DEVICES_MAX);
 	}
-	if (strlen(name) >= sizeof(device->name)) {
+	if (strlen(name) >= sizeof(scenario->device[0].name)) {
 		return vrms_error_set(error, -ENAMETOOLONG, "the name \"%s\" is too long", name);
 	}
-	device = &scenario->device[scenario->device_count++];
-	vrms_params_default(section->table, section->count, device);
-	snprintf(device->name, sizeof(device->name), "%s", name);
-	section->base = device;
+	section->base = vrms_sim_scenario_add_device(scenario, name);
 	return 0;
 }
 
@@ -63,11 +58,11 @@ static int open_named(struct vrms_sim_scenario *scenario, const char *kind, cons
 	}
 	if (strcasecmp(kind, "node") == 0) {
 		index = vrms_sim_scenario_add_node(scenario, name, error);
-		section->table = vrms_sim_node_table(&section->count);
+		section->table = &vrms_sim_node_table;
 		section->base = index < 0 ? NULL : &scenario->node[index];
 	} else if (strcasecmp(kind, "vm") == 0) {
 		index = vrms_sim_scenario_add_vm(scenario, name, error);
-		section->table = vrms_sim_vm_table(&section->count);
+		section->table = &vrms_sim_vm_table;
 		section->vm = index < 0 ? NULL : &scenario->vm[index];
 		section->base = section->vm;
 	} else if (strcasecmp(kind, "rule") == 0) {
@@ -108,11 +103,11 @@ static int open_section(struct vrms_sim_scenario *scenario, char *names, struct 
 	}
 	section->is_faults = strcasecmp(kind, "faults") == 0;
 	section->is_files = strcasecmp(kind, "files") == 0;
-	section->table = vrms_sim_settings_table(&section->count);
+	section->table = &vrms_sim_settings_table;
 	section->table_section = section->name;
 	section->base = &scenario->settings;
 	if (!section->is_faults && !section->is_files &&
-	    !has_section(section->table, section->count, kind)) {
+	    !has_section(section->table->rows, section->table->count, kind)) {
 		return vrms_error_set(error, -ENOENT, "there is no section [%s]", kind);
 	}
 	return 0;
@@ -133,18 +128,6 @@ static int store_path(struct vrms_sim_sources *sources, const char *key, const c
 	}
 	snprintf(path, VRMS_SIM_PATH_BYTES, "%s", value);
 	return 0;
-}
-
-static int store_host(struct vrms_sim_scenario *scenario, struct vrms_sim_vm_spec *vm,
-		      const char *name, struct vrms_error *error)
-{
-	ptrdiff_t index = vm - scenario->vm;
-	int host = vrms_sim_scenario_add_node(scenario, name, error);
-
-	if (host >= 0) {
-		scenario->vm[index].host = host;
-	}
-	return host < 0 ? host : 0;
 }
 
 static int store_line(struct vrms_sim_scenario *scenario, struct section *section,
@@ -170,10 +153,12 @@ static int store_line(struct vrms_sim_scenario *scenario, struct section *sectio
 		return store_path(sources, key, value, error);
 	}
 	if (section->vm != NULL && strcasecmp(key, "host") == 0) {
-		return store_host(scenario, section->vm, value, error);
+		section->vm->host = vrms_sim_scenario_add_node(scenario, value, error);
+		return MIN(section->vm->host, 0);
 	}
 	const struct vrms_param *setting =
-	    vrms_param_find(section->table, section->count, section->table_section, key);
+	    vrms_param_find(section->table->rows, section->table->count, section->table_section,
+			    key);
 
 	if (setting == NULL) {
 		return vrms_error_set(error, -ENOENT, "there is no \"%s\" in [%s]", key,

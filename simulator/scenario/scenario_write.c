@@ -15,11 +15,12 @@ static void print_name(FILE *out, const char *before, const char *name)
 	fprintf(out, "%s%s", before, vrms_ini_quote(name, text, sizeof(text)));
 }
 
-static void print_rows(FILE *out, const struct vrms_param *table, size_t count, const void *base)
+static void print_rows(FILE *out, const struct vrms_sim_table *settings, const void *base)
 {
+	const struct vrms_param *table = settings->rows;
 	const char *section = "";
 
-	for (size_t i = 0; i < count; i++) {
+	for (size_t i = 0; i < settings->count; i++) {
 		char text[64];
 
 		vrms_param_print(&table[i], base, text, sizeof(text));
@@ -33,25 +34,20 @@ static void print_rows(FILE *out, const struct vrms_param *table, size_t count, 
 
 static void print_parts(FILE *out, const struct vrms_sim_scenario *scenario)
 {
-	size_t count;
-	const struct vrms_param *table = vrms_sim_device_table(&count);
-
 	for (int i = 0; i < scenario->device_count; i++) {
 		print_name(out, "\n[device ", scenario->device[i].name);
 		fputs("]\n", out);
-		print_rows(out, table, count, &scenario->device[i]);
+		print_rows(out, &vrms_sim_device_table, &scenario->device[i]);
 	}
-	table = vrms_sim_node_table(&count);
 	for (int i = 0; i < scenario->node_count; i++) {
 		print_name(out, "\n[node ", scenario->node[i].name);
 		fputs("]\n", out);
-		print_rows(out, table, count, &scenario->node[i]);
+		print_rows(out, &vrms_sim_node_table, &scenario->node[i]);
 	}
-	table = vrms_sim_vm_table(&count);
 	for (int i = 0; i < scenario->vm_count; i++) {
 		print_name(out, "\n[vm ", scenario->vm[i].name);
 		fputs("]\n", out);
-		print_rows(out, table, count, &scenario->vm[i]);
+		print_rows(out, &vrms_sim_vm_table, &scenario->vm[i]);
 		if (scenario->vm[i].host >= 0) {
 			print_name(out, "host = ", scenario->node[scenario->vm[i].host].name);
 			fputs("\n", out);
@@ -181,13 +177,10 @@ static void print_fault(FILE *out, const struct vrms_sim_scenario *scenario,
 
 void vrms_sim_scenario_print(FILE *out, const struct vrms_sim_scenario *scenario)
 {
-	size_t count;
-	const struct vrms_param *table = vrms_sim_settings_table(&count);
-
 	for (int i = 0; i < scenario->note_count; i++) {
 		fprintf(out, "# note: %s\n", scenario->note[i]);
 	}
-	print_rows(out, table, count, &scenario->settings);
+	print_rows(out, &vrms_sim_settings_table, &scenario->settings);
 	print_parts(out, scenario);
 	print_rules(out, scenario);
 	fputs("\n[faults]\n", out);

@@ -27,8 +27,7 @@ int vrms_sim_settings_assign(struct vrms_sim_settings *settings, const char *tex
 	char section[64], key[64];
 	const char *dot = strchr(text, '.');
 	const char *equals = strchr(text, '=');
-	size_t count;
-	const struct vrms_param *table = vrms_sim_settings_table(&count);
+	const struct vrms_sim_table *table = &vrms_sim_settings_table;
 
 	if (dot == NULL || equals == NULL || equals < dot || dot - text >= (int)sizeof(section) ||
 	    equals - dot > (int)sizeof(key)) {
@@ -37,7 +36,7 @@ int vrms_sim_settings_assign(struct vrms_sim_settings *settings, const char *tex
 	snprintf(section, sizeof(section), "%.*s", (int)(dot - text), text);
 	snprintf(key, sizeof(key), "%.*s", (int)(equals - dot - 1), dot + 1);
 
-	const struct vrms_param *setting = vrms_param_find(table, count, section, key);
+	const struct vrms_param *setting = vrms_param_find(table->rows, table->count, section, key);
 
 	if (setting == NULL) {
 		return vrms_error_set(error, -ENOENT, "there is no setting \"%s.%s\"", section,
@@ -46,16 +45,20 @@ int vrms_sim_settings_assign(struct vrms_sim_settings *settings, const char *tex
 	return vrms_sim_setting_store(setting, settings, equals + 1, error);
 }
 
+struct vrms_sim_device *vrms_sim_scenario_add_device(struct vrms_sim_scenario *scenario,
+						     const char *name)
+{
+	struct vrms_sim_device *device = &scenario->device[scenario->device_count++];
+
+	vrms_params_default(vrms_sim_device_table.rows, vrms_sim_device_table.count, device);
+	snprintf(device->name, sizeof(device->name), "%s", name);
+	return device;
+}
+
 void vrms_sim_scenario_default_device(struct vrms_sim_scenario *scenario)
 {
-	size_t count;
-	const struct vrms_param *table = vrms_sim_device_table(&count);
-
 	if (scenario->device_count == 0) {
-		struct vrms_sim_device *device = &scenario->device[scenario->device_count++];
-
-		vrms_params_default(table, count, device);
-		snprintf(device->name, sizeof(device->name), "fence");
+		vrms_sim_scenario_add_device(scenario, "fence");
 	}
 }
 
@@ -65,8 +68,7 @@ static int assign_device(struct vrms_sim_scenario *scenario, const char *text,
 {
 	const char *equals = strchr(text, '='), *dot = strchr(text, '.');
 	char key[64];
-	size_t count;
-	const struct vrms_param *table = vrms_sim_device_table(&count);
+	const struct vrms_sim_table *table = &vrms_sim_device_table;
 
 	if (equals == NULL || dot == NULL || dot > equals || equals - dot > (int)sizeof(key)) {
 		return vrms_error_set(error, -EINVAL, "\"device.%s\" is not device.NAME.key=value",
@@ -75,7 +77,7 @@ static int assign_device(struct vrms_sim_scenario *scenario, const char *text,
 	snprintf(key, sizeof(key), "%.*s", (int)(equals - dot - 1), dot + 1);
 	vrms_sim_scenario_default_device(scenario);
 
-	const struct vrms_param *setting = vrms_param_find(table, count, NULL, key);
+	const struct vrms_param *setting = vrms_param_find(table->rows, table->count, NULL, key);
 
 	for (int i = 0; i < scenario->device_count; i++) {
 		struct vrms_sim_device *device = &scenario->device[i];

@@ -349,26 +349,8 @@ static const struct vrms_param vm_settings[] = {
      .shortdesc = "whether the VM stays where it is when a host that it prefers comes back"},
 };
 
-const struct vrms_param *vrms_sim_settings_table(size_t *ret_count)
-{
-	*ret_count = VRMS_COUNT_OF(settings);
-	return settings;
-}
-
-const struct vrms_param *vrms_sim_device_table(size_t *ret_count)
-{
-	*ret_count = VRMS_COUNT_OF(device_settings);
-	return device_settings;
-}
-
-const struct vrms_param *vrms_sim_node_table(size_t *ret_count)
-{
-	*ret_count = VRMS_COUNT_OF(node_settings);
-	return node_settings;
-}
-
-const struct vrms_param *vrms_sim_vm_table(size_t *ret_count)
-{
-	*ret_count = VRMS_COUNT_OF(vm_settings);
-	return vm_settings;
-}
+const struct vrms_sim_table vrms_sim_settings_table = {settings, VRMS_COUNT_OF(settings)};
+const struct vrms_sim_table vrms_sim_device_table = {device_settings,
+						     VRMS_COUNT_OF(device_settings)};
+const struct vrms_sim_table vrms_sim_node_table = {node_settings, VRMS_COUNT_OF(node_settings)};
+const struct vrms_sim_table vrms_sim_vm_table = {vm_settings, VRMS_COUNT_OF(vm_settings)};

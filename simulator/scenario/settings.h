@@ -8,11 +8,20 @@
 #include "common/param.h"
 #include "simulator/scenario/scenario.h"
 
+struct vrms_sim_table {
+	const struct vrms_param *rows;
+	size_t count;
+};
+
 /* Rows of struct vrms_sim_settings, of [device NAME], [node NAME] and [vm NAME]. */
-const struct vrms_param *vrms_sim_settings_table(size_t *ret_count);
-const struct vrms_param *vrms_sim_device_table(size_t *ret_count);
-const struct vrms_param *vrms_sim_node_table(size_t *ret_count);
-const struct vrms_param *vrms_sim_vm_table(size_t *ret_count);
+extern const struct vrms_sim_table vrms_sim_settings_table;
+extern const struct vrms_sim_table vrms_sim_device_table;
+extern const struct vrms_sim_table vrms_sim_node_table;
+extern const struct vrms_sim_table vrms_sim_vm_table;
+
+/* Appends a fence device with the default settings.  The scenario must have room for it. */
+struct vrms_sim_device *vrms_sim_scenario_add_device(struct vrms_sim_scenario *scenario,
+						     const char *name);
 
 /* Reads a value into the struct at base.  -EINVAL or -ERANGE; the text names the key. */
 VRMS_MUST_CHECK int vrms_sim_setting_store(const struct vrms_param *setting, void *base,

@@ -94,20 +94,6 @@ static void add(struct vrms_sim_scenario *scenario, int node, int kind, int64_t 
 	vrms_sim_scenario_add_fault(scenario, &fault);
 }
 
-/* Adds the node of a trace; a node whose first word is that it comes was not there before. */
-static int name_node(struct vrms_sim_scenario *scenario, const char *name, bool comes,
-		     struct vrms_error *error)
-{
-	int known = vrms_sim_scenario_node(scenario, name);
-	int node = known >= 0 ? known : vrms_sim_scenario_add_node(scenario, name, error);
-
-	if (known < 0 && node >= 0) {
-		scenario->node[node].off = comes;
-		scenario->node[node].joins = comes;
-	}
-	return node;
-}
-
 static int read_event(struct vrms_sim_scenario *scenario, struct vrms_csv_table *table,
 		      struct vrms_error *error)
 {
@@ -126,10 +112,15 @@ static int read_event(struct vrms_sim_scenario *scenario, struct vrms_csv_table 
 	if (kind < 0 || strcmp(vrms_sim_fault_subject((enum vrms_sim_fault_kind)kind), "n") != 0) {
 		return vrms_error_set(error, -EINVAL, "\"%s\" is no event of a node", word);
 	}
-	int node = name_node(scenario, name, joins && at_us > 0, error);
+	int known = scenario->node_count;
+	int node = vrms_sim_scenario_add_node(scenario, name, error);
 
 	if (node < 0) {
 		return node;
+	}
+	/* A node whose first word is that it comes was not there before. */
+	if (node == known) {
+		scenario->node[node].off = scenario->node[node].joins = joins && at_us > 0;
 	}
 	add(scenario, node, kind, at_us);
 	return 0;
@@ -147,7 +138,7 @@ static int add_outage(struct vrms_sim_scenario *scenario, const char *name, int6
 	/* Of no length: a second, so that it is one. */
 	up_us = up_us == down_us ? down_us + 1000000 : up_us;
 
-	int node = name_node(scenario, name, false, error);
+	int node = vrms_sim_scenario_add_node(scenario, name, error);
 
 	if (node < 0) {
 		return node;

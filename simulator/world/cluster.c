@@ -2,35 +2,25 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
+#include "common/array.h"
 #include "simulator/world/daemon.h"
 #include "simulator/world/connection.h"
-
-/* A boot of the node that the cluster does not know: whatever ran there has ended. */
-static void see_new_boot(struct vrms_sim_world *world, int node)
-{
-	struct vrms_sim_node *seen = &world->node[node];
-
-	if (seen->known_life != seen->life) {
-		seen->confirmed_us = world->now_us;
-		seen->known_life = seen->life;
-		vrms_sim_cluster_displace(world, node);
-	}
-}
 
 static void welcome(struct vrms_sim_world *world, int node)
 {
 	struct vrms_sim_node *member = &world->node[node];
 	bool is_new_boot = member->known_life != member->life;
 
-	if (member->state == VRMS_SIM_UNCLEAN && !is_new_boot) {
+	if (is_new_boot) {
+		/* The cluster does not know this boot, so whatever ran there has ended. */
+		member->confirmed_us = world->now_us;
+		member->known_life = member->life;
+		vrms_sim_cluster_displace(world, node);
+	} else if (member->state == VRMS_SIM_UNCLEAN || member->state == VRMS_SIM_MEMBER) {
 		/* Back before it was fenced: its controller joins again, nothing was lost. */
 		member->state = VRMS_SIM_MEMBER;
 		return;
 	}
-	if (member->state == VRMS_SIM_MEMBER && !is_new_boot) {
-		return;
-	}
-	see_new_boot(world, node);
 	member->state = VRMS_SIM_PENDING;
 	vrms_sim_schedule(world, world->now_us + world->settings->join_us, VRMS_SIM_EVENT_JOINED,
 			  node, member->life);
@@ -152,7 +142,7 @@ void vrms_sim_cluster_ring_up(struct vrms_sim_world *world, int index)
 						 .members = ring->count,
 						 .quorate = ring->quorate};
 
-	vrms_sim_record_membership(&world->record, &membership);
+	*VRMS_APPEND(world->record.membership, world->record.membership_count) = membership;
 	vrms_sim_record_step(&world->record, &step);
 	end_mistakes(world, ring);
 	if (vrms_sim_round_decides(world, index)) {

@@ -105,18 +105,6 @@ static void compare_fences(struct vrms_sim_world *world, int ring)
 	}
 }
 
-/* What has failed or is not wanted is stopped, on members only. */
-static bool model_stops(const struct vrms_sim_world *world, int ring, int vm)
-{
-	const struct vrms_sim_vm *item = &world->vm[vm];
-
-	return item->host >= 0 && world->node[item->host].ring == ring &&
-	       world->node[item->host].state == VRMS_SIM_MEMBER &&
-	       !world->node[item->host].fence_wanted &&
-	       (item->state == VRMS_SIM_VM_FAILED ||
-		(item->state == VRMS_SIM_VM_RUNNING && !item->wanted));
-}
-
 static void compare_stops(struct vrms_sim_world *world, int ring)
 {
 	for (int vm = 0; vm < world->vm_count; vm++) {
@@ -130,7 +118,7 @@ static void compare_stops(struct vrms_sim_world *world, int ring)
 		    host->standby || host->stopping || host->fence_wanted) {
 			continue;
 		}
-		bool stops = model_stops(world, ring, vm);
+		bool stops = item->state == VRMS_SIM_VM_FAILED || !item->wanted;
 
 		if (stops != world->opinion->answer.stop[vm]) {
 			differ(world, &world->record.agreement.stops,
@@ -192,12 +180,4 @@ void vrms_sim_opinion_place(struct vrms_sim_world *world, const int32_t *vms, in
 		}
 		target[i] = wanted;
 	}
-}
-
-int vrms_sim_opinion_move(struct vrms_sim_world *world, int vm, int target)
-{
-	int32_t list = vm, chosen = target;
-
-	vrms_sim_opinion_place(world, &list, 1, &chosen);
-	return chosen;
 }

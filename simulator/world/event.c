@@ -5,15 +5,11 @@
 #include "simulator/world/daemon.h"
 #include "simulator/world/proxmox.h"
 
-static bool is_of_ring(const struct vrms_sim_world *world, const struct vrms_sim_event *event)
-{
-	return world->ring[event->subject].used &&
-	       world->ring[event->subject].round_stamp == event->stamp;
-}
-
 static void handle_ring(struct vrms_sim_world *world, const struct vrms_sim_event *event)
 {
-	if (!is_of_ring(world, event)) {
+	const struct vrms_sim_ring *ring = &world->ring[event->subject];
+
+	if (!ring->used || ring->round_stamp != event->stamp) {
 		return;
 	}
 	switch (event->kind) {

@@ -179,11 +179,12 @@ static bool can_work(const struct vrms_sim_world *world, const struct vrms_sim_n
 	}
 }
 
-static int first_device(const struct vrms_sim_world *world)
+/* Returns the first device of the lowest level from this one on, or -1. */
+static int first_device(const struct vrms_sim_world *world, int level)
 {
 	int device = -1;
 
-	for (int level = 1; level <= 9 && device < 0; level++) {
+	for (; level <= 9 && device < 0; level++) {
 		device = next_device(world, level, -1);
 	}
 	return device;
@@ -196,7 +197,7 @@ static void begin_device(struct vrms_sim_world *world, int index)
 	bool answers = can_work(world, target, device);
 	int64_t wait_us = device->delay_us;
 
-	if (target->fence_device == first_device(world)) {
+	if (target->fence_device == first_device(world, 1)) {
 		wait_us += world->scenario->node[index].fence_delay_us;
 	}
 	/* A switch that finds the host off says so at once; one that runs has to be ended. */
@@ -216,11 +217,9 @@ static void begin_device(struct vrms_sim_world *world, int index)
 static void begin_level(struct vrms_sim_world *world, int index, int level)
 {
 	struct vrms_sim_node *target = &world->node[index];
+	int device = first_device(world, level);
 
-	while (level <= 9 && next_device(world, level, -1) < 0) {
-		level++;
-	}
-	if (level > 9) {
+	if (device < 0) {
 		target->fence_attempts++;
 		/* After that many attempts only the cluster's recheck tries again. */
 		give_up(world, index,
@@ -228,9 +227,9 @@ static void begin_level(struct vrms_sim_world *world, int index, int level)
 								   : RETRY_US);
 		return;
 	}
-	target->fence_level = level;
-	target->fence_device = next_device(world, level, -1);
-	if (has_verdict(world, level)) {
+	target->fence_level = (int)world->scenario->device[device].level;
+	target->fence_device = device;
+	if (has_verdict(world, target->fence_level)) {
 		begin_verdict(world, index);
 		later(world, index, 0);
 	} else {
@@ -293,26 +292,21 @@ static void confirm(struct vrms_sim_world *world, int index)
 	if (world->settings->fence_action == VRMS_SIM_REBOOT) {
 		vrms_sim_host_power_on(world, index);
 	}
-	if (world->node[by].ring >= 0) {
-		vrms_sim_round_ask(world, world->node[by].ring,
-				   is_external ? vrms_sim_round_us(world)
-					       : VRMS_SIM_NEXT_ACTION_US);
-	}
+	vrms_sim_round_for_node(world, by,
+				is_external ? vrms_sim_round_us(world) : VRMS_SIM_NEXT_ACTION_US);
 }
 
 static void switch_off(struct vrms_sim_world *world, int index)
 {
 	struct vrms_sim_node *target = &world->node[index];
 
-	if (!target->up) {
-		target->confirmed_us = world->now_us;
-		return;
+	if (target->up) {
+		if (!target->fence_wanted && vrms_sim_is_sound(world, index, target->fence_by)) {
+			world->record.needless_fences++;
+		}
+		vrms_sim_note(world, VRMS_SIM_STEP_POWER_OFF, index, -1);
+		vrms_sim_host_die(world, index);
 	}
-	if (!target->fence_wanted && vrms_sim_is_sound(world, index, target->fence_by)) {
-		world->record.needless_fences++;
-	}
-	vrms_sim_note(world, VRMS_SIM_STEP_POWER_OFF, index, -1);
-	vrms_sim_host_power_off(world, index);
 	target->confirmed_us = world->now_us;
 }
 

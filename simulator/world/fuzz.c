@@ -72,14 +72,11 @@ static void make_guests(struct vrms_random *random, struct vrms_sim_settings *se
 static void make_devices(struct vrms_random *random, struct vrms_sim_scenario *scenario)
 {
 	int count = (int)between(random, 1, 3);
-	size_t rows;
-	const struct vrms_param *table = vrms_sim_device_table(&rows);
 
 	for (int i = 0; i < count; i++) {
-		struct vrms_sim_device *device = &scenario->device[scenario->device_count++];
+		const char name[] = {(char)('a' + i), '\0'};
+		struct vrms_sim_device *device = vrms_sim_scenario_add_device(scenario, name);
 
-		vrms_params_default(table, rows, device);
-		device->name[0] = (char)('a' + i);
 		/* The last level is one that works in the end, so that every VM can run again. */
 		device->kind = i == count - 1 ? VRMS_SIM_DEVICE_PDU
 					      : (int)between(random, VRMS_SIM_DEVICE_IPMI,

@@ -206,10 +206,7 @@ static void form(struct vrms_sim_world *world, int count, int16_t component)
 
 	ring->expected = expected;
 	ring->dc = dc;
-	ring->base_us = at_us;
-	ring->rebased_us = at_us;
-	vrms_sim_ring_run(world, index);
-	vrms_sim_schedule(world, at_us, VRMS_SIM_EVENT_RING_UP, index, ring->round_stamp);
+	vrms_sim_ring_commit(world, index);
 }
 
 static void decide(struct vrms_sim_world *world, int count, int16_t component)

@@ -4,7 +4,7 @@
  */
 #include "simulator/world/daemon.h"
 
-int vrms_sim_host_failure(struct vrms_sim_world *world, int index, int fault)
+void vrms_sim_host_failure(struct vrms_sim_world *world, int index, int fault)
 {
 	struct vrms_sim_node *node = &world->node[index];
 	struct vrms_sim_failure failure = vrms_sim_failure_at(world->now_us, index, -1, fault);
@@ -17,7 +17,6 @@ int vrms_sim_host_failure(struct vrms_sim_world *world, int index, int fault)
 	node->failure = vrms_sim_record_failure(&world->record, &failure);
 	step.failure = node->failure;
 	vrms_sim_record_step(&world->record, &step);
-	return node->failure;
 }
 
 /* --exact: a beat that is due at this very moment is written, whichever event comes first. */
@@ -62,7 +61,7 @@ static void abandon_operations(struct vrms_sim_world *world, int index)
 {
 	struct vrms_sim_node *node = &world->node[index];
 
-	for (int vm = node->residents.head; vm >= 0; vm = world->vm[vm].next) {
+	for (int vm = node->residents.head; vm >= 0; vm = world->vm[vm].next[VRMS_SIM_RESIDENT]) {
 		if (world->vm[vm].begun) {
 			world->vm[vm].stamp++;
 		}
@@ -133,11 +132,6 @@ void vrms_sim_host_boot(struct vrms_sim_world *world, int index)
 	vrms_sim_accounts_host(world, index);
 }
 
-void vrms_sim_host_power_off(struct vrms_sim_world *world, int index)
-{
-	vrms_sim_host_die(world, index);
-}
-
 void vrms_sim_host_power_on(struct vrms_sim_world *world, int index)
 {
 	struct vrms_sim_node *node = &world->node[index];
@@ -161,7 +155,7 @@ void vrms_sim_host_freeze(struct vrms_sim_world *world, int index, int64_t for_u
 	node->freeze_us = world->now_us;
 	node->frozen_until_us = for_us > 0 ? world->now_us + for_us : VRMS_SIM_NEVER;
 	node->freeze++;
-	for (int vm = node->guests.head; vm >= 0; vm = world->vm[vm].guest_next) {
+	for (int vm = node->guests.head; vm >= 0; vm = world->vm[vm].next[VRMS_SIM_GUEST]) {
 		vrms_sim_vm_interrupt(world, vm, VRMS_SIM_CAUSE_FROZEN);
 	}
 	vrms_sim_accounts_host(world, index);
@@ -174,7 +168,7 @@ void vrms_sim_host_freeze(struct vrms_sim_world *world, int index, int64_t for_u
 
 static void resume_guests(struct vrms_sim_world *world, const struct vrms_sim_node *node)
 {
-	for (int vm = node->guests.head; vm >= 0; vm = world->vm[vm].guest_next) {
+	for (int vm = node->guests.head; vm >= 0; vm = world->vm[vm].next[VRMS_SIM_GUEST]) {
 		if (node->io_hangs || world->vm[vm].paused) {
 			vrms_sim_vm_interrupt(world, vm, VRMS_SIM_CAUSE_STORAGE);
 		} else {
@@ -248,7 +242,7 @@ void vrms_sim_host_set_io(struct vrms_sim_world *world, int index, bool works)
 		return;
 	}
 	node->io_us = world->now_us;
-	for (int vm = node->guests.head; vm >= 0; vm = world->vm[vm].guest_next) {
+	for (int vm = node->guests.head; vm >= 0; vm = world->vm[vm].next[VRMS_SIM_GUEST]) {
 		vrms_sim_vm_hang(world, vm);
 	}
 }

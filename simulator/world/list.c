@@ -4,21 +4,42 @@
  */
 #include "simulator/world/world.h"
 
-void vrms_sim_resident_add(struct vrms_sim_world *world, int vm, int node)
+static void append(struct vrms_sim_world *world, int vm, struct vrms_sim_list *list,
+		   enum vrms_sim_link_kind kind)
 {
-	struct vrms_sim_vm *item = &world->vm[vm];
-	struct vrms_sim_list *list = &world->node[node].residents;
-
-	item->host = node;
-	item->prev = list->tail;
-	item->next = -1;
+	world->vm[vm].prev[kind] = list->tail;
+	world->vm[vm].next[kind] = -1;
 	if (list->tail >= 0) {
-		world->vm[list->tail].next = vm;
+		world->vm[list->tail].next[kind] = vm;
 	} else {
 		list->head = vm;
 	}
 	list->tail = vm;
 	list->count++;
+}
+
+static void take_out(struct vrms_sim_world *world, int vm, struct vrms_sim_list *list,
+		     enum vrms_sim_link_kind kind)
+{
+	const struct vrms_sim_vm *item = &world->vm[vm];
+
+	if (item->prev[kind] >= 0) {
+		world->vm[item->prev[kind]].next[kind] = item->next[kind];
+	} else {
+		list->head = item->next[kind];
+	}
+	if (item->next[kind] >= 0) {
+		world->vm[item->next[kind]].prev[kind] = item->prev[kind];
+	} else {
+		list->tail = item->prev[kind];
+	}
+	list->count--;
+}
+
+void vrms_sim_resident_add(struct vrms_sim_world *world, int vm, int node)
+{
+	world->vm[vm].host = node;
+	append(world, vm, &world->node[node].residents, VRMS_SIM_RESIDENT);
 	world->node[node].used_memory += world->scenario->vm[vm].memory;
 	world->node[node].used_cores += world->scenario->vm[vm].cores;
 	if (world->plan != NULL) {
@@ -26,29 +47,12 @@ void vrms_sim_resident_add(struct vrms_sim_world *world, int vm, int node)
 	}
 }
 
-static void unlink_item(struct vrms_sim_world *world, int vm, struct vrms_sim_list *list)
-{
-	struct vrms_sim_vm *item = &world->vm[vm];
-
-	if (item->prev >= 0) {
-		world->vm[item->prev].next = item->next;
-	} else {
-		list->head = item->next;
-	}
-	if (item->next >= 0) {
-		world->vm[item->next].prev = item->prev;
-	} else {
-		list->tail = item->prev;
-	}
-	list->count--;
-}
-
 void vrms_sim_resident_remove(struct vrms_sim_world *world, int vm)
 {
 	struct vrms_sim_vm *item = &world->vm[vm];
 	struct vrms_sim_node *node = &world->node[item->host];
 
-	unlink_item(world, vm, &node->residents);
+	take_out(world, vm, &node->residents, VRMS_SIM_RESIDENT);
 	node->used_memory -= world->scenario->vm[vm].memory;
 	node->used_cores -= world->scenario->vm[vm].cores;
 	item->host = -1;
@@ -57,43 +61,11 @@ void vrms_sim_resident_remove(struct vrms_sim_world *world, int vm)
 	}
 }
 
-static void append_waiting(struct vrms_sim_world *world, int vm, struct vrms_sim_list *list)
-{
-	struct vrms_sim_vm *item = &world->vm[vm];
-
-	item->waiting_prev = list->tail;
-	item->waiting_next = -1;
-	if (list->tail >= 0) {
-		world->vm[list->tail].waiting_next = vm;
-	} else {
-		list->head = vm;
-	}
-	list->tail = vm;
-	list->count++;
-}
-
-static void unlink_waiting(struct vrms_sim_world *world, int vm, struct vrms_sim_list *list)
-{
-	struct vrms_sim_vm *item = &world->vm[vm];
-
-	if (item->waiting_prev >= 0) {
-		world->vm[item->waiting_prev].waiting_next = item->waiting_next;
-	} else {
-		list->head = item->waiting_next;
-	}
-	if (item->waiting_next >= 0) {
-		world->vm[item->waiting_next].waiting_prev = item->waiting_prev;
-	} else {
-		list->tail = item->waiting_prev;
-	}
-	list->count--;
-}
-
 void vrms_sim_todo_add(struct vrms_sim_world *world, int vm)
 {
 	if (!world->vm[vm].in_todo && world->vm[vm].managed) {
 		world->vm[vm].in_todo = true;
-		append_waiting(world, vm, &world->todo);
+		append(world, vm, &world->todo, VRMS_SIM_WAITING);
 	}
 }
 
@@ -112,54 +84,30 @@ void vrms_sim_todo_remove(struct vrms_sim_world *world, int vm)
 {
 	if (world->vm[vm].in_todo) {
 		world->vm[vm].in_todo = false;
-		unlink_waiting(world, vm, &world->todo);
+		take_out(world, vm, &world->todo, VRMS_SIM_WAITING);
 	}
 }
 
 void vrms_sim_guest_add(struct vrms_sim_world *world, int vm, int node)
 {
-	struct vrms_sim_vm *item = &world->vm[vm];
-	struct vrms_sim_list *list = &world->node[node].guests;
-
-	item->on = node;
+	world->vm[vm].on = node;
 	vrms_sim_accounts_moved(world, vm);
-	item->guest_prev = list->tail;
-	item->guest_next = -1;
-	if (list->tail >= 0) {
-		world->vm[list->tail].guest_next = vm;
-	} else {
-		list->head = vm;
-	}
-	list->tail = vm;
-	list->count++;
+	append(world, vm, &world->node[node].guests, VRMS_SIM_GUEST);
 }
 
 void vrms_sim_guest_remove(struct vrms_sim_world *world, int vm)
 {
-	struct vrms_sim_vm *item = &world->vm[vm];
-	struct vrms_sim_list *list = &world->node[item->on].guests;
-
-	if (item->guest_prev >= 0) {
-		world->vm[item->guest_prev].guest_next = item->guest_next;
-	} else {
-		list->head = item->guest_next;
-	}
-	if (item->guest_next >= 0) {
-		world->vm[item->guest_next].guest_prev = item->guest_prev;
-	} else {
-		list->tail = item->guest_prev;
-	}
-	list->count--;
-	item->on = -1;
+	take_out(world, vm, &world->node[world->vm[vm].on].guests, VRMS_SIM_GUEST);
+	world->vm[vm].on = -1;
 	vrms_sim_accounts_moved(world, vm);
 }
 
 void vrms_sim_waiting_add(struct vrms_sim_world *world, int vm, int node)
 {
-	append_waiting(world, vm, &world->node[node].waiting);
+	append(world, vm, &world->node[node].waiting, VRMS_SIM_WAITING);
 }
 
 void vrms_sim_waiting_remove(struct vrms_sim_world *world, int vm, int node)
 {
-	unlink_waiting(world, vm, &world->node[node].waiting);
+	take_out(world, vm, &world->node[node].waiting, VRMS_SIM_WAITING);
 }

@@ -31,7 +31,8 @@ double vrms_sim_node_demand(struct vrms_sim_world *world, int node)
 	if (world->scenario->load_count == 0) {
 		return (double)world->node[node].used_cores * world->settings->vm_load_pct / 100;
 	}
-	for (int vm = world->node[node].residents.head; vm >= 0; vm = world->vm[vm].next) {
+	for (int vm = world->node[node].residents.head; vm >= 0;
+	     vm = world->vm[vm].next[VRMS_SIM_RESIDENT]) {
 		sum += vrms_sim_demand(world, vm);
 	}
 	return sum;

@@ -120,14 +120,6 @@ static void cut_change(struct vrms_sim_world *world, struct vrms_sim_cut *cut,
 	}
 }
 
-/* knet pings every token / 4 and gives a link up, or takes it, after two of them.
- * Source: corosync.conf(5), knet_ping_interval, knet_ping_timeout, knet_pong_count.
- */
-static int64_t knet_delay_us(const struct vrms_sim_world *world)
-{
-	return world->token_us / 2;
-}
-
 void vrms_sim_net_fault(struct vrms_sim_world *world, const struct vrms_sim_fault *fault)
 {
 	for (int link = 0; link < world->settings->links; link++) {
@@ -159,9 +151,11 @@ void vrms_sim_net_expire(struct vrms_sim_world *world)
 	}
 }
 
+/* knet pings every token / 4 and gives a link up, or takes it, after two of them.
+ * Source: corosync.conf(5), knet_ping_interval, knet_ping_timeout, knet_pong_count. */
 void vrms_sim_net_notice(struct vrms_sim_world *world)
 {
-	vrms_sim_schedule(world, world->now_us + knet_delay_us(world), VRMS_SIM_EVENT_KNET, 0, 0);
+	vrms_sim_schedule(world, world->now_us + world->token_us / 2, VRMS_SIM_EVENT_KNET, 0, 0);
 }
 
 static void cut_copy(struct vrms_sim_cut *to, const struct vrms_sim_cut *from, int node_count)

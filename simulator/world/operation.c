@@ -2,6 +2,8 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
+#include <math.h>
+
 #include "simulator/world/injected_bugs.h"
 #include "simulator/world/world.h"
 
@@ -51,11 +53,8 @@ static int64_t migration_us(const struct vrms_sim_world *world, int vm)
 		double took = left / bandwidth;
 
 		seconds += took;
-		left = took * dirty;
 		/* A guest cannot dirty more than it has. */
-		left = left < (double)world->scenario->vm[vm].memory
-			   ? left
-			   : (double)world->scenario->vm[vm].memory;
+		left = fmin(took * dirty, (double)world->scenario->vm[vm].memory);
 	}
 	return (int64_t)((seconds + left / bandwidth) * 1e6);
 }
@@ -93,9 +92,6 @@ static void begin(struct vrms_sim_world *world, int vm)
 	world->node[item->host].operations++;
 	if (item->state == VRMS_SIM_VM_STARTING) {
 		vrms_sim_rules_start(world, vm, item->host);
-		if (item->failure >= 0 && world->record.failure[item->failure].started_us < 0) {
-			world->record.failure[item->failure].started_us = world->now_us;
-		}
 		vrms_sim_note(world, VRMS_SIM_STEP_START, item->host, vm);
 	} else if (item->state == VRMS_SIM_VM_STOPPING) {
 		vrms_sim_note(world, VRMS_SIM_STEP_STOP, item->host, vm);
@@ -219,7 +215,7 @@ void vrms_sim_operation_stop(struct vrms_sim_world *world, int vm, enum vrms_sim
 }
 
 /* Both hosts need the memory until it is over. */
-static void claim_target(struct vrms_sim_world *world, int vm, int node)
+void vrms_sim_operation_claim(struct vrms_sim_world *world, int vm, int node)
 {
 	world->vm[vm].to = node;
 	if (node != world->vm[vm].host) {
@@ -242,15 +238,10 @@ static void release_target(struct vrms_sim_world *world, int vm)
 	item->to = -1;
 }
 
-void vrms_sim_operation_restart(struct vrms_sim_world *world, int vm, int node)
-{
-	claim_target(world, vm, node);
-}
-
 void vrms_sim_operation_migrate(struct vrms_sim_world *world, int vm, int node)
 {
 	world->vm[vm].state = VRMS_SIM_VM_MIGRATING;
-	claim_target(world, vm, node);
+	vrms_sim_operation_claim(world, vm, node);
 	enqueue(world, vm, world->vm[vm].host);
 }
 
@@ -261,7 +252,7 @@ void vrms_sim_operation_move(struct vrms_sim_world *world, int vm, int node, boo
 		return;
 	}
 	world->vm[vm].home = node;
-	claim_target(world, vm, node);
+	vrms_sim_operation_claim(world, vm, node);
 	vrms_sim_operation_stop(world, vm, VRMS_SIM_CAUSE_PLANNED);
 }
 
@@ -498,7 +489,8 @@ void vrms_sim_operation_done(struct vrms_sim_world *world, int vm)
 
 void vrms_sim_operation_thawed(struct vrms_sim_world *world, int node)
 {
-	for (int vm = world->node[node].residents.head; vm >= 0; vm = world->vm[vm].next) {
+	for (int vm = world->node[node].residents.head; vm >= 0;
+	     vm = world->vm[vm].next[VRMS_SIM_RESIDENT]) {
 		if (world->vm[vm].due) {
 			vrms_sim_schedule(world, world->now_us, VRMS_SIM_EVENT_OPERATION, vm,
 					  world->vm[vm].stamp);

@@ -18,7 +18,6 @@ struct day {
 
 struct vrms_sim_queue {
 	int64_t now_us;
-	size_t count;
 	struct entry *entry; /* entry[0] is never used: its index means "none" */
 	uint32_t used, free;
 	uint32_t level_bits;       /* levels that have a day in use */
@@ -92,7 +91,6 @@ void vrms_sim_queue_push(struct vrms_sim_queue *queue, const struct vrms_sim_eve
 	copy->subject = event->subject;
 	copy->stamp = event->stamp;
 	file_entry(queue, index);
-	queue->count++;
 }
 
 /* Takes the whole list out of a day. */
@@ -130,12 +128,11 @@ static void release(struct vrms_sim_queue *queue, uint32_t index, struct vrms_si
 	queue->now_us = ret_event->at_us;
 	queue->entry[index].next = queue->free;
 	queue->free = index;
-	queue->count--;
 }
 
 bool vrms_sim_queue_pop(struct vrms_sim_queue *queue, struct vrms_sim_event *ret_event)
 {
-	if (queue->count == 0) {
+	if (queue->level_bits == 0) {
 		return false;
 	}
 	int level = __builtin_ctz(queue->level_bits);

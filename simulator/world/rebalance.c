@@ -10,7 +10,8 @@ static int pick_guest(const struct vrms_sim_world *world, int from, int to, int6
 {
 	int best = -1;
 
-	for (int vm = world->node[from].residents.head; vm >= 0; vm = world->vm[vm].next) {
+	for (int vm = world->node[from].residents.head; vm >= 0;
+	     vm = world->vm[vm].next[VRMS_SIM_RESIDENT]) {
 		int64_t memory = world->scenario->vm[vm].memory;
 
 		if (world->vm[vm].state == VRMS_SIM_VM_RUNNING && memory <= most &&

@@ -80,7 +80,6 @@ struct vrms_sim_failure vrms_sim_failure_at(int64_t at_us, int node, int vm, int
 	    .detected_us = -1,
 	    .asked_us = -1,
 	    .fenced_us = -1,
-	    .started_us = -1,
 	    .running_us = -1,
 	    .node = node,
 	    .vm = vm,
@@ -93,12 +92,6 @@ int vrms_sim_record_failure(struct vrms_sim_record *record, const struct vrms_si
 {
 	*VRMS_APPEND(record->failure, record->failure_count) = *failure;
 	return (int)record->failure_count - 1;
-}
-
-void vrms_sim_record_membership(struct vrms_sim_record *record,
-				const struct vrms_sim_membership *membership)
-{
-	*VRMS_APPEND(record->membership, record->membership_count) = *membership;
 }
 
 void vrms_sim_record_step(struct vrms_sim_record *record, const struct vrms_sim_step *step)
@@ -135,15 +128,6 @@ void vrms_sim_record_token(struct vrms_sim_record *record, int64_t at_us, int64_
 	if (token_us > record->token_us_max) {
 		record->token_us_max = token_us;
 	}
-}
-
-void vrms_sim_record_broken(struct vrms_sim_record *record, const struct vrms_sim_broken *broken)
-{
-	if (record->broken_count < (int64_t)VRMS_COUNT_OF(record->broken)) {
-		record->broken[record->broken_count] = *broken;
-	}
-	record->broken_count++;
-	record->rule_count[broken->rule]++;
 }
 
 static int compare_doubles(const void *left, const void *right)

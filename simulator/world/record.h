@@ -86,7 +86,7 @@ struct vrms_sim_step {
 
 /* One failure of a host (or of a VM: node >= 0 is where it ran). -1: has not happened. */
 struct vrms_sim_failure {
-	int64_t at_us, detected_us, asked_us, fenced_us, started_us, running_us;
+	int64_t at_us, detected_us, asked_us, fenced_us, running_us;
 	int32_t node, vm;
 	int16_t fault;
 	bool no_room;         /* some VM of it found no host at first */
@@ -201,15 +201,12 @@ void vrms_sim_series_add(struct vrms_sim_series *series, double value);
 /* A failure that has just happened, of which nothing is known yet.  vm: -1 for a node's. */
 struct vrms_sim_failure vrms_sim_failure_at(int64_t at_us, int node, int vm, int fault);
 int vrms_sim_record_failure(struct vrms_sim_record *record, const struct vrms_sim_failure *failure);
-void vrms_sim_record_membership(struct vrms_sim_record *record,
-				const struct vrms_sim_membership *membership);
 void vrms_sim_record_step(struct vrms_sim_record *record, const struct vrms_sim_step *step);
 /* Returns its number, from 1; 0: it is left out. */
 uint32_t vrms_sim_record_span(struct vrms_sim_record *record, struct vrms_sim_spans *spans,
 			      const struct vrms_sim_span *span);
 /* The token in force from at_us on. */
 void vrms_sim_record_token(struct vrms_sim_record *record, int64_t at_us, int64_t token_us);
-void vrms_sim_record_broken(struct vrms_sim_record *record, const struct vrms_sim_broken *broken);
 
 /* The value that a share (0..1) of the series does not exceed: nearest rank; 0 when empty.  Sorts
  * it. */

@@ -47,7 +47,6 @@ int vrms_sim_ring_new(struct vrms_sim_world *world, const int32_t *member, int c
 	    .used = true,
 	    .stamp = ring->stamp + 1,
 	    .turn = ring->turn + 1,
-	    .dc_stamp = ring->dc_stamp + 1,
 	    .round_stamp = ring->round_stamp + 1,
 	    .member = vrms_xcalloc((size_t)count, sizeof(int32_t)),
 	    .last_us = vrms_xcalloc((size_t)count, sizeof(int64_t)),
@@ -372,19 +371,24 @@ void vrms_sim_ring_run(struct vrms_sim_world *world, int index)
 	}
 	draw_loss(world, ring);
 	if (world->exact) {
-		struct vrms_sim_event event = {
-		    .at_us = arrival_us(world, ring, ring->hop_rotation, ring->hop_place),
-		    .kind = VRMS_SIM_EVENT_HOP,
-		    .subject = index,
-		    .stamp = ring->turn,
-		};
-
-		vrms_sim_schedule_extra(world, &event);
+		vrms_sim_schedule(world,
+				  arrival_us(world, ring, ring->hop_rotation, ring->hop_place),
+				  VRMS_SIM_EVENT_HOP, index, ring->turn);
 		ring->stamp++;
 	} else {
 		foresee(world, ring);
 		set_timers(world, ring);
 	}
+}
+
+void vrms_sim_ring_commit(struct vrms_sim_world *world, int index)
+{
+	struct vrms_sim_ring *ring = &world->ring[index];
+
+	ring->base_us = world->now_us + 4 * ring->count * ring->hop_us + 1000;
+	ring->rebased_us = ring->base_us;
+	vrms_sim_ring_run(world, index);
+	vrms_sim_schedule(world, ring->base_us, VRMS_SIM_EVENT_RING_UP, index, ring->round_stamp);
 }
 
 void vrms_sim_ring_packet_lost(struct vrms_sim_world *world, const struct vrms_sim_event *event)

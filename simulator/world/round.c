@@ -52,7 +52,7 @@ static int sort_todo(struct vrms_sim_world *world, int ring)
 	for (int vm = world->todo.head; vm >= 0; vm = next) {
 		struct vrms_sim_vm *item = &world->vm[vm];
 
-		next = item->waiting_next;
+		next = item->next[VRMS_SIM_WAITING];
 		if (item->host < 0) {
 			if (item->wanted) {
 				world->scratch_vm[homeless++] = vm;
@@ -125,7 +125,7 @@ static void start_homeless(struct vrms_sim_world *world, int count)
 	}
 	for (int i = 0; i < count; i++) {
 		if (target[i] >= 0 && world->vm[vms[i]].host >= 0) {
-			vrms_sim_operation_restart(world, vms[i], target[i]);
+			vrms_sim_operation_claim(world, vms[i], target[i]);
 		} else if (target[i] >= 0) {
 			/* Into room that a stop has yet to leave it goes after that. */
 			if (vrms_sim_place_fits(world, vms[i], target[i])) {
@@ -154,7 +154,7 @@ static void send_away(struct vrms_sim_world *world, int node, int vm)
 	int32_t target = vrms_sim_place_emptiest(world, vm);
 
 	if (world->opinion != NULL) {
-		target = vrms_sim_opinion_move(world, vm, target);
+		vrms_sim_opinion_place(world, &vm, 1, &target);
 	}
 	if (target >= 0 && item->on == node && !item->paused) {
 		vrms_sim_operation_migrate(world, vm, target);
@@ -168,7 +168,8 @@ static void drain(struct vrms_sim_world *world, int ring, int node)
 	int32_t *vms = world->scratch_vm;
 	int count = 0;
 
-	for (int vm = world->node[node].residents.head; vm >= 0; vm = world->vm[vm].next) {
+	for (int vm = world->node[node].residents.head; vm >= 0;
+	     vm = world->vm[vm].next[VRMS_SIM_RESIDENT]) {
 		if (world->vm[vm].state == VRMS_SIM_VM_RUNNING) {
 			vms[count++] = vm;
 		}
@@ -219,7 +220,7 @@ static void stop_without_quorum(struct vrms_sim_world *world, int node, bool als
 	for (int vm = world->node[node].residents.head, next; vm >= 0; vm = next) {
 		const struct vrms_sim_vm *item = &world->vm[vm];
 
-		next = item->next;
+		next = item->next[VRMS_SIM_RESIDENT];
 		if ((item->managed || also_unmanaged) &&
 		    (item->state == VRMS_SIM_VM_RUNNING || item->state == VRMS_SIM_VM_FAILED)) {
 			vrms_sim_operation_stop(world, vm, VRMS_SIM_CAUSE_NO_QUORUM);
@@ -273,7 +274,7 @@ static void suicide(struct vrms_sim_world *world, int index)
 	/* The ring ends with its last member, so it is not looked at any more. */
 	for (int i = 0; i < count; i++) {
 		if (vrms_sim_is_live(&world->node[world->scratch[i]])) {
-			vrms_sim_host_power_off(world, world->scratch[i]);
+			vrms_sim_host_die(world, world->scratch[i]);
 			vrms_sim_host_power_on(world, world->scratch[i]);
 		}
 	}

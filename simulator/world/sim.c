@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-#include "common/alloc.h"
+#include "common/array.h"
 #include "simulator/world/daemon.h"
 #include "simulator/world/proxmox.h"
 #include "simulator/world/remote.h"
@@ -166,7 +166,7 @@ static void form_first_ring(struct vrms_sim_world *world)
 
 	struct vrms_sim_membership membership = {.members = count, .quorate = ring->quorate};
 
-	vrms_sim_record_membership(&world->record, &membership);
+	*VRMS_APPEND(world->record.membership, world->record.membership_count) = membership;
 }
 
 /* VMs run from the start where the scenario says, or where the placement puts them. */
@@ -219,7 +219,7 @@ static void judge_beginning(struct vrms_sim_world *world)
 			vrms_sim_break_rule(world, VRMS_SIM_RULE_OVER_CAPACITY, i, -1);
 		}
 	}
-	for (int vm = world->todo.head; vm >= 0; vm = world->vm[vm].waiting_next) {
+	for (int vm = world->todo.head; vm >= 0; vm = world->vm[vm].next[VRMS_SIM_WAITING]) {
 		vrms_sim_accounts_attribute(world, vm,
 					    decides ? VRMS_SIM_CAUSE_NO_ROOM
 						    : VRMS_SIM_CAUSE_NO_QUORUM);

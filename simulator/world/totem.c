@@ -47,18 +47,6 @@ void vrms_sim_totem_back(struct vrms_sim_world *world, int node)
 	}
 }
 
-/* Announces ring `index` once the commit token and the recovery are through: four turns. */
-static void form(struct vrms_sim_world *world, int index)
-{
-	struct vrms_sim_ring *ring = &world->ring[index];
-	int64_t at_us = world->now_us + 4 * ring->count * ring->hop_us + 1000;
-
-	ring->base_us = at_us;
-	ring->rebased_us = at_us;
-	vrms_sim_ring_run(world, index);
-	vrms_sim_schedule(world, at_us, VRMS_SIM_EVENT_RING_UP, index, ring->round_stamp);
-}
-
 void vrms_sim_totem_start(struct vrms_sim_world *world, int node)
 {
 	int32_t alone = node;
@@ -71,7 +59,7 @@ void vrms_sim_totem_start(struct vrms_sim_world *world, int node)
 	world->node[node].links_us = world->now_us + world->token_us / 2;
 	ring = vrms_sim_ring_new(world, &alone, 1);
 	world->ring[ring].expected = world->votes;
-	form(world, ring);
+	vrms_sim_ring_commit(world, ring);
 	vrms_sim_schedule(world,
 			  world->node[node].links_us + (int64_t)(vrms_random_unit(&world->random) *
 								 (double)world->settings->merge_us),

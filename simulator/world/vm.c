@@ -75,7 +75,8 @@ void vrms_sim_vm_survive(struct vrms_sim_world *world, int vm)
 /* A partition that has lost quorum stops what runs in it, whatever the others believe by now. */
 void vrms_sim_vm_stop_orphans(struct vrms_sim_world *world, int node)
 {
-	for (int vm = world->node[node].guests.head; vm >= 0; vm = world->vm[vm].guest_next) {
+	for (int vm = world->node[node].guests.head; vm >= 0;
+	     vm = world->vm[vm].next[VRMS_SIM_GUEST]) {
 		if (world->vm[vm].host != node) {
 			vrms_sim_schedule(world,
 					  world->now_us +

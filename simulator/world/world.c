@@ -40,12 +40,17 @@ void vrms_sim_note(struct vrms_sim_world *world, enum vrms_sim_step_kind kind, i
 void vrms_sim_break_rule(struct vrms_sim_world *world, enum vrms_sim_rule rule, int32_t node,
 			 int32_t vm)
 {
+	struct vrms_sim_record *record = &world->record;
 	struct vrms_sim_broken broken = {.at_us = world->now_us,
 					 .node = node,
 					 .vm = vm,
 					 .rule = (int16_t)rule};
 
-	vrms_sim_record_broken(&world->record, &broken);
+	if (record->broken_count < (int64_t)VRMS_COUNT_OF(record->broken)) {
+		record->broken[record->broken_count] = broken;
+	}
+	record->broken_count++;
+	record->rule_count[rule]++;
 }
 
 int64_t vrms_sim_vary(struct vrms_sim_world *world, int64_t typical_us)

@@ -67,7 +67,10 @@ enum vrms_sim_node_state {
 	VRMS_SIM_UNCLEAN, /* lost without a word */
 };
 
-/* A list of VMs threaded through link[] arrays of the VMs. */
+/* A VM is in at most one list of each kind.  The world's `todo` is of the kind WAITING. */
+enum vrms_sim_link_kind { VRMS_SIM_RESIDENT, VRMS_SIM_GUEST, VRMS_SIM_WAITING, VRMS_SIM_KINDS };
+
+/* A list of VMs threaded through next[] and prev[] of the VMs. */
 struct vrms_sim_list {
 	int32_t head, tail, count;
 };
@@ -151,7 +154,6 @@ struct vrms_sim_vm {
 	int32_t last_on;    /* where it ran before; -1 */
 	int64_t ended_us;   /* when that ended */
 	bool ended_by_host; /* by the death of the host, not by a stop */
-	int32_t guest_next, guest_prev;
 	/* accounts.c */
 	enum vrms_sim_cause cause,
 	    stop_cause;              /* of its outage; of the one that a stop will begin */
@@ -172,8 +174,7 @@ struct vrms_sim_vm {
 	int32_t home;                       /* where its next start is, if it may; -1 */
 	int8_t failed_starts, failed_moves; /* of those that its scenario makes fail */
 	uint32_t stamp;
-	int32_t next, prev;                   /* residents of host */
-	int32_t waiting_next, waiting_prev;   /* waiting of a node, or todo */
+	int32_t next[VRMS_SIM_KINDS], prev[VRMS_SIM_KINDS];
 	int32_t failure;                      /* that displaced it */
 	int32_t ban[VRMS_SIM_BANS_MAX];       /* nodes where it may not run, -1: free */
 	uint32_t ban_life[VRMS_SIM_BANS_MAX]; /* a ban ends with the node's boot */
@@ -206,7 +207,7 @@ struct vrms_sim_ring {
 	bool quorate, is_waiting; /* is_waiting: wait_for_all not satisfied */
 	int expected;
 	int32_t dc;
-	uint32_t dc_stamp, round_stamp;
+	uint32_t round_stamp;
 	bool round_pending;
 	bool held;        /* its DC has waited for dc-deadtime */
 	bool waits;       /* its last transition waits for a fence */
@@ -361,6 +362,8 @@ int vrms_sim_ring_new(struct vrms_sim_world *world, const int32_t *member, int c
 void vrms_sim_ring_forget(struct vrms_sim_world *world, int node);
 void vrms_sim_ring_review(struct vrms_sim_world *world, int ring);
 void vrms_sim_ring_run(struct vrms_sim_world *world, int ring);
+/* Announces a new ring once the commit token and the recovery are through: four turns. */
+void vrms_sim_ring_commit(struct vrms_sim_world *world, int ring);
 void vrms_sim_ring_retoken(struct vrms_sim_world *world, int node); /* its token has changed */
 void vrms_sim_ring_hop(struct vrms_sim_world *world, const struct vrms_sim_event *event);
 void vrms_sim_ring_packet_lost(struct vrms_sim_world *world, const struct vrms_sim_event *event);
@@ -411,8 +414,8 @@ void vrms_sim_round_run(struct vrms_sim_world *world, int ring);
 /* operation.c */
 void vrms_sim_operation_start(struct vrms_sim_world *world, int vm, int node);
 void vrms_sim_operation_stop(struct vrms_sim_world *world, int vm, enum vrms_sim_cause cause);
-/* Where a VM that is being stopped is started as soon as it has been. */
-void vrms_sim_operation_restart(struct vrms_sim_world *world, int vm, int node);
+/* Reserves the node to which a VM migrates, or on which it starts as soon as it has stopped. */
+void vrms_sim_operation_claim(struct vrms_sim_world *world, int vm, int node);
 void vrms_sim_operation_migrate(struct vrms_sim_world *world, int vm, int node);
 /* A migration, or a stop and a start. */
 void vrms_sim_operation_move(struct vrms_sim_world *world, int vm, int node, bool live);
@@ -428,14 +431,13 @@ void vrms_sim_fence_step(struct vrms_sim_world *world, int target);
 /* host.c */
 void vrms_sim_host_die(struct vrms_sim_world *world, int node);
 void vrms_sim_host_boot(struct vrms_sim_world *world, int node);
-void vrms_sim_host_power_off(struct vrms_sim_world *world, int node);
 void vrms_sim_host_power_on(struct vrms_sim_world *world, int node);
 void vrms_sim_host_freeze(struct vrms_sim_world *world, int node, int64_t for_us);
 void vrms_sim_host_thaw(struct vrms_sim_world *world, int node);
 void vrms_sim_host_over(struct vrms_sim_world *world, int node); /* its freeze or cut has ended */
 void vrms_sim_host_emptied(struct vrms_sim_world *world, int node);
 void vrms_sim_host_set_io(struct vrms_sim_world *world, int node, bool works);
-int vrms_sim_host_failure(struct vrms_sim_world *world, int node, int fault);
+void vrms_sim_host_failure(struct vrms_sim_world *world, int node, int fault);
 
 /* fault.c */
 /* Ends a fault that another kind ends, unless one like it overlaps and goes on. */
@@ -514,7 +516,6 @@ void vrms_sim_opinion_free(struct vrms_sim_opinion *opinion); /* accepts NULL */
 void vrms_sim_opinion_ask(struct vrms_sim_world *world, int ring);
 void vrms_sim_opinion_place(struct vrms_sim_world *world, const int32_t *vms, int count,
 			    int32_t *target);
-int vrms_sim_opinion_move(struct vrms_sim_world *world, int vm, int target);
 
 /* rules.c; _place: the VM gets to the node, by a start or a migration */
 void vrms_sim_rules_place(struct vrms_sim_world *world, int vm, int node);
