@@ -254,17 +254,12 @@ static int compare_parts(struct vrms_repository *repository, const struct vrms_p
 			 struct vrms_error *error)
 {
 	struct vrms_block_reader *reader VRMS_CLEANUP(vrms_block_reader_freep) = NULL;
-	struct vrms_tree_cursor *a VRMS_CLEANUP(vrms_tree_cursor_freep) = NULL;
-	struct vrms_tree_cursor *b VRMS_CLEANUP(vrms_tree_cursor_freep) = NULL;
 	int rc = vrms_block_reader_new(repository, &reader, error);
 
-	if (rc == 0) {
-		rc = vrms_tree_cursor_new(reader, &from->tree, &a, error);
-	}
-	if (rc == 0) {
-		rc = vrms_tree_cursor_new(reader, &to->tree, &b, error);
-	}
-	return rc == 0 ? vrms_tree_diff(a, b, count_change, comparison, error) : rc;
+	struct vrms_tree_cursor a = {.reader = reader, .tree = from->tree};
+	struct vrms_tree_cursor b = {.reader = reader, .tree = to->tree};
+
+	return rc == 0 ? vrms_tree_diff(&a, &b, count_change, comparison, error) : rc;
 }
 
 static int diff_part(const struct vrms_open *open, const struct vrms_point *from,

@@ -143,14 +143,11 @@ int vrms_differences_find(const struct vrms_restore *restore, struct vrms_differ
 			  struct vrms_error *error)
 {
 	struct vrms_block_reader *reader VRMS_CLEANUP(vrms_block_reader_freep) = NULL;
-	struct vrms_tree_cursor *cursor VRMS_CLEANUP(vrms_tree_cursor_freep) = NULL;
 	uint32_t block_bytes = vrms_repository_config(restore->repository)->block_bytes;
 	uint64_t blocks = MAX(restore->part->tree.block_count, restore->part->bytes / block_bytes);
 	int rc = vrms_block_reader_new(restore->repository, &reader, error);
+	struct vrms_tree_cursor cursor = {.reader = reader, .tree = restore->part->tree};
 
-	if (rc == 0) {
-		rc = vrms_tree_cursor_new(reader, &restore->part->tree, &cursor, error);
-	}
 	if (rc < 0) {
 		return rc;
 	}
@@ -162,7 +159,7 @@ int vrms_differences_find(const struct vrms_restore *restore, struct vrms_differ
 	    .restore = restore,
 	    .block_bytes = block_bytes,
 	    .lock = PTHREAD_MUTEX_INITIALIZER,
-	    .cursor = cursor,
+	    .cursor = &cursor,
 	    .differences = differences,
 	    .error = error,
 	};

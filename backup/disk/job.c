@@ -36,7 +36,7 @@ static uint64_t count_blocks(const struct run *run, uint64_t bytes)
 static int add_damaged(struct run *run, const struct vrms_point_part *base,
 		       struct vrms_extents *dirty, struct vrms_error *error)
 {
-	struct vrms_tree_cursor *cursor VRMS_CLEANUP(vrms_tree_cursor_freep) = NULL;
+	struct vrms_tree_cursor cursor = {.reader = run->reader, .tree = base->tree};
 	struct vrms_extents more VRMS_CLEANUP(vrms_extents_done) = {0};
 	size_t damage_count, row = 0;
 	const struct vrms_name *names = NULL;
@@ -46,7 +46,6 @@ static int add_damaged(struct run *run, const struct vrms_point_part *base,
 	if (damage_count == 0) {
 		return 0;
 	}
-	rc = vrms_tree_cursor_new(run->reader, &base->tree, &cursor, error);
 	for (uint64_t block = 0; block < base->tree.block_count && rc == 0; block++) {
 		struct vrms_extent extent = {
 		    .offset = block * run->block_bytes,
@@ -55,7 +54,7 @@ static int add_damaged(struct run *run, const struct vrms_point_part *base,
 		};
 
 		if (block % VRMS_TREE_FAN == 0) {
-			rc = vrms_tree_cursor_leaf(cursor, block / VRMS_TREE_FAN, &names, error);
+			rc = vrms_tree_cursor_leaf(&cursor, block / VRMS_TREE_FAN, &names, error);
 			if (rc < 0) {
 				break;
 			}

@@ -30,7 +30,7 @@ struct worker {
 	struct work *work;
 	unsigned int lane;
 	struct vrms_block_reader *reader;
-	struct vrms_tree_cursor *cursor;
+	struct vrms_tree_cursor cursor;
 	uint8_t *buffer; /* RUN_BYTES, aligned */
 };
 
@@ -152,7 +152,7 @@ static int restore_leaf(struct worker *worker, uint64_t leaf, struct vrms_error 
 	uint64_t left = restore->part->tree.block_count - first;
 	size_t count = left < VRMS_TREE_FAN ? left : VRMS_TREE_FAN;
 	const struct vrms_name *names;
-	int rc = vrms_tree_cursor_leaf(worker->cursor, leaf, &names, error);
+	int rc = vrms_tree_cursor_leaf(&worker->cursor, leaf, &names, error);
 
 	if (rc < 0 && does_without(worker, rc, first * block_bytes, count * block_bytes)) {
 		return write_zeros(worker, first * block_bytes, count * block_bytes);
@@ -186,7 +186,6 @@ static int restore_leaf(struct worker *worker, uint64_t leaf, struct vrms_error 
 
 static void worker_done(struct worker *worker)
 {
-	vrms_tree_cursor_free(worker->cursor);
 	vrms_block_reader_free(worker->reader);
 	free(worker->buffer);
 }
@@ -202,10 +201,8 @@ static int work_through(struct work *work, struct vrms_error *error)
 	/* Opening the index is not for several threads at once. */
 	rc = vrms_block_reader_new(work->restore->repository, &worker.reader, error);
 	pthread_mutex_unlock(&work->lock);
-	if (rc == 0) {
-		rc = vrms_tree_cursor_new(worker.reader, &work->restore->part->tree, &worker.cursor,
-					  error);
-	}
+	worker.cursor.reader = worker.reader;
+	worker.cursor.tree = work->restore->part->tree;
 	worker.buffer = aligned_alloc(VRMS_STORE_ALIGN, RUN_BYTES);
 	if (rc == 0 && worker.buffer == NULL) {
 		rc = vrms_error_set(error, -ENOMEM, "out of memory");

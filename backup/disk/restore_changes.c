@@ -59,8 +59,6 @@ static int write_change(void *context, const struct vrms_tree_change *change)
 int vrms_restore_changes(const struct vrms_restore *restore, const struct vrms_point_part *base,
 			 struct vrms_error *error)
 {
-	struct vrms_tree_cursor *from VRMS_CLEANUP(vrms_tree_cursor_freep) = NULL;
-	struct vrms_tree_cursor *to VRMS_CLEANUP(vrms_tree_cursor_freep) = NULL;
 	struct vrms_block_reader *reader VRMS_CLEANUP(vrms_block_reader_freep) = NULL;
 	uint64_t block_bytes = vrms_repository_config(restore->repository)->block_bytes;
 	uint8_t *block VRMS_CLEANUP(vrms_freep) = malloc(block_bytes);
@@ -71,15 +69,12 @@ int vrms_restore_changes(const struct vrms_restore *restore, const struct vrms_p
 		rc = vrms_block_reader_new(restore->repository, &reader, error);
 	}
 	if (rc == 0) {
-		rc = vrms_tree_cursor_new(reader, &base->tree, &from, error);
-	}
-	if (rc == 0) {
-		rc = vrms_tree_cursor_new(reader, &restore->part->tree, &to, error);
-	}
-	if (rc == 0) {
+		struct vrms_tree_cursor from = {.reader = reader, .tree = base->tree};
+		struct vrms_tree_cursor to = {.reader = reader, .tree = restore->part->tree};
+
 		changes.reader = reader;
 		vrms_progress_expect(restore->part->bytes);
-		rc = vrms_tree_diff(from, to, write_change, &changes, error);
+		rc = vrms_tree_diff(&from, &to, write_change, &changes, error);
 		vrms_progress_add(restore->part->bytes - changes.passed_bytes);
 		vrms_progress_clear();
 	}

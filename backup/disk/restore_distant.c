@@ -253,17 +253,14 @@ static void *work_thread(void *argument)
 static int restore_section(struct plan *plan, uint64_t start, struct vrms_error *error)
 {
 	struct vrms_block_reader *reader VRMS_CLEANUP(vrms_block_reader_freep) = NULL;
-	struct vrms_tree_cursor *cursor VRMS_CLEANUP(vrms_tree_cursor_freep) = NULL;
 	const struct vrms_restore *restore = plan->restore;
 	uint64_t end = start + cut(plan, start, SECTION_BYTES);
 	int rc = vrms_block_reader_new(restore->repository, &reader, error);
+	struct vrms_tree_cursor cursor = {.reader = reader, .tree = restore->part->tree};
 
-	if (rc == 0) {
-		rc = vrms_tree_cursor_new(reader, &restore->part->tree, &cursor, error);
-	}
 	plan->count = plan->next = 0;
 	for (; start < end && rc == 0; start += (uint64_t)VRMS_TREE_FAN * plan->block_bytes) {
-		rc = plan_leaf(plan, reader, cursor, start, error);
+		rc = plan_leaf(plan, reader, &cursor, start, error);
 	}
 	if (rc < 0) {
 		return rc;

@@ -61,17 +61,14 @@ static int count_data(struct vrms_repository *repository, const struct vrms_poin
 		      uint64_t *ret_bytes, struct vrms_error *error)
 {
 	struct vrms_block_reader *reader VRMS_CLEANUP(vrms_block_reader_freep) = NULL;
-	struct vrms_tree_cursor *cursor VRMS_CLEANUP(vrms_tree_cursor_freep) = NULL;
 	uint64_t count = part->tree.block_count, blocks = 0;
 	int rc = vrms_block_reader_new(repository, &reader, error);
+	struct vrms_tree_cursor cursor = {.reader = reader, .tree = part->tree};
 
-	if (rc == 0) {
-		rc = vrms_tree_cursor_new(reader, &part->tree, &cursor, error);
-	}
 	for (uint64_t first = 0; first < count && rc == 0; first += VRMS_TREE_FAN) {
 		const struct vrms_name *names;
 
-		rc = vrms_tree_cursor_leaf(cursor, first / VRMS_TREE_FAN, &names, error);
+		rc = vrms_tree_cursor_leaf(&cursor, first / VRMS_TREE_FAN, &names, error);
 		for (size_t i = 0; i < VRMS_TREE_FAN && rc == 0; i++) {
 			blocks += !vrms_name_is_zero(&names[i]);
 		}

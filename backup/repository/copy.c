@@ -145,14 +145,14 @@ static int each_change(struct part *part, struct vrms_tree_cursor *before,
 }
 
 /* The same disk in the point before, here and there, when it can be the base: not across
- * generations, which share nothing. */
-static bool find_base(const struct run *run, const struct vrms_point_part *part,
-		      const struct vrms_tree **ret_here, const struct vrms_tree **ret_there)
+ * generations, which share nothing.  Returns its tree there, or NULL. */
+static const struct vrms_tree *find_base(const struct run *run, const struct vrms_point_part *part,
+					 struct vrms_tree *ret_here)
 {
 	const struct vrms_point_part *here, *there;
 
 	if (run->last == NULL) {
-		return false;
+		return NULL;
 	}
 	here = vrms_point_find(run->last, part->name);
 	there = vrms_point_find(&run->last_there, part->name);
@@ -160,38 +160,30 @@ static bool find_base(const struct run *run, const struct vrms_point_part *part,
 	    there->tree.generation != part->tree.generation ||
 	    here->tree.block_count > part->tree.block_count ||
 	    here->tree.block_count != there->tree.block_count || here->tree.block_count == 0) {
-		return false;
+		return NULL;
 	}
-	*ret_here = &here->tree;
-	*ret_there = &there->tree;
-	return true;
+	*ret_here = here->tree;
+	return &there->tree;
 }
 
 static int copy_part(struct run *run, const struct vrms_point_part *from,
 		     struct vrms_point_part *to, struct vrms_error *error)
 {
 	struct vrms_tree_builder *builder VRMS_CLEANUP(vrms_tree_builder_freep) = NULL;
-	struct vrms_tree_cursor *cursor VRMS_CLEANUP(vrms_tree_cursor_freep) = NULL;
-	struct vrms_tree_cursor *before VRMS_CLEANUP(vrms_tree_cursor_freep) = NULL;
+	struct vrms_tree_cursor cursor = {.reader = run->from, .tree = from->tree};
+	struct vrms_tree_cursor before = {.reader = run->from}; /* Without a base it is empty. */
 	struct part part = {.run = run, .from = from, .error = error};
-	const struct vrms_tree *here = NULL, *there = NULL;
-	bool has_base = find_base(run, from, &here, &there);
-	int rc = vrms_tree_builder_new(run->session, run->to, has_base ? there : NULL,
-				       from->tree.block_count, &builder);
+	const struct vrms_tree *there = find_base(run, from, &before.tree);
+	int rc =
+	    vrms_tree_builder_new(run->session, run->to, there, from->tree.block_count, &builder);
 
 	if (rc < 0) {
 		return vrms_error_errno(error, rc, "'%s'", from->name);
 	}
 	part.builder = builder;
-	rc = vrms_tree_cursor_new(run->from, &from->tree, &cursor, error);
-	if (rc == 0 && has_base) {
-		rc = vrms_tree_cursor_new(run->from, here, &before, error);
-	}
+	rc = each_change(&part, there != NULL ? &before : NULL, &cursor, expect_change);
 	if (rc == 0) {
-		rc = each_change(&part, before, cursor, expect_change);
-	}
-	if (rc == 0) {
-		rc = each_change(&part, before, cursor, copy_change);
+		rc = each_change(&part, there != NULL ? &before : NULL, &cursor, copy_change);
 	}
 	if (rc == 0) {
 		rc = vrms_tree_builder_finish(builder, &to->tree, error);
@@ -243,16 +235,10 @@ static int has_same_content(struct run *run, const struct vrms_point *point,
 	int rc = 0;
 
 	for (size_t i = 0; i < point->part_count && rc == 0 && run->is_naming_alike; i++) {
-		struct vrms_tree_cursor *from VRMS_CLEANUP(vrms_tree_cursor_freep) = NULL;
-		struct vrms_tree_cursor *to VRMS_CLEANUP(vrms_tree_cursor_freep) = NULL;
+		struct vrms_tree_cursor from = {.reader = run->from, .tree = point->parts[i].tree};
+		struct vrms_tree_cursor to = {.reader = run->to, .tree = there->parts[i].tree};
 
-		rc = vrms_tree_cursor_new(run->from, &point->parts[i].tree, &from, error);
-		if (rc == 0) {
-			rc = vrms_tree_cursor_new(run->to, &there->parts[i].tree, &to, error);
-		}
-		if (rc == 0) {
-			rc = vrms_tree_diff(from, to, find_change, NULL, error);
-		}
+		rc = vrms_tree_diff(&from, &to, find_change, NULL, error);
 	}
 	return rc < 0 ? rc : rc == 0;
 }

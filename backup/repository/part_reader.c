@@ -18,7 +18,7 @@ struct cached {
 struct vrms_part_reader {
 	const struct vrms_point_part *part;
 	struct vrms_block_reader *blocks;
-	struct vrms_tree_cursor *cursor;
+	struct vrms_tree_cursor cursor;
 	uint32_t block_bytes;
 	uint64_t clock;
 	struct cached cache[CACHED];
@@ -38,9 +38,8 @@ int vrms_part_reader_new(struct vrms_repository *repository, const struct vrms_p
 	reader->block_bytes = vrms_repository_config(repository)->block_bytes;
 	rc = vrms_block_reader_new(repository, &reader->blocks, error);
 	if (rc == 0) {
-		rc = vrms_tree_cursor_new(reader->blocks, &part->tree, &reader->cursor, error);
-	}
-	if (rc == 0) {
+		reader->cursor.reader = reader->blocks;
+		reader->cursor.tree = part->tree;
 		*ret_reader = VRMS_TAKE(reader);
 	}
 	return rc;
@@ -54,7 +53,6 @@ void vrms_part_reader_free(struct vrms_part_reader *reader)
 	for (size_t i = 0; i < CACHED; i++) {
 		free(reader->cache[i].data);
 	}
-	vrms_tree_cursor_free(reader->cursor);
 	vrms_block_reader_free(reader->blocks);
 	free(reader);
 }
@@ -63,7 +61,7 @@ static int find_name(struct vrms_part_reader *reader, uint64_t block, struct vrm
 		     struct vrms_error *error)
 {
 	const struct vrms_name *names;
-	int rc = vrms_tree_cursor_leaf(reader->cursor, block / VRMS_TREE_FAN, &names, error);
+	int rc = vrms_tree_cursor_leaf(&reader->cursor, block / VRMS_TREE_FAN, &names, error);
 
 	if (rc == 0) {
 		*ret_name = names[block % VRMS_TREE_FAN];

@@ -4,20 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-
-struct node {
-	bool is_loaded;
-	bool is_dirty;
-	uint64_t index; /* among the nodes of its level */
-	struct vrms_name names[VRMS_TREE_FAN];
-};
-
-struct vrms_tree_cursor {
-	struct vrms_block_reader *reader;
-	struct vrms_tree tree;
-	unsigned int depth;
-	struct node nodes[VRMS_TREE_DEPTH_MAX]; /* one per level */
-};
+#include <sys/param.h>
 
 struct vrms_tree_builder {
 	struct vrms_session *session;
@@ -26,7 +13,7 @@ struct vrms_tree_builder {
 	unsigned int base_depth; /* 0 without base */
 	uint64_t block_count;
 	unsigned int depth;
-	struct node nodes[VRMS_TREE_DEPTH_MAX];
+	struct vrms_tree_node nodes[VRMS_TREE_DEPTH_MAX];
 };
 
 unsigned int vrms_tree_depth(uint64_t block_count)
@@ -41,7 +28,7 @@ unsigned int vrms_tree_depth(uint64_t block_count)
 }
 
 static int read_node(struct vrms_block_reader *reader, const struct vrms_name *name,
-		     uint32_t generation, struct node *node, struct vrms_error *error)
+		     uint32_t generation, struct vrms_tree_node *node, struct vrms_error *error)
 {
 	struct vrms_want want = {
 	    .name = *name,
@@ -52,38 +39,18 @@ static int read_node(struct vrms_block_reader *reader, const struct vrms_name *n
 	return vrms_block_reader_get(reader, &want, node->names, error);
 }
 
-int vrms_tree_cursor_new(struct vrms_block_reader *reader, const struct vrms_tree *tree,
-			 struct vrms_tree_cursor **ret_cursor, struct vrms_error *error)
-{
-	struct vrms_tree_cursor *cursor = calloc(1, sizeof(*cursor));
-
-	if (cursor == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
-	cursor->reader = reader;
-	cursor->tree = *tree;
-	cursor->depth = vrms_tree_depth(tree->block_count);
-	*ret_cursor = cursor;
-	return 0;
-}
-
-void vrms_tree_cursor_free(struct vrms_tree_cursor *cursor)
-{
-	free(cursor);
-}
-
 static int seek_node(struct vrms_tree_cursor *cursor, unsigned int level, uint64_t index,
 		     struct vrms_error *error)
 {
-	struct node *node = &cursor->nodes[level];
+	struct vrms_tree_node *node = &cursor->nodes[level];
 	struct vrms_name name = cursor->tree.root;
 	int rc;
 
 	if (node->is_loaded && node->index == index) {
 		return 0;
 	}
-	if (level + 1 < cursor->depth) {
-		const struct node *parent = &cursor->nodes[level + 1];
+	if (level + 1 < vrms_tree_depth(cursor->tree.block_count)) {
+		const struct vrms_tree_node *parent = &cursor->nodes[level + 1];
 
 		rc = seek_node(cursor, level + 1, index >> VRMS_TREE_FAN_BITS, error);
 		if (rc < 0) {
@@ -118,7 +85,7 @@ static int subtree_name(struct vrms_tree_cursor *cursor, unsigned int level, uin
 		memset(ret_name, 0, sizeof(*ret_name));
 		return 0;
 	}
-	if (level + 1 == cursor->depth) {
+	if (level + 1 == vrms_tree_depth(cursor->tree.block_count)) {
 		*ret_name = cursor->tree.root;
 		return 0;
 	}
@@ -149,7 +116,7 @@ int vrms_tree_cursor_leaf(struct vrms_tree_cursor *cursor, uint64_t index,
 static int skip_equal(struct vrms_tree_cursor *from, struct vrms_tree_cursor *to, uint64_t *block,
 		      struct vrms_error *error)
 {
-	unsigned int depth = from->depth < to->depth ? from->depth : to->depth;
+	unsigned int depth = vrms_tree_depth(MIN(from->tree.block_count, to->tree.block_count));
 
 	for (unsigned int level = depth; level-- > 0;) {
 		unsigned int bits = (level + 1) * VRMS_TREE_FAN_BITS;
@@ -198,8 +165,7 @@ int vrms_tree_diff(struct vrms_tree_cursor *from, struct vrms_tree_cursor *to,
 		   int (*seen)(void *context, const struct vrms_tree_change *), void *context,
 		   struct vrms_error *error)
 {
-	uint64_t count = from->tree.block_count > to->tree.block_count ? from->tree.block_count
-								       : to->tree.block_count;
+	uint64_t count = MAX(from->tree.block_count, to->tree.block_count);
 	uint64_t block = 0;
 	int rc = 0;
 
@@ -222,7 +188,7 @@ int vrms_tree_diff(struct vrms_tree_cursor *from, struct vrms_tree_cursor *to,
 static int load_node(struct vrms_tree_builder *builder, unsigned int level, uint64_t index,
 		     struct vrms_error *error)
 {
-	struct node *node = &builder->nodes[level];
+	struct vrms_tree_node *node = &builder->nodes[level];
 	struct vrms_name name = builder->base.root;
 
 	node->index = index;
@@ -252,7 +218,7 @@ static int load_node(struct vrms_tree_builder *builder, unsigned int level, uint
 static int flush_node(struct vrms_tree_builder *builder, unsigned int level,
 		      struct vrms_error *error)
 {
-	struct node *node = &builder->nodes[level];
+	struct vrms_tree_node *node = &builder->nodes[level];
 	struct vrms_name name;
 	int rc;
 
@@ -266,7 +232,7 @@ static int flush_node(struct vrms_tree_builder *builder, unsigned int level,
 	}
 	node->is_dirty = false;
 	if (level + 1 < builder->depth) {
-		struct node *parent = &builder->nodes[level + 1];
+		struct vrms_tree_node *parent = &builder->nodes[level + 1];
 
 		parent->names[node->index % VRMS_TREE_FAN] = name;
 		parent->is_dirty = true;
@@ -328,7 +294,7 @@ void vrms_tree_builder_free(struct vrms_tree_builder *builder)
 int vrms_tree_builder_set(struct vrms_tree_builder *builder, uint64_t block,
 			  const struct vrms_name *name, bool *ret_changed, struct vrms_error *error)
 {
-	struct node *leaf = &builder->nodes[0];
+	struct vrms_tree_node *leaf = &builder->nodes[0];
 	struct vrms_name *slot;
 	bool is_changed;
 	int rc = seek_block(builder, block, error);

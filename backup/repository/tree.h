@@ -31,14 +31,20 @@ struct vrms_tree {
 /* Levels of nodes over so many blocks; at least 1. */
 unsigned int vrms_tree_depth(uint64_t block_count);
 
-/* Reads a tree; remembers the nodes on the way to the last block. */
-struct vrms_tree_cursor;
-VRMS_MUST_CHECK int vrms_tree_cursor_new(struct vrms_block_reader *reader,
-					 const struct vrms_tree *tree,
-					 struct vrms_tree_cursor **ret_cursor,
-					 struct vrms_error *error);
-void vrms_tree_cursor_free(struct vrms_tree_cursor *cursor); /* accepts NULL */
-VRMS_DEFINE_CLEANUP(struct vrms_tree_cursor *, vrms_tree_cursor_free);
+struct vrms_tree_node {
+	bool is_loaded;
+	bool is_dirty;
+	uint64_t index; /* among the nodes of its level */
+	struct vrms_name names[VRMS_TREE_FAN];
+};
+
+/* Reads a tree; remembers the nodes on the way to the last block.  It owns nothing. */
+struct vrms_tree_cursor {
+	struct vrms_block_reader *reader;
+	struct vrms_tree tree;
+	/* The rest is private and starts as zeros. */
+	struct vrms_tree_node nodes[VRMS_TREE_DEPTH_MAX]; /* one per level */
+};
 
 /* The VRMS_TREE_FAN names of the level 0 node `index`; zeros beyond the end. Borrowed. */
 VRMS_MUST_CHECK int vrms_tree_cursor_leaf(struct vrms_tree_cursor *cursor, uint64_t index,
