@@ -8,6 +8,8 @@
 
 #include "backup/disk/pipeline.h"
 #include "common/clock.h"
+#include "common/array.h"
+#include "common/host.h"
 
 enum { AUDIT_SHARE = 1000, AUDIT_MIN = 16, AUDIT_MAX = 1024 };
 
@@ -149,9 +151,9 @@ static int pass(struct run *run, const struct vrms_job_disk *disk, struct vrms_p
 	    .source = disk->source,
 	    .extents = &extents,
 	    .has_base = !is_full,
-	    .thread_count = run->job->thread_count > 0 ? run->job->thread_count : 1,
-	    .rate_bytes = run->job->rate_bytes,
-	    .stop = run->job->stop,
+	    .thread_count = run->job->take->thread_count > 0 ? run->job->take->thread_count : 1,
+	    .rate_bytes = run->job->take->rate_bytes,
+	    .stop = run->job->take->stop,
 	};
 	int rc = disk->source->content(disk->source->context, &content, error);
 
@@ -255,15 +257,19 @@ static int describe(struct run *run)
 
 	point->time_s = job->time_s;
 	point->generation = job->generation;
-	point->is_self_contained = job->is_self_contained;
-	point->is_kept = job->is_kept;
-	point->mode = job->mode;
-	point->base_sequence = job->base_sequence;
-	point->full_sequence = job->full_sequence;
-	return vrms_point_set_text(&point->vm, job->vm) < 0 ||
-		       vrms_point_set_text(&point->uuid, job->uuid) < 0 ||
-		       vrms_point_set_text(&point->host, job->host) < 0 ||
-		       vrms_point_set_text(&point->note, job->note) < 0 ||
+	point->is_self_contained = job->take->is_self_contained;
+	point->is_kept = job->take->is_kept;
+	point->mode = job->take->mode;
+	VRMS_EACH_IN (disk, job->disks, job->disk_count) {
+		if (disk->base_point != NULL) {
+			point->base_sequence = disk->base_point->sequence;
+			point->full_sequence = disk->base_point->full_sequence;
+		}
+	}
+	return vrms_point_set_text(&point->vm, job->take->vm) < 0 ||
+		       vrms_point_set_text(&point->uuid, job->take->uuid) < 0 ||
+		       vrms_point_set_text(&point->host, vrms_host_name()) < 0 ||
+		       vrms_point_set_text(&point->note, job->take->note) < 0 ||
 		       vrms_point_set_text(&point->consistency, job->consistency) < 0 ||
 		       vrms_point_set_text(&point->checkpoint, job->checkpoint) < 0
 		   ? -ENOMEM
@@ -272,7 +278,7 @@ static int describe(struct run *run)
 
 static int name_gaps(struct run *run)
 {
-	const struct vrms_point_gaps *gaps = run->job->gaps;
+	const struct vrms_point_gaps *gaps = run->job->take->gaps;
 	int rc = 0;
 
 	for (size_t i = 0; gaps != NULL && i < gaps->count && rc == 0; i++) {
@@ -292,11 +298,14 @@ static int take_all(struct run *run, struct vrms_error *error)
 	for (size_t i = 0; i < job->disk_count && rc == 0; i++) {
 		rc = take_disk(run, &job->disks[i], error);
 	}
-	for (size_t i = 0; i < job->file_count && rc == 0; i++) {
-		rc = take_file(run, &job->files[i], error);
+	for (size_t i = 0; i < job->take->file_count && rc == 0; i++) {
+		rc = take_file(run, &job->take->files[i], error);
 	}
 	if (rc == 0 && job->confirm != NULL) {
 		rc = job->confirm(job->confirm_context, error);
+	}
+	if (rc == 0 && job->take->confirm != NULL) {
+		rc = job->take->confirm(job->take->confirm_context, error);
 	}
 	return rc == 0 ? vrms_session_flush(run->session, error) : rc;
 }

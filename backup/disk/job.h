@@ -34,28 +34,44 @@ struct vrms_job_file {
 	size_t size;
 };
 
-struct vrms_job {
-	const char *vm, *uuid, *host, *consistency, *checkpoint;
-	enum vrms_mode mode; /* asked for */
-	int64_t time_s;
-	uint32_t generation;
+struct vrms_take {
+	const char *vm;
+	const char *uuid;        /* NULL unknown */
+	const char *consistency; /* of a VM that is off; NULL: "offline" */
+	enum vrms_mode mode;
 	bool is_self_contained;
 	const char *note; /* NULL none */
 	bool is_kept;
-	uint64_t base_sequence,
-	    full_sequence; /* 0: none; a full_sequence of 0 becomes this point's */
-	const struct vrms_job_disk *disks;
-	size_t disk_count;
 	const struct vrms_job_file *files;
 	size_t file_count;
-	const struct vrms_point_gaps *gaps; /* may be NULL */
+	/* Called once, before the job: for files that are gathered while the backup begins.
+	 * NULL: files are complete. */
+	int (*gather)(void *context, const struct vrms_job_file **ret_files, size_t *ret_count,
+		      struct vrms_error *error);
+	void *gather_context;
+	const struct vrms_point_gaps *gaps; /* what is not saved; NULL: nothing */
 	unsigned int thread_count;
 	uint64_t rate_bytes;     /* per second, over all disks; 0: no limit */
-	uint64_t seed;           /* of the audit's sample */
 	const atomic_bool *stop; /* may be NULL */
-	/* Asked when all is read, before the point is there.  May be NULL. */
+	/* Asked when all is read, before the point is there; a failure leaves none.  May be NULL.
+	 */
 	int (*confirm)(void *context, struct vrms_error *error);
 	void *confirm_context;
+};
+
+struct vrms_job {
+	const struct vrms_take *take;
+	const struct vrms_job_disk *disks;
+	size_t disk_count;
+	const char *consistency;
+	const char *checkpoint; /* "" none */
+	/* It is asked before that of vrms_take, and may be NULL. */
+	int (*confirm)(void *context, struct vrms_error *error);
+	void *confirm_context;
+	/* vrms_take_run() sets the rest. */
+	int64_t time_s;
+	uint32_t generation;
+	uint64_t seed; /* of the audit's sample */
 };
 
 /* Runs the job.  The caller holds the write lock.

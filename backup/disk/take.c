@@ -6,7 +6,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "common/host.h"
+#include "common/array.h"
 
 enum { TAG_BYTES = 4 }; /* of the repository's id */
 
@@ -57,19 +57,21 @@ const char *vrms_take_full_bitmap(const struct vrms_point_list *points, const ch
 	return "";
 }
 
-static int pick_generation(struct vrms_repository *repository, const struct vrms_take_plan *plan,
-			   uint32_t *ret_generation, struct vrms_error *error)
+static int pick_generation(struct vrms_repository *repository, const struct vrms_take *take,
+			   const struct vrms_point_list *points, uint32_t *ret_generation,
+			   struct vrms_error *error)
 {
-	const struct vrms_point_list *points = plan->points;
 	struct vrms_point_list all VRMS_CLEANUP(vrms_point_list_done) = {0};
-	uint32_t newest;
+	uint32_t newest = 0;
 	int rc = vrms_points_read(repository, NULL, &all, error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	newest = vrms_points_generation_max(&all);
-	if (plan->take->is_self_contained) {
+	VRMS_EACH_IN (point, all.points, all.count) {
+		newest = point->generation > newest ? point->generation : newest;
+	}
+	if (take->is_self_contained) {
 		*ret_generation = newest + 1;
 	} else if (points->count > 0) {
 		*ret_generation = points->points[points->count - 1].generation;
@@ -79,66 +81,26 @@ static int pick_generation(struct vrms_repository *repository, const struct vrms
 	return 0;
 }
 
-static void name_bases(const struct vrms_take_plan *plan, struct vrms_job *job)
+int vrms_take_run(struct vrms_repository *repository, struct vrms_job job,
+		  const struct vrms_point_list *points, struct vrms_point *ret_point,
+		  struct vrms_error *error)
 {
-	for (size_t i = 0; i < plan->disk_count; i++) {
-		const struct vrms_point *base = plan->disks[i].base_point;
+	struct vrms_take take = *job.take;
 
-		if (base != NULL) {
-			job->base_sequence = base->sequence;
-			job->full_sequence = base->full_sequence;
-		}
-	}
-}
-
-static int confirm(void *context, struct vrms_error *error)
-{
-	const struct vrms_take_plan *plan = context;
-	const struct vrms_take *take = plan->take;
-	int rc = plan->confirm != NULL ? plan->confirm(plan->confirm_context, error) : 0;
-
-	return rc == 0 && take->confirm != NULL ? take->confirm(take->confirm_context, error) : rc;
-}
-
-int vrms_take_run(struct vrms_repository *repository, const struct vrms_take_plan *plan,
-		  struct vrms_point *ret_point, struct vrms_error *error)
-{
-	const struct vrms_take *take = plan->take;
-	struct vrms_job job = {
-	    .vm = take->vm,
-	    .uuid = take->uuid,
-	    .host = vrms_host_name(),
-	    .consistency = plan->consistency,
-	    .checkpoint = plan->checkpoint,
-	    .mode = take->mode,
-	    .time_s = time(NULL),
-	    .is_self_contained = take->is_self_contained,
-	    .note = take->note,
-	    .is_kept = take->is_kept,
-	    .disks = plan->disks,
-	    .disk_count = plan->disk_count,
-	    .files = take->files,
-	    .file_count = take->file_count,
-	    .gaps = take->gaps,
-	    .thread_count = take->thread_count,
-	    .rate_bytes = take->rate_bytes,
-	    .stop = take->stop,
-	    .confirm = confirm,
-	    .confirm_context = (void *)plan,
-	};
-	int rc = vrms_point_is_note(take->vm)
-		     ? pick_generation(repository, plan, &job.generation, error)
+	job.take = &take;
+	job.time_s = time(NULL);
+	int rc = vrms_point_is_note(take.vm)
+		     ? pick_generation(repository, &take, points, &job.generation, error)
 		     : vrms_error_set(error, -EINVAL, "a VM's name is one line of UTF-8");
 
 	if (rc == 0) {
 		rc = vrms_random_fill(&job.seed, sizeof(job.seed), error);
 	}
-	if (rc == 0 && take->gather != NULL) {
-		rc = take->gather(take->gather_context, &job.files, &job.file_count, error);
+	if (rc == 0 && take.gather != NULL) {
+		rc = take.gather(take.gather_context, &take.files, &take.file_count, error);
 	}
 	if (rc < 0) {
 		return rc;
 	}
-	name_bases(plan, &job);
 	return vrms_job_run(repository, &job, ret_point, error);
 }

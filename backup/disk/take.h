@@ -16,31 +16,6 @@ enum {
 	    sizeof(VRMS_TAKE_BITMAP_PREFIX) + VRMS_ID_TEXT_BYTES + 2 * sizeof(size_t)
 };
 
-struct vrms_take {
-	const char *vm;
-	const char *uuid;        /* NULL unknown */
-	const char *consistency; /* of a VM that is off; NULL: "offline" */
-	enum vrms_mode mode;
-	bool is_self_contained;
-	const char *note; /* NULL none */
-	bool is_kept;
-	const struct vrms_job_file *files;
-	size_t file_count;
-	/* Called once, before the job: for files that are gathered while the backup begins.
-	 * NULL: files are complete. */
-	int (*gather)(void *context, const struct vrms_job_file **ret_files, size_t *ret_count,
-		      struct vrms_error *error);
-	void *gather_context;
-	const struct vrms_point_gaps *gaps; /* what is not saved; NULL: nothing */
-	unsigned int thread_count;
-	uint64_t rate_bytes;
-	const atomic_bool *stop;
-	/* Asked when all is read, before the point is there; a failure leaves none.  May be NULL.
-	 */
-	int (*confirm)(void *context, struct vrms_error *error);
-	void *confirm_context;
-};
-
 /* A new name of a bitmap, never used before, that tells the repository.  ret_name:
  * VRMS_TAKE_BITMAP_BYTES. */
 VRMS_MUST_CHECK int vrms_take_name_bitmap(const struct vrms_repository *repository, char *ret_name,
@@ -59,20 +34,10 @@ enum vrms_mode vrms_take_mode(const struct vrms_take *take);
  * points: of this VM, rising. */
 const char *vrms_take_full_bitmap(const struct vrms_point_list *points, const char *disk);
 
-struct vrms_take_plan {
-	const struct vrms_take *take;
-	const struct vrms_point_list *points; /* of this VM */
-	const struct vrms_job_disk *disks;
-	size_t disk_count;
-	const char *consistency;
-	const char *checkpoint;                                  /* "" none */
-	int (*confirm)(void *context, struct vrms_error *error); /* as in vrms_take; may be NULL */
-	void *confirm_context;
-};
-
-/* Runs the job: the generation is that of the last point, or a new one that shares nothing. */
-VRMS_MUST_CHECK int vrms_take_run(struct vrms_repository *repository,
-				  const struct vrms_take_plan *plan, struct vrms_point *ret_point,
-				  struct vrms_error *error);
+/* Runs the job: the generation is that of the last point, or a new one that shares nothing.
+ * points: of this VM. */
+VRMS_MUST_CHECK int vrms_take_run(struct vrms_repository *repository, struct vrms_job job,
+				  const struct vrms_point_list *points,
+				  struct vrms_point *ret_point, struct vrms_error *error);
 
 #endif

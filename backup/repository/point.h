@@ -179,7 +179,4 @@ VRMS_MUST_CHECK int vrms_point_remove_older(struct vrms_repository *repository,
 					    const struct vrms_point *point,
 					    struct vrms_error *error);
 
-/* The highest generation of any point, 0 when there is none. */
-uint32_t vrms_points_generation_max(const struct vrms_point_list *list);
-
 #endif

@@ -418,15 +418,3 @@ int vrms_point_remove(struct vrms_repository *repository, const struct vrms_poin
 	rc = mark_removed(repository, point, error);
 	return rc < 0 ? rc : vrms_point_remove_older(repository, point, error);
 }
-
-uint32_t vrms_points_generation_max(const struct vrms_point_list *list)
-{
-	uint32_t generation = 0;
-
-	for (size_t i = 0; i < list->count; i++) {
-		if (list->points[i].generation > generation) {
-			generation = list->points[i].generation;
-		}
-	}
-	return generation;
-}

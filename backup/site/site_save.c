@@ -285,13 +285,10 @@ int vrms_saved_site_write(struct vrms_repository *repository, const char *name,
 				       .files = files->rows,
 				       .file_count = files->count,
 				       .thread_count = 1};
-	const struct vrms_take_plan plan = {.take = &take,
-					    .points = &none,
-					    .consistency = "offline",
-					    .checkpoint = ""};
+	const struct vrms_job job = {.take = &take, .consistency = "offline", .checkpoint = ""};
 
 	if (vrms_saved_site_is_secret(name) && !vrms_repository_config(repository)->is_encrypted) {
 		return vrms_error_set(error, -EPERM, "'%s' needs an encrypted repository", name);
 	}
-	return vrms_take_run(repository, &plan, &point, error);
+	return vrms_take_run(repository, job, &none, &point, error);
 }

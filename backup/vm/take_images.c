@@ -216,9 +216,8 @@ int vrms_take_images(struct vrms_repository *repository, const struct vrms_take 
 	    .image_count = image_count,
 	    .repository = repository,
 	};
-	struct vrms_take_plan plan = {
+	struct vrms_job job = {
 	    .take = take,
-	    .points = &run.points,
 	    .disk_count = image_count,
 	    .consistency = take->consistency != NULL ? take->consistency : "offline",
 	    .checkpoint = "",
@@ -234,8 +233,8 @@ int vrms_take_images(struct vrms_repository *repository, const struct vrms_take 
 		rc = open_disk(&run, i, error);
 	}
 	if (rc == 0) {
-		plan.disks = run.job_disks;
-		rc = vrms_take_run(repository, &plan, ret_point, error);
+		job.disks = run.job_disks;
+		rc = vrms_take_run(repository, job, &run.points, ret_point, error);
 	}
 	if (rc < 0) {
 		if (run.disks != NULL) {

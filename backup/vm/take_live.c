@@ -448,9 +448,8 @@ static int open_disk(struct run *run, size_t i, struct vrms_error *error)
 
 static int copy(struct run *run, struct vrms_point *ret_point, struct vrms_error *error)
 {
-	struct vrms_take_plan plan = {
+	struct vrms_job job = {
 	    .take = run->request->take,
-	    .points = &run->points,
 	    .disks = run->job_disks,
 	    .disk_count = run->vm->drive_count,
 	    .consistency = run->consistency,
@@ -462,7 +461,7 @@ static int copy(struct run *run, struct vrms_point *ret_point, struct vrms_error
 		rc = open_disk(run, i, error);
 	}
 	if (rc == 0) {
-		rc = vrms_take_run(run->repository, &plan, ret_point, error);
+		rc = vrms_take_run(run->repository, job, &run->points, ret_point, error);
 	}
 	for (size_t i = 0; i < run->vm->drive_count; i++) {
 		vrms_source_close(&run->disks[i].source);

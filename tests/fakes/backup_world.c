@@ -98,15 +98,18 @@ int world_take(struct world *world, enum vrms_mode mode, struct vrms_error *erro
 	struct vrms_source source;
 	struct vrms_job_disk disk = {.name = "vda", .mode = mode, .source = &source};
 	struct vrms_job_file file = {"domain.xml", "<domain/>", 9};
-	struct vrms_job job = {
+	struct vrms_take take = {
 	    .vm = "vm 1",
 	    .mode = mode,
-	    .generation = world->generation,
-	    .disks = &disk,
-	    .disk_count = 1,
 	    .files = &file,
 	    .file_count = 1,
 	    .thread_count = 2,
+	};
+	struct vrms_job job = {
+	    .take = &take,
+	    .generation = world->generation,
+	    .disks = &disk,
+	    .disk_count = 1,
 	    .seed = 7,
 	};
 	char name[32];

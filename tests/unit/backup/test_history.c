@@ -177,7 +177,8 @@ START_TEST(a_source_that_fails_leaves_no_point)
 				       .fail_offset = DISK_BYTES / 2};
 	struct vrms_source source = source_memory_port(&memory);
 	struct vrms_job_disk disk = {.name = "vda", .mode = VRMS_MODE_FULL, .source = &source};
-	struct vrms_job job = {.vm = "vm 1", .generation = 1, .disks = &disk, .disk_count = 1};
+	struct vrms_take take = {.vm = "vm 1"};
+	struct vrms_job job = {.take = &take, .generation = 1, .disks = &disk, .disk_count = 1};
 	struct vrms_point point;
 	struct vrms_error error = {0};
 
