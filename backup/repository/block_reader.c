@@ -163,17 +163,8 @@ static int read_copy(struct vrms_block_reader *reader, const struct vrms_locatio
 int vrms_block_reader_check(struct vrms_block_reader *reader, const struct vrms_location *location,
 			    void *ret_data, uint32_t *ret_raw_bytes, struct vrms_error *error)
 {
-	uint32_t raw_bytes = VRMS_BLOCK_BYTES_MAX;
-	int rc = read_copy(reader, location, false, reader->block, &raw_bytes, error);
-
-	if (rc < 0) {
-		return rc;
-	}
-	if (ret_data != NULL) {
-		memcpy(ret_data, reader->block, raw_bytes);
-	}
-	*ret_raw_bytes = raw_bytes;
-	return 0;
+	*ret_raw_bytes = VRMS_BLOCK_BYTES_MAX;
+	return read_copy(reader, location, false, ret_data ?: reader->block, ret_raw_bytes, error);
 }
 
 /* The wanted generation's copies first. */

@@ -62,16 +62,18 @@ static int check_start(const uint8_t *bytes, const char *magic, size_t checked, 
 	return 0;
 }
 
-static int check_version(const uint8_t *bytes, const char *what, struct vrms_error *error)
+static int check_header(const uint8_t *bytes, const char *magic, size_t checked, const char *what,
+			struct vrms_error *error)
 {
 	uint32_t version = vrms_le32_get(bytes + 8);
+	int rc = check_start(bytes, magic, checked, what, error);
 
-	if (version != VRMS_FORMAT_VERSION) {
+	if (rc == 0 && version != VRMS_FORMAT_VERSION) {
 		return vrms_error_set(error, -EPROTONOSUPPORT,
 				      "%s of format version %u, this program reads %u", what,
 				      version, VRMS_FORMAT_VERSION);
 	}
-	return 0;
+	return rc;
 }
 
 enum {
@@ -104,11 +106,8 @@ static bool is_pack_kind(uint32_t kind)
 int vrms_pack_header_decode(const uint8_t *bytes, struct vrms_pack_header *ret_header,
 			    struct vrms_error *error)
 {
-	int rc = check_start(bytes, pack_magic, PACK_CHECKSUM, "pack", error);
+	int rc = check_header(bytes, pack_magic, PACK_CHECKSUM, "pack", error);
 
-	if (rc == 0) {
-		rc = check_version(bytes, "pack", error);
-	}
 	if (rc < 0) {
 		return rc;
 	}
@@ -254,11 +253,8 @@ void vrms_index_header_encode(const struct vrms_index_header *header, uint8_t *r
 int vrms_index_header_decode(const uint8_t *bytes, struct vrms_index_header *ret_header,
 			     struct vrms_error *error)
 {
-	int rc = check_start(bytes, index_magic, INDEX_CHECKSUM, "index", error);
+	int rc = check_header(bytes, index_magic, INDEX_CHECKSUM, "index", error);
 
-	if (rc == 0) {
-		rc = check_version(bytes, "index", error);
-	}
 	if (rc < 0) {
 		return rc;
 	}
@@ -324,11 +320,8 @@ void vrms_document_header_encode(const struct vrms_document_header *header, uint
 int vrms_document_header_decode(const uint8_t *bytes, struct vrms_document_header *ret_header,
 				struct vrms_error *error)
 {
-	int rc = check_start(bytes, document_magic, DOC_CHECKSUM, "document", error);
+	int rc = check_header(bytes, document_magic, DOC_CHECKSUM, "document", error);
 
-	if (rc == 0) {
-		rc = check_version(bytes, "document", error);
-	}
 	if (rc < 0) {
 		return rc;
 	}

@@ -19,7 +19,6 @@ void vrms_index_unload(struct vrms_index *index)
 	index->segments = NULL;
 	index->segment_count = 0;
 	vrms_pack_table_done(&index->packs);
-	memset(&index->packs, 0, sizeof(index->packs));
 	index->damaged_count = 0;
 }
 

@@ -7,6 +7,7 @@
 #include "backup/repository/mirrored.h"
 #include "backup/repository/recovery_key.h"
 #include "backup/repository/repository_config.h"
+#include "common/field.h"
 
 static const char path[] = VRMS_KEYS_PATH;
 
@@ -59,13 +60,10 @@ static int unlock_key(const json_t *value, const struct vrms_secret *secret,
 	struct vrms_key key;
 	struct vrms_sealing sealing = {.key = &key, .associated = "master", .associated_bytes = 6};
 	uint8_t salt[VRMS_SALT_BYTES], locked[LOCKED_BYTES];
-	const char *salt_text = json_string_value(json_object_get(value, "salt"));
-	const char *locked_text = json_string_value(json_object_get(value, "locked"));
 	int rc;
 
-	if (salt_text == NULL || locked_text == NULL ||
-	    vrms_hex_parse(salt_text, salt, sizeof(salt)) < 0 ||
-	    vrms_hex_parse(locked_text, locked, sizeof(locked)) < 0) {
+	if (vrms_hex_parse(vrms_field_text(value, "salt"), salt, sizeof(salt)) < 0 ||
+	    vrms_hex_parse(vrms_field_text(value, "locked"), locked, sizeof(locked)) < 0) {
 		return vrms_error_set(error, -EBADMSG, "%s: damaged", path);
 	}
 	rc = vrms_key_from_secret(secret->data, secret->size, salt, &key, error);
@@ -82,7 +80,6 @@ static int read_stored(const struct vrms_store *store, const struct vrms_secret 
 		       struct vrms_key *ret_master, struct vrms_error *error)
 {
 	json_t *value VRMS_CLEANUP(json_decrefp) = NULL;
-	const char *text;
 	int rc = vrms_mirrored_read(store, path, &value, error);
 
 	if (rc < 0) {
@@ -91,8 +88,7 @@ static int read_stored(const struct vrms_store *store, const struct vrms_secret 
 	if (secret != NULL) {
 		return unlock_key(value, secret, ret_master, error);
 	}
-	text = json_string_value(json_object_get(value, "open"));
-	if (text == NULL || vrms_hex_parse(text, ret_master->bytes, VRMS_KEY_BYTES) < 0) {
+	if (vrms_hex_parse(vrms_field_text(value, "open"), ret_master->bytes, VRMS_KEY_BYTES) < 0) {
 		return vrms_error_set(error, -EBADMSG, "%s: damaged, or locked by a key", path);
 	}
 	return 0;

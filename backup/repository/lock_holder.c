@@ -37,22 +37,18 @@ static void read_line(const char *path, char *ret_text, size_t size)
 /* The addresses of real network cards, in any order: a sum. */
 static uint64_t sum_cards(void)
 {
-	DIR *stream = opendir("/sys/class/net");
+	glob_t cards VRMS_CLEANUP(globfree) = vrms_glob(0, "/sys/class/net/*");
 	uint64_t sum = 0;
 
-	for (const struct dirent *row = stream != NULL ? readdir(stream) : NULL; row != NULL;
-	     row = readdir(stream)) {
+	for (size_t i = 0; i < cards.gl_pathc; i++) {
 		char path[300], address[64];
 
-		snprintf(path, sizeof(path), "/sys/class/net/%s/device", row->d_name);
-		if (row->d_name[0] != '.' && access(path, F_OK) == 0) {
-			snprintf(path, sizeof(path), "/sys/class/net/%s/address", row->d_name);
+		snprintf(path, sizeof(path), "%s/device", cards.gl_pathv[i]);
+		if (access(path, F_OK) == 0) {
+			snprintf(path, sizeof(path), "%s/address", cards.gl_pathv[i]);
 			read_line(path, address, sizeof(address));
 			sum += vrms_checksum(address, strlen(address));
 		}
-	}
-	if (stream != NULL) {
-		closedir(stream);
 	}
 	return sum;
 }

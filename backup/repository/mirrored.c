@@ -41,6 +41,7 @@ int vrms_mirrored_read(const struct vrms_store *store, const char *path, json_t 
 struct pair {
 	json_t *value, *copy;
 	int rc, copy_rc;
+	char copy_path[PATH_BYTES];
 };
 
 static void pair_done(struct pair *pair)
@@ -51,11 +52,10 @@ static void pair_done(struct pair *pair)
 
 static void read_pair(const struct vrms_store *store, const char *path, struct pair *ret_pair)
 {
-	char copy[PATH_BYTES];
-
-	copy_path(path, copy);
+	copy_path(path, ret_pair->copy_path);
 	ret_pair->rc = vrms_document_read(store, path, NULL, &ret_pair->value, NULL);
-	ret_pair->copy_rc = vrms_document_read(store, copy, NULL, &ret_pair->copy, NULL);
+	ret_pair->copy_rc =
+	    vrms_document_read(store, ret_pair->copy_path, NULL, &ret_pair->copy, NULL);
 }
 
 bool vrms_mirrored_is_damaged(const struct vrms_store *store, const char *path)
@@ -71,12 +71,10 @@ bool vrms_mirrored_is_damaged(const struct vrms_store *store, const char *path)
 int vrms_mirrored_repair(const struct vrms_store *store, const char *path, struct vrms_error *error)
 {
 	struct pair pair VRMS_CLEANUP(pair_done) = {0};
-	char copy[PATH_BYTES];
 
 	read_pair(store, path, &pair);
-	copy_path(path, copy);
 	if (pair.rc == 0 && (pair.copy_rc != 0 || json_equal(pair.value, pair.copy) == 0)) {
-		return vrms_document_write(store, copy, NULL, pair.value, error);
+		return vrms_document_write(store, pair.copy_path, NULL, pair.value, error);
 	}
 	return (vrms_store_is_damage(pair.rc) || pair.rc == -ENOENT) && pair.copy_rc == 0
 		   ? vrms_document_write(store, path, NULL, pair.copy, error)

@@ -8,6 +8,7 @@
 #include "backup/repository/async_call.h"
 #include "backup/repository/pack.h"
 #include "common/bytes.h"
+#include "common/array.h"
 
 enum { STAGING_BYTES = 2 << 20, STAGINGS = 2, ENTRIES_MAX = 1 << 16, SLOTS = 2 * ENTRIES_MAX };
 
@@ -28,8 +29,7 @@ struct vrms_pack_writer {
 		uint64_t offset;
 	} writing;
 	struct vrms_async *async;
-	uint8_t *sealed; /* scratch for one record */
-	size_t sealed_capacity;
+	uint8_t *sealed;                 /* scratch for one record */
 	pthread_mutex_t lock;            /* over the table below: others look while one writes */
 	struct vrms_pack_entry *entries; /* ENTRIES_MAX */
 	size_t entry_count;
@@ -77,9 +77,8 @@ static void drop_file(struct vrms_pack_writer *writer)
 	}
 	writer->store->close(writer->file);
 	writer->file = NULL;
-	if (writer->store->remove(writer->store->context, writer->temporary, NULL) < 0) {
-		return; /* the next writer clears tmp/ */
-	}
+	/* After a failure the next writer clears tmp/. */
+	(void)!writer->store->remove(writer->store->context, writer->temporary, NULL);
 }
 
 void vrms_pack_writer_free(struct vrms_pack_writer *writer)
@@ -245,14 +244,8 @@ static int seal_record(struct vrms_pack_writer *writer, const uint8_t *header,
 	    .associated_bytes = VRMS_RECORD_HEADER_BYTES,
 	};
 
-	if (writer->sealed_capacity < block->size + VRMS_TAG_BYTES) {
-		free(writer->sealed);
-		writer->sealed_capacity = block->size + VRMS_TAG_BYTES;
-		writer->sealed = malloc(writer->sealed_capacity);
-		if (writer->sealed == NULL) {
-			writer->sealed_capacity = 0;
-			return vrms_error_set(error, -ENOMEM, "out of memory");
-		}
+	if (VRMS_TRY_RESERVE(writer->sealed, block->size + VRMS_TAG_BYTES) < 0) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
 	vrms_le64_put(sealing.nonce, position(writer));
 	return vrms_seal(&sealing, block->data, block->size, writer->sealed, error);

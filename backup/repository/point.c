@@ -147,11 +147,6 @@ uint64_t vrms_point_disk_bytes(const struct vrms_point *point)
 	return bytes;
 }
 
-static const char *or_empty(const char *text)
-{
-	return text != NULL ? text : "";
-}
-
 static json_t *encode_part(const struct vrms_point_part *part)
 {
 	char root[2 * VRMS_NAME_BYTES + 1];
@@ -161,9 +156,9 @@ static json_t *encode_part(const struct vrms_point_part *part)
 			 part->name, "kind", part->is_disk ? "disk" : "file", "bytes",
 			 (json_int_t)part->bytes, "blocks", (json_int_t)part->tree.block_count,
 			 "root", root, "mode", vrms_mode_name(part->mode), "reason",
-			 or_empty(part->reason), "format", or_empty(part->format), "source",
-			 or_empty(part->source), "bitmap", or_empty(part->bitmap), "image",
-			 or_empty(part->image), "read_bytes", (json_int_t)part->read_bytes,
+			 part->reason ?: "", "format", part->format ?: "", "source",
+			 part->source ?: "", "bitmap", part->bitmap ?: "", "image",
+			 part->image ?: "", "read_bytes", (json_int_t)part->read_bytes,
 			 "changed_bytes", (json_int_t)part->changed_bytes);
 }
 
@@ -188,12 +183,12 @@ json_t *vrms_point_encode(const struct vrms_point *point)
 {
 	json_t *value VRMS_CLEANUP(json_decrefp) =
 	    json_pack("{s:s,s:s,s:I,s:I,s:I,s:b,s:s,s:s,s:s,s:s,s:I,s:I,s:I,s:I,s:[]}", "vm",
-		      point->vm, "uuid", or_empty(point->uuid), "sequence",
-		      (json_int_t)point->sequence, "time", (json_int_t)point->time_s, "generation",
+		      point->vm, "uuid", point->uuid ?: "", "sequence", (json_int_t)point->sequence,
+		      "time", (json_int_t)point->time_s, "generation",
 		      (json_int_t)point->generation, "self_contained",
 		      (int)point->is_self_contained, "mode", vrms_mode_name(point->mode),
-		      "consistency", or_empty(point->consistency), "host", or_empty(point->host),
-		      "checkpoint", or_empty(point->checkpoint), "base",
+		      "consistency", point->consistency ?: "", "host", point->host ?: "",
+		      "checkpoint", point->checkpoint ?: "", "base",
 		      (json_int_t)point->base_sequence, "full", (json_int_t)point->full_sequence,
 		      "stored_bytes", (json_int_t)point->stored_bytes, "duration_ms",
 		      (json_int_t)point->duration_ms, "parts");
@@ -204,7 +199,7 @@ json_t *vrms_point_encode(const struct vrms_point *point)
 			return NULL;
 		}
 	}
-	if (json_object_set_new(value, "note", json_string(or_empty(point->note))) != 0 ||
+	if (json_object_set_new(value, "note", json_string(point->note ?: "")) != 0 ||
 	    json_object_set_new(value, "keep", json_boolean(point->is_kept)) != 0) {
 		return NULL;
 	}
@@ -224,7 +219,7 @@ json_t *vrms_point_encode(const struct vrms_point *point)
 int vrms_point_set_text(char **field, const char *text)
 {
 	free(*field);
-	*field = strdup(or_empty(text));
+	*field = strdup(text ?: "");
 	return *field != NULL ? 0 : -ENOMEM;
 }
 
@@ -266,22 +261,6 @@ static int decode_part(json_t *value, struct vrms_point *point, struct vrms_erro
 	return 0;
 }
 
-struct texts {
-	const char *vm, *uuid, *mode, *consistency, *host, *checkpoint, *note;
-};
-
-static int take_texts(struct vrms_point *point, const struct texts *texts)
-{
-	return vrms_point_set_text(&point->vm, texts->vm) < 0 ||
-		       vrms_point_set_text(&point->uuid, texts->uuid) < 0 ||
-		       vrms_point_set_text(&point->consistency, texts->consistency) < 0 ||
-		       vrms_point_set_text(&point->host, texts->host) < 0 ||
-		       vrms_point_set_text(&point->note, texts->note) < 0 ||
-		       vrms_point_set_text(&point->checkpoint, texts->checkpoint) < 0
-		   ? -ENOMEM
-		   : 0;
-}
-
 /* Older points have no such lists. */
 static int decode_gaps(const json_t *value, bool is_of_host, struct vrms_point *point,
 		       struct vrms_error *error)
@@ -306,33 +285,36 @@ static int decode_gaps(const json_t *value, bool is_of_host, struct vrms_point *
 static int decode(json_t *value, struct vrms_point *point, struct vrms_error *error)
 {
 	json_int_t sequence, time_s, generation, base, full, stored, duration;
-	struct texts texts;
+	const char *vm, *uuid, *mode, *consistency, *host, *checkpoint;
 	json_t *parts;
 	json_error_t problem;
 	int is_self_contained, rc;
 
 	if (json_unpack_ex(value, &problem, 0,
 			   "{s:s,s:s,s:I,s:I,s:I,s:b,s:s,s:s,s:s,s:s,s:I,s:I,s:I,s:I,s:o}", "vm",
-			   &texts.vm, "uuid", &texts.uuid, "sequence", &sequence, "time", &time_s,
-			   "generation", &generation, "self_contained", &is_self_contained, "mode",
-			   &texts.mode, "consistency", &texts.consistency, "host", &texts.host,
-			   "checkpoint", &texts.checkpoint, "base", &base, "full", &full,
-			   "stored_bytes", &stored, "duration_ms", &duration, "parts",
-			   &parts) != 0) {
+			   &vm, "uuid", &uuid, "sequence", &sequence, "time", &time_s, "generation",
+			   &generation, "self_contained", &is_self_contained, "mode", &mode,
+			   "consistency", &consistency, "host", &host, "checkpoint", &checkpoint,
+			   "base", &base, "full", &full, "stored_bytes", &stored, "duration_ms",
+			   &duration, "parts", &parts) != 0) {
 		return vrms_error_set(error, -EBADMSG, "%s", problem.text);
 	}
-	texts.note = vrms_field_text(value, "note");
-	if (take_texts(point, &texts) < 0) {
+	if (vrms_point_set_text(&point->vm, vm) < 0 ||
+	    vrms_point_set_text(&point->uuid, uuid) < 0 ||
+	    vrms_point_set_text(&point->consistency, consistency) < 0 ||
+	    vrms_point_set_text(&point->host, host) < 0 ||
+	    vrms_point_set_text(&point->note, vrms_field_text(value, "note")) < 0 ||
+	    vrms_point_set_text(&point->checkpoint, checkpoint) < 0) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
 	point->fetched_s = vrms_field_int(value, "fetched");
 	if (sequence <= 0 || sequence > VRMS_SEQUENCE_MAX || time_s < 0 || time_s > time_s_max ||
 	    point->fetched_s < 0 || point->fetched_s > time_s_max || generation < 0 ||
-	    generation > UINT32_MAX || base < 0 || full < 0 || stored < 0 || texts.vm[0] == '\0' ||
+	    generation > UINT32_MAX || base < 0 || full < 0 || stored < 0 || vm[0] == '\0' ||
 	    !json_is_array(parts)) {
 		return vrms_error_set(error, -EBADMSG, "impossible values");
 	}
-	rc = vrms_mode_parse(texts.mode, &point->mode, error);
+	rc = vrms_mode_parse(mode, &point->mode, error);
 	point->sequence = (uint64_t)sequence;
 	point->time_s = time_s;
 	point->generation = (uint32_t)generation;

@@ -201,18 +201,15 @@ int vrms_points_read(struct vrms_repository *repository, const char *vm,
 	struct vrms_point_list list = {0};
 	struct vrms_error text = {0};
 	char folder[VRMS_POINT_FOLDER_BYTES];
-	int rc = vm != NULL ? vrms_point_folder(vm, folder, error) : 0;
+	int rc = vm != NULL ? vrms_point_folder(vm, folder, &text) : 0;
 
 	if (rc == 0) {
 		rc = vm != NULL ? read_folder(repository, folder, &list, &text)
 				: read_all(repository, &list, &text);
-		if (rc < 0) {
-			rc = vrms_error_set(error, rc, "%s", text.text);
-		}
 	}
 	if (rc < 0) {
 		vrms_point_list_done(&list);
-		return rc;
+		return vrms_error_set(error, rc, "%s", text.text);
 	}
 	*ret_list = list;
 	return 0;

@@ -145,7 +145,8 @@ VRMS_MUST_CHECK int vrms_block_reader_prefetch(struct vrms_block_reader *reader,
 					       const struct vrms_location *first, uint64_t end,
 					       struct vrms_error *error);
 
-/* Reads and checks one copy, with -EBADMSG when it is damaged; data may be NULL. */
+/* Reads and checks one copy, with -EBADMSG when it is damaged.  ret_data is NULL or has room for
+ * VRMS_BLOCK_BYTES_MAX.  After a failure both outputs are undefined. */
 VRMS_MUST_CHECK int vrms_block_reader_check(struct vrms_block_reader *reader,
 					    const struct vrms_location *location, void *ret_data,
 					    uint32_t *ret_raw_bytes, struct vrms_error *error);

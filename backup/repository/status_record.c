@@ -56,14 +56,9 @@ int64_t vrms_status_read_s(const json_t *record)
 			    : vrms_status_care(record, VRMS_STATUS_VERIFY, NULL);
 }
 
-static const json_t *vm_row(const json_t *record, const char *vm)
-{
-	return json_object_get(json_object_get(record, "vms"), vm);
-}
-
 struct vrms_status_attempt vrms_status_attempt(const json_t *record, const char *vm)
 {
-	const json_t *row = json_object_get(vm_row(record, vm), "failure");
+	const json_t *row = json_object_get(vrms_field_inner(record, "vms", vm), "failure");
 
 	return (struct vrms_status_attempt){
 	    .failed_s = vrms_field_int(row, "time_s"),

@@ -10,6 +10,7 @@
 #include "backup/repository/session.h"
 #include "backup/repository/walk.h"
 #include "common/progress.h"
+#include "common/alloc.h"
 
 enum { READ_ENTRIES = 256, REWRITE_MAX = 1 << 20 };
 
@@ -30,6 +31,10 @@ struct run {
 	uint8_t *marks; /* one bit per index entry */
 	struct pack_use *packs;
 	uint32_t pack_count; /* when the marks were set */
+	/* The live entries of the packs to rewrite: kept here, because new packs make
+	 * the index number its entries anew. */
+	struct vrms_index_entry *live;
+	size_t live_count;
 	struct vrms_sweep_result result;
 	struct vrms_error *error;
 };
@@ -38,6 +43,7 @@ static void run_done(struct run *run)
 {
 	free(run->marks);
 	free(run->packs);
+	free(run->live);
 }
 
 static bool is_marked(const struct run *run, uint64_t entry)
@@ -148,9 +154,7 @@ static int mark_all(struct run *run)
 }
 
 static int for_each_marked(struct run *run,
-			   int (*seen)(struct run *run, const struct vrms_index_entry *entry,
-				       void *context),
-			   void *context)
+			   void (*seen)(struct run *run, const struct vrms_index_entry *entry))
 {
 	struct vrms_index_entry entries[READ_ENTRIES];
 	int rc = 0;
@@ -163,21 +167,19 @@ static int for_each_marked(struct run *run,
 		if (rc < 0) {
 			return vrms_error_errno(run->error, rc, "index");
 		}
-		for (size_t i = 0; i < part && rc == 0; i++) {
+		for (size_t i = 0; i < part; i++) {
 			if (is_marked(run, at + i)) {
-				rc = seen(run, &entries[i], context);
+				seen(run, &entries[i]);
 			}
 		}
 	}
 	return rc;
 }
 
-static int count_use(struct run *run, const struct vrms_index_entry *entry, void *context)
+static void count_use(struct run *run, const struct vrms_index_entry *entry)
 {
-	(void)context;
 	run->packs[entry->pack].live_blocks++;
 	run->packs[entry->pack].live_bytes += entry->stored_bytes + VRMS_RECORD_HEADER_BYTES;
-	return 0;
 }
 
 static bool has_good_copy(const struct run *run, const struct vrms_name *name)
@@ -213,7 +215,7 @@ static void find_bad_copies(struct run *run)
 
 static int judge_packs(struct run *run)
 {
-	int rc = for_each_marked(run, count_use, NULL);
+	int rc = for_each_marked(run, count_use);
 
 	find_bad_copies(run);
 
@@ -252,31 +254,16 @@ static void rewrite_done(struct rewrite *rewrite)
 	free(rewrite->data);
 }
 
-/* The live entries of the packs to rewrite: kept here, because new packs make
- * the index number its entries anew. */
-struct live_list {
-	struct vrms_index_entry *rows;
-	size_t count;
-};
-
-static void live_list_done(struct live_list *list)
+static void collect(struct run *run, const struct vrms_index_entry *entry)
 {
-	free(list->rows);
-}
-
-static int collect(struct run *run, const struct vrms_index_entry *entry, void *context)
-{
-	struct live_list *list = context;
-
 	if (run->packs[entry->pack].is_rewritten) {
-		list->rows[list->count++] = *entry;
+		run->live[run->live_count++] = *entry;
 		vrms_progress_expect(entry->stored_bytes);
 	}
-	return 0;
 }
 
 /* Leaves packs for the next time when there are too many blocks for memory. */
-static int list_live(struct run *run, struct live_list *list)
+static int list_live(struct run *run)
 {
 	uint64_t count = 0;
 
@@ -286,11 +273,11 @@ static int list_live(struct run *run, struct live_list *list)
 		use->is_rewritten = use->is_rewritten && count + use->live_blocks <= REWRITE_MAX;
 		count += use->is_rewritten ? use->live_blocks : 0;
 	}
-	list->rows = malloc((count + 1) * sizeof(*list->rows));
-	if (list->rows == NULL) {
+	run->live = malloc((count + 1) * sizeof(*run->live));
+	if (run->live == NULL) {
 		return vrms_error_set(run->error, -ENOMEM, "out of memory");
 	}
-	return for_each_marked(run, collect, list);
+	return for_each_marked(run, collect);
 }
 
 static int rewrite_block(struct run *run, struct rewrite *rewrite,
@@ -321,7 +308,7 @@ static int rewrite_block(struct run *run, struct rewrite *rewrite,
 					       raw_bytes, run->error);
 }
 
-static int rewrite_generation(struct run *run, const struct live_list *list, uint32_t generation)
+static int rewrite_generation(struct run *run, uint32_t generation)
 {
 	struct rewrite rewrite VRMS_CLEANUP(rewrite_done) = {.generation = generation};
 	int rc = vrms_session_open(run->repository, generation, &rewrite.session, run->error);
@@ -333,8 +320,8 @@ static int rewrite_generation(struct run *run, const struct live_list *list, uin
 	if (rc == 0 && rewrite.data == NULL) {
 		rc = vrms_error_set(run->error, -ENOMEM, "out of memory");
 	}
-	for (size_t i = 0; i < list->count && rc == 0; i++) {
-		rc = rewrite_block(run, &rewrite, &list->rows[i]);
+	for (size_t i = 0; i < run->live_count && rc == 0; i++) {
+		rc = rewrite_block(run, &rewrite, &run->live[i]);
 	}
 	return rc == 0 ? vrms_session_flush(rewrite.session, run->error) : rc;
 }
@@ -354,13 +341,11 @@ static bool is_first_of_generation(struct run *run, uint32_t row)
 
 static int rewrite_packs(struct run *run)
 {
-	struct live_list list VRMS_CLEANUP(live_list_done) = {0};
-	int rc = list_live(run, &list);
+	int rc = list_live(run);
 
 	for (uint32_t i = 0; i < run->pack_count && rc == 0; i++) {
 		if (is_first_of_generation(run, i)) {
-			rc = rewrite_generation(run, &list,
-						vrms_index_pack(run->index, i).generation);
+			rc = rewrite_generation(run, vrms_index_pack(run->index, i).generation);
 		}
 	}
 	return rc;
@@ -385,16 +370,14 @@ static int remove_packs(struct run *run, const bool *drops)
 
 static int apply(struct run *run)
 {
-	bool *drops VRMS_CLEANUP(vrms_freep) = NULL;
 	int rc = rewrite_packs(run);
 
 	if (rc < 0) {
 		return rc;
 	}
-	drops = calloc(vrms_index_pack_count(run->index) + 1, sizeof(*drops));
-	if (drops == NULL) {
-		return vrms_error_set(run->error, -ENOMEM, "out of memory");
-	}
+	bool *drops VRMS_CLEANUP(vrms_freep) =
+	    vrms_xcalloc(vrms_index_pack_count(run->index) + 1, sizeof(*drops));
+
 	for (uint32_t i = 0; i < run->pack_count; i++) {
 		drops[i] = run->packs[i].is_dropped || run->packs[i].is_rewritten;
 	}

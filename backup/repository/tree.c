@@ -207,10 +207,6 @@ static int load_node(struct vrms_tree_builder *builder, unsigned int level, uint
 	if (level + 1 < builder->depth) {
 		name = builder->nodes[level + 1].names[index % VRMS_TREE_FAN];
 	}
-	if (vrms_name_is_zero(&name)) {
-		memset(node->names, 0, sizeof(node->names));
-		return 0;
-	}
 	return read_node(builder->reader, &name, builder->base.generation, node, error);
 }
 

@@ -15,6 +15,7 @@
 #include "common/array.h"
 #include "common/progress.h"
 #include "common/random.h"
+#include "common/format.h"
 
 /* Packs to read, taken in turn by the threads. */
 struct work {
@@ -56,17 +57,6 @@ static int add_damage(struct work *work, const struct vrms_damage *damage, const
 	if (text != NULL) {
 		tell(work, text);
 	}
-	return 0;
-}
-
-static int add_verified(struct work *work, const struct vrms_id *pack)
-{
-	struct vrms_verify_result *result = &work->result;
-
-	if (VRMS_TRY_RESERVE(result->verified, result->verified_count + 1) < 0) {
-		return -ENOMEM;
-	}
-	result->verified[result->verified_count++] = *pack;
 	return 0;
 }
 
@@ -234,7 +224,8 @@ static int check_pack(struct work *work, struct vrms_block_reader *reader, uint3
 	if (vrms_store_is_damage(rc) || rc == -ENOENT) {
 		rc = lose_pack(work, row, text.text);
 	} else if (rc > 0) {
-		rc = add_verified(work, &pack.pack);
+		*VRMS_APPEND(work->result.verified, work->result.verified_count) = pack.pack;
+		rc = 0;
 	} else if (rc < 0 && work->rc == 0 && text.text[0] != '\0') {
 		work->error = text;
 	}
@@ -320,10 +311,8 @@ static void pick_old(struct work *work, struct old_pack *packs, size_t count)
 		wanted += vrms_index_pack(work->index, packs[i].row).pack_bytes;
 	}
 	wanted = (uint64_t)((double)wanted * work->verify->again_ppm / 1e6);
-	if (count > 0) {
-		qsort(packs, count, sizeof(*packs), compare_ages);
-	}
-	for (size_t i = 0; i < count && (picked < wanted || (i == 0 && wanted > 0)); i++) {
+	qsort(packs, count, sizeof(*packs), compare_ages);
+	for (size_t i = 0; i < count && picked < wanted; i++) {
 		picked += vrms_index_pack(work->index, packs[i].row).pack_bytes;
 		work->rows[work->row_count++] = packs[i].row;
 	}
@@ -472,10 +461,7 @@ static void check_documents(struct work *work)
 	}
 	for (size_t i = 0; i < VRMS_COUNT_OF(twins); i++) {
 		if (vrms_mirrored_is_damaged(vrms_repository_store(repository), twins[i])) {
-			char line[64];
-
-			snprintf(line, sizeof(line), "%s, or its copy", twins[i]);
-			tell(work, line);
+			tell(work, vrms_format("%s, or its copy", twins[i]).text);
 			work->result.damaged_packs++;
 		}
 	}

@@ -10,16 +10,10 @@
 #include "common/bytes.h"
 #include "common/alloc.h"
 
-/* A node's name and the generation it was met in. */
-struct met {
-	struct vrms_name name;
-	uint32_t generation;
-};
-
 struct vrms_walk {
 	struct vrms_block_reader *reader;
-	struct met *slots; /* open addressing; a zero name is free */
-	size_t slot_count; /* a power of two */
+	struct vrms_walk_step *slots; /* open addressing; a zero name is free */
+	size_t slot_count;            /* a power of two */
 	size_t used;
 };
 
@@ -47,7 +41,8 @@ void vrms_walk_free(struct vrms_walk *walk)
 	}
 }
 
-static struct met *find_slot(struct met *slots, size_t slot_count, const struct met *met)
+static struct vrms_walk_step *find_slot(struct vrms_walk_step *slots, size_t slot_count,
+					const struct vrms_walk_step *met)
 {
 	size_t at = vrms_le32_get(met->name.bytes) & (slot_count - 1);
 
@@ -62,7 +57,7 @@ static struct met *find_slot(struct met *slots, size_t slot_count, const struct 
 static int grow(struct vrms_walk *walk)
 {
 	size_t slot_count = walk->slot_count * 2;
-	struct met *slots = calloc(slot_count, sizeof(*slots));
+	struct vrms_walk_step *slots = calloc(slot_count, sizeof(*slots));
 
 	if (slots == NULL) {
 		return -ENOMEM;
@@ -79,16 +74,12 @@ static int grow(struct vrms_walk *walk)
 }
 
 /* 1 when it was met before, 0 when it is new (and is now remembered). */
-static int meet(struct vrms_walk *walk, const struct met *met)
+static int meet(struct vrms_walk *walk, const struct vrms_walk_step *met)
 {
-	struct met *slot;
-	int rc = 0;
+	struct vrms_walk_step *slot;
 
-	if (walk->used * 2 > walk->slot_count) {
-		rc = grow(walk);
-	}
-	if (rc < 0) {
-		return rc;
+	if (walk->used * 2 > walk->slot_count && grow(walk) < 0) {
+		return -ENOMEM;
 	}
 	slot = find_slot(walk->slots, walk->slot_count, met);
 	if (!vrms_name_is_zero(&slot->name)) {
@@ -106,42 +97,28 @@ struct descent {
 	struct vrms_error *error;
 };
 
-static int read_names(struct descent *descent, const struct vrms_walk_step *step,
-		      struct vrms_name *ret_names, bool *ret_lost)
-{
-	struct vrms_want want = {step->name, step->generation, VRMS_TREE_NODE_BYTES};
-	struct vrms_error text = {0};
-	int rc = vrms_block_reader_get(descent->walk->reader, &want, ret_names, &text);
-
-	*ret_lost = rc < 0;
-	if (rc == 0) {
-		return 0;
-	}
-	if (descent->calls->lost != NULL && (rc == -ENOENT || rc == -EBADMSG)) {
-		return descent->calls->lost(descent->calls->context, step, text.text);
-	}
-	return vrms_error_set(descent->error, rc, "%s", text.text);
-}
-
 /* Depth is at most VRMS_TREE_DEPTH_MAX, so the recursion is bounded. */
 static int descend(struct descent *descent, const struct vrms_name *name, unsigned int level)
 {
 	struct vrms_name names[VRMS_TREE_FAN];
 	struct vrms_walk_step step = {*name, descent->generation};
-	struct met met = {*name, descent->generation};
-	bool is_lost;
+	struct vrms_want want = {*name, descent->generation, VRMS_TREE_NODE_BYTES};
+	struct vrms_error text = {0};
 	int rc;
 
 	if (vrms_name_is_zero(name)) {
 		return 0;
 	}
-	rc = meet(descent->walk, &met);
+	rc = meet(descent->walk, &step);
 	if (rc != 0) {
 		return rc < 0 ? vrms_error_errno(descent->error, rc, "walk") : 0;
 	}
-	rc = read_names(descent, &step, names, &is_lost);
-	if (rc != 0 || is_lost) {
-		return rc;
+	rc = vrms_block_reader_get(descent->walk->reader, &want, names, &text);
+	if (descent->calls->lost != NULL && (rc == -ENOENT || rc == -EBADMSG)) {
+		return descent->calls->lost(descent->calls->context, &step, text.text);
+	}
+	if (rc < 0) {
+		return vrms_error_set(descent->error, rc, "%s", text.text);
 	}
 	rc = descent->calls->seen(descent->calls->context, &step);
 	for (size_t i = 0; i < VRMS_TREE_FAN && rc == 0; i++) {
