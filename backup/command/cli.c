@@ -19,10 +19,8 @@ enum { KEY_BYTES_MAX = 1 << 20, KEY_COMMAND_MS = 60000, CONFIG_BYTES_MAX = 1 << 
 static int run_key_command(const char *command, char **ret_secret, size_t *ret_size,
 			   struct vrms_error *error)
 {
-	const char *const argv[] = {"/bin/sh", "-c", command, NULL};
-	struct vrms_child_spec spec = {.argv = argv, .timeout_ms = KEY_COMMAND_MS};
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	int rc = vrms_child_run(&spec, &result, error);
+	int rc = VRMS_CHILD_RUN(KEY_COMMAND_MS, &result, error, "/bin/sh", "-c", command);
 
 	if (rc < 0) {
 		return rc;
@@ -173,7 +171,7 @@ int vrms_cli_refuse_remote(const struct vrms_cli *cli, struct vrms_error *error)
 	return 0;
 }
 
-static void warn_of_request(const char *text)
+void vrms_cli_warn(const char *text)
 {
 	fprintf(stderr, "vrms-backup: warning: %s\n", text);
 }
@@ -183,7 +181,7 @@ static int open_remote(const struct vrms_cli *cli, const struct vrms_policies *p
 		       const struct vrms_policy_remote *settings, struct vrms_open *open,
 		       struct vrms_error *error)
 {
-	struct vrms_offsite_request request = {settings, cli->as_of, cli->stop, warn_of_request};
+	struct vrms_offsite_request request = {settings, cli->as_of, cli->stop, vrms_cli_warn};
 	struct vrms_cli keyed = *cli;
 
 	if (cli->key_file == NULL && cli->key_command == NULL) {

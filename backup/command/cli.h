@@ -96,6 +96,8 @@ VRMS_MUST_CHECK int vrms_cli_secret(const char *file, const char *command, char 
 
 /* "vrms-backup: note: TEXT" on standard error. */
 void vrms_cli_note(const char *text);
+/* Prints a warning to standard error. */
+void vrms_cli_warn(const char *text);
 
 /* Prints the value on standard output. */
 void vrms_cli_print_json(const json_t *value);

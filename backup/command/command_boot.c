@@ -281,22 +281,6 @@ static int not_copied(const char *disk, int rc, struct vrms_error *error)
 			       disk);
 }
 
-/* All at once: then QEMU goes on by itself with each of them, also without us. */
-static int start_copies(struct boot *boot, struct vrms_error *error)
-{
-	for (size_t i = 0; i < boot->overlays.count; i++) {
-		const char *disk = boot->overlays.moves[i].target;
-		uint64_t rate = boot->cli->rate_bytes / boot->overlays.count;
-		uint64_t rate_mib = (rate + (1 << 20) - 1) >> 20;
-		int rc = vrms_live_pull(boot->live, disk, rate_mib, error);
-
-		if (rc < 0) {
-			return not_copied(disk, rc, error);
-		}
-	}
-	return 0;
-}
-
 static int wait_copied(struct boot *boot, const char *disk, struct vrms_error *error)
 {
 	uint64_t left = 1;
@@ -340,7 +324,19 @@ static int check_copied(const struct boot *boot, struct vrms_error *error)
 
 static int copy_disks(struct boot *boot, struct vrms_error *error)
 {
-	int rc = start_copies(boot, error);
+	int rc = 0;
+
+	/* All at once: then QEMU goes on by itself with each of them, also without us. */
+	for (size_t i = 0; i < boot->overlays.count; i++) {
+		const char *disk = boot->overlays.moves[i].target;
+		uint64_t rate = boot->cli->rate_bytes / boot->overlays.count;
+		uint64_t rate_mib = (rate + (1 << 20) - 1) >> 20;
+
+		rc = vrms_live_pull(boot->live, disk, rate_mib, error);
+		if (rc < 0) {
+			return not_copied(disk, rc, error);
+		}
+	}
 
 	for (size_t i = 0; i < boot->overlays.count && rc == 0; i++) {
 		rc = wait_copied(boot, boot->overlays.moves[i].target, error);

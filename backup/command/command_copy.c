@@ -74,11 +74,6 @@ static void report_failed(void *context, const struct vrms_point *point, const c
 	}
 }
 
-static void print_loss(const char *text)
-{
-	fprintf(stderr, "vrms-backup: warning: %s\n", text);
-}
-
 /* The site's secrets go only into an encrypted repository. */
 static bool is_withheld(const struct vrms_copy *copy, const char *vm)
 {
@@ -199,7 +194,7 @@ static int copy_to_directory(const struct vrms_cli *cli, struct vrms_error *erro
 	if (rc >= 0 && cli->argument_count == 0) {
 		rc += vrms_fetched_report_losses(fetched,
 						 &vrms_repository_config(from.repository)->id,
-						 copy.now_s, print_loss);
+						 copy.now_s, vrms_cli_warn);
 	}
 	if (rc == 0 && written == 0 && cli->argument_count == 0) {
 		vrms_sheet_note_copy(cli);

@@ -181,12 +181,9 @@ static struct vrms_retention find_rules(const struct vrms_cli *cli,
 						[VRMS_KEEP_YEARLY] = 10}};
 	}
 	if (policies != NULL) {
-		return policy != NULL ? vrms_policy_retention(policy) : retention;
+		return policy != NULL ? vrms_policy_retention(policy->keep) : retention;
 	}
-	for (enum vrms_keep rule = 0; rule < VRMS_KEEP_COUNT; rule++) {
-		retention.keep[rule] = (uint32_t)cli->keep[rule];
-	}
-	return retention;
+	return vrms_policy_retention(cli->keep);
 }
 
 /* Judges the points first .. first + count - 1, which are of one VM.  The decisions are

@@ -18,11 +18,11 @@
 #include "backup/vm/live_base.h"
 #include "backup/disk/take.h"
 #include "common/alloc.h"
+#include "common/word_list.h"
 
 struct release {
 	struct vrms_live *live;
 	unsigned int count;
-	const atomic_bool *stop;
 };
 
 static int release_names(const struct vrms_image *image, char *const *names,
@@ -31,8 +31,7 @@ static int release_names(const struct vrms_image *image, char *const *names,
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && names[i] != NULL; i++) {
-		if (strncmp(names[i], VRMS_TAKE_BITMAP_PREFIX, strlen(VRMS_TAKE_BITMAP_PREFIX)) ==
-		    0) {
+		if (vrms_starts_with(names[i], VRMS_TAKE_BITMAP_PREFIX)) {
 			rc = vrms_image_bitmap_remove(image, names[i], error);
 			release->count += rc == 0;
 		}
@@ -102,7 +101,7 @@ static int release_vm(const struct vrms_cli *cli, struct vrms_repository *reposi
 		const struct vrms_cluster_guard guard = {.vm = vm->name,
 							 .uuid = vm->uuid,
 							 .needs_all_vms = true,
-							 .stop = release->stop};
+							 .stop = cli->stop};
 
 		rc = vrms_cluster_refuse_active(guard, NULL, error);
 	}
@@ -119,7 +118,7 @@ static int release_vm(const struct vrms_cli *cli, struct vrms_repository *reposi
 int vrms_command_release(const struct vrms_cli *cli, struct vrms_error *error)
 {
 	struct vrms_open open VRMS_CLEANUP(vrms_open_done) = {0};
-	struct release release = {.stop = cli->stop};
+	struct release release = {0};
 	/* No backup of the VM can run meanwhile. */
 	int rc = vrms_open_repository(cli, VRMS_LOCK_WRITER, "release", &open, error);
 

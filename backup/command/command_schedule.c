@@ -159,7 +159,7 @@ static int take_if_still_due(const struct vrms_cli *cli, const struct vrms_polic
 
 		if (vrms_status_note_attempt(open.repository, vm, rc < 0 ? error->text : NULL,
 					     &why) < 0) {
-			fprintf(stderr, "vrms-backup: note: %s\n", why.text);
+			vrms_cli_note(why.text);
 		}
 	}
 	vrms_open_done(&open); /* The after_command may use the repository. */
@@ -218,9 +218,7 @@ static int visit_vm(struct vrms_policy_world *world, const char *vm, bool *is_ou
 	}
 	place = vrms_policy_place(world, vm, &node);
 	*is_outdated = place == VRMS_PLACE_HERE || place == VRMS_PLACE_OFF;
-	return place == VRMS_PLACE_HERE || place == VRMS_PLACE_OFF
-		   ? run_vm(world, policy, vm, error)
-		   : 0;
+	return *is_outdated ? run_vm(world, policy, vm, error) : 0;
 }
 
 /* One VM's failure is not another's.  Returns how many failed. */

@@ -17,6 +17,7 @@
 #include "backup/repository/repository_config.h"
 #include "common/file.h"
 #include "common/units.h"
+#include "common/word_list.h"
 
 static int read_config(const struct vrms_cli *cli, struct vrms_repository_config *config,
 		       struct vrms_error *error)
@@ -24,19 +25,16 @@ static int read_config(const struct vrms_cli *cli, struct vrms_repository_config
 	int rc = 0;
 
 	*config = (struct vrms_repository_config){
-	    .block_bytes = VRMS_BLOCK_BYTES_DEFAULT,
-	    .pack_bytes = VRMS_PACK_BYTES_DEFAULT,
+	    .block_bytes = (uint32_t)cli->block_bytes ?: VRMS_BLOCK_BYTES_DEFAULT,
+	    .pack_bytes = (uint32_t)cli->pack_bytes ?: VRMS_PACK_BYTES_DEFAULT,
 	    .hash = cli->fast ? VRMS_HASH_XXH3 : VRMS_HASH_SHA256,
-	    .is_compressing = true,
+	    .is_compressing = !vrms_text_is(cli->compression, "none"),
 	    .level = cli->fast ? VRMS_LEVEL_FAST : VRMS_LEVEL_DEFAULT,
 	    .is_encrypted = cli->encrypt,
 	};
 	if (cli->block_bytes > UINT32_MAX || cli->pack_bytes > UINT32_MAX) {
 		return vrms_error_set(error, -ERANGE, "--block-size or --pack-size: too large");
 	}
-	config->block_bytes =
-	    cli->block_bytes > 0 ? (uint32_t)cli->block_bytes : config->block_bytes;
-	config->pack_bytes = cli->pack_bytes > 0 ? (uint32_t)cli->pack_bytes : config->pack_bytes;
 	config->level = cli->level != INT64_MIN ? (int)cli->level : config->level;
 	if (cli->hash != NULL) {
 		rc = vrms_hash_parse(cli->hash, &config->hash, error);
@@ -55,7 +53,6 @@ static int read_config(const struct vrms_cli *cli, struct vrms_repository_config
 		return vrms_error_set(error, -EINVAL, "unknown compression '%s' (zstd, none)",
 				      cli->compression);
 	}
-	config->is_compressing = cli->compression == NULL || strcmp(cli->compression, "none") != 0;
 	return rc;
 }
 

@@ -129,12 +129,6 @@ static int ask_cluster(void *context, struct vrms_error *error)
 	return 0;
 }
 
-static int begin_cluster(struct cluster_file *file, struct vrms_error *error)
-{
-	file->async = VRMS_ALLOCATED(vrms_async_new());
-	return vrms_async_start(file->async, ask_cluster, file, error);
-}
-
 static int gather(void *context, const struct vrms_job_file **ret_files, size_t *ret_count,
 		  struct vrms_error *error)
 {
@@ -345,7 +339,8 @@ static int take_vm(const struct vrms_cli *cli, struct vrms_repository *repositor
 	}
 	if (rc == 0) {
 		cluster.vm = vm->name;
-		rc = begin_cluster(&cluster, error);
+		cluster.async = VRMS_ALLOCATED(vrms_async_new());
+		rc = vrms_async_start(cluster.async, ask_cluster, &cluster, error);
 	}
 	if (rc == 0) {
 		rc = add_definition(live, vm, files, error);

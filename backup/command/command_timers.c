@@ -18,31 +18,23 @@ static const char head[] =
     "# Made by \"vrms-backup schedule install-timers\" from the policies; made anew by it.\n"
     "[Timer]\n";
 
-struct drop_in {
-	char text[TEXT_BYTES];
-	size_t length;
-};
-
 /* Each time once, however many VMs have it.  A text that does not fit is left out: the timer's
  * own steady beat finds what is due all the same. */
-static void add_times(struct drop_in *drop_in, const struct vrms_policy_times *times)
+static void add_times(char **drop_in, const struct vrms_policy_times *times)
 {
 	for (uint32_t i = 0; i < times->count; i++) {
 		char line[128];
 		int length = snprintf(line, sizeof(line), "OnCalendar=%s\n", times->texts[i]);
 
-		if (strstr(drop_in->text, line) == NULL &&
-		    drop_in->length + (size_t)length < sizeof(drop_in->text)) {
-			strcpy(drop_in->text + drop_in->length, line);
-			drop_in->length += (size_t)length;
+		if (strstr(*drop_in, line) == NULL &&
+		    strlen(*drop_in) + (size_t)length < TEXT_BYTES) {
+			vrms_xappendf(drop_in, "%s", line);
 		}
 	}
 }
 
-static void fill(struct drop_in *drop_in, const struct vrms_policies *policies)
+static void fill(char **drop_in, const struct vrms_policies *policies)
 {
-	strcpy(drop_in->text, head);
-	drop_in->length = strlen(head);
 	for (size_t i = 0; i < policies->count; i++) {
 		for (int job = 0; job < VRMS_POLICY_JOB_COUNT; job++) {
 			if (policies->rows[i].is_backed_up) {
@@ -67,7 +59,7 @@ static int switch_on(struct vrms_error *error)
 int vrms_install_timers(const struct vrms_cli *cli, struct vrms_error *error)
 {
 	struct vrms_policy_world world VRMS_CLEANUP(vrms_policy_world_done) = {0};
-	struct drop_in *drop_in VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(1, sizeof(*drop_in));
+	char *drop_in VRMS_CLEANUP(vrms_freep) = vrms_xstrdup(head);
 	const char *folder = cli->output != NULL ? cli->output : folder_default;
 	char path[4096];
 	int rc = vrms_policy_world_read(cli, false, &world, error);
@@ -75,15 +67,15 @@ int vrms_install_timers(const struct vrms_cli *cli, struct vrms_error *error)
 	if (rc < 0) {
 		return rc;
 	}
-	fill(drop_in, world.policies);
+	fill(&drop_in, world.policies);
 	if (cli->dry_run) {
-		fputs(drop_in->text, stdout);
+		fputs(drop_in, stdout);
 		return 0;
 	}
 	snprintf(path, sizeof(path), "%s/times.conf", folder);
 	rc = vrms_file_mkdir_all(folder, 0755, error);
 	if (rc == 0) {
-		rc = vrms_file_write(path, drop_in->text, drop_in->length, 0644, error);
+		rc = vrms_file_write_text(path, drop_in, 0644, error);
 	}
 	if (rc == 0) {
 		printf("%s written\n", path);

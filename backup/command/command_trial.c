@@ -115,8 +115,7 @@ static bool console_says(const struct run *run)
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	size_t size;
 
-	if (run->cli->wait_for == NULL ||
-	    vrms_file_read(run->console, CONSOLE_BYTES_MAX, &text, &size, NULL) < 0) {
+	if (vrms_file_read(run->console, CONSOLE_BYTES_MAX, &text, &size, NULL) < 0) {
 		return false;
 	}
 	return memmem(text, size, run->cli->wait_for, strlen(run->cli->wait_for)) != NULL;
@@ -180,30 +179,14 @@ static int look_until_sign(struct run *run, struct vrms_error *error)
 	return 0;
 }
 
-static int wait_for_sign(struct run *run, struct vrms_error *error)
-{
-	vrms_progress_doing("waiting for the guest's sign of life");
-	int rc = look_until_sign(run, error);
-
-	vrms_progress_doing(NULL);
-	return rc;
-}
-
 /* Served: at once and without space.  Whole: every block is read, and the VM stands on images
  * as a restore makes them. */
 static int make_disks(struct run *run, struct vrms_error *error)
 {
-	struct vrms_serve serve = {
-	    .repository = run->cli->repository,
-	    .config = run->cli->config,
-	    .as_of = run->cli->as_of,
-	    .key_file = run->cli->key_file,
-	    .key_command = run->cli->key_command,
-	    .vm = run->point.vm,
-	    .sequence = run->point.sequence,
-	};
+	struct vrms_serve serve = vrms_cli_serve(run->cli, &run->point);
 	struct vrms_overlays_place place = {run->folder.path, "disk", run->name, run->cli->connect};
 
+	serve.outlives = false;
 	if (run->cli->whole && !run->cli->force) {
 		int rc =
 		    vrms_space_check_folder(run->repository, &run->point, run->folder.path, error);
@@ -262,7 +245,12 @@ static int try_point(struct run *run, struct vrms_error *error)
 		note(run, false, error->text);
 		return 0;
 	}
-	return rc == 0 ? wait_for_sign(run, error) : rc;
+	if (rc == 0) {
+		vrms_progress_doing("waiting for the guest's sign of life");
+		rc = look_until_sign(run, error);
+		vrms_progress_doing(NULL);
+	}
+	return rc;
 }
 
 /* The result is written like all else by the holder of the write lock. */

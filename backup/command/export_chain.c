@@ -38,11 +38,19 @@ static char *image_path(const struct chain *chain, size_t i, const char *part)
 	    vrms_point_part_path(chain->cli->output, chain->points[i].vm, part, ending));
 }
 
-/* base: the same disk one point before, in the image `below`; NULL: none. */
-static int export_disk(const struct chain *chain, const struct vrms_point_part *part,
-		       const struct vrms_point_part *base, const struct vrms_qcow2 *image,
+/* The image lies on that of the same disk one point before, if there is one. */
+static int export_disk(const struct chain *chain, size_t i, const struct vrms_point_part *part,
 		       struct vrms_error *error)
 {
+	const struct vrms_point_part *base =
+	    i > 0 ? vrms_point_find(&chain->points[i - 1], part->name) : NULL;
+	char *path VRMS_CLEANUP(vrms_freep) = image_path(chain, i, part->name);
+	char *below VRMS_CLEANUP(vrms_freep) =
+	    base != NULL && base->is_disk ? image_path(chain, i - 1, part->name) : NULL;
+	struct vrms_qcow2 image = {.path = path,
+				   .below = below != NULL ? strrchr(below, '/') + 1 : NULL,
+				   .bytes = part->bytes,
+				   .is_overwriting = chain->cli->overwrite};
 	struct vrms_target target VRMS_CLEANUP(vrms_target_close) = {0};
 	struct vrms_restore restore = {
 	    .repository = chain->repository,
@@ -51,38 +59,21 @@ static int export_disk(const struct chain *chain, const struct vrms_point_part *
 	    .thread_count = THREADS,
 	    .stop = chain->cli->stop,
 	};
-	int rc = vrms_target_qcow2_open(image, &target, error);
+	int rc = vrms_target_qcow2_open(&image, &target, error);
 
 	if (rc == 0) {
-		rc = base != NULL ? vrms_restore_changes(&restore, base, error)
-				  : vrms_restore_run(&restore, error);
+		rc = below != NULL ? vrms_restore_changes(&restore, base, error)
+				   : vrms_restore_run(&restore, error);
 	}
 	if (rc == 0) {
 		rc = vrms_target_publish(&target, error);
 	}
 	if (rc == 0) {
-		vrms_cli_report_image(chain->cli, part, image->path);
-		printf("%s: %s%s%s\n", part->name, image->path, base != NULL ? " on " : "",
-		       base != NULL ? image->below : "");
+		vrms_cli_report_image(chain->cli, part, image.path);
+		printf("%s: %s%s%s\n", part->name, image.path, below != NULL ? " on " : "",
+		       below != NULL ? image.below : "");
 	}
 	return rc;
-}
-
-static int export_part(const struct chain *chain, size_t i, const struct vrms_point_part *part,
-		       struct vrms_error *error)
-{
-	const struct vrms_point_part *base =
-	    i > 0 ? vrms_point_find(&chain->points[i - 1], part->name) : NULL;
-	char *path VRMS_CLEANUP(vrms_freep) = image_path(chain, i, part->name);
-	char *below VRMS_CLEANUP(vrms_freep) = NULL;
-	struct vrms_qcow2 image = {.path = path,
-				   .bytes = part->bytes,
-				   .is_overwriting = chain->cli->overwrite};
-
-	base = base != NULL && base->is_disk ? base : NULL;
-	below = base != NULL ? image_path(chain, i - 1, part->name) : NULL;
-	image.below = below != NULL ? strrchr(below, '/') + 1 : NULL;
-	return export_disk(chain, part, base, &image, error);
 }
 
 /* What belongs to the VM beside its disks, as it was last. */
@@ -108,7 +99,7 @@ static int export_all(const struct chain *chain, struct vrms_error *error)
 			const struct vrms_point_part *part = &point->parts[k];
 
 			if (part->is_disk && is_wanted(chain->cli, part->name)) {
-				rc = export_part(chain, i, part, error);
+				rc = export_disk(chain, i, part, error);
 			} else if (!part->is_disk && i + 1 == chain->count) {
 				rc = export_file(chain, part, error);
 			}

@@ -15,6 +15,7 @@
 #include "common/device.h"
 #include "common/field.h"
 #include "common/alloc.h"
+#include "common/word_list.h"
 
 /* A process that held the image may just be ending: a killed backup's, a VM's. */
 enum { QEMU_IMG_MS = 60000, CONNECTIONS = 2, LOCK_WAIT_MS = 5000, LOCK_LOOK_MS = 100 };
@@ -75,14 +76,12 @@ static void take_bitmaps(const json_t *data, struct vrms_image *image)
 		const json_t *flags = json_object_get(bitmap, "flags");
 		bool is_good =
 		    !vrms_field_lists(flags, "in-use") && vrms_field_lists(flags, "auto");
-		char **place = is_good ? &image->bitmaps[good_count] : &image->broken[broken_count];
 
-		if (name == NULL) {
-			continue;
+		if (name != NULL && is_good) {
+			image->bitmaps[good_count++] = vrms_xstrdup(name);
+		} else if (name != NULL) {
+			image->broken[broken_count++] = vrms_xstrdup(name);
 		}
-		*place = vrms_xstrdup(name);
-		good_count += is_good;
-		broken_count += !is_good;
 	}
 }
 
@@ -93,18 +92,17 @@ static void take_below(const json_t *chain, struct vrms_image *image)
 
 	image->below = vrms_xcalloc(count + 1, sizeof(char *));
 	for (size_t i = 1; i < count; i++) {
-		const char *name =
-		    json_string_value(json_object_get(json_array_get(chain, i), "filename"));
+		const char *name = vrms_field_text(json_array_get(chain, i), "filename");
 		const char *format =
 		    json_string_value(json_object_get(json_array_get(chain, i), "format"));
-		const char *named = name != NULL ? vrms_image_format_of(name) : NULL;
+		const char *named = vrms_image_format_of(name);
 
 		if (json_object_get(json_array_get(chain, i - 1), "backing-filename-format") ==
 			NULL &&
 		    format != NULL && strcmp(format, named != NULL ? named : "raw") != 0) {
 			image->is_guessed = true;
 		}
-		image->below[i - 1] = vrms_xstrdup(name != NULL ? name : "");
+		image->below[i - 1] = vrms_xstrdup(name);
 	}
 }
 
@@ -136,17 +134,12 @@ static int take_info(const char *text, struct vrms_image *image, struct vrms_err
 /* The last line of what a program said, which is the one with the reason. */
 static int say_why(const struct vrms_child_result *result, struct vrms_error *error)
 {
-	char *text = result->errors != NULL ? result->errors : result->output;
-	size_t length = text != NULL ? strlen(text) : 0;
+	const char *line = vrms_child_last_line(result->errors);
 
-	while (length > 0 && text[length - 1] == '\n') {
-		text[--length] = '\0';
-	}
-	if (length == 0) {
+	if (line[0] == '\0') {
 		return vrms_error_set(error, -EIO, "qemu-img ended with %d", result->exit_code);
 	}
-	return vrms_error_set(error, -EIO, "%s",
-			      strrchr(text, '\n') != NULL ? strrchr(text, '\n') + 1 : text);
+	return vrms_error_set(error, -EIO, "%s", line);
 }
 
 /* QEMU's texts are never translated. */
@@ -263,13 +256,11 @@ static void print_layout(const json_t *info, bool is_upgrading, struct vrms_imag
 int vrms_image_read_layout(const char *path, bool is_upgrading, struct vrms_image_layout *layout,
 			   struct vrms_error *error)
 {
-	const char *const argv[] = {
-	    "qemu-img", "info", "--output=json", "--force-share", "-f", "qcow2", "--", path, NULL};
-	struct vrms_child_spec spec = {.argv = argv, .timeout_ms = QEMU_IMG_MS};
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 
 	vrms_device_forget(path);
-	int rc = vrms_child_run(&spec, &result, error);
+	int rc = VRMS_CHILD_RUN(QEMU_IMG_MS, &result, error, "qemu-img", "info", "--output=json",
+				"--force-share", "-f", "qcow2", "--", path);
 
 	if (rc < 0 || result.exit_code != 0) {
 		return rc;
@@ -348,8 +339,7 @@ static bool has_chain(const struct vrms_image *image, const struct vrms_image_la
 {
 	for (size_t i = 0; i < count; i++) {
 		/* A name in QEMU's JSON may have options, such as an offset, that a path lacks. */
-		if (image->below[i] != NULL &&
-		    strncmp(image->below[i], "json:", strlen("json:")) == 0) {
+		if (vrms_starts_with(image->below[i], "json:")) {
 			return true;
 		}
 		if (image->below[i] == NULL ||

@@ -266,6 +266,14 @@ static int describe(struct run *run)
 			point->full_sequence = disk->base_point->full_sequence;
 		}
 	}
+	for (size_t i = 0; job->take->gaps != NULL && i < job->take->gaps->count; i++) {
+		const struct vrms_point_gap *gap = &job->take->gaps->rows[i];
+
+		if (vrms_point_gaps_add(&point->gaps, gap->name, gap->reason, gap->is_of_host) <
+		    0) {
+			return -ENOMEM;
+		}
+	}
 	return vrms_point_set_text(&point->vm, job->take->vm) < 0 ||
 		       vrms_point_set_text(&point->uuid, job->take->uuid) < 0 ||
 		       vrms_point_set_text(&point->host, vrms_host_name()) < 0 ||
@@ -276,24 +284,10 @@ static int describe(struct run *run)
 		   : 0;
 }
 
-static int name_gaps(struct run *run)
-{
-	const struct vrms_point_gaps *gaps = run->job->take->gaps;
-	int rc = 0;
-
-	for (size_t i = 0; gaps != NULL && i < gaps->count && rc == 0; i++) {
-		rc = vrms_point_gaps_add(&run->point.gaps, gaps->rows[i].name, gaps->rows[i].reason,
-					 gaps->rows[i].is_of_host);
-	}
-	return rc;
-}
-
 static int take_all(struct run *run, struct vrms_error *error)
 {
 	const struct vrms_job *job = run->job;
-	int rc = describe(run) < 0 || name_gaps(run) < 0
-		     ? vrms_error_set(error, -ENOMEM, "out of memory")
-		     : 0;
+	int rc = describe(run) < 0 ? vrms_error_set(error, -ENOMEM, "out of memory") : 0;
 
 	for (size_t i = 0; i < job->disk_count && rc == 0; i++) {
 		rc = take_disk(run, &job->disks[i], error);

@@ -60,15 +60,10 @@ static void clear_leftover(const char *folder)
 
 static void clear_leftovers(const char *root)
 {
-	char pattern[80];
-	glob_t found;
+	glob_t found VRMS_CLEANUP(globfree) = vrms_glob(0, "%s/vrms-backup.*", root);
 
-	snprintf(pattern, sizeof(pattern), "%s/vrms-backup.*", root);
-	if (glob(pattern, 0, NULL, &found) == 0) {
-		for (size_t i = 0; i < found.gl_pathc; i++) {
-			clear_leftover(found.gl_pathv[i]);
-		}
-		globfree(&found);
+	for (size_t i = 0; i < found.gl_pathc; i++) {
+		clear_leftover(found.gl_pathv[i]);
 	}
 }
 

@@ -218,7 +218,6 @@ static void line_done(struct vrms_line *line)
 
 static int line_init(struct vrms_line *line, const struct vrms_pipeline *job)
 {
-	memset(line, 0, sizeof(*line));
 	line->job = job;
 	line->block_bytes =
 	    vrms_repository_config(vrms_session_repository(job->session))->block_bytes;
@@ -261,13 +260,8 @@ int vrms_pipeline_run(const struct vrms_pipeline *pipeline, struct vrms_pipeline
 	int rc = line_init(line, pipeline);
 
 	if (rc == 0) {
-		for (size_t i = 0; i < pipeline->extents->count; i++) {
-			const struct vrms_extent *extent = &pipeline->extents->rows[i];
-			bool is_read =
-			    extent->kind != VRMS_EXTENT_SKIP && extent->kind != VRMS_EXTENT_ZERO;
-
-			vrms_progress_expect(is_read ? extent->bytes : 0);
-		}
+		vrms_progress_expect(vrms_extents_bytes(pipeline->extents, VRMS_EXTENT_DATA) +
+				     vrms_extents_bytes(pipeline->extents, VRMS_EXTENT_AUDIT));
 		started = start_threads(line, threads);
 		rc = started < 2 ? vrms_error_set(&text, -EAGAIN, "no thread could be started")
 				 : store_pieces(line, &text);

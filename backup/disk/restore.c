@@ -265,8 +265,8 @@ int vrms_restore_run(const struct vrms_restore *restore, struct vrms_error *erro
 	vrms_progress_clear();
 	pthread_mutex_destroy(&work.lock);
 	if (rc < 0) {
-		vrms_error_set(error, rc, "%s", work.error.text);
-		return vrms_error_wrap(error, rc, "disk '%s'", restore->part->name);
+		return vrms_error_set(error, rc, "disk '%s': %s", restore->part->name,
+				      work.error.text);
 	}
 	return target->flush != NULL ? target->flush(target->context, error) : 0;
 }

@@ -47,12 +47,9 @@ static int file_content(void *context, struct vrms_extents *ret_extents, struct 
 		off_t data = lseek(source->fd, (off_t)at, SEEK_DATA);
 		off_t hole;
 
-		if (data < 0 && errno == ENXIO) {
-			rc = append(ret_extents, at, source->bytes, VRMS_EXTENT_ZERO);
-			break;
-		}
-		if (data < 0) { /* a device, or a file system without holes */
-			rc = append(ret_extents, at, source->bytes, VRMS_EXTENT_DATA);
+		if (data < 0) { /* Without ENXIO it is a device, or a file system without holes. */
+			rc = append(ret_extents, at, source->bytes,
+				    errno == ENXIO ? VRMS_EXTENT_ZERO : VRMS_EXTENT_DATA);
 			break;
 		}
 		hole = lseek(source->fd, data, SEEK_HOLE);

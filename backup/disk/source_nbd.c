@@ -158,12 +158,9 @@ static int read_done(void *user_data, int *nbd_error)
 static int nbd_submit(void *context, const struct vrms_source_read *read, struct vrms_error *error)
 {
 	struct nbd_source *source = context;
-	struct ticket *ticket = malloc(sizeof(*ticket));
+	struct ticket *ticket = vrms_xcalloc(1, sizeof(*ticket));
 	unsigned int idle = 0;
 
-	if (ticket == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
 	for (unsigned int i = 1; i < source->connection_count; i++) {
 		idle = source->busy[i] < source->busy[idle] ? i : idle;
 	}

@@ -114,10 +114,7 @@ static int open_file(struct file_target *target, uint64_t bytes, struct vrms_err
 		return -EIO;
 	}
 	target->buffered = open(path, O_RDWR | O_CLOEXEC);
-	if (target->buffered < 0) {
-		return vrms_error_errno(error, -errno, "'%s'", path);
-	}
-	if (ftruncate(target->buffered, (off_t)bytes) < 0) {
+	if (target->buffered < 0 || ftruncate(target->buffered, (off_t)bytes) < 0) {
 		return vrms_error_errno(error, -errno, "'%s'", path);
 	}
 	target->direct = open(path, O_RDWR | O_DIRECT | O_CLOEXEC);

@@ -546,7 +546,7 @@ bool vrms_policy_excludes(const struct vrms_policy *policy, const char *disk)
 	return vrms_text_has_word(policy->exclude, " \t", disk);
 }
 
-static struct vrms_retention retention_of(const int64_t *keep)
+struct vrms_retention vrms_policy_retention(const int64_t *keep)
 {
 	struct vrms_retention retention;
 
@@ -554,14 +554,4 @@ static struct vrms_retention retention_of(const int64_t *keep)
 		retention.keep[rule] = (uint32_t)keep[rule];
 	}
 	return retention;
-}
-
-struct vrms_retention vrms_policy_retention(const struct vrms_policy *policy)
-{
-	return retention_of(policy->keep);
-}
-
-struct vrms_retention vrms_policy_remote_retention(const struct vrms_policy_remote *remote)
-{
-	return retention_of(remote->keep);
 }

@@ -138,7 +138,7 @@ const struct vrms_policy_remote *vrms_policies_remote(const struct vrms_policies
 const char *vrms_policy_job_name(enum vrms_policy_job job);
 bool vrms_policy_window_has(const struct vrms_policy_window *window, int64_t local_s);
 bool vrms_policy_excludes(const struct vrms_policy *policy, const char *disk);
-struct vrms_retention vrms_policy_retention(const struct vrms_policy *policy);
-struct vrms_retention vrms_policy_remote_retention(const struct vrms_policy_remote *remote);
+/* Converts the VRMS_KEEP_COUNT numbers of a policy, a remote or the command line. */
+struct vrms_retention vrms_policy_retention(const int64_t *keep);
 
 #endif

@@ -249,7 +249,7 @@ static int delete_copy(struct prune *prune, const struct vrms_s3_version *state,
  * `own` is filled from its end. */
 static bool is_kept(const struct prune *prune, struct vrms_retention_point *own, size_t count)
 {
-	struct vrms_retention rules = vrms_policy_remote_retention(vrms_s3_remote(prune->s3));
+	struct vrms_retention rules = vrms_policy_retention(vrms_s3_remote(prune->s3)->keep);
 
 	vrms_retention_apply(&rules, vrms_zone_here(), own, count);
 	return own[0].reasons != 0;

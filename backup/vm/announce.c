@@ -52,12 +52,10 @@ static void *announce_thread(void *argument)
 
 static void free_announce(struct vrms_announce *own)
 {
-	if (own != NULL) {
-		pthread_cond_destroy(&own->wake);
-		pthread_mutex_destroy(&own->lock);
-		free(own->what);
-		free(own);
-	}
+	pthread_cond_destroy(&own->wake);
+	pthread_mutex_destroy(&own->lock);
+	free(own->what);
+	free(own);
 }
 
 struct vrms_announce *vrms_announce_begin(const char *what)

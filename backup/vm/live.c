@@ -15,6 +15,8 @@
 
 #include "backup/vm/job_xml.h"
 #include "hypervisor/libvirt_versions.h"
+#include "common/field.h"
+#include "common/word_list.h"
 
 enum { ANSWER_S = 3 }; /* of a guest's agent that is there */
 
@@ -285,19 +287,15 @@ int vrms_live_is_frozen(struct vrms_live *live, int wait_s, struct vrms_error *e
 	json_t *answer VRMS_CLEANUP(json_decrefp) = NULL;
 	int rc = ask_agent(live, "guest-fsfreeze-status", wait_s, &answer, error);
 
-	return rc < 0 ? rc
-		      : json_is_string(answer) && strcmp(json_string_value(answer), "frozen") == 0;
+	return rc < 0 ? rc : vrms_text_is(json_string_value(answer), "frozen");
 }
 
 const char *vrms_live_freeze_kind(struct vrms_live *live)
 {
 	json_t *answer VRMS_CLEANUP(json_decrefp) = NULL;
-	const char *id = NULL;
+	int rc = ask_agent(live, "guest-get-osinfo", ANSWER_S, &answer, NULL);
 
-	if (ask_agent(live, "guest-get-osinfo", ANSWER_S, &answer, NULL) == 0) {
-		id = json_string_value(json_object_get(answer, "id"));
-	}
-	return id != NULL && strcmp(id, "mswindows") == 0 ? "application" : "filesystem";
+	return rc == 0 && vrms_field_is(answer, "id", "mswindows") ? "application" : "filesystem";
 }
 
 int vrms_live_thaw(struct vrms_live *live, struct vrms_error *error)

@@ -77,7 +77,7 @@ static void note_good(const struct search *search, const char *name)
 }
 
 /* Some disk's bitmap is bad: each on its own, the bad ones removed, the good ones together. */
-static int sort_out(const struct search *search, const char *name, const bool *wanted, bool *good,
+static int sort_out(const struct search *search, const char *name, bool *wanted,
 		    struct vrms_error *error)
 {
 	size_t good_count = 0;
@@ -85,13 +85,12 @@ static int sort_out(const struct search *search, const char *name, const bool *w
 	for (size_t i = 0; i < search->vm->drive_count; i++) {
 		int rc;
 
-		good[i] = false;
 		if (!wanted[i]) {
 			continue;
 		}
 		mark_only(search, i);
 		rc = call(search, name, vrms_live_announce, error);
-		good[i] = rc == 0;
+		wanted[i] = rc == 0;
 		good_count += rc == 0;
 		if (rc == 0) {
 			rc = vrms_live_remove(search->live, name, false, error);
@@ -103,7 +102,7 @@ static int sort_out(const struct search *search, const char *name, const bool *w
 		}
 	}
 	for (size_t i = 0; i < search->vm->drive_count; i++) {
-		search->rows[i].has_bitmap = good[i];
+		search->rows[i].has_bitmap = wanted[i];
 	}
 	return good_count > 0 ? call(search, name, vrms_live_announce, error) : 0;
 }
@@ -112,7 +111,6 @@ static int find_name(const struct search *search, const char *name, struct vrms_
 {
 	size_t count = search->vm->drive_count;
 	bool *wanted VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(count + 1, sizeof(*wanted));
-	bool *good VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(count + 1, sizeof(*good));
 	int rc;
 
 	for (size_t i = 0; i < count; i++) {
@@ -124,7 +122,7 @@ static int find_name(const struct search *search, const char *name, struct vrms_
 	}
 	rc = call(search, name, vrms_live_announce, error);
 	if (rc == -ESTALE) {
-		rc = sort_out(search, name, wanted, good, error);
+		rc = sort_out(search, name, wanted, error);
 	}
 	if (rc == 0) {
 		note_good(search, name);
@@ -195,15 +193,10 @@ int vrms_live_bases_find(struct vrms_live *live, const struct vrms_domain_xml *v
 	return rc;
 }
 
+/* Makes libvirt forget a checkpoint; its bitmaps stay. */
 static int forget(void *context, const char *name, struct vrms_error *error)
 {
 	return vrms_live_remove(context, name, false, error);
-}
-
-/* Makes libvirt forget all of our checkpoints; their bitmaps stay. */
-static int forget_all(struct vrms_live *live, struct vrms_error *error)
-{
-	return vrms_live_each(live, VRMS_TAKE_BITMAP_PREFIX, forget, live, error);
 }
 
 /* The full that differentials of this disk start from now. */
@@ -223,7 +216,7 @@ int vrms_live_bases_retire(struct vrms_live *live, const struct vrms_domain_xml 
 			   struct vrms_error *error)
 {
 	struct search search VRMS_CLEANUP(search_done) = {live, vm, points, NULL, NULL};
-	int rc = forget_all(live, error);
+	int rc = vrms_live_each(live, VRMS_TAKE_BITMAP_PREFIX, forget, live, error);
 
 	search_init(&search);
 	for (size_t i = 0; i < vm->drive_count; i++) {
@@ -268,5 +261,5 @@ int vrms_live_bases_withdraw(struct vrms_live *live, const char *checkpoint,
 {
 	int rc = vrms_live_each(live, checkpoint, remove_with_bitmaps, live, error);
 
-	return rc < 0 ? rc : forget_all(live, error);
+	return rc < 0 ? rc : vrms_live_each(live, VRMS_TAKE_BITMAP_PREFIX, forget, live, error);
 }

@@ -54,20 +54,17 @@ static int make_image(const struct vrms_overlays *overlays, const struct vrms_po
 static int name_image(struct vrms_overlays *overlays, const struct vrms_point_part *part,
 		      const char *folder, const char *name, struct vrms_error *error)
 {
-	char *path;
-	int rc;
-
 	if (overlays->count == VRMS_OVERLAY_MAX) {
 		return vrms_error_set(error, -E2BIG, "more than %d disks", VRMS_OVERLAY_MAX);
 	}
-	path = VRMS_ALLOCATED(vrms_point_part_path(folder, name, part->name, ".qcow2"));
+	char *path VRMS_CLEANUP(vrms_freep) =
+	    VRMS_ALLOCATED(vrms_point_part_path(folder, name, part->name, ".qcow2"));
+
 	if (access(path, F_OK) == 0) {
-		rc = vrms_error_set(error, -EEXIST, "'%s' exists", path);
-		free(path);
-		return rc;
+		return vrms_error_set(error, -EEXIST, "'%s' exists", path);
 	}
 	overlays->moves[overlays->count++] =
-	    (struct vrms_definition_disk){part->name, path, "qcow2"};
+	    (struct vrms_definition_disk){part->name, VRMS_TAKE(path), "qcow2"};
 	return 0;
 }
 

@@ -28,7 +28,6 @@ enum {
 	START_MS = 30000,
 	STOP_MS = 5000,
 	POLL_MS = 5,
-	SETTINGS = 10,
 	EXIT_NO_PROGRAM = 127,
 	LOG_BYTES_MAX = 1 << 16
 };
@@ -38,19 +37,17 @@ static const char patience_s[] = "60";
 static const char plugin_file[] = "nbdkit-vrms-backup-plugin.so";
 
 struct command {
-	const char *argv[ARGUMENTS_MAX];
+	char *argv[ARGUMENTS_MAX];
 	size_t count;
 	char plugin[PATH_MAX];
 	char ready_path[VRMS_SERVE_SOCKET_BYTES + sizeof(".ready")];
 	char log_path[VRMS_SERVE_SOCKET_BYTES + sizeof(".log")];
-	char *settings[SETTINGS]; /* ours to free */
-	size_t setting_count;
 };
 
 static void command_done(struct command *command)
 {
-	for (size_t i = 0; i < command->setting_count; i++) {
-		free(command->settings[i]);
+	for (size_t i = 0; i < command->count; i++) {
+		free(command->argv[i]);
 	}
 }
 
@@ -122,26 +119,25 @@ char *vrms_serve_uri(const char *socket, const char *disk)
 
 static void add(struct command *command, const char *argument)
 {
-	command->argv[command->count++] = argument;
+	command->argv[command->count++] = vrms_xstrdup(argument);
 }
 
 /* name=value; nothing without a value. */
 static void add_setting(struct command *command, const char *name, const char *value)
 {
 	if (value != NULL) {
-		char *text = vrms_xasprintf("%s=%s", name, value);
-
-		command->settings[command->setting_count++] = text;
-		add(command, text);
+		command->argv[command->count++] = vrms_xasprintf("%s=%s", name, value);
 	}
 }
 
-static int build(const struct vrms_serve *serve, bool ends_with_last, struct command *command,
-		 struct vrms_error *error)
+/* Clears the socket's place and builds the command. */
+static int prepare(const struct vrms_serve *serve, bool ends_with_last, struct command *command,
+		   struct vrms_error *error)
 {
 	const char *folder =
 	    vrms_getenv("VRMS_LIBEXECDIR", VRMS_LIBEXECDIR); /* for runs from a build tree */
 	char point[300];
+	int rc = vrms_serve_clear(serve->socket, error);
 
 	snprintf(command->plugin, sizeof(command->plugin), "%s/%s", folder, plugin_file);
 	snprintf(point, sizeof(point), "%s@%" PRIu64, serve->vm, serve->sequence);
@@ -167,10 +163,10 @@ static int build(const struct vrms_serve *serve, bool ends_with_last, struct com
 	add_setting(command, "outlives", serve->outlives ? "yes" : NULL);
 	add_setting(command, "patience", ends_with_last ? patience_s : NULL);
 	add_setting(command, "ready", ends_with_last ? command->ready_path : NULL);
-	if (access(command->plugin, R_OK) < 0) {
+	if (rc == 0 && access(command->plugin, R_OK) < 0) {
 		return vrms_error_errno(error, -errno, "%s", command->plugin);
 	}
-	return 0;
+	return rc;
 }
 
 int vrms_serve_clear(const char *path, struct vrms_error *error)
@@ -199,16 +195,12 @@ int vrms_serve_clear(const char *path, struct vrms_error *error)
 int vrms_serve_exec(const struct vrms_serve *serve, struct vrms_error *error)
 {
 	struct command command VRMS_CLEANUP(command_done) = {.count = 0};
-	int rc = vrms_serve_clear(serve->socket, error);
+	int rc = prepare(serve, false, &command, error);
 
-	if (rc == 0) {
-		rc = build(serve, false, &command, error);
-	}
 	if (rc < 0) {
 		return rc;
 	}
-	/* execv() takes no const for historical reasons; it does not write. */
-	execvp(program, (char *const *)(uintptr_t)command.argv);
+	execvp(program, command.argv);
 	return vrms_error_errno(error, -errno, "%s (Debian package: nbdkit)", program);
 }
 
@@ -255,11 +247,8 @@ int vrms_serve_start(const struct vrms_serve *serve, pid_t *ret_pid, struct vrms
 	struct command command VRMS_CLEANUP(command_done) = {.count = 0};
 	int words VRMS_CLEANUP(vrms_closep) = -1;
 	pid_t pid;
-	int rc = vrms_serve_clear(serve->socket, error);
+	int rc = prepare(serve, true, &command, error);
 
-	if (rc == 0) {
-		rc = build(serve, true, &command, error);
-	}
 	if (rc < 0) {
 		return rc;
 	}
@@ -271,7 +260,7 @@ int vrms_serve_start(const struct vrms_serve *serve, pid_t *ret_pid, struct vrms
 	}
 	/* The server writes its errors to a file, because it may outlive us by far, and nothing
 	 * else explains a guest's I/O error. */
-	const struct vrms_child_spec spec = {.argv = command.argv,
+	const struct vrms_child_spec spec = {.argv = (const char *const *)command.argv,
 					     .group = VRMS_CHILD_OWN_SESSION,
 					     .output_fd = VRMS_CHILD_DEV_NULL,
 					     .errors_fd = words};

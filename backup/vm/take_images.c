@@ -49,7 +49,7 @@ static void close_disk(struct disk *disk)
 
 static void run_done(struct run *run)
 {
-	for (size_t i = 0; run->disks != NULL && i < run->image_count; i++) {
+	for (size_t i = 0; i < run->image_count; i++) {
 		close_disk(&run->disks[i]);
 		vrms_image_done(&run->disks[i].image);
 		free(run->disks[i].chain);
@@ -194,18 +194,6 @@ static void withdraw_bitmaps(struct run *run)
 	}
 }
 
-static int prepare(struct run *run, struct vrms_error *error)
-{
-	int rc = vrms_points_read(run->repository, run->take->vm, &run->points, error);
-
-	if (rc == 0) {
-		rc = vrms_take_name_bitmap(run->repository, run->bitmap, error);
-	}
-	run->disks = vrms_xcalloc(run->image_count + 1, sizeof(*run->disks));
-	run->job_disks = vrms_xcalloc(run->image_count + 1, sizeof(*run->job_disks));
-	return rc;
-}
-
 int vrms_take_images(struct vrms_repository *repository, const struct vrms_take *take,
 		     const struct vrms_take_image *images, size_t image_count,
 		     struct vrms_point *ret_point, struct vrms_error *error)
@@ -215,6 +203,8 @@ int vrms_take_images(struct vrms_repository *repository, const struct vrms_take 
 	    .images = images,
 	    .image_count = image_count,
 	    .repository = repository,
+	    .disks = vrms_xcalloc(image_count, sizeof(*run.disks)),
+	    .job_disks = vrms_xcalloc(image_count, sizeof(*run.job_disks)),
 	};
 	struct vrms_job job = {
 	    .take = take,
@@ -224,8 +214,11 @@ int vrms_take_images(struct vrms_repository *repository, const struct vrms_take 
 	    .confirm = confirm,
 	    .confirm_context = &run,
 	};
-	int rc = prepare(&run, error);
+	int rc = vrms_points_read(repository, take->vm, &run.points, error);
 
+	if (rc == 0) {
+		rc = vrms_take_name_bitmap(repository, run.bitmap, error);
+	}
 	for (size_t i = 0; i < image_count && rc == 0; i++) {
 		rc = plan_disk(&run, i, error);
 	}
@@ -237,9 +230,7 @@ int vrms_take_images(struct vrms_repository *repository, const struct vrms_take 
 		rc = vrms_take_run(repository, job, &run.points, ret_point, error);
 	}
 	if (rc < 0) {
-		if (run.disks != NULL) {
-			withdraw_bitmaps(&run);
-		}
+		withdraw_bitmaps(&run);
 		return rc;
 	}
 	for (size_t i = 0; i < image_count; i++) {

@@ -56,19 +56,16 @@ struct run {
 	int note_fd;               /* holds the lock on the VM's note */
 	struct vrms_job_note note; /* texts are borrowed */
 	struct vrms_live_guard guard;
-	bool has_begun;
 };
 
 static void run_done(struct run *run)
 {
-	for (size_t i = 0; run->scratches != NULL && i < run->vm->drive_count; i++) {
+	for (size_t i = 0; i < run->vm->drive_count; i++) {
 		free((void *)(uintptr_t)run->scratches[i]);
-	}
-	free(run->scratches);
-	for (size_t i = 0; run->disks != NULL && i < run->vm->drive_count; i++) {
 		vrms_image_done(&run->disks[i].image);
 		free(run->disks[i].chain);
 	}
+	free(run->scratches);
 	free(run->bases);
 	free(run->disks);
 	free(run->rows);
@@ -128,15 +125,13 @@ static int plan_disk(struct run *run, size_t i, struct vrms_error *error)
 		rc = look_at_image(run, wanted, disk, error);
 	}
 	disk->image.can_bitmap = disk->image.can_bitmap && !wanted->is_readonly;
-	if (rc == 0) {
-		vrms_live_bases_clear(run->request->live, run->vm, &run->points, i, &disk->image,
-				      run->repository);
-	}
-	plan.no_bitmap = disk->image.can_bitmap ? NULL : "the image's format keeps no bitmap";
-	plan.image = disk->chain;
 	if (rc < 0) {
 		return vrms_error_wrap(error, rc, "disk '%s'", wanted->target);
 	}
+	vrms_live_bases_clear(run->request->live, run->vm, &run->points, i, &disk->image,
+			      run->repository);
+	plan.no_bitmap = disk->image.can_bitmap ? NULL : "the image's format keeps no bitmap";
+	plan.image = disk->chain;
 	vrms_plan_disk(run->points.points, run->points.count, vrms_take_mode(run->request->take),
 		       &plan, choice);
 	run->rows[i] = (struct vrms_job_xml_disk){
@@ -397,7 +392,6 @@ static int begin(struct run *run, struct vrms_error *error)
 		vrms_live_guard_tell(&run->guard,
 				     thawed >= 0 ? VRMS_GUARD_THAWED : VRMS_GUARD_UNHEARD);
 	}
-	run->has_begun = rc == 0;
 	if (rc == 0) {
 		run->note.has_begun = true;
 		vrms_live_guard_tell(&run->guard, VRMS_GUARD_BEGUN);
@@ -491,14 +485,9 @@ static int undo(struct run *run, int rc, const struct vrms_point *point, struct 
 }
 
 /* The reads of a backup fail when somebody ends its job; who does so says it to libvirt alone. */
-static int explain(const struct run *run, int rc, bool has_given_up, struct vrms_error *error)
+static int explain(const struct run *run, int rc, struct vrms_error *error)
 {
-	if (has_given_up) {
-		return vrms_error_set(error, -ENOSPC,
-				      "the space for scratch files runs out: the backup was given "
-				      "up to spare the VM (--scratch DIR)");
-	}
-	return run->has_begun && rc != -ECANCELED &&
+	return run->note.has_begun && rc != -ECANCELED &&
 		       !vrms_live_is_own_job(run->request->live, run->socket)
 		   ? vrms_error_set(
 			 error, rc,
@@ -515,9 +504,9 @@ static int end(struct run *run, int rc, const struct vrms_point *point, struct v
 	int end_rc;
 
 	if (rc < 0) {
-		rc = explain(run, rc, false, error);
+		rc = explain(run, rc, error);
 	}
-	end_rc = run->has_begun
+	end_rc = run->note.has_begun
 		     ? undo(run, rc, point, &later)
 		     : vrms_live_bases_withdraw(run->request->live, run->checkpoint, &later);
 	if (end_rc < 0 && rc == 0) {
@@ -532,9 +521,12 @@ static int end(struct run *run, int rc, const struct vrms_point *point, struct v
 	if (run->folder[0] != '\0') {
 		rmdir(run->folder);
 	}
-	return vrms_live_guard_end(&run->guard, end_rc == 0) && rc < 0
-		   ? explain(run, rc, true, error)
-		   : rc;
+	if (vrms_live_guard_end(&run->guard, end_rc == 0) && rc < 0) {
+		return vrms_error_set(error, -ENOSPC,
+				      "the space for scratch files runs out: the backup was given "
+				      "up to spare the VM (--scratch DIR)");
+	}
+	return rc;
 }
 
 int vrms_take_live(struct vrms_repository *repository, const struct vrms_take_live *request,

@@ -55,7 +55,7 @@ FUZZ(backup_conf)
 		return;
 	}
 	for (size_t i = 0; i < policies->count; i++) {
-		struct vrms_retention retention = vrms_policy_retention(&policies->rows[i]);
+		struct vrms_retention retention = vrms_policy_retention(policies->rows[i].keep);
 
 		vrms_retention_apply(&retention, &(struct vrms_zone){utc}, points, 3);
 		assert(points[2].reasons != 0);
