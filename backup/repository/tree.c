@@ -243,6 +243,10 @@ static int seek_block(struct vrms_tree_builder *builder, uint64_t block, struct 
 	unsigned int moved = 0; /* levels whose node changes */
 	int rc = 0;
 
+	/* A tree that has gained levels links its base only on the way to block 0. */
+	if (!builder->nodes[0].is_loaded && block > 0 && builder->depth > builder->base_depth) {
+		rc = seek_block(builder, 0, error);
+	}
 	while (moved < builder->depth &&
 	       (!builder->nodes[moved].is_loaded ||
 		builder->nodes[moved].index != block >> ((moved + 1) * VRMS_TREE_FAN_BITS))) {

@@ -133,4 +133,17 @@ if "$backup" copy --to "$work/six" >"$work/out" 2>&1; then
 	done
 fi
 "$backup" check --repository "$work/six" >/dev/null || fail "a point with missing blocks was copied"
+
+# A disk grows until its map has two more levels, and changes only near its new end.
+export VRMS_BACKUP_REPOSITORY="$work/grown"
+"$backup" init --block-size 4K
+"$backup" init --block-size 4K --repository "$work/grown-copy"
+printf 'start' >"$work/vda.raw"
+truncate -s 256K "$work/vda.raw"
+take 1
+truncate -s 65M "$work/vda.raw"
+printf 'end' | dd of="$work/vda.raw" bs=1M seek=64 conv=notrunc status=none
+take 2
+"$backup" copy --to "$work/grown-copy" >/dev/null
+restored "$work/grown-copy" 2
 echo "every copy gives back what was saved"
