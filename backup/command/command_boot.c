@@ -186,10 +186,14 @@ static int refuse_running(struct boot *boot, struct vrms_error *error)
 	    .leads_to_start = true,
 	    .stop = boot->cli->stop,
 	};
-	int rc = vrms_cluster_refuse_active(guard, NULL, error);
+	struct vrms_cluster *cluster VRMS_CLEANUP(vrms_cluster_closep) = NULL;
+	int rc = vrms_cluster_refuse_active(guard, &cluster, error);
 
 	if (rc == 0) {
 		rc = vrms_restored_vm_probe(&boot->restored_vm, error);
+	}
+	if (rc == 0) {
+		rc = vrms_restored_vm_check_probe(&boot->restored_vm, cluster, error);
 	}
 	if (rc == 0 && boot->restored_vm.is_active) {
 		return vrms_error_set(error, -EBUSY,

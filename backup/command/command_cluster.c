@@ -56,7 +56,7 @@ int vrms_cluster_refuse_active(struct vrms_cluster_guard guard, struct vrms_clus
 	struct vrms_cluster *cluster VRMS_CLEANUP(vrms_cluster_closep) = NULL;
 	int rc = guard.vm != NULL || guard.needs_all_vms ? check(guard, &cluster, error) : 0;
 
-	if (cluster == NULL || guard.vm == NULL) {
+	if (cluster == NULL) {
 		return rc;
 	}
 	const struct vrms_cib *cib = vrms_cluster_cib(cluster);
@@ -69,7 +69,7 @@ int vrms_cluster_refuse_active(struct vrms_cluster_guard guard, struct vrms_clus
 		    "use \"vrms vm stop\" first, or --name",
 		    guard.vm);
 	}
-	if (resource >= 0 || guard.needs_all_vms || guard.leads_to_start) {
+	if (guard.vm != NULL && (resource >= 0 || guard.needs_all_vms || guard.leads_to_start)) {
 		rc =
 		    vrms_cluster_refuse_domain(cluster, guard.vm, resource >= 0 ? NULL : guard.uuid,
 					       vrms_cli_note, error);

@@ -323,8 +323,12 @@ int vrms_restore_cluster_check(const struct vrms_restore_request *request, const
 	    .leads_to_start = request->cli->cluster_config,
 	    .stop = request->cli->stop,
 	};
-	int rc = vrms_cluster_refuse_active(guard, NULL, error);
+	struct vrms_cluster *cluster VRMS_CLEANUP(vrms_cluster_closep) = NULL;
+	int rc = vrms_cluster_refuse_active(guard, &cluster, error);
 
+	if (rc == 0) {
+		rc = vrms_restored_vm_check_probe(request->restored_vm, cluster, error);
+	}
 	if (rc == 0 && request->cli->define && !request->cli->cluster_config) {
 		note_old_disks(request, vm, places, count);
 	}

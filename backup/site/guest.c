@@ -38,6 +38,10 @@ static int plan_vm(const struct vrms_workspace *workspace, struct vrms_restored_
 	if (rc < 0) {
 		return rc;
 	}
+	rc = vrms_restored_vm_check_probe(restored, workspace->recovery->cluster, error);
+	if (rc < 0) {
+		return rc;
+	}
 	return vrms_restored_vm_plan(restored, workspace->recovery->repository, &vm->point, error);
 }
 

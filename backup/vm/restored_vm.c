@@ -50,6 +50,17 @@ static const struct vrms_known_vm *find_old(const struct vrms_restored_vm *resto
 	return restored_vm->known.count > 0 ? restored_vm->known.rows : NULL;
 }
 
+int vrms_restored_vm_check_probe(const struct vrms_restored_vm *restored_vm,
+				 const struct vrms_cluster *cluster, struct vrms_error *error)
+{
+	if (cluster != NULL && restored_vm->cluster == NULL) {
+		return vrms_error_set(error, -EAGAIN,
+				      "Pacemaker did not answer when the users of the disks were "
+				      "looked up; try again");
+	}
+	return 0;
+}
+
 int vrms_restored_vm_probe(struct vrms_restored_vm *restored_vm, struct vrms_error *error)
 {
 	const struct vrms_cib *cib = vrms_cluster_open(&restored_vm->cluster, NULL) == 0

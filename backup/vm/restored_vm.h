@@ -63,6 +63,12 @@ VRMS_MUST_CHECK int vrms_restored_vm_plan(struct vrms_restored_vm *restored_vm,
 VRMS_MUST_CHECK int vrms_restored_vm_probe(struct vrms_restored_vm *restored_vm,
 					   struct vrms_error *error);
 
+/* The probe takes a host whose Pacemaker does not answer for one without a cluster.  This returns
+ * -EAGAIN if it has done so although another query has given `cluster`, which may be NULL. */
+VRMS_MUST_CHECK int vrms_restored_vm_check_probe(const struct vrms_restored_vm *restored_vm,
+						 const struct vrms_cluster *cluster,
+						 struct vrms_error *error);
+
 /* Defines the VM, after it has checked that its state can be put in place.  The caller frees
  * *ret_xml, which is the new definition.  Returns -EBUSY when the definition would give the VM
  * storage of another VM. */

@@ -215,6 +215,13 @@ situation
 program crm_node 'exit 1'
 expect 1 "VM 'web' uses" -- restore --name twin
 program crm_node 'echo n1'
+program cibadmin '[ -e failed ] || { touch failed; exit 102; }; cat cib.xml'
+for name in web twin; do
+	situation "db_has images/web.raw"
+	expect 1 "Pacemaker did not answer" -- restore --name $name
+	grep -q "written since" images/web.raw || fail "one failed query of the CIB has cost db its disk"
+done
+program cibadmin 'cat cib.xml || exit 102'
 situation "defines n1 other"
 expect 1 "VM 'other' uses" -- restore --force
 ln images/web.raw $'\xff'

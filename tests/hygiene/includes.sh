@@ -44,7 +44,7 @@ backup/repository: common
 backup/disk: common backup/repository
 backup/policy: common backup/repository
 backup/remote: common backup/repository backup/policy
-backup/vm: cluster common hypervisor pacemaker backup/repository backup/disk backup/policy
+backup/vm: lvm cluster common hypervisor pacemaker backup/repository backup/disk backup/policy
 backup/files: common
 backup/site: cluster common lvm hypervisor pacemaker agents/vm backup/repository backup/disk backup/vm
 backup/command: cluster common backup/site lvm hypervisor pacemaker backup/repository backup/disk backup/files backup/policy backup/remote backup/vm
