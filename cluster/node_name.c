@@ -42,7 +42,7 @@ const char *vrms_own_name_in(const struct vrms_cib *cib, const char *own)
 
 const char *vrms_own_name(const struct vrms_cib *cib)
 {
-	static char own[NAME_BYTES];
+	static _Thread_local char own[NAME_BYTES];
 	char *name VRMS_CLEANUP(vrms_freep) = NULL;
 	cmap_handle_t map;
 	uint32_t position;

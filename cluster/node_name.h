@@ -13,7 +13,7 @@ const char *vrms_node_name(const struct vrms_cib *cib, const char *name);
 
 /* Returns this host's name as a remote host, or else in Corosync, or else its host name.  If a CIB
  * is given, the result is spelled as there, and crm_node is asked if it has no such node.  The text
- * is valid until the next call, and no longer than the CIB. */
+ * is valid until the thread's next call, and no longer than the CIB. */
 const char *vrms_own_name(const struct vrms_cib *cib);
 
 /* Does the same with an earlier result of vrms_own_name(NULL), so that Corosync is not asked. */

@@ -20,10 +20,11 @@
 
 enum { ANSWER_MS = 3000, CONFIGS_MS = 3000 };
 
-/* Drops a domain that the CIB does not have, unless another host replies under the short name. */
-static const char *name_host(const struct vrms_cib *cib, const struct vrms_replies *replies,
-			     const char *name)
+/* Drops a domain that the CIB does not have, unless another host has the short name. */
+static const char *name_host(const struct vrms_overview *overview,
+			     const struct vrms_replies *replies, const char *name)
 {
+	const struct vrms_cib *cib = overview->cib;
 	char *first VRMS_CLEANUP(vrms_freep) = VRMS_ALLOCATED(strndup(name, strcspn(name, ".")));
 
 	if (cib == NULL || vrms_cib_find_node(cib, name) >= 0 ||
@@ -31,8 +32,9 @@ static const char *name_host(const struct vrms_cib *cib, const struct vrms_repli
 		return name;
 	}
 	int node = vrms_cib_find_node(cib, first);
+	const char *host = node >= 0 ? vrms_cib_node(cib, node)->name : name;
 
-	return node >= 0 ? vrms_cib_node(cib, node)->name : name;
+	return vrms_field_has(overview->answers, host) ? name : host;
 }
 
 /* Returns why the host's libvirt has not answered, or NULL.  A host that only votes needs none. */
@@ -62,7 +64,7 @@ static void ask_hosts(struct vrms_overview *overview, const json_t *arguments)
 	}
 	vrms_gather(&question, &replies, NULL);
 	VRMS_EACH_REPLY (reply, &replies) {
-		const char *host = name_host(overview->cib, &replies, reply->host);
+		const char *host = name_host(overview, &replies, reply->host);
 		json_auto_t *failure = json_string(reply->failure);
 
 		if (vrms_field_true(reply->answer, "same_copies")) {
