@@ -214,7 +214,8 @@ static int read_qemu_header(const struct vrms_import_image *image, const char *f
 	if (strcmp(format, "qed") != 0 && vrms_be_get(image->head + crypt_method, 4) != 0) {
 		return vrms_error_set(error, -ENOTSUP, ENCRYPTED);
 	}
-	if (vrms_image_header_parse(image->head, image->head_bytes, format, &header) < 0) {
+	if (vrms_image_header_parse(image->head, image->head_bytes, format, &header) < 0 ||
+	    header.is_irregular) {
 		return vrms_error_set(error, -EINVAL, "the header is damaged");
 	}
 	if (header.needs_data_file && header.data_file_count == 0) {

@@ -96,14 +96,11 @@ static int read_qcow2(const uint8_t *head, size_t size, struct vrms_image_header
 		if (type == 0) {
 			break;
 		}
-		/* The specification allows each extension only once. */
-		if ((type == backing_format && header->backing_format != NULL) ||
-		    (type == data_file && header->data_file_count > 0)) {
-			return -EBADMSG;
-		}
 		if (type == backing_format) {
+			header->is_irregular |= bytes == 0 || header->backing_format != NULL;
 			rc = copy_name(head, size, at + 8, bytes, &header->backing_format);
 		} else if (type == data_file && header->needs_data_file) {
+			header->is_irregular |= bytes == 0 || header->data_file_count > 0;
 			rc = add_data_file(head, size, at + 8, bytes, header);
 		}
 		at += 8 + (bytes + 7) / 8 * 8;
@@ -118,10 +115,12 @@ static int read_qed(const uint8_t *head, size_t size, struct vrms_image_header *
 	if ((head[16] & BACKING_IS_RAW) != 0 && (header->backing_format = strdup("raw")) == NULL) {
 		return -ENOMEM;
 	}
-	return (head[16] & HAS_BACKING) == 0
-		   ? 0
-		   : copy_name(head, size, vrms_le32_get(head + 56), vrms_le32_get(head + 60),
-			       &header->backing);
+	if ((head[16] & HAS_BACKING) == 0) {
+		return 0;
+	}
+	header->is_irregular = vrms_le32_get(head + 60) == 0;
+	return copy_name(head, size, vrms_le32_get(head + 56), vrms_le32_get(head + 60),
+			 &header->backing);
 }
 
 /* The descriptor is a text.  It is either the whole file, and then names the extents, or lies in
@@ -164,9 +163,9 @@ static const struct format {
     {"vmdk", 0, MAGIC("KDMV"), read_vmdk},
     {"vmdk", 0, MAGIC("COWD"), read_vmdk},
     {"vmdk", 0, MAGIC("# Disk DescriptorFile"), read_vmdk},
-    {"vdi", 64, MAGIC("\x7f\x10\xda\xbe")},
     {"vhdx", 0, MAGIC("vhdxfile")},
     {"vpc", 0, MAGIC("conectix")},
+    {"vdi", 64, MAGIC("\x7f\x10\xda\xbe")},
     {"parallels", 0, MAGIC("WithoutFreeSpace")},
     {"parallels", 0, MAGIC("WithouFreSpacExt")},
 };

@@ -25,6 +25,9 @@ struct vrms_image_header {
 	char **data_files;
 	size_t data_file_count;
 	bool needs_data_file; /* A qcow2 image may need one without naming it. */
+	/* A name is empty or is stated twice.  This is no error, because a guard still has to learn
+	 * of the other names. */
+	bool is_irregular;
 };
 
 /* Fills a zeroed header, which the caller releases in every case.  The header stays empty, and the

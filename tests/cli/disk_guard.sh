@@ -53,6 +53,9 @@ mkdir images
 truncate -s 1M images/web.raw db.raw
 ln -s images/web.raw link.raw
 qemu-img create -q -f qcow2 -b $now/images/web.raw -F raw clone.qcow2
+# A second extension with the backing format takes the place of the table of features.
+cp clone.qcow2 twice.qcow2
+printf '\342\171\052\312\0\0\0\3raw\0\0\0\0\0\0\0\0\0\0\0\0\0' | dd of=twice.qcow2 bs=1 seek=128 conv=notrunc status=none
 domain web "$(disk images/web.raw)" >web.xml
 domain db "$(disk db.raw)" >db.xml
 echo '<node/>' | tee n1.xml >n2.xml
@@ -161,6 +164,7 @@ row users refuses "other'? uses" "defines n1 other"
 row users refuses "other'? uses" "runs n2 other"
 row users refuses "other'? uses" "defines n2 other"
 row users refuses "other'? uses" "defines n2 other clone.qcow2"
+row users refuses "other'? uses" "defines n2 other twice.qcow2"
 row users refuses "other'? uses" "defines n2 other link.raw"
 row users refuses "other'? uses" "defines n2 other" n2_own_images
 row users refuses "other'? uses" "defines n2 other" n2_offline
