@@ -81,7 +81,12 @@ FUZZ(tool_output)
 		struct vrms_instance *instances VRMS_CLEANUP(vrms_freep) = NULL;
 		size_t count = vrms_simulation_actions(&simulation, &actions);
 
-		assert(count > 0 || actions == NULL);
+		/* The sanitizer checks each text while it is measured. */
+		for (const struct vrms_action *at = actions; count-- > 0; at++) {
+			assert(strlen(at->verb) + strlen(at->id) + strlen(at->host) +
+				   strlen(at->target) <
+			       INT_MAX);
+		}
 		vrms_simulation_instances(&simulation, &instances);
 	}
 }

@@ -2,11 +2,6 @@
 # vm-inventory.sh - "vrms vm" with a real libvirt knows what a VM uses under any name: it gives none
 # of it to a second VM, neither changes nor deletes it, and says what the host lacks.
 # SPDX-License-Identifier: GPL-2.0-or-later
-
-# One case needs a cluster.  It runs before lone-host.sh starts this script again as process 1.
-if [ $$ != 1 ]; then
-	bash "$(dirname "$0")/helpers/outside-vm.sh" || exit
-fi
 # shellcheck source=tests/lab/helpers/lone-host.sh
 . "$(dirname "$0")/helpers/lone-host.sh"
 

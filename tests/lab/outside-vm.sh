@@ -1,9 +1,9 @@
 #!/bin/bash
-# outside-vm.sh - the case of vm-inventory.sh that needs two hosts: a VM outside the cluster, on the
-# other host, has the disk of a stopped resource.
+# outside-vm.sh - neither vrms nor vrms-backup touches the disk of a stopped resource while a VM
+# outside the cluster has it on another host.
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck source=tests/lab/lib.sh
-. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/lib.sh"
 
 ASK=node1
 backup() { in_node "$ASK" vrms-backup "$@" --repository /srv/repository; }
