@@ -107,7 +107,7 @@ static int take_step(const struct vrms_leave_step *step, bool dry_run, char **ci
 	struct attempt attempt = {step};
 	/* Our own maintenance hides the restarts for the new agent on purpose.  New probes remove
 	 * them, which a dry run cannot show.  An action that is due already would prevent the end
-	 * of that maintenance, so every step refuses it. */
+	 * of that maintenance, so the steps before it refuse that too. */
 	const struct vrms_effect_policy policy = {is_allowed, refuse, .counts_pending = true,
 						  .ignores_maintenance =
 						      vrms_leave_is_paused(*cib)};
