@@ -159,17 +159,17 @@ row off allows "" n2_fenced
 row off allows "" no_cluster
 
 row users allows ""
-row users refuses "db'? uses" "db_has images/web.raw"
-row users refuses "other'? uses" "defines n1 other"
-row users refuses "other'? uses" "runs n2 other"
-row users refuses "other'? uses" "defines n2 other"
-row users refuses "other'? uses" "defines n2 other clone.qcow2"
-row users refuses "other'? uses" "defines n2 other twice.qcow2"
-row users refuses "other'? uses" "defines n2 other link.raw"
-row users refuses "other'? uses" "defines n2 other" n2_own_images
-row users refuses "other'? uses" "defines n2 other" n2_offline
-row users refuses "other'? uses" "defines n2 other" n2_old
-row users refuses "other'? uses" "defines n2 other" no_vrmsd
+row users refuses "(stays: |VM ')db'? uses" "db_has images/web.raw"
+row users refuses "(stays: |VM ')other'? uses" "defines n1 other"
+row users refuses "(stays: |VM ')other'? uses" "runs n2 other"
+row users refuses "(stays: |VM ')other'? uses" "defines n2 other"
+row users refuses "(stays: |VM ')other'? uses" "defines n2 other clone.qcow2"
+row users refuses "(stays: |VM ')other'? uses" "defines n2 other twice.qcow2"
+row users refuses "(stays: |VM ')other'? uses" "defines n2 other link.raw"
+row users refuses "(stays: |VM ')other'? uses" "defines n2 other" n2_own_images
+row users refuses "(stays: |VM ')other'? uses" "defines n2 other" n2_offline
+row users refuses "(stays: |VM ')other'? uses" "defines n2 other" n2_old
+row users refuses "(stays: |VM ')other'? uses" "defines n2 other" no_vrmsd
 row users allows "" "runs n2 other db.raw" n2_old
 row users allows "" no_vrmsd
 row users refuses "not known.* n2" n2_silent
@@ -183,7 +183,7 @@ row users refuses "not known.* db" db_unreadable
 row users allows "" no_cluster
 # A user namespace has no second user.
 if setpriv --reuid 65534 true 2>/dev/null; then
-	row users refuses "other'? uses" "runs n2 other" not_root
+	row users refuses "(stays: |VM ')other'? uses" "runs n2 other" not_root
 	row users allows "" no_cluster not_root
 fi
 
