@@ -73,6 +73,14 @@ static int check_and_confirm(struct vrms_restart *restart, struct vrms_error *er
 	if (may_stay_on(restart)) {
 		fputs("A fence at the storage may leave the host on: reboot it then.\n", stderr);
 	}
+	/* The DC asks for a fence of its own when it misses the host, and the fencer merges only
+	 * requests with the same action (merge_duplicates() in Pacemaker's fenced_remote.c). */
+	if (!vrms_value_is(vrms_cib_property(restart->cib, "stonith-action") ?: "reboot",
+			   "reboot")) {
+		fputs("With this stonith-action, Pacemaker may switch the host off again: switch "
+		      "it on then.\n",
+		      stderr);
+	}
 	if (restart->boot == 0) {
 		fprintf(stderr, "VMs outside the cluster are not seen, and would end: %s\n",
 			vrms_printable(restart->no_boot.text).text);

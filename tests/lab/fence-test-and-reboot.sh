@@ -12,7 +12,10 @@ stand_in() {
 }
 
 each_fence_is_proved() {
-	vrms fence test node2 --dry-run
+	local plan
+	plan=$(vrms fence test node2 --dry-run 2>&1)
+	contains "the plan" "$plan" "Pacemaker may switch the host off again"
+	in_node node1 crm_attribute -n stonith-action -v reboot
 	same "fences" 0 "$(fence_count)"
 	vrms fence test node2 --yes --timeout 90s
 	vrms fence test node3 --yes --timeout 90s --json | jq -ce 'select(.holds and (.drained | not))'
