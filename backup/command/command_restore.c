@@ -320,7 +320,8 @@ static int probe(struct request *request, struct vrms_error *error)
 {
 	const struct vrms_cli *cli = request->cli;
 
-	if (cli->output != NULL && !cli->overwrite && !cli->define && !cli->cluster_config) {
+	if (cli->output != NULL && cli->disks.count == 0 && !cli->overwrite && !cli->define &&
+	    !cli->cluster_config) {
 		return 0;
 	}
 	int rc = vrms_restored_vm_probe(&request->restored_vm, error);

@@ -315,10 +315,10 @@ int vrms_restore_cluster_check(const struct vrms_restore_request *request, const
 			       const struct vrms_restore_place *places, size_t count,
 			       struct vrms_error *error)
 {
+	bool may_replace = vrms_restore_may_replace(request, places, count);
 	const struct vrms_cluster_guard guard = {
 	    .vm = vm,
-	    .needs_all_vms =
-		!request->cli->force && vrms_restore_may_replace(request, places, count),
+	    .needs_all_vms = !request->cli->force && may_replace,
 	    .can_force = true,
 	    .leads_to_start = request->cli->cluster_config,
 	    .stop = request->cli->stop,
@@ -326,7 +326,12 @@ int vrms_restore_cluster_check(const struct vrms_restore_request *request, const
 	struct vrms_cluster *cluster VRMS_CLEANUP(vrms_cluster_closep) = NULL;
 	int rc = vrms_cluster_refuse_active(guard, &cluster, error);
 
-	if (rc == 0) {
+	/* The guard has made no query then, but --force is meant only for a Pacemaker that is down.
+	 */
+	if (vm == NULL && may_replace && request->cli->force) {
+		(void)!vrms_cluster_open(&cluster, NULL);
+	}
+	if (rc == 0 && (vm != NULL || may_replace)) {
 		rc = vrms_restored_vm_check_probe(request->restored_vm, cluster, error);
 	}
 	if (rc == 0 && request->cli->define && !request->cli->cluster_config) {

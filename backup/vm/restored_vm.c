@@ -53,10 +53,11 @@ static const struct vrms_known_vm *find_old(const struct vrms_restored_vm *resto
 int vrms_restored_vm_check_probe(const struct vrms_restored_vm *restored_vm,
 				 const struct vrms_cluster *cluster, struct vrms_error *error)
 {
-	if (cluster != NULL && restored_vm->cluster == NULL) {
+	bool has_probed = restored_vm->known.name != NULL;
+
+	if (has_probed && (cluster == NULL) != (restored_vm->cluster == NULL)) {
 		return vrms_error_set(error, -EAGAIN,
-				      "Pacemaker did not answer when the users of the disks were "
-				      "looked up; try again");
+				      "Pacemaker did not answer one of two queries; try again");
 	}
 	return 0;
 }

@@ -64,7 +64,7 @@ VRMS_MUST_CHECK int vrms_restored_vm_probe(struct vrms_restored_vm *restored_vm,
 					   struct vrms_error *error);
 
 /* The probe takes a host whose Pacemaker does not answer for one without a cluster.  This returns
- * -EAGAIN if it has done so although another query has given `cluster`, which may be NULL. */
+ * -EAGAIN if only one of the probe and another query, whose result is `cluster`, has found one. */
 VRMS_MUST_CHECK int vrms_restored_vm_check_probe(const struct vrms_restored_vm *restored_vm,
 						 const struct vrms_cluster *cluster,
 						 struct vrms_error *error);

@@ -215,6 +215,7 @@ done
 situation "defines n2 other"
 sed -i "s|type='file'|type='network'|; s|<source [^>]*>|<source protocol='nbd' name='a'><host transport='unix' socket='$now/nbd'/></source>|" n2.xml
 expect 1 "VM 'other' uses" -- vrms-backup restore web --disk "vda=nbd+unix:///a?socket=$now/nbd" --force
+expect 1 "VM 'other' uses" -- vrms-backup restore web --disk "vda=nbd+unix:///a?socket=$now/nbd" --output others
 situation
 program crm_node 'exit 1'
 expect 1 "VM 'web' uses" -- restore --name twin
@@ -225,7 +226,18 @@ for name in web twin; do
 	expect 1 "Pacemaker did not answer" -- restore --name $name
 	grep -q "written since" images/web.raw || fail "one failed query of the CIB has cost db its disk"
 done
+situation
+expect 1 "Pacemaker did not answer" -- vrms-backup restore web --disk vda=db.raw --overwrite --force
+situation "runs n2 twin db.raw"
+expect 1 "Pacemaker did not answer" -- vrms-backup boot web --name twin
 program cibadmin 'cat cib.xml || exit 102'
+# The disk of an earlier restore is lost, and the same command brings it back.
+situation
+expect 0 -- vrms-backup restore web --output images --format qcow2
+domain web "$(disk images/web-vda.qcow2)" >web.xml
+expect 0 -- vrms-backup take web
+rm images/web-*
+expect 0 -- vrms-backup restore web --output images
 situation "defines n1 other"
 expect 1 "VM 'other' uses" -- restore --force
 ln images/web.raw $'\xff'
