@@ -34,7 +34,10 @@ static const char *name_host(const struct vrms_overview *overview,
 	int node = vrms_cib_find_node(cib, first);
 	const char *host = node >= 0 ? vrms_cib_node(cib, node)->name : name;
 
-	return vrms_field_has(overview->answers, host) ? name : host;
+	if (vrms_field_has(overview->answers, host) || vrms_field_has(overview->silent, host)) {
+		return name;
+	}
+	return host;
 }
 
 /* Returns why the host's libvirt has not answered, or NULL.  A host that only votes needs none. */

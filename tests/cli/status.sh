@@ -68,6 +68,8 @@ cluster '' '.gathered.hosts["n2.example.org"] = .gathered.hosts.n2'
 holds '.vms[1].also_on == ["n2.example.org"]' vrms status --json
 cluster '' '.gathered.hosts |= with_entries(.key += ".example.org") + {"n2.example.net": .n2}'
 holds '.vms[1].also_on == ["n2.example.net"]' vrms status --json
+cluster '' '.gathered.hosts |= del(.n2) + {"n2.example.org": {error: "silent"}, "n2.example.net": .n2}'
+holds '.vms[1].also_on == ["n2.example.net"]' vrms status --json
 
 # An earlier migration away stays in a host's history.
 away='<lrm_rsc_op id="m" operation="migrate_to" interval="0" call-id="0" rc-code="0" op-status="0" last-rc-change="9"/>'
