@@ -77,8 +77,8 @@ static int check_and_confirm(struct vrms_restart *restart, struct vrms_error *er
 	 * requests with the same action (merge_duplicates() in Pacemaker's fenced_remote.c). */
 	if (!vrms_value_is(vrms_cib_property(restart->cib, "stonith-action") ?: "reboot",
 			   "reboot")) {
-		fputs("With this stonith-action, Pacemaker may switch the host off again: switch "
-		      "it on then.\n",
+		fputs("stonith-action is not reboot, so Pacemaker may switch the host off again. "
+		      "If it does, switch the host on.\n",
 		      stderr);
 	}
 	if (restart->boot == 0) {
