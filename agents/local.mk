@@ -54,6 +54,7 @@ agents_libvrms_vm_a_SOURCES = \
 	agents/vm/vm_migration_job.c agents/vm/vm_migration_job.h \
 	agents/vm/vm_record.c agents/vm/vm_record.h \
 	agents/vm/vm_migrate.c \
+	agents/vm/vm_migration_plan.c \
 	agents/vm/vm_monitor.c \
 	agents/vm/vm_obstacle.c agents/vm/vm_obstacle.h \
 	agents/vm/vm_order.c agents/vm/vm_order.h \

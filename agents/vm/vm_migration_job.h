@@ -39,6 +39,9 @@ struct vrms_journey {
 	bool is_suspended;
 };
 
+/* Fills in the options, the flags and the URIs.  Errors: -EINVAL, -ENAMETOOLONG. */
+VRMS_MUST_CHECK int vrms_journey_plan(struct vrms_journey *journey, struct vrms_error *error);
+
 /* Limits the next calls to a moment, and never longer than the action has. */
 void vrms_journey_limit_call(const struct vrms_vm *vm, struct vrms_hypervisor *hypervisor);
 
