@@ -12,6 +12,7 @@ lib_pacemaker_libvrms_pacemaker_a_SOURCES = \
 	lib/pacemaker/cib_edit.c lib/pacemaker/cib_edit.h \
 	lib/pacemaker/cib_health.c \
 	lib/pacemaker/cib_hold.c lib/pacemaker/cib_hold.h \
+	lib/pacemaker/cib_migration.c lib/pacemaker/cib_migration.h \
 	lib/pacemaker/cib_nodes.c \
 	lib/pacemaker/cib_off.c lib/pacemaker/cib_off.h \
 	lib/pacemaker/cib_ops.c lib/pacemaker/cib_ops.h \
