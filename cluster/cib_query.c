@@ -12,14 +12,21 @@
 #include "common/xml.h"
 #include "common/xml_read.h"
 #include "pacemaker/cib_change.h"
+#include "pacemaker/cib_migration.h"
 #include "quorum/watch/cib_copy.h"
 
 enum { ASK_MS = 10000, CIB_BYTES_MAX = 1 << 30 };
 
-#define STATES "/cib/status/node_state"
-#define PARTS                                                                            \
-	"/cib/configuration|/cib/status/tickets|" STATES "/transient_attributes|" STATES \
-	"/lrm/lrm_resources/lrm_resource" VRMS_CIB_NOT_EMPTY_PROBE
+#define STATES    "/cib/status/node_state"
+#define RECORDS   "/cib/status/" VRMS_CIB_RECORD
+#define HISTORIES "/lrm/lrm_resources/lrm_resource"
+/* An empty probe on the target of a migration shows that the record is stale. */
+#define ON_TARGETS                                                                            \
+	STATES "[@uname=" RECORDS "/@target]" HISTORIES "[concat('" VRMS_CIB_MIGRATION_PREFIX \
+	       "',@id)=" RECORDS "/@id]"
+#define PARTS                                                                       \
+	"/cib/configuration|/cib/status/tickets|" RECORDS "|" ON_TARGETS "|" STATES \
+	"/transient_attributes|" STATES HISTORIES VRMS_CIB_NOT_EMPTY_PROBE
 
 /* Returns NULL unless the answer is a list of elements. */
 static xmlDoc *query(const char *xpath, bool no_children)
@@ -48,7 +55,8 @@ static bool assemble(xmlNode *cib, xmlNode *part)
 		}
 		xmlNode *home =
 		    vrms_xml_is_named(at, "configuration") ? cib
-		    : vrms_xml_is_named(at, "tickets")     ? status
+		    : vrms_xml_is_named(at, "tickets") || vrms_xml_is_named(at, VRMS_CIB_RECORD)
+			? status
 		    : vrms_xml_is_named(at, "lrm_resource")
 			? vrms_xml_ensure(vrms_xml_ensure(state, "lrm"), "lrm_resources")
 			: state;

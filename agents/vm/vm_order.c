@@ -86,7 +86,7 @@ static bool is_awaited(const struct vrms_vm *vm, const struct vrms_cib *cib, int
 	bool has_attribute = vrms_param_is_set(vrms_cib_param(cib, resource, host, "ready")) ||
 			     vrms_param_is_set(vrms_cib_after(cib, resource));
 
-	return !state.is_running || state.is_busy ||
+	return !state.is_running || (state.is_busy && !state.is_moving) ||
 	       (has_attribute && is_booting(vm, vrms_cib_resource(cib, resource)->id,
 					    vrms_cib_node(cib, host)->name));
 }

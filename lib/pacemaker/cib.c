@@ -179,7 +179,19 @@ int vrms_cib_read(const char *text, size_t bytes, const char *source, struct vrm
 int vrms_cib_read_lean(const char *text, const char *source, struct vrms_cib **ret_cib,
 		       struct vrms_error *error)
 {
-	return read_text(text, strlen(text), source, vrms_cib_is_empty_probe, ret_cib, error);
+	struct vrms_cib *lean VRMS_CLEANUP(vrms_cib_freep) = NULL;
+	int rc = read_text(text, strlen(text), source, vrms_cib_is_empty_probe, &lean, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	/* An empty probe may show that the record is stale.  The filter cannot keep just that one,
+	 * because the records follow the histories. */
+	if (vrms_cib_has_unprobed_vm(lean)) {
+		return vrms_cib_read(text, strlen(text), source, ret_cib, error);
+	}
+	*ret_cib = VRMS_TAKE(lean);
+	return 0;
 }
 
 void vrms_cib_free(struct vrms_cib *cib)

@@ -156,6 +156,8 @@ struct vrms_cib_resource {
 	int line;
 	int parent; /* the group, clone or bundle around it, or NONE */
 	int top;    /* the outermost of those, or itself */
+	/* The target in the record of a VM's migration, or NULL.  The record may be stale. */
+	const char *destination;
 };
 
 /* In the order of the CIB; what a group, clone or bundle holds comes right behind it. */
@@ -222,7 +224,8 @@ struct vrms_cib_op vrms_cib_op(const struct vrms_cib *cib, int resource, const c
 
 /* ---- what happened */
 
-/* What a node's operation history says of a resource. */
+/* What a node's operation history says of a resource.  A VM that only awaits its probe after a
+ * migration is running, busy and moving on the host that its record names (cib_migration.h). */
 struct vrms_cib_run {
 	bool is_running; /* the last finished operation left it running, or that is not certain */
 	bool is_busy;    /* a start, stop, migration ... is under way */
@@ -247,7 +250,7 @@ const xmlNode *vrms_cib_history(const struct vrms_cib *cib, int resource, int no
 
 /* Returns whether an <lrm_resource> records nothing but one finished probe that found the resource
  * stopped.  Such entries are most of a large status section, and this reader gives the same answers
- * about where resources run without them. */
+ * about where resources run without them, except for a VM that has the record of a migration. */
 bool vrms_cib_is_empty_probe(const xmlNode *history);
 
 /* An XPath predicate that selects the other <lrm_resource> elements.  The CIB manager evaluates it

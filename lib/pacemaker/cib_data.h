@@ -81,6 +81,9 @@ bool vrms_cib_date_holds(const xmlNode *expression, int64_t now);
 VRMS_MUST_CHECK int vrms_cib_add_resources(struct vrms_cib *cib);
 VRMS_MUST_CHECK int vrms_cib_add_nodes(struct vrms_cib *cib, struct vrms_error *error);
 
+/* Returns whether only the record of its migration says where some VM runs. */
+bool vrms_cib_has_unprobed_vm(const struct vrms_cib *cib);
+
 /* Returns true if the agent of that type, which may be NULL, runs VMs. */
 bool vrms_cib_is_vm_agent(const char *type);
 

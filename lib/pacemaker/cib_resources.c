@@ -7,6 +7,7 @@
 #include "common/word_list.h"
 #include "common/xml.h"
 #include "pacemaker/cib_data.h"
+#include "pacemaker/cib_migration.h"
 
 static const struct {
 	const char *name;
@@ -72,6 +73,20 @@ static int add_inside(struct vrms_cib *cib, const xmlNode *around, int parent, i
 	return 0;
 }
 
+static void read_destinations(struct vrms_cib *cib)
+{
+	VRMS_XML_FOR_EACH (record, vrms_xml_child(cib->root, "status"), VRMS_CIB_RECORD) {
+		const char *id = vrms_xml_get(record, "id") ?: "";
+		int vm = vrms_starts_with(id, VRMS_CIB_MIGRATION_PREFIX)
+			     ? vrms_cib_find_resource(cib, id + strlen(VRMS_CIB_MIGRATION_PREFIX))
+			     : VRMS_CIB_NONE;
+
+		if (vm >= 0 && vrms_cib_is_vm(cib, vm)) {
+			cib->resource[vm].destination = vrms_xml_get(record, "target");
+		}
+	}
+}
+
 int vrms_cib_add_resources(struct vrms_cib *cib)
 {
 	if (add_inside(cib, cib->resources, VRMS_CIB_NONE, 0) < 0) {
@@ -89,6 +104,7 @@ int vrms_cib_add_resources(struct vrms_cib *cib)
 			    i;
 		}
 	}
+	read_destinations(cib);
 	return 0;
 }
 

@@ -6,11 +6,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/param.h>
 
 #include "common/parse.h"
 #include "common/word_list.h"
 #include "common/xml.h"
+#include "pacemaker/cib_allowed.h"
 #include "pacemaker/cib_data.h"
 
 enum {
@@ -155,9 +157,49 @@ const xmlNode *vrms_cib_history(const struct vrms_cib *cib, int resource, int no
 	return cib->history[(size_t)node * (size_t)cib->resource_count + (size_t)resource];
 }
 
+/* A record can outlive its migration.  So it counts only while no history places the VM, and while
+ * a probe of the node is still to come. */
+static bool awaits_probe(const struct vrms_cib *cib, int resource, int node)
+{
+	const char *destination = cib->resource[resource].destination;
+
+	if (destination == NULL || strcasecmp(destination, cib->node[node].name) != 0) {
+		return false;
+	}
+	for (int i = 0; i < cib->node_count; i++) {
+		struct vrms_cib_run run = read_history(vrms_cib_history(cib, resource, i));
+
+		if (run.is_running || run.is_leaving || run.is_busy ||
+		    (i == node && run.call >= 0)) {
+			return false;
+		}
+	}
+	const xmlNode *state = vrms_cib_node(cib, node)->state;
+
+	return state != NULL && !vrms_cib_state_is_down(state) &&
+	       vrms_cib_is_discovered(cib, resource, node);
+}
+
+bool vrms_cib_has_unprobed_vm(const struct vrms_cib *cib)
+{
+	for (int i = 0; i < cib->resource_count; i++) {
+		int node = vrms_cib_find_node(cib, cib->resource[i].destination);
+
+		if (node >= 0 && awaits_probe(cib, i, node)) {
+			return true;
+		}
+	}
+	return false;
+}
+
 struct vrms_cib_run vrms_cib_run(const struct vrms_cib *cib, int resource, int node)
 {
-	return read_history(vrms_cib_history(cib, resource, node));
+	struct vrms_cib_run run = read_history(vrms_cib_history(cib, resource, node));
+
+	if (awaits_probe(cib, resource, node)) {
+		run.is_running = run.is_busy = run.is_moving = true;
+	}
+	return run;
 }
 
 bool vrms_cib_has_orphaned_vm(const struct vrms_cib *cib, int node)

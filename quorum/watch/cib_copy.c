@@ -12,7 +12,9 @@
 
 #include "common/file.h"
 #include "common/fork.h"
+#include "common/word_list.h"
 #include "common/xml.h"
+#include "pacemaker/cib_migration.h"
 
 enum { WAITING_MAX = 16, WRITE_S = 10, READ_S = 2 };
 
@@ -48,12 +50,24 @@ static void drop_empty_probes(xmlNode *list)
 	*link = NULL;
 }
 
+/* An empty probe on the target of a migration shows that the record is stale, so it has to stay. */
+static bool is_migration_target(const xmlNode *state)
+{
+	VRMS_XML_FOR_EACH (record, state->parent, VRMS_CIB_RECORD) {
+		if (vrms_starts_with(vrms_xml_get(record, "id") ?: "", VRMS_CIB_MIGRATION_PREFIX) &&
+		    vrms_xml_has(record, "target", vrms_xml_get(state, "uname") ?: "")) {
+			return true;
+		}
+	}
+	return false;
+}
+
 static int write_copy(int fd, xmlNode *cib)
 {
 	VRMS_XML_FOR_EACH (state, vrms_xml_child(cib, "status"), "node_state") {
 		xmlNode *list = vrms_xml_child(vrms_xml_child(state, "lrm"), "lrm_resources");
 
-		if (list != NULL) {
+		if (list != NULL && !is_migration_target(state)) {
 			drop_empty_probes(list);
 		}
 	}

@@ -60,8 +60,9 @@ bool vrms_cib_vms_read(const struct vrms_cib *cib, int resource, int node,
 		vm.call = run.call;
 		vm.resource.is_busy = run.is_busy;
 		vm.resource.is_moving = run.is_moving;
-		/* What could not be stopped is Pacemaker's to deal with, and no longer meant. */
-		vm.resource.is_meant = run.is_running && !run.is_stuck &&
+		/* What could not be stopped is Pacemaker's to deal with, and no longer meant.
+		 * The run of a VM that awaits its probe begins with that probe. */
+		vm.resource.is_meant = run.is_running && run.call >= 0 && !run.is_stuck &&
 				       vrms_cib_is_managed(cib, resource, node) &&
 				       !vrms_cib_is_stopped(cib, resource);
 	}

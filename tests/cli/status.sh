@@ -52,6 +52,17 @@ printf '#!/bin/sh\n[ $# != 1 ] && CIB_file=%s exec %s "$@"\n' "$work/cib.xml" "$
 chmod +x "$work/bin/cibadmin"
 PATH=$work/bin:$PATH holds ".vms == $(CIB_file=$work/cib.xml vrms status --json | jq .vms)" vrms status --json
 
+# A VM without a history is where the record of its migration says, unless a probe has missed it there.
+records='s|</status>|<lrm_resources id="vrms-migration-vm1" target="n1"/>\
+	<lrm_resources id="vrms-migration-vm4" target="n2"/>&|'
+awaited='.vms[0].state == "migrating" and .vms[0].host == "n1" and .vms[3].state == "down" and
+	all(.problems[] | select(.level != "note").names[]; . != "web1")'
+cluster "/vm[14]_start_0/d; $records" .
+holds "$awaited" vrms status --json
+no_stand_in
+sed -i 's/cib\.xml/changed.xml/' "$work/bin/cibadmin"
+PATH=$work/bin:$PATH holds "$awaited" vrms status --json
+
 cluster '' .
 expect 0 "VRMS OK - san1: quorum 3 of 3, 9 VMs run, survives the loss of any 1 host" -- vrms status --nagios
 expect 0 "n2      online     3    50 %   2 %  3 VMs start again elsewhere" -- vrms node list

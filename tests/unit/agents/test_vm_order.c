@@ -30,7 +30,8 @@
 #define STARTED                                                                               \
 	"<lrm_rsc_op id='db_last_0' operation='start' call-id='1' rc-code='0' op-status='0' " \
 	"interval='0'/>"
-#define DB VM("db", PAIR("ready", "agent") PAIR("ready_timeout", "60s"), "")
+#define MIGRATING STARTED "<lrm_rsc_op id='m' operation='migrate_to' op-status='-1'/>"
+#define DB        VM("db", PAIR("ready", "agent") PAIR("ready_timeout", "60s"), "")
 
 static const char BOOTING[] = "name=\"vrms-booting-db\" host=\"node2\" value=\"yes\"";
 
@@ -81,6 +82,7 @@ START_TEST(guest_waits_only_for_a_vm_that_is_meant_to_run_and_is_not_ready)
 	} rows[] = {
 	    {CIB(DB, "true", STARTED), BOOTING, "db"},
 	    {CIB(DB, "true", STARTED), "value=\"no\"", ""},
+	    {CIB(DB, "true", MIGRATING), "value=\"no\"", ""},
 	    {CIB(DB, "true", ""), "", "db"},
 	    {CIB(DB, "false", STARTED), "", "db"},
 	    {"Pacemaker does not answer", "", "db"},

@@ -430,6 +430,46 @@ START_TEST(a_connection_goes_to_the_name_and_port_3121_by_default)
 }
 END_TEST
 
+#define MEMBER(name, inside) \
+	"<node_state uname='" name "' in_ccm='true' crmd='online'>" inside "</node_state>"
+#define PROBED(rc) HISTORY("a", DONE("a_last_0", "monitor", "0", "3", rc))
+#define PROBING    HISTORY("a", "<lrm_rsc_op id='a_last_0' operation='monitor' op-status='-1'/>")
+#define RECORD     "<lrm_resources id='vrms-migration-a' target='n2'/>"
+#define NO_PROBES                                                                    \
+	"<cluster_property_set><nvpair name='enable-startup-probes' value='false'/>" \
+	"</cluster_property_set>"
+
+START_TEST(a_vm_that_awaits_its_probe_is_where_its_record_says)
+{
+	static const struct {
+		const char *options, *status;
+		int host;
+		bool is_moving;
+	} rows[] = {
+	    {"", MEMBER("n2", "") RECORD, 1, true},
+	    {"", MEMBER("n1", PROBED("7")) MEMBER("n2", PROBING) RECORD, 1, true},
+	    {"", "<node_state uname='n2' expected='member'/>" RECORD, 1, true},
+	    {"", "<node_state uname='n2' expected='down'/>" RECORD, VRMS_CIB_NONE, false},
+	    {"", MEMBER("n2", PROBED("0")) RECORD, 1, false},
+	    {"", MEMBER("n2", PROBED("7")) RECORD, VRMS_CIB_NONE, false},
+	    {"", MEMBER("n1", RUNS_VM) MEMBER("n2", "") RECORD, 0, false},
+	    {"", MEMBER("n1", "") RECORD, VRMS_CIB_NONE, false},
+	    {"", MEMBER("n2", "") "<lrm_resources target='n2'/>", VRMS_CIB_NONE, false},
+	    {NO_PROBES, MEMBER("n2", "") RECORD, VRMS_CIB_NONE, false},
+	};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(rows); i++) {
+		struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+		char text[2048];
+
+		snprintf(text, sizeof(text), CIB, rows[i].options, VM("a", ""), "", rows[i].status);
+		ck_assert_int_eq(vrms_cib_read_lean(text, "cib", &cib, &error), 0);
+		ck_assert_msg(vrms_cib_host(cib, 0) == rows[i].host, "row %zu", i);
+		ck_assert_msg(vrms_cib_run(cib, 0, 1).is_moving == rows[i].is_moving, "row %zu", i);
+	}
+}
+END_TEST
+
 START_TEST(an_nvpair_is_added_once_and_then_changed)
 {
 	xmlNode *set = xmlNewNode(NULL, BAD_CAST "meta_attributes");
@@ -449,6 +489,7 @@ END_TEST
 
 UNIT_MAIN("pacemaker_cib", no_quorum_policy_is_read_in_any_case_and_by_both_names,
 	  a_bare_node_state_is_read_in_both_forms, a_remote_host_is_what_its_connection_says,
+	  a_vm_that_awaits_its_probe_is_where_its_record_says,
 	  a_connection_goes_to_the_name_and_port_3121_by_default,
 	  only_a_lone_finished_probe_that_found_nothing_is_empty,
 	  a_lean_cib_lacks_only_the_empty_probes, an_nvpair_is_added_once_and_then_changed,
