@@ -27,6 +27,9 @@
 
 #define VRMS_ROLL "vrms-roll"
 
+/* The default time for one step.  Unlike any other value, it does not limit a migration. */
+enum { VRMS_ROLL_TIMEOUT_S = 1800 };
+
 /* Returns the record as a new object, or NULL if the CIB has none.  A record whose members do not
  * fit together is returned as failed.  The CIB may be NULL. */
 json_t *vrms_roll_read(const struct vrms_cib *cib);

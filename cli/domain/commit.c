@@ -5,6 +5,8 @@
 #include "common/parse.h"
 #include "pacemaker/cib_change.h"
 #include "common/alloc.h"
+#include "common/printable.h"
+#include "pacemaker/cib_migration.h"
 #include "pacemaker/cib_off.h"
 #include "pacemaker/controller.h"
 
@@ -16,6 +18,8 @@ enum {
 	IDLE_MS = 4000,
 	UNDO_MS = 600000,
 	SPARE_MS = 300000,
+	/* Between the first and the third failure of a migration lies a whole transition. */
+	REPEATS_MAX = 3,
 };
 
 /* ---- the change */
@@ -120,6 +124,26 @@ bool vrms_commit_is_idle(const struct vrms_task *task)
 	       idle;
 }
 
+int vrms_commit_check_repeats(const struct vrms_cib *cib, json_t *seen, struct vrms_error *error)
+{
+	VRMS_EACH_VM (vm, cib) {
+		const char *id = vrms_cib_resource(cib, vm)->id;
+		const struct vrms_cib_failed_migration record = vrms_cib_failed_migration_read(
+		    vrms_cib_migration_record(cib, VRMS_CIB_FAILED_MIGRATION_PREFIX, vm));
+
+		if (!vrms_field_has(seen, id) || record.attempts < vrms_field_int(seen, id)) {
+			vrms_field_set_int(seen, id, record.attempts);
+		}
+		if (record.attempts - vrms_field_int(seen, id) >= REPEATS_MAX) {
+			return vrms_error_set(error, -EBUSY,
+					      "Pacemaker does not come to rest, because the "
+					      "migration of %s keeps failing: %s",
+					      id, vrms_printable(record.reason).text);
+		}
+	}
+	return 0;
+}
+
 static int refresh_and_test(struct vrms_task *task, struct vrms_managed_vm *vm,
 			    vrms_commit_test *test, void *context)
 {
@@ -143,6 +167,7 @@ int vrms_commit_await(struct vrms_task *task, struct vrms_managed_vm *vm, const 
 		      vrms_commit_test *test, void *context)
 {
 	int64_t began_ms = vrms_task_elapsed_ms(task), asked_ms = 0, busy_ms = 0, delay_ms = 0;
+	json_auto_t *attempts = json_object();
 
 	if (task->options.dry_run) {
 		return vrms_task_call(task, VRMS_ARGV("crm_resource", "--wait"));
@@ -158,6 +183,9 @@ int vrms_commit_await(struct vrms_task *task, struct vrms_managed_vm *vm, const 
 
 		if (rc != 0) {
 			return rc < 0 ? rc : 0;
+		}
+		if (vrms_commit_check_repeats(task->cib, attempts, task->error) < 0) {
+			return VRMS_TASK_NOT_SO;
 		}
 		if (asked_ms - busy_ms > IDLE_MS + delay_ms ||
 		    (task->is_undoing && now_ms > UNDO_MS)) {

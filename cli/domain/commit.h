@@ -50,13 +50,19 @@ typedef int vrms_commit_test(struct vrms_task *task, struct vrms_managed_vm *vm,
 /* Waits until the condition holds, for as long as Pacemaker is working.  `what` is a word such as
  * "starting" for the progress line; with NULL the test writes that line itself.
  *
- * Returns VRMS_TASK_NOT_SO when Pacemaker has nothing left to do or --timeout is over, and -EINTR
- * after a signal. */
+ * Returns VRMS_TASK_NOT_SO when Pacemaker has nothing left to do, only repeats a failing migration,
+ * or --timeout is over, and -EINTR after a signal. */
 VRMS_MUST_CHECK int vrms_commit_await(struct vrms_task *task, struct vrms_managed_vm *vm,
 				      const char *what, vrms_commit_test *test, void *context);
 
 /* Returns whether Pacemaker's controller has nothing to do. */
 bool vrms_commit_is_idle(const struct vrms_task *task);
+
+/* Is called at each poll of a wait for an idle cluster.  Returns -EBUSY with the cause when a
+ * migration has failed several times during the wait, because Pacemaker repeats it without end.
+ * seen: an object, empty at first, in which the earlier failures are remembered. */
+VRMS_MUST_CHECK int vrms_commit_check_repeats(const struct vrms_cib *cib, json_t *seen,
+					      struct vrms_error *error);
 
 /* Conditions for vrms_commit_await().  The context of _is_stopped points to a bool that says
  * whether the VM ran well before.  _is_settled holds when the VM runs exactly once, has no failure

@@ -3,15 +3,27 @@
 
 #include <unistd.h>
 
-#include "agents/vm/vm_obstacle.h"
-#include "cli/domain/hosts.h"
-#include "cli/domain/explain.h"
-#include "common/array.h"
-#include "pacemaker/cib_hold.h"
-#include "pacemaker/cib_edit.h"
 #include "cli/domain/commit.h"
+#include "cli/domain/explain.h"
+#include "cli/domain/hosts.h"
+#include "common/array.h"
+#include "common/format.h"
+#include "common/local_time.h"
+#include "common/parse.h"
+#include "common/printable.h"
+#include "common/units.h"
+#include "common/word_list.h"
+#include "pacemaker/cib_edit.h"
+#include "pacemaker/cib_migration.h"
 
-enum { PROGRESS_MS = 500, ASK_MS = 5000 };
+enum {
+	PROGRESS_MS = 1000,
+	LOG_MS = 30000, /* between two lines of progress without a terminal */
+	ASK_MS = 5000,
+	RECORD_MS = 1000, /* An action that Pacemaker has begun is in the CIB after this time. */
+	READ_TRIES = 10,
+	UNKNOWN_SIZE_MIB = 1024,
+};
 
 /* Returns a node that was online at the last call and is not now, or VRMS_CIB_NONE. */
 static int find_departed_host(const struct vrms_cib *cib, json_t *online)
@@ -54,23 +66,17 @@ static struct vrms_cib_run run_on(const struct vrms_task *task, const struct vrm
 		   : vrms_cib_run(task->cib, resource, node);
 }
 
-/* A migration lasts from the beginning of migrate_to until the stop on the source has ended. */
-static bool is_migrating(const struct vrms_task *task, const struct vrms_vm_move *move)
+bool vrms_vm_survives_abort(const struct vrms_cib *cib, int resource, const char *from,
+			    const char *to)
 {
-	struct vrms_cib_run source = run_on(task, move, move->from);
-
-	return source.is_moving || source.is_leaving ||
-	       (source.is_busy && run_on(task, move, move->to).is_running);
+	return vrms_cib_refresh_obstacle(cib, resource, vrms_cib_find_node(cib, from)) == NULL &&
+	       vrms_cib_refresh_obstacle(cib, resource, vrms_cib_find_node(cib, to)) == NULL &&
+	       vrms_text_is(vrms_cib_resource(cib, resource)->provider, "vrms");
 }
 
-static bool is_running_on(const struct vrms_vm_move *move, const char *host)
-{
-	return vrms_managed_vm_is(move->vm, "running") && strcmp(move->vm->host, host) == 0;
-}
-
-/* Returns the agent's hold on the VM, or NULL.  The rule is checked, because an expired hold may
- * stay in the CIB when vrmsd does not run. */
-static const xmlNode *find_agent_hold(const struct vrms_task *task, const struct vrms_vm_move *move)
+/* Returns the hold that the agent of VRMS 0.3 writes after a failure, or NULL.  The rule is
+ * checked, because an expired hold may stay in the CIB when vrmsd does not run. */
+static const xmlNode *find_old_hold(const struct vrms_task *task, const struct vrms_vm_move *move)
 {
 	const xmlNode *hold = vrms_delta_find(task->cib, VRMS_CIB_ABORT_PREFIX, move->vm->id);
 	const xmlNode *rule = vrms_xml_child(hold, "rule");
@@ -79,278 +85,401 @@ static const xmlNode *find_agent_hold(const struct vrms_task *task, const struct
 										       : NULL;
 }
 
-static bool is_any_held_by_agent(const struct vrms_task *task, const struct vrms_vm_moves *moves)
+/* A migration lasts from the beginning of migrate_to until the stop on the source has ended, or
+ * until a probe has found the VM. */
+static bool is_migrating(const struct vrms_task *task, const struct vrms_vm_move *move)
 {
-	for (int i = 0; i < moves->count; i++) {
-		if (find_agent_hold(task, &moves->rows[i]) != NULL) {
-			return true;
+	struct vrms_cib_run source = run_on(task, move, move->from);
+
+	return source.is_moving || source.is_leaving || vrms_managed_vm_is(move->vm, "migrating") ||
+	       (source.is_busy && run_on(task, move, move->to).is_running) ||
+	       find_old_hold(task, move) != NULL;
+}
+
+/* Returns a text that identifies the start of the VM on its present host.  It is empty if the VM
+ * has come there by a migration, or if a probe has found it. */
+static struct vrms_format identify_start(const struct vrms_cib *cib, int resource)
+{
+	int node = vrms_cib_host(cib, resource);
+
+	VRMS_XML_FOR_EACH (op, node < 0 ? NULL : vrms_cib_history(cib, resource, node),
+			   "lrm_rsc_op") {
+		if (vrms_xml_has(op, "operation", "start") && vrms_xml_has(op, "rc-code", "0")) {
+			return vrms_format("%s %s", vrms_xml_get(op, "call-id") ?: "",
+					   vrms_cib_node(cib, node)->name);
 		}
 	}
-	return false;
+	return (struct vrms_format){0};
 }
 
-static void read_agent_hold(struct vrms_task *task, struct vrms_vm_moves *moves,
-			    struct vrms_vm_move *move)
+static struct vrms_cib_failed_migration read_record(const struct vrms_cib *cib, int resource)
 {
-	const xmlNode *hold = find_agent_hold(task, move);
-	const xmlNode *reason = vrms_cib_nvpair(hold, VRMS_CIB_ABORT_REASON);
-	const xmlNode *lost = vrms_cib_nvpair(hold, "vrms-lost-host");
+	return vrms_cib_failed_migration_read(
+	    vrms_cib_migration_record(cib, VRMS_CIB_FAILED_MIGRATION_PREFIX, resource));
+}
 
-	if (move->failure == NULL && reason != NULL) {
-		move->failure = vrms_task_text(task, "%s", vrms_xml_get(reason, "value") ?: "");
+/* A record is new if it differs from the last one, whatever the hosts' clocks say. */
+static void note_failure(struct vrms_task *task, struct vrms_vm_moves *moves,
+			 struct vrms_vm_move *move, int resource)
+{
+	const struct vrms_cib_failed_migration record = read_record(task->cib, resource);
+	const xmlNode *hold = find_old_hold(task, move);
+	const char *reason = vrms_xml_get(vrms_cib_nvpair(hold, VRMS_CIB_ABORT_REASON), "value");
+	const char *lost = vrms_xml_get(vrms_cib_nvpair(hold, "vrms-lost-host"), "value") ?: "";
+
+	if (record.attempts > 0 &&
+	    (record.attempts != move->attempts || record.time_s != move->failed_s)) {
+		move->attempts = record.attempts;
+		move->failed_s = record.time_s;
+		move->failures++;
+		reason = record.reason;
+		lost = record.lost_host;
 	}
-	if (moves->lost == NULL && lost != NULL) {
-		moves->lost = vrms_task_text(task, "%s", vrms_xml_get(lost, "value") ?: "");
+	if (move->failure == NULL && reason != NULL) {
+		move->failure = vrms_task_text(task, "%s", reason);
+	}
+	if (moves->lost == NULL && lost[0] != '\0') {
+		moves->lost = vrms_task_text(task, "%s", vrms_printable(lost).text);
 	}
 }
 
-/* After a failure that the agent has not hidden, Pacemaker starts the VM anew on the target. */
-static void note_arrival(struct vrms_task *task, struct vrms_vm_move *move)
+static void note_state(struct vrms_task *task, struct vrms_vm_moves *moves,
+		       struct vrms_vm_move *move)
 {
 	int resource = vrms_managed_vm_resource(task, move->vm);
-	int source = vrms_cib_find_node(task->cib, move->from);
 
-	move->has_arrived = true;
-	move->failure = NULL;
-	if (source >= 0 && !vrms_explain_has_migrated(task->cib, resource)) {
-		move->failure = json_string_value(
-		    vrms_task_own(task, vrms_explain_failure(task->cib, resource, source)));
+	vrms_managed_vm_locate(task, move->vm);
+	if (resource < 0 || move->has_arrived) {
+		return;
+	}
+	const struct vrms_format start = identify_start(task->cib, resource);
+
+	note_failure(task, moves, move, resource);
+	move->was_restarted |= start.text[0] != '\0' && strcmp(start.text, move->start) != 0;
+	move->has_arrived = !is_migrating(task, move) && vrms_managed_vm_is(move->vm, "running") &&
+			    strcmp(move->vm->host, move->from) != 0;
+	moves->is_ending |= move->failure != NULL || move->was_restarted;
+	moves->is_held |= find_old_hold(task, move) != NULL;
+	if (move->has_arrived && moves->step_ms > 0) {
+		task->options.timeout_ms = vrms_task_elapsed_ms(task) + moves->step_ms;
 	}
 }
 
-/* ---- following */
+/* Pacemaker sets "expected" to "down" for a ring host that is shut down cleanly.  A remote host is
+ * also offline while its connection moves. */
+static void note_lost_host(struct vrms_task *task, struct vrms_vm_moves *moves)
+{
+	int node = find_departed_host(task->cib, moves->online);
+
+	if (node >= 0 &&
+	    (vrms_cib_node(task->cib, node)->kind == VRMS_CIB_NODE_REMOTE
+		 ? vrms_cib_connection(task->cib, node).has_failed
+		 : !vrms_xml_has(vrms_cib_node(task->cib, node)->state, "expected", "down"))) {
+		moves->lost = vrms_task_text(task, "%s", vrms_cib_node(task->cib, node)->name);
+	}
+}
+
+/* ---- the progress */
 
 /* Returns NULL unless libvirt is transferring the VM now.  The time-out is short, because the
  * source may have just died. */
 static const json_t *query_job_stats(struct vrms_task *task, const struct vrms_vm_move *move)
 {
-	json_t *request = json_pack("{ss si}", "verb", "job", "timeout_ms", ASK_MS), *job = NULL;
+	json_t *job = NULL;
 
-	return vrms_hosts_ask(task, move->vm, move->from, request, &job) == 0 &&
-		       vrms_field_int(job, "data_total") > 0
-		   ? job
-		   : NULL;
+	if (!run_on(task, move, move->from).is_moving ||
+	    vrms_hosts_ask(task, move->vm, move->from,
+			   json_pack("{ss si}", "verb", "job", "timeout_ms", ASK_MS), &job) < 0) {
+		return NULL;
+	}
+	return vrms_field_int(job, "data_total") > 0 ? job : NULL;
 }
 
-static void show_progress(struct vrms_task *task, struct vrms_vm_moves *moves,
-			  const struct vrms_vm_move *move)
+/* The estimate assumes that the remaining memory is copied at the mean rate so far. */
+static struct vrms_format describe_progress(struct vrms_task *task,
+					    const struct vrms_vm_moves *moves)
 {
-	if (!run_on(task, move, move->from).is_moving || !isatty(STDERR_FILENO) ||
-	    moves->lost != NULL || vrms_task_elapsed_ms(task) <= moves->progress_ms) {
+	struct vrms_format jobs = {0};
+	double done_mib = 0, left_mib = 0;
+	int arrived = 0;
+
+	VRMS_EACH_IN (move, moves->rows, moves->count) {
+		const json_t *job = query_job_stats(task, move);
+		double left = vrms_text_is(move->vm->host, move->from) ? 1 : 0;
+
+		if (job != NULL) {
+			left = vrms_field_real(job, "data_remaining") /
+			       vrms_field_real(job, "data_total");
+			vrms_format_append(&jobs,
+					   "; %s: %lld of %lld MiB left, %lld MiB/s, the pause "
+					   "will be about %lld ms",
+					   move->vm->name,
+					   vrms_field_int(job, "data_remaining") >> 20,
+					   vrms_field_int(job, "data_total") >> 20,
+					   vrms_field_int(job, "memory_bps") >> 20,
+					   vrms_field_int(job, "downtime"));
+		}
+		arrived += move->has_arrived;
+		left_mib += left * move->size_mib;
+		done_mib += (1 - left) * move->size_mib;
+	}
+	double took_s = (double)(vrms_task_elapsed_ms(task) - moves->began_ms) / 1000;
+
+	return vrms_format("%d of %d moved, time left: %s%s", arrived, moves->count,
+			   done_mib > 0 ? vrms_units_estimate(took_s * left_mib / done_mib).text
+					: "unknown",
+			   jobs.text);
+}
+
+static void show_progress(struct vrms_task *task, struct vrms_vm_moves *moves)
+{
+	bool is_terminal = isatty(STDERR_FILENO);
+
+	if (moves->lost != NULL ||
+	    vrms_task_elapsed_ms(task) - moves->shown_ms < (is_terminal ? PROGRESS_MS : LOG_MS)) {
 		return;
 	}
-	const json_t *job = query_job_stats(task, move);
+	if (is_terminal) {
+		vrms_task_progress(task, "%s", describe_progress(task, moves).text);
+	} else if (!task->options.json) {
+		fprintf(stderr, "%s\n", vrms_printable(describe_progress(task, moves).text).text);
+	}
+	moves->shown_ms = vrms_task_elapsed_ms(task);
+}
 
-	moves->progress_ms = vrms_task_elapsed_ms(task) + PROGRESS_MS;
-	if (job != NULL) {
-		vrms_task_progress(
-		    task, "%s: %lld of %lld MiB left, %lld MiB/s, the pause will be about %lld ms",
-		    move->vm->name, vrms_field_int(job, "data_remaining") >> 20,
-		    vrms_field_int(job, "data_total") >> 20,
-		    vrms_field_int(job, "memory_bps") >> 20, vrms_field_int(job, "downtime"));
+/* ---- following */
+
+/* A change of the configuration makes Pacemaker wait for all running migrations before it begins
+ * another one, so the end date is put off only when it is near.  The next poll repeats a failed
+ * call. */
+static void prolong(struct vrms_task *task, const xmlNode *constraint)
+{
+	const xmlNode *date = vrms_xml_child(vrms_xml_child(constraint, "rule"), "date_expression");
+	const char *end = vrms_xml_get(date, "end");
+
+	if (end != NULL && strcmp(end, vrms_utc_date_in(VRMS_MOVE_LIFE_S / 6).text) < 0) {
+		const char *xml = vrms_task_text(task, "<date_expression id='%s' end='%s'/>",
+						 vrms_xml_get(date, "id"),
+						 vrms_utc_date_in(VRMS_MOVE_LIFE_S).text);
+
+		(void)!vrms_task_call(task, VRMS_ARGV("cibadmin", "--modify", "--xml-text", xml));
 	}
 }
 
-/* Returns 1 when the move has ended, well or not; 0 when it has not; or a negative errno. */
-static int has_ended(struct vrms_task *task, struct vrms_vm_moves *moves, struct vrms_vm_move *move)
+/* Aborts the migration if that is wanted, and adds its constraint to `withdrawn` if that has to go.
+ * Returns whether the move has ended, well or not. */
+static bool steer(struct vrms_task *task, const struct vrms_vm_moves *moves,
+		  const struct vrms_vm_move *move, struct vrms_deltas *withdrawn)
 {
-	const struct vrms_managed_vm *vm = move->vm;
+	int resource = vrms_managed_vm_resource(task, move->vm);
+	const xmlNode *constraint = vrms_delta_find(task->cib, VRMS_CIB_MOVE_PREFIX, move->placed);
 
-	if (vrms_managed_vm_resource(task, vm) < 0 || move->has_arrived) {
-		return 1;
+	prolong(task, constraint);
+	/* After a second failure it is not the move constraint that makes Pacemaker try again. */
+	if (resource < 0 || move->has_arrived || move->was_restarted || move->failures > 1) {
+		return true;
 	}
-	/* The constraint stays during a migration: if Pacemaker chose another host between
-	 * migrate_to and migrate_from, it would restart the VM. */
-	if (find_agent_hold(task, move) != NULL || is_migrating(task, move)) {
-		show_progress(task, moves, move);
-		return 0;
+	if (moves->is_standby) {
+		return false;
 	}
-	if (vrms_managed_vm_is(vm, "running") && strcmp(vm->host, move->from) != 0) {
-		note_arrival(task, move);
-		return 1;
+	bool is_under_way = is_migrating(task, move);
+	bool is_safe =
+	    moves->is_ending && vrms_vm_survives_abort(task->cib, resource, move->from, move->to);
+
+	if (moves->aborts && is_safe && query_job_stats(task, move) != NULL) {
+		/* A refusal is no error: the migration then ends by itself. */
+		(void)!vrms_hosts_ask(task, move->vm, move->from, VRMS_REQUEST("domjobabort"),
+				      NULL);
 	}
-	if (vrms_delta_find(task->cib, VRMS_CIB_MOVE_PREFIX, vm->id) == NULL) {
-		return 1;
+	/* With other agents, Pacemaker restarts a VM for which it chooses another host between
+	 * migrate_to and migrate_from, and it may just have begun migrate_to.  After the loss of a
+	 * host that risk is taken, because the migration would hold up the fail-over. */
+	if (constraint != NULL &&
+	    (move->failures > 0 || (!is_under_way && (is_safe || moves->lost != NULL)))) {
+		VRMS_DELTA(withdrawn, UNMOVE, move->placed);
 	}
-	/* After the loss of a host the move is withdrawn, because Pacemaker would begin the
-	 * migration together with the fail-over. */
-	return moves->lost == NULL ? 0 : vrms_commit_one(task, VRMS_DELTA_UNMOVE, vm->id);
+	return !is_under_way && constraint == NULL;
 }
 
 static int have_all_ended(struct vrms_task *task, struct vrms_managed_vm *first, void *context)
 {
 	struct vrms_vm_moves *moves = context;
-	int departed = find_departed_host(task->cib, moves->online), all = 1;
+	struct vrms_deltas withdrawn = {0};
+	bool have_ended = true;
 
 	(void)first;
-	/* Pacemaker sets "expected" to "down" for a ring host that is shut down cleanly.  A remote
-	 * host is also offline while its connection moves. */
-	if (departed >= 0 &&
-	    (vrms_cib_node(task->cib, departed)->kind == VRMS_CIB_NODE_REMOTE
-		 ? vrms_cib_connection(task->cib, departed).has_failed
-		 : !vrms_xml_has(vrms_cib_node(task->cib, departed)->state, "expected", "down"))) {
-		moves->lost = vrms_task_text(task, "%s", vrms_cib_node(task->cib, departed)->name);
-	}
+	note_lost_host(task, moves);
+	moves->is_held = moves->is_under_way = false;
 	for (int i = 0; i < moves->count; i++) {
-		vrms_managed_vm_locate(task, moves->rows[i].vm);
-		read_agent_hold(task, moves, &moves->rows[i]);
-		int rc = has_ended(task, moves, &moves->rows[i]);
-
-		if (rc < 0) {
-			return rc;
-		}
-		all = all && rc == 1;
+		note_state(task, moves, &moves->rows[i]);
 	}
-	return all;
+	VRMS_EACH_IN (move, moves->rows, moves->count) {
+		have_ended &= steer(task, moves, move, &withdrawn);
+		moves->is_under_way |= move->failures <= 1 && is_migrating(task, move);
+	}
+	if (withdrawn.count > 0) {
+		int rc = vrms_commit(task, &withdrawn);
+
+		return rc < 0 ? rc : vrms_task_sleep(task, RECORD_MS);
+	}
+	if (have_ended) {
+		return 1;
+	}
+	show_progress(task, moves);
+	return moves->go_on == NULL || moves->is_ending || moves->lost != NULL
+		   ? 0
+		   : moves->go_on(moves);
 }
+
+/* Pacemaker is idle for some seconds before the agent of VRMS 0.3 ends its hold. */
+static int await_end(struct vrms_task *task, struct vrms_vm_moves *moves)
+{
+	int rc;
+
+	do {
+		rc = vrms_commit_await(task, moves->rows[0].vm, NULL, have_all_ended, moves);
+		int ended = rc < 0 ? vrms_task_sleep(task, 1) : 0;
+
+		if (ended < 0) {
+			return ended == -EINTR ? ended : -ETIMEDOUT;
+		}
+	} while (rc == VRMS_TASK_NOT_SO &&
+		 (moves->is_held || (moves->is_under_way && !vrms_commit_is_idle(task))));
+	return rc;
+}
+
+/* ---- the outcome */
 
 /* Returns the end of a message about a VM that has not moved as it should. */
 static const char *describe_outcome(struct vrms_task *task, const struct vrms_vm_move *move)
 {
 	const struct vrms_managed_vm *vm = move->vm;
 
-	if (is_running_on(move, move->from)) {
-		return vrms_task_text(task, "%s stays on %s", vm->name, vm->host);
+	if (vrms_managed_vm_is(vm, "migrating")) {
+		return vrms_task_text(task, "Pacemaker keeps trying to move %s", vm->name);
 	}
 	if (!vrms_managed_vm_is(vm, "running")) {
 		return vrms_task_text(task, "%s is %s, and Pacemaker recovers it", vm->name,
 				      vm->state);
 	}
+	const char *verb = move->has_arrived ? "had arrived already" : "stays";
+
 	return vrms_task_text(task, "%s %s on %s", vm->name,
-			      move->failure == NULL ? "had arrived already" : "was started anew",
-			      vm->host);
+			      move->was_restarted ? "was started anew" : verb, vm->host);
 }
 
-static int report_failure(struct vrms_task *task, const struct vrms_vm_moves *moves)
+/* The outcomes of a move.  The command reports the one that comes last here. */
+enum outcome { ARRIVED, WITHDRAWN, FAILED, DISTURBED };
+
+static enum outcome outcome_of(const struct vrms_task *task, const struct vrms_vm_moves *moves,
+			       const struct vrms_vm_move *move)
 {
+	if (vrms_managed_vm_resource(task, move->vm) < 0 ||
+	    (move->has_arrived && !move->was_restarted)) {
+		return ARRIVED;
+	}
+	if (move->was_restarted || vrms_managed_vm_is(move->vm, "failed") ||
+	    vrms_managed_vm_is(move->vm, "changing")) {
+		return vrms_text_is(moves->lost, move->from) ? FAILED : DISTURBED;
+	}
+	return move->failure != NULL ? FAILED : WITHDRAWN;
+}
+
+static const char *describe_cause(struct vrms_task *task, const struct vrms_vm_move *move)
+{
+	int source = vrms_cib_find_node(task->cib, move->from);
+	json_t *failure =
+	    source < 0
+		? NULL
+		: vrms_explain_failure(task->cib, vrms_managed_vm_resource(task, move->vm), source);
+	const char *recorded = json_string_value(vrms_task_own(task, failure));
+	const char *guess =
+	    move->was_restarted ? "the VM did not arrive live" : "its constraint was removed";
+
+	return move->failure ?: recorded ?: guess;
+}
+
+/* `rc` is the result of the wait, which only a failed migration replaces. */
+static int report(struct vrms_task *task, const struct vrms_vm_moves *moves, int rc)
+{
+	const struct vrms_vm_move *worst = moves->rows;
+
 	VRMS_EACH_IN (move, moves->rows, moves->count) {
-		if ((move->has_arrived && move->failure == NULL) ||
-		    vrms_managed_vm_resource(task, move->vm) < 0) {
-			continue;
-		}
-		if (moves->lost != NULL) {
-			return vrms_error_set(
-			    task->error, -EHOSTDOWN,
-			    "the migration to %s was aborted, because %s was lost; %s", move->to,
-			    moves->lost, describe_outcome(task, move));
-		}
-		return vrms_error_set(task->error, -EREMOTEIO,
-				      "the migration to %s has failed (%.300s); %s", move->to,
-				      move->failure ?: "its constraint was removed",
-				      describe_outcome(task, move));
+		worst =
+		    outcome_of(task, moves, move) > outcome_of(task, moves, worst) ? move : worst;
 	}
-	return 0;
-}
+	enum outcome outcome = outcome_of(task, moves, worst);
 
-/* ---- aborting */
-
-/* Pacemaker is idle once each migrate_to has ended, or will not begin any more. */
-static int are_aborted(struct vrms_task *task, struct vrms_managed_vm *first, void *context)
-{
-	const struct vrms_vm_moves *moves = context;
-	bool is_busy = is_any_held_by_agent(task, moves);
-
-	(void)first;
-	VRMS_EACH_IN (move, moves->rows, moves->count) {
-		struct vrms_cib_run source = run_on(task, move, move->from);
-
-		if (source.is_moving && query_job_stats(task, move) != NULL) {
-			/* A refusal is no error: the migration then ends by itself. */
-			is_busy = vrms_hosts_ask(task, move->vm, move->from,
-						 VRMS_REQUEST("domjobabort"), NULL) == 0 ||
-				  is_busy;
-		}
-		is_busy = is_busy || source.is_busy || run_on(task, move, move->to).is_busy;
-	}
-	return !is_busy && vrms_commit_is_idle(task);
-}
-
-/* Makes Pacemaker forget the attempt and probe the VM, which may have arrived at the last moment.
- */
-static int forget_attempt(struct vrms_task *task, const struct vrms_vm_move *move)
-{
-	int rc = vrms_managed_vm_refresh(task, move->vm);
-
-	if (rc < 0 || is_running_on(move, move->from)) { /* No migration is on record. */
+	if (outcome == ARRIVED || (outcome == WITHDRAWN && rc < 0)) {
 		return rc;
 	}
-	int resource = vrms_managed_vm_resource(task, move->vm);
-
-	if (!vrms_vm_is_probe_certain(task->cib, resource,
-				      vrms_cib_find_node(task->cib, move->from)) ||
-	    !vrms_vm_is_probe_certain(task->cib, resource,
-				      vrms_cib_find_node(task->cib, move->to))) {
-		return 0; /* Pacemaker restarts the VM, which is better than a second copy. */
+	if (moves->lost != NULL) {
+		return vrms_error_set(task->error, outcome == DISTURBED ? -EREMOTEIO : -EHOSTDOWN,
+				      "the migration to %s was aborted, because %s was lost; %s",
+				      worst->to, moves->lost, describe_outcome(task, worst));
 	}
-	rc = vrms_task_call(task, VRMS_ARGV("crm_resource", "--refresh", "--force", "--resource",
-					    move->vm->id));
-	if (rc < 0) {
-		return rc;
-	}
-	return vrms_commit_await(task, move->vm, "turning back", vrms_commit_is_settled, NULL);
+	return vrms_error_set(task->error, -EREMOTEIO,
+			      "the migration to %s has failed (%.300s); %s", worst->to,
+			      vrms_printable(describe_cause(task, worst)).text,
+			      describe_outcome(task, worst));
 }
 
-static int abort_all(struct vrms_task *task, struct vrms_vm_moves *moves)
-{
-	struct vrms_deltas hold = {0}, release VRMS_CLEANUP(vrms_deltas_done) = {0};
-
-	task->is_undoing = true;
-	for (int i = 0; i < moves->count; i++) {
-		const struct vrms_managed_vm *vm = moves->rows[i].vm;
-
-		if (!moves->rows[i].has_arrived) {
-			VRMS_DELTA(&hold, HOLD, vm->id, moves->rows[i].from,
-				   .until = vrms_commit_expiry(task, vm, "migrate_to"));
-			VRMS_DELTA(&hold, UNMOVE, vm->id);
-			VRMS_DELTA(&release, UNHOLD, vm->id);
-		}
-	}
-	int rc = vrms_commit(task, &hold);
-
-	if (rc < 0) {
-		return rc;
-	}
-	rc = vrms_commit_await(task, moves->rows[0].vm, "turning back", are_aborted, moves);
-	for (int i = 0; rc == 0 && i < moves->count; i++) {
-		rc = moves->rows[i].has_arrived ? 0 : forget_attempt(task, &moves->rows[i]);
-	}
-	int released = vrms_commit(task, &release);
-
-	return released < 0 ? released : rc;
-}
-
-/* Aborts the moves.  `code` and task->error say why.  Returns that code, or the error of the abort.
- */
-static int give_up(struct vrms_task *task, struct vrms_vm_moves *moves, int code)
+/* Ends the moves early, and waits until no migration depends on its constraint.  `code` and
+ * task->error say why.  Returns that code, or the error of a migration that fails meanwhile. */
+static int give_up(struct vrms_task *task, struct vrms_vm_moves *moves, int code, bool may_abort)
 {
 	const char *text = vrms_task_text(task, "%s", task->error->text);
-	int rc = abort_all(task, moves);
 
-	if (rc < 0) {
-		return vrms_error_wrap(task->error, rc == VRMS_TASK_NOT_SO ? code : rc, "%s", text);
+	task->is_undoing = moves->is_ending = moves->needs_constraints = true;
+	moves->aborts = may_abort && (code == -EINTR || code == -ETIMEDOUT);
+	VRMS_EACH_IN (move, moves->rows, moves->count) {
+		if (moves->aborts && !move->has_arrived &&
+		    !vrms_vm_survives_abort(task->cib, vrms_managed_vm_resource(task, move->vm),
+					    move->from, move->to)) {
+			VRMS_SAY(task,
+				 "%s: waiting for the end of its migration, because an abort would "
+				 "restart it",
+				 move->vm->name);
+		}
 	}
-	for (int i = 0; i < moves->count; i++) {
+	for (int i = 0; i < READ_TRIES && moves->needs_constraints; i++) {
+		(void)!vrms_task_sleep(task, i == 0 ? 0 : RECORD_MS);
+		int rc = await_end(task, moves);
+
+		moves->needs_constraints = rc < 0 && rc != VRMS_TASK_NOT_SO;
+	}
+	for (int i = 0; moves->aborts && !moves->needs_constraints && i < moves->count; i++) {
 		text =
 		    vrms_task_text(task, "%s; %s", text, describe_outcome(task, &moves->rows[i]));
 	}
-	return vrms_error_set(task->error, code, "%s", text);
+	vrms_error_set(task->error, code, "%s", text);
+	return code == -EAGAIN || code == -ECANCELED ? report(task, moves, code) : code;
+}
+
+static void note_beginning(struct vrms_task *task, struct vrms_vm_move *move)
+{
+	int resource = vrms_managed_vm_resource(task, move->vm);
+	const xmlNode *sizes =
+	    vrms_xml_child(vrms_cib_resource(task->cib, resource)->element, "utilization");
+	const char *size = vrms_xml_get(vrms_cib_nvpair(sizes, "hv_memory"), "value") ?: "";
+
+	move->vm->source = move->from;
+	move->size_mib = (int)vrms_int_or(size, 1, INT32_MAX, UNKNOWN_SIZE_MIB);
+	move->start = vrms_task_text(task, "%s", identify_start(task->cib, resource).text);
+	move->attempts = read_record(task->cib, resource).attempts;
+	move->failed_s = read_record(task->cib, resource).time_s;
 }
 
 int vrms_vm_moves_follow(struct vrms_task *task, struct vrms_vm_moves *moves, bool may_abort)
 {
-	int rc;
-
+	moves->began_ms = moves->shown_ms = vrms_task_elapsed_ms(task);
 	for (int i = 0; i < moves->count; i++) {
-		moves->rows[i].vm->source = moves->rows[i].from;
+		note_beginning(task, &moves->rows[i]);
 	}
-	do { /* Pacemaker is idle for some seconds before the agent ends its hold. */
-		rc = vrms_commit_await(task, moves->rows[0].vm, NULL, have_all_ended, moves);
-		int ended = rc < 0 ? vrms_task_sleep(task, 1) : 0;
+	int rc = await_end(task, moves);
 
-		if (ended < 0) {
-			ended = ended == -EINTR ? ended : -ETIMEDOUT;
-			return may_abort ? give_up(task, moves, ended) : ended;
-		}
-	} while (rc == VRMS_TASK_NOT_SO && is_any_held_by_agent(task, moves));
-	return rc < 0 || task->options.dry_run ? rc : report_failure(task, moves);
+	if (rc < 0 && rc != VRMS_TASK_NOT_SO) {
+		return moves->is_standby ? rc : give_up(task, moves, rc, may_abort);
+	}
+	return task->options.dry_run ? rc : report(task, moves, rc);
 }

@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <sys/param.h>
 
-#include "agents/vm/vm_obstacle.h"
+#include "cli/domain/move.h"
 #include "cli/domain/explain.h"
 #include "cli/status/balancer_status.h"
 #include "common/alloc.h"
@@ -95,9 +95,7 @@ static const char *find_hold(const struct vrms_overview *overview, const struct 
 	if (strcmp(vrms_cib_resource(overview->cib, vm->resource)->provider ?: "", "vrms") != 0) {
 		return "its resource agent is not ocf:vrms:VirtualMachine";
 	}
-	int node = vrms_cib_find_node(overview->cib, vm->host);
-
-	if (vrms_vm_hold_obstacle_in(overview->cib, vm->resource, node) != NULL) {
+	if (!vrms_vm_survives_abort(overview->cib, vm->resource, vm->host, vm->host)) {
 		return "Pacemaker would restart it if its migration failed";
 	}
 	return NULL;

@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <time.h>
 
-#include "agents/vm/vm_obstacle.h"
+#include "cli/domain/move.h"
 #include "cli/maintenance/balance.h"
 #include "cli/maintenance/balance_input.h"
 #include "cli/planning/batch.h"
@@ -200,16 +200,6 @@ static char *describe_members(const struct vrms_cib *cib)
 	return text;
 }
 
-/* The agent hides a failed migration, and a command that aborts one has the VM probed on both hosts
- * (forget_attempt() in cli/domain/move.c).  Otherwise Pacemaker restarts the VM. */
-static bool can_turn_back(const struct vrms_cib *cib, char *const *names)
-{
-	int resource = vrms_cib_find_resource(cib, names[0]);
-
-	return vrms_vm_hold_obstacle_in(cib, resource, vrms_cib_find_node(cib, names[1])) == NULL &&
-	       vrms_vm_is_probe_certain(cib, resource, vrms_cib_find_node(cib, names[2]));
-}
-
 static bool runs_on(const struct vrms_model *model, const char *resource, const char *host)
 {
 	int vm = vrms_model_find_vm(model, resource);
@@ -240,7 +230,10 @@ static int plan_move(struct vrms_planning *planning, const struct vrms_planning_
 				      "a host has joined or left since the decision");
 	}
 	/* A simulated cluster has its probes switched off. */
-	if (options->cluster->cib == NULL && !can_turn_back(planning->live, options->names)) {
+	if (options->cluster->cib == NULL &&
+	    !vrms_vm_survives_abort(planning->live,
+				    vrms_cib_find_resource(planning->live, options->names[0]),
+				    options->names[1], options->names[2])) {
 		return vrms_error_set(error, -EAGAIN,
 				      "Pacemaker would restart %s if its migration to %s failed",
 				      options->names[0], options->names[2]);

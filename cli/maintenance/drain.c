@@ -17,6 +17,7 @@
 #include "common/alloc.h"
 #include "common/field.h"
 #include "common/format.h"
+#include "common/parse.h"
 #include "quorum/api/ipc.h"
 
 enum { PARALLEL = 2, REBALANCE_MOVES = 20, REHEARSALS = 6, NAMES_SHOWN = 5 };
@@ -279,6 +280,17 @@ static bool is_carried_out(const struct vrms_planning_options *options,
 	return ahead->holds && options->state == NULL && !options->common.dry_run;
 }
 
+static void note_limit(struct vrms_planning *planning, const struct vrms_planning_options *options)
+{
+	const char *limit =
+	    planning->live == NULL ? NULL : vrms_cib_property(planning->live, "migration-limit");
+
+	if (options->parallel > vrms_int_or(limit ?: "", 1, INT_MAX, INT_MAX)) {
+		vrms_planning_note(planning, "--parallel, because the cluster property "
+					     "migration-limit allows fewer migrations");
+	}
+}
+
 /* Plans on the cluster as it is, and shows that. */
 static int preview(const struct job *job, const struct vrms_planning_options *options,
 		   struct course_ahead *ahead, struct vrms_error *error)
@@ -289,6 +301,7 @@ static int preview(const struct job *job, const struct vrms_planning_options *op
 
 	rc = rc < 0 ? rc : job->decide(&planning, options, error);
 	if (rc == 0) {
+		note_limit(&planning, options);
 		ahead->holds = planning.outcome->stopped_count == 0 && planning.outcome->ordered;
 		rc = planning.cib == NULL ? 0 : rehearse(&planning, job, options, ahead, error);
 	}

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <inttypes.h>
 
+#include "cli/planning/context.h"
 #include "cli/doctor/check.h"
 #include "cli/doctor/probe.h"
 #include "cli/maintenance/remote_host.h"
@@ -218,9 +219,13 @@ static int run_subcommand(const struct vrms_restart *restart, const char *name, 
 	const char *timeout =
 	    vrms_task_text(task, "--timeout=%" PRId64 "ms", task->options.timeout_ms);
 	const char *parallel = vrms_task_text(task, "--parallel=%" PRId64, restart->parallel);
-	const char *const words[] = {
-	    "vrms", name, moves ? timeout : NULL, moves && restart->parallel > 0 ? parallel : NULL,
-	    option, last, restart->host};
+	const char *const words[] = {"vrms",
+				     name,
+				     moves && restart->limits_moves ? timeout : NULL,
+				     moves && restart->parallel > 0 ? parallel : NULL,
+				     option,
+				     last,
+				     restart->host};
 	char *argv[VRMS_COUNT_OF(words) + 1] = {NULL};
 	int argc = 0;
 
@@ -361,6 +366,10 @@ int vrms_restart_run(struct vrms_restart *restart, vrms_restart_fn *prepare, vrm
 	struct vrms_error *error = restart->task->error;
 
 	restart->host = restart->task->args[0];
+	restart->limits_moves = restart->task->options.timeout_ms > 0;
+	if (!restart->limits_moves) {
+		restart->task->options.timeout_ms = VRMS_PLANNING_WAIT_MS;
+	}
 	for (size_t i = 0; i < VRMS_COUNT_OF(steps); i++) {
 		int rc = steps[i](restart, error);
 

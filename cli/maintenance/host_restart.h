@@ -19,6 +19,7 @@ struct vrms_restart {
 	struct vrms_task *task;
 	int64_t parallel; /* migrations at a time; 0 or less for the default */
 
+	bool limits_moves; /* --timeout was given */
 	const char *host;
 	struct vrms_cib *cib; /* as it was before */
 	int node;

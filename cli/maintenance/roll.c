@@ -16,7 +16,7 @@
 #include "common/field.h"
 #include "common/printable.h"
 
-enum { POLL_MS = 2000, JOIN_MS = 60000, TIMEOUT_S = 1800, HEALTH_LOOKS = 4 };
+enum { POLL_MS = 2000, JOIN_MS = 60000, HEALTH_LOOKS = 4 };
 
 /* With more hosts than a ring can have, the simulation of one turn takes up to a minute. */
 enum { RING_HOSTS_MAX = 32, TURNS_OF_MANY = 3 };
@@ -386,7 +386,7 @@ static int begin(struct roll *roll, char *const *words, struct vrms_error *error
 		      "reason", "the hosts have not been told yet", "hosts", "drained", "phase",
 		      "wait", "done", 0, "boot", 0, "attempt", 1, "risk", options->accept_risk,
 		      "since", (json_int_t)time(NULL), "timeout",
-		      (json_int_t)(options->common.timeout_ms / 1000 ?: TIMEOUT_S));
+		      (json_int_t)(options->common.timeout_ms / 1000 ?: VRMS_ROLL_TIMEOUT_S));
 	int rc = read_healthy_status(roll, error);
 
 	if (rc < 0) {

@@ -111,16 +111,20 @@ int vrms_roll_check_vms(const json_t *record, const struct vrms_snapshot *snapsh
 void vrms_roll_turn_init(struct vrms_roll_turn *turn, const json_t *record,
 			 struct vrms_dry_run *cluster)
 {
+	int64_t timeout_s = MIN(vrms_field_int(record, "timeout"), INT32_MAX);
+
 	turn->host = vrms_xstrdup(vrms_roll_host(record));
-	turn->options = (struct vrms_planning_options){
-	    .cluster = cluster ?: &turn->options.live,
-	    .survive = -1,
-	    .moves = -1,
-	    .common.timeout_ms = 1000 * MIN(vrms_field_int(record, "timeout"), INT32_MAX),
-	    .fixed = json_object(),
-	    .denied = json_object(),
-	    .names = &turn->host,
-	    .name_count = 1};
+	turn->options =
+	    (struct vrms_planning_options){.cluster = cluster ?: &turn->options.live,
+					   .survive = -1,
+					   .moves = -1,
+					   .common.timeout_ms = timeout_s == VRMS_ROLL_TIMEOUT_S
+								    ? 0
+								    : 1000 * timeout_s,
+					   .fixed = json_object(),
+					   .denied = json_object(),
+					   .names = &turn->host,
+					   .name_count = 1};
 }
 
 void vrms_roll_turn_done(struct vrms_roll_turn *turn)

@@ -182,7 +182,9 @@ static int note_reason(struct job *job, const char *reason, struct vrms_error *e
 				error);
 }
 
-/* Is called between two batches of migrations.  The change fails if the roll has been stopped. */
+/* Is called before and during each batch.  A new date in the record tells the other hosts that the
+ * drain goes on.  It is written seldom, because each change interrupts Pacemaker's transition.  The
+ * change fails if the roll has been stopped. */
 static int go_on_draining(void *context, struct vrms_error *error)
 {
 	struct job *job = context;
@@ -196,6 +198,12 @@ static int go_on_draining(void *context, struct vrms_error *error)
 
 	if (absent != NULL) {
 		return vrms_error_set(error, -ECANCELED, "%s has left the cluster", absent);
+	}
+	json_auto_t *record = vrms_roll_read(cib);
+
+	if (json_equal(record, job->record) && vrms_field_is(record, "phase", "drain") &&
+	    time(NULL) - vrms_field_int(record, "since") < job->view.timeout_s / 2) {
+		return 0;
 	}
 	return enter(job, "drain", error) < 0 ? -ECANCELED : 0;
 }

@@ -2,6 +2,11 @@
 #include "cli/planning/batch.h"
 
 #include "cli/domain/move.h"
+#include "common/array.h"
+#include "common/clock.h"
+#include "common/word_list.h"
+
+enum { ASK_MS = 1000 };
 
 struct vrms_planned_move *vrms_planned_moves_new(const struct vrms_planning *planning)
 {
@@ -35,13 +40,19 @@ void vrms_planned_moves_free(struct vrms_planned_move *moves, int count)
 	free(moves);
 }
 
-static int open_task(const struct vrms_batch *batch, struct vrms_task *task,
-		     struct vrms_error *error)
+void vrms_batch_done(struct vrms_batch *batch)
 {
+	vrms_task_done(&batch->task);
+}
+
+int vrms_batch_open(struct vrms_batch *batch, struct vrms_error *error)
+{
+	struct vrms_task *task = &batch->task;
 	/* With `json` the task prints nothing. */
-	const struct vrms_task_options options = {.timeout_ms = batch->options->common.timeout_ms,
-						  .json = batch->is_recovery ||
-							  batch->options->is_automatic};
+	const struct vrms_task_options options = {.timeout_ms =
+						      batch->steer->options->common.timeout_ms,
+						  .json = batch->steer->is_recovery ||
+							  batch->steer->options->is_automatic};
 
 	vrms_task_init(task, &options, stderr, error);
 	int rc = vrms_managed_vms_open(task);
@@ -66,14 +77,13 @@ static bool is_moved_by(const struct vrms_task *task, const struct vrms_managed_
 static struct vrms_vm_move make_move(struct vrms_task *task, struct vrms_managed_vm *vm,
 				     const struct vrms_planned_move *planned)
 {
-	bool is_cold = planned->is_cold || strcmp(vm->id, planned->vm) != 0;
-
 	/* The storage of a VM that moves cold may be a resource that moves with it. */
 	return (struct vrms_vm_move){.vm = vm,
+				     .placed = planned->vm,
 				     .from = planned->from,
 				     .to = planned->to,
-				     .is_cold = is_cold,
-				     .brings_storage = is_cold,
+				     .is_cold = planned->is_cold,
+				     .brings_storage = planned->is_cold,
 				     .problems = vrms_task_own(task, json_array())};
 }
 
@@ -165,8 +175,9 @@ static int check_vm(const struct vrms_batch *batch, struct vrms_task *task,
 {
 	struct vrms_vm_move move = make_move(task, vm, planned);
 
-	if (batch->options->is_automatic) {
-		return check_automatic(task, &move, planned->vm, model, batch->options->denied);
+	if (batch->steer->options->is_automatic) {
+		return check_automatic(task, &move, planned->vm, model,
+				       batch->steer->options->denied);
 	}
 	if (vm->uuid == NULL) {
 		vrms_task_print(task, "notes",
@@ -175,9 +186,11 @@ static int check_vm(const struct vrms_batch *batch, struct vrms_task *task,
 		return 0;
 	}
 	move.from = vm->host ?: move.from; /* the plan may move the VM twice */
-	int rc = batch->is_recovery ? 0 : vrms_vm_move_await_job(task, &move, batch->online);
+	int rc = batch->steer->is_recovery ? 0 : vrms_vm_move_await_job(task, &move, batch->online);
 
-	return rc != 0 ? rc : check_hosts(task, &move, planned->vm, model, batch->options->denied);
+	return rc != 0
+		   ? rc
+		   : check_hosts(task, &move, planned->vm, model, batch->steer->options->denied);
 }
 
 static int check_each(const struct vrms_batch *batch, struct vrms_task *task,
@@ -197,24 +210,15 @@ static int check_each(const struct vrms_batch *batch, struct vrms_task *task,
 	return 0;
 }
 
-int vrms_batch_check(const struct vrms_batch *batch, const struct vrms_model *model,
-		     struct vrms_error *error)
+int vrms_batch_check(struct vrms_batch *batch, const struct vrms_model *model)
 {
-	struct vrms_task task VRMS_CLEANUP(vrms_task_done) = {0};
+	int rc = batch->steer->options->force ? 0 : 1;
 
-	if (batch->options->force) {
-		return 0;
-	}
-	int rc = open_task(batch, &task, error);
-
-	if (rc < 0) {
-		return rc;
-	}
 	/* All VMs are checked again after a wait, because a schedule may begin the backup of one VM
 	 * as soon as that of another has ended. */
-	do {
-		rc = check_each(batch, &task, model);
-	} while (rc == 1);
+	while (rc == 1) {
+		rc = check_each(batch, &batch->task, model);
+	}
 	return rc;
 }
 
@@ -223,67 +227,103 @@ int vrms_batch_check_plan(const struct vrms_planning *planning,
 {
 	struct vrms_planned_move *moves = vrms_planned_moves_new(planning);
 	json_auto_t *online = json_object();
-	const struct vrms_batch all = {.options = options,
-				       .moves = moves,
-				       .count = planning->outcome->move_count,
-				       .online = online};
-	int rc = vrms_batch_check(&all, planning->model, error);
+	const struct vrms_relocation steer = {.options = options};
+	struct vrms_batch all VRMS_CLEANUP(vrms_batch_done) = {.steer = &steer,
+							       .moves = moves,
+							       .count =
+								   planning->outcome->move_count,
+							       .online = online};
+	int rc = vrms_batch_open(&all, error);
 
+	if (rc == 0) {
+		rc = vrms_batch_check(&all, planning->model);
+	}
 	vrms_planned_moves_free(moves, all.count);
 	return rc;
 }
 
-int vrms_batch_check_members(const char *cib_text, json_t *online, struct vrms_error *error)
-{
-	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
-	int rc = vrms_cib_read(cib_text, strlen(cib_text), "live CIB", &cib, error);
-
-	return rc < 0 ? rc : vrms_vm_check_members(cib, online, error);
-}
-
 /* ---- following a batch */
 
-static void list_migrations(const struct vrms_batch *batch, struct vrms_task *task,
-			    struct vrms_vm_moves *moves)
+static void list_migrations(struct vrms_batch *batch, struct vrms_vm_moves *moves)
 {
-	for (int i = 0; i < batch->count; i++) {
-		for (struct vrms_managed_vm *at = task->vms; at != NULL; at = at->next) {
-			if (is_moved_by(task, at, &batch->moves[i])) {
-				moves->rows[moves->count] = make_move(task, at, &batch->moves[i]);
-				moves->count += !moves->rows[moves->count].is_cold;
-				break;
+	struct vrms_task *task = &batch->task;
+
+	for (struct vrms_managed_vm *at = task->vms; at != NULL; at = at->next) {
+		VRMS_EACH_IN (planned, batch->moves, batch->count) {
+			if (is_moved_by(task, at, planned) && !planned->is_cold &&
+			    at->host != NULL) {
+				*VRMS_APPEND(moves->rows, moves->count) =
+				    make_move(task, at, planned);
 			}
 		}
+		if (moves->is_standby && vrms_text_is(at->host, batch->steer->close) &&
+		    !vrms_import_is_cold(task->cib, vrms_managed_vm_resource(task, at))) {
+			*VRMS_APPEND(moves->rows, moves->count) =
+			    (struct vrms_vm_move){at, at->id, at->host, "another host"};
+		}
 	}
+	vrms_task_adopt(task, moves->rows);
 }
 
-int vrms_batch_follow(const struct vrms_batch *batch, int *ret_undone, struct vrms_error *error)
+/* A VM may wait long for its migration, which would cancel a backup that has begun meanwhile.  So
+ * the waiting VMs are asked in turn. */
+static int check_next_backup(struct vrms_batch *batch, const struct vrms_vm_moves *moves)
 {
-	struct vrms_task task VRMS_CLEANUP(vrms_task_done) = {0};
-	struct vrms_vm_move *rows VRMS_CLEANUP(vrms_freep) =
-	    vrms_xcalloc((size_t)batch->count, sizeof(*rows));
-	struct vrms_vm_moves moves = {.rows = rows, .online = batch->online};
-	int rc = open_task(batch, &task, error);
+	for (int i = 0; i < moves->count; i++) {
+		const struct vrms_vm_move *move = &moves->rows[batch->turn++ % moves->count];
 
-	*ret_undone = 0;
-	if (rc < 0) {
-		return rc;
+		if (!move->has_arrived && vrms_managed_vm_is(move->vm, "running")) {
+			return vrms_text_is(vrms_vm_move_query_job(&batch->task, move), "backup")
+				   ? -EAGAIN
+				   : 0;
+		}
 	}
-	list_migrations(batch, &task, &moves);
+	return 0;
+}
+
+static int go_on(struct vrms_vm_moves *moves)
+{
+	struct vrms_batch *batch = moves->context;
+	const struct vrms_relocation *steer = batch->steer;
+
+	if (!moves->is_under_way || vrms_task_elapsed_ms(&batch->task) < batch->asked_ms + ASK_MS) {
+		return 0;
+	}
+	int rc = steer->go_on == NULL ? 0 : steer->go_on(steer->context, batch->task.error);
+
+	if (rc == 0 && !steer->options->force && !steer->is_recovery && !moves->is_standby) {
+		rc = check_next_backup(batch, moves);
+	}
+	batch->asked_ms = vrms_task_elapsed_ms(&batch->task);
+	return rc;
+}
+
+int vrms_batch_follow(struct vrms_batch *batch)
+{
+	struct vrms_vm_moves moves = {.online = batch->online,
+				      .is_standby = batch->count == 0,
+				      .step_ms = batch->task.options.timeout_ms,
+				      .go_on = go_on,
+				      .context = batch};
+
+	list_migrations(batch, &moves);
 	if (moves.count == 0) {
 		return 0;
 	}
-	/* vrmsd terminates a recovery at each change of the membership, and kills it if it does not
-	 * exit soon.  A recovery must therefore not put VMs into maintenance. */
-	rc = vrms_vm_moves_follow(&task, &moves, !batch->is_recovery);
-	for (int i = 0; i < moves.count; i++) {
-		*ret_undone += !rows[i].has_arrived;
+	batch->task.began_ms = vrms_now_ms(); /* The checks have had a time limit of their own. */
+	/* vrmsd terminates a recovery at each change of the membership, which is no reason to
+	 * abort. */
+	int rc = vrms_vm_moves_follow(&batch->task, &moves, !batch->steer->is_recovery);
+
+	batch->needs_constraints = moves.needs_constraints;
+	VRMS_EACH_IN (move, moves.rows, moves.count) {
+		batch->undone += !move->has_arrived && batch->undone < batch->count;
 	}
-	if (rc != 0 && rc != VRMS_TASK_NOT_SO) {
+	if (rc != 0 && rc != VRMS_TASK_NOT_SO && rc != -EAGAIN) {
 		return rc;
 	}
-	if (moves.lost != NULL) {
-		return vrms_error_set(error, -EHOSTDOWN, "%s was lost", moves.lost);
+	if (moves.lost != NULL && !moves.is_standby) {
+		return vrms_error_set(batch->task.error, -EHOSTDOWN, "%s was lost", moves.lost);
 	}
-	return 0;
+	return rc == -EAGAIN ? rc : 0;
 }

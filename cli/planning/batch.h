@@ -9,7 +9,7 @@
 #ifndef VRMS_CLI_PLANNING_BATCH_H
 #define VRMS_CLI_PLANNING_BATCH_H
 
-#include "cli/planning/context.h"
+#include "cli/planning/relocate.h"
 
 /* One move of a plan.  The names are copies, because the model is replaced while the plan is
  * carried out. */
@@ -24,21 +24,30 @@ struct vrms_planned_move {
 struct vrms_planned_move *vrms_planned_moves_new(const struct vrms_planning *planning);
 void vrms_planned_moves_free(struct vrms_planned_move *moves, int count);
 
+/* The caller fills in the members up to `online`, and zeroes the others. */
 struct vrms_batch {
-	const struct vrms_planning_options *options;
+	const struct vrms_relocation *steer;
 	const struct vrms_planned_move *moves;
-	int count;
-	json_t *online;   /* as in struct vrms_vm_moves */
-	bool is_recovery; /* as in struct vrms_relocation */
+	int count; /* 0: the batch consists of the moves that the standby of steer->close causes */
+	json_t *online; /* as in struct vrms_vm_moves */
+	struct vrms_task task;
+	int undone;             /* how many of the VMs have not arrived */
+	bool needs_constraints; /* as in struct vrms_vm_moves */
+	int turn;               /* counts the questions for a backup */
+	int64_t asked_ms;
 };
+
+/* Reads the cluster's VMs, which has to be done before the CIB is changed.  The other functions
+ * leave their messages in the same `error`.  Call vrms_batch_done() in every case. */
+VRMS_MUST_CHECK int vrms_batch_open(struct vrms_batch *batch, struct vrms_error *error);
+void vrms_batch_done(struct vrms_batch *batch);
 
 /* Waits for the VMs' backups, and checks the hosts of each move.
  *
  * Returns 0; -EAGAIN when a move is refused, which is reported and added to options->denied;
  * -EHOSTDOWN when a host has left meanwhile; -EINTR; or another negative errno.
  */
-VRMS_MUST_CHECK int vrms_batch_check(const struct vrms_batch *batch, const struct vrms_model *model,
-				     struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_batch_check(struct vrms_batch *batch, const struct vrms_model *model);
 
 /* Runs the same checks for all moves of planning->outcome.  It is for moves that Pacemaker is going
  * to make by itself, without move constraints. */
@@ -46,17 +55,12 @@ VRMS_MUST_CHECK int vrms_batch_check_plan(const struct vrms_planning *planning,
 					  const struct vrms_planning_options *options,
 					  struct vrms_error *error);
 
-/* Parses the text of a CIB and calls vrms_vm_check_members() on it. */
-VRMS_MUST_CHECK int vrms_batch_check_members(const char *cib_text, json_t *online,
-					     struct vrms_error *error);
-
-/* Follows the live migrations of a batch whose constraints have been written.
+/* Follows the live migrations of a batch that has been written into the CIB.
  *
- * ret_undone: how many of the VMs have not arrived; set also on failure.
  * Returns 0 when they have ended or Pacemaker does not begin them, -EHOSTDOWN when a host was lost
- * meanwhile, or another error of vrms_vm_moves_follow().
+ * meanwhile, -EAGAIN when the backup of a waiting VM has begun, or another error of
+ * vrms_vm_moves_follow().
  */
-VRMS_MUST_CHECK int vrms_batch_follow(const struct vrms_batch *batch, int *ret_undone,
-				      struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_batch_follow(struct vrms_batch *batch);
 
 #endif

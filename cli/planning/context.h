@@ -16,11 +16,13 @@
 enum {
 	VRMS_PLANNING_TRIES = 10,     /* when others keep changing the CIB */
 	VRMS_PLANNING_STALE_MS = 100, /* the pause between those tries */
+	/* Without --timeout, this limits each wait other than for a migration or a backup. */
+	VRMS_PLANNING_WAIT_MS = 600000,
 };
 
 /* All the commands' options; which of them a command takes is in cli/maintenance/table.c. */
 struct vrms_planning_options {
-	struct vrms_task_options common; /* Its time-out is for one batch of moves. */
+	struct vrms_task_options common; /* Its time-out is for one step, and may be 0. */
 	struct vrms_dry_run *cluster;    /* what stands for the cluster when `state` is NULL */
 	const char *state, *fill;
 	struct vrms_texts failing;

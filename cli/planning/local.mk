@@ -16,6 +16,5 @@ vrms_SOURCES += \
 	cli/planning/report.h \
 	cli/planning/report_json.c \
 	cli/planning/report_text.c \
-	cli/planning/steering.c cli/planning/steering.h \
 	cli/planning/unconstrained.c cli/planning/unconstrained.h \
 	cli/planning/votes.c cli/planning/votes.h

@@ -5,21 +5,23 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
+#include <sys/param.h>
 
+#include "cli/domain/commit.h"
+#include "cli/domain/move.h"
 #include "cli/planning/batch.h"
 #include "cli/planning/lists_write.h"
 #include "cli/planning/move_owner.h"
-#include "cli/planning/steering.h"
 #include "common/local_time.h"
 #include "common/printable.h"
 #include "common/clock.h"
+#include "pacemaker/cib_change.h"
 #include "placement/io/import.h"
 
 enum {
-	POLL_MS = 1000,
+	POLL_MS_MIN = 50,
+	POLL_MS_MAX = 1000,
 	IDLE_ELSEWHERE_MS = 8000, /* idle for so long with VMs elsewhere: Pacemaker's own choice */
-	LIFE_SPARE_S = 120,       /* constraints live longer than a batch may take */
 	ROUNDS_MAX = 100000,
 	SPARE_MOVES = 10,
 };
@@ -31,9 +33,10 @@ struct course {
 	json_t *told;       /* VM: the node it was told to go to last */
 	const char *origin; /* rehearsal: the CIB before all of it */
 	json_t *strays;     /* and VMs that were seen elsewhere than they should be */
-	json_t *online;     /* for vrms_batch_check_members() */
+	json_t *online;     /* for vrms_vm_check_members() */
 	json_t *running;    /* {VM: true}: those that ran before a host left */
 	bool has_lost_host;
+	bool needs_constraints; /* as in struct vrms_vm_moves */
 	struct vrms_planned_move *legs;
 	struct vrms_cib_move *moves; /* the batch under way, as the CIB shall have it */
 	int count, first, end;       /* [first, end): the batch under way */
@@ -149,46 +152,51 @@ static bool have_arrived(const struct course *course, const struct vrms_model *m
 	return true;
 }
 
-static int check_members(const struct course *course, const char *text, struct vrms_error *error)
+static int check_members(const struct course *course, const struct vrms_planning *now,
+			 struct vrms_error *error)
 {
-	return course->cluster->cib != NULL ? 0
-					    : vrms_batch_check_members(text, course->online, error);
+	return course->cluster->cib != NULL
+		   ? 0
+		   : vrms_vm_check_members(now->live, course->online, error);
 }
 
-static int look(const struct course *course, bool *ret_arrived, bool *ret_idle,
+static int look(const struct course *course, json_t *attempts, bool *ret_arrived, bool *ret_idle,
 		struct vrms_error *error)
 {
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	struct vrms_model *model VRMS_CLEANUP(vrms_model_freep) = NULL;
-	struct vrms_cib_facts facts;
-	int rc = vrms_dry_run_query(course->cluster, &text, error);
+	const struct vrms_planning_options options = {.cluster = course->cluster};
+	struct vrms_planning now VRMS_CLEANUP(vrms_planning_close) = {0};
+	int rc = vrms_planning_open(&now, &options, error);
 
-	rc = rc < 0 ? rc : vrms_cib_facts_read(text, &facts, error);
-	rc = rc < 0 ? rc : vrms_import_text(text, "live CIB", NULL, &model, error);
 	if (rc < 0) {
 		return rc;
 	}
-	if (!facts.has_quorum) {
+	if (!now.facts.has_quorum) {
 		return vrms_error_set(error, -ENOTCONN, "this partition has no quorum");
 	}
-	rc = course->end > course->first ? check_members(course, text, error) : 0;
+	rc = course->end > course->first ? check_members(course, &now, error) : 0;
 	if (rc < 0) {
 		return rc;
 	}
-	*ret_arrived = have_arrived(course, model);
-	return vrms_dry_run_is_idle(course->cluster, facts.controller, ret_idle, error);
+	*ret_arrived = have_arrived(course, now.model);
+	rc = vrms_commit_check_repeats(now.live, attempts, error);
+	return rc < 0
+		   ? rc
+		   : vrms_dry_run_is_idle(course->cluster, now.facts.controller, ret_idle, error);
 }
 
 /* Until all VMs are where they were told to go and nothing else goes on. */
-static int wait_for(const struct course *course, int64_t timeout_ms, struct vrms_error *error)
+static int wait_for(const struct vrms_relocation *steer, const struct course *course,
+		    struct vrms_error *error)
 {
+	int64_t timeout_ms = steer->options->common.timeout_ms ?: VRMS_PLANNING_WAIT_MS;
+	json_auto_t *attempts = json_object();
 	int64_t begin_ms = vrms_now_ms(), idle_ms = 0;
 	bool rested = false; /* rehearsal: it has done all that it wanted to */
 
 	for (;;) {
 		int64_t now_ms = vrms_now_ms();
 		bool arrived = false, idle = false;
-		int rc = look(course, &arrived, &idle, error);
+		int rc = look(course, attempts, &arrived, &idle, error);
 
 		if (rc < 0 || (arrived && idle)) {
 			return rc;
@@ -207,7 +215,8 @@ static int wait_for(const struct course *course, int64_t timeout_ms, struct vrms
 			return vrms_error_set(error, -ETIMEDOUT, "not done within %lld s",
 					      (long long)timeout_ms / 1000);
 		}
-		rc = vrms_task_pause(POLL_MS, error);
+		rc =
+		    vrms_task_pause(MIN(POLL_MS_MIN + (now_ms - begin_ms) / 4, POLL_MS_MAX), error);
 		if (rc < 0) {
 			return rc;
 		}
@@ -248,8 +257,7 @@ static int compare(const struct course *course, struct vrms_error *error)
 static int write_batch(const struct vrms_planning *planning, struct course *course,
 		       const struct vrms_planning_options *options, struct vrms_error *error)
 {
-	const struct vrms_quantity until =
-	    vrms_utc_date_in(options->common.timeout_ms / 1000 + LIFE_SPARE_S);
+	const struct vrms_quantity until = vrms_utc_date_in(VRMS_MOVE_LIFE_S);
 	struct vrms_cib_moves steering = {.moves = course->moves,
 					  .move_count = course->end - course->first,
 					  .until = until.text,
@@ -278,7 +286,7 @@ static int check_peace(const struct vrms_planning *planning, const struct course
 	    vrms_relocate_is_busy(&planning->facts)) {
 		return vrms_relocate_refuse(&planning->facts, error);
 	}
-	return check_members(course, planning->text, error);
+	return check_members(course, planning, error);
 }
 
 static void tell(const struct vrms_relocation *steer, struct course *course)
@@ -331,15 +339,6 @@ static int check_recovered(struct course *course, const struct vrms_model *model
 	return 0;
 }
 
-static struct vrms_batch batch_of(const struct vrms_relocation *steer, const struct course *course)
-{
-	return (struct vrms_batch){.options = steer->options,
-				   .moves = course->legs + course->first,
-				   .count = course->end - course->first,
-				   .online = course->online,
-				   .is_recovery = steer->is_recovery};
-}
-
 /* Goes on as decided, or decides anew when things are not as they were meant to be, or when
  * all of it is done: there may be more to do.
  */
@@ -362,40 +361,76 @@ static int choose(const struct vrms_relocation *steer, struct vrms_planning *pla
 	return 0;
 }
 
+/* Checks the batch, writes its constraints and follows its migrations. */
+static int run_batch(const struct vrms_relocation *steer, const struct vrms_planning *planning,
+		     struct course *course, struct vrms_error *error)
+{
+	struct vrms_batch batch VRMS_CLEANUP(
+	    vrms_batch_done) = {steer, course->legs + course->first, course->end - course->first,
+				course->online};
+	bool is_live = course->cluster->cib == NULL;
+	int rc = is_live ? vrms_batch_open(&batch, error) : 0;
+
+	if (rc == 0 && is_live && course->checked < course->end) {
+		rc = vrms_batch_check(&batch, planning->model);
+		course->checked = course->end;
+	}
+	if (rc == 0) {
+		rc = write_batch(planning, course, steer->options, error);
+	}
+	if (rc < 0) {
+		course->end = course->first; /* not begun */
+		return rc;
+	}
+	tell(steer, course);
+	rc = is_live ? vrms_batch_follow(&batch) : 0;
+	course->needs_constraints = batch.needs_constraints;
+	course->left -= batch.count - batch.undone;
+	course->done += batch.count - batch.undone;
+	return rc;
+}
+
 /* Carries out one batch; *ret_done: there was nothing to do. */
 static int go_round(const struct vrms_relocation *steer, struct course *course, bool *ret_done,
 		    struct vrms_error *error)
 {
-	struct vrms_planning planning = {0};
-	int64_t timeout_ms = steer->options->common.timeout_ms;
-	bool is_live = course->cluster->cib == NULL;
-	int undone = 0;
+	struct vrms_planning planning VRMS_CLEANUP(vrms_planning_close) = {0};
 	int rc = vrms_planning_open(&planning, steer->options, error);
 
 	rc = rc < 0 ? rc : check_peace(&planning, course, error);
 	rc = rc < 0 ? rc : choose(steer, &planning, course, error);
 	rc = rc < 0 ? rc : check_recovered(course, planning.model, error);
 	*ret_done = rc == 0 && !next_batch(course);
-	const struct vrms_batch batch = batch_of(steer, course);
-
-	if (rc == 0 && !*ret_done && is_live && course->checked < course->end) {
-		rc = vrms_batch_check(&batch, planning.model, error);
-		course->checked = course->end;
-	}
-	if (rc == 0 && !*ret_done) {
-		rc = write_batch(&planning, course, steer->options, error);
-	}
-	vrms_planning_close(&planning);
 	if (rc < 0 || *ret_done) {
-		course->end = course->first; /* not begun */
 		return rc;
 	}
-	tell(steer, course);
-	rc = is_live ? vrms_batch_follow(&batch, &undone, error) : 0;
-	course->left -= batch.count - undone;
-	course->done += batch.count;
-	rc = rc < 0 ? rc : wait_for(course, timeout_ms, error);
+	rc = run_batch(steer, &planning, course, error);
+	rc = rc < 0 ? rc : wait_for(steer, course, error);
 	return rc < 0 || course->origin == NULL ? rc : compare(course, error);
+}
+
+static int remove_moves(void *context, const char *before, char **ret_after,
+			struct vrms_error *error)
+{
+	(void)context;
+	return vrms_cib_write_moves(before, &(struct vrms_cib_moves){0}, ret_after, error);
+}
+
+/* Removes the constraints after a failure, even if Pacemaker then stops a resource. */
+static int withdraw(struct course *course, struct vrms_error *error)
+{
+	if (course->until[0] == '\0' || course->cluster->cib != NULL) {
+		return 0;
+	}
+	if (course->needs_constraints) {
+		return vrms_error_set(error, -EBUSY, "a migration may still be under way");
+	}
+	int rc = vrms_cib_commit(&(struct vrms_cib_commit){remove_moves}, error);
+
+	if (rc == 0) {
+		course->until[0] = '\0';
+	}
+	return rc;
 }
 
 /* Takes the constraints out, waits until Pacemaker has done the fail-over, and drops the plan.
@@ -409,15 +444,9 @@ static int yield_to_failover(const struct vrms_relocation *steer, struct course 
 	}
 	forget(course);
 	course->has_lost_host = true;
-	if (course->until[0] != '\0') {
-		int rc = vrms_steering_withdraw(steer->options->common.timeout_ms, error);
+	int rc = withdraw(course, error);
 
-		if (rc < 0) {
-			return rc;
-		}
-		course->until[0] = '\0';
-	}
-	return wait_for(course, steer->options->common.timeout_ms, error);
+	return rc < 0 ? rc : wait_for(steer, course, error);
 }
 
 static int do_moves(const struct vrms_relocation *steer, struct course *course,
@@ -427,7 +456,7 @@ static int do_moves(const struct vrms_relocation *steer, struct course *course,
 	bool done = steer->decide == NULL;
 
 	/* A fail-over under way comes first. */
-	rc = done ? 0 : wait_for(course, steer->options->common.timeout_ms, error);
+	rc = done ? 0 : wait_for(steer, course, error);
 	for (int round = 0; rc == 0 && !done && round < ROUNDS_MAX; round++) {
 		rc = vrms_task_pause(0, error); /* the last one may not have had to wait */
 		rc = rc < 0 || steer->go_on == NULL ? rc : steer->go_on(steer->context, error);
@@ -442,7 +471,8 @@ static int do_moves(const struct vrms_relocation *steer, struct course *course,
 			continue;
 		} else if (rc == -EHOSTDOWN) {
 			rc = yield_to_failover(steer, course, error);
-		} else if (rc == -EAGAIN) { /* the next plan avoids the move that was refused */
+		} else if (rc == -EAGAIN) {
+			/* The next round avoids the refused move, or waits for the backup. */
 			forget(course);
 			rc = 0;
 		}
@@ -458,11 +488,35 @@ static void course_done(struct course *course)
 	json_decref(course->running);
 }
 
+/* Removes the constraints and changes the standby.  Pacemaker itself moves the VMs that are left on
+ * a host that goes into standby. */
+static int finish(const struct vrms_relocation *steer, struct course *course,
+		  struct vrms_error *error)
+{
+	const struct vrms_cib_moves end = {.close = steer->close, .reopen = steer->reopen};
+	struct vrms_batch rest VRMS_CLEANUP(vrms_batch_done) = {steer, .online = course->online};
+	bool follows = steer->close != NULL && course->cluster->cib == NULL;
+	int rc = follows ? vrms_batch_open(&rest, error) : 0;
+
+	if (rc == 0) {
+		rc = vrms_dry_run_steer(course->cluster, NULL, &end, error);
+	}
+	if (rc < 0 || steer->close == NULL) {
+		return rc;
+	}
+	course->until[0] = '\0';
+	course->empty = steer->close;
+	rc = follows ? vrms_batch_follow(&rest) : 0;
+	if (rc < 0) {
+		return vrms_error_wrap(error, rc, "%s stays in standby", steer->close);
+	}
+	return wait_for(steer, course, error);
+}
+
 /* Moves, and what the nodes are to be in the end; call course_done() in every case. */
 static int carry_out(const struct vrms_relocation *steer, struct course *course,
 		     struct vrms_error *error)
 {
-	const struct vrms_cib_moves end = {.close = steer->close, .reopen = steer->reopen};
 	struct vrms_error later;
 	int rc;
 
@@ -474,19 +528,10 @@ static int carry_out(const struct vrms_relocation *steer, struct course *course,
 	rc = do_moves(steer, course, error);
 	if (rc == 0 &&
 	    (course->until[0] != '\0' || steer->close != NULL || steer->reopen != NULL)) {
-		rc = vrms_dry_run_steer(course->cluster, NULL, &end, error);
-		if (rc == 0) {
-			course->first = course->end; /* all have arrived before */
-			course->empty = steer->close;
-			return steer->close == NULL
-				   ? 0
-				   : wait_for(course, steer->options->common.timeout_ms, error);
-		}
+		rc = finish(steer, course, error);
 	}
-	if (rc < 0 && course->until[0] != '\0' && course->cluster->cib == NULL &&
-	    vrms_steering_withdraw(steer->options->common.timeout_ms, &later) < 0) {
-		fprintf(stderr, "the moves stay in the CIB until %s: %s\n", course->until,
-			later.text);
+	if (rc < 0 && withdraw(course, &later) < 0) {
+		fprintf(stderr, "the moves stay in the CIB until they expire: %s\n", later.text);
 	}
 	return rc;
 }

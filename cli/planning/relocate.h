@@ -30,7 +30,7 @@ struct vrms_relocation {
 	/* The moves make room for VMs that are down, at vrmsd's request: nothing is printed, and no
 	 * backup is waited for. */
 	bool is_recovery;
-	vrms_relocate_go_on *go_on; /* is asked before each batch, unless it is NULL */
+	vrms_relocate_go_on *go_on; /* is asked before and during each batch, unless it is NULL */
 	void *context;
 };
 
@@ -38,8 +38,8 @@ struct vrms_relocation {
  *
  * Returns 0, -EINTR (a signal came), -EBUSY (somebody else is moving VMs), -ETIMEDOUT,
  * -ECANCELED (Pacemaker decided otherwise, or the moves are not possible any more), or
- * -EREMOTEIO (a migration has failed), or another negative errno; the constraints are out again in
- * each case, unless a migration may still depend on them (cli/planning/steering.h).
+ * -EREMOTEIO (a migration has failed, or a VM was restarted), or another negative errno; the
+ * constraints are out again in each case, unless a migration may still depend on them.
  */
 VRMS_MUST_CHECK int vrms_relocate_run(const struct vrms_relocation *steer,
 				      struct vrms_error *error);

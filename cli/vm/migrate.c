@@ -4,6 +4,7 @@
 #include "cli/domain/hosts.h"
 #include "cli/domain/move.h"
 #include "cli/domain/explain.h"
+#include "common/word_list.h"
 
 /* ---- the target */
 
@@ -13,7 +14,7 @@ static int check_scheduler(struct vrms_task *task, struct vrms_vm_move *move)
 {
 	const char *id = move->vm->id, *cib = task->cib_text, *to = move->to;
 	struct vrms_delta delta = {VRMS_DELTA_MOVE, id, to,
-				   .until = vrms_commit_expiry(task, move->vm, "migrate_to")};
+				   .until = vrms_task_date(task, 1000LL * VRMS_MOVE_LIFE_S)};
 	const struct vrms_deltas deltas = {&delta, 1};
 	int rc = vrms_preview_simulate(task, &deltas, &cib);
 
@@ -121,6 +122,9 @@ static int follow(struct vrms_task *task, struct vrms_vm_move *move)
 				      .online = vrms_task_own(task, json_object())};
 	int rc = vrms_vm_moves_follow(task, &moves, true);
 
+	if (moves.needs_constraints) {
+		task->undo_count--;
+	}
 	if (rc == -EHOSTDOWN || rc == -EREMOTEIO || rc == -ETIMEDOUT) {
 		return VRMS_TASK_NOT_SO;
 	}
@@ -138,7 +142,7 @@ static int migrate_resource(struct vrms_task *task, struct vrms_vm_move *move)
 	struct vrms_deltas deltas = {0};
 
 	VRMS_DELTA(&deltas, MOVE, vm->id, move->to,
-		   .until = vrms_commit_expiry(task, vm, "migrate_to"));
+		   .until = vrms_task_date(task, 1000LL * VRMS_MOVE_LIFE_S));
 	int rc = vrms_preview_commit(task, &deltas);
 
 	if (rc < 0) {
@@ -156,14 +160,11 @@ static int migrate_resource(struct vrms_task *task, struct vrms_vm_move *move)
 		return rc;
 	}
 	task->undo_count--;
-	/* Pacemaker may have stopped the VM and started it anew without any failure on record. */
-	if (vrms_explain_has_migrated(task->cib, vrms_managed_vm_resource(task, vm)) &&
-	    strcmp(vm->host, move->to) == 0) {
+	if (vrms_text_is(vm->host, move->to)) {
 		return 0;
 	}
-	return vrms_error_set(task->error, VRMS_TASK_NOT_SO,
-			      "%s was started anew on %s: the VM did not arrive live", vm->name,
-			      vm->host);
+	return vrms_error_set(task->error, VRMS_TASK_NOT_SO, "Pacemaker has moved %s to %s instead",
+			      vm->name, vm->host);
 }
 
 /* virsh shows the progress, and aborts at SIGINT. */
@@ -219,6 +220,7 @@ static int prepare(struct vrms_task *task, struct vrms_vm_move *move)
 static int migrate(struct vrms_task *task, struct vrms_managed_vm *vm, const char *to)
 {
 	struct vrms_vm_move move = {.vm = vm,
+				    .placed = vm->id,
 				    .from = vm->host,
 				    .to = to,
 				    .is_cold = vrms_vm_options(task)->cold,

@@ -78,7 +78,9 @@ cluster "$ACT" 'at("n1").kind = "backup"' # the backups begin after the decision
 decides '.state == "stuck" and (.refused | length == 3 and all(test("backup")))'
 cluster "$ACT; $(constraint "<rsc_colocation id='apart' rsc='vm1' with-rsc='vm3' score='-INFINITY'/>\
 <rsc_order id='needed' first='vm4' then='vm5'/>")" .
-holds '.resource == "vm7" and (.kept.web1 | test("would restart"))' rebalance --once --dry-run
+holds '.resource == "vm1" and (.kept | tostring | test("would restart") | not)' rebalance --once --dry-run
+cluster "$ACT; $(constraint "<rsc_location id='unprobed' rsc='vm1' node='n1' score='0' resource-discovery='never'/>")" .
+holds '.resource != "vm1" and (.kept.web1 | test("would restart"))' rebalance --once --dry-run
 cluster '' 'del(at("n2").daemon.balancer, at("n2").slots)' # an older release
 decides '.to == "n3"'
 holds '.unmeasured == ["n2"]' rebalance --status
@@ -145,7 +147,7 @@ cluster "$ACT" .
 sed -i '/<node_state id="3"/s/crmd="online" in_ccm="true"/crmd="offline" in_ccm="false"/' "$work/cib.xml"
 crm_simulate -x "$work/cib.xml" -X >/dev/null
 decides '.state == "waiting" and (.reason | test("joined or left"))'
-for rule in "<rsc_order id='needed' first='vm1' then='vm5'/>" \
+for rule in "<rsc_location id='unprobed' rsc='vm1' node='n1' score='0' resource-discovery='never'/>" \
 	"<rsc_location id='unprobed' rsc='vm1' node='n2' score='0' resource-discovery='never'/>"; do
 	cluster "$ACT" .
 	sed -i "$(constraint "$rule")" "$work/cib.xml"

@@ -20,7 +20,9 @@ export CIB_shadow_dir="$work" PCMK_schema_directory="$work/schemas" LIBVIRT_DEFA
 mkdir bin
 cat >bin/cibadmin <<END
 #!/bin/sh
-[ "\$1" != --delete-all ] || CIB_file=cib.xml exec $(command -v cibadmin) "\$@"
+[ "\$1" != --modify ] || echo "\$3" >>modified
+case \$1 in --delete-all | --modify) CIB_file=cib.xml exec $(command -v cibadmin) "\$@" ;; esac
+[ ! -e each_query ] || sh each_query
 if [ "\$1" != --patch ]; then
 	if [ -s unreadable ]; then
 		sed -i 1d unreadable
@@ -105,7 +107,68 @@ rm n2.xml n3.xml
 expect 1 "is not reached" -- "$vrms" drain n1
 [ ! -s moves ] || fail "the CIB was changed"
 
-# ---- The agent reports a failed migration, and holds the VM for the next few queries.
+# ---- The agent records a failure.  Only a record that differs from the earlier one counts.
+record() { # ATTEMPTS TIME REASON: prints the command that writes it
+	echo "sed -i \"/vrms-failed-migration-a/d; /<status>/a <lrm_resources id='vrms-failed-migration-a' \\
+source='n1' target='n2' attempts='$1' time='$2' reason='$3'/>\" cib.xml"
+}
+make_cluster 10
+record 1 2000 old | sh
+record 1 1000 'no\&#10;route %s' >event
+expect 2 "has failed (no?route %s); a stays on n1" -- "$vrms" vm migrate a n2
+hosts_are "n1 n1 n1 n3"
+expect 0 -- "$vrms" drain n1 --parallel 1
+
+# A failure withdraws the moves that wait in Pacemaker's queue.
+limit() { sed -i "s|</crm_config>|$(pair cluster_property_set limit migration-limit "$1")&|" cib.xml; }
+make_cluster 10
+limit 2
+record 1 1000 "no route" >event
+expect 1 "has failed (no route); a stays on n1" -- "$vrms" drain n1
+[ "$(head -n 1 moves)" = 3 ] || fail "the moves were not asked for at once"
+hosts_are "n1 n1 n1 n3"
+expect 0 "step 3" -- "$vrms" drain n1 --parallel 1 --dry-run
+expect 0 "Not taken into account: --parallel" -- "$vrms" drain n1 --parallel 3 --dry-run
+
+# Pacemaker repeats a failing migration, and is never idle.
+# shellcheck disable=SC2016 # the script counts its own runs
+record '$(echo >>runs && wc -l <runs)' 1000 "no route" >each_query
+touch busy
+expect 1 "the migration of a keeps failing: no route" -- "$vrms" drain n3
+expect 0 -- "$vrms" undrain n1
+rm busy each_query
+
+# ---- A VM that a probe finds on the target has arrived.  One that is started anywhere has not.
+inject() { echo "crm_simulate -x cib.xml --save-input new.xml -i $1 -i $2 >/dev/null && mv new.xml cib.xml" >event; }
+make_cluster 10
+inject a_monitor_0@n1=7 a_monitor_0@n2=0
+echo "sed -i '/id=\"a_last_0\".*operation=\"start\"/d; s/a_last_failure_0/a_last_0/' cib.xml" >>event
+expect 0 "running on n2" -- "$vrms" vm migrate a n2
+for node in n1 n2; do
+	make_cluster 10
+	inject a_stop_0@n1=0 a_start_0@$node=0
+	expect 2 "a was started anew on $node" -- "$vrms" vm migrate a n2
+done
+make_cluster 10
+inject c_stop_0@n1=0 c_start_0@n2=0
+expect 1 "c was started anew on n2" -- "$vrms" drain n1 --parallel 1
+
+# Pacemaker moves a only at the standby, and restarts it because the resource before it has to move.
+DUMMY="<primitive id='x' class='ocf' provider='pacemaker' type='Dummy'>$(pair meta_attributes x-m allow-migrate false)</primitive>"
+make_cluster 10
+constrain a n1 INFINITY
+sed -i "s|</resources>|$DUMMY&|; s|</constraints>|<rsc_order id='o' first='x' then='a'/>$(home x n1)&|" cib.xml
+crm_simulate -x cib.xml -X >/dev/null
+expect 1 "n1 stays in standby" "a was started anew" -- "$vrms" drain n1
+
+# A member of its group that follows the VM does not keep it from migrating.
+make_cluster 10
+sed -i "s|<primitive id=\"c\"|<group id='g'>&|; s|<primitive id=\"big\"|$DUMMY</group>&|" cib.xml
+crm_simulate -x cib.xml -X >/dev/null
+expect 0 -- "$vrms" drain n1 --json
+! grep '"live": false' output || fail "the group is planned to move cold"
+
+# ---- The agent of VRMS 0.3 reports a failed migration, and holds the VM for the next few queries.
 # shellcheck disable=SC2016 # the quotes are XML inside a here-document
 agent_fails() { # [LOST_HOST]
 	cat >event <<END
@@ -156,6 +219,22 @@ migrates_unseen 100
 expect 1 "the moves stay in the CIB" -- "$vrms" drain n1 --parallel 1
 grep -q vrms-move-c cib.xml || fail "the constraint was removed unseen"
 rm busy unreadable later.xml
+
+# ---- A constraint that is about to expire is prolonged.
+make_cluster 10
+migrates_unseen 0
+echo "sed -i 's/ end=\"[^\"]*/ end=\"$(date -u -d 1min +%FT%TZ)/' cib.xml" >>event
+expect 0 -- "$vrms" vm migrate c n2
+[ "$(grep -c vrms-move-c-end modified)" = 1 ] || fail "the constraint was not prolonged once"
+rm busy
+
+# ---- The time-out does not end a migration whose abort would restart the VM.
+make_cluster 10
+sed -i 's/provider="vrms"/provider="heartbeat"/; s/VirtualMachine/VirtualDomain/' cib.xml
+migrates_unseen 0
+echo "sleep 0.1" >>event
+expect 2 "an abort would restart it" "c had arrived already on n2" -- "$vrms" vm migrate c n2 --timeout 100ms
+rm busy
 
 # ---- n3 is lost before Pacemaker has begun the first move.
 lose_n3() { echo "sed -i '/<node_state.*uname=\"n3\"/s/in_ccm=\"true\"/in_ccm=\"false\"/' cib.xml" >event; }

@@ -30,16 +30,30 @@ static bool meets_a_leaver(const struct vrms_planner *planner, const struct vrms
 	return false;
 }
 
+/* A batch may have any number of migrations if the cluster itself runs few enough at a time.  It
+ * then begins the next one as soon as one has ended. */
+static bool is_queued(const struct vrms_planner *planner, const struct vrms_step *step,
+		      int parallel)
+{
+	int limit = planner->model->unit[step->unit].migration_limit;
+
+	return !step->cold && limit > 0 && limit <= parallel;
+}
+
 static bool may_go(const struct vrms_planner *planner, const struct vrms_step *step,
 		   int batch_first, int batch_end, int parallel)
 {
+	bool are_queued = is_queued(planner, step, parallel);
+
 	for (int i = batch_first; i < batch_end; i++) {
+		are_queued = are_queued && is_queued(planner, &planner->steps[i], parallel);
 		if (planner->steps[i].unit == step->unit) {
 			return false; /* its first move is still under way */
 		}
 	}
 	return planner->scratch->where[step->unit] == step->from &&
-	       planner->busy[step->to] < parallel && planner->busy[step->from] < parallel &&
+	       (are_queued ||
+		(planner->busy[step->to] < parallel && planner->busy[step->from] < parallel)) &&
 	       !meets_a_leaver(planner, step, batch_first, batch_end);
 }
 

@@ -262,6 +262,7 @@ static void set_vm(struct vrms_model *model, const struct vrms_vm_spec *spec, in
 	    .host = spec->host,
 	    .pinned = spec->pinned,
 	    .cold = spec->cold,
+	    .migration_limit = spec->migration_limit,
 	};
 	for (int d = 0; d < model->dim_count; d++) {
 		size_t at = (size_t)vm * model->dim_count + d;

@@ -66,6 +66,8 @@ struct vrms_vm_spec {
 	int host;                       /* node index or VRMS_NODE_NONE */
 	bool pinned;                    /* may run on its host only */
 	bool cold;                      /* cannot be live-migrated; may be started elsewhere */
+	/* The cluster queues its migration while a host has so many under way; 0: it does not. */
+	int migration_limit;
 };
 
 enum vrms_rule_kind {

@@ -28,6 +28,7 @@ struct vrms_model_vm {
 	int host;
 	int unit; /* set by seal */
 	bool pinned, cold;
+	int migration_limit;
 };
 
 /* A counting rule (apart, spread, soft together) as the state checks it. */
@@ -60,7 +61,8 @@ struct vrms_unit {
 	int like_first, like_count;   /* in unit_like[] */
 	int class_next; /* ring of units that belong together but run apart; itself when alone */
 	int allowed;    /* index of its node set, -1: all nodes */
-	bool movable;   /* may be live-migrated */
+	int migration_limit; /* that of its VM; 0 if it has several */
+	bool movable;        /* may be live-migrated */
 	bool pinned;
 };
 

@@ -97,6 +97,7 @@ static int absorb_vm(struct vrms_model *model, int vm, struct vrms_error *error)
 	int memory = vrms_model_find_dim(model, "memory");
 
 	unit->vm_count++;
+	unit->migration_limit = unit->vm_count == 1 ? from->migration_limit : 0;
 	unit->priority = from->priority > unit->priority ? from->priority : unit->priority;
 	unit->pinned = unit->pinned || from->pinned;
 	unit->movable = unit->movable && !from->cold && !from->pinned && from->host >= 0 &&

@@ -51,4 +51,9 @@ VRMS_MUST_CHECK int vrms_import_look(const struct vrms_cib *cib, const struct js
 				     struct vrms_import_notes *ret_notes,
 				     struct vrms_model **ret_model, struct vrms_error *error);
 
+/* Returns whether a move of the resource, or of its group, stops a VM.  A member that cannot
+ * migrate stops the members after it.  Where there is no VM, the result says whether any member
+ * stops. */
+bool vrms_import_is_cold(const struct vrms_cib *cib, int resource);
+
 #endif

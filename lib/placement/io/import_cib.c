@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/word_list.h"
 #include "common/parse.h"
 #include "common/xml.h"
 #include "placement/io/cib_import.h"
@@ -130,9 +131,32 @@ static bool has_primitive(const struct vrms_cib *cib, int top,
 	return false;
 }
 
-static bool is_cold(const struct vrms_cib *cib, int resource)
+bool vrms_import_is_cold(const struct vrms_cib *cib, int resource)
 {
-	return !vrms_cib_is_true(vrms_cib_meta(cib, resource, "allow-migrate"), false);
+	int top = vrms_cib_resource(cib, resource)->top;
+	bool is_stopped = false;
+
+	for (int i = top; i < vrms_cib_resource_count(cib) && vrms_cib_resource(cib, i)->top == top;
+	     i++) {
+		is_stopped |= vrms_cib_resource(cib, i)->kind == VRMS_CIB_PRIMITIVE &&
+			      !vrms_cib_is_true(vrms_cib_meta(cib, i, "allow-migrate"), false);
+		if (is_stopped && vrms_cib_is_vm(cib, i)) {
+			return true;
+		}
+	}
+	return is_stopped && !has_primitive(cib, top, vrms_cib_is_vm);
+}
+
+/* Pacemaker does not apply migration-limit to the actions of a remote host (graph_action_allowed()
+ * in daemons/controld/controld_te_actions.c).  The move of a VM with another agent cannot be
+ * withdrawn safely, so it must not wait in Pacemaker's queue either. */
+static int read_migration_limit(const struct vrms_cib *cib, int top, int host)
+{
+	if (host < 0 || vrms_cib_node(cib, host)->kind != VRMS_CIB_NODE_MEMBER ||
+	    !vrms_text_is(vrms_cib_resource(cib, top)->provider, "vrms")) {
+		return 0;
+	}
+	return (int)vrms_int_or(vrms_cib_property(cib, "migration-limit") ?: "", 1, INT32_MAX, 0);
 }
 
 static bool is_unmanaged(const struct vrms_cib *cib, int resource)
@@ -180,7 +204,8 @@ static int read_vm(const struct vrms_cib_import *import, int top)
 		vrms_error_wrap(import->error, -EINVAL, "vm '%s': priority", from->id);
 		return vrms_draft_fail(import->draft, from->line, -EINVAL, import->error);
 	}
-	spec.cold = has_primitive(cib, top, is_cold);
+	spec.cold = vrms_import_is_cold(cib, top);
+	spec.migration_limit = read_migration_limit(cib, top, host_of(cib, top));
 	spec.pinned = host >= 0 && has_primitive(cib, top, is_unmanaged);
 	import->vm[top] = import->draft->vm_count;
 	*VRMS_APPEND(import->draft->vm, import->draft->vm_count) = (struct vrms_draft_vm){
