@@ -34,7 +34,7 @@ agents_vm_utilization_LDADD = agents/libvrms-vmutilization.a $(VM_HOST_LIBS) $(C
 
 vrmslibexec_PROGRAMS += agents/vm-cib-status
 agents_vm_cib_status_SOURCES = agents/vm/vm_cib_status.c
-agents_vm_cib_status_LDADD = $(COMMON_LIBS) $(PACEMAKER_LIBS) $(XML_LIBS) $(QB_LIBS)
+agents_vm_cib_status_LDADD = $(PACEMAKER_CIB_LIBS) $(PACEMAKER_LIBS) $(EXECUTOR_LIBS) $(QB_LIBS)
 
 # What the full program adds: libvirt, libxml2 and the actions.
 noinst_LIBRARIES += agents/libvrms-vm.a
@@ -45,11 +45,9 @@ agents_libvrms_vm_a_SOURCES = \
 	agents/vm/vm_cluster.c agents/vm/vm_cluster.h \
 	agents/vm/vm_config_file.c \
 	agents/vm/vm_current.c agents/vm/vm_current.h \
-	agents/vm/vm_departure.c agents/vm/vm_departure.h \
 	agents/vm/vm_destination.c agents/vm/vm_destination.h \
 	agents/vm/vm_devices.c agents/vm/vm_devices.h \
 	agents/vm/vm_exit.c agents/vm/vm_exit.h \
-	agents/vm/vm_hold.c agents/vm/vm_hold.h \
 	agents/vm/vm_image.c agents/vm/vm_image.h \
 	agents/vm/vm_migration_job.c agents/vm/vm_migration_job.h \
 	agents/vm/vm_record.c agents/vm/vm_record.h \
@@ -61,6 +59,8 @@ agents_libvrms_vm_a_SOURCES = \
 	agents/vm/vm_overlay.c agents/vm/vm_overlay.h \
 	agents/vm/vm_overlay_record.c agents/vm/vm_overlay_record.h \
 	agents/vm/vm_peers.c agents/vm/vm_peers.h \
+	agents/vm/vm_refresh.c agents/vm/vm_refresh.h \
+	agents/vm/vm_retry.c agents/vm/vm_retry.h \
 	agents/vm/vm_saved.c agents/vm/vm_saved.h \
 	agents/vm/vm_scripts.c \
 	agents/vm/vm_start.c \
@@ -75,11 +75,6 @@ vrmslibexec_PROGRAMS += agents/vm-agent
 OCF_AGENTS += agents/vm-agent
 agents_vm_agent_SOURCES = agents/vm/vm_agent_main.c
 agents_vm_agent_LDADD = agents/libvrms-vm.a $(LIBVIRT_ADAPTER_LIBS) $(VM_LIBS)
-
-# Gives a VM back to Pacemaker after an aborted migration.
-vrmslibexec_PROGRAMS += agents/vm-release
-agents_vm_release_SOURCES = agents/vm/vm_release.c
-agents_vm_release_LDADD = agents/libvrms-vm.a agents/libvrms-libexec.a $(PACEMAKER_CIB_LIBS) $(QB_LIBS)
 
 # Resumes a guest when the VMs before it in the start order are ready.
 vrmslibexec_PROGRAMS += agents/vm-wait

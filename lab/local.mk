@@ -54,7 +54,7 @@ lab_fence_vrms_lab_LDADD   = $(OCF_LIBS)
 install-demo: config.h
 	$(MAKE) $(AM_MAKEFLAGS) bin_PROGRAMS='vrms vrms-lab' sbin_PROGRAMS=vrmsd \
 		fence_PROGRAMS='fence_vrms_verdict lab/fence_vrms_lab' vrmsagent_PROGRAMS=agents/VirtualMachine \
-		vrmslibexec_PROGRAMS='agents/vm-agent agents/vm-cib-status agents/vm-release agents/vm-utilization agents/vm-wait quorum/vm-watch' \
+		vrmslibexec_PROGRAMS='agents/vm-agent agents/vm-cib-status agents/vm-utilization agents/vm-wait quorum/vm-watch' \
 		$(patsubst %,install-%PROGRAMS,bin sbin fence vrmsagent vrmslibexec)
 
 dist_man_MANS   += lab/vrms-lab.8

@@ -149,6 +149,9 @@ void vrms_vm_forget_cache(struct vrms_vm *vm);
 /* After it ended: only who it is stays remembered, for the time when config cannot be read. */
 void vrms_vm_forget(struct vrms_vm *vm);
 
+/* Does the work of migrate_from for a VM that a probe or a start finds on this host. */
+void vrms_vm_adopt(struct vrms_vm *vm, const struct vrms_vm_look *look);
+
 /* Writes the running definition to config when it differs, and syncs it (save_config_on_stop,
  * sync_config_on_stop; nothing when neither is set).  Failures are logged. */
 void vrms_vm_save_config(struct vrms_vm *vm, const char *uuid);

@@ -1,8 +1,9 @@
 /* vm_cib_status.c - changes the CIB's status section without starting an election.
  *
- *     vm-cib-status --modify XML          updates or creates the element
- *     vm-cib-status --delete XPATH        deletes the first match, if there is one
- *     vm-cib-status --delete-all XPATH    deletes all matches
+ *     vm-cib-status --modify XML               updates or creates the element
+ *     vm-cib-status --delete XPATH             deletes all matches
+ *     vm-cib-status --refresh RESOURCE NODE    refreshes the VM on this node and on those in its
+ * record vm-cib-status --refresh RESOURCE         refreshes it on all nodes
  *
  * Since Pacemaker 2.1.7, the DC starts an election when cibadmin or an unknown client changes that
  * section (do_cib_updated() in controld_control.c).  The election cancels the transition, so a
@@ -12,17 +13,28 @@
  * changes that contradict no state of a daemon: our own records, and history that is to be probed
  * again.
  *
+ * Unlike that of crm_resource, this refresh keeps the fail counts, erases all histories in one
+ * change, and returns as soon as this node's executor has dropped the resource (vm_refresh.h).
+ *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include <crm/cib.h>
+#include <crm/common/ipc_controld.h>
 #include <crm/common/xml.h>
+#include <crm/lrmd.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/clock.h"
+#include "common/word_list.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
+#include "pacemaker/cib_migration.h"
+#include "pacemaker/cibadmin.h"
+
+enum { DROP_MS = 15000, DROP_POLL_MS = 3 };
 
 static int modify(cib_t *cib, const char *text)
 {
@@ -35,26 +47,139 @@ static int modify(cib_t *cib, const char *text)
 				 cib_can_create | cib_sync_call);
 }
 
-static int change(cib_t *cib, const char *option, const char *text)
+static int delete_all(cib_t *cib, const char *xpath)
 {
-	int flags =
-	    cib_xpath | cib_sync_call | (strcmp(option, "--delete-all") == 0 ? cib_multiple : 0);
+	return cib->cmds->remove(cib, xpath, NULL, cib_xpath | cib_multiple | cib_sync_call);
+}
+
+/* `here` is this node's name, or NULL for all nodes. */
+static bool is_refreshed(const struct vrms_cib *cib, int resource, int node, const char *here)
+{
+	const xmlNode *record = vrms_cib_migration_record(cib, VRMS_CIB_MIGRATION_PREFIX, resource);
+	const struct vrms_cib_node *host = vrms_cib_node(cib, node);
+
+	return host->is_online && host->kind != VRMS_CIB_NODE_GUEST &&
+	       (here == NULL || vrms_cib_find_node(cib, here) == node ||
+		vrms_xml_has(record, "source", host->name) ||
+		vrms_xml_has(record, "target", host->name));
+}
+
+/* If one history went before the other, a probe could show the VM on two nodes. */
+static int erase_histories(cib_t *connection, const struct vrms_cib *cib, int resource,
+			   const char *here)
+{
+	g_autoptr(GString) xpath = g_string_new("/cib/status/node_state[false()");
+
+	VRMS_EACH_NODE (node, cib) {
+		if (is_refreshed(cib, resource, node_at, here)) {
+			g_string_append_printf(xpath, " or @uname='%s'", node->name);
+		}
+	}
+	g_string_append_printf(xpath, "]/lrm/*/lrm_resource[@id='%s']",
+			       vrms_cib_resource(cib, resource)->id);
+	return delete_all(connection, xpath->str);
+}
+
+/* The controller answers only after the running action has ended, but the executor drops the
+ * resource at once (process_lrmd_rsc_unregister() in daemons/execd/execd_commands.c). */
+static int await_drop(lrmd_t *executor, const char *id)
+{
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, DROP_MS);
+	lrmd_rsc_info_t *info;
+
+	while ((info = executor->cmds->get_rsc_info(executor, id, lrmd_opt_none)) != NULL) {
+		lrmd_free_rsc_info(info);
+		if (!vrms_deadline_pause(&deadline, DROP_POLL_MS)) {
+			return -ETIME;
+		}
+	}
+	return executor->cmds->is_connected(executor) ? 0 : -ENOTCONN;
+}
+
+/* The requests are those of send_lrm_rsc_op() in tools/crm_resource_runtime.c. */
+static int tell_controllers(lrmd_t *executor, const struct vrms_cib *cib, int resource,
+			    const char *here)
+{
+	const struct vrms_cib_resource *vm = vrms_cib_resource(cib, resource);
+	pcmk_ipc_api_t *controller = NULL;
+	int rc = pcmk_new_ipc_api(&controller, pcmk_ipc_controld);
+
+	if (rc == pcmk_rc_ok) {
+		rc = pcmk_connect_ipc(controller, pcmk_ipc_dispatch_poll);
+	}
+	VRMS_EACH_NODE (node, cib) {
+		int router = node->kind == VRMS_CIB_NODE_REMOTE
+				 ? vrms_cib_connection(cib, node_at).holder
+				 : node_at;
+
+		if (rc == pcmk_rc_ok && router >= 0 && is_refreshed(cib, resource, node_at, here)) {
+			rc = pcmk_controld_api_refresh(controller, node->name,
+						       vrms_cib_node(cib, router)->name, vm->id,
+						       NULL, "ocf", vm->provider, vm->type, false);
+		}
+	}
+	rc = rc == pcmk_rc_ok ? await_drop(executor, vm->id) : pcmk_rc2legacy(rc);
+	pcmk_free_ipc_api(controller);
+	return rc;
+}
+
+static int refresh(cib_t *connection, const char *id, const char *here)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+
+	if (vrms_cib_fetch(&text, NULL) < 0 ||
+	    vrms_cib_read(text, strlen(text), "cibadmin", &cib, NULL) < 0) {
+		return -ENOTCONN;
+	}
+	int resource = vrms_cib_find_resource(cib, id);
+
+	if (resource < 0) {
+		return -ENXIO;
+	}
+	int host = vrms_cib_host(cib, resource);
+
+	/* Without a record, only the probe on the VM's last host stands before a second copy. */
+	if (here == NULL && host >= 0 && vrms_cib_refresh_obstacle(cib, resource, host) != NULL) {
+		return -EPERM;
+	}
+	lrmd_t *executor = lrmd_api_new();
+	int rc = executor->cmds->connect(executor, "vm-cib-status", NULL);
+
+	if (rc == 0) {
+		rc = erase_histories(connection, cib, resource, here);
+	}
+	if (rc == 0) {
+		rc = tell_controllers(executor, cib, resource, here);
+	}
+	lrmd_api_delete(executor);
+	return rc;
+}
+
+static int change(cib_t *cib, char **argv)
+{
 	int rc = cib->cmds->signon(cib, "crm_resource", cib_command);
 
 	if (rc < 0) {
 		return rc;
 	}
-	rc = strcmp(option, "--modify") == 0 ? modify(cib, text)
-					     : cib->cmds->remove(cib, text, NULL, flags);
+	if (strcmp(argv[1], "--refresh") == 0) {
+		rc = refresh(cib, argv[2], argv[3]);
+	} else {
+		rc = strcmp(argv[1], "--modify") == 0 ? modify(cib, argv[2])
+						      : delete_all(cib, argv[2]);
+	}
 	(void)cib->cmds->signoff(cib);
 	return rc;
 }
 
 int main(int argc, char **argv)
 {
-	if (argc != 3 || (strcmp(argv[1], "--modify") != 0 && strcmp(argv[1], "--delete") != 0 &&
-			  strcmp(argv[1], "--delete-all") != 0)) {
-		fputs("usage: vm-cib-status --modify XML | --delete XPATH | --delete-all XPATH\n",
+	static const char *const options[] = {"--modify", "--delete", "--refresh"};
+
+	if (argc < 3 || !VRMS_WORD_LIST_HAS(options, argv[1])) {
+		fputs("usage: vm-cib-status --modify XML | --delete XPATH | --refresh RESOURCE "
+		      "[NODE]\n",
 		      stderr);
 		return 2;
 	}
@@ -62,7 +187,7 @@ int main(int argc, char **argv)
 		crm_xml_init(); /* A CIB in a file is validated on this side. */
 	}
 	cib_t *cib = cib_new();
-	int rc = cib == NULL ? -ENOMEM : change(cib, argv[1], argv[2]);
+	int rc = cib == NULL ? -ENOMEM : change(cib, argv);
 
 	if (rc < 0) {
 		fprintf(stderr, "vm-cib-status %s: %s\n", argv[1], pcmk_strerror(rc));

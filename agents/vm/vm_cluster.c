@@ -2,36 +2,33 @@
 #include "agents/vm/vm_cluster.h"
 
 #include <errno.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <strings.h>
 #include <sys/param.h>
 
 #include "agents/libexec.h"
-#include "agents/vm/vm_hold.h"
-#include "agents/vm/vm_obstacle.h"
+#include "common/log.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
-#include "pacemaker/cib_change.h"
+#include "pacemaker/cib_hold.h"
 #include "pacemaker/cib_site.h"
+#include "pacemaker/cibadmin.h"
 
-enum { QUERY_MS = 3000, CIBADMIN_PERCENT = 50, CIBADMIN_MS_MAX = 20000, XPATH_BYTES = 2048 };
+enum { QUERY_MS = 3000, CIBADMIN_PERCENT = 50, CIBADMIN_MS_MAX = 20000, XPATH_BYTES = 4096 };
 
 #define REMOTE_FAILURE "_last_failure_0"
 
-/* The answer lists these elements without their children, in the order of the CIB, so a shutdown
- * attribute follows its <node_state> (cib_process_xpath() in Pacemaker's lib/cib/cib_ops.c).
- * The standby of "vrms site off" counts as such an attribute. */
+/* The answer lists these elements without their children, in the order of the CIB, so a node's
+ * attributes follow its <node_state> (cib_process_xpath() in Pacemaker's lib/cib/cib_ops.c). */
 #define XPATH                                                                                    \
-	"/cib | /cib/status/node_state"                                                          \
-	" | /cib/status/node_state/transient_attributes/*/nvpair[@name='shutdown'][@value!='0']" \
-	" | " VRMS_CIB_SITE_XPATH "/nvpair"                                                      \
-	" | /cib/status/node_state/lrm/*/lrm_resource[@type='remote']"                           \
+	"/cib | /cib/status/node_state | /cib/status/node_state/transient_attributes/*/nvpair"   \
+	" | " VRMS_CIB_SITE_XPATH " | /cib/status/node_state/lrm/*/lrm_resource[@type='remote']" \
 	"[@id=/cib/configuration/resources//primitive/@id]"                                      \
 	"/lrm_rsc_op[@id=concat(../@id,'" REMOTE_FAILURE "')]"                                   \
-	" | /cib/configuration/constraints/*[@id='" VRMS_CIB_MOVE_PREFIX "%s']"                  \
-	" | /cib/configuration/constraints/*/rule/*[@id='" VRMS_CIB_MOVE_PREFIX "%s-auto']"      \
-	" | /cib/configuration/resources//*[@id='" VRMS_CIB_ABORT_PREFIX                         \
-	"%s']/rule/date_expression"
+	" | /cib/configuration/constraints/*[@id='" VRMS_CIB_MOVE_PREFIX "%1$s']"                \
+	" | /cib/configuration/constraints/*/rule/*[@id='" VRMS_CIB_MOVE_PREFIX "%1$s-auto']"    \
+	" | " VRMS_CIB_RECORD_XPATH(VRMS_CIB_FAILED_MIGRATION_PREFIX)
 
 int64_t vrms_vm_cluster_limit_ms(const struct vrms_vm *vm)
 {
@@ -52,35 +49,85 @@ int vrms_vm_cluster_query(const struct vrms_vm *vm, const char *xpath, int64_t t
 	return vrms_cibadmin_query(&request, answer, error);
 }
 
-static int change_status(const struct vrms_vm *vm, const char *option, const char *text,
-			 struct vrms_error *error)
+xmlDoc *vrms_vm_cluster_select(const struct vrms_vm *vm, const char *format, ...)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	struct vrms_error error = {.text = ""};
+	/* cibadmin fails without a match, and prints a single one as the root. */
+	char xpath[XPATH_BYTES] = "/cib | /cib/status | ";
+	va_list arguments;
+
+	va_start(arguments, format);
+	(void)vsnprintf(xpath + strlen(xpath), sizeof(xpath) - strlen(xpath), format, arguments);
+	va_end(arguments);
+	if (vrms_vm_cluster_query(vm, xpath, vrms_vm_cluster_limit_ms(vm), &result, &error) < 0) {
+		vrms_log(LOG_WARNING,
+			 "%s: the CIB cannot be searched for an unfinished migration: %s",
+			 vm->call->instance, error.text);
+		return NULL;
+	}
+	return vrms_xml_parse(result.output);
+}
+
+bool vrms_vm_cluster_change(const struct vrms_vm *vm, const char *option, const char *text,
+			    const char *more)
+{
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	struct vrms_error error = {.text = ""};
 	char program[PATH_MAX];
 
 	vrms_libexec_path("vm-cib-status", program);
-	int rc = vrms_vm_run_program(vm, VRMS_ARGV(program, option, text),
-				     vrms_vm_cluster_limit_ms(vm), &result, error);
+	int rc = vrms_vm_run_program(vm, VRMS_ARGV(program, option, text, more),
+				     vrms_vm_cluster_limit_ms(vm), &result, &error);
 
-	if (rc < 0 || result.exit_code == 0) {
-		return rc;
+	if (rc < 0 || result.exit_code != 0) {
+		vrms_log(LOG_NOTICE, "%s: the CIB cannot be changed: %s", vm->call->instance,
+			 rc < 0 ? error.text : result.errors);
+		return false;
 	}
-	return vrms_error_set(error, -EIO, "%s", result.errors);
+	return true;
 }
 
-int vrms_vm_cluster_modify(const struct vrms_vm *vm, const char *xml, struct vrms_error *error)
+bool vrms_vm_cluster_record(const struct vrms_vm *vm, const char *prefix,
+			    const char *const *attributes)
 {
-	return change_status(vm, "--modify", xml, error);
+	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_new(VRMS_CIB_RECORD);
+	xmlNode *record = xmlDocGetRootElement(document);
+	char id[XPATH_BYTES];
+
+	(void)snprintf(id, sizeof(id), "%s%s", prefix, vm->call->instance);
+	bool is_whole = vrms_xml_set(record, "id", id);
+
+	for (; is_whole && attributes[0] != NULL; attributes += 2) {
+		is_whole = vrms_xml_set(record, attributes[0], attributes[1]);
+	}
+	char *text VRMS_CLEANUP(vrms_freep) = is_whole ? vrms_xml_print(record, 0) : NULL;
+
+	return text != NULL && vrms_vm_cluster_change(vm, "--modify", text, NULL);
 }
 
-int vrms_vm_cluster_delete(const struct vrms_vm *vm, const char *xpath, struct vrms_error *error)
+void vrms_vm_cluster_delete(const struct vrms_vm *vm, const char *format, ...)
 {
-	return change_status(vm, "--delete", xpath, error);
+	char xpath[XPATH_BYTES];
+	va_list arguments;
+
+	va_start(arguments, format);
+	(void)vsnprintf(xpath, sizeof(xpath), format, arguments);
+	va_end(arguments);
+	(void)vrms_vm_cluster_change(vm, "--delete", xpath, NULL);
 }
 
+/* The only set of attributes in the answer is the standby of "vrms site off". */
 static bool is_leaving(const xmlNode *state)
 {
-	return vrms_xml_is_named(state->next, "nvpair");
+	for (const xmlNode *at = state->next; at != NULL && !vrms_xml_is_named(at, "node_state");
+	     at = at->next) {
+		if (vrms_xml_is_named(at, "instance_attributes") ||
+		    (vrms_xml_has(at, "name", "shutdown") && !vrms_xml_has(at, "value", "0"))) {
+			return true;
+		}
+	}
+	return false;
 }
 
 /* The first element of that name with the same value of the attribute as `like`, or NULL. */
@@ -125,12 +172,9 @@ static bool is_lost(const xmlNode *first, const xmlNode *now, const xmlNode *sta
 /* A member was online when the migration was planned.  A remote host can still be marked as fenced
  * then: Pacemaker may start its connection in the same transition, and the mark stays for good if
  * the connection outlasts a fence.  So only a loss since the first query counts for it. */
-static bool is_fenced_target(const struct vrms_vm *vm, const xmlNode *first, const xmlNode *now,
-			     const xmlNode *state)
+static bool is_fenced_since(const xmlNode *first, const xmlNode *now, const xmlNode *state)
 {
-	return strcasecmp(vrms_xml_get(state, "uname") ?: "?", vm->call->migrate_target ?: "") ==
-		   0 &&
-	       vrms_cib_state_is_down(state) &&
+	return vrms_cib_state_is_down(state) &&
 	       (!vrms_cib_state_is_remote(state) || is_lost(first, now, state));
 }
 
@@ -147,13 +191,15 @@ static void read_answer(const struct vrms_vm *vm, const xmlNode *now,
 	    .is_automatic =
 		vrms_xml_find(now, "expression", "value", vm->call->migrate_target ?: "") != NULL,
 	};
-	(void)snprintf(cluster->hold_end, sizeof(cluster->hold_end), "%s",
-		       vrms_xml_get(vrms_xml_child(now, "date_expression"), "end") ?: "");
 	VRMS_XML_FOR_EACH (state, now, "node_state") {
 		const char *name = vrms_xml_get(state, "uname") ?: "?";
-		bool is_fenced = is_fenced_target(vm, first, now, state);
+		bool is_target = strcasecmp(name, vm->call->migrate_target ?: "") == 0;
+		bool is_fenced = is_target && is_fenced_since(first, now, state);
 
-		cluster->is_target_fenced = cluster->is_target_fenced || is_fenced;
+		if (is_target) {
+			cluster->is_target_fenced = is_fenced;
+			cluster->is_target_leaving = is_leaving(state);
+		}
 		does_one_leave = does_one_leave || is_leaving(state);
 		does_one_stay =
 		    does_one_stay || (vrms_cib_state_is_online(state) && !is_leaving(state));
@@ -165,15 +211,20 @@ static void read_answer(const struct vrms_vm *vm, const xmlNode *now,
 	cluster->is_everybody_leaving = does_one_leave && !does_one_stay;
 }
 
-static void poll_once(const struct vrms_vm *vm, struct vrms_vm_cluster *cluster)
+static xmlDoc *query_state(const struct vrms_vm *vm)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 	char xpath[XPATH_BYTES];
 
-	(void)snprintf(xpath, sizeof(xpath), XPATH, vm->call->instance, vm->call->instance,
-		       vm->call->instance);
+	(void)snprintf(xpath, sizeof(xpath), XPATH, vm->call->instance);
 	int rc = vrms_vm_cluster_query(vm, xpath, QUERY_MS, &result, NULL);
-	xmlDoc *answer = rc == 0 ? vrms_xml_parse(result.output) : NULL;
+
+	return rc == 0 ? vrms_xml_parse(result.output) : NULL;
+}
+
+static void poll_once(const struct vrms_vm *vm, struct vrms_vm_cluster *cluster)
+{
+	xmlDoc *answer = query_state(vm);
 
 	if (answer == NULL) {
 		return;
@@ -196,13 +247,39 @@ void vrms_vm_cluster_poll(const struct vrms_vm *vm, struct vrms_vm_cluster *clus
 	}
 }
 
-const char *vrms_vm_cluster_obstacle(const struct vrms_vm *vm)
+bool vrms_vm_cluster_has_changed(const struct vrms_vm *vm, const struct vrms_vm_cluster *cluster)
+{
+	static const char *const names[] = {"epoch", "dc-uuid", "id",    "in_ccm",
+					    "crmd",  "join",    "value", "transition-magic"};
+	xmlDoc *answer VRMS_CLEANUP(xmlFreeDocp) = query_state(vm);
+	const xmlNode *old = vrms_xml_child(xmlDocGetRootElement(cluster->first), NULL);
+
+	VRMS_XML_FOR_EACH (new, xmlDocGetRootElement(answer), NULL) {
+		if (old == NULL) {
+			return true;
+		}
+		for (size_t i = 0; i < VRMS_COUNT_OF(names); i++) {
+			if (strcmp(vrms_xml_get(old, names[i]) ?: "",
+				   vrms_xml_get(new, names[i]) ?: "") != 0) {
+				return true;
+			}
+		}
+		old = vrms_xml_next(old, NULL);
+	}
+	return answer == NULL || old != NULL;
+}
+
+const char *vrms_vm_cluster_obstacle_on(const struct vrms_vm *vm, const char *host)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	int rc = vrms_vm_cluster_query(vm, NULL, QUERY_MS, &result, NULL);
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 
-	return vrms_vm_hold_obstacle(rc == 0 ? result.output : NULL, vm->call->instance,
-				     vm->call->migrate_source);
+	if (vrms_vm_cluster_query(vm, NULL, vrms_vm_cluster_limit_ms(vm), &result, NULL) < 0 ||
+	    vrms_cib_read(result.output, strlen(result.output), "cibadmin", &cib, NULL) < 0) {
+		return "the CIB cannot be read";
+	}
+	return vrms_cib_refresh_obstacle(cib, vrms_cib_find_resource(cib, vm->call->instance),
+					 vrms_cib_find_node(cib, host));
 }
 
 void vrms_vm_cluster_done(struct vrms_vm_cluster *cluster)

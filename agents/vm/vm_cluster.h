@@ -12,8 +12,9 @@
 #include <libxml/tree.h>
 
 #include "agents/vm/vm.h"
+#include "pacemaker/cib_migration.h"
 
-enum { VRMS_VM_NODE_BYTES = 256, VRMS_VM_DATE_BYTES = 32 };
+enum { VRMS_VM_NODE_BYTES = 256 };
 
 /* Returns how long a cibadmin may take whose result the action needs. */
 int64_t vrms_vm_cluster_limit_ms(const struct vrms_vm *vm);
@@ -24,14 +25,20 @@ VRMS_MUST_CHECK int vrms_vm_cluster_query(const struct vrms_vm *vm, const char *
 					  int64_t timeout_ms, struct vrms_child_result *answer,
 					  struct vrms_error *error);
 
-/* Updates or creates an element of the status section.  vm_cib_status.c says why cibadmin cannot.
- */
-VRMS_MUST_CHECK int vrms_vm_cluster_modify(const struct vrms_vm *vm, const char *xml,
-					   struct vrms_error *error);
+/* Returns a document whose root has the elements that the XPath selects, without their children.
+ * If the CIB does not answer, it logs that and returns NULL. */
+xmlDoc *vrms_vm_cluster_select(const struct vrms_vm *vm, const char *format, ...) VRMS_PRINTF(2, 3);
 
-/* Deletes the element of the status section that the XPath selects, if there is one. */
-VRMS_MUST_CHECK int vrms_vm_cluster_delete(const struct vrms_vm *vm, const char *xpath,
-					   struct vrms_error *error);
+/* Runs vm-cib-status (vm_cib_status.c), and logs a failure.  `more` may be NULL. */
+bool vrms_vm_cluster_change(const struct vrms_vm *vm, const char *option, const char *text,
+			    const char *more);
+
+/* Creates or updates one of the VM's records.  `attributes` has names and values in turn. */
+bool vrms_vm_cluster_record(const struct vrms_vm *vm, const char *prefix,
+			    const char *const *attributes);
+
+/* Deletes all that the XPath selects. */
+void vrms_vm_cluster_delete(const struct vrms_vm *vm, const char *format, ...) VRMS_PRINTF(2, 3);
 
 struct vrms_vm_cluster {
 	xmlDoc *first; /* the first answer, with which later ones are compared; NULL: none yet */
@@ -39,10 +46,9 @@ struct vrms_vm_cluster {
 	/* The results of the last query that was answered. */
 	char lost_node[VRMS_VM_NODE_BYTES]; /* online at first and lost since; "": none */
 	bool is_target_fenced;              /* since Pacemaker has planned the migration */
-	bool is_everybody_leaving;
-	bool has_move_constraint;          /* a command of vrms has asked for this migration */
-	bool is_automatic;                 /* that command is the balancer */
-	char hold_end[VRMS_VM_DATE_BYTES]; /* of the resource's hold (vm_hold.h); "": it has none */
+	bool is_target_leaving, is_everybody_leaving;
+	bool has_move_constraint; /* a command of vrms has asked for this migration */
+	bool is_automatic;        /* that command is the balancer */
 };
 
 /* Queries the CIB.  When Pacemaker does not answer, the results stay as they were.
@@ -51,8 +57,13 @@ struct vrms_vm_cluster {
  * quorum: no fence is waiting then. */
 void vrms_vm_cluster_poll(const struct vrms_vm *vm, struct vrms_vm_cluster *cluster);
 
-/* Reads the whole CIB.  Returns NULL when the VM may be held now, or why not (vm_obstacle.h). */
-const char *vrms_vm_cluster_obstacle(const struct vrms_vm *vm);
+/* Returns true unless it is certain that the configuration, the DC, the nodes' states and their
+ * attributes are as at the first poll.  Any such change aborts Pacemaker's transition. */
+bool vrms_vm_cluster_has_changed(const struct vrms_vm *vm, const struct vrms_vm_cluster *cluster);
+
+/* Reads the whole CIB, and returns the result of vrms_cib_refresh_obstacle() for that host. */
+const char *vrms_vm_cluster_obstacle_on(const struct vrms_vm *vm, const char *host);
+#define vrms_vm_cluster_obstacle(vm) vrms_vm_cluster_obstacle_on(vm, (vm)->call->node)
 
 void vrms_vm_cluster_done(struct vrms_vm_cluster *cluster); /* accepts a zeroed one */
 

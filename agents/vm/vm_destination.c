@@ -5,99 +5,37 @@
 #include <stdio.h>
 #include <strings.h>
 
-#include "agents/vm/vm_cluster.h"
 #include "agents/vm/vm_peers.h"
-#include "common/log.h"
 #include "common/xml.h"
-#include "common/xml_read.h"
-#include "pacemaker/cib_reprobe.h"
-#include "pacemaker/cib.h"
 
-enum { XPATH_BYTES = 2048, ASK_PERCENT = 25, ASK_DOWN_MS = 3000 };
+enum { ASK_PERCENT = 25, ASK_DOWN_MS = 3000 };
 
-/* The controller starts no new transition for a change of an empty element of this name, and the
- * scheduler does not read it here.  For a name of our own, the controller would log a warning about
- * a malformed update (te_update_diff_v2() in daemons/controld/controld_te_callbacks.c). */
-#define ELEMENT     "lrm_resources"
-#define ID          "vrms-migration-%s"
-#define RECORD      "/cib/status/" ELEMENT "[@id='" ID "']"
 #define AFTER_FENCE "after-fence" /* in the place of a transition key */
-#define NODE_STATE  "/cib/status/node_state[@uname='%s']"
-#define ACTIONS     NODE_STATE "/lrm/*/lrm_resource[@id='%s']/lrm_rsc_op"
-#define LAST_ACTION ACTIONS "[@id='%s_last_0']"
+
+/* In these XPaths the first argument is the resource, and the second one is a host. */
+#define RECORD     VRMS_CIB_RECORD_XPATH(VRMS_CIB_MIGRATION_PREFIX)
+#define FAILURE    VRMS_CIB_RECORD_XPATH(VRMS_CIB_FAILED_MIGRATION_PREFIX)
+#define NODE_STATE "/cib/status/node_state[@uname='%2$s']"
+#define HISTORY    "/lrm/*/lrm_resource[@id='%1$s']/lrm_rsc_op"
+#define ACTIONS    "/cib/status/node_state" HISTORY
+#define TARGET     NODE_STATE " | " NODE_STATE HISTORY "[@id='%1$s_last_0']"
 /* The history keeps the migrate_from of an earlier migration, but with a later or a pending stop
  * beside it. */
 #define ARRIVAL                                                         \
 	ACTIONS "[@operation='migrate_from'][@rc-code='0']"             \
 		"[not(../lrm_rsc_op[@interval='0']/@call-id>@call-id)]" \
 		"[not(../lrm_rsc_op[@interval='0'][@op-status='-1'])]"
+#define DEPARTURES    ACTIONS "[@operation='migrate_to'][@op-status!='-1']"
+#define IS_SUPERSEDED "../lrm_rsc_op[@operation='stop'][@rc-code='0']/@call-id>@call-id"
 
-/* Leaves *ret_answer NULL if the XPath selects nothing. */
-static int query(const struct vrms_vm *vm, const char *xpath, xmlDoc **ret_answer,
-		 struct vrms_error *error)
-{
-	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	int rc = vrms_vm_cluster_query(vm, xpath, vrms_vm_cluster_limit_ms(vm), &result, error);
-
-	if (rc == -ENXIO) {
-		vrms_error_clear(error);
-		return 0;
-	}
-	if (rc < 0) {
-		return rc;
-	}
-	return vrms_xml_read(result.output, strlen(result.output), "cibadmin", ret_answer, error);
-}
-
-static int query_target(const struct vrms_vm *vm, const char *target, xmlDoc **ret_answer,
-			struct vrms_error *error)
-{
-	char xpath[XPATH_BYTES];
-
-	(void)snprintf(xpath, sizeof(xpath), NODE_STATE " | " LAST_ACTION, target, target,
-		       vm->call->instance, vm->call->instance);
-	return query(vm, xpath, ret_answer, error);
-}
-
-/* cibadmin prints a single match as the root, and several as its children. */
 static const xmlNode *find(const xmlDoc *answer, const char *name)
 {
-	const xmlNode *root = xmlDocGetRootElement(answer);
-
-	return vrms_xml_is_named(root, name) ? root : vrms_xml_child(root, name);
+	return vrms_xml_child(xmlDocGetRootElement(answer), name);
 }
 
 static const char *last_key(const xmlDoc *target)
 {
 	return vrms_xml_get(find(target, "lrm_rsc_op"), "transition-key");
-}
-
-static int write_record(const struct vrms_vm *vm, const char *key, struct vrms_error *error)
-{
-	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_new("status");
-	char id[XPATH_BYTES];
-
-	(void)snprintf(id, sizeof(id), ID, vm->call->instance);
-	const xmlNode *record = vrms_xml_add(xmlDocGetRootElement(document), ELEMENT, "id", id,
-					     "target", vm->call->migrate_target, "key", key, NULL);
-	char *text VRMS_CLEANUP(vrms_freep) = vrms_xml_print(record, 0);
-
-	if (text == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
-	return vrms_vm_cluster_modify(vm, text, error);
-}
-
-void vrms_vm_destination_record(const struct vrms_vm *vm)
-{
-	xmlDoc *target VRMS_CLEANUP(xmlFreeDocp) = NULL;
-	struct vrms_error error = {.text = ""};
-
-	if (query_target(vm, vm->call->migrate_target, &target, &error) < 0 ||
-	    write_record(vm, last_key(target) ?: "none", &error) < 0) {
-		vrms_log(LOG_WARNING, "%s: the migration cannot be recorded in the CIB: %s",
-			 vm->call->instance, error.text);
-	}
 }
 
 /* A fence erases the host's history, so a remote host that has one is in use, whatever its mark
@@ -110,71 +48,69 @@ static bool is_down(const xmlDoc *target)
 	       (!vrms_cib_state_is_remote(state) || last_key(target) == NULL);
 }
 
-void vrms_vm_destination_note_arrival(const struct vrms_vm *vm)
+bool vrms_vm_destination_record(const struct vrms_vm *vm, const char *target)
 {
-	xmlDoc *target VRMS_CLEANUP(xmlFreeDocp) = NULL;
-	struct vrms_error error = {.text = ""};
-	int rc = query_target(vm, vm->call->migrate_target, &target, &error);
+	xmlDoc *answer VRMS_CLEANUP(xmlFreeDocp) =
+	    vrms_vm_cluster_select(vm, TARGET, vm->call->instance, target);
+	const char *key = last_key(answer) ?: is_down(answer) ? AFTER_FENCE : "none";
 
-	if (is_down(target) && last_key(target) == NULL) {
-		vrms_log(LOG_WARNING,
-			 "%s: has arrived on host %s, which Pacemaker takes for fenced",
-			 vm->call->instance, vm->call->migrate_target);
-		rc = write_record(vm, AFTER_FENCE, &error);
-	}
-	if (rc < 0) {
-		vrms_log(LOG_WARNING, "%s: the arrival cannot be recorded in the CIB: %s",
-			 vm->call->instance, error.text);
-	}
-}
-
-static void delete_record(const struct vrms_vm *vm, const char *xpath)
-{
-	struct vrms_error error = {.text = ""};
-
-	if (vrms_vm_cluster_delete(vm, xpath, &error) < 0) {
-		vrms_log(LOG_INFO, "%s: no record of a migration can be deleted from the CIB: %s",
-			 vm->call->instance, error.text);
-	}
+	return answer != NULL &&
+	       vrms_vm_cluster_record(vm, VRMS_CIB_MIGRATION_PREFIX,
+				      VRMS_ARGV("source", vm->call->node, "target", target, "key",
+						key, "spared", "false"));
 }
 
 void vrms_vm_destination_clear(const struct vrms_vm *vm)
 {
-	char xpath[XPATH_BYTES];
-
-	(void)snprintf(xpath, sizeof(xpath), RECORD, vm->call->instance);
-	delete_record(vm, xpath);
+	vrms_vm_cluster_delete(vm, RECORD " | " FAILURE, vm->call->instance);
 }
 
+/* A refresh or a clean-up has erased the migrate_from with which the VM came here.  Pacemaker would
+ * take the migrate_to that belongs to it for a partial migration, and restart the VM.  One that a
+ * stop has superseded says nothing else.  Beside any other one the record stays, for the stop. */
 void vrms_vm_destination_clear_if_here(const struct vrms_vm *vm)
 {
-	char xpath[XPATH_BYTES];
-
-	(void)snprintf(xpath, sizeof(xpath), RECORD "[@target='%s']", vm->call->instance,
-		       vm->call->node);
-	delete_record(vm, xpath);
+	vrms_vm_cluster_delete(vm,
+			       RECORD "[@target='%2$s'][not(" DEPARTURES "[not(" IS_SUPERSEDED
+				      ")])]"
+				      " | " DEPARTURES "[@migrate_target='%2$s'][" IS_SUPERSEDED "]"
+				      " | " FAILURE "[@source!='%2$s']",
+			       vm->call->instance, vm->call->node);
 }
 
-void vrms_vm_destination_select_arrived(const struct vrms_vm *vm, const char *target, char *xpath,
-					size_t size)
+bool vrms_vm_destination_is_unsettled(const struct vrms_vm *vm, char ret_target[VRMS_VM_NODE_BYTES])
 {
-	(void)snprintf(xpath, size, RECORD "[@target='%s'][" ARRIVAL "]", vm->call->instance,
-		       target, target, vm->call->instance);
+	const char *id = vm->call->instance;
+	xmlDoc *before VRMS_CLEANUP(xmlFreeDocp) =
+	    vrms_vm_cluster_select(vm, RECORD " | " FAILURE, id);
+
+	if (find(before, VRMS_CIB_RECORD) == NULL) {
+		return false;
+	}
+	/* The agent of release 0.2.0 does not delete the record in migrate_from. */
+	vrms_vm_cluster_delete(vm,
+			       FAILURE "[not(" RECORD ")] | " RECORD "[@target=" ARRIVAL
+				       "/@on_node]",
+			       id);
+	xmlDoc *after VRMS_CLEANUP(xmlFreeDocp) =
+	    vrms_vm_cluster_select(vm, RECORD "[not(@spared='true')]", id);
+	const char *target = vrms_xml_get(find(after, VRMS_CIB_RECORD), "target");
+
+	(void)snprintf(ret_target, VRMS_VM_NODE_BYTES, "%s", target ?: "");
+	return target != NULL;
 }
 
 /* A remote host whose connection is stopped has kept its VMs.  A host that is down is usually off,
- * so there only an answer of its libvirt counts, unless the VM may have arrived after the fence. */
+ * but a member on which Pacemaker was stopped looks the same. */
 static bool may_run_on(struct vrms_vm *vm, const char *name, const xmlNode *record)
 {
-	xmlDoc *target VRMS_CLEANUP(xmlFreeDocp) = NULL;
-	bool is_known = query_target(vm, name, &target, NULL) == 0;
-	const xmlNode *state = find(target, "node_state");
+	xmlDoc *target VRMS_CLEANUP(xmlFreeDocp) =
+	    vrms_vm_cluster_select(vm, TARGET, vm->call->instance, name);
+	bool is_removed = target != NULL && find(target, "node_state") == NULL;
+	bool is_probed = last_key(target) != NULL && !vrms_xml_has(record, "key", last_key(target));
 
-	if (last_key(target) != NULL && !vrms_xml_has(record, "key", last_key(target))) {
-		return false;
-	}
-	if (is_known &&
-	    (state == NULL || (is_down(target) && !vrms_xml_has(record, "key", AFTER_FENCE)))) {
+	if (is_removed || is_probed ||
+	    (is_down(target) && !vrms_xml_has(record, "key", AFTER_FENCE))) {
 		int64_t until_ms = vrms_vm_share_up_to_ms(vm, ASK_PERCENT, ASK_DOWN_MS);
 
 		return vrms_vm_is_active_on(vm, name, until_ms) > 0;
@@ -182,44 +118,25 @@ static bool may_run_on(struct vrms_vm *vm, const char *name, const xmlNode *reco
 	return vrms_vm_is_active_on(vm, name, vrms_vm_share_ms(vm, ASK_PERCENT)) != 0;
 }
 
-/* Refuses the start, and has Pacemaker probe the target if it takes the VM for stopped there. */
-static int refuse(const struct vrms_vm *vm, const char *target, const xmlNode *record,
-		  struct vrms_error *error)
+int vrms_vm_destination_check(struct vrms_vm *vm, char ret_target[VRMS_VM_NODE_BYTES],
+			      struct vrms_error *error)
 {
-	char xpath[XPATH_BYTES];
-
-	(void)snprintf(xpath, sizeof(xpath), VRMS_CIB_STOPPED_HISTORY, target, vm->call->instance);
-	if (vrms_vm_cluster_delete(vm, xpath, error) < 0) {
-		vrms_log(LOG_WARNING, "%s: %s", vm->call->instance, error->text);
-	}
-	return vrms_error_set(
-	    error, -EBUSY,
-	    "\"%s\" may run on host \"%s\" after an unfinished migration, and is "
-	    "not started until Pacemaker has probed%s that host; see vrms_failures(7)",
-	    vrms_vm_name(vm), target, vrms_xml_has(record, "key", AFTER_FENCE) ? "" : " or fenced");
-}
-
-int vrms_vm_destination_check(struct vrms_vm *vm, struct vrms_error *error)
-{
-	xmlDoc *answer VRMS_CLEANUP(xmlFreeDocp) = NULL;
-	struct vrms_error why = {.text = ""};
-	char xpath[XPATH_BYTES];
-
-	(void)snprintf(xpath, sizeof(xpath), RECORD, vm->call->instance);
-	if (query(vm, xpath, &answer, &why) < 0) {
-		vrms_log(LOG_WARNING,
-			 "%s: the CIB cannot be searched for an unfinished migration: %s",
-			 vm->call->instance, why.text);
-	}
-	const xmlNode *record = find(answer, ELEMENT);
+	xmlDoc *answer VRMS_CLEANUP(xmlFreeDocp) =
+	    vrms_vm_cluster_select(vm, RECORD, vm->call->instance);
+	const xmlNode *record = find(answer, VRMS_CIB_RECORD);
 	const char *name = vrms_xml_get(record, "target");
 
 	if (name == NULL) {
 		return 0;
 	}
-	if (strcasecmp(name, vm->call->node) != 0 && may_run_on(vm, name, record)) {
-		return refuse(vm, name, record, error);
+	if (strcasecmp(name, vm->call->node) == 0 || !may_run_on(vm, name, record)) {
+		vrms_vm_cluster_delete(vm, RECORD, vm->call->instance);
+		return 0;
 	}
-	vrms_vm_destination_clear(vm);
-	return 0;
+	(void)snprintf(ret_target, VRMS_VM_NODE_BYTES, "%s", name);
+	return vrms_error_set(
+	    error, -EBUSY,
+	    "\"%s\" may run on host \"%s\" after an unfinished migration, and is "
+	    "not started until Pacemaker has probed%s that host; see vrms_failures(7)",
+	    vrms_vm_name(vm), name, vrms_xml_has(record, "key", AFTER_FENCE) ? "" : " or fenced");
 }

@@ -5,23 +5,30 @@
 #include <string.h>
 
 #include "agents/vm/vm.h"
-#include "agents/vm/vm_departure.h"
 #include "agents/vm/vm_destination.h"
 #include "agents/vm/vm_devices.h"
-#include "agents/vm/vm_hold.h"
 #include "agents/vm/vm_migration_job.h"
 #include "agents/vm/vm_order.h"
 #include "agents/vm/vm_peers.h"
+#include "agents/vm/vm_refresh.h"
+#include "agents/vm/vm_retry.h"
 #include "agents/vm/vm_volumes.h"
 #include "common/log.h"
 #include "hypervisor/local_path.h"
 
 enum {
 	LOOK_PERCENT = 20, /* of the time left: libvirt's share for an answer */
+	LOOK_MS_MAX = 30000,
+	SWITCH_OVER_MS_MAX = 10000,
 	POLL_MS = 500,
 	PROCESS_END_MS_MAX = 5000,
 	EXIT_RESERVE_MS = 500,
 };
+
+static int64_t look_until_ms(const struct vrms_vm *vm)
+{
+	return vrms_vm_share_up_to_ms(vm, LOOK_PERCENT, LOOK_MS_MAX);
+}
 
 /* --- Preparations ------------------------------------------------------------------------ */
 
@@ -147,33 +154,12 @@ static bool remove_leftover(struct vrms_journey *journey)
 
 /* A guest that an admin has paused looks the same after the switch-over, so it counts only when its
  * migration was aborted. */
-static bool runs_here(const struct vrms_journey *journey, const struct vrms_vm_look *look)
+static bool has_stayed(const struct vrms_journey *journey, const struct vrms_vm_look *look)
 {
-	const struct vrms_domain_view *domain = &look->domain;
-
-	return look->source == VRMS_VM_BY_LIBVIRT && look->is_active && !look->is_orphan &&
-	       (domain->state == VIR_DOMAIN_RUNNING || domain->state == VIR_DOMAIN_BLOCKED ||
-		(journey->is_aborted && domain->state == VIR_DOMAIN_PAUSED &&
-		 domain->reason == VIR_DOMAIN_PAUSED_USER));
-}
-
-/* Pacemaker tries a forgotten migration again, so the failure is hidden only where the same failure
- * will not simply repeat: a lost node was its cause, or the hold deletes the constraint that asked
- * for the migration.  While all hosts shut down, the VM has to stop anyway, and Pacemaker would not
- * stop a VM in maintenance. */
-static void prevent_restart(struct vrms_journey *journey, const char *reason)
-{
-	struct vrms_vm_cluster *cluster = &journey->cluster;
-
-	vrms_vm_cluster_poll(journey->vm, cluster);
-	if (journey->lost_node[0] != '\0') { /* the node may be back already */
-		memcpy(cluster->lost_node, journey->lost_node, sizeof(cluster->lost_node));
-	}
-	if (!cluster->is_everybody_leaving &&
-	    (cluster->lost_node[0] != '\0' || cluster->has_move_constraint ||
-	     cluster->hold_end[0] != '\0')) {
-		vrms_vm_hold(journey->vm, cluster, reason);
-	}
+	return journey->started_ms == 0 ||
+	       (look->source == VRMS_VM_BY_LIBVIRT &&
+		(journey->is_aborted ||
+		 (!journey->is_underway && look->domain.state != VIR_DOMAIN_PAUSED)));
 }
 
 /* Pacemaker runs no stop on the target when the failure is hidden from it.  A target that is lost
@@ -199,41 +185,12 @@ static bool arrived_nevertheless(struct vrms_journey *journey, const struct vrms
 	       domain.state == VIR_DOMAIN_RUNNING;
 }
 
-static int judge_failure(struct vrms_journey *journey, int rc, struct vrms_error *error)
-{
-	struct vrms_vm *vm = journey->vm;
-	struct vrms_vm_look look;
-	struct vrms_error ignored = {.text = ""};
-	const char *outcome = "; how it is here is not known";
-	bool may_yet_arrive = journey->is_underway && !journey->is_aborted;
-
-	if (vrms_vm_look(vm, vm->call->deadline_ms - EXIT_RESERVE_MS, &look, &ignored) == 0) {
-		if (arrived_nevertheless(journey, &look)) {
-			vrms_log(LOG_WARNING, "%s: runs on host %s, though: %s", journey->id->name,
-				 vm->call->migrate_target, error->text);
-			return 0;
-		}
-		if (runs_here(journey, &look)) {
-			outcome = "; it still runs here";
-			mark(journey, NULL);
-			if (!may_yet_arrive && remove_leftover(journey)) {
-				prevent_restart(journey, error->text);
-				release_target(journey);
-				vrms_vm_destination_clear(vm);
-			}
-		}
-	}
-	const struct vrms_error reason = *error;
-	return vrms_error_set(error, rc, "live migration of \"%s\" to host \"%s\": %.300s%s",
-			      journey->id->name, vm->call->migrate_target, reason.text, outcome);
-}
-
 static int await_departure(struct vrms_vm *vm, struct vrms_vm_look *look, struct vrms_error *error)
 {
 	struct vrms_deadline deadline = vrms_deadline_in(vm->call->clock, PROCESS_END_MS_MAX);
 
 	for (;;) {
-		int rc = vrms_vm_look_steadily(vm, vrms_vm_share_ms(vm, LOOK_PERCENT), look, error);
+		int rc = vrms_vm_look_steadily(vm, look_until_ms(vm), look, error);
 
 		if (rc < 0 || !look->is_active) {
 			return rc;
@@ -252,46 +209,135 @@ static int leave(struct vrms_journey *journey, struct vrms_error *error)
 {
 	struct vrms_vm *vm = journey->vm;
 	struct vrms_vm_look look;
-	struct vrms_hypervisor *hypervisor = vm->hypervisor;
+	const char *target = vm->call->migrate_target;
 	int rc = await_departure(vm, &look, error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_journey_limit_call(vm, hypervisor);
+	vrms_journey_limit_call(vm, vm->hypervisor);
 	if (vrms_vm_undefine(vm, &look.domain, error) < 0) {
 		vrms_log(LOG_WARNING, "%s: %s", journey->id->name, error->text);
 		vrms_error_clear(error);
 	}
 	vrms_vm_forget(vm);
+	vrms_log(LOG_INFO, "%s: migrated to host %s in %lld ms", journey->id->name, target,
+		 (long long)(vrms_vm_now_ms(vm) - journey->started_ms));
+	if (vrms_vm_cluster_has_changed(vm, &journey->cluster)) {
+		/* The target may have been fenced or probed meanwhile, and no stop will follow
+		 * here. */
+		(void)vrms_vm_destination_record(vm, target);
+		vrms_vm_unmap_volumes(vm);
+		(void)vrms_vm_refresh(vm, target);
+	}
 	return 0;
+}
+
+/* Waits until libvirt has either resumed or ended a guest that it has paused for the switch-over.
+ */
+static int look_after_failure(struct vrms_vm *vm, struct vrms_vm_look *look)
+{
+	struct vrms_error ignored = {.text = ""};
+	struct vrms_deadline deadline =
+	    vrms_deadline_at(vm->call->clock,
+			     vrms_vm_share_up_to_ms(vm, LOOK_PERCENT, SWITCH_OVER_MS_MAX));
+	int rc;
+
+	do {
+		rc = vrms_vm_look_patiently(vm, look_until_ms(vm), look, &ignored);
+	} while (rc == 0 &&
+		 vrms_vm_is_paused_by_migration(look->domain.state, look->domain.reason) &&
+		 vrms_deadline_pause(&deadline, POLL_MS));
+	return rc;
+}
+
+/* Keeps a healthy guest here.  Unless the target is known not to have it, both hosts are probed. */
+static void stay(struct vrms_journey *journey, const struct vrms_vm_look *look, const char *reason)
+{
+	struct vrms_vm *vm = journey->vm;
+
+	mark(journey, NULL);
+	vrms_vm_cluster_poll(vm, &journey->cluster);
+	if (has_stayed(journey, look) && remove_leftover(journey)) {
+		release_target(journey);
+		(void)vrms_vm_destination_record(vm, vm->call->node);
+	}
+	vrms_vm_retry_note_failure(vm, &journey->cluster, reason,
+				   journey->lost_node[0] != '\0' ? journey->lost_node
+								 : journey->cluster.lost_node);
+	(void)vrms_vm_refresh(vm, vm->call->node);
+}
+
+static int judge_failure(struct vrms_journey *journey, int rc, struct vrms_error *error)
+{
+	struct vrms_vm *vm = journey->vm;
+	struct vrms_vm_look look;
+	const struct vrms_error reason = *error;
+	const char *outcome = "; how it is here is not known";
+
+	if (look_after_failure(vm, &look) == 0) {
+		if (arrived_nevertheless(journey, &look)) {
+			vrms_log(LOG_WARNING, "%s: runs on host %s, though: %s", journey->id->name,
+				 vm->call->migrate_target, reason.text);
+			return leave(journey, error);
+		}
+		if (vrms_vm_is_well(vm, &look)) {
+			outcome = "; it still runs here";
+			stay(journey, &look, reason.text);
+		} else if (vrms_vm_refresh_if_unsettled(vm, &look)) {
+			outcome = "; it has migrated already";
+		}
+	}
+	return vrms_error_set(error, rc, "live migration of \"%s\" to host \"%s\": %.300s%s",
+			      journey->id->name, vm->call->migrate_target, reason.text, outcome);
+}
+
+/* The clean-up after a failure must not hit a migration that somebody else has begun. */
+static bool is_migrating_already(const struct vrms_journey *journey)
+{
+	struct vrms_hypervisor *hypervisor = journey->vm->hypervisor;
+	struct vrms_migration_progress progress = {0};
+	struct vrms_error ignored;
+
+	vrms_journey_limit_call(journey->vm, hypervisor);
+	return hypervisor->migration->poll(hypervisor, journey->id->uuid, &progress, &ignored) ==
+		   0 &&
+	       progress.pass_count > 0;
 }
 
 static int travel(struct vrms_journey *journey, struct vrms_error *error)
 {
-	int rc = vrms_vm_hold_check(journey->vm, &journey->cluster, error);
+	struct vrms_vm *vm = journey->vm;
 
-	if (rc < 0) {
-		return rc;
-	}
+	/* Only the host on which Pacemaker finds the VM afterwards may resume a waiting guest. */
+	(void)vrms_vm_order_dismiss(vm);
+	vrms_vm_cluster_poll(vm, &journey->cluster);
 	/* It may have booted again, but Pacemaker takes it for empty until it joins. */
 	if (journey->cluster.is_target_fenced) {
 		return vrms_error_set(error, -EHOSTDOWN, "the target has been fenced meanwhile");
 	}
-	rc = vrms_journey_plan(journey, error) ?: vrms_vm_departure_note(journey->vm, error);
+	if (is_migrating_already(journey)) {
+		return vrms_error_set(error, -EBUSY, "libvirt is migrating or saving it already");
+	}
+	int rc = vrms_journey_plan(journey, error);
+
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_vm_save_config(journey->vm, journey->id->uuid);
-	vrms_vm_forget_cache(journey->vm);
-	vrms_vm_note_devices(journey->vm); /* for the stop that follows on this host */
+	vrms_vm_save_config(vm, journey->id->uuid);
+	vrms_vm_forget_cache(vm);
+	vrms_vm_note_devices(vm); /* for the stop that follows on this host */
 	rc = prepare_target(journey, error)
-		 ?: vrms_vm_map_volumes_on_target(journey->vm, journey->id->uuid, error);
+		 ?: vrms_vm_map_volumes_on_target(vm, journey->id->uuid, error);
 	if (rc < 0) {
 		return rc;
 	}
-	mark(journey, journey->vm->call->instance);
-	vrms_vm_destination_record(journey->vm);
+	mark(journey, vm->call->instance);
+	/* Where Pacemaker cannot be made to probe, a refusal would restart the VM. */
+	if (!vrms_vm_destination_record(vm, vm->call->migrate_target) &&
+	    vrms_vm_cluster_obstacle_on(vm, vm->call->node) == NULL) {
+		return vrms_error_set(error, -EIO, "the migration cannot be recorded in the CIB");
+	}
 	return vrms_journey_travel(journey, error);
 }
 
@@ -316,8 +362,7 @@ static int check_departure(const struct vrms_vm_look *look, struct vrms_error *e
 static bool has_left_already(struct vrms_vm *vm, const struct vrms_vm_look *look)
 {
 	return look->source == VRMS_VM_BY_LIBVIRT && !look->is_active &&
-	       vrms_vm_is_active_on(vm, vm->call->migrate_target,
-				    vrms_vm_share_ms(vm, LOOK_PERCENT)) > 0;
+	       vrms_vm_is_active_on(vm, vm->call->migrate_target, look_until_ms(vm)) > 0;
 }
 
 static void journey_done(struct vrms_journey *journey)
@@ -331,40 +376,31 @@ static void journey_done(struct vrms_journey *journey)
 int vrms_vm_migrate_to(struct vrms_vm *vm, struct vrms_error *error)
 {
 	struct vrms_vm_look look;
-	struct vrms_journey journey VRMS_CLEANUP(journey_done) = {.vm = vm, .id = &look.domain.id};
+	struct vrms_journey journey VRMS_CLEANUP(journey_done) = {.vm = vm, .id = &look.id};
 	int rc = vrms_vm_identify(vm, error);
 
-	if (rc == 0) {
-		vrms_vm_cluster_poll(vm, &journey.cluster); /* before libvirt can keep us waiting */
-		rc = vrms_vm_look_patiently(vm, vrms_vm_share_ms(vm, LOOK_PERCENT), &look, error);
+	if (rc < 0) {
+		return rc;
 	}
+	vrms_vm_cluster_poll(vm, &journey.cluster); /* before libvirt can keep us waiting */
+	if (vm->has_run_here && !vrms_vm_retry_pause(vm, &journey.cluster) &&
+	    vrms_vm_destination_record(vm, vm->call->node) && vrms_vm_refresh(vm, vm->call->node)) {
+		return vrms_error_set(
+		    error, -EAGAIN, "the migration was not begun, because the cluster has changed");
+	}
+	rc = vrms_vm_look_patiently(vm, look_until_ms(vm), &look, error);
 	if (rc < 0) {
 		return rc;
 	}
 	if (has_left_already(vm, &look)) {
 		vrms_log(LOG_NOTICE, "%s: has migrated to host %s already", vrms_vm_name(vm),
 			 vm->call->migrate_target);
+		(void)vrms_vm_refresh_if_unsettled(vm, &look);
 		return 0;
 	}
 	rc = check_departure(&look, error);
-	if (rc < 0) {
-		return rc;
-	}
-	/* Only the host on which Pacemaker finds the VM afterwards may resume a waiting guest. */
-	(void)vrms_vm_order_dismiss(vm);
-	vrms_vm_cluster_poll(vm, &journey.cluster);
-	rc = travel(&journey, error);
-	if (rc < 0) {
-		rc = judge_failure(&journey, rc, error);
-	}
 	if (rc == 0) {
-		vrms_vm_destination_note_arrival(vm);
-		rc = leave(&journey, error);
+		rc = travel(&journey, error);
 	}
-	if (rc < 0) {
-		return rc;
-	}
-	vrms_log(LOG_INFO, "%s: migrated to host %s in %lld ms", look.domain.id.name,
-		 vm->call->migrate_target, (long long)(vrms_vm_now_ms(vm) - journey.started_ms));
-	return 0;
+	return rc < 0 ? judge_failure(&journey, rc, error) : leave(&journey, error);
 }

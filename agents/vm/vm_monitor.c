@@ -4,12 +4,11 @@
 #include <sys/param.h>
 
 #include "agents/vm/vm.h"
-#include "agents/vm/vm_departure.h"
-#include "agents/vm/vm_destination.h"
 #include "agents/vm/vm_devices.h"
 #include "agents/vm/vm_order.h"
 #include "agents/vm/vm_overlay.h"
 #include "agents/vm/vm_record.h"
+#include "agents/vm/vm_refresh.h"
 #include "agents/vm/vm_volumes.h"
 #include "agents/vm/vm_wait.h"
 #include "common/log.h"
@@ -248,6 +247,14 @@ static int judge_active(struct vrms_vm *vm, const struct vrms_vm_look *look,
 	return check_services(vm, look, error);
 }
 
+/* A probe on the target during the copy must not make Pacemaker see the VM on two hosts.  The
+ * source has this host probed again when the VM has arrived. */
+static bool is_incoming(const struct vrms_vm *vm, const struct vrms_vm_look *look)
+{
+	return vm->call->is_probe && !vm->has_run_here && look->domain.state == VIR_DOMAIN_PAUSED &&
+	       look->domain.reason == VIR_DOMAIN_PAUSED_MIGRATION;
+}
+
 int vrms_vm_monitor(struct vrms_vm *vm, struct vrms_error *error)
 {
 	struct vrms_vm_look look;
@@ -268,17 +275,22 @@ int vrms_vm_monitor(struct vrms_vm *vm, struct vrms_error *error)
 		return vrms_error_wrap(error, rc, "cannot tell whether \"%s\" runs",
 				       vrms_vm_name(vm));
 	}
+	if (is_incoming(vm, &look)) {
+		vm->exit_code = VRMS_OCF_NOT_RUNNING;
+		return 0;
+	}
 	if (look.is_active) {
 		vrms_vm_note_devices(vm);
 		if (vm->call->is_probe) {
-			vrms_vm_destination_clear_if_here(vm);
+			vrms_vm_adopt(vm, &look);
 		}
 	} else if (vrms_vm_await_writes(vm,
 					vrms_vm_share_up_to_ms(vm, ANSWER_PERCENT, WRITES_MS_MAX),
 					error) < 0) {
 		return -EIO; /* No stop would follow a probe that says "not running". */
-	} else if (vm->call->is_probe) {
-		vrms_vm_departure_report(vm);
+	} else if (vrms_vm_has_left_unseen(vm, &look) &&
+		   !(vrms_vm_follow(vm) && vm->call->is_probe)) {
+		return 0; /* The guest has not failed, and must not be started again. */
 	}
 	if (look.source == VRMS_VM_BY_PROCESS) {
 		return judge_process(vm, &look, error);

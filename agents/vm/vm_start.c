@@ -12,6 +12,7 @@
 #include "agents/vm/vm_order.h"
 #include "agents/vm/vm_overlay.h"
 #include "agents/vm/vm_peers.h"
+#include "agents/vm/vm_refresh.h"
 #include "agents/vm/vm_saved.h"
 #include "agents/vm/vm_volumes.h"
 #include "common/log.h"
@@ -196,11 +197,8 @@ static int outwait_locks(struct vrms_vm *vm, const struct vrms_vm_look *look,
 
 static int start_it(struct vrms_vm *vm, const struct vrms_vm_look *look, struct vrms_error *error)
 {
-	int rc = vrms_vm_destination_check(vm, error);
+	int rc = vrms_vm_ask_peers(vm, error);
 
-	if (rc == 0) {
-		rc = vrms_vm_ask_peers(vm, error);
-	}
 	if (rc < 0) {
 		return rc;
 	}
@@ -254,6 +252,7 @@ int vrms_vm_start(struct vrms_vm *vm, struct vrms_error *error)
 	struct vrms_vm_look look;
 	struct vrms_domain_view domain;
 	struct vrms_error outdated;
+	char target[VRMS_VM_NODE_BYTES];
 	int outdated_rc = vrms_vm_make_current(vm, &outdated);
 	int rc = vrms_vm_identify(vm, error);
 
@@ -271,12 +270,16 @@ int vrms_vm_start(struct vrms_vm *vm, struct vrms_error *error)
 		return rc;
 	}
 	if (rc > 0) {
-		vrms_vm_destination_clear_if_here(vm);
+		vrms_vm_adopt(vm, &look);
 		return finish(vm, &look.domain, error);
 	}
 	if (outdated_rc < 0) {
 		*error = outdated;
 		return outdated_rc;
+	}
+	rc = vrms_vm_destination_check(vm, target, error);
+	if (rc < 0) {
+		return vrms_vm_refresh(vm, target) ? 0 : rc;
 	}
 
 	vrms_vm_order_plan(vm);

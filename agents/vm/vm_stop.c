@@ -4,10 +4,10 @@
 #include <sys/param.h>
 
 #include "agents/vm/vm.h"
-#include "agents/vm/vm_departure.h"
 #include "agents/vm/vm_devices.h"
 #include "agents/vm/vm_order.h"
 #include "agents/vm/vm_overlay.h"
+#include "agents/vm/vm_refresh.h"
 #include "agents/vm/vm_saved.h"
 #include "agents/vm/vm_volumes.h"
 #include "common/log.h"
@@ -322,11 +322,7 @@ static int await_start(struct vrms_vm *vm, struct vrms_vm_look *look, struct vrm
 /* Until nothing is left: another candidate may run as well. */
 static int stop_all(struct vrms_vm *vm, struct vrms_vm_look *look, struct vrms_error *error)
 {
-	int rc = first_look(vm, look, error);
-
-	if (rc == 0 && may_yet_start(vm, look)) {
-		rc = await_start(vm, look, error);
-	}
+	int rc = may_yet_start(vm, look) ? await_start(vm, look, error) : 0;
 
 	while (rc == 0 && look->is_active && vrms_ocf_call_left_ms(vm->call, EXIT_RESERVE_MS) > 0) {
 		if (look->source == VRMS_VM_BY_PROCESS || look->is_orphan) {
@@ -377,7 +373,13 @@ int vrms_vm_stop(struct vrms_vm *vm, struct vrms_error *error)
 	vrms_vm_forget_cache(vm);
 	(void)vrms_vm_order_dismiss(vm);
 	vrms_vm_note_devices(vm);
-	rc = stop_all(vm, &look, error);
+	rc = first_look(vm, &look, error);
+	if (rc == 0 && look.is_active && vrms_vm_refresh_if_unsettled(vm, &look)) {
+		return 0;
+	}
+	if (rc == 0) {
+		rc = stop_all(vm, &look, error);
+	}
 	if (rc < 0) {
 		return vrms_error_wrap(error, rc, "stop of \"%s\"", vrms_vm_name(vm));
 	}
@@ -392,6 +394,6 @@ int vrms_vm_stop(struct vrms_vm *vm, struct vrms_error *error)
 	}
 	vrms_vm_forget(vm);
 	vrms_vm_unmap_volumes(vm);
-	vrms_vm_departure_report(vm);
+	(void)vrms_vm_refresh_if_unsettled(vm, &look);
 	return 0;
 }

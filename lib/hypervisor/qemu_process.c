@@ -30,6 +30,7 @@ const struct vrms_qemu_roots *vrms_qemu_roots_system(void)
 	    .proc = "/proc",
 	    .run = "/run/libvirt/qemu",
 	    .lib = "/var/lib/libvirt/qemu",
+	    .log = "/var/log/libvirt/qemu",
 	};
 
 	return &roots;
@@ -330,6 +331,29 @@ bool vrms_qemu_has_pid_file(const struct vrms_qemu_roots *roots, const char *nam
 	char path[PATH_BYTES];
 
 	return name_pid_file(roots->run, name, path) && access(path, F_OK) == 0;
+}
+
+bool vrms_qemu_has_migrated(const struct vrms_qemu_roots *roots, const char *name)
+{
+	enum { TAIL_BYTES = 16384 };
+	char path[PATH_MAX], line[256];
+	bool has_migrated = false;
+
+	(void)snprintf(path, sizeof(path), "%s/%s.log", roots->log, name);
+	FILE *file = fopen(path, "re");
+
+	if (file == NULL) {
+		return false;
+	}
+	(void)fseek(file, -TAIL_BYTES, SEEK_END); /* A shorter log is read from its beginning. */
+	while (fgets(line, sizeof(line), file) != NULL) {
+		if (strstr(line, ": starting up ") != NULL ||
+		    strstr(line, ": shutting down") != NULL) {
+			has_migrated = strstr(line, "reason=migrated") != NULL;
+		}
+	}
+	(void)fclose(file);
+	return has_migrated;
 }
 
 bool vrms_qemu_has_changed(const struct vrms_qemu_roots *roots, const char *name,

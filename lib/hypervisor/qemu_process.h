@@ -19,6 +19,7 @@ struct vrms_qemu_roots {
 	const char *proc; /* "/proc" */
 	const char *run;  /* "/run/libvirt/qemu": NAME.pid, written by libvirt */
 	const char *lib;  /* "/var/lib/libvirt/qemu": its owner is whom libvirt runs QEMU as */
+	const char *log;  /* "/var/log/libvirt/qemu": NAME.log, written by libvirt */
 };
 
 const struct vrms_qemu_roots *vrms_qemu_roots_system(void);
@@ -62,6 +63,10 @@ bool vrms_qemu_has_pid_file(const struct vrms_qemu_roots *roots, const char *nam
  * snapshot, a new device, a pause.  Source: qemuDomainSaveStatus(). */
 bool vrms_qemu_has_changed(const struct vrms_qemu_roots *roots, const char *name,
 			   const struct timespec *since);
+
+/* Returns whether the domain's last QEMU on this host has ended because it migrated away.  libvirt
+ * forgets a transient domain, but it logs the reason before it ends QEMU (qemuProcessStop()). */
+bool vrms_qemu_has_migrated(const struct vrms_qemu_roots *roots, const char *name);
 
 /* Says how the process is now.  Errors: -errno when the kernel does not say. */
 VRMS_MUST_CHECK int vrms_qemu_process_state(const struct vrms_qemu_roots *roots,

@@ -47,6 +47,12 @@ static int end_process(void *context, const char *name, int64_t grace_ms, int64_
 	}
 }
 
+static bool has_migrated(void *context, const char *name)
+{
+	(void)context;
+	return vrms_qemu_has_migrated(vrms_qemu_roots_system(), name);
+}
+
 static int run_program(void *context, const struct vrms_child_spec *spec,
 		       struct vrms_child_result *result, struct vrms_error *error)
 {
@@ -59,6 +65,7 @@ const struct vrms_vm_host *vrms_vm_host_system(void)
 	static const struct vrms_vm_host host = {
 	    .find_process = find_process,
 	    .end_process = end_process,
+	    .has_migrated = has_migrated,
 	    .run_program = run_program,
 	};
 

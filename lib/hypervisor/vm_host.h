@@ -24,6 +24,8 @@ struct vrms_vm_host {
 	 * left, -ETIMEDOUT when one is at deadline_ms. */
 	int (*end_process)(void *context, const char *name, int64_t grace_ms, int64_t deadline_ms,
 			   struct vrms_error *error);
+	/* As vrms_qemu_has_migrated(). */
+	bool (*has_migrated)(void *context, const char *name);
 	/* As vrms_child_run(). */
 	int (*run_program)(void *context, const struct vrms_child_spec *spec,
 			   struct vrms_child_result *result, struct vrms_error *error);

@@ -87,3 +87,9 @@ bool vrms_vm_reboots_after_panic(const char *xml)
 	return strstr(xml, "<on_crash>restart") != NULL ||
 	       strstr(xml, "<on_crash>coredump-restart") != NULL;
 }
+
+bool vrms_vm_is_paused_by_migration(int state, int reason)
+{
+	return state == VIR_DOMAIN_PAUSED &&
+	       (reason == VIR_DOMAIN_PAUSED_MIGRATION || reason == VIR_DOMAIN_PAUSED_POSTCOPY);
+}

@@ -50,4 +50,7 @@ const char *vrms_vm_health_text(enum vrms_vm_health health);
  */
 bool vrms_vm_reboots_after_panic(const char *xml);
 
+/* Returns whether a domain in this state is paused by an incoming or an outgoing migration. */
+bool vrms_vm_is_paused_by_migration(int state, int reason);
+
 #endif

@@ -1,8 +1,8 @@
 /* cib_hold.h - names the holds that VRMS writes into the CIB, and finds those that were left
  * behind.
  *
- * A hold is a set of meta attributes that puts a VM into maintenance (cli/vm/shutdown.h,
- * agents/vm/vm_hold.h).  A hold with an end date is stale when it has expired, or when the host
+ * A hold is a set of meta attributes that puts a VM into maintenance (cli/vm/shutdown.h).
+ * A hold with an end date is stale when it has expired, or when the host
  * that it names has been fenced.  An expired hold does harm because crm_resource would write an
  * administrator's "maintenance" into it, where it has no effect.  The hold of a fenced host keeps
  * Pacemaker from recovering the VM.  A hold without an end date is never stale.  This module does
@@ -17,7 +17,7 @@
 
 /* The id of each of these elements is its prefix followed by the resource's id. */
 #define VRMS_CIB_HOLD_PREFIX  "vrms-hold-"  /* a hold that a command has written */
-#define VRMS_CIB_ABORT_PREFIX "vrms-abort-" /* the agent's hold after an aborted migration */
+#define VRMS_CIB_ABORT_PREFIX "vrms-abort-" /* the hold of release 0.3's agent */
 #define VRMS_CIB_OFF_PREFIX   "vrms-off-"   /* a ban that keeps the VM stopped for a time */
 #define VRMS_CIB_MOVE_PREFIX  "vrms-move-"  /* a constraint that moves the VM */
 

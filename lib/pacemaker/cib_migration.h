@@ -29,6 +29,9 @@
 #define VRMS_CIB_MIGRATION_PREFIX        "vrms-migration-"
 #define VRMS_CIB_FAILED_MIGRATION_PREFIX "vrms-failed-migration-"
 
+/* The format of a record's XPath, whose first argument is the resource's id. */
+#define VRMS_CIB_RECORD_XPATH(prefix) "/cib/status/" VRMS_CIB_RECORD "[@id='" prefix "%1$s']"
+
 /* The agent pauses at most this long before it repeats a migration that has failed. */
 enum { VRMS_CIB_MIGRATION_PAUSE_S_MAX = 60 };
 

@@ -17,7 +17,6 @@ lib_pacemaker_libvrms_pacemaker_a_SOURCES = \
 	lib/pacemaker/cib_off.c lib/pacemaker/cib_off.h \
 	lib/pacemaker/cib_ops.c lib/pacemaker/cib_ops.h \
 	lib/pacemaker/cib_pairs.c \
-	lib/pacemaker/cib_reprobe.h \
 	lib/pacemaker/cib_resources.c \
 	lib/pacemaker/cib_rules.c \
 	lib/pacemaker/cib_runs.c \

@@ -5,10 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/child.h"
 #include "common/field.h"
 #include "common/xml.h"
-#include "pacemaker/cib_reprobe.h"
 #include "quorum/api/vm_socket.h"
 
 static void send_event(const struct vrms_cib_events *events, enum vrms_vm_message_kind kind,
@@ -115,78 +113,6 @@ void vrms_cib_events_send_losses(struct vrms_cib_events *events, const struct vr
 }
 
 /* ---- remote hosts */
-
-/* Returns the name of the remote host to which the last operation on the node was to migrate the
- * resource, or NULL. */
-static const char *find_remote_target(const struct vrms_cib *cib, int resource, int node)
-{
-	const struct vrms_cib_run run = vrms_cib_run(cib, resource, node);
-
-	VRMS_XML_FOR_EACH (op, vrms_cib_history(cib, resource, node), "lrm_rsc_op") {
-		int target = vrms_cib_find_node(cib, vrms_xml_get(op, "migrate_target"));
-
-		if ((run.is_moving || run.is_leaving || run.is_stuck) && target >= 0 &&
-		    vrms_xml_has(op, "operation", "migrate_to") &&
-		    vrms_cib_node(cib, target)->kind == VRMS_CIB_NODE_REMOTE) {
-			return vrms_cib_node(cib, target)->name;
-		}
-	}
-	return NULL;
-}
-
-static bool delete_history(const char *xpath)
-{
-	const struct vrms_child_spec spec = {.argv = VRMS_ARGV(VRMS_LIBEXECDIR "/vm-cib-status",
-							       "--delete", xpath),
-					     .closes_other_fds = true,
-					     .is_detached = true};
-
-	return vrms_child_start(&spec, NULL) == 0;
-}
-
-/* The fence of the source comes before any start, and takes longer than the deletion.  But while
- * migrate_to is pending, the scheduler plans a stop on the target, which it takes for offline, and
- * so it blocks the start (unpack_rsc_op()).  The deletion then follows the fence, because nothing
- * else would make the scheduler run again. */
-static void note_departure(const json_t *before, const struct vrms_cib *cib, int resource, int node,
-			   json_t *departures)
-{
-	const char *target = find_remote_target(cib, resource, node);
-	json_auto_t *text = target == NULL ? NULL
-					   : json_sprintf(VRMS_CIB_STOPPED_HISTORY, target,
-							  vrms_cib_resource(cib, resource)->id);
-	const char *xpath = json_string_value(text);
-
-	if (xpath == NULL) {
-		return;
-	}
-	if (vrms_cib_run(cib, resource, node).is_moving) {
-		vrms_field_set_text(departures, xpath, vrms_cib_node(cib, node)->name);
-	} else if (vrms_field_true(before, xpath) || delete_history(xpath)) {
-		json_object_set_new(departures, xpath, json_true());
-	}
-}
-
-void vrms_cib_events_probe_targets(struct vrms_cib_events *events, const struct vrms_cib *cib)
-{
-	json_t *departures = json_object();
-
-	VRMS_EACH_NODE (node, cib) {
-		for (int r = 0; node->is_unclean && r < vrms_cib_resource_count(cib); r++) {
-			note_departure(events->departures, cib, r, node_at, departures);
-		}
-	}
-	VRMS_EACH_MEMBER (xpath, name, events->departures) {
-		int source = vrms_cib_find_node(cib, json_string_value(name));
-
-		if (source >= 0 && !vrms_field_has(departures, xpath) &&
-		    !vrms_cib_node(cib, source)->is_online && !delete_history(xpath)) {
-			json_object_set(departures, xpath, name);
-		}
-	}
-	json_decref(events->departures);
-	events->departures = departures;
-}
 
 void vrms_cib_events_send_remotes(struct vrms_cib_events *events, const struct vrms_cib *cib,
 				  const char *node)

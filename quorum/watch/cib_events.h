@@ -28,9 +28,6 @@ struct vrms_cib_events {
 	json_t *states; /* the states of the configuration, the hosts and the VMs */
 	json_t *places; /* the host of each running VM */
 	struct vrms_remote_facts *remotes; /* as vrmsd was told */
-	/* The migrations from lost hosts.  The XPath of the target's history maps to true when that
-	 * is deleted, or to the name of the source whose fence is awaited. */
-	json_t *departures;
 };
 
 /* Sends the end of each action that a fence has waited for.  Then it sends each host that has gone
@@ -41,10 +38,6 @@ void vrms_cib_events_send_losses(struct vrms_cib_events *events, const struct vr
 /* Sends each VM that has begun to run on a host since the last call.  If there is none, it sends
  * one event without names if anything else has changed that "vrms status" would show. */
 void vrms_cib_events_send_changes(struct vrms_cib_events *events, const struct vrms_cib *cib);
-
-/* Has Pacemaker probe the remote target of each migration whose source is lost before its stop
- * (pacemaker/cib_reprobe.h).  It does so once for each migration. */
-void vrms_cib_events_probe_targets(struct vrms_cib_events *events, const struct vrms_cib *cib);
 
 /* Sends the list of remote hosts if it has changed.  `node` is this host's name.  `cib` is NULL
  * when it cannot be read, and then the hosts stay listed, but this host does not count as the DC.

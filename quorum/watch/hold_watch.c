@@ -3,19 +3,36 @@
 
 #include "common/child.h"
 #include "common/log.h"
+#include "common/xml.h"
 #include "pacemaker/cib_change.h"
 #include "pacemaker/cib_hold.h"
+#include "pacemaker/cib_migration.h"
 
-static void delete_hold(const char *resource, const char *xpath)
+static void start(const char *resource, const char *purpose, const char *const *argv)
 {
-	const struct vrms_child_spec spec = {.argv = VRMS_ARGV(VRMS_CIB_DELETE(xpath)),
+	const struct vrms_child_spec spec = {.argv = argv,
 					     .closes_other_fds = true,
 					     .is_detached = true};
 
 	if (vrms_child_start(&spec, NULL) == 0) {
-		vrms_log(LOG_NOTICE, "%s: deleting a hold that has expired or whose host is fenced",
-			 resource);
+		vrms_log(LOG_NOTICE, "%s: %s", resource, purpose);
 	}
+}
+
+/* While migrate_to is pending on a lost host, the scheduler plans a stop on the target.  It takes a
+ * remote target for offline then, so it blocks the start (unpack_rsc_op()), and nothing makes it
+ * run again after the fence. */
+static bool is_target_overlooked(const struct vrms_cib *cib, int resource)
+{
+	const xmlNode *record = vrms_cib_migration_record(cib, VRMS_CIB_MIGRATION_PREFIX, resource);
+	int source = vrms_cib_find_node(cib, vrms_xml_get(record, "source"));
+	int target = vrms_cib_find_node(cib, vrms_xml_get(record, "target"));
+
+	return source >= 0 && target >= 0 && vrms_cib_is_fenced(cib, source) &&
+	       vrms_cib_node(cib, target)->kind == VRMS_CIB_NODE_REMOTE &&
+	       vrms_cib_node(cib, target)->is_online &&
+	       vrms_xml_find(vrms_cib_history(cib, resource, target), "lrm_rsc_op",
+			     "transition-key", vrms_xml_get(record, "key")) != NULL;
 }
 
 bool vrms_hold_watch_sweep(const xmlNode *root, const char *node)
@@ -29,11 +46,19 @@ bool vrms_hold_watch_sweep(const xmlNode *root, const char *node)
 		return false;
 	}
 	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
+		const char *id = vrms_cib_resource(cib, i)->id;
 		char stale[VRMS_CIB_HOLD_XPATH_BYTES];
 
 		has_holds = vrms_cib_hold_find(cib, i, stale) || has_holds;
 		if (stale[0] != '\0') {
-			delete_hold(vrms_cib_resource(cib, i)->id, stale);
+			start(id, "deleting a hold that has expired or whose host is fenced",
+			      VRMS_ARGV(VRMS_CIB_DELETE(stale)));
+		}
+		if (is_target_overlooked(cib, i)) {
+			start(id,
+			      "making Pacemaker probe the target of a migration whose source is "
+			      "fenced",
+			      VRMS_ARGV(VRMS_LIBEXECDIR "/vm-cib-status", "--refresh", id, node));
 		}
 	}
 	return has_holds;

@@ -139,9 +139,6 @@ static void look_again(struct vrms_pacemaker *pacemaker)
 		return; /* what is known of the VMs stays until it can be read */
 	}
 	tell_fencing(pacemaker, cib);
-	if (vrms_remote_has_relay_key()) {
-		vrms_cib_events_probe_targets(&pacemaker->events, cib);
-	}
 	vrms_cib_events_send_losses(&pacemaker->events, cib);
 	vrms_cib_events_send_remotes(&pacemaker->events, cib, pacemaker->node);
 	send_host_policy(pacemaker, cib);

@@ -300,7 +300,7 @@ static void put_state(struct watch *watch, virDomainPtr domain)
 		} else {
 			put(watch, virDomainGetName(domain), &sign);
 		}
-		if (vrms_vm_sign_is_moving(state, reason)) {
+		if (vrms_vm_is_paused_by_migration(state, reason)) {
 			put(watch, virDomainGetName(domain), &moving);
 		}
 		put_waiting(watch, domain, state);

@@ -380,7 +380,9 @@ static void arrive(struct fake_world *world)
 {
 	fake_world_add(&world->target, "web", FAKE_UUID, VIR_DOMAIN_RUNNING,
 		       VIR_DOMAIN_RUNNING_MIGRATED);
+	world->is_migrating = false;
 	if (!world->stays_after_migration) {
+		world->has_migrated = true;
 		fake_domain_end(&world->local.domains[0]);
 		world->has_process = false;
 	}
@@ -411,7 +413,7 @@ static int poll_migration(struct vrms_hypervisor *port, const char *uuid,
 	int rc = enter(port, "poll", error);
 
 	(void)uuid;
-	if (rc < 0) {
+	if (rc < 0 || !world->is_migrating) {
 		return rc;
 	}
 	if (world->is_aborted) {

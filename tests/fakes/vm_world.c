@@ -104,6 +104,12 @@ static int end_process(void *context, const char *name, int64_t grace_ms, int64_
 	return 0;
 }
 
+static bool has_migrated(void *context, const char *name)
+{
+	(void)name;
+	return ((const struct fake_world *)context)->has_migrated;
+}
+
 static int run_program(void *context, const struct vrms_child_spec *spec,
 		       struct vrms_child_result *result, struct vrms_error *error)
 {
@@ -235,7 +241,8 @@ enum vrms_ocf_exit fake_world_run(struct fake_world *world, const char *action, 
 	    .context = world,
 	    .find_process = find_process,
 	    .end_process = end_process,
-	    .run_program = run_program,
+	    .has_migrated = has_migrated,
+	    .run_program = world->run_program ?: run_program,
 	};
 
 	world->call.action = action;

@@ -10,12 +10,8 @@
 #include "agents/vm/vm.h"
 #include "tests/fakes/hypervisor.h"
 
-/* What the agent runs for the record of a migration (agents/vm/vm_destination.h). */
-#define FAKE_MIGRATION_RECORDED   \
-	"vm-cib-status --modify " \
-	"<lrm_resources id=\"vrms-migration-web\" target=\"node2\" key=\"none\"/>|"
-#define FAKE_MIGRATION_CLEARED \
-	"vm-cib-status --delete /cib/status/lrm_resources[@id='vrms-migration-web']|"
+/* A part of what the agent runs to record the VM's host (agents/vm/vm_destination.h). */
+#define FAKE_RECORDED(host) "id=\"vrms-migration-web\" source=\"node1\" target=\"" host "\""
 
 struct fake_world {
 	char folder[64]; /* config, HA_RSCTMP */
@@ -28,6 +24,7 @@ struct fake_world {
 
 	/* QEMU on this node. */
 	bool has_process;
+	bool has_migrated; /* as its log says */
 	pid_t process_pid; /* 0: no real process stands in for it */
 	char process_name[VRMS_DOMAIN_NAME_BYTES];
 	enum vrms_qemu_process_state process_state;
@@ -48,6 +45,9 @@ struct fake_world {
 	const char *whole_cib;   /* the answer to a query without an XPath */
 	char programs[2048];     /* "csync2 -x /f|qemu-img ..." */
 	bool had_cache_at_query; /* when the CIB was last asked */
+	/* Runs all programs instead, unless it is NULL.  The context is the world. */
+	int (*run_program)(void *context, const struct vrms_child_spec *spec,
+			   struct vrms_child_result *result, struct vrms_error *error);
 
 	/* The migration. */
 	int64_t migration_ms; /* FAKE_NEVER: does not converge */

@@ -111,8 +111,6 @@ slow_down() { # HOST: until speed_up, no migration from it ends
 speed_up() { in_node "$1" nft delete table inet slow; }
 is_migrating() { in_node "$1" virsh domjobinfo web | grep 'Data processed'; } # HOST
 other_than() { [ "$1" = node4 ] && echo node5 || echo node4; }                # HOST
-is_held() { in_node "$ASK" cibadmin --query --xpath "//*[@id='vrms-abort-web']"; }
-is_released() { ! is_held; }
 
 failed_migration() {
 	local source pid mover
@@ -127,7 +125,6 @@ failed_migration() {
 	in_node "$source" virsh domjobabort web
 	! wait "$mover" || fail "the command has succeeded"
 	speed_up "$source"
-	wait_until 180 "Pacemaker manages the VM again" is_released
 	at_rest
 	same "the host" "$source" "$(host_of web)"
 	same "the process" "$pid" "$(qemu_pid web "$source")"
@@ -136,8 +133,8 @@ failed_migration() {
 # The agent is paused for the cut, because pacemaker-remoted hangs if its peer dies within a message.
 is_quiet() { ! in_node "$1" pgrep --runstates R,S,D --exact cibadmin; } # HOST
 holder_lost_in_migration() {
-	local source target holder agent
-	source=$(host_of web)
+	local source target holder agent before
+	source=$(host_of web) before=$(boots web)
 	target=$(other_than "$source")
 	holder=$(holder_of "$source")
 	ASK=$(node_of_others "$holder")
@@ -162,6 +159,7 @@ holder_lost_in_migration() {
 	say "Pacemaker has the VM on $(host_of web)"
 	runs web
 	vm_absent_from web "$(other_than "$(host_of web)")" || fail "the VM runs twice"
+	same "its boots" "$before" "$(boots web)"
 	lab power on "$holder"
 	online 180
 }

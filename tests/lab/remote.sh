@@ -318,6 +318,7 @@ migrate_unreported() {
 	hold_migration_result "$source"
 	in_node "$ASK" crm_resource --move --resource "$vm" --node "$target" >/dev/null
 	wait_until 120 "the guest runs on $target" test -e "$SAN/migrated"
+	migrated_boots=$(boots "$vm")
 	in_node "$ASK" crm_resource --clear --resource "$vm" >/dev/null
 }
 
@@ -326,6 +327,11 @@ expect_one_copy() {
 	at_rest
 	wait_until 60 "$vm runs where Pacemaker has it, and only there" runs_once
 	same "the observer's output" "Observing $REMOTES VMs." "$(cat "$DIR/observed")"
+}
+
+expect_no_restart() {
+	expect_one_copy
+	same "the boots of $vm" "$migrated_boots" "$(boots "$vm")"
 }
 
 runs_once() {
@@ -339,7 +345,7 @@ migration_interrupted() {
 	local vm source target
 	migrate_unreported
 	report_migration "$source"
-	expect_one_copy
+	expect_no_restart
 }
 
 # The stopped connection stands for a host whose libvirtd is up before pacemaker-remoted.
@@ -371,7 +377,7 @@ source_lost() {
 	cut_power "$source"
 	rm "$SAN/migrated"
 	wait_until 180 "$source is fenced" host_is "$source" offline
-	expect_one_copy
+	expect_no_restart
 	same "the program that had $source fenced" pacemaker-controld "$(last_fence_by "$source")"
 }
 
@@ -383,12 +389,12 @@ holder_of_source_lost() {
 	cut_power "$holder"
 	report_migration "$source"
 	wait_until 180 "$source is connected again" connected_elsewhere "$source" "$holder"
-	expect_one_copy
+	expect_no_restart
 	expect_off "$holder"
 }
 
 # The fence erases the source's history while Pacemaker has that host online.  Pacemaker then waits
-# until migrate_to has timed out, and restarts the VM on the host that it prefers.
+# until migrate_to has timed out, and orders a start on the host that it prefers.
 has_left_source() { vm_is "$vm" "" Started && ! vm_is "$vm" "$source" Started; }
 source_fenced() {
 	local vm source target
@@ -396,7 +402,7 @@ source_fenced() {
 	in_node "$ASK" stonith_admin --fence "$source"
 	rm "$SAN/migrated"
 	wait_until 400 "Pacemaker has $vm on another host" has_left_source
-	expect_one_copy
+	expect_no_restart
 	in_node "$ASK" crm_resource --cleanup --resource "$vm" >/dev/null
 }
 
@@ -415,7 +421,7 @@ ring_source_lost() {
 	cut_power "$source"
 	rm "$SAN/migrated"
 	wait_until 180 "Pacemaker has $vm on $target" vm_is "$vm" "$target" Started
-	expect_one_copy
+	expect_no_restart
 	in_node "$ASK" cibadmin --delete --xml-text "<rsc_location id='in-ring'/>"
 }
 

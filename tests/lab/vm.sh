@@ -70,8 +70,8 @@ migration_there_and_back() {
 
 # Pacemaker 2.1.5 takes the record of the earlier migration to the same host for the end of this one.
 repeated_migration_interrupted() {
-	local from to
-	from=$(vm_node vm1)
+	local from to before
+	from=$(vm_node vm1) before=$(boots vm1)
 	to=$(node_of_others "$from")
 	put_on vm1 "$to"
 	put_on vm1 "$from"
@@ -83,6 +83,7 @@ repeated_migration_interrupted() {
 	wait_until 60 "vm1 has left $to" is_gone vm1 "$to"
 	wait_until 60 "vm1 runs on $from" vm_is vm1 "$from" Started
 	wait_until 60 "the cluster is idle" is_idle
+	same "boots of vm1" "$before" "$(boots vm1)"
 	same "the failures of vm1 on $from" 0 "$(fail_count vm1 "$from")"
 	cib_lacks "//*[@id='vrms-migration-vm1']" || fail "the record of the migration is left"
 	in_node "$ASK" crm_resource --resource vm1 --clear >/dev/null
@@ -104,32 +105,25 @@ is_unharmed() { # NAME NODE QEMU_PID
 	same "the state of $1" running "$(domstate "$1" "$2")"
 	same "the fail count of $1" 0 "$(fail_count "$1" "$2")"
 }
-hold_count() { awk '/runs on here, in maintenance/ { n++ } END { print n + 0 }' "$DIR/nodes/$1/var/log/pacemaker/pacemaker.log"; } # NODE
-has_more_holds() { [ "$(hold_count "$1")" -gt "$2" ]; }
 has_no_failure() { cib_lacks "//lrm_resource[@id='$1']/lrm_rsc_op[@rc-code=1]"; }
 
 # The migration cannot end while it is slow, so vm2 can only be back because it was aborted.
 power_cut_during_a_migration() { # VICTIM SOURCE TARGET
-	local victim=$1 from=$2 to=$3 pid before holds
+	local victim=$1 from=$2 to=$3 pid before
 	ASK=$from
 	put_on vm1 "$from"
 	put_on vm2 "$victim"
-	pid=$(qemu_pid vm1 "$from") before=$(boots vm1) holds=$(hold_count "$from")
+	pid=$(qemu_pid vm1 "$from") before=$(boots vm1)
 	slow_migrations_to "$to"
 	in_node "$ASK" crm_resource --resource vm1 --move --node "$to" >/dev/null 2>&1
 	wait_until 60 "vm1 migrates" is_copying vm1 "$from"
 	lose_vm2 "$victim"
 	is_unharmed vm1 "$from" "$pid"
-	wait_until 50 "the hold was written" has_more_holds "$from" "$holds"
-	wait_until 50 "the hold is gone" cib_lacks "//*[@id='vrms-abort-vm1']"
-	has_no_failure vm1 || fail "a failure of vm1 is on record"
-	# A join aborts the transition, after which Pacemaker 2.1.5 may restart a VM that was migrating.
-	if [ "$victim" != "$to" ]; then
-		fast_migrations_to "$to"
-		wait_until 120 "the migration has ended" vm_is vm1 "$to" Started
-		wait_until 60 "the cluster is idle" is_idle
-	fi
+	wait_until 50 "the abort is on record" in_node "$ASK" cibadmin --query \
+		--xpath "//*[@id='vrms-failed-migration-vm1'][@lost-host='$victim']"
+	wait_until 50 "Pacemaker has no failure of vm1" has_no_failure vm1
 	rejoin "$victim"
+	[ "$victim" = "$to" ] || fast_migrations_to "$to"
 	wait_until 120 "vm1 has migrated after all" vm_is vm1 "$to" Started
 	wait_until 60 "the cluster is idle" is_idle
 	in_node "$ASK" crm_resource --resource vm1 --clear >/dev/null

@@ -9,15 +9,16 @@ agents_tests = \
 	tests/unit/agents/test_san_cluster \
 	tests/unit/agents/test_utilization \
 	tests/unit/agents/test_vm_arrive \
-	tests/unit/agents/test_vm_departure \
+	tests/unit/agents/test_vm_destination \
 	tests/unit/agents/test_vm_devices \
 	tests/unit/agents/test_vm_errors \
 	tests/unit/agents/test_vm_front \
-	tests/unit/agents/test_vm_hold \
+	tests/unit/agents/test_vm_abort \
 	tests/unit/agents/test_vm_migrate \
 	tests/unit/agents/test_vm_monitor \
 	tests/unit/agents/test_vm_order \
 	tests/unit/agents/test_vm_overlay \
+	tests/unit/agents/test_vm_refresh \
 	tests/unit/agents/test_vm_save \
 	tests/unit/agents/test_vm_current \
 	tests/unit/agents/test_vm_start \
@@ -47,12 +48,13 @@ tests_unit_agents_test_vm_devices_SOURCES = tests/unit/agents/test_vm_devices.c 
 tests_unit_agents_test_vm_monitor_SOURCES = tests/unit/agents/test_vm_monitor.c $(VM_WORLD)
 tests_unit_agents_test_vm_order_SOURCES = tests/unit/agents/test_vm_order.c $(VM_WORLD)
 tests_unit_agents_test_vm_overlay_SOURCES = tests/unit/agents/test_vm_overlay.c $(VM_WORLD)
+tests_unit_agents_test_vm_refresh_SOURCES = tests/unit/agents/test_vm_refresh.c $(VM_WORLD)
 tests_unit_agents_test_vm_save_SOURCES = tests/unit/agents/test_vm_save.c $(VM_WORLD)
 tests_unit_agents_test_vm_stop_SOURCES = tests/unit/agents/test_vm_stop.c $(VM_WORLD)
 tests_unit_agents_test_vm_arrive_SOURCES = tests/unit/agents/test_vm_arrive.c $(VM_WORLD)
-tests_unit_agents_test_vm_hold_SOURCES = tests/unit/agents/test_vm_hold.c $(VM_WORLD)
+tests_unit_agents_test_vm_abort_SOURCES = tests/unit/agents/test_vm_abort.c $(VM_WORLD)
 tests_unit_agents_test_vm_migrate_SOURCES = tests/unit/agents/test_vm_migrate.c $(VM_WORLD)
-tests_unit_agents_test_vm_departure_SOURCES = tests/unit/agents/test_vm_departure.c $(VM_WORLD)
+tests_unit_agents_test_vm_destination_SOURCES = tests/unit/agents/test_vm_destination.c $(VM_WORLD)
 tests_unit_agents_test_vm_current_SOURCES = tests/unit/agents/test_vm_current.c $(VM_WORLD)
 tests_unit_agents_test_vm_start_SOURCES = tests/unit/agents/test_vm_start.c $(VM_WORLD)
 tests_unit_agents_test_vm_validate_SOURCES = tests/unit/agents/test_vm_validate.c $(VM_WORLD)

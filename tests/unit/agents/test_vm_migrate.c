@@ -204,6 +204,7 @@ START_TEST(migration_that_cannot_be_aborted_is_said_to_be_so)
 	fake_world_add(&world->target, "web", FAKE_UUID, VIR_DOMAIN_PAUSED,
 		       VIR_DOMAIN_PAUSED_MIGRATION);
 	fake_world_fail(&world->local, "abort", -EIO, "no job");
+	world->is_migrating = false;
 	ck_assert_int_eq(migrate_to(world), VRMS_OCF_ERR_GENERIC);
 	fake_world_says(world, "neither ended nor could be aborted");
 	ck_assert(!fake_world_has_called(&world->target, "destroy"));
@@ -218,6 +219,10 @@ START_TEST(rest_on_the_target_stays_unless_the_source_runs)
 	world->migration_rc = -EIO;
 	world->leaves_rest_on_target = true;
 	fake_world_add(&world->local, "web", FAKE_UUID, VIR_DOMAIN_PAUSED, VIR_DOMAIN_PAUSED_USER);
+	ck_assert_int_eq(migrate_to(world), VRMS_OCF_ERR_GENERIC);
+	fake_world_says(world, "the wire broke; it still runs here");
+	fake_world_add(&world->local, "web", FAKE_UUID, VIR_DOMAIN_PAUSED,
+		       VIR_DOMAIN_PAUSED_MIGRATION);
 	ck_assert_int_eq(migrate_to(world), VRMS_OCF_ERR_GENERIC);
 	fake_world_says(world, "the wire broke; how it is here is not known");
 	ck_assert(!fake_world_has_called(&world->target, "destroy"));

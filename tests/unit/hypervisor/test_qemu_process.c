@@ -18,7 +18,10 @@
 
 /* The fake folders of one test. */
 static char root[64], proc_path[128], run_path[128];
-static struct vrms_qemu_roots roots = {.proc = proc_path, .run = run_path, .lib = root};
+static struct vrms_qemu_roots roots = {.proc = proc_path,
+				       .run = run_path,
+				       .lib = root,
+				       .log = root};
 
 static void setup_folders(void)
 {
@@ -516,9 +519,30 @@ START_TEST(ending_what_is_dead_succeeds)
 }
 END_TEST
 
-UNIT_MAIN("qemu_process", the_pid_file_leads_to_the_process,
-	  a_wrong_or_broken_pid_file_is_passed_over, only_the_exact_name_counts,
-	  arguments_alone_make_no_machine, a_pid_file_is_there_while_libvirt_runs_the_name,
+#define LOGGED(text) "2026-01-02 03:04:05.678+0000: " text "\n"
+#define MIGRATED     LOGGED("shutting down, reason=migrated") "qemu: terminating on signal 15\n"
+
+START_TEST(only_the_last_end_in_the_log_says_that_a_domain_has_migrated)
+{
+	static const char *const logs[] = {LOGGED("shutting down, reason=crashed") MIGRATED,
+					   MIGRATED LOGGED("starting up libvirt version: 9.0.0")
+					       LOGGED("initiating migration"),
+					   MIGRATED LOGGED("shutting down, reason=crashed"), ""};
+
+	setup_folders();
+	ck_assert(!vrms_qemu_has_migrated(&roots, "web"));
+	for (size_t i = 0; i < VRMS_COUNT_OF(logs); i++) {
+		write_file(root, "web.log", logs[i], strlen(logs[i]));
+		ck_assert_int_eq(vrms_qemu_has_migrated(&roots, "web"), i == 0);
+	}
+	remove_folders();
+}
+END_TEST
+
+UNIT_MAIN("qemu_process", only_the_last_end_in_the_log_says_that_a_domain_has_migrated,
+	  the_pid_file_leads_to_the_process, a_wrong_or_broken_pid_file_is_passed_over,
+	  only_the_exact_name_counts, arguments_alone_make_no_machine,
+	  a_pid_file_is_there_while_libvirt_runs_the_name,
 	  dead_processes_and_kernel_threads_are_none, not_being_able_to_look_is_not_none,
 	  a_killed_process_with_a_hanging_thread_still_counts,
 	  the_real_proc_shows_a_process_through_its_life, an_obedient_process_ends_by_term,

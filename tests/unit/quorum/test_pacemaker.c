@@ -428,81 +428,44 @@ START_TEST(the_dc_deletes_a_hold_that_expires_in_a_quiet_cluster)
 }
 END_TEST
 
-/* Returns what is run after a failed migration from the remote host "a" to the remote host "b". */
-static const char *look_at_migration(struct vrms_cib_events *events, int connection_rc)
+/* Returns what the DC runs after a migration from the member "a" to the remote host "b". */
+static const char *sweep_migration(const char *source_history, const char *target_key)
 {
-	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 	g_autofree char *text = g_strdup_printf(
-	    "<cib><configuration><nodes><node id='1' uname='ring'/></nodes><resources>"
-	    "<primitive id='a' class='ocf' provider='pacemaker' type='remote'/>"
+	    "<cib dc-uuid='1'><configuration><nodes><node id='1' uname='dc'/><node id='2' "
+	    "uname='a'/></nodes><resources>"
 	    "<primitive id='b' class='ocf' provider='pacemaker' type='remote'/>"
 	    "<primitive id='web'/></resources></configuration><status>"
-	    "<node_state id='1' uname='ring' in_ccm='true' crmd='online'><lrm><lrm_resources>"
-	    "<lrm_resource id='a'><lrm_rsc_op id='o' operation='monitor' call-id='3' rc-code='%d'/>"
+	    "<node_state id='1' uname='dc' in_ccm='true' crmd='online' "
+	    "join='member'><lrm><lrm_resources>"
+	    "<lrm_resource id='b'><lrm_rsc_op id='o' operation='start' call-id='3' rc-code='0'/>"
 	    "</lrm_resource></lrm_resources></lrm></node_state>"
-	    "<node_state id='a' uname='a' remote_node='true' in_ccm='true'><lrm><lrm_resources>"
-	    "<lrm_resource id='web'><lrm_rsc_op id='m' operation='migrate_to' call-id='9' "
-	    "rc-code='1' migrate_target='b'/></lrm_resource></lrm_resources></lrm></node_state>"
-	    "</status></cib>",
-	    connection_rc);
+	    "<node_state id='2' uname='a' in_ccm='false'>%s</node_state>"
+	    "<node_state id='b' uname='b' remote_node='true' in_ccm='true'><lrm><lrm_resources>"
+	    "<lrm_resource id='web'><lrm_rsc_op "
+	    "transition-key='%s'/></lrm_resource></lrm_resources></lrm></node_state>"
+	    "<lrm_resources id='vrms-migration-web' source='a' target='b' "
+	    "key='old'/></status></cib>",
+	    source_history, target_key);
+	xmlNode *root = read_xml(text);
 
-	ck_assert_int_eq(vrms_cib_read(text, strlen(text), "CIB", &cib, NULL), 0);
 	spawned[0] = '\0';
-	vrms_cib_events_probe_targets(events, cib);
-	return spawned;
-}
-
-START_TEST(the_remote_target_of_a_lost_source_is_probed_once)
-{
-	struct vrms_cib_events events = {0};
-
-	ck_assert_str_eq(look_at_migration(&events, 0), "");
-	ck_assert_ptr_nonnull(strstr(look_at_migration(&events, 7),
-				     "/vm-cib-status --delete /cib/status/node_state[@uname='b']"
-				     "/lrm/lrm_resources/lrm_resource[@id='web']"));
-	ck_assert_str_eq(look_at_migration(&events, 7), "");
-	json_decref(events.departures);
-}
-END_TEST
-
-/* Returns what is run while the member "a" migrates a VM to the remote host "b". */
-static const char *look_at_pending_migration(struct vrms_cib_events *events, const char *state)
-{
-	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
-	g_autofree char *text = g_strdup_printf(
-	    "<cib><configuration><nodes><node id='1' uname='a'/></nodes><resources>"
-	    "<primitive id='b' class='ocf' provider='pacemaker' type='remote'/>"
-	    "<primitive id='web'/></resources></configuration><status>"
-	    "<node_state id='1' uname='a' %s><lrm><lrm_resources><lrm_resource id='web'>"
-	    "<lrm_rsc_op id='m' operation='migrate_to' call-id='-1' op-status='-1' rc-code='193' "
-	    "migrate_target='b'/></lrm_resource></lrm_resources></lrm></node_state></status></cib>",
-	    state);
-
-	ck_assert_int_eq(vrms_cib_read(text, strlen(text), "CIB", &cib, NULL), 0);
-	spawned[0] = '\0';
-	vrms_cib_events_probe_targets(events, cib);
+	ck_assert(!vrms_hold_watch_sweep(root, "dc"));
+	free_xml(root);
 	return spawned;
 }
 
 START_TEST(the_target_of_a_pending_migration_is_probed_after_the_fence_of_the_source)
 {
-	static const char lost[] = "in_ccm='false' expected='member'";
-	static const char fenced[] = "in_ccm='false' expected='down'";
-	struct vrms_cib_events events = {0};
-
-	ck_assert_str_eq(look_at_pending_migration(&events, lost), "");
-	ck_assert_str_eq(look_at_pending_migration(&events, "in_ccm='true' crmd='online'"), "");
-	ck_assert_str_eq(look_at_pending_migration(&events, lost), "");
+	ck_assert_str_eq(sweep_migration("<lrm/>", "old"), "");
 	ck_assert_ptr_nonnull(
-	    strstr(look_at_pending_migration(&events, fenced), "/vm-cib-status --delete"));
-	ck_assert_str_eq(look_at_pending_migration(&events, fenced), "");
-	json_decref(events.departures);
+	    strstr(sweep_migration("", "old"), "/vm-cib-status --refresh web dc"));
+	ck_assert_str_eq(sweep_migration("", "probed"), "");
 }
 END_TEST
 
 UNIT_MAIN("quorum_pacemaker",
 	  the_target_of_a_pending_migration_is_probed_after_the_fence_of_the_source,
-	  the_remote_target_of_a_lost_source_is_probed_once,
 	  vrmsd_learns_the_name_of_each_member_once,
 	  the_facts_about_fencing_are_withdrawn_while_the_cib_cannot_be_indexed,
 	  the_dc_deletes_a_hold_that_expires_in_a_quiet_cluster,

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "common/file.h"
+#include "hypervisor/vm_state.h"
 #include "quorum/watch/cib_vms.h"
 #include "quorum/watch/vm_fail_count.h"
 #include "quorum/api/vm_socket.h"
@@ -225,9 +226,9 @@ START_TEST(events_mean_what_the_table_says)
 	expect(vrms_vm_sign_state(VIR_DOMAIN_PAUSED, VIR_DOMAIN_PAUSED_IOERROR),
 	       VRMS_VM_MESSAGE_EVIDENCE, VRMS_REASON_VM_IO_ERROR);
 	expect(vrms_vm_sign_state(VIR_DOMAIN_RUNNING, 1), VRMS_VM_MESSAGE_LISTED, VRMS_REASON_NONE);
-	ck_assert(vrms_vm_sign_is_moving(VIR_DOMAIN_PAUSED, VIR_DOMAIN_PAUSED_MIGRATION));
-	ck_assert(!vrms_vm_sign_is_moving(VIR_DOMAIN_PAUSED, VIR_DOMAIN_PAUSED_IOERROR));
-	ck_assert(!vrms_vm_sign_is_moving(VIR_DOMAIN_RUNNING, VIR_DOMAIN_RUNNING_MIGRATED));
+	ck_assert(vrms_vm_is_paused_by_migration(VIR_DOMAIN_PAUSED, VIR_DOMAIN_PAUSED_MIGRATION));
+	ck_assert(!vrms_vm_is_paused_by_migration(VIR_DOMAIN_PAUSED, VIR_DOMAIN_PAUSED_IOERROR));
+	ck_assert(!vrms_vm_is_paused_by_migration(VIR_DOMAIN_RUNNING, VIR_DOMAIN_RUNNING_MIGRATED));
 }
 END_TEST
 

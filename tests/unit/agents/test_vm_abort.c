@@ -22,8 +22,8 @@
 #define ANSWER(quorum, elements) \
 	"<xpath-query><cib have-quorum='" quorum "'/>" elements "</xpath-query>"
 #define WITH(elements) ANSWER("1", UP("node1") UP("node2") elements)
+#define SITE_OFF       "<instance_attributes/><nvpair name='standby' value='on'/>"
 #define MOVE           "<rsc_location id='vrms-move-web'/>"
-#define HOLD(end)      "<date_expression end='" end "'/>"
 
 /* Whole CIBs, in which web runs on node1 beside the clones "stores" and "locks". */
 #define PAIR(name, value) "<nvpair name='" name "' value='" value "'/>"
@@ -62,7 +62,6 @@
 #define ORDER(first, then) "<rsc_order first='" first "' then='" then "'/>"
 #define BESIDE(rsc, with, score) \
 	"<rsc_colocation rsc='" rsc "' with-rsc='" with "' score='" score "'/>"
-#define BAN(rsc, node) "<rsc_location rsc='" rsc "' node='" node "' score='-INFINITY'/>"
 #define DISCOVER(rsc, node, mode) \
 	"<rsc_location rsc='" rsc "' node='" node "' score='1' resource-discovery='" mode "'/>"
 #define BY_RULE(node, mode)                                                            \
@@ -87,10 +86,9 @@ static enum vrms_ocf_exit migrate_while(struct fake_world *world, const char *ci
 	return fake_world_run(world, "migrate_to", 120000);
 }
 
-static bool was_held(const struct fake_world *world)
+static bool was_refreshed(const struct fake_world *world)
 {
-	return strstr(world->programs, "name=\"maintenance\" value=\"true\"") != NULL &&
-	       strstr(world->programs, "vm-release web node1|") != NULL;
+	return strstr(world->programs, "vm-cib-status --refresh web node1|") != NULL;
 }
 
 START_TEST(only_a_node_that_is_lost_meanwhile_aborts_a_migration)
@@ -123,13 +121,13 @@ START_TEST(only_a_node_that_is_lost_meanwhile_aborts_a_migration)
 		enum vrms_ocf_exit code = migrate_while(world, rows[i].cib, rows[i].later);
 
 		ck_assert_msg((code != VRMS_OCF_SUCCESS) == rows[i].aborts, "row %zu", i);
-		ck_assert_msg(was_held(world) == rows[i].aborts, "row %zu: %s", i, world->programs);
+		ck_assert_msg(was_refreshed(world) == rows[i].aborts, "row %zu: %s", i,
+			      world->programs);
 		if (rows[i].aborts) {
 			fake_world_says(world,
 					"aborted, because host node3 is lost; it still runs here");
-			ck_assert_ptr_nonnull(strstr(world->programs, "host\" value=\"node3\""));
-			ck_assert_ptr_nonnull(
-			    strstr(world->programs, "vrms-host\" value=\"node1\""));
+			ck_assert_ptr_nonnull(strstr(world->programs, "lost-host=\"node3\""));
+			ck_assert_ptr_nonnull(strstr(world->programs, FAKE_RECORDED("node1")));
 			ck_assert_int_lt(world->now_ms - world->later_cib_at_ms, 1000);
 		}
 	}
@@ -162,35 +160,19 @@ static const struct {
     {RULED(BY_RULE("node1", "never")), false},
     {RULED("<rsc_location rsc-pattern='w' node='node1' score='0' resource-discovery='never'/>"),
      false},
-    /* What the VM needs has to stay. */
-    {RULED(ON_STORES), true},
-    {RULED(ON_STORES BAN("stores", "node2") BAN("web", "node1")), true},
-    {RULED(ON_STORES ORDER("locks", "stores")), true},
-    {RULED(ON_STORES ORDER("locks", "stores") BAN("locks", "node1")), false},
-    {RULED(ON_STORES ORDER("stores", "stores")), false},
-    {RULED(ON_STORES BAN("stores", "node1")), false},
-    {ON(STANDBY, ORDER("stores", "web")), false},
-    {ON(STANDBY, BESIDE("web", "stores", "INFINITY")), false},
-    {ON(ATTRIBUTE("fail-count-store#monitor_10000", "1"), ON_STORES), false},
-    {CIB("", WEB STORES(META("target-role", "Stopped")), ON_STORES, ""), false},
-    {CIB("", WEB STORES(META("promotable", "true")), ON_STORES, ""), false},
-    {CIB("", WEB STORES(""), ON_STORES ORDER("locks", "stores"), ""), false},
-    {RULED(ORDER("db", "web")), false},
-    {ON(STANDBY, "<rsc_order first='stores' then='web' kind='Optional'/>"), false},
-    /* Nothing may need the VM. */
-    {RULED(BESIDE("db", "web", "INFINITY")), false},
-    {RULED(ORDER("vms", "db")), false},
-    {RULED("<rsc_order first='web' then='db' kind='Optional'/>"), true},
-    {RULED("<rsc_order><resource_set><resource_ref id='web'/></resource_set></rsc_order>"), false},
-    {CIB("", "<group id='g'>" WEB "</group>", "", ""), false},
+    {ON(ATTRIBUTE("resource-discovery-enabled", "false"), ""), false},
+    {CIB("", "<clone id='c'>" WEB "</clone>", "", ""), false},
     {CIB("", "<primitive id='web'>" META("remote-node", "guest") "</primitive>", "", ""), false},
-    /* Nothing that has to keep away may come. */
-    {RULED(BESIDE("db", "web", "-100")), true},
-    {RULED(BESIDE("db", "web", "-INFINITY")), false},
-    {ON(STANDBY, BESIDE("db", "web", "-INFINITY")), true},
+    /* Its relations to other resources make no difference. */
+    {ON(STANDBY, ON_STORES), true},
+    {CIB("", WEB STORES(META("promotable", "true")), ON_STORES, ""), true},
+    {RULED(ORDER("db", "web")), true},
+    {RULED(ORDER("vms", "db") BESIDE("db", "web", "INFINITY")), true},
+    {CIB("", "<group id='g'>" WEB "</group>", "", ""), true},
+    {RULED(BESIDE("db", "web", "-INFINITY")), true},
 };
 
-START_TEST(migration_is_aborted_only_where_a_hold_is_safe)
+START_TEST(migration_is_aborted_only_where_a_probe_is_certain)
 {
 	for (size_t i = 0; i < VRMS_COUNT_OF(setups); i++) {
 		WORLD;
@@ -201,12 +183,12 @@ START_TEST(migration_is_aborted_only_where_a_hold_is_safe)
 		    migrate_while(world, WITH(UP("node3")), WITH(UNCLEAN("node3")));
 
 		ck_assert_msg((code != VRMS_OCF_SUCCESS) == setups[i].is_safe, "row %zu", i);
-		ck_assert_msg(was_held(world) == setups[i].is_safe, "row %zu", i);
+		ck_assert_msg(!setups[i].is_safe || was_refreshed(world), "row %zu", i);
 	}
 }
 END_TEST
 
-START_TEST(failure_is_hidden_only_where_a_hold_is_safe)
+START_TEST(failure_is_hidden_only_where_a_probe_is_certain)
 {
 	for (size_t i = 0; i < VRMS_COUNT_OF(setups); i++) {
 		WORLD;
@@ -215,7 +197,7 @@ START_TEST(failure_is_hidden_only_where_a_hold_is_safe)
 		world->whole_cib = setups[i].cib;
 		world->migration_rc = -EIO;
 		ck_assert_int_eq(migrate_while(world, WITH(MOVE), NULL), VRMS_OCF_ERR_GENERIC);
-		ck_assert_msg(was_held(world) == setups[i].is_safe, "row %zu", i);
+		ck_assert_msg(was_refreshed(world) == setups[i].is_safe, "row %zu", i);
 	}
 }
 END_TEST
@@ -250,7 +232,7 @@ START_TEST(lost_node_aborts_a_paused_guest_only_before_the_switch_over)
 		view->reason = reasons[i];
 		(void)migrate_while(world, WITH(UP("node3")), WITH(UNCLEAN("node3")));
 		ck_assert_int_eq(fake_world_has_called(&world->local, "abort"), i == 0);
-		ck_assert_int_eq(was_held(world), i == 0);
+		ck_assert_int_eq(was_refreshed(world), i == 0);
 	}
 }
 END_TEST
@@ -263,37 +245,20 @@ START_TEST(migration_that_wins_against_the_abort_is_a_success)
 	world->abort_fails = true;
 	ck_assert_int_eq(migrate_while(world, WITH(UP("node3")), WITH(UNCLEAN("node3"))),
 			 VRMS_OCF_SUCCESS);
-	ck_assert_str_eq(world->programs, FAKE_MIGRATION_RECORDED);
+	ck_assert_ptr_nonnull(strstr(world->programs, FAKE_RECORDED("node2")));
+	ck_assert_ptr_null(strstr(world->programs, FAKE_RECORDED("node1")));
 }
 END_TEST
 
-START_TEST(failure_is_hidden_only_with_the_move_constraint_deleted)
-{
-	for (int has_move = 0; has_move <= 1; has_move++) {
-		WORLD;
-
-		fake_world_boot(world);
-		world->migration_rc = -EIO;
-		ck_assert_int_eq(migrate_while(world, has_move ? WITH(MOVE) : WITH(""), NULL),
-				 VRMS_OCF_ERR_GENERIC);
-		ck_assert_int_eq(was_held(world), has_move);
-		ck_assert_int_eq(strstr(world->programs, "[@id='vrms-move-web']") != NULL,
-				 has_move);
-	}
-}
-END_TEST
-
-START_TEST(machine_is_not_held_while_the_site_goes_off)
+START_TEST(migration_is_given_up_while_the_site_goes_off)
 {
 	WORLD;
 
 	fake_world_boot(world);
 	ck_assert_int_eq(migrate_while(world, WITH(MOVE),
-				       ANSWER("1", UP("node1") PAIR("standby", "on") UP("node2")
-						       PAIR("standby", "on") MOVE)),
+				       ANSWER("1", UP("node1") SITE_OFF UP("node2") SITE_OFF MOVE)),
 			 VRMS_OCF_ERR_GENERIC);
 	fake_world_says(world, "all hosts are shutting down");
-	ck_assert_ptr_null(strstr(world->programs, "maintenance"));
 }
 END_TEST
 
@@ -306,7 +271,7 @@ START_TEST(only_a_move_of_the_balancer_spares_a_backup)
 	    {WITH(MOVE "<expression value='node2'/>"), NULL, true},
 	    {WITH(MOVE), NULL, false},
 	    {WITH(MOVE "<expression value='node1'/>"), NULL, false}, /* left by an earlier move */
-	    {WITH(MOVE "<expression value='node2'/>"), RULED(ORDER("web", "db")), false},
+	    {WITH(MOVE "<expression value='node2'/>"), RULED(LIST("node2")), false},
 	};
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(rows); i++) {
@@ -335,7 +300,7 @@ START_TEST(move_of_the_balancer_stays_abortable)
 					       WITH(UP("node3") MOVE "<expression value='node2'/>"),
 					       WITH(UNCLEAN("node3") MOVE)),
 				 VRMS_OCF_ERR_GENERIC);
-		ck_assert(world->is_aborted && was_held(world));
+		ck_assert(world->is_aborted && was_refreshed(world));
 		ck_assert_uint_eq(world->migration_flags & VIR_MIGRATE_POSTCOPY, 0);
 		ck_assert(!fake_world_has_called(&world->local, "post_copy"));
 		ck_assert(!fake_world_has_called(&world->local, "suspend"));
@@ -343,7 +308,7 @@ START_TEST(move_of_the_balancer_stays_abortable)
 }
 END_TEST
 
-START_TEST(failure_is_not_hidden_while_the_target_runs_too)
+START_TEST(both_hosts_are_probed_while_the_target_runs_too)
 {
 	WORLD;
 
@@ -351,39 +316,16 @@ START_TEST(failure_is_not_hidden_while_the_target_runs_too)
 	fake_world_add(&world->target, "web", FAKE_UUID, VIR_DOMAIN_RUNNING, 0);
 	world->migration_rc = -EIO;
 	ck_assert_int_eq(migrate_while(world, WITH(MOVE), NULL), VRMS_OCF_ERR_GENERIC);
-	ck_assert_str_eq(world->programs, FAKE_MIGRATION_RECORDED);
+	ck_assert_ptr_nonnull(strstr(world->programs, FAKE_RECORDED("node2")));
+	ck_assert_ptr_null(strstr(world->programs, FAKE_RECORDED("node1")));
 }
 END_TEST
 
-START_TEST(hold_in_force_refuses_a_second_migration)
-{
-	WORLD;
-
-	fake_world_boot(world);
-	ck_assert_int_eq(migrate_while(world, WITH(HOLD("2999-01-01 00:00:00Z")), NULL),
-			 VRMS_OCF_ERR_GENERIC);
-	ck_assert(!fake_world_has_called(&world->local, "begin"));
-	ck_assert_ptr_nonnull(strstr(world->programs, "vm-release"));
-}
-END_TEST
-
-START_TEST(expired_hold_is_deleted)
-{
-	WORLD;
-
-	fake_world_boot(world);
-	ck_assert_int_eq(migrate_while(world, WITH(HOLD("2001-01-01 00:00:00Z")), NULL),
-			 VRMS_OCF_SUCCESS);
-	ck_assert_ptr_nonnull(strstr(world->programs, "[@id='vrms-abort-web']"));
-}
-END_TEST
-
-UNIT_MAIN("vm_hold", only_a_node_that_is_lost_meanwhile_aborts_a_migration,
-	  migration_is_aborted_only_where_a_hold_is_safe,
-	  failure_is_hidden_only_where_a_hold_is_safe, lost_node_aborts_nothing_in_post_copy,
+UNIT_MAIN("agents_vm_abort", only_a_node_that_is_lost_meanwhile_aborts_a_migration,
+	  migration_is_aborted_only_where_a_probe_is_certain,
+	  failure_is_hidden_only_where_a_probe_is_certain, lost_node_aborts_nothing_in_post_copy,
 	  lost_node_aborts_a_paused_guest_only_before_the_switch_over,
 	  migration_that_wins_against_the_abort_is_a_success,
-	  failure_is_hidden_only_with_the_move_constraint_deleted,
-	  machine_is_not_held_while_the_site_goes_off, only_a_move_of_the_balancer_spares_a_backup,
-	  move_of_the_balancer_stays_abortable, failure_is_not_hidden_while_the_target_runs_too,
-	  hold_in_force_refuses_a_second_migration, expired_hold_is_deleted)
+	  migration_is_given_up_while_the_site_goes_off,
+	  only_a_move_of_the_balancer_spares_a_backup, move_of_the_balancer_stays_abortable,
+	  both_hosts_are_probed_while_the_target_runs_too)

@@ -1,14 +1,11 @@
-/* Tests when the source of a migration has Pacemaker probe the target, and when a start is refused.
+/* Tests the record of a migration, and when a start is refused.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include <errno.h>
 #include <libvirt/libvirt.h>
-#include <libxml/xpath.h>
 #include <string.h>
 
-#include "common/xml.h"
-#include "common/xml_read.h"
 #include "tests/fakes/vm_world.h"
 #include "tests/unit/unit.h"
 
@@ -19,86 +16,6 @@ static enum vrms_ocf_exit migrate_to(struct fake_world *world)
 	return fake_world_run(world, "migrate_to", 120000);
 }
 
-/* Returns the programs that a probe runs. */
-static const char *probe(struct fake_world *world)
-{
-	world->programs[0] = '\0';
-	world->call.interval_ms = 0;
-	ck_assert_int_eq(fake_world_run(world, "monitor", 30000), VRMS_OCF_NOT_RUNNING);
-	return world->programs;
-}
-
-#define OP(name, call, rc, status)                                                      \
-	"<lrm_rsc_op interval='0' operation='" name "' call-id='" call "' rc-code='" rc \
-	"' op-status='" status "'/>"
-
-static bool selects(const char *xpath, const char *operations)
-{
-	char text[1000];
-
-	snprintf(text, sizeof(text),
-		 "<cib><status><node_state uname='node2'><lrm><lrm_resources><lrm_resource "
-		 "id='web'>%s</lrm_resource></lrm_resources></lrm></node_state><lrm_resources "
-		 "id='vrms-migration-web' target='node2' key='old'/></status></cib>",
-		 operations);
-	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_parse(text);
-	xmlXPathContext *context = xmlXPathNewContext(document);
-	xmlXPathObject *found = xmlXPathEval((const xmlChar *)xpath, context);
-	bool is_selected = xmlXPathCastToBoolean(found);
-
-	xmlXPathFreeObject(found);
-	xmlXPathFreeContext(context);
-	return is_selected;
-}
-
-START_TEST(the_next_stop_or_probe_has_the_target_probed)
-{
-	WORLD;
-	char xpath[1000];
-
-	fake_world_boot(world);
-	ck_assert_int_eq(migrate_to(world), VRMS_OCF_SUCCESS);
-	ck_assert_int_eq(fake_world_run(world, "stop", 30000), VRMS_OCF_SUCCESS);
-	ck_assert_ptr_nonnull(strstr(world->programs, "vm-cib-status --delete"));
-	ck_assert_str_eq(probe(world), "");
-
-	fake_world_boot(world);
-	ck_assert_int_eq(migrate_to(world), VRMS_OCF_SUCCESS);
-	world->program_rc = -ETIMEDOUT;
-	ck_assert_str_ne(probe(world), "");
-	world->program_rc = 0;
-	ck_assert_int_eq(sscanf(probe(world), "vm-cib-status --delete %999[^|]", xpath), 1);
-	ck_assert_str_eq(probe(world), "");
-	ck_assert(selects(xpath, OP("monitor", "5", "7", "0")));
-	ck_assert(selects(xpath, OP("migrate_from", "9", "0", "0") OP("stop", "10", "0", "0")));
-	ck_assert(!selects(xpath, OP("stop", "9", "0", "0") OP("migrate_from", "10", "0", "0")));
-	ck_assert(!selects(xpath, OP("stop", "9", "0", "0") OP("migrate_from", "-1", "193", "-1")));
-	ck_assert(!selects(xpath, OP("stop", "9", "1", "0")));
-	ck_assert(selects(xpath, OP("stop", "9", "0",
-				    "0") "<lrm_rsc_op operation='monitor' interval='10000' "
-					 "call-id='-1' op-status='-1'/>"));
-}
-END_TEST
-
-START_TEST(only_a_probe_deletes_the_result_of_the_migration)
-{
-	WORLD;
-
-	fake_world_boot(world);
-	ck_assert_int_eq(migrate_to(world), VRMS_OCF_SUCCESS);
-	ck_assert_int_eq(fake_world_run(world, "stop", 30000), VRMS_OCF_SUCCESS);
-	ck_assert_ptr_null(strstr(world->programs, "[@operation='migrate_to']"));
-
-	fake_world_boot(world);
-	ck_assert_int_eq(migrate_to(world), VRMS_OCF_SUCCESS);
-	const char *source = strstr(probe(world), "[@uname='node1'][@remote_node='true']");
-
-	ck_assert(source != NULL && strstr(source, "[@operation='migrate_to'][@rc-code='0']"));
-	/* Pacemaker must never be left with neither that result nor a reason to probe. */
-	ck_assert_ptr_null(strstr(source, "[@uname='node2']"));
-}
-END_TEST
-
 START_TEST(a_migration_is_on_record_until_it_has_arrived)
 {
 	WORLD;
@@ -106,30 +23,11 @@ START_TEST(a_migration_is_on_record_until_it_has_arrived)
 	world->cib = "<xpath-query><node_state/><lrm_rsc_op transition-key='old'/></xpath-query>";
 	fake_world_boot(world);
 	ck_assert_int_eq(migrate_to(world), VRMS_OCF_SUCCESS);
-	ck_assert_ptr_nonnull(
-	    strstr(world->programs, "id=\"vrms-migration-web\" target=\"node2\" key=\"old\""));
+	ck_assert_ptr_nonnull(strstr(world->programs, FAKE_RECORDED("node2") " key=\"old\""));
 	ck_assert_ptr_null(strstr(world->programs, "--delete"));
 	fake_world_boot(world);
 	ck_assert_int_eq(fake_world_run(world, "migrate_from", 30000), VRMS_OCF_SUCCESS);
 	ck_assert_ptr_nonnull(strstr(world->programs, "[@id='vrms-migration-web']"));
-}
-END_TEST
-
-START_TEST(the_source_ends_the_record_that_an_older_target_has_left)
-{
-	WORLD;
-	char xpath[1000];
-
-	fake_world_boot(world);
-	ck_assert_int_eq(migrate_to(world), VRMS_OCF_SUCCESS);
-	ck_assert_int_eq(sscanf(probe(world), "vm-cib-status --delete %*[^|]| %999[^|]", xpath), 1);
-	ck_assert(selects(xpath, OP("stop", "9", "0", "0") OP("migrate_from", "10", "0", "0")));
-	ck_assert(selects(xpath, OP("migrate_from", "10", "0",
-				    "0") "<lrm_rsc_op interval='10000' call-id='11'/>"));
-	ck_assert(!selects(xpath, OP("migrate_from", "9", "0", "0") OP("stop", "10", "0", "0")));
-	ck_assert(!selects(xpath, OP("migrate_from", "-1", "193", "-1")));
-	ck_assert(!selects(xpath, OP("migrate_from", "9", "0", "0") OP("stop", "-1", "193", "-1")));
-	ck_assert(!selects(xpath, ""));
 }
 END_TEST
 
@@ -170,9 +68,8 @@ START_TEST(a_start_waits_until_the_target_of_a_migration_is_probed_or_fenced)
 		ck_assert_msg(fake_world_run(world, "start", 30000) ==
 				  (rows[i].starts ? VRMS_OCF_SUCCESS : VRMS_OCF_ERR_GENERIC),
 			      "row %zu", i);
-		ck_assert_ptr_nonnull(strstr(world->programs, rows[i].starts
-								  ? "[@id='vrms-migration-web']"
-								  : "[@uname='node2']"));
+		ck_assert((strstr(world->programs, "[@id='vrms-migration-web']") != NULL) ==
+			  rows[i].starts);
 	}
 }
 END_TEST
@@ -246,7 +143,7 @@ START_TEST(no_migration_begins_to_a_target_that_has_been_fenced_meanwhile)
 }
 END_TEST
 
-START_TEST(the_fence_of_the_target_aborts_a_migration_even_if_the_vm_cannot_be_held)
+START_TEST(the_fence_of_the_target_aborts_a_migration_even_if_no_probe_is_certain)
 {
 	WORLD;
 
@@ -257,7 +154,7 @@ START_TEST(the_fence_of_the_target_aborts_a_migration_even_if_the_vm_cannot_be_h
 	world->migration_ms = 5000;
 	ck_assert_int_eq(migrate_to(world), VRMS_OCF_ERR_GENERIC);
 	fake_world_says(world, "aborted, because host node2 is lost");
-	ck_assert_ptr_nonnull(strstr(world->programs, FAKE_MIGRATION_CLEARED));
+	ck_assert_ptr_nonnull(strstr(world->programs, FAKE_RECORDED("node1")));
 }
 END_TEST
 
@@ -266,11 +163,12 @@ START_TEST(the_record_outlasts_a_migration_that_could_not_be_aborted)
 	WORLD;
 
 	fake_world_boot(world);
+	world->cib = ONLINE;
 	world->migration_ms = FAKE_NEVER;
 	world->local.faults[0] =
 	    (struct fake_fault){.operation = "abort", .rc = -ETIMEDOUT, .text = "no answer"};
 	ck_assert_int_eq(migrate_to(world), VRMS_OCF_ERR_GENERIC);
-	ck_assert_ptr_null(strstr(world->programs, FAKE_MIGRATION_CLEARED));
+	ck_assert_ptr_null(strstr(world->programs, FAKE_RECORDED("node1")));
 }
 END_TEST
 
@@ -308,15 +206,12 @@ START_TEST(a_probe_or_a_start_that_finds_the_vm_on_the_target_ends_the_record)
 }
 END_TEST
 
-UNIT_MAIN("agents_vm_departure", a_target_that_is_down_can_still_run_the_vm,
+UNIT_MAIN("agents_vm_destination", a_migration_is_on_record_until_it_has_arrived,
+	  a_start_waits_until_the_target_of_a_migration_is_probed_or_fenced,
+	  a_start_goes_on_when_the_target_says_that_the_vm_is_not_there,
+	  a_target_that_is_down_can_still_run_the_vm,
 	  no_migration_begins_to_a_target_that_has_been_fenced_meanwhile,
-	  the_fence_of_the_target_aborts_a_migration_even_if_the_vm_cannot_be_held,
+	  the_fence_of_the_target_aborts_a_migration_even_if_no_probe_is_certain,
 	  the_record_outlasts_a_migration_that_could_not_be_aborted,
 	  an_arrival_on_a_target_that_is_down_is_recorded,
-	  a_probe_or_a_start_that_finds_the_vm_on_the_target_ends_the_record,
-	  a_start_goes_on_when_the_target_says_that_the_vm_is_not_there,
-	  the_next_stop_or_probe_has_the_target_probed,
-	  only_a_probe_deletes_the_result_of_the_migration,
-	  a_migration_is_on_record_until_it_has_arrived,
-	  the_source_ends_the_record_that_an_older_target_has_left,
-	  a_start_waits_until_the_target_of_a_migration_is_probed_or_fenced)
+	  a_probe_or_a_start_that_finds_the_vm_on_the_target_ends_the_record)
