@@ -54,7 +54,6 @@ agents_libvrms_vm_a_SOURCES = \
 	agents/vm/vm_migrate.c \
 	agents/vm/vm_migration_plan.c \
 	agents/vm/vm_monitor.c \
-	agents/vm/vm_obstacle.c agents/vm/vm_obstacle.h \
 	agents/vm/vm_order.c agents/vm/vm_order.h \
 	agents/vm/vm_overlay.c agents/vm/vm_overlay.h \
 	agents/vm/vm_overlay_record.c agents/vm/vm_overlay_record.h \
