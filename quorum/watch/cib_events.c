@@ -8,6 +8,7 @@
 #include "common/field.h"
 #include "common/xml.h"
 #include "quorum/api/vm_socket.h"
+#include "quorum/watch/lost_source.h"
 
 static void send_event(const struct vrms_cib_events *events, enum vrms_vm_message_kind kind,
 		       const char *host, const char *resource, const char *text)
@@ -95,6 +96,9 @@ void vrms_cib_events_send_losses(struct vrms_cib_events *events, const struct vr
 		}
 		json_object_set_new(events->online, node->name,
 				    json_boolean(is_online && node->state != NULL));
+		if (node->kind == VRMS_CIB_NODE_REMOTE && (is_lost || node->is_unclean)) {
+			vrms_lost_source_report(cib, node_at);
+		}
 		if (!is_lost || node->kind == VRMS_CIB_NODE_GUEST) {
 			continue;
 		}

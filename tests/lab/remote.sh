@@ -393,16 +393,31 @@ holder_of_source_lost() {
 	expect_off "$holder"
 }
 
-# The fence erases the source's history while Pacemaker has that host online.  Pacemaker then waits
-# until migrate_to has timed out, and orders a start on the host that it prefers.
+# The fence erases the source's history while Pacemaker has that host online.  By itself, Pacemaker
+# would then wait until migrate_to has timed out.
+allow_a_day() { in_node "$ASK" cibadmin --modify --xml-text "<op id='${VMS[0]}-migrate_to' timeout='86400s'/>"; }
 has_left_source() { vm_is "$vm" "" Started && ! vm_is "$vm" "$source" Started; }
 source_fenced() {
 	local vm source target
+	allow_a_day
 	migrate_unreported
 	in_node "$ASK" stonith_admin --fence "$source"
 	rm "$SAN/migrated"
 	wait_until 400 "Pacemaker has $vm on another host" has_left_source
 	expect_no_restart
+	in_node "$ASK" crm_resource --cleanup --resource "$vm" >/dev/null
+}
+
+# The same wait follows when the connection is closed, and its monitor does not time out.
+source_disconnected() {
+	local vm source target
+	allow_a_day
+	migrate_unreported
+	in_node "$source" kill -KILL "$(in_node "$source" pgrep -o -x pacemaker-remot)"
+	wait_until 180 "$source is fenced" is_off "$source"
+	rm "$SAN/migrated"
+	wait_until 180 "Pacemaker has $vm on another host" has_left_source
+	expect_one_copy
 	in_node "$ASK" crm_resource --cleanup --resource "$vm" >/dev/null
 }
 
@@ -489,6 +504,7 @@ run_case migration_interrupted "a VM runs once when its migration is interrupted
 run_case target_fenced_and_back "so it does when its target is fenced and boots before the migration begins"
 run_case source_lost "so it does when its source dies before it has reported the migration"
 run_case source_fenced "so it does when an admin fences its source"
+run_case source_disconnected "so it does when pacemaker-remoted dies on its source"
 run_case ring_source_lost "so it does when its source is a host of the ring and dies"
 run_case holder_of_source_lost "so it does when the holder of the source's connection dies"
 run_case holder_lost "VMs outlive the holder of their host's connection"
