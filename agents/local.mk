@@ -53,6 +53,7 @@ agents_libvrms_vm_a_SOURCES = \
 	agents/vm/vm_record.c agents/vm/vm_record.h \
 	agents/vm/vm_migrate.c \
 	agents/vm/vm_migration_plan.c \
+	agents/vm/vm_convergence.c agents/vm/vm_convergence.h \
 	agents/vm/vm_monitor.c \
 	agents/vm/vm_order.c agents/vm/vm_order.h \
 	agents/vm/vm_overlay.c agents/vm/vm_overlay.h \

@@ -5,6 +5,7 @@
 #include <libvirt/libvirt.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/param.h>
 
 #include "common/log.h"
 
@@ -12,11 +13,11 @@ enum {
 	CALL_MS_MAX = 10000,
 	ABORT_RESERVE_MS = 15000, /* kept for ending a migration; of a short time-out a third */
 	LAST_SHARE = 20,          /* of the time-out stays for what comes after its end */
-	POLL_MS_MIN = 50,
-	POLL_MS_MAX = 500,
+	LAST_MS_MAX = 6000,
+	POLL_MS = 20, /* between two polls, each of which waits for the end of the migration */
 	LOG_EVERY_MS = 10000,
 	KEEPALIVE_MS = 2000, /* without progress, before the target is asked for a sign of life */
-	SILENT_MS = 15000,   /* outlasts a switch's restart: a failed migration restarts the VM */
+	SILENT_MS = 15000,   /* outlasts a switch's restart */
 	CLUSTER_POLL_MS = 400,
 	GIVE_UP_MS = 3000, /* for the end of an aborted one; a dead target never confirms it */
 	EXIT_RESERVE_MS = 500,
@@ -165,6 +166,33 @@ static void help_it_converge(struct vrms_journey *journey,
 	}
 }
 
+static void set_downtime(struct vrms_journey *journey, int64_t ms)
+{
+	struct vrms_error error = {.text = ""};
+	struct vrms_hypervisor *hypervisor = journey->vm->hypervisor;
+
+	vrms_log(LOG_INFO, "%s: setting the longest pause to %lld ms", journey->id->name,
+		 (long long)ms);
+	vrms_journey_limit_call(journey->vm, hypervisor);
+	if (hypervisor->migration->set_downtime(hypervisor, journey->id->uuid, ms, &error) < 0) {
+		vrms_log(LOG_WARNING, "%s: %s", journey->id->name, error.text);
+	}
+}
+
+/* `progress` is NULL if libvirt has not answered. */
+static void watch_progress(struct vrms_journey *journey,
+			   const struct vrms_migration_progress *progress)
+{
+	int64_t before_ms = journey->convergence.downtime_ms;
+
+	journey->hopeless =
+	    vrms_convergence_step(&journey->convergence, progress,
+				  vrms_vm_now_ms(journey->vm) - journey->started_ms);
+	if (journey->convergence.downtime_ms != before_ms) {
+		set_downtime(journey, journey->convergence.downtime_ms);
+	}
+}
+
 /* The keepalive.  Not libvirt's own, which needs an event loop and covers neither a connection that
  * is being opened nor the one that libvirtd makes for a peer-to-peer migration. */
 static bool is_target_silent(struct vrms_journey *journey,
@@ -288,10 +316,7 @@ static bool becomes_hopeless(struct vrms_journey *journey,
 /* When a migration that is still under way has to be ended. */
 static int64_t abort_at_ms(const struct vrms_vm *vm)
 {
-	int64_t reserve_ms = vm->call->timeout_ms / 3;
-
-	return vm->call->deadline_ms -
-	       (reserve_ms < ABORT_RESERVE_MS ? reserve_ms : ABORT_RESERVE_MS);
+	return vm->call->deadline_ms - MIN(vm->call->timeout_ms / 3, ABORT_RESERVE_MS);
 }
 
 /* Looks until it has ended or until_ms.  Returns 0 (succeeded), -EINPROGRESS, or its failure. */
@@ -299,7 +324,6 @@ static int follow(struct vrms_journey *journey, int64_t until_ms, struct vrms_er
 {
 	struct vrms_vm *vm = journey->vm;
 	struct vrms_hypervisor *hypervisor = vm->hypervisor;
-	int64_t pause_ms = POLL_MS_MIN;
 
 	for (;;) {
 		struct vrms_migration_progress progress = {.phase = VRMS_MIGRATION_UNDERWAY};
@@ -311,6 +335,9 @@ static int follow(struct vrms_journey *journey, int64_t until_ms, struct vrms_er
 			journey->is_underway = false;
 			return progress.phase == VRMS_MIGRATION_FAILED ? progress.failure : 0;
 		}
+		if (journey->is_qemu && !journey->is_ending) {
+			watch_progress(journey, rc == 0 ? &progress : NULL);
+		}
 		watch_cluster(journey);
 		if (vrms_vm_now_ms(vm) >= until_ms || becomes_hopeless(journey, &progress)) {
 			return -EINPROGRESS;
@@ -319,8 +346,7 @@ static int follow(struct vrms_journey *journey, int64_t until_ms, struct vrms_er
 			log_progress(journey, &progress);
 			help_it_converge(journey, &progress);
 		}
-		vrms_clock_sleep_ms(vm->call->clock, journey->is_aborted ? POLL_MS_MIN : pause_ms);
-		pause_ms = pause_ms * 2 < POLL_MS_MAX ? pause_ms * 2 : POLL_MS_MAX;
+		vrms_clock_sleep_ms(vm->call->clock, POLL_MS);
 	}
 }
 
@@ -328,7 +354,8 @@ static int follow(struct vrms_journey *journey, int64_t until_ms, struct vrms_er
 static int end_in_time(struct vrms_journey *journey, struct vrms_error *error)
 {
 	const struct vrms_vm *vm = journey->vm;
-	int64_t last_ms = vm->call->deadline_ms - vm->call->timeout_ms / LAST_SHARE;
+	int64_t last_ms =
+	    vm->call->deadline_ms - MIN(vm->call->timeout_ms / LAST_SHARE, LAST_MS_MAX);
 
 	ask_to_abort(journey);
 	int rc = follow(journey, last_ms, error);
@@ -366,6 +393,12 @@ int vrms_journey_travel(struct vrms_journey *journey, struct vrms_error *error)
 		journey->is_ending = true;
 		rc = journey->hopeless != NULL ? give_up(journey, error)
 					       : end_in_time(journey, error);
+	}
+	/* libvirt restores the downtime when a migration fails (qemuMigrationParamsReset()), but
+	 * the last increase may have come just after that. */
+	if (rc < 0 && !journey->is_underway &&
+	    journey->convergence.downtime_ms > VRMS_DOWNTIME_MS_FIRST) {
+		set_downtime(journey, VRMS_DOWNTIME_MS_FIRST);
 	}
 	return rc < 0 && journey->lost_node[0] != '\0'
 		   ? vrms_error_set(error, rc, "aborted, because host %s is lost",

@@ -7,6 +7,7 @@
 
 #include "agents/vm/vm.h"
 #include "agents/vm/vm_cluster.h"
+#include "agents/vm/vm_convergence.h"
 #include "agents/vm/vm_peers.h"
 
 /* A live migration: the plan is the caller's, the rest is filled on the way. */
@@ -15,6 +16,9 @@ struct vrms_journey {
 	struct vrms_vm *vm;
 	const struct vrms_domain_id *id;
 	struct vrms_migrate_options options;
+	struct vrms_migrate_options defaults; /* the cluster's; options may point into them */
+	struct vrms_convergence convergence;
+	bool is_qemu; /* libvirt's driver for Xen has neither auto-converge nor numbers of a job */
 	char local_uri[VRMS_URI_BYTES];
 	char target_uri[VRMS_URI_BYTES];
 	char migrate_uri[VRMS_URI_BYTES]; /* "": the target says */
@@ -39,7 +43,8 @@ struct vrms_journey {
 	bool is_suspended;
 };
 
-/* Fills in the options, the flags and the URIs.  Errors: -EINVAL, -ENAMETOOLONG. */
+/* Fills in the options, the flags, the URIs and the help for a busy guest.
+ * Errors: -EINVAL, -E2BIG, -ENAMETOOLONG. */
 VRMS_MUST_CHECK int vrms_journey_plan(struct vrms_journey *journey, struct vrms_error *error);
 
 /* Limits the next calls to a moment, and never longer than the action has. */
@@ -47,7 +52,8 @@ void vrms_journey_limit_call(const struct vrms_vm *vm, struct vrms_hypervisor *h
 
 /* Begins the migration and follows it to its end.
  *
- * Ends a pre-copy that is too slow early enough to see it ended.  A post-copy
+ * Aborts a pre-copy that has stalled (vm_convergence.h), or shortly before the action's time-out.
+ * A post-copy
  * cannot turn back and is only waited for.  Gives up when the target has shown no life for
  * 15 s, or when all hosts shut down, and aborts a pre-copy when a node is lost: Pacemaker begins
  * nothing, not even a fence, meanwhile.

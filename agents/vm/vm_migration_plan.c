@@ -1,9 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Chooses the flags and the URIs of a live migration. */
+/* Chooses the flags and the URIs of a live migration, and the help for a busy guest. */
 #include <errno.h>
 #include <libvirt/libvirt.h>
+#include <limits.h>
+#include <string.h>
 
 #include "agents/vm/vm_migration_job.h"
+
+/* QEMU's auto-converge takes 20 % of the guest's processor time at first, and 10 % more at every
+ * second pass (migration_trigger_throttle()), so it needs 18 passes to reach its maximum. */
+enum { FUTILE_PASSES = 5, FUTILE_PASSES_THROTTLED = 30 };
+
+static const char *lookup(const struct vrms_journey *journey, const char *name)
+{
+	return journey->vm->call->lookup(journey->vm->call->lookup_context, name);
+}
 
 static unsigned int choose_flags(const struct vrms_vm_config *config, unsigned int flags)
 {
@@ -18,13 +29,60 @@ static unsigned int choose_flags(const struct vrms_vm_config *config, unsigned i
 	if (config->migration_tls) {
 		flags |= VIR_MIGRATE_TLS;
 	}
-	if (config->migration_auto_converge) {
-		flags |= VIR_MIGRATE_AUTO_CONVERGE;
-	}
 	if (config->migration_post_copy) {
 		flags |= VIR_MIGRATE_POSTCOPY;
 	}
 	return flags;
+}
+
+/* Adds the cluster's options where the VM's parameters leave the choice open.  A tunnel has no
+ * connection of its own, and QEMU cannot combine parallel connections with post-copy or with the
+ * compression of a single stream. */
+static int add_defaults(struct vrms_journey *journey, struct vrms_error *error)
+{
+	const unsigned int own_streams =
+	    VIR_MIGRATE_PARALLEL | VIR_MIGRATE_POSTCOPY | VIR_MIGRATE_COMPRESSED;
+	struct vrms_migrate_options *options = &journey->options, *defaults = &journey->defaults;
+	int rc = vrms_migrate_defaults_parse(lookup(journey, VRMS_MIGRATE_DEFAULTS_META), defaults,
+					     error);
+
+	if (rc < 0 || (journey->flags & VIR_MIGRATE_TUNNELLED) != 0) {
+		return rc;
+	}
+	if (!vrms_param_is_set(journey->vm->config->migration_network_suffix)) {
+		options->migrateuri = options->migrateuri ?: defaults->migrateuri;
+	}
+	if (!vrms_param_is_set(lookup(journey, "migration_tls"))) {
+		journey->flags |= defaults->flags & VIR_MIGRATE_TLS;
+	}
+	if ((journey->flags & own_streams) == 0) {
+		journey->flags |= defaults->flags & VIR_MIGRATE_PARALLEL;
+		if (defaults->value_count > 0 && options->value_count < VRMS_MIGRATE_VALUE_MAX) {
+			options->values[options->value_count++] = defaults->values[0];
+		}
+	}
+	return 0;
+}
+
+/* A move of the balancer is optional, so it disturbs the guest only as far as the VM's own
+ * parameters ask for that. */
+static void plan_convergence(struct vrms_journey *journey)
+{
+	const struct vrms_vm_config *config = journey->vm->config;
+	bool gets_help = journey->is_qemu && !journey->cluster.is_automatic;
+
+	if (config->migration_auto_converge &&
+	    (gets_help || vrms_param_is_set(lookup(journey, "migration_auto_converge")))) {
+		journey->flags |= VIR_MIGRATE_AUTO_CONVERGE;
+	}
+	if (gets_help && config->migration_downtime_ms == 0) {
+		journey->convergence.downtime_ms = VRMS_DOWNTIME_MS_FIRST;
+	}
+	int passes = (journey->flags & VIR_MIGRATE_AUTO_CONVERGE) != 0 ? FUTILE_PASSES_THROTTLED
+								       : FUTILE_PASSES;
+
+	/* With --timeout, the admin has chosen how a migration ends that does not converge. */
+	journey->convergence.futile_count_max = journey->options.timeout_ms > 0 ? INT_MAX : passes;
 }
 
 static int plan_uris(struct vrms_journey *journey, struct vrms_error *error)
@@ -69,5 +127,11 @@ int vrms_journey_plan(struct vrms_journey *journey, struct vrms_error *error)
 		journey->wants_post_copy = false;
 		journey->options.timeout_ms = 0;
 	}
-	return plan_uris(journey, error);
+	rc = add_defaults(journey, error);
+	if (rc == 0) {
+		rc = plan_uris(journey, error);
+	}
+	journey->is_qemu = strncmp(journey->local_uri, "qemu", 4) == 0;
+	plan_convergence(journey);
+	return rc;
 }

@@ -65,7 +65,9 @@ static const struct vrms_param params[] = {
 	.longdesc =
 	    "The longest time, in milliseconds, for which the guest may be paused at the end of a "
 	    "live migration. The agent sets it before the memory is copied, so it also applies to "
-	    "a migration that takes less than a second. With 0, libvirt's default applies.",
+	    "a migration that takes less than a second. With 0, the limit begins at QEMU's 300 ms, "
+	    "and doubles up to 2000 ms while the migration does not converge. It does not grow in "
+	    "a move of the balancer.",
     },
     {
 	.name = "migration_speed",
@@ -344,16 +346,18 @@ static const struct vrms_param params[] = {
 	.reloadable = true,
 	.shortdesc = "Encrypt the migration data with TLS",
 	.longdesc = "When true, QEMU encrypts the migration data with the certificates that "
-		    "qemu.conf names for migrations.",
+		    "qemu.conf names for migrations. If this is not set, the cluster's "
+		    "vrms-migrate-options decide.",
     },
     {
 	.name = "migration_auto_converge",
 	VRMS_FLAG_IN(struct vrms_vm_config, migration_auto_converge),
-	.fallback = "false",
+	.fallback = "true",
 	.reloadable = true,
 	.shortdesc = "Slow the guest down until its migration converges",
 	.longdesc = "When true, a guest that writes to its memory faster than the migration can "
-		    "send it is slowed down step by step.",
+		    "send it is slowed down step by step. The default applies only to QEMU, and "
+		    "not to a move of the balancer.",
     },
     {
 	.name = "migration_post_copy",

@@ -20,7 +20,7 @@ static const struct vrms_ocf_action actions[VRMS_VM_ACTION_COUNT] = {
     {.name = "status", .timeout = "30s", .interval = "10s", .depth = "0", .no_params = true},
     {.name = "monitor", .timeout = "30s", .interval = "10s", .depth = "0", .no_params = true},
     {.name = "migrate_from", .timeout = "60s", .no_params = true},
-    {.name = "migrate_to", .timeout = "120s", .no_params = true},
+    {.name = "migrate_to", .timeout = VRMS_VM_MIGRATE_TIMEOUT, .no_params = true},
     {.name = "reload-agent", .timeout = "20s", .no_params = true},
     {.name = "validate-all", .timeout = "5s"},
     {.name = "meta-data", .timeout = "5s", .no_params = true},
@@ -65,17 +65,17 @@ static const char longdesc[] =
     "config before the next start.\n\n"
     "A start waits for a locked disk until its time-out. A file server keeps the locks of a dead "
     "host for a while, with NFS 4 for 90 s, so give the start a time-out that is 30 s longer than "
-    "that. The agent aborts a migration when its target has not answered for 15 s, or when all "
-    "hosts shut down.\n\n"
-    "When another host is lost, the agent aborts a migration that is still copying, because "
-    "Pacemaker would begin no fence before it ends. The guest keeps running, and Pacemaker records "
-    "no failure. The same is true when a migration that a vrms command began fails while the guest "
-    "still runs on the source. The agent does neither where that could start a second copy or "
-    "disturb another resource, for example for a VM in a group, a VM that others depend on, or a "
-    "VM whose storage is about to stop. vrms_failures(7) lists these exceptions. After any other "
-    "failed migration, Pacemaker restarts the VM.\n\n"
+    "that.\n\n"
+    "The agent aborts a migration when its target has not answered for 15 s, when the copy has not "
+    "begun after 20 minutes or has not moved for two, when a busy guest does not converge in spite "
+    "of all help, or when all hosts shut down. So give migrate_to a time-out that it never "
+    "reaches. The agent also aborts a copy when another host is lost, because Pacemaker would "
+    "begin no fence before it ends. After an aborted or failed migration the guest keeps running, "
+    "with the exceptions that vrms_failures(7) lists.\n\n"
+    "The attribute vrms-migrate-options in op_defaults sets --migrateuri, --tls, --parallel and "
+    "--parallel-connections for all VMs. A VM's own parameters take precedence.\n\n"
     "A wrong parameter never stops a running VM by itself. The parameters that only a migration "
-    "needs are checked when the VM migrates, and a wrong one then causes a restart.\n\n"
+    "needs are checked when the VM migrates, and a wrong one makes the migration fail.\n\n"
     "When a host shuts down, systemd first stops Pacemaker, which moves the VMs away, and only "
     "then libvirt and the other services that the VMs need. The file "
     "resource-agents-deps.target.d/vrms.conf sets that order.";
@@ -88,6 +88,7 @@ static const char man_examples[] =
     "           migration_transport=tcp \\\\\n"
     "    meta allow-migrate=true \\\\\n"
     "    op start timeout=90s op stop timeout=120s \\\\\n"
+    "    op migrate_to timeout=" VRMS_VM_MIGRATE_TIMEOUT " \\\\\n"
     "    op monitor interval=10s timeout=30s\n"
     ".Ed\n";
 
@@ -267,7 +268,7 @@ void vrms_vm_config_read_leniently(const struct vrms_ocf_call *call,
 	}
 }
 
-/* Only a migration looks at them, and there a wrong one costs a restart. */
+/* Only a migration looks at them, and a wrong one makes it fail. */
 static bool is_for_migrations(const struct vrms_param *param)
 {
 	return strncmp(param->name, "migrat", 6) == 0 || strcmp(param->name, "remoteuri") == 0;

@@ -26,7 +26,7 @@ struct vrms_vm_config {
 	bool force_stop;
 	const char *migration_transport;
 	const char *migration_user;
-	int64_t migration_downtime_ms; /* 0: libvirt's default */
+	int64_t migration_downtime_ms; /* 0: it grows (vm_convergence.h) */
 	int64_t migration_speed_mibs;  /* MiB/s; 0: no limit of ours */
 	const char *migration_network_suffix;
 	const char *migrateuri;
@@ -66,6 +66,9 @@ struct vrms_vm_config {
 
 /* The kind (vrms_vm_cache_path()) of the file that the waiter of vm_order.h locks. */
 #define VRMS_VM_WAITER_FILE "waiter"
+
+/* The agent aborts a migration that stalls, so the time-out of migrate_to is only a last resort. */
+#define VRMS_VM_MIGRATE_TIMEOUT "86400s"
 
 enum { VRMS_VM_ACTION_COUNT = 9 };
 

@@ -181,7 +181,7 @@ struct vrms_hypervisor_migration_ops {
 	/* Begins and returns; the migration is not bound to the deadline. */
 	int (*begin)(struct vrms_hypervisor *hypervisor, const struct vrms_migration *migration,
 		     struct vrms_error *error);
-	/* How far it is.  Returns 0 also for FAILED; numbers are 0 while they are not known. */
+	/* Waits up to 0.5 s for its end.  Returns 0 also for FAILED; unknown numbers are 0. */
 	int (*poll)(struct vrms_hypervisor *hypervisor, const char *uuid,
 		    struct vrms_migration_progress *ret_progress, struct vrms_error *error);
 	int (*abort)(struct vrms_hypervisor *hypervisor, const char *uuid,

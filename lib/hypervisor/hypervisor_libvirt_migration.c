@@ -9,6 +9,8 @@
 #include "hypervisor/libvirt_connect.h"
 #include "common/file.h"
 
+enum { END_WAIT_MS = 500 };
+
 /* --- The migration, in a thread of its own ------------------------------------------------- */
 
 struct migration_job {
@@ -230,12 +232,14 @@ static int on_job_stats(struct vrms_libvirt_call *call, virDomainPtr domain)
 	return 0;
 }
 
-/* True when it has ended; then its outcome is in *ret_progress. */
+/* Waits a moment for the end of the migration.  Returns true if its outcome is in *ret_progress. */
 static bool take_outcome(struct vrms_libvirt *libvirt, struct vrms_migration_progress *ret_progress,
 			 struct vrms_error *error)
 {
+	int64_t until_ms = vrms_clock_now_ms(libvirt->clock) + END_WAIT_MS;
+
 	if (libvirt->migration == NULL ||
-	    vrms_worker_wait(libvirt->migrations, libvirt->clock, 0, false) < 0) {
+	    vrms_worker_wait(libvirt->migrations, libvirt->clock, until_ms, false) < 0) {
 		return false;
 	}
 	struct vrms_worker_job *job = libvirt->migration;

@@ -77,8 +77,8 @@ static const struct word words[] = {
      VRMS_MIGRATE_INT},
     {"postcopy-bandwidth", WORD_VALUE, 0, VIR_MIGRATE_PARAM_BANDWIDTH_POSTCOPY,
      VRMS_MIGRATE_ULLONG},
-    {"parallel-connections", WORD_VALUE, 0, VIR_MIGRATE_PARAM_PARALLEL_CONNECTIONS,
-     VRMS_MIGRATE_INT},
+    {"parallel-connections", WORD_VALUE, VIR_MIGRATE_PARALLEL,
+     VIR_MIGRATE_PARAM_PARALLEL_CONNECTIONS, VRMS_MIGRATE_INT},
     {"bandwidth", WORD_VALUE, 0, VIR_MIGRATE_PARAM_BANDWIDTH, VRMS_MIGRATE_ULLONG},
     {"available-switchover-bandwidth", WORD_VALUE, 0, "bandwidth.avail.switchover",
      VRMS_MIGRATE_ULLONG},
@@ -98,6 +98,7 @@ struct reader {
 	char *rest; /* for strtok_r() */
 	const char *name;
 	char *value; /* behind '='; NULL: none yet */
+	bool is_for_cluster;
 	struct vrms_error *error;
 };
 
@@ -117,8 +118,7 @@ static int take_value(struct reader *reader)
 		reader->value = strtok_r(NULL, " \t\n", &reader->rest);
 	}
 	if (reader->value == NULL || reader->value[0] == '\0') {
-		return vrms_error_set(reader->error, -EINVAL,
-				      "migrate_options: --%s lacks its value", reader->name);
+		return vrms_error_set(reader->error, -EINVAL, "--%s lacks its value", reader->name);
 	}
 	return 0;
 }
@@ -132,8 +132,7 @@ static int take_number(struct reader *reader, int64_t maximum, int64_t *ret_numb
 	}
 	rc = vrms_int_parse(reader->value, 0, maximum, ret_number, reader->error);
 	if (rc < 0) {
-		return vrms_error_wrap(reader->error, -EINVAL, "migrate_options: --%s",
-				       reader->name);
+		return vrms_error_wrap(reader->error, -EINVAL, "--%s", reader->name);
 	}
 	return 0;
 }
@@ -145,7 +144,7 @@ static int add_value(struct reader *reader, const struct word *word,
 	int rc;
 
 	if (options->value_count == VRMS_MIGRATE_VALUE_MAX) {
-		return vrms_error_set(reader->error, -E2BIG, "migrate_options: too many options");
+		return vrms_error_set(reader->error, -E2BIG, "too many options");
 	}
 	if (word->type == VRMS_MIGRATE_INT) {
 		rc = take_number(reader, INT32_MAX, &value.number);
@@ -158,6 +157,7 @@ static int add_value(struct reader *reader, const struct word *word,
 	if (rc < 0) {
 		return rc;
 	}
+	options->flags |= word->flag;
 	options->values[options->value_count++] = value;
 	return 0;
 }
@@ -170,8 +170,15 @@ static int take_word(struct reader *reader, struct vrms_migrate_options *options
 
 	if (word == NULL) {
 		return vrms_error_set(reader->error, -EINVAL,
-				      "migrate_options: \"--%s\" is no option of a live migration",
-				      reader->name);
+				      "\"--%s\" is no option of a live migration", reader->name);
+	}
+	if (reader->is_for_cluster && word->kind != WORD_MIGRATEURI &&
+	    (word->flag & (VIR_MIGRATE_TLS | VIR_MIGRATE_PARALLEL)) == 0) {
+		return vrms_error_set(reader->error, -EINVAL,
+				      "--%s belongs in a VM's migrate_options", reader->name);
+	}
+	if (reader->is_for_cluster && word->kind == WORD_FLAG && reader->value != NULL) {
+		return vrms_error_set(reader->error, -EINVAL, "--%s takes no value", reader->name);
 	}
 	switch (word->kind) {
 	case WORD_NOTHING:
@@ -199,9 +206,8 @@ static int take_word(struct reader *reader, struct vrms_migrate_options *options
 		options->postcopy_after_precopy = true;
 		break;
 	case WORD_REFUSED:
-		return vrms_error_set(reader->error, -EINVAL,
-				      "migrate_options: --%s cannot be used: %s", reader->name,
-				      word->reason);
+		return vrms_error_set(reader->error, -EINVAL, "--%s cannot be used: %s",
+				      reader->name, word->reason);
 	}
 	return rc;
 }
@@ -209,8 +215,7 @@ static int take_word(struct reader *reader, struct vrms_migrate_options *options
 static int parse_token(char *token, struct reader *reader, struct vrms_migrate_options *options)
 {
 	if (strncmp(token, "--", 2) != 0) {
-		return vrms_error_set(reader->error, -EINVAL,
-				      "migrate_options: \"%s\" is not an option", token);
+		return vrms_error_set(reader->error, -EINVAL, "\"%s\" is not an option", token);
 	}
 	reader->name = token + 2;
 	reader->value = strchr(token, '=');
@@ -220,17 +225,17 @@ static int parse_token(char *token, struct reader *reader, struct vrms_migrate_o
 	return take_word(reader, options);
 }
 
-int vrms_migrate_options_parse(const char *text, struct vrms_migrate_options *ret_options,
-			       struct vrms_error *error)
+static int parse(const char *text, bool is_for_cluster, struct vrms_migrate_options *ret_options,
+		 struct vrms_error *error)
 {
-	struct reader reader = {.error = error};
+	struct reader reader = {.is_for_cluster = is_for_cluster, .error = error};
 
 	memset(ret_options, 0, sizeof(*ret_options));
 	if (text == NULL) {
 		return 0;
 	}
 	if (strlen(text) >= sizeof(ret_options->text)) {
-		return vrms_error_set(error, -E2BIG, "migrate_options: longer than %zu bytes",
+		return vrms_error_set(error, -E2BIG, "longer than %zu bytes",
 				      sizeof(ret_options->text) - 1);
 	}
 	memcpy(ret_options->text, text, strlen(text) + 1);
@@ -243,4 +248,29 @@ int vrms_migrate_options_parse(const char *text, struct vrms_migrate_options *re
 		}
 	}
 	return 0;
+}
+
+int vrms_migrate_options_parse(const char *text, struct vrms_migrate_options *ret_options,
+			       struct vrms_error *error)
+{
+	int rc = parse(text, false, ret_options, error);
+
+	return rc < 0 ? vrms_error_wrap(error, rc, "migrate_options") : 0;
+}
+
+int vrms_migrate_defaults_parse(const char *text, struct vrms_migrate_options *ret_options,
+				struct vrms_error *error)
+{
+	int rc = parse(text, true, ret_options, error);
+	int64_t connections = ret_options->value_count > 0 ? ret_options->values[0].number : 1;
+
+	if (rc == 0 && strstr(ret_options->migrateuri ?: "%n", "%n") == NULL) {
+		rc = vrms_error_set(error, -EINVAL, "--migrateuri needs %%n for the target's name");
+	}
+	/* QEMU's parameter multifd-channels has eight bits. */
+	if (rc == 0 && (ret_options->value_count > 1 || connections < 1 || connections > 255)) {
+		rc = vrms_error_set(error, -EINVAL,
+				    "--parallel-connections takes one number from 1 to 255");
+	}
+	return rc < 0 ? vrms_error_wrap(error, rc, VRMS_MIGRATE_DEFAULTS " in op_defaults") : 0;
 }

@@ -5,6 +5,7 @@
 #include <libvirt/libvirt.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "tests/fakes/vm_world.h"
@@ -419,6 +420,13 @@ static int poll_migration(struct vrms_hypervisor *port, const char *uuid,
 	if (world->is_aborted) {
 		return fail_migration(world, progress, error);
 	}
+	/* The adapter waits a moment for the end. */
+	int64_t left_ms =
+	    world->migration_ms == FAKE_NEVER ? INT64_MAX : world->migration_ms - spent_ms;
+	int64_t wait_ms = MAX(0, MIN(left_ms, 500));
+
+	fake_world_pass(world, wait_ms);
+	spent_ms += wait_ms;
 	if (world->migration_ms != FAKE_NEVER && spent_ms >= world->migration_ms) {
 		if (world->migration_rc < 0) {
 			return fail_migration(world, progress, error);

@@ -44,6 +44,7 @@ FUZZ(vm_parameters)
 	fuzz_ok(vrms_vm_config_read_for_start(&call, &config, &fuzz_error));
 	vrms_vm_config_read_leniently(&call, &config, &fuzz_error);
 	fuzz_ok(vrms_vm_config_check(&config, &fuzz_error));
+	fuzz_ok(vrms_migrate_defaults_parse(config.migrate_options, &options, &fuzz_error));
 	fuzz_ok(vrms_migrate_options_parse(config.migrate_options, &options, &fuzz_error));
 	fuzz_ok(vrms_ready_parse(config.ready, &ready, &fuzz_error));
 	assert(vrms_ready_limit_ms(config.ready, config.ready_timeout_ms) >= 0);

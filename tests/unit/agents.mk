@@ -15,11 +15,13 @@ agents_tests = \
 	tests/unit/agents/test_vm_front \
 	tests/unit/agents/test_vm_abort \
 	tests/unit/agents/test_vm_migrate \
+	tests/unit/agents/test_vm_migration_plan \
 	tests/unit/agents/test_vm_monitor \
 	tests/unit/agents/test_vm_order \
 	tests/unit/agents/test_vm_overlay \
 	tests/unit/agents/test_vm_refresh \
 	tests/unit/agents/test_vm_save \
+	tests/unit/agents/test_vm_convergence \
 	tests/unit/agents/test_vm_current \
 	tests/unit/agents/test_vm_start \
 	tests/unit/agents/test_vm_stop \

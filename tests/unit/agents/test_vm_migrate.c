@@ -24,7 +24,7 @@ START_TEST(machine_leaves_for_the_target)
 	ck_assert_int_eq(migrate_to(world), VRMS_OCF_SUCCESS);
 	ck_assert_str_eq(world->peer_uri, "qemu://node2/system ");
 	ck_assert_str_eq(world->migration_uri, "");
-	ck_assert_uint_eq(world->migration_flags, VIR_MIGRATE_LIVE);
+	ck_assert_uint_eq(world->migration_flags, VIR_MIGRATE_LIVE | VIR_MIGRATE_AUTO_CONVERGE);
 	ck_assert(!world->local.domains[0].view.present);
 	ck_assert(fake_world_has_called(&world->target, "close_peer"));
 	ck_assert(!fake_world_has_called(&world->local, "set_downtime"));
@@ -126,7 +126,7 @@ START_TEST(libvirt_is_not_left_to_undefine_what_may_be_config)
 	world->local.undefine_removes_config = true;
 	world->config.migrate_options = "--undefinesource";
 	ck_assert_int_eq(migrate_to(world), VRMS_OCF_SUCCESS);
-	ck_assert_uint_eq(world->migration_flags, VIR_MIGRATE_LIVE);
+	ck_assert_uint_eq(world->migration_flags, VIR_MIGRATE_LIVE | VIR_MIGRATE_AUTO_CONVERGE);
 	ck_assert(!world->local.domains[0].view.present);
 	ck_assert_int_eq(access(world->config_path, F_OK), 0);
 }
@@ -154,8 +154,9 @@ START_TEST(tunnelled_has_no_uri_of_its_own)
 	world->config.migrateuri = "tcp://%n";
 	ck_assert_int_eq(migrate_to(world), VRMS_OCF_SUCCESS);
 	ck_assert_str_eq(world->migration_uri, "");
-	ck_assert_uint_eq(world->migration_flags,
-			  VIR_MIGRATE_LIVE | VIR_MIGRATE_PEER2PEER | VIR_MIGRATE_TUNNELLED);
+	ck_assert_uint_eq(world->migration_flags, VIR_MIGRATE_LIVE | VIR_MIGRATE_PEER2PEER |
+						      VIR_MIGRATE_TUNNELLED |
+						      VIR_MIGRATE_AUTO_CONVERGE);
 }
 END_TEST
 
@@ -172,6 +173,20 @@ START_TEST(slow_migration_is_aborted_and_stays_on_the_source)
 	ck_assert_int_le(world->now_ms - start_ms, 110000);
 	ck_assert(world->local.domains[0].view.present);
 	ck_assert(fake_world_has_called(&world->target, "destroy"));
+}
+END_TEST
+
+START_TEST(stalled_migration_does_not_wait_for_its_timeout)
+{
+	WORLD;
+	int64_t start_ms = world->now_ms;
+
+	fake_world_boot(world);
+	world->migration_ms = FAKE_NEVER;
+	ck_assert_int_eq(fake_world_run(world, "migrate_to", 86400000), VRMS_OCF_ERR_GENERIC);
+	fake_world_says(world, "the copy has stalled; it still runs here");
+	ck_assert(world->is_aborted);
+	ck_assert_int_le(world->now_ms - start_ms, 130000);
 }
 END_TEST
 
@@ -576,7 +591,8 @@ UNIT_MAIN("vm_migrate", a_machine_that_was_taken_over_arrives_with_a_tpm_that_ou
 	  target_that_holds_the_lock_of_the_domain_is_waited_for,
 	  site_that_shuts_down_is_not_held_up, parameters_reach_the_migration,
 	  tunnelled_has_no_uri_of_its_own, slow_migration_is_aborted_and_stays_on_the_source,
-	  short_timeout_still_aborts_in_time, migration_that_cannot_be_aborted_is_said_to_be_so,
+	  stalled_migration_does_not_wait_for_its_timeout, short_timeout_still_aborts_in_time,
+	  migration_that_cannot_be_aborted_is_said_to_be_so,
 	  rest_on_the_target_stays_unless_the_source_runs, running_target_is_never_destroyed,
 	  unreachable_target_changes_nothing_here, error_after_the_switch_over_is_a_success,
 	  source_must_be_proved_gone, definition_does_not_stay_behind,

@@ -117,8 +117,28 @@ START_TEST(too_much_is_refused)
 }
 END_TEST
 
-UNIT_MAIN("migrate_options", nothing_gives_nothing, words_become_flags,
-	  values_follow_after_a_blank_or_an_equals_sign, words_of_libvirt_11_are_known,
-	  timeout_is_in_seconds_and_suspends_by_default, unknown_words_are_named,
-	  words_that_would_lose_the_machine_are_refused,
+START_TEST(wrong_options_of_the_cluster_are_named)
+{
+	static const char *const rows[][2] = {
+	    {"--unsafe", "--unsafe belongs in"},
+	    {"--tls=false", "takes no value"},
+	    {"--migrateuri --tls", "needs %n"},
+	    {"--parallel-connections 0", "from 1 to 255"},
+	    {"--parallel-connections 256", "from 1 to 255"},
+	    {"--parallel-connections 2 --parallel-connections 3", "one number"},
+	    {"tls", "vrms-migrate-options in op_defaults: \"tls\""},
+	};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(rows); i++) {
+		ck_assert_int_eq(vrms_migrate_defaults_parse(rows[i][0], &options, &error),
+				 -EINVAL);
+		ck_assert_msg(strstr(error.text, rows[i][1]) != NULL, "%s", error.text);
+	}
+}
+END_TEST
+
+UNIT_MAIN("migrate_options", wrong_options_of_the_cluster_are_named, nothing_gives_nothing,
+	  words_become_flags, values_follow_after_a_blank_or_an_equals_sign,
+	  words_of_libvirt_11_are_known, timeout_is_in_seconds_and_suspends_by_default,
+	  unknown_words_are_named, words_that_would_lose_the_machine_are_refused,
 	  values_must_be_there_and_numbers_be_numbers, too_much_is_refused)
