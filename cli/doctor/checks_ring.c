@@ -7,6 +7,8 @@
 
 #include "cli/doctor/check.h"
 #include "cli/doctor/probe.h"
+#include "hypervisor/migrate_options.h"
+#include "pacemaker/cib_ops.h"
 #include "quorum/core/totem_lines.h"
 
 #define RELOAD " in every host's corosync.conf; corosync-cfgtool -R"
@@ -224,11 +226,14 @@ static void shared(struct vrms_check_ctx *ctx)
 	}
 	VRMS_EACH_VM (vm, ctx->cib) {
 		const char *options = vrms_check_param(ctx->cib, vm, "migrate_options") ?: "";
+		const char *defaults =
+		    vrms_cib_migration_setting(ctx->cib, vm, VRMS_MIGRATE_DEFAULTS) ?: "";
 
 		if (vrms_check_may_migrate(ctx->cib, vm) &&
 		    vrms_check_param(ctx->cib, vm, "migration_network_suffix") == NULL &&
 		    vrms_check_param(ctx->cib, vm, "migrateuri") == NULL &&
-		    strstr(options, "--migrateuri") == NULL) {
+		    strstr(options, "--migrateuri") == NULL &&
+		    strstr(defaults, "--migrateuri") == NULL) {
 			vrms_field_append(vms, vrms_cib_resource(ctx->cib, vm)->id);
 		}
 	}
@@ -447,7 +452,8 @@ const struct vrms_check vrms_checks_ring[] = {
     {"ring.shared", VRMS_WARNING, "cib ring",
      "The ring has only one link, and nothing shows that migrations use another network. A "
      "migration fills the link and delays Corosync's token. vrmsd then lengthens the token's "
-     "time-out, so a dead host is noticed later during that time.",
+     "time-out, so a dead host is noticed later during that time. With our agent, --migrateuri in "
+     "the attribute vrms-migrate-options of op_defaults chooses the network for all VMs.",
      .once = shared},
     {"ring.plain", VRMS_NOTE, "ring",
      "Corosync's packets are not signed. Anybody who can reach that network can join the cluster "

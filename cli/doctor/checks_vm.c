@@ -9,8 +9,13 @@
 #include "agents/vm/vm_table.h"
 #include "cli/doctor/check.h"
 #include "cli/domain/delta.h"
+#include "hypervisor/migrate_options.h"
 #include "pacemaker/cib_hold.h"
+#include "pacemaker/cib_ops.h"
 #include "pacemaker/cib_start_order.h"
+
+/* A busy guest needs some ten passes over its memory, and a slow link carries 100 MiB/s. */
+enum { MIGRATE_MS_MIN = 120000, MIGRATE_MS_PER_MIB = 100 };
 
 static int64_t advised_ms(const char *action)
 {
@@ -99,6 +104,39 @@ static void stop_timeout(struct vrms_check_ctx *ctx, int vm, const char *id)
 	vrms_check_fix_op(ctx, vm, "stop", "0", MAX(wanted_ms, advised_ms("stop")));
 }
 
+/* Only our agent aborts a migration that stalls, so only it can do with a very long time-out. */
+static int64_t advised_for_vm_ms(const struct vrms_check_ctx *ctx, int vm, const char *action)
+{
+	bool is_ours = vrms_value_is(vrms_cib_resource(ctx->cib, vm)->provider, "vrms");
+
+	return is_ours || strcmp(action, "migrate_to") != 0 ? advised_ms(action) : MIGRATE_MS_MIN;
+}
+
+/* Returns true if the time-out is enough to migrate a busy guest of this VM's size. */
+static bool suits_size(const struct vrms_check_ctx *ctx, const char *id, int64_t timeout_ms)
+{
+	VRMS_EACH (host, ctx->hosts) {
+		if (vrms_value_int(active_on(host, id), "memory_mib") >
+		    timeout_ms / MIGRATE_MS_PER_MIB) {
+			return false;
+		}
+	}
+	return timeout_ms >= MIGRATE_MS_MIN;
+}
+
+static void migrate_options(struct vrms_check_ctx *ctx, int vm, const char *id)
+{
+	struct vrms_migrate_options options;
+	struct vrms_error error;
+	const char *text = vrms_cib_migration_setting(ctx->cib, vm, VRMS_MIGRATE_DEFAULTS);
+
+	if (vrms_migrate_defaults_parse(text, &options, &error) < 0) {
+		vrms_check_report(ctx, id, "%s cannot migrate: %s", id, error.text);
+		vrms_check_advise(ctx, "crm_attribute -t op_defaults -n %s -v OPTIONS",
+				  VRMS_MIGRATE_DEFAULTS);
+	}
+}
+
 static void timeouts(struct vrms_check_ctx *ctx, int vm, const char *id)
 {
 	static const char *const actions[] = {"start", "migrate_to", "migrate_from"};
@@ -106,7 +144,9 @@ static void timeouts(struct vrms_check_ctx *ctx, int vm, const char *id)
 	json_auto_t *tight = json_array();
 
 	for (size_t i = 0; i < count; i++) {
-		if (vrms_cib_op(ctx->cib, vm, actions[i]).timeout_ms < advised_ms(actions[i])) {
+		int64_t ms = vrms_cib_op(ctx->cib, vm, actions[i]).timeout_ms;
+
+		if (ms < advised_for_vm_ms(ctx, vm, actions[i]) && !suits_size(ctx, id, ms)) {
 			vrms_field_append(tight, actions[i]);
 		}
 	}
@@ -116,7 +156,7 @@ static void timeouts(struct vrms_check_ctx *ctx, int vm, const char *id)
 	}
 	VRMS_EACH (action, tight) {
 		vrms_check_fix_op(ctx, vm, json_string_value(action), "0",
-				  advised_ms(json_string_value(action)));
+				  advised_for_vm_ms(ctx, vm, json_string_value(action)));
 	}
 }
 
@@ -346,9 +386,14 @@ const struct vrms_check vrms_checks_vm[] = {
     {"vm.timeouts", VRMS_WARNING, "cib",
      "The operation start, migrate_to or migrate_from has a shorter time-out than the agent's "
      "meta-data advise. Pacemaker does not use that advice by itself. A start that takes too long "
-     "counts as failed and bans the VM from the host. A migration that takes too long ends in a "
-     "restart of the VM.",
+     "counts as failed and bans the VM from the host. A migration that takes too long is aborted, "
+     "and with VirtualDomain the VM is then restarted. For migrate_to, 120 s count as enough; our "
+     "agent also needs one second for each 10 MiB of the running VM. The fix restarts nothing.",
      .vm = timeouts},
+    {"vm.migrate-options", VRMS_ERROR, "cib",
+     "The attribute vrms-migrate-options in op_defaults is wrong, so every migration fails. It "
+     "takes --migrateuri, --tls, --parallel and --parallel-connections.",
+     .vm = migrate_options},
     {"vm.no-monitor", VRMS_WARNING, "cib",
      "The resource has no enabled, recurring monitor. When the VM dies and vrmsd does not report "
      "it, nothing starts it again.",

@@ -4,6 +4,8 @@
 #include "cli/domain/move.h"
 #include "cli/domain/requests.h"
 #include "common/word_list.h"
+#include "hypervisor/migrate_options.h"
+#include "pacemaker/cib_ops.h"
 
 enum { JOB_POLL_MS = 1000 };
 
@@ -64,6 +66,19 @@ static json_t *fit_request(struct vrms_task *task, const struct vrms_vm_move *mo
 				      NULL);
 }
 
+static void check_cluster_options(struct vrms_task *task, struct vrms_vm_move *move)
+{
+	struct vrms_migrate_options options;
+	struct vrms_error error;
+	int vm = vrms_managed_vm_resource(task, move->vm);
+	const char *text =
+	    vm < 0 ? NULL : vrms_cib_migration_setting(task->cib, vm, VRMS_MIGRATE_DEFAULTS);
+
+	if (vrms_migrate_defaults_parse(text, &options, &error) < 0) {
+		VRMS_PROBLEM(move->problems, "%s", error.text);
+	}
+}
+
 /* The checks follow libvirt's qemuMigrationSrcIsAllowed() and qemuMigrationSrcIsSafe(). */
 int vrms_vm_move_check_source(struct vrms_task *task, struct vrms_vm_move *move)
 {
@@ -77,6 +92,7 @@ int vrms_vm_move_check_source(struct vrms_task *task, struct vrms_vm_move *move)
 	if (rc < 0 || move->is_cold) {
 		return rc;
 	}
+	check_cluster_options(task, move);
 	const char *unshared =
 	    json_object_iter_key(json_object_iter(json_object_get(move->source_fit, "unshared")));
 

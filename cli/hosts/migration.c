@@ -4,7 +4,9 @@
 #include "cli/doctor/check.h"
 #include "cli/domain/hosts.h"
 #include "cli/hosts/member.h"
+#include "hypervisor/migrate_options.h"
 #include "pacemaker/cib_allowed.h"
+#include "pacemaker/cib_ops.h"
 
 #define LOCAL_URI "qemu:///system"
 
@@ -166,12 +168,16 @@ static int add_vm_paths(struct vrms_change *change, json_t *paths, const struct 
 	return rc;
 }
 
-/* Returns true if the VM's resource chooses where the memory is sent. */
+/* Returns true if the VM's resource or the cluster chooses where the memory is sent. */
 static bool has_own_route(struct vrms_task *task, const struct vrms_managed_vm *vm)
 {
 	const char *options = vrms_hosts_param(task, vm, "migrate_options") ?: "";
+	const char *defaults =
+	    vrms_cib_migration_setting(task->cib, vrms_managed_vm_resource(task, vm),
+				       VRMS_MIGRATE_DEFAULTS);
 
-	return vrms_hosts_param(task, vm, "migrateuri") != NULL ||
+	return strstr(defaults ?: "", "--migrateuri") != NULL ||
+	       vrms_hosts_param(task, vm, "migrateuri") != NULL ||
 	       vrms_hosts_param(task, vm, "migration_network_suffix") != NULL ||
 	       vrms_cib_is_true(vrms_hosts_param(task, vm, "migration_tunnelled"), false) ||
 	       strstr(options, "--migrateuri") != NULL || strstr(options, "--tunnelled") != NULL;

@@ -223,5 +223,9 @@ int vrms_setup_plan_fixes(struct vrms_editor *editor)
 		vrms_editor_property(editor, "transition-delay",
 				     members > QUICK_RING_HOSTS ? "300ms" : "50ms");
 	}
+	if (vrms_cib_property(editor->cib, "migration-limit") == NULL) {
+		editor->why = "After a standby, too many migrations would share the host's link.";
+		vrms_editor_property(editor, "migration-limit", "2");
+	}
 	return 0;
 }

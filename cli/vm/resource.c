@@ -202,6 +202,7 @@ static const char *seconds(struct vrms_task *task, int64_t ms)
 	return vrms_task_text(task, "%llds", (long long)(ms + 999) / 1000);
 }
 
+/* A VM with a shorter time-out than that of a new one gets at least this when it grows. */
 static int64_t migration_ms(const struct vrms_xml_edit *definition)
 {
 	int64_t s = (int64_t)definition->memory_mib / MIGRATE_MIB_PER_S;
@@ -264,7 +265,7 @@ void vrms_resource_create(struct vrms_task *task, const struct vrms_managed_vm *
 	VRMS_DELTA(deltas, TIMEOUT, id, "stop",
 		   seconds(task, vrms_vm_options(task)->stop_timeout_ms ?: 90000));
 	VRMS_DELTA(deltas, TIMEOUT, id, "monitor", "30s");
-	VRMS_DELTA(deltas, TIMEOUT, id, "migrate_to", seconds(task, migration_ms(definition)));
+	VRMS_DELTA(deltas, TIMEOUT, id, "migrate_to", VRMS_VM_MIGRATE_TIMEOUT);
 	VRMS_DELTA(deltas, TIMEOUT, id, "migrate_from", "60s");
 	VRMS_DELTA(deltas, META, id, "allow-migrate", "true");
 	VRMS_DELTA(deltas, META, id, "target-role", starts ? "Started" : "Stopped");

@@ -68,6 +68,7 @@ grep -q 'rc-code="7"' "$cib" || fail "--write has dropped the probes"
 cp "$work/kept" "$cib"
 expect 0 "pcs node utilization b cpu=32" "hv_memory=30720" "web hv_memory=4096" "vrms plan --apply" -- on b --dry-run=pcs
 holds 'count(//fencing-level)=4 and //nvpair[@value="freeze"] and //nvpair[@name="transition-delay"]'
+holds '//nvpair[@name="migration-limit"][@value="2"]'
 holds '//nvpair[@name="stonith-max-attempts"] and not(//nvpair[@name="pcmk_action_limit"])'
 vrms doctor --facts-from "$work" --json >"$work/findings" || [ $? = 2 ] || fail "the doctor fails"
 found=$(jq -c '[.findings[] | select(.fix or (.id | test("^fence"))).id]' "$work/findings")

@@ -37,7 +37,7 @@
      <op id="start" name="start" interval="0" timeout="90s"/>
      <op id="stop" name="stop" interval="0" timeout="100s"/>
      <op id="monitor" name="monitor" interval="10s"/>
-     <op id="to" name="migrate_to" interval="0" timeout="2min"/>
+     <op id="to" name="migrate_to" interval="0" timeout="12min"/>
      <op id="from" name="migrate_from" interval="0" timeout="60"/>
     </operations>
    </primitive>
