@@ -162,9 +162,14 @@ bool vrms_vm_is_local_qemu(const struct vrms_vm *vm)
 
 int64_t vrms_vm_share_up_to_ms(const struct vrms_vm *vm, int percent, int64_t most_ms)
 {
-	int64_t share_ms = vrms_ocf_call_left_ms(vm->call, 0) * percent / 100;
+	enum { MIGRATE_STEPS_MS = 300000 };
+	int64_t left_ms = vrms_ocf_call_left_ms(vm->call, 0);
 
-	return vrms_vm_now_ms(vm) + MIN(share_ms, most_ms);
+	/* The long time-out of migrate_to is meant for the copy, and not for a step that hangs. */
+	if (left_ms > MIGRATE_STEPS_MS && strcmp(vm->call->action, "migrate_to") == 0) {
+		left_ms = MIGRATE_STEPS_MS;
+	}
+	return vrms_vm_now_ms(vm) + MIN(left_ms * percent / 100, most_ms);
 }
 
 int64_t vrms_vm_share_ms(const struct vrms_vm *vm, int percent)

@@ -104,8 +104,9 @@ static int save_config(struct vrms_vm *vm, const char *uuid, bool *ret_is_writte
 static int sync_config(struct vrms_vm *vm, struct vrms_error *error)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	int rc = vrms_vm_run_program(vm, VRMS_ARGV(sync_program, "-x", vm->config->config),
-				     vrms_ocf_call_left_ms(vm->call, 0) / 4 + 1, &result, error);
+	int rc =
+	    vrms_vm_run_program(vm, VRMS_ARGV(sync_program, "-x", vm->config->config),
+				vrms_vm_share_ms(vm, 25) - vrms_vm_now_ms(vm) + 1, &result, error);
 
 	if (rc == 0 && result.exit_code != 0) {
 		return vrms_error_set(error, -EIO, "%s -x %s exited with %d", sync_program,

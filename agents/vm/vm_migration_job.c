@@ -260,9 +260,9 @@ static bool is_before_switch_over(const struct vrms_journey *journey)
 	       (domain.state != VIR_DOMAIN_PAUSED || domain.reason == VIR_DOMAIN_PAUSED_USER);
 }
 
-/* A VM that cannot be held keeps its migration, because Pacemaker would restart it after an abort.
- * With a fenced target there is nothing to keep. */
-static bool can_be_held(struct vrms_journey *journey)
+/* A VM that cannot be refreshed keeps its migration, because Pacemaker would restart it after an
+ * abort. With a fenced target there is nothing to keep. */
+static bool can_be_refreshed(struct vrms_journey *journey)
 {
 	const char *obstacle = vrms_vm_cluster_obstacle(journey->vm);
 
@@ -284,7 +284,8 @@ static void watch_cluster(struct vrms_journey *journey)
 	}
 	vrms_vm_cluster_poll(journey->vm, &journey->cluster);
 	journey->polled_ms = vrms_vm_now_ms(journey->vm);
-	if (cluster->lost_node[0] == '\0' || !(cluster->is_target_fenced || can_be_held(journey)) ||
+	if (cluster->lost_node[0] == '\0' ||
+	    !(cluster->is_target_fenced || can_be_refreshed(journey)) ||
 	    !is_before_switch_over(journey)) {
 		return;
 	}

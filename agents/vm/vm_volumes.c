@@ -15,6 +15,7 @@
 enum {
 	ANSWER_PERCENT = 20,
 	RESERVE_MS = 4000, /* ending a child that hangs takes three seconds */
+	MAP_TARGET_MS = 120000,
 	UNMAP_TARGET_MS = 5000,
 	ERRORS_BYTES = 1024,
 	ROOM_BYTES_MIN = 2 << 20, /* the largest cluster of qcow2 */
@@ -97,7 +98,7 @@ static int ask_target(struct vrms_vm *vm, const char *uuid, const char *verb, in
 
 int vrms_vm_map_volumes_on_target(struct vrms_vm *vm, const char *uuid, struct vrms_error *error)
 {
-	return ask_target(vm, uuid, "activate", half_of_rest_ms(vm), error);
+	return ask_target(vm, uuid, "activate", MIN(half_of_rest_ms(vm), MAP_TARGET_MS), error);
 }
 
 void vrms_vm_unmap_volumes_on_target(struct vrms_vm *vm, const char *uuid)

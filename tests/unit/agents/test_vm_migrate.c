@@ -190,6 +190,17 @@ START_TEST(stalled_migration_does_not_wait_for_its_timeout)
 }
 END_TEST
 
+START_TEST(no_step_gets_a_share_of_a_day)
+{
+	WORLD;
+	const struct vrms_vm vm = {.call = &world->call};
+
+	world->call.action = "migrate_to";
+	world->call.deadline_ms = world->now_ms + 86400000;
+	ck_assert_int_eq(vrms_vm_share_ms(&vm, 25) - world->now_ms, 75000);
+}
+END_TEST
+
 START_TEST(short_timeout_still_aborts_in_time)
 {
 	WORLD;
@@ -591,8 +602,8 @@ UNIT_MAIN("vm_migrate", a_machine_that_was_taken_over_arrives_with_a_tpm_that_ou
 	  target_that_holds_the_lock_of_the_domain_is_waited_for,
 	  site_that_shuts_down_is_not_held_up, parameters_reach_the_migration,
 	  tunnelled_has_no_uri_of_its_own, slow_migration_is_aborted_and_stays_on_the_source,
-	  stalled_migration_does_not_wait_for_its_timeout, short_timeout_still_aborts_in_time,
-	  migration_that_cannot_be_aborted_is_said_to_be_so,
+	  no_step_gets_a_share_of_a_day, stalled_migration_does_not_wait_for_its_timeout,
+	  short_timeout_still_aborts_in_time, migration_that_cannot_be_aborted_is_said_to_be_so,
 	  rest_on_the_target_stays_unless_the_source_runs, running_target_is_never_destroyed,
 	  unreachable_target_changes_nothing_here, error_after_the_switch_over_is_a_success,
 	  source_must_be_proved_gone, definition_does_not_stay_behind,
