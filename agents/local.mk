@@ -34,7 +34,7 @@ agents_vm_utilization_LDADD = agents/libvrms-vmutilization.a $(VM_HOST_LIBS) $(C
 
 vrmslibexec_PROGRAMS += agents/vm-cib-status
 agents_vm_cib_status_SOURCES = agents/vm/vm_cib_status.c
-agents_vm_cib_status_LDADD = $(PACEMAKER_CIB_LIBS) $(PACEMAKER_LIBS) $(EXECUTOR_LIBS) $(QB_LIBS)
+agents_vm_cib_status_LDADD = $(PACEMAKER_CIB_LIBS) $(PACEMAKER_LIBS) $(QB_LIBS)
 
 # What the full program adds: libvirt, libxml2 and the actions.
 noinst_LIBRARIES += agents/libvrms-vm.a

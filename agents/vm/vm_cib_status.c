@@ -21,7 +21,6 @@
 #include <crm/cib.h>
 #include <crm/common/ipc_controld.h>
 #include <crm/common/xml.h>
-#include <crm/lrmd.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -34,7 +33,7 @@
 #include "pacemaker/cib_migration.h"
 #include "pacemaker/cibadmin.h"
 
-enum { DROP_MS = 15000, DROP_POLL_MS = 3 };
+enum { REPLY_MS = 15000, POLL_MS = 100 };
 
 static int modify(cib_t *cib, const char *text)
 {
@@ -80,47 +79,55 @@ static int erase_histories(cib_t *connection, const struct vrms_cib *cib, int re
 	return delete_all(connection, xpath->str);
 }
 
-/* The controller answers only after the running action has ended, but the executor drops the
- * resource at once (process_lrmd_rsc_unregister() in daemons/execd/execd_commands.c). */
-static int await_drop(lrmd_t *executor, const char *id)
+static void on_reply(pcmk_ipc_api_t *controller, enum pcmk_ipc_event event, crm_exit_t status,
+		     void *data, void *context)
 {
-	struct vrms_deadline deadline = vrms_deadline_in(NULL, DROP_MS);
-	lrmd_rsc_info_t *info;
+	const pcmk_controld_api_reply_t *reply = data;
+	int *result = context;
 
-	while ((info = executor->cmds->get_rsc_info(executor, id, lrmd_opt_none)) != NULL) {
-		lrmd_free_rsc_info(info);
-		if (!vrms_deadline_pause(&deadline, DROP_POLL_MS)) {
-			return -ETIME;
-		}
+	(void)controller;
+	if (event == pcmk_ipc_event_reply && status == CRM_EX_OK && *result == ETIME &&
+	    reply->reply_type == pcmk_controld_reply_resource) {
+		*result = vrms_xml_search(reply->data.resource.node_state, "lrm_rsc_op", "rc-code",
+					  "0") != NULL
+			      ? pcmk_rc_ok
+			      : EIO;
 	}
-	return executor->cmds->is_connected(executor) ? 0 : -ENOTCONN;
 }
 
-/* The requests are those of send_lrm_rsc_op() in tools/crm_resource_runtime.c. */
-static int tell_controllers(lrmd_t *executor, const struct vrms_cib *cib, int resource,
-			    const char *here)
+/* The request is that of send_lrm_rsc_op() in tools/crm_resource_runtime.c.  The controller answers
+ * it only after the running action has ended.  But the executor drops the resource at once, so a
+ * second request is answered at once (do_lrm_invoke() in controld_execd.c).  The executor itself
+ * must not be asked: on a remote host a new client has the host fenced (remote_lrm_op_callback()).
+ */
+static int tell_controller(const struct vrms_cib *cib, int resource, int node, bool waits)
 {
 	const struct vrms_cib_resource *vm = vrms_cib_resource(cib, resource);
+	const struct vrms_cib_node *host = vrms_cib_node(cib, node);
+	int router =
+	    host->kind == VRMS_CIB_NODE_REMOTE ? vrms_cib_connection(cib, node).holder : node;
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, REPLY_MS);
 	pcmk_ipc_api_t *controller = NULL;
-	int rc = pcmk_new_ipc_api(&controller, pcmk_ipc_controld);
+	int result = waits ? ETIME : pcmk_rc_ok;
+	int rc = router < 0 ? ENOTCONN : pcmk_new_ipc_api(&controller, pcmk_ipc_controld);
 
 	if (rc == pcmk_rc_ok) {
+		pcmk_register_ipc_callback(controller, on_reply, &result);
 		rc = pcmk_connect_ipc(controller, pcmk_ipc_dispatch_poll);
 	}
-	VRMS_EACH_NODE (node, cib) {
-		int router = node->kind == VRMS_CIB_NODE_REMOTE
-				 ? vrms_cib_connection(cib, node_at).holder
-				 : node_at;
-
-		if (rc == pcmk_rc_ok && router >= 0 && is_refreshed(cib, resource, node_at, here)) {
-			rc = pcmk_controld_api_refresh(controller, node->name,
-						       vrms_cib_node(cib, router)->name, vm->id,
-						       NULL, "ocf", vm->provider, vm->type, false);
+	for (int i = 0; rc == pcmk_rc_ok && i < (waits ? 2 : 1); i++) {
+		rc = pcmk_controld_api_refresh(controller, host->name,
+					       vrms_cib_node(cib, router)->name, vm->id, NULL,
+					       "ocf", vm->provider, vm->type, false);
+	}
+	while (rc == pcmk_rc_ok && result == ETIME && pcmk_ipc_is_connected(controller) &&
+	       !vrms_deadline_has_passed(&deadline)) {
+		if (pcmk_poll_ipc(controller, POLL_MS) == pcmk_rc_ok) {
+			pcmk_dispatch_ipc(controller);
 		}
 	}
-	rc = rc == pcmk_rc_ok ? await_drop(executor, vm->id) : pcmk_rc2legacy(rc);
 	pcmk_free_ipc_api(controller);
-	return rc;
+	return pcmk_rc2legacy(rc == pcmk_rc_ok ? result : rc);
 }
 
 static int refresh(cib_t *connection, const char *id, const char *here)
@@ -143,17 +150,18 @@ static int refresh(cib_t *connection, const char *id, const char *here)
 	if (here == NULL && host >= 0 && vrms_cib_refresh_obstacle(cib, resource, host) != NULL) {
 		return -EPERM;
 	}
-	lrmd_t *executor = lrmd_api_new();
-	int rc = executor->cmds->connect(executor, "vm-cib-status", NULL);
+	int rc = erase_histories(connection, cib, resource, here);
+	int last = vrms_cib_find_node(cib, here);
 
-	if (rc == 0) {
-		rc = erase_histories(connection, cib, resource, here);
+	for (int node = 0; rc == 0 && node < vrms_cib_node_count(cib); node++) {
+		if (node != last && is_refreshed(cib, resource, node, here)) {
+			rc = tell_controller(cib, resource, node, false);
+		}
 	}
-	if (rc == 0) {
-		rc = tell_controllers(executor, cib, resource, here);
+	if (rc < 0 || here == NULL) {
+		return rc;
 	}
-	lrmd_api_delete(executor);
-	return rc;
+	return last < 0 ? -ENXIO : tell_controller(cib, resource, last, true);
 }
 
 static int change(cib_t *cib, char **argv)

@@ -346,6 +346,7 @@ migration_interrupted() {
 	migrate_unreported
 	report_migration "$source"
 	expect_no_restart
+	expect_off
 }
 
 # The stopped connection stands for a host whose libvirtd is up before pacemaker-remoted.
