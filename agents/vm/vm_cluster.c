@@ -269,7 +269,7 @@ bool vrms_vm_cluster_has_changed(const struct vrms_vm *vm, const struct vrms_vm_
 	return answer == NULL || old != NULL;
 }
 
-const char *vrms_vm_cluster_obstacle_on(const struct vrms_vm *vm, const char *host)
+const char *vrms_vm_cluster_obstacle(const struct vrms_vm *vm, const char *host)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;

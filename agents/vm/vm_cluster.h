@@ -62,8 +62,7 @@ void vrms_vm_cluster_poll(const struct vrms_vm *vm, struct vrms_vm_cluster *clus
 bool vrms_vm_cluster_has_changed(const struct vrms_vm *vm, const struct vrms_vm_cluster *cluster);
 
 /* Reads the whole CIB, and returns the result of vrms_cib_refresh_obstacle() for that host. */
-const char *vrms_vm_cluster_obstacle_on(const struct vrms_vm *vm, const char *host);
-#define vrms_vm_cluster_obstacle(vm) vrms_vm_cluster_obstacle_on(vm, (vm)->call->node)
+const char *vrms_vm_cluster_obstacle(const struct vrms_vm *vm, const char *host);
 
 void vrms_vm_cluster_done(struct vrms_vm_cluster *cluster); /* accepts a zeroed one */
 

@@ -335,7 +335,7 @@ static int travel(struct vrms_journey *journey, struct vrms_error *error)
 	mark(journey, vm->call->instance);
 	/* Where Pacemaker cannot be made to probe, a refusal would restart the VM. */
 	if (!vrms_vm_destination_record(vm, vm->call->migrate_target) &&
-	    vrms_vm_cluster_obstacle_on(vm, vm->call->node) == NULL) {
+	    vrms_vm_cluster_obstacle(vm, vm->call->node) == NULL) {
 		return vrms_error_set(error, -EIO, "the migration cannot be recorded in the CIB");
 	}
 	return vrms_journey_travel(journey, error);

@@ -70,7 +70,8 @@ static int begin(struct vrms_journey *journey, struct vrms_error *error)
 	    .options = &journey->options,
 	    .speed_mibs = vm->config->migration_speed_mibs,
 	    /* A refusal must not make Pacemaker restart the VM. */
-	    .spares_backup = journey->cluster.is_automatic && vrms_vm_cluster_obstacle(vm) == NULL,
+	    .spares_backup = journey->cluster.is_automatic &&
+			     vrms_vm_cluster_obstacle(vm, vm->call->node) == NULL,
 	};
 	struct vrms_hypervisor *hypervisor = vm->hypervisor;
 
@@ -264,7 +265,7 @@ static bool is_before_switch_over(const struct vrms_journey *journey)
  * abort. With a fenced target there is nothing to keep. */
 static bool can_be_refreshed(struct vrms_journey *journey)
 {
-	const char *obstacle = vrms_vm_cluster_obstacle(journey->vm);
+	const char *obstacle = vrms_vm_cluster_obstacle(journey->vm, journey->vm->call->node);
 
 	if (obstacle != NULL && obstacle != journey->obstacle) {
 		vrms_log(LOG_WARNING, "%s: host %s is lost, but the migration goes on, because %s",
@@ -310,6 +311,8 @@ static bool becomes_hopeless(struct vrms_journey *journey,
 		journey->hopeless = "the target does not answer";
 	} else if (journey->cluster.is_everybody_leaving && !journey->is_post_copy) {
 		journey->hopeless = "all hosts are shutting down";
+	} else if (journey->cluster.is_target_leaving && !journey->is_post_copy) {
+		journey->hopeless = "the target is shutting down";
 	}
 	return journey->hopeless != NULL;
 }

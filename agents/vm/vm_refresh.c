@@ -17,7 +17,7 @@ enum { SEARCH_PERCENT = 50, ASK_MS = 3000 };
 
 bool vrms_vm_refresh(const struct vrms_vm *vm, const char *host)
 {
-	const char *obstacle = vrms_vm_cluster_obstacle_on(vm, host);
+	const char *obstacle = vrms_vm_cluster_obstacle(vm, host);
 
 	if (obstacle != NULL) {
 		vrms_log(LOG_WARNING, "%s: Pacemaker cannot be made to probe it, because %s",

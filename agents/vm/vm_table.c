@@ -68,7 +68,7 @@ static const char longdesc[] =
     "that.\n\n"
     "The agent aborts a migration when its target has not answered for 15 s, when the copy has not "
     "begun after 20 minutes or has not moved for two, when a busy guest does not converge in spite "
-    "of all help, or when all hosts shut down. So give migrate_to a time-out that it never "
+    "of all help, or when the target shuts down. So give migrate_to a time-out that it never "
     "reaches. The agent also aborts a copy when another host is lost, because Pacemaker would "
     "begin no fence before it ends. After an aborted or failed migration the guest keeps running, "
     "with the exceptions that vrms_failures(7) lists.\n\n"

@@ -262,6 +262,18 @@ START_TEST(migration_is_given_up_while_the_site_goes_off)
 }
 END_TEST
 
+START_TEST(guest_stays_when_its_target_shuts_down)
+{
+	WORLD;
+
+	fake_world_boot(world);
+	ck_assert_int_eq(migrate_while(world, WITH(""), ANSWER("1", UP("node1") LEAVING("node2"))),
+			 VRMS_OCF_ERR_GENERIC);
+	fake_world_says(world, "the target is shutting down; it still runs here");
+	ck_assert(was_refreshed(world));
+}
+END_TEST
+
 START_TEST(only_a_move_of_the_balancer_spares_a_backup)
 {
 	static const struct {
@@ -321,7 +333,8 @@ START_TEST(both_hosts_are_probed_while_the_target_runs_too)
 }
 END_TEST
 
-UNIT_MAIN("agents_vm_abort", only_a_node_that_is_lost_meanwhile_aborts_a_migration,
+UNIT_MAIN("agents_vm_abort", guest_stays_when_its_target_shuts_down,
+	  only_a_node_that_is_lost_meanwhile_aborts_a_migration,
 	  migration_is_aborted_only_where_a_probe_is_certain,
 	  failure_is_hidden_only_where_a_probe_is_certain, lost_node_aborts_nothing_in_post_copy,
 	  lost_node_aborts_a_paused_guest_only_before_the_switch_over,
