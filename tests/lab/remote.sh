@@ -105,16 +105,9 @@ expect_no_change() {
 
 # ---- the cases
 
-has_reloaded() { # HOST
-	[ "$(grep -c '"event":"start"' "$DIR/nodes/$1/var/log/vrms/journal.jsonl")" = 2 ] && in_node "$1" vrms tune status
-}
-
 set_up() {
-	local i k host hosts
-	for host in "${RING[@]}"; do
-		in_node "$host" sh -c 'echo "silent_intervals = 20" >>/etc/corosync/vrmsd.conf; pkill -HUP -o -x vrmsd'
-		wait_until 60 "vrmsd of $host has the new setting" has_reloaded "$host"
-	done
+	local i k hosts
+	set_silent_intervals 20 "${RING[@]}"
 	keep_long_token
 	# Five hosts each, so that a VM has one left when four are cut.
 	for i in "${!VMS[@]}"; do

@@ -21,6 +21,18 @@ keep_long_token() {
 	done
 }
 
+has_reloaded() { # HOST
+	[ "$(grep -c '"event":"start"' "$DIR/nodes/$1/var/log/vrms/journal.jsonl")" = 2 ] && in_node "$1" vrms tune status
+}
+
+set_silent_intervals() { # COUNT HOST...: of a new lab
+	local host
+	for host in "${@:2}"; do
+		in_node "$host" sh -c "echo 'silent_intervals = $1' >>/etc/corosync/vrmsd.conf; pkill -HUP -o -x vrmsd"
+		wait_until 60 "vrmsd of $host has the new setting" has_reloaded "$host"
+	done
+}
+
 hosts_off() { lab status --json | jq -r '[.nodes[] | select(.power == "off") | .name] | join(" ")'; }
 
 # all_watched: the vrmsd of each ring host that has power sees the heartbeat of every remote host that has.
