@@ -115,7 +115,7 @@ static const struct word *find_word(const char *name)
 static int take_value(struct reader *reader)
 {
 	if (reader->value == NULL) {
-		reader->value = strtok_r(NULL, " \t\n", &reader->rest);
+		reader->value = strtok_r(NULL, " \t\r\n", &reader->rest);
 	}
 	if (reader->value == NULL || reader->value[0] == '\0') {
 		return vrms_error_set(reader->error, -EINVAL, "--%s lacks its value", reader->name);
@@ -239,8 +239,8 @@ static int parse(const char *text, bool is_for_cluster, struct vrms_migrate_opti
 				      sizeof(ret_options->text) - 1);
 	}
 	memcpy(ret_options->text, text, strlen(text) + 1);
-	for (char *token = strtok_r(ret_options->text, " \t\n", &reader.rest); token != NULL;
-	     token = strtok_r(NULL, " \t\n", &reader.rest)) {
+	for (char *token = strtok_r(ret_options->text, " \t\r\n", &reader.rest); token != NULL;
+	     token = strtok_r(NULL, " \t\r\n", &reader.rest)) {
 		int rc = parse_token(token, &reader, ret_options);
 
 		if (rc < 0) {

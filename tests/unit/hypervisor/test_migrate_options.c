@@ -28,6 +28,7 @@ START_TEST(nothing_gives_nothing)
 {
 	good(NULL);
 	good("  ");
+	good("--live\r\n");
 	ck_assert_uint_eq(options.flags, 0);
 	ck_assert_uint_eq(options.value_count, 0);
 }
