@@ -3,11 +3,14 @@
 
 #include <errno.h>
 #include <regex.h>
+#include <time.h>
 
 #include "cli/domain/delta.h"
+#include "common/printable.h"
 #include "common/xml.h"
 #include "pacemaker/cib_hold.h"
 #include "common/field.h"
+#include "pacemaker/cib_migration.h"
 #include "pacemaker/cib_site.h"
 
 bool vrms_explain_has_operation(const struct vrms_cib *cib, int resource, int node,
@@ -46,6 +49,30 @@ json_t *vrms_explain_failure(const struct vrms_cib *cib, int resource, int node)
 		}
 	}
 	return NULL;
+}
+
+/* The record outlasts the attempts.  They go on while one is under way or has just failed, and
+ * during a standby, in which the next one may have to wait for other migrations. */
+json_t *vrms_explain_failing_migration(const struct vrms_cib *cib, int resource)
+{
+	const struct vrms_cib_failed_migration failed = vrms_cib_failed_migration_read(
+	    vrms_cib_migration_record(cib, VRMS_CIB_FAILED_MIGRATION_PREFIX, resource));
+	int source = vrms_cib_find_node(cib, failed.source);
+
+	if (failed.attempts < 2 || source < 0 || source != vrms_cib_host(cib, resource)) {
+		return NULL;
+	}
+	const struct vrms_cib_node *host = vrms_cib_node(cib, source);
+	bool is_recent = llabs(time(NULL) - failed.time_s) <= VRMS_CIB_MIGRATION_PAUSE_S_MAX;
+
+	if (!is_recent && !host->is_standby && !vrms_cib_run(cib, resource, source).is_moving) {
+		return NULL;
+	}
+	return json_sprintf("the migration to %s keeps failing: %s; fix that, or %s %s",
+			    vrms_printable(failed.target).text, vrms_printable(failed.reason).text,
+			    host->is_standby ? "end the standby of"
+					     : "remove any constraint that moves the VM off",
+			    host->name);
 }
 
 /* ---- constraints */

@@ -27,6 +27,10 @@ bool vrms_explain_lacks_capacity(const struct vrms_cib *cib, int resource);
  * agent's exit reason, or NULL. */
 json_t *vrms_explain_failure(const struct vrms_cib *cib, int resource, int node);
 
+/* Returns a new string with the cause and the remedy if the VM's migration fails again and again,
+ * or NULL. */
+json_t *vrms_explain_failing_migration(const struct vrms_cib *cib, int resource);
+
 /* Returns whether the resource's history on the node has the operation with this value of an
  * attribute.  The node may be VRMS_CIB_NONE. */
 bool vrms_explain_has_operation(const struct vrms_cib *cib, int resource, int node,

@@ -132,6 +132,40 @@ static struct vrms_format count_vms(const struct vrms_overview *overview)
 		   : vrms_format("%d of %s run", running, vrms_format_vm_count(expected).text);
 }
 
+/* Returns the problems, the worst first, with their names before their texts. */
+static json_t *list_problems(const json_t *status, const struct vrms_overview *overview,
+			     const char **ret_blocker)
+{
+	static const char *const levels[] = {"error", "warning", "note"};
+	json_auto_t *found = vrms_health_problems(status, overview);
+	json_t *problems = json_array();
+	json_int_t highest = 0;
+
+	*ret_blocker = NULL;
+	for (size_t i = 0; i < VRMS_COUNT_OF(levels); i++) {
+		VRMS_EACH_MEMBER (text, problem, found) {
+			const json_t *names = json_object_get(problem, "names");
+
+			if (!vrms_field_is(problem, "level", levels[i])) {
+				continue;
+			}
+			if (json_array_size(names) > 0) {
+				struct vrms_format list = vrms_format_list(names, VRMS_NAMES_SHOWN);
+
+				vrms_format_append(&list, ": %s", text);
+				vrms_field_set_text(problem, "text", list.text);
+			}
+			if (vrms_field_int(problem, "blocker") > highest) {
+				highest = vrms_field_int(problem, "blocker");
+				*ret_blocker = vrms_field_text(problem, "text");
+			}
+			json_object_del(problem, "blocker");
+			json_array_append(problems, problem);
+		}
+	}
+	return problems;
+}
+
 void vrms_health_evaluate(json_t *status, struct vrms_overview *overview, const char **ret_blocker)
 {
 	const json_t *votes = json_object_get(status, "votes");
@@ -142,7 +176,7 @@ void vrms_health_evaluate(json_t *status, struct vrms_overview *overview, const 
 			vrms_field_int(votes, "total"), vrms_field_int(votes, "expected"));
 	const char *name =
 	    vrms_field_text(status, vrms_field_has(status, "cluster") ? "cluster" : "node");
-	json_t *problems = vrms_health_problems(status, overview, ret_blocker);
+	json_t *problems = list_problems(status, overview, ret_blocker);
 	const char *worst = vrms_field_text(json_array_get(problems, 0), "level");
 
 	if (!vrms_field_true(status, "attached") && overview->cib == NULL) {

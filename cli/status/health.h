@@ -8,18 +8,20 @@
 
 #include "cli/status/overview.h"
 
+enum { VRMS_NAMES_SHOWN = 3 }; /* in the text of a problem */
+
 /* Adds the members survives, problems, health and verdict to a snapshot.  It also calls
- * vrms_health_find_obstacles(), and sets *ret_blocker as vrms_health_problems() does. */
+ * vrms_health_find_obstacles().  *ret_blocker becomes the borrowed text of the most basic problem
+ * that keeps hosts from going into maintenance, or NULL. */
 void vrms_health_evaluate(json_t *status, struct vrms_overview *overview, const char **ret_blocker);
 
 /* Completes the if_lost of each host, and sets stays_down of the VMs on a barred one.  Of the
  * snapshot it reads "votes", and "quorate" and "checkup" if they are there. */
 void vrms_health_find_obstacles(const json_t *status, struct vrms_overview *overview);
 
-/* Returns [{id, level, text, mend, names}], the worst first.  Hosts or VMs that have the same
- * problem share one entry.  *ret_blocker becomes the borrowed text of the most basic problem that
- * keeps hosts from going into maintenance, or NULL. */
-json_t *vrms_health_problems(const json_t *status, const struct vrms_overview *overview,
-			     const char **ret_blocker);
+/* Returns a new {text: {id, level, text, what, mend, names, blocker}}.  Hosts or VMs that have the
+ * same problem share one entry.  The more basic a problem is that keeps hosts from going into
+ * maintenance, the higher is its "blocker". */
+json_t *vrms_health_problems(const json_t *status, const struct vrms_overview *overview);
 
 #endif

@@ -22,7 +22,7 @@
 #include "quorum/api/ipc.h"
 #include "quorum/fencing/fence_advice.h"
 
-enum { NAMES_SHOWN = 3, DEFINITIONS_OLD_S = 300, BACKUPS_OLD_S = 60, OVERLOADED_LONG_S = 900 };
+enum { DEFINITIONS_OLD_S = 300, BACKUPS_OLD_S = 60, OVERLOADED_LONG_S = 900 };
 
 /* A blocker is a problem during which no host may go into maintenance.  Of several, the one that is
  * latest in this list is named, because it is the likeliest cause of the others. */
@@ -224,7 +224,7 @@ static void add_failures(json_t *found, const struct vrms_cib *cib, int resource
 		    is_vm ? "vm.barred" : "resource.failed", "warning",
 		    "crm_resource --cleanup --resource ", "%s on %s%s%s",
 		    is_vm ? "barred by its fail count" : "has failed",
-		    vrms_format_list(hosts, NAMES_SHOWN).text, last != NULL ? ": " : "",
+		    vrms_format_list(hosts, VRMS_NAMES_SHOWN).text, last != NULL ? ": " : "",
 		    json_string_value(last) ?: "");
 	}
 }
@@ -233,7 +233,14 @@ static void add_vms(json_t *found, const json_t *status, const struct vrms_overv
 {
 	VRMS_EACH_VM_ROW (vm, overview) {
 		const char *name = vm->name;
+		json_auto_t *migration =
+		    vm->is_protected ? vrms_explain_failing_migration(overview->cib, vm->resource)
+				     : NULL;
 
+		if (migration != NULL) {
+			add(found, name, "vm.migration", "warning", "vrms vm show ", "%s",
+			    json_string_value(migration));
+		}
 		if (vm->is_protected) {
 			add_state(found, status, name, &vm_kinds[vm->state]);
 		} else if (overview->cib != NULL && vm->state != VRMS_VM_STOPPED) {
@@ -242,12 +249,13 @@ static void add_vms(json_t *found, const json_t *status, const struct vrms_overv
 		}
 		if (vm->state == VRMS_VM_WAITING) {
 			add(found, name, "vm.waiting", "warning", "vrms vm show ", "waiting for %s",
-			    vrms_format_list(vm->waits_for, NAMES_SHOWN).text);
+			    vrms_format_list(vm->waits_for, VRMS_NAMES_SHOWN).text);
 		}
 		if (vm->also_on != NULL) {
-			block(BLOCKER_VM, add(found, name, "vm.stray", "error", "vrms vm show ",
-					      "running on %s without Pacemaker's knowledge",
-					      vrms_format_list(vm->also_on, NAMES_SHOWN).text));
+			block(BLOCKER_VM,
+			      add(found, name, "vm.stray", "error", "vrms vm show ",
+				  "running on %s without Pacemaker's knowledge",
+				  vrms_format_list(vm->also_on, VRMS_NAMES_SHOWN).text));
 		}
 		if (vm->next_host != NULL && !vm->is_listed) {
 			add(found, name, "plan.unwritten", "note", "vrms plan --apply",
@@ -546,15 +554,10 @@ static void add_site(json_t *found, const struct vrms_overview *overview)
 	}
 }
 
-json_t *vrms_health_problems(const json_t *status, const struct vrms_overview *overview,
-			     const char **ret_blocker)
+json_t *vrms_health_problems(const json_t *status, const struct vrms_overview *overview)
 {
-	static const char *const levels[] = {"error", "warning", "note"};
-	json_auto_t *found = json_object();
-	json_t *problems = json_array();
-	json_int_t highest = BLOCKER_NONE;
+	json_t *found = json_object();
 
-	*ret_blocker = NULL;
 	add_cluster(found, status, overview);
 	if (overview->cib != NULL) {
 		bool is_pair = vrms_field_int(json_object_get(status, "votes"), "expected") == 2;
@@ -574,26 +577,5 @@ json_t *vrms_health_problems(const json_t *status, const struct vrms_overview *o
 	add_roll(found, json_object_get(status, "roll"));
 	add_balancer(found, json_object_get(status, "balancer"));
 	add_site(found, overview);
-	for (size_t i = 0; i < VRMS_COUNT_OF(levels); i++) {
-		VRMS_EACH_MEMBER (text, problem, found) {
-			const json_t *names = json_object_get(problem, "names");
-
-			if (!vrms_field_is(problem, "level", levels[i])) {
-				continue;
-			}
-			if (json_array_size(names) > 0) {
-				struct vrms_format list = vrms_format_list(names, NAMES_SHOWN);
-
-				vrms_format_append(&list, ": %s", text);
-				vrms_field_set_text(problem, "text", list.text);
-			}
-			if (vrms_field_int(problem, "blocker") > highest) {
-				highest = vrms_field_int(problem, "blocker");
-				*ret_blocker = vrms_field_text(problem, "text");
-			}
-			json_object_del(problem, "blocker");
-			json_array_append(problems, problem);
-		}
-	}
-	return problems;
+	return found;
 }

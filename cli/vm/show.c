@@ -126,7 +126,11 @@ static void show_resource(struct vrms_task *task, const struct vrms_managed_vm *
 	const struct vrms_cib *cib = task->cib;
 	int resource = vrms_managed_vm_resource(task, vm);
 	const char *policy = vrms_cib_meta(cib, resource, VRMS_BACKUPS_META);
+	json_auto_t *migration = vrms_explain_failing_migration(cib, resource);
 
+	if (migration != NULL) {
+		ITEM(task, "failures", "%s", json_string_value(migration));
+	}
 	if (vm->host == NULL) {
 		json_auto_t *reasons = vrms_explain_not_running(cib, resource);
 

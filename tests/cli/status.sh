@@ -87,6 +87,25 @@ away='<lrm_rsc_op id="m" operation="migrate_to" interval="0" call-id="0" rc-code
 cluster "/vm[14]_start_0/s|</lrm_resource>|$away&|; /vm4_start_0/s/op-status=.0./op-status='-1'/" .
 holds '.vms[0].since_s == 1700000000 and .vms[3].state == "starting"' vrms status --json
 
+# A migration that keeps failing is a problem only while it is repeated.
+failed_migration() { # SOURCE ATTEMPTS TIME [SED]
+	cluster "s|</status>|<lrm_resources id='vrms-failed-migration-vm1' source='$1' target='n2' \
+		attempts='$2' time='$3' reason='no\\&#10;%s route'/>&|; ${4:-}" .
+}
+failed_migration n1 2 "$(date +%s)"
+expect 1 "web1: the migration to n2 keeps failing: no?%s route" -- vrms status --nagios
+CIB_file=$work/changed.xml expect 0 "moves the VM off n1" -- vrms vm show vm1
+failed_migration n1 2 9 '/<node id="1"/s/"off"/"on"/'
+holds 'any(.problems[].text; endswith("end the standby of n1"))' vrms status --json
+failed_migration n1 2 9 "/vm1_start_0/s|</lrm_resource>|<lrm_rsc_op id='m' operation='migrate_to' op-status='-1'/>&|"
+holds 'any(.problems[]; .id == "vm.migration")' vrms status --json
+failed_migration n1 2 9
+expect 0 "VRMS OK" -- vrms status --nagios
+failed_migration n1 1 "$(date +%s)"
+expect 0 "VRMS OK" -- vrms status --nagios
+failed_migration n3 2 "$(date +%s)"
+expect 0 "VRMS OK" -- vrms status --nagios
+
 # Room is not all that a fail-over needs.
 cluster '/<node id="3"/s/"off"/"on"/; /<node id="1"/s/6144/5120/' .
 expect 0 "does not survive the loss of n2" "2 start again," "finds no room" "vrms undrain n3" -- vrms status
