@@ -8,6 +8,12 @@
 #include "pacemaker/cib_hold.h"
 #include "pacemaker/cib_migration.h"
 
+/* This selects the second record of each probe that has found a resource of our agents running. */
+#define PROBE_COPIES                                                                            \
+	"/cib/status/node_state/lrm/*/lrm_resource[@provider='vrms']"                           \
+	"/*[@id=concat(../@id,'_last_failure_0')][@rc-code='0' or @rc-code='8'][@interval='0']" \
+	"[@operation='monitor']"
+
 static void start(const char *resource, const char *purpose, const char *const *argv)
 {
 	const struct vrms_child_spec spec = {.argv = argv,
@@ -33,6 +39,42 @@ static bool is_target_overlooked(const struct vrms_cib *cib, int resource)
 	       vrms_cib_node(cib, target)->is_online &&
 	       vrms_xml_find(vrms_cib_history(cib, resource, target), "lrm_rsc_op",
 			     "transition-key", vrms_xml_get(record, "key")) != NULL;
+}
+
+static bool has_probe_copy(const xmlNode *history)
+{
+	VRMS_XML_FOR_EACH (op, history, "lrm_rsc_op") {
+		if (strstr(vrms_xml_get(op, "id") ?: "", "_last_failure_0") != NULL) {
+			return vrms_xml_has(history, "provider", "vrms") &&
+			       vrms_xml_has(op, "interval", "0") &&
+			       (vrms_xml_has(op, "rc-code", "0") ||
+				vrms_xml_has(op, "rc-code", "8"));
+		}
+	}
+	return false;
+}
+
+/* The deletion aborts the transition (process_op_deletion() in Pacemaker's controller), so it waits
+ * until no action is under way. */
+static void delete_probe_copies(const struct vrms_cib *cib)
+{
+	bool has_copies = false;
+
+	VRMS_EACH_NODE (node, cib) {
+		for (int i = 0; node->is_online && i < vrms_cib_resource_count(cib); i++) {
+			const struct vrms_cib_run run = vrms_cib_run(cib, i, node_at);
+
+			if (run.is_busy || run.is_leaving) {
+				return;
+			}
+			has_copies |=
+			    run.is_running && has_probe_copy(vrms_cib_history(cib, i, node_at));
+		}
+	}
+	if (has_copies) {
+		start("CIB", "deleting the failure records of successful probes",
+		      VRMS_ARGV(VRMS_LIBEXECDIR "/vm-cib-status", "--delete-all", PROBE_COPIES));
+	}
 }
 
 bool vrms_hold_watch_sweep(const xmlNode *root, const char *node)
@@ -61,5 +103,6 @@ bool vrms_hold_watch_sweep(const xmlNode *root, const char *node)
 			      VRMS_ARGV(VRMS_LIBEXECDIR "/vm-cib-status", "--refresh", id, node));
 		}
 	}
+	delete_probe_copies(cib);
 	return has_holds;
 }

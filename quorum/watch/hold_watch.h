@@ -1,8 +1,15 @@
 /* hold_watch.h - lets vm-watch end what keeps Pacemaker from recovering a VM: a stale hold
- * (pacemaker/cib_hold.h), or a migration to a remote host whose source is fenced.
+ * (pacemaker/cib_hold.h), or a migration to a remote host whose source is fenced.  It also deletes
+ * a record that would make Pacemaker restart a VM without need.
  *
- * A hold is stale when it has expired or its host was fenced.  The command that created it may have
- * died, so the cluster has to remove it.
+ * A hold is stale when it has expired or its host was fenced.  The command
+ * that created it may have died, so the cluster has to remove it.
+ *
+ * Pacemaker records a probe that finds a resource running twice, as its last operation and as its
+ * last failure.  Only the first gets an op-restart-digest (pcmk__create_history_xml() returns only
+ * that one).  The scheduler checks both, and so restarts the resource when a reloadable parameter
+ * changes (pcmk__check_action_config() in 2.1 and 3.0).  The second record is therefore deleted.
+ * The controller writes it again whenever its host joins a DC.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */

@@ -411,6 +411,36 @@ static void hold_briefly(int dc)
 	free_xml(message);
 }
 
+static bool deletes_probe_copy(const char *provider, int rc, const char *more)
+{
+	g_autofree char *text = g_strdup_printf(
+	    "<cib dc-uuid='1'><configuration><nodes><node id='1' uname='node1'/></nodes><resources>"
+	    "<primitive id='r1'/></resources></configuration><status>"
+	    "<node_state uname='node1' crmd='online'><lrm><lrm_resources>"
+	    "<lrm_resource id='r1' provider='%s'>"
+	    "<lrm_rsc_op id='r1_last_0' operation='monitor' interval='0' call-id='1' rc-code='0'/>"
+	    "<lrm_rsc_op id='r1_last_failure_0' operation='monitor' interval='0' rc-code='%d'/>%s"
+	    "</lrm_resource></lrm_resources></lrm></node_state></status></cib>",
+	    provider, rc, more);
+	xmlNode *root = read_xml(text);
+
+	spawned[0] = '\0';
+	vrms_hold_watch_sweep(root, "node1");
+	xmlFreeDoc(root->doc);
+	return strstr(spawned, "vm-cib-status --delete-all") != NULL;
+}
+
+START_TEST(the_dc_deletes_the_copy_of_a_probe_while_no_action_runs)
+{
+	ck_assert(deletes_probe_copy("vrms", 0, ""));
+	ck_assert(!deletes_probe_copy("vrms", 1, ""));
+	ck_assert(!deletes_probe_copy("heartbeat", 0, ""));
+	ck_assert(
+	    !deletes_probe_copy("vrms", 0,
+				"<lrm_rsc_op id='m' operation='migrate_to' op-status='-1'/>"));
+}
+END_TEST
+
 START_TEST(the_dc_deletes_a_hold_that_expires_in_a_quiet_cluster)
 {
 	int line;
@@ -468,6 +498,7 @@ UNIT_MAIN("quorum_pacemaker",
 	  the_target_of_a_pending_migration_is_probed_after_the_fence_of_the_source,
 	  vrmsd_learns_the_name_of_each_member_once,
 	  the_facts_about_fencing_are_withdrawn_while_the_cib_cannot_be_indexed,
+	  the_dc_deletes_the_copy_of_a_probe_while_no_action_runs,
 	  the_dc_deletes_a_hold_that_expires_in_a_quiet_cluster,
 	  only_an_action_that_is_pending_at_a_loss_is_reported_when_it_ends,
 	  an_incident_that_is_told_twice_is_one_failure,
