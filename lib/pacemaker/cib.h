@@ -258,6 +258,9 @@ bool vrms_cib_is_empty_probe(const xmlNode *history);
  * never the only operation, and only an agent that has finished returns "not running". */
 #define VRMS_CIB_NOT_EMPTY_PROBE "[*[2] or */@rc-code!='7' or */@operation!='monitor']"
 
+/* Returns the call number of the resource's last failed operation on the node, or -1. */
+long vrms_cib_failed_call(const struct vrms_cib *cib, int resource, int node);
+
 /* Its fail counts on the node, added up, without those that have expired. */
 int64_t vrms_cib_failures(const struct vrms_cib *cib, int resource, int node);
 

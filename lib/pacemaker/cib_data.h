@@ -70,9 +70,6 @@ bool vrms_cib_rule_holds_in(const struct vrms_cib *cib, const xmlNode *rule,
 /* Returns whether an <op_expression> matches the operation. */
 bool vrms_cib_op_fits(const struct vrms_cib_op *op, const xmlNode *expression);
 
-/* Returns the call number of the resource's last failed operation on the node, or -1. */
-long vrms_cib_failed_call(const struct vrms_cib *cib, int resource, int node);
-
 /* Returns whether a <date_expression> holds at `now`, in seconds since 1970. */
 bool vrms_cib_date_holds(const xmlNode *expression, int64_t now);
 

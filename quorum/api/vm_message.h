@@ -78,6 +78,8 @@ struct vrms_vm_resource {
 	bool is_busy;                     /* an operation is under way here */
 	bool is_moving;                   /* and it is a live migration */
 	enum vrms_vm_io_policy io_policy;
+	/* The failure because of which Pacemaker is stopping it here, or NONE. */
+	enum vrms_reason recovery;
 	/* Identifies the operation that has started it here, or has found it running. */
 	char run[VRMS_VM_RUN_MAX];
 };

@@ -131,7 +131,10 @@
 	X(REMOTE_FENCED, "is confirmed as fenced by Pacemaker")                                   \
 	X(REMOTE_REBOOTED, "is up again, so Pacemaker is asked to connect to it")                 \
 	X(PATIENCE_CONNECTIONS,                                                                   \
-	  "a false loss of a host would cost the remote hosts whose connections it holds")
+	  "a false loss of a host would cost the remote hosts whose connections it holds")        \
+	/* VMs that Pacemaker recovers */                                                         \
+	X(VM_MONITOR_FAILED, "Pacemaker stopped it because its monitor had failed")               \
+	X(VM_MIGRATION_FAILED, "Pacemaker stopped it after a failed or unfinished migration")
 
 #define VRMS_REASON_ENUM(name, text) VRMS_REASON_##name,
 enum vrms_reason { VRMS_REASONS(VRMS_REASON_ENUM) VRMS_REASON_COUNT };

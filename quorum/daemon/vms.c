@@ -132,6 +132,16 @@ static void end_list(struct vrms_vms *vms, bool is_complete)
 	}
 }
 
+/* Only the end of the guest makes a recovery a failure, because the agent's stop may spare it. */
+static void record_recovery(const struct vrms_vm_row *vm)
+{
+	enum vrms_reason reason = vm->resource.recovery;
+
+	if (vm->resource.is_busy && reason != VRMS_REASON_NONE) {
+		vrms_vm_row_record(vm, "failed", reason, vrms_reason_text(reason));
+	}
+}
+
 static void take_vm_message(struct vrms_daemon *daemon, struct vrms_vm_message *word)
 {
 	struct vrms_vm_row *vm = vrms_vm_row_need(daemon, word->domain);
@@ -153,6 +163,7 @@ static void take_vm_message(struct vrms_daemon *daemon, struct vrms_vm_message *
 		break;
 	case VRMS_VM_MESSAGE_EVIDENCE:
 		vm->is_listed = true;
+		record_recovery(vm);
 		vrms_vm_row_take_evidence(vm, word->reason);
 		break;
 	case VRMS_VM_MESSAGE_MOVING:

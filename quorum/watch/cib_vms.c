@@ -31,6 +31,30 @@ static void identify_run(const xmlNode *history, char ret_run[VRMS_VM_RUN_MAX])
 	}
 }
 
+/* Returns the failure that has led to a pending stop on the node, or NONE.  The guest is on the
+ * source after a failed migrate_to, and on the target after a successful one. */
+static enum vrms_reason find_recovery(const struct vrms_cib *cib, int resource, int node,
+				      struct vrms_cib_run run)
+{
+	const xmlNode *history = run.is_busy ? vrms_cib_history(cib, resource, node) : NULL;
+	const xmlNode *stop = vrms_xml_find(history, "lrm_rsc_op", "operation", "stop");
+
+	if (!vrms_xml_has(stop, "op-status", "-1") || vrms_cib_is_stopped(cib, resource)) {
+		return VRMS_REASON_NONE;
+	}
+	for (int i = 0; i < vrms_cib_node_count(cib); i++) {
+		if (i == node ? run.is_stuck : vrms_cib_run(cib, resource, i).is_leaving) {
+			return VRMS_REASON_VM_MIGRATION_FAILED;
+		}
+	}
+	/* A failed monitor has the call number of its earlier success.  A failure that vrmsd has
+	 * reported has a higher one, and is in the journal already. */
+	if (run.is_running && vrms_cib_failed_call(cib, resource, node) == run.call) {
+		return VRMS_REASON_VM_MONITOR_FAILED;
+	}
+	return VRMS_REASON_NONE;
+}
+
 bool vrms_cib_vms_read(const struct vrms_cib *cib, int resource, int node,
 		       struct vrms_cib_vm *ret_vm)
 {
@@ -60,6 +84,7 @@ bool vrms_cib_vms_read(const struct vrms_cib *cib, int resource, int node,
 		vm.call = run.call;
 		vm.resource.is_busy = run.is_busy;
 		vm.resource.is_moving = run.is_moving;
+		vm.resource.recovery = find_recovery(cib, resource, node, run);
 		/* What could not be stopped is Pacemaker's to deal with, and no longer meant.
 		 * The run of a VM that awaits its probe begins with that probe. */
 		vm.resource.is_meant = run.is_running && run.call >= 0 && !run.is_stuck &&

@@ -11,11 +11,12 @@ static json_t *describe_vm(const struct vrms_cib_vm *vm)
 {
 	const struct vrms_vm_resource *resource = &vm->resource;
 
-	return json_pack("{s:s, s:s, s:s, s:s, s:s, s:I, s:b, s:b, s:b, s:b}", "id", resource->id,
-			 "provider", resource->provider, "type", resource->type, "run",
-			 resource->run, "config", vm->config, "call", (json_int_t)vm->call, "meant",
-			 resource->is_meant, "busy", resource->is_busy, "moving",
-			 resource->is_moving, "agent_io", resource->io_policy == VRMS_VM_IO_AGENT);
+	return json_pack("{s:s, s:s, s:s, s:s, s:s, s:I, s:b, s:b, s:b, s:b, s:i}", "id",
+			 resource->id, "provider", resource->provider, "type", resource->type,
+			 "run", resource->run, "config", vm->config, "call", (json_int_t)vm->call,
+			 "meant", resource->is_meant, "busy", resource->is_busy, "moving",
+			 resource->is_moving, "agent_io", resource->io_policy == VRMS_VM_IO_AGENT,
+			 "recovery", (int)resource->recovery);
 }
 
 bool vrms_remote_views_read_vm(const json_t *element, struct vrms_cib_vm *ret_vm)
@@ -27,6 +28,7 @@ bool vrms_remote_views_read_vm(const json_t *element, struct vrms_cib_vm *ret_vm
 	    .resource = {.is_meant = vrms_field_true(element, "meant"),
 			 .is_busy = vrms_field_true(element, "busy"),
 			 .is_moving = vrms_field_true(element, "moving"),
+			 .recovery = (enum vrms_reason)vrms_field_int(element, "recovery"),
 			 .io_policy = vrms_field_true(element, "agent_io") ? VRMS_VM_IO_AGENT
 									   : VRMS_VM_IO_FAIL},
 	};

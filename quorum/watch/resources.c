@@ -107,7 +107,21 @@ static bool is_same(const struct vrms_vm_resource *one, const struct vrms_vm_res
 	return strcmp(one->id, other->id) == 0 && strcmp(one->provider, other->provider) == 0 &&
 	       strcmp(one->type, other->type) == 0 && one->is_meant == other->is_meant &&
 	       one->is_busy == other->is_busy && one->is_moving == other->is_moving &&
-	       one->io_policy == other->io_policy && strcmp(one->run, other->run) == 0;
+	       one->io_policy == other->io_policy && one->recovery == other->recovery &&
+	       strcmp(one->run, other->run) == 0;
+}
+
+/* The cause of a stop is read at its beginning, because the stop on a migration's source erases the
+ * evidence.  A pending stop also replaces the record of the start.  If the call number falls by
+ * that, the failure of a VM that ran here is an old one. */
+static enum vrms_reason follow_recovery(const struct vrms_cib_vm *old,
+					const struct vrms_cib_vm *now)
+{
+	if (old->resource.is_busy && now->resource.is_busy && now->call == old->call) {
+		return old->resource.recovery;
+	}
+	return old->resource.is_meant && now->call < old->call ? VRMS_REASON_NONE
+							       : now->resource.recovery;
 }
 
 void vrms_resources_take(void *context, const struct vrms_cib_vm *vm)
@@ -119,12 +133,16 @@ void vrms_resources_take(void *context, const struct vrms_cib_vm *vm)
 	/* A fence at the storage may come before its end (quorum/daemon/self_stop.h). */
 	bool is_first_start = resources->host_policy.storage_hash != 0 && row->domain[0] == '\0' &&
 			      vm->resource.is_busy && !row->vm.resource.is_busy;
+	enum vrms_reason recovery = follow_recovery(&row->vm, vm);
+	bool is_first_arrival = recovery != row->vm.resource.recovery && row->domain[0] == '\0';
 
 	row->is_there = true;
 	row->is_told = row->is_told && is_same(&row->vm.resource, &vm->resource);
 	row->vm = *vm;
+	row->vm.resource.recovery = recovery;
 	/* Never when it has just failed: its storage may hang, and others wait to be reported. */
-	if (is_first_start || (vm->resource.is_meant && (is_new_run || is_new_config))) {
+	if (is_first_start || is_first_arrival ||
+	    (vm->resource.is_meant && (is_new_run || is_new_config))) {
 		find_domain(resources, row);
 	}
 	tell(resources, row);

@@ -17,6 +17,7 @@
 #include "quorum/watch/vm_fail_count.h"
 #include "quorum/api/vm_socket.h"
 #include "quorum/watch/libvirt_events.h"
+#include "quorum/watch/resources.h"
 #include "tests/unit/unit.h"
 
 /* %s: properties, meta attributes of vm1, history of vm1 on node1. */
@@ -367,7 +368,56 @@ START_TEST(one_failure_counts_once)
 }
 END_TEST
 
-UNIT_MAIN("quorum_vms", one_failure_counts_once,
+#define MONITORED        OP("monitor_10000", "monitor", "0", "0", "13")
+#define STOPPING         OP("last_0", "stop", "-1", "193", "-1")
+#define FAILED(rc, call) OP("last_failure_0", "monitor", "0", rc, call)
+#define LEFT(rc, call)   OP("migrate_to_0", "migrate_to", "0", rc, call)
+
+START_TEST(only_a_stop_that_follows_a_failure_is_a_recovery)
+{
+	static const struct {
+		const char *meta, *history;
+		enum vrms_reason recovery;
+	} rows[] = {
+	    {"", STOPPING MONITORED FAILED("1", "13"), VRMS_REASON_VM_MONITOR_FAILED},
+	    {"", STOPPING MONITORED LEFT("1", "14"), VRMS_REASON_VM_MIGRATION_FAILED},
+	    {"", STOPPING MONITORED LEFT("0", "14"), VRMS_REASON_NONE},
+	    {META("target-role", "Stopped"), STOPPING LEFT("1", "14"), VRMS_REASON_NONE},
+	    {"", STOPPING MONITORED FAILED("1", "5") LEFT("1", "6"), VRMS_REASON_NONE},
+	    {"", STOPPING FAILED("0", "5"), VRMS_REASON_NONE},
+	    {"", RUNS LEFT("1", "14"), VRMS_REASON_NONE},
+	    {"", STOPPING LEFT("1", "6"), VRMS_REASON_VM_MIGRATION_FAILED},
+	};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(rows); i++) {
+		struct found found = look("", rows[i].meta, rows[i].history);
+
+		ck_assert_msg(found.vms[0].resource.recovery == rows[i].recovery, "row %zu", i);
+	}
+}
+END_TEST
+
+START_TEST(a_stop_that_uncovers_an_old_migration_is_no_recovery)
+{
+	static struct vrms_resources resources = {.fd = -1};
+	static const char *const histories[] = {RUNS LEFT("1", "6"), STOPPING LEFT("1", "6"),
+						STOPPING LEFT("1", "6")};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(histories); i++) {
+		struct found found = look("", "", histories[i]);
+
+		vrms_resources_begin(&resources);
+		vrms_resources_take(&resources, &found.vms[0]);
+		const struct vrms_resource_row *row =
+		    &g_array_index(resources.rows, struct vrms_resource_row, 0);
+
+		ck_assert_int_eq(row->vm.resource.recovery, VRMS_REASON_NONE);
+	}
+}
+END_TEST
+
+UNIT_MAIN("quorum_vms", only_a_stop_that_follows_a_failure_is_a_recovery,
+	  a_stop_that_uncovers_an_old_migration_is_no_recovery, one_failure_counts_once,
 	  resources_that_run_domains_are_found_with_what_they_inherit,
 	  the_last_finished_operation_says_whether_it_is_meant_to_run,
 	  histories_are_found_in_any_order, what_the_cluster_does_not_manage_is_not_meant_to_run,
