@@ -1,9 +1,10 @@
 /* vm_cib_status.c - changes the CIB's status section without starting an election.
  *
- *     vm-cib-status --modify XML               updates or creates the element
- *     vm-cib-status --delete XPATH             deletes all matches
- *     vm-cib-status --refresh RESOURCE NODE    refreshes the VM on this node and on those in its
- * record vm-cib-status --refresh RESOURCE         refreshes it on all nodes
+ *     vm-cib-status --modify XML              updates or creates the element
+ *     vm-cib-status --modify XML XPATH        updates the match
+ *     vm-cib-status --delete XPATH            deletes all matches
+ *     vm-cib-status --refresh RESOURCE NODE   refreshes the VM here and on its record's nodes
+ *     vm-cib-status --refresh RESOURCE        refreshes it on all nodes
  *
  * Since Pacemaker 2.1.7, the DC starts an election when cibadmin or an unknown client changes that
  * section (do_cib_updated() in controld_control.c).  The election cancels the transition, so a
@@ -35,15 +36,15 @@
 
 enum { REPLY_MS = 15000, POLL_MS = 100 };
 
-static int modify(cib_t *cib, const char *text)
+static int modify(cib_t *cib, const char *text, const char *xpath)
 {
 	xmlDoc *element VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_parse(text);
 
 	if (element == NULL) {
 		return -EBADMSG;
 	}
-	return cib->cmds->modify(cib, "status", xmlDocGetRootElement(element),
-				 cib_can_create | cib_sync_call);
+	return cib->cmds->modify(cib, xpath ?: "status", xmlDocGetRootElement(element),
+				 (xpath != NULL ? cib_xpath : cib_can_create) | cib_sync_call);
 }
 
 static int delete_all(cib_t *cib, const char *xpath)
@@ -174,7 +175,7 @@ static int change(cib_t *cib, char **argv)
 	if (strcmp(argv[1], "--refresh") == 0) {
 		rc = refresh(cib, argv[2], argv[3]);
 	} else {
-		rc = strcmp(argv[1], "--modify") == 0 ? modify(cib, argv[2])
+		rc = strcmp(argv[1], "--modify") == 0 ? modify(cib, argv[2], argv[3])
 						      : delete_all(cib, argv[2]);
 	}
 	(void)cib->cmds->signoff(cib);
@@ -186,7 +187,8 @@ int main(int argc, char **argv)
 	static const char *const options[] = {"--modify", "--delete", "--refresh"};
 
 	if (argc < 3 || !VRMS_WORD_LIST_HAS(options, argv[1])) {
-		fputs("usage: vm-cib-status --modify XML | --delete XPATH | --refresh RESOURCE "
+		fputs("usage: vm-cib-status --modify XML [XPATH] | --delete XPATH | --refresh "
+		      "RESOURCE "
 		      "[NODE]\n",
 		      stderr);
 		return 2;

@@ -8,7 +8,7 @@
 #include "agents/vm/vm_peers.h"
 #include "common/xml.h"
 
-enum { ASK_PERCENT = 25, ASK_DOWN_MS = 3000 };
+enum { TEXT_BYTES = 2048, ASK_PERCENT = 25, ASK_DOWN_MS = 3000 };
 
 #define AFTER_FENCE "after-fence" /* in the place of a transition key */
 
@@ -21,10 +21,10 @@ enum { ASK_PERCENT = 25, ASK_DOWN_MS = 3000 };
 #define TARGET     NODE_STATE " | " NODE_STATE HISTORY "[@id='%1$s_last_0']"
 /* The history keeps the migrate_from of an earlier migration, but with a later or a pending stop
  * beside it. */
-#define ARRIVAL                                                         \
+#define ARRIVAL_HOST                                                    \
 	ACTIONS "[@operation='migrate_from'][@rc-code='0']"             \
 		"[not(../lrm_rsc_op[@interval='0']/@call-id>@call-id)]" \
-		"[not(../lrm_rsc_op[@interval='0'][@op-status='-1'])]"
+		"[not(../lrm_rsc_op[@interval='0'][@op-status='-1'])]/ancestor::node_state/@uname"
 #define DEPARTURES    ACTIONS "[@operation='migrate_to'][@op-status!='-1']"
 #define IS_SUPERSEDED "../lrm_rsc_op[@operation='stop'][@rc-code='0']/@call-id>@call-id"
 
@@ -65,15 +65,28 @@ void vrms_vm_destination_clear(const struct vrms_vm *vm)
 	vrms_vm_cluster_delete(vm, RECORD " | " FAILURE, vm->call->instance);
 }
 
-/* A refresh or a clean-up has erased the migrate_from with which the VM came here.  Pacemaker would
- * take the migrate_to that belongs to it for a partial migration, and restart the VM.  One that a
- * stop has superseded says nothing else.  Beside any other one the record stays, for the stop. */
+void vrms_vm_destination_close(const struct vrms_vm *vm)
+{
+	char xml[TEXT_BYTES], xpath[TEXT_BYTES];
+
+	(void)snprintf(xml, sizeof(xml), "<lrm_rsc_op id='%s_migrate_to_0' operation='stop'/>",
+		       vm->call->instance);
+	(void)snprintf(xpath, sizeof(xpath),
+		       NODE_STATE HISTORY
+		       "[@operation='migrate_to'][@rc-code='0'][@migrate_target=" ARRIVAL_HOST "]",
+		       vm->call->instance, vm->call->node);
+	(void)vrms_vm_cluster_change(vm, "--modify", xml, xpath);
+}
+
+/* Other agents leave their migrate_to in the history, with the effect that the header describes.
+ * One that a stop has superseded says nothing else.  Beside any other one the record stays, for the
+ * stop. */
 void vrms_vm_destination_clear_if_here(const struct vrms_vm *vm)
 {
 	vrms_vm_cluster_delete(vm,
 			       RECORD "[@target='%2$s'][not(" DEPARTURES "[not(" IS_SUPERSEDED
 				      ")])]"
-				      " | " DEPARTURES "[@migrate_target='%2$s'][" IS_SUPERSEDED "]"
+				      " | " DEPARTURES "[" IS_SUPERSEDED "]"
 				      " | " FAILURE "[@source!='%2$s']",
 			       vm->call->instance, vm->call->node);
 }
@@ -89,8 +102,7 @@ bool vrms_vm_destination_is_unsettled(const struct vrms_vm *vm, char ret_target[
 	}
 	/* The agent of release 0.2.0 does not delete the record in migrate_from. */
 	vrms_vm_cluster_delete(vm,
-			       FAILURE "[not(" RECORD ")] | " RECORD "[@target=" ARRIVAL
-				       "/@on_node]",
+			       FAILURE "[not(" RECORD ")] | " RECORD "[@target=" ARRIVAL_HOST "]",
 			       id);
 	xmlDoc *after VRMS_CLEANUP(xmlFreeDocp) =
 	    vrms_vm_cluster_select(vm, RECORD "[not(@spared='true')]", id);

@@ -28,6 +28,13 @@ bool vrms_vm_destination_record(const struct vrms_vm *vm, const char *target);
 /* Deletes the record and that of a failure.  Call it in migrate_from. */
 void vrms_vm_destination_clear(const struct vrms_vm *vm);
 
+/* Turns this host's migrate_to into a stop if its migrate_from has succeeded.  Call it in the stop.
+ *
+ * When a clean-up or a new connection later erases the target's history, Pacemaker would take that
+ * entry for a partial migration, and restart the VM wherever it is by then.  A deletion would abort
+ * the transition (process_op_deletion()), and so make a drain wait for its slowest migration. */
+void vrms_vm_destination_close(const struct vrms_vm *vm);
+
 /* Deletes what earlier migrations have left.  Call it when a probe or a start finds the VM here. */
 void vrms_vm_destination_clear_if_here(const struct vrms_vm *vm);
 

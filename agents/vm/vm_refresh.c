@@ -87,6 +87,7 @@ bool vrms_vm_refresh_if_unsettled(struct vrms_vm *vm, const struct vrms_vm_look 
 		return vrms_vm_follow(vm);
 	}
 	if (has_left(vm, look)) {
+		vrms_vm_destination_close(vm);
 		return vrms_vm_destination_is_unsettled(vm, target) && vrms_vm_refresh(vm, target);
 	}
 	return vrms_vm_is_well(vm, look) && vrms_vm_destination_is_unsettled(vm, target) &&

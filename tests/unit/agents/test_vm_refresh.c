@@ -20,8 +20,8 @@
 	"</transient_attributes><lrm><lrm_resources><lrm_resource id='web'/></lrm_resources>"   \
 	"</lrm></node_state>"
 #define HISTORY(node) "//node_state[@id='" node "']//lrm_resource"
-#define OP(name, call, rc, more)                                                     \
-	"<lrm_rsc_op id='" name "' interval='0' operation='" name "' call-id='" call \
+#define OP(name, call, rc, more)                                                           \
+	"<lrm_rsc_op id='web_" name "_0' interval='0' operation='" name "' call-id='" call \
 	"' rc-code='" rc "' op-status='0' " more "/>"
 #define MIGRATION(source, target)                                                    \
 	"<lrm_resources id='vrms-migration-web' source='" source "' target='" target \
@@ -108,7 +108,11 @@ static int run_program(void *context, const struct vrms_child_spec *spec,
 		return vrms_error_set(error, -ETIMEDOUT, "no answer");
 	}
 	refreshes += strcmp(argv[1], "--refresh") == 0;
-	if (strcmp(argv[1], "--modify") == 0) {
+	if (strcmp(argv[1], "--modify") == 0 && argv[3] != NULL) {
+		if (find(argv[3]) != NULL) {
+			modify(HISTORY("node1"), argv[2]);
+		}
+	} else if (strcmp(argv[1], "--modify") == 0) {
 		modify("/cib/status", argv[2]);
 	} else if (strcmp(argv[1], "--delete") == 0) {
 		delete_all(argv[2]);
@@ -291,11 +295,14 @@ START_TEST(the_stop_on_the_source_refreshes_unless_pacemaker_has_seen_the_arriva
 
 	EXPECT("start", SUCCESS, 0);
 	EXPECT("migrate_to", SUCCESS, 0);
-	modify(HISTORY("node2"), OP("migrate_from", "8", "0", "on_node='node2'"));
+	modify(HISTORY("node2"), OP("migrate_from", "8", "0", ""));
+	modify(HISTORY("node1"), OP("migrate_to", "5", "0", "migrate_target='node2'"));
 	modify(HISTORY("node2"), OP("stop", "9", "0", ""));
 	EXPECT("stop", SUCCESS, 1);
+	ck_assert_ptr_nonnull(find("//*[@operation='migrate_to']"));
 	modify(HISTORY("node2"), OP("migrate_from", "10", "0", ""));
 	EXPECT("stop", SUCCESS, 0);
+	ck_assert_ptr_null(find("//*[@operation='migrate_to']"));
 	ck_assert_ptr_null(find(RECORD));
 }
 END_TEST
@@ -322,11 +329,11 @@ START_TEST(a_probe_deletes_only_a_migration_that_a_stop_has_superseded)
 	modify("//status", MIGRATION("node2", "node1"));
 	modify(HISTORY("node2"), OP("migrate_to", "8", "0", "migrate_target='node1'"));
 	EXPECT("probe", SUCCESS, 0);
-	ck_assert(find(RECORD) != NULL && find("//*[@id='migrate_to']") != NULL);
+	ck_assert(find(RECORD) != NULL && find("//*[@operation='migrate_to']") != NULL);
 	modify(HISTORY("node2"), OP("stop", "9", "0", ""));
 	EXPECT("probe", SUCCESS, 0);
-	ck_assert(find(RECORD) == NULL && find("//*[@id='migrate_to']") == NULL);
-	ck_assert_ptr_nonnull(find("//*[@id='stop']"));
+	ck_assert(find(RECORD) == NULL && find("//*[@operation='migrate_to']") == NULL);
+	ck_assert_ptr_nonnull(find("//*[@operation='stop']"));
 }
 END_TEST
 
