@@ -8,7 +8,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "hypervisor/domain_xml.h"
 #include "hypervisor/vm_cache.h"
+#include "common/file.h"
 #include "common/log.h"
 #include "quorum/api/vm_socket.h"
 
@@ -222,6 +224,17 @@ static void on_unexplained_death(void *context)
 	vrms_vm_row_take_evidence(vm, VRMS_REASON_VM_DIED);
 }
 
+/* The event that announces the end of a migration may be late or lost, and a paused VM has none.
+ * Libvirt's status file names the job until after QEMU has ended (qemuProcessStop()). */
+static bool is_migrating_away(const struct vrms_vm_row *vm)
+{
+	char *status VRMS_CLEANUP(vrms_freep) =
+	    vrms_file_load(VRMS_DOMAIN_XML_BYTES_MAX, "%s/%s.xml", vrms_qemu_roots_system()->run,
+			   vm->domain);
+
+	return status != NULL && strstr(status, " async='migration out'") != NULL;
+}
+
 static int32_t on_death(int32_t fd, int32_t revents, void *context)
 {
 	struct vrms_vm_row *vm = context;
@@ -231,7 +244,12 @@ static int32_t on_death(int32_t fd, int32_t revents, void *context)
 	vrms_vm_row_record(vm, "process ended", VRMS_REASON_VM_DIED,
 			   vrms_reason_text(VRMS_REASON_VM_DIED));
 	vrms_vm_row_let_go(vm);
-	if (!vm->daemon->vms->has_libvirt ||
+	bool has_left = !vm->is_migrating && is_migrating_away(vm);
+
+	vm->is_migrating = vm->is_migrating || has_left;
+	/* An operation may be over after the wait.  If QEMU has crashed during a migration's copy,
+	 * libvirt's event about that must still count. */
+	if (vm->resource.is_busy || has_left || !vm->daemon->vms->has_libvirt ||
 	    qb_loop_timer_add(vm->daemon->loop, QB_LOOP_HIGH, WHY_MS * UINT64_C(1000000), vm,
 			      on_unexplained_death, &vm->death_timer) < 0) {
 		on_unexplained_death(vm);
@@ -252,9 +270,7 @@ void vrms_vm_row_watch_process(struct vrms_vm_row *vm, struct vrms_qemu_process 
 		vrms_qemu_process_done(process); /* known already */
 		return;
 	}
-	if (vm->process.pidfd >= 0) {
-		(void)on_death(vm->process.pidfd, 0, vm);
-	}
+	vrms_vm_row_let_go(vm); /* The end of an earlier process is no failure of this one. */
 	if (qb_loop_poll_add(vm->daemon->loop, QB_LOOP_HIGH, process->pidfd, POLLIN, vm, on_death) <
 	    0) {
 		vrms_log(LOG_WARNING, "%s: its process cannot be watched", vm->domain);

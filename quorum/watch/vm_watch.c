@@ -11,7 +11,9 @@
 #include <time.h>
 
 #include "common/clock.h"
+#include "common/file.h"
 #include "common/thread.h"
+#include "hypervisor/domain_xml.h"
 #include "hypervisor/libvirt_connect.h"
 #include "hypervisor/start_mark.h"
 #include "hypervisor/vm_state.h"
@@ -107,13 +109,38 @@ static void put_note(struct watch *watch, virDomainPtr domain, const char *text)
 	put(watch, virDomainGetName(domain), &note);
 }
 
+/* Returns true if the domain of an event has been started again since.  Libvirt gives each run a
+ * new id, and keeps it in a status file for as long as the run lasts (qemuProcessInit(),
+ * qemuProcessStop()).  An event has the id of its run, or -1 after the end of that run. */
+static bool has_later_run(virDomainPtr domain)
+{
+	char *status VRMS_CLEANUP(vrms_freep) =
+	    vrms_file_load(VRMS_DOMAIN_XML_BYTES_MAX, "%s/%s.xml", vrms_qemu_roots_system()->run,
+			   virDomainGetName(domain));
+	const char *element = status == NULL ? NULL : strstr(status, "<domain ");
+	int id;
+
+	return element != NULL && sscanf(element, "<domain type=%*s id='%d'", &id) == 1 &&
+	       id != (int)virDomainGetID(domain);
+}
+
+/* Libvirt's events can arrive after Pacemaker's news of a later start. */
+static void put_event(struct watch *watch, virDomainPtr domain, const struct vrms_vm_sign *sign)
+{
+	if (sign->kind == VRMS_VM_MESSAGE_EVIDENCE && has_later_run(domain)) {
+		put_note(watch, domain, "an earlier QEMU process has failed or ended");
+	} else {
+		put(watch, virDomainGetName(domain), sign);
+	}
+}
+
 static int on_lifecycle(virConnectPtr connection, virDomainPtr domain, int event, int detail,
 			void *context)
 {
 	struct vrms_vm_sign sign = vrms_vm_sign_lifecycle(event, detail);
 
 	(void)connection;
-	put(context, virDomainGetName(domain), &sign);
+	put_event(context, domain, &sign);
 	if (sign.kind == VRMS_VM_MESSAGE_RUNNING) {
 		want_process(context, virDomainGetName(domain));
 	} else if ((event == VIR_DOMAIN_EVENT_SUSPENDED || event == VIR_DOMAIN_EVENT_CRASHED) &&
@@ -133,7 +160,7 @@ static void on_io_error(virConnectPtr connection, virDomainPtr domain, const cha
 	(void)connection;
 	snprintf(text, sizeof(text), "%s (%s, %.100s)", sign.text, device, path);
 	sign.text = text;
-	put(context, virDomainGetName(domain), &sign);
+	put_event(context, domain, &sign);
 }
 
 static void on_watchdog(virConnectPtr connection, virDomainPtr domain, int action, void *context)
@@ -141,7 +168,7 @@ static void on_watchdog(virConnectPtr connection, virDomainPtr domain, int actio
 	struct vrms_vm_sign sign = vrms_vm_sign_watchdog(action);
 
 	(void)connection;
-	put(context, virDomainGetName(domain), &sign);
+	put_event(context, domain, &sign);
 }
 
 static void on_memory_failure(virConnectPtr connection, virDomainPtr domain, int recipient,
@@ -152,7 +179,7 @@ static void on_memory_failure(virConnectPtr connection, virDomainPtr domain, int
 	(void)connection;
 	(void)recipient;
 	(void)flags;
-	put(context, virDomainGetName(domain), &sign);
+	put_event(context, domain, &sign);
 }
 
 static void on_guest_agent(virConnectPtr connection, virDomainPtr domain, int state, int reason,

@@ -53,6 +53,10 @@ tests_unit_quorum_test_pacemaker_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=vrms_child_s
 tests_unit_quorum_test_daemon_jobs_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=vrms_now_ms \
 	-Wl,--wrap=vrms_vg_is_any,--wrap=vrms_daemon_is_first_of_group,--wrap=vrms_corosync_conf \
 	-Wl,--wrap=vrms_child_job_tick,--wrap=vrms_child_job_start,--wrap=vrms_folder_watch_poll
+# The tests write libvirt's status files.
+tests_unit_quorum_test_vm_rows_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=vrms_qemu_roots_system
+tests_unit_quorum_test_vm_watch_LDFLAGS = $(tests_unit_quorum_test_vm_rows_LDFLAGS)
+EXTRA_DIST += tests/unit/quorum/status_file.h
 # Without libvirt: it is in the test.
 tests_unit_quorum_test_vm_watch_SOURCES = tests/unit/quorum/test_vm_watch.c quorum/watch/vm_watch.c \
 	lib/hypervisor/libvirt_connect.c

@@ -14,6 +14,7 @@
 #include "quorum/api/vm_socket.h"
 #include "quorum/daemon/vm_row.h"
 #include "quorum/daemon/vms.h"
+#include "tests/unit/quorum/status_file.h"
 #include "tests/unit/unit.h"
 
 static const struct vrms_settings settings = {
@@ -261,8 +262,63 @@ START_TEST(a_machine_that_goes_back_to_a_snapshot_has_not_failed)
 }
 END_TEST
 
-UNIT_MAIN("quorum_vm_rows", a_machine_that_goes_back_to_a_snapshot_has_not_failed,
-	  a_dead_machine_is_reported_once, a_report_is_not_repeated_about_a_later_run,
+/* Ends the VM's process, and returns before vrmsd has stopped waiting for libvirt's event. */
+static void begin_with_death(bool is_busy)
+{
+	begin();
+	say_connected(true);
+	say_resource(true, is_busy);
+	pid_t pid = say_process(VRMS_VM_MESSAGE_LISTED);
+
+	ck_assert_int_eq(kill(pid, SIGKILL), 0);
+	ck_assert_int_eq(waitpid(pid, NULL, 0), pid);
+	run_for_ms(20);
+}
+
+START_TEST(a_death_in_an_operation_does_not_count_after_it)
+{
+	begin_with_death(true);
+	say_resource(true, false);
+	run_for_ms(400);
+	ck_assert_uint_eq(count_reports(), 0);
+	vrms_vms_stop(&vrmsd);
+}
+END_TEST
+
+START_TEST(a_death_does_not_count_against_the_next_process)
+{
+	begin_with_death(false);
+	pid_t pid = say_process(VRMS_VM_MESSAGE_LISTED);
+
+	run_for_ms(400);
+	ck_assert_uint_eq(count_reports(), 0);
+	end_process(pid);
+	ck_assert_uint_eq(count_reports(), 1);
+	vrms_vms_stop(&vrmsd);
+}
+END_TEST
+
+START_TEST(a_migration_without_events_is_no_failure)
+{
+	write_status("vm1", "<job type='async nested' async='migration out' phase='confirm3'/>");
+	begin_with_death(false);
+	remove_status();
+	run_for_ms(400);
+	say_connected(false);
+	say_connected(true);
+	say(VRMS_VM_MESSAGE_LIST_BEGIN);
+	say(VRMS_VM_MESSAGE_LIST_END);
+	ck_assert_uint_eq(count_reports(), 0);
+	say(VRMS_VM_MESSAGE_EVIDENCE); /* QEMU has crashed during the copy after all. */
+	ck_assert_uint_eq(count_reports(), 1);
+	vrms_vms_stop(&vrmsd);
+}
+END_TEST
+
+UNIT_MAIN("quorum_vm_rows", a_death_in_an_operation_does_not_count_after_it,
+	  a_death_does_not_count_against_the_next_process, a_migration_without_events_is_no_failure,
+	  a_machine_that_goes_back_to_a_snapshot_has_not_failed, a_dead_machine_is_reported_once,
+	  a_report_is_not_repeated_about_a_later_run,
 	  a_machine_that_is_stopped_or_moved_is_no_failure,
 	  a_migration_that_libvirtd_gave_up_while_it_was_away_is_over,
 	  a_migration_that_goes_on_while_libvirtd_comes_back_is_one,

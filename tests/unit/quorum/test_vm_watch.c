@@ -14,6 +14,7 @@
 
 #include "hypervisor/start_mark.h"
 #include "quorum/api/vm_socket.h"
+#include "tests/unit/quorum/status_file.h"
 #include "tests/unit/unit.h"
 
 enum { CONNECTIONS_MAX = 8 };
@@ -22,16 +23,18 @@ enum { CONNECTIONS_MAX = 8 };
 struct _virConnect {
 	atomic_int references;
 	virConnectCloseFunc on_close;
+	virConnectDomainEventCallback on_lifecycle;
 	void *context;
 };
 
 struct _virDomain {
 	const char *name;
+	int id;
 };
 
 static struct _virConnect connections[CONNECTIONS_MAX];
 static atomic_int opened;
-static struct _virDomain vm1 = {"no such machine"};
+static struct _virDomain vm1 = {"no such machine", 7};
 
 /* ---- libvirt */
 
@@ -84,9 +87,11 @@ int virConnectDomainEventRegisterAny(virConnectPtr connection, virDomainPtr doma
 				     virFreeCallback release)
 {
 	(void)domain;
-	(void)function;
 	(void)context;
 	(void)release;
+	if (event == VIR_DOMAIN_EVENT_ID_LIFECYCLE) {
+		connection->on_lifecycle = (virConnectDomainEventCallback)(void (*)(void))function;
+	}
 	if (event == VIR_DOMAIN_EVENT_ID_MEMORY_FAILURE) {
 		return -1;
 	}
@@ -137,6 +142,11 @@ int virDomainGetState(virDomainPtr domain, int *ret_state, int *ret_reason, unsi
 const char *virDomainGetName(virDomainPtr domain)
 {
 	return domain->name;
+}
+
+unsigned int virDomainGetID(virDomainPtr domain)
+{
+	return (unsigned)domain->id;
 }
 
 int virDomainFree(virDomainPtr domain)
@@ -207,4 +217,36 @@ START_TEST(a_lost_connection_is_made_anew_and_let_go)
 }
 END_TEST
 
-UNIT_MAIN("quorum_vm_watch", a_lost_connection_is_made_anew_and_let_go)
+static bool is_evidence(int line, int id, int event, int detail)
+{
+	struct _virDomain domain = {vm1.name, id};
+	struct vrms_vm_message word;
+
+	connections[0].on_lifecycle(&connections[0], &domain, event, detail,
+				    connections[0].context);
+	ck_assert_int_eq(vrms_vm_socket_receive(line, &word), 0);
+	return word.kind == VRMS_VM_MESSAGE_EVIDENCE;
+}
+
+START_TEST(an_event_of_an_earlier_run_is_no_evidence)
+{
+	int fds[2];
+
+	write_status(vm1.name, "<domstatus>\n<domain type='kvm' id='7'/></domstatus>");
+	ck_assert_int_eq(socketpair(AF_UNIX, SOCK_SEQPACKET, 0, fds), 0);
+	ck_assert_int_eq(vrms_vm_watch_start("fake:///", fds[0], NULL), 0);
+	(void)hear(fds[1], VRMS_VM_MESSAGE_LIST_END);
+	ck_assert(
+	    !is_evidence(fds[1], -1, VIR_DOMAIN_EVENT_STOPPED, VIR_DOMAIN_EVENT_STOPPED_DESTROYED));
+	ck_assert(!is_evidence(fds[1], 6, VIR_DOMAIN_EVENT_SUSPENDED,
+			       VIR_DOMAIN_EVENT_SUSPENDED_IOERROR));
+	ck_assert(
+	    is_evidence(fds[1], 7, VIR_DOMAIN_EVENT_SUSPENDED, VIR_DOMAIN_EVENT_SUSPENDED_IOERROR));
+	remove_status();
+	ck_assert(
+	    is_evidence(fds[1], -1, VIR_DOMAIN_EVENT_STOPPED, VIR_DOMAIN_EVENT_STOPPED_DESTROYED));
+}
+END_TEST
+
+UNIT_MAIN("quorum_vm_watch", an_event_of_an_earlier_run_is_no_evidence,
+	  a_lost_connection_is_made_anew_and_let_go)
