@@ -44,6 +44,7 @@ struct vrms_ringwatch {
 	char store[PATH_MAX];
 	bool is_connected;
 	unsigned round;
+	int64_t unsteady_until_ms;
 	struct peer peers[VRMS_RINGWATCH_NODES_MAX];
 };
 
@@ -216,6 +217,24 @@ static bool wait_for_next(struct vrms_ringwatch *watch)
 	return goes_on;
 }
 
+/* Three times the hold time is about half of the token's time-out. */
+enum { LATE_HOLDS = 3, UNSTEADY_MS = 5000 };
+
+/* With each new ring, corosync stops reading the connections that it has, until its services are
+ * synchronized (cs_ipcs_check_for_flow_control()).  An unread request makes its main loop spin at
+ * real-time priority, in a partial partition without end.  A later connection is served, so each
+ * sample gets its own while a new ring is likely. */
+static void disconnect_if_unsteady(struct vrms_ringwatch *watch,
+				   const struct vrms_ringwatch_sample *sample)
+{
+	if (sample->age_us / LATE_HOLDS > sample->hold_us) {
+		watch->unsteady_until_ms = sample->began_ms + UNSTEADY_MS;
+	}
+	if (sample->began_ms < watch->unsteady_until_ms) {
+		disconnect(watch);
+	}
+}
+
 static void *run(void *context)
 {
 	struct vrms_ringwatch *watch = context;
@@ -230,6 +249,7 @@ static void *run(void *context)
 			disconnect(watch);
 			continue;
 		}
+		disconnect_if_unsteady(watch, &sample);
 		/* A full pipe: nobody reads, for minutes; the sample is not missed then. */
 		(void)!write(watch->fds[1], &sample, sizeof(sample));
 	}

@@ -41,6 +41,7 @@ quorum_tests = \
 	tests/unit/quorum/test_vm_rows \
 	tests/unit/quorum/test_vm_watch \
 	tests/unit/quorum/test_vms \
+	tests/unit/quorum/test_ringwatch \
 	tests/unit/quorum/test_sensors
 UNIT_TESTS += $(quorum_tests)
 quorum_test_libs = $(QUORUM_VERDICT_LIBS) $(QUORUM_WATCH_LIBS) $(QUORUM_DAEMON_LIBS) $(PACEMAKER_LIBS)
@@ -53,6 +54,8 @@ tests_unit_quorum_test_pacemaker_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=vrms_child_s
 tests_unit_quorum_test_daemon_jobs_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=vrms_now_ms \
 	-Wl,--wrap=vrms_vg_is_any,--wrap=vrms_daemon_is_first_of_group,--wrap=vrms_corosync_conf \
 	-Wl,--wrap=vrms_child_job_tick,--wrap=vrms_child_job_start,--wrap=vrms_folder_watch_poll
+# The test replaces corosync's cmap.
+tests_unit_quorum_test_ringwatch_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=vrms_ipc_is_corosync_trusted
 # The tests write libvirt's status files.
 tests_unit_quorum_test_vm_rows_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=vrms_qemu_roots_system
 tests_unit_quorum_test_vm_watch_LDFLAGS = $(tests_unit_quorum_test_vm_rows_LDFLAGS)
