@@ -82,6 +82,7 @@ recover() {
 	for node in $NODES; do
 		lab thaw "$node" >/dev/null 2>&1 || :
 		! is_off "$node" || lab power on "$node"
+		in_node "$node" nft 'add table inet t; delete table inet t'
 	done
 	online 120
 	for ASK in $NODES; do
@@ -197,7 +198,27 @@ vrmsd_killed() {
 	same "the victim's token" "$(in_node "$VICTIM" corosync-cmapctl -g runtime.config.totem.token | sed 's/.*= //')" "$(token)"
 	start_vrmsd "$VICTIM"
 }
-asymmetric() { trial "asymmetric partition" 0 1 spared one_way both_ways; }
+
+# While one host reaches two that do not reach each other, Corosync forms one membership after another,
+# and only by chance completes one that Pacemaker can act on (corosync issue 750).  So the second
+# opinion may never be asked.  If it is, it has to refuse.
+memberships() { grep -c 'A new membership' "$DIR/nodes/$VICTIM/var/log/corosync/corosync.log"; }
+has_reacted() { has_more_opinions "$1" asked || [ "$(memberships)" -ge $(($2 + 5)) ]; } # ASKED MEMBERSHIPS
+one_way_and_back() {
+	local start asked refused formed
+	make_opinion_patient verdict
+	start=$(now_ms) asked=$(opinions asked) refused=$(opinions refused) formed=$(memberships)
+	one_way
+	wait_until 120 "the second opinion is asked, or no membership lasts" has_reacted "$asked" "$formed"
+	both_ways
+	QUIET=1 wait_until 120 "the cluster is at rest" is_over "$start"
+	if has_more_opinions "$asked" asked; then
+		wait_until 120 "it refuses the fence" has_more_opinions "$refused" refused
+	fi
+	online 120
+	end_patience verdict
+}
+asymmetric() { trial "asymmetric partition" 0 1 one_way_and_back; }
 
 set_clock() { printf '%s\n' "$1" | in_node "$VICTIM" tee /run/clock >/dev/null; } # SECONDS_AHEAD
 has_none_of() { # NODE PROGRAM...
@@ -230,15 +251,15 @@ clock_stepped() {
 	local node=node3 ahead
 	recover # what the case before has fenced
 	${CC:-cc} -shared -fPIC -O2 -D_GNU_SOURCE -o "$SAN/clock_step.so" "${srcdir:-.}/tests/fakes/clock_step.c"
-	start_with_own_clock $node
-	in_node node1 crm_resource --resource "$VM" --move --node $node >/dev/null 2>&1
-	wait_until 90 "$VM is on $node" vm_is "$VM" $node Started
+	start_with_own_clock "$node"
+	in_node node1 crm_resource --resource "$VM" --move --node "$node" >/dev/null 2>&1
+	wait_until 90 "$VM is on $node" vm_is "$VM" "$node" Started
 	in_node node1 crm_resource --resource "$VM" --clear >/dev/null
 	trial "clock stepped 1 h ahead" 0 8 set_clock 3600
-	ahead=$(ahead_s $node)
+	ahead=$(ahead_s "$node")
 	is_about "$ahead" 3600 || fail "the clock is $ahead s ahead"
 	trial "clock stepped 1 h back" 0 8 set_clock 0
-	ahead=$(ahead_s $node)
+	ahead=$(ahead_s "$node")
 	is_about "$ahead" 0 || fail "the clock is $ahead s ahead"
 }
 
@@ -303,7 +324,7 @@ level_alone() {
 		in_node "$ASK" cibadmin --modify --xml-text "<fencing-level id=\"level-$VICTIM-1\" devices=\"verdict\"/>"
 		in_node "$ASK" cibadmin --create --scope fencing-topology \
 			--xml-text "<fencing-level id=\"second\" target=\"$VICTIM\" index=\"2\" devices=\"fence\"/>"
-		[ $asked = off ] || in_node "$ASK" crm_resource --resource verdict --delete-parameter pcmk_host_list
+		[ "$asked" = off ] || in_node "$ASK" crm_resource --resource verdict --delete-parameter pcmk_host_list
 		in_node "$ASK" stonith_admin --fence "$VICTIM" --timeout 60
 		is_off "$VICTIM" || fail "it counts as fenced and is on ($asked)"
 		in_node "$ASK" cibadmin --delete --xml-text '<fencing-level id="second"/>'
