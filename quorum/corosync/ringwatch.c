@@ -44,6 +44,7 @@ struct vrms_ringwatch {
 	char store[PATH_MAX];
 	bool is_connected;
 	unsigned round;
+	int64_t gather_count;
 	int64_t unsteady_until_ms;
 	struct peer peers[VRMS_RINGWATCH_NODES_MAX];
 };
@@ -165,13 +166,11 @@ static uint32_t read_rotation(struct vrms_ringwatch *watch)
 	return sum_us;
 }
 
-static int64_t read_tokens_lost(const struct vrms_ringwatch *watch)
+static int64_t read_count(const struct vrms_ringwatch *watch, const char *key)
 {
 	uint64_t count;
 
-	return cmap_get_uint64(watch->stats, "stats.srp.operational_token_lost", &count) == CS_OK
-		   ? (int64_t)count
-		   : -1;
+	return cmap_get_uint64(watch->stats, key, &count) == CS_OK ? (int64_t)count : -1;
 }
 
 static bool measure(struct vrms_ringwatch *watch, struct vrms_ringwatch_sample *sample)
@@ -193,7 +192,7 @@ static bool measure(struct vrms_ringwatch *watch, struct vrms_ringwatch_sample *
 	sample->took_us = took_us < UINT32_MAX ? (uint32_t)took_us : UINT32_MAX;
 	sample->age_us = in_us(vrms_corosync_token_age_ms(age_ms));
 	sample->hold_us = in_us(hold_ms);
-	sample->tokens_lost = read_tokens_lost(watch);
+	sample->tokens_lost = read_count(watch, "stats.srp.operational_token_lost");
 	if (watch->round++ % LINKS_EVERY == 0) {
 		sample->rotation_us = read_rotation(watch);
 		sample->store_us = time_store(watch);
@@ -227,7 +226,11 @@ enum { LATE_HOLDS = 3, UNSTEADY_MS = 5000 };
 static void disconnect_if_unsteady(struct vrms_ringwatch *watch,
 				   const struct vrms_ringwatch_sample *sample)
 {
-	if (sample->age_us / LATE_HOLDS > sample->hold_us) {
+	/* Corosync updates the token's age only every 1.5 s, but this counter at once. */
+	int64_t gather_count = read_count(watch, "stats.srp.gather_entered");
+
+	if (gather_count != watch->gather_count || sample->age_us / LATE_HOLDS > sample->hold_us) {
+		watch->gather_count = gather_count;
 		watch->unsteady_until_ms = sample->began_ms + UNSTEADY_MS;
 	}
 	if (sample->began_ms < watch->unsteady_until_ms) {

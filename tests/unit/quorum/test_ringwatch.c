@@ -13,7 +13,8 @@
 
 enum { HOLD_MS = 180 };
 
-static const uint64_t ages_ms[] = {HOLD_MS, 900, 0, 0};
+static uint64_t ages_ms[] = {HOLD_MS, 0, 0, 0};
+static bool does_gather;
 static int connection_of[VRMS_COUNT_OF(ages_ms)];
 static atomic_uint sample_count;
 static int connection_count;
@@ -61,6 +62,10 @@ cs_error_t cmap_get_uint32(cmap_handle_t handle, const char *key, uint32_t *ret_
 
 cs_error_t cmap_get_uint64(cmap_handle_t handle, const char *key, uint64_t *ret_value)
 {
+	if (strcmp(key, "stats.srp.gather_entered") == 0) {
+		*ret_value = does_gather && sample_count > 1;
+		return CS_OK;
+	}
 	if (strstr(key, "time_since_token") == NULL || sample_count == VRMS_COUNT_OF(ages_ms)) {
 		return CS_ERR_NOT_EXIST;
 	}
@@ -69,7 +74,7 @@ cs_error_t cmap_get_uint64(cmap_handle_t handle, const char *key, uint64_t *ret_
 	return CS_OK;
 }
 
-START_TEST(after_a_late_token_each_sample_has_a_new_connection)
+static void expect_new_connections_after_second_sample(void)
 {
 	struct vrms_ringwatch *watch;
 
@@ -82,6 +87,20 @@ START_TEST(after_a_late_token_each_sample_has_a_new_connection)
 	ck_assert_int_eq(connection_of[2], 2);
 	ck_assert_int_eq(connection_of[3], 3);
 }
+
+START_TEST(after_a_late_token_each_sample_has_a_new_connection)
+{
+	ages_ms[1] = 900;
+	expect_new_connections_after_second_sample();
+}
 END_TEST
 
-UNIT_MAIN("quorum_ringwatch", after_a_late_token_each_sample_has_a_new_connection)
+START_TEST(while_a_ring_forms_each_sample_has_a_new_connection)
+{
+	does_gather = true;
+	expect_new_connections_after_second_sample();
+}
+END_TEST
+
+UNIT_MAIN("quorum_ringwatch", while_a_ring_forms_each_sample_has_a_new_connection,
+	  after_a_late_token_each_sample_has_a_new_connection)
