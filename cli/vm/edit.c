@@ -17,6 +17,7 @@
 #include "hypervisor/domain_identity.h"
 #include "common/file.h"
 #include "common/alloc.h"
+#include "pacemaker/cib_migration.h"
 
 struct revision {
 	struct vrms_managed_vm *vm;
@@ -303,6 +304,13 @@ static int plan_resource(struct vrms_task *task, struct revision *revision)
 	bool needs_more = new->memory_mib > old->memory_mib || new->cpu_count > old->cpu_count ||
 			  options->apart.count + options->together.count > 0 ||
 			  options->only != NULL;
+
+	/* vm-watch may not have deleted these yet.  If they stay, the preview shows the restart. */
+	if (!task->options.dry_run && revision->vm->host != NULL) {
+		(void)!vrms_task_call(task, VRMS_ARGV(VRMS_LIBEXECDIR "/vm-cib-status", "--delete",
+						      VRMS_CIB_PROBE_COPIES));
+		vrms_error_clear(task->error);
+	}
 	int rc = vrms_managed_vm_refresh(task, revision->vm);
 
 	if (rc < 0) {

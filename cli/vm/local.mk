@@ -50,3 +50,4 @@ dist_man_MANS += cli/vm/vrms-vm.8
 
 zshcompletiondir = $(datadir)/zsh/vendor-completions
 dist_zshcompletion_DATA = cli/_vrms
+cli/vm/edit.$(OBJEXT): FOLDER_CPPFLAGS += -DVRMS_LIBEXECDIR='"$(vrmslibexecdir)"'

@@ -33,6 +33,13 @@
 /* The format of a record's XPath, whose first argument is the resource's id. */
 #define VRMS_CIB_RECORD_XPATH(prefix) "/cib/status/" VRMS_CIB_RECORD "[@id='" prefix "%1$s']"
 
+/* This selects the second record of each probe that has found a resource of our agents running.
+ * It would turn a reload into a restart; see quorum/watch/hold_watch.h. */
+#define VRMS_CIB_PROBE_COPIES                                                                   \
+	"/cib/status/node_state/lrm/*/lrm_resource[@provider='vrms']"                           \
+	"/*[@id=concat(../@id,'_last_failure_0')][@rc-code='0' or @rc-code='8'][@interval='0']" \
+	"[@operation='monitor']"
+
 /* The agent pauses at most this long before it repeats a migration that has failed. */
 enum { VRMS_CIB_MIGRATION_PAUSE_S_MAX = 60 };
 

@@ -31,15 +31,23 @@ static void identify_run(const xmlNode *history, char ret_run[VRMS_VM_RUN_MAX])
 	}
 }
 
+static bool is_stopping(const xmlNode *history)
+{
+	VRMS_XML_FOR_EACH (op, history, "lrm_rsc_op") {
+		if (vrms_xml_has(op, "operation", "stop") && vrms_xml_has(op, "op-status", "-1")) {
+			return true;
+		}
+	}
+	return false;
+}
+
 /* Returns the failure that has led to a pending stop on the node, or NONE.  The guest is on the
  * source after a failed migrate_to, and on the target after a successful one. */
 static enum vrms_reason find_recovery(const struct vrms_cib *cib, int resource, int node,
 				      struct vrms_cib_run run)
 {
-	const xmlNode *history = run.is_busy ? vrms_cib_history(cib, resource, node) : NULL;
-	const xmlNode *stop = vrms_xml_find(history, "lrm_rsc_op", "operation", "stop");
-
-	if (!vrms_xml_has(stop, "op-status", "-1") || vrms_cib_is_stopped(cib, resource)) {
+	if (!run.is_busy || !is_stopping(vrms_cib_history(cib, resource, node)) ||
+	    vrms_cib_is_stopped(cib, resource)) {
 		return VRMS_REASON_NONE;
 	}
 	for (int i = 0; i < vrms_cib_node_count(cib); i++) {

@@ -8,12 +8,6 @@
 #include "pacemaker/cib_hold.h"
 #include "pacemaker/cib_migration.h"
 
-/* This selects the second record of each probe that has found a resource of our agents running. */
-#define PROBE_COPIES                                                                            \
-	"/cib/status/node_state/lrm/*/lrm_resource[@provider='vrms']"                           \
-	"/*[@id=concat(../@id,'_last_failure_0')][@rc-code='0' or @rc-code='8'][@interval='0']" \
-	"[@operation='monitor']"
-
 static void start(const char *resource, const char *purpose, const char *const *argv)
 {
 	const struct vrms_child_spec spec = {.argv = argv,
@@ -73,7 +67,8 @@ static void delete_probe_copies(const struct vrms_cib *cib)
 	}
 	if (has_copies) {
 		start("CIB", "deleting the failure records of successful probes",
-		      VRMS_ARGV(VRMS_LIBEXECDIR "/vm-cib-status", "--delete-all", PROBE_COPIES));
+		      VRMS_ARGV(VRMS_LIBEXECDIR "/vm-cib-status", "--delete",
+				VRMS_CIB_PROBE_COPIES));
 	}
 }
 

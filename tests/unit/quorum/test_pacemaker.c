@@ -427,7 +427,7 @@ static bool deletes_probe_copy(const char *provider, int rc, const char *more)
 	spawned[0] = '\0';
 	vrms_hold_watch_sweep(root, "node1");
 	xmlFreeDoc(root->doc);
-	return strstr(spawned, "vm-cib-status --delete-all") != NULL;
+	return strstr(spawned, "vm-cib-status --delete /cib") != NULL;
 }
 
 START_TEST(the_dc_deletes_the_copy_of_a_probe_while_no_action_runs)

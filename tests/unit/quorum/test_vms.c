@@ -384,6 +384,8 @@ START_TEST(only_a_stop_that_follows_a_failure_is_a_recovery)
 	    {"", STOPPING MONITORED LEFT("0", "14"), VRMS_REASON_NONE},
 	    {META("target-role", "Stopped"), STOPPING LEFT("1", "14"), VRMS_REASON_NONE},
 	    {"", STOPPING MONITORED FAILED("1", "5") LEFT("1", "6"), VRMS_REASON_NONE},
+	    {"", OP("migrate_to_0", "stop", "0", "0", "6") STOPPING MONITORED FAILED("1", "13"),
+	     VRMS_REASON_VM_MONITOR_FAILED},
 	    {"", STOPPING FAILED("0", "5"), VRMS_REASON_NONE},
 	    {"", RUNS LEFT("1", "14"), VRMS_REASON_NONE},
 	    {"", STOPPING LEFT("1", "6"), VRMS_REASON_VM_MIGRATION_FAILED},
