@@ -326,9 +326,9 @@ static int have_all_ended(struct vrms_task *task, struct vrms_managed_vm *first,
 		return 1;
 	}
 	show_progress(task, moves);
-	return moves->go_on == NULL || moves->is_ending || moves->lost != NULL
-		   ? 0
-		   : moves->go_on(moves);
+	int rc = moves->go_on == NULL || moves->lost != NULL ? 0 : moves->go_on(moves);
+
+	return task->is_undoing ? 0 : rc;
 }
 
 /* Pacemaker is idle for some seconds before the agent of VRMS 0.3 ends its hold. */

@@ -291,7 +291,8 @@ static int go_on(struct vrms_vm_moves *moves)
 	}
 	int rc = steer->go_on == NULL ? 0 : steer->go_on(steer->context, batch->task.error);
 
-	if (rc == 0 && !steer->options->force && !steer->is_recovery && !moves->is_standby) {
+	if (rc == 0 && !steer->options->force && !steer->is_recovery && !moves->is_standby &&
+	    !moves->is_ending) {
 		rc = check_next_backup(batch, moves);
 	}
 	batch->asked_ms = vrms_task_elapsed_ms(&batch->task);

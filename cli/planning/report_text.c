@@ -506,7 +506,7 @@ void vrms_report_print(const struct vrms_report *report)
 		print_failures(report);
 	}
 	if (report->outcome->move_count + last->move_count > 0) {
-		printf("\nMoves (those of one step happen at the same time):\n");
+		printf("\nMoves (those of one step are asked for together):\n");
 		print_moves(report, report->outcome);
 		print_moves(report, report->trim);
 	}

@@ -200,12 +200,15 @@ vm_is_untouched() {
 	same "failures" 0 "$(in_node "$1" cibadmin --query | grep -c 'name="fail-count-' || :)"
 	nothing_stays
 }
+refuse_migrations() { # NODE
+	in_node "$1" nft 'add table inet slow; add chain inet slow out { type filter hook output priority 0; };
+		add rule inet slow out tcp dport 49152-49215 reject with tcp reset'
+}
 migration_fails() {
 	local node pid starts status=0
 	node=$(host_of "$WEB") starts=$(boots web)
 	pid=$(qemu_pid "$WEB" "$node")
-	in_node "$node" nft 'add table inet slow; add chain inet slow out { type filter hook output priority 0; };
-		add rule inet slow out tcp dport 49152-49215 reject with tcp reset'
+	refuse_migrations "$node"
 	in_node "$ASK" vrms drain "$node" >"$OUT" 2>&1 || status=$?
 	tail -n 2 "$OUT" | sed 's/^/#   /'
 	same "exit status" 1 "$status"
@@ -245,6 +248,48 @@ drain_waits_for_backup() {
 	wait "$backup" || fail "the backup: $(cat "$DIR/backup")"
 	differs "its host" "$node" "$(host_of "$WEB")"
 	in_node "$ASK" vrms undrain "$node"
+}
+
+# Pacemaker migrates one VM at a time, in the order of the resources.
+is_withdrawn() { ! configuration | matches "vrms-move-$1"; } # RESOURCE
+drain_notices_backup() {
+	local node backup drain
+	node=$(host_of "$WEB")
+	lab vm add late
+	wait_until 60 "the second guest counts" booted_beyond late 0
+	in_node "$node" vrms vm migrate late "$node"
+	in_node "$node" virsh -q blockresize late /srv/disk/late.raw 21M
+	dd if=/dev/urandom of="$SAN/disk/late.raw" bs=1M seek=1 count=20 conv=notrunc status=none
+	in_node "$node" crm_attribute --name migration-limit --update 1
+	slow_down "$node"
+	in_node "$ASK" vrms drain "$node" >"$OUT" 2>&1 &
+	drain=$!
+	wait_until 60 "it migrates" is_on_its_way "$node"
+	! is_withdrawn late || fail "the second move does not wait in Pacemaker's queue"
+	in_node "$node" vrms backup take --rate 1M late >"$DIR/backup" 2>&1 &
+	backup=$!
+	wait_until 30 "the second move is withdrawn" is_withdrawn late
+	in_node "$node" nft delete table inet slow
+	wait "$backup" || fail "the backup: $(cat "$DIR/backup")"
+	wait "$drain" || fail "the drain: $(cat "$OUT")"
+	same "its boots" 1 "$(boots late)"
+	in_node "$node" crm_attribute --name migration-limit --delete
+	in_node "$ASK" vrms undrain "$node"
+	lab vm remove late
+}
+
+standby_is_taken_back() {
+	local node pid starts
+	node=$(host_of "$WEB") starts=$(boots web)
+	pid=$(qemu_pid "$WEB" "$node")
+	refuse_migrations "$node"
+	in_node "$ASK" crm_standby --node "$node" --update on
+	! in_node "$ASK" vrms drain "$node" >"$OUT" 2>&1 || fail "the drain reports success"
+	cat "$OUT"
+	said "keeps failing"
+	in_node "$ASK" vrms undrain "$node"
+	vm_is_untouched "$node" "$pid" "$starts"
+	in_node "$node" nft delete table inet slow
 }
 
 # A host dies with a VM while another one is drained.  The migration would never end, so the lost VM
@@ -349,6 +394,8 @@ run_case migrates "migrate; Ctrl-C leaves the same QEMU where it was"
 run_case migration_fails "a migration that fails leaves the same QEMU where it was"
 run_case drain_is_interrupted "so does a drain that is interrupted"
 run_case drain_waits_for_backup "a drain waits for a running backup"
+run_case drain_notices_backup "so it does for one that begins while the VM waits for its turn"
+run_case standby_is_taken_back "a drain names a migration that keeps failing, and undrain ends it"
 run_case drain_yields "a drain yields to a fail-over, and plans again"
 run_case fence_waits "failovers names the action that held up a fence"
 run_case pauses "pause and resume from another host"
