@@ -144,10 +144,10 @@ make_cluster 10
 inject a_monitor_0@n1=7 a_monitor_0@n2=0
 echo "sed -i '/id=\"a_last_0\".*operation=\"start\"/d; s/a_last_failure_0/a_last_0/' cib.xml" >>event
 expect 0 "running on n2" -- "$vrms" vm migrate a n2
-for node in n1 n2; do
+for host in n1 n2; do
 	make_cluster 10
-	inject a_stop_0@n1=0 a_start_0@$node=0
-	expect 2 "a was started anew on $node" -- "$vrms" vm migrate a n2
+	inject a_stop_0@n1=0 a_start_0@$host=0
+	expect 2 "a was started anew on $host" -- "$vrms" vm migrate a n2
 done
 make_cluster 10
 inject c_stop_0@n1=0 c_start_0@n2=0
