@@ -74,6 +74,12 @@ bool vrms_vm_survives_abort(const struct vrms_cib *cib, int resource, const char
 	       vrms_text_is(vrms_cib_resource(cib, resource)->provider, "vrms");
 }
 
+static bool survives_abort(const struct vrms_task *task, const struct vrms_vm_move *move)
+{
+	return vrms_vm_survives_abort(task->cib, vrms_managed_vm_resource(task, move->vm),
+				      move->from, move->to);
+}
+
 /* Returns the hold that the agent of VRMS 0.3 writes after a failure, or NULL.  The rule is
  * checked, because an expired hold may stay in the CIB when vrmsd does not run. */
 static const xmlNode *find_old_hold(const struct vrms_task *task, const struct vrms_vm_move *move)
@@ -266,7 +272,7 @@ static void prolong(struct vrms_task *task, const xmlNode *constraint)
 	}
 }
 
-/* Aborts the migration if that is wanted, and adds its constraint to `withdrawn` if that has to go.
+/* Adds the move's constraint to `withdrawn` if that has to go.
  * Returns whether the move has ended, well or not. */
 static bool steer(struct vrms_task *task, const struct vrms_vm_moves *moves,
 		  const struct vrms_vm_move *move, struct vrms_deltas *withdrawn)
@@ -283,14 +289,8 @@ static bool steer(struct vrms_task *task, const struct vrms_vm_moves *moves,
 		return false;
 	}
 	bool is_under_way = is_migrating(task, move);
-	bool is_safe =
-	    moves->is_ending && vrms_vm_survives_abort(task->cib, resource, move->from, move->to);
+	bool is_safe = moves->is_ending && survives_abort(task, move);
 
-	if (moves->aborts && is_safe && query_job_stats(task, move) != NULL) {
-		/* A refusal is no error: the migration then ends by itself. */
-		(void)!vrms_hosts_ask(task, move->vm, move->from, VRMS_REQUEST("domjobabort"),
-				      NULL);
-	}
 	/* With other agents, Pacemaker restarts a VM for which it chooses another host between
 	 * migrate_to and migrate_from, and it may just have begun migrate_to.  After the loss of a
 	 * host that risk is taken, because the migration would hold up the fail-over. */
@@ -324,6 +324,15 @@ static int have_all_ended(struct vrms_task *task, struct vrms_managed_vm *first,
 	}
 	if (have_ended) {
 		return 1;
+	}
+	/* The waiting moves have been withdrawn first, or Pacemaker would begin them now. */
+	VRMS_EACH_IN (move, moves->rows, moves->count) {
+		if (moves->aborts && survives_abort(task, move) &&
+		    query_job_stats(task, move) != NULL) {
+			/* A refusal is no error: the migration then ends by itself. */
+			(void)!vrms_hosts_ask(task, move->vm, move->from,
+					      VRMS_REQUEST("domjobabort"), NULL);
+		}
 	}
 	show_progress(task, moves);
 	int rc = moves->go_on == NULL || moves->lost != NULL ? 0 : moves->go_on(moves);
@@ -433,9 +442,7 @@ static int give_up(struct vrms_task *task, struct vrms_vm_moves *moves, int code
 	task->is_undoing = moves->is_ending = moves->needs_constraints = true;
 	moves->aborts = may_abort && (code == -EINTR || code == -ETIMEDOUT);
 	VRMS_EACH_IN (move, moves->rows, moves->count) {
-		if (moves->aborts && !move->has_arrived &&
-		    !vrms_vm_survives_abort(task->cib, vrms_managed_vm_resource(task, move->vm),
-					    move->from, move->to)) {
+		if (moves->aborts && !move->has_arrived && !survives_abort(task, move)) {
 			VRMS_SAY(task,
 				 "%s: waiting for the end of its migration, because an abort would "
 				 "restart it",

@@ -250,32 +250,33 @@ drain_waits_for_backup() {
 	in_node "$ASK" vrms undrain "$node"
 }
 
-# Pacemaker migrates one VM at a time, in the order of the resources.
+# Pacemaker migrates one VM at a time, the one with the higher priority first.
 is_withdrawn() { ! configuration | matches "vrms-move-$1"; } # RESOURCE
 drain_notices_backup() {
 	local node backup drain
 	node=$(host_of "$WEB")
-	lab vm add late
-	wait_until 60 "the second guest counts" booted_beyond late 0
-	in_node "$node" vrms vm migrate late "$node"
-	in_node "$node" virsh -q blockresize late /srv/disk/late.raw 21M
-	dd if=/dev/urandom of="$SAN/disk/late.raw" bs=1M seek=1 count=20 conv=notrunc status=none
+	lab vm add waiter
+	wait_until 60 "the second guest counts" booted_beyond waiter 0
+	in_node "$node" vrms vm migrate waiter "$node"
+	in_node "$node" virsh -q blockresize waiter /srv/disk/waiter.raw 21M
+	dd if=/dev/urandom of="$SAN/disk/waiter.raw" bs=1M seek=1 count=20 conv=notrunc status=none
 	in_node "$node" crm_attribute --name migration-limit --update 1
+	in_node "$node" crm_resource --resource waiter --meta --set-parameter priority --parameter-value=-1
 	slow_down "$node"
 	in_node "$ASK" vrms drain "$node" >"$OUT" 2>&1 &
 	drain=$!
 	wait_until 60 "it migrates" is_on_its_way "$node"
-	! is_withdrawn late || fail "the second move does not wait in Pacemaker's queue"
-	in_node "$node" vrms backup take --rate 1M late >"$DIR/backup" 2>&1 &
+	! is_withdrawn waiter || fail "the second move does not wait in Pacemaker's queue"
+	in_node "$node" vrms backup take --rate 1M waiter >"$DIR/backup" 2>&1 &
 	backup=$!
-	wait_until 30 "the second move is withdrawn" is_withdrawn late
+	wait_until 30 "the second move is withdrawn" is_withdrawn waiter
 	in_node "$node" nft delete table inet slow
 	wait "$backup" || fail "the backup: $(cat "$DIR/backup")"
 	wait "$drain" || fail "the drain: $(cat "$OUT")"
-	same "its boots" 1 "$(boots late)"
+	same "its boots" 1 "$(boots waiter)"
 	in_node "$node" crm_attribute --name migration-limit --delete
 	in_node "$ASK" vrms undrain "$node"
-	lab vm remove late
+	lab vm remove waiter
 }
 
 standby_is_taken_back() {
@@ -286,7 +287,7 @@ standby_is_taken_back() {
 	in_node "$ASK" crm_standby --node "$node" --update on
 	! in_node "$ASK" vrms drain "$node" >"$OUT" 2>&1 || fail "the drain reports success"
 	cat "$OUT"
-	said "keeps failing"
+	said "Connection refused"
 	in_node "$ASK" vrms undrain "$node"
 	vm_is_untouched "$node" "$pid" "$starts"
 	in_node "$node" nft delete table inet slow
