@@ -17,8 +17,6 @@
 #define PREFER_SCORE "90"
 #define STICKINESS   "1000" /* as "vrms plan --apply" sets it */
 
-enum { MIGRATE_S_MIN = 120, MIGRATE_MIB_PER_S = 100 };
-
 static int check_param(struct vrms_task *task, const char *pair)
 {
 	struct vrms_vm_config config = {0};
@@ -202,14 +200,6 @@ static const char *seconds(struct vrms_task *task, int64_t ms)
 	return vrms_task_text(task, "%llds", (long long)(ms + 999) / 1000);
 }
 
-/* A VM with a shorter time-out than that of a new one gets at least this when it grows. */
-static int64_t migration_ms(const struct vrms_xml_edit *definition)
-{
-	int64_t s = (int64_t)definition->memory_mib / MIGRATE_MIB_PER_S;
-
-	return (s > MIGRATE_S_MIN ? s : MIGRATE_S_MIN) * 1000;
-}
-
 static void add_options(struct vrms_task *task, const struct vrms_managed_vm *vm,
 			const struct vrms_xml_edit *resized, struct vrms_deltas *deltas)
 {
@@ -292,11 +282,6 @@ void vrms_resource_change(struct vrms_task *task, const struct vrms_managed_vm *
 	if (vrms_vm_options(task)->stop_timeout_ms > 0) {
 		VRMS_DELTA(deltas, TIMEOUT, vm->id, "stop",
 			   seconds(task, vrms_vm_options(task)->stop_timeout_ms));
-	}
-	if (resized != NULL &&
-	    migration_ms(resized) > vrms_managed_vm_timeout_ms(task, vm, "migrate_to")) {
-		VRMS_DELTA(deltas, TIMEOUT, vm->id, "migrate_to",
-			   seconds(task, migration_ms(resized)));
 	}
 	if (vrms_vm_options(task)->prefer != NULL &&
 	    vrms_delta_find(task->cib, VRMS_DELTA_PREFER_PREFIX, vm->id) != NULL) {
