@@ -4,7 +4,6 @@
 #include <ctype.h>
 #include <errno.h>
 #include <libxml/parser.h>
-#include <libxml/xpath.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,8 +11,6 @@
 #include "common/word_list.h"
 #include "common/xml.h"
 
-VRMS_DEFINE_CLEANUP(xmlXPathContext *, xmlXPathFreeContext);
-VRMS_DEFINE_CLEANUP(xmlXPathObject *, xmlXPathFreeObject);
 VRMS_DEFINE_CLEANUP(xmlParserCtxt *, xmlFreeParserCtxt);
 
 int vrms_uuid_normalise(const char *text, char ret_uuid[VRMS_UUID_TEXT_BYTES])
@@ -43,18 +40,17 @@ int vrms_uuid_normalise(const char *text, char ret_uuid[VRMS_UUID_TEXT_BYTES])
 	return 0;
 }
 
-static const char tpm_without_state[] =
-    "/domain/devices/tpm/backend[@type='emulator' and not(@persistent_state)]";
+static bool loses_state(const xmlNode *backend)
+{
+	return vrms_xml_has(backend, "type", "emulator") &&
+	       vrms_xml_get(backend, "persistent_state") == NULL;
+}
 
 void vrms_domain_xml_free(struct vrms_domain_xml *xml)
 {
 	if (xml == NULL) {
 		return;
 	}
-	VRMS_EACH_IN (disk, xml->disks.items, xml->disks.count) {
-		free(*disk);
-	}
-	free(xml->disks.items);
 	while (xml->drive_count > 0) {
 		vrms_domain_drive_done(&xml->drives[--xml->drive_count]);
 	}
@@ -79,47 +75,6 @@ void vrms_domain_xml_drop_drive(struct vrms_domain_xml *xml, size_t index)
 	xml->drive_count--;
 	memmove(&xml->drives[index], &xml->drives[index + 1],
 		(xml->drive_count - index) * sizeof(*xml->drives));
-}
-
-static int list_add(struct vrms_string_list *list, const char *text)
-{
-	if (vrms_word_list_has((const char *const *)list->items, list->count, text)) {
-		return 0;
-	}
-
-	char **item = VRMS_TRY_APPEND(list->items, list->count);
-
-	return item == NULL || (*item = strdup(text)) == NULL ? -ENOMEM : 0;
-}
-
-/* Adds what every node of the expression contains. */
-static int list_collect(xmlXPathContext *xpath, const char *expression,
-			struct vrms_string_list *list)
-{
-	xmlXPathObject *object VRMS_CLEANUP(xmlXPathFreeObjectp) =
-	    xmlXPathEvalExpression((const xmlChar *)expression, xpath);
-
-	if (object == NULL) {
-		return -ENOMEM;
-	}
-	for (int i = 0; object->nodesetval != NULL && i < object->nodesetval->nodeNr; i++) {
-		char *content VRMS_CLEANUP(vrms_freep) =
-		    vrms_xml_content(object->nodesetval->nodeTab[i]);
-		int rc = content == NULL ? -ENOMEM : list_add(list, content);
-
-		if (rc < 0) {
-			return rc;
-		}
-	}
-	return 0;
-}
-
-static bool exists(xmlXPathContext *xpath, const char *expression)
-{
-	xmlXPathObject *object VRMS_CLEANUP(xmlXPathFreeObjectp) =
-	    xmlXPathEvalExpression((const xmlChar *)expression, xpath);
-
-	return object != NULL && object->nodesetval != NULL && object->nodesetval->nodeNr > 0;
 }
 
 static int read_name(xmlNode *root, const char *origin, struct vrms_domain_xml *xml,
@@ -162,23 +117,7 @@ static void read_type(xmlNode *root, struct vrms_domain_xml *xml)
 	}
 }
 
-static int read_devices(xmlDoc *document, struct vrms_domain_xml *xml, struct vrms_error *error)
-{
-	xmlXPathContext *xpath VRMS_CLEANUP(xmlXPathFreeContextp) = xmlXPathNewContext(document);
-	const char *disks = "/domain/devices/disk[not(@device) or @device='disk' or @device='lun']"
-			    "/source/@*[name()='file' or name()='dev']";
-
-	if (xpath == NULL || list_collect(xpath, disks, &xml->disks) < 0) {
-		return vrms_error_errno(error, -ENOMEM, "domain XML");
-	}
-	xml->has_guest_agent =
-	    exists(xpath,
-		   "/domain/devices/channel/target[starts-with(@name, 'org.qemu.guest_agent.')]");
-	xml->loses_tpm_state = exists(xpath, tpm_without_state);
-	return 0;
-}
-
-static int read_machine(const xmlNode *root, struct vrms_domain_xml *xml, struct vrms_error *error)
+static int read_devices(const xmlNode *root, struct vrms_domain_xml *xml, struct vrms_error *error)
 {
 	const xmlNode *devices = vrms_xml_child(root, "devices");
 
@@ -191,6 +130,12 @@ static int read_machine(const xmlNode *root, struct vrms_domain_xml *xml, struct
 	}
 	VRMS_XML_FOR_EACH (tpm, devices, "tpm") {
 		xml->has_tpm = vrms_xml_has(vrms_xml_child(tpm, "backend"), "type", "emulator");
+		xml->loses_tpm_state |= loses_state(vrms_xml_child(tpm, "backend"));
+	}
+	VRMS_XML_FOR_EACH (channel, devices, "channel") {
+		const char *name = vrms_xml_get(vrms_xml_child(channel, "target"), "name");
+
+		xml->has_guest_agent |= vrms_starts_with(name, "org.qemu.guest_agent.");
 	}
 	return 0;
 }
@@ -236,10 +181,7 @@ static int read_document(xmlDoc *document, const char *origin, struct vrms_domai
 		rc = read_uuid(root, origin, xml, error);
 	}
 	if (rc == 0) {
-		rc = read_devices(document, xml, error);
-	}
-	if (rc == 0) {
-		rc = read_machine(root, xml, error);
+		rc = read_devices(root, xml, error);
 	}
 	return rc;
 }
@@ -276,14 +218,12 @@ int vrms_domain_xml_keep_tpm_state(const char *text, size_t bytes, char **ret_te
 	if (rc < 0) {
 		return rc;
 	}
-	xmlXPathContext *xpath VRMS_CLEANUP(xmlXPathFreeContextp) = xmlXPathNewContext(document);
-	xmlXPathObject *found VRMS_CLEANUP(xmlXPathFreeObjectp) =
-	    xpath == NULL ? NULL : xmlXPathEvalExpression(BAD_CAST tpm_without_state, xpath);
-
-	for (int i = 0; found != NULL && i < xmlXPathNodeSetGetLength(found->nodesetval); i++) {
-		vrms_xml_set(found->nodesetval->nodeTab[i], "persistent_state", "yes");
+	VRMS_XML_FOR_EACH (tpm, vrms_xml_child(xmlDocGetRootElement(document), "devices"), "tpm") {
+		if (loses_state(vrms_xml_child(tpm, "backend"))) {
+			vrms_xml_set(vrms_xml_child(tpm, "backend"), "persistent_state", "yes");
+		}
 	}
-	*ret_text = found == NULL ? NULL : vrms_xml_print_document(document, 0);
+	*ret_text = vrms_xml_print_document(document, 0);
 	return *ret_text == NULL ? vrms_error_errno(error, -ENOMEM, "domain XML") : 0;
 }
 

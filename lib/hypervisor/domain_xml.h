@@ -22,19 +22,12 @@ enum {
 /* Name space of the mark that the agent gives a domain for its migration. */
 #define VRMS_DOMAIN_MARK_SPACE "urn:vrms:resource"
 
-/* Strings in document order, each once. */
-struct vrms_string_list {
-	char **items;
-	size_t count;
-};
-
 struct vrms_domain_xml {
 	char name[VRMS_DOMAIN_NAME_BYTES];
 	char uuid[VRMS_UUID_TEXT_BYTES]; /* lower case with dashes; "" when the XML has none */
 	char type[32];                   /* "kvm", "qemu", "xen", "lxc", ... */
 	bool has_guest_agent;            /* a channel named org.qemu.guest_agent.* */
 	bool loses_tpm_state; /* an emulated TPM whose state ends with a transient domain */
-	struct vrms_string_list disks; /* paths of file and block disks that are written or read */
 	struct vrms_domain_drive *drives; /* all disk devices, in their order */
 	size_t drive_count;
 	bool has_tpm; /* an emulated one, whose state is the VM's */

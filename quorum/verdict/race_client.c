@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <string.h>
 #include <sys/param.h>
 #include <unistd.h>
 
@@ -34,8 +35,13 @@ static bool has_disks(const char *config)
 	    vrms_file_read(config, VRMS_DOMAIN_XML_BYTES_MAX, &text, &bytes, NULL) == 0 &&
 	    vrms_domain_xml_parse(text, bytes, config, &xml, NULL) == 0;
 
-	for (size_t i = 0; has_all && i < xml->disks.count; i++) {
-		has_all = is_readable(xml->disks.items[i]);
+	for (size_t i = 0; has_all && i < xml->drive_count; i++) {
+		const struct vrms_domain_drive *drive = &xml->drives[i];
+
+		if (drive->device != VRMS_DRIVE_REMOVABLE && drive->path[0] != '\0' &&
+		    strcmp(drive->type, "network") != 0) {
+			has_all = is_readable(drive->path);
+		}
 	}
 	return has_all;
 }

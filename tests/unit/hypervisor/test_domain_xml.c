@@ -60,7 +60,7 @@ START_TEST(uuid_may_be_missing)
 }
 END_TEST
 
-START_TEST(disks_pools_and_networks_are_listed_once)
+START_TEST(files_and_devices_have_a_path_and_volumes_have_none)
 {
 	struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) =
 	    good("<domain><name>web</name><devices>"
@@ -73,9 +73,12 @@ START_TEST(disks_pools_and_networks_are_listed_once)
 		 "<interface type='bridge'><source bridge='br0'/></interface>"
 		 "</devices></domain>");
 
-	ck_assert_uint_eq(xml->disks.count, 2);
-	ck_assert_str_eq(xml->disks.items[0], "/srv/a.raw");
-	ck_assert_str_eq(xml->disks.items[1], "/dev/sdb");
+	ck_assert_uint_eq(xml->drive_count, 5);
+	ck_assert_str_eq(xml->drives[0].path, "/srv/a.raw");
+	ck_assert_str_eq(xml->drives[1].path, "/dev/sdb");
+	ck_assert_int_eq(xml->drives[2].device, VRMS_DRIVE_REMOVABLE);
+	ck_assert_str_eq(xml->drives[3].path, "");
+	ck_assert_str_eq(xml->drives[4].path, "");
 	ck_assert(!xml->has_guest_agent);
 }
 END_TEST
@@ -266,7 +269,7 @@ END_TEST
 UNIT_MAIN("domain_xml", the_processor_is_that_of_config, every_drive_is_there_with_what_it_is,
 	  disks_on_the_network_have_a_uri_where_one_does,
 	  name_and_uuid_are_read_wherever_they_stand, uuid_may_be_missing,
-	  disks_pools_and_networks_are_listed_once, guest_agent_channel_is_seen,
+	  files_and_devices_have_a_path_and_volumes_have_none, guest_agent_channel_is_seen,
 	  emulated_tpm_keeps_its_state, decided_or_real_tpms_are_left_alone,
 	  broken_xml_names_file_and_line, other_documents_are_refused, unusable_names_are_refused,
 	  malformed_uuids_are_refused, external_entities_are_not_read, oversized_text_is_refused)
