@@ -4,7 +4,6 @@
  */
 #include <errno.h>
 #include <libvirt/libvirt.h>
-#include <libvirt/virterror.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -12,6 +11,7 @@
 
 #include "agents/power/fence_libvirt.h"
 #include "config.h"
+#include "hypervisor/libvirt_connect.h"
 #include "ocf/fence.h"
 
 enum { ANSWER_TIMEOUT_MS = 20000 }; /* when Pacemaker sets no other */
@@ -250,12 +250,6 @@ static const struct vrms_fence_agent agent = {
     .man_see_also = ".Xr virsh 1 ,\n.Xr stonith_admin 8\n",
 };
 
-static void be_quiet(void *context, virErrorPtr error)
-{
-	(void)context;
-	(void)error;
-}
-
 /* Unlike SIG_IGN this one is not inherited by programs. */
 static void ignore_signal(int signal)
 {
@@ -265,8 +259,8 @@ static void ignore_signal(int signal)
 int main(int argc, char **argv)
 {
 	(void)signal(SIGPIPE,
-		     ignore_signal);     /* a libvirtd that is restarted is an error of a call */
-	virSetErrorFunc(NULL, be_quiet); /* what matters is said once, by the table's runner */
+		     ignore_signal); /* a libvirtd that is restarted is an error of a call */
+	vrms_libvirt_silence();      /* what matters is said once, by the table's runner */
 	int code = vrms_fence_main(&agent, argc, argv);
 	/* A thread may still hang in libvirt, holding its locks: no atexit functions. */
 	(void)fflush(stdout);

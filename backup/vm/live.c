@@ -14,6 +14,7 @@
 #include <libvirt/virterror.h>
 
 #include "backup/vm/job_xml.h"
+#include "hypervisor/libvirt_connect.h"
 #include "hypervisor/libvirt_versions.h"
 #include "common/field.h"
 #include "common/word_list.h"
@@ -24,12 +25,6 @@ struct vrms_live {
 	virConnectPtr connection;
 	virDomainPtr domain;
 };
-
-static void stay_silent(void *context, virErrorPtr failure)
-{
-	(void)context;
-	(void)failure;
-}
 
 static const struct {
 	int code;
@@ -49,7 +44,7 @@ static const struct {
 
 void vrms_live_silence(void)
 {
-	virSetErrorFunc(NULL, stay_silent);
+	vrms_libvirt_silence();
 }
 
 int vrms_live_error(int rc, struct vrms_error *error)

@@ -344,12 +344,6 @@ static int handle(const struct handler *handler, struct vrms_request_call *call)
 				       report_state(call->domain, call->answer) == 0);
 }
 
-static void ignore_error(void *context, virErrorPtr error)
-{
-	(void)context;
-	(void)error;
-}
-
 int vrms_requests_answer(const json_t *request, json_t **ret_answer, struct vrms_error *error)
 {
 	json_t *answer = json_object();
@@ -357,7 +351,7 @@ int vrms_requests_answer(const json_t *request, json_t **ret_answer, struct vrms
 	const struct handler *handler =
 	    VRMS_VERB_FIND(handlers, vrms_field_text(request, "verb"), error);
 
-	virSetErrorFunc(NULL, ignore_error);
+	vrms_libvirt_silence();
 	int rc = handler != NULL ? handle(handler, &call) : -ENOSYS;
 
 	if (call.domain != NULL) {

@@ -62,12 +62,6 @@ int vrms_import_libvirt_error(struct vrms_task *task, const char *what)
 	return vrms_error_set(task->error, -EIO, "%s: %s", what, virGetLastErrorMessage());
 }
 
-static void ignore_error(void *context, virErrorPtr error)
-{
-	(void)context;
-	(void)error;
-}
-
 static void *run_events(void *unused)
 {
 	while (virEventRunDefaultImpl() == 0) {
@@ -83,7 +77,7 @@ static int start_events(struct vrms_task *task)
 	if (is_started) {
 		return 0;
 	}
-	virSetErrorFunc(NULL, ignore_error);
+	vrms_libvirt_silence();
 	if (virEventRegisterDefaultImpl() < 0) {
 		return vrms_import_libvirt_error(task, "libvirt's event loop");
 	}

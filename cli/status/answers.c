@@ -64,18 +64,12 @@ json_t *vrms_run_within(json_t *(*work)(json_t *argument), const json_t *argumen
 	return task->result;
 }
 
-static void ignore_libvirt_error(void *context, virErrorPtr error)
-{
-	(void)context;
-	(void)error;
-}
-
 static json_t *query_domains(json_t *uri)
 {
 	virNodeInfo node;
 	json_t *answer = NULL;
 
-	virSetErrorFunc(NULL, ignore_libvirt_error);
+	vrms_libvirt_silence();
 	virConnectPtr connection = vrms_libvirt_connect_reader(json_string_value(uri));
 
 	if (connection != NULL && virNodeGetInfo(connection, &node) == 0) {

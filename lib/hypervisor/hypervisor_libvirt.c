@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "hypervisor/libvirt_call.h"
+#include "hypervisor/libvirt_connect.h"
 #include "hypervisor/vm_state.h"
 
 /* --- Questions ------------------------------------------------------------------------------ */
@@ -187,14 +188,9 @@ static int create(struct vrms_hypervisor *hypervisor, const char *xml, bool is_p
 	return vrms_libvirt_run(hypervisor, NULL, &call, error);
 }
 
-static int on_destroy(virDomainPtr domain)
-{
-	return virDomainDestroyFlags(domain, VIR_DOMAIN_DESTROY_DEFAULT);
-}
-
 static int destroy(struct vrms_hypervisor *hypervisor, const char *uuid, struct vrms_error *error)
 {
-	return vrms_libvirt_do(hypervisor, uuid, on_destroy, error);
+	return vrms_libvirt_do(hypervisor, uuid, virDomainDestroy, error);
 }
 
 static int on_resume(virDomainPtr domain)
@@ -273,13 +269,6 @@ static const struct vrms_hypervisor_ops ops = {
 /* --- The adapter itself --------------------------------------------------------------------------
  */
 
-/* libvirt would print every error on stderr, where Pacemaker looks for our reasons. */
-static void ignore_error(void *context, virErrorPtr error)
-{
-	(void)context;
-	(void)error;
-}
-
 int vrms_hypervisor_libvirt_new(const char *uri, const struct vrms_clock *clock,
 				struct vrms_hypervisor **ret_hypervisor, struct vrms_error *error)
 {
@@ -288,7 +277,7 @@ int vrms_hypervisor_libvirt_new(const char *uri, const struct vrms_clock *clock,
 	if (libvirt == NULL) {
 		return vrms_error_errno(error, -ENOMEM, "libvirt");
 	}
-	virSetErrorFunc(NULL, ignore_error);
+	vrms_libvirt_silence();
 	libvirt->port = (struct vrms_hypervisor){
 	    .ops = &ops,
 	    .storage = &vrms_libvirt_storage_ops,

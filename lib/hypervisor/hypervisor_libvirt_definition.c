@@ -8,30 +8,20 @@
 
 /* --- Definitions ---------------------------------------------------------------------------- */
 
-/* If the managed save stayed, libvirt's next start would resume old memory on disks that have
- * changed since. */
-static int remove_saved_memory(struct vrms_libvirt_call *call, virDomainPtr domain)
-{
-	if (virDomainHasManagedSaveImage(domain, 0) != 1 ||
-	    virDomainManagedSaveRemove(domain, 0) == 0) {
-		return 0;
-	}
-	(void)vrms_libvirt_take_error(&call->job.error);
-	return vrms_error_wrap(&call->job.error, -ENOTEMPTY, "its saved memory");
-}
-
 /* A driver without TPM state, or an older libvirt, rejects VIR_DOMAIN_UNDEFINE_KEEP_TPM.  The call
  * is then repeated without that flag. */
 static int on_undefine(struct vrms_libvirt_call *call, virDomainPtr domain)
 {
-	int rc = remove_saved_memory(call, domain);
-
-	if (rc < 0) {
-		return rc;
+	/* If the managed save stayed, libvirt's next start would resume old memory on disks that
+	 * have changed since. */
+	if (virDomainHasManagedSaveImage(domain, 0) == 1 &&
+	    virDomainManagedSaveRemove(domain, 0) < 0) {
+		(void)vrms_libvirt_take_error(&call->job.error);
+		return vrms_error_wrap(&call->job.error, -ENOTEMPTY, "its saved memory");
 	}
 	(void)virDomainSetAutostart(domain, 0);
-	rc = virDomainUndefineFlags(domain, call->flags | VIR_DOMAIN_UNDEFINE_KEEP_NVRAM |
-						VIR_DOMAIN_UNDEFINE_KEEP_TPM);
+	int rc = virDomainUndefineFlags(domain, call->flags | VIR_DOMAIN_UNDEFINE_KEEP_NVRAM |
+						    VIR_DOMAIN_UNDEFINE_KEEP_TPM);
 	if (rc < 0 && virGetLastErrorCode() == VIR_ERR_INVALID_ARG) {
 		rc = virDomainUndefineFlags(domain, call->flags | VIR_DOMAIN_UNDEFINE_KEEP_NVRAM);
 	}

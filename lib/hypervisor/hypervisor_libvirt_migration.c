@@ -271,12 +271,16 @@ static int poll_migration(struct vrms_hypervisor *hypervisor, const char *uuid,
 	return rc == -ESRCH ? 0 : rc;
 }
 
-/* Another connection, for when the first one hangs in a question: nothing is more urgent. */
-static int abort_afresh(struct vrms_hypervisor *hypervisor, const char *uuid,
-			struct vrms_error *error)
+static int abort_migration(struct vrms_hypervisor *hypervisor, const char *uuid,
+			   struct vrms_error *error)
 {
 	const struct vrms_libvirt *libvirt = vrms_libvirt_of(hypervisor);
 	struct vrms_hypervisor *fresh VRMS_CLEANUP(vrms_hypervisor_libvirt_freep) = NULL;
+
+	if (!vrms_worker_is_stuck(libvirt->calls)) {
+		return vrms_libvirt_do(hypervisor, uuid, virDomainAbortJob, error);
+	}
+	/* The abort is urgent, so it gets a new connection when the first one hangs. */
 	int rc = vrms_hypervisor_libvirt_new(libvirt->uri, libvirt->clock, &fresh, error);
 
 	if (rc < 0) {
@@ -284,14 +288,6 @@ static int abort_afresh(struct vrms_hypervisor *hypervisor, const char *uuid,
 	}
 	fresh->deadline_ms = hypervisor->deadline_ms;
 	return vrms_libvirt_do(fresh, uuid, virDomainAbortJob, error);
-}
-
-static int abort_migration(struct vrms_hypervisor *hypervisor, const char *uuid,
-			   struct vrms_error *error)
-{
-	return vrms_worker_is_stuck(vrms_libvirt_of(hypervisor)->calls)
-		   ? abort_afresh(hypervisor, uuid, error)
-		   : vrms_libvirt_do(hypervisor, uuid, virDomainAbortJob, error);
 }
 
 static int on_post_copy(virDomainPtr domain)

@@ -21,8 +21,7 @@ static int save(struct vrms_hypervisor *hypervisor, const char *uuid, const char
 
 static int on_restore(struct vrms_libvirt_call *call, virConnectPtr connection)
 {
-	return virDomainRestoreFlags(connection, call->text, NULL, VIR_DOMAIN_SAVE_RUNNING) < 0 ? -1
-												: 0;
+	return virDomainRestoreFlags(connection, call->text, NULL, VIR_DOMAIN_SAVE_RUNNING);
 }
 
 static int restore(struct vrms_hypervisor *hypervisor, const char *path, struct vrms_error *error)

@@ -39,7 +39,6 @@ static int connect_to(struct vrms_libvirt *libvirt, struct vrms_error *error)
 	}
 	if (libvirt->connection != NULL) {
 		(void)virConnectClose(libvirt->connection);
-		libvirt->connection = NULL;
 	}
 	libvirt->connection = vrms_libvirt_connect_to(libvirt->uri, 0);
 	if (libvirt->connection != NULL) {

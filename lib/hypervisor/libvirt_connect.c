@@ -1,7 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/libvirt_connect.h"
 
+#include <libvirt/virterror.h>
+
 #include "common/cleanup.h"
+
+static void ignore_error(void *context, virErrorPtr error)
+{
+	(void)context;
+	(void)error;
+}
+
+void vrms_libvirt_silence(void)
+{
+	virSetErrorFunc(NULL, ignore_error);
+}
 
 /* libvirt calls this for credentials that auth.conf lacks.  Source: remoteAuthInteract(). */
 static int ask_nobody(virConnectCredentialPtr credentials, unsigned int count, void *context)

@@ -19,4 +19,8 @@ virConnectPtr vrms_libvirt_connect_to(const char *uri, unsigned int flags);
  * ordinary connection. */
 virConnectPtr vrms_libvirt_connect_reader(const char *uri);
 
+/* Keeps libvirt from printing each error on standard error.  The callers report those that matter.
+ */
+void vrms_libvirt_silence(void);
+
 #endif

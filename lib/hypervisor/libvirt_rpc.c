@@ -8,7 +8,6 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/un.h>
-#include <unistd.h>
 
 #include "common/bytes.h"
 #include "common/file.h"
@@ -400,8 +399,7 @@ int vrms_libvirt_ask(int fd, const struct vrms_libvirt_question *question,
 
 	/* A farewell, heard to its end, or libvirtd logs an error for each client that is gone. */
 	begin_call(&message, PROC_CONNECT_CLOSE);
-	int ignored = exchange(&session, &message, NULL);
-	(void)ignored;
+	(void)exchange(&session, &message, NULL);
 	return rc;
 }
 

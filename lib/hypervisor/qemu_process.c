@@ -2,8 +2,6 @@
 #include "hypervisor/qemu_process.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <inttypes.h>
 #include <limits.h>
 #include <poll.h>
 #include <signal.h>
@@ -83,25 +81,14 @@ static bool has_name(const char *cmdline, size_t bytes, const char *name)
 	return false;
 }
 
-static int read_text(const char *folder, const char *file, size_t bytes_max, char **ret_text,
-		     size_t *ret_bytes, struct vrms_error *error)
-{
-	char path[PATH_BYTES];
-
-	if ((size_t)snprintf(path, sizeof(path), "%s/%s", folder, file) >= sizeof(path)) {
-		return vrms_error_set(error, -ENAMETOOLONG, "%s: path too long", folder);
-	}
-	return vrms_file_read(path, bytes_max, ret_text, ret_bytes, error);
-}
-
 /* Only root puts a process there.  Source: systemd-machined's scopes, virCgroupNewMachine(). */
 static bool is_in_machine_cgroup(const char *folder)
 {
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	char *text VRMS_CLEANUP(vrms_freep) = vrms_file_load(STAT_BYTES_MAX, "%s/cgroup", folder);
 	static const char *const places[] = {":/machine.slice/machine-qemu", ":/machine/qemu-"};
 	char *rest = NULL;
 
-	if (read_text(folder, "cgroup", STAT_BYTES_MAX, &text, NULL, NULL) < 0) {
+	if (text == NULL) {
 		return false;
 	}
 	/* Only the beginning of a path counts: users name the cgroups below their own as they like.
@@ -124,14 +111,10 @@ static bool is_in_machine_cgroup(const char *folder)
  * Source: qemuStateInitialize(); proc(5). */
 static bool has_trusted_user(const struct vrms_qemu_roots *roots, const char *folder)
 {
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	char *text VRMS_CLEANUP(vrms_freep) = vrms_file_load(STAT_BYTES_MAX, "%s/status", folder);
 	struct stat lib;
 	unsigned int real, effective;
-
-	if (read_text(folder, "status", STAT_BYTES_MAX, &text, NULL, NULL) < 0) {
-		return false;
-	}
-	const char *line = strstr(text, "\nUid:");
+	const char *line = strstr(text ?: "", "\nUid:");
 	if (line == NULL || sscanf(line, "\nUid: %u %u", &real, &effective) != 2) {
 		return false;
 	}
@@ -166,12 +149,16 @@ static int is_machine(const struct vrms_qemu_roots *roots, const char *folder, c
 		      bool *ret_is_ours, bool *ret_is_empty, struct vrms_error *error)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	char path[PATH_BYTES];
 	size_t bytes;
 
 	if (!is_qemu(roots, folder, ret_is_empty)) {
 		return 0;
 	}
-	int rc = read_text(folder, "cmdline", CMDLINE_BYTES_MAX, &text, &bytes, error);
+	if ((size_t)snprintf(path, sizeof(path), "%s/cmdline", folder) >= sizeof(path)) {
+		return vrms_error_set(error, -ENAMETOOLONG, "%s: path too long", folder);
+	}
+	int rc = vrms_file_read(path, CMDLINE_BYTES_MAX, &text, &bytes, error);
 	if (rc == 0) {
 		*ret_is_ours = has_name(text, bytes, name);
 		*ret_is_empty = bytes == 0;

@@ -53,12 +53,6 @@ int vrms_vm_config_identify(const char *path, struct vrms_vm_config_id *ret_id,
 	return 0;
 }
 
-static bool is_same_file(const struct vrms_vm_config_id *a, const struct vrms_vm_config_id *b)
-{
-	return a->device == b->device && a->inode == b->inode && a->bytes == b->bytes &&
-	       a->modified_ns == b->modified_ns && a->changed_ns == b->changed_ns;
-}
-
 int vrms_vm_cache_path(const char *folder, const char *instance, const char *kind, char *buffer,
 		       size_t buffer_bytes)
 {
@@ -320,7 +314,7 @@ static int check_config(const struct vrms_vm_cache *cache)
 	if (vrms_vm_config_identify(cache->config, &now, NULL) < 0) {
 		return -ESTALE; /* whatever it means, it is another situation than then */
 	}
-	return is_same_file(&now, &cache->config_id) ? 0 : -ESTALE;
+	return memcmp(&now, &cache->config_id, sizeof(now)) == 0 ? 0 : -ESTALE;
 }
 
 static int read_cache(const char *path, char *const *environment, int64_t now_s,

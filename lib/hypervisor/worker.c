@@ -94,18 +94,6 @@ void vrms_worker_free(struct vrms_worker *worker)
 	free(worker);
 }
 
-/* Under the lock. */
-static int ensure_thread(struct vrms_worker *worker)
-{
-	if (worker->has_thread) {
-		return 0;
-	}
-
-	int rc = -pthread_create(&worker->thread, NULL, work, worker);
-	worker->has_thread = rc == 0;
-	return rc;
-}
-
 int vrms_worker_begin(struct vrms_worker *worker, struct vrms_worker_job *job)
 {
 	int rc = 0;
@@ -113,8 +101,9 @@ int vrms_worker_begin(struct vrms_worker *worker, struct vrms_worker_job *job)
 	pthread_mutex_lock(&worker->lock);
 	if (worker->job != NULL) {
 		rc = is_stuck(worker) ? -ETIMEDOUT : -EBUSY;
-	} else {
-		rc = ensure_thread(worker);
+	} else if (!worker->has_thread) {
+		rc = -pthread_create(&worker->thread, NULL, work, worker);
+		worker->has_thread = rc == 0;
 	}
 	if (rc == 0) {
 		worker->job = job;

@@ -452,13 +452,6 @@ static void *run(void *context)
 	return NULL;
 }
 
-/* Errors are returned to us; libvirt's habit is to print them as well. */
-static void be_silent(void *context, virErrorPtr error)
-{
-	(void)context;
-	(void)error;
-}
-
 int vrms_vm_watch_start(const char *uri, int fd, struct vrms_error *error)
 {
 	struct watch *watch = calloc(1, sizeof(*watch));
@@ -467,7 +460,7 @@ int vrms_vm_watch_start(const char *uri, int fd, struct vrms_error *error)
 	if (watch == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	virSetErrorFunc(NULL, be_silent);
+	vrms_libvirt_silence();
 	pthread_mutex_init(&watch->mutex, NULL);
 	vrms_thread_condition_init(&watch->wake);
 	watch->uri = uri;
