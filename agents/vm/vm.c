@@ -84,11 +84,9 @@ static void identify_by_mark(struct vrms_vm *vm)
 /* "/srv/vm/web.xml" is called after "web", as libvirt's own files are; and so are resources. */
 static void identify_by_guess(struct vrms_vm *vm)
 {
-	const char *path = vm->config->config == NULL ? "" : vm->config->config;
-	const char *slash = strrchr(path, '/');
 	char name[VRMS_DOMAIN_NAME_BYTES];
 
-	(void)snprintf(name, sizeof(name), "%s", slash == NULL ? path : slash + 1);
+	(void)snprintf(name, sizeof(name), "%s", basename(vm->config->config ?: ""));
 	char *dot = strrchr(name, '.');
 	if (dot != NULL) {
 		*dot = '\0';
@@ -135,10 +133,8 @@ int vrms_vm_identify(struct vrms_vm *vm, struct vrms_error *error)
 
 void vrms_vm_done(struct vrms_vm *vm)
 {
-	free(vm->xml_text);
-	vm->xml_text = NULL;
-	vrms_domain_xml_free(vm->xml);
-	vm->xml = NULL;
+	free(VRMS_TAKE(vm->xml_text));
+	vrms_domain_xml_free(VRMS_TAKE(vm->xml));
 }
 
 const char *vrms_vm_name(const struct vrms_vm *vm)

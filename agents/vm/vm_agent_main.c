@@ -25,60 +25,50 @@ static enum vrms_utilization_wish wish(bool autoset, bool unset)
 	return unset ? VRMS_UTILIZATION_UNSET : VRMS_UTILIZATION_LEAVE;
 }
 
-static bool has_utilization(const struct vrms_vm_config *config)
-{
-	return config->autoset_utilization_cpu || config->autoset_utilization_host_memory ||
-	       config->autoset_utilization_hv_memory || config->unset_utilization_cpu ||
-	       config->unset_utilization_host_memory || config->unset_utilization_hv_memory;
-}
-
 enum { SIZE_PERCENT = 50 };
 
-static int measure(struct vrms_vm *vm, struct vrms_utilization *ret_wanted,
-		   struct vrms_error *error)
+static int measure(struct vrms_vm *vm, struct vrms_domain_size *ret_size, struct vrms_error *error)
 {
-	const struct vrms_vm_config *config = vm->config;
-	struct vrms_domain_size size;
 	struct vrms_domain_view domain;
 	struct vrms_hypervisor *hypervisor = vm->hypervisor;
 
 	hypervisor->deadline_ms = vrms_vm_share_ms(vm, SIZE_PERCENT);
 	int rc = hypervisor->ops->find(hypervisor, vm->ids[0].name, &domain, error);
-	if (rc == 0) {
-		rc = hypervisor->ops->get_size(hypervisor, domain.id.uuid, &size, error);
-	}
+
 	if (rc < 0) {
 		return rc;
 	}
-	*ret_wanted = (struct vrms_utilization){
-	    .resource = vm->call->instance,
-	    .items = {[VRMS_UTILIZATION_CPU] = {wish(config->autoset_utilization_cpu,
-						     config->unset_utilization_cpu),
-						size.cpu_count},
-		      [VRMS_UTILIZATION_HOST_MEMORY] = {wish(
-							    config->autoset_utilization_host_memory,
-							    config->unset_utilization_host_memory),
-							size.memory_mib},
-		      [VRMS_UTILIZATION_HV_MEMORY] = {wish(config->autoset_utilization_hv_memory,
-							   config->unset_utilization_hv_memory),
-						      size.memory_mib}},
-	};
-	return 0;
+	return hypervisor->ops->get_size(hypervisor, domain.id.uuid, ret_size, error);
 }
 
 /* Returns only when there is nothing to do, or it cannot be done: then that is logged. */
 static void update_utilization(struct vrms_vm *vm)
 {
-	struct vrms_utilization wanted;
+	const struct vrms_vm_config *config = vm->config;
+	enum vrms_utilization_wish cpu =
+	    wish(config->autoset_utilization_cpu, config->unset_utilization_cpu);
+	enum vrms_utilization_wish host_memory =
+	    wish(config->autoset_utilization_host_memory, config->unset_utilization_host_memory);
+	enum vrms_utilization_wish hv_memory =
+	    wish(config->autoset_utilization_hv_memory, config->unset_utilization_hv_memory);
+	struct vrms_domain_size size;
 	struct vrms_error error = {.text = ""};
 
-	if (!has_utilization(vm->config)) {
+	if (cpu == VRMS_UTILIZATION_LEAVE && host_memory == VRMS_UTILIZATION_LEAVE &&
+	    hv_memory == VRMS_UTILIZATION_LEAVE) {
 		return;
 	}
-	if (measure(vm, &wanted, &error) < 0) {
+	if (measure(vm, &size, &error) < 0) {
 		vrms_log(LOG_INFO, "%s: size not known: %s", vrms_vm_name(vm), error.text);
 		return;
 	}
+	const struct vrms_utilization wanted = {
+	    .resource = vm->call->instance,
+	    .items = {[VRMS_UTILIZATION_CPU] = {cpu, size.cpu_count},
+		      [VRMS_UTILIZATION_HOST_MEMORY] = {host_memory, size.memory_mib},
+		      [VRMS_UTILIZATION_HV_MEMORY] = {hv_memory, size.memory_mib}},
+	};
+
 	if (vrms_utilization_is_due(&wanted, vrms_clock_date_s()) &&
 	    vrms_utilization_exec(&wanted, VRMS_OCF_SUCCESS, vrms_ocf_call_left_ms(vm->call, 0),
 				  &error) < 0) {

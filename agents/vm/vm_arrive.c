@@ -49,7 +49,6 @@ static int await_arrival(struct vrms_vm *vm, struct vrms_vm_look *look, struct v
 	for (;;) {
 		int rc = vrms_vm_look(vm, vrms_vm_share_ms(vm, LOOK_PERCENT), look, error);
 		enum arrival arrival = rc < 0 ? ON_ITS_WAY : judge(look);
-		int64_t now_ms = vrms_clock_now_ms(vm->call->clock);
 
 		if (arrival == ARRIVED || (arrival == FAILED && look->health == VRMS_VM_IO_ERROR &&
 					   vrms_vm_extend_full_volumes(vm, &look->id))) {
@@ -60,7 +59,7 @@ static int await_arrival(struct vrms_vm *vm, struct vrms_vm_look *look, struct v
 			return vrms_error_set(error, -EIO, "domain \"%s\" is %s", look->id.name,
 					      vrms_vm_health_text(look->health));
 		}
-		if (arrival == NOT_HERE && now_ms >= absent_until_ms) {
+		if (arrival == NOT_HERE && vrms_vm_now_ms(vm) >= absent_until_ms) {
 			return vrms_error_set(error, -EIO, "\"%s\" is not here", look->id.name);
 		}
 		if (!vrms_ocf_call_pause(vm->call, RUN_RESERVE_MS, STEP_MS)) {

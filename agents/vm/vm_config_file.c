@@ -75,8 +75,21 @@ static int replace_config(const char *path, const char *text, struct vrms_error 
 	return vrms_file_write_text(target, text, mode, error);
 }
 
-static int save_config(struct vrms_vm *vm, const char *uuid, bool *ret_is_written,
-		       struct vrms_error *error)
+static int sync_config(struct vrms_vm *vm, struct vrms_error *error)
+{
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	int rc =
+	    vrms_vm_run_program(vm, VRMS_ARGV(sync_program, "-x", vm->config->config),
+				vrms_vm_share_ms(vm, 25) - vrms_vm_now_ms(vm) + 1, &result, error);
+
+	if (rc == 0 && result.exit_code != 0) {
+		return vrms_error_set(error, -EIO, "%s -x %s exited with %d", sync_program,
+				      vm->config->config, result.exit_code);
+	}
+	return rc;
+}
+
+static int save_config(struct vrms_vm *vm, const char *uuid, struct vrms_error *error)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	int rc = vrms_vm_describe(vm, uuid, &text, error);
@@ -97,20 +110,13 @@ static int save_config(struct vrms_vm *vm, const char *uuid, bool *ret_is_writte
 	free(vm->xml_text);
 	vm->xml_text = VRMS_TAKE(text);
 	vm->xml_bytes = strlen(vm->xml_text);
-	*ret_is_written = true;
-	return vrms_vm_config_identify(vm->config->config, &vm->config_id, error);
-}
-
-static int sync_config(struct vrms_vm *vm, struct vrms_error *error)
-{
-	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	int rc =
-	    vrms_vm_run_program(vm, VRMS_ARGV(sync_program, "-x", vm->config->config),
-				vrms_vm_share_ms(vm, 25) - vrms_vm_now_ms(vm) + 1, &result, error);
-
-	if (rc == 0 && result.exit_code != 0) {
-		return vrms_error_set(error, -EIO, "%s -x %s exited with %d", sync_program,
-				      vm->config->config, result.exit_code);
+	rc = vrms_vm_config_identify(vm->config->config, &vm->config_id, error);
+	/* The host that starts the VM next needs the new version, if vrmsd keeps the file. */
+	if (rc == 0) {
+		rc = vrms_vm_make_current(vm, error);
+	}
+	if (rc == 0 && vm->config->sync_config_on_stop) {
+		rc = sync_config(vm, error);
 	}
 	return rc;
 }
@@ -118,20 +124,11 @@ static int sync_config(struct vrms_vm *vm, struct vrms_error *error)
 void vrms_vm_save_config(struct vrms_vm *vm, const char *uuid)
 {
 	struct vrms_error error = {.text = ""};
-	bool is_written = false;
 
 	if (!vm->config->save_config_on_stop && !vm->config->sync_config_on_stop) {
 		return;
 	}
-	int rc = save_config(vm, uuid, &is_written, &error);
-	/* The host that starts the VM next needs the new version, if vrmsd keeps the file. */
-	if (rc == 0 && is_written) {
-		rc = vrms_vm_make_current(vm, &error);
-	}
-	if (rc == 0 && is_written && vm->config->sync_config_on_stop) {
-		rc = sync_config(vm, &error);
-	}
-	if (rc < 0) {
+	if (save_config(vm, uuid, &error) < 0) {
 		vrms_log(LOG_WARNING, "%s: %s is not up to date: %s", vrms_vm_name(vm),
 			 vm->config->config, error.text);
 	}

@@ -20,8 +20,7 @@ enum {
 
 int vrms_vm_image_path(const char *config, char *buffer, size_t buffer_bytes)
 {
-	const char *slash = strrchr(config, '/');
-	const char *base = slash == NULL ? config : slash + 1;
+	const char *base = basename(config);
 	int stem = (int)(base - config) + (int)strcspn(base, ".");
 	int length = snprintf(buffer, buffer_bytes, "%.*s.qcow2", stem, config);
 

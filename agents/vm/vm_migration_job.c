@@ -26,9 +26,8 @@ enum {
 void vrms_journey_limit_call(const struct vrms_vm *vm, struct vrms_hypervisor *hypervisor)
 {
 	int64_t until_ms = vrms_vm_now_ms(vm) + CALL_MS_MAX;
-	int64_t last_ms = vm->call->deadline_ms - EXIT_RESERVE_MS;
 
-	hypervisor->deadline_ms = until_ms < last_ms ? until_ms : last_ms;
+	hypervisor->deadline_ms = MIN(until_ms, vm->call->deadline_ms - EXIT_RESERVE_MS);
 }
 
 /* A machine that libvirt had defined arrives transient, and its next stop would delete the state of
@@ -87,8 +86,7 @@ static int begin(struct vrms_journey *journey, struct vrms_error *error)
 	}
 	vrms_log(LOG_INFO, "%s: live migration to node %s by %s%s%s", journey->id->name,
 		 vm->call->migrate_target, journey->target_uri,
-		 migration.migrate_uri == NULL ? "" : ", data to ",
-		 migration.migrate_uri == NULL ? "" : migration.migrate_uri);
+		 migration.migrate_uri == NULL ? "" : ", data to ", journey->migrate_uri);
 	journey->started_ms = vrms_vm_now_ms(vm);
 	journey->logged_ms = journey->started_ms;
 	journey->alive_ms = journey->started_ms;

@@ -12,11 +12,7 @@
 #include "common/parse.h"
 
 VRMS_DEFINE_CLEANUP(xmlURI *, xmlFreeURI);
-
-static void free_xml_text(void *variable)
-{
-	xmlFree(*(void **)variable);
-}
+VRMS_DEFINE_CLEANUP(xmlChar *, xmlFree);
 
 static int copy_uri(char ret_uri[VRMS_URI_BYTES], const char *text, struct vrms_error *error)
 {
@@ -76,44 +72,25 @@ static bool is_user_name(const char *text)
 	return text[strspn(text, "abcdefghijklmnopqrstuvwxyz0123456789-")] == '\0';
 }
 
-static int set_text(char **field, const char *text)
-{
-	char *copy = (char *)xmlStrdup((const xmlChar *)text);
-
-	if (copy == NULL) {
-		return -ENOMEM;
-	}
-	xmlFree(*field);
-	*field = copy;
-	return 0;
-}
-
-static int set_transport(xmlURI *uri, const char *transport)
+/* The URI is a shallow copy, so its fields can point to texts that libxml2 does not own. */
+static int derive_uri(const struct vrms_vm_config *config, xmlURI uri, char *host,
+		      xmlChar **ret_text)
 {
 	char scheme[VRMS_URI_BYTES];
 
-	if (!vrms_param_is_set(transport)) {
-		return 0;
+	if (vrms_param_is_set(config->migration_transport)) {
+		if (snprintf(scheme, sizeof(scheme), "%.*s+%s", (int)strcspn(uri.scheme, "+"),
+			     uri.scheme, config->migration_transport) >= VRMS_URI_BYTES) {
+			return -ENAMETOOLONG;
+		}
+		uri.scheme = scheme;
 	}
-	int driver = (int)strcspn(uri->scheme, "+");
-	int length = snprintf(scheme, sizeof(scheme), "%.*s+%s", driver, uri->scheme, transport);
-	if (length < 0 || (size_t)length >= sizeof(scheme)) {
-		return -ENAMETOOLONG;
+	if (is_user_name(config->migration_user)) {
+		uri.user = (char *)config->migration_user;
 	}
-	return set_text(&uri->scheme, scheme);
-}
-
-static int derive_uri(const struct vrms_vm_config *config, xmlURI *uri, const char *host)
-{
-	int rc = set_transport(uri, config->migration_transport);
-
-	if (rc == 0) {
-		rc = set_text(&uri->server, host);
-	}
-	if (rc == 0 && is_user_name(config->migration_user)) {
-		rc = set_text(&uri->user, config->migration_user);
-	}
-	return rc;
+	uri.server = host;
+	*ret_text = xmlSaveUri(&uri);
+	return *ret_text == NULL ? -ENOMEM : 0;
 }
 
 int vrms_vm_peer_uri(const struct vrms_vm_config *config, const char *local_uri, const char *node,
@@ -133,13 +110,11 @@ int vrms_vm_peer_uri(const struct vrms_vm_config *config, const char *local_uri,
 	if (rc < 0) {
 		return rc;
 	}
-	rc = derive_uri(config, uri, host);
+	xmlChar *text VRMS_CLEANUP(xmlFreep) = NULL;
+
+	rc = derive_uri(config, *uri, host, &text);
 	if (rc < 0) {
 		return vrms_error_errno(error, rc, "URI of host \"%s\"", node);
-	}
-	xmlChar *text VRMS_CLEANUP(free_xml_text) = xmlSaveUri(uri);
-	if (text == NULL) {
-		return vrms_error_errno(error, -ENOMEM, "URI of host \"%s\"", node);
 	}
 	return copy_uri(ret_uri, (const char *)text, error);
 }

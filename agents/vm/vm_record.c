@@ -73,21 +73,17 @@ int vrms_vm_memory_write(const char *instance, const struct vrms_vm_memory *memo
 {
 	char path[PATH_MAX];
 	char text[MEMORY_BYTES_MAX + 1];
-	struct vrms_vm_memory old;
-
-	if (vrms_vm_memory_read(instance, &old, NULL) == 0 &&
-	    strcmp(word_for(&old), word_for(memory)) == 0 &&
-	    strcmp(old.id.uuid, memory->id.uuid) == 0 &&
-	    strcmp(old.id.name, memory->id.name) == 0) {
-		return 0;
-	}
-
 	int rc = make_path(instance, path, error);
 	if (rc < 0) {
 		return rc;
 	}
 	(void)snprintf(text, sizeof(text), "%s\n%s\n%s\n", word_for(memory), memory->id.uuid,
 		       memory->id.name);
+	char *old VRMS_CLEANUP(vrms_freep) = vrms_file_load(MEMORY_BYTES_MAX, "%s", path);
+
+	if (old != NULL && strcmp(old, text) == 0) {
+		return 0;
+	}
 	return vrms_vm_file_write(path, text, error);
 }
 

@@ -156,21 +156,14 @@ int vrms_shutdown_mode_parse(const char *text, unsigned int *ret_flags, struct v
 {
 	unsigned int flags = VIR_DOMAIN_SHUTDOWN_DEFAULT;
 
-	if (text == NULL || text[0] == '\0') {
-		*ret_flags = flags;
-		return 0;
-	}
-	for (const char *word = text;; word++) {
+	for (const char *word = vrms_param_is_set(text) ? text : NULL; word != NULL;) {
 		size_t size = strcspn(word, ",");
 		int rc = add_shutdown_mode(word, size, &flags, error);
 
 		if (rc < 0) {
 			return rc;
 		}
-		word += size;
-		if (*word == '\0') {
-			break;
-		}
+		word = word[size] == ',' ? word + size + 1 : NULL;
 	}
 	*ret_flags = flags;
 	return 0;
@@ -184,26 +177,14 @@ static int check_absolute(const char *name, const char *path, struct vrms_error 
 	return vrms_error_set(error, -EINVAL, "%s: \"%s\" is not an absolute path", name, path);
 }
 
-static int check_paths(const struct vrms_vm_config *config, struct vrms_error *error)
-{
-	int rc = check_absolute("config", config->config, error);
-
-	if (rc == 0) {
-		rc = check_absolute("snapshot", config->snapshot, error);
-	}
-	if (rc == 0) {
-		rc = check_absolute("backingfile", config->backingfile, error);
-	}
-	return rc;
-}
-
 static int check_for_start(const struct vrms_vm_config *config, struct vrms_error *error)
 {
 	unsigned int shutdown_flags;
-	int rc = check_paths(config, error);
 
-	if (rc < 0) {
-		return rc;
+	if (check_absolute("config", config->config, error) < 0 ||
+	    check_absolute("snapshot", config->snapshot, error) < 0 ||
+	    check_absolute("backingfile", config->backingfile, error) < 0) {
+		return -EINVAL;
 	}
 	if (config->force_stop && vrms_param_is_set(config->snapshot)) {
 		return vrms_error_set(error, -EINVAL,
