@@ -116,4 +116,12 @@ const char *vrms_child_last_line(char *text);
  */
 VRMS_MUST_CHECK int vrms_child_start(const struct vrms_child_spec *spec, pid_t *ret_pid);
 
+/* Starts a program whose result nobody waits for, and which inherits no other descriptors than our
+ * standard output and error. */
+#define VRMS_CHILD_DETACH(arguments)                                         \
+	vrms_child_start(&(struct vrms_child_spec){.argv = (arguments),      \
+						   .closes_other_fds = true, \
+						   .is_detached = true},     \
+			 NULL)
+
 #endif

@@ -208,7 +208,6 @@ void vrms_vm_row_let_go(struct vrms_vm_row *vm)
 	if (vm->process.pidfd >= 0) {
 		(void)qb_loop_poll_del(vm->daemon->loop, vm->process.pidfd);
 		vrms_qemu_process_done(&vm->process);
-		vm->process = VRMS_QEMU_PROCESS_NONE;
 	}
 }
 

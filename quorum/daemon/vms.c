@@ -6,7 +6,6 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "common/child.h"
 #include "common/field.h"
@@ -52,15 +51,13 @@ static void take_listed(struct vrms_vm_row *vm, struct vrms_vm_message *word)
  * do so too, but this host could be lost before it runs. */
 static void follow_migration(const struct vrms_vm_row *vm)
 {
-	const struct vrms_child_spec spec = {.argv = VRMS_ARGV(VRMS_LIBEXECDIR "/vm-cib-status",
-							       "--refresh", vm->resource.id),
-					     .closes_other_fds = true,
-					     .is_detached = true};
+	const char *const *argv =
+	    VRMS_ARGV(VRMS_LIBEXECDIR "/vm-cib-status", "--refresh", vm->resource.id);
 	/* migrate_to removes the cache.  A remote host may not have heard of that action yet. */
 	bool is_unseen = vm->resource.is_meant && !vm->resource.is_busy &&
 			 (!vm->has_cache || vrms_vm_row_has_cache(vm));
 
-	if (is_unseen && !vrms_daemon_is_trial(vm->daemon) && vrms_child_start(&spec, NULL) == 0) {
+	if (is_unseen && !vrms_daemon_is_trial(vm->daemon) && VRMS_CHILD_DETACH(argv) == 0) {
 		vrms_log(LOG_NOTICE, "%s has migrated without Pacemaker, which is made to probe it",
 			 vm->domain);
 	}

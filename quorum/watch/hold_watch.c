@@ -10,11 +10,7 @@
 
 static void start(const char *resource, const char *purpose, const char *const *argv)
 {
-	const struct vrms_child_spec spec = {.argv = argv,
-					     .closes_other_fds = true,
-					     .is_detached = true};
-
-	if (vrms_child_start(&spec, NULL) == 0) {
+	if (VRMS_CHILD_DETACH(argv) == 0) {
 		vrms_log(LOG_NOTICE, "%s: %s", resource, purpose);
 	}
 }

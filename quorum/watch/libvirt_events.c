@@ -10,10 +10,7 @@
 /* Any detail of the event. */
 enum { ANY = -1 };
 
-#define NOTE(words)                                           \
-	{                                                     \
-		VRMS_VM_MESSAGE_NOTE, VRMS_REASON_NONE, words \
-	}
+#define NOTE(words) IS(NOTE, words)
 #define IS(kind, words)                                         \
 	{                                                       \
 		VRMS_VM_MESSAGE_##kind, VRMS_REASON_NONE, words \

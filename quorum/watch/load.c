@@ -54,9 +54,8 @@ void vrms_load_take(json_t *memory, json_t *domains, int64_t now_ms)
 	json_t *row;
 	void *next;
 
-	json_object_foreach(domains, name, row)
-	{
-		take_domain(vrms_field_need(memory, name, json_object), row, now_ms);
+	VRMS_EACH_MEMBER (key, domain, domains) {
+		take_domain(vrms_field_need(memory, key, json_object), domain, now_ms);
 	}
 	json_object_foreach_safe(memory, next, name, row)
 	{

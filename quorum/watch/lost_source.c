@@ -19,13 +19,9 @@ static void report(const xmlNode *op)
 					     "transition-key", vrms_xml_get(op, "transition-key"),
 					     "op-status", "9", "rc-code", "1", NULL);
 	char *text VRMS_CLEANUP(vrms_freep) = vrms_xml_print(result, 0);
-	const struct vrms_child_spec spec = {
-	    .argv = VRMS_ARGV(VRMS_LIBEXECDIR "/vm-cib-status", "--modify", text),
-	    .closes_other_fds = true,
-	    .is_detached = true,
-	};
+	const char *const *argv = VRMS_ARGV(VRMS_LIBEXECDIR "/vm-cib-status", "--modify", text);
 
-	if (text == NULL || vrms_child_start(&spec, NULL) < 0) {
+	if (text == NULL || VRMS_CHILD_DETACH(argv) < 0) {
 		vrms_log(LOG_WARNING, "%s: the end of its migration cannot be reported", id);
 	}
 }

@@ -8,7 +8,6 @@
 #include <glib.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "common/remote_hosts.h"
 #include "pacemaker/cib.h"
@@ -167,8 +166,7 @@ static void disconnect(struct vrms_pacemaker *pacemaker)
 		pcmk_disconnect_ipc(controller);
 		pcmk_free_ipc_api(controller);
 	}
-	free_xml(pacemaker->tree);
-	pacemaker->tree = NULL;
+	free_xml(VRMS_TAKE(pacemaker->tree));
 }
 
 /* In the callback of a library that is still using it: taken apart at the next attempt. */
@@ -194,8 +192,7 @@ static void on_cib_lost(void *cib)
 
 static int query(struct vrms_pacemaker *pacemaker)
 {
-	free_xml(pacemaker->tree);
-	pacemaker->tree = NULL;
+	free_xml(VRMS_TAKE(pacemaker->tree));
 	return pacemaker->cib->cmds->query(pacemaker->cib, NULL, &pacemaker->tree,
 					   cib_scope_local | cib_sync_call);
 }

@@ -28,9 +28,10 @@ void vrms_resources_send(const struct vrms_resources *resources,
 	(void)vrms_vm_socket_send(resources->fd, &word);
 }
 
-static int read_domain(const char *config, char *name, size_t bytes, bool *ret_has_volumes,
-		       struct vrms_error *error)
+/* The file is read when the resource becomes active, because the agent has just read it too. */
+static int read_domain(struct vrms_resource_row *row, struct vrms_error *error)
 {
+	const char *config = row->vm.config;
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) = NULL;
 	size_t text_bytes = 0;
@@ -43,31 +44,18 @@ static int read_domain(const char *config, char *name, size_t bytes, bool *ret_h
 	if (rc < 0) {
 		return rc;
 	}
-	if (strlen(xml->name) >= bytes) {
+	if (strlen(xml->name) >= sizeof(row->domain)) {
 		return vrms_error_set(error, -ENAMETOOLONG, "%s: its name is too long", config);
 	}
-	memcpy(name, xml->name, strlen(xml->name) + 1);
-	*ret_has_volumes = false;
-	for (size_t i = 0; i < xml->drive_count; i++) {
-		*ret_has_volumes = *ret_has_volumes || vrms_lv_is(xml->drives[i].path);
-	}
-	return 0;
-}
-
-/* Read when the resource becomes active, not before: the agent has just read it here, too. */
-static void find_domain(struct vrms_resources *resources, struct vrms_resource_row *row)
-{
-	struct vrms_error error;
-	char domain[VRMS_FAULT_NAME_MAX];
-
-	if (read_domain(row->vm.config, domain, sizeof(domain), &row->has_volumes, &error) < 0) {
-		vrms_resources_send(resources, row, VRMS_VM_MESSAGE_NOTE, false, error.text);
-		return;
-	}
-	if (strcmp(domain, row->domain) != 0) {
-		memcpy(row->domain, domain, sizeof(domain));
+	if (strcmp(xml->name, row->domain) != 0) {
+		g_strlcpy(row->domain, xml->name, sizeof(row->domain));
 		row->is_told = false;
 	}
+	row->has_volumes = false;
+	for (size_t i = 0; i < xml->drive_count; i++) {
+		row->has_volumes = row->has_volumes || vrms_lv_is(xml->drives[i].path);
+	}
+	return 0;
 }
 
 static struct vrms_resource_row *row_at(const struct vrms_resources *resources, guint index)
@@ -143,7 +131,12 @@ void vrms_resources_take(void *context, const struct vrms_cib_vm *vm)
 	/* Never when it has just failed: its storage may hang, and others wait to be reported. */
 	if (is_first_start || is_first_arrival ||
 	    (vm->resource.is_meant && (is_new_run || is_new_config))) {
-		find_domain(resources, row);
+		struct vrms_error error;
+
+		if (read_domain(row, &error) < 0) {
+			vrms_resources_send(resources, row, VRMS_VM_MESSAGE_NOTE, false,
+					    error.text);
+		}
 	}
 	tell(resources, row);
 }

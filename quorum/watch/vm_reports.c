@@ -165,12 +165,10 @@ static void correct_fail_count(struct report *report, const xmlNode *tree)
 	g_autofree char *name = g_strdup_printf("--name=" VRMS_FAIL_COUNT_FORMAT, id);
 	g_autofree char *value = g_strdup_printf("--update=%ld", due);
 	g_autofree char *node = g_strdup_printf("--node=%s", report->node);
-	const struct vrms_child_spec spec = {.argv = VRMS_ARGV("attrd_updater", name, value,
-							       report->is_remote ? node : NULL),
-					     .closes_other_fds = true,
-					     .is_detached = true};
+	const char *const *argv =
+	    VRMS_ARGV("attrd_updater", name, value, report->is_remote ? node : NULL);
 
-	if (vrms_child_start(&spec, NULL) == 0) {
+	if (VRMS_CHILD_DETACH(argv) == 0) {
 		report->corrected = due;
 	}
 }

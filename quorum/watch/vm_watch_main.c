@@ -22,35 +22,22 @@
 #include "quorum/api/vm_socket.h"
 #include "quorum/watch/vm_watch.h"
 
-static struct vrms_vm_message receive(int fd)
+/* `watch` is a vrms_remote_watch on a remote host, and a vrms_pacemaker on a host of the ring. */
+static gboolean on_word(gint fd, GIOCondition condition, gpointer watch)
 {
 	struct vrms_vm_message word;
 
+	(void)condition;
 	if (vrms_vm_socket_receive(fd, &word) < 0) {
 		/* vrmsd has ended.  No goodbyes: a thread may be waiting for a hung libvirtd. */
 		_exit(EXIT_SUCCESS);
 	}
-	return word;
-}
-
-static gboolean on_word(gint fd, GIOCondition condition, gpointer pacemaker)
-{
-	const struct vrms_vm_message word = receive(fd);
-
-	(void)condition;
-	if (word.kind == VRMS_VM_MESSAGE_FAIL || word.kind == VRMS_VM_MESSAGE_REMOTE_FAIL) {
-		vrms_pacemaker_fail(pacemaker, &word);
-	}
-	return G_SOURCE_CONTINUE;
-}
-
-static gboolean on_word_when_remote(gint fd, GIOCondition condition, gpointer watch)
-{
-	const struct vrms_vm_message word = receive(fd);
-
-	(void)condition;
-	if (word.kind == VRMS_VM_MESSAGE_FAIL) {
-		vrms_remote_watch_fail(watch, &word);
+	if (vrms_remote_is_this_host()) {
+		if (word.kind == VRMS_VM_MESSAGE_FAIL) {
+			vrms_remote_watch_fail(watch, &word);
+		}
+	} else if (word.kind == VRMS_VM_MESSAGE_FAIL || word.kind == VRMS_VM_MESSAGE_REMOTE_FAIL) {
+		vrms_pacemaker_fail(watch, &word);
 	}
 	return G_SOURCE_CONTINUE;
 }
@@ -91,7 +78,7 @@ static int follow_cluster(struct vrms_error *error)
 	struct vrms_pacemaker *pacemaker;
 
 	if (vrms_remote_is_this_host()) {
-		g_unix_fd_add(VRMS_VM_SOCKET_FD, G_IO_IN | G_IO_HUP, on_word_when_remote,
+		g_unix_fd_add(VRMS_VM_SOCKET_FD, G_IO_IN | G_IO_HUP, on_word,
 			      vrms_remote_watch_start(VRMS_VM_SOCKET_FD, vrms_remote_own_name()));
 		return 0;
 	}
