@@ -319,14 +319,8 @@ struct vrms_devices vrms_devices_of(const struct vrms_cib *cib, int node)
 
 bool vrms_devices_is_secret(const char *name)
 {
-	static const char *const parts[] = {"pass", "secret", "token", "community", "key", "_kg"};
-
-	for (size_t i = 0; i < VRMS_COUNT_OF(parts); i++) {
-		if (strcasestr(name, parts[i]) != NULL) {
-			return true;
-		}
-	}
-	return false;
+	return fnmatch("*@(pass|secret|token|community|key|_kg)*", name,
+		       FNM_EXTMATCH | FNM_CASEFOLD) == 0;
 }
 
 static uint32_t mix(uint32_t digest, const char *text, const char *ends)

@@ -4,7 +4,6 @@
 #include <dlfcn.h>
 #include <libvirt/virterror.h>
 #include <libxml/uri.h>
-#include <netdb.h>
 #include <stdatomic.h>
 
 #include "common/alloc.h"

@@ -8,9 +8,6 @@
 #ifndef VRMS_LAB_CHAOS_CHAOS_ROUND_H
 #define VRMS_LAB_CHAOS_CHAOS_ROUND_H
 
-#include <stdbool.h>
-#include <stddef.h>
-
 #include "common/random.h"
 
 enum vrms_chaos_role {

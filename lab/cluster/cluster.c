@@ -3,12 +3,10 @@
 
 #include <errno.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "common/alloc.h"
 #include "common/clock.h"
 #include "common/format.h"
-#include "common/xml.h"
 #include "lab/node/config_files.h"
 #include "lab/node/internal.h"
 #include "lab/node/iscsi.h"
@@ -19,37 +17,6 @@ enum {
 	EXIT_DISCONNECTED = 102, /* CRM_EX_DISCONNECT of Pacemaker's crm/common/results.h */
 	EXIT_NO_SUCH = 105,      /* CRM_EX_NOSUCH */
 };
-
-struct setting {
-	const char *name, *value;
-};
-
-/* The lab differs from Pacemaker's defaults in these only. */
-static const struct setting properties[] = {
-    {"stonith-enabled", "true"},
-    {"stonith-action", "off"},
-    {"dc-deadtime", "2s"},
-    {"placement-strategy", "balanced"},
-    /* The load average is that of the whole machine: every node would think itself overloaded
-     * and start one VM at a time. */
-    {"load-threshold", "100000%"},
-};
-
-/* The controller asks for the CIB as soon as a node is lost; when the answer overtakes its own
- * updates of the CIB, it sleeps for a second.  A ring of many nodes is still synchronising when
- * Pacemaker first sends them: corosync refuses, and they go 210 ms later.  See vrmsd(8). */
-static const struct setting delay = {"transition-delay", "50ms"};
-static const struct setting delay_crowded = {"transition-delay", "300ms"};
-
-/* A node that hears nobody keeps its machines, and with a second opinion that is patient the token
- * may be short: vrmsd(8). */
-static const struct setting policy = {"no-quorum-policy", "freeze"};
-
-/* Pacemaker counts each refusal of the second opinion as a failed fence: vrms_failures(7). */
-static const struct setting attempts = {"stonith-max-attempts", "1000"};
-
-/* Before Pacemaker 3.0, one fence waits for the other by default. */
-static const struct setting concurrent = {"concurrent-fencing", "true"};
 
 /* The times of the connection to a remote host, the resource ocf:pacemaker:remote. */
 struct connection {
@@ -62,21 +29,6 @@ static const struct connection usual_connection = {"20s", "20s", "60s", "60s"};
 static const struct connection vrmsd_connection = {"10s", "20s", "4s", "10min"};
 /* Beside other labs, a living host may need more than four seconds to accept a connection. */
 static const struct connection shared_connection = {"10s", "20s", "20s", "10min"};
-/* The connection stays on a holder that the second opinion spares: vrms-node(8). */
-static const struct setting waits_for_fence = {"requires", "fencing"};
-
-/* Of each node, under the names that the VM agents' autoset_utilization_* use: a resource with a
- * utilization that its node does not declare cannot run there. */
-static const struct setting capacity[] = {
-    {"cpu", "64"},
-    {"hv_memory", "4096"},
-    {"host_memory", "4096"},
-};
-
-static const struct setting resource_defaults[] = {
-    {"resource-stickiness", "100"},
-    {"migration-threshold", "3"},
-};
 
 /* Returns the exit code or a negative errno. */
 static int run_on(const struct vrms_lab *lab, int index, const struct vrms_child_spec *spec,
@@ -170,49 +122,57 @@ int vrms_lab_cluster_view(const struct vrms_lab *lab, struct vrms_lab_view *ret_
 	return rc < 0 ? rc : vrms_lab_view_parse(output, vrms_lab_prefix(lab), ret_view, error);
 }
 
-static void add_settings(xmlNode *parent, const char *set, const char *prefix,
-			 const struct setting *settings, size_t count)
-{
-	xmlNode *element = vrms_xml_add(parent, set, "id", prefix, NULL);
-
-	for (size_t i = 0; i < count; i++) {
-		vrms_xml_add(element, "nvpair", "id",
-			     vrms_format("%s-%s", prefix, settings[i].name).text, "name",
-			     settings[i].name, "value", settings[i].value, NULL);
-	}
-}
-
 static void add_properties(xmlNode *parent, const struct vrms_lab *lab)
 {
-	struct setting all[VRMS_COUNT_OF(properties) + 4];
-	bool is_crowded = vrms_lab_is_crowded(&lab->setup);
-	size_t count = VRMS_COUNT_OF(properties);
+	xmlNode *set =
+	    vrms_xml_add(parent, "cluster_property_set", "id", "cib-bootstrap-options", NULL);
 
-	memcpy(all, properties, sizeof(properties));
-	for (size_t i = 0; lab->setup.without_sizes && i < count; i++) {
-		if (strcmp(all[i].name, "placement-strategy") == 0) {
-			all[i].value = "default";
-		}
-	}
-	all[count++] = is_crowded ? delay_crowded : delay;
+	vrms_lab_add_pair(set, "stonith-enabled", "true");
+	vrms_lab_add_pair(set, "stonith-action", "off");
+	vrms_lab_add_pair(set, "dc-deadtime", "2s");
+	vrms_lab_add_pair(set, "placement-strategy",
+			  lab->setup.without_sizes ? "default" : "balanced");
+	/* The load average is that of the whole machine: every node would think itself overloaded
+	 * and start one VM at a time. */
+	vrms_lab_add_pair(set, "load-threshold", "100000%");
+	/* The controller asks for the CIB as soon as a node is lost; when the answer overtakes its
+	 * own updates of the CIB, it sleeps for a second.  A ring of many nodes is still
+	 * synchronising when Pacemaker first sends them: corosync refuses, and they go 210 ms
+	 * later.  See vrmsd(8). */
+	vrms_lab_add_pair(set, "transition-delay",
+			  vrms_lab_is_crowded(&lab->setup) ? "300ms" : "50ms");
 	if (vrms_lab_has_vrmsd(lab)) {
-		all[count++] = policy;
-		all[count++] = attempts;
+		/* A node that hears nobody keeps its machines, and with a second opinion that is
+		 * patient the token may be short: vrmsd(8). */
+		vrms_lab_add_pair(set, "no-quorum-policy", "freeze");
+		/* Pacemaker counts each refusal of the second opinion as a failed fence:
+		 * vrms_failures(7). */
+		vrms_lab_add_pair(set, "stonith-max-attempts", "1000");
 	}
+	/* Before Pacemaker 3.0, one fence waits for the other by default. */
 	if (vrms_lab_remote_count(lab) > 0) {
-		all[count++] = concurrent;
+		vrms_lab_add_pair(set, "concurrent-fencing", "true");
 	}
-	add_settings(parent, "cluster_property_set", "cib-bootstrap-options", all, count);
 }
 
-static struct vrms_format list_hosts(const struct vrms_lab *lab)
+/* Adds a fence device, and returns the set for its parameters. */
+static xmlNode *add_device(xmlNode *parent, const char *id, const char *type)
+{
+	xmlNode *primitive =
+	    vrms_xml_add(parent, "primitive", "id", id, "class", "stonith", "type", type, NULL);
+
+	return vrms_lab_add_set(primitive, "instance_attributes", id, "params");
+}
+
+/* Without the list, each fence first waits for the agent's "list" or "status". */
+static void add_host_list(xmlNode *params, const struct vrms_lab *lab)
 {
 	struct vrms_format hosts = {""};
 
 	for (int i = 0; i < vrms_lab_node_count(lab); i++) {
 		vrms_format_append(&hosts, "%s%s", i > 0 ? " " : "", vrms_lab_node_name(lab, i));
 	}
-	return hosts;
+	vrms_lab_add_pair(params, "pcmk_host_list", hosts.text);
 }
 
 /* Two hosts wait for multiples of the time that a fence may take: vrms_failures(7). */
@@ -223,22 +183,16 @@ static bool has_claims(const struct vrms_lab *lab)
 
 static void add_fence(xmlNode *parent, const struct vrms_lab *lab)
 {
-	struct vrms_format hosts = list_hosts(lab);
+	xmlNode *params = add_device(parent, "fence", "fence_vrms_lab");
 
-	struct setting params[3] = {{"pcmk_host_list", hosts.text}};
-	size_t count = 1;
-
+	add_host_list(params, lab);
 	if (vrms_lab_has_vrmsd(lab)) {
-		params[count++] = (struct setting){"pcmk_off_timeout", "20s"};
+		vrms_lab_add_pair(params, "pcmk_off_timeout", "20s");
 	}
 	if (vrms_lab_remote_count(lab) > 0) {
-		params[count++] = (struct setting){"pcmk_action_limit", "-1"};
+		vrms_lab_add_pair(params, "pcmk_action_limit", "-1");
 	}
-	xmlNode *primitive = vrms_xml_add(parent, "primitive", "id", "fence", "class", "stonith",
-					  "type", "fence_vrms_lab", NULL);
-
-	add_settings(primitive, "instance_attributes", "fence-params", params, count);
-	xmlNode *operations = vrms_xml_add(primitive, "operations", NULL);
+	xmlNode *operations = vrms_xml_add(params->parent, "operations", NULL);
 
 	vrms_xml_add(operations, "op", "id", "fence-monitor", "name", "monitor", "interval", "60s",
 		     "timeout", "20s", NULL);
@@ -261,48 +215,34 @@ static int detection_s(const struct vrms_lab *lab)
 /* The second opinion; a refusal is an answer, not a failure to be tried again. */
 static void add_verdict(xmlNode *parent, const struct vrms_lab *lab, const char *id)
 {
-	struct vrms_format hosts = list_hosts(lab);
-	char grace[16], timeout[16];
-	const struct setting params[] = {
-	    {"pcmk_host_list", hosts.text}, /* else each fence waits for its status on every node */
-	    {"device", VRMS_LAB_BEAT_AREA},
-	    {"cluster", vrms_lab_name(lab)},
-	    {"grace", grace},
-	    {"pcmk_off_timeout", timeout}, /* its waiting counts */
-	    {"pcmk_reboot_timeout", timeout},
-	    {"pcmk_off_retries", "1"},
-	    {"pcmk_reboot_retries", "1"},
-	    {"pcmk_action_limit", has_claims(lab) ? "1" : "-1"},
-	};
+	xmlNode *params = add_device(parent, id, "fence_vrms_verdict");
+	/* The time-out includes the grace period. */
+	struct vrms_format timeout =
+	    vrms_format("%ds", detection_s(lab) + (has_claims(lab) ? 360 : 20));
 
-	snprintf(grace, sizeof(grace), "%ds", detection_s(lab));
-	snprintf(timeout, sizeof(timeout), "%ds", detection_s(lab) + (has_claims(lab) ? 360 : 20));
-	xmlNode *primitive = vrms_xml_add(parent, "primitive", "id", id, "class", "stonith", "type",
-					  "fence_vrms_verdict", NULL);
-
-	add_settings(primitive, "instance_attributes", vrms_format("%s-params", id).text, params,
-		     VRMS_COUNT_OF(params));
+	add_host_list(params, lab);
+	vrms_lab_add_pair(params, "device", VRMS_LAB_BEAT_AREA);
+	vrms_lab_add_pair(params, "cluster", vrms_lab_name(lab));
+	vrms_lab_add_pair(params, "grace", vrms_format("%ds", detection_s(lab)).text);
+	vrms_lab_add_pair(params, "pcmk_off_timeout", timeout.text);
+	vrms_lab_add_pair(params, "pcmk_reboot_timeout", timeout.text);
+	vrms_lab_add_pair(params, "pcmk_off_retries", "1");
+	vrms_lab_add_pair(params, "pcmk_reboot_retries", "1");
+	vrms_lab_add_pair(params, "pcmk_action_limit", has_claims(lab) ? "1" : "-1");
 }
 
 /* Cuts a node off from its LUNs at once; its power goes behind that, in nobody's way. */
 static void add_san(xmlNode *parent, const struct vrms_lab *lab)
 {
-	struct vrms_format hosts = list_hosts(lab);
-	struct vrms_format luns = vrms_lab_iscsi_luns(lab);
-	const struct setting params[] = {
-	    {"luns", luns.text},
-	    {"pcmk_host_list", hosts.text}, /* else each fence waits for the agent's list first */
-	    {"portal_timeout", "2s"},
-	    {"settle", "100ms"},
-	    {"behind", "fence_vrms_lab -o off -n $VRMS_FENCE_NODE"},
-	};
-	const struct setting meta[] = {{"provides", "unfencing"}};
+	xmlNode *params = add_device(parent, "san", "fence_vrms_scsi");
+	xmlNode *meta = vrms_lab_add_set(params->parent, "meta_attributes", "san", "meta");
 
-	xmlNode *primitive = vrms_xml_add(parent, "primitive", "id", "san", "class", "stonith",
-					  "type", "fence_vrms_scsi", NULL);
-
-	add_settings(primitive, "instance_attributes", "san-params", params, VRMS_COUNT_OF(params));
-	add_settings(primitive, "meta_attributes", "san-meta", meta, VRMS_COUNT_OF(meta));
+	vrms_lab_add_pair(params, "luns", vrms_lab_iscsi_luns(lab).text);
+	add_host_list(params, lab);
+	vrms_lab_add_pair(params, "portal_timeout", "2s");
+	vrms_lab_add_pair(params, "settle", "100ms");
+	vrms_lab_add_pair(params, "behind", "fence_vrms_lab -o off -n $VRMS_FENCE_NODE");
+	vrms_lab_add_pair(meta, "provides", "unfencing");
 }
 
 /* The fence devices in the order of their levels, which count from 0 here; NULL behind the last. */
@@ -359,8 +299,13 @@ static void add_nodes(xmlNode *parent, const struct vrms_lab *lab)
 			vrms_xml_set(node, "type", "remote");
 		}
 		if (!lab->setup.without_sizes) {
-			add_settings(node, "utilization", vrms_format("%s-capacity", name).text,
-				     capacity, VRMS_COUNT_OF(capacity));
+			xmlNode *set = vrms_lab_add_set(node, "utilization", name, "capacity");
+
+			/* A VM cannot run on a node that lacks one of the attributes that the
+			 * agents' autoset_utilization_* set. */
+			vrms_lab_add_pair(set, "cpu", "64");
+			vrms_lab_add_pair(set, "hv_memory", "4096");
+			vrms_lab_add_pair(set, "host_memory", "4096");
 		}
 	}
 }
@@ -372,18 +317,16 @@ static void add_connection(xmlNode *parent, const struct vrms_lab *lab, int inde
 					 : lab->setup.is_shared   ? &shared_connection
 								  : &vrmsd_connection;
 	const char *name = vrms_lab_node_name(lab, index);
-	char address[32];
-	const struct setting params[] = {{"server", address},
-					 {"reconnect_interval", times->reconnect_interval}};
 	xmlNode *primitive = vrms_xml_add(parent, "primitive", "id", name, "class", "ocf",
 					  "provider", "pacemaker", "type", "remote", NULL);
+	xmlNode *params = vrms_lab_add_set(primitive, "instance_attributes", name, "params");
 
-	snprintf(address, sizeof(address), "10.77.0.%d", index + 1);
-	add_settings(primitive, "instance_attributes", vrms_format("%s-params", name).text, params,
-		     VRMS_COUNT_OF(params));
+	vrms_lab_add_pair(params, "server", vrms_format("10.77.0.%d", index + 1).text);
+	vrms_lab_add_pair(params, "reconnect_interval", times->reconnect_interval);
+	/* The connection stays on a holder that the second opinion spares: vrms-node(8). */
 	if (vrms_lab_has_vrmsd(lab)) {
-		add_settings(primitive, "meta_attributes", vrms_format("%s-meta", name).text,
-			     &waits_for_fence, 1);
+		vrms_lab_add_pair(vrms_lab_add_set(primitive, "meta_attributes", name, "meta"),
+				  "requires", "fencing");
 	}
 	xmlNode *operations = vrms_xml_add(primitive, "operations", NULL);
 
@@ -440,8 +383,11 @@ static char *configuration_xml(const struct vrms_lab *lab)
 	add_resources(configuration, lab);
 	add_ties(configuration, lab);
 	add_topology(configuration, lab);
-	add_settings(vrms_xml_add(configuration, "rsc_defaults", NULL), "meta_attributes",
-		     "rsc-options", resource_defaults, VRMS_COUNT_OF(resource_defaults));
+	xmlNode *defaults = vrms_lab_add_set(vrms_xml_add(configuration, "rsc_defaults", NULL),
+					     "meta_attributes", "rsc", "options");
+
+	vrms_lab_add_pair(defaults, "resource-stickiness", "100");
+	vrms_lab_add_pair(defaults, "migration-threshold", "3");
 	return VRMS_ALLOCATED(vrms_xml_print(configuration, VRMS_XML_INDENT));
 }
 

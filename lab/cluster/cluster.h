@@ -5,6 +5,7 @@
 #ifndef VRMS_LAB_CLUSTER_CLUSTER_H
 #define VRMS_LAB_CLUSTER_CLUSTER_H
 
+#include "common/xml.h"
 #include "lab/node/lab.h"
 #include "lab/node/view.h"
 
@@ -46,5 +47,11 @@ VRMS_MUST_CHECK int vrms_lab_cluster_view(const struct vrms_lab *lab,
 
 /* Returns the token time-out that follows from the lab's corosync.conf. */
 int64_t vrms_lab_cluster_token_ms(const struct vrms_lab *lab);
+
+/* Appends a set of attributes with the id OWNER-SUFFIX, and returns it. */
+xmlNode *vrms_lab_add_set(xmlNode *parent, const char *kind, const char *owner, const char *suffix);
+
+/* Appends an <nvpair> whose id is that of the set, followed by the name. */
+void vrms_lab_add_pair(xmlNode *set, const char *name, const char *value);
 
 #endif

@@ -2,10 +2,7 @@
 #include "lab/cluster/vm_files.h"
 
 #include <errno.h>
-#include <libxml/parser.h>
 #include <stdio.h>
-#include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/file.h"
@@ -119,10 +116,6 @@ int vrms_lab_vm_memory_mib(const struct vrms_lab *lab, const char *vm)
 {
 	char *text VRMS_CLEANUP(vrms_freep) =
 	    vrms_file_load(DOMAIN_BYTES_MAX, "%s", vrms_lab_vm_xml_path(lab, vm).text);
-
-	if (text == NULL) {
-		return 0;
-	}
 	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_parse(text);
 	const char *memory =
 	    vrms_xml_text(vrms_xml_child(xmlDocGetRootElement(document), "memory"));

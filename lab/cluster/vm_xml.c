@@ -8,7 +8,7 @@
 
 #include "common/alloc.h"
 #include "common/format.h"
-#include "common/xml.h"
+#include "lab/cluster/cluster.h"
 #include "lab/node/iscsi.h"
 
 struct agent_row {
@@ -124,14 +124,12 @@ static void add_lease(xmlNode *parent, const struct vrms_lab_vm *vm)
 
 static void add_disk(xmlNode *parent, const struct vrms_lab_vm *vm)
 {
-	char path[64 + VRMS_LAB_VM_NAME_MAX];
-
-	snprintf(path, sizeof(path), "/srv/disk/%s.raw", vm->name);
+	struct vrms_format path = vrms_format("/srv/disk/%s.raw", vm->name);
 	xmlNode *disk = vrms_xml_add(parent, "disk", "type", "file", "device", "disk", NULL);
 
 	vrms_xml_add(disk, "driver", "name", "qemu", "type", "raw", "cache", "none", "io",
 		     "threads", "error_policy", "stop", "rerror_policy", "stop", NULL);
-	vrms_xml_add(disk, "source", "file", vm->disk != NULL ? vm->disk : path, NULL);
+	vrms_xml_add(disk, "source", "file", vm->disk != NULL ? vm->disk : path.text, NULL);
 	vrms_xml_add(disk, "target", "dev", "vda", "bus", "virtio", NULL);
 }
 
@@ -181,13 +179,18 @@ char *vrms_lab_vm_domain_xml(const struct vrms_lab_vm *vm)
 	return text;
 }
 
-/* <nvpair id="<prefix>-<name>" name= value=/> */
-static void add_pair(xmlNode *parent, const char *prefix, const char *name, const char *value)
+xmlNode *vrms_lab_add_set(xmlNode *parent, const char *kind, const char *owner, const char *suffix)
 {
-	char id[256];
+	struct vrms_format id = vrms_format("%s-%s", owner, suffix);
 
-	snprintf(id, sizeof(id), "%s-%s", prefix, name);
-	vrms_xml_add(parent, "nvpair", "id", id, "name", name, "value", value, NULL);
+	return VRMS_ALLOCATED(vrms_xml_add(parent, kind, "id", id.text, NULL));
+}
+
+void vrms_lab_add_pair(xmlNode *set, const char *name, const char *value)
+{
+	struct vrms_format id = vrms_format("%s-%s", vrms_xml_get(set, "id") ?: "", name);
+
+	vrms_xml_add(set, "nvpair", "id", id.text, "name", name, "value", value, NULL);
 }
 
 static bool is_overridden(const struct vrms_lab_vm *vm, const char *pair, size_t first)
@@ -202,32 +205,27 @@ static bool is_overridden(const struct vrms_lab_vm *vm, const char *pair, size_t
 
 /* "name=value"; an empty value leaves the parameter out, and so does one of the same name in
  * vm->params from `first` on. */
-static void add_param(xmlNode *parent, const struct vrms_lab_vm *vm, const char *prefix,
-		      const char *pair, size_t first)
+static void add_param(xmlNode *parent, const struct vrms_lab_vm *vm, const char *pair, size_t first)
 {
 	char name[128];
 	const char *value = strchr(pair, '=') + 1;
 
 	snprintf(name, sizeof(name), "%.*s", (int)(value - pair - 1), pair);
 	if (value[0] != '\0' && !is_overridden(vm, pair, first)) {
-		add_pair(parent, prefix, name, value);
+		vrms_lab_add_pair(parent, name, value);
 	}
 }
 
 static void add_params(xmlNode *parent, const struct vrms_lab_vm *vm)
 {
-	char prefix[VRMS_LAB_VM_NAME_MAX + 16], config[64 + VRMS_LAB_VM_NAME_MAX];
+	xmlNode *attributes = vrms_lab_add_set(parent, "instance_attributes", vm->name, "params");
 
-	snprintf(prefix, sizeof(prefix), "%s-params", vm->name);
-	snprintf(config, sizeof(config), "config=/srv/vm/%s.xml", vm->name);
-	xmlNode *attributes = vrms_xml_add(parent, "instance_attributes", "id", prefix, NULL);
-
-	add_param(attributes, vm, prefix, config, 0);
+	add_param(attributes, vm, vrms_format("config=/srv/vm/%s.xml", vm->name).text, 0);
 	for (size_t i = 0; i < VRMS_COUNT_OF(lab_params); i++) {
-		add_param(attributes, vm, prefix, lab_params[i], 0);
+		add_param(attributes, vm, lab_params[i], 0);
 	}
 	for (size_t i = 0; i < vm->param_count; i++) {
-		add_param(attributes, vm, prefix, vm->params[i], i + 1);
+		add_param(attributes, vm, vm->params[i], i + 1);
 	}
 }
 
@@ -275,23 +273,18 @@ char *vrms_lab_vm_template_xml(const struct vrms_lab_vm *vm)
 
 static void fill_primitive(xmlNode *primitive, const struct vrms_lab_vm *vm)
 {
-	char id[VRMS_LAB_VM_NAME_MAX + 32];
-
 	vrms_xml_set(primitive, "id", vm->name);
 	if (vm->has_template) {
-		snprintf(id, sizeof(id), "%s-template", vm->name);
-		vrms_xml_set(primitive, "template", id);
+		vrms_xml_set(primitive, "template", vrms_format("%s-template", vm->name).text);
 	} else {
 		describe_resource(primitive, vm);
 	}
-	snprintf(id, sizeof(id), "%s-meta", vm->name);
-	add_pair(vrms_xml_add(primitive, "meta_attributes", "id", id, NULL), id, "allow-migrate",
-		 "true");
-	snprintf(id, sizeof(id), "%s-utilization", vm->name);
-	xmlNode *utilization = vrms_xml_add(primitive, "utilization", "id", id, NULL);
+	xmlNode *meta = vrms_lab_add_set(primitive, "meta_attributes", vm->name, "meta");
+	xmlNode *sizes = vrms_lab_add_set(primitive, "utilization", vm->name, "utilization");
 
-	add_pair(utilization, id, "cpu", "1");
-	add_pair(utilization, id, "hv_memory", vrms_format("%d", vm->memory_mib).text);
+	vrms_lab_add_pair(meta, "allow-migrate", "true");
+	vrms_lab_add_pair(sizes, "cpu", "1");
+	vrms_lab_add_pair(sizes, "hv_memory", vrms_format("%d", vm->memory_mib).text);
 }
 
 char *vrms_lab_vm_primitive_xml(const struct vrms_lab_vm *vm)
