@@ -59,23 +59,10 @@ static int adopt_constraints(struct vrms_repository *repository, const struct vr
 	return rc;
 }
 
-/* Parses a file as a domain's XML.  Returns NULL when it is none.  The caller frees the result. */
-static struct vrms_domain_xml *read_file(const char *path)
-{
-	struct vrms_domain_xml *xml = NULL;
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	size_t size;
-
-	return path != NULL &&
-		       vrms_file_read(path, VRMS_DOMAIN_XML_BYTES_MAX, &text, &size, NULL) == 0 &&
-		       vrms_domain_xml_parse(text, size, path, &xml, NULL) == 0
-		   ? xml
-		   : NULL;
-}
-
 static bool is_of_another(const char *path, const char *vm)
 {
-	struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) = read_file(path);
+	struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) =
+	    vrms_domain_xml_load(path, NULL);
 
 	return xml != NULL && strcmp(xml->name, vm) != 0;
 }
@@ -221,7 +208,8 @@ int vrms_restore_cluster_read(const struct vrms_restore_request *request, char *
 /* Whether the definition file names every restored disk with its present path and format. */
 static bool is_current(const char *path, const struct vrms_definition *disks)
 {
-	struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) = read_file(path);
+	struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) =
+	    vrms_domain_xml_load(path, NULL);
 	size_t found = 0;
 
 	if (xml == NULL) {

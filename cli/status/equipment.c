@@ -90,7 +90,7 @@ static json_t *find_disks(json_t *vms)
 
 	VRMS_EACH (vm, vms) {
 		struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) =
-		    vrms_overview_config(vrms_field_text(vm, "config"));
+		    vrms_domain_xml_load(vrms_field_text(vm, "config"), NULL);
 
 		for (size_t i = 0; xml != NULL && i < xml->drive_count; i++) {
 			const struct vrms_domain_drive *drive = &xml->drives[i];

@@ -13,7 +13,6 @@
 #include "cluster/definitions_store.h"
 #include "cluster/gather.h"
 #include "common/field.h"
-#include "common/file.h"
 #include "common/remote_hosts.h"
 #include "pacemaker/cib_allowed.h"
 #include "quorum/api/ipc.h"
@@ -79,19 +78,6 @@ static void ask_hosts(struct vrms_overview *overview, const json_t *arguments)
 	}
 }
 
-struct vrms_domain_xml *vrms_overview_config(const char *path)
-{
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	struct vrms_domain_xml *xml = NULL;
-	size_t bytes = 0;
-
-	if (vrms_file_read(path, VRMS_DOMAIN_XML_BYTES_MAX, &text, &bytes, NULL) < 0 ||
-	    vrms_domain_xml_parse(text, bytes, path, &xml, NULL) < 0) {
-		return NULL;
-	}
-	return xml;
-}
-
 /* Takes an array of paths and returns {path: the domain's name in that file}. */
 static json_t *read_configs(json_t *paths)
 {
@@ -100,7 +86,7 @@ static json_t *read_configs(json_t *paths)
 	VRMS_EACH (row, paths) {
 		const char *path = json_string_value(row);
 		struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) =
-		    vrms_overview_config(path);
+		    vrms_domain_xml_load(path, NULL);
 
 		if (xml != NULL) {
 			vrms_field_set_text(found, path, xml->name);

@@ -135,8 +135,4 @@ VRMS_MUST_CHECK int vrms_overview_read(struct vrms_overview *overview, const jso
 
 void vrms_overview_done(struct vrms_overview *overview); /* accepts a zeroed one */
 
-/* Parses the file that a VM's "config" names.  The caller frees the result, which is NULL if the
- * file cannot be read.  The call can hang if the file is on a file server. */
-struct vrms_domain_xml *vrms_overview_config(const char *path);
-
 #endif

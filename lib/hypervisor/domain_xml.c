@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "common/array.h"
+#include "common/file.h"
 #include "common/word_list.h"
 #include "common/xml.h"
 
@@ -207,6 +208,20 @@ int vrms_domain_xml_parse(const char *text, size_t bytes, const char *origin,
 		*ret_xml = VRMS_TAKE(xml);
 	}
 	return rc;
+}
+
+struct vrms_domain_xml *vrms_domain_xml_load(const char *path, struct vrms_error *error)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	struct vrms_domain_xml *xml = NULL;
+	size_t bytes = 0;
+
+	if (path == NULL ||
+	    vrms_file_read(path, VRMS_DOMAIN_XML_BYTES_MAX, &text, &bytes, error) < 0 ||
+	    vrms_domain_xml_parse(text, bytes, path, &xml, error) < 0) {
+		return NULL;
+	}
+	return xml;
 }
 
 int vrms_domain_xml_keep_tpm_state(const char *text, size_t bytes, char **ret_text,

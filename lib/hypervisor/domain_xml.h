@@ -44,6 +44,9 @@ VRMS_MUST_CHECK int vrms_domain_xml_parse(const char *text, size_t bytes, const 
 					  struct vrms_domain_xml **ret_xml,
 					  struct vrms_error *error);
 
+/* Reads and parses a file.  Returns NULL after an error, and also if the path is NULL. */
+struct vrms_domain_xml *vrms_domain_xml_load(const char *path, struct vrms_error *error);
+
 void vrms_domain_xml_free(struct vrms_domain_xml *xml); /* accepts NULL */
 VRMS_DEFINE_CLEANUP(struct vrms_domain_xml *, vrms_domain_xml_free);
 

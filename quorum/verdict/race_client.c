@@ -28,12 +28,9 @@ static bool is_readable(const char *path)
 
 static bool has_disks(const char *config)
 {
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) = NULL;
-	size_t bytes;
-	bool has_all =
-	    vrms_file_read(config, VRMS_DOMAIN_XML_BYTES_MAX, &text, &bytes, NULL) == 0 &&
-	    vrms_domain_xml_parse(text, bytes, config, &xml, NULL) == 0;
+	struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) =
+	    vrms_domain_xml_load(config, NULL);
+	bool has_all = xml != NULL;
 
 	for (size_t i = 0; has_all && i < xml->drive_count; i++) {
 		const struct vrms_domain_drive *drive = &xml->drives[i];

@@ -32,17 +32,11 @@ void vrms_resources_send(const struct vrms_resources *resources,
 static int read_domain(struct vrms_resource_row *row, struct vrms_error *error)
 {
 	const char *config = row->vm.config;
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) = NULL;
-	size_t text_bytes = 0;
-	int rc = vrms_file_read(config, VRMS_DOMAIN_XML_BYTES_MAX, &text, &text_bytes, error);
+	struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) =
+	    vrms_domain_xml_load(config, error);
 
-	if (rc < 0) {
-		return rc;
-	}
-	rc = vrms_domain_xml_parse(text, text_bytes, config, &xml, error);
-	if (rc < 0) {
-		return rc;
+	if (xml == NULL) {
+		return -EINVAL;
 	}
 	if (strlen(xml->name) >= sizeof(row->domain)) {
 		return vrms_error_set(error, -ENAMETOOLONG, "%s: its name is too long", config);
