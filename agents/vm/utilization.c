@@ -91,7 +91,7 @@ static void print_record(const struct vrms_utilization *wanted, char record[RECO
 
 static int record_path(const struct vrms_utilization *wanted, char path[PATH_MAX])
 {
-	return vrms_vm_cache_path(NULL, wanted->resource, "utilization", path, PATH_MAX);
+	return vrms_vm_cache_path(wanted->resource, "utilization", path, PATH_MAX);
 }
 
 bool vrms_utilization_is_due(const struct vrms_utilization *wanted, int64_t now_s)

@@ -384,7 +384,7 @@ static int write_cache(struct vrms_vm *vm, const struct vrms_domain_id *id,
 {
 	char path[PATH_MAX];
 	struct vrms_vm_cache cache = {.config_id = vm->config_id};
-	int rc = vrms_vm_cache_path(NULL, vm->call->instance, "state", path, sizeof(path));
+	int rc = vrms_vm_cache_path(vm->call->instance, "state", path, sizeof(path));
 
 	if (rc < 0) {
 		return vrms_error_errno(error, rc, "cache of \"%s\"", vm->call->instance);
@@ -428,7 +428,7 @@ void vrms_vm_forget_cache(struct vrms_vm *vm)
 	char path[PATH_MAX];
 	struct vrms_error error = {.text = ""};
 
-	if (vrms_vm_cache_path(NULL, vm->call->instance, "state", path, sizeof(path)) == 0 &&
+	if (vrms_vm_cache_path(vm->call->instance, "state", path, sizeof(path)) == 0 &&
 	    vrms_file_remove(path, &error) < 0) {
 		vrms_log(LOG_WARNING, "%s", error.text);
 	}

@@ -20,7 +20,7 @@ enum { RECORD_BYTES_MAX = 1 << 20 };
  * to the next volume, but never the same diskseq (Documentation/ABI/stable/sysfs-block). */
 static int name_record(const struct vrms_vm *vm, char path[PATH_MAX])
 {
-	return vrms_vm_cache_path(NULL, vm->call->instance, "devices", path, PATH_MAX);
+	return vrms_vm_cache_path(vm->call->instance, "devices", path, PATH_MAX);
 }
 
 /* A partition has the number of its disk. */

@@ -65,9 +65,9 @@ static bool read_cache(struct vrms_vm_cache *cache)
 
 	/* While a waiter's file exists, the main agent has to see that the waiter lives. */
 	if (instance == NULL || instance[0] == '\0' ||
-	    vrms_vm_cache_path(NULL, instance, VRMS_VM_WAITER_FILE, path, sizeof(path)) < 0 ||
+	    vrms_vm_cache_path(instance, VRMS_VM_WAITER_FILE, path, sizeof(path)) < 0 ||
 	    access(path, F_OK) == 0 ||
-	    vrms_vm_cache_path(NULL, instance, "state", path, sizeof(path)) < 0) {
+	    vrms_vm_cache_path(instance, "state", path, sizeof(path)) < 0) {
 		return false;
 	}
 	/* Only the socket that libvirt itself would use for this URI is known here. */

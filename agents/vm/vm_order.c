@@ -238,8 +238,8 @@ int vrms_vm_order_begin(struct vrms_vm *vm, const struct vrms_domain_view *domai
 
 static bool find_waiter_file(const struct vrms_vm *vm, char ret_path[PATH_MAX])
 {
-	return vrms_vm_cache_path(NULL, vm->call->instance, VRMS_VM_WAITER_FILE, ret_path,
-				  PATH_MAX) == 0 &&
+	return vrms_vm_cache_path(vm->call->instance, VRMS_VM_WAITER_FILE, ret_path, PATH_MAX) ==
+		   0 &&
 	       access(ret_path, F_OK) == 0;
 }
 

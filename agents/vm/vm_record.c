@@ -18,7 +18,7 @@ enum { MEMORY_BYTES_MAX = VRMS_UUID_TEXT_BYTES + VRMS_DOMAIN_NAME_BYTES + sizeof
 
 static int make_path(const char *instance, char path[PATH_MAX], struct vrms_error *error)
 {
-	int rc = vrms_vm_cache_path(NULL, instance, "domain", path, PATH_MAX);
+	int rc = vrms_vm_cache_path(instance, "domain", path, PATH_MAX);
 
 	return rc == 0 ? 0
 		       : vrms_error_errno(error, rc, "path of what resource \"%s\" runs", instance);
@@ -93,7 +93,7 @@ int64_t vrms_vm_unasked_since_ms(const char *instance, int64_t now_ms)
 	char now[24];
 	int64_t since_ms;
 
-	if (vrms_vm_cache_path(NULL, instance, "unasked", path, sizeof(path)) < 0) {
+	if (vrms_vm_cache_path(instance, "unasked", path, sizeof(path)) < 0) {
 		return now_ms;
 	}
 	if (vrms_file_read(path, sizeof(now), &text, NULL, NULL) == 0 &&
@@ -113,7 +113,7 @@ void vrms_vm_unasked_forget(const char *instance)
 {
 	char path[PATH_MAX];
 
-	if (vrms_vm_cache_path(NULL, instance, "unasked", path, sizeof(path)) == 0) {
+	if (vrms_vm_cache_path(instance, "unasked", path, sizeof(path)) == 0) {
 		(void)unlink(path);
 	}
 }

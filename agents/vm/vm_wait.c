@@ -202,7 +202,7 @@ static bool is_waiter_hung(const struct vrms_vm *vm)
 	char path[PATH_MAX];
 	int64_t seen_ms;
 
-	if (vrms_vm_cache_path(NULL, vm->call->instance, VRMS_VM_WAITER_FILE, path, PATH_MAX) < 0) {
+	if (vrms_vm_cache_path(vm->call->instance, VRMS_VM_WAITER_FILE, path, PATH_MAX) < 0) {
 		return false;
 	}
 	int fd VRMS_CLEANUP(vrms_closep) = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);

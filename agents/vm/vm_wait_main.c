@@ -66,7 +66,7 @@ int main(int argc, char **argv)
 	char path[PATH_MAX];
 
 	if (argc != 2 || instance == NULL ||
-	    vrms_vm_cache_path(NULL, instance, VRMS_VM_WAITER_FILE, path, sizeof(path)) < 0) {
+	    vrms_vm_cache_path(instance, VRMS_VM_WAITER_FILE, path, sizeof(path)) < 0) {
 		fputs("vm-wait is a part of ocf:vrms:VirtualMachine, which runs it\n", stderr);
 		return 2;
 	}

@@ -19,6 +19,7 @@
 #include "common/units.h"
 #include "common/word_list.h"
 #include "hypervisor/domain_xml.h"
+#include "hypervisor/libvirt_connect.h"
 #include "lvm/group.h"
 
 #define LIBVIRT_NVRAM   "/var/lib/libvirt/qemu/nvram"
@@ -453,7 +454,7 @@ static char *guess_directory(const struct vrms_recovery *recovery)
 
 static int open_host(struct vrms_recovery *recovery, struct vrms_error *error)
 {
-	vrms_live_silence();
+	vrms_libvirt_silence();
 	recovery->libvirt = virConnectOpen(recovery->connect);
 	if (recovery->libvirt == NULL) {
 		return vrms_live_error(-ENOTCONN, error);

@@ -11,6 +11,7 @@
 #include "common/field.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
+#include "hypervisor/libvirt_connect.h"
 #include "hypervisor/local_path.h"
 #include "hypervisor/overlay.h"
 #include "lvm/group.h"
@@ -27,7 +28,7 @@ static void disconnect(struct vrms_inventory_host *host)
 
 static struct vrms_inventory_host connect_host(const char *uri)
 {
-	vrms_live_silence();
+	vrms_libvirt_silence();
 	return vrms_users_host(virConnectOpenReadOnly(uri), false);
 }
 

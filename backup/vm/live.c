@@ -42,11 +42,6 @@ static const struct {
     {VIR_ERR_ARGUMENT_UNSUPPORTED, -EOPNOTSUPP},
 };
 
-void vrms_live_silence(void)
-{
-	vrms_libvirt_silence();
-}
-
 int vrms_live_error(int rc, struct vrms_error *error)
 {
 	virErrorPtr failure = virGetLastError();
@@ -75,7 +70,7 @@ static int connect_live(const char *uri, struct vrms_live **ret_live, struct vrm
 	if (live == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	vrms_live_silence();
+	vrms_libvirt_silence();
 	live->connection = virConnectOpen(uri);
 	if (live->connection == NULL) {
 		return vrms_live_error(-ENOTCONN, error);

@@ -23,8 +23,6 @@ VRMS_MUST_CHECK int vrms_live_open(const char *uri, const char *vm, struct vrms_
 void vrms_live_close(struct vrms_live *live); /* accepts NULL */
 VRMS_DEFINE_CLEANUP(struct vrms_live *, vrms_live_close);
 
-/* Keeps libvirt from printing its errors itself. */
-void vrms_live_silence(void);
 /* Stores libvirt's last message and returns rc. */
 int vrms_live_error(int rc, struct vrms_error *error);
 

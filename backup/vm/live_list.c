@@ -12,6 +12,7 @@
 #include "common/array.h"
 #include "common/file.h"
 #include "hypervisor/definition_record.h"
+#include "hypervisor/libvirt_connect.h"
 #include "pacemaker/cib_change.h"
 #include "pacemaker/cib_definition.h"
 #include "common/alloc.h"
@@ -139,7 +140,7 @@ int vrms_live_list_read(const char *uri, struct vrms_live_list *ret_list, struct
 	virDomainPtr *domains = NULL;
 	int count, rc = 0;
 
-	vrms_live_silence();
+	vrms_libvirt_silence();
 	connection = virConnectOpenReadOnly(uri);
 	if (connection == NULL) {
 		return vrms_live_error(-ENOTCONN, error);

@@ -49,7 +49,7 @@ struct vrms_definition_copy vrms_record_read_copy(const char *path)
 int vrms_record_overrule(const char *key, struct vrms_stamp recorded, struct vrms_error *error)
 {
 	char path[PATH_MAX];
-	int rc = vrms_vm_cache_path(NULL, key, "overruled", path, sizeof(path));
+	int rc = vrms_vm_cache_path(key, "overruled", path, sizeof(path));
 
 	if (rc < 0) {
 		return vrms_error_errno(error, rc, "%s", key);
@@ -62,7 +62,7 @@ bool vrms_record_is_overruled(const char *key, struct vrms_stamp recorded)
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	char path[PATH_MAX];
 
-	return vrms_vm_cache_path(NULL, key, "overruled", path, sizeof(path)) == 0 &&
+	return vrms_vm_cache_path(key, "overruled", path, sizeof(path)) == 0 &&
 	       vrms_file_read(path, sizeof(recorded.text), &text, NULL, NULL) == 0 &&
 	       strcmp(text, recorded.text) == 0;
 }

@@ -23,14 +23,14 @@ static int get_uri(struct vrms_hypervisor *hypervisor, char *buffer, size_t buff
 		   struct vrms_error *error)
 {
 	struct vrms_libvirt_call call = {.on_connection = on_get_uri};
-	const char *given = vrms_libvirt_of(hypervisor)->uri;
-	int rc = given != NULL ? 0 : vrms_libvirt_run(hypervisor, NULL, &call, error);
+	const struct vrms_libvirt *libvirt = hypervisor->context;
+	int rc = libvirt->uri != NULL ? 0 : vrms_libvirt_run(hypervisor, NULL, &call, error);
 
 	if (rc < 0) {
 		return rc;
 	}
 	char *chosen VRMS_CLEANUP(vrms_freep) = call.result;
-	const char *uri = given ?: chosen;
+	const char *uri = libvirt->uri ?: chosen;
 
 	if (strlen(uri) >= buffer_bytes) {
 		return vrms_error_set(error, -ENAMETOOLONG, "URI \"%.64s...\" is too long", uri);
@@ -244,7 +244,7 @@ static int on_ping(struct vrms_libvirt_call *call, virDomainPtr domain)
 static int ping_agent(struct vrms_hypervisor *hypervisor, const char *uuid,
 		      struct vrms_error *error)
 {
-	struct vrms_libvirt *libvirt = vrms_libvirt_of(hypervisor);
+	struct vrms_libvirt *libvirt = hypervisor->context;
 	int64_t left_s = (hypervisor->deadline_ms - vrms_clock_now_ms(libvirt->clock)) / 1000 - 1;
 	/* It ends before our own deadline does. */
 	struct vrms_libvirt_call call = {.on_domain = on_ping, .number = left_s > 1 ? left_s : 1};
@@ -314,7 +314,7 @@ void vrms_hypervisor_libvirt_free(struct vrms_hypervisor *hypervisor)
 	if (hypervisor == NULL) {
 		return;
 	}
-	struct vrms_libvirt *libvirt = vrms_libvirt_of(hypervisor);
+	struct vrms_libvirt *libvirt = hypervisor->context;
 	struct vrms_libvirt_call call = {.on_connection = on_close};
 
 	if (libvirt->migration != NULL || libvirt->shutdown != NULL ||

@@ -183,7 +183,7 @@ static int prepare(const char *local_uri, const struct vrms_migration *migration
 static int begin(struct vrms_hypervisor *hypervisor, const struct vrms_migration *migration,
 		 struct vrms_error *error)
 {
-	struct vrms_libvirt *libvirt = vrms_libvirt_of(hypervisor);
+	struct vrms_libvirt *libvirt = hypervisor->context;
 	struct migration_job *job = calloc(1, sizeof(*job));
 
 	if (job == NULL) {
@@ -258,7 +258,7 @@ static bool take_outcome(struct vrms_libvirt *libvirt, struct vrms_migration_pro
 static int poll_migration(struct vrms_hypervisor *hypervisor, const char *uuid,
 			  struct vrms_migration_progress *ret_progress, struct vrms_error *error)
 {
-	if (take_outcome(vrms_libvirt_of(hypervisor), ret_progress, error)) {
+	if (take_outcome(hypervisor->context, ret_progress, error)) {
 		return 0;
 	}
 	struct vrms_libvirt_call call = {.on_domain = on_job_stats};
@@ -274,7 +274,7 @@ static int poll_migration(struct vrms_hypervisor *hypervisor, const char *uuid,
 static int abort_migration(struct vrms_hypervisor *hypervisor, const char *uuid,
 			   struct vrms_error *error)
 {
-	const struct vrms_libvirt *libvirt = vrms_libvirt_of(hypervisor);
+	const struct vrms_libvirt *libvirt = hypervisor->context;
 	struct vrms_hypervisor *fresh VRMS_CLEANUP(vrms_hypervisor_libvirt_freep) = NULL;
 
 	if (!vrms_worker_is_stuck(libvirt->calls)) {
@@ -322,8 +322,9 @@ static int suspend(struct vrms_hypervisor *hypervisor, const char *uuid, struct 
 static int open_peer(struct vrms_hypervisor *hypervisor, const char *uri,
 		     struct vrms_hypervisor **ret_peer, struct vrms_error *error)
 {
-	return vrms_hypervisor_libvirt_new(uri, vrms_libvirt_of(hypervisor)->clock, ret_peer,
-					   error);
+	const struct vrms_libvirt *libvirt = hypervisor->context;
+
+	return vrms_hypervisor_libvirt_new(uri, libvirt->clock, ret_peer, error);
 }
 
 const struct vrms_hypervisor_migration_ops vrms_libvirt_migration_ops = {

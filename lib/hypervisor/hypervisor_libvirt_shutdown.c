@@ -69,7 +69,7 @@ static int collect(struct vrms_libvirt *libvirt, int64_t deadline_ms, struct vrm
 int vrms_libvirt_shut_down(struct vrms_hypervisor *hypervisor, const char *uuid, unsigned int flags,
 			   struct vrms_error *error)
 {
-	struct vrms_libvirt *libvirt = vrms_libvirt_of(hypervisor);
+	struct vrms_libvirt *libvirt = hypervisor->context;
 
 	if (libvirt->shutdown != NULL) {
 		int rc = collect(libvirt, 0, error);

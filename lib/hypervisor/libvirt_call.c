@@ -9,11 +9,6 @@
 #include "hypervisor/libvirt_connect.h"
 #include "hypervisor/libvirt_error.h"
 
-struct vrms_libvirt *vrms_libvirt_of(struct vrms_hypervisor *hypervisor)
-{
-	return hypervisor->context;
-}
-
 int vrms_libvirt_take_error(struct vrms_error *error)
 {
 	const virError *last = virGetLastError();
@@ -148,7 +143,7 @@ static struct vrms_libvirt_call *copy_call(const struct vrms_libvirt_call *call)
 int vrms_libvirt_run(struct vrms_hypervisor *hypervisor, const char *uuid,
 		     struct vrms_libvirt_call *call, struct vrms_error *error)
 {
-	struct vrms_libvirt *libvirt = vrms_libvirt_of(hypervisor);
+	struct vrms_libvirt *libvirt = hypervisor->context;
 	struct vrms_libvirt_call *copy = copy_call(call);
 
 	if (copy == NULL) {

@@ -44,8 +44,6 @@ struct vrms_libvirt_call {
 	char *result;                      /* after a success the caller frees it */
 };
 
-struct vrms_libvirt *vrms_libvirt_of(struct vrms_hypervisor *hypervisor);
-
 /* Runs the call until the port's deadline, and after a success fills in its results.
  * uuid: of the domain for on_domain(), or NULL.  The caller leaves job, libvirt and id zeroed. */
 VRMS_MUST_CHECK int vrms_libvirt_run(struct vrms_hypervisor *hypervisor, const char *uuid,

@@ -19,8 +19,7 @@ virConnectPtr vrms_libvirt_connect_to(const char *uri, unsigned int flags);
  * ordinary connection. */
 virConnectPtr vrms_libvirt_connect_reader(const char *uri);
 
-/* Keeps libvirt from printing each error on standard error.  The callers report those that matter.
- */
+/* Keeps libvirt from printing each of its errors on standard error. */
 void vrms_libvirt_silence(void);
 
 #endif

@@ -53,18 +53,14 @@ int vrms_vm_config_identify(const char *path, struct vrms_vm_config_id *ret_id,
 	return 0;
 }
 
-int vrms_vm_cache_path(const char *folder, const char *instance, const char *kind, char *buffer,
-		       size_t buffer_bytes)
+int vrms_vm_cache_path(const char *instance, const char *kind, char *buffer, size_t buffer_bytes)
 {
-	if (folder == NULL || folder[0] == '\0') {
-		folder = vrms_host_agent_folder();
-	}
 	if (strchr(instance, '/') != NULL) {
 		return -EINVAL;
 	}
 
-	int length =
-	    snprintf(buffer, buffer_bytes, "%s/VirtualMachine-%s.%s", folder, instance, kind);
+	int length = snprintf(buffer, buffer_bytes, "%s/VirtualMachine-%s.%s",
+			      vrms_host_agent_folder(), instance, kind);
 	return length < 0 || (size_t)length >= buffer_bytes ? -ENAMETOOLONG : 0;
 }
 

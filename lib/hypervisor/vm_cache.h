@@ -47,12 +47,12 @@ VRMS_MUST_CHECK int vrms_vm_config_identify(const char *path, struct vrms_vm_con
 
 /* Path of a resource's file: "<folder>/VirtualMachine-<instance>.<kind>".
  *
- * folder: NULL or "": $HA_RSCTMP, else /run/resource-agents.
+ * The folder is $HA_RSCTMP, or else /run/resource-agents.
  * kind:   "state" for this file, "utilization" for utilization.h's.
  * Returns 0, -EINVAL (an instance with '/') or -ENAMETOOLONG.
  */
-VRMS_MUST_CHECK int vrms_vm_cache_path(const char *folder, const char *instance, const char *kind,
-				       char *buffer, size_t buffer_bytes);
+VRMS_MUST_CHECK int vrms_vm_cache_path(const char *instance, const char *kind, char *buffer,
+				       size_t buffer_bytes);
 
 /* Writes one of a resource's files atomically, with mode 0600, and makes its folder if necessary.
  */

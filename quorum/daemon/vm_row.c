@@ -170,7 +170,7 @@ bool vrms_vm_row_has_cache(const struct vrms_vm_row *vm)
 	char path[PATH_MAX];
 
 	return strcmp(vm->resource.provider, "vrms") == 0 &&
-	       vrms_vm_cache_path(NULL, vm->resource.id, "state", path, sizeof(path)) == 0 &&
+	       vrms_vm_cache_path(vm->resource.id, "state", path, sizeof(path)) == 0 &&
 	       access(path, F_OK) == 0;
 }
 

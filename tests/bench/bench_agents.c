@@ -115,7 +115,7 @@ static int forget(struct vrms_error *error)
 {
 	char path[PATH_MAX];
 
-	int rc = vrms_vm_cache_path(NULL, INSTANCE, "state", path, sizeof(path));
+	int rc = vrms_vm_cache_path(INSTANCE, "state", path, sizeof(path));
 	return rc < 0 ? rc : vrms_file_remove(path, error);
 }
 

@@ -147,7 +147,7 @@ START_TEST(it_is_due_until_recorded_and_again_when_the_wish_or_the_time_has_chan
 	ck_assert_int_eq(setenv("HA_RSCTMP", folder, 1), 0);
 	ck_assert(vrms_utilization_is_due(&wanted, vrms_clock_date_s()));
 	ck_assert_int_eq(vrms_utilization_record(&wanted, NULL), 0);
-	ck_assert_int_eq(vrms_vm_cache_path(NULL, "vm1", "utilization", path, sizeof(path)), 0);
+	ck_assert_int_eq(vrms_vm_cache_path("vm1", "utilization", path, sizeof(path)), 0);
 	ck_assert_int_eq(stat(path, &attributes), 0);
 	/* By the file's clock: time(2) may be a tick behind it, in the second before. */
 	int64_t now_s = attributes.st_mtim.tv_sec;

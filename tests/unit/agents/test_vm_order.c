@@ -212,8 +212,7 @@ START_TEST(monitor_ends_the_overdue_wait_of_a_hung_waiter)
 		struct fake_domain *domain = start_waiting(world);
 		char path[PATH_MAX];
 
-		ck_assert_int_eq(vrms_vm_cache_path(NULL, "web", VRMS_VM_WAITER_FILE, path,
-						    sizeof(path)),
+		ck_assert_int_eq(vrms_vm_cache_path("web", VRMS_VM_WAITER_FILE, path, sizeof(path)),
 				 0);
 		int fd VRMS_CLEANUP(vrms_closep) = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 

@@ -225,16 +225,13 @@ START_TEST(the_path_follows_ha_rsctmp)
 	char buffer[64];
 
 	ck_assert_int_eq(setenv("HA_RSCTMP", "/run/there", 1), 0);
-	ck_assert_int_eq(vrms_vm_cache_path(NULL, "vm1", "state", buffer, sizeof(buffer)), 0);
+	ck_assert_int_eq(vrms_vm_cache_path("vm1", "state", buffer, sizeof(buffer)), 0);
 	ck_assert_str_eq(buffer, "/run/there/VirtualMachine-vm1.state");
 	ck_assert_int_eq(unsetenv("HA_RSCTMP"), 0);
-	ck_assert_int_eq(vrms_vm_cache_path("", "vm:0", "utilization", buffer, sizeof(buffer)), 0);
+	ck_assert_int_eq(vrms_vm_cache_path("vm:0", "utilization", buffer, sizeof(buffer)), 0);
 	ck_assert_str_eq(buffer, "/run/resource-agents/VirtualMachine-vm:0.utilization");
-	ck_assert_int_eq(vrms_vm_cache_path("/x", "vm1", "state", buffer, sizeof(buffer)), 0);
-	ck_assert_str_eq(buffer, "/x/VirtualMachine-vm1.state");
-	ck_assert_int_eq(vrms_vm_cache_path(NULL, "../vm1", "state", buffer, sizeof(buffer)),
-			 -EINVAL);
-	ck_assert_int_eq(vrms_vm_cache_path(NULL, "vm1", "state", buffer, 20), -ENAMETOOLONG);
+	ck_assert_int_eq(vrms_vm_cache_path("../vm1", "state", buffer, sizeof(buffer)), -EINVAL);
+	ck_assert_int_eq(vrms_vm_cache_path("vm1", "state", buffer, 20), -ENAMETOOLONG);
 }
 END_TEST
 
