@@ -52,13 +52,14 @@ static int delete_all(cib_t *cib, const char *xpath)
 	return cib->cmds->remove(cib, xpath, NULL, cib_xpath | cib_multiple | cib_sync_call);
 }
 
-/* `here` is this node's name, or NULL for all nodes. */
+/* `here` is this node's name, or NULL for all nodes.  A node that shuts down does not wait for a
+ * probe, whose time-out would then make Pacemaker see the VM there too. */
 static bool is_refreshed(const struct vrms_cib *cib, int resource, int node, const char *here)
 {
 	const xmlNode *record = vrms_cib_migration_record(cib, VRMS_CIB_MIGRATION_PREFIX, resource);
 	const struct vrms_cib_node *host = vrms_cib_node(cib, node);
 
-	return host->is_online && host->kind != VRMS_CIB_NODE_GUEST &&
+	return host->is_online && !host->is_leaving && host->kind != VRMS_CIB_NODE_GUEST &&
 	       (here == NULL || vrms_cib_find_node(cib, here) == node ||
 		vrms_xml_has(record, "source", host->name) ||
 		vrms_xml_has(record, "target", host->name));
@@ -162,7 +163,10 @@ static int refresh(cib_t *connection, const char *id, const char *here)
 	if (rc < 0 || here == NULL) {
 		return rc;
 	}
-	return last < 0 ? -ENXIO : tell_controller(cib, resource, last, true);
+	if (last < 0 || !is_refreshed(cib, resource, last, here)) {
+		return -ESHUTDOWN;
+	}
+	return tell_controller(cib, resource, last, true);
 }
 
 static int change(cib_t *cib, char **argv)

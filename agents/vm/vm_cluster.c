@@ -178,6 +178,28 @@ static bool is_fenced_since(const xmlNode *first, const xmlNode *now, const xmlN
 	       (!vrms_cib_state_is_remote(state) || is_lost(first, now, state));
 }
 
+static void read_attributes(const struct vrms_vm *vm, const xmlNode *now,
+			    struct vrms_vm_cluster *cluster)
+{
+	bool is_source = false;
+
+	VRMS_XML_FOR_EACH (at, now, NULL) {
+		const char *name = vrms_xml_get(at, "name") ?: "",
+			   *value = vrms_xml_get(at, "value") ?: "";
+
+		if (vrms_xml_is_named(at, "node_state")) {
+			is_source = vrms_xml_has(at, "uname", vm->call->node);
+		} else if (strstr(name, "#health") == name) {
+			cluster->is_source_red |= is_source && strcmp(value, "red") == 0;
+		} else if (strstr(name, "last-failure-") == name) {
+			const xmlNode *before =
+			    find_same(xmlDocGetRootElement(cluster->first), at, "id");
+
+			cluster->has_new_failure |= !vrms_xml_has(before, "value", value);
+		}
+	}
+}
+
 static void read_answer(const struct vrms_vm *vm, const xmlNode *now,
 			struct vrms_vm_cluster *cluster)
 {
@@ -209,6 +231,7 @@ static void read_answer(const struct vrms_vm *vm, const xmlNode *now,
 		}
 	}
 	cluster->is_everybody_leaving = does_one_leave && !does_one_stay;
+	read_attributes(vm, now, cluster);
 }
 
 static xmlDoc *query_state(const struct vrms_vm *vm)

@@ -47,6 +47,8 @@ struct vrms_vm_cluster {
 	char lost_node[VRMS_VM_NODE_BYTES]; /* online at first and lost since; "": none */
 	bool is_target_fenced;              /* since Pacemaker has planned the migration */
 	bool is_target_leaving, is_everybody_leaving;
+	bool is_source_red;       /* by one of its health attributes */
+	bool has_new_failure;     /* of any resource, since the first query */
 	bool has_move_constraint; /* a command of vrms has asked for this migration */
 	bool is_automatic;        /* that command is the balancer */
 };

@@ -4,11 +4,12 @@
 #include <errno.h>
 #include <stdio.h>
 #include <strings.h>
+#include <sys/param.h>
 
 #include "agents/vm/vm_peers.h"
 #include "common/xml.h"
 
-enum { TEXT_BYTES = 2048, ASK_PERCENT = 25, ASK_DOWN_MS = 3000 };
+enum { TEXT_BYTES = 2048, ASK_PERCENT = 25, SEARCH_PERCENT = 40, ASK_DOWN_MS = 3000 };
 
 #define AFTER_FENCE "after-fence" /* in the place of a transition key */
 
@@ -48,7 +49,7 @@ static bool is_down(const xmlDoc *target)
 	       (!vrms_cib_state_is_remote(state) || last_key(target) == NULL);
 }
 
-bool vrms_vm_destination_record(const struct vrms_vm *vm, const char *target)
+bool vrms_vm_destination_record(const struct vrms_vm *vm, const char *target, bool is_copying)
 {
 	xmlDoc *answer VRMS_CLEANUP(xmlFreeDocp) =
 	    vrms_vm_cluster_select(vm, TARGET, vm->call->instance, target);
@@ -57,7 +58,8 @@ bool vrms_vm_destination_record(const struct vrms_vm *vm, const char *target)
 	return answer != NULL &&
 	       vrms_vm_cluster_record(vm, VRMS_CIB_MIGRATION_PREFIX,
 				      VRMS_ARGV("source", vm->call->node, "target", target, "key",
-						key, "spared", "false"));
+						key, "spared", "false", "copying",
+						is_copying ? "true" : "false"));
 }
 
 void vrms_vm_destination_clear(const struct vrms_vm *vm)
@@ -84,8 +86,8 @@ void vrms_vm_destination_close(const struct vrms_vm *vm)
 void vrms_vm_destination_clear_if_here(const struct vrms_vm *vm)
 {
 	vrms_vm_cluster_delete(vm,
-			       RECORD "[@target='%2$s'][not(" DEPARTURES "[not(" IS_SUPERSEDED
-				      ")])]"
+			       RECORD "[@target='%2$s' or @source='%2$s'][not(" DEPARTURES
+				      "[not(" IS_SUPERSEDED ")])]"
 				      " | " DEPARTURES "[" IS_SUPERSEDED "]"
 				      " | " FAILURE "[@source!='%2$s']",
 			       vm->call->instance, vm->call->node);
@@ -130,6 +132,27 @@ static bool may_run_on(struct vrms_vm *vm, const char *name, const xmlNode *reco
 	return vrms_vm_is_active_on(vm, name, vrms_vm_share_ms(vm, ASK_PERCENT)) != 0;
 }
 
+bool vrms_vm_destination_search(struct vrms_vm *vm, bool skips_down,
+				char ret_host[VRMS_VM_NODE_BYTES])
+{
+	xmlDoc *hosts VRMS_CLEANUP(xmlFreeDocp) =
+	    vrms_vm_cluster_select(vm, "/cib/status/node_state");
+	int64_t last_ms = vrms_vm_share_ms(vm, SEARCH_PERCENT);
+
+	VRMS_XML_FOR_EACH (state, xmlDocGetRootElement(hosts), "node_state") {
+		const char *name = vrms_xml_get(state, "uname") ?: vm->call->node;
+
+		if (strcasecmp(name, vm->call->node) != 0 &&
+		    !(skips_down && vrms_cib_state_is_down(state)) &&
+		    vrms_vm_is_active_on(vm, name, MIN(last_ms, vrms_vm_now_ms(vm) + ASK_DOWN_MS)) >
+			0) {
+			(void)snprintf(ret_host, VRMS_VM_NODE_BYTES, "%s", name);
+			return true;
+		}
+	}
+	return false;
+}
+
 int vrms_vm_destination_check(struct vrms_vm *vm, char ret_target[VRMS_VM_NODE_BYTES],
 			      struct vrms_error *error)
 {
@@ -141,14 +164,18 @@ int vrms_vm_destination_check(struct vrms_vm *vm, char ret_target[VRMS_VM_NODE_B
 	if (name == NULL) {
 		return 0;
 	}
-	if (strcasecmp(name, vm->call->node) == 0 || !may_run_on(vm, name, record)) {
+	if (strcasecmp(name, vm->call->node) != 0 && may_run_on(vm, name, record)) {
+		(void)snprintf(ret_target, VRMS_VM_NODE_BYTES, "%s", name);
+	} else if (vrms_vm_destination_search(vm, true, ret_target)) {
+		(void)vrms_vm_destination_record(vm, ret_target, false);
+	} else {
 		vrms_vm_cluster_delete(vm, RECORD, vm->call->instance);
 		return 0;
 	}
-	(void)snprintf(ret_target, VRMS_VM_NODE_BYTES, "%s", name);
 	return vrms_error_set(
 	    error, -EBUSY,
 	    "\"%s\" may run on host \"%s\" after an unfinished migration, and is "
 	    "not started until Pacemaker has probed%s that host; see vrms_failures(7)",
-	    vrms_vm_name(vm), name, vrms_xml_has(record, "key", AFTER_FENCE) ? "" : " or fenced");
+	    vrms_vm_name(vm), ret_target,
+	    vrms_xml_has(record, "key", AFTER_FENCE) ? "" : " or fenced");
 }

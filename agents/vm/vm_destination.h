@@ -10,7 +10,8 @@
  * the target's libvirt, and goes on if the VM is not active there.  Without an answer it goes on
  * only if Pacemaker has run another operation for the VM on the target, or shows the target as
  * down.  A migration can arrive after a fence, so the source records that, and the target's silence
- * then no longer counts.
+ * then no longer counts.  The start also asks the other hosts, because virsh may have moved the VM
+ * on.
  *
  * A start that cannot read the record logs that and goes on, because a refusal would cost
  * fail-overs.
@@ -23,7 +24,11 @@
 #include "agents/vm/vm_cluster.h"
 
 /* Records that the VM may run on `target` from now on.  Returns whether that has succeeded. */
-bool vrms_vm_destination_record(const struct vrms_vm *vm, const char *target);
+bool vrms_vm_destination_record(const struct vrms_vm *vm, const char *target, bool is_copying);
+
+/* Asks libvirt on the other hosts.  Returns whether one has the VM. */
+bool vrms_vm_destination_search(struct vrms_vm *vm, bool skips_down,
+				char ret_host[VRMS_VM_NODE_BYTES]);
 
 /* Deletes the record and that of a failure.  Call it in migrate_from. */
 void vrms_vm_destination_clear(const struct vrms_vm *vm);

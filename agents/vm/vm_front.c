@@ -42,10 +42,15 @@ static bool is_set_to_other_than(const char *name, const char *value)
 	return strcmp(vrms_getenv(name, value), value) != 0;
 }
 
-/* True for a plain monitor, one that a look at the domain's state can answer. */
+/* True for a plain monitor, one that a look at the domain's state can answer.  Pacemaker's probe
+ * is none, because it has to end the record of a migration. */
 static bool is_plain_monitor(int argc, char **argv)
 {
-	return argc == 2 && (strcmp(argv[1], "monitor") == 0 || strcmp(argv[1], "status") == 0) &&
+	bool is_probe = getenv("OCF_RESKEY_CRM_meta_on_node") != NULL &&
+			!is_set_to_other_than("OCF_RESKEY_CRM_meta_interval", "0");
+
+	return !is_probe && argc == 2 &&
+	       (strcmp(argv[1], "monitor") == 0 || strcmp(argv[1], "status") == 0) &&
 	       !is_set_to_other_than("OCF_CHECK_LEVEL", "0") &&
 	       !is_set_to_other_than("OCF_RESKEY_OCF_CHECK_LEVEL", "0") &&
 	       getenv("OCF_RESKEY_monitor_scripts") == NULL;

@@ -226,9 +226,9 @@ static int leave(struct vrms_journey *journey, struct vrms_error *error)
 	if (vrms_vm_cluster_has_changed(vm, &journey->cluster)) {
 		/* The target may have been fenced or probed meanwhile, and no stop will follow
 		 * here. */
-		(void)vrms_vm_destination_record(vm, target);
+		(void)vrms_vm_destination_record(vm, target, false);
 		vrms_vm_unmap_volumes(vm);
-		(void)vrms_vm_refresh(vm, target);
+		(void)vrms_vm_refresh_after_others(vm, &journey->cluster, target);
 	}
 	return 0;
 }
@@ -258,14 +258,22 @@ static void stay(struct vrms_journey *journey, const struct vrms_vm_look *look, 
 
 	mark(journey, NULL);
 	vrms_vm_cluster_poll(vm, &journey->cluster);
-	if (has_stayed(journey, look) && remove_leftover(journey)) {
+	bool is_only_here = has_stayed(journey, look) && remove_leftover(journey);
+
+	if (is_only_here) {
 		release_target(journey);
-		(void)vrms_vm_destination_record(vm, vm->call->node);
 	}
+	if (is_only_here && vrms_vm_retry_is_exhausted(vm, &journey->cluster)) {
+		vrms_vm_destination_clear(vm);
+		return;
+	}
+	(void)vrms_vm_destination_record(vm,
+					 is_only_here ? vm->call->node : vm->call->migrate_target,
+					 false);
 	vrms_vm_retry_note_failure(vm, &journey->cluster, reason,
 				   journey->lost_node[0] != '\0' ? journey->lost_node
 								 : journey->cluster.lost_node);
-	(void)vrms_vm_refresh(vm, vm->call->node);
+	(void)vrms_vm_refresh_after_others(vm, &journey->cluster, vm->call->node);
 }
 
 static int judge_failure(struct vrms_journey *journey, int rc, struct vrms_error *error)
@@ -334,7 +342,7 @@ static int travel(struct vrms_journey *journey, struct vrms_error *error)
 	}
 	mark(journey, vm->call->instance);
 	/* Where Pacemaker cannot be made to probe, a refusal would restart the VM. */
-	if (!vrms_vm_destination_record(vm, vm->call->migrate_target) &&
+	if (!vrms_vm_destination_record(vm, vm->call->migrate_target, true) &&
 	    vrms_vm_cluster_obstacle(vm, vm->call->node) == NULL) {
 		return vrms_error_set(error, -EIO, "the migration cannot be recorded in the CIB");
 	}
@@ -384,7 +392,8 @@ int vrms_vm_migrate_to(struct vrms_vm *vm, struct vrms_error *error)
 	}
 	vrms_vm_cluster_poll(vm, &journey.cluster); /* before libvirt can keep us waiting */
 	if (vm->has_run_here && !vrms_vm_retry_pause(vm, &journey.cluster) &&
-	    vrms_vm_destination_record(vm, vm->call->node) && vrms_vm_refresh(vm, vm->call->node)) {
+	    vrms_vm_destination_record(vm, vm->call->node, false) &&
+	    vrms_vm_refresh_after_others(vm, &journey.cluster, vm->call->node)) {
 		return vrms_error_set(
 		    error, -EAGAIN, "the migration was not begun, because the cluster has changed");
 	}

@@ -18,6 +18,7 @@ enum {
 	LOG_EVERY_MS = 10000,
 	KEEPALIVE_MS = 2000, /* without progress, before the target is asked for a sign of life */
 	SILENT_MS = 15000,   /* outlasts a switch's restart */
+	RECOVERY_WAIT_MS = 30000, /* for a copy that delays the recovery of another resource */
 	CLUSTER_POLL_MS = 400,
 	GIVE_UP_MS = 3000, /* for the end of an aborted one; a dead target never confirms it */
 	EXIT_RESERVE_MS = 500,
@@ -296,6 +297,19 @@ static void watch_cluster(struct vrms_journey *journey)
 	}
 }
 
+static bool delays_recovery(struct vrms_journey *journey)
+{
+	const struct vrms_vm *vm = journey->vm;
+	bool is_due =
+	    vrms_vm_now_ms(vm) - MAX(journey->calm_ms, journey->started_ms) >= RECOVERY_WAIT_MS;
+
+	if (is_due || !journey->cluster.has_new_failure) {
+		journey->calm_ms = vrms_vm_now_ms(vm);
+	}
+	return is_due && journey->cluster.has_new_failure && is_before_switch_over(journey) &&
+	       vrms_vm_cluster_obstacle(vm, vm->call->node) == NULL;
+}
+
 static bool becomes_hopeless(struct vrms_journey *journey,
 			     const struct vrms_migration_progress *progress)
 {
@@ -311,6 +325,8 @@ static bool becomes_hopeless(struct vrms_journey *journey,
 		journey->hopeless = "all hosts are shutting down";
 	} else if (journey->cluster.is_target_leaving && !journey->is_post_copy) {
 		journey->hopeless = "the target is shutting down";
+	} else if (delays_recovery(journey)) {
+		journey->hopeless = "Pacemaker has to recover a resource that has failed";
 	}
 	return journey->hopeless != NULL;
 }

@@ -251,8 +251,10 @@ static int judge_active(struct vrms_vm *vm, const struct vrms_vm_look *look,
  * source has this host probed again when the VM has arrived. */
 static bool is_incoming(const struct vrms_vm *vm, const struct vrms_vm_look *look)
 {
-	return vm->call->is_probe && !vm->has_run_here && look->domain.state == VIR_DOMAIN_PAUSED &&
-	       look->domain.reason == VIR_DOMAIN_PAUSED_MIGRATION;
+	return vm->call->is_probe && !vm->has_run_here && !vm->may_be_starting &&
+	       look->domain.state == VIR_DOMAIN_PAUSED &&
+	       (look->domain.reason == VIR_DOMAIN_PAUSED_MIGRATION ||
+		look->domain.reason == VIR_DOMAIN_PAUSED_STARTING_UP);
 }
 
 int vrms_vm_monitor(struct vrms_vm *vm, struct vrms_error *error)

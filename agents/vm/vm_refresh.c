@@ -1,19 +1,41 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "agents/vm/vm_refresh.h"
 
-#include <libvirt/libvirt.h>
-#include <strings.h>
 #include <sys/param.h>
 
-#include "agents/vm/vm_cluster.h"
 #include "agents/vm/vm_destination.h"
-#include "agents/vm/vm_peers.h"
 #include "agents/vm/vm_volumes.h"
 #include "common/log.h"
 #include "common/xml.h"
-#include "pacemaker/cib.h"
 
-enum { SEARCH_PERCENT = 50, ASK_MS = 3000 };
+enum { OTHERS_MS_MAX = 15 * 60000, POLL_MS = 400 };
+
+/* These are the other migrate_to actions, except those that wait like this one. */
+#define OTHER_COPIES                                                                           \
+	"/cib/status/node_state[@in_ccm!='false'][@in_ccm!='0']/lrm/*/lrm_resource[@id!='%s']" \
+	"/lrm_rsc_op[@operation='migrate_to'][@op-status='-1']"                                \
+	"[not(concat('" VRMS_CIB_MIGRATION_PREFIX                                              \
+	"',../@id)=/cib/status/*[@copying='false']/@id)]"
+
+bool vrms_vm_refresh_after_others(const struct vrms_vm *vm, struct vrms_vm_cluster *cluster,
+				  const char *host)
+{
+	struct vrms_deadline deadline =
+	    vrms_deadline_in(vm->call->clock,
+			     MIN(vrms_ocf_call_left_ms(vm->call, 0) / 2, OTHERS_MS_MAX));
+
+	while (cluster->lost_node[0] == '\0') {
+		xmlDoc *others VRMS_CLEANUP(xmlFreeDocp) =
+		    vrms_vm_cluster_select(vm, OTHER_COPIES, vm->call->instance);
+
+		if (vrms_xml_find(xmlDocGetRootElement(others), NULL, "op-status", "-1") == NULL ||
+		    !vrms_deadline_pause(&deadline, POLL_MS)) {
+			break;
+		}
+		vrms_vm_cluster_poll(vm, cluster);
+	}
+	return vrms_vm_refresh(vm, host);
+}
 
 bool vrms_vm_refresh(const struct vrms_vm *vm, const char *host)
 {
@@ -53,21 +75,14 @@ bool vrms_vm_has_left_unseen(const struct vrms_vm *vm, const struct vrms_vm_look
 
 bool vrms_vm_follow(struct vrms_vm *vm)
 {
-	xmlDoc *hosts VRMS_CLEANUP(xmlFreeDocp) =
-	    vrms_vm_cluster_select(vm, "/cib/status/node_state");
-	int64_t last_ms = vrms_vm_share_ms(vm, SEARCH_PERCENT);
+	char host[VRMS_VM_NODE_BYTES];
 
 	vrms_vm_unmap_volumes(vm);
-	VRMS_XML_FOR_EACH (state, xmlDocGetRootElement(hosts), "node_state") {
-		const char *name = vrms_xml_get(state, "uname");
-
-		if (name != NULL && strcasecmp(name, vm->call->node) != 0 &&
-		    vrms_vm_is_active_on(vm, name, MIN(last_ms, vrms_vm_now_ms(vm) + ASK_MS)) > 0 &&
-		    vrms_vm_destination_record(vm, name)) {
-			vrms_vm_forget(vm); /* The refresh kills a recurring monitor. */
-			(void)vrms_vm_refresh(vm, name);
-			return true;
-		}
+	if (vrms_vm_destination_search(vm, false, host) &&
+	    vrms_vm_destination_record(vm, host, false)) {
+		vrms_vm_forget(vm); /* The refresh kills a recurring monitor. */
+		(void)vrms_vm_refresh(vm, host);
+		return true;
 	}
 	vrms_log(LOG_WARNING,
 		 "%s: has migrated to an unknown host; making Pacemaker probe all hosts",

@@ -18,7 +18,7 @@
 #ifndef VRMS_AGENTS_VM_VM_REFRESH_H
 #define VRMS_AGENTS_VM_VM_REFRESH_H
 
-#include "agents/vm/vm.h"
+#include "agents/vm/vm_cluster.h"
 
 /* Refreshes the resource on this host and on those of the record.  `host` is where the VM runs.
  *
@@ -26,6 +26,12 @@
  * because the result counts again if a new DC orders another action first.  Otherwise it logs why
  * Pacemaker has to get the true result. */
 bool vrms_vm_refresh(const struct vrms_vm *vm, const char *host);
+
+/* Refreshes at the end of migrate_to, when no other VM is being copied or a host is lost.  The
+ * probe cannot come earlier, and until then Pacemaker would take the VM for stopped: it would shut
+ * down without it, and crm would delete its resource. */
+bool vrms_vm_refresh_after_others(const struct vrms_vm *vm, struct vrms_vm_cluster *cluster,
+				  const char *host);
 
 /* Returns whether the guest is on this host and healthy, as far as that can be seen. */
 bool vrms_vm_is_well(const struct vrms_vm *vm, const struct vrms_vm_look *look);

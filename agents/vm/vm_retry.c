@@ -5,11 +5,13 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "common/parse.h"
 #include "common/xml.h"
 #include "pacemaker/cib_hold.h"
 
 enum {
 	FIRST_PAUSE_S = 5,
+	RED_ATTEMPTS = 3,
 	DOUBLINGS_MAX = 8,
 	PAUSE_PERCENT = 25,
 	POLL_MS = 400,
@@ -44,6 +46,16 @@ bool vrms_vm_retry_pause(const struct vrms_vm *vm, const struct vrms_vm_cluster 
 		}
 	}
 	return true;
+}
+
+bool vrms_vm_retry_is_exhausted(const struct vrms_vm *vm, const struct vrms_vm_cluster *cluster)
+{
+	const char *text =
+	    vm->call->lookup(vm->call->lookup_context, "CRM_meta_vrms_migrate_attempts");
+	int64_t limit = vrms_int_or(text, 0, INT32_MAX, cluster->is_source_red ? RED_ATTEMPTS : 0);
+
+	return limit > 0 && !cluster->has_move_constraint && cluster->lost_node[0] == '\0' &&
+	       !cluster->has_new_failure && read_last(vm, cluster).attempts + 1 >= limit;
 }
 
 /* Pacemaker 2.1.5 escapes nothing behind a character that is not ASCII (crm_xml_escape()), so the

@@ -14,6 +14,10 @@
  * soon as the cluster changes, because Pacemaker cannot react while this action runs. */
 bool vrms_vm_retry_pause(const struct vrms_vm *vm, const struct vrms_vm_cluster *cluster);
 
+/* Returns whether Pacemaker has to get this failure, so that it restarts the VM elsewhere.  That is
+ * so after vrms-migrate-attempts attempts, or after three on a host whose health is red. */
+bool vrms_vm_retry_is_exhausted(const struct vrms_vm *vm, const struct vrms_vm_cluster *cluster);
+
 /* Writes the record of the failure, and then deletes the constraint of a command of vrms, which
  * decides itself whether to try again.  `lost_host` may be "". */
 void vrms_vm_retry_note_failure(const struct vrms_vm *vm, const struct vrms_vm_cluster *cluster,

@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "pacemaker/cib_migration.h"
 
-#include <errno.h>
-#include <strings.h>
-
 #include "common/parse.h"
 #include "common/word_list.h"
 #include "common/xml.h"
+#include "pacemaker/cib_allowed.h"
 
 /* ---- the records */
 
@@ -48,83 +46,6 @@ struct vrms_cib_failed_migration vrms_cib_failed_migration_read(const xmlNode *r
 
 /* ---- whether a probe is certain */
 
-/* A top-level resource, and the node on which it is to be probed. */
-struct subject {
-	const struct vrms_cib *cib;
-	int resource, node;
-};
-
-static int find_subject(void *context, int resource)
-{
-	const struct subject *subject = context;
-
-	return vrms_cib_resource(subject->cib, resource)->top == subject->resource ? -EEXIST : 0;
-}
-
-/* Returns whether a location constraint can apply to the resource or a member of it, be it through
- * a set, a tag or a template.  Every rsc-pattern is assumed to match. */
-static bool may_locate(struct subject *subject, const xmlNode *location)
-{
-	for (const xmlNode *at = location; at != NULL; at = vrms_xml_walk(location, at)) {
-		const char *id =
-		    vrms_xml_get(at, vrms_xml_is_named(at, "resource_ref") ? "id" : "rsc");
-
-		if (vrms_cib_each_named(subject->cib, id, find_subject, subject) < 0) {
-			return true;
-		}
-	}
-	return vrms_xml_get(location, "rsc-pattern") != NULL;
-}
-
-/* `in_doubt` is the result of a rule that cannot be evaluated. */
-static bool covers_node(const struct subject *subject, const xmlNode *location, bool in_doubt)
-{
-	VRMS_XML_FOR_EACH (rule, location, "rule") {
-		bool holds;
-
-		if (vrms_cib_rule_holds(subject->cib, rule, subject->node, &holds) < 0) {
-			holds = in_doubt;
-		}
-		if (holds) {
-			return true;
-		}
-	}
-	return vrms_cib_find_node(subject->cib, vrms_xml_get(location, "node")) == subject->node;
-}
-
-/* Returns whether the constraint depends on a role, a time or a pattern. */
-static bool is_conditional(const xmlNode *location)
-{
-	for (const xmlNode *at = location; at != NULL; at = vrms_xml_walk(location, at)) {
-		if (vrms_xml_get(at, "role") != NULL || vrms_xml_is_named(at, "lifetime")) {
-			return true;
-		}
-	}
-	return vrms_xml_get(location, "rsc-pattern") != NULL;
-}
-
-/* See pcmk__probe_rsc_on_node() in Pacemaker's lib/pacemaker/pcmk_sched_probes.c. */
-static bool is_discovered(struct subject *subject)
-{
-	bool is_exclusive = false, is_listed = false;
-
-	VRMS_XML_FOR_EACH (at, vrms_cib_section(subject->cib, "constraints"), "rsc_location") {
-		const char *discovery = vrms_xml_get(at, "resource-discovery") ?: "always";
-
-		if (strcasecmp(discovery, "always") == 0 || !may_locate(subject, at)) {
-			continue;
-		}
-		if (strcasecmp(discovery, "exclusive") == 0) {
-			is_exclusive = true;
-			is_listed =
-			    is_listed || (!is_conditional(at) && covers_node(subject, at, false));
-		} else if (covers_node(subject, at, true)) {
-			return false;
-		}
-	}
-	return !is_exclusive || is_listed;
-}
-
 static bool is_container(const struct vrms_cib *cib, int resource)
 {
 	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
@@ -153,10 +74,7 @@ const char *vrms_cib_refresh_obstacle(const struct vrms_cib *cib, int resource, 
 	    vrms_cib_resource(cib, top)->kind == VRMS_CIB_CLONE) {
 		return "it is a clone, or it or its host is a guest node";
 	}
-	if (!vrms_cib_is_true(vrms_cib_property(cib, "enable-startup-probes"), true) ||
-	    !vrms_cib_is_true(vrms_cib_node_attribute(cib, node, "resource-discovery-enabled"),
-			      true) ||
-	    !is_discovered(&(struct subject){cib, top, node})) {
+	if (!vrms_cib_is_discovered(cib, resource, node)) {
 		return "Pacemaker might not probe it on its host";
 	}
 	return NULL;

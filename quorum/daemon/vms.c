@@ -54,7 +54,7 @@ static void follow_migration(const struct vrms_vm_row *vm)
 	const char *const *argv =
 	    VRMS_ARGV(VRMS_LIBEXECDIR "/vm-cib-status", "--refresh", vm->resource.id);
 	/* migrate_to removes the cache.  A remote host may not have heard of that action yet. */
-	bool is_unseen = vm->resource.is_meant && !vm->resource.is_busy &&
+	bool is_unseen = vm->resource.id[0] != '\0' && !vm->resource.is_busy &&
 			 (!vm->has_cache || vrms_vm_row_has_cache(vm));
 
 	if (is_unseen && !vrms_daemon_is_trial(vm->daemon) && VRMS_CHILD_DETACH(argv) == 0) {

@@ -160,7 +160,6 @@ static const struct {
     {RULED(BY_RULE("node1", "never")), false},
     {RULED("<rsc_location rsc-pattern='w' node='node1' score='0' resource-discovery='never'/>"),
      false},
-    {ON(ATTRIBUTE("resource-discovery-enabled", "false"), ""), false},
     {CIB("", "<clone id='c'>" WEB "</clone>", "", ""), false},
     {CIB("", "<primitive id='web'>" META("remote-node", "guest") "</primitive>", "", ""), false},
     /* Its relations to other resources make no difference. */

@@ -201,7 +201,7 @@ START_TEST(a_probe_or_a_start_that_finds_the_vm_on_the_target_ends_the_record)
 		world->call.interval_ms = 0;
 		ck_assert_int_eq(fake_world_run(world, actions[i], 30000), VRMS_OCF_SUCCESS);
 		ck_assert_ptr_nonnull(
-		    strstr(world->programs, "[@id='vrms-migration-web'][@target='node1']"));
+		    strstr(world->programs, "[@id='vrms-migration-web'][@target='node1'"));
 	}
 }
 END_TEST

@@ -394,7 +394,99 @@ START_TEST(a_vm_that_has_left_is_not_called_stopped_before_all_hosts_are_refresh
 }
 END_TEST
 
-UNIT_MAIN("agents_vm_refresh", only_an_undisturbed_success_is_reported,
+#define COPYING(word) "<lrm_resources id='vrms-migration-db' copying='" word "'/>"
+
+START_TEST(the_refresh_waits_for_other_copies_unless_a_host_is_lost)
+{
+	static const char *const ends[] = {COPYING("false"),
+					   "<node_state id='node3' in_ccm='false'/>"};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(ends); i++) {
+		WORLD;
+
+		EXPECT("start", SUCCESS, 0);
+		modify("//status", NODE("node3"));
+		modify("//status", COPYING("true"));
+		modify(HISTORY("node1") "/..",
+		       "<lrm_resource id='db'><lrm_rsc_op operation='migrate_to' "
+		       "op-status='-1'/></lrm_resource>");
+		later = (struct change){"//status", ends[i], world->now_ms + 60000};
+		world->migration_rc = -EIO;
+		EXPECT("migrate_to", ERR_GENERIC, 1);
+		ck_assert(world->now_ms >= later.at_ms && world->now_ms < later.at_ms + 1000);
+		ck_assert_ptr_nonnull(find(RECORD "[@copying='false']"));
+	}
+}
+END_TEST
+
+START_TEST(a_long_copy_gives_way_to_the_recovery_of_another_resource)
+{
+	for (int is_long = 0; is_long <= 1; is_long++) {
+		WORLD;
+
+		EXPECT("start", SUCCESS, 0);
+		modify("//*[@id='of-node2']",
+		       "<nvpair id='f' name='last-failure-db#monitor_1' value='1'/>");
+		later = (struct change){"//*[@id='of-node2']", "<nvpair id='f' value='2'/>",
+					world->now_ms + 40000};
+		world->migration_ms = is_long ? 75000 : 65000;
+		(void)run(world, "migrate_to");
+		ck_assert(refreshes == 1 && world->is_aborted == is_long);
+	}
+}
+END_TEST
+
+static const char *lookup_attempts(void *context, const char *name)
+{
+	return strcmp(name, "CRM_meta_vrms_migrate_attempts") == 0 ? context : NULL;
+}
+
+START_TEST(attempts_end_only_on_a_red_host_or_at_the_limit)
+{
+	static struct {
+		const char *red_host;
+		char limit[4];
+		int hidden;
+	} rows[] = {{"//*[@id='of-node1']", "", 2},
+		    {"//*[@id='of-node1']", "0", 5},
+		    {"//*[@id='of-node2']", "-1", 5},
+		    {"//*[@id='of-node2']", "2", 1}};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(rows); i++) {
+		WORLD;
+		int hidden = 0;
+
+		EXPECT("start", SUCCESS, 0);
+		modify(rows[i].red_host, "<nvpair id='h' name='#health-vrms' value='red'/>");
+		world->call.lookup = lookup_attempts;
+		world->call.lookup_context = rows[i].limit;
+		world->migration_rc = -EIO;
+		while (hidden < 5 && run(world, "migrate_to") == VRMS_OCF_ERR_GENERIC &&
+		       refreshes == 1) {
+			hidden++;
+		}
+		ck_assert_int_eq(hidden, rows[i].hidden);
+		ck_assert((find(RECORD) == NULL) == (hidden < 5));
+	}
+}
+END_TEST
+
+START_TEST(a_start_finds_a_vm_that_has_moved_on_before_its_probe)
+{
+	WORLD;
+
+	modify("//status", MIGRATION("node3", "node1"));
+	fake_world_add(&world->target, "web", FAKE_UUID, VIR_DOMAIN_RUNNING, 0);
+	EXPECT("start", SUCCESS, 1);
+	ck_assert(!world->has_process && find(RECORD "[@target='node2']") != NULL);
+}
+END_TEST
+
+UNIT_MAIN("agents_vm_refresh", the_refresh_waits_for_other_copies_unless_a_host_is_lost,
+	  a_long_copy_gives_way_to_the_recovery_of_another_resource,
+	  attempts_end_only_on_a_red_host_or_at_the_limit,
+	  a_start_finds_a_vm_that_has_moved_on_before_its_probe,
+	  only_an_undisturbed_success_is_reported,
 	  a_failure_is_recorded_and_ends_the_constraint_of_a_command,
 	  the_pause_between_attempts_grows_and_ends_at_a_change,
 	  no_copy_begins_without_a_record_or_libvirt_or_beside_another_one,

@@ -1,0 +1,115 @@
+#!/bin/bash
+# migration-admin.sh - what admins do around migrations restarts no guest and starts no second copy.
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck source=tests/lab/lib.sh
+. "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/lab/helpers/long-actions-lib.sh
+. "$(dirname "$0")/helpers/long-actions-lib.sh"
+
+resource() { in_node "$ASK" crm_resource --resource "$@"; }
+rest() { in_node "$ASK" crm_resource --wait --timeout 180s; }
+
+# The source is not the DC, and both VMs run on it.
+begin() {
+	ASK=$(dc_node)
+	read -r source target <<<"$(other_nodes "$ASK")"
+	put_on web "$source"
+	put_on db "$source"
+	before=$(boots web)
+}
+
+expect_undisturbed() { # NODE
+	wait_until 120 "Pacemaker has web on $1" vm_is web "$1" Started
+	rest
+	wait_until 30 "the guest counts on" counts web "$(ticks web)"
+	same "the boots of web" "$before" "$(boots web)"
+	cib_lacks "//*[@id='vrms-migration-web']" || fail "the record of the migration is left"
+}
+
+set_up() {
+	local vm
+	for vm in web db; do
+		lab vm add "$vm"
+		wait_until 60 "$vm runs" counts "$vm" 0
+	done
+}
+
+refresh_after_a_migration() {
+	begin
+	put_on web "$target"
+	cib_lacks "//lrm_resource[@id='web']/*[@operation='migrate_to']" || fail "migrate_to is left in the history"
+	resource web --refresh --node "$target"
+	expect_undisturbed "$target"
+}
+
+killed_agent() {
+	begin
+	slow_migrations_to "$target"
+	resource web --move --node "$target"
+	wait_until 60 "web is being copied" is_copying web "$source"
+	in_node "$source" pkill -KILL -f ' migrate_to$'
+	fast_migrations_to "$target"
+	expect_undisturbed "$target"
+	resource web --clear
+}
+
+failure_beside_another_copy() {
+	begin
+	slow_migrations_to "$target" "$ASK"
+	in_node "$ASK" crm node standby "$source"
+	wait_until 60 "web is being copied" is_copying web "$source"
+	wait_until 60 "db is being copied" is_copying db "$source"
+	in_node "$source" virsh domjobabort web
+	wait_until 60 "the failure is on record" cib_has "//*[@id='vrms-failed-migration-web']"
+	in_node "$ASK" crm node online "$source"
+	same "the host on which Pacemaker has web" "$source" "$(resource web --locate --quiet)"
+	fast_migrations_to "$target" "$ASK"
+	expect_undisturbed "$source"
+}
+
+shutdown_of_the_source() {
+	begin
+	put_on db "$ASK"
+	slow_migrations_to "$target"
+	resource web --move --node "$target"
+	wait_until 60 "web is being copied" is_copying web "$source"
+	in_node "$source" pkill -TERM -x pacemakerd
+	wait_until 60 "$source asks to shut down" cib_has "//nvpair[@name='shutdown'][@value!=0]"
+	resource web --clear
+	in_node "$ASK" crm configure location elsewhere web inf: "$ASK"
+	fast_migrations_to "$target"
+	expect_undisturbed "$ASK"
+	in_node "$ASK" crm configure delete elsewhere
+	lab power off "$source"
+	lab power on "$source"
+	online 120
+}
+
+virsh_in_maintenance() {
+	begin
+	resource web --meta --set-parameter maintenance --parameter-value true
+	rest
+	in_node "$source" virsh migrate --live --unsafe web "qemu+tcp://$target/system"
+	expect_undisturbed "$target"
+	resource web --meta --delete-parameter maintenance
+	expect_undisturbed "$target"
+}
+
+virsh_without_vrmsd() {
+	begin
+	in_node "$source" pkill -STOP -x vrmsd
+	in_node "$source" virsh migrate --live --unsafe web "qemu+tcp://$target/system"
+	expect_undisturbed "$target"
+	in_node "$source" pkill -CONT -x vrmsd
+	same "the fail count of web" 0 "$(fail_count web "$source")"
+}
+
+lab_up -n 3 --vrmsd --token 10000
+run_case set_up "two VMs run"
+run_case refresh_after_a_migration "a refresh restarts no VM that has migrated"
+run_case killed_agent "a guest outlives the agent that migrates it"
+run_case failure_beside_another_copy "Pacemaker knows a VM's host while another migration delays its probe"
+run_case shutdown_of_the_source "a guest outlives the shutdown of its source and a change of its target"
+run_case virsh_in_maintenance "the cluster follows virsh during a maintenance"
+run_case virsh_without_vrmsd "the monitor follows virsh"
+finish
