@@ -1,5 +1,5 @@
 /* hold_watch.h - lets vm-watch end what keeps Pacemaker from recovering a VM: a stale hold
- * (pacemaker/cib_hold.h), or a migration to a remote host whose source is fenced.  It also deletes
+ * (pacemaker/cib_hold.h), or a migration whose target it has overlooked.  It also deletes
  * a record that would make Pacemaker restart a VM without need.
  *
  * A hold is stale when it has expired or its host was fenced.  The command
