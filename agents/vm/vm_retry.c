@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "common/format.h"
 #include "common/parse.h"
 #include "common/xml.h"
 #include "pacemaker/cib_hold.h"
@@ -75,17 +76,16 @@ static void sanitize(const char *text, char ret_value[REASON_BYTES])
 void vrms_vm_retry_note_failure(const struct vrms_vm *vm, const struct vrms_vm_cluster *cluster,
 				const char *reason, const char *lost_host)
 {
-	char value[REASON_BYTES], attempts[32], date[32];
+	char value[REASON_BYTES];
+	long long attempts = read_last(vm, cluster).attempts + 1, date_s = vrms_clock_date_s();
 
 	sanitize(reason, value);
-	(void)snprintf(attempts, sizeof(attempts), "%lld",
-		       (long long)read_last(vm, cluster).attempts + 1);
-	(void)snprintf(date, sizeof(date), "%lld", (long long)vrms_clock_date_s());
 	(void)vrms_vm_cluster_record(vm, VRMS_CIB_FAILED_MIGRATION_PREFIX,
 				     VRMS_ARGV("source", vm->call->node, "target",
-					       vm->call->migrate_target ?: "", "attempts", attempts,
-					       "time", date, "reason", value, "lost-host",
-					       lost_host));
+					       vm->call->migrate_target ?: "", "attempts",
+					       vrms_format("%lld", attempts).text, "time",
+					       vrms_format("%lld", date_s).text, "reason", value,
+					       "lost-host", lost_host));
 	if (cluster->has_move_constraint) {
 		vrms_vm_cluster_delete(vm,
 				       "/cib/configuration/constraints/*[@id='" VRMS_CIB_MOVE_PREFIX

@@ -44,11 +44,6 @@ static int64_t destroy_at_ms(const struct vrms_vm *vm)
 	return vm->call->deadline_ms - MIN(reserve_ms, vm->call->timeout_ms / 2);
 }
 
-static int64_t earlier_ms(int64_t a_ms, int64_t b_ms)
-{
-	return a_ms < b_ms ? a_ms : b_ms;
-}
-
 /* --- Asking the guest ----------------------------------------------------------------- */
 
 enum readiness {
@@ -109,8 +104,7 @@ static int request_shutdown(struct vrms_vm *vm, const char *uuid, struct vrms_er
 	unsigned int flags = 0;
 	int rc = vrms_shutdown_mode_parse(mode, &flags, error);
 
-	hypervisor->deadline_ms =
-	    earlier_ms(destroy_at_ms(vm), vrms_vm_now_ms(vm) + REQUEST_MS_MAX);
+	hypervisor->deadline_ms = MIN(destroy_at_ms(vm), vrms_vm_now_ms(vm) + REQUEST_MS_MAX);
 	if (rc == 0) {
 		rc = hypervisor->ops->shutdown(hypervisor, uuid, flags, error);
 	}
@@ -132,7 +126,7 @@ static int approach(struct vrms_vm *vm, const struct vrms_domain_view *domain,
 	}
 	if (readiness == HAS_TO_WAKE) {
 		vm->hypervisor->deadline_ms =
-		    earlier_ms(destroy_at_ms(vm), vrms_vm_now_ms(vm) + REQUEST_MS_MAX);
+		    MIN(destroy_at_ms(vm), vrms_vm_now_ms(vm) + REQUEST_MS_MAX);
 		int rc = vm->hypervisor->ops->resume(vm->hypervisor, domain->id.uuid, error);
 
 		return rc == 0 ? -EAGAIN : rc;
@@ -204,8 +198,8 @@ static bool shut_down(struct vrms_vm *vm, const struct vrms_domain_id *id)
 			return false;
 		}
 		vrms_clock_sleep_ms(vm->call->clock,
-				    earlier_ms(pause_ms, farewell.until_ms - vrms_vm_now_ms(vm)));
-		pause_ms = earlier_ms(pause_ms + pause_ms / 4, POLL_MS_MAX);
+				    MIN(pause_ms, farewell.until_ms - vrms_vm_now_ms(vm)));
+		pause_ms = MIN(pause_ms + pause_ms / 4, POLL_MS_MAX);
 	}
 	vrms_log(LOG_NOTICE, "%s: did not shut down in time", id->name);
 	return false;
