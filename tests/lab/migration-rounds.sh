@@ -2,7 +2,7 @@
 # migration-rounds.sh - no migration restarts a guest or runs it twice, whoever asks and whatever happens during the copy.
 #
 # Each round has an asker, an event, a relation and a route from the lists below.  All rounds share one lab,
-# and only the repair after a failed round cleans up a history.  doc/internals/testing.md lists the variables.
+# and only the repair after a failed round cleans up a VM's history.  doc/internals/testing.md lists the variables.
 # SPDX-License-Identifier: GPL-2.0-or-later
 VRMS_LAB_SHARED=yes # for the time-outs that tolerate a busy machine
 QUIET=yes
@@ -315,8 +315,8 @@ check_destination() {
 	constraint/crm) [ "$host" = "$target" ] ;;
 	constraint/*) [ "$host" = "$third" ] ;;
 	lose-target/standby | standby-source/virsh) [ "$host" != "$source" ] ;;
-	@(refused|lose-target)/@(vrms|virsh)) [ "$host" = "$source" ] ;;
-	@(lose|libvirtd)-*/@(vrms|virsh)) [[ $host == @("$source"|"$target") ]] ;;
+	refused/v* | lose-target/v*) [ "$host" = "$source" ] ;;
+	lose-*/v* | libvirtd-*/v*) [[ $host == @("$source"|"$target") ]] ;;
 	*) [ "$host" = "$target" ] ;;
 	esac || violation "web should not have ended on $host"
 	[ "$relation" != group ] || has_file "$host" /run/follower || violation "the follower is not with web"
@@ -351,6 +351,8 @@ check_outcome() {
 end_relation() {
 	release
 	[ "$relation" = none ] || set_resources none
+	# Dummy leaves its migrate_to in the history, for which Pacemaker can later restart it without end.
+	[ "$relation" != group ] || { rest && in_node "$ASK" crm_resource --refresh --resource follower >/dev/null; }
 }
 
 round() {

@@ -19,6 +19,7 @@ agents_tests = \
 	tests/unit/agents/test_vm_monitor \
 	tests/unit/agents/test_vm_order \
 	tests/unit/agents/test_vm_overlay \
+	tests/unit/agents/test_vm_peers \
 	tests/unit/agents/test_vm_refresh \
 	tests/unit/agents/test_vm_save \
 	tests/unit/agents/test_vm_convergence \

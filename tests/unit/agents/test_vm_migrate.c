@@ -457,7 +457,7 @@ START_TEST(the_mark_stays_only_on_the_way)
 }
 END_TEST
 
-START_TEST(plans_that_cannot_be_made_cost_a_restart)
+START_TEST(plans_that_cannot_be_made_are_errors)
 {
 	WORLD;
 
@@ -496,113 +496,14 @@ START_TEST(resources_are_started_on_the_target)
 }
 END_TEST
 
-static const char *peer_uri(const struct vrms_vm_config *config, const char *local,
-			    const char *node)
-{
-	static char uri[VRMS_URI_BYTES];
-	struct vrms_error error = {.text = ""};
-
-	ck_assert_msg(vrms_vm_peer_uri(config, local, node, uri, &error) == 0, "%s", error.text);
-	return uri;
-}
-
-START_TEST(connection_uris_are_those_of_virtualdomain)
-{
-	struct vrms_vm_config config = {.config = NULL};
-
-	ck_assert_str_eq(peer_uri(&config, "qemu:///system", "b"), "qemu://b/system");
-	ck_assert_str_eq(peer_uri(&config, "qemu://a:9999/system", "b"), "qemu://b:9999/system");
-	ck_assert_str_eq(peer_uri(&config, "xen:///", "b"), "xen://b/");
-	config.migration_transport = "ssh";
-	ck_assert_str_eq(peer_uri(&config, "qemu+tcp:///system", "b"), "qemu+ssh://b/system");
-	config.migration_user = "Root";
-	ck_assert_str_eq(peer_uri(&config, "qemu:///system", "b"), "qemu+ssh://b/system");
-	config.migration_user = "mover-1";
-	config.migration_network_suffix = "-mig";
-	ck_assert_str_eq(peer_uri(&config, "qemu:///system", "b.example.org"),
-			 "qemu+ssh://mover-1@b-mig.example.org/system");
-	config.remoteuri = "qemu+tls://%n.lan/system?x=%n";
-	ck_assert_str_eq(peer_uri(&config, "qemu:///system", "b"), "qemu+tls://b.lan/system?x=b");
-}
-END_TEST
-
-static const char *migrate_uri(const struct vrms_vm_config *config, const char *local,
-			       const char *options_uri)
-{
-	static char uri[VRMS_URI_BYTES];
-	struct vrms_error error = {.text = ""};
-
-	ck_assert_msg(vrms_vm_migrate_uri(config, local, "b", options_uri, uri, &error) == 0, "%s",
-		      error.text);
-	return uri;
-}
-
-START_TEST(migration_uris_are_those_of_virtualdomain)
-{
-	struct vrms_vm_config config = {.config = NULL};
-
-	ck_assert_str_eq(migrate_uri(&config, "qemu:///system", NULL), "");
-	config.migration_network_suffix = "-mig";
-	ck_assert_str_eq(migrate_uri(&config, "qemu:///system", NULL), "tcp://b-mig");
-	config.migrateport = 50001;
-	ck_assert_str_eq(migrate_uri(&config, "qemu:///system", NULL), "tcp://b-mig:50001");
-	ck_assert_str_eq(migrate_uri(&config, "xen:///", NULL), "b-mig");
-	ck_assert_str_eq(migrate_uri(&config, "lxc:///", NULL), "");
-	ck_assert_str_eq(migrate_uri(&config, "qemu:///system", "rdma://%n"), "rdma://b-mig");
-	config.migrateuri = "tcp://%n:1";
-	ck_assert_str_eq(migrate_uri(&config, "qemu:///system", "rdma://%n"), "tcp://b-mig:1");
-	config.migrateuri = "%n"; /* libvirt wants a scheme */
-	ck_assert_str_eq(migrate_uri(&config, "qemu:///system", NULL), "tcp://b-mig");
-	config.migrateuri = "10.0.0.2:49152";
-	ck_assert_str_eq(migrate_uri(&config, "qemu:///system", NULL), "tcp://10.0.0.2:49152");
-	config.migrateuri = "fd00::2";
-	ck_assert_str_eq(migrate_uri(&config, "qemu:///system", NULL), "tcp://[fd00::2]");
-	config.migrateuri = "tcp:b:1";
-	ck_assert_str_eq(migrate_uri(&config, "qemu:///system", NULL), "tcp:b:1");
-	config.migrateuri = "tcp://%n:1";
-	config.remoteuri = "qemu://x/system";
-	ck_assert_str_eq(migrate_uri(&config, "qemu:///system", NULL), "tcp://b:1");
-}
-END_TEST
-
-START_TEST(uris_that_do_not_fit_are_errors)
-{
-	struct vrms_vm_config config = {.config = NULL};
-	char uri[VRMS_URI_BYTES];
-	static char text[2 * VRMS_URI_BYTES];
-	struct vrms_error error;
-
-	memset(text, 'x', sizeof(text) - 1);
-	ck_assert_int_eq(vrms_vm_peer_uri(&config, "qemu:///system", text, uri, &error),
-			 -ENAMETOOLONG);
-	ck_assert_int_eq(vrms_vm_peer_uri(&config, "no uri", "b", uri, &error), -EINVAL);
-	ck_assert_int_eq(vrms_vm_migrate_uri(&config, "qemu:///s", text, NULL, uri, &error),
-			 -ENAMETOOLONG);
-	config.remoteuri = text;
-	ck_assert_int_eq(vrms_vm_peer_uri(&config, "qemu:///system", "b", uri, &error),
-			 -ENAMETOOLONG);
-	config.remoteuri = NULL;
-	config.migration_transport = text;
-	ck_assert_int_eq(vrms_vm_peer_uri(&config, "qemu:///system", "b", uri, &error),
-			 -ENAMETOOLONG);
-	text[VRMS_URI_BYTES - 20] = '\0';
-	ck_assert_int_eq(vrms_vm_peer_uri(&config, "qemu:///system", "b234567890", uri, &error),
-			 -ENAMETOOLONG);
-	config.migration_network_suffix = "y";
-	text[VRMS_URI_BYTES - 20] = 'x';
-	text[VRMS_URI_BYTES - 4] = '\0';
-	ck_assert_int_eq(vrms_vm_migrate_uri(&config, "qemu:///s", text, NULL, uri, &error),
-			 -ENAMETOOLONG);
-}
-END_TEST
-
-UNIT_MAIN("vm_migrate", a_machine_that_was_taken_over_arrives_with_a_tpm_that_outlives_it,
-	  libvirt_is_not_left_to_undefine_what_may_be_config, machine_leaves_for_the_target,
-	  dead_target_is_not_waited_for, target_that_is_back_without_the_machine_is_not_waited_for,
+UNIT_MAIN("vm_migrate", machine_leaves_for_the_target, dead_target_is_not_waited_for,
+	  target_that_is_back_without_the_machine_is_not_waited_for,
 	  target_that_holds_the_lock_of_the_domain_is_waited_for,
 	  site_that_shuts_down_is_not_held_up, parameters_reach_the_migration,
+	  libvirt_is_not_left_to_undefine_what_may_be_config,
+	  a_machine_that_was_taken_over_arrives_with_a_tpm_that_outlives_it,
 	  tunnelled_has_no_uri_of_its_own, slow_migration_is_aborted_and_stays_on_the_source,
-	  no_step_gets_a_share_of_a_day, stalled_migration_does_not_wait_for_its_timeout,
+	  stalled_migration_does_not_wait_for_its_timeout, no_step_gets_a_share_of_a_day,
 	  short_timeout_still_aborts_in_time, migration_that_cannot_be_aborted_is_said_to_be_so,
 	  rest_on_the_target_stays_unless_the_source_runs, running_target_is_never_destroyed,
 	  unreachable_target_changes_nothing_here, error_after_the_switch_over_is_a_success,
@@ -611,7 +512,5 @@ UNIT_MAIN("vm_migrate", a_machine_that_was_taken_over_arrives_with_a_tpm_that_ou
 	  post_copy_that_is_refused_ends_as_pre_copy, post_copy_cannot_be_aborted,
 	  timeout_of_the_options_suspends_or_switches, only_what_runs_well_here_can_leave,
 	  a_repeated_migration_succeeds_only_if_the_target_has_the_vm,
-	  plans_that_cannot_be_made_cost_a_restart, an_old_definition_on_the_target_goes_first,
-	  the_mark_stays_only_on_the_way, resources_are_started_on_the_target,
-	  connection_uris_are_those_of_virtualdomain, migration_uris_are_those_of_virtualdomain,
-	  uris_that_do_not_fit_are_errors)
+	  an_old_definition_on_the_target_goes_first, the_mark_stays_only_on_the_way,
+	  plans_that_cannot_be_made_are_errors, resources_are_started_on_the_target)
