@@ -74,10 +74,31 @@ bool vrms_vm_survives_abort(const struct vrms_cib *cib, int resource, const char
 	       vrms_text_is(vrms_cib_resource(cib, resource)->provider, "vrms");
 }
 
+bool vrms_vm_has_relations(const struct vrms_cib *cib, int resource)
+{
+	VRMS_XML_FOR_EACH (at, vrms_cib_section(cib, "constraints"), NULL) {
+		if (!vrms_xml_is_named(at, "rsc_location") &&
+		    vrms_explain_applies_to(cib, at, resource)) {
+			return true;
+		}
+	}
+	return vrms_cib_resource(cib, resource)->parent >= 0;
+}
+
+/* The agent of VRMS 0.3 or older does not name the source in the record of its migration. */
 static bool survives_abort(const struct vrms_task *task, const struct vrms_vm_move *move)
 {
-	return vrms_vm_survives_abort(task->cib, vrms_managed_vm_resource(task, move->vm),
-				      move->from, move->to);
+	int resource = vrms_managed_vm_resource(task, move->vm);
+
+	if (!vrms_vm_survives_abort(task->cib, resource, move->from, move->to)) {
+		return false;
+	}
+	const xmlNode *record =
+	    vrms_cib_migration_record(task->cib, VRMS_CIB_MIGRATION_PREFIX, resource);
+	bool may_be_old =
+	    run_on(task, move, move->from).is_moving && !vrms_xml_has(record, "source", move->from);
+
+	return !may_be_old || !vrms_vm_has_relations(task->cib, resource);
 }
 
 /* Returns the hold that the agent of VRMS 0.3 writes after a failure, or NULL.  The rule is

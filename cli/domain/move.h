@@ -58,6 +58,10 @@ struct vrms_vm_moves {
 bool vrms_vm_survives_abort(const struct vrms_cib *cib, int resource, const char *from,
 			    const char *to);
 
+/* Returns whether the VM is in a group, or has a colocation, an order or a ticket.  With the agent
+ * of VRMS 0.3 or older on the source, such a VM may not survive an abort either. */
+bool vrms_vm_has_relations(const struct vrms_cib *cib, int resource);
+
 /* Returns -EHOSTDOWN when a host that was online at the last call is not now, and otherwise 0.
  * online: an object, empty at first, in which the nodes are remembered. */
 VRMS_MUST_CHECK int vrms_vm_check_members(const struct vrms_cib *cib, json_t *online,

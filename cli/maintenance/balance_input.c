@@ -95,7 +95,9 @@ static const char *find_hold(const struct vrms_overview *overview, const struct 
 	if (strcmp(vrms_cib_resource(overview->cib, vm->resource)->provider ?: "", "vrms") != 0) {
 		return "its resource agent is not ocf:vrms:VirtualMachine";
 	}
-	if (!vrms_vm_survives_abort(overview->cib, vm->resource, vm->host, vm->host)) {
+	if (!vrms_vm_survives_abort(overview->cib, vm->resource, vm->host, vm->host) ||
+	    (!vrms_field_true(answer, "agent_refreshes") &&
+	     vrms_vm_has_relations(overview->cib, vm->resource))) {
 		return "Pacemaker would restart it if its migration failed";
 	}
 	return NULL;

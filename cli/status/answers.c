@@ -258,6 +258,8 @@ int vrms_answer_host(const json_t *arguments, json_t **ret_answer, struct vrms_e
 	json_object_set_new(answer, "history", vrms_load_history(load, now_ms));
 	if (vrms_field_true(arguments, "slots")) {
 		json_object_set_new(answer, "slots", vrms_load_slots(load, now_ms));
+		/* This tells the balancer that the host's agent is newer than that of VRMS 0.3. */
+		vrms_field_set_bool(answer, "agent_refreshes", true);
 	}
 	vrms_field_set_int(answer, "definitions_s",
 			   vrms_store_confirmed_s(VRMS_DEFINITIONS_FOLDER));

@@ -37,7 +37,7 @@ answers() { # JQ: what differs from the usual answers
 		def at(host): .gathered.hosts[host].answer;
 		def steady(load): {minute: load, slots: [range(48) | load]};
 		.gathered.hosts[].answer |= . + {jobs: [], slots: (.domains | map_values(steady(100))), live: $xml}
-		| .gathered.hosts[].answer.daemon.balancer = {}
+		| .gathered.hosts[].answer.daemon.balancer = {} | .gathered.hosts[].answer.agent_refreshes = true
 		| at("n1").slots = {web1: steady(1400), web4: steady(1200), web7: steady(1200)}
 		| at("n3").slots[] = steady(800) | '"$1" "$work/answers.json" >"$work/changed.json"
 	stand_in "$work/cib.xml" "$work/changed.json"
@@ -79,6 +79,8 @@ decides '.state == "stuck" and (.refused | length == 3 and all(test("backup")))'
 cluster "$ACT; $(constraint "<rsc_colocation id='apart' rsc='vm1' with-rsc='vm3' score='-INFINITY'/>\
 <rsc_order id='needed' first='vm4' then='vm5'/>")" .
 holds '.resource == "vm1" and (.kept | tostring | test("would restart") | not)' rebalance --once --dry-run
+answers 'del(at("n1").agent_refreshes)' # VRMS 0.3
+holds '.resource == "vm7" and all(.kept.web1, .kept.web4; test("would restart"))' rebalance --once --dry-run
 cluster "$ACT; $(constraint "<rsc_location id='unprobed' rsc='vm1' node='n1' score='0' resource-discovery='never'/>")" .
 holds '.resource != "vm1" and (.kept.web1 | test("would restart"))' rebalance --once --dry-run
 cluster '' 'del(at("n2").daemon.balancer, at("n2").slots)' # an older release

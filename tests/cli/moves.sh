@@ -236,6 +236,21 @@ echo "sleep 0.1" >>event
 expect 2 "an abort would restart it" "c had arrived already on n2" -- "$vrms" vm migrate c n2 --timeout 100ms
 rm busy
 
+# The agent of VRMS 0.3 records no source, and cannot keep a VM with --apart running.
+abort_c() { # SOURCE CONSTRAINT WAITS
+	make_cluster 10
+	sed -i "s|</constraints>|$2&|" cib.xml
+	migrates_unseen 0
+	echo "sed -i \"/<status>/a <lrm_resources id='vrms-migration-c' $1 target='n2'/>\" cib.xml; sleep 0.1" >>event
+	expect 2 "not done within" -- "$vrms" vm migrate c n2 --timeout 100ms
+	[ "$(grep -c "an abort would restart it" output)" = "$3" ] || fail "with '$1' and '$2': $(cat output)"
+	rm busy
+}
+APART="<rsc_colocation id='apart' rsc='c' with-rsc='big' score='-INFINITY'/>"
+abort_c "" "$APART" 1
+abort_c "" "" 0
+abort_c "source='n1'" "$APART" 0
+
 # ---- n3 is lost before Pacemaker has begun the first move.
 lose_n3() { echo "sed -i '/<node_state.*uname=\"n3\"/s/in_ccm=\"true\"/in_ccm=\"false\"/' cib.xml" >event; }
 make_cluster 10
