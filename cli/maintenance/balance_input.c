@@ -126,7 +126,11 @@ static void take_vm(struct vrms_balance_input *input, const struct vrms_overview
 	input->vms[vm].load = load;
 	input->vms[vm].memory_bytes = row->size.memory_bytes;
 	input->vms[vm].stay_ms = 1000 * (now_s - MIN(row->since_s, now_s));
-	input->vms[vm].has_migrated = vrms_explain_has_migrated(overview->cib, row->resource);
+	/* A migration may end with a probe, which leaves no migrate_from in the history. */
+	input->vms[vm].has_migrated =
+	    !vrms_explain_has_operation(overview->cib, row->resource,
+					vrms_cib_host(overview->cib, row->resource), "start",
+					"rc-code", "0");
 	input->vms[vm].hold = find_hold(overview, row, settings);
 }
 

@@ -89,6 +89,15 @@ holds '.unmeasured == ["n2"]' rebalance --status
 cluster '/id="n2-standby"/s/value="off"/value="on"/' .
 decides '.to != "n2"'
 
+# ---- Six arrivals use up the hour's migrations, unless they were starts.
+arrived_by() { echo "/id=\"vm[235689]_last_0\".*operation=\"start\"/{s/1700000000/$(date +%s)/; s/\"start\"/\"$1\"/}"; }
+for operation in migrate_from monitor; do
+	cluster "$(arrived_by $operation)" .
+	decides '.state == "stuck" and (.kept.web1 | test("hour"))'
+done
+cluster "$(arrived_by start)" .
+decides '.state == "advised"'
+
 # ---- Reasons to wait.
 cluster "$ACT; $(property maintenance-mode true)" .
 decides '.state == "waiting" and (.reason | test("maintenance mode"))'
