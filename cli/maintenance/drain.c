@@ -13,12 +13,12 @@
 #include "cli/planning/batch.h"
 #include "cli/planning/proof.h"
 #include "cli/planning/relocate.h"
+#include "cli/status/answers.h"
 #include "cli/status/rows.h"
 #include "common/alloc.h"
 #include "common/field.h"
 #include "common/format.h"
 #include "common/parse.h"
-#include "quorum/api/ipc.h"
 
 enum { PARALLEL = 2, REBALANCE_MOVES = 20, REHEARSALS = 6, NAMES_SHOWN = 5 };
 
@@ -113,28 +113,9 @@ static int place(struct vrms_planning *planning, const struct vrms_planning_opti
 struct job {
 	int (*decide)(struct vrms_planning *planning, const struct vrms_planning_options *options,
 		      struct vrms_error *error);
-	int (*decide_live)(struct vrms_planning *planning,
-			   const struct vrms_planning_options *options, struct vrms_error *error);
 	enum vrms_report_question question;
 	bool closes;
 };
-
-static int drain_live(struct vrms_planning *planning, const struct vrms_planning_options *options,
-		      struct vrms_error *error)
-{
-	int rc = drain(planning, options, error);
-
-	return rc < 0 ? rc : check_whole(planning, error);
-}
-
-/* What is left of a limit is counted by whoever carries the moves out. */
-static int place_live(struct vrms_planning *planning, const struct vrms_planning_options *options,
-		      struct vrms_error *error)
-{
-	int rc = place(planning, options, error);
-
-	return rc < 0 ? rc : check_whole(planning, error);
-}
 
 /* What is going to happen. */
 struct course_ahead {
@@ -149,7 +130,6 @@ struct course_ahead {
 static int follow(struct vrms_planning *planning, const struct job *job,
 		  const struct vrms_planning_options *options, struct course_ahead *ahead)
 {
-	struct vrms_model *after VRMS_CLEANUP(vrms_model_freep) = NULL;
 	const struct vrms_relocation steer = {.options = options,
 					      .close = job->closes ? options->names[0] : NULL};
 	int vms = vrms_model_vm_count(planning->model), rc, read;
@@ -161,17 +141,9 @@ static int follow(struct vrms_planning *planning, const struct job *job,
 	if (rc < 0 && rc != -ECANCELED) {
 		return rc;
 	}
-	read = vrms_import_text(ahead->cluster.cib, "CIB", NULL, &after, &ahead->why);
+	read = vrms_dry_run_read_hosts(ahead->cluster.cib, planning->model, where, &ahead->why);
 	if (read < 0) {
 		return read;
-	}
-	for (int vm = 0; vm < vms; vm++) {
-		int there = vrms_model_find_vm(after, vrms_model_vm_name(planning->model, vm));
-		int node = there < 0 ? VRMS_NODE_NONE : vrms_model_vm_host(after, there);
-
-		where[vm] = node < 0 ? VRMS_NODE_NONE
-				     : vrms_model_find_node(planning->model,
-							    vrms_model_node_name(after, node));
 	}
 	vrms_planner_reset(planning->planner);
 	vrms_planner_follow(planning->planner, where,
@@ -191,7 +163,8 @@ static struct vrms_relocation relocation_of(const struct job *job,
 {
 	return (struct vrms_relocation){
 	    .options = options,
-	    .decide = job->decide_live,
+	    .decide = job->decide,
+	    .check = job->decide == rebalance ? NULL : check_whole,
 	    .close = job->closes ? options->names[0] : NULL,
 	    .moves_max = options->moves >= 0 ? (int)options->moves : INT_MAX,
 	};
@@ -295,7 +268,8 @@ static void note_limit(struct vrms_planning *planning, const struct vrms_plannin
 static int preview(const struct job *job, const struct vrms_planning_options *options,
 		   struct course_ahead *ahead, struct vrms_error *error)
 {
-	struct vrms_planning planning = {0}, afterwards = {0};
+	struct vrms_planning planning VRMS_CLEANUP(vrms_planning_close) = {0};
+	struct vrms_planning afterwards VRMS_CLEANUP(vrms_planning_close) = {0};
 	struct vrms_report report, next;
 	int rc = vrms_planning_open(&planning, options, error);
 
@@ -325,8 +299,6 @@ static int preview(const struct job *job, const struct vrms_planning_options *op
 	if (rc == 0 && ahead->by_itself && is_carried_out(options, ahead)) {
 		rc = vrms_batch_check_plan(&planning, options, error);
 	}
-	vrms_planning_close(&planning);
-	vrms_planning_close(&afterwards);
 	return rc;
 }
 
@@ -335,11 +307,10 @@ static int preview(const struct job *job, const struct vrms_planning_options *op
 static json_t *measure(void)
 {
 	struct vrms_overview overview VRMS_CLEANUP(vrms_overview_done) = {0};
-	json_auto_t *status = NULL;
+	json_auto_t *status = vrms_answer_ask_daemon("status");
 	struct vrms_error error;
 
-	if (vrms_ipc_ask(json_pack("{s:s}", "command", "status"), &status, &error) < 0 ||
-	    vrms_overview_read(&overview, NULL, &error) < 0) {
+	if (status == NULL || vrms_overview_read(&overview, NULL, &error) < 0) {
 		return NULL;
 	}
 	return vrms_rows_load(&overview);
@@ -407,7 +378,6 @@ static int run(struct vrms_task *task, const struct job *job)
 }
 
 static const struct job drain_job = {.decide = drain,
-				     .decide_live = drain_live,
 				     .question = VRMS_REPORT_DRAIN,
 				     .closes = true};
 
@@ -435,15 +405,6 @@ static int check_live(const struct vrms_planning *planning, struct vrms_error *e
 	return check_whole(planning, error);
 }
 
-static int drain_without_restart(struct vrms_planning *planning,
-				 const struct vrms_planning_options *options,
-				 struct vrms_error *error)
-{
-	int rc = drain(planning, options, error);
-
-	return rc < 0 ? rc : check_live(planning, error);
-}
-
 int vrms_drain_foresee(const struct vrms_planning_options *options,
 		       struct vrms_drain_forecast *forecast, struct vrms_error *error)
 {
@@ -453,7 +414,8 @@ int vrms_drain_foresee(const struct vrms_planning_options *options,
 	struct vrms_report next;
 	int rc = vrms_planning_open(planning, options, error);
 
-	rc = rc < 0 ? rc : drain_without_restart(planning, options, error);
+	rc = rc < 0 ? rc : drain(planning, options, error);
+	rc = rc < 0 ? rc : check_live(planning, error);
 	rc = rc < 0 ? rc : rehearse(planning, &drain_job, options, &ahead, error);
 	rc = rc < 0 ? rc : check_live(planning, error);
 	if (rc == 0 && !ahead.holds) {
@@ -480,7 +442,8 @@ int vrms_drain_carry_out(const struct vrms_planning_options *options,
 	int rc =
 	    forecast->by_itself ? vrms_batch_check_plan(&forecast->planning, options, error) : 0;
 
-	steer.decide = forecast->by_itself ? NULL : drain_without_restart;
+	steer.decide = forecast->by_itself ? NULL : drain;
+	steer.check = check_live;
 	steer.go_on = go_on;
 	steer.context = context;
 	return rc < 0 ? rc : vrms_relocate_run(&steer, error);
@@ -499,9 +462,7 @@ int vrms_command_drain(struct vrms_task *task)
 
 int vrms_command_rebalance(struct vrms_task *task)
 {
-	static const struct job job = {.decide = rebalance,
-				       .decide_live = rebalance,
-				       .question = VRMS_REPORT_REBALANCE};
+	static const struct job job = {.decide = rebalance, .question = VRMS_REPORT_REBALANCE};
 
 	return vrms_balance_is_requested(task->settings) ? vrms_command_balance(task)
 							 : run(task, &job);
@@ -509,33 +470,14 @@ int vrms_command_rebalance(struct vrms_task *task)
 
 int vrms_command_place(struct vrms_task *task)
 {
-	static const struct job job = {.decide = place,
-				       .decide_live = place_live,
-				       .question = VRMS_REPORT_PLACE};
+	static const struct job job = {.decide = place, .question = VRMS_REPORT_PLACE};
 
 	return run(task, &job);
 }
 
-static int read_standby(const struct vrms_planning_options *options, bool *ret_is_standby,
-			struct vrms_error *error)
+static void print_undrained(struct vrms_task *task, enum vrms_node_state before)
 {
-	struct vrms_planning planning VRMS_CLEANUP(vrms_planning_close) = {0};
-	int rc = vrms_planning_open(&planning, options, error);
-
-	if (rc < 0) {
-		return rc;
-	}
-	rc = vrms_planning_find(&planning, "node", (const char *const *)options->names, 1,
-				vrms_model_find_node, error);
-	if (rc == 0) {
-		*ret_is_standby =
-		    vrms_model_node_state(planning.model, planning.indices[0]) == VRMS_NODE_STANDBY;
-	}
-	return rc;
-}
-
-static void print_undrained(struct vrms_task *task, bool was_standby)
-{
+	bool was_standby = before == VRMS_NODE_STANDBY;
 	const char *host = task->args[0];
 	bool has_changed = was_standby && !task->options.dry_run;
 
@@ -553,17 +495,19 @@ static void print_undrained(struct vrms_task *task, bool was_standby)
 int vrms_command_undrain(struct vrms_task *task)
 {
 	const struct vrms_planning_options *options = vrms_planning_options_of(task);
-	bool was_standby = false;
-	int rc = read_standby(options, &was_standby, task->error);
+	const struct vrms_relocation steer = {.options = options, .reopen = options->names[0]};
+	struct vrms_planning before VRMS_CLEANUP(vrms_planning_close) = {0};
+	int rc = vrms_planning_open(&before, options, task->error);
 
+	if (rc == 0) {
+		rc = vrms_planning_find(&before, "node", &steer.reopen, 1, vrms_model_find_node,
+					task->error);
+	}
 	if (rc == 0 && !options->common.dry_run) {
-		const struct vrms_relocation steer = {.options = options,
-						      .reopen = options->names[0]};
-
 		rc = vrms_relocate_run(&steer, task->error);
 	}
 	if (rc == 0) {
-		print_undrained(task, was_standby);
+		print_undrained(task, vrms_model_node_state(before.model, before.indices[0]));
 	}
 	return vrms_planning_conclude(rc, true, task->error);
 }

@@ -8,6 +8,11 @@
 
 enum { ASK_MS = 1000 };
 
+const char *vrms_planned_host(const struct vrms_model *model, int node)
+{
+	return node < 0 ? "" : vrms_model_node_name(model, node);
+}
+
 struct vrms_planned_move *vrms_planned_moves_new(const struct vrms_planning *planning)
 {
 	const struct vrms_model *model = planning->model;
@@ -19,9 +24,8 @@ struct vrms_planned_move *vrms_planned_moves_new(const struct vrms_planning *pla
 
 		moves[i] = (struct vrms_planned_move){
 		    .vm = vrms_xstrdup(vrms_model_vm_name(model, move->vm)),
-		    .from =
-			vrms_xstrdup(move->from < 0 ? "" : vrms_model_node_name(model, move->from)),
-		    .to = vrms_xstrdup(move->to < 0 ? "" : vrms_model_node_name(model, move->to)),
+		    .from = vrms_xstrdup(vrms_planned_host(model, move->from)),
+		    .to = vrms_xstrdup(vrms_planned_host(model, move->to)),
 		    .kind = move->kind,
 		    .batch = move->batch,
 		    .is_cold = move->cold,
@@ -111,7 +115,7 @@ static void deny(json_t *denied, const struct vrms_model *model, const char *vm,
 
 /* Checks the source and the target of a move.  Returns 0, -EAGAIN when the move is refused and the
  * next plan can avoid it, or -ECANCELED when a new plan would not help. */
-static int check_hosts(struct vrms_task *task, struct vrms_vm_move *move, const char *planned_vm,
+static int check_hosts(struct vrms_task *task, struct vrms_vm_move *move,
 		       const struct vrms_model *model, json_t *denied)
 {
 	if (vrms_vm_move_check_source(task, move) < 0) {
@@ -135,7 +139,7 @@ static int check_hosts(struct vrms_task *task, struct vrms_vm_move *move, const 
 	}
 	json_auto_t *before = json_deep_copy(denied);
 
-	deny(denied, model, move->is_target_unreachable ? NULL : planned_vm,
+	deny(denied, model, move->is_target_unreachable ? NULL : move->placed,
 	     can_leave ? move->to : NULL);
 	return vrms_error_set(task->error, json_equal(before, denied) ? -ECANCELED : -EAGAIN,
 			      "%s cannot move to %s", move->vm->name, move->to);
@@ -144,16 +148,16 @@ static int check_hosts(struct vrms_task *task, struct vrms_vm_move *move, const 
 /* The balancer moves no VM that cannot be checked or has a job.  The job is asked for last, so that
  * a backup has the least time to begin before the migration does. */
 static int check_automatic(struct vrms_task *task, struct vrms_vm_move *move,
-			   const char *planned_vm, const struct vrms_model *model, json_t *denied)
+			   const struct vrms_model *model, json_t *denied)
 {
 	const char *name = move->vm->name;
 
 	if (move->vm->uuid == NULL) {
-		deny(denied, model, planned_vm, NULL);
+		deny(denied, model, move->placed, NULL);
 		return vrms_error_set(task->error, -EAGAIN,
 				      "the definition of %s cannot be read on this host", name);
 	}
-	if (check_hosts(task, move, planned_vm, model, denied) < 0) {
+	if (check_hosts(task, move, model, denied) < 0) {
 		return vrms_error_set(task->error, -EAGAIN, "%s cannot move to %s: %s", name,
 				      move->to,
 				      json_string_value(json_array_get(move->problems, 0)));
@@ -161,7 +165,7 @@ static int check_automatic(struct vrms_task *task, struct vrms_vm_move *move,
 	const char *job = vrms_vm_move_query_job(task, move);
 
 	if (job != NULL) {
-		deny(denied, model, planned_vm, NULL);
+		deny(denied, model, move->placed, NULL);
 		return vrms_error_set(task->error, -EAGAIN, "the %s of %s is running", job, name);
 	}
 	return 0;
@@ -169,15 +173,14 @@ static int check_automatic(struct vrms_task *task, struct vrms_vm_move *move,
 
 /* Returns 1 when it has waited for a backup job, after which all checks have to be repeated.
  * Otherwise it returns the same as vrms_batch_check(). */
-static int check_vm(const struct vrms_batch *batch, struct vrms_task *task,
-		    const struct vrms_model *model, struct vrms_managed_vm *vm,
-		    const struct vrms_planned_move *planned)
+static int check_vm(struct vrms_batch *batch, const struct vrms_model *model,
+		    struct vrms_managed_vm *vm, const struct vrms_planned_move *planned)
 {
+	struct vrms_task *task = &batch->task;
 	struct vrms_vm_move move = make_move(task, vm, planned);
 
 	if (batch->steer->options->is_automatic) {
-		return check_automatic(task, &move, planned->vm, model,
-				       batch->steer->options->denied);
+		return check_automatic(task, &move, model, batch->steer->options->denied);
 	}
 	if (vm->uuid == NULL) {
 		vrms_task_print(task, "notes",
@@ -188,26 +191,24 @@ static int check_vm(const struct vrms_batch *batch, struct vrms_task *task,
 	move.from = vm->host ?: move.from; /* the plan may move the VM twice */
 	int rc = batch->steer->is_recovery ? 0 : vrms_vm_move_await_job(task, &move, batch->online);
 
-	return rc != 0
-		   ? rc
-		   : check_hosts(task, &move, planned->vm, model, batch->steer->options->denied);
+	if (rc != 0) {
+		return rc;
+	}
+	return check_hosts(task, &move, model, batch->steer->options->denied);
 }
 
-static int check_each(const struct vrms_batch *batch, struct vrms_task *task,
-		      const struct vrms_model *model)
+static int check_each(struct vrms_batch *batch, const struct vrms_model *model)
 {
-	for (int i = 0; i < batch->count; i++) {
-		for (struct vrms_managed_vm *at = task->vms; at != NULL; at = at->next) {
-			int rc = is_moved_by(task, at, &batch->moves[i])
-				     ? check_vm(batch, task, model, at, &batch->moves[i])
-				     : 0;
+	int rc = 0;
 
-			if (rc != 0) {
-				return rc;
+	VRMS_EACH_IN (planned, batch->moves, batch->count) {
+		for (struct vrms_managed_vm *at = batch->task.vms; at != NULL; at = at->next) {
+			if (rc == 0 && is_moved_by(&batch->task, at, planned)) {
+				rc = check_vm(batch, model, at, planned);
 			}
 		}
 	}
-	return 0;
+	return rc;
 }
 
 int vrms_batch_check(struct vrms_batch *batch, const struct vrms_model *model)
@@ -217,7 +218,7 @@ int vrms_batch_check(struct vrms_batch *batch, const struct vrms_model *model)
 	/* All VMs are checked again after a wait, because a schedule may begin the backup of one VM
 	 * as soon as that of another has ended. */
 	while (rc == 1) {
-		rc = check_each(batch, &batch->task, model);
+		rc = check_each(batch, model);
 	}
 	return rc;
 }
@@ -228,11 +229,8 @@ int vrms_batch_check_plan(const struct vrms_planning *planning,
 	struct vrms_planned_move *moves = vrms_planned_moves_new(planning);
 	json_auto_t *online = json_object();
 	const struct vrms_relocation steer = {.options = options};
-	struct vrms_batch all VRMS_CLEANUP(vrms_batch_done) = {.steer = &steer,
-							       .moves = moves,
-							       .count =
-								   planning->outcome->move_count,
-							       .online = online};
+	int count = planning->outcome->move_count;
+	struct vrms_batch all VRMS_CLEANUP(vrms_batch_done) = {&steer, moves, count, online};
 	int rc = vrms_batch_open(&all, error);
 
 	if (rc == 0) {

@@ -20,6 +20,9 @@ struct vrms_planned_move {
 	bool is_cold;
 };
 
+/* Returns the name of the node, or "" for none. */
+const char *vrms_planned_host(const struct vrms_model *model, int node);
+
 /* Returns a copy of the moves of planning->outcome.  There are outcome->move_count of them. */
 struct vrms_planned_move *vrms_planned_moves_new(const struct vrms_planning *planning);
 void vrms_planned_moves_free(struct vrms_planned_move *moves, int count);

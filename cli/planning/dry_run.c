@@ -6,8 +6,8 @@
 
 #include "common/alloc.h"
 #include "common/format.h"
-#include "pacemaker/cib_change.h"
 #include "pacemaker/controller.h"
+#include "placement/io/import.h"
 
 enum { TRIES = 20, NAMES_SHOWN = 5 };
 
@@ -73,6 +73,27 @@ int vrms_dry_run_find_vm(const struct vrms_model *model, const char *id, const c
 	return vm < 0 && group != NULL ? vrms_model_find_vm(model, group) : vm;
 }
 
+int vrms_dry_run_read_hosts(const char *cib, const struct vrms_model *model, int *where,
+			    struct vrms_error *error)
+{
+	struct vrms_model *now VRMS_CLEANUP(vrms_model_freep) = NULL;
+	int running = 0;
+	int rc = vrms_import_text(cib, "CIB", NULL, &now, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	for (int vm = 0; vm < vrms_model_vm_count(model); vm++) {
+		int there = vrms_model_find_vm(now, vrms_model_vm_name(model, vm));
+		int node = there < 0 ? VRMS_NODE_NONE : vrms_model_vm_host(now, there);
+
+		where[vm] = node < 0 ? VRMS_NODE_NONE
+				     : vrms_model_find_node(model, vrms_model_node_name(now, node));
+		running += where[vm] >= 0;
+	}
+	return running;
+}
+
 /* Names the resources that share the fate of the first. */
 static int refuse(void *context, const struct vrms_effects *effects, struct vrms_error *error)
 {
@@ -114,7 +135,8 @@ int vrms_dry_run_check(const char *before, const char *after, const struct vrms_
 	return vrms_effects_check(before, after, &policy, error);
 }
 
-static int edit_moves(void *moves, const char *before, char **ret_after, struct vrms_error *error)
+int vrms_dry_run_edit_moves(void *moves, const char *before, char **ret_after,
+			    struct vrms_error *error)
 {
 	return vrms_cib_write_moves(before, moves, ret_after, error);
 }
@@ -133,8 +155,8 @@ int vrms_dry_run_steer(struct vrms_dry_run *cluster, const char *before,
 						  .cancels_on_failure = is_live};
 
 	if (is_live) {
-		const struct vrms_cib_commit commit = {edit_moves, (void *)moves, &policy,
-						       .before = before,
+		const struct vrms_cib_commit commit = {vrms_dry_run_edit_moves, (void *)moves,
+						       &policy, .before = before,
 						       .tries = before != NULL ? 1 : TRIES};
 
 		return vrms_cib_commit(&commit, error);

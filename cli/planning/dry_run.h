@@ -10,7 +10,7 @@
 #ifndef VRMS_CLI_PLANNING_DRY_RUN_H
 #define VRMS_CLI_PLANNING_DRY_RUN_H
 
-#include "pacemaker/effects.h"
+#include "pacemaker/cib_change.h"
 #include "placement/core/model.h"
 #include "placement/io/cib_moves.h"
 
@@ -42,6 +42,14 @@ VRMS_MUST_CHECK int vrms_dry_run_query(const struct vrms_dry_run *cluster, char 
 VRMS_MUST_CHECK int vrms_dry_run_steer(struct vrms_dry_run *cluster, const char *before,
 				       const struct vrms_cib_moves *moves,
 				       struct vrms_error *error);
+
+/* Writes the moves without that check.  Its context is a struct vrms_cib_moves. */
+vrms_cib_editor vrms_dry_run_edit_moves;
+
+/* Sets where[vm] to the node on which each VM of the model runs according to the CIB.  Returns the
+ * number of running VMs, or a negative errno when the CIB cannot be imported. */
+int vrms_dry_run_read_hosts(const char *cib, const struct vrms_model *model, int *where,
+			    struct vrms_error *error);
 
 /* Checks that a change stops no running resource, and that the model's VMs
  * move only by live migration.  Returns 0, or -ECANCELED with an error text that names the

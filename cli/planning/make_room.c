@@ -31,28 +31,6 @@ struct vrms_relocation vrms_make_room_relocation(const struct vrms_planning_opti
 					.is_recovery = true};
 }
 
-/* Sets where[vm] to the node on which each VM of the model runs according to the CIB.  Returns the
- * number of running VMs, or -1 when the CIB cannot be imported. */
-static int read_hosts(const char *cib, const struct vrms_model *model, int *where)
-{
-	struct vrms_model *now VRMS_CLEANUP(vrms_model_freep) = NULL;
-	struct vrms_error error;
-	int running = 0;
-
-	if (vrms_import_text(cib, "rehearsed CIB", NULL, &now, &error) < 0) {
-		return -1;
-	}
-	for (int vm = 0; vm < vrms_model_vm_count(model); vm++) {
-		int there = vrms_model_find_vm(now, vrms_model_vm_name(model, vm));
-		int node = there < 0 ? VRMS_NODE_NONE : vrms_model_vm_host(now, there);
-
-		where[vm] = node < 0 ? VRMS_NODE_NONE
-				     : vrms_model_find_node(model, vrms_model_node_name(now, node));
-		running += where[vm] >= 0;
-	}
-	return running;
-}
-
 int vrms_make_room_simulate(const char *cib, const struct vrms_model *model, int *where,
 			    json_t *fixed)
 {
@@ -64,15 +42,15 @@ int vrms_make_room_simulate(const char *cib, const struct vrms_model *model, int
 	size_t vms = (size_t)vrms_model_vm_count(model) + 1;
 	int *old VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(vms, sizeof(*old));
 	int *new VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(vms, sizeof(*new));
-	int before = read_hosts(cib, model, old), moved = 0;
+	struct vrms_error error;
+	int before = vrms_dry_run_read_hosts(cib, model, old, &error), moved = 0;
 
 	for (int tries = 0; before >= 0 && tries < TRIES; tries++) {
 		struct vrms_dry_run cluster VRMS_CLEANUP(vrms_dry_run_done) = {0};
-		struct vrms_error error;
 		size_t known = json_object_size(stuck);
 		int rc = vrms_relocate_simulate(&relocation, cib, &cluster, stuck, &error);
 
-		if (rc == 0 && read_hosts(cluster.cib, model, new) > before) {
+		if (rc == 0 && vrms_dry_run_read_hosts(cluster.cib, model, new, &error) > before) {
 			for (size_t vm = 0; vm + 1 < vms; vm++) {
 				moved += old[vm] >= 0 && new[vm] != old[vm];
 				where[vm] = new[vm];

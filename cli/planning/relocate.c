@@ -12,6 +12,7 @@
 #include "cli/planning/batch.h"
 #include "cli/planning/lists_write.h"
 #include "cli/planning/move_owner.h"
+#include "common/array.h"
 #include "common/local_time.h"
 #include "common/printable.h"
 #include "common/clock.h"
@@ -28,6 +29,7 @@ enum {
 
 /* A decision being carried out. */
 struct course {
+	const struct vrms_relocation *steer;
 	struct vrms_dry_run *cluster;
 	const char *empty;  /* a node that no VM shall be left on, or NULL */
 	json_t *told;       /* VM: the node it was told to go to last */
@@ -38,12 +40,10 @@ struct course {
 	bool has_lost_host;
 	bool needs_constraints; /* as in struct vrms_vm_moves */
 	struct vrms_planned_move *legs;
-	struct vrms_cib_move *moves; /* the batch under way, as the CIB shall have it */
-	int count, first, end;       /* [first, end): the batch under way */
-	int checked;    /* [0, checked) need no new check when a stale patch is made again */
-	int left;       /* so many more moves are allowed */
-	int done;       /* moves so far */
-	char until[32]; /* "": nothing of ours is in the CIB */
+	int count, first, end; /* [first, end): the batch under way */
+	int checked;           /* [0, checked) need no new check when a stale patch is made again */
+	int done;              /* moves so far */
+	char until[32];        /* "": nothing of ours is in the CIB */
 };
 
 bool vrms_relocate_is_busy(const struct vrms_cib_facts *facts)
@@ -64,36 +64,18 @@ int vrms_relocate_refuse(const struct vrms_cib_facts *facts, struct vrms_error *
 static void forget(struct course *course)
 {
 	vrms_planned_moves_free(course->legs, course->count);
-	free(course->moves);
 	course->legs = NULL;
-	course->moves = NULL;
 	course->count = course->first = course->end = course->checked = 0;
-}
-
-static const char *node_or_none(const struct vrms_model *model, int node)
-{
-	return node < 0 ? "" : vrms_model_node_name(model, node);
-}
-
-/* Notes what was decided. */
-static void take(struct course *course, const struct vrms_planning *planning)
-{
-	forget(course);
-	course->legs = vrms_planned_moves_new(planning);
-	course->count = planning->outcome->move_count;
-	course->moves = vrms_xcalloc((size_t)course->count, sizeof(*course->moves));
 }
 
 /* The next batch; false: there is none, or none is allowed. */
 static bool next_batch(struct course *course)
 {
 	course->first = course->end;
-	while (course->end < course->count && course->end - course->first < course->left &&
+	while (course->end < course->count &&
+	       course->end - course->first < course->steer->moves_max - course->done &&
 	       course->legs[course->end].batch == course->legs[course->first].batch) {
-		const struct vrms_planned_move *leg = &course->legs[course->end];
-
-		course->moves[course->end++ - course->first] =
-		    (struct vrms_cib_move){leg->vm, leg->to};
+		course->end++;
 	}
 	return course->end > course->first;
 }
@@ -113,8 +95,8 @@ static bool is_on_course(const struct course *course, const struct vrms_model *m
 			again = again || strcmp(course->legs[k].vm, leg->vm) == 0;
 		}
 		if (vm < 0 || to < 0 || vrms_model_node_state(model, to) != VRMS_NODE_ONLINE ||
-		    (!again &&
-		     strcmp(node_or_none(model, vrms_model_vm_host(model, vm)), leg->from) != 0)) {
+		    (!again && strcmp(vrms_planned_host(model, vrms_model_vm_host(model, vm)),
+				      leg->from) != 0)) {
 			return false;
 		}
 	}
@@ -185,10 +167,9 @@ static int look(const struct course *course, json_t *attempts, bool *ret_arrived
 }
 
 /* Until all VMs are where they were told to go and nothing else goes on. */
-static int wait_for(const struct vrms_relocation *steer, const struct course *course,
-		    struct vrms_error *error)
+static int wait_for(const struct course *course, struct vrms_error *error)
 {
-	int64_t timeout_ms = steer->options->common.timeout_ms ?: VRMS_PLANNING_WAIT_MS;
+	int64_t timeout_ms = course->steer->options->common.timeout_ms ?: VRMS_PLANNING_WAIT_MS;
 	json_auto_t *attempts = json_object();
 	int64_t begin_ms = vrms_now_ms(), idle_ms = 0;
 	bool rested = false; /* rehearsal: it has done all that it wanted to */
@@ -234,13 +215,13 @@ static int compare(const struct course *course, struct vrms_error *error)
 		    : vrms_import_text(course->cluster->cib, "rehearsed CIB", NULL, &new, error);
 	for (int vm = 0; new != NULL &&vm < vrms_model_vm_count(new); vm++) {
 		const char *name = vrms_model_vm_name(new, vm);
-		const char *host = node_or_none(new, vrms_model_vm_host(new, vm));
+		const char *host = vrms_planned_host(new, vrms_model_vm_host(new, vm));
 		const char *told = json_string_value(json_object_get(course->told, name));
 		int was = vrms_model_find_vm(old, name);
 
 		told = told != NULL ? told
 		       : was < 0    ? host
-				    : node_or_none(old, vrms_model_vm_host(old, was));
+				    : vrms_planned_host(old, vrms_model_vm_host(old, was));
 		/* One that waited for room starts as soon as there is some, before it is told. */
 		if (told[0] != '\0' && strcmp(host, told) != 0) {
 			json_object_set_new(course->strays, name, json_true());
@@ -255,20 +236,22 @@ static int compare(const struct course *course, struct vrms_error *error)
 /* ---- rounds */
 
 static int write_batch(const struct vrms_planning *planning, struct course *course,
-		       const struct vrms_planning_options *options, struct vrms_error *error)
+		       struct vrms_error *error)
 {
 	const struct vrms_quantity until = vrms_utc_date_in(VRMS_MOVE_LIFE_S);
-	struct vrms_cib_moves steering = {.moves = course->moves,
-					  .move_count = course->end - course->first,
-					  .until = until.text,
-					  .is_automatic = options->is_automatic};
-	int rc;
-
+	struct vrms_cib_move *moves VRMS_CLEANUP(vrms_freep) = NULL;
 	char *mover VRMS_CLEANUP(vrms_freep) =
 	    course->cluster->cib == NULL ? vrms_move_owner_register() : NULL;
+	int count = 0;
 
-	steering.mover = mover;
-	rc = vrms_dry_run_steer(course->cluster, planning->text, &steering, error);
+	VRMS_EACH_IN (leg, course->legs + course->first, course->end - course->first) {
+		*VRMS_APPEND(moves, count) = (struct vrms_cib_move){leg->vm, leg->to};
+	}
+	const struct vrms_cib_moves steering = {moves, count, until.text, mover,
+						.is_automatic =
+						    course->steer->options->is_automatic};
+	int rc = vrms_dry_run_steer(course->cluster, planning->text, &steering, error);
+
 	if (rc == 0) {
 		memcpy(course->until, until.text, sizeof(course->until));
 	}
@@ -289,13 +272,11 @@ static int check_peace(const struct vrms_planning *planning, const struct course
 	return check_members(course, planning, error);
 }
 
-static void tell(const struct vrms_relocation *steer, struct course *course)
+static void tell(struct course *course)
 {
-	for (int i = course->first; i < course->end; i++) {
-		const struct vrms_planned_move *leg = &course->legs[i];
-
+	VRMS_EACH_IN (leg, course->legs + course->first, course->end - course->first) {
 		json_object_set_new(course->told, leg->vm, json_string(leg->to));
-		if (steer->is_recovery || steer->options->is_automatic ||
+		if (course->steer->is_recovery || course->steer->options->is_automatic ||
 		    course->cluster->cib != NULL) {
 			continue;
 		}
@@ -342,29 +323,35 @@ static int check_recovered(struct course *course, const struct vrms_model *model
 /* Goes on as decided, or decides anew when things are not as they were meant to be, or when
  * all of it is done: there may be more to do.
  */
-static int choose(const struct vrms_relocation *steer, struct vrms_planning *planning,
-		  struct course *course, struct vrms_error *error)
+static int choose(struct vrms_planning *planning, struct course *course, struct vrms_error *error)
 {
+	const struct vrms_relocation *steer = course->steer;
 	int rc;
 
 	if (is_on_course(course, planning->model) && course->end < course->count) {
 		return 0;
 	}
 	rc = steer->decide(planning, steer->options, error);
+	if (rc == 0 && steer->check != NULL) {
+		rc = steer->check(planning, error);
+	}
 	if (rc < 0) {
 		return rc;
 	}
 	if (course->done > 2 * vrms_model_vm_count(planning->model) + SPARE_MOVES) {
 		return vrms_error_set(error, -ECANCELED, "VMs do not stay where they are moved");
 	}
-	take(course, planning);
+	forget(course);
+	course->legs = vrms_planned_moves_new(planning);
+	course->count = planning->outcome->move_count;
 	return 0;
 }
 
 /* Checks the batch, writes its constraints and follows its migrations. */
-static int run_batch(const struct vrms_relocation *steer, const struct vrms_planning *planning,
-		     struct course *course, struct vrms_error *error)
+static int run_batch(const struct vrms_planning *planning, struct course *course,
+		     struct vrms_error *error)
 {
+	const struct vrms_relocation *steer = course->steer;
 	struct vrms_batch batch VRMS_CLEANUP(
 	    vrms_batch_done) = {steer, course->legs + course->first, course->end - course->first,
 				course->online};
@@ -376,44 +363,35 @@ static int run_batch(const struct vrms_relocation *steer, const struct vrms_plan
 		course->checked = course->end;
 	}
 	if (rc == 0) {
-		rc = write_batch(planning, course, steer->options, error);
+		rc = write_batch(planning, course, error);
 	}
 	if (rc < 0) {
 		course->end = course->first; /* not begun */
 		return rc;
 	}
-	tell(steer, course);
+	tell(course);
 	rc = is_live ? vrms_batch_follow(&batch) : 0;
 	course->needs_constraints = batch.needs_constraints;
-	course->left -= batch.count - batch.undone;
 	course->done += batch.count - batch.undone;
 	return rc;
 }
 
 /* Carries out one batch; *ret_done: there was nothing to do. */
-static int go_round(const struct vrms_relocation *steer, struct course *course, bool *ret_done,
-		    struct vrms_error *error)
+static int go_round(struct course *course, bool *ret_done, struct vrms_error *error)
 {
 	struct vrms_planning planning VRMS_CLEANUP(vrms_planning_close) = {0};
-	int rc = vrms_planning_open(&planning, steer->options, error);
+	int rc = vrms_planning_open(&planning, course->steer->options, error);
 
 	rc = rc < 0 ? rc : check_peace(&planning, course, error);
-	rc = rc < 0 ? rc : choose(steer, &planning, course, error);
+	rc = rc < 0 ? rc : choose(&planning, course, error);
 	rc = rc < 0 ? rc : check_recovered(course, planning.model, error);
 	*ret_done = rc == 0 && !next_batch(course);
 	if (rc < 0 || *ret_done) {
 		return rc;
 	}
-	rc = run_batch(steer, &planning, course, error);
-	rc = rc < 0 ? rc : wait_for(steer, course, error);
+	rc = run_batch(&planning, course, error);
+	rc = rc < 0 ? rc : wait_for(course, error);
 	return rc < 0 || course->origin == NULL ? rc : compare(course, error);
-}
-
-static int remove_moves(void *context, const char *before, char **ret_after,
-			struct vrms_error *error)
-{
-	(void)context;
-	return vrms_cib_write_moves(before, &(struct vrms_cib_moves){0}, ret_after, error);
 }
 
 /* Removes the constraints after a failure, even if Pacemaker then stops a resource. */
@@ -425,7 +403,8 @@ static int withdraw(struct course *course, struct vrms_error *error)
 	if (course->needs_constraints) {
 		return vrms_error_set(error, -EBUSY, "a migration may still be under way");
 	}
-	int rc = vrms_cib_commit(&(struct vrms_cib_commit){remove_moves}, error);
+	struct vrms_cib_moves none = {0};
+	int rc = vrms_cib_commit(&(struct vrms_cib_commit){vrms_dry_run_edit_moves, &none}, error);
 
 	if (rc == 0) {
 		course->until[0] = '\0';
@@ -435,10 +414,9 @@ static int withdraw(struct course *course, struct vrms_error *error)
 
 /* Takes the constraints out, waits until Pacemaker has done the fail-over, and drops the plan.
  * error: says what has happened. */
-static int yield_to_failover(const struct vrms_relocation *steer, struct course *course,
-			     struct vrms_error *error)
+static int yield_to_failover(struct course *course, struct vrms_error *error)
 {
-	if (!steer->is_recovery) {
+	if (!course->steer->is_recovery) {
 		fprintf(stderr, "%s; planning again after the fail-over\n",
 			vrms_printable(error->text).text);
 	}
@@ -446,21 +424,21 @@ static int yield_to_failover(const struct vrms_relocation *steer, struct course 
 	course->has_lost_host = true;
 	int rc = withdraw(course, error);
 
-	return rc < 0 ? rc : wait_for(steer, course, error);
+	return rc < 0 ? rc : wait_for(course, error);
 }
 
-static int do_moves(const struct vrms_relocation *steer, struct course *course,
-		    struct vrms_error *error)
+static int do_moves(struct course *course, struct vrms_error *error)
 {
+	const struct vrms_relocation *steer = course->steer;
 	int stale = 0, rc;
 	bool done = steer->decide == NULL;
 
 	/* A fail-over under way comes first. */
-	rc = done ? 0 : wait_for(steer, course, error);
+	rc = done ? 0 : wait_for(course, error);
 	for (int round = 0; rc == 0 && !done && round < ROUNDS_MAX; round++) {
 		rc = vrms_task_pause(0, error); /* the last one may not have had to wait */
 		rc = rc < 0 || steer->go_on == NULL ? rc : steer->go_on(steer->context, error);
-		rc = rc < 0 ? rc : go_round(steer, course, &done, error);
+		rc = rc < 0 ? rc : go_round(course, &done, error);
 		stale = rc == -ESTALE ? stale + 1 : 0;
 		if (rc == -ESTALE && stale <= VRMS_PLANNING_TRIES) {
 			if (steer->options->is_automatic) {
@@ -470,7 +448,7 @@ static int do_moves(const struct vrms_relocation *steer, struct course *course,
 		} else if (steer->options->is_automatic) {
 			continue;
 		} else if (rc == -EHOSTDOWN) {
-			rc = yield_to_failover(steer, course, error);
+			rc = yield_to_failover(course, error);
 		} else if (rc == -EAGAIN) {
 			/* The next round avoids the refused move, or waits for the backup. */
 			forget(course);
@@ -490,9 +468,9 @@ static void course_done(struct course *course)
 
 /* Removes the constraints and changes the standby.  Pacemaker itself moves the VMs that are left on
  * a host that goes into standby. */
-static int finish(const struct vrms_relocation *steer, struct course *course,
-		  struct vrms_error *error)
+static int finish(struct course *course, struct vrms_error *error)
 {
+	const struct vrms_relocation *steer = course->steer;
 	const struct vrms_cib_moves end = {.close = steer->close, .reopen = steer->reopen};
 	struct vrms_batch rest VRMS_CLEANUP(vrms_batch_done) = {steer, .online = course->online};
 	bool follows = steer->close != NULL && course->cluster->cib == NULL;
@@ -510,7 +488,7 @@ static int finish(const struct vrms_relocation *steer, struct course *course,
 	if (rc < 0) {
 		return vrms_error_wrap(error, rc, "%s stays in standby", steer->close);
 	}
-	return wait_for(steer, course, error);
+	return wait_for(course, error);
 }
 
 /* Moves, and what the nodes are to be in the end; call course_done() in every case. */
@@ -523,12 +501,12 @@ static int carry_out(const struct vrms_relocation *steer, struct course *course,
 	course->told = json_object();
 	course->online = json_object();
 	course->running = json_object();
-	course->left = steer->moves_max;
+	course->steer = steer;
 	course->cluster = steer->options->cluster;
-	rc = do_moves(steer, course, error);
+	rc = do_moves(course, error);
 	if (rc == 0 &&
 	    (course->until[0] != '\0' || steer->close != NULL || steer->reopen != NULL)) {
-		rc = finish(steer, course, error);
+		rc = finish(course, error);
 	}
 	if (rc < 0 && withdraw(course, &later) < 0) {
 		fprintf(stderr, "the moves stay in the CIB until they expire: %s\n", later.text);

@@ -25,6 +25,8 @@ struct vrms_relocation {
 	 */
 	int (*decide)(struct vrms_planning *planning, const struct vrms_planning_options *options,
 		      struct vrms_error *error);
+	/* May refuse each of those decisions, unless it is NULL. */
+	int (*check)(const struct vrms_planning *planning, struct vrms_error *error);
 	const char *close, *reopen; /* nodes, in the end; or NULL */
 	int moves_max;
 	/* The moves make room for VMs that are down, at vrmsd's request: nothing is printed, and no
