@@ -26,13 +26,6 @@ bool vrms_explain_has_operation(const struct vrms_cib *cib, int resource, int no
 	return false;
 }
 
-bool vrms_explain_has_migrated(const struct vrms_cib *cib, int resource)
-{
-	return resource >= 0 &&
-	       vrms_explain_has_operation(cib, resource, vrms_cib_host(cib, resource),
-					  "migrate_from", "rc-code", "0");
-}
-
 /* Pacemaker also records a probe that finds the resource running as a failure.  Its result is 0,
  * and it is skipped here. */
 json_t *vrms_explain_failure(const struct vrms_cib *cib, int resource, int node)

@@ -36,9 +36,6 @@ json_t *vrms_explain_failing_migration(const struct vrms_cib *cib, int resource)
 bool vrms_explain_has_operation(const struct vrms_cib *cib, int resource, int node,
 				const char *operation, const char *attribute, const char *value);
 
-/* Returns whether the resource has reached its present host by a live migration. */
-bool vrms_explain_has_migrated(const struct vrms_cib *cib, int resource);
-
 /* Returns whether the constraint refers to the resource by its id, group, tag or template, in a
  * set, or by a pattern. */
 bool vrms_explain_applies_to(const struct vrms_cib *cib, const xmlNode *constraint, int resource);

@@ -198,8 +198,8 @@ static int show_history(const struct vrms_overview *overview, struct vrms_error 
 static int decide_once(struct vrms_task *task, const struct vrms_overview *overview,
 		       bool *ret_holds)
 {
-	json_auto_t *decision = NULL;
-	int rc = vrms_balance_once(overview, task->settings, &decision, task->error);
+	json_auto_t *decision = json_object();
+	int rc = vrms_balance_once(overview, task->settings, decision, task->error);
 
 	if (rc < 0) {
 		return rc;

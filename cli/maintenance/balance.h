@@ -16,12 +16,12 @@ vrms_task_work vrms_command_balance;
 
 /* Makes one decision, and carries it out if the mode is "act" and this is no dry run.
  *
- * overview:     has a CIB, and was asked for "jobs" and "slots".
- * ret_decision: a new object with the members that vrms-balancer(8) lists.
+ * overview: has a CIB, and was asked for "jobs" and "slots".
+ * decision: an empty object, which gets the members that vrms-balancer(8) lists.
  * A migration that fails is a decision with the state "failed" and not an error.
  */
 VRMS_MUST_CHECK int vrms_balance_once(const struct vrms_overview *overview,
-				      const struct vrms_planning_options *options,
-				      json_t **ret_decision, struct vrms_error *error);
+				      const struct vrms_planning_options *options, json_t *decision,
+				      struct vrms_error *error);
 
 #endif

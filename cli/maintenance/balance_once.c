@@ -28,6 +28,7 @@ struct round {
 	struct vrms_planner *planner;
 	struct vrms_balance_input input;
 	struct vrms_balancer_decision decision;
+	const char *resource, *from, *to; /* the names in the move that is being tried */
 	const char **reasons;
 };
 
@@ -37,7 +38,6 @@ static void round_done(struct round *round)
 	vrms_planner_free(round->planner);
 	vrms_model_free(round->model);
 	free(round->reasons);
-	json_decref(round->result);
 }
 
 /* ---- the result */
@@ -69,19 +69,16 @@ static void conclude_without_move(const struct round *round, const char *state, 
 static void conclude_with_move(const struct round *round, const char *state, const char *verb,
 			       const char *remark)
 {
-	const struct vrms_balancer_decision *move = &round->decision;
-	const char *vm = name_of(round, move->vm);
-	const char *from = vrms_model_node_name(round->model, move->host);
-	const char *to = vrms_model_node_name(round->model, move->to);
+	const char *vm = name_of(round, round->decision.vm);
+	int64_t memory_bytes = round->input.vms[round->decision.vm].memory_bytes;
 
 	json_object_update_new(round->result,
 			       json_pack("{s:s, s:s, s:s, s:s}", "vm", vm, "resource",
-					 vrms_model_vm_name(round->model, move->vm), "host", from,
-					 "to", to));
+					 round->resource, "host", round->from, "to", round->to));
 	conclude(round, state,
 		 vrms_format("%s (%s) %s from %s to %s%s", vm,
-			     vrms_units_capacity(round->input.vms[move->vm].memory_bytes).text,
-			     verb, from, to, remark));
+			     vrms_units_capacity(memory_bytes).text, verb, round->from, round->to,
+			     remark));
 }
 
 static struct vrms_format describe_effect(const struct round *round)
@@ -178,26 +175,23 @@ static int check_quiet(const struct vrms_planning *planning, struct vrms_error *
 /* ---- the move */
 
 /* The checks of a move take a while, in which an administrator may have held the balancer back. */
-static bool is_still_wanted(const struct vrms_cib *cib, const struct vrms_planning_options *options)
+static bool is_still_wanted(const struct round *round, const struct vrms_cib *cib, int resource)
 {
 	struct vrms_balancer_settings settings = vrms_balancer_settings(cib, time(NULL));
-	int resource = vrms_cib_find_resource(cib, options->names[0]);
 
-	return strcmp(settings.mode, options->mode) == 0 && settings.paused_until_s == 0 &&
+	return strcmp(settings.mode, round->settings.mode) == 0 && settings.paused_until_s == 0 &&
 	       !is_rolling(cib) &&
 	       vrms_cib_is_true(vrms_cib_meta(cib, resource, VRMS_BALANCE), true);
 }
 
-/* Returns a text that changes when a host joins or leaves. */
-static char *describe_members(const struct vrms_cib *cib)
+static bool have_same_members(const struct vrms_cib *one, const struct vrms_cib *other)
 {
-	int count = vrms_cib_node_count(cib);
-	char *text = vrms_xcalloc((size_t)count + 1, 1);
+	bool are_same = vrms_cib_node_count(one) == vrms_cib_node_count(other);
 
-	for (int node = 0; node < count; node++) {
-		text[node] = vrms_cib_node(cib, node)->is_online ? '+' : '-';
+	VRMS_EACH_NODE (node, one) {
+		are_same = are_same && node->is_online == vrms_cib_node(other, node_at)->is_online;
 	}
-	return text;
+	return are_same;
 }
 
 static bool runs_on(const struct vrms_model *model, const char *resource, const char *host)
@@ -207,36 +201,32 @@ static bool runs_on(const struct vrms_model *model, const char *resource, const 
 	return vm >= 0 && vrms_model_vm_host(model, vm) == vrms_model_find_node(model, host);
 }
 
-/* Plans the move that options->names has as resource, source and target, while the VM is still on
- * the source.  The fourth name is from describe_members(), and it and options->mode date from the
- * decision. */
+/* Plans the move of the round in options->context, while the VM is still on the source. */
 static int plan_move(struct vrms_planning *planning, const struct vrms_planning_options *options,
 		     struct vrms_error *error)
 {
-	int vm = vrms_model_find_vm(planning->model, options->names[0]);
-	int to = vrms_model_find_node(planning->model, options->names[2]);
+	const struct round *round = options->context;
+	int resource = vrms_cib_find_resource(planning->live, round->resource);
+	int vm = vrms_model_find_vm(planning->model, round->resource);
+	int to = vrms_model_find_node(planning->model, round->to);
 
-	if (to < 0 || !runs_on(planning->model, options->names[0], options->names[1])) {
+	if (to < 0 || !runs_on(planning->model, round->resource, round->from)) {
 		return 0;
 	}
-	if (!is_still_wanted(planning->live, options)) {
+	if (!is_still_wanted(round, planning->live, resource)) {
 		return vrms_error_set(error, -EBUSY,
 				      "the balancer's settings have changed since the decision");
 	}
-	char *members VRMS_CLEANUP(vrms_freep) = describe_members(planning->live);
-
-	if (strcmp(members, options->names[3]) != 0) {
+	if (!have_same_members(round->overview->cib, planning->live)) {
 		return vrms_error_set(error, -EBUSY,
 				      "a host has joined or left since the decision");
 	}
 	/* A simulated cluster has its probes switched off. */
 	if (options->cluster->cib == NULL &&
-	    !vrms_vm_survives_abort(planning->live,
-				    vrms_cib_find_resource(planning->live, options->names[0]),
-				    options->names[1], options->names[2])) {
+	    !vrms_vm_survives_abort(planning->live, resource, round->from, round->to)) {
 		return vrms_error_set(error, -EAGAIN,
 				      "Pacemaker would restart %s if its migration to %s failed",
-				      options->names[0], options->names[2]);
+				      round->resource, round->to);
 	}
 	if (!vrms_balancer_move(planning->planner, vm, to, planning->outcome)) {
 		return vrms_error_set(error, -EBUSY, "the cluster has changed since the decision");
@@ -255,23 +245,20 @@ static int rehearse(const struct vrms_relocation *steer, const char *cib, struct
 	return rc == -ECANCELED ? -EAGAIN : rc;
 }
 
-static bool is_on(const char *resource, const char *host)
+static bool has_arrived(const struct round *round)
 {
-	struct vrms_dry_run live = {0};
-	const struct vrms_planning_options options = {.cluster = &live};
 	struct vrms_planning now VRMS_CLEANUP(vrms_planning_close) = {0};
 	struct vrms_error error;
 
-	return vrms_planning_open(&now, &options, &error) >= 0 &&
-	       runs_on(now.model, resource, host);
+	return vrms_planning_open(&now, round->options, &error) >= 0 &&
+	       runs_on(now.model, round->resource, round->to);
 }
 
 /* The VM rests for a day.  A second failure within that day ends the mode "act". */
 static void note_failure(const struct round *round, const char *why)
 {
 	bool is_second = round->settings.failed_resource != NULL;
-	json_auto_t *properties = json_pack("{s:s, s:I}", VRMS_BALANCE_FAILED,
-					    vrms_model_vm_name(round->model, round->decision.vm),
+	json_auto_t *properties = json_pack("{s:s, s:I}", VRMS_BALANCE_FAILED, round->resource,
 					    VRMS_BALANCE_FAILED_AT, (json_int_t)time(NULL));
 	struct vrms_error error;
 
@@ -296,7 +283,7 @@ static int migrate(const struct round *round, const struct vrms_relocation *stee
 	int rc = vrms_relocate_run(steer, error);
 
 	/* The VM may have arrived although a later step, such as writing the lists, has failed. */
-	if (rc != -EREMOTEIO && is_on(steer->options->names[0], steer->options->names[2])) {
+	if (rc != -EREMOTEIO && has_arrived(round)) {
 		conclude_with_move(round, "moved", "moved",
 				   vrms_format(" in %s: %s%s%s",
 					       vrms_units_span(vrms_now_ms() - begun_ms).text,
@@ -333,7 +320,7 @@ static int advise(const struct round *round, struct vrms_planning *planning,
 	struct vrms_format vm = vrms_format_argument(name_of(round, round->decision.vm));
 
 	vrms_field_set_text(round->result, "command",
-			    vrms_format("vrms vm migrate %s %s", vm.text, options->names[2]).text);
+			    vrms_format("vrms vm migrate %s %s", vm.text, round->to).text);
 	return 0;
 }
 
@@ -344,14 +331,12 @@ static void note_refusal(struct round *round, const json_t *denied, const char *
 
 	round->input.refused[(size_t)round->decision.vm * nodes + (size_t)round->decision.to] =
 	    true;
-	VRMS_EACH_MEMBER (resource, hosts, denied) {
-		VRMS_EACH_MEMBER (host, value, hosts) {
-			int vm = vrms_model_find_vm(round->model, resource);
-			int node = vrms_model_find_node(round->model, host);
+	for (int vm = 0; vm < vrms_model_vm_count(round->model); vm++) {
+		const json_t *hosts = json_object_get(denied, vrms_model_vm_name(round->model, vm));
 
-			if (vm >= 0 && node >= 0) {
-				round->input.refused[(size_t)vm * nodes + (size_t)node] = true;
-			}
+		for (size_t node = 0; node < nodes; node++) {
+			round->input.refused[(size_t)vm * nodes + node] |=
+			    vrms_field_has(hosts, vrms_model_node_name(round->model, (int)node));
 		}
 	}
 	vrms_field_push(round->result, "refused", json_string(vrms_format("%s", why).text));
@@ -361,18 +346,16 @@ static void note_refusal(struct round *round, const json_t *denied, const char *
  * negative errno if nothing can move now. */
 static int try_move(struct round *round, json_t *denied, struct vrms_error *error)
 {
-	char *members VRMS_CLEANUP(vrms_freep) = describe_members(round->overview->cib);
-	const char *names[] = {vrms_model_vm_name(round->model, round->decision.vm),
-			       vrms_model_node_name(round->model, round->decision.host),
-			       vrms_model_node_name(round->model, round->decision.to), members};
 	struct vrms_planning_options options = *round->options;
 	const struct vrms_relocation steer = {.options = &options,
 					      .decide = plan_move,
 					      .moves_max = 1};
 	struct vrms_planning planning VRMS_CLEANUP(vrms_planning_close) = {0};
 
-	options.names = (char **)names;
-	options.mode = round->settings.mode;
+	round->resource = vrms_model_vm_name(round->model, round->decision.vm);
+	round->from = vrms_model_node_name(round->model, round->decision.host);
+	round->to = vrms_model_node_name(round->model, round->decision.to);
+	options.context = round;
 	options.denied = denied;
 	options.is_automatic = true;
 	int rc = vrms_planning_open(&planning, &options, error);
@@ -384,7 +367,7 @@ static int try_move(struct round *round, json_t *denied, struct vrms_error *erro
 	if (rc < 0) {
 		return rc;
 	}
-	if (!runs_on(planning.model, names[0], names[1])) {
+	if (!runs_on(planning.model, round->resource, round->from)) {
 		return vrms_error_set(error, -EBUSY, "%s has left that host since the decision",
 				      name_of(round, round->decision.vm));
 	}
@@ -457,20 +440,15 @@ static int evaluate(struct round *round, struct vrms_error *error)
 }
 
 int vrms_balance_once(const struct vrms_overview *overview,
-		      const struct vrms_planning_options *options, json_t **ret_decision,
+		      const struct vrms_planning_options *options, json_t *decision,
 		      struct vrms_error *error)
 {
 	struct round round VRMS_CLEANUP(round_done) = {
 	    .overview = overview,
 	    .options = options,
 	    .settings = vrms_balancer_settings(overview->cib, time(NULL)),
-	    .result = json_object(),
+	    .result = decision,
 	};
-	int rc = evaluate(&round, error);
 
-	if (rc < 0) {
-		return rc;
-	}
-	*ret_decision = VRMS_TAKE(round.result);
-	return 0;
+	return evaluate(&round, error);
 }

@@ -37,11 +37,12 @@ struct vrms_planning_options {
 	/* The balancer makes the move.  Nothing is printed, no backup is waited for, and a refusal
 	 * or the loss of a host ends the relocation with -EAGAIN or -EHOSTDOWN. */
 	bool is_automatic;
-	bool next_only; /* losses of one node are all that is asked about */
-	json_t *fixed;  /* names of VMs that are not to be moved */
-	json_t *denied; /* moves that a check has refused, as vrms_import_look() takes them */
-	json_t *load;   /* measured, as vrms_import_look() takes it; NULL: sizes alone count */
-	char **names;   /* the arguments that are no options */
+	const void *context; /* for the function that decides in a relocation */
+	bool next_only;      /* losses of one node are all that is asked about */
+	json_t *fixed;       /* names of VMs that are not to be moved */
+	json_t *denied;      /* moves that a check has refused, as vrms_import_look() takes them */
+	json_t *load;        /* measured, as vrms_import_look() takes it; NULL: sizes alone count */
+	char **names;        /* the arguments that are no options */
 	int name_count;
 	struct vrms_dry_run live; /* the running cluster */
 };

@@ -52,7 +52,8 @@ bool vrms_preview_has_migrated(const char *cib, const char *resource)
 	struct vrms_cib *read VRMS_CLEANUP(vrms_cib_freep) = NULL;
 	int index = find_in(cib, resource, &read);
 
-	return vrms_explain_has_migrated(read, index);
+	return index >= 0 && vrms_explain_has_operation(read, index, vrms_cib_host(read, index),
+							"migrate_from", "rc-code", "0");
 }
 
 void vrms_preview_explain(struct vrms_task *task, const char *cib, const char *resource)
