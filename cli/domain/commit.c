@@ -17,7 +17,6 @@ enum {
 	/* When Pacemaker has been idle for this long, it is not going to do what is awaited. */
 	IDLE_MS = 4000,
 	UNDO_MS = 600000,
-	SPARE_MS = 300000,
 	/* Between the first and the third failure of a migration lies a whole transition. */
 	REPEATS_MAX = 3,
 };
@@ -103,12 +102,6 @@ int vrms_commit_release(struct vrms_task *task, const char *id, int rc)
 	int released = vrms_commit_one(task, VRMS_DELTA_UNHOLD, id);
 
 	return released < 0 ? released : rc;
-}
-
-const char *vrms_commit_expiry(struct vrms_task *task, const struct vrms_managed_vm *vm,
-			       const char *operation)
-{
-	return vrms_task_date(task, vrms_managed_vm_timeout_ms(task, vm, operation) + SPARE_MS);
 }
 
 /* ---- waiting */

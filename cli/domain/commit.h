@@ -38,11 +38,6 @@ VRMS_MUST_CHECK int vrms_commit_release(struct vrms_task *task, const char *id, 
 /* Prints the change as crm or pcs commands. */
 void vrms_commit_print(struct vrms_task *task, const struct vrms_deltas *deltas);
 
-/* Returns the end date for a constraint that has to outlast an operation, such as "stop".  It lies
- * some minutes after the operation's time-out. */
-const char *vrms_commit_expiry(struct vrms_task *task, const struct vrms_managed_vm *vm,
-			       const char *operation);
-
 /* A condition to wait for.  Returns 1 when it holds, 0 when it does not hold yet, or a negative
  * errno.  The task's CIB and the VM's state have just been read. */
 typedef int vrms_commit_test(struct vrms_task *task, struct vrms_managed_vm *vm, void *context);

@@ -6,7 +6,6 @@
 #include "cli/domain/delta.h"
 #include "cli/domain/hosts.h"
 #include "common/command_parts.h"
-#include "common/parse.h"
 #include "common/remote_hosts.h"
 #include "common/text.h"
 #include "pacemaker/cib_hold.h"
@@ -414,35 +413,6 @@ int vrms_managed_vm_check_persistent(struct vrms_task *task, const struct vrms_m
 				      vm->name);
 	}
 	return rc;
-}
-
-int64_t vrms_managed_vm_timeout_ms(const struct vrms_task *task, const struct vrms_managed_vm *vm,
-				   const char *operation)
-{
-	int index = vrms_managed_vm_resource(task, vm);
-
-	if (index < 0) {
-		return 0;
-	}
-	const struct vrms_cib_resource *resource = vrms_cib_resource(task->cib, index);
-	const xmlNode *places[] = {resource->element, resource->template,
-				   vrms_cib_section(task->cib, "op_defaults")};
-	int64_t longest_ms = 0, ms;
-
-	for (size_t i = 0; i < VRMS_COUNT_OF(places); i++) {
-		for (const xmlNode *at = places[i]; at != NULL; at = vrms_xml_walk(places[i], at)) {
-			const char *text =
-			    vrms_xml_has(at, "name", operation)   ? vrms_xml_get(at, "timeout")
-			    : vrms_xml_has(at, "name", "timeout") ? vrms_xml_get(at, "value")
-								  : NULL;
-
-			if (text != NULL && vrms_duration_parse(text, &ms, NULL) == 0 &&
-			    ms > longest_ms) {
-				longest_ms = ms;
-			}
-		}
-	}
-	return longest_ms;
 }
 
 json_t *vrms_managed_vm_next_hosts(struct vrms_task *task, const struct vrms_managed_vm *vm)

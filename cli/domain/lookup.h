@@ -97,11 +97,6 @@ VRMS_MUST_CHECK int vrms_managed_vm_check_host(struct vrms_task *task,
 VRMS_MUST_CHECK int vrms_managed_vm_check_persistent(struct vrms_task *task,
 						     const struct vrms_managed_vm *vm);
 
-/* Returns the longest time-out that the resource, its template or the defaults have for an
- * operation, or 0. */
-int64_t vrms_managed_vm_timeout_ms(const struct vrms_task *task, const struct vrms_managed_vm *vm,
-				   const char *operation);
-
 /* Returns the host names of a resource's fail-over list.  If the CIB has no list, the planner
  * computes one. */
 json_t *vrms_managed_vm_next_hosts(struct vrms_task *task, const struct vrms_managed_vm *vm);

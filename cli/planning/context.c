@@ -100,10 +100,9 @@ static int load_live(struct vrms_planning *planning, const struct vrms_planning_
 	if (only_reads) {
 		keep_lean(planning, planning->live);
 	}
-	rc = vrms_cib_facts_read(planning->cib, &planning->facts, error);
-	return rc < 0 ? rc
-		      : vrms_import_look(planning->live, options->load, options->denied,
-					 &planning->notes, &planning->model, error);
+	planning->facts = vrms_cib_facts_read(planning->live);
+	return vrms_import_look(planning->live, options->load, options->denied, &planning->notes,
+				&planning->model, error);
 }
 
 static int open_planning(struct vrms_planning *planning,

@@ -17,6 +17,7 @@
 
 enum {
 	POLL_MS = 250,
+	CYCLE_SPARE_MS = 300000, /* A restart's constraints outlast the stop by this time. */
 	ASK_AGAIN_MS = 10000, /* A guest that is still in its firmware misses the first request. */
 	SHUTDOWN_MS = 300000, /* the limit for a VM outside the cluster, without --timeout */
 };
@@ -370,7 +371,9 @@ static int stop_and_start(struct vrms_task *task, struct vrms_managed_vm *vm, bo
 int vrms_power_cycle(struct vrms_task *task, struct vrms_managed_vm *vm, const char *host,
 		     bool force)
 {
-	const char *until = vrms_commit_expiry(task, vm, "stop"), *id = vm->id;
+	int resource = vrms_managed_vm_resource(task, vm);
+	int64_t stop_ms = resource < 0 ? 0 : vrms_cib_op(task->cib, resource, "stop").timeout_ms;
+	const char *until = vrms_task_date(task, stop_ms + CYCLE_SPARE_MS), *id = vm->id;
 	struct vrms_deltas deltas = {0};
 	int rc = vrms_vm_sync_for_start(task, &(struct vrms_managed_vm){.config = vm->config});
 

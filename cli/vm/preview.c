@@ -192,7 +192,6 @@ int vrms_preview_confirm(struct vrms_task *task, const struct vrms_deltas *delta
  * command is moving some, and otherwise registers this process as the owner. */
 static int claim_moves(struct vrms_task *task, struct vrms_deltas *deltas)
 {
-	struct vrms_cib_facts facts;
 	size_t i = 0;
 
 	while (i < deltas->count && deltas->rows[i].kind != VRMS_DELTA_MOVE) {
@@ -201,11 +200,8 @@ static int claim_moves(struct vrms_task *task, struct vrms_deltas *deltas)
 	if (i == deltas->count) {
 		return 0;
 	}
-	int rc = vrms_cib_facts_read(task->cib_text, &facts, task->error);
+	const struct vrms_cib_facts facts = vrms_cib_facts_read(task->cib);
 
-	if (rc < 0) {
-		return rc;
-	}
 	if (vrms_relocate_is_busy(&facts)) {
 		return vrms_relocate_refuse(&facts, task->error);
 	}

@@ -14,7 +14,7 @@ enum {
 	REQUEST_MS = 2000,
 	/* A guest that is still in its firmware misses the first request. */
 	ASK_AGAIN_MS = 10000,
-	HOLD_SPARE_MS = 120000, /* shorter than the spare time of vrms_commit_expiry() */
+	HOLD_SPARE_MS = 120000, /* shorter than CYCLE_SPARE_MS in power.c */
 };
 
 /* ---- which guests */

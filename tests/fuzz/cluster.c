@@ -87,8 +87,12 @@ static void import(const char *text)
 
 FUZZ(planner_cib)
 {
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+
 	import(in->text);
-	fuzz_ok(vrms_cib_facts_read(in->text, &(struct vrms_cib_facts){0}, &fuzz_error));
+	if (fuzz_ok(vrms_cib_read_lean(in->text, "CIB", &cib, &fuzz_error))) {
+		(void)vrms_cib_facts_read(cib);
+	}
 }
 
 FUZZ(planner_json)

@@ -158,25 +158,17 @@ static void read_location(const xmlNode *location, struct vrms_cib_facts *facts)
 	}
 }
 
-int vrms_cib_facts_read(const char *cib_text, struct vrms_cib_facts *ret_facts,
-			struct vrms_error *error)
+struct vrms_cib_facts vrms_cib_facts_read(const struct vrms_cib *cib)
 {
-	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
-	struct vrms_cib_facts facts = {0};
-	int rc = vrms_cib_read_lean(cib_text, "CIB", &cib, error), controller;
+	struct vrms_cib_facts facts = {.has_quorum = vrms_cib_has_quorum(cib, false)};
+	int controller = vrms_cib_controller(cib);
 
-	if (rc < 0) {
-		return rc;
-	}
-	facts.has_quorum = vrms_cib_has_quorum(cib, false);
 	VRMS_XML_FOR_EACH (at, vrms_cib_section(cib, "constraints"), "rsc_location") {
 		read_location(at, &facts);
 	}
-	controller = vrms_cib_controller(cib);
 	if (controller >= 0) {
 		snprintf(facts.controller, sizeof(facts.controller), "%s",
 			 vrms_cib_node(cib, controller)->name);
 	}
-	*ret_facts = facts;
-	return 0;
+	return facts;
 }

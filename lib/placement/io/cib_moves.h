@@ -49,8 +49,7 @@ struct vrms_cib_facts {
 	char controller[64]; /* uname of the designated controller; "" when there is none */
 };
 
-/* Returns 0 or -EINVAL (not a CIB). */
-VRMS_MUST_CHECK int vrms_cib_facts_read(const char *cib_text, struct vrms_cib_facts *ret_facts,
-					struct vrms_error *error);
+/* Collects them.  The result does not point into the CIB. */
+struct vrms_cib_facts vrms_cib_facts_read(const struct vrms_cib *cib);
 
 #endif

@@ -191,13 +191,15 @@ START_TEST(moves_are_written_once_expire_and_are_no_rules)
 						.close = "n0"};
 	char *cib VRMS_CLEANUP(vrms_freep) = cib_of("00112233", even);
 	char *moved VRMS_CLEANUP(vrms_freep) = NULL, *again = NULL;
-	struct vrms_cib_facts facts;
+	struct vrms_cib *parsed VRMS_CLEANUP(vrms_cib_freep) = NULL;
 
 	ck_assert_int_eq(vrms_cib_write_moves(cib, &steering, &moved, &error), 0);
 	ck_assert_ptr_nonnull(strstr(moved, "epoch=\"2\""));
 	ck_assert_int_eq(vrms_cib_write_moves(moved, &steering, &again, &error), 0);
 	ck_assert_ptr_null(again);
-	ck_assert_int_eq(vrms_cib_facts_read(moved, &facts, &error), 0);
+	ck_assert_int_eq(vrms_cib_read_lean(moved, "CIB", &parsed, &error), 0);
+	const struct vrms_cib_facts facts = vrms_cib_facts_read(parsed);
+
 	ck_assert_int_eq(facts.moves, 2);
 	ck_assert_str_eq(facts.until, "2030-01-01T00:00:00Z");
 	ck_assert_str_eq(facts.controller, "n2");
@@ -239,7 +241,7 @@ END_TEST
 START_TEST(what_is_no_cib_or_names_no_node_is_refused)
 {
 	char *cib VRMS_CLEANUP(vrms_freep) = cib_of("0", even), *after = NULL;
-	struct vrms_cib_facts facts;
+	struct vrms_cib *parsed VRMS_CLEANUP(vrms_cib_freep) = NULL;
 
 	ck_assert_int_eq(vrms_cib_write_moves(cib, &(struct vrms_cib_moves){.close = "oak"}, &after,
 					      &error),
@@ -248,7 +250,7 @@ START_TEST(what_is_no_cib_or_names_no_node_is_refused)
 	ck_assert_int_eq(vrms_cib_write_moves("<cib/>", &(struct vrms_cib_moves){0}, &after,
 					      &error),
 			 -EINVAL);
-	ck_assert_int_eq(vrms_cib_facts_read("<cib", &facts, &error), -EINVAL);
+	ck_assert_int_eq(vrms_cib_read_lean("<cib", "CIB", &parsed, &error), -EINVAL);
 	ck_assert_ptr_null(after);
 }
 END_TEST
