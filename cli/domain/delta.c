@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <assert.h>
 
+#include "common/format.h"
 #include "pacemaker/cib_allowed.h"
 #include "pacemaker/cib_definition.h"
 #include "pacemaker/cib_edit.h"
@@ -78,13 +79,11 @@ static xmlNode *find_id(const xmlNode *root, const char *id)
 
 const xmlNode *vrms_delta_find(const struct vrms_cib *cib, const char *prefix, const char *resource)
 {
-	char id[VRMS_DELTA_LONG_ID_BYTES];
+	const struct vrms_format id = vrms_format("%s%s", prefix, resource);
 	int index = vrms_cib_find_resource(cib, resource);
+	const xmlNode *own = index < 0 ? NULL : vrms_cib_resource(cib, index)->element;
 
-	snprintf(id, sizeof(id), "%s%s", prefix, resource);
-	const xmlNode *own = index < 0 ? NULL : find_id(vrms_cib_resource(cib, index)->element, id);
-
-	return own != NULL ? own : find_id(vrms_cib_section(cib, "constraints"), id);
+	return find_id(own, id.text) ?: find_id(vrms_cib_section(cib, "constraints"), id.text);
 }
 
 /* Returns whether the element itself refers to the id.  The names are the attributes of type IDREF
@@ -275,39 +274,38 @@ static const char *const prefixes[] = {
     [VRMS_DELTA_UNAFTER] = VRMS_DELTA_AFTER_PREFIX,
 };
 
-static void drop_ours(struct vrms_cib_edit *edit, const struct vrms_delta *delta,
-		      char id[VRMS_DELTA_LONG_ID_BYTES])
+/* Removes the hold or constraint that the delta stands for, and returns its id. */
+static struct vrms_format drop_ours(struct vrms_cib_edit *edit, const struct vrms_delta *delta)
 {
 	bool is_pair = delta->kind == VRMS_DELTA_WITH || delta->kind == VRMS_DELTA_AFTER ||
 		       delta->kind == VRMS_DELTA_UNAFTER;
 	bool is_any = delta->kind == VRMS_DELTA_PREFER && delta->name == NULL;
 
 	assert(prefixes[delta->kind] != NULL);
-	snprintf(id, VRMS_DELTA_LONG_ID_BYTES, "%s%s%s%s",
-		 is_any ? VRMS_DELTA_ANY_PREFIX : prefixes[delta->kind], delta->resource,
-		 is_pair ? "--" : "", is_pair ? delta->name : "");
-	drop(edit, find_id(edit->configuration, id));
+	const struct vrms_format id =
+	    vrms_format("%s%s%s%s", is_any ? VRMS_DELTA_ANY_PREFIX : prefixes[delta->kind],
+			delta->resource, is_pair ? "--" : "", is_pair ? delta->name : "");
+
+	drop(edit, find_id(edit->configuration, id.text));
+	return id;
 }
 
 static xmlNode *constrain(struct vrms_cib_edit *edit, const struct vrms_delta *delta)
 {
 	const char *kind = delta->kind == VRMS_DELTA_WITH ? "rsc_colocation" : "rsc_location";
-	char id[VRMS_DELTA_LONG_ID_BYTES];
+	const struct vrms_format id = drop_ours(edit, delta);
 
-	drop_ours(edit, delta, id);
 	edit->changed = true;
 	return vrms_xml_add(vrms_cib_edit_section(edit, "constraints", "fencing-topology"), kind,
-			    "id", id, "rsc", delta->resource, NULL);
+			    "id", id.text, "rsc", delta->resource, NULL);
 }
 
 /* The hold's score is INFINITY, because the set with the highest score takes precedence (Pacemaker
  * Explained, "Rules"). */
 static void hold(struct vrms_cib_edit *edit, xmlNode *resource, const struct vrms_delta *delta)
 {
-	char id[VRMS_DELTA_LONG_ID_BYTES];
-
-	drop_ours(edit, delta, id);
-	xmlNode *meta = vrms_xml_add(resource, "meta_attributes", "id", id, NULL);
+	const struct vrms_format id = drop_ours(edit, delta);
+	xmlNode *meta = vrms_xml_add(resource, "meta_attributes", "id", id.text, NULL);
 
 	set(edit, meta, "score", "INFINITY");
 	if (delta->until != NULL) {
@@ -363,19 +361,16 @@ static void add_preference(struct vrms_cib_edit *edit, const struct vrms_delta *
 
 static void add_order(struct vrms_cib_edit *edit, const struct vrms_delta *delta)
 {
-	char id[VRMS_DELTA_LONG_ID_BYTES];
+	const struct vrms_format id = drop_ours(edit, delta);
 
-	drop_ours(edit, delta, id);
 	edit->changed = true;
 	vrms_xml_add(vrms_cib_edit_section(edit, "constraints", "fencing-topology"), "rsc_order",
-		     "id", id, "first", delta->name, "then", delta->resource, "kind", "Optional",
-		     NULL);
+		     "id", id.text, "first", delta->name, "then", delta->resource, "kind",
+		     "Optional", NULL);
 }
 
 static void change(struct vrms_cib_edit *edit, xmlNode *resource, const struct vrms_delta *delta)
 {
-	char id[VRMS_DELTA_LONG_ID_BYTES];
-
 	switch (delta->kind) {
 	case VRMS_DELTA_CREATE:
 		set(edit, resource, "class", "ocf");
@@ -426,7 +421,7 @@ static void change(struct vrms_cib_edit *edit, xmlNode *resource, const struct v
 	case VRMS_DELTA_UNOFF:
 	case VRMS_DELTA_UNMOVE:
 	case VRMS_DELTA_UNPREFER:
-		drop_ours(edit, delta, id);
+		drop_ours(edit, delta);
 		break;
 	}
 }

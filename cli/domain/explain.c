@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/domain/explain.h"
 
-#include <errno.h>
-#include <regex.h>
 #include <time.h>
 
 #include "cli/domain/delta.h"
 #include "common/printable.h"
 #include "common/xml.h"
+#include "pacemaker/cib_allowed.h"
 #include "pacemaker/cib_hold.h"
 #include "common/field.h"
 #include "pacemaker/cib_migration.h"
@@ -70,51 +69,22 @@ json_t *vrms_explain_failing_migration(const struct vrms_cib *cib, int resource)
 
 /* ---- constraints */
 
-static int stop_at(void *context, int resource)
-{
-	const int *wanted = context;
-
-	return resource == wanted[0] || resource == wanted[1] ? -EEXIST : 0;
-}
-
-static bool refers_to(const struct vrms_cib *cib, const char *name, int resource)
-{
-	int wanted[] = {resource, vrms_cib_resource(cib, resource)->top};
-
-	return name != NULL && vrms_cib_each_named(cib, name, stop_at, wanted) == -EEXIST;
-}
-
-static bool matches(const char *pattern, const char *id)
-{
-	regex_t compiled;
-
-	if (pattern == NULL ||
-	    regcomp(&compiled, pattern + (pattern[0] == '!'), REG_EXTENDED | REG_NOSUB) != 0) {
-		return false;
-	}
-	bool is_found = regexec(&compiled, id, 0, NULL, 0) == 0;
-
-	regfree(&compiled);
-	return is_found != (pattern[0] == '!');
-}
-
 bool vrms_explain_applies_to(const struct vrms_cib *cib, const xmlNode *constraint, int resource)
 {
 	static const char *const names[] = {"rsc", "with-rsc", "first", "then"};
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(names); i++) {
-		if (refers_to(cib, vrms_xml_get(constraint, names[i]), resource)) {
+		if (vrms_cib_name_covers(cib, vrms_xml_get(constraint, names[i]), resource)) {
 			return true;
 		}
 	}
 	for (const xmlNode *at = constraint; at != NULL; at = vrms_xml_walk(constraint, at)) {
 		if (vrms_xml_is_named(at, "resource_ref") &&
-		    refers_to(cib, vrms_xml_get(at, "id"), resource)) {
+		    vrms_cib_name_covers(cib, vrms_xml_get(at, "id"), resource)) {
 			return true;
 		}
 	}
-	return matches(vrms_xml_get(constraint, "rsc-pattern"),
-		       vrms_cib_resource(cib, vrms_cib_resource(cib, resource)->top)->id);
+	return vrms_cib_pattern_covers(cib, vrms_xml_get(constraint, "rsc-pattern"), resource);
 }
 
 static int64_t score_of(const xmlNode *element)
@@ -157,7 +127,7 @@ static json_t *find_constraint(const struct vrms_cib *cib, int resource, int nod
 			return json_sprintf("the constraint %s bans it", id);
 		}
 		if (other >= 0 && llabs(score_of(at)) == VRMS_CIB_INFINITY &&
-		    refers_to(cib, vrms_xml_get(at, "rsc"), resource) &&
+		    vrms_cib_name_covers(cib, vrms_xml_get(at, "rsc"), resource) &&
 		    runs_on(cib, other, node) != (score_of(at) > 0)) {
 			return json_sprintf("the constraint %s keeps it %s %s", id,
 					    score_of(at) > 0 ? "with" : "apart from", with);
@@ -172,8 +142,7 @@ static int add_size(void *sums, const char *name, const char *value, int line)
 {
 	(void)line;
 	return json_object_set_new(sums, name,
-				   json_real(json_real_value(json_object_get(sums, name)) +
-					     strtod(value, NULL)));
+				   json_real(vrms_field_real(sums, name) + strtod(value, NULL)));
 }
 
 static json_t *find_shortage(const struct vrms_cib *cib, int resource, int node)
@@ -191,8 +160,7 @@ static json_t *find_shortage(const struct vrms_cib *cib, int resource, int node)
 		}
 	}
 	VRMS_EACH_MEMBER (name, need, needs) {
-		double left = json_real_value(json_object_get(sizes, name)) -
-			      json_real_value(json_object_get(used, name));
+		double left = vrms_field_real(sizes, name) - vrms_field_real(used, name);
 
 		if (json_real_value(need) > left) {
 			return json_sprintf("no room: it needs %.0f of %s, and %.0f is free",
@@ -311,7 +279,8 @@ static void add_waits(const struct vrms_cib *cib, int resource, json_t *reasons)
 			     !vrms_xml_has(at, "first-action", "stop") &&
 			     !vrms_xml_has(at, "then-action", "stop");
 
-		if (binds && first >= 0 && refers_to(cib, vrms_xml_get(at, "then"), resource) &&
+		if (binds && first >= 0 &&
+		    vrms_cib_name_covers(cib, vrms_xml_get(at, "then"), resource) &&
 		    vrms_cib_host(cib, first) < 0) {
 			json_array_append_new(
 			    reasons,
@@ -331,14 +300,13 @@ json_t *vrms_explain_not_running(const struct vrms_cib *cib, int resource)
 		return reasons;
 	}
 	add_waits(cib, resource, reasons);
-	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
-		json_auto_t *against = vrms_explain_not_on(cib, resource, node)
-					   ?: vrms_explain_failure(cib, resource, node);
+	VRMS_EACH_NODE (node, cib) {
+		json_auto_t *against = vrms_explain_not_on(cib, resource, node_at)
+					   ?: vrms_explain_failure(cib, resource, node_at);
 
-		if (against != NULL && vrms_cib_node(cib, node)->kind != VRMS_CIB_NODE_GUEST) {
-			json_array_append_new(reasons,
-					      json_sprintf("%s: %s", vrms_cib_node(cib, node)->name,
-							   json_string_value(against)));
+		if (against != NULL && node->kind != VRMS_CIB_NODE_GUEST) {
+			json_array_append_new(reasons, json_sprintf("%s: %s", node->name,
+								    json_string_value(against)));
 		}
 	}
 	return reasons;

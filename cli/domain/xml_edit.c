@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "cli/domain/hardware.h"
 #include "common/format.h"
 #include "common/parse.h"
 #include "common/utf8.h"
@@ -114,20 +115,10 @@ int vrms_xml_edit_new_domain(struct vrms_xml_edit *definition,
 	return 0;
 }
 
-static xmlNode *find_disk(const struct vrms_xml_edit *definition, const char *target)
-{
-	VRMS_XML_FOR_EACH (disk, definition->devices, "disk") {
-		if (vrms_xml_has(vrms_xml_child(disk, "target"), "dev", target)) {
-			return disk;
-		}
-	}
-	return NULL;
-}
-
 void vrms_xml_edit_move_disk(struct vrms_xml_edit *definition, const char *target,
 			     const struct vrms_xml_edit_disk *disk)
 {
-	xmlNode *element = find_disk(definition, target);
+	xmlNode *element = vrms_hardware_find_disk(definition->devices, target);
 
 	vrms_xml_remove_all(element, "source");
 	vrms_xml_remove_all(element, "auth");
@@ -152,7 +143,7 @@ void vrms_xml_edit_add_disk(struct vrms_xml_edit *definition, const struct vrms_
 	xmlNode *element = vrms_xml_add(definition->devices, "disk", "device",
 					disk->is_cdrom ? "cdrom" : "disk", NULL);
 
-	while (find_disk(definition, target) != NULL) {
+	while (vrms_hardware_find_disk(definition->devices, target) != NULL) {
 		target[2]++;
 	}
 	if (disk->is_cdrom) {
@@ -222,9 +213,8 @@ void vrms_xml_edit_move_nvram(struct vrms_xml_edit *definition, const char *path
 	vrms_xml_set(put(vrms_xml_ensure(definition->root, "os"), "nvram", path), "type", NULL);
 }
 
-bool vrms_xml_edit_owns_disk(const struct vrms_xml_edit *definition,
-			     const struct vrms_domain_drive *drive)
+bool vrms_xml_edit_owns_disk(const struct vrms_domain_drive *drive)
 {
 	return drive->has_source && !drive->is_readonly && drive->device != VRMS_DRIVE_REMOVABLE &&
-	       vrms_xml_child(find_disk(definition, drive->target), "shareable") == NULL;
+	       !drive->is_shareable;
 }

@@ -73,7 +73,6 @@ void vrms_xml_edit_move_disk(struct vrms_xml_edit *definition, const char *targe
 void vrms_xml_edit_move_nvram(struct vrms_xml_edit *definition, const char *path);
 
 /* Returns whether the drive is a disk that only this VM writes to. */
-bool vrms_xml_edit_owns_disk(const struct vrms_xml_edit *definition,
-			     const struct vrms_domain_drive *drive);
+bool vrms_xml_edit_owns_disk(const struct vrms_domain_drive *drive);
 
 #endif

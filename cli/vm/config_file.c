@@ -101,10 +101,7 @@ static int replace_shared(struct vrms_task *task, const char *path, const char *
 		return rc;
 	}
 	if (xml == NULL) {
-		if (unlink(path) < 0) {
-			return vrms_error_errno(task->error, -errno, "%s", path);
-		}
-		return 0;
+		return vrms_file_remove(path, task->error);
 	}
 	return vrms_file_write_text(real ?: path, xml,
 				    stat(path, &status) == 0 ? status.st_mode & 0777 : 0600,

@@ -306,7 +306,7 @@ static int plan_copies(struct vrms_task *task, struct vrms_xml_edit *definition,
 	for (size_t i = 0; rc == 0 && i < definition->domain->drive_count; i++) {
 		const struct vrms_domain_drive *drive = &definition->domain->drives[i];
 
-		if (!vrms_xml_edit_owns_disk(definition, drive)) {
+		if (!vrms_xml_edit_owns_disk(drive)) {
 			continue;
 		}
 		/* The disks of a VM that runs are read through its QEMU. */

@@ -138,7 +138,7 @@ bool vrms_disks_is_own(const struct vrms_xml_edit *definition, const json_t *ite
 		if (vrms_field_is(item, "target", drive->target)) {
 			return (kind == VRMS_ITEM_DISK || kind == VRMS_ITEM_DATA_FILE) &&
 			       vrms_field_int(item, "use") == VRMS_USE_WRITE &&
-			       vrms_xml_edit_owns_disk(definition, drive);
+			       vrms_xml_edit_owns_disk(drive);
 		}
 	}
 	return kind == VRMS_ITEM_NVRAM;

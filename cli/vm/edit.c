@@ -73,8 +73,7 @@ static const struct vrms_domain_drive *find_own(const struct vrms_xml_edit *defi
 						const char *target)
 {
 	VRMS_EACH_IN (drive, definition->domain->drives, definition->domain->drive_count) {
-		if (strcmp(drive->target, target) == 0 &&
-		    vrms_xml_edit_owns_disk(definition, drive)) {
+		if (strcmp(drive->target, target) == 0 && vrms_xml_edit_owns_disk(drive)) {
 			return drive;
 		}
 	}

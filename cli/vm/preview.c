@@ -12,21 +12,21 @@
 int vrms_preview_simulate(struct vrms_task *task, const struct vrms_deltas *deltas,
 			  const char **cib)
 {
-	struct vrms_simulation result VRMS_CLEANUP(vrms_simulation_done) = {0};
-	char *after VRMS_CLEANUP(vrms_freep) = NULL, *prepared VRMS_CLEANUP(vrms_freep) = NULL;
+	struct vrms_dry_run cluster VRMS_CLEANUP(vrms_dry_run_done) = {0};
+	char *after VRMS_CLEANUP(vrms_freep) = NULL;
 	int rc = deltas == NULL ? 0 : vrms_deltas_apply(deltas, *cib, &after, task->error);
 
 	if (rc < 0) {
 		return rc;
 	}
 	vrms_task_progress(task, "asking Pacemaker's scheduler");
-	rc = vrms_scheduler_prepare(after ?: *cib, &prepared, task->error);
+	rc = vrms_dry_run_begin(&cluster, after ?: *cib, task->error);
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_scheduler_run(prepared, VRMS_SCHEDULER_SETTLE, &result, task->error);
+	rc = vrms_dry_run_settle(&cluster, task->error);
 	if (rc == 0) {
-		*cib = vrms_task_text(task, "%s", result.cib);
+		*cib = vrms_task_text(task, "%s", cluster.cib);
 	}
 	return rc;
 }
@@ -69,25 +69,15 @@ void vrms_preview_explain(struct vrms_task *task, const char *cib, const char *r
 	}
 }
 
-static struct vrms_planning_options planner_options(struct vrms_task *task,
-						    struct vrms_dry_run *cluster)
-{
-	return (struct vrms_planning_options){.cluster = cluster,
-					      .survive = -1,
-					      .moves = -1,
-					      .parallel = -1,
-					      .fixed = vrms_task_own(task, json_object())};
-}
-
 static int check_survival(struct vrms_task *task, const char *cib)
 {
 	struct vrms_dry_run cluster VRMS_CLEANUP(vrms_dry_run_done) = {0};
 	struct vrms_planning planning VRMS_CLEANUP(vrms_planning_close) = {0};
-	struct vrms_planning_options options = planner_options(task, &cluster);
+	const struct vrms_planning_options options = {.cluster = &cluster,
+						      .survive = 1,
+						      .next_only = true};
 	struct vrms_report report = {0};
 
-	options.survive = 1;
-	options.next_only = true;
 	if (vrms_dry_run_begin(&cluster, cib, task->error) < 0 ||
 	    vrms_planning_open(&planning, &options, task->error) < 0 ||
 	    vrms_planning_prove(&planning, &options, &report, task->error) < 0) {
@@ -248,7 +238,7 @@ int vrms_preview_commit_confirmed(struct vrms_task *task, struct vrms_deltas *de
 void vrms_preview_update_lists(struct vrms_task *task)
 {
 	struct vrms_dry_run live = {0};
-	const struct vrms_planning_options options = planner_options(task, &live);
+	const struct vrms_planning_options options = {.cluster = &live};
 	struct vrms_error reason = {""};
 
 	if (task->cib != NULL && !task->options.dry_run && !task->options.no_wait &&

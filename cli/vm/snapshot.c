@@ -238,7 +238,7 @@ static int match_disks(struct vrms_task *task, const struct vrms_xml_edit *defin
 		const json_t *part = vrms_field_find(parts, "name", drive->target);
 		const char *path = vrms_disks_path(items, drive);
 
-		if (!vrms_xml_edit_owns_disk(definition, drive)) {
+		if (!vrms_xml_edit_owns_disk(drive)) {
 			continue;
 		}
 		if (part == NULL || path[0] == '\0' || drive->is_encrypted ||

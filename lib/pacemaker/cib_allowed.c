@@ -79,15 +79,15 @@ static bool is_named(struct subject subject, const char *name)
 	return vrms_cib_name_covers(subject.cib, name, subject.resource);
 }
 
-static bool is_matched(struct subject subject, const char *pattern)
+bool vrms_cib_pattern_covers(const struct vrms_cib *cib, const char *pattern, int resource)
 {
-	const struct vrms_cib_resource *all = subject.cib->resource;
+	const struct vrms_cib_resource *all = cib->resource;
 	regex_t expression;
 
 	if (pattern == NULL || vrms_cib_pattern_compile(pattern, &expression) < 0) {
 		return false;
 	}
-	bool matches = regexec(&expression, all[all[subject.resource].top].id, 0, NULL, 0) == 0;
+	bool matches = regexec(&expression, all[all[resource].top].id, 0, NULL, 0) == 0;
 
 	regfree(&expression);
 	return matches != (pattern[0] == '!');
@@ -120,7 +120,8 @@ static bool is_located_by(struct subject subject, const xmlNode *location)
 		}
 	}
 	return is_named(subject, vrms_xml_get(location, "rsc")) ||
-	       is_matched(subject, vrms_xml_get(location, "rsc-pattern"));
+	       vrms_cib_pattern_covers(subject.cib, vrms_xml_get(location, "rsc-pattern"),
+				       subject.resource);
 }
 
 /* ---- locations */

@@ -43,4 +43,7 @@ bool vrms_cib_only_votes(const struct vrms_cib *cib, int node);
  * pattern is malformed or would need too much memory.  The caller calls regfree() after success. */
 VRMS_MUST_CHECK int vrms_cib_pattern_compile(const char *pattern, regex_t *ret_expression);
 
+/* Returns true if an rsc-pattern, which may be NULL, selects the resource or what is around it. */
+bool vrms_cib_pattern_covers(const struct vrms_cib *cib, const char *pattern, int resource);
+
 #endif

@@ -20,8 +20,8 @@ START_TEST(a_clone_has_nothing_of_the_first_but_what_is_shared)
 	struct vrms_xml_edit clone VRMS_CLEANUP(vrms_xml_edit_done) = {0};
 
 	ck_assert_int_eq(vrms_xml_edit_open(&clone, first, "file", NULL), 0);
-	ck_assert(vrms_xml_edit_owns_disk(&clone, &clone.domain->drives[0]));
-	ck_assert(!vrms_xml_edit_owns_disk(&clone, &clone.domain->drives[1]));
+	ck_assert(vrms_xml_edit_owns_disk(&clone.domain->drives[0]));
+	ck_assert(!vrms_xml_edit_owns_disk(&clone.domain->drives[1]));
 	vrms_domain_identity_renew(clone.root, "<b>&amp;\"二\"", NULL);
 	vrms_xml_edit_move_disk(&clone, "vda", &(struct vrms_xml_edit_disk){"/a&b", "raw"});
 	vrms_xml_edit_move_nvram(&clone, "/second.fd");
@@ -66,7 +66,7 @@ START_TEST(disks_and_cds_get_targets_of_their_own)
 	ck_assert_int_eq(vrms_xml_edit_serialize(&vm, NULL), 0);
 	ck_assert_str_eq(vm.domain->drives[0].type, "block");
 	ck_assert_str_eq(vm.domain->drives[1].target, "sdb");
-	ck_assert(!vrms_xml_edit_owns_disk(&vm, &vm.domain->drives[1]));
+	ck_assert(!vrms_xml_edit_owns_disk(&vm.domain->drives[1]));
 }
 END_TEST
 
