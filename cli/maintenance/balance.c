@@ -140,21 +140,13 @@ static void print_decisions(struct vrms_task *task, const json_t *status)
 	}
 }
 
-static int print_json(const json_t *object, struct vrms_error *error)
-{
-	if (json_dumpf(object, stdout, JSON_COMPACT) < 0 || putchar('\n') < 0) {
-		return vrms_error_set(error, -EIO, "the JSON could not be written");
-	}
-	return 0;
-}
-
 static int show_status(struct vrms_task *task, const struct vrms_overview *overview,
 		       bool has_decisions)
 {
 	json_auto_t *status = vrms_balancer_status(overview, time(NULL));
 
 	if (task->options.json) {
-		return print_json(status, task->error);
+		return vrms_report_dump(status, JSON_COMPACT, task->error);
 	}
 	print_settings(task, status);
 	if (has_decisions) {
@@ -206,7 +198,7 @@ static int decide_once(struct vrms_task *task, const struct vrms_overview *overv
 	}
 	*ret_holds = !vrms_field_has(decision, "host") || vrms_field_is(decision, "state", "moved");
 	if (task->options.json) {
-		return print_json(decision, task->error);
+		return vrms_report_dump(decision, JSON_COMPACT, task->error);
 	}
 	VRMS_SAY(task, "%s", vrms_field_text(decision, "text"));
 	print_reasons(task, decision);

@@ -120,13 +120,9 @@ static int edit_cib(const json_t *values, const char *before, char **ret_after,
 	if (rc < 0) {
 		return rc;
 	}
-	for (xmlNode *at = edit.configuration; at != NULL;
-	     at = vrms_xml_walk(edit.configuration, at)) {
-		const json_t *value = json_object_get(values, vrms_xml_get(at, "id") ?: "");
-
-		if (value != NULL) {
-			vrms_xml_set(at, "value", json_string_value(value));
-		}
+	VRMS_EACH_MEMBER (id, value, values) {
+		vrms_xml_set(vrms_xml_search(edit.configuration, "nvpair", "id", id), "value",
+			     json_string_value(value));
 	}
 	vrms_cib_edit_remove(vrms_xml_child(edit.configuration, "rsc_defaults"),
 			     VRMS_DEVICES_LUN_CHANGE);

@@ -11,12 +11,12 @@
 #include "cli/maintenance/fence_luns.h"
 #include "cli/maintenance/host_restart.h"
 #include "cli/maintenance/remote_host.h"
+#include "cli/status/answers.h"
 #include "cluster/devices.h"
 #include "common/child.h"
 #include "common/format.h"
 #include "common/printable.h"
 #include "pacemaker/cib_change.h"
-#include "quorum/api/ipc.h"
 
 enum {
 	FENCE_MS = 3600000 /* the fencer has its own limits */,
@@ -90,11 +90,7 @@ static int check_and_confirm(struct vrms_restart *restart, struct vrms_error *er
 
 static bool is_beating(const char *host)
 {
-	json_auto_t *status = NULL;
-
-	if (vrms_ipc_ask(json_pack("{s:s}", "command", "status"), &status, NULL) < 0) {
-		return false;
-	}
+	json_auto_t *status = vrms_answer_ask_daemon("status");
 	const json_t *area = json_object_get(status, "beats");
 	const json_t *slot = vrms_field_find(json_object_get(area, "slots"), "name", host)
 				 ?: vrms_field_find(json_object_get(area, "remotes"), "name", host);

@@ -124,9 +124,15 @@ static const json_t *find_answer(const struct roll *roll, const char *host,
 	return reply->answer;
 }
 
-/* Checks that each host that is not done has the order of the record. */
-static int check_orders(const struct roll *roll, struct vrms_error *error)
+/* Sends the new order, which may be NULL, and checks that each host that is not done has the order
+ * of the record. */
+static int check_orders(struct roll *roll, const json_t *new_order, struct vrms_error *error)
 {
+	int rc = ask_hosts(roll, new_order, error);
+
+	if (rc < 0) {
+		return rc;
+	}
 	VRMS_EACH (name, json_object_get(roll->record, "hosts")) {
 		if ((json_int_t)name_at < vrms_field_int(roll->record, "done")) {
 			continue;
@@ -346,11 +352,7 @@ static int launch(struct roll *roll, struct vrms_error *error)
 	if (rc < 0) {
 		return rc;
 	}
-	rc = ask_hosts(roll, order, error);
-	if (rc < 0) {
-		return rc;
-	}
-	rc = check_orders(roll, error);
+	rc = check_orders(roll, order, error);
 	return rc < 0 ? rc : set_running(roll, json_object(), error);
 }
 
@@ -359,11 +361,8 @@ static int read_healthy_status(struct roll *roll, struct vrms_error *error)
 {
 	for (int looks = 1;; looks++) {
 		vrms_snapshot_done(&roll->snapshot);
-		int rc = vrms_snapshot_read(&roll->snapshot, NULL, error);
+		int rc = vrms_roll_check_health(&roll->snapshot, error);
 
-		if (rc == 0) {
-			rc = vrms_roll_check_health(&roll->snapshot, error);
-		}
 		if (rc != -EAGAIN || looks == HEALTH_LOOKS) {
 			return rc;
 		}
@@ -426,12 +425,8 @@ static int resume(struct roll *roll, struct vrms_error *error)
 	if (absent != NULL) {
 		return vrms_error_set(error, -EAGAIN, "%s is not in the cluster", absent);
 	}
-	int rc = ask_hosts(roll, NULL, error);
+	int rc = check_orders(roll, NULL, error);
 
-	if (rc < 0) {
-		return rc;
-	}
-	rc = check_orders(roll, error);
 	if (rc < 0) {
 		return rc;
 	}

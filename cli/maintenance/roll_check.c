@@ -10,13 +10,15 @@
 #include "common/array.h"
 #include "common/field.h"
 
-int vrms_roll_check_health(const struct vrms_snapshot *snapshot, struct vrms_error *error)
+int vrms_roll_check_health(struct vrms_snapshot *snapshot, struct vrms_error *error)
 {
-	if (snapshot->blocker != NULL) {
+	int rc = vrms_snapshot_read(snapshot, NULL, error);
+
+	if (rc == 0 && snapshot->blocker != NULL) {
 		return vrms_error_set(error, -EAGAIN, "the cluster is not healthy (%s)",
 				      snapshot->blocker);
 	}
-	return 0;
+	return rc;
 }
 
 /* ---- VMs that cannot migrate */

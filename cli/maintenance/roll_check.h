@@ -12,9 +12,9 @@
 #include "cli/status/snapshot.h"
 #include "common/format.h"
 
-/* Returns 0, or -EAGAIN with the reason if the snapshot shows a host, a VM or
+/* Reads the snapshot.  Returns -EAGAIN with the reason if it shows a host, a VM or
  * a heartbeat in trouble.  A host that is drained and a VM that is stopped on purpose are none. */
-VRMS_MUST_CHECK int vrms_roll_check_health(const struct vrms_snapshot *snapshot,
+VRMS_MUST_CHECK int vrms_roll_check_health(struct vrms_snapshot *snapshot,
 					   struct vrms_error *error);
 
 /* Appends a sentence to `problems` for each VM on the record's hosts that cannot migrate to any

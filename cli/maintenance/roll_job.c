@@ -144,10 +144,6 @@ static int check_ready(struct job *job, enum vrms_roll_action action, struct vrm
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_snapshot_read(&snapshot, NULL, why);
-	if (rc < 0) {
-		return rc;
-	}
 	rc = vrms_roll_check_health(&snapshot, why);
 	if (rc < 0) {
 		return rc;

@@ -85,7 +85,7 @@ static int load_file(struct vrms_planning *planning, const char *path, bool only
 }
 
 static int load_live(struct vrms_planning *planning, const struct vrms_planning_options *options,
-		     bool only_reads, struct vrms_error *error)
+		     struct vrms_error *error)
 {
 	int rc = vrms_dry_run_query(options->cluster, &planning->text, error);
 
@@ -97,7 +97,7 @@ static int load_live(struct vrms_planning *planning, const struct vrms_planning_
 	if (rc < 0) {
 		return rc;
 	}
-	if (only_reads) {
+	if (options->only_reads) {
 		keep_lean(planning, planning->live);
 	}
 	planning->facts = vrms_cib_facts_read(planning->live);
@@ -105,12 +105,12 @@ static int load_live(struct vrms_planning *planning, const struct vrms_planning_
 				&planning->model, error);
 }
 
-static int open_planning(struct vrms_planning *planning,
-			 const struct vrms_planning_options *options, bool only_reads,
-			 struct vrms_error *error)
+int vrms_planning_open(struct vrms_planning *planning, const struct vrms_planning_options *options,
+		       struct vrms_error *error)
 {
-	int rc = options->state != NULL ? load_file(planning, options->state, only_reads, error)
-					: load_live(planning, options, only_reads, error);
+	int rc = options->state != NULL
+		     ? load_file(planning, options->state, options->only_reads, error)
+		     : load_live(planning, options, error);
 	size_t count;
 
 	if (rc < 0) {
@@ -133,17 +133,15 @@ static int open_planning(struct vrms_planning *planning,
 	return 0;
 }
 
-int vrms_planning_open(struct vrms_planning *planning, const struct vrms_planning_options *options,
-		       struct vrms_error *error)
+int vrms_planning_reopen(void *reader, const char **ret_cib, struct vrms_error *error)
 {
-	return open_planning(planning, options, false, error);
-}
+	const struct vrms_planning_reader *from = reader;
 
-int vrms_planning_open_to_read(struct vrms_planning *planning,
-			       const struct vrms_planning_options *options,
-			       struct vrms_error *error)
-{
-	return open_planning(planning, options, true, error);
+	vrms_planning_close(from->planning);
+	int rc = vrms_planning_open(from->planning, from->options, error);
+
+	*ret_cib = from->planning->text;
+	return rc;
 }
 
 int vrms_planning_find(struct vrms_planning *planning, const char *what, const char *const *names,
@@ -250,8 +248,7 @@ int vrms_planning_clear(struct vrms_planning *planning, struct vrms_error *error
 		char *lists VRMS_CLEANUP(vrms_freep) = NULL;
 		char *moves = NULL;
 
-		free(planning->after);
-		planning->after = NULL;
+		free(VRMS_TAKE(planning->after));
 		rc = vrms_cib_write(planning->cib, planning->model, NULL, &config, &lists, error);
 		rc = rc < 0 ? rc
 			    : vrms_cib_write_moves(lists != NULL ? lists : planning->cib, &none,

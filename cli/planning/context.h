@@ -38,11 +38,14 @@ struct vrms_planning_options {
 	 * or the loss of a host ends the relocation with -EAGAIN or -EHOSTDOWN. */
 	bool is_automatic;
 	const void *context; /* for the function that decides in a relocation */
-	bool next_only;      /* losses of one node are all that is asked about */
-	json_t *fixed;       /* names of VMs that are not to be moved */
-	json_t *denied;      /* moves that a check has refused, as vrms_import_look() takes them */
-	json_t *load;        /* measured, as vrms_import_look() takes it; NULL: sizes alone count */
-	char **names;        /* the arguments that are no options */
+	/* The command writes no CIB and no patch.  planning->cib then lacks the empty probes, which
+	 * makes each later step ten times as quick in a large cluster. */
+	bool only_reads;
+	bool next_only; /* losses of one node are all that is asked about */
+	json_t *fixed;  /* names of VMs that are not to be moved */
+	json_t *denied; /* moves that a check has refused, as vrms_import_look() takes them */
+	json_t *load;   /* measured, as vrms_import_look() takes it; NULL: sizes alone count */
+	char **names;   /* the arguments that are no options */
 	int name_count;
 	struct vrms_dry_run live; /* the running cluster */
 };
@@ -83,11 +86,14 @@ VRMS_MUST_CHECK int vrms_planning_open(struct vrms_planning *planning,
 				       struct vrms_error *error);
 void vrms_planning_close(struct vrms_planning *planning);
 
-/* Does the same for a command that writes no CIB and no patch.  planning->cib then lacks the empty
- * probes, which makes each later step ten times as quick in a large cluster. */
-VRMS_MUST_CHECK int vrms_planning_open_to_read(struct vrms_planning *planning,
-					       const struct vrms_planning_options *options,
-					       struct vrms_error *error);
+/* The reader of a struct vrms_cib_commit whose read() is vrms_planning_reopen(). */
+struct vrms_planning_reader {
+	struct vrms_planning *planning;
+	const struct vrms_planning_options *options;
+};
+
+/* Closes the reader's planning, and opens it again. */
+int vrms_planning_reopen(void *reader, const char **ret_cib, struct vrms_error *error);
 
 /* Turns names into planning->indices; `find` is one of vrms_model_find_*().  The names are words of
  * the command line.  A host's name in another letter case is overwritten with the cluster's

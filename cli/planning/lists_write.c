@@ -129,22 +129,6 @@ int vrms_lists_write(struct vrms_planning *planning, struct vrms_error *error)
 	return vrms_error_set(error, -ECANCELED, "Pacemaker would move VMs that run");
 }
 
-struct refresh {
-	struct vrms_planning planning;
-	const struct vrms_planning_options *options;
-};
-
-static int read_cluster(void *reader, const char **ret_cib, struct vrms_error *error)
-{
-	struct refresh *refresh = reader;
-
-	vrms_planning_close(&refresh->planning);
-	int rc = vrms_planning_open(&refresh->planning, refresh->options, error);
-
-	*ret_cib = refresh->planning.text;
-	return rc;
-}
-
 static int renew(void *context, const char *before, char **ret_after, struct vrms_error *error)
 {
 	struct vrms_planning *planning = context;
@@ -163,10 +147,10 @@ static int renew(void *context, const char *before, char **ret_after, struct vrm
 int vrms_planning_refresh_lists(const struct vrms_planning_options *given, struct vrms_error *error)
 {
 	struct vrms_planning_options options = *given;
-	struct refresh refresh = {.options = &options};
-	const struct vrms_cib_commit commit = {renew, &refresh.planning, .read = read_cluster,
-					       .reader = &refresh,
-					       .tries = 2 * VRMS_PLANNING_TRIES};
+	struct vrms_planning planning VRMS_CLEANUP(vrms_planning_close) = {0};
+	struct vrms_planning_reader reader = {&planning, &options};
+	const struct vrms_cib_commit commit = {renew, &planning, .read = vrms_planning_reopen,
+					       .reader = &reader, .tries = 2 * VRMS_PLANNING_TRIES};
 
 	/* Like those of "vrms plan", these lists depend on the VMs' sizes and not on their measured
 	 * load. */
@@ -175,7 +159,6 @@ int vrms_planning_refresh_lists(const struct vrms_planning_options *given, struc
 	options.keep = true; /* exclusive lists stay exclusive */
 	int rc = vrms_cib_commit(&commit, error);
 
-	vrms_planning_close(&refresh.planning);
 	if (rc < 0) {
 		return vrms_error_wrap(error, rc, "fail-over lists");
 	}

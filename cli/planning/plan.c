@@ -97,31 +97,16 @@ static int write_file(struct vrms_planning *planning, const struct vrms_planning
 }
 
 struct attempt {
-	struct vrms_planning *planning;
-	const struct vrms_planning_options *options;
+	struct vrms_planning_reader reader;
 	struct vrms_report *report;
 };
-
-static int read_cluster(void *reader, const char **ret_cib, struct vrms_error *error)
-{
-	const struct attempt *attempt = reader;
-	const struct vrms_planning_options *options = attempt->options;
-	bool writes = options->apply || options->clear || options->write != NULL;
-
-	vrms_planning_close(attempt->planning);
-	int rc = writes ? vrms_planning_open(attempt->planning, options, error)
-			: vrms_planning_open_to_read(attempt->planning, options, error);
-
-	*ret_cib = attempt->planning->text;
-	return rc;
-}
 
 /* The scheduler is asked while the lists are made or cleared. */
 static int make_plan(void *context, const char *before, char **ret_after, struct vrms_error *error)
 {
 	const struct attempt *attempt = context;
-	const struct vrms_planning_options *options = attempt->options;
-	struct vrms_planning *planning = attempt->planning;
+	const struct vrms_planning_options *options = attempt->reader.options;
+	struct vrms_planning *planning = attempt->reader.planning;
 	struct vrms_report *report = attempt->report;
 	int rc = plan(planning, options, report, error);
 
@@ -151,21 +136,23 @@ static int make_plan(void *context, const char *before, char **ret_after, struct
 
 int vrms_command_plan(struct vrms_task *task)
 {
-	const struct vrms_planning_options *options = vrms_planning_options_of(task);
-	struct vrms_planning planning = {0};
+	struct vrms_planning_options *options = vrms_planning_options_of(task);
+	struct vrms_planning planning VRMS_CLEANUP(vrms_planning_close) = {0};
 	struct vrms_report report = {0};
 	int rc = check_options(options, task->error);
 
+	options->only_reads = !options->apply && !options->clear && options->write == NULL &&
+			      (!options->keep || options->common.dry_run);
 	if (rc == 0 && options->keep) {
 		return vrms_refresh_plan(options, task->error);
 	}
 	if (rc == 0) {
-		struct attempt attempt = {&planning, options, &report};
+		struct attempt attempt = {{&planning, options}, &report};
 		const struct vrms_cib_commit commit = {make_plan,
 						       &attempt,
 						       .is_dry_run = options->common.dry_run,
-						       .read = read_cluster,
-						       .reader = &attempt,
+						       .read = vrms_planning_reopen,
+						       .reader = &attempt.reader,
 						       .tries = VRMS_PLANNING_TRIES,
 						       .pause_ms = STALE_MS};
 
@@ -176,6 +163,5 @@ int vrms_command_plan(struct vrms_task *task)
 	}
 	rc = vrms_planning_conclude(rc, report.holds || options->clear, task->error);
 	free(report.patch);
-	vrms_planning_close(&planning);
 	return rc;
 }

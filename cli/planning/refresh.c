@@ -31,7 +31,7 @@ static int check_frozen(const struct vrms_planning *planning, struct finding *fi
 	bool idle = false;
 	int rc = vrms_controller_is_idle(planning->facts.controller, VRMS_CONTROLLER_ASK_MS, &idle,
 					 error);
-	bool is_going_off = planning->live != NULL && vrms_cib_site_is_going_off(planning->live);
+	bool is_going_off = vrms_cib_site_is_going_off(planning->live);
 	const char *why = !planning->facts.has_quorum               ? "no quorum"
 			  : is_going_off                            ? "the site is going off"
 			  : vrms_relocate_is_busy(&planning->facts) ? "VMs are being moved"
@@ -62,7 +62,7 @@ static int write_lists(const struct vrms_planning *planning,
 	int rc;
 
 	finding->state = "stale";
-	if (!planning->facts.has_lists && planning->live != NULL &&
+	if (!planning->facts.has_lists &&
 	    vrms_cib_property(planning->live, VRMS_REFRESH_HELD) != NULL) {
 		snprintf(finding->text, sizeof(finding->text),
 			 "setup has left the first lists out, and says why when it is repeated");
@@ -117,17 +117,13 @@ static int look(struct vrms_planning *planning, const struct vrms_planning_optio
 		struct finding *finding, struct vrms_error *error)
 {
 	struct vrms_report report = {.holds = true};
-	int rc = options->common.dry_run ? vrms_planning_open_to_read(planning, options, error)
-					 : vrms_planning_open(planning, options, error);
+	int rc = vrms_planning_open(planning, options, error);
 
 	rc = rc < 0 ? rc : check_frozen(planning, finding, error);
 	if (rc < 0 || finding->text[0] != '\0') {
 		return rc;
 	}
-	rc = vrms_make_room_decide(planning, options, error);
-	if (rc < 0) {
-		return rc;
-	}
+	vrms_make_room_decide(planning, options, error);
 	finding->moves = count_room_moves(planning->outcome);
 	if (finding->moves > 0 && helps(planning, options)) {
 		return make_room(options, finding, error);
@@ -161,21 +157,9 @@ static int look(struct vrms_planning *planning, const struct vrms_planning_optio
 	return write_lists(planning, options, finding, error);
 }
 
-static int tell(const struct finding *finding, struct vrms_error *error)
-{
-	json_t *line =
-	    json_pack("{s:s, s:s, s:i, s:i}", "state", finding->state, "text", finding->text,
-		      "survives", finding->survives, "moves", finding->moves);
-	int rc = line == NULL || json_dumpf(line, stdout, JSON_COMPACT) < 0 ? -ENOMEM : 0;
-
-	putchar('\n');
-	json_decref(line);
-	return rc < 0 ? vrms_error_set(error, rc, "the JSON could not be written") : 0;
-}
-
 int vrms_refresh_plan(const struct vrms_planning_options *options, struct vrms_error *error)
 {
-	struct vrms_planning planning = {0};
+	struct vrms_planning planning VRMS_CLEANUP(vrms_planning_close) = {0};
 	struct finding finding = {.state = "frozen", .survives = -1};
 	int k = options->survive >= 0 ? (int)options->survive : 1;
 	int rc = look(&planning, options, &finding, error);
@@ -185,7 +169,10 @@ int vrms_refresh_plan(const struct vrms_planning_options *options, struct vrms_e
 		snprintf(finding.text, sizeof(finding.text), "%.200s", error->text);
 		rc = 0;
 	}
-	rc = rc < 0 ? rc : tell(&finding, error);
-	vrms_planning_close(&planning);
+	json_auto_t *line =
+	    json_pack("{s:s, s:s, s:i, s:i}", "state", finding.state, "text", finding.text,
+		      "survives", finding.survives, "moves", finding.moves);
+
+	rc = rc < 0 ? rc : vrms_report_dump(line, JSON_COMPACT, error);
 	return vrms_planning_conclude(rc, finding.survives < 0 || finding.survives >= k, error);
 }

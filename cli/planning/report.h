@@ -57,4 +57,7 @@ void vrms_report_print(const struct vrms_report *report);
 /* Writes one JSON object to standard output.  Returns 0 or -ENOMEM. */
 VRMS_MUST_CHECK int vrms_report_json(const struct vrms_report *report, struct vrms_error *error);
 
+/* Prints JSON with the flags of json_dumpf(), and ends the line.  NULL is an error. */
+VRMS_MUST_CHECK int vrms_report_dump(const json_t *value, size_t flags, struct vrms_error *error);
+
 #endif

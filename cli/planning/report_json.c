@@ -178,10 +178,19 @@ static json_t *next_loss_of(const struct vrms_report *next, bool *ok)
 			 worst->down);
 }
 
+int vrms_report_dump(const json_t *value, size_t flags, struct vrms_error *error)
+{
+	if (json_dumpf(value, stdout, flags) < 0 || putchar('\n') < 0) {
+		return vrms_error_set(error, -EIO, "the JSON could not be written");
+	}
+	return 0;
+}
+
 int vrms_report_json(const struct vrms_report *report, struct vrms_error *error)
 {
 	const struct vrms_outcome *last = report->trim != NULL ? report->trim : report->outcome;
-	json_t *root = json_object(), *moves = json_array();
+	json_auto_t *root = json_object();
+	json_t *moves = json_array();
 	bool ok = true;
 	struct broken_list broken = {json_array(), &ok};
 
@@ -224,8 +233,5 @@ int vrms_report_json(const struct vrms_report *report, struct vrms_error *error)
 		set(root, "patch", report->patch != NULL ? json_string(report->patch) : json_null(),
 		    &ok);
 	}
-	ok = ok && json_dumpf(root, stdout, JSON_INDENT(2) | JSON_REAL_PRECISION(6)) == 0;
-	putchar('\n');
-	json_decref(root);
-	return ok ? 0 : vrms_error_set(error, -ENOMEM, "the JSON could not be written");
+	return vrms_report_dump(ok ? root : NULL, JSON_INDENT(2) | JSON_REAL_PRECISION(6), error);
 }
