@@ -176,11 +176,10 @@ static void read_instances(const struct vrms_cib_import *import, int clone)
 {
 	const struct vrms_cib *cib = import->cib;
 	const char *limit = vrms_cib_meta(cib, clone, "clone-max");
-	int64_t most;
 
 	if (vrms_cib_resource(cib, clone)->kind != VRMS_CIB_CLONE ||
-	    !vrms_cib_is_promotable(cib, clone) || limit == NULL ||
-	    vrms_int_parse(limit, 1, import->draft->node_count - 1, &most, NULL) < 0 ||
+	    !vrms_cib_is_promotable(cib, clone) ||
+	    vrms_int_or(limit, 1, import->draft->node_count - 1, 0) == 0 ||
 	    vrms_cib_host(cib, clone) < 0) {
 		return;
 	}
@@ -231,8 +230,7 @@ static void propagate_bans(const struct graph *graph)
 
 	for (int pass = 0; pass < PASSES_MAX && is_changed; pass++) {
 		is_changed = false;
-		for (int i = 0; i < graph->count; i++) {
-			const struct dependency *dependency = &graph->dependency[i];
+		VRMS_EACH_IN (dependency, graph->dependency, graph->count) {
 			bool is_blocked = import->vm[dependency->dependent] < 0 &&
 					  is_primary_down(import, dependency);
 
@@ -353,8 +351,7 @@ static void drop_empty_rules(struct vrms_draft *draft)
 {
 	int kept = 0;
 
-	for (int r = 0; r < draft->rule_count; r++) {
-		struct vrms_draft_rule *rule = &draft->rule[r];
+	VRMS_EACH_IN (rule, draft->rule, draft->rule_count) {
 		bool is_for_many = rule->spec.kind >= VRMS_RULE_TOGETHER;
 
 		if (rule->vms.count > (is_for_many ? 1 : 0)) {

@@ -1,37 +1,30 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "placement/io/cib_exclusive.h"
 
-#include <stdio.h>
-
 #include "common/field.h"
+#include "common/format.h"
 #include "pacemaker/cib_edit.h"
 #include "pacemaker/cib_hold.h"
 #include "placement/io/cib_write.h"
 
-enum {
-	ID_BYTES = 512,
-	FORGET_MAX = 5000, /* keeps the patch below the size of one message of Pacemaker */
-};
+enum { FORGET_MAX = 5000 }; /* keeps the patch below the size of one message of Pacemaker */
 
-static void name_rank(const char *host, int rank, const char *suffix, char id[ID_BYTES])
+static struct vrms_format name_rank(const char *host, int rank)
 {
-	snprintf(id, ID_BYTES, VRMS_CIB_PREFIX "%s-%s%d%s", host, rank < 0 ? "host" : "rank",
-		 rank + 1, suffix);
+	return vrms_format(VRMS_CIB_PREFIX "%s-%s%d", host, rank < 0 ? "host" : "rank", rank + 1);
 }
 
 xmlNode *vrms_cib_add_rank(xmlNode *constraints, const char *host, int rank, bool is_exclusive)
 {
-	char id[ID_BYTES], score[16];
-
-	name_rank(host, rank, "", id);
-	snprintf(score, sizeof(score), "%d",
-		 rank < 0 ? 0 : VRMS_CIB_SCORE_STEP * (VRMS_LIST_MAX - rank));
+	const struct vrms_format id = name_rank(host, rank);
+	int score = rank < 0 ? 0 : VRMS_CIB_SCORE_STEP * (VRMS_LIST_MAX - rank);
 	xmlNode *location =
-	    vrms_xml_add(constraints, "rsc_location", "id", id, "node", host, "score", score,
-			 "resource-discovery", is_exclusive ? "exclusive" : NULL, NULL);
+	    vrms_xml_add(constraints, "rsc_location", "id", id.text, "node", host, "score",
+			 vrms_format("%d", score).text, "resource-discovery",
+			 is_exclusive ? "exclusive" : NULL, NULL);
 
-	name_rank(host, rank, "-vms", id);
-	return vrms_xml_add(location, "resource_set", "id", id, NULL);
+	return vrms_xml_add(location, "resource_set", "id", vrms_format("%s-vms", id.text).text,
+			    NULL);
 }
 
 /* Returns {resource: {host: true}} for all resources that the lists confine. */
@@ -72,14 +65,12 @@ bool vrms_cib_admit(xmlNode *constraints, const char *resource, const char *host
 {
 	const char *vm = vrms_cib_listed_id(constraints->parent, resource);
 	json_auto_t *confined = read_confined(constraints);
-	char id[ID_BYTES];
 
 	if (!is_kept_from(confined, vm, host)) {
 		return false;
 	}
-	name_rank(host, -1, "", id);
-	xmlNode *set =
-	    vrms_xml_child(vrms_xml_find(constraints, "rsc_location", "id", id), "resource_set");
+	xmlNode *rank = vrms_xml_find(constraints, "rsc_location", "id", name_rank(host, -1).text);
+	xmlNode *set = vrms_xml_child(rank, "resource_set");
 
 	vrms_xml_add(set ?: vrms_cib_add_rank(constraints, host, -1, true), "resource_ref", "id",
 		     vm, NULL);
@@ -98,11 +89,10 @@ static void add_host(json_t *hosts, const char *name)
 /* Adds the target that a move's constraint names.  See write_move() in cib_moves.c. */
 static void add_target(const struct vrms_cib *cib, int resource, json_t *hosts)
 {
-	char id[ID_BYTES];
-
-	snprintf(id, sizeof(id), VRMS_CIB_MOVE_PREFIX "%s", vrms_cib_resource(cib, resource)->id);
+	const struct vrms_format id =
+	    vrms_format(VRMS_CIB_MOVE_PREFIX "%s", vrms_cib_resource(cib, resource)->id);
 	xmlNode *move =
-	    vrms_xml_find(vrms_cib_section(cib, "constraints"), "rsc_location", "id", id);
+	    vrms_xml_find(vrms_cib_section(cib, "constraints"), "rsc_location", "id", id.text);
 
 	add_host(hosts,
 		 vrms_xml_get(vrms_xml_child(vrms_xml_child(move, "rule"), "expression"), "value"));

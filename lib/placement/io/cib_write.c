@@ -36,10 +36,9 @@ static void find_stopped_leaders(const struct writer *writer, const struct vrms_
 		int leader = vrms_cib_find_resource(cib, name);
 		int follower = vrms_model_find_vm(writer->model, vrms_xml_get(at, "rsc") ?: "");
 		int host = follower < 0 ? -1 : vrms_model_vm_host(writer->model, follower);
-		int64_t score;
+		int64_t score = vrms_cib_score_or(vrms_xml_get(at, "score"), 0);
 
-		if (leader < 0 || host < 0 || json_object_get(leaders, name) != NULL ||
-		    vrms_cib_score_parse(vrms_xml_get(at, "score") ?: "0", &score, NULL) < 0) {
+		if (leader < 0 || host < 0 || json_object_get(leaders, name) != NULL) {
 			continue;
 		}
 		if (score > 0 && vrms_cib_is_vm(cib, leader) && vrms_cib_is_stopped(cib, leader) &&

@@ -149,9 +149,7 @@ static struct vrms_model *new_model(const struct vrms_draft *draft)
 	for (int d = 0; d < draft->dim_count; d++) {
 		limits.name_bytes += size_of(draft->dim_name[d]);
 	}
-	for (int n = 0; n < draft->node_count; n++) {
-		const struct vrms_draft_node *node = &draft->node[n];
-
+	VRMS_EACH_IN (node, draft->node, draft->node_count) {
 		limits.name_bytes += size_of(node->name);
 		for (int i = 0; i < node->domain_count; i++) {
 			limits.name_bytes += size_of(node->kind[i]) + size_of(node->value[i]);
@@ -180,8 +178,7 @@ static int add_dims_and_nodes(const struct vrms_draft *draft, struct vrms_model 
 	if (rc < 0) {
 		return vrms_draft_fail(draft, 0, rc, error);
 	}
-	for (int n = 0; n < draft->node_count; n++) {
-		const struct vrms_draft_node *node = &draft->node[n];
+	VRMS_EACH_IN (node, draft->node, draft->node_count) {
 		struct vrms_node_spec spec = {.name = node->name, .state = node->state};
 		int index;
 
@@ -203,8 +200,7 @@ static int add_dims_and_nodes(const struct vrms_draft *draft, struct vrms_model 
 static int add_vms(const struct vrms_draft *draft, struct vrms_model *model,
 		   struct vrms_error *error)
 {
-	for (int v = 0; v < draft->vm_count; v++) {
-		const struct vrms_draft_vm *vm = &draft->vm[v];
+	VRMS_EACH_IN (vm, draft->vm, draft->vm_count) {
 		struct vrms_vm_spec spec = vm->spec;
 		int rc;
 

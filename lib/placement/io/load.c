@@ -30,16 +30,13 @@ void vrms_draft_add_load(struct vrms_draft *draft, const json_t *load)
 				VRMS_DIM_MAX);
 		return;
 	}
-	for (int n = 0; n < draft->node_count; n++) {
-		struct vrms_draft_node *node = &draft->node[n];
-
+	VRMS_EACH_IN (node, draft->node, draft->node_count) {
 		node->capacity[dim] = 1000 * (vrms_field_has(processors, node->name)
 						  ? vrms_field_int(processors, node->name)
 						  : usual_host);
 		node->other[dim] = vrms_field_int(json_object_get(load, "other"), node->name);
 	}
-	for (int v = 0; v < draft->vm_count; v++) {
-		struct vrms_draft_vm *vm = &draft->vm[v];
+	VRMS_EACH_IN (vm, draft->vm, draft->vm_count) {
 		bool is_known = vrms_field_has(vms, vm->name);
 		json_int_t used = is_known ? vrms_field_int(vms, vm->name) : usual_vm;
 
