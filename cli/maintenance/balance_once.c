@@ -160,7 +160,7 @@ static int check_quiet(const struct vrms_planning *planning, struct vrms_error *
 	if (!planning->facts.has_quorum) {
 		return vrms_error_set(error, -EBUSY, "this partition has no quorum");
 	}
-	if (vrms_relocate_is_busy(&planning->facts)) {
+	if (vrms_relocate_check_free(&planning->facts, NULL) < 0) {
 		return vrms_error_set(error, -EBUSY, "a drain or another command is moving VMs");
 	}
 	int rc = vrms_controller_is_idle(planning->facts.controller, VRMS_CONTROLLER_ASK_MS,

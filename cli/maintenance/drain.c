@@ -178,8 +178,8 @@ static int rehearse(struct vrms_planning *planning, const struct job *job,
 	const struct vrms_relocation steer = relocation_of(job, options);
 	int rc = -ECANCELED;
 
-	if (vrms_relocate_is_busy(&planning->facts)) {
-		return vrms_relocate_refuse(&planning->facts, error);
+	if (vrms_relocate_check_free(&planning->facts, error) < 0) {
+		return -EBUSY;
 	}
 	for (int tries = 0; ahead->holds && rc == -ECANCELED && tries < REHEARSALS; tries++) {
 		size_t fixed = json_object_size(options->fixed);

@@ -32,11 +32,12 @@ static int check_frozen(const struct vrms_planning *planning, struct finding *fi
 	int rc = vrms_controller_is_idle(planning->facts.controller, VRMS_CONTROLLER_ASK_MS, &idle,
 					 error);
 	bool is_going_off = vrms_cib_site_is_going_off(planning->live);
-	const char *why = !planning->facts.has_quorum               ? "no quorum"
-			  : is_going_off                            ? "the site is going off"
-			  : vrms_relocate_is_busy(&planning->facts) ? "VMs are being moved"
-			  : !idle                                   ? "the cluster is not idle"
-								    : NULL;
+	bool is_moving = vrms_relocate_check_free(&planning->facts, NULL) < 0;
+	const char *why = !planning->facts.has_quorum ? "no quorum"
+			  : is_going_off              ? "the site is going off"
+			  : is_moving                 ? "VMs are being moved"
+			  : !idle                     ? "the cluster is not idle"
+						      : NULL;
 
 	if (why != NULL) {
 		snprintf(finding->text, sizeof(finding->text), "%s", why);

@@ -46,14 +46,12 @@ struct course {
 	char until[32];        /* "": nothing of ours is in the CIB */
 };
 
-bool vrms_relocate_is_busy(const struct vrms_cib_facts *facts)
+int vrms_relocate_check_free(const struct vrms_cib_facts *facts, struct vrms_error *error)
 {
-	return facts->moves > 0 && strcmp(facts->until, vrms_utc_date_in(0).text) > 0 &&
-	       !(facts->mover[0] != '\0' && vrms_move_owner_is_gone(facts->mover));
-}
-
-int vrms_relocate_refuse(const struct vrms_cib_facts *facts, struct vrms_error *error)
-{
+	if (strcmp(facts->until, vrms_utc_date_in(0).text) <= 0 ||
+	    (facts->mover[0] != '\0' && vrms_move_owner_is_gone(facts->mover))) {
+		return 0;
+	}
 	return vrms_error_set(error, -EBUSY,
 			      "VMs are being moved already (until %s at most); if nobody waits for "
 			      "that any more: cibadmin --delete-all --force --xpath "
@@ -100,27 +98,20 @@ static bool is_on_course(const struct course *course, const struct vrms_model *m
 			return false;
 		}
 	}
-	return course->count > 0;
+	return course->end < course->count;
 }
 
 /* ---- waiting */
 
-static bool is_empty(const struct vrms_model *model, const char *name)
-{
-	int node = vrms_model_find_node(model, name);
-
-	for (int vm = 0; vm < vrms_model_vm_count(model); vm++) {
-		if (node >= 0 && vrms_model_vm_host(model, vm) == node) {
-			return false;
-		}
-	}
-	return true;
-}
-
 static bool have_arrived(const struct course *course, const struct vrms_model *model)
 {
-	if (course->empty != NULL && !is_empty(model, course->empty)) {
-		return false;
+	int closed =
+	    course->empty == NULL ? VRMS_NODE_NONE : vrms_model_find_node(model, course->empty);
+
+	for (int vm = 0; closed >= 0 && vm < vrms_model_vm_count(model); vm++) {
+		if (vrms_model_vm_host(model, vm) == closed) {
+			return false;
+		}
 	}
 	for (int i = course->first; i < course->end; i++) {
 		int vm = vrms_model_find_vm(model, course->legs[i].vm);
@@ -266,8 +257,8 @@ static int check_peace(const struct vrms_planning *planning, const struct course
 				      "this partition has no quorum: nothing is changed");
 	}
 	if (strcmp(planning->facts.until, course->until) != 0 &&
-	    vrms_relocate_is_busy(&planning->facts)) {
-		return vrms_relocate_refuse(&planning->facts, error);
+	    vrms_relocate_check_free(&planning->facts, error) < 0) {
+		return -EBUSY;
 	}
 	return check_members(course, planning, error);
 }
@@ -328,7 +319,7 @@ static int choose(struct vrms_planning *planning, struct course *course, struct 
 	const struct vrms_relocation *steer = course->steer;
 	int rc;
 
-	if (is_on_course(course, planning->model) && course->end < course->count) {
+	if (is_on_course(course, planning->model)) {
 		return 0;
 	}
 	rc = steer->decide(planning, steer->options, error);

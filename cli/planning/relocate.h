@@ -59,10 +59,7 @@ VRMS_MUST_CHECK int vrms_relocate_simulate(const struct vrms_relocation *steer, 
 					   struct vrms_dry_run *cluster, json_t *strays,
 					   struct vrms_error *error);
 
-/* Is somebody moving VMs right now? */
-bool vrms_relocate_is_busy(const struct vrms_cib_facts *facts);
-
-/* Says so, and how to go on.  Returns -EBUSY. */
-int vrms_relocate_refuse(const struct vrms_cib_facts *facts, struct vrms_error *error);
+/* Returns -EBUSY, and says how to go on, if somebody is moving VMs right now. */
+int vrms_relocate_check_free(const struct vrms_cib_facts *facts, struct vrms_error *error);
 
 #endif

@@ -192,8 +192,8 @@ static int claim_moves(struct vrms_task *task, struct vrms_deltas *deltas)
 	}
 	const struct vrms_cib_facts facts = vrms_cib_facts_read(task->cib);
 
-	if (vrms_relocate_is_busy(&facts)) {
-		return vrms_relocate_refuse(&facts, task->error);
+	if (vrms_relocate_check_free(&facts, task->error) < 0) {
+		return -EBUSY;
 	}
 	if (deltas->mover == NULL && !task->options.dry_run) {
 		deltas->mover = vrms_task_adopt(task, vrms_move_owner_register());
