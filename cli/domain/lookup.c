@@ -430,9 +430,10 @@ json_t *vrms_managed_vm_next_hosts(struct vrms_task *task, const struct vrms_man
 	int *written VRMS_CLEANUP(vrms_freep) =
 	    vrms_xcalloc((size_t)vrms_model_vm_count(model), VRMS_LIST_MAX * sizeof(int));
 
-	if (model_vm < 0 || vrms_cib_read_lists(task->cib_text, model, written, NULL) < 0) {
+	if (model_vm < 0) {
 		return hosts;
 	}
+	vrms_cib_look_at_lists(vrms_cib_section(task->cib, "constraints"), model, written);
 	const int *list = written + (size_t)model_vm * VRMS_LIST_MAX;
 
 	if (list[0] == VRMS_NODE_NONE) {

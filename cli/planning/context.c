@@ -170,16 +170,16 @@ int vrms_planning_find(struct vrms_planning *planning, const char *what, const c
  */
 static int *read_earlier_lists(const struct vrms_planning *planning)
 {
-	if (!has_many_hosts(planning)) {
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+
+	if (!has_many_hosts(planning) || vrms_cib_read_lean(planning->cib, "CIB", &cib, NULL) < 0) {
 		return NULL;
 	}
-	int *lists VRMS_CLEANUP(vrms_freep) =
-	    vrms_xcalloc((size_t)vrms_model_vm_count(planning->model) + 1,
-			 VRMS_LIST_MAX * sizeof(int));
+	int *lists = vrms_xcalloc((size_t)vrms_model_vm_count(planning->model) + 1,
+				  VRMS_LIST_MAX * sizeof(int));
 
-	return vrms_cib_read_lists(planning->cib, planning->model, lists, NULL) < 0
-		   ? NULL
-		   : VRMS_TAKE(lists);
+	vrms_cib_look_at_lists(vrms_cib_section(cib, "constraints"), planning->model, lists);
+	return lists;
 }
 
 int vrms_planning_list(struct vrms_planning *planning, int k, bool next_only)

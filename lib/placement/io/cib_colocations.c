@@ -156,9 +156,7 @@ static const char *domain_now(const struct vrms_draft *draft, const struct vrms_
 			      const char *kind)
 {
 	for (int i = 0; i < vms->count; i++) {
-		for (int v = 0; v < draft->vm_count; v++) {
-			const struct vrms_draft_vm *vm = &draft->vm[v];
-
+		VRMS_EACH_IN (vm, draft->vm, draft->vm_count) {
 			if (vm->host != NULL && strcmp(vm->name, vms->name[i]) == 0) {
 				return vrms_draft_domain(vrms_draft_find_node(draft, vm->host),
 							 kind);

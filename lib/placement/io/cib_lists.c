@@ -61,14 +61,3 @@ void vrms_cib_look_at_lists(const xmlNode *constraints, const struct vrms_model 
 	}
 	close_holes(model, lists);
 }
-
-int vrms_cib_read_lists(const char *cib_text, const struct vrms_model *model, int *lists,
-			struct vrms_error *error)
-{
-	struct vrms_cib_edit edit;
-	int rc = vrms_cib_edit_open(&edit, cib_text, error);
-
-	vrms_cib_look_at_lists(vrms_xml_child(edit.configuration, "constraints"), model, lists);
-	vrms_cib_edit_done(&edit);
-	return rc;
-}

@@ -52,15 +52,10 @@ VRMS_MUST_CHECK int vrms_cib_write(const char *cib_text, const struct vrms_model
 				   const struct vrms_cib_write_config *config, char **ret_text,
 				   struct vrms_error *error);
 
-/* Reads the lists that a CIB has, to be judged by vrms_keep_judge().
+/* Reads the lists in a CIB's <constraints>, to be judged by vrms_keep_judge().
  *
  * lists: VRMS_LIST_MAX nodes for each VM of the model; VRMS_NODE_NONE behind the last.
- * Returns 0 or -EINVAL (not a CIB).
  */
-VRMS_MUST_CHECK int vrms_cib_read_lists(const char *cib_text, const struct vrms_model *model,
-					int *lists, struct vrms_error *error);
-
-/* The same of the <constraints> of a CIB that has been read. */
 void vrms_cib_look_at_lists(const xmlNode *constraints, const struct vrms_model *model, int *lists);
 
 #endif

@@ -35,17 +35,6 @@ static void split(struct vrms_ganeti *reader, char *line)
 	}
 }
 
-static int need(const struct vrms_ganeti *reader, int count, const char *what,
-		struct vrms_error *error)
-{
-	if (reader->field_count < count) {
-		return vrms_draft_invalid(reader->draft, reader->line, error,
-					  "%s with %d fields: needs at least %d", what,
-					  reader->field_count, count);
-	}
-	return 0;
-}
-
 static int number(const struct vrms_ganeti *reader, int field, const char *what, int64_t *ret,
 		  struct vrms_error *error)
 {
@@ -60,13 +49,10 @@ static int number(const struct vrms_ganeti *reader, int field, const char *what,
 
 static int read_group(struct vrms_ganeti *reader, struct vrms_error *error)
 {
-	int rc = need(reader, 2, "group", error);
-
-	if (rc == 0) {
-		*VRMS_APPEND(reader->group, reader->group_count) =
-		    (struct vrms_ganeti_group){reader->field[0], reader->field[1]};
-	}
-	return rc;
+	(void)error;
+	*VRMS_APPEND(reader->group, reader->group_count) =
+	    (struct vrms_ganeti_group){reader->field[0], reader->field[1]};
+	return 0;
 }
 
 static const char *find_group(const struct vrms_ganeti *reader, const char *uuid)
@@ -86,15 +72,15 @@ static int read_node(struct vrms_ganeti *reader, struct vrms_error *error)
 	struct vrms_draft_node *node;
 	int64_t total, own, left, cpus, own_cpus = 0;
 	const char *group;
-	int rc = need(reader, 9, "node", error);
+	int rc;
 
 	/* A '?' stands for what an offline node could not tell. */
-	for (int i = 1; i <= 6 && rc == 0; i++) {
+	for (int i = 1; i <= 6; i++) {
 		if (strcmp(reader->field[i], "?") == 0) {
 			reader->field[i][0] = '0';
 		}
 	}
-	if (rc < 0 || (rc = number(reader, 1, "total memory", &total, error)) < 0 ||
+	if ((rc = number(reader, 1, "total memory", &total, error)) < 0 ||
 	    (rc = number(reader, 2, "memory of the node", &own, error)) < 0 ||
 	    (rc = number(reader, 3, "free memory", &left, error)) < 0 ||
 	    (rc = number(reader, 6, "cpus", &cpus, error)) < 0 ||
@@ -184,9 +170,9 @@ static int read_instance(struct vrms_ganeti *reader, struct vrms_error *error)
 {
 	static const char *const down[] = {"ADMIN_down", "ADMIN_offline", "USER_down"};
 	int64_t memory, cpus;
-	int rc = need(reader, 9, "instance", error);
+	int rc;
 
-	if (rc < 0 || (rc = number(reader, 1, "memory", &memory, error)) < 0 ||
+	if ((rc = number(reader, 1, "memory", &memory, error)) < 0 ||
 	    (rc = number(reader, 3, "vcpus", &cpus, error)) < 0 ||
 	    (rc = check_home(reader, "primary", reader->field[6], error)) < 0 ||
 	    (reader->field[7][0] != '\0' &&
@@ -203,10 +189,8 @@ static int read_instance(struct vrms_ganeti *reader, struct vrms_error *error)
 /* Whole thousandths of a ratio such as "4.0". */
 static int read_policy(struct vrms_ganeti *reader, struct vrms_error *error)
 {
-	int rc = need(reader, 5, "policy", error);
-
-	if (rc < 0 || reader->ratio_known) {
-		return rc;
+	if (reader->ratio_known) {
+		return 0;
 	}
 	if (!vrms_draft_parse_ratio(reader->field[4], &reader->draft->permille[DIM_CPU])) {
 		return vrms_draft_invalid(reader->draft, reader->line, error,
@@ -217,6 +201,17 @@ static int read_policy(struct vrms_ganeti *reader, struct vrms_error *error)
 	return 0;
 }
 
+static const struct {
+	const char *what;
+	int fields_min;
+	int (*read)(struct vrms_ganeti *reader, struct vrms_error *error);
+} lines[] = {
+    [GROUPS] = {"group", 2, read_group},
+    [NODES] = {"node", 9, read_node},
+    [INSTANCES] = {"instance", 9, read_instance},
+    [POLICIES] = {"policy", 5, read_policy},
+};
+
 static int read_line(struct vrms_ganeti *reader, enum section section, char *line,
 		     struct vrms_error *error)
 {
@@ -225,16 +220,13 @@ static int read_line(struct vrms_ganeti *reader, enum section section, char *lin
 		return 0;
 	}
 	split(reader, line);
-	switch (section) {
-	case GROUPS:
-		return read_group(reader, error);
-	case NODES:
-		return read_node(reader, error);
-	case INSTANCES:
-		return read_instance(reader, error);
-	default:
-		return read_policy(reader, error);
+	if (reader->field_count < lines[section].fields_min) {
+		return vrms_draft_invalid(reader->draft, reader->line, error,
+					  "%s with %d fields: needs at least %d",
+					  lines[section].what, reader->field_count,
+					  lines[section].fields_min);
 	}
+	return lines[section].read(reader, error);
 }
 
 static int read_lines(struct vrms_ganeti *reader, char *text, struct vrms_error *error)

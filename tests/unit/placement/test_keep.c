@@ -89,7 +89,10 @@ static void write_and_read(const char *host, const int *demand, int lists[CELLS]
 	ck_assert_int_eq(vrms_cib_write(cib, model, fresh, &(struct vrms_cib_write_config){0},
 					&planned, &error),
 			 0);
-	ck_assert_int_eq(vrms_cib_read_lists(planned, model, lists, &error), 0);
+	struct vrms_cib *parsed VRMS_CLEANUP(vrms_cib_freep) = NULL;
+
+	ck_assert_int_eq(vrms_cib_read_lean(planned, "CIB", &parsed, &error), 0);
+	vrms_cib_look_at_lists(vrms_cib_section(parsed, "constraints"), model, lists);
 	for (int v = 0; v < vrms_model_vm_count(model); v++) {
 		int count;
 		const int *list = vrms_failover_list(fresh, v, &count);
