@@ -180,6 +180,9 @@ static void note_state(struct vrms_task *task, struct vrms_vm_moves *moves,
 		return;
 	}
 	const struct vrms_format start = identify_start(task->cib, resource);
+	const xmlNode *record =
+	    vrms_cib_migration_record(task->cib, VRMS_CIB_MIGRATION_PREFIX, resource);
+	bool was_copied = move->is_copied;
 
 	note_failure(task, moves, move, resource);
 	move->was_restarted |= start.text[0] != '\0' && strcmp(start.text, move->start) != 0;
@@ -187,7 +190,10 @@ static void note_state(struct vrms_task *task, struct vrms_vm_moves *moves,
 			    strcmp(move->vm->host, move->from) != 0;
 	moves->is_ending |= move->failure != NULL || move->was_restarted;
 	moves->is_held |= find_old_hold(task, move) != NULL;
-	if (move->has_arrived && moves->step_ms > 0) {
+	/* After its copy, migrate_to may wait for those of other VMs (agents/vm/vm_refresh.h). */
+	move->is_copied =
+	    vrms_xml_has(record, "copying", "false") && !vrms_xml_has(record, "target", move->from);
+	if ((move->has_arrived || (move->is_copied && !was_copied)) && moves->step_ms > 0) {
 		task->options.timeout_ms = vrms_task_elapsed_ms(task) + moves->step_ms;
 	}
 }
@@ -232,7 +238,7 @@ static struct vrms_format describe_progress(struct vrms_task *task,
 
 	VRMS_EACH_IN (move, moves->rows, moves->count) {
 		const json_t *job = query_job_stats(task, move);
-		double left = vrms_text_is(move->vm->host, move->from) ? 1 : 0;
+		double left = vrms_text_is(move->vm->host, move->from) && !move->is_copied ? 1 : 0;
 
 		if (job != NULL) {
 			left = vrms_field_real(job, "data_remaining") /
@@ -246,7 +252,7 @@ static struct vrms_format describe_progress(struct vrms_task *task,
 					   vrms_field_int(job, "memory_bps") >> 20,
 					   vrms_field_int(job, "downtime"));
 		}
-		arrived += move->has_arrived;
+		arrived += move->has_arrived || move->is_copied;
 		left_mib += left * move->size_mib;
 		done_mib += (1 - left) * move->size_mib;
 	}

@@ -28,6 +28,7 @@ struct vrms_vm_move {
 	json_t *problems;    /* an array, to which the checks append messages */
 	json_t *source_info, *source_fit; /* the source's answers to "look" and "fit" */
 	bool is_target_unreachable;
+	bool is_copied; /* The guest is on the target, although Pacemaker may not know that yet. */
 	bool has_arrived, was_restarted;
 	const char *failure;        /* why the migration failed; NULL: no failure is known */
 	int failures;               /* how many the agent has recorded during this move */

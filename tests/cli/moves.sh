@@ -228,6 +228,15 @@ expect 0 -- "$vrms" vm migrate c n2
 [ "$(grep -c vrms-move-c-end modified)" = 1 ] || fail "the constraint was not prolonged once"
 rm busy
 
+# ---- A copy that has ended renews the time-out, although its migrate_to still waits for others.
+make_cluster 10
+migrates_unseen 0
+cat >>event <<END
+sed -i "/<status>/a <lrm_resources id='vrms-migration-c' source='n1' target='n2' copying='false'/>" cib.xml
+echo 'rm each_query busy; seq 3 >queries; sleep 3' >each_query
+END
+expect 0 -- "$vrms" drain n1 --parallel 1 --timeout 3s
+
 # ---- The time-out does not end a migration whose abort would restart the VM.
 make_cluster 10
 sed -i 's/provider="vrms"/provider="heartbeat"/; s/VirtualMachine/VirtualDomain/' cib.xml
