@@ -20,12 +20,12 @@ enum { ASK_MS = 10000, CIB_BYTES_MAX = 1 << 30 };
 #define STATES    "/cib/status/node_state"
 #define RECORDS   "/cib/status/" VRMS_CIB_RECORD
 #define HISTORIES "/lrm/lrm_resources/lrm_resource"
-/* An empty probe on the target of a migration shows that the record is stale. */
-#define ON_TARGETS                                                                            \
-	STATES "[@uname=" RECORDS "/@target]" HISTORIES "[concat('" VRMS_CIB_MIGRATION_PREFIX \
-	       "',@id)=" RECORDS "/@id]"
-#define PARTS                                                                       \
-	"/cib/configuration|/cib/status/tickets|" RECORDS "|" ON_TARGETS "|" STATES \
+/* An empty probe on a host of a migration shows that the record is stale. */
+#define ON_HOSTS                                                                      \
+	STATES "[@uname=" RECORDS "/@target or @uname=" RECORDS "/@source]" HISTORIES \
+	       "[concat('" VRMS_CIB_MIGRATION_PREFIX "',@id)=" RECORDS "/@id]"
+#define PARTS                                                                     \
+	"/cib/configuration|/cib/status/tickets|" RECORDS "|" ON_HOSTS "|" STATES \
 	"/transient_attributes|" STATES HISTORIES VRMS_CIB_NOT_EMPTY_PROBE
 
 /* Returns NULL unless the answer is a list of elements. */

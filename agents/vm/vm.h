@@ -149,7 +149,7 @@ void vrms_vm_forget_cache(struct vrms_vm *vm);
 /* After it ended: only who it is stays remembered, for the time when config cannot be read. */
 void vrms_vm_forget(struct vrms_vm *vm);
 
-/* Does the work of migrate_from for a VM that a probe or a start finds on this host. */
+/* Removes the mark of a VM that has migrated to this host without a migrate_from. */
 void vrms_vm_adopt(struct vrms_vm *vm, const struct vrms_vm_look *look);
 
 /* Writes the running definition to config when it differs, and syncs it (save_config_on_stop,

@@ -88,7 +88,6 @@ void vrms_vm_adopt(struct vrms_vm *vm, const struct vrms_vm_look *look)
 	    look->domain.reason == VIR_DOMAIN_RUNNING_MIGRATED) {
 		forget_mark(vm, &look->id);
 	}
-	vrms_vm_destination_clear_if_here(vm);
 }
 
 int vrms_vm_migrate_from(struct vrms_vm *vm, struct vrms_error *error)

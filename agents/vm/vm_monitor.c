@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "agents/vm/vm.h"
+#include "agents/vm/vm_destination.h"
 #include "agents/vm/vm_devices.h"
 #include "agents/vm/vm_order.h"
 #include "agents/vm/vm_overlay.h"
@@ -247,6 +248,19 @@ static int judge_active(struct vrms_vm *vm, const struct vrms_vm_look *look,
 	return check_services(vm, look, error);
 }
 
+static int judge(struct vrms_vm *vm, const struct vrms_vm_look *look, struct vrms_error *error)
+{
+	if (look->source == VRMS_VM_BY_PROCESS) {
+		return judge_process(vm, look, error);
+	}
+	if (look->is_orphan) {
+		return vrms_error_set(
+		    error, -EIO, "QEMU of \"%s\", process %d, runs, but libvirt does not know it",
+		    look->id.name, (int)look->pid);
+	}
+	return look->is_active ? judge_active(vm, look, error) : judge_inactive(vm, look);
+}
+
 /* A probe on the target during the copy must not make Pacemaker see the VM on two hosts.  The
  * source has this host probed again when the VM has arrived. */
 static bool is_incoming(const struct vrms_vm *vm, const struct vrms_vm_look *look)
@@ -283,9 +297,7 @@ int vrms_vm_monitor(struct vrms_vm *vm, struct vrms_error *error)
 	}
 	if (look.is_active) {
 		vrms_vm_note_devices(vm);
-		if (vm->call->is_probe) {
-			vrms_vm_adopt(vm, &look);
-		}
+		vrms_vm_adopt(vm, &look);
 	} else if (vrms_vm_await_writes(vm,
 					vrms_vm_share_up_to_ms(vm, ANSWER_PERCENT, WRITES_MS_MAX),
 					error) < 0) {
@@ -294,13 +306,10 @@ int vrms_vm_monitor(struct vrms_vm *vm, struct vrms_error *error)
 		   !(vrms_vm_follow(vm) && vm->call->is_probe)) {
 		return 0; /* The guest has not failed, and must not be started again. */
 	}
-	if (look.source == VRMS_VM_BY_PROCESS) {
-		return judge_process(vm, &look, error);
+	rc = judge(vm, &look, error);
+	/* This comes last, because only the record shows the VM until the probe's result does. */
+	if (look.is_active && vm->call->is_probe) {
+		vrms_vm_destination_clear_if_here(vm);
 	}
-	if (look.is_orphan) {
-		return vrms_error_set(
-		    error, -EIO, "QEMU of \"%s\", process %d, runs, but libvirt does not know it",
-		    look.id.name, (int)look.pid);
-	}
-	return look.is_active ? judge_active(vm, &look, error) : judge_inactive(vm, &look);
+	return rc;
 }

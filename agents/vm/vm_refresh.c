@@ -106,6 +106,9 @@ bool vrms_vm_refresh_if_unsettled(struct vrms_vm *vm, const struct vrms_vm_look 
 		return vrms_vm_destination_is_unsettled(vm, target) && vrms_vm_refresh(vm, target);
 	}
 	return vrms_vm_is_well(vm, look) && vrms_vm_destination_is_unsettled(vm, target) &&
-	       vrms_vm_cluster_record(vm, VRMS_CIB_MIGRATION_PREFIX, VRMS_ARGV("spared", "true")) &&
+	       vrms_vm_cluster_record(vm, VRMS_CIB_MIGRATION_PREFIX,
+				      VRMS_ARGV("spared", "true", "copying",
+						strcmp(target, vm->call->node) == 0 ? "false"
+										    : "true")) &&
 	       vrms_vm_refresh(vm, vm->call->node);
 }

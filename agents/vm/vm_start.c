@@ -271,6 +271,7 @@ int vrms_vm_start(struct vrms_vm *vm, struct vrms_error *error)
 	}
 	if (rc > 0) {
 		vrms_vm_adopt(vm, &look);
+		vrms_vm_destination_clear_if_here(vm);
 		return finish(vm, &look.domain, error);
 	}
 	if (outdated_rc < 0) {

@@ -156,7 +156,7 @@ struct vrms_cib_resource {
 	int line;
 	int parent; /* the group, clone or bundle around it, or NONE */
 	int top;    /* the outermost of those, or itself */
-	/* The target in the record of a VM's migration, or NULL.  The record may be stale. */
+	/* The host of a VM by the record of its migration, or NULL.  The record may be stale. */
 	const char *destination;
 };
 

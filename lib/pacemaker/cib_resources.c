@@ -82,7 +82,10 @@ static void read_destinations(struct vrms_cib *cib)
 			     : VRMS_CIB_NONE;
 
 		if (vm >= 0 && vrms_cib_is_vm(cib, vm)) {
-			cib->resource[vm].destination = vrms_xml_get(record, "target");
+			bool is_copying = vrms_xml_has(record, "copying", "true");
+
+			cib->resource[vm].destination =
+			    vrms_xml_get(record, is_copying ? "source" : "target");
 		}
 	}
 }

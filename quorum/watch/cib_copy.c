@@ -50,12 +50,15 @@ static void drop_empty_probes(xmlNode *list)
 	*link = NULL;
 }
 
-/* An empty probe on the target of a migration shows that the record is stale, so it has to stay. */
-static bool is_migration_target(const xmlNode *state)
+/* An empty probe on a host of a migration shows that the record is stale, so it has to stay. */
+static bool is_in_migration(const xmlNode *state)
 {
+	const char *name = vrms_xml_get(state, "uname") ?: "";
+
 	VRMS_XML_FOR_EACH (record, state->parent, VRMS_CIB_RECORD) {
 		if (vrms_starts_with(vrms_xml_get(record, "id") ?: "", VRMS_CIB_MIGRATION_PREFIX) &&
-		    vrms_xml_has(record, "target", vrms_xml_get(state, "uname") ?: "")) {
+		    (vrms_xml_has(record, "target", name) ||
+		     vrms_xml_has(record, "source", name))) {
 			return true;
 		}
 	}
@@ -67,7 +70,7 @@ static int write_copy(int fd, xmlNode *cib)
 	VRMS_XML_FOR_EACH (state, vrms_xml_child(cib, "status"), "node_state") {
 		xmlNode *list = vrms_xml_child(vrms_xml_child(state, "lrm"), "lrm_resources");
 
-		if (list != NULL && !is_migration_target(state)) {
+		if (list != NULL && !is_in_migration(state)) {
 			drop_empty_probes(list);
 		}
 	}

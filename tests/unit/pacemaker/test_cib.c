@@ -455,6 +455,10 @@ START_TEST(a_vm_that_awaits_its_probe_is_where_its_record_says)
 	    {"", MEMBER("n1", RUNS_VM) MEMBER("n2", "") RECORD, 0, false},
 	    {"", MEMBER("n1", "") RECORD, VRMS_CIB_NONE, false},
 	    {"", MEMBER("n2", "") "<lrm_resources target='n2'/>", VRMS_CIB_NONE, false},
+	    {"",
+	     MEMBER("n1", PROBED("7")) MEMBER("n2", "") "<lrm_resources id='vrms-migration-a' "
+							"source='n2' target='n1' copying='true'/>",
+	     1, true},
 	    {NO_PROBES, MEMBER("n2", "") RECORD, VRMS_CIB_NONE, false},
 	};
 
