@@ -1,7 +1,7 @@
 /* vm_cib_status.c - changes the CIB's status section without starting an election.
  *
  *     vm-cib-status --modify XML              updates or creates the element
- *     vm-cib-status --modify XML XPATH        updates the match
+ *     vm-cib-status --modify XML XPATH        updates the match, if there is one
  *     vm-cib-status --delete XPATH            deletes all matches
  *     vm-cib-status --refresh RESOURCE NODE   refreshes the VM here and on its record's nodes
  *     vm-cib-status --refresh RESOURCE        refreshes it on all nodes
@@ -43,8 +43,10 @@ static int modify(cib_t *cib, const char *text, const char *xpath)
 	if (element == NULL) {
 		return -EBADMSG;
 	}
-	return cib->cmds->modify(cib, xpath ?: "status", xmlDocGetRootElement(element),
-				 (xpath != NULL ? cib_xpath : cib_can_create) | cib_sync_call);
+	int rc = cib->cmds->modify(cib, xpath ?: "status", xmlDocGetRootElement(element),
+				   (xpath != NULL ? cib_xpath : cib_can_create) | cib_sync_call);
+
+	return xpath != NULL && rc == -ENXIO ? 0 : rc;
 }
 
 static int delete_all(cib_t *cib, const char *xpath)

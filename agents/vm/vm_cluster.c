@@ -181,7 +181,9 @@ static bool is_fenced_since(const xmlNode *first, const xmlNode *now, const xmlN
 static void read_attributes(const struct vrms_vm *vm, const xmlNode *now,
 			    struct vrms_vm_cluster *cluster)
 {
-	bool is_source = false;
+	/* A resource that keeps failing must not keep a large VM from ever arriving. */
+	const char *reason = vrms_xml_get(vrms_xml_child(now, VRMS_CIB_RECORD), "reason") ?: "";
+	bool has_given_way = strstr(reason, VRMS_VM_RECOVERY_WAITS) != NULL, is_source = false;
 
 	VRMS_XML_FOR_EACH (at, now, NULL) {
 		const char *name = vrms_xml_get(at, "name") ?: "",
@@ -191,7 +193,7 @@ static void read_attributes(const struct vrms_vm *vm, const xmlNode *now,
 			is_source = vrms_xml_has(at, "uname", vm->call->node);
 		} else if (strstr(name, "#health") == name) {
 			cluster->is_source_red |= is_source && strcmp(value, "red") == 0;
-		} else if (strstr(name, "last-failure-") == name) {
+		} else if (strstr(name, "fail-count-") == name && !has_given_way) {
 			const xmlNode *before =
 			    find_same(xmlDocGetRootElement(cluster->first), at, "id");
 

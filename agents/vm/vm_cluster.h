@@ -16,6 +16,8 @@
 
 enum { VRMS_VM_NODE_BYTES = 256 };
 
+#define VRMS_VM_RECOVERY_WAITS "Pacemaker has to recover a resource that has failed"
+
 /* Returns how long a cibadmin may take whose result the action needs. */
 int64_t vrms_vm_cluster_limit_ms(const struct vrms_vm *vm);
 

@@ -326,7 +326,7 @@ static bool becomes_hopeless(struct vrms_journey *journey,
 	} else if (journey->cluster.is_target_leaving && !journey->is_post_copy) {
 		journey->hopeless = "the target is shutting down";
 	} else if (delays_recovery(journey)) {
-		journey->hopeless = "Pacemaker has to recover a resource that has failed";
+		journey->hopeless = VRMS_VM_RECOVERY_WAITS;
 	}
 	return journey->hopeless != NULL;
 }

@@ -13,6 +13,7 @@
 enum {
 	FIRST_PAUSE_S = 5,
 	RED_ATTEMPTS = 3,
+	ROW_GAP_S = 20 * 60, /* A longer time without an attempt ends a row of failures. */
 	DOUBLINGS_MAX = 8,
 	PAUSE_PERCENT = 25,
 	POLL_MS = 400,
@@ -22,9 +23,22 @@ enum {
 static struct vrms_cib_failed_migration read_last(const struct vrms_vm *vm,
 						  const struct vrms_vm_cluster *cluster)
 {
-	return vrms_cib_failed_migration_read(vrms_xml_find(xmlDocGetRootElement(cluster->first),
-							    VRMS_CIB_RECORD, "source",
-							    vm->call->node));
+	struct vrms_cib_failed_migration last = vrms_cib_failed_migration_read(
+	    vrms_xml_find(xmlDocGetRootElement(cluster->first), VRMS_CIB_RECORD, "source",
+			  vm->call->node));
+	int64_t spent_s = (vm->call->timeout_ms - vrms_ocf_call_left_ms(vm->call, 0)) / 1000;
+
+	if (vrms_clock_date_s() - spent_s - last.time_s > ROW_GAP_S) {
+		last.attempts = 0;
+	}
+	return last;
+}
+
+/* Such an abort says nothing about the next attempt. */
+static bool gives_way(const struct vrms_vm_cluster *cluster)
+{
+	return cluster->lost_node[0] != '\0' || cluster->has_new_failure ||
+	       cluster->is_target_leaving;
 }
 
 bool vrms_vm_retry_pause(const struct vrms_vm *vm, const struct vrms_vm_cluster *cluster)
@@ -55,8 +69,8 @@ bool vrms_vm_retry_is_exhausted(const struct vrms_vm *vm, const struct vrms_vm_c
 	    vm->call->lookup(vm->call->lookup_context, "CRM_meta_vrms_migrate_attempts");
 	int64_t limit = vrms_int_or(text, 0, INT32_MAX, cluster->is_source_red ? RED_ATTEMPTS : 0);
 
-	return limit > 0 && !cluster->has_move_constraint && cluster->lost_node[0] == '\0' &&
-	       !cluster->has_new_failure && read_last(vm, cluster).attempts + 1 >= limit;
+	return limit > 0 && !cluster->has_move_constraint && !gives_way(cluster) &&
+	       read_last(vm, cluster).attempts + 1 >= limit;
 }
 
 /* Pacemaker 2.1.5 escapes nothing behind a character that is not ASCII (crm_xml_escape()), so the
@@ -77,7 +91,8 @@ void vrms_vm_retry_note_failure(const struct vrms_vm *vm, const struct vrms_vm_c
 				const char *reason, const char *lost_host)
 {
 	char value[REASON_BYTES];
-	long long attempts = read_last(vm, cluster).attempts + 1, date_s = vrms_clock_date_s();
+	long long attempts = gives_way(cluster) ? 1 : read_last(vm, cluster).attempts + 1;
+	long long date_s = vrms_clock_date_s();
 
 	sanitize(reason, value);
 	(void)vrms_vm_cluster_record(vm, VRMS_CIB_FAILED_MIGRATION_PREFIX,

@@ -419,19 +419,23 @@ START_TEST(the_refresh_waits_for_other_copies_unless_a_host_is_lost)
 }
 END_TEST
 
-START_TEST(a_long_copy_gives_way_to_the_recovery_of_another_resource)
+START_TEST(a_long_copy_gives_way_once_to_the_recovery_of_another_resource)
 {
 	for (int is_long = 0; is_long <= 1; is_long++) {
 		WORLD;
 
 		EXPECT("start", SUCCESS, 0);
 		modify("//*[@id='of-node2']",
-		       "<nvpair id='f' name='last-failure-db#monitor_1' value='1'/>");
+		       "<nvpair id='f' name='fail-count-db#monitor_1' value='1'/>");
 		later = (struct change){"//*[@id='of-node2']", "<nvpair id='f' value='2'/>",
 					world->now_ms + 40000};
 		world->migration_ms = is_long ? 75000 : 65000;
 		(void)run(world, "migrate_to");
 		ck_assert(refreshes == 1 && world->is_aborted == is_long);
+		world->is_aborted = false;
+		later = (struct change){"//*[@id='of-node2']", "<nvpair id='f' value='3'/>",
+					world->now_ms + 20000};
+		EXPECT("migrate_to", SUCCESS, 1);
 	}
 }
 END_TEST
@@ -458,6 +462,8 @@ START_TEST(attempts_end_only_on_a_red_host_or_at_the_limit)
 
 		EXPECT("start", SUCCESS, 0);
 		modify(rows[i].red_host, "<nvpair id='h' name='#health-vrms' value='red'/>");
+		modify("//status", "<lrm_resources id='vrms-failed-migration-web' source='node1' "
+				   "attempts='9' time='1'/>");
 		world->call.lookup = lookup_attempts;
 		world->call.lookup_context = rows[i].limit;
 		world->migration_rc = -EIO;
@@ -483,7 +489,7 @@ START_TEST(a_start_finds_a_vm_that_has_moved_on_before_its_probe)
 END_TEST
 
 UNIT_MAIN("agents_vm_refresh", the_refresh_waits_for_other_copies_unless_a_host_is_lost,
-	  a_long_copy_gives_way_to_the_recovery_of_another_resource,
+	  a_long_copy_gives_way_once_to_the_recovery_of_another_resource,
 	  attempts_end_only_on_a_red_host_or_at_the_limit,
 	  a_start_finds_a_vm_that_has_moved_on_before_its_probe,
 	  only_an_undisturbed_success_is_reported,
