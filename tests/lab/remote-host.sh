@@ -132,9 +132,10 @@ failed_migration() {
 
 # The agent is paused for the cut, because pacemaker-remoted hangs if its peer dies within a message.
 is_quiet() { ! in_node "$1" pgrep --runstates R,S,D --exact cibadmin; } # HOST
+qemu_boots() { awk '/^-name guest=/ { n++ } /^-incoming/ { n-- } END { print n }' "$DIR"/nodes/*/var/log/libvirt/qemu/"$1".log; }
 holder_lost_in_migration() {
 	local source target holder agent before
-	source=$(host_of web) before=$(boots web)
+	source=$(host_of web) before=$(qemu_boots web)
 	target=$(other_than "$source")
 	holder=$(holder_of "$source")
 	ASK=$(node_of_others "$holder")
@@ -159,7 +160,7 @@ holder_lost_in_migration() {
 	say "Pacemaker has the VM on $(host_of web)"
 	runs web
 	vm_absent_from web "$(other_than "$(host_of web)")" || fail "the VM runs twice"
-	same "its boots" "$before" "$(boots web)"
+	same "its boots" "$before" "$(qemu_boots web)"
 	lab power on "$holder"
 	online 180
 }
