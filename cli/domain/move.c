@@ -112,15 +112,38 @@ static const xmlNode *find_old_hold(const struct vrms_task *task, const struct v
 										       : NULL;
 }
 
+/* A probe deletes the record of the migration just before its result shows the VM. */
+static bool is_being_probed(const struct vrms_cib *cib, int resource, const char *host)
+{
+	int node = vrms_cib_find_node(cib, host);
+
+	return node >= 0 && vrms_cib_node(cib, node)->is_online &&
+	       vrms_cib_host(cib, resource) < 0 &&
+	       vrms_xml_find(vrms_cib_history(cib, resource, node), NULL, "op-status", "-1") !=
+		   NULL;
+}
+
 /* A migration lasts from the beginning of migrate_to until the stop on the source has ended, or
- * until a probe has found the VM. */
+ * until a probe has found the VM.  A new DC or connection erases the pending migrate_to, but not
+ * the record. */
 static bool is_migrating(const struct vrms_task *task, const struct vrms_vm_move *move)
 {
+	const struct vrms_cib *cib = task->cib;
+	int resource = vrms_managed_vm_resource(task, move->vm),
+	    from = vrms_cib_find_node(cib, move->from);
 	struct vrms_cib_run source = run_on(task, move, move->from);
+
+	if (resource < 0) {
+		return false;
+	}
+	const xmlNode *record = vrms_cib_migration_record(cib, VRMS_CIB_MIGRATION_PREFIX, resource);
 
 	return source.is_moving || source.is_leaving || vrms_managed_vm_is(move->vm, "migrating") ||
 	       (source.is_busy && run_on(task, move, move->to).is_running) ||
-	       find_old_hold(task, move) != NULL;
+	       (vrms_xml_has(record, "source", move->from) && from >= 0 &&
+		!vrms_cib_is_fenced(cib, from)) ||
+	       is_being_probed(cib, resource, move->from) ||
+	       is_being_probed(cib, resource, move->to) || find_old_hold(task, move) != NULL;
 }
 
 /* Returns a text that identifies the start of the VM on its present host.  It is empty if the VM
