@@ -6,6 +6,8 @@
 #include "agents/vm/vm_destination.h"
 #include "agents/vm/vm_devices.h"
 #include "agents/vm/vm_order.h"
+#include "agents/vm/vm_peers.h"
+#include "agents/vm/vm_refresh.h"
 #include "agents/vm/vm_volumes.h"
 #include "common/log.h"
 
@@ -90,6 +92,20 @@ void vrms_vm_adopt(struct vrms_vm *vm, const struct vrms_vm_look *look)
 	}
 }
 
+/* While the connection to a remote target is half moved, the scheduler of Pacemaker 2.1.5 takes
+ * migrate_to for unrunnable, and still orders migrate_from. */
+static void spare_source(struct vrms_vm *vm)
+{
+	const char *source = vm->call->migrate_source;
+
+	if (vm->id_count > 0 && vrms_param_is_set(source) &&
+	    vrms_vm_is_active_on(vm, source,
+				 vrms_vm_share_up_to_ms(vm, LOOK_PERCENT, ABSENT_MS_MAX)) > 0 &&
+	    vrms_vm_destination_record(vm, source, false)) {
+		(void)vrms_vm_refresh(vm, source);
+	}
+}
+
 int vrms_vm_migrate_from(struct vrms_vm *vm, struct vrms_error *error)
 {
 	struct vrms_vm_look look;
@@ -99,6 +115,7 @@ int vrms_vm_migrate_from(struct vrms_vm *vm, struct vrms_error *error)
 		rc = await_arrival(vm, &look, error);
 	}
 	if (rc < 0) {
+		spare_source(vm);
 		return vrms_error_wrap(error, rc, "live migration of \"%s\" from host \"%s\"",
 				       vrms_vm_name(vm), vm->call->migrate_source);
 	}

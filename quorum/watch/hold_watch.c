@@ -36,6 +36,34 @@ static bool is_target_overlooked(const struct vrms_cib *cib, int resource)
 	return vrms_xml_has(record, "copying", "false") && vrms_cib_host(cib, resource) < 0;
 }
 
+/* A transition whose graph has a loop ends before the probe, and no other one follows
+ * (te_graph_trigger()).  That happens to a group whose target's connection moves at the same time.
+ * Returns whether a VM awaits a probe that has not begun. */
+static bool remind_of_probe(const struct vrms_cib *cib, const char *here)
+{
+	enum { FIRST_SWEEP = 3, SWEEPS_BETWEEN = 30 };
+	static unsigned sweeps;
+
+	VRMS_EACH_VM (vm, cib) {
+		const struct vrms_cib_resource *resource = vrms_cib_resource(cib, vm);
+		int node = vrms_cib_find_node(cib, resource->destination);
+
+		if (node < 0 || vrms_cib_history(cib, vm, node) != NULL ||
+		    !vrms_cib_run(cib, vm, node).is_moving ||
+		    vrms_cib_refresh_obstacle(cib, vm, node) != NULL) {
+			continue;
+		}
+		if (++sweeps % SWEEPS_BETWEEN == FIRST_SWEEP) {
+			start(resource->id, "asking Pacemaker for its probe again",
+			      VRMS_ARGV(VRMS_LIBEXECDIR "/vm-cib-status", "--refresh", resource->id,
+					here));
+		}
+		return true;
+	}
+	sweeps = 0;
+	return false;
+}
+
 static bool has_probe_copy(const xmlNode *history)
 {
 	VRMS_XML_FOR_EACH (op, history, "lrm_rsc_op") {
@@ -98,5 +126,5 @@ bool vrms_hold_watch_sweep(const xmlNode *root, const char *node)
 		}
 	}
 	delete_probe_copies(cib);
-	return has_holds;
+	return remind_of_probe(cib, node) || has_holds;
 }

@@ -22,7 +22,7 @@
 /* Starts a program for each such VM, and does not wait for it.  It does so only if `node`, this
  * host, is the DC, whose clock also decides for Pacemaker when a hold has expired.
  *
- * root: the CIB, or NULL.  Returns whether there are holds, so that the caller should call again.
+ * root: the CIB, or NULL.  Returns whether the caller should call again in a second.
  */
 bool vrms_hold_watch_sweep(const xmlNode *root, const char *node);
 

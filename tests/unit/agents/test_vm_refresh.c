@@ -488,7 +488,20 @@ START_TEST(a_start_finds_a_vm_that_has_moved_on_before_its_probe)
 }
 END_TEST
 
-UNIT_MAIN("agents_vm_refresh", the_refresh_waits_for_other_copies_unless_a_host_is_lost,
+START_TEST(a_failed_migrate_from_spares_a_guest_on_the_source)
+{
+	WORLD;
+
+	world->call.migrate_source = "node2";
+	EXPECT("migrate_from", ERR_GENERIC, 0);
+	fake_world_add(&world->target, "web", FAKE_UUID, VIR_DOMAIN_RUNNING, 0);
+	EXPECT("migrate_from", ERR_GENERIC, 1);
+	ck_assert_ptr_nonnull(find(RECORD "[@target='node2']"));
+}
+END_TEST
+
+UNIT_MAIN("agents_vm_refresh", a_failed_migrate_from_spares_a_guest_on_the_source,
+	  the_refresh_waits_for_other_copies_unless_a_host_is_lost,
 	  a_long_copy_gives_way_once_to_the_recovery_of_another_resource,
 	  attempts_end_only_on_a_red_host_or_at_the_limit,
 	  a_start_finds_a_vm_that_has_moved_on_before_its_probe,

@@ -496,7 +496,25 @@ START_TEST(an_overlooked_target_is_probed_after_the_copy_or_the_fence_of_the_sou
 }
 END_TEST
 
-UNIT_MAIN("quorum_pacemaker",
+START_TEST(a_probe_that_does_not_begin_is_asked_for_again)
+{
+	xmlNode *root = read_xml(
+	    "<cib dc-uuid='1'><configuration><nodes><node id='1' uname='dc'/></nodes><resources>"
+	    "<primitive id='web' class='ocf' provider='vrms' type='VirtualMachine'/></resources>"
+	    "</configuration><status><node_state id='1' uname='dc' in_ccm='true' crmd='online' "
+	    "join='member'/><lrm_resources id='vrms-migration-web' target='dc'/></status></cib>");
+
+	for (int second = 1; second <= 40; second++) {
+		spawned[0] = '\0';
+		ck_assert(vrms_hold_watch_sweep(root, "dc"));
+		ck_assert((strstr(spawned, "--refresh web dc") != NULL) ==
+			  (second == 3 || second == 33));
+	}
+	free_xml(root);
+}
+END_TEST
+
+UNIT_MAIN("quorum_pacemaker", a_probe_that_does_not_begin_is_asked_for_again,
 	  an_overlooked_target_is_probed_after_the_copy_or_the_fence_of_the_source,
 	  vrmsd_learns_the_name_of_each_member_once,
 	  the_facts_about_fencing_are_withdrawn_while_the_cib_cannot_be_indexed,
