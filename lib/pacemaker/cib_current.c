@@ -192,9 +192,9 @@ bool vrms_cib_has_lost_quorum(void)
 	if (vrms_cib_is_file()) {
 		return false;
 	}
-	return VRMS_CHILD_RUN(ASK_VERSION_MS, &result, NULL, "corosync-quorumtool", "-s", "-i") ==
-		   0 &&
-	       result.exit_code == NOT_QUORATE;
+	int rc = VRMS_CHILD_RUN(ASK_VERSION_MS, &result, NULL, "corosync-quorumtool", "-s", "-i");
+
+	return rc == 0 && result.exit_code == NOT_QUORATE;
 }
 
 /* Each node checks a patch against the version of its own copy (xml_patch_version_check()).  After

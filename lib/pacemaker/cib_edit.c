@@ -12,10 +12,9 @@
 
 int vrms_cib_edit_open(struct vrms_cib_edit *edit, const char *text, struct vrms_error *error)
 {
-	int rc;
-
 	*edit = (struct vrms_cib_edit){0};
-	rc = vrms_xml_read(text, strlen(text), "CIB", &edit->document, error);
+	int rc = vrms_xml_read(text, strlen(text), "CIB", &edit->document, error);
+
 	if (rc < 0) {
 		return rc;
 	}
@@ -26,17 +25,15 @@ int vrms_cib_edit_open(struct vrms_cib_edit *edit, const char *text, struct vrms
 
 void vrms_cib_edit_done(struct vrms_cib_edit *edit)
 {
-	xmlFreeDoc(edit->document);
-	edit->document = NULL;
+	xmlFreeDoc(VRMS_TAKE(edit->document));
 }
 
 static void raise_epoch(xmlNode *root)
 {
-	const char *text = vrms_xml_get(root, "epoch");
+	int64_t epoch = vrms_int_or(vrms_xml_get(root, "epoch"), 0, INT64_MAX - 1, -1);
 	char raised[24];
-	int64_t epoch;
 
-	if (text == NULL || vrms_int_parse(text, 0, INT64_MAX - 1, &epoch, NULL) < 0) {
+	if (epoch < 0) {
 		return; /* a file that no cluster has counted */
 	}
 	snprintf(raised, sizeof(raised), "%" PRId64, epoch + 1);
@@ -95,9 +92,8 @@ xmlNode *vrms_cib_edit_find_pair(xmlNode *parent, const char *sets, const char *
 {
 	xmlNode *pair = NULL;
 
-	for (xmlNode *at = vrms_xml_child(parent, sets); at != NULL && pair == NULL;
-	     at = vrms_xml_next(at, sets)) {
-		pair = vrms_cib_nvpair(at, name);
+	VRMS_XML_FOR_EACH (set, parent, sets) {
+		pair = pair ?: vrms_cib_nvpair(set, name);
 	}
 	return pair;
 }

@@ -173,20 +173,6 @@ bool vrms_cib_is_stopped(const struct vrms_cib *cib, int resource)
 
 /* ---- names in constraints */
 
-static int take_tagged(const struct vrms_cib *cib, const xmlNode *tag,
-		       int (*take)(void *context, int resource), void *context)
-{
-	int rc = 0;
-
-	for (const xmlNode *ref = vrms_xml_child(tag, "obj_ref"); ref != NULL && rc == 0;
-	     ref = vrms_xml_next(ref, "obj_ref")) {
-		int resource = vrms_cib_find_resource(cib, vrms_xml_get(ref, "id"));
-
-		rc = resource < 0 ? 0 : take(context, resource);
-	}
-	return rc;
-}
-
 int vrms_cib_each_named(const struct vrms_cib *cib, const char *name,
 			int (*take)(void *context, int resource), void *context)
 {
@@ -200,5 +186,11 @@ int vrms_cib_each_named(const struct vrms_cib *cib, const char *name,
 	for (int i = 0; template >= 0 && i < cib->resource_count && rc == 0; i++) {
 		rc = cib->resource[i].template == cib->template[template] ? take(context, i) : 0;
 	}
-	return rc == 0 && tag >= 0 ? take_tagged(cib, cib->tag[tag], take, context) : rc;
+	VRMS_XML_FOR_EACH (ref, tag >= 0 ? cib->tag[tag] : NULL, "obj_ref") {
+		resource = vrms_cib_find_resource(cib, vrms_xml_get(ref, "id"));
+		if (rc == 0 && resource >= 0) {
+			rc = take(context, resource);
+		}
+	}
+	return rc;
 }

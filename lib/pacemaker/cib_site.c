@@ -131,10 +131,9 @@ static bool is_on_lost_host(const struct vrms_cib *cib, int resource)
 	    !vrms_cib_is_true(vrms_cib_property(cib, "stonith-enabled"), true)) {
 		return false;
 	}
-	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
-		if (vrms_cib_node(cib, node)->is_unclean &&
-		    has_attribute(cib, node, "maintenance") &&
-		    vrms_cib_run(cib, resource, node).is_running) {
+	VRMS_EACH_NODE (node, cib) {
+		if (node->is_unclean && has_attribute(cib, node_at, "maintenance") &&
+		    vrms_cib_run(cib, resource, node_at).is_running) {
 			return true;
 		}
 	}
@@ -165,10 +164,9 @@ int vrms_cib_site_held_by_fence(const struct vrms_cib *cib)
 			return 0;
 		}
 	}
-	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
-		online += is_online_host(cib, node) &&
-			  vrms_cib_node(cib, node)->kind == VRMS_CIB_NODE_MEMBER;
-		lost += vrms_cib_node(cib, node)->is_unclean;
+	VRMS_EACH_NODE (node, cib) {
+		online += is_online_host(cib, node_at) && node->kind == VRMS_CIB_NODE_MEMBER;
+		lost += node->is_unclean;
 	}
 	return lost > 0 ? online : 0;
 }

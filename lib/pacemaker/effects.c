@@ -30,9 +30,7 @@ static int simulate(const char *cib, const struct vrms_effect_policy *policy,
 /* The numbers of a clone's instances are not compared, because each run assigns them anew. */
 static bool is_among(const struct vrms_action *action, const struct vrms_action *rows, size_t count)
 {
-	for (size_t i = 0; i < count; i++) {
-		const struct vrms_action *row = &rows[i];
-
+	VRMS_EACH_IN (row, rows, count) {
 		if (strcmp(row->id, action->id) == 0 && strcmp(row->verb, action->verb) == 0 &&
 		    strcmp(row->host, action->host) == 0 &&
 		    strcmp(row->target, action->target) == 0 &&

@@ -129,18 +129,13 @@ char *vrms_scheduler_end_maintenance(const char *cib)
 
 	for (xmlNode *at = root; at != NULL; at = vrms_xml_walk(root, at)) {
 		if (vrms_xml_is_named(at, "nvpair") && suspends_management(at)) {
-			vrms_xml_set(at, "value",
-				     vrms_cib_is_true(vrms_xml_get(at, "value"), false) ? "false"
-											: "true");
+			bool is_set = vrms_cib_is_true(vrms_xml_get(at, "value"), false);
+
+			vrms_xml_set(at, "value", is_set ? "false" : "true");
 			has_changed = true;
 		}
 	}
 	return has_changed ? VRMS_ALLOCATED(vrms_xml_print_document(document, 0)) : NULL;
-}
-
-static xmlNode *histories_of(const struct vrms_cib_node *node)
-{
-	return vrms_xml_child(vrms_xml_child(node->state, "lrm"), "lrm_resources");
 }
 
 /* Leaves a remote host as its fence does (send_stonith_update() in controld_fencing.c), with a
@@ -154,16 +149,16 @@ static void lose_remote_host(const struct vrms_cib *cib, int number)
 		return;
 	}
 	override_meta(connection, "target-role", "Stopped");
-	for (int i = 0; i < vrms_cib_node_count(cib); i++) {
-		VRMS_XML_FOR_EACH (at, histories_of(vrms_cib_node(cib, i)), "lrm_resource") {
-			if (i == number || vrms_xml_has(at, "id", connection->id)) {
+	VRMS_EACH_NODE (other, cib) {
+		const xmlNode *lrm = vrms_xml_child(other->state, "lrm");
+
+		VRMS_XML_FOR_EACH (at, vrms_xml_child(lrm, "lrm_resources"), "lrm_resource") {
+			if (other_at == number || vrms_xml_has(at, "id", connection->id)) {
 				vrms_xml_remove(at);
 			}
 		}
 	}
-	if (node->state != NULL) {
-		vrms_xml_set((xmlNode *)node->state, "in_ccm", "false");
-	}
+	vrms_xml_set((xmlNode *)node->state, "in_ccm", "false");
 }
 
 /* crm_simulate's --node-fail has no effect on a remote host, whose state is that of its connection.
@@ -178,8 +173,8 @@ static char *lose_remote_hosts(const char *text, const char **lost, int *count)
 		return NULL;
 	}
 	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
-		(void)vrms_cib_node(cib,
-				    node); /* The reader is lazy, and the histories will change. */
+		/* The reader is lazy, and the histories will change. */
+		(void)vrms_cib_node(cib, node);
 	}
 	for (int i = 0; i < all; i++) {
 		int node = vrms_cib_find_node(cib, lost[i]);
