@@ -34,64 +34,62 @@ static void advise_on_dummy(struct vrms_check_ctx *ctx, const char *id)
 	}
 }
 
+/* Advises a remedy for the obstacle, and returns what is wrong with its device, or NULL. */
+static const char *advise_on(struct vrms_check_ctx *ctx, enum vrms_obstacle_kind kind,
+			     const char *id, const char *host)
+{
+	switch (kind) {
+	case VRMS_OBSTACLE_MISSING:
+		vrms_check_advise(ctx, "correct the name %s in the fencing levels of %s", id, host);
+		return "is no fence device of this cluster";
+	case VRMS_OBSTACLE_STOPPED:
+		vrms_check_advise(ctx, "crm_resource -r %s --meta -p target-role -v Started", id);
+		return "is stopped";
+	case VRMS_OBSTACLE_BANNED:
+		vrms_check_advise(ctx,
+				  "allow %s on the other hosts; crm_resource -r %s --constraints",
+				  id, id);
+		return "may run on no other host that is online";
+	case VRMS_OBSTACLE_FAILED:
+		vrms_check_advise(ctx, "repair the device, then: crm_resource -r %s --cleanup", id);
+		return "has failed on every other host";
+	case VRMS_OBSTACLE_NEEDS_HOST:
+		vrms_check_advise(ctx, "add a level with a power device or fence_vrms_scsi");
+		return "works only while the host's own kernel does";
+	case VRMS_OBSTACLE_MANUAL:
+		vrms_check_advise(ctx, "add a level with a power device or fence_vrms_scsi");
+		return "only waits for an administrator to switch the host off";
+	case VRMS_OBSTACLE_ALONE:
+		vrms_check_advise(ctx, "give each level of %s the devices VERDICT,DEVICE", host);
+		return "refuses, because a level has no device behind a second opinion";
+	case VRMS_OBSTACLE_OVERLAP:
+		vrms_check_advise(ctx, "give all fencing levels of %s the same target", host);
+		return "is a level that cannot work, and Pacemaker may ignore the levels that "
+		       "match the host by another pattern or attribute";
+	case VRMS_OBSTACLE_DUMMY:
+		advise_on_dummy(ctx, id);
+		return "reports success and switches nothing off";
+	case VRMS_OBSTACLE_OTHER_HOSTS:
+		vrms_check_advise(ctx, "add %s to pcmk_host_list or pcmk_host_map of %s", host, id);
+		return "does not list that host";
+	default:
+		vrms_check_advise(ctx, "add %s to pcmk_host_list or pcmk_host_map of its device",
+				  host);
+		return NULL;
+	}
+}
+
 /* Advises a remedy for the obstacle in the newest finding, and appends the reason to its text. */
 static void explain(struct vrms_check_ctx *ctx, const struct vrms_obstacle *obstacle,
 		    const char *host)
 {
-	const char *id = obstacle->device, *why;
+	const char *why = advise_on(ctx, obstacle->kind, obstacle->device, host);
+	const char *text = vrms_field_text(ctx->last, "text");
 
-	switch (obstacle->kind) {
-	case VRMS_OBSTACLE_MISSING:
-		why = "is no fence device of this cluster";
-		vrms_check_advise(ctx, "correct the name %s in the fencing levels of %s", id, host);
-		break;
-	case VRMS_OBSTACLE_STOPPED:
-		why = "is stopped";
-		vrms_check_advise(ctx, "crm_resource -r %s --meta -p target-role -v Started", id);
-		break;
-	case VRMS_OBSTACLE_BANNED:
-		why = "may run on no other host that is online";
-		vrms_check_advise(ctx,
-				  "allow %s on the other hosts; crm_resource -r %s --constraints",
-				  id, id);
-		break;
-	case VRMS_OBSTACLE_FAILED:
-		why = "has failed on every other host";
-		vrms_check_advise(ctx, "repair the device, then: crm_resource -r %s --cleanup", id);
-		break;
-	case VRMS_OBSTACLE_NEEDS_HOST:
-		why = "works only while the host's own kernel does";
-		vrms_check_advise(ctx, "add a level with a power device or fence_vrms_scsi");
-		break;
-	case VRMS_OBSTACLE_MANUAL:
-		why = "only waits for an administrator to switch the host off";
-		vrms_check_advise(ctx, "add a level with a power device or fence_vrms_scsi");
-		break;
-	case VRMS_OBSTACLE_ALONE:
-		why = "refuses, because a level has no device behind a second opinion";
-		vrms_check_advise(ctx, "give each level of %s the devices VERDICT,DEVICE", host);
-		break;
-	case VRMS_OBSTACLE_OVERLAP:
-		why = "is a level that cannot work, and Pacemaker may ignore the levels that match "
-		      "the host by another pattern or attribute";
-		vrms_check_advise(ctx, "give all fencing levels of %s the same target", host);
-		break;
-	case VRMS_OBSTACLE_DUMMY:
-		why = "reports success and switches nothing off";
-		advise_on_dummy(ctx, id);
-		break;
-	case VRMS_OBSTACLE_OTHER_HOSTS:
-		why = "does not list that host";
-		vrms_check_advise(ctx, "add %s to pcmk_host_list or pcmk_host_map of %s", host, id);
-		break;
-	default:
-		vrms_check_advise(ctx, "add %s to pcmk_host_list or pcmk_host_map of its device",
-				  host);
-		return;
+	if (why != NULL) {
+		vrms_field_set_text(ctx->last, "text",
+				    vrms_check_text(ctx, "%s: %s %s", text, obstacle->device, why));
 	}
-	vrms_field_set_text(ctx->last, "text",
-			    vrms_check_text(ctx, "%s: %s %s", vrms_field_text(ctx->last, "text"),
-					    id, why));
 }
 
 static void off(struct vrms_check_ctx *ctx)

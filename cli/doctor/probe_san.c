@@ -4,7 +4,6 @@
  */
 #include <errno.h>
 #include <glob.h>
-#include <stdio.h>
 
 #include "cli/doctor/probe.h"
 #include "lvm/group.h"

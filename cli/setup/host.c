@@ -163,7 +163,7 @@ static int find_daemon(struct vrms_setup *setup)
 int vrms_setup_open_host(struct vrms_setup *setup)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	struct vrms_settings settings;
+	struct vrms_settings settings VRMS_CLEANUP(vrms_settings_done) = {0};
 	json_error_t where;
 	int rc = find_daemon(setup);
 
@@ -179,11 +179,9 @@ int vrms_setup_open_host(struct vrms_setup *setup)
 	if (!json_is_object(setup->record) && access(RECORD, F_OK) == 0) {
 		return vrms_error_set(setup->error, -EINVAL, RECORD " is damaged: %s", where.text);
 	}
-	if (setup->beats == NULL && vrms_settings_load(setup->conf_path, &settings, NULL) == 0) {
-		setup->beats = settings.beat_device != NULL
-				   ? VRMS_SETUP_TEXT("%s", settings.beat_device)
-				   : NULL;
-		vrms_settings_done(&settings);
+	if (setup->beats == NULL && vrms_settings_load(setup->conf_path, &settings, NULL) == 0 &&
+	    settings.beat_device != NULL) {
+		setup->beats = VRMS_SETUP_TEXT("%s", settings.beat_device);
 	}
 	return 0;
 }

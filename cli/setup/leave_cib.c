@@ -9,14 +9,16 @@
 #include "common/parse.h"
 #include "pacemaker/cib_allowed.h"
 #include "pacemaker/cib_definition.h"
-#include "placement/io/cib_moves.h"
+#include "pacemaker/cib_hold.h"
 #include "placement/io/cib_write.h"
 
 /* The administrator's maintenance-mode=false has this name during our maintenance. */
 #define SAVED_MAINTENANCE "maintenance-mode-before-vrms"
 
-xmlNode *vrms_leave_next(const struct vrms_cib_edit *edit, const xmlNode *at, const char *name,
-			 const char *value)
+/* Returns the next element of the configuration whose attribute has that value.  With `at` NULL it
+ * returns the first. */
+static xmlNode *next_with(const struct vrms_cib_edit *edit, const xmlNode *at, const char *name,
+			  const char *value)
 {
 	if (value == NULL) {
 		return NULL;
@@ -30,14 +32,14 @@ xmlNode *vrms_leave_next(const struct vrms_cib_edit *edit, const xmlNode *at, co
 
 xmlNode *vrms_leave_find(const struct vrms_cib_edit *edit, const char *id)
 {
-	return vrms_leave_next(edit, NULL, "id", id);
+	return next_with(edit, NULL, "id", id);
 }
 
 /* Returns the next primitive or template that uses this VRMS agent. */
 static xmlNode *next_of_type(const struct vrms_cib_edit *edit, xmlNode *at, const char *type)
 {
 	do {
-		at = vrms_leave_next(edit, at, "type", type);
+		at = next_with(edit, at, "type", type);
 	} while (at != NULL && !vrms_xml_has(at, "provider", "vrms") &&
 		 !vrms_xml_has(at, "class", "stonith"));
 	return at;
@@ -107,14 +109,14 @@ void vrms_leave_drop(struct vrms_cib_edit *edit, xmlNode *element)
 	static const char *const references[] = {"id",   "rsc",      "with-rsc", "first",
 						 "then", "template", "reference"};
 	xmlNode *emptied = is_last(element) ? element->parent : NULL;
-	char *id = (char *)xmlGetProp(element, BAD_CAST "id");
+	char *id VRMS_CLEANUP(vrms_freep) = vrms_xstrdup(vrms_xml_get(element, "id"));
 
 	drop(edit, element);
 	if (emptied != NULL) {
 		vrms_leave_drop(edit, emptied);
 	}
 	for (size_t i = 0; i < VRMS_COUNT_OF(references); i++) {
-		for (xmlNode *at; (at = vrms_leave_next(edit, NULL, references[i], id)) != NULL;) {
+		for (xmlNode *at; (at = next_with(edit, NULL, references[i], id)) != NULL;) {
 			vrms_leave_drop(edit, at);
 		}
 	}
@@ -123,7 +125,6 @@ void vrms_leave_drop(struct vrms_cib_edit *edit, xmlNode *element)
 	VRMS_XML_FOR_EACH (at, id != NULL ? topology : NULL, "fencing-level") {
 		drop_device(edit, at, id);
 	}
-	xmlFree(id);
 }
 
 static void drop_type(struct vrms_cib_edit *edit, const char *type, FILE *out)
@@ -355,7 +356,7 @@ int vrms_leave_resume(struct vrms_cib_edit *edit, FILE *out, struct vrms_error *
 	if (pair != NULL) {
 		drop(edit, pair);
 		fputs("end maintenance-mode\n", out);
-		while ((pair = vrms_leave_next(edit, NULL, "name", SAVED_MAINTENANCE)) != NULL) {
+		while ((pair = next_with(edit, NULL, "name", SAVED_MAINTENANCE)) != NULL) {
 			vrms_xml_set(pair, "name", "maintenance-mode");
 		}
 	}
@@ -442,7 +443,7 @@ void vrms_leave_agent(struct vrms_cib_edit *edit, xmlNode *element, FILE *out)
 	vrms_xml_set(element, "provider", "heartbeat");
 	vrms_xml_set(element, "type", "VirtualDomain");
 	for (xmlNode *derived = NULL;
-	     (derived = vrms_leave_next(edit, derived, "template", id)) != NULL;) {
+	     (derived = next_with(edit, derived, "template", id)) != NULL;) {
 		/* This takes two passes.  The first may give the resource its own migrate_options,
 		 * which hide those of the template. */
 		translate_params(edit, derived, element, out);

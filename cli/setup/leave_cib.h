@@ -82,11 +82,6 @@ VRMS_MUST_CHECK int vrms_leave_replace(struct vrms_cib_edit *edit, const char *c
  * start that is blocked, because it does not happen. */
 bool vrms_leave_is_negligible(void *context, const struct vrms_action *action);
 
-/* Returns the next element of the configuration whose attribute has that value.  With `at` NULL it
- * returns the first. */
-xmlNode *vrms_leave_next(const struct vrms_cib_edit *edit, const xmlNode *at, const char *name,
-			 const char *value);
-
 /* Returns the element of the configuration with that id, or NULL. */
 xmlNode *vrms_leave_find(const struct vrms_cib_edit *edit, const char *id);
 

@@ -76,12 +76,10 @@ static int check_preconditions(struct vrms_editor *editor)
 
 static int check_devices(struct vrms_editor *editor)
 {
-	const char *why = NULL;
-
-	for (int node = 0; why == NULL && node < vrms_cib_node_count(editor->cib); node++) {
-		const struct vrms_cib_node *host = vrms_cib_node(editor->cib, node);
+	VRMS_EACH_NODE (host, editor->cib) {
 		struct vrms_topology_level levels[VRMS_TOPOLOGY_LEVELS_MAX];
-		struct vrms_devices devices = vrms_devices_of(editor->cib, node);
+		struct vrms_devices devices = vrms_devices_of(editor->cib, host_at);
+		const char *why = NULL;
 
 		if (host->kind == VRMS_CIB_NODE_MEMBER &&
 		    (devices.count == 0 ||
@@ -100,9 +98,9 @@ static int check_devices(struct vrms_editor *editor)
 						      device->id);
 			}
 		}
-	}
-	if (why != NULL) {
-		return vrms_error_set(editor->setup->error, -ENOTSUP, "%s", why);
+		if (why != NULL) {
+			return vrms_error_set(editor->setup->error, -ENOTSUP, "%s", why);
+		}
 	}
 	return 0;
 }
@@ -444,19 +442,18 @@ static int check_result(struct vrms_editor *editor)
 {
 	const struct vrms_cib *cib = editor->cib;
 
-	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
+	VRMS_EACH_NODE (node, cib) {
 		struct vrms_topology_level levels[VRMS_TOPOLOGY_LEVELS_MAX];
-		const char *host = vrms_cib_node(cib, node)->name;
-		int count = vrms_topology_levels(cib, host, levels);
+		int count = vrms_topology_levels(cib, node->name, levels);
 
 		for (const struct vrms_topology_level *at = levels; at < levels + count; at++) {
 			if (at->asks_first && at->device_count > 1 &&
-			    is_usable(cib, node, at->devices[1]) &&
-			    !is_usable(cib, node, at->devices[0])) {
+			    is_usable(cib, node_at, at->devices[1]) &&
+			    !is_usable(cib, node_at, at->devices[0])) {
 				return vrms_error_set(
 				    editor->setup->error, -ENOTSUP,
 				    "a target-role or a constraint would keep %s from fencing %s",
-				    vrms_cib_resource(cib, at->devices[0])->id, host);
+				    vrms_cib_resource(cib, at->devices[0])->id, node->name);
 			}
 		}
 	}

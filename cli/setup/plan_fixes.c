@@ -49,17 +49,14 @@ static bool is_named(const json_t *findings, const char *id, const char *name)
 static const char *find_bystander(const struct vrms_editor *editor, const json_t *findings,
 				  const xmlNode *op, const char *name)
 {
-	const struct vrms_cib *cib = editor->cib;
-
 	if (!vrms_xml_is_named(op->parent->parent, "template") &&
 	    !vrms_editor_is_shared(editor, op->parent)) {
 		return NULL;
 	}
-	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
-		const char *id = vrms_cib_resource(cib, i)->id;
-
-		if (vrms_cib_op(cib, i, name).element == op && !is_named(findings, id, name)) {
-			return id;
+	VRMS_EACH_RESOURCE (of, editor->cib) {
+		if (vrms_cib_op(editor->cib, of_at, name).element == op &&
+		    !is_named(findings, of->id, name)) {
+			return of->id;
 		}
 	}
 	return NULL;

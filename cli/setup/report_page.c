@@ -34,14 +34,12 @@ static json_t *add_section(json_t *sections, const char *title, size_t figure, c
 
 static void add_row(json_t *section, const char *label, const char *text, bool is_bad)
 {
-	json_t *rows = json_object_get(section, "rows");
-
-	if (json_array_size(rows) >= ROWS_MAX && !is_bad) {
+	if (vrms_field_count(section, "rows") >= ROWS_MAX && !is_bad) {
 		vrms_field_add(section, "more", 1);
 		return;
 	}
-	json_array_append_new(rows, json_pack("{s:s, s:s, s:b}", "label", label, "text", text,
-					      "bad", is_bad));
+	vrms_field_push(section, "rows",
+			json_pack("{s:s, s:s, s:b}", "label", label, "text", text, "bad", is_bad));
 	vrms_field_add(section, "bad", is_bad);
 }
 

@@ -164,7 +164,6 @@ static json_t *find_near(const json_t *incidents, const json_t *stall, const cha
 static void add_stall(struct replay *replay, json_t *stall)
 {
 	json_auto_t *owned = stall;
-	size_t at = json_array_size(replay->stalls);
 
 	if (vrms_field_is(stall, "what", "ring")) {
 		json_t *same = find_near(replay->stalls, stall, "for_ms");
@@ -177,10 +176,7 @@ static void add_stall(struct replay *replay, json_t *stall)
 			return;
 		}
 	}
-	while (at > 0 && begin_of(json_array_get(replay->stalls, at - 1)) > begin_of(stall)) {
-		at--;
-	}
-	json_array_insert(replay->stalls, at, owned);
+	vrms_field_insert_by(replay->stalls, VRMS_TAKE(owned), "at_ms");
 }
 
 static void add_stalls(struct replay *replay, const char *what)

@@ -174,8 +174,7 @@ static void add_failures(json_t *answer, const char *journal)
 		if (vrms_field_is(incident, "kind", "vm")) {
 			json_array_append(crashes, incident);
 		} else if (vrms_field_is(incident, "kind", "absence")) {
-			json_array_append(vrms_field_need(answer, "absences", json_array),
-					  incident);
+			vrms_field_push(answer, "absences", json_incref(incident));
 		}
 	}
 	/* The time is longer than that of the status, whose oldest loss needs all its witnesses. */

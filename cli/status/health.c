@@ -74,8 +74,7 @@ static bool has_failed_plan_check(const json_t *status, const struct vrms_overvi
 		}
 	}
 	VRMS_EACH_MEMBER (host, answer, overview->answers) {
-		const json_t *daemon = json_object_get(answer, "daemon"),
-			     *plan = json_object_get(daemon, "plan");
+		const json_t *plan = vrms_field_inner(answer, "daemon", "plan");
 
 		if (vrms_field_has(plan, "survives") && vrms_field_int(plan, "survives") == 0 &&
 		    vrms_field_true(plan, "current")) {
