@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "common/word_list.h"
 #include "placement/core/model_data.h"
 
 enum { SCORE_MAX = 1000000, PERMILLE_MAX = 100000 };
@@ -188,22 +189,17 @@ int vrms_model_add_node(struct vrms_model *model, const struct vrms_node_spec *s
 
 static int find_domain(const struct vrms_model *model, const char *kind)
 {
-	for (int i = 0; i < model->domain_count; i++) {
-		if (strcmp(model->domain_name[i], kind) == 0) {
-			return i;
-		}
-	}
-	return -ENOENT;
+	return vrms_word_list_find(model->domain_name, (size_t)model->domain_count, kind);
 }
 
 /* Index of a text in a short list, appended when missing; -ENOSPC. */
 static int intern(struct vrms_model *model, const char **list, int *count, int limit,
 		  const char *text)
 {
-	for (int i = 0; i < *count; i++) {
-		if (strcmp(list[i], text) == 0) {
-			return i;
-		}
+	int known = vrms_word_list_find(list, (size_t)*count, text);
+
+	if (known >= 0) {
+		return known;
 	}
 	if (*count == limit) {
 		return -ENOSPC;

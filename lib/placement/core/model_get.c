@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "common/word_list.h"
 #include "placement/core/model_data.h"
 
 int vrms_model_dim_count(const struct vrms_model *model)
@@ -71,12 +72,7 @@ int64_t vrms_model_limit(const struct vrms_model *model, int node, int dim)
 
 int vrms_model_find_dim(const struct vrms_model *model, const char *name)
 {
-	for (int d = 0; d < model->dim_count; d++) {
-		if (strcmp(model->dim_name[d], name) == 0) {
-			return d;
-		}
-	}
-	return -ENOENT;
+	return vrms_word_list_find(model->dim_name, (size_t)model->dim_count, name);
 }
 
 int vrms_model_find_node(const struct vrms_model *model, const char *name)
