@@ -490,9 +490,7 @@ const struct vrms_command *vrms_lab_chaos_rows(void)
 		.summary = "Cause random faults in a running lab, and check that each VM runs "
 			   "exactly once",
 		.example = "vrms-lab chaos --minutes 30",
-		.options = options,
-		.option_count = VRMS_COUNT_OF(options),
-		.settings_bytes = sizeof(struct settings),
+		VRMS_LAB_OPTIONS(options, struct settings),
 		.run = run_chaos,
 	    },
 	    {NULL},

@@ -177,10 +177,8 @@ const struct vrms_command *vrms_lab_logs_rows(void)
 		.summary =
 		    "Show the logs of Corosync, Pacemaker and the power switch, sorted by time",
 		.example = "vrms-lab logs -n 20 node1",
-		.options = logs_options,
-		.option_count = VRMS_COUNT_OF(logs_options),
+		VRMS_LAB_OPTIONS(logs_options, struct logs_settings),
 		.run = run_logs,
-		.settings_bytes = sizeof(struct logs_settings),
 	    },
 	    {NULL},
 	};

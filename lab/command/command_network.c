@@ -55,10 +55,8 @@ const struct vrms_command *vrms_lab_network_rows(void)
 		.details =
 		    "The hosts that you do not name form one more group.  All hosts still "
 		    "reach\nthe shared directory.  A new partition replaces the previous one.",
-		.options = partition_options,
-		.option_count = VRMS_COUNT_OF(partition_options),
+		VRMS_LAB_OPTIONS(partition_options, struct partition_settings),
 		.run = run_partition,
-		.settings_bytes = sizeof(struct partition_settings),
 	    },
 	    {
 		.name = "heal",

@@ -123,12 +123,9 @@ static int run_exec(const struct vrms_call *call, struct vrms_error *error)
 
 static int run_shell(const struct vrms_call *call, struct vrms_error *error)
 {
-	static char bash[] = "bash";
-	static char sh[] = "sh";
-	static char login[] = "-l";
-	char *shell[] = {access("/bin/bash", X_OK) == 0 ? bash : sh, login, NULL};
+	const char *shell = access("/bin/bash", X_OK) == 0 ? "bash" : "sh";
 
-	return run_in_node(call, shell, error);
+	return run_in_node(call, (char **)VRMS_ARGV(shell, "-l"), error);
 }
 
 /* ---- power ---- */

@@ -203,10 +203,8 @@ const struct vrms_command *vrms_lab_status_rows(void)
 		.name = "status",
 		.summary = "Show each host's power, membership and running VMs",
 		.example = "vrms-lab status",
-		.options = status_options,
-		.option_count = VRMS_COUNT_OF(status_options),
+		VRMS_LAB_OPTIONS(status_options, struct status_settings),
 		.run = run_status,
-		.settings_bytes = sizeof(struct status_settings),
 	    },
 	    {NULL},
 	};

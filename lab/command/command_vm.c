@@ -152,11 +152,10 @@ static void print_json(const struct vrms_lab *lab, const struct vrms_lab_view *v
 
 static int run_list(const struct vrms_call *call, struct vrms_error *error)
 {
-	const struct vrms_lab_context *context = vrms_lab_context_of(call);
 	const struct list_settings *settings = call->settings;
 	struct vrms_lab *lab VRMS_CLEANUP(vrms_lab_freep) = NULL;
 	struct vrms_lab_view view VRMS_CLEANUP(vrms_lab_view_done) = {0};
-	int rc = vrms_lab_open(&context->place, &lab, error);
+	int rc = vrms_lab_open(&vrms_lab_context_of(call)->place, &lab, error);
 
 	if (rc == 0) {
 		rc = vrms_lab_cluster_view(lab, &view, error);
@@ -239,11 +238,10 @@ static int remove_vm(const struct vrms_lab *lab, const char *name, bool is_resou
 
 static int run_remove(const struct vrms_call *call, struct vrms_error *error)
 {
-	const struct vrms_lab_context *context = vrms_lab_context_of(call);
 	char **argv = call->argv;
 	struct vrms_lab *lab VRMS_CLEANUP(vrms_lab_freep) = NULL;
 	struct vrms_lab_view view VRMS_CLEANUP(vrms_lab_view_done) = {0};
-	int rc = vrms_lab_open(&context->place, &lab, error);
+	int rc = vrms_lab_open(&vrms_lab_context_of(call)->place, &lab, error);
 
 	if (rc == 0) {
 		rc = vrms_lab_vm_name_check(argv[0], error);
@@ -259,11 +257,10 @@ static int run_remove(const struct vrms_call *call, struct vrms_error *error)
 
 static int run_order(const struct vrms_call *call, struct vrms_error *error)
 {
-	const struct vrms_lab_context *context = vrms_lab_context_of(call);
 	char **argv = call->argv;
 	struct vrms_lab *lab VRMS_CLEANUP(vrms_lab_freep) = NULL;
 	enum vrms_guest_order order;
-	int rc = vrms_lab_open(&context->place, &lab, error);
+	int rc = vrms_lab_open(&vrms_lab_context_of(call)->place, &lab, error);
 
 	if (rc == 0) {
 		rc = vrms_lab_vm_name_check(argv[0], error);
@@ -339,18 +336,14 @@ static const struct vrms_command *vm_rows(void)
 		.arguments = "NAME",
 		.summary = "Create a VM and add it to the cluster",
 		.example = "vrms-lab vm add vm1",
-		.options = add_options,
-		.option_count = VRMS_COUNT_OF(add_options),
-		.settings_bytes = sizeof(struct add_settings),
+		VRMS_LAB_OPTIONS(add_options, struct add_settings),
 		.run = run_add,
 	    },
 	    {
 		.name = "list",
 		.summary = "Show each VM's host and the last message of its guest",
 		.example = "vrms-lab vm list",
-		.options = list_options,
-		.option_count = VRMS_COUNT_OF(list_options),
-		.settings_bytes = sizeof(struct list_settings),
+		VRMS_LAB_OPTIONS(list_options, struct list_settings),
 		.run = run_list,
 	    },
 	    {

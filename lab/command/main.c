@@ -34,9 +34,7 @@ int main(int argc, char **argv)
 	    .summary = "Run a real cluster on one machine",
 	    .details =
 		"Each host has its own Corosync, Pacemaker, libvirtd and disks in namespaces.",
-	    .options = options,
-	    .option_count = VRMS_COUNT_OF(options),
-	    .settings_bytes = sizeof(struct vrms_lab_context),
+	    VRMS_LAB_OPTIONS(options, struct vrms_lab_context),
 	    .parts = parts,
 	    .example = "vrms-lab up --vrmsd\nvrms-lab vm add web1\nvrms-lab power off node1",
 	};

@@ -343,9 +343,7 @@ const struct vrms_command *vrms_lab_demo_rows(void)
 			   "with every step, medians and\ngoals.  Of several clusters only the "
 			   "first has VMs.  The exit status is 0 only\nif after every cut the host "
 			   "was fenced and every guest ran on a host that\nhas power.",
-		.options = options,
-		.option_count = VRMS_COUNT_OF(options),
-		.settings_bytes = sizeof(struct given),
+		VRMS_LAB_OPTIONS(options, struct given),
 		.run = run_demo,
 	    },
 	    {NULL},

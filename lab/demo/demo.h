@@ -36,9 +36,6 @@ struct vrms_demo {
 	bool recovered; /* every VM counts on a living node, none was started again needlessly */
 };
 
-/* Memory in MiB of the VMs on a node, before or after the cut. */
-int vrms_demo_load_mib(const struct vrms_demo *demo, int node, bool after);
-
 /* The node to cut: the first with most VMs; without VMs each in its turn.  In these turns the DC is
  * cut as often as any other node.  Left to itself the next in turn would be the DC nearly every
  * time: of equals Pacemaker elects the one whose controller has run longest.

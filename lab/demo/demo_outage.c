@@ -389,9 +389,7 @@ const struct vrms_command *vrms_lab_demo_outages_rows(void)
 			   "switch\nrestarts, a host freezes, and disks are busy.  A table shows "
 			   "what happens to\nthe VMs with Corosync's defaults and with vrmsd.  It "
 			   "takes about 15 minutes.",
-		.options = options,
-		.option_count = VRMS_COUNT_OF(options),
-		.settings_bytes = sizeof(struct vrms_demo_settings),
+		VRMS_LAB_OPTIONS(options, struct vrms_demo_settings),
 		.run = run_outages,
 	    },
 	    {NULL},

@@ -370,7 +370,7 @@ static int check_requirements(struct vrms_error *error)
 {
 	static const char pattern[] = "/usr/lib/*/qemu/block-iscsi.so";
 	const struct vrms_lab_setup setup = {.has_libvirt = true, .has_iscsi = true};
-	glob_t found = {0};
+	glob_t found VRMS_CLEANUP(globfree) = {0};
 	int rc = vrms_lab_requirements_check(&setup, error);
 
 	if (rc == 0 && glob(pattern, 0, NULL, &found) != 0) {
@@ -378,7 +378,6 @@ static int check_requirements(struct vrms_error *error)
 		    vrms_error_set(error, -ENOENT,
 				   "QEMU has no iscsi:// disks (Debian package: qemu-block-extra)");
 	}
-	globfree(&found);
 	return rc;
 }
 

@@ -80,7 +80,8 @@ void vrms_demo_show_note(const struct vrms_demo_style *style, const char *format
 	va_end(values);
 }
 
-int vrms_demo_load_mib(const struct vrms_demo *demo, int node, bool after)
+/* Memory in MiB of the VMs on a node, before or after the cut. */
+static int load_mib(const struct vrms_demo *demo, int node, bool after)
 {
 	int sum = 0;
 
@@ -137,7 +138,7 @@ void vrms_demo_show_load(const struct vrms_demo_style *style, const struct vrms_
 		return;
 	}
 	for (int node = 0; node < demo->node_count; node++) {
-		int load = vrms_demo_load_mib(demo, node, after);
+		int load = load_mib(demo, node, after);
 		int share = total > 0 ? (load * 100 + total / 2) / total : 0;
 
 		fprintf(style->out, "  %-7s", demo->nodes[node]);
@@ -343,7 +344,7 @@ static json_t *json_load(const struct vrms_demo *demo, bool after)
 	for (int node = 0; node < demo->node_count; node++) {
 		if (!after || node != demo->victim) {
 			json_object_set_new(load, demo->nodes[node],
-					    json_integer(vrms_demo_load_mib(demo, node, after)));
+					    json_integer(load_mib(demo, node, after)));
 		}
 	}
 	return load;

@@ -60,13 +60,12 @@ static int read_tokens(const struct vrms_demo_run *run, struct tokens *ret_token
 static int switch_node(struct vrms_demo_run *run, int node, const char *word,
 		       struct vrms_error *error)
 {
-	const char *const argv[] = {"vrms", "tune", word, NULL};
-	const struct vrms_child_spec spec = {.argv = argv, .timeout_ms = ASK_TIMEOUT_MS};
+	const struct vrms_child_spec *spec = VRMS_CHILD_SPEC(ASK_TIMEOUT_MS, "vrms", "tune", word);
 	struct vrms_deadline deadline = vrms_deadline_in(NULL, SWITCH_TIMEOUT_MS);
 
 	for (;;) {
 		struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-		int rc = vrms_lab_node_run(run->lab, node, &spec, &result, error);
+		int rc = vrms_lab_node_run(run->lab, node, spec, &result, error);
 
 		if (rc == 0 && result.exit_code == 0) {
 			return 0;

@@ -56,4 +56,8 @@ void vrms_lab_watch_signals(void);
 /* Prints "vrms-lab: <text>" on stderr: a warning. */
 void vrms_lab_complain(const char *text);
 
+/* Gives a command's row its table of options, and the structure that they fill. */
+#define VRMS_LAB_OPTIONS(table, structure) \
+	.options = table, .option_count = VRMS_COUNT_OF(table), .settings_bytes = sizeof(structure)
+
 #endif

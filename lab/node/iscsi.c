@@ -27,13 +27,9 @@ static struct vrms_lab_path record_path(const struct vrms_lab *lab, const char *
 	return vrms_lab_path(lab, "run/%s.json", daemon);
 }
 
-static struct vrms_lab_path socket_setting(const struct vrms_lab *lab)
+static struct vrms_format socket_setting(const struct vrms_lab *lab)
 {
-	struct vrms_lab_path text;
-	struct vrms_lab_path path = vrms_lab_path(lab, "run/tgtd");
-
-	snprintf(text.text, sizeof(text.text), "TGT_IPC_SOCKET=%.400s", path.text);
-	return text;
+	return vrms_format("TGT_IPC_SOCKET=%s", vrms_lab_path(lab, "run/tgtd").text);
 }
 
 struct vrms_format vrms_lab_iscsi_target(const struct vrms_lab *lab)
@@ -135,7 +131,7 @@ int vrms_lab_iscsi_take(const struct vrms_lab *lab, const char *disk_path, int *
 
 static int run_admin(const struct vrms_lab *lab, const char *const *argv, struct vrms_error *error)
 {
-	struct vrms_lab_path socket = socket_setting(lab);
+	struct vrms_format socket = socket_setting(lab);
 	const char *envp[] = {"PATH=" VRMS_LAB_PROGRAM_PATH, socket.text, NULL};
 	const struct vrms_child_spec spec = {.argv = argv,
 					     .envp = envp,
@@ -143,6 +139,11 @@ static int run_admin(const struct vrms_lab *lab, const char *const *argv, struct
 
 	return vrms_child_check(&spec, error);
 }
+
+/* Runs tgtadm for the iSCSI driver.  The arguments begin with the mode. */
+#define ADMIN(lab, error, ...)                                                                  \
+	run_admin(lab, VRMS_ARGV("tgtadm", "-C", "0", "--lld", "iscsi", "--mode", __VA_ARGS__), \
+		  error)
 
 /* Daemons keep no terminal and no standard stream of the process that starts them. */
 enum { DAEMON_FLAGS = VRMS_FORK_DETACH | VRMS_FORK_NEW_SESSION | VRMS_FORK_NULL_INPUT };
@@ -165,7 +166,7 @@ static void become_tgtd(const struct vrms_lab *lab)
 {
 	char portal[64];
 	const char *argv[] = {"tgtd", "-f", "-C", "0", "--iscsi", portal, NULL};
-	struct vrms_lab_path socket = socket_setting(lab);
+	struct vrms_format socket = socket_setting(lab);
 	char *envp[] = {(char *)"PATH=" VRMS_LAB_PROGRAM_PATH, socket.text, NULL};
 
 	snprintf(portal, sizeof(portal), "portal=" VRMS_LAB_ISCSI_PORTAL ":%d", VRMS_LAB_TGT_PORT);
@@ -211,25 +212,17 @@ static int change_lun(const struct vrms_lab *lab, const char *operation, int lun
 {
 	struct vrms_lab_path path = lun_path(lab, lun);
 	const char *backing = strcmp(operation, "new") == 0 ? "-b" : NULL;
-	char number[12];
-	const char *unit[] = {"tgtadm",      "-C",    "0",       "--lld", "iscsi", "--mode",
-			      "logicalunit", "--op",  operation, "--tid", "1",     "--lun",
-			      number,        backing, path.text, NULL};
 
-	snprintf(number, sizeof(number), "%d", lun);
-	return run_admin(lab, unit, error);
+	return ADMIN(lab, error, "logicalunit", "--op", operation, "--tid", "1", "--lun",
+		     vrms_format("%d", lun).text, backing, path.text);
 }
 
 static int serve_luns(const struct vrms_lab *lab, struct vrms_error *error)
 {
 	struct vrms_format target = vrms_lab_iscsi_target(lab);
-	const char *add[] = {"tgtadm", "-C",  "0",     "--lld", "iscsi", "--mode",    "target",
-			     "--op",   "new", "--tid", "1",     "-T",    target.text, NULL};
-	const char *bind[] = {"tgtadm", "-C",   "0",     "--lld", "iscsi", "--mode", "target",
-			      "--op",   "bind", "--tid", "1",     "-I",    "ALL",    NULL};
-	int rc = run_admin(lab, add, error);
+	int rc = ADMIN(lab, error, "target", "--op", "new", "--tid", "1", "-T", target.text);
 
-	rc = rc < 0 ? rc : run_admin(lab, bind, error);
+	rc = rc < 0 ? rc : ADMIN(lab, error, "target", "--op", "bind", "--tid", "1", "-I", "ALL");
 	for (int lun = 1; rc == 0 && lun <= VRMS_LAB_LUNS; lun++) {
 		rc = change_lun(lab, "new", lun, error);
 	}

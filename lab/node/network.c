@@ -73,14 +73,6 @@ static int run_ip(const struct vrms_lab *lab, const char *batch, struct vrms_err
 	return run_on_switch(lab, VRMS_ARGV("ip", "-batch", "-"), batch, NULL, error);
 }
 
-/* As run_ip(), going on after lines that fail: for things that may be gone already. */
-static int force_ip(const struct vrms_lab *lab, const char *batch, struct vrms_error *error)
-{
-	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-
-	return run_on_switch(lab, VRMS_ARGV("ip", "-force", "-batch", "-"), batch, &result, error);
-}
-
 /* In a thread of its own: makes the namespace and nails it to the path. */
 static int create_namespace(void *context, struct vrms_error *error)
 {
@@ -184,6 +176,7 @@ int vrms_lab_network_listen(const struct vrms_lab *lab, uint16_t port, struct vr
 static int each_cable(const struct vrms_lab *lab, int index, const char *verb, const char *rest,
 		      struct vrms_error *error)
 {
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 	char *batch VRMS_CLEANUP(vrms_freep) = NULL;
 
 	for (int network = 0; network < CABLES_MAX; network = next_cable(lab, network)) {
@@ -191,7 +184,8 @@ static int each_cable(const struct vrms_lab *lab, int index, const char *verb, c
 
 		vrms_xappendf(&batch, "%s %s%s\n", verb, port.text, rest);
 	}
-	return force_ip(lab, batch, error);
+	/* A cable may be gone already, so ip goes on after an error and its status is ignored. */
+	return run_on_switch(lab, VRMS_ARGV("ip", "-force", "-batch", "-"), batch, &result, error);
 }
 
 int vrms_lab_network_plug(const struct vrms_lab *lab, int index, pid_t pid,
@@ -282,10 +276,9 @@ int vrms_lab_network_san_slow(const struct vrms_lab *lab, int index, int64_t rat
 static int apply(const struct vrms_lab *lab, const struct vrms_lab_partition *partition,
 		 struct vrms_error *error)
 {
-	static const char *const argv[] = {"nft", "-f", "-", NULL};
 	char *rules VRMS_CLEANUP(vrms_freep) = vrms_lab_partition_rules(partition);
 
-	return run_on_switch(lab, argv, rules, NULL, error);
+	return run_on_switch(lab, VRMS_ARGV("nft", "-f", "-"), rules, NULL, error);
 }
 
 int vrms_lab_partition(struct vrms_lab *lab, const char *spec, int network,

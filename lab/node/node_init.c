@@ -15,6 +15,7 @@
 #include "common/clock.h"
 #include "common/file.h"
 #include "common/fork.h"
+#include "common/format.h"
 #include "common/parse.h"
 #include "common/process.h"
 #include "common/shut_out_marks.h"
@@ -268,11 +269,8 @@ static int boot(const struct order *order)
 		rc = start_services(order, &error);
 	}
 	if (rc < 0) {
-		char state[sizeof(error.text) + 16];
-
 		fprintf(stderr, "boot failed: %s\n", error.text);
-		snprintf(state, sizeof(state), "failed: %s", error.text);
-		tell(state);
+		tell(vrms_format("failed: %s", error.text).text);
 		return EXIT_FAILURE;
 	}
 	tell("booted");

@@ -26,7 +26,6 @@ static void read_resource(const xmlNode *element, struct vrms_lab_resource *reso
 	get(element, "pending", resource->pending);
 	resource->failed = vrms_xml_has(element, "failed", "true");
 	resource->blocked = vrms_xml_has(element, "blocked", "true");
-	resource->managed = vrms_xml_has(element, "managed", "true");
 	VRMS_XML_FOR_EACH (node, element, "node") {
 		if (resource->node_count++ == 0) {
 			get(node, "name", resource->node);

@@ -20,7 +20,7 @@ struct vrms_lab_resource {
 	char pending[VRMS_LAB_VIEW_NAME_SIZE]; /* "Starting", "Migrating" ...; "" */
 	char node[VRMS_LAB_VIEW_NAME_SIZE];    /* the first it runs on; "" */
 	int node_count;                        /* on how many it runs */
-	bool failed, blocked, managed;
+	bool failed, blocked;
 };
 
 struct vrms_lab_member {
