@@ -22,9 +22,7 @@ enum { RETRY_FROM_MS = 600 }; /* the controller's sleep is a second; no schedule
 static void collect(const struct vrms_sim_samples *samples, unsigned trial_bits, int from, int to,
 		    double wakeups, struct vrms_sim_series *spans)
 {
-	for (size_t i = 0; i < samples->count; i++) {
-		const struct vrms_sim_sample *end = &samples->item[i];
-
+	VRMS_EACH_IN (end, samples->item, samples->count) {
 		if (end->step != to || (trial_bits >> end->trial & 1) == 0) {
 			continue;
 		}

@@ -13,6 +13,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "common/array.h"
 #include "common/child.h"
 #include "common/clock.h"
 #include "common/field.h"
@@ -140,14 +141,13 @@ static int add_vms(const struct drive *drive, struct vrms_error *error)
 	int rc = 0;
 
 	for (int vm = 1; rc == 0 && vm <= drive->vm_count; vm++) {
-		char name[NAME_BYTES], node[NAME_BYTES];
+		struct vrms_format name = vrms_format("vm%d", vm);
+		struct vrms_format node = vrms_format("node%d", home_of(drive, vm));
 
-		snprintf(name, sizeof(name), "vm%d", vm);
-		snprintf(node, sizeof(node), "node%d", home_of(drive, vm));
-		rc = LAB(NULL, error, "vm", "add", name);
+		rc = LAB(NULL, error, "vm", "add", name.text);
 		rc = rc < 0 ? rc
 			    : LAB(NULL, error, "exec", "node1", "crm_resource", "--move",
-				  "--resource", name, "--node", node);
+				  "--resource", name.text, "--node", node.text);
 	}
 	return rc;
 }
@@ -247,9 +247,7 @@ static int count_running(const struct vrms_sim_samples *samples,
 {
 	int count = 0;
 
-	for (size_t i = 0; i < samples->count; i++) {
-		const struct vrms_sim_sample *sample = &samples->item[i];
-
+	VRMS_EACH_IN (sample, samples->item, samples->count) {
 		count += sample->round == fault->round && sample->trial == fault->trial &&
 			 sample->step == VRMS_SIM_TRIAL_RUNNING;
 	}
@@ -296,9 +294,7 @@ static int watch_with_waits(const struct drive *drive, const struct vrms_sim_lab
 	rc = watch(drive, fault, error);
 	double wait_us = round(vrms_sim_wakeup_end(&wakeup)); /* as its file keeps it */
 
-	for (size_t i = 0; i < drive->samples->count; i++) {
-		struct vrms_sim_sample *sample = &drive->samples->item[i];
-
+	VRMS_EACH_IN (sample, drive->samples->item, drive->samples->count) {
 		if (sample->round == fault->round && sample->trial == fault->trial) {
 			sample->wait_us = wait_us;
 		}

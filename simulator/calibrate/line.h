@@ -15,7 +15,6 @@ enum { VRMS_SIM_LINE_BYTES = 4096 };
 struct vrms_sim_lines {
 	const char *next;
 	int number;                     /* of the line in text[], from 1 */
-	bool is_cut;                    /* the line was longer than text[] */
 	char text[VRMS_SIM_LINE_BYTES]; /* without the end of line, blanks at both ends removed */
 };
 
@@ -37,7 +36,6 @@ static inline bool vrms_sim_lines_next(struct vrms_sim_lines *lines)
 		begin++;
 		kept--;
 	}
-	lines->is_cut = kept >= sizeof(lines->text);
 	snprintf(lines->text, sizeof(lines->text), "%.*s", (int)kept, begin);
 	return true;
 }

@@ -105,9 +105,7 @@ int vrms_sim_samples_parse(const char *path, const char *text, struct vrms_sim_s
 void vrms_sim_samples_print(FILE *out, const struct vrms_sim_samples *samples)
 {
 	fprintf(out, "round,fault,step,vm,ms,load,wait_us\n");
-	for (size_t i = 0; i < samples->count; i++) {
-		const struct vrms_sim_sample *sample = &samples->item[i];
-
+	VRMS_EACH_IN (sample, samples->item, samples->count) {
 		fprintf(out, "%d,%s,%s,%d,%.0f,%.1f,%.0f\n", sample->round, trials[sample->trial],
 			steps[sample->step], sample->vm, sample->ms, sample->load, sample->wait_us);
 	}
@@ -142,7 +140,7 @@ struct row {
 
 static void summarize(const struct vrms_sim_samples *samples, int trial, int step, struct row *row)
 {
-	double *value = vrms_xcalloc(samples->count, sizeof(*value));
+	double *value VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(samples->count, sizeof(*value));
 
 	*row = (struct row){0};
 	for (size_t i = 0; i < samples->count; i++) {
@@ -153,7 +151,6 @@ static void summarize(const struct vrms_sim_samples *samples, int trial, int ste
 	row->p10 = vrms_sim_quantile(value, row->count, 0.1);
 	row->p50 = vrms_sim_quantile(value, row->count, 0.5);
 	row->p90 = vrms_sim_quantile(value, row->count, 0.9);
-	free(value);
 }
 
 /* What a calibration learns: times of the machine.  What it does not is the model's. */

@@ -85,8 +85,8 @@ static int simulate_one(const struct vrms_sim_scenario *base, const struct vrms_
 			struct vrms_sim_samples *samples, struct vrms_error *error)
 {
 	struct vrms_sim_options options = {.step_limit = STEPS_KEPT};
-	struct vrms_sim_scenario scenario;
-	struct vrms_sim_result result = {0};
+	struct vrms_sim_scenario scenario VRMS_CLEANUP(vrms_sim_scenario_done) = {0};
+	struct vrms_sim_result result VRMS_CLEANUP(vrms_sim_result_done) = {0};
 	struct vrms_sim_fault fault = make_fault(base, about->trial, about->round);
 
 	vrms_sim_scenario_copy(&scenario, base);
@@ -100,8 +100,6 @@ static int simulate_one(const struct vrms_sim_scenario *base, const struct vrms_
 	for (size_t i = 0; rc == 0 && i < result.record.step_count; i++) {
 		take_step(&result.record.step[i], about, fault.at_us, samples);
 	}
-	vrms_sim_result_done(&result);
-	vrms_sim_scenario_done(&scenario);
 	return rc;
 }
 
@@ -109,7 +107,7 @@ int vrms_sim_trial_simulate(const struct vrms_sim_scenario *scenario,
 			    const struct vrms_sim_samples *lab, struct vrms_sim_samples *samples,
 			    struct vrms_error *error)
 {
-	double *waits = vrms_xcalloc(lab->count, sizeof(*waits));
+	double *waits VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(lab->count, sizeof(*waits));
 	int rc = 0;
 
 	if (scenario->vm_count == 0 || scenario->node_count < 3) {
@@ -128,6 +126,5 @@ int vrms_sim_trial_simulate(const struct vrms_sim_scenario *scenario,
 			rc = simulate_one(scenario, &about, samples, error);
 		}
 	}
-	free(waits);
 	return rc;
 }

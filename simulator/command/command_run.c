@@ -95,7 +95,7 @@ static int simulate(const struct vrms_sim_arguments *arguments,
 {
 	struct vrms_sim_options options = options_of(arguments);
 	int bug = vrms_sim_arguments_bug(arguments, error);
-	struct vrms_sim_result result;
+	struct vrms_sim_result result VRMS_CLEANUP(vrms_sim_result_done) = {0};
 	int64_t begin_us = vrms_now_us();
 	json_auto_t *answers = json_object();
 	struct vrms_sim_scheduler scheduler = vrms_sim_crm_scheduler(answers);
@@ -121,10 +121,7 @@ static int simulate(const struct vrms_sim_arguments *arguments,
 	if (arguments->json != NULL || arguments->assertions.count > 0) {
 		vrms_sim_report_history(figures, scenario, &result, (size_t)arguments->rows);
 	}
-	int status = report(arguments, scenario, &result, figures, wall_s, error);
-
-	vrms_sim_result_done(&result);
-	return status;
+	return report(arguments, scenario, &result, figures, wall_s, error);
 }
 
 int vrms_sim_command_run(const struct vrms_call *call, struct vrms_error *error)

@@ -48,9 +48,8 @@ static void note_nodes(struct vrms_sim_scenario *scenario, const struct vrms_cib
 	for (int i = 0; i < scenario->node_count; i++) {
 		add(&unsized, scenario->node[i].memory == 0, scenario->node[i].name);
 	}
-	for (int i = 0; i < vrms_cib_node_count(cib); i++) {
-		add(&remote, vrms_cib_node(cib, i)->kind == VRMS_CIB_NODE_REMOTE,
-		    vrms_cib_node(cib, i)->name);
+	VRMS_EACH_NODE (node, cib) {
+		add(&remote, node->kind == VRMS_CIB_NODE_REMOTE, node->name);
 	}
 	add_note(scenario, &unsized);
 	add_note(scenario, &remote);

@@ -261,9 +261,7 @@ static int take_vm(struct vrms_sim_journal *journal, struct vrms_sim_scenario *s
 	if (vm < 0 || strcmp(vrms_field_text(entry->line, "state"), "failed") != 0) {
 		return 0;
 	}
-	for (size_t i = 0; i < scenario->fault_count; i++) {
-		const struct vrms_sim_fault *fault = &scenario->fault[i];
-
+	VRMS_EACH_IN (fault, scenario->fault, scenario->fault_count) {
 		if (fault->kind == VRMS_SIM_FAULT_VM_CRASH && fault->first == vm &&
 		    entry->at_us - journal->first_us - fault->at_us < SAME_CRASH_US) {
 			return 0; /* told of already */

@@ -5,6 +5,7 @@
  */
 #include <math.h>
 
+#include "common/array.h"
 #include "common/field.h"
 #include "simulator/report/report_page.h"
 
@@ -25,8 +26,7 @@ static size_t count_up_to(const struct vrms_sim_record *record, int64_t most_us,
 	int64_t longest_us = -1;
 	size_t count = 0;
 
-	for (size_t i = 0; i < record->failure_count; i++) {
-		const struct vrms_sim_failure *failure = &record->failure[i];
+	VRMS_EACH_IN (failure, record->failure, record->failure_count) {
 		int64_t took_us = failure->running_us - failure->at_us;
 
 		if (!is_whole(failure) || took_us > most_us) {
@@ -160,9 +160,7 @@ void vrms_sim_page_detection(const struct vrms_sim_page *page)
 	double step_us = vrms_sim_page_step(longest_us);
 	double whole_us = (floor(longest_us / step_us) + 1) * step_us;
 
-	for (size_t i = 0; i < record->failure_count; i++) {
-		const struct vrms_sim_failure *failure = &record->failure[i];
-
+	VRMS_EACH_IN (failure, record->failure, record->failure_count) {
 		if (failure->vm < 0 && failure->detected_us >= failure->at_us) {
 			int index =
 			    (int)fmin(BINS - 1, (double)(failure->detected_us - failure->at_us) /
@@ -206,9 +204,7 @@ void vrms_sim_page_levels(const struct vrms_sim_page *page)
 	double range = open_plot(page->out, "load level over time", 1,
 				 figure(page, "balance", "worst_max_over_mean") - 1, 0.1);
 
-	for (size_t i = 0; i < record->failure_count; i++) {
-		const struct vrms_sim_failure *failure = &record->failure[i];
-
+	VRMS_EACH_IN (failure, record->failure, record->failure_count) {
 		if (failure->vm < 0 && failure->max_over_mean > 0) {
 			fprintf(
 			    page->out,

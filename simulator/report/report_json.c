@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "common/array.h"
 #include "common/field.h"
 #include "simulator/report/report.h"
 
@@ -30,8 +31,7 @@ static json_t *phase(struct vrms_sim_record *record, int which, bool of_vms)
 {
 	struct vrms_sim_series series = {0};
 
-	for (size_t i = 0; i < record->failure_count; i++) {
-		const struct vrms_sim_failure *failure = &record->failure[i];
+	VRMS_EACH_IN (failure, record->failure, record->failure_count) {
 		const int64_t moments[] = {failure->at_us, failure->detected_us, failure->asked_us,
 					   failure->fenced_us, failure->running_us};
 
@@ -52,9 +52,7 @@ static json_t *balance(const struct vrms_sim_record *record)
 	double max_over_mean = 0, cv = 0, jain = 0, gap = 0, worst = 0;
 	int64_t count = 0;
 
-	for (size_t i = 0; i < record->failure_count; i++) {
-		const struct vrms_sim_failure *failure = &record->failure[i];
-
+	VRMS_EACH_IN (failure, record->failure, record->failure_count) {
 		if (failure->max_over_mean >= 0 && failure->vm < 0) {
 			max_over_mean += failure->max_over_mean;
 			cv += failure->cv;

@@ -8,6 +8,7 @@
 #include <inttypes.h>
 #include <math.h>
 
+#include "common/array.h"
 #include "simulator/report/report_page.h"
 
 enum { VMS_SHOWN = 40, NODES_SHOWN = 64, SLICES = 1000, ROW = 18, BAR = 14, LOW_BAR = 5 };
@@ -43,9 +44,7 @@ static void put_layer(const struct vrms_sim_page *page, const struct layer *laye
 {
 	double share[SLICES + 1] = {0};
 
-	for (size_t i = 0; i < layer->spans->count; i++) {
-		const struct vrms_sim_span *span = &layer->spans->span[i];
-
+	VRMS_EACH_IN (span, layer->spans->span, layer->spans->count) {
 		if (span->subject != subject || (layer->what_bits >> span->what & 1) == 0) {
 			continue;
 		}
@@ -157,9 +156,7 @@ static void choose_hosts(const struct vrms_sim_spans *troubles, struct timeline 
 {
 	int64_t out_us[VRMS_SIM_NODES_MAX] = {0};
 
-	for (size_t i = 0; i < troubles->count; i++) {
-		const struct vrms_sim_span *span = &troubles->span[i];
-
+	VRMS_EACH_IN (span, troubles->span, troubles->count) {
 		out_us[span->subject] +=
 		    span->what == VRMS_SIM_ABSENT ? 0 : span->to_us - span->from_us;
 	}

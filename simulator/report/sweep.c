@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "simulator/report/sweep.h"
 
+#include "common/array.h"
 #include "simulator/world/detector.h"
 
 #define YEAR_US (365.25 * 86400e6)
@@ -21,9 +22,7 @@ static void measure_detection(struct vrms_sim_cell *cell, struct vrms_sim_record
 {
 	struct vrms_sim_series series = {0};
 
-	for (size_t i = 0; i < record->failure_count; i++) {
-		const struct vrms_sim_failure *failure = &record->failure[i];
-
+	VRMS_EACH_IN (failure, record->failure, record->failure_count) {
 		if (failure->vm < 0 && failure->detected_us >= 0) {
 			vrms_sim_series_add(&series,
 					    (double)(failure->detected_us - failure->at_us) / 1000);
@@ -38,7 +37,7 @@ static void measure_detection(struct vrms_sim_cell *cell, struct vrms_sim_record
 void vrms_sim_cell_run(struct vrms_sim_cell *cell)
 {
 	struct vrms_sim_options options = {.exact = false};
-	struct vrms_sim_result result;
+	struct vrms_sim_result result VRMS_CLEANUP(vrms_sim_result_done) = {0};
 
 	cell->rc = vrms_sim_run(&cell->scenario, &options, &result, &cell->error);
 	if (cell->rc < 0) {
@@ -57,7 +56,6 @@ void vrms_sim_cell_run(struct vrms_sim_cell *cell)
 	cell->unrecovered = result.record.unfinished;
 	cell->token_ms = result.record.token_sum / (double)result.simulated_us / 1000;
 	cell->node_years = node_years;
-	vrms_sim_result_done(&result);
 }
 
 struct vrms_sim_detection vrms_sim_sweep_rival(const struct vrms_sim_cell *cells, size_t rival,
@@ -92,9 +90,7 @@ void vrms_sim_sweep_print(FILE *out, const struct vrms_sim_cell *cells, int coun
 		"needless", "");
 	fprintf(out, "%-44s %9s %9s %9s %12s %12s %9s\n", "settings", "p50 s", "p99 s", "p50 s",
 		"per node y", "fences p n y", "avail");
-	for (int i = 0; i < count; i++) {
-		const struct vrms_sim_cell *cell = &cells[i];
-
+	VRMS_EACH_IN (cell, cells, count) {
 		fprintf(out, "%-44s", cell->label);
 		print_seconds(out, cell->detect_p50_ms, cell->detections);
 		print_seconds(out, cell->detect_p99_ms, cell->detections);
@@ -143,9 +139,7 @@ json_t *vrms_sim_sweep_json(const struct vrms_sim_cell *cells, int count)
 {
 	json_t *rows = json_array();
 
-	for (int i = 0; i < count; i++) {
-		const struct vrms_sim_cell *cell = &cells[i];
-
+	VRMS_EACH_IN (cell, cells, count) {
 		json_array_append_new(
 		    rows,
 		    json_pack("{s:s, s:f, s:f, s:f, s:f, s:f, s:f, s:I, s:I, s:I, s:I, s:I, s:f}",

@@ -236,9 +236,7 @@ static void fill_in(struct vrms_sim_scenario *scenario)
 		node->cores = node->cores > 0 ? node->cores : settings->cores;
 		node->rack = node->rack >= 0 ? node->rack : i % settings->racks;
 	}
-	for (int i = 0; i < scenario->vm_count; i++) {
-		struct vrms_sim_vm_spec *vm = &scenario->vm[i];
-
+	VRMS_EACH_IN (vm, scenario->vm, scenario->vm_count) {
 		if (vm->memory == 0) {
 			double low = (double)settings->vm_memory;
 			double high = fmax(low, (double)settings->vm_memory_max);
@@ -377,9 +375,7 @@ static void mark_remote_hosts(struct vrms_sim_scenario *scenario)
 {
 	int64_t left = scenario->settings.ring ?: scenario->node_count;
 
-	for (int i = 0; i < scenario->node_count; i++) {
-		struct vrms_sim_node_spec *node = &scenario->node[i];
-
+	VRMS_EACH_IN (node, scenario->node, scenario->node_count) {
 		node->remote = node->remote || left-- <= 0;
 		node->votes = node->remote ? 0 : node->votes;
 	}

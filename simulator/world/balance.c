@@ -1,4 +1,4 @@
-/* balance.c - how level the load is once all VMs of a failure run again.
+/* balance.c - how level the load is over time, and once all VMs of a failure run again.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -76,11 +76,16 @@ void vrms_sim_balance_bound(struct vrms_sim_world *world, const int32_t *vms, in
 	world->record.failure[failure].bound = low;
 }
 
-void vrms_sim_balance_settle(struct vrms_sim_world *world, int index)
+/* How evenly the members are loaded.  Members without any load count as even. */
+struct evenness {
+	int count, overloaded;
+	double mean, highest, max_over_mean, cv, jain;
+};
+
+static struct evenness measure(struct vrms_sim_world *world)
 {
-	struct vrms_sim_failure *failure = &world->record.failure[index];
-	double sum = 0, squares = 0, highest = 0;
-	int count = 0;
+	struct evenness now = {.max_over_mean = 1, .jain = 1};
+	double sum = 0, squares = 0;
 
 	for (int i = 0; i < world->node_count; i++) {
 		if (counts(&world->node[i])) {
@@ -88,17 +93,50 @@ void vrms_sim_balance_settle(struct vrms_sim_world *world, int index)
 
 			sum += load;
 			squares += load * load;
-			highest = fmax(highest, load);
-			count++;
+			now.highest = fmax(now.highest, load);
+			now.overloaded += load > 1;
+			now.count++;
 		}
 	}
-	if (count == 0 || sum <= 0) {
-		return;
+	if (sum > 0) {
+		now.mean = sum / now.count;
+		now.max_over_mean = now.highest / now.mean;
+		now.cv = sqrt(fmax(0, squares / now.count - now.mean * now.mean)) / now.mean;
+		now.jain = sum * sum / (now.count * squares);
 	}
-	double mean = sum / count;
+	return now;
+}
 
-	failure->max_over_mean = highest / mean;
-	failure->cv = sqrt(fmax(0, squares / count - mean * mean)) / mean;
-	failure->jain = sum * sum / (count * squares);
-	failure->gap = failure->bound > 0 ? highest / failure->bound - 1 : 0;
+void vrms_sim_balance_settle(struct vrms_sim_world *world, int index)
+{
+	struct vrms_sim_failure *failure = &world->record.failure[index];
+	struct evenness now = measure(world);
+
+	if (now.mean > 0) {
+		failure->max_over_mean = now.max_over_mean;
+		failure->cv = now.cv;
+		failure->jain = now.jain;
+		failure->gap = failure->bound > 0 ? now.highest / failure->bound - 1 : 0;
+	}
+}
+
+void vrms_sim_load_look(struct vrms_sim_world *world)
+{
+	struct vrms_sim_load_record *record = &world->record.load;
+	struct evenness now = measure(world);
+	int64_t next_us = world->now_us + world->settings->load_step_us;
+
+	if (now.count > 0) {
+		record->looks++;
+		record->nodes += now.count;
+		record->overloaded += now.overloaded;
+		record->mean += now.mean;
+		record->max_over_mean += now.max_over_mean;
+		record->cv += now.cv;
+		record->jain += now.jain;
+		record->peak = fmax(record->peak, now.highest);
+	}
+	if (next_us <= world->scenario->load_end_us) {
+		vrms_sim_schedule(world, next_us, VRMS_SIM_EVENT_LOAD, 0, 0);
+	}
 }

@@ -128,7 +128,6 @@ void vrms_sim_cluster_ring_up(struct vrms_sim_world *world, int index)
 {
 	struct vrms_sim_ring *ring = &world->ring[index];
 	struct vrms_sim_step step = {.at_us = world->now_us,
-				     .failure = -1,
 				     .node = ring->member[0],
 				     .vm = -1,
 				     .kind = VRMS_SIM_STEP_MEMBERSHIP,

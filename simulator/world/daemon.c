@@ -115,6 +115,17 @@ static void feed_agree(struct vrms_sim_world *world, int node, struct vrms_agree
 	}
 }
 
+static void report_need(struct vrms_sim_world *world, int node)
+{
+	const struct vrms_sim_daemon *daemon = world->node[node].daemon;
+
+	feed_agree(world, node,
+		   (struct vrms_agree_event){.kind = VRMS_AGREE_OWN,
+					     .report = {.need_ms = daemon->need.token_ms,
+							.configured_ms = daemon->configured_ms,
+							.reason = daemon->need.reason}});
+}
+
 /* Inline: a copy of the event, three times a second and node, is a tenth of a long run. */
 static inline __attribute__((always_inline)) void feed_tuner(struct vrms_sim_world *world, int node,
 							     struct vrms_tuner_event event)
@@ -125,12 +136,7 @@ static inline __attribute__((always_inline)) void feed_tuner(struct vrms_sim_wor
 	event.now_ms = event.now_ms > 0 ? event.now_ms : now_ms(world);
 	vrms_tuner_step(daemon->tuner, &event, &daemon->need);
 	if (daemon->need.changed || daemon->need.reason != old_reason) {
-		feed_agree(world, node,
-			   (struct vrms_agree_event){.kind = VRMS_AGREE_OWN,
-						     .report = {.need_ms = daemon->need.token_ms,
-								.configured_ms =
-								    daemon->configured_ms,
-								.reason = daemon->need.reason}});
+		report_need(world, node);
 	}
 }
 
@@ -226,9 +232,7 @@ static bool is_verdict_first_in_each_level(const struct vrms_sim_scenario *scena
 {
 	unsigned real_bits = 0, verdict_bits = scenario->settings.verdict ? 1U << 1 : 0;
 
-	for (int i = 0; i < scenario->device_count; i++) {
-		const struct vrms_sim_device *device = &scenario->device[i];
-
+	VRMS_EACH_IN (device, scenario->device, scenario->device_count) {
 		if (device->kind == VRMS_SIM_DEVICE_VERDICT) {
 			verdict_bits |= 1U << device->level;
 		} else {
@@ -484,12 +488,7 @@ void vrms_sim_daemon_boot(struct vrms_sim_world *world, int index)
 	feed_tuner(world, index,
 		   (struct vrms_tuner_event){.kind = VRMS_TUNER_LINKS,
 					     .value_ms = link_floor_ms(world)});
-	feed_agree(world, index,
-		   (struct vrms_agree_event){.kind = VRMS_AGREE_OWN,
-					     .report = {.need_ms = node->daemon->need.token_ms,
-							.configured_ms =
-							    node->daemon->configured_ms,
-							.reason = node->daemon->need.reason}});
+	report_need(world, index);
 	vrms_sim_schedule(world, world->now_us + world->settings->measure_us, VRMS_SIM_EVENT_LOOK,
 			  index, node->life);
 }

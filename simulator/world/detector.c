@@ -78,13 +78,11 @@ static double late_by_noise(const struct vrms_sim_settings *settings, double int
 static struct vrms_sim_detection judge_silence(const struct vrms_sim_settings *settings,
 					       double interval_ms, double silence_ms)
 {
-	struct vrms_sim_detection detection = {
+	return (struct vrms_sim_detection){
 	    .detect_ms = (double)settings->latency_us / 1000 + silence_ms - interval_ms / 2,
 	    .mistakes_per_node_year = gaps_longer(settings, interval_ms, silence_ms) +
 				      late_by_noise(settings, interval_ms, silence_ms),
 	};
-
-	return detection;
 }
 
 enum { PHI_WINDOW = 1000 }; /* samples, as in the paper */
@@ -126,13 +124,12 @@ static struct vrms_sim_detection judge_swim(const struct vrms_sim_settings *sett
 	double no_answer = (1 - answer) * pow(1 - answer * answer, 3);
 	/* It can be refuted in each period of suspicion. */
 	double by_loss = YEAR_MS / period_ms * pow(no_answer, 1 + periods);
-	struct vrms_sim_detection detection = {
+
+	return (struct vrms_sim_detection){
 	    .detect_ms = period_ms * (1 / (1 - exp(-1)) + periods),
 	    .mistakes_per_node_year =
 		stalls_longer(settings, period_ms * (0.5 + periods)) + by_loss,
 	};
-
-	return detection;
 }
 
 struct vrms_sim_detection vrms_sim_detector_judge(const struct vrms_sim_settings *settings,

@@ -217,12 +217,6 @@ static void move(struct vrms_sim_world *world, int vm, int node, bool live)
 	vrms_sim_note(world, VRMS_SIM_STEP_MOVE_REFUSED, node, vm);
 }
 
-static void set_standby(struct vrms_sim_world *world, int node, bool standby)
-{
-	world->node[node].standby = standby;
-	vrms_sim_round_for_node(world, node, vrms_sim_round_us(world));
-}
-
 static void count_device_vote(struct vrms_sim_world *world, bool up)
 {
 	world->qdevice_up = up;
@@ -276,7 +270,8 @@ static void to_host(struct vrms_sim_world *world, const struct vrms_sim_fault *f
 		break;
 	case VRMS_SIM_FAULT_STANDBY:
 	case VRMS_SIM_FAULT_ONLINE:
-		set_standby(world, node, fault->kind == VRMS_SIM_FAULT_STANDBY);
+		world->node[node].standby = fault->kind == VRMS_SIM_FAULT_STANDBY;
+		vrms_sim_round_for_node(world, node, vrms_sim_round_us(world));
 		break;
 	default:
 		break_host(world, node, fault->kind);
@@ -295,7 +290,6 @@ static void tell(struct vrms_sim_world *world, const struct vrms_sim_fault *faul
 	const char *subject = vrms_sim_fault_subject((enum vrms_sim_fault_kind)fault->kind);
 	struct vrms_sim_step step = {
 	    .at_us = world->now_us,
-	    .failure = -1,
 	    .node = subject[0] == 'n'   ? fault->first
 		    : subject[1] == 'n' ? fault->second
 					: -1,

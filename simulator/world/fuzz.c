@@ -20,18 +20,13 @@ static bool coin(struct vrms_random *random, int pct)
 	return between(random, 0, 99) < pct;
 }
 
-static int64_t choose(struct vrms_random *random, const int64_t *values, int count)
-{
-	return values[between(random, 0, count - 1)];
-}
-
 static void make_cluster(struct vrms_random *random, struct vrms_sim_settings *settings)
 {
 	static const int64_t tokens[] = {200000, 500000, 1000000, 3000000};
 
 	settings->nodes = between(random, 2, 7);
 	settings->links = between(random, 1, 2);
-	settings->token_us = choose(random, tokens, VRMS_COUNT_OF(tokens));
+	settings->token_us = tokens[between(random, 0, VRMS_COUNT_OF(tokens) - 1)];
 	settings->token_coefficient_us = 0;
 	settings->jitter_us = between(random, 0, 500);
 	settings->loss_pct = coin(random, 20) ? 3 : 0;
@@ -271,19 +266,17 @@ int vrms_sim_fuzz_try(const struct vrms_sim_scenario *scenario, int plant,
 		      struct vrms_sim_broken *ret_broken, struct vrms_error *error)
 {
 	struct vrms_sim_options options = {.plant = plant};
-	struct vrms_sim_result result;
+	struct vrms_sim_result result VRMS_CLEANUP(vrms_sim_result_done) = {0};
 	int rc = vrms_sim_run(scenario, &options, &result, error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	rc = VRMS_SIM_FUZZ_NONE;
-	if (result.record.broken_count > 0) {
-		*ret_broken = result.record.broken[0];
-		rc = result.record.broken[0].rule;
+	if (result.record.broken_count == 0) {
+		return VRMS_SIM_FUZZ_NONE;
 	}
-	vrms_sim_result_done(&result);
-	return rc;
+	*ret_broken = result.record.broken[0];
+	return ret_broken->rule;
 }
 
 /* Does the smaller scenario still break the rule?  Then it is that from now on; else it is given

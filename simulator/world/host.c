@@ -15,7 +15,6 @@ void vrms_sim_host_failure(struct vrms_sim_world *world, int index, int fault)
 				     .fault = (int16_t)fault};
 
 	node->failure = vrms_sim_record_failure(&world->record, &failure);
-	step.failure = node->failure;
 	vrms_sim_record_step(&world->record, &step);
 }
 
@@ -87,7 +86,8 @@ void vrms_sim_host_die(struct vrms_sim_world *world, int index)
 	while (node->guests.head >= 0) {
 		int vm = node->guests.head;
 
-		vrms_sim_vm_lose(world, vm);
+		vrms_sim_vm_end(world, vm, VRMS_SIM_CAUSE_HOST_LOST);
+		world->vm[vm].ended_by_host = true;
 		vrms_sim_vm_survive(world, vm);
 	}
 	node->up = false;

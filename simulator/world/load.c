@@ -1,9 +1,7 @@
-/* load.c - CPU demand of VMs over time, and how level it is over the hosts.
+/* load.c - CPU demand of VMs over time.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#include <math.h>
-
 #include "simulator/world/world.h"
 
 double vrms_sim_demand(struct vrms_sim_world *world, int vm)
@@ -36,52 +34,4 @@ double vrms_sim_node_demand(struct vrms_sim_world *world, int node)
 		sum += vrms_sim_demand(world, vm);
 	}
 	return sum;
-}
-
-/* All members at one moment. */
-static void look(struct vrms_sim_world *world)
-{
-	struct vrms_sim_load_record *record = &world->record.load;
-	double sum = 0, squares = 0, highest = 0;
-	int count = 0;
-
-	for (int i = 0; i < world->node_count; i++) {
-		if (world->node[i].state != VRMS_SIM_MEMBER) {
-			continue;
-		}
-		double share =
-		    vrms_sim_node_demand(world, i) / (double)world->scenario->node[i].cores;
-
-		sum += share;
-		squares += share * share;
-		highest = fmax(highest, share);
-		record->overloaded += share > 1 ? 1 : 0;
-		count++;
-	}
-	if (count == 0) {
-		return;
-	}
-	double mean = sum / count;
-
-	record->looks++;
-	record->nodes += count;
-	if (sum <= 0) { /* nothing is as level as can be */
-		record->max_over_mean += 1;
-		record->jain += 1;
-		return;
-	}
-	record->mean += mean;
-	record->max_over_mean += highest / mean;
-	record->cv += sqrt(fmax(0, squares / count - mean * mean)) / mean;
-	record->jain += sum * sum / (count * squares);
-	record->peak = fmax(record->peak, highest);
-}
-
-void vrms_sim_load_look(struct vrms_sim_world *world)
-{
-	look(world);
-	if (world->now_us + world->settings->load_step_us <= world->scenario->load_end_us) {
-		vrms_sim_schedule(world, world->now_us + world->settings->load_step_us,
-				  VRMS_SIM_EVENT_LOAD, 0, 0);
-	}
 }

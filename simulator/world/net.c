@@ -141,9 +141,7 @@ void vrms_sim_net_expire(struct vrms_sim_world *world)
 {
 	vrms_sim_net_fault(world,
 			   &(struct vrms_sim_fault){.kind = VRMS_SIM_FAULT_HEAL, .link = -1});
-	for (size_t i = 0; i < world->scenario->fault_count; i++) {
-		const struct vrms_sim_fault *fault = &world->scenario->fault[i];
-
+	VRMS_EACH_IN (fault, world->scenario->fault, world->scenario->fault_count) {
 		if (vrms_sim_fault_is_of_network(fault->kind) &&
 		    vrms_sim_fault_counts(world, fault)) {
 			vrms_sim_net_fault(world, fault);

@@ -457,9 +457,7 @@ static void migrate_done(struct vrms_sim_world *world, int vm)
 static void dispatch_all(struct vrms_sim_world *world)
 {
 	for (int i = 0; i < world->node_count; i++) {
-		if (world->node[i].waiting.head >= 0) {
-			vrms_sim_operation_dispatch(world, i);
-		}
+		vrms_sim_operation_dispatch(world, i);
 	}
 }
 

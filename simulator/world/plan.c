@@ -10,6 +10,7 @@
 #include "simulator/world/plan.h"
 
 #include "common/alloc.h"
+#include "common/array.h"
 
 enum { DIM_MEMORY, DIM_CORES, DIMS };
 enum { STEPS = 4000, SHIFTS_MAX = 8, CORES_PERMILLE = 100000 };
@@ -27,8 +28,7 @@ void vrms_sim_plan_free(struct vrms_sim_plan *plan)
 static int add_nodes(struct vrms_model *model, const struct vrms_sim_scenario *scenario,
 		     struct vrms_error *error)
 {
-	for (int i = 0; i < scenario->node_count; i++) {
-		const struct vrms_sim_node_spec *node = &scenario->node[i];
+	VRMS_EACH_IN (node, scenario->node, scenario->node_count) {
 		struct vrms_node_spec spec = {.name = node->name,
 					      .capacity = {node->memory, node->cores},
 					      .state = VRMS_NODE_ONLINE};
@@ -45,8 +45,7 @@ static int add_nodes(struct vrms_model *model, const struct vrms_sim_scenario *s
 static int add_vms(struct vrms_model *model, const struct vrms_sim_scenario *scenario,
 		   struct vrms_error *error)
 {
-	for (int i = 0; i < scenario->vm_count; i++) {
-		const struct vrms_sim_vm_spec *vm = &scenario->vm[i];
+	VRMS_EACH_IN (vm, scenario->vm, scenario->vm_count) {
 		struct vrms_vm_spec spec = {.name = vm->name,
 					    .demand = {vm->memory, vm->cores},
 					    .priority = vm->priority,
@@ -85,16 +84,6 @@ static int build_model(const struct vrms_sim_scenario *scenario, struct vrms_mod
 	return 0;
 }
 
-/* The world says where VMs are, by put and take. */
-static void empty(struct vrms_sim_plan *plan)
-{
-	for (int unit = 0; unit < plan->model->unit_count; unit++) {
-		if (plan->state->where[unit] != VRMS_NODE_NONE) {
-			vrms_state_take(plan->state, unit);
-		}
-	}
-}
-
 int vrms_sim_plan_new(const struct vrms_sim_scenario *scenario, struct vrms_sim_plan **ret_plan,
 		      struct vrms_error *error)
 {
@@ -109,7 +98,10 @@ int vrms_sim_plan_new(const struct vrms_sim_scenario *scenario, struct vrms_sim_
 	plan->model = model;
 	plan->state = VRMS_ALLOCATED(vrms_state_new(model));
 	plan->solver = VRMS_ALLOCATED(vrms_solver_new(model));
-	empty(plan);
+	/* The world says where VMs are, by put and take. */
+	for (int unit = 0; unit < model->unit_count; unit++) {
+		vrms_state_move(plan->state, unit, VRMS_NODE_NONE);
+	}
 	*ret_plan = plan;
 	return 0;
 }
@@ -126,8 +118,7 @@ static void open_nodes(struct vrms_sim_world *world, struct vrms_sim_plan *plan)
 /* Migrations that make room; the VMs that wait for it are placed in a later round. */
 static void make_room(struct vrms_sim_world *world, const struct vrms_sim_plan *plan)
 {
-	for (int i = 0; i < plan->solver->shift_count; i++) {
-		const struct vrms_shift *shift = &plan->solver->shift[i];
+	VRMS_EACH_IN (shift, plan->solver->shift, plan->solver->shift_count) {
 		int vm = plan->model->unit_vm[plan->model->unit[shift->unit].vm_first];
 
 		if (world->vm[vm].state == VRMS_SIM_VM_RUNNING && world->vm[vm].on >= 0 &&
@@ -143,9 +134,7 @@ static void take_back(const struct vrms_sim_world *world, struct vrms_sim_plan *
 		      const int32_t *vms, int count)
 {
 	for (int i = 0; i < count; i++) {
-		if (plan->state->where[vrms_sim_plan_unit(plan, vms[i])] != VRMS_NODE_NONE) {
-			vrms_state_take(plan->state, vrms_sim_plan_unit(plan, vms[i]));
-		}
+		vrms_state_move(plan->state, vrms_sim_plan_unit(plan, vms[i]), VRMS_NODE_NONE);
 	}
 	/* Who would be stopped for somebody more important: the simulated cluster stops nobody. */
 	for (int i = 0; i < plan->solver->down_count; i++) {
@@ -159,10 +148,7 @@ static void take_back(const struct vrms_sim_world *world, struct vrms_sim_plan *
 	for (int i = plan->solver->shift_count - 1; i >= 0; i--) {
 		const struct vrms_shift *shift = &plan->solver->shift[i];
 
-		if (plan->state->where[shift->unit] != VRMS_NODE_NONE) {
-			vrms_state_take(plan->state, shift->unit);
-		}
-		vrms_state_put(plan->state, shift->unit, shift->from);
+		vrms_state_move(plan->state, shift->unit, shift->from);
 	}
 }
 

@@ -75,13 +75,11 @@ const char *vrms_sim_step_text(enum vrms_sim_step_kind kind);
 
 struct vrms_sim_step {
 	int64_t at_us;
-	int32_t failure; /* -1: none */
-	int32_t node;    /* -1: none */
-	int32_t vm;      /* -1: none */
+	int32_t node; /* -1: none */
+	int32_t vm;   /* -1: none */
 	int16_t kind;
 	int16_t fault;  /* of FAULT and GIVEN: its kind */
 	int32_t detail; /* MEMBERSHIP: how many members; TOKEN: milliseconds */
-	int32_t zero;   /* fills the last word: steps are compared as bytes */
 };
 
 /* One failure of a host (or of a VM: node >= 0 is where it ran). -1: has not happened. */

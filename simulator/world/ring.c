@@ -61,7 +61,6 @@ int vrms_sim_ring_new(struct vrms_sim_world *world, const int32_t *member, int c
 		ring->member[i] = member[i];
 		ring->last_us[i] = world->now_us;
 		world->node[member[i]].ring = (int32_t)(ring - world->ring);
-		world->node[member[i]].place = i;
 		world->node[member[i]].gathering = false;
 		vrms_sim_connections_follow(world, member[i]);
 	}
@@ -141,8 +140,8 @@ static int64_t rotation_from(const struct vrms_sim_world *world, const struct vr
 	return rotation;
 }
 
-int64_t vrms_sim_ring_seen_us(const struct vrms_sim_world *world, const struct vrms_sim_ring *ring,
-			      int place, int64_t until_us)
+static int64_t seen_us(const struct vrms_sim_world *world, const struct vrms_sim_ring *ring,
+		       int place, int64_t until_us)
 {
 	if (world->exact || until_us < ring->base_us) {
 		return ring->last_us[place];
@@ -219,8 +218,8 @@ static void set_timers(struct vrms_sim_world *world, struct vrms_sim_ring *ring)
 		    world->node[node].gathering) {
 			continue;
 		}
-		int64_t at_us = vrms_sim_ring_seen_us(world, ring, place, ring->stuck_us) +
-				world->node[node].token_us;
+		int64_t at_us =
+		    seen_us(world, ring, place, ring->stuck_us) + world->node[node].token_us;
 
 		vrms_sim_schedule(world, at_us > world->now_us ? at_us : world->now_us,
 				  VRMS_SIM_EVENT_TOKEN_LOST, node, ring->stamp);
@@ -234,7 +233,7 @@ static void go_on(struct vrms_sim_world *world, struct vrms_sim_ring *ring, int 
 	for (int i = 0; i < ring->count; i++) {
 		int64_t until_us = ring->stuck_us < world->now_us ? ring->stuck_us : world->now_us;
 
-		ring->last_us[i] = vrms_sim_ring_seen_us(world, ring, i, until_us);
+		ring->last_us[i] = seen_us(world, ring, i, until_us);
 	}
 	set_pace(world, ring); /* the token in force may have changed */
 	ring->base_us = at_us;

@@ -205,9 +205,7 @@ static void decide(struct vrms_sim_world *world, int index)
 		vrms_sim_move_enforce_rules(world);
 	}
 	for (int i = 0; i < world->node_count; i++) {
-		if (world->node[i].waiting.head >= 0) {
-			vrms_sim_operation_dispatch(world, i);
-		}
+		vrms_sim_operation_dispatch(world, i);
 		if ((world->node[i].standby || world->node[i].stopping) &&
 		    is_member(world, i, index)) {
 			drain(world, index, i);

@@ -50,12 +50,6 @@ void vrms_sim_vm_end(struct vrms_sim_world *world, int vm, enum vrms_sim_cause c
 	vrms_sim_vm_interrupt(world, vm, cause);
 }
 
-void vrms_sim_vm_lose(struct vrms_sim_world *world, int vm)
-{
-	vrms_sim_vm_end(world, vm, VRMS_SIM_CAUSE_HOST_LOST);
-	world->vm[vm].ended_by_host = true;
-}
-
 /* Of a VM with two copies the other one goes on. */
 void vrms_sim_vm_survive(struct vrms_sim_world *world, int vm)
 {
@@ -239,9 +233,6 @@ void vrms_sim_vm_sign(struct vrms_sim_world *world, const struct vrms_sim_event 
 	struct vrms_fault_event sign = {.kind = VRMS_FAULT_EVIDENCE,
 					.reason = (enum vrms_reason)event->extra};
 
-	if (faults == NULL) {
-		return;
-	}
 	/* It is told late what it has seen long ago; nobody asked in between. */
 	tell(world, faults, vm, &managed);
 	tell(world, faults, vm, &busy);

@@ -105,8 +105,7 @@ static bool waits_for_all(struct vrms_sim_world *world, const struct vrms_sim_ri
 
 void vrms_sim_votes_count(struct vrms_sim_world *world, struct vrms_sim_ring *ring)
 {
-	ring->is_waiting = waits_for_all(world, ring);
-	ring->quorate = !ring->is_waiting && has_majority(world, ring);
+	ring->quorate = !waits_for_all(world, ring) && has_majority(world, ring);
 }
 
 void vrms_sim_votes_last_man(struct vrms_sim_world *world, int index)

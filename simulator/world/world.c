@@ -24,14 +24,11 @@ void vrms_sim_schedule(struct vrms_sim_world *world, int64_t at_us, enum vrms_si
 void vrms_sim_note(struct vrms_sim_world *world, enum vrms_sim_step_kind kind, int32_t node,
 		   int32_t vm)
 {
-	struct vrms_sim_step step = {
-	    .at_us = world->now_us, .failure = -1, .node = node, .vm = vm, .kind = (int16_t)kind};
+	struct vrms_sim_step step = {.at_us = world->now_us,
+				     .node = node,
+				     .vm = vm,
+				     .kind = (int16_t)kind};
 
-	if (vm >= 0) {
-		step.failure = world->vm[vm].failure;
-	} else if (node >= 0) {
-		step.failure = world->node[node].failure;
-	}
 	step.detail =
 	    kind == VRMS_SIM_STEP_TOKEN ? (int32_t)(world->node[node].token_us / 1000) : 0;
 	vrms_sim_record_step(&world->record, &step);

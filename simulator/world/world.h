@@ -101,7 +101,6 @@ struct vrms_sim_node {
 
 	/* totem */
 	int32_t ring;             /* -1: none; a remote host has that of its holder */
-	int32_t place;            /* index among the ring's members */
 	bool gathering, seen_all; /* seen_all: since its boot, for wait_for_all */
 	int64_t gather_us;        /* since when */
 	int64_t token_us;         /* in force in its corosync */
@@ -204,7 +203,7 @@ struct vrms_sim_ring {
 	int64_t hop_rotation; /* --exact */
 	int hop_place;
 
-	bool quorate, is_waiting; /* is_waiting: wait_for_all not satisfied */
+	bool quorate;
 	int expected;
 	int32_t dc;
 	uint32_t round_stamp;
@@ -367,8 +366,6 @@ void vrms_sim_ring_commit(struct vrms_sim_world *world, int ring);
 void vrms_sim_ring_retoken(struct vrms_sim_world *world, int node); /* its token has changed */
 void vrms_sim_ring_hop(struct vrms_sim_world *world, const struct vrms_sim_event *event);
 void vrms_sim_ring_packet_lost(struct vrms_sim_world *world, const struct vrms_sim_event *event);
-int64_t vrms_sim_ring_seen_us(const struct vrms_sim_world *world, const struct vrms_sim_ring *ring,
-			      int place, int64_t until_us);
 
 /* totem.c */
 void vrms_sim_totem_silent(struct vrms_sim_world *world, int node);
@@ -448,7 +445,6 @@ void vrms_sim_fault_apply(struct vrms_sim_world *world, const struct vrms_sim_fa
 void vrms_sim_vm_hang(struct vrms_sim_world *world, int vm);
 void vrms_sim_vm_begin(struct vrms_sim_world *world, int vm, int node);
 void vrms_sim_vm_end(struct vrms_sim_world *world, int vm, enum vrms_sim_cause cause);
-void vrms_sim_vm_lose(struct vrms_sim_world *world, int vm); /* its host has died */
 void vrms_sim_vm_move(struct vrms_sim_world *world, int vm, int node);
 void vrms_sim_vm_crash(struct vrms_sim_world *world, int vm);
 void vrms_sim_vm_pause(struct vrms_sim_world *world, int vm);
@@ -467,9 +463,9 @@ void vrms_sim_generate_event(struct vrms_sim_world *world, const struct vrms_sim
 /* load.c: CPU demand, in cores */
 double vrms_sim_demand(struct vrms_sim_world *world, int vm);
 double vrms_sim_node_demand(struct vrms_sim_world *world, int node);
-void vrms_sim_load_look(struct vrms_sim_world *world);
 
 /* balance.c */
+void vrms_sim_load_look(struct vrms_sim_world *world);
 void vrms_sim_balance_bound(struct vrms_sim_world *world, const int32_t *vms, int count);
 void vrms_sim_balance_settle(struct vrms_sim_world *world, int failure);
 
