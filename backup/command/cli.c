@@ -92,8 +92,7 @@ int vrms_cli_secret(const char *file, const char *command, char **ret_secret, si
 		rc = vrms_error_set(error, -EINVAL, "the key is empty");
 	}
 	if (rc < 0) {
-		free(*ret_secret);
-		*ret_secret = NULL;
+		free(VRMS_TAKE(*ret_secret));
 	}
 	return rc;
 }
@@ -309,9 +308,9 @@ void vrms_cli_report_image(const struct vrms_cli *cli, const struct vrms_point_p
 			   const char *path)
 {
 	if (cli->result != NULL) {
-		json_array_append_new(vrms_field_need(cli->result, "disks", json_array),
-				      json_pack("{s:s, s:s, s:I}", "name", part->name, "path", path,
-						"bytes", (json_int_t)part->bytes));
+		vrms_field_push(cli->result, "disks",
+				json_pack("{s:s, s:s, s:I}", "name", part->name, "path", path,
+					  "bytes", (json_int_t)part->bytes));
 	}
 }
 

@@ -238,9 +238,7 @@ static int take_back(const struct boot *boot)
 
 static void note_resource(const struct boot *boot)
 {
-	const struct vrms_cluster *cluster = boot->restored_vm.cluster;
-
-	if (cluster != NULL && vrms_cluster_resource(cluster, boot->name) != NULL) {
+	if (vrms_cluster_resource(boot->restored_vm.cluster, boot->name) != NULL) {
 		vrms_cli_note("the VM's resource still has the old disks, and Pacemaker stops the "
 			      "booted VM at its next probe; vrms_failures(7) says how to keep it");
 	}

@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "backup/command/cli.h"
@@ -15,7 +14,6 @@ int vrms_cluster_save(const char *vm, char **ret_text, struct vrms_error *error)
 {
 	struct vrms_cluster *cluster VRMS_CLEANUP(vrms_cluster_closep) = NULL;
 	struct vrms_error why = {0};
-	const char *resource;
 	int rc = vrms_cluster_open(&cluster, &why);
 
 	*ret_text = NULL;
@@ -24,14 +22,10 @@ int vrms_cluster_save(const char *vm, char **ret_text, struct vrms_error *error)
 	} else if (rc < 0) {
 		return vrms_error_set(error, rc, "%s", why.text);
 	}
-	resource = cluster == NULL ? NULL : vrms_cluster_resource(cluster, vm);
+	const char *resource = vrms_cluster_resource(cluster, vm);
+
 	*ret_text = resource != NULL ? vrms_cluster_config(cluster, vm, resource) : NULL;
 	return 0;
-}
-
-static const char *resource_of(const struct vrms_cluster *cluster, const char *vm)
-{
-	return cluster == NULL || vm == NULL ? NULL : vrms_cluster_resource(cluster, vm);
 }
 
 /* *ret_cluster stays NULL after an error, and if Pacemaker does not answer. */
@@ -60,7 +54,7 @@ int vrms_cluster_refuse_active(struct vrms_cluster_guard guard, struct vrms_clus
 		return rc;
 	}
 	const struct vrms_cib *cib = vrms_cluster_cib(cluster);
-	int resource = vrms_cib_find_resource(cib, resource_of(cluster, guard.vm));
+	int resource = vrms_cib_find_resource(cib, vrms_cluster_resource(cluster, guard.vm));
 
 	if (guard.needs_stopped_role && resource >= 0 && !vrms_cib_is_stopped(cib, resource)) {
 		return vrms_error_set(
@@ -103,7 +97,7 @@ static int hold(const char *vm, const atomic_bool *stop, struct vrms_cluster_pau
 {
 	int rc = check((struct vrms_cluster_guard){.vm = vm, .stop = stop}, &pause->cluster, error);
 
-	pause->resource = resource_of(pause->cluster, vm);
+	pause->resource = vrms_cluster_resource(pause->cluster, vm);
 	if (pause->resource == NULL) {
 		return rc;
 	}

@@ -53,8 +53,8 @@ static void print_result(const struct vrms_cli *cli, const struct vrms_verify_re
 	       result->damaged_points);
 }
 
-static int verify(const struct vrms_cli *cli, bool no_blocks, uint32_t again_ppm,
-		  struct vrms_error *error)
+int vrms_care_verify(const struct vrms_cli *cli, bool no_blocks, uint32_t again_ppm,
+		     struct vrms_error *error)
 {
 	struct vrms_open open VRMS_CLEANUP(vrms_open_done) = {0};
 	struct vrms_verify_result result VRMS_CLEANUP(vrms_verify_result_done) = {0};
@@ -103,17 +103,12 @@ static int verify(const struct vrms_cli *cli, bool no_blocks, uint32_t again_ppm
 
 int vrms_command_verify(const struct vrms_cli *cli, struct vrms_error *error)
 {
-	return verify(cli, false, 0, error);
-}
-
-int vrms_care_verify(const struct vrms_cli *cli, uint32_t again_ppm, struct vrms_error *error)
-{
-	return verify(cli, false, again_ppm, error);
+	return vrms_care_verify(cli, false, 0, error);
 }
 
 int vrms_command_check(const struct vrms_cli *cli, struct vrms_error *error)
 {
-	return verify(cli, true, 0, error);
+	return vrms_care_verify(cli, true, 0, error);
 }
 
 int vrms_command_repair(const struct vrms_cli *cli, struct vrms_error *error)
@@ -169,21 +164,20 @@ static json_t *encode_reasons(const struct vrms_point *point, uint32_t reasons)
 static struct vrms_retention find_rules(const struct vrms_cli *cli,
 					const struct vrms_policies *policies, const char *vm)
 {
-	struct vrms_retention retention = {{0}};
-	const struct vrms_policy *policy =
-	    policies != NULL ? vrms_policies_find(policies, vm) : NULL;
+	if (policies == NULL) {
+		return vrms_policy_retention(cli->keep);
+	}
 
 	/* The site is saved only when it changes, so the rules for VMs do not suit it. */
-	if (policies != NULL && vrms_saved_site_is_point(vm)) {
+	if (vrms_saved_site_is_point(vm)) {
 		return (struct vrms_retention){{[VRMS_KEEP_LAST] = 10,
 						[VRMS_KEEP_DAILY] = 31,
 						[VRMS_KEEP_MONTHLY] = 24,
 						[VRMS_KEEP_YEARLY] = 10}};
 	}
-	if (policies != NULL) {
-		return policy != NULL ? vrms_policy_retention(policy->keep) : retention;
-	}
-	return vrms_policy_retention(cli->keep);
+	const struct vrms_policy *policy = vrms_policies_find(policies, vm);
+
+	return policy != NULL ? vrms_policy_retention(policy->keep) : (struct vrms_retention){{0}};
 }
 
 /* Judges the points first .. first + count - 1, which are of one VM.  The decisions are

@@ -5,8 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "backup/command/command_cluster.h"
-
 void vrms_policy_world_done(struct vrms_policy_world *world)
 {
 	vrms_policies_free(world->policies);
@@ -79,8 +77,7 @@ int vrms_policy_world_look(struct vrms_policy_world *world, struct vrms_error *e
 	int rc;
 
 	vrms_live_list_done(&world->vms);
-	vrms_cluster_close(world->cluster);
-	world->cluster = NULL;
+	vrms_cluster_close(VRMS_TAKE(world->cluster));
 	rc = vrms_live_list_read(world->cli.connect, &world->vms, error);
 	world->has_libvirt = rc == 0;
 	if (rc == 0 || rc == -ENOTCONN) {
@@ -102,7 +99,7 @@ enum vrms_place vrms_policy_place(const struct vrms_policy_world *world, const c
 {
 	const struct vrms_live_vm *own = vrms_live_list_find(&world->vms, vm);
 	const struct vrms_cluster *cluster = world->cluster;
-	const char *resource = cluster != NULL ? vrms_cluster_resource(cluster, vm) : NULL;
+	const char *resource = vrms_cluster_resource(cluster, vm);
 	const char *node = resource != NULL ? vrms_cluster_active_on(cluster, resource) : NULL;
 
 	*ret_node = node != NULL ? node : "";

@@ -53,8 +53,9 @@ VRMS_MUST_CHECK int vrms_care_prune(const struct vrms_cli *cli,
 				    const struct vrms_policies *policies, struct vrms_error *error);
 
 /* As the command "verify"; with --new again_ppm millionths of what was read before are read again,
- * beginning with what waits longest. */
-VRMS_MUST_CHECK int vrms_care_verify(const struct vrms_cli *cli, uint32_t again_ppm,
+ * beginning with what waits longest.
+ * With no_blocks it reads no block, as "check" does. */
+VRMS_MUST_CHECK int vrms_care_verify(const struct vrms_cli *cli, bool no_blocks, uint32_t again_ppm,
 				     struct vrms_error *error);
 
 #endif

@@ -13,7 +13,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "backup/command/cli.h"
 #include "backup/command/command_cluster.h"
@@ -40,7 +39,7 @@ struct request {
 	struct vrms_restore_place *places; /* of the parts that are wanted */
 	size_t place_count;
 	struct vrms_definition_disk *moves; /* the disks for the definition; paths are ours */
-	size_t move_count;
+	struct vrms_definition definition;  /* Its disks are `moves`. */
 	struct vrms_cluster_pause pause;
 	struct vrms_lv_use volumes;
 	bool has_begun;   /* to change something of the VM */
@@ -52,7 +51,7 @@ struct request {
 
 static void request_done(struct request *request)
 {
-	for (size_t i = 0; i < request->move_count; i++) {
+	for (size_t i = 0; i < request->definition.disk_count; i++) {
 		free((void *)(uintptr_t)request->moves[i].path);
 	}
 	for (size_t i = 0; i < request->place_count; i++) {
@@ -89,7 +88,7 @@ static int note_move(struct request *request, const struct vrms_restore_place *p
 	char *absolute =
 	    place->path[0] == '/' ? vrms_xstrdup(path) : vrms_xasprintf("%s%s", real, name);
 
-	request->moves[request->move_count++] =
+	request->moves[request->definition.disk_count++] =
 	    (struct vrms_definition_disk){place->part->name, absolute, place->format,
 					  place->is_luks};
 	return 0;
@@ -222,11 +221,6 @@ static int replace_file(const struct request *request, const struct vrms_restore
 	return rc < 0 ? rc : vrms_file_write(place->file, data, place->part->bytes, 0600, error);
 }
 
-static const char *vm_name(const struct request *request)
-{
-	return request->cli->name != NULL ? request->cli->name : request->point->vm;
-}
-
 static int refuse_same_place(const struct request *request, const struct vrms_restore_place *place,
 			     struct vrms_error *error)
 {
@@ -246,6 +240,7 @@ static int find_places(struct request *request, struct vrms_error *error)
 
 	request->places = vrms_xcalloc(count + 1, sizeof(*request->places));
 	request->moves = vrms_xcalloc(count + 1, sizeof(*request->moves));
+	request->definition.disks = request->moves;
 	for (size_t i = 0; i < count; i++) {
 		struct vrms_restore_place *place = &request->places[request->place_count];
 		int rc = vrms_restore_place_find(&request->target, &request->point->parts[i], place,
@@ -286,13 +281,6 @@ static int check_targets(struct request *request, struct vrms_error *error)
 		}
 	}
 	return request->cli->force ? 0 : vrms_space_check(request->repository, wants, count, error);
-}
-
-static int define(struct request *request, struct vrms_error *error)
-{
-	struct vrms_definition disks = {.disks = request->moves, .disk_count = request->move_count};
-
-	return vrms_restored_vm_define(&request->restored_vm, &disks, &request->xml, error);
 }
 
 /* Does the VM of that name get other disks, or other content in one of its own? */
@@ -338,7 +326,7 @@ static int refuse_running(struct request *request, struct vrms_error *error)
 	return request->restored_vm.is_active && touches_vm(request)
 		   ? vrms_error_set(error, -EBUSY,
 				    "VM '%s' is running: stop it first, or restore to another name",
-				    vm_name(request))
+				    request->restored_vm.vm)
 		   : 0;
 }
 
@@ -349,7 +337,8 @@ static int refuse_outdated(const struct request *request, struct vrms_error *err
 	char *xml VRMS_CLEANUP(vrms_freep) = NULL;
 	struct vrms_error why = {0};
 
-	return changes_disks(request) && vrms_stopped_read(vm_name(request), &xml, &why) == -ESTALE
+	return changes_disks(request) &&
+		       vrms_stopped_read(request->restored_vm.vm, &xml, &why) == -ESTALE
 		   ? vrms_error_set(error, -ESTALE, "%s", why.text)
 		   : 0;
 }
@@ -364,13 +353,13 @@ static int forget_memory(struct request *request, struct vrms_error *error)
 	if (rc < 0 || !request->restored_vm.has_memory) {
 		return rc;
 	}
-	rc = vrms_live_open(request->cli->connect, vm_name(request), &live, error);
+	rc = vrms_live_open(request->cli->connect, request->restored_vm.vm, &live, error);
 	if (rc == 0) {
 		rc = vrms_live_forget_memory(live, error);
 	}
 	if (rc == 0) {
 		printf("the saved memory of '%s' is removed: it belongs to its old disks\n",
-		       vm_name(request));
+		       request->restored_vm.vm);
 	}
 	return rc;
 }
@@ -392,7 +381,11 @@ static int stage_all(struct request *request, struct vrms_error *error)
 		rc = vrms_restore_check_growth(&request->target, request->places,
 					       request->place_count, error);
 	}
-	return rc == 0 && request->cli->define ? define(request, error) : rc;
+	if (rc != 0 || !request->cli->define) {
+		return rc;
+	}
+	return vrms_restored_vm_define(&request->restored_vm, &request->definition, &request->xml,
+				       error);
 }
 
 static int replace_all(struct request *request, struct vrms_error *error)
@@ -420,7 +413,7 @@ static int replace_all(struct request *request, struct vrms_error *error)
 	}
 	rc = vrms_restored_vm_put_state(&request->restored_vm, error);
 	if (rc == 0) {
-		printf("VM '%s' defined\n", vm_name(request));
+		printf("VM '%s' defined\n", request->restored_vm.vm);
 	}
 	return rc;
 }
@@ -446,7 +439,7 @@ static int restore_all(struct request *request, struct vrms_error *error)
 static int restore_in_cluster(struct request *request, struct vrms_error *error)
 {
 	int rc = touches_vm(request)
-		     ? vrms_cluster_pause_begin(vm_name(request), request->cli->stop,
+		     ? vrms_cluster_pause_begin(request->restored_vm.vm, request->cli->stop,
 						&request->pause, error)
 		     : 0;
 
@@ -454,10 +447,7 @@ static int restore_in_cluster(struct request *request, struct vrms_error *error)
 		rc = restore_all(request, error);
 	}
 	if (rc == 0 && request->config != NULL && request->xml != NULL) {
-		struct vrms_definition disks = {.disks = request->moves,
-						.disk_count = request->move_count};
-
-		rc = vrms_restore_cluster_file(&request->target, request->xml, &disks,
+		rc = vrms_restore_cluster_file(&request->target, request->xml, &request->definition,
 					       &request->config, error);
 	}
 	if (rc == 0) {
@@ -484,14 +474,14 @@ static int open_folder(struct request *request, struct vrms_error *error)
 	return request->folder == NULL ? vrms_error_errno(error, -errno, "%s", output) : 0;
 }
 
-/* The notes about the definition are left to define(), which checks it again. */
+/* The notes about the definition are left to stage_all(), which checks it again. */
 static int check_definition(struct request *request, struct vrms_error *error)
 {
-	struct vrms_definition disks = {.disks = request->moves, .disk_count = request->move_count};
 	char *xml VRMS_CLEANUP(vrms_freep) = NULL;
 
 	request->restored_vm.sanitizer.note = NULL;
-	int rc = vrms_restored_vm_describe(&request->restored_vm, &disks, &xml, error);
+	int rc =
+	    vrms_restored_vm_describe(&request->restored_vm, &request->definition, &xml, error);
 
 	request->restored_vm.sanitizer.note = vrms_cli_note;
 	return rc;
@@ -504,7 +494,7 @@ static int prepare(struct request *request, struct vrms_error *error)
 	int rc = vrms_restore_check_disks(&request->target, error);
 
 	request->restored_vm.connect = cli->connect;
-	request->restored_vm.vm = vm_name(request);
+	request->restored_vm.vm = cli->name ?: request->point->vm;
 	request->restored_vm.is_renamed = cli->name != NULL;
 	request->restored_vm.is_forced = cli->force;
 	request->restored_vm.is_replacing = cli->overwrite;
@@ -539,9 +529,10 @@ static int prepare(struct request *request, struct vrms_error *error)
 		rc = vrms_restore_cluster_read(&request->target, &request->config, error);
 	}
 	if (rc == 0) {
-		rc = vrms_restore_cluster_check(&request->target,
-						touches_vm(request) ? vm_name(request) : NULL,
-						request->places, request->place_count, error);
+		rc =
+		    vrms_restore_cluster_check(&request->target,
+					       touches_vm(request) ? request->restored_vm.vm : NULL,
+					       request->places, request->place_count, error);
 	}
 	rc = rc == 0 ? check_targets(request, error) : rc;
 	return rc == 0 && cli->define ? check_definition(request, error) : rc;
@@ -578,7 +569,7 @@ int vrms_command_restore(const struct vrms_cli *cli, struct vrms_error *error)
 	}
 	vrms_cli_report_point(cli, &point);
 	vrms_cli_report(cli, json_pack("{s:s?, s:I, s:b}", "defined",
-				       cli->define ? vm_name(&request) : NULL, "lost_bytes",
+				       cli->define ? request.restored_vm.vm : NULL, "lost_bytes",
 				       (json_int_t)request.lost_bytes, "incomplete",
 				       vrms_point_gaps_matter(&point.gaps)));
 	vrms_cli_print_gaps(&point);

@@ -3,7 +3,6 @@
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include <errno.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,37 +24,28 @@
 
 enum { LOCK_WAIT_MS = 3600 * 1000, PRUNE_WAIT_MS = 300 * 1000 };
 
-/* What the repository says and what follows. */
-struct judged {
-	struct vrms_schedule_done done;
-	struct vrms_schedule_decision decision;
-};
-
 static int judge(struct vrms_repository *repository, const struct vrms_policy *policy,
-		 const char *vm, struct judged *ret_judged, struct vrms_error *error)
+		 const char *vm, struct vrms_schedule_decision *ret_decision,
+		 struct vrms_error *error)
 {
 	struct vrms_point_list list VRMS_CLEANUP(vrms_point_list_done) = {0};
 	json_t *record VRMS_CLEANUP(json_decrefp) = NULL;
+	struct vrms_schedule_done done;
 	int rc = vrms_points_read(repository, vm, &list, error);
 
 	if (rc == 0) {
 		rc = vrms_status_read(repository, &record, error);
 	}
 	if (rc == 0) {
-		vrms_schedule_facts(list.points, list.count, record, vm, &ret_judged->done);
-		vrms_schedule_decide(policy, &ret_judged->done, vrms_zone_here(), time(NULL),
-				     &ret_judged->decision);
+		vrms_schedule_facts(list.points, list.count, record, vm, &done);
+		vrms_schedule_decide(policy, &done, vrms_zone_here(), time(NULL), ret_decision);
 	}
 	return rc;
 }
 
-static enum vrms_mode mode_of(enum vrms_policy_job job)
-{
-	static const enum vrms_mode modes[] = {VRMS_MODE_FULL, VRMS_MODE_DIFFERENTIAL,
-					       VRMS_MODE_INCREMENTAL};
-
-	return modes[job];
-}
+/* The index is a vrms_policy_job. */
+static const enum vrms_mode modes[] = {VRMS_MODE_FULL, VRMS_MODE_DIFFERENTIAL,
+				       VRMS_MODE_INCREMENTAL};
 
 /* The policy as if it had been written on the command line.  disks: holds the names. */
 static int apply_policy(const struct vrms_policy *policy, const char *vm, struct vrms_cli *cli,
@@ -131,7 +121,7 @@ static int take_if_still_due(const struct vrms_cli *cli, const struct vrms_polic
 			     const char *vm, struct vrms_error *error)
 {
 	struct vrms_open open VRMS_CLEANUP(vrms_open_done) = {0};
-	struct judged judged;
+	struct vrms_schedule_decision decision;
 	struct vrms_take request = {
 	    .vm = vm,
 	    .thread_count = vrms_take_thread_count(cli),
@@ -145,13 +135,13 @@ static int take_if_still_due(const struct vrms_cli *cli, const struct vrms_polic
 	snprintf(purpose, sizeof(purpose), "a backup of %.50s", vm);
 	rc = vrms_open_repository(cli, VRMS_LOCK_WRITER, purpose, &open, error);
 	if (rc == 0) {
-		rc = judge(open.repository, policy, vm, &judged, error);
+		rc = judge(open.repository, policy, vm, &decision, error);
 	}
-	if (rc < 0 || judged.decision.hold != VRMS_SCHEDULE_GO) {
+	if (rc < 0 || decision.hold != VRMS_SCHEDULE_GO) {
 		return rc;
 	}
-	request.mode = mode_of(judged.decision.job);
-	request.is_self_contained = judged.decision.is_self_contained;
+	request.mode = modes[decision.job];
+	request.is_self_contained = decision.is_self_contained;
 	rc = take(cli, open.repository, &hooked, &request, error);
 	/* One that moved or ended meanwhile is no failure: whoever has it now takes it. */
 	if (rc != -ECANCELED && rc != -ENOENT && rc != -EREMOTE) {
@@ -171,7 +161,7 @@ static int take_if_still_due(const struct vrms_cli *cli, const struct vrms_polic
 static int run_vm(const struct vrms_policy_world *world, const struct vrms_policy *policy,
 		  const char *vm, struct vrms_error *error)
 {
-	struct judged judged;
+	struct vrms_schedule_decision decision;
 	int rc;
 
 	{
@@ -179,23 +169,18 @@ static int run_vm(const struct vrms_policy_world *world, const struct vrms_polic
 
 		rc = vrms_open_repository(&world->cli, VRMS_LOCK_READER, "schedule", &open, error);
 		if (rc == 0) {
-			rc = judge(open.repository, policy, vm, &judged, error);
+			rc = judge(open.repository, policy, vm, &decision, error);
 		}
 	}
-	if (rc < 0 || judged.decision.hold != VRMS_SCHEDULE_GO) {
+	if (rc < 0 || decision.hold != VRMS_SCHEDULE_GO) {
 		return rc;
 	}
-	printf("%s: %s is due\n", vm, vrms_policy_job_name(judged.decision.job));
+	printf("%s: %s is due\n", vm, vrms_policy_job_name(decision.job));
 	fflush(stdout);
 	if (world->cli.dry_run) {
 		return 0;
 	}
 	return take_if_still_due(&world->cli, policy, vm, error);
-}
-
-static bool is_stopped(const struct vrms_cli *cli)
-{
-	return atomic_load(cli->stop);
 }
 
 /* Looks again after each VM of this host, whose backup may have taken hours.  The VMs of other
@@ -229,7 +214,7 @@ static int run_vms(struct vrms_policy_world *world)
 	int failed = 0;
 
 	memset(&world->vms, 0, sizeof(world->vms)); /* the first visit looks anew */
-	for (size_t i = 0; i < vms.count && !is_stopped(&world->cli); i++) {
+	for (size_t i = 0; i < vms.count && !atomic_load(world->cli.stop); i++) {
 		struct vrms_error error = {0};
 
 		if (visit_vm(world, vms.rows[i].name, &is_outdated, &error) < 0) {
@@ -258,7 +243,7 @@ static int run_care(const struct vrms_policy_world *world, enum vrms_status_care
 	int64_t last_s;
 	int rc;
 
-	if (times->count == 0 || !vrms_policy_is_keeper(world) || is_stopped(&cli)) {
+	if (times->count == 0 || !vrms_policy_is_keeper(world) || atomic_load(cli.stop)) {
 		return 0;
 	}
 	{
@@ -288,7 +273,8 @@ static int run_care(const struct vrms_policy_world *world, enum vrms_status_care
 	}
 	cli.budget_bytes = (uint64_t)world->policies->verify_bytes;
 	cli.only_new = cli.budget_bytes == 0;
-	return vrms_care_verify(&cli, share_of(last_s, world->policies->verify_all_ms), error);
+	return vrms_care_verify(&cli, false, share_of(last_s, world->policies->verify_all_ms),
+				error);
 }
 
 /* The site's jobs do not keep the others from being done.  Returns 1 when the job has failed. */
@@ -345,7 +331,7 @@ static int run_due(const struct vrms_cli *cli, struct vrms_error *error)
 	failed +=
 	    vrms_policy_is_keeper(&world) ? vrms_offsite_run_due(&world.cli, world.policies) : 0;
 	failed += run_for_site(vrms_care_rehearse, &world);
-	if (rc >= 0 && is_stopped(cli)) {
+	if (rc >= 0 && atomic_load(cli->stop)) {
 		rc = vrms_error_set(error, -ECANCELED, "cancelled");
 	}
 	return rc < 0 ? rc : failed > 0 || rc > 0;
@@ -358,7 +344,7 @@ static int run(const struct vrms_cli *cli, struct vrms_error *error)
 {
 	int rc = run_due(cli, error);
 
-	if (rc == 0 || !is_stopped(cli) || getenv("INVOCATION_ID") == NULL) {
+	if (rc == 0 || !atomic_load(cli->stop) || getenv("INVOCATION_ID") == NULL) {
 		return rc;
 	}
 	fprintf(stderr, "vrms-backup: the run was cancelled%s%s\n", rc < 0 ? ": " : "",
@@ -400,8 +386,7 @@ static int next_vm(const struct vrms_policy_world *world, struct vrms_repository
 		   const char *vm, json_t *rows, struct vrms_error *error)
 {
 	const struct vrms_policy *policy = vrms_policies_find(world->policies, vm);
-	const struct vrms_schedule_decision *decision;
-	struct judged judged;
+	struct vrms_schedule_decision decision;
 	const char *node, *where;
 	enum vrms_place place;
 	int rc;
@@ -411,22 +396,21 @@ static int next_vm(const struct vrms_policy_world *world, struct vrms_repository
 	}
 	place = vrms_policy_place(world, vm, &node);
 	where = place_text(place, node);
-	rc = judge(repository, policy, vm, &judged, error);
+	rc = judge(repository, policy, vm, &decision, error);
 	if (rc < 0) {
 		return rc;
 	}
-	decision = &judged.decision;
 	if (rows == NULL) {
-		print_next(vm, where, decision);
+		print_next(vm, where, &decision);
 		return 0;
 	}
 	return json_array_append_new(
 		   rows, json_pack("{s:s,s:s,s:s,s:s,s:o,s:s,s:o}", "vm", vm, "where", where,
-				   "state", vrms_schedule_hold_text(decision->hold), "due",
-				   decision->is_due ? vrms_policy_job_name(decision->job) : "",
-				   "since_s", time_json(decision->since_s), "next",
-				   vrms_policy_job_name(decision->next_job), "next_s",
-				   time_json(decision->next_s))) == 0
+				   "state", vrms_schedule_hold_text(decision.hold), "due",
+				   decision.is_due ? vrms_policy_job_name(decision.job) : "",
+				   "since_s", time_json(decision.since_s), "next",
+				   vrms_policy_job_name(decision.next_job), "next_s",
+				   time_json(decision.next_s))) == 0
 		   ? 0
 		   : vrms_error_set(error, -ENOMEM, "out of memory");
 }

@@ -123,9 +123,7 @@ static int ask_cluster(void *context, struct vrms_error *error)
 
 	(void)error;
 	/* What cannot be asked now is no reason to have no backup. */
-	if (vrms_cluster_save(file->vm, &file->text, &file->why) == 0) {
-		vrms_error_clear(&file->why);
-	}
+	(void)!vrms_cluster_save(file->vm, &file->text, &file->why);
 	return 0;
 }
 

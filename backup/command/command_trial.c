@@ -20,11 +20,10 @@
 #include "common/host.h"
 #include "common/progress.h"
 #include "common/clock.h"
-#include "common/file.h"
 #include "common/utf8.h"
 #include "hypervisor/domain_xml.h"
 
-enum { LOOK_MS = 200, PING_S = 1, CONSOLE_BYTES_MAX = 16 << 20, RECORD_WAIT_MS = 60000 };
+enum { LOOK_MS = 200, PING_S = 1, RECORD_WAIT_MS = 60000 };
 
 struct run {
 	const struct vrms_cli *cli;
@@ -110,17 +109,6 @@ static int start_vm(struct run *run, const char *saved, struct vrms_error *error
 	return rc < 0 ? rc : vrms_live_try(run->cli->connect, xml, &run->live, error);
 }
 
-static bool console_says(const struct run *run)
-{
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	size_t size;
-
-	if (vrms_file_read(run->console, CONSOLE_BYTES_MAX, &text, &size, NULL) < 0) {
-		return false;
-	}
-	return memmem(text, size, run->cli->wait_for, strlen(run->cli->wait_for)) != NULL;
-}
-
 static void note(struct run *run, bool is_passed, const char *text)
 {
 	run->trial.is_passed = is_passed;
@@ -138,7 +126,7 @@ static bool look(struct run *run)
 	bool is_active = true;
 
 	if (run->cli->wait_for != NULL) {
-		if (console_says(run)) {
+		if (vrms_test_console_says(run->console, run->cli->wait_for)) {
 			snprintf(text, sizeof(text), "the guest's serial line says '%.100s'",
 				 run->cli->wait_for);
 			note(run, true, text);

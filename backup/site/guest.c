@@ -151,7 +151,7 @@ static int find_stage(const struct vrms_workspace *workspace, virDomainPtr domai
 static int settle(const struct vrms_workspace *workspace, virDomainPtr domain,
 		  struct vrms_error *error)
 {
-	bool is_switching = vrms_recovery_is_paused(domain, VIR_DOMAIN_PAUSED_USER);
+	bool is_switching = vrms_live_is_paused(domain, VIR_DOMAIN_PAUSED_USER);
 	int left = 0;
 
 	/* This waits for the switch of a killed run, because libvirt runs one job at a time. */
@@ -169,7 +169,7 @@ static int settle(const struct vrms_workspace *workspace, virDomainPtr domain,
 		left += stage != ON_TARGET;
 	}
 	/* A full overlay may have paused the guest, and nothing resumes it once that is gone. */
-	bool is_held = is_switching || vrms_recovery_is_paused(domain, VIR_DOMAIN_PAUSED_IOERROR);
+	bool is_held = is_switching || vrms_live_is_paused(domain, VIR_DOMAIN_PAUSED_IOERROR);
 
 	return is_held && virDomainResume(domain) < 0 ? vrms_live_error(-EIO, error) : left;
 }

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "backup/vm/live.h"
 #include "common/array.h"
 #include "common/clock.h"
 #include "common/file.h"
@@ -78,14 +79,6 @@ void vrms_recovery_say(const struct vrms_recovery *recovery, const char *format,
 	recovery->say(text);
 }
 
-bool vrms_recovery_is_paused(virDomainPtr domain, int wanted_reason)
-{
-	int state, reason;
-
-	return virDomainGetState(domain, &state, &reason, 0) == 0 && state == VIR_DOMAIN_PAUSED &&
-	       reason == wanted_reason;
-}
-
 /* Only the guests that still read from the repository are resumed. */
 static void resume_guests(const struct vrms_recovery *recovery)
 {
@@ -97,7 +90,7 @@ static void resume_guests(const struct vrms_recovery *recovery)
 		char *xml VRMS_CLEANUP(vrms_freep) = virDomainGetXMLDesc(domains[i], 0);
 
 		if (xml != NULL && strstr(xml, VRMS_RECOVERY_SUFFIX "/") != NULL &&
-		    vrms_recovery_is_paused(domains[i], VIR_DOMAIN_PAUSED_IOERROR)) {
+		    vrms_live_is_paused(domains[i], VIR_DOMAIN_PAUSED_IOERROR)) {
 			(void)!virDomainResume(domains[i]);
 		}
 		virDomainFree(domains[i]);
@@ -143,11 +136,8 @@ char *vrms_recovery_network_of(const xmlNode *interface)
 
 uint64_t vrms_recovery_free_memory(void)
 {
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	const char *line =
-	    vrms_file_read("/proc/meminfo", MEMINFO_BYTES_MAX, &text, NULL, NULL) == 0
-		? strstr(text, "MemAvailable:")
-		: NULL;
+	char *text VRMS_CLEANUP(vrms_freep) = vrms_file_load(MEMINFO_BYTES_MAX, "/proc/meminfo");
+	const char *line = text != NULL ? strstr(text, "MemAvailable:") : NULL;
 	uint64_t kib;
 
 	return line != NULL && sscanf(line, "MemAvailable: %" SCNu64, &kib) == 1 ? kib << 10 : 0;

@@ -78,9 +78,6 @@ void vrms_recovery_find(struct vrms_recovery *recovery, bool is_problem, const c
 void vrms_recovery_say(const struct vrms_recovery *recovery, const char *format, ...)
     VRMS_PRINTF(2, 3);
 
-/* Whether the domain is paused for that virDomainPausedReason. */
-bool vrms_recovery_is_paused(virDomainPtr domain, int reason);
-
 /* Sleeps between two queries, and resumes the guests that a read error has paused.  Returns
  * -ECANCELED when the command is to stop. */
 VRMS_MUST_CHECK int vrms_recovery_pause(const struct vrms_recovery *recovery,

@@ -13,7 +13,6 @@
 #include "common/alloc.h"
 #include "common/clock.h"
 #include "common/field.h"
-#include "common/file.h"
 #include "common/units.h"
 #include "common/utf8.h"
 #include "common/xml_read.h"
@@ -22,7 +21,7 @@
 /* The command holds a lock, so all domains and networks with this prefix are its own. */
 #define PREFIX "vrms-rehearsal-"
 
-enum { PING_S = 1, CONSOLE_BYTES_MAX = 16 << 20, THREADS = 4 };
+enum { PING_S = 1, THREADS = 4 };
 
 struct guest {
 	const struct vrms_recovery_vm *vm;
@@ -219,21 +218,12 @@ static int read_disks(const struct run *run, const struct vrms_point *point,
 	return rc;
 }
 
-static bool console_says(const struct guest *guest, const char *wanted)
-{
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	size_t size;
-
-	return vrms_file_read(guest->console, CONSOLE_BYTES_MAX, &text, &size, NULL) == 0 &&
-	       memmem(text, size, wanted, strlen(wanted)) != NULL;
-}
-
 static void watch_guest(struct run *run, struct guest *guest)
 {
 	const char *wanted = guest->vm->section->wait_for ?: run->rehearsal->wait_for;
 	bool is_active = false;
 
-	if (wanted != NULL && console_says(guest, wanted)) {
+	if (wanted != NULL && vrms_test_console_says(guest->console, wanted)) {
 		decide(run, guest, "works", "its text has appeared on the serial console");
 	} else if (wanted == NULL && guest->has_agent &&
 		   vrms_live_ping(guest->live, PING_S, NULL) == 0) {

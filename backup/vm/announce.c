@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "backup/vm/announce.h"
 
+#include <errno.h>
 #include <pthread.h>
-#include <stdbool.h>
+#include <semaphore.h>
 #include <stdlib.h>
-#include <string.h>
 #include <time.h>
 
 #include "common/child.h"
@@ -18,9 +18,7 @@ static const char lasts[] = "150s"; /* two tries within it */
 struct vrms_announce {
 	char *what;
 	pthread_t thread;
-	pthread_mutex_t lock;
-	pthread_cond_t wake;
-	bool is_ending;
+	sem_t end; /* It is posted when the thread has to end. */
 };
 
 static int announce(const char *what)
@@ -31,29 +29,21 @@ static int announce(const char *what)
 static void *announce_thread(void *argument)
 {
 	struct vrms_announce *own = argument;
-	struct timespec until = vrms_thread_in_ms(0);
+	struct timespec until = vrms_thread_in_ms(AGAIN_S * 1000);
 
-	pthread_mutex_lock(&own->lock);
-	while (!own->is_ending) {
-		until.tv_sec += AGAIN_S;
-		while (!own->is_ending &&
-		       pthread_cond_timedwait(&own->wake, &own->lock, &until) == 0) {
-		}
-		if (!own->is_ending) {
-			pthread_mutex_unlock(&own->lock);
+	while (sem_clockwait(&own->end, CLOCK_MONOTONIC, &until) < 0) {
+		if (errno == ETIMEDOUT) {
 			/* A daemon that is away is asked again next time. */
 			(void)!announce(own->what);
-			pthread_mutex_lock(&own->lock);
+			until.tv_sec += AGAIN_S;
 		}
 	}
-	pthread_mutex_unlock(&own->lock);
 	return NULL;
 }
 
 static void free_announce(struct vrms_announce *own)
 {
-	pthread_cond_destroy(&own->wake);
-	pthread_mutex_destroy(&own->lock);
+	sem_destroy(&own->end);
 	free(own->what);
 	free(own);
 }
@@ -67,8 +57,7 @@ struct vrms_announce *vrms_announce_begin(const char *what)
 	}
 	vrms_sleep_ms(SETTLE_MS);
 	own = vrms_xcalloc(1, sizeof(*own));
-	pthread_mutex_init(&own->lock, NULL);
-	vrms_thread_condition_init(&own->wake);
+	sem_init(&own->end, 0, 0);
 	own->what = vrms_xstrdup(what);
 	if (pthread_create(&own->thread, NULL, announce_thread, own) != 0) {
 		free_announce(own);
@@ -82,10 +71,7 @@ void vrms_announce_end(struct vrms_announce *own)
 	if (own == NULL) {
 		return;
 	}
-	pthread_mutex_lock(&own->lock);
-	own->is_ending = true;
-	pthread_cond_broadcast(&own->wake);
-	pthread_mutex_unlock(&own->lock);
+	sem_post(&own->end);
 	pthread_join(own->thread, NULL);
 	free_announce(own);
 }

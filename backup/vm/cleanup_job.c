@@ -90,8 +90,7 @@ static int try_cleanup(struct work *work, struct vrms_error *error)
 	rc = undo(work, error);
 	/* libvirt may be restarting, so the next attempt connects anew. */
 	if (rc < 0) {
-		vrms_live_close(work->live);
-		work->live = NULL;
+		vrms_live_close(VRMS_TAKE(work->live));
 	}
 	return rc;
 }

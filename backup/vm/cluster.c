@@ -2,7 +2,6 @@
 #include "backup/vm/cluster.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -84,14 +83,9 @@ const char *vrms_cluster_node(const struct vrms_cluster *cluster)
 
 /* ---- the partition */
 
-static bool has_quorum(const struct vrms_cluster *cluster)
-{
-	return vrms_cib_has_quorum(cluster->cib, false);
-}
-
 bool vrms_cluster_has_quorum(const struct vrms_cluster *cluster)
 {
-	return vrms_cib_controller(cluster->cib) >= 0 && has_quorum(cluster);
+	return vrms_cib_controller(cluster->cib) >= 0 && vrms_cib_has_quorum(cluster->cib, false);
 }
 
 bool vrms_cluster_is_coordinator(const struct vrms_cluster *cluster)
@@ -105,6 +99,9 @@ bool vrms_cluster_is_coordinator(const struct vrms_cluster *cluster)
 
 const char *vrms_cluster_resource(const struct vrms_cluster *cluster, const char *vm)
 {
+	if (cluster == NULL || vm == NULL) {
+		return NULL;
+	}
 	int found = vrms_off_find_resource(cluster->cib, vm);
 
 	return found < 0 ? NULL : vrms_cib_resource(cluster->cib, found)->id;

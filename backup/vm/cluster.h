@@ -35,7 +35,8 @@ bool vrms_cluster_has_quorum(const struct vrms_cluster *cluster);
 bool vrms_cluster_is_coordinator(const struct vrms_cluster *cluster);
 
 /* The resource of a VM: one that runs VMs, by its own agent or its template's, and whose
- * configuration file names this one, or that has its name.  NULL: none.  Borrowed. */
+ * configuration file names this one, or that has its name.  NULL: none.  Borrowed.
+ * The result is also NULL if the cluster or the VM is NULL. */
 const char *vrms_cluster_resource(const struct vrms_cluster *cluster, const char *vm);
 
 /* This host's name in the cluster.  Borrowed. */

@@ -113,17 +113,6 @@ char *vrms_cluster_config(const struct vrms_cluster *cluster, const char *vm, co
 
 /* ---- Writing back */
 
-/* Returns the element of that name and id at any depth of the section, or NULL. */
-static xmlNode *find(const xmlNode *section, const char *name, const char *id)
-{
-	for (const xmlNode *at = section; at != NULL; at = vrms_xml_walk(section, at)) {
-		if (vrms_xml_is_named(at, name) && vrms_xml_has(at, "id", id)) {
-			return (xmlNode *)at;
-		}
-	}
-	return NULL;
-}
-
 /* Copies the attributes and children of `from` into `to`.  Those that only `to` has are kept. */
 static void merge(xmlNode *to, const xmlNode *from, bool *changed)
 {
@@ -167,7 +156,8 @@ static xmlNode *place_for(const struct merging *merging, xmlNode *resources)
 {
 	for (const xmlNode *at = merging->primitive->parent; at != merging->saved;
 	     at = at->parent) {
-		xmlNode *own = find(resources, (const char *)at->name, vrms_xml_get(at, "id"));
+		xmlNode *own = vrms_xml_search(resources, (const char *)at->name, "id",
+					       vrms_xml_get(at, "id"));
 
 		if (own != NULL) {
 			return own;
@@ -179,10 +169,10 @@ static xmlNode *place_for(const struct merging *merging, xmlNode *resources)
 static void merge_template(struct merging *merging, xmlNode *resources)
 {
 	const char *name = vrms_xml_get(merging->primitive, "template");
-	const xmlNode *saved = find(merging->saved, "template", name);
+	const xmlNode *saved = vrms_xml_search(merging->saved, "template", "id", name);
 
 	/* An existing template is not changed, because other resources may use it too. */
-	if (saved != NULL && find(resources, "template", name) == NULL) {
+	if (saved != NULL && vrms_xml_search(resources, "template", "id", name) == NULL) {
 		vrms_xml_add_copy(resources, saved);
 		merging->edit.changed = true;
 	}
@@ -191,7 +181,7 @@ static void merge_template(struct merging *merging, xmlNode *resources)
 static void merge_resource(struct merging *merging)
 {
 	xmlNode *resources = vrms_cib_edit_section(&merging->edit, "resources", "constraints");
-	xmlNode *own = find(resources, "primitive", merging->resource), *place;
+	xmlNode *own = vrms_xml_search(resources, "primitive", "id", merging->resource), *place;
 
 	merge_template(merging, resources);
 	if (own != NULL) {
@@ -209,7 +199,8 @@ static void merge_resource(struct merging *merging)
 
 bool vrms_cluster_config_has(const struct vrms_cib *cib, const char *id)
 {
-	return find(vrms_xml_child(vrms_cib_root(cib), "configuration"), NULL, id) != NULL;
+	return vrms_xml_search(vrms_xml_child(vrms_cib_root(cib), "configuration"), NULL, "id",
+			       id) != NULL;
 }
 
 /* A constraint may name its own resource, and any element of the configuration, such as a tag. */
@@ -222,7 +213,8 @@ static bool is_missing(const void *context, const char *name)
 {
 	const struct present *present = context;
 
-	return strcmp(name, present->own) != 0 && find(present->configuration, NULL, name) == NULL;
+	return strcmp(name, present->own) != 0 &&
+	       vrms_xml_search(present->configuration, NULL, "id", name) == NULL;
 }
 
 const char *vrms_cluster_config_missing_resource(const struct vrms_cib *cib,
@@ -245,7 +237,8 @@ void vrms_cluster_config_adopt(char **config, const char *other)
 	}
 	VRMS_XML_FOR_EACH (at, vrms_xml_child(xmlDocGetRootElement(theirs), "constraints"), NULL) {
 		if (find_name(at, is_same, resource) != NULL &&
-		    find(to, (const char *)at->name, vrms_xml_get(at, "id")) == NULL) {
+		    vrms_xml_search(to, (const char *)at->name, "id", vrms_xml_get(at, "id")) ==
+			NULL) {
 			vrms_xml_add_copy(to, at);
 		}
 	}
@@ -262,7 +255,7 @@ static void merge_constraints(struct merging *merging)
 		VRMS_XML_FOR_EACH (at, vrms_xml_child(merging->saved, "constraints"),
 				   constraints[i]) {
 			const char *id = vrms_xml_get(at, "id");
-			xmlNode *own = find(section, constraints[i], id);
+			xmlNode *own = vrms_xml_search(section, constraints[i], "id", id);
 
 			if (id == NULL || find_name(at, is_same, merging->resource) == NULL ||
 			    (own != NULL && find_name(own, is_same, merging->resource) == NULL) ||
@@ -305,8 +298,8 @@ static int check_resource(const struct merging *merging, bool may_be_absent,
 static int merge_all(struct merging *merging, char **ret_text, struct vrms_error *error)
 {
 	merging->resource = vrms_xml_get(merging->saved, "resource");
-	merging->primitive =
-	    find(vrms_xml_child(merging->saved, "resources"), "primitive", merging->resource);
+	merging->primitive = vrms_xml_search(vrms_xml_child(merging->saved, "resources"),
+					     "primitive", "id", merging->resource);
 	if (!vrms_xml_is_named(merging->saved, "vrms-cluster-config") ||
 	    merging->primitive == NULL) {
 		return vrms_error_set(error, -EBADMSG, "names no resource that it holds");

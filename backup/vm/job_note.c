@@ -13,6 +13,7 @@
 
 #include <jansson.h>
 
+#include "common/alloc.h"
 #include "common/clock.h"
 #include "common/field.h"
 
@@ -82,10 +83,7 @@ static bool decode(struct vrms_job_note *note)
 	note->uri = note->uri[0] != '\0' ? note->uri : NULL;
 	note->has_checkpoint = has_checkpoint != 0;
 	note->has_begun = has_begun != 0;
-	note->scratches = calloc(json_array_size(scratches) + 1, sizeof(char *));
-	if (note->scratches == NULL) {
-		return false;
-	}
+	note->scratches = vrms_xcalloc(json_array_size(scratches) + 1, sizeof(char *));
 	VRMS_EACH (path, scratches) {
 		note->scratches[note->scratch_count++] = json_string_value(path) ?: "";
 	}
@@ -94,21 +92,18 @@ static bool decode(struct vrms_job_note *note)
 
 int vrms_job_note_read(int fd, struct vrms_job_note *ret_note, struct vrms_error *error)
 {
-	struct vrms_job_note note VRMS_CLEANUP(vrms_job_note_done) = {0};
-	char *text VRMS_CLEANUP(vrms_freep) = calloc(1, NOTE_BYTES_MAX);
-	ssize_t size = text != NULL ? pread(fd, text, NOTE_BYTES_MAX - 1, 0) : -1;
+	char *text VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(1, NOTE_BYTES_MAX);
+	ssize_t size = pread(fd, text, NOTE_BYTES_MAX - 1, 0);
 
 	if (size < 0) {
-		return vrms_error_errno(error, text != NULL ? -errno : -ENOMEM, "a note");
+		return vrms_error_errno(error, -errno, "a note");
 	}
 	/* Text after the JSON is ignored, because the writer may have died before it truncated the
 	 * rest of a longer note. */
-	note.document = json_loadb(text, (size_t)size, JSON_DISABLE_EOF_CHECK, NULL);
-	if (note.document == NULL || !decode(&note)) {
+	ret_note->document = json_loadb(text, (size_t)size, JSON_DISABLE_EOF_CHECK, NULL);
+	if (ret_note->document == NULL || !decode(ret_note)) {
 		return 0; /* The file is empty or was cut short, so no job had begun yet. */
 	}
-	*ret_note = note;
-	memset(&note, 0, sizeof(note));
 	return 1;
 }
 

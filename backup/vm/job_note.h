@@ -38,7 +38,8 @@ void vrms_job_note_done(struct vrms_job_note *note); /* accepts a zeroed one */
 VRMS_MUST_CHECK int vrms_job_note_lock(const char *vm, int wait_ms, int *ret_fd,
 				       struct vrms_error *error);
 
-/* Returns 1 when there is a note, 0 when the file is empty. */
+/* Returns 1 when there is a note, 0 when the file is empty.  The caller passes a zeroed note,
+ * and calls vrms_job_note_done() in every case. */
 VRMS_MUST_CHECK int vrms_job_note_read(int fd, struct vrms_job_note *ret_note,
 				       struct vrms_error *error);
 VRMS_MUST_CHECK int vrms_job_note_write(int fd, const struct vrms_job_note *note,

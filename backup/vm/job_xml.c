@@ -2,14 +2,14 @@
 #include "backup/vm/job_xml.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 
 #include <libxml/tree.h>
 
+#include "common/alloc.h"
 #include "common/cleanup.h"
+#include "common/format.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
-#include "common/alloc.h"
 
 static void add_backup_disk(xmlNode *disks, const struct vrms_job_xml_disk *disk)
 {
@@ -49,12 +49,10 @@ char *vrms_job_xml_checkpoint(const char *name, int64_t time_s,
 {
 	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_new("domaincheckpoint");
 	xmlNode *root = xmlDocGetRootElement(document);
-	char time[24];
 
 	vrms_xml_add_text(root, "name", name);
 	if (time_s != 0) {
-		snprintf(time, sizeof(time), "%" PRId64, time_s);
-		vrms_xml_add_text(root, "creationTime", time);
+		vrms_xml_add_text(root, "creationTime", vrms_format("%" PRId64, time_s).text);
 	}
 	xmlNode *list = vrms_xml_add(root, "disks", NULL);
 

@@ -14,10 +14,11 @@
 #include <libvirt/virterror.h>
 
 #include "backup/vm/job_xml.h"
-#include "hypervisor/libvirt_connect.h"
-#include "hypervisor/libvirt_versions.h"
+#include "common/alloc.h"
 #include "common/field.h"
 #include "common/word_list.h"
+#include "hypervisor/libvirt_connect.h"
+#include "hypervisor/libvirt_versions.h"
 
 enum { ANSWER_S = 3 }; /* of a guest's agent that is there */
 
@@ -62,21 +63,14 @@ static int fail(struct vrms_error *error)
 	return vrms_live_error(rc, error);
 }
 
-/* Connected, with no domain yet. */
-static int connect_live(const char *uri, struct vrms_live **ret_live, struct vrms_error *error)
+/* Returns a connection that has no domain yet, or NULL with libvirt's error set. */
+static struct vrms_live *connect_live(const char *uri)
 {
-	struct vrms_live *live VRMS_CLEANUP(vrms_live_closep) = calloc(1, sizeof(*live));
+	struct vrms_live *live VRMS_CLEANUP(vrms_live_closep) = vrms_xcalloc(1, sizeof(*live));
 
-	if (live == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
 	vrms_libvirt_silence();
 	live->connection = virConnectOpen(uri);
-	if (live->connection == NULL) {
-		return vrms_live_error(-ENOTCONN, error);
-	}
-	*ret_live = VRMS_TAKE(live);
-	return 0;
+	return live->connection != NULL ? VRMS_TAKE(live) : NULL;
 }
 
 /* -ENOENT is only what libvirt says to be no domain.  A lookup that failed for another reason,
@@ -103,13 +97,13 @@ static int find_domain(struct vrms_live *live, const char *vm, struct vrms_error
 int vrms_live_open(const char *uri, const char *vm, struct vrms_live **ret_live,
 		   struct vrms_error *error)
 {
-	struct vrms_live *live VRMS_CLEANUP(vrms_live_closep) = NULL;
-	int rc = connect_live(uri, &live, error);
+	struct vrms_live *live VRMS_CLEANUP(vrms_live_closep) = connect_live(uri);
 
-	if (rc < 0) {
-		return rc;
+	if (live == NULL) {
+		return vrms_live_error(-ENOTCONN, error);
 	}
-	rc = find_domain(live, vm, error);
+	int rc = find_domain(live, vm, error);
+
 	if (rc < 0) {
 		return rc;
 	}
@@ -163,8 +157,8 @@ int vrms_live_disk_bytes(struct vrms_live *live, const char *disk, uint64_t *ret
 	return 0;
 }
 
-static int create_checkpoint(struct vrms_live *live, const char *xml, unsigned int flags,
-			     struct vrms_error *error)
+int vrms_live_create_checkpoint(struct vrms_live *live, const char *xml, unsigned int flags,
+				struct vrms_error *error)
 {
 	virDomainCheckpointPtr checkpoint = virDomainCheckpointCreateXML(live->domain, xml, flags);
 
@@ -173,24 +167,6 @@ static int create_checkpoint(struct vrms_live *live, const char *xml, unsigned i
 	}
 	virDomainCheckpointFree(checkpoint);
 	return 0;
-}
-
-int vrms_live_create_checkpoint(struct vrms_live *live, const char *xml, struct vrms_error *error)
-{
-	return create_checkpoint(live, xml, 0, error);
-}
-
-int vrms_live_announce(struct vrms_live *live, const char *xml, struct vrms_error *error)
-{
-	return create_checkpoint(live, xml,
-				 VIR_DOMAIN_CHECKPOINT_CREATE_REDEFINE |
-				     VIR_DOMAIN_CHECKPOINT_CREATE_REDEFINE_VALIDATE,
-				 error);
-}
-
-int vrms_live_claim(struct vrms_live *live, const char *xml, struct vrms_error *error)
-{
-	return create_checkpoint(live, xml, VIR_DOMAIN_CHECKPOINT_CREATE_REDEFINE, error);
 }
 
 int vrms_live_remove(struct vrms_live *live, const char *name, bool with_bitmaps,
@@ -242,16 +218,15 @@ int vrms_live_each(struct vrms_live *live, const char *prefix,
 static int ask_agent(struct vrms_live *live, const char *command, int wait_s, json_t **ret_answer,
 		     struct vrms_error *error)
 {
-	char request[80];
-	char *answer VRMS_CLEANUP(vrms_freep) = NULL;
-	json_t *value VRMS_CLEANUP(json_decrefp) = NULL;
+	char *request VRMS_CLEANUP(vrms_freep) = vrms_xasprintf("{\"execute\":\"%s\"}", command);
+	char *answer VRMS_CLEANUP(vrms_freep) =
+	    virDomainQemuAgentCommand(live->domain, request, wait_s, 0);
 
-	snprintf(request, sizeof(request), "{\"execute\":\"%s\"}", command);
-	answer = virDomainQemuAgentCommand(live->domain, request, wait_s, 0);
 	if (answer == NULL) {
 		return fail(error);
 	}
-	value = json_loads(answer, 0, NULL);
+	json_auto_t *value = json_loads(answer, 0, NULL);
+
 	*ret_answer = json_incref(json_object_get(value, "return"));
 	return *ret_answer != NULL
 		   ? 0
@@ -329,14 +304,19 @@ int vrms_live_end(struct vrms_live *live, const char *socket, struct vrms_error 
 	return virDomainAbortJob(live->domain) < 0 ? fail(error) : 0;
 }
 
-void vrms_live_resume(struct vrms_live *live)
+bool vrms_live_is_paused(virDomainPtr domain, int wanted_reason)
 {
 	int state, reason;
 
-	if (virDomainGetState(live->domain, &state, &reason, 0) == 0 &&
-	    state == VIR_DOMAIN_PAUSED && reason == VIR_DOMAIN_PAUSED_IOERROR &&
-	    virDomainResume(live->domain) < 0) {
-		return; /* it ended, or somebody else was faster */
+	return virDomainGetState(domain, &state, &reason, 0) == 0 && state == VIR_DOMAIN_PAUSED &&
+	       reason == wanted_reason;
+}
+
+void vrms_live_resume(struct vrms_live *live)
+{
+	if (vrms_live_is_paused(live->domain, VIR_DOMAIN_PAUSED_IOERROR)) {
+		/* This fails if the VM has ended, or if somebody else was faster. */
+		(void)!virDomainResume(live->domain);
 	}
 }
 
@@ -377,11 +357,10 @@ void vrms_live_folder(struct vrms_live *live, char *ret_path, size_t size)
 
 int vrms_live_define(const char *uri, const char *xml, struct vrms_error *error)
 {
-	struct vrms_live *live VRMS_CLEANUP(vrms_live_closep) = NULL;
-	int rc = connect_live(uri, &live, error);
+	struct vrms_live *live VRMS_CLEANUP(vrms_live_closep) = connect_live(uri);
 
-	if (rc < 0) {
-		return rc;
+	if (live == NULL) {
+		return vrms_live_error(-ENOTCONN, error);
 	}
 	live->domain = virDomainDefineXML(live->connection, xml);
 	return live->domain == NULL ? fail(error) : 0;
@@ -417,11 +396,10 @@ int vrms_live_undefine(struct vrms_live *live, struct vrms_error *error)
 int vrms_live_try(const char *uri, const char *xml, struct vrms_live **ret_live,
 		  struct vrms_error *error)
 {
-	struct vrms_live *live VRMS_CLEANUP(vrms_live_closep) = NULL;
-	int rc = connect_live(uri, &live, error);
+	struct vrms_live *live VRMS_CLEANUP(vrms_live_closep) = connect_live(uri);
 
-	if (rc < 0) {
-		return rc;
+	if (live == NULL) {
+		return vrms_live_error(-ENOTCONN, error);
 	}
 	live->domain = virDomainCreateXML(live->connection, xml, VIR_DOMAIN_START_AUTODESTROY);
 	if (live->domain == NULL) {

@@ -9,6 +9,7 @@
 #ifndef VRMS_BACKUP_VM_LIVE_H
 #define VRMS_BACKUP_VM_LIVE_H
 
+#include <libvirt/libvirt.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -38,18 +39,11 @@ VRMS_MUST_CHECK int vrms_live_xml(struct vrms_live *live, bool is_next_start, ch
 VRMS_MUST_CHECK int vrms_live_disk_bytes(struct vrms_live *live, const char *disk,
 					 uint64_t *ret_bytes, struct vrms_error *error);
 
-/* Creates a checkpoint and its bitmaps. */
+/* Creates a checkpoint and its bitmaps, or makes one known to libvirt again.  The flags are
+ * virDomainCheckpointCreateFlags.  A validation returns -ESTALE when a bitmap is missing or was not
+ * saved. */
 VRMS_MUST_CHECK int vrms_live_create_checkpoint(struct vrms_live *live, const char *xml,
-						struct vrms_error *error);
-
-/* Makes a checkpoint known to libvirt again, from its XML, and has its bitmaps checked.
- * Returns -ESTALE when a bitmap is missing or was not saved. */
-VRMS_MUST_CHECK int vrms_live_announce(struct vrms_live *live, const char *xml,
-				       struct vrms_error *error);
-
-/* As announce, without the check: to remove what is broken. */
-VRMS_MUST_CHECK int vrms_live_claim(struct vrms_live *live, const char *xml,
-				    struct vrms_error *error);
+						unsigned int flags, struct vrms_error *error);
 
 /* Removes a checkpoint that libvirt knows: with its bitmaps, or only what libvirt knows of it.
  * One that is not there is success. */
@@ -85,6 +79,8 @@ bool vrms_live_is_own_job(struct vrms_live *live, const char *socket);
 /* Ends the backup that is read through that socket; none, or another one, is success. */
 VRMS_MUST_CHECK int vrms_live_end(struct vrms_live *live, const char *socket,
 				  struct vrms_error *error);
+/* Tells whether the domain is paused for that virDomainPausedReason. */
+bool vrms_live_is_paused(virDomainPtr domain, int wanted_reason);
 /* Resumes a VM that QEMU has paused for an I/O error; others are left as they are. */
 void vrms_live_resume(struct vrms_live *live);
 /* Connects anew when libvirt has gone meanwhile. */

@@ -10,6 +10,9 @@
 #include "backup/vm/job_xml.h"
 #include "common/alloc.h"
 
+#define UNCHECKED VIR_DOMAIN_CHECKPOINT_CREATE_REDEFINE
+#define CHECKED   (UNCHECKED | VIR_DOMAIN_CHECKPOINT_CREATE_REDEFINE_VALIDATE)
+
 struct search {
 	struct vrms_live *live;
 	const struct vrms_domain_xml *vm;
@@ -39,21 +42,20 @@ static const char *last_bitmap(const struct search *search, const char *disk)
 	return base != NULL ? vrms_point_find(base, disk)->bitmap : "";
 }
 
-/* Runs one call for a checkpoint with the bitmaps of the marked disks. */
-static int call(const struct search *search, const char *name,
-		int (*function)(struct vrms_live *, const char *, struct vrms_error *),
-		struct vrms_error *error)
+/* Makes a checkpoint with the bitmaps of the marked disks known to libvirt again. */
+static int redefine(const struct search *search, const char *name, unsigned int flags,
+		    struct vrms_error *error)
 {
 	/* libvirt wants to know when it was made; nothing depends on it. */
 	char *xml VRMS_CLEANUP(vrms_freep) =
 	    vrms_job_xml_checkpoint(name, 1, search->rows, search->vm->drive_count);
 
-	return function(search->live, xml, error);
+	return vrms_live_create_checkpoint(search->live, xml, flags, error);
 }
 
 static int remove_marked(const struct search *search, const char *name, struct vrms_error *error)
 {
-	int rc = call(search, name, vrms_live_claim, error);
+	int rc = redefine(search, name, UNCHECKED, error);
 
 	return rc < 0 ? rc : vrms_live_remove(search->live, name, true, error);
 }
@@ -89,7 +91,7 @@ static int sort_out(const struct search *search, const char *name, bool *wanted,
 			continue;
 		}
 		mark_only(search, i);
-		rc = call(search, name, vrms_live_announce, error);
+		rc = redefine(search, name, CHECKED, error);
 		wanted[i] = rc == 0;
 		good_count += rc == 0;
 		if (rc == 0) {
@@ -104,7 +106,7 @@ static int sort_out(const struct search *search, const char *name, bool *wanted,
 	for (size_t i = 0; i < search->vm->drive_count; i++) {
 		search->rows[i].has_bitmap = wanted[i];
 	}
-	return good_count > 0 ? call(search, name, vrms_live_announce, error) : 0;
+	return good_count > 0 ? redefine(search, name, CHECKED, error) : 0;
 }
 
 static int find_name(const struct search *search, const char *name, struct vrms_error *error)
@@ -120,7 +122,7 @@ static int find_name(const struct search *search, const char *name, struct vrms_
 			    strcmp(vrms_take_full_bitmap(search->points, disk), name) == 0;
 		search->rows[i].has_bitmap = wanted[i];
 	}
-	rc = call(search, name, vrms_live_announce, error);
+	rc = redefine(search, name, CHECKED, error);
 	if (rc == -ESTALE) {
 		rc = sort_out(search, name, wanted, error);
 	}

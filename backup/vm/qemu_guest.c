@@ -12,6 +12,7 @@
 #include <libvirt/libvirt.h>
 
 #include "backup/disk/nbd_server.h"
+#include "backup/vm/live.h"
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/file.h"
@@ -121,10 +122,8 @@ bool vrms_qemu_uses_socket(const char *xml, const char *socket)
 static bool resume(virDomainPtr domain, const char *socket)
 {
 	char *xml VRMS_CLEANUP(vrms_freep) = NULL;
-	int state, reason;
 
-	if (virDomainGetState(domain, &state, &reason, 0) < 0 || state != VIR_DOMAIN_PAUSED ||
-	    reason != VIR_DOMAIN_PAUSED_IOERROR) {
+	if (!vrms_live_is_paused(domain, VIR_DOMAIN_PAUSED_IOERROR)) {
 		return false;
 	}
 	xml = virDomainGetXMLDesc(domain, 0);

@@ -2,11 +2,8 @@
 #include "backup/vm/take_images.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "backup/disk/chain.h"
 #include "backup/disk/image.h"

@@ -360,7 +360,7 @@ static int prepare_checkpoints(struct run *run, char **ret_xml, struct vrms_erro
 			*ret_xml = VRMS_TAKE(xml);
 			continue;
 		}
-		int rc = vrms_live_create_checkpoint(run->request->live, xml, error);
+		int rc = vrms_live_create_checkpoint(run->request->live, xml, 0, error);
 
 		if (rc < 0) {
 			return vrms_error_wrap(error, rc, "disk '%s'", run->rows[i].target);

@@ -15,21 +15,19 @@
 
 #include "common/file.h"
 
+enum { CONSOLE_BYTES_MAX = 16 << 20 };
+
 static const char prefix[] = "vrms-trial.";
 static const char lock_name[] = ".lock";
 
 /* Older versions created no lock, so a folder without one is removed by its age. */
 enum { UNLOCKED_S_MAX = 86400 };
 
-static void close_stream(DIR *stream)
-{
-	closedir(stream);
-}
-VRMS_DEFINE_CLEANUP(DIR *, close_stream);
+VRMS_DEFINE_CLEANUP(DIR *, closedir);
 
 static void empty(int folder)
 {
-	DIR *stream VRMS_CLEANUP(close_streamp) = fdopendir(dup(folder));
+	DIR *stream VRMS_CLEANUP(closedirp) = fdopendir(dup(folder));
 
 	for (const struct dirent *row; stream != NULL && (row = readdir(stream)) != NULL;) {
 		/* This fails for "." and "..", which are folders. */
@@ -55,7 +53,7 @@ static bool is_abandoned(int folder)
 
 static void clear_old(const char *root)
 {
-	DIR *stream VRMS_CLEANUP(close_streamp) = opendir(root);
+	DIR *stream VRMS_CLEANUP(closedirp) = opendir(root);
 
 	for (const struct dirent *row; stream != NULL && (row = readdir(stream)) != NULL;) {
 		int folder VRMS_CLEANUP(vrms_closep) = -1;
@@ -117,4 +115,13 @@ void vrms_test_folder_remove(struct vrms_test_folder *folder)
 		vrms_closep(&folder->lock);
 	}
 	*folder = (struct vrms_test_folder){.lock = -1};
+}
+
+bool vrms_test_console_says(const char *console, const char *wanted)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	size_t size;
+
+	return vrms_file_read(console, CONSOLE_BYTES_MAX, &text, &size, NULL) == 0 &&
+	       memmem(text, size, wanted, strlen(wanted)) != NULL;
 }

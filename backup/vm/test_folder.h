@@ -8,6 +8,7 @@
 #ifndef VRMS_BACKUP_VM_TEST_FOLDER_H
 #define VRMS_BACKUP_VM_TEST_FOLDER_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 #include "common/error.h"
@@ -24,5 +25,8 @@ VRMS_MUST_CHECK int vrms_test_folder_make(const char *root, struct vrms_test_fol
 
 /* Removes the folder and its files.  It accepts a folder that was never created. */
 void vrms_test_folder_remove(struct vrms_test_folder *folder);
+
+/* Tells whether the file to which a guest's serial console is written holds the text. */
+bool vrms_test_console_says(const char *console, const char *wanted);
 
 #endif
