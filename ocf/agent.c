@@ -189,14 +189,6 @@ static void report(const struct vrms_ocf_call *call, enum vrms_ocf_exit code,
 	vrms_ocf_exit_reason(error->text);
 }
 
-static void open_log(const struct vrms_ocf_agent *agent, const char *instance)
-{
-	char name[160];
-
-	snprintf(name, sizeof(name), "%s(%s)", agent->name, instance);
-	vrms_log_open(name, false);
-}
-
 /* Runs one action of the table and tells everybody how it went. */
 static int perform(const struct vrms_ocf_agent *agent, const struct vrms_ocf_action *action,
 		   const struct vrms_ocf_call *call)
@@ -204,8 +196,10 @@ static int perform(const struct vrms_ocf_agent *agent, const struct vrms_ocf_act
 	enum vrms_ocf_exit code = VRMS_OCF_SUCCESS;
 	struct vrms_error error = {""};
 	struct vrms_ocf_logged logged;
+	char name[160];
 
-	open_log(agent, call->instance);
+	snprintf(name, sizeof(name), "%s(%s)", agent->name, call->instance);
+	vrms_log_open(name, false);
 	vrms_ocf_logged_begin(&logged, call);
 	int rc = run_action(agent, action, call, &code, &error);
 	if (rc < 0) {

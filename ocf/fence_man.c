@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include <string.h>
 
 #include "ocf/fence.h"
 #include "ocf/fence_options.h"
@@ -11,9 +10,7 @@ static void print_parameter(const struct vrms_param *param, FILE *out)
 	char name[64];
 
 	vrms_fence_long_option_print(param, name, sizeof(name));
-	fputs(".It Cm", out);
-	vrms_mdoc_argument_print(out, param->name);
-	fputs(" ,", out);
+	vrms_mdoc_argument_print(out, ".It Cm", param->name, " ,");
 	if (param->option != '\0') {
 		fprintf(out, " Fl %c ,", param->option);
 	}
@@ -21,9 +18,7 @@ static void print_parameter(const struct vrms_param *param, FILE *out)
 		param->type == VRMS_PARAM_BOOLEAN ? "" : " Ns = Ns Ar value");
 	vrms_mdoc_param_print(out, param);
 	if (param->obsoletes != NULL) {
-		fputs("Older name:\n.Cm", out);
-		vrms_mdoc_argument_print(out, param->obsoletes);
-		fputs(" .\n", out);
+		vrms_mdoc_argument_print(out, "Older name:\n.Cm", param->obsoletes, " .\n");
 	}
 }
 
@@ -31,16 +26,13 @@ static void print_actions(const struct vrms_fence_agent *agent, FILE *out)
 {
 	fputs(".Sh ACTIONS\n.Bl -item -compact\n", out);
 	for (size_t i = 0; i < agent->action_count; i++) {
-		fputs(".It\n.Cm", out);
-		vrms_mdoc_argument_print(out, agent->actions[i].name);
-		fputc('\n', out);
+		vrms_mdoc_argument_print(out, ".It\n.Cm", agent->actions[i].name, "\n");
 	}
 	if (vrms_fence_reboots_by_itself(agent)) {
 		fputs(".It\n.Cm reboot\n(off, then on)\n", out);
 	}
-	fputs(".El\n.Pp\nThe default is\n.Cm", out);
-	vrms_mdoc_argument_print(out, agent->default_action);
-	fputs(" .\n", out);
+	vrms_mdoc_argument_print(out, ".El\n.Pp\nThe default is\n.Cm", agent->default_action,
+				 " .\n");
 }
 
 void vrms_fence_man_print(const struct vrms_fence_agent *agent, FILE *out)

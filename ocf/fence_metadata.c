@@ -45,8 +45,7 @@ static void print_parameter(const struct vrms_fence_agent *agent, const struct v
 				     is_action ? agent->default_action : param->fallback, "second",
 				     "\t\t");
 	/* fence-agents' schema has no place for a long description. */
-	fputs("\t\t<shortdesc lang=\"en\">", out);
-	vrms_xml_text_print(out, param->shortdesc);
+	vrms_xml_text_print(out, "\t\t<shortdesc lang=\"en\">", param->shortdesc);
 	fputs("</shortdesc>\n\t</parameter>\n", out);
 }
 
@@ -78,10 +77,9 @@ void vrms_fence_metadata_print(const struct vrms_fence_agent *agent, FILE *out)
 	fputs("<?xml version=\"1.0\"?>\n<resource-agent", out);
 	vrms_xml_attribute_print(out, "name", agent->name);
 	vrms_xml_attribute_print(out, "shortdesc", agent->shortdesc);
-	fputs(">\n<longdesc>", out);
-	vrms_xml_text_print(out, agent->longdesc);
-	fputs("</longdesc>\n<vendor-url>", out);
-	vrms_xml_text_print(out, agent->vendor_url != NULL ? agent->vendor_url : "");
+	vrms_xml_text_print(out, ">\n<longdesc>", agent->longdesc);
+	vrms_xml_text_print(out, "</longdesc>\n<vendor-url>",
+			    agent->vendor_url != NULL ? agent->vendor_url : "");
 	fputs("</vendor-url>\n<parameters>\n", out);
 	for (size_t i = 0; (param = vrms_fence_param_at(agent, i)) != NULL; i++) {
 		print_parameter(agent, param, false, out);

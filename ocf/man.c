@@ -2,20 +2,6 @@
 #include "ocf/agent.h"
 #include "ocf/mdoc.h"
 
-static void print_parameter(const struct vrms_param *param, FILE *out)
-{
-	fputs(".It Cm", out);
-	vrms_mdoc_argument_print(out, param->name);
-	fputc('\n', out);
-	vrms_mdoc_param_print(out, param);
-}
-
-static void print_column(FILE *out, const char *macro, const char *text)
-{
-	fprintf(out, " %s", macro);
-	vrms_mdoc_argument_print(out, text != NULL ? text : "-");
-}
-
 static void print_actions(const struct vrms_ocf_agent *agent, FILE *out)
 {
 	fputs(".Sh ACTIONS\n"
@@ -26,12 +12,11 @@ static void print_actions(const struct vrms_ocf_agent *agent, FILE *out)
 	for (size_t i = 0; i < agent->action_count; i++) {
 		const struct vrms_ocf_action *action = &agent->actions[i];
 
-		fputs(".It", out);
-		print_column(out, "Cm", action->name);
-		print_column(out, "Ta", action->timeout);
-		print_column(out, "Ta", action->interval);
-		print_column(out, "Ta", action->depth);
-		print_column(out, "Ta", action->role);
+		vrms_mdoc_argument_print(out, ".It Cm", action->name, "");
+		vrms_mdoc_argument_print(out, " Ta", action->timeout ?: "-", "");
+		vrms_mdoc_argument_print(out, " Ta", action->interval ?: "-", "");
+		vrms_mdoc_argument_print(out, " Ta", action->depth ?: "-", "");
+		vrms_mdoc_argument_print(out, " Ta", action->role ?: "-", "");
 		fputc('\n', out);
 	}
 	fputs(".El\n", out);
@@ -43,13 +28,13 @@ void vrms_ocf_man_print(const struct vrms_ocf_agent *agent, FILE *out)
 
 	snprintf(title, sizeof(title), "ocf_%s_%s", agent->provider, agent->name);
 	vrms_mdoc_head_print(out, title, "7", agent->shortdesc);
-	fputs(".Sh SYNOPSIS\n.Nm", out);
-	vrms_mdoc_argument_print(out, agent->name);
-	fputs("\n.Ar action\n.Sh DESCRIPTION\n", out);
+	vrms_mdoc_argument_print(out, ".Sh SYNOPSIS\n.Nm", agent->name,
+				 "\n.Ar action\n.Sh DESCRIPTION\n");
 	vrms_mdoc_text_print(out, agent->longdesc);
 	fputs(".Sh PARAMETERS\n.Bl -tag -width Ds\n", out);
 	for (size_t i = 0; i < agent->param_count; i++) {
-		print_parameter(&agent->params[i], out);
+		vrms_mdoc_argument_print(out, ".It Cm", agent->params[i].name, "\n");
+		vrms_mdoc_param_print(out, &agent->params[i]);
 	}
 	fputs(".El\n", out);
 	print_actions(agent, out);

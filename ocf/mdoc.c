@@ -64,12 +64,12 @@ void vrms_mdoc_text_print(FILE *out, const char *text)
 	}
 }
 
-void vrms_mdoc_argument_print(FILE *out, const char *text)
+void vrms_mdoc_argument_print(FILE *out, const char *before, const char *text, const char *after)
 {
 	/* The zero-width character keeps a name such as "No" from being a macro. */
-	fputs(" \"\\&", out);
+	fprintf(out, "%s \"\\&", before);
 	print_word(out, text, strlen(text), false);
-	fputc('"', out);
+	fprintf(out, "\"%s", after);
 }
 
 /* Today as mdoc wants it: "November 3, 2026". */
@@ -95,9 +95,8 @@ void vrms_mdoc_head_print(FILE *out, const char *title, const char *section,
 	for (const char *c = title; *c != '\0'; c++) {
 		fputc(toupper((unsigned char)*c), out);
 	}
-	fprintf(out, " %s\n.Os\n.Sh NAME\n.Nm %s\n.Nd", section, title);
-	vrms_mdoc_argument_print(out, description);
-	fputc('\n', out);
+	fprintf(out, " %s\n.Os\n.Sh NAME\n.Nm %s\n", section, title);
+	vrms_mdoc_argument_print(out, ".Nd", description, "\n");
 }
 
 void vrms_mdoc_param_print(FILE *out, const struct vrms_param *param)
@@ -110,9 +109,7 @@ void vrms_mdoc_param_print(FILE *out, const struct vrms_param *param)
 	vrms_mdoc_text_print(out, param->longdesc);
 	vrms_param_limits_print(param, limits, sizeof(limits));
 	if (param->fallback != NULL && *param->fallback != '\0') {
-		fputs("Default:\n.Ql", out);
-		vrms_mdoc_argument_print(out, param->fallback);
-		fputs(" .\n", out);
+		vrms_mdoc_argument_print(out, "Default:\n.Ql", param->fallback, " .\n");
 	}
 	if (limits[0] != '\0') {
 		snprintf(sentence, sizeof(sentence), "Allowed: %s.", limits);

@@ -14,8 +14,9 @@
  */
 void vrms_mdoc_text_print(FILE *out, const char *text);
 
-/* Writes one argument of a macro line, quoted. */
-void vrms_mdoc_argument_print(FILE *out, const char *text);
+/* Writes one argument of a macro line, quoted.
+ * `before` and `after` are mdoc source, which is written around it unchanged. */
+void vrms_mdoc_argument_print(FILE *out, const char *before, const char *text, const char *after);
 
 /* Writes the head of a page: .Dd, .Dt, .Os and NAME.  The date is that of SOURCE_DATE_EPOCH
  * (reproducible builds) or, when that is not set, today's.

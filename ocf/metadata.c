@@ -34,15 +34,12 @@ static const char grammar[] =
 static void print_descriptions(const char *longdesc, const char *limits, const char *shortdesc,
 			       FILE *out)
 {
-	fputs("<longdesc lang=\"en\">\n", out);
-	vrms_xml_text_print(out, longdesc);
+	vrms_xml_text_print(out, "<longdesc lang=\"en\">\n", longdesc);
 	if (limits[0] != '\0') {
-		fputs("\nAllowed: ", out);
-		vrms_xml_text_print(out, limits);
+		vrms_xml_text_print(out, "\nAllowed: ", limits);
 		fputc('.', out);
 	}
-	fputs("\n</longdesc>\n<shortdesc lang=\"en\">", out);
-	vrms_xml_text_print(out, shortdesc);
+	vrms_xml_text_print(out, "\n</longdesc>\n<shortdesc lang=\"en\">", shortdesc);
 	fputs("</shortdesc>\n", out);
 }
 

@@ -23,8 +23,9 @@ static void print_character(FILE *out, char character)
 	}
 }
 
-void vrms_xml_text_print(FILE *out, const char *text)
+void vrms_xml_text_print(FILE *out, const char *markup, const char *text)
 {
+	fputs(markup, out);
 	for (; *text != '\0'; text++) {
 		if (*text == '\n' || *text == '\t') {
 			fputc(*text, out);

@@ -13,8 +13,9 @@
 
 #include "common/param.h"
 
-/* Writes character data.  Characters that XML 1.0 has no way to write become '?'. */
-void vrms_xml_text_print(FILE *out, const char *text);
+/* Writes character data.  Characters that XML 1.0 has no way to write become '?'.
+ * The markup is written before it, unchanged. */
+void vrms_xml_text_print(FILE *out, const char *markup, const char *text);
 
 /* Writes ` name="value"`, line ends as references so that they survive; nothing for NULL. */
 void vrms_xml_attribute_print(FILE *out, const char *name, const char *value);

@@ -41,7 +41,7 @@ START_TEST(xml_text_is_escaped)
 {
 	FILE *out = begin();
 
-	vrms_xml_text_print(out, "a<b>&\"c\" ]]>\n\td\x01\xc3\xa4");
+	vrms_xml_text_print(out, "", "a<b>&\"c\" ]]>\n\td\x01\xc3\xa4");
 	fclose(out);
 	ck_assert_str_eq(printed, "a&lt;b&gt;&amp;&quot;c&quot; ]]&gt;\n\td?\xc3\xa4");
 }
