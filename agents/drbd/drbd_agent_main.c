@@ -4,9 +4,7 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#include <ctype.h>
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "agents/drbd/drbd_node.h"
@@ -63,15 +61,13 @@ static const struct vrms_param params[] = {
 static struct vrms_drbd_node node_of(const struct vrms_ocf_call *call, const void *config_of_call)
 {
 	const struct drbd_config *config = config_of_call;
-	const char *proc_path = getenv("VRMS_PROC_DRBD"); /* for tests */
-	const char *log_path = getenv("VRMS_KMSG");
 
 	return (struct vrms_drbd_node){
 	    .call = call,
 	    .resource = config->drbd_resource,
 	    .drbdconf = config->drbdconf,
-	    .proc_path = proc_path != NULL ? proc_path : "/proc/drbd",
-	    .log_path = log_path != NULL ? log_path : "/dev/kmsg",
+	    .proc_path = getenv("VRMS_PROC_DRBD") ?: "/proc/drbd", /* for tests */
+	    .log_path = getenv("VRMS_KMSG") ?: "/dev/kmsg",
 	};
 }
 
@@ -259,9 +255,8 @@ static int bring_up(struct view *view, struct vrms_error *error)
 	if (rc < 0 || code == 0) {
 		return rc;
 	}
-	struct vrms_error lost = {.text = ""};
 	/* Without a connection on record nothing would keep stale data from a promotion. */
-	if (look(view, &lost) < 0 || !has_its_disks(&view->state) || view->state.peer_count == 0) {
+	if (look(view, NULL) < 0 || !has_its_disks(&view->state) || view->state.peer_count == 0) {
 		return -EIO;
 	}
 	vrms_log(LOG_WARNING, "%s; started without that", error->text);

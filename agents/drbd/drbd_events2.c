@@ -56,15 +56,16 @@ static const char *text_of(const struct event *event, const char *key)
 	return text == NULL ? "" : text;
 }
 
-static int number_of(const struct event *event, const char *key, int *ret_number,
-		     struct vrms_error *error)
+/* Returns the number behind "key:", or -EPROTO. */
+static int number_of(const struct event *event, const char *key, struct vrms_error *error)
 {
-	*ret_number = (int)vrms_int_or(text_of(event, key), 0, INT_MAX, -1);
-	if (*ret_number < 0) {
+	int number = (int)vrms_int_or(text_of(event, key), 0, INT_MAX, -1);
+
+	if (number < 0) {
 		return vrms_error_set(error, -EPROTO, "events2: a %s without a proper %s",
 				      event->words[1], key);
 	}
-	return 0;
+	return number;
 }
 
 static unsigned int parse_suspended(const char *text)
@@ -105,14 +106,15 @@ static int too_big(const struct vrms_drbd_resource *resource, struct vrms_error 
 static int take_device(const struct event *event, struct vrms_drbd_resource *resource,
 		       struct vrms_error *error)
 {
-	int number = 0, minor = 0;
-	int rc = number_of(event, "volume", &number, error);
+	int number = number_of(event, "volume", error);
 
-	if (rc == 0) {
-		rc = number_of(event, "minor", &minor, error);
+	if (number < 0) {
+		return number;
 	}
-	if (rc < 0) {
-		return rc;
+	int minor = number_of(event, "minor", error);
+
+	if (minor < 0) {
+		return minor;
 	}
 	struct vrms_drbd_volume *volume = vrms_drbd_volume_at(resource, number);
 	if (volume == NULL) {
@@ -125,52 +127,39 @@ static int take_device(const struct event *event, struct vrms_drbd_resource *res
 	return 0;
 }
 
-static struct vrms_drbd_peer *peer_of(const struct event *event,
-				      struct vrms_drbd_resource *resource, int *ret_rc,
-				      struct vrms_error *error)
+static void take_connection(const struct event *event, struct vrms_drbd_peer *peer)
 {
-	int node_id = 0;
-
-	*ret_rc = number_of(event, "peer-node-id", &node_id, error);
-	if (*ret_rc < 0) {
-		return NULL;
-	}
-	struct vrms_drbd_peer *peer = vrms_drbd_peer_at(resource, node_id);
-	if (peer == NULL) {
-		*ret_rc = too_big(resource, error);
-	}
-	return peer;
-}
-
-static int take_connection(const struct event *event, struct vrms_drbd_resource *resource,
-			   struct vrms_error *error)
-{
-	int rc;
-	struct vrms_drbd_peer *peer = peer_of(event, resource, &rc, error);
 	const char *name = value_of(event, "conn-name");
 
-	if (peer == NULL) {
-		return rc;
-	}
 	if (name != NULL) { /* 8.4 leaves it out when StandAlone */
 		(void)snprintf(peer->name, sizeof(peer->name), "%s", name);
 	}
 	peer->connection = vrms_drbd_connection_parse(text_of(event, "connection"));
 	peer->role = vrms_drbd_role_parse(text_of(event, "role"));
-	return 0;
 }
 
-static int take_peer_device(const struct event *event, struct vrms_drbd_resource *resource,
-			    struct vrms_error *error)
+/* Takes a line of the kind "connection" or "peer-device". */
+static int take_peer(const struct event *event, struct vrms_drbd_resource *resource,
+		     struct vrms_error *error)
 {
-	int rc, number = 0;
-	struct vrms_drbd_peer *peer = peer_of(event, resource, &rc, error);
+	int node_id = number_of(event, "peer-node-id", error);
 
-	if (peer != NULL) {
-		rc = number_of(event, "volume", &number, error);
+	if (node_id < 0) {
+		return node_id;
 	}
-	if (rc < 0) {
-		return rc;
+	struct vrms_drbd_peer *peer = vrms_drbd_peer_at(resource, node_id);
+
+	if (peer == NULL) {
+		return too_big(resource, error);
+	}
+	if (strcmp(event->words[1], "connection") == 0) {
+		take_connection(event, peer);
+		return 0;
+	}
+	int number = number_of(event, "volume", error);
+
+	if (number < 0) {
+		return number;
 	}
 	struct vrms_drbd_peer_volume *volume = vrms_drbd_peer_volume_at(peer, number);
 	if (volume == NULL) {
@@ -196,10 +185,8 @@ static int take(const struct event *event, struct vrms_drbd_resource *resource,
 		resource->suspended = parse_suspended(text_of(event, "suspended"));
 	} else if (strcmp(kind, "device") == 0) {
 		return take_device(event, resource, error);
-	} else if (strcmp(kind, "connection") == 0) {
-		return take_connection(event, resource, error);
-	} else if (strcmp(kind, "peer-device") == 0) {
-		return take_peer_device(event, resource, error);
+	} else if (strcmp(kind, "connection") == 0 || strcmp(kind, "peer-device") == 0) {
+		return take_peer(event, resource, error);
 	}
 	return 0;
 }

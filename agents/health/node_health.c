@@ -6,7 +6,6 @@
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -154,8 +153,7 @@ static int check_config(const void *config_of_call, struct vrms_error *error)
 	const struct health_config *config = config_of_call;
 	struct vrms_health_limits limits;
 
-	for (int i = 0; i < VRMS_HEALTH_COUNT; i++) {
-		enum vrms_health_signal signal = (enum vrms_health_signal)i;
+	for (enum vrms_health_signal signal = 0; signal < VRMS_HEALTH_COUNT; signal++) {
 		int rc = vrms_health_limits_parse(limits_text(config, signal), &limits, error);
 
 		if (rc < 0) {
@@ -326,13 +324,12 @@ static void take_all(struct look *look)
 	};
 	bool is_known[VRMS_HEALTH_COUNT] = {false};
 
-	for (int i = 0; i < VRMS_HEALTH_COUNT; i++) {
-		enum vrms_health_signal signal = (enum vrms_health_signal)i;
+	for (enum vrms_health_signal signal = 0; signal < VRMS_HEALTH_COUNT; signal++) {
 		struct vrms_health_limits limits;
 
 		if (vrms_health_limits_parse(limits_text(config, signal), &limits, NULL) == 0 &&
 		    !limits.is_off) {
-			is_known[i] = sample(look, &sources, signal, &limits);
+			is_known[signal] = sample(look, &sources, signal, &limits);
 		} else if (look->memory.told[signal] >= 0) {
 			withdraw(look, signal);
 		}
