@@ -17,12 +17,6 @@ static struct {
 	json_t *decision, *moves;
 } balancer;
 
-static bool decides(const struct vrms_daemon *daemon)
-{
-	return daemon->cluster != NULL && daemon->quorate && !daemon->is_leaving &&
-	       daemon->group_count > 0 && vrms_daemon_is_first_of_group(daemon);
-}
-
 /* The text of a decision has figures that change each minute, so it is not compared. */
 static bool is_news(const json_t *decision, const json_t *before)
 {
@@ -108,7 +102,7 @@ void vrms_balance_job_tick(struct vrms_daemon *daemon, int64_t now_ms)
 	balancer.job.loop = daemon->loop;
 	balancer.job.context = daemon;
 	vrms_child_job_tick(&balancer.job, now_ms);
-	if (!decides(daemon) || balancer.due_ms == 0) {
+	if (!vrms_daemon_decides(daemon) || balancer.due_ms == 0) {
 		json_decref(VRMS_TAKE(balancer.decision));
 		balancer.relaxed_ms = now_ms;
 		balancer.due_ms = now_ms + daemon->settings->plan_interval_ms;
@@ -140,8 +134,8 @@ void vrms_balance_job_stop(void)
 
 json_t *vrms_balance_job_describe(const struct vrms_daemon *daemon)
 {
-	json_t *report = json_pack("{s:b, s:O*, s:O*}", "decides", decides(daemon), "moves",
-				   balancer.moves, "decision", balancer.decision);
+	json_t *report = json_pack("{s:b, s:O*, s:O*}", "decides", vrms_daemon_decides(daemon),
+				   "moves", balancer.moves, "decision", balancer.decision);
 
 	if (vrms_field_has(balancer.decision, "host")) {
 		vrms_field_set_int(report, "overloaded_s",

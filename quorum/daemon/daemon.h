@@ -173,6 +173,13 @@ void vrms_daemon_tell_need(struct vrms_daemon *daemon);
 /* Is this node's number the lowest of all that run vrmsd? */
 bool vrms_daemon_is_first_of_group(const struct vrms_daemon *daemon);
 
+/* The vrmsd with the lowest node id in a quorate partition runs the planner and the balancer. */
+static inline bool vrms_daemon_decides(const struct vrms_daemon *daemon)
+{
+	return daemon->cluster != NULL && daemon->quorate && !daemon->is_leaving &&
+	       daemon->group_count > 0 && vrms_daemon_is_first_of_group(daemon);
+}
+
 /* A round trip over the ring. */
 void vrms_daemon_probe(struct vrms_daemon *daemon);
 

@@ -37,13 +37,6 @@ int vrms_plan_job_start(struct vrms_daemon *daemon, struct vrms_error *error)
 	return 0;
 }
 
-/* The vrmsd with the lowest node id in a quorate partition runs the job. */
-static bool is_chosen(const struct vrms_daemon *daemon)
-{
-	return daemon->cluster != NULL && daemon->quorate && !daemon->is_leaving &&
-	       daemon->group_count > 0 && vrms_daemon_is_first_of_group(daemon);
-}
-
 /* The planner prints one line of JSON.  Any other output is an error message. */
 static json_t *parse_output(int status, char *output)
 {
@@ -116,7 +109,8 @@ void vrms_plan_job_tick(struct vrms_daemon *daemon, int64_t now_ms)
 	struct vrms_plan_job *plan = daemon->plan;
 	bool writes =
 	    daemon->settings->plan == VRMS_SETTINGS_PLAN_KEEP && !vrms_daemon_is_trial(daemon);
-	const struct vrms_keeper_event event = {now_ms, daemon->ring_ms, is_chosen(daemon)};
+	const struct vrms_keeper_event event = {now_ms, daemon->ring_ms,
+						vrms_daemon_decides(daemon)};
 
 	if (plan == NULL) {
 		return;
@@ -153,7 +147,8 @@ json_t *vrms_plan_job_describe(const struct vrms_daemon *daemon)
 	json_t *found = daemon->plan == NULL ? NULL : json_deep_copy(daemon->plan->found);
 
 	/* What was found with other members, or is another daemon's to find now, is history. */
-	if (found != NULL && is_chosen(daemon) && daemon->plan->found_ms > daemon->ring_ms) {
+	if (found != NULL && vrms_daemon_decides(daemon) &&
+	    daemon->plan->found_ms > daemon->ring_ms) {
 		json_object_set_new(found, "current", json_true());
 	}
 	return found;
