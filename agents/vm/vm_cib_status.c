@@ -34,7 +34,7 @@
 #include "pacemaker/cib_migration.h"
 #include "pacemaker/cibadmin.h"
 
-enum { REPLY_MS = 15000, POLL_MS = 100 };
+enum { REPLY_MS = 15000, POLL_MS = 100, CANCEL_MS = 20 };
 
 static int modify(cib_t *cib, const char *text, const char *xpath)
 {
@@ -83,55 +83,94 @@ static int erase_histories(cib_t *connection, const struct vrms_cib *cib, int re
 	return delete_all(connection, xpath->str);
 }
 
+/* Each member is ETIME until that reply has come. */
+struct replies {
+	int info, refresh;
+};
+
 static void on_reply(pcmk_ipc_api_t *controller, enum pcmk_ipc_event event, crm_exit_t status,
 		     void *data, void *context)
 {
 	const pcmk_controld_api_reply_t *reply = data;
-	int *result = context;
+	struct replies *replies = context;
 
 	(void)controller;
-	if (event == pcmk_ipc_event_reply && status == CRM_EX_OK && *result == ETIME &&
-	    reply->reply_type == pcmk_controld_reply_resource) {
-		*result = vrms_xml_search(reply->data.resource.node_state, "lrm_rsc_op", "rc-code",
-					  "0") != NULL
-			      ? pcmk_rc_ok
-			      : EIO;
+	if (event != pcmk_ipc_event_reply || status != CRM_EX_OK) {
+		return;
+	}
+	if (reply->reply_type == pcmk_controld_reply_info) {
+		replies->info = pcmk_rc_ok;
+	} else if (reply->reply_type == pcmk_controld_reply_resource && replies->refresh == ETIME) {
+		const xmlNode *state = reply->data.resource.node_state;
+
+		replies->refresh = vrms_xml_search(state, NULL, "rc-code", "0") ? pcmk_rc_ok : EIO;
 	}
 }
 
-/* The request is that of send_lrm_rsc_op() in tools/crm_resource_runtime.c.  The controller answers
- * it only after the running action has ended.  But the executor drops the resource at once, so a
- * second request is answered at once (do_lrm_invoke() in controld_execd.c).  The executor itself
- * must not be asked: on a remote host a new client has the host fenced (remote_lrm_op_callback()).
- */
-static int tell_controller(const struct vrms_cib *cib, int resource, int node, bool waits)
+static int await_reply(pcmk_ipc_api_t *controller, const int *reply)
 {
-	const struct vrms_cib_resource *vm = vrms_cib_resource(cib, resource);
-	const struct vrms_cib_node *host = vrms_cib_node(cib, node);
-	int router =
-	    host->kind == VRMS_CIB_NODE_REMOTE ? vrms_cib_connection(cib, node).holder : node;
 	struct vrms_deadline deadline = vrms_deadline_in(NULL, REPLY_MS);
-	pcmk_ipc_api_t *controller = NULL;
-	int result = waits ? ETIME : pcmk_rc_ok;
-	int rc = router < 0 ? ENOTCONN : pcmk_new_ipc_api(&controller, pcmk_ipc_controld);
 
-	if (rc == pcmk_rc_ok) {
-		pcmk_register_ipc_callback(controller, on_reply, &result);
-		rc = pcmk_connect_ipc(controller, pcmk_ipc_dispatch_poll);
-	}
-	for (int i = 0; rc == pcmk_rc_ok && i < (waits ? 2 : 1); i++) {
-		rc = pcmk_controld_api_refresh(controller, host->name,
-					       vrms_cib_node(cib, router)->name, vm->id, NULL,
-					       "ocf", vm->provider, vm->type, false);
-	}
-	while (rc == pcmk_rc_ok && result == ETIME && pcmk_ipc_is_connected(controller) &&
+	while (*reply == ETIME && pcmk_ipc_is_connected(controller) &&
 	       !vrms_deadline_has_passed(&deadline)) {
 		if (pcmk_poll_ipc(controller, POLL_MS) == pcmk_rc_ok) {
 			pcmk_dispatch_ipc(controller);
 		}
 	}
+	return *reply;
+}
+
+/* The request is that of send_lrm_rsc_op() in tools/crm_resource_runtime.c. */
+static int request(pcmk_ipc_api_t *controller, const struct vrms_cib *cib, int resource, int node)
+{
+	const struct vrms_cib_resource *vm = vrms_cib_resource(cib, resource);
+	const struct vrms_cib_node *host = vrms_cib_node(cib, node);
+	int router =
+	    host->kind == VRMS_CIB_NODE_REMOTE ? vrms_cib_connection(cib, node).holder : node;
+
+	if (router < 0) {
+		return ENOTCONN;
+	}
+	return pcmk_controld_api_refresh(controller, host->name, vrms_cib_node(cib, router)->name,
+					 vm->id, NULL, "ocf", vm->provider, vm->type, false);
+}
+
+/* A request is lost if its client leaves before the controller has read it, so a question follows
+ * it.
+ *
+ * The controller answers the request itself only after the running action has ended.  But the
+ * executor drops the resource at once, so a second request is answered at once (do_lrm_invoke() in
+ * controld_execd.c).  It must not overtake the cancellation of a queued monitor, of which the DC
+ * would then never hear (process_lrm_event()).  The executor itself must not be asked: on a remote
+ * host a new client has the host fenced (remote_lrm_op_callback()). */
+static int tell_controller(const struct vrms_cib *cib, int resource, int node, bool confirms)
+{
+	struct replies replies = {ETIME, ETIME};
+	pcmk_ipc_api_t *controller = NULL;
+	int rc = pcmk_new_ipc_api(&controller, pcmk_ipc_controld);
+
+	if (rc == pcmk_rc_ok) {
+		pcmk_register_ipc_callback(controller, on_reply, &replies);
+		rc = pcmk_connect_ipc(controller, pcmk_ipc_dispatch_poll);
+	}
+	if (rc == pcmk_rc_ok) {
+		rc = request(controller, cib, resource, node);
+	}
+	if (rc == pcmk_rc_ok) {
+		rc = pcmk_controld_api_node_info(controller, 0);
+	}
+	if (rc == pcmk_rc_ok) {
+		rc = await_reply(controller, &replies.info);
+	}
+	if (rc == pcmk_rc_ok && confirms) {
+		vrms_sleep_ms(CANCEL_MS);
+		rc = request(controller, cib, resource, node);
+	}
+	if (rc == pcmk_rc_ok && confirms) {
+		rc = await_reply(controller, &replies.refresh);
+	}
 	pcmk_free_ipc_api(controller);
-	return pcmk_rc2legacy(rc == pcmk_rc_ok ? result : rc);
+	return pcmk_rc2legacy(rc);
 }
 
 static int refresh(cib_t *connection, const char *id, const char *here)

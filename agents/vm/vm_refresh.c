@@ -48,7 +48,11 @@ bool vrms_vm_refresh(const struct vrms_vm *vm, const char *host)
 	}
 	vrms_log(LOG_NOTICE, "%s: making Pacemaker probe it on host %s after a migration",
 		 vm->call->instance, host);
-	return vrms_vm_cluster_change(vm, "--refresh", vm->call->instance, vm->call->node);
+	bool is_recurring = strcmp(vm->call->action, "monitor") == 0 && !vm->call->is_probe;
+
+	/* A recurring monitor is killed, and a confirmation would hide that from the DC. */
+	return vrms_vm_cluster_change(vm, "--refresh", vm->call->instance,
+				      is_recurring ? NULL : vm->call->node);
 }
 
 bool vrms_vm_is_well(const struct vrms_vm *vm, const struct vrms_vm_look *look)

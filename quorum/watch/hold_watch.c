@@ -17,23 +17,18 @@ static void start(const char *resource, const char *purpose, const char *const *
 
 /* While migrate_to is pending on a lost host, the scheduler plans a stop on the target.  It takes a
  * remote target for offline then, so it blocks the start (unpack_rsc_op()), and nothing makes it
- * run again after the fence.  And a DC that waits to complete a join can miss the agent's refresh,
- * after which it writes its old history back (do_dc_join_ack()). */
+ * run again after the fence. */
 static bool is_target_overlooked(const struct vrms_cib *cib, int resource)
 {
 	const xmlNode *record = vrms_cib_migration_record(cib, VRMS_CIB_MIGRATION_PREFIX, resource);
 	int source = vrms_cib_find_node(cib, vrms_xml_get(record, "source"));
 	int target = vrms_cib_find_node(cib, vrms_xml_get(record, "target"));
 
-	if (source < 0 || target < 0 || !vrms_cib_node(cib, target)->is_online ||
-	    vrms_xml_find(vrms_cib_history(cib, resource, target), "lrm_rsc_op", "transition-key",
-			  vrms_xml_get(record, "key")) == NULL) {
-		return false;
-	}
-	if (vrms_cib_is_fenced(cib, source)) {
-		return vrms_cib_node(cib, target)->kind == VRMS_CIB_NODE_REMOTE;
-	}
-	return vrms_xml_has(record, "copying", "false") && vrms_cib_host(cib, resource) < 0;
+	return source >= 0 && target >= 0 && vrms_cib_is_fenced(cib, source) &&
+	       vrms_cib_node(cib, target)->kind == VRMS_CIB_NODE_REMOTE &&
+	       vrms_cib_node(cib, target)->is_online &&
+	       vrms_xml_find(vrms_cib_history(cib, resource, target), "lrm_rsc_op",
+			     "transition-key", vrms_xml_get(record, "key")) != NULL;
 }
 
 /* A transition whose graph has a loop ends before the probe, and no other one follows

@@ -459,8 +459,7 @@ START_TEST(the_dc_deletes_a_hold_that_expires_in_a_quiet_cluster)
 END_TEST
 
 /* Returns what the DC runs after a migration from the member "a" to the remote host "b". */
-static const char *sweep_migration(const char *source_history, const char *target_key,
-				   const char *copying)
+static const char *sweep_migration(const char *source_history, const char *target_key)
 {
 	g_autofree char *text = g_strdup_printf(
 	    "<cib dc-uuid='1'><configuration><nodes><node id='1' uname='dc'/><node id='2' "
@@ -476,8 +475,8 @@ static const char *sweep_migration(const char *source_history, const char *targe
 	    "<lrm_resource id='web'><lrm_rsc_op "
 	    "transition-key='%s'/></lrm_resource></lrm_resources></lrm></node_state>"
 	    "<lrm_resources id='vrms-migration-web' source='a' target='b' "
-	    "key='old' copying='%s'/></status></cib>",
-	    source_history, target_key, copying);
+	    "key='old'/></status></cib>",
+	    source_history, target_key);
 	xmlNode *root = read_xml(text);
 
 	spawned[0] = '\0';
@@ -486,13 +485,12 @@ static const char *sweep_migration(const char *source_history, const char *targe
 	return spawned;
 }
 
-START_TEST(an_overlooked_target_is_probed_after_the_copy_or_the_fence_of_the_source)
+START_TEST(the_target_of_a_pending_migration_is_probed_after_the_fence_of_the_source)
 {
-	ck_assert_str_eq(sweep_migration("<lrm/>", "old", "true"), "");
+	ck_assert_str_eq(sweep_migration("<lrm/>", "old"), "");
 	ck_assert_ptr_nonnull(
-	    strstr(sweep_migration("", "old", "true"), "/vm-cib-status --refresh web dc"));
-	ck_assert_str_ne(sweep_migration("<lrm/>", "old", "false"), "");
-	ck_assert_str_eq(sweep_migration("", "probed", "true"), "");
+	    strstr(sweep_migration("", "old"), "/vm-cib-status --refresh web dc"));
+	ck_assert_str_eq(sweep_migration("", "probed"), "");
 }
 END_TEST
 
@@ -515,7 +513,7 @@ START_TEST(a_probe_that_does_not_begin_is_asked_for_again)
 END_TEST
 
 UNIT_MAIN("quorum_pacemaker", a_probe_that_does_not_begin_is_asked_for_again,
-	  an_overlooked_target_is_probed_after_the_copy_or_the_fence_of_the_source,
+	  the_target_of_a_pending_migration_is_probed_after_the_fence_of_the_source,
 	  vrmsd_learns_the_name_of_each_member_once,
 	  the_facts_about_fencing_are_withdrawn_while_the_cib_cannot_be_indexed,
 	  the_dc_deletes_the_copy_of_a_probe_while_no_action_runs,
