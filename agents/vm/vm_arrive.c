@@ -10,6 +10,7 @@
 #include "agents/vm/vm_refresh.h"
 #include "agents/vm/vm_volumes.h"
 #include "common/log.h"
+#include "common/xml.h"
 
 enum {
 	LOOK_PERCENT = 50, /* of the time left: libvirt's share for an answer */
@@ -92,6 +93,27 @@ void vrms_vm_adopt(struct vrms_vm *vm, const struct vrms_vm_look *look)
 	}
 }
 
+/* The move of this host's connection ends only in a transition that plans no migrate_from here.  So
+ * all VMs that have failed to come here have to await their probes at the same time. */
+static void refresh_others(const struct vrms_vm *vm)
+{
+	xmlDoc *failures VRMS_CLEANUP(xmlFreeDocp) = vrms_vm_cluster_select(
+	    vm,
+	    "/cib/status/*[@target='%s'][starts-with(@id,'" VRMS_CIB_FAILED_MIGRATION_PREFIX "')]"
+	    "[not(../*/@id=concat('" VRMS_CIB_MIGRATION_PREFIX
+	    "',substring-after(@id,'migration-')))]",
+	    vm->call->node);
+
+	VRMS_XML_FOR_EACH (record, xmlDocGetRootElement(failures), VRMS_CIB_RECORD) {
+		const char *id =
+		    vrms_xml_get(record, "id") + strlen(VRMS_CIB_FAILED_MIGRATION_PREFIX);
+
+		(void)vrms_vm_cluster_change(vm, "--refresh", id, NULL);
+	}
+	(void)vrms_vm_cluster_record(vm, VRMS_CIB_FAILED_MIGRATION_PREFIX,
+				     VRMS_ARGV("target", vm->call->node));
+}
+
 /* While the connection to a remote target is half moved, the scheduler of Pacemaker 2.1.5 takes
  * migrate_to for unrunnable, and still orders migrate_from. */
 static void spare_source(struct vrms_vm *vm)
@@ -102,6 +124,7 @@ static void spare_source(struct vrms_vm *vm)
 	    vrms_vm_is_active_on(vm, source,
 				 vrms_vm_share_up_to_ms(vm, LOOK_PERCENT, ABSENT_MS_MAX)) > 0 &&
 	    vrms_vm_destination_record(vm, source, false)) {
+		refresh_others(vm);
 		(void)vrms_vm_refresh(vm, source);
 	}
 }

@@ -8,14 +8,23 @@
 #include <sys/param.h>
 
 #include "agents/libexec.h"
+#include "common/field.h"
 #include "common/log.h"
+#include "common/remote_hosts.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
 #include "pacemaker/cib_hold.h"
 #include "pacemaker/cib_site.h"
 #include "pacemaker/cibadmin.h"
 
-enum { QUERY_MS = 3000, CIBADMIN_PERCENT = 50, CIBADMIN_MS_MAX = 20000, XPATH_BYTES = 4096 };
+enum {
+	QUERY_MS = 3000,
+	POLL_MS = 400,
+	REMOTE_POLL_MS = 5000,
+	CIBADMIN_PERCENT = 50,
+	CIBADMIN_MS_MAX = 20000,
+	XPATH_BYTES = 4096
+};
 
 #define REMOTE_FAILURE "_last_failure_0"
 
@@ -28,9 +37,12 @@ enum { QUERY_MS = 3000, CIBADMIN_PERCENT = 50, CIBADMIN_MS_MAX = 20000, XPATH_BY
 	"/lrm_rsc_op[@id=concat(../@id,'" REMOTE_FAILURE "')]"                                   \
 	" | /cib/configuration/constraints/*[@id='" VRMS_CIB_MOVE_PREFIX "%1$s']"                \
 	" | /cib/configuration/constraints/*/rule/*[@id='" VRMS_CIB_MOVE_PREFIX "%1$s-auto']"    \
+	" | /cib/status/node_state/lrm/*/lrm_resource[@id='%2$s'][@type='remote']/lrm_rsc_op"    \
+	"[@operation='migrate_to'][@op-status='-1' or not(../lrm_rsc_op/@call-id>@call-id)]"     \
 	" | " VRMS_CIB_RECORD_XPATH(VRMS_CIB_FAILED_MIGRATION_PREFIX)
 
-int64_t vrms_vm_cluster_limit_ms(const struct vrms_vm *vm)
+/* Returns how long a cibadmin may take whose result the action needs. */
+static int64_t limit_ms(const struct vrms_vm *vm)
 {
 	int64_t end_ms = vrms_vm_share_up_to_ms(vm, CIBADMIN_PERCENT, CIBADMIN_MS_MAX);
 
@@ -60,7 +72,7 @@ xmlDoc *vrms_vm_cluster_select(const struct vrms_vm *vm, const char *format, ...
 	va_start(arguments, format);
 	(void)vsnprintf(xpath + strlen(xpath), sizeof(xpath) - strlen(xpath), format, arguments);
 	va_end(arguments);
-	if (vrms_vm_cluster_query(vm, xpath, vrms_vm_cluster_limit_ms(vm), &result, &error) < 0) {
+	if (vrms_vm_cluster_query(vm, xpath, limit_ms(vm), &result, &error) < 0) {
 		vrms_log(LOG_WARNING,
 			 "%s: the CIB cannot be searched for an unfinished migration: %s",
 			 vm->call->instance, error.text);
@@ -77,8 +89,8 @@ bool vrms_vm_cluster_change(const struct vrms_vm *vm, const char *option, const 
 	char program[PATH_MAX];
 
 	vrms_libexec_path("vm-cib-status", program);
-	int rc = vrms_vm_run_program(vm, VRMS_ARGV(program, option, text, more),
-				     vrms_vm_cluster_limit_ms(vm), &result, &error);
+	int rc = vrms_vm_run_program(vm, VRMS_ARGV(program, option, text, more), limit_ms(vm),
+				     &result, &error);
 
 	if (rc < 0 || result.exit_code != 0) {
 		vrms_log(LOG_NOTICE, "%s: the CIB cannot be changed: %s", vm->call->instance,
@@ -211,6 +223,9 @@ static void read_answer(const struct vrms_vm *vm, const xmlNode *now,
 
 	*cluster = (struct vrms_vm_cluster){
 	    .first = cluster->first,
+	    .due_ms = cluster->due_ms,
+	    .online_count = cluster->online_count,
+	    .is_connection_moving = vrms_xml_find(now, NULL, "operation", "migrate_to") != NULL,
 	    .has_move_constraint = vrms_xml_child(now, "rsc_location") != NULL,
 	    .is_automatic =
 		vrms_xml_find(now, "expression", "value", vm->call->migrate_target ?: "") != NULL,
@@ -241,7 +256,8 @@ static xmlDoc *query_state(const struct vrms_vm *vm)
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 	char xpath[XPATH_BYTES];
 
-	(void)snprintf(xpath, sizeof(xpath), XPATH, vm->call->instance);
+	(void)snprintf(xpath, sizeof(xpath), XPATH, vm->call->instance,
+		       vm->call->migrate_target ?: "");
 	int rc = vrms_vm_cluster_query(vm, xpath, QUERY_MS, &result, NULL);
 
 	return rc == 0 ? vrms_xml_parse(result.output) : NULL;
@@ -261,10 +277,27 @@ static void poll_once(const struct vrms_vm *vm, struct vrms_vm_cluster *cluster)
 	}
 }
 
+bool vrms_vm_cluster_is_due(const struct vrms_vm *vm, struct vrms_vm_cluster *cluster)
+{
+	json_auto_t *hosts = vrms_remote_is_this_host() ? vrms_remote_hosts() : NULL;
+	int online_count = 0;
+
+	VRMS_EACH (host, hosts) {
+		online_count += vrms_field_true(host, "online");
+	}
+	if (vrms_vm_now_ms(vm) < cluster->due_ms && online_count == cluster->online_count) {
+		return false;
+	}
+	cluster->due_ms = vrms_vm_now_ms(vm) + (hosts == NULL ? POLL_MS : REMOTE_POLL_MS);
+	cluster->online_count = online_count;
+	return true;
+}
+
 void vrms_vm_cluster_poll(const struct vrms_vm *vm, struct vrms_vm_cluster *cluster)
 {
 	bool was_lost = cluster->lost_node[0] != '\0';
 
+	(void)vrms_vm_cluster_is_due(vm, cluster); /* A poll outside a loop counts too. */
 	poll_once(vm, cluster);
 	/* The controller writes a node's state and the loss of quorum in separate updates. */
 	if (!was_lost && cluster->lost_node[0] != '\0') {
@@ -299,7 +332,7 @@ const char *vrms_vm_cluster_obstacle(const struct vrms_vm *vm, const char *host)
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 
-	if (vrms_vm_cluster_query(vm, NULL, vrms_vm_cluster_limit_ms(vm), &result, NULL) < 0 ||
+	if (vrms_vm_cluster_query(vm, NULL, limit_ms(vm), &result, NULL) < 0 ||
 	    vrms_cib_read(result.output, strlen(result.output), "cibadmin", &cib, NULL) < 0) {
 		return "the CIB cannot be read";
 	}

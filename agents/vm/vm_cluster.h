@@ -18,9 +18,6 @@ enum { VRMS_VM_NODE_BYTES = 256 };
 
 #define VRMS_VM_RECOVERY_WAITS "Pacemaker has to recover a resource that has failed"
 
-/* Returns how long a cibadmin may take whose result the action needs. */
-int64_t vrms_vm_cluster_limit_ms(const struct vrms_vm *vm);
-
 /* Runs vrms_cibadmin_query() for the selected elements without their children, or for the whole
  * CIB if xpath is NULL. */
 VRMS_MUST_CHECK int vrms_vm_cluster_query(const struct vrms_vm *vm, const char *xpath,
@@ -43,17 +40,27 @@ bool vrms_vm_cluster_record(const struct vrms_vm *vm, const char *prefix,
 void vrms_vm_cluster_delete(const struct vrms_vm *vm, const char *format, ...) VRMS_PRINTF(2, 3);
 
 struct vrms_vm_cluster {
-	xmlDoc *first; /* the first answer, with which later ones are compared; NULL: none yet */
+	xmlDoc *first;    /* the first answer, with which later ones are compared; NULL: none yet */
+	int64_t due_ms;   /* when the next poll is due */
+	int online_count; /* of the hosts in a remote host's list at that poll */
 
 	/* The results of the last query that was answered. */
 	char lost_node[VRMS_VM_NODE_BYTES]; /* online at first and lost since; "": none */
 	bool is_target_fenced;              /* since Pacemaker has planned the migration */
 	bool is_target_leaving, is_everybody_leaving;
-	bool is_source_red;       /* by one of its health attributes */
-	bool has_new_failure;     /* of any resource, since the first query */
-	bool has_move_constraint; /* a command of vrms has asked for this migration */
-	bool is_automatic;        /* that command is the balancer */
+	bool is_connection_moving; /* the target's, until its stop on the old holder */
+	bool is_source_red;        /* by one of its health attributes */
+	bool has_new_failure;      /* of any resource, since the first query */
+	bool has_move_constraint;  /* a command of vrms has asked for this migration */
+	bool is_automatic;         /* that command is the balancer */
 };
+
+/* Returns whether a loop should query the CIB again.
+ *
+ * pacemaker-remoted hangs if its holder dies in the middle of a message
+ * (pcmk__read_remote_message()), and the host is then fenced.  So a remote host asks seldom, unless
+ * vrmsd's list of hosts changes. */
+bool vrms_vm_cluster_is_due(const struct vrms_vm *vm, struct vrms_vm_cluster *cluster);
 
 /* Queries the CIB.  When Pacemaker does not answer, the results stay as they were.
  *

@@ -324,6 +324,13 @@ static int travel(struct vrms_journey *journey, struct vrms_error *error)
 	if (journey->cluster.is_target_fenced) {
 		return vrms_error_set(error, -EHOSTDOWN, "the target has been fenced meanwhile");
 	}
+	/* That move would wait for the copy, and an aborted transition would leave it half done.
+	 * The scheduler then migrates no VM to or from that host, but restarts it
+	 * (apply_remote_ordering()). */
+	if (journey->cluster.is_connection_moving && !journey->cluster.has_move_constraint &&
+	    vrms_vm_cluster_obstacle(vm, vm->call->node) == NULL) {
+		return vrms_error_set(error, -EAGAIN, "the target's connection has to move first");
+	}
 	if (is_migrating_already(journey)) {
 		return vrms_error_set(error, -EBUSY, "libvirt is migrating or saving it already");
 	}

@@ -19,7 +19,6 @@ enum {
 	KEEPALIVE_MS = 2000, /* without progress, before the target is asked for a sign of life */
 	SILENT_MS = 15000,   /* outlasts a switch's restart */
 	RECOVERY_WAIT_MS = 30000, /* for a copy that delays the recovery of another resource */
-	CLUSTER_POLL_MS = 400,
 	GIVE_UP_MS = 3000, /* for the end of an aborted one; a dead target never confirms it */
 	EXIT_RESERVE_MS = 500,
 };
@@ -91,7 +90,6 @@ static int begin(struct vrms_journey *journey, struct vrms_error *error)
 	journey->started_ms = vrms_vm_now_ms(vm);
 	journey->logged_ms = journey->started_ms;
 	journey->alive_ms = journey->started_ms;
-	journey->polled_ms = journey->started_ms;
 
 	int rc = hypervisor->migration->begin(hypervisor, &migration, error);
 	journey->is_underway = rc == 0;
@@ -279,11 +277,10 @@ static void watch_cluster(struct vrms_journey *journey)
 	const struct vrms_vm_cluster *cluster = &journey->cluster;
 
 	if (journey->is_ending || journey->is_aborted || journey->is_post_copy ||
-	    vrms_vm_now_ms(journey->vm) - journey->polled_ms < CLUSTER_POLL_MS) {
+	    !vrms_vm_cluster_is_due(journey->vm, &journey->cluster)) {
 		return;
 	}
 	vrms_vm_cluster_poll(journey->vm, &journey->cluster);
-	journey->polled_ms = vrms_vm_now_ms(journey->vm);
 	if (cluster->lost_node[0] == '\0' ||
 	    !(cluster->is_target_fenced || can_be_refreshed(journey)) ||
 	    !is_before_switch_over(journey)) {

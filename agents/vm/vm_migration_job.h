@@ -31,7 +31,6 @@ struct vrms_journey {
 	int64_t logged_ms;
 	int64_t alive_ms;         /* the target's last sign of life */
 	int64_t calm_ms;          /* when no recovery was last seen to wait for this migration */
-	int64_t polled_ms;        /* the cluster */
 	uint64_t remaining_bytes; /* at the last look */
 	bool was_target_away;     /* and has not shown the VM since */
 	bool is_ending;           /* only its outcome is waited for */

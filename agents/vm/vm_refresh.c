@@ -17,6 +17,14 @@ enum { OTHERS_MS_MAX = 15 * 60000, POLL_MS = 400 };
 	"[not(concat('" VRMS_CIB_MIGRATION_PREFIX                                              \
 	"',../@id)=/cib/status/*[@copying='false']/@id)]"
 
+static bool has_other_copies(const struct vrms_vm *vm)
+{
+	xmlDoc *others VRMS_CLEANUP(xmlFreeDocp) =
+	    vrms_vm_cluster_select(vm, OTHER_COPIES, vm->call->instance);
+
+	return vrms_xml_find(xmlDocGetRootElement(others), NULL, "op-status", "-1") != NULL;
+}
+
 bool vrms_vm_refresh_after_others(const struct vrms_vm *vm, struct vrms_vm_cluster *cluster,
 				  const char *host)
 {
@@ -24,15 +32,13 @@ bool vrms_vm_refresh_after_others(const struct vrms_vm *vm, struct vrms_vm_clust
 	    vrms_deadline_in(vm->call->clock,
 			     MIN(vrms_ocf_call_left_ms(vm->call, 0) / 2, OTHERS_MS_MAX));
 
-	while (cluster->lost_node[0] == '\0') {
-		xmlDoc *others VRMS_CLEANUP(xmlFreeDocp) =
-		    vrms_vm_cluster_select(vm, OTHER_COPIES, vm->call->instance);
+	bool waits = cluster->lost_node[0] == '\0' && has_other_copies(vm);
 
-		if (vrms_xml_find(xmlDocGetRootElement(others), NULL, "op-status", "-1") == NULL ||
-		    !vrms_deadline_pause(&deadline, POLL_MS)) {
-			break;
+	while (waits && vrms_deadline_pause(&deadline, POLL_MS)) {
+		if (vrms_vm_cluster_is_due(vm, cluster)) {
+			vrms_vm_cluster_poll(vm, cluster);
+			waits = cluster->lost_node[0] == '\0' && has_other_copies(vm);
 		}
-		vrms_vm_cluster_poll(vm, cluster);
 	}
 	return vrms_vm_refresh(vm, host);
 }

@@ -38,10 +38,10 @@ static struct vrms_cib_failed_migration read_last(const struct vrms_vm *vm,
 static bool gives_way(const struct vrms_vm_cluster *cluster)
 {
 	return cluster->lost_node[0] != '\0' || cluster->has_new_failure ||
-	       cluster->is_target_leaving;
+	       cluster->is_target_leaving || cluster->is_connection_moving;
 }
 
-bool vrms_vm_retry_pause(const struct vrms_vm *vm, const struct vrms_vm_cluster *cluster)
+bool vrms_vm_retry_pause(const struct vrms_vm *vm, struct vrms_vm_cluster *cluster)
 {
 	const struct vrms_cib_failed_migration last = read_last(vm, cluster);
 
@@ -56,7 +56,8 @@ bool vrms_vm_retry_pause(const struct vrms_vm *vm, const struct vrms_vm_cluster 
 			     vrms_vm_share_up_to_ms(vm, PAUSE_PERCENT, left_s * 1000));
 
 	while (vrms_deadline_pause(&deadline, POLL_MS)) {
-		if (vrms_vm_cluster_has_changed(vm, cluster)) {
+		if (vrms_vm_cluster_is_due(vm, cluster) &&
+		    vrms_vm_cluster_has_changed(vm, cluster)) {
 			return false;
 		}
 	}

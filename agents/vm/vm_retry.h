@@ -12,7 +12,7 @@
 
 /* Waits until the next attempt is due, unless a command of vrms has asked for it.  Returns false as
  * soon as the cluster changes, because Pacemaker cannot react while this action runs. */
-bool vrms_vm_retry_pause(const struct vrms_vm *vm, const struct vrms_vm_cluster *cluster);
+bool vrms_vm_retry_pause(const struct vrms_vm *vm, struct vrms_vm_cluster *cluster);
 
 /* Returns whether Pacemaker has to get this failure, so that it restarts the VM elsewhere.  That is
  * so after vrms-migrate-attempts attempts, or after three on a host whose health is red. */

@@ -81,12 +81,15 @@ json_t *vrms_remote_views_list_hosts(const struct vrms_cib *cib)
 	return hosts;
 }
 
+/* A change of the hash makes the remote hosts fetch the list at once. */
 static uint32_t hash_members(const json_t *hosts)
 {
 	uint32_t hash = 0;
 
 	VRMS_EACH (host, hosts) {
-		hash = (hash * 31 + g_str_hash(vrms_field_text(host, "name"))) * 31 +
+		hash = (hash * 31 + g_str_hash(vrms_field_text(host, "name")) +
+			vrms_field_true(host, "online")) *
+			   31 +
 		       g_str_hash(vrms_field_text(host, "address"));
 	}
 	return hash;

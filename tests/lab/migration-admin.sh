@@ -5,6 +5,8 @@
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/lab/helpers/long-actions-lib.sh
 . "$(dirname "$0")/helpers/long-actions-lib.sh"
+# shellcheck source=tests/lab/helpers/remote-lib.sh
+. "$(dirname "$0")/helpers/remote-lib.sh"
 
 resource() { in_node "$ASK" crm_resource --resource "$@"; }
 rest() { in_node "$ASK" crm_resource --wait --timeout 180s; }
@@ -28,6 +30,7 @@ expect_undisturbed() { # NODE
 
 set_up() {
 	local vm
+	set_silent_intervals 30 node1 node2 node3
 	for vm in web db; do
 		lab vm add "$vm"
 		wait_until 60 "$vm runs" counts "$vm" 0
@@ -104,7 +107,32 @@ virsh_without_vrmsd() {
 	same "the fail count of web" 0 "$(fail_count web "$source")"
 }
 
-lab_up -n 3 --vrmsd --token 10000
+# The source holds the connection to the target, so that connection moves with the VMs.
+standby_towards_a_remote_host() {
+	local vm vms=(web db mail dns)
+	local -A boots_before
+	begin
+	in_node "$ASK" crm_attribute --name migration-limit --update 2
+	lab vm add mail
+	lab vm add dns
+	for vm in "${vms[@]}"; do
+		wait_until 60 "$vm runs" counts "$vm" 0
+		put_on "$vm" "$source"
+		boots_before[$vm]=$(boots "$vm")
+		in_node "$ASK" cibadmin --create --scope constraints \
+			--xml-text "<rsc_location id='to-$vm' rsc='$vm' node='node4' score='50'/>"
+	done
+	in_node "$ASK" crm configure location holder node4 1000: "$source"
+	rest
+	in_node "$ASK" crm node standby "$source"
+	for vm in "${vms[@]}"; do
+		wait_until 180 "Pacemaker has $vm on node4" vm_is "$vm" node4 Started
+		wait_until 30 "$vm counts on" counts "$vm" "$(ticks "$vm")"
+		same "the boots of $vm" "${boots_before[$vm]}" "$(boots "$vm")"
+	done
+}
+
+lab_up -n 3 --remotes 1 --vrmsd --token 10000
 run_case set_up "two VMs run"
 run_case refresh_after_a_migration "a refresh restarts no VM that has migrated"
 run_case killed_agent "a guest outlives the agent that migrates it"
@@ -112,4 +140,5 @@ run_case failure_beside_another_copy "Pacemaker knows a VM's host while another 
 run_case shutdown_of_the_source "a guest outlives the shutdown of its source and a change of its target"
 run_case virsh_in_maintenance "the cluster follows virsh during a maintenance"
 run_case virsh_without_vrmsd "the monitor follows virsh"
+run_case standby_towards_a_remote_host "all VMs migrate although their target's connection moves too"
 finish

@@ -228,15 +228,20 @@ START_TEST(the_pause_between_attempts_grows_and_ends_at_a_change)
 }
 END_TEST
 
-START_TEST(no_copy_begins_without_a_record_or_libvirt_or_beside_another_one)
+START_TEST(no_copy_begins_without_a_record_or_libvirt_or_beside_another_migration)
 {
-	for (int cause = 0; cause < 3; cause++) {
+	for (int cause = 0; cause < 4; cause++) {
 		WORLD;
 
 		EXPECT("start", SUCCESS, 0);
 		failing_option = cause == 0 ? "--modify" : "";
 		world->local.is_down = cause == 1;
 		world->is_migrating = cause == 2;
+		modify(HISTORY("node1") "/..",
+		       cause == 3
+			   ? "<lrm_resource id='node2' type='remote'>" OP("migrate_to", "5", "0",
+									  "") "</lrm_resource>"
+			   : "<lrm_resource id='node2'/>");
 		world->migration_ms = FAKE_NEVER;
 		EXPECT("migrate_to", ERR_GENERIC, 1);
 		ck_assert(!fake_world_has_called(&world->local, "begin"));
@@ -496,6 +501,8 @@ START_TEST(a_failed_migrate_from_spares_a_guest_on_the_source)
 	EXPECT("migrate_from", ERR_GENERIC, 0);
 	fake_world_add(&world->target, "web", FAKE_UUID, VIR_DOMAIN_RUNNING, 0);
 	EXPECT("migrate_from", ERR_GENERIC, 1);
+	modify("//status", "<lrm_resources id='vrms-failed-migration-db' target='node1'/>");
+	EXPECT("migrate_from", ERR_GENERIC, 2);
 	ck_assert_ptr_nonnull(find(RECORD "[@target='node2']"));
 }
 END_TEST
@@ -508,7 +515,7 @@ UNIT_MAIN("agents_vm_refresh", a_failed_migrate_from_spares_a_guest_on_the_sourc
 	  only_an_undisturbed_success_is_reported,
 	  a_failure_is_recorded_and_ends_the_constraint_of_a_command,
 	  the_pause_between_attempts_grows_and_ends_at_a_change,
-	  no_copy_begins_without_a_record_or_libvirt_or_beside_another_one,
+	  no_copy_begins_without_a_record_or_libvirt_or_beside_another_migration,
 	  a_guest_that_has_failed_is_left_to_pacemaker,
 	  a_stop_spares_the_guest_of_an_unsettled_migration_once,
 	  a_stop_whose_result_would_count_ends_the_guest,
