@@ -9,6 +9,7 @@
 #include "agents/vm/vm_peers.h"
 #include "agents/vm/vm_refresh.h"
 #include "agents/vm/vm_volumes.h"
+#include "common/format.h"
 #include "common/log.h"
 #include "common/xml.h"
 
@@ -97,12 +98,14 @@ void vrms_vm_adopt(struct vrms_vm *vm, const struct vrms_vm_look *look)
  * all VMs that have failed to come here have to await their probes at the same time. */
 static void refresh_others(const struct vrms_vm *vm)
 {
+	long long now_s = vrms_clock_date_s();
 	xmlDoc *failures VRMS_CLEANUP(xmlFreeDocp) = vrms_vm_cluster_select(
 	    vm,
-	    "/cib/status/*[@target='%s'][starts-with(@id,'" VRMS_CIB_FAILED_MIGRATION_PREFIX "')]"
+	    "/cib/status/"
+	    "*[@target='%s'][@time>%lld][starts-with(@id,'" VRMS_CIB_FAILED_MIGRATION_PREFIX "')]"
 	    "[not(../*/@id=concat('" VRMS_CIB_MIGRATION_PREFIX
 	    "',substring-after(@id,'migration-')))]",
-	    vm->call->node);
+	    vm->call->node, now_s - VRMS_VM_FAILURE_LIFE_S);
 
 	VRMS_XML_FOR_EACH (record, xmlDocGetRootElement(failures), VRMS_CIB_RECORD) {
 		const char *id =
@@ -111,7 +114,10 @@ static void refresh_others(const struct vrms_vm *vm)
 		(void)vrms_vm_cluster_change(vm, "--refresh", id, NULL);
 	}
 	(void)vrms_vm_cluster_record(vm, VRMS_CIB_FAILED_MIGRATION_PREFIX,
-				     VRMS_ARGV("target", vm->call->node));
+				     VRMS_ARGV("source", vm->call->migrate_source, "target",
+					       vm->call->node, "attempts", "1", "time",
+					       vrms_format("%lld", now_s).text, "reason",
+					       "it has not arrived", "lost-host", ""));
 }
 
 /* While the connection to a remote target is half moved, the scheduler of Pacemaker 2.1.5 takes

@@ -39,7 +39,7 @@ enum {
 	" | /cib/configuration/constraints/*/rule/*[@id='" VRMS_CIB_MOVE_PREFIX "%1$s-auto']"    \
 	" | /cib/status/node_state/lrm/*/lrm_resource[@id='%2$s'][@type='remote']/lrm_rsc_op"    \
 	"[@operation='migrate_to'][@op-status='-1' or not(../lrm_rsc_op/@call-id>@call-id)]"     \
-	" | " VRMS_CIB_RECORD_XPATH(VRMS_CIB_FAILED_MIGRATION_PREFIX)
+	" | " VRMS_CIB_RECORD_XPATH(VRMS_CIB_FAILED_MIGRATION_PREFIX) "[@time>%3$lld]"
 
 /* Returns how long a cibadmin may take whose result the action needs. */
 static int64_t limit_ms(const struct vrms_vm *vm)
@@ -255,9 +255,11 @@ static xmlDoc *query_state(const struct vrms_vm *vm)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 	char xpath[XPATH_BYTES];
+	int64_t spent_s = (vm->call->timeout_ms - vrms_ocf_call_left_ms(vm->call, 0)) / 1000;
 
 	(void)snprintf(xpath, sizeof(xpath), XPATH, vm->call->instance,
-		       vm->call->migrate_target ?: "");
+		       vm->call->migrate_target ?: "",
+		       (long long)(vrms_clock_date_s() - spent_s - VRMS_VM_FAILURE_LIFE_S));
 	int rc = vrms_vm_cluster_query(vm, xpath, QUERY_MS, &result, NULL);
 
 	return rc == 0 ? vrms_xml_parse(result.output) : NULL;
@@ -303,6 +305,7 @@ void vrms_vm_cluster_poll(const struct vrms_vm *vm, struct vrms_vm_cluster *clus
 	if (!was_lost && cluster->lost_node[0] != '\0') {
 		poll_once(vm, cluster);
 	}
+	cluster->due_ms = MAX(cluster->due_ms, vrms_vm_now_ms(vm) + POLL_MS);
 }
 
 bool vrms_vm_cluster_has_changed(const struct vrms_vm *vm, const struct vrms_vm_cluster *cluster)

@@ -16,6 +16,9 @@
 
 enum { VRMS_VM_NODE_BYTES = 256 };
 
+/* The record of a failed migration counts for an action that begins within this time. */
+enum { VRMS_VM_FAILURE_LIFE_S = 20 * 60 };
+
 #define VRMS_VM_RECOVERY_WAITS "Pacemaker has to recover a resource that has failed"
 
 /* Runs vrms_cibadmin_query() for the selected elements without their children, or for the whole

@@ -13,7 +13,6 @@
 enum {
 	FIRST_PAUSE_S = 5,
 	RED_ATTEMPTS = 3,
-	ROW_GAP_S = 20 * 60, /* A longer time without an attempt ends a row of failures. */
 	DOUBLINGS_MAX = 8,
 	PAUSE_PERCENT = 25,
 	POLL_MS = 400,
@@ -23,15 +22,9 @@ enum {
 static struct vrms_cib_failed_migration read_last(const struct vrms_vm *vm,
 						  const struct vrms_vm_cluster *cluster)
 {
-	struct vrms_cib_failed_migration last = vrms_cib_failed_migration_read(
-	    vrms_xml_find(xmlDocGetRootElement(cluster->first), VRMS_CIB_RECORD, "source",
-			  vm->call->node));
-	int64_t spent_s = (vm->call->timeout_ms - vrms_ocf_call_left_ms(vm->call, 0)) / 1000;
-
-	if (vrms_clock_date_s() - spent_s - last.time_s > ROW_GAP_S) {
-		last.attempts = 0;
-	}
-	return last;
+	return vrms_cib_failed_migration_read(vrms_xml_find(xmlDocGetRootElement(cluster->first),
+							    VRMS_CIB_RECORD, "source",
+							    vm->call->node));
 }
 
 /* Such an abort says nothing about the next attempt. */

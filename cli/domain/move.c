@@ -137,11 +137,13 @@ static bool is_migrating(const struct vrms_task *task, const struct vrms_vm_move
 		return false;
 	}
 	const xmlNode *record = vrms_cib_migration_record(cib, VRMS_CIB_MIGRATION_PREFIX, resource);
+	bool is_on_record = vrms_xml_has(record, "source", move->from) && from >= 0 &&
+			    !vrms_cib_is_fenced(cib, from) &&
+			    !run_on(task, move, move->to).is_running &&
+			    !(source.is_running && vrms_xml_has(record, "target", move->from));
 
 	return source.is_moving || source.is_leaving || vrms_managed_vm_is(move->vm, "migrating") ||
-	       (source.is_busy && run_on(task, move, move->to).is_running) ||
-	       (vrms_xml_has(record, "source", move->from) && from >= 0 &&
-		!vrms_cib_is_fenced(cib, from)) ||
+	       (source.is_busy && run_on(task, move, move->to).is_running) || is_on_record ||
 	       is_being_probed(cib, resource, move->from) ||
 	       is_being_probed(cib, resource, move->to) || find_old_hold(task, move) != NULL;
 }
@@ -214,8 +216,8 @@ static void note_state(struct vrms_task *task, struct vrms_vm_moves *moves,
 	moves->is_ending |= move->failure != NULL || move->was_restarted;
 	moves->is_held |= find_old_hold(task, move) != NULL;
 	/* After its copy, migrate_to may wait for those of other VMs (agents/vm/vm_refresh.h). */
-	move->is_copied =
-	    vrms_xml_has(record, "copying", "false") && !vrms_xml_has(record, "target", move->from);
+	move->is_copied = move->failure == NULL && vrms_xml_has(record, "copying", "false") &&
+			  !vrms_xml_has(record, "target", move->from);
 	if ((move->has_arrived || (move->is_copied && !was_copied)) && moves->step_ms > 0) {
 		task->options.timeout_ms = vrms_task_elapsed_ms(task) + moves->step_ms;
 	}

@@ -10,10 +10,9 @@
  *
  * The first says that the VM may run on `target` without Pacemaker's knowledge.  It exists from the
  * beginning of a migration until migrate_from or a probe has found the VM.  When a migration has
- * failed, its `target` becomes the source.  `copying` is true during the copy.
- * A stop that has spared the guest sets `spared`.
- * The second describes the last failure, and stays until
- * a migration succeeds or the VM is stopped.  This module does no I/O.
+ * failed, its `target` becomes the source.  `copying` is true until the agent decides to refresh,
+ * and a stop that has spared the guest sets `spared`.  The second describes the last failure, and
+ * stays until a migration succeeds or the VM is stopped.  This module does no I/O.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */

@@ -94,7 +94,7 @@ xmlNode *vrms_pacemaker_cib(const struct vrms_pacemaker *pacemaker)
 	return pacemaker->is_retrying ? NULL : pacemaker->tree;
 }
 
-/* It repeats while there is a hold, because a hold expires without a change of the CIB. */
+/* It repeats while a hold may expire or a probe is overdue, which no change of the CIB shows. */
 static gboolean on_holds_time(void *context)
 {
 	struct vrms_pacemaker *pacemaker = context;

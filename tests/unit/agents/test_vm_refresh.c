@@ -501,7 +501,10 @@ START_TEST(a_failed_migrate_from_spares_a_guest_on_the_source)
 	EXPECT("migrate_from", ERR_GENERIC, 0);
 	fake_world_add(&world->target, "web", FAKE_UUID, VIR_DOMAIN_RUNNING, 0);
 	EXPECT("migrate_from", ERR_GENERIC, 1);
-	modify("//status", "<lrm_resources id='vrms-failed-migration-db' target='node1'/>");
+	modify("//status",
+	       "<lrm_resources id='vrms-failed-migration-db' target='node1' time='1'/>");
+	EXPECT("migrate_from", ERR_GENERIC, 1);
+	modify("//status", "<lrm_resources id='vrms-failed-migration-db' time='4000000000'/>");
 	EXPECT("migrate_from", ERR_GENERIC, 2);
 	ck_assert_ptr_nonnull(find(RECORD "[@target='node2']"));
 }
