@@ -1,9 +1,9 @@
 /* hold_watch.h - lets vm-watch end what keeps Pacemaker from recovering a VM: a stale hold
- * (pacemaker/cib_hold.h), or a migration whose target it has overlooked.  It also deletes
- * a record that would make Pacemaker restart a VM without need.
+ * (pacemaker/cib_hold.h), a migration whose target it has overlooked, or a probe that does not
+ * begin.  It also deletes a record that would make Pacemaker restart a VM without need.
  *
- * A hold is stale when it has expired or its host was fenced.  The command
- * that created it may have died, so the cluster has to remove it.
+ * A hold is stale when it has expired or its host was fenced.  The command that created it may have
+ * died, so the cluster has to remove it.
  *
  * Pacemaker records a probe that finds a resource running twice, as its last operation and as its
  * last failure.  Only the first gets an op-restart-digest (pcmk__create_history_xml() returns only

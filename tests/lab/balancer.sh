@@ -77,7 +77,7 @@ one_vm_moves() {
 	wait_until 180 "a VM has moved" status_is '.moves[0].state == "moved"'
 	same placement "node1 node2" "$(placement)"
 	same "QEMUs" "1 1" "$(qemu_count node1) $(qemu_count node2)"
-	in_node node1 cibadmin --query --xpath "//lrm_resource[@id='vm2']/*[@operation='migrate_from'][@rc-code='0']" >/dev/null
+	same "the state of vm2" "running (migrated)" "$(in_node node2 virsh -q domstate --reason vm2)"
 	contains "the VM's story" "$(in_node node1 vrms explain vm vm2)" "moved from node1 to node2"
 }
 
@@ -106,7 +106,7 @@ another_host_takes_over() {
 	vm_is vm2 node1 Migrating || fail "the migration has not outlasted vrmsd: $(lab vm list)"
 	wait_until 180 "vm2 has arrived" vm_is vm2 node2 Started
 	same "the failures of vm2" "0 0" "$(fail_count vm2 node1) $(fail_count vm2 node2)"
-	in_node node1 cibadmin --query --xpath "//lrm_resource[@id='vm2']/*[@operation='migrate_from'][@rc-code='0']" >/dev/null
+	same "the state of vm2" "running (migrated)" "$(in_node node2 virsh -q domstate --reason vm2)"
 	wait_until 60 "node2 decides" status_is '.decided_by == "node2" and .mode == "act" and .unmeasured == ["node1"]'
 }
 

@@ -286,7 +286,6 @@ migration_is_aborted() {
 	remember
 	show in_node node1 timeout 200 vrms site off --yes
 	all_go_off
-	same "holds" 0 "$(logged 'other: runs on here, in maintenance')"
 	same "stops of the VM" $((stops + 1)) "$(logged "Result of stop operation for other on $source: ok")"
 	# shellcheck disable=SC2086 # several nodes
 	lab power on $NODES

@@ -14,7 +14,7 @@ settle() { in_node "$ASK" crm_resource --wait --timeout 300s; }
 all_boots() { local n; for n in $(seq "$VMS"); do echo "vm$n $(boots "vm$n")"; done; }
 reboots() { sed -n 's/.* \(node[0-9]*\) restart, .*/\1/p' "$DIR/log/powerd.log" | paste -s -d ' '; }
 arrivals() { # NODE: how many migrations have ended there
-	grep -c "Result of migrate_from operation for .* on $1: ok" "$DIR/nodes/$1/var/log/pacemaker/pacemaker.log" || :
+	awk -v text="migrated to host $1 in" 'index($0, text) { n++ } END { print n + 0 }' "$DIR"/nodes/*/var/log/pacemaker/pacemaker.log
 }
 
 add_vms() {
