@@ -257,6 +257,7 @@ static xmlDoc *query_state(const struct vrms_vm *vm)
 	char xpath[XPATH_BYTES];
 	int64_t spent_s = (vm->call->timeout_ms - vrms_ocf_call_left_ms(vm->call, 0)) / 1000;
 
+	/* cppcheck-suppress invalidPrintfArgType_s ; it miscounts numbered arguments */
 	(void)snprintf(xpath, sizeof(xpath), XPATH, vm->call->instance,
 		       vm->call->migrate_target ?: "",
 		       (long long)(vrms_clock_date_s() - spent_s - VRMS_VM_FAILURE_LIFE_S));

@@ -121,6 +121,7 @@ const char *vrms_cluster_param(const struct vrms_cluster *cluster, const char *v
 
 const char *vrms_cluster_active_on(const struct vrms_cluster *cluster, const char *resource)
 {
+	/* cppcheck-suppress ctunullpointer ; without a cluster, no caller has a resource */
 	int found = vrms_cib_find_resource(cluster->cib, resource);
 	int host = found < 0 ? VRMS_CIB_NONE : vrms_cib_host(cluster->cib, found);
 
