@@ -54,6 +54,18 @@ static int delete_all(cib_t *cib, const char *xpath)
 	return cib->cmds->remove(cib, xpath, NULL, cib_xpath | cib_multiple | cib_sync_call);
 }
 
+/* A probe on a remote host waits for the move of its connection, which waits for the stops that the
+ * host's standby causes, and these wait for the probe (apply_remote_ordering()). */
+static bool blocks_probe(const struct vrms_cib *cib, int node)
+{
+	const struct vrms_cib_node *host = vrms_cib_node(cib, node);
+	int holder =
+	    host->kind == VRMS_CIB_NODE_REMOTE ? vrms_cib_connection(cib, node).holder : -1;
+
+	return holder >= 0 && host->is_standby &&
+	       (vrms_cib_node(cib, holder)->is_standby || vrms_cib_node(cib, holder)->is_leaving);
+}
+
 /* `here` is this node's name, or NULL for all nodes.  A node that shuts down does not wait for a
  * probe, whose time-out would then make Pacemaker see the VM there too. */
 static bool is_refreshed(const struct vrms_cib *cib, int resource, int node, const char *here)
@@ -61,10 +73,15 @@ static bool is_refreshed(const struct vrms_cib *cib, int resource, int node, con
 	const xmlNode *record = vrms_cib_migration_record(cib, VRMS_CIB_MIGRATION_PREFIX, resource);
 	const struct vrms_cib_node *host = vrms_cib_node(cib, node);
 
-	return host->is_online && !host->is_leaving && host->kind != VRMS_CIB_NODE_GUEST &&
-	       (here == NULL || vrms_cib_find_node(cib, here) == node ||
-		vrms_xml_has(record, "source", host->name) ||
-		vrms_xml_has(record, "target", host->name));
+	if (!host->is_online || host->is_leaving || host->kind == VRMS_CIB_NODE_GUEST) {
+		return false;
+	}
+	if (vrms_xml_has(record, "target", host->name)) {
+		return true;
+	}
+	return here == NULL ||
+	       (!blocks_probe(cib, node) && (vrms_cib_find_node(cib, here) == node ||
+					     vrms_xml_has(record, "source", host->name)));
 }
 
 /* If one history went before the other, a probe could show the VM on two nodes. */

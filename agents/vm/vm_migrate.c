@@ -14,6 +14,7 @@
 #include "agents/vm/vm_retry.h"
 #include "agents/vm/vm_volumes.h"
 #include "common/log.h"
+#include "common/xml.h"
 #include "hypervisor/local_path.h"
 
 enum {
@@ -313,6 +314,28 @@ static bool is_migrating_already(const struct vrms_journey *journey)
 	       progress.pass_count > 0;
 }
 
+/* The move of the target's connection would wait for the copy, and an aborted transition would
+ * leave it half done.  The scheduler then migrates nothing to or from that host, but restarts it
+ * (apply_remote_ordering()).  Only this agent outlasts the short time for which giving way has the
+ * same effect, so it does not give way beside a resource of another agent that could migrate. */
+static bool yields_to_connection(const struct vrms_journey *journey)
+{
+	const struct vrms_vm *vm = journey->vm;
+
+	if (!journey->cluster.is_connection_moving || journey->cluster.has_move_constraint) {
+		return false;
+	}
+	xmlDoc *others VRMS_CLEANUP(xmlFreeDocp) = vrms_vm_cluster_select(
+	    vm,
+	    "/cib/status/node_state[@uname='%s']/lrm/*/*[@provider!='vrms'][@type!='remote']"
+	    "[@id=/cib/configuration//primitive[*/*[@name='allow-migrate'][@value='true']]/@id]"
+	    "[*[@rc-code='0'][@operation!='stop'][not(../*/@call-id>@call-id)]]",
+	    vm->call->node);
+
+	return vrms_xml_child(xmlDocGetRootElement(others), "lrm_resource") == NULL &&
+	       vrms_vm_cluster_obstacle(vm, vm->call->node) == NULL;
+}
+
 static int travel(struct vrms_journey *journey, struct vrms_error *error)
 {
 	struct vrms_vm *vm = journey->vm;
@@ -324,11 +347,7 @@ static int travel(struct vrms_journey *journey, struct vrms_error *error)
 	if (journey->cluster.is_target_fenced) {
 		return vrms_error_set(error, -EHOSTDOWN, "the target has been fenced meanwhile");
 	}
-	/* That move would wait for the copy, and an aborted transition would leave it half done.
-	 * The scheduler then migrates no VM to or from that host, but restarts it
-	 * (apply_remote_ordering()). */
-	if (journey->cluster.is_connection_moving && !journey->cluster.has_move_constraint &&
-	    vrms_vm_cluster_obstacle(vm, vm->call->node) == NULL) {
+	if (yields_to_connection(journey)) {
 		return vrms_error_set(error, -EAGAIN, "the target's connection has to move first");
 	}
 	if (is_migrating_already(journey)) {

@@ -510,7 +510,27 @@ START_TEST(a_failed_migrate_from_spares_a_guest_on_the_source)
 }
 END_TEST
 
-UNIT_MAIN("agents_vm_refresh", a_failed_migrate_from_spares_a_guest_on_the_source,
+START_TEST(a_moving_connection_goes_first_only_if_no_other_agent_could_migrate)
+{
+	WORLD;
+
+	EXPECT("start", SUCCESS, 0);
+	modify("//resources", "<primitive id='old'><meta_attributes><nvpair name='allow-migrate' "
+			      "value='true'/></meta_attributes></primitive>");
+	modify(HISTORY("node1") "/..",
+	       "<lrm_resource id='node2' type='remote'>" OP("migrate_to", "5", "0",
+							    "") "</lrm_resource>");
+	modify(HISTORY("node1") "/..",
+	       "<lrm_resource id='old' provider='x' type='y'>" OP("stop", "6", "0",
+								  "") "</lrm_resource>");
+	EXPECT("migrate_to", ERR_GENERIC, 1);
+	modify("//lrm_resource[@id='old']", OP("migrate_from", "7", "0", ""));
+	EXPECT("migrate_to", SUCCESS, 0);
+}
+END_TEST
+
+UNIT_MAIN("agents_vm_refresh", a_moving_connection_goes_first_only_if_no_other_agent_could_migrate,
+	  a_failed_migrate_from_spares_a_guest_on_the_source,
 	  the_refresh_waits_for_other_copies_unless_a_host_is_lost,
 	  a_long_copy_gives_way_once_to_the_recovery_of_another_resource,
 	  attempts_end_only_on_a_red_host_or_at_the_limit,
