@@ -291,6 +291,9 @@ int vrms_vm_monitor(struct vrms_vm *vm, struct vrms_error *error)
 		return vrms_error_wrap(error, rc, "cannot tell whether \"%s\" runs",
 				       vrms_vm_name(vm));
 	}
+	if (vrms_vm_is_late_monitor(vm, &look)) {
+		return 0;
+	}
 	if (is_incoming(vm, &look)) {
 		vm->exit_code = VRMS_OCF_NOT_RUNNING;
 		return 0;

@@ -83,6 +83,18 @@ bool vrms_vm_has_left_unseen(const struct vrms_vm *vm, const struct vrms_vm_look
 	return vm->has_run_here && has_left(vm, look);
 }
 
+bool vrms_vm_is_late_monitor(const struct vrms_vm *vm, const struct vrms_vm_look *look)
+{
+	if (vm->call->is_probe || vm->has_run_here || !has_left(vm, look)) {
+		return false;
+	}
+	xmlDoc *answer VRMS_CLEANUP(xmlFreeDocp) = vrms_vm_cluster_select(
+	    vm, "/cib/status/node_state[@uname='%s']/lrm/*/*[@id='%s']/*[@operation='migrate_to']",
+	    vm->call->node, vm->call->instance);
+
+	return vrms_xml_child(xmlDocGetRootElement(answer), "lrm_rsc_op") != NULL;
+}
+
 bool vrms_vm_follow(struct vrms_vm *vm)
 {
 	char host[VRMS_VM_NODE_BYTES];

@@ -39,6 +39,11 @@ bool vrms_vm_is_well(const struct vrms_vm *vm, const struct vrms_vm_look *look);
 /* Returns whether the VM has migrated away without a migrate_to that saw it, as with virsh. */
 bool vrms_vm_has_left_unseen(const struct vrms_vm *vm, const struct vrms_vm_look *look);
 
+/* Returns whether this recurring monitor runs between a migrate_to and its stop.  The controller
+ * cancels only the monitors that it has begun itself (do_lrm_rsc_op()), so that happens on a remote
+ * host whose connection has moved. */
+bool vrms_vm_is_late_monitor(const struct vrms_vm *vm, const struct vrms_vm_look *look);
+
 /* Finds the new host of such a VM, records it and refreshes.  Returns whether Pacemaker may now be
  * told that the VM does not run here. */
 bool vrms_vm_follow(struct vrms_vm *vm);

@@ -529,7 +529,21 @@ START_TEST(a_moving_connection_goes_first_only_if_no_other_agent_could_migrate)
 }
 END_TEST
 
-UNIT_MAIN("agents_vm_refresh", a_moving_connection_goes_first_only_if_no_other_agent_could_migrate,
+START_TEST(a_monitor_that_follows_migrate_to_finds_no_failure)
+{
+	WORLD;
+
+	EXPECT("start", SUCCESS, 0);
+	EXPECT("migrate_to", SUCCESS, 0);
+	EXPECT("monitor", NOT_RUNNING, 0);
+	modify(HISTORY("node1"), OP("migrate_to", "5", "0", ""));
+	EXPECT("monitor", SUCCESS, 0);
+	EXPECT("probe", NOT_RUNNING, 0);
+}
+END_TEST
+
+UNIT_MAIN("agents_vm_refresh", a_monitor_that_follows_migrate_to_finds_no_failure,
+	  a_moving_connection_goes_first_only_if_no_other_agent_could_migrate,
 	  a_failed_migrate_from_spares_a_guest_on_the_source,
 	  the_refresh_waits_for_other_copies_unless_a_host_is_lost,
 	  a_long_copy_gives_way_once_to_the_recovery_of_another_resource,
