@@ -84,20 +84,28 @@ static bool is_refreshed(const struct vrms_cib *cib, int resource, int node, con
 					     vrms_xml_has(record, "source", host->name)));
 }
 
-/* If one history went before the other, a probe could show the VM on two nodes. */
+/* If one history went before the other, a probe could show the VM on two nodes.  The other nodes
+ * lose each migrate_to that a stop has superseded (vrms_vm_destination_close()), because the probe
+ * of an older agent would leave it. */
 static int erase_histories(cib_t *connection, const struct vrms_cib *cib, int resource,
 			   const char *here)
 {
-	g_autoptr(GString) xpath = g_string_new("/cib/status/node_state[false()");
+	g_autoptr(GString) nodes = g_string_new("false()");
 
 	VRMS_EACH_NODE (node, cib) {
 		if (is_refreshed(cib, resource, node_at, here)) {
-			g_string_append_printf(xpath, " or @uname='%s'", node->name);
+			g_string_append_printf(nodes, " or @uname='%s'", node->name);
 		}
 	}
-	g_string_append_printf(xpath, "]/lrm/*/lrm_resource[@id='%s']",
-			       vrms_cib_resource(cib, resource)->id);
-	return delete_all(connection, xpath->str);
+	const char *id = vrms_cib_resource(cib, resource)->id;
+	g_autofree char *xpath = g_strdup_printf(
+	    "/cib/status/node_state[%s]/lrm/*/lrm_resource[@id='%s'] | "
+	    "/cib/status/node_state[not(%s)]/lrm/*/lrm_resource[@id='%s']/"
+	    "*[@operation='migrate_to']"
+	    "[@op-status!='-1'][../*[@operation='stop'][@rc-code='0']/@call-id>@call-id]",
+	    nodes->str, id, nodes->str, id);
+
+	return delete_all(connection, xpath);
 }
 
 /* Each member is ETIME until that reply has come. */

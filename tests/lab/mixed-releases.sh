@@ -7,6 +7,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck source=tests/lab/helpers/lvm-lib.sh
 . "$(dirname "$0")/helpers/lvm-lib.sh"
+# shellcheck source=tests/lab/helpers/long-actions-lib.sh
+. "$(dirname "$0")/helpers/long-actions-lib.sh"
 
 RELEASE=${VRMS_LAB_RELEASE:-$(cat "$(dirname "$0")/../last-release")}
 CONFIGURED_TOKEN_MS=3650 # Corosync's default for three hosts
@@ -98,6 +100,25 @@ migrations() {
 	runs bk
 	on "$OLD" undrain "$OLD"
 	settle
+	same "the boots of bk" 1 "$(boots bk)"
+}
+
+# The third host gets the entry that the old agent leaves after a migration to the old host.
+disturbed_migration() {
+	local host
+	for host in "$THIRD" "$OLD" "$NEW"; do
+		is_on "$host" || migrate "$NEW" "$host"
+	done
+	in_node "$ASK" /usr/libexec/vrms/vm-cib-status --modify "<lrm_rsc_op id='bk_migrate_to_0' operation='migrate_to'/>" \
+		"//node_state[@uname='$THIRD']//*[@id='bk_migrate_to_0']"
+	slow_migrations_to "$OLD"
+	in_node "$ASK" crm_resource --resource bk --move --node "$OLD"
+	wait_until 60 "bk is being copied" is_copying bk "$NEW"
+	in_node "$ASK" crm_resource --resource bk --clear
+	fast_migrations_to "$OLD"
+	wait_until 120 "Pacemaker has bk on the old host" is_on "$OLD"
+	settle
+	wait_until 30 "the guest counts on" counts bk "$(ticks bk)"
 	same "the boots of bk" 1 "$(boots bk)"
 }
 
@@ -221,6 +242,7 @@ run_case set_up "the old agent starts a VM that a new host has added"
 run_case one_token "the daemons of both releases hear each other and agree on the token"
 run_case overviews "both releases see all hosts and VMs, and their doctors find no error"
 run_case migrations "both releases migrate a VM to the old host and from it"
+is_0_2 || run_case disturbed_migration "a change during a migration to the old host restarts no guest"
 run_case backups "both releases continue each other's backups, and restore all points"
 run_case definitions "a change of a definition on either release reaches the other"
 run_case storage_lock "each release waits while the other has the storage lock"
