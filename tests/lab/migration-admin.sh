@@ -31,6 +31,7 @@ expect_undisturbed() { # NODE
 set_up() {
 	local vm
 	set_silent_intervals 30 node1 node2 node3
+	in_node "$ASK" crm_standby --node node4 --update on # Only the last case sends VMs there.
 	for vm in web db; do
 		lab vm add "$vm"
 		wait_until 60 "$vm runs" counts "$vm" 0
@@ -113,6 +114,7 @@ standby_towards_a_remote_host() {
 	local -A boots_before
 	begin
 	in_node "$ASK" crm_attribute --name migration-limit --update 2
+	in_node "$ASK" crm_standby --node node4 --update off
 	lab vm add mail
 	lab vm add dns
 	for vm in "${vms[@]}"; do
