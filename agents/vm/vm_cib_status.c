@@ -98,12 +98,12 @@ static int erase_histories(cib_t *connection, const struct vrms_cib *cib, int re
 		}
 	}
 	const char *id = vrms_cib_resource(cib, resource)->id;
-	g_autofree char *xpath = g_strdup_printf(
-	    "/cib/status/node_state[%s]/lrm/*/lrm_resource[@id='%s'] | "
-	    "/cib/status/node_state[not(%s)]/lrm/*/lrm_resource[@id='%s']/"
-	    "*[@operation='migrate_to']"
-	    "[@op-status!='-1'][../*[@operation='stop'][@rc-code='0']/@call-id>@call-id]",
-	    nodes->str, id, nodes->str, id);
+	g_autofree char *xpath =
+	    g_strdup_printf("/cib/status/node_state[%s]/lrm/*/lrm_resource[@id='%s'] | "
+			    "/cib/status/node_state[not(%s)]/lrm/*/lrm_resource[@id='%s']/"
+			    "*[@operation='migrate_to']"
+			    "[@op-status!='-1'][" VRMS_CIB_IS_SUPERSEDED "]",
+			    nodes->str, id, nodes->str, id);
 
 	return delete_all(connection, xpath);
 }

@@ -11,6 +11,7 @@
 #include "common/field.h"
 #include "common/log.h"
 #include "common/remote_hosts.h"
+#include "common/word_list.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
 #include "pacemaker/cib_hold.h"
@@ -203,9 +204,9 @@ static void read_attributes(const struct vrms_vm *vm, const xmlNode *now,
 
 		if (vrms_xml_is_named(at, "node_state")) {
 			is_source = vrms_xml_has(at, "uname", vm->call->node);
-		} else if (strstr(name, "#health") == name) {
+		} else if (vrms_starts_with(name, "#health")) {
 			cluster->is_source_red |= is_source && strcmp(value, "red") == 0;
-		} else if (strstr(name, "fail-count-") == name && !has_given_way) {
+		} else if (vrms_starts_with(name, "fail-count-") && !has_given_way) {
 			const xmlNode *before =
 			    find_same(xmlDocGetRootElement(cluster->first), at, "id");
 

@@ -26,8 +26,7 @@ enum { TEXT_BYTES = 2048, ASK_PERCENT = 25, SEARCH_PERCENT = 40, ASK_DOWN_MS = 3
 	ACTIONS "[@operation='migrate_from'][@rc-code='0']"             \
 		"[not(../lrm_rsc_op[@interval='0']/@call-id>@call-id)]" \
 		"[not(../lrm_rsc_op[@interval='0'][@op-status='-1'])]/ancestor::node_state/@uname"
-#define DEPARTURES    ACTIONS "[@operation='migrate_to'][@op-status!='-1']"
-#define IS_SUPERSEDED "../lrm_rsc_op[@operation='stop'][@rc-code='0']/@call-id>@call-id"
+#define DEPARTURES ACTIONS "[@operation='migrate_to'][@op-status!='-1']"
 
 static const xmlNode *find(const xmlDoc *answer, const char *name)
 {
@@ -87,8 +86,8 @@ void vrms_vm_destination_clear_if_here(const struct vrms_vm *vm)
 {
 	vrms_vm_cluster_delete(vm,
 			       RECORD "[@target='%2$s' or @source='%2$s'][not(" DEPARTURES
-				      "[not(" IS_SUPERSEDED ")])]"
-				      " | " DEPARTURES "[" IS_SUPERSEDED "]"
+				      "[not(" VRMS_CIB_IS_SUPERSEDED ")])]"
+				      " | " DEPARTURES "[" VRMS_CIB_IS_SUPERSEDED "]"
 				      " | " FAILURE "[@source!='%2$s']",
 			       vm->call->instance, vm->call->node);
 }

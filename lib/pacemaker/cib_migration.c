@@ -24,14 +24,6 @@ const xmlNode *vrms_cib_migration_record(const struct vrms_cib *cib, const char 
 	return NULL;
 }
 
-static int64_t read_number(const xmlNode *record, const char *name)
-{
-	const char *text = vrms_xml_get(record, name) ?: "";
-	int64_t number;
-
-	return vrms_int_parse(text, 0, UINT32_MAX, &number, NULL) == 0 ? number : 0;
-}
-
 struct vrms_cib_failed_migration vrms_cib_failed_migration_read(const xmlNode *record)
 {
 	return (struct vrms_cib_failed_migration){
@@ -39,8 +31,8 @@ struct vrms_cib_failed_migration vrms_cib_failed_migration_read(const xmlNode *r
 	    .target = vrms_xml_get(record, "target") ?: "",
 	    .reason = vrms_xml_get(record, "reason") ?: "",
 	    .lost_host = vrms_xml_get(record, "lost-host") ?: "",
-	    .attempts = read_number(record, "attempts"),
-	    .time_s = read_number(record, "time"),
+	    .attempts = vrms_int_or(vrms_xml_get(record, "attempts"), 0, UINT32_MAX, 0),
+	    .time_s = vrms_int_or(vrms_xml_get(record, "time"), 0, UINT32_MAX, 0),
 	};
 }
 

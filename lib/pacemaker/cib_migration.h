@@ -40,6 +40,9 @@
 	"/*[@id=concat(../@id,'_last_failure_0')][@rc-code='0' or @rc-code='8'][@interval='0']" \
 	"[@operation='monitor']"
 
+/* An XPath condition that holds for an operation which a successful stop has followed. */
+#define VRMS_CIB_IS_SUPERSEDED "../lrm_rsc_op[@operation='stop'][@rc-code='0']/@call-id>@call-id"
+
 /* The agent pauses at most this long before it repeats a migration that has failed. */
 enum { VRMS_CIB_MIGRATION_PAUSE_S_MAX = 60 };
 
