@@ -9,7 +9,13 @@
 #include "agents/vm/vm_peers.h"
 #include "common/xml.h"
 
-enum { TEXT_BYTES = 2048, ASK_PERCENT = 25, SEARCH_PERCENT = 40, ASK_DOWN_MS = 3000 };
+enum {
+	TEXT_BYTES = 2048,
+	ASK_PERCENT = 25,
+	SEARCH_PERCENT = 40,
+	ASK_DOWN_MS = 3000,
+	RECENT_S = 300,
+};
 
 #define AFTER_FENCE "after-fence" /* in the place of a transition key */
 
@@ -27,6 +33,15 @@ enum { TEXT_BYTES = 2048, ASK_PERCENT = 25, SEARCH_PERCENT = 40, ASK_DOWN_MS = 3
 		"[not(../lrm_rsc_op[@interval='0']/@call-id>@call-id)]" \
 		"[not(../lrm_rsc_op[@interval='0'][@op-status='-1'])]/ancestor::node_state/@uname"
 #define DEPARTURES ACTIONS "[@operation='migrate_to'][@op-status!='-1']"
+/* While the source's stop is pending, the scheduler disregards the migrate_to before it, and finds
+ * the VM active on both hosts (unpack_migrate_to_success()).  This selects a recent migrate_from
+ * that is the host's last operation, and whose source has been lost in that state. */
+#define ARRIVAL_WITHOUT_STOP                                                         \
+	NODE_STATE HISTORY                                                           \
+	    "[@operation='migrate_from'][@rc-code='0'][not(../*/@call-id>@call-id)]" \
+	    "[@last-rc-change>%3$lld][not(@migrate_source=" ACTIONS                  \
+	    "[@id='%1$s_last_0'][@op-status!='-1']"                                  \
+	    "/ancestor::node_state/@uname)]"
 
 static const xmlNode *find(const xmlDoc *answer, const char *name)
 {
@@ -96,8 +111,13 @@ bool vrms_vm_destination_is_unsettled(const struct vrms_vm *vm, char ret_target[
 {
 	const char *id = vm->call->instance;
 	xmlDoc *before VRMS_CLEANUP(xmlFreeDocp) =
-	    vrms_vm_cluster_select(vm, RECORD " | " FAILURE, id);
+	    vrms_vm_cluster_select(vm, RECORD " | " FAILURE " | " ARRIVAL_WITHOUT_STOP, id,
+				   vm->call->node, (long long)vrms_clock_date_s() - RECENT_S);
 
+	if (vm->has_run_here && find(before, "lrm_rsc_op") != NULL) {
+		(void)snprintf(ret_target, VRMS_VM_NODE_BYTES, "%s", vm->call->node);
+		return vrms_vm_destination_record(vm, vm->call->node, false);
+	}
 	if (find(before, VRMS_CIB_RECORD) == NULL) {
 		return false;
 	}

@@ -44,7 +44,7 @@ void vrms_vm_destination_close(const struct vrms_vm *vm);
 void vrms_vm_destination_clear_if_here(const struct vrms_vm *vm);
 
 /* Returns whether there is a record that has not spared the guest yet, and its target.  It deletes
- * the records that have become needless. */
+ * the records that have become needless, and writes one for a source that was lost in its stop. */
 bool vrms_vm_destination_is_unsettled(const struct vrms_vm *vm,
 				      char ret_target[VRMS_VM_NODE_BYTES]);
 

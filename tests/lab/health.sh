@@ -13,6 +13,7 @@ colour() { # NODE
 		sed -n 's/.*value="\([a-z]*\)".*/\1/p'
 }
 is_colour() { [ "$(colour "$1")" = "$2" ]; }
+has_fenced() { [ "$(fence_count)" -gt 0 ]; }
 
 set_up() {
 	local node
@@ -47,9 +48,13 @@ moved_before_death() {
 	last=$(ticks vm1)
 	wait_until 30 "its guest counts on without the dead node" counts vm1 $((last + 3))
 	same "boots of vm1" "$before" "$(boots vm1)"
-	vm_is vm1 "$well" Started >/dev/null || fail "vm1 is not on $well"
+	wait_until 120 "$sick is fenced" has_fenced
 	lab power on "$sick"
 	online 90
+	in_node "$well" crm_resource --wait --timeout 120s
+	vm_is vm1 "$well" Started >/dev/null || fail "vm1 is not on $well"
+	wait_until 30 "its guest still counts" counts vm1 "$(ticks vm1)"
+	same "boots of vm1" "$before" "$(boots vm1)"
 }
 
 well_again() { # after the death the pressure's file is gone with /run: no source, no colour

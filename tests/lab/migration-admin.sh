@@ -89,6 +89,30 @@ shutdown_of_the_source() {
 	online 120
 }
 
+# source_dies_in_its_stop SCRIPT: the script stands for the stop, and ends at the moment of the power cut.
+source_dies_in_its_stop() {
+	source=$(dc_node)
+	read -r ASK target <<<"$(other_nodes "$source")"
+	put_on web "$source"
+	before=$(boots web)
+	wrap_agent "$source" <<-END
+		[ "\$1" = stop ] || exec /run/real-agent "\$@"
+		$1
+		touch /srv/stopping
+		sleep 600
+	END
+	resource web --move --node "$target"
+	wait_until 90 "the stop runs on $source" rm "$SAN/stopping"
+	lab power off "$source"
+	wait_until 120 "$source is fenced" cib_lacks "//node_state[@uname='$source']/lrm"
+	lab power on "$source"
+	online 120
+	expect_undisturbed "$target"
+	resource web --clear
+}
+source_dies_before_its_stop() { source_dies_in_its_stop :; }
+source_dies_after_its_stop() { source_dies_in_its_stop "/run/real-agent stop"; }
+
 virsh_in_maintenance() {
 	begin
 	resource web --meta --set-parameter maintenance --parameter-value true
@@ -140,6 +164,8 @@ run_case refresh_after_a_migration "a refresh restarts no VM that has migrated"
 run_case killed_agent "a guest outlives the agent that migrates it"
 run_case failure_beside_another_copy "Pacemaker knows a VM's host while another migration delays its probe"
 run_case shutdown_of_the_source "a guest outlives the shutdown of its source and a change of its target"
+run_case source_dies_before_its_stop "a guest outlives a source that dies right after migrate_from"
+run_case source_dies_after_its_stop "a guest outlives a source that dies before it has reported its stop"
 run_case virsh_in_maintenance "the cluster follows virsh during a maintenance"
 run_case virsh_without_vrmsd "the monitor follows virsh"
 run_case standby_towards_a_remote_host "all VMs migrate although their target's connection moves too"

@@ -48,19 +48,23 @@ order_guest() { # NAME ORDER
 # "vrms vm stop" holds the resource, and Pacemaker has cancelled its monitor.
 is_shutting_down() { cib_has "//*[@id='vrms-hold-$1']" && is_idle; } # NAME
 
+# wrap_agent NODE: the script on standard input replaces the agent there, which becomes /run/real-agent.
+AGENT_PATH=/usr/lib/ocf/resource.d/vrms/VirtualMachine
+wrap_agent() {
+	{ echo '#!/bin/sh' && cat; } >"$SAN/slow-agent"
+	chmod +x "$SAN/slow-agent"
+	in_node "$1" sh -ec "[ -e /run/real-agent ] || touch /run/real-agent
+		mount --bind $AGENT_PATH /run/real-agent; mount --bind /srv/slow-agent $AGENT_PATH"
+}
+
 # hold_migration_result NODE: a migrate_to there creates $SAN/migrated when it is done, and keeps its
 # result back until report_migration.
-AGENT_PATH=/usr/lib/ocf/resource.d/vrms/VirtualMachine
 hold_migration_result() {
-	cat >"$SAN/slow-agent" <<'END'
-#!/bin/sh
+	wrap_agent "$1" <<'END'
 /run/real-agent "$@" || exit
 [ "$1" != migrate_to ] || touch /srv/migrated
 while [ "$1" = migrate_to ] && [ -e /srv/migrated ]; do sleep 0.1; done
 END
-	chmod +x "$SAN/slow-agent"
-	in_node "$1" sh -ec "[ -e /run/real-agent ] || touch /run/real-agent
-		mount --bind $AGENT_PATH /run/real-agent; mount --bind /srv/slow-agent $AGENT_PATH"
 }
 report_migration() { # NODE
 	rm "$SAN/migrated"

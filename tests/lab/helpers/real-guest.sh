@@ -27,7 +27,7 @@ need_real_guests() {
 		flock 9
 		[ -e "$CLOUD_GUEST" ] || "${BASH_SOURCE[0]%/*}/build-real-guest.sh" "$REAL_GUESTS" ||
 			fail "the guests' images cannot be built"
-	} 9<"$REAL_GUESTS"
+	} 9>"$REAL_GUESTS/lock"
 }
 
 # Prints the VM's host as Pacemaker on $ASK knows it.  GUEST_HOST names the host of a VM outside the cluster.
