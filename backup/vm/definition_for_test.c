@@ -149,11 +149,15 @@ int vrms_definition_for_test(const char *saved, const struct vrms_definition *wa
 	copy_attributes(root, new_root, "type");
 	vrms_xml_add_text(new_root, "name", wanted->name);
 	copy_element(vrms_xml_child(root, "memory"), new_root, "unit");
-	copy_element(vrms_xml_child(root, "vcpu"), new_root, "");
+	copy_element(vrms_xml_child(root, "vcpu"), new_root, "current");
 	add_os(root, new_root, wanted->nvram);
 	copy_whole(root, new_root, "features");
 	copy_whole(root, new_root, "cpu");
-	copy_element(vrms_xml_child(root, "clock"), new_root, "offset timezone");
+	const xmlNode *clock = vrms_xml_child(root, "clock");
+
+	/* Hyper-V's feature stimer needs this timer. */
+	copy_element(vrms_xml_find(clock, "timer", "name", "hypervclock"),
+		     copy_element(clock, new_root, "offset timezone"), "name present");
 	add_devices(root, new_root, wanted, console);
 	*ret_text = vrms_definition_print(test_domain);
 	return 0;

@@ -41,6 +41,18 @@ xmlNode *vrms_hardware_find_disk(const xmlNode *devices, const char *target)
 	return NULL;
 }
 
+struct vrms_target_name vrms_hardware_name_target(char letter, int index)
+{
+	struct vrms_target_name name = {{letter, 'd'}};
+	char *end = name.text + 2;
+
+	if (index >= VRMS_HARDWARE_LETTERS) {
+		*end++ = (char)('a' + index / VRMS_HARDWARE_LETTERS - 1);
+	}
+	*end = (char)('a' + index % VRMS_HARDWARE_LETTERS);
+	return name;
+}
+
 /* Returns 0 for sda, 1 for sdb, and 26 for sdaa. */
 static int index_of(const xmlNode *disk)
 {
@@ -108,7 +120,7 @@ static int scsi_index_of(const xmlNode *disk)
 			 index_of(disk) / SCSI_UNITS);
 }
 
-static xmlNode *find_scsi(const xmlNode *devices, int index)
+xmlNode *vrms_hardware_find_scsi(const xmlNode *devices, int index)
 {
 	VRMS_XML_FOR_EACH (controller, devices, "controller") {
 		if (vrms_xml_has(controller, "type", "scsi") &&
@@ -124,12 +136,20 @@ const char *vrms_hardware_controller(const xmlNode *disk)
 	if (strcmp(bus_of(disk), "scsi") != 0) {
 		return bus_of(disk);
 	}
-	return vrms_xml_get(find_scsi(disk->parent, scsi_index_of(disk)), "model") ?: "lsilogic";
+	return vrms_xml_get(vrms_hardware_find_scsi(disk->parent, scsi_index_of(disk)), "model")
+		   ?: "lsilogic";
 }
 
 const char *vrms_hardware_card_model(const xmlNode *card)
 {
 	return vrms_xml_get(vrms_xml_child(card, "model"), "type") ?: "rtl8139";
+}
+
+bool vrms_hardware_is_q35(const xmlNode *domain)
+{
+	const xmlNode *type = vrms_xml_child(vrms_xml_child(domain, "os"), "type");
+
+	return strstr(vrms_xml_get(type, "machine") ?: "", "q35") != NULL;
 }
 
 bool vrms_hardware_is_uefi(const xmlNode *domain)
@@ -175,11 +195,9 @@ static xmlNode *find_card(const xmlNode *devices, const char *mac)
  * bridge (qemuDomainDeviceCalculatePCIConnectFlags()). */
 bool vrms_hardware_lacks_addresses(const struct vrms_xml_edit *definition)
 {
-	const xmlNode *type = vrms_xml_child(vrms_xml_child(definition->root, "os"), "type");
-
 	VRMS_XML_FOR_EACH (card, definition->devices, "interface") {
-		if (strstr(vrms_xml_get(type, "machine") ?: "", "q35") != NULL &&
-		    is_emulated_card(card) && vrms_xml_child(card, "address") == NULL &&
+		if (vrms_hardware_is_q35(definition->root) && is_emulated_card(card) &&
+		    vrms_xml_child(card, "address") == NULL &&
 		    strcmp(vrms_hardware_card_model(card), "e1000e") != 0) {
 			return true;
 		}
@@ -244,7 +262,7 @@ static int change_scsi(struct vrms_xml_edit *definition)
 
 	VRMS_XML_FOR_EACH (disk, definition->devices, "disk") {
 		if (strcmp(bus_of(disk), "scsi") == 0 &&
-		    find_scsi(definition->devices, scsi_index_of(disk)) == NULL) {
+		    vrms_hardware_find_scsi(definition->devices, scsi_index_of(disk)) == NULL) {
 			add_scsi(definition->devices, scsi_index_of(disk));
 		}
 	}
@@ -266,7 +284,7 @@ static int move_disks(struct vrms_xml_edit *definition)
 {
 	int index = 0, count = 0;
 
-	while (find_scsi(definition->devices, index) != NULL) {
+	while (vrms_hardware_find_scsi(definition->devices, index) != NULL) {
 		index++;
 	}
 	VRMS_XML_FOR_EACH (disk, definition->devices, "disk") {
@@ -326,7 +344,7 @@ static void remove_unused_scsi(xmlNode *devices, int index)
 			return;
 		}
 	}
-	vrms_xml_remove(find_scsi(devices, index));
+	vrms_xml_remove(vrms_hardware_find_scsi(devices, index));
 }
 
 int vrms_hardware_undo_virtio(struct vrms_xml_edit *definition, struct vrms_error *error)
@@ -352,7 +370,8 @@ int vrms_hardware_undo_virtio(struct vrms_xml_edit *definition, struct vrms_erro
 			vrms_xml_set(vrms_xml_child(find_card(devices, key), "model"), "type",
 				     model);
 		} else if (vrms_xml_is_named(entry, "controller")) {
-			vrms_xml_set(find_scsi(devices, number_of(key, -1)), "model", model);
+			vrms_xml_set(vrms_hardware_find_scsi(devices, number_of(key, -1)), "model",
+				     model);
 		} else {
 			xmlNode *disk = vrms_hardware_find_disk(devices, key);
 

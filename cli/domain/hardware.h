@@ -28,9 +28,21 @@ xmlNode *vrms_hardware_next_disk(const xmlNode *devices, const xmlNode *previous
 const char *vrms_hardware_target(const xmlNode *disk);
 xmlNode *vrms_hardware_find_disk(const xmlNode *devices, const char *target);
 
+struct vrms_target_name {
+	char text[8];
+};
+
+/* Returns "sda" for the letter 's' and the index 0, and "sdaa" for the index 26. */
+enum { VRMS_HARDWARE_LETTERS = 26 };
+struct vrms_target_name vrms_hardware_name_target(char letter, int index);
+
+/* Returns the SCSI controller with this index, or NULL. */
+xmlNode *vrms_hardware_find_scsi(const xmlNode *devices, int index);
+
 /* Returns the model of the disk's SCSI controller, or else its bus, such as "sata". */
 const char *vrms_hardware_controller(const xmlNode *disk);
 
+bool vrms_hardware_is_q35(const xmlNode *domain);
 bool vrms_hardware_is_uefi(const xmlNode *domain);
 bool vrms_hardware_has_secure_boot(const xmlNode *domain);
 

@@ -15,19 +15,23 @@ struct vrms_vm_options {
 	bool all, force;
 
 	/* add, import, clone and edit take these for the definition. */
-	const char *os, *iso, *virt_type, *config_folder;
-	struct vrms_texts disks, nets;
+	const char *os, *firmware, *virt_type, *config_folder;
+	struct vrms_texts disks, nets, isos;
 	uint64_t memory_bytes;
 	int64_t cpu_count;
-	bool no_watchdog, no_agent, no_start, running, virtio, no_virtio;
+	bool tpm, no_watchdog, no_agent, no_start, running, virtio, no_virtio;
 
 	/* They take these for the resource.  `priority` is -1 when it is not given. */
 	const char *only, *prefer, *backup, *balance, *ready;
 	struct vrms_texts params, apart, together, after;
 	int64_t priority, ready_timeout_ms, stop_timeout_ms;
 
+	/* They take these for the seed of cloud-init. */
+	const char *user_data;
+	struct vrms_texts ssh_keys, addresses;
+
 	/* Only import takes these. */
-	const char *to, *name, *firmware, *bus, *state_dir;
+	const char *to, *name, *bus, *state_dir;
 	struct vrms_texts source_dirs;
 	bool base;
 

@@ -150,6 +150,41 @@ int vrms_request_fit(struct vrms_request_call *call)
 	return 0;
 }
 
+/* Turns the host-model of the domain capabilities into a <cpu>, as "virsh hypervisor-cpu-baseline"
+ * does. */
+static void report_host_cpu(struct vrms_request_call *call, const xmlNode *capabilities)
+{
+	xmlNode *mode =
+	    vrms_xml_find(vrms_xml_child(capabilities, "cpu"), "mode", "name", "host-model");
+
+	if (vrms_xml_child(mode, "model") != NULL) {
+		xmlNodeSetName(mode, BAD_CAST "cpu");
+		char *text VRMS_CLEANUP(vrms_freep) = vrms_xml_print(mode, 0);
+
+		vrms_field_set_text(call->answer, "cpu", text);
+	}
+}
+
+static int report_common_cpu(struct vrms_request_call *call, const char *type, const json_t *cpus)
+{
+	const char **texts = vrms_xcalloc(json_array_size(cpus) + 1, sizeof(*texts));
+	unsigned int count = 0;
+
+	VRMS_EACH (cpu, cpus) {
+		texts[count++] = json_string_value(cpu) ?: "";
+	}
+	char *common VRMS_CLEANUP(vrms_freep) =
+	    virConnectBaselineHypervisorCPU(call->connection, NULL, NULL, "q35", type, texts, count,
+					    VIR_CONNECT_BASELINE_CPU_MIGRATABLE);
+
+	free(texts);
+	if (common == NULL) {
+		return vrms_error_set(call->error, -ENOTSUP, "%s", virGetLastErrorMessage());
+	}
+	vrms_field_set_text(call->answer, "cpu", common);
+	return 0;
+}
+
 /* The answer has the machine type with its version, because the meaning of "q35" alone changes with
  * QEMU's version and so from host to host. */
 int vrms_request_model(struct vrms_request_call *call)
@@ -173,5 +208,9 @@ int vrms_request_model(struct vrms_request_call *call)
 	vrms_field_set_text(call->answer, "arch", vrms_xml_text(vrms_xml_child(root, "arch")));
 	vrms_field_set_text(call->answer, "machine",
 			    vrms_xml_text(vrms_xml_child(root, "machine")));
+	if (rc == 0 && vrms_field_has(call->request, "cpus")) {
+		return report_common_cpu(call, type, json_object_get(call->request, "cpus"));
+	}
+	report_host_cpu(call, root);
 	return rc;
 }

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "cli/domain/hardware.h"
 #include "common/format.h"
@@ -12,6 +13,17 @@
 #include "common/word_list.h"
 #include "common/xml_read.h"
 #include "common/alloc.h"
+
+enum {
+	GROWTH = 4, /* A running VM can grow to so many times its size, within the next limits. */
+	GROWN_CPUS_MAX = 64,
+	/* The room for memory and the PCI devices above it must fit into 39 address bits, which is
+	 * all that small Intel processors have. */
+	GROWN_MIB_MAX = 384 << 10,
+	/* That room lies above 4 GiB, so Linux sets 64 MiB aside for bounce buffers.  A smaller
+	 * guest cannot spare them. */
+	GROWING_MIB_MIN = 256,
+};
 
 /* Sets the text of a child element, and adds that element if it is missing. */
 static xmlNode *put(xmlNode *parent, const char *name, const char *text)
@@ -85,41 +97,15 @@ int vrms_xml_edit_serialize(struct vrms_xml_edit *definition, struct vrms_error 
 	return take_text(definition, VRMS_ALLOCATED(text), "the new definition", error);
 }
 
-int vrms_xml_edit_new_domain(struct vrms_xml_edit *definition,
-			     const struct vrms_xml_edit_model *model, struct vrms_error *error)
-{
-	static const char skeleton[] =
-	    "<domain type='kvm'><name>new</name><memory unit='MiB'>1024</memory><vcpu>1</vcpu>"
-	    "<os><type>hvm</type><boot dev='hd'/><boot dev='cdrom'/></os>"
-	    "<features><acpi/><apic/></features><cpu mode='host-model'/><clock offset='utc'/>"
-	    "<devices><serial type='pty'/><input type='tablet' bus='usb'/>"
-	    "<graphics type='vnc' autoport='yes' listen='127.0.0.1'/>"
-	    "<video><model type='vga'/></video></devices></domain>";
-	int rc = vrms_xml_edit_open(definition, skeleton, "the new definition", error);
-
-	if (rc < 0) {
-		return rc;
-	}
-	xmlNode *type = vrms_xml_child(vrms_xml_child(definition->root, "os"), "type");
-
-	put(definition->root, "name", model->name);
-	vrms_xml_set(definition->root, "type", model->type);
-	vrms_xml_set(type, "arch", model->arch);
-	vrms_xml_set(type, "machine", model->machine_type);
-	if (strcmp(model->type, "kvm") != 0) {
-		vrms_xml_remove_all(definition->root, "cpu");
-	}
-	if (model->is_windows) {
-		vrms_xml_set(vrms_xml_child(definition->root, "clock"), "offset", "localtime");
-	}
-	return 0;
-}
-
 void vrms_xml_edit_move_disk(struct vrms_xml_edit *definition, const char *target,
 			     const struct vrms_xml_edit_disk *disk)
 {
 	xmlNode *element = vrms_hardware_find_disk(definition->devices, target);
 
+	/* Discards fragment a qcow2 image, which could then outgrow its volume. */
+	if (disk->is_device && vrms_xml_has(element, "type", "file")) {
+		vrms_xml_set(vrms_xml_child(element, "driver"), "discard", NULL);
+	}
 	vrms_xml_remove_all(element, "source");
 	vrms_xml_remove_all(element, "auth");
 	vrms_xml_remove_all(element, "backingStore");
@@ -129,57 +115,59 @@ void vrms_xml_edit_move_disk(struct vrms_xml_edit *definition, const char *targe
 	if (disk->is_device && !disk->is_cdrom) {
 		vrms_xml_set(vrms_xml_child(element, "driver"), "cache", "none");
 	}
-	vrms_xml_add(element, "source", disk->is_device ? "dev" : "file", disk->path, NULL);
+	vrms_xml_add(element, "source", disk->is_device ? "dev" : "file", disk->path,
+		     "startupPolicy", disk->is_cdrom ? "optional" : NULL, NULL);
 }
 
-/* The host's cache is off, because libvirt refuses to migrate otherwise.  An I/O error pauses the
- * VM, which the agent notices. */
-void vrms_xml_edit_add_disk(struct vrms_xml_edit *definition, const struct vrms_xml_edit_disk *disk,
-			    bool is_windows)
+static xmlNode *set_memory(xmlNode *root, const char *name, uint64_t mib)
 {
-	bool is_sata = disk->target != NULL ? disk->target[0] == 's' : is_windows || disk->is_cdrom;
-	char target[] = {is_sata ? 's' : 'v', 'd', disk->target != NULL ? disk->target[2] : 'a',
-			 '\0'};
-	xmlNode *element = vrms_xml_add(definition->devices, "disk", "device",
-					disk->is_cdrom ? "cdrom" : "disk", NULL);
+	xmlNode *element = vrms_xml_ensure(root, name);
 
-	while (vrms_hardware_find_disk(definition->devices, target) != NULL) {
-		target[2]++;
+	vrms_xml_set(element, "unit", "MiB");
+	return vrms_xml_set_text(element, vrms_format("%" PRIu64, mib).text);
+}
+
+/* The processors are cores, because the editions of Windows for desktops use at most two sockets.
+ * libvirt plugs memory only into a NUMA cell (qemuDomainDefValidateMemoryHotplug()). */
+void vrms_xml_edit_set_sizes(struct vrms_xml_edit *definition, uint64_t memory_mib,
+			     int64_t cpu_count, int64_t cores_per_socket)
+{
+	xmlNode *root = definition->root, *cpu = vrms_xml_ensure(root, "cpu");
+	int64_t most = MAX(cpu_count, MIN(GROWTH * cpu_count, GROWN_CPUS_MAX)), cores = most;
+
+	if (cores_per_socket > 1 && cpu_count % cores_per_socket == 0) {
+		most = cpu_count;
+		cores = cores_per_socket;
 	}
-	if (disk->is_cdrom) {
-		vrms_xml_add(element, "readonly", NULL);
-	} else {
-		vrms_xml_add(element, "driver", "name", "qemu", "cache", "none", "error_policy",
-			     "stop", "rerror_policy", "stop", NULL);
-	}
-	vrms_xml_add(element, "target", "dev", target, "bus", is_sata ? "sata" : "virtio", NULL);
-	vrms_xml_edit_move_disk(definition, target, disk);
-}
-
-void vrms_xml_edit_add_net(struct vrms_xml_edit *definition, const char *net, bool is_windows)
-{
-	const char *type = vrms_starts_with(net, "network=") ? "network" : "bridge";
-	bool has_type = vrms_starts_with(net, type) && net[strlen(type)] == '=';
-	xmlNode *element = vrms_xml_add(definition->devices, "interface", "type", type, NULL);
-
-	vrms_xml_add(element, "source", type, has_type ? net + strlen(type) + 1 : net, NULL);
-	vrms_xml_add(element, "model", "type", is_windows ? "e1000e" : "virtio", NULL);
-}
-
-void vrms_xml_edit_add_watchdog(struct vrms_xml_edit *definition, const char *action)
-{
-	if (vrms_xml_child(definition->devices, "watchdog") == NULL) {
-		vrms_xml_add(definition->devices, "watchdog", "model", "i6300esb", "action", action,
-			     NULL);
+	vrms_xml_remove_all(root, "maxMemory");
+	vrms_xml_remove_all(root, "currentMemory");
+	vrms_xml_remove_all(cpu, "topology");
+	vrms_xml_remove_all(cpu, "numa");
+	set_memory(root, "memory", memory_mib);
+	vrms_xml_set(vrms_xml_set_text(vrms_xml_ensure(root, "vcpu"),
+				       vrms_format("%" PRId64, most).text),
+		     "current", vrms_format("%" PRId64, cpu_count).text);
+	vrms_xml_add(cpu, "topology", "sockets", vrms_format("%" PRId64, most / cores).text,
+		     "cores", vrms_format("%" PRId64, cores).text, "threads", "1", NULL);
+	if (cores == most && memory_mib >= GROWING_MIB_MIN && memory_mib < GROWN_MIB_MAX) {
+		vrms_xml_set(set_memory(root, "maxMemory", MIN(GROWTH * memory_mib, GROWN_MIB_MAX)),
+			     "slots", "16");
+		vrms_xml_add(vrms_xml_add(cpu, "numa", NULL), "cell", "id", "0", "cpus",
+			     vrms_format("0-%" PRId64, most - 1).text, "memory",
+			     vrms_format("%" PRIu64, memory_mib).text, "unit", "MiB", NULL);
 	}
 }
 
-void vrms_xml_edit_add_agent(struct vrms_xml_edit *definition)
+/* Returns whether vrms_xml_edit_set_sizes() would replace nothing but its own elements. */
+static bool has_plain_sizes(const struct vrms_xml_edit *definition)
 {
-	if (!definition->domain->has_guest_agent) {
-		vrms_xml_add(vrms_xml_add(definition->devices, "channel", "type", "unix", NULL),
-			     "target", "type", "virtio", "name", "org.qemu.guest_agent.0", NULL);
-	}
+	const xmlNode *root = definition->root, *cpu = vrms_xml_child(root, "cpu");
+
+	return vrms_xml_has(vrms_xml_child(cpu, "topology"), "sockets", "1") &&
+	       vrms_xml_has(vrms_xml_child(cpu, "topology"), "threads", "1") &&
+	       xmlChildElementCount(vrms_xml_child(cpu, "numa")) <= 1 &&
+	       vrms_xml_child(root, "vcpus") == NULL && vrms_xml_child(root, "cputune") == NULL &&
+	       vrms_xml_child(definition->devices, "memory") == NULL;
 }
 
 int vrms_xml_edit_resize(struct vrms_xml_edit *definition, uint64_t memory_mib, int64_t cpu_count,
@@ -188,6 +176,11 @@ int vrms_xml_edit_resize(struct vrms_xml_edit *definition, uint64_t memory_mib, 
 	xmlNode *root = definition->root;
 	const xmlNode *cpu = vrms_xml_child(root, "cpu"), *bound = vrms_xml_child(cpu, "numa");
 
+	if ((memory_mib > 0 || cpu_count > 0) && has_plain_sizes(definition)) {
+		vrms_xml_edit_set_sizes(definition, memory_mib ?: definition->memory_mib,
+					cpu_count ?: definition->cpu_count, 0);
+		return 0;
+	}
 	if (bound == NULL && cpu_count > 0) {
 		bound = vrms_xml_child(cpu, "topology") ?: vrms_xml_child(root, "vcpus") ?: vrms_xml_child(vrms_xml_child(root, "cputune"), "vcpupin");
 	}
@@ -197,8 +190,7 @@ int vrms_xml_edit_resize(struct vrms_xml_edit *definition, uint64_t memory_mib, 
 				      bound->name, vrms_xml_line(bound));
 	}
 	if (memory_mib > 0) {
-		vrms_xml_set(put(root, "memory", vrms_format("%" PRIu64, memory_mib).text), "unit",
-			     "MiB");
+		set_memory(root, "memory", memory_mib);
 		vrms_xml_remove_all(root, "currentMemory");
 	}
 	if (cpu_count > 0) {

@@ -1,4 +1,4 @@
-/* xml_edit.h - creates and changes the XML definition of a libvirt domain.
+/* xml_edit.h - changes the XML definition of a libvirt domain.
  *
  * "vrms vm add", "clone" and "edit" have to keep everything in a definition that they do not
  * understand, so they change its tree in place.  hypervisor/domain_xml.h only reads definitions.
@@ -33,41 +33,24 @@ void vrms_xml_edit_done(struct vrms_xml_edit *definition); /* accepts a zeroed o
 VRMS_MUST_CHECK int vrms_xml_edit_serialize(struct vrms_xml_edit *definition,
 					    struct vrms_error *error);
 
-struct vrms_xml_edit_model {
-	const char *name, *type, *arch, *machine_type; /* The type is "kvm" or "qemu". */
-	/* Selects devices for which the installer of Windows has drivers. */
-	bool is_windows;
-};
-
-/* Opens a new domain with a serial line and a screen, and without disks and networks.  It returns
- * what vrms_xml_edit_open() returns. */
-VRMS_MUST_CHECK int vrms_xml_edit_new_domain(struct vrms_xml_edit *definition,
-					     const struct vrms_xml_edit_model *model,
-					     struct vrms_error *error);
-
 struct vrms_xml_edit_disk {
 	const char *path, *format;
 	bool is_device, is_cdrom;
 	const char *target; /* of a new disk: "vdX", "sdX", or NULL for the next free one */
 };
 
-/* vrms_xml_edit_add_disk() names each disk with one letter. */
-enum { VRMS_XML_EDIT_DISKS_MAX = 26 };
-void vrms_xml_edit_add_disk(struct vrms_xml_edit *definition, const struct vrms_xml_edit_disk *disk,
-			    bool is_windows);
-/* Adds a network card.  `net` is a bridge, or "network=NAME" for a network of libvirt. */
-void vrms_xml_edit_add_net(struct vrms_xml_edit *definition, const char *net, bool is_windows);
-
-/* These add the device unless the domain has one already.  `action` is "pause" or "reset". */
-void vrms_xml_edit_add_watchdog(struct vrms_xml_edit *definition, const char *action);
-void vrms_xml_edit_add_agent(struct vrms_xml_edit *definition);
+/* Replaces the sizes, the topology and the NUMA cells by those of a new VM of this size
+ * (builder.h). */
+void vrms_xml_edit_set_sizes(struct vrms_xml_edit *definition, uint64_t memory_mib,
+			     int64_t cpu_count, int64_t cores_per_socket);
 
 /* Sets the memory and the number of CPUs; 0 leaves a value as it is.  Returns -ENOTSUP when NUMA
  * cells, a CPU topology or pinning depend on the value. */
 VRMS_MUST_CHECK int vrms_xml_edit_resize(struct vrms_xml_edit *definition, uint64_t memory_mib,
 					 int64_t cpu_count, struct vrms_error *error);
 
-/* Points the disk with this target, such as "vda", to another image without a backing chain. */
+/* Points the disk with this target, such as "vda", to another image without a backing chain.  The
+ * VM also starts when the image of a CD is missing. */
 void vrms_xml_edit_move_disk(struct vrms_xml_edit *definition, const char *target,
 			     const struct vrms_xml_edit_disk *disk);
 void vrms_xml_edit_move_nvram(struct vrms_xml_edit *definition, const char *path);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/import/domain.h"
 
+#include "cli/domain/pci.h"
 #include "common/format.h"
 
 #define QEMU_NAMESPACE "http://libvirt.org/schemas/domain/qemu/1.0"
@@ -68,30 +69,19 @@ static bool is_before(const struct vrms_import_description *vm, size_t a, size_t
 	return order < 0 || (order == 0 && a < b);
 }
 
-struct vrms_import_target_name vrms_import_target_of(const struct vrms_import_description *vm,
-						     size_t index)
+struct vrms_target_name vrms_import_target_of(const struct vrms_import_description *vm,
+					      size_t index)
 {
-	struct vrms_import_target_name name = {{target_letter(vm, index), 'd'}};
+	char letter = target_letter(vm, index);
 	int rank = 0;
 
 	for (size_t i = 0; i < vm->disk_count; i++) {
-		rank += target_letter(vm, i) == name.text[0] && is_before(vm, i, index);
+		rank += target_letter(vm, i) == letter && is_before(vm, i, index);
 	}
-	if (rank >= 26) {
-		name.text[2] = (char)('a' + rank / 26 - 1);
-	}
-	name.text[rank >= 26 ? 3 : 2] = (char)('a' + rank % 26);
-	return name;
+	return vrms_hardware_name_target(letter, rank);
 }
 
 /* ---- PCI addresses */
-
-static xmlNode *add_pci_address(xmlNode *device, int bus, int slot, int function)
-{
-	return vrms_xml_add(device, "address", "type", "pci", "domain", "0", "bus",
-			    number(bus).text, "slot", number(slot).text, "function",
-			    number(function).text, NULL);
-}
 
 /* Puts a device into its slot.  On Proxmox's q35 a device without one gets a free slot, because
  * libvirt would add root ports for it, which change the numbers of the buses. */
@@ -107,14 +97,8 @@ static void place(struct builder *builder, xmlNode *device, int slot)
 	}
 	if (slot > 0 && slot < SLOT_COUNT &&
 	    (is_q35 || (had_i440fx(builder->vm) && vrms_import_is_i440fx(builder->vm)))) {
-		add_pci_address(device, is_q35 ? PROXMOX_BUS : 0, slot, 0);
+		vrms_pci_add_address(device, is_q35 ? PROXMOX_BUS : 0, slot, 0);
 	}
-}
-
-static xmlNode *add_bridge(struct builder *builder, const char *model, int index)
-{
-	return vrms_xml_add(builder->definition->devices, "controller", "type", "pci", "index",
-			    number(index).text, "model", model, NULL);
 }
 
 /* Proxmox's q35 has four root ports and then a bridge to the bus with its devices, so that the
@@ -125,13 +109,18 @@ static void add_proxmox_buses(struct builder *builder)
 
 	for (int function = 0; function < 4; function++) {
 		xmlNode *address =
-		    add_pci_address(add_bridge(builder, "pcie-root-port", function + 1), 0, 0x1c,
-				    function);
+		    vrms_pci_add_address(vrms_pci_add_controller(builder->definition->devices,
+								 "pcie-root-port", function + 1),
+					 0, 0x1c, function);
 
 		vrms_xml_set(address, "multifunction", function == 0 ? "on" : NULL);
 	}
-	add_pci_address(add_bridge(builder, "dmi-to-pci-bridge", PROXMOX_BUS - 1), 0, 0x1e, 0);
-	add_pci_address(add_bridge(builder, "pci-bridge", PROXMOX_BUS), PROXMOX_BUS - 1, 1, 0);
+	vrms_pci_add_address(vrms_pci_add_controller(builder->definition->devices,
+						     "dmi-to-pci-bridge", PROXMOX_BUS - 1),
+			     0, 0x1e, 0);
+	vrms_pci_add_address(vrms_pci_add_controller(builder->definition->devices, "pci-bridge",
+						     PROXMOX_BUS),
+			     PROXMOX_BUS - 1, 1, 0);
 	for (size_t i = 0; i < vm->card_count; i++) {
 		builder->is_taken[vm->cards[i].pci_slot % SLOT_COUNT] = true;
 	}
@@ -164,13 +153,13 @@ static void place_in_vmware_slot(struct builder *builder, xmlNode *card, int ind
 			     "ICH9-LPC.acpi-pci-hotplug-with-bridge-support=off", NULL);
 		override = add_qemu_element(root, "override");
 	}
-	vrms_xml_add(add_bridge(builder, "pcie-root-port", index), "alias", "name", alias.text,
-		     NULL);
+	vrms_xml_add(vrms_pci_add_controller(builder->definition->devices, "pcie-root-port", index),
+		     "alias", "name", alias.text, NULL);
 	vrms_xml_add(vrms_xml_add(vrms_xml_add(override, "device", "alias", alias.text, NULL),
 				  "frontend", NULL),
 		     "property", "name", "slot", "type", "unsigned", "value", number(slot).text,
 		     NULL);
-	add_pci_address(card, index, 0, 0);
+	vrms_pci_add_address(card, index, 0, 0);
 }
 
 /* ---- disks */
@@ -228,30 +217,29 @@ static int ensure_controller(struct builder *builder, size_t index)
 }
 
 /* libvirt takes the SCSI ID of its "lsilogic" from the unit.  The disks of virtio-scsi are LUNs. */
-static void add_disk(struct builder *builder, size_t index, const struct vrms_xml_edit_disk *image)
+static void add_disk(struct builder *builder, size_t index, struct vrms_xml_edit_disk image)
 {
 	const struct vrms_import_disk *disk = &builder->vm->disks[index];
 	enum vrms_import_bus bus = vrms_import_new_bus(builder->vm, disk);
-	const struct vrms_import_target_name name = vrms_import_target_of(builder->vm, index);
+	const struct vrms_target_name name = vrms_import_target_of(builder->vm, index);
 	int rank = rank_of(builder->vm, index), port = rank % ports_of(bus);
 	int controller = bus <= VRMS_IMPORT_VIRTIO_SCSI ? ensure_controller(builder, index)
 							: rank / ports_of(bus);
 	bool is_target = bus <= VRMS_IMPORT_MEGASAS && bus != VRMS_IMPORT_LSI53C895A;
 	bool is_ide = bus == VRMS_IMPORT_IDE;
 
-	if (image->path == NULL) {
+	if (image.path == NULL) {
 		return;
 	}
 	if (bus == disk->bus && !is_ide && disk->unit < ports_of(bus) && ports_of(bus) > 7) {
 		port = disk->unit;
 	}
+	image.target = name.text;
 	xmlNode *element =
-	    vrms_xml_add(builder->definition->devices, "disk", "device", "disk", NULL);
+	    vrms_builder_add_disk_on(builder->definition, &image,
+				     bus <= VRMS_IMPORT_VIRTIO_SCSI ? "scsi"
+								    : vrms_import_bus_names[bus]);
 
-	vrms_xml_add(element, "driver", "name", "qemu", "cache", "none", "error_policy", "stop",
-		     "rerror_policy", "stop", NULL);
-	vrms_xml_add(element, "target", "dev", name.text, "bus",
-		     bus <= VRMS_IMPORT_VIRTIO_SCSI ? "scsi" : vrms_import_bus_names[bus], NULL);
 	vrms_xml_add(element, "boot", "order", number((int64_t)index + 1).text, NULL);
 	if (disk->serial[0] != '\0') {
 		vrms_xml_add_text(element, "serial", disk->serial);
@@ -268,16 +256,13 @@ static void add_disk(struct builder *builder, size_t index, const struct vrms_xm
 				 .text,
 			     NULL);
 	}
-	vrms_xml_edit_move_disk(builder->definition, name.text, image);
 }
 
 /* ---- the VM */
 
-static void add_card(struct builder *builder, const struct vrms_import_card *card, const char *net,
-		     int index)
+static xmlNode *add_card(struct builder *builder, const struct vrms_import_card *card, int index)
 {
-	vrms_xml_edit_add_net(builder->definition, net, false);
-	xmlNode *element = xmlLastElementChild(builder->definition->devices);
+	xmlNode *element = vrms_builder_add_card(builder->definition, false);
 
 	vrms_xml_set(vrms_xml_child(element, "model"), "type", card->model);
 	if (card->mac[0] != '\0') {
@@ -291,73 +276,57 @@ static void add_card(struct builder *builder, const struct vrms_import_card *car
 	} else {
 		place(builder, element, card->pci_slot);
 	}
+	return element;
 }
 
-static void set_board(struct vrms_xml_edit *definition, const struct vrms_import_description *vm)
+/* The licence of Windows depends on its sockets, so it keeps them. */
+struct vrms_builder_model vrms_import_model(const struct vrms_import_description *vm)
 {
-	xmlNode *os = vrms_xml_child(definition->root, "os");
-	const char *secure = vm->has_secure_boot ? "yes" : "no";
-
-	vrms_xml_remove_all(os, "boot");
-	if (vrms_import_is_i440fx(vm)) {
-		vrms_xml_set(vrms_xml_child(os, "type"), "machine", "pc");
-	}
-	if (vm->is_uefi) {
-		xmlNode *firmware = vrms_xml_add(os, "firmware", NULL);
-
-		vrms_xml_set(os, "firmware", "efi");
-		vrms_xml_add(firmware, "feature", "enabled", secure, "name", "enrolled-keys", NULL);
-		vrms_xml_add(firmware, "feature", "enabled", secure, "name", "secure-boot", NULL);
-	}
-	if (vm->has_tpm) {
-		vrms_xml_add(vrms_xml_add(definition->devices, "tpm", "model", "tpm-crb", NULL),
-			     "backend", "type", "emulator", "version", "2.0", "persistent_state",
-			     "yes", NULL);
-	}
+	return (struct vrms_builder_model){.name = vm->name,
+					   .memory_mib = (uint64_t)vm->memory_mib,
+					   .cpu_count = vm->cpu_count,
+					   .cores_per_socket =
+					       vm->is_windows ? vm->cores_per_socket : 0,
+					   .is_windows = vm->is_windows,
+					   .is_uefi = vm->is_uefi,
+					   .has_secure_boot = vm->has_secure_boot,
+					   .has_tpm = vm->has_tpm};
 }
 
-/* The editions of Windows for desktops use only two sockets.  Other guests get no topology, which
- * would keep "vrms vm edit --cpus" from changing the number. */
-static void set_sizes(struct vrms_xml_edit *definition, const struct vrms_import_description *vm)
-{
-	xmlNode *root = definition->root;
-	int64_t cores = vm->cores_per_socket;
-
-	vrms_xml_set_text(vrms_xml_child(root, "memory"), number(vm->memory_mib).text);
-	vrms_xml_set_text(vrms_xml_child(root, "vcpu"), number(vm->cpu_count).text);
-	if (vm->is_windows && cores > 1 && vm->cpu_count % cores == 0) {
-		vrms_xml_add(vrms_xml_ensure(root, "cpu"), "topology", "sockets",
-			     number(vm->cpu_count / cores).text, "cores", number(cores).text,
-			     "threads", "1", NULL);
-	}
-}
-
-void vrms_import_build_domain(struct vrms_xml_edit *definition,
-			      const struct vrms_import_description *vm,
-			      const struct vrms_xml_edit_disk *disks, const char *const *nets)
+int vrms_import_build_domain(struct vrms_xml_edit *definition,
+			     const struct vrms_import_description *vm,
+			     const struct vrms_xml_edit_disk *disks, const char *const *nets,
+			     struct vrms_error *error)
 {
 	struct builder builder = {definition, vm};
-	int card_count = 0;
+	xmlNode *os = vrms_xml_child(definition->root, "os");
+	int card_count = 0, rc = 0;
 
 	if (vm->uuid[0] != '\0') {
 		vrms_xml_add_text(definition->root, "uuid", vm->uuid);
 	}
-	set_sizes(definition, vm);
-	set_board(definition, vm);
+	vrms_xml_remove_all(os, "boot");
+	if (vrms_import_is_i440fx(vm)) {
+		vrms_xml_set(vrms_xml_child(os, "type"), "machine", "pc");
+	}
 	if (vm->board == VRMS_IMPORT_BOARD_PROXMOX_Q35) {
 		add_proxmox_buses(&builder);
 	}
 	/* VirtualBox has no hot-plug slots, so its guests say enp0s3 where QEMU's would say ens3.
 	 */
 	if (vm->board == VRMS_IMPORT_BOARD_VIRTUALBOX && vrms_import_is_i440fx(vm)) {
-		vrms_xml_add(add_bridge(&builder, "pci-root", 0), "target", "hotplug", "off", NULL);
+		vrms_xml_add(vrms_pci_add_controller(definition->devices, "pci-root", 0), "target",
+			     "hotplug", "off", NULL);
 	}
 	for (size_t i = 0; i < vm->disk_count; i++) {
-		add_disk(&builder, i, &disks[i]);
+		add_disk(&builder, i, disks[i]);
 	}
-	for (size_t i = 0; i < vm->card_count; i++) {
+	for (size_t i = 0; rc == 0 && i < vm->card_count; i++) {
 		if (strcmp(nets[i], "none") != 0) {
-			add_card(&builder, &vm->cards[i], nets[i], ++card_count);
+			rc = vrms_builder_connect_card(add_card(&builder, &vm->cards[i],
+								++card_count),
+						       nets[i], error);
 		}
 	}
+	return rc;
 }

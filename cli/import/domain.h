@@ -9,7 +9,8 @@
 #ifndef VRMS_CLI_IMPORT_DOMAIN_H
 #define VRMS_CLI_IMPORT_DOMAIN_H
 
-#include "cli/domain/xml_edit.h"
+#include "cli/domain/builder.h"
+#include "cli/domain/hardware.h"
 #include "cli/import/description.h"
 
 /* Returns whether the VM gets QEMU's older machine type, which alone has IDE. */
@@ -19,19 +20,19 @@ bool vrms_import_is_i440fx(const struct vrms_import_description *vm);
 enum vrms_import_bus vrms_import_new_bus(const struct vrms_import_description *vm,
 					 const struct vrms_import_disk *disk);
 
-struct vrms_import_target_name {
-	char text[8];
-};
-
 /* Returns the target of the disk with this index, such as "sda". */
-struct vrms_import_target_name vrms_import_target_of(const struct vrms_import_description *vm,
-						     size_t index);
+struct vrms_target_name vrms_import_target_of(const struct vrms_import_description *vm,
+					      size_t index);
 
-/* Adds all this to a definition of vrms_xml_edit_new_domain().  `disks` has an image for each disk,
- * and `nets` a text of vrms_xml_edit_add_net() for each card.  A disk without a path and a card on
- * "none" are left out. */
-void vrms_import_build_domain(struct vrms_xml_edit *definition,
-			      const struct vrms_import_description *vm,
-			      const struct vrms_xml_edit_disk *disks, const char *const *nets);
+/* Returns the guest's side of the model from which the definition is opened. */
+struct vrms_builder_model vrms_import_model(const struct vrms_import_description *vm);
+
+/* Adds the buses, disks and cards to that definition.  `disks` has an image for each disk, and
+ * `nets` a text for each card.  A disk without a path and a card on "none" are left out.  It
+ * returns what vrms_builder_connect_card() returns. */
+VRMS_MUST_CHECK int vrms_import_build_domain(struct vrms_xml_edit *definition,
+					     const struct vrms_import_description *vm,
+					     const struct vrms_xml_edit_disk *disks,
+					     const char *const *nets, struct vrms_error *error);
 
 #endif

@@ -13,6 +13,7 @@
 #include "cli/import/source.h"
 #include "cli/vm/config_file.h"
 #include "cli/vm/disks.h"
+#include "cli/vm/machine.h"
 #include "common/array.h"
 #include "common/clock.h"
 #include "common/file.h"
@@ -86,7 +87,7 @@ static int describe_image(struct import *import)
 	struct vrms_import_description *vm = &job->vm;
 	const char *format = vrms_import_image_suffix(job->source) ?: "raw";
 	struct vrms_error *error = import->task->error;
-	bool is_foreign = format[0] == 'v' || fnmatch("win*", options->os ?: "", FNM_CASEFOLD) == 0;
+	bool is_foreign = format[0] == 'v' || vrms_machine_os_is(import->task, "win");
 
 	import->is_image = true;
 	vm->cpu_count = vm->disk_count = 1;
@@ -152,8 +153,10 @@ static void apply_hardware_options(struct import *import)
 	struct vrms_import_description *vm = &import->job->vm;
 
 	if (options->os != NULL) {
-		vm->is_windows = fnmatch("win*", options->os, FNM_CASEFOLD) == 0;
+		vm->is_windows = vrms_machine_os_is(import->task, "win");
 	}
+	vm->has_tpm |=
+	    options->tpm || (import->is_image && vrms_machine_os_is(import->task, "win11"));
 	if (options->firmware != NULL) {
 		vm->is_uefi = strcmp(options->firmware, "uefi") == 0;
 		vm->has_secure_boot = false;

@@ -38,7 +38,7 @@ static int adopt(struct vrms_task *task)
 	if (options->name != NULL || options->memory_bytes > 0 || options->cpu_count > 0 ||
 	    options->to != NULL || options->nets.count > 0 || options->disks.count > 0 ||
 	    options->firmware != NULL || options->bus != NULL || options->base ||
-	    options->no_start) {
+	    options->no_start || options->tpm) {
 		return vrms_error_set(
 		    task->error, -EINVAL,
 		    "%s is no file, and a VM of this host's libvirt is taken as it "

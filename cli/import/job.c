@@ -6,8 +6,10 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "cli/domain/pci.h"
 #include "cli/import/domain.h"
 #include "cli/vm/disks_lvm.h"
+#include "cli/vm/machine.h"
 #include "common/units.h"
 #include "common/word_list.h"
 #include "lvm/group.h"
@@ -69,7 +71,8 @@ int vrms_import_check_own_file(const struct vrms_import_job *job,
 
 /* ---- networks */
 
-/* libvirt cannot tag a port of a Linux bridge, so each VLAN counts as a network of its own. */
+/* libvirt tags a port of a Linux bridge only since 11.0, so each VLAN counts as a network of its
+ * own. */
 static const char *network_of(struct vrms_task *task, const struct vrms_import_card *card)
 {
 	return card->vlan == 0 ? card->network
@@ -89,8 +92,7 @@ static bool has_one_network(const struct vrms_import_description *vm)
 
 bool vrms_import_is_plain_net(const char *text)
 {
-	return strchr(text, '=') == NULL ||
-	       (vrms_starts_with(text, "network=") && strchr(text, '=') == strrchr(text, '='));
+	return fnmatch("?(network=)*([!=])?(,vlan=*)", text, FNM_EXTMATCH) == 0;
 }
 
 const char *vrms_import_find_value(const struct vrms_texts *pairs, const char *key)
@@ -188,22 +190,20 @@ int vrms_import_place(struct vrms_import_job *job, const char *target, const cha
 
 /* ---- the definition */
 
-static void point_interfaces(struct vrms_import_job *job)
+static int point_interfaces(struct vrms_import_job *job)
 {
 	size_t index = 0;
 
 	VRMS_XML_FOR_EACH (card, job->new_vm.definition.devices, "interface") {
 		const char *net = index < job->vm.card_count ? job->nets[index++] : "none";
-		bool is_network = fnmatch("network=*", net, 0) == 0;
-		const char *type = is_network ? "network" : "bridge";
 
-		vrms_xml_remove_all(card, "source");
-		vrms_xml_set(card, "type", type);
-		vrms_xml_add(card, "source", type, is_network ? strchr(net, '=') + 1 : net, NULL);
 		if (strcmp(net, "none") == 0) {
 			vrms_xml_remove(card);
+		} else if (vrms_builder_connect_card(card, net, job->task->error) < 0) {
+			return -EINVAL;
 		}
 	}
+	return 0;
 }
 
 static void point_disks(struct vrms_import_job *job, const struct vrms_xml_edit_disk *images)
@@ -242,7 +242,12 @@ int vrms_import_adapt_definition(struct vrms_import_job *job)
 
 	list_images(job, images);
 	point_disks(job, images);
-	point_interfaces(job);
+	if (point_interfaces(job) < 0) {
+		return -EINVAL;
+	}
+	if (options->tpm) {
+		vrms_builder_add_tpm(definition);
+	}
 	vrms_xml_set_text(vrms_xml_ensure(definition->root, "name"), job->vm.name);
 	if (options->virt_type != NULL) {
 		vrms_xml_set(definition->root, "type", options->virt_type);
@@ -256,14 +261,19 @@ int vrms_import_adapt_definition(struct vrms_import_job *job)
 int vrms_import_build_definition(struct vrms_import_job *job)
 {
 	struct vrms_xml_edit_disk images[VRMS_IMPORT_DISKS_MAX];
-	int rc = vrms_new_vm_open(job->task, &job->new_vm, job->vm.name, job->vm.is_windows);
+	struct vrms_xml_edit *definition = &job->new_vm.definition;
+	int rc = vrms_machine_open(job->task, vrms_import_model(&job->vm), definition);
 
 	if (rc < 0) {
 		return rc;
 	}
 	list_images(job, images);
-	vrms_import_build_domain(&job->new_vm.definition, &job->vm, images, job->nets);
-	vrms_new_vm_add_devices(job->task, &job->new_vm);
+	rc = vrms_import_build_domain(definition, &job->vm, images, job->nets, job->task->error);
+	if (rc < 0) {
+		return rc;
+	}
+	vrms_machine_add_devices(job->task, definition);
+	vrms_pci_place_all(definition);
 	return 0;
 }
 

@@ -158,11 +158,11 @@ static int check_options(const struct move *move)
 				      "the running guest has a device that stays behind: detach "
 				      "it, or shut the VM down");
 	}
-	if (move->runs && (options->no_start || options->virt_type != NULL ||
+	if (move->runs && (options->no_start || options->tpm || options->virt_type != NULL ||
 			   options->memory_bytes > 0 || options->cpu_count > 0)) {
 		return vrms_error_set(move->task->error, -EINVAL,
-				      "--no-start, --virt-type, --memory and --cpus are not for a "
-				      "VM that runs");
+				      "--no-start, --tpm, --virt-type, --memory and --cpus are not "
+				      "for a VM that runs");
 	}
 	return 0;
 }

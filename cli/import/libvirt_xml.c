@@ -435,8 +435,7 @@ static int describe(const struct vrms_xml_edit *definition, const char *origin,
 	}
 	vrms_import_set_uuid(vm, definition->domain->uuid);
 	vm->memory_mib = (int64_t)definition->memory_mib;
-	vm->cpu_count =
-	    strtoll(vrms_xml_text(vrms_xml_child(definition->root, "vcpu")) ?: "1", NULL, 10);
+	vm->cpu_count = definition->cpu_count;
 	return vrms_import_finish(vm, origin, error);
 }
 

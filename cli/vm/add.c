@@ -6,10 +6,12 @@
 #include "cli/domain/backups.h"
 #include "cli/domain/disk_guard.h"
 #include "cli/domain/hosts.h"
+#include "cli/domain/pci.h"
 #include "cli/vm/commands.h"
 #include "cli/vm/config_file.h"
 #include "cli/vm/disks.h"
 #include "cli/vm/fit.h"
+#include "cli/vm/machine.h"
 #include "cli/vm/resource.h"
 #include "cli/vm/start_order.h"
 #include "cli/vm/sync.h"
@@ -299,93 +301,73 @@ static int create_vm(struct vrms_task *task, struct vrms_new_vm *new_vm)
 
 /* ---- add */
 
-int vrms_new_vm_open(struct vrms_task *task, struct vrms_new_vm *new_vm, const char *name,
-		     bool is_windows)
+static int read_definition(struct vrms_task *task, const char *path,
+			   struct vrms_xml_edit *definition)
 {
-	const char *type = vrms_vm_options(task)->virt_type;
-	json_t *model = NULL;
-	int rc = vrms_hosts_ask(task, NULL, NULL,
-				json_pack("{ss ss*}", "verb", "model", "type", type), &model);
+	const struct vrms_vm_options *options = vrms_vm_options(task);
+
+	if (options->virt_type != NULL || options->firmware != NULL) {
+		return vrms_error_set(task->error, -EINVAL, "--%s: %s has its own",
+				      options->virt_type != NULL ? "virt-type" : "firmware", path);
+	}
+	int rc = vrms_managed_vm_read_file(task, path, definition);
 
 	if (rc < 0) {
 		return rc;
 	}
-	if (type == NULL && !vrms_field_is(model, "type", "kvm")) {
-		VRMS_SAY(task, "this host has no KVM: %s is emulated, and slow", name);
-	}
-	const struct vrms_xml_edit_model host = {name, vrms_field_text(model, "type"),
-						 vrms_field_text(model, "arch"),
-						 vrms_field_text(model, "machine"), is_windows};
-
-	return vrms_xml_edit_new_domain(&new_vm->definition, &host, task->error);
+	return vrms_xml_edit_resize(definition, options->memory_bytes >> 20, options->cpu_count,
+				    task->error);
 }
 
-void vrms_new_vm_add_devices(struct vrms_task *task, struct vrms_new_vm *new_vm)
+static int build_definition(struct vrms_task *task, const char *name,
+			    struct vrms_xml_edit *definition)
 {
-	if (!vrms_vm_options(task)->no_watchdog) {
-		/* In a cluster the agent sees the pause and reports a failure, and Pacemaker
-		 * restarts the VM. */
-		vrms_xml_edit_add_watchdog(&new_vm->definition,
-					   task->cib != NULL ? "pause" : "reset");
-	}
-	if (!vrms_vm_options(task)->no_agent) {
-		vrms_xml_edit_add_agent(&new_vm->definition);
-	}
-}
-
-static int read_definition(struct vrms_task *task, struct vrms_new_vm *new_vm, bool is_windows)
-{
-	const char *word = task->args[0];
-
-	if (strchr(word, '/') != NULL || strcasecmp(strrchr(word, '.') ?: "", ".xml") == 0) {
-		if (vrms_vm_options(task)->virt_type != NULL) {
-			return vrms_error_set(task->error, -EINVAL, "--virt-type: %s has its own",
-					      word);
-		}
-		return vrms_managed_vm_read_file(task, word, &new_vm->definition);
-	}
 	if (vrms_vm_options(task)->memory_bytes == 0) {
 		return vrms_error_set(
 		    task->error, -EINVAL,
 		    "a new VM needs --memory; the name of a file has a '/' or ends in .xml");
 	}
-	int rc = vrms_new_vm_check_name(task, word);
+	int rc = vrms_new_vm_check_name(task, name);
 
-	return rc < 0 ? rc : vrms_new_vm_open(task, new_vm, word, is_windows);
+	return rc < 0 ? rc
+		      : vrms_machine_open(task, vrms_machine_from_options(task, name), definition);
 }
 
 int vrms_work_add(struct vrms_task *task)
 {
-	const struct vrms_vm_options *options = vrms_vm_options(task);
+	const struct vrms_texts *nets = &vrms_vm_options(task)->nets;
 	struct vrms_new_vm new_vm VRMS_CLEANUP(vrms_new_vm_done) = {
 	    .plan = vrms_task_own(task, json_object())};
 	struct vrms_xml_edit *definition = &new_vm.definition;
-	bool is_windows = strncasecmp(options->os ?: "", "win", 3) == 0;
+	const char *word = task->args[0];
+	bool is_file =
+	    strchr(word, '/') != NULL || strcasecmp(strrchr(word, '.') ?: "", ".xml") == 0;
+	bool is_windows = vrms_machine_os_is(task, "win");
 	int rc = vrms_managed_vms_open(task);
 
 	if (rc < 0) {
 		return rc;
 	}
-	rc = read_definition(task, &new_vm, is_windows);
+	rc = is_file ? read_definition(task, word, definition)
+		     : build_definition(task, word, definition);
 	if (rc < 0) {
 		return rc;
 	}
 	if (vrms_new_vm_confirm_standalone(task) < 0) {
 		return -ECANCELED;
 	}
-	rc = vrms_xml_edit_resize(definition, options->memory_bytes >> 20, options->cpu_count,
-				  task->error);
-	if (rc < 0) {
-		return rc;
-	}
 	rc = vrms_disks_plan_new(task, definition, is_windows, new_vm.plan);
+	for (size_t i = 0; rc == 0 && i < nets->count; i++) {
+		rc = vrms_builder_connect_card(vrms_builder_add_card(definition, is_windows),
+					       nets->rows[i], task->error);
+	}
 	if (rc < 0) {
 		return rc;
 	}
-	for (size_t i = 0; i < options->nets.count; i++) {
-		vrms_xml_edit_add_net(definition, options->nets.rows[i], is_windows);
+	vrms_machine_add_devices(task, definition);
+	if (!is_file) {
+		vrms_pci_place_all(definition);
 	}
-	vrms_new_vm_add_devices(task, &new_vm);
 	return create_vm(task, &new_vm);
 }
 

@@ -25,13 +25,6 @@ VRMS_MUST_CHECK int vrms_new_vm_confirm_standalone(struct vrms_task *task);
 /* Returns -EINVAL for a name that a VM cannot have. */
 VRMS_MUST_CHECK int vrms_new_vm_check_name(struct vrms_task *task, const char *name);
 
-/* Opens a definition without disks and networks that suits this host's libvirt and --virt-type. */
-VRMS_MUST_CHECK int vrms_new_vm_open(struct vrms_task *task, struct vrms_new_vm *new_vm,
-				     const char *name, bool is_windows);
-
-/* Adds the watchdog and the guest agent's channel, unless the options say otherwise. */
-void vrms_new_vm_add_devices(struct vrms_task *task, struct vrms_new_vm *new_vm);
-
 /* These are the three steps in their order.  The first makes all checks, changes nothing and sets
  * new_vm->vm.  The second creates the planned disks.  The third stores the definition, creates the
  * resource and starts the VM.  The last two register their undos. */

@@ -8,6 +8,7 @@
 
 #include "backup/disk/image_lock.h"
 #include "cli/domain/backups.h"
+#include "cli/domain/builder.h"
 #include "cli/domain/hardware.h"
 #include "cli/vm/users.h"
 #include "common/parse.h"
@@ -141,14 +142,14 @@ int vrms_disks_plan_volume(struct vrms_task *task, struct vrms_xml_edit *definit
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_xml_edit_add_disk(definition, &disk, is_windows);
+	vrms_builder_add_disk(definition, &disk, is_windows);
 	return 0;
 }
 
 static int plan_text(struct vrms_task *task, struct vrms_xml_edit *definition, const char *text,
-		     bool is_windows, json_t *plan)
+		     bool is_cdrom, bool is_windows, json_t *plan)
 {
-	struct vrms_xml_edit_disk disk = {.is_cdrom = text == vrms_vm_options(task)->iso};
+	struct vrms_xml_edit_disk disk = {.is_cdrom = is_cdrom};
 	struct vrms_disk_request request = {0};
 	int rc = disk.is_cdrom ? 0 : vrms_disks_parse_request(task, text, &request);
 
@@ -166,30 +167,28 @@ static int plan_text(struct vrms_task *task, struct vrms_xml_edit *definition, c
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_xml_edit_add_disk(definition, &disk, is_windows);
+	vrms_builder_add_disk(definition, &disk, is_windows);
 	return 0;
 }
 
 int vrms_disks_plan_new(struct vrms_task *task, struct vrms_xml_edit *definition, bool is_windows,
 			json_t *plan)
 {
-	const struct vrms_texts *texts = &vrms_vm_options(task)->disks;
+	const struct vrms_vm_options *options = vrms_vm_options(task);
+	size_t count = options->disks.count + options->isos.count;
+	int rc = 0;
 
-	if (definition->domain->drive_count + texts->count >= VRMS_XML_EDIT_DISKS_MAX &&
-	    (texts->count > 0 || vrms_vm_options(task)->iso != NULL)) {
+	if (count > 0 && definition->domain->drive_count + count > VRMS_BUILDER_DISKS_MAX) {
 		return vrms_error_set(task->error, -E2BIG,
 				      "so many disks have to be described in a file");
 	}
-	for (size_t i = 0; i < texts->count + (vrms_vm_options(task)->iso != NULL); i++) {
-		int rc = plan_text(task, definition,
-				   i == texts->count ? vrms_vm_options(task)->iso : texts->rows[i],
-				   is_windows, plan);
-
-		if (rc < 0) {
-			return rc;
-		}
+	for (size_t i = 0; rc == 0 && i < options->disks.count; i++) {
+		rc = plan_text(task, definition, options->disks.rows[i], false, is_windows, plan);
 	}
-	return 0;
+	for (size_t i = 0; rc == 0 && i < options->isos.count; i++) {
+		rc = plan_text(task, definition, options->isos.rows[i], true, is_windows, plan);
+	}
+	return rc;
 }
 
 /* Chooses the path of a copy, or returns NULL.  `requested` is {part: path} from --disk, and the

@@ -4,6 +4,8 @@
 noinst_LIBRARIES += cli/libvrms-vm-core.a
 cli_libvrms_vm_core_a_SOURCES = \
 	cli/domain/xml_edit.c cli/domain/xml_edit.h \
+	cli/domain/builder.c cli/domain/builder.h \
+	cli/domain/pci.c cli/domain/pci.h \
 	cli/domain/delta.c cli/domain/delta.h cli/domain/delta_print.c \
 	cli/domain/hardware.c cli/domain/hardware.h \
 	cli/domain/options.c cli/domain/options.h \
@@ -26,6 +28,7 @@ vrms_SOURCES += \
 	cli/vm/fit.c cli/vm/fit.h \
 	cli/domain/hosts.c cli/domain/hosts.h \
 	cli/vm/list.c \
+	cli/vm/machine.c cli/vm/machine.h \
 	cli/domain/disk_guard.c cli/domain/disk_guard.h \
 	cli/domain/lookup.c cli/domain/lookup.h \
 	cli/vm/migrate.c \

@@ -43,19 +43,21 @@ static const struct vrms_param options[] = {
      .shortdesc = "the number of the VM's processors"},
     {"disk", LIST(disks, "DISK"), .shortdesc = "a disk and its size or file, such as vda=40G"},
     {"net", LIST(nets, "BRIDGE"),
-     .shortdesc = "add a network card on this bridge, or on libvirt's network=NAME"},
-    {"iso", TEXT(iso, "FILE"),
+     .shortdesc = "add a network card on this bridge, or on libvirt's network=NAME; "
+		  "BRIDGE,vlan=TAG puts it into a VLAN"},
+    {"iso", LIST(isos, "FILE"),
      .shortdesc = "add a CD, from which the VM boots while its disk is empty"},
     {"os", TEXT(os, "ID"),
      .shortdesc = "the guest's operating system; an ID that begins with win gets SATA, e1000e and "
-		  "local time, and any other gets virtio"},
+		  "local time, and any other gets virtio; win11 also gets UEFI and a TPM"},
+    {"tpm", FLAG(tpm), .shortdesc = "add a TPM 2.0"},
     {"to", TEXT(to, "DIR|GROUP"),
      .shortdesc = "the directory or volume group for the disks, by default the only group"},
     {"name", TEXT(name, "NAME"), .shortdesc = "the VM's name, by default the one that it had"},
     {"source-dir", LIST(source_dirs, "[STORAGE=]DIR"),
      .shortdesc = "a further directory from which the source's disks may be read"},
     {"firmware", TEXT(firmware, "TYPE"), .choices = firmwares,
-     .shortdesc = "the firmware, by default the one that the VM had"},
+     .shortdesc = "the firmware, by default bios or the one that an imported VM had"},
     {"bus", TEXT(bus, "BUS"), .choices = buses,
      .shortdesc = "the bus of all disks, by default the one that each had"},
     {"base", FLAG(base),
@@ -204,13 +206,13 @@ static const struct vrms_command commands[] = {
     ROW(pause, "[VM]...", "all on" ASKS, "pause the processors of VMs", NULL,
 	"vrms vm pause web1"),
     ROW(resume, "[VM]...", "all on" ASKS, "resume paused VMs", NULL, "vrms vm resume web1"),
-    ROW(add, "FILE.xml|NAME", "memory cpus disk net iso os virt-type no-watchdog no-agent "
-	"no-start config-folder no-wait" RESOURCE WAITS,
+    ROW(add, "FILE.xml|NAME", "memory cpus disk net iso os firmware tpm virt-type no-watchdog "
+	"no-agent no-start config-folder no-wait" RESOURCE WAITS,
 	"create a VM with its disks, its definition and its resource",
 	"DISK is PATH[,size=SIZE][,format=qcow2|raw], and a disk with a size is created. Or it "
 	"is [TARGET=][GROUP:]SIZE, such as vda=40G, for a new volume (see vrms storage).\n"
 	OVERRULES, "vrms vm add web1 --memory 4G --net br0 --disk /srv/vm/web1.qcow2,size=40G"),
-    ROW(import, "SOURCE...", "to net name memory cpus disk source-dir firmware bus os base "
+    ROW(import, "SOURCE...", "to net name memory cpus disk source-dir firmware tpm bus os base "
 	"state-dir virt-type no-watchdog no-agent no-start config-folder" RESOURCE WAITS,
 	"bring VMs from VMware, Proxmox, Hyper-V or libvirt into the cluster",
 	"SOURCE is an .ova, .ovf or .vmx file, a .conf file of Proxmox, or a disk image. Or it "

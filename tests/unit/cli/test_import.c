@@ -40,15 +40,17 @@ static void must_read(vrms_import_reader *reader, const char *text)
 static void must_have(const char *const *paths)
 {
 	struct vrms_xml_edit definition VRMS_CLEANUP(vrms_xml_edit_done) = {0};
-	const struct vrms_xml_edit_model model = {vm.name, "kvm", "x86_64", "q35"};
+	struct vrms_builder_model model = vrms_import_model(&vm);
 	struct vrms_xml_edit_disk disks[VRMS_IMPORT_DISKS_MAX];
 	const char *nets[] = {"br0", "network=lan", "none"};
 
 	for (size_t i = 0; i < vm.disk_count; i++) {
 		disks[i] = (struct vrms_xml_edit_disk){vm.disks[i].file, "qcow2"};
 	}
-	ck_assert_int_eq(vrms_xml_edit_new_domain(&definition, &model, NULL), 0);
-	vrms_import_build_domain(&definition, &vm, disks, nets);
+	model.type = "kvm";
+	model.machine_type = "q35";
+	ck_assert_int_eq(vrms_builder_open(&definition, &model, NULL), 0);
+	ck_assert_int_eq(vrms_import_build_domain(&definition, &vm, disks, nets, NULL), 0);
 	ck_assert_int_eq(vrms_xml_edit_serialize(&definition, NULL), 0);
 	xmlXPathContext *context = xmlXPathNewContext(definition.document);
 
@@ -133,7 +135,8 @@ START_TEST(only_the_present_state_of_a_proxmox_vm_counts)
 	ck_assert_str_eq(vm.disks[1].format, "raw");
 	ck_assert_int_eq(vm.cards[0].vlan, 5);
 	ck_assert(vm.left[VRMS_IMPORT_LEFT_SNAPSHOTS] && vm.left[VRMS_IMPORT_LEFT_CDROM]);
-	MUST_HAVE("/domain[memory=96][vcpu=6]", "//type[@machine='pc']", "count(//interface) = 1",
+	MUST_HAVE("/domain[memory=96][vcpu/@current=6]", "//type[@machine='pc']",
+		  "count(//interface) = 1",
 		  "//interface[link/@state='down']/address[@bus=0][@slot=19]",
 		  "//disk[boot/@order=1]/address[@slot=11]");
 }
@@ -152,7 +155,7 @@ START_TEST(an_ovf_is_read_in_its_default_configuration)
 	ck_assert_str_eq(vm.name, "a-b");
 	ck_assert_str_eq(vm.disks[0].file, "a b.vmdk");
 	ck_assert(vm.cards[0].is_slot_assumed);
-	MUST_HAVE("/domain[memory=3072][vcpu=2]", "//*[@alias='ua-nic1']//*[@value=160]");
+	MUST_HAVE("/domain[memory=3072][vcpu/@current=2]", "//*[@alias='ua-nic1']//*[@value=160]");
 }
 END_TEST
 

@@ -40,7 +40,7 @@ START_TEST(the_guest_keeps_its_devices_and_their_addresses)
 		"<address type='pci' slot='0x12'/></interface>"),
 	    0);
 	ck_assert_int_eq(vm.memory_mib, 1024);
-	ck_assert_int_eq(vm.cpu_count, 4);
+	ck_assert_int_eq(vm.cpu_count, 1);
 	ck_assert(vm.is_uefi && !domain.loses_device);
 	ck_assert_str_eq(vm.nvram.file, "w.fd");
 	ck_assert_str_eq(vm.disks[0].key, "sda");

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <errno.h>
 
-#include "cli/domain/xml_edit.h"
+#include "cli/domain/builder.h"
 #include "hypervisor/domain_identity.h"
 #include "tests/unit/unit.h"
 
@@ -54,15 +54,16 @@ START_TEST(disks_and_cds_get_targets_of_their_own)
 {
 	struct vrms_xml_edit vm VRMS_CLEANUP(vrms_xml_edit_done) = {0};
 
-	ck_assert_int_eq(vrms_xml_edit_new_domain(
-			     &vm, &(struct vrms_xml_edit_model){"w", "kvm", "x86_64", "q35", true},
-			     NULL),
+	ck_assert_int_eq(vrms_builder_open(&vm,
+					   &(struct vrms_builder_model){"w", "kvm", "x86_64", "q35",
+									.memory_mib = 64,
+									.cpu_count = 1},
+					   NULL),
 			 0);
-	vrms_xml_edit_add_disk(&vm,
-			       &(struct vrms_xml_edit_disk){"/dev/x", "raw", .is_device = true},
-			       true);
-	vrms_xml_edit_add_disk(&vm, &(struct vrms_xml_edit_disk){"/cd", "raw", .is_cdrom = true},
-			       true);
+	vrms_builder_add_disk(&vm, &(struct vrms_xml_edit_disk){"/dev/x", "raw", .is_device = true},
+			      true);
+	vrms_builder_add_disk(&vm, &(struct vrms_xml_edit_disk){"/cd", "raw", .is_cdrom = true},
+			      true);
 	ck_assert_int_eq(vrms_xml_edit_serialize(&vm, NULL), 0);
 	ck_assert_str_eq(vm.domain->drives[0].type, "block");
 	ck_assert_str_eq(vm.domain->drives[1].target, "sdb");
