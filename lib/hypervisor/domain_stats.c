@@ -6,6 +6,40 @@
 #include "hypervisor/start_mark.h"
 #include "hypervisor/vm_state.h"
 
+enum { DISK_COUNT_MAX = 64, MONITOR_STUCK_MS = 10000 };
+
+/* No disk has an error if the agent has just resumed the guest, and that is no failure either. */
+static bool lacks_only_space(virDomainPtr domain)
+{
+	virDomainDiskError errors[DISK_COUNT_MAX];
+	virDomainControlInfo control;
+
+	if (virDomainGetControlInfo(domain, &control, 0) < 0 ||
+	    (control.state == VIR_DOMAIN_CONTROL_OCCUPIED &&
+	     control.stateTime > MONITOR_STUCK_MS)) {
+		return false;
+	}
+	int count = virDomainGetDiskErrors(domain, errors, DISK_COUNT_MAX, 0), full_count = 0;
+
+	for (int i = 0; i < count; i++) {
+		full_count += errors[i].error == VIR_DOMAIN_DISK_ERROR_NO_SPACE;
+		free(errors[i].disk);
+	}
+	return full_count == count;
+}
+
+int vrms_domain_stats_state(virDomainPtr domain, int *ret_state, int *ret_reason)
+{
+	if (virDomainGetState(domain, ret_state, ret_reason, 0) < 0) {
+		return -1;
+	}
+	if (vrms_vm_health_from(*ret_state, *ret_reason) == VRMS_VM_IO_ERROR &&
+	    lacks_only_space(domain)) {
+		*ret_reason = VRMS_PAUSED_NO_SPACE;
+	}
+	return 0;
+}
+
 static json_t *describe_domain(virDomainPtr domain)
 {
 	virDomainInfo info;
@@ -18,7 +52,7 @@ static json_t *describe_domain(virDomainPtr domain)
 	int state = info.state;
 
 	if (state != VIR_DOMAIN_RUNNING && state != VIR_DOMAIN_SHUTOFF &&
-	    virDomainGetState(domain, &state, &reason, 0) < 0) {
+	    vrms_domain_stats_state(domain, &state, &reason) < 0) {
 		return NULL;
 	}
 	enum vrms_vm_health health = vrms_vm_health_from(state, reason);
@@ -30,8 +64,8 @@ static json_t *describe_domain(virDomainPtr domain)
 							 : "running";
 
 	return json_pack("{s:i, s:s, s:s*, s:s*, s:I, s:i, s:I}", "id", (int)virDomainGetID(domain),
-			 "state", state_name, "trouble",
-			 has_failed ? vrms_vm_health_text(health) : NULL, "waits_for",
+			 "state", state_name, "trouble", vrms_vm_health_trouble(health),
+			 "waits_for",
 			 vrms_start_mark_waits(domain, state, &mark) ? mark.awaited : NULL,
 			 "memory_bytes", (json_int_t)info.maxMem * 1024, "cpus",
 			 (int)info.nrVirtCpu, "cpu_ms", (json_int_t)(info.cpuTime / 1000000));

@@ -11,11 +11,15 @@
 #include <jansson.h>
 #include <libvirt/libvirt.h>
 
+/* Works like virDomainGetState(), and also knows VRMS_PAUSED_NO_SPACE (hypervisor/vm_state.h).  For
+ * that it asks a QEMU that an I/O error has paused, unless that QEMU is known to hang. */
+int vrms_domain_stats_state(virDomainPtr domain, int *ret_state, int *ret_reason);
+
 /* Returns {name: {id, state, trouble, waits_for, memory_bytes, cpus, cpu_ms}}, or NULL when
  * libvirt has failed.  `waits_for` is `awaited` of hypervisor/start_mark.h.
  *
- * The state is running, paused, stopped or failed, and `trouble` describes a failure.  No QEMU is
- * asked, so one that hangs does not delay the answer.
+ * The state is running, paused, stopped or failed, and `trouble` describes a failure or a lack of
+ * space.  No running QEMU is asked, so one that hangs does not delay the answer.
  * flags: virConnectListAllDomainsFlags. */
 json_t *vrms_domain_stats_query(virConnectPtr connection, unsigned int flags);
 

@@ -193,7 +193,7 @@ static int destroy(struct vrms_hypervisor *hypervisor, const char *uuid, struct 
 	return vrms_libvirt_do(hypervisor, uuid, virDomainDestroy, error);
 }
 
-static int on_resume(virDomainPtr domain)
+int vrms_libvirt_resume(virDomainPtr domain)
 {
 	int state = VIR_DOMAIN_NOSTATE;
 
@@ -206,7 +206,7 @@ static int on_resume(virDomainPtr domain)
 
 static int resume(struct vrms_hypervisor *hypervisor, const char *uuid, struct vrms_error *error)
 {
-	return vrms_libvirt_do(hypervisor, uuid, on_resume, error);
+	return vrms_libvirt_do(hypervisor, uuid, vrms_libvirt_resume, error);
 }
 
 /* Whether the guest holds its end of the agent's channel open, as the live definition says.

@@ -22,4 +22,7 @@ VRMS_MUST_CHECK int vrms_hypervisor_libvirt_new(const char *uri, const struct vr
 void vrms_hypervisor_libvirt_free(struct vrms_hypervisor *hypervisor); /* accepts NULL */
 VRMS_DEFINE_CLEANUP(struct vrms_hypervisor *, vrms_hypervisor_libvirt_free);
 
+/* Works like virDomainResume(), and also wakes a guest that has suspended itself. */
+int vrms_libvirt_resume(virDomainPtr domain);
+
 #endif

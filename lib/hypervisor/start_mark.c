@@ -40,6 +40,10 @@ int vrms_start_mark_write(virDomainPtr domain, const struct vrms_start_mark *mar
 {
 	char text[VRMS_AWAITED_BYTES + 64];
 
+	if (mark->has_answered) {
+		(void)virDomainSetMetadata(domain, VIR_DOMAIN_METADATA_ELEMENT, NULL, NULL,
+					   VRMS_READY_SPACE, VIR_DOMAIN_AFFECT_LIVE);
+	}
 	(void)snprintf(text, sizeof(text), OPENING "%lld %s</start>", (long long)mark->since_ms,
 		       mark->awaited);
 	return virDomainSetMetadata(domain, VIR_DOMAIN_METADATA_ELEMENT,

@@ -18,6 +18,16 @@
 /* In vrmsd's journal, the awaited resources follow these words. */
 #define VRMS_START_MARK_NOTE "waits for "
 
+/* These notes in that journal show that the guest has booted. */
+#define VRMS_GUEST_AGENT_NOTE "its guest agent has connected"
+#define VRMS_READY_NOTE       "it has passed its test of readiness"
+/* No element has this namespace.  Its removal tells vm-watch of a passed test, because libvirt
+ * sends an event for every such call (qemuDomainSetMetadata()). */
+#define VRMS_READY_SPACE "urn:vrms:ready"
+
+/* This stands in the place of the awaited resources while a guest pauses between its crashes. */
+#define VRMS_AWAITED_CRASH_PAUSE "crash-loop-pause"
+
 enum { VRMS_AWAITED_BYTES = 256 };
 
 struct vrms_start_mark {
@@ -26,6 +36,7 @@ struct vrms_start_mark {
 	/* The ids of the resources that the paused guest waits for, separated by blanks; "": the
 	 * guest boots. */
 	char awaited[VRMS_AWAITED_BYTES];
+	bool has_answered; /* The writer announces a passed test of readiness.  It is not stored. */
 };
 
 /* Both return 0, or -1 with libvirt's error set.  A mark in another form counts as none, and

@@ -27,6 +27,7 @@ static const struct {
     {VIR_DOMAIN_PAUSED, VIR_DOMAIN_PAUSED_POSTCOPY_FAILED, VRMS_VM_POSTCOPY_FAILED},
     {VIR_DOMAIN_PAUSED, VRMS_LIBVIRT_PAUSED_API_ERROR, VRMS_VM_NOT_RESUMED},
     {VIR_DOMAIN_PAUSED, VRMS_PAUSED_KVM_ERROR, VRMS_VM_KVM_ERROR},
+    {VIR_DOMAIN_PAUSED, VRMS_PAUSED_NO_SPACE, VRMS_VM_NO_SPACE},
     {VIR_DOMAIN_PAUSED, ANY, VRMS_VM_HEALTHY},
     {VIR_DOMAIN_SHUTDOWN, ANY, VRMS_VM_HEALTHY}, /* on its way; the process still holds disks */
     {VIR_DOMAIN_SHUTOFF, VIR_DOMAIN_SHUTOFF_CRASHED, VRMS_VM_CRASHED},
@@ -44,6 +45,7 @@ static const struct {
     [VRMS_VM_OFF] = {false, "not running"},
     [VRMS_VM_HEALTHY] = {false, "running"},
     [VRMS_VM_IO_ERROR] = {true, "paused by an I/O error of a disk"},
+    [VRMS_VM_NO_SPACE] = {false, "paused because its storage is full"},
     [VRMS_VM_PANICKED] = {true, "stopped by a panic of the guest's kernel"},
     [VRMS_VM_WATCHDOG] = {true, "paused by its watchdog"},
     [VRMS_VM_CRASHED] = {true, "crashed"},
@@ -80,6 +82,12 @@ const char *vrms_vm_health_text(enum vrms_vm_health health)
 {
 	assert(health < VRMS_VM_HEALTH_COUNT);
 	return healths[health].text;
+}
+
+const char *vrms_vm_health_trouble(enum vrms_vm_health health)
+{
+	return health == VRMS_VM_OFF || health == VRMS_VM_HEALTHY ? NULL
+								  : vrms_vm_health_text(health);
 }
 
 bool vrms_vm_reboots_after_panic(const char *xml)

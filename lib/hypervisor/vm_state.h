@@ -21,12 +21,16 @@ enum vrms_vm_health {
 	VRMS_VM_POSTCOPY_FAILED, /* paused in the middle of a failed post-copy migration */
 	VRMS_VM_NOT_RESUMED,     /* paused by libvirt for a job, which could not resume it */
 	VRMS_VM_KVM_ERROR,       /* paused by QEMU, for KVM cannot go on; only a reset helps */
+	VRMS_VM_NO_SPACE,        /* paused because its storage is full, which is no failure */
 	VRMS_VM_HEALTH_COUNT
 };
 
 /* A reason of ours for VIR_DOMAIN_PAUSED: libvirt calls it unknown, QEMU "internal-error".
  * Source: QEMU's kvm_cpu_exec(), RUN_STATE_INTERNAL_ERROR. */
 enum { VRMS_PAUSED_KVM_ERROR = 1000 };
+
+/* vrms_domain_stats_state() gives this reason in place of an I/O error that is a lack of space. */
+enum { VRMS_PAUSED_NO_SPACE = 1001 };
 
 /* True where libvirt's word is not enough, and QEMU has to be asked. */
 bool vrms_vm_state_is_unexplained(int state, int reason);
@@ -41,6 +45,9 @@ bool vrms_vm_health_is_failure(enum vrms_vm_health health);
 
 /* "paused by an I/O error" ...: completes "the domain is ...". */
 const char *vrms_vm_health_text(enum vrms_vm_health health);
+
+/* Returns that text if the admin has to know of it, and NULL for a domain that is well or off. */
+const char *vrms_vm_health_trouble(enum vrms_vm_health health);
 
 /* True when the definition says that libvirt boots the guest again after a panic: until then its
  * state is "crashed".

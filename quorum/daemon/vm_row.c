@@ -178,7 +178,10 @@ void vrms_vm_row_take_evidence(struct vrms_vm_row *vm, enum vrms_reason reason)
 {
 	bool is_io = reason == VRMS_REASON_VM_IO_ERROR || reason == VRMS_REASON_VM_IO_NO_SPACE;
 
-	if (is_io && vm->resource.io_policy == VRMS_VM_IO_AGENT) {
+	/* The event that names the cause precedes the one about the pause
+	 * (qemuProcessHandleIOError()). */
+	vm->lacks_space = vm->lacks_space || reason == VRMS_REASON_VM_IO_NO_SPACE;
+	if (is_io && (vm->lacks_space || vm->resource.io_policy == VRMS_VM_IO_AGENT)) {
 		vrms_vm_row_record(vm, "left to its agent", reason, vrms_reason_text(reason));
 		return;
 	}

@@ -21,7 +21,8 @@ struct vrms_vm_row {
 	bool is_agent_busy; /* that file has gone: an operation has begun */
 	bool was_busy;      /* as the core was told */
 	bool is_listed;
-	pid_t ended_pid; /* the last one that quorum/daemon/self_stop.h has ended */
+	bool lacks_space; /* its storage was full, and it has not been resumed since */
+	pid_t ended_pid;  /* the last one that quorum/daemon/self_stop.h has ended */
 	qb_loop_timer_handle death_timer; /* 0: no unexplained death */
 };
 

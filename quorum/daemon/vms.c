@@ -29,7 +29,7 @@ enum {
 static void take_running(struct vrms_vm_row *vm)
 {
 	vm->is_listed = true;
-	vm->is_migrating = vm->is_agent_busy = false;
+	vm->is_migrating = vm->is_agent_busy = vm->lacks_space = false;
 	vrms_vm_row_tell_busy(vm);
 	vrms_vm_row_feed(vm, (struct vrms_fault_event){.kind = VRMS_FAULT_RUNNING});
 }

@@ -2,7 +2,10 @@
 #include "quorum/watch/hold_watch.h"
 
 #include "common/child.h"
+#include "common/format.h"
+#include "common/local_time.h"
 #include "common/log.h"
+#include "common/word_list.h"
 #include "common/xml.h"
 #include "pacemaker/cib_change.h"
 #include "pacemaker/cib_hold.h"
@@ -96,6 +99,31 @@ static void delete_probe_copies(const struct vrms_cib *cib)
 	}
 }
 
+/* Deletes the expired bans of agents/vm/vm_crash_loop.h, and returns whether there is any ban. */
+static bool sweep_crash_bans(const struct vrms_cib *cib)
+{
+	bool has_bans = false;
+
+	VRMS_XML_FOR_EACH (ban, vrms_cib_section(cib, "constraints"), "rsc_location") {
+		const char *id = vrms_xml_get(ban, "id") ?: "";
+		const char *end =
+		    vrms_xml_get(vrms_xml_child(vrms_xml_child(ban, "rule"), "date_expression"),
+				 "end");
+
+		if (end == NULL || !vrms_starts_with(id, VRMS_CIB_CRASH_PREFIX)) {
+			continue;
+		}
+		has_bans = true;
+		if (vrms_cib_has_quorum(cib, false) && strcmp(end, vrms_utc_date_in(0).text) < 0) {
+			struct vrms_format xpath = vrms_format("//rsc_location[@id='%s']", id);
+
+			start(id, "deleting the expired ban",
+			      VRMS_ARGV(VRMS_CIB_DELETE(xpath.text)));
+		}
+	}
+	return has_bans;
+}
+
 bool vrms_hold_watch_sweep(const xmlNode *root, const char *node)
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
@@ -120,6 +148,7 @@ bool vrms_hold_watch_sweep(const xmlNode *root, const char *node)
 			      VRMS_ARGV(VRMS_LIBEXECDIR "/vm-cib-status", "--refresh", id, node));
 		}
 	}
+	has_holds = sweep_crash_bans(cib) || has_holds;
 	delete_probe_copies(cib);
 	return remind_of_probe(cib, node) || has_holds;
 }

@@ -54,6 +54,9 @@ static const struct {
     {VIR_DOMAIN_EVENT_STOPPED, VIR_DOMAIN_EVENT_STOPPED_FROM_SNAPSHOT,
      IS(MOVING, "stopped: goes back to a snapshot")},
     {VIR_DOMAIN_EVENT_STOPPED, ANY, FAILED(STOPPED_DESTROYED, "stopped: by somebody's will")},
+    /* The domain keeps running (processGuestCrashloadedEvent()), and kdump reboots the guest. */
+    {VIR_DOMAIN_EVENT_CRASHED, VIR_DOMAIN_EVENT_CRASHED_CRASHLOADED,
+     NOTE("its kernel panicked, and the guest writes a crash dump")},
     /* Libvirt may be about to boot it again (on_crash): its state tells a moment later. */
     {VIR_DOMAIN_EVENT_CRASHED, ANY, NOTE("its kernel panicked")},
     {VIR_DOMAIN_EVENT_SHUTDOWN, ANY, NOTE("shutting down")},
@@ -64,6 +67,7 @@ static const struct vrms_vm_sign healths[VRMS_VM_HEALTH_COUNT] = {
     [VRMS_VM_OFF] = NOTE("off"),
     [VRMS_VM_HEALTHY] = IS(LISTED, "active"),
     [VRMS_VM_IO_ERROR] = FAILED(IO_ERROR, "found paused by an I/O error"),
+    [VRMS_VM_NO_SPACE] = FAILED(IO_NO_SPACE, "found paused: no space"),
     [VRMS_VM_PANICKED] = FAILED(PANICKED, "found panicked"),
     [VRMS_VM_WATCHDOG] = FAILED(WATCHDOG, "found paused by its watchdog"),
     [VRMS_VM_CRASHED] = FAILED(STOPPED_CRASHED, "found crashed"),

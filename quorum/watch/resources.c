@@ -7,7 +7,6 @@
 
 #include "common/file.h"
 #include "hypervisor/domain_xml.h"
-#include "lvm/group.h"
 #include "quorum/api/vm_socket.h"
 
 void vrms_resources_send(const struct vrms_resources *resources,
@@ -19,9 +18,6 @@ void vrms_resources_send(const struct vrms_resources *resources,
 	if (row != NULL) {
 		memcpy(word.domain, row->domain, sizeof(word.domain));
 		word.resource = row->vm.resource;
-		if (row->has_volumes && strcmp(word.resource.provider, "vrms") == 0) {
-			word.resource.io_policy = VRMS_VM_IO_AGENT;
-		}
 	}
 	snprintf(word.text, sizeof(word.text), "%s", text);
 	/* Fails only when vrmsd is gone, and then this process ends. */
@@ -44,10 +40,6 @@ static int read_domain(struct vrms_resource_row *row, struct vrms_error *error)
 	if (strcmp(xml->name, row->domain) != 0) {
 		g_strlcpy(row->domain, xml->name, sizeof(row->domain));
 		row->is_told = false;
-	}
-	row->has_volumes = false;
-	for (size_t i = 0; i < xml->drive_count; i++) {
-		row->has_volumes = row->has_volumes || vrms_lv_is(xml->drives[i].path);
 	}
 	return 0;
 }

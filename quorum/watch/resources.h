@@ -17,8 +17,7 @@ struct vrms_resource_row {
 	char domain[VRMS_FAULT_NAME_MAX]; /* "": not known */
 	bool is_told;                     /* vrmsd knows `vm` and `domain` */
 	bool is_there;                    /* this pass has named it */
-	bool has_volumes;  /* a full one is no failure, and only the agent can tell */
-	unsigned incident; /* the last one that has been reported */
+	unsigned incident;                /* the last one that has been reported */
 };
 
 /* The caller sets the first member and leaves the others zero. */

@@ -13,6 +13,7 @@
 #include "common/clock.h"
 #include "common/file.h"
 #include "common/thread.h"
+#include "hypervisor/domain_stats.h"
 #include "hypervisor/domain_xml.h"
 #include "hypervisor/libvirt_connect.h"
 #include "hypervisor/start_mark.h"
@@ -189,7 +190,7 @@ static void on_guest_agent(virConnectPtr connection, virDomainPtr domain, int st
 	(void)reason;
 	put_note(context, domain,
 		 state == VIR_CONNECT_DOMAIN_EVENT_AGENT_LIFECYCLE_STATE_CONNECTED
-		     ? "its guest agent has connected"
+		     ? VRMS_GUEST_AGENT_NOTE
 		     : "its guest agent has gone");
 }
 
@@ -229,10 +230,11 @@ static void on_metadata(virConnectPtr connection, virDomainPtr domain, int type,
 			void *context)
 {
 	(void)connection;
-	(void)domain;
 	(void)type;
 	if (space != NULL && strcmp(space, VRMS_START_MARK_SPACE) == 0) {
 		want_list(context);
+	} else if (space != NULL && strcmp(space, VRMS_READY_SPACE) == 0) {
+		put_note(context, domain, VRMS_READY_NOTE);
 	}
 }
 
@@ -317,7 +319,7 @@ static void put_state(struct watch *watch, virDomainPtr domain)
 	int state, reason;
 
 	/* A domain that ends meanwhile has an event of its own. */
-	if (virDomainGetState(domain, &state, &reason, 0) == 0) {
+	if (vrms_domain_stats_state(domain, &state, &reason) == 0) {
 		struct vrms_vm_sign sign = vrms_vm_sign_state(state, reason);
 
 		if (boots_again(domain, &sign)) {

@@ -68,7 +68,7 @@ START_TEST(states_of_a_newer_libvirt_count_as_running)
 }
 END_TEST
 
-START_TEST(every_health_has_a_text_and_only_two_are_no_failure)
+START_TEST(every_health_has_a_text_and_only_three_are_no_failure)
 {
 	int failures = 0;
 
@@ -78,7 +78,7 @@ START_TEST(every_health_has_a_text_and_only_two_are_no_failure)
 		ck_assert_uint_gt(strlen(text), 3);
 		failures += vrms_vm_health_is_failure((enum vrms_vm_health)health) ? 1 : 0;
 	}
-	ck_assert_int_eq(failures, VRMS_VM_HEALTH_COUNT - 2);
+	ck_assert_int_eq(failures, VRMS_VM_HEALTH_COUNT - 3);
 	ck_assert(!vrms_vm_health_is_failure(VRMS_VM_OFF));
 	ck_assert(!vrms_vm_health_is_failure(VRMS_VM_HEALTHY));
 }
@@ -86,4 +86,4 @@ END_TEST
 
 UNIT_MAIN("vm_state", a_will_is_no_failure, a_pause_by_a_fault_is_a_failure,
 	  off_is_off_for_any_other_reason, states_of_a_newer_libvirt_count_as_running,
-	  every_health_has_a_text_and_only_two_are_no_failure)
+	  every_health_has_a_text_and_only_three_are_no_failure)

@@ -12,6 +12,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "hypervisor/domain_stats.h"
 #include "hypervisor/start_mark.h"
 #include "quorum/api/vm_socket.h"
 #include "tests/unit/quorum/status_file.h"
@@ -130,10 +131,9 @@ int virConnectListAllDomains(virConnectPtr connection, virDomainPtr **ret_domain
 	return 1;
 }
 
-int virDomainGetState(virDomainPtr domain, int *ret_state, int *ret_reason, unsigned int flags)
+int vrms_domain_stats_state(virDomainPtr domain, int *ret_state, int *ret_reason)
 {
 	(void)domain;
-	(void)flags;
 	*ret_state = VIR_DOMAIN_PAUSED;
 	*ret_reason = VIR_DOMAIN_PAUSED_MIGRATION;
 	return 0;
