@@ -48,6 +48,9 @@ agents_libvrms_vm_a_SOURCES = \
 	agents/vm/vm_destination.c agents/vm/vm_destination.h \
 	agents/vm/vm_devices.c agents/vm/vm_devices.h \
 	agents/vm/vm_exit.c agents/vm/vm_exit.h \
+	agents/vm/vm_hang.c agents/vm/vm_hang.h \
+	agents/vm/vm_crash_loop.c agents/vm/vm_crash_loop.h \
+	agents/vm/vm_cd.c agents/vm/vm_cd.h \
 	agents/vm/vm_image.c agents/vm/vm_image.h \
 	agents/vm/vm_migration_job.c agents/vm/vm_migration_job.h \
 	agents/vm/vm_record.c agents/vm/vm_record.h \

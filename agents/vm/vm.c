@@ -439,7 +439,8 @@ void vrms_vm_forget(struct vrms_vm *vm)
 	struct vrms_domain_id id = vm->ids[0];
 
 	vrms_vm_forget_cache(vm);
-	vrms_vm_unasked_forget(vm->call->instance);
+	vrms_vm_number_write(vm->call->instance, VRMS_VM_UNASKED, VRMS_VM_NO_NUMBER);
+	vrms_vm_number_write(vm->call->instance, VRMS_VM_SILENT, VRMS_VM_NO_NUMBER);
 	if (vm->is_guess) {
 		return;
 	}

@@ -55,7 +55,7 @@ static int await_arrival(struct vrms_vm *vm, struct vrms_vm_look *look, struct v
 		enum arrival arrival = rc < 0 ? ON_ITS_WAY : judge(look);
 
 		if (arrival == ARRIVED || (arrival == FAILED && look->health == VRMS_VM_IO_ERROR &&
-					   vrms_vm_extend_full_volumes(vm, &look->id))) {
+					   vrms_vm_retry_full_disks(vm, &look->id))) {
 			vrms_error_clear(error);
 			return 0;
 		}

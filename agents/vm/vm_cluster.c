@@ -74,9 +74,8 @@ xmlDoc *vrms_vm_cluster_select(const struct vrms_vm *vm, const char *format, ...
 	(void)vsnprintf(xpath + strlen(xpath), sizeof(xpath) - strlen(xpath), format, arguments);
 	va_end(arguments);
 	if (vrms_vm_cluster_query(vm, xpath, limit_ms(vm), &result, &error) < 0) {
-		vrms_log(LOG_WARNING,
-			 "%s: the CIB cannot be searched for an unfinished migration: %s",
-			 vm->call->instance, error.text);
+		vrms_log(LOG_WARNING, "%s: the CIB cannot be searched: %s", vm->call->instance,
+			 error.text);
 		return NULL;
 	}
 	return vrms_xml_parse(result.output);
@@ -332,13 +331,23 @@ bool vrms_vm_cluster_has_changed(const struct vrms_vm *vm, const struct vrms_vm_
 	return answer == NULL || old != NULL;
 }
 
-const char *vrms_vm_cluster_obstacle(const struct vrms_vm *vm, const char *host)
+struct vrms_cib *vrms_vm_cluster_read(const struct vrms_vm *vm)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+	struct vrms_cib *cib = NULL;
 
 	if (vrms_vm_cluster_query(vm, NULL, limit_ms(vm), &result, NULL) < 0 ||
 	    vrms_cib_read(result.output, strlen(result.output), "cibadmin", &cib, NULL) < 0) {
+		return NULL;
+	}
+	return cib;
+}
+
+const char *vrms_vm_cluster_obstacle(const struct vrms_vm *vm, const char *host)
+{
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = vrms_vm_cluster_read(vm);
+
+	if (cib == NULL) {
 		return "the CIB cannot be read";
 	}
 	return vrms_cib_refresh_obstacle(cib, vrms_cib_find_resource(cib, vm->call->instance),

@@ -75,6 +75,9 @@ void vrms_vm_cluster_poll(const struct vrms_vm *vm, struct vrms_vm_cluster *clus
  * attributes are as at the first poll.  Any such change aborts Pacemaker's transition. */
 bool vrms_vm_cluster_has_changed(const struct vrms_vm *vm, const struct vrms_vm_cluster *cluster);
 
+/* Returns the whole CIB, which the caller frees, or NULL if it cannot be read. */
+struct vrms_cib *vrms_vm_cluster_read(const struct vrms_vm *vm);
+
 /* Reads the whole CIB, and returns the result of vrms_cib_refresh_obstacle() for that host. */
 const char *vrms_vm_cluster_obstacle(const struct vrms_vm *vm, const char *host);
 

@@ -53,6 +53,7 @@ static bool is_plain_monitor(int argc, char **argv)
 	       (strcmp(argv[1], "monitor") == 0 || strcmp(argv[1], "status") == 0) &&
 	       !is_set_to_other_than("OCF_CHECK_LEVEL", "0") &&
 	       !is_set_to_other_than("OCF_RESKEY_OCF_CHECK_LEVEL", "0") &&
+	       !is_set_to_other_than("OCF_RESKEY_hang_timeout", "0s") &&
 	       getenv("OCF_RESKEY_monitor_scripts") == NULL;
 }
 

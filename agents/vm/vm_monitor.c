@@ -6,9 +6,9 @@
 #include "agents/vm/vm.h"
 #include "agents/vm/vm_destination.h"
 #include "agents/vm/vm_devices.h"
+#include "agents/vm/vm_hang.h"
 #include "agents/vm/vm_order.h"
 #include "agents/vm/vm_overlay.h"
-#include "agents/vm/vm_record.h"
 #include "agents/vm/vm_refresh.h"
 #include "agents/vm/vm_volumes.h"
 #include "agents/vm/vm_wait.h"
@@ -17,13 +17,10 @@
 enum {
 	ANSWER_PERCENT = 50,   /* of the time left: libvirt's share, the rest is for /proc ... */
 	ANSWER_MS_MAX = 10000, /* ... and no more than this */
-	AGENT_PERCENT = 80,    /* ... the guest agent's share of what is left then */
 	RESUME_RESERVE_MS = 2000,
 	RESUME_PROOF_MS = 1000, /* it runs this long: the disks answer */
 	RESUME_RETRY_MS = 1000,
 	WRITES_MS_MAX = 2000, /* for the last writes of a dead QEMU; the stop waits longer */
-	GUEST_AGENT_LEVEL = 10,
-	UNASKED_MS_MAX = 10 * 60 * 1000,
 };
 
 static int64_t answer_until_ms(const struct vrms_vm *vm)
@@ -100,52 +97,6 @@ static bool is_io_error_tolerated(struct vrms_vm *vm, const struct vrms_domain_i
 
 /* --- Running ------------------------------------------------------------------------ */
 
-/* A reboot by the guest's agent, a freeze or a trim keeps others from asking it, and so does any
- * question to a guest that hangs: that one never ends. */
-static bool is_unasked_too_long(const struct vrms_vm *vm)
-{
-	int64_t now_ms = vrms_clock_now_ms(vm->call->clock);
-
-	return now_ms - vrms_vm_unasked_since_ms(vm->call->instance, now_ms) > UNASKED_MS_MAX;
-}
-
-static int ping_agent(struct vrms_vm *vm, const struct vrms_vm_look *look, struct vrms_error *error)
-{
-	bool can_answer =
-	    look->source == VRMS_VM_BY_LIBVIRT &&
-	    (look->domain.state == VIR_DOMAIN_RUNNING || look->domain.state == VIR_DOMAIN_BLOCKED);
-
-	if (vm->call->check_level < GUEST_AGENT_LEVEL || !can_answer) {
-		return 0;
-	}
-	if (vm->xml != NULL && !vm->xml->has_guest_agent) {
-		vrms_log(LOG_WARNING, "%s: OCF_CHECK_LEVEL=%d: %s has no guest agent channel",
-			 look->id.name, vm->call->check_level, vm->config->config);
-		return 0;
-	}
-	vm->hypervisor->deadline_ms = vrms_vm_share_ms(vm, AGENT_PERCENT);
-
-	int rc = vm->hypervisor->ops->ping_agent(vm->hypervisor, look->id.uuid, error);
-	if (rc == 0 || rc == -EAGAIN) {
-		vrms_vm_unasked_forget(vm->call->instance);
-	} else if (rc != -EIO && !is_unasked_too_long(vm)) {
-		vrms_log(LOG_NOTICE, "%s: its guest agent cannot be asked now: %s", look->id.name,
-			 error->text);
-		vrms_error_clear(error);
-		return 0;
-	}
-	if (rc == -EAGAIN) { /* a guest that boots, or updates its agent, has not failed */
-		vrms_log(LOG_INFO, "%s: its guest agent is not connected", look->id.name);
-		vrms_error_clear(error);
-		return 0;
-	}
-	if (rc < 0) {
-		return vrms_error_wrap(error, -EIO, "guest agent of \"%s\" does not answer",
-				       look->id.name);
-	}
-	return 0;
-}
-
 static int check_services(struct vrms_vm *vm, const struct vrms_vm_look *look,
 			  struct vrms_error *error)
 {
@@ -154,7 +105,7 @@ static int check_services(struct vrms_vm *vm, const struct vrms_vm_look *look,
 	if (vrms_vm_order_follow(vm, &look->domain)) {
 		return 0;
 	}
-	int rc = ping_agent(vm, look, error);
+	int rc = vrms_vm_hang_check(vm, look, error);
 
 	if (rc == 0) {
 		rc = vrms_vm_run_scripts(vm, error);
@@ -233,9 +184,9 @@ static int judge_active(struct vrms_vm *vm, const struct vrms_vm_look *look,
 {
 	if (look->health == VRMS_VM_IO_ERROR) {
 		vrms_vm_forget_cache(vm);
-		if (vrms_vm_extend_full_volumes(
-			vm, &look->id)) { /* its services cannot have answered */
-			return 0;
+		if (vrms_vm_retry_full_disks(vm, &look->id)) {
+			vrms_vm_hang_excuse(vm);
+			return 0; /* Its services cannot have answered. */
 		}
 		return is_io_error_tolerated(vm, &look->id, error) ? check_services(vm, look, error)
 								   : -EIO;

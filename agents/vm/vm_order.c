@@ -9,6 +9,7 @@
 
 #include "agents/libexec.h"
 #include "agents/vm/vm_cluster.h"
+#include "agents/vm/vm_crash_loop.h"
 #include "agents/vm/vm_ready.h"
 #include "common/log.h"
 #include "common/parse.h"
@@ -146,6 +147,10 @@ bool vrms_vm_order_ask(const struct vrms_vm *vm, char ret_awaited[VRMS_AWAITED_B
 	struct vrms_child_result answer VRMS_CLEANUP(vrms_child_result_done) = {0};
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 
+	if (vrms_vm_crash_loop_is_pausing(vm)) {
+		strcpy(ret_awaited, VRMS_AWAITED_CRASH_PAUSE);
+		return true;
+	}
 	if (vrms_vm_cluster_query(vm, NULL, call_ms(vm), &answer, NULL) < 0 ||
 	    vrms_cib_read(answer.output, strlen(answer.output), "CIB", &cib, NULL) < 0) {
 		return false;
@@ -210,7 +215,10 @@ int vrms_vm_order_resume(struct vrms_vm *vm, const struct vrms_domain_view *doma
 void vrms_vm_order_plan(struct vrms_vm *vm)
 {
 	vm->awaited[0] = '\0';
-	if (vrms_param_is_set(vm->config->after) && !vrms_vm_order_ask(vm, vm->awaited, NULL)) {
+	if (vrms_vm_crash_loop_is_pausing(vm)) {
+		strcpy(vm->awaited, VRMS_AWAITED_CRASH_PAUSE);
+	} else if (vrms_param_is_set(vm->config->after) &&
+		   !vrms_vm_order_ask(vm, vm->awaited, NULL)) {
 		append(vm->awaited, vm->config->after); /* The waiter asks again. */
 	}
 }

@@ -26,7 +26,7 @@
 /* Asks Pacemaker which of the VMs in "after" are not ready, and returns false if it does not
  * answer.
  *
- * ret_awaited:  their ids, separated by blanks.
+ * ret_awaited:  their ids, separated by blanks, or VRMS_AWAITED_CRASH_PAUSE.
  * ret_limit_ms: NULL, or receives the longest time for which this VM waits. */
 bool vrms_vm_order_ask(const struct vrms_vm *vm, char ret_awaited[VRMS_AWAITED_BYTES],
 		       int64_t *ret_limit_ms);

@@ -291,8 +291,9 @@ static const struct vrms_param params[] = {
 	    "With fail, the monitor operation fails and the cluster recovers the VM. With resume, "
 	    "the monitor waits up to io_error_wait for the VM's disks to answer again, resumes the "
 	    "guest, and fails only if that does not work. With ignore, the error is logged and the "
-	    "monitor succeeds. A full volume of vrms-storage(8) is never a failure, because the "
-	    "monitor extends it or logs why it cannot.",
+	    "monitor succeeds. A full file system or volume is never a failure. The guest stays "
+	    "paused, and each monitor tries to resume it, after extending a full volume of "
+	    "vrms-storage(8).",
     },
     {
 	.name = "io_error_wait",
@@ -413,6 +414,17 @@ static const struct vrms_param params[] = {
 	.longdesc = "The VMs that start after this one boot after this time, even if this one is "
 		    "not ready or does not run. The default is five minutes, plus the time in "
 		    "ready if that is one.",
+    },
+    {
+	.name = "hang_timeout",
+	VRMS_DURATION_IN(struct vrms_vm_config, hang_timeout_ms),
+	.maximum = VRMS_READY_MS_MAX,
+	.reloadable = true,
+	.shortdesc = "Time after which a guest whose guest agent is silent is restarted",
+	.longdesc = "Each monitor operation pings the QEMU guest agent, and fails if one that has "
+		    "answered before is silent for this long. The VM is then switched off without "
+		    "a shutdown. A guest that boots, sleeps or is paused is spared. By default, "
+		    "and with 0, no ping is sent.",
     },
 };
 

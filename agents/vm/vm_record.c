@@ -15,6 +15,7 @@
 
 /* The file is three lines: a word, UUID (may be empty), name.  A name cannot hold a line break. */
 enum { MEMORY_BYTES_MAX = VRMS_UUID_TEXT_BYTES + VRMS_DOMAIN_NAME_BYTES + sizeof("starting") };
+enum { NUMBER_BYTES = 24 };
 
 static int make_path(const char *instance, char path[PATH_MAX], struct vrms_error *error)
 {
@@ -87,33 +88,30 @@ int vrms_vm_memory_write(const char *instance, const struct vrms_vm_memory *memo
 	return vrms_vm_file_write(path, text, error);
 }
 
-int64_t vrms_vm_unasked_since_ms(const char *instance, int64_t now_ms)
-{
-	char path[PATH_MAX], *text VRMS_CLEANUP(vrms_freep) = NULL;
-	char now[24];
-	int64_t since_ms;
-
-	if (vrms_vm_cache_path(instance, "unasked", path, sizeof(path)) < 0) {
-		return now_ms;
-	}
-	if (vrms_file_read(path, sizeof(now), &text, NULL, NULL) == 0 &&
-	    vrms_int_parse(text, 0, now_ms, &since_ms, NULL) == 0) {
-		return since_ms;
-	}
-	struct vrms_error error = {.text = ""};
-	int size = snprintf(now, sizeof(now), "%" PRId64, now_ms);
-
-	if (vrms_file_write(path, now, (size_t)size, 0600, &error) < 0) {
-		vrms_log(LOG_WARNING, "%s", error.text);
-	}
-	return now_ms;
-}
-
-void vrms_vm_unasked_forget(const char *instance)
+int64_t vrms_vm_number_read(const char *instance, const char *kind)
 {
 	char path[PATH_MAX];
 
-	if (vrms_vm_cache_path(instance, "unasked", path, sizeof(path)) == 0) {
-		(void)unlink(path);
+	if (vrms_vm_cache_path(instance, kind, path, sizeof(path)) < 0) {
+		return VRMS_VM_NO_NUMBER;
+	}
+	char *text VRMS_CLEANUP(vrms_freep) = vrms_file_load(NUMBER_BYTES, "%s", path);
+
+	return vrms_int_or(text, 0, INT64_MAX / 2, VRMS_VM_NO_NUMBER);
+}
+
+void vrms_vm_number_write(const char *instance, const char *kind, int64_t number)
+{
+	char path[PATH_MAX], text[NUMBER_BYTES];
+	struct vrms_error error = {.text = ""};
+
+	if (vrms_vm_number_read(instance, kind) == number ||
+	    vrms_vm_cache_path(instance, kind, path, sizeof(path)) < 0) {
+		return;
+	}
+	(void)unlink(path); /* The old number must not outlast a write that fails. */
+	(void)snprintf(text, sizeof(text), "%" PRId64, number);
+	if (number != VRMS_VM_NO_NUMBER && vrms_vm_file_write(path, text, &error) < 0) {
+		vrms_log(LOG_WARNING, "%s", error.text);
 	}
 }

@@ -24,9 +24,15 @@ VRMS_MUST_CHECK int vrms_vm_memory_write(const char *instance, const struct vrms
 VRMS_MUST_CHECK int vrms_vm_memory_read(const char *instance, struct vrms_vm_memory *ret_memory,
 					struct vrms_error *error);
 
-/* Since when the guest's agent could not be asked, on the call's clock: now_ms at the first call,
- * or when that cannot be remembered. */
-int64_t vrms_vm_unasked_since_ms(const char *instance, int64_t now_ms);
-void vrms_vm_unasked_forget(const char *instance);
+enum { VRMS_VM_NO_NUMBER = -1 };
+
+/* These keep a number from one action to the next, in the resource's file of that kind.  A missing
+ * file stands for VRMS_VM_NO_NUMBER, and no other number may be negative.  A failure is logged. */
+int64_t vrms_vm_number_read(const char *instance, const char *kind);
+void vrms_vm_number_write(const char *instance, const char *kind, int64_t number);
+
+/* The kinds of the numbers of vm_hang.c, which end with each run of the VM. */
+#define VRMS_VM_UNASKED "unasked"
+#define VRMS_VM_SILENT  "silent"
 
 #endif

@@ -69,7 +69,7 @@ bool vrms_vm_is_well(const struct vrms_vm *vm, const struct vrms_vm_look *look)
 	if (look->source == VRMS_VM_BY_PROCESS) {
 		return vm->has_run_here && look->process_state == VRMS_QEMU_RUNNING;
 	}
-	return look->health == VRMS_VM_HEALTHY &&
+	return (look->health == VRMS_VM_HEALTHY || vrms_vm_lacks_space(vm, look)) &&
 	       !vrms_vm_is_paused_by_migration(look->domain.state, look->domain.reason);
 }
 

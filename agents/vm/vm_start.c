@@ -5,6 +5,7 @@
 
 #include "agents/vm/vm.h"
 #include "agents/vm/vm_base.h"
+#include "agents/vm/vm_cd.h"
 #include "agents/vm/vm_current.h"
 #include "agents/vm/vm_destination.h"
 #include "agents/vm/vm_devices.h"
@@ -38,7 +39,8 @@ static const struct vrms_domain_id *wanted(const struct vrms_vm *vm)
 }
 
 /* Returns 1 when there is nothing left to start. */
-static int judge_before_start(const struct vrms_vm_look *look, struct vrms_error *error)
+static int judge_before_start(const struct vrms_vm *vm, const struct vrms_vm_look *look,
+			      struct vrms_error *error)
 {
 	if (look->is_orphan) {
 		return vrms_error_set(error, -EBUSY,
@@ -52,7 +54,7 @@ static int judge_before_start(const struct vrms_vm_look *look, struct vrms_error
 	if (!look->is_active) {
 		return 0;
 	}
-	if (vrms_vm_health_is_failure(look->health)) {
+	if (vrms_vm_health_is_failure(look->health) && !vrms_vm_lacks_space(vm, look)) {
 		return vrms_error_set(error, -EIO, "domain \"%s\" is %s", look->id.name,
 				      vrms_vm_health_text(look->health));
 	}
@@ -94,8 +96,10 @@ static int boot(struct vrms_vm *vm, struct vrms_lv_use *volumes, struct vrms_err
 	}
 	if (rc == 0) {
 		vm->hypervisor->deadline_ms = vrms_vm_share_ms(vm, START_PERCENT);
-		rc = vm->hypervisor->ops->create(vm->hypervisor,
-						 changed == NULL ? vm->xml_text : changed,
+		const char *text = changed ?: vm->xml_text;
+		char *without_cds VRMS_CLEANUP(vrms_freep) = vrms_vm_spare_missing_cds(vm, text);
+
+		rc = vm->hypervisor->ops->create(vm->hypervisor, without_cds ?: text,
 						 vm->awaited[0] != '\0', error);
 	}
 	return rc;
@@ -123,7 +127,7 @@ static int await_running(struct vrms_vm *vm, struct vrms_domain_view *ret_domain
 			     (vm->awaited[0] != '\0' && domain.reason == VIR_DOMAIN_PAUSED_USER);
 
 		if ((health == VRMS_VM_HEALTHY && is_up) ||
-		    (health == VRMS_VM_IO_ERROR && vrms_vm_extend_full_volumes(vm, &domain.id))) {
+		    (health == VRMS_VM_IO_ERROR && vrms_vm_retry_full_disks(vm, &domain.id))) {
 			*ret_domain = domain;
 			return 0;
 		}
@@ -237,7 +241,7 @@ static int start_in_spite_of_restarts(struct vrms_vm *vm, struct vrms_vm_look *l
 		vrms_log(LOG_WARNING, "%s: %s; trying again", wanted(vm)->name, error->text);
 		rc = vrms_vm_look_patiently(vm, vrms_vm_share_ms(vm, LOOK_PERCENT), look, error);
 		if (rc == 0) {
-			rc = judge_before_start(look, error);
+			rc = judge_before_start(vm, look, error);
 		}
 		if (rc != 0) {
 			return rc < 0 ? rc : 0;
@@ -264,7 +268,7 @@ int vrms_vm_start(struct vrms_vm *vm, struct vrms_error *error)
 		rc = vrms_vm_look_patiently(vm, vrms_vm_share_ms(vm, LOOK_PERCENT), &look, error);
 	}
 	if (rc == 0) {
-		rc = judge_before_start(&look, error);
+		rc = judge_before_start(vm, &look, error);
 	}
 	if (rc < 0) {
 		return rc;

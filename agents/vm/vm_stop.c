@@ -4,7 +4,9 @@
 #include <sys/param.h>
 
 #include "agents/vm/vm.h"
+#include "agents/vm/vm_crash_loop.h"
 #include "agents/vm/vm_devices.h"
+#include "agents/vm/vm_hang.h"
 #include "agents/vm/vm_order.h"
 #include "agents/vm/vm_overlay.h"
 #include "agents/vm/vm_refresh.h"
@@ -255,8 +257,9 @@ static int stop_by_libvirt(struct vrms_vm *vm, const struct vrms_vm_look *look,
 	vm->hypervisor->deadline_ms = destroy_at_ms(vm);
 	vrms_vm_note_overlays(vm, &look->domain);
 	vrms_vm_save_config(vm, look->id.uuid);
-	/* A guest that has never run has nothing to shut down or to save. */
-	if (!vm->config->force_stop && !vrms_vm_order_is_waiting(vm, &look->domain)) {
+	/* A guest that hangs or has never run has nothing to shut down or to save. */
+	if (!vm->config->force_stop && !vrms_vm_is_hung(vm) &&
+	    !vrms_vm_order_is_waiting(vm, &look->domain)) {
 		vm->hypervisor->deadline_ms = destroy_at_ms(vm);
 		is_off = vrms_vm_save_memory(vm, &look->id, destroy_at_ms(vm)) ||
 			 shut_down(vm, &look->id);
@@ -388,6 +391,7 @@ int vrms_vm_stop(struct vrms_vm *vm, struct vrms_error *error)
 	}
 	vrms_vm_forget(vm);
 	vrms_vm_unmap_volumes(vm);
+	vrms_vm_crash_loop_count(vm);
 	(void)vrms_vm_refresh_if_unsettled(vm, &look);
 	return 0;
 }

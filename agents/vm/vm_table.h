@@ -62,6 +62,7 @@ struct vrms_vm_config {
 	const char *after;        /* ids of the resources that the guest waits for */
 	const char *ready;        /* see vm_ready.h */
 	int64_t ready_timeout_ms; /* 0: the default */
+	int64_t hang_timeout_ms;  /* 0: a hung guest is not restarted */
 };
 
 /* The kind (vrms_vm_cache_path()) of the file that the waiter of vm_order.h locks. */

@@ -17,6 +17,8 @@ enum {
 	RESERVE_MS = 4000, /* ending a child that hangs takes three seconds */
 	MAP_TARGET_MS = 120000,
 	UNMAP_TARGET_MS = 5000,
+	ERRORS_PERCENT = 50,
+	ERRORS_MS_MAX = 15000,
 	ERRORS_BYTES = 1024,
 	ROOM_BYTES_MIN = 2 << 20, /* the largest cluster of qcow2 */
 };
@@ -187,32 +189,59 @@ static void make_room(struct vrms_vm *vm, const char *uuid, const struct vrms_do
 	vrms_lvm_note(is_extended ? "extended" : "full", error.text);
 }
 
-/* The VM is always resumed, because only a write shows whether the array has space again.  QEMU
- * repeats the failed write, and pauses the VM again if it fails. */
-bool vrms_vm_extend_full_volumes(struct vrms_vm *vm, const struct vrms_domain_id *id)
+/* QEMU forgets the errors when somebody resumes the guest, until the write has failed again. */
+static bool read_full_disks(const struct vrms_vm *vm, const struct vrms_domain_id *id,
+			    char ret_errors[ERRORS_BYTES])
 {
 	struct vrms_hypervisor *hypervisor = vm->hypervisor;
-	char errors[ERRORS_BYTES] = "";
-	struct vrms_error error;
+	struct vrms_domain_view domain;
 
-	if (!vrms_vg_is_any()) {
-		return false;
-	}
-	hypervisor->deadline_ms = vrms_vm_share_ms(vm, ANSWER_PERCENT);
-	struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) =
-	    vrms_vm_read_domain(vm, id->uuid);
-
-	if (xml == NULL || hypervisor->storage->get_disk_errors(hypervisor, id->uuid, errors,
-								sizeof(errors), NULL) < 0) {
-		return false;
-	}
-	for (char *rest = errors, *entry; (entry = strsep(&rest, ",")) != NULL;) {
-		const struct vrms_domain_drive *drive = find_full(xml, entry + strspn(entry, " "));
-
-		if (drive == NULL) {
+	hypervisor->deadline_ms = vrms_vm_share_up_to_ms(vm, ERRORS_PERCENT, ERRORS_MS_MAX);
+	for (int attempt = 0; attempt < 2; attempt++) {
+		if (hypervisor->storage->get_disk_errors(hypervisor, id->uuid, ret_errors,
+							 ERRORS_BYTES, NULL) < 0) {
 			return false;
 		}
-		make_room(vm, id->uuid, drive);
+		if (ret_errors[0] != '\0') {
+			return strstr(ret_errors, ": error") == NULL;
+		}
+		if (hypervisor->ops->find(hypervisor, id->name, &domain, NULL) == 0 &&
+		    domain.state == VIR_DOMAIN_RUNNING) {
+			return true;
+		}
+	}
+	return false;
+}
+
+bool vrms_vm_lacks_space(const struct vrms_vm *vm, const struct vrms_vm_look *look)
+{
+	char errors[ERRORS_BYTES];
+
+	return look->health == VRMS_VM_IO_ERROR && read_full_disks(vm, &look->id, errors);
+}
+
+/* The VM is always resumed, because only a write shows whether there is space again.  QEMU repeats
+ * the failed write, and pauses the VM again if it fails. */
+bool vrms_vm_retry_full_disks(struct vrms_vm *vm, const struct vrms_domain_id *id)
+{
+	struct vrms_hypervisor *hypervisor = vm->hypervisor;
+	char errors[ERRORS_BYTES];
+	struct vrms_error error;
+
+	if (!read_full_disks(vm, id, errors)) {
+		return false;
+	}
+	vrms_log(LOG_WARNING, "%s: its storage was full (%s); trying to resume it", id->name,
+		 errors);
+	struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) =
+	    vrms_vg_is_any() ? vrms_vm_read_domain(vm, id->uuid) : NULL;
+
+	for (char *rest = errors, *entry; xml != NULL && (entry = strsep(&rest, ",")) != NULL;) {
+		const struct vrms_domain_drive *drive = find_full(xml, entry + strspn(entry, " "));
+
+		if (drive != NULL) {
+			make_room(vm, id->uuid, drive);
+		}
 		hypervisor->deadline_ms = vrms_vm_share_ms(vm, ANSWER_PERCENT);
 	}
 	if (hypervisor->ops->resume(hypervisor, id->uuid, &error) < 0) {

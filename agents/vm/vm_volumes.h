@@ -2,7 +2,7 @@
  * (lvm/mapping.h).
  *
  * A volume has to be mapped on a host before QEMU can open it there, so a start and a migration map
- * it first.  For a VM without such disks these functions do nothing.
+ * it first.  The functions about a lack of space also serve VMs without such disks.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -31,9 +31,12 @@ void vrms_vm_unmap_volumes_on_target(struct vrms_vm *vm, const char *uuid);
  * stop would have the host fenced, and a mapping that stays does not justify that. */
 void vrms_vm_unmap_volumes(const struct vrms_vm *vm);
 
-/* Handles a VM that an I/O error has paused.  Returns true when lack of space on volumes is the
- * only cause.  In that case the full volumes have been extended as far as possible, and the VM has
- * been resumed.  A fail-over would not help, because no other host has more space. */
-bool vrms_vm_extend_full_volumes(struct vrms_vm *vm, const struct vrms_domain_id *id);
+/* Returns whether the VM is paused only because its storage of any kind is full.  That is never a
+ * failure, because no other host has more space. */
+bool vrms_vm_lacks_space(const struct vrms_vm *vm, const struct vrms_vm_look *look);
+
+/* Handles a VM that an I/O error has paused.  Returns true when lack of space is the only cause.
+ * In that case full volumes have been extended as far as possible, and the VM has been resumed. */
+bool vrms_vm_retry_full_disks(struct vrms_vm *vm, const struct vrms_domain_id *id);
 
 #endif

@@ -41,6 +41,14 @@ static bool passes_test(struct vrms_vm *vm, const struct vrms_domain_view *domai
 					    : ran_ms >= ready.delay_ms;
 }
 
+static bool asks_guest(const struct vrms_vm *vm)
+{
+	struct vrms_ready ready;
+
+	return vrms_ready_parse(vm->config->ready, &ready, NULL) == 0 &&
+	       ready.kind != VRMS_READY_DELAY;
+}
+
 /* Returns whether libvirt has answered.  *ret_mark is filled only for a domain that is active. */
 static bool look(struct vrms_vm *vm, const char *name, struct vrms_domain_view *ret_domain,
 		 struct vrms_start_mark *ret_mark)
@@ -94,7 +102,9 @@ static int64_t boot_step(struct vrms_vm *vm, struct vrms_vm_wait *wait,
 	if (!is_ready && ran_ms < limit_ms) {
 		return PAUSE_MS;
 	}
-	if (!publish_end(vm, wait) || !write_mark(vm, domain, &(struct vrms_start_mark){0})) {
+	const struct vrms_start_mark none = {.has_answered = is_ready && asks_guest(vm)};
+
+	if (!publish_end(vm, wait) || !write_mark(vm, domain, &none)) {
 		return PAUSE_MS_MAX;
 	}
 	vrms_log(is_ready ? LOG_NOTICE : LOG_WARNING, "%s: %s after %lld s", domain->id.name,

@@ -98,9 +98,9 @@ START_TEST(io_error_fails_and_names_the_disk)
 	WORLD;
 
 	set_state(world, VIR_DOMAIN_PAUSED, VIR_DOMAIN_PAUSED_IOERROR);
-	(void)strcpy(world->local.disk_errors, "vda: no space");
+	(void)strcpy(world->local.disk_errors, "vda: no space, vdb: error");
 	ck_assert_int_eq(monitor(world), VRMS_OCF_ERR_GENERIC);
-	fake_world_says(world, "(vda: no space)");
+	fake_world_says(world, "(vda: no space, vdb: error)");
 	fake_world_fail(&world->local, "get_disk_errors", -EIO, "no");
 	ck_assert_int_eq(monitor(world), VRMS_OCF_ERR_GENERIC);
 	fake_world_says(world, "I/O error");

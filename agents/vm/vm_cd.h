@@ -1,0 +1,18 @@
+/* vm_cd.h - lets a VM start although the image of one of its CDs has been deleted.
+ *
+ * libvirt leaves such a drive empty if its source has startupPolicy="optional" (formatdomain, "Hard
+ * drives, floppy disks, CDROMs").  A policy in the definition is respected, and a VM without any
+ * disk needs its CD.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#ifndef VRMS_AGENTS_VM_VM_CD_H
+#define VRMS_AGENTS_VM_VM_CD_H
+
+#include "agents/vm/vm.h"
+
+/* Returns a copy of the domain's XML in which the missing CDs are optional, or NULL if there are
+ * none.  The caller frees it. */
+char *vrms_vm_spare_missing_cds(struct vrms_vm *vm, const char *text);
+
+#endif

@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "agents/vm/vm_hang.h"
+
+#include <errno.h>
+
+#include "agents/vm/vm_record.h"
+#include "common/log.h"
+
+enum {
+	AGENT_PERCENT = 80, /* of the time that the monitor has left */
+	GUEST_AGENT_LEVEL = 10,
+	UNASKED_MS_MAX = 10 * 60 * 1000,
+};
+
+/* The number VRMS_VM_SILENT is one of these, or the time of the first unanswered ping. */
+enum { NOT_HEARD = VRMS_VM_NO_NUMBER, HEARD, HUNG };
+
+static int64_t read_silence(const struct vrms_vm *vm)
+{
+	return vrms_vm_number_read(vm->call->instance, VRMS_VM_SILENT);
+}
+
+static void write_silence(const struct vrms_vm *vm, int64_t silence)
+{
+	vrms_vm_number_write(vm->call->instance, VRMS_VM_SILENT, silence);
+}
+
+void vrms_vm_hang_excuse(const struct vrms_vm *vm)
+{
+	if (read_silence(vm) != NOT_HEARD) {
+		write_silence(vm, vm->config->hang_timeout_ms > 0 ? HEARD : NOT_HEARD);
+	}
+}
+
+bool vrms_vm_is_hung(const struct vrms_vm *vm)
+{
+	return vm->config->hang_timeout_ms > 0 && read_silence(vm) == HUNG;
+}
+
+/* A reboot by the guest's agent, a freeze or a trim keeps others from asking it, and so does any
+ * question to a guest that hangs: that one never ends. */
+static bool is_unasked_too_long(const struct vrms_vm *vm)
+{
+	int64_t since_ms = vrms_vm_number_read(vm->call->instance, VRMS_VM_UNASKED);
+
+	if (since_ms == VRMS_VM_NO_NUMBER) {
+		vrms_vm_number_write(vm->call->instance, VRMS_VM_UNASKED, vrms_vm_now_ms(vm));
+		return false;
+	}
+	return vrms_vm_now_ms(vm) - since_ms > UNASKED_MS_MAX;
+}
+
+static bool is_silent_too_long(const struct vrms_vm *vm)
+{
+	int64_t silence = read_silence(vm), now_ms = vrms_vm_now_ms(vm);
+
+	if (silence == HEARD) {
+		write_silence(vm, now_ms);
+	} else if (silence > HUNG && now_ms - silence >= vm->config->hang_timeout_ms) {
+		write_silence(vm, HUNG);
+	}
+	return vrms_vm_is_hung(vm);
+}
+
+/* A guest that boots, or updates its agent, has closed the channel, which gives -EAGAIN. */
+static int ping(struct vrms_vm *vm, const struct vrms_domain_id *id, struct vrms_error *error)
+{
+	struct vrms_error why = {.text = ""};
+
+	vm->hypervisor->deadline_ms = vrms_vm_share_ms(vm, AGENT_PERCENT);
+	int rc = vm->hypervisor->ops->ping_agent(vm->hypervisor, id->uuid, &why);
+
+	if (rc == 0 || rc == -EAGAIN) {
+		vrms_vm_number_write(vm->call->instance, VRMS_VM_UNASKED, VRMS_VM_NO_NUMBER);
+		write_silence(vm, rc == 0 ? HEARD : NOT_HEARD);
+		return 0;
+	}
+	bool is_silent = rc == -EIO || is_unasked_too_long(vm);
+
+	if (is_silent && (vm->call->check_level >= GUEST_AGENT_LEVEL || is_silent_too_long(vm))) {
+		return vrms_error_set(error, -EIO, "guest agent of \"%s\" does not answer: %s",
+				      id->name, why.text);
+	}
+	vrms_log(LOG_NOTICE, "%s: its guest agent cannot be asked now: %s", id->name, why.text);
+	return 0;
+}
+
+int vrms_vm_hang_check(struct vrms_vm *vm, const struct vrms_vm_look *look,
+		       struct vrms_error *error)
+{
+	bool is_wanted = vm->call->check_level >= GUEST_AGENT_LEVEL ||
+			 (vm->config->hang_timeout_ms > 0 && !vm->call->is_probe);
+	bool can_answer =
+	    look->source == VRMS_VM_BY_LIBVIRT &&
+	    (look->domain.state == VIR_DOMAIN_RUNNING || look->domain.state == VIR_DOMAIN_BLOCKED);
+
+	if (!is_wanted || !can_answer) {
+		vrms_vm_hang_excuse(vm);
+		return 0;
+	}
+	if (vm->xml != NULL && !vm->xml->has_guest_agent) {
+		vrms_log(LOG_WARNING, "%s: a hang cannot be noticed: %s has no guest agent channel",
+			 look->id.name, vm->config->config);
+		return 0;
+	}
+	return ping(vm, &look->id, error);
+}

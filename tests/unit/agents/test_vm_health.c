@@ -1,0 +1,207 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The agent meets full storage, a hung guest, a crash loop and a missing CD. */
+#include <errno.h>
+#include <string.h>
+
+#include "agents/vm/vm_crash_loop.h"
+#include "common/format.h"
+#include "tests/fakes/vm_world.h"
+#include "tests/unit/unit.h"
+
+#define WORLD struct fake_world *world VRMS_CLEANUP(fake_world_freep) = fake_world_new()
+#define DOMAIN(devices)                                                                  \
+	"<domain type='kvm'><name>web</name><uuid>" FAKE_UUID "</uuid><devices>" devices \
+	"</devices></domain>"
+#define CIB(meta, constraints)                                                       \
+	"<cib><configuration><nodes/><resources>"                                    \
+	"<primitive id='web' class='ocf' provider='vrms' type='VirtualMachine'>"     \
+	"<meta_attributes id='m'>" meta "</meta_attributes></primitive></resources>" \
+	"<constraints>" constraints "</constraints></configuration><status/></cib>"
+
+static bool succeeds(struct fake_world *world, const char *action)
+{
+	return fake_world_run(world, action, 90000) == VRMS_OCF_SUCCESS;
+}
+
+START_TEST(a_full_file_system_is_no_failure)
+{
+	WORLD;
+
+	fake_world_boot(world);
+	fake_world_add(&world->local, "web", FAKE_UUID, VIR_DOMAIN_PAUSED,
+		       VIR_DOMAIN_PAUSED_IOERROR);
+	strcpy(world->local.disk_errors, "vda: no space, vdb: no space");
+	world->local.resume_fails_again = true;
+	ck_assert(succeeds(world, "monitor"));
+	ck_assert(succeeds(world, "start"));
+	ck_assert(!succeeds(world, "migrate_to"));
+	fake_world_says(world, "it still runs here");
+	world->local.resume_fails_again = false;
+	ck_assert(succeeds(world, "monitor"));
+	ck_assert_int_eq(world->local.domains[0].view.state, VIR_DOMAIN_RUNNING);
+}
+END_TEST
+
+static void watch_for_hangs(struct fake_world *world)
+{
+	fake_world_boot(world);
+	fake_world_write_config(world,
+				DOMAIN(
+				    "<channel><target name='org.qemu.guest_agent.0'/></channel>"));
+	world->config.hang_timeout_ms = 60000;
+}
+
+/* Runs a monitor after so many seconds, whose ping has that result. */
+static bool survives(struct fake_world *world, int after_s, int ping_rc)
+{
+	world->local.faults[0].operation = NULL;
+	if (ping_rc < 0) {
+		fake_world_fail(&world->local, "ping_agent", ping_rc, "no answer");
+	}
+	fake_world_pass(world, after_s * 1000);
+	return succeeds(world, "monitor");
+}
+
+START_TEST(a_hung_guest_fails_after_its_time_and_gets_no_shutdown)
+{
+	WORLD;
+
+	watch_for_hangs(world);
+	ck_assert(survives(world, 10, 0));
+	ck_assert(survives(world, 600, -EIO));
+	ck_assert(survives(world, 59, -EIO));
+	ck_assert(!survives(world, 1, -EIO));
+	ck_assert(succeeds(world, "stop"));
+	ck_assert(!fake_world_has_called(&world->local, "shutdown"));
+	ck_assert(succeeds(world, "start"));
+	ck_assert(survives(world, 10, -EIO));
+}
+END_TEST
+
+START_TEST(a_guest_that_cannot_answer_is_spared)
+{
+	static const int pings[][4] = {
+	    {-EIO, -EIO, -EIO, -EIO},          /* The agent has never answered. */
+	    {0, -EAGAIN, -EAGAIN, -EAGAIN},    /* The guest reboots slowly. */
+	    {0, -ETIMEDOUT, -ETIMEDOUT, -EIO}, /* A freeze occupies the agent. */
+	    {0, -EIO, 0, -EIO},
+	};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(pings); i++) {
+		WORLD;
+
+		watch_for_hangs(world);
+		for (size_t k = 0; k < VRMS_COUNT_OF(pings[i]); k++) {
+			ck_assert(survives(world, 200, pings[i][k]));
+		}
+	}
+}
+END_TEST
+
+START_TEST(a_pause_does_not_count_as_silence)
+{
+	WORLD;
+
+	watch_for_hangs(world);
+	ck_assert(survives(world, 10, 0));
+	ck_assert(survives(world, 10, -EIO));
+	fake_world_add(&world->local, "web", FAKE_UUID, VIR_DOMAIN_PAUSED,
+		       VIR_DOMAIN_PAUSED_MIGRATION);
+	ck_assert(survives(world, 100, -EIO));
+	fake_world_add(&world->local, "web", FAKE_UUID, VIR_DOMAIN_RUNNING, 0);
+	ck_assert(survives(world, 100, -EIO));
+	ck_assert(!survives(world, 100, -EIO));
+}
+END_TEST
+
+/* Stops the VM when Pacemaker's last failure has that number, and returns the pause in seconds. */
+static int pause_after(struct fake_world *world, int call)
+{
+	struct vrms_format answer =
+	    vrms_format("<xpath-query><lrm_rsc_op call-id='%d'/></xpath-query>", call);
+	int seconds = 0;
+
+	world->programs[0] = '\0';
+	world->cib = answer.text;
+	ck_assert(succeeds(world, "stop"));
+	world->cib = NULL;
+	for (; vrms_vm_crash_loop_is_pausing(&world->vm); seconds++) {
+		fake_world_pass(world, 1000);
+	}
+	return seconds;
+}
+
+static bool has_banned(const struct fake_world *world)
+{
+	return strstr(world->programs, "vrms-crash-web") != NULL;
+}
+
+START_TEST(a_crash_loop_gets_another_host_and_then_growing_pauses)
+{
+	static const int pauses_s[] = {0, 0, 0, 15, 30, 60, 120, 240, 240};
+	WORLD;
+	int call = 0;
+
+	world->whole_cib = CIB("", "");
+	for (int round = 0; round < 3; round++) {
+		for (size_t i = 0; i < VRMS_COUNT_OF(pauses_s); i++) {
+			ck_assert_int_eq(pause_after(world, ++call), pauses_s[i]);
+			ck_assert_int_eq(has_banned(world), i == 2);
+		}
+		/* A long run ends the loop, and so does a stop without a new failure. */
+		if (round == 0) {
+			fake_world_pass(world, 600000);
+		} else {
+			ck_assert_int_eq(pause_after(world, call), 0);
+		}
+	}
+}
+END_TEST
+
+START_TEST(a_threshold_or_a_follower_prevents_the_ban)
+{
+	for (int has_follower = 0; has_follower <= 1; has_follower++) {
+		WORLD;
+
+		world->whole_cib =
+		    has_follower
+			? CIB("", "<rsc_colocation rsc='db' with-rsc='web' score='INFINITY'/>")
+			: CIB("<nvpair id='t' name='migration-threshold' value='9'/>", "");
+		for (int call = 1; call <= 3; call++) {
+			ck_assert_int_eq(pause_after(world, call), 0);
+			ck_assert(!has_banned(world));
+		}
+		ck_assert_int_eq(pause_after(world, 4), has_follower ? 15 : 0);
+	}
+}
+END_TEST
+
+#define DISK       "<disk type='file'><source file='/nowhere/web.raw'/></disk>"
+#define CD(source) "<disk type='file' device='cdrom'><source " source "/></disk>"
+
+START_TEST(only_a_missing_cd_that_the_vm_can_spare_becomes_optional)
+{
+	static const char *const configs[] = {
+	    DOMAIN(DISK CD("file='/nowhere/a.iso'")),
+	    DOMAIN(DISK CD("file='/dev/null'")),
+	    DOMAIN(DISK CD("file='/nowhere/a.iso' startupPolicy='mandatory'")),
+	    DOMAIN(DISK "<disk type='file' device='cdrom'/>"),
+	    DOMAIN(CD("file='/nowhere/a.iso'")),
+	};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(configs); i++) {
+		WORLD;
+
+		fake_world_write_config(world, configs[i]);
+		ck_assert(succeeds(world, "start"));
+		ck_assert_int_eq(strstr(world->local.created, "optional") != NULL, i == 0);
+	}
+}
+END_TEST
+
+UNIT_MAIN("vm_health", a_full_file_system_is_no_failure,
+	  a_hung_guest_fails_after_its_time_and_gets_no_shutdown,
+	  a_guest_that_cannot_answer_is_spared, a_pause_does_not_count_as_silence,
+	  a_crash_loop_gets_another_host_and_then_growing_pauses,
+	  a_threshold_or_a_follower_prevents_the_ban,
+	  only_a_missing_cd_that_the_vm_can_spare_becomes_optional)
