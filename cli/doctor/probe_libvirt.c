@@ -22,6 +22,7 @@
 #include "common/clock.h"
 #include "common/text.h"
 #include "common/xml_read.h"
+#include "hypervisor/domain_stats.h"
 #include "hypervisor/libvirt_connect.h"
 #include "hypervisor/vm_state.h"
 #include "lvm/domain.h"
@@ -150,22 +151,19 @@ static json_t *describe_domain(virDomainPtr domain)
 	char path[PATH_MAX];
 	struct stat status;
 
-	if (virDomainGetState(domain, &state, &reason, 0) < 0) {
+	if (vrms_domain_stats_state(domain, &state, &reason) < 0) {
 		return NULL; /* it has ended meanwhile */
 	}
 	(void)virDomainGetAutostart(domain, &starts);
 	enum vrms_vm_health health = vrms_vm_health_from(state, reason);
 	bool is_active = state != VIR_DOMAIN_SHUTOFF, is_paused = state == VIR_DOMAIN_PAUSED;
-	json_t *row =
-	    json_pack("{s:s, s:b, s:b, s:b, s:s*}", "name", virDomainGetName(domain), "active",
-		      is_active, "autostart", starts, "migrating",
-		      is_paused && (reason == VIR_DOMAIN_PAUSED_MIGRATION ||
-				    reason == VIR_DOMAIN_PAUSED_POSTCOPY ||
-				    reason == VIR_DOMAIN_PAUSED_POSTCOPY_FAILED ||
-				    reason == VIR_DOMAIN_PAUSED_STARTING_UP),
-		      "trouble",
-		      is_active && vrms_vm_health_is_failure(health) ? vrms_vm_health_text(health)
-								     : NULL);
+	json_t *row = json_pack("{s:s, s:b, s:b, s:b, s:s*}", "name", virDomainGetName(domain),
+				"active", is_active, "autostart", starts, "migrating",
+				is_paused && (reason == VIR_DOMAIN_PAUSED_MIGRATION ||
+					      reason == VIR_DOMAIN_PAUSED_POSTCOPY ||
+					      reason == VIR_DOMAIN_PAUSED_POSTCOPY_FAILED ||
+					      reason == VIR_DOMAIN_PAUSED_STARTING_UP),
+				"trouble", is_active ? vrms_vm_health_trouble(health) : NULL);
 
 	/* libvirt writes this file at each change of the state, so the pause is at least as old. */
 	snprintf(path, sizeof(path), "/run/libvirt/qemu/%s.xml", virDomainGetName(domain));

@@ -25,6 +25,7 @@ struct vrms_vm_options {
 	const char *only, *prefer, *backup, *balance, *ready;
 	struct vrms_texts params, apart, together, after;
 	int64_t priority, ready_timeout_ms, stop_timeout_ms;
+	int64_t hang_timeout_ms; /* -1: not given */
 
 	/* They take these for the seed of cloud-init. */
 	const char *user_data;

@@ -15,6 +15,7 @@
 #include "common/file.h"
 #include "hypervisor/domain_stats.h"
 #include "hypervisor/domain_xml.h"
+#include "hypervisor/hypervisor_libvirt.h"
 #include "hypervisor/libvirt_connect.h"
 #include "hypervisor/start_mark.h"
 #include "hypervisor/vm_state.h"
@@ -37,19 +38,22 @@ static int report_state(virDomainPtr domain, json_t *into)
 	int state = VIR_DOMAIN_SHUTOFF, reason = 0;
 	struct vrms_start_mark mark;
 
-	if (domain != NULL && virDomainGetState(domain, &state, &reason, 0) < 0 &&
+	if (domain != NULL && vrms_domain_stats_state(domain, &state, &reason) < 0 &&
 	    virGetLastErrorCode() != VIR_ERR_NO_DOMAIN) {
 		return -EIO;
 	}
 	enum vrms_vm_health health = vrms_vm_health_from(state, reason);
 	bool has_failed = vrms_vm_health_is_failure(health);
+	bool is_paused = state == VIR_DOMAIN_PAUSED || state == VIR_DOMAIN_PMSUSPENDED;
 
 	json_object_set_new(into, "state",
-			    json_string(state == VIR_DOMAIN_SHUTOFF  ? "stopped"
-					: has_failed                 ? "failed"
-					: state == VIR_DOMAIN_PAUSED ? "paused"
-								     : "running"));
-	if (has_failed) {
+			    json_string(state == VIR_DOMAIN_SHUTOFF ? "stopped"
+					: has_failed                ? "failed"
+					: is_paused                 ? "paused"
+								    : "running"));
+	if (state == VIR_DOMAIN_PMSUSPENDED) {
+		vrms_field_set_bool(into, "sleeps", true);
+	} else if (vrms_vm_health_trouble(health) != NULL) {
 		json_object_set_new(into, "illness", json_string(vrms_vm_health_text(health)));
 	} else if (vrms_start_mark_waits(domain, state, &mark)) {
 		vrms_field_set_text(into, "waits_for", mark.awaited);
@@ -276,7 +280,8 @@ static int end_waiting(struct vrms_request_call *call)
 enum need { HOST, MAYBE_LIBVIRT, LIBVIRT, ANY_DOMAIN, DOMAIN };
 
 /* The answer to a request about a domain also has the domain's "state" after the request, and an
- * "illness" if the domain has failed.  cluster/gather_vm.c lists the verbs that may be repeated. */
+ * "illness" if the domain has failed or lacks space.  cluster/gather_vm.c lists the verbs that may
+ * be repeated. */
 static const struct handler {
 	const char *name;
 	enum need need;
@@ -303,7 +308,7 @@ static const struct handler {
     {"shutdown", DOMAIN, .act = virDomainShutdown},
     {"destroy", DOMAIN, .act = virDomainDestroy},
     {"suspend", DOMAIN, end_waiting, virDomainSuspend},
-    {"resume", DOMAIN, .act = virDomainResume},
+    {"resume", DOMAIN, .act = vrms_libvirt_resume},
     {"domjobabort", DOMAIN, .act = virDomainAbortJob},
     {"undefine", DOMAIN, .act = vrms_request_undefine},
 };

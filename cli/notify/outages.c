@@ -3,6 +3,7 @@
 
 #include <sys/param.h>
 
+#include "cli/status/losses.h"
 #include "common/field.h"
 #include "common/format.h"
 #include "common/units.h"
@@ -136,9 +137,9 @@ static void report_loss(struct vrms_notify_draft *draft, const json_t *loss, boo
 			break;
 		}
 		if (vrms_field_has(vm, "to")) {
-			vrms_notify_draft_line(draft, "  %s: runs on %s, was down for %s", name,
+			vrms_notify_draft_line(draft, "  %s: runs on %s, was %s", name,
 					       vrms_field_text(vm, "to"),
-					       vrms_units_span(vrms_field_int(vm, "down_ms")).text);
+					       vrms_losses_describe_outage(vm).text);
 		} else if (vrms_field_has(vm, "waits_for")) {
 			vrms_notify_draft_line(
 			    draft, "  %s: waiting for %s", name,

@@ -380,6 +380,7 @@ static const struct {
     {"after"},
     {"ready"},
     {"ready_timeout"},
+    {"hang_timeout"},
 };
 
 /* Appends the options that the value does not have yet, because virsh refuses an option that is

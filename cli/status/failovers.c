@@ -50,8 +50,7 @@ static int read_files(const struct vrms_texts *files, json_t *observations,
 
 static struct vrms_format describe_end(const json_t *vm)
 {
-	const json_t *waits_for = json_object_get(vm, "waits_for"),
-		     *waited_for = json_object_get(vm, "waited_for");
+	const json_t *waits_for = json_object_get(vm, "waits_for");
 
 	if (waits_for != NULL) {
 		return vrms_format("waiting for %s", vrms_format_list(waits_for, NAMES_SHOWN).text);
@@ -59,10 +58,8 @@ static struct vrms_format describe_end(const json_t *vm)
 	if (!vrms_field_has(vm, "to")) {
 		return vrms_format("not seen to start");
 	}
-	return vrms_format("%s, down for %.2f s%s%s", vrms_field_text(vm, "to"),
-			   vrms_field_real(vm, "down_ms") / 1000,
-			   waited_for != NULL ? ", waited for " : "",
-			   vrms_format_list(waited_for, NAMES_SHOWN).text);
+	return vrms_format("%s, %s", vrms_field_text(vm, "to"),
+			   vrms_losses_describe_outage(vm).text);
 }
 
 static void add_timeline(struct vrms_page *page, const json_t *timeline)

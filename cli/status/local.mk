@@ -13,6 +13,7 @@ vrms_SOURCES += \
 	cli/status/html.c cli/status/html.h \
 	cli/status/incidents.c cli/status/incidents.h \
 	cli/status/snapshot.c cli/status/snapshot.h \
+	cli/status/losses_answers.c \
 	cli/status/losses.c cli/status/losses.h \
 	cli/status/losses_merge.c \
 	cli/status/node.c \

@@ -393,6 +393,7 @@ static void take_vm(struct reader *reader, json_t *line)
 	const char *vm = vrms_field_text(line, "vm"), *resource = vrms_field_text(line, "resource");
 	bool has_waited = take_wait(reader, vm, line);
 
+	vrms_losses_take_answer(reader->open, line);
 	if (vrms_field_is(line, "state", "VM_RUNNING")) {
 		vrms_field_set_int(reader->running, vm, reader->now_ms);
 	} else if (!has_waited && !vrms_field_is(line, "state", "managed")) {
@@ -423,8 +424,13 @@ static void take_vm(struct reader *reader, json_t *line)
 /* Most lines about VMs say nothing about a start or a failure. */
 static bool is_about_start(const char *text)
 {
-	static const char *const words[] = {"\"VM_", "\"managed\"", "\"started\"", "\"resumed\"",
-					    ("\"" VRMS_START_MARK_NOTE)};
+	static const char *const words[] = {"\"VM_",
+					    "\"managed\"",
+					    "\"started\"",
+					    "\"resumed\"",
+					    ("\"" VRMS_START_MARK_NOTE),
+					    VRMS_GUEST_AGENT_NOTE,
+					    VRMS_READY_NOTE};
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(words); i++) {
 		if (strstr(text, words[i]) != NULL) {

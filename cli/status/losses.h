@@ -21,6 +21,7 @@
  *   started   {resource: {vm, after_ms, awaited, waits}}, the VMs that have started on the
  *             observing host; `awaited` has the resources for which a guest was held back, and
  *             `waits` is true until it runs
+ *   answers   {"agent|ready HOST DOMAIN": {after_ms}}, the first signs of life of guests
  *   placed    {resource: {vm, after_ms, on}}, the first start of each VM that the CIB has shown,
  *             on any host
  *
@@ -32,6 +33,7 @@
 #include <jansson.h>
 
 #include "common/error.h"
+#include "common/format.h"
 
 enum { VRMS_LOSSES_ALL_FILES = 9 };
 
@@ -52,5 +54,15 @@ json_int_t vrms_losses_wall_ms(const json_t *line);
 /* Merges the observations of all journals, in any order, into the timelines that "vrms failovers
  * --json" prints, the oldest first.  It does no I/O. */
 json_t *vrms_losses_merge(const json_t *observations);
+
+/* Adds the answer that a journal's line about a VM may show to each of {any key: observation}. */
+void vrms_losses_take_answer(json_t *observations, const json_t *line);
+
+/* Sets answered_ms and answered_by in a VM of a timeline, if the merged loss has its answer.
+ * zero_ms: the time of the loss from which the timeline counts. */
+void vrms_losses_add_answer(json_t *vm, const json_t *loss, json_int_t zero_ms);
+
+/* Says for how long a VM of a timeline was down before it ran again, and what that time means. */
+struct vrms_format vrms_losses_describe_outage(const json_t *vm);
 
 #endif

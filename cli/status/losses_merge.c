@@ -147,8 +147,8 @@ static bool is_same_loss(const json_t *one, const json_t *other)
  * the journals, so the view with quorum keeps its ring and its times, or else the earlier one. */
 static void add_view(json_t *losses, json_t *view)
 {
-	static const char *const parts[] = {"steps", "started",   "placed",
-					    "had",   "witnesses", "rings"};
+	static const char *const parts[] = {"steps",     "started", "placed", "had",
+					    "witnesses", "rings",   "answers"};
 
 	VRMS_EACH (known, losses) {
 		if (!is_same_loss(known, view)) {
@@ -386,6 +386,7 @@ static int add_vms(json_t *timeline, const json_t *loss, json_int_t zero_ms)
 			      to, "down_ms", vrms_field_int(row, "after_ms") - zero_ms,
 			      "waited_for", list_awaited(row));
 
+		vrms_losses_add_answer(vm, loss, zero_ms);
 		vrms_field_insert_by(vms, vm, "down_ms");
 	}
 	const json_t *last = json_array_get(vms, json_array_size(vms) - 1);
@@ -418,8 +419,8 @@ static json_t *make_timeline(const json_t *loss)
 				     vrms_field_text(loss, "host"), "why", find_why(loss), "fenced",
 				     step_of(loss, "fenced") != NULL, "down_ms", "journals_missing",
 				     unheard > 0 ? unheard : 0, "steps", "vms");
-	json_int_t zero_ms = add_steps(timeline, loss);
-	int missing = add_vms(timeline, loss, zero_ms), waiting = 0;
+	json_int_t zero_ms = add_steps(timeline, loss), answered_ms = 0;
+	int missing = add_vms(timeline, loss, zero_ms), waiting = 0, answered = 0;
 	int again = (int)json_array_size(json_object_get(timeline, "vms")) - missing;
 	struct vrms_format text =
 	    vrms_format("%s %s", vrms_field_text(loss, "host"), find_why(loss));
@@ -432,6 +433,13 @@ static json_t *make_timeline(const json_t *loss)
 	}
 	VRMS_EACH (vm, json_object_get(timeline, "vms")) {
 		waiting += vrms_field_has(vm, "waits_for");
+		answered += vrms_field_has(vm, "answered_ms");
+		answered_ms = MAX(answered_ms, vrms_field_int(vm, "answered_ms"));
+	}
+	if (answered > 0) {
+		vrms_format_append(&text, "; %s answered after %s",
+				   vrms_format_vm_count(answered).text,
+				   vrms_units_span(answered_ms).text);
 	}
 	if (waiting > 0) {
 		vrms_format_append(&text, "; %s waiting in the start order",
@@ -465,6 +473,7 @@ static void add_observation(json_t *loss, const json_t *observation)
 	keep_earliest(loss, observation, "steps");
 	keep_earliest(loss, observation, "started");
 	keep_earliest(loss, observation, "placed");
+	keep_earliest(loss, observation, "answers");
 	keep_earliest(loss, observation, "actions");
 	if (vrms_field_has(observation, "had")) {
 		json_object_update(vrms_field_need(loss, "had", json_object),

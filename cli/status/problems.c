@@ -16,7 +16,9 @@
 #include "common/format.h"
 #include "common/units.h"
 #include "common/utf8.h"
+#include "common/word_list.h"
 #include "common/xml.h"
+#include "hypervisor/start_mark.h"
 #include "pacemaker/cib_definition.h"
 #include "pacemaker/cib_site.h"
 #include "quorum/api/ipc.h"
@@ -241,13 +243,20 @@ static void add_vms(json_t *found, const json_t *status, const struct vrms_overv
 			add(found, name, "vm.migration", "warning", "vrms vm show ", "%s",
 			    json_string_value(migration));
 		}
-		if (vm->is_protected) {
+		if (vm->state == VRMS_VM_PAUSED && vm->trouble != NULL) {
+			block(BLOCKER_VM, add(found, name, "vm.paused", "error", "vrms vm show ",
+					      "%s", vm->trouble));
+		} else if (vm->is_protected) {
 			add_state(found, status, name, &vm_kinds[vm->state]);
 		} else if (overview->cib != NULL && vm->state != VRMS_VM_STOPPED) {
 			add(found, name, "vm.unprotected", "note",
 			    on_host(status, vm->host, "vrms vm import ").text, "not protected");
 		}
-		if (vm->state == VRMS_VM_WAITING) {
+		if (vrms_text_is(json_string_value(json_array_get(vm->waits_for, 0)),
+				 VRMS_AWAITED_CRASH_PAUSE)) {
+			add(found, name, "vm.crash-loop", "error", "vrms vm log ",
+			    "keeps crashing, and boots again after a pause");
+		} else if (vm->state == VRMS_VM_WAITING) {
 			add(found, name, "vm.waiting", "warning", "vrms vm show ", "waiting for %s",
 			    vrms_format_list(vm->waits_for, VRMS_NAMES_SHOWN).text);
 		}

@@ -101,7 +101,7 @@ static int register_vm(struct vrms_task *task, struct vrms_new_vm *new_vm)
 	if (vrms_vm_options(task)->backup == NULL && !vrms_backups_has_policy(task, vm.name)) {
 		vrms_vm_options(task)->backup = "daily";
 	}
-	int rc = vrms_resource_check_options(task, vm.id != NULL);
+	int rc = vrms_resource_check_options(task, &vm);
 
 	if (rc == 0) {
 		rc = vrms_start_order_check(task, &vm);

@@ -377,7 +377,7 @@ static int edit(struct vrms_task *task, struct revision *revision)
 
 	/* --apart and --together refuse a selected VM, so the VM cannot be its own partner. */
 	revision->vm->is_selected = true;
-	int rc = vrms_resource_check_options(task, revision->vm->id != NULL);
+	int rc = vrms_resource_check_options(task, revision->vm);
 
 	/* The administrator is also asked if this VM would move or restart. */
 	revision->vm->is_selected = false;

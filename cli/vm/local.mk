@@ -39,6 +39,7 @@ vrms_SOURCES += \
 	cli/vm/start_order.c cli/vm/start_order.h \
 	cli/vm/remove.c \
 	cli/vm/resource.c cli/vm/resource.h \
+	cli/vm/resume.c cli/vm/resume.h \
 	cli/vm/show.c \
 	cli/vm/snapshot.c \
 	cli/vm/sync.c cli/vm/sync.h \

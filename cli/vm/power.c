@@ -4,6 +4,7 @@
 
 #include "cli/vm/commands.h"
 #include "cli/domain/hosts.h"
+#include "cli/vm/resume.h"
 #include "cli/vm/shutdown.h"
 #include "cli/vm/stray.h"
 #include "cli/vm/sync.h"
@@ -455,14 +456,8 @@ static int pause_one(struct vrms_task *task, struct vrms_managed_vm *vm)
 
 static int resume_one(struct vrms_task *task, struct vrms_managed_vm *vm)
 {
-	int rc = vm->host == NULL ? 0 : vrms_hosts_act(task, vm, "state");
+	int rc = vm->host == NULL ? 0 : vrms_resume_domain(task, vm);
 
-	if (rc < 0) {
-		return rc;
-	}
-	if (!vrms_managed_vm_is(vm, "running") && !vrms_managed_vm_is(vm, "stopped")) {
-		rc = vrms_hosts_act(task, vm, "resume");
-	}
 	if (rc < 0 || !has_entry(task, vm, VRMS_CIB_HOLD_PREFIX)) {
 		return rc;
 	}

@@ -9,7 +9,9 @@
 #include "cli/vm/start_order.h"
 #include "cluster/balancer.h"
 #include "common/alloc.h"
+#include "hypervisor/domain_xml.h"
 #include "pacemaker/cib_allowed.h"
+#include "pacemaker/cib_definition.h"
 #include "pacemaker/cib_edit.h"
 
 /* This score is above every rank of a fail-over list (placement/io/cib_write.h) and below the usual
@@ -81,10 +83,40 @@ static int find_nodes(struct vrms_task *task, const char **list)
 	return 0;
 }
 
-int vrms_resource_check_options(struct vrms_task *task, bool is_resource)
+static int check_hang_timeout(struct vrms_task *task, const struct vrms_managed_vm *vm)
+{
+	const struct vrms_vm_options *options = vrms_vm_options(task);
+	int resource = vrms_managed_vm_resource(task, vm);
+
+	if (options->hang_timeout_ms < 0) {
+		return 0;
+	}
+	if (vm->id == NULL ||
+	    (resource >= 0 && vrms_cib_definition_path(task->cib, resource) == NULL)) {
+		return vrms_error_set(
+		    task->error, -EINVAL,
+		    "--hang-timeout: %s is no resource of ocf:vrms:VirtualMachine", vm->name);
+	}
+	struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) =
+	    vrms_domain_xml_load(vm->config, NULL);
+
+	if (options->hang_timeout_ms > 0 &&
+	    (options->no_agent || (xml != NULL && !xml->has_guest_agent))) {
+		return vrms_error_set(task->error, -EINVAL,
+				      "--hang-timeout: %s has no channel for the QEMU guest agent",
+				      vm->name);
+	}
+	return 0;
+}
+
+int vrms_resource_check_options(struct vrms_task *task, const struct vrms_managed_vm *vm)
 {
 	struct vrms_vm_options *options = vrms_vm_options(task);
+	bool is_resource = vm->id != NULL;
 
+	if (check_hang_timeout(task, vm) < 0) {
+		return -EINVAL;
+	}
 	if (!is_resource &&
 	    (options->priority >= 0 || options->stop_timeout_ms > 0 || options->prefer != NULL ||
 	     options->only != NULL || options->config_folder != NULL ||
@@ -209,6 +241,10 @@ static void add_options(struct vrms_task *task, const struct vrms_managed_vm *vm
 	if (options->priority >= 0) {
 		VRMS_DELTA(deltas, META, id, "priority",
 			   vrms_task_text(task, "%lld", (long long)options->priority));
+	}
+	if (options->hang_timeout_ms >= 0) {
+		VRMS_DELTA(deltas, PARAM, id, "hang_timeout",
+			   seconds(task, options->hang_timeout_ms));
 	}
 	if (options->balance != NULL) {
 		VRMS_DELTA(deltas, META, id, VRMS_BALANCE, options->balance);

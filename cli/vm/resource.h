@@ -12,8 +12,9 @@
 #include "cli/domain/commit.h"
 
 /* Checks the options, and replaces the names of nodes and VMs in them by the CIB's spelling.
- * Unless is_resource is set, the options that only apply to a resource are refused. */
-VRMS_MUST_CHECK int vrms_resource_check_options(struct vrms_task *task, bool is_resource);
+ * For a VM outside the cluster, the options that only apply to a resource are refused. */
+VRMS_MUST_CHECK int vrms_resource_check_options(struct vrms_task *task,
+						const struct vrms_managed_vm *vm);
 
 /* Sets vm->params for a new resource to the parameters that all VMs of the cluster share and those
  * of --param.  If none of them says how the hosts reach each other's libvirt, it tries tls, tcp and

@@ -89,6 +89,8 @@ static const struct vrms_param options[] = {
      .shortdesc = "how long other VMs wait for this one, by default 5min"},
     {"stop-timeout", TIME(stop_timeout_ms), .minimum = 20000, .maximum = DAY_MS,
      .shortdesc = "how long the VM may take to stop, by default 90s for a new VM"},
+    {"hang-timeout", TIME(hang_timeout_ms), .maximum = DAY_MS, .absent = -1, .later = true,
+     .shortdesc = "restart the VM when its guest agent is silent for this long; 0 for never"},
     {"param", LIST(params, "NAME=VALUE"),
      .shortdesc = "set a parameter of the VM's resource agent"},
     {"config-folder", TEXT(config_folder, "DIR"),
@@ -170,7 +172,7 @@ static int run(const struct vrms_call *call, struct vrms_error *error)
 #define POINTS " repository key-file"
 #define RESOURCE                                                                        \
 	" backup balance priority prefer only apart together after ready ready-timeout" \
-	" stop-timeout param force"
+	" stop-timeout hang-timeout param force"
 #define SWITCHES_OFF "With --force the VM is switched off, and its guest is not asked to shut down."
 #define OVERRULES \
 	"With --force the command goes on although a host lacks something that the VM needs."
@@ -205,7 +207,8 @@ static const struct vrms_command commands[] = {
 	NULL, "vrms vm console web1 --vnc"),
     ROW(pause, "[VM]...", "all on" ASKS, "pause the processors of VMs", NULL,
 	"vrms vm pause web1"),
-    ROW(resume, "[VM]...", "all on" ASKS, "resume paused VMs", NULL, "vrms vm resume web1"),
+    ROW(resume, "[VM]...", "all on" ASKS, "resume paused or sleeping VMs", NULL,
+	"vrms vm resume web1"),
     ROW(add, "FILE.xml|NAME", "memory cpus disk net iso os firmware tpm virt-type no-watchdog "
 	"no-agent no-start config-folder no-wait" RESOURCE WAITS,
 	"create a VM with its disks, its definition and its resource",

@@ -52,6 +52,22 @@ expect 0 '"down_ms": 3500' '"step": "noticed"' -- failovers --json
 expect 0 "without the journal of 1" -- ./vrms failovers --file "$work/1"
 expect 0 "no loss" -- failovers --since 24h
 
+# The outage lasts until the guest's first answer on its new host, and a test of readiness counts before the agent.
+note() { line "$1" "$2" vm "\"vm\":\"$3\",\"resource\":\"\",\"state\":\"libvirt\",\"text\":\"$4\""; } # HOST MS VM TEXT
+begin
+lose LOST
+had 10010 a b c
+fence 10500
+for vm in a b c; do start 1 10900 $vm $vm; done
+for vm in a b; do note 1 38900 $vm "its guest agent has connected"; done
+note 1 48900 b "it has passed its test of readiness"
+note 1 90000 a "its guest agent has connected"
+note 2 90000 c "its guest agent has connected"
+note 1 9000000 c "its guest agent has connected"
+expect 0 "3 VMs ran again after 2.0 s; 2 VMs answered after 40" "down for 40.00 s until it was ready" \
+	"down for 30.00 s until its agent answered (started after 2.00 s)" "down for 2.00 s, plus the guest's boot" -- failovers
+expect 0 '"down_ms": 2000' '"answered_ms": 30000' '"answered_by": "ready"' -- failovers --json
+
 # The fence waits for the action that ends last before it begins; one that ends later held nothing up.
 ended() { # MS RESOURCE OPERATION: only the second journal has these lines, as during an upgrade
 	line 2 "$1" action "\"name\":\"n3\",\"resource\":\"$2\",\"operation\":\"$3\",\"on\":\"n1\""
