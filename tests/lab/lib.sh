@@ -342,7 +342,7 @@ io_teardown() { # NODES...
 	done
 }
 # A write of the guest between the hole and the filler gets its block back: then once more.
-disk_fails() {
+disk_fills() {
 	in_node "$1" sh -c 'cd /run/small && size=$(stat -c %s vmio.raw) && for i in $(seq 50); do
 			fallocate --punch-hole --offset 0 --length "$size" vmio.raw
 			! cat /dev/zero 2>/dev/null >>filler
@@ -350,7 +350,9 @@ disk_fails() {
 		done
 		exit 1'
 }
-disk_answers() { in_node "$1" rm -f /run/small/filler; }
+# The guest's next write fails with EFBIG.  QEMU's threads block the signal that comes with it.
+disk_fails() { in_node "$1" prlimit --pid "$(qemu_pid vmio "$1")" --fsize=0:; }     # NODE
+disk_answers() { in_node "$1" prlimit --pid "$(qemu_pid vmio "$1")" --fsize=unlimited:; } # NODE
 console_ticks() { # NAME: how many ticks its console has shown
 	grep -c '^VRMS boot' "$SAN/disk/$1.serial"
 }

@@ -108,6 +108,7 @@ vms() {
 	SAYS=db1 typed node1 vms.md 'vrms vm edit db1 --disk'
 	wait_until 180 "db1 has booted" has_written db1
 	typed node1 vms.md 'vrms vm restart'
+	SAYS="in force" typed node1 guest-health.md 'vrms vm edit'
 	KEYS=y typed node1 vms.md 'vrms vm edit db1 --apart'
 	typed node1 definitions.md 'vrms vm sync web1'
 	typed node1 definitions.md 'vrms vm sync --force'

@@ -145,27 +145,11 @@ reaction() { # NAME NODE AFTER_MS REASON FILE
 	echo "$((seen - event)) $((stop - event))" >>"$5"
 }
 
-# What disk_fails has punched out is put back while nobody has the disk open.
-mend_disk() { # NAME
-	local each
-	in_node node1 crm_resource --resource "$1" --meta --set-parameter target-role --parameter-value Stopped >/dev/null
-	wait_until 60 "$1 is stopped" vm_is "$1" "" Stopped
-	for each in $NODES; do
-		disk_answers "$each"
-		in_node "$each" cp /run/whole.raw "/run/small/$1.raw"
-	done
-	in_node node1 crm_resource --resource "$1" --meta --delete-parameter target-role >/dev/null
-}
-
 # A machine whose disk can fail, for two cases; the lab's end takes it away.
 need_vmio() {
-	local each
 	[ ! -e "$SAN/vm/vmio.xml" ] || return 0
 	# shellcheck disable=SC2086
 	io_setup $NODES
-	for each in $NODES; do
-		in_node "$each" cp /run/small/vmio.raw /run/whole.raw
-	done
 	lab vm add vmio --disk /run/small/vmio.raw --monitor 60s --deadline 20s
 }
 
@@ -181,7 +165,7 @@ io_error() {
 		at=$(now_ms)
 		disk_fails "$node"
 		reaction vmio "$node" "$at" VM_IO "$figures"
-		mend_disk vmio
+		forget_failures vmio
 	done
 	summary "paused by an I/O error, from libvirt's event" "$figures"
 	below_limit "$figures"
@@ -304,7 +288,6 @@ libvirtd_missed_it() {
 	at=$(now_ms)
 	start_libvirtd "$node"
 	wait_until 20 "the pause is found" has_state "$node" vmio failed "$at"
-	disk_answers "$node"
 	forget_failures vmio
 	settled vmio
 }

@@ -264,7 +264,6 @@ io_error_in_the_cluster() {
 	disk_fails "$node"
 	wait_until 60 "Pacemaker counts the failure" is_counted_as_failed vmio "$node"
 	in_node "$node" grep -h "vmio.*I/O error" /var/log/pacemaker/pacemaker.log | tail -n 1 | sed 's/^/# /'
-	disk_answers "$node"
 	wait_until 60 "vmio runs again" vm_is vmio "" Started
 	io_teardown node1 node2 node3
 }
