@@ -59,6 +59,7 @@ agents_libvrms_vm_a_SOURCES = \
 	agents/vm/vm_convergence.c agents/vm/vm_convergence.h \
 	agents/vm/vm_monitor.c \
 	agents/vm/vm_order.c agents/vm/vm_order.h \
+	agents/vm/vm_drift.c agents/vm/vm_drift.h \
 	agents/vm/vm_overlay.c agents/vm/vm_overlay.h \
 	agents/vm/vm_overlay_record.c agents/vm/vm_overlay_record.h \
 	agents/vm/vm_peers.c agents/vm/vm_peers.h \

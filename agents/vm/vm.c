@@ -186,15 +186,17 @@ bool vrms_vm_may_still_happen(int rc)
 	return rc == -ETIMEDOUT || rc == -ENOTCONN;
 }
 
-struct vrms_domain_xml *vrms_vm_read_domain(struct vrms_vm *vm, const char *uuid)
+struct vrms_domain_xml *vrms_vm_read_domain(struct vrms_vm *vm, const char *uuid, char **ret_text)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	struct vrms_domain_xml *xml = NULL;
 
-	return vm->hypervisor->ops->get_xml(vm->hypervisor, uuid, &text, NULL) == 0 &&
-		       vrms_domain_xml_parse(text, strlen(text), "libvirt", &xml, NULL) == 0
-		   ? xml
-		   : NULL;
+	if (vm->hypervisor->ops->get_xml(vm->hypervisor, uuid, &text, NULL) == 0 &&
+	    vrms_domain_xml_parse(text, strlen(text), "libvirt", &xml, NULL) == 0 &&
+	    ret_text != NULL) {
+		*ret_text = VRMS_TAKE(text);
+	}
+	return xml;
 }
 
 bool vrms_vm_find_drive(struct vrms_vm *vm, const struct vrms_domain_drive *drive,

@@ -113,8 +113,9 @@ VRMS_MUST_CHECK int vrms_vm_look_patiently(struct vrms_vm *vm, int64_t deadline_
 bool vrms_vm_may_still_happen(int rc);
 
 /* The domain as libvirt has it, which config may not; the caller frees it.  NULL: libvirt does not
- * say. */
-struct vrms_domain_xml *vrms_vm_read_domain(struct vrms_vm *vm, const char *uuid);
+ * say.
+ * The caller also gets and frees its text, unless ret_text is NULL. */
+struct vrms_domain_xml *vrms_vm_read_domain(struct vrms_vm *vm, const char *uuid, char **ret_text);
 
 /* Where a drive lies on this host: its path, or that of its volume in a storage pool.
  * False: on the network, or libvirt does not say. */

@@ -25,7 +25,7 @@ static enum vrms_utilization_wish wish(bool autoset, bool unset)
 	return unset ? VRMS_UTILIZATION_UNSET : VRMS_UTILIZATION_LEAVE;
 }
 
-enum { SIZE_PERCENT = 50 };
+enum { SIZE_PERCENT = 50, NOTE_MS = 60000 };
 
 static int measure(struct vrms_vm *vm, struct vrms_domain_size *ret_size, struct vrms_error *error)
 {
@@ -136,6 +136,26 @@ static int run(const struct vrms_ocf_call *call, const void *given, enum vrms_oc
 	return 0;
 }
 
+/* vm-watch runs "vm-agent note-disks RESOURCE CONFIG URI".  Pacemaker does not know this action. */
+static int note_disks(char **argv)
+{
+	const struct vrms_ocf_call call = {.action = argv[1],
+					   .instance = argv[2],
+					   .clock = vrms_clock_system(),
+					   .deadline_ms = vrms_now_ms() + NOTE_MS};
+	const struct vrms_vm_config config = {.config = argv[3], .hypervisor = argv[4]};
+	struct vrms_vm vm = {.call = &call, .config = &config, .host = vrms_vm_host_system()};
+	enum vrms_ocf_exit code = VRMS_OCF_ERR_GENERIC;
+	struct vrms_error error;
+
+	vrms_log_open("vm-agent", false);
+	if (run_in_time(&vm, &code, &error) < 0) {
+		vrms_log(LOG_WARNING, "%s: its disks are not recorded: %s", call.instance,
+			 error.text);
+	}
+	return (int)code;
+}
+
 /* A libvirtd that is restarted is an error of one call.  Unlike SIG_IGN this is not inherited by
  * scripts and programs that the agent runs. */
 static void ignore_signal(int signal)
@@ -148,6 +168,9 @@ int main(int argc, char **argv)
 	struct vrms_vm_agent table;
 
 	(void)signal(SIGPIPE, ignore_signal);
+	if (argc == 5 && strcmp(argv[1], "note-disks") == 0) {
+		_exit(note_disks(argv));
+	}
 	vrms_vm_agent_init(&table, run);
 	int code = vrms_ocf_main(&table.agent, argc, argv);
 	/* A thread may still hang in libvirt, holding its locks: no atexit functions. */

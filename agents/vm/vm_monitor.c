@@ -7,6 +7,7 @@
 #include "agents/vm/vm_destination.h"
 #include "agents/vm/vm_devices.h"
 #include "agents/vm/vm_hang.h"
+#include "agents/vm/vm_drift.h"
 #include "agents/vm/vm_order.h"
 #include "agents/vm/vm_overlay.h"
 #include "agents/vm/vm_refresh.h"
@@ -117,6 +118,7 @@ static int check_services(struct vrms_vm *vm, const struct vrms_vm_look *look,
 	if (look->source == VRMS_VM_BY_LIBVIRT) {
 		vm->hypervisor->deadline_ms = answer_until_ms(vm);
 		vrms_vm_forbid_autostart(vm, &look->domain);
+		vrms_vm_mark_drift(vm, &look->domain, false);
 		/* The cache is written before the disks are read, so that a snapshot taken
 		 * meanwhile makes it stale. */
 		vrms_vm_remember(vm, &look->id);

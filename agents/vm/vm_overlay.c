@@ -13,6 +13,7 @@
 #include "common/cleanup.h"
 #include "common/fork.h"
 #include "common/log.h"
+#include "hypervisor/drift.h"
 #include "hypervisor/local_path.h"
 #include "hypervisor/overlay.h"
 
@@ -126,12 +127,33 @@ static int check_drive(struct vrms_vm *vm, const struct vrms_domain_drive *drive
 	return 0;
 }
 
+static int refuse_left(const struct vrms_vm *vm, const json_t *record, struct vrms_error *error)
+{
+	struct vrms_drift drift VRMS_CLEANUP(vrms_drift_done) = {.texts[VRMS_DRIFT_DEFINED] =
+								     vm->xml_text};
+	int rc = json_object_size(record) == 0 ? 0 : vrms_drift_compare(&drift, error);
+
+	VRMS_EACH_IN (drive, vm->xml->drives, vm->xml->drive_count) {
+		const struct vrms_drift_part *part = vrms_drift_find_disk(&drift, drive->target);
+
+		if (rc == 0 && part != NULL) {
+			rc = vrms_overlay_record_refuse_left(record, drive->target,
+							     part->values[VRMS_DRIFT_DEFINED].text,
+							     error);
+		}
+	}
+	return rc;
+}
+
 int vrms_vm_refuse_image_below(struct vrms_vm *vm, struct vrms_error *error)
 {
 	json_auto_t *old = NULL;
 	int rc = vrms_vm_overlays_read(vm, &old, error);
 	json_auto_t *record = json_copy(old);
 
+	if (rc == 0) {
+		rc = refuse_left(vm, record, error);
+	}
 	for (size_t i = 0; rc == 0 && i < vm->xml->drive_count; i++) {
 		rc = check_drive(vm, &vm->xml->drives[i], record, error);
 	}
@@ -264,6 +286,42 @@ static bool note_merged(struct vrms_vm *vm, const struct vrms_domain_drive *name
 	return true;
 }
 
+/* Notes a disk that has left the source in `config` without a snapshot, and forgets that when the
+ * disk has returned.  A link that leads into the running chain says enough already.  A new link is
+ * dated ahead, because a copy back to the file writes to it long before that copy is complete. */
+static void note_moved(struct vrms_vm *vm, const struct vrms_drift *drift,
+		       const struct vrms_domain_drive *named, const struct vrms_domain_drive *known,
+		       json_t *record)
+{
+	const struct vrms_drift_part *part = vrms_drift_find_disk(drift, named->target);
+	struct vrms_overlay_base image;
+	char path[PATH_MAX];
+
+	if (part == NULL) {
+		return;
+	}
+	const char *from = part->values[VRMS_DRIFT_DEFINED].text,
+		   *to = part->values[VRMS_DRIFT_LIVE].text;
+
+	if (vrms_overlay_record_refuse_left(record, named->target, to, NULL) < 0) {
+		vrms_overlay_record_forget_move(record, named->target);
+	}
+	if (!vrms_drift_has_left(drift, part)) {
+		return;
+	}
+	if (!find_image(vm, named, &image) || !S_ISREG(image.status.st_mode)) {
+		vrms_overlay_record_move(record, named->target, from, to);
+		return;
+	}
+	if (!vrms_overlay_read_link(image.link, path) || strcmp(known->format, "qcow2") != 0 ||
+	    !vrms_overlay_lies_above(known->path, path)) {
+		make_link(image.link, vrms_vm_find_drive(vm, known, path) ? path : to);
+	}
+	if (!vrms_overlay_lies_above(image.path, path)) {
+		date_link_ahead(&image);
+	}
+}
+
 static bool has_same_source(const struct vrms_domain_drive *a, const struct vrms_domain_drive *b)
 {
 	return strcmp(a->path, b->path) == 0 && strcmp(a->pool, b->pool) == 0 &&
@@ -325,8 +383,10 @@ bool vrms_vm_note_overlays(struct vrms_vm *vm, const struct vrms_domain_view *do
 	if (!domain->present || vm->xml == NULL || vm->xml->drive_count == 0) {
 		return true;
 	}
+	char *live VRMS_CLEANUP(vrms_freep) = NULL;
 	struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) =
-	    vrms_vm_read_domain(vm, domain->id.uuid);
+	    vrms_vm_read_domain(vm, domain->id.uuid, &live);
+	struct vrms_drift drift VRMS_CLEANUP(vrms_drift_done) = {.texts = {live, vm->xml_text}};
 	json_auto_t *old = NULL;
 	struct vrms_error error;
 	bool is_active = domain->state != VIR_DOMAIN_SHUTOFF;
@@ -334,7 +394,7 @@ bool vrms_vm_note_overlays(struct vrms_vm *vm, const struct vrms_domain_view *do
 	json_auto_t *record = json_copy(old);
 	const struct vrms_deadline deadline = vrms_deadline_in(NULL, STORAGE_WAIT_MS);
 
-	if (!is_read) {
+	if (vrms_drift_compare(&drift, &error) < 0 || !is_read) {
 		vrms_log(LOG_WARNING, "%s: %s", vrms_vm_name(vm), error.text);
 	}
 	for (size_t i = 0; xml != NULL && i < vm->xml->drive_count; i++) {
@@ -354,6 +414,9 @@ bool vrms_vm_note_overlays(struct vrms_vm *vm, const struct vrms_domain_view *do
 			vrms_overlay_name_link(vm->config->config, named->target, link);
 			forget_link(link, known);
 			forget_recorded(record, named->target, known);
+		}
+		if (!is_above) {
+			note_moved(vm, &drift, named, known, record);
 		}
 		note_top_file(vm, known, &deadline);
 	}

@@ -29,7 +29,8 @@ VRMS_MUST_CHECK int vrms_vm_refuse_image_below(struct vrms_vm *vm, struct vrms_e
  * If that image is an overlay, a symbolic link to it is made, so that all hosts find it.  The link
  * is IMAGE.vrms-overlay, or CONFIG.TARGET.vrms-overlay for a block device.  The overlay of a block
  * device is recorded in the CIB (vm_overlay_record.h).  Both go when the VM runs on the image
- * again.
+ * again.  A source that the VM has left by a block copy or a block commit (vrms_drift_has_left())
+ * is noted in the same places, and is refused too.
  *
  * Storage that hangs delays the call by one second, or longer if the images differ or libvirt has
  * to look one up in a pool.  Failures are logged. Returns false when the CIB may be out of date, so

@@ -6,6 +6,7 @@
 
 #include "common/field.h"
 #include "common/remote_hosts.h"
+#include "common/word_list.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
 #include "pacemaker/cib_change.h"
@@ -17,11 +18,11 @@ static int64_t timeout_ms(const struct vrms_vm *vm)
 	return MIN(vrms_ocf_call_left_ms(vm->call, 0) / 4 + 1, PROGRAM_MS);
 }
 
-/* A volume of a pool may be a block device. */
+/* A volume of a pool may be a block device.  A network disk has no directory for a link either. */
 static bool may_have_device(const struct vrms_domain_xml *xml)
 {
 	for (size_t i = 0; i < xml->drive_count; i++) {
-		if (xml->drives[i].pool[0] != '\0' || strcmp(xml->drives[i].type, "block") == 0) {
+		if (vrms_text_has_word("volume block network", " ", xml->drives[i].type)) {
 			return true;
 		}
 	}

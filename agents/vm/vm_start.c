@@ -9,6 +9,7 @@
 #include "agents/vm/vm_current.h"
 #include "agents/vm/vm_destination.h"
 #include "agents/vm/vm_devices.h"
+#include "agents/vm/vm_drift.h"
 #include "agents/vm/vm_image.h"
 #include "agents/vm/vm_order.h"
 #include "agents/vm/vm_overlay.h"
@@ -295,5 +296,11 @@ int vrms_vm_start(struct vrms_vm *vm, struct vrms_error *error)
 	if (rc == 0) {
 		rc = vrms_vm_order_begin(vm, &domain, error);
 	}
-	return rc < 0 ? rc : finish(vm, &domain, error);
+	if (rc < 0) {
+		return rc;
+	}
+	vrms_vm_mark_drift(vm, &domain,
+			   domain.state != VIR_DOMAIN_RUNNING ||
+			       domain.reason != VIR_DOMAIN_RUNNING_RESTORED);
+	return finish(vm, &domain, error);
 }

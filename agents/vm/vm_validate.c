@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "agents/vm/vm.h"
+#include "agents/vm/vm_drift.h"
 #include "agents/vm/vm_order.h"
 #include "common/log.h"
 #include "common/parse.h"
@@ -143,6 +144,7 @@ static const struct {
     {"monitor", vrms_vm_monitor},       {"status", vrms_vm_monitor},
     {"migrate_to", vrms_vm_migrate_to}, {"migrate_from", vrms_vm_migrate_from},
     {"reload-agent", reload},           {"validate-all", validate},
+    {"note-disks", vrms_vm_note_disks},
 };
 
 int vrms_vm_run_action(struct vrms_vm *vm, enum vrms_ocf_exit *ret_exit, struct vrms_error *error)

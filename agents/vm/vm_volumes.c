@@ -234,7 +234,7 @@ bool vrms_vm_retry_full_disks(struct vrms_vm *vm, const struct vrms_domain_id *i
 	vrms_log(LOG_WARNING, "%s: its storage was full (%s); trying to resume it", id->name,
 		 errors);
 	struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) =
-	    vrms_vg_is_any() ? vrms_vm_read_domain(vm, id->uuid) : NULL;
+	    vrms_vg_is_any() ? vrms_vm_read_domain(vm, id->uuid, NULL) : NULL;
 
 	for (char *rest = errors, *entry; xml != NULL && (entry = strsep(&rest, ",")) != NULL;) {
 		const struct vrms_domain_drive *drive = find_full(xml, entry + strspn(entry, " "));

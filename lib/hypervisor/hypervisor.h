@@ -145,6 +145,9 @@ struct vrms_hypervisor_definition_ops {
 			      struct vrms_start_mark *ret_mark, struct vrms_error *error);
 	int (*set_start_mark)(struct vrms_hypervisor *hypervisor, const char *uuid,
 			      const struct vrms_start_mark *mark, struct vrms_error *error);
+	/* Puts the element of vrms_drift_next_mark() into the running domain. */
+	int (*set_drift_mark)(struct vrms_hypervisor *hypervisor, const char *uuid,
+			      const char *element, struct vrms_error *error);
 };
 
 struct vrms_migration {

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "hypervisor/drift.h"
 #include "hypervisor/libvirt_call.h"
 
 /* --- Definitions ---------------------------------------------------------------------------- */
@@ -194,6 +195,21 @@ static int set_start_mark(struct vrms_hypervisor *hypervisor, const char *uuid,
 	return vrms_libvirt_run(hypervisor, uuid, &call, error);
 }
 
+static int on_set_drift_mark(struct vrms_libvirt_call *call, virDomainPtr domain)
+{
+	return virDomainSetMetadata(domain, VIR_DOMAIN_METADATA_ELEMENT, call->text,
+				    VRMS_DRIFT_MARK_PREFIX, VRMS_DRIFT_MARK_SPACE,
+				    VIR_DOMAIN_AFFECT_LIVE);
+}
+
+static int set_drift_mark(struct vrms_hypervisor *hypervisor, const char *uuid, const char *element,
+			  struct vrms_error *error)
+{
+	struct vrms_libvirt_call call = {.on_domain = on_set_drift_mark, .text = element};
+
+	return vrms_libvirt_run(hypervisor, uuid, &call, error);
+}
+
 const struct vrms_hypervisor_definition_ops vrms_libvirt_definition_ops = {
     .define = define,
     .forbid_autostart = forbid_autostart,
@@ -201,4 +217,5 @@ const struct vrms_hypervisor_definition_ops vrms_libvirt_definition_ops = {
     .find_marked = find_marked,
     .get_start_mark = get_start_mark,
     .set_start_mark = set_start_mark,
+    .set_drift_mark = set_drift_mark,
 };

@@ -22,6 +22,7 @@ noinst_LIBRARIES += lib/hypervisor/libvrms-domain-xml.a
 lib_hypervisor_libvrms_domain_xml_a_SOURCES = lib/hypervisor/domain_xml.c lib/hypervisor/domain_xml.h \
 	lib/hypervisor/domain_drive.c lib/hypervisor/domain_drive.h \
 	lib/hypervisor/domain_identity.c lib/hypervisor/domain_identity.h \
+	lib/hypervisor/drift.c lib/hypervisor/drift.h \
 	lib/hypervisor/image_header.c lib/hypervisor/image_header.h \
 	lib/hypervisor/inventory.c lib/hypervisor/inventory.h lib/hypervisor/inventory_parts.h \
 	lib/hypervisor/inventory_elements.c lib/hypervisor/inventory_storage.c \
@@ -40,6 +41,7 @@ noinst_LIBRARIES += lib/hypervisor/libvrms-libvirt.a
 lib_hypervisor_libvrms_libvirt_a_SOURCES = \
 	lib/hypervisor/backup_job.c lib/hypervisor/backup_job.h \
 	lib/hypervisor/domain_stats.c lib/hypervisor/domain_stats.h \
+	lib/hypervisor/drift_libvirt.c lib/hypervisor/drift_libvirt.h \
 	lib/hypervisor/hypervisor.h \
 	lib/hypervisor/hypervisor_libvirt.c lib/hypervisor/hypervisor_libvirt.h \
 	lib/hypervisor/hypervisor_libvirt_definition.c \

@@ -278,6 +278,15 @@ static void climb_to_top(char overlay[PATH_MAX])
 	}
 }
 
+/* The target of a block copy gets no marker, which tells it from an overlay after a block pull. */
+static bool is_copy(const char *successor, const struct vrms_overlay_base *image)
+{
+	char marker[VRMS_OVERLAY_LINK_BYTES], base[PATH_MAX];
+
+	vrms_overlay_name_marker(successor, marker);
+	return !vrms_overlay_read_link(marker, base) && !vrms_overlay_is_based_on(successor, image);
+}
+
 /* `note` says where the overlay has been noted, or is NULL. */
 static int refuse(const struct vrms_overlay_base *image, const char *config, char overlay[PATH_MAX],
 		  const char *note, struct vrms_error *error)
@@ -295,6 +304,13 @@ static int refuse(const struct vrms_overlay_base *image, const char *config, cha
 		    "%.90s is outdated, because the VM has since run on its backing image %.90s: "
 		    "name that image in %.90s. Only if the overlay is new and empty, delete %.90s",
 		    image->path, overlay, config, note);
+	}
+	if (note != NULL && is_copy(overlay, image)) {
+		return vrms_error_set(error, -EINVAL,
+				      "the disk has moved to %.90s, so %.90s is outdated: give the "
+				      "new path and its format in "
+				      "%.90s. To use the old data, delete %.100s",
+				      overlay, image->path, config, note);
 	}
 	bool is_pulled = !vrms_overlay_has_backing_file(overlay);
 
@@ -354,6 +370,10 @@ int vrms_overlay_refuse_base(const struct vrms_item *disk, const char *config, c
 	if (disk->kind != VRMS_ITEM_DISK || disk->use == VRMS_USE_READ) {
 		return 0;
 	}
+	vrms_overlay_record_parse(record, recorded);
+	if (vrms_overlay_record_refuse_left(record, disk->target, disk->name, error) < 0) {
+		return -EINVAL;
+	}
 	if (!vrms_overlay_read_base(disk->name, &image)) {
 		if (strncmp(disk->name, "/dev/", strlen("/dev/")) != 0) {
 			return 0;
@@ -365,7 +385,8 @@ int vrms_overlay_refuse_base(const struct vrms_item *disk, const char *config, c
 	image.clones = clones;
 	if (S_ISBLK(image.status.st_mode)) {
 		vrms_overlay_name_link(config, disk->target, image.link);
-		vrms_overlay_record_parse(record, recorded);
+	} else {
+		json_object_clear(record);
 	}
 	return vrms_overlay_refuse(&image, config, record, disk->target, error);
 }

@@ -1,5 +1,5 @@
 /* overlay.h - finds the overlay of an external snapshot when a definition names only its backing
- * image.
+ * image, and the target of a block copy when it names only the original.
  *
  * The agent must not start a VM from that image, and a backup of it would lack what the guest has
  * written since.  agents/vm/vm_overlay.h describes the links that the agent leaves for this search.

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/overlay_record.h"
 
+#include <errno.h>
 #include <libxml/uri.h>
 
 #include "common/alloc.h"
 #include "common/cleanup.h"
 #include "common/field.h"
+#include "common/format.h"
 
 enum { KEY_BYTES = 128 };
 
@@ -61,4 +63,36 @@ void vrms_overlay_record_remove(json_t *record, const char *target, unsigned ind
 	char key[KEY_BYTES];
 
 	json_object_del(record, name_key(target, index, key));
+}
+
+#define MOVED(target) vrms_format("%s.moved", target).text
+
+void vrms_overlay_record_forget_move(json_t *record, const char *target)
+{
+	vrms_overlay_record_remove(record, MOVED(target), 0);
+	vrms_overlay_record_remove(record, MOVED(target), 1);
+}
+
+void vrms_overlay_record_move(json_t *record, const char *target, const char *from, const char *to)
+{
+	vrms_overlay_record_forget_move(record, target);
+	vrms_overlay_record_add(record, MOVED(target), from);
+	vrms_overlay_record_add(record, MOVED(target), to);
+}
+
+int vrms_overlay_record_refuse_left(const json_t *record, const char *target, const char *source,
+				    struct vrms_error *error)
+{
+	char path[PATH_MAX];
+
+	if (!vrms_overlay_record_get(record, MOVED(target), 0, path) || strcmp(path, source) != 0 ||
+	    !vrms_overlay_record_get(record, MOVED(target), 1, path)) {
+		return 0;
+	}
+	return vrms_error_set(error, -EINVAL,
+			      "the disk has moved to %.120s, so %.120s is outdated: give the new "
+			      "source and its format in the "
+			      "definition. To use the old data, delete the resource's meta "
+			      "attribute " VRMS_OVERLAY_ATTRIBUTE,
+			      path, source);
 }

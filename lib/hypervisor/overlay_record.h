@@ -6,6 +6,9 @@
  * in a URI.  Further overlays of one disk have the keys TARGET.1, TARGET.2 and so on, from the
  * lowest upwards.  In memory it is an object {key: escaped path}, and NULL is an empty record.
  *
+ * When a disk has left a device or a network source in another way, as by a block copy, the key
+ * TARGET.moved has that source and TARGET.moved.1 its successor.
+ *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #ifndef VRMS_HYPERVISOR_OVERLAY_RECORD_H
@@ -14,6 +17,8 @@
 #include <jansson.h>
 #include <limits.h>
 #include <stdbool.h>
+
+#include "common/error.h"
 
 #define VRMS_OVERLAY_ATTRIBUTE "vrms-overlays"
 
@@ -27,5 +32,13 @@ bool vrms_overlay_record_get(const json_t *record, const char *target, unsigned 
 /* Gives the overlay the first free index, unless it has a lower one already. */
 void vrms_overlay_record_add(json_t *record, const char *target, const char *overlay);
 void vrms_overlay_record_remove(json_t *record, const char *target, unsigned index);
+
+/* Records that the disk has left one source for another, in place of an earlier move. */
+void vrms_overlay_record_move(json_t *record, const char *target, const char *from, const char *to);
+void vrms_overlay_record_forget_move(json_t *record, const char *target);
+
+/* Returns -EINVAL if the record says that the disk has left this source.  `error` may be NULL. */
+VRMS_MUST_CHECK int vrms_overlay_record_refuse_left(const json_t *record, const char *target,
+						    const char *source, struct vrms_error *error);
 
 #endif

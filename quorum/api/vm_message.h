@@ -28,7 +28,7 @@ enum vrms_vm_message_kind {
 	VRMS_VM_MESSAGE_LIST_END,
 	VRMS_VM_MESSAGE_LIBVIRT, /* yes: connected; no: connection lost or not made, text */
 	/* from Pacemaker */
-	VRMS_VM_MESSAGE_RESOURCE, /* resource: its state has changed */
+	VRMS_VM_MESSAGE_RESOURCE, /* resource: its state has changed; text: its config */
 	VRMS_VM_MESSAGE_REPORTED, /* yes: the controller has the report about `domain`; no: text */
 	VRMS_VM_MESSAGE_CLUSTER,  /* yes: connected; no: text */
 	VRMS_VM_MESSAGE_FENCING,  /* fencing: how it fences this host, when that has changed */

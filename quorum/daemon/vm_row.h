@@ -15,6 +15,7 @@ struct vrms_vm_row {
 	struct vrms_daemon *daemon;
 	char domain[VRMS_FAULT_NAME_MAX];
 	struct vrms_vm_resource resource; /* id "": none that we know of */
+	char config[VRMS_VM_TEXT_MAX];    /* the resource's parameter */
 	struct vrms_qemu_process process;
 	bool is_migrating;  /* libvirt says so */
 	bool has_cache;     /* the agent's file was there when the cluster last meant it to run */

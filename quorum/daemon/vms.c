@@ -102,6 +102,7 @@ static void take_resource(struct vrms_vm_row *vm, const struct vrms_vm_message *
 		vrms_vm_row_tell_busy(vm);
 	}
 	vm->resource = word->resource;
+	memcpy(vm->config, word->text, sizeof(vm->config));
 	if (!vm->resource.is_busy) {
 		vm->is_agent_busy = false; /* what it had begun is over */
 	}
@@ -501,14 +502,15 @@ static json_t *describe(const struct vrms_vm_row *vm, const struct vrms_fault_st
 	int64_t limited_ms =
 	    status->limited_until_ms > now_ms ? status->limited_until_ms - now_ms : 0;
 
-	return json_pack("{s:s, s:s, s:i, s:s, s:b, s:b, s:I, s:i, s:s, s:s, s:I, s:I}", "vm",
+	return json_pack("{s:s, s:s, s:i, s:s, s:b, s:b, s:I, s:i, s:s, s:s, s:I, s:I, s:o*}", "vm",
 			 vm->domain, "resource", vm->resource.id, "pid", (int)vm->process.pid,
 			 "state", name_state(status), "managed", status->is_managed, "running",
 			 status->is_running, "limited_ms", (json_int_t)limited_ms, "reports",
 			 (int)status->report_count, "reason", vrms_reason_name(status->reason),
 			 "text", vrms_reason_text(status->reason), "since_ms",
 			 (json_int_t)status->since_ms, "age_ms",
-			 (json_int_t)(now_ms - status->since_ms));
+			 (json_int_t)(now_ms - status->since_ms), "config",
+			 status->is_running ? json_string(vm->config) : NULL);
 }
 
 json_t *vrms_vms_status(const struct vrms_daemon *daemon)

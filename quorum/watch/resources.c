@@ -5,9 +5,15 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/child.h"
 #include "common/file.h"
+#include "common/format.h"
+#include "common/log.h"
 #include "hypervisor/domain_xml.h"
 #include "quorum/api/vm_socket.h"
+
+/* A process has one list, which is kept here for the events of libvirt. */
+static const struct vrms_resources *watched;
 
 void vrms_resources_send(const struct vrms_resources *resources,
 			 const struct vrms_resource_row *row, enum vrms_vm_message_kind kind,
@@ -71,7 +77,7 @@ static struct vrms_resource_row *row_of(struct vrms_resources *resources, const 
 static void tell(struct vrms_resources *resources, struct vrms_resource_row *row)
 {
 	if (!row->is_told && row->domain[0] != '\0') {
-		vrms_resources_send(resources, row, VRMS_VM_MESSAGE_RESOURCE, true, "");
+		vrms_resources_send(resources, row, VRMS_VM_MESSAGE_RESOURCE, true, row->vm.config);
 		row->is_told = true;
 	}
 }
@@ -136,6 +142,7 @@ void vrms_resources_begin(struct vrms_resources *resources)
 		row_at(resources, i)->is_there = false;
 	}
 	resources->next = 0;
+	watched = resources;
 }
 
 void vrms_resources_end(struct vrms_resources *resources)
@@ -163,6 +170,31 @@ struct vrms_resource_row *vrms_resources_find(const struct vrms_resources *resou
 		}
 	}
 	return NULL;
+}
+
+/* The lock keeps the run for one event from overwriting the record of a later one. */
+static void run_agent(const struct vrms_cib_vm *vm, const char *uri)
+{
+	const struct vrms_format lock = vrms_format("/run/vrms/disks-%s.lock", vm->resource.id);
+	const char *const *argv =
+	    VRMS_ARGV("flock", "--timeout", "60", lock.text, VRMS_LIBEXECDIR "/vm-agent",
+		      "note-disks", vm->resource.id, vm->config, uri);
+
+	if (VRMS_CHILD_DETACH(argv) < 0) {
+		vrms_log(LOG_WARNING, "%s: its disks are left to its monitor", vm->resource.id);
+	}
+}
+
+void vrms_resources_note_disks(const char *domain, const char *uri)
+{
+	for (guint i = 0; watched != NULL && i < watched->rows->len; i++) {
+		const struct vrms_resource_row *row = row_at(watched, i);
+
+		if (strcmp(row->domain, domain) == 0 &&
+		    strcmp(row->vm.resource.provider, "vrms") == 0) {
+			run_agent(&row->vm, uri);
+		}
+	}
 }
 
 uint32_t vrms_resources_keep_storage(const struct vrms_resources *resources, const char *text)

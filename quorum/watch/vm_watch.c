@@ -20,11 +20,12 @@
 #include "hypervisor/vm_state.h"
 #include "quorum/api/vm_socket.h"
 #include "quorum/watch/libvirt_events.h"
+#include "quorum/watch/resources.h"
 
 /* A libvirtd that is silent for 15 s is taken for dead: its connection is made anew. */
 enum { KEEPALIVE_S = 5, KEEPALIVE_COUNT = 3, RETRY_MS = 500, AGAIN_MS = 5000, STARTED_MAX = 64 };
 
-enum { CALLBACKS_MAX = 9 };
+enum { CALLBACKS_MAX = 11 };
 
 struct watch {
 	const char *uri;
@@ -238,6 +239,25 @@ static void on_metadata(virConnectPtr connection, virDomainPtr domain, int type,
 	}
 }
 
+static void on_device(virConnectPtr connection, virDomainPtr domain, const char *alias,
+		      void *context)
+{
+	const struct watch *watch = context;
+
+	(void)connection;
+	(void)alias;
+	vrms_resources_note_disks(virDomainGetName(domain), watch->uri);
+}
+
+/* A pivot completes the job, and the host may die before the next monitor. */
+static void on_block_job(virConnectPtr connection, virDomainPtr domain, const char *target,
+			 int type, int status, void *context)
+{
+	if (status == VIR_DOMAIN_BLOCK_JOB_COMPLETED && type != VIR_DOMAIN_BLOCK_JOB_TYPE_BACKUP) {
+		on_device(connection, domain, target, context);
+	}
+}
+
 static void on_close(virConnectPtr connection, int reason, void *context)
 {
 	struct watch *watch = context;
@@ -264,6 +284,8 @@ static const struct {
     {VIR_DOMAIN_EVENT_ID_MIGRATION_ITERATION, VIR_DOMAIN_EVENT_CALLBACK(on_iteration), false},
     {VIR_DOMAIN_EVENT_ID_JOB_COMPLETED, VIR_DOMAIN_EVENT_CALLBACK(on_job), false},
     {VIR_DOMAIN_EVENT_ID_METADATA_CHANGE, VIR_DOMAIN_EVENT_CALLBACK(on_metadata), false},
+    {VIR_DOMAIN_EVENT_ID_DEVICE_ADDED, VIR_DOMAIN_EVENT_CALLBACK(on_device), false},
+    {VIR_DOMAIN_EVENT_ID_BLOCK_JOB_2, VIR_DOMAIN_EVENT_CALLBACK(on_block_job), false},
 };
 
 _Static_assert(VRMS_COUNT_OF(callbacks) == CALLBACKS_MAX, "each has an id");

@@ -10,14 +10,6 @@
 
 #include "tests/fakes/vm_world.h"
 
-void fake_domain_end(struct fake_domain *domain)
-{
-	domain->off_at_ms = 0;
-	domain->view.state = VIR_DOMAIN_SHUTOFF;
-	domain->view.reason = VIR_DOMAIN_SHUTOFF_SHUTDOWN;
-	domain->view.present = domain->view.persistent;
-}
-
 /* --- The hypervisor ------------------------------------------------------------------------ */
 
 static struct fake_hypervisor *of(struct vrms_hypervisor *port)
@@ -573,6 +565,15 @@ static int set_start_mark(struct vrms_hypervisor *port, const char *uuid,
 	return rc;
 }
 
+static int set_drift_mark(struct vrms_hypervisor *port, const char *uuid, const char *element,
+			  struct vrms_error *error)
+{
+	struct fake_domain *domain;
+
+	(void)element;
+	return enter_domain(port, "set_drift_mark", uuid, &domain, error);
+}
+
 static const struct vrms_hypervisor_definition_ops definition_ops = {
     .define = define,
     .forbid_autostart = forbid_autostart,
@@ -580,6 +581,7 @@ static const struct vrms_hypervisor_definition_ops definition_ops = {
     .find_marked = find_marked,
     .get_start_mark = get_start_mark,
     .set_start_mark = set_start_mark,
+    .set_drift_mark = set_drift_mark,
 };
 
 void fake_hypervisor_init(struct fake_world *world, struct fake_hypervisor *hypervisor)

@@ -311,3 +311,11 @@ void fake_world_fail(struct fake_hypervisor *hypervisor, const char *operation, 
 	}
 	abort();
 }
+
+void fake_domain_end(struct fake_domain *domain)
+{
+	domain->off_at_ms = 0;
+	domain->view.state = VIR_DOMAIN_SHUTOFF;
+	domain->view.reason = VIR_DOMAIN_SHUTOFF_SHUTDOWN;
+	domain->view.present = domain->view.persistent;
+}

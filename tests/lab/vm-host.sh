@@ -133,6 +133,17 @@ virsh -q blockcopy web hda "$work/far/copy" --wait --pivot
 HA_logfile=$work/log agent monitor
 grep -q "libvirt has hda on $work/far/copy" log || fail "no word of the copy in: $(cat log)"
 expect 0 -- agent stop force_stop=true
+expect 1 "has moved to $work/far/copy" -- agent start
+
+echo "the disk is copied back, and only the stop sees that"
+describe qemu file "file='$work/far/copy'" qcow2
+expect 0 -- agent start
+virsh -q blockcopy web hda "$work/near/web" --reuse-external --format qcow2 --transient-job --wait --pivot
+expect 0 -- agent stop force_stop=true
+expect 1 "has moved to $work/near/web" -- agent start
+describe qemu file "file='$work/near/web'" qcow2
+expect 0 -- agent start
+expect 0 -- agent stop force_stop=true
 [ "$failures" = 0 ] || exit 1
 
 echo "a guest jumps to where no memory is"

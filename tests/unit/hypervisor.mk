@@ -3,6 +3,7 @@
 hypervisor_tests = \
 	tests/unit/hypervisor/test_domain_identity \
 	tests/unit/hypervisor/test_domain_xml \
+	tests/unit/hypervisor/test_drift \
 	tests/unit/hypervisor/test_inventory \
 	tests/unit/hypervisor/test_inventory_schema \
 	tests/unit/hypervisor/test_libvirt_error \

@@ -254,6 +254,25 @@ START_TEST(a_snapshot_that_only_the_cib_knows_stops_a_start)
 }
 END_TEST
 
+START_TEST(a_network_disk_that_was_left_is_refused_until_the_vm_runs_on_it_again)
+{
+	WORLD;
+
+	world->local.xml =
+	    "<domain><name>web</name><devices><disk type='network'><source protocol='rbd' "
+	    "name='p/old'/><target dev='vda'/></disk></devices></domain>";
+	fake_world_write_config(world, world->local.xml);
+	world->cib = "<primitive><meta_attributes><nvpair name='vrms-overlays' "
+		     "value='vda.moved=p/old vda.moved.1=p/new'/></meta_attributes></primitive>";
+	ck_assert_int_eq(start(world), VRMS_OCF_ERR_GENERIC);
+	fake_world_says(world, "has moved to p/new");
+
+	fake_world_boot(world);
+	ck_assert_int_eq(fake_world_run(world, "monitor", 90000), VRMS_OCF_SUCCESS);
+	ck_assert_ptr_nonnull(strstr(world->programs, "--delete-parameter vrms-overlays"));
+}
+END_TEST
+
 START_TEST(a_merged_snapshot_leaves_the_cib)
 {
 	WORLD;
@@ -379,7 +398,8 @@ START_TEST(a_clone_that_is_deleted_or_already_ruined_stops_no_start)
 }
 END_TEST
 
-UNIT_MAIN("vm_overlay", the_stop_of_a_vm_without_snapshots_asks_no_pool,
+UNIT_MAIN("vm_overlay", a_network_disk_that_was_left_is_refused_until_the_vm_runs_on_it_again,
+	  the_stop_of_a_vm_without_snapshots_asks_no_pool,
 	  an_old_link_counts_only_if_a_snapshot_has_its_name_again,
 	  the_cache_is_older_than_the_search_for_snapshots,
 	  a_snapshot_in_the_middle_of_the_chain_is_not_started,
