@@ -5,6 +5,7 @@ vrms_SOURCES += \
 	cli/doctor/check.c cli/doctor/check.h \
 	cli/doctor/checks_devices.c \
 	cli/doctor/checks_domain.c \
+	cli/doctor/checks_drift.c \
 	cli/doctor/checks_fence.c \
 	cli/doctor/checks_host.c \
 	cli/doctor/checks_plan.c \

@@ -23,6 +23,7 @@
 #include "common/text.h"
 #include "common/xml_read.h"
 #include "hypervisor/domain_stats.h"
+#include "hypervisor/drift_libvirt.h"
 #include "hypervisor/libvirt_connect.h"
 #include "hypervisor/vm_state.h"
 #include "lvm/domain.h"
@@ -283,6 +284,11 @@ static json_t *describe_definition(const struct vrms_probe_call *call, int vm,
 
 	vrms_field_set_int(row, "memory_mib", (json_int_t)definition.memory_mib);
 	vrms_field_set_int(row, "cpus", (json_int_t)definition.cpu_count);
+	if (vrms_cib_host(call->cib, vm) == call->node) {
+		json_object_set_new(row, "drift",
+				    vrms_drift_query(connection, definition.domain->name, path,
+						     text, false));
+	}
 	const char *starts = vrms_cib_param(call->cib, vm, call->node, "start_resources");
 
 	add_fit(connection, text, vrms_cib_is_true(starts, false), row);

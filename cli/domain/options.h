@@ -19,7 +19,7 @@ struct vrms_vm_options {
 	struct vrms_texts disks, nets, isos;
 	uint64_t memory_bytes;
 	int64_t cpu_count;
-	bool tpm, no_watchdog, no_agent, no_start, running, virtio, no_virtio;
+	bool tpm, no_watchdog, no_agent, no_start, running, virtio, no_virtio, from_running;
 
 	/* They take these for the resource.  `priority` is -1 when it is not given. */
 	const char *only, *prefer, *backup, *balance, *ready;

@@ -16,6 +16,7 @@
 #include "hypervisor/domain_stats.h"
 #include "hypervisor/domain_xml.h"
 #include "hypervisor/hypervisor_libvirt.h"
+#include "hypervisor/drift_libvirt.h"
 #include "hypervisor/libvirt_connect.h"
 #include "hypervisor/start_mark.h"
 #include "hypervisor/vm_state.h"
@@ -143,6 +144,22 @@ static int inspect(struct vrms_request_call *call)
 		return rc;
 	}
 	return report_xml(call, "definition", VIR_DOMAIN_XML_SECURE | VIR_DOMAIN_XML_INACTIVE);
+}
+
+/* Compares the domain with the "xml" of the file "config", and with "marks" updates its mark.  Only
+ * the migratable XML shows a card on its network, and not on what this host has made of that. */
+static int report_drift(struct vrms_request_call *call)
+{
+	const json_t *request = call->request;
+	json_t *rows =
+	    vrms_drift_query(call->connection, vrms_field_text(request, "name"),
+			     vrms_field_text(request, "config"), vrms_field_text(request, "xml"),
+			     vrms_field_true(request, "marks"));
+
+	if (json_object_set_new(call->answer, "drift", rows) < 0) {
+		return vrms_error_set(call->error, -ESRCH, "the domain does not run");
+	}
+	return report_xml(call, "live", VIR_DOMAIN_XML_MIGRATABLE);
 }
 
 /* Answers with the statistics of an outgoing migration under libvirt's names (VIR_DOMAIN_JOB_*), if
@@ -302,6 +319,7 @@ static const struct handler {
     {"define", LIBVIRT, define},
     {"state", ANY_DOMAIN, report_uuid},
     {"look", DOMAIN, inspect},
+    {"drift", DOMAIN, report_drift},
     {"job", DOMAIN, report_job},
     {"blockresize", DOMAIN, grow_disk},
     {"start", DOMAIN, map_volumes, virDomainCreate},

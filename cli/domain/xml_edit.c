@@ -13,6 +13,7 @@
 #include "common/word_list.h"
 #include "common/xml_read.h"
 #include "common/alloc.h"
+#include "hypervisor/drift.h"
 
 enum {
 	GROWTH = 4, /* A running VM can grow to so many times its size, within the next limits. */
@@ -36,17 +37,13 @@ static int read_sizes(struct vrms_xml_edit *definition, const char *origin,
 {
 	const xmlNode *memory = vrms_xml_child(definition->root, "memory"),
 		      *cpus = vrms_xml_child(definition->root, "vcpu");
-	const char *unit = vrms_xml_get(memory, "unit") ?: "KiB";
-	char number[48], size[64];
-	uint64_t bytes;
+	char number[48];
 
-	snprintf(number, sizeof(number), "%s", vrms_xml_text(memory) ?: "");
-	snprintf(size, sizeof(size), "%s%.8s", vrms_utf8_trim(number), unit[0] == 'b' ? "" : unit);
-	if (vrms_size_parse(size, &bytes, NULL) < 0 || bytes == 0) {
+	definition->memory_mib = vrms_drift_memory_mib(memory);
+	if (definition->memory_mib == 0) {
 		return vrms_error_set(error, -EINVAL, "%s:%d: <memory> is missing, or no size",
 				      origin, vrms_xml_line(memory ?: definition->root));
 	}
-	definition->memory_mib = ((bytes - 1) >> 20) + 1;
 	snprintf(number, sizeof(number), "%s", vrms_xml_get(cpus, "current") ?: vrms_xml_text(cpus) ?: "1");
 	int rc =
 	    vrms_int_parse(vrms_utf8_trim(number), 1, INT32_MAX, &definition->cpu_count, error);

@@ -13,9 +13,11 @@
 #include "common/child.h"
 #include "common/clock.h"
 #include "common/field.h"
+#include "common/file.h"
 #include "common/thread.h"
 #include "hypervisor/definition_record.h"
 #include "hypervisor/domain_stats.h"
+#include "hypervisor/drift_libvirt.h"
 #include "hypervisor/libvirt_connect.h"
 #include "quorum/api/gather.h"
 #include "quorum/api/ipc.h"
@@ -25,6 +27,7 @@
 enum {
 	LIBVIRT_MS = 2000,
 	JOBS_MS = 700,
+	DRIFT_UNTIL_MS = 2000, /* after libvirt was first asked */
 	LINKS_MS = 2000,
 	PROBES_MS = 700,
 	LAST_FAILURES = 5,
@@ -97,6 +100,45 @@ static json_t *query_jobs(json_t *uri)
 
 	virConnectClose(connection);
 	return jobs;
+}
+
+/* `given` has libvirt's "uri" and vrmsd's "vms".  To keep the answer small, a domain gets only its
+ * gravest difference. */
+static json_t *query_drift(json_t *given)
+{
+	virConnectPtr connection = vrms_libvirt_connect_reader(vrms_field_text(given, "uri"));
+
+	if (connection == NULL) {
+		return NULL;
+	}
+	json_t *found = json_object();
+
+	VRMS_EACH (vm, json_object_get(given, "vms")) {
+		const char *name = vrms_field_text(vm, "vm"),
+			   *config = vrms_field_text(vm, "config");
+		char *text VRMS_CLEANUP(vrms_freep) =
+		    vrms_file_load(VRMS_DOMAIN_XML_BYTES_MAX, "%s", config);
+		json_auto_t *rows =
+		    text == NULL ? NULL : vrms_drift_query(connection, name, config, text, false);
+
+		json_object_set(found, name,
+				vrms_field_find(rows, "level", "error")
+				    ?: vrms_field_find(rows, "level", "warning"));
+	}
+	virConnectClose(connection);
+	return found;
+}
+
+/* A definition may lie on storage that hangs, so this has a thread of its own. */
+static void add_drift(json_t *answer, const json_t *uri, const json_t *status, int64_t left_ms)
+{
+	json_auto_t *given =
+	    json_pack("{s:O, s:O}", "uri", uri, "vms", vrms_field_inner(status, "machines", "vms"));
+
+	if (vrms_field_count(given, "vms") > 0 && vrms_field_has(answer, "domains") &&
+	    left_ms > 0) {
+		json_object_set_new(answer, "drift", vrms_run_within(query_drift, given, left_ms));
+	}
 }
 
 json_t *vrms_answer_ask_daemon(const char *command)
@@ -235,6 +277,7 @@ int vrms_answer_host(const json_t *arguments, json_t **ret_answer, struct vrms_e
 	json_auto_t *settings = vrms_answer_settings(status != NULL);
 	json_auto_t *load = json_load_file(VRMS_LOAD_PATH, 0, NULL);
 	const json_t *uri = json_object_get(settings, "hypervisor");
+	int64_t drift_end_ms = vrms_now_ms() + DRIFT_UNTIL_MS;
 	json_t *answer = vrms_run_within(query_domains, uri, LIBVIRT_MS);
 	int64_t now_ms = vrms_now_ms();
 
@@ -268,6 +311,7 @@ int vrms_answer_host(const json_t *arguments, json_t **ret_answer, struct vrms_e
 	json_object_set_new(answer, "conflicts",
 			    vrms_store_conflicts(VRMS_DEFINITIONS_FOLDER, NULL));
 	json_object_set_new(answer, "undelivered", find_undelivered());
+	add_drift(answer, uri, status, drift_end_ms - vrms_now_ms());
 	add_daemon(answer, status);
 	*ret_answer = answer;
 	return 0;

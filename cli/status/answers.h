@@ -24,6 +24,7 @@
  *   load, history   the measured load of the VMs (quorum/watch/load.h)
  *   slots           see vrms_load_slots(), if the argument "slots" is true
  *   resources       {resource id: domain name}
+ *   drift           {domain name: its gravest error or warning of vrms_drift_report()}
  *   daemon          a part of vrmsd's status
  *   definitions_s   see vrms_store_confirmed_s()
  *   copies          see vrms_store_copies(); only if root answers

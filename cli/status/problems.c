@@ -235,6 +235,8 @@ static void add_vms(json_t *found, const json_t *status, const struct vrms_overv
 {
 	VRMS_EACH_VM_ROW (vm, overview) {
 		const char *name = vm->name;
+		const json_t *drift =
+		    json_object_get(vrms_field_inner(overview->answers, vm->host, "drift"), name);
 		json_auto_t *migration =
 		    vm->is_protected ? vrms_explain_failing_migration(overview->cib, vm->resource)
 				     : NULL;
@@ -259,6 +261,10 @@ static void add_vms(json_t *found, const json_t *status, const struct vrms_overv
 		} else if (vm->state == VRMS_VM_WAITING) {
 			add(found, name, "vm.waiting", "warning", "vrms vm show ", "waiting for %s",
 			    vrms_format_list(vm->waits_for, VRMS_NAMES_SHOWN).text);
+		}
+		if (vm->is_protected && drift != NULL) {
+			add(found, name, "vm.drift", vrms_field_text(drift, "level"),
+			    vrms_field_text(drift, "mend"), "%s", vrms_field_text(drift, "text"));
 		}
 		if (vm->also_on != NULL) {
 			block(BLOCKER_VM,
@@ -496,8 +502,9 @@ static void add_advice(void *found, const struct vrms_fence_advice *advice)
  * listed.  The others would fill the screen, so only "vrms doctor" shows them. */
 static void add_doctor(json_t *found, const json_t *status)
 {
-	/* The doctor takes the quorum from the CIB, which may be older than vrmsd's status. */
-	json_auto_t *reported = json_pack("{s:b}", "quorum.none", true);
+	/* The doctor takes the quorum from the CIB, which may be older than vrmsd's status.  Its
+	 * comparison of the domains is older than the hosts' answers too. */
+	json_auto_t *reported = json_pack("{s:b, s:b}", "quorum.none", true, "vm.drift", true);
 
 	VRMS_EACH_MEMBER (text, problem, found) {
 		const char *id = vrms_field_text(problem, "id");

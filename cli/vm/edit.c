@@ -9,6 +9,7 @@
 #include "cli/domain/hardware.h"
 #include "cli/domain/hosts.h"
 #include "cli/vm/fit.h"
+#include "cli/vm/from_running.h"
 #include "cli/vm/resource.h"
 #include "cli/vm/start_order.h"
 #include "cli/vm/sync.h"
@@ -210,14 +211,22 @@ static int revise(struct vrms_task *task, struct revision *revision)
 	if (revision->vm->id != NULL) {
 		vrms_resource_change(task, revision->vm, NULL, &requested);
 	}
-	if (!has_options && (requested.count > 0 || options->backup != NULL ||
-			     options->prefer != NULL || vrms_start_order_is_asked(options))) {
+	if (has_options && options->from_running) {
+		return vrms_error_set(task->error, -EINVAL,
+				      "--from-running excludes other changes of the definition");
+	}
+	if (!has_options && !options->from_running &&
+	    (requested.count > 0 || options->backup != NULL || options->prefer != NULL ||
+	     vrms_start_order_is_asked(options))) {
 		return 0;
 	}
 	int rc = vrms_vm_sync_read(task, revision->vm, &revision->old);
 
 	if (rc < 0) {
 		return rc;
+	}
+	if (options->from_running) {
+		return vrms_from_running_take(task, revision->vm, &revision->old, &revision->new);
 	}
 	return has_options ? apply_options(task, revision, resizes) : run_editor(task, revision);
 }
@@ -265,7 +274,7 @@ static int check_definition(struct vrms_task *task, struct revision *revision)
 	}
 	int rc = complete(task, vm, &revision->new);
 
-	if (rc == 0 && revision->editor_file != NULL) {
+	if (rc == 0 && (revision->editor_file != NULL || vrms_vm_options(task)->from_running)) {
 		rc = check_edited(task, revision);
 	}
 	if (rc < 0) {
@@ -289,6 +298,11 @@ static int write_definition(struct vrms_task *task, const struct revision *revis
 	if (strcmp(now.text, revision->old.text) != 0) {
 		return vrms_error_set(task->error, -ESTALE,
 				      "somebody else has changed the definition meanwhile");
+	}
+	/* Without the mark, the change may merely show as a warning. */
+	if (!task->options.dry_run &&
+	    vrms_from_running_ask(task, revision->vm, now.text, true) == NULL) {
+		vrms_error_clear(task->error);
 	}
 	return vrms_config_put(task, revision->vm, revision->new.text,
 			       vrms_task_text(task, "%s", now.text));

@@ -24,6 +24,7 @@ vrms_SOURCES += \
 	cli/vm/disks_lvm.c cli/vm/disks_lvm.h \
 	cli/vm/disks_check.c \
 	cli/vm/edit.c \
+	cli/vm/from_running.c cli/vm/from_running.h \
 	cli/vm/export.c \
 	cli/vm/fit.c cli/vm/fit.h \
 	cli/domain/hosts.c cli/domain/hosts.h \

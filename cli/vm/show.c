@@ -9,15 +9,16 @@
 #include "common/word_list.h"
 #include "placement/io/cib_write.h"
 #include "cli/vm/disks_lvm.h"
+#include "cli/vm/from_running.h"
 #include "cli/vm/start_order.h"
 
 enum { EVENTS_SHOWN = 5, BACKUPS_MS = 10000 };
 
 /* The report's lists, in the order in which they are printed. */
-static const char *const headings[] = {"why",         "failures",    "size",        "disks",
-				       "networks",    "consoles",    "definition",  "next_hosts",
-				       "other_hosts", "start_order", "constraints", "backup",
-				       "events"};
+static const char *const headings[] = {"why",        "failures",    "size",        "disks",
+				       "networks",   "consoles",    "definition",  "differences",
+				       "next_hosts", "other_hosts", "start_order", "constraints",
+				       "backup",     "events"};
 
 #define ITEM(task, key, ...) vrms_task_report(task, key, vrms_json_message(__VA_ARGS__))
 
@@ -53,6 +54,17 @@ static bool has_ended_unnoticed(struct vrms_task *task, const struct vrms_manage
 	       vrms_managed_vm_check_managed(task, vm) < 0 &&
 	       vrms_hosts_ask(task, vm, vm->host, VRMS_REQUEST("state"), &answer) == 0 &&
 	       vrms_field_is(answer, "state", "stopped");
+}
+
+static void show_differences(struct vrms_task *task, const struct vrms_managed_vm *vm,
+			     const char *defined)
+{
+	const json_t *answer = vrms_from_running_ask(task, vm, defined, false);
+
+	VRMS_EACH (row, json_object_get(answer, "drift")) {
+		ITEM(task, "differences", "%s%s", vrms_field_text(row, "text"),
+		     vrms_field_true(row, "takes") ? " (see \"vrms vm edit --from-running\")" : "");
+	}
 }
 
 /* Describes the running domain or, if the VM does not run, the definition for its next start. */
@@ -91,6 +103,9 @@ static void show_domain(struct vrms_task *task, struct vrms_managed_vm *vm)
 	}
 	if (has_live || has_next) {
 		show_devices(task, has_live ? &live : &next);
+	}
+	if (has_live && has_next) {
+		show_differences(task, vm, next.text);
 	}
 	if (has_live && has_next &&
 	    (live.memory_mib != next.memory_mib || live.cpu_count != next.cpu_count)) {

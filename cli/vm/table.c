@@ -99,6 +99,8 @@ static const struct vrms_param options[] = {
     {"virtio", FLAG(virtio),
      .shortdesc = "change the disk controllers and network cards to virtio"},
     {"no-virtio", FLAG(no_virtio), .shortdesc = "bring back the devices that --virtio replaced"},
+    {"from-running", FLAG(from_running),
+     .shortdesc = "take the changes of the running domain into the definition"},
     {"ova", TEXT(ova, "FILE"), .shortdesc = "the archive to write, which must not exist"},
     {"keep-disks", FLAG(keep_disks), .shortdesc = "keep the VM's disks (default)"},
     {"delete-disks", FLAG(delete_disks),
@@ -224,7 +226,7 @@ static const struct vrms_command commands[] = {
 	"the source is, or KEY=none. --dry-run shows the networks and the keys.\n" OVERRULES,
 	"vrms vm import web1.ova --to /srv/vm --net 'VM Network=br0'\n"
 	"vrms vm import web1 --backup daily"),
-    ROW(edit, "VM", "memory cpus disk virtio no-virtio" RESOURCE ASKS,
+    ROW(edit, "VM", "memory cpus disk virtio no-virtio from-running" RESOURCE ASKS,
 	"change a VM's definition or its resource",
 	"DISK is TARGET=SIZE, such as vda=80G. That disk grows, or is created as a volume. If "
 	"no option is given, the definition is opened in $EDITOR.\n" OVERRULES,

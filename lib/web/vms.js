@@ -78,6 +78,7 @@ function vmFacts(vm, backup, shown) {
 		facts("Why", reasonsOf(vm, shown)),
 		facts("Starts after", vm.after?.map(name => [named(name), vm.waits_for?.includes(name) && ", which is not ready yet"])),
 		facts("Fails over to", vm.host && [tellNextHost(vm)]),
+		facts("Differs from its definition", shown.differences),
 		facts("Cannot run on", shown.other_hosts),
 		facts("Size", vm.memory_bytes && [[size(vm.memory_bytes), vm.cpus && `, ${counted(vm.cpus, "processor")}`,
 			vm.load >= 0 && vm.cpus && `, ${percent(vm.load / vm.cpus)} busy`]]),

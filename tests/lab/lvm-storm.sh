@@ -215,7 +215,8 @@ raw_lun() {
 	vrms storage activate /dev/san/web1
 	in_node node1 crm_resource -r web1 --meta -p is-managed -v false
 	in_node node1 virsh blockcopy web1 vda /dev/san/web1 --blockdev --format qcow2 --reuse-external --wait --pivot
-	in_node node1 env EDITOR="sed -i 's|${LUN}9|/dev/san/web1|; s|\"raw\"|\"qcow2\"|'" vrms vm edit web1
+	wait_until 60 "the CIB knows the move" in_node node1 sh -c 'cibadmin -Q | grep vda.moved.1=/dev/san/web1'
+	vrms vm edit web1 --from-running
 	in_node node1 crm_resource -r web1 --meta -d is-managed
 	write_live web1 6 2M
 	vrms vm migrate --yes web1

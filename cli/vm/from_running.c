@@ -1,0 +1,160 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/vm/from_running.h"
+
+#include "cli/domain/hosts.h"
+#include "hypervisor/drift.h"
+
+json_t *vrms_from_running_ask(struct vrms_task *task, const struct vrms_managed_vm *vm,
+			      const char *defined, bool marks)
+{
+	json_t *answer = NULL;
+
+	if (vm->id == NULL || vm->host == NULL || vrms_managed_vm_is(vm, "lost")) {
+		return NULL;
+	}
+	json_t *request = json_pack("{ss ss* ss* sb}", "verb", "drift", "config", vm->config, "xml",
+				    defined, "marks", marks);
+
+	return request == NULL || vrms_hosts_ask(task, vm, vm->host, request, &answer) < 0 ? NULL
+											   : answer;
+}
+
+/* Removes what belongs to one run only.  libvirt finds a backing chain anew at each start. */
+static void strip(xmlNode *device)
+{
+	vrms_xml_remove_all(device, "alias");
+	vrms_xml_remove_all(device, "backingStore");
+	vrms_xml_remove_all(device, "mirror");
+	vrms_xml_set(vrms_xml_child(device, "source"), "index", NULL);
+	vrms_xml_set(vrms_xml_child(device, "source"), "portid", NULL);
+}
+
+static void replace_children(xmlNode *parent, const xmlNode *live_parent, const char *name)
+{
+	vrms_xml_remove_all(parent, name);
+	VRMS_XML_FOR_EACH (child, live_parent, name) {
+		vrms_xml_add_copy(parent, child);
+	}
+}
+
+/* The device's other settings stay, because they may wait for the next start. */
+static void take_source(xmlNode *device, const xmlNode *live)
+{
+	vrms_xml_set(device, "type", vrms_xml_get(live, "type"));
+	for (const char *const *name =
+		 VRMS_ARGV("source", "backingStore", "auth", "encryption", "virtualport");
+	     *name != NULL; name++) {
+		replace_children(device, live, *name);
+	}
+	if (vrms_xml_is_named(device, "disk")) {
+		vrms_xml_set(vrms_xml_ensure(device, "driver"), "type",
+			     vrms_xml_get(vrms_xml_child(live, "driver"), "type"));
+	}
+}
+
+static xmlNode *find_scsi_controller(const xmlNode *devices, const char *index)
+{
+	VRMS_XML_FOR_EACH (controller, devices, "controller") {
+		if (vrms_xml_has(controller, "type", "scsi") &&
+		    strcmp(vrms_xml_get(controller, "index") ?: "0", index) == 0) {
+			return controller;
+		}
+	}
+	return NULL;
+}
+
+/* For a SCSI disk without its controller, libvirt would add one of the default model. */
+static void add_device(xmlNode *devices, const xmlNode *live)
+{
+	const char *index = vrms_xml_get(vrms_xml_child(live, "address"), "controller") ?: "0";
+
+	vrms_xml_add_copy(devices, live);
+	if (vrms_xml_has(vrms_xml_child(live, "target"), "bus", "scsi") &&
+	    find_scsi_controller(devices, index) == NULL) {
+		vrms_xml_add_copy(devices, find_scsi_controller(live->parent, index));
+	}
+}
+
+static void take_part(xmlNode *root, const xmlNode *live_root, const struct vrms_drift_part *part)
+{
+	xmlNode *devices = vrms_xml_ensure(root, "devices"),
+		*defined = part->elements[VRMS_DRIFT_DEFINED];
+	const xmlNode *live = part->elements[VRMS_DRIFT_LIVE];
+	const struct vrms_format kind = vrms_format("%s", (live ?: defined)->name);
+
+	if (strcmp(part->name, "memory") == 0) {
+		replace_children(root, live_root, "memory");
+		replace_children(root, live_root, "currentMemory");
+	} else if (strcmp(part->name, "processors") == 0) {
+		replace_children(root, live_root, "vcpu");
+		replace_children(root, live_root, "vcpus");
+	} else if (strcmp(kind.text, "disk") != 0 && strcmp(kind.text, "interface") != 0) {
+		replace_children(devices, vrms_xml_child(live_root, "devices"), kind.text);
+	} else if (live == NULL) {
+		vrms_xml_remove(defined);
+	} else if (defined == NULL) {
+		add_device(devices, live);
+	} else {
+		take_source(defined, live);
+	}
+}
+
+/* Returns the number of parts that were taken, or -ECANCELED. */
+static int take_parts(struct vrms_task *task, const struct vrms_drift *drift)
+{
+	const xmlNode *live = xmlDocGetRootElement(drift->documents[VRMS_DRIFT_LIVE]);
+	int count = 0;
+
+	VRMS_XML_FOR_EACH (device, vrms_xml_child(live, "devices"), NULL) {
+		strip(device);
+	}
+	VRMS_EACH_PART (part, drift) {
+		const struct vrms_format what = vrms_drift_describe(part);
+
+		if (part->state == VRMS_DRIFT_CONFLICT &&
+		    vrms_task_confirm(task,
+				      "%s; the definition's value may be meant for the next start, "
+				      "and would be lost",
+				      what.text) < 0) {
+			return -ECANCELED;
+		}
+		if (part->state >= VRMS_DRIFT_CHANGED) {
+			VRMS_SAY(task, "%s; the running state is taken", what.text);
+			take_part(xmlDocGetRootElement(drift->documents[VRMS_DRIFT_DEFINED]), live,
+				  part);
+			count++;
+		}
+	}
+	return count;
+}
+
+int vrms_from_running_take(struct vrms_task *task, const struct vrms_managed_vm *vm,
+			   const struct vrms_xml_edit *old, struct vrms_xml_edit *new)
+{
+	if (vm->id == NULL || vm->host == NULL || vrms_managed_vm_is(vm, "lost")) {
+		return vrms_error_set(task->error, -EINVAL,
+				      "--from-running: %s does not run in the cluster", vm->name);
+	}
+	const json_t *answer = vrms_from_running_ask(task, vm, old->text, false);
+	struct vrms_drift drift VRMS_CLEANUP(vrms_drift_done) = {
+	    .texts = {vrms_field_text(answer, "live"), old->text}};
+
+	if (answer == NULL || vrms_drift_compare(&drift, task->error) < 0) {
+		return -EIO;
+	}
+	VRMS_EACH (row, json_object_get(answer, "drift")) {
+		if (!vrms_field_true(row, "takes")) {
+			VRMS_SAY(task, "%s", vrms_field_text(row, "text"));
+		}
+	}
+	int count = take_parts(task, &drift);
+
+	if (count <= 0) {
+		return count;
+	}
+	char *text VRMS_CLEANUP(vrms_freep) =
+	    vrms_xml_print_document(drift.documents[VRMS_DRIFT_DEFINED],
+				    VRMS_XML_INDENT | VRMS_XML_UTF8);
+
+	return vrms_xml_edit_open(new, VRMS_ALLOCATED(text), "the new definition", task->error);
+}

@@ -1,0 +1,102 @@
+#!/bin/bash
+# drift.sh - what virsh changes in a running VM is reported, can be kept, and never costs a disk's data.
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck source=tests/lab/helpers/manual-lib.sh
+. "$(dirname "$0")/helpers/manual-lib.sh"
+
+vrms() { in_node node1 vrms "$@"; }
+host() { in_node node1 crm_resource --locate --quiet --resource web1; }
+virsh() { in_node "$(host)" virsh -q "$@"; }
+differences() { vrms vm show web1 --json | jq -r '.differences[]'; }
+drift_in() { # COMMAND: the levels that status or doctor report
+	{ vrms "$1" --json || [ $? = 2 ]; } | jq -r '[(.problems // .findings)[] | select(.id == "vm.drift").level] | join(" ")'
+}
+status_has() { [ "$(drift_in status)" = "$1" ]; }
+shows() { vrms vm show web1 | matches "$1"; }
+monitor_id() { configuration | sed -n '/<op .*name="monitor"/s/.* id="\([^"]*web1[^"]*\)".*/\1/p'; }
+has_metric() { vrms metrics | matches 'vm\.drift.*error.*web1'; }
+
+# No monitor follows the first one, so only libvirt's events can lead to a record.
+set_up() {
+	local node
+	for node in node1 node2 node3; do
+		wait_until 60 "vrmsd of $node answers" in_node "$node" vrms tune status
+	done
+	mkdir -p "$SAN/disk"
+	cat >"$SAN/web1.xml" <<-END
+		<domain type='qemu'><name>web1</name><memory unit='MiB'>32</memory><vcpu current='1'>2</vcpu>
+		<os><type arch='x86_64' machine='pc'>hvm</type></os><features><acpi/></features><devices>
+		<disk type='file'><driver type='qcow2' cache='none'/><source file='/srv/disk/old'/><target dev='vda'/></disk>
+		</devices></domain>
+	END
+	qemu-img create -q -f qcow2 "$SAN/disk/old" 8M
+	qemu-img create -q -f qcow2 "$SAN/disk/extra 盘" 8M
+	vrms vm add /srv/web1.xml --yes --backup no --param force_stop=true --param migration_transport=tcp --prefer node2
+	in_node node1 cibadmin --modify --scope resources --xml-text "<op id='$(monitor_id)' interval='1h'/>"
+	in_node node1 crm_resource --wait --timeout 120s
+	same "differences of a new VM" "" "$(differences)"
+}
+
+an_edit_waits_without_an_alarm() {
+	vrms vm migrate --yes web1 node1
+	in_node node1 sed -i 's|>32</memory>|>48</memory>|' /etc/vrms/vm/web1.xml
+	vrms vm sync web1
+	vrms vm migrate --yes web1 node3
+	same "differences" "memory: 32 MiB now, 48 MiB in the definition, which applies from the next start" "$(differences)"
+	status_has ""
+	contains "the doctor" "$(vrms doctor)" "hv_memory=32, but its definition has 48"
+}
+
+devices_are_reported_and_kept() {
+	virsh attach-disk web1 "/srv/disk/extra 盘" vdb --subdriver qcow2 --cache none
+	echo "<interface type='user'><model type='virtio'/></interface>" >"$SAN/card.xml"
+	virsh attach-device web1 /srv/card.xml
+	virsh setvcpus web1 2
+	wait_until 60 "the status has an error" status_has error
+	wait_until 60 "so have the metrics" has_metric
+	same "the doctor's findings" "error warning warning" "$(drift_in doctor)"
+	typed node1 virsh-changes.md 'vrms vm show'
+	typed node1 virsh-changes.md 'vrms vm edit'
+	same "what still differs" memory "$(differences | cut -d: -f1)"
+	wait_until 60 "the error has left" status_has ""
+}
+
+virsh_edit_is_reported() {
+	in_node "$(host)" env VISUAL='sed -i s/utc/localtime/' virsh edit web1
+	wait_until 60 "the status has a warning" status_has warning
+	shows "virsh edit"
+	vrms vm restart --yes web1
+	same "differences after a restart" "" "$(differences)"
+	contains "the disks" "$(virsh domblklist web1)" extra
+}
+
+a_snapshot_and_its_commit_are_kept() {
+	virsh snapshot-create-as web1 --disk-only --no-metadata --diskspec vda,file=/srv/disk/top --diskspec vdb,snapshot=no
+	vrms vm edit web1 --from-running
+	virsh blockcommit web1 vda --active --pivot --wait
+	wait_until 60 "the commit is recorded" test -L "$SAN/disk/top.vrms-overlay"
+	contains "a restart" "$(vrms vm restart --yes web1 2>&1)" "is outdated"
+	vrms vm edit web1 --from-running
+}
+
+a_pivot_outlasts_a_power_cut() {
+	[ "$(host)" != node1 ] || vrms vm migrate --yes web1 node3
+	virsh blockcopy web1 vda /srv/disk/new --format raw --wait --pivot
+	wait_until 60 "the pivot is recorded" test -L "$SAN/disk/old.vrms-overlay"
+	lab power off "$(host)"
+	wait_until 180 "node1 refuses the old disk" shows "node1: .*has moved to /srv/disk/new"
+	in_node node1 crm_resource --wait --timeout 120s
+	same "its host" "" "$(host)"
+	in_node node1 env VISUAL="sed -i 's|disk/old|disk/new|; 0,/qcow2/s//raw/'" vrms vm edit web1
+	vrms vm start web1
+	contains "the disks" "$(virsh domblklist web1)" /srv/disk/new
+}
+
+lab_up --vrmsd
+run_case set_up "a new VM has no differences"
+run_case an_edit_waits_without_an_alarm "an edit that waits is no problem, also after a migration"
+run_case devices_are_reported_and_kept "devices from virsh are reported, and --from-running keeps them and the edit"
+run_case virsh_edit_is_reported "virsh edit is reported"
+run_case a_snapshot_and_its_commit_are_kept "the definition follows a snapshot and its commit"
+run_case a_pivot_outlasts_a_power_cut "no host starts the VM from the disk that it left before a power cut"
+finish
