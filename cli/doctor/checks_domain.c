@@ -304,10 +304,54 @@ static void machine_type(struct vrms_check_ctx *ctx, int vm, const char *id)
 static void cpu(struct vrms_check_ctx *ctx, int vm, const char *id)
 {
 	if (report_missing(ctx, vm, id, "cpu") ||
-	    report_difference(ctx, vm, id, "host_cpu", "processors for the host-passthrough")) {
+	    report_difference(ctx, vm, id, "host_cpu",
+			      "processors for the host-model or host-passthrough")) {
 		vrms_check_advise(ctx, "vrms vm edit %s   # name a CPU model that all hosts have",
 				  id);
 	}
+}
+
+static void ignores_fsync(struct vrms_check_ctx *ctx, int vm, const char *id)
+{
+	VRMS_EACH (host, ctx->hosts) {
+		const json_t *definition = vrms_field_inner(host, "definitions", id);
+
+		if (vrms_field_has(definition, "unsafe_disk") && is_candidate(ctx, vm, host)) {
+			vrms_check_report(ctx, id, "the disk %s of %s ignores fsync",
+					  vrms_field_text(definition, "unsafe_disk"), id);
+			vrms_check_advise(
+			    ctx, "vrms vm edit %s   # replace the cache mode unsafe by none", id);
+			return;
+		}
+	}
+}
+
+/* Reports one finding for all VMs that lack the part with this key. */
+static void report_lack(struct vrms_check_ctx *ctx, const char *key, const char *text)
+{
+	json_auto_t *seen = json_object(), *vms = json_array();
+
+	VRMS_EACH (host, ctx->hosts) {
+		VRMS_EACH_MEMBER (id, definition, json_object_get(host, "definitions")) {
+			if (vrms_field_inner(definition, "lacks", key) != NULL &&
+			    !vrms_field_has(seen, id)) {
+				vrms_field_set_bool(seen, id, true);
+				vrms_field_append(vms, id);
+			}
+		}
+	}
+	if (json_array_size(vms) > 0) {
+		vrms_check_report(ctx, key, "%s %s", text, vrms_check_list(ctx, vms));
+		vrms_check_advise(ctx, "vrms doctor explain vm.hardware   # has the XML to add");
+	}
+}
+
+static void hardware(struct vrms_check_ctx *ctx)
+{
+	report_lack(ctx, "panic", "no panic device would report a crashed kernel in");
+	report_lack(ctx, "discard", "discards free no space in the image files of");
+	report_lack(ctx, "cores", "a desktop edition of Windows would use only two processors of");
+	report_lack(ctx, "addresses", "a network card has no fixed PCI address in");
 }
 
 static void cannot_migrate(struct vrms_check_ctx *ctx, const json_t *facts, const char *host)
@@ -358,7 +402,7 @@ const struct vrms_check vrms_checks_domain[] = {
      "less memory than the VM needs. The VM cannot start there after a failure.",
      .vm = machine_type},
     {"host.cpu", VRMS_WARNING, "cib definitions",
-     "A host that may have to run the VM lacks the VM's CPU model, or the VM uses "
+     "A host that may have to run the VM lacks the VM's CPU model, or the VM uses host-model or "
      "host-passthrough and the hosts have different processors. A migration is then refused, or "
      "the guest crashes after it.",
      .vm = cpu},
@@ -412,6 +456,18 @@ const struct vrms_check vrms_checks_domain[] = {
      "vrms drain cannot move it live. When Pacemaker itself begins the migration, as for a "
      "standby, it restarts the VM.",
      .host = cannot_migrate},
+    {"vm.fsync", VRMS_WARNING, "cib definitions",
+     "A disk of the VM has cache='unsafe', so QEMU drops every flush. A power cut loses what the "
+     "guest has committed, and can ruin a qcow2 image.",
+     .vm = ignores_fsync},
+    {"vm.hardware", VRMS_NOTE, "cib definitions",
+     "The VM lacks something that new VMs get, and vrms vm edit can add it for the next start. A "
+     "kernel panic is noticed with the device <panic model='isa'/>. An image file gives space back "
+     "with discard='unmap' in the disk's <driver>, and discard='ignore' says that it shall not. "
+     "Windows uses all processors if <topology> in <cpu> makes them the cores of one socket. A "
+     "network card keeps its name when other devices change if it has the <address> that virsh "
+     "dumpxml shows.",
+     .once = hardware},
     {"vm.agent", VRMS_NOTE, "domains",
      "The VM has no channel org.qemu.guest_agent.0, or nothing in the guest has opened it. Its "
      "backups are only crash-consistent, and its stop depends on the power button.",

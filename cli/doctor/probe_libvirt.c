@@ -16,7 +16,7 @@
 #include "agents/vm/vm_peers.h"
 #include "cli/doctor/check.h"
 #include "cli/doctor/probe.h"
-#include "cli/domain/xml_edit.h"
+#include "cli/domain/hardware.h"
 #include "cli/domain/requests.h"
 #include "common/alloc.h"
 #include "common/clock.h"
@@ -262,6 +262,35 @@ static void add_fit(virConnectPtr connection, const char *xml, bool starts_resou
 	}
 }
 
+/* Records what the definition lacks of the machine that cli/domain/builder.h gives a new VM. */
+static void add_hardware(const struct vrms_xml_edit *definition, json_t *row)
+{
+	const xmlNode *root = definition->root, *devices = definition->devices;
+	json_t *lacks = vrms_field_need(row, "lacks", json_object);
+
+	vrms_field_set_text(row, "unsafe_disk", vrms_hardware_find_unsafe(devices));
+	if (vrms_xml_child(devices, "panic") == NULL) {
+		vrms_field_set_bool(lacks, "panic", true);
+	}
+	/* A clock in local time is the sign of Windows. */
+	if (vrms_xml_has(vrms_xml_child(root, "clock"), "offset", "localtime") &&
+	    definition->cpu_count > 2 &&
+	    vrms_xml_child(vrms_xml_child(root, "cpu"), "topology") == NULL) {
+		vrms_field_set_bool(lacks, "cores", true);
+	}
+	VRMS_XML_FOR_EACH (disk, devices, "disk") {
+		if (vrms_hardware_is_hard_disk(disk) && vrms_xml_has(disk, "type", "file") &&
+		    vrms_xml_get(vrms_xml_child(disk, "driver"), "discard") == NULL) {
+			vrms_field_set_bool(lacks, "discard", true);
+		}
+	}
+	VRMS_XML_FOR_EACH (card, devices, "interface") {
+		if (vrms_xml_child(card, "address") == NULL) {
+			vrms_field_set_bool(lacks, "addresses", true);
+		}
+	}
+}
+
 static json_t *describe_definition(const struct vrms_probe_call *call, int vm,
 				   virConnectPtr connection, const char *cpu,
 				   struct vrms_inventory *inventory)
@@ -277,7 +306,7 @@ static json_t *describe_definition(const struct vrms_probe_call *call, int vm,
 		return json_pack("{s:o}", "error", vrms_json_message("%s", error.text));
 	}
 	bool passes =
-	    vrms_xml_has(vrms_xml_child(definition.root, "cpu"), "mode", "host-passthrough");
+	    vrms_starts_with(vrms_xml_get(vrms_xml_child(definition.root, "cpu"), "mode"), "host-");
 	json_t *row = json_pack("{s:s, s:I, s:s*, s:s*}", "name", definition.domain->name, "digest",
 				digest_of(definition.text), "host_cpu", passes ? cpu : NULL,
 				"hindrance", find_migration_blocker(&definition, NULL));
@@ -291,6 +320,7 @@ static json_t *describe_definition(const struct vrms_probe_call *call, int vm,
 	}
 	const char *starts = vrms_cib_param(call->cib, vm, call->node, "start_resources");
 
+	add_hardware(&definition, row);
 	add_fit(connection, text, vrms_cib_is_true(starts, false), row);
 	if (vrms_cib_param(call->cib, vm, call->node, "backingfile") != NULL) {
 		json_object_del(row, "disk"); /* the agent creates the disk at the start */

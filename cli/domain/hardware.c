@@ -145,6 +145,17 @@ const char *vrms_hardware_card_model(const xmlNode *card)
 	return vrms_xml_get(vrms_xml_child(card, "model"), "type") ?: "rtl8139";
 }
 
+const char *vrms_hardware_find_unsafe(const xmlNode *devices)
+{
+	VRMS_XML_FOR_EACH (disk, devices, "disk") {
+		if (vrms_xml_has(vrms_xml_child(disk, "driver"), "cache", "unsafe") &&
+		    vrms_hardware_is_hard_disk(disk) && vrms_xml_child(disk, "readonly") == NULL) {
+			return vrms_hardware_target(disk);
+		}
+	}
+	return NULL;
+}
+
 bool vrms_hardware_is_q35(const xmlNode *domain)
 {
 	const xmlNode *type = vrms_xml_child(vrms_xml_child(domain, "os"), "type");

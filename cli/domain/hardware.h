@@ -42,6 +42,9 @@ xmlNode *vrms_hardware_find_scsi(const xmlNode *devices, int index);
 /* Returns the model of the disk's SCSI controller, or else its bus, such as "sata". */
 const char *vrms_hardware_controller(const xmlNode *disk);
 
+/* Returns the target of a writable disk whose cache mode ignores the guest's flushes, or NULL. */
+const char *vrms_hardware_find_unsafe(const xmlNode *devices);
+
 bool vrms_hardware_is_q35(const xmlNode *domain);
 bool vrms_hardware_is_uefi(const xmlNode *domain);
 bool vrms_hardware_has_secure_boot(const xmlNode *domain);
