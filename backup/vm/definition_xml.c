@@ -50,6 +50,10 @@ void vrms_definition_place(xmlNode *disk, const struct vrms_definition_disk *pla
 	struct stat status;
 	bool is_block = stat(place->path, &status) == 0 && S_ISBLK(status.st_mode);
 
+	/* Discards fragment a qcow2 image, which could then outgrow its volume. */
+	if (is_block && vrms_xml_has(disk, "type", "file")) {
+		vrms_xml_set(vrms_xml_child(disk, "driver"), "discard", NULL);
+	}
 	vrms_xml_set(disk, "type", is_block ? "block" : "file");
 	vrms_xml_add(disk, "source", is_block ? "dev" : "file", place->path, NULL);
 }

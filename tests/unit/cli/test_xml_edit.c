@@ -2,6 +2,7 @@
 #include <errno.h>
 
 #include "cli/domain/builder.h"
+#include "cli/domain/pci.h"
 #include "hypervisor/domain_identity.h"
 #include "tests/unit/unit.h"
 
@@ -71,6 +72,27 @@ START_TEST(disks_and_cds_get_targets_of_their_own)
 }
 END_TEST
 
-UNIT_MAIN("cli_xml_edit", a_clone_has_nothing_of_the_first_but_what_is_shared,
+START_TEST(windows_on_kvm_is_enlightened_and_its_card_keeps_its_vlan_and_port)
+{
+	struct vrms_xml_edit vm VRMS_CLEANUP(vrms_xml_edit_done) = {0};
+	const struct vrms_builder_model model = {
+	    "w", "kvm", "x86_64", "q35", .memory_mib = 4096, .cpu_count = 2, .is_windows = true};
+
+	ck_assert_int_eq(vrms_builder_open(&vm, &model, NULL), 0);
+	vrms_builder_add_disk(&vm, &(struct vrms_xml_edit_disk){"/x", "raw"}, false);
+	xmlNode *card = vrms_builder_add_card(&vm, true);
+
+	ck_assert_int_eq(vrms_builder_connect_card(card, "br0,vlan=20", NULL), 0);
+	vrms_pci_place_all(&vm);
+	ck_assert_ptr_nonnull(vrms_xml_search(card, "source", "bridge", "br0"));
+	ck_assert_ptr_nonnull(vrms_xml_search(card, "tag", "id", "20"));
+	ck_assert_ptr_nonnull(vrms_xml_search(card, "address", "bus", "1"));
+	ck_assert_ptr_nonnull(vrms_xml_search(vm.root, "stimer", "state", "on"));
+	ck_assert_ptr_nonnull(vrms_xml_search(vm.root, "timer", "name", "hypervclock"));
+}
+END_TEST
+
+UNIT_MAIN("cli_xml_edit", windows_on_kvm_is_enlightened_and_its_card_keeps_its_vlan_and_port,
+	  a_clone_has_nothing_of_the_first_but_what_is_shared,
 	  sizes_change_only_where_nothing_else_depends_on_them,
 	  disks_and_cds_get_targets_of_their_own)
