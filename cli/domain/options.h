@@ -27,13 +27,14 @@ struct vrms_vm_options {
 	int64_t priority, ready_timeout_ms, stop_timeout_ms;
 	int64_t hang_timeout_ms; /* -1: not given */
 
-	/* They take these for the seed of cloud-init. */
+	/* add, import and clone take these for the seed of cloud-init. */
 	const char *user_data;
 	struct vrms_texts ssh_keys, addresses;
 
 	/* Only import takes these. */
 	const char *to, *name, *bus, *state_dir;
 	struct vrms_texts source_dirs;
+	uint64_t disk_bytes;
 	bool base;
 
 	/* Each of these belongs to one of the other commands. */

@@ -544,6 +544,7 @@ static int prepare(struct import *import)
 	vrms_import_apply_options(job);
 	apply_hardware_options(import);
 	examine(import);
+	vrms_import_grow_disk(job);
 	vrms_import_map_networks(job);
 	place_disks(import);
 	rc = vrms_import_show(job);

@@ -38,7 +38,8 @@ static int adopt(struct vrms_task *task)
 	if (options->name != NULL || options->memory_bytes > 0 || options->cpu_count > 0 ||
 	    options->to != NULL || options->nets.count > 0 || options->disks.count > 0 ||
 	    options->firmware != NULL || options->bus != NULL || options->base ||
-	    options->no_start || options->tpm) {
+	    options->no_start || options->tpm || options->disk_bytes > 0 ||
+	    vrms_seed_is_asked(options)) {
 		return vrms_error_set(
 		    task->error, -EINVAL,
 		    "%s is no file, and a VM of this host's libvirt is taken as it "
@@ -134,6 +135,9 @@ int vrms_work_import(struct vrms_task *task)
 	}
 	if (vrms_vm_options(task)->name != NULL || vrms_vm_options(task)->disks.count > 0) {
 		return vrms_error_set(task->error, -EINVAL, "--name and --disk are for one source");
+	}
+	if (vrms_vm_options(task)->addresses.count > 0) {
+		return vrms_error_set(task->error, -EINVAL, "--address is for one source");
 	}
 	for (int i = 0; i < task->arg_count && (rc = vrms_task_sleep(task, 0)) == 0; i++) {
 		done_count += run_source(task, i, answers) == 0;

@@ -47,6 +47,21 @@ void vrms_import_apply_options(struct vrms_import_job *job)
 	}
 }
 
+void vrms_import_grow_disk(struct vrms_import_job *job)
+{
+	int64_t bytes = (int64_t)vrms_vm_options(job->task)->disk_bytes;
+	struct vrms_import_disk *disk = &job->vm.disks[0];
+
+	if (bytes >= disk->bytes) {
+		disk->bytes = bytes;
+	} else if (bytes > 0) {
+		vrms_import_note_problem(
+		    job, vrms_error_set(job->task->error, -EINVAL,
+					"--disk-size: the disk %s has %s, and disks only grow",
+					disk->key, vrms_units_capacity(disk->bytes).text));
+	}
+}
+
 /* Files are also looked up by the last part of their names, and that is often the same for disks in
  * two storages.  Of a domain's XML the description has only that last part. */
 int vrms_import_check_own_file(const struct vrms_import_job *job,

@@ -57,6 +57,9 @@ const char *vrms_import_find_value(const struct vrms_texts *pairs, const char *k
 /* Applies --name, --memory and --cpus to the description. */
 void vrms_import_apply_options(struct vrms_import_job *job);
 
+/* Applies --disk-size to the first disk, which has been measured.  A smaller size is a problem. */
+void vrms_import_grow_disk(struct vrms_import_job *job);
+
 /* Returns whether a text of --net has only a bridge or "network=NAME", and no old network. */
 bool vrms_import_is_plain_net(const char *text);
 

@@ -148,10 +148,12 @@ static int check_options(const struct move *move)
 		loses_card |= strcmp(job->nets[i] ?: "", "none") == 0;
 	}
 	if (options->firmware != NULL || options->bus != NULL || options->base ||
-	    options->disks.count + options->source_dirs.count > 0) {
-		return vrms_error_set(move->task->error, -EINVAL,
-				      "--firmware, --bus, --base, --disk and --source-dir are not "
-				      "for a VM of a libvirt host");
+	    options->disks.count + options->source_dirs.count > 0 || options->disk_bytes > 0 ||
+	    vrms_seed_is_asked(options)) {
+		return vrms_error_set(
+		    move->task->error, -EINVAL,
+		    "--firmware, --bus, --base, --disk, --disk-size, --source-dir and the options "
+		    "for cloud-init are not for a VM of a libvirt host");
 	}
 	if (move->runs && (move->domain.loses_device || loses_card)) {
 		return vrms_error_set(move->task->error, -ENOTSUP,

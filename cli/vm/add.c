@@ -5,6 +5,7 @@
 
 #include "cli/domain/backups.h"
 #include "cli/domain/disk_guard.h"
+#include "cli/domain/hardware.h"
 #include "cli/domain/hosts.h"
 #include "cli/domain/pci.h"
 #include "cli/vm/commands.h"
@@ -133,7 +134,10 @@ static int check_inventory(struct vrms_task *task, struct vrms_new_vm *new_vm)
 	if (rc < 0) {
 		return rc;
 	}
-	return vrms_fit_check(task, new_vm->vm, definition, new_vm->plan, VRMS_FIT_NEW);
+	json_auto_t *planned = json_copy(new_vm->plan);
+
+	json_object_update(planned, new_vm->seed.plan);
+	return vrms_fit_check(task, new_vm->vm, definition, planned, VRMS_FIT_NEW);
 }
 
 int vrms_new_vm_check(struct vrms_task *task, struct vrms_new_vm *new_vm)
@@ -156,6 +160,9 @@ int vrms_new_vm_check(struct vrms_task *task, struct vrms_new_vm *new_vm)
 		return rc;
 	}
 	rc = register_vm(task, new_vm);
+	if (rc == 0 && (new_vm->had_seed || vrms_seed_is_asked(vrms_vm_options(task)))) {
+		rc = vrms_seed_plan(task, definition, &new_vm->seed);
+	}
 	if (rc < 0) {
 		return rc;
 	}
@@ -198,7 +205,7 @@ static void report_created(struct vrms_task *task, const struct vrms_new_vm *new
 	const struct vrms_domain_xml *domain = new_vm->definition.domain;
 	struct vrms_deltas deltas VRMS_CLEANUP(vrms_deltas_done) = {0};
 	bool is_scheduled = strcmp(vrms_vm_options(task)->backup ?: "no", "no") != 0;
-	const char *problem = NULL;
+	const char *problem = NULL, *unsafe = vrms_hardware_find_unsafe(new_vm->definition.devices);
 	int rc = 0;
 
 	if (vm->id == NULL && vrms_vm_options(task)->backup != NULL) {
@@ -214,6 +221,12 @@ static void report_created(struct vrms_task *task, const struct vrms_new_vm *new
 		if (vrms_domain_drive_is_raw_lun(&domain->drives[i])) {
 			VRMS_SAY(task, "%s " VRMS_RAW_LUN_ADVICE, domain->drives[i].target);
 		}
+	}
+	if (unsafe != NULL) {
+		VRMS_SAY(task,
+			 "the disk %s has cache='unsafe', so QEMU drops the guest's flushes, and a "
+			 "power cut loses data",
+			 unsafe);
 	}
 	if (vm->id != NULL && !task->options.dry_run) {
 		vrms_resource_create(task, vm, &new_vm->definition,
@@ -233,7 +246,8 @@ int vrms_new_vm_make_disks(struct vrms_task *task, struct vrms_new_vm *new_vm)
 	}
 	/* The hosts are checked again now that the disks exist.  A folder that every host has may
 	 * still not be the same one. */
-	return vrms_fit_check(task, new_vm->vm, &new_vm->definition, NULL, VRMS_FIT_AGAIN);
+	return vrms_fit_check(task, new_vm->vm, &new_vm->definition, new_vm->seed.plan,
+			      VRMS_FIT_AGAIN);
 }
 
 static int define_vm(struct vrms_task *task, const struct vrms_new_vm *new_vm, bool is_held)
@@ -267,6 +281,10 @@ int vrms_new_vm_start(struct vrms_task *task, struct vrms_new_vm *new_vm)
 		rc = vrms_managed_vm_check_stayed_off(task, new_vm->original,
 						      new_vm->original_calls);
 	}
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_seed_make(task, &new_vm->seed);
 	if (rc < 0) {
 		return rc;
 	}
@@ -409,6 +427,11 @@ int vrms_work_clone(struct vrms_task *task)
 	}
 	new_vm.original_calls = vrms_managed_vm_sum_calls(task, new_vm.original);
 	rc = vrms_vm_sync_read(task, new_vm.original, &new_vm.definition);
+	if (rc < 0) {
+		return rc;
+	}
+	new_vm.had_seed = vrms_seed_remove(&new_vm.definition);
+	rc = vrms_xml_edit_serialize(&new_vm.definition, task->error);
 	if (rc < 0) {
 		return rc;
 	}

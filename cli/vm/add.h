@@ -6,11 +6,14 @@
 #define VRMS_CLI_VM_ADD_H
 
 #include "cli/domain/lookup.h"
+#include "cli/vm/seed.h"
 
 struct vrms_new_vm {
 	struct vrms_xml_edit definition;
 	/* The disks to be created (disks.h).  The task owns it, because the undo uses its keys. */
 	json_t *plan;
+	struct vrms_seed seed;
+	bool had_seed; /* The VM that is cloned has one. */
 	struct vrms_managed_vm *vm;
 	struct vrms_managed_vm *original; /* the VM that is cloned, or NULL */
 	uint64_t original_calls;          /* vrms_managed_vm_sum_calls() before the copy */
@@ -26,8 +29,8 @@ VRMS_MUST_CHECK int vrms_new_vm_confirm_standalone(struct vrms_task *task);
 VRMS_MUST_CHECK int vrms_new_vm_check_name(struct vrms_task *task, const char *name);
 
 /* These are the three steps in their order.  The first makes all checks, changes nothing and sets
- * new_vm->vm.  The second creates the planned disks.  The third stores the definition, creates the
- * resource and starts the VM.  The last two register their undos. */
+ * new_vm->vm.  The second creates the planned disks.  The third writes the seed, stores the
+ * definition, creates the resource and starts the VM.  The last two register their undos. */
 VRMS_MUST_CHECK int vrms_new_vm_check(struct vrms_task *task, struct vrms_new_vm *new_vm);
 VRMS_MUST_CHECK int vrms_new_vm_make_disks(struct vrms_task *task, struct vrms_new_vm *new_vm);
 VRMS_MUST_CHECK int vrms_new_vm_start(struct vrms_task *task, struct vrms_new_vm *new_vm);

@@ -22,7 +22,7 @@ enum { PLAN_MAX = VRMS_TASK_UNDOS_MAX - 8, DISK_BYTES_MIN = 1 << 20 };
 
 /* ---- plans */
 
-static int plan_file(struct vrms_task *task, json_t *plan, const char *path, json_t *entry)
+int vrms_disks_plan_path(struct vrms_task *task, json_t *plan, const char *path, json_t *entry)
 {
 	struct stat status;
 	const char *reason =
@@ -116,8 +116,9 @@ static int plan_disk(struct vrms_task *task, struct vrms_xml_edit_disk *disk, ui
 	if (bytes == 0) {
 		return 0;
 	}
-	return plan_file(task, plan, disk->path,
-			 json_pack("{ss sI}", "format", disk->format, "bytes", (json_int_t)bytes));
+	return vrms_disks_plan_path(task, plan, disk->path,
+				    json_pack("{ss sI}", "format", disk->format, "bytes",
+					      (json_int_t)bytes));
 }
 
 int vrms_disks_plan_volume(struct vrms_task *task, struct vrms_xml_edit *definition,
@@ -242,7 +243,7 @@ static int plan_copy(struct vrms_task *task, struct vrms_xml_edit *definition,
 						vrms_lv_is(path)};
 
 	vrms_xml_edit_move_disk(definition, drive->target, &copy);
-	return plan_file(task, plan, path, json_incref(entry));
+	return vrms_disks_plan_path(task, plan, path, json_incref(entry));
 }
 
 static bool is_in_libvirts_folder(const json_t *nvram)
@@ -291,7 +292,7 @@ static int plan_nvram_copy(struct vrms_task *task, struct vrms_xml_edit *definit
 		    "the UEFI variables are in no file of this host: the clone gets blank ones");
 		return 0;
 	}
-	return plan_file(task, plan, path, json_incref(entry));
+	return vrms_disks_plan_path(task, plan, path, json_incref(entry));
 }
 
 static int plan_copies(struct vrms_task *task, struct vrms_xml_edit *definition,
@@ -424,6 +425,7 @@ static int fill(struct vrms_task *task, const char *path, const json_t *entry)
 {
 	const char *format = vrms_field_text(entry, "format"),
 		   *from = vrms_field_text(entry, "from");
+	const char *new_format = json_string_value(json_object_get(entry, "new_format")) ?: format;
 	const char *bytes = vrms_task_text(task, "%lld", vrms_field_int(entry, "bytes"));
 
 	if (!vrms_field_has(entry, "from")) {
@@ -433,7 +435,7 @@ static int fill(struct vrms_task *task, const char *path, const json_t *entry)
 	return vrms_task_spawn(task,
 			       VRMS_ARGV("qemu-img", "convert", isatty(STDOUT_FILENO) ? "-p" : "-q",
 					 "-T", vrms_disks_cache_mode(from), "-t", "writeback", "-f",
-					 format, "-O", format, from, path,
+					 format, "-O", new_format, from, path,
 					 vrms_field_true(entry, "in_use") ? "-U" : NULL));
 }
 

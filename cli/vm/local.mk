@@ -41,6 +41,7 @@ vrms_SOURCES += \
 	cli/vm/remove.c \
 	cli/vm/resource.c cli/vm/resource.h \
 	cli/vm/resume.c cli/vm/resume.h \
+	cli/vm/seed.c cli/vm/seed.h \
 	cli/vm/show.c \
 	cli/vm/snapshot.c \
 	cli/vm/sync.c cli/vm/sync.h \

@@ -51,6 +51,15 @@ static const struct vrms_param options[] = {
      .shortdesc = "the guest's operating system; an ID that begins with win gets SATA, e1000e and "
 		  "local time, and any other gets virtio; win11 also gets UEFI and a TPM"},
     {"tpm", FLAG(tpm), .shortdesc = "add a TPM 2.0"},
+    {"ssh-key", LIST(ssh_keys, "FILE"),
+     .shortdesc = "public keys that cloud-init gives to the image's default user"},
+    {"address", LIST(addresses, "ADDRESS"),
+     .shortdesc = "the address that cloud-init gives to the next network card, such as "
+		  "192.0.2.12/24,gateway=192.0.2.1,dns=192.0.2.2, or dhcp"},
+    {"user-data", TEXT(user_data, "FILE"), .shortdesc = "the user data for cloud-init"},
+    {"disk-size", VRMS_SIZE_IN(struct vrms_vm_options, disk_bytes), .value = "SIZE",
+     .minimum = 1 << 20, .maximum = INT64_C(1) << 46,
+     .shortdesc = "the size to which the first disk grows"},
     {"to", TEXT(to, "DIR|GROUP"),
      .shortdesc = "the directory or volume group for the disks, by default the only group"},
     {"name", TEXT(name, "NAME"), .shortdesc = "the VM's name, by default the one that it had"},
@@ -171,6 +180,7 @@ static int run(const struct vrms_call *call, struct vrms_error *error)
 
 #define ASKS   " yes dry-run"
 #define WAITS  " timeout" ASKS
+#define SEED   " ssh-key address user-data"
 #define POINTS " repository key-file"
 #define RESOURCE                                                                        \
 	" backup balance priority prefer only apart together after ready ready-timeout" \
@@ -212,13 +222,14 @@ static const struct vrms_command commands[] = {
     ROW(resume, "[VM]...", "all on" ASKS, "resume paused or sleeping VMs", NULL,
 	"vrms vm resume web1"),
     ROW(add, "FILE.xml|NAME", "memory cpus disk net iso os firmware tpm virt-type no-watchdog "
-	"no-agent no-start config-folder no-wait" RESOURCE WAITS,
+	"no-agent no-start config-folder no-wait" SEED RESOURCE WAITS,
 	"create a VM with its disks, its definition and its resource",
 	"DISK is PATH[,size=SIZE][,format=qcow2|raw], and a disk with a size is created. Or it "
 	"is [TARGET=][GROUP:]SIZE, such as vda=40G, for a new volume (see vrms storage).\n"
 	OVERRULES, "vrms vm add web1 --memory 4G --net br0 --disk /srv/vm/web1.qcow2,size=40G"),
     ROW(import, "SOURCE...", "to net name memory cpus disk source-dir firmware tpm bus os base "
-	"state-dir virt-type no-watchdog no-agent no-start config-folder" RESOURCE WAITS,
+	"state-dir virt-type no-watchdog no-agent no-start config-folder disk-size" SEED
+	RESOURCE WAITS,
 	"bring VMs from VMware, Proxmox, Hyper-V or libvirt into the cluster",
 	"SOURCE is an .ova, .ovf or .vmx file, a .conf file of Proxmox, or a disk image. Or it "
 	"is a VM of this host's libvirt, which is taken while it runs. --net OLD=BRIDGE says "
@@ -234,7 +245,8 @@ static const struct vrms_command commands[] = {
     ROW(sync, "VM|FILE", "force", "bring a VM's definition up to date on all hosts",
 	"Changes that were made to the file by hand are passed on. With --force the command "
 	"goes on although the current version cannot be fetched.", "vrms vm sync web1"),
-    ROW(clone, "VM NEW", "running disk no-start config-folder no-wait" RESOURCE POINTS WAITS,
+    ROW(clone, "VM NEW", "running disk no-start config-folder no-wait" SEED RESOURCE
+	POINTS WAITS,
 	"create another VM with copies of a VM's disks",
 	"DISK is TARGET=FILE, such as vda=/srv/new.qcow2, and says where that copy goes.\n"
 	OVERRULES, "vrms vm clone web1 web2 --running"),

@@ -1,5 +1,6 @@
 #!/bin/bash
-# vm-machine.sh - libvirt starts the machines that "vrms vm add" builds, and their devices stay in place.
+# vm-machine.sh - libvirt starts the machines that "vrms vm add" builds, and a seed of cloud-init
+# holds what the options say.
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck source=tests/lab/helpers/lone-host.sh
 . "$(dirname "$0")/helpers/lone-host.sh"
@@ -44,4 +45,38 @@ has efi "//os[@firmware='efi']//feature[@name='secure-boot'][@enabled='no']" //t
 for net in br0,vlan=0 br0,vlan=4095 br0,vlan=2,vlan=3 br0,tag=2 ,vlan=2 network=; do
 	expect 1 "--net: '$net' is not" -- add bad --memory 32M --net "$net"
 done
+
+# ---- the seed of cloud-init, in files
+bring() { vrms vm import cloud.raw --name gold --memory 32M --virt-type qemu --to . --net lan --backup no "$@"; }
+seed_of() { qemu-img convert -U "$1-seed.qcow2" seed.iso && tr -d '\0\n ' <seed.iso; }
+truncate -s 1M cloud.raw
+ip link add lan type bridge
+printf '# admin\r\nssh-ed25519 AAAAkey "J\xc3\xb6rg"\r\n' >admin.pub
+echo '-----BEGIN OPENSSH PRIVATE KEY-----' >./admin
+printf '#cloud-config\npassword: sesame\n' >web.yaml
+expect 1 "admin:1: the line is no public key" -- bring --ssh-key admin
+expect 1 "begin with #cloud-config" -- bring --user-data admin.pub
+expect 1 "a network card of its own" -- bring --address dhcp --address dhcp
+for address in 192.0.2.2 192.0.2.2/33 gateway=192.0.2.1 192.0.2.2/24,gateway=x "192.0.2.2/24,"; do
+	expect 1 "--address: '$address' is not" -- bring --address "$address"
+done
+expect 1 "disks only grow" -- vrms vm import web.qcow2 --name small --memory 32M --to . --disk-size 4M
+expect 0 "gold-seed.qcow2 would be the seed" -- bring --user-data web.yaml --dry-run
+! grep sesame output || fail "the dry run has printed a secret"
+
+expect 0 -- bring --ssh-key admin.pub --user-data web.yaml --address 192.0.2.2/24,2001:db8::2/64,dns=192.0.2.1 --disk-size 9M
+expect 0 "9 MiB" -- qemu-img info -U gold-vda.qcow2
+expect 0 600 -- stat -c %a gold-seed.qcow2
+expect 0 "$(virsh -q domuuid gold)" sesame '["ssh-ed25519AAAAkey\"Jörg\""]' '["192.0.2.2/24","2001:db8::2/64"]' -- seed_of gold
+expect 0 -- vrms backup init
+expect 0 -- vrms vm clone gold copy --running --no-start --backup no
+expect 0 "$(virsh -q domuuid copy)" '"local-hostname":"copy"' -- seed_of copy
+! grep -q 'sesame\|192.0.2.2' seed.iso || fail "the clone has the seed of its original"
+has copy "count(//disk) = 2" "//disk[serial='vrms-seed']/source[@file='$work/copy-seed.qcow2']"
+expect 0 -- vrms vm remove --delete-disks copy <<<copy
+[ ! -e copy-seed.qcow2 ] || fail "the seed has outlived its VM"
+
+virsh dumpxml web | sed "s/cache='none'/cache='unsafe'/" >unsafe.xml
+expect 0 -- virsh undefine web
+expect 0 "vda has cache='unsafe'" -- vrms vm add unsafe.xml --no-start --backup no
 [ "$failures" = 0 ]

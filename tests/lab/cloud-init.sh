@@ -1,0 +1,92 @@
+#!/bin/bash
+# Debian's cloud-init configures a guest on volumes as doc/cloud-images.md says, and new VMs get a common processor.
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck source=tests/lab/helpers/manual-lib.sh
+. "$(dirname "$0")/helpers/manual-lib.sh"
+# shellcheck source=tests/lab/helpers/real-guest.sh
+. "$(dirname "$0")/helpers/real-guest.sh"
+
+command -v ssh >/dev/null || skip_all "ssh not found (Debian package: openssh-client)"
+[ -x /sbin/lvm ] || skip_all "no lvm (Debian package: lvm2)"
+losetup --find >/dev/null || skip_all "this machine has no loop devices"
+
+vrms() { in_node node1 vrms "$@"; }
+log_in() { in_node node1 ssh -n -i /root/admin "debian@192.0.2.$1" "$2"; } # NUMBER COMMAND
+await_login() { wait_until 900 "192.0.2.$1 is configured" log_in "$1" 'test -e /run/cloud-init/result.json'; }
+defined() { xmllint --xpath "string($2)" - < <(in_node node1 cat "/etc/vrms/vm/$1.xml"); } # VM XPATH
+seed_of() { defined "$1" "//disk[serial='vrms-seed']/source/@dev"; }
+
+set_up() {
+	local home=$DIR/nodes/node1/root
+	cp "$CLOUD_GUEST" "$home/debian.qcow2"
+	ssh-keygen -q -t ed25519 -N '' -f "$home/admin"
+	mkdir -p "$home/.ssh"
+	# A changed host key fails the login.
+	printf '%s\n' 'StrictHostKeyChecking accept-new' 'BatchMode yes' 'ConnectTimeout 60' >"$home/.ssh/config"
+	printf '%s\n' '#cloud-config' 'write_files: [{path: /etc/role, content: shop}]' >"$home/web.yaml"
+	in_node node1 ip address add 192.0.2.1/24 dev guests
+}
+
+# Without KVM, only a VM for Windows 11 gets a model.
+common_processor() {
+	vrms vm add desk --os win11 --firmware bios --memory 32M --no-start --backup no
+	same "the processor's mode" custom "$(defined desk '//cpu[model]/@mode')"
+	same "the action after a crash" preserve "$(defined desk //on_crash)"
+	vrms vm remove --yes desk
+}
+
+configured() {
+	in_node node1 crm_attribute --node node1 --name standby --update on
+	KEYS=y typed node1 cloud-images.md 'vrms vm import'
+	await_login 12
+	typed node1 cloud-images.md 'ssh -i'
+	same "the name and the disk's sectors" "web2 1638400" "$(log_in 12 'hostname; cat /sys/block/vda/size' | xargs)"
+	contains "the routes" "$(log_in 12 'ip route')" "default via 192.0.2.1"
+	same "findings about the machine" "" "$(vrms doctor --json | jq -r '.findings[] | select(.id == "vm.hardware").text')"
+}
+
+fails_over() {
+	local boot
+	boot=$(log_in 12 'sync; cat /proc/sys/kernel/random/boot_id')
+	lab power off "$(host_of web2)"
+	await_login 12
+	log_in 12 "! grep $boot /proc/sys/kernel/random/boot_id"
+	contains "the data source" "$(log_in 12 'cat /run/cloud-init/result.json')" "seed=/dev/vdb"
+}
+
+cloned() {
+	local key
+	key=$(log_in 12 'cat /etc/ssh/ssh_host_ed25519_key.pub')
+	KEYS=y,y typed node1 cloud-images.md 'vrms vm stop'
+	await_login 13
+	same "the name and the file of the user data" "web3 shop" "$(log_in 13 'hostname; cat /etc/role' | xargs)"
+	log_in 13 "! grep -F '${key% *}' /etc/ssh/ssh_host_ed25519_key.pub"
+	vrms vm stop --force --yes web3
+}
+
+restored() {
+	local seed
+	seed=$(seed_of web3)
+	vrms backup init --repository /srv/backup
+	vrms vm snapshot --repository /srv/backup web3
+	vrms storage activate "$seed"
+	in_node node1 qemu-io -f qcow2 -c 'write -q -z 0 1M' "$seed"
+	vrms storage deactivate "$seed"
+	vrms vm restore --repository /srv/backup --yes --no-save web3 latest
+	seed=$(seed_of web3)
+	vrms storage activate "$seed"
+	in_node node1 qemu-img convert -f qcow2 "$seed" /srv/seed.iso
+	vrms storage deactivate "$seed"
+	grep -q 'content: shop' "$SAN/seed.iso"
+	vrms vm remove --delete-disks web3 <<<web3
+}
+
+need_real_guests
+lab_up --san lvm --qemu-user
+run_case set_up "the image and a key are there"
+run_case common_processor "a new VM gets the processor model that the hosts have in common"
+run_case configured "ssh with the given key reaches the given address"
+run_case fails_over "the guest finds its seed and keeps its host key after a power cut"
+run_case cloned "a clone gets its own name, address, user data and host key"
+run_case restored "a restore brings the seed back"
+finish
