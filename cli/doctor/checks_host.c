@@ -71,11 +71,14 @@ static void leftover(struct vrms_check_ctx *ctx)
 {
 	const xmlNode *nodes = vrms_cib_section(ctx->cib, "nodes");
 	const xmlNode *root = nodes != NULL ? nodes->parent : NULL;
-	const json_t *daemon =
-	    json_object_get(json_object_iter_value(json_object_iter((json_t *)ctx->hosts)),
-			    "vrmsd");
+	const json_t *beats = NULL;
 	json_auto_t *left = json_object();
 
+	VRMS_EACH (host, ctx->hosts) {
+		if (vrms_field_count(beats, "slots") == 0) {
+			beats = vrms_field_inner(host, "vrmsd", "beats");
+		}
+	}
 	for (const xmlNode *at = root; at != NULL; at = vrms_xml_walk(root, at)) {
 		json_auto_t *mentions = vrms_mentions_in(at);
 
@@ -84,7 +87,7 @@ static void leftover(struct vrms_check_ctx *ctx)
 				    vrms_xml_is_named(at, "nvpair"));
 		}
 	}
-	VRMS_EACH (slot, vrms_field_inner(daemon, "beats", "slots")) {
+	VRMS_EACH (slot, json_object_get(beats, "slots")) {
 		const char *id = vrms_check_text(ctx, "%d", (int)vrms_field_int(slot, "id"));
 
 		if (!vrms_field_is(slot, "state", "fresh") &&
@@ -93,7 +96,7 @@ static void leftover(struct vrms_check_ctx *ctx)
 				    false);
 		}
 	}
-	VRMS_EACH (slot, vrms_field_inner(daemon, "beats", "remotes")) {
+	VRMS_EACH (slot, json_object_get(beats, "remotes")) {
 		add_mention(ctx, left, vrms_field_text(slot, "name"), "a heartbeat slot", false);
 	}
 	VRMS_EACH_MEMBER (host, row, left) {

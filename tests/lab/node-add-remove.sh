@@ -14,6 +14,7 @@ refused() { # TEXT WORDS...
 }
 configuration() { in_node node1 cibadmin --query --scope configuration; }
 votes() { in_node node1 corosync-quorumtool -s | sed -n 's/^\(Expected votes\|Flags\): *//p' | xargs; }
+has_no_slot() { vrms doctor --facts | jq -e --arg name "$1" 'all(.vrmsd.beats.slots[]?; .name != $name)'; }
 leftovers() { vrms doctor --json | jq -r '.findings[] | select(.id == "host.leftover").text'; }
 keys_of() { # NODE_ID: how many the LUNs have
 	local luns
@@ -48,6 +49,7 @@ a_running_host_is_removed() {
 	same "keys of node3" 0 "$(keys_of 3)"
 	same "slots of node3" "" "$(vrms san show /srv/beat/area | grep node3)"
 	same "daemons on node3" "" "$(in_node node3 ps -e -o comm= | grep -xE 'corosync|pacemakerd|vrmsd')"
+	wait_until 60 "vrmsd has read the freed slot" has_no_slot node3
 	same "leftovers" "" "$(leftovers)"
 }
 
