@@ -89,6 +89,13 @@ static int check_held(const char *vm, const char *resource, struct vrms_error *e
 	if (index >= 0 && vrms_off_refuse_active(cib, vm, index, error) < 0) {
 		return -EREMOTE;
 	}
+	if (index >= 0 && vrms_cib_is_managed(cib, index, VRMS_CIB_NONE) &&
+	    vrms_cib_meta(cib, index, "is-managed") != NULL) {
+		return vrms_error_set(
+		    error, -EBUSY,
+		    "another set of meta attributes overrides is-managed=false of resource '%s'",
+		    resource);
+	}
 	return vrms_cib_check_stopped(cib, index, error);
 }
 

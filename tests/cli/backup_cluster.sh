@@ -85,6 +85,13 @@ crm_resource --resource vm1 --meta --set-parameter is-managed --parameter-value 
 "$backup" restore vm1 --disk "vda=$work/vda.raw" --format raw --overwrite >/dev/null
 grep -q 'name="is-managed" value="true"' "$CIB_file" || fail "somebody's is-managed is lost"
 
+# A template overrides the hold, so Pacemaker could start the VM during the restore.
+resources 64
+cibadmin --create --scope resources --xml-text '<template id="all" class="ocf" provider="vrms" type="VirtualMachine">
+	<meta_attributes id="always" score="9"><nvpair id="always-1" name="is-managed" value="true"/></meta_attributes></template>'
+sed -i 's|<primitive [^>]*id="vm1"[^>]*>|<primitive id="vm1" template="all">|' "$CIB_file"
+refused "overrides is-managed=false" "$backup" restore vm1 --disk "vda=$work/vda.raw" --format raw --overwrite
+
 # It breaks off half way: nobody may start it.
 resources 64
 cp "$work/vda.raw" "$work/before.raw"
