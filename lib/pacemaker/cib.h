@@ -277,15 +277,15 @@ int vrms_cib_each_named(const struct vrms_cib *cib, const char *name,
 /* Tells whether such a name stands for the resource, or for a group, clone or bundle around it. */
 bool vrms_cib_name_covers(const struct vrms_cib *cib, const char *name, int resource);
 
-/* Does a <rule> hold for the node?  node, resource: or NONE.
+/* Finds out whether a <rule> holds for the node at this moment.  The node may be NONE.
  *
- * Returns 0, or -ENOTSUP when it goes by dates (in a constraint: they will change) or by what is
- * known only while an operation runs.
+ * Returns 0, or -ENOTSUP when the result depends on a role, on a resource's settings or on the
+ * version of an agent.
  */
 VRMS_MUST_CHECK int vrms_cib_rule_holds(const struct vrms_cib *cib, const xmlNode *rule, int node,
 					bool *ret_holds);
 
-/* The same for this moment, dates included; what cannot be known does not hold. */
+/* Does the same, but a rule that cannot be evaluated does not hold. */
 bool vrms_cib_rule_holds_now(const struct vrms_cib *cib, const xmlNode *rule, int node);
 
 #endif

@@ -32,6 +32,26 @@ static bool take_number(const char **at, const char *separators, int digits, int
 	return true;
 }
 
+/* Reads the part behind the year: "-08-01", the ordinal date "-213" or the week date "-W31-1".  The
+ * last two become a day of January, which mktime() normalizes.  January 4 is always in week 1. */
+static bool take_day(const char **at, struct tm *day)
+{
+	struct tm fourth = {.tm_year = day->tm_year, .tm_mday = 4};
+	int week, weekday, month;
+
+	*at += **at == '-';
+	if (**at == 'W' && take_number(at, "W", 2, &week) && take_number(at, "-", 1, &weekday)) {
+		(void)timegm(&fourth);
+		day->tm_mday = 4 + 7 * (week - 1) + weekday - (fourth.tm_wday ?: 7);
+		return true;
+	}
+	if (strspn(*at, "0123456789") != 3 && take_number(at, "", 2, &month)) {
+		day->tm_mon = month - 1;
+		return take_number(at, "-", 2, &day->tm_mday);
+	}
+	return take_number(at, "", 3, &day->tm_mday);
+}
+
 /* Parses a date such as "2005-08-01", "2005-08-01 12:30" or "20050801T123000Z", which may end in an
  * offset such as "+02:00".  Returns seconds since 1970, or -1 for any other form. */
 static int64_t read_date(const char *text)
@@ -39,12 +59,13 @@ static int64_t read_date(const char *text)
 	struct tm day = {.tm_isdst = -1};
 	int hours = 0, minutes = 0;
 
-	if (text == NULL || !take_number(&text, "", 4, &day.tm_year) ||
-	    !take_number(&text, "-", 2, &day.tm_mon) || !take_number(&text, "-", 2, &day.tm_mday)) {
+	if (text == NULL || !take_number(&text, "", 4, &day.tm_year)) {
 		return -1;
 	}
 	day.tm_year -= 1900;
-	day.tm_mon--;
+	if (!take_day(&text, &day)) {
+		return -1;
+	}
 	if (take_number(&text, "T ", 2, &day.tm_hour) && take_number(&text, ":", 2, &day.tm_min)) {
 		(void)take_number(&text, ":", 2, &day.tm_sec);
 	}

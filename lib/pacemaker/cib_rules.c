@@ -193,7 +193,7 @@ bool vrms_cib_rule_holds_in(const struct vrms_cib *cib, const xmlNode *rule,
 
 int vrms_cib_rule_holds(const struct vrms_cib *cib, const xmlNode *rule, int node, bool *ret_holds)
 {
-	return check(cib, rule, (struct vrms_cib_scope){node, VRMS_CIB_NONE, true, NULL}, 0,
+	return check(cib, rule, (struct vrms_cib_scope){node, VRMS_CIB_NONE, false, NULL}, 0,
 		     ret_holds);
 }
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Turns location constraints into the planner's rules.
  *
- * Expressions on dates and roles, and orderings, have no equivalent in the planner.  They are left
- * to Pacemaker, which obeys them whatever the plan says.  A constraint on a node that cannot host
- * VMs, or that no longer exists, has no effect.
+ * A rule with dates counts as it holds at this moment.  Expressions on roles, and orderings, have
+ * no equivalent in the planner.  They are left to Pacemaker, which obeys them whatever the plan
+ * says.  A constraint on a node that cannot host VMs, or that no longer exists, has no effect.
  */
 #include <errno.h>
 #include <regex.h>
@@ -180,8 +180,7 @@ static int locate_by_rule(const struct vrms_cib_import *import, const xmlNode *c
 	}
 	if (rc == 0 && is_unknown) {
 		vrms_draft_note(import->draft, vrms_xml_line(rule),
-				"constraint '%s': a rule with dates, roles or scores from "
-				"attributes",
+				"constraint '%s': a rule with roles or scores from attributes",
 				vrms_xml_get(constraint, "id") ?: "");
 	}
 	return rc;
@@ -191,8 +190,10 @@ static int read_location(const struct vrms_cib_import *import, const xmlNode *co
 {
 	int64_t score;
 
-	/* The constraints of an earlier plan must not restrict the new one. */
-	if (vrms_cib_edit_begins(constraint, VRMS_CIB_PREFIX) ||
+	/* The constraints of an earlier plan must not restrict the new one.  A VM that is
+	 * stopped for a time or restarted keeps its room and its list. */
+	if (vrms_cib_edit_begins(constraint, VRMS_CIB_OFF_PREFIX) ||
+	    vrms_cib_edit_begins(constraint, VRMS_CIB_PREFIX) ||
 	    vrms_cib_edit_begins(constraint, VRMS_CIB_MOVE_PREFIX)) {
 		return 0;
 	}

@@ -87,6 +87,8 @@ START_TEST(dates_hold_when_the_cib_was_saved)
 	    {"operation='date_spec'><date_spec id='s' hours='9-16' weekdays='1-5'/>"
 	     "</date_expression>",
 	     false},
+	    {"operation='in_range' start='2001-252T01:46Z' end='2001252T0147Z'/>", true},
+	    {"operation='in_range' start='2001-W36-7T01:46Z' end='2001W367T0147Z'/>", true},
 	    {"operation='gt' start='some day'/>", false},
 	};
 

@@ -260,7 +260,7 @@ START_TEST(rules_on_node_attributes_are_decided_for_each_node)
 }
 END_TEST
 
-START_TEST(a_rule_with_dates_is_noted_and_left_to_pacemaker)
+START_TEST(a_rule_with_dates_counts_while_it_holds)
 {
 	struct vrms_import_notes notes;
 	struct vrms_model *model VRMS_CLEANUP(vrms_model_freep) = NULL;
@@ -268,13 +268,13 @@ START_TEST(a_rule_with_dates_is_noted_and_left_to_pacemaker)
 
 	ck_assert_int_eq(vrms_import_text(CIB_HEAD DENY(
 					      "><date_expression id=\"d\" operation=\"gt\" "
-					      "start=\"2020-01-01\"/>") TWO_UP,
+					      "start=\"2020-01-01\"/>"
+					      "<expression id=\"e\" attribute=\"#uname\" "
+					      "operation=\"eq\" value=\"n2\"/>") TWO_UP,
 					  "state", &notes, &model, &error),
 			 0);
-	ck_assert_int_eq(notes.count, 1);
-	ck_assert_str_eq(notes.text[0], "state:6: constraint 'l': a rule with dates, roles or "
-					"scores from attributes");
-	ck_assert_uint_eq(denied(model, "a"), 0);
+	ck_assert_int_eq(notes.count, 0);
+	ck_assert_uint_eq(denied(model, "a"), 2);
 }
 END_TEST
 
@@ -522,7 +522,7 @@ UNIT_MAIN("placement_import", the_shipped_example_is_read, bad_json_names_line_a
 	  a_json_state_cut_anywhere_is_an_error_not_a_crash, ganeti_text_is_read,
 	  bad_ganeti_text_names_the_line, a_cib_tells_where_vms_ran,
 	  rules_on_node_attributes_are_decided_for_each_node,
-	  a_rule_with_dates_is_noted_and_left_to_pacemaker,
+	  a_rule_with_dates_counts_while_it_holds,
 	  a_size_that_no_host_declares_has_no_limit_and_one_that_some_lack_is_named,
 	  overcommit_is_the_clusters_and_a_host_may_have_its_own, patterns_name_resources,
 	  a_constraint_on_a_member_holds_for_its_group,
