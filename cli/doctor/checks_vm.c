@@ -260,7 +260,7 @@ static void banned(struct vrms_check_ctx *ctx)
 			continue;
 		}
 		const char *effect =
-		    vrms_starts_with(id, "cli-prefer-") ? "is drawn to" : "may not run on";
+		    vrms_starts_with(id, "cli-prefer-") ? "is pinned to" : "may not run on";
 		const char *xml = vrms_check_xml(ctx, at);
 
 		vrms_check_report(ctx, vm, "%s %s %s for ever (%s)", vm, effect, node, id);

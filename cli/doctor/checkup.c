@@ -11,6 +11,7 @@
 #include "cli/doctor/probe.h"
 #include "cluster/cache.h"
 #include "quorum/api/gather.h"
+#include "pacemaker/cib_in_force.h"
 #include "quorum/api/ipc.h"
 #include "quorum/corosync/corosync_file.h"
 
@@ -25,14 +26,21 @@ enum {
 
 static json_t *own_result; /* the result of this process's own run, or NULL */
 
-/* Returns the CIB's epoch and which nodes are online.  Findings are current while both are
- * unchanged. */
+/* Returns the CIB's epoch, which nodes are online, and which date expressions hold.  Findings are
+ * current while all of these are unchanged. */
 static json_t *cluster_state(const struct vrms_cib *cib)
 {
+	const xmlNode *top = vrms_xml_child(vrms_cib_root(cib), "configuration");
 	json_t *state = json_pack("[s?]", vrms_xml_get(vrms_cib_root(cib), "epoch"));
 
 	for (int i = 0; i < vrms_cib_node_count(cib); i++) {
 		json_array_append_new(state, json_boolean(vrms_cib_node(cib, i)->is_online));
+	}
+	for (const xmlNode *at = top; at != NULL; at = vrms_xml_walk(top, at)) {
+		if (vrms_xml_is_named(at, "date_expression") &&
+		    vrms_cib_date_holds(at, time(NULL))) {
+			vrms_field_append(state, vrms_xml_get(at, "id"));
+		}
 	}
 	return state;
 }

@@ -4,10 +4,12 @@
 #include <errno.h>
 #include <assert.h>
 
+#include "cli/domain/explain.h"
 #include "common/format.h"
 #include "pacemaker/cib_allowed.h"
 #include "pacemaker/cib_definition.h"
 #include "pacemaker/cib_edit.h"
+#include "pacemaker/cib_in_force.h"
 #include "pacemaker/cib_start_order.h"
 #include "placement/io/cib_exclusive.h"
 #include "placement/io/cib_moves.h"
@@ -369,6 +371,13 @@ static void add_order(struct vrms_cib_edit *edit, const struct vrms_delta *delta
 		     "Optional", NULL);
 }
 
+static const char *const set_names[] = {
+    [VRMS_DELTA_PARAM] = "instance_attributes",
+    [VRMS_DELTA_META] = "meta_attributes",
+    [VRMS_DELTA_SIZE] = "utilization",
+    [VRMS_DELTA_UNPARAM] = "instance_attributes",
+};
+
 static void change(struct vrms_cib_edit *edit, xmlNode *resource, const struct vrms_delta *delta)
 {
 	switch (delta->kind) {
@@ -378,13 +387,9 @@ static void change(struct vrms_cib_edit *edit, xmlNode *resource, const struct v
 		set(edit, resource, "type", "VirtualMachine");
 		break;
 	case VRMS_DELTA_PARAM:
-		set_pair(edit, resource, "instance_attributes", delta);
-		break;
 	case VRMS_DELTA_META:
-		set_pair(edit, resource, "meta_attributes", delta);
-		break;
 	case VRMS_DELTA_SIZE:
-		set_pair(edit, resource, "utilization", delta);
+		set_pair(edit, resource, set_names[delta->kind], delta);
 		break;
 	case VRMS_DELTA_TIMEOUT:
 		set_timeout(edit, resource, delta);
@@ -457,6 +462,33 @@ static int check_order(const struct vrms_cib_edit *edit, const struct vrms_delta
 	return 0;
 }
 
+/* Reads a changed attribute back as Pacemaker will read it.  A set with a rule, a shared set or a
+ * template may override the resource's own value.  A patch applies only to the very CIB that was
+ * edited, so this check can come before the write. */
+static int read_back(const struct vrms_cib_edit *edit, const struct vrms_delta *delta,
+		     struct vrms_error *error)
+{
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+	const char *sets = delta->kind < VRMS_COUNT_OF(set_names) ? set_names[delta->kind] : NULL;
+	int rc = sets == NULL ? 0 : vrms_cib_from_tree(edit->root, "CIB", &cib, error);
+
+	if (rc < 0 || sets == NULL) {
+		return rc;
+	}
+	int resource = vrms_cib_find_resource(cib, delta->resource);
+	/* Only the rules of parameters can depend on the host. */
+	int node = delta->kind == VRMS_DELTA_PARAM ? vrms_cib_host(cib, resource) : VRMS_CIB_NONE;
+	const xmlNode *pair = vrms_cib_resource_pair(cib, resource, node, sets, delta->name);
+
+	if (pair == NULL || strcmp(vrms_xml_get(pair, "value") ?: "", delta->value ?: "") == 0) {
+		return 0;
+	}
+	const struct vrms_cause cause = vrms_explain_pair("the change would have no effect", pair);
+
+	return vrms_error_set(error, -EINVAL, "%s: %s", delta->resource,
+			      vrms_explain_sentence(cause).text);
+}
+
 static int apply_one(struct vrms_cib_edit *edit, const struct vrms_delta *delta,
 		     struct vrms_error *error)
 {
@@ -494,6 +526,7 @@ static int apply_one(struct vrms_cib_edit *edit, const struct vrms_delta *delta,
 
 	if (rc == 0) {
 		change(edit, resource, delta);
+		rc = read_back(edit, delta, error);
 	}
 	return rc;
 }

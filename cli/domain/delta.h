@@ -79,7 +79,7 @@ void vrms_deltas_done(struct vrms_deltas *deltas); /* leaves an empty list */
  * NULL when nothing has changed.
  *
  * Returns 0, -ENOENT (no such resource), -EEXIST (a new id is taken), -ELOOP (the start order
- * would be a circle), -EINVAL or -ENOMEM. */
+ * would be a circle), -EINVAL (also when another set overrides an attribute) or -ENOMEM. */
 VRMS_MUST_CHECK int vrms_deltas_apply(const struct vrms_deltas *deltas, const char *before,
 				      char **ret_after, struct vrms_error *error);
 

@@ -3,14 +3,19 @@
 
 #include <time.h>
 
-#include "cli/domain/delta.h"
+#include "common/array.h"
 #include "common/printable.h"
+#include "common/word_list.h"
 #include "common/xml.h"
 #include "pacemaker/cib_allowed.h"
+#include "pacemaker/cib_edit.h"
 #include "pacemaker/cib_hold.h"
+#include "pacemaker/cib_in_force.h"
 #include "common/field.h"
 #include "pacemaker/cib_migration.h"
 #include "pacemaker/cib_site.h"
+
+enum { NAMES_SHOWN = 32 };
 
 bool vrms_explain_has_operation(const struct vrms_cib *cib, int resource, int node,
 				const char *operation, const char *attribute, const char *value)
@@ -67,6 +72,51 @@ json_t *vrms_explain_failing_migration(const struct vrms_cib *cib, int resource)
 			    host->name);
 }
 
+/* ---- causes and their fixes */
+
+struct vrms_format vrms_explain_sentence(struct vrms_cause cause)
+{
+	if (cause.fix.text[0] != '\0') {
+		vrms_format_append(&cause.what, "; to change that: %s", cause.fix.text);
+	}
+	return cause.what;
+}
+
+static json_t *to_json(struct vrms_cause cause)
+{
+	return cause.what.text[0] == '\0' ? NULL : json_string(vrms_explain_sentence(cause).text);
+}
+
+/* The command selects by the id.  crm_resource and crm_attribute would miss an attribute in a
+ * template, in a shared set or in the defaults. */
+static struct vrms_format deletion_of(const xmlNode *element)
+{
+	const struct vrms_format xml =
+	    vrms_format("<%s id=\"%s\"/>", element->name, vrms_xml_get(element, "id") ?: "");
+
+	return vrms_format("cibadmin --delete --xml-text %s", vrms_format_argument(xml.text).text);
+}
+
+struct vrms_cause vrms_explain_pair(const char *effect, const xmlNode *pair)
+{
+	const xmlNode *owner = pair->parent->parent;
+	bool is_transient = vrms_xml_is_named(owner, "transient_attributes");
+	const char *host = vrms_xml_get(is_transient ? owner->parent : owner, "uname");
+	const char *place = host ?: vrms_xml_get(owner, "id");
+	const char *name = vrms_xml_get(pair, "name") ?: "";
+	struct vrms_cause cause = {vrms_format("%s, because %s has %s=%s", effect,
+					       place ?: (const char *)owner->name, name,
+					       vrms_xml_get(pair, "value") ?: ""),
+				   deletion_of(pair)};
+
+	if (is_transient && host != NULL) {
+		cause.fix =
+		    vrms_format("crm_attribute --lifetime reboot --name %s --delete --node %s",
+				name, vrms_format_argument(host).text);
+	}
+	return cause;
+}
+
 /* ---- constraints */
 
 bool vrms_explain_applies_to(const struct vrms_cib *cib, const xmlNode *constraint, int resource)
@@ -87,21 +137,22 @@ bool vrms_explain_applies_to(const struct vrms_cib *cib, const xmlNode *constrai
 	return vrms_cib_pattern_covers(cib, vrms_xml_get(constraint, "rsc-pattern"), resource);
 }
 
-static int64_t score_of(const xmlNode *element)
+/* "crm_resource --clear" finds the constraints of a ban and of a move by these ids
+ * (resource_clear_node_in_location() in tools/crm_resource_ban.c). */
+static struct vrms_cause blame(const xmlNode *constraint, const char *effect, const char *object)
 {
-	return vrms_cib_score_or(vrms_xml_get(element, "score"), 0);
-}
+	const char *id = vrms_xml_get(constraint, "id") ?: "?";
+	const char *resource = vrms_xml_get(constraint, "rsc") ?: "";
+	struct vrms_cause cause = {vrms_format("the constraint %s %s %s", id, effect, object),
+				   deletion_of(constraint)};
 
-static bool bans(const struct vrms_cib *cib, const xmlNode *location, int node)
-{
-	VRMS_XML_FOR_EACH (rule, location, "rule") {
-		if (score_of(rule) == -VRMS_CIB_INFINITY &&
-		    vrms_cib_rule_holds_now(cib, rule, node)) {
-			return true;
-		}
+	if (vrms_text_is(id, vrms_format("cli-ban-%s-on-%s", resource, object).text) ||
+	    vrms_text_is(id, vrms_format("cli-prefer-%s", resource).text)) {
+		cause.fix = vrms_format("crm_resource --clear --resource %s --node %s",
+					vrms_format_argument(resource).text,
+					vrms_format_argument(object).text);
 	}
-	return score_of(location) == -VRMS_CIB_INFINITY &&
-	       vrms_cib_find_node(cib, vrms_xml_get(location, "node")) == node;
+	return cause;
 }
 
 /* A group or clone is represented by its first primitive, which follows it in the list of
@@ -115,25 +166,44 @@ static bool runs_on(const struct vrms_cib *cib, int resource, int node)
 	return vrms_cib_run(cib, resource, node).is_running;
 }
 
-static json_t *find_constraint(const struct vrms_cib *cib, int resource, int node)
+/* Pacemaker starts no resource on a node with a negative score, even a finite one (Pacemaker
+ * Explained, "Scores"). */
+static struct vrms_cause find_constraint(const struct vrms_cib *cib, int resource, int node)
 {
-	VRMS_XML_FOR_EACH (at, vrms_cib_section(cib, "constraints"), NULL) {
-		const char *id = vrms_xml_get(at, "id") ?: "?",
-			   *with = vrms_xml_get(at, "with-rsc");
-		int other = vrms_cib_find_resource(cib, with);
+	if (vrms_cib_location_score(cib, resource, node) < 0) {
+		const xmlNode *ban = vrms_cib_strongest_location(cib, resource, node, -1);
 
-		if (vrms_xml_is_named(at, "rsc_location") && bans(cib, at, node) &&
-		    vrms_explain_applies_to(cib, at, resource)) {
-			return json_sprintf("the constraint %s bans it", id);
+		if (ban == NULL) {
+			return (struct vrms_cause){{"no location constraint allows it there"}};
 		}
-		if (other >= 0 && llabs(score_of(at)) == VRMS_CIB_INFINITY &&
+		return blame(ban, "bans it from", vrms_cib_node(cib, node)->name);
+	}
+	VRMS_XML_FOR_EACH (at, vrms_cib_section(cib, "constraints"), "rsc_colocation") {
+		const char *with = vrms_xml_get(at, "with-rsc");
+		int other = vrms_cib_find_resource(cib, with);
+		int64_t score = vrms_cib_score_or(vrms_xml_get(at, "score"), 0);
+
+		if (other >= 0 && llabs(score) == VRMS_CIB_INFINITY &&
 		    vrms_cib_name_covers(cib, vrms_xml_get(at, "rsc"), resource) &&
-		    runs_on(cib, other, node) != (score_of(at) > 0)) {
-			return json_sprintf("the constraint %s keeps it %s %s", id,
-					    score_of(at) > 0 ? "with" : "apart from", with);
+		    runs_on(cib, other, node) != (score > 0)) {
+			return blame(at, score > 0 ? "keeps it with" : "keeps it apart from", with);
 		}
 	}
-	return NULL;
+	return (struct vrms_cause){0};
+}
+
+json_t *vrms_explain_preference(const struct vrms_cib *cib, int resource, int node)
+{
+	const char *stickiness = vrms_cib_meta(cib, resource, "resource-stickiness") ?: "0";
+	const xmlNode *pin = node < 0 ? NULL : vrms_cib_strongest_location(cib, resource, node, 1);
+
+	if (pin != NULL &&
+	    vrms_cib_location_score(cib, resource, node) >= vrms_cib_score_or(stickiness, 0)) {
+		return to_json(blame(pin, "pins it to", vrms_cib_node(cib, node)->name));
+	}
+	return json_sprintf("Pacemaker would choose another host, with a resource-stickiness of "
+			    "%s; \"crm_simulate -sL\" has the scores",
+			    stickiness);
 }
 
 /* ---- capacity */
@@ -170,32 +240,149 @@ static json_t *find_shortage(const struct vrms_cib *cib, int resource, int node)
 	return NULL;
 }
 
+/* ---- modes */
+
+static bool lacks_fencing(const struct vrms_cib *cib)
+{
+	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
+		if (strcmp(vrms_cib_resource(cib, i)->class ?: "", "stonith") == 0) {
+			return false;
+		}
+	}
+	return vrms_cib_is_true(vrms_cib_property(cib, "stonith-enabled"), true) &&
+	       !vrms_cib_is_true(vrms_cib_property(cib, "have-watchdog"), false);
+}
+
+struct mode {
+	bool holds;
+	const char *text;
+	const char *fix;     /* If it ends in a blank, the name of the VM or host is appended. */
+	const xmlNode *pair; /* the attribute to delete, in place of a fix */
+};
+
+static struct vrms_cause first_mode(const struct mode *rows, size_t count, const char *name)
+{
+	VRMS_EACH_IN (row, rows, count) {
+		if (row->holds && row->pair != NULL) {
+			return vrms_explain_pair(row->text, row->pair);
+		}
+		if (row->holds) {
+			bool takes_name = row->fix != NULL && row->fix[strlen(row->fix) - 1] == ' ';
+
+			return (struct vrms_cause){vrms_format("%s", row->text),
+						   vrms_format("%s%s", row->fix ?: "",
+							       takes_name
+								   ? vrms_format_argument(name).text
+								   : "")};
+		}
+	}
+	return (struct vrms_cause){0};
+}
+
+static bool is_true(const xmlNode *pair, bool fallback)
+{
+	return vrms_cib_is_true(vrms_xml_get(pair, "value"), fallback);
+}
+
+static struct mode maintenance_mode(const struct vrms_cib *cib)
+{
+	return (struct mode){vrms_cib_is_true(vrms_cib_property(cib, "maintenance-mode"), false),
+			     "maintenance-mode is on",
+			     "crm_attribute --name maintenance-mode --delete"};
+}
+
+bool vrms_explain_waits_for_storage(const struct vrms_cib *cib, int node)
+{
+	return vrms_text_is(vrms_cib_node_attribute(cib, node, "vrms-storage"), "waiting");
+}
+
+struct vrms_cause vrms_explain_host(const struct vrms_cib *cib, int node)
+{
+	const struct vrms_cib_node *host = vrms_cib_node(cib, node);
+	const xmlNode *maintenance = vrms_cib_node_pair(cib, host, "maintenance");
+	const struct mode rows[] = {
+	    {host->kind == VRMS_CIB_NODE_GUEST, "the host is a guest itself"},
+	    maintenance_mode(cib),
+	    {is_true(maintenance, false), "the host is in maintenance", .pair = maintenance},
+	    {host->is_maintenance,
+	     "the host is in maintenance, because its connection is not managed"},
+	    {!host->is_online, "the host is offline"},
+	    {host->is_leaving, "the host is shutting down"},
+	    {vrms_cib_site_has_standby(cib, node), "the host is in standby", "vrms site on"},
+	    {vrms_explain_waits_for_storage(cib, node), "the host waits for its storage"},
+	    {is_true(vrms_cib_node_pair(cib, host, "standby"), false), "the host is in standby",
+	     "vrms undrain "},
+	    {host->is_standby, "the host is not ready for VMs yet"},
+	    {host->is_unhealthy, "the host is not healthy (node-health-strategy)"},
+	};
+
+	return first_mode(rows, VRMS_COUNT_OF(rows), host->name);
+}
+
+struct vrms_cause vrms_explain_unmanaged(const struct vrms_cib *cib, int resource)
+{
+	const char *sets = "meta_attributes";
+	int node = vrms_cib_host(cib, resource);
+	const xmlNode *held =
+	    vrms_cib_resource_pair(cib, resource, VRMS_CIB_NONE, sets, "maintenance");
+	const xmlNode *managed =
+	    vrms_cib_resource_pair(cib, resource, VRMS_CIB_NONE, sets, "is-managed");
+	const struct mode rows[] = {
+	    maintenance_mode(cib),
+	    {is_true(held, false) && vrms_cib_edit_begins(held->parent, VRMS_CIB_HOLD_PREFIX),
+	     "the VM's resource is held", "vrms vm resume "},
+	    {is_true(held, false), "Pacemaker does not manage it", .pair = held},
+	    {!is_true(managed, true), "Pacemaker does not manage it", .pair = managed},
+	};
+
+	if (node >= 0 && vrms_cib_node(cib, node)->is_maintenance) {
+		return vrms_explain_host(cib, node);
+	}
+	return first_mode(rows, VRMS_COUNT_OF(rows), vrms_cib_resource(cib, resource)->id);
+}
+
+static void add_settings(const struct vrms_cib *cib, int resource, json_t *reasons)
+{
+	const char *id = vrms_cib_resource(cib, resource)->id;
+	const xmlNode *ban = vrms_xml_find(vrms_cib_section(cib, "constraints"), NULL, "id",
+					   vrms_format(VRMS_CIB_OFF_PREFIX "%s", id).text);
+	const xmlNode *off = vrms_xml_child(ban, "rule");
+	const struct vrms_format until =
+	    vrms_format("the VM was stopped until %s",
+			vrms_xml_get(vrms_xml_child(off, "date_expression"), "end") ?: "?");
+	const struct mode rows[] = {
+	    {!vrms_cib_has_quorum(cib, true) &&
+		 vrms_cib_no_quorum_policy(cib) != VRMS_CIB_NO_QUORUM_IGNORE,
+	     "this partition has no quorum"},
+	    {vrms_cib_is_stopped(cib, resource), "the VM was told to stop (target-role)",
+	     "vrms vm start "},
+	    {vrms_cib_rule_holds_now(cib, off, VRMS_CIB_NONE), until.text, "vrms vm start "},
+	    {vrms_cib_is_true(vrms_cib_property(cib, "stop-all-resources"), false),
+	     "stop-all-resources is on", "crm_attribute --name stop-all-resources --delete"},
+	    {lacks_fencing(cib), "the cluster has no fence device, and starts nothing without one"},
+	};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(rows); i++) {
+		json_array_append_new(reasons, to_json(first_mode(&rows[i], 1, id)));
+	}
+	json_array_append_new(reasons, to_json(vrms_explain_unmanaged(cib, resource)));
+}
+
 /* ---- all reasons together */
 
 static json_t *find_obstacle(const struct vrms_cib *cib, int resource, int node)
 {
-	const struct vrms_cib_node *host = vrms_cib_node(cib, node);
-	const char *standby = vrms_cib_node_attribute(cib, node, "standby");
-	const char *state = host->kind == VRMS_CIB_NODE_GUEST      ? "a guest itself"
-			    : !host->is_online                     ? "offline"
-			    : host->is_leaving                     ? "shutting down"
-			    : vrms_cib_site_has_standby(cib, node) ? "in standby (vrms site on)"
-			    : vrms_cib_is_true(standby, false)     ? "in standby (vrms undrain)"
-			    : host->is_standby                     ? "not ready for VMs yet"
-			    : host->is_maintenance                 ? "in maintenance"
-			    : host->is_unhealthy ? "not healthy (node-health-strategy)"
-						 : NULL;
+	struct vrms_cause cause = vrms_explain_host(cib, node);
 
-	if (state != NULL) {
-		return json_sprintf("the host is %s", state);
-	}
-	if (vrms_cib_is_barred(cib, resource, node)) {
+	if (cause.what.text[0] == '\0' && vrms_cib_is_barred(cib, resource, node)) {
 		json_auto_t *last = vrms_explain_failure(cib, resource, node);
 
-		return json_sprintf("barred by its fail count; %s",
-				    json_string_value(last) ?: "no failure is on record");
+		cause.what = vrms_format("barred by its fail count; %s",
+					 json_string_value(last) ?: "no failure is on record");
+		cause.fix = vrms_format("crm_resource --cleanup --resource %s",
+					vrms_cib_resource(cib, resource)->id);
 	}
-	return find_constraint(cib, resource, node);
+	return to_json(cause) ?: to_json(find_constraint(cib, resource, node));
 }
 
 json_t *vrms_explain_not_on(const struct vrms_cib *cib, int resource, int node)
@@ -214,50 +401,6 @@ bool vrms_explain_lacks_capacity(const struct vrms_cib *cib, int resource)
 		}
 	}
 	return false;
-}
-
-static bool lacks_fencing(const struct vrms_cib *cib)
-{
-	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
-		if (strcmp(vrms_cib_resource(cib, i)->class ?: "", "stonith") == 0) {
-			return false;
-		}
-	}
-	return vrms_cib_is_true(vrms_cib_property(cib, "stonith-enabled"), true) &&
-	       !vrms_cib_is_true(vrms_cib_property(cib, "have-watchdog"), false);
-}
-
-static void add_settings(const struct vrms_cib *cib, int resource, json_t *reasons)
-{
-	const char *id = vrms_cib_resource(cib, resource)->id;
-	const xmlNode *off = vrms_xml_child(vrms_delta_find(cib, VRMS_CIB_OFF_PREFIX, id), "rule");
-	const struct {
-		bool holds;
-		const char *text;
-	} rows[] = {
-	    {!vrms_cib_has_quorum(cib, true) &&
-		 vrms_cib_no_quorum_policy(cib) != VRMS_CIB_NO_QUORUM_IGNORE,
-	     "this partition has no quorum"},
-	    {vrms_cib_is_stopped(cib, resource),
-	     "the VM was told to stop (target-role); \"vrms vm start\" starts it"},
-	    {vrms_cib_is_true(vrms_cib_property(cib, "stop-all-resources"), false),
-	     "the cluster property stop-all-resources is set"},
-	    {!vrms_cib_is_managed(cib, resource, VRMS_CIB_NONE),
-	     "Pacemaker does not manage it (is-managed, maintenance)"},
-	    {lacks_fencing(cib), "the cluster has no fence device, and starts nothing without one"},
-	};
-
-	for (size_t i = 0; i < VRMS_COUNT_OF(rows); i++) {
-		if (rows[i].holds) {
-			vrms_field_append(reasons, rows[i].text);
-		}
-	}
-	if (off != NULL && vrms_cib_rule_holds_now(cib, off, VRMS_CIB_NONE)) {
-		const char *end =
-		    vrms_xml_get(vrms_xml_child(off, "date_expression"), "end") ?: "?";
-
-		json_array_append_new(reasons, json_sprintf("the VM was stopped until %s", end));
-	}
 }
 
 static void add_waits(const struct vrms_cib *cib, int resource, json_t *reasons)
@@ -291,23 +434,96 @@ static void add_waits(const struct vrms_cib *cib, int resource, json_t *reasons)
 	}
 }
 
+/* Turns {reason: [name, ...]} into lines such as "a, b: reason". */
+static void add_grouped(const json_t *groups, json_t *lines)
+{
+	VRMS_EACH_MEMBER (reason, names, groups) {
+		json_array_append_new(lines, json_sprintf("%s: %s",
+							  vrms_format_list(names, NAMES_SHOWN).text,
+							  reason));
+	}
+}
+
+bool vrms_explain_each_host(const struct vrms_cib *cib, int resource, int skipped,
+			    vrms_explainer *explain, json_t *lines)
+{
+	json_auto_t *groups = json_object();
+	bool is_complete = true;
+
+	VRMS_EACH_NODE (node, cib) {
+		if (node_at != skipped && node->kind != VRMS_CIB_NODE_GUEST) {
+			json_auto_t *reason = explain(cib, resource, node_at);
+
+			if (reason != NULL) {
+				vrms_field_push(groups, json_string_value(reason),
+						json_string(node->name));
+			}
+			is_complete = is_complete && reason != NULL;
+		}
+	}
+	add_grouped(groups, lines);
+	return is_complete;
+}
+
+static json_t *explain_no_start(const struct vrms_cib *cib, int resource, int node)
+{
+	return vrms_explain_not_on(cib, resource, node)
+		   ?: vrms_explain_failure(cib, resource, node);
+}
+
 json_t *vrms_explain_not_running(const struct vrms_cib *cib, int resource)
 {
 	json_t *reasons = json_array();
 
 	add_settings(cib, resource, reasons);
-	if (json_array_size(reasons) > 0) {
-		return reasons;
-	}
-	add_waits(cib, resource, reasons);
-	VRMS_EACH_NODE (node, cib) {
-		json_auto_t *against = vrms_explain_not_on(cib, resource, node_at)
-					   ?: vrms_explain_failure(cib, resource, node_at);
-
-		if (against != NULL && node->kind != VRMS_CIB_NODE_GUEST) {
-			json_array_append_new(reasons, json_sprintf("%s: %s", node->name,
-								    json_string_value(against)));
-		}
+	if (json_array_size(reasons) == 0) {
+		add_waits(cib, resource, reasons);
+		vrms_explain_each_host(cib, resource, VRMS_CIB_NONE, explain_no_start, reasons);
 	}
 	return reasons;
+}
+
+struct vrms_cause vrms_explain_no_failover(const struct vrms_cib *cib, int resource)
+{
+	struct vrms_cause cause = vrms_explain_unmanaged(cib, resource);
+	int host = vrms_cib_host(cib, resource);
+
+	if (host < 0 || vrms_cib_node(cib, host)->is_maintenance) {
+		return (struct vrms_cause){0};
+	}
+	for (int node = 0; cause.what.text[0] == '\0' && node < vrms_cib_node_count(cib); node++) {
+		if (node != host && vrms_explain_host(cib, node).what.text[0] == '\0') {
+			cause = find_constraint(cib, resource, node);
+		}
+	}
+	return cause;
+}
+
+json_t *vrms_explain_not_leaving(const struct vrms_cib *cib, int node)
+{
+	json_auto_t *groups = json_object();
+	json_t *lines = json_array();
+
+	VRMS_EACH_RESOURCE (row, cib) {
+		bool is_member =
+		    row->top != row_at && vrms_cib_resource(cib, row->top)->kind == VRMS_CIB_GROUP;
+		json_auto_t *reasons = json_array();
+
+		if (!(is_member || vrms_cib_is_vm(cib, row_at)) ||
+		    vrms_cib_host(cib, row_at) != node) {
+			continue;
+		}
+		if (!vrms_cib_is_managed(cib, row_at, node)) {
+			json_array_append_new(reasons,
+					      to_json(vrms_explain_unmanaged(cib, row_at)));
+		} else if (!vrms_explain_each_host(cib, row_at, node, vrms_explain_not_on,
+						   reasons)) {
+			continue;
+		}
+		VRMS_EACH (reason, reasons) {
+			vrms_field_push(groups, json_string_value(reason), json_string(row->id));
+		}
+	}
+	add_grouped(groups, lines);
+	return lines;
 }

@@ -3,6 +3,7 @@
 
 #include <fnmatch.h>
 
+#include "cli/domain/explain.h"
 #include "cli/domain/delta.h"
 #include "cli/domain/hosts.h"
 #include "common/command_parts.h"
@@ -356,27 +357,20 @@ int vrms_managed_vm_check_managed(struct vrms_task *task, const struct vrms_mana
 {
 	const struct vrms_cib *cib = task->cib;
 	int resource = vrms_managed_vm_resource(task, vm);
-	const char *reason = NULL;
 
 	if (resource < 0) {
 		return 0;
 	}
+	struct vrms_format reason = vrms_explain_sentence(vrms_explain_unmanaged(cib, resource));
+
 	if (!vrms_cib_has_quorum(cib, true)) {
-		reason = "this partition has no quorum";
+		reason = vrms_format("this partition has no quorum");
 	} else if (vrms_cib_resource(cib, vrms_cib_resource(cib, resource)->top)->kind ==
 		   VRMS_CIB_CLONE) {
-		reason = "the VM's resource is a clone, which crm or pcs steers";
-	} else if (vrms_cib_is_true(vrms_cib_property(cib, "maintenance-mode"), false)) {
-		reason = "the cluster is in maintenance (maintenance-mode)";
-	} else if (!vrms_cib_is_managed(cib, resource, vrms_cib_host(cib, resource))) {
-		reason =
-		    vrms_delta_find(cib, VRMS_CIB_HOLD_PREFIX, vm->id) != NULL
-			? "the VM's resource is held; \"vrms vm resume\" gives it back to Pacemaker"
-			: "Pacemaker does not manage it now (is-managed, or maintenance of the "
-			  "resource or its host)";
+		reason = vrms_format("the VM's resource is a clone, which crm or pcs steers");
 	}
-	if (reason != NULL) {
-		return vrms_error_set(task->error, -EPERM, "%s: %s", vm->name, reason);
+	if (reason.text[0] != '\0') {
+		return vrms_error_set(task->error, -EPERM, "%s: %s", vm->name, reason.text);
 	}
 	return 0;
 }

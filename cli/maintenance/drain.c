@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* vrms drain, undrain, rebalance, place: on a file they plan, in the running cluster they do. */
+/* vrms drain, rebalance, place: on a file they plan, in the running cluster they do. */
 #include "cli/maintenance/drain.h"
 
 #include <errno.h>
@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cli/domain/explain.h"
 #include "cli/maintenance/balance.h"
 #include "cli/maintenance/host_restart.h"
 #include "cli/planning/barred.h"
@@ -264,6 +265,17 @@ static void note_limit(struct vrms_planning *planning, const struct vrms_plannin
 	}
 }
 
+/* Returns a new array that says why VMs cannot leave the host, or NULL if the state is no CIB. */
+static json_t *find_causes(const struct vrms_planning *planning, const char *host)
+{
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+
+	if (planning->cib == NULL || vrms_cib_read_lean(planning->cib, "CIB", &cib, NULL) < 0) {
+		return NULL;
+	}
+	return vrms_explain_not_leaving(cib, vrms_cib_find_node(cib, host));
+}
+
 /* Plans on the cluster as it is, and shows that. */
 static int preview(const struct job *job, const struct vrms_planning_options *options,
 		   struct course_ahead *ahead, struct vrms_error *error)
@@ -283,6 +295,9 @@ static int preview(const struct job *job, const struct vrms_planning_options *op
 		rc = look_ahead(options, ahead, &planning, &afterwards, &next, error);
 	}
 	if (rc == 0) {
+		json_auto_t *causes =
+		    job->closes && !ahead->holds ? find_causes(&planning, options->names[0]) : NULL;
+
 		report = (struct vrms_report){.question = job->question,
 					      .is_brief = is_carried_out(options, ahead),
 					      .model = planning.model,
@@ -290,6 +305,7 @@ static int preview(const struct job *job, const struct vrms_planning_options *op
 					      .planner = planning.planner,
 					      .outcome = planning.outcome,
 					      .reason = ahead->why.text,
+					      .causes = causes,
 					      .next = job->closes && ahead->holds ? &next : NULL,
 					      .closed = options->names[0],
 					      .holds = ahead->holds};
@@ -388,8 +404,14 @@ static int check_live(const struct vrms_planning *planning, struct vrms_error *e
 	const struct vrms_cib *cib = planning->live;
 
 	if (outcome->stopped_count > 0) {
-		return vrms_error_set(error, -ECANCELED, "no other host can take %s",
-				      vrms_model_vm_name(planning->model, outcome->stopped[0]));
+		json_auto_t *causes =
+		    find_causes(planning,
+				vrms_model_node_name(planning->model, planning->indices[0]));
+		const char *cause = json_string_value(json_array_get(causes, 0));
+
+		return vrms_error_set(error, -ECANCELED, "no other host can take %s%s%s",
+				      vrms_model_vm_name(planning->model, outcome->stopped[0]),
+				      cause != NULL ? "; " : "", cause ?: "");
 	}
 	for (int i = 0; i < outcome->move_count; i++) {
 		const char *name = vrms_model_vm_name(planning->model, outcome->moves[i].vm);
@@ -473,41 +495,4 @@ int vrms_command_place(struct vrms_task *task)
 	static const struct job job = {.decide = place, .question = VRMS_REPORT_PLACE};
 
 	return run(task, &job);
-}
-
-static void print_undrained(struct vrms_task *task, enum vrms_node_state before)
-{
-	bool was_standby = before == VRMS_NODE_STANDBY;
-	const char *host = task->args[0];
-	bool has_changed = was_standby && !task->options.dry_run;
-
-	task->result = json_pack("{s:s, s:b, s:b, s:b}", "host", host, "was_drained", was_standby,
-				 "changed", has_changed, "holds", true);
-	if (has_changed) {
-		VRMS_SAY(task, "%s has left standby. \"vrms rebalance --fill %s\" moves VMs back.",
-			 host, host);
-	} else {
-		VRMS_SAY(task, "%s %s.", host,
-			 was_standby ? "would leave standby" : "is not in standby");
-	}
-}
-
-int vrms_command_undrain(struct vrms_task *task)
-{
-	const struct vrms_planning_options *options = vrms_planning_options_of(task);
-	const struct vrms_relocation steer = {.options = options, .reopen = options->names[0]};
-	struct vrms_planning before VRMS_CLEANUP(vrms_planning_close) = {0};
-	int rc = vrms_planning_open(&before, options, task->error);
-
-	if (rc == 0) {
-		rc = vrms_planning_find(&before, "node", &steer.reopen, 1, vrms_model_find_node,
-					task->error);
-	}
-	if (rc == 0 && !options->common.dry_run) {
-		rc = vrms_relocate_run(&steer, task->error);
-	}
-	if (rc == 0) {
-		print_undrained(task, vrms_model_node_state(before.model, before.indices[0]));
-	}
-	return vrms_planning_conclude(rc, true, task->error);
 }

@@ -8,7 +8,7 @@ vrms_SOURCES += \
 	cli/maintenance/fence_luns.c cli/maintenance/fence_luns.h \
 	cli/maintenance/fence_test.c \
 	cli/maintenance/host_restart.c cli/maintenance/host_restart.h \
-	cli/maintenance/drain_reboot.c \
+	cli/maintenance/drain_reboot.c cli/maintenance/undrain.c \
 	cli/maintenance/remote_host.c cli/maintenance/remote_host.h \
 	cli/maintenance/roll.c \
 	cli/maintenance/roll_check.c cli/maintenance/roll_check.h \

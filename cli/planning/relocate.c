@@ -150,6 +150,16 @@ static int look(const struct course *course, json_t *attempts, bool *ret_arrived
 	if (rc < 0) {
 		return rc;
 	}
+	int closed = vrms_cib_find_node(now.live, course->empty);
+
+	/* The rehearsal gets here too, so an overridden standby is found before any VM has moved.
+	 */
+	if (closed >= 0 && !vrms_cib_node(now.live, closed)->is_standby) {
+		return vrms_error_set(error, -EPERM,
+				      "a rule or a second standby attribute keeps %s out of "
+				      "standby; to remove such attributes: vrms undrain %s",
+				      course->empty, course->empty);
+	}
 	*ret_arrived = have_arrived(course, now.model);
 	rc = vrms_commit_check_repeats(now.live, attempts, error);
 	return rc < 0

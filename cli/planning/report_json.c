@@ -228,6 +228,9 @@ int vrms_report_json(const struct vrms_report *report, struct vrms_error *error)
 	if (report->reason != NULL && report->reason[0] != '\0') {
 		set(root, "reason", json_string(report->reason), &ok);
 	}
+	if (report->causes != NULL) {
+		set(root, "reasons", json_incref(report->causes), &ok);
+	}
 	if (report->change != VRMS_REPORT_NOT_ASKED) {
 		set(root, "changed", json_boolean(report->change == VRMS_REPORT_CHANGED), &ok);
 		set(root, "patch", report->patch != NULL ? json_string(report->patch) : json_null(),

@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "cli/planning/report.h"
+#include "common/field.h"
 #include "common/format.h"
 #include "common/printable.h"
 #include "common/style.h"
@@ -451,6 +452,13 @@ static void print_answer(const struct vrms_report *report)
 	} else {
 		print_sentence(style, "No move would improve the balance enough.");
 	}
+	/* These lines are not wrapped, because they end in commands. */
+	VRMS_EACH (cause, report->causes) {
+		puts(vrms_printable(json_string_value(cause)).text);
+	}
+	if (json_array_size(report->causes) > 0) {
+		return;
+	}
 	print_stopped(report);
 	if (report->reason != NULL && report->reason[0] != '\0') {
 		print_sentence(VRMS_STYLE_PLAIN, "Not possible: %s.", report->reason);
@@ -510,7 +518,7 @@ void vrms_report_print(const struct vrms_report *report)
 		print_moves(report, report->outcome);
 		print_moves(report, report->trim);
 	}
-	if (!report->is_brief) {
+	if (!report->is_brief && json_array_size(report->causes) == 0) {
 		int hosts = vrms_model_node_count(report->model);
 
 		printf("\nThe cluster has %d host%s and %s.\n", hosts, plural(hosts),

@@ -24,7 +24,7 @@
 #include "quorum/api/ipc.h"
 #include "quorum/fencing/fence_advice.h"
 
-enum { DEFINITIONS_OLD_S = 300, BACKUPS_OLD_S = 60, OVERLOADED_LONG_S = 900 };
+enum { DEFINITIONS_OLD_S = 300, BACKUPS_OLD_S = 60, OVERLOADED_LONG_S = 900, VMS_EXPLAINED = 5 };
 
 /* A blocker is a problem during which no host may go into maintenance.  Of several, the one that is
  * latest in this list is named, because it is the likeliest cause of the others. */
@@ -106,8 +106,6 @@ static const struct kind host_kinds[VRMS_HOST_STATE_COUNT] = {
 			   "crm_mon -1 -A"},
     [VRMS_HOST_LEAVING] = {BLOCKER_HOST, "host.leaving", "warning", "shutting down",
 			   "crm_mon -1 -A"},
-    [VRMS_HOST_MAINTENANCE] = {BLOCKER_HOST, "host.maintenance", "warning", "in maintenance",
-			       "vrms doctor"},
     [VRMS_HOST_ILL] = {BLOCKER_HOST, "host.ill", "warning", "takes no VMs for its health",
 		       "crm_mon -1 -A"},
 };
@@ -129,15 +127,6 @@ static void add_state(json_t *found, const json_t *status, const char *name,
 		      add(found, name, kind->id, kind->level,
 			  lacks_journal ? "crm_mon -1 -m" : kind->fix, "%s", kind->text));
 	}
-}
-
-/* "vrms undrain" ends only the standby that the configuration has, not one in the status. */
-static bool has_transient_standby(const struct vrms_cib *cib, int node)
-{
-	const xmlNode *all =
-	    vrms_xml_child(vrms_cib_node(cib, node)->state, "transient_attributes");
-
-	return vrms_xml_search(all, NULL, "name", "standby") != NULL;
 }
 
 /* A host that is offline has its own problem.  A quorum device, or a host that only votes, is not
@@ -233,6 +222,8 @@ static void add_failures(json_t *found, const struct vrms_cib *cib, int resource
 
 static void add_vms(json_t *found, const json_t *status, const struct vrms_overview *overview)
 {
+	int explained = 0;
+
 	VRMS_EACH_VM_ROW (vm, overview) {
 		const char *name = vm->name;
 		const json_t *drift =
@@ -275,6 +266,16 @@ static void add_vms(json_t *found, const json_t *status, const struct vrms_overv
 		if (vm->next_host != NULL && !vm->is_listed) {
 			add(found, name, "plan.unwritten", "note", "vrms plan --apply",
 			    "no fail-over list");
+		}
+		if (vm->stays_down != NULL && vm->next_host == NULL &&
+		    explained++ < VMS_EXPLAINED) {
+			struct vrms_cause cause =
+			    vrms_explain_no_failover(overview->cib, vm->resource);
+
+			if (cause.what.text[0] != '\0') {
+				add(found, name, "plan.cause", "note", cause.fix.text, "%s",
+				    cause.what.text);
+			}
 		}
 	}
 }
@@ -391,10 +392,12 @@ static void add_hosts(json_t *found, const json_t *status, const struct vrms_ove
 			block(BLOCKER_SITE,
 			      add(found, host->name, "site.standby", "warning", "vrms site on",
 				  "still in the standby of \"vrms site off\""));
-		} else if (is_drained && has_transient_standby(overview->cib, host->node)) {
-			add(found, host->name, "host.drained", "warning",
-			    "crm_attribute --lifetime reboot --name standby --delete --node ",
-			    "in standby until Pacemaker restarts");
+		} else if (host->state == VRMS_HOST_MAINTENANCE) {
+			const struct vrms_cause cause =
+			    vrms_explain_host(overview->cib, host->node);
+
+			block(BLOCKER_HOST, add(found, host->name, "host.maintenance", "warning",
+						cause.fix.text, "%s", cause.what.text));
 		} else if (is_drained && vrms_field_is(roll, "state", "running") &&
 			   vrms_field_is(roll, "host", host->name)) {
 			add(found, host->name, "host.drained", "warning", "vrms roll --wait",

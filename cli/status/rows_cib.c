@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <math.h>
 
+#include "cli/domain/explain.h"
 #include "cli/status/rows.h"
 #include "common/field.h"
 #include "common/xml.h"
@@ -21,7 +22,7 @@ static enum vrms_status_host_state state_of_host(const struct vrms_cib *cib, int
 	if (node->is_maintenance) {
 		return VRMS_HOST_MAINTENANCE;
 	}
-	if (strcmp(vrms_cib_node_attribute(cib, number, "vrms-storage") ?: "", "waiting") == 0) {
+	if (vrms_explain_waits_for_storage(cib, number)) {
 		return VRMS_HOST_WAITING;
 	}
 	if (node->is_standby) {

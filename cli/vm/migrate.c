@@ -8,6 +8,24 @@
 
 /* ---- the target */
 
+/* Returns whether the VM is on the target in the simulated CIB, and adds the reason if it is not.
+ */
+static bool check_host(struct vrms_task *task, struct vrms_vm_move *move, const char *simulated)
+{
+	const struct vrms_cib *cib = task->cib;
+	int resource = vrms_managed_vm_resource(task, move->vm);
+	int target = vrms_cib_find_node(cib, move->to);
+	int chosen = vrms_cib_find_node(cib, vrms_preview_host(task, simulated, move->vm->id));
+
+	if (chosen != target) {
+		json_auto_t *reason = vrms_explain_not_on(cib, resource, target)
+					  ?: vrms_explain_preference(cib, resource, chosen);
+
+		VRMS_PROBLEM(move->problems, "%s: %s", move->to, json_string_value(reason));
+	}
+	return chosen == target;
+}
+
 /* Checks that Pacemaker would move the VM to the target, and would leave it there once the
  * constraint is removed. */
 static int check_scheduler(struct vrms_task *task, struct vrms_vm_move *move)
@@ -18,19 +36,8 @@ static int check_scheduler(struct vrms_task *task, struct vrms_vm_move *move)
 	const struct vrms_deltas deltas = {&delta, 1};
 	int rc = vrms_preview_simulate(task, &deltas, &cib);
 
-	if (rc < 0) {
+	if (rc < 0 || !check_host(task, move, cib)) {
 		return rc;
-	}
-	if (strcmp(vrms_preview_host(task, cib, id), to) != 0) {
-		json_auto_t *reason =
-		    vrms_explain_not_on(task->cib, vrms_managed_vm_resource(task, move->vm),
-					vrms_cib_find_node(task->cib, to));
-
-		VRMS_PROBLEM(
-		    move->problems, "%s: %s", to,
-		    json_string_value(reason)
-			?: "a constraint holds the VM on its host; \"vrms vm show\" lists them");
-		return 0;
 	}
 	if (!vrms_vm_options(task)->cold && !vrms_preview_has_migrated(cib, id)) {
 		VRMS_PROBLEM(
@@ -41,12 +48,8 @@ static int check_scheduler(struct vrms_task *task, struct vrms_vm_move *move)
 	}
 	delta.kind = VRMS_DELTA_UNMOVE;
 	rc = vrms_preview_simulate(task, &deltas, &cib);
-	if (rc == 0 && strcmp(vrms_preview_host(task, cib, id), to) != 0) {
-		VRMS_PROBLEM(
-		    move->problems,
-		    "%s: Pacemaker would move the VM away again: a preference outweighs its "
-		    "resource-stickiness, or it has none",
-		    to);
+	if (rc == 0) {
+		check_host(task, move, cib);
 	}
 	return rc;
 }

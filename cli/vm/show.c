@@ -158,21 +158,12 @@ static void show_resource(struct vrms_task *task, const struct vrms_managed_vm *
 	} else if (vrms_managed_vm_check_managed(task, vm) < 0) {
 		ITEM(task, "why", "%s", task->error->text);
 	}
-	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
-		const char *host = vrms_cib_node(cib, node)->name;
-		json_auto_t *failure = vrms_explain_failure(cib, resource, node);
-		json_auto_t *against = strcmp(vm->host ?: host, host) == 0
-					   ? NULL
-					   : vrms_explain_not_on(cib, resource, node);
-
-		if (failure != NULL) {
-			ITEM(task, "failures", "%s: %s", host, json_string_value(failure));
-		}
-		if (against != NULL) {
-			ITEM(task, "other_hosts", "%s: %s", host, json_string_value(against));
-		}
-	}
+	vrms_explain_each_host(cib, resource, VRMS_CIB_NONE, vrms_explain_failure,
+			       json_object_get(task->report, "failures"));
 	if (vm->host != NULL) {
+		vrms_explain_each_host(cib, resource, vrms_cib_find_node(cib, vm->host),
+				       vrms_explain_not_on,
+				       json_object_get(task->report, "other_hosts"));
 		json_object_set(task->report, "next_hosts", vrms_managed_vm_next_hosts(task, vm));
 	}
 	vrms_start_order_show(task, resource);

@@ -179,6 +179,25 @@ int64_t vrms_cib_location_score(const struct vrms_cib *cib, int resource, int no
 	return sum_scores((struct subject){cib, resource, false}, node, false);
 }
 
+const xmlNode *vrms_cib_strongest_location(const struct vrms_cib *cib, int resource, int node,
+					   int sign)
+{
+	const struct vrms_cib_scope scope = {node, VRMS_CIB_NONE, false, NULL};
+	const xmlNode *strongest = NULL;
+	int64_t highest = 0;
+
+	VRMS_XML_FOR_EACH (at, vrms_cib_section(cib, "constraints"), "rsc_location") {
+		int64_t score = sign * vrms_cib_score_or(score_on(cib, at, scope), 0);
+
+		if (score > highest && !vrms_cib_edit_begins(at, VRMS_CIB_LIST_PREFIX) &&
+		    is_located_by((struct subject){cib, resource, false}, at)) {
+			strongest = at;
+			highest = score;
+		}
+	}
+	return strongest;
+}
+
 /* Source: pcmk__probe_rsc_on_node() and pcmk__schedule_probes() of Pacemaker. */
 bool vrms_cib_is_discovered(const struct vrms_cib *cib, int resource, int node)
 {

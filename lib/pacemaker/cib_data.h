@@ -10,7 +10,7 @@
 #define VRMS_PACEMAKER_CIB_DATA_H
 
 #include "common/names.h"
-#include "pacemaker/cib.h"
+#include "pacemaker/cib_in_force.h"
 
 struct vrms_cib {
 	xmlDoc *document; /* NULL when the caller owns the tree */
@@ -69,9 +69,6 @@ bool vrms_cib_rule_holds_in(const struct vrms_cib *cib, const xmlNode *rule,
 
 /* Returns whether an <op_expression> matches the operation. */
 bool vrms_cib_op_fits(const struct vrms_cib_op *op, const xmlNode *expression);
-
-/* Returns whether a <date_expression> holds at `now`, in seconds since 1970. */
-bool vrms_cib_date_holds(const xmlNode *expression, int64_t now);
 
 /* These fill the tables of resources and of nodes.  They return 0, -ENOMEM, or -EINVAL with an
  * error text. */

@@ -103,17 +103,23 @@ void vrms_cib_edit_property(struct vrms_cib_edit *edit, const char *set_id, cons
 {
 	const char *sets = "cluster_property_set";
 	xmlNode *config = vrms_cib_edit_section(edit, "crm_config", "nodes");
-	xmlNode *pair = vrms_cib_edit_find_pair(config, sets, name);
-	xmlNode *set = pair != NULL ? pair->parent : vrms_xml_find(config, sets, "id", set_id);
 
-	if (value != NULL) {
-		set = set ?: vrms_xml_add(config, sets, "id", set_id, NULL);
-		edit->changed |= vrms_cib_set_nvpair(set, id, name, value);
-	} else if (pair != NULL) {
+	if (value != NULL && vrms_cib_edit_find_pair(config, sets, name) == NULL) {
+		xmlNode *own = vrms_xml_find(config, sets, "id", set_id)
+				   ?: vrms_xml_add(config, sets, "id", set_id, NULL);
+
+		edit->changed |= vrms_cib_set_nvpair(own, id, name, value);
+	}
+	VRMS_XML_FOR_EACH (set, config, sets) {
+		xmlNode *pair = vrms_cib_nvpair(set, name);
 		bool is_last = vrms_xml_has(set, "id", set_id) && xmlChildElementCount(set) == 1;
 
-		vrms_xml_remove(is_last ? set : pair);
-		edit->changed = true;
+		if (pair != NULL && value != NULL) {
+			edit->changed |= vrms_cib_set_nvpair(set, id, name, value);
+		} else if (pair != NULL) {
+			vrms_xml_remove(is_last ? set : pair);
+			edit->changed = true;
+		}
 	}
 }
 

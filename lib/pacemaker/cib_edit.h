@@ -49,7 +49,7 @@ bool vrms_cib_set_nvpair(xmlNode *set, const char *id, const char *name, const c
 /* The nvpair of that name in any set called `sets` below the parent, or NULL. */
 xmlNode *vrms_cib_edit_find_pair(xmlNode *parent, const char *sets, const char *name);
 
-/* Sets a cluster property in whichever set has it, because crm and pcs may have moved it.  A new
+/* Sets a cluster property in all sets that have it, because crm and pcs may add it again.  A new
  * one goes into the set `set_id`, with an id as in vrms_cib_set_nvpair().  A NULL value deletes the
  * property, and that set with its last one. */
 void vrms_cib_edit_property(struct vrms_cib_edit *edit, const char *set_id, const char *id,

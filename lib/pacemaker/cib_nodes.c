@@ -410,7 +410,6 @@ const char *vrms_cib_node_attribute(const struct vrms_cib *cib, int node, const 
 {
 	static const char *const kinds[] = {"cluster", "remote", "container"};
 	const struct vrms_cib_node *of = vrms_cib_node(cib, node);
-	const xmlNode *transient = vrms_xml_child(of->state, "transient_attributes");
 
 	if (strcmp(name, "#uname") == 0) {
 		return of->name;
@@ -424,10 +423,15 @@ const char *vrms_cib_node_attribute(const struct vrms_cib *cib, int node, const 
 	if (strcmp(name, "#cluster-name") == 0) {
 		return vrms_cib_property(cib, "cluster-name");
 	}
-	const struct vrms_cib_scope nothing = {VRMS_CIB_NONE, VRMS_CIB_NONE, false, NULL};
-	const char *sets = "instance_attributes";
+	return vrms_xml_get(vrms_cib_node_pair(cib, of, name), "value");
+}
 
-	return vrms_xml_get(vrms_cib_pair(cib, transient, NULL, sets, name, nothing)
-				?: vrms_cib_pair(cib, of->element, NULL, sets, name, nothing),
-			    "value");
+const xmlNode *vrms_cib_node_pair(const struct vrms_cib *cib, const struct vrms_cib_node *node,
+				  const char *name)
+{
+	const xmlNode *transient = vrms_xml_child(node->state, "transient_attributes");
+	const struct vrms_cib_scope nothing = {VRMS_CIB_NONE, VRMS_CIB_NONE, false, NULL};
+
+	return vrms_cib_pair(cib, transient, NULL, "instance_attributes", name, nothing)
+		   ?: vrms_cib_pair(cib, node->element, NULL, "instance_attributes", name, nothing);
 }

@@ -130,17 +130,24 @@ const char *vrms_cib_value(const struct vrms_cib *cib, const xmlNode *element, c
 
 /* ---- resources */
 
-const char *vrms_cib_meta(const struct vrms_cib *cib, int resource, const char *name)
+const xmlNode *vrms_cib_resource_pair(const struct vrms_cib *cib, int resource, int node,
+				      const char *sets, const char *name)
 {
-	const struct vrms_cib_scope scope = {VRMS_CIB_NONE, resource, false, NULL};
+	const struct vrms_cib_scope scope = {node, resource, false, NULL};
 	const xmlNode *pair = NULL;
 
 	for (int at = resource; pair == NULL && at >= 0; at = cib->resource[at].parent) {
 		pair = vrms_cib_pair(cib, cib->resource[at].element, cib->resource[at].template,
-				     "meta_attributes", name, scope);
+				     sets, name, scope);
 	}
-	pair = pair ?: vrms_cib_pair(cib, cib->defaults, NULL, "meta_attributes", name, scope);
-	return vrms_xml_get(pair, "value");
+	return pair ?: vrms_cib_pair(cib, cib->defaults, NULL, sets, name, scope);
+}
+
+const char *vrms_cib_meta(const struct vrms_cib *cib, int resource, const char *name)
+{
+	return vrms_xml_get(vrms_cib_resource_pair(cib, resource, VRMS_CIB_NONE, "meta_attributes",
+						   name),
+			    "value");
 }
 
 const char *vrms_cib_param(const struct vrms_cib *cib, int resource, int node, const char *name)

@@ -3,7 +3,7 @@
 # The one reader of Pacemaker's CIB.
 noinst_LIBRARIES += lib/pacemaker/libvrms-pacemaker.a
 lib_pacemaker_libvrms_pacemaker_a_SOURCES = \
-	lib/pacemaker/cib.c lib/pacemaker/cib.h lib/pacemaker/cib_data.h \
+	lib/pacemaker/cib.c lib/pacemaker/cib.h lib/pacemaker/cib_data.h lib/pacemaker/cib_in_force.h \
 	lib/pacemaker/cib_allowed.c lib/pacemaker/cib_allowed.h \
 	lib/pacemaker/cib_change.c lib/pacemaker/cib_change.h \
 	lib/pacemaker/cib_current.c lib/pacemaker/cib_current.h \

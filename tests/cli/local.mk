@@ -41,6 +41,7 @@ CLI_TESTS = \
 	tests/cli/released_formats.sh \
 	tests/cli/remote_disconnected.sh \
 	tests/cli/moves.sh \
+	tests/cli/causes.sh \
 	tests/cli/san_reload.sh \
 	tests/cli/roll.sh \
 	tests/cli/sim.sh \

@@ -191,7 +191,7 @@ cluster "$(transient 3 standby=on)" 'at("n2").domains.loose.state = "running" | 
 	machines: {vms: [{vm: "web5", limited_ms: 9000}]}, problems: [{level: "warning", text: "full", mend: "df"}]}'
 VRMS_BACKUP_REPOSITORY=$work PATH=$work/bin:$PATH holds '["on n3: vrms backup take web3", "vrms backup take web1",
 	"on n2: vrms vm import loose", "on n2: vrms tune status", "on n2: vrms explain vm web5", "on n2: df",
-	"crm_attribute --lifetime reboot --name standby --delete --node n3"] - [.problems[].mend] == []' vrms status --json
+	"vrms undrain n3"] - [.problems[].mend] == []' vrms status --json
 
 # The doctor's findings of five minutes ago say their age, and yield to what is known now.
 stored() { # EPOCH ID=OBJECT...

@@ -189,7 +189,7 @@ explains() {
 	typed 0 log -- "$WEB" | grep -A4 -e '--- journal'
 	said "starting up libvirt"
 }
-is_barred_thrice() { [ "$(in_node node1 vrms vm show -- "$WEB" | grep -c barred)" = 3 ]; }
+is_barred_thrice() { [ "$(in_node node1 vrms vm show -- "$WEB" | grep -o '.*: barred' | grep -o 'node[1-3]' | wc -l)" = 3 ]; }
 
 # vm_is_untouched NODE PID BOOTS: the same QEMU runs there, and Pacemaker has no failure on record.
 vm_is_untouched() {

@@ -166,6 +166,8 @@ drain_and_back() {
 	vrms drain node3 >/dev/null || fail "drain of a drained node"
 	same "epoch after a second drain" "$at" "$(epoch)"
 	same "lists with node3" 0 "$(vrms plan --json | jq '[.lists[] | select(index("node3"))] | length')"
+	in_node node1 crm_attribute --lifetime reboot --node node3 --name standby --update on
+	wait_until 60 "the transient standby is in the CIB" in_node node1 cibadmin --query --xpath "//status//nvpair[@name='standby']"
 	vrms undrain node3
 	wait_until 60 "the cluster is idle" idle
 	same "VMs on node3 after undrain" 0 "$(on node3)"

@@ -5,6 +5,7 @@
 #include "cli/domain/explain.h"
 #include "common/xml.h"
 #include "pacemaker/cib_allowed.h"
+#include "pacemaker/cib_edit.h"
 #include "tests/unit/unit.h"
 
 static const char cluster[] =
@@ -141,18 +142,37 @@ START_TEST(a_hold_outweighs_the_admins_attribute_until_its_end)
 }
 END_TEST
 
+START_TEST(a_property_is_changed_and_deleted_in_all_sets)
+{
+	static const char twice[] =
+	    "<cib><configuration><crm_config>"
+	    "<cluster_property_set id='a'><nvpair name='x' value='old'/></cluster_property_set>"
+	    "<cluster_property_set id='b'><nvpair name='x' value='old'/></cluster_property_set>"
+	    "</crm_config></configuration></cib>";
+	struct vrms_cib_edit edit VRMS_CLEANUP(vrms_cib_edit_done) = {0};
+
+	ck_assert_int_eq(vrms_cib_edit_open(&edit, twice, NULL), 0);
+	vrms_cib_edit_property(&edit, "a", NULL, "x", "new");
+	ck_assert_ptr_null(vrms_xml_search(edit.root, "nvpair", "value", "old"));
+	vrms_cib_edit_property(&edit, "a", NULL, "x", NULL);
+	ck_assert_ptr_null(vrms_xml_search(edit.root, "nvpair", "name", "x"));
+}
+END_TEST
+
 START_TEST(bans_are_reasons_while_they_hold)
 {
 	int db = apply((struct vrms_delta){VRMS_DELTA_ONLY, "db", "n1"});
 	json_auto_t *only = vrms_explain_not_running(cib, db);
 
 	ck_assert_str_eq(json_string_value(json_array_get(only, 0)),
-			 "n2: the constraint vrms-only-db bans it");
+			 "n2: the constraint vrms-only-db bans it from n2; to change that: "
+			 "cibadmin --delete --xml-text '<rsc_location id=\"vrms-only-db\"/>'");
 	db = apply((struct vrms_delta){VRMS_DELTA_OFF, "db", .until = "2999-01-01T00:00:00Z"});
 	json_auto_t *off = vrms_explain_not_running(cib, db);
 
-	ck_assert_str_eq(json_string_value(json_array_get(off, 0)),
-			 "the VM was stopped until 2999-01-01T00:00:00Z");
+	ck_assert_str_eq(
+	    json_string_value(json_array_get(off, 0)),
+	    "the VM was stopped until 2999-01-01T00:00:00Z; to change that: vrms vm start db");
 	db = apply((struct vrms_delta){VRMS_DELTA_OFF, "db", .until = "2001-01-01T00:00:00Z"});
 	json_auto_t *over = vrms_explain_not_running(cib, db);
 
@@ -195,4 +215,5 @@ UNIT_MAIN("cli_delta", nothing_names_a_deleted_resource_and_the_rest_stays, no_i
 	  a_new_timeout_keeps_the_other_settings_of_the_template,
 	  no_timeout_is_set_where_the_operations_are_a_reference,
 	  a_hold_outweighs_the_admins_attribute_until_its_end, bans_are_reasons_while_they_hold,
-	  any_name_gets_a_plain_id_of_its_own, printed_values_stay_text_in_a_shell)
+	  a_property_is_changed_and_deleted_in_all_sets, any_name_gets_a_plain_id_of_its_own,
+	  printed_values_stay_text_in_a_shell)
