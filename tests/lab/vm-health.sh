@@ -113,9 +113,12 @@ panic() {
 hang() {
 	local host run
 	host=$(guest_host web1) run=$(run_of web1)
+	contains "the refusal of a VM without a guest agent" \
+		"$(vm add deaf --memory 64M --disk /srv/disk/deaf.qcow2,size=1M --no-agent --hang-timeout 30s 2>&1)" "has no channel"
 	vm edit web1 --hang-timeout 30s
 	is_idle
 	ask_guest_agent "$host" web1 '{"execute":"guest-fsfreeze-freeze"}'
+	in_node "$host" rm -f /run/resource-agents/VirtualMachine-web1.silent
 	wait_until 180 "the frozen guest has answered a monitor" \
 		in_node "$host" grep -x 0 /run/resource-agents/VirtualMachine-web1.silent
 	ask_guest_agent "$host" web1 '{"execute":"guest-fsfreeze-thaw"}'
