@@ -47,7 +47,7 @@ void vrms_planning_close(struct vrms_planning *planning)
 	free(planning->text);
 	free(planning->file);
 	free(planning->after);
-	free(planning->unlisted);
+	free(planning->top_scores);
 	free(planning->barred);
 	json_decref(planning->votes);
 	vrms_cib_free(planning->live);
@@ -129,7 +129,6 @@ int vrms_planning_open(struct vrms_planning *planning, const struct vrms_plannin
 	planning->outcome = vrms_outcome_new(planning->model);
 	planning->trim = vrms_outcome_new(planning->model);
 	planning->indices = vrms_xcalloc(count, sizeof(*planning->indices));
-	planning->unlisted = vrms_xcalloc(count, sizeof(*planning->unlisted));
 	return 0;
 }
 

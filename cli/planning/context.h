@@ -62,10 +62,10 @@ struct vrms_planning {
 	struct vrms_planner *planner;
 	struct vrms_outcome *outcome, *trim;
 	struct vrms_failover *lists;
-	bool is_exclusive;     /* the lists confine the VMs (placement/io/cib_exclusive.h) */
-	bool ignores_sizes;    /* the cluster is too large to have Pacemaker count them */
-	char *after;           /* the CIB with the lists in it; NULL: it has them already */
-	bool *unlisted;        /* [vm] a list would have moved it, so it has none */
+	bool is_exclusive;  /* the lists confine the VMs (placement/io/cib_exclusive.h) */
+	bool ignores_sizes; /* the cluster is too large to have Pacemaker count them */
+	char *after;        /* the CIB with the lists in it; NULL: it has them already */
+	int *top_scores;    /* [vm] of its list, or 0 without one; NULL before vrms_lists_write() */
 	struct vrms_error why; /* nothing could be written */
 	struct vrms_survival survival;
 	json_t *votes;              /* NULL until barred.h has counted them */

@@ -8,8 +8,7 @@
 
 enum { REWRITES_MAX = 8, TRY_AGAIN = 1 };
 
-/* Returns the number of VMs that have a list. */
-static int count_lists(const struct vrms_planning *planning)
+int vrms_lists_count(const struct vrms_planning *planning)
 {
 	int lists = 0;
 
@@ -64,11 +63,39 @@ static int unlist_moved(struct vrms_planning *planning, const struct vrms_effect
 		}
 		if (count > 0) {
 			vrms_failover_forget(planning->lists, vm);
-			planning->unlisted[vm] = true;
+			planning->top_scores[vm] = 0;
 			unlisted++;
 		}
 	}
 	return unlisted;
+}
+
+static int refuse(struct vrms_error *error)
+{
+	return vrms_error_set(error, -ECANCELED,
+			      "with fail-over lists Pacemaker would move or stop VMs that run; "
+			      "a higher resource-stickiness keeps them where they are");
+}
+
+/* Sets planning->top_scores, and removes the lists of the VMs that can have no score. */
+static int choose_scores(struct vrms_planning *planning, struct vrms_error *error)
+{
+	struct vrms_cib *file VRMS_CLEANUP(vrms_cib_freep) = NULL;
+	int rc =
+	    planning->live != NULL ? 0 : vrms_cib_read_lean(planning->cib, "CIB", &file, error);
+	bool had_lists = vrms_lists_count(planning) > 0;
+
+	if (rc < 0) {
+		return rc;
+	}
+	free(planning->top_scores);
+	planning->top_scores = vrms_cib_top_scores(planning->live ?: file, planning->model);
+	for (int vm = 0; vm < vrms_model_vm_count(planning->model); vm++) {
+		if (planning->top_scores[vm] == 0) {
+			vrms_failover_forget(planning->lists, vm);
+		}
+	}
+	return had_lists && vrms_lists_count(planning) == 0 ? refuse(error) : 0;
 }
 
 /* Writes the lists into planning->after and simulates the result.  If a VM would move or stop, it
@@ -97,12 +124,10 @@ static int try_to_write(struct vrms_planning *planning, struct vrms_cib_write_co
 		config->count_nothing = true;
 		return TRY_AGAIN;
 	}
-	if (unlist_moved(planning, &effects) > 0 && count_lists(planning) > 0) {
+	if (unlist_moved(planning, &effects) > 0 && vrms_lists_count(planning) > 0) {
 		return TRY_AGAIN;
 	}
-	return vrms_error_set(error, -ECANCELED,
-			      "with fail-over lists Pacemaker would move or stop VMs that run; "
-			      "a higher resource-stickiness keeps them where they are");
+	return refuse(error);
 }
 
 int vrms_lists_write(struct vrms_planning *planning, struct vrms_error *error)
@@ -119,9 +144,13 @@ int vrms_lists_write(struct vrms_planning *planning, struct vrms_error *error)
 		    "--node HOST --utilization --name SIZE --update N\" declares one",
 		    planning->notes.undeclared);
 	}
-	for (int i = 0; i < REWRITES_MAX; i++) {
-		int rc = try_to_write(planning, &config, error);
+	int rc = choose_scores(planning, error);
 
+	if (rc < 0) {
+		return rc;
+	}
+	for (int i = 0; i < REWRITES_MAX; i++) {
+		rc = try_to_write(planning, &config, error);
 		if (rc != TRY_AGAIN) {
 			return rc;
 		}
@@ -138,7 +167,7 @@ static int renew(void *context, const char *before, char **ret_after, struct vrm
 		return VRMS_CIB_SKIP;
 	}
 	vrms_planning_list(planning, 1, false);
-	int rc = count_lists(planning) == 0 ? 0 : vrms_lists_write(planning, error);
+	int rc = vrms_lists_count(planning) == 0 ? 0 : vrms_lists_write(planning, error);
 
 	*ret_after = VRMS_TAKE(planning->after);
 	return rc == 0 && *ret_after == NULL ? VRMS_CIB_SKIP : rc;

@@ -11,11 +11,15 @@
 
 #include "cli/planning/context.h"
 
+/* Returns the number of VMs that have a list in planning->lists. */
+int vrms_lists_count(const struct vrms_planning *planning);
+
 /* Sets planning->after to the CIB with planning->lists in it, or to NULL when the CIB has them
  * already.
  *
- * A VM that would move because of its list gets none, which planning->unlisted records.  Pacemaker
- * is not told to count sizes if that would stop a resource.
+ * A VM gets no list if nothing holds it on its host or if the list would move it, which
+ * planning->top_scores records.  Pacemaker is not told to count sizes if that would stop a
+ * resource.
  *
  * Returns 0, -ECANCELED when Pacemaker would move or stop a VM whatever is written, -EINVAL when
  * some hosts lack a size that others declare, or an error of vrms_scheduler_settle().

@@ -143,10 +143,12 @@ struct verification {
 };
 
 /* Returns whether only the lists and the capacities decide this case, so that the planner's result
- * needs no simulation. */
+ * needs no simulation.  A list puts as many hosts in order as its top score says. */
 static bool is_predictable(const struct verification *verification, const struct vrms_case *found)
 {
 	const struct vrms_model *model = verification->planning->model;
+	const int *top_scores = verification->planning->top_scores;
+	int losses = found->node[1] < 0 ? 1 : 2;
 
 	if (!found->by_list || verification->has_stopped_vm) {
 		return false;
@@ -155,7 +157,8 @@ static bool is_predictable(const struct verification *verification, const struct
 		int host = vrms_planner_where(verification->planning->planner, vm);
 
 		if (host >= 0 && (host == found->node[0] || host == found->node[1]) &&
-		    (verification->is_constrained[vm] || verification->planning->unlisted[vm])) {
+		    (verification->is_constrained[vm] ||
+		     (top_scores != NULL && top_scores[vm] < losses))) {
 			return false;
 		}
 	}
@@ -266,7 +269,9 @@ static int verify_lists(struct vrms_planning *planning, const struct vrms_planni
 	}
 	if (rc == -ECANCELED || rc == -EINVAL) { /* the cluster would get no lists */
 		report->reason = planning->why.text;
-		memset(planning->unlisted, true, (size_t)vrms_model_vm_count(planning->model));
+		free(planning->top_scores);
+		planning->top_scores =
+		    vrms_xcalloc((size_t)vrms_model_vm_count(planning->model) + 1, sizeof(int));
 	} else if (rc < 0) {
 		vrms_planning_note(planning, planning->why.text);
 	}

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "cli/planning/lists_write.h"
 #include "cli/planning/make_room.h"
 #include "cli/planning/proof.h"
 #include "cli/planning/barred.h"
@@ -96,12 +97,19 @@ static bool helps(struct vrms_planning *planning, const struct vrms_planning_opt
 				       options->fixed) > 0;
 }
 
-/* Returns why exclusive lists have to be written although their order is good, or NULL. */
-static const char *find_confinement_flaw(const struct vrms_planning *planning)
+/* Returns why the lists have to be written although their order is good, or NULL. */
+static const char *find_flaw(const struct vrms_planning *planning)
 {
 	const struct vrms_model *model = planning->model;
 
-	if (!planning->is_exclusive || planning->after == NULL) {
+	if (planning->after == NULL) {
+		return NULL;
+	}
+	/* While no VM has another host, the old lists stay for the time afterwards. */
+	if (vrms_lists_count(planning) > 0 && !vrms_cib_scores_fit(planning->live, model)) {
+		return "their scores do not fit the hosts or the stickiness of the VMs";
+	}
+	if (!planning->is_exclusive) {
 		return NULL;
 	}
 	for (int vm = 0; vm < vrms_model_vm_count(model); vm++) {
@@ -148,7 +156,7 @@ static int look(struct vrms_planning *planning, const struct vrms_planning_optio
 	vrms_keep_text(&verdict, finding->text, sizeof(finding->text));
 	finding->state = "good";
 	if (verdict.reason == VRMS_KEEP_GOOD) {
-		const char *flaw = find_confinement_flaw(planning);
+		const char *flaw = find_flaw(planning);
 
 		if (flaw == NULL) {
 			return 0;

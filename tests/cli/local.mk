@@ -64,13 +64,17 @@ LONG_CLI_TESTS = \
 	tests/cli/command_line.sh \
 	tests/cli/metrics.sh \
 	tests/cli/plan_losses.sh \
+	tests/cli/plan_property.sh \
 	tests/cli/plan_remote.sh \
+	tests/cli/plan_settings.sh \
 	tests/cli/setup.sh \
 	tests/cli/setup_property.sh \
 	tests/cli/sim_html.sh \
 	tests/cli/sim_pacemaker.sh \
 	tests/cli/site.sh
 
+EXTRA_DIST += tests/cli/plan_property.py
+tests/cli/plan_property.log: tests/cli/plan_property.py
 EXTRA_DIST += tests/cli/setup_property.py
 tests/cli/setup_property.log: tests/cli/setup_property.py
 EXTRA_DIST += tests/fakes/receivers.py

@@ -277,12 +277,12 @@ cib_has 0 vrms-plan-
 
 # What was there before is there again.
 make_cib 1
-sed -i 's|</cluster_property_set>|<nvpair id="p-p" name="placement-strategy" value="minimal"/></cluster_property_set>|' "$CIB"
+sed -i 's|</cluster_property_set>|<nvpair id="p-p" name="placement-strategy" value="default"/></cluster_property_set>|' "$CIB"
 expect 0 -- "$vrms" plan --apply
 cib_has 1 'value="utilization"'
 expect 0 -- "$vrms" plan --clear
 cib_has 0 'value="utilization"'
-cib_has 1 'value="minimal"'
+cib_has 1 'value="default"'
 
 # A host that a VM dislikes is none to Pacemaker: no promise, and the loss is told as it would be.
 make_cib 1

@@ -30,7 +30,7 @@ scheduled() { grep -E "$1" "$work/scheduled" || fail "no '$1' in: $(cat "$work/s
 echo "# The ring n5 to n7 has no sizes and gets no VMs.  A small cluster has the usual lists."
 generate 4 8
 write
-same "hosts in the lists" "n2 n3 n4" "$(hosts_of vm1)"
+same "the own host and the list of vm1" "n1 n2 n3 n4" "$(hosts_of vm1)"
 same "exclusive constraints" 0 "$(count '//*[@resource-discovery]')"
 schedule
 

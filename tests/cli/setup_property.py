@@ -308,6 +308,7 @@ def try_cluster(seed, folder):
         defaults = cluster.cib.find(".//rsc_defaults")
         for parent in list(defaults.iter()):
             parent[:] = [at for at in parent if not at.get("id", "").startswith("vrms-plan-")]
+        defaults[:] = [at for at in defaults if len(at) > 0 or at.get("id") != "rsc-options"]
         if len(defaults) == 0:
             cluster.cib[0].remove(defaults)
     assert text_of(cluster.cib[0]) == text_of(before[0]), "the undo has not restored the configuration"

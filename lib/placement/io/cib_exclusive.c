@@ -17,7 +17,7 @@ static struct vrms_format name_rank(const char *host, int rank)
 xmlNode *vrms_cib_add_rank(xmlNode *constraints, const char *host, int rank, bool is_exclusive)
 {
 	const struct vrms_format id = name_rank(host, rank);
-	int score = rank < 0 ? 0 : VRMS_CIB_SCORE_STEP * (VRMS_LIST_MAX - rank);
+	int score = rank < 0 ? 0 : VRMS_CIB_TOP_SCORE - rank;
 	xmlNode *location =
 	    vrms_xml_add(constraints, "rsc_location", "id", id.text, "node", host, "score",
 			 vrms_format("%d", score).text, "resource-discovery",
@@ -25,6 +25,13 @@ xmlNode *vrms_cib_add_rank(xmlNode *constraints, const char *host, int rank, boo
 
 	return vrms_xml_add(location, "resource_set", "id", vrms_format("%s-vms", id.text).text,
 			    NULL);
+}
+
+bool vrms_cib_is_rank(const xmlNode *location)
+{
+	return vrms_cib_edit_begins(location, VRMS_CIB_PREFIX) &&
+	       !vrms_xml_has(location, "id",
+			     name_rank(vrms_xml_get(location, "node") ?: "", -1).text);
 }
 
 /* Returns {resource: {host: true}} for all resources that the lists confine. */

@@ -20,6 +20,9 @@
  * allows the host with the score 0. */
 xmlNode *vrms_cib_add_rank(xmlNode *constraints, const char *host, int rank, bool is_exclusive);
 
+/* Returns true for a constraint of the lists, except for one of the rank -1. */
+bool vrms_cib_is_rank(const xmlNode *location);
+
 /* Returns the id under which the lists name a resource: that of its group, if it has one. */
 const char *vrms_cib_listed_id(const xmlNode *configuration, const char *resource);
 

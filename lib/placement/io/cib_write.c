@@ -4,23 +4,23 @@
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/alloc.h"
 #include "common/field.h"
 #include "pacemaker/cib.h"
 #include "pacemaker/cib_edit.h"
 #include "placement/io/cib_exclusive.h"
-
-#define STICKINESS "1000"
-#define PROPERTIES VRMS_CIB_PREFIX "properties"
-#define DEFAULTS   VRMS_CIB_PREFIX "defaults"
+#include "placement/io/cib_settings.h"
 
 struct writer {
 	struct vrms_cib_edit edit;
 	const struct vrms_model *model;
 	const struct vrms_failover *lists;
 	const struct vrms_cib_write_config *config;
-	json_t *extra; /* from vrms_cib_extra_hosts(), for exclusive lists */
+	json_t *extra;   /* from vrms_cib_extra_hosts(), for exclusive lists */
+	int *top_scores; /* [vm] */
+	bool lists_own_host;
 	struct vrms_error *error;
 };
 
@@ -63,19 +63,48 @@ static void add_member(json_t **members, int node, int rank, const char *id)
 	json_array_append_new(*ids, json_string(id));
 }
 
+/* Returns whether a resource follows the VM by a finite colocation.  That adds one point to each
+ * host on which the follower has any score (add_node_scores_matching_attr() in 2.1.5), so the
+ * follower's list hides its stickiness.  At a tie, a restart of the VM could then move both. */
+static bool has_loose_follower(const struct writer *writer, const char *name)
+{
+	VRMS_XML_FOR_EACH (at, vrms_xml_child(writer->edit.configuration, "constraints"),
+			   "rsc_colocation") {
+		int64_t score = vrms_cib_score_or(vrms_xml_get(at, "score"), 0);
+
+		if (score > 0 && score < VRMS_CIB_INFINITY && vrms_xml_has(at, "with-rsc", name)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* A VM with a lower top score begins at a later rank, and its last hosts share the score 0. */
+static void add_list(const struct writer *writer, int vm, json_t **members)
+{
+	const char *name = vrms_model_vm_name(writer->model, vm);
+	int first = VRMS_CIB_TOP_SCORE - writer->top_scores[vm];
+	int host = vrms_failover_host(writer->lists, vm), count;
+	const int *list = vrms_failover_list(writer->lists, vm, &count);
+
+	if (count == 0 || (writer->config->exclusive && !vrms_field_has(writer->extra, name))) {
+		return;
+	}
+	if (host >= 0 && writer->lists_own_host) {
+		add_member(members, host, first, name);
+		json_object_del(json_object_get(writer->extra, name),
+				vrms_model_node_name(writer->model, host));
+		first += writer->top_scores[vm] > 1 && has_loose_follower(writer, name);
+	}
+	for (int i = 0; i < count; i++) {
+		add_member(members, list[i], MIN(first + i, VRMS_CIB_TOP_SCORE), name);
+	}
+}
+
 static void add_members(const struct writer *writer, json_t *leaders, json_t **members)
 {
 	for (int vm = 0; vm < vrms_model_vm_count(writer->model); vm++) {
-		const char *name = vrms_model_vm_name(writer->model, vm);
-		int count;
-		const int *list = vrms_failover_list(writer->lists, vm, &count);
-
-		if (writer->config->exclusive && !vrms_field_has(writer->extra, name)) {
-			continue;
-		}
-		for (int rank = 0; rank < count; rank++) {
-			add_member(members, list[rank], rank, name);
-		}
+		add_list(writer, vm, members);
 	}
 	VRMS_EACH_MEMBER (leader, host, leaders) {
 		add_member(members, (int)json_integer_value(host), 0, leader);
@@ -138,12 +167,17 @@ static int read_cib(struct writer *writer, json_t *leaders)
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 	int rc = vrms_cib_from_tree(writer->edit.root, "the CIB", &cib, writer->error);
 
-	if (rc == 0 && writer->config->exclusive) {
+	if (rc < 0) {
+		return rc;
+	}
+	writer->top_scores = vrms_cib_top_scores(cib, writer->model);
+	writer->lists_own_host = vrms_cib_lists_own_host(cib);
+	if (writer->config->exclusive) {
 		writer->extra = vrms_cib_extra_hosts(cib, writer->model, writer->lists);
-	} else if (rc == 0) {
+	} else {
 		find_stopped_leaders(writer, cib, leaders);
 	}
-	return rc;
+	return 0;
 }
 
 /* Replaces our constraints and tag when they are not what they should be. */
@@ -175,90 +209,17 @@ static int write_lists(struct writer *writer)
 	return 0;
 }
 
-/* The pair that counts to Pacemaker; ours, in a set that comes last, only remembers. */
-static xmlNode *find_strategy(xmlNode *config, bool ours)
-{
-	VRMS_XML_FOR_EACH (set, config, "cluster_property_set") {
-		xmlNode *pair = vrms_xml_find(set, "nvpair", "name", "placement-strategy");
-
-		if (pair != NULL && vrms_cib_edit_begins(set, VRMS_CIB_PREFIX) == ours) {
-			return pair;
-		}
-	}
-	return NULL;
-}
-
-/* What the admin had stays in a set of ours with the lowest score, where it means nothing as long
- * as there is another (source: Pacemaker Explained, sets of cluster properties).
- */
-static void write_strategy(struct writer *writer)
-{
-	xmlNode *config = vrms_cib_edit_section(&writer->edit, "crm_config", "nodes");
-	xmlNode *theirs = find_strategy(config, false), *ours = find_strategy(config, true);
-	const char *before = theirs == NULL ? "utilization" : vrms_xml_get(theirs, "value") ?: "";
-
-	if (theirs != NULL && vrms_xml_has(theirs, "value", "utilization")) {
-		return;
-	}
-	if (ours == NULL) {
-		xmlNode *set = vrms_xml_add(config, "cluster_property_set", "id", PROPERTIES,
-					    "score", "-1000", NULL);
-
-		vrms_cib_set_nvpair(set, NULL, "placement-strategy", before);
-		writer->edit.changed = true;
-	} else if (theirs != NULL) {
-		vrms_xml_set(ours, "value", before);
-	}
-	if (theirs != NULL) {
-		vrms_xml_set(theirs, "value", "utilization");
-		writer->edit.changed = true;
-	}
-}
-
-static void clear_strategy(struct writer *writer)
-{
-	xmlNode *config = vrms_xml_child(writer->edit.configuration, "crm_config");
-	xmlNode *theirs = find_strategy(config, false), *ours = find_strategy(config, true);
-
-	if (theirs != NULL && ours != NULL && vrms_xml_has(theirs, "value", "utilization")) {
-		vrms_xml_set(theirs, "value", vrms_xml_get(ours, "value") ?: "");
-	}
-	if (vrms_cib_edit_remove(config, PROPERTIES) > 0) {
-		writer->edit.changed = true;
-	}
-}
-
-static void write_stickiness(struct writer *writer)
-{
-	xmlNode *defaults = vrms_cib_edit_section(&writer->edit, "rsc_defaults", NULL);
-
-	if (vrms_cib_edit_find_pair(defaults, "meta_attributes", "resource-stickiness") == NULL) {
-		vrms_cib_set_nvpair(vrms_xml_add(defaults, "meta_attributes", "id", DEFAULTS, NULL),
-				    NULL, "resource-stickiness", STICKINESS);
-		writer->edit.changed = true;
-	}
-}
-
-static void clear_stickiness(struct writer *writer)
-{
-	xmlNode *defaults = vrms_xml_child(writer->edit.configuration, "rsc_defaults");
-
-	if (!writer->config->keep_sticky && vrms_cib_edit_remove(defaults, DEFAULTS) > 0) {
-		writer->edit.changed = true;
-	}
-}
-
 static int write_all(struct writer *writer)
 {
-	if (writer->config->clear) {
-		clear_stickiness(writer);
-	} else {
-		write_stickiness(writer);
+	if (!writer->config->clear) {
+		vrms_cib_write_stickiness(&writer->edit);
+	} else if (!writer->config->keep_sticky) {
+		vrms_cib_clear_stickiness(&writer->edit);
 	}
 	if (writer->config->clear || writer->config->count_nothing) {
-		clear_strategy(writer);
+		vrms_cib_clear_strategy(&writer->edit);
 	} else {
-		write_strategy(writer);
+		vrms_cib_write_strategy(&writer->edit);
 	}
 	return write_lists(writer);
 }
@@ -274,5 +235,6 @@ int vrms_cib_write(const char *cib_text, const struct vrms_model *model,
 	rc = rc < 0 ? rc : vrms_cib_edit_text(&writer.edit, ret_text, error);
 	vrms_cib_edit_done(&writer.edit);
 	json_decref(writer.extra);
+	free(writer.top_scores);
 	return rc;
 }

@@ -2,8 +2,9 @@
  *
  * One location constraint per host and rank, with a resource set of the VMs that
  * have it there, all with ids that begin with VRMS_CIB_PREFIX and listed in one
- * tag.  Ranks score 80, 70, 60 ...: less than resource-stickiness, so that nothing
- * running moves because of them, and less than any preference of weight.
+ * tag.  The ranks score 3, 2, 1 and 0.  A VM's own host shares the rank of its first fail-over
+ * host, and Pacemaker leaves a resource where it runs when positive scores are equal
+ * (assign_best_node() in 2.1.5 and 3.0.0).  doc/internals/cluster.md gives the reasons.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -18,7 +19,7 @@
 /* Everything that this program writes into a CIB has an id that begins like this. */
 #define VRMS_CIB_PREFIX VRMS_CIB_LIST_PREFIX
 
-enum { VRMS_CIB_SCORE_STEP = 10 }; /* between ranks */
+enum { VRMS_CIB_TOP_SCORE = 3 }; /* the score of the first rank */
 
 struct vrms_cib_write_config {
 	/* VMs are probed and may run on their host and the hosts of their list only: the
@@ -41,9 +42,8 @@ static inline bool vrms_cib_is_too_large_for_sizes(int64_t hosts, int64_t vms)
 
 /* Makes the CIB say what the lists say; what is there already and right stays untouched.
  *
- * Also sets placement-strategy to "utilization", and resource-stickiness to 1000 where
- * rsc_defaults says nothing; clear puts back what was there.  Whether a VM that runs would move or
- * stop because of it only Pacemaker's scheduler can say.
+ * It also makes the settings of cib_settings.h, which clear reverts.  Only Pacemaker's scheduler
+ * can say whether a running VM would move or stop because of the change.
  * lists: NULL with config->clear.
  * ret_text: the CIB with the changes, to be freed; NULL when nothing has to change.
  */
@@ -52,10 +52,24 @@ VRMS_MUST_CHECK int vrms_cib_write(const char *cib_text, const struct vrms_model
 				   const struct vrms_cib_write_config *config, char **ret_text,
 				   struct vrms_error *error);
 
-/* Reads the lists in a CIB's <constraints>, to be judged by vrms_keep_judge().
+/* Reads the lists in a CIB's <constraints>, to be judged by vrms_keep_judge().  It orders the
+ * hosts by their scores, which also fits the 80, 70 and 60 of releases up to 0.3, and leaves out
+ * the VM's present host.
  *
  * lists: VRMS_LIST_MAX nodes for each VM of the model; VRMS_NODE_NONE behind the last.
  */
 void vrms_cib_look_at_lists(const xmlNode *constraints, const struct vrms_model *model, int *lists);
+
+/* Returns a new array with the highest score of each VM's list.  That is at most the VM's
+ * stickiness, so that an outdated list does not draw back a VM that has moved.  A VM without
+ * stickiness gets 1 if it prefers its host, and otherwise 0. */
+int *vrms_cib_top_scores(const struct vrms_cib *cib, const struct vrms_model *model);
+
+/* Returns whether a list also names the VM's own host.  With symmetric-cluster=false it does not,
+ * because it would still allow that host after the admin has withdrawn it. */
+bool vrms_cib_lists_own_host(const struct vrms_cib *cib);
+
+/* Returns false if a list's scores do not fit the VM's present host or stickiness. */
+bool vrms_cib_scores_fit(const struct vrms_cib *cib, const struct vrms_model *model);
 
 #endif
