@@ -22,6 +22,7 @@
 #include "cli/volume/peers.h"
 #include "cli/volume/volumes.h"
 #include "cluster/definitions.h"
+#include "cluster/firmware_state.h"
 #include "cluster/gather.h"
 #include "cluster/verbs.h"
 #include "quorum/api/questions.h"

@@ -5,6 +5,7 @@ vrms_SOURCES = \
 	cli/tune.c \
 	cli/answer.c \
 	cli/events.c \
+	cli/firmware_jobs.c \
 	cli/main.c \
 	cli/relay.c \
 	cli/san.c

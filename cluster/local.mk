@@ -11,6 +11,8 @@ cluster_libvrms_cluster_a_SOURCES = \
 	cluster/definitions_store.c cluster/definitions_store.h \
 	cluster/definitions_sync.c cluster/definitions_sync.h \
 	cluster/devices.c cluster/devices.h \
+	cluster/firmware_record.c cluster/firmware_record.h \
+	cluster/firmware_state.c cluster/firmware_state.h \
 	cluster/gather.c cluster/gather.h \
 	cluster/gather_relay.c cluster/gather_relay.h \
 	cluster/gather_vm.c cluster/gather_vm.h \
@@ -24,4 +26,5 @@ cluster_libvrms_cluster_a_SOURCES = \
 	cluster/vm_off.c cluster/vm_off.h \
 	cluster/vm_users.c cluster/vm_users.h \
 	cluster/vm_users_here.c cluster/vm_users_here.h
-CLUSTER_LIBS = cluster/libvrms-cluster.a $(DEFINITION_LIBS) $(QUORUM_WATCH_LIBS) $(XXHASH_LIBS) $(ZLIB_LIBS)
+CLUSTER_LIBS = cluster/libvrms-cluster.a $(DEFINITION_LIBS) $(QUORUM_WATCH_LIBS) $(XXHASH_LIBS) $(ZLIB_LIBS) \
+	$(CRYPTO_LIBS)

@@ -5,6 +5,7 @@
 #include "agents/vm/vm.h"
 #include "agents/vm/vm_destination.h"
 #include "agents/vm/vm_devices.h"
+#include "agents/vm/vm_firmware.h"
 #include "agents/vm/vm_order.h"
 #include "agents/vm/vm_peers.h"
 #include "agents/vm/vm_refresh.h"
@@ -152,6 +153,7 @@ int vrms_vm_migrate_from(struct vrms_vm *vm, struct vrms_error *error)
 	vrms_vm_note_devices(vm);
 	forget_mark(vm, &look.domain.id);
 	vrms_vm_destination_clear(vm);
+	vrms_vm_firmware_send(vm);
 	vrms_vm_save_config(vm, look.domain.id.uuid);
 	rc = vrms_vm_order_follow(vm, &look.domain) ? 0 : vrms_vm_await_scripts(vm, error);
 	if (rc < 0) {

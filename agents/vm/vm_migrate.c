@@ -7,6 +7,7 @@
 #include "agents/vm/vm.h"
 #include "agents/vm/vm_destination.h"
 #include "agents/vm/vm_devices.h"
+#include "agents/vm/vm_firmware.h"
 #include "agents/vm/vm_migration_job.h"
 #include "agents/vm/vm_order.h"
 #include "agents/vm/vm_peers.h"
@@ -355,6 +356,9 @@ static int travel(struct vrms_journey *journey, struct vrms_error *error)
 	}
 	int rc = vrms_journey_plan(journey, error);
 
+	if (rc >= 0) {
+		rc = vrms_vm_firmware_check_migration(vm, error);
+	}
 	if (rc < 0) {
 		return rc;
 	}

@@ -8,6 +8,7 @@
 #include "agents/vm/vm_devices.h"
 #include "agents/vm/vm_hang.h"
 #include "agents/vm/vm_drift.h"
+#include "agents/vm/vm_firmware.h"
 #include "agents/vm/vm_order.h"
 #include "agents/vm/vm_overlay.h"
 #include "agents/vm/vm_refresh.h"
@@ -126,6 +127,9 @@ static int check_services(struct vrms_vm *vm, const struct vrms_vm_look *look,
 			vrms_vm_forget_cache(vm);
 		}
 		vrms_vm_save_config(vm, look->id.uuid);
+		if (!vm->has_run_here) {
+			vrms_vm_firmware_send(vm);
+		}
 	}
 	return 0;
 }

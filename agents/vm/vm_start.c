@@ -10,6 +10,7 @@
 #include "agents/vm/vm_destination.h"
 #include "agents/vm/vm_devices.h"
 #include "agents/vm/vm_drift.h"
+#include "agents/vm/vm_firmware.h"
 #include "agents/vm/vm_image.h"
 #include "agents/vm/vm_order.h"
 #include "agents/vm/vm_overlay.h"
@@ -204,6 +205,9 @@ static int start_it(struct vrms_vm *vm, const struct vrms_vm_look *look, struct 
 {
 	int rc = vrms_vm_ask_peers(vm, error);
 
+	if (rc >= 0) {
+		rc = vrms_vm_firmware_fetch(vm, error);
+	}
 	if (rc < 0) {
 		return rc;
 	}
@@ -221,6 +225,7 @@ static int finish(struct vrms_vm *vm, const struct vrms_domain_view *domain,
 {
 	vrms_vm_remember(vm, &domain->id);
 	vrms_vm_note_devices(vm);
+	vrms_vm_firmware_send(vm);
 
 	int rc = vrms_vm_order_follow(vm, domain) ? 0 : vrms_vm_await_scripts(vm, error);
 	if (rc < 0) {

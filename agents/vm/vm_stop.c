@@ -7,6 +7,7 @@
 #include "agents/vm/vm_crash_loop.h"
 #include "agents/vm/vm_devices.h"
 #include "agents/vm/vm_hang.h"
+#include "agents/vm/vm_firmware.h"
 #include "agents/vm/vm_order.h"
 #include "agents/vm/vm_overlay.h"
 #include "agents/vm/vm_refresh.h"
@@ -392,6 +393,7 @@ int vrms_vm_stop(struct vrms_vm *vm, struct vrms_error *error)
 	vrms_vm_forget(vm);
 	vrms_vm_unmap_volumes(vm);
 	vrms_vm_crash_loop_count(vm);
+	vrms_vm_firmware_send(vm);
 	(void)vrms_vm_refresh_if_unsettled(vm, &look);
 	return 0;
 }

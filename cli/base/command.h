@@ -23,6 +23,7 @@ vrms_command_rows vrms_setup_report_rows; /* report */
 vrms_command_rows vrms_san_rows;          /* san */
 vrms_command_rows vrms_doctor_rows;       /* doctor */
 vrms_command_rows vrms_fence_rows;        /* fence test */
+vrms_command_rows vrms_firmware_rows;     /* watch-firmware and firmware-step */
 vrms_command_rows vrms_relay_rows;        /* relay, which vrmsd runs */
 vrms_command_rows vrms_answer_rows;       /* answer, which vrmsd runs */
 

@@ -375,7 +375,8 @@ static int leave(const json_t *request, json_t *answer, struct vrms_error *error
 	if (rc < 0) {
 		return rc;
 	}
-	rc = remove_matches("{" VRMS_FENCE_SECRETS "/*," VRMS_STATEDIR "/notify.json}", error);
+	rc = remove_matches("{" VRMS_FENCE_SECRETS "/*," VRMS_STATEDIR "/{notify.json,firmware/*}}",
+			    error);
 	for (size_t i = 0; rc == 0 && i < VRMS_COUNT_OF(keys); i++) {
 		rc = set_aside(keys[i], error);
 	}

@@ -8,6 +8,7 @@
 #include "cluster/cib_query.h"
 #include "cluster/definitions.h"
 #include "cluster/definitions_store.h"
+#include "cluster/firmware_state.h"
 #include "common/field.h"
 #include "common/format.h"
 #include "common/remote_hosts.h"
@@ -15,6 +16,14 @@
 #include "quorum/api/vm_socket.h"
 
 enum { COMPARE_S = 600 };
+
+/* Returns NULL while the host starts, because Pacemaker does not run yet. */
+static struct vrms_cib *query_cib(void)
+{
+	struct vrms_cib *cib = NULL;
+
+	return vrms_cib_query_for_display(&cib, &(struct vrms_error){""}) < 0 ? NULL : cib;
+}
 
 /* Adds the definitions whose copy has the recorded XML under a lesser number. */
 static void add_misnumbered(const struct vrms_cib *cib, const json_t *stamps, json_t *names)
@@ -35,9 +44,8 @@ static void add_misnumbered(const struct vrms_cib *cib, const json_t *stamps, js
 
 /* Takes up the edits of these definitions, and records the versions of all.  A definition that
  * fails does not keep the others from their turn. */
-static int take_up_and_record(json_t *edited, struct vrms_error *error)
+static int take_up_and_record(const struct vrms_cib *cib, json_t *edited, struct vrms_error *error)
 {
-	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 	json_auto_t *copies = vrms_store_copies(VRMS_DEFINITIONS_FOLDER), *stamps = json_object();
 	struct vrms_error why;
 	int rc = 0;
@@ -45,8 +53,6 @@ static int take_up_and_record(json_t *edited, struct vrms_error *error)
 	if (json_object_size(copies) + json_object_size(edited) == 0) {
 		return 0;
 	}
-	/* Pacemaker does not run yet while the host starts, and the CIB then stays NULL. */
-	(void)!vrms_cib_query_for_display(&cib, &why);
 	VRMS_EACH_MEMBER (name, copy, copies) {
 		json_object_set(stamps, name, json_array_get(copy, 0));
 	}
@@ -80,7 +86,9 @@ int vrms_command_take_up_edits(struct vrms_task *task)
 	if (rc < 0 || json_object_size(edited) == 0) {
 		return rc;
 	}
-	return take_up_and_record(edited, task->error);
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = query_cib();
+
+	return take_up_and_record(cib, edited, task->error);
 }
 
 /* vrmsd logs as a warning whatever this command writes to VRMS_VM_SOCKET_FD
@@ -88,15 +96,20 @@ int vrms_command_take_up_edits(struct vrms_task *task)
 int vrms_command_compare_definitions(struct vrms_task *task)
 {
 	json_auto_t *edited = json_object();
-	struct vrms_error why, why_not_taken;
+	struct vrms_error why, why_not_taken, why_not_copied;
 
 	(void)task;
 	alarm(COMPARE_S);
 	bool is_quorate = vrms_definitions_check_quorum(&why) == 0;
 	int others = vrms_sync_compare(vrms_definitions_peers(), is_quorate, edited, &why);
-	int rc = is_quorate ? take_up_and_record(edited, &why_not_taken) : 0;
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = is_quorate ? query_cib() : NULL;
+	int rc = is_quorate ? take_up_and_record(cib, edited, &why_not_taken) : 0;
 	int64_t confirmed_s = vrms_store_confirmed_s(VRMS_DEFINITIONS_FOLDER);
 
+	if (is_quorate && vrms_firmware_compare(cib, &why_not_copied) < 0 && rc == 0) {
+		rc = vrms_error_set(&why_not_taken, -EAGAIN, "a firmware state is not copied: %s",
+				    why_not_copied.text);
+	}
 	if (others == 0 && vrms_remote_is_this_host()) {
 		others = vrms_error_set(&why, -EHOSTUNREACH, "no host of the ring has answered");
 	}

@@ -28,7 +28,7 @@ VRMS_MUST_CHECK int vrms_power_cycle(struct vrms_task *task, struct vrms_managed
 				     const char *host, bool force);
 
 vrms_task_work vrms_work_list, vrms_work_migrate, vrms_work_console, vrms_work_edit,
-    vrms_work_remove, vrms_work_sync;
+    vrms_work_remove, vrms_work_sync, vrms_work_firmware_state;
 vrms_task_work vrms_work_show, vrms_work_log;  /* show.c */
 vrms_task_work vrms_work_add, vrms_work_clone; /* add.c */
 vrms_task_work vrms_work_backup, vrms_work_export;

@@ -26,6 +26,7 @@ vrms_SOURCES += \
 	cli/vm/edit.c \
 	cli/vm/from_running.c cli/vm/from_running.h \
 	cli/vm/export.c \
+	cli/vm/firmware_state.c \
 	cli/vm/fit.c cli/vm/fit.h \
 	cli/domain/hosts.c cli/domain/hosts.h \
 	cli/vm/list.c \

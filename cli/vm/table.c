@@ -245,6 +245,10 @@ static const struct vrms_command commands[] = {
     ROW(sync, "VM|FILE", "force", "bring a VM's definition up to date on all hosts",
 	"Changes that were made to the file by hand are passed on. With --force the command "
 	"goes on although the current version cannot be fetched.", "vrms vm sync web1"),
+    {"firmware-state", "VM", "fetch a stopped VM's TPM state and UEFI variables",
+     "With --force the VM may start on this host although another host may have a newer state.",
+     TAKES("force"), .run = run, .work = vrms_work_firmware_state,
+     .example = "vrms vm firmware-state win1"},
     ROW(clone, "VM NEW", "running disk no-start config-folder no-wait" SEED RESOURCE
 	POINTS WAITS,
 	"create another VM with copies of a VM's disks",
@@ -288,7 +292,8 @@ const struct vrms_command *vrms_vm_rows(void)
 	static const struct vrms_command_group groups[] = {
 	    {"Look at VMs", "list show log console"},
 	    {"Run VMs", "start stop restart migrate pause resume"},
-	    {"Create, change and remove VMs", "add import export clone edit sync remove"},
+	    {"Create, change and remove VMs",
+	     "add import export clone edit sync firmware-state remove"},
 	    {"Restore points", "backup points restore snapshot snapshots"},
 	    {NULL},
 	};

@@ -23,6 +23,7 @@ lib_hypervisor_libvrms_domain_xml_a_SOURCES = lib/hypervisor/domain_xml.c lib/hy
 	lib/hypervisor/domain_drive.c lib/hypervisor/domain_drive.h \
 	lib/hypervisor/domain_identity.c lib/hypervisor/domain_identity.h \
 	lib/hypervisor/drift.c lib/hypervisor/drift.h \
+	lib/hypervisor/firmware_files.c lib/hypervisor/firmware_files.h \
 	lib/hypervisor/image_header.c lib/hypervisor/image_header.h \
 	lib/hypervisor/inventory.c lib/hypervisor/inventory.h lib/hypervisor/inventory_parts.h \
 	lib/hypervisor/inventory_elements.c lib/hypervisor/inventory_storage.c \

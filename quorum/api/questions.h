@@ -21,6 +21,7 @@ enum vrms_question_access {
 	X("checkup", VRMS_ACCESS_CLIENTS, vrms_checkup_answer)            \
 	X("definitions", VRMS_ACCESS_ORDERED, vrms_answer_definitions)    \
 	X("facts", VRMS_ACCESS_CLIENTS, vrms_facts_answer)                \
+	X("firmware", VRMS_ACCESS_ORDERED, vrms_answer_firmware)          \
 	X("host", VRMS_ACCESS_CLIENTS, vrms_answer_host)                  \
 	X("links", VRMS_ACCESS_CLIENTS, vrms_answer_links)                \
 	X("losses", VRMS_ACCESS_CLIENTS, vrms_answer_losses)              \

@@ -300,9 +300,28 @@ static void on_relay_ended(struct vrms_child_job *job, int status, char *output)
 	}
 }
 
+/* ---- vrms watch-firmware */
+
+enum { FIRMWARE_AGAIN_MS = 2000 };
+
+/* The directory appears with the first record (cluster/firmware_record.h). */
+static bool is_firmware_due(struct vrms_daemon *daemon, int64_t now_ms, bool is_idle,
+			    const char **ret_argument)
+{
+	static int64_t due_ms;
+
+	(void)ret_argument;
+	if (!is_idle || now_ms < due_ms || daemon->is_leaving || !vrms_daemon_is_attached(daemon) ||
+	    access(VRMS_STATEDIR "/firmware", F_OK) < 0) {
+		return false;
+	}
+	due_ms = now_ms + FIRMWARE_AGAIN_MS;
+	return true;
+}
+
 /* ---- the table */
 
-enum { TIDY, CHECKUP, COMPARE, TAKE_UP, NOTIFY, ROLL, RELAY, JOB_COUNT };
+enum { TIDY, CHECKUP, COMPARE, TAKE_UP, NOTIFY, ROLL, FIRMWARE, RELAY, JOB_COUNT };
 
 static const struct {
 	struct vrms_child_job_spec spec;
@@ -360,7 +379,13 @@ static const struct {
 	       .done = on_rolled},
 	      is_roll_due,
 	      "the roll does not go on: "},
-    /* It runs as long as vrmsd does. */
+    /* These run as long as vrmsd does. */
+    [FIRMWARE] = {{"vrms watch-firmware",
+		   {VRMS_BINDIR "/vrms", "watch-firmware"},
+		   .limit_ms = INT64_MAX / 2,
+		   .resets_nice = true},
+		  is_firmware_due,
+		  "firmware states are not copied: "},
     [RELAY] = {{"vrms relay",
 		{VRMS_BINDIR "/vrms", "relay"},
 		.limit_ms = INT64_MAX / 2,
@@ -419,5 +444,6 @@ void vrms_daemon_jobs_stop(void)
 	vrms_child_job_stop(&jobs[COMPARE], 0);
 	vrms_child_job_stop(&jobs[TAKE_UP], 0);
 	vrms_child_job_stop(&jobs[NOTIFY], 0);
+	vrms_child_job_stop(&jobs[FIRMWARE], 0);
 	vrms_child_job_stop(&jobs[RELAY], RELAY_STOP_MS);
 }

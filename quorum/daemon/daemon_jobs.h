@@ -9,7 +9,10 @@
  *
  * "vrms compare-definitions" synchronizes the VMs' definitions with the other hosts.  Each vrmsd
  * runs it at its start and when it gains quorum.  The first vrmsd of the group also runs it when
- * another one has joined, and once a minute.
+ * another one has joined, and once a minute.  It compares the firmware states too.
+ *
+ * "vrms watch-firmware" sends the changes that guests make to their firmware states.  It runs all
+ * the time on a host that has such a state.
  *
  * "vrms take-up-edits" sends this host's edits of definitions to all hosts.  It runs whenever a
  * file in their folder has been written.
