@@ -21,6 +21,7 @@
 #include "backup/command/restore_update.h"
 #include "backup/disk/space.h"
 #include "backup/vm/live_list.h"
+#include "cluster/firmware_state.h"
 #include "common/file.h"
 #include "common/units.h"
 #include "hypervisor/overlay.h"
@@ -217,7 +218,12 @@ static int replace_file(const struct request *request, const struct vrms_restore
 {
 	uint8_t *data VRMS_CLEANUP(vrms_freep) = NULL;
 	int rc = vrms_restore_read(request->repository, place->part, &data, error);
+	const struct vrms_known_vms *known = &request->restored_vm.known;
+	struct vrms_firmware_files files;
 
+	if (rc == 0 && known->count > 0 && vrms_firmware_files_read(known->rows[0].xml, &files)) {
+		return vrms_firmware_restore(&files, place->file, data, place->part->bytes, error);
+	}
 	return rc < 0 ? rc : vrms_file_write(place->file, data, place->part->bytes, 0600, error);
 }
 

@@ -17,6 +17,7 @@
 #include "backup/vm/live_list.h"
 #include "backup/vm/take_live.h"
 #include "backup/vm/vm_state.h"
+#include "cluster/firmware_state.h"
 #include "common/file.h"
 #include "lvm/domain.h"
 #include "lvm/mapping.h"
@@ -301,14 +302,21 @@ static int take_shut_off(struct vrms_repository *repository, const struct vrms_t
 	return rc ?: vrms_take_images(repository, take, images, vm->drive_count, ret_point, error);
 }
 
-/* Reads the VM as vrms_known_vm_open() does, and its inventory. */
+/* Reads the VM as vrms_known_vm_open() does, and its inventory.  A VM that is off may have run on
+ * another host, so its firmware state is fetched first. */
 static int read_vm(const struct vrms_cli *cli, const char *vm, struct vrms_live **ret_live,
 		   struct vrms_domain_xml **ret_vm, struct vrms_inventory *inventory,
-		   bool *ret_is_active, struct vrms_error *error)
+		   bool *ret_is_active, struct vrms_point_gaps *gaps, struct vrms_error *error)
 {
 	char *xml VRMS_CLEANUP(vrms_freep) = NULL;
+	struct vrms_error why;
 	int rc = vrms_known_vm_open(cli->connect, vm, ret_live, &xml, ret_is_active, error);
 
+	if (rc == 0 && !*ret_is_active && vrms_firmware_fetch_to_read(xml, &why) < 0) {
+		vrms_cli_note(why.text);
+		rc = add_gap(gaps, "firmware", "the current firmware state cannot be fetched",
+			     error);
+	}
 	if (rc < 0) {
 		return rc;
 	}
@@ -327,7 +335,8 @@ static int take_vm(const struct vrms_cli *cli, struct vrms_repository *repositor
 	struct vrms_point_gaps gaps VRMS_CLEANUP(vrms_point_gaps_done) = {0};
 	struct cluster_file cluster VRMS_CLEANUP(cluster_file_done) = {.files = files};
 	bool is_active = false;
-	int rc = read_vm(cli, take.vm, &live, &vm, &inventory, &is_active, error);
+	int rc = read_vm(cli, take.vm, &live, &vm, &inventory, &is_active, &gaps, error);
+	bool is_state_current = gaps.count == 0;
 
 	if (rc == 0) {
 		struct vrms_drives_choice choice = {cli->excluded.rows, cli->excluded.count,
@@ -343,7 +352,7 @@ static int take_vm(const struct vrms_cli *cli, struct vrms_repository *repositor
 	if (rc == 0) {
 		rc = add_definition(live, vm, files, error);
 	}
-	if (rc == 0) {
+	if (rc == 0 && is_state_current) {
 		rc = add_state(vm, &inventory, files, &gaps, error);
 	}
 	if (rc < 0) {

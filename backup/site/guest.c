@@ -10,6 +10,7 @@
 #include "backup/site/resource.h"
 #include "backup/vm/definition_xml.h"
 #include "backup/vm/restored_vm.h"
+#include "cluster/firmware_state.h"
 #include "common/alloc.h"
 #include "common/child.h"
 #include "common/progress.h"
@@ -244,6 +245,25 @@ static int start(struct vrms_workspace *workspace, struct vrms_restored_vm *rest
 	return rc < 0 ? rc : create_domain(workspace, xml, error);
 }
 
+/* The hosts keep the state from now on, because the guest runs long before it is a resource.  If it
+ * has run on a host that has died since, its disks need that state and not the point's. */
+static int put_state(const struct vrms_workspace *workspace,
+		     const struct vrms_restored_vm *restored, struct vrms_error *error)
+{
+	struct vrms_firmware_files files;
+	bool has_run = workspace->state != NULL;
+	bool has_files = vrms_firmware_files_read(restored->saved, &files);
+
+	files.nvram = vrms_firmware_path("", restored->nvram ?: "", "nvram");
+	int rc =
+	    has_files && has_run ? vrms_firmware_fetch(&files, VRMS_FIRMWARE_READ, NULL, error) : 0;
+
+	if (rc == 0) {
+		rc = vrms_restored_vm_put_state(restored, error);
+	}
+	return rc == 0 && has_files ? vrms_firmware_send(&files, NULL, error) : rc;
+}
+
 int vrms_guest_boot(struct vrms_workspace *workspace, struct vrms_error *error)
 {
 	struct vrms_restored_vm restored VRMS_CLEANUP(vrms_restored_vm_done) = {
@@ -265,7 +285,7 @@ int vrms_guest_boot(struct vrms_workspace *workspace, struct vrms_error *error)
 						NULL, NULL, error);
 	}
 	if (rc == 0) {
-		rc = vrms_restored_vm_put_state(&restored, error);
+		rc = put_state(workspace, &restored, error);
 	}
 	if (rc < 0 || !workspace->vm->section->is_started) {
 		return rc;

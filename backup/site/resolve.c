@@ -19,10 +19,10 @@
 #include "common/units.h"
 #include "common/word_list.h"
 #include "hypervisor/domain_xml.h"
+#include "hypervisor/firmware_files.h"
 #include "hypervisor/libvirt_connect.h"
 #include "lvm/group.h"
 
-#define LIBVIRT_NVRAM   "/var/lib/libvirt/qemu/nvram"
 #define LOCAL_DIRECTORY "/var/lib/libvirt/images"
 
 static char *directory_of(const char *path)
@@ -143,7 +143,7 @@ static int place_nvram(struct vrms_recovery *recovery, struct vrms_recovery_vm *
 	const xmlNode *os = vrms_xml_child(xmlDocGetRootElement(vm->domain), "os");
 	const char *path = vrms_xml_text(vrms_xml_child(os, "nvram")), *place;
 
-	if (path == NULL || path[0] != '/' || vrms_starts_with(path, LIBVIRT_NVRAM)) {
+	if (path == NULL || path[0] != '/' || vrms_starts_with(path, VRMS_NVRAM_FOLDER)) {
 		return 0;
 	}
 	int rc = map_directory(recovery, path, &place, error);

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "backup/disk/restore.h"
+#include "cluster/firmware_state.h"
 #include "common/file.h"
 #include "common/alloc.h"
 
@@ -80,7 +81,11 @@ static int put_file(const struct work *work, const char *name, const char *path,
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_file_write(path, data, part->bytes, 0600, error);
+	struct vrms_firmware_files files = {
+	    .nvram = vrms_firmware_path("", work->state->nvram ?: "", "nvram")};
+
+	snprintf(files.id.uuid, sizeof(files.id.uuid), "%s", work->state->uuid);
+	rc = vrms_firmware_restore(&files, path, data, part->bytes, error);
 	if (rc == 0 && strcmp(name, "nvram") != 0) {
 		give_to_swtpm(path);
 	}
@@ -93,7 +98,7 @@ static int put_all(const struct work *work, struct vrms_error *error)
 	char folder[80], path[PATH_MAX];
 	int rc = state->nvram != NULL ? put_file(work, "nvram", state->nvram, error) : 0;
 
-	snprintf(folder, sizeof(folder), "/var/lib/libvirt/swtpm/%s", state->uuid);
+	snprintf(folder, sizeof(folder), VRMS_SWTPM_FOLDER "/%s", state->uuid);
 	for (size_t i = 0; i < VRMS_COUNT_OF(tpm_versions) && rc == 0 && state->uuid[0] != '\0';
 	     i++) {
 		print_tpm_path(state->tpm_folder ?: folder, state->tpm_folder == NULL, i, path);

@@ -272,11 +272,10 @@ static void device_missing(struct vrms_check_ctx *ctx, int vm, const char *id)
 static void state_local(struct vrms_check_ctx *ctx, int vm, const char *id)
 {
 	if (report_difference(ctx, vm, id, "local_state", "UEFI variables or TPM states")) {
-		vrms_check_advise(
-		    ctx,
-		    "stop %s, copy its <nvram> to shared storage and name it there by "
-		    "vrms vm edit; for a TPM, share /var/lib/libvirt/swtpm",
-		    id);
+		vrms_check_advise(ctx,
+				  "run the same release of vrmsd on all hosts; give %s a <uuid>, "
+				  "and keep these files in libvirt's own directories",
+				  id);
 	}
 }
 
@@ -441,8 +440,10 @@ const struct vrms_check vrms_checks_domain[] = {
      "missing on a host that may get it, so the VM does not start there.",
      .vm = device_missing},
     {"vm.state-local", VRMS_WARNING, "cib definitions",
-     "The VM's UEFI variables or the state of its TPM lie on each host's own disk. After a "
-     "fail-over the guest finds blank or old ones, and may lack its boot entry or its disk key.",
+     "The VM's UEFI variables or the state of its TPM lie on each host's own disk, and vrmsd does "
+     "not copy them to all hosts. After a fail-over the guest may find blank or old ones, and lack "
+     "its boot entry or its disk key. Do not share /var/lib/libvirt/swtpm, because that prevents "
+     "live migration.",
      .vm = state_local},
     {"vm.shared", VRMS_WARNING, "cib definitions",
      "The VM writes to a disk or to UEFI variables that another resource reads, writes or is based "
@@ -452,9 +453,9 @@ const struct vrms_check vrms_checks_domain[] = {
      .vm = shared},
     {"vm.cannot-migrate", VRMS_WARNING, "cib domains definitions",
      "allow-migrate is true, but the running VM has a PCI, SCSI or mediated device of its host, a "
-     "directory of its host, or libvirt snapshots. libvirt refuses to migrate such a VM, so "
-     "vrms drain cannot move it live. When Pacemaker itself begins the migration, as for a "
-     "standby, it restarts the VM.",
+     "directory of its host, a TPM in a shared directory, or libvirt snapshots. Such a VM "
+     "cannot migrate, so vrms drain cannot move it live. When Pacemaker itself begins the "
+     "migration, as for a standby, it restarts the VM.",
      .host = cannot_migrate},
     {"vm.fsync", VRMS_WARNING, "cib definitions",
      "A disk of the VM has cache='unsafe', so QEMU drops every flush. A power cut loses what the "

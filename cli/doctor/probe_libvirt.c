@@ -24,7 +24,9 @@
 #include "common/xml_read.h"
 #include "hypervisor/domain_stats.h"
 #include "hypervisor/drift_libvirt.h"
+#include "hypervisor/firmware_files.h"
 #include "hypervisor/libvirt_connect.h"
+#include "hypervisor/local_path.h"
 #include "hypervisor/vm_state.h"
 #include "lvm/domain.h"
 #include "lvm/group.h"
@@ -73,6 +75,9 @@ static const char *find_migration_blocker(const struct vrms_xml_edit *definition
 		if (!vrms_xml_has(at, "type", "usb") && vrms_xml_child(at, "teaming") == NULL) {
 			return "a device of the host";
 		}
+	}
+	if (definition->domain->has_tpm && !vrms_path_is_local(VRMS_SWTPM_FOLDER)) {
+		return "its TPM on a shared mount of " VRMS_SWTPM_FOLDER;
 	}
 	return vrms_xml_child(definition->devices, "filesystem") != NULL ? "a directory of the host"
 	       : domain != NULL && virDomainSnapshotNum(domain, 0) > 0   ? "libvirt snapshots"

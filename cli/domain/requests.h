@@ -39,7 +39,8 @@ vrms_gather_answer_fn vrms_requests_answer;
  * disk, network, device, machine and cpu.  "unshared" is {path: identity} for the VM's own disks
  * that lie on local file systems.  Two hosts report the same identity only if they share one kernel
  * and the file is the same.  "state" is {path: {"what", "identity"}} for UEFI variables and TPM
- * state that lie there, and "machine" is the machine type with its version.
+ * state that lie there, with the identity "vrmsd" if that copies them.  "machine" is the machine
+ * type with its version.
  *
  * With "validate" libvirt parses the definition, and the answer has "valid" or the reason in
  * "invalid". */

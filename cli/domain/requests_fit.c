@@ -11,8 +11,10 @@
 #include "cluster/vm_fit.h"
 #include "common/alloc.h"
 #include "common/xml_read.h"
+#include "hypervisor/firmware_files.h"
 #include "hypervisor/local_path.h"
 #include "common/host.h"
+#include "quorum/api/ipc.h"
 
 static void add_problem(struct vrms_request_call *call, const char *kind, const char *text)
 {
@@ -27,6 +29,18 @@ static int list_volumes(const char *group, json_t **ret_volumes, struct vrms_err
 	json_auto_t *request = json_pack("{ss ss}", "verb", "volumes", "group", group);
 
 	return vrms_peers_answer(request, ret_volumes, error);
+}
+
+/* Returns whether vrmsd makes the item the same on all hosts (cluster/firmware_state.h). */
+static bool is_carried(const char *xml, const struct vrms_item *item)
+{
+	struct vrms_firmware_files files;
+	json_auto_t *status = NULL;
+
+	return vrms_firmware_files_read(xml, &files) &&
+	       (item->is_default || strcmp(item->name, files.nvram.text) == 0) &&
+	       vrms_ipc_ask(json_pack("{ss}", "command", "status"), &status,
+			    &(struct vrms_error){""}) == 0;
 }
 
 static void note_if_local(struct vrms_request_call *call, const struct vrms_item *item)
@@ -46,6 +60,9 @@ static void note_if_local(struct vrms_request_call *call, const struct vrms_item
 	if (item->kind == VRMS_ITEM_DISK || item->kind == VRMS_ITEM_DATA_FILE) {
 		json_object_set(json_object_get(call->answer, "unshared"), item->name, identity);
 	} else if (item->kind == VRMS_ITEM_NVRAM || item->kind == VRMS_ITEM_TPM_STATE) {
+		if (is_carried(vrms_field_text(call->request, "xml"), item)) {
+			json_string_set(identity, "vrmsd");
+		}
 		json_object_set_new(json_object_get(call->answer, "state"), item->name,
 				    json_pack("{ss sO}", "what", item->what, "identity", identity));
 	}

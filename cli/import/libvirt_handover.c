@@ -11,6 +11,7 @@
 #include "cli/import/record.h"
 #include "cli/vm/add.h"
 #include "cli/vm/disks.h"
+#include "cluster/firmware_state.h"
 #include "common/alloc.h"
 #include "common/file.h"
 
@@ -251,6 +252,10 @@ static int take_over(struct vrms_handover *handover, bool is_of_earlier_run)
 	}
 	int rc = start_copy(handover);
 
+	if (rc == 0) {
+		rc = vrms_firmware_import(vrms_field_text(handover->record, "definition"),
+					  task->error);
+	}
 	if (rc < 0) {
 		return rc;
 	}

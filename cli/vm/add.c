@@ -124,7 +124,9 @@ static int check_inventory(struct vrms_task *task, struct vrms_new_vm *new_vm)
 	if (rc < 0) {
 		return rc;
 	}
-	if (new_vm->vm->id != NULL) {
+	/* A copy of the variables would miss what a running guest writes until its next start. */
+	if (new_vm->vm->id != NULL &&
+	    (new_vm->imported == NULL || vrms_managed_vm_is(new_vm->imported, "stopped"))) {
 		rc = vrms_disks_plan_nvram(task, definition, items, new_vm->plan);
 	}
 	if (rc < 0) {

@@ -11,6 +11,7 @@
 #include "cli/domain/builder.h"
 #include "cli/domain/hardware.h"
 #include "cli/vm/users.h"
+#include "cluster/firmware_state.h"
 #include "common/parse.h"
 #include "common/word_list.h"
 #include "hypervisor/image_header.h"
@@ -369,8 +370,12 @@ int vrms_disks_plan_copies(struct vrms_task *task, struct vrms_xml_edit *definit
 					      "--disk: '%s' is not TARGET=FILE", text);
 		}
 	}
-	int rc = plan_copies(task, definition, original, stem, requested, plan);
+	bool reads_files = vrms_managed_vm_is(original, "stopped") && !task->options.dry_run;
+	int rc = reads_files ? vrms_firmware_fetch_to_read(definition->text, task->error) : 0;
 
+	if (rc == 0) {
+		rc = plan_copies(task, definition, original, stem, requested, plan);
+	}
 	if (rc < 0 || json_object_size(requested) == 0) {
 		return rc;
 	}

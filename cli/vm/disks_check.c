@@ -4,8 +4,10 @@
 
 #include "cli/vm/disks.h"
 #include "cli/vm/users.h"
+#include "cluster/firmware_state.h"
 #include "common/alloc.h"
 #include "common/array.h"
+#include "common/word_list.h"
 #include "lvm/group.h"
 
 static bool had_disk(const json_t *old_items, const json_t *disk)
@@ -156,6 +158,10 @@ static void consider(struct vrms_task *task, const struct vrms_xml_edit *definit
 	if (!vrms_disks_is_own(definition, item)) {
 		if (kind == VRMS_ITEM_DISK) {
 			VRMS_SAY(task, "%s stays: it is read-only or shareable", path);
+		} else if (vrms_starts_with(path, VRMS_SWTPM_FOLDER) &&
+			   vrms_firmware_is_kept(definition->domain->uuid)) {
+			VRMS_SAY(task,
+				 "all hosts delete the state of the TPM, unless a disk stays");
 		} else if (kind == VRMS_ITEM_TPM_STATE && !is_missing) {
 			VRMS_SAY(task, "%s stays: it is the state of the TPM", path);
 		}

@@ -61,10 +61,11 @@ static void report_local_state(struct vrms_task *task, const struct vrms_managed
 			is_shared &= json_equal(vrms_field_inner(fit, "state", path), state);
 		}
 		if (!is_shared) {
-			VRMS_SAY(task,
-				 "the %s %s is not on shared storage, so %s finds a blank or an "
-				 "old one after a fail-over",
-				 vrms_field_text(state, "what"), path, vm->name);
+			VRMS_SAY(
+			    task,
+			    "the %s %s is not on shared storage, and vrmsd does not copy it to all "
+			    "hosts, so %s may find a blank or an old one after a fail-over",
+			    vrms_field_text(state, "what"), path, vm->name);
 		}
 	}
 }

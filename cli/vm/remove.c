@@ -15,6 +15,8 @@
 #include "cli/base/script.h"
 #include "cli/vm/start_order.h"
 #include "cli/vm/sync.h"
+#include "cli/vm/users.h"
+#include "cluster/firmware_state.h"
 #include "common/file.h"
 
 enum { TRASH_DAYS = 30 };
@@ -83,6 +85,28 @@ static int ask_for_name(struct vrms_task *task, const struct vrms_managed_vm *vm
 			      "the answer is not '%s': nothing was removed", vm->name);
 }
 
+/* The firmware state stays as long as any disk does, which may be unreadable without it. */
+static bool loses_firmware_state(struct vrms_task *task, const struct vrms_xml_edit *definition,
+				 const json_t *paths, struct vrms_firmware_files *ret_files)
+{
+	json_t *items = NULL;
+
+	if (!vrms_firmware_files_read(definition->text, ret_files) ||
+	    !vrms_firmware_is_kept(ret_files->id.uuid) ||
+	    vrms_users_list_items(task, definition->text, &items) < 0) {
+		return false;
+	}
+	VRMS_EACH (item, items) {
+		if (vrms_field_int(item, "kind") == VRMS_ITEM_DISK &&
+		    vrms_disks_is_own(definition, item) &&
+		    !vrms_field_lists(paths, vrms_field_text(item, "name"))) {
+			VRMS_SAY(task, "the firmware state stays, because a disk does");
+			return false;
+		}
+	}
+	return vrms_vm_options(task)->delete_disks;
+}
+
 static int plan(struct vrms_task *task, struct vrms_managed_vm *vm,
 		struct vrms_xml_edit *definition, json_t *paths)
 {
@@ -106,6 +130,11 @@ static int plan(struct vrms_task *task, struct vrms_managed_vm *vm,
 		return rc;
 	}
 	rc = vrms_managed_vm_check_disks(task, vm);
+	if (rc < 0) {
+		return rc;
+	}
+	/* Only variables that are on this host can be checked for other users and deleted. */
+	rc = task->options.dry_run ? 0 : vrms_firmware_fetch_to_read(definition->text, task->error);
 	if (rc < 0) {
 		return rc;
 	}
@@ -216,6 +245,9 @@ int vrms_work_remove(struct vrms_task *task)
 	if (rc < 0) {
 		return rc;
 	}
+	struct vrms_firmware_files files;
+	bool loses_state = loses_firmware_state(task, &definition, paths, &files);
+
 	rc = save_definition(task, vm->name, vm->config, definition.text);
 	if (rc < 0) {
 		return rc;
@@ -225,6 +257,12 @@ int vrms_work_remove(struct vrms_task *task)
 		return rc;
 	}
 	rc = vrms_disks_delete(task, paths);
+	if (rc == 0 && loses_state && !task->options.dry_run) {
+		const char *nvram =
+		    vrms_field_lists(paths, files.nvram.text) ? files.nvram.text : "";
+
+		rc = vrms_firmware_remove(files.id.uuid, nvram, task->error);
+	}
 	if (rc < 0) {
 		return rc;
 	}

@@ -16,6 +16,7 @@
 #include "cli/vm/users.h"
 #include "common/format.h"
 #include "common/word_list.h"
+#include "hypervisor/firmware_files.h"
 
 enum { LIST_MS = 300000, READ_MIB_PER_S = 200 };
 
@@ -225,6 +226,22 @@ int vrms_work_points(struct vrms_task *task)
 	return 0;
 }
 
+/* The keys on the restored disks may be sealed to a TPM that has been cleared since. */
+static void match_tpm(const struct vrms_xml_edit *definition, const json_t *parts, json_t *targets)
+{
+	struct vrms_firmware_files files;
+
+	if (!vrms_firmware_files_read(definition->text, &files) || !files.has_tpm) {
+		return;
+	}
+	VRMS_EACH_FIRMWARE_PART (part) {
+		if (strcmp(*part, "nvram") != 0 && vrms_field_find(parts, "name", *part) != NULL) {
+			vrms_field_set_text(targets, *part,
+					    vrms_firmware_path(files.id.uuid, "", *part).text);
+		}
+	}
+}
+
 /* The paths that are overwritten come from the present definition, never from the repository. */
 static int match_disks(struct vrms_task *task, const struct vrms_xml_edit *definition,
 		       const json_t *items, const json_t *point, json_t *targets)
@@ -260,6 +277,7 @@ static int match_disks(struct vrms_task *task, const struct vrms_xml_edit *defin
 	if (nvram[0] == '/' && vrms_field_find(parts, "name", "nvram") != NULL) {
 		json_object_set_new(targets, "nvram", json_string(nvram));
 	}
+	match_tpm(definition, parts, targets);
 	if (domain->uuid[0] != '\0' && strcmp(domain->uuid, vrms_field_text(point, "uuid")) != 0) {
 		return vrms_task_confirm(task, "the point is of another VM that had this name");
 	}
