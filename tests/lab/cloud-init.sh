@@ -12,7 +12,8 @@ losetup --find >/dev/null || skip_all "this machine has no loop devices"
 
 vrms() { in_node node1 vrms "$@"; }
 log_in() { in_node node1 ssh -n -i /root/admin "debian@192.0.2.$1" "$2"; } # NUMBER COMMAND
-await_login() { wait_until 900 "192.0.2.$1 is configured" log_in "$1" 'test -e /run/cloud-init/result.json'; }
+# sshd starts after the stage in which cloud-init sets the name and the keys, and writes files.
+await_login() { wait_until 1500 "192.0.2.$1 lets the key in" log_in "$1" true; }
 defined() { xmllint --xpath "string($2)" - < <(in_node node1 cat "/etc/vrms/vm/$1.xml"); } # VM XPATH
 seed_of() { defined "$1" "//disk[serial='vrms-seed']/source/@dev"; }
 
@@ -51,12 +52,12 @@ fails_over() {
 	lab power off "$(host_of web2)"
 	await_login 12
 	log_in 12 "! grep $boot /proc/sys/kernel/random/boot_id"
-	contains "the data source" "$(log_in 12 'cat /run/cloud-init/result.json')" "seed=/dev/vdb"
+	contains "the data source" "$(log_in 12 'cat /run/cloud-init/status.json')" "seed=/dev/vdb"
 }
 
 cloned() {
 	local key
-	key=$(log_in 12 'cat /etc/ssh/ssh_host_ed25519_key.pub')
+	key=$(log_in 12 'sync; cat /etc/ssh/ssh_host_ed25519_key.pub')
 	KEYS=y,y typed node1 cloud-images.md 'vrms vm stop'
 	await_login 13
 	same "the name and the file of the user data" "web3 shop" "$(log_in 13 'hostname; cat /etc/role' | xargs)"

@@ -13,6 +13,13 @@ has() { # VM XPATH...
 		[ "$(xmllint --xpath "boolean($path)" dump.xml)" = true ] || fail "$1 has no $path: $(cat dump.xml)"
 	done
 }
+has_crashed() { [ "$(virsh domstate "$1")" = crashed ]; }
+boots() { # VM: with the disk boot.raw
+	virsh -q set-lifecycle-action "$1" crash preserve --config
+	virsh -q start "$1"
+	soon has_crashed "$1"
+	virsh -q destroy "$1"
+}
 exec </dev/null
 truncate -s 1M one.iso two.iso
 
@@ -30,11 +37,18 @@ printf '\xba\x05\x05\xb0\x01\xee\xf4' >boot.raw
 printf '\x55\xaa' | dd of=boot.raw bs=1 seek=510 status=none
 truncate -s 1M boot.raw
 expect 0 -- add many --memory 32M --no-start --disk boot.raw --disk={a..l}.raw,size=1M
-virsh -q set-lifecycle-action many crash preserve --config
-expect 0 -- virsh start many
-has_crashed() { [ "$(virsh domstate many)" = crashed ]; }
-soon has_crashed
-expect 0 -- virsh destroy many
+boots many
+
+# Imported machines boot with the devices that the builder adds to theirs.
+ip link add lan type bridge
+for machine in pc q35; do
+	printf '%s\n' "name: $machine" "machine: $machine" 'memory: 32' 'scsihw: pvscsi' 'scsi0: local:1/a.raw' \
+		"net0: virtio=02:00:00:00:00:0${#machine},bridge=vmbr0" >1.conf
+	expect 0 -- vrms vm import 1.conf --disk scsi0=boot.raw --to . --net lan --virt-type qemu --backup no --no-start --yes
+	boots $machine
+done
+has pc "//interface/address[@bus='0x00'][@slot='0x12']"
+has q35 "//interface/address[@bus='0x06'][@slot='0x12']" "count(//controller[@model='pcie-root-port']) = 4"
 
 expect 0 "4 GiB of memory" -- add desk --os win11 --memory 1G --disk desk.qcow2,size=8M --iso one.iso --no-start
 has desk "//os[@firmware='efi']//feature[@name='secure-boot'][@enabled='yes']" "//tpm/backend[@version='2.0']" \
@@ -50,7 +64,6 @@ done
 bring() { vrms vm import cloud.raw --name gold --memory 32M --virt-type qemu --to . --net lan --backup no "$@"; }
 seed_of() { qemu-img convert -U "$1-seed.qcow2" seed.iso && tr -d '\0\n ' <seed.iso; }
 truncate -s 1M cloud.raw
-ip link add lan type bridge
 printf '# admin\r\nssh-ed25519 AAAAkey "J\xc3\xb6rg"\r\n' >admin.pub
 echo '-----BEGIN OPENSSH PRIVATE KEY-----' >./admin
 printf '#cloud-config\npassword: sesame\n' >web.yaml
