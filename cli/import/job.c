@@ -125,6 +125,13 @@ static const char *find_mapping(const struct vrms_import_job *job, const char *n
 	const struct vrms_texts *nets = &vrms_vm_options(job->task)->nets;
 	const char *net = vrms_import_find_value(nets, network);
 
+	for (size_t i = 0; net != NULL && i < nets->count; i++) {
+		if (vrms_starts_with(nets->rows[i], vrms_task_text(job->task, "%s=", network)) &&
+		    strcmp(nets->rows[i] + strlen(network) + 1, net) != 0) {
+			VRMS_SAY(job->task, "--net sets %s again, and only its first value counts",
+				 network);
+		}
+	}
 	if (net != NULL) {
 		return net;
 	}

@@ -18,6 +18,7 @@ struct view {
 	char letters[3 * 64];
 	char **beginnings; /* names in .longs that are ours to free */
 	size_t beginning_count;
+	const char **given; /* the last text for each row of the command's table */
 };
 
 /* Texts that a "KEY=" was put before: they live as long as the settings. */
@@ -59,6 +60,13 @@ static void add(struct view *view, const char *name, int has_argument, int value
 	    (struct option){.name = name, .has_arg = has_argument, .val = value};
 }
 
+/* A command that has got an option of other commands later lists it after a "+" in .takes. */
+static bool is_later(const struct vrms_command *command, const struct vrms_param *option)
+{
+	return option->later ||
+	       vrms_text_has_word(strchrnul(command->takes ?: "", '+'), " ", option->name);
+}
+
 /* How many of the options of the first release begin like this. */
 static int count_older(const struct vrms_command *command, const char *text, size_t length)
 {
@@ -66,8 +74,8 @@ static int count_older(const struct vrms_command *command, const char *text, siz
 	int count = strncmp("help", text, length) == 0;
 
 	for (size_t n = 0; (option = vrms_command_option(command, n)) != NULL; n++) {
-		count +=
-		    !option->later && strncmp(option->obsoletes ?: option->name, text, length) == 0;
+		count += !is_later(command, option) &&
+			 strncmp(option->obsoletes ?: option->name, text, length) == 0;
 	}
 	return count;
 }
@@ -81,7 +89,8 @@ static int keep_beginnings(struct view *view, const struct vrms_command *command
 	size_t shared = 0;
 
 	for (size_t n = 0; (option = vrms_command_option(command, n)) != NULL; n++) {
-		bool is_newer = option->later || (option->obsoletes != NULL && option != older);
+		bool is_newer =
+		    is_later(command, option) || (option->obsoletes != NULL && option != older);
 		size_t length = 0;
 
 		while (is_newer && option->name[length] != '\0' &&
@@ -111,6 +120,7 @@ static void free_view(struct view *view)
 	}
 	free(view->beginnings);
 	free(view->longs);
+	free(view->given);
 }
 
 static int fill_view(struct view *view, const struct vrms_command *command)
@@ -126,7 +136,8 @@ static int fill_view(struct view *view, const struct vrms_command *command)
 	}
 	view->longs = calloc(names, sizeof(*view->longs));
 	view->beginnings = calloc(names, sizeof(*view->beginnings));
-	if (view->longs == NULL || view->beginnings == NULL) {
+	view->given = calloc(command->option_count + 1, sizeof(*view->given));
+	if (view->longs == NULL || view->beginnings == NULL || view->given == NULL) {
 		return -ENOMEM;
 	}
 	if (command->ends_at_argument || command->parts != NULL) {
@@ -144,7 +155,7 @@ static int fill_view(struct view *view, const struct vrms_command *command)
 			*letter++ = option->option;
 			letter = stpcpy(letter, argument_of(option) == no_argument ? "" : ":");
 		}
-		rc = option->later || option->obsoletes != NULL
+		rc = is_later(command, option) || option->obsoletes != NULL
 			 ? 0
 			 : keep_beginnings(view, command, option, value);
 	}
@@ -266,6 +277,41 @@ static int take(const struct vrms_param *option, const char *text, void *setting
 	return 0;
 }
 
+/* Says so when the list's newest KEY=VALUE has the key of an earlier one with another value. */
+static void note_repeated_key(const struct vrms_param *option, const struct vrms_texts *list)
+{
+	const char *newest = list->rows[list->count - 1];
+	size_t length = strcspn(newest, "=");
+
+	for (size_t i = 0; i + 1 < list->count; i++) {
+		if (strncmp(list->rows[i], newest, length + 1) == 0 &&
+		    strcmp(list->rows[i], newest) != 0) {
+			fprintf(stderr, "note: --%s sets %.*s again, and only one value counts\n",
+				option->name, (int)length, newest);
+			return;
+		}
+	}
+}
+
+/* Scripts override their defaults by repeating an option, so that is no error.  The note leaves the
+ * values out, because they may be secrets.  `earlier` has the option's last text, or NULL.  A
+ * list has keys if its usage shows a "=", or if its row says .unique. */
+static void note_repeat(const struct vrms_param *option, const char *text, const char **earlier,
+			const void *settings)
+{
+	if (option->type != VRMS_PARAM_LIST) {
+		if (*earlier != NULL && strcmp(*earlier, text) != 0) {
+			fprintf(stderr,
+				"note: --%s is given again, and only its last value counts\n",
+				option->name);
+		}
+		*earlier = text;
+	} else if (option->key != NULL || option->unique ||
+		   strchr(option->value ?: "", '=') != NULL) {
+		note_repeated_key(option, (const void *)((const char *)settings + option->offset));
+	}
+}
+
 /* From the environment, else from the table. */
 static int set_default(const struct vrms_param *option, void *settings, struct vrms_error *error)
 {
@@ -326,6 +372,11 @@ static int read_options(struct vrms_call *call, int argc, char **argv, const str
 
 		if (option != NULL) {
 			rc = take(option, optarg, call->settings, error);
+			if (rc == 0) {
+				note_repeat(option, optarg ?: "",
+					    &view->given[option - call->command->options],
+					    call->settings);
+			}
 		} else if (found == HELP || found == 'h') {
 			*ret_wish = VRMS_WISH_HELP;
 			return 0;

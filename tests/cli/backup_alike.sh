@@ -28,6 +28,10 @@ prints '.holds and .sequence == 3 and .disks[0].bytes == 1048576' restore web@LA
 prints '(.holds | not) and (.error | contains("web@9"))' restore web@9 --output out
 prints '.lost_blocks == 0' repair
 expect 0 '--rate 100 has no unit' -- vrms-backup take --rate 100 --help
+expect 0 '--rate is given again' -- vrms-backup take --rate 1M --rat 2M --help
+expect 0 '--disk sets vda again' -- vrms-backup restore --disk vda=a --disk vdb=b --disk vda=c --help
+vrms-backup take --rate 1M --rate 1M --json --json --image vda=a --image vdaa=b --exclude a --exclude b --help 2>notes >/dev/null
+prints_nothing cat notes
 
 [ "$(vrms-backup --complete restore we | xargs)" = 'web@1 web@2 web@3' ] || fail "the points are not completed"
 [ "$(env -u VRMS_BACKUP_REPOSITORY vrms-backup --complete list -r points '')" = web ] ||
