@@ -13,12 +13,20 @@ enum { VLAN_MAX = 4094 };
 
 /* ---- the machine */
 
-static void use_uefi(xmlNode *os, bool has_secure_boot)
+void vrms_builder_set_firmware(struct vrms_xml_edit *definition, bool is_uefi, bool has_secure_boot)
 {
 	const char *secure = has_secure_boot ? "yes" : "no";
+	xmlNode *os = vrms_xml_ensure(definition->root, "os");
+
+	vrms_xml_remove_all(os, "firmware");
+	vrms_xml_remove_all(os, "loader");
+	vrms_xml_remove_all(os, "nvram");
+	vrms_xml_set(os, "firmware", is_uefi ? "efi" : NULL);
+	if (!is_uefi) {
+		return;
+	}
 	xmlNode *firmware = vrms_xml_add(os, "firmware", NULL);
 
-	vrms_xml_set(os, "firmware", "efi");
 	vrms_xml_add(firmware, "feature", "enabled", secure, "name", "enrolled-keys", NULL);
 	vrms_xml_add(firmware, "feature", "enabled", secure, "name", "secure-boot", NULL);
 }
@@ -69,9 +77,7 @@ int vrms_builder_open(struct vrms_xml_edit *definition, const struct vrms_builde
 	vrms_xml_add_copy(root, model->cpu);
 	vrms_xml_edit_set_sizes(definition, model->memory_mib, model->cpu_count,
 				model->cores_per_socket);
-	if (model->is_uefi) {
-		use_uefi(os, model->has_secure_boot);
-	}
+	vrms_builder_set_firmware(definition, model->is_uefi, model->has_secure_boot);
 	if (model->has_tpm) {
 		vrms_builder_add_tpm(definition);
 	}
@@ -103,21 +109,23 @@ xmlNode *vrms_builder_add_disk_on(struct vrms_xml_edit *definition,
 	return element;
 }
 
-/* The CD gets a SCSI target of its own, because libvirt and the import put disks on the target 0.
+/* The drive gets a SCSI target of its own, because libvirt and the import put disks on the target
+ * 0.
  */
-static void place_on_virtio_scsi(xmlNode *cd, int target)
+static void place_on_virtio_scsi(xmlNode *drive, int target)
 {
-	const xmlNode *controller = vrms_xml_find(cd->parent, "controller", "model", "virtio-scsi");
+	const xmlNode *controller =
+	    vrms_xml_find(drive->parent, "controller", "model", "virtio-scsi");
 
 	for (int index = 0; controller == NULL; index++) {
-		if (vrms_hardware_find_scsi(cd->parent, index) == NULL) {
+		if (vrms_hardware_find_scsi(drive->parent, index) == NULL) {
 			controller =
-			    VRMS_ALLOCATED(vrms_xml_add(cd->parent, "controller", "type", "scsi",
+			    VRMS_ALLOCATED(vrms_xml_add(drive->parent, "controller", "type", "scsi",
 							"index", vrms_format("%d", index).text,
 							"model", "virtio-scsi", NULL));
 		}
 	}
-	vrms_xml_add(cd, "address", "type", "drive", "controller",
+	vrms_xml_add(drive, "address", "type", "drive", "controller",
 		     vrms_xml_get(controller, "index"), "target", vrms_format("%d", target).text,
 		     NULL);
 }
@@ -136,14 +144,16 @@ xmlNode *vrms_builder_add_disk(struct vrms_xml_edit *definition,
 		target[2]++;
 	}
 	named.target = target;
-	if (!disk->is_cdrom || is_windows ||
-	    (first != NULL && !vrms_starts_with(vrms_hardware_controller(first), "virtio"))) {
+	const char *boots_by = first == NULL ? "virtio" : vrms_hardware_controller(first);
+
+	if (!is_sd || is_windows ||
+	    !vrms_starts_with(boots_by, disk->is_cdrom ? "virtio" : "virtio-scsi")) {
 		return vrms_builder_add_disk_on(definition, &named, is_sd ? "sata" : "virtio");
 	}
-	xmlNode *cd = VRMS_ALLOCATED(vrms_builder_add_disk_on(definition, &named, "scsi"));
+	xmlNode *drive = VRMS_ALLOCATED(vrms_builder_add_disk_on(definition, &named, "scsi"));
 
-	place_on_virtio_scsi(cd, target[2] - 'a' + 1);
-	return cd;
+	place_on_virtio_scsi(drive, target[2] - 'a' + 1);
+	return drive;
 }
 
 /* ---- other devices */

@@ -36,6 +36,10 @@ VRMS_MUST_CHECK int vrms_builder_open(struct vrms_xml_edit *definition,
 				      const struct vrms_builder_model *model,
 				      struct vrms_error *error);
 
+/* Replaces the firmware, and drops the path of the UEFI variables. */
+void vrms_builder_set_firmware(struct vrms_xml_edit *definition, bool is_uefi,
+			       bool has_secure_boot);
+
 /* Adds a disk or a CD with the free target disk->target on this bus, and returns its element. */
 xmlNode *vrms_builder_add_disk_on(struct vrms_xml_edit *definition,
 				  const struct vrms_xml_edit_disk *disk, const char *bus);
@@ -43,6 +47,7 @@ xmlNode *vrms_builder_add_disk_on(struct vrms_xml_edit *definition,
 /* Does the same, but chooses the bus, and the next free target if disk->target is NULL.  A target
  * has one letter.  `is_windows` selects devices for which the installer of Windows has drivers.  A
  * CD goes on virtio-scsi, whose controller is added if need be, unless the VM boots without virtio.
+ * So does a disk sdX of a VM that boots from virtio-scsi.
  */
 enum { VRMS_BUILDER_DISKS_MAX = 26 };
 xmlNode *vrms_builder_add_disk(struct vrms_xml_edit *definition,

@@ -9,8 +9,7 @@
 #include "common/parse.h"
 #include "common/word_list.h"
 
-#define RECORD       "before-virtio"
-#define RECORD_SPACE "urn:vrms:before-virtio"
+#define RECORD "before-virtio"
 
 /* libvirt puts so many disks without an address on one SCSI controller
  * (virDomainDiskDefAssignAddress()). */
@@ -202,6 +201,31 @@ static xmlNode *find_card(const xmlNode *devices, const char *mac)
 	return NULL;
 }
 
+const char *vrms_hardware_key(const xmlNode *device)
+{
+	return vrms_xml_is_named(device, "disk") ? vrms_hardware_target(device) : mac_of(device);
+}
+
+xmlNode *vrms_hardware_find_device(const xmlNode *devices, const char *key)
+{
+	return key[0] == '\0' ? NULL : vrms_hardware_find_disk(devices, key) ?: find_card(devices, key);
+}
+
+xmlNode *vrms_hardware_scsi_of(const xmlNode *devices, const xmlNode *device)
+{
+	bool is_scsi = vrms_xml_is_named(device, "disk") && strcmp(bus_of(device), "scsi") == 0;
+
+	return is_scsi ? vrms_hardware_find_scsi(devices, scsi_index_of(device)) : NULL;
+}
+
+void vrms_hardware_eject(xmlNode *drive)
+{
+	vrms_xml_remove_all(drive, "source");
+	vrms_xml_remove_all(drive, "auth");
+	vrms_xml_remove_all(drive, "backingStore");
+	vrms_xml_set(drive, "type", "file");
+}
+
 /* On a q35 machine, libvirt gives virtio and e1000e a root port, and puts other cards behind a PCI
  * bridge (qemuDomainDeviceCalculatePCIConnectFlags()). */
 bool vrms_hardware_lacks_addresses(const struct vrms_xml_edit *definition)
@@ -216,46 +240,44 @@ bool vrms_hardware_lacks_addresses(const struct vrms_xml_edit *definition)
 	return false;
 }
 
-void vrms_hardware_copy_addresses(struct vrms_xml_edit *definition,
-				  const struct vrms_xml_edit *live)
+/* ---- records */
+
+xmlNode *vrms_hardware_find_record(const struct vrms_xml_edit *definition, const char *name)
 {
-	VRMS_XML_FOR_EACH (card, definition->devices, "interface") {
-		if (vrms_xml_child(card, "address") == NULL) {
-			vrms_xml_add_copy(card,
-					  vrms_xml_child(find_card(live->devices, mac_of(card)),
-							 "address"));
-		}
+	return vrms_xml_child(vrms_xml_child(definition->root, "metadata"), name);
+}
+
+xmlNode *vrms_hardware_ensure_record(struct vrms_xml_edit *definition, const char *name)
+{
+	xmlNode *record =
+	    VRMS_ALLOCATED(vrms_xml_ensure(vrms_xml_ensure(definition->root, "metadata"), name));
+
+	if (record->ns == NULL) {
+		xmlSetNs(record, xmlNewNs(record, BAD_CAST vrms_format("urn:vrms:%s", name).text,
+					  BAD_CAST "vrms"));
 	}
-	/* An address names a bus by the index of its controller. */
-	VRMS_XML_FOR_EACH (controller, definition->devices, "controller") {
-		if (vrms_xml_has(controller, "type", "pci")) {
-			vrms_xml_remove(controller);
-		}
+	return record;
+}
+
+bool vrms_hardware_remove_record(struct vrms_xml_edit *definition, const char *name)
+{
+	xmlNode *metadata = vrms_xml_child(definition->root, "metadata");
+	bool had_record = vrms_xml_child(metadata, name) != NULL;
+
+	vrms_xml_remove_all(metadata, name);
+	if (vrms_xml_child(metadata, NULL) == NULL) {
+		vrms_xml_remove(metadata);
 	}
-	VRMS_XML_FOR_EACH (controller, live->devices, "controller") {
-		if (vrms_xml_has(controller, "type", "pci")) {
-			vrms_xml_add_copy(definition->devices, controller);
-		}
-	}
+	return had_record;
 }
 
 /* ---- to virtio.  The record has a <card>, <controller> or <disk> for each changed device. */
 
-static xmlNode *find_record(const struct vrms_xml_edit *definition)
-{
-	return vrms_xml_child(vrms_xml_child(definition->root, "metadata"), RECORD);
-}
-
 static xmlNode *note(struct vrms_xml_edit *definition, const char *kind, const char *key,
 		     const char *model)
 {
-	xmlNode *record = find_record(definition);
+	xmlNode *record = vrms_hardware_ensure_record(definition, RECORD);
 
-	if (record == NULL) {
-		record = VRMS_ALLOCATED(
-		    vrms_xml_add(vrms_xml_ensure(definition->root, "metadata"), RECORD, NULL));
-		xmlSetNs(record, xmlNewNs(record, BAD_CAST RECORD_SPACE, BAD_CAST "vrms"));
-	}
 	return vrms_xml_add(record, kind, "key", key, "model", model, NULL);
 }
 
@@ -360,7 +382,8 @@ static void remove_unused_scsi(xmlNode *devices, int index)
 
 int vrms_hardware_undo_virtio(struct vrms_xml_edit *definition, struct vrms_error *error)
 {
-	xmlNode *record = find_record(definition), *devices = definition->devices;
+	xmlNode *record = vrms_hardware_find_record(definition, RECORD),
+		*devices = definition->devices;
 	int count = 0;
 
 	if (record == NULL) {
@@ -392,11 +415,6 @@ int vrms_hardware_undo_virtio(struct vrms_xml_edit *definition, struct vrms_erro
 		}
 		count++;
 	}
-	xmlNode *metadata = record->parent;
-
-	vrms_xml_remove(record);
-	if (vrms_xml_child(metadata, NULL) == NULL) {
-		vrms_xml_remove(metadata);
-	}
+	vrms_hardware_remove_record(definition, RECORD);
 	return count;
 }

@@ -53,10 +53,25 @@ bool vrms_hardware_has_secure_boot(const xmlNode *domain);
 const char *vrms_hardware_card_model(const xmlNode *card);
 
 /* Returns whether a card would get another PCI address with virtio, because the definition leaves
- * the address to libvirt.  vrms_hardware_copy_addresses() takes it from the running domain. */
+ * the address to libvirt.  vrms_pci_copy_addresses() takes it from the running domain. */
 bool vrms_hardware_lacks_addresses(const struct vrms_xml_edit *definition);
-void vrms_hardware_copy_addresses(struct vrms_xml_edit *definition,
-				  const struct vrms_xml_edit *live);
+
+/* The key of a disk is its target, and that of a card is its MAC address.  Others have the key "".
+ */
+const char *vrms_hardware_key(const xmlNode *device);
+xmlNode *vrms_hardware_find_device(const xmlNode *devices, const char *key);
+
+/* Returns the controller of a SCSI disk among `devices`, which may be another domain's, or NULL. */
+xmlNode *vrms_hardware_scsi_of(const xmlNode *devices, const xmlNode *device);
+
+/* Leaves the drive without an image. */
+void vrms_hardware_eject(xmlNode *drive);
+
+/* A record is the element NAME in <metadata>, with the namespace "urn:vrms:NAME".  The last
+ * function returns whether there was one. */
+xmlNode *vrms_hardware_find_record(const struct vrms_xml_edit *definition, const char *name);
+xmlNode *vrms_hardware_ensure_record(struct vrms_xml_edit *definition, const char *name);
+bool vrms_hardware_remove_record(struct vrms_xml_edit *definition, const char *name);
 
 /* Both change the tree and return the number of devices that they have changed.  The first needs
  * the cards' MAC addresses, and returns -ENOTSUP if the VM would boot from another disk.  The

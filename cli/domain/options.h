@@ -16,7 +16,7 @@ struct vrms_vm_options {
 
 	/* add, import, clone and edit take these for the definition. */
 	const char *os, *firmware, *virt_type, *config_folder;
-	struct vrms_texts disks, nets, isos;
+	struct vrms_texts disks, nets, isos, removals;
 	uint64_t memory_bytes;
 	int64_t cpu_count;
 	bool tpm, no_watchdog, no_agent, no_start, running, virtio, no_virtio, from_running;

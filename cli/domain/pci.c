@@ -6,6 +6,7 @@
 
 enum {
 	SPARE_PORTS = 8,
+	ANY_FUNCTION = -1,
 	/* The chipset and the screen have the slots before this one, and on q35 the slot 31. */
 	FIRST_SLOT = 3,
 	LAST_SLOT = 30,
@@ -33,13 +34,14 @@ static int number_of(const xmlNode *element, const char *name)
 	return (uint8_t)strtol(vrms_xml_get(element, name) ?: "0", NULL, 0);
 }
 
-static bool is_taken(const xmlNode *devices, int bus, int slot)
+static bool is_taken(const xmlNode *devices, int bus, int slot, int function)
 {
 	VRMS_XML_FOR_EACH (device, devices, NULL) {
 		const xmlNode *address = vrms_xml_find(device, "address", "type", "pci");
 
 		if (address != NULL && number_of(address, "bus") == bus &&
-		    number_of(address, "slot") == slot) {
+		    number_of(address, "slot") == slot &&
+		    (function == ANY_FUNCTION || number_of(address, "function") == function)) {
 			return true;
 		}
 	}
@@ -49,7 +51,7 @@ static bool is_taken(const xmlNode *devices, int bus, int slot)
 static void place_on_bus(xmlNode *device, int bus, int first_slot)
 {
 	for (int slot = first_slot; slot <= LAST_SLOT; slot++) {
-		if (!is_taken(device->parent, bus, slot)) {
+		if (!is_taken(device->parent, bus, slot, ANY_FUNCTION)) {
 			vrms_pci_add_address(device, bus, slot, 0);
 			return;
 		}
@@ -84,7 +86,7 @@ void vrms_pci_place(struct vrms_xml_edit *definition, xmlNode *device)
 		int bus = number_of(port, "index");
 
 		if (vrms_xml_has(port, "model", "pcie-root-port") && bus > 0 &&
-		    !is_taken(definition->devices, bus, 0)) {
+		    !is_taken(definition->devices, bus, 0, ANY_FUNCTION)) {
 			vrms_pci_add_address(device, bus, 0, 0);
 			return;
 		}
@@ -145,5 +147,95 @@ void vrms_pci_place_all(struct vrms_xml_edit *definition)
 		     0, first_slot);
 	for (int i = 0; i < SPARE_PORTS && find_bridge(definition) == NULL; i++) {
 		add_port(devices);
+	}
+}
+
+bool vrms_pci_lacks_address(const xmlNode *device)
+{
+	return vrms_xml_child(device, "address") == NULL &&
+	       (vrms_xml_is_named(device, "interface") || vrms_hardware_key(device)[0] == 'v' ||
+		(vrms_xml_is_named(device, "controller") && vrms_xml_has(device, "type", "scsi")));
+}
+
+/* ---- the addresses of a running domain */
+
+static bool agrees(const xmlNode *defined, const xmlNode *live, const char *name)
+{
+	return vrms_xml_get(defined, name) == NULL ||
+	       vrms_xml_has(live, name, vrms_xml_get(defined, name));
+}
+
+/* A running card on a network of libvirt may show another type.  The model of a controller with an
+ * index may have been changed for the next start. */
+static xmlNode *find_twin(const xmlNode *running, const xmlNode *device)
+{
+	if (vrms_hardware_key(device)[0] != '\0') {
+		return vrms_hardware_find_device(running, vrms_hardware_key(device));
+	}
+	VRMS_XML_FOR_EACH (twin, running, (const char *)device->name) {
+		if (vrms_xml_is_named(device, "interface") ||
+		    (agrees(device, twin, "type") &&
+		     agrees(device, twin,
+			    vrms_xml_get(device, "index") != NULL ? "index" : "model"))) {
+			return twin;
+		}
+	}
+	return NULL;
+}
+
+static void copy_address(xmlNode *device, const xmlNode *twin)
+{
+	const xmlNode *address = vrms_xml_find(twin, "address", "type", "pci");
+
+	if (vrms_xml_child(device, "mac") == NULL) {
+		vrms_xml_add_copy(device, vrms_xml_child(twin, "mac"));
+	}
+	if (vrms_xml_get(device, "index") == NULL) {
+		vrms_xml_set(device, "index", vrms_xml_get(twin, "index"));
+	}
+	if (vrms_xml_child(device, "address") == NULL && !vrms_xml_has(device, "model", "none") &&
+	    agrees(device, twin, "bus") &&
+	    agrees(vrms_xml_child(device, "target"), vrms_xml_child(twin, "target"), "bus") &&
+	    !is_taken(device->parent, number_of(address, "bus"), number_of(address, "slot"),
+		      number_of(address, "function"))) {
+		vrms_xml_add_copy(device, address);
+	}
+}
+
+/* Treats the devices that have a key or an index, or the others.  Each twin leaves `running`. */
+static void copy_from_twins(xmlNode *devices, xmlNode *running, bool are_named)
+{
+	VRMS_XML_FOR_EACH (device, devices, NULL) {
+		if (are_named == (vrms_hardware_key(device)[0] != '\0' ||
+				  vrms_xml_get(device, "index") != NULL)) {
+			xmlNode *twin = find_twin(running, device);
+
+			copy_address(device, twin);
+			vrms_xml_remove(twin);
+		}
+	}
+}
+
+void vrms_pci_copy_addresses(struct vrms_xml_edit *definition, const struct vrms_xml_edit *live)
+{
+	xmlDoc *scratch VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_new("domain");
+	xmlNode *running = vrms_xml_add_copy(xmlDocGetRootElement(scratch), live->devices),
+		*devices = definition->devices;
+
+	if (vrms_hardware_is_q35(definition->root) != vrms_hardware_is_q35(live->root)) {
+		return;
+	}
+	copy_from_twins(devices, running, true);
+	copy_from_twins(devices, running, false);
+	VRMS_XML_FOR_EACH (twin, running, NULL) {
+		if (vrms_xml_is_named(twin, "controller") ||
+		    (vrms_xml_is_named(twin, "memballoon") &&
+		     vrms_xml_child(devices, "memballoon") == NULL)) {
+			xmlNode *device = vrms_xml_add_copy(devices, twin);
+
+			vrms_xml_remove_all(device, "alias");
+			vrms_xml_remove_all(device, "address");
+			copy_address(device, twin);
+		}
 	}
 }

@@ -24,4 +24,11 @@ void vrms_pci_place(struct vrms_xml_edit *definition, xmlNode *device);
 /* Gives all devices of a definition from builder.h an address, and adds spare root ports. */
 void vrms_pci_place_all(struct vrms_xml_edit *definition);
 
+/* Returns whether the device is a card, a virtio disk or a SCSI controller without an address. */
+bool vrms_pci_lacks_address(const xmlNode *device);
+
+/* Copies from the running domain what libvirt has chosen at its start: the PCI addresses, the MAC
+ * addresses, the controllers and the balloon.  What the definition states stays as it is. */
+void vrms_pci_copy_addresses(struct vrms_xml_edit *definition, const struct vrms_xml_edit *live);
+
 #endif

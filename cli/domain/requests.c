@@ -138,6 +138,7 @@ static int inspect(struct vrms_request_call *call)
 					 is_persistent &&
 					     virDomainHasManagedSaveImage(call->domain, 0) == 1,
 					 "snapshots", snapshots > 0 ? snapshots : 0));
+	vrms_field_set_bool(call->answer, "plugs", true);
 	int rc = report_xml(call, "live", 0);
 
 	if (rc < 0) {
@@ -322,6 +323,10 @@ static const struct handler {
     {"drift", DOMAIN, report_drift},
     {"job", DOMAIN, report_job},
     {"blockresize", DOMAIN, grow_disk},
+    {"attach-device", DOMAIN, vrms_request_plug},
+    {"detach-device", DOMAIN, vrms_request_plug},
+    {"update-device", DOMAIN, vrms_request_plug},
+    {"setvcpus", DOMAIN, vrms_request_plug},
     {"start", DOMAIN, map_volumes, virDomainCreate},
     {"shutdown", DOMAIN, .act = virDomainShutdown},
     {"destroy", DOMAIN, .act = virDomainDestroy},

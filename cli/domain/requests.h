@@ -46,6 +46,12 @@ vrms_gather_answer_fn vrms_requests_answer;
  * "invalid". */
 int vrms_request_fit(struct vrms_request_call *call);
 
+/* Does to the running domain what the virsh command in "verb" does with "value", which is a
+ * device's XML or a count.  It maps the volumes of a new disk first.  If the domain cannot take the
+ * change while it runs, the request succeeds with the reason in "unable".  A host that knows these
+ * verbs has "plugs" in its answer to "look". */
+int vrms_request_plug(struct vrms_request_call *call);
+
 /* Undefines a domain, and keeps its UEFI variables and its TPM's state.  Returns 0 or -1. */
 int vrms_request_undefine(virDomainPtr domain);
 

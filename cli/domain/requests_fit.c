@@ -10,11 +10,15 @@
 #include "cli/domain/requests.h"
 #include "cluster/vm_fit.h"
 #include "common/alloc.h"
+#include "common/file.h"
+#include "common/format.h"
 #include "common/xml_read.h"
 #include "hypervisor/firmware_files.h"
 #include "hypervisor/local_path.h"
 #include "common/host.h"
 #include "quorum/api/ipc.h"
+
+enum { BRIDGE_VLANS_SINCE = 11000000 }; /* libvirt 11.0 */
 
 static void add_problem(struct vrms_request_call *call, const char *kind, const char *text)
 {
@@ -98,6 +102,54 @@ static int check_items(struct vrms_request_call *call, const char *xml)
 	return rc;
 }
 
+/* Returns the definition of one of libvirt's networks, or NULL. */
+static xmlDoc *read_network(virConnectPtr connection, const char *name)
+{
+	virNetworkPtr network = name == NULL ? NULL : virNetworkLookupByName(connection, name);
+
+	if (network == NULL) {
+		return NULL;
+	}
+	char *text VRMS_CLEANUP(vrms_freep) = virNetworkGetXMLDesc(network, 0);
+
+	virNetworkFree(network);
+	return vrms_xml_parse(text);
+}
+
+/* An older libvirt refuses a tag on a Linux bridge, but only at the start
+ * (virDomainActualNetDefValidate()).  A bridge that does not filter ignores the tags of its ports.
+ * Open vSwitch, which has a <virtualport>, needs neither. */
+static void check_vlan(struct vrms_request_call *call, const xmlNode *card)
+{
+	const xmlNode *source = vrms_xml_child(card, "source");
+	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) =
+	    read_network(call->connection, vrms_xml_get(source, "network"));
+	const xmlNode *network = xmlDocGetRootElement(document);
+	const char *bridge = vrms_xml_get(vrms_xml_child(network, "bridge"), "name")
+				 ?: vrms_xml_get(source, "bridge");
+	char *filters VRMS_CLEANUP(vrms_freep) = NULL;
+	unsigned long version = 0;
+
+	if (bridge == NULL || vrms_xml_child(card, "virtualport") != NULL ||
+	    vrms_xml_search(network, "virtualport", "type", "openvswitch") != NULL) {
+		return;
+	}
+	const struct vrms_format path =
+	    vrms_format("/sys/class/net/%s/bridge/vlan_filtering", bridge);
+
+	if (virConnectGetLibVersion(call->connection, &version) == 0 &&
+	    version < BRIDGE_VLANS_SINCE) {
+		add_problem(call, "network",
+			    vrms_format("a VLAN on the bridge %s needs libvirt 11.0", bridge).text);
+	} else if (!vrms_field_true(call->request, "afar") &&
+		   (vrms_file_read(path.text, PATH_MAX, &filters, NULL, NULL) < 0 ||
+		    filters[0] != '1')) {
+		add_problem(
+		    call, "network",
+		    vrms_format("a VLAN on the bridge %s needs vlan_filtering", bridge).text);
+	}
+}
+
 /* Only the QEMU driver has UEFI variables and a TPM's state, and knows these flags. */
 int vrms_request_undefine(virDomainPtr domain)
 {
@@ -148,6 +200,11 @@ int vrms_request_fit(struct vrms_request_call *call)
 	rc = check_items(call, definition.text);
 	if (rc < 0) {
 		return rc;
+	}
+	VRMS_XML_FOR_EACH (card, definition.devices, "interface") {
+		if (vrms_xml_child(card, "vlan") != NULL) {
+			check_vlan(call, card);
+		}
 	}
 	rc = vrms_fit_check_machine(call->connection, definition.root, &machine, &why);
 	if (rc < 0) {

@@ -103,9 +103,7 @@ void vrms_xml_edit_move_disk(struct vrms_xml_edit *definition, const char *targe
 	if (disk->is_device && vrms_xml_has(element, "type", "file")) {
 		vrms_xml_set(vrms_xml_child(element, "driver"), "discard", NULL);
 	}
-	vrms_xml_remove_all(element, "source");
-	vrms_xml_remove_all(element, "auth");
-	vrms_xml_remove_all(element, "backingStore");
+	vrms_hardware_eject(element);
 	vrms_xml_set(element, "type", disk->is_device ? "block" : "file");
 	vrms_xml_set(vrms_xml_ensure(element, "driver"), "type", disk->format);
 	/* Other hosts write to the device too, so this host must not cache it. */
@@ -124,13 +122,21 @@ static xmlNode *set_memory(xmlNode *root, const char *name, uint64_t mib)
 	return vrms_xml_set_text(element, vrms_format("%" PRIu64, mib).text);
 }
 
+/* A guest that is too small for more memory gets no room for processors either. */
+static int64_t grown_cpu_count(int64_t cpu_count, uint64_t memory_mib)
+{
+	return memory_mib < GROWING_MIB_MIN
+		   ? cpu_count
+		   : MAX(cpu_count, MIN(GROWTH * cpu_count, GROWN_CPUS_MAX));
+}
+
 /* The processors are cores, because the editions of Windows for desktops use at most two sockets.
  * libvirt plugs memory only into a NUMA cell (qemuDomainDefValidateMemoryHotplug()). */
 void vrms_xml_edit_set_sizes(struct vrms_xml_edit *definition, uint64_t memory_mib,
 			     int64_t cpu_count, int64_t cores_per_socket)
 {
 	xmlNode *root = definition->root, *cpu = vrms_xml_ensure(root, "cpu");
-	int64_t most = MAX(cpu_count, MIN(GROWTH * cpu_count, GROWN_CPUS_MAX)), cores = most;
+	int64_t most = grown_cpu_count(cpu_count, memory_mib), cores = most;
 
 	if (cores_per_socket > 1 && cpu_count % cores_per_socket == 0) {
 		most = cpu_count;
@@ -155,44 +161,84 @@ void vrms_xml_edit_set_sizes(struct vrms_xml_edit *definition, uint64_t memory_m
 	}
 }
 
-/* Returns whether vrms_xml_edit_set_sizes() would replace nothing but its own elements. */
-static bool has_plain_sizes(const struct vrms_xml_edit *definition)
+int64_t vrms_xml_edit_cpus_max(const struct vrms_xml_edit *definition)
 {
-	const xmlNode *root = definition->root, *cpu = vrms_xml_child(root, "cpu");
+	return strtoll(vrms_xml_text(vrms_xml_child(definition->root, "vcpu")) ?: "1", NULL, 10);
+}
 
-	return vrms_xml_has(vrms_xml_child(cpu, "topology"), "sockets", "1") &&
-	       vrms_xml_has(vrms_xml_child(cpu, "topology"), "threads", "1") &&
-	       xmlChildElementCount(vrms_xml_child(cpu, "numa")) <= 1 &&
-	       vrms_xml_child(root, "vcpus") == NULL && vrms_xml_child(root, "cputune") == NULL &&
-	       vrms_xml_child(definition->devices, "memory") == NULL;
+/* The next two functions return NULL, or the element that prevents the change. */
+
+/* The one NUMA cell gets all memory, also that of modules which were plugged. */
+static const xmlNode *resize_memory(struct vrms_xml_edit *definition, uint64_t mib)
+{
+	xmlNode *root = definition->root,
+		*numa = vrms_xml_child(vrms_xml_child(root, "cpu"), "numa");
+	xmlNode *cell = vrms_xml_child(numa, "cell");
+	uint64_t most_mib = vrms_drift_memory_mib(vrms_xml_child(root, "maxMemory"));
+
+	if (vrms_xml_next(cell, "cell") != NULL) {
+		return numa;
+	}
+	VRMS_XML_FOR_EACH (module, definition->devices, "memory") {
+		if (!vrms_xml_has(module, "model", "dimm")) {
+			return module;
+		}
+		vrms_xml_remove(module);
+	}
+	/* QEMU refuses slots for which the maximum leaves no room. */
+	if (most_mib > 0 && mib >= most_mib) {
+		set_memory(root, "maxMemory", MIN(GROWTH * mib, GROWN_MIB_MAX));
+		if (mib >= GROWN_MIB_MAX) {
+			vrms_xml_remove_all(root, "maxMemory");
+		}
+	}
+	set_memory(root, "memory", mib);
+	vrms_xml_remove_all(root, "currentMemory");
+	vrms_xml_set(cell, "memory", vrms_format("%" PRIu64, mib).text);
+	vrms_xml_set(cell, "unit", "MiB");
+	return NULL;
+}
+
+/* The maximum stays while it has room, so that the guest finds the same topology after a fail-over.
+ * libvirt lists <vcpus> in a domain that has such room. */
+static const xmlNode *resize_cpus(struct vrms_xml_edit *definition, int64_t count)
+{
+	xmlNode *root = definition->root, *cpu = vrms_xml_child(root, "cpu");
+	xmlNode *topology = vrms_xml_child(cpu, "topology"),
+		*cell = vrms_xml_child(vrms_xml_child(cpu, "numa"), "cell");
+	const xmlNode *pin = vrms_xml_child(vrms_xml_child(root, "cputune"), "vcpupin");
+	int64_t most = vrms_xml_edit_cpus_max(definition);
+
+	if (count > most || (count < most && definition->cpu_count == most)) {
+		if (pin != NULL || vrms_xml_next(cell, "cell") != NULL) {
+			return pin ?: cell->parent;
+		}
+		if (topology != NULL &&
+		    vrms_int_or(vrms_xml_get(topology, "cores"), 1, most, 0) != most) {
+			return topology;
+		}
+		most = topology == NULL ? count : grown_cpu_count(count, definition->memory_mib);
+		vrms_xml_set(topology, "cores", vrms_format("%" PRId64, most).text);
+		vrms_xml_set(cell, "cpus", vrms_format("0-%" PRId64, most - 1).text);
+	}
+	vrms_xml_remove_all(root, "vcpus");
+	vrms_xml_set(put(root, "vcpu", vrms_format("%" PRId64, most).text), "current",
+		     count < most ? vrms_format("%" PRId64, count).text : NULL);
+	return NULL;
 }
 
 int vrms_xml_edit_resize(struct vrms_xml_edit *definition, uint64_t memory_mib, int64_t cpu_count,
 			 struct vrms_error *error)
 {
-	xmlNode *root = definition->root;
-	const xmlNode *cpu = vrms_xml_child(root, "cpu"), *bound = vrms_xml_child(cpu, "numa");
+	const xmlNode *bound = memory_mib > 0 ? resize_memory(definition, memory_mib) : NULL;
 
-	if ((memory_mib > 0 || cpu_count > 0) && has_plain_sizes(definition)) {
-		vrms_xml_edit_set_sizes(definition, memory_mib ?: definition->memory_mib,
-					cpu_count ?: definition->cpu_count, 0);
-		return 0;
-	}
 	if (bound == NULL && cpu_count > 0) {
-		bound = vrms_xml_child(cpu, "topology") ?: vrms_xml_child(root, "vcpus") ?: vrms_xml_child(vrms_xml_child(root, "cputune"), "vcpupin");
+		bound = resize_cpus(definition, cpu_count);
 	}
-	if (bound != NULL && (memory_mib > 0 || cpu_count > 0)) {
+	if (bound != NULL) {
 		return vrms_error_set(error, -ENOTSUP,
 				      "<%s> in line %d depends on the size: change both in the XML",
 				      bound->name, vrms_xml_line(bound));
-	}
-	if (memory_mib > 0) {
-		set_memory(root, "memory", memory_mib);
-		vrms_xml_remove_all(root, "currentMemory");
-	}
-	if (cpu_count > 0) {
-		vrms_xml_set(put(root, "vcpu", vrms_format("%" PRId64, cpu_count).text), "current",
-			     NULL);
 	}
 	return 0;
 }
@@ -206,4 +252,15 @@ bool vrms_xml_edit_owns_disk(const struct vrms_domain_drive *drive)
 {
 	return drive->has_source && !drive->is_readonly && drive->device != VRMS_DRIVE_REMOVABLE &&
 	       !drive->is_shareable;
+}
+
+const struct vrms_domain_drive *vrms_xml_edit_find_own(const struct vrms_xml_edit *definition,
+						       const char *target)
+{
+	VRMS_EACH_IN (drive, definition->domain->drives, definition->domain->drive_count) {
+		if (strcmp(drive->target, target) == 0 && vrms_xml_edit_owns_disk(drive)) {
+			return drive;
+		}
+	}
+	return NULL;
 }

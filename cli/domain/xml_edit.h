@@ -37,6 +37,7 @@ struct vrms_xml_edit_disk {
 	const char *path, *format;
 	bool is_device, is_cdrom;
 	const char *target; /* of a new disk: "vdX", "sdX", or NULL for the next free one */
+	bool takes_blank;   /* A new file may replace one that has only zeros. */
 };
 
 /* Replaces the sizes, the topology and the NUMA cells by those of a new VM of this size
@@ -44,8 +45,12 @@ struct vrms_xml_edit_disk {
 void vrms_xml_edit_set_sizes(struct vrms_xml_edit *definition, uint64_t memory_mib,
 			     int64_t cpu_count, int64_t cores_per_socket);
 
-/* Sets the memory and the number of CPUs; 0 leaves a value as it is.  Returns -ENOTSUP when NUMA
- * cells, a CPU topology or pinning depend on the value. */
+/* Returns the number of processors to which the domain can grow while it runs. */
+int64_t vrms_xml_edit_cpus_max(const struct vrms_xml_edit *definition);
+
+/* Sets the memory and the number of CPUs; 0 leaves a value as it is.  A maximum is raised where
+ * that is needed.  Returns -ENOTSUP when several NUMA cells, sockets or threads, pinning or a
+ * special memory device depend on the value, and the tree may be partly changed then. */
 VRMS_MUST_CHECK int vrms_xml_edit_resize(struct vrms_xml_edit *definition, uint64_t memory_mib,
 					 int64_t cpu_count, struct vrms_error *error);
 
@@ -57,5 +62,8 @@ void vrms_xml_edit_move_nvram(struct vrms_xml_edit *definition, const char *path
 
 /* Returns whether the drive is a disk that only this VM writes to. */
 bool vrms_xml_edit_owns_disk(const struct vrms_domain_drive *drive);
+/* Returns such a disk by its target, or NULL. */
+const struct vrms_domain_drive *vrms_xml_edit_find_own(const struct vrms_xml_edit *definition,
+						       const char *target);
 
 #endif

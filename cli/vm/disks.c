@@ -19,18 +19,19 @@
 #include "lvm/group.h"
 #include "common/file.h"
 
-enum { PLAN_MAX = VRMS_TASK_UNDOS_MAX - 8, DISK_BYTES_MIN = 1 << 20 };
+enum { PLAN_MAX = VRMS_TASK_UNDOS_MAX - 8, DISK_BYTES_MIN = 1 << 20, COMPARE_MS = 60000 };
 
 /* ---- plans */
 
 int vrms_disks_plan_path(struct vrms_task *task, json_t *plan, const char *path, json_t *entry)
 {
 	struct stat status;
-	const char *reason =
-	    lstat(path, &status) == 0 || json_object_get(plan, path) != NULL ? "exists already"
-	    : vrms_starts_with(path, "/dev/") && !vrms_lv_is(path) ? "would be a file among devices"
-	    : json_object_size(plan) == PLAN_MAX                   ? "is one too many"
-								   : NULL;
+	bool exists = lstat(path, &status) == 0 && !vrms_field_true(entry, "blank");
+	const char *reason = exists || json_object_get(plan, path) != NULL ? "exists already"
+			     : vrms_starts_with(path, "/dev/") && !vrms_lv_is(path)
+				 ? "would be a file among devices"
+			     : json_object_size(plan) == PLAN_MAX ? "is one too many"
+								  : NULL;
 
 	if (json_object_set_new(plan, path, entry) < 0) {
 		reason = "is not UTF-8";
@@ -101,6 +102,21 @@ static int read_disk(struct vrms_task *task, const char *text, struct vrms_xml_e
 	return 0;
 }
 
+/* Returns whether the file is as a command leaves it that was killed while it added the disk.
+ * qemu-img takes images of different sizes for equal if the rest of the larger one is zero. */
+static bool is_blank(const struct vrms_xml_edit_disk *disk)
+{
+	const struct vrms_child_spec compare = {.argv = VRMS_ARGV("qemu-img", "compare", "-f",
+								  disk->format, "-F", "raw",
+								  disk->path, "/dev/null"),
+						.timeout_ms = COMPARE_MS};
+	struct stat status;
+
+	return lstat(disk->path, &status) == 0 && S_ISREG(status.st_mode) &&
+	       status.st_blocks * S_BLKSIZE < DISK_BYTES_MIN &&
+	       (status.st_size == 0 || vrms_child_check(&compare, NULL) == 0);
+}
+
 static int plan_disk(struct vrms_task *task, struct vrms_xml_edit_disk *disk, uint64_t bytes,
 		     json_t *plan)
 {
@@ -118,59 +134,61 @@ static int plan_disk(struct vrms_task *task, struct vrms_xml_edit_disk *disk, ui
 		return 0;
 	}
 	return vrms_disks_plan_path(task, plan, disk->path,
-				    json_pack("{ss sI}", "format", disk->format, "bytes",
-					      (json_int_t)bytes));
+				    json_pack("{ss sI sb}", "format", disk->format, "bytes",
+					      (json_int_t)bytes, "blank",
+					      disk->takes_blank && is_blank(disk)));
 }
 
-int vrms_disks_plan_volume(struct vrms_task *task, struct vrms_xml_edit *definition,
-			   const struct vrms_disk_request *request, bool is_windows, json_t *plan)
+/* Without a volume group, a disk with a target becomes a file beside the one from which the VM
+ * boots. */
+static int name_disk(struct vrms_task *task, const struct vrms_xml_edit *definition,
+		     const struct vrms_disk_request *request, struct vrms_xml_edit_disk *disk)
 {
-	struct vrms_xml_edit_disk disk = {.target = request->target};
+	const char *name = vrms_xml_text(vrms_xml_child(definition->root, "name"));
+	const xmlNode *first = vrms_hardware_next_disk(definition->devices, NULL);
+	const char *file = vrms_xml_get(vrms_xml_child(first, "source"), "file") ?: "";
 
-	if (disk.target != NULL &&
-	    (fnmatch("[sv]d[a-z]", disk.target, 0) != 0 ||
-	     vrms_hardware_find_disk(definition->devices, disk.target) != NULL)) {
+	disk->target = request->target;
+	if (disk->target != NULL &&
+	    (fnmatch("[sv]d[a-z]", disk->target, 0) != 0 ||
+	     vrms_hardware_find_disk(definition->devices, disk->target) != NULL)) {
 		return vrms_error_set(task->error, -EINVAL,
 				      "--disk: '%s' is no free target of vda to vdz, or sda to sdz",
-				      disk.target);
+				      disk->target);
 	}
-	const char *name = vrms_xml_text(vrms_xml_child(definition->root, "name"));
-	int rc = vrms_disks_name_volume(task, request->group, name, &disk.path);
+	if (request->group != NULL || vrms_vg_is_any() || disk->target == NULL || file[0] != '/') {
+		return vrms_disks_name_volume(task, request->group, name, &disk->path);
+	}
+	disk->path =
+	    vrms_task_text(task, "%s/%s-%s.qcow2", vrms_task_slice(task, file, strrchr(file, '/')),
+			   name, disk->target);
+	return 0;
+}
+
+int vrms_disks_plan_one(struct vrms_task *task, const struct vrms_xml_edit *definition,
+			const char *text, struct vrms_xml_edit_disk *disk, json_t *plan)
+{
+	struct vrms_disk_request request = {0};
+	int rc = disk->is_cdrom ? 0 : vrms_disks_parse_request(task, text, &request);
 
 	if (rc < 0) {
 		return rc;
 	}
-	rc = plan_disk(task, &disk, request->bytes, plan);
-	if (rc < 0) {
-		return rc;
-	}
-	vrms_builder_add_disk(definition, &disk, is_windows);
-	return 0;
+	rc = rc > 0 ? name_disk(task, definition, &request, disk)
+		    : read_disk(task, text, disk, &request.bytes);
+	return rc < 0 ? rc : plan_disk(task, disk, request.bytes, plan);
 }
 
 static int plan_text(struct vrms_task *task, struct vrms_xml_edit *definition, const char *text,
 		     bool is_cdrom, bool is_windows, json_t *plan)
 {
 	struct vrms_xml_edit_disk disk = {.is_cdrom = is_cdrom};
-	struct vrms_disk_request request = {0};
-	int rc = disk.is_cdrom ? 0 : vrms_disks_parse_request(task, text, &request);
+	int rc = vrms_disks_plan_one(task, definition, text, &disk, plan);
 
-	if (rc < 0) {
-		return rc;
+	if (rc == 0) {
+		vrms_builder_add_disk(definition, &disk, is_windows);
 	}
-	if (rc > 0) {
-		return vrms_disks_plan_volume(task, definition, &request, is_windows, plan);
-	}
-	rc = read_disk(task, text, &disk, &request.bytes);
-	if (rc < 0) {
-		return rc;
-	}
-	rc = plan_disk(task, &disk, request.bytes, plan);
-	if (rc < 0) {
-		return rc;
-	}
-	vrms_builder_add_disk(definition, &disk, is_windows);
-	return 0;
+	return rc;
 }
 
 int vrms_disks_plan_new(struct vrms_task *task, struct vrms_xml_edit *definition, bool is_windows,
@@ -459,7 +477,7 @@ static int make_one(struct vrms_task *task, const char *path, const json_t *entr
 	if (vrms_lv_is(path)) {
 		return vrms_disks_make_volume(task, path, entry, uses_backup);
 	}
-	rc = create_file(task, path);
+	rc = vrms_field_true(entry, "blank") ? 0 : create_file(task, path);
 	return rc < 0 || uses_backup ? rc : fill(task, path, entry);
 }
 

@@ -24,10 +24,11 @@ VRMS_MUST_CHECK int vrms_disks_plan_path(struct vrms_task *task, json_t *plan, c
 VRMS_MUST_CHECK int vrms_disks_plan_new(struct vrms_task *task, struct vrms_xml_edit *definition,
 					bool is_windows, json_t *plan);
 
-/* Does the same for one new volume. */
-VRMS_MUST_CHECK int vrms_disks_plan_volume(struct vrms_task *task, struct vrms_xml_edit *definition,
-					   const struct vrms_disk_request *request, bool is_windows,
-					   json_t *plan);
+/* Completes `disk` from one text of --disk, or of --iso if disk->is_cdrom is set, and plans it if
+ * it is new.  Its entry is "blank" if it replaces a file that has only zeros. */
+VRMS_MUST_CHECK int vrms_disks_plan_one(struct vrms_task *task,
+					const struct vrms_xml_edit *definition, const char *text,
+					struct vrms_xml_edit_disk *disk, json_t *plan);
 
 /* Gives the definition of a clone its own disks and UEFI variables.  They are named STEM-TARGET and
  * lie beside the original's, unless --disk TARGET=PATH says otherwise. */

@@ -85,6 +85,10 @@ static void take_part(xmlNode *root, const xmlNode *live_root, const struct vrms
 	if (strcmp(part->name, "memory") == 0) {
 		replace_children(root, live_root, "memory");
 		replace_children(root, live_root, "currentMemory");
+		/* The size is the sum of the cells and the modules. */
+		replace_children(vrms_xml_child(root, "cpu"), vrms_xml_child(live_root, "cpu"),
+				 "numa");
+		replace_children(devices, vrms_xml_child(live_root, "devices"), "memory");
 	} else if (strcmp(part->name, "processors") == 0) {
 		replace_children(root, live_root, "vcpu");
 		replace_children(root, live_root, "vcpus");

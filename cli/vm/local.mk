@@ -24,6 +24,9 @@ vrms_SOURCES += \
 	cli/vm/disks_lvm.c cli/vm/disks_lvm.h \
 	cli/vm/disks_check.c \
 	cli/vm/edit.c \
+	cli/vm/edit_apply.c cli/vm/edit_apply.h \
+	cli/vm/edit_devices.c cli/vm/edit_devices.h \
+	cli/vm/plug.c cli/vm/plug.h \
 	cli/vm/from_running.c cli/vm/from_running.h \
 	cli/vm/export.c \
 	cli/vm/firmware_state.c \
@@ -48,7 +51,7 @@ vrms_SOURCES += \
 	cli/vm/sync.c cli/vm/sync.h \
 	cli/vm/table.c \
 	cli/domain/requests.c cli/domain/requests.h \
-	cli/domain/requests_fit.c \
+	cli/domain/requests_fit.c cli/domain/requests_plug.c \
 	cli/vm/users.c cli/vm/users.h \
 	cli/vm/commands.h
 vrms_LDADD += agents/libvrms-vm.a $(VM_LIBS) $(LIBVIRT_ADAPTER_LIBS) $(BACKUP_LIBS) $(CLI_VM_LIBS)
@@ -57,4 +60,4 @@ dist_man_MANS += cli/vm/vrms-vm.8
 
 zshcompletiondir = $(datadir)/zsh/vendor-completions
 dist_zshcompletion_DATA = cli/_vrms
-cli/vm/edit.$(OBJEXT): FOLDER_CPPFLAGS += -DVRMS_LIBEXECDIR='"$(vrmslibexecdir)"'
+cli/vm/edit_apply.$(OBJEXT): FOLDER_CPPFLAGS += -DVRMS_LIBEXECDIR='"$(vrmslibexecdir)"'

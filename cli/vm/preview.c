@@ -131,9 +131,10 @@ static bool is_expected(void *task, const struct vrms_action *action)
 	return !disturbs || action->is_device || affected_name(task, action->instance) == NULL;
 }
 
-/* `reported` has the effects that an earlier attempt has shown. */
+/* `reported` has the effects that an earlier attempt has shown.  With a `refusal`, that is the
+ * error, and nobody is asked. */
 static int confirm_effects(struct vrms_task *task, const struct vrms_deltas *deltas,
-			   json_t *reported)
+			   json_t *reported, const char *refusal)
 {
 	const struct vrms_effect_policy policy = {is_expected, .context = task,
 						  .depth = VRMS_SCHEDULER_STEP};
@@ -164,6 +165,9 @@ static int confirm_effects(struct vrms_task *task, const struct vrms_deltas *del
 			vrms_task_print(task, "effects", "%s", text);
 		}
 	}
+	if (effects.count > 0 && refusal != NULL) {
+		return vrms_error_set(task->error, -ENOSPC, "%s", refusal);
+	}
 	if (json_object_size(reported) > known &&
 	    vrms_task_confirm(task, "more would stop or move than was asked for") < 0) {
 		return -ECANCELED;
@@ -173,7 +177,7 @@ static int confirm_effects(struct vrms_task *task, const struct vrms_deltas *del
 
 int vrms_preview_confirm(struct vrms_task *task, const struct vrms_deltas *deltas)
 {
-	return confirm_effects(task, deltas, vrms_task_own(task, json_object()));
+	return confirm_effects(task, deltas, vrms_task_own(task, json_object()), NULL);
 }
 
 /* ---- the change */
@@ -205,6 +209,7 @@ static int claim_moves(struct vrms_task *task, struct vrms_deltas *deltas)
 struct confirmed {
 	json_t *effects;
 	const char *epoch; /* of the CIB that was simulated last */
+	const char *refusal;
 };
 
 /* Each result of an operation makes a patch stale.  The scheduler is asked again only when the
@@ -220,12 +225,20 @@ static int check_attempt(struct vrms_task *task, struct vrms_deltas *deltas, voi
 		return rc;
 	}
 	confirmed->epoch = vrms_task_text(task, "%s", vrms_xml_get(root, "epoch") ?: "");
-	return confirm_effects(task, deltas, confirmed->effects);
+	return confirm_effects(task, deltas, confirmed->effects, confirmed->refusal);
 }
 
 int vrms_preview_commit(struct vrms_task *task, struct vrms_deltas *deltas)
 {
 	struct confirmed confirmed = {.effects = vrms_task_own(task, json_object())};
+
+	return vrms_commit_checked(task, deltas, false, check_attempt, &confirmed);
+}
+
+int vrms_preview_commit_harmless(struct vrms_task *task, struct vrms_deltas *deltas,
+				 const char *refusal)
+{
+	struct confirmed confirmed = {vrms_task_own(task, json_object()), .refusal = refusal};
 
 	return vrms_commit_checked(task, deltas, false, check_attempt, &confirmed);
 }

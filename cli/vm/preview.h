@@ -23,6 +23,11 @@ VRMS_MUST_CHECK int vrms_preview_commit(struct vrms_task *task, struct vrms_delt
 VRMS_MUST_CHECK int vrms_preview_commit_confirmed(struct vrms_task *task,
 						  struct vrms_deltas *deltas);
 
+/* Commits only a change that stops and moves nothing.  Otherwise it reports the effects, and
+ * returns -ENOSPC with the message `refusal`, also with --yes. */
+VRMS_MUST_CHECK int vrms_preview_commit_harmless(struct vrms_task *task, struct vrms_deltas *deltas,
+						 const char *refusal);
+
 /* Applies the change to the CIB text in *cib, and simulates until the cluster is stable.  *cib is
  * the task's CIB or an earlier result, and is replaced by the new result. */
 VRMS_MUST_CHECK int vrms_preview_simulate(struct vrms_task *task, const struct vrms_deltas *deltas,

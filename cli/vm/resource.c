@@ -201,8 +201,8 @@ static int note_name(void *names, const char *name, const char *value, int line)
 
 /* Sets only the utilization attributes that are declared already.  When Pacemaker places by
  * utilization, a host has no capacity for any other attribute. */
-static void add_sizes(struct vrms_task *task, const struct vrms_managed_vm *vm,
-		      const struct vrms_xml_edit *definition, struct vrms_deltas *deltas)
+void vrms_resource_set_sizes(struct vrms_task *task, const struct vrms_managed_vm *vm,
+			     const struct vrms_xml_edit *definition, struct vrms_deltas *deltas)
 {
 	json_auto_t *names = json_object();
 	int resource = vrms_managed_vm_resource(task, vm);
@@ -253,7 +253,7 @@ static void add_options(struct vrms_task *task, const struct vrms_managed_vm *vm
 		VRMS_DELTA(deltas, META, id, VRMS_BACKUPS_META, options->backup);
 	}
 	if (resized != NULL) {
-		add_sizes(task, vm, resized, deltas);
+		vrms_resource_set_sizes(task, vm, resized, deltas);
 	}
 	if (options->prefer != NULL && options->prefer[0] != '\0') {
 		VRMS_DELTA(deltas, PREFER, id, options->prefer, PREFER_SCORE);

@@ -31,4 +31,8 @@ void vrms_resource_create(struct vrms_task *task, const struct vrms_managed_vm *
 void vrms_resource_change(struct vrms_task *task, const struct vrms_managed_vm *vm,
 			  const struct vrms_xml_edit *resized, struct vrms_deltas *deltas);
 
+/* Appends only the changes of the utilization, for which it reads nothing but the two sizes. */
+void vrms_resource_set_sizes(struct vrms_task *task, const struct vrms_managed_vm *vm,
+			     const struct vrms_xml_edit *definition, struct vrms_deltas *deltas);
+
 #endif

@@ -41,12 +41,15 @@ static const struct vrms_param options[] = {
      .shortdesc = "the size of the VM's memory, such as 4G"},
     {"cpus", COUNT(cpu_count), .minimum = 1, .maximum = 4096,
      .shortdesc = "the number of the VM's processors"},
-    {"disk", LIST(disks, "DISK"), .shortdesc = "a disk and its size or file, such as vda=40G"},
+    {"disk", LIST(disks, "DISK"), .unique = true,
+     .shortdesc = "a disk and its size or file, such as vda=40G"},
     {"net", LIST(nets, "BRIDGE"),
      .shortdesc = "add a network card on this bridge, or on libvirt's network=NAME; "
 		  "BRIDGE,vlan=TAG puts it into a VLAN"},
     {"iso", LIST(isos, "FILE"),
      .shortdesc = "add a CD, from which the VM boots while its disk is empty"},
+    {"remove", LIST(removals, "DEVICE"),
+     .shortdesc = "unplug the disk with this target, or the network card with this MAC address"},
     {"os", TEXT(os, "ID"),
      .shortdesc = "the guest's operating system; an ID that begins with win gets SATA, e1000e and "
 		  "local time, and any other gets virtio; win11 also gets UEFI and a TPM"},
@@ -75,8 +78,8 @@ static const struct vrms_param options[] = {
      .shortdesc = "the directory that remembers unfinished imports"},
     {"virt-type", TEXT(virt_type, "TYPE"), .choices = types,
      .shortdesc = "the hypervisor, by default kvm if this host has it"},
-    {"no-watchdog", FLAG(no_watchdog), .shortdesc = "add no watchdog device"},
-    {"no-agent", FLAG(no_agent), .shortdesc = "add no channel for the QEMU guest agent"},
+    {"no-watchdog", FLAG(no_watchdog), .shortdesc = "leave the watchdog device out"},
+    {"no-agent", FLAG(no_agent), .shortdesc = "leave the channel for the QEMU guest agent out"},
     {"no-start", FLAG(no_start), .shortdesc = "leave the VM stopped"},
     {"backup", TEXT(backup, "WHEN"), .choices = policies,
      .shortdesc = "how often the VM is backed up, by default daily for a new VM"},
@@ -237,10 +240,13 @@ static const struct vrms_command commands[] = {
 	"the source is, or KEY=none. --dry-run shows the networks and the keys.\n" OVERRULES,
 	"vrms vm import web1.ova --to /srv/vm --net 'VM Network=br0'\n"
 	"vrms vm import web1 --backup daily"),
-    ROW(edit, "VM", "memory cpus disk virtio no-virtio from-running" RESOURCE ASKS,
+    ROW(edit, "VM", "memory cpus disk virtio no-virtio" RESOURCE ASKS " + from-running net iso "
+	"remove os firmware tpm virt-type no-watchdog no-agent timeout",
 	"change a VM's definition or its resource",
-	"DISK is TARGET=SIZE, such as vda=80G. That disk grows, or is created as a volume. If "
-	"no option is given, the definition is opened in $EDITOR.\n" OVERRULES,
+	"A running VM gets the change at once where libvirt can do that. DISK is TARGET=SIZE, "
+	"such as vda=80G, for a disk that grows or is created, or it is written as for \"vrms vm "
+	"add\". --iso changes the CD, and --iso '' ejects it. If no option is given, the "
+	"definition is opened in $EDITOR.\n" OVERRULES,
 	"vrms vm edit web1 --memory 8G --disk vda=80G"),
     ROW(sync, "VM|FILE", "force", "bring a VM's definition up to date on all hosts",
 	"Changes that were made to the file by hand are passed on. With --force the command "

@@ -133,7 +133,7 @@ static xmlNode *section(const struct vrms_drift *drift, int side, const char *na
 static int read_parts(struct vrms_drift *drift, int side)
 {
 	/* libvirt never adds one of these by itself (qemuDomainDefAddDefaultDevices()). */
-	static const char *const counted[] = {"hostdev", "filesystem", "memory", "redirdev",
+	static const char *const counted[] = {"hostdev", "filesystem", "redirdev",
 					      "rng",     "shmem",      "vsock"};
 	const xmlNode *twin = vrms_xml_child(section(drift, LIVE, "devices"), "interface");
 	xmlNode *vcpu = section(drift, side, "vcpu");

@@ -2,6 +2,7 @@
 #include <errno.h>
 
 #include "cli/domain/hardware.h"
+#include "cli/domain/pci.h"
 #include "cli/domain/ovf_write.h"
 #include "common/alloc.h"
 #include "tests/unit/unit.h"
@@ -90,7 +91,7 @@ START_TEST(virtio_changes_neither_the_boot_disk_nor_the_place_of_a_card)
 	open_vm(&vm, DISK("hdb", "ide", "") DISK("sda", "sata", "") CARD("e1000", ""), "");
 	open_vm(&live, CARD("e1000", AT_BUS_1) "<controller type='pci' index='1'/>", "");
 	ck_assert(vrms_hardware_lacks_addresses(&vm));
-	vrms_hardware_copy_addresses(&vm, &live);
+	vrms_pci_copy_addresses(&vm, &live);
 	ck_assert(!vrms_hardware_lacks_addresses(&vm));
 	ck_assert_ptr_nonnull(vrms_xml_find(vm.devices, "controller", "index", "1"));
 	ck_assert_int_eq(vrms_hardware_use_virtio(&vm, NULL), -ENOTSUP);
@@ -126,7 +127,47 @@ START_TEST(an_ovf_has_the_controller_and_the_slot_that_the_guest_knows)
 }
 END_TEST
 
-UNIT_MAIN("cli_hardware", disks_come_in_the_order_in_which_libvirt_boots,
+START_TEST(a_card_gets_its_running_mac_but_no_address_that_is_taken)
+{
+	struct vrms_xml_edit vm VRMS_CLEANUP(vrms_xml_edit_done) = {0};
+	struct vrms_xml_edit live VRMS_CLEANUP(vrms_xml_edit_done) = {0};
+
+	open_vm(&vm,
+		DISK("vda", "virtio", AT_BUS_1) "<interface type='network'/><controller "
+						"type='pci'/><controller type='pci' index='1'/>",
+		"");
+	open_vm(
+	    &live,
+	    CARD("virtio",
+		 AT_BUS_1) "<controller type='pci' index='1'/><controller type='pci' index='2'/>",
+	    "");
+	vrms_pci_copy_addresses(&vm, &live);
+	ck_assert(
+	    vrms_pci_lacks_address(vrms_hardware_find_device(vm.devices, "00:50:56:00:00:01")));
+	ck_assert(vrms_xml_has(vrms_xml_child(vm.devices, "controller"), "index", "2"));
+	ck_assert_uint_eq(xmlChildElementCount(vm.devices), 4);
+}
+END_TEST
+
+START_TEST(a_definition_that_was_taken_from_a_grown_domain_can_be_resized)
+{
+	struct vrms_xml_edit vm VRMS_CLEANUP(vrms_xml_edit_done) = {0};
+
+	open_vm(&vm, "<memory model='dimm'/>",
+		"<vcpu current='2'>4</vcpu><vcpus/><cpu><topology sockets='2' "
+		"cores='2'/><numa><cell memory='1'/></numa></cpu>");
+	ck_assert_int_eq(vrms_xml_edit_resize(&vm, 0, 5, NULL), -ENOTSUP);
+	ck_assert_int_eq(vrms_xml_edit_resize(&vm, 512, 3, NULL), 0);
+	ck_assert_int_eq(vrms_xml_edit_cpus_max(&vm), 4);
+	ck_assert_ptr_nonnull(vrms_xml_search(vm.root, "cell", "memory", "512"));
+	ck_assert_ptr_null(vrms_xml_child(vm.root, "vcpus"));
+	ck_assert_ptr_null(vrms_xml_child(vm.devices, "memory"));
+}
+END_TEST
+
+UNIT_MAIN("cli_hardware", a_card_gets_its_running_mac_but_no_address_that_is_taken,
+	  a_definition_that_was_taken_from_a_grown_domain_can_be_resized,
+	  disks_come_in_the_order_in_which_libvirt_boots,
 	  virtio_keeps_targets_and_slots_and_can_be_taken_back,
 	  virtio_changes_neither_the_boot_disk_nor_the_place_of_a_card,
 	  an_ovf_has_the_controller_and_the_slot_that_the_guest_knows)

@@ -1,0 +1,255 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/vm/edit_apply.h"
+
+#include <sys/param.h>
+
+#include "cli/domain/backups.h"
+#include "cli/vm/config_file.h"
+#include "cli/vm/disks.h"
+#include "cli/vm/edit_devices.h"
+#include "cli/vm/fit.h"
+#include "cli/vm/from_running.h"
+#include "cli/vm/preview.h"
+#include "cli/vm/resource.h"
+#include "pacemaker/cib_migration.h"
+
+static bool asks_for_size(const struct vrms_vm_options *options)
+{
+	return options->memory_bytes > 0 || options->cpu_count > 0;
+}
+
+static int write_definition(struct vrms_task *task, const struct vrms_revision *revision)
+{
+	struct vrms_xml_edit now VRMS_CLEANUP(vrms_xml_edit_done) = {0};
+	int rc = vrms_managed_vm_read(task, revision->vm, &now);
+
+	if (rc < 0) {
+		return rc;
+	}
+	if (strcmp(now.text, revision->old.text) != 0) {
+		return vrms_error_set(task->error, -ESTALE,
+				      "somebody else has changed the definition meanwhile");
+	}
+	/* Without the mark, the change may merely show as a warning. */
+	if (!task->options.dry_run &&
+	    vrms_from_running_ask(task, revision->vm, now.text, true) == NULL) {
+		vrms_error_clear(task->error);
+	}
+	return vrms_config_put(task, revision->vm, revision->new.text,
+			       vrms_task_text(task, "%s", now.text));
+}
+
+static const struct vrms_xml_edit *outcome(const struct vrms_revision *revision)
+{
+	return revision->new.text != NULL ? &revision->new : &revision->old;
+}
+
+static bool exceeds(const struct vrms_xml_edit *one, const struct vrms_xml_edit *other)
+{
+	return other->root != NULL &&
+	       (one->memory_mib > other->memory_mib || one->cpu_count > other->cpu_count);
+}
+
+static bool grows(const struct vrms_task *task, const struct vrms_revision *revision)
+{
+	return exceeds(outcome(revision), &revision->old) ||
+	       (asks_for_size(vrms_vm_options(task)) &&
+		exceeds(outcome(revision), &revision->plug.live));
+}
+
+static int plan_resource(struct vrms_task *task, struct vrms_revision *revision)
+{
+	const struct vrms_vm_options *options = vrms_vm_options(task);
+	const struct vrms_xml_edit *old = &revision->old, *new = outcome(revision);
+	bool is_resized = asks_for_size(options) || new->memory_mib != old->memory_mib ||
+			  new->cpu_count != old->cpu_count;
+	bool needs_more = grows(task, revision) ||
+			  options->apart.count + options->together.count > 0 ||
+			  options->only != NULL;
+
+	/* vm-watch may not have deleted these yet.  If they stay, the preview shows the restart. */
+	if (!task->options.dry_run && revision->vm->host != NULL) {
+		(void)!vrms_task_call(task, VRMS_ARGV(VRMS_LIBEXECDIR "/vm-cib-status", "--delete",
+						      VRMS_CIB_PROBE_COPIES));
+		vrms_error_clear(task->error);
+	}
+	int rc = vrms_managed_vm_refresh(task, revision->vm);
+
+	if (rc < 0) {
+		return rc;
+	}
+	vrms_resource_change(task, revision->vm, is_resized ? new : NULL, &revision->deltas);
+	if (!needs_more || revision->vm->host == NULL) {
+		return 0;
+	}
+	return vrms_preview_check_capacity(task, &revision->deltas, revision->vm);
+}
+
+static int set_backup_policy(struct vrms_task *task, const struct vrms_managed_vm *vm)
+{
+	int rc = vrms_managed_vm_check_host(task, vm);
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_backups_check(task);
+	return rc < 0 ? rc : vrms_backups_set_policy(task, vm->name, vrms_vm_options(task)->backup);
+}
+
+/* The definition is read again, because another command may have changed its sizes. */
+static int undo_reserve(struct vrms_task *task, const char *word, const char *unused)
+{
+	struct vrms_xml_edit now VRMS_CLEANUP(vrms_xml_edit_done) = {0};
+	struct vrms_deltas deltas = {0};
+	struct vrms_managed_vm *vm = NULL;
+
+	(void)unused;
+	if (vrms_managed_vm_find(task, word, &vm) < 0 || vrms_managed_vm_read(task, vm, &now) < 0) {
+		return -EIO;
+	}
+	vrms_resource_set_sizes(task, vm, &now, &deltas);
+	return vrms_commit(task, &deltas);
+}
+
+/* The utilization grows before the definition and shrinks after it, so that no crash in between
+ * lets a VM start that is larger than Pacemaker believes. */
+static int reserve(struct vrms_task *task, const struct vrms_revision *revision)
+{
+	const struct vrms_xml_edit *old = &revision->old, *new = outcome(revision);
+	const struct vrms_xml_edit larger = {.memory_mib = MAX(old->memory_mib, new->memory_mib),
+					     .cpu_count = MAX(old->cpu_count, new->cpu_count)};
+	struct vrms_deltas deltas = {0};
+
+	if (revision->vm->id == NULL || !grows(task, revision)) {
+		return 0;
+	}
+	vrms_resource_set_sizes(task, revision->vm, &larger, &deltas);
+	int rc = vrms_preview_commit_harmless(
+	    task, &deltas,
+	    "the new size would make Pacemaker stop or move a VM; make room with \"vrms vm "
+	    "migrate\" first, or stop this VM");
+
+	if (rc == 0) {
+		vrms_task_push_undo(task, undo_reserve, task->args[0], NULL,
+				    "vrms vm edit --cpus %lld %s", (long long)old->cpu_count,
+				    revision->vm->id);
+	}
+	return rc;
+}
+
+static int change_disks(struct vrms_task *task, struct vrms_revision *revision)
+{
+	bool creates = json_object_size(revision->plan) > 0 && !task->options.dry_run;
+	int rc = vrms_disks_make(task, revision->plan, NULL);
+
+	/* A directory that every host has may still not be the same one. */
+	if (rc == 0 && creates) {
+		rc = vrms_fit_check(task, revision->vm, &revision->new, NULL, VRMS_FIT_AGAIN);
+	}
+	VRMS_EACH_MEMBER (target, bytes, revision->growth) {
+		if (rc == 0) {
+			rc = vrms_disks_grow(task, revision->vm,
+					     vrms_xml_edit_find_own(&revision->old, target),
+					     (uint64_t)json_integer_value(bytes));
+		}
+	}
+	return rc;
+}
+
+static int redefine(struct vrms_task *task, struct vrms_revision *revision)
+{
+	int rc = vrms_plug_remove(task, &revision->plug);
+
+	if (rc < 0 || revision->new.text == NULL) {
+		return rc;
+	}
+	rc = write_definition(task, revision);
+	/* The VM may have started from the old definition in between, and so have the device again.
+	 */
+	return rc < 0 || task->options.dry_run ? rc : vrms_plug_remove(task, &revision->plug);
+}
+
+/* Nothing is undone from here on, because the guest may write to a new disk. */
+static int change_running(struct vrms_task *task, struct vrms_revision *revision)
+{
+	struct vrms_xml_edit now VRMS_CLEANUP(vrms_xml_edit_done) = {0};
+
+	task->undo_count = 0;
+	int rc = vrms_plug_add(task, &revision->plug, outcome(revision));
+
+	if (rc < 0 || task->options.dry_run) {
+		return rc;
+	}
+	rc = vrms_managed_vm_read(task, revision->vm, &now);
+	if (rc < 0 || !vrms_edit_devices_finish(&now)) {
+		return rc;
+	}
+	const char *recorded = vrms_task_text(task, "%s", now.text);
+
+	rc = vrms_xml_edit_serialize(&now, task->error);
+	return rc < 0 ? rc : vrms_config_put(task, revision->vm, now.text, recorded);
+}
+
+static const char *describe_result(const struct vrms_revision *revision, bool has_settings)
+{
+	const struct vrms_plug *plug = &revision->plug;
+
+	if (!plug->waits && (revision->new.text == NULL || plug->live.root != NULL)) {
+		return has_settings || plug->has_changed || revision->new.text != NULL
+			   ? "the change is in force now"
+			   : "nothing was changed";
+	}
+	if (plug->has_changed) {
+		return "a part of the change is in force now, and the rest applies from the next "
+		       "start";
+	}
+	return has_settings
+		   ? "the settings are in force now, and the definition applies from the next start"
+		   : "the definition applies from the next start";
+}
+
+static int apply(struct vrms_task *task, struct vrms_revision *revision)
+{
+	const struct vrms_vm_options *options = vrms_vm_options(task);
+	const struct vrms_managed_vm *vm = revision->vm;
+	bool sets_policy = vm->id == NULL && options->backup != NULL;
+	bool has_settings =
+	    revision->deltas.count > 0 || json_object_size(revision->growth) > 0 || sets_policy;
+	int rc = reserve(task, revision);
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = change_disks(task, revision);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = redefine(task, revision);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_preview_commit(task, &revision->deltas);
+	if (rc < 0) {
+		return rc;
+	}
+	if (asks_for_size(options) ||
+	    json_array_size(revision->plug.devices) + options->removals.count > 0) {
+		rc = change_running(task, revision);
+	}
+	if (rc == 0 && sets_policy) {
+		rc = set_backup_policy(task, vm);
+	}
+	if (rc < 0) {
+		return rc;
+	}
+	vrms_preview_update_lists(task);
+	vrms_managed_vm_report(task, vm, describe_result(revision, has_settings));
+	return 0;
+}
+
+int vrms_edit_apply(struct vrms_task *task, struct vrms_revision *revision)
+{
+	int rc = revision->vm->id == NULL ? 0 : plan_resource(task, revision);
+
+	return rc < 0 ? rc : apply(task, revision);
+}

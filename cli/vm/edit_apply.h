@@ -1,0 +1,27 @@
+/* edit_apply.h - carries out a change that "vrms vm edit" has prepared.
+ *
+ * The steps have an order in which the VM can fail over after each: the utilization grows, disks
+ * are created, devices are unplugged, the definition and the resource change, devices are plugged.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#ifndef VRMS_CLI_VM_EDIT_APPLY_H
+#define VRMS_CLI_VM_EDIT_APPLY_H
+
+#include "cli/domain/delta.h"
+#include "cli/vm/plug.h"
+
+struct vrms_revision {
+	struct vrms_managed_vm *vm;
+	struct vrms_xml_edit old, new; /* `new` stays empty if the definition does not change. */
+	struct vrms_deltas deltas;
+	json_t *plan;   /* the disks to be created (disks.h) */
+	json_t *growth; /* {target: bytes} */
+	struct vrms_plug plug;
+	const char *editor_file;
+};
+
+/* Checks the capacity, takes those steps, and prints the result. */
+VRMS_MUST_CHECK int vrms_edit_apply(struct vrms_task *task, struct vrms_revision *revision);
+
+#endif
