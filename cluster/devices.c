@@ -7,6 +7,7 @@
 
 #include "cluster/value.h"
 #include "common/alloc.h"
+#include "common/secret.h"
 #include "common/xml.h"
 #include "quorum/fencing/topology.h"
 
@@ -319,8 +320,7 @@ struct vrms_devices vrms_devices_of(const struct vrms_cib *cib, int node)
 
 bool vrms_devices_is_secret(const char *name)
 {
-	return fnmatch("*@(pass|secret|token|community|key|_kg)*", name,
-		       FNM_EXTMATCH | FNM_CASEFOLD) == 0;
+	return fnmatch("*@(" VRMS_SECRET_WORDS ")*", name, FNM_EXTMATCH | FNM_CASEFOLD) == 0;
 }
 
 static uint32_t mix(uint32_t digest, const char *text, const char *ends)

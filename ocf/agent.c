@@ -9,7 +9,9 @@
 #include "common/host.h"
 #include "common/log.h"
 #include "common/parse.h"
+#include "common/trace.h"
 #include "ocf/logged.h"
+#include "ocf/trace.h"
 
 int64_t vrms_ocf_call_left_ms(const struct vrms_ocf_call *call, int64_t reserve_ms)
 {
@@ -200,6 +202,9 @@ static int perform(const struct vrms_ocf_agent *agent, const struct vrms_ocf_act
 
 	snprintf(name, sizeof(name), "%s(%s)", agent->name, call->instance);
 	vrms_log_open(name, false);
+	if (vrms_ocf_is_traced()) {
+		vrms_ocf_trace_begin(agent, call);
+	}
 	vrms_ocf_logged_begin(&logged, call);
 	int rc = run_action(agent, action, call, &code, &error);
 	if (rc < 0) {
@@ -209,6 +214,7 @@ static int perform(const struct vrms_ocf_agent *agent, const struct vrms_ocf_act
 		}
 	}
 	report(call, code, &error);
+	vrms_trace("%s ends with %d (%s)", call->action, code, vrms_ocf_exit_name(code));
 	vrms_ocf_logged_end(&logged);
 	vrms_log_close();
 	return code;

@@ -13,6 +13,7 @@ ocf_libvrms_ocf_a_SOURCES = \
 	ocf/mdoc.c ocf/mdoc.h \
 	ocf/metadata.c \
 	ocf/logged.c ocf/logged.h \
+	ocf/trace.c ocf/trace.h \
 	ocf/usage.c \
 	ocf/xml.c ocf/xml.h
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "ocf/agent.h"
 #include "ocf/mdoc.h"
+#include "ocf/trace.h"
 
 static void print_actions(const struct vrms_ocf_agent *agent, FILE *out)
 {
@@ -22,6 +23,14 @@ static void print_actions(const struct vrms_ocf_agent *agent, FILE *out)
 	fputs(".El\n", out);
 }
 
+static void print_params(const struct vrms_param *params, size_t count, FILE *out)
+{
+	for (size_t i = 0; i < count; i++) {
+		vrms_mdoc_argument_print(out, ".It Cm", params[i].name, "\n");
+		vrms_mdoc_param_print(out, &params[i]);
+	}
+}
+
 void vrms_ocf_man_print(const struct vrms_ocf_agent *agent, FILE *out)
 {
 	char title[128];
@@ -32,10 +41,8 @@ void vrms_ocf_man_print(const struct vrms_ocf_agent *agent, FILE *out)
 				 "\n.Ar action\n.Sh DESCRIPTION\n");
 	vrms_mdoc_text_print(out, agent->longdesc);
 	fputs(".Sh PARAMETERS\n.Bl -tag -width Ds\n", out);
-	for (size_t i = 0; i < agent->param_count; i++) {
-		vrms_mdoc_argument_print(out, ".It Cm", agent->params[i].name, "\n");
-		vrms_mdoc_param_print(out, &agent->params[i]);
-	}
+	print_params(agent->params, agent->param_count, out);
+	print_params(vrms_ocf_trace_params, VRMS_COUNT_OF(vrms_ocf_trace_params), out);
 	fputs(".El\n", out);
 	print_actions(agent, out);
 	vrms_mdoc_section_print(out, "EXAMPLES", agent->man_examples);

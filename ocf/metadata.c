@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <stdlib.h>
+#include <string.h>
 
 #include "ocf/agent.h"
+#include "ocf/trace.h"
 #include "ocf/xml.h"
 
 /* The document carries its own grammar.  The one of resource-agents (ra-api-1.dtd) knows
@@ -41,6 +43,17 @@ static void print_descriptions(const char *longdesc, const char *limits, const c
 	}
 	vrms_xml_text_print(out, "\n</longdesc>\n<shortdesc lang=\"en\">", shortdesc);
 	fputs("</shortdesc>\n", out);
+}
+
+/* "crm ra info" prints this text before the parameters, so it has only the first paragraph. */
+static void print_summary(const struct vrms_ocf_agent *agent, FILE *out)
+{
+	char text[2048];
+
+	snprintf(text, sizeof(text), "%.*s\n\nocf_%s_%s(7) has the details.",
+		 (int)strcspn(agent->longdesc, "\n"), agent->longdesc, agent->provider,
+		 agent->name);
+	print_descriptions(text, "", agent->shortdesc, out);
 }
 
 static void print_parameter(const struct vrms_param *param, FILE *out)
@@ -88,10 +101,13 @@ void vrms_ocf_metadata_print(const struct vrms_ocf_agent *agent, FILE *out)
 	vrms_xml_attribute_print(out, "version", agent->version);
 	/* With 1.1 Pacemaker looks at "reloadable" and calls reload-agent. */
 	fputs(">\n<version>1.1</version>\n", out);
-	print_descriptions(agent->longdesc, "", agent->shortdesc, out);
+	print_summary(agent, out);
 	fputs("<parameters>\n", out);
 	for (size_t i = 0; i < agent->param_count; i++) {
 		print_parameter(&agent->params[i], out);
+	}
+	for (size_t i = 0; i < VRMS_COUNT_OF(vrms_ocf_trace_params); i++) {
+		print_parameter(&vrms_ocf_trace_params[i], out);
 	}
 	fputs("</parameters>\n<actions>\n", out);
 	for (size_t i = 0; i < agent->action_count; i++) {

@@ -19,6 +19,7 @@
 #include "common/file.h"
 #include "common/host.h"
 #include "ocf/exit.h"
+#include "ocf/trace.h"
 
 static const char FULL_AGENT[] = "drbd-agent";
 
@@ -71,7 +72,7 @@ static int quick_monitor(void)
 
 int main(int argc, char **argv)
 {
-	if (is_plain_monitor(argc, argv)) {
+	if (is_plain_monitor(argc, argv) && !vrms_ocf_is_traced()) {
 		int64_t start_ms = vrms_now_ms();
 		int code = quick_monitor();
 

@@ -277,6 +277,7 @@ static bool sample(struct look *look, const struct vrms_health_sources *sources,
 	}
 	enum vrms_health_colour before = state->colour;
 	vrms_health_step(state, limits, &damping, value);
+	vrms_log(LOG_DEBUG, "%s is %.1f", vrms_health_name(signal), value);
 	if (state->colour != before) {
 		vrms_log(LOG_NOTICE, "%s: %.1f, %s after %s", vrms_health_name(signal), value,
 			 vrms_health_colour_name(state->colour), vrms_health_colour_name(before));

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "agents/libexec.h"
+#include "common/trace.h"
 #include "hypervisor/vm_cache.h"
 #include "common/file.h"
 #include "common/parse.h"
@@ -151,6 +152,7 @@ int vrms_utilization_exec(const struct vrms_utilization *wanted, int exit_code, 
 			argv[count++] = words[i];
 		}
 	}
+	vrms_trace("the action has succeeded, and ends in %s", program);
 	/* execv() takes no const for historical reasons; it does not write. */
 	execv(program, (char *const *)(uintptr_t)argv);
 	return vrms_error_errno(error, -errno, "%s", program);

@@ -29,6 +29,7 @@
 #include "common/file.h"
 #include "common/parse.h"
 #include "ocf/exit.h"
+#include "ocf/trace.h"
 
 static const char FULL_AGENT[] = "vm-agent";
 static const char TIMEOUT[] = "OCF_RESKEY_CRM_meta_timeout"; /* ms; set by Pacemaker */
@@ -121,7 +122,7 @@ int main(int argc, char **argv)
 	if (argc == 2 && strcmp(argv[1], "meta-data") == 0) {
 		return print_metadata();
 	}
-	if (is_plain_monitor(argc, argv)) {
+	if (is_plain_monitor(argc, argv) && !vrms_ocf_is_traced()) {
 		int64_t start_ms = vrms_now_ms();
 
 		if (runs_well(start_ms + quick_ms())) {

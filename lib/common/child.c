@@ -16,6 +16,7 @@
 #include "common/clock.h"
 #include "common/file.h"
 #include "common/array.h"
+#include "common/trace.h"
 
 enum {
 	CAPTURE_BYTES_MAX = 4 * 1024 * 1024,
@@ -220,6 +221,7 @@ int vrms_child_start(const struct vrms_child_spec *spec, pid_t *ret_pid)
 	struct vrms_child_spec full = *spec;
 	pid_t unwanted = 0;
 
+	vrms_trace_program(spec->argv);
 	full.program = spec->program != NULL ? spec->program : spec->argv[0];
 	full.envp = spec->envp != NULL ? spec->envp : (const char *const *)environ;
 	ret_pid = ret_pid != NULL ? ret_pid : &unwanted;
@@ -374,6 +376,8 @@ int vrms_child_run(const struct vrms_child_spec *spec, struct vrms_child_result 
 			end_group(&child);
 		}
 		result->exit_code = reap(child.pid);
+		vrms_trace("%s has exited with %d %s", name, result->exit_code,
+			   child.streams[1].text ?: "");
 	}
 	if (!spec->passthrough) {
 		result->output_size = child.streams[0].text != NULL ? child.streams[0].size : 0;

@@ -55,7 +55,9 @@ lib_common_libvrms_system_a_SOURCES = \
 	lib/common/socket_peer.c lib/common/socket_peer.h \
 	lib/common/style.c lib/common/style.h \
 	lib/common/text.c lib/common/text.h \
+	lib/common/secret.c lib/common/secret.h \
 	lib/common/thread.c lib/common/thread.h \
+	lib/common/trace.c lib/common/trace.h \
 	lib/common/xml.c lib/common/xml.h \
 	lib/common/xml_read.c lib/common/xml_read.h
 lib_common_libvrms_system_a_CFLAGS = $(AM_CFLAGS) -fPIC

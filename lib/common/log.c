@@ -16,6 +16,7 @@
 #include "common/clock.h"
 #include "common/log_lasting.h"
 #include "common/parse.h"
+#include "common/trace.h"
 
 enum { LINE_BYTES_MAX = 2048, CALM_MS = 300000 };
 
@@ -166,6 +167,7 @@ static void write_line(struct vrms_repeats *repeats, int priority, const char *f
 	char line[LINE_BYTES_MAX];
 
 	vsnprintf(line, sizeof(line), format, args);
+	vrms_trace("%s", line);
 	uint64_t count = repeats != NULL ? count_line(repeats, line) : 1;
 	size_t length = strlen(line);
 

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/trace.h"
 #include "hypervisor/libvirt_connect.h"
 #include "hypervisor/libvirt_error.h"
 
@@ -140,8 +141,8 @@ static struct vrms_libvirt_call *copy_call(const struct vrms_libvirt_call *call)
 	return copy;
 }
 
-int vrms_libvirt_run(struct vrms_hypervisor *hypervisor, const char *uuid,
-		     struct vrms_libvirt_call *call, struct vrms_error *error)
+int vrms_libvirt_run_as(const char *name, struct vrms_hypervisor *hypervisor, const char *uuid,
+			struct vrms_libvirt_call *call, struct vrms_error *error)
 {
 	struct vrms_libvirt *libvirt = hypervisor->context;
 	struct vrms_libvirt_call *copy = copy_call(call);
@@ -149,6 +150,7 @@ int vrms_libvirt_run(struct vrms_hypervisor *hypervisor, const char *uuid,
 	if (copy == NULL) {
 		return vrms_error_errno(error, -ENOMEM, "a call to libvirt");
 	}
+	vrms_trace("libvirt %s: %s %s", libvirt->uri ?: "default", name, uuid ?: "");
 	copy->libvirt = libvirt;
 	(void)snprintf(copy->id.uuid, sizeof(copy->id.uuid), "%s", uuid ?: "");
 	int rc = vrms_worker_begin(libvirt->calls, &copy->job);
@@ -161,6 +163,7 @@ int vrms_libvirt_run(struct vrms_hypervisor *hypervisor, const char *uuid,
 		return give_up(libvirt, rc, error); /* the worker frees the copy, if it returns */
 	}
 	rc = copy->job.rc;
+	vrms_trace("libvirt answers: %s", rc < 0 ? copy->job.error.text : "done");
 	if (rc < 0) {
 		vrms_error_set(error, rc, "%s", copy->job.error.text);
 	} else {
@@ -177,10 +180,10 @@ static int on_action(struct vrms_libvirt_call *call, virDomainPtr domain)
 	return call->action(domain) < 0 ? -1 : 0;
 }
 
-int vrms_libvirt_do(struct vrms_hypervisor *hypervisor, const char *uuid,
-		    int (*action)(virDomainPtr), struct vrms_error *error)
+int vrms_libvirt_do_as(const char *name, struct vrms_hypervisor *hypervisor, const char *uuid,
+		       int (*action)(virDomainPtr), struct vrms_error *error)
 {
 	struct vrms_libvirt_call call = {.on_domain = on_action, .action = action};
 
-	return vrms_libvirt_run(hypervisor, uuid, &call, error);
+	return vrms_libvirt_run_as(name, hypervisor, uuid, &call, error);
 }

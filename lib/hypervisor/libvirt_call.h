@@ -46,12 +46,18 @@ struct vrms_libvirt_call {
 
 /* Runs the call until the port's deadline, and after a success fills in its results.
  * uuid: of the domain for on_domain(), or NULL.  The caller leaves job, libvirt and id zeroed. */
-VRMS_MUST_CHECK int vrms_libvirt_run(struct vrms_hypervisor *hypervisor, const char *uuid,
-				     struct vrms_libvirt_call *call, struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_libvirt_run_as(const char *name, struct vrms_hypervisor *hypervisor,
+					const char *uuid, struct vrms_libvirt_call *call,
+					struct vrms_error *error);
 
 /* Makes a call for the domain and runs it, for those without further inputs or results. */
-VRMS_MUST_CHECK int vrms_libvirt_do(struct vrms_hypervisor *hypervisor, const char *uuid,
-				    int (*action)(virDomainPtr), struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_libvirt_do_as(const char *name, struct vrms_hypervisor *hypervisor,
+				       const char *uuid, int (*action)(virDomainPtr),
+				       struct vrms_error *error);
+
+/* These give the call its name in a trace, which is that of the calling function. */
+#define vrms_libvirt_run(...) vrms_libvirt_run_as(__func__, __VA_ARGS__)
+#define vrms_libvirt_do(...)  vrms_libvirt_do_as(__func__, __VA_ARGS__)
 
 /* libvirt's error of this thread. */
 int vrms_libvirt_take_error(struct vrms_error *error);

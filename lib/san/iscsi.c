@@ -12,6 +12,7 @@
 
 #include "common/bytes.h"
 #include "common/clock.h"
+#include "common/trace.h"
 #include "san/sense.h"
 
 enum {
@@ -190,6 +191,7 @@ static int connect_session(struct vrms_iscsi *session, const struct vrms_iscsi_l
 		return vrms_error_set(error, -EINVAL,
 				      "a LUN is not of the form iscsi://host[:port]/target/lun");
 	}
+	vrms_trace("iSCSI login to %s/%s/%d", url->portal, url->target, url->lun);
 	session->timeout_ms = login->timeout_ms;
 	session->deadline_ms = login->deadline_ms;
 	int rc = set_up(session, login, url);
@@ -254,6 +256,7 @@ static enum vrms_pr_answer answer_of(const struct vrms_iscsi *session, const str
 	struct vrms_sense sense =
 	    vrms_sense_of(session->status, (int)task->sense.key, task->sense.ascq);
 
+	vrms_trace("SCSI command %02x/%02x: %s", task->cdb[0], task->cdb[1], sense.text);
 	if (sense.answer == VRMS_PR_GOOD) {
 		vrms_error_set(error, 0, "%s", "");
 	} else if (session->status == SCSI_STATUS_CHECK_CONDITION) {

@@ -16,6 +16,7 @@
 #include "common/device.h"
 #include "common/file.h"
 #include "common/fork_call.h"
+#include "common/trace.h"
 #include "san/sense.h"
 
 /* Source: SPC-4, PERSISTENT RESERVE IN and OUT; SBC-3, READ (10). */
@@ -199,6 +200,8 @@ static enum vrms_pr_answer run(struct vrms_kernel_lun *lun, unsigned index, stru
 		}
 		io->resid = one.resid;
 	}
+	vrms_trace("SCSI command %02x/%02x on %s: %s", io->cmdp[0], io->cmdp[1], path->name,
+		   sense.text);
 	path->is_lost = sense.answer == VRMS_PR_LOST;
 	if (sense.answer != VRMS_PR_GOOD) {
 		vrms_error_set(error, 0, "path %s: %s", path->name, sense.text);

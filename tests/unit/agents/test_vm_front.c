@@ -133,6 +133,9 @@ START_TEST(a_running_domain_needs_no_full_agent)
 	ck_assert_int_eq(front("status"), 0);
 	ck_assert_int_eq(setenv("OCF_CHECK_LEVEL", "0", 1), 0);
 	ck_assert_int_eq(front("monitor"), 0);
+	ck_assert_int_eq(setenv("OCF_TRACE_RA", "1", 1), 0);
+	ck_assert_int_eq(front("monitor"), FULL_AGENT_SPOKE);
+	ck_assert_int_eq(unsetenv("OCF_TRACE_RA"), 0);
 	end();
 }
 END_TEST
