@@ -2,6 +2,7 @@
 #include "cli/base/command.h"
 #include "cli/maintenance/roll_job.h"
 #include "cli/notify/commands.h"
+#include "cluster/audit.h"
 #include "cluster/gather.h"
 #include "config.h"
 
@@ -106,5 +107,6 @@ int main(int argc, char **argv)
 	};
 
 	vrms_gather_use_own_program();
+	vrms_command_use_frame(vrms_audit_frame);
 	return vrms_program_run(&program, argc, argv);
 }

@@ -3,6 +3,7 @@
 # The logic about the whole cluster that vrms and vrms-backup share.
 noinst_LIBRARIES += cluster/libvrms-cluster.a
 cluster_libvrms_cluster_a_SOURCES = \
+	cluster/audit.c cluster/audit.h \
 	cluster/balancer.c cluster/balancer.h \
 	cluster/cache.c cluster/cache.h \
 	cluster/cib_query.c cluster/cib_query.h \

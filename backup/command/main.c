@@ -11,6 +11,7 @@
 #include "backup/command/cli.h"
 #include "backup/command/command_policy.h"
 #include "backup/command/command_recover.h"
+#include "cluster/audit.h"
 #include "common/command.h"
 #include "common/divert.h"
 #include "common/printable.h"
@@ -578,5 +579,6 @@ int main(int argc, char **argv)
 	    .words = words,
 	};
 
+	vrms_command_use_frame(vrms_audit_frame);
 	return vrms_program_run(&program, argc, argv);
 }

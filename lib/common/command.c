@@ -15,6 +15,13 @@
  * Source: Monitoring Plugins Development Guidelines, "Plugin Return Codes". */
 enum { PLUGIN_UNKNOWN = 3 };
 
+static vrms_command_run *program_frame;
+
+void vrms_command_use_frame(vrms_command_run *frame)
+{
+	program_frame = frame;
+}
+
 static void complain(const struct vrms_program *program, const struct vrms_call *call,
 		     const char *text)
 {
@@ -115,7 +122,7 @@ static int fail_usage(const struct vrms_program *program, const struct vrms_call
 static int run_command(const struct vrms_program *program, const struct vrms_call *call)
 {
 	struct vrms_error error = {""};
-	int status = call->command->run(call, &error);
+	int status = (program_frame ?: call->command->run)(call, &error);
 
 	if (status == 0) {
 		vrms_error_clear(&error); /* of a try before the one that was good */

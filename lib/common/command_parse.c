@@ -30,6 +30,7 @@ struct memory {
 /* What call->settings points into. */
 struct room {
 	struct memory *texts;
+	struct vrms_texts given;
 	max_align_t settings[];
 };
 
@@ -245,6 +246,11 @@ static const char *put_key_before(const char *key, const char *text, void *setti
 	return memory->text;
 }
 
+const struct vrms_texts *vrms_command_given(const struct vrms_call *call)
+{
+	return &room_of(call->settings)->given;
+}
+
 /* Hardly anybody means a size of 1 to 999 bytes. */
 static bool lacks_unit(const char *size)
 {
@@ -254,6 +260,12 @@ static bool lacks_unit(const char *size)
 static int take(const struct vrms_param *option, const char *text, void *settings,
 		struct vrms_error *error)
 {
+	struct vrms_texts *given = &room_of(settings)->given;
+	const char *pair = text == NULL ? NULL : put_key_before(option->name, text, settings);
+
+	if (given->count < VRMS_TEXTS_MAX) {
+		given->rows[given->count++] = pair ?: option->name;
+	}
 	if (option->type == VRMS_PARAM_BOOLEAN) {
 		text = "yes";
 	} else if (text == NULL) {

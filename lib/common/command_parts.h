@@ -1,4 +1,4 @@
-/* command_parts.h - what the files of common/command*.c share.
+/* command_parts.h - what the files of common/command*.c share, also with a frame of all commands.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -28,6 +28,12 @@ VRMS_MUST_CHECK int vrms_command_parse(struct vrms_call *call, int argc, char **
 				       enum vrms_command_wish *ret_wish, struct vrms_error *error);
 /* Frees the settings, and texts made for them. */
 void vrms_command_parse_done(struct vrms_call *call);
+
+/* Returns the options of the command line under their full names, as "NAME" or "NAME=VALUE". */
+const struct vrms_texts *vrms_command_given(const struct vrms_call *call);
+
+/* From now on the frame is called instead of each command's .run, and calls that itself. */
+void vrms_command_use_frame(vrms_command_run *frame);
 
 void vrms_command_print_usage(const struct vrms_call *call, FILE *out);
 void vrms_command_print_help(const struct vrms_call *call, FILE *out);

@@ -25,6 +25,10 @@
 #define VRMS_IPC_PATH   VRMS_IPC_FOLDER "/vrmsd.sock"
 #define VRMS_IPC_GROUP  "haclient"
 
+/* vrmsd and the commands set this variable for their children, whose commands are then not recorded
+ * as those of an admin (cluster/audit.h). */
+#define VRMS_IPC_INTERNAL "VRMS_INTERNAL"
+
 /* An older vrmsd, which may run on during an upgrade, serves under this name through libqb. */
 #define VRMS_IPC_LIBQB_NAME "vrmsd"
 

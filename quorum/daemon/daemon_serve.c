@@ -17,7 +17,7 @@
 #include "quorum/daemon/remote_fencing.h"
 #include "quorum/daemon/vms.h"
 
-enum { LOAD_MS_MAX = 24 * 3600000 };
+enum { LOAD_MS_MAX = 24 * 3600000, RECORD_BYTES_MAX = 4096 };
 
 static json_t *refuse(const char *text)
 {
@@ -244,6 +244,23 @@ static json_t *answer_announce(struct vrms_daemon *daemon, const json_t *request
 	return json_pack("{s:b, s:I}", "ok", 1, "need_ms", (json_int_t)daemon->need.token_ms);
 }
 
+/* Only "uid" comes from the kernel.  The rest is what the client says (cluster/audit.h). */
+static json_t *answer_record(struct vrms_daemon *daemon, const json_t *request)
+{
+	static const char *const keys[] = {"user", "uid", "origin", "pid", "line", "status"};
+
+	if (json_dumpb(request, NULL, 0, JSON_COMPACT) > RECORD_BYTES_MAX) {
+		return refuse("record: the request is too long");
+	}
+	json_t *fields = json_object();
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(keys); i++) {
+		json_object_set(fields, keys[i], json_object_get(request, keys[i]));
+	}
+	vrms_daemon_record(daemon, "command", fields);
+	return json_pack("{s:b}", "ok", 1);
+}
+
 static const struct {
 	const char *name;
 	json_t *(*answer)(struct vrms_daemon *daemon, const json_t *request);
@@ -255,6 +272,7 @@ static const struct {
     {"settings", answer_settings},
     {"tune", answer_tune},
     {"announce", answer_announce},
+    {"record", answer_record},
     {"vm-failed", vrms_vms_take_remote_failure},
     {"checkup", vrms_daemon_jobs_request_checkup},
 };

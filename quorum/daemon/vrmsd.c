@@ -25,6 +25,7 @@
 #include "common/process.h"
 #include "common/remote_hosts.h"
 #include "config.h"
+#include "quorum/api/ipc.h"
 #include "quorum/daemon/balance_job.h"
 #include "quorum/daemon/self_stop.h"
 #include "quorum/daemon/daemon.h"
@@ -518,6 +519,7 @@ int main(int argc, char **argv)
 		return EXIT_SUCCESS;
 	}
 	vrms_log_open("vrmsd", call.is_verbose);
+	setenv(VRMS_IPC_INTERNAL, "1", 1);
 	settings_path = call.path;
 	signal(SIGHUP, SIG_IGN); /* until the loop hears it */
 	status = run(&settings_);

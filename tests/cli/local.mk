@@ -25,6 +25,7 @@ CLI_TESTS = \
 	tests/cli/backup_tampering.sh \
 	tests/cli/backup_bitmaps.sh \
 	tests/cli/backup_readme.sh \
+	tests/cli/audit.sh \
 	tests/cli/balancer.sh \
 	tests/cli/doctor.sh \
 	tests/cli/events.sh \
@@ -52,6 +53,7 @@ CLI_TESTS = \
 	tests/cli/sim_outages.sh \
 	tests/cli/vrmsd_reload.sh \
 	tests/cli/status.sh \
+	tests/cli/trace.sh \
 	tests/cli/verdict.sh \
 	tests/cli/unit_capabilities.sh \
 	tests/cli/vm.sh \

@@ -1,0 +1,156 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cluster/audit.h"
+
+#include <fnmatch.h>
+#include <pwd.h>
+#include <string.h>
+#include <syslog.h>
+#include <unistd.h>
+
+#include "common/alloc.h"
+#include "common/format.h"
+#include "common/parse.h"
+#include "common/process.h"
+#include "common/secret.h"
+#include "common/utf8.h"
+#include "quorum/api/ipc.h"
+
+/* These command lines change nothing without an option such as --apply, except that "schedule run"
+ * does what is due at every tick of its timer.  A new command is recorded until it is listed here.
+ */
+static const char *const unrecorded[] = {
+    "vrms @(status|top|report|failovers|events|explain|metrics|doctor explain|tune status) *",
+    "vrms @(node|vm|storage|notify|san) @(list|show|console|export|snapshots|points|log) *",
+    "vrms @(plan|doctor) @(|--*)",
+    "vrms-backup @(list|show|diff|files|extract|export|verify|check|status|sheet|stats) *",
+    "vrms-backup schedule @(run|next) *",
+};
+
+static bool matches(const char *pattern, const char *text)
+{
+	return fnmatch(pattern, text, FNM_EXTMATCH) == 0;
+}
+
+static bool has_option(const struct vrms_call *call, const char *pattern)
+{
+	const struct vrms_texts *given = vrms_command_given(call);
+
+	for (size_t i = 0; i < given->count; i++) {
+		if (matches(pattern, given->rows[i])) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static bool is_recorded(const struct vrms_call *call, const char *line)
+{
+	if (call->command->summary == NULL || getenv(VRMS_IPC_INTERNAL) != NULL ||
+	    getenv("OCF_RESOURCE_INSTANCE") != NULL ||
+	    has_option(call, "@(dry-run*|state=*|facts-from=*|status|history*)")) {
+		return false;
+	}
+	for (size_t i = 0; i < VRMS_COUNT_OF(unrecorded); i++) {
+		if (matches(unrecorded[i], vrms_format("%s ", line).text)) {
+			return has_option(call, "@(apply|keep|clear|fix)");
+		}
+	}
+	return true;
+}
+
+static void add_word(struct vrms_format *line, const char *dashes, const char *word)
+{
+	char *masked VRMS_CLEANUP(vrms_freep) = vrms_xstrdup(word);
+
+	vrms_secret_mask(masked);
+	vrms_utf8_mask_controls(masked);
+	const char *quote = strchr(masked, ' ') != NULL ? "'" : "";
+
+	vrms_format_append(line, " %s%s%s%s", dashes, quote, masked, quote);
+}
+
+/* Any part of a notification's address may be a secret, and so may any word of a roll's command. */
+static struct vrms_format format_line(const struct vrms_call *call)
+{
+	char path[VRMS_COMMAND_PATH_BYTES];
+	struct vrms_format line = vrms_format("%s", vrms_command_path(call, path));
+	const struct vrms_texts *given = vrms_command_given(call);
+	bool is_secret = matches("vrms notify add *", path);
+
+	for (int i = 0; i < call->argc; i++) {
+		add_word(&line, "", is_secret ? "*" : call->argv[i]);
+		is_secret = is_secret || strcmp(call->argv[i], "--") == 0;
+	}
+	for (size_t i = 0; i < given->count; i++) {
+		add_word(&line, "--", given->rows[i]);
+	}
+	return line;
+}
+
+/* The login's user id survives sudo and su (pam_loginuid(8)).  Without one, sudo or pkexec says who
+ * has called it. */
+static struct vrms_format find_user(void)
+{
+	char *login VRMS_CLEANUP(vrms_freep) = vrms_process_read(getpid(), "loginuid", NULL);
+	int64_t caller =
+	    vrms_int_or(getenv("SUDO_UID") ?: getenv("PKEXEC_UID"), 0, UINT32_MAX, getuid());
+	uid_t uid = (uid_t)vrms_int_or(login, 1, UINT32_MAX - 1, caller);
+	const struct passwd *entry = getpwuid(uid);
+
+	return entry != NULL ? vrms_format("%s", entry->pw_name) : vrms_format("#%u", uid);
+}
+
+/* sudo removes SSH_CLIENT from the environment, so the ancestors are searched too. */
+static struct vrms_format find_origin(void)
+{
+	for (pid_t pid = getpid(); pid > 1;) {
+		size_t size = 0;
+		char *variables VRMS_CLEANUP(vrms_freep) = vrms_process_read(pid, "environ", &size);
+		char *status VRMS_CLEANUP(vrms_freep) = vrms_process_read(pid, "status", NULL);
+		const char *client =
+		    memmem(variables ?: "", size, "SSH_CLIENT=", strlen("SSH_CLIENT="));
+		char address[64];
+
+		if (vrms_process_is_named(pid, "cockpit-bridge")) {
+			return vrms_format("Cockpit");
+		}
+		if (sscanf(client ?: "", "SSH_CLIENT=%63[0-9a-f.:]", address) == 1) {
+			return vrms_format("ssh from %s", address);
+		}
+		if (sscanf(strstr(status ?: "", "\nPPid:") ?: "", " PPid: %d", &pid) != 1) {
+			break;
+		}
+	}
+	return vrms_format("local");
+}
+
+int vrms_audit_frame(const struct vrms_call *call, struct vrms_error *error)
+{
+	const struct vrms_format line = format_line(call);
+	bool records = is_recorded(call, line.text);
+
+	/* The children of "vrms top" are commands that the admin has chosen. */
+	if (!matches("vrms top?( *)", line.text)) {
+		setenv(VRMS_IPC_INTERNAL, "1", 1);
+	}
+	if (!records) {
+		return call->command->run(call, error);
+	}
+	const struct vrms_format user = find_user(), origin = find_origin();
+	json_auto_t *request = json_pack("{ss ss ss ss si}", "command", "record", "user", user.text,
+					 "origin", origin.text, "line", line.text, "pid", getpid());
+	json_auto_t *first_reply = NULL;
+	json_auto_t *second_reply = NULL;
+
+	syslog(LOG_AUTHPRIV | LOG_NOTICE, "%s (%s) runs: %s", user.text, origin.text, line.text);
+	closelog();
+	(void)!vrms_ipc_ask(json_incref(request), &first_reply, NULL);
+	int rc = call->command->run(call, error), status = rc < 0 ? EXIT_FAILURE : rc;
+
+	/* The error's text is left out, because it may quote a secret. */
+	syslog(LOG_AUTHPRIV | LOG_NOTICE, "%s got exit status %d: %s", user.text, status,
+	       line.text);
+	json_object_set_new(request, "status", json_integer(status));
+	(void)!vrms_ipc_ask(json_incref(request), &second_reply, NULL);
+	return rc;
+}
