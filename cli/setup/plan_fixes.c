@@ -209,6 +209,22 @@ int vrms_setup_plan_further_fixes(struct vrms_editor *editor)
 	return 0;
 }
 
+/* The DC calls itself idle during the transition-delay, so "crm resource restart" could take its
+ * stop back before it has begun.  crmsh 4.4 waits only for the whole seconds of the property's old
+ * name (wait4dc() in utils.py), which Pacemaker 2 ignores beside the new one.  Schema 4 has dropped
+ * it. */
+static void make_crm_wait(struct vrms_editor *editor)
+{
+	const char *schema = vrms_xml_get(editor->edit.root, "validate-with") ?: "";
+
+	if (strverscmp(schema, "pacemaker-4") < 0 &&
+	    vrms_cib_property(editor->cib, "crmd-transition-delay") == NULL) {
+		vrms_editor_record(editor, "crmd-transition-delay", "1s");
+		VRMS_SETUP_DESCRIBE(editor->setup, "crmd-transition-delay in " VRMS_SETUP_RECORD
+						   " makes crm wait for its changes.");
+	}
+}
+
 int vrms_setup_plan_fixes(struct vrms_editor *editor)
 {
 	int members = vrms_cib_count_nodes(editor->setup->facts.cib, VRMS_CIB_NODE_MEMBER);
@@ -220,6 +236,7 @@ int vrms_setup_plan_fixes(struct vrms_editor *editor)
 		vrms_editor_property(editor, "transition-delay",
 				     members > QUICK_RING_HOSTS ? "300ms" : "50ms");
 	}
+	make_crm_wait(editor);
 	if (vrms_cib_property(editor->cib, "migration-limit") == NULL) {
 		editor->why = "After a standby, too many migrations would share the host's link.";
 		vrms_editor_property(editor, "migration-limit", "2");
