@@ -36,6 +36,7 @@ enum {
 	" | " VRMS_CIB_SITE_XPATH " | /cib/status/node_state/lrm/*/lrm_resource[@type='remote']" \
 	"[@id=/cib/configuration/resources//primitive/@id]"                                      \
 	"/lrm_rsc_op[@id=concat(../@id,'" REMOTE_FAILURE "')]"                                   \
+	" | /cib/configuration/crm_config/*/nvpair[starts-with(@name,'vrms-migrate-')]"          \
 	" | /cib/configuration/constraints/*[@id='" VRMS_CIB_MOVE_PREFIX "%1$s']"                \
 	" | /cib/configuration/constraints/*/rule/*[@id='" VRMS_CIB_MOVE_PREFIX "%1$s-auto']"    \
 	" | /cib/status/node_state/lrm/*/lrm_resource[@id='%2$s'][@type='remote']/lrm_rsc_op"    \
@@ -251,7 +252,7 @@ static void read_answer(const struct vrms_vm *vm, const xmlNode *now,
 	read_attributes(vm, now, cluster);
 }
 
-static xmlDoc *query_state(const struct vrms_vm *vm)
+static int query_state(const struct vrms_vm *vm, int64_t timeout_ms, xmlDoc **ret_answer)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 	char xpath[XPATH_BYTES];
@@ -261,16 +262,21 @@ static xmlDoc *query_state(const struct vrms_vm *vm)
 	(void)snprintf(xpath, sizeof(xpath), XPATH, vm->call->instance,
 		       vm->call->migrate_target ?: "",
 		       (long long)(vrms_clock_date_s() - spent_s - VRMS_VM_FAILURE_LIFE_S));
-	int rc = vrms_vm_cluster_query(vm, xpath, QUERY_MS, &result, NULL);
+	int rc = vrms_vm_cluster_query(vm, xpath, timeout_ms, &result, NULL);
 
-	return rc == 0 ? vrms_xml_parse(result.output) : NULL;
+	*ret_answer = rc == 0 ? vrms_xml_parse(result.output) : NULL;
+	return rc;
 }
 
 static void poll_once(const struct vrms_vm *vm, struct vrms_vm_cluster *cluster)
 {
-	xmlDoc *answer = query_state(vm);
+	xmlDoc *answer = NULL;
+	/* The first answer has the properties, so a second attempt waits longer. */
+	int rc = query_state(vm, cluster->lacks_properties ? limit_ms(vm) : QUERY_MS, &answer);
 
 	if (answer == NULL) {
+		cluster->lacks_properties =
+		    cluster->first == NULL && (rc == -ETIMEDOUT || vrms_remote_is_this_host());
 		return;
 	}
 	cluster->first = cluster->first ?: answer;
@@ -309,13 +315,24 @@ void vrms_vm_cluster_poll(const struct vrms_vm *vm, struct vrms_vm_cluster *clus
 	cluster->due_ms = MAX(cluster->due_ms, vrms_vm_now_ms(vm) + POLL_MS);
 }
 
+void vrms_vm_cluster_await_properties(const struct vrms_vm *vm, struct vrms_vm_cluster *cluster)
+{
+	struct vrms_deadline deadline =
+	    vrms_deadline_at(vm->call->clock, vrms_vm_now_ms(vm) + limit_ms(vm));
+
+	do {
+		vrms_vm_cluster_poll(vm, cluster);
+	} while (cluster->lacks_properties && vrms_deadline_pause(&deadline, POLL_MS));
+}
+
 bool vrms_vm_cluster_has_changed(const struct vrms_vm *vm, const struct vrms_vm_cluster *cluster)
 {
 	static const char *const names[] = {"epoch", "dc-uuid", "id",    "in_ccm",
 					    "crmd",  "join",    "value", "transition-magic"};
-	xmlDoc *answer VRMS_CLEANUP(xmlFreeDocp) = query_state(vm);
+	xmlDoc *answer VRMS_CLEANUP(xmlFreeDocp) = NULL;
 	const xmlNode *old = vrms_xml_child(xmlDocGetRootElement(cluster->first), NULL);
 
+	(void)query_state(vm, QUERY_MS, &answer);
 	VRMS_XML_FOR_EACH (new, xmlDocGetRootElement(answer), NULL) {
 		if (old == NULL) {
 			return true;
@@ -329,6 +346,13 @@ bool vrms_vm_cluster_has_changed(const struct vrms_vm *vm, const struct vrms_vm_
 		old = vrms_xml_next(old, NULL);
 	}
 	return answer == NULL || old != NULL;
+}
+
+const char *vrms_vm_cluster_property(const struct vrms_vm_cluster *cluster, const char *name)
+{
+	return vrms_xml_get(vrms_xml_find(xmlDocGetRootElement(cluster->first), "nvpair", "name",
+					  name),
+			    "value");
 }
 
 struct vrms_cib *vrms_vm_cluster_read(const struct vrms_vm *vm)

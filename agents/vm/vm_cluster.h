@@ -46,6 +46,8 @@ struct vrms_vm_cluster {
 	xmlDoc *first;    /* the first answer, with which later ones are compared; NULL: none yet */
 	int64_t due_ms;   /* when the next poll is due */
 	int online_count; /* of the hosts in a remote host's list at that poll */
+	/* A cluster runs but has not answered yet.  An agent that is run by hand may have none. */
+	bool lacks_properties;
 
 	/* The results of the last query that was answered. */
 	char lost_node[VRMS_VM_NODE_BYTES]; /* online at first and lost since; "": none */
@@ -71,9 +73,16 @@ bool vrms_vm_cluster_is_due(const struct vrms_vm *vm, struct vrms_vm_cluster *cl
  * quorum: no fence is waiting then. */
 void vrms_vm_cluster_poll(const struct vrms_vm *vm, struct vrms_vm_cluster *cluster);
 
+/* Polls, and repeats that for a while if the properties are still unknown.  A remote host cannot
+ * reach the CIB while its connection moves. */
+void vrms_vm_cluster_await_properties(const struct vrms_vm *vm, struct vrms_vm_cluster *cluster);
+
 /* Returns true unless it is certain that the configuration, the DC, the nodes' states and their
  * attributes are as at the first poll.  Any such change aborts Pacemaker's transition. */
 bool vrms_vm_cluster_has_changed(const struct vrms_vm *vm, const struct vrms_vm_cluster *cluster);
+
+/* Returns a cluster property "vrms-migrate-*" as it was at the first poll, or NULL. */
+const char *vrms_vm_cluster_property(const struct vrms_vm_cluster *cluster, const char *name);
 
 /* Returns the whole CIB, which the caller frees, or NULL if it cannot be read. */
 struct vrms_cib *vrms_vm_cluster_read(const struct vrms_vm *vm);

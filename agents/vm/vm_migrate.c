@@ -343,7 +343,7 @@ static int travel(struct vrms_journey *journey, struct vrms_error *error)
 
 	/* Only the host on which Pacemaker finds the VM afterwards may resume a waiting guest. */
 	(void)vrms_vm_order_dismiss(vm);
-	vrms_vm_cluster_poll(vm, &journey->cluster);
+	vrms_vm_cluster_await_properties(vm, &journey->cluster);
 	/* It may have booted again, but Pacemaker takes it for empty until it joins. */
 	if (journey->cluster.is_target_fenced) {
 		return vrms_error_set(error, -EHOSTDOWN, "the target has been fenced meanwhile");

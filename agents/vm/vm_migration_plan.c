@@ -43,8 +43,8 @@ static int add_defaults(struct vrms_journey *journey, struct vrms_error *error)
 	const unsigned int own_streams =
 	    VIR_MIGRATE_PARALLEL | VIR_MIGRATE_POSTCOPY | VIR_MIGRATE_COMPRESSED;
 	struct vrms_migrate_options *options = &journey->options, *defaults = &journey->defaults;
-	int rc = vrms_migrate_defaults_parse(lookup(journey, VRMS_MIGRATE_DEFAULTS_META), defaults,
-					     error);
+	const char *text = vrms_vm_cluster_property(&journey->cluster, VRMS_MIGRATE_DEFAULTS);
+	int rc = vrms_migrate_defaults_parse(text, defaults, error);
 
 	if (rc < 0 || (journey->flags & VIR_MIGRATE_TUNNELLED) != 0) {
 		return rc;
@@ -112,6 +112,10 @@ int vrms_journey_plan(struct vrms_journey *journey, struct vrms_error *error)
 	if (!vrms_param_is_set(journey->vm->call->migrate_target)) {
 		return vrms_error_set(error, -EINVAL,
 				      "OCF_RESKEY_CRM_meta_migrate_target: not set: where to?");
+	}
+	if (journey->cluster.lacks_properties) {
+		return vrms_error_set(error, -EAGAIN,
+				      "the CIB cannot be read, and may ask for TLS");
 	}
 	int rc = vrms_migrate_options_parse(config->migrate_options, &journey->options, error);
 	if (rc < 0) {

@@ -383,6 +383,20 @@ static const struct vrms_param params[] = {
 	    "host, the locks on the disks and libvirt's lock manager.",
     },
     {
+	.name = "backup",
+	VRMS_STRING_IN(struct vrms_vm_config, backup),
+	.reloadable = true,
+	.shortdesc = "When vrms-backup backs the VM up",
+	.longdesc = "The value is no, or times such as daily. See vrms_backup.conf(5).",
+    },
+    {
+	.name = "balance",
+	VRMS_STRING_IN(struct vrms_vm_config, balance),
+	.reloadable = true,
+	.shortdesc = "Whether the balancer may move the VM",
+	.longdesc = "The value no excludes the VM. See vrms-balancer(8).",
+    },
+    {
 	.name = "after",
 	VRMS_STRING_IN(struct vrms_vm_config, after),
 	.reloadable = true,

@@ -60,7 +60,8 @@ bool vrms_vm_retry_pause(const struct vrms_vm *vm, struct vrms_vm_cluster *clust
 bool vrms_vm_retry_is_exhausted(const struct vrms_vm *vm, const struct vrms_vm_cluster *cluster)
 {
 	const char *text =
-	    vm->call->lookup(vm->call->lookup_context, "CRM_meta_vrms_migrate_attempts");
+	    vm->call->lookup(vm->call->lookup_context, "CRM_meta_vrms_migrate_attempts")
+		?: vrms_vm_cluster_property(cluster, "vrms-migrate-attempts");
 	int64_t limit = vrms_int_or(text, 0, INT32_MAX, cluster->is_source_red ? RED_ATTEMPTS : 0);
 
 	return limit > 0 && !cluster->has_move_constraint && !gives_way(cluster) &&

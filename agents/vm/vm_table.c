@@ -77,7 +77,7 @@ static const char longdesc[] =
     "reaches. The agent also aborts a copy when another host is lost, because Pacemaker would "
     "begin no fence before it ends. After an aborted or failed migration the guest keeps running, "
     "with the exceptions that vrms_failures(7) lists.\n\n"
-    "The attribute vrms-migrate-options in op_defaults sets --migrateuri, --tls, --parallel and "
+    "The cluster property vrms-migrate-options sets --migrateuri, --tls, --parallel and "
     "--parallel-connections for all VMs. A VM's own parameters take precedence.\n\n"
     "A wrong parameter never stops a running VM by itself. The parameters that only a migration "
     "needs are checked when the VM migrates, and a wrong one makes the migration fail.\n\n"

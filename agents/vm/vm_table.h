@@ -63,6 +63,8 @@ struct vrms_vm_config {
 	const char *ready;        /* see vm_ready.h */
 	int64_t ready_timeout_ms; /* 0: the default */
 	int64_t hang_timeout_ms;  /* 0: a hung guest is not restarted */
+
+	const char *backup, *balance; /* for other programs; see pacemaker/cib_vm_settings.h */
 };
 
 /* The kind (vrms_vm_cache_path()) of the file that the waiter of vm_order.h locks. */

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "pacemaker/cib_vm_settings.h"
+
 void vrms_policy_world_done(struct vrms_policy_world *world)
 {
 	vrms_policies_free(world->policies);
@@ -57,7 +59,7 @@ static void hear_wishes(struct vrms_policy_world *world, const struct vrms_clust
 	world->are_policies_old = saved != NULL || !vrms_cluster_has_quorum(world->cluster);
 	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
 		const char *wish =
-		    vrms_cib_is_vm(cib, i) ? vrms_cib_meta(cib, i, "vrms-backup") : NULL;
+		    vrms_cib_is_vm(cib, i) ? vrms_cib_vm_setting(cib, i, "vrms-backup") : NULL;
 		char name[VRMS_DOMAIN_NAME_BYTES];
 		struct vrms_error why;
 

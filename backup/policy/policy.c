@@ -494,7 +494,9 @@ int vrms_policies_wish(struct vrms_policies *policies, const char *vm, const cha
 	}
 	rc = policy.is_backed_up ? vrms_param_read(key, wish, &policy, error) : 0;
 	if (rc < 0) {
-		return vrms_error_wrap(error, rc, "VM '%s': meta attribute vrms-backup", vm);
+		return vrms_error_wrap(error, rc,
+				       "VM '%s': parameter backup or meta attribute vrms-backup",
+				       vm);
 	}
 	if (VRMS_TRY_RESERVE(policies->rows, policies->count + 1) < 0) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");

@@ -26,7 +26,7 @@ static const char *const allowed_children[] = {"instance_attributes", "meta_attr
 
 /* Values are limited to safe characters, because VirtualDomain hands its parameters to a shell, and
  * a libvirt URI can name a program after a '?' (libvirt, uri.html, "command").  "config" is
- * accepted here, because the restore checks or replaces it later. */
+ * accepted here, because the restore checks or replaces it later.  No agent reads "backup". */
 static bool is_harmless(const xmlNode *set, const char *name, const char *value)
 {
 	bool is_uri = strcmp(name, "remoteuri") == 0 || strcmp(name, "migrateuri") == 0;
@@ -34,7 +34,8 @@ static bool is_harmless(const xmlNode *set, const char *name, const char *value)
 	if (VRMS_WORD_LIST_HAS(dangerous, name) || name[strspn(name, SAFE_CHARACTERS)] != '\0') {
 		return false;
 	}
-	if (!vrms_xml_is_named(set, "instance_attributes") || strcmp(name, "config") == 0) {
+	if (!vrms_xml_is_named(set, "instance_attributes") || strcmp(name, "config") == 0 ||
+	    strcmp(name, "backup") == 0) {
 		return true;
 	}
 	if (strcmp(name, "hypervisor") == 0) {

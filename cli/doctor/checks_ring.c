@@ -8,7 +8,7 @@
 #include "cli/doctor/check.h"
 #include "cli/doctor/probe.h"
 #include "hypervisor/migrate_options.h"
-#include "pacemaker/cib_ops.h"
+#include "pacemaker/cib_vm_settings.h"
 #include "quorum/core/totem_lines.h"
 
 #define RELOAD " in every host's corosync.conf; corosync-cfgtool -R"
@@ -453,7 +453,7 @@ const struct vrms_check vrms_checks_ring[] = {
      "The ring has only one link, and nothing shows that migrations use another network. A "
      "migration fills the link and delays Corosync's token. vrmsd then lengthens the token's "
      "time-out, so a dead host is noticed later during that time. With our agent, --migrateuri in "
-     "the attribute vrms-migrate-options of op_defaults chooses the network for all VMs.",
+     "the cluster property vrms-migrate-options chooses the network for all VMs.",
      .once = shared},
     {"ring.plain", VRMS_NOTE, "ring",
      "Corosync's packets are not signed. Anybody who can reach that network can join the cluster "

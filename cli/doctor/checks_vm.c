@@ -11,7 +11,7 @@
 #include "cli/domain/delta.h"
 #include "hypervisor/migrate_options.h"
 #include "pacemaker/cib_hold.h"
-#include "pacemaker/cib_ops.h"
+#include "pacemaker/cib_vm_settings.h"
 #include "pacemaker/cib_start_order.h"
 
 /* A busy guest needs some ten passes over its memory, and a slow link carries 100 MiB/s. */
@@ -132,8 +132,7 @@ static void migrate_options(struct vrms_check_ctx *ctx, int vm, const char *id)
 
 	if (vrms_migrate_defaults_parse(text, &options, &error) < 0) {
 		vrms_check_report(ctx, id, "%s cannot migrate: %s", id, error.text);
-		vrms_check_advise(ctx, "crm_attribute -t op_defaults -n %s -v OPTIONS",
-				  VRMS_MIGRATE_DEFAULTS);
+		vrms_check_advise(ctx, "crm_attribute -n %s -v OPTIONS", VRMS_MIGRATE_DEFAULTS);
 	}
 }
 
@@ -391,7 +390,7 @@ const struct vrms_check vrms_checks_vm[] = {
      "agent also needs one second for each 10 MiB of the running VM. The fix restarts nothing.",
      .vm = timeouts},
     {"vm.migrate-options", VRMS_ERROR, "cib",
-     "The attribute vrms-migrate-options in op_defaults is wrong, so every migration fails. It "
+     "The cluster property vrms-migrate-options is wrong, so every migration fails. It "
      "takes --migrateuri, --tls, --parallel and --parallel-connections.",
      .vm = migrate_options},
     {"vm.no-monitor", VRMS_WARNING, "cib",

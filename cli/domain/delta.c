@@ -421,6 +421,11 @@ static void change(struct vrms_cib_edit *edit, xmlNode *resource, const struct v
 	case VRMS_DELTA_UNPARAM:
 		drop(edit, vrms_cib_edit_find_pair(resource, "instance_attributes", delta->name));
 		break;
+	case VRMS_DELTA_UNMETA:
+		VRMS_XML_FOR_EACH (at, resource, "meta_attributes") {
+			drop(edit, vrms_cib_nvpair(at, delta->name));
+		}
+		break;
 	case VRMS_DELTA_UNAFTER:
 	case VRMS_DELTA_UNHOLD:
 	case VRMS_DELTA_UNOFF:

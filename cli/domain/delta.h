@@ -54,6 +54,7 @@ enum vrms_delta_kind {
 	VRMS_DELTA_AFTER, /* adds an optional ordering constraint: the resource `name` is first */
 	VRMS_DELTA_UNAFTER,
 	VRMS_DELTA_UNPARAM, /* removes the parameter `name` */
+	VRMS_DELTA_UNMETA,  /* removes the meta attribute `name` */
 };
 
 struct vrms_delta {

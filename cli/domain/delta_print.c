@@ -48,6 +48,7 @@ static const char *const lines[][2] = {
     [VRMS_DELTA_UNAFTER] = {"crm configure delete " VRMS_DELTA_AFTER_PREFIX "%r--%n",
 			    "pcs constraint delete " VRMS_DELTA_AFTER_PREFIX "%r--%n"},
     [VRMS_DELTA_UNPARAM] = {"crm resource param %r delete %n", "pcs resource update %r %n="},
+    [VRMS_DELTA_UNMETA] = {"crm resource meta %r delete %n", "pcs resource meta %r %n="},
 };
 
 static const char *const any_node[2] = {

@@ -5,7 +5,7 @@
 #include "cli/domain/requests.h"
 #include "common/word_list.h"
 #include "hypervisor/migrate_options.h"
-#include "pacemaker/cib_ops.h"
+#include "pacemaker/cib_vm_settings.h"
 
 enum { JOB_POLL_MS = 1000 };
 

@@ -309,6 +309,7 @@ static const struct handler {
 } handlers[] = {
     {"log", HOST, report_log},
     {"events", HOST, report_events},
+    {"setting-params", HOST}, /* A host that knows this verb has pacemaker/cib_vm_settings.h. */
     {"compare", HOST, compare_file},
     {"take", HOST, vrms_request_take},
     {"inventory", MAYBE_LIBVIRT, report_inventory},

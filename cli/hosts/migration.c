@@ -6,7 +6,7 @@
 #include "cli/hosts/member.h"
 #include "hypervisor/migrate_options.h"
 #include "pacemaker/cib_allowed.h"
-#include "pacemaker/cib_ops.h"
+#include "pacemaker/cib_vm_settings.h"
 
 #define LOCAL_URI "qemu:///system"
 

@@ -9,6 +9,7 @@
 #include "cli/status/balancer_status.h"
 #include "common/alloc.h"
 #include "common/field.h"
+#include "pacemaker/cib_vm_settings.h"
 #include "quorum/watch/load.h"
 
 static_assert((int)VRMS_LOAD_SLOTS == VRMS_BALANCER_SLOTS &&
@@ -75,7 +76,8 @@ static const char *find_hold(const struct vrms_overview *overview, const struct 
 	const json_t *jobs = json_object_get(answer, "jobs");
 	const json_t *job = vrms_field_find(jobs, "vm", vm->domain ?: "");
 
-	if (!vrms_cib_is_true(vrms_cib_meta(overview->cib, vm->resource, VRMS_BALANCE), true)) {
+	if (!vrms_cib_is_true(vrms_cib_vm_setting(overview->cib, vm->resource, VRMS_BALANCE),
+			      true)) {
 		return "it is excluded from balancing";
 	}
 	if (vm->state != VRMS_VM_RUNNING) {

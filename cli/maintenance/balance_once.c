@@ -15,6 +15,7 @@
 #include "common/format.h"
 #include "common/units.h"
 #include "hypervisor/backup_job.h"
+#include "pacemaker/cib_vm_settings.h"
 #include "pacemaker/controller.h"
 
 enum { REFUSALS_MAX = 4, KEPT_SHOWN = 8 };
@@ -181,7 +182,7 @@ static bool is_still_wanted(const struct round *round, const struct vrms_cib *ci
 
 	return strcmp(settings.mode, round->settings.mode) == 0 && settings.paused_until_s == 0 &&
 	       !is_rolling(cib) &&
-	       vrms_cib_is_true(vrms_cib_meta(cib, resource, VRMS_BALANCE), true);
+	       vrms_cib_is_true(vrms_cib_vm_setting(cib, resource, VRMS_BALANCE), true);
 }
 
 static bool have_same_members(const struct vrms_cib *one, const struct vrms_cib *other)

@@ -19,6 +19,7 @@
 #include "lvm/group.h"
 #include "pacemaker/cib_allowed.h"
 #include "pacemaker/cib_definition.h"
+#include "pacemaker/cib_vm_settings.h"
 
 #define OLD "VirtualDomain"
 #define NEW "VirtualMachine"
@@ -144,6 +145,39 @@ static int change_forward(struct vrms_cib_edit *edit, FILE *out, struct vrms_err
 	return 0;
 }
 
+/* With VirtualDomain only the meta attribute can hold a setting (pacemaker/cib_vm_settings.h). */
+static void keep_setting(xmlNode *resource, const char *attribute)
+{
+	xmlNode *pair = vrms_cib_edit_find_pair(resource, "instance_attributes",
+						VRMS_CIB_SETTING_PARAM(attribute));
+
+	if (pair == NULL) {
+		return;
+	}
+	if (vrms_cib_edit_find_pair(resource, "meta_attributes", attribute) == NULL) {
+		const xmlNode *role =
+		    vrms_cib_edit_find_pair(resource, "meta_attributes", "target-role");
+		xmlNode *set = role != NULL ? role->parent
+					    : vrms_xml_add(resource, "meta_attributes", "id",
+							   vrms_xml_get(pair, "id"), NULL);
+
+		vrms_cib_set_nvpair(set, NULL, attribute, vrms_xml_get(pair, "value") ?: "");
+	}
+	vrms_xml_remove(pair);
+}
+
+/* `element` is a primitive or a template. */
+static void keep_settings(const struct vrms_cib_edit *edit, const xmlNode *element)
+{
+	for (const xmlNode *at = edit->configuration; at != NULL;
+	     at = vrms_xml_walk(edit->configuration, at)) {
+		if (at == element || vrms_xml_has(at, "template", vrms_xml_get(element, "id"))) {
+			keep_setting((xmlNode *)at, "vrms-backup");
+			keep_setting((xmlNode *)at, "vrms-balance");
+		}
+	}
+}
+
 /* Gives the old agent back to the resources and templates that the property `name` lists. */
 static int take_back(struct vrms_cib_edit *edit, const char *name, FILE *out,
 		     struct vrms_error *error)
@@ -161,6 +195,7 @@ static int take_back(struct vrms_cib_edit *edit, const char *name, FILE *out,
 		xmlNode *at = vrms_leave_find(edit, strsep(&rest, " "));
 
 		if (has_agent(at, "vrms", NEW)) {
+			keep_settings(edit, at);
 			vrms_leave_agent(edit, at, out);
 		}
 	}

@@ -377,6 +377,8 @@ static const struct {
     {"io_error_wait"},
     {"destroy_reserve"},
     {"peers"},
+    {"backup"},
+    {"balance"},
     {"after"},
     {"ready"},
     {"ready_timeout"},

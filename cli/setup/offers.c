@@ -12,6 +12,7 @@
 #include "common/ini.h"
 #include "common/printable.h"
 #include "common/text.h"
+#include "pacemaker/cib_vm_settings.h"
 
 #define TIMER "vrms-backup.timer"
 
@@ -114,7 +115,7 @@ static void note_rest(struct vrms_setup *setup)
 	json_auto_t *without = json_array();
 
 	VRMS_EACH_VM (vm, cib) {
-		if (vrms_cib_meta(cib, vm, VRMS_BACKUPS_META) == NULL) {
+		if (vrms_cib_vm_setting(cib, vm, VRMS_BACKUPS_META) == NULL) {
 			vrms_field_append(without, vrms_cib_resource(cib, vm)->id);
 		}
 	}

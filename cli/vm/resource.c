@@ -9,10 +9,13 @@
 #include "cli/vm/start_order.h"
 #include "cluster/balancer.h"
 #include "common/alloc.h"
+#include "common/word_list.h"
 #include "hypervisor/domain_xml.h"
 #include "pacemaker/cib_allowed.h"
 #include "pacemaker/cib_definition.h"
 #include "pacemaker/cib_edit.h"
+#include "pacemaker/cib_vm_settings.h"
+#include "pacemaker/effects.h"
 
 /* This score is above every rank of a fail-over list (placement/io/cib_write.h) and below the usual
  * stickiness. */
@@ -34,7 +37,7 @@ static int check_param(struct vrms_task *task, const char *pair)
 				      "ocf_vrms_VirtualMachine(7) other than config",
 				      pair);
 	}
-	if (strcmp(param->name, "after") == 0 || strcmp(param->name, "ready") == 0) {
+	if (vrms_text_has_word("after ready backup balance", " ", param->name)) {
 		return vrms_error_set(task->error, -EINVAL, "--param: use the option --%s instead",
 				      param->name);
 	}
@@ -232,6 +235,74 @@ static const char *seconds(struct vrms_task *task, int64_t ms)
 	return vrms_task_text(task, "%llds", (long long)(ms + 999) / 1000);
 }
 
+/* Stores --backup and --balance as parameters, or else as meta attributes. */
+static void add_settings(struct vrms_task *task, const struct vrms_managed_vm *vm, bool as_params,
+			 struct vrms_deltas *deltas)
+{
+	const char *const names[] = {VRMS_BALANCE, VRMS_BACKUPS_META};
+	const char *const values[] = {vrms_vm_options(task)->balance,
+				      vrms_vm_options(task)->backup};
+	int resource = vrms_managed_vm_resource(task, vm);
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(names); i++) {
+		if (values[i] != NULL && !as_params) {
+			VRMS_DELTA(deltas, META, vm->id, names[i], values[i]);
+		} else if (values[i] != NULL) {
+			VRMS_DELTA(deltas, PARAM, vm->id, VRMS_CIB_SETTING_PARAM(names[i]),
+				   values[i]);
+			if (resource >= 0 && vrms_cib_has_own_meta(task->cib, resource, names[i])) {
+				VRMS_DELTA(deltas, UNMETA, vm->id, names[i]);
+			}
+		}
+	}
+}
+
+/* Returns whether one of these options is given and every host reads the parameters.  A host that
+ * does not answer may have release 0.3, which would take no backups of the VM. */
+static bool wants_setting_params(struct vrms_task *task)
+{
+	if (vrms_vm_options(task)->balance == NULL && vrms_vm_options(task)->backup == NULL) {
+		return false;
+	}
+	const struct vrms_replies replies =
+	    vrms_hosts_ask_reachable(task, VRMS_REQUEST("setting-params"));
+
+	VRMS_EACH_NODE (node, task->cib) {
+		if (node->kind != VRMS_CIB_NODE_GUEST &&
+		    vrms_replies_find(&replies, node->name)->failure != NULL) {
+			return false;
+		}
+	}
+	return true;
+}
+
+static bool is_no_stop(void *context, const struct vrms_action *action)
+{
+	(void)context;
+	return action->kind != VRMS_ACTION_STOP;
+}
+
+/* Pacemaker restarts a VM even for a reloadable parameter while its start is pending or traced, or
+ * if its history lacks a restart digest (pcmk__check_action_config() in pcmk_sched_actions.c). */
+static bool can_reload_settings(struct vrms_task *task, const struct vrms_managed_vm *vm)
+{
+	const struct vrms_effect_policy policy = {is_no_stop, .depth = VRMS_SCHEDULER_STEP};
+	struct vrms_deltas deltas VRMS_CLEANUP(vrms_deltas_done) = {0};
+	char *after VRMS_CLEANUP(vrms_freep) = NULL;
+	struct vrms_error ignored;
+	int resource = vrms_managed_vm_resource(task, vm);
+
+	if (resource < 0 || vrms_cib_definition_path(task->cib, resource) == NULL) {
+		return false;
+	}
+	int host = vrms_cib_host(task->cib, resource);
+
+	add_settings(task, vm, true, &deltas);
+	return (host < 0 || !vrms_cib_run(task->cib, resource, host).is_busy) &&
+	       vrms_deltas_apply(&deltas, task->cib_text, &after, &ignored) == 0 &&
+	       (after == NULL || vrms_effects_check(task->cib_text, after, &policy, &ignored) == 0);
+}
+
 static void add_options(struct vrms_task *task, const struct vrms_managed_vm *vm,
 			const struct vrms_xml_edit *resized, struct vrms_deltas *deltas)
 {
@@ -245,12 +316,6 @@ static void add_options(struct vrms_task *task, const struct vrms_managed_vm *vm
 	if (options->hang_timeout_ms >= 0) {
 		VRMS_DELTA(deltas, PARAM, id, "hang_timeout",
 			   seconds(task, options->hang_timeout_ms));
-	}
-	if (options->balance != NULL) {
-		VRMS_DELTA(deltas, META, id, VRMS_BALANCE, options->balance);
-	}
-	if (options->backup != NULL) {
-		VRMS_DELTA(deltas, META, id, VRMS_BACKUPS_META, options->backup);
 	}
 	if (resized != NULL) {
 		vrms_resource_set_sizes(task, vm, resized, deltas);
@@ -274,6 +339,7 @@ void vrms_resource_create(struct vrms_task *task, const struct vrms_managed_vm *
 			  struct vrms_deltas *deltas)
 {
 	const char *id = vm->id;
+	bool has_setting_params = wants_setting_params(task);
 
 	/* The agent would otherwise set all three utilization attributes, also those that no host
 	 * declares. */
@@ -285,6 +351,9 @@ void vrms_resource_create(struct vrms_task *task, const struct vrms_managed_vm *
 	VRMS_DELTA(deltas, PARAM, id, "config", vm->config);
 	VRMS_EACH_MEMBER (name, value, vm->params) {
 		VRMS_DELTA(deltas, PARAM, id, name, json_string_value(value));
+	}
+	if (has_setting_params) {
+		add_settings(task, vm, true, deltas);
 	}
 	/* With Pacemaker's default time-out of 20 s, a slow guest would get its host fenced. */
 	VRMS_DELTA(deltas, TIMEOUT, id, "start", "90s");
@@ -298,6 +367,9 @@ void vrms_resource_create(struct vrms_task *task, const struct vrms_managed_vm *
 	if (vrms_cib_edit_find_pair((xmlNode *)vrms_cib_section(task->cib, "rsc_defaults"),
 				    "meta_attributes", "resource-stickiness") == NULL) {
 		VRMS_DELTA(deltas, META, id, "resource-stickiness", STICKINESS);
+	}
+	if (!has_setting_params) {
+		add_settings(task, vm, false, deltas);
 	}
 	add_options(task, vm, definition, deltas);
 	if (!vrms_cib_is_true(vrms_cib_property(task->cib, "symmetric-cluster"), true)) {
@@ -323,6 +395,7 @@ void vrms_resource_change(struct vrms_task *task, const struct vrms_managed_vm *
 	    vrms_delta_find(task->cib, VRMS_DELTA_PREFER_PREFIX, vm->id) != NULL) {
 		VRMS_DELTA(deltas, UNPREFER, vm->id);
 	}
+	add_settings(task, vm, wants_setting_params(task) && can_reload_settings(task, vm), deltas);
 	add_options(task, vm, resized, deltas);
 	vrms_start_order_change(task, vm, deltas);
 }

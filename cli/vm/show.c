@@ -7,6 +7,7 @@
 #include "common/array.h"
 #include "common/format.h"
 #include "common/word_list.h"
+#include "pacemaker/cib_vm_settings.h"
 #include "placement/io/cib_write.h"
 #include "cli/vm/disks_lvm.h"
 #include "cli/vm/from_running.h"
@@ -140,7 +141,7 @@ static void show_resource(struct vrms_task *task, const struct vrms_managed_vm *
 {
 	const struct vrms_cib *cib = task->cib;
 	int resource = vrms_managed_vm_resource(task, vm);
-	const char *policy = vrms_cib_meta(cib, resource, VRMS_BACKUPS_META);
+	const char *policy = vrms_cib_vm_setting(cib, resource, VRMS_BACKUPS_META);
 	json_auto_t *migration = vrms_explain_failing_migration(cib, resource);
 
 	if (migration != NULL) {

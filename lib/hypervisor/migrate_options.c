@@ -272,5 +272,5 @@ int vrms_migrate_defaults_parse(const char *text, struct vrms_migrate_options *r
 		rc = vrms_error_set(error, -EINVAL,
 				    "--parallel-connections takes one number from 1 to 255");
 	}
-	return rc < 0 ? vrms_error_wrap(error, rc, VRMS_MIGRATE_DEFAULTS " in op_defaults") : 0;
+	return rc < 0 ? vrms_error_wrap(error, rc, "property " VRMS_MIGRATE_DEFAULTS) : 0;
 }

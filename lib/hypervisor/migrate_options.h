@@ -64,11 +64,8 @@ VRMS_MUST_CHECK int vrms_migrate_options_parse(const char *text,
 					       struct vrms_migrate_options *ret_options,
 					       struct vrms_error *error);
 
-/* The cluster's options are an attribute in op_defaults, which the agent gets under the second
- * name. Pacemaker leaves such attributes out of its digests (pcmk__filter_op_for_digest()), so a
- * change restarts nothing.  It does not pass those of rsc_defaults to an agent. */
-#define VRMS_MIGRATE_DEFAULTS      "vrms-migrate-options"
-#define VRMS_MIGRATE_DEFAULTS_META "CRM_meta_vrms_migrate_options"
+/* The cluster's options are this property (pacemaker/cib_vm_settings.h). */
+#define VRMS_MIGRATE_DEFAULTS "vrms-migrate-options"
 
 /* Reads the cluster's options like vrms_migrate_options_parse(), but accepts only --migrateuri,
  * --tls, --parallel and --parallel-connections.  The last one is the only possible value. */

@@ -81,11 +81,3 @@ bool vrms_cib_is_recovered(const struct vrms_cib *cib, int resource)
 	return monitor.element != NULL && strcasecmp(on_fail, "block") != 0 &&
 	       strcasecmp(on_fail, "ignore") != 0 && strcasecmp(on_fail, "nothing") != 0;
 }
-
-const char *vrms_cib_migration_setting(const struct vrms_cib *cib, int resource, const char *name)
-{
-	const struct vrms_cib_op op = vrms_cib_op(cib, resource, "migrate_to");
-	bool is_ours = strcmp(cib->resource[resource].provider ?: "", "vrms") == 0;
-
-	return is_ours ? setting_of(cib, resource, &op, name) : NULL;
-}

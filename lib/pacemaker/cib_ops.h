@@ -11,8 +11,4 @@
  * ignores its failure or blocks the resource. */
 bool vrms_cib_is_recovered(const struct vrms_cib *cib, int resource);
 
-/* Returns an attribute of the primitive's migrate_to, which may come from op_defaults, or NULL.  It
- * is always NULL for an agent that is not ours, because that would ignore the attribute. */
-const char *vrms_cib_migration_setting(const struct vrms_cib *cib, int resource, const char *name);
-
 #endif

@@ -35,6 +35,7 @@ cluster() { # CONSTRAINT
  </instance_attributes></template>
  <primitive id="web" template="kind"><instance_attributes id="w">
   <nvpair id="w1" name="migration_tls" value="true"/><nvpair id="w2" name="on_io_error" value="ignore"/>
+  <nvpair id="w3" name="backup" value="daily"/>
  </instance_attributes></primitive>
 </resources>
 <constraints>$1
@@ -97,4 +98,5 @@ holds 'count(//constraints/*)=1 and //rsc_location[@id="theirs"] and not(//clone
 holds 'count(//crm_config//nvpair)=1 and //nvpair[@id="m" and @name="maintenance-mode" and @value="false"]'
 holds '//template[@type="VirtualDomain"]//nvpair[@value="--p2p --tunnelled"]'
 holds '//primitive//nvpair[@name="migrate_options" and @value="--p2p --tls --tunnelled"]'
+holds 'not(//*[@name="backup"])'
 [ "$failures" = 0 ]

@@ -68,6 +68,7 @@ grep -q 'rc-code="7"' "$cib" || fail "--write has dropped the probes"
 cp "$work/kept" "$cib"
 expect 0 "pcs node utilization b cpu=32" "hv_memory=30720" "web hv_memory=4096" "vrms plan --apply" -- on b --dry-run=pcs
 holds 'count(//fencing-level)=4 and //nvpair[@value="freeze"] and //nvpair[@name="transition-delay"]'
+holds '//nvpair[@name="crmd-transition-delay"]'
 holds '//nvpair[@name="migration-limit"][@value="2"]'
 holds '//nvpair[@name="stonith-max-attempts"] and not(//nvpair[@name="pcmk_action_limit"])'
 vrms doctor --facts-from "$work" --json >"$work/findings" || [ $? = 2 ] || fail "the doctor fails"
@@ -227,6 +228,10 @@ expect 0 "stickiness of 77" -- sh -c "crm_simulate -x '$cib' -s | sed -n 's/.*we
 expect 0 "Nothing to change" -- on a --change-over
 expect 0 -- on a --change-over --undo
 [ "$(configuration)" = "$before" ] || fail "after the way back: $(configuration)"
+expect 0 -- on a --change-over
+CIB_file=$cib crm_resource --resource web --set-parameter backup --parameter-value daily >/dev/null
+expect 0 -- on a --change-over --undo
+holds '//primitive/meta_attributes/*[@name="vrms-backup" and @value="daily"] and not(//*[@name="backup"])'
 with "$(primitive new 'class="ocf" provider="vrms" type="VirtualMachine"')" "$defaults"
 expect 1 "new would get another resource-stickiness" -- on a --change-over
 cluster 's|"no-quorum-policy" value="stop"|"maintenance-mode" value="true"|'

@@ -41,7 +41,7 @@ hosts() {
 	typed node1 vrms-plan.8 'vrms plan --apply'
 	KEYS=y typed node1 vrms-doctor.8 'vrms fence test'
 	typed node1 vrms-plan.8 'vrms plan --fail'
-	typed node1 vrms-plan.8 'crm_attribute -n'
+	typed node1 vrms-plan.8 'crm_attribute -s'
 	typed node1 vrms-plan.8 'crm_attribute -N'
 	typed node1 vrmsd.8 'crm_attribute'
 	typed node1 vrms_failures.7 'corosync-cmapctl'

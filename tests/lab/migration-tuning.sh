@@ -8,7 +8,7 @@ settle() { in_node node1 crm_resource --wait --timeout 120s; }
 downtime() { in_node "$1" virsh -q migrate-getmaxdowntime busy; }
 has_longer_downtime() { [ "$(downtime node1)" -gt 300 ]; }
 has_streams() { [ "$(in_node "$1" ss -Htn state established dst 10.77.1.0/24 | wc -l)" = "$2" ]; } # NODE COUNT
-set_options() { in_node node1 crm configure op_defaults vrms-migrate-options="$1"; }
+set_options() { in_node node1 crm_attribute --set-name vrms-options --name vrms-migrate-options --update="$1"; }
 
 make_certificates() {
 	mkdir "$SAN/pki"
@@ -40,7 +40,7 @@ cluster_options() {
 	settle
 	from=$(vm_node vm1) to=$(node_of_others "$from")
 	said=$(in_node node1 vrms vm migrate vm1 "$to" 2>&1) && fail "a wrong option is accepted"
-	contains "the refusal" "$said" 'vrms-migrate-options in op_defaults: "--tsl"'
+	contains "the refusal" "$said" 'property vrms-migrate-options: "--tsl"'
 
 	set_options '--migrateuri tcp://%n-net1 --tls --parallel-connections 4'
 	settle

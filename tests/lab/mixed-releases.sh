@@ -58,6 +58,7 @@ file='/srv/disk/bk-$disk.qcow2'/><target dev='$disk' bus='virtio'/><alias name='
 	done
 	on "$NEW" vm add /srv/vm/bk.xml --yes --prefer "$OLD" --no-agent --param migration_transport=tcp
 	same "the host of bk" "$OLD" "$(host_of bk)"
+	same "the backups as the old host reads them" daily "$(in_node "$OLD" crm_resource --resource bk --meta --get-parameter vrms-backup)"
 	wait_until 60 "the guest counts" booted_beyond bk 0
 }
 

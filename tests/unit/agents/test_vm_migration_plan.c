@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "agents/vm/vm_migration_job.h"
+#include "common/xml.h"
+#include "common/xml_read.h"
 #include "tests/unit/unit.h"
 
 enum {
@@ -28,9 +30,6 @@ static const char *lookup(void *context, const char *name)
 	if (strcmp(name, row->name) == 0) {
 		return row->value;
 	}
-	if (strcmp(name, "CRM_meta_vrms_migrate_options") == 0) {
-		return "--migrateuri tcp://%n-mig --tls --parallel-connections 4";
-	}
 	return strcmp(name, "hypervisor") == 0 ? "qemu:///system" : NULL;
 }
 
@@ -44,8 +43,14 @@ static void check_plan(struct row *row, bool is_automatic)
 
 	vrms_vm_config_read_leniently(&call, &config, &error);
 	struct vrms_vm vm = {.call = &call, .config = &config};
-	struct vrms_journey journey = {.vm = &vm, .cluster.is_automatic = is_automatic};
+	xmlDoc *answer VRMS_CLEANUP(xmlFreeDocp) =
+	    vrms_xml_parse("<xpath-query><nvpair name='vrms-migrate-options' value='--migrateuri "
+			   "tcp://%n-mig --tls --parallel-connections 4'/></xpath-query>");
+	struct vrms_journey journey = {.vm = &vm,
+				       .cluster = {.first = answer, .is_automatic = is_automatic}};
+	struct vrms_journey unanswered = {.vm = &vm, .cluster.lacks_properties = true};
 
+	ck_assert_int_lt(vrms_journey_plan(&unanswered, &error), 0);
 	ck_assert_int_eq(vrms_journey_plan(&journey, &error), 0);
 	ck_assert_uint_eq(journey.flags & (TLS | PARALLEL | THROTTLE), row->flags);
 	ck_assert_str_eq(journey.migrate_uri, row->uri);

@@ -482,6 +482,19 @@ START_TEST(attempts_end_only_on_a_red_host_or_at_the_limit)
 }
 END_TEST
 
+START_TEST(a_cluster_property_limits_the_attempts)
+{
+	WORLD;
+
+	EXPECT("start", SUCCESS, 0);
+	modify("//configuration",
+	       "<crm_config><cluster_property_set id='vrms-options'><nvpair id='a' "
+	       "name='vrms-migrate-attempts' value='1'/></cluster_property_set></crm_config>");
+	world->migration_rc = -EIO;
+	EXPECT("migrate_to", ERR_GENERIC, 0);
+}
+END_TEST
+
 START_TEST(a_start_finds_a_vm_that_has_moved_on_before_its_probe)
 {
 	WORLD;
@@ -547,7 +560,7 @@ UNIT_MAIN("agents_vm_refresh", a_monitor_that_follows_migrate_to_finds_no_failur
 	  a_failed_migrate_from_spares_a_guest_on_the_source,
 	  the_refresh_waits_for_other_copies_unless_a_host_is_lost,
 	  a_long_copy_gives_way_once_to_the_recovery_of_another_resource,
-	  attempts_end_only_on_a_red_host_or_at_the_limit,
+	  attempts_end_only_on_a_red_host_or_at_the_limit, a_cluster_property_limits_the_attempts,
 	  a_start_finds_a_vm_that_has_moved_on_before_its_probe,
 	  only_an_undisturbed_success_is_reported,
 	  a_failure_is_recorded_and_ends_the_constraint_of_a_command,

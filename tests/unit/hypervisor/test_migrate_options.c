@@ -127,7 +127,7 @@ START_TEST(wrong_options_of_the_cluster_are_named)
 	    {"--parallel-connections 0", "from 1 to 255"},
 	    {"--parallel-connections 256", "from 1 to 255"},
 	    {"--parallel-connections 2 --parallel-connections 3", "one number"},
-	    {"tls", "vrms-migrate-options in op_defaults: \"tls\""},
+	    {"tls", "property vrms-migrate-options: \"tls\""},
 	};
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(rows); i++) {
