@@ -7,7 +7,8 @@
 #include "common/log.h"
 
 enum {
-	AGENT_PERCENT = 80, /* of the time that the monitor has left */
+	ONLY_PING_PERCENT = 80, /* of the time that the monitor has left, if one ping decides */
+	PING_PERCENT = 30, /* Otherwise monitor_scripts still need their time after a silence. */
 	GUEST_AGENT_LEVEL = 10,
 	UNASKED_MS_MAX = 10 * 60 * 1000,
 };
@@ -62,14 +63,20 @@ static bool is_silent_too_long(const struct vrms_vm *vm)
 	return vrms_vm_is_hung(vm);
 }
 
-/* A guest that boots, or updates its agent, has closed the channel, which gives -EAGAIN. */
+/* A guest that boots, or updates its agent, has closed the channel, which gives -EAGAIN.  So does a
+ * channel that libvirt has given up. */
 static int ping(struct vrms_vm *vm, const struct vrms_domain_id *id, struct vrms_error *error)
 {
 	struct vrms_error why = {.text = ""};
+	bool decides = vm->call->check_level >= GUEST_AGENT_LEVEL;
 
-	vm->hypervisor->deadline_ms = vrms_vm_share_ms(vm, AGENT_PERCENT);
+	vm->hypervisor->deadline_ms =
+	    vrms_vm_share_ms(vm, decides ? ONLY_PING_PERCENT : PING_PERCENT);
 	int rc = vm->hypervisor->ops->ping_agent(vm->hypervisor, id->uuid, &why);
 
+	if (rc == -EAGAIN && read_silence(vm) != NOT_HEARD) {
+		vrms_log(LOG_WARNING, "%s: a hang cannot be noticed: %s", id->name, why.text);
+	}
 	if (rc == 0 || rc == -EAGAIN) {
 		vrms_vm_number_write(vm->call->instance, VRMS_VM_UNASKED, VRMS_VM_NO_NUMBER);
 		write_silence(vm, rc == 0 ? HEARD : NOT_HEARD);
@@ -77,7 +84,7 @@ static int ping(struct vrms_vm *vm, const struct vrms_domain_id *id, struct vrms
 	}
 	bool is_silent = rc == -EIO || is_unasked_too_long(vm);
 
-	if (is_silent && (vm->call->check_level >= GUEST_AGENT_LEVEL || is_silent_too_long(vm))) {
+	if (is_silent && (decides || is_silent_too_long(vm))) {
 		return vrms_error_set(error, -EIO, "guest agent of \"%s\" does not answer: %s",
 				      id->name, why.text);
 	}

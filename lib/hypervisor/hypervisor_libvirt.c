@@ -11,6 +11,8 @@
 #include "hypervisor/libvirt_connect.h"
 #include "hypervisor/vm_state.h"
 
+enum { SILENCE_MS_MIN = 900 }; /* No ping has a time-out below one second. */
+
 /* --- Questions ------------------------------------------------------------------------------ */
 
 static int on_get_uri(struct vrms_libvirt_call *call, virConnectPtr connection)
@@ -224,8 +226,12 @@ static bool is_agent_connected(virDomainPtr domain)
 	return memmem(target, strcspn(target, ">"), state, strlen(state)) != NULL;
 }
 
+/* After a reply that was too long or malformed, libvirt refuses every request until the guest
+ * reopens the channel (qemuProcessHandleAgentError()).  That refusal has the error code of a
+ * time-out and a translated text, so only its speed tells it from silence. */
 static int on_ping(struct vrms_libvirt_call *call, virDomainPtr domain)
 {
+	int64_t began_ms = vrms_now_ms();
 	char *answer VRMS_CLEANUP(vrms_freep) =
 	    virDomainQemuAgentCommand(domain, "{\"execute\":\"guest-ping\"}", (int)call->number, 0);
 	if (answer != NULL) {
@@ -238,7 +244,8 @@ static int on_ping(struct vrms_libvirt_call *call, virDomainPtr domain)
 	if (was_not_asked || rc == -ENOTCONN) {
 		return -ETIMEDOUT;
 	}
-	return is_agent_connected(domain) ? -EIO : -EAGAIN;
+	return vrms_now_ms() - began_ms >= SILENCE_MS_MIN && is_agent_connected(domain) ? -EIO
+											: -EAGAIN;
 }
 
 static int ping_agent(struct vrms_hypervisor *hypervisor, const char *uuid,
