@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "agents/vm/vm_crash_loop.h"
 
+#include <string.h>
 #include <sys/param.h>
 
 #include "agents/vm/vm_cluster.h"
@@ -48,13 +49,29 @@ static int64_t read_failed_call(const struct vrms_vm *vm)
 	return vrms_int_or(vrms_xml_get(failure, "call-id"), 0, INT32_MAX, VRMS_VM_NO_NUMBER);
 }
 
-/* A ban would stop the resources that must run with the VM, if no other host takes them all. */
-static bool has_followers(const struct vrms_cib *cib, const struct vrms_cib_resource *resource)
+/* A dependent's scores count for its primary (Pacemaker Explained, "Colocation Influence"), so its
+ * ban moves the primary too, unless that is a clone which runs on the other hosts anyway. */
+static bool pulls_primary(const struct vrms_cib *cib, const xmlNode *colocation)
 {
+	int primary = vrms_cib_find_resource(cib, vrms_xml_get(colocation, "with-rsc"));
+
+	return primary < 0 || vrms_cib_resource(cib, primary)->kind != VRMS_CIB_CLONE ||
+	       strcmp(vrms_xml_get(colocation, "with-rsc-role") ?: "Started", "Started") != 0;
+}
+
+/* Returns whether a ban of the VM could move or stop a healthy resource. */
+static bool is_tied(const struct vrms_cib *cib, int vm)
+{
+	const struct vrms_cib_resource *resource = vrms_cib_resource(cib, vm);
+
 	VRMS_XML_FOR_EACH (at, vrms_cib_section(cib, "constraints"), "rsc_colocation") {
-		if (vrms_cib_score_or(vrms_xml_get(at, "score"), 0) >= VRMS_CIB_INFINITY &&
-		    (vrms_xml_has(at, "with-rsc", resource->id) ||
-		     vrms_xml_search(at, "resource_ref", "id", resource->id) != NULL)) {
+		int64_t score = vrms_cib_score_or(vrms_xml_get(at, "score"), VRMS_CIB_INFINITY);
+		bool leads = vrms_cib_name_covers(cib, vrms_xml_get(at, "with-rsc"), vm) ||
+			     vrms_xml_search(at, "resource_ref", "id", resource->id) != NULL;
+		bool follows = score > 0 && vrms_cib_name_covers(cib, vrms_xml_get(at, "rsc"), vm);
+
+		if (llabs(score) >= VRMS_CIB_INFINITY &&
+		    (leads || (follows && pulls_primary(cib, at)))) {
 			return true;
 		}
 	}
@@ -88,7 +105,7 @@ static int64_t break_loop(const struct vrms_vm *vm, int64_t count)
 	if (count > CRASHES_BEFORE_MOVE) {
 		return FIRST_PAUSE_MS << MIN(count - CRASHES_BEFORE_MOVE - 1, DOUBLINGS_MAX);
 	}
-	if (!has_followers(cib, vrms_cib_resource(cib, resource))) {
+	if (!is_tied(cib, resource)) {
 		ban_from_here(vm);
 	}
 	return 0;

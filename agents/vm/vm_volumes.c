@@ -5,12 +5,15 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "agents/vm/vm_record.h"
 #include "common/child.h"
 #include "common/field.h"
 #include "common/log.h"
 #include "lvm/call.h"
 #include "lvm/domain.h"
 #include "lvm/group.h"
+
+#define FULL_UNTIL "full-until" /* a kind of number (vm_record.h) */
 
 enum {
 	ANSWER_PERCENT = 20,
@@ -19,6 +22,7 @@ enum {
 	UNMAP_TARGET_MS = 5000,
 	ERRORS_PERCENT = 50,
 	ERRORS_MS_MAX = 15000,
+	FULL_MS = 5 * 60 * 1000,
 	ERRORS_BYTES = 1024,
 	ROOM_BYTES_MIN = 2 << 20, /* the largest cluster of qcow2 */
 };
@@ -189,7 +193,9 @@ static void make_room(struct vrms_vm *vm, const char *uuid, const struct vrms_do
 	vrms_lvm_note(is_extended ? "extended" : "full", error.text);
 }
 
-/* QEMU forgets the errors when somebody resumes the guest, until the write has failed again. */
+/* QEMU forgets the errors when somebody resumes the guest, until the write has failed again.  A
+ * guest may wait for room for hours, so one question that a restart of libvirtd or another job
+ * makes fail must not end it: the last answer holds for FULL_MS. */
 static bool read_full_disks(const struct vrms_vm *vm, const struct vrms_domain_id *id,
 			    char ret_errors[ERRORS_BYTES])
 {
@@ -200,17 +206,23 @@ static bool read_full_disks(const struct vrms_vm *vm, const struct vrms_domain_i
 	for (int attempt = 0; attempt < 2; attempt++) {
 		if (hypervisor->storage->get_disk_errors(hypervisor, id->uuid, ret_errors,
 							 ERRORS_BYTES, NULL) < 0) {
-			return false;
+			ret_errors[0] = '\0';
+			break;
 		}
 		if (ret_errors[0] != '\0') {
-			return strstr(ret_errors, ": error") == NULL;
+			bool is_full = strstr(ret_errors, ": error") == NULL;
+
+			vrms_vm_number_write(vm->call->instance, FULL_UNTIL,
+					     is_full ? vrms_vm_now_ms(vm) + FULL_MS
+						     : VRMS_VM_NO_NUMBER);
+			return is_full;
 		}
 		if (hypervisor->ops->find(hypervisor, id->name, &domain, NULL) == 0 &&
 		    domain.state == VIR_DOMAIN_RUNNING) {
 			return true;
 		}
 	}
-	return false;
+	return vrms_vm_now_ms(vm) < vrms_vm_number_read(vm->call->instance, FULL_UNTIL);
 }
 
 bool vrms_vm_lacks_space(const struct vrms_vm *vm, const struct vrms_vm_look *look)

@@ -193,6 +193,7 @@ static int read_location(const struct vrms_cib_import *import, const xmlNode *co
 	/* The constraints of an earlier plan must not restrict the new one.  A VM that is
 	 * stopped for a time or restarted keeps its room and its list. */
 	if (vrms_cib_edit_begins(constraint, VRMS_CIB_OFF_PREFIX) ||
+	    vrms_cib_edit_begins(constraint, VRMS_CIB_CRASH_PREFIX) ||
 	    vrms_cib_edit_begins(constraint, VRMS_CIB_PREFIX) ||
 	    vrms_cib_edit_begins(constraint, VRMS_CIB_MOVE_PREFIX)) {
 		return 0;

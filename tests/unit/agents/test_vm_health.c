@@ -12,10 +12,13 @@
 #define DOMAIN(devices)                                                                  \
 	"<domain type='kvm'><name>web</name><uuid>" FAKE_UUID "</uuid><devices>" devices \
 	"</devices></domain>"
-#define CIB(meta, constraints)                                                       \
-	"<cib><configuration><nodes/><resources>"                                    \
-	"<primitive id='web' class='ocf' provider='vrms' type='VirtualMachine'>"     \
-	"<meta_attributes id='m'>" meta "</meta_attributes></primitive></resources>" \
+#define CIB(meta, constraints)                                                                     \
+	"<cib><configuration><nodes/><resources>"                                                  \
+	"<primitive id='web' class='ocf' provider='vrms' type='VirtualMachine'>"                   \
+	"<meta_attributes id='m'>" meta "</meta_attributes></primitive>"                           \
+	"<primitive id='db' class='ocf' provider='vrms' type='VirtualMachine'/>"                   \
+	"<clone id='disks'><primitive id='disk' class='ocf' provider='vrms' type='Drbd'/></clone>" \
+	"</resources><tags><tag id='front'><obj_ref id='web'/></tag></tags>"                       \
 	"<constraints>" constraints "</constraints></configuration><status/></cib>"
 
 static bool succeeds(struct fake_world *world, const char *action)
@@ -39,6 +42,23 @@ START_TEST(a_full_file_system_is_no_failure)
 	world->local.resume_fails_again = false;
 	ck_assert(succeeds(world, "monitor"));
 	ck_assert_int_eq(world->local.domains[0].view.state, VIR_DOMAIN_RUNNING);
+}
+END_TEST
+
+START_TEST(a_guest_that_waits_for_room_outlasts_a_busy_libvirt)
+{
+	WORLD;
+
+	fake_world_boot(world);
+	fake_world_add(&world->local, "web", FAKE_UUID, VIR_DOMAIN_PAUSED,
+		       VIR_DOMAIN_PAUSED_IOERROR);
+	strcpy(world->local.disk_errors, "vda: no space");
+	world->local.resume_fails_again = true;
+	ck_assert(succeeds(world, "monitor"));
+	fake_world_fail(&world->local, "get_disk_errors", -ETIMEDOUT, "held by another job");
+	ck_assert(succeeds(world, "monitor"));
+	fake_world_pass(world, 300000);
+	ck_assert(!succeeds(world, "monitor"));
 }
 END_TEST
 
@@ -176,6 +196,38 @@ START_TEST(a_threshold_or_a_follower_prevents_the_ban)
 }
 END_TEST
 
+#define TIE(attributes) CIB("", "<rsc_colocation " attributes "/>")
+
+START_TEST(no_ban_displaces_a_healthy_resource)
+{
+	static const struct {
+		const char *cib;
+		bool bans;
+	} rows[] = {
+	    {TIE("rsc='web' with-rsc='db' score='INFINITY'"), false},
+	    {TIE("rsc='db' with-rsc='web' score='-INFINITY'"), false},
+	    {TIE("rsc='db' with-rsc='front' score='INFINITY'"), false},
+	    {TIE("rsc='web' with-rsc='disks' with-rsc-role='Promoted' score='INFINITY'"), false},
+	    {CIB("", "<rsc_colocation score='INFINITY'><resource_set><resource_ref id='web'/>"
+		     "</resource_set></rsc_colocation>"),
+	     false},
+	    {TIE("rsc='web' with-rsc='disks' score='INFINITY'"), true},
+	    {TIE("rsc='web' with-rsc='db' score='-INFINITY'"), true},
+	    {TIE("rsc='db' with-rsc='web' score='50'"), true},
+	};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(rows); i++) {
+		WORLD;
+
+		world->whole_cib = rows[i].cib;
+		for (int call = 1; call <= 3; call++) {
+			ck_assert_int_eq(pause_after(world, call), 0);
+		}
+		ck_assert_msg(has_banned(world) == rows[i].bans, "%s", rows[i].cib);
+	}
+}
+END_TEST
+
 #define DISK       "<disk type='file'><source file='/nowhere/web.raw'/></disk>"
 #define CD(source) "<disk type='file' device='cdrom'><source " source "/></disk>"
 
@@ -200,8 +252,9 @@ START_TEST(only_a_missing_cd_that_the_vm_can_spare_becomes_optional)
 END_TEST
 
 UNIT_MAIN("vm_health", a_full_file_system_is_no_failure,
+	  a_guest_that_waits_for_room_outlasts_a_busy_libvirt,
 	  a_hung_guest_fails_after_its_time_and_gets_no_shutdown,
 	  a_guest_that_cannot_answer_is_spared, a_pause_does_not_count_as_silence,
 	  a_crash_loop_gets_another_host_and_then_growing_pauses,
-	  a_threshold_or_a_follower_prevents_the_ban,
+	  a_threshold_or_a_follower_prevents_the_ban, no_ban_displaces_a_healthy_resource,
 	  only_a_missing_cd_that_the_vm_can_spare_becomes_optional)

@@ -260,6 +260,18 @@ START_TEST(rules_on_node_attributes_are_decided_for_each_node)
 }
 END_TEST
 
+START_TEST(the_short_ban_of_a_crashing_vm_changes_no_plan)
+{
+	struct vrms_import_notes notes;
+	struct vrms_model *model VRMS_CLEANUP(vrms_model_freep) = NULL;
+	static const char cib[] =
+	    CIB_HEAD "<rsc_location id='vrms-crash-a' rsc='a' node='n2' score='-INFINITY'/>" TWO_UP;
+
+	ck_assert_int_eq(vrms_import_text(cib, "state", &notes, &model, NULL), 0);
+	ck_assert_uint_eq(denied(model, "a"), 0);
+}
+END_TEST
+
 START_TEST(a_rule_with_dates_counts_while_it_holds)
 {
 	struct vrms_import_notes notes;
@@ -522,7 +534,7 @@ UNIT_MAIN("placement_import", the_shipped_example_is_read, bad_json_names_line_a
 	  a_json_state_cut_anywhere_is_an_error_not_a_crash, ganeti_text_is_read,
 	  bad_ganeti_text_names_the_line, a_cib_tells_where_vms_ran,
 	  rules_on_node_attributes_are_decided_for_each_node,
-	  a_rule_with_dates_counts_while_it_holds,
+	  a_rule_with_dates_counts_while_it_holds, the_short_ban_of_a_crashing_vm_changes_no_plan,
 	  a_size_that_no_host_declares_has_no_limit_and_one_that_some_lack_is_named,
 	  overcommit_is_the_clusters_and_a_host_may_have_its_own, patterns_name_resources,
 	  a_constraint_on_a_member_holds_for_its_group,
