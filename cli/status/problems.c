@@ -236,7 +236,8 @@ static void add_vms(json_t *found, const json_t *status, const struct vrms_overv
 			add(found, name, "vm.migration", "warning", "vrms vm show ", "%s",
 			    json_string_value(migration));
 		}
-		if (vm->state == VRMS_VM_PAUSED && vm->trouble != NULL) {
+		/* A paused VM counts as migrating while a standby keeps trying to move it. */
+		if ((vm->state == VRMS_VM_PAUSED || migration != NULL) && vm->trouble != NULL) {
 			block(BLOCKER_VM, add(found, name, "vm.paused", "error", "vrms vm show ",
 					      "%s", vm->trouble));
 		} else if (vm->is_protected) {

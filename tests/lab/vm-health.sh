@@ -40,6 +40,11 @@ full_file_system() {
 	wait_until 90 "vrms vm resume says that it has not helped" resume_is_refused
 	in_node "$host" pkill -KILL -x vm-watch
 	wait_until 90 "a new vm-watch finds the cause" has_event "$host" vmio "found paused: no space"
+	in_node node1 crm_standby --node "$host" --update on
+	wait_until 120 "the status keeps the cause while a standby tries to move the VM" says status \
+		'any(.vms[]; .state == "migrating") and any(.problems[]; .id == "vm.paused")'
+	in_node node1 crm_standby --node "$host" --update off
+	is_idle
 	shown=$(console_ticks vmio)
 	in_node "$host" rm /run/small/filler
 	wait_until 90 "the guest goes on by itself" console_shows_more vmio $((shown + 2))
@@ -129,6 +134,22 @@ hang() {
 	in_node "$host" grep -q 'guest agent of .*web1.* does not answer' /var/log/pacemaker/pacemaker.log
 }
 
+# libvirt gives up the channel after a reply of more than 10 MiB.
+broken_channel() {
+	local host run handle
+	await_guest web1
+	host=$(guest_host web1) run=$(run_of web1)
+	wait_until 180 "the guest has answered a monitor" \
+		in_node "$host" grep -x 0 /run/resource-agents/VirtualMachine-web1.silent
+	handle=$(ask_guest_agent "$host" web1 '{"execute":"guest-file-open","arguments":{"path":"/dev/zero"}}')
+	contains "libvirt's error" "$(in_node "$host" virsh qemu-agent-command --timeout 300 web1 \
+		"$(jq -c '{execute: "guest-file-read", arguments: {handle: .return, count: 8000000}}' <<<"$handle")" 2>&1)" "error:"
+	wait_until 180 "a monitor has ended the check" \
+		in_node "$host" test ! -e /run/resource-agents/VirtualMachine-web1.silent
+	in_node "$host" grep -q 'web1: a hang cannot be noticed' /var/log/pacemaker/pacemaker.log
+	same "its QEMU" "$run" "$(run_of web1)"
+}
+
 power_cut() {
 	local host before
 	is_idle
@@ -149,5 +170,6 @@ run_case crash_loop "a guest that keeps crashing gets another host, and then pau
 run_case real_guest_boots "a real guest boots"
 run_case panic "vrmsd reports the panic of its kernel"
 run_case hang "--hang-timeout restarts it only when it hangs"
+run_case broken_channel "it is spared when libvirt refuses to ask its guest agent"
 run_case power_cut "it fails over without its CD, and vrms failovers says when it answered"
 finish
