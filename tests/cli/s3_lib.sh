@@ -14,16 +14,16 @@ s3_start_minio() {
 }
 
 # The cluster behind radosgw has one monitor and one OSD, which keeps its objects in memory.
-s3_start_radosgw() {
-	s3_monitor="v2:127.0.0.1:$(s3_tool port)"
+s3_start_ceph() { # ADDRESS PORT
+	s3_monitor=v2:$1:$2
 	s3_fsid=$(cat /proc/sys/kernel/random/uuid)
 	mkdir -p "$s3_dir/mon" "$s3_dir/osd" "$s3_dir/rgw"
 	cat >"$s3_dir/ceph.conf" <<-END
 		[global]
 		fsid = $s3_fsid
 		mon host = [$s3_monitor]
-		public addr = 127.0.0.1
-		cluster addr = 127.0.0.1
+		public addr = $1
+		cluster addr = $1
 		ms bind msgr1 = false
 		auth cluster required = none
 		auth service required = none
@@ -67,6 +67,11 @@ s3_start_radosgw() {
 	{ timeout 300 ceph "$@" osd create && ceph-osd "$@" -i 0 --mkfs; } >>"$s3_dir/log" 2>&1 || return
 	ceph-osd "$@" -i 0 -f >>"$s3_dir/log" 2>&1 &
 	s3_pids="$s3_pids $!"
+}
+
+s3_start_radosgw() {
+	s3_start_ceph 127.0.0.1 "$(s3_tool port)" || return
+	set -- -c "$s3_dir/ceph.conf"
 	timeout 300 radosgw-admin "$@" user create --uid test --display-name test --access-key "$S3_KEY" \
 		--secret-key "$S3_SECRET" >>"$s3_dir/log" 2>&1 || return
 	radosgw "$@" -f >>"$s3_dir/log" 2>&1 &
