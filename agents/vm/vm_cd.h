@@ -1,9 +1,5 @@
 /* vm_cd.h - lets a VM start although the image of one of its CDs has been deleted.
  *
- * libvirt leaves such a drive empty if its source has startupPolicy="optional" (formatdomain, "Hard
- * drives, floppy disks, CDROMs").  A policy in the definition is respected, and a VM without any
- * disk needs its CD.
- *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #ifndef VRMS_AGENTS_VM_VM_CD_H

@@ -370,6 +370,16 @@ static void cannot_migrate(struct vrms_check_ctx *ctx, const json_t *facts, cons
 			    id);
 		}
 	}
+	VRMS_EACH_MEMBER (id, definition, json_object_get(facts, "definitions")) {
+		int vm = vrms_field_has(definition, "cd") ? vrms_cib_find_resource(ctx->cib, id)
+							  : VRMS_CIB_NONE;
+
+		if (vm >= 0 && is_candidate(ctx, vm, facts)) {
+			vrms_check_report(ctx, id, "%s cannot take its CD to %s: %s", id, host,
+					  vrms_field_text(definition, "cd"));
+			vrms_check_advise(ctx, "vrms vm edit %s --iso ''", id);
+		}
+	}
 }
 
 static void agent(struct vrms_check_ctx *ctx)
@@ -454,8 +464,8 @@ const struct vrms_check vrms_checks_domain[] = {
     {"vm.cannot-migrate", VRMS_WARNING, "cib domains definitions",
      "allow-migrate is true, but the running VM has a PCI, SCSI or mediated device of its host, a "
      "directory of its host, a TPM in a shared directory, or libvirt snapshots. Such a VM "
-     "cannot migrate, so vrms drain cannot move it live. When Pacemaker itself begins the "
-     "migration, as for a standby, it restarts the VM.",
+     "cannot migrate, so vrms drain cannot move it live. Nor can a VM migrate to a host that "
+     "lacks the image of its CD, although it starts there with an empty drive.",
      .host = cannot_migrate},
     {"vm.fsync", VRMS_WARNING, "cib definitions",
      "A disk of the VM has cache='unsafe', so QEMU drops every flush. A power cut loses what the "

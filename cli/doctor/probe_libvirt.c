@@ -267,6 +267,22 @@ static void add_fit(virConnectPtr connection, const char *xml, bool starts_resou
 	}
 }
 
+/* Our agent starts a VM without a missing CD, so that alone hinders only a migration. */
+static void separate_missing_cd(virConnectPtr connection, const char *xml, bool starts_resources,
+				json_t *row)
+{
+	char *without_cds VRMS_CLEANUP(vrms_freep) = vrms_domain_make_cds_optional(xml, NULL, NULL);
+
+	if (without_cds != NULL) {
+		json_object_set(row, "cd", json_object_get(row, "disk"));
+		json_object_del(row, "disk");
+		add_fit(connection, without_cds, starts_resources, row);
+	}
+	if (vrms_field_has(row, "disk")) {
+		json_object_del(row, "cd");
+	}
+}
+
 /* Records what the definition lacks of the machine that cli/domain/builder.h gives a new VM. */
 static void add_hardware(const struct vrms_xml_edit *definition, json_t *row)
 {
@@ -327,6 +343,10 @@ static json_t *describe_definition(const struct vrms_probe_call *call, int vm,
 
 	add_hardware(&definition, row);
 	add_fit(connection, text, vrms_cib_is_true(starts, false), row);
+	if (vrms_field_has(row, "disk") &&
+	    strcmp(vrms_cib_resource(call->cib, vm)->provider ?: "", "vrms") == 0) {
+		separate_missing_cd(connection, text, vrms_cib_is_true(starts, false), row);
+	}
 	if (vrms_cib_param(call->cib, vm, call->node, "backingfile") != NULL) {
 		json_object_del(row, "disk"); /* the agent creates the disk at the start */
 		json_object_del(row, "unshared");

@@ -9,6 +9,7 @@
 #include "common/array.h"
 #include "common/cleanup.h"
 #include "common/xml.h"
+#include "common/xml_read.h"
 
 bool vrms_domain_drive_is_raw_lun(const struct vrms_domain_drive *drive)
 {
@@ -149,4 +150,29 @@ int vrms_domain_drive_read(const xmlNode *node, struct vrms_domain_drive *drive)
 		return -ENOMEM;
 	}
 	return read_below(node, &drive->below);
+}
+
+char *vrms_domain_make_cds_optional(const char *text,
+				    bool (*selects)(void *context,
+						    const struct vrms_domain_drive *drive),
+				    void *context)
+{
+	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_parse(text);
+	bool has_disk = false, is_changed = false;
+
+	VRMS_XML_FOR_EACH (disk, vrms_xml_child(xmlDocGetRootElement(document), "devices"),
+			   "disk") {
+		struct vrms_domain_drive drive VRMS_CLEANUP(vrms_domain_drive_done) = {0};
+		xmlNode *source = vrms_xml_child(disk, "source");
+
+		if (vrms_domain_drive_read(disk, &drive) < 0 ||
+		    drive.device != VRMS_DRIVE_REMOVABLE) {
+			has_disk = true;
+		} else if (source != NULL && vrms_xml_get(source, "startupPolicy") == NULL &&
+			   strcmp(drive.type, "block") != 0 &&
+			   (selects == NULL || selects(context, &drive))) {
+			is_changed = vrms_xml_set(source, "startupPolicy", "optional");
+		}
+	}
+	return has_disk && is_changed ? vrms_xml_print_document(document, 0) : NULL;
 }

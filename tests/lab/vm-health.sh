@@ -151,11 +151,14 @@ broken_channel() {
 }
 
 power_cut() {
-	local host before
+	local host before findings
 	is_idle
 	host=$(guest_host web1) before=$(cat "$SAN/vm/web1.xml")
 	ASK=$(node_of_others "$host")
 	rm "$SAN/disk/debian.iso"
+	findings=$(in_node "$ASK" vrms doctor) && fail "the doctor does not warn of the CD"
+	contains "the doctor" "$findings" "web1 cannot take its CD to"
+	[[ $findings != *"web1 cannot start"* ]] || fail "the doctor takes the CD for a disk"
 	lab power off "$host"
 	wait_until 600 "the fail-over has the guest's answer" says failovers \
 		'any(.failovers[].vms[]; .answered_by == "ready" and .answered_ms > .down_ms)'
