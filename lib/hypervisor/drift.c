@@ -12,7 +12,7 @@
 #include "hypervisor/domain_drive.h"
 
 enum { LIVE = VRMS_DRIFT_LIVE, DEFINED = VRMS_DRIFT_DEFINED, LIBVIRT = VRMS_DRIFT_LIBVIRT };
-enum { AGREED = 'a', SEEN = 's', TRANSIENT = 't' };
+enum { AGREED = 'a', SEEN = 's', TRANSIENT = 't', ORIGINAL = 'o' };
 
 static const char EMPTY[] = "empty";
 
@@ -235,8 +235,9 @@ static void add_word(char *words, char letter, const char *name, const char *val
 
 char *vrms_drift_next_mark(const struct vrms_drift *drift, bool has_booted)
 {
+	const char *originals = has_booted ? "" : strchrnul(drift->mark, ORIGINAL);
 	char *words VRMS_CLEANUP(vrms_freep) =
-	    calloc(2 * drift->part_count + 1, sizeof("a12345678 "));
+	    calloc(1, (3 * drift->part_count + 1) * sizeof("a12345678 ") + strlen(originals));
 	char *element;
 
 	if (words == NULL) {
@@ -253,6 +254,12 @@ char *vrms_drift_next_mark(const struct vrms_drift *drift, bool has_booted)
 	if (!drift->is_persistent ||
 	    (!has_booted && is_marked(drift, TRANSIENT, "host", drift->host))) {
 		add_word(words, TRANSIENT, "host", drift->host);
+	} else if (originals[0] != '\0') {
+		strcat(words, originals);
+	} else {
+		VRMS_EACH_PART (part, drift) {
+			add_word(words, ORIGINAL, part->name, part->values[LIVE].text);
+		}
 	}
 	if (strcmp(words, drift->mark) == 0 || asprintf(&element, "<drift>%s</drift>", words) < 0) {
 		return NULL;
@@ -322,6 +329,16 @@ static void report_part(const struct vrms_drift *drift, const struct vrms_drift_
 	}
 }
 
+/* A change of both other sides, as by "vrms vm edit", merely leaves libvirt's definition behind. */
+static bool is_edited_in_libvirt(const struct vrms_drift *drift, const struct vrms_drift_part *part)
+{
+	const char *own = part->values[LIBVIRT].text;
+
+	return differs(part, LIVE, LIBVIRT) && differs(part, DEFINED, LIBVIRT) &&
+	       (own[0] == '\0' ? is_marked(drift, ORIGINAL, part->name, part->values[LIVE].text)
+			       : !is_marked(drift, ORIGINAL, part->name, own));
+}
+
 /* "virsh edit" makes a transient domain persistent.  In a domain that has been persistent all
  * along, an edit shows only if it concerns one of the parts. */
 json_t *vrms_drift_report(const struct vrms_drift *drift)
@@ -330,7 +347,7 @@ json_t *vrms_drift_report(const struct vrms_drift *drift)
 	bool is_edited = is_marked(drift, TRANSIENT, "host", drift->host);
 
 	VRMS_EACH_PART (part, drift) {
-		is_edited |= differs(part, LIVE, LIBVIRT) && differs(part, DEFINED, LIBVIRT);
+		is_edited |= is_edited_in_libvirt(drift, part);
 		if (part->state != VRMS_DRIFT_SAME) {
 			report_part(drift, part, rows);
 		}

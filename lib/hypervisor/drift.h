@@ -14,6 +14,8 @@
  *	a   The part still has the value with which it started, or on which both sides have agreed.
  *	s   The running domain has been seen with this value, and one side still has it.
  *	t   The domain has been transient on this host.  The part is "host".
+ *	o   A domain that has always been persistent was first seen with this value.  These come
+ *last.
  *
  * The module does no I/O.  hypervisor/drift_libvirt.h applies it to a domain of libvirt.
  *
@@ -83,9 +85,8 @@ struct vrms_format vrms_drift_describe(const struct vrms_drift_part *part);
 
 /* Returns a new array of the differences as {part, level, text, takes, mend}, with the errors
  * first.  The level is "error" for a disk that only the running domain writes to, "note" for a
- * change that waits and for an ejected medium, and otherwise "warning".  "takes" is true if "vrms
- * vm edit
- * --from-running" ends the difference, and "mend" is the advised command up to the VM's name. */
+ * change that waits and for an ejected medium, and otherwise "warning".  "takes" is true if
+ * --from-running ends the difference, and "mend" is the advised command up to the VM's name. */
 json_t *vrms_drift_report(const struct vrms_drift *drift);
 
 /* Returns the element of the mark that the domain should get, which the caller frees.  Returns NULL

@@ -104,5 +104,33 @@ START_TEST(a_domain_that_was_always_persistent_is_reported_only_after_an_edit)
 }
 END_TEST
 
-UNIT_MAIN("drift", only_a_change_of_the_running_domain_raises_an_alarm,
+START_TEST(libvirts_definition_may_stay_behind_a_change_of_both_sides)
+{
+	static const struct {
+		const char *both, *own;
+		size_t alarms;
+	} steps[] = {{A, A, 0}, {B, A, 0}, {C, A, 0}, {"", A, 0}, {C, B, 1}, {A, "", 1}};
+	struct vrms_format mark = {""};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(steps); i++) {
+		const struct vrms_format both =
+		    vrms_format("<domain><metadata>%s</metadata>%s</domain>", mark.text,
+				steps[i].both);
+		const struct vrms_format own = vrms_format("<domain>%s</domain>", steps[i].own);
+		struct vrms_drift drift VRMS_CLEANUP(
+		    vrms_drift_done) = {.texts = {both.text, both.text, own.text},
+					.is_persistent = true};
+
+		ck_assert_int_eq(vrms_drift_compare(&drift, NULL), 0);
+		char *next VRMS_CLEANUP(vrms_freep) = vrms_drift_next_mark(&drift, false);
+		json_auto_t *rows = vrms_drift_report(&drift);
+
+		ck_assert_msg(json_array_size(rows) == steps[i].alarms, "step %zu", i);
+		mark = vrms_format("%s", next ?: mark.text);
+	}
+}
+END_TEST
+
+UNIT_MAIN("drift", libvirts_definition_may_stay_behind_a_change_of_both_sides,
+	  only_a_change_of_the_running_domain_raises_an_alarm,
 	  a_domain_that_was_always_persistent_is_reported_only_after_an_edit)
