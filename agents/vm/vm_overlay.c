@@ -148,7 +148,7 @@ static int refuse_left(const struct vrms_vm *vm, const json_t *record, struct vr
 int vrms_vm_refuse_image_below(struct vrms_vm *vm, struct vrms_error *error)
 {
 	json_auto_t *old = NULL;
-	int rc = vrms_vm_overlays_read(vm, &old, error);
+	int rc = vrms_vm_overlays_read(vm, NULL, &old, error);
 	json_auto_t *record = json_copy(old);
 
 	if (rc == 0) {
@@ -310,7 +310,10 @@ static void note_moved(struct vrms_vm *vm, const struct vrms_drift *drift,
 		return;
 	}
 	if (!find_image(vm, named, &image) || !S_ISREG(image.status.st_mode)) {
-		vrms_overlay_record_move(record, named->target, from, to);
+		/* A file that was deleted needs no record, which would bar its restored copy. */
+		if (strcmp(named->type, "file") != 0) {
+			vrms_overlay_record_move(record, named->target, from, to);
+		}
 		return;
 	}
 	if (!vrms_overlay_read_link(image.link, path) || strcmp(known->format, "qcow2") != 0 ||
@@ -390,7 +393,7 @@ bool vrms_vm_note_overlays(struct vrms_vm *vm, const struct vrms_domain_view *do
 	json_auto_t *old = NULL;
 	struct vrms_error error;
 	bool is_active = domain->state != VIR_DOMAIN_SHUTOFF;
-	bool is_read = vrms_vm_overlays_read(vm, &old, &error) == 0;
+	bool is_read = vrms_vm_overlays_read(vm, xml, &old, &error) == 0;
 	json_auto_t *record = json_copy(old);
 	const struct vrms_deadline deadline = vrms_deadline_in(NULL, STORAGE_WAIT_MS);
 

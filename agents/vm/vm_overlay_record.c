@@ -21,7 +21,7 @@ static int64_t timeout_ms(const struct vrms_vm *vm)
 /* A volume of a pool may be a block device.  A network disk has no directory for a link either. */
 static bool may_have_device(const struct vrms_domain_xml *xml)
 {
-	for (size_t i = 0; i < xml->drive_count; i++) {
+	for (size_t i = 0; xml != NULL && i < xml->drive_count; i++) {
 		if (vrms_text_has_word("volume block network", " ", xml->drives[i].type)) {
 			return true;
 		}
@@ -45,7 +45,8 @@ static json_t *parse(const xmlNode *primitive)
 /* Pacemaker passes a resource's meta attributes to no action, so the CIB has to be asked.  An agent
  * that is run by hand may find no cluster.  On a remote host an action also goes on when the host
  * that holds the connection dies, and the CIB is then out of reach although it has a record. */
-int vrms_vm_overlays_read(const struct vrms_vm *vm, json_t **ret_record, struct vrms_error *error)
+int vrms_vm_overlays_read(const struct vrms_vm *vm, const struct vrms_domain_xml *live,
+			  json_t **ret_record, struct vrms_error *error)
 {
 	struct vrms_child_result answer VRMS_CLEANUP(vrms_child_result_done) = {0};
 	char xpath[XPATH_BYTES];
@@ -56,7 +57,8 @@ int vrms_vm_overlays_read(const struct vrms_vm *vm, json_t **ret_record, struct 
 
 	(void)snprintf(xpath, sizeof(xpath), "/cib/configuration/resources//primitive[@id='%s']",
 		       vm->call->instance);
-	int rc = may_have_device(vm->xml) ? vrms_cibadmin_query(&query, &answer, error) : -ENXIO;
+	bool is_needed = may_have_device(vm->xml) || may_have_device(live);
+	int rc = is_needed ? vrms_cibadmin_query(&query, &answer, error) : -ENXIO;
 	bool has_no_cluster = (rc == -ENOTCONN || rc == -ENOENT) && !vrms_remote_is_this_host();
 
 	if (rc < 0 && rc != -ENXIO && !has_no_cluster) {

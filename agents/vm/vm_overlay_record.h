@@ -11,8 +11,10 @@
 #include "hypervisor/overlay_record.h"
 
 /* Returns the record as a new object {target: path}, with the paths still escaped.  It is NULL when
- * the VM has only files, or when Pacemaker does not run it.  Errors: -EIO. */
-VRMS_MUST_CHECK int vrms_vm_overlays_read(const struct vrms_vm *vm, json_t **ret_record,
+ * the VM has only files, both in its definition and in `live`, which may be NULL.  It is also NULL
+ * when Pacemaker does not run the VM.  Errors: -EIO. */
+VRMS_MUST_CHECK int vrms_vm_overlays_read(const struct vrms_vm *vm,
+					  const struct vrms_domain_xml *live, json_t **ret_record,
 					  struct vrms_error *error);
 
 /* Replaces the record in the CIB.  Returns 0 or -EIO. */

@@ -291,7 +291,12 @@ static bool is_copy(const char *successor, const struct vrms_overlay_base *image
 static int refuse(const struct vrms_overlay_base *image, const char *config, char overlay[PATH_MAX],
 		  const char *note, struct vrms_error *error)
 {
-	if (note != NULL && !is_readable(overlay)) {
+	/* A volume is mapped only where a definition names it, and a network disk has no path. */
+	bool has_left_files =
+	    S_ISREG(image->status.st_mode) &&
+	    (overlay[0] != '/' || strncmp(overlay, "/dev/", strlen("/dev/")) == 0);
+
+	if (note != NULL && !has_left_files && !is_readable(overlay)) {
 		return vrms_error_set(
 		    error, -EINVAL,
 		    "%.110s is the image below the snapshot %.110s, which this host cannot read: "
@@ -306,11 +311,7 @@ static int refuse(const struct vrms_overlay_base *image, const char *config, cha
 		    image->path, overlay, config, note);
 	}
 	if (note != NULL && is_copy(overlay, image)) {
-		return vrms_error_set(error, -EINVAL,
-				      "the disk has moved to %.90s, so %.90s is outdated: give the "
-				      "new path and its format in "
-				      "%.90s. To use the old data, delete %.100s",
-				      overlay, image->path, config, note);
+		return vrms_overlay_refuse_moved(image->path, overlay, note, error);
 	}
 	bool is_pulled = !vrms_overlay_has_backing_file(overlay);
 
@@ -352,8 +353,7 @@ int vrms_overlay_refuse(const struct vrms_overlay_base *image, const char *confi
 		return refuse(image, config, overlay, image->link, error);
 	}
 	if (find_recorded(image, record, target, overlay)) {
-		return refuse(image, config, overlay,
-			      "the resource's meta attribute " VRMS_OVERLAY_ATTRIBUTE, error);
+		return refuse(image, config, overlay, VRMS_OVERLAY_RECORD_NAME, error);
 	}
 	if (find_beside(image, config, overlay)) {
 		return refuse(image, config, overlay, NULL, error);

@@ -80,6 +80,17 @@ void vrms_overlay_record_move(json_t *record, const char *target, const char *fr
 	vrms_overlay_record_add(record, MOVED(target), to);
 }
 
+/* The way out comes early, because Pacemaker 2.1 keeps only 128 bytes of an exit reason. */
+int vrms_overlay_refuse_moved(const char *from, const char *to, const char *note,
+			      struct vrms_error *error)
+{
+	return vrms_error_set(error, -EINVAL,
+			      "the disk has moved to %.110s: name that with \"vrms vm edit\" "
+			      "(--from-running while the VM runs). %.100s is outdated; "
+			      "only if it has the data that you want, delete %.120s",
+			      to, from, note);
+}
+
 int vrms_overlay_record_refuse_left(const json_t *record, const char *target, const char *source,
 				    struct vrms_error *error)
 {
@@ -89,10 +100,5 @@ int vrms_overlay_record_refuse_left(const json_t *record, const char *target, co
 	    !vrms_overlay_record_get(record, MOVED(target), 1, path)) {
 		return 0;
 	}
-	return vrms_error_set(error, -EINVAL,
-			      "the disk has moved to %.120s, so %.120s is outdated: give the new "
-			      "source and its format in the "
-			      "definition. To use the old data, delete the resource's meta "
-			      "attribute " VRMS_OVERLAY_ATTRIBUTE,
-			      path, source);
+	return vrms_overlay_refuse_moved(source, path, VRMS_OVERLAY_RECORD_NAME, error);
 }

@@ -21,6 +21,7 @@
 #include "common/error.h"
 
 #define VRMS_OVERLAY_ATTRIBUTE "vrms-overlays"
+#define VRMS_OVERLAY_RECORD_NAME "the resource's meta attribute " VRMS_OVERLAY_ATTRIBUTE
 
 /* Adds the entries of the attribute's value, which may be NULL. */
 void vrms_overlay_record_parse(json_t *record, const char *value);
@@ -36,6 +37,11 @@ void vrms_overlay_record_remove(json_t *record, const char *target, unsigned ind
 /* Records that the disk has left one source for another, in place of an earlier move. */
 void vrms_overlay_record_move(json_t *record, const char *target, const char *from, const char *to);
 void vrms_overlay_record_forget_move(json_t *record, const char *target);
+
+/* Returns -EINVAL with a text about the move and the ways out.  `note` says where it is recorded.
+ */
+int vrms_overlay_refuse_moved(const char *from, const char *to, const char *note,
+			      struct vrms_error *error);
 
 /* Returns -EINVAL if the record says that the disk has left this source.  `error` may be NULL. */
 VRMS_MUST_CHECK int vrms_overlay_record_refuse_left(const json_t *record, const char *target,

@@ -273,6 +273,36 @@ START_TEST(a_network_disk_that_was_left_is_refused_until_the_vm_runs_on_it_again
 }
 END_TEST
 
+START_TEST(the_return_from_a_file_to_a_device_ends_the_record)
+{
+	WORLD;
+
+	world->local.xml =
+	    "<domain><name>web</name><devices><disk type='block'>"
+	    "<source dev='/nowhere/lun'/><target dev='vda'/></disk></devices></domain>";
+	fake_world_write_config(
+	    world, "<domain><name>web</name><devices><disk type='file'>"
+		   "<source file='/nowhere/file'/><target dev='vda'/></disk></devices></domain>");
+	world->cib = "<primitive><meta_attributes><nvpair name='vrms-overlays' "
+		     "value='vda.moved=/nowhere/lun "
+		     "vda.moved.1=/nowhere/file'/></meta_attributes></primitive>";
+	fake_world_boot(world);
+	ck_assert_int_eq(fake_world_run(world, "monitor", 90000), VRMS_OCF_SUCCESS);
+	ck_assert_ptr_nonnull(strstr(world->programs, "--delete-parameter vrms-overlays"));
+}
+END_TEST
+
+START_TEST(the_move_to_an_unmapped_volume_is_told_with_its_way_out)
+{
+	WORLD;
+
+	take_snapshots(world);
+	ck_assert_int_eq(symlink("/dev/nowhere/web", "web.qcow2.vrms-overlay"), 0);
+	ck_assert_int_eq(start(world), VRMS_OCF_ERR_GENERIC);
+	fake_world_says(world, "has moved to /dev/nowhere/web: name that with \"vrms vm edit\"");
+}
+END_TEST
+
 START_TEST(a_merged_snapshot_leaves_the_cib)
 {
 	WORLD;
@@ -399,6 +429,8 @@ START_TEST(a_clone_that_is_deleted_or_already_ruined_stops_no_start)
 END_TEST
 
 UNIT_MAIN("vm_overlay", a_network_disk_that_was_left_is_refused_until_the_vm_runs_on_it_again,
+	  the_return_from_a_file_to_a_device_ends_the_record,
+	  the_move_to_an_unmapped_volume_is_told_with_its_way_out,
 	  the_stop_of_a_vm_without_snapshots_asks_no_pool,
 	  an_old_link_counts_only_if_a_snapshot_has_its_name_again,
 	  the_cache_is_older_than_the_search_for_snapshots,
