@@ -76,14 +76,12 @@ const struct vrms_check vrms_checks_drift[] = {
      "The running domain was changed outside VRMS, for example with virsh, and its next start or a "
      "fail-over would undo that. A disk that only the running domain writes to is an error, and "
      "any other change is a warning. A definition that virsh edit has left in libvirt is a warning "
-     "too, "
-     "because no start uses it.",
+     "too, because no start uses it.",
      .host = drift},
     {"vm.utilization", VRMS_WARNING, "cib definitions",
      "The resource's utilization differs from the memory or the processors in the VM's definition, "
      "as it does after the file was edited by hand. With too little memory declared, Pacemaker and "
-     "the "
-     "plan may overfill a host. Any other difference is a note, because it may be intended. "
+     "the plan may overfill a host. Any other difference is a note, because it may be intended. "
      "Pacemaker may move VMs when you raise the value.",
      .vm = utilization},
     {0},

@@ -97,12 +97,18 @@ static bool is_hidden(const json_t *status, const json_t *entry)
 {
 	const json_t *host = vrms_field_find(json_object_get(status, "hosts"), "name",
 					     vrms_field_text(entry, "name"));
+	const json_t *uncompared =
+	    vrms_field_find(json_object_get(status, "problems"), "id", "vm.uncompared");
 
 	if (begins(entry, "backup.alarm.")) {
 		return !vrms_field_has(json_object_get(status, "backups"), "vms");
 	}
 	if (has_problem(status, "pacemaker.silent") || has_problem(status, "site.off") ||
 	    has_problem(status, "site.waiting") || has_problem(status, "vrmsd.silent")) {
+		return true;
+	}
+	if (begins(entry, "vm.drift") && vrms_field_lists(json_object_get(uncompared, "names"),
+							  vrms_field_text(entry, "name"))) {
 		return true;
 	}
 	if (begins(entry, "plan.fatal")) {

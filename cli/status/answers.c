@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <libvirt/virterror.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "cli/doctor/checkup.h"
@@ -28,6 +29,7 @@ enum {
 	LIBVIRT_MS = 2000,
 	JOBS_MS = 700,
 	DRIFT_UNTIL_MS = 2000, /* after libvirt was first asked */
+	DRIFT_MS_MIN = 200,
 	LINKS_MS = 2000,
 	PROBES_MS = 700,
 	LAST_FAILURES = 5,
@@ -103,7 +105,7 @@ static json_t *query_jobs(json_t *uri)
 }
 
 /* `given` has libvirt's "uri" and vrmsd's "vms".  To keep the answer small, a domain gets only its
- * gravest difference. */
+ * gravest difference, or null if it has none. */
 static json_t *query_drift(json_t *given)
 {
 	virConnectPtr connection = vrms_libvirt_connect_reader(vrms_field_text(given, "uri"));
@@ -120,10 +122,11 @@ static json_t *query_drift(json_t *given)
 		    vrms_file_load(VRMS_DOMAIN_XML_BYTES_MAX, "%s", config);
 		json_auto_t *rows =
 		    text == NULL ? NULL : vrms_drift_query(connection, name, config, text, false);
+		json_t *gravest = vrms_field_find(rows, "level", "error")
+				      ?: vrms_field_find(rows, "level", "warning");
 
-		json_object_set(found, name,
-				vrms_field_find(rows, "level", "error")
-				    ?: vrms_field_find(rows, "level", "warning"));
+		vrms_field_set_text(gravest, "id", "vm.drift");
+		json_object_set(found, name, rows == NULL ? NULL : gravest ?: json_null());
 	}
 	virConnectClose(connection);
 	return found;
@@ -135,9 +138,22 @@ static void add_drift(json_t *answer, const json_t *uri, const json_t *status, i
 	json_auto_t *given =
 	    json_pack("{s:O, s:O}", "uri", uri, "vms", vrms_field_inner(status, "machines", "vms"));
 
-	if (vrms_field_count(given, "vms") > 0 && vrms_field_has(answer, "domains") &&
-	    left_ms > 0) {
-		json_object_set_new(answer, "drift", vrms_run_within(query_drift, given, left_ms));
+	if (vrms_field_count(given, "vms") == 0 || !vrms_field_has(answer, "domains")) {
+		return;
+	}
+	json_auto_t *found = vrms_run_within(query_drift, given, MAX(left_ms, DRIFT_MS_MIN));
+	json_auto_t *note =
+	    json_pack("{ss ss ss ss}", "id", "vm.uncompared", "level", "note", "text",
+		      "not compared with the definition", "mend", "vrms vm show ");
+	json_t *drift = vrms_field_need(answer, "drift", json_object);
+
+	VRMS_EACH_MEMBER (name, domain, json_object_get(answer, "domains")) {
+		json_t *row = json_object_get(found, name);
+
+		if (json_is_object(row) ||
+		    (row == NULL && vrms_field_is(domain, "state", "running"))) {
+			json_object_set(drift, name, row ?: note);
+		}
 	}
 }
 

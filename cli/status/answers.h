@@ -24,7 +24,8 @@
  *   load, history   the measured load of the VMs (quorum/watch/load.h)
  *   slots           see vrms_load_slots(), if the argument "slots" is true
  *   resources       {resource id: domain name}
- *   drift           {domain name: its gravest error or warning of vrms_drift_report()}
+ *   drift           {domain name: its gravest error or warning of vrms_drift_report(), or a note
+ *                   that it was not compared}, each with the "id" of its problem
  *   daemon          a part of vrmsd's status
  *   definitions_s   see vrms_store_confirmed_s()
  *   copies          see vrms_store_copies(); only if root answers

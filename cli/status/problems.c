@@ -255,8 +255,9 @@ static void add_vms(json_t *found, const json_t *status, const struct vrms_overv
 			    vrms_format_list(vm->waits_for, VRMS_NAMES_SHOWN).text);
 		}
 		if (vm->is_protected && drift != NULL) {
-			add(found, name, "vm.drift", vrms_field_text(drift, "level"),
-			    vrms_field_text(drift, "mend"), "%s", vrms_field_text(drift, "text"));
+			add(found, name, vrms_field_text(drift, "id"),
+			    vrms_field_text(drift, "level"), vrms_field_text(drift, "mend"), "%s",
+			    vrms_field_text(drift, "text"));
 		}
 		if (vm->also_on != NULL) {
 			block(BLOCKER_VM,
@@ -506,8 +507,7 @@ static void add_advice(void *found, const struct vrms_fence_advice *advice)
  * listed.  The others would fill the screen, so only "vrms doctor" shows them. */
 static void add_doctor(json_t *found, const json_t *status)
 {
-	/* The doctor takes the quorum from the CIB, which may be older than vrmsd's status.  Its
-	 * comparison of the domains is older than the hosts' answers too. */
+	/* The hosts' answers are newer than the CIB's quorum and the doctor's comparison. */
 	json_auto_t *reported = json_pack("{s:b, s:b}", "quorum.none", true, "vm.drift", true);
 
 	VRMS_EACH_MEMBER (text, problem, found) {

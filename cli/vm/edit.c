@@ -335,6 +335,13 @@ int vrms_work_edit(struct vrms_task *task)
 	}
 	revision.plug = (struct vrms_plug){revision.vm, vrms_task_own(task, json_array())};
 	rc = edit(task, &revision);
+	/* The status shows no change that waits, so only a fail-over would bring this to light. */
+	if (rc == 0 && revision.new.text != NULL && !task->options.dry_run &&
+	    !vrms_vm_options(task)->from_running &&
+	    vrms_users_check_restart(task, revision.vm) < 0) {
+		VRMS_SAY(task, "its next start would fail: %s", task->error->text);
+		vrms_error_clear(task->error);
+	}
 	if (revision.editor_file != NULL && rc < 0) {
 		VRMS_SAY(task, "your text is kept in %s", revision.editor_file);
 	} else if (revision.editor_file != NULL) {

@@ -19,16 +19,6 @@ json_t *vrms_from_running_ask(struct vrms_task *task, const struct vrms_managed_
 											   : answer;
 }
 
-/* Removes what belongs to one run only.  libvirt finds a backing chain anew at each start. */
-static void strip(xmlNode *device)
-{
-	vrms_xml_remove_all(device, "alias");
-	vrms_xml_remove_all(device, "backingStore");
-	vrms_xml_remove_all(device, "mirror");
-	vrms_xml_set(vrms_xml_child(device, "source"), "index", NULL);
-	vrms_xml_set(vrms_xml_child(device, "source"), "portid", NULL);
-}
-
 static void replace_children(xmlNode *parent, const xmlNode *live_parent, const char *name)
 {
 	vrms_xml_remove_all(parent, name);
@@ -109,8 +99,10 @@ static int take_parts(struct vrms_task *task, const struct vrms_drift *drift)
 	const xmlNode *live = xmlDocGetRootElement(drift->documents[VRMS_DRIFT_LIVE]);
 	int count = 0;
 
-	VRMS_XML_FOR_EACH (device, vrms_xml_child(live, "devices"), NULL) {
-		strip(device);
+	/* libvirt finds a backing chain anew at each start.  Whatever else belongs to one run is
+	 * not in the migratable XML (virDomainDefCopy() in qemuDomainDefFormatBufInternal()). */
+	VRMS_XML_FOR_EACH (disk, vrms_xml_child(live, "devices"), "disk") {
+		vrms_xml_remove_all(disk, "backingStore");
 	}
 	VRMS_EACH_PART (part, drift) {
 		const struct vrms_format what = vrms_drift_describe(part);
@@ -137,7 +129,9 @@ int vrms_from_running_take(struct vrms_task *task, const struct vrms_managed_vm 
 {
 	if (vm->id == NULL || vm->host == NULL || vrms_managed_vm_is(vm, "lost")) {
 		return vrms_error_set(task->error, -EINVAL,
-				      "--from-running: %s does not run in the cluster", vm->name);
+				      "--from-running: %s does not run in the cluster; without the "
+				      "option, an editor opens its definition",
+				      vm->name);
 	}
 	const json_t *answer = vrms_from_running_ask(task, vm, old->text, false);
 	struct vrms_drift drift VRMS_CLEANUP(vrms_drift_done) = {

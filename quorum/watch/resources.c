@@ -117,7 +117,7 @@ void vrms_resources_take(void *context, const struct vrms_cib_vm *vm)
 	bool is_first_arrival = recovery != row->vm.resource.recovery && row->domain[0] == '\0';
 
 	row->is_there = true;
-	row->is_told = row->is_told && is_same(&row->vm.resource, &vm->resource);
+	row->is_told = row->is_told && !is_new_config && is_same(&row->vm.resource, &vm->resource);
 	row->vm = *vm;
 	row->vm.resource.recovery = recovery;
 	/* Never when it has just failed: its storage may hang, and others wait to be reported. */

@@ -12,6 +12,7 @@ drift_in() { # COMMAND: the levels that status or doctor report
 	{ vrms "$1" --json || [ $? = 2 ]; } | jq -r '[(.problems // .findings)[] | select(.id == "vm.drift").level] | join(" ")'
 }
 status_has() { [ "$(drift_in status)" = "$1" ]; }
+is_uncompared() { [[ $(vrms status --json) = *vm.uncompared* ]]; }
 shows() { vrms vm show web1 | matches "$1"; }
 monitor_id() { configuration | sed -n '/<op .*name="monitor"/s/.* id="\([^"]*web1[^"]*\)".*/\1/p'; }
 has_metric() { vrms metrics | matches 'vm\.drift.*error.*web1'; }
@@ -48,7 +49,7 @@ an_edit_waits_without_an_alarm() {
 }
 
 devices_are_reported_and_kept() {
-	virsh attach-disk web1 "/srv/disk/extra 盘" vdb --subdriver qcow2 --cache none
+	virsh attach-disk web1 "/srv/disk/extra 盘" vdb --subdriver qcow2 --cache none --alias ua-extra
 	echo "<interface type='user'><model type='virtio'/></interface>" >"$SAN/card.xml"
 	virsh attach-device web1 /srv/card.xml
 	virsh setvcpus web1 2
@@ -57,6 +58,7 @@ devices_are_reported_and_kept() {
 	same "the doctor's findings" "error warning warning" "$(drift_in doctor)"
 	typed node1 virsh-changes.md 'vrms vm show'
 	typed node1 virsh-changes.md 'vrms vm edit'
+	contains "the definition" "$(in_node node1 cat /etc/vrms/vm/web1.xml)" ua-extra
 	same "what still differs" memory "$(differences | cut -d: -f1)"
 	wait_until 60 "the error has left" status_has ""
 }
@@ -79,6 +81,16 @@ a_snapshot_and_its_commit_are_kept() {
 	vrms vm edit web1 --from-running
 }
 
+a_conflict_is_asked_about() {
+	echo "<disk type='file'><driver type='raw' cache='none'/><source file='/srv/disk/mine'/><target dev='vdc'/></disk>" >"$SAN/disk.xml"
+	truncate -s 1M "$SAN/disk/mine" "$SAN/disk/theirs"
+	in_node node1 env VISUAL="sed -i '/<devices>/r /srv/disk.xml'" vrms vm edit web1
+	virsh attach-disk web1 /srv/disk/theirs vdc --cache none
+	contains "the answer" "$(vrms vm edit web1 --from-running 2>&1 </dev/null)" "would be lost"
+	vrms vm edit web1 --from-running --yes
+	same "differences" "" "$(differences)"
+}
+
 a_pivot_outlasts_a_power_cut() {
 	[ "$(host)" != node1 ] || vrms vm migrate --yes web1 node3
 	virsh blockcopy web1 vda /srv/disk/new --format raw --wait --pivot
@@ -90,6 +102,15 @@ a_pivot_outlasts_a_power_cut() {
 	in_node node1 env VISUAL="sed -i 's|disk/old|disk/new|; 0,/qcow2/s//raw/'" vrms vm edit web1
 	vrms vm start web1
 	contains "the disks" "$(virsh domblklist web1)" /srv/disk/new
+	contains "an edit back" "$(in_node node1 env VISUAL="sed -i 's|disk/new|disk/old|; 0,/raw/s//qcow2/'" vrms vm edit web1)" \
+		"its next start would fail: the disk has moved"
+}
+
+a_missing_comparison_is_told() {
+	in_node node1 crm_attribute --name maintenance-mode --update true
+	in_node node1 crm_resource --wait --timeout 120s
+	in_node node1 crm_resource --resource web1 --set-parameter config --parameter-value "/etc/vrms/vm/$(printf './%.0s' {1..80})web1.xml"
+	wait_until 60 "the status has a note" is_uncompared
 }
 
 lab_up --vrmsd
@@ -98,5 +119,7 @@ run_case an_edit_waits_without_an_alarm "an edit that waits is no problem, also 
 run_case devices_are_reported_and_kept "devices from virsh are reported, and --from-running keeps them and the edit"
 run_case virsh_edit_is_reported "virsh edit is reported"
 run_case a_snapshot_and_its_commit_are_kept "the definition follows a snapshot and its commit"
+run_case a_conflict_is_asked_about "--from-running asks before it overwrites an edit"
 run_case a_pivot_outlasts_a_power_cut "no host starts the VM from the disk that it left before a power cut"
+run_case a_missing_comparison_is_told "the status says when it cannot compare"
 finish

@@ -247,6 +247,19 @@ START_TEST(each_alarm_of_a_backup_is_reported_and_an_unknown_state_is_no_all_cle
 }
 END_TEST
 
+START_TEST(a_difference_does_not_end_while_its_vm_is_not_compared)
+{
+	static const char drift[] = PROBLEMS(PROBLEM("vm.drift", "error", "a disk", "'web'"));
+	static const char unknown[] = PROBLEMS(PROBLEM("vm.uncompared", "note", "", "'web'"));
+
+	ck_assert_str_eq(at(0, drift), "");
+	ck_assert_str_eq(at(120, drift), "web: a disk");
+	ck_assert_str_eq(at(180, unknown), "");
+	ck_assert_str_eq(at(1000, unknown), "");
+	ck_assert_str_eq(at(1060, ""), "resolved: web: a disk");
+}
+END_TEST
+
 START_TEST(the_problem_of_a_host_does_not_end_by_its_being_offline)
 {
 	static const char failed[] = PROBLEMS(PROBLEM("beats.failed", "error", "no area", "'n3'"));
@@ -292,6 +305,7 @@ START_TEST(a_ledger_full_of_problems_and_messages_fits_into_a_request)
 END_TEST
 
 UNIT_MAIN("cli_notify_ledger", a_loss_gives_one_message_with_its_outcome_and_later_one_all_clear,
+	  a_difference_does_not_end_while_its_vm_is_not_compared,
 	  a_loss_is_known_by_any_of_its_rings,
 	  a_loss_ends_when_its_host_is_online_although_no_journal_has_the_return,
 	  a_ledger_inherits_the_events_that_an_older_copy_has_delivered,
