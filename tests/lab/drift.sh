@@ -15,7 +15,7 @@ status_has() { [ "$(drift_in status)" = "$1" ]; }
 is_uncompared() { [[ $(vrms status --json) = *vm.uncompared* ]]; }
 shows() { vrms vm show web1 | matches "$1"; }
 monitor_id() { configuration | sed -n '/<op .*name="monitor"/s/.* id="\([^"]*web1[^"]*\)".*/\1/p'; }
-has_metric() { vrms metrics | matches 'vm\.drift.*error.*web1'; }
+has_metric() { in_node "$(in_node node1 crmadmin --dc_lookup --quiet)" vrms metrics | matches 'vm\.drift.*error.*web1'; }
 
 # No monitor follows the first one, so only libvirt's events can lead to a record.
 set_up() {
