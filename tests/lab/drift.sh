@@ -84,7 +84,7 @@ a_snapshot_and_its_commit_are_kept() {
 a_conflict_is_asked_about() {
 	echo "<disk type='file'><driver type='raw' cache='none'/><source file='/srv/disk/mine'/><target dev='vdc'/></disk>" >"$SAN/disk.xml"
 	truncate -s 1M "$SAN/disk/mine" "$SAN/disk/theirs"
-	in_node node1 env VISUAL="sed -i '/<devices>/r /srv/disk.xml'" vrms vm edit web1
+	in_node node1 env VISUAL="sed -i '/<.devices>/e cat /srv/disk.xml'" vrms vm edit web1
 	virsh attach-disk web1 /srv/disk/theirs vdc --cache none
 	contains "the answer" "$(vrms vm edit web1 --from-running 2>&1 </dev/null)" "would be lost"
 	vrms vm edit web1 --from-running --yes
@@ -96,7 +96,7 @@ a_pivot_outlasts_a_power_cut() {
 	virsh blockcopy web1 vda /srv/disk/new --format raw --wait --pivot
 	wait_until 60 "the pivot is recorded" test -L "$SAN/disk/old.vrms-overlay"
 	lab power off "$(host)"
-	wait_until 180 "node1 refuses the old disk" shows "node1: .*has moved to /srv/disk/new"
+	wait_until 180 "node1 refuses the old disk" shows "node1.*: .*has moved to /srv/disk/new"
 	in_node node1 crm_resource --wait --timeout 120s
 	same "its host" "" "$(host)"
 	in_node node1 env VISUAL="sed -i 's|disk/old|disk/new|; 0,/qcow2/s//raw/'" vrms vm edit web1
