@@ -78,8 +78,7 @@ static void block(enum blocker blocker, json_t *problem)
 	vrms_field_set_int(problem, "blocker", blocker);
 }
 
-/* Returns advice that works only on one host in the doctor's form, "on HOST: COMMAND".  It names no
- * host if that is this one, or is not known. */
+/* Returns "on HOST: COMMAND" like the doctor, or only the command for this or an unknown host. */
 static struct vrms_format on_host(const json_t *status, const char *host, const char *fix)
 {
 	return host[0] == '\0' || fix[0] == '\0' || vrms_field_is(status, "node", host)
