@@ -45,8 +45,8 @@ moves() {
 backups() {
 	local words
 	vm backup web
-	in_node node1 vrms backup export web@1 --disk vda=/srv/disk/saved.qcow2
-	qemu-img convert "$SAN/disk/saved.qcow2" "$SAN/disk/saved.raw"
+	in_node node1 vrms backup export web@1 --output /srv/saved
+	qemu-img convert "$SAN"/saved/*.qcow2 "$SAN/disk/saved.raw"
 	has_booted "$(boots saved)"
 	vm stop web --force --yes
 	for words in "backup web" "restore web web@1 --yes" "clone web twin --yes"; do
