@@ -304,7 +304,8 @@ static void cpu(struct vrms_check_ctx *ctx, int vm, const char *id)
 {
 	if (report_missing(ctx, vm, id, "cpu") ||
 	    report_difference(ctx, vm, id, "host_cpu",
-			      "processors for the host-model or host-passthrough")) {
+			      "processors for the host-model or host-passthrough") ||
+	    report_difference(ctx, vm, id, "cpu_features", "features for the processor")) {
 		vrms_check_advise(ctx, "vrms vm edit %s   # name a CPU model that all hosts have",
 				  id);
 	}
@@ -411,9 +412,9 @@ const struct vrms_check vrms_checks_domain[] = {
      "less memory than the VM needs. The VM cannot start there after a failure.",
      .vm = machine_type},
     {"host.cpu", VRMS_WARNING, "cib definitions",
-     "A host that may have to run the VM lacks the VM's CPU model, or the VM uses host-model or "
-     "host-passthrough and the hosts have different processors. A migration is then refused, or "
-     "the guest crashes after it.",
+     "A host that may have to run the VM lacks the VM's CPU model, or the hosts would give the VM "
+     "different processors, as host-model, host-passthrough and check='none' allow. A migration is "
+     "then refused, or the guest crashes after it. Compare virsh domcapabilities on the hosts.",
      .vm = cpu},
     {"vm.twice", VRMS_ERROR, "domains",
      "A VM with the same UUID, or a writable disk that is not marked shareable, is active on two "

@@ -312,8 +312,42 @@ static void add_hardware(const struct vrms_xml_edit *definition, json_t *row)
 	}
 }
 
+/* A guest keeps the processor of the host where it has started, so hosts that would give it
+ * different ones report different "cpu_features".  qemu64 lists AMD's "svm", which QEMU leaves out
+ * under KVM. */
+static void add_cpu(virConnectPtr connection, const xmlNode *root, json_t *host_cpu, json_t *row)
+{
+	const xmlNode *cpu = vrms_xml_child(root, "cpu");
+
+	if (vrms_starts_with(vrms_xml_get(cpu, "mode"), "host-")) {
+		json_object_update(row, host_cpu);
+	} else if (vrms_xml_has(cpu, "check", "none") &&
+		   strcmp(vrms_xml_text(vrms_xml_child(cpu, "model")) ?: "qemu64", "qemu64") != 0) {
+		char *text VRMS_CLEANUP(vrms_freep) = VRMS_ALLOCATED(vrms_xml_print(cpu, 0));
+		int rc = virConnectCompareHypervisorCPU(connection, NULL, NULL, NULL,
+							vrms_xml_get(root, "type"), text,
+							VIR_CONNECT_COMPARE_CPU_FAIL_INCOMPATIBLE);
+
+		vrms_field_set_int(row, "cpu_features",
+				   rc < 0 ? digest_of(virGetLastErrorMessage()) : 0);
+	}
+}
+
+/* Returns the facts for a VM that gets this host's processor.  Two processors with the same name
+ * can differ in their features. */
+static json_t *describe_host_cpu(virConnectPtr connection)
+{
+	const xmlNode *cpu = vrms_xml_child(describe_host(connection), "cpu");
+	json_auto_t *answer = json_object();
+
+	(void)vrms_request_model(
+	    &(struct vrms_request_call){.answer = answer, .connection = connection});
+	return json_pack("{s:s*, s:I}", "host_cpu", vrms_xml_text(vrms_xml_child(cpu, "model")),
+			 "cpu_features", digest_of(vrms_field_text(answer, "cpu")));
+}
+
 static json_t *describe_definition(const struct vrms_probe_call *call, int vm,
-				   virConnectPtr connection, const char *cpu,
+				   virConnectPtr connection, json_t *host_cpu,
 				   struct vrms_inventory *inventory)
 {
 	const char *path = vrms_cib_param(call->cib, vm, call->node, "config");
@@ -326,11 +360,9 @@ static json_t *describe_definition(const struct vrms_probe_call *call, int vm,
 	    vrms_xml_edit_open(&definition, text, path, &error) < 0) {
 		return json_pack("{s:o}", "error", vrms_json_message("%s", error.text));
 	}
-	bool passes =
-	    vrms_starts_with(vrms_xml_get(vrms_xml_child(definition.root, "cpu"), "mode"), "host-");
-	json_t *row = json_pack("{s:s, s:I, s:s*, s:s*}", "name", definition.domain->name, "digest",
-				digest_of(definition.text), "host_cpu", passes ? cpu : NULL,
-				"hindrance", find_migration_blocker(&definition, NULL));
+	json_t *row = json_pack("{s:s, s:I, s:s*}", "name", definition.domain->name, "digest",
+				digest_of(definition.text), "hindrance",
+				find_migration_blocker(&definition, NULL));
 
 	vrms_field_set_int(row, "memory_mib", (json_int_t)definition.memory_mib);
 	vrms_field_set_int(row, "cpus", (json_int_t)definition.cpu_count);
@@ -341,6 +373,7 @@ static json_t *describe_definition(const struct vrms_probe_call *call, int vm,
 	}
 	const char *starts = vrms_cib_param(call->cib, vm, call->node, "start_resources");
 
+	add_cpu(connection, definition.root, host_cpu, row);
 	add_hardware(&definition, row);
 	add_fit(connection, text, vrms_cib_is_true(starts, false), row);
 	if (vrms_field_has(row, "disk") &&
@@ -412,7 +445,7 @@ int vrms_probe_definitions(const struct vrms_probe_call *call)
 	if (vm >= 0 && connection == NULL) {
 		return failure(call);
 	}
-	const xmlNode *cpu = vm >= 0 ? vrms_xml_child(describe_host(connection), "cpu") : NULL;
+	json_auto_t *host_cpu = vm >= 0 ? describe_host_cpu(connection) : NULL;
 	json_t *rows =
 	    call->cib != NULL ? vrms_field_need(call->facts, "definitions", json_object) : NULL;
 	size_t count = vm >= 0 ? (size_t)vrms_cib_resource_count(call->cib) : 0;
@@ -421,8 +454,7 @@ int vrms_probe_definitions(const struct vrms_probe_call *call)
 
 	for (; vm >= 0; vm = next_vm(call, vm)) {
 		json_object_set_new(rows, vrms_cib_resource(call->cib, vm)->id,
-				    describe_definition(call, vm, connection,
-							vrms_xml_text(vrms_xml_child(cpu, "model")),
+				    describe_definition(call, vm, connection, host_cpu,
 							&inventories[vm]));
 	}
 	add_conflicts(call, inventories, rows);

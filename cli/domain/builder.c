@@ -74,7 +74,10 @@ int vrms_builder_open(struct vrms_xml_edit *definition, const struct vrms_builde
 	vrms_xml_set(vrms_xml_child(os, "type"), "arch", model->arch);
 	vrms_xml_set(vrms_xml_child(os, "type"), "machine", model->machine_type);
 	vrms_xml_add_text(root, "on_crash", model->is_resource ? "preserve" : "restart");
-	vrms_xml_add_copy(root, model->cpu);
+	/* An update of the microcode or of the kernel can take a feature away, and the VM still has
+	 * to start.  libvirt records what the guest has got, and demands that of a migration's
+	 * target (qemuProcessUpdateLiveGuestCPU()). */
+	vrms_xml_set(vrms_xml_add_copy(root, model->cpu), "check", "none");
 	vrms_xml_edit_set_sizes(definition, model->memory_mib, model->cpu_count,
 				model->cores_per_socket);
 	vrms_builder_set_firmware(definition, model->is_uefi, model->has_secure_boot);

@@ -252,10 +252,7 @@ static int report_common_cpu(struct vrms_request_call *call, const char *type, c
 					    VIR_CONNECT_BASELINE_CPU_MIGRATABLE);
 
 	free(texts);
-	/* The check of the hosts would refuse a model that fails this comparison. */
-	if (common == NULL ||
-	    virConnectCompareHypervisorCPU(call->connection, NULL, NULL, "q35", type, common,
-					   VIR_CONNECT_COMPARE_CPU_FAIL_INCOMPATIBLE) < 0) {
+	if (common == NULL) {
 		return vrms_error_set(call->error, -ENOTSUP, "%s", virGetLastErrorMessage());
 	}
 	vrms_field_set_text(call->answer, "cpu", common);

@@ -16,6 +16,7 @@ log_in() { in_node node1 ssh -n -i /root/admin "debian@192.0.2.$1" "$2"; } # NUM
 await_login() { wait_until 1500 "192.0.2.$1 lets the key in" log_in "$1" true; }
 defined() { xmllint --xpath "string($2)" - < <(in_node node1 cat "/etc/vrms/vm/$1.xml"); } # VM XPATH
 seed_of() { defined "$1" "//disk[serial='vrms-seed']/source/@dev"; }
+lacked_features() { vrms doctor --facts | jq .definitions.desk.cpu_features; }
 
 set_up() {
 	local home=$DIR/nodes/node1/root
@@ -30,10 +31,26 @@ set_up() {
 
 # Without KVM, only a VM for Windows 11 gets a model.
 common_processor() {
-	vrms vm add desk --os win11 --firmware bios --memory 32M --no-start --backup no
+	local from to=node1
+	vrms vm add desk --os win11 --firmware bios --memory 32M --disk vda=8M --ssh-key /root/admin.pub --no-start \
+		--backup no --param migration_transport=tcp
 	same "the processor's mode" custom "$(defined desk '//cpu[model]/@mode')"
+	same "the check at a start" none "$(defined desk //cpu/@check)"
 	same "the action after a crash" preserve "$(defined desk //on_crash)"
-	vrms vm remove --yes desk
+	same "what the host lacks" 0 "$(lacked_features)"
+
+	# QEMU does not emulate this feature.  It stands for one that an update has taken away.
+	in_node node1 sed -i -e 's|</cpu>|<feature policy="require" name="avx512f"/>&|' -e '/<tpm/,/<.tpm>/d' /etc/vrms/vm/desk.xml
+	vrms vm sync desk
+	[ "$(lacked_features)" -gt 0 ]
+	vrms vm start desk
+	from=$(host_of desk)
+	[ "$from" != "$to" ] || to=node2
+	vrms vm migrate desk "$to"
+	contains "the running domain" "$(in_node "$to" virsh dumpxml desk)" "<feature policy='disable' name='avx512f'/>"
+	contains "the state" "$(in_node "$to" virsh domstate --reason desk)" migrated
+	vrms vm stop --force --yes desk
+	vrms vm remove --delete-disks desk <<<desk
 }
 
 configured() {
@@ -85,7 +102,7 @@ restored() {
 need_real_guests
 lab_up --san lvm --qemu-user
 run_case set_up "the image and a key are there"
-run_case common_processor "a new VM gets the processor model that the hosts have in common"
+run_case common_processor "a VM with the common processor starts without one of its features, and migrates with its seed"
 run_case configured "ssh with the given key reaches the given address"
 run_case fails_over "the guest finds its seed and keeps its host key after a power cut"
 run_case cloned "a clone gets its own name, address, user data and host key"
