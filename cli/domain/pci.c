@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/domain/pci.h"
 
+#include <sys/param.h>
+
 #include "cli/domain/hardware.h"
 #include "common/format.h"
 
 enum {
 	SPARE_PORTS = 8,
 	ANY_FUNCTION = -1,
+	SLOTS = 32,
 	/* The chipset and the screen have the slots before this one, and on q35 the slot 31. */
 	FIRST_SLOT = 3,
 	LAST_SLOT = 30,
@@ -80,12 +83,31 @@ static const xmlNode *find_bridge(const struct vrms_xml_edit *definition)
 	return vrms_xml_find(definition->devices, "controller", "model", "pci-bridge");
 }
 
+/* Linux names virtio disks in the order of their addresses, so a disk has to lie behind those with
+ * earlier targets.  Returns the last of their places as bus * SLOTS + slot, or 0. */
+static int last_place_before(const xmlNode *device)
+{
+	int last = 0;
+
+	VRMS_XML_FOR_EACH (disk, device->parent, "disk") {
+		const xmlNode *address = vrms_xml_find(disk, "address", "type", "pci");
+
+		if (strcmp(vrms_hardware_key(disk), vrms_hardware_key(device)) < 0) {
+			last = MAX(last,
+				   number_of(address, "bus") * SLOTS + number_of(address, "slot"));
+		}
+	}
+	return last;
+}
+
 void vrms_pci_place(struct vrms_xml_edit *definition, xmlNode *device)
 {
+	int last = last_place_before(device), bridge = number_of(find_bridge(definition), "index");
+
 	VRMS_XML_FOR_EACH (port, definition->devices, "controller") {
 		int bus = number_of(port, "index");
 
-		if (vrms_xml_has(port, "model", "pcie-root-port") && bus > 0 &&
+		if (vrms_xml_has(port, "model", "pcie-root-port") && bus > last / SLOTS &&
 		    !is_taken(definition->devices, bus, 0, ANY_FUNCTION)) {
 			vrms_pci_add_address(device, bus, 0, 0);
 			return;
@@ -94,7 +116,8 @@ void vrms_pci_place(struct vrms_xml_edit *definition, xmlNode *device)
 	if (vrms_hardware_is_q35(definition->root) && find_bridge(definition) == NULL) {
 		vrms_pci_add_address(device, add_port(definition->devices), 0, 0);
 	} else {
-		place_on_bus(device, number_of(find_bridge(definition), "index"), FIRST_SLOT);
+		place_on_bus(device, bridge,
+			     MAX(FIRST_SLOT, last / SLOTS == bridge ? last % SLOTS : 0));
 	}
 }
 
