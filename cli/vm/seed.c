@@ -134,31 +134,60 @@ static int bits_of(const char *text)
 	return inet_pton(AF_INET6, text, &address) == 1 ? 128 : 0;
 }
 
-/* Adds one of the words of --address to the settings of a card, or returns false. */
+/* Adds one of the words of --address to the settings of a card, or returns false.
+ *
+ * For guests without netplan, cloud-init 22.4 turns the route ::/0 into ::/64, and gives each route
+ * to the family of the first address (_v2_to_v1_ipcfg()).  So IPv6 uses the older key gateway6, and
+ * an address of IPv4 goes first. */
 static bool add_setting(struct vrms_task *task, const char *word, json_t *settings)
 {
 	const char *equals = strchr(word, '='), *slash = strchr(word, '/');
 	const char *value =
 	    equals != NULL ? equals + 1 : vrms_task_slice(task, word, slash ?: word);
 	int bits = bits_of(value);
+	bool is_gateway = vrms_starts_with(word, "gateway=");
 
 	if (strcmp(word, "dhcp") == 0) {
 		vrms_field_set_bool(settings, "dhcp4", true);
-	} else if (bits > 0 && vrms_starts_with(word, "gateway=")) {
-		json_array_append_new(vrms_field_need(settings, "routes", json_array),
-				      json_pack("{ss ss}", "to", bits == 32 ? "0.0.0.0/0" : "::/0",
-						"via", value));
+	} else if (bits == 32 && is_gateway && !vrms_field_has(settings, "routes")) {
+		json_object_set_new(settings, "routes",
+				    json_pack("[{ss ss}]", "to", "0.0.0.0/0", "via", value));
+	} else if (bits == 128 && is_gateway && !vrms_field_has(settings, "gateway6")) {
+		vrms_field_set_text(settings, "gateway6", value);
 	} else if (bits > 0 && vrms_starts_with(word, "dns=")) {
 		json_t *servers = vrms_field_need(settings, "nameservers", json_object);
 
 		vrms_field_append(vrms_field_need(servers, "addresses", json_array), value);
 	} else if (bits > 0 && equals == NULL && isdigit((unsigned char)slash[1]) &&
 		   vrms_int_or(slash + 1, 1, bits, 0) > 0) {
-		vrms_field_append(vrms_field_need(settings, "addresses", json_array), word);
+		json_t *list = vrms_field_need(settings, "addresses", json_array);
+		const char *first = json_string_value(json_array_get(list, 0)) ?: "";
+		bool goes_first = bits == 32 && strchr(first, ':') != NULL;
+
+		json_array_insert_new(list, goes_first ? 0 : json_array_size(list),
+				      json_string(word));
 	} else {
 		return false;
 	}
 	return true;
+}
+
+/* Linux refuses a route whose gateway is in no subnet of the card. */
+static bool reaches_gateway(struct vrms_task *task, const json_t *settings)
+{
+	const char *gateway =
+	    vrms_field_text(json_array_get(json_object_get(settings, "routes"), 0), "via");
+	bool reaches = gateway[0] == '\0' || vrms_field_has(settings, "dhcp4");
+
+	VRMS_EACH (row, json_object_get(settings, "addresses")) {
+		const char *text = json_string_value(row), *slash = strchr(text, '/');
+		const char *address = vrms_task_slice(task, text, slash);
+		uint32_t difference = ntohl(inet_addr(address) ^ inet_addr(gateway));
+
+		reaches |= bits_of(address) == 32 &&
+			   difference >> (32 - vrms_int_or(slash + 1, 1, 32, 32)) == 0;
+	}
+	return reaches;
 }
 
 static int configure_card(struct vrms_task *task, const xmlNode *card, const char *text,
@@ -182,6 +211,10 @@ static int configure_card(struct vrms_task *task, const xmlNode *card, const cha
 		    task->error, -EINVAL,
 		    "--address: '%s' is not ADDRESS/PREFIX[,gateway=ADDRESS][,dns=ADDRESS] or dhcp",
 		    text);
+	}
+	if (!reaches_gateway(task, settings)) {
+		return vrms_error_set(task->error, -EINVAL,
+				      "--address %s: the gateway is outside the subnet", text);
 	}
 	return 0;
 }

@@ -70,17 +70,21 @@ printf '#cloud-config\npassword: sesame\n' >web.yaml
 expect 1 "admin:1: the line is no public key" -- bring --ssh-key admin
 expect 1 "begin with #cloud-config" -- bring --user-data admin.pub
 expect 1 "a network card of its own" -- bring --address dhcp --address dhcp
-for address in 192.0.2.2 192.0.2.2/33 gateway=192.0.2.1 192.0.2.2/24,gateway=x "192.0.2.2/24,"; do
+for address in 192.0.2.2 192.0.2.2/33 gateway=192.0.2.1 192.0.2.2/24,gateway=x "192.0.2.2/24," \
+	192.0.2.2/24,gateway=192.0.2.1,gateway=192.0.2.3; do
 	expect 1 "--address: '$address' is not" -- bring --address "$address"
 done
+expect 1 "outside the subnet" -- bring --address 192.0.2.2/25,2001:db8::2/64,gateway=192.0.2.129 --dry-run
 expect 1 "disks only grow" -- vrms vm import web.qcow2 --name small --memory 32M --to . --disk-size 4M
 expect 0 "gold-seed.qcow2 would be the seed" -- bring --user-data web.yaml --dry-run
 ! grep sesame output || fail "the dry run has printed a secret"
 
-expect 0 -- bring --ssh-key admin.pub --user-data web.yaml --address 192.0.2.2/24,2001:db8::2/64,dns=192.0.2.1 --disk-size 9M
+expect 0 -- bring --ssh-key admin.pub --user-data web.yaml --disk-size 9M \
+	--address 2001:db8::2/64,gateway=fe80::1,192.0.2.2/24,gateway=192.0.2.129,dns=192.0.2.1
 expect 0 "9 MiB" -- qemu-img info -U gold-vda.qcow2
 expect 0 600 -- stat -c %a gold-seed.qcow2
-expect 0 "$(virsh -q domuuid gold)" sesame '["ssh-ed25519AAAAkey\"Jörg\""]' '["192.0.2.2/24","2001:db8::2/64"]' -- seed_of gold
+expect 0 "$(virsh -q domuuid gold)" sesame '["ssh-ed25519AAAAkey\"Jörg\""]' '["192.0.2.2/24","2001:db8::2/64"]' \
+	'"gateway6":"fe80::1"' '"routes":[{"to":"0.0.0.0/0","via":"192.0.2.129"}]' -- seed_of gold
 expect 0 -- vrms backup init
 expect 0 -- vrms vm clone gold copy --running --no-start --backup no
 expect 0 "$(virsh -q domuuid copy)" '"local-hostname":"copy"' -- seed_of copy
@@ -88,6 +92,17 @@ expect 0 "$(virsh -q domuuid copy)" '"local-hostname":"copy"' -- seed_of copy
 has copy "count(//disk) = 2" "//disk[serial='vrms-seed']/source[@file='$work/copy-seed.qcow2']"
 expect 0 -- vrms vm remove --delete-disks copy <<<copy
 [ ! -e copy-seed.qcow2 ] || fail "the seed has outlived its VM"
+
+# The seed and a plugged disk leave the name vda to the first disk, although earlier addresses are free.
+at() { echo "//disk[target/@dev='$1']/address[@bus='$2'][@slot='$3']"; } # TARGET BUS SLOT
+for pair in pc:0x00 q35:0x06; do
+	machine=${pair%:*} bus=${pair#*:}
+	printf '%s\n' "name: seeded-$machine" "machine: $machine" 'memory: 32' 'virtio0: local:1/a.raw' >1.conf
+	expect 0 -- vrms vm import 1.conf --disk virtio0=cloud.raw --to . --virt-type qemu --backup no --yes --ssh-key admin.pub
+	expect 0 "in force now" -- vrms vm edit "seeded-$machine" --disk vdb=1M
+	has "seeded-$machine" "$(at vda "$bus" 0x0a)" "$(at vdz "$bus" 0x0b)" "$(at vdb "$bus" 0x0c)"
+	expect 0 -- virsh destroy "seeded-$machine"
+done
 
 virsh dumpxml web | sed "s/cache='none'/cache='unsafe'/" >unsafe.xml
 expect 0 -- virsh undefine web
