@@ -224,15 +224,15 @@ static const struct vrms_command commands[] = {
 	"vrms vm pause web1"),
     ROW(resume, "[VM]...", "all on" ASKS, "resume paused or sleeping VMs", NULL,
 	"vrms vm resume web1"),
-    ROW(add, "FILE.xml|NAME", "memory cpus disk net iso os firmware tpm virt-type no-watchdog "
-	"no-agent no-start config-folder no-wait" SEED RESOURCE WAITS,
+    ROW(add, "FILE.xml|NAME", "memory cpus disk net iso os virt-type no-watchdog "
+	"no-agent no-start config-folder no-wait" RESOURCE WAITS " + firmware tpm" SEED,
 	"create a VM with its disks, its definition and its resource",
 	"DISK is PATH[,size=SIZE][,format=qcow2|raw], and a disk with a size is created. Or it "
 	"is [TARGET=][GROUP:]SIZE, such as vda=40G, for a new volume (see vrms storage).\n"
 	OVERRULES, "vrms vm add web1 --memory 4G --net br0 --disk /srv/vm/web1.qcow2,size=40G"),
-    ROW(import, "SOURCE...", "to net name memory cpus disk source-dir firmware tpm bus os base "
-	"state-dir virt-type no-watchdog no-agent no-start config-folder disk-size" SEED
-	RESOURCE WAITS,
+    ROW(import, "SOURCE...", "to net name memory cpus disk source-dir firmware bus os base "
+	"state-dir virt-type no-watchdog no-agent no-start config-folder" RESOURCE WAITS
+	" + tpm disk-size" SEED,
 	"bring VMs from VMware, Proxmox, Hyper-V or libvirt into the cluster",
 	"SOURCE is an .ova, .ovf or .vmx file, a .conf file of Proxmox, or a disk image. Or it "
 	"is a VM of this host's libvirt, which is taken while it runs. --net OLD=BRIDGE says "
@@ -255,8 +255,8 @@ static const struct vrms_command commands[] = {
      "With --force the VM may start on this host although another host may have a newer state.",
      TAKES("force"), .run = run, .work = vrms_work_firmware_state,
      .example = "vrms vm firmware-state win1"},
-    ROW(clone, "VM NEW", "running disk no-start config-folder no-wait" SEED RESOURCE
-	POINTS WAITS,
+    ROW(clone, "VM NEW", "running disk no-start config-folder no-wait" RESOURCE POINTS WAITS
+	" +" SEED,
 	"create another VM with copies of a VM's disks",
 	"DISK is TARGET=FILE, such as vda=/srv/new.qcow2, and says where that copy goes.\n"
 	OVERRULES, "vrms vm clone web1 web2 --running"),

@@ -56,6 +56,9 @@ expect 0 "loose: stopped on" "(libvirt" -- vm stop loose
 vrms-backup init --repository points >/dev/null
 expect 0 '"snapshots": []' -- vm snapshots --json --repository points loose
 expect 1 "need a resource" -- vm edit loose --ready agent
+# These abbreviations are older than --firmware and --disk-size.
+expect 0 -- vm add --f --help
+expect 0 -- vm import --di a=b --help
 expect 1 "did you mean 'loose'?" -- vm pause lose
 expect 1 "would stop 2 VMs; --yes" -- vm stop '*'
 expect 1 "vrms vm stop --force" "vrms vm remove" -- vm destroy loose
