@@ -209,7 +209,7 @@ static const xmlNode *resize_cpus(struct vrms_xml_edit *definition, int64_t coun
 	const xmlNode *pin = vrms_xml_child(vrms_xml_child(root, "cputune"), "vcpupin");
 	int64_t most = vrms_xml_edit_cpus_max(definition);
 
-	if (count > most || (count < most && definition->cpu_count == most)) {
+	if (count > most || (count < most && definition->cpu_count == most && topology == NULL)) {
 		if (pin != NULL || vrms_xml_next(cell, "cell") != NULL) {
 			return pin ?: cell->parent;
 		}

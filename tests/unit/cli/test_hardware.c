@@ -165,7 +165,18 @@ START_TEST(a_definition_that_was_taken_from_a_grown_domain_can_be_resized)
 }
 END_TEST
 
-UNIT_MAIN("cli_hardware", a_card_gets_its_running_mac_but_no_address_that_is_taken,
+START_TEST(fewer_processors_keep_the_topology)
+{
+	struct vrms_xml_edit vm VRMS_CLEANUP(vrms_xml_edit_done) = {0};
+
+	open_vm(&vm, "", "<vcpu>4</vcpu><cpu><topology sockets='1' cores='4'/></cpu>");
+	ck_assert_int_eq(vrms_xml_edit_resize(&vm, 0, 3, NULL), 0);
+	ck_assert_int_eq(vrms_xml_edit_cpus_max(&vm), 4);
+}
+END_TEST
+
+UNIT_MAIN("cli_hardware", fewer_processors_keep_the_topology,
+	  a_card_gets_its_running_mac_but_no_address_that_is_taken,
 	  a_definition_that_was_taken_from_a_grown_domain_can_be_resized,
 	  disks_come_in_the_order_in_which_libvirt_boots,
 	  virtio_keeps_targets_and_slots_and_can_be_taken_back,
