@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "cli/domain/backups.h"
+#include "cli/domain/hosts.h"
 #include "cli/vm/config_file.h"
 #include "cli/vm/disks.h"
 #include "cli/vm/edit_devices.h"
@@ -57,6 +58,31 @@ static bool grows(const struct vrms_task *task, const struct vrms_revision *revi
 		exceeds(outcome(revision), &revision->plug.live));
 }
 
+static struct vrms_xml_edit larger_sizes(const struct vrms_xml_edit *one,
+					 const struct vrms_xml_edit *other)
+{
+	return (struct vrms_xml_edit){.memory_mib = MAX(one->memory_mib, other->memory_mib),
+				      .cpu_count = MAX(one->cpu_count, other->cpu_count)};
+}
+
+/* A running domain does not shrink, so Pacemaker must not give its room to other VMs. */
+static struct vrms_xml_edit sizes_to_count(struct vrms_task *task, const struct vrms_managed_vm *vm,
+					   const struct vrms_xml_edit *definition)
+{
+	struct vrms_xml_edit live VRMS_CLEANUP(vrms_xml_edit_done) = {0};
+	json_t *info = NULL;
+
+	if (vm->host != NULL && vrms_hosts_inspect(task, vm, vm->host, "live", &info, &live) == 0 &&
+	    exceeds(&live, definition)) {
+		vrms_task_print(task, "waiting",
+				"the utilization keeps the running size; after a restart, \"vrms "
+				"vm edit --memory %lldM %s\" lowers it",
+				(long long)definition->memory_mib,
+				vrms_task_argument(task, vm->name));
+	}
+	return larger_sizes(definition, &live);
+}
+
 static int plan_resource(struct vrms_task *task, struct vrms_revision *revision)
 {
 	const struct vrms_vm_options *options = vrms_vm_options(task);
@@ -78,7 +104,11 @@ static int plan_resource(struct vrms_task *task, struct vrms_revision *revision)
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_resource_change(task, revision->vm, is_resized ? new : NULL, &revision->deltas);
+	if (is_resized) {
+		revision->counted = sizes_to_count(task, revision->vm, new);
+	}
+	vrms_resource_change(task, revision->vm, is_resized ? &revision->counted : NULL,
+			     &revision->deltas);
 	if (!needs_more || revision->vm->host == NULL) {
 		return 0;
 	}
@@ -107,7 +137,9 @@ static int undo_reserve(struct vrms_task *task, const char *word, const char *un
 	if (vrms_managed_vm_find(task, word, &vm) < 0 || vrms_managed_vm_read(task, vm, &now) < 0) {
 		return -EIO;
 	}
-	vrms_resource_set_sizes(task, vm, &now, &deltas);
+	const struct vrms_xml_edit sizes = sizes_to_count(task, vm, &now);
+
+	vrms_resource_set_sizes(task, vm, &sizes, &deltas);
 	return vrms_commit(task, &deltas);
 }
 
@@ -115,9 +147,8 @@ static int undo_reserve(struct vrms_task *task, const char *word, const char *un
  * lets a VM start that is larger than Pacemaker believes. */
 static int reserve(struct vrms_task *task, const struct vrms_revision *revision)
 {
-	const struct vrms_xml_edit *old = &revision->old, *new = outcome(revision);
-	const struct vrms_xml_edit larger = {.memory_mib = MAX(old->memory_mib, new->memory_mib),
-					     .cpu_count = MAX(old->cpu_count, new->cpu_count)};
+	const struct vrms_xml_edit *old = &revision->old;
+	const struct vrms_xml_edit larger = larger_sizes(old, &revision->counted);
 	struct vrms_deltas deltas = {0};
 
 	if (revision->vm->id == NULL || !grows(task, revision)) {
@@ -158,7 +189,7 @@ static int change_disks(struct vrms_task *task, struct vrms_revision *revision)
 
 static int redefine(struct vrms_task *task, struct vrms_revision *revision)
 {
-	int rc = vrms_plug_remove(task, &revision->plug);
+	int rc = vrms_plug_remove(task, &revision->plug, &revision->old);
 
 	if (rc < 0 || revision->new.text == NULL) {
 		return rc;
@@ -166,7 +197,9 @@ static int redefine(struct vrms_task *task, struct vrms_revision *revision)
 	rc = write_definition(task, revision);
 	/* The VM may have started from the old definition in between, and so have the device again.
 	 */
-	return rc < 0 || task->options.dry_run ? rc : vrms_plug_remove(task, &revision->plug);
+	return rc < 0 || task->options.dry_run
+		   ? rc
+		   : vrms_plug_remove(task, &revision->plug, &revision->old);
 }
 
 /* Nothing is undone from here on, because the guest may write to a new disk. */

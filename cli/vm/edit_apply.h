@@ -14,6 +14,7 @@
 struct vrms_revision {
 	struct vrms_managed_vm *vm;
 	struct vrms_xml_edit old, new; /* `new` stays empty if the definition does not change. */
+	struct vrms_xml_edit counted;  /* has only the sizes that the utilization gets */
 	struct vrms_deltas deltas;
 	json_t *plan;   /* the disks to be created (disks.h) */
 	json_t *growth; /* {target: bytes} */

@@ -163,13 +163,15 @@ static int change_cd(struct editor *editor, const char *text)
 static int remove_device(struct editor *editor, const char *key)
 {
 	xmlNode *device = vrms_hardware_find_device(editor->definition->devices, key);
+	const xmlNode *running = vrms_hardware_find_device(editor->plug->live.devices, key);
+	const char *bus = vrms_xml_get(vrms_xml_child(running, "target"), "bus") ?: "none";
 	const struct vrms_domain_drive *drive = vrms_xml_edit_find_own(editor->definition, key);
 
 	if (vrms_field_lists(editor->plug->devices, key) || vrms_field_has(editor->growth, key)) {
 		return vrms_error_set(editor->task->error, -EINVAL,
 				      "%s: another option needs that device", editor->option);
 	}
-	if (device == NULL && vrms_hardware_find_device(editor->plug->live.devices, key) == NULL &&
+	if (device == NULL && running == NULL &&
 	    vrms_xml_find(vrms_hardware_find_record(editor->definition, RECORD), "option", "text",
 			  editor->option) == NULL) {
 		return vrms_error_set(editor->task->error, -ENOENT,
@@ -183,6 +185,11 @@ static int remove_device(struct editor *editor, const char *key)
 	}
 	vrms_xml_remove(device);
 	record_option(editor, NULL);
+	/* QEMU asks the guest only for a PCI device. */
+	if (vrms_text_has_word("scsi usb", " ", bus) && !vrms_xml_has(running, "device", "cdrom")) {
+		return vrms_task_confirm(editor->task,
+					 "%s would be unplugged even if the guest uses it", key);
+	}
 	return 0;
 }
 

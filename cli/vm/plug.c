@@ -14,8 +14,12 @@
 enum {
 	POLL_MS = 1000,
 	RELEASE_MS = 30000, /* how long a guest may take to release a device, without --timeout */
-	/* Linux on x86-64 refuses memory that is not made of whole blocks of at least this size. */
+	/* Linux on x86-64 refuses memory that is not made of whole blocks
+	 * (probe_memory_block_size()).  They are larger if the memory ends at 64 GiB or above, and
+	 * q35 leaves a hole of 2 GiB in it. */
 	MEMORY_BLOCK_MIB = 128,
+	LARGE_BLOCK_MIB = 2 << 10,
+	LARGE_GUEST_MIB = 62 << 10,
 };
 
 /* ---- reading the domain */
@@ -164,20 +168,23 @@ static int unplug(struct vrms_task *task, struct vrms_plug *plug, const char *ke
 	return 0;
 }
 
-int vrms_plug_remove(struct vrms_task *task, struct vrms_plug *plug)
+int vrms_plug_remove(struct vrms_task *task, struct vrms_plug *plug,
+		     const struct vrms_xml_edit *old)
 {
 	const struct vrms_texts *keys = &vrms_vm_options(task)->removals;
 	int rc = keys->count == 0 ? 0 : vrms_plug_read(task, plug);
 
 	for (size_t i = 0; rc == 0 && i < keys->count; i++) {
-		const xmlNode *disk = vrms_hardware_find_disk(plug->live.devices, keys->rows[i]);
+		const xmlNode *disk = vrms_hardware_find_disk(plug->live.devices, keys->rows[i])
+					  ?: vrms_hardware_find_disk(old->devices, keys->rows[i]);
 		const char *path =
 		    vrms_task_text(task, "%s",
 				   vrms_xml_get(vrms_xml_child(disk, "source"), "dev") ?: "");
 
 		rc = unplug(task, plug, keys->rows[i]);
 		/* At a stop the agent unmaps only the volumes that the definition names. */
-		if (rc == 0 && !task->options.dry_run && vrms_lv_is(path) &&
+		if (rc == 0 && !task->options.dry_run && plug->live.root != NULL &&
+		    vrms_lv_is(path) &&
 		    vrms_peers_ask(task, json_pack("{ss s[s]}", "verb", "unmap", "paths", path),
 				   false, NULL) < 0) {
 			VRMS_SAY(task, "%s may stay mapped: %s", path, task->error->text);
@@ -272,6 +279,7 @@ static int add_processors(struct vrms_task *task, struct vrms_plug *plug, int64_
 static int add_memory(struct vrms_task *task, struct vrms_plug *plug, uint64_t mib)
 {
 	uint64_t now_mib = plug->live.memory_mib;
+	unsigned int block_mib = now_mib < LARGE_GUEST_MIB ? MEMORY_BLOCK_MIB : LARGE_BLOCK_MIB;
 
 	if (mib == now_mib) {
 		return 0;
@@ -282,10 +290,10 @@ static int add_memory(struct vrms_task *task, struct vrms_plug *plug, uint64_t m
 				      mib < now_mib ? "cannot shrink"
 						    : "has no room for so much memory");
 	}
-	if ((mib - now_mib) % MEMORY_BLOCK_MIB != 0) {
+	if ((mib - now_mib) % block_mib != 0) {
 		return vrms_error_set(task->error, -ENOTSUP,
-				      "a running guest takes memory only in steps of %d MiB",
-				      MEMORY_BLOCK_MIB);
+				      "a running guest takes memory only in steps of %u MiB",
+				      block_mib);
 	}
 	return ask(task, plug, "attach-device",
 		   vrms_task_text(task,

@@ -28,8 +28,10 @@ struct vrms_plug {
 VRMS_MUST_CHECK int vrms_plug_read(struct vrms_task *task, struct vrms_plug *plug);
 
 /* Unplugs the devices of --remove.  Returns VRMS_TASK_NOT_SO when the guest keeps one, and -ENOTSUP
- * when libvirt cannot unplug it. */
-VRMS_MUST_CHECK int vrms_plug_remove(struct vrms_task *task, struct vrms_plug *plug);
+ * when libvirt cannot unplug it.  The `old` definition names the volume of a disk that has left the
+ * domain since an earlier attempt. */
+VRMS_MUST_CHECK int vrms_plug_remove(struct vrms_task *task, struct vrms_plug *plug,
+				     const struct vrms_xml_edit *old);
 
 /* Gives the running domain plug->devices as the definition has them, and the sizes of --cpus and
  * --memory.  It prints what waits for the next start.  Returns VRMS_TASK_NOT_SO after a failure

@@ -258,21 +258,27 @@ static int match_disks(struct vrms_task *task, const struct vrms_xml_edit *defin
 		if (!vrms_xml_edit_owns_disk(drive)) {
 			continue;
 		}
-		if (part == NULL || path[0] == '\0' || drive->is_encrypted ||
+		if (part == NULL) {
+			if (vrms_task_confirm(task, "the disk %s is not in the point",
+					      drive->target) < 0) {
+				return -ECANCELED;
+			}
+			VRMS_SAY(task, "the disk %s keeps its present content", drive->target);
+			continue;
+		}
+		if (path[0] == '\0' || drive->is_encrypted ||
 		    strcmp(vrms_field_text(part, "format"), vrms_disks_format(drive)) != 0) {
-			return vrms_error_set(task->error, -ENOTSUP,
-					      "the disk %s %s; \"vrms backup restore\" can put "
-					      "back what the point has",
-					      drive->target,
-					      part == NULL ? "is not in the point"
-							   : "has no path, is encrypted, or has "
-							     "another format than in the point");
+			return vrms_error_set(
+			    task->error, -ENOTSUP,
+			    "the disk %s has no path, is encrypted, or has another format than in "
+			    "the point; \"vrms backup restore\" can put back what the point has",
+			    drive->target);
 		}
 		json_object_set_new(targets, drive->target, json_string(path));
 	}
 	if (json_object_size(targets) == 0) {
-		return vrms_error_set(task->error, -ENOENT, "%s has no disk of its own",
-				      domain->name);
+		return vrms_error_set(task->error, -ENOENT,
+				      "%s has no disk of its own in the point", domain->name);
 	}
 	if (nvram[0] == '/' && vrms_field_find(parts, "name", "nvram") != NULL) {
 		json_object_set_new(targets, "nvram", json_string(nvram));

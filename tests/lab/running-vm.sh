@@ -123,7 +123,7 @@ edit_with() {
 	mkdir "$SAN/hook"
 	printf '%s\n' '#!/bin/sh' "$(command -v "$1") \"\$@\" || exit" "if $2; then $3; fi" >"$SAN/hook/$1"
 	chmod +x "$SAN/hook/$1"
-	in_node node1 sh -c 'export EDIT=$$ PATH=/srv/hook:$PATH; exec vrms vm edit --yes web "$@"' sh "${@:4}"
+	in_node node1 sh -c 'export EDIT=$$ PATH=/srv/hook:$PATH; exec vrms vm edit --yes "$@"' sh "${EDITED:-web}" "${@:4}"
 }
 state_is() { # RESERVED DEFINED RUNNING: each of the last two is "MIB DISKS CARDS"
 	local counts='" ", count(//disk), " ", count(//interface)'
@@ -151,6 +151,37 @@ interrupted() {
 	ASK=node3 ends_with 0 "the change is in force now" vrms vm edit --yes web "${words[@]}"
 	state_is 384 "384 2 1" "384 2 1"
 	same "unfinished options" 0 "$(defined web 'count(//@text)')"
+}
+
+shrinks() {
+	ends_with 0 "the utilization keeps the running size" vrms vm edit --yes web --memory 256M
+	state_is 384 "256 2 1" "384 2 1"
+	vrms vm restart --force --yes web
+	vrms vm edit --yes web --memory 256M
+	state_is 256 "256 2 1" "256 2 1"
+	vrms vm edit --yes web --memory 384M
+}
+
+# A SCSI disk leaves without a guest's help.
+interrupted_removal() {
+	local volume
+	cat >"$SAN/vm/scsi.xml" <<-END
+		<domain type='qemu'><name>scsi</name><memory unit='MiB'>32</memory>
+		<os><type arch='x86_64' machine='q35'>hvm</type></os><features><acpi/></features><devices>
+		<disk type='file'><driver type='raw'/><source file='/srv/disk/scsi.raw'/><target dev='sda' bus='scsi'/></disk>
+		<controller type='scsi' index='0' model='virtio-scsi'/></devices></domain>
+	END
+	truncate -s 1M "$SAN/disk/scsi.raw"
+	add /srv/vm/scsi.xml --only node1
+	vrms vm edit --yes scsi --disk sdb=8M
+	volume=$(running scsi 'string(//source/@dev)')
+	EDITED=scsi ends_with 137 "" edit_with cibadmin "! virsh domblklist scsi | grep -q sdb" 'kill -KILL $EDIT' --remove sdb
+	same "the defined and the running disks" "2 1" "$(defined scsi 'count(//disk)') $(running scsi 'count(//disk)')"
+	in_node node1 test -e "$volume"
+	ASK=node3 vrms vm edit --yes scsi --remove sdb
+	same "the defined disks" 1 "$(defined scsi 'count(//disk)')"
+	in_node node1 test ! -e "$volume"
+	vrms vm remove --force --yes scsi
 }
 
 no_room() {
@@ -182,6 +213,8 @@ lab_up -n 3 --remotes 1 --san lvm --vrmsd
 run_case set_up "all hosts have a bridge and a repository"
 run_case old_definition "the devices of a definition without addresses stay in place"
 run_case interrupted "a command that fails or is killed after a step is finished by its repetition"
+run_case shrinks "the utilization shrinks only after the domain"
+run_case interrupted_removal "a removal that is killed after the unplugging is finished by its repetition"
 run_case no_room "a growth that would move the VM is refused in spite of --yes"
 run_case beside_jobs "a change waits for a backup, and is not lost in a migration"
 run_case guest_sees_devices "a guest on a remote host sees a plugged volume, card, CD, processor and memory"

@@ -18,6 +18,8 @@ exec </dev/null
 truncate -s 1M one.iso two.iso
 ip link add br0 type bridge
 expect 0 -- vrms vm add web --virt-type qemu --backup no --memory 256M --disk web.qcow2,size=8M
+expect 0 -- vrms backup init
+expect 0 -- vrms vm backup web
 
 echo "the lines of --dry-run do the same as the command"
 edit --dry-run --disk vdb=8M --cpus 2 >lines.sh
@@ -35,6 +37,13 @@ both_have "not(//disk[@device='cdrom']/source/@file)"
 expect 0 "the change is in force now" -- edit --iso one.iso
 expect 0 -- edit --remove sda
 both_have "count(//disk) = 2"
+
+echo "a SCSI disk leaves without the guest's consent, so the command asks"
+truncate -s 1M scsi.raw
+expect 0 -- virsh attach-disk web $work/scsi.raw sdb --targetbus scsi --persistent
+expect 1 "even if the guest uses it" -- edit --remove sdb
+both_have "count(//disk) = 3"
+expect 0 -- edit --yes --remove sdb
 
 echo "bad options change nothing"
 expect 1 "'vdq' is neither" -- edit --remove vdq
@@ -67,10 +76,26 @@ expect 0 -- vrms vm restart --force web
 both_have "/domain[memory=262144][vcpu/@current=5]" "count(//disk) = 12" "not(//channel | //watchdog[@model='i6300esb'])" "not(//*[@text])"
 expect 1 "stop web to remove sda" -- edit --remove sda
 
-echo "a stopped VM takes every change"
+echo "a restore leaves the disks alone that were added after the point"
 expect 0 -- vrms vm stop --force web
+for image in web.qcow2 web-vdb.qcow2; do
+	expect 0 -- qemu-io -c 'write -P 7 0 4k' $image
+done
+expect 1 "vdb is not in the point" -- vrms vm restore web @1
+expect 0 "vdb keeps its present content" -- vrms vm restore --yes --no-save web @1
+expect 0 -- qemu-io -c 'read -P 0 0 4k' web.qcow2
+expect 0 -- qemu-io -c 'read -P 7 0 4k' web-vdb.qcow2
+
+echo "a stopped VM takes every change"
 expect 1 "may not boot" -- edit --firmware uefi
 expect 0 "applies from the next start" -- edit --yes --remove sda --firmware uefi --tpm --net br0
 has next "//os[@firmware='efi']" //tpm //interface "count(//disk) = 11"
 [ -e web-sda.qcow2 ] || fail "the image was deleted"
+
+echo "a large guest takes only large blocks"
+cat >node.xml <<END
+<node><domain type='test'><name>web</name><uuid>$(virsh domuuid web | head -n 1)</uuid><os><type>hvm</type></os>
+<memory unit='GiB'>64</memory><maxMemory unit='GiB' slots='16'>256</maxMemory><devices/></domain></node>
+END
+expect 0 "steps of 2048 MiB" -- env LIBVIRT_DEFAULT_URI=test://$work/node.xml vrms vm edit web --dry-run --force --memory 65G
 [ "$failures" = 0 ]
