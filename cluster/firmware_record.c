@@ -15,6 +15,8 @@
 #include "hypervisor/domain_xml.h"
 #include "hypervisor/local_path.h"
 
+#define REPLACED_PATH VRMS_FIRMWARE_FOLDER "/%s.replaced-%s"
+
 enum { FILE_BYTES_MAX = 64 << 20 }; /* the size of the variables of ARM guests */
 
 bool vrms_firmware_record_is_valid(const json_t *record)
@@ -56,19 +58,32 @@ static struct vrms_format path_of(const json_t *record, const char *part)
 				  part);
 }
 
-/* The braces put the files before their directories. */
+static int64_t modified_us(const struct stat *status)
+{
+	return status->st_mtim.tv_sec * 1000000LL + status->st_mtim.tv_nsec / 1000;
+}
+
+/* The braces put the files before their directories.  The variables are named after the VM, so
+ * those that were written after the removal belong to another VM of that name. */
 static int delete_files(const json_t *record, struct vrms_error *error)
 {
+	const char *uuid = vrms_field_text(record, "uuid");
+	const struct vrms_format nvram = path_of(record, "nvram");
 	glob_t found VRMS_CLEANUP(globfree) =
-	    vrms_glob(GLOB_BRACE, VRMS_SWTPM_FOLDER "/%s{/*/.lock,/*/*,/*,}",
-		      vrms_field_text(record, "uuid"));
+	    vrms_glob(GLOB_BRACE, "{" VRMS_SWTPM_FOLDER "/%s{/*/.lock,/*/*,/*,}," REPLACED_PATH "}",
+		      uuid, uuid, "*");
+	struct stat status;
 
 	for (size_t i = 0; i < found.gl_pathc; i++) {
 		if (remove(found.gl_pathv[i]) < 0 && errno != ENOENT && errno != ENOTEMPTY) {
 			return vrms_error_errno(error, -errno, "%s", found.gl_pathv[i]);
 		}
 	}
-	return vrms_file_remove(path_of(record, "nvram").text, error);
+	if (lstat(nvram.text, &status) < 0 ||
+	    modified_us(&status) > vrms_field_int(record, "time_us")) {
+		return 0;
+	}
+	return vrms_file_remove(nvram.text, error);
 }
 
 int vrms_firmware_record_store(const json_t *record, struct vrms_error *error)
@@ -82,7 +97,8 @@ int vrms_firmware_record_store(const json_t *record, struct vrms_error *error)
 	if (lock < 0 || !vrms_firmware_record_is_newer(record, old)) {
 		return MIN(lock, 0);
 	}
-	rc = vrms_field_true(record, "removed") ? delete_files(record, error) : 0;
+	/* A host that joins later may bring files of the same names. */
+	rc = old != NULL && vrms_field_true(record, "removed") ? delete_files(record, error) : 0;
 	if (rc < 0) {
 		return rc;
 	}
@@ -93,11 +109,6 @@ int vrms_firmware_record_store(const json_t *record, struct vrms_error *error)
 }
 
 /* ---- libvirt's files */
-
-static int64_t modified_us(const struct stat *status)
-{
-	return status->st_mtim.tv_sec * 1000000LL + status->st_mtim.tv_nsec / 1000;
-}
 
 static json_t *pack(const char *data, size_t bytes)
 {
@@ -112,27 +123,35 @@ static json_t *pack(const char *data, size_t bytes)
 	return VRMS_ALLOCATED(json_pack("{sI ss}", "bytes", (json_int_t)bytes, "data", text));
 }
 
-/* The users of QEMU and swtpm own the directories, so no link is followed. */
+/* Returns 1, or 0 if the file is missing or empty or older than since_us.  The users of QEMU and
+ * swtpm own the directories, so no link is followed. */
+static int read_file(const char *path, int64_t since_us, char **ret_data, size_t *ret_bytes,
+		     struct stat *status, struct vrms_error *error)
+{
+	int fd VRMS_CLEANUP(vrms_closep) = open(path, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+
+	if (fd < 0 || fstat(fd, status) < 0) {
+		return errno == ENOENT ? 0 : vrms_error_errno(error, -errno, "%s", path);
+	}
+	if (!S_ISREG(status->st_mode) || status->st_size == 0 || modified_us(status) < since_us) {
+		return 0;
+	}
+	int rc = vrms_file_read(vrms_format("/proc/self/fd/%d", fd).text, FILE_BYTES_MAX, ret_data,
+				ret_bytes, NULL);
+
+	return rc < 0 ? vrms_error_errno(error, rc, "%s", path) : 1;
+}
+
 int vrms_firmware_record_capture(json_t *record, const char *part, int64_t since_us,
 				 struct vrms_error *error)
 {
-	const struct vrms_format path = path_of(record, part);
-	int fd VRMS_CLEANUP(vrms_closep) = open(path.text, O_PATH | O_NOFOLLOW | O_CLOEXEC);
 	char *data VRMS_CLEANUP(vrms_freep) = NULL;
-	struct stat status;
-	size_t bytes;
+	struct stat status = {0};
+	size_t bytes = 0;
+	int rc = read_file(path_of(record, part).text, since_us, &data, &bytes, &status, error);
 
-	if (fd < 0 || fstat(fd, &status) < 0) {
-		return errno == ENOENT ? 0 : vrms_error_errno(error, -errno, "%s", path.text);
-	}
-	if (!S_ISREG(status.st_mode) || status.st_size == 0 || modified_us(&status) < since_us) {
-		return 0;
-	}
-	int rc = vrms_file_read(vrms_format("/proc/self/fd/%d", fd).text, FILE_BYTES_MAX, &data,
-				&bytes, NULL);
-
-	if (rc < 0) {
-		return vrms_error_errno(error, rc, "%s", path.text);
+	if (rc <= 0) {
+		return rc;
 	}
 	json_auto_t *packed = pack(data, bytes);
 
@@ -173,6 +192,23 @@ static bool is_shared_and_current(const char *path, int64_t time_us)
 		(!vrms_path_is_local(path) && modified_us(&status) >= time_us));
 }
 
+/* A file that differs from `data` may have the only copy of a change that was never sent. */
+static int save_replaced(const json_t *record, const char *part, const void *data, size_t bytes,
+			 struct vrms_error *error)
+{
+	char *old VRMS_CLEANUP(vrms_freep) = NULL;
+	struct stat status;
+	size_t old_bytes = 0;
+	int rc = read_file(path_of(record, part).text, 0, &old, &old_bytes, &status, error);
+
+	if (old == NULL || (old_bytes == bytes && memcmp(old, data, bytes) == 0)) {
+		return MIN(rc, 0);
+	}
+	return vrms_file_write(
+	    vrms_format(REPLACED_PATH, vrms_field_text(record, "uuid"), part).text, old, old_bytes,
+	    0600, error);
+}
+
 int vrms_firmware_record_install(const json_t *record, const char *part, struct vrms_error *error)
 {
 	const struct vrms_format path = path_of(record, part);
@@ -192,7 +228,11 @@ int vrms_firmware_record_install(const json_t *record, const char *part, struct 
 		return vrms_error_set(error, -EBADMSG, VRMS_FIRMWARE_FOLDER "/%s is damaged",
 				      vrms_field_text(record, "uuid"));
 	}
-	int rc = vrms_firmware_write(path.text, data, bytes, error);
+	int rc = save_replaced(record, part, data, bytes, error);
+
+	if (rc == 0) {
+		rc = vrms_firmware_write(path.text, data, bytes, error);
+	}
 	/* The copy must not look newer than its original. */
 	const struct timespec times[] = {{.tv_nsec = UTIME_OMIT},
 					 {.tv_sec = time_us / 1000000 - 1}};

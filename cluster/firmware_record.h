@@ -39,7 +39,8 @@ VRMS_MUST_CHECK int vrms_firmware_record_store(const json_t *record, struct vrms
 VRMS_MUST_CHECK int vrms_firmware_record_capture(json_t *record, const char *part, int64_t since_us,
 						 struct vrms_error *error);
 
-/* Writes the part, if the record has it, into libvirt's file.  No guest may be using that file. */
+/* Writes the part, if the record has it, into libvirt's file.  No guest may be using that file.
+ * A file that differs is first saved beside the record, as UUID.replaced-PART. */
 VRMS_MUST_CHECK int vrms_firmware_record_install(const json_t *record, const char *part,
 						 struct vrms_error *error);
 

@@ -16,7 +16,8 @@
 
 #define PROBE_PATH VRMS_SWTPM_FOLDER "/.vrms-probe-%lld"
 
-enum { ANSWER_MS = 15000, ROUNDS_MAX = 3, RETRY_MS = 10000, RETRY_PAUSE_MS = 500 };
+enum { ANSWER_MS = 15000, HASTY_MS = 3000, ROUNDS_MAX = 3 };
+enum { RETRY_MS = 10000, BRIEF_RETRY_MS = HASTY_MS + 1000, RETRY_PAUSE_MS = 500 };
 
 /* ---- this host's record */
 
@@ -124,6 +125,17 @@ static json_t *list_differences(const json_t *theirs)
 	return ours;
 }
 
+/* The guest may have run here without vrmsd.  Such files are not taken up, because a failed
+ * migration to this host leaves new ones too, which are blank. */
+static bool has_unsent(const json_t *record)
+{
+	json_auto_t *trial = json_deep_copy(record);
+
+	json_object_del(trial, "owner");
+	return !is_own(record) && refresh(trial, false, NULL) == 0 &&
+	       vrms_firmware_record_is_newer(trial, record);
+}
+
 static int answer_record(const json_t *theirs, json_t **ret_answer, struct vrms_error *error)
 {
 	if (!vrms_firmware_record_is_valid(theirs)) {
@@ -146,7 +158,8 @@ static int answer_record(const json_t *theirs, json_t **ret_answer, struct vrms_
 	}
 	bool is_newer = vrms_firmware_record_is_newer(record, theirs);
 
-	*ret_answer = json_pack("{sO*}", "record", is_newer ? record : NULL);
+	*ret_answer = json_pack("{sO* so*}", "record", is_newer ? record : NULL, "has_unsent",
+				has_unsent(record) ? json_true() : NULL);
 	return 0;
 }
 
@@ -169,42 +182,48 @@ int vrms_answer_firmware(const json_t *arguments, json_t **ret_answer, struct vr
 
 /* ---- asking */
 
-/* Returns -ESTALE unless the owner, if it is up, and half of the hosts have answered. */
+/* Returns -ESTALE unless the owner, if it is up, and half of the hosts have answered.  A host that
+ * takes itself for the owner may have missed a fail-over, so for a fetch, which has a `doubt`, it
+ * needs more than half. */
 static int check_replies(const json_t *record, const struct vrms_replies *replies,
 			 struct vrms_error *doubt, struct vrms_error *error)
 {
 	const char *owner = vrms_field_text(record, "owner");
-	size_t failures = 0;
+	size_t failures = 0,
+	       failures_max = (replies->count - (doubt != NULL && is_own(record))) / 2;
 
+	vrms_error_clear(doubt);
 	if (replies->alone != NULL) {
 		return vrms_error_set(error, -ESTALE, "%s", replies->alone);
 	}
+	if (owner[0] == '\0') {
+		vrms_error_set(doubt, 0, "its last host is unknown, so the newest files are used");
+	} else if (vrms_replies_find(replies, owner)->host == NULL) {
+		vrms_error_set(doubt, 0, "%s is down, and has sent its last change at %s", owner,
+			       vrms_format_date(vrms_field_int(record, "time_us") / 1000000).text);
+	}
 	VRMS_EACH_REPLY (reply, replies) {
-		if (reply->rc == 0) {
-			continue;
+		if (reply->rc < 0 || vrms_field_true(reply->answer, "has_unsent")) {
+			vrms_error_set(doubt, 0, "%s may have a newer one: %s", reply->host,
+				       reply->failure ?: "it has files that were never sent");
 		}
-		vrms_error_set(doubt, 0, "%s may have a newer one: %s", reply->host,
-			       reply->failure);
-		failures += !reply->is_too_old;
-		if (strcasecmp(reply->host, owner) == 0 || 2 * failures > replies->count) {
+		failures += reply->rc < 0 && !reply->is_too_old;
+		if (reply->rc < 0 &&
+		    (strcasecmp(reply->host, owner) == 0 || failures > failures_max)) {
 			return vrms_error_set(error, -ESTALE, "%s: %s", reply->host,
 					      reply->failure);
 		}
-	}
-	if (owner[0] != '\0' && vrms_replies_find(replies, owner)->host == NULL) {
-		vrms_error_set(doubt, 0, "%s is down, and has sent its last change at %s", owner,
-			       vrms_format_date(vrms_field_int(record, "time_us") / 1000000).text);
 	}
 	return 0;
 }
 
 /* Offers the record to the hosts, replaces it by the newest that any has, and offers that in turn.
  * It is stored here last, so that no write to this host's disk delays the other hosts' copies. */
-static int exchange(json_t *record, enum vrms_gather_route route, struct vrms_error *doubt,
-		    struct vrms_error *error)
+static int exchange(json_t *record, enum vrms_gather_route route, int64_t timeout_ms,
+		    struct vrms_error *doubt, struct vrms_error *error)
 {
 	json_auto_t *arguments = json_pack("{sO}", "record", record);
-	const struct vrms_question question = {"firmware", arguments, ANSWER_MS, .route = route};
+	const struct vrms_question question = {"firmware", arguments, timeout_ms, .route = route};
 	bool has_changed = true;
 	int rc = 0;
 
@@ -227,7 +246,7 @@ static int exchange(json_t *record, enum vrms_gather_route route, struct vrms_er
 /* Makes an exchange that the next comparison may complete. */
 static int offer(json_t *record, struct vrms_error *error)
 {
-	int rc = exchange(record, VRMS_VIA_VRMSD, NULL, error);
+	int rc = exchange(record, VRMS_VIA_VRMSD, ANSWER_MS, NULL, error);
 
 	return rc == -ESTALE ? 0 : rc;
 }
@@ -258,7 +277,7 @@ int vrms_firmware_send(const struct vrms_firmware_files *files, json_t *sent,
 	    lacks_vrmsd(files->id.uuid)) {
 		return rc;
 	}
-	rc = exchange(record, runs_here ? VRMS_VIA_RING : VRMS_VIA_VRMSD, NULL, error);
+	rc = exchange(record, runs_here ? VRMS_VIA_RING : VRMS_VIA_VRMSD, ANSWER_MS, NULL, error);
 	if (rc == 0 && runs_here && !is_own(record)) {
 		return vrms_error_set(error, -EAGAIN, "another host has claimed the state");
 	}
@@ -266,23 +285,55 @@ int vrms_firmware_send(const struct vrms_firmware_files *files, json_t *sent,
 	return rc;
 }
 
-/* A vrmsd may be restarting, or busy with the starts of many VMs. */
-static int find_newest(json_t *record, bool is_forced, struct vrms_error *doubt,
+static bool lacks_part(const json_t *record, const struct vrms_firmware_files *files)
+{
+	const json_t *parts = json_object_get(record, "parts");
+
+	if (files->has_tpm && !vrms_field_has(parts, "tpm") && !vrms_field_has(parts, "tpm1.2")) {
+		return true;
+	}
+	return files->nvram.text[0] != '\0' && !(vrms_field_has(parts, "nvram") &&
+						 vrms_field_is(record, "nvram", files->nvram.text));
+}
+
+/* No other host starts a VM with a TPM while its owner is up and silent.  So the owner is still the
+ * last host, unless it has booted since or the VM has migrated. */
+static bool has_run_last_here(const json_t *record, const char *name)
+{
+	return is_own(record) &&
+	       vrms_field_int(record, "time_us") > vrms_wall_us() - vrms_now_us() &&
+	       !vrms_qemu_has_migrated(vrms_qemu_roots_system(), name);
+}
+
+/* A vrmsd may be restarting, or busy with the starts of many VMs.  The first attempt is hasty, so
+ * that a host which hangs and is not needed delays a fail-over only a little.  Old variables harm a
+ * guest less than an outage does, so only a TPM is a reason to refuse a start. */
+static int find_newest(json_t *record, const struct vrms_firmware_files *files,
+		       enum vrms_firmware_fetch purpose, struct vrms_error *doubt,
 		       struct vrms_error *error)
 {
-	const struct vrms_deadline deadline = vrms_deadline_in(vrms_clock_system(), RETRY_MS);
+	bool is_start = purpose == VRMS_FIRMWARE_START;
+	bool can_do_without = is_start && !files->has_tpm && !lacks_part(record, files);
+	const struct vrms_deadline deadline =
+	    vrms_deadline_in(NULL, can_do_without ? BRIEF_RETRY_MS : RETRY_MS);
+	int64_t timeout_ms = vrms_field_has(record, "owner") ? HASTY_MS : RETRY_MS;
 	struct vrms_error why = {""};
 	int rc;
 
 	do {
-		rc = exchange(record, VRMS_VIA_VRMSD, doubt, &why);
-		if (rc == -ESTALE &&
-		    (is_forced || (vrms_field_true(record, "forced") && is_own(record)))) {
-			vrms_error_set(doubt, 0, "an administrator has allowed this copy: %s",
-				       why.text);
-			return 0;
+		rc = exchange(record, VRMS_VIA_VRMSD, timeout_ms, doubt, &why);
+		if (rc == -ESTALE && (purpose == VRMS_FIRMWARE_FORCE ||
+				      (vrms_field_true(record, "forced") && is_own(record)))) {
+			return vrms_error_set(doubt, 0,
+					      "an administrator has allowed this copy: %s",
+					      why.text);
 		}
+		timeout_ms = ANSWER_MS;
 	} while (rc == -ESTALE && vrms_deadline_pause(&deadline, RETRY_PAUSE_MS));
+	if (rc == -ESTALE && is_start &&
+	    (!files->has_tpm || has_run_last_here(record, files->id.name))) {
+		return vrms_error_set(doubt, 0, "%s", why.text);
+	}
 	if (rc < 0) {
 		/* Pacemaker keeps only the first 128 bytes of an exit reason. */
 		return vrms_error_set(error, rc,
@@ -290,9 +341,9 @@ static int find_newest(json_t *record, bool is_forced, struct vrms_error *doubt,
 				      "vm firmware-state\"): %s",
 				      why.text);
 	}
-	if (json_object_size(json_object_get(record, "parts")) == 0) {
+	if (lacks_part(record, files)) {
 		vrms_error_set(doubt, 0,
-			       "no host that answers has one, which is right for a new VM");
+			       "no host that answers has all of it, which is right for a new VM");
 	}
 	return 0;
 }
@@ -301,12 +352,16 @@ int vrms_firmware_fetch(const struct vrms_firmware_files *files, enum vrms_firmw
 			struct vrms_error *doubt, struct vrms_error *error)
 {
 	if (lacks_vrmsd(files->id.uuid)) {
-		vrms_error_set(doubt, 0, "no vrmsd runs here, so only this host's files are known");
-		return 0;
+		return vrms_error_set(doubt, 0,
+				      "no vrmsd runs here, so only this host's files are known");
 	}
 	json_auto_t *record = open_record(files);
-	int rc = find_newest(record, purpose == VRMS_FIRMWARE_FORCE, doubt, error);
+	/* This host's files count even if its own vrmsd does not answer. */
+	int rc = refresh(record, false, error);
 
+	if (rc == 0) {
+		rc = find_newest(record, files, purpose, doubt, error);
+	}
 	VRMS_EACH_FIRMWARE_PART (part) {
 		bool is_used = strcmp(*part, "nvram") == 0
 				   ? vrms_field_is(record, "nvram", files->nvram.text)
@@ -321,7 +376,9 @@ int vrms_firmware_fetch(const struct vrms_firmware_files *files, enum vrms_firmw
 	}
 	become_owner(record, files->nvram.text);
 	vrms_field_set_bool(record, "forced", purpose == VRMS_FIRMWARE_FORCE);
-	return offer(record, error);
+	/* The claim is sent again as soon as the guest runs. */
+	rc = exchange(record, VRMS_VIA_RING, HASTY_MS, NULL, error);
+	return rc == -ESTALE ? 0 : rc;
 }
 
 int vrms_firmware_fetch_to_read(const char *xml, struct vrms_error *error)
@@ -329,8 +386,7 @@ int vrms_firmware_fetch_to_read(const char *xml, struct vrms_error *error)
 	struct vrms_firmware_files files;
 
 	if (!vrms_firmware_files_read(xml, &files) || !vrms_firmware_is_kept(files.id.uuid) ||
-	    access(vrms_format("%s/%s.pid", vrms_qemu_roots_system()->run, files.id.name).text,
-		   F_OK) == 0) {
+	    vrms_qemu_has_pid_file(vrms_qemu_roots_system(), files.id.name)) {
 		return 0;
 	}
 	return vrms_firmware_fetch(&files, VRMS_FIRMWARE_READ, NULL, error);
@@ -416,7 +472,7 @@ int vrms_firmware_compare(const struct vrms_cib *cib, struct vrms_error *error)
 		/* Every real record is newer than one of the epoch -1. */
 		json_auto_t *record = vrms_firmware_record_load(uuid) ?: new_record(uuid, "", -1);
 
-		if (exchange(record, route, NULL, &why) < 0) {
+		if (exchange(record, route, ANSWER_MS, NULL, &why) < 0) {
 			rc = vrms_error_set(error, -EAGAIN, "%s: %s", uuid, why.text);
 		}
 	}

@@ -8,6 +8,7 @@
  * The request "firmware" has one of these forms:
  *
  *   {record}                 -> {record}, if the host has a newer one; otherwise it stores this one
+ *                              "has_unsent" says that its files are newer although it is no owner.
  *   {stamps: {uuid: stamp}}  -> {stamps: the host's own, where they differ}
  *   {probe: N}               -> {shared: whether the host sees that file of the asking host}
  *
@@ -38,7 +39,8 @@ enum vrms_firmware_fetch {
  *
  * doubt: receives a sentence if the state may be blank or old for a reason that no waiting removes.
  *        It may be NULL.
- * Returns -ESTALE if a host that is up may have a newer state and cannot be asked. */
+ * Returns -ESTALE if a host that is up may have a newer state and cannot be asked.  A start
+ * gets a doubt instead if the VM has no TPM, or has run last on this host. */
 VRMS_MUST_CHECK int vrms_firmware_fetch(const struct vrms_firmware_files *files,
 					enum vrms_firmware_fetch purpose, struct vrms_error *doubt,
 					struct vrms_error *error);

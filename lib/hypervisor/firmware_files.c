@@ -2,6 +2,7 @@
 #include "hypervisor/firmware_files.h"
 
 #include <fnmatch.h>
+#include <unistd.h>
 
 #include "common/file.h"
 #include "common/text.h"
@@ -52,7 +53,8 @@ bool vrms_firmware_files_load(const char *path, struct vrms_firmware_files *ret_
 	       vrms_firmware_files_read(xml, ret_files);
 }
 
-/* libvirt replaces this file at each change of the domain's state (virDomainObjSave()). */
+/* libvirt replaces this file at each change of the domain's state (virDomainObjSave()).  It still
+ * says "running" if QEMU has ended while libvirt is down. */
 bool vrms_firmware_files_running(const char *name, struct vrms_firmware_files *ret_files)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = vrms_file_load(VRMS_DOMAIN_XML_BYTES_MAX, "%s/%s.xml",
@@ -65,5 +67,7 @@ bool vrms_firmware_files_running(const char *name, struct vrms_firmware_files *r
 	}
 	char *xml VRMS_CLEANUP(vrms_freep) = vrms_xml_print(vrms_xml_child(status, "domain"), 0);
 
-	return vrms_firmware_files_read(xml, ret_files);
+	return access(vrms_format("/proc/%s/stat", vrms_xml_get(status, "pid") ?: "0").text,
+		      F_OK) == 0 &&
+	       vrms_firmware_files_read(xml, ret_files);
 }

@@ -72,12 +72,69 @@ silent_owner_prevents_a_start() {
 force_allows_one_start() {
 	stop_vrmsd node2
 	SAYS="has allowed" typed node2 firmware-state.md 'vrms vm firmware-state --force'
+	contains "the next fetch" "$(ASK=node2 vrms vm firmware-state win)" "has allowed"
 	vrms vm start win
 	same "the VM's host" node2 "$(host_of win)"
 	same "the permission" false "$(in_node node2 cat "$RECORD" | jq .forced)"
 	mark node2 late
 	start_vrmsd node2
 	is_copied node2 node1
+}
+
+last_host_needs_no_vrmsd() {
+	stop_vrmsd node2
+	mark node2 here
+	vrms vm stop win
+	vrms vm start win
+	same "the VM's host" node2 "$(host_of win)"
+	has_mark node2 here
+	start_vrmsd node2
+	is_copied node2 node1
+}
+
+# These take the agent's steps for a VM that has UEFI, but no TPM and no resource.
+PLAIN=${VARIABLES/win/plain}
+plain_step() { ASK=$1 vrms firmware-step "$2" /srv/plain.xml; } # HOST STEP
+variables_do_not_prevent_a_start() {
+	sed "s/>win</>plain</; s/$UUID/${UUID/abc/123}/; s,<tpm.*</tpm>,," "$SAN/win.xml" >"$SAN/plain.xml"
+	contains "the first start" "$(plain_step node2 start)" "a new VM"
+	VARIABLES=$PLAIN mark node2 sent
+	plain_step node2 send
+	stop_vrmsd node2
+	plain_step node1 start >"$SAN/said"
+	start_vrmsd node2
+	contains "the warning" "$(<"$SAN/said")" node2
+	VARIABLES=$PLAIN has_mark node1 sent
+	wait_until 120 "node2 knows the new owner" in_node node2 grep -q '"owner":"node1"' "${RECORD/abc/123}"
+}
+
+unsent_file_is_named_and_saved() {
+	VARIABLES=$PLAIN mark node2 only
+	contains "the warning" "$(plain_step node2 start)" "may have a newer one"
+	VARIABLES=$PLAIN has_mark node2 sent
+	same "the saved file" only "$(in_node node2 cat "${RECORD/abc/123}.replaced-nvram")"
+	sed "s/>win</>plain</; s/$UUID/${UUID/abc/123}/" "$SAN/win.xml" >"$SAN/plain.xml"
+	contains "a missing TPM beside known variables" "$(plain_step node2 start)" "has all of it"
+}
+
+late_removal_spares_a_namesake() {
+	in_node node2 cat "${RECORD/abc/123}" | jq '{record: (.epoch += 1 | .removed = true | .parts = {})}' >"$SAN/removal"
+	VARIABLES=$PLAIN mark node2 next
+	same "the answer" '{"answer":{}}' "$(ASK=node2 vrms answer firmware <"$SAN/removal")"
+	in_node node2 test ! -e "${RECORD/abc/123}.replaced-nvram"
+	VARIABLES=$PLAIN has_mark node2 next
+}
+
+# libvirt's status file stays if the agent has to end QEMU while libvirt is down.
+dead_guest_claims_nothing() {
+	local status=/run/libvirt/qemu/win.xml owner
+	in_node node2 sed "/<domstatus/s/pid='[0-9]*'/pid='4194304'/" "$status" >"$SAN/status"
+	vrms vm stop win
+	in_node node1 cp /srv/status "$status"
+	vrms firmware-step send /etc/vrms/vm/win.xml
+	owner=$(in_node node1 cat "$RECORD" | jq -r .owner)
+	in_node node1 rm "$status"
+	same "the owner" node2 "$owner"
 }
 
 shared_directory_is_not_deleted() {
@@ -106,11 +163,12 @@ removal_reaches_all_hosts() {
 }
 
 foreign_paths_are_not_touched() {
-	local record='{"record": {"format": 1, "parts": {}, "removed": true, "uuid": "%s", "nvram": "%s"}}'
+	local record='{"record": {"format": 1, "parts": {}, "removed": true, "uuid": "%s", "nvram": "%s",
+		"epoch": 9000000000, "time_us": 9000000000000000}}'
 	# shellcheck disable=SC2059 # The record is the format.
 	ask() { printf "$record" "$@" | vrms answer firmware; }
 	contains "a path as the UUID" "$(ask ../saved '')" malformed
-	same "the answer" '{"answer":{}}' "$(ask "${UUID/abc/def}" "${VARIABLES%/*}/../../../../../srv/variables")"
+	same "the answer" '{"answer":{}}' "$(ask "$UUID" "${VARIABLES%/*}/../../../../../srv/variables")"
 	test -e "$SAN/variables"
 }
 
@@ -121,6 +179,11 @@ run_case stopped_vm_is_read_anywhere "a backup and a clone of the stopped VM hav
 run_case newest_files_are_taken_up "a VM of an earlier release starts with the newest files of any host"
 run_case silent_owner_prevents_a_start "a start is refused while the VM's last host cannot be asked"
 run_case force_allows_one_start "an administrator can allow one such start"
+run_case last_host_needs_no_vrmsd "the VM restarts on its last host although vrmsd has ended there"
+run_case variables_do_not_prevent_a_start "a VM without a TPM starts with a warning while its last host cannot be asked"
+run_case unsent_file_is_named_and_saved "a newer file that was never sent causes a warning, and is saved"
+run_case late_removal_spares_a_namesake "a removal that arrives late leaves the variables of a new VM of that name"
+run_case dead_guest_claims_nothing "a host does not send its old files for a QEMU that has ended"
 run_case shared_directory_is_not_deleted "a migration is refused if the hosts share the TPM's directory"
 run_case removal_reaches_all_hosts "the state is deleted with the disks"
 run_case foreign_paths_are_not_touched "a record cannot name a file outside libvirt's directories"
