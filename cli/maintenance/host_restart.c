@@ -7,6 +7,7 @@
 #include "cli/planning/context.h"
 #include "cli/doctor/check.h"
 #include "cli/doctor/probe.h"
+#include "cli/domain/explain.h"
 #include "cli/maintenance/remote_host.h"
 #include "cli/planning/votes.h"
 #include "common/divert.h"
@@ -336,10 +337,28 @@ int vrms_restart_wait(struct vrms_restart *restart, struct vrms_error *error)
 			      restart->task->options.timeout_ms / 1000);
 }
 
+/* A host may join before its paths to the SAN are up.  Its unfencing then puts it into a standby of
+ * its own (agents/san/san_cluster.h), which is in the CIB once Pacemaker is idle. */
+static int wait_for_storage(const struct vrms_restart *restart, struct vrms_error *error)
+{
+	struct vrms_deadline deadline = vrms_deadline_in(NULL, restart->task->options.timeout_ms);
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+
+	do {
+		int rc = wait_for_idle(restart, &cib, error);
+		int node = rc < 0 ? VRMS_CIB_NONE : vrms_cib_find_node(cib, restart->host);
+
+		if (node < 0 || !vrms_explain_waits_for_storage(cib, node)) {
+			return rc;
+		}
+	} while (!vrms_deadline_has_passed(&deadline));
+	return vrms_error_set(error, -ETIMEDOUT, "%s still waits for its storage", restart->host);
+}
+
 static int undrain(struct vrms_restart *restart, struct vrms_error *error)
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
-	int rc = wait_for_idle(restart, &cib, error);
+	int rc = wait_for_storage(restart, error);
 
 	if (rc < 0) {
 		return rc;

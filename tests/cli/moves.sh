@@ -357,4 +357,22 @@ expect 1 "a second copy could start: big runs on n1" -- "$vrms" vm start --yes a
 cp stopped.xml cib.xml
 expect 0 "a: running" "libvirt on n3 does not answer" -- "$vrms" vm start --yes a
 
+# ---- A fenced host joins again before it has its storage, and the fence test waits for that.
+make_cluster 20
+crm_attribute=$(command -v crm_attribute)
+sed -i 's/\("stonith-enabled" value=\)"false"/\1"true"/
+	s|<resources>|&<primitive id="power" class="stonith" type="fence_none"/>|' cib.xml
+printf '#!/bin/sh\nprintf "Total votes: 3\\nQuorum: 2\\n"\n' >bin/corosync-quorumtool
+printf '#!/bin/sh\nmv boot each_query\n' >bin/stonith_admin
+printf '#!/bin/sh\n' >bin/crm_attribute
+chmod +x bin/*
+cat >boot <<END
+case \$(echo >>looks && wc -l <looks) in
+1) cp cib.xml back.xml && crm_simulate -x cib.xml -X --node-down n2 >/dev/null ;;
+3) cp back.xml cib.xml && CIB_file=cib.xml $crm_attribute --lifetime reboot --node n2 --name vrms-storage --update waiting ;;
+12) mv back.xml cib.xml && rm each_query ;;
+esac
+END
+expect 0 "The test has passed" -- "$vrms" fence test n2 --yes --timeout 60s
+
 [ "$failures" -eq 0 ]
