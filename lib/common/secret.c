@@ -32,5 +32,7 @@ void vrms_secret_mask(char *line)
 	mask(line, "(" VRMS_SECRET_WORDS ")[-_a-z0-9]*=(.+)");
 	/* libiscsi separates the user from the password with a percent sign. */
 	mask(line, "(://)([^ /]*[:%][^ ]*)@");
+	/* Web services also take a token in the place of the user. */
+	mask(line, "(https?://)([^ /]+)@");
 	mask(line, "(https?://[^ /?]*[/?])([^ ]+)");
 }

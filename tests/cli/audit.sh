@@ -34,7 +34,7 @@ PKEXEC_UID=1 ./cockpit-bridge -c 'vrms tune observe; exit'
 
 vrms backup init --repository points --encrypt --key-c 'echo hunter2'
 expect 1 -- vrms notify add webhook hunter2
-expect 1 -- vrms notify remove https://hooks.invalid/hunter2
+expect 1 -- vrms notify remove https://hunter2@hooks.invalid/hunter2
 expect 1 -- vrms fence add scsi 'iscsi://me%hunter2@127.0.0.1/iqn.a:b/1' --param passwd=hunter2
 expect 1 -- vrms roll -- login hunter2 --dry-run
 expect 1 -- vrms plan --apply
