@@ -439,9 +439,7 @@ json_t *vrms_managed_vm_next_hosts(struct vrms_task *task, const struct vrms_man
 		list = planned == NULL ? list : vrms_failover_list(planned, model_vm, &count);
 	}
 	for (int i = 0; i < count && list[i] != VRMS_NODE_NONE; i++) {
-		if (list[i] != vrms_model_vm_host(model, model_vm)) {
-			vrms_field_append(hosts, vrms_model_node_name(model, list[i]));
-		}
+		vrms_field_append(hosts, vrms_model_node_name(model, list[i]));
 	}
 	return hosts;
 }

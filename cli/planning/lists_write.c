@@ -2,6 +2,7 @@
 #include "cli/planning/lists_write.h"
 
 #include <errno.h>
+#include <stdio.h>
 
 #include "pacemaker/cib_change.h"
 #include "placement/io/cib_write.h"
@@ -169,6 +170,12 @@ static int renew(void *context, const char *before, char **ret_after, struct vrm
 	vrms_planning_list(planning, 1, false);
 	int rc = vrms_lists_count(planning) == 0 ? 0 : vrms_lists_write(planning, error);
 
+	/* The caller has made its change, which does not depend on new lists. */
+	if (rc == -ECANCELED) {
+		fprintf(stderr, "warning: the old lists stay, because %s\n", error->text);
+		vrms_error_clear(error);
+		return VRMS_CIB_SKIP;
+	}
 	*ret_after = VRMS_TAKE(planning->after);
 	return rc == 0 && *ret_after == NULL ? VRMS_CIB_SKIP : rc;
 }

@@ -28,7 +28,7 @@ VRMS_MUST_CHECK int vrms_lists_write(struct vrms_planning *planning, struct vrms
 
 /* Renews the lists of the running cluster after VMs have moved, provided that it has lists.  When
  * no VM has another host left, as while one of two hosts is drained, the old lists stay for the
- * time afterwards. */
+ * time afterwards.  They also stay, with a warning, if new ones would move a VM. */
 VRMS_MUST_CHECK int vrms_planning_refresh_lists(const struct vrms_planning_options *given,
 						struct vrms_error *error);
 

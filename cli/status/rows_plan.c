@@ -48,8 +48,7 @@ static int first_listed(const struct vrms_model *model, const int *written, int 
 	const int *list = &written[(size_t)vm * VRMS_LIST_MAX];
 
 	for (int i = 0; i < VRMS_LIST_MAX && list[i] >= 0; i++) {
-		if (list[i] != vrms_model_vm_host(model, vm) &&
-		    vrms_model_node_state(model, list[i]) == VRMS_NODE_ONLINE) {
+		if (vrms_model_node_state(model, list[i]) == VRMS_NODE_ONLINE) {
 			return list[i];
 		}
 	}
@@ -92,8 +91,12 @@ static void add_next_hosts(struct vrms_overview *overview, const struct vrms_mod
 			continue;
 		}
 		int listed = first_listed(model, written, vm);
+		/* A preference for the planner's choice outweighs the list. */
+		bool follows =
+		    listed >= 0 && vrms_model_vm_like(model, vm, fates[vm].to) <=
+				       vrms_model_vm_like(model, vm, listed) + VRMS_CIB_TOP_SCORE;
 
-		row->next_host = vrms_model_node_name(model, listed >= 0 ? listed : fates[vm].to);
+		row->next_host = vrms_model_node_name(model, follows ? listed : fates[vm].to);
 		row->is_listed = listed >= 0;
 		row->host_row->if_lost.restart_count++;
 	}

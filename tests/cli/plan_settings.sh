@@ -5,7 +5,7 @@ set -eu
 # shellcheck source=tests/cli/lib.sh
 . "${srcdir:-.}/tests/cli/lib.sh"
 
-needs "crm_simulate crm pcs xmllint" "pacemaker-cli-utils crmsh pcs libxml2-utils"
+needs "crm_simulate crm pcs xmllint jq" "pacemaker-cli-utils crmsh pcs libxml2-utils jq"
 vrms=${VRMS:-./vrms}
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -113,5 +113,23 @@ plan --apply
 expect 0 '"state":"good"' -- "$vrms" plan --keep
 cibadmin --delete --xpath "//*[@id='on1']"
 expect 0 'n1 -> ' -- crm_simulate -R -x "$CIB_file"
+
+# After a ban or a preference that is newer than the lists, the status names the host that Pacemaker would choose.
+for constraint in "node='n2' score='-INFINITY'" "node='n3' score='50'"; do
+	cluster balanced
+	plan --apply
+	holds "//rsc_location[@node = 'n2']/@score = 3"
+	put constraints "<rsc_location id='new' rsc='web' $constraint/>"
+	expect 0 n3 -- sh -c "$vrms status --json | jq '.vms[0].next_host'"
+	crm_simulate -X -x "$CIB_file" --node-fail n1 >/dev/null
+	expect 0 n3 -- crm_resource --locate --resource web
+done
+
+# Without stickiness no new lists can be written, but a drain and its end succeed.
+cluster
+plan --apply
+expect 0 -- crm configure rsc_defaults resource-stickiness=0
+expect 0 "the old lists stay" "n3 is drained" -- "$vrms" drain n3
+expect 0 "n3 has left standby" -- "$vrms" undrain n3
 
 [ "$failures" -eq 0 ]

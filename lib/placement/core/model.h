@@ -149,6 +149,8 @@ int64_t vrms_model_vm_demand(const struct vrms_model *model, int vm, int dim);
 int64_t vrms_model_vm_priority(const struct vrms_model *model, int vm);
 /* Sum of the scores with which PREFER rules speak for the VM on the node; after sealing. */
 int64_t vrms_model_vm_like(const struct vrms_model *model, int vm, int node);
+/* Returns whether the ALLOW and DENY rules of a sealed model let the VM run on the node. */
+bool vrms_model_vm_is_allowed(const struct vrms_model *model, int vm, int node);
 int64_t vrms_model_capacity(const struct vrms_model *model, int node, int dim); /* physical */
 int64_t vrms_model_limit(const struct vrms_model *model, int node, int dim); /* with overcommit */
 

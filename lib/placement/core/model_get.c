@@ -99,6 +99,11 @@ int vrms_model_find_vm(const struct vrms_model *model, const char *name)
 	return vrms_names_find(&model->vm_names, name);
 }
 
+bool vrms_model_vm_is_allowed(const struct vrms_model *model, int vm, int node)
+{
+	return vrms_unit_allowed(model, model->vm[vm].unit, node);
+}
+
 int64_t vrms_model_vm_like(const struct vrms_model *model, int vm, int node)
 {
 	const struct vrms_unit *unit = &model->unit[model->vm[vm].unit];

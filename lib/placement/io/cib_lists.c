@@ -72,14 +72,15 @@ static int *read_scores(const xmlNode *constraints, const struct vrms_model *mod
 	return scores;
 }
 
-/* Returns the listed node with the highest score besides the VM's own, or VRMS_NODE_NONE. */
+/* Returns the allowed node with the highest score besides the VM's own, or VRMS_NODE_NONE. */
 static int find_best(const struct vrms_model *model, int vm, const int *row)
 {
 	int best = VRMS_NODE_NONE, nodes = vrms_model_node_count(model);
 
 	for (int node = 0; node < nodes; node++) {
 		if (row[node] > (best < 0 ? UNLISTED : row[best]) &&
-		    node != vrms_model_vm_host(model, vm)) {
+		    node != vrms_model_vm_host(model, vm) &&
+		    vrms_model_vm_is_allowed(model, vm, node)) {
 			best = node;
 		}
 	}

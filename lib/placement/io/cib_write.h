@@ -54,7 +54,7 @@ VRMS_MUST_CHECK int vrms_cib_write(const char *cib_text, const struct vrms_model
 
 /* Reads the lists in a CIB's <constraints>, to be judged by vrms_keep_judge().  It orders the
  * hosts by their scores, which also fits the 80, 70 and 60 of releases up to 0.3, and leaves out
- * the VM's present host.
+ * the VM's present host and those from which it is banned.
  *
  * lists: VRMS_LIST_MAX nodes for each VM of the model; VRMS_NODE_NONE behind the last.
  */
