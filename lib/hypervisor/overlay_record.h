@@ -20,7 +20,7 @@
 
 #include "common/error.h"
 
-#define VRMS_OVERLAY_ATTRIBUTE "vrms-overlays"
+#define VRMS_OVERLAY_ATTRIBUTE   "vrms-overlays"
 #define VRMS_OVERLAY_RECORD_NAME "the resource's meta attribute " VRMS_OVERLAY_ATTRIBUTE
 
 /* Adds the entries of the attribute's value, which may be NULL. */

@@ -9,13 +9,13 @@ CONF=/srv/ceph/ceph.conf
 IMAGE=rbd:vms/web:conf=$CONF
 vm() { in_node node1 vrms vm "$@"; }
 has_booted() { # COUNT
-	in_node node1 qemu-img convert -U -f raw $IMAGE /srv/disk/copy.raw && [ "$(boots copy)" = "$1" ]
+	in_node node1 qemu-img convert -U -f raw "$IMAGE" /srv/disk/copy.raw && [ "$(boots copy)" = "$1" ]
 }
 
 start_ceph() {
 	cp "$(dirname "$0")/../cli/s3_lib.sh" "$SAN"
 	in_node node1 setsid sh -ec '. /srv/s3_lib.sh; s3_dir=/srv/ceph; s3_start_ceph 10.77.1.1 3300'
-	in_node node1 ceph -c $CONF osd pool create vms
+	in_node node1 ceph -c "$CONF" osd pool create vms
 }
 
 set_up() {
@@ -27,7 +27,7 @@ set_up() {
 	done
 	in_node node1 vrms backup init --repository /srv/backup
 	loose_vm web
-	in_node node1 qemu-img convert -f raw /srv/disk/web.raw $IMAGE
+	in_node node1 qemu-img convert -f raw /srv/disk/web.raw "$IMAGE"
 	sed -Ei "s|<disk type=.file.|<disk type='network'|
 		s|<source file=./srv/disk/web.raw./>|<source protocol='rbd' name='vms/web'><config file='$CONF'/></source>|" "$SAN/vm/web.xml"
 	vm add /srv/vm/web.xml --only node2,node3 --prefer node2 --param migration_transport=tcp --param force_stop=true --yes
