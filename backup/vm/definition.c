@@ -8,6 +8,7 @@
 #include "common/alloc.h"
 #include "common/xml.h"
 #include "hypervisor/domain_identity.h"
+#include "hypervisor/drift.h"
 #include "hypervisor/inventory.h"
 
 /* Whether a second VM would write to the same data, or compete for the same hardware, socket or
@@ -156,6 +157,18 @@ static bool is_twice(const xmlNode *root, const char *name)
 	return vrms_xml_next(vrms_xml_child(root, name), name) != NULL;
 }
 
+/* The mark describes the run that was backed up.  With it, the agent would take a booted point for
+ * a VM that has left its disks, and refuse to start from them. */
+static void remove_drift_mark(const xmlNode *root)
+{
+	VRMS_XML_FOR_EACH (mark, vrms_xml_child(root, "metadata"), NULL) {
+		if (mark->ns != NULL &&
+		    xmlStrEqual(mark->ns->href, BAD_CAST VRMS_DRIFT_MARK_SPACE)) {
+			vrms_xml_remove(mark);
+		}
+	}
+}
+
 int vrms_definition_edit(const char *saved, const struct vrms_definition *wanted, char **ret_text,
 			 struct vrms_error *error)
 {
@@ -177,6 +190,7 @@ int vrms_definition_edit(const char *saved, const struct vrms_definition *wanted
 		vrms_domain_identity_set_uuid(root, wanted->uuid);
 	}
 	vrms_domain_identity_new_generation(root);
+	remove_drift_mark(root);
 	place_tpm(vrms_xml_child(root, "devices"), wanted->tpm_folder);
 	place_nvram(root, wanted->nvram);
 	edit_disks(vrms_xml_child(root, "devices"), wanted);

@@ -91,6 +91,21 @@ START_TEST(an_encrypted_image_is_restored_in_plain)
 }
 END_TEST
 
+START_TEST(the_mark_of_the_saved_run_is_not_restored)
+{
+	static const char text[] =
+	    "<domain><name>n</name><metadata>"
+	    "<v:drift xmlns:v='urn:vrms:drift'>s12345678 </v:drift>"
+	    "<o:drift xmlns:o='urn:other'>kept</o:drift></metadata></domain>";
+	const struct vrms_definition wanted = {0};
+	char *edited VRMS_CLEANUP(vrms_freep) = NULL;
+
+	ck_assert_int_eq(vrms_definition_edit(text, &wanted, &edited, NULL), 0);
+	ck_assert_ptr_null(strstr(edited, "s12345678"));
+	ck_assert_ptr_nonnull(strstr(edited, "kept"));
+}
+END_TEST
+
 START_TEST(what_is_no_domain_is_refused)
 {
 	static const char *const texts[] = {"", "<domain>", "<network><name>x</name></network>"};
@@ -312,4 +327,4 @@ UNIT_MAIN("backup_definition", of_qemus_own_settings_only_the_slots_of_an_import
 	  a_renamed_domain_leaves_the_hosts_devices_to_the_original,
 	  a_restored_domain_gets_a_new_generation_and_this_hosts_places,
 	  a_definition_that_fits_its_restored_disks_is_left_alone,
-	  a_trial_is_made_from_what_it_needs)
+	  a_trial_is_made_from_what_it_needs, the_mark_of_the_saved_run_is_not_restored)
