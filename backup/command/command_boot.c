@@ -15,6 +15,7 @@
 #include "backup/vm/overlay.h"
 #include "backup/vm/qemu_guest.h"
 #include "backup/disk/space.h"
+#include "cluster/firmware_state.h"
 #include "common/clock.h"
 #include "common/file.h"
 #include "common/fork.h"
@@ -244,6 +245,23 @@ static void note_resource(const struct boot *boot)
 	}
 }
 
+/* The booted VM keeps the present firmware state, which the resource's disks still need.  All hosts
+ * copy what the guest runs with, so this host's files must be neither missing nor old. */
+static int put_state(const struct boot *boot, const char *xml, struct vrms_error *error)
+{
+	enum vrms_firmware_fetch purpose =
+	    boot->cli->force ? VRMS_FIRMWARE_FORCE : VRMS_FIRMWARE_READ;
+	struct vrms_firmware_files files;
+	bool is_kept =
+	    vrms_firmware_files_read(xml, &files) && vrms_firmware_is_kept(files.id.uuid);
+	int rc = is_kept ? vrms_firmware_fetch(&files, purpose, NULL, error) : 0;
+
+	if (rc == -ESTALE) {
+		return vrms_error_wrap(error, rc, "it boots only with --name or --force");
+	}
+	return rc < 0 ? rc : vrms_restored_vm_put_state(&boot->restored_vm, error);
+}
+
 static int start_vm(struct boot *boot, struct vrms_error *error)
 {
 	char *xml VRMS_CLEANUP(vrms_freep) = NULL;
@@ -260,7 +278,7 @@ static int start_vm(struct boot *boot, struct vrms_error *error)
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_restored_vm_put_state(&boot->restored_vm, error);
+	rc = put_state(boot, xml, error);
 	if (rc == 0) {
 		rc = vrms_live_start(boot->live, error);
 	}
