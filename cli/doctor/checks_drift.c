@@ -32,6 +32,18 @@ struct sized_vm {
 	const json_t *definition;
 };
 
+static bool runs_with_other_size(const struct sized_vm *sized, const char *part)
+{
+	VRMS_EACH (host, sized->ctx->hosts) {
+		const json_t *definition = vrms_field_inner(host, "definitions", sized->id);
+
+		if (vrms_field_find(json_object_get(definition, "drift"), "part", part) != NULL) {
+			return true;
+		}
+	}
+	return false;
+}
+
 static int check_size(void *context, const char *name, const char *value, int line)
 {
 	const struct sized_vm *sized = context;
@@ -47,6 +59,10 @@ static int check_size(void *context, const char *name, const char *value, int li
 	/* By default the agents keep all of these but "memory" at the running domain's size. */
 	if (!vrms_text_has_word("cpu hv_memory host_memory memory", " ", name) ||
 	    declared == defined || vrms_cib_is_true(autoset, strcmp(name, "memory") != 0)) {
+		return 0;
+	}
+	/* A VM that shrinks at its next start needs its room until then. */
+	if (declared > defined && runs_with_other_size(sized, is_cpu ? "processors" : "memory")) {
 		return 0;
 	}
 	vrms_check_report(ctx, vrms_check_text(ctx, "%s/%s", sized->id, name),
