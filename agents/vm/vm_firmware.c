@@ -7,6 +7,7 @@
 
 #include "common/log.h"
 #include "hypervisor/firmware_files.h"
+#include "lvm/call.h"
 
 /* Ending a child that hangs takes three seconds. */
 enum { RESERVE_MS = 4000, STEP_MS_MAX = 60000, SEND_MS_MAX = 5000 };
@@ -36,8 +37,12 @@ static int run_step(const struct vrms_vm *vm, const char *step, const char *argu
 		return vrms_error_set(error, -EIO, "%s", vrms_child_last_line(result.errors));
 	}
 	if (doubt != NULL && doubt[0] != '\0') {
-		vrms_log(LOG_WARNING, "%s: the firmware state may be blank or old: %s",
-			 vrms_vm_name(vm), doubt);
+		const struct vrms_format warning =
+		    vrms_format("%s: the firmware state may be blank or old: %s", vrms_vm_name(vm),
+				doubt);
+
+		vrms_log(LOG_WARNING, "%s", warning.text);
+		vrms_lvm_note("firmware", warning.text);
 	}
 	return 0;
 }
