@@ -52,7 +52,7 @@ int vrms_guest_describe(const struct vrms_workspace *workspace, bool is_first, c
 	const struct vrms_recovery_vm *vm = workspace->vm;
 	const struct vrms_definition disks = {.disks = vm->disks, .disk_count = vm->disk_count};
 	struct vrms_restored_vm restored VRMS_CLEANUP(vrms_restored_vm_done) = {
-	    .old_state = is_first ? VRMS_VM_STATE_REFUSE : VRMS_VM_STATE_KEEP,
+	    .old_state = is_first ? VRMS_VM_STATE_REFUSE_FILE : VRMS_VM_STATE_KEEP,
 	    .sanitizer = {workspace->recovery->sanitizer.is_trusted,
 			  is_first ? workspace->recovery->sanitizer.note : NULL},
 	};

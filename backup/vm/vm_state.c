@@ -57,6 +57,17 @@ struct work {
 	bool is_writing; /* Otherwise everything is only read and checked. */
 };
 
+/* A restore replaces the part on all hosts, also where libvirt has no file of it. */
+static bool is_refused(const struct vrms_vm_state *state, const char *part, bool has_file)
+{
+	if (state->old != VRMS_VM_STATE_REFUSE) {
+		return has_file && state->old == VRMS_VM_STATE_REFUSE_FILE;
+	}
+	json_auto_t *record = vrms_firmware_record_load(state->uuid);
+
+	return has_file || json_object_get(json_object_get(record, "parts"), part) != NULL;
+}
+
 static int put_file(const struct work *work, const char *name, const char *path,
 		    struct vrms_error *error)
 {
@@ -67,7 +78,7 @@ static int put_file(const struct work *work, const char *name, const char *path,
 	if (part == NULL || (is_there && work->state->old == VRMS_VM_STATE_KEEP)) {
 		return 0;
 	}
-	if (!work->is_writing && is_there && work->state->old == VRMS_VM_STATE_REFUSE) {
+	if (!work->is_writing && is_refused(work->state, name, is_there)) {
 		return vrms_error_set(error, -EEXIST, "'%s' is there (--overwrite)", path);
 	}
 	int rc = vrms_restore_read(work->repository, part, &data, error);

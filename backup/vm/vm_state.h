@@ -12,7 +12,13 @@
  * point, or NULL when there is no such file. */
 const char *vrms_vm_state_find_tpm(const struct vrms_item *item, char ret_path[PATH_MAX]);
 
-enum vrms_vm_state_old { VRMS_VM_STATE_KEEP, VRMS_VM_STATE_REFUSE, VRMS_VM_STATE_REPLACE };
+enum vrms_vm_state_old {
+	VRMS_VM_STATE_KEEP,
+	VRMS_VM_STATE_REFUSE,      /* Neither this host nor the cluster may have a state. */
+	VRMS_VM_STATE_REFUSE_FILE, /* The cluster's copy may be replaced, because its disks are
+				      lost. */
+	VRMS_VM_STATE_REPLACE,
+};
 
 struct vrms_vm_state {
 	const char *nvram;          /* where its UEFI variables go; NULL: it has none */

@@ -56,6 +56,21 @@ newest_files_are_taken_up() {
 	has_mark node2 last
 }
 
+# The point has the mark "more", and the cluster has "last".
+old_point_replaces_nothing_unasked() {
+	local said
+	contains "the events" "$(ASK=node2 vrms events)" "may be blank or old"
+	vrms vm stop win
+	in_node node1 rm -f "$VARIABLES" "$TPM"
+	! said=$(backup restore win --repository /srv/backup --define --disk vda=/srv/other.qcow2 2>&1) ||
+		fail "the restore needs no --overwrite"
+	contains "the refusal" "$said" "win_VARS.fd' is there"
+	backup boot win --repository /srv/backup --output /srv/booted --trust
+	in_node node1 virsh destroy win
+	vrms vm start win
+	has_mark node2 last
+}
+
 silent_owner_prevents_a_start() {
 	local said
 	stop_vrmsd node2
@@ -177,6 +192,7 @@ run_case set_up "a VM with UEFI and a TPM is added on a volume, without a warnin
 run_case changes_are_copied "each change reaches the other hosts, also after a migration"
 run_case stopped_vm_is_read_anywhere "a backup and a clone of the stopped VM have its state on any host"
 run_case newest_files_are_taken_up "a VM of an earlier release starts with the newest files of any host"
+run_case old_point_replaces_nothing_unasked "neither a restore nor a boot on another host replaces the state unasked"
 run_case silent_owner_prevents_a_start "a start is refused while the VM's last host cannot be asked"
 run_case force_allows_one_start "an administrator can allow one such start"
 run_case last_host_needs_no_vrmsd "the VM restarts on its last host although vrmsd has ended there"
