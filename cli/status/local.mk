@@ -17,7 +17,10 @@ vrms_SOURCES += \
 	cli/status/losses.c cli/status/losses.h \
 	cli/status/losses_merge.c \
 	cli/status/node.c \
+	cli/status/problem_list.c cli/status/problem_list.h \
 	cli/status/problems.c \
+	cli/status/problems_hosts.c \
+	cli/status/problems_vms.c \
 	cli/status/repository.c cli/status/repository.h \
 	cli/status/rows.h \
 	cli/status/rows_answers.c \
