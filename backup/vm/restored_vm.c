@@ -9,6 +9,7 @@
 #include "backup/vm/definition_xml.h"
 #include "common/remote_hosts.h"
 #include "common/alloc.h"
+#include "hypervisor/firmware_files.h"
 
 void vrms_restored_vm_done(struct vrms_restored_vm *restored_vm)
 {
@@ -181,7 +182,7 @@ static int choose_nvram(struct vrms_restored_vm *restored_vm, const struct vrms_
 		restored_vm->nvram = vrms_xstrdup(old->name);
 	} else { /* Source: libvirt, qemuDomainNVRAMPathFormat(). */
 		restored_vm->nvram =
-		    vrms_xasprintf("/var/lib/libvirt/qemu/nvram/%s_VARS.%s", restored_vm->vm,
+		    vrms_xasprintf(VRMS_NVRAM_FOLDER "/%s_VARS.%s", restored_vm->vm,
 				   strcmp(saved->format, "qcow2") == 0 ? "qcow2" : "fd");
 	}
 	return 0;

@@ -16,6 +16,7 @@
 #include "hypervisor/firmware_files.h"
 #include "hypervisor/local_path.h"
 #include "common/host.h"
+#include "common/word_list.h"
 #include "quorum/api/ipc.h"
 
 enum { BRIDGE_VLANS_SINCE = 11000000 }; /* libvirt 11.0 */
@@ -127,23 +128,20 @@ static void check_vlan(struct vrms_request_call *call, const xmlNode *card)
 	const xmlNode *network = xmlDocGetRootElement(document);
 	const char *bridge = vrms_xml_get(vrms_xml_child(network, "bridge"), "name")
 				 ?: vrms_xml_get(source, "bridge");
-	char *filters VRMS_CLEANUP(vrms_freep) = NULL;
 	unsigned long version = 0;
 
 	if (bridge == NULL || vrms_xml_child(card, "virtualport") != NULL ||
 	    vrms_xml_search(network, "virtualport", "type", "openvswitch") != NULL) {
 		return;
 	}
-	const struct vrms_format path =
-	    vrms_format("/sys/class/net/%s/bridge/vlan_filtering", bridge);
+	char *filters VRMS_CLEANUP(vrms_freep) =
+	    vrms_file_load(PATH_MAX, "/sys/class/net/%s/bridge/vlan_filtering", bridge);
 
 	if (virConnectGetLibVersion(call->connection, &version) == 0 &&
 	    version < BRIDGE_VLANS_SINCE) {
 		add_problem(call, "network",
 			    vrms_format("a VLAN on the bridge %s needs libvirt 11.0", bridge).text);
-	} else if (!vrms_field_true(call->request, "afar") &&
-		   (vrms_file_read(path.text, PATH_MAX, &filters, NULL, NULL) < 0 ||
-		    filters[0] != '1')) {
+	} else if (!vrms_field_true(call->request, "afar") && !vrms_starts_with(filters, "1")) {
 		add_problem(
 		    call, "network",
 		    vrms_format("a VLAN on the bridge %s needs vlan_filtering", bridge).text);

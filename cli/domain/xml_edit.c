@@ -147,9 +147,8 @@ void vrms_xml_edit_set_sizes(struct vrms_xml_edit *definition, uint64_t memory_m
 	vrms_xml_remove_all(cpu, "topology");
 	vrms_xml_remove_all(cpu, "numa");
 	set_memory(root, "memory", memory_mib);
-	vrms_xml_set(vrms_xml_set_text(vrms_xml_ensure(root, "vcpu"),
-				       vrms_format("%" PRId64, most).text),
-		     "current", vrms_format("%" PRId64, cpu_count).text);
+	vrms_xml_set(put(root, "vcpu", vrms_format("%" PRId64, most).text), "current",
+		     vrms_format("%" PRId64, cpu_count).text);
 	vrms_xml_add(cpu, "topology", "sockets", vrms_format("%" PRId64, most / cores).text,
 		     "cores", vrms_format("%" PRId64, cores).text, "threads", "1", NULL);
 	if (cores == most && memory_mib >= GROWING_MIB_MIN && memory_mib < GROWN_MIB_MAX) {

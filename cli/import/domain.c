@@ -106,21 +106,19 @@ static void place(struct builder *builder, xmlNode *device, int slot)
 static void add_proxmox_buses(struct builder *builder)
 {
 	const struct vrms_import_description *vm = builder->vm;
+	xmlNode *devices = builder->definition->devices;
 
 	for (int function = 0; function < 4; function++) {
-		xmlNode *address =
-		    vrms_pci_add_address(vrms_pci_add_controller(builder->definition->devices,
-								 "pcie-root-port", function + 1),
-					 0, 0x1c, function);
+		xmlNode *port = vrms_pci_add_controller(devices, "pcie-root-port", function + 1);
+		xmlNode *address = vrms_pci_add_address(port, 0, 0x1c, function);
 
 		vrms_xml_set(address, "multifunction", function == 0 ? "on" : NULL);
 	}
-	vrms_pci_add_address(vrms_pci_add_controller(builder->definition->devices,
-						     "dmi-to-pci-bridge", PROXMOX_BUS - 1),
-			     0, 0x1e, 0);
-	vrms_pci_add_address(vrms_pci_add_controller(builder->definition->devices, "pci-bridge",
-						     PROXMOX_BUS),
-			     PROXMOX_BUS - 1, 1, 0);
+	xmlNode *outer = vrms_pci_add_controller(devices, "dmi-to-pci-bridge", PROXMOX_BUS - 1);
+	xmlNode *inner = vrms_pci_add_controller(devices, "pci-bridge", PROXMOX_BUS);
+
+	vrms_pci_add_address(outer, 0, 0x1e, 0);
+	vrms_pci_add_address(inner, PROXMOX_BUS - 1, 1, 0);
 	for (size_t i = 0; i < vm->card_count; i++) {
 		builder->is_taken[vm->cards[i].pci_slot % SLOT_COUNT] = true;
 	}

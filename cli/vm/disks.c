@@ -268,7 +268,7 @@ static int plan_copy(struct vrms_task *task, struct vrms_xml_edit *definition,
 static bool is_in_libvirts_folder(const json_t *nvram)
 {
 	return vrms_field_true(nvram, "local") &&
-	       fnmatch("/var/lib/libvirt/qemu/nvram/*", vrms_field_text(nvram, "name"), 0) == 0;
+	       fnmatch(VRMS_NVRAM_FOLDER "/*", vrms_field_text(nvram, "name"), 0) == 0;
 }
 
 /* Returns a path for UEFI variables beside the disk, or NULL if that is no file. */

@@ -224,12 +224,12 @@ int vrms_edit_devices(struct vrms_task *task, struct vrms_plug *plug,
 {
 	const xmlNode *first = vrms_hardware_next_disk(definition->devices, NULL);
 	const char *boot = vrms_task_text(task, "%s", vrms_hardware_target(first));
-	struct editor editor = {task,
-				plug,
-				definition,
-				plan,
-				growth,
-				vrms_machine_os_is(task, "win"),
+	struct editor editor = {.task = task,
+				.plug = plug,
+				.definition = definition,
+				.plan = plan,
+				.growth = growth,
+				.lacks_virtio = vrms_machine_os_is(task, "win"),
 				.has_addresses = true};
 
 	if (vrms_vm_options(task)->os == NULL && first != NULL) {

@@ -1,15 +1,21 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/vm/from_running.h"
 
+#include "cli/domain/hardware.h"
 #include "cli/domain/hosts.h"
 #include "hypervisor/drift.h"
+
+static bool runs_in_cluster(const struct vrms_managed_vm *vm)
+{
+	return vm->id != NULL && vm->host != NULL && !vrms_managed_vm_is(vm, "lost");
+}
 
 json_t *vrms_from_running_ask(struct vrms_task *task, const struct vrms_managed_vm *vm,
 			      const char *defined, bool marks)
 {
 	json_t *answer = NULL;
 
-	if (vm->id == NULL || vm->host == NULL || vrms_managed_vm_is(vm, "lost")) {
+	if (!runs_in_cluster(vm)) {
 		return NULL;
 	}
 	json_t *request = json_pack("{ss ss* ss* sb}", "verb", "drift", "config", vm->config, "xml",
@@ -42,26 +48,12 @@ static void take_source(xmlNode *device, const xmlNode *live)
 	}
 }
 
-static xmlNode *find_scsi_controller(const xmlNode *devices, const char *index)
-{
-	VRMS_XML_FOR_EACH (controller, devices, "controller") {
-		if (vrms_xml_has(controller, "type", "scsi") &&
-		    strcmp(vrms_xml_get(controller, "index") ?: "0", index) == 0) {
-			return controller;
-		}
-	}
-	return NULL;
-}
-
 /* For a SCSI disk without its controller, libvirt would add one of the default model. */
 static void add_device(xmlNode *devices, const xmlNode *live)
 {
-	const char *index = vrms_xml_get(vrms_xml_child(live, "address"), "controller") ?: "0";
-
 	vrms_xml_add_copy(devices, live);
-	if (vrms_xml_has(vrms_xml_child(live, "target"), "bus", "scsi") &&
-	    find_scsi_controller(devices, index) == NULL) {
-		vrms_xml_add_copy(devices, find_scsi_controller(live->parent, index));
+	if (vrms_hardware_scsi_of(devices, live) == NULL) {
+		vrms_xml_add_copy(devices, vrms_hardware_scsi_of(live->parent, live));
 	}
 }
 
@@ -127,7 +119,7 @@ static int take_parts(struct vrms_task *task, const struct vrms_drift *drift)
 int vrms_from_running_take(struct vrms_task *task, const struct vrms_managed_vm *vm,
 			   const struct vrms_xml_edit *old, struct vrms_xml_edit *new)
 {
-	if (vm->id == NULL || vm->host == NULL || vrms_managed_vm_is(vm, "lost")) {
+	if (!runs_in_cluster(vm)) {
 		return vrms_error_set(task->error, -EINVAL,
 				      "--from-running: %s does not run in the cluster; without the "
 				      "option, an editor opens its definition",

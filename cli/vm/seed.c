@@ -15,6 +15,7 @@
 #include "cli/domain/pci.h"
 #include "cli/vm/disks.h"
 #include "common/alloc.h"
+#include "common/array.h"
 #include "common/file.h"
 #include "common/format.h"
 #include "common/parse.h"
@@ -36,7 +37,7 @@ bool vrms_seed_is_asked(const struct vrms_vm_options *options)
 bool vrms_seed_remove(struct vrms_xml_edit *definition)
 {
 	VRMS_XML_FOR_EACH (disk, definition->devices, "disk") {
-		if (strcmp(vrms_xml_text(vrms_xml_child(disk, "serial")) ?: "", SERIAL) == 0) {
+		if (vrms_text_is(vrms_xml_text(vrms_xml_child(disk, "serial")), SERIAL)) {
 			vrms_xml_remove(disk);
 			return true;
 		}
@@ -246,8 +247,7 @@ static int add_network_config(struct vrms_task *task, const xmlNode *devices, js
 static int choose_path(struct vrms_task *task, const struct vrms_domain_xml *domain,
 		       const char **ret_path)
 {
-	for (size_t i = 0; i < domain->drive_count; i++) {
-		const struct vrms_domain_drive *drive = &domain->drives[i];
+	VRMS_EACH_IN (drive, domain->drives, domain->drive_count) {
 		struct vrms_lv lv;
 
 		if (!vrms_xml_edit_owns_disk(drive)) {

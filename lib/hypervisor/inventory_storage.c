@@ -8,6 +8,7 @@
 #include "common/word_list.h"
 #include "common/xml_read.h"
 #include "hypervisor/domain_xml.h"
+#include "hypervisor/firmware_files.h"
 #include "hypervisor/image_header.h"
 #include "hypervisor/inventory_parts.h"
 
@@ -309,7 +310,7 @@ void vrms_inventory_read_nvram(struct vrms_inventory *inventory, struct vrms_ite
 		name_source(inventory, &item, source);
 	} else if (item.name[0] == '\0') {
 		item.is_default = true;
-		item.name = TEXT("/var/lib/libvirt/qemu/nvram/%s_VARS.%s",
+		item.name = TEXT(VRMS_NVRAM_FOLDER "/%s_VARS.%s",
 				 content_of(inventory, vrms_xml_child(os->parent, "name")),
 				 strcmp(item.format, "qcow2") == 0 ? "qcow2" : "fd");
 	}
@@ -333,7 +334,7 @@ void vrms_inventory_read_tpm(struct vrms_inventory *inventory, struct vrms_item 
 		   vrms_uuid_normalise(content_of(inventory, vrms_xml_child(domain, "uuid")),
 				       uuid) == 0) {
 		item.is_default = true;
-		item.name = TEXT("/var/lib/libvirt/swtpm/%s", uuid);
+		item.name = TEXT(VRMS_SWTPM_FOLDER "/%s", uuid);
 	}
 	vrms_inventory_put(inventory, item);
 }
