@@ -54,6 +54,31 @@ static const struct vrms_command_word words[] = {
     {NULL},
 };
 
+static vrms_command_rows *const parts[] = {
+    vrms_cluster_rows,
+    vrms_setup_rows,
+    vrms_setup_report_rows,
+    vrms_status_rows,
+    vrms_vm_rows,
+    vrms_storage_rows,
+    vrms_doctor_rows,
+    vrms_fence_rows,
+    vrms_planning_rows,
+    vrms_roll_rows,
+    vrms_site_rows,
+    vrms_daemon_rows,
+    vrms_events_rows,
+    vrms_metrics_rows,
+    vrms_notify_rows,
+    vrms_san_rows,
+    backup_rows,
+    vrms_leave_rows,
+    vrms_answer_rows,
+    vrms_relay_rows,
+    vrms_firmware_rows,
+    NULL,
+};
+
 int main(int argc, char **argv)
 {
 	static const struct vrms_command_group groups[] = {
@@ -63,30 +88,6 @@ int main(int argc, char **argv)
 	    {"Setting up", "cluster setup report fence storage notify metrics leave"},
 	    {"Failure detection", "tune announce san"},
 	    {NULL},
-	};
-	static vrms_command_rows *const parts[] = {
-	    vrms_cluster_rows,
-	    vrms_setup_rows,
-	    vrms_setup_report_rows,
-	    vrms_status_rows,
-	    vrms_vm_rows,
-	    vrms_storage_rows,
-	    vrms_doctor_rows,
-	    vrms_fence_rows,
-	    vrms_planning_rows,
-	    vrms_roll_rows,
-	    vrms_site_rows,
-	    vrms_daemon_rows,
-	    vrms_events_rows,
-	    vrms_metrics_rows,
-	    vrms_notify_rows,
-	    vrms_san_rows,
-	    backup_rows,
-	    vrms_leave_rows,
-	    vrms_answer_rows,
-	    vrms_relay_rows,
-	    vrms_firmware_rows,
-	    NULL,
 	};
 	static const struct vrms_command command = {
 	    .name = "vrms",

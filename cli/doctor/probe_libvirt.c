@@ -346,6 +346,23 @@ static json_t *describe_host_cpu(virConnectPtr connection)
 			 "cpu_features", digest_of(vrms_field_text(answer, "cpu")));
 }
 
+/* Records what this host lacks for the VM, with regard to what its agent provides at the start. */
+static void add_resource_fit(const struct vrms_probe_call *call, int vm, virConnectPtr connection,
+			     const char *text, json_t *row)
+{
+	const char *starts = vrms_cib_param(call->cib, vm, call->node, "start_resources");
+
+	add_fit(connection, text, vrms_cib_is_true(starts, false), row);
+	if (vrms_field_has(row, "disk") &&
+	    strcmp(vrms_cib_resource(call->cib, vm)->provider ?: "", "vrms") == 0) {
+		separate_missing_cd(connection, text, vrms_cib_is_true(starts, false), row);
+	}
+	if (vrms_cib_param(call->cib, vm, call->node, "backingfile") != NULL) {
+		json_object_del(row, "disk"); /* the agent creates the disk at the start */
+		json_object_del(row, "unshared");
+	}
+}
+
 static json_t *describe_definition(const struct vrms_probe_call *call, int vm,
 				   virConnectPtr connection, json_t *host_cpu,
 				   struct vrms_inventory *inventory)
@@ -371,19 +388,9 @@ static json_t *describe_definition(const struct vrms_probe_call *call, int vm,
 				    vrms_drift_query(connection, definition.domain->name, path,
 						     text, false));
 	}
-	const char *starts = vrms_cib_param(call->cib, vm, call->node, "start_resources");
-
 	add_cpu(connection, definition.root, host_cpu, row);
 	add_hardware(&definition, row);
-	add_fit(connection, text, vrms_cib_is_true(starts, false), row);
-	if (vrms_field_has(row, "disk") &&
-	    strcmp(vrms_cib_resource(call->cib, vm)->provider ?: "", "vrms") == 0) {
-		separate_missing_cd(connection, text, vrms_cib_is_true(starts, false), row);
-	}
-	if (vrms_cib_param(call->cib, vm, call->node, "backingfile") != NULL) {
-		json_object_del(row, "disk"); /* the agent creates the disk at the start */
-		json_object_del(row, "unshared");
-	}
+	add_resource_fit(call, vm, connection, text, row);
 	if (read_inventory(connection, text, inventory) < 0) {
 		return row;
 	}

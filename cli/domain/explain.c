@@ -268,12 +268,11 @@ static struct vrms_cause first_mode(const struct mode *rows, size_t count, const
 		}
 		if (row->holds) {
 			bool takes_name = row->fix != NULL && row->fix[strlen(row->fix) - 1] == ' ';
+			struct vrms_format fix =
+			    vrms_format("%s%s", row->fix ?: "",
+					takes_name ? vrms_format_argument(name).text : "");
 
-			return (struct vrms_cause){vrms_format("%s", row->text),
-						   vrms_format("%s%s", row->fix ?: "",
-							       takes_name
-								   ? vrms_format_argument(name).text
-								   : "")};
+			return (struct vrms_cause){vrms_format("%s", row->text), fix};
 		}
 	}
 	return (struct vrms_cause){0};

@@ -208,7 +208,10 @@ const char *vrms_hardware_key(const xmlNode *device)
 
 xmlNode *vrms_hardware_find_device(const xmlNode *devices, const char *key)
 {
-	return key[0] == '\0' ? NULL : vrms_hardware_find_disk(devices, key) ?: find_card(devices, key);
+	if (key[0] == '\0') {
+		return NULL;
+	}
+	return vrms_hardware_find_disk(devices, key) ?: find_card(devices, key);
 }
 
 xmlNode *vrms_hardware_scsi_of(const xmlNode *devices, const xmlNode *device)

@@ -411,21 +411,15 @@ static int add_vms(json_t *timeline, const json_t *loss, json_int_t zero_ms)
 	return missing;
 }
 
-static json_t *make_timeline(const json_t *loss)
+/* `missing` is the number of VMs that do not run again. */
+static struct vrms_format summarize(const json_t *timeline, const json_t *loss, int missing)
 {
-	json_int_t unheard = vrms_field_int(loss, "members") -
-			     (json_int_t)json_object_size(json_object_get(loss, "witnesses"));
-	json_t *timeline = json_pack("{s:s, s:s, s:b, s:n, s:I, s:[], s:[]}", "host",
-				     vrms_field_text(loss, "host"), "why", find_why(loss), "fenced",
-				     step_of(loss, "fenced") != NULL, "down_ms", "journals_missing",
-				     unheard > 0 ? unheard : 0, "steps", "vms");
-	json_int_t zero_ms = add_steps(timeline, loss), answered_ms = 0;
-	int missing = add_vms(timeline, loss, zero_ms), waiting = 0, answered = 0;
+	json_int_t answered_ms = 0;
+	int waiting = 0, answered = 0;
 	int again = (int)json_array_size(json_object_get(timeline, "vms")) - missing;
 	struct vrms_format text =
 	    vrms_format("%s %s", vrms_field_text(loss, "host"), find_why(loss));
 
-	add_wait(timeline, loss, zero_ms);
 	if (again > 0) {
 		vrms_format_append(&text, "; %s ran again after %s",
 				   vrms_format_vm_count(again).text,
@@ -449,12 +443,27 @@ static json_t *make_timeline(const json_t *loss)
 		vrms_format_append(&text, "; %s not seen to start",
 				   vrms_format_vm_count(missing - waiting).text);
 	}
+	return text;
+}
+
+static json_t *make_timeline(const json_t *loss)
+{
+	json_int_t unheard = vrms_field_int(loss, "members") -
+			     (json_int_t)json_object_size(json_object_get(loss, "witnesses"));
+	json_t *timeline = json_pack("{s:s, s:s, s:b, s:n, s:I, s:[], s:[]}", "host",
+				     vrms_field_text(loss, "host"), "why", find_why(loss), "fenced",
+				     step_of(loss, "fenced") != NULL, "down_ms", "journals_missing",
+				     unheard > 0 ? unheard : 0, "steps", "vms");
+	json_int_t zero_ms = add_steps(timeline, loss);
+	int missing = add_vms(timeline, loss, zero_ms);
+
+	add_wait(timeline, loss, zero_ms);
 	vrms_field_set_int(timeline, "at_ms", vrms_field_int(loss, "at_ms") + zero_ms);
 	vrms_field_copy(timeline, loss, "ring");
 	VRMS_EACH_MEMBER (name, number, json_object_get(loss, "rings")) {
 		json_array_append(vrms_field_need(timeline, "ring_numbers", json_array), number);
 	}
-	vrms_field_set_text(timeline, "text", text.text);
+	vrms_field_set_text(timeline, "text", summarize(timeline, loss, missing).text);
 	return timeline;
 }
 

@@ -192,10 +192,10 @@ static int apply_options(struct vrms_task *task, struct vrms_revision *revision)
 
 static bool asks_for_hardware(const struct vrms_vm_options *options)
 {
-	return options->memory_bytes > 0 || options->cpu_count > 0 ||
-	       options->disks.count + options->nets.count + options->isos.count +
-		       options->removals.count >
-		   0 ||
+	size_t devices = options->disks.count + options->nets.count + options->isos.count +
+			 options->removals.count;
+
+	return options->memory_bytes > 0 || options->cpu_count > 0 || devices > 0 ||
 	       options->virtio || options->no_virtio || options->os != NULL ||
 	       options->firmware != NULL || options->virt_type != NULL || options->tpm ||
 	       options->no_watchdog || options->no_agent;

@@ -222,6 +222,31 @@ static int remove_definition(struct vrms_task *task, const char *name)
 	return rc;
 }
 
+/* Removes the VM, and deletes the planned files and the firmware state that goes with them. */
+static int carry_out(struct vrms_task *task, struct vrms_managed_vm *vm,
+		     const struct vrms_xml_edit *definition, json_t *paths)
+{
+	struct vrms_firmware_files files;
+	bool loses_state = loses_firmware_state(task, definition, paths, &files);
+	int rc = save_definition(task, vm->name, vm->config, definition->text);
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = remove_vm(task, vm);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_disks_delete(task, paths);
+	if (rc == 0 && loses_state && !task->options.dry_run) {
+		const char *nvram =
+		    vrms_field_lists(paths, files.nvram.text) ? files.nvram.text : "";
+
+		rc = vrms_firmware_remove(files.id.uuid, nvram, task->error);
+	}
+	return rc;
+}
+
 int vrms_work_remove(struct vrms_task *task)
 {
 	struct vrms_xml_edit definition VRMS_CLEANUP(vrms_xml_edit_done) = {0};
@@ -245,24 +270,7 @@ int vrms_work_remove(struct vrms_task *task)
 	if (rc < 0) {
 		return rc;
 	}
-	struct vrms_firmware_files files;
-	bool loses_state = loses_firmware_state(task, &definition, paths, &files);
-
-	rc = save_definition(task, vm->name, vm->config, definition.text);
-	if (rc < 0) {
-		return rc;
-	}
-	rc = remove_vm(task, vm);
-	if (rc < 0) {
-		return rc;
-	}
-	rc = vrms_disks_delete(task, paths);
-	if (rc == 0 && loses_state && !task->options.dry_run) {
-		const char *nvram =
-		    vrms_field_lists(paths, files.nvram.text) ? files.nvram.text : "";
-
-		rc = vrms_firmware_remove(files.id.uuid, nvram, task->error);
-	}
+	rc = carry_out(task, vm, &definition, paths);
 	if (rc < 0) {
 		return rc;
 	}
