@@ -15,9 +15,9 @@
 #include "common/utf8.h"
 #include "quorum/api/ipc.h"
 
-/* These command lines change nothing without an option such as --apply, except that "schedule run"
- * does what is due at every tick of its timer.  A new command is recorded until it is listed here.
- */
+/* These commands are not recorded, because they change nothing without an option such as --apply.
+ * "schedule run" is listed because a timer keeps running it.  A new command is recorded until it is
+ * listed here. */
 static const char *const unrecorded[] = {
     "vrms @(status|top|report|failovers|events|explain|metrics|doctor explain|tune status) *",
     "vrms @(node|vm|storage|notify|san) @(list|show|console|export|snapshots|points|log) *",

@@ -32,7 +32,7 @@ VRMS_MUST_CHECK int vrms_firmware_send(const struct vrms_firmware_files *files, 
 enum vrms_firmware_fetch {
 	VRMS_FIRMWARE_READ,
 	VRMS_FIRMWARE_START, /* This host also becomes the owner. */
-	VRMS_FIRMWARE_FORCE, /* So it does, and neither this fetch nor the next start is refused. */
+	VRMS_FIRMWARE_FORCE, /* This host becomes the owner, and no silent host stops a start. */
 };
 
 /* Puts the newest state of a stopped VM into libvirt's files of this host.

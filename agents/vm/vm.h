@@ -112,9 +112,8 @@ VRMS_MUST_CHECK int vrms_vm_look_patiently(struct vrms_vm *vm, int64_t deadline_
 /* True for the error of a call that libvirt has got, and has not said what came of. */
 bool vrms_vm_may_still_happen(int rc);
 
-/* The domain as libvirt has it, which config may not; the caller frees it.  NULL: libvirt does not
- * say.
- * The caller also gets and frees its text, unless ret_text is NULL. */
+/* Returns the domain as libvirt has it, which may differ from config, or NULL if it cannot be read.
+ * The caller frees it.  Unless ret_text is NULL, the caller also gets and frees its XML. */
 struct vrms_domain_xml *vrms_vm_read_domain(struct vrms_vm *vm, const char *uuid, char **ret_text);
 
 /* Where a drive lies on this host: its path, or that of its volume in a storage pool.

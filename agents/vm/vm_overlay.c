@@ -287,8 +287,8 @@ static bool note_merged(struct vrms_vm *vm, const struct vrms_domain_drive *name
 }
 
 /* Notes a disk that has left the source in `config` without a snapshot, and forgets that when the
- * disk has returned.  A link that leads into the running chain says enough already.  A new link is
- * dated ahead, because a copy back to the file writes to it long before that copy is complete. */
+ * disk has returned.  A link that leads into the running disk's backing chain is kept.  A new link
+ * is dated ahead, because a copy back to the file writes to it long before it is complete. */
 static void note_moved(struct vrms_vm *vm, const struct vrms_drift *drift,
 		       const struct vrms_domain_drive *named, const struct vrms_domain_drive *known,
 		       json_t *record)

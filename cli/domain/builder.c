@@ -112,9 +112,7 @@ xmlNode *vrms_builder_add_disk_on(struct vrms_xml_edit *definition,
 	return element;
 }
 
-/* The drive gets a SCSI target of its own, because libvirt and the import put disks on the target
- * 0.
- */
+/* The drive gets its own SCSI target, because libvirt and the import put disks on target 0. */
 static void place_on_virtio_scsi(xmlNode *drive, int target)
 {
 	const xmlNode *controller =

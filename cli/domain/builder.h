@@ -18,6 +18,8 @@
 
 #include "cli/domain/xml_edit.h"
 
+enum { VRMS_BUILDER_DISKS_MAX = 26 }; /* The builder names targets with one letter. */
+
 struct vrms_builder_model {
 	const char *name, *type, *arch, *machine_type; /* The type is "kvm" or "qemu". */
 	const xmlNode *cpu; /* a <cpu> with the processor's model, or NULL for QEMU's default */
@@ -47,9 +49,7 @@ xmlNode *vrms_builder_add_disk_on(struct vrms_xml_edit *definition,
 /* Does the same, but chooses the bus, and the next free target if disk->target is NULL.  A target
  * has one letter.  `is_windows` selects devices for which the installer of Windows has drivers.  A
  * CD goes on virtio-scsi, whose controller is added if need be, unless the VM boots without virtio.
- * So does a disk sdX of a VM that boots from virtio-scsi.
- */
-enum { VRMS_BUILDER_DISKS_MAX = 26 };
+ * So does a disk sdX of a VM that boots from virtio-scsi. */
 xmlNode *vrms_builder_add_disk(struct vrms_xml_edit *definition,
 			       const struct vrms_xml_edit_disk *disk, bool is_windows);
 

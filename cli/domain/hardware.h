@@ -28,12 +28,13 @@ xmlNode *vrms_hardware_next_disk(const xmlNode *devices, const xmlNode *previous
 const char *vrms_hardware_target(const xmlNode *disk);
 xmlNode *vrms_hardware_find_disk(const xmlNode *devices, const char *target);
 
+enum { VRMS_HARDWARE_LETTERS = 26 };
+
 struct vrms_target_name {
 	char text[8];
 };
 
 /* Returns "sda" for the letter 's' and the index 0, and "sdaa" for the index 26. */
-enum { VRMS_HARDWARE_LETTERS = 26 };
 struct vrms_target_name vrms_hardware_name_target(char letter, int index);
 
 /* Returns the SCSI controller with this index, or NULL. */
@@ -56,8 +57,8 @@ const char *vrms_hardware_card_model(const xmlNode *card);
  * the address to libvirt.  vrms_pci_copy_addresses() takes it from the running domain. */
 bool vrms_hardware_lacks_addresses(const struct vrms_xml_edit *definition);
 
-/* The key of a disk is its target, and that of a card is its MAC address.  Others have the key "".
- */
+/* A device's key is the target of a disk, the MAC address of a card, and otherwise "".  The second
+ * function returns the device with that key, or NULL. */
 const char *vrms_hardware_key(const xmlNode *device);
 xmlNode *vrms_hardware_find_device(const xmlNode *devices, const char *key);
 

@@ -13,8 +13,7 @@ enum {
 	/* The chipset and the screen have the slots before this one, and on q35 the slot 31. */
 	FIRST_SLOT = 3,
 	LAST_SLOT = 30,
-	/* libvirt puts the root ports of q35 into the lowest slots, in the order of their indexes.
-	 */
+	/* libvirt puts q35's root ports into the lowest slots, ordered by their indexes. */
 	FIRST_BUILT_IN_SLOT = 16,
 };
 
@@ -188,8 +187,9 @@ static bool agrees(const xmlNode *defined, const xmlNode *live, const char *name
 	       vrms_xml_has(live, name, vrms_xml_get(defined, name));
 }
 
-/* A running card on a network of libvirt may show another type.  The model of a controller with an
- * index may have been changed for the next start. */
+/* Returns the device's twin, which is the same device in the running domain, or NULL.  A running
+ * card on a network of libvirt may show another type.  The model of a controller with an index may
+ * have been changed for the next start. */
 static xmlNode *find_twin(const xmlNode *running, const xmlNode *device)
 {
 	if (vrms_hardware_key(device)[0] != '\0') {
@@ -225,7 +225,8 @@ static void copy_address(xmlNode *device, const xmlNode *twin)
 	}
 }
 
-/* Treats the devices that have a key or an index, or the others.  Each twin leaves `running`. */
+/* Copies the addresses of the devices that have a key or an index if are_named is set, and else
+ * those of the others.  Each twin is removed from `running`, so that it matches only once. */
 static void copy_from_twins(xmlNode *devices, xmlNode *running, bool are_named)
 {
 	VRMS_XML_FOR_EACH (device, devices, NULL) {

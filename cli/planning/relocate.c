@@ -152,8 +152,7 @@ static int look(const struct course *course, json_t *attempts, bool *ret_arrived
 	}
 	int closed = vrms_cib_find_node(now.live, course->empty);
 
-	/* The rehearsal gets here too, so an overridden standby is found before any VM has moved.
-	 */
+	/* The simulation gets here too, and finds an overridden standby before a VM moves. */
 	if (closed >= 0 && !vrms_cib_node(now.live, closed)->is_standby) {
 		return vrms_error_set(error, -EPERM,
 				      "a rule or a second standby attribute keeps %s out of "

@@ -6,8 +6,8 @@
 #include "hypervisor/start_mark.h"
 
 enum {
-	ANSWER_MS_MAX =
-	    3600000, /* A guest agent that connects later says nothing about the loss. */
+	/* A guest agent that connects later says nothing about the loss. */
+	ANSWER_MS_MAX = 3600000,
 	NAMES_SHOWN = 3,
 };
 

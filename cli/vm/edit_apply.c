@@ -31,7 +31,8 @@ static int write_definition(struct vrms_task *task, const struct vrms_revision *
 		return vrms_error_set(task->error, -ESTALE,
 				      "somebody else has changed the definition meanwhile");
 	}
-	/* Without the mark, the change may merely show as a warning. */
+	/* The mark of hypervisor/drift.h is updated first.  If that fails, the status may take
+	 * this edit for a change of the running domain. */
 	if (!task->options.dry_run &&
 	    vrms_from_running_ask(task, revision->vm, now.text, true) == NULL) {
 		vrms_error_clear(task->error);
@@ -195,8 +196,7 @@ static int redefine(struct vrms_task *task, struct vrms_revision *revision)
 		return rc;
 	}
 	rc = write_definition(task, revision);
-	/* The VM may have started from the old definition in between, and so have the device again.
-	 */
+	/* A VM that has started from the old definition meanwhile has the device again. */
 	return rc < 0 || task->options.dry_run
 		   ? rc
 		   : vrms_plug_remove(task, &revision->plug, &revision->old);

@@ -73,8 +73,7 @@ static int find_common_cpu(struct vrms_task *task, const char *type, const char 
 	return rc;
 }
 
-/* An emulated VM keeps QEMU's default, unless it is for Windows 11, which needs newer instructions.
- */
+/* An emulated VM keeps QEMU's default, except that Windows 11 needs newer instructions. */
 static xmlDoc *choose_cpu(struct vrms_task *task, const struct vrms_builder_model *model)
 {
 	const char *cpu = HOST_MODEL;

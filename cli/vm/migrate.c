@@ -8,8 +8,7 @@
 
 /* ---- the target */
 
-/* Returns whether the VM is on the target in the simulated CIB, and adds the reason if it is not.
- */
+/* Returns whether the simulated CIB has the VM on the target, and adds the reason if not. */
 static bool check_host(struct vrms_task *task, struct vrms_vm_move *move, const char *simulated)
 {
 	const struct vrms_cib *cib = task->cib;

@@ -81,8 +81,7 @@ int vrms_plug_read(struct vrms_task *task, struct vrms_plug *plug)
 
 /* ---- requests */
 
-/* Sends a request of vrms_request_plug().  Returns -ENOTSUP if the running domain cannot take it.
- */
+/* Sends a request to vrms_request_plug().  Returns -ENOTSUP if the domain cannot take it. */
 static int ask(struct vrms_task *task, struct vrms_plug *plug, const char *verb, const char *value)
 {
 	const struct vrms_managed_vm *vm = plug->vm;

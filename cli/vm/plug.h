@@ -13,8 +13,8 @@
 
 struct vrms_plug {
 	struct vrms_managed_vm *vm;
-	json_t
-	    *devices; /* the targets and MAC addresses that the command adds, and its CD drives */
+	/* The targets and MAC addresses that the command adds, and its CD drives. */
+	json_t *devices;
 	/* The running domain, which the caller frees.  It is empty if the VM is off or silent. */
 	struct vrms_xml_edit live;
 	const char *why_silent; /* why the domain of a VM that is not off cannot be read, or NULL */

@@ -269,8 +269,7 @@ char *vrms_drift_next_mark(const struct vrms_drift *drift, bool has_booted)
 
 /* ---- What a difference means */
 
-/* Returns whether the part is a writable disk on one side, whose source no disk of the other has.
- */
+/* Returns whether the part is a writable disk on `side` whose source `other` does not use. */
 static bool is_written_only_by(const struct vrms_drift *drift, const struct vrms_drift_part *part,
 			       int side, int other)
 {

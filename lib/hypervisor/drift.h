@@ -14,8 +14,8 @@
  *	a   The part still has the value with which it started, or on which both sides have agreed.
  *	s   The running domain has been seen with this value, and one side still has it.
  *	t   The domain has been transient on this host.  The part is "host".
- *	o   A domain that has always been persistent was first seen with this value.  These come
- *last.
+ *	o   A domain that has always been persistent was first seen with this value.
+ *	    These words come last.
  *
  * The module does no I/O.  hypervisor/drift_libvirt.h applies it to a domain of libvirt.
  *

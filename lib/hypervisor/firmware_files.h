@@ -28,8 +28,7 @@ extern const char *const vrms_firmware_parts[3];
 	for (const char *const *part = vrms_firmware_parts; \
 	     part < vrms_firmware_parts + VRMS_COUNT_OF(vrms_firmware_parts); part++)
 
-/* Returns the path of a part.  It is "" for the variables if `nvram` is not in libvirt's directory.
- */
+/* Returns the path of a part, or "" for variables outside libvirt's directory. */
 struct vrms_format vrms_firmware_path(const char *uuid, const char *nvram, const char *part);
 
 /* Returns whether the definition, which may be NULL, has a UUID and any such file. */

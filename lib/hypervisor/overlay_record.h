@@ -38,8 +38,7 @@ void vrms_overlay_record_remove(json_t *record, const char *target, unsigned ind
 void vrms_overlay_record_move(json_t *record, const char *target, const char *from, const char *to);
 void vrms_overlay_record_forget_move(json_t *record, const char *target);
 
-/* Returns -EINVAL with a text about the move and the ways out.  `note` says where it is recorded.
- */
+/* Returns -EINVAL with a text about the move and the ways out.  `note` names its record. */
 int vrms_overlay_refuse_moved(const char *from, const char *to, const char *note,
 			      struct vrms_error *error);
 

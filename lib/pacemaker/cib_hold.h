@@ -20,9 +20,7 @@
 #define VRMS_CIB_ABORT_PREFIX "vrms-abort-" /* the hold of release 0.3's agent */
 #define VRMS_CIB_OFF_PREFIX   "vrms-off-"   /* a ban that keeps the VM stopped for a time */
 #define VRMS_CIB_MOVE_PREFIX  "vrms-move-"  /* a constraint that moves the VM */
-#define VRMS_CIB_CRASH_PREFIX                                              \
-	"vrms-crash-" /* a short ban from the host where it keeps crashing \
-		       */
+#define VRMS_CIB_CRASH_PREFIX "vrms-crash-" /* a short ban of a VM that keeps crashing */
 
 /* The attribute of the agent's hold that says why the migration was aborted. */
 #define VRMS_CIB_ABORT_REASON "vrms-abort-reason"
