@@ -17,6 +17,7 @@ int vrms_lab_shutdown_prepare(struct vrms_error *error)
 				     "vrms-lab-init:reboot) kill -s USR1 1 ;;\n"
 				     "vrms-lab-init:*poweroff*) kill -s USR2 1 ;;\n"
 				     "*:reboot | *:*poweroff*) exit 1 ;;\n"
+				     "*:is-active?pacemaker.service) pidof -q pacemakerd ;;\n"
 				     "*) exec /bin/systemctl \"$@\" ;;\n"
 				     "esac\n";
 	int rc = vrms_file_mkdir_all(VRMS_LAB_STAND_INS, 0755, error);
