@@ -187,9 +187,11 @@ vrms_backup_SOURCES = \
 	backup/command/export_chain.c \
 	backup/command/restore_cluster.c backup/command/restore_cluster.h \
 	backup/command/restore_amend.c backup/command/restore_amend.h \
+	backup/command/restore_hold.c backup/command/restore_hold.h \
 	backup/command/restore_place.c backup/command/restore_place.h \
 	backup/command/restore_target.c backup/command/restore_target.h \
 	backup/command/restore_update.c backup/command/restore_update.h \
+	backup/command/restore_write.c backup/command/restore_write.h \
 	backup/command/main.c
 vrms_backup_LDADD  = $(BACKUP_SITE_LIBS) $(BACKUP_FILES_LIBS) $(LVM_LIBS) $(BACKUP_LIVE_LIBS) $(BACKUP_REMOTE_LIBS)
 

@@ -397,6 +397,14 @@ static const struct vrms_param params[] = {
 	.longdesc = "The value no excludes the VM. See vrms-balancer(8).",
     },
     {
+	.name = "restoring",
+	VRMS_STRING_IN(struct vrms_vm_config, restoring),
+	.reloadable = true,
+	.shortdesc = "Record of an unfinished restore",
+	.longdesc = "vrms-backup sets this parameter while it restores the VM, and deletes it when "
+		    "the VM is whole. Until then every start fails. See vrms-backup(8).",
+    },
+    {
 	.name = "after",
 	VRMS_STRING_IN(struct vrms_vm_config, after),
 	.reloadable = true,

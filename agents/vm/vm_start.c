@@ -21,6 +21,7 @@
 #include "common/log.h"
 #include "common/shut_out_marks.h"
 #include "hypervisor/inventory.h"
+#include "hypervisor/restore_record.h"
 
 enum {
 	LOOK_PERCENT = 40,  /* of the time left: libvirt's share for the first answer */
@@ -54,7 +55,7 @@ static int judge_before_start(const struct vrms_vm *vm, const struct vrms_vm_loo
 		return vrms_error_set(error, look->no_libvirt_rc, "%s", look->no_libvirt.text);
 	}
 	if (!look->is_active) {
-		return 0;
+		return vrms_restore_record_refuse(wanted(vm)->name, vm->config->restoring, error);
 	}
 	if (vrms_vm_health_is_failure(look->health) && !vrms_vm_lacks_space(vm, look)) {
 		return vrms_error_set(error, -EIO, "domain \"%s\" is %s", look->id.name,

@@ -15,7 +15,8 @@
 #include "backup/vm/serve.h"
 #include "common/param.h"
 
-#define VRMS_POLICY_CONFIG VRMS_CONFDIR "/backup.conf"
+#define VRMS_POLICY_CONFIG  VRMS_CONFDIR "/backup.conf"
+#define VRMS_BACKUP_PURPOSE "a backup of %.50s" /* as the lock states it, for a VM's name */
 
 enum { VRMS_CLI_LIST_MAX = VRMS_TEXTS_MAX };
 

@@ -21,6 +21,7 @@
 #include "common/fork.h"
 #include "common/progress.h"
 #include "hypervisor/local_path.h"
+#include "hypervisor/restore_record.h"
 
 enum { LOOK_MS = 200, SOCKET_POLL_MS = 10 };
 
@@ -201,6 +202,12 @@ static int refuse_running(struct boot *boot, struct vrms_error *error)
 				      "VM '%s' is running: stop it first, or boot it as another "
 				      "(--name)",
 				      boot->name);
+	}
+	if (rc == 0) {
+		const char *in_cib = vrms_cluster_param(cluster, boot->name, VRMS_RESTORE_PARAM);
+
+		rc = vrms_restore_record_refuse(boot->name, in_cib ?: boot->restored_vm.record.text,
+						error);
 	}
 	/* libvirt would go on with that, on the disks of today. */
 	if (rc == 0 && boot->restored_vm.has_memory) {

@@ -1,4 +1,4 @@
-/* command_cluster.h - restore and the cluster: no fight with Pacemaker, its configuration back.
+/* command_cluster.h - saves a VM's resource, and makes sure that Pacemaker does not run the VM.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -11,14 +11,6 @@
 #include "backup/vm/cluster.h"
 
 #define VRMS_CLUSTER_FILE "cluster.xml" /* of a point */
-
-/* A VM that Pacemaker is told to leave alone. */
-struct vrms_cluster_pause {
-	struct vrms_cluster *cluster; /* NULL: no cluster here */
-	const char *resource;         /* NULL: none of this VM */
-	const char *managed;          /* what it said; NULL nothing */
-	bool is_held;
-};
 
 /* The VM's configuration, to be saved.  *ret_text is NULL without a cluster, or when the VM is
  * not in it; the caller frees it. */
@@ -45,20 +37,5 @@ struct vrms_cluster_guard {
 VRMS_MUST_CHECK int vrms_cluster_refuse_active(struct vrms_cluster_guard guard,
 					       struct vrms_cluster **ret_cluster,
 					       struct vrms_error *error);
-
-/* Has Pacemaker leave the VM's resource alone, when there is one.
- * Returns -EREMOTE when it is, or may be, active somewhere. */
-VRMS_MUST_CHECK int vrms_cluster_pause_begin(const char *vm, const atomic_bool *stop,
-					     struct vrms_cluster_pause *ret_pause,
-					     struct vrms_error *error);
-
-/* After a success.  config: to be written into the CIB first; may be NULL. */
-VRMS_MUST_CHECK int vrms_cluster_pause_end(struct vrms_cluster_pause *pause, const char *config,
-					   struct vrms_error *error);
-
-/* After a failure: is_untouched says that nothing of the VM was changed, and Pacemaker gets it
- * back; otherwise it must not start what is half restored.  For both: frees. */
-void vrms_cluster_pause_fail(struct vrms_cluster_pause *pause, bool is_untouched);
-void vrms_cluster_pause_done(struct vrms_cluster_pause *pause); /* accepts a zeroed one */
 
 #endif

@@ -132,7 +132,7 @@ static int take_if_still_due(const struct vrms_cli *cli, const struct vrms_polic
 	char purpose[80];
 	int rc;
 
-	snprintf(purpose, sizeof(purpose), "a backup of %.50s", vm);
+	snprintf(purpose, sizeof(purpose), VRMS_BACKUP_PURPOSE, vm);
 	rc = vrms_open_repository(cli, VRMS_LOCK_WRITER, purpose, &open, error);
 	if (rc == 0) {
 		rc = judge(open.repository, policy, vm, &decision, error);

@@ -232,6 +232,21 @@ unsigned int vrms_take_thread_count(const struct vrms_cli *cli)
 	return processors < 1 ? 1 : processors > 8 ? 8 : (unsigned int)processors;
 }
 
+/* The images may be the disks of the VM that has this name. */
+static int take_images(const struct vrms_cli *cli, struct vrms_repository *repository,
+		       const struct vrms_take *take, const struct vrms_take_image *images,
+		       struct vrms_point *ret_point, struct vrms_error *error)
+{
+	struct vrms_cluster *cluster VRMS_CLEANUP(vrms_cluster_closep) = NULL;
+
+	(void)!vrms_cluster_open(&cluster, NULL);
+	int rc = vrms_take_refuse_restoring(cli->connect, cluster, take->vm, error);
+
+	return rc < 0 ? rc
+		      : vrms_take_images(repository, take, images, cli->images.count, ret_point,
+					 error);
+}
+
 int vrms_command_take(const struct vrms_cli *cli, struct vrms_error *error)
 {
 	struct vrms_open open VRMS_CLEANUP(vrms_open_done) = {0};
@@ -267,11 +282,10 @@ int vrms_command_take(const struct vrms_cli *cli, struct vrms_error *error)
 	}
 	take.files = files.rows;
 	take.file_count = files.count;
-	snprintf(purpose, sizeof(purpose), "a backup of %.50s", take.vm);
+	snprintf(purpose, sizeof(purpose), VRMS_BACKUP_PURPOSE, take.vm);
 	rc = vrms_open_repository(cli, VRMS_LOCK_WRITER, purpose, &open, error);
 	if (rc == 0 && cli->images.count > 0) {
-		rc = vrms_take_images(open.repository, &take, inputs.images, cli->images.count,
-				      &point, error);
+		rc = take_images(cli, open.repository, &take, inputs.images, &point, error);
 	} else if (rc == 0) {
 		rc = vrms_take_vm(cli, open.repository, &take, &files, &point, error);
 	}

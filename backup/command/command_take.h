@@ -6,6 +6,7 @@
 #define VRMS_BACKUP_COMMAND_COMMAND_TAKE_H
 
 #include "backup/command/cli.h"
+#include "backup/vm/cluster.h"
 #include "backup/vm/take_images.h"
 
 enum { VRMS_TAKE_FILE_BYTES_MAX = 64 << 20, VRMS_TAKE_FILES_MAX = VRMS_CLI_LIST_MAX + 8 };
@@ -32,5 +33,10 @@ const char *vrms_take_format(const char **path);
 /* What a run says at its end. */
 void vrms_take_print(const struct vrms_point *point);
 unsigned int vrms_take_thread_count(const struct vrms_cli *cli);
+
+/* Returns -EUCLEAN while the VM has the record of a restore.  `cluster` may be NULL. */
+VRMS_MUST_CHECK int vrms_take_refuse_restoring(const char *connect,
+					       const struct vrms_cluster *cluster, const char *vm,
+					       struct vrms_error *error);
 
 #endif

@@ -19,6 +19,7 @@
 #include "backup/vm/vm_state.h"
 #include "cluster/firmware_state.h"
 #include "common/file.h"
+#include "hypervisor/restore_record.h"
 #include "lvm/domain.h"
 #include "lvm/mapping.h"
 #include "pacemaker/cib_off.h"
@@ -216,6 +217,25 @@ static uint64_t history_of(const struct vrms_cluster *cluster, const char *vm)
 				  vrms_cib_find_resource(cib, vrms_cluster_resource(cluster, vm)));
 }
 
+int vrms_take_refuse_restoring(const char *connect, const struct vrms_cluster *cluster,
+			       const char *vm, struct vrms_error *error)
+{
+	struct vrms_live *live VRMS_CLEANUP(vrms_live_closep) = NULL;
+	char *xml VRMS_CLEANUP(vrms_freep) = NULL;
+
+	/* Another host may have finished the restore that has left a record in this libvirt. */
+	if (vrms_cluster_resource(cluster, vm) != NULL) {
+		return vrms_restore_record_refuse(
+		    vm, vrms_cluster_param(cluster, vm, VRMS_RESTORE_PARAM), error);
+	}
+	int rc = vrms_live_open(connect, vm, &live, NULL) < 0
+		     ? 0
+		     : vrms_live_xml(live, true, &xml, error);
+
+	return rc < 0 ? rc
+		      : vrms_restore_record_refuse(vm, vrms_restore_record_find(xml).text, error);
+}
+
 /* Refuses a VM that may run on another host, and a disk that lies below an external snapshot. */
 static int begin_off(struct off *off, const struct vrms_domain_xml *vm,
 		     const struct vrms_inventory *inventory, struct vrms_error *error)
@@ -228,8 +248,11 @@ static int begin_off(struct off *off, const struct vrms_domain_xml *vm,
 						 .stop = off->stop};
 	int rc = vrms_cluster_refuse_active(guard, &cluster, error);
 
+	if (rc == 0) {
+		rc = vrms_take_refuse_restoring(off->connect, cluster, vm->name, error);
+	}
 	off->history = history_of(cluster, vm->name);
-	if (cluster == NULL || vrms_cluster_resource(cluster, vm->name) == NULL) {
+	if (rc < 0 || vrms_cluster_resource(cluster, vm->name) == NULL) {
 		return rc;
 	}
 	rc = vrms_known_vms_read(off->connect, vrms_cluster_cib(cluster), vm->name, &known, error);
@@ -257,6 +280,9 @@ static int confirm_off(void *context, struct vrms_error *error)
 		rc = vrms_cluster_refuse_active((struct vrms_cluster_guard){.vm = off->vm,
 									    .stop = off->stop},
 						&cluster, error);
+	}
+	if (rc == 0) {
+		rc = vrms_take_refuse_restoring(off->connect, cluster, off->vm, error);
 	}
 	if (rc == 0 && !is_active && history_of(cluster, off->vm) != off->history) {
 		return vrms_error_set(error, -EBUSY,

@@ -132,10 +132,7 @@ int vrms_restore_amend(const struct vrms_restore_request *request,
 		rc = disks.disk_count > 0 ? amend(request, vm, &disks, error) : 0;
 	}
 	if (rc < 0) {
-		return vrms_error_wrap(
-		    error, rc,
-		    "the disks are restored, but the VM's definition is not adapted to them, so "
-		    "repeat the command before you start or back up the VM");
+		return vrms_error_wrap(error, rc, "adapting the VM's definition");
 	}
 	note_invalid_overlays(places, count);
 	return 0;

@@ -19,6 +19,9 @@ void vrms_restore_place_done(struct vrms_restore_place *place)
 {
 	vrms_target_close(&place->target);
 	vrms_differences_done(&place->differences);
+	if (place->has_spool) {
+		close(place->spool);
+	}
 	vrms_inventory_done(&place->inventory);
 	free(place->path);
 	free(place->file);
@@ -84,6 +87,15 @@ bool vrms_restore_is_in_place(const struct vrms_restore_request *request)
 	return request->cli->define && request->cli->name == NULL && request->cli->output == NULL;
 }
 
+bool vrms_restore_moves_disks(const struct vrms_restore_request *request)
+{
+	const struct vrms_known_vms *known = &request->restored_vm->known;
+	bool keeps_file =
+	    known->count > 0 && known->rows[0].file != NULL && !request->cli->cluster_config;
+
+	return keeps_file ? vrms_restore_is_in_place(request) : request->cli->define;
+}
+
 /* Returns DIR/VM-DISK.FORMAT for a disk and DIR/VM-NAME for a file. */
 static char *default_path(const struct vrms_restore_request *request,
 			  const struct vrms_restore_place *place)
@@ -126,25 +138,35 @@ static int set_path(const struct vrms_restore_request *request, struct vrms_rest
 	return 0;
 }
 
-/* Returns the path that the VM's own definition has for the disk at the place, or NULL.  If an
- * external snapshot has made a backing file of that disk, it is the path of the image on top. */
-static const char *own_disk_path(const struct vrms_restore_place *place)
+/* Returns the path of the VM's present disk that gets the part, or NULL.  That is the disk with the
+ * point's path, which may have got another target since, or else the disk with the part's target,
+ * which may have been moved or given an external snapshot. */
+static const char *find_present(const struct vrms_restore_request *request,
+				struct vrms_restore_place *place)
 {
-	const struct vrms_item *item = place->own_item;
-
-	if (item != NULL && item->kind == VRMS_ITEM_BACKING &&
-	    strcmp(item->target, place->part->name) == 0) {
-		item = vrms_inventory_find(&place->owner->inventory, VRMS_ITEM_DISK, item->target);
-	}
+	const struct vrms_known_vms *known = &request->restored_vm->known;
+	bool has_stayed = place->own_item != NULL && place->own_item->kind == VRMS_ITEM_DISK;
+	const struct vrms_known_vm *vm = place->owner ?: known->count > 0 ? known->rows : NULL;
+	const char *target = has_stayed ? place->own_item->target : place->part->name;
+	const struct vrms_item *item =
+	    vm != NULL ? vrms_inventory_find(&vm->inventory, VRMS_ITEM_DISK, target) : NULL;
 	const struct vrms_domain_drive *drive =
-	    item != NULL && item->kind == VRMS_ITEM_DISK
-		? vrms_domain_xml_find_drive(place->owner->parsed, item->target)
-		: NULL;
+	    item != NULL ? vrms_domain_xml_find_drive(vm->parsed, target) : NULL;
 
-	if (drive == NULL || drive->device == VRMS_DRIVE_REMOVABLE) {
+	if (drive == NULL || drive->device == VRMS_DRIVE_REMOVABLE ||
+	    (!has_stayed && item->use != VRMS_USE_WRITE)) {
 		return NULL;
 	}
-	return item->name[0] == '/' ? item->name : drive->path[0] != '\0' ? drive->path : NULL;
+	/* The saved definition cannot be pointed at another disk on the network. */
+	if (item->name[0] != '/') {
+		return has_stayed && drive->path[0] != '\0' ? drive->path : NULL;
+	}
+	/* A volume or an overlay has to remain a qcow2 image, whatever the disk was before. */
+	if (request->cli->format == NULL && strcmp(item->format, "qcow2") == 0 &&
+	    vrms_restore_is_luks(request->repository, request->point, place->part, NULL) == 0) {
+		place->format = "qcow2";
+	}
+	return item->name;
 }
 
 /* Whether the name ends like that of a disk image.  Programs that act on every file in a folder
@@ -216,8 +238,10 @@ static int put_back(const struct vrms_restore_request *request, struct vrms_rest
 	}
 	/* The point's name is not used, because it may be that of a whole device of which the VM
 	 * has only a partition. */
-	if (own_disk_path(place) != NULL) {
-		return set_path(request, place, own_disk_path(place), error);
+	const char *present = find_present(request, place);
+
+	if (present != NULL) {
+		return set_path(request, place, present, error);
 	}
 	if (request->cli->trust) {
 		return 0;
@@ -263,6 +287,14 @@ static int find_file(const struct vrms_restore_request *request, struct vrms_res
 	return 0;
 }
 
+int vrms_restore_place_in_output(const struct vrms_restore_request *request, const char *path,
+				 struct vrms_restore_place *place, struct vrms_error *error)
+{
+	int rc = set_path(request, place, path, error);
+
+	return rc < 0 ? rc : find_file(request, place, false, error);
+}
+
 int vrms_restore_place_find(const struct vrms_restore_request *request,
 			    const struct vrms_point_part *part, struct vrms_restore_place *place,
 			    struct vrms_error *error)
@@ -280,7 +312,7 @@ int vrms_restore_place_find(const struct vrms_restore_request *request,
 	} else if (request->cli->output != NULL) {
 		char *path VRMS_CLEANUP(vrms_freep) = default_path(request, place);
 
-		rc = set_path(request, place, path, error);
+		return vrms_restore_place_in_output(request, path, place, error);
 	} else if (!part->is_disk) {
 		return 0;
 	} else if (vrms_restore_is_in_place(request) && part->source[0] != '\0') {
@@ -290,8 +322,5 @@ int vrms_restore_place_find(const struct vrms_restore_request *request,
 				      "disk '%s': where to? (--disk %s=PATH or --output DIR)",
 				      part->name, part->name);
 	}
-	if (rc < 0) {
-		return rc;
-	}
-	return find_file(request, place, named != NULL || request->cli->output == NULL, error);
+	return rc < 0 ? rc : find_file(request, place, true, error);
 }

@@ -1,8 +1,8 @@
 /* restore_place.h - decides to which path a restore writes each disk and file of a point.
  *
- * The administrator names the path, or a folder.  A VM that is put back gets its disks where they
- * were.  That path comes from the point, which others may have written, so this host has to confirm
- * it.
+ * The administrator names the path, or a folder.  A VM that is put back gets its disks where it has
+ * them now.  The path of a disk that it no longer has comes from the point, which others may have
+ * written, so this host has to confirm it.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -41,11 +41,15 @@ struct vrms_restore_place {
 	bool records_zeros;
 	/* Writing destroys the old content at once.  Otherwise a new file is written beside it. */
 	bool is_direct;
+	bool is_new_volume;
 	struct vrms_target target;
 
 	/* restore_update.h sets these for a disk that is kept.  Otherwise the bits are NULL. */
 	struct vrms_differences differences;
 	uint64_t growth_bytes; /* by which its file grows at most */
+	bool is_resumed; /* The disk that is kept is the partial file of an earlier restore. */
+	int spool;       /* See struct vrms_restore.  It is valid if has_spool is set. */
+	bool has_spool;
 };
 
 /* Removes a new file that was not published.  Accepts a zeroed place. */
@@ -57,6 +61,14 @@ VRMS_MUST_CHECK int vrms_restore_check_disks(const struct vrms_restore_request *
 
 /* Whether the VM itself is restored, so that its disks go back to their own paths. */
 bool vrms_restore_is_in_place(const struct vrms_restore_request *request);
+
+/* Whether the definition from which the VM starts is going to name the places as its disks. */
+bool vrms_restore_moves_disks(const struct vrms_restore_request *request);
+
+/* Gives a place that has only its part and format a path in the folder of --output. */
+VRMS_MUST_CHECK int vrms_restore_place_in_output(const struct vrms_restore_request *request,
+						 const char *path, struct vrms_restore_place *place,
+						 struct vrms_error *error);
 
 /* Fills a zeroed place for the part.  Its path stays NULL when the part is not wanted.  Returns
  * -EPERM when only the point names the path. */

@@ -125,9 +125,8 @@ static bool takes_place_of_top(const struct vrms_restore_request *request,
 			return false;
 		}
 	}
-	bool keeps_file = place->owner->file != NULL && !request->cli->cluster_config;
-
-	return keeps_file ? vrms_restore_is_in_place(request) : request->cli->define;
+	return place->owner->file != NULL ? vrms_restore_moves_disks(request)
+					  : request->cli->define;
 }
 
 /* Checks that the VM can read the new image under the definition that it has. */
@@ -294,9 +293,10 @@ static int check_local(const struct vrms_restore_request *request, struct vrms_r
 		return rc;
 	}
 	place->is_direct = rc > 0;
-	/* A block device gets a qcow2 image only if the VM had such an image on a device before. On
+	/* A block device gets a qcow2 image only if the VM has or had such an image on a device. On
 	 * any other device the guest would find no disk. */
 	if (place->is_direct && !is_raw &&
+	    (place->own_item == NULL || strcmp(place->own_item->format, "qcow2") != 0) &&
 	    (strcmp(part->format, "qcow2") != 0 || strncmp(part->source, "/dev/", 5) != 0)) {
 		return vrms_error_set(error, -EINVAL, "'%s' is a device: restore it as raw",
 				      place->path);
@@ -318,6 +318,7 @@ static int check_disk(const struct vrms_restore_request *request, struct vrms_re
 		int rc = check_volume(request, place, error);
 
 		place->is_direct = true;
+		place->is_new_volume = rc == 0;
 		return rc < 0 ? rc : 0;
 	}
 	if (strcmp(place->format, "qcow2") != 0 && strcmp(place->format, "raw") != 0) {
@@ -329,10 +330,10 @@ static int check_disk(const struct vrms_restore_request *request, struct vrms_re
 
 int vrms_restore_refuse_open(const struct vrms_restore_place *place, struct vrms_error *error)
 {
-	char partial[PATH_MAX]; /* which another restore may still be writing */
+	/* Another restore may still be writing the partial file. */
+	char *partial VRMS_CLEANUP(vrms_freep) = vrms_target_partial(place->file);
 	const char *const paths[] = {place->file, place->layout.data_file, partial};
 
-	snprintf(partial, sizeof(partial), "%s" VRMS_TARGET_PARTIAL, place->file);
 	for (size_t i = 0; i < VRMS_COUNT_OF(paths); i++) {
 		if (paths[i] != NULL && vrms_image_is_open(paths[i])) {
 			return vrms_error_set(error, -EBUSY, "'%s': another process is using it",

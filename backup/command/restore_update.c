@@ -7,19 +7,45 @@
 #include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "backup/command/restore_target.h"
 #include "backup/disk/space.h"
 #include "backup/disk/target_path.h"
+#include "common/array.h"
 #include "common/child.h"
 #include "common/device.h"
 #include "common/field.h"
 #include "common/file.h"
 #include "common/units.h"
+#include "hypervisor/image_header.h"
 #include "lvm/group.h"
 
 enum { SECTOR_BYTES = 512, CLUSTER_BYTES_DEFAULT = 64 << 10, QEMU_IMG_MS = 600000 };
+
+/* QEMU rounds the size of an image up to whole sectors. */
+static bool may_compare(const struct vrms_restore_request *request,
+			const struct vrms_restore_place *place)
+{
+	return place->part->is_disk && !request->cli->whole && !request->cli->salvage &&
+	       place->part->bytes % SECTOR_BYTES == 0;
+}
+
+static bool is_of_vm(const struct vrms_restore_place *place)
+{
+	return place->own_item != NULL || vrms_image_is_same(place->file, place->part->source);
+}
+
+/* Another hard link may be somebody's copy of the present state. */
+static bool is_plain_file(const char *path, const struct vrms_restore_place *place,
+			  struct stat *ret_status)
+{
+	return lstat(path, ret_status) == 0 && S_ISREG(ret_status->st_mode) &&
+	       ret_status->st_nlink == 1 &&
+	       (strcmp(place->format, "raw") != 0 ||
+		(uint64_t)ret_status->st_size == place->part->bytes);
+}
 
 bool vrms_restore_may_update(const struct vrms_restore_request *request,
 			     const struct vrms_restore_place *place)
@@ -28,9 +54,7 @@ bool vrms_restore_may_update(const struct vrms_restore_request *request,
 	bool is_raw = strcmp(place->format, "raw") == 0;
 	struct stat status;
 
-	/* QEMU rounds the size of an image up to whole sectors. */
-	if (!place->part->is_disk || request->cli->whole || request->cli->salvage ||
-	    place->records_zeros || place->part->bytes % SECTOR_BYTES != 0) {
+	if (!may_compare(request, place) || place->records_zeros) {
 		return false;
 	}
 	/* A qcow2 header is read only where it is believed, as for place->layout. */
@@ -40,13 +64,23 @@ bool vrms_restore_may_update(const struct vrms_restore_request *request,
 	if (!is_raw && place->layout.options == NULL) {
 		return false;
 	}
-	if (place->is_direct) {
-		return true;
-	}
-	/* Another hard link may be somebody's copy of the present state. */
-	return (own != NULL || vrms_image_is_same(place->file, place->part->source)) &&
-	       lstat(place->file, &status) == 0 && S_ISREG(status.st_mode) &&
-	       status.st_nlink == 1 && (!is_raw || (uint64_t)status.st_size == place->part->bytes);
+	return place->is_direct || (is_of_vm(place) && is_plain_file(place->file, place, &status));
+}
+
+/* Another user may have put the file there, in order to read the disk.  A guest may have written
+ * its header, if it was a raw disk before. */
+bool vrms_restore_may_resume(const struct vrms_restore_request *request,
+			     const struct vrms_restore_place *place)
+{
+	char *partial VRMS_CLEANUP(vrms_freep) = vrms_target_partial(place->file);
+	struct vrms_image_header header VRMS_CLEANUP(vrms_image_header_done) = {0};
+	struct stat status;
+
+	return may_compare(request, place) && !place->is_direct &&
+	       is_plain_file(partial, place, &status) &&
+	       (is_of_vm(place) || (status.st_uid == geteuid() && (status.st_mode & 077) == 0)) &&
+	       vrms_image_header_read(partial, place->format, &header) == 0 &&
+	       header.backing == NULL && header.data_file_count == 0;
 }
 
 /* Returns what a new image would not have, or NULL.  Source: ImageInfo of QEMU's QAPI. */
@@ -83,10 +117,12 @@ static int check_qcow2(const struct vrms_restore_place *place, uint64_t *ret_clu
 		       struct vrms_error *error)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	char *partial VRMS_CLEANUP(vrms_freep) = vrms_target_partial(place->file);
+	const char *path = place->is_resumed ? partial : place->file;
 
-	vrms_device_forget(place->file);
+	vrms_device_forget(path);
 	int rc = VRMS_CHILD_RUN(QEMU_IMG_MS, &result, error, "qemu-img", "info", "--output=json",
-				"-f", "qcow2", "--", place->file);
+				"-f", "qcow2", "--", path);
 
 	if (rc < 0) {
 		return rc;
@@ -102,9 +138,10 @@ static int check_qcow2(const struct vrms_restore_place *place, uint64_t *ret_clu
 	if (place->is_direct && may_overflow(place, *ret_cluster_bytes)) {
 		return vrms_error_set(error, -ENOSPC, "the image could outgrow its device");
 	}
-	/* Damaged metadata may be the very reason for the restore. */
-	if (VRMS_CHILD_CHECK(QEMU_IMG_MS, NULL, "qemu-img", "check", "-q", "-f", "qcow2", "--",
-			     place->file) < 0) {
+	/* Damaged metadata may be the very reason for the restore.  A restore that was killed
+	 * leaves leaked clusters, which are harmless (qemu-img(1), check). */
+	if (VRMS_CHILD_CHECK(QEMU_IMG_MS, NULL, "qemu-img", "check", "-f", "qcow2",
+			     place->is_resumed ? "-qrleaks" : "-q", "--", path) < 0) {
 		return vrms_error_set(error, -EBADMSG,
 				      "the image does not pass \"qemu-img check\"");
 	}
@@ -125,7 +162,7 @@ static int open_existing(const struct vrms_restore_request *request,
 		return rc;
 	}
 	return vrms_target_existing_open(place->file, place->format, place->part->bytes,
-					 &place->target, error);
+					 place->is_resumed, &place->target, error);
 }
 
 int vrms_restore_compare(const struct vrms_restore_request *request,
@@ -168,22 +205,28 @@ int vrms_restore_check_growth(const struct vrms_restore_request *request,
 	return request->cli->force ? 0 : vrms_space_check(request->repository, wants, count, error);
 }
 
-int vrms_restore_set_aside(struct vrms_restore_place *places, size_t count,
-			   struct vrms_error *error)
+int vrms_restore_read_ahead(struct vrms_restore restore, struct vrms_restore_place *place,
+			    struct vrms_error *error)
 {
-	bool is_any_in_place = false;
-	int rc = 0;
+	const char *folder = getenv("TMPDIR") ?: "/var/tmp";
+	uint64_t bytes = restore.differences != NULL ? place->growth_bytes : place->part->bytes;
+	struct statvfs space;
 
-	for (size_t i = 0; i < count; i++) {
-		is_any_in_place |= places[i].is_direct || places[i].differences.bits != NULL;
-	}
-	for (size_t i = 0; is_any_in_place && i < count && rc == 0; i++) {
-		if (places[i].target.path != NULL) {
-			rc = vrms_target_path_set_aside(places[i].target.path,
-							places[i].differences.bits == NULL, error);
+	if (vrms_repository_store(restore.repository)->is_distant && place->part->is_disk) {
+		place->spool = open(folder, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+		place->has_spool = fstatvfs(place->spool, &space) == 0 &&
+				   bytes <= space.f_bavail / 2 * space.f_frsize &&
+				   ftruncate(place->spool, (off_t)place->part->bytes) == 0;
+		if (place->has_spool) {
+			restore.spool = &place->spool;
+		} else {
+			vrms_closep(&place->spool);
+			printf("%s: up to %s are downloaded twice, because TMPDIR (%s) cannot keep "
+			       "them\n",
+			       place->part->name, vrms_units_size(bytes).text, folder);
 		}
 	}
-	return rc;
+	return vrms_restore_rehearse(&restore, error);
 }
 
 int vrms_restore_update(const struct vrms_restore *restore, struct vrms_restore_place *place,
@@ -204,10 +247,11 @@ int vrms_restore_update(const struct vrms_restore *restore, struct vrms_restore_
 int vrms_restore_spare_partial(const struct vrms_restore *restore,
 			       const struct vrms_restore_place *place, struct vrms_error *error)
 {
-	char partial[PATH_MAX];
+	char *partial VRMS_CLEANUP(vrms_freep) = vrms_target_partial(place->file);
 
-	snprintf(partial, sizeof(partial), "%s" VRMS_TARGET_PARTIAL, place->file);
-	if (access(place->file, F_OK) == 0 || access(partial, F_OK) < 0) {
+	/* A file that is resumed has been given up, and is not worth a second download. */
+	if (access(place->file, F_OK) == 0 || access(partial, F_OK) < 0 ||
+	    (place->is_resumed && vrms_repository_store(restore->repository)->is_distant)) {
 		return 0;
 	}
 	int rc = vrms_restore_rehearse(restore, error);
@@ -218,16 +262,21 @@ int vrms_restore_spare_partial(const struct vrms_restore *restore,
 	return 0;
 }
 
-void vrms_restore_note_set_aside(const struct vrms_restore_place *places, size_t count)
+void vrms_restore_leave_partial(struct vrms_restore_place *places, size_t count, bool keeps_all)
 {
-	for (size_t i = 0; i < count; i++) {
-		const struct vrms_target *target = &places[i].target;
+	VRMS_EACH_IN (place, places, count) {
+		struct vrms_target_path *path =
+		    place->target.close != NULL ? place->target.path : NULL;
 
-		if (target->close != NULL && target->path != NULL && target->path->is_set_aside) {
-			fprintf(stderr,
-				"vrms-backup: note: the image is left as '%s', so that no VM "
-				"starts from it\n",
-				target->path->partial);
+		if (path == NULL || path->is_published || path->is_device) {
+			continue;
+		}
+		path->is_set_aside |= keeps_all && place->differences.bits == NULL;
+		if (path->is_set_aside) {
+			fprintf(
+			    stderr,
+			    "vrms-backup: note: the image is left as '%s' for the same command\n",
+			    path->partial);
 		}
 	}
 }

@@ -1,5 +1,5 @@
-/* restore_update.h - decides whether a restore can keep an existing disk and write only the blocks
- * that differ, and finds those blocks.
+/* restore_update.h - decides whether a restore can keep an existing disk, or the partial file of an
+ * earlier restore, and write only the blocks that differ.  It also finds those blocks.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -10,6 +10,10 @@
 
 /* Whether the place, which has passed vrms_restore_check_target(), is worth a comparison. */
 bool vrms_restore_may_update(const struct vrms_restore_request *request,
+			     const struct vrms_restore_place *place);
+
+/* The same for the place's partial file.  The comparison takes it if place->is_resumed is set. */
+bool vrms_restore_may_resume(const struct vrms_restore_request *request,
 			     const struct vrms_restore_place *place);
 
 /* Opens place->target, which is restore->target, without changing the disk's content, and fills
@@ -27,23 +31,25 @@ VRMS_MUST_CHECK int vrms_restore_check_growth(const struct vrms_restore_request 
 					      const struct vrms_restore_place *places,
 					      size_t place_count, struct vrms_error *error);
 
-/* If any disk is going to be written in place, leaves all image files with only their partial names
- * until they are published, because the disks belong together. */
-VRMS_MUST_CHECK int vrms_restore_set_aside(struct vrms_restore_place *places, size_t count,
-					   struct vrms_error *error);
+/* Reads and checks the blocks that are going to be written over the old content.  Those from a
+ * distant store are kept in a temporary file if there is room, or they would be downloaded twice.
+ */
+VRMS_MUST_CHECK int vrms_restore_read_ahead(struct vrms_restore restore,
+					    struct vrms_restore_place *place,
+					    struct vrms_error *error);
 
 /* Writes the blocks that differ. */
 VRMS_MUST_CHECK int vrms_restore_update(const struct vrms_restore *restore,
 					struct vrms_restore_place *place, struct vrms_error *error);
 
-/* A new image takes the place of one that an earlier restore has set aside, which may hold the only
- * good copy of a block.  If there is such a file, this fails unless the whole disk can be read from
- * the repository. */
+/* A partial file may be the old image, which an earlier restore has set aside, and hold the only
+ * good copy of a block.  If there is such a file, this fails unless the blocks that are going to
+ * replace its content can be read from the repository. */
 VRMS_MUST_CHECK int vrms_restore_spare_partial(const struct vrms_restore *restore,
 					       const struct vrms_restore_place *place,
 					       struct vrms_error *error);
 
-/* After a failure, names the files that have not got their names back. */
-void vrms_restore_note_set_aside(const struct vrms_restore_place *places, size_t count);
+/* After a failure, names the partial files that stay.  With keeps_all none is removed. */
+void vrms_restore_leave_partial(struct vrms_restore_place *places, size_t count, bool keeps_all);
 
 #endif

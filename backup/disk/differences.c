@@ -86,7 +86,8 @@ static int mark_blocks(struct comparison *comparison, const struct run *run,
 		}
 		const struct vrms_name *wanted = &leaf[block % VRMS_TREE_FAN];
 
-		if (memcmp(wanted, &run->names[at / block_bytes], sizeof(*wanted)) != 0) {
+		if (memcmp(wanted, &run->names[at / block_bytes], sizeof(*wanted)) != 0 ||
+		    (comparison->restore->records_zeros && vrms_name_is_zero(wanted))) {
 			setbit(differences->bits, block);
 			differences->bytes += MIN(block_bytes, run->size - at);
 			differences->data_blocks += !vrms_name_is_zero(wanted);

@@ -33,6 +33,14 @@ bool vrms_image_is_open(const char *path)
 	return is_locked(path, FIRST_BYTE, ALL_BYTES);
 }
 
+void vrms_image_lock(int fd, bool is_held)
+{
+	(void)fcntl(fd, F_OFD_SETLK,
+		    &(struct flock){.l_type = is_held ? F_RDLCK : F_UNLCK,
+				    .l_start = WRITE_BYTE,
+				    .l_len = 1});
+}
+
 /* The file is opened anew, because that makes a network file system ask its server for the
  * attributes (nfs(5), close-to-open). */
 void vrms_image_mark(const char *path, struct vrms_image_mark *ret_mark)

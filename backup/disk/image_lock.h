@@ -19,6 +19,9 @@ bool vrms_image_is_written(const char *path);
 /* The same for a QEMU that writes or reads the image, for example as a backing file. */
 bool vrms_image_is_open(const char *path);
 
+/* Makes the file count as open and written, where locks work, or ends that. */
+void vrms_image_lock(int fd, bool is_held);
+
 /* These attributes of a file stay the same as long as nobody writes to it. */
 struct vrms_image_mark {
 	uint64_t inode;

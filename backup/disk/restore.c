@@ -9,6 +9,7 @@
 
 #include "backup/disk/differences.h"
 #include "backup/repository/async_call.h"
+#include "backup/repository/file_io.h"
 #include "backup/repository/part_reader.h"
 #include "common/progress.h"
 
@@ -99,8 +100,14 @@ static int read_run(struct worker *worker, const struct vrms_name *names, size_t
 		    uint64_t offset, struct vrms_error *error)
 {
 	uint32_t block_bytes = worker->work->block_bytes;
+	const int *spool = worker->work->restore->spool;
 	int rc = 0;
 
+	if (spool != NULL) {
+		rc = vrms_io_read(*spool, worker->buffer, cut(worker, offset, count * block_bytes),
+				  offset);
+		return rc < 0 ? vrms_error_errno(error, rc, "reading the temporary file") : 0;
+	}
 	for (size_t i = 0; i < count && rc == 0; i++) {
 		struct vrms_want want = {
 		    .name = names[i],
@@ -259,7 +266,7 @@ int vrms_restore_run(const struct vrms_restore *restore, struct vrms_error *erro
 	}
 	pthread_mutex_init(&work.lock, NULL);
 	vrms_progress_expect(restore->part->bytes);
-	rc = vrms_repository_store(restore->repository)->is_distant
+	rc = vrms_repository_store(restore->repository)->is_distant && restore->spool == NULL
 		 ? vrms_restore_distant(restore, &work.error)
 		 : run_threads(&work);
 	vrms_progress_clear();
@@ -271,15 +278,13 @@ int vrms_restore_run(const struct vrms_restore *restore, struct vrms_error *erro
 	return target->flush != NULL ? target->flush(target->context, error) : 0;
 }
 
-static int discard_data(void *context, unsigned int lane, const void *data, size_t size,
-			uint64_t offset)
+static int keep_data(void *context, unsigned int lane, const void *data, size_t size,
+		     uint64_t offset)
 {
-	(void)context;
+	const int *spool = context;
+
 	(void)lane;
-	(void)data;
-	(void)size;
-	(void)offset;
-	return 0;
+	return spool != NULL ? vrms_io_write(*spool, data, size, offset) : 0;
 }
 
 int vrms_restore_rehearse(const struct vrms_restore *restore, struct vrms_error *error)
@@ -288,11 +293,13 @@ int vrms_restore_rehearse(const struct vrms_restore *restore, struct vrms_error 
 	    .bytes = restore->part->bytes,
 	    .is_zeroed = true,
 	    .lane_max = restore->thread_count,
-	    .write = discard_data,
+	    .context = restore->spool,
+	    .write = keep_data,
 	};
 	struct vrms_restore rehearsal = *restore;
 
 	rehearsal.target = &nowhere;
+	rehearsal.spool = NULL;
 	return vrms_restore_run(&rehearsal, error);
 }
 

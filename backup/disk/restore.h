@@ -63,9 +63,10 @@ VRMS_MUST_CHECK int vrms_target_qcow2_open(const struct vrms_qcow2 *image,
 
 /* An image or a device that exists, with its content, through qemu-nbd.  A file keeps its date
  * unless it is written or flushed, before which the caller uses vrms_target_path_set_aside().  The
- * caller has checked that the format is safe to believe. */
+ * caller has checked that the format is safe to believe.  is_partial opens what an earlier restore
+ * has left under the partial name instead. */
 VRMS_MUST_CHECK int vrms_target_existing_open(const char *path, const char *format, uint64_t bytes,
-					      struct vrms_target *ret_target,
+					      bool is_partial, struct vrms_target *ret_target,
 					      struct vrms_error *error);
 
 /* An NBD export that can be written: a network disk. -EROFS, -ENOSPC. */
@@ -88,6 +89,10 @@ struct vrms_restore {
 	void *lost_context;
 	/* Only these blocks are read and written (backup/disk/differences.h); NULL: all. */
 	const struct vrms_differences *differences;
+	bool records_zeros; /* See struct vrms_qcow2; blocks of zeros then always differ. */
+	/* A file in which vrms_restore_rehearse() keeps the blocks at their offsets, and from which
+	 * vrms_restore_run() then takes them; or NULL. */
+	int *spool;
 };
 
 /* Writes the whole disk.  Every block's hash is checked before it is written. */
@@ -97,7 +102,7 @@ VRMS_MUST_CHECK int vrms_restore_run(const struct vrms_restore *restore, struct 
 VRMS_MUST_CHECK int vrms_restore_distant(const struct vrms_restore *restore,
 					 struct vrms_error *error);
 
-/* Reads and checks every block of the part, and writes nothing.  restore->target is not used. */
+/* Reads and checks every block of the part.  restore->target is not used. */
 VRMS_MUST_CHECK int vrms_restore_rehearse(const struct vrms_restore *restore,
 					  struct vrms_error *error);
 

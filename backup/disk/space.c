@@ -31,7 +31,7 @@ struct place {
 
 static uint64_t find_leftover(const char *path)
 {
-	char *partial VRMS_CLEANUP(vrms_freep) = vrms_xasprintf("%s" VRMS_TARGET_PARTIAL, path);
+	char *partial VRMS_CLEANUP(vrms_freep) = vrms_target_partial(path);
 	struct stat status;
 
 	return stat(partial, &status) == 0 ? (uint64_t)status.st_blocks * 512 : 0;

@@ -11,6 +11,7 @@
 #include <linux/falloc.h>
 
 #include "backup/repository/file_io.h"
+#include "backup/disk/image_lock.h"
 #include "backup/disk/restore.h"
 #include "backup/disk/target_path.h"
 #include "common/device.h"
@@ -69,6 +70,7 @@ static int file_flush(void *context, struct vrms_error *error)
 {
 	struct file_target *target = context;
 
+	vrms_image_lock(target->buffered, false);
 	return fsync(target->buffered) < 0
 		   ? vrms_error_errno(error, -errno, "'%s'", target->path.final)
 		   : 0;
@@ -117,6 +119,7 @@ static int open_file(struct file_target *target, uint64_t bytes, struct vrms_err
 	if (target->buffered < 0 || ftruncate(target->buffered, (off_t)bytes) < 0) {
 		return vrms_error_errno(error, -errno, "'%s'", path);
 	}
+	vrms_image_lock(target->buffered, true);
 	target->direct = open(path, O_RDWR | O_DIRECT | O_CLOEXEC);
 	return 0;
 }

@@ -20,7 +20,7 @@
 #include "common/file.h"
 #include "common/alloc.h"
 
-enum { LANES = 4, ZERO_BYTES_MAX = 1 << 30, CREATE_MS = 60000 };
+enum { FLUSH_BYTES = 256 << 20, LANES = 4, ZERO_BYTES_MAX = 1 << 30, CREATE_MS = 60000 };
 
 struct nbd_target {
 	struct nbd_handle *handles[LANES];
@@ -32,6 +32,7 @@ struct nbd_target {
 	 * that date even when it only opens an image with bitmaps. */
 	atomic_bool keeps_date;
 	struct timespec date;
+	_Atomic uint64_t written_bytes;
 };
 
 static int last_errno(void)
@@ -82,6 +83,12 @@ static int target_write(void *context, unsigned int lane, const void *data, size
 
 	target->keeps_date = false;
 	if (whole > 0 && nbd_pwrite(handle, data, whole, offset, 0) < 0) {
+		return last_errno();
+	}
+	/* QEMU keeps the tables of a qcow2 image in memory until a flush (docs/qcow2-cache.txt), so
+	 * a restore that is killed could not go on with what it has written since. */
+	if ((target->written_bytes += size) % FLUSH_BYTES < size && target->path.final != NULL &&
+	    nbd_flush(handle, 0) < 0) {
 		return last_errno();
 	}
 	return tail > 0 ? write_tail(handle, (const uint8_t *)data + whole, tail, offset + whole)
@@ -358,7 +365,7 @@ int vrms_target_qcow2_open(const struct vrms_qcow2 *image, struct vrms_target *r
 	return finish_open(target, rc, image->below == NULL && !image->records_zeros, ret_target);
 }
 
-int vrms_target_existing_open(const char *path, const char *format, uint64_t bytes,
+int vrms_target_existing_open(const char *path, const char *format, uint64_t bytes, bool is_partial,
 			      struct vrms_target *ret_target, struct vrms_error *error)
 {
 	struct nbd_target *target = vrms_xcalloc(1, sizeof(*target));
@@ -368,6 +375,9 @@ int vrms_target_existing_open(const char *path, const char *format, uint64_t byt
 	if (rc == 0 && target->path.is_device) {
 		vrms_device_forget(path);
 		rc = refuse_mounted(path, error);
+	} else if (rc == 0 && is_partial) {
+		target->path.is_set_aside = true;
+		path = target->path.partial;
 	} else if (rc == 0 && stat(path, &status) == 0) {
 		unlink(target->path.partial); /* of a restore that was killed */
 		target->keeps_date = true;

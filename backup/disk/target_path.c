@@ -16,6 +16,11 @@
 
 enum { LINKS_MAX = 40 }; /* path_resolution(7) */
 
+char *vrms_target_partial(const char *path)
+{
+	return vrms_xasprintf("%s.vrms-partial", path);
+}
+
 int vrms_target_path_init(struct vrms_target_path *path, const char *final, bool is_overwriting,
 			  struct vrms_error *error)
 {
@@ -38,7 +43,7 @@ int vrms_target_path_init(struct vrms_target_path *path, const char *final, bool
 	}
 	path->is_device = is_there && S_ISBLK(status.st_mode);
 	path->final = vrms_xstrdup(final);
-	path->partial = path->is_device ? NULL : vrms_xasprintf("%s" VRMS_TARGET_PARTIAL, final);
+	path->partial = path->is_device ? NULL : vrms_target_partial(final);
 	/* A restore that broke off has left the old image under the partial name. */
 	path->has_old = is_there || (is_overwriting && lstat(path->partial, &status) == 0 &&
 				     S_ISREG(status.st_mode));
@@ -86,19 +91,16 @@ int vrms_target_create_private(const char *path, struct vrms_error *error)
 /* Returns 0, or -1 with errno set. */
 static int set_attributes(const struct vrms_target_path *path)
 {
-	/* A file that was kept gets a new date even if no block differed, because the agent then
-	 * discards the VM's saved memory.  Only its owner can change the mode. */
-	if (path->is_set_aside) {
-		return chmod(path->partial, path->mode) < 0 && errno != EPERM
-			   ? -1
-			   : utimensat(AT_FDCWD, path->partial, NULL, 0);
+	/* Only its owner can change the mode of a file that was kept. */
+	if (path->has_old &&
+	    (chown(path->partial, path->owner, path->group) < 0 ||
+	     chmod(path->partial, path->mode) < 0) &&
+	    !(path->is_set_aside && errno == EPERM)) {
+		return -1;
 	}
-	if (!path->has_old) {
-		return 0;
-	}
-	return chown(path->partial, path->owner, path->group) < 0
-		   ? -1
-		   : chmod(path->partial, path->mode);
+	/* It gets a new date even if no block differed, because the agent then discards the VM's
+	 * saved memory. */
+	return utimensat(AT_FDCWD, path->partial, NULL, 0);
 }
 
 int vrms_target_path_set_aside(struct vrms_target_path *path, bool is_new, struct vrms_error *error)

@@ -10,7 +10,8 @@
 
 #include "common/error.h"
 
-#define VRMS_TARGET_PARTIAL ".vrms-partial" /* behind the name of what is not complete yet */
+/* Returns the name that an image has while it is not complete.  The caller frees it. */
+char *vrms_target_partial(const char *path);
 
 struct vrms_target_path {
 	char *final;
@@ -20,7 +21,7 @@ struct vrms_target_path {
 	mode_t mode;
 	uid_t owner;
 	gid_t group;
-	bool is_set_aside; /* The partial file is the only image, and is never removed. */
+	bool is_set_aside; /* The partial file stays after a failure, for the next attempt. */
 	bool is_published;
 };
 
@@ -36,9 +37,9 @@ char *vrms_target_path_resolve(const char *path);
  * overwrites: an image holds all that the VM holds.  One that is there goes. */
 VRMS_MUST_CHECK int vrms_target_create_private(const char *path, struct vrms_error *error);
 
-/* Durably leaves an image with only its partial name, so that nobody can start or back up a mixture
- * of two states.  The old file is renamed, or removed if a new one (is_new) is complete.  A device
- * keeps its name. */
+/* Durably leaves an image with only its partial name.  That protects the files for which no record
+ * of the restore speaks, because their VM is unknown or is started from a file by hand.  The old
+ * file is renamed, or removed if a new one (is_new) is complete.  A device keeps its name. */
 VRMS_MUST_CHECK int vrms_target_path_set_aside(struct vrms_target_path *path, bool is_new,
 					       struct vrms_error *error);
 

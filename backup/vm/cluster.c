@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "cluster/vm_off.h"
-#include "common/child.h"
 #include "common/field.h"
 #include "pacemaker/cib.h"
 #include "pacemaker/cib_change.h"
@@ -126,18 +125,6 @@ const char *vrms_cluster_active_on(const struct vrms_cluster *cluster, const cha
 	int host = found < 0 ? VRMS_CIB_NONE : vrms_cib_host(cluster->cib, found);
 
 	return host < 0 ? NULL : vrms_cib_node(cluster->cib, host)->name;
-}
-
-/* ---- telling Pacemaker */
-
-int vrms_cluster_set_managed(const char *resource, const char *value, struct vrms_error *error)
-{
-	if (value == NULL) {
-		return VRMS_CHILD_CHECK(CHANGE_MS, error, "crm_resource", "--resource", resource,
-					"--meta", "--delete-parameter", "is-managed");
-	}
-	return VRMS_CHILD_CHECK(CHANGE_MS, error, "crm_resource", "--resource", resource, "--meta",
-				"--set-parameter", "is-managed", "--parameter-value", value);
 }
 
 int vrms_cluster_refuse_domain(const struct vrms_cluster *cluster, const char *vm, const char *uuid,

@@ -1,8 +1,6 @@
-/* cluster.h - what Pacemaker knows of a VM: where it runs, how it is configured; and telling
- * Pacemaker to leave it alone.
+/* cluster.h - what Pacemaker knows of a VM: where it runs, and how it is configured.
  *
- * pacemaker/cib.h reads the CIB and cib_change.h changes it; here is what of it matters for a VM's
- * disks, and Pacemaker's programs that hold a resource still.
+ * pacemaker/cib.h reads the CIB; here is what of it matters for a VM's disks.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -52,9 +50,6 @@ const char *vrms_cluster_param(const struct vrms_cluster *cluster, const char *v
 /* The node where a resource is active; NULL: nowhere.  Borrowed. */
 const char *vrms_cluster_active_on(const struct vrms_cluster *cluster, const char *resource);
 
-/* The resource's own is-managed, as written in the CIB; NULL: not written.  Borrowed. */
-const char *vrms_cluster_managed(const struct vrms_cluster *cluster, const char *resource);
-
 /* The primitive (in the bare group or clone that holds it), its template, and all constraints that
  * name it, as a document <vrms-cluster-config>.  The caller frees the text. */
 char *vrms_cluster_config(const struct vrms_cluster *cluster, const char *vm, const char *resource);
@@ -67,18 +62,5 @@ VRMS_MUST_CHECK int vrms_cluster_refuse_domain(const struct vrms_cluster *cluste
 
 /* Waits up to a minute until Pacemaker has nothing left to do. */
 VRMS_MUST_CHECK int vrms_cluster_wait_idle(struct vrms_error *error);
-/* Sets the resource's is-managed, or deletes it for NULL.  The caller has confirmed the CIB. */
-VRMS_MUST_CHECK int vrms_cluster_set_managed(const char *resource, const char *value,
-					     struct vrms_error *error);
-
-/* Writes what _config() gave into the CIB: what it names becomes as it was, what is new since
- * stays.  Anybody may have written the text: only the resource of a VM gets in, and constraints
- * that name it and nothing that the cluster does not have.
- *
- * ret_sets_managed: it also says whether the resource is managed.
- * Returns 0, -EBADMSG (no such document), -EPERM (the resource runs no VM), or an error of
- * vrms_cib_commit(). */
-VRMS_MUST_CHECK int vrms_cluster_put_config(const char *text, bool *ret_sets_managed,
-					    struct vrms_error *error);
 
 #endif

@@ -10,12 +10,7 @@
 #include "common/word_list.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
-#include "pacemaker/cib_change.h"
 #include "pacemaker/cib_edit.h"
-
-/* A write of the CIB may need many attempts, because the status section of a busy cluster changes
- * several times a second. */
-enum { TRIES = 20 };
 
 static const char *const constraints[] = {"rsc_location", "rsc_colocation", "rsc_order",
 					  "rsc_ticket"};
@@ -26,14 +21,6 @@ static const char *own_managed(const xmlNode *primitive)
 	return vrms_xml_get(vrms_cib_edit_find_pair((xmlNode *)primitive, "meta_attributes",
 						    "is-managed"),
 			    "value");
-}
-
-const char *vrms_cluster_managed(const struct vrms_cluster *cluster, const char *resource)
-{
-	const struct vrms_cib *cib = vrms_cluster_cib(cluster);
-	int found = vrms_cib_find_resource(cib, resource);
-
-	return found < 0 ? NULL : own_managed(vrms_cib_resource(cib, found)->element);
 }
 
 /* ---- The resources that a constraint names */
@@ -337,30 +324,5 @@ int vrms_cluster_config_merge(const char *cib, const char *config, char **ret_te
 		return rc;
 	}
 	*ret_sets_managed = own_managed(merging.primitive) != NULL;
-	return 0;
-}
-
-struct update {
-	const char *config;
-	bool *ret_sets_managed;
-};
-
-static int edit_cib(void *context, const char *before, char **ret_after, struct vrms_error *error)
-{
-	const struct update *update = context;
-
-	return vrms_cluster_config_merge(before, update->config, ret_after,
-					 update->ret_sets_managed, error);
-}
-
-int vrms_cluster_put_config(const char *text, bool *ret_sets_managed, struct vrms_error *error)
-{
-	struct update update = {text, ret_sets_managed};
-	int rc =
-	    vrms_cib_commit(&(struct vrms_cib_commit){edit_cib, &update, .tries = TRIES}, error);
-
-	if (rc < 0) {
-		return vrms_error_wrap(error, rc, "cluster configuration");
-	}
 	return 0;
 }

@@ -2,8 +2,7 @@
  * one.
  *
  * A restore point holds them as a <vrms-cluster-config> document, so that a VM can be restored into
- * a cluster that has lost its resource.  backup/vm/cluster.h declares the two functions that
- * commands use to save and to write it.
+ * a cluster that has lost its resource.  backup/vm/cluster.h declares the function that saves it.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -12,8 +11,13 @@
 
 #include "pacemaker/cib.h"
 
-/* Merges a saved configuration into the text of a CIB, by the rules of vrms_cluster_put_config().
- * The caller frees *ret_text, which is NULL when the CIB needs no change. */
+/* Merges a saved configuration into the text of a CIB: what it names becomes as it was, and what is
+ * new since stays.  Anybody may have written it, so only the resource of a VM gets in, with the
+ * constraints that name it and nothing that the cluster lacks.
+ *
+ * The caller frees *ret_text, which is NULL when the CIB needs no change.  *ret_sets_managed tells
+ * whether the configuration says if the resource is managed.  Returns -EBADMSG for another
+ * document, and -EPERM if the resource runs no VM. */
 VRMS_MUST_CHECK int vrms_cluster_config_merge(const char *cib, const char *config, char **ret_text,
 					      bool *ret_sets_managed, struct vrms_error *error);
 

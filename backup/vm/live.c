@@ -355,6 +355,13 @@ void vrms_live_folder(struct vrms_live *live, char *ret_path, size_t size)
 	ret_path[0] = '\0';
 }
 
+int vrms_live_redefine(struct vrms_live *live, const char *xml, struct vrms_error *error)
+{
+	virDomainPtr domain = virDomainDefineXML(live->connection, xml);
+
+	return domain == NULL ? fail(error) : virDomainFree(domain);
+}
+
 int vrms_live_define(const char *uri, const char *xml, struct vrms_error *error)
 {
 	struct vrms_live *live VRMS_CLEANUP(vrms_live_closep) = connect_live(uri);
@@ -362,8 +369,7 @@ int vrms_live_define(const char *uri, const char *xml, struct vrms_error *error)
 	if (live == NULL) {
 		return vrms_live_error(-ENOTCONN, error);
 	}
-	live->domain = virDomainDefineXML(live->connection, xml);
-	return live->domain == NULL ? fail(error) : 0;
+	return vrms_live_redefine(live, xml, error);
 }
 
 bool vrms_live_has_memory(struct vrms_live *live)

@@ -90,7 +90,9 @@ VRMS_MUST_CHECK int vrms_live_reconnect(struct vrms_live *live, const char *uri,
  * user owns it, and AppArmor's profile allows it (virt-aa-helper.c).  "": there is none. */
 void vrms_live_folder(struct vrms_live *live, char *ret_path, size_t size);
 
-/* Defines a domain. */
+/* The first replaces the definition of an open domain, and the second defines any domain. */
+VRMS_MUST_CHECK int vrms_live_redefine(struct vrms_live *live, const char *xml,
+				       struct vrms_error *error);
 VRMS_MUST_CHECK int vrms_live_define(const char *uri, const char *xml, struct vrms_error *error);
 
 /* Whether libvirt keeps the memory of a VM that is off (managedsave), with which it goes on at its

@@ -10,6 +10,7 @@
 #include "common/remote_hosts.h"
 #include "common/alloc.h"
 #include "hypervisor/firmware_files.h"
+#include "hypervisor/restore_record.h"
 
 void vrms_restored_vm_done(struct vrms_restored_vm *restored_vm)
 {
@@ -42,7 +43,14 @@ static int ask_libvirt(struct vrms_restored_vm *restored_vm, struct vrms_error *
 	}
 	restored_vm->is_defined = true;
 	restored_vm->has_memory = vrms_live_has_memory(live);
-	return vrms_live_xml(live, true, &restored_vm->old_xml, error);
+	rc = vrms_live_xml(live, true, &restored_vm->old_xml, error);
+	restored_vm->record = vrms_restore_record_find(restored_vm->old_xml);
+	if (restored_vm->record.text[0] != '\0') {
+		char *marked VRMS_CLEANUP(vrms_freep) = restored_vm->old_xml;
+
+		restored_vm->old_xml = VRMS_ALLOCATED(vrms_restore_record_put(marked, NULL));
+	}
+	return rc;
 }
 
 /* Returns the definition from which the old VM starts, or NULL. */
@@ -92,6 +100,17 @@ int vrms_restored_vm_probe(struct vrms_restored_vm *restored_vm, struct vrms_err
 	}
 	return vrms_domain_xml_parse(restored_vm->old_xml, strlen(restored_vm->old_xml), "libvirt",
 				     &restored_vm->old, error);
+}
+
+int vrms_restored_vm_try_probe(struct vrms_restored_vm *restored_vm, struct vrms_error *error)
+{
+	int rc = vrms_restored_vm_probe(restored_vm, error);
+
+	if (rc == -ENOTCONN) {
+		vrms_error_clear(error);
+		return 0;
+	}
+	return rc;
 }
 
 static int make_uuid(char *ret_uuid, struct vrms_error *error)
@@ -283,7 +302,9 @@ static int make_xml(const struct vrms_restored_vm *restored_vm,
 	const char **placed VRMS_CLEANUP(vrms_freep) =
 	    vrms_xcalloc(wanted->disk_count + 1, sizeof(*placed));
 	char *edited VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = vrms_definition_edit(restored_vm->saved, wanted, &edited, error);
+	/* The site's definitions may have been saved while the VM was restored. */
+	char *saved VRMS_CLEANUP(vrms_freep) = vrms_restore_record_put(restored_vm->saved, NULL);
+	int rc = vrms_definition_edit(saved ?: restored_vm->saved, wanted, &edited, error);
 	struct vrms_sanitize_domain domain = {edited, restored_vm->old_xml, placed};
 
 	for (size_t i = 0; i < wanted->disk_count; i++) {

@@ -16,6 +16,7 @@
 #include "backup/vm/live.h"
 #include "backup/vm/sanitize.h"
 #include "backup/vm/vm_state.h"
+#include "common/format.h"
 #include "hypervisor/domain_xml.h"
 
 struct vrms_restored_vm {
@@ -41,6 +42,7 @@ struct vrms_restored_vm {
 	char *saved; /* the definition in the point, unless the caller has set another */
 	struct vrms_domain_xml *saved_parsed;
 	char *old_xml;                   /* the old VM's definition, or NULL */
+	struct vrms_format record;       /* of a restore, which was taken out of old_xml */
 	struct vrms_domain_xml *old;     /* old_xml, parsed */
 	bool is_active, has_memory;      /* the old VM runs, or has a managed save image */
 	char uuid[VRMS_UUID_TEXT_BYTES]; /* of the restored VM */
@@ -62,6 +64,10 @@ VRMS_MUST_CHECK int vrms_restored_vm_plan(struct vrms_restored_vm *restored_vm,
  * -ENOTCONN without libvirt, after it has read what the cluster knows. */
 VRMS_MUST_CHECK int vrms_restored_vm_probe(struct vrms_restored_vm *restored_vm,
 					   struct vrms_error *error);
+
+/* Does the same for a command that defines no VM, and therefore works without libvirt. */
+VRMS_MUST_CHECK int vrms_restored_vm_try_probe(struct vrms_restored_vm *restored_vm,
+					       struct vrms_error *error);
 
 /* The probe takes a host whose Pacemaker does not answer for one without a cluster.  This returns
  * -EAGAIN if only one of the probe and another query, whose result is `cluster`, has found one. */

@@ -8,6 +8,7 @@
 #include "common/word_list.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
+#include "hypervisor/restore_record.h"
 #include "pacemaker/cib_allowed.h"
 #include "pacemaker/cib_definition.h"
 #include "pacemaker/cib_edit.h"
@@ -65,6 +66,10 @@ static bool accept_element(const struct context *context, const xmlNode *node)
 	const char *value = vrms_xml_get(node, "value") ?: "";
 	const char *other = vrms_xml_get(node, "id-ref");
 
+	/* The site may have been saved while the VM was restored. */
+	if (strcmp(name, VRMS_RESTORE_PARAM) == 0) {
+		return false;
+	}
 	if (other != NULL && !vrms_cluster_config_has(context->cib, other)) {
 		vrms_sanitize_note(context->sanitizer, "<%s> is left out: the cluster has no '%s'",
 				   node->name, other);

@@ -7,6 +7,7 @@
 
 #include "cli/domain/lookup.h"
 #include "cluster/vm_off.h"
+#include "common/format.h"
 
 /* Fails unless vm->state can be trusted by a command that reads, changes or deletes the disks.  For
  * a resource, it may wait for a probe and then update the task's CIB and the state.  Another VM has
@@ -27,6 +28,14 @@ int vrms_managed_vm_refuse_domain(struct vrms_task *task, const struct vrms_mana
 
 /* Returns a writable disk of such a domain that the resource's definition lacks, or NULL. */
 const char *vrms_managed_vm_other_disk(const struct vrms_managed_vm *vm, const json_t *domain);
+
+/* Returns the record of the VM's unfinished restore (hypervisor/restore_record.h), or "". */
+struct vrms_format vrms_managed_vm_restore_record(struct vrms_task *task,
+						  const struct vrms_managed_vm *vm);
+
+/* Returns -EUCLEAN if there is such a record. */
+VRMS_MUST_CHECK int vrms_managed_vm_check_whole(struct vrms_task *task,
+						const struct vrms_managed_vm *vm);
 
 /* A command that copies the disks of a stopped VM takes this number before the copy.  The check
  * afterwards returns -EBUSY if the VM may have run meanwhile. */

@@ -7,6 +7,7 @@
 #include "common/printable.h"
 #include "common/word_list.h"
 #include "common/xml.h"
+#include "hypervisor/restore_record.h"
 #include "pacemaker/cib_allowed.h"
 #include "pacemaker/cib_edit.h"
 #include "pacemaker/cib_hold.h"
@@ -326,7 +327,10 @@ struct vrms_cause vrms_explain_unmanaged(const struct vrms_cib *cib, int resourc
 	    vrms_cib_resource_pair(cib, resource, VRMS_CIB_NONE, sets, "maintenance");
 	const xmlNode *managed =
 	    vrms_cib_resource_pair(cib, resource, VRMS_CIB_NONE, sets, "is-managed");
+	const struct vrms_format restore = vrms_restore_record_explain(
+	    vrms_cib_param(cib, resource, VRMS_CIB_NONE, VRMS_RESTORE_PARAM));
 	const struct mode rows[] = {
+	    {restore.text[0] != '\0', restore.text},
 	    maintenance_mode(cib),
 	    {is_true(held, false) && vrms_cib_edit_begins(held->parent, VRMS_CIB_HOLD_PREFIX),
 	     "the VM's resource is held", "vrms vm resume "},

@@ -4,6 +4,7 @@
 #include "cli/status/problem_list.h"
 #include "common/field.h"
 #include "common/word_list.h"
+#include "hypervisor/restore_record.h"
 #include "hypervisor/start_mark.h"
 
 enum { VMS_EXPLAINED = 5 };
@@ -51,7 +52,17 @@ static void add_vm_state(json_t *found, const json_t *status, const struct vrms_
 	const char *name = vm->name;
 	json_auto_t *migration =
 	    vm->is_protected ? vrms_explain_failing_migration(overview->cib, vm->resource) : NULL;
+	const struct vrms_format restore = vrms_restore_record_explain(
+	    vm->is_protected
+		? vrms_cib_param(overview->cib, vm->resource, VRMS_CIB_NONE, VRMS_RESTORE_PARAM)
+		: vrms_field_text(vrms_field_inner(json_object_get(overview->answers, vm->host),
+						   "domains", name),
+				  "restoring"));
 
+	if (restore.text[0] != '\0') {
+		vrms_problem_add(found, name, "vm.restoring", "error", "vrms vm show ", "%s",
+				 restore.text);
+	}
 	if (migration != NULL) {
 		vrms_problem_add(found, name, "vm.migration", "warning", "vrms vm show ", "%s",
 				 json_string_value(migration));

@@ -336,7 +336,9 @@ static int revert(struct vrms_task *task, struct vrms_managed_vm *vm, const json
 {
 	const char *before = name_by_time(task, VRMS_POINT_BEFORE_RESTORE);
 	bool was_up = !vrms_managed_vm_is(vm, "stopped");
-	int rc = vrms_power_off(task, vm, vrms_vm_options(task)->force);
+	/* After a restore that has broken off, the VM is off and has no state worth saving. */
+	bool is_repeated = vrms_managed_vm_restore_record(task, vm).text[0] != '\0';
+	int rc = is_repeated ? 0 : vrms_power_off(task, vm, vrms_vm_options(task)->force);
 
 	if (rc < 0) {
 		return rc;
@@ -350,7 +352,7 @@ static int revert(struct vrms_task *task, struct vrms_managed_vm *vm, const json
 		vrms_task_push_undo(task, start_again, vm->name, vm->id, "vrms vm start %s",
 				    vrms_task_argument(task, vm->name));
 	}
-	if (!vrms_vm_options(task)->no_save) {
+	if (!vrms_vm_options(task)->no_save && !is_repeated) {
 		json_t *saved = NULL;
 
 		rc = vrms_backups_take(task, vm, before, true, &saved);
@@ -370,8 +372,7 @@ static int revert(struct vrms_task *task, struct vrms_managed_vm *vm, const json
 	if (rc < 0) {
 		return vrms_error_wrap(
 		    task->error, rc,
-		    "%s stays stopped, because its disks may be half restored; restore it again "
-		    "with --no-save",
+		    "%s stays stopped, because its disks may be half restored; repeat the command",
 		    vm->name);
 	}
 	rc = vm->id == NULL ? 0 : vrms_task_refresh(task);

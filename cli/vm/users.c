@@ -8,6 +8,7 @@
 #include "cluster/vm_users.h"
 #include "common/array.h"
 #include "hypervisor/overlay.h"
+#include "hypervisor/restore_record.h"
 #include "lvm/domain.h"
 
 /* A start waits no longer for a host, because the agent checks again. */
@@ -129,7 +130,9 @@ static int refuse_storage(struct vrms_task *task, const struct vrms_conflict *co
 int vrms_users_check_definition(struct vrms_task *task, const struct vrms_managed_vm *vm,
 				const char *xml, const char *old)
 {
-	if (vrms_vg_check_domain(xml, old, task->error) < 0) {
+	if (vrms_restore_record_refuse(vm->name, vrms_restore_record_find(xml).text, task->error) <
+		0 ||
+	    vrms_vg_check_domain(xml, old, task->error) < 0) {
 		return -EPERM;
 	}
 	const struct vrms_conflicts found =
@@ -240,6 +243,9 @@ int vrms_users_check_disks(struct vrms_task *task, struct vrms_managed_vm *vm)
 	json_t *items = NULL;
 	int rc = vrms_managed_vm_check_disks(task, vm);
 
+	if (rc == 0) {
+		rc = vrms_managed_vm_check_whole(task, vm);
+	}
 	if (rc < 0 || vm->id == NULL || vm->host != NULL) {
 		return rc;
 	}

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "hypervisor/restore_record.h"
 #include "hypervisor/start_mark.h"
 #include "hypervisor/vm_state.h"
 
@@ -62,10 +63,14 @@ static json_t *describe_domain(virDomainPtr domain)
 				 : health == VRMS_VM_OFF ? "stopped"
 				 : is_paused             ? "paused"
 							 : "running";
+	char *xml VRMS_CLEANUP(vrms_freep) =
+	    state == VIR_DOMAIN_SHUTOFF ? virDomainGetXMLDesc(domain, 0) : NULL;
+	const struct vrms_format record = vrms_restore_record_find(xml);
 
-	return json_pack("{s:i, s:s, s:s*, s:s*, s:I, s:i, s:I}", "id", (int)virDomainGetID(domain),
-			 "state", state_name, "trouble", vrms_vm_health_trouble(health),
-			 "waits_for",
+	return json_pack("{s:i, s:s*, s:s, s:s*, s:s*, s:I, s:i, s:I}", "id",
+			 (int)virDomainGetID(domain), "restoring",
+			 record.text[0] != '\0' ? record.text : NULL, "state", state_name,
+			 "trouble", vrms_vm_health_trouble(health), "waits_for",
 			 vrms_start_mark_waits(domain, state, &mark) ? mark.awaited : NULL,
 			 "memory_bytes", (json_int_t)info.maxMem * 1024, "cpus",
 			 (int)info.nrVirtCpu, "cpu_ms", (json_int_t)(info.cpuTime / 1000000));

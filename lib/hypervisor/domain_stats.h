@@ -15,8 +15,9 @@
  * that it asks a QEMU that an I/O error has paused, unless that QEMU is known to hang. */
 int vrms_domain_stats_state(virDomainPtr domain, int *ret_state, int *ret_reason);
 
-/* Returns {name: {id, state, trouble, waits_for, memory_bytes, cpus, cpu_ms}}, or NULL when
- * libvirt has failed.  `waits_for` is `awaited` of hypervisor/start_mark.h.
+/* Returns {name: {id, state, trouble, waits_for, restoring, memory_bytes, cpus, cpu_ms}}, or NULL
+ * when libvirt has failed.  `waits_for` is `awaited` of hypervisor/start_mark.h, and `restoring` is
+ * the record of hypervisor/restore_record.h.
  *
  * The state is running, paused, stopped or failed, and `trouble` describes a failure or a lack of
  * space.  No running QEMU is asked, so one that hangs does not delay the answer.

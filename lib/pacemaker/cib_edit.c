@@ -98,6 +98,25 @@ xmlNode *vrms_cib_edit_find_pair(xmlNode *parent, const char *sets, const char *
 	return pair;
 }
 
+void vrms_cib_edit_pair(struct vrms_cib_edit *edit, xmlNode *resource, const char *sets,
+			const char *name, const char *value)
+{
+	xmlNode *pair = vrms_cib_edit_find_pair(resource, sets, name);
+	char id[1024];
+
+	snprintf(id, sizeof(id), "%s-vrms-%s", vrms_xml_get(resource, "id") ?: "", name);
+	xmlNode *set = pair != NULL ? pair->parent : vrms_xml_find(resource, sets, "id", id);
+
+	if (value[0] != '\0') {
+		set = set ?: vrms_xml_add(resource, sets, "id", id, NULL);
+		edit->changed |= vrms_cib_set_nvpair(set, NULL, name, value);
+	} else if (pair != NULL) {
+		vrms_xml_remove(
+		    vrms_xml_has(set, "id", id) && xmlChildElementCount(set) == 1 ? set : pair);
+		edit->changed = true;
+	}
+}
+
 void vrms_cib_edit_property(struct vrms_cib_edit *edit, const char *set_id, const char *id,
 			    const char *name, const char *value)
 {

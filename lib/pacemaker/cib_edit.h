@@ -49,6 +49,11 @@ bool vrms_cib_set_nvpair(xmlNode *set, const char *id, const char *name, const c
 /* The nvpair of that name in any set called `sets` below the parent, or NULL. */
 xmlNode *vrms_cib_edit_find_pair(xmlNode *parent, const char *sets, const char *name);
 
+/* Gives a resource's first nvpair of that name the value, or deletes it for "".  A new nvpair goes
+ * into a set of its own, which has no rule and is deleted with it. */
+void vrms_cib_edit_pair(struct vrms_cib_edit *edit, xmlNode *resource, const char *sets,
+			const char *name, const char *value);
+
 /* Sets a cluster property in all sets that have it, because crm and pcs may add it again.  A new
  * one goes into the set `set_id`, with an id as in vrms_cib_set_nvpair().  A NULL value deletes the
  * property, and that set with its last one. */

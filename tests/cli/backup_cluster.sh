@@ -102,7 +102,11 @@ grep -q "only partly restored" "$work/out" || fail "the state of the disk is not
 grep -q 'name="is-managed" value="false"' "$CIB_file" || fail "Pacemaker may start what is half restored"
 [ ! -e "$work/vda.raw" ] || fail "libvirt could start what is half restored"
 "$backup" restore vm1 --disk "vda=$work/vda.raw" --format raw --overwrite >"$work/out"
+! grep 'is-managed\|restoring' "$CIB_file" || fail "the repeated restore does not give the resource back"
+crm_resource --resource vm1 --meta --set-parameter is-managed --parameter-value false >/dev/null
+"$backup" restore vm1 --disk "vda=$work/vda.raw" --format raw --overwrite >"$work/out"
 grep -q "was unmanaged before, and stays so" "$work/out" || fail "the resource seems to be managed again"
+grep -q 'name="is-managed" value="false"' "$CIB_file" || fail "somebody's is-managed=false is lost"
 
 # It runs: refused, nothing is changed.
 resources 64

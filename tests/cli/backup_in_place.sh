@@ -15,7 +15,7 @@ cd "$work"
 export VRMS_STATEDIR=$work/state VRMS_BACKUP_REPOSITORY=$work/repository LIBVIRT_DEFAULT_URI=test://$work/node.xml CIB_file=$work/cib.xml
 mkdir bin images elsewhere
 printf '#!/bin/sh\necho n1\n' >bin/crm_node
-printf '#!/bin/sh\n' >bin/crm_resource # is-managed is backup_cluster.sh's
+printf '#!/bin/sh\n' >bin/crm_resource # Nobody is there to be waited for.
 chmod +x bin/*
 PATH=$work/bin:$PATH
 cibadmin --empty >cib.xml

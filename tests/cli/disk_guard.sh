@@ -22,7 +22,8 @@ exec </dev/null
 ip link set lo up # Linux lets a socket bind to any address while no interface has one.
 
 program() { printf '#!/bin/sh\ncd %s\n%s\n' $now "$2" >"$work/bin/$1" && chmod +x "$work/bin/$1"; } # NAME TEXT
-program cibadmin 'cat cib.xml || exit 102'
+cibadmin="case \"\$*\" in *--patch*) CIB_file=cib.xml exec $(command -v cibadmin) \"\$@\" ;; esac; cat cib.xml || exit 102"
+program cibadmin "$cibadmin"
 program crm_node '[ -e cib.xml ] && echo n1'
 program crm_resource :
 program crmadmin 'echo S_IDLE'
@@ -230,7 +231,7 @@ situation
 expect 1 "Pacemaker did not answer" -- vrms-backup restore web --disk vda=db.raw --overwrite --force
 situation "runs n2 twin db.raw"
 expect 1 "Pacemaker did not answer" -- vrms-backup boot web --name twin
-program cibadmin 'cat cib.xml || exit 102'
+program cibadmin "$cibadmin"
 # The disk of an earlier restore is lost, and the same command brings it back.
 situation
 expect 0 -- vrms-backup restore web --output images --format qcow2
@@ -250,7 +251,7 @@ expect 0 "other hosts are not asked" "corosync does not answer" -- restore
 situation
 no_stand_in
 rm $work/bin/vrms
-ln -s "$(command -v cat)" "$(command -v qemu-img)" "$(command -v qemu-nbd)" $work/bin
+ln -s "$(command -v cat)" "$(command -v crm_diff)" "$(command -v qemu-img)" "$(command -v qemu-nbd)" $work/bin
 without_vrms() { PATH=$work/bin restore; }
 expect 0 "other hosts are not asked" -- without_vrms
 situation no_cluster "no_libvirt n1"

@@ -63,6 +63,7 @@ CLI_TESTS = \
 LONG_CLI_TESTS = \
 	tests/cli/backup_in_place.sh \
 	tests/cli/backup_s3.sh \
+	tests/cli/backup_unfinished.sh \
 	tests/cli/command_line.sh \
 	tests/cli/metrics.sh \
 	tests/cli/plan_losses.sh \

@@ -167,8 +167,9 @@ put_back() {
 }
 is_held() { [ "$(managed)" != 0 ]; }
 
-# What is half restored must not be started: the resource stays unmanaged, and that is said.
+# What is half restored does not start, also if the admin hands it to Pacemaker, until the restore is repeated.
 broken_off() {
+	local restore=(restore bk --disk vda=/srv/disk/big.raw --overwrite)
 	in_node "$ASK" crm_resource --resource bk --meta --set-parameter target-role --parameter-value Stopped
 	wait_until 60 "the VM has stopped" vm_is bk "" Stopped
 	in_node "$ASK" mkdir -p /run/tiny
@@ -176,11 +177,23 @@ broken_off() {
 	# --force, for the room is looked at before.
 	words=$(backup restore bk --define --disk vda=/run/tiny/disk --format raw --force 2>&1) &&
 		fail "a target that is too small was enough: $words"
-	say "$words"
-	contains "what is said" "$words" "stays unmanaged"
-	same "is-managed entries" 1 "$(managed)"
-	in_node "$ASK" crm_resource --resource bk --meta --delete-parameter is-managed
 	in_node "$ASK" umount /run/tiny
+	same "is-managed entries after a restore that has changed nothing" 0 "$(managed)"
+
+	words=$(in_node "$ASK" env VRMS_BACKUP_REPOSITORY=/srv/repository strace -f -o /dev/null -P /srv/disk/big.raw \
+		-e inject=rename,renameat:error=EIO:when=2 vrms-backup "${restore[@]}" 2>&1) && fail "the restore did not break off: $words"
+	contains "what is said" "$words" "stays unmanaged"
+	in_node "$ASK" cp /srv/disk/big.raw.vrms-partial /srv/disk/big.raw
+	in_node "$ASK" crm_resource --resource bk --meta --set-parameter is-managed --parameter-value true
+	in_node "$ASK" crm_resource --resource bk --meta --delete-parameter target-role
+	in_node "$ASK" crm_resource --wait --timeout 120s
+	same "the VM's host" "" "$(vm_node bk)"
+	contains "Pacemaker's reason" "$(in_node "$ASK" crm_mon -1)" "its restore from bk@"
+	backup "${restore[@]}"
+	wait_until 90 "Pacemaker starts the VM" vm_is bk "" Started
+	same "is-managed entries" 0 "$(managed)"
+	in_node "$ASK" crm_resource --resource bk --meta --set-parameter target-role --parameter-value Stopped
+	wait_until 60 "the VM has stopped" vm_is bk "" Stopped
 }
 
 is_refused() { # PATTERN COMMAND...
@@ -326,7 +339,7 @@ run_case follows "after a power cut the node where the VM is now catches up"
 run_case moved "after a live migration the next one is the other node's"
 run_case failing "a failure is told by status, and not tried again at once"
 run_case put_back "cluster configuration saved and restored; Pacemaker waits until the disk is whole"
-run_case broken_off "a restore that breaks off leaves the VM to nobody"
+run_case broken_off "a VM whose restore has broken off starts only when that is repeated"
 run_case started_by_hand "a VM that virsh has started on another host gets no second copy"
 run_case all_is_lost "a VM of which nothing is left comes back, and Pacemaker starts it"
 run_case booted_beside_its_resource "a VM that was booted from a backup runs once, and can be protected"

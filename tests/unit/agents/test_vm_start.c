@@ -39,6 +39,15 @@ START_TEST(start_creates_and_remembers)
 }
 END_TEST
 
+START_TEST(a_vm_that_is_being_restored_does_not_start)
+{
+	WORLD;
+
+	world->config.restoring = "changed=vda point=web@3";
+	refused(world, "its restore from web@3 has broken off");
+}
+END_TEST
+
 START_TEST(what_runs_is_left_alone)
 {
 	WORLD;
@@ -499,7 +508,8 @@ START_TEST(disk_path_replaces_the_extension_only)
 END_TEST
 
 UNIT_MAIN("vm_start", a_restart_of_libvirtd_right_after_the_start_is_waited_for,
-	  start_creates_and_remembers, what_runs_is_left_alone, failed_machine_is_not_a_started_one,
+	  start_creates_and_remembers, a_vm_that_is_being_restored_does_not_start,
+	  what_runs_is_left_alone, failed_machine_is_not_a_started_one,
 	  the_name_is_the_machine_whatever_its_uuid, a_copy_with_the_same_uuid_is_another_machine,
 	  an_old_definition_goes_before_the_start, old_memory_that_cannot_be_removed_is_a_refusal,
 	  process_that_libvirt_forgot_is_a_refusal, disk_in_use_elsewhere_is_the_reason,

@@ -84,8 +84,6 @@ START_TEST(where_it_is_active_is_known_also_within_groups)
 	ck_assert_str_eq(vrms_cluster_active_on(made, "inner"), "n2");
 	ck_assert_str_eq(vrms_cluster_active_on(made, "made"), "n2");
 	ck_assert_ptr_null(vrms_cluster_active_on(made, "db"));
-	ck_assert_str_eq(vrms_cluster_managed(made, "db"), "true");
-	ck_assert_ptr_null(vrms_cluster_managed(made, "web1"));
 }
 END_TEST
 
