@@ -23,7 +23,7 @@
 #include "hypervisor/local_path.h"
 #include "hypervisor/restore_record.h"
 
-enum { LOOK_MS = 200, SOCKET_POLL_MS = 10 };
+enum { LOOK_MS = 200, STAGGER_MS = 2000, SOCKET_POLL_MS = 10 };
 
 static const char *disk_of(const struct vrms_cli *cli)
 {
@@ -349,16 +349,31 @@ static int check_copied(const struct boot *boot, struct vrms_error *error)
 	return rc;
 }
 
+/* QEMU 7.2 crashes in bdrv_refresh_filename() if libvirt asks for its nodes after one pull while
+ * another one has ended and is not yet dismissed.  Disks of the same size would end together. */
+static void stagger(const struct boot *boot, const char *disk)
+{
+	const struct vrms_deadline deadline = vrms_deadline_in(NULL, STAGGER_MS);
+	uint64_t left = 0;
+
+	while (vrms_live_pull_left(boot->live, disk, &left, NULL) == 0 && left > 0 &&
+	       vrms_deadline_pause(&deadline, LOOK_MS)) {
+	}
+}
+
 static int copy_disks(struct boot *boot, struct vrms_error *error)
 {
 	int rc = 0;
 
-	/* All at once: then QEMU goes on by itself with each of them, also without us. */
+	/* The pulls run side by side, so that QEMU goes on with each of them without us. */
 	for (size_t i = 0; i < boot->overlays.count; i++) {
 		const char *disk = boot->overlays.moves[i].target;
 		uint64_t rate = boot->cli->rate_bytes / boot->overlays.count;
 		uint64_t rate_mib = (rate + (1 << 20) - 1) >> 20;
 
+		if (i > 0) {
+			stagger(boot, boot->overlays.moves[i - 1].target);
+		}
 		rc = vrms_live_pull(boot->live, disk, rate_mib, error);
 		if (rc < 0) {
 			return not_copied(disk, rc, error);
