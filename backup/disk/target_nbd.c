@@ -316,24 +316,32 @@ static int create_image(const struct vrms_qcow2 *image, const char *path, struct
 	return vrms_child_check(&spec, error);
 }
 
-static int start_server(struct nbd_target *target, const char *path, const char *format,
-			const char *cache, struct vrms_error *error)
+static int serve_image(struct nbd_target *target, const char *const *argv, uint64_t bytes,
+		       struct vrms_error *error)
 {
-	return vrms_nbd_server_start(VRMS_ARGV("qemu-nbd", "--persistent", "--shared=8", "--format",
-					       format, "--discard=unmap", cache, path),
-				     &target->server, error);
+	int rc = vrms_nbd_server_start(argv, &target->server, error);
+
+	return rc < 0 ? rc
+		      : connect_lanes(target, vrms_nbd_server_uri(target->server), bytes, error);
 }
 
 static int connect_image(struct nbd_target *target, const char *path, const char *format,
 			 uint64_t bytes, struct vrms_error *error)
 {
-	int rc = start_server(target, path, format, "--cache=none", error);
+	const char *argv[] = {"qemu-nbd",        "--cache=none", "--persistent",
+			      "--shared=8",      "--format",     format,
+			      "--discard=unmap", path,           NULL};
+	int rc = serve_image(target, argv, bytes, error);
 
-	if (rc == -EIO) { /* a file system that cannot write around the page cache */
-		rc = start_server(target, path, format, "--cache=writeback", error);
+	/* The file system may be unable to write around the page cache.  qemu-nbd listens before it
+	 * opens the image, so that shows when it starts or at the first connection. */
+	if (rc < 0 && target->lane_count == 0) {
+		nbd_close(VRMS_TAKE(target->handles[0]));
+		vrms_nbd_server_stop(VRMS_TAKE(target->server));
+		argv[1] = "--cache=writeback";
+		rc = serve_image(target, argv, bytes, error);
 	}
-	return rc < 0 ? rc
-		      : connect_lanes(target, vrms_nbd_server_uri(target->server), bytes, error);
+	return rc;
 }
 
 /* Source: open(2), O_EXCL on a block device. */
