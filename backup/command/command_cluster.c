@@ -5,8 +5,10 @@
 
 #include "backup/command/cli.h"
 #include "cluster/vm_off.h"
+#include "hypervisor/restore_record.h"
 
-int vrms_cluster_save(const char *vm, char **ret_text, struct vrms_error *error)
+int vrms_cluster_save(const char *vm, char **ret_text, struct vrms_format *ret_record,
+		      struct vrms_error *error)
 {
 	struct vrms_cluster *cluster VRMS_CLEANUP(vrms_cluster_closep) = NULL;
 	struct vrms_error why = {0};
@@ -20,6 +22,7 @@ int vrms_cluster_save(const char *vm, char **ret_text, struct vrms_error *error)
 	}
 	const char *resource = vrms_cluster_resource(cluster, vm);
 
+	*ret_record = vrms_format("%s", vrms_cluster_param(cluster, vm, VRMS_RESTORE_PARAM) ?: "");
 	*ret_text = resource != NULL ? vrms_cluster_config(cluster, vm, resource) : NULL;
 	return 0;
 }

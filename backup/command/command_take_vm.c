@@ -110,7 +110,8 @@ struct cluster_file {
 	const char *vm;
 	struct vrms_take_files *files;
 	char *text;
-	struct vrms_error why; /* it could not be asked */
+	struct vrms_format record; /* of a restore */
+	struct vrms_error why;     /* it could not be asked */
 };
 
 static void cluster_file_done(struct cluster_file *file)
@@ -125,7 +126,7 @@ static int ask_cluster(void *context, struct vrms_error *error)
 
 	(void)error;
 	/* What cannot be asked now is no reason to have no backup. */
-	(void)!vrms_cluster_save(file->vm, &file->text, &file->why);
+	(void)!vrms_cluster_save(file->vm, &file->text, &file->record, &file->why);
 	return 0;
 }
 
@@ -137,6 +138,9 @@ static int gather(void *context, const struct vrms_job_file **ret_files, size_t 
 
 	if (file->why.text[0] != '\0') {
 		vrms_cli_note(file->why.text);
+	}
+	if (rc == 0) { /* "virsh create" can start a VM that is half restored. */
+		rc = vrms_restore_record_refuse(file->vm, file->record.text, error);
 	}
 	if (rc == 0 && file->text != NULL) {
 		rc = add_text(file->files, VRMS_CLUSTER_FILE, VRMS_TAKE(file->text), error);
@@ -166,6 +170,10 @@ static int add_definition(struct vrms_live *live, const struct vrms_domain_xml *
 	int rc = live != NULL ? vrms_live_xml(live, true, &xml, error)
 			      : vrms_stopped_read(vm->name, &xml, error);
 
+	if (rc == 0) {
+		rc =
+		    vrms_restore_record_refuse(vm->name, vrms_restore_record_find(xml).text, error);
+	}
 	if (rc < 0) {
 		return rc;
 	}

@@ -248,6 +248,28 @@ static int write_cib(struct vrms_restore_hold *hold, enum state state, const cha
 	return rc;
 }
 
+/* *ret_live stays NULL if libvirt has no such domain, or has not answered the probe either. */
+static int open_domain(const struct vrms_restored_vm *vm, struct vrms_live **ret_live,
+		       struct vrms_error *error)
+{
+	int rc = vm->lacks_libvirt ? 0 : vrms_live_open(vm->connect, vm->vm, ret_live, error);
+
+	return rc == -ENOENT ? 0 : rc;
+}
+
+/* The record stops neither "virsh create" nor a start from a managed save image. */
+static int refuse_started(const struct vrms_restored_vm *vm, struct vrms_error *error)
+{
+	struct vrms_live *live VRMS_CLEANUP(vrms_live_closep) = NULL;
+	bool is_active = false;
+	int rc = open_domain(vm, &live, error);
+
+	if (rc == 0 && live != NULL) {
+		rc = vrms_live_is_active(live, &is_active, error);
+	}
+	return is_active ? vrms_error_set(error, -EREMOTE, "VM '%s' has been started", vm->vm) : rc;
+}
+
 /* With a NULL definition, libvirt keeps the one that it has now. */
 static int write_libvirt(struct vrms_restore_hold *hold, enum state state, const char *xml,
 			 struct vrms_error *error)
@@ -255,29 +277,21 @@ static int write_libvirt(struct vrms_restore_hold *hold, enum state state, const
 	const struct vrms_restored_vm *vm = hold->request->restored_vm;
 	struct vrms_live *live VRMS_CLEANUP(vrms_live_closep) = NULL;
 	char *present VRMS_CLEANUP(vrms_freep) = NULL;
+	int rc = xml == NULL && hold->is_in_libvirt ? open_domain(vm, &live, error) : 0;
 
-	if (xml == NULL && !hold->is_in_libvirt) {
-		return 0;
-	}
-	int rc = xml == NULL ? vrms_live_open(vm->connect, vm->vm, &live, error) : 0;
-
-	if (rc == 0 && xml == NULL) {
+	if (live != NULL) {
 		rc = vrms_live_xml(live, true, &present, error);
 	}
-	if (rc < 0) {
-		return rc == -ENOENT && state != RUNNING ? 0 : rc;
+	if (rc < 0 || (xml == NULL && live == NULL)) {
+		return rc;
 	}
 	char *text VRMS_CLEANUP(vrms_freep) =
 	    VRMS_ALLOCATED(vrms_restore_record_put(xml ?: present, make_record(hold, state).text));
-	bool is_active = false;
 
 	rc = live != NULL ? vrms_live_redefine(live, text, error)
 			  : vrms_live_define(vm->connect, text, error);
 	hold->is_in_libvirt |= rc == 0;
-	if (rc == 0 && live != NULL && state == RUNNING) {
-		rc = vrms_live_is_active(live, &is_active, error);
-	}
-	return is_active ? vrms_error_set(error, -EREMOTE, "VM '%s' is running", vm->vm) : rc;
+	return rc;
 }
 
 /* What was begun before the hold may have ended in a running VM. */
@@ -323,8 +337,8 @@ int vrms_restore_hold_begin(struct vrms_restore_hold *hold, struct vrms_error *e
 	}
 	hold->is_in_libvirt = vm->is_defined;
 	rc = write_libvirt(hold, RUNNING, NULL, error);
-	if (rc == 0 || rc == -EREMOTE) {
-		return rc;
+	if (rc == 0) {
+		return 0;
 	}
 	hold->is_in_libvirt = is_set(&vm->record);
 	/* libvirt may no longer accept the definition that is going to be replaced. */
@@ -335,16 +349,18 @@ int vrms_restore_hold_change(struct vrms_restore_hold *hold, const char *xml,
 			     struct vrms_error *error)
 {
 	const struct vrms_format before = hold->changed;
+	int rc = refuse_started(hold->request->restored_vm, error);
 
 	hold->changed = hold->will_change;
-	int rc = write_cib(hold, RUNNING, NULL, error);
-
+	if (rc == 0) {
+		rc = write_cib(hold, RUNNING, NULL, error);
+	}
 	if (rc == 0) {
 		rc = write_libvirt(hold, RUNNING, xml, error);
 	}
 	hold->changed = rc == 0 ? hold->changed : before;
 	hold->has_begun = rc == 0;
-	return rc;
+	return rc < 0 ? rc : refuse_started(hold->request->restored_vm, error);
 }
 
 int vrms_restore_hold_end(struct vrms_restore_hold *hold, const char *config,

@@ -42,7 +42,8 @@ bool vrms_restore_hold_has_changed(const struct vrms_restore_hold *hold,
 VRMS_MUST_CHECK int vrms_restore_hold_begin(struct vrms_restore_hold *hold,
 					    struct vrms_error *error);
 
-/* Records that the VM is changed from now on.  Unless `xml` is NULL, it becomes the definition. */
+/* Records that the VM is changed from now on.  Unless `xml` is NULL, it becomes the definition.
+ * Returns -EREMOTE if this host has started the VM in spite of the record. */
 VRMS_MUST_CHECK int vrms_restore_hold_change(struct vrms_restore_hold *hold, const char *xml,
 					     struct vrms_error *error);
 

@@ -138,35 +138,77 @@ static int set_path(const struct vrms_restore_request *request, struct vrms_rest
 	return 0;
 }
 
-/* Returns the path of the VM's present disk that gets the part, or NULL.  That is the disk with the
- * point's path, which may have got another target since, or else the disk with the part's target,
- * which may have been moved or given an external snapshot. */
-static const char *find_present(const struct vrms_restore_request *request,
-				struct vrms_restore_place *place)
+/* Returns the VM's present disk that is the part, or NULL.  That is the disk which has the point's
+ * path as its image or below an external snapshot, whatever its target is by now.  Otherwise it is
+ * the disk with the part's target, which has been moved. */
+static const struct vrms_item *find_present(const struct vrms_restore_place *place,
+					    const struct vrms_known_vm *vm)
 {
-	const struct vrms_known_vms *known = &request->restored_vm->known;
-	bool has_stayed = place->own_item != NULL && place->own_item->kind == VRMS_ITEM_DISK;
-	const struct vrms_known_vm *vm = place->owner ?: known->count > 0 ? known->rows : NULL;
-	const char *target = has_stayed ? place->own_item->target : place->part->name;
-	const struct vrms_item *item =
-	    vm != NULL ? vrms_inventory_find(&vm->inventory, VRMS_ITEM_DISK, target) : NULL;
-	const struct vrms_domain_drive *drive =
-	    item != NULL ? vrms_domain_xml_find_drive(vm->parsed, target) : NULL;
+	const char *target = place->own_item != NULL ? place->own_item->target : place->part->name;
 
-	if (drive == NULL || drive->device == VRMS_DRIVE_REMOVABLE ||
-	    (!has_stayed && item->use != VRMS_USE_WRITE)) {
+	/* Several disks may lie on one backing file. */
+	VRMS_EACH_ITEM (item, &vm->inventory) {
+		if (strcmp(item->target, place->part->name) == 0 &&
+		    vrms_item_is_same(item, place->inventory.items)) {
+			target = item->target;
+		}
+	}
+	const struct vrms_item *disk = vrms_inventory_find(&vm->inventory, VRMS_ITEM_DISK, target);
+	const struct vrms_domain_drive *drive = vrms_domain_xml_find_drive(vm->parsed, target);
+
+	if (disk == NULL || drive == NULL || drive->device == VRMS_DRIVE_REMOVABLE ||
+	    (disk->use != VRMS_USE_WRITE && place->own_item == NULL) ||
+	    (disk->name[0] != '/' && drive->path[0] == '\0')) {
 		return NULL;
 	}
+	return disk;
+}
+
+/* A disk that was detached looks like one that was copied away, except that its successor at the
+ * target may have another size. */
+static bool may_be_another_disk(const struct vrms_restore_place *place,
+				const struct vrms_item *disk)
+{
+	struct vrms_image image VRMS_CLEANUP(vrms_image_done) = {0};
+
+	return place->own_item == NULL && place->inventory.items->error == 0 &&
+	       vrms_image_inspect(disk->name, disk->format[0] != '\0' ? disk->format : "raw",
+				  &image, NULL) == 0 &&
+	       image.bytes != place->part->bytes;
+}
+
+/* The point's name is not used, because it may be that of a whole device of which the VM has only a
+ * partition. */
+static int take_present(const struct vrms_restore_request *request,
+			struct vrms_restore_place *place, const struct vrms_known_vm *vm,
+			const struct vrms_item *disk, struct vrms_error *error)
+{
+	const struct vrms_point_part *part = place->part;
+	const char *path = disk->name[0] == '/'
+			       ? disk->name
+			       : vrms_domain_xml_find_drive(vm->parsed, disk->target)->path;
+
 	/* The saved definition cannot be pointed at another disk on the network. */
-	if (item->name[0] != '/') {
-		return has_stayed && drive->path[0] != '\0' ? drive->path : NULL;
+	if (disk->name[0] != '/' && disk != place->own_item) {
+		return vrms_error_set(error, -EINVAL,
+				      "disk '%s' has moved to the network address '%s': restore it "
+				      "with --disk %s=%s, and without --define",
+				      part->name, path, part->name, path);
+	}
+	if (may_be_another_disk(place, disk)) {
+		return vrms_error_set(
+		    error, -EINVAL,
+		    "disk '%s' was at '%s', and is now an image of another size at "
+		    "'%s': say with --disk %s=PATH which of them is replaced",
+		    part->name, part->source, path, part->name);
 	}
 	/* A volume or an overlay has to remain a qcow2 image, whatever the disk was before. */
-	if (request->cli->format == NULL && strcmp(item->format, "qcow2") == 0 &&
-	    vrms_restore_is_luks(request->repository, request->point, place->part, NULL) == 0) {
+	if (request->cli->format == NULL && disk->name[0] == '/' &&
+	    strcmp(disk->format, "qcow2") == 0 &&
+	    vrms_restore_is_luks(request->repository, request->point, part, NULL) == 0) {
 		place->format = "qcow2";
 	}
-	return item->name;
+	return set_path(request, place, path, error);
 }
 
 /* Whether the name ends like that of a disk image.  Programs that act on every file in a folder
@@ -236,12 +278,12 @@ static int put_back(const struct vrms_restore_request *request, struct vrms_rest
 	if (rc < 0) {
 		return rc;
 	}
-	/* The point's name is not used, because it may be that of a whole device of which the VM
-	 * has only a partition. */
-	const char *present = find_present(request, place);
+	const struct vrms_known_vms *known = &request->restored_vm->known;
+	const struct vrms_known_vm *vm = place->owner ?: known->count > 0 ? known->rows : NULL;
+	const struct vrms_item *disk = vm != NULL ? find_present(place, vm) : NULL;
 
-	if (present != NULL) {
-		return set_path(request, place, present, error);
+	if (disk != NULL) {
+		return take_present(request, place, vm, disk, error);
 	}
 	if (request->cli->trust) {
 		return 0;

@@ -267,12 +267,17 @@ static int keep_layout(const struct vrms_restore_request *request, struct vrms_r
 	const char *old_format = place->own_item != NULL        ? place->own_item->format
 				 : request->cli->output == NULL ? vrms_image_format_of(place->path)
 								: NULL;
+	/* An earlier restore may have left the VM's image with only its partial name. */
+	char *partial VRMS_CLEANUP(vrms_freep) = vrms_target_partial(place->file);
+	const char *old = place->inventory.items->error == 0                      ? place->file
+			  : place->own_item != NULL && access(partial, F_OK) == 0 ? partial
+										  : NULL;
 
 	if (strcmp(place->format, "qcow2") != 0 || old_format == NULL ||
-	    strcmp(old_format, "qcow2") != 0 || place->inventory.items->error < 0) {
+	    strcmp(old_format, "qcow2") != 0 || old == NULL) {
 		return 0;
 	}
-	int rc = vrms_image_read_layout(place->file, place->records_zeros, &place->layout, error);
+	int rc = vrms_image_read_layout(old, place->records_zeros, &place->layout, error);
 
 	if (rc < 0 || place->layout.data_file == NULL) {
 		return rc;

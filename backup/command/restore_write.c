@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <unistd.h>
 
 #include "backup/command/restore_amend.h"
 #include "backup/command/restore_cluster.h"
@@ -224,21 +225,45 @@ static int outwait_backup(const struct vrms_restore_job *job, struct vrms_error 
 	return vrms_lock_take(&request, &lock, error);
 }
 
+/* Only the record protects a disk that keeps its name. */
+static int refuse_unrecorded(const struct vrms_restore_job *job, struct vrms_error *error)
+{
+	const struct vrms_restored_vm *vm = job->request.restored_vm;
+
+	if (!vm->lacks_libvirt || job->request.cli->force || job->hold.in_cib.text[0] != '\0' ||
+	    access(vrms_format("/etc/libvirt/qemu/%s.xml", vm->vm).text, F_OK) < 0) {
+		return 0;
+	}
+	return vrms_error_set(
+	    error, -ENOTCONN,
+	    "libvirt has VM '%s' and does not answer, so nothing would keep it from "
+	    "starting half restored: start libvirt, or use --force",
+	    vm->vm);
+}
+
 static int stage_all(struct vrms_restore_job *job, struct vrms_error *error)
 {
-	bool has_direct = false;
+	const struct vrms_restored_vm *vm = job->request.restored_vm;
+	bool has_direct = false; /* that is the VM's */
 	int rc = 0;
 
 	VRMS_EACH_IN (place, job->places, job->place_count) {
-		has_direct |= place->is_direct;
+		has_direct |= place->is_direct && job->changes_disks;
 	}
-	if (has_direct && job->changes_disks) {
+	if (has_direct) {
+		rc = refuse_unrecorded(job, error);
+	}
+	if (rc == 0 && has_direct) {
 		rc = outwait_backup(job, error);
 	}
 	for (size_t i = 0; i < job->place_count && rc == 0; i++) {
 		rc = stage(job, &job->places[i], error);
 	}
-	/* That may have taken hours, in which somebody may have started a VM. */
+	/* That may have taken hours, in which somebody may have started a VM.  QEMU's lock on a
+	 * device does not reach other hosts. */
+	if (rc == 0 && has_direct && job->hold.in_cib.text[0] != '\0') {
+		rc = vrms_cluster_refuse_domain(vm->cluster, vm->vm, NULL, NULL, error);
+	}
 	VRMS_EACH_IN (place, job->places, job->place_count) {
 		if (rc == 0 && place->part->is_disk && !is_updated(place)) {
 			rc = vrms_restore_refuse_open(place, error);

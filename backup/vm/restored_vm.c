@@ -107,6 +107,7 @@ int vrms_restored_vm_try_probe(struct vrms_restored_vm *restored_vm, struct vrms
 	int rc = vrms_restored_vm_probe(restored_vm, error);
 
 	if (rc == -ENOTCONN) {
+		restored_vm->lacks_libvirt = true;
 		vrms_error_clear(error);
 		return 0;
 	}

@@ -39,7 +39,8 @@ struct vrms_restored_vm {
 	/* libvirt knows the old VM.  Otherwise old_xml may come from the file that its resource
 	 * names. */
 	bool is_defined;
-	char *saved; /* the definition in the point, unless the caller has set another */
+	bool lacks_libvirt; /* which does not answer */
+	char *saved;        /* the definition in the point, unless the caller has set another */
 	struct vrms_domain_xml *saved_parsed;
 	char *old_xml;                   /* the old VM's definition, or NULL */
 	struct vrms_format record;       /* of a restore, which was taken out of old_xml */

@@ -17,6 +17,7 @@
 #include "common/format.h"
 #include "common/word_list.h"
 #include "hypervisor/firmware_files.h"
+#include "hypervisor/restore_record.h"
 
 enum { LIST_MS = 300000, READ_MIB_PER_S = 200 };
 
@@ -331,14 +332,38 @@ static int start_again(struct vrms_task *task, const char *name, const char *id)
 	return rc < 0 ? rc : vrms_power_on(task, vm);
 }
 
+/* The disks of a VM with the record of a restore cannot be saved.  That loses nothing if they are
+ * all being replaced by this very point. */
+static int confirm_unsaved(struct vrms_task *task, const struct vrms_managed_vm *vm,
+			   const char *record, const json_t *point, const json_t *targets)
+{
+	const struct vrms_format changed = vrms_restore_record_get(record, "changed");
+	bool is_same = strcmp(vrms_restore_record_get(record, "point").text,
+			      vrms_backups_name(task, vm->name, point)) == 0;
+
+	VRMS_EACH (part, json_object_get(point, "parts")) {
+		const char *name = vrms_field_text(part, "name");
+
+		if (vrms_field_is(part, "kind", "disk") && vrms_field_has(targets, name)) {
+			is_same &= vrms_text_has_word(changed.text, ",", name);
+		}
+	}
+	if (is_same || vrms_vm_options(task)->no_save) {
+		return 0;
+	}
+	return vrms_task_confirm(task, "the present content of the disks would be lost, because it "
+				       "cannot be saved while an earlier restore is unfinished");
+}
+
 static int revert(struct vrms_task *task, struct vrms_managed_vm *vm, const json_t *point,
 		  json_t *targets)
 {
 	const char *before = name_by_time(task, VRMS_POINT_BEFORE_RESTORE);
 	bool was_up = !vrms_managed_vm_is(vm, "stopped");
-	/* After a restore that has broken off, the VM is off and has no state worth saving. */
-	bool is_repeated = vrms_managed_vm_restore_record(task, vm).text[0] != '\0';
-	int rc = is_repeated ? 0 : vrms_power_off(task, vm, vrms_vm_options(task)->force);
+	const struct vrms_format record = vrms_managed_vm_restore_record(task, vm);
+	bool is_repeated = record.text[0] != '\0'; /* The VM is off and unmanaged then. */
+	int rc = is_repeated ? confirm_unsaved(task, vm, record.text, point, targets)
+			     : vrms_power_off(task, vm, vrms_vm_options(task)->force);
 
 	if (rc < 0) {
 		return rc;

@@ -105,8 +105,14 @@ void vrms_cib_edit_pair(struct vrms_cib_edit *edit, xmlNode *resource, const cha
 	char id[1024];
 
 	snprintf(id, sizeof(id), "%s-vrms-%s", vrms_xml_get(resource, "id") ?: "", name);
-	xmlNode *set = pair != NULL ? pair->parent : vrms_xml_find(resource, sets, "id", id);
+	xmlNode *set = pair != NULL ? pair->parent : NULL;
 
+	VRMS_XML_FOR_EACH (at, resource, sets) {
+		if (set == NULL && vrms_xml_get(at, "id") != NULL &&
+		    vrms_xml_child(at, "rule") == NULL) {
+			set = at;
+		}
+	}
 	if (value[0] != '\0') {
 		set = set ?: vrms_xml_add(resource, sets, "id", id, NULL);
 		edit->changed |= vrms_cib_set_nvpair(set, NULL, name, value);

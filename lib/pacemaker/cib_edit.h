@@ -50,7 +50,7 @@ bool vrms_cib_set_nvpair(xmlNode *set, const char *id, const char *name, const c
 xmlNode *vrms_cib_edit_find_pair(xmlNode *parent, const char *sets, const char *name);
 
 /* Gives a resource's first nvpair of that name the value, or deletes it for "".  A new nvpair goes
- * into a set of its own, which has no rule and is deleted with it. */
+ * into the first set without a rule, where pcs looks for it, or else into a set of its own. */
 void vrms_cib_edit_pair(struct vrms_cib_edit *edit, xmlNode *resource, const char *sets,
 			const char *name, const char *value);
 

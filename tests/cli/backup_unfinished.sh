@@ -25,7 +25,8 @@ exec </dev/null
 file_disk() { echo "<disk type='file'><driver name='qemu' type='${2##*.}'/><source file='$work/$2'/><target dev='$1'/></disk>"; }
 far_disk="<disk type='network'><driver name='qemu' type='raw'/><target dev='vdb'/>
 	<source protocol='nbd'><host transport='unix' socket='$work/nbd'/></source></disk>"
-domain() { echo "<domain type='test'><name>$1</name><memory>8192</memory><os><type>hvm</type></os><devices>$2</devices></domain>"; }
+domain() { echo "<domain type='test'><name>$1</name><uuid>$(echo "$1" | md5sum | cut -c -32)</uuid>
+	<memory>8192</memory><os><type>hvm</type></os><devices>$2</devices></domain>"; }
 libvirt_has() { # NAME DEVICES [MORE]: as a domain that is off
 	domain "$1" "$2" | sed "s|</name>|&<t:runstate xmlns:t='http://libvirt.org/schemas/domain/test/1.0'>5</t:runstate>|; 1s|^|<node>|; \$s|\$|</node>|" >libvirt.xml
 }
@@ -44,7 +45,7 @@ cat >first.xml <<END
 <meta_attributes id="m"><nvpair id="t" name="target-role" value="Stopped"/></meta_attributes></primitive></resources>
 <constraints/></configuration><status/></cib>
 END
-CIB_file=first.xml crm_simulate -x first.xml -u n1 -u n2 -S -O cib.xml >/dev/null
+CIB_file=first.xml crm_simulate -x first.xml -u n1 --node-down n2 -S -O cib.xml >/dev/null
 noise images/a.raw far
 cp images/a.raw a.saved
 cp far b.saved
@@ -73,6 +74,7 @@ echo "after a restore that has broken off, nothing uses the VM"
 break_off "${restore[@]}"
 why="its restore from web@1 has broken off"
 resource | grep -q 'name="is-managed" value="false"' || fail "Pacemaker could start the VM with another agent"
+[ "$(resource | grep -c '<meta_attributes')" = 1 ] || fail "pcs would not find is-managed"
 expect 1 "$why" -- vrms-backup take web
 expect 1 "$why" -- vrms-backup take web --image "vdb=nbd+unix:///?socket=$work/nbd"
 expect 1 "$why" -- vrms-backup boot web --output booted
@@ -89,8 +91,8 @@ expect 1 "$why" -- vrms-backup take web
 is_finished "${restore[@]}"
 
 echo "\"vrms vm restore\" can be repeated as it was typed, and saves no mixture"
-break_off vrms vm restore web web@1 --yes
-is_finished vrms vm restore web web@1 --yes
+break_off vrms vm restore web web@1
+is_finished vrms vm restore web web@1
 [ "$(vrms-backup list web | grep -c '^web@')" = 2 ] || fail "not one snapshot was taken: $(vrms-backup list web)"
 
 echo "a restore that may still run is not taken over"
@@ -105,11 +107,13 @@ printf '#!/bin/sh\n' >bin/crm_resource.new
 chmod +x bin/crm_resource.new
 mv bin/crm_resource.new bin/crm_resource
 rm waits
+expect 1 "cannot be saved while an earlier restore is unfinished" -- vrms vm restore web web@1
 sed -i 's/host=n1/host=n2/' cib.xml
-expect 1 "may still run on host 'n2'" -- "${restore[@]}"
 cp cib.xml held.xml
+crm_simulate -x held.xml -u n2 -S -O cib.xml >/dev/null
+expect 1 "may still run on host 'n2'" -- "${restore[@]}"
 is_finished "${restore[@]}" --force
-CIB_file=held.xml crm_simulate -x held.xml --node-down n2 -S -O cib.xml >/dev/null
+cp held.xml cib.xml # n2 has died.
 is_finished "${restore[@]}"
 
 echo "a restore waits for a backup that is reading the VM's disk on the network"
@@ -119,6 +123,15 @@ expect 1 "a backup of web" -- "${restore[@]}" --lock-wait 0
 kill $!
 wait $! && fail "the backup was too fast: $(cat taken)"
 resource | diff resource.before - || fail "a restore that has changed nothing holds the VM"
+
+echo "a restore notices a VM that virsh has started in the meantime"
+domain web "$far_disk" | sed '1s|^|<node>|; $s|$|</node>|' >started.xml
+printf '#!/bin/sh\ncp started.xml libvirt.xml\n' >bin/crm_resource
+noise far
+expect 1 "has been started" -- "${restore[@]}"
+! cmp -s b.saved far || fail "the disk of a running VM was written"
+printf '#!/bin/sh\n' >bin/crm_resource
+echo '<node/>' >libvirt.xml
 
 echo "a disk goes to the place that its target has now"
 noise images/b.raw
@@ -132,6 +145,18 @@ domain web "$(file_disk vda images/a.raw)$(file_disk vdb images/moved.qcow2)" >w
 expect 0 "to $work/images/moved.qcow2" -- vrms-backup restore web --define --overwrite
 qemu-img compare -q -f raw -F qcow2 b.saved images/moved.qcow2
 cmp b.left images/b.raw
+
+echo "another disk that has taken the target is spared"
+qemu-img create -q -f qcow2 images/later.qcow2 3M
+cp images/later.qcow2 later.before
+domain web "$(file_disk vda images/a.raw)$(file_disk vdb images/later.qcow2)" >web.xml
+expect 1 "an image of another size" -- vrms-backup restore web --define --overwrite
+qemu-img create -q -f qcow2 -b b.raw -F raw images/top.qcow2
+libvirt_has web "$(file_disk vda images/a.raw)$(file_disk vdb images/later.qcow2)$(file_disk vdc images/top.qcow2)"
+CIB_file=none expect 0 "vdb: 2.0 MiB to $work/images/top.qcow2" -- vrms-backup restore web --define --overwrite
+cmp later.before images/later.qcow2
+echo '<node/>' >libvirt.xml
+domain web "$(file_disk vda images/a.raw)$(file_disk vdb images/moved.qcow2)" >web.xml
 
 echo "a repeated command needs no --overwrite for the files that it has made itself"
 elsewhere=(vrms-backup restore web --define --cluster-config --output "$work/new")
