@@ -91,8 +91,8 @@ int vrms_offsite_copies_find(const struct vrms_s3_versions *versions,
 	return 0;
 }
 
-int vrms_offsite_state_fetch(struct vrms_s3 *s3, const struct vrms_offsite_copy *copy,
-			     struct vrms_s3_state *ret_state, struct vrms_error *error)
+int vrms_offsite_head_fetch(struct vrms_s3 *s3, const struct vrms_offsite_copy *copy,
+			    struct vrms_s3_state *ret_state, struct vrms_error *error)
 {
 	struct vrms_error why;
 	int refused = 0;
@@ -130,6 +130,18 @@ int vrms_offsite_state_fetch(struct vrms_s3 *s3, const struct vrms_offsite_copy 
 	return vrms_error_set(error, -EBADMSG, "its list of files is damaged");
 }
 
+int vrms_offsite_state_fetch(struct vrms_s3 *s3, const struct vrms_offsite_copy *copy,
+			     struct vrms_s3_state *ret_state, struct vrms_error *error)
+{
+	int version = vrms_offsite_head_fetch(s3, copy, ret_state, error);
+	int rc = version < 0 ? version : vrms_s3_state_load(s3, ret_state, error);
+
+	if (rc < 0 && version >= 0) {
+		vrms_s3_state_done(ret_state);
+	}
+	return rc < 0 ? rc : version;
+}
+
 struct vrms_s3_state_owner vrms_offsite_owner(const struct vrms_repository *repository)
 {
 	return (struct vrms_s3_state_owner){vrms_repository_config(repository)->id,
@@ -146,7 +158,7 @@ int vrms_offsite_check_owner(struct vrms_s3 *s3, const struct vrms_s3_versions *
 	for (size_t i = copies.count; i-- > 0 && rc == 0;) {
 		struct vrms_s3_state state VRMS_CLEANUP(vrms_s3_state_done) = {0};
 
-		rc = vrms_offsite_state_fetch(s3, &copies.rows[i], &state, error);
+		rc = vrms_offsite_head_fetch(s3, &copies.rows[i], &state, error);
 		if (rc >= 0 && vrms_s3_state_is_signed(&state, copies.rows[i].name, owner)) {
 			return 0;
 		}
@@ -303,6 +315,8 @@ static bool is_of_a_copy(const char *key)
 	static const char *const patterns[] = {"packs/[0-9a-f][0-9a-f]/*",
 					       "points/*/[0-9]*",
 					       "index/[0-9a-f]*",
+					       "pieces/[0-9a-f]*/[0-9]*",
+					       "list-[0-9]*Z",
 					       "keys/master*",
 					       "repository",
 					       "repository.copy",

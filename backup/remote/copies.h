@@ -41,6 +41,11 @@ VRMS_MUST_CHECK int vrms_offsite_copies_find(const struct vrms_s3_versions *vers
 
 /* Fetches and decodes a state.  Its signature is not checked.  Returns the number of the true
  * version, or -EBADMSG if there is none. */
+VRMS_MUST_CHECK int vrms_offsite_head_fetch(struct vrms_s3 *s3,
+					    const struct vrms_offsite_copy *copy,
+					    struct vrms_s3_state *ret_state,
+					    struct vrms_error *error);
+/* Does the same, and loads the state's files. */
 VRMS_MUST_CHECK int vrms_offsite_state_fetch(struct vrms_s3 *s3,
 					     const struct vrms_offsite_copy *copy,
 					     struct vrms_s3_state *ret_state,

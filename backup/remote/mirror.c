@@ -15,9 +15,6 @@
 #include "common/clock.h"
 #include "common/utf8.h"
 
-/* One PUT takes at most 5 GB.  A larger index file stays at home. */
-#define INDEX_BYTES_MAX (UINT64_C(4) << 30)
-
 struct run {
 	const struct vrms_mirror *mirror;
 	struct vrms_mirror_result result;
@@ -105,8 +102,10 @@ static int add_directory(struct run *run, const char *directory,
 		char path[VRMS_S3_TEXT_BYTES];
 
 		snprintf(path, sizeof(path), "%s/%s", directory, list.rows[i].name);
-		if (is_wanted(list.rows[i].name) && list.rows[i].bytes <= INDEX_BYTES_MAX &&
-		    vrms_utf8_is(path)) {
+		if (is_wanted == is_index && is_index(list.rows[i].name)) {
+			rc = vrms_s3_state_add_index(&run->state, list.rows[i].name,
+						     list.rows[i].bytes);
+		} else if (is_wanted(list.rows[i].name) && vrms_utf8_is(path)) {
 			add_file(run, strcmp(directory, ".") == 0 ? list.rows[i].name : path,
 				 list.rows[i].bytes);
 		}
@@ -236,7 +235,8 @@ static int commit(struct run *run, int64_t until_s, struct vrms_error *error)
 
 	snprintf(name, sizeof(name), VRMS_STATE_PREFIX "%s",
 		 vrms_s3_time(vrms_s3_now_s(run->s3), true).text);
-	int rc = vrms_s3_state_encode(&run->state, name, &owner, &text, error);
+	int64_t own_until_s = vrms_s3_now_s(run->s3) + run->mirror->remote->lock_ms / 1000;
+	int rc = vrms_s3_state_store(run->s3, &run->state, name, &owner, own_until_s, &text, error);
 
 	if (rc == 0) {
 		rc = vrms_lock_check(run->lock, error);
@@ -245,7 +245,6 @@ static int commit(struct run *run, int64_t until_s, struct vrms_error *error)
 		return rc;
 	}
 	struct vrms_s3_body body = vrms_s3_body_of(text, strlen(text));
-	int64_t own_until_s = vrms_s3_now_s(run->s3) + run->mirror->remote->lock_ms / 1000;
 
 	run->key = vrms_offsite_state_key(name, text, strlen(text));
 	if (run->key.text[0] == '\0') {

@@ -78,11 +78,17 @@ static const struct vrms_s3_version *find_version(const struct vrms_upload *uplo
 	return NULL;
 }
 
+static bool is_of_index(const struct vrms_s3_state_file *file)
+{
+	return vrms_starts_with(file->path, "index/") ||
+	       vrms_starts_with(file->path, VRMS_PIECES_PATH "/");
+}
+
 /* Packs and index files never change, so one that is in the bucket is not read again. */
 static bool is_settled(const struct vrms_s3_state_file *file)
 {
 	return file->id != NULL && !file->is_damaged &&
-	       (vrms_starts_with(file->path, "packs/") || vrms_starts_with(file->path, "index/"));
+	       (vrms_starts_with(file->path, "packs/") || is_of_index(file));
 }
 
 static int check_blocks(struct vrms_repository *repository, const struct vrms_id *pack,
@@ -142,6 +148,7 @@ static int check_pack(struct vrms_repository *repository, const char *path,
 struct source {
 	const struct vrms_store *store;
 	void *file;
+	uint64_t start; /* A piece begins here in the file. */
 	uint64_t shown_bytes;
 };
 
@@ -166,7 +173,7 @@ static int read_source(void *context, void *buffer, size_t size, uint64_t offset
 	struct source *source = context;
 
 	show_progress(source, offset + size);
-	return source->store->read(source->file, buffer, size, offset);
+	return source->store->read(source->file, buffer, size, source->start + offset);
 }
 
 /* Opens the file, and sets its size, its digest and its first bytes. */
@@ -174,12 +181,16 @@ static int open_source(struct source *source, struct vrms_s3_state_file *file,
 		       struct vrms_error *error)
 {
 	uint8_t *piece VRMS_CLEANUP(vrms_freep) = aligned_alloc(VRMS_STORE_ALIGN, PIECE_BYTES);
-	int rc = source->store->open(source->store->context, file->path, &source->file,
-				     &file->bytes, error);
+	char path[VRMS_S3_TEXT_BYTES];
+	uint64_t bytes;
+
+	source->start = vrms_s3_state_source(file, path);
+	int rc = source->store->open(source->store->context, path, &source->file, &bytes, error);
 
 	if (rc < 0) {
 		return rc;
 	}
+	file->bytes = is_of_index(file) ? file->bytes : bytes;
 	EVP_MD_CTX *digest = EVP_MD_CTX_new();
 
 	if (piece == NULL || digest == NULL || EVP_DigestInit(digest, EVP_md5()) != 1) {
@@ -189,7 +200,7 @@ static int open_source(struct source *source, struct vrms_s3_state_file *file,
 	for (uint64_t at = 0; at < file->bytes && rc == 0; at += PIECE_BYTES) {
 		size_t size = MIN(PIECE_BYTES, file->bytes - at);
 
-		rc = source->store->read(source->file, piece, size, at);
+		rc = source->store->read(source->file, piece, size, source->start + at);
 		if (rc == 0) {
 			memcpy(file->head, piece, at == 0 ? MIN(size, sizeof(file->head)) : 0);
 			EVP_DigestUpdate(digest, piece, size);
@@ -262,7 +273,7 @@ static int send_file(struct work *work, struct vrms_s3_state_file *file, struct 
 		*file = before;
 		/* A backup may have joined index files meanwhile.  Packs can be read without them.
 		 */
-		if (rc == -ENOENT && vrms_starts_with(file->path, "index/")) {
+		if (rc == -ENOENT && is_of_index(file)) {
 			return 0;
 		}
 		return tolerate_damage(work, rc, error);
