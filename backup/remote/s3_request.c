@@ -313,6 +313,14 @@ static int judge_answer(struct attempt *attempt, bool was_skewed, struct vrms_er
 	const struct vrms_s3_answer *answer = attempt->answer;
 	long status = answer->status;
 
+	/* Amazon can send an error with the status 200, so its libraries look for one in each
+	 * answer but an object's content: _handle_200_error() in botocore. */
+	bool is_content = attempt->request->key != NULL && attempt->request->answer_bytes_max > 0;
+
+	if (status == 200 && !is_content && answer->size > 0 &&
+	    memmem(answer->data, answer->size, "<Error>", strlen("<Error>")) != NULL) {
+		status = 500;
+	}
 	if (status >= 200 && status < 300) {
 		return 0;
 	}
@@ -324,7 +332,7 @@ static int judge_answer(struct attempt *attempt, bool was_skewed, struct vrms_er
 			      attempt->is_passing                       ? -ECOMM
 			      : VRMS_WORD_LIST_HAS(absent, reason.code) ? -ENOENT
 									: -EACCES,
-			      "the server answers %ld%s%s%s%s", status,
+			      "the server answers %ld%s%s%s%s", answer->status,
 			      reason.code[0] != '\0' ? " " : "", reason.code,
 			      reason.message[0] != '\0' ? ": " : "", reason.message);
 }
