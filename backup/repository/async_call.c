@@ -2,6 +2,7 @@
 #include "backup/repository/async_call.h"
 
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdlib.h>
 
@@ -128,4 +129,43 @@ unsigned int vrms_async_run_threads(unsigned int wanted, void *(*run)(void *), v
 		pthread_join(threads[i], NULL);
 	}
 	return started;
+}
+
+struct each {
+	int (*job)(void *context, size_t index, struct vrms_error *error);
+	void *context;
+	size_t count;
+	struct vrms_error *error;
+	atomic_size_t next;
+	atomic_int rc;
+};
+
+static void *run_jobs(void *argument)
+{
+	struct each *each = argument;
+
+	for (size_t i = each->next++; i < each->count; i = each->next++) {
+		struct vrms_error why = {0};
+		int none = 0, rc = each->job(each->context, i, &why);
+
+		if (rc != 0 && atomic_compare_exchange_strong(&each->rc, &none, -abs(rc))) {
+			vrms_error_set(each->error, -abs(rc), "%s", why.text);
+		}
+		if (rc < 0) {
+			each->next = each->count;
+		}
+	}
+	return NULL;
+}
+
+int vrms_async_each(unsigned int thread_count, size_t count,
+		    int (*job)(void *context, size_t index, struct vrms_error *error),
+		    void *context, struct vrms_error *error)
+{
+	struct each each = {job, context, count, error};
+
+	if (vrms_async_run_threads(thread_count, run_jobs, &each) == 0) {
+		run_jobs(&each);
+	}
+	return each.rc;
 }

@@ -7,6 +7,8 @@
 #ifndef VRMS_BACKUP_REPOSITORY_ASYNC_CALL_H
 #define VRMS_BACKUP_REPOSITORY_ASYNC_CALL_H
 
+#include <stddef.h>
+
 #include "common/error.h"
 
 struct vrms_async; /* of one caller */
@@ -32,5 +34,13 @@ void vrms_async_reset(struct vrms_async *async);
 /* Runs the function in so many threads, at most 16, and waits for all of them.  Returns how many
  * could be started. */
 unsigned int vrms_async_run_threads(unsigned int wanted, void *(*run)(void *), void *argument);
+
+/* Calls the job for each index below `count`, in so many threads.  A job returns 0, a negative
+ * errno after which no other job begins, or a positive errno after which the others go on.  Returns
+ * the first failure as a negative errno. */
+VRMS_MUST_CHECK int vrms_async_each(unsigned int thread_count, size_t count,
+				    int (*job)(void *context, size_t index,
+					       struct vrms_error *error),
+				    void *context, struct vrms_error *error);
 
 #endif
