@@ -82,7 +82,10 @@ noinst_LIBRARIES += backup/libvrms-backup-remote.a
 backup_libvrms_backup_remote_a_SOURCES = \
 	backup/remote/cache.c backup/remote/cache.h \
 	backup/remote/copies.c backup/remote/copies.h \
+	backup/remote/listing.c backup/remote/listing.h \
+	backup/remote/locks.c backup/remote/locks.h \
 	backup/remote/mirror.c backup/remote/mirror.h \
+	backup/remote/prune.c backup/remote/prune.h \
 	backup/remote/record.c backup/remote/record.h \
 	backup/remote/remote.c backup/remote/remote.h \
 	backup/remote/s3.c backup/remote/s3.h \

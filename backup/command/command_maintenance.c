@@ -12,6 +12,7 @@
 
 #include "backup/command/cli.h"
 #include "backup/command/command_policy.h"
+#include "backup/command/command_remote.h"
 #include "backup/policy/schedule_facts.h"
 #include "backup/repository/session.h"
 #include "backup/repository/status_record.h"
@@ -70,7 +71,7 @@ int vrms_care_verify(const struct vrms_cli *cli, bool no_blocks, uint32_t again_
 	    .context = (void *)(uintptr_t)cli,
 	};
 	int64_t findings, oldest_s;
-	/* Findings are written down, so it is a writer.  A remote cannot take them. */
+	/* Findings are written down, so it is a writer.  A remote takes only marks. */
 	bool is_recording = !no_blocks && vrms_cli_refuse_remote(cli, NULL) == 0;
 	int rc = vrms_open_repository(cli, is_recording ? VRMS_LOCK_WRITER : VRMS_LOCK_READER,
 				      no_blocks ? "check" : "verify", &open, error);
@@ -93,6 +94,10 @@ int vrms_care_verify(const struct vrms_cli *cli, bool no_blocks, uint32_t again_
 					   cli->budget_bytes > 0 ? VRMS_STATUS_SAMPLE
 								 : VRMS_STATUS_VERIFY,
 					   findings, error);
+	}
+	if (open.remote != NULL && verify.repository != NULL &&
+	    (findings > 0 || vrms_store_is_damage(rc))) {
+		vrms_offsite_note_damage(cli, open.repository, &result);
 	}
 	if (rc < 0) {
 		return rc;

@@ -7,10 +7,11 @@
 #include <stdlib.h>
 
 #include "backup/policy/schedule_facts.h"
-#include "backup/remote/copies.h"
+#include "backup/remote/locks.h"
 #include "backup/remote/mirror.h"
 #include "backup/remote/record.h"
 #include "common/clock.h"
+#include "common/format.h"
 #include "common/local_time.h"
 #include "common/progress.h"
 #include "common/units.h"
@@ -49,18 +50,36 @@ static void print_result(const char *name, const struct vrms_mirror_result *resu
 	printf("%s: the copy has %" PRIu64 " restore point%s (%s) and is locked until %s\n", name,
 	       result->points, result->points == 1 ? "" : "s", vrms_units_size(result->bytes).text,
 	       vrms_local_time(result->until_s).text);
+}
+
+static void print_pruned(const char *name, const struct vrms_mirror_result *result)
+{
 	if (result->freed_bytes > 0) {
 		printf("%s: removed %" PRIu64 " old copies and freed %s\n", name,
 		       result->removed_copies, vrms_units_size(result->freed_bytes).text);
 	}
 }
 
+/* A repository that cannot be opened is no reason to let the locks of its last copy run out. */
+static int open_for_copy(const struct vrms_cli *cli, const struct vrms_policy_remote *remote,
+			 const char *purpose, struct vrms_open *ret_open, struct vrms_error *error)
+{
+	int rc = vrms_open_repository(cli, VRMS_LOCK_READER, purpose, ret_open, error);
+
+	if (rc < 0 && !cli->dry_run) {
+		vrms_mirror_keep_locks(&(struct vrms_mirror){.remote = remote,
+							     .stop = cli->stop,
+							     .warn = vrms_cli_warn});
+	}
+	return rc;
+}
+
 static int copy(const struct vrms_cli *cli, const struct vrms_policy_remote *remote,
 		bool is_scheduled, struct vrms_error *error)
 {
 	struct vrms_open open VRMS_CLEANUP(vrms_open_done) = {0};
-	struct vrms_mirror_result result;
-	int rc = vrms_open_repository(cli, VRMS_LOCK_READER, "a copy", &open, error);
+	struct vrms_mirror_result result = {0};
+	int rc = open_for_copy(cli, remote, "a copy", &open, error);
 
 	if (rc < 0) {
 		return rc;
@@ -78,10 +97,14 @@ static int copy(const struct vrms_cli *cli, const struct vrms_policy_remote *rem
 	    .pause_after_ms = is_scheduled ? remote->pause_after_ms : 0,
 	    .stop = cli->stop,
 	    .found = print_damage,
+	    .warn = vrms_cli_warn,
 	};
 
 	vrms_cli_warn_of_readers(remote->credentials_file);
 	rc = vrms_mirror_run(&mirror, &result, error);
+	if (!cli->json) {
+		print_pruned(remote->name, &result);
+	}
 	if (rc == -EINPROGRESS) {
 		printf("%s: sent %s; the next run of the schedule goes on with the copy\n",
 		       remote->name, vrms_units_size(result.sent_bytes).text);
@@ -116,6 +139,40 @@ int vrms_offsite_copy(const struct vrms_cli *cli, const struct vrms_policy_remot
 	return copy(cli, &own, false, error);
 }
 
+void vrms_offsite_note_damage(const struct vrms_cli *cli, const struct vrms_repository *repository,
+			      const struct vrms_verify_result *result)
+{
+	struct vrms_policies *policies VRMS_CLEANUP(vrms_policies_freep) = NULL;
+	struct vrms_s3_state_owner owner = vrms_offsite_owner(repository);
+	struct vrms_offsite_bucket bucket VRMS_CLEANUP(vrms_offsite_bucket_done) = {.owner =
+											&owner};
+	struct vrms_last_copies last VRMS_CLEANUP(vrms_last_copies_done) = {0};
+	const struct vrms_policy_remote *remote;
+	struct vrms_error error;
+	int rc = vrms_cli_find_remote(cli, cli->repository, &policies, &remote, &error);
+
+	if (remote != NULL) {
+		rc = vrms_offsite_bucket_open(&bucket, remote, cli->stop, &error);
+	}
+	if (rc == 0 && remote != NULL) {
+		rc =
+		    vrms_last_copies_find(&bucket, &(struct vrms_offsite_record){0}, &last, &error);
+	}
+	if (rc == 0) {
+		rc = vrms_offsite_mark_damage(&bucket, &last.rows[0].state, result->damages,
+					      result->damage_count, &error);
+	}
+	if (rc < 0) {
+		vrms_error_wrap(&error, rc, "the damage cannot be noted for the next copy");
+		vrms_cli_warn(error.text);
+	} else if (rc > 0) {
+		vrms_cli_note(
+		    vrms_format("the bucket has lost %d files, which \"copy --to %s\" sends again",
+				rc, cli->repository)
+			.text);
+	}
+}
+
 static int64_t due_since(const struct vrms_policy_remote *remote,
 			 const struct vrms_offsite_record *record)
 {
@@ -131,7 +188,7 @@ static int is_due(const struct vrms_cli *cli, const struct vrms_policy_remote *r
 {
 	struct vrms_open open VRMS_CLEANUP(vrms_open_done) = {0};
 	struct vrms_offsite_record record;
-	int rc = vrms_open_repository(cli, VRMS_LOCK_READER, "schedule", &open, error);
+	int rc = open_for_copy(cli, remote, "schedule", &open, error);
 
 	if (rc == 0) {
 		rc = vrms_offsite_record_read(open.repository, remote, &record, error);

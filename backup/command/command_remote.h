@@ -7,11 +7,16 @@
 
 #include "backup/command/cli.h"
 #include "backup/policy/status.h"
+#include "backup/repository/verify.h"
 
 /* "copy --to NAME".  Returns 1 if the repository is damaged. */
 VRMS_MUST_CHECK int vrms_offsite_copy(const struct vrms_cli *cli,
 				      const struct vrms_policy_remote *remote,
 				      struct vrms_error *error);
+
+/* Marks in the bucket what a verify of a remote has found, so that the next copy sends it again. */
+void vrms_offsite_note_damage(const struct vrms_cli *cli, const struct vrms_repository *repository,
+			      const struct vrms_verify_result *result);
 
 /* Makes the copies that are due.  It prints the reason of each failure, and returns their number.
  */

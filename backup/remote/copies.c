@@ -9,8 +9,6 @@
 #include <sys/param.h>
 #include <time.h>
 
-#include "backup/policy/schedule_facts.h"
-
 /* The time in a name is an estimate of the server's, and may be so far ahead of it. */
 enum { NAME_AHEAD_S = 2 };
 
@@ -111,7 +109,7 @@ int vrms_offsite_head_fetch(struct vrms_s3 *s3, const struct vrms_offsite_copy *
 		int rc = vrms_s3_get(s3, version->key, version->id, text, version->bytes, 0, &why);
 
 		/* An intruder's version may be unreadable, as with a key of its own (SSE-C). */
-		if (rc == -EACCES || rc == -ENOENT || rc == -EPROTO) {
+		if (vrms_s3_is_refusal(rc)) {
 			refused = rc;
 			continue;
 		}
@@ -148,169 +146,23 @@ struct vrms_s3_state_owner vrms_offsite_owner(const struct vrms_repository *repo
 					    vrms_repository_master(repository)};
 }
 
-int vrms_offsite_check_owner(struct vrms_s3 *s3, const struct vrms_s3_versions *versions,
-			     const struct vrms_s3_state_owner *owner, struct vrms_error *error)
+int vrms_offsite_own_state(const struct vrms_offsite_bucket *bucket,
+			   const struct vrms_offsite_copy *copy, struct vrms_s3_state *ret_state,
+			   struct vrms_error *error)
 {
-	struct vrms_offsite_copies copies VRMS_CLEANUP(vrms_offsite_copies_done) = {0};
-	bool has_others = false;
-	int rc = vrms_offsite_copies_find(versions, &copies, error);
+	int rc = vrms_offsite_state_fetch(bucket->s3, copy, ret_state, error);
 
-	for (size_t i = copies.count; i-- > 0 && rc == 0;) {
-		struct vrms_s3_state state VRMS_CLEANUP(vrms_s3_state_done) = {0};
-
-		rc = vrms_offsite_head_fetch(s3, &copies.rows[i], &state, error);
-		if (rc >= 0 && vrms_s3_state_is_signed(&state, copies.rows[i].name, owner)) {
-			return 0;
-		}
-		has_others |= rc >= 0;
-		if (rc >= 0 || rc == -EBADMSG) {
-			rc = 0;
-		}
+	if (rc == -EBADMSG) {
+		rc = vrms_offsite_state_fetch(bucket->s3, copy, ret_state, error);
 	}
-	if (rc == 0 && has_others) {
-		return vrms_error_set(error, -EEXIST,
-				      "%s holds the copies of another repository; give this one "
-				      "another prefix in the url",
-				      vrms_s3_remote(s3)->url);
+	if (rc >= 0 && bucket->owner != NULL &&
+	    !vrms_s3_state_is_signed(ret_state, copy->name, bucket->owner)) {
+		return -EEXIST;
 	}
-	return rc;
+	return rc >= 0 || rc == -ECANCELED ? rc : -EBADMSG;
 }
 
-struct prune {
-	struct vrms_s3 *s3;
-	const struct vrms_s3_state_owner *owner;
-	struct vrms_s3_versions versions;
-	struct vrms_offsite_copies copies;
-	bool *stays; /* There is one flag for each version. */
-	struct vrms_offsite_pruned pruned;
-	struct vrms_error refusal; /* It says why a copy stays although its lock has ended. */
-};
-
-static void prune_done(struct prune *prune)
-{
-	free(prune->stays);
-	vrms_offsite_copies_done(&prune->copies);
-	vrms_s3_versions_done(&prune->versions);
-}
-
-static bool *stays(const struct prune *prune, const struct vrms_s3_version *version)
-{
-	return &prune->stays[version - prune->versions.rows];
-}
-
-static bool is_young(const struct prune *prune, const struct vrms_s3_version *version)
-{
-	return version->time_ms + vrms_s3_remote(prune->s3)->lock_ms >
-	       vrms_s3_now_s(prune->s3) * 1000;
-}
-
-static void keep_files(struct prune *prune, const struct vrms_s3_state *state)
-{
-	for (size_t i = 0; i < state->count; i++) {
-		size_t count;
-		const struct vrms_s3_version *versions =
-		    vrms_s3_versions_of(&prune->versions, state->files[i].path, &count);
-
-		for (size_t k = 0; k < count; k++) {
-			*stays(prune, &versions[k]) |=
-			    strcmp(versions[k].id, state->files[i].id) == 0;
-		}
-	}
-}
-
-/* Returns 1 if the version is gone, and 0 if it is young or the server refuses. */
-static int delete_version(struct prune *prune, const struct vrms_s3_version *version,
-			  struct vrms_error *error)
-{
-	if (is_young(prune, version)) {
-		return 0;
-	}
-	int rc = vrms_s3_delete(prune->s3, version->key, version->id, error);
-
-	if (rc < 0) {
-		return rc == -EACCES ? 0 : rc;
-	}
-	prune->pruned.bytes += version->bytes;
-	return 1;
-}
-
-/* Deletes the state of a copy, and returns as delete_version() does.  A lock and a missing
- * permission give the same refusal, so the server is asked for the lock. */
-static int delete_copy(struct prune *prune, const struct vrms_s3_version *state,
-		       struct vrms_error *error)
-{
-	int64_t before_s = vrms_s3_now_s(prune->s3) - 1; /* The estimate may be a second ahead. */
-	struct vrms_error why = {0};
-
-	if (is_young(prune, state)) {
-		return 0;
-	}
-	int rc = delete_version(prune, state, &why);
-
-	if (rc == 0 && vrms_s3_is_locked(prune->s3, state->key, state->id, before_s, NULL) == 0) {
-		prune->refusal = why;
-	}
-	if (rc < 0) {
-		return vrms_error_set(error, rc, "%s", why.text);
-	}
-	return rc;
-}
-
-/* The rules are applied to the owner's copies alone, so forged states cannot push them out.  Every
- * rule keeps the newest copies of its periods, so a copy's fate depends only on the newer ones, and
- * `own` is filled from its end. */
-static bool is_kept(const struct prune *prune, struct vrms_retention_point *own, size_t count)
-{
-	struct vrms_retention rules = vrms_policy_retention(vrms_s3_remote(prune->s3)->keep);
-
-	vrms_retention_apply(&rules, vrms_zone_here(), own, count);
-	return own[0].reasons != 0;
-}
-
-static int prune_copies(struct prune *prune, struct vrms_error *error)
-{
-	size_t count = prune->copies.count, first = count;
-	struct vrms_retention_point *own VRMS_CLEANUP(vrms_freep) = calloc(count + 1, sizeof(*own));
-
-	if (own == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
-	for (size_t i = count; i-- > 0;) {
-		const struct vrms_offsite_copy *copy = &prune->copies.rows[i];
-		struct vrms_s3_state state VRMS_CLEANUP(vrms_s3_state_done) = {0};
-		int rc = vrms_offsite_state_fetch(prune->s3, copy, &state, error);
-
-		if (rc ==
-		    -EBADMSG) { /* Such a version is deleted like any other that is not needed. */
-			continue;
-		}
-		if (rc < 0) {
-			return rc;
-		}
-		const struct vrms_s3_version *version = &copy->versions[rc];
-
-		rc = 0;
-		if (vrms_s3_state_is_signed(&state, copy->name, prune->owner)) {
-			own[--first] = (struct vrms_retention_point){i, copy->time_ms / 1000};
-			if (!is_kept(prune, own + first, count - first)) {
-				rc = delete_copy(prune, version, error);
-			}
-		}
-		if (rc < 0) {
-			return rc;
-		}
-		if (rc == 0) {
-			keep_files(prune, &state);
-		}
-		prune->pruned.copies += (uint64_t)rc;
-		*stays(prune, version) = true; /* It is not deleted a second time. */
-	}
-	return 0;
-}
-
-/* Other objects under the prefix may belong to somebody else, such as a remote with a longer one.
- */
-static bool is_of_a_copy(const char *key)
+bool vrms_offsite_is_of_a_copy(const char *key)
 {
 	static const char *const patterns[] = {"packs/[0-9a-f][0-9a-f]/*",
 					       "points/*/[0-9]*",
@@ -329,64 +181,4 @@ static bool is_of_a_copy(const char *key)
 		}
 	}
 	return is_state(key);
-}
-
-/* A state that a listing has missed would lose its files.  So nothing is deleted unless the listing
- * has the newest state, and all that a second listing with other pages has.  Returns 1 if so. */
-static int has_all_states(const struct prune *prune, const char *newest_key,
-			  struct vrms_error *error)
-{
-	struct vrms_s3_versions states VRMS_CLEANUP(vrms_s3_versions_done) = {0};
-	int rc = vrms_s3_list(prune->s3, VRMS_STATE_PREFIX, &states, error);
-	size_t count, listed;
-
-	for (size_t i = 0; i < states.count && rc == 0; i += count) {
-		vrms_s3_versions_of(&states, states.rows[i].key, &count);
-		vrms_s3_versions_of(&prune->versions, states.rows[i].key, &listed);
-		if (listed < count) {
-			return 0;
-		}
-	}
-	return rc < 0 ? rc : vrms_s3_versions_of(&prune->versions, newest_key, &count) != NULL;
-}
-
-int vrms_offsite_prune(struct vrms_s3 *s3, const struct vrms_s3_state_owner *owner,
-		       const char *newest_key, struct vrms_offsite_pruned *ret_pruned,
-		       struct vrms_error *error)
-{
-	static const int64_t no_rules[VRMS_KEEP_COUNT];
-	struct prune prune VRMS_CLEANUP(prune_done) = {.s3 = s3, .owner = owner};
-
-	if (memcmp(vrms_s3_remote(s3)->keep, no_rules, sizeof(no_rules)) == 0) {
-		return 0;
-	}
-	int rc = vrms_s3_list(s3, "", &prune.versions, error);
-
-	if (rc == 0) {
-		rc = has_all_states(&prune, newest_key, error);
-	}
-	if (rc <= 0) {
-		return rc;
-	}
-	prune.stays = calloc(prune.versions.count, sizeof(*prune.stays));
-	if (prune.stays == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
-	rc = vrms_offsite_copies_find(&prune.versions, &prune.copies, error);
-	if (rc == 0) {
-		rc = prune_copies(&prune, error);
-	}
-	for (size_t i = 0; i < prune.versions.count && rc >= 0; i++) {
-		if (!prune.stays[i] && is_of_a_copy(prune.versions.rows[i].key)) {
-			rc = delete_version(&prune, &prune.versions.rows[i], error);
-		}
-	}
-	*ret_pruned = prune.pruned;
-	if (rc >= 0 && prune.refusal.text[0] != '\0') {
-		return vrms_error_set(error, -EACCES,
-				      "a copy whose lock has ended cannot be deleted (do the "
-				      "credentials have s3:DeleteObjectVersion?): %s",
-				      prune.refusal.text);
-	}
-	return rc < 0 ? rc : 0;
 }

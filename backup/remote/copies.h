@@ -1,12 +1,11 @@
-/* copies.h - finds the copies in a bucket by their states, and deletes those that are not kept.
+/* copies.h - finds the copies in a bucket by their states.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #ifndef VRMS_BACKUP_REMOTE_COPIES_H
 #define VRMS_BACKUP_REMOTE_COPIES_H
 
-#include "backup/remote/s3.h"
-#include "backup/remote/state.h"
+#include "backup/remote/listing.h"
 #include "backup/repository/repository.h"
 
 enum { VRMS_STATE_NAME_BYTES = sizeof(VRMS_STATE_PREFIX "20261220T050000Z") };
@@ -53,23 +52,16 @@ VRMS_MUST_CHECK int vrms_offsite_state_fetch(struct vrms_s3 *s3,
 
 struct vrms_s3_state_owner vrms_offsite_owner(const struct vrms_repository *repository);
 
-/* Returns -EEXIST if the listing has copies, and all of them are of other repositories. */
-VRMS_MUST_CHECK int vrms_offsite_check_owner(struct vrms_s3 *s3,
-					     const struct vrms_s3_versions *versions,
-					     const struct vrms_s3_state_owner *owner,
-					     struct vrms_error *error);
+/* Fetches a state as vrms_offsite_state_fetch() does, and tries again after a wrong download.
+ * Returns -EEXIST if it is not the owner's, -ECANCELED, or -EBADMSG if it cannot be read for any
+ * reason.  The caller calls _done on the state in every case. */
+VRMS_MUST_CHECK int vrms_offsite_own_state(const struct vrms_offsite_bucket *bucket,
+					   const struct vrms_offsite_copy *copy,
+					   struct vrms_s3_state *ret_state,
+					   struct vrms_error *error);
 
-struct vrms_offsite_pruned {
-	uint64_t copies, bytes;
-};
-
-/* Deletes the copies that the remote's rules do not keep and whose lock has ended, and then the
- * versions that no remaining copy needs.  A version that the server refuses to delete stays until a
- * later call.  Without rules nothing is deleted.  `newest_key` is the state that has just been
- * written.  Returns -EACCES at the end if the server has refused to delete an unlocked copy. */
-VRMS_MUST_CHECK int vrms_offsite_prune(struct vrms_s3 *s3, const struct vrms_s3_state_owner *owner,
-				       const char *newest_key,
-				       struct vrms_offsite_pruned *ret_pruned,
-				       struct vrms_error *error);
+/* Other objects under the prefix may belong to somebody else, such as a remote with a longer one.
+ */
+bool vrms_offsite_is_of_a_copy(const char *key);
 
 #endif

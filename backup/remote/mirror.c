@@ -5,34 +5,41 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
-#include "backup/remote/record.h"
+#include "backup/remote/locks.h"
+#include "backup/remote/prune.h"
 #include "backup/remote/upload.h"
 #include "backup/repository/mirrored.h"
 #include "backup/repository/session.h"
 #include "backup/repository/verify.h"
 #include "common/alloc.h"
 #include "common/clock.h"
+#include "common/format.h"
 #include "common/utf8.h"
+#include "common/word_list.h"
 
 struct run {
 	const struct vrms_mirror *mirror;
 	struct vrms_mirror_result result;
 	struct vrms_store_posix *notes;
 	struct vrms_lock *lock;
-	struct vrms_s3 *s3;
-	struct vrms_s3_versions versions;
+	struct vrms_offsite_record record;
+	struct vrms_s3_state_owner owner;
+	struct vrms_offsite_bucket bucket;
+	struct vrms_last_copies last;
+	bool is_keeping_refused; /* Extending their locks has failed during this upload. */
 	struct vrms_point_list points;
 	struct vrms_s3_state state;
-	struct vrms_state_key key; /* of the state */
+	bool has_files; /* The state has all files of the repository. */
 };
 
 static void run_done(struct run *run)
 {
 	vrms_s3_state_done(&run->state);
 	vrms_point_list_done(&run->points);
-	vrms_s3_versions_done(&run->versions);
-	vrms_s3_close(run->s3);
+	vrms_last_copies_done(&run->last);
+	vrms_offsite_bucket_done(&run->bucket);
 	vrms_lock_release(run->lock);
 	vrms_store_posix_close(run->notes);
 }
@@ -164,33 +171,27 @@ static int list_files(struct run *run, struct vrms_error *error)
 		rc = add_directory(run, ".", is_document, error);
 	}
 	vrms_s3_state_sort(&run->state);
+	run->has_files = rc == 0;
 	return rc;
 }
 
-static int connect_remote(struct run *run, struct vrms_error *error)
+static int find_last_copies(struct run *run, struct vrms_error *error)
+{
+	int rc =
+	    vrms_offsite_bucket_open(&run->bucket, run->mirror->remote, run->mirror->stop, error);
+
+	return rc < 0 ? rc : vrms_last_copies_find(&run->bucket, &run->record, &run->last, error);
+}
+
+static int test_locks(struct run *run, struct vrms_error *error)
 {
 	const struct vrms_mirror *mirror = run->mirror;
-	struct vrms_s3_state_owner owner = vrms_offsite_owner(mirror->repository);
-
-	if (owner.master == NULL && !mirror->remote->allows_unencrypted) {
-		return vrms_error_set(
-		    error, -EPERM,
-		    "the repository is not encrypted, so the server could read every "
-		    "disk (\"allow_unencrypted = yes\" accepts that)");
-	}
-	int rc = vrms_s3_open(mirror->remote, mirror->stop, &run->s3, error);
+	struct vrms_s3 *s3 = run->bucket.s3;
+	/* The test's lock must outlast the test, whatever the remote's own is. */
+	int rc = vrms_s3_test_lock(s3, vrms_s3_now_s(s3) + 3600, error);
 
 	if (rc == 0) {
-		rc = vrms_s3_list(run->s3, "", &run->versions, error);
-	}
-	if (rc == 0) {
-		rc = vrms_offsite_check_owner(run->s3, &run->versions, &owner, error);
-	}
-	if (rc == 0) { /* The test's lock must outlast the test, whatever the remote's own is. */
-		rc = vrms_s3_test_lock(run->s3, vrms_s3_now_s(run->s3) + 3600, error);
-	}
-	if (rc == 0) {
-		rc = vrms_s3_test_overflow(run->s3, &run->versions, error);
+		rc = vrms_s3_test_overflow(s3, &run->bucket.versions, error);
 	}
 	if (rc > 0 && !mirror->remote->allows_weak_locks) {
 		return vrms_error_set(
@@ -229,15 +230,27 @@ static int check_points(struct run *run, struct vrms_error *error)
 
 static int commit(struct run *run, int64_t until_s, struct vrms_error *error)
 {
-	struct vrms_s3_state_owner owner = vrms_offsite_owner(run->mirror->repository);
+	struct vrms_s3 *s3 = run->bucket.s3;
 	char *text VRMS_CLEANUP(vrms_freep) = NULL, *id VRMS_CLEANUP(vrms_freep) = NULL;
+	struct vrms_s3_state head VRMS_CLEANUP(vrms_s3_state_done) = {0};
 	char name[sizeof(VRMS_STATE_PREFIX) + sizeof(struct vrms_s3_time)];
 
+	/* The state shows the repository's damage, so that this copy displaces no whole one. */
+	for (size_t i = 0; i < run->state.count && run->result.findings > 0; i++) {
+		run->state.files[i].is_damaged |=
+		    !vrms_starts_with(run->state.files[i].path, "packs/");
+	}
 	snprintf(name, sizeof(name), VRMS_STATE_PREFIX "%s",
-		 vrms_s3_time(vrms_s3_now_s(run->s3), true).text);
-	int64_t own_until_s = vrms_s3_now_s(run->s3) + run->mirror->remote->lock_ms / 1000;
-	int rc = vrms_s3_state_store(run->s3, &run->state, name, &owner, own_until_s, &text, error);
+		 vrms_s3_time(vrms_s3_now_s(s3), true).text);
+	int64_t own_until_s = vrms_s3_now_s(s3) + run->mirror->remote->lock_ms / 1000;
+	int rc = vrms_s3_state_store(s3, &run->state, name, &run->owner, own_until_s, &text, error);
 
+	if (rc == 0) {
+		rc = vrms_s3_state_decode(text, strlen(text), &head, error);
+	}
+	if (rc == 0) { /* No listing has confirmed the version of the list. */
+		rc = vrms_s3_get(s3, head.list.path, head.list.id, &(char){0}, 1, 0, error);
+	}
 	if (rc == 0) {
 		rc = vrms_lock_check(run->lock, error);
 	}
@@ -245,107 +258,236 @@ static int commit(struct run *run, int64_t until_s, struct vrms_error *error)
 		return rc;
 	}
 	struct vrms_s3_body body = vrms_s3_body_of(text, strlen(text));
+	struct vrms_state_key key = vrms_offsite_state_key(name, text, strlen(text));
 
-	run->key = vrms_offsite_state_key(name, text, strlen(text));
-	if (run->key.text[0] == '\0') {
+	if (key.text[0] == '\0') {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	rc = vrms_s3_put(run->s3, run->key.text, &body, own_until_s, &id, error);
-	run->result.until_s = rc == 0 ? until_s : 0;
+	rc = vrms_s3_put(s3, key.text, &body, own_until_s, &id, error);
+	if (rc == 0) {
+		snprintf(run->record.state, sizeof(run->record.state), "%s", key.text);
+		run->record.until_s = run->result.until_s = until_s;
+		run->record.has_weak_locks = run->result.has_weak_locks;
+	}
 	return rc;
 }
 
-static int send_copy(struct run *run, struct vrms_error *error)
+/* A failure is reported at the end of the run, unless a new copy has made it harmless. */
+static void keep_last_copies(void *context)
+{
+	struct run *run = context;
+
+	run->is_keeping_refused = run->is_keeping_refused ||
+				  vrms_last_copies_keep(&run->bucket, &run->last, true, NULL) < 0;
+}
+
+static int extend_locks(struct run *run, int64_t until_s, struct vrms_error *error)
+{
+	for (size_t i = 0; i < run->state.count; i++) {
+		const struct vrms_s3_state_file *file = &run->state.files[i];
+
+		if (file->id != NULL) {
+			run->result.files++;
+			run->result.bytes += file->bytes;
+			run->result.extended_files += file->until_s < until_s;
+		}
+	}
+	return vrms_offsite_extend(&run->bucket, &run->state, until_s,
+				   vrms_offsite_new_lock_end_s(run->bucket.s3), error);
+}
+
+static int send_files(struct run *run, struct vrms_upload *upload, struct vrms_error *error)
+{
+	int rc = vrms_offsite_forget_lost(&run->bucket, &run->state, error);
+
+	if (rc > 0) {
+		run->mirror->warn(vrms_format("the bucket has lost or archived %d files", rc).text);
+	}
+	if (rc >= 0) {
+		rc = test_locks(run, error);
+	}
+	if (rc == 0) {
+		rc = vrms_upload_files(upload, error);
+	}
+	run->result.sent_files = upload->sent_files;
+	run->result.sent_bytes = upload->sent_bytes;
+	if (rc == 0) {
+		rc = check_points(run, error);
+	}
+	if (rc == 0) {
+		rc = vrms_offsite_forget_lost(&run->bucket, &run->state, error);
+	}
+	if (rc > 0) {
+		return vrms_error_set(
+		    error, -ENOENT, "%d files that were sent are missing or archived in the bucket",
+		    rc);
+	}
+	return rc;
+}
+
+static int make_copy(struct run *run, struct vrms_error *error)
 {
 	const struct vrms_mirror *mirror = run->mirror;
 	struct vrms_upload upload = {
 	    .repository = mirror->repository,
-	    .s3 = run->s3,
+	    .bucket = &run->bucket,
 	    .notes = vrms_store_posix_port(run->notes),
-	    .versions = &run->versions,
 	    .state = &run->state,
 	    .thread_count = mirror->thread_count,
 	    .pause_at_ms = mirror->pause_after_ms > 0 ? vrms_now_ms() + mirror->pause_after_ms : 0,
 	    .found = note_finding,
+	    .lasts = keep_last_copies,
 	    .context = run,
 	};
-	int rc = vrms_upload_files(&upload, error);
+	int rc = list_files(run, error);
 
-	run->result.sent_files = upload.sent_files;
-	run->result.sent_bytes = upload.sent_bytes;
-	if (rc == 0) {
-		rc = check_points(run, error);
+	if (rc < 0) {
+		return rc;
 	}
-	int64_t until_s = vrms_s3_now_s(run->s3) + mirror->remote->lock_ms / 1000;
+	vrms_upload_read_notes(&upload);
+	rc = send_files(run, &upload, error);
+	int64_t until_s = vrms_s3_now_s(run->bucket.s3) + mirror->remote->lock_ms / 1000;
 
 	if (rc == 0) {
-		rc = vrms_upload_extend(&upload, until_s, error);
+		rc = extend_locks(run, until_s, error);
 	}
-	run->result.extended_files = upload.extended_files;
+	int noted = vrms_upload_write_notes(&upload, rc < 0 && rc != -EINPROGRESS ? NULL : error);
+
+	if (noted < 0 && (rc == 0 || rc == -EINPROGRESS)) {
+		return noted;
+	}
 	run->result.points = run->points.count;
-	for (size_t i = 0; i < run->state.count; i++) {
-		run->result.files += run->state.files[i].id != NULL;
-		run->result.bytes += run->state.files[i].id != NULL ? run->state.files[i].bytes : 0;
-	}
 	return rc < 0 ? rc : commit(run, until_s, error);
 }
 
-static int copy_and_prune(struct run *run, struct vrms_error *error)
+static int prune(struct run *run, struct vrms_error *error)
 {
-	struct vrms_s3_state_owner owner = vrms_offsite_owner(run->mirror->repository);
+	const struct vrms_last_copies *last = &run->last;
+	const char *last_key =
+	    run->result.until_s > 0 ? run->record.state : last->rows[last->count > 1].key.text;
 	struct vrms_offsite_pruned pruned = {0};
-	int rc = connect_remote(run, error);
+	int rc = vrms_offsite_prune(&run->bucket, last_key, &run->state, &pruned, error);
 
-	if (rc == 0) {
-		rc = list_files(run, error);
+	if (rc == -EAGAIN) {
+		rc = vrms_offsite_prune(&run->bucket, last_key, &run->state, &pruned, error);
 	}
-	if (rc == 0) {
-		rc = send_copy(run, error);
-	}
-	if (rc < 0 || run->result.findings > 0) {
-		return rc;
-	}
-	rc = vrms_offsite_prune(run->s3, &owner, run->key.text, &pruned, error);
 	run->result.removed_copies = pruned.copies;
 	run->result.freed_bytes = pruned.bytes;
 	if (rc < 0) {
-		return vrms_error_wrap(error, rc, "the copy is complete, but pruning failed");
+		return vrms_error_wrap(error, rc, "%spruning failed",
+				       run->result.until_s > 0 ? "the copy is complete, but " : "");
 	}
 	return 0;
+}
+
+/* Runs a step that does not depend on the steps before it, whose result is `rc`.  The first failure
+ * is returned, and a later one is a warning. */
+static int run_anyway(struct run *run, int (*step)(struct run *run, struct vrms_error *error),
+		      int rc, struct vrms_error *error)
+{
+	struct vrms_error why = {0};
+	int own = rc == -ECANCELED ? 0 : step(run, &why);
+
+	if (own < 0 && (rc == 0 || rc == -EINPROGRESS)) {
+		return vrms_error_set(error, own, "%s", why.text);
+	}
+	if (own < 0) {
+		run->mirror->warn(why.text);
+	}
+	return rc;
+}
+
+static int keep_locks(struct run *run, struct vrms_error *error)
+{
+	return vrms_last_copies_keep(&run->bucket, &run->last, true, error);
+}
+
+/* The last copies come first, because the upload may be killed.  One whose lock has ended already
+ * waits for the upload's result, or a copy after a long break could not prune it. */
+static int run_steps(struct run *run, struct vrms_error *error)
+{
+	if (run->owner.master == NULL && !run->mirror->remote->allows_unencrypted) {
+		return vrms_error_set(
+		    error, -EPERM,
+		    "the repository is not encrypted, so the server could read every "
+		    "disk (\"allow_unencrypted = yes\" accepts that)");
+	}
+	int rc = find_last_copies(run, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	run->is_keeping_refused = vrms_last_copies_keep(&run->bucket, &run->last, false, NULL) < 0;
+	rc = make_copy(run, error);
+	/* The copies of a damaged repository may be needed, and without locks nothing stops a
+	 * mistake. */
+	bool may_prune = run->has_files && run->result.findings == 0 && rc != -ENOLCK;
+
+	if (rc < 0 || run->result.findings > 0) {
+		rc = run_anyway(run, keep_locks, rc, error);
+	}
+	return may_prune ? run_anyway(run, prune, rc, error) : rc;
+}
+
+static int write_record(struct run *run, int rc, int64_t start_s, struct vrms_error *error)
+{
+	struct vrms_offsite_record *record = &run->record;
+	bool has_failed = rc < 0 && rc != -EINPROGRESS && rc != -ECANCELED;
+
+	record->copied_s = run->result.until_s > 0 ? start_s : record->copied_s;
+	for (size_t i = 0; i < run->last.count && record->copied_s > 0; i++) {
+		const struct vrms_last_copy *copy = &run->last.rows[i];
+
+		if (record->state[0] == '\0' || strcmp(record->state, copy->key.text) == 0) {
+			snprintf(record->state, sizeof(record->state), "%s", copy->key.text);
+			record->until_s = MAX(record->until_s, copy->until_s);
+		}
+	}
+	if (has_failed || run->result.findings > 0) {
+		record->failed_s = vrms_clock_date_s();
+		snprintf(record->failure, sizeof(record->failure), "%s",
+			 has_failed ? error->text
+				    : "the repository is damaged, and so is its copy");
+	} else if (rc == 0) { /* An unfinished copy does not show that the fault is gone. */
+		record->failed_s = 0;
+		record->failure[0] = '\0';
+	}
+	return vrms_offsite_record_write(vrms_store_posix_port(run->notes), run->mirror->remote,
+					 record, rc < 0 ? NULL : error);
+}
+
+void vrms_mirror_keep_locks(const struct vrms_mirror *mirror)
+{
+	struct run run VRMS_CLEANUP(run_done) = {.mirror = mirror};
+	struct vrms_error error;
+
+	if ((find_last_copies(&run, &error) < 0 || keep_locks(&run, &error) < 0) &&
+	    !atomic_load(mirror->stop)) {
+		mirror->warn(error.text);
+	}
 }
 
 int vrms_mirror_run(const struct vrms_mirror *mirror, struct vrms_mirror_result *ret_result,
 		    struct vrms_error *error)
 {
-	struct run run VRMS_CLEANUP(run_done) = {.mirror = mirror};
-	struct vrms_offsite_record record;
+	struct run run VRMS_CLEANUP(run_done) = {.mirror = mirror,
+						 .owner = vrms_offsite_owner(mirror->repository)};
 	int64_t start_s = vrms_clock_date_s();
 	int rc = open_notes(&run, error);
 
 	if (rc == 0) {
-		rc = vrms_offsite_record_read(mirror->repository, mirror->remote, &record, error);
+		rc = vrms_offsite_record_read(mirror->repository, mirror->remote, &run.record,
+					      error);
+	}
+	if (rc < 0 && rc != -EBUSY) {
+		vrms_mirror_keep_locks(mirror);
 	}
 	if (rc < 0) {
 		return rc;
 	}
-	rc = copy_and_prune(&run, error);
-	bool has_failed = rc < 0 && rc != -EINPROGRESS && rc != -ECANCELED;
-
-	record.copied_s = run.result.until_s > 0 ? start_s : record.copied_s;
-	record.until_s = run.result.until_s > 0 ? run.result.until_s : record.until_s;
-	record.has_weak_locks =
-	    run.result.until_s > 0 ? run.result.has_weak_locks : record.has_weak_locks;
-	if (has_failed || run.result.findings > 0) {
-		record.failed_s = vrms_clock_date_s();
-		snprintf(record.failure, sizeof(record.failure), "%s",
-			 has_failed ? error->text
-				    : "the repository is damaged, and so is its copy");
-	} else if (rc == 0) { /* An unfinished copy does not show that the fault is gone. */
-		record.failed_s = 0;
-		record.failure[0] = '\0';
-	}
-	int noted = vrms_offsite_record_write(vrms_store_posix_port(run.notes), mirror->remote,
-					      &record, rc < 0 ? NULL : error);
+	run.bucket.owner = &run.owner;
+	rc = run_steps(&run, error);
+	int noted = write_record(&run, rc, start_s, error);
 
 	*ret_result = run.result;
 	return rc < 0 ? rc : noted;

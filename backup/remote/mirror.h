@@ -22,6 +22,7 @@ struct vrms_mirror {
 	int64_t pause_after_ms; /* 0 means never. */
 	const atomic_bool *stop;
 	void (*found)(const char *text); /* It is told of damage in the repository. */
+	void (*warn)(const char *text);
 };
 
 struct vrms_mirror_result {
@@ -32,13 +33,19 @@ struct vrms_mirror_result {
 	bool has_weak_locks; /* See vrms_s3_test_overflow(). */
 };
 
-/* Makes the copy, prunes the bucket, and records the outcome (backup/remote/record.h).  A damaged
- * repository is copied as it is, but nothing is pruned then.
+/* Makes the copy, and records the outcome (backup/remote/record.h).  It keeps the last copies
+ * locked and prunes the bucket even if the copy fails or pauses.  A damaged repository is copied as
+ * it is, but nothing is pruned then.
  *
- * Returns -EINPROGRESS after a pause, with the result so far, -ENOLCK if the server does not lock
- * objects, -EBUSY if another copy runs, or another error. */
+ * Returns -EINPROGRESS after a pause, -ENOLCK if the server does not lock objects, -EBUSY if
+ * another copy runs, or another error.  After a failure the result tells what was done so far, or
+ * is untouched. */
 VRMS_MUST_CHECK int vrms_mirror_run(const struct vrms_mirror *mirror,
 				    struct vrms_mirror_result *ret_result,
 				    struct vrms_error *error);
+
+/* Keeps the last copies locked while the repository cannot be opened.  It uses only `remote`,
+ * `stop` and `warn`. */
+void vrms_mirror_keep_locks(const struct vrms_mirror *mirror);
 
 #endif

@@ -20,6 +20,7 @@ struct vrms_offsite_record {
 	int64_t until_s;     /* All of that copy is locked until this time. */
 	int64_t failed_s;    /* An attempt failed then, and no copy has succeeded since. */
 	bool has_weak_locks; /* The server lets the credentials end the locks of that copy. */
+	char state[64];      /* This is the key of that copy's state, or "" in a record of 0.3. */
 	char failure[512];
 };
 

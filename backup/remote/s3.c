@@ -5,11 +5,13 @@
 #include <inttypes.h>
 #include <openssl/evp.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/utf8.h"
 
-enum { PAGE_BYTES_MAX = 16 << 20 };
+enum { PAGE_BYTES_MAX = 16 << 20, RANGE_BYTES = 8 << 20 };
 
 /* This header overrides a lock in governance mode, which therefore protects nothing here. */
 static const char bypass[] = "x-amz-bypass-governance-retention:true";
@@ -97,6 +99,30 @@ int vrms_s3_get(struct vrms_s3 *s3, const char *key, const char *id, void *ret_d
 	return 0;
 }
 
+int vrms_s3_has_digest(struct vrms_s3 *s3, const struct vrms_s3_version *version,
+		       const uint8_t *md5, struct vrms_error *error)
+{
+	uint8_t *data VRMS_CLEANUP(vrms_freep) = malloc(RANGE_BYTES);
+	EVP_MD_CTX *digest = EVP_MD_CTX_new();
+	int rc = 0;
+
+	if (data == NULL || digest == NULL || EVP_DigestInit(digest, EVP_md5()) != 1) {
+		rc = vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	for (uint64_t at = 0; at < version->bytes && rc == 0; at += RANGE_BYTES) {
+		size_t size = MIN(RANGE_BYTES, version->bytes - at);
+
+		rc = vrms_s3_get(s3, version->key, version->id, data, size, at, error);
+		EVP_DigestUpdate(digest, data, rc == 0 ? size : 0);
+	}
+	if (rc == 0) {
+		rc = EVP_DigestFinal(digest, data, NULL) == 1 &&
+		     memcmp(data, md5, VRMS_S3_MD5_BYTES) == 0;
+	}
+	EVP_MD_CTX_free(digest);
+	return vrms_s3_is_refusal(rc) ? 0 : rc;
+}
+
 static int list_page(struct vrms_s3 *s3, const char *prefix, struct vrms_s3_marker *marker,
 		     struct vrms_s3_versions *versions, struct vrms_error *error)
 {
@@ -159,15 +185,15 @@ static int put_retention(struct vrms_s3 *s3, const char *key, const char *id, bo
 	return vrms_s3_send(s3, &request, &answer, error);
 }
 
-int vrms_s3_is_locked(struct vrms_s3 *s3, const char *key, const char *id, int64_t until_s,
-		      struct vrms_error *error)
+int64_t vrms_s3_lock_end_s(struct vrms_s3 *s3, const char *key, const char *id,
+			   struct vrms_error *error)
 {
 	struct vrms_s3_answer answer VRMS_CLEANUP(vrms_s3_answer_done) = {0};
 	struct query query = query_of("retention=&", id);
 	struct vrms_s3_request request = {"GET", key, query.text};
 	int rc = vrms_s3_send(s3, &request, &answer, error);
 
-	return rc < 0 ? rc : vrms_s3_retention_parse(answer.data, answer.size) >= until_s;
+	return rc < 0 ? rc : vrms_s3_retention_parse(answer.data, answer.size);
 }
 
 int vrms_s3_extend(struct vrms_s3 *s3, const char *key, const char *id, int64_t until_s,
@@ -176,7 +202,7 @@ int vrms_s3_extend(struct vrms_s3 *s3, const char *key, const char *id, int64_t 
 	int rc = put_retention(s3, key, id, false, until_s, error);
 
 	/* The server refuses to shorten a lock that is longer already. */
-	return rc == -EACCES && vrms_s3_is_locked(s3, key, id, until_s, NULL) > 0 ? 0 : rc;
+	return rc == -EACCES && vrms_s3_lock_end_s(s3, key, id, NULL) >= until_s ? 0 : rc;
 }
 
 static int delete_version(struct vrms_s3 *s3, const char *key, const char *id, const char *header,
@@ -225,7 +251,7 @@ int vrms_s3_test_lock(struct vrms_s3 *s3, int64_t until_s, struct vrms_error *er
 	if (rc == -EACCES) {
 		return vrms_error_wrap(
 		    error, rc,
-		    "the bucket takes no locked object (was it created with object lock?)");
+		    "the bucket takes no locked object (is it full, or without object lock?)");
 	}
 	if (rc < 0) {
 		return rc;
@@ -242,16 +268,15 @@ int vrms_s3_test_lock(struct vrms_s3 *s3, int64_t until_s, struct vrms_error *er
 		    error, -ENOLCK,
 		    "the server does not lock objects: it has deleted a locked one");
 	}
-	if (rc == 0) {
-		rc = vrms_s3_is_locked(s3, key, id, until_s, error);
+	int64_t end_s = rc < 0 ? rc : vrms_s3_lock_end_s(s3, key, id, error);
+
+	if (end_s < 0) {
+		return vrms_error_wrap(error, (int)end_s, "the object lock cannot be tested");
 	}
-	if (rc == 0) {
+	if (end_s < until_s) {
 		return vrms_error_set(error, -ENOLCK,
 				      "the server does not lock objects: a lock was not extended, "
 				      "was shortened, or is not in compliance mode");
-	}
-	if (rc < 0) {
-		return vrms_error_wrap(error, rc, "the object lock cannot be tested");
 	}
 	return 0;
 }

@@ -11,7 +11,12 @@
 #ifndef VRMS_BACKUP_REMOTE_S3_H
 #define VRMS_BACKUP_REMOTE_S3_H
 
+#include <errno.h>
+
 #include "backup/remote/s3_request.h"
+
+/* So many small requests are under way at once, so that their round trips overlap. */
+enum { VRMS_S3_THREADS = 16 };
 
 /* Returns a body for borrowed bytes. */
 struct vrms_s3_body vrms_s3_body_of(const void *data, size_t size);
@@ -26,15 +31,20 @@ VRMS_MUST_CHECK int vrms_s3_put(struct vrms_s3 *s3, const char *key,
 VRMS_MUST_CHECK int vrms_s3_get(struct vrms_s3 *s3, const char *key, const char *id, void *ret_data,
 				size_t size, uint64_t offset, struct vrms_error *error);
 
+/* Downloads a version.  Returns 1 if it has this MD5 digest, and 0 if it has another one or the
+ * server refuses to send it. */
+VRMS_MUST_CHECK int vrms_s3_has_digest(struct vrms_s3 *s3, const struct vrms_s3_version *version,
+				       const uint8_t *md5, struct vrms_error *error);
+
 /* ListObjectVersions for all keys that begin with `below`.  The caller calls _done on the list in
  * every case. */
 VRMS_MUST_CHECK int vrms_s3_list(struct vrms_s3 *s3, const char *below,
 				 struct vrms_s3_versions *ret_versions, struct vrms_error *error);
 
-/* GetObjectRetention.  Returns 1 if the version is locked in compliance mode at least until that
- * time, or else 0. */
-VRMS_MUST_CHECK int vrms_s3_is_locked(struct vrms_s3 *s3, const char *key, const char *id,
-				      int64_t until_s, struct vrms_error *error);
+/* GetObjectRetention.  Returns the end of the version's lock in compliance mode, 0 if it has no
+ * such lock, or a negative errno. */
+int64_t vrms_s3_lock_end_s(struct vrms_s3 *s3, const char *key, const char *id,
+			   struct vrms_error *error);
 
 /* PutObjectRetention: makes sure that the version is locked at least until that time. */
 VRMS_MUST_CHECK int vrms_s3_extend(struct vrms_s3 *s3, const char *key, const char *id,
@@ -43,6 +53,12 @@ VRMS_MUST_CHECK int vrms_s3_extend(struct vrms_s3 *s3, const char *key, const ch
 /* DeleteObject for one version.  A server refuses a locked one with -EACCES. */
 VRMS_MUST_CHECK int vrms_s3_delete(struct vrms_s3 *s3, const char *key, const char *id,
 				   struct vrms_error *error);
+
+/* Returns true for a failure that concerns one object, so that requests for others may succeed. */
+static inline bool vrms_s3_is_refusal(int rc)
+{
+	return rc == -EACCES || rc == -ENOENT || rc == -EPROTO;
+}
 
 #define VRMS_S3_LOCK_TEST_KEY "lock-test"
 

@@ -12,6 +12,7 @@
 #include "backup/repository/format.h"
 #include "common/array.h"
 #include "common/utf8.h"
+#include "common/word_list.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
 
@@ -85,8 +86,10 @@ static int compare_versions(const void *a, const void *b)
 	const struct vrms_s3_version *first = a, *second = b;
 	int order = strcmp(first->key, second->key);
 
-	return order != 0 ? order
-			  : (first->time_ms > second->time_ms) - (first->time_ms < second->time_ms);
+	if (order == 0) {
+		order = (first->time_ms > second->time_ms) - (first->time_ms < second->time_ms);
+	}
+	return order != 0 ? order : strcmp(first->id, second->id);
 }
 
 void vrms_s3_versions_sort(struct vrms_s3_versions *versions)
@@ -117,6 +120,27 @@ const struct vrms_s3_version *vrms_s3_versions_of(const struct vrms_s3_versions 
 	return end > first ? &versions->rows[first] : NULL;
 }
 
+const struct vrms_s3_version *vrms_s3_versions_find(const struct vrms_s3_versions *versions,
+						    const char *key, const char *id)
+{
+	size_t count;
+	const struct vrms_s3_version *rows = vrms_s3_versions_of(versions, key, &count);
+
+	for (size_t i = 0; i < count; i++) {
+		if (strcmp(rows[i].id, id) == 0) {
+			return &rows[i];
+		}
+	}
+	return NULL;
+}
+
+bool vrms_s3_versions_have(const struct vrms_s3_versions *versions,
+			   const struct vrms_s3_version *version)
+{
+	return versions->count > 0 && bsearch(version, versions->rows, versions->count,
+					      sizeof(*version), compare_versions) != NULL;
+}
+
 /* Returns a copy of a key.  With "encoding-type=url" a blank arrives as a plus sign. */
 static char *decode_key(const xmlNode *root, const char *text)
 {
@@ -143,6 +167,8 @@ static char *decode_key(const xmlNode *root, const char *text)
 
 static int add_version(const xmlNode *element, struct vrms_s3_versions *versions)
 {
+	/* Source: Amazon S3 API Reference, the error InvalidObjectState of "GetObject". */
+	static const char *const archives[] = {"GLACIER", "DEEP_ARCHIVE"};
 	struct vrms_s3_version *version = VRMS_TRY_APPEND(versions->rows, versions->count);
 	char digits[2 * VRMS_S3_MD5_BYTES + 2] = "";
 
@@ -157,6 +183,7 @@ static int add_version(const xmlNode *element, struct vrms_s3_versions *versions
 	version->time_ms = parse_time(text_of(element, "LastModified"));
 	version->bytes = strtoull(text_of(element, "Size"), NULL, 10);
 	version->is_marker = vrms_xml_is_named(element, "DeleteMarker");
+	version->is_lost = VRMS_WORD_LIST_HAS(archives, text_of(element, "StorageClass"));
 	if (sscanf(text_of(element, "ETag"), "\"%33[^\"]", digits) != 1 ||
 	    vrms_hex_parse(digits, version->md5, sizeof(version->md5)) < 0) {
 		memset(version->md5, 0, sizeof(version->md5));

@@ -40,6 +40,7 @@ struct vrms_s3_version {
 	uint64_t bytes;
 	uint8_t md5[VRMS_S3_MD5_BYTES]; /* All zeros if the ETag has another form. */
 	bool is_marker;
+	bool is_lost; /* The version is archived or known to be damaged, so it serves no restore. */
 };
 
 struct vrms_s3_versions {
@@ -53,6 +54,14 @@ void vrms_s3_versions_sort(struct vrms_s3_versions *versions);
 /* Returns the first version of a key, and sets ret_count to the number of its versions. */
 const struct vrms_s3_version *vrms_s3_versions_of(const struct vrms_s3_versions *versions,
 						  const char *key, size_t *ret_count);
+
+/* Returns the version of a key that has this id, or NULL. */
+const struct vrms_s3_version *vrms_s3_versions_find(const struct vrms_s3_versions *versions,
+						    const char *key, const char *id);
+
+/* Returns true if the listing has a row with the same key, id and time. */
+bool vrms_s3_versions_have(const struct vrms_s3_versions *versions,
+			   const struct vrms_s3_version *version);
 
 /* The place at which a listing goes on.  It begins zeroed. */
 struct vrms_s3_marker {

@@ -4,10 +4,12 @@
 #include <errno.h>
 #include <openssl/evp.h>
 #include <pthread.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
+#include "backup/remote/record.h"
 #include "backup/repository/async_call.h"
 #include "common/alloc.h"
 #include "common/clock.h"
@@ -21,61 +23,92 @@ static const char notes_path[] = "files";
 /* The threads take the files in turn.  A job works on a copy of a file's row. */
 struct work {
 	struct vrms_upload *upload;
-	int (*job)(struct work *work, struct vrms_s3_state_file *file, struct vrms_error *error);
-	int64_t until_s;
+	struct vrms_index *index;
+	uint32_t *pack_rows;  /* For each file that is a pack, this is its row in the index. */
 	pthread_mutex_t lock; /* It protects the state, the counts and the members below. */
-	size_t next;
-	int64_t noted_ms;
-	int rc;
-	struct vrms_error error;
+	int64_t note_at_ms;
+	bool has_paused;
 };
 
-/* A lock is a third longer than it must be, so that most copies need not extend it. */
-static int64_t end_of_new_lock(const struct vrms_s3 *s3)
+int vrms_upload_write_notes(const struct vrms_upload *upload, struct vrms_error *error)
 {
-	return vrms_s3_now_s(s3) + vrms_s3_remote(s3)->lock_ms / 1000 * 4 / 3;
-}
-
-static int write_notes(const struct vrms_upload *upload, struct vrms_error *error)
-{
-	struct vrms_s3_state_owner owner = vrms_offsite_owner(upload->repository);
+	const struct vrms_offsite_bucket *bucket = upload->bucket;
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = vrms_s3_state_encode(upload->state, vrms_s3_remote(upload->s3)->url, &owner, &text,
-				      error);
+	int rc = vrms_s3_state_encode(upload->state, vrms_s3_remote(bucket->s3)->url, bucket->owner,
+				      &text, error);
 
 	return rc < 0 ? rc : vrms_store_put(upload->notes, notes_path, text, strlen(text), error);
 }
 
-/* Without usable notes every file is read again and compared with the bucket. */
-static void read_notes(const struct vrms_upload *upload, struct vrms_s3_state *ret_state)
+/* Returns false unless the remote of that name has notes for the bucket's URL. */
+static bool read_notes_of(const struct vrms_upload *upload, const char *name)
 {
-	struct vrms_s3_state_owner owner = vrms_offsite_owner(upload->repository);
+	const struct vrms_offsite_bucket *bucket = upload->bucket;
+	struct vrms_s3_state noted VRMS_CLEANUP(vrms_s3_state_done) = {0};
 	uint8_t *text VRMS_CLEANUP(vrms_freep) = NULL;
+	char path[VRMS_S3_TEXT_BYTES];
 	size_t size;
 
-	if (vrms_store_get(upload->notes, notes_path, VRMS_STATE_BYTES_MAX, &text, &size) == 0 &&
-	    vrms_s3_state_decode((const char *)text, size, ret_state, NULL) == 0 &&
-	    !vrms_s3_state_is_signed(ret_state, vrms_s3_remote(upload->s3)->url, &owner)) {
-		vrms_s3_state_done(ret_state);
+	snprintf(path, sizeof(path), VRMS_REMOTES_PATH "/%s/%s", name, notes_path);
+	if (vrms_store_get(vrms_repository_store(upload->repository), path, VRMS_STATE_BYTES_MAX,
+			   &text, &size) < 0 ||
+	    vrms_s3_state_decode((const char *)text, size, &noted, NULL) < 0 ||
+	    !vrms_s3_state_is_signed(&noted, vrms_s3_remote(bucket->s3)->url, bucket->owner)) {
+		return false;
+	}
+	for (size_t i = 0; i < upload->state->count; i++) {
+		struct vrms_s3_state_file *file = &upload->state->files[i];
+		const struct vrms_s3_state_file *known = vrms_s3_state_find(&noted, file->path);
+
+		if (known != NULL && known->bytes == file->bytes) {
+			char *own_path = file->path;
+
+			*file = *known;
+			file->path = own_path;
+			file->id = vrms_xstrdup(known->id);
+		}
+	}
+	return true;
+}
+
+void vrms_upload_read_notes(const struct vrms_upload *upload)
+{
+	const struct vrms_store *store = vrms_repository_store(upload->repository);
+	struct vrms_store_list others VRMS_CLEANUP(vrms_store_list_done) = {0};
+
+	if (!read_notes_of(upload, vrms_s3_remote(upload->bucket->s3)->name) &&
+	    store->list(store->context, VRMS_REMOTES_PATH, &others, NULL) == 0) {
+		for (size_t i = 0; i < others.count && !read_notes_of(upload, others.rows[i].name);
+		     i++) {
+		}
 	}
 }
 
-/* Finds a version of the file in the bucket, by its id or else by its digest. */
-static const struct vrms_s3_version *find_version(const struct vrms_upload *upload,
-						  const struct vrms_s3_state_file *file)
+/* Gives the file a version that has its bytes, if the bucket has one.  Under SSE-KMS an ETag is no
+ * digest (Amazon S3 API Reference, "Object"), so the version is downloaded then.  The digest in a
+ * state is no proof, because an intruder who had the key can sign one for other bytes. */
+static int recognize(const struct vrms_offsite_bucket *bucket, struct vrms_s3_state_file *file,
+		     struct vrms_error *error)
 {
 	size_t count;
 	const struct vrms_s3_version *rows =
-	    vrms_s3_versions_of(upload->versions, file->path, &count);
+	    vrms_s3_versions_of(&bucket->versions, file->path, &count);
 
-	for (size_t i = 0; i < count; i++) {
-		if (!rows[i].is_marker && rows[i].bytes == file->bytes &&
-		    (file->id != NULL ? strcmp(rows[i].id, file->id) == 0
-				      : memcmp(rows[i].md5, file->md5, sizeof(file->md5)) == 0)) {
-			return &rows[i];
+	for (size_t i = count; i-- > 0;) {
+		if (rows[i].is_marker || rows[i].is_lost || rows[i].bytes != file->bytes) {
+			continue;
+		}
+		int rc = memcmp(rows[i].md5, file->md5, sizeof(file->md5)) == 0
+			     ? 1
+			     : vrms_s3_has_digest(bucket->s3, &rows[i], file->md5, error);
+
+		if (rc != 0) {
+			file->until_s = 0; /* The version's lock is unknown. */
+			file->id = rc > 0 ? vrms_xstrdup(rows[i].id) : NULL;
+			return MIN(rc, 0);
 		}
 	}
-	return NULL;
+	return 0;
 }
 
 static bool is_of_index(const struct vrms_s3_state_file *file)
@@ -91,46 +124,15 @@ static bool is_settled(const struct vrms_s3_state_file *file)
 	       (vrms_starts_with(file->path, "packs/") || is_of_index(file));
 }
 
-static int check_blocks(struct vrms_repository *repository, const struct vrms_id *pack,
-			const struct vrms_pack_entry *entries, size_t count,
-			struct vrms_error *error)
-{
-	struct vrms_block_reader *reader VRMS_CLEANUP(vrms_block_reader_freep) = NULL;
-	struct vrms_location location = {0};
-	struct vrms_index *index;
-	int rc = vrms_repository_index(repository, &index, error);
-
-	if (rc == 0) {
-		rc = vrms_block_reader_new(repository, &reader, error);
-	}
-	for (; rc == 0 && location.pack < vrms_index_pack_count(index); location.pack++) {
-		struct vrms_index_pack row = vrms_index_pack(index, location.pack);
-
-		for (size_t i = 0; vrms_id_is_equal(&row.pack, pack) && i < count && rc == 0; i++) {
-			uint32_t raw_bytes;
-
-			location.entry = entries[i];
-			if (!vrms_repository_is_damaged(repository, pack, entries[i].offset)) {
-				rc = vrms_block_reader_check(reader, &location, NULL, &raw_bytes,
-							     error);
-			}
-		}
-	}
-	return rc;
-}
-
 /* Fails at the first damaged block that no verify has recorded yet. */
-static int check_pack(struct vrms_repository *repository, const char *path,
-		      struct vrms_error *error)
+static int check_pack(const struct work *work, uint32_t row, struct vrms_error *error)
 {
+	struct vrms_repository *repository = work->upload->repository;
+	struct vrms_id pack = vrms_index_pack(work->index, row).pack;
 	struct vrms_pack_reader *file VRMS_CLEANUP(vrms_pack_reader_closep) = NULL;
+	struct vrms_block_reader *reader VRMS_CLEANUP(vrms_block_reader_freep) = NULL;
 	struct vrms_pack_entry *entries VRMS_CLEANUP(vrms_freep) = NULL;
-	struct vrms_id pack;
 	size_t count = 0;
-
-	if (vrms_hex_parse(strrchr(path, '/') + 1, pack.bytes, sizeof(pack.bytes)) < 0) {
-		return vrms_error_set(error, -EINVAL, "%s is not the name of a pack", path);
-	}
 	int rc = vrms_pack_reader_open(vrms_repository_store(repository), &pack,
 				       vrms_repository_master(repository), &file, error);
 
@@ -141,7 +143,16 @@ static int check_pack(struct vrms_repository *repository, const char *path,
 		return rc;
 	}
 	qsort(entries, count, sizeof(*entries), vrms_pack_entry_compare_offsets);
-	return check_blocks(repository, &pack, entries, count, error);
+	rc = vrms_block_reader_new(repository, &reader, error);
+	for (size_t i = 0; i < count && rc == 0; i++) {
+		struct vrms_location location = {.pack = row, .entry = entries[i]};
+		uint32_t raw_bytes;
+
+		if (!vrms_repository_is_damaged(repository, &pack, entries[i].offset)) {
+			rc = vrms_block_reader_check(reader, &location, NULL, &raw_bytes, error);
+		}
+	}
+	return rc;
 }
 
 /* A local file that is open. */
@@ -216,23 +227,20 @@ static int open_source(struct source *source, struct vrms_s3_state_file *file,
 	return 0;
 }
 
-/* A copy that was killed may have sent the file without noting it.  Its lock is then unknown. */
+/* A copy that was killed may have sent the file without noting it. */
 static int place_file(struct work *work, struct source *source, struct vrms_s3_state_file *file,
 		      struct vrms_error *error)
 {
 	struct vrms_upload *upload = work->upload;
-	const struct vrms_s3_version *version = find_version(upload, file);
 	struct vrms_s3_body body = {.read = read_source, .context = source, .bytes = file->bytes};
+	int rc = recognize(upload->bucket, file, error);
 
-	if (version != NULL) {
-		file->until_s = 0;
-		file->id = vrms_xstrdup(version->id);
-		return 0;
+	if (rc < 0 || file->id != NULL) {
+		return rc;
 	}
 	memcpy(body.md5, file->md5, sizeof(body.md5));
-	file->until_s = end_of_new_lock(upload->s3);
-	int rc = vrms_s3_put(upload->s3, file->path, &body, file->until_s, &file->id, error);
-
+	file->until_s = vrms_offsite_new_lock_end_s(upload->bucket->s3);
+	rc = vrms_s3_put(upload->bucket->s3, file->path, &body, file->until_s, &file->id, error);
 	pthread_mutex_lock(&work->lock);
 	upload->sent_files += rc == 0;
 	upload->sent_bytes += rc == 0 ? file->bytes : 0;
@@ -252,17 +260,15 @@ static int tolerate_damage(struct work *work, int rc, const struct vrms_error *e
 	return 0;
 }
 
-static int send_file(struct work *work, struct vrms_s3_state_file *file, struct vrms_error *error)
+static int send_file(struct work *work, size_t index, struct vrms_s3_state_file *file,
+		     struct vrms_error *error)
 {
 	struct vrms_repository *repository = work->upload->repository;
 	struct source source VRMS_CLEANUP(source_done) = {vrms_repository_store(repository)};
 	struct vrms_s3_state_file before = *file;
-
-	if (is_settled(file)) {
-		return 0;
-	}
-	int rc =
-	    vrms_starts_with(file->path, "packs/") ? check_pack(repository, file->path, error) : 0;
+	int rc = vrms_starts_with(file->path, "packs/")
+		     ? check_pack(work, work->pack_rows[index], error)
+		     : 0;
 
 	file->is_damaged = rc < 0;
 	rc = tolerate_damage(work, rc, error);
@@ -286,120 +292,88 @@ static int send_file(struct work *work, struct vrms_s3_state_file *file, struct 
 	return rc;
 }
 
-static int extend_file(struct work *work, struct vrms_s3_state_file *file, struct vrms_error *error)
-{
-	struct vrms_upload *upload = work->upload;
-
-	if (file->id == NULL || file->until_s >= work->until_s) {
-		return 0;
-	}
-	file->until_s = MAX(end_of_new_lock(upload->s3), work->until_s);
-	int rc = vrms_s3_extend(upload->s3, file->path, file->id, file->until_s, error);
-
-	pthread_mutex_lock(&work->lock);
-	upload->extended_files += rc == 0;
-	pthread_mutex_unlock(&work->lock);
-	return rc;
-}
-
 /* Takes over the row that a job has finished.  The caller holds the lock. */
 static int finish_job(struct work *work, struct vrms_s3_state_file *row,
 		      const struct vrms_s3_state_file *done, struct vrms_error *error)
 {
+	int64_t start_ms = vrms_now_ms();
+
 	if (row->id != done->id) {
 		free(row->id);
 	}
 	*row = *done;
-	if (vrms_now_ms() - work->noted_ms < NOTE_EVERY_MS) {
+	if (start_ms < work->note_at_ms) {
 		return 0;
 	}
-	work->noted_ms = vrms_now_ms();
-	return write_notes(work->upload, error);
+	int rc = vrms_upload_write_notes(work->upload, error);
+
+	/* The notes of a large repository take seconds, during which no upload begins. */
+	work->note_at_ms = start_ms + MAX(NOTE_EVERY_MS, 20 * (vrms_now_ms() - start_ms));
+	work->upload->lasts(work->upload->context);
+	return rc;
 }
 
 /* A run that has sent nothing does not pause, or the copy might never end. */
-static bool must_pause(const struct work *work, const struct vrms_s3_state_file *next)
+static bool must_pause(struct work *work, const struct vrms_s3_state_file *next)
 {
 	const struct vrms_upload *upload = work->upload;
 
-	return work->job == send_file && upload->pause_at_ms > 0 && upload->sent_files > 0 &&
-	       next->id == NULL && vrms_starts_with(next->path, "packs/") &&
-	       vrms_now_ms() >= upload->pause_at_ms;
-}
-
-static void *work_thread(void *argument)
-{
-	struct work *work = argument;
-	struct vrms_s3_state *state = work->upload->state;
-
 	pthread_mutex_lock(&work->lock);
-	while (work->rc == 0 && work->next < state->count) {
-		struct vrms_s3_state_file *row = &state->files[work->next++], file = *row;
-		struct vrms_error error = {"the copy has paused"};
-		int rc = must_pause(work, row) ? -EINPROGRESS : 0;
+	bool must = work->has_paused |=
+	    upload->pause_at_ms > 0 && upload->sent_files > 0 && next->id == NULL &&
+	    vrms_starts_with(next->path, "packs/") && vrms_now_ms() >= upload->pause_at_ms;
 
-		pthread_mutex_unlock(&work->lock);
-		if (rc == 0) {
-			rc = work->job(work, &file, &error);
-		}
-		pthread_mutex_lock(&work->lock);
-		if (rc == 0) {
-			rc = finish_job(work, row, &file, &error);
-		}
-		if (rc < 0 && (work->rc == 0 || work->rc == -EINPROGRESS)) {
-			work->rc = rc;
-			work->error = error;
-		}
-	}
 	pthread_mutex_unlock(&work->lock);
-	return NULL;
+	return must;
 }
 
-static int run(struct work *work, struct vrms_error *error)
+static int run_job(void *context, size_t index, struct vrms_error *error)
 {
-	work->noted_ms = vrms_now_ms();
-	if (vrms_async_run_threads(work->upload->thread_count, work_thread, work) == 0) {
-		work_thread(work);
-	}
-	vrms_progress_clear();
-	int rc = write_notes(work->upload, error);
+	struct work *work = context;
+	struct vrms_s3_state_file *row = &work->upload->state->files[index], file = *row;
 
-	if (work->rc < 0) {
-		return vrms_error_set(error, work->rc, "%s", work->error.text);
+	if (is_settled(row) || must_pause(work, row)) {
+		return 0;
+	}
+	int rc = send_file(work, index, &file, error);
+
+	if (rc == 0) {
+		pthread_mutex_lock(&work->lock);
+		rc = finish_job(work, row, &file, error);
+		pthread_mutex_unlock(&work->lock);
 	}
 	return rc;
 }
 
 int vrms_upload_files(struct vrms_upload *upload, struct vrms_error *error)
 {
-	struct vrms_s3_state noted VRMS_CLEANUP(vrms_s3_state_done) = {0};
-	struct work work = {upload, send_file, .lock = PTHREAD_MUTEX_INITIALIZER};
+	const struct vrms_s3_state *state = upload->state;
+	uint32_t *pack_rows VRMS_CLEANUP(vrms_freep) =
+	    vrms_xcalloc(state->count, sizeof(*pack_rows));
+	struct work work = {upload, NULL, pack_rows, PTHREAD_MUTEX_INITIALIZER,
+			    vrms_now_ms() + NOTE_EVERY_MS};
+	int rc = vrms_repository_index(upload->repository, &work.index, error);
 
-	read_notes(upload, &noted);
-	for (size_t i = 0; i < upload->state->count; i++) {
-		struct vrms_s3_state_file *file = &upload->state->files[i];
-		const struct vrms_s3_state_file *known = vrms_s3_state_find(&noted, file->path);
-
-		if (known != NULL && known->bytes == file->bytes &&
-		    find_version(upload, known) != NULL) {
-			char *path = file->path;
-
-			*file = *known;
-			file->path = path;
-			file->id = vrms_xstrdup(known->id);
-		}
-		vrms_progress_expect(is_settled(file) ? 0 : file->bytes);
+	if (rc < 0) {
+		return rc;
 	}
-	return run(&work, error);
-}
+	for (uint32_t row = 0; row < vrms_index_pack_count(work.index); row++) {
+		struct vrms_id pack = vrms_index_pack(work.index, row).pack;
+		char path[VRMS_PACK_PATH_BYTES];
 
-int vrms_upload_extend(struct vrms_upload *upload, int64_t until_s, struct vrms_error *error)
-{
-	struct work work = {upload, extend_file, until_s, PTHREAD_MUTEX_INITIALIZER};
+		vrms_pack_path(&pack, path);
+		const struct vrms_s3_state_file *file = vrms_s3_state_find(state, path);
 
-	vrms_progress_doing("extending the locks");
-	int rc = run(&work, error);
-
-	vrms_progress_doing(NULL);
-	return rc;
+		if (file != NULL && !vrms_index_pack_is_missing(work.index, row)) {
+			pack_rows[file - state->files] = row;
+		}
+	}
+	for (size_t i = 0; i < state->count; i++) {
+		vrms_progress_expect(is_settled(&state->files[i]) ? 0 : state->files[i].bytes);
+	}
+	rc = vrms_async_each(upload->thread_count, state->count, run_job, &work, error);
+	vrms_progress_clear();
+	return rc == 0 && work.has_paused
+		   ? vrms_error_set(error, -EINPROGRESS, "the copy has paused")
+		   : rc;
 }

@@ -298,6 +298,18 @@ case_damage() {
 	expect 1 "damaged: " "the copy has the damage" -- "$backup" copy --to offsite
 	expect 1 "damaged: " "sent 0 files" -- "$backup" copy --to offsite
 	[ "$(alarms)" = copy-failed ] || fail "alarms after the copy of damage: $(alarms)"
+
+	begin mending "lock = 1h"
+	"$backup" copy --to proxy >/dev/null
+	fault rot "$(find "$work/mending/packs" -type f -size +1000k -printf '%f\n' -quit)"
+	expect 1 "the bucket has lost 1 files" -- "$backup" verify -r proxy
+	configure mending "lock = 3h"
+	fault deny lock-test
+	refused "AccessDenied" "$backup" copy --to proxy
+	s3_tool list mending/ | awk -v end=$(($(date +%s) + 7200)) '!/lock-test|damaged-/ && $2 < end { exit 1 }' ||
+		fail "the last copy is not locked again while uploads fail"
+	fault plain
+	expect 0 "sent 1 files" -- "$backup" copy --to proxy
 }
 
 case_expiry() {

@@ -64,6 +64,7 @@ LONG_CLI_TESTS = \
 	tests/cli/backup_in_place.sh \
 	tests/cli/backup_s3.sh \
 	tests/cli/backup_unfinished.sh \
+	tests/cli/backup_s3_faults.sh \
 	tests/cli/command_line.sh \
 	tests/cli/metrics.sh \
 	tests/cli/plan_losses.sh \
@@ -76,6 +77,8 @@ LONG_CLI_TESTS = \
 	tests/cli/sim_pacemaker.sh \
 	tests/cli/site.sh
 
+EXTRA_DIST += tests/cli/backup_s3_faults.py tests/fakes/s3_bucket.py
+tests/cli/backup_s3_faults.log: tests/cli/backup_s3_faults.py tests/fakes/s3_bucket.py
 EXTRA_DIST += tests/cli/plan_property.py
 tests/cli/plan_property.log: tests/cli/plan_property.py
 EXTRA_DIST += tests/cli/setup_property.py

@@ -180,6 +180,14 @@ class Proxy(http.server.BaseHTTPRequestHandler):
     def mode_lose(self, part):
         return refusal(404, "NoSuchVersion") if part in self.path else self.mode_plain()
 
+    def mode_rot(self, part):
+        """The object has a wrong byte at the offset 5000."""
+        status, headers, body = self.mode_plain()
+        if self.command == "GET" and part in self.path:
+            at = 5000 - int(re.search("[0-9]+", self.headers["range"])[0])
+            body = body[:at] + bytes([body[at] ^ 1]) + body[at + 1:] if 0 <= at < len(body) else body
+        return status, headers, body
+
     def mode_no_locks(self):
         """The server takes the headers of a lock, and ignores them."""
         if "retention" in self.path:

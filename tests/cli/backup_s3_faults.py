@@ -1,0 +1,322 @@
+"""The cases of backup_s3_faults.sh.  Only the bucket's clock moves, because a copy follows that one.
+
+SPDX-License-Identifier: GPL-2.0-or-later
+"""
+import copy
+import json
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import tempfile
+import unittest
+
+from s3_bucket import DAY_S, Bucket, error, print_time
+
+
+class Copies(unittest.TestCase):
+    def setUp(self):
+        self.work = pathlib.Path(tempfile.mkdtemp())
+        self.addCleanup(shutil.rmtree, self.work)
+        self.repository = self.work / "repository"
+        self.bucket = Bucket()
+        (self.work / "credentials").touch(0o600)
+        (self.work / "credentials").write_text("aws_access_key_id = a\naws_secret_access_key = b\n")
+        self.configure()
+        self.run_backup("init", "--pack-size", "1M")
+        self.disk = self.take()
+
+    def configure(self, *settings, name="offsite"):
+        self.name = name
+        (self.work / "backup.conf").write_text("\n".join([
+            f"repository = {self.repository}", f"[remote {name}]", f"url = {self.bucket.url}", "lock = 30d",
+            f"credentials_file = {self.work}/credentials", "allow_unencrypted = yes", *settings, ""]))
+
+    def run_backup(self, *arguments, status=0):
+        """Returns the output.  With the status None, any is accepted and left in self.status."""
+        self.bucket.log.clear()
+        self.child = subprocess.Popen([os.environ["VRMS_BACKUP"], *arguments], stdout=subprocess.PIPE, text=True,
+                                      stderr=subprocess.STDOUT, cwd=self.work,
+                                      env={**os.environ, "VRMS_BACKUP_CONFIG": str(self.work / "backup.conf")})
+        output = self.child.communicate()[0]
+        self.status = self.child.returncode
+        self.assertIn(self.status, (0, 1) if status is None else (status,), output)
+        return output
+
+    def take(self, size=100000):
+        """Leaves one restore point with new bytes in the repository, and returns those."""
+        disk = os.urandom(size // 512 * 512)
+        (self.work / "disk").write_bytes(disk)
+        self.run_backup("take", "vm", "--image", "vda=raw:disk")
+        self.run_backup("prune", "--keep-last", "1", "--min-live", "0")
+        return disk
+
+    def copy(self, day, fault=None, status=0, command=None):
+        self.bucket.day, self.bucket.fault = day, fault or self.bucket.answer
+        output = self.run_backup(*command or ("copy", "--to", self.name), status=status)
+        self.bucket.fault = self.bucket.answer
+        return output
+
+    def refusing(self, operation, prefix="", status=403):
+        def fault(request):
+            is_refused = request.operation == operation and request.key.startswith(prefix)
+            return error(status, "ByTheTest") if is_refused else self.bucket.answer(request)
+        return fault
+
+    def states(self):
+        return [row.key for row in self.bucket.find("state-")]
+
+    def versions_of(self, state):
+        """Returns the ids of all versions that make up a copy."""
+        head = self.bucket.find(state)[0]
+        list_id = json.loads(head.data.split(b"\n")[1])["list"]["version_id"]
+        pages = self.bucket.versions[list_id].data.splitlines()
+        return {head.id, list_id} | {row["version_id"] for page in pages for row in json.loads(page)}
+
+    def first_copy(self):
+        self.copy(0)
+        return self.versions_of(self.states()[0])
+
+    def days_locked(self, ids):
+        return round(min(self.bucket.versions[name].until_s - self.bucket.now_s() for name in ids) / DAY_S)
+
+    def asked(self, operation, prefix):
+        return [row.key for row in self.bucket.log if row.operation == operation and row.key.startswith(prefix)]
+
+    def largest(self, prefix):
+        return max(self.bucket.find(prefix), key=lambda row: len(row.data))
+
+    def assert_restores(self, disk, *options):
+        self.run_backup("restore", "vm", "-r", self.name, "--disk", "vda=back", "--overwrite", *options)
+        self.assertTrue((self.work / "back").read_bytes() == disk)
+
+    def in_turn(self, day, change, is_wanted=lambda request: True):
+        """Makes the same copy again and again, and lets `change` answer each wanted request in turn."""
+        before = copy.deepcopy(self.bucket.versions)
+        shutil.copytree(self.repository / "remotes", self.work / "notes", dirs_exist_ok=True)
+        for number in range(1, 200):
+            seen = []
+
+            def fault(request):
+                seen.extend([request] if is_wanted(request) else [])
+                return change(request) if len(seen) == number and seen[-1] is request else self.bucket.answer(request)
+
+            self.copy(day, fault, None)
+            if len(seen) >= number:
+                with self.subTest(number=number, operation=seen[number - 1].operation, key=seen[number - 1].key):
+                    yield
+            self.bucket.versions = copy.deepcopy(before)
+            shutil.rmtree(self.repository / "remotes")
+            shutil.copytree(self.work / "notes", self.repository / "remotes")
+            if len(seen) < number:
+                return self.assertGreater(number, 2)
+        self.fail("a copy has too many requests")
+
+    def two_months(self):
+        """Leaves a monthly copy without locks and a locked one, and returns the versions of each."""
+        self.configure("keep_monthly = 12")
+        monthly = self.first_copy()
+        self.take()
+        self.copy(45)
+        self.disk = self.take()
+        return monthly, self.versions_of(self.states()[1])
+
+    def test_a_refusal_at_any_step_deletes_nothing_and_leaves_a_locked_copy(self):
+        monthly, last = self.two_months()
+        for _ in self.in_turn(70, lambda request: error(403, "AccessDenied")):
+            self.assertLessEqual(monthly | last, set(self.bucket.versions))
+            if self.status == 0:
+                self.assertEqual(len(self.states()), 3)
+            if len(self.bucket.log) > 1:  # A copy can do nothing without its first listing.
+                self.assertGreaterEqual(self.days_locked(self.versions_of(self.states()[-1])), 30)
+
+    def test_a_wrong_byte_in_any_download_deletes_nothing(self):
+        def garble(request):
+            status, headers, body = self.bucket.answer(request)
+            return status, headers, body[:len(body) // 2] + b"~" + body[len(body) // 2 + 1:]
+
+        monthly, last = self.two_months()
+        for _ in self.in_turn(90, garble, lambda request: request.operation in ("get", "get-lock", "list")):
+            self.assertLessEqual(monthly | last, set(self.bucket.versions))
+
+    def test_a_listing_with_a_wrong_key_or_id_deletes_nothing_and_sends_nothing_again(self):
+        monthly, last = self.two_months()
+        self.copy(90)
+        state, pack = self.bucket.find("state-")[0], min(self.bucket.find("packs/"), key=lambda row: row.time_s)
+        current = max(self.bucket.find("packs/"), key=lambda row: row.time_s)
+        for right, wrong in ((state.key, "stbte" + state.key[5:]), (pack.key, pack.key[:-1] + "x"),
+                             (f">{current.id}<", f">{current.id}0<")):
+            def garble(request):
+                status, headers, body = self.bucket.answer(request)
+                return status, headers, body.replace(right.encode(), wrong.encode())
+
+            for _ in self.in_turn(130, garble, lambda request: request.operation == "list"):
+                self.assertLessEqual(monthly | last, set(self.bucket.versions))
+                self.assertEqual(self.asked("delete", "packs/") + self.asked("put", "packs/"), [])
+
+    def test_a_listing_with_a_wrong_time_pushes_no_copy_out(self):
+        def garble(request):
+            status, headers, body = self.bucket.answer(request)
+            return status, headers, body.replace(print_time(state.time_s).encode(), later.encode())
+
+        self.two_months()
+        state, second = self.bucket.find("state-")
+        later = print_time(second.time_s + 1)  # The first copy then seems to be the last one of the second month.
+        for _ in self.in_turn(90, garble, lambda request: request.operation == "list"):
+            self.assertEqual(len(self.states()), 3)
+
+    def test_a_state_that_stays_unreadable_keeps_all_older_files_and_is_named(self):
+        monthly, _ = self.two_months()
+        state = self.bucket.find("state-")[0]
+        right, state.data = state.data, state.data.replace(b"vrms", b"VRMS")
+        self.assertIn(f"pruning failed: {state.key} cannot be read", self.copy(90, status=1))
+        self.assertLessEqual(monthly, set(self.bucket.versions))
+        state.data = right
+        self.copy(91)
+
+    def test_the_last_copy_stays_locked_while_uploads_fail(self):
+        last = self.first_copy()
+        self.take()
+        self.copy(5, self.refusing("put"), 1)
+        self.assertEqual(self.asked("put-lock", ""), [])
+        for day in (15, 29, 100):
+            self.copy(day, self.refusing("put"), 1)
+            self.assertEqual(self.days_locked(last), 30)
+        self.copy(101, self.refusing("put"), 1)
+        self.assertEqual(self.asked("put-lock", ""), [])
+
+    def test_the_last_copy_stays_locked_if_each_upload_is_killed(self):
+        def kill(request):
+            if request.operation == "put":
+                self.child.kill()
+            return self.bucket.answer(request)
+
+        last = self.first_copy()
+        self.copy(20, kill, -9)
+        self.assertEqual(self.days_locked(last), 30)
+
+    def test_the_last_copy_stays_locked_if_its_state_cannot_be_read(self):
+        last = self.first_copy()
+        self.copy(20, self.refusing("get"), 1)
+        self.assertEqual(self.days_locked(last), 30)
+
+    def test_a_lock_that_is_refused_does_not_end_the_others(self):
+        last = self.first_copy()
+        index = self.bucket.find("index/")[0]
+        self.assertIn("cannot be locked again", self.copy(28, self.refusing("put-lock", index.key), 1))
+        self.assertGreaterEqual(self.days_locked(last - {index.id}), 15)
+
+    def test_the_last_copy_stays_locked_without_a_repository(self):
+        last = self.first_copy()
+        shutil.rmtree(self.repository)
+        self.copy(20, status=1)
+        self.assertEqual(self.days_locked(last), 30)
+
+    def test_a_copy_of_damage_does_not_displace_the_last_whole_one(self):
+        self.configure("keep_last = 1")
+        whole = self.first_copy()
+        self.take()
+        max((self.repository / "packs").glob("*/*"), key=lambda path: path.stat().st_size).unlink()
+        for day in (1, 25, 80):
+            self.assertIn("the copy has the damage", self.copy(day, status=1))
+            self.assertGreaterEqual(self.days_locked(whole), 29)
+        self.copy(200, self.refusing("put"), 1)
+        self.assertEqual(self.days_locked(whole | self.versions_of(self.states()[-1])), 30)
+
+    def test_a_copy_that_has_lost_a_pack_pushes_no_whole_one_out(self):
+        self.configure("keep_last = 2")
+        whole = self.first_copy()
+        self.take()
+        self.copy(1)
+        del self.bucket.versions[max(self.bucket.find("packs/"), key=lambda row: row.time_s).id]
+        self.take()
+        self.copy(50)
+        self.assertLessEqual(whole, set(self.bucket.versions))
+
+    def test_a_copy_that_pauses_for_longer_than_the_lock_loses_nothing(self):
+        self.configure("keep_last = 1", "copy = daily", "pause_after = 1ms")
+        last = self.first_copy()
+        disk = self.take(2500000)
+        (self.repository / "remotes/offsite/record").unlink()
+        sent = []
+        for day in range(50, 500, 50):
+            output = self.copy(day, command=("schedule", "run", "--threads", "1", "--connect", "test:///default"))
+            sent += self.asked("put", "packs/")
+            if "goes on with the copy" not in output:
+                break
+            self.assertEqual(self.days_locked(last), 30)
+        self.assertGreater(day, 100)
+        self.assertEqual(len(sent), len(set(sent)))
+        self.assert_restores(disk)
+
+    def test_a_full_bucket_is_pruned(self):
+        monthly, last = self.two_months()
+        self.bucket.quota_bytes = sum(len(row.data) for row in self.bucket.find())
+        self.configure("keep_last = 1")
+        self.assertRegex(self.copy(46, status=1), re.compile("(?=.*removed 1 old copies)(?=.*QuotaExceeded)", re.S))
+        self.assertEqual(monthly & set(self.bucket.versions), monthly & last)
+        self.bucket.quota_bytes += 50000
+        self.copy(47)
+        self.assert_restores(self.disk)
+
+    def test_a_missing_or_archived_object_is_sent_again(self):
+        self.first_copy()
+        pack, index = self.largest("packs/"), self.largest("index/")
+        pack.storage_class = "DEEP_ARCHIVE"
+        del self.bucket.versions[index.id]
+        self.assertIn("has lost or archived 2 files", self.copy(1))
+        self.assertEqual(self.asked("put", "packs/") + self.asked("put", "index/"), [pack.key, index.key])
+        self.assert_restores(self.disk)
+
+    def test_what_a_verify_finds_damaged_is_sent_again_once(self):
+        self.first_copy()
+        for day, prefix in enumerate(("packs/", "points/", "index/", "repository.copy"), 1):
+            version = self.largest(prefix)
+            middle = len(version.data) // 2
+            version.data = version.data[:middle] + bytes([version.data[middle] ^ 1]) + version.data[middle + 1:]
+            self.assertIn("the bucket has lost 1 files", self.run_backup("verify", "-r", self.name, status=1))
+            shutil.rmtree(self.repository / "remotes")
+            self.assertIn("sent 1 files", self.copy(day))
+            self.run_backup("verify", "-r", self.name)
+        self.assertIn("sent 0 files", self.copy(9))
+
+    def test_a_copy_fails_unless_the_bucket_has_each_version_that_it_names(self):
+        def misname(request):
+            status, headers, body = self.bucket.answer(request)
+            return status, {"x-amz-version-id": "1"}, body
+
+        self.first_copy()
+        self.take()
+        for _ in self.in_turn(1, misname, lambda row: row.operation == "put" and row.key[:4] not in ("lock", "stat")):
+            self.assertEqual((self.status, len(self.states())), (1, 1))
+
+    def test_an_error_with_the_status_200_is_no_success(self):
+        def busy_once(request):
+            is_first = (request.operation, request.key) not in seen and request.key[:4] in ("", "pack")
+            seen.add((request.operation, request.key))
+            return error(200, "InternalError") if is_first else self.bucket.answer(request)
+
+        seen = set()
+        self.first_copy()
+        self.copy(60, busy_once)
+        self.assertEqual(self.days_locked(self.versions_of(self.states()[-1])), 30)
+
+    def test_a_renamed_remote_neither_sends_nor_downloads_a_pack(self):
+        self.bucket.has_kms = True
+        self.first_copy()
+        self.configure(name="cloud")
+        self.assertIn("sent 0 files", self.copy(1))
+        self.assertEqual(self.asked("get", "packs/"), [])
+
+    def test_without_notes_only_a_version_with_the_right_bytes_is_used(self):
+        self.bucket.has_kms = True
+        self.first_copy()
+        pack = self.largest("packs/")
+        pack.data = bytes(len(pack.data))  # The signed state still has the digest of the true bytes.
+        shutil.rmtree(self.repository / "remotes")
+        self.assertIn("sent 1 files", self.copy(1))
+        self.assert_restores(self.disk)
+
+
+unittest.main()
