@@ -15,7 +15,15 @@
 #include "backup/repository/file_io.h"
 #include "common/file.h"
 
-enum { CHUNK = VRMS_CACHE_CHUNK_BYTES, RUN_CHUNKS = 16 };
+enum {
+	CHUNK = VRMS_CACHE_CHUNK_BYTES,
+	AHEAD_CHUNKS_MIN = (128 << 10) / CHUNK,
+	RUN_CHUNKS_MAX = (16 << 20) / CHUNK,
+	DENSE_CHUNKS = (256 << 10) / CHUNK,
+	DENSE_SLOTS_MIN = (32 << 20) / CHUNK,
+	FIRST_CREDIT_BYTES = 128 << 10,
+	CREDIT_PCT = 128,
+};
 
 struct slot {
 	uint64_t chunk;
@@ -24,10 +32,11 @@ struct slot {
 
 struct vrms_cache {
 	int fd;
-	pthread_mutex_t lock; /* It protects the slots and the content of those that are filled. */
+	pthread_mutex_t lock; /* It protects the credit, the slots and their content. */
 	pthread_cond_t loaded;
 	struct slot *slots;
 	uint64_t slot_count;
+	int64_t credit_bytes; /* So much may still be fetched. */
 };
 
 /* Chunks of one file, counted from its beginning.  `end` is the first one after them. */
@@ -57,8 +66,9 @@ int vrms_cache_new(uint64_t chunk_count, struct vrms_cache **ret_cache, struct v
 	if (cache == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	*cache = (struct vrms_cache){fd, PTHREAD_MUTEX_INITIALIZER, PTHREAD_COND_INITIALIZER,
-				     VRMS_TAKE(slots), count};
+	*cache = (struct vrms_cache){
+	    fd,    PTHREAD_MUTEX_INITIALIZER, PTHREAD_COND_INITIALIZER, VRMS_TAKE(slots),
+	    count, FIRST_CREDIT_BYTES};
 	fd = -1;
 	*ret_cache = cache;
 	return 0;
@@ -102,29 +112,49 @@ static bool claim(struct vrms_cache *cache, const struct vrms_cache_file *file, 
 	return true;
 }
 
-/* Claims the first of the wanted chunks, and as many of its neighbours as are worth the request. */
+/* A file is read ahead by as much as the cache has of it just before the wanted chunks.  Several
+ * files may be read at once, so one of them gets only a share of the credit and of the slots. */
+static uint64_t chunks_ahead(struct vrms_cache *cache, const struct vrms_cache_file *file,
+			     uint64_t first, uint64_t spare_chunks)
+{
+	uint64_t max = MIN(MIN(spare_chunks / 2, cache->slot_count / 16), RUN_CHUNKS_MAX);
+	uint64_t behind = 0;
+
+	while (behind < MIN(first, max) && has(cache, file, first - behind - 1)) {
+		behind++;
+	}
+	return MIN(MAX(behind, AHEAD_CHUNKS_MIN), max);
+}
+
+/* Claims the first of the wanted chunks, and as many of its neighbours as are worth the request.
+ * The run is empty if the credit does not pay for whole chunks. */
 static struct run claim_run(struct vrms_cache *cache, const struct vrms_cache_file *file,
 			    struct run wanted)
 {
 	struct run run = {wanted.first, wanted.first};
-	uint64_t behind = 0;
+	uint64_t paid_chunks = (uint64_t)MAX(cache->credit_bytes, 0) / CHUNK;
+	uint64_t count = wanted.end - wanted.first;
+	bool is_free = file->is_dense && cache->slot_count >= DENSE_SLOTS_MIN;
 
-	if (file->is_dense) {
-		wanted.first -= wanted.first % RUN_CHUNKS;
-		wanted.end = wanted.first + RUN_CHUNKS;
+	if (is_free) {
+		wanted.first -= wanted.first % DENSE_CHUNKS;
+		wanted.end = roundup(wanted.end, DENSE_CHUNKS);
+	} else if (paid_chunks >= count) {
+		wanted.end += chunks_ahead(cache, file, run.first, paid_chunks - count);
 	} else {
-		while (behind < MIN(run.first, RUN_CHUNKS) &&
-		       has(cache, file, run.first - behind - 1)) {
-			behind++;
-		}
-		wanted.end = MIN(MAX(wanted.end, run.first + behind), run.first + RUN_CHUNKS);
+		return run;
 	}
+	wanted.end = MIN(wanted.end, run.first + RUN_CHUNKS_MAX);
 	while (run.end < wanted.end && run.end * CHUNK < file->bytes &&
 	       claim(cache, file, run.end)) {
 		run.end++;
 	}
 	while (run.first > wanted.first && claim(cache, file, run.first - 1)) {
 		run.first--;
+	}
+	if (!is_free) {
+		cache->credit_bytes -=
+		    (int64_t)(MIN(run.end * CHUNK, file->bytes) - run.first * CHUNK);
 	}
 	return run;
 }
@@ -174,15 +204,26 @@ static int64_t read_some(struct vrms_cache *cache, const struct vrms_cache_file 
 		pthread_mutex_unlock(&cache->lock);
 		return (int64_t)piece;
 	}
-	slot->state = EMPTY;
+	if (has(cache, file, run.first)) {
+		slot->state = EMPTY;
+	}
 	run = claim_run(cache, file, run);
+	cache->credit_bytes -= run.first == run.end ? (int64_t)size : 0;
 	pthread_mutex_unlock(&cache->lock);
-	return load(cache, file, run, ret_data, size, offset);
+	if (run.first < run.end) {
+		return load(cache, file, run, ret_data, size, offset);
+	}
+	int rc = file->fetch(file->context, ret_data, size, offset);
+
+	return rc < 0 ? rc : (int64_t)size;
 }
 
 int vrms_cache_pread(struct vrms_cache *cache, const struct vrms_cache_file *file, void *ret_data,
 		     size_t size, uint64_t offset)
 {
+	pthread_mutex_lock(&cache->lock);
+	cache->credit_bytes += (int64_t)(size * CREDIT_PCT / 100);
+	pthread_mutex_unlock(&cache->lock);
 	for (size_t done = 0; done < size;) {
 		int64_t count =
 		    read_some(cache, file, (uint8_t *)ret_data + done, size - done, offset + done);

@@ -1,8 +1,12 @@
 /* cache.h - keeps chunks of remote files in a temporary file, so that small reads cost few
  * requests.
  *
- * The chunks of all files are numbered in one row, and a chunk's number decides its slot.  The
- * temporary file has no name, so it disappears with the process.
+ * A chunk's number decides its slot.  The temporary file has no name, so it disappears with the
+ * process.
+ *
+ * A cache fetches at most 1.28 times what it was asked for, plus 128 KiB.  When reading ahead
+ * has used that up, as in a pack that is mostly unused or in a cache that is too small, it fetches
+ * exactly the bytes that are wanted.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -15,7 +19,7 @@
 
 #include "common/error.h"
 
-enum { VRMS_CACHE_CHUNK_BYTES = 1 << 20 };
+enum { VRMS_CACHE_CHUNK_BYTES = 16 << 10 };
 
 struct vrms_cache; /* Several threads may use it at once. */
 
@@ -26,9 +30,10 @@ VRMS_MUST_CHECK int vrms_cache_new(uint64_t chunk_count, struct vrms_cache **ret
 void vrms_cache_free(struct vrms_cache *cache); /* accepts NULL */
 
 struct vrms_cache_file {
-	uint64_t first_chunk, bytes;
-	/* Most of the file will be needed, in any order, so it is fetched in large pieces.  Other
-	 * files are read ahead only while they are read in order. */
+	uint64_t first_chunk; /* The numbers of two files' chunks must differ. */
+	uint64_t bytes;
+	/* Much of the file will be needed, in any order.  A cache of at least 32 MiB fetches it in
+	 * runs of 256 KiB, which do not count towards its limit. */
 	bool is_dense;
 	int (*fetch)(void *context, void *buffer, size_t size, uint64_t offset);
 	void *context;

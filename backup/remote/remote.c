@@ -2,6 +2,7 @@
 #include "backup/remote/remote.h"
 
 #include <errno.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,18 +11,21 @@
 
 #include "backup/remote/cache.h"
 #include "backup/remote/copies.h"
+#include "common/array.h"
 #include "common/local_time.h"
 #include "common/word_list.h"
 
 enum {
-	DATA_CHUNKS = 1024,
-	DIRECT_BYTES =
-	    4 << 20, /* So large a read was planned, and its bytes are needed only once. */
+	DATA_CHUNKS = (1 << 30) / VRMS_CACHE_CHUNK_BYTES,
+	METADATA_CHUNKS = 64 * DATA_CHUNKS,
+	SMALL_BYTES = 2 << 20, /* Of a file that is no pack and no larger, most will be needed. */
 };
 
 struct file {
 	struct vrms_offsite *remote;
-	const struct vrms_s3_state_file *row;
+	const struct vrms_s3_state_file **pieces; /* Only a large index file has more than one. */
+	size_t piece_count;
+	struct vrms_cache *cache;
 	struct vrms_cache_file cached;
 };
 
@@ -29,23 +33,37 @@ struct vrms_offsite {
 	struct vrms_store port;
 	struct vrms_s3 *s3;
 	void (*warn)(const char *text);
+	pthread_mutex_t lock; /* It protects the pages of the state. */
 	struct vrms_s3_state state;
 	char name[VRMS_STATE_NAME_BYTES]; /* of the state */
 	int64_t time_s;
-	struct file *files; /* There is one for each file of the state. */
 	/* The disks' blocks have a cache of their own, so that they do not push the index out. */
 	struct vrms_cache *data, *metadata;
 };
 
-static int fetch(void *context, void *buffer, size_t size, uint64_t offset)
+static bool is_inside(const struct file *file, size_t size, uint64_t offset)
 {
-	const struct file *file = context;
-	struct vrms_error error;
-	int rc = vrms_s3_get(file->remote->s3, file->row->path, file->row->id, buffer, size, offset,
-			     &error);
+	return offset <= file->cached.bytes && size <= file->cached.bytes - offset;
+}
 
-	if (rc < 0 && rc != -ECANCELED) {
-		file->remote->warn(error.text);
+static int fetch(void *opened, void *buffer, size_t size, uint64_t offset)
+{
+	const struct file *file = opened;
+	struct vrms_error error;
+	int rc = is_inside(file, size, offset) ? 0 : -EBADMSG;
+
+	for (size_t i = 0; size > 0 && rc == 0; i++) {
+		const struct vrms_s3_state_file *piece = file->pieces[i];
+		size_t part = offset < piece->bytes ? MIN(size, piece->bytes - offset) : 0;
+
+		rc = vrms_s3_get(file->remote->s3, piece->path, piece->id, buffer, part, offset,
+				 &error);
+		if (rc < 0 && rc != -ECANCELED) {
+			file->remote->warn(error.text);
+		}
+		buffer = (uint8_t *)buffer + part;
+		size -= part;
+		offset -= MIN(offset, piece->bytes);
 	}
 	return rc == -ENOENT ? -EBADMSG : rc; /* The copy has lost a version. */
 }
@@ -53,65 +71,133 @@ static int fetch(void *context, void *buffer, size_t size, uint64_t offset)
 static int read_file(void *opened, void *buffer, size_t size, uint64_t offset)
 {
 	struct file *file = opened;
-	const struct vrms_offsite *remote = file->remote;
 
-	if (offset > file->row->bytes || size > file->row->bytes - offset) {
+	if (!is_inside(file, size, offset)) {
 		return -EBADMSG;
 	}
-	if (offset + size <= sizeof(file->row->head)) {
-		memcpy(buffer, file->row->head + offset, size);
+	if (offset + size <= sizeof(file->pieces[0]->head)) {
+		memcpy(buffer, file->pieces[0]->head + offset, size);
 		return 0;
 	}
-	if (size >= DIRECT_BYTES && !file->cached.is_dense) {
-		return fetch(file, buffer, size, offset);
+	return vrms_cache_pread(file->cache, &file->cached, buffer, size, offset);
+}
+
+/* Calls `seen` for the file with this path, or for all files below it. */
+static int each_row(struct vrms_offsite *remote, const char *path, bool is_below,
+		    struct vrms_s3_state_range range, struct vrms_error *error)
+{
+	char from[VRMS_S3_TEXT_BYTES], to[VRMS_S3_TEXT_BYTES];
+	struct vrms_error why = {"out of memory"};
+
+	snprintf(from, sizeof(from), "%s%s", path, is_below ? "/" : "");
+	snprintf(to, sizeof(to), "%s%s", path, is_below ? "/\xff" : "");
+	range.from = from;
+	range.to = to;
+	pthread_mutex_lock(&remote->lock);
+	int rc = vrms_s3_state_part(remote->s3, &remote->state, &range, &why);
+
+	pthread_mutex_unlock(&remote->lock);
+	/* A list that cannot be read does not show that a file is damaged or missing. */
+	if (rc == -ENOENT || vrms_store_is_damage(rc)) {
+		remote->warn(why.text);
+		rc = -EPROTO;
 	}
-	return vrms_cache_pread(file->cached.is_dense ? remote->metadata : remote->data,
-				&file->cached, buffer, size, offset);
+	return rc < 0 ? vrms_error_set(error, rc, "%s", why.text) : 0;
+}
+
+static int add_piece(void *context, const struct vrms_s3_state_file *row)
+{
+	struct file *file = context;
+
+	if (VRMS_TRY_RESERVE(file->pieces, file->piece_count + 1) < 0) {
+		return -ENOMEM;
+	}
+	file->pieces[file->piece_count++] = row;
+	file->cached.bytes += row->bytes;
+	return 0;
+}
+
+static void close_file(void *opened)
+{
+	struct file *file = opened;
+
+	free(file->pieces);
+	free(file);
 }
 
 static int open_file(void *context, const char *path, void **ret_file, uint64_t *ret_bytes,
 		     struct vrms_error *error)
 {
 	struct vrms_offsite *remote = context;
-	const struct vrms_s3_state_file *row = vrms_s3_state_find(&remote->state, path);
+	struct file *file = calloc(1, sizeof(*file));
+	struct vrms_s3_state_range range = {.seen = add_piece, .context = file};
+	struct vrms_pack_header header;
+	char pieces[VRMS_S3_TEXT_BYTES];
 
-	if (row == NULL) {
-		return vrms_error_errno(error, -ENOENT, "%s", path);
+	if (file == NULL) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	*ret_file = &remote->files[row - remote->state.files];
-	*ret_bytes = row->bytes;
+	int rc = each_row(remote, path, false, range, error);
+
+	if (rc == 0 && file->piece_count == 0 && vrms_starts_with(path, "index/")) {
+		snprintf(pieces, sizeof(pieces), VRMS_PIECES_PATH "%s", strchr(path, '/'));
+		rc = each_row(remote, pieces, true, range, error);
+	}
+	if (rc < 0 || file->piece_count == 0) {
+		close_file(file);
+		return rc < 0 ? rc : vrms_error_errno(error, -ENOENT, "%s", path);
+	}
+	bool is_pack = vrms_pack_header_decode(file->pieces[0]->head, &header, NULL) == 0;
+
+	file->remote = remote;
+	file->cache = is_pack && header.kind == VRMS_PACK_DATA ? remote->data : remote->metadata;
+	file->cached.first_chunk = vrms_checksum(path, strlen(path));
+	file->cached.is_dense =
+	    is_pack ? header.kind == VRMS_PACK_NODES : file->cached.bytes <= SMALL_BYTES;
+	file->cached.fetch = fetch;
+	file->cached.context = file;
+	*ret_file = file;
+	*ret_bytes = file->cached.bytes;
 	return 0;
 }
 
-static void close_file(void *file)
+struct listing {
+	size_t length; /* of the folder's path */
+	struct vrms_store_list list;
+};
+
+static int add_name(void *context, const struct vrms_s3_state_file *row)
 {
-	(void)file;
+	struct listing *listing = context;
+	struct vrms_store_list *list = &listing->list;
+	const char *path = row->path + listing->length + 1;
+	char name[VRMS_S3_TEXT_BYTES];
+
+	snprintf(name, sizeof(name), "%.*s", (int)strcspn(path, "/"), path);
+	if (list->count > 0 && strcmp(list->rows[list->count - 1].name, name) == 0) {
+		list->rows[list->count - 1].bytes += row->bytes;
+		return 0;
+	}
+	return vrms_store_list_add(list, name, row->bytes);
 }
 
 static int list_folder(void *context, const char *folder, struct vrms_store_list *ret_list,
 		       struct vrms_error *error)
 {
-	const struct vrms_s3_state *state = &((const struct vrms_offsite *)context)->state;
-	struct vrms_store_list list = {0};
-	size_t length = strlen(folder);
+	struct listing listing = {strlen(folder)};
+	struct vrms_s3_state_range range = {.seen = add_name, .context = &listing};
+	int rc = each_row(context, folder, true, range, error);
 
-	for (size_t i = 0; i < state->count; i++) {
-		const char *path = state->files[i].path;
-		char name[VRMS_S3_TEXT_BYTES];
-
-		if (strncmp(path, folder, length) != 0 || path[length] != '/') {
-			continue;
-		}
-		path += length + 1;
-		snprintf(name, sizeof(name), "%.*s", (int)strcspn(path, "/"), path);
-		if ((list.count == 0 || strcmp(list.rows[list.count - 1].name, name) != 0) &&
-		    vrms_store_list_add(&list, name, state->files[i].bytes) < 0) {
-			vrms_store_list_done(&list);
-			return vrms_error_set(error, -ENOMEM, "out of memory");
-		}
+	if (rc == 0 && strcmp(folder, "index") == 0) {
+		listing.length = strlen(VRMS_PIECES_PATH);
+		rc = each_row(context, VRMS_PIECES_PATH, true, range, error);
 	}
-	vrms_store_list_sort(&list);
-	*ret_list = list;
+	if (rc < 0) {
+		vrms_store_list_done(&listing.list);
+		return rc;
+	}
+	vrms_store_list_sort(&listing.list);
+	*ret_list = listing.list;
 	return 0;
 }
 
@@ -131,32 +217,6 @@ static int refuse_publish(void *context, const char *from, const char *to, struc
 {
 	(void)from;
 	return refuse_change(context, to, error);
-}
-
-static int make_caches(struct vrms_offsite *remote, struct vrms_error *error)
-{
-	uint64_t data_chunks = 0, metadata_chunks = 0;
-
-	remote->files = calloc(remote->state.count + 1, sizeof(*remote->files));
-	if (remote->files == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
-	for (size_t i = 0; i < remote->state.count; i++) {
-		const struct vrms_s3_state_file *row = &remote->state.files[i];
-		struct vrms_pack_header header;
-		bool is_data = vrms_pack_header_decode(row->head, &header, NULL) == 0 &&
-			       header.kind == VRMS_PACK_DATA;
-		uint64_t *chunks = is_data ? &data_chunks : &metadata_chunks;
-
-		remote->files[i] =
-		    (struct file){remote,
-				  row,
-				  {*chunks, row->bytes, !is_data, fetch, &remote->files[i]}};
-		*chunks += howmany(row->bytes, VRMS_CACHE_CHUNK_BYTES);
-	}
-	int rc = vrms_cache_new(MIN(data_chunks, DATA_CHUNKS), &remote->data, error);
-
-	return rc < 0 ? rc : vrms_cache_new(metadata_chunks, &remote->metadata, error);
 }
 
 static int pick_copy(struct vrms_offsite *remote, const char *as_of, struct vrms_error *error)
@@ -187,7 +247,7 @@ static int pick_copy(struct vrms_offsite *remote, const char *as_of, struct vrms
 			continue;
 		}
 		strcpy(remote->name, copies.rows[i].name);
-		rc = vrms_offsite_state_fetch(remote->s3, &copies.rows[i], &remote->state, error);
+		rc = vrms_offsite_head_fetch(remote->s3, &copies.rows[i], &remote->state, error);
 		if (rc < 0) {
 			return vrms_error_wrap(error, rc,
 					       "the copy of %s cannot be read (--as-of selects an "
@@ -209,12 +269,14 @@ int vrms_offsite_open(const struct vrms_offsite_request *request, struct vrms_of
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
 	remote->warn = request->warn;
+	pthread_mutex_init(&remote->lock, NULL);
 	remote->port = (struct vrms_store){
 	    .context = remote,
 	    .is_distant = true,
 	    .create = refuse_create,
 	    .open = open_file,
 	    .read = read_file,
+	    .fetch = fetch,
 	    .close = close_file,
 	    .publish = refuse_publish,
 	    .remove = refuse_change,
@@ -227,7 +289,10 @@ int vrms_offsite_open(const struct vrms_offsite_request *request, struct vrms_of
 		rc = pick_copy(remote, request->as_of, error);
 	}
 	if (rc == 0) {
-		rc = make_caches(remote, error);
+		rc = vrms_cache_new(DATA_CHUNKS, &remote->data, error);
+	}
+	if (rc == 0) {
+		rc = vrms_cache_new(METADATA_CHUNKS, &remote->metadata, error);
 	}
 	if (rc == 0) {
 		*ret_remote = VRMS_TAKE(remote);
@@ -242,7 +307,7 @@ void vrms_offsite_close(struct vrms_offsite *remote)
 	}
 	vrms_cache_free(remote->data);
 	vrms_cache_free(remote->metadata);
-	free(remote->files);
+	pthread_mutex_destroy(&remote->lock);
 	vrms_s3_state_done(&remote->state);
 	vrms_s3_close(remote->s3);
 	free(remote);

@@ -93,6 +93,11 @@ uint64_t vrms_pack_reader_bytes(const struct vrms_pack_reader *reader);
 VRMS_MUST_CHECK int vrms_pack_reader_read(const struct vrms_pack_reader *reader, uint8_t *buffer,
 					  size_t size, uint64_t offset);
 
+/* Does the same for a range that the caller has planned, so a distant store fetches no more. */
+VRMS_MUST_CHECK int vrms_pack_reader_fetch(const struct vrms_pack_reader *reader, uint8_t *buffer,
+					   size_t size, uint64_t offset);
+bool vrms_pack_reader_is_distant(const struct vrms_pack_reader *reader);
+
 /* Opens a record's seal, in place; what it returns is still encoded.  Thread-safe.
  *
  * record:    the entry's header and stored bytes; ret_block->data points into it.
@@ -102,8 +107,12 @@ VRMS_MUST_CHECK int vrms_pack_reader_decode(const struct vrms_pack_reader *reade
 					    const struct vrms_pack_entry *entry, uint8_t *record,
 					    struct vrms_block *ret_block, struct vrms_error *error);
 
-/* Reads the table of entries; the caller frees *ret_entries.
- * A pack whose end is damaged is scanned record by record instead. */
+/* Reads the table of entries at the pack's end.  The caller frees *ret_entries. */
+VRMS_MUST_CHECK int vrms_pack_reader_stored_table(const struct vrms_pack_reader *reader,
+						  struct vrms_pack_entry **ret_entries,
+						  size_t *ret_count);
+
+/* Does the same, but scans the pack record by record if its end is damaged. */
 VRMS_MUST_CHECK int vrms_pack_reader_table(const struct vrms_pack_reader *reader,
 					   struct vrms_pack_entry **ret_entries, size_t *ret_count,
 					   struct vrms_error *error);

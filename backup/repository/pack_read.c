@@ -135,6 +135,17 @@ int vrms_pack_reader_read(const struct vrms_pack_reader *reader, uint8_t *buffer
 	return reader->store->read(reader->file, buffer, size, offset);
 }
 
+int vrms_pack_reader_fetch(const struct vrms_pack_reader *reader, uint8_t *buffer, size_t size,
+			   uint64_t offset)
+{
+	return (reader->store->fetch ?: reader->store->read)(reader->file, buffer, size, offset);
+}
+
+bool vrms_pack_reader_is_distant(const struct vrms_pack_reader *reader)
+{
+	return reader->store->is_distant;
+}
+
 int vrms_pack_reader_decode(const struct vrms_pack_reader *reader,
 			    const struct vrms_pack_entry *entry, uint8_t *record,
 			    struct vrms_block *ret_block, struct vrms_error *error)
@@ -166,8 +177,8 @@ int vrms_pack_reader_decode(const struct vrms_pack_reader *reader,
 	return 0;
 }
 
-static int read_table(const struct vrms_pack_reader *reader, struct vrms_pack_entry **ret_entries,
-		      size_t *ret_count)
+int vrms_pack_reader_stored_table(const struct vrms_pack_reader *reader,
+				  struct vrms_pack_entry **ret_entries, size_t *ret_count)
 {
 	struct vrms_pack_entry *entries VRMS_CLEANUP(vrms_freep) = NULL;
 	uint8_t *table VRMS_CLEANUP(vrms_freep) = NULL;
@@ -246,7 +257,7 @@ int vrms_pack_reader_table(const struct vrms_pack_reader *reader,
 			   struct vrms_pack_entry **ret_entries, size_t *ret_count,
 			   struct vrms_error *error)
 {
-	int rc = read_table(reader, ret_entries, ret_count);
+	int rc = vrms_pack_reader_stored_table(reader, ret_entries, ret_count);
 
 	if (vrms_store_is_damage(rc)) {
 		rc = scan(reader, ret_entries, ret_count);

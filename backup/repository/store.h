@@ -46,6 +46,9 @@ struct vrms_store {
 		    struct vrms_error *error);
 	/* All of it or an error (-EBADMSG: the file ends before).  Safe from several threads. */
 	int (*read)(void *file, void *buffer, size_t size, uint64_t offset);
+	/* Only a distant store has this.  It reads as `read` does, but exactly this range, and
+	 * keeps nothing.  It is for ranges that the caller has planned. */
+	int (*fetch)(void *file, void *buffer, size_t size, uint64_t offset);
 	/* All of it or an error. */
 	int (*write)(void *file, const void *buffer, size_t size, uint64_t offset);
 	/* Cuts the file at `bytes` and returns when its content is durable. */

@@ -18,6 +18,7 @@ backup_tests = \
 	tests/unit/backup/test_remote \
 	tests/unit/backup/test_recovery_key \
 	tests/unit/backup/test_retention \
+	tests/unit/backup/test_state \
 	tests/unit/backup/test_schedule \
 	tests/unit/backup/test_status \
 	tests/unit/backup/test_tampering \
@@ -33,3 +34,6 @@ tests_fakes_libbackup_fakes_a_SOURCES = \
 	tests/fakes/backup_world.c tests/fakes/backup_world.h \
 	tests/fakes/source_memory.c tests/fakes/source_memory.h \
 	tests/fakes/store_memory.c tests/fakes/store_memory.h
+
+# The test keeps the list of a state in memory.
+tests_unit_backup_test_state_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=vrms_s3_put,--wrap=vrms_s3_get

@@ -189,6 +189,7 @@ END_TEST
 struct server {
 	uint8_t seed;
 	int requests, rc;
+	uint64_t sent_bytes;
 };
 
 static uint8_t byte_at(const struct server *server, uint64_t offset)
@@ -206,6 +207,7 @@ static int fetch(void *context, void *buffer, size_t size, uint64_t offset)
 		memset((uint8_t *)buffer + done, byte_at(server, offset + done), piece);
 	}
 	server->requests++;
+	server->sent_bytes += size;
 	return server->rc;
 }
 
@@ -226,7 +228,7 @@ START_TEST(a_cache_that_is_too_small_gives_the_right_bytes)
 {
 	struct server servers[] = {{1}, {100}};
 	struct vrms_cache_file files[] = {{0, 6 * MIB + 5, false, fetch, &servers[0]},
-					  {7, 5 * MIB - 5, true, fetch, &servers[1]}};
+					  {1000, 5 * MIB - 5, true, fetch, &servers[1]}};
 	struct vrms_random random;
 	struct vrms_cache *cache;
 
@@ -250,14 +252,45 @@ START_TEST(a_cache_reads_ahead_and_keeps_no_failure)
 	struct vrms_cache *cache;
 	uint8_t byte;
 
-	ck_assert_int_eq(vrms_cache_new(16, &cache, NULL), 0);
+	ck_assert_int_eq(vrms_cache_new(64 * MIB / VRMS_CACHE_CHUNK_BYTES, &cache, NULL), 0);
 	ck_assert_int_eq(vrms_cache_pread(cache, &file, &byte, 1, 0), -ETIMEDOUT);
 	server = (struct server){.seed = 9};
 	for (uint64_t offset = 0; offset < 2 * file.bytes; offset += MIB / 4) {
 		read_and_compare(cache, &file, MIB / 4, offset % file.bytes);
 	}
-	ck_assert_int_eq(server.requests, 5); /* They fetch 1, 1, 2, 4 and 8 chunks. */
+	ck_assert_int_le(server.requests, 24); /* The reads ahead grow with the credit. */
+	ck_assert_uint_eq(server.sent_bytes, file.bytes);
 	vrms_cache_free(cache);
+}
+END_TEST
+
+/* Eight files are read by turns, as the packs of an old disk are, and some records are passed over.
+ */
+static void read_by_turns(uint64_t room_bytes, bool is_dense, uint64_t step)
+{
+	enum { FILES = 8, RECORD_BYTES = 30000, RECORDS = 40 };
+	struct server server = {0};
+	struct vrms_cache *cache;
+
+	ck_assert_int_eq(vrms_cache_new(room_bytes / VRMS_CACHE_CHUNK_BYTES, &cache, NULL), 0);
+	for (uint64_t i = 0; i < FILES * RECORDS; i++) {
+		struct vrms_cache_file file = {i % FILES * 100003, 256 * MIB, is_dense, fetch,
+					       &server};
+
+		read_and_compare(cache, &file, RECORD_BYTES, i / FILES * step * RECORD_BYTES);
+	}
+	ck_assert_uint_le(server.sent_bytes, FILES * RECORDS * RECORD_BYTES * 13 / 10);
+	vrms_cache_free(cache);
+}
+
+START_TEST(a_cache_wastes_little_whatever_its_room_and_the_layout)
+{
+	for (uint64_t step = 1; step <= 16; step *= 4) {
+		read_by_turns(0, false, step);
+		read_by_turns(MIB, false, step);
+		read_by_turns(MIB, true, step);
+		read_by_turns(64 * MIB, false, step);
+	}
 }
 END_TEST
 
@@ -266,4 +299,5 @@ UNIT_MAIN("backup_remote", the_signature_is_that_of_amazons_example,
 	  a_listing_that_is_wrong_or_would_never_end_is_refused,
 	  a_state_counts_only_for_its_own_name_key_and_content, a_date_is_local_unless_it_ends_in_z,
 	  a_wrong_remote_is_refused_with_its_line, the_alarm_comes_when_half_of_the_lock_is_left,
-	  a_cache_that_is_too_small_gives_the_right_bytes, a_cache_reads_ahead_and_keeps_no_failure)
+	  a_cache_that_is_too_small_gives_the_right_bytes, a_cache_reads_ahead_and_keeps_no_failure,
+	  a_cache_wastes_little_whatever_its_room_and_the_layout)
