@@ -18,6 +18,8 @@ struct piece {
 	uint8_t *bytes; /* in the room */
 	uint8_t *room;
 	size_t capacity;
+	int (*read)(const struct vrms_pack_reader *pack, uint8_t *buffer, size_t size,
+		    uint64_t offset);
 };
 
 struct vrms_pack_window {
@@ -27,7 +29,13 @@ struct vrms_pack_window {
 
 struct vrms_pack_window *vrms_pack_window_new(void)
 {
-	return calloc(1, sizeof(struct vrms_pack_window));
+	struct vrms_pack_window *window = calloc(1, sizeof(*window));
+
+	if (window != NULL) {
+		window->ahead.read = vrms_pack_reader_fetch;
+		window->alone.read = vrms_pack_reader_read;
+	}
+	return window;
 }
 
 void vrms_pack_window_free(struct vrms_pack_window *window)
@@ -76,7 +84,7 @@ static int fill(struct piece *piece, const struct vrms_pack_reader *pack, uint64
 	int rc = reserve(piece, size, kept);
 
 	if (rc == 0) {
-		rc = vrms_pack_reader_read(pack, piece->bytes + kept, size - kept, offset + kept);
+		rc = piece->read(pack, piece->bytes + kept, size - kept, offset + kept);
 	}
 	if (rc == 0) {
 		piece->pack = vrms_pack_reader_header(pack)->pack;
@@ -108,6 +116,9 @@ static int fill_ahead(struct vrms_pack_window *window, const struct vrms_pack_re
 	uint64_t end, size = AHEAD_BYTES_MIN;
 	size_t kept = 0;
 
+	if (vrms_pack_reader_is_distant(pack)) { /* Its cache reads ahead, and counts the waste. */
+		return -ENOENT;
+	}
 	if (is_of(ahead, pack) && offset > ahead->offset && offset <= ahead->offset + ahead->size) {
 		kept = (size_t)(ahead->offset + ahead->size - offset);
 		size = ahead->size < AHEAD_BYTES_MAX / 2 ? 2 * ahead->size : AHEAD_BYTES_MAX;
