@@ -32,6 +32,7 @@ backup_libvrms_backup_a_SOURCES = \
 	backup/disk/image.c backup/disk/image.h \
 	backup/disk/image_lock.c backup/disk/image_lock.h \
 	backup/repository/index.c backup/repository/index.h \
+	backup/repository/index_distant.c backup/repository/index_distant.h \
 	backup/repository/index_merge.c backup/repository/index_struct.h backup/repository/index_write.c \
 	backup/repository/index_segment.c backup/repository/index_segment.h \
 	backup/disk/job.c backup/disk/job.h \

@@ -22,7 +22,7 @@
 
 #define THREAD_MODEL NBDKIT_THREAD_MODEL_PARALLEL
 
-enum { EXTENTS_MAX = 4096, READERS = 8 };
+enum { EXTENTS_MAX = 4096, READERS = 16 };
 
 /* nbdkit gives its callbacks no context until a client is there. */
 static struct {
@@ -157,7 +157,7 @@ static const struct vrms_point_part *find_disk(const char *name)
 /* After nbdkit has gone into the background: the lock names the process that holds it. */
 static int served_after_fork(void)
 {
-	struct vrms_index *index;
+	struct vrms_block_reader *reader VRMS_CLEANUP(vrms_block_reader_freep) = NULL;
 	struct vrms_error error = {0};
 	char purpose[80];
 	int rc;
@@ -165,8 +165,8 @@ static int served_after_fork(void)
 	snprintf(purpose, sizeof(purpose), "serving %.50s", served.point_name);
 	rc = vrms_open_point(&served.cli, purpose, served.point_name, &served.open, &served.point,
 			     &error);
-	if (rc == 0) {
-		rc = vrms_repository_index(served.open.repository, &index, &error);
+	if (rc == 0) { /* The first reader opens the index, which a client should not wait for. */
+		rc = vrms_block_reader_new(served.open.repository, &reader, &error);
 	}
 	if (rc == 0 && find_disk("") == NULL) {
 		rc = vrms_error_set(&error, -ENOENT, "'%s' has no disk '%s'", served.point_name,

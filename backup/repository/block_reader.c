@@ -12,6 +12,7 @@
 struct vrms_block_reader {
 	struct vrms_repository *repository;
 	struct vrms_index *index;
+	struct vrms_index_distant *distant; /* NULL unless the store is distant */
 	struct vrms_coder *coder;
 	struct vrms_pack_window *window;
 	uint8_t *block; /* decoded, VRMS_BLOCK_BYTES_MAX */
@@ -71,6 +72,24 @@ static void give_handle(struct vrms_repository *repository, struct vrms_handle *
 	pthread_mutex_unlock(&repository->lock);
 }
 
+static int open_index(struct vrms_block_reader *reader, struct vrms_error *error)
+{
+	struct vrms_repository *repository = reader->repository;
+	int rc = 0;
+
+	reader->index = repository->index;
+	if (!repository->store->is_distant) {
+		return vrms_index_complete(reader->index, error);
+	}
+	pthread_mutex_lock(&repository->lock);
+	if (repository->distant == NULL) {
+		rc = vrms_index_distant_open(reader->index, &repository->distant, error);
+	}
+	reader->distant = repository->distant;
+	pthread_mutex_unlock(&repository->lock);
+	return rc;
+}
+
 int vrms_block_reader_new(struct vrms_repository *repository, struct vrms_block_reader **ret_reader,
 			  struct vrms_error *error)
 {
@@ -88,7 +107,7 @@ int vrms_block_reader_new(struct vrms_repository *repository, struct vrms_block_
 	if (reader->window == NULL || reader->block == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	rc = vrms_repository_index(repository, &reader->index, error);
+	rc = open_index(reader, error);
 	if (rc == 0) {
 		rc = vrms_coder_new(&config, &reader->coder, error);
 	}
@@ -188,22 +207,78 @@ static bool is_bad_copy(int rc)
 	return vrms_store_is_damage(rc) || rc == -ENOENT || rc == -ENOKEY || rc == -EPROTONOSUPPORT;
 }
 
+/* Returns 1 if a distant store's index has a hint, and otherwise 0 or the error of a read. */
+static int find_hint(struct vrms_block_reader *reader, const struct vrms_want *want,
+		     struct vrms_location *ret_location, struct vrms_error *error)
+{
+	if (reader->distant == NULL) {
+		return 0;
+	}
+	int rc =
+	    vrms_index_distant_find(reader->distant, &want->name, want->generation, ret_location);
+
+	return rc < 0 ? vrms_error_errno(error, rc, "index") : rc;
+}
+
+/* Gives all copies of a block, with those of the wanted generation first. */
+static int find_copies(struct vrms_block_reader *reader, const struct vrms_want *want,
+		       struct vrms_copies *copies, struct vrms_error *error)
+{
+	char text[2 * VRMS_NAME_BYTES + 1];
+	int rc = vrms_index_complete(reader->index, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_copies_find(reader->index, &want->name, copies);
+	if (rc < 0) {
+		return vrms_error_errno(error, rc, "index");
+	}
+	if (copies->count == 0) {
+		vrms_hex_print(want->name.bytes, VRMS_NAME_BYTES, text);
+		return vrms_error_set(error, -ENOENT, "block %s is not stored", text);
+	}
+	prefer(copies->rows, copies->count, want->generation);
+	return 0;
+}
+
+/* Returns 1 if a hint has led to the block, and 0 if the other copies are worth trying. */
+static int read_hinted(struct vrms_block_reader *reader, const struct vrms_want *want,
+		       void *ret_data, struct vrms_error *error)
+{
+	struct vrms_location hint;
+	struct vrms_error why = {0};
+	int rc = find_hint(reader, want, &hint, error);
+
+	if (rc <= 0) {
+		return rc;
+	}
+	rc = read_copy(reader, &hint, true, ret_data, &(uint32_t){want->raw_bytes}, &why);
+	if (rc < 0 && !is_bad_copy(rc) && rc != -EACCES) {
+		return vrms_error_set(error, rc, "a block could not be read: %s", why.text);
+	}
+	return rc == 0;
+}
+
 int vrms_block_reader_get(struct vrms_block_reader *reader, const struct vrms_want *want,
 			  void *ret_data, struct vrms_error *error)
 {
 	struct vrms_copies copies VRMS_CLEANUP(vrms_copies_done) = {.rows = NULL};
 	char text[2 * VRMS_NAME_BYTES + 1];
-	int found, rc = -ENOENT;
 
 	if (vrms_name_is_zero(&want->name)) {
 		memset(ret_data, 0, want->raw_bytes);
 		return 0;
 	}
-	found = vrms_copies_find(reader->index, &want->name, &copies);
-	if (found < 0) {
-		return vrms_error_errno(error, found, "index");
+	int rc = read_hinted(reader, want, ret_data, error);
+
+	if (rc == 0) {
+		rc = find_copies(reader, want, &copies, error);
 	}
-	prefer(copies.rows, copies.count, want->generation);
+	if (rc != 0) {
+		return rc < 0 ? rc : 0;
+	}
+	rc = -EBADMSG;
 	for (size_t i = 0; i < copies.count; i++) {
 		uint32_t raw_bytes = want->raw_bytes;
 		struct vrms_error why = {0};
@@ -219,9 +294,6 @@ int vrms_block_reader_get(struct vrms_block_reader *reader, const struct vrms_wa
 		}
 	}
 	vrms_hex_print(want->name.bytes, VRMS_NAME_BYTES, text);
-	if (rc == -ENOENT) {
-		return vrms_error_set(error, rc, "block %s is not stored", text);
-	}
 	return rc == -EBADMSG
 		   ? vrms_error_wrap(error, rc, "block %s: no good copy of %zu", text, copies.count)
 		   : vrms_error_wrap(error, rc, "block %s could not be read", text);
@@ -231,19 +303,16 @@ int vrms_block_reader_locate(struct vrms_block_reader *reader, const struct vrms
 			     struct vrms_location *ret_location, struct vrms_error *error)
 {
 	struct vrms_copies copies VRMS_CLEANUP(vrms_copies_done) = {.rows = NULL};
-	char text[2 * VRMS_NAME_BYTES + 1];
-	int rc = vrms_copies_find(reader->index, &want->name, &copies);
+	int rc = find_hint(reader, want, ret_location, error);
 
-	if (rc < 0) {
-		return vrms_error_errno(error, rc, "index");
+	if (rc != 0) {
+		return rc < 0 ? rc : 0;
 	}
-	if (copies.count == 0) {
-		vrms_hex_print(want->name.bytes, VRMS_NAME_BYTES, text);
-		return vrms_error_set(error, -ENOENT, "block %s is not stored", text);
+	rc = find_copies(reader, want, &copies, error);
+	if (rc == 0) {
+		*ret_location = copies.rows[0];
 	}
-	prefer(copies.rows, copies.count, want->generation);
-	*ret_location = copies.rows[0];
-	return 0;
+	return rc;
 }
 
 int vrms_block_reader_prefetch(struct vrms_block_reader *reader, const struct vrms_location *first,

@@ -10,7 +10,7 @@
 #include "backup/repository/pack_list.h"
 #include "common/array.h"
 
-void vrms_index_unload(struct vrms_index *index)
+static void close_segments(struct vrms_index *index)
 {
 	for (size_t i = 0; i < index->segment_count; i++) {
 		vrms_segment_free(index->segments[i]);
@@ -18,8 +18,13 @@ void vrms_index_unload(struct vrms_index *index)
 	free(index->segments);
 	index->segments = NULL;
 	index->segment_count = 0;
-	vrms_pack_table_done(&index->packs);
 	index->damaged_count = 0;
+}
+
+void vrms_index_unload(struct vrms_index *index)
+{
+	close_segments(index);
+	vrms_pack_table_done(&index->packs);
 }
 
 void vrms_index_free(struct vrms_index *index)
@@ -54,7 +59,7 @@ int vrms_index_take(struct vrms_index *index, struct vrms_segment *taken)
 int vrms_index_open_segment(struct vrms_index *index, const char *name, struct vrms_error *error)
 {
 	struct vrms_segment *segment;
-	int rc = vrms_segment_open(index->store, &index->repository, name, &segment, error);
+	int rc = vrms_segment_open(index->store, &index->repository, name, false, &segment, error);
 
 	if (rc < 0) {
 		return rc;
@@ -88,8 +93,16 @@ static void match_packs(struct vrms_index *index, struct vrms_pack_list *known)
 
 		index->packs.is_missing[row] =
 		    found == NULL || found->bytes != index->packs.packs[row].pack_bytes;
-		if (!index->packs.is_missing[row]) {
-			found->is_named = true;
+	}
+	/* A row may also come from a hint (index_distant.h), so only the segments count here. */
+	for (size_t i = 0; i < index->segment_count; i++) {
+		const struct vrms_segment *segment = index->segments[i];
+
+		for (uint32_t k = 0; k < segment->pack_count; k++) {
+			if (!index->packs.is_missing[segment->rows[k]]) {
+				vrms_pack_list_find(known, &segment->packs[k].pack)->is_named =
+				    true;
+			}
 		}
 	}
 }
@@ -147,28 +160,34 @@ int vrms_index_load(struct vrms_index *index, struct vrms_error *error)
 	return rc;
 }
 
-int vrms_index_open(const struct vrms_store *store, const struct vrms_id *repository,
-		    struct vrms_index **ret_index, struct vrms_error *error)
+struct vrms_index *vrms_index_new(const struct vrms_store *store, const struct vrms_id *repository)
 {
-	int rc = -EAGAIN;
+	struct vrms_index *index = calloc(1, sizeof(*index));
 
-	/* Another program may join index files while they are listed. */
-	for (int attempt = 0; attempt < 5 && rc == -EAGAIN; attempt++) {
-		struct vrms_index *index = calloc(1, sizeof(*index));
-
-		if (index == NULL) {
-			return vrms_error_set(error, -ENOMEM, "out of memory");
-		}
+	if (index != NULL) {
 		index->store = store;
 		index->repository = *repository;
 		pthread_rwlock_init(&index->lock, NULL);
-		rc = vrms_index_load(index, error);
-		if (rc == 0) {
-			*ret_index = index;
-		} else {
-			vrms_index_free(index);
-		}
 	}
+	return index;
+}
+
+int vrms_index_complete(struct vrms_index *index, struct vrms_error *error)
+{
+	if (index->is_complete) {
+		return 0;
+	}
+	pthread_rwlock_wrlock(&index->lock);
+	int rc = index->is_complete ? 0 : -EAGAIN;
+
+	/* Another program may join index files while they are listed. */
+	for (int attempt = 0; attempt < 5 && rc == -EAGAIN; attempt++) {
+		/* Only the rows of a distant store can be in use already. */
+		(index->store->is_distant ? close_segments : vrms_index_unload)(index);
+		rc = vrms_index_load(index, error);
+	}
+	index->is_complete = rc == 0;
+	pthread_rwlock_unlock(&index->lock);
 	return rc;
 }
 

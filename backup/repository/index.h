@@ -20,10 +20,11 @@ struct vrms_location {
 	struct vrms_pack_entry entry;
 };
 
-/* The caller owns the result.  An index file that is damaged is left out and counted. */
-VRMS_MUST_CHECK int vrms_index_open(const struct vrms_store *store,
-				    const struct vrms_id *repository, struct vrms_index **ret_index,
-				    struct vrms_error *error);
+/* Makes an index that knows no block yet.  The caller owns the result; NULL: out of memory. */
+struct vrms_index *vrms_index_new(const struct vrms_store *store, const struct vrms_id *repository);
+/* Reads the index files and lists the packs, unless that has been done.  Rows of packs stay valid.
+ * An index file that is damaged is left out and counted.  Thread-safe. */
+VRMS_MUST_CHECK int vrms_index_complete(struct vrms_index *index, struct vrms_error *error);
 void vrms_index_free(struct vrms_index *index); /* accepts NULL */
 
 /* Finds at most max copies of a block.  Returns their number, or -errno of a read. */

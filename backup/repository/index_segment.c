@@ -13,6 +13,8 @@
 enum { BUCKET_ENTRIES = 16, FAN_BITS_MAX = 24, CHUNK_ENTRIES = 64 };
 /* Up to 1.4 MiB: what joining leaves of these takes a few MiB, and every block looks into each. */
 enum { ENTRIES_IN_MEMORY = 1 << 15 };
+/* A bucket that seems to be larger is taken for damage, which might have the whole file read. */
+enum { LAZY_ENTRIES_MIN = 1 << 14, LAZY_BUCKET_MAX = 1 << 12 };
 
 uint32_t vrms_segment_bucket(const struct vrms_name *name, uint32_t fan_bits)
 {
@@ -99,7 +101,7 @@ static int read_tail(struct vrms_segment *segment)
 }
 
 static int load(struct vrms_segment *segment, uint64_t bytes, const struct vrms_id *repository,
-		struct vrms_error *error)
+		bool is_lazy, struct vrms_error *error)
 {
 	uint8_t head[VRMS_INDEX_HEADER_BYTES];
 	struct vrms_index_header header;
@@ -125,6 +127,9 @@ static int load(struct vrms_segment *segment, uint64_t bytes, const struct vrms_
 	    !vrms_id_is_equal(&header.repository, repository)) {
 		return vrms_error_set(error, -EBADMSG, "cut short, or of another repository");
 	}
+	if (is_lazy && segment->entry_count >= LAZY_ENTRIES_MIN) {
+		return 0;
+	}
 	tables = malloc(size);
 	if (tables == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
@@ -146,7 +151,8 @@ static int load(struct vrms_segment *segment, uint64_t bytes, const struct vrms_
 }
 
 int vrms_segment_open(const struct vrms_store *store, const struct vrms_id *repository,
-		      const char *name, struct vrms_segment **ret_segment, struct vrms_error *error)
+		      const char *name, bool is_lazy, struct vrms_segment **ret_segment,
+		      struct vrms_error *error)
 {
 	struct vrms_segment *segment VRMS_CLEANUP(vrms_segment_freep) = calloc(1, sizeof(*segment));
 	char path[8 + VRMS_ID_TEXT_BYTES];
@@ -164,7 +170,7 @@ int vrms_segment_open(const struct vrms_store *store, const struct vrms_id *repo
 		segment->file = NULL;
 		return rc;
 	}
-	rc = load(segment, bytes, repository, error);
+	rc = load(segment, bytes, repository, is_lazy, error);
 	if (rc < 0) {
 		return vrms_error_wrap(error, rc, "%s", path);
 	}
@@ -280,31 +286,80 @@ int vrms_segment_read(const struct vrms_segment *segment, uint64_t first, size_t
 	return 0;
 }
 
+int vrms_segment_pack(const struct vrms_segment *segment, uint32_t number,
+		      struct vrms_index_pack *ret_pack)
+{
+	uint8_t bytes[VRMS_INDEX_PACK_BYTES];
+
+	if (number >= segment->pack_count) {
+		return -EBADMSG;
+	}
+	if (segment->packs != NULL) {
+		*ret_pack = segment->packs[number];
+		return 0;
+	}
+	int rc = segment->store->read(segment->file, bytes, sizeof(bytes),
+				      VRMS_INDEX_HEADER_BYTES + (uint64_t)number * sizeof(bytes));
+
+	if (rc == 0) {
+		vrms_index_pack_decode(bytes, ret_pack);
+	}
+	return rc;
+}
+
+/* Gives the first entry of a bucket, and the first one of the next. */
+static int find_bucket(const struct vrms_segment *segment, uint32_t bucket, uint64_t *ret_first,
+		       uint64_t *ret_end)
+{
+	uint64_t offset =
+	    VRMS_INDEX_HEADER_BYTES + (uint64_t)segment->pack_count * VRMS_INDEX_PACK_BYTES;
+	uint8_t bytes[8] = {0};
+
+	if (segment->fan != NULL) {
+		*ret_first = segment->fan[bucket];
+		*ret_end = segment->fan[bucket + 1];
+		return 0;
+	}
+	int rc = segment->store->read(segment->file, bytes, sizeof(bytes),
+				      offset + 4 * (uint64_t)bucket);
+
+	*ret_first = vrms_le32_get(bytes);
+	*ret_end = vrms_le32_get(bytes + 4);
+	if (rc == 0 &&
+	    (*ret_end > segment->entry_count || *ret_end - *ret_first > LAZY_BUCKET_MAX)) {
+		return -EBADMSG;
+	}
+	return rc;
+}
+
+int vrms_segment_match(const struct vrms_segment *segment, const struct vrms_name *name,
+		       struct vrms_index_entry *ret_entries, int max, uint64_t *ret_first)
+{
+	struct vrms_index_entry entries[CHUNK_ENTRIES];
+	uint64_t at, end;
+	int count = 0, order = -1;
+	int rc = find_bucket(segment, vrms_segment_bucket(name, segment->fan_bits), &at, &end);
+
+	*ret_first = segment->entry_count;
+	while (rc == 0 && at < end && order <= 0 && count < max) {
+		size_t part = end - at < CHUNK_ENTRIES ? end - at : CHUNK_ENTRIES;
+
+		rc = vrms_segment_read(segment, at, part, entries);
+		for (size_t i = 0; i < part && rc == 0 && order <= 0 && count < max; i++, at++) {
+			order = vrms_name_compare(&entries[i].name, name);
+			if (order == 0) {
+				*ret_first = count == 0 ? at : *ret_first;
+				ret_entries[count++] = entries[i];
+			}
+		}
+	}
+	return rc < 0 ? rc : count;
+}
+
 int vrms_segment_find(const struct vrms_segment *segment, const struct vrms_name *name,
 		      uint64_t *ret_first)
 {
-	struct vrms_index_entry entries[CHUNK_ENTRIES];
-	uint32_t bucket = vrms_segment_bucket(name, segment->fan_bits);
-	uint64_t at = segment->fan[bucket];
-	uint64_t end = segment->fan[bucket + 1];
+	int rc = vrms_segment_match(segment, name, &(struct vrms_index_entry){0}, 1, ret_first);
 
-	while (at < end) {
-		size_t part = end - at < CHUNK_ENTRIES ? end - at : CHUNK_ENTRIES;
-		int rc = vrms_segment_read(segment, at, part, entries);
-
-		if (rc < 0) {
-			return rc;
-		}
-		for (size_t i = 0; i < part; i++) {
-			int order = vrms_name_compare(&entries[i].name, name);
-
-			if (order >= 0) {
-				*ret_first = order == 0 ? at + i : segment->entry_count;
-				return 0;
-			}
-		}
-		at += part;
-	}
-	*ret_first = segment->entry_count;
-	return 0;
+	return rc < 0 ? rc : 0;
 }

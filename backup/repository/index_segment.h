@@ -1,6 +1,7 @@
 /* index_segment.h - one index file: sorted entries behind a fan-out table, read in place.
  *
- * Only the two tables are held in memory: about a fortieth of the file.
+ * Only the two tables are held in memory: about a fortieth of the file.  A file that is opened
+ * lazily keeps not even those, and reads the rows that a look-up needs.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -16,7 +17,7 @@ struct vrms_segment {
 	void *file;      /* NULL when in memory */
 	uint8_t *memory; /* encoded entries, else NULL */
 	uint32_t fan_bits;
-	uint32_t *fan; /* 2^fan_bits + 1 */
+	uint32_t *fan; /* 2^fan_bits + 1; NULL in a lazy one, as `packs` and `rows` are */
 	uint64_t entries_offset;
 	uint64_t entry_count;
 	uint64_t entries_checksum; /* of a file: compared when all of them are read */
@@ -31,10 +32,12 @@ uint32_t vrms_segment_bucket(const struct vrms_name *name, uint32_t fan_bits);
 /* A good number of leading bits for so many entries. */
 uint32_t vrms_segment_fan_bits(uint64_t entry_count);
 
-/* Opens index/NAME; -EBADMSG: it is damaged, as far as was read.  The caller owns the result. */
+/* Opens index/NAME; -EBADMSG: it is damaged, as far as was read.  The caller owns the result.
+ * With is_lazy only the header of a large file is read, so no checksum covers what it answers. */
 VRMS_MUST_CHECK int vrms_segment_open(const struct vrms_store *store,
 				      const struct vrms_id *repository, const char *name,
-				      struct vrms_segment **ret_segment, struct vrms_error *error);
+				      bool is_lazy, struct vrms_segment **ret_segment,
+				      struct vrms_error *error);
 
 /* A segment in memory for one pack. entries: sorted by name. */
 VRMS_MUST_CHECK int vrms_segment_from_pack(const struct vrms_index_pack *pack,
@@ -56,6 +59,17 @@ VRMS_MUST_CHECK int vrms_segment_read(const struct vrms_segment *segment, uint64
  * Returns 0 or the error of a read. */
 VRMS_MUST_CHECK int vrms_segment_find(const struct vrms_segment *segment,
 				      const struct vrms_name *name, uint64_t *ret_first);
+
+/* Does the same, and also gives up to `max` entries with this name.  Returns their number. */
+VRMS_MUST_CHECK int vrms_segment_match(const struct vrms_segment *segment,
+				       const struct vrms_name *name,
+				       struct vrms_index_entry *ret_entries, int max,
+				       uint64_t *ret_first);
+
+/* Gives the pack that an entry names.  Returns -EBADMSG if there is none, or the error of a read.
+ */
+VRMS_MUST_CHECK int vrms_segment_pack(const struct vrms_segment *segment, uint32_t number,
+				      struct vrms_index_pack *ret_pack);
 
 /* What a merge keeps. */
 struct vrms_merge {

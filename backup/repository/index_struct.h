@@ -1,4 +1,4 @@
-/* index_struct.h - what is inside an index, for index.c and index_write.c only.
+/* index_struct.h - what is inside an index, for the files index*.c only.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -6,6 +6,7 @@
 #define VRMS_BACKUP_REPOSITORY_INDEX_STRUCT_H
 
 #include <pthread.h>
+#include <stdatomic.h>
 
 #include "backup/repository/index.h"
 #include "backup/repository/index_segment.h"
@@ -14,6 +15,7 @@
 struct vrms_index {
 	const struct vrms_store *store;
 	struct vrms_id repository;
+	atomic_bool is_complete;
 	pthread_rwlock_t lock; /* over everything below */
 	struct vrms_segment **segments;
 	size_t segment_count;

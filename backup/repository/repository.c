@@ -255,10 +255,15 @@ int vrms_repository_open(const struct vrms_store *store, const struct vrms_secre
 	if (rc == 0) {
 		rc = load_damages(repository, error);
 	}
-	if (rc == 0) {
-		*ret_repository = VRMS_TAKE(repository);
+	if (rc < 0) {
+		return rc;
 	}
-	return rc;
+	repository->index = vrms_index_new(store, &repository->config.id);
+	if (repository->index == NULL) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	*ret_repository = VRMS_TAKE(repository);
+	return 0;
 }
 
 void vrms_repository_close(struct vrms_repository *repository)
@@ -269,6 +274,7 @@ void vrms_repository_close(struct vrms_repository *repository)
 	for (size_t i = 0; i < VRMS_HANDLES; i++) {
 		vrms_pack_reader_close(repository->handles[i].reader);
 	}
+	vrms_index_distant_free(repository->distant);
 	vrms_index_free(repository->index);
 	free(repository->damages);
 	pthread_mutex_destroy(&repository->lock);
@@ -336,14 +342,8 @@ struct vrms_coder_config vrms_repository_coder_config(const struct vrms_reposito
 int vrms_repository_index(struct vrms_repository *repository, struct vrms_index **ret_index,
 			  struct vrms_error *error)
 {
-	int rc = 0;
-
-	if (repository->index == NULL) {
-		rc = vrms_index_open(repository->store, &repository->config.id, &repository->index,
-				     error);
-	}
 	*ret_index = repository->index;
-	return rc;
+	return vrms_index_complete(repository->index, error);
 }
 
 bool vrms_repository_is_damaged(const struct vrms_repository *repository,

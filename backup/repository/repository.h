@@ -88,7 +88,7 @@ const struct vrms_store *vrms_repository_store(const struct vrms_repository *rep
 const struct vrms_key *vrms_repository_master(const struct vrms_repository *repository);
 struct vrms_coder_config vrms_repository_coder_config(const struct vrms_repository *repository);
 
-/* Borrowed. */
+/* Gives the complete index, which is borrowed.  Its cost grows with the number of packs. */
 VRMS_MUST_CHECK int vrms_repository_index(struct vrms_repository *repository,
 					  struct vrms_index **ret_index, struct vrms_error *error);
 

@@ -7,6 +7,7 @@
 
 #include <pthread.h>
 
+#include "backup/repository/index_distant.h"
 #include "backup/repository/repository.h"
 
 enum { VRMS_HANDLES = 64 };
@@ -27,8 +28,9 @@ struct vrms_repository {
 	struct vrms_index *index;
 	struct vrms_damage *damages;
 	size_t damage_count;
-	bool lost_damages;    /* notes of them cannot be read */
-	pthread_mutex_t lock; /* over the handles */
+	bool lost_damages;                  /* notes of them cannot be read */
+	pthread_mutex_t lock;               /* over the handles and `distant` */
+	struct vrms_index_distant *distant; /* The first reader of a distant store opens it. */
 	struct vrms_handle handles[VRMS_HANDLES];
 	uint64_t clock;
 	int (*guard)(const void *context, struct vrms_error *error);

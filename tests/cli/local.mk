@@ -62,6 +62,7 @@ CLI_TESTS = \
 
 LONG_CLI_TESTS = \
 	tests/cli/backup_in_place.sh \
+	tests/cli/backup_large_copy.sh \
 	tests/cli/backup_s3.sh \
 	tests/cli/backup_unfinished.sh \
 	tests/cli/backup_s3_faults.sh \
@@ -88,6 +89,8 @@ tests/cli/notify.log: tests/fakes/receivers.py
 EXTRA_DIST += tests/cli/s3_lib.sh tests/fakes/s3_tool.py
 tests/cli/backup_s3.log: tests/cli/s3_lib.sh tests/fakes/s3_tool.py
 EXTRA_DIST += tests/cli/metrics_alerts.yml
+EXTRA_DIST += tests/cli/large_copy_lib.sh tests/fakes/large_copy.py
+tests/cli/backup_large_copy.log: tests/cli/large_copy_lib.sh tests/fakes/large_copy.py
 EXTRA_DIST += tests/cli/releases.tar.xz
 tests/cli/released_formats.log: tests/cli/releases.tar.xz
 EXTRA_DIST += tests/cli/doctor tests/cli/doctor_checks.py

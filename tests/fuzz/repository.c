@@ -133,7 +133,8 @@ FUZZ(index)
 	one_file_init(&file, in->data, in->size,
 		      VRMS_INDEX_HEADER_BYTES + VRMS_INDEX_TAIL_BYTES + 8);
 	mend_index(&file, &repository);
-	if (vrms_segment_open(&file.port, &repository, "x", &segment, &error) == 0) {
+	if (vrms_segment_open(&file.port, &repository, "x", in->size % 2 == 1, &segment, &error) ==
+	    0) {
 		struct vrms_name name = {{0}};
 		uint64_t first;
 

@@ -247,14 +247,16 @@ START_TEST(a_large_index_file_that_is_damaged_is_made_anew)
 
 	begin();
 	make_large_pack();
-	ck_assert_int_eq(vrms_index_open(&watched.port, &repository, &index, &error), 0);
+	index = vrms_index_new(&watched.port, &repository);
+	ck_assert_int_eq(vrms_index_complete(index, &error), 0);
 	ck_assert_uint_eq(vrms_index_pack_count(index), 1);
 	ck_assert_int_eq(vrms_index_save(index, &error), 0);
 	ck_assert_uint_eq(vrms_index_check(index), 0);
 	vrms_index_free(index);
 
 	ck_assert_ptr_nonnull(store_memory_damage(world.memory, "index/", 0, -86));
-	ck_assert_int_eq(vrms_index_open(&watched.port, &repository, &index, &error), 0);
+	index = vrms_index_new(&watched.port, &repository);
+	ck_assert_int_eq(vrms_index_complete(index, &error), 0);
 	ck_assert_uint_eq(count_found(index), MANY - 1);
 	ck_assert_uint_eq(vrms_index_check(index), 1);
 	ck_assert_msg(vrms_index_rewrite(index, NULL, &error) == 0, "%s", error.text);

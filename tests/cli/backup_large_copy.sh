@@ -1,0 +1,68 @@
+#!/bin/bash
+# A disk costs no more requests and bytes in a copy of 50 TiB than its own packs explain, and is read even if the hints fail.
+#
+# SPDX-License-Identifier: GPL-2.0-or-later
+set -eu
+. "${srcdir:-.}/tests/cli/lib.sh"
+. "${srcdir:-.}/tests/cli/large_copy_lib.sh"
+needs "python3 nbdkit nbdcopy" "python3 nbdkit libnbd-bin"
+
+backup=${VRMS_BACKUP:-./vrms-backup}
+work=$(mktemp -d "${TMPDIR:-/tmp}/backup-large.XXXXXX")
+server_pid=
+trap 'large_stop; [ -z "$server_pid" ] || kill "$server_pid"; rm -rf "$work"' EXIT
+export VRMS_BACKUP_CONFIG=$work/backup.conf VRMS_LIBEXECDIR=$PWD/backup TMPDIR=$work LIBVIRT_DEFAULT_URI=test:///default
+: >"$VRMS_BACKUP_CONFIG"
+
+# The second point has replaced every other 256 KiB, so it needs only half of the first pack.
+"$backup" init -r "$work/repository" >/dev/null
+head -c 16M /dev/urandom >"$work/disk"
+"$backup" take vm -r "$work/repository" --image "vda=$work/disk" >/dev/null
+for place in $(seq 0 2 63); do
+	dd if=/dev/urandom of="$work/disk" bs=256k seek="$place" count=1 conv=notrunc status=none
+done
+"$backup" take vm -r "$work/repository" --image "vda=$work/disk" >/dev/null
+
+restore() { "$backup" restore vm -r large --disk "vda=$work/back" --overwrite "$@"; }
+restores() {
+	rm -f "$work/back"
+	restore >/dev/null
+	cmp "$work/disk" "$work/back"
+}
+at_most() { # WHAT NUMBER LIMIT
+	echo "$1: $2 (at most $3)"
+	[ "$2" -le "$3" ] || fail "too many $1"
+}
+
+large_start $((50 << 10))
+restores
+at_most "KiB of the state and its list" "$(large_kib '(state|list)-')" 900
+at_most "KiB of the index" "$(large_kib '(index|pieces)/')" 1500
+# The first blocks of each pack are looked up in eleven files.  All 256 blocks would take 5888 requests.
+at_most "requests for the index" "$(large_requests '(index|pieces)/')" 600
+
+# The sanitizers' library cannot be loaded into nbdkit.
+if ! ldd "$backup" | grep -q 'libasan\|libubsan'; then
+	large_count
+	"$backup" serve vm -r large --socket "$work/nbd" >/dev/null &
+	server_pid=$!
+	soon nbdinfo --size "nbd+unix:///vda?socket=$work/nbd"
+	nbdcopy "nbd+unix:///vda?socket=$work/nbd" - | cmp - "$work/disk"
+	at_most "KiB of packs for a served disk" "$(large_kib packs/)" $((16384 * 13 / 10))
+fi
+
+for fault in version-1 small-pieces; do
+	large_start 2 --fault "$fault"
+	restores
+	at_most "requests for packs with $fault" "$(large_requests packs/)" 50
+	expect 0 '"packs": 12' -- "$backup" stats -r large --json
+done
+for fault in no-index wrong-rows; do
+	large_start 2 --fault "$fault"
+	restores
+done
+
+large_start 1024 --fault wrong-page
+refused "its list of files is damaged" restore --salvage
+! grep -q zeros "$work/out" || fail "a damaged list counts as damage of the disk"
+[ "$failures" = 0 ]
