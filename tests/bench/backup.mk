@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 
+BENCHES += tests/bench/backup_large_copy.sh
 bench_programs += tests/bench/bench_cost tests/bench/bench_backup_limit tests/bench/bench_backup_many
 
 tests_bench_bench_cost_SOURCES = tests/bench/bench_cost.c \
