@@ -18,7 +18,7 @@
 enum {
 	DATA_CHUNKS = (1 << 30) / VRMS_CACHE_CHUNK_BYTES,
 	METADATA_CHUNKS = 64 * DATA_CHUNKS,
-	SMALL_BYTES = 2 << 20, /* Of a file that is no pack and no larger, most will be needed. */
+	SMALL_BYTES = 512 << 10, /* Of a file that is no pack and no larger, most will be needed. */
 };
 
 struct file {
@@ -99,7 +99,6 @@ static int each_row(struct vrms_offsite *remote, const char *path, bool is_below
 	pthread_mutex_unlock(&remote->lock);
 	/* A list that cannot be read does not show that a file is damaged or missing. */
 	if (rc == -ENOENT || vrms_store_is_damage(rc)) {
-		remote->warn(why.text);
 		rc = -EPROTO;
 	}
 	return rc < 0 ? vrms_error_set(error, rc, "%s", why.text) : 0;

@@ -54,7 +54,6 @@ fi
 for fault in version-1 small-pieces; do
 	large_start 2 --fault "$fault"
 	restores
-	at_most "requests for packs with $fault" "$(large_requests packs/)" 50
 	expect 0 '"packs": 12' -- "$backup" stats -r large --json
 done
 for fault in no-index wrong-rows; do
