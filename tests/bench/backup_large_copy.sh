@@ -58,7 +58,7 @@ row() { # TIB DISK COMMAND
 	rm -f "$work/back" "$work/nbd"
 	: "${first_limit_ms[$2$3]:=$((first_ms * 5 / 4))}" "${memory_limit_kib[$2$3]:=$((memory_kib * 5 / 4))}"
 	awk -v format='%4d %-6s %-8s %8.1f %8.1f %9.1f %9d %7.1f %6.1f %7.0f %6.0f %8.1f\n' "BEGIN { printf format, $1, \"$2\", \"$3\",
-		$(large_kib packs/) / 1024, ${mib[$2]} * 1.3, ($(large_kib) - $(large_kib packs/)) / 1024, $(large_requests),
+		$(large_kib packs/) / 1024, ${mib[$2]} * 1.3, ($(large_kib .) - $(large_kib packs/)) / 1024, $(large_requests .),
 		$first_ms / 1000, ${first_limit_ms[$2$3]} / 1000, $memory_kib / 1024, ${memory_limit_kib[$2$3]} / 1024, $whole_ms / 1000 }"
 }
 

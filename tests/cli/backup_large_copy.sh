@@ -26,7 +26,7 @@ done
 restore() { "$backup" restore vm -r large --disk "vda=$work/back" --overwrite "$@"; }
 restores() {
 	rm -f "$work/back"
-	restore >/dev/null
+	restore --format raw >/dev/null
 	cmp "$work/disk" "$work/back"
 }
 at_most() { # WHAT NUMBER LIMIT

@@ -29,6 +29,6 @@ large_start() {
 
 large_count() { : >"$work/requests"; }
 
-# Both take an optional pattern for the keys, and cover the time since large_count.
-large_requests() { awk -v keys="^${1:-}" '$1 ~ keys { sum++ } END { print sum + 0 }' "$work/requests"; }
-large_kib() { awk -v keys="^${1:-}" '$1 ~ keys { sum += $2 } END { printf "%d\n", sum / 1024 }' "$work/requests"; }
+# Both take a pattern for the beginning of the keys, and cover the time since large_count.
+large_requests() { awk -v keys="^$1" '$1 ~ keys { sum++ } END { print sum + 0 }' "$work/requests"; }
+large_kib() { awk -v keys="^$1" '$1 ~ keys { sum += $2 } END { printf "%d\n", sum / 1024 }' "$work/requests"; }

@@ -7,8 +7,8 @@ for each block of 64 KiB, most of them in one file as after a prune.  That file 
 The other entries are computed when they are read, and the other packs and points are lost.  Index files
 have no checksum of their entries, and one of their tables only if those have less than 1 MB.
 
-LOG gets the key, the size and the time in milliseconds of each answer, and the word "blocks" if it has blocks of a disk.
-The formats are those of vrms_backup_repository(5) and vrms_backup_remote(7), and no code is shared with the product.
+LOG gets the key, the size and the time in milliseconds of each answer, and the word "blocks" if it has blocks of a
+disk.  The formats are those of vrms_backup_repository(5) and vrms_backup_remote(7).
 
 SPDX-License-Identifier: GPL-2.0-or-later
 """
@@ -70,14 +70,16 @@ class Index:
     def first_of(self, bucket):
         """The sizes of the buckets vary by up to half of their mean."""
         shift = bucket * bucket * 2654435761 % 1009 if bucket < 1 << self.bits else 0
-        return ((bucket * 2018 + shift) * self.made_up // 2018 >> self.bits) + bisect.bisect_left(self.own_buckets, bucket)
+        made_up = (bucket * 2018 + shift) * self.made_up // 2018 >> self.bits
+        return made_up + bisect.bisect_left(self.own_buckets, bucket)
 
     def entries_of(self, bucket):
         rows = self.own[bisect.bisect_left(self.own_buckets, bucket):bisect.bisect_right(self.own_buckets, bucket)]
         own = random.Random(bucket)
         for _ in range(self.first_of(bucket + 1) - self.first_of(bucket) - len(rows)):
             name = (bucket << 256 - self.bits | own.getrandbits(256 - self.bits)).to_bytes(32, "big")
-            rows.append(name + struct.pack("<III", own.randrange(self.packs), 64 + own.randrange(4000) * RECORD_BYTES, 65536))
+            offset = 64 + own.randrange(4000) * RECORD_BYTES
+            rows.append(name + struct.pack("<III", own.randrange(self.packs), offset, 65536))
         return b"".join(sorted(rows))
 
     def read(self, start, end):
@@ -88,8 +90,10 @@ class Index:
             data += fan[low % 4:][:high - low]
         low, high = max(start - self.entries_at, 0), min(end, self.size - 8) - self.entries_at
         if low < high:
-            first, last = (bisect.bisect_right(range(1 << self.bits), at // 44, key=self.first_of) - 1 for at in (low, high - 1))
-            data += b"".join(map(self.entries_of, range(first, last + 1)))[low - 44 * self.first_of(first):][:high - low]
+            first, last = (bisect.bisect_right(range(1 << self.bits), at // 44, key=self.first_of) - 1
+                           for at in (low, high - 1))
+            entries = b"".join(map(self.entries_of, range(first, last + 1)))
+            data += entries[low - 44 * self.first_of(first):][:high - low]
         return data.ljust(end - start, b"\0")
 
 
@@ -98,13 +102,15 @@ class Copy:
         self.rows, self.readers, self.block_ends, self.fault = {}, {}, {}, fault
         self.id = bytes.fromhex(json.loads((root / "repository").read_bytes()[56:])["id"])
         own_packs = []
-        for path in sorted(path for pattern in ("repository*", "keys/*", "points/*/*", "packs/*/*") for path in root.glob(pattern)):
+        patterns = "repository*", "keys/*", "points/*/*", "packs/*/*"
+        for path in sorted(path for pattern in patterns for path in root.glob(pattern)):
             file, size = os.open(path, os.O_RDONLY), path.stat().st_size
-            self.add(str(path.relative_to(root)), size, lambda start, end, file=file: os.pread(file, end - start, start))
+            key = str(path.relative_to(root))
+            self.add(key, size, lambda start, end, file=file: os.pread(file, end - start, start))
             if path.parent.parent.name == "packs":
                 head, (count, at) = os.pread(file, 64, 0), struct.unpack("<8xI4xQ16x", os.pread(file, 40, size - 40))
                 entries = [entry for entry, in struct.iter_unpack("40s", os.pread(file, 40 * count, at))]
-                self.block_ends[str(path.relative_to(root))] = at if head[52] == 1 else 0
+                self.block_ends[key] = at if head[52] == 1 else 0
                 own_packs.append((head[16:32] + head[48:56] + struct.pack("<Q", size), entries))
         for number in range(gib * 60 // 256):
             self.add(f"points/other{number // 60}/{number % 60 + 1:010}", 1500, head=draw.randbytes(64))
@@ -117,8 +123,9 @@ class Copy:
 
     def add(self, path, size, read=None, head=None):
         self.readers[path] = read
-        self.rows[path] = (f'{{"path":"{path}","version_id":"{draw.randbytes(16).hex()}","bytes":{size},"locked_until":1800000000,'
-                           f'"md5":"{draw.randbytes(16).hex()}","head":"{(head or read(0, 64)).hex():0<128}","damaged":false}}')
+        self.rows[path] = (f'{{"path":"{path}","version_id":"{draw.randbytes(16).hex()}","bytes":{size},'
+                           f'"locked_until":1800000000,"md5":"{draw.randbytes(16).hex()}",'
+                           f'"head":"{(head or read(0, 64)).hex():0<128}","damaged":false}}')
 
     def add_pack(self):
         name = draw.randbytes(16)
@@ -132,15 +139,16 @@ class Copy:
         if self.fault == "wrong-rows":
             index.table = index.table[32:] + index.table[:32]
         for at in range(0, index.size, piece):
-            self.add(f"index/{name}" if index.size <= piece else f"pieces/{name}/{at // piece:04}", min(piece, index.size - at),
-                     lambda start, end, at=at: index.read(at + start, at + end))
+            self.add(f"index/{name}" if index.size <= piece else f"pieces/{name}/{at // piece:04}",
+                     min(piece, index.size - at), lambda start, end, at=at: index.read(at + start, at + end))
 
     def add_state(self):
         paths = sorted(self.rows)
         if self.fault == "version-1":
             members = f'"version":1,"files":[{",".join(map(self.rows.get, paths))}]'
         else:
-            pages = [f'[{",".join(map(self.rows.get, paths[at:at + 256]))}]\n'.encode() for at in range(0, len(paths), 256)]
+            pages = [f'[{",".join(map(self.rows.get, paths[at:at + 256]))}]\n'.encode()
+                     for at in range(0, len(paths), 256)]
             heads = [{"first": paths[256 * number], "bytes": len(page), "sha256": hashlib.sha256(page).hexdigest()}
                      for number, page in enumerate(pages)]
             if self.fault == "wrong-page":
@@ -153,9 +161,9 @@ class Copy:
         state = hmac.digest(key, hashlib.sha256(body).digest() + NAME.encode(), "sha256").hex().encode() + b"\n" + body
         name = f"{NAME}-{hashlib.sha256(state).hexdigest()[:32]}"
         self.readers[name] = lambda start, end: state[start:end]
-        self.listing = (f"<ListVersionsResult><IsTruncated>false</IsTruncated><Version><Key>{name}</Key><VersionId>1</VersionId>"
-                        f"<LastModified>2026-01-01T00:00:00.000Z</LastModified><Size>{len(state)}</Size></Version>"
-                        "</ListVersionsResult>").encode()
+        self.listing = (f"<ListVersionsResult><IsTruncated>false</IsTruncated><Version><Key>{name}</Key>"
+                        "<VersionId>1</VersionId><LastModified>2026-01-01T00:00:00.000Z</LastModified>"
+                        f"<Size>{len(state)}</Size></Version></ListVersionsResult>").encode()
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -173,7 +181,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             status, body = 206, copy.readers[key](first, last + 1)
             is_of_blocks = first < copy.block_ends.get(key, 0) and len(body) >= RECORD_BYTES
         time.sleep(max(due - time.monotonic(), 0))
-        os.write(log, f"{key or '-'} {len(body)} {time.time() * 1000:.0f} {'blocks' if is_of_blocks else '-'}\n".encode())
+        kind = "blocks" if is_of_blocks else "-"
+        os.write(log, f"{key or '-'} {len(body)} {time.time() * 1000:.0f} {kind}\n".encode())
         self.send_response_only(status)
         self.send_header("Content-Length", len(body))
         self.end_headers()
@@ -191,7 +200,8 @@ parser.add_argument("log")
 parser.add_argument("--delay", type=int, default=0)
 parser.add_argument("--fault", choices=FAULTS)
 options = parser.parse_args()
-copy, log = Copy(options.repository, options.gib, options.fault), os.open(options.log, os.O_WRONLY | os.O_CREAT | os.O_APPEND)
+copy = Copy(options.repository, options.gib, options.fault)
+log = os.open(options.log, os.O_WRONLY | os.O_CREAT | os.O_APPEND)
 server = Server(("127.0.0.1", 0), Handler)
 print(server.server_port, flush=True)
 server.serve_forever()
