@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <semaphore.h>
-#include <stdatomic.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -180,19 +179,16 @@ static void load_table(struct vrms_index_distant *distant, const struct vrms_id 
 	}
 }
 
-/* The threads take the index files in turn. */
 struct search {
 	struct vrms_index_distant *distant;
 	const struct vrms_name *name;
 	uint32_t generation;
 	bool is_in_memory; /* The files that are searched now are in memory, or they are the others.
 			    */
-	atomic_size_t next;
 	pthread_mutex_t lock; /* It protects the members below. */
 	enum { NONE, OTHER_GENERATION, FOUND } result;
 	struct vrms_index_pack pack;
 	struct vrms_index_entry entry;
-	int rc;
 };
 
 static int search_file(struct search *search, const struct vrms_segment *segment)
@@ -222,21 +218,16 @@ static int search_file(struct search *search, const struct vrms_segment *segment
 	return count;
 }
 
-static void *search_files(void *argument)
+/* The search goes on in the other files after any failure. */
+static int search_job(void *context, size_t number, struct vrms_error *error)
 {
-	struct search *search = argument;
+	struct search *search = context;
+	const struct vrms_segment *segment = search->distant->segments[number];
+	int rc =
+	    (segment->memory != NULL) == search->is_in_memory ? search_file(search, segment) : 0;
 
-	for (size_t i; (i = atomic_fetch_add(&search->next, 1)) < search->distant->segment_count;) {
-		const struct vrms_segment *segment = search->distant->segments[i];
-		int rc = (segment->memory != NULL) == search->is_in_memory
-			     ? search_file(search, segment)
-			     : 0;
-
-		pthread_mutex_lock(&search->lock);
-		search->rc = rc < 0 && !vrms_store_is_damage(rc) ? rc : search->rc;
-		pthread_mutex_unlock(&search->lock);
-	}
-	return NULL;
+	(void)error;
+	return vrms_store_is_damage(rc) ? 0 : -rc;
 }
 
 static int find_in_files(struct vrms_index_distant *distant, const struct vrms_name *name,
@@ -244,22 +235,18 @@ static int find_in_files(struct vrms_index_distant *distant, const struct vrms_n
 {
 	struct search search = {distant, name, generation, true, .lock = PTHREAD_MUTEX_INITIALIZER};
 	struct vrms_location location;
+	size_t count = distant->segment_count;
+	int rc = vrms_async_each(0, count, search_job, &search, NULL);
 
-	search_files(&search);
 	if (search.result != FOUND) {
 		search.is_in_memory = false;
-		search.next = 0;
-		if (vrms_async_run_threads((unsigned int)distant->segment_count, search_files,
-					   &search) == 0) {
-			search_files(&search);
-		}
+		rc = vrms_async_each((unsigned int)count, count, search_job, &search, NULL);
 	}
 	if (search.result == NONE) {
-		return search.rc;
+		return rc;
 	}
 	pthread_rwlock_wrlock(&distant->index->lock);
-	int rc = vrms_pack_table_intern(&distant->index->packs, &search.pack, &location.pack);
-
+	rc = vrms_pack_table_intern(&distant->index->packs, &search.pack, &location.pack);
 	pthread_rwlock_unlock(&distant->index->lock);
 	if (rc < 0) {
 		return rc;
