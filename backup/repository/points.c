@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "backup/repository/async_call.h"
 #include "backup/repository/document.h"
 #include "backup/repository/point.h"
 #include "backup/repository/point_name.h"
@@ -179,19 +180,61 @@ static int read_folder(struct vrms_repository *repository, const char *folder,
 	return rc;
 }
 
+struct folders {
+	struct vrms_repository *repository;
+	struct vrms_store_list names;
+	struct vrms_point_list *lists; /* There is one for each name. */
+};
+
+static int read_one_folder(void *context, size_t number, struct vrms_error *error)
+{
+	struct folders *folders = context;
+	char path[VRMS_POINT_PATH_BYTES];
+
+	snprintf(path, sizeof(path), "points/%.255s", folders->names.rows[number].name);
+	return read_folder(folders->repository, path, &folders->lists[number], error);
+}
+
+static int move_points(struct vrms_point_list *from, struct vrms_point_list *to,
+		       struct vrms_error *error)
+{
+	if (VRMS_TRY_RESERVE(to->points, to->count + from->count) < 0 ||
+	    VRMS_TRY_RESERVE(to->damaged, to->damaged_count + from->damaged_count) < 0) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	for (size_t i = 0; i < from->count; i++) {
+		to->points[to->count++] = from->points[i];
+	}
+	for (size_t i = 0; i < from->damaged_count; i++) {
+		to->damaged[to->damaged_count++] = from->damaged[i];
+	}
+	from->count = from->damaged_count = 0;
+	return 0;
+}
+
+/* In a distant store each point costs a round trip, so many VMs are read at once. */
 static int read_all(struct vrms_repository *repository, struct vrms_point_list *list,
 		    struct vrms_error *error)
 {
 	const struct vrms_store *store = vrms_repository_store(repository);
-	struct vrms_store_list folders VRMS_CLEANUP(vrms_store_list_done) = {0};
-	int rc = store->list(store->context, "points", &folders, error);
+	struct folders folders = {repository};
+	int rc = store->list(store->context, "points", &folders.names, error);
+	size_t count = folders.names.count;
 
-	for (size_t i = 0; i < folders.count && rc == 0; i++) {
-		char path[VRMS_POINT_PATH_BYTES];
-
-		snprintf(path, sizeof(path), "points/%.255s", folders.rows[i].name);
-		rc = read_folder(repository, path, list, error);
+	folders.lists = calloc(count + 1, sizeof(*folders.lists));
+	if (rc == 0 && folders.lists == NULL) {
+		rc = vrms_error_set(error, -ENOMEM, "out of memory");
 	}
+	if (rc == 0) {
+		rc = vrms_async_each(store->is_distant ? (unsigned int)count : 0, count,
+				     read_one_folder, &folders, error);
+	}
+	for (size_t i = 0; i < count && folders.lists != NULL; i++) {
+		rc = rc < 0 ? rc : move_points(&folders.lists[i], list, error);
+		vrms_point_list_done(&folders.lists[i]);
+	}
+	free(folders.lists);
+	vrms_store_list_done(&folders.names);
 	return rc;
 }
 

@@ -56,6 +56,13 @@ for fault in version-1 small-pieces; do
 	restores
 	expect 0 '"packs": 12' -- "$backup" stats -r large --json
 done
+# The points of all VMs are read at once, and come in order.
+for vm in a b c; do
+	"$backup" take "$vm" -r "$work/repository" --image "vda=$work/disk" >/dev/null
+done
+large_start 2
+"$backup" list -r large --json | cmp - <("$backup" list -r "$work/repository" --json)
+
 for fault in no-index wrong-rows; do
 	large_start 2 --fault "$fault"
 	restores
