@@ -63,7 +63,7 @@ done
 large_start 2
 "$backup" list -r large --json | cmp - <("$backup" list -r "$work/repository" --json)
 
-for fault in no-index wrong-rows; do
+for fault in no-index bad-index; do
 	large_start 2 --fault "$fault"
 	restores
 done

@@ -29,7 +29,7 @@ import urllib.parse
 FAULTS = {
     "version-1": "the state is one of release 0.3",
     "no-index": "the index lacks the repository's own entries",
-    "wrong-rows": "the index's table of packs is damaged",
+    "bad-index": "the index has wrong offsets, and a table that does not match its checksum",
     "small-pieces": "the index is in pieces of 10,000 bytes",
     "wrong-page": "the list names another version of each pack than was signed",
 }
@@ -136,8 +136,9 @@ class Copy:
     def add_index(self, packs, own_packs=()):
         index, name = Index(self.id, packs, len(packs) * PACK_BLOCKS, own_packs), draw.randbytes(16).hex()
         piece = 10000 if self.fault == "small-pieces" else 1 << 30
-        if self.fault == "wrong-rows":
-            index.table = index.table[32:] + index.table[:32]
+        if self.fault == "bad-index":
+            index.table = bytes(32) + index.table[32:]
+            index.own = [entry[:36] + bytes(4) + entry[40:] for entry in index.own]
         for at in range(0, index.size, piece):
             self.add(f"index/{name}" if index.size <= piece else f"pieces/{name}/{at // piece:04}",
                      min(piece, index.size - at), lambda start, end, at=at: index.read(at + start, at + end))
