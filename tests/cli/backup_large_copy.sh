@@ -6,6 +6,9 @@ set -eu
 . "${srcdir:-.}/tests/cli/lib.sh"
 . "${srcdir:-.}/tests/cli/large_copy_lib.sh"
 needs "python3 nbdkit nbdcopy" "python3 nbdkit libnbd-bin"
+if ldd ./backup/nbdkit-vrms-backup-plugin.so | grep -q 'libasan\|libubsan'; then
+	skip "the plugin was built with sanitizers"
+fi
 
 backup=${VRMS_BACKUP:-./vrms-backup}
 work=$(mktemp -d "${TMPDIR:-/tmp}/backup-large.XXXXXX")
@@ -29,6 +32,16 @@ restores() {
 	restore --format raw >/dev/null
 	cmp "$work/disk" "$work/back"
 }
+serves() {
+	"$backup" serve vm -r large --socket "$work/nbd" >/dev/null &
+	server_pid=$!
+	soon nbdinfo --size "nbd+unix:///vda?socket=$work/nbd"
+	nbdcopy "nbd+unix:///vda?socket=$work/nbd" - | cmp - "$work/disk"
+	kill "$server_pid"
+	wait "$server_pid"
+	server_pid=
+	rm -f "$work/nbd"
+}
 at_most() { # WHAT NUMBER LIMIT
 	echo "$1: $2 (at most $3)"
 	[ "$2" -le "$3" ] || fail "too many $1"
@@ -41,15 +54,9 @@ at_most "KiB of the index" "$(large_kib '(index|pieces)/')" 1500
 # The first blocks of each pack are looked up in eleven files.  All 256 blocks would take 5888 requests.
 at_most "requests for the index" "$(large_requests '(index|pieces)/')" 600
 
-# The sanitizers' library cannot be loaded into nbdkit.
-if ! ldd "$backup" | grep -q 'libasan\|libubsan'; then
-	large_count
-	"$backup" serve vm -r large --socket "$work/nbd" >/dev/null &
-	server_pid=$!
-	soon nbdinfo --size "nbd+unix:///vda?socket=$work/nbd"
-	nbdcopy "nbd+unix:///vda?socket=$work/nbd" - | cmp - "$work/disk"
-	at_most "KiB of packs for a served disk" "$(large_kib packs/)" $((16384 * 13 / 10))
-fi
+large_count
+serves
+at_most "KiB of packs for a served disk" "$(large_kib packs/)" $((16384 * 13 / 10))
 
 for fault in version-1 small-pieces; do
 	large_start 2 --fault "$fault"
@@ -66,6 +73,7 @@ large_start 2
 for fault in no-index bad-index; do
 	large_start 2 --fault "$fault"
 	restores
+	serves
 done
 
 large_start 1024 --fault wrong-page
