@@ -3,6 +3,7 @@
 SPDX-License-Identifier: GPL-2.0-or-later
 """
 import copy
+import itertools
 import json
 import os
 import pathlib
@@ -10,9 +11,10 @@ import re
 import shutil
 import subprocess
 import tempfile
+import time
 import unittest
 
-from s3_bucket import DAY_S, Bucket, error, print_time
+from s3_bucket import DAY_S, Bucket, Version, error, print_time
 
 
 class Copies(unittest.TestCase):
@@ -317,6 +319,59 @@ class Copies(unittest.TestCase):
         shutil.rmtree(self.repository / "remotes")
         self.assertIn("sent 1 files", self.copy(1))
         self.assert_restores(self.disk)
+
+    def downloaded(self):
+        """Returns the bytes of packs that the last command has asked for."""
+        ranges = [re.findall(r"\d+", row.headers["range"]) for row in self.bucket.log
+                  if row.operation == "get" and row.key.startswith("packs/")]
+        return sum(int(last) - int(first) + 1 for first, last in ranges)
+
+    def test_a_restore_in_place_downloads_its_blocks_once(self):
+        disk = self.take(4 << 20)
+        self.copy(0)
+        (self.work / "disk").write_bytes(os.urandom(len(disk)))
+        output = self.run_backup("restore", "vm", "-r", self.name, "--disk", "vda=disk", "--overwrite")
+        self.assertIn("4.0 MiB differed", output)
+        self.assertTrue((self.work / "disk").read_bytes() == disk)
+        self.assertLess(self.downloaded(), 1.3 * len(disk))
+
+    def test_a_restore_that_has_failed_goes_on_with_its_image(self):
+        disk = self.take(8 << 20)
+        self.copy(0)
+
+        def refuse_after_half(request):
+            is_late = request.key.startswith("packs/") and len(self.asked("get", "packs/")) > requests - 2
+            return error(403, "ByTheTest") if is_late else self.bucket.answer(request)
+
+        self.assert_restores(disk)
+        requests = len(self.asked("get", "packs/"))
+        for form in "raw", "qcow2":
+            restore = ("restore", "vm", "-r", self.name, "--disk", f"vda=new.{form}", "--format", form)
+            self.assertIn("is left as", self.copy(0, refuse_after_half, 1, restore))
+            self.run_backup(*restore)
+            self.assertLess(self.downloaded(), len(disk) / 2)
+            subprocess.run(["qemu-img", "compare", "-q", "-F", form, "-f", "raw", "disk", f"new.{form}"],
+                           cwd=self.work, check=True)
+
+    def test_a_copy_of_release_0_3_is_read_continued_and_pruned(self):
+        """The sample has a repository, its disk, and the versions that the release has stored on the day 0."""
+        shutil.rmtree(self.repository)
+        subprocess.run(["tar", "-xf", pathlib.Path(__file__).with_name("bucket.tar.xz"), "-C", self.work], check=True)
+        for row in json.loads((self.work / "versions.json").read_text()):
+            self.bucket.versions[row["id"]] = Version(**{**row, "data": bytes.fromhex(row["data"])})
+        self.bucket.numbers = itertools.count(5000)
+        old_disk, [old_state] = (self.work / "disk").read_bytes(), self.states()
+        self.bucket.day = first_day = (self.bucket.find("state-")[0].time_s - time.time()) / DAY_S + 1
+        self.assert_restores(old_disk)
+        self.configure("keep_last = 1")
+        self.copy(first_day)
+        self.assertEqual(self.asked("put", "packs/"), [])
+        disk = self.take()
+        self.copy(first_day + 1)
+        self.assert_restores(old_disk, "--as-of", "-".join(old_state.split("-")[:2]))
+        self.copy(first_day + 50)
+        self.assertNotIn(old_state, self.states())
+        self.assert_restores(disk)
 
 
 unittest.main()

@@ -5,7 +5,7 @@ set -eu
 # shellcheck source=tests/cli/lib.sh
 . "${srcdir:-.}/tests/cli/lib.sh"
 
-needs python3 python3
+needs "python3 qemu-img" "python3 qemu-utils"
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 export VRMS_BACKUP="${VRMS_BACKUP:-$PWD/vrms-backup}" TMPDIR="$work" no_proxy='*' NO_PROXY='*'
