@@ -269,6 +269,22 @@ static int put_state(const struct boot *boot, const char *xml, struct vrms_error
 	return rc < 0 ? rc : vrms_restored_vm_put_state(&boot->restored_vm, error);
 }
 
+/* libvirt's answer may have been lost after the start, and the images must not be taken from a
+ * guest that runs. */
+static int start_domain(struct boot *boot, struct vrms_error *error)
+{
+	bool is_active = false;
+	int rc = vrms_live_start(boot->live, error);
+
+	if (rc == 0) {
+		return 0;
+	}
+	boot->overlays.is_kept =
+	    vrms_live_reconnect(boot->live, boot->cli->connect, boot->name, NULL) < 0 ||
+	    vrms_live_is_active(boot->live, &is_active, NULL) < 0;
+	return is_active ? 0 : rc;
+}
+
 static int start_vm(struct boot *boot, struct vrms_error *error)
 {
 	char *xml VRMS_CLEANUP(vrms_freep) = NULL;
@@ -287,10 +303,10 @@ static int start_vm(struct boot *boot, struct vrms_error *error)
 	}
 	rc = put_state(boot, xml, error);
 	if (rc == 0) {
-		rc = vrms_live_start(boot->live, error);
+		rc = start_domain(boot, error);
 	}
 	if (rc < 0) {
-		return take_back(boot) < 0
+		return boot->overlays.is_kept || take_back(boot) < 0
 			   ? vrms_error_wrap(error, rc, "VM '%s' stays defined", boot->name)
 			   : rc;
 	}
