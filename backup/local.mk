@@ -101,7 +101,6 @@ BACKUP_REMOTE_LIBS = backup/libvrms-backup-remote.a $(BACKUP_LIBS) $(CURL_LIBS) 
 # Running VMs, through libvirt.
 noinst_LIBRARIES += backup/libvrms-backup-live.a
 backup_libvrms_backup_live_a_SOURCES = \
-	backup/vm/announce.c backup/vm/announce.h \
 	backup/vm/cluster.c backup/vm/cluster.h \
 	backup/vm/cluster_config.c backup/vm/cluster_config.h \
 	backup/vm/restored_vm.c backup/vm/restored_vm.h \

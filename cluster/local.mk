@@ -3,6 +3,7 @@
 # The logic about the whole cluster that vrms and vrms-backup share.
 noinst_LIBRARIES += cluster/libvrms-cluster.a
 cluster_libvrms_cluster_a_SOURCES = \
+	cluster/announce.c cluster/announce.h \
 	cluster/audit.c cluster/audit.h \
 	cluster/balancer.c cluster/balancer.h \
 	cluster/cache.c cluster/cache.h \

@@ -9,6 +9,7 @@ quorum_libvrms_quorum_core_a_SOURCES = \
 	quorum/core/agree.c quorum/core/agree.h \
 	quorum/core/claim.c quorum/core/claim.h \
 	quorum/core/latency.c quorum/core/latency.h \
+	quorum/core/loads.c quorum/core/loads.h \
 	quorum/core/members.c quorum/core/members.h \
 	quorum/core/plan_timer.c quorum/core/plan_timer.h \
 	quorum/core/preconditions.c quorum/core/preconditions.h \

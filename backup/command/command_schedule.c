@@ -8,7 +8,6 @@
 #include <string.h>
 #include <time.h>
 
-#include "backup/vm/announce.h"
 #include "backup/command/command_hook.h"
 #include "backup/command/command_policy.h"
 #include "backup/command/command_remote.h"
@@ -18,6 +17,7 @@
 #include "backup/vm/known_vms.h"
 #include "backup/policy/schedule_facts.h"
 #include "backup/repository/status_record.h"
+#include "cluster/announce.h"
 #include "common/local_time.h"
 #include "hypervisor/domain_xml.h"
 #include "pacemaker/cib_allowed.h"

@@ -4,6 +4,8 @@
 #include <assert.h>
 #include <math.h>
 
+#include "quorum/core/loads.h"
+
 enum {
 	BLOCK_MS = 1000,
 	BLOCK_COUNT = 6 * 3600,
@@ -57,6 +59,7 @@ struct vrms_tuner {
 	int64_t pause_ms, pause_day; /* the longest of them, as seen from that day */
 	int64_t solved_ms;           /* the last solution before it was rounded */
 	int64_t predicted_ms; /* the token that the predictions are for; 0: they are out of date */
+	struct vrms_loads loads;
 	int64_t load_until_ms;
 	int64_t knock_until_ms;
 	int64_t penalty_until_ms, penalty_token_ms;
@@ -468,11 +471,8 @@ static void absorb(struct vrms_tuner *tuner, const struct vrms_tuner_event *even
 		absorb_sample(tuner, event);
 		break;
 	case VRMS_TUNER_LOAD:
-		if (event->value_ms == 0) {
-			tuner->load_until_ms = 0;
-		} else if (tuner->load_until_ms < event->now_ms + event->value_ms) {
-			tuner->load_until_ms = event->now_ms + event->value_ms;
-		}
+		tuner->load_until_ms =
+		    vrms_loads_add(&tuner->loads, event->holder, event->now_ms, event->value_ms);
 		break;
 	case VRMS_TUNER_CONFIGURED:
 		tuner->config.configured_ms = event->value_ms;

@@ -126,7 +126,7 @@ struct vrms_tuner_config {
 enum vrms_tuner_event_kind {
 	VRMS_TUNER_SAMPLE,     /* source, value_us */
 	VRMS_TUNER_TICK,       /* about once a second */
-	VRMS_TUNER_LOAD,       /* value_ms: at least until now + value_ms; 0: it is over */
+	VRMS_TUNER_LOAD,       /* value_ms: at least until now + value_ms; 0: all load is over */
 	VRMS_TUNER_CONFIGURED, /* value_ms: the admin's token has changed */
 	VRMS_TUNER_ENABLE,     /* value_ms: 0 off, else on */
 	VRMS_TUNER_GUARD, /* value_ms: 0 a loss may cost a reboot, else a second opinion guards */
@@ -147,6 +147,7 @@ struct vrms_tuner_event {
 	uint32_t value_us;
 	int64_t value_ms;
 	enum vrms_reason reason;
+	int64_t holder; /* Load with a holder other than 0 replaces that holder's earlier load. */
 };
 
 struct vrms_tuner_need {

@@ -240,7 +240,11 @@ static json_t *answer_announce(struct vrms_daemon *daemon, const json_t *request
 	}
 	vrms_log(LOG_NOTICE, "load is announced for %" PRId64 " ms: %s", (int64_t)for_ms, what);
 	vrms_daemon_record(daemon, "load", json_pack("{s:I, s:s}", "for_ms", for_ms, "what", what));
-	vrms_daemon_tune(daemon, VRMS_TUNER_LOAD, for_ms);
+	vrms_daemon_feed_tuner(daemon,
+			       (struct vrms_tuner_event){.kind = VRMS_TUNER_LOAD,
+							 .value_ms = for_ms,
+							 .holder = json_integer_value(
+							     json_object_get(request, "holder"))});
 	return json_pack("{s:b, s:I}", "ok", 1, "need_ms", (json_int_t)daemon->need.token_ms);
 }
 

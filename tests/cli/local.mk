@@ -18,6 +18,7 @@ CLI_TESTS = \
 	tests/cli/backup_update.sh \
 	tests/cli/backup_kill.sh \
 	tests/cli/backup_released_format.sh \
+	tests/cli/backup_announce.sh \
 	tests/cli/backup_policy.sh \
 	tests/cli/backup_refused.sh \
 	tests/cli/backup_serve.sh \

@@ -48,6 +48,29 @@ off_and_on() {
 	in_node node2 vrms tune yes
 	becomes_short
 }
+token_is() { [ "$(tokens)" = "$1 " ]; }
+is_below_load() { are_short && [ "$(token node1)" -lt 3500 ]; }
+# libvirt's own test driver has a VM "test" that runs, and whose backup fails at once.
+back_up() { # REPOSITORY
+	printf '%s\n' "repository = $1" 'connect = test:///default' '[vm test]' 'full = daily' >"$SAN/backup.conf"
+	in_node node1 vrms-backup init --repository "$1"
+	contains "the backup" "$(in_node node1 vrms-backup schedule run --config /srv/backup.conf 2>&1)" "backup of 'test'"
+}
+short_backup() {
+	in_node node1 sed -i.before -e '1i token_load_floor = 3500ms' -e '/^token_load_floor/d' /etc/corosync/vrmsd.conf
+	in_node node1 kill -HUP "$(vrmsd_pid node1)"
+	wait_until 240 "the token is shorter than under load" is_below_load
+	back_up /srv/first
+	token_is 3500 || fail "the backup has not lengthened the token: $(tokens)"
+	wait_until 60 "the token is short again" is_below_load
+	in_node node1 vrms announce 10min admin
+	back_up /srv/second
+	sleep 25 # longer than shorten_after
+	token_is 3500 || fail "the backup has ended the admin's announcement: $(tokens)"
+	in_node node1 vrms announce 0 admin
+	in_node node1 mv /etc/corosync/vrmsd.conf{.before,}
+	in_node node1 kill -HUP "$(vrmsd_pid node1)"
+}
 pings_are_long() {
 	local node
 	for node in $NODES; do
@@ -168,6 +191,7 @@ lab_up -n 3 --vrmsd
 run_case set_up "vrmsd starts with budgets of its own"
 run_case chosen "three daemons agree on a shorter token"
 run_case off_and_on "switched off on one node, the cluster has the configured token"
+run_case short_backup "a backup lengthens the token only while it lasts"
 run_case reloaded "a reload under a short token leaves knet its time-outs"
 run_case leaving "a daemon that leaves, and a node without one"
 run_case crashing "a daemon that is killed: its guardian puts the token back"

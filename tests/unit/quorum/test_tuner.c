@@ -153,6 +153,36 @@ START_TEST(announced_load_lengthens_until_it_is_over)
 }
 END_TEST
 
+static void hold(struct vrms_tuner *tuner, int64_t now_ms, int64_t holder, int64_t for_ms)
+{
+	step(tuner, (struct vrms_tuner_event){now_ms, VRMS_TUNER_LOAD, .value_ms = for_ms,
+					      .holder = holder});
+}
+
+START_TEST(a_holder_ends_its_own_load_and_no_other)
+{
+	struct vrms_tuner *tuner VRMS_CLEANUP(vrms_tuner_freep) = vrms_tuner_new(&config);
+	int64_t now_ms = 0;
+
+	quiet(tuner, &now_ms, 600);
+	/* The other load has no holder, another holder, or more holders than the tuner has rows. */
+	static const int64_t others[][2] = {{0, 0}, {8, 8}, {10, 50}};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(others); i++) {
+		hold(tuner, now_ms, 7, 3600000);
+		for (int64_t holder = others[i][0]; holder <= others[i][1]; holder++) {
+			hold(tuner, now_ms, holder, holder == others[i][1] ? 200000 : 5000);
+		}
+		hold(tuner, now_ms, 7, 1);
+		ck_assert_int_eq(quiet(tuner, &now_ms, 199).token_ms, 1000);
+		ck_assert_int_eq(quiet(tuner, &now_ms, 65).token_ms, 200);
+	}
+	hold(tuner, now_ms, 7, 3600000);
+	tell(tuner, now_ms, VRMS_TUNER_LOAD, 0);
+	ck_assert_int_eq(quiet(tuner, &now_ms, 65).token_ms, 200);
+}
+END_TEST
+
 START_TEST(switched_off_means_the_configured_value_at_once)
 {
 	struct vrms_tuner *tuner VRMS_CLEANUP(vrms_tuner_freep) = vrms_tuner_new(&config);
@@ -507,7 +537,7 @@ END_TEST
 UNIT_MAIN("quorum_tuner", nothing_is_shortened_before_it_is_warm,
 	  a_quiet_machine_comes_down_to_the_floor, one_long_stall_lengthens_at_once,
 	  a_stall_counts_as_long_as_it_may_have_been, a_long_stall_is_remembered_for_six_hours,
-	  announced_load_lengthens_until_it_is_over,
+	  announced_load_lengthens_until_it_is_over, a_holder_ends_its_own_load_and_no_other,
 	  switched_off_means_the_configured_value_at_once,
 	  a_source_that_falls_silent_puts_the_configured_value_back,
 	  a_disturbance_doubles_the_token, a_node_that_knocks_lengthens_for_a_moment_only,

@@ -1,19 +1,24 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "backup/vm/announce.h"
+#include "cluster/announce.h"
 
 #include <errno.h>
 #include <pthread.h>
 #include <semaphore.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <time.h>
+#include <unistd.h>
 
-#include "common/child.h"
 #include "common/clock.h"
+#include "common/format.h"
 #include "common/thread.h"
+#include "quorum/api/ipc.h"
 #include "common/alloc.h"
 
-enum { ASK_MS = 5000, SETTLE_MS = 2000, AGAIN_S = 60 };
-static const char lasts[] = "150s"; /* two tries within it */
+/* An announcement is renewed after two fifths of its time, which leaves room for a second try.  The
+ * times double, so that a short backup leaves no long one behind if it is killed, or if vrmsd is
+ * of release 0.3 and knows no holders. */
+enum { SETTLE_MS = 2000, FIRST_MS = 10000, LONGEST_MS = 150000 };
 
 struct vrms_announce {
 	char *what;
@@ -21,21 +26,27 @@ struct vrms_announce {
 	sem_t end; /* It is posted when the thread has to end. */
 };
 
-static int announce(const char *what)
+static int announce(const char *what, int for_ms)
 {
-	return VRMS_CHILD_CHECK(ASK_MS, NULL, "vrms", "announce", lasts, what);
+	json_auto_t *reply = NULL;
+
+	return vrms_ipc_ask(json_pack("{s:s, s:i, s:s, s:i}", "command", "announce", "for_ms",
+				      for_ms, "what", what, "holder", getpid()),
+			    &reply, NULL);
 }
 
 static void *announce_thread(void *argument)
 {
 	struct vrms_announce *own = argument;
-	struct timespec until = vrms_thread_in_ms(AGAIN_S * 1000);
+	struct timespec until = vrms_thread_in_ms(FIRST_MS * 2 / 5);
+	int for_ms = FIRST_MS;
 
 	while (sem_clockwait(&own->end, CLOCK_MONOTONIC, &until) < 0) {
 		if (errno == ETIMEDOUT) {
+			for_ms = MIN(2 * for_ms, LONGEST_MS);
 			/* A daemon that is away is asked again next time. */
-			(void)!announce(own->what);
-			until.tv_sec += AGAIN_S;
+			(void)!announce(own->what, for_ms);
+			until = vrms_thread_in_ms(for_ms * 2 / 5);
 		}
 	}
 	return NULL;
@@ -52,17 +63,16 @@ struct vrms_announce *vrms_announce_begin(const char *what)
 {
 	struct vrms_announce *own;
 
-	if (announce(what) < 0) {
+	if (announce(what, FIRST_MS) < 0) {
 		return NULL;
 	}
-	vrms_sleep_ms(SETTLE_MS);
 	own = vrms_xcalloc(1, sizeof(*own));
 	sem_init(&own->end, 0, 0);
 	own->what = vrms_xstrdup(what);
 	if (pthread_create(&own->thread, NULL, announce_thread, own) != 0) {
-		free_announce(own);
-		return NULL;
+		free_announce(VRMS_TAKE(own));
 	}
+	vrms_sleep_ms(SETTLE_MS);
 	return own;
 }
 
@@ -73,5 +83,7 @@ void vrms_announce_end(struct vrms_announce *own)
 	}
 	sem_post(&own->end);
 	pthread_join(own->thread, NULL);
+	/* A time of 0 would end the announcements of others too. */
+	(void)!announce(vrms_format("end of the %s", own->what).text, 1);
 	free_announce(own);
 }
