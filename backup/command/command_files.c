@@ -154,6 +154,13 @@ static int copy_paths(const struct reading *reading, struct vrms_unpack *unpack,
 	return rc;
 }
 
+static void print_missed(const char *text)
+{
+	vrms_progress_clear();
+	fputs("vrms-backup: cannot copy ", stderr);
+	vrms_printable_line(text, stderr);
+}
+
 static void print_totals(const struct reading *reading, const struct vrms_unpack_totals *totals)
 {
 	const struct vrms_cli *cli = reading->cli;
@@ -184,8 +191,9 @@ int vrms_command_extract(const struct vrms_cli *cli, struct vrms_error *error)
 	int rc = begin(&reading, error);
 
 	if (rc == 0) {
-		rc = cli->tar != NULL ? vrms_unpack_to_tar(cli->tar, &unpack, error)
-				      : vrms_unpack_to_folder(cli->output, &unpack, error);
+		rc = cli->tar != NULL
+			 ? vrms_unpack_to_tar(cli->tar, print_missed, &unpack, error)
+			 : vrms_unpack_to_folder(cli->output, print_missed, &unpack, error);
 	}
 	if (rc == 0) {
 		rc = launch(&reading, error);
@@ -196,8 +204,15 @@ int vrms_command_extract(const struct vrms_cli *cli, struct vrms_error *error)
 	if (rc == 0) {
 		rc = vrms_unpack_finish(unpack, &totals, error);
 	}
-	if (rc == 0) {
-		print_totals(&reading, &totals);
+	if (rc < 0) {
+		return rc;
 	}
-	return rc;
+	print_totals(&reading, &totals);
+	if (totals.missed > 0) {
+		return vrms_error_set(error, -ENODATA,
+				      "the copy is not complete; files and directories that are "
+				      "missing or damaged in it: %" PRIu64,
+				      totals.missed);
+	}
+	return 0;
 }

@@ -8,6 +8,11 @@
 #include "common/child.h"
 #include "common/columns.h"
 #include "common/printable.h"
+#include "common/word_list.h"
+#include "common/alloc.h"
+
+/* The appliance mounts the guest's root here, and ntfs-3g puts that before a junction's target. */
+#define ROOT "/sysroot"
 
 enum { ROWS_MAX = 256 };
 
@@ -188,13 +193,49 @@ int vrms_guest_mount(struct vrms_guestfish *fish, const char *device,
 	return rc;
 }
 
+/* Says why the last command has failed on this path, if it has.  Returns -ENOENT if the guest has
+ * no such path, and -ENODATA if it cannot be read. */
+static int check_answer(struct vrms_guestfish *fish, const char *path, struct vrms_error *error)
+{
+	if (vrms_guestfish_check(fish, error) == 0) {
+		return 0;
+	}
+	char *start VRMS_CLEANUP(vrms_freep) = vrms_xstrdup(path);
+	bool is_missing = strstr(error->text, ": No such file or directory") != NULL ||
+			  strstr(error->text, ": Not a directory") != NULL;
+
+	for (char *end; is_missing && (end = strrchr(start, '/')) != NULL; *end = '\0') {
+		char *target VRMS_CLEANUP(vrms_freep) = NULL;
+		int rc = vrms_guestfish_ask(fish, VRMS_ARGV("-readlink", start), &target, error);
+
+		if (rc == 0) {
+			rc = vrms_unpack_check_link(target, error);
+		}
+		if (rc == 0 && vrms_starts_with(target, ROOT "/")) {
+			rc = vrms_error_set(error, -ENODATA,
+					    "it is a link of Windows: name its target '%s' instead",
+					    vrms_printable(target + strlen(ROOT)).text);
+		}
+		if (rc < 0) {
+			return strcmp(start, path) == 0
+				   ? rc
+				   : vrms_error_wrap(error, rc, "'%.200s'",
+						     vrms_printable(start).text);
+		}
+	}
+	return is_missing ? -ENOENT : -ENODATA;
+}
+
 int vrms_guest_print_path(struct vrms_guestfish *fish, const char *path, FILE *out,
 			  struct vrms_error *error)
 {
-	static const char appliance_root[] = " /sysroot/";
+	static const char appliance_root[] = " " ROOT "/";
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = vrms_guestfish_ask(fish, VRMS_ARGV("ll", path), &text, error);
+	int rc = vrms_guestfish_ask(fish, VRMS_ARGV("-ll", path), &text, error);
 
+	if (rc == 0) {
+		rc = check_answer(fish, path, error);
+	}
 	for (char *rest = text, *line; rc == 0 && (line = strsep(&rest, "\n")) != NULL;) {
 		char *root = strstr(line, appliance_root); /* in the line of a single file */
 
@@ -204,7 +245,7 @@ int vrms_guest_print_path(struct vrms_guestfish *fish, const char *path, FILE *o
 			memmove(root + 1, name, strlen(name) + 1);
 		}
 		if (line[0] != '\0') {
-			fprintf(out, "%s\n", vrms_printable(line).text);
+			vrms_printable_line(line, out);
 		}
 	}
 	return rc;
@@ -224,8 +265,11 @@ static int read_status(struct vrms_guestfish *fish, const char *path, struct sta
 		       struct vrms_error *error)
 {
 	struct table table VRMS_CLEANUP(table_done) = {0};
-	int rc = ask_table(fish, VRMS_ARGV("statns", path), &table, error);
+	int rc = ask_table(fish, VRMS_ARGV("-statns", path), &table, error);
 
+	if (rc == 0) {
+		rc = check_answer(fish, path, error);
+	}
 	if (rc < 0) {
 		return rc;
 	}
@@ -246,8 +290,9 @@ static int read_status(struct vrms_guestfish *fish, const char *path, struct sta
 int vrms_guest_check_path(struct vrms_guestfish *fish, const char *path, struct vrms_error *error)
 {
 	struct stat status;
+	int rc = read_status(fish, path, &status, error);
 
-	return read_status(fish, path, &status, error);
+	return rc == -ENODATA ? 0 : rc;
 }
 
 static ssize_t read_answer(void *fish, const void **ret_data, struct vrms_error *error)
@@ -255,27 +300,96 @@ static ssize_t read_answer(void *fish, const void **ret_data, struct vrms_error 
 	return vrms_guestfish_read(fish, ret_data, error);
 }
 
-int vrms_guest_copy(struct vrms_guestfish *fish, const char *path, struct vrms_unpack *unpack,
-		    struct vrms_error *error)
+static ssize_t read_download(void *fish, const void **ret_data, struct vrms_error *error)
 {
-	const struct vrms_unpack_source source = {read_answer, fish};
-	char *real VRMS_CLEANUP(vrms_freep) = NULL;
-	struct stat status;
-	int rc = read_status(fish, path, &status, error);
+	ssize_t size = vrms_guestfish_read(fish, ret_data, error);
+
+	return size == 0 && vrms_guestfish_check(fish, error) < 0 ? -ENODATA : size;
+}
+
+/* tar goes on after a file that it cannot read, and names it on its standard error, which
+ * libguestfs discards (do_tar_out() in daemon/tar.c).  So a script takes the place of tar in the
+ * appliance and saves those messages.  If ntfs-3g runs, it also removes ROOT from the targets of
+ * links.  Single quotes would not pass guestfish. */
+static const char wrap_tar[] =
+    "[ ! -e /tmp/tar ] && tar=$(command -v tar) && cp $tar /tmp/tar && echo exec /tmp/tar "
+    "$(grep -q fuseblk /proc/mounts && echo --transform=s,^" ROOT "/,/,) "
+    "--quoting-style=literal --warning=no-file-ignored \\\"\\$@\\\" 2\\>/tmp/unread >$tar; true";
+
+/* Reports what tar could not read.  Returns -ENODATA if that list is empty, or so long that it was
+ * cut to fit into the 4 MiB of an answer. */
+static int miss_unread(struct vrms_guestfish *fish, const char *path, struct vrms_unpack *unpack,
+		       struct vrms_error *error)
+{
+	static const char prefix[] = "\n/tmp/tar: ",
+			  take[] = "echo; head -c 4000000 /tmp/unread; rm /tmp/unread";
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	bool has_named = false;
+	int rc = vrms_guestfish_ask(fish, VRMS_ARGV("-debug", "sh", take), &text, error);
 
 	if (rc < 0) {
 		return rc;
 	}
-	if (S_ISREG(status.st_mode)) {
-		rc = vrms_guestfish_send(fish, VRMS_ARGV("download", path, "-"), error);
-		return rc < 0 ? rc : vrms_unpack_add_file(unpack, path, &status, &source, error);
+	bool is_cut = strlen(text) >= 4000000;
+
+	for (char *next = strstr(text, prefix); next != NULL;) {
+		char *name = next + strlen(prefix), *reason = strstr(name, ": ");
+
+		next = strstr(name, prefix);
+		if (name[0] == '.' && reason != NULL && (next == NULL || reason < next)) {
+			*reason = *(next ?: strchrnul(reason + 1, '\n')) = '\0';
+			vrms_unpack_miss(unpack, path, name, reason + 2);
+			has_named = true;
+		}
 	}
+	return has_named && !is_cut ? 0
+				    : vrms_error_set(error, -ENODATA, "not all of it can be read");
+}
+
+static int copy_folder(struct vrms_guestfish *fish, const char *path, struct vrms_unpack *unpack,
+		       struct vrms_error *error)
+{
+	char *real VRMS_CLEANUP(vrms_freep) = NULL;
 	/* tar runs outside the guest's root, where an absolute link would lead into the appliance.
 	 */
-	rc = vrms_guestfish_ask(fish, VRMS_ARGV("realpath", path), &real, error);
-	if (rc < 0) {
+	int rc = vrms_guestfish_ask(fish, VRMS_ARGV("realpath", path), &real, error);
+
+	if (rc == 0) {
+		rc = vrms_guestfish_ask(fish, VRMS_ARGV("-debug", "sh", wrap_tar), NULL, error);
+	}
+	if (rc == 0) {
+		rc =
+		    vrms_guestfish_send(fish, VRMS_ARGV("-tar-out", real, "-", "numericowner:true"),
+					error);
+	}
+	if (rc == 0) {
+		rc =
+		    vrms_unpack_add_archive(unpack, path,
+					    &(struct vrms_unpack_source){read_answer, fish}, error);
+	}
+	/* The message of libguestfs also says more about an archive that breaks off. */
+	bool has_failed = (rc == 0 || rc == -EIO) && vrms_guestfish_check(fish, error) < 0;
+
+	return rc == 0 && has_failed ? miss_unread(fish, path, unpack, error) : rc;
+}
+
+int vrms_guest_copy(struct vrms_guestfish *fish, const char *path, struct vrms_unpack *unpack,
+		    struct vrms_error *error)
+{
+	const struct vrms_unpack_source source = {read_download, fish};
+	struct stat status;
+	int rc = read_status(fish, path, &status, error);
+
+	if (rc == 0 && S_ISREG(status.st_mode)) {
+		rc = vrms_guestfish_send(fish, VRMS_ARGV("-download", path, "-"), error);
+		return rc < 0 ? rc : vrms_unpack_add_file(unpack, path, &status, &source, error);
+	}
+	if (rc == 0) {
+		rc = copy_folder(fish, path, unpack, error);
+	}
+	if (rc != -ENODATA) {
 		return rc;
 	}
-	rc = vrms_guestfish_send(fish, VRMS_ARGV("tar-out", real, "-", "numericowner:true"), error);
-	return rc < 0 ? rc : vrms_unpack_add_archive(unpack, path, &source, error);
+	vrms_unpack_miss(unpack, path, "", error->text);
+	return 0;
 }

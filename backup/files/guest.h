@@ -32,12 +32,14 @@ VRMS_MUST_CHECK int vrms_guest_mount(struct vrms_guestfish *fish, const char *de
 VRMS_MUST_CHECK int vrms_guest_print_path(struct vrms_guestfish *fish, const char *path, FILE *out,
 					  struct vrms_error *error);
 
-/* Checks that the path leads to a regular file or a directory. */
+/* Checks that the path leads to a regular file or a directory.  A path that cannot be read passes,
+ * because vrms_guest_copy() reports it. */
 VRMS_MUST_CHECK int vrms_guest_check_path(struct vrms_guestfish *fish, const char *path,
 					  struct vrms_error *error);
 
 /* Copies a file, or a directory with all that is below it.  Symbolic links in `path` itself are
- * followed, within the guest. */
+ * followed, within the guest.  An entry that cannot be read is reported to `unpack`, and is no
+ * error. */
 VRMS_MUST_CHECK int vrms_guest_copy(struct vrms_guestfish *fish, const char *path,
 				    struct vrms_unpack *unpack, struct vrms_error *error);
 

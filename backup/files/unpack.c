@@ -18,6 +18,7 @@
 #include "common/file.h"
 #include "common/printable.h"
 #include "common/progress.h"
+#include "common/word_list.h"
 #include "common/alloc.h"
 
 struct vrms_unpack {
@@ -26,6 +27,8 @@ struct vrms_unpack {
 	int tar_fd;             /* -1 for a directory and for standard output */
 	const char *unfinished; /* the tar file, until it is complete */
 	json_t *links;          /* has the name of each symbolic link as a key */
+	json_t *absent; /* by name: true for a missed entry, false for one that is left out */
+	vrms_unpack_report *report;
 	struct vrms_unpack_totals totals;
 	bool is_ending;
 };
@@ -48,16 +51,19 @@ void vrms_unpack_free(struct vrms_unpack *unpack)
 	}
 	vrms_closep(&unpack->tar_fd);
 	json_decref(unpack->links);
+	json_decref(unpack->absent);
 	free(unpack);
 }
 
-static struct vrms_unpack *unpack_new(struct archive *writer)
+static struct vrms_unpack *unpack_new(struct archive *writer, vrms_unpack_report *report)
 {
 	struct vrms_unpack *unpack = vrms_xcalloc(1, sizeof(*unpack));
 
 	unpack->writer = VRMS_ALLOCATED(writer);
 	unpack->tar_fd = -1;
 	unpack->links = VRMS_ALLOCATED(json_object());
+	unpack->absent = VRMS_ALLOCATED(json_object());
+	unpack->report = report;
 	return unpack;
 }
 
@@ -94,11 +100,11 @@ static int claim_folder(DIR *folder, const char *path, struct vrms_error *error)
 	return 0;
 }
 
-int vrms_unpack_to_folder(const char *path, struct vrms_unpack **ret_unpack,
-			  struct vrms_error *error)
+int vrms_unpack_to_folder(const char *path, vrms_unpack_report *report,
+			  struct vrms_unpack **ret_unpack, struct vrms_error *error)
 {
 	struct vrms_unpack *unpack VRMS_CLEANUP(vrms_unpack_freep) =
-	    unpack_new(archive_write_disk_new());
+	    unpack_new(archive_write_disk_new(), report);
 	int rc = vrms_file_mkdir_all(path, 0700, error);
 
 	if (rc < 0) {
@@ -137,10 +143,11 @@ static la_ssize_t write_tar(struct archive *writer, void *context, const void *d
 	return written;
 }
 
-int vrms_unpack_to_tar(const char *path, struct vrms_unpack **ret_unpack, struct vrms_error *error)
+int vrms_unpack_to_tar(const char *path, vrms_unpack_report *report,
+		       struct vrms_unpack **ret_unpack, struct vrms_error *error)
 {
 	struct vrms_unpack *unpack VRMS_CLEANUP(vrms_unpack_freep) =
-	    unpack_new(archive_write_new());
+	    unpack_new(archive_write_new(), report);
 	bool is_file = strcmp(path, "-") != 0;
 
 	if (!is_file && isatty(STDOUT_FILENO)) {
@@ -170,7 +177,7 @@ static int make_name(const struct vrms_unpack *unpack, const char *path, const c
 	char joined[PATH_MAX], *rest = joined, *end = ret_name;
 
 	if (snprintf(joined, sizeof(joined), "%s/%s", path, below) >= PATH_MAX) {
-		return vrms_error_set(error, -ENAMETOOLONG, "the name is too long");
+		return vrms_error_set(error, -ENODATA, "the path is too long");
 	}
 	*end = '\0';
 	for (const char *component; (component = strsep(&rest, "/")) != NULL;) {
@@ -178,10 +185,10 @@ static int make_name(const struct vrms_unpack *unpack, const char *path, const c
 			continue;
 		}
 		if (strcmp(component, "..") == 0) {
-			return vrms_error_set(error, -EPERM, "a name with '..' is refused");
+			return vrms_error_set(error, -ENODATA, "a name with '..' is refused");
 		}
 		if (json_object_get(unpack->links, ret_name) != NULL) {
-			return vrms_error_set(error, -EPERM,
+			return vrms_error_set(error, -ENODATA,
 					      "it lies behind the symbolic link '/%s'",
 					      vrms_printable(ret_name).text);
 		}
@@ -190,28 +197,55 @@ static int make_name(const struct vrms_unpack *unpack, const char *path, const c
 	return 0;
 }
 
-/* Gives the entry its place below `path`, and takes from it what could give rights on the host.
- * Returns 1 if it is to be written, and 0 if not. */
-static int make_safe(struct vrms_unpack *unpack, const char *path, struct archive_entry *entry,
-		     struct vrms_error *error)
+/* Source: ntfs-3g, ntfs_bad_reparse in src/ntfs-3g.c and mappingdir in libntfs-3g/reparse.c. */
+int vrms_unpack_check_link(const char *target, struct vrms_error *error)
+{
+	const char *drive = strstr(target, "/.NTFS-3G/");
+
+	if (vrms_starts_with(target, "unsupported reparse ")) {
+		return vrms_error_set(
+		    error, -ENODATA,
+		    "only Windows can read it, as with deduplication, OneDrive or "
+		    "CompactOS (%s)",
+		    vrms_printable(target).text);
+	}
+	if (drive != NULL) {
+		return vrms_error_set(error, -ENODATA,
+				      "it is a link to '%s', which is not on this file system",
+				      vrms_printable(strchr(drive + 1, '/') + 1).text);
+	}
+	return 0;
+}
+
+/* Gives the entry its name, and takes from it what could give rights on the host.  Returns 1 if it
+ * is to be written, and 0 if it is left out. */
+static int make_safe(struct vrms_unpack *unpack, const char *path, const char *name,
+		     struct archive_entry *entry, struct vrms_error *error)
 {
 	const char *hard_link = archive_entry_hardlink(entry);
 	mode_t type = archive_entry_filetype(entry);
-	char name[PATH_MAX], target[PATH_MAX] = "";
-	int rc = make_name(unpack, path, archive_entry_pathname(entry) ?: "", name, error);
+	char target[PATH_MAX] = "";
+	int rc = hard_link != NULL
+		     ? make_name(unpack, path, hard_link, target, error)
+		     : vrms_unpack_check_link(archive_entry_symlink(entry) ?: "", error);
 
-	if (rc == 0 && hard_link != NULL) {
-		rc = make_name(unpack, path, hard_link, target, error);
-	}
 	if (rc < 0 || name[0] == '\0') { /* The output directory keeps its owner and mode. */
 		return rc;
 	}
+	const json_t *absent = hard_link != NULL ? json_object_get(unpack->absent, target) : NULL;
 	bool is_link = type == AE_IFLNK || json_object_get(unpack->links, target) != NULL;
 
-	if (!is_link && json_object_get(unpack->links, name) != NULL) {
-		return vrms_error_set(error, -EPERM, "it is a symbolic link in the output already");
+	if (json_is_true(absent)) {
+		return vrms_error_set(error, -ENODATA, "it is a hard link to the missing '/%s'",
+				      vrms_printable(target).text);
 	}
-	if (hard_link == NULL && type != AE_IFREG && type != AE_IFDIR && type != AE_IFLNK) {
+	if (!is_link && json_object_get(unpack->links, name) != NULL) {
+		return vrms_error_set(error, -ENODATA,
+				      "it is a symbolic link in the output already");
+	}
+	if (absent != NULL ||
+	    (hard_link == NULL && type != AE_IFREG && type != AE_IFDIR && type != AE_IFLNK)) {
+		json_object_set_new_nocheck(unpack->absent, name, json_false());
 		unpack->totals.left_out++;
 		return 0;
 	}
@@ -231,37 +265,77 @@ static int make_safe(struct vrms_unpack *unpack, const char *path, struct archiv
 	return 1;
 }
 
-static int copy_data(struct vrms_unpack *unpack, int64_t bytes,
-		     const struct vrms_unpack_source *source, struct vrms_error *error)
+/* A directory may still take the next entry, even on a full disk, and a tar file cannot. */
+static int fail_output(const struct vrms_unpack *unpack, struct vrms_error *error)
 {
-	const void *data;
-	ssize_t size;
+	int rc = fail(unpack->writer, error);
 
-	while ((size = source->read(source->context, &data, error)) > 0 && size <= bytes) {
+	return unpack->folder != NULL ? -ENODATA : rc;
+}
+
+/* The first piece is read before the header is written, so that an unreadable file gets none. */
+static int write_entry(struct vrms_unpack *unpack, struct archive_entry *entry,
+		       const struct vrms_unpack_source *source, struct vrms_error *error)
+{
+	int64_t bytes = archive_entry_size(entry);
+	const void *data;
+	ssize_t size = source->read(source->context, &data, error);
+
+	if (size < 0) {
+		return (int)size;
+	}
+	if (archive_write_header(unpack->writer, entry) != ARCHIVE_OK) {
+		return fail_output(unpack, error);
+	}
+	while (size > 0 && size <= bytes) {
 		if (archive_write_data(unpack->writer, data, (size_t)size) != size) {
-			return fail(unpack->writer, error);
+			size = fail_output(unpack, error);
+			break;
 		}
 		bytes -= size;
-		unpack->totals.bytes += (uint64_t)size;
 		vrms_progress_add((uint64_t)size);
+		size = source->read(source->context, &data, error);
+	}
+	if (size > 0 || (size == 0 && bytes > 0)) {
+		size = vrms_error_set(error, -EIO, "the content does not have the file's size");
+	}
+	/* libarchive fills a file up with zeros, so that it looks whole.  If that fails, as on a
+	 * full FAT, it takes no further entry. */
+	int state = size == 0 || unpack->folder != NULL ? archive_write_finish_entry(unpack->writer)
+							: ARCHIVE_OK;
+
+	if (state == ARCHIVE_FATAL) {
+		size = fail(unpack->writer, error);
+	}
+	if (size < 0 && unpack->folder != NULL) {
+		unlink(archive_entry_pathname(entry));
 	}
 	if (size < 0) {
 		return (int)size;
 	}
-	if (size > 0 || bytes > 0) {
-		return vrms_error_set(error, -EIO, "the content does not have the file's size");
-	}
-	return 0;
+	unpack->totals.files += archive_entry_filetype(entry) != AE_IFDIR;
+	unpack->totals.bytes += (uint64_t)archive_entry_size(entry);
+	return state != ARCHIVE_OK ? fail_output(unpack, error) : 0;
+}
+
+void vrms_unpack_miss(struct vrms_unpack *unpack, const char *path, const char *below,
+		      const char *reason)
+{
+	const char *name = vrms_starts_with(below, "./") ? below + 2 : below;
+	bool has_slash = name[0] == '\0' || path[strlen(path) - 1] == '/';
+	char *text VRMS_CLEANUP(vrms_freep) =
+	    vrms_xasprintf("%s%s%s: %s", path, has_slash ? "" : "/", name, reason);
+
+	unpack->totals.missed++;
+	unpack->report(text);
 }
 
 static int add_entry(struct vrms_unpack *unpack, const char *path, struct archive_entry *entry,
 		     const struct vrms_unpack_source *source, struct vrms_error *error)
 {
-	int rc = make_safe(unpack, path, entry, error);
+	char *below VRMS_CLEANUP(vrms_freep) = vrms_xstrdup(archive_entry_pathname(entry) ?: "");
+	char name[PATH_MAX] = "";
 
-	if (rc <= 0) {
-		return rc;
-	}
 	/* libarchive reads such a size from a sparse header, and would then write zeros without
 	 * end. */
 	if (archive_entry_size(entry) < 0) {
@@ -271,17 +345,19 @@ static int add_entry(struct vrms_unpack *unpack, const char *path, struct archiv
 	if (unpack->folder != NULL && fchdir(dirfd(unpack->folder)) < 0) {
 		return vrms_error_errno(error, -errno, "the output directory");
 	}
-	if (archive_write_header(unpack->writer, entry) != ARCHIVE_OK) {
-		return fail(unpack->writer, error);
+	int rc = make_name(unpack, path, below, name, error);
+
+	if (rc == 0) {
+		rc = make_safe(unpack, path, name, entry, error);
 	}
-	rc = copy_data(unpack, archive_entry_size(entry), source, error);
-	if (rc < 0) {
+	if (rc > 0) {
+		rc = write_entry(unpack, entry, source, error);
+	}
+	if (rc != -ENODATA) {
 		return rc;
 	}
-	unpack->totals.files += archive_entry_filetype(entry) != AE_IFDIR;
-	if (archive_write_finish_entry(unpack->writer) != ARCHIVE_OK) {
-		return fail(unpack->writer, error);
-	}
+	json_object_set_new_nocheck(unpack->absent, name, json_true());
+	vrms_unpack_miss(unpack, path, below, error->text);
 	return 0;
 }
 
@@ -344,6 +420,7 @@ int vrms_unpack_add_archive(struct vrms_unpack *unpack, const char *path,
 	struct archive_entry *entry;
 
 	archive_read_support_format_tar(reader);
+	archive_read_support_format_empty(reader); /* tar could not open the directory. */
 	int state = archive_read_open(reader, &input, NULL, read_source, NULL);
 
 	while (state == ARCHIVE_OK &&
@@ -356,7 +433,7 @@ int vrms_unpack_add_archive(struct vrms_unpack *unpack, const char *path,
 			return vrms_error_wrap(error, rc, "'%.200s'", name.text);
 		}
 	}
-	/* tar ends its archive properly even if it could not read a file; only the source knows. */
+	/* The source may still fail after the archive's end mark. */
 	for (const void *rest; state == ARCHIVE_EOF && read_source(reader, &input, &rest) > 0;) {
 	}
 	return state == ARCHIVE_EOF && input.rc == 0 ? 0 : fail_input(&input, error);

@@ -152,7 +152,7 @@ static struct vrms_unpack *unpack_to_tar(const char **ret_path)
 	struct vrms_unpack *unpack;
 
 	*ret_path = fuzz_text_file("tar", "");
-	assert(unlink(*ret_path) == 0 && vrms_unpack_to_tar(*ret_path, &unpack, NULL) == 0);
+	assert(unlink(*ret_path) == 0 && vrms_unpack_to_tar(*ret_path, note, &unpack, NULL) == 0);
 	return unpack;
 }
 

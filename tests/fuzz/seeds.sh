@@ -175,7 +175,7 @@ seed plan '[recovery]\ndirectory = /srv\n[storage "/old disks/"]\nto = /dev/vms 
 seed recovery_key 'VRMS-KEY 1 0400\nAAAA BBBB-cccc 2222\n'
 seed point_name web@7 '.a/b@latest' '{"kind":1,"id":"a","purpose":"b","host":"c","machine":"d","pid":1,"start":2,"beat":3}'
 seed guestfish '/dev/sda1\f/: /dev/sda1\n\f/dev/sda1: ext4\n\f/dev/sda1\f/boot: /dev/sda2\n/: /dev/sda1\n\f\f\f-rw- /sysroot/a\n\f
-st_mode: 33188\nst_size: 3\n\fabc' '\f\f\f/dev/sda1: xfs\n/dev/sda2: swap\n\f\f\fst_mode: 16877\n\f/a\f'
+st_mode: 33188\nst_size: 3\n\fabc' '\f\f\f/dev/sda1: xfs\n/dev/sda2: swap\n\f\f\fst_mode: 16877\n\f/a\f\f'
 seed saved_definition '<vrms-cluster-config><resources><primitive id="a" class="ocf" provider="vrms" type="VirtualMachine">
 <instance_attributes id="b"><nvpair id="c" name="monitor_scripts" value="/a"/></instance_attributes></primitive></resources>
 <constraints><rsc_location id="d" rsc="a" node="n" score="1"/><rsc_order id="e" first="f" then="a"/></constraints></vrms-cluster-config>'

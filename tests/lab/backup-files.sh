@@ -2,7 +2,7 @@
 # backup-files.sh - single files come out of ext4 on LVM, XFS and NTFS in an incremental restore point.
 #
 # The file systems are made on the host, so libguestfs boots only for the commands under test.
-# With VRMS_ONLY_EXTRACT set, the test ends after the first of its three boots.
+# With VRMS_ONLY_EXTRACT set, the test ends after the first of its boots.
 # SPDX-License-Identifier: GPL-2.0-or-later
 set -euo pipefail
 tests=$(cd "$(dirname "$0")/.." && pwd)
@@ -10,13 +10,13 @@ tests=$(cd "$(dirname "$0")/.." && pwd)
 . "$tests/cli/lib.sh"
 
 [ "$(id -u)" = 0 ] || skip "needs root, for a loop device and to become nobody"
-needs "guestfish nbdkit mkfs.ext4 mkfs.xfs mkntfs ntfscp vgcreate depmod qemu-img" \
-	"guestfish libguestfs-xfs nbdkit ntfs-3g lvm2"
+needs "guestfish nbdkit mkfs.ext4 mkfs.xfs mkntfs ntfscp ntfs-3g python3 vgcreate depmod qemu-img" \
+	"guestfish libguestfs-xfs nbdkit ntfs-3g python3 lvm2"
 : "${VRMS_LAB_STAGE:?is not set; run \"make check-lab\"}"
 export PATH=$VRMS_LAB_STAGE/usr/bin:$PATH VRMS_LIBEXECDIR=$VRMS_LAB_STAGE/usr/libexec/vrms
 work=$(mktemp -d /var/tmp/backup-files.XXXXXX)
 loop=
-trap '[ -z "$loop" ] || losetup -d "$loop"; rm -rf "$work"' EXIT
+trap '[ -z "$loop" ] || losetup -d "$loop"; ! mountpoint -q "$work/d" || umount "$work/d"; rm -rf "$work"' EXIT
 chmod 711 "$work"
 cd "$work"
 umask 022
@@ -144,5 +144,44 @@ done
 
 echo "a directory of one file system is listed, without the guest's escape sequences"
 expect 0 " fstab" "shortcut -> /etc/app" "?[2J" -- vrms-backup files vm /etc --filesystem /dev/guest/root
+
+# Fills the NTFS at d/ as a Windows file server would.  The layouts are those of [MS-FSCC] 2.1.2 and [MS-EFSR] 2.2.2.1.
+fill_share() {
+	mkdir -p d/Share/{Cloud,Junction,Drive} d/Users/Public
+	echo plain | tee d/Share/{Cloud/In,Dedup,Wof,zz,"$long_name"} d/Users/Public/a >d/Last
+	head -c 1024 /dev/zero | tee d/Secret >$'d/Share/Тайна\e[2J'
+	python3 - <<-'END'
+		import os, struct
+		def reparse(path, tag, data=bytes(64)):
+		    os.setxattr("d/Share/" + path, "system.ntfs_reparse_data", struct.pack("<IH2x", tag, len(data)) + data)
+		for path, tag in ("Dedup", 0x80000013), ("Wof", 0x80000017), ("Cloud", 0x9000701a):
+		    reparse(path, tag)
+		for path, target in ("Junction", r"\??\C:\Users"), ("Drive", r"\??\D:\Data"):
+		    name = target.encode("utf-16-le")
+		    reparse(path, 0xa0000003, struct.pack("<4H", 0, len(name), len(name) + 2, 0) + name + bytes(4))
+		for path in "d/Secret", "d/Share/Тайна\x1b[2J":
+		    os.truncate(path, 1026)
+		    os.setxattr(path, "system.ntfs_efsinfo", struct.pack("<I", 128) + bytes(124))
+	END
+}
+
+echo "what only Windows can read is named, and all the rest comes out"
+long_name=$(printf 'договор %.0s' {1..18})
+truncate -s 16M share.raw
+mkntfs -q -F -Q share.raw 2>/dev/null
+mkdir d
+ntfs-3g -o no_detach,efs_raw share.raw d &
+soon mountpoint d
+fill_share
+umount d
+wait $!
+vrms-backup take windows --image vda=share.raw
+expect 1 "copy /Share/Dedup: only Windows" "copy /Share/Wof: only Windows" "copy /Share/Cloud: only Windows" \
+	"copy /Share/Drive: it is a link to 'D:/Data'" "copy /Share/$long_name: " \
+	"copy /Share/Тайна?[2J: Cannot open: Permission denied" "copy /Secret: " \
+	"copy /Share/Cloud/In: '/Share/Cloud': only Windows" "name its target '/Users'" "3 files" "damaged in it: 9" -- \
+	vrms-backup extract windows /Share /Secret /Share/Cloud/In /Share/Junction/Public /Last --output share
+listed=$(find share ! -type d -printf '%P %l\n' | sort | xargs)
+[ "$listed" = "Last Share/Junction /Users Share/zz" ] || fail "the output has: $listed"
 [ -z "$(ls repository/locks)" ] || fail "a server has stayed"
 [ "$failures" = 0 ]
