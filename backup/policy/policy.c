@@ -489,8 +489,8 @@ int vrms_policies_wish(struct vrms_policies *policies, const char *vm, const cha
 	policy.is_backed_up = strcasecmp(wish, "no") != 0;
 	policy.times[VRMS_POLICY_INCREMENTAL].count = 0;
 	if (memcmp(policy.keep, no_rules, sizeof(no_rules)) == 0) {
-		policy.keep[VRMS_KEEP_DAILY] = 7;
-		policy.keep[VRMS_KEEP_WEEKLY] = 4;
+		policy.keep[VRMS_KEEP_DAILY] = VRMS_POLICY_KEEP_DAILY;
+		policy.keep[VRMS_KEEP_WEEKLY] = VRMS_POLICY_KEEP_WEEKLY;
 	}
 	rc = policy.is_backed_up ? vrms_param_read(key, wish, &policy, error) : 0;
 	if (rc < 0) {

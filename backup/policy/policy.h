@@ -14,6 +14,9 @@ enum {
 	VRMS_POLICY_TEXT_BYTES = 256,
 	VRMS_POLICY_TIMES_MAX = 6,
 	VRMS_POLICY_NAME_BYTES = 256, /* of a VM */
+	/* The retention of a VM whose resource asks for backups, unless backup.conf has a rule. */
+	VRMS_POLICY_KEEP_DAILY = 7,
+	VRMS_POLICY_KEEP_WEEKLY = 4,
 };
 
 /* What is done at times; the earlier one does for the later ones too. */

@@ -339,8 +339,9 @@ static void plan_backup_conf_undo(struct vrms_setup *setup)
 	if (vrms_text_read(VRMS_SETUP_BACKUP_CONF, BACKUP_CONF_BYTES_MAX, &text, NULL, NULL) == 0 &&
 	    strstr(text, NEW) != NULL) {
 		setup->backup_conf = conf_undo(text);
-		VRMS_SETUP_DESCRIBE(setup, "remove the repository from " VRMS_SETUP_BACKUP_CONF
-					   "; the backups stay");
+		VRMS_SETUP_DESCRIBE(setup,
+				    "remove the lines of vrms setup from " VRMS_SETUP_BACKUP_CONF
+				    "; the backups stay");
 	}
 }
 

@@ -18,6 +18,7 @@
 #define VRMS_SETUP_HOSTS   "vrms-hosts"   /* the hosts that are set up, separated by spaces */
 #define VRMS_SETUP_BEATS   "vrms-beats"   /* the beat area */
 #define VRMS_SETUP_BACKUPS "vrms-backups" /* the repository of scheduled backups */
+#define VRMS_SETUP_PRUNE   "vrms-prune"   /* the hosts that have yet to get its retention */
 #define VRMS_SETUP_PLAN    "vrms-lists"   /* the setting "plan" of each vrmsd */
 #define VRMS_SETUP_LACKED  "vrms-lacked"  /* what the CIB lacked: names of sections, and "lists" */
 /* For each overwritten value, this prefix is followed by "ATTRIBUTE.ID".  The property's value is

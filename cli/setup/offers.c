@@ -49,8 +49,12 @@ void vrms_setup_choose_plan(struct vrms_setup *setup, const char *typed)
 
 /* ---- backups */
 
-/* Reads backup.conf.  Its text and its repository are "" if there are none. */
-static int read_conf(struct vrms_setup *setup, const char **ret_text, const char **ret_repository)
+struct conf {
+	const char *text, *repository; /* "" if there is none */
+	bool prunes;
+};
+
+static int read_conf(struct vrms_setup *setup, struct conf *ret_conf)
 {
 	struct vrms_policies *policies VRMS_CLEANUP(vrms_policies_freep) = NULL;
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
@@ -61,8 +65,9 @@ static int read_conf(struct vrms_setup *setup, const char **ret_text, const char
 	}
 	rc = vrms_policies_parse(text ?: "", VRMS_SETUP_BACKUP_CONF, &policies, setup->error);
 	if (rc == 0) {
-		*ret_text = VRMS_SETUP_TEXT("%s", text ?: "");
-		*ret_repository = VRMS_SETUP_TEXT("%s", policies->repository);
+		*ret_conf = (struct conf){VRMS_SETUP_TEXT("%s", text ?: ""),
+					  VRMS_SETUP_TEXT("%s", policies->repository),
+					  policies->prune.count > 0};
 	}
 	return rc;
 }
@@ -75,13 +80,14 @@ static bool has_timer(void)
 
 static const char *ask_repository(struct vrms_setup *setup)
 {
-	const char *text, *known;
+	const char *text;
+	struct conf conf;
 
-	if (read_conf(setup, &text, &known) == 0 && known[0] != '\0') {
-		const char *question =
-		    VRMS_SETUP_TEXT("Take scheduled backups into %s?", vrms_printable(known).text);
+	if (read_conf(setup, &conf) == 0 && conf.repository[0] != '\0') {
+		const char *question = VRMS_SETUP_TEXT("Take scheduled backups into %s?",
+						       vrms_printable(conf.repository).text);
 
-		return vrms_task_offer(setup->task, question) ? known : NULL;
+		return vrms_task_offer(setup->task, question) ? conf.repository : NULL;
 	}
 	fputs("Scheduled backups need a repository: a directory on shared storage, with the same\n",
 	      stderr);
@@ -123,22 +129,57 @@ static void note_rest(struct vrms_setup *setup)
 		VRMS_SETUP_NOTE(setup, "For backups of %s: \"vrms vm edit VM --backup daily\".",
 				vrms_check_list(vrms_setup_pool(), without));
 	}
-	vrms_setup_note(setup,
-			"Old backups stay until backup.conf says \"prune = daily\" on each host.");
+}
+
+/* Only a repository without points gets a retention.  Any host may have to prune, and the first
+ * points may be taken before the last host is set up, so the record names the hosts that are left.
+ * A host that joins later gets none, because the others may have other rules by then. */
+static void plan_retention(struct vrms_setup *setup, const char *path, bool is_new,
+			   const struct conf *conf)
+{
+	const char *left = vrms_cib_property(setup->facts.cib, VRMS_SETUP_PRUNE);
+	bool has_conf = conf->text[0] != '\0';
+	bool is_first = is_new && !has_conf && is_empty(VRMS_SETUP_TEXT("%s/points", path));
+
+	if (is_first || vrms_setup_has_word(left, setup->host)) {
+		setup->prune_hosts = "";
+		VRMS_EACH_NODE (node, setup->facts.cib) {
+			if (strcmp(node->name, setup->host) != 0 &&
+			    (is_first || vrms_setup_has_word(left, node->name))) {
+				setup->prune_hosts =
+				    VRMS_SETUP_TEXT("%s %s", setup->prune_hosts, node->name);
+			}
+		}
+	}
+	if (setup->prune_hosts != NULL && !has_conf) {
+		setup->backup_conf =
+		    VRMS_SETUP_TEXT("%sprune = daily" VRMS_SETUP_MARK "\n", setup->backup_conf);
+		vrms_setup_step(setup,
+				VRMS_SETUP_TEXT("Of each VM with scheduled backups, %d daily and "
+						"%d weekly points are kept.",
+						VRMS_POLICY_KEEP_DAILY, VRMS_POLICY_KEEP_WEEKLY),
+				"#   in " VRMS_SETUP_BACKUP_CONF ": prune = daily", NULL);
+	} else if (!conf->prunes) {
+		VRMS_SETUP_NOTE(setup,
+				"Nothing is pruned by %s. To choose a rule, put \"prune = daily\" "
+				"and keep_ settings into backup.conf on each host.",
+				setup->host);
+	}
 }
 
 /* A repository is made only in the run in which the administrator names it, because on a later
  * host an empty folder means that the storage is not shared. */
 static int plan_host_backups(struct vrms_setup *setup, const char *path, bool is_new)
 {
-	const char *why = "A timer takes the backups that are due.", *text, *known;
+	const char *why = "A timer takes the backups that are due.";
+	struct conf conf;
 	char quoted[1024];
-	int rc = read_conf(setup, &text, &known);
+	int rc = read_conf(setup, &conf);
 
 	if (rc < 0) {
 		return rc;
 	}
-	rc = check_repository(setup, path, known);
+	rc = check_repository(setup, path, conf.repository);
 	if (rc < 0) {
 		return rc;
 	}
@@ -152,21 +193,24 @@ static int plan_host_backups(struct vrms_setup *setup, const char *path, bool is
 				       NULL);
 	} else {
 		/* Only without --repository does vrms-backup take the key from backup.conf. */
-		rc = vrms_setup_shell(known[0] != '\0'
+		rc = vrms_setup_shell(conf.repository[0] != '\0'
 					  ? "env -u VRMS_BACKUP_REPOSITORY vrms-backup list"
 					  : VRMS_SETUP_SHELL("vrms-backup list --repository %s",
 							     path),
 				      setup->error);
 	}
-	if (rc == 0 && known[0] == '\0') {
+	if (rc == 0 && conf.repository[0] == '\0') {
 		const char *line = VRMS_SETUP_TEXT("repository = %s",
 						   vrms_ini_quote(path, quoted, sizeof(quoted)));
 
-		setup->backup_conf = VRMS_SETUP_TEXT("%s" VRMS_SETUP_MARK "\n%s", line, text);
+		setup->backup_conf = VRMS_SETUP_TEXT("%s" VRMS_SETUP_MARK "\n%s", line, conf.text);
 		vrms_setup_step(setup, why,
 				VRMS_SETUP_TEXT("#   in " VRMS_SETUP_BACKUP_CONF ": %s", line),
 				NULL);
 		note_rest(setup);
+	}
+	if (rc == 0) {
+		plan_retention(setup, path, is_new, &conf);
 	}
 	return rc;
 }

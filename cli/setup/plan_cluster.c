@@ -65,6 +65,7 @@ static int update_record(struct vrms_editor *editor)
 
 	is_new = record_choice(editor, VRMS_SETUP_PLAN, setup->plan) || is_new;
 	is_new = record_choice(editor, VRMS_SETUP_BACKUPS, setup->repository) || is_new;
+	(void)record_choice(editor, VRMS_SETUP_PRUNE, setup->prune_hosts);
 	if (is_new) {
 		hosts = NULL; /* the hosts that were set up before must run setup again */
 	}

@@ -29,10 +29,11 @@ struct vrms_setup {
 	const char *host;  /* the name of this host */
 	const char *beats; /* the beat area; NULL: none */
 	bool makes_beat_area;
-	const char *repository; /* of scheduled backups; NULL: none */
-	const char *plan;       /* the setting "plan" for vrmsd.conf; NULL leaves it alone */
-	int64_t overcommit;     /* virtual processors for each real one */
-	bool observe_only;      /* --observe: vrmsd only watches, and the CIB is not changed */
+	const char *repository;  /* of scheduled backups; NULL: none */
+	const char *prune_hosts; /* the new value of VRMS_SETUP_PRUNE, or NULL */
+	const char *plan;        /* the setting "plan" for vrmsd.conf; NULL leaves it alone */
+	int64_t overcommit;      /* virtual processors for each real one */
+	bool observe_only;       /* --observe: vrmsd only watches, and the CIB is not changed */
 
 	/* The steps are [{why, crm, pcs}], with a shell command for each of the two tools.  A step
 	 * on this host may also have "run": true and "undo". */

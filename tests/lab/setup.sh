@@ -88,9 +88,32 @@ undo() {
 	typed machine rehearsing.md 'vrms-lab down'
 }
 
+conf_of() { in_node "$1" cat /etc/vrms/backup.conf; }
+set_up_backups() { in_node "$1" vrms setup --yes --backups /srv/kept; }
+retention() {
+	local node
+	contains "the first host" "$(set_up_backups node1)" "7 daily and 4 weekly"
+	truncate -s 1M "$SAN/small.raw"
+	in_node node1 vrms-backup take small --image vda=/srv/small.raw
+	contains "a host that follows the first point" "$(in_node node2 vrms setup --yes)" "prune = daily"
+	for node in node1 node2; do contains "$node" "$(conf_of "$node")" "prune = daily"; done
+	echo '# mine' | in_node node3 tee /etc/vrms/backup.conf
+	contains "a host with a backup.conf" "$(set_up_backups node3)" "Nothing is pruned by node3"
+	in_node node2 rm /etc/vrms/backup.conf
+	contains "a host that is installed anew" "$(set_up_backups node2)" "Nothing is pruned by node2"
+	same "their rules" "" "$({ conf_of node2; conf_of node3; } | grep prune)"
+	for node in node1 node2 node3; do in_node "$node" vrms setup --undo --yes; done
+	contains "a repository with points" "$(set_up_backups node1)" "Nothing is pruned by node1"
+	contains "its second host" "$(set_up_backups node2)" "Nothing is pruned by node2"
+	same "their rules" "" "$({ conf_of node1; conf_of node2; } | grep prune)"
+	for node in node1 node2; do in_node "$node" vrms setup --undo --yes; done
+	in_node node3 rm /etc/vrms/backup.conf
+}
+
 take_down
 run_case set_up "a plain cluster"
 run_case refusals "a setup that is refused changes nothing"
+run_case retention "only a new repository gets a retention, on all of its hosts"
 run_case agent_is_missing "a change-over that fails on one host is taken back"
 run_case walk "set up, a VM protected, its host's power cut, the VM back"
 run_case undo "after --undo the configuration and the hosts' files are as before"
