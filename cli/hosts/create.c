@@ -12,6 +12,7 @@
 #include <sys/random.h>
 #include <unistd.h>
 
+#include "backup/policy/policy.h"
 #include "cli/domain/hosts.h"
 #include "cli/hosts/arguments.h"
 #include "cli/hosts/change.h"
@@ -285,6 +286,11 @@ static void plan_steps(struct vrms_change *change)
 		     settings->beats ?: "none, and so no second opinion; see --beats");
 	VRMS_PROBLEM(setup, "repository for scheduled backups: %s",
 		     settings->backups ?: "none; see --backups");
+	if (settings->backups != NULL) {
+		VRMS_PROBLEM(setup,
+			     "if it is new, it keeps %d daily and %d weekly points of each VM",
+			     VRMS_POLICY_KEEP_DAILY, VRMS_POLICY_KEEP_WEEKLY);
+	}
 	vrms_change_plan(change, reset, NULL,
 			 "Stop any cluster services on %s, set their empty CIBs aside, and undo "
 			 "any earlier setup.",
