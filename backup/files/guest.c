@@ -304,17 +304,31 @@ static ssize_t read_download(void *fish, const void **ret_data, struct vrms_erro
 {
 	ssize_t size = vrms_guestfish_read(fish, ret_data, error);
 
-	return size == 0 && vrms_guestfish_check(fish, error) < 0 ? -ENODATA : size;
+	if (size == 0 && vrms_guestfish_check(fish, error) < 0) {
+		return vrms_error_wrap(error, -ENODATA,
+				       "it is encrypted with EFS or cannot be read");
+	}
+	return size;
 }
 
 /* tar goes on after a file that it cannot read, and names it on its standard error, which
  * libguestfs discards (do_tar_out() in daemon/tar.c).  So a script takes the place of tar in the
- * appliance and saves those messages.  If ntfs-3g runs, it also removes ROOT from the targets of
- * links.  Single quotes would not pass guestfish. */
+ * appliance and saves those messages.  On NTFS it also removes ROOT from the targets of links, and
+ * leaves out the files whose first byte cannot be read, because tar would store zeros for each file
+ * of EFS.  tar's list cannot hold every name.  guestfish takes the single quotes away. */
 static const char wrap_tar[] =
-    "[ ! -e /tmp/tar ] && tar=$(command -v tar) && cp $tar /tmp/tar && echo exec /tmp/tar "
-    "$(grep -q fuseblk /proc/mounts && echo --transform=s,^" ROOT "/,/,) "
-    "--quoting-style=literal --warning=no-file-ignored \\\"\\$@\\\" 2\\>/tmp/unread >$tar; true";
+    "'[ ! -e /tmp/tar ] && tar=$(command -v tar) && cp $tar /tmp/tar && cat >$tar <<\\END\n"
+    "#!/bin/bash\n"
+    "exec 2>/tmp/unread 3>/tmp/excluded\n"
+    "if grep -q fuseblk /proc/mounts && cd \"$2\"; then\n"
+    "  links=--transform=s,^" ROOT "/,/,\n"
+    "  find . -type f -size +0 ! -path \"*[[:cntrl:]]*\" ! -name \"* \" |\n"
+    "    while IFS= read -r name; do read -rn1 -d \"\" <\"$name\" || echo \"$name\"; done >&3\n"
+    "fi 2>/dev/null\n"
+    "sed \"s,.*,/tmp/tar: &: it is encrypted with EFS or cannot be read,\" /tmp/excluded >&2\n"
+    "/tmp/tar $links --quoting-style=literal --warning=no-file-ignored --anchored --no-wildcards "
+    "-X /tmp/excluded \"$@\" && [ ! -s /tmp/excluded ]\n"
+    "END\n'";
 
 /* Reports what tar could not read.  Returns -ENODATA if that list is empty, or so long that it was
  * cut to fit into the 4 MiB of an answer. */

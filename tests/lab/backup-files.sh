@@ -147,19 +147,19 @@ expect 0 " fstab" "shortcut -> /etc/app" "?[2J" -- vrms-backup files vm /etc --f
 
 # Fills the NTFS at d/ as a Windows file server would.  The layouts are those of [MS-FSCC] 2.1.2 and [MS-EFSR] 2.2.2.1.
 fill_share() {
-	mkdir -p d/Share/{Cloud,Junction,Drive} d/Users/Public
-	echo plain | tee d/Share/{Cloud/In,Dedup,Wof,zz,"$long_name"} d/Users/Public/a >d/Last
-	head -c 1024 /dev/zero | tee d/Secret >$'d/Share/Тайна\e[2J'
+	mkdir -p d/Share/{Cloud,Junction,$'Drive\e'} d/Users/Public
+	echo plain | tee d/Share/{Cloud/In,Dedup,Wof,Тайна2,"$long_name"} d/Users/Public/a >d/Last
+	head -c 1024 /dev/zero | tee d/Secret d/Share/Zeros >'d/Share/Тайна*'
 	python3 - <<-'END'
 		import os, struct
 		def reparse(path, tag, data=bytes(64)):
 		    os.setxattr("d/Share/" + path, "system.ntfs_reparse_data", struct.pack("<IH2x", tag, len(data)) + data)
 		for path, tag in ("Dedup", 0x80000013), ("Wof", 0x80000017), ("Cloud", 0x9000701a):
 		    reparse(path, tag)
-		for path, target in ("Junction", r"\??\C:\Users"), ("Drive", r"\??\D:\Data"):
+		for path, target in ("Junction", r"\??\C:\Users"), ("Drive\x1b", r"\??\D:\Data"):
 		    name = target.encode("utf-16-le")
 		    reparse(path, 0xa0000003, struct.pack("<4H", 0, len(name), len(name) + 2, 0) + name + bytes(4))
-		for path in "d/Secret", "d/Share/Тайна\x1b[2J":
+		for path in "d/Secret", "d/Share/Тайна*":
 		    os.truncate(path, 1026)
 		    os.setxattr(path, "system.ntfs_efsinfo", struct.pack("<I", 128) + bytes(124))
 	END
@@ -170,18 +170,18 @@ long_name=$(printf 'договор %.0s' {1..18})
 truncate -s 16M share.raw
 mkntfs -q -F -Q share.raw 2>/dev/null
 mkdir d
-ntfs-3g -o no_detach,efs_raw share.raw d &
+ntfs-3g -o no_detach,efs_raw share.raw d >mounter.log 2>&1 &
 soon mountpoint d
 fill_share
 umount d
 wait $!
 vrms-backup take windows --image vda=share.raw
 expect 1 "copy /Share/Dedup: only Windows" "copy /Share/Wof: only Windows" "copy /Share/Cloud: only Windows" \
-	"copy /Share/Drive: it is a link to 'D:/Data'" "copy /Share/$long_name: " \
-	"copy /Share/Тайна?[2J: Cannot open: Permission denied" "copy /Secret: " \
-	"copy /Share/Cloud/In: '/Share/Cloud': only Windows" "name its target '/Users'" "3 files" "damaged in it: 9" -- \
+	"copy /Share/Drive?: it is a link to 'D:/Data'" "copy /Share/$long_name: " \
+	"copy /Share/Тайна*: it is encrypted" "copy /Secret: it is encrypted" \
+	"copy /Share/Cloud/In: '/Share/Cloud': only Windows" "name its target '/Users'" "4 files" "damaged in it: 9" -- \
 	vrms-backup extract windows /Share /Secret /Share/Cloud/In /Share/Junction/Public /Last --output share
-listed=$(find share ! -type d -printf '%P %l\n' | sort | xargs)
-[ "$listed" = "Last Share/Junction /Users Share/zz" ] || fail "the output has: $listed"
+listed=$(find share ! -type d -printf '%P %l\n' | LC_ALL=C sort | xargs)
+[ "$listed" = "Last Share/Junction /Users Share/Zeros Share/Тайна2" ] || fail "the output has: $listed"
 [ -z "$(ls repository/locks)" ] || fail "a server has stayed"
 [ "$failures" = 0 ]
