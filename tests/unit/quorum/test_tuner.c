@@ -174,6 +174,7 @@ START_TEST(a_holder_ends_its_own_load_and_no_other)
 			hold(tuner, now_ms, holder, holder == others[i][1] ? 200000 : 5000);
 		}
 		hold(tuner, now_ms, 7, 1);
+		hold(tuner, now_ms, 0, 1);
 		ck_assert_int_eq(quiet(tuner, &now_ms, 199).token_ms, 1000);
 		ck_assert_int_eq(quiet(tuner, &now_ms, 65).token_ms, 200);
 	}
