@@ -147,7 +147,7 @@ expect 0 " fstab" "shortcut -> /etc/app" "?[2J" -- vrms-backup files vm /etc --f
 
 # Fills the NTFS at d/ as a Windows file server would.  The layouts are those of [MS-FSCC] 2.1.2 and [MS-EFSR] 2.2.2.1.
 fill_share() {
-	mkdir -p d/Share/{Cloud,Junction,$'Drive\e'} d/Users/Public
+	mkdir -p d/Share/{Cloud,Junction} $'d/Share/Drive\e' d/Users/Public
 	echo plain | tee d/Share/{Cloud/In,Dedup,Wof,Тайна2,"$long_name"} d/Users/Public/a >d/Last
 	head -c 1024 /dev/zero | tee d/Secret d/Share/Zeros >'d/Share/Тайна*'
 	python3 - <<-'END'
