@@ -6,13 +6,20 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "backup/repository/session.h"
 #include "backup/repository/walk.h"
 #include "common/progress.h"
-#include "common/alloc.h"
+#include "common/array.h"
 
-enum { READ_ENTRIES = 256, REWRITE_MAX = 1 << 20 };
+enum {
+	READ_ENTRIES = 256,
+	/* The blocks that move are listed in memory, so one sweep moves at most so many, or this
+	 * share of a larger repository.  The other packs wait for the next sweep. */
+	MOVES_MAX = 1 << 20,
+	MOVES_SHARE = 64,
+};
 
 struct pack_use {
 	uint64_t live_bytes;
@@ -23,6 +30,12 @@ struct pack_use {
 	bool is_rewritten;
 };
 
+/* A live block of a pack that is rewritten. */
+struct move {
+	struct vrms_location from;
+	uint32_t rank; /* in the order of writing, from 1; 0 if no walk has met this copy */
+};
+
 struct run {
 	const struct vrms_sweep *sweep;
 	struct vrms_repository *repository;
@@ -31,10 +44,10 @@ struct run {
 	uint8_t *marks; /* one bit per index entry */
 	struct pack_use *packs;
 	uint32_t pack_count; /* when the marks were set */
-	/* The live entries of the packs to rewrite: kept here, because new packs make
-	 * the index number its entries anew. */
-	struct vrms_index_entry *live;
-	size_t live_count;
+	/* They are kept here, because new packs make the index number its entries anew. */
+	struct move *moves;
+	size_t move_count;
+	uint32_t last_rank;
 	struct vrms_sweep_result result;
 	struct vrms_error *error;
 };
@@ -43,7 +56,7 @@ static void run_done(struct run *run)
 {
 	free(run->marks);
 	free(run->packs);
-	free(run->live);
+	free(run->moves);
 }
 
 static bool is_marked(const struct run *run, uint64_t entry)
@@ -134,17 +147,17 @@ static int lose_map(void *context, const struct vrms_walk_step *step, const char
 	return rc < 0 ? vrms_error_errno(run->error, rc, "index") : 0;
 }
 
-static int mark_all(struct run *run)
+/* Walks each VM's newest point before its older ones. */
+static int walk_all(struct run *run, const struct vrms_walk_calls *calls)
 {
 	struct vrms_walk *walk VRMS_CLEANUP(vrms_walk_freep) = NULL;
-	struct vrms_walk_calls calls = {run, mark, lose_map};
 	int rc = vrms_walk_new(run->repository, &walk, run->error);
 
 	vrms_walk_expect(run->sweep->points, run->sweep->point_count);
-	for (size_t i = 0; i < run->sweep->point_count && rc == 0; i++) {
+	for (size_t i = run->sweep->point_count; i-- > 0 && rc == 0;) {
 		const struct vrms_point *point = &run->sweep->points[i];
 
-		rc = vrms_walk_point(walk, point, &calls, run->error);
+		rc = vrms_walk_point(walk, point, calls, run->error);
 		if (rc < 0) {
 			return vrms_error_wrap(run->error, rc, "%s@%" PRIu64, point->vm,
 					       point->sequence);
@@ -215,6 +228,7 @@ static void find_bad_copies(struct run *run)
 
 static int judge_packs(struct run *run)
 {
+	uint64_t room = MAX(MOVES_MAX, run->entry_count / MOVES_SHARE);
 	int rc = for_each_marked(run, count_use);
 
 	find_bad_copies(run);
@@ -226,12 +240,13 @@ static int judge_packs(struct run *run)
 		run->result.live_bytes += use->live_bytes;
 		use->is_dropped = use->live_blocks == 0 && !use->has_only_copy;
 		use->is_rewritten =
-		    use->live_blocks > 0 && !use->has_only_copy &&
+		    use->live_blocks > 0 && use->live_blocks <= room && !use->has_only_copy &&
 		    (use->has_bad_copy || use->live_bytes * 100 < bytes * run->sweep->live_pct_min);
 		if (!vrms_index_pack_is_missing(run->index, i) && use->is_dropped) {
 			run->result.removed_packs++;
 			run->result.freed_bytes += bytes;
 		} else if (use->is_rewritten) {
+			room -= use->live_blocks;
 			run->result.rewritten_packs++;
 			run->result.freed_bytes += bytes - use->live_bytes;
 		}
@@ -244,7 +259,6 @@ struct rewrite {
 	struct vrms_session *session;
 	struct vrms_block_reader *reader;
 	uint8_t *data; /* VRMS_BLOCK_BYTES_MAX */
-	uint32_t generation;
 };
 
 static void rewrite_done(struct rewrite *rewrite)
@@ -257,60 +271,92 @@ static void rewrite_done(struct rewrite *rewrite)
 static void collect(struct run *run, const struct vrms_index_entry *entry)
 {
 	if (run->packs[entry->pack].is_rewritten) {
-		run->live[run->live_count++] = *entry;
+		VRMS_APPEND(run->moves, run->move_count)->from = (struct vrms_location){
+		    .pack = entry->pack,
+		    .generation = vrms_index_pack(run->index, entry->pack).generation,
+		    .entry = {entry->name, entry->offset, entry->stored_bytes},
+		};
 		vrms_progress_expect(entry->stored_bytes);
 	}
 }
 
-/* Leaves packs for the next time when there are too many blocks for memory. */
-static int list_live(struct run *run)
+/* Sorts by generation, then by rank, then by name. */
+static int compare_moves(const void *a, const void *b)
 {
-	uint64_t count = 0;
+	const struct move *first = a, *second = b;
 
-	for (uint32_t i = 0; i < run->pack_count; i++) {
-		struct pack_use *use = &run->packs[i];
-
-		use->is_rewritten = use->is_rewritten && count + use->live_blocks <= REWRITE_MAX;
-		count += use->is_rewritten ? use->live_blocks : 0;
+	if (first->from.generation != second->from.generation) {
+		return first->from.generation > second->from.generation ? 1 : -1;
 	}
-	run->live = malloc((count + 1) * sizeof(*run->live));
-	if (run->live == NULL) {
-		return vrms_error_set(run->error, -ENOMEM, "out of memory");
+	if (first->rank != second->rank) {
+		return first->rank > second->rank ? 1 : -1;
 	}
-	return for_each_marked(run, collect);
+	return vrms_name_compare(&first->from.entry.name, &second->from.entry.name);
 }
 
-static int rewrite_block(struct run *run, struct rewrite *rewrite,
-			 const struct vrms_index_entry *entry)
+static int compare_unranked(const void *key, const void *move)
 {
-	struct vrms_index_pack pack = vrms_index_pack(run->index, entry->pack);
-	struct vrms_location location = {
-	    .pack = entry->pack,
-	    .generation = pack.generation,
-	    .entry = {entry->name, entry->offset, entry->stored_bytes},
-	};
-	uint32_t raw_bytes;
-	int rc;
+	return compare_moves(key, &(struct move){.from = ((const struct move *)move)->from});
+}
 
-	if (pack.generation != rewrite->generation) {
-		return 0;
+static int rank(void *context, const struct vrms_walk_step *step)
+{
+	struct run *run = context;
+	struct move key = {.from = {.generation = step->generation, .entry.name = step->name}};
+	struct move *move =
+	    bsearch(&key, run->moves, run->move_count, sizeof(key), compare_unranked);
+
+	if (move != NULL && move->rank == 0) {
+		move->rank = ++run->last_rank;
 	}
-	vrms_progress_add(entry->stored_bytes);
-	rc = vrms_block_reader_check(rewrite->reader, &location, rewrite->data, &raw_bytes,
-				     run->error);
+	return 0;
+}
+
+static int pass_over(void *context, const struct vrms_walk_step *step, const char *text)
+{
+	(void)context, (void)step, (void)text;
+	return 0;
+}
+
+/* Lists the blocks that move, in the order in which a walk meets them.  So the blocks of a disk
+ * stay together in the disk's order, and those that only older points need follow by their age and
+ * become unused together.  The walk decides only the order, so it cannot lose a block. */
+static int list_moves(struct run *run)
+{
+	int rc = for_each_marked(run, collect);
+
+	if (rc < 0 || run->move_count == 0) {
+		return rc;
+	}
+	qsort(run->moves, run->move_count, sizeof(*run->moves), compare_moves);
+	rc = walk_all(run, &(struct vrms_walk_calls){run, rank, pass_over});
+	qsort(run->moves, run->move_count, sizeof(*run->moves), compare_moves);
+	return rc;
+}
+
+static int rewrite_block(struct run *run, struct rewrite *rewrite, const struct vrms_location *from)
+{
+	enum vrms_pack_kind kind = vrms_index_pack(run->index, from->pack).kind;
+	uint32_t raw_bytes;
+	int rc =
+	    vrms_block_reader_check(rewrite->reader, from, rewrite->data, &raw_bytes, run->error);
+
+	vrms_progress_add(from->entry.stored_bytes);
 	if (rc == -EBADMSG || rc == -ENOENT) {
 		/* Not ours to judge: the pack stays, and verify will tell. */
-		run->packs[entry->pack].is_rewritten = false;
+		run->packs[from->pack].is_rewritten = false;
 		return 0;
 	}
 	return rc < 0 ? rc
-		      : vrms_session_put_again(rewrite->session, pack.kind, rewrite->data,
-					       raw_bytes, run->error);
+		      : vrms_session_put_again(rewrite->session, kind, rewrite->data, raw_bytes,
+					       run->error);
 }
 
-static int rewrite_generation(struct run *run, uint32_t generation)
+/* Carries out the moves of one generation, which begin at *next, and advances *next. */
+static int rewrite_generation(struct run *run, size_t *next)
 {
-	struct rewrite rewrite VRMS_CLEANUP(rewrite_done) = {.generation = generation};
+	struct rewrite rewrite VRMS_CLEANUP(rewrite_done) = {0};
+	uint32_t generation = run->moves[*next].from.generation;
 	int rc = vrms_session_open(run->repository, generation, &rewrite.session, run->error);
 
 	if (rc == 0) {
@@ -320,33 +366,19 @@ static int rewrite_generation(struct run *run, uint32_t generation)
 	if (rc == 0 && rewrite.data == NULL) {
 		rc = vrms_error_set(run->error, -ENOMEM, "out of memory");
 	}
-	for (size_t i = 0; i < run->live_count && rc == 0; i++) {
-		rc = rewrite_block(run, &rewrite, &run->live[i]);
+	while (rc == 0 && *next < run->move_count &&
+	       run->moves[*next].from.generation == generation) {
+		rc = rewrite_block(run, &rewrite, &run->moves[(*next)++].from);
 	}
 	return rc == 0 ? vrms_session_flush(rewrite.session, run->error) : rc;
 }
 
-static bool is_first_of_generation(struct run *run, uint32_t row)
-{
-	uint32_t generation = vrms_index_pack(run->index, row).generation;
-
-	for (uint32_t i = 0; i < row; i++) {
-		if (run->packs[i].is_rewritten &&
-		    vrms_index_pack(run->index, i).generation == generation) {
-			return false;
-		}
-	}
-	return run->packs[row].is_rewritten;
-}
-
 static int rewrite_packs(struct run *run)
 {
-	int rc = list_live(run);
+	int rc = list_moves(run);
 
-	for (uint32_t i = 0; i < run->pack_count && rc == 0; i++) {
-		if (is_first_of_generation(run, i)) {
-			rc = rewrite_generation(run, vrms_index_pack(run->index, i).generation);
-		}
+	for (size_t next = 0; next < run->move_count && rc == 0;) {
+		rc = rewrite_generation(run, &next);
 	}
 	return rc;
 }
@@ -417,7 +449,7 @@ int vrms_sweep_run(const struct vrms_sweep *sweep, struct vrms_sweep_result *ret
 	if (run.marks == NULL || run.packs == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	rc = mark_all(&run);
+	rc = walk_all(&run, &(struct vrms_walk_calls){&run, mark, lose_map});
 	if (rc == 0) {
 		rc = judge_packs(&run);
 	}

@@ -21,7 +21,7 @@ struct vrms_sweep_result {
 
 struct vrms_sweep {
 	struct vrms_repository *repository;
-	const struct vrms_point *points; /* all that remain */
+	const struct vrms_point *points; /* all that remain, by VM and then by sequence */
 	size_t point_count;
 	bool is_dry_run;
 	bool is_forced; /* also when a part of a point's map cannot be read: else -EBADMSG */
