@@ -118,7 +118,7 @@ void vrms_async_reset(struct vrms_async *async)
 
 unsigned int vrms_async_run_threads(unsigned int wanted, void *(*run)(void *), void *argument)
 {
-	pthread_t threads[16];
+	pthread_t threads[64];
 	unsigned int started = 0;
 
 	while (started < wanted && started < VRMS_COUNT_OF(threads) &&

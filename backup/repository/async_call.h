@@ -31,7 +31,7 @@ VRMS_MUST_CHECK int vrms_async_wait(struct vrms_async *async, struct vrms_error 
 /* Forgets a failure, for something new; nothing may be running. */
 void vrms_async_reset(struct vrms_async *async);
 
-/* Runs the function in so many threads, at most 16, and waits for all of them.  Returns how many
+/* Runs the function in so many threads, at most 64, and waits for all of them.  Returns how many
  * could be started. */
 unsigned int vrms_async_run_threads(unsigned int wanted, void *(*run)(void *), void *argument);
 
