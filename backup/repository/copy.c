@@ -7,7 +7,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "backup/repository/document.h"
+#include "common/alloc.h"
 #include "common/progress.h"
+
+enum { SAVE_PACKS = 4 }; /* The progress is saved whenever so many packs' worth has been read. */
 
 struct run {
 	const struct vrms_copy *copy;
@@ -22,13 +26,22 @@ struct run {
 	/* The point before: here and there. */
 	const struct vrms_point *last;
 	struct vrms_point last_there;
+	/* Where a block has two names, its name there is unknown without its content.  So the
+	 * unfinished point is saved there, and the next run finds its blocks by their numbers. */
+	char unfinished_path[16 + VRMS_ID_TEXT_BYTES];
+	struct vrms_point unfinished; /* as an earlier run has left it */
+	struct vrms_point *building;
+	uint64_t unsaved_bytes;
+	struct vrms_coder *namer; /* of the source */
 };
 
 /* One disk or file on its way. */
 struct part {
 	struct run *run;
 	const struct vrms_point_part *from;
+	struct vrms_point_part *to;
 	struct vrms_tree_builder *builder;
+	struct vrms_tree_cursor unfinished;
 	struct vrms_error *error;
 };
 
@@ -38,6 +51,8 @@ static void run_done(struct run *run)
 	vrms_block_reader_free(run->from);
 	vrms_block_reader_free(run->to);
 	vrms_point_done(&run->last_there);
+	vrms_point_done(&run->unfinished);
+	vrms_coder_free(run->namer);
 	vrms_point_list_done(&run->there);
 	free(run->block);
 }
@@ -62,6 +77,7 @@ static int run_init(struct run *run, struct vrms_error *error)
 {
 	const struct vrms_repository_config *from = vrms_repository_config(run->copy->from);
 	const struct vrms_repository_config *to = vrms_repository_config(run->copy->to);
+	struct vrms_coder_config naming = vrms_repository_coder_config(run->copy->from);
 	int rc;
 
 	run->block_bytes = from->block_bytes;
@@ -71,29 +87,96 @@ static int run_init(struct run *run, struct vrms_error *error)
 	if (run->block == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	rc = vrms_block_reader_new(run->copy->from, &run->from, error);
+	rc = vrms_coder_new(&naming, &run->namer, error);
+	if (rc == 0) {
+		rc = vrms_block_reader_new(run->copy->from, &run->from, error);
+	}
 	return rc < 0 ? rc : vrms_block_reader_new(run->copy->to, &run->to, error);
 }
 
-static int copy_block(const struct part *part, uint64_t number, const struct vrms_name *name)
+/* A document that cannot be read only makes the copy begin again. */
+static void read_unfinished(struct run *run, const char *origin)
+{
+	struct vrms_repository *to = run->copy->to;
+	json_auto_t *value = NULL;
+
+	snprintf(run->unfinished_path, sizeof(run->unfinished_path), "unfinished.%s", origin);
+	vrms_point_done(&run->unfinished);
+	if (vrms_document_read(vrms_repository_store(to), run->unfinished_path,
+			       vrms_repository_master(to), &value, NULL) == 0) {
+		(void)!vrms_point_decode(value, &run->unfinished, NULL);
+	}
+}
+
+static int save_unfinished(struct part *part, struct vrms_error *error)
 {
 	struct run *run = part->run;
-	struct vrms_want want = {
-	    .name = *name,
-	    .generation = part->from->tree.generation,
-	    .raw_bytes = run->block_bytes,
-	};
-	struct vrms_name there = *name;
+	int rc = vrms_tree_builder_finish(part->builder, &part->to->tree, error);
+
+	if (rc == 0) {
+		rc = vrms_session_flush(run->session, error);
+	}
+	if (rc < 0) {
+		return rc;
+	}
+	json_auto_t *value = VRMS_ALLOCATED(vrms_point_encode(run->building));
+
+	run->unsaved_bytes = 0;
+	return vrms_document_write(vrms_repository_store(run->copy->to), run->unfinished_path,
+				   vrms_repository_master(run->copy->to), value, error);
+}
+
+/* Reads the block that an earlier run has stored at this place.  A prune may have removed it, and
+ * the place may not have been reached, so only the block's hash is believed. */
+static bool read_earlier(struct part *part, uint64_t number, const struct vrms_name *name)
+{
+	struct run *run = part->run;
+	struct vrms_want want = {.generation = part->from->tree.generation,
+				 .raw_bytes = run->block_bytes};
+	const struct vrms_name *names;
+
+	if (vrms_tree_cursor_leaf(&part->unfinished, number / VRMS_TREE_FAN, &names, NULL) < 0) {
+		return false;
+	}
+	want.name = names[number % VRMS_TREE_FAN];
+	return !vrms_name_is_zero(&want.name) &&
+	       vrms_block_reader_get(run->to, &want, run->block, NULL) == 0 &&
+	       vrms_coder_name(run->namer, run->block, run->block_bytes, &want.name, NULL) == 0 &&
+	       vrms_name_compare(&want.name, name) == 0;
+}
+
+/* Reads a block into run->block.  Saves the progress if the copy has to end here. */
+static int read_block(struct part *part, uint64_t number, const struct vrms_name *name)
+{
+	struct run *run = part->run;
+	struct vrms_want want = {*name, part->from->tree.generation, run->block_bytes};
 	int rc = 0;
 
 	if (run->copy->stop != NULL && atomic_load(run->copy->stop)) {
-		return vrms_error_set(part->error, -ECANCELED, "stopped");
+		rc = vrms_error_set(part->error, -ECANCELED, "stopped");
+	} else if (!read_earlier(part, number, name)) {
+		rc = vrms_block_reader_get(run->from, &want, run->block, part->error);
+		run->unsaved_bytes += rc == 0 ? run->block_bytes : 0;
 	}
-	if (!vrms_name_is_zero(name)) {
+	if (rc < 0 && run->unsaved_bytes > 0) {
+		(void)!save_unfinished(part, NULL);
+	}
+	return rc;
+}
+
+static int copy_change(void *context, const struct vrms_tree_change *change)
+{
+	struct part *part = context;
+	struct run *run = part->run;
+	uint64_t pack_bytes = vrms_repository_config(run->copy->to)->pack_bytes;
+	struct vrms_name there = change->to;
+	int rc = 0;
+
+	if (!vrms_name_is_zero(&change->to)) {
 		vrms_progress_add(run->block_bytes);
-		rc = run->is_naming_alike ? vrms_session_has(run->session, name) : 0;
+		rc = run->is_naming_alike ? vrms_session_has(run->session, &change->to) : 0;
 		if (rc == 0) {
-			rc = vrms_block_reader_get(run->from, &want, run->block, part->error);
+			rc = read_block(part, change->block, &change->to);
 			if (rc == 0) {
 				rc = vrms_session_put_raw(run->session, VRMS_PACK_DATA, run->block,
 							  run->block_bytes, &there, part->error);
@@ -102,13 +185,13 @@ static int copy_block(const struct part *part, uint64_t number, const struct vrm
 			rc = vrms_error_errno(part->error, rc, "index");
 		}
 	}
-	return rc < 0 ? rc
-		      : vrms_tree_builder_set(part->builder, number, &there, NULL, part->error);
-}
-
-static int copy_change(void *context, const struct vrms_tree_change *change)
-{
-	return copy_block(context, change->block, &change->to);
+	if (rc >= 0) {
+		rc = vrms_tree_builder_set(part->builder, change->block, &there, NULL, part->error);
+	}
+	if (rc == 0 && run->unsaved_bytes >= SAVE_PACKS * pack_bytes) {
+		rc = save_unfinished(part, part->error);
+	}
+	return rc;
 }
 
 static int expect_change(void *context, const struct vrms_tree_change *change)
@@ -172,7 +255,8 @@ static int copy_part(struct run *run, const struct vrms_point_part *from,
 	struct vrms_tree_builder *builder VRMS_CLEANUP(vrms_tree_builder_freep) = NULL;
 	struct vrms_tree_cursor cursor = {.reader = run->from, .tree = from->tree};
 	struct vrms_tree_cursor before = {.reader = run->from}; /* Without a base it is empty. */
-	struct part part = {.run = run, .from = from, .error = error};
+	const struct vrms_point_part *unfinished = vrms_point_find(&run->unfinished, from->name);
+	struct part part = {run, from, to, .unfinished.reader = run->to, .error = error};
 	const struct vrms_tree *there = find_base(run, from, &before.tree);
 	int rc =
 	    vrms_tree_builder_new(run->session, run->to, there, from->tree.block_count, &builder);
@@ -181,6 +265,9 @@ static int copy_part(struct run *run, const struct vrms_point_part *from,
 		return vrms_error_errno(error, rc, "'%s'", from->name);
 	}
 	part.builder = builder;
+	if (unfinished != NULL) {
+		part.unfinished.tree = unfinished->tree;
+	}
 	rc = each_change(&part, there != NULL ? &before : NULL, &cursor, expect_change);
 	if (rc == 0) {
 		rc = each_change(&part, there != NULL ? &before : NULL, &cursor, copy_change);
@@ -285,8 +372,12 @@ static int copy_point(struct run *run, const struct vrms_point *point, const cha
 		      uint64_t number, struct vrms_point *ret_there, struct vrms_error *error)
 {
 	struct vrms_point there VRMS_CLEANUP(vrms_point_done) = {0};
+	const struct vrms_store *store = vrms_repository_store(run->copy->to);
 	int rc = twin(point, &there, error);
 
+	read_unfinished(run, origin);
+	run->building = &there;
+	run->unsaved_bytes = 0;
 	if (rc == 0) {
 		rc = vrms_session_open(run->copy->to, point->generation, &run->session, error);
 	}
@@ -309,6 +400,7 @@ static int copy_point(struct run *run, const struct vrms_point *point, const cha
 	vrms_session_close(run->session);
 	run->session = NULL;
 	if (rc == 0) {
+		(void)!store->remove(store->context, run->unfinished_path, NULL);
 		*ret_there = there;
 		there = (struct vrms_point){0};
 	}

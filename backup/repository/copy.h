@@ -31,6 +31,7 @@ VRMS_MUST_CHECK int vrms_copy_check(const struct vrms_copy *copy, struct vrms_er
  * the other.
  *
  * What was copied stays when a later point fails, and blocks already there are not sent again.
+ * A point whose copy was interrupted goes on with the blocks that it has.
  * A copy is no base of a next backup: its bitmaps are not named.  One whose number another point
  * has there gets the next number.  What was dropped there is not copied again.
  * Returns how many points could not be copied because they are damaged or gone.

@@ -80,7 +80,7 @@ VRMS_MUST_CHECK int vrms_tree_builder_set(struct vrms_tree_builder *builder, uin
 					  const struct vrms_name *name, bool *ret_changed,
 					  struct vrms_error *error);
 
-/* Stores what is left (the caller flushes the session). */
+/* Stores what is left (the caller flushes the session).  Later blocks may still be set. */
 VRMS_MUST_CHECK int vrms_tree_builder_finish(struct vrms_tree_builder *builder,
 					     struct vrms_tree *ret_tree, struct vrms_error *error);
 

@@ -6,6 +6,7 @@ backup_tests = \
 	tests/unit/backup/test_chain \
 	tests/unit/backup/test_cluster \
 	tests/unit/backup/test_definition \
+	tests/unit/backup/test_distant \
 	tests/unit/backup/test_extent \
 	tests/unit/backup/test_format \
 	tests/unit/backup/test_history \
