@@ -13,19 +13,22 @@
 #include "backup/remote/s3_sign.h"
 #include "common/array.h"
 #include "common/clock.h"
+#include "common/progress.h"
 #include "common/word_list.h"
 #include "config.h"
 
 enum {
 	ATTEMPTS = 10,      /* Their pauses add up to about a minute. */
 	FIRST_ATTEMPTS = 3, /* A server that has never answered is more likely a wrong URL. */
+	OUTAGE_MS = 60 * 60 * 1000,
+	SILENT_MS = 5000, /* A shorter outage is not worth a message. */
 	PAUSE_MS_MIN = 200,
 	PAUSE_MS_MAX = 20000,
 	CONNECT_S = 20,
 	STALL_S = 60,
 	ANSWER_BYTES_MIN = 64 << 10,
 	SEND_BUFFER_BYTES = 512 << 10,
-	IDLE_MAX = 16,
+	IDLE_MAX = 64,
 	RATE_CREDIT_US = 100000, /* A sender that was so late may catch up. */
 };
 
@@ -37,7 +40,10 @@ struct vrms_s3 {
 	struct vrms_policy_url url;
 	struct vrms_s3_credentials credentials;
 	const atomic_bool *stop;
+	void (*warn)(const char *text); /* It is set if requests wait out an outage. */
 	atomic_bool has_answered;
+	atomic_bool has_warned;             /* of the present outage */
+	atomic_int_least64_t down_since_ms; /* It is 0 once a request has succeeded. */
 	int64_t paid_us; /* The bytes that were sent have used up the rate until this time. */
 	atomic_int_least64_t skew_s; /* The server's clock is so far ahead of the host's. */
 	pthread_mutex_t lock;        /* It protects paid_us and the idle handles. */
@@ -95,6 +101,11 @@ void vrms_s3_close(struct vrms_s3 *s3)
 	pthread_mutex_destroy(&s3->lock);
 	explicit_bzero(&s3->credentials, sizeof(s3->credentials));
 	free(s3);
+}
+
+void vrms_s3_wait_out_outages(struct vrms_s3 *s3, void (*warn)(const char *text))
+{
+	s3->warn = warn;
 }
 
 const struct vrms_policy_remote *vrms_s3_remote(const struct vrms_s3 *s3)
@@ -394,11 +405,39 @@ static int try_once(struct attempt *attempt, const char *path, const char *url,
  * failed together do not come back together. */
 static void pause_after(const struct vrms_s3 *s3, int attempts)
 {
-	int64_t half_ms = MIN(PAUSE_MS_MIN << (attempts - 1), PAUSE_MS_MAX) / 2;
+	int64_t half_ms = MIN(PAUSE_MS_MIN << (MIN(attempts, ATTEMPTS) - 1), PAUSE_MS_MAX) / 2;
 	struct vrms_deadline end = vrms_deadline_in(NULL, half_ms + vrms_now_us() % half_ms);
 
 	while (!is_stopped(s3) && vrms_deadline_pause(&end, PAUSE_MS_MIN / 4)) {
 	}
+}
+
+static void tell(const struct vrms_s3 *s3, const char *news, const char *why)
+{
+	struct vrms_error line;
+
+	vrms_error_set(&line, 0, "remote '%s' %s%s", s3->remote.name, news, why);
+	vrms_progress_clear();
+	s3->warn(line.text);
+}
+
+/* Decides whether a request is sent again.  `since_ms` is 0 at its first failure, and then holds
+ * the beginning of the outage.  The requests share that time, so their waits do not add up. */
+static bool may_repeat(struct vrms_s3 *s3, int attempts, int64_t *since_ms, const char *why)
+{
+	int64_t now_ms = vrms_now_ms();
+
+	if (*since_ms == 0 &&
+	    atomic_compare_exchange_strong(&s3->down_since_ms, since_ms, now_ms)) {
+		*since_ms = now_ms;
+	}
+	if (s3->warn == NULL || now_ms - *since_ms >= OUTAGE_MS) {
+		return attempts < (atomic_load(&s3->has_answered) ? ATTEMPTS : FIRST_ATTEMPTS);
+	}
+	if (now_ms - *since_ms >= SILENT_MS && !atomic_exchange(&s3->has_warned, true)) {
+		tell(s3, "does not answer; waiting up to an hour: ", why);
+	}
+	return true;
 }
 
 int vrms_s3_send(struct vrms_s3 *s3, const struct vrms_s3_request *request,
@@ -406,6 +445,7 @@ int vrms_s3_send(struct vrms_s3 *s3, const struct vrms_s3_request *request,
 {
 	char name[2 * VRMS_S3_TEXT_BYTES], *url VRMS_CLEANUP(vrms_freep) = NULL;
 	struct vrms_error why = {0};
+	int64_t since_ms = 0;
 
 	snprintf(name, sizeof(name), "/%s%s%s%s", s3->url.bucket, request->key != NULL ? "/" : "",
 		 request->key != NULL ? s3->url.prefix : "",
@@ -424,10 +464,13 @@ int vrms_s3_send(struct vrms_s3 *s3, const struct vrms_s3_request *request,
 		int rc = try_once(&attempt, path.text, url, &why);
 
 		if (rc == 0) {
+			atomic_store(&s3->down_since_ms, 0);
+			if (atomic_exchange(&s3->has_warned, false)) {
+				tell(s3, "answers again", "");
+			}
 			return 0;
 		}
-		if (!attempt.is_passing ||
-		    attempts >= (atomic_load(&s3->has_answered) ? ATTEMPTS : FIRST_ATTEMPTS)) {
+		if (!attempt.is_passing || !may_repeat(s3, attempts, &since_ms, why.text)) {
 			return vrms_error_set(error, rc, "%s %s: %s", request->method, path.text,
 					      why.text);
 		}

@@ -23,6 +23,10 @@ VRMS_MUST_CHECK int vrms_s3_open(const struct vrms_policy_remote *remote, const 
 void vrms_s3_close(struct vrms_s3 *s3); /* accepts NULL */
 VRMS_DEFINE_CLEANUP(struct vrms_s3 *, vrms_s3_close);
 
+/* From now on a request is repeated for up to an hour, and not only for a minute.  `warn` gets a
+ * sentence when an outage lasts, and one when it has ended.  No request may be running. */
+void vrms_s3_wait_out_outages(struct vrms_s3 *s3, void (*warn)(const char *text));
+
 const struct vrms_policy_remote *vrms_s3_remote(const struct vrms_s3 *s3);
 
 /* The part of the URL after the bucket, with a slash at its end, or "". */
