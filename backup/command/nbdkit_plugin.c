@@ -10,6 +10,7 @@
 #include <fcntl.h>
 #include <nbdkit-plugin.h>
 #include <pthread.h>
+#include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -32,7 +33,7 @@ static struct {
 	const char *outlives; /* "yes": who started it may end before it; NULL: no */
 	const char *patience; /* seconds to wait for the first client; NULL: for ever */
 	const char *ready;    /* file to make when clients are served; NULL: none */
-	atomic_bool had_client;
+	atomic_bool had_client, stop;
 	struct vrms_open open;
 	struct vrms_point point;
 } served;
@@ -154,6 +155,25 @@ static const struct vrms_point_part *find_disk(const char *name)
 	return NULL;
 }
 
+static void on_signal(int number)
+{
+	(void)number;
+	atomic_store(&served.stop, true);
+	nbdkit_shutdown();
+}
+
+/* nbdkit ends only after its reads, and a read may wait for a bucket.  nbdkit's own handler of
+ * these signals does the same as nbdkit_shutdown(): its server/signals.c and server/quit.c. */
+static void catch_signals(void)
+{
+	static const int numbers[] = {SIGINT, SIGQUIT, SIGTERM, SIGHUP};
+
+	served.cli.stop = &served.stop;
+	for (size_t i = 0; i < VRMS_COUNT_OF(numbers); i++) {
+		signal(numbers[i], on_signal);
+	}
+}
+
 /* After nbdkit has gone into the background: the lock names the process that holds it. */
 static int served_after_fork(void)
 {
@@ -162,6 +182,7 @@ static int served_after_fork(void)
 	char purpose[80];
 	int rc;
 
+	catch_signals();
 	snprintf(purpose, sizeof(purpose), "serving %.50s", served.point_name);
 	rc = vrms_open_point(&served.cli, purpose, served.point_name, &served.open, &served.point,
 			     &error);

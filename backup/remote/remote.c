@@ -294,6 +294,7 @@ int vrms_offsite_open(const struct vrms_offsite_request *request, struct vrms_of
 		rc = vrms_cache_new(METADATA_CHUNKS, &remote->metadata, error);
 	}
 	if (rc == 0) {
+		vrms_s3_wait_out_outages(remote->s3, request->warn);
 		*ret_remote = VRMS_TAKE(remote);
 	}
 	return rc;
