@@ -25,7 +25,7 @@ enum {
 	SECTION_BLOCKS_MAX = 1 << 18,
 	REQUEST_BYTES = 16 << 20,
 	GAP_BYTES_MAX = 1 << 20, /* To read over a larger gap takes longer than another request. */
-	GAPS_PCT = 25,
+	GAPS_PCT = 29,
 	WRITE_BYTES = VRMS_BLOCK_BYTES_MAX,
 	REQUESTS_PER_THREAD = 4,
 	THREADS_MAX = 4,
