@@ -6,6 +6,7 @@ set -eu
 . "${srcdir:-.}/tests/cli/lib.sh"
 . "${srcdir:-.}/tests/cli/s3_lib.sh"
 needs "jq nbdkit nbdcopy openssl qemu-img" "jq nbdkit libnbd-bin openssl qemu-utils"
+needs faketime faketime
 
 backup=${VRMS_BACKUP:-./vrms-backup}
 work=$(mktemp -d "${TMPDIR:-/tmp}/backup-s3.XXXXXX")
@@ -268,6 +269,50 @@ case_network() {
 	expect 1 "zeros" -- restore -r proxy --salvage
 }
 
+# cut_line SPEED OPTION...: starts vrms-backup with a clock that is so many times as fast.  The line breaks after 300 kB.
+cut_line() {
+	echo 300000 >"$work/s3/line.budget"
+	s3_line_count
+	# shellcheck disable=SC2016 # The loader expands $LIB.
+	FAKETIME="+0 x$1" LD_PRELOAD='/usr/$LIB/faketime/libfaketimeMT.so.1' ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0 \
+		"$backup" "${@:2}" -r line >"$work/waiting" 2>&1 &
+	server_pid=$!
+}
+is_waiting() { grep "remote 'line' does not answer; waiting" "$work/waiting"; }
+has_requests() { [ "$(wc -l <"$work/s3/line.requests")" -ge "$1" ]; }
+ends_with() {
+	status=0
+	soon has_ended "$server_pid"
+	wait "$server_pid" || status=$?
+	server_pid=
+	rm -f "$work/s3/line.budget"
+	[ "$status" = "$1" ] || fail "status $status instead of $1: $(cat "$work/waiting")"
+}
+
+case_outage() {
+	begin outage
+	"$backup" copy --to offsite >/dev/null
+	s3_start_line 0
+	s3_remote line "http://$S3_LINE/backup/outage" >>"$VRMS_BACKUP_CONFIG"
+
+	# A restore has one request for each of its three packs, and each of them fails more than ten times.
+	cut_line 60 restore "$vm" --disk "vda=$work/back" --overwrite
+	soon is_waiting
+	soon has_requests $(($(wc -l <"$work/s3/line.requests") + 33))
+	rm "$work/s3/line.budget"
+	ends_with 0
+	grep -q "remote 'line' answers again" "$work/waiting" || fail "the end of the outage is not reported"
+	cmp "$work/disk" "$work/back"
+
+	cut_line 10 serve "$vm" --socket "$work/outage.nbd"
+	soon test -S "$work/outage.nbd"
+	# nbdkit 1.32 aborts if a client leaves while several of its requests run.
+	nbdcopy --synchronous "nbd+unix:///vda?socket=$work/outage.nbd" null: 2>/dev/null &
+	soon is_waiting
+	kill "$server_pid"
+	ends_with 0
+}
+
 case_pauses() {
 	begin pauses "copy = daily" "pause_after = 1ms"
 	sed -i '/^.remote proxy/,$d' "$VRMS_BACKUP_CONFIG"
@@ -337,7 +382,7 @@ case_expiry() {
 	restores "$work/disk" -r offsite
 }
 
-for name in ${VRMS_CASES:-reading intruder refusals network pauses damage expiry kills requests}; do
+for name in ${VRMS_CASES:-reading intruder refusals network outage pauses damage expiry kills requests}; do
 	RANDOM=${VRMS_SEED:-1} # A case draws the same numbers when it runs alone.
 	"case_$name"
 done

@@ -87,8 +87,8 @@ EXTRA_DIST += tests/cli/setup_property.py
 tests/cli/setup_property.log: tests/cli/setup_property.py
 EXTRA_DIST += tests/fakes/receivers.py
 tests/cli/notify.log: tests/fakes/receivers.py
-EXTRA_DIST += tests/cli/s3_lib.sh tests/fakes/s3_tool.py
-tests/cli/backup_s3.log: tests/cli/s3_lib.sh tests/fakes/s3_tool.py
+EXTRA_DIST += tests/cli/s3_lib.sh tests/fakes/s3_tool.py tests/fakes/slow_line.py
+tests/cli/backup_s3.log: tests/cli/s3_lib.sh tests/fakes/s3_tool.py tests/fakes/slow_line.py
 EXTRA_DIST += tests/cli/metrics_alerts.yml
 EXTRA_DIST += tests/cli/large_copy_lib.sh tests/fakes/large_copy.py
 tests/cli/backup_large_copy.log: tests/cli/large_copy_lib.sh tests/fakes/large_copy.py

@@ -112,6 +112,19 @@ s3_start_proxy() {
 	S3_PROXY=127.0.0.1:$(head -n 1 "$s3_dir/$1.port")
 }
 
+# s3_start_line MILLISECONDS: starts slow_line.py with the stem DIRECTORY/line, and sets S3_LINE to its ADDRESS:PORT.
+s3_start_line() {
+	mkfifo "$s3_dir/line.port"
+	python3 "${srcdir:-.}/tests/fakes/slow_line.py" "$S3_HOST" "$s3_dir/line" "$1" >"$s3_dir/line.port" &
+	s3_pids="$s3_pids $!"
+	# shellcheck disable=SC2034 # for the test
+	S3_LINE=127.0.0.1:$(head -n 1 "$s3_dir/line.port")
+}
+
+# s3_line_count begins to count, and s3_line_bytes prints the bytes that have come down the line since then.
+s3_line_count() { : >"$s3_dir/line.bytes" && : >"$s3_dir/line.requests"; }
+s3_line_bytes() { awk '{ sum += $1 } END { printf "%.0f\n", sum }' "$s3_dir/line.bytes"; }
+
 # Prints the settings that the server needs.  Debian 12's radosgw is refused by default; see vrms_backup_remote(7).
 s3_server_settings() {
 	[ "$s3_server" != radosgw ] || echo "allow_weak_locks = yes"
