@@ -15,10 +15,10 @@
 #include "quorum/api/ipc.h"
 #include "common/alloc.h"
 
-/* An announcement is renewed after two fifths of its time, which leaves room for a second try.  The
+/* An announcement is renewed after two fifths of its time, which leaves room for more tries.  The
  * times double, so that a short backup leaves no long one behind if it is killed, or if vrmsd is
  * of release 0.3 and knows no holders. */
-enum { SETTLE_MS = 2000, FIRST_MS = 10000, LONGEST_MS = 150000 };
+enum { RETRY_MS = 1000, SETTLE_MS = 2000, FIRST_MS = 10000, LONGEST_MS = 150000 };
 
 struct vrms_announce {
 	char *what;
@@ -44,9 +44,9 @@ static void *announce_thread(void *argument)
 	while (sem_clockwait(&own->end, CLOCK_MONOTONIC, &until) < 0) {
 		if (errno == ETIMEDOUT) {
 			for_ms = MIN(2 * for_ms, LONGEST_MS);
-			/* A daemon that is away is asked again next time. */
-			(void)!announce(own->what, for_ms);
-			until = vrms_thread_in_ms(for_ms * 2 / 5);
+			bool is_heard = announce(own->what, for_ms) == 0;
+
+			until = vrms_thread_in_ms(is_heard ? for_ms * 2 / 5 : RETRY_MS);
 		}
 	}
 	return NULL;
