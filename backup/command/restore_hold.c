@@ -185,9 +185,10 @@ struct change {
 	const char *config;
 };
 
-static const char *own_value(xmlNode *primitive, const char *sets, const char *name)
+static const char *own_value(const struct vrms_cib_edit *edit, const xmlNode *primitive,
+			     const char *sets, const char *name)
 {
-	return vrms_xml_get(vrms_cib_edit_find_pair(primitive, sets, name), "value") ?: "";
+	return vrms_xml_get(vrms_cib_edit_own_pair(edit, primitive, sets, name), "value") ?: "";
 }
 
 /* Both attributes change at once, or Pacemaker would restart a VM that has just been started. */
@@ -210,7 +211,7 @@ static int edit_cib(void *context, const char *before, char **ret_after, struct 
 	}
 	xmlNode *primitive =
 	    vrms_xml_search(edit.configuration, "primitive", "id", hold->resource.text);
-	const char *found = own_value(primitive, "instance_attributes", VRMS_RESTORE_PARAM);
+	const char *found = own_value(&edit, primitive, "instance_attributes", VRMS_RESTORE_PARAM);
 
 	if (primitive == NULL || strcmp(found, change->before->in_cib.text) != 0) {
 		return vrms_error_set(error, -ECANCELED,
@@ -220,7 +221,7 @@ static int edit_cib(void *context, const char *before, char **ret_after, struct 
 	}
 	if (found[0] == '\0' || sets_managed) {
 		hold->managed =
-		    vrms_format("%s", own_value(primitive, "meta_attributes", "is-managed"));
+		    vrms_format("%s", own_value(&edit, primitive, "meta_attributes", "is-managed"));
 	}
 	hold->in_cib = make_record(hold, change->state);
 	vrms_cib_edit_pair(&edit, primitive, "instance_attributes", VRMS_RESTORE_PARAM,

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "backup/vm/known_disks.h"
+#include "common/array.h"
 #include "common/word_list.h"
 #include "lvm/call.h"
 #include "lvm/group.h"
@@ -141,7 +142,8 @@ static int set_path(const struct vrms_restore_request *request, struct vrms_rest
 /* Returns the VM's present disk that is the part, or NULL.  That is the disk which has the point's
  * path as its image or below an external snapshot, whatever its target is by now.  Otherwise it is
  * the disk with the part's target, which has been moved. */
-static const struct vrms_item *find_present(const struct vrms_restore_place *place,
+static const struct vrms_item *find_present(const struct vrms_point *point,
+					    const struct vrms_restore_place *place,
 					    const struct vrms_known_vm *vm)
 {
 	const char *target = place->own_item != NULL ? place->own_item->target : place->part->name;
@@ -160,6 +162,13 @@ static const struct vrms_item *find_present(const struct vrms_restore_place *pla
 	    (disk->use != VRMS_USE_WRITE && place->own_item == NULL) ||
 	    (disk->name[0] != '/' && drive->path[0] == '\0')) {
 		return NULL;
+	}
+	/* Another disk of the point may have taken the target of one that is gone. */
+	VRMS_EACH_IN (other, point->parts, point->part_count) {
+		if (place->own_item == NULL && other->is_disk &&
+		    vrms_image_is_same(other->source, disk->name)) {
+			return NULL;
+		}
 	}
 	return disk;
 }
@@ -280,7 +289,7 @@ static int put_back(const struct vrms_restore_request *request, struct vrms_rest
 	}
 	const struct vrms_known_vms *known = &request->restored_vm->known;
 	const struct vrms_known_vm *vm = place->owner ?: known->count > 0 ? known->rows : NULL;
-	const struct vrms_item *disk = vm != NULL ? find_present(place, vm) : NULL;
+	const struct vrms_item *disk = vm != NULL ? find_present(request->point, place, vm) : NULL;
 
 	if (disk != NULL) {
 		return take_present(request, place, vm, disk, error);

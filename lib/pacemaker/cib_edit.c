@@ -98,27 +98,49 @@ xmlNode *vrms_cib_edit_find_pair(xmlNode *parent, const char *sets, const char *
 	return pair;
 }
 
+/* Other resources share a set or an nvpair by its id (Pacemaker Explained, "Reusing Rules, Options
+ * and Sets of Operations"). */
+static bool is_shared(const struct vrms_cib_edit *edit, const xmlNode *element)
+{
+	return vrms_xml_search(edit->configuration, NULL, "id-ref", vrms_xml_get(element, "id")) !=
+	       NULL;
+}
+
+xmlNode *vrms_cib_edit_own_pair(const struct vrms_cib_edit *edit, const xmlNode *resource,
+				const char *sets, const char *name)
+{
+	VRMS_XML_FOR_EACH (set, resource, sets) {
+		xmlNode *pair = vrms_cib_nvpair(set, name);
+
+		if (pair != NULL && !is_shared(edit, set) && !is_shared(edit, pair)) {
+			return pair;
+		}
+	}
+	return NULL;
+}
+
 void vrms_cib_edit_pair(struct vrms_cib_edit *edit, xmlNode *resource, const char *sets,
 			const char *name, const char *value)
 {
-	xmlNode *pair = vrms_cib_edit_find_pair(resource, sets, name);
+	xmlNode *pair = vrms_cib_edit_own_pair(edit, resource, sets, name);
+	xmlNode *set = pair != NULL ? pair->parent : NULL;
+	bool must_override = vrms_cib_edit_find_pair(resource, sets, name) != NULL;
 	char id[1024];
 
 	snprintf(id, sizeof(id), "%s-vrms-%s", vrms_xml_get(resource, "id") ?: "", name);
-	xmlNode *set = pair != NULL ? pair->parent : NULL;
-
 	VRMS_XML_FOR_EACH (at, resource, sets) {
-		if (set == NULL && vrms_xml_get(at, "id") != NULL &&
-		    vrms_xml_child(at, "rule") == NULL) {
+		if (set == NULL && !must_override && vrms_xml_get(at, "id") != NULL &&
+		    vrms_xml_child(at, "rule") == NULL && !is_shared(edit, at)) {
 			set = at;
 		}
 	}
 	if (value[0] != '\0') {
-		set = set ?: vrms_xml_add(resource, sets, "id", id, NULL);
+		set = set ?: vrms_xml_add(resource, sets, "id", id, "score", "INFINITY", NULL);
 		edit->changed |= vrms_cib_set_nvpair(set, NULL, name, value);
 	} else if (pair != NULL) {
-		vrms_xml_remove(
-		    vrms_xml_has(set, "id", id) && xmlChildElementCount(set) == 1 ? set : pair);
+		bool is_last = vrms_xml_has(set, "id", id) && xmlChildElementCount(set) == 1;
+
+		vrms_xml_remove(is_last ? set : pair);
 		edit->changed = true;
 	}
 }

@@ -49,8 +49,12 @@ bool vrms_cib_set_nvpair(xmlNode *set, const char *id, const char *name, const c
 /* The nvpair of that name in any set called `sets` below the parent, or NULL. */
 xmlNode *vrms_cib_edit_find_pair(xmlNode *parent, const char *sets, const char *name);
 
-/* Gives a resource's first nvpair of that name the value, or deletes it for "".  A new nvpair goes
- * into the first set without a rule, where pcs looks for it, or else into a set of its own. */
+/* The same for an nvpair that no other resource shares. */
+xmlNode *vrms_cib_edit_own_pair(const struct vrms_cib_edit *edit, const xmlNode *resource,
+				const char *sets, const char *name);
+
+/* Gives that nvpair the value, or deletes it for "".  A new one goes into the first set that is
+ * neither shared nor has a rule, because pcs looks there, or else into a set of its own. */
 void vrms_cib_edit_pair(struct vrms_cib_edit *edit, xmlNode *resource, const char *sets,
 			const char *name, const char *value);
 

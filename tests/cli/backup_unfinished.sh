@@ -133,6 +133,15 @@ expect 1 "has been started" -- "${restore[@]}"
 printf '#!/bin/sh\n' >bin/crm_resource
 echo '<node/>' >libvirt.xml
 
+echo "a resource that shares the VM's sets of attributes does not get the record"
+cp cib.xml unshared.xml
+cibadmin --create --scope resources --xml-text '<primitive id="other" class="ocf" provider="pacemaker" type="Dummy">
+	<instance_attributes id-ref="i"/><meta_attributes id-ref="m"/></primitive>'
+break_off "${restore[@]}"
+! cibadmin --query --xpath "//*[@id='i' or @id='m']" | grep 'restoring\|is-managed' || fail "the record is shared"
+is_finished "${restore[@]}"
+cp unshared.xml cib.xml
+
 echo "a disk goes to the place that its target has now"
 noise images/b.raw
 domain web "$(file_disk vda images/a.raw)$(file_disk vdb images/b.raw)" >web.xml
@@ -155,6 +164,9 @@ qemu-img create -q -f qcow2 -b b.raw -F raw images/top.qcow2
 libvirt_has web "$(file_disk vda images/a.raw)$(file_disk vdb images/later.qcow2)$(file_disk vdc images/top.qcow2)"
 CIB_file=none expect 0 "vdb: 2.0 MiB to $work/images/top.qcow2" -- vrms-backup restore web --define --overwrite
 cmp later.before images/later.qcow2
+rm images/a.raw images/top.qcow2
+libvirt_has web "$(file_disk vda images/b.raw)"
+CIB_file=none expect 0 "vda: 2.0 MiB to $work/images/a.raw" -- vrms-backup restore web --define --overwrite
 echo '<node/>' >libvirt.xml
 domain web "$(file_disk vda images/a.raw)$(file_disk vdb images/moved.qcow2)" >web.xml
 
