@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/array.h"
 
@@ -79,49 +80,28 @@ static enum vrms_extent_kind combine_kinds(enum vrms_extent_kind dirty,
 	return content == VRMS_EXTENT_ZERO ? VRMS_EXTENT_ZERO : VRMS_EXTENT_DATA;
 }
 
-/* Where the last data ends that the bitmap calls clean. */
-static uint64_t clean_end(const struct vrms_extents *dirty, const struct vrms_extents *content)
+int vrms_extents_mark(struct vrms_extents *extents, const struct vrms_extent *part)
 {
-	size_t d = dirty->count;
+	struct vrms_extents marked VRMS_CLEANUP(vrms_extents_done) = {0};
 
-	for (size_t c = content->count; c-- > 0;) {
-		const struct vrms_extent *data = &content->rows[c];
+	VRMS_EACH_IN (row, extents->rows, extents->count) {
+		uint64_t end = row->offset + row->bytes;
+		uint64_t from = MIN(MAX(part->offset, row->offset), end);
+		uint64_t to = MIN(MAX(part->offset + part->bytes, from), end);
+		const struct vrms_extent pieces[] = {{row->offset, from - row->offset, row->kind},
+						     {from, to - from, part->kind},
+						     {to, end - to, row->kind}};
 
-		while (data->kind == VRMS_EXTENT_DATA && d > 0 &&
-		       dirty->rows[d - 1].offset + dirty->rows[d - 1].bytes > data->offset) {
-			const struct vrms_extent *row = &dirty->rows[d - 1];
-			uint64_t data_end = data->offset + data->bytes;
-			uint64_t row_end = row->offset + row->bytes;
-
-			if (row->kind == VRMS_EXTENT_SKIP && row->offset < data_end) {
-				return row_end < data_end ? row_end : data_end;
+		for (size_t i = 0; i < VRMS_COUNT_OF(pieces); i++) {
+			if (vrms_extents_append(&marked, &pieces[i]) < 0) {
+				return -ENOMEM;
 			}
-			if (row->offset <= data->offset) {
-				break; /* may reach into the data before this one, too */
-			}
-			d--;
 		}
 	}
+	vrms_extents_done(extents);
+	*extents = marked;
+	marked = (struct vrms_extents){0};
 	return 0;
-}
-
-int vrms_extents_distrust_end(const struct vrms_extents *dirty, const struct vrms_extents *content,
-			      struct vrms_extents *ret_dirty)
-{
-	uint64_t from = clean_end(dirty, content), end = vrms_extents_end(dirty);
-	struct vrms_extent rest = {.offset = from, .bytes = end - from, .kind = VRMS_EXTENT_DATA};
-
-	for (size_t i = 0; i < dirty->count && dirty->rows[i].offset < from; i++) {
-		struct vrms_extent row = dirty->rows[i];
-		int rc;
-
-		row.bytes = row.bytes < from - row.offset ? row.bytes : from - row.offset;
-		rc = vrms_extents_append(ret_dirty, &row);
-		if (rc < 0) {
-			return rc;
-		}
-	}
-	return vrms_extents_append(ret_dirty, &rest);
 }
 
 int vrms_extents_combine(const struct vrms_extents *dirty, const struct vrms_extents *content,

@@ -49,14 +49,8 @@ uint64_t vrms_extents_end(const struct vrms_extents *extents);
 /* Bytes of one kind. */
 uint64_t vrms_extents_bytes(const struct vrms_extents *extents, enum vrms_extent_kind kind);
 
-/* Copies `dirty` with all marked that lies behind the last clean data.
- *
- * A disk that was cut and grew again reads as zeros there, though no write marked it: a bitmap is
- * cut with its disk, and what is added to it is clean (QEMU, bdrv_dirty_bitmap_truncate()).  Clean
- * data cannot lie behind such a place.  Both lists must cover the same bytes. */
-VRMS_MUST_CHECK int vrms_extents_distrust_end(const struct vrms_extents *dirty,
-					      const struct vrms_extents *content,
-					      struct vrms_extents *ret_dirty);
+/* Gives the bytes of `part` its kind.  The list keeps its length.  Returns 0 or -ENOMEM. */
+VRMS_MUST_CHECK int vrms_extents_mark(struct vrms_extents *extents, const struct vrms_extent *part);
 
 /* What to do with the parts that `dirty` marks (DATA), given what the disk says about its
  * contents: ZERO there stays ZERO, everything else that is dirty is DATA; the rest is SKIP.

@@ -11,7 +11,7 @@
 #include "common/array.h"
 #include "common/host.h"
 
-enum { AUDIT_SHARE = 1000, AUDIT_MIN = 16, AUDIT_MAX = 1024 };
+enum { AUDIT_SHARE = 1000, AUDIT_MIN = 16, AUDIT_MAX = 1024, END_BYTES_MAX = 64 << 20 };
 
 struct run {
 	struct vrms_repository *repository;
@@ -20,6 +20,7 @@ struct run {
 	struct vrms_block_reader *reader;
 	struct vrms_point point;
 	uint32_t block_bytes;
+	struct vrms_extent last_clean; /* of the present disk; see find_last_clean() */
 };
 
 static void run_done(struct run *run)
@@ -102,6 +103,74 @@ static uint64_t audit_count(const struct vrms_extents *aligned, uint32_t block_b
 	return blocks < AUDIT_MAX ? blocks : AUDIT_MAX;
 }
 
+/* Finds the last block that is clean throughout and has data in the base.  The result is empty if
+ * there is none. */
+static int find_last_clean(struct run *run, const struct vrms_point_part *base,
+			   const struct vrms_extents *dirty, struct vrms_error *error)
+{
+	struct vrms_tree_cursor cursor = {.reader = run->reader, .tree = base->tree};
+	const struct vrms_name *names = NULL;
+	size_t row = dirty->count - 1;
+
+	run->last_clean = (struct vrms_extent){.kind = VRMS_EXTENT_AUDIT};
+	for (uint64_t block = base->tree.block_count; block-- > 0;) {
+		uint64_t offset = block * run->block_bytes;
+
+		if (names == NULL || block % VRMS_TREE_FAN == VRMS_TREE_FAN - 1) {
+			int rc =
+			    vrms_tree_cursor_leaf(&cursor, block / VRMS_TREE_FAN, &names, error);
+
+			if (rc < 0) {
+				return rc;
+			}
+		}
+		while (dirty->rows[row].offset > offset) {
+			row--;
+		}
+		if (dirty->rows[row].kind == VRMS_EXTENT_SKIP &&
+		    (row + 1 == dirty->count ||
+		     dirty->rows[row + 1].offset >= offset + run->block_bytes) &&
+		    !vrms_name_is_zero(&names[block % VRMS_TREE_FAN])) {
+			run->last_clean.offset = offset;
+			run->last_clean.bytes = run->block_bytes;
+			break;
+		}
+	}
+	return 0;
+}
+
+/* Combines the lists as vrms_extents_combine() does, and adds what a change of size may have
+ * hidden.
+ *
+ * A bitmap is cut with its disk, and what is added to it is clean (QEMU, block/dirty-bitmap.c,
+ * bdrv_dirty_bitmap_truncate()).  A cut destroys all clusters behind it, so if the last clean data
+ * passes its audit, no cut lies before its cluster at `from`.  The disk is read from there on,
+ * because the rest of a cluster that was cut comes back, and preallocation=metadata reuses clusters
+ * without zeroing them (block/qcow2.c, qcow2_co_truncate()).  That is left out if the end has much
+ * allocated space. Its clean blocks are zeros in the base, and can hold nothing but zeros or such
+ * leftovers. */
+static int combine_with_end(uint64_t from, struct vrms_extents *dirty,
+			    const struct vrms_extents *content, struct vrms_extents *ret_extents)
+{
+	struct vrms_extents with_end VRMS_CLEANUP(vrms_extents_done) = {0};
+	const struct vrms_extent end = {from, vrms_extents_end(dirty) - from, VRMS_EXTENT_DATA};
+	int rc = vrms_extents_combine(dirty, content, ret_extents);
+
+	if (rc == 0) {
+		rc = vrms_extents_mark(dirty, &end);
+	}
+	if (rc == 0) {
+		rc = vrms_extents_combine(dirty, content, &with_end);
+	}
+	if (rc == 0 && vrms_extents_bytes(&with_end, VRMS_EXTENT_DATA) <=
+			   vrms_extents_bytes(ret_extents, VRMS_EXTENT_DATA) + END_BYTES_MAX) {
+		vrms_extents_done(ret_extents);
+		*ret_extents = with_end;
+		with_end = (struct vrms_extents){0};
+	}
+	return rc;
+}
+
 /* What to read of a disk whose bitmap is trusted. */
 static int changed_extents(struct run *run, const struct vrms_job_disk *disk,
 			   const struct vrms_extents *content, struct vrms_extents *ret_extents,
@@ -109,21 +178,25 @@ static int changed_extents(struct run *run, const struct vrms_job_disk *disk,
 {
 	const struct vrms_source *source = disk->source;
 	struct vrms_extents dirty VRMS_CLEANUP(vrms_extents_done) = {0};
-	struct vrms_extents distrusted VRMS_CLEANUP(vrms_extents_done) = {0};
 	struct vrms_extents combined VRMS_CLEANUP(vrms_extents_done) = {0};
 	struct vrms_extents aligned VRMS_CLEANUP(vrms_extents_done) = {0};
 	struct vrms_random random;
 	int rc = source->dirty(source->context, &dirty, error);
 
+	if (rc == 0) {
+		rc = find_last_clean(run, disk->base, &dirty, error);
+	}
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_extents_distrust_end(&dirty, content, &distrusted);
-	if (rc == 0) {
-		rc = vrms_extents_combine(&distrusted, content, &combined);
-	}
+	uint64_t cluster = run->last_clean.offset / source->cluster_bytes_max;
+
+	rc = combine_with_end(cluster * source->cluster_bytes_max, &dirty, content, &combined);
 	if (rc == 0) {
 		rc = vrms_extents_align(&combined, run->block_bytes, source->bytes, &aligned);
+	}
+	if (rc == 0) {
+		rc = vrms_extents_mark(&aligned, &run->last_clean);
 	}
 	if (rc < 0) {
 		return vrms_error_errno(error, rc, "extents");
@@ -203,6 +276,10 @@ static int take_disk(struct run *run, const struct vrms_job_disk *disk, struct v
 			 "clean: read in full",
 			 (unsigned long long)result.audit_failures,
 			 (unsigned long long)result.audited_blocks);
+		if (run->last_clean.bytes > 0 && result.failed_offset == run->last_clean.offset) {
+			strcpy(reason, "the last clean data, which is always sampled, has changed, "
+				       "as after the disk was shrunk and enlarged: read in full");
+		}
 		if (vrms_point_set_text(&part->reason, reason) < 0) {
 			return vrms_error_set(error, -ENOMEM, "out of memory");
 		}

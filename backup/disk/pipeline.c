@@ -155,6 +155,9 @@ static int store_block(struct vrms_line *line, struct vrms_line_slot *slot, size
 	if (slot->piece.kind == VRMS_EXTENT_AUDIT) {
 		line->result.audited_blocks++;
 		line->result.audit_failures += is_changed;
+		if (is_changed) {
+			line->result.failed_offset = number * line->block_bytes;
+		}
 	}
 	return 0;
 }

@@ -31,6 +31,7 @@ struct vrms_pipeline_result {
 	uint64_t changed_bytes;
 	uint64_t audited_blocks;
 	uint64_t audit_failures; /* blocks that had changed though the bitmap says they had not */
+	uint64_t failed_offset;  /* of the last of them */
 };
 
 /* Returns 0, -ECANCELED (stopped) or the first error of any stage. */

@@ -26,6 +26,7 @@ struct vrms_source {
 	void *context;
 	uint64_t bytes; /* of the disk */
 	size_t in_flight_max;
+	uint64_t cluster_bytes_max; /* of the image; not 0 if the source knows changes */
 	/* If it is set, reading ends with -EBUSY as soon as somebody may write to this image. */
 	const char *watched_path;
 	/* What the disk holds, as DATA and ZERO, from 0 to its end. */

@@ -348,6 +348,7 @@ int vrms_source_nbd_open(const struct vrms_nbd_options *options, struct vrms_sou
 	    .context = source,
 	    .bytes = source->bytes,
 	    .in_flight_max = source->connection_count * IN_FLIGHT_PER_CONNECTION,
+	    .cluster_bytes_max = 2 << 20, /* of qcow2; NBD does not tell the real size */
 	    .content = nbd_content,
 	    .dirty = source->bitmap != NULL ? nbd_dirty : NULL,
 	    .submit = nbd_submit,

@@ -25,6 +25,7 @@ CLI_TESTS = \
 	tests/cli/backup_site.sh \
 	tests/cli/backup_tampering.sh \
 	tests/cli/backup_bitmaps.sh \
+	tests/cli/backup_resize.sh \
 	tests/cli/backup_readme.sh \
 	tests/cli/audit.sh \
 	tests/cli/balancer.sh \

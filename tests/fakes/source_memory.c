@@ -77,6 +77,7 @@ struct vrms_source source_memory_port(struct source_memory *memory)
 	return (struct vrms_source){
 	    .context = memory,
 	    .bytes = memory->bytes,
+	    .cluster_bytes_max = 512,
 	    .in_flight_max = 8,
 	    .content = content,
 	    .dirty = memory->dirty != NULL ? dirty : NULL,

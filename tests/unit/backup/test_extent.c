@@ -49,32 +49,23 @@ START_TEST(a_discarded_block_becomes_zeros)
 }
 END_TEST
 
-/* What was cut off and grew again is clean in the bitmap, and reads as zeros. */
-START_TEST(the_end_behind_the_last_clean_data_is_not_trusted)
+START_TEST(a_mark_changes_only_its_own_bytes)
 {
-	static const char kinds[] = "d0";
-	struct vrms_random random;
+	static const char before[] = "dd..00d..0dd";
 
-	vrms_random_init(&random, 7);
-	for (int i = 0; i < 2000; i++) {
-		struct vrms_extents dirty VRMS_CLEANUP(vrms_extents_done);
-		struct vrms_extents content VRMS_CLEANUP(vrms_extents_done);
-		struct vrms_extents result VRMS_CLEANUP(vrms_extents_done) = {0};
-		char marks[13] = "", data[13] = "", expected[13] = "";
-		size_t from = 0;
+	for (size_t from = 0; from <= 13; from++) {
+		for (size_t bytes = 0; bytes <= 13; bytes++) {
+			struct vrms_extents extents VRMS_CLEANUP(vrms_extents_done);
+			const struct vrms_extent part = {from, bytes, VRMS_EXTENT_DATA};
+			char expected[32] = "";
 
-		for (size_t k = 0; k < 12; k++) {
-			marks[k] = vrms_random_below(&random, 2) == 0 ? '.' : 'd';
-			data[k] = kinds[vrms_random_below(&random, 2)];
-			from = marks[k] == '.' && data[k] == 'd' ? k + 1 : from;
+			strcpy(expected, before);
+			memset(expected + from, 'd', bytes);
+			expected[strlen(before)] = '\0';
+			from_text(before, &extents);
+			ck_assert_int_eq(vrms_extents_mark(&extents, &part), 0);
+			ck_assert_str_eq(to_text(&extents), expected);
 		}
-		memcpy(expected, marks, sizeof(expected));
-		memset(expected + from, 'd', 12 - from);
-		from_text(marks, &dirty);
-		from_text(data, &content);
-		ck_assert_int_eq(vrms_extents_distrust_end(&dirty, &content, &result), 0);
-		ck_assert_msg(strcmp(to_text(&result), expected) == 0, "%s %s: %s, not %s", marks,
-			      data, to_text(&result), expected);
 	}
 }
 END_TEST
@@ -182,8 +173,7 @@ START_TEST(going_back_is_refused)
 }
 END_TEST
 
-UNIT_MAIN("backup_extent", the_end_behind_the_last_clean_data_is_not_trusted,
-	  a_discarded_block_becomes_zeros, lists_of_other_lengths_do_not_combine,
-	  blocks_are_read_when_any_byte_of_them_must_be,
+UNIT_MAIN("backup_extent", a_mark_changes_only_its_own_bytes, a_discarded_block_becomes_zeros,
+	  lists_of_other_lengths_do_not_combine, blocks_are_read_when_any_byte_of_them_must_be,
 	  alignment_agrees_with_looking_at_every_byte, a_sample_takes_only_clean_blocks,
 	  going_back_is_refused)
