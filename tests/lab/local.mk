@@ -3,7 +3,7 @@
 # Real clusters in namespaces; root.  What is tested is a staged install, which the nodes see
 # over their own /usr.  The file "schedule" lists the tests.
 
-EXTRA_DIST += tests/page tests/lab/helpers tests/lab/schedule tests/lab/schedule.py tests/lab/manual.py tests/lab/manual.unrun \
+EXTRA_DIST += tests/page tests/model tests/lab/helpers tests/lab/schedule tests/lab/schedule.py tests/lab/manual.py tests/lab/manual.unrun \
 	$(patsubst $(top_srcdir)/%,%,$(wildcard $(top_srcdir)/tests/lab/*.sh))
 
 LAB_STAGE = $(abs_builddir)/stage
@@ -21,9 +21,10 @@ check-lab: lab-stage
 
 # Three hours of random faults on new seeds; VRMS_CHAOS_MINUTES sets another time.  The tests that have a
 # seed leave no result here, which would replace that of their fixed seed.
-seeded_tests = cli/backup_crash_points.sh lab/one-copy.sh lab/switch.sh
+seeded_tests = cli/backup_crash_points.sh lab/one-copy.sh lab/switch.sh lab/backup-model.sh
 check-chaos: lab-stage
-	export VRMS_SEED=$$(($$(date +%s) % 32768)) VRMS_LAB_STAGE=$(LAB_STAGE) srcdir=$(abs_top_srcdir); \
+	export VRMS_SEED=$$(($$(date +%s) % 32768)) VRMS_LAB_STAGE=$(LAB_STAGE) srcdir=$(abs_top_srcdir) \
+		VRMS_MODEL_SEEDS=60; \
 	echo "VRMS_SEED=$$VRMS_SEED"; \
 	for test in $(seeded_tests); do $(LOG_COMPILER) $$srcdir/tests/$$test || exit; done
 	VRMS_LAB_STAGE=$(LAB_STAGE) $(top_srcdir)/tests/lab/helpers/chaos-labs.sh

@@ -1,0 +1,35 @@
+#!/bin/bash
+# Random sequences of writes, resizes, snapshots, moves between two hosts, backups, boots, recoveries and restores that
+# break off keep every byte.  tests/model/main.py has the facts and the options, to which the arguments are passed on.
+# Without arguments it plays four seeds, beginning at VRMS_SEED (1), or as many as VRMS_MODEL_SEEDS says.
+# SPDX-License-Identifier: GPL-2.0-or-later
+set -eu
+tests=$(dirname "$(realpath "$0")")/..
+# shellcheck source=tests/cli/lib.sh
+. "$tests/cli/lib.sh"
+: "${VRMS_LAB_STAGE:?is not set; run \"make check-lab\"}"
+
+if [ $$ != 1 ]; then
+	needs "libvirtd qemu-system-x86_64 nbdkit cibadmin python3" \
+		"libvirt-daemon-system qemu-system-x86 nbdkit pacemaker-cli-utils python3"
+	unshare --mount --net --pid --fork true || skip "no namespaces (root)"
+	losetup --find >/dev/null || skip "this machine has no loop devices"
+	VRMS_MODEL_FOLDER=$(mktemp -d /tmp/model.XXXXXX) VRMS_LAB_STAGE=$(realpath "$VRMS_LAB_STAGE")
+	export VRMS_MODEL_FOLDER VRMS_LAB_STAGE
+	trap 'rmdir "$VRMS_MODEL_FOLDER"' EXIT
+	setpriv --pdeathsig KILL unshare --mount --net --pid --fork --mount-proc --kill-child bash "$0" "$@"
+	exit
+fi
+
+work=$VRMS_MODEL_FOLDER
+mount -t tmpfs -o mode=755 none "$work"
+cd "$work"
+ip link set lo up
+lenient_schemas schemas
+export PATH=$VRMS_LAB_STAGE/usr/bin:$PATH VRMS_LIBEXECDIR=$VRMS_LAB_STAGE/usr/libexec/vrms LC_ALL=C.UTF-8 HOME=$work \
+	TMPDIR=$work LIBVIRT_DEFAULT_URI=qemu:///system PCMK_schema_directory=$work/schemas VRMS_MODEL_FAULTS=$work/faults.so
+unset CIB_file
+${CC:-cc} -shared -fPIC -o "$VRMS_MODEL_FAULTS" "$tests/model/faults.c" -ldl
+first=${VRMS_SEED:-1}
+[ $# -gt 0 ] || set -- --seeds "$first-$((first + ${VRMS_MODEL_SEEDS:-4} - 1))" --jobs $((${VRMS_MODEL_SEEDS:-0} > 0 ? 2 : 1))
+python3 -B "$tests/model/main.py" "$@"
