@@ -103,6 +103,8 @@ static void take_below(const json_t *chain, struct vrms_image *image)
 			image->is_guessed = true;
 		}
 		image->below[i - 1] = vrms_xstrdup(name);
+		image->has_mixed_sizes |= (uint64_t)vrms_field_int(json_array_get(chain, i),
+								   "virtual-size") != image->bytes;
 	}
 }
 

@@ -25,7 +25,8 @@ struct vrms_image {
 	char *data_file; /* holds the data of a qcow2 image that has only metadata; or NULL */
 	json_t *backing; /* QEMU's options for a chain that overrules the headers; or NULL */
 	bool can_bitmap;
-	bool is_guessed; /* QEMU took an image below for other than raw by its content alone */
+	bool has_mixed_sizes; /* An image below it has another virtual size. */
+	bool is_guessed;      /* QEMU took an image below for other than raw by its content alone */
 };
 
 void vrms_image_done(struct vrms_image *image); /* for VRMS_CLEANUP; accepts a zeroed one */

@@ -117,7 +117,6 @@ static int plan_disk(struct run *run, size_t i, struct vrms_error *error)
 	struct vrms_plan_disk plan = {
 	    .name = wanted->target,
 	    .bitmaps = run->bases[i].names,
-	    .reads_whole_chain = true,
 	};
 	int rc = vrms_live_disk_bytes(run->request->live, wanted->target, &plan.bytes, error);
 
@@ -132,6 +131,9 @@ static int plan_disk(struct run *run, size_t i, struct vrms_error *error)
 			      run->repository);
 	plan.no_bitmap = disk->image.can_bitmap ? NULL : "the image's format keeps no bitmap";
 	plan.image = disk->chain;
+	/* QEMU merges only bitmaps of one size (block/dirty-bitmap.c, bdrv_merge_dirty_bitmap()).
+	 */
+	plan.reads_whole_chain = !disk->image.has_mixed_sizes;
 	vrms_plan_disk(run->points.points, run->points.count, vrms_take_mode(run->request->take),
 		       &plan, choice);
 	run->rows[i] = (struct vrms_job_xml_disk){
