@@ -1,7 +1,7 @@
 #!/bin/bash
 # Random sequences of writes, resizes, snapshots, moves between two hosts, backups, boots, recoveries and restores that
 # break off keep every byte.  tests/model/main.py has the facts and the options, to which the arguments are passed on.
-# Without arguments it plays four seeds, beginning at VRMS_SEED (1), or as many as VRMS_MODEL_SEEDS says.
+# Without arguments it plays three fixed seeds, or the 60 that begin at VRMS_SEED.
 # SPDX-License-Identifier: GPL-2.0-or-later
 set -eu
 tests=$(dirname "$(realpath "$0")")/..
@@ -30,6 +30,10 @@ export PATH=$VRMS_LAB_STAGE/usr/bin:$PATH VRMS_LIBEXECDIR=$VRMS_LAB_STAGE/usr/li
 	TMPDIR=$work LIBVIRT_DEFAULT_URI=qemu:///system PCMK_schema_directory=$work/schemas VRMS_MODEL_FAULTS=$work/faults.so
 unset CIB_file
 ${CC:-cc} -shared -fPIC -o "$VRMS_MODEL_FAULTS" "$tests/model/faults.c" -ldl
-first=${VRMS_SEED:-1}
-[ $# -gt 0 ] || set -- --seeds "$first-$((first + ${VRMS_MODEL_SEEDS:-4} - 1))" --jobs $((${VRMS_MODEL_SEEDS:-0} > 0 ? 2 : 1))
+if [ $# -eq 0 ] && [ -n "${VRMS_SEED:-}" ]; then
+	set -- --seeds "$VRMS_SEED-$((VRMS_SEED + 59))"
+elif [ $# -eq 0 ]; then
+	set -- --seeds 11,17,27 --jobs 1 --expect "in a volume" --expect "in a device" --expect recoveries \
+		--expect "boots as" --expect "neither started nor backed up" --expect "on the other host"
+fi
 python3 -B "$tests/model/main.py" "$@"

@@ -23,8 +23,7 @@ check-lab: lab-stage
 # seed leave no result here, which would replace that of their fixed seed.
 seeded_tests = cli/backup_crash_points.sh lab/one-copy.sh lab/switch.sh lab/backup-model.sh
 check-chaos: lab-stage
-	export VRMS_SEED=$$(($$(date +%s) % 32768)) VRMS_LAB_STAGE=$(LAB_STAGE) srcdir=$(abs_top_srcdir) \
-		VRMS_MODEL_SEEDS=60; \
+	export VRMS_SEED=$$(($$(date +%s) % 32768)) VRMS_LAB_STAGE=$(LAB_STAGE) srcdir=$(abs_top_srcdir); \
 	echo "VRMS_SEED=$$VRMS_SEED"; \
 	for test in $(seeded_tests); do $(LOG_COMPILER) $$srcdir/tests/$$test || exit; done
 	VRMS_LAB_STAGE=$(LAB_STAGE) $(top_srcdir)/tests/lab/helpers/chaos-labs.sh

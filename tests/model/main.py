@@ -113,6 +113,8 @@ def parse_options():
     parser.add_argument("--only", type=words, default=list(STEPS), help="kinds of steps: " + ", ".join(STEPS))
     parser.add_argument("--walk", type=words, nargs="?", const=FAULTS, metavar="FAULTS",
                         help=f"end with a restore whose every step meets each of these faults ({','.join(FAULTS)})")
+    parser.add_argument("--expect", action="append", default=[], metavar="TEXT",
+                        help="fail unless the summary counts something with this text")
     parser.add_argument("--jobs", type=int, default=os.cpu_count(), help="how many seeds run side by side")
     parser.add_argument("--reduce", action="store_true", help="look for a shorter sequence that fails too")
     parser.add_argument("--verbose", action="store_true", help="print the sequences that pass, too")
@@ -130,12 +132,13 @@ def main():
     print_counts(counts)
     print(f"\n{failed} of {len(options.seeds)} seeds have failed, in {time.monotonic() - begin:.0f} s "
           f"and {used_s:.0f} s of processor time")
-    missing = [f"{fault} at {kind}" for kind in KINDS for fault in faults_of(kind)
-               if not counts["restore", kind, fault]]
-    if missing and len(options.seeds) >= SEEDS_FOR_ALL_FAULTS:
-        print("FAILED: no restore has met these faults:", ", ".join(missing))
-        return 1
-    return 1 if failed else 0
+    missing = [text for text in options.expect if not any(text in str(name) for name in counts)]
+    if len(options.seeds) >= SEEDS_FOR_ALL_FAULTS:
+        missing += [f"{fault} at a restore's {kind}" for kind in KINDS for fault in faults_of(kind)
+                    if not counts["restore", kind, fault]]
+    if missing:
+        print("FAILED: this has never happened:", "; ".join(missing))
+    return 1 if failed or missing else 0
 
 
 if __name__ == "__main__":

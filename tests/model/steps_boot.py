@@ -24,6 +24,8 @@ def boot_twin(s, r):
     if result.status == 0 or host.runs("twin"):
         chains = chains_of(ET.fromstring(host.virsh("dumpxml", "twin")))
         for disk in DISKS:
+            if not Path(chains[disk][0].path).exists():
+                raise Wrong("boot", f"the twin runs on {chains[disk][0].path}, which has been removed")
             guest_io(host, "twin", disk, [])
             compare("boot", f"the twin's {disk}", s.vm.read_by_headers(host, chains[disk][0]),
                     s.points[number].bytes[disk])

@@ -20,7 +20,6 @@ class Restore:
         self.chains = {disk: s.vm.chain(disk) for disk in DISKS}
         self.disks, self.argv = r.choice([DISKS, DISKS, DISKS, DISKS[:1], DISKS[1:]]), ["restore", f"vm@{number}"]
         self.choose_options(r)
-        self.old = dict(s.bytes)
         self.new = {**s.bytes, **{disk: point.bytes[disk] for disk in self.disks}}
         # The manual names reasons for a refusal only where the VM's images are no longer those of the point.
         self.may_refuse = bool(s.vm.unnamed) or any(self.chains[disk] != [point.images[disk]] for disk in DISKS)
@@ -55,6 +54,7 @@ class Restore:
     def run(self, faults):
         """Runs the command with each fault in turn and then without one, until it does not break off."""
         s, host, options, ending = self.s, self.s.any_host(self.r), [], "at once"
+        self.old, suspects = dict(s.bytes), set()
         for fault in [*faults, None]:
             result = s.backup(*self.argv, *options, host=host, fault=fault, may_fail=True)
             for other in s.site.hosts if s.vm.cib else []:
@@ -62,26 +62,28 @@ class Restore:
             if result.status == 0 or not result.hit:
                 break
             self.check_broken(s.site.other(host) if s.vm.cib else host)
-            host, options, ending = self.choose_successor(host, fault)
+            if fault.fault in ("kill", "outage") or fault.hit().startswith("cib"):
+                suspects.add(host)
+            host, options, ending = self.choose_successor(host, suspects)
         if result.status != 0:
             return self.check_refused(result.said, ending != "at once")
         s.count(f"restores finished {ending}")
         self.check_finished()
 
-    def choose_successor(self, host, fault):
+    def choose_successor(self, host, suspects):
         """Returns the host that repeats the command, more options, and words for that.
 
-        Another host cannot tell a restore from one that still runs, unless that has recorded its failure."""
-        s, other = self.s, self.s.site.other(host)
-        if not s.vm.cib or self.r.random() < 0.25:
-            return host, [], "on the same host"
-        if fault.fault not in ("kill", "outage") and not fault.hit().startswith("cib"):
-            return other, [], "on the other host"
+        A restore on one of the suspects may not have recorded its failure, and then seems to go on there."""
+        s = self.s
+        successor = s.site.other(host) if s.vm.cib and self.r.random() < 0.8 else host
+        words = "on the same host" if successor is host else "on the other host"
+        if s.site.other(successor) not in suspects:
+            return successor, [], words
         if self.r.random() < 0.3:
-            return other, ["--force"], "on the other host, with --force"
-        s.say(f"  {host.name} is fenced")
-        s.vm.cib.set_online(host, False)
-        return other, [], "on the other host, after a fence"
+            return successor, ["--force"], words + ", with --force"
+        s.say(f"  {s.site.other(successor).name} is fenced")
+        s.vm.cib.set_online(s.site.other(successor), False)
+        return successor, [], words + ", after a fence"
 
     def name_state(self, got, what):
         for name, state in ("old", self.old), ("restored", self.new):
@@ -153,3 +155,4 @@ def walk(s, r, wanted_faults):
                 put_back()
                 command.run([Fault("any", number, fault)])
         s.count("steps of restores walked through")
+    s.unlock()

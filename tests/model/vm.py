@@ -43,8 +43,9 @@ def set_disk(domain, target, image):
     for old in devices.findall(f"disk/target[@dev='{target}']/.."):
         devices.remove(old)
     disk = ET.SubElement(devices, "disk", type="block" if image.is_device else "file", device="disk")
+    # A raw image may come back as a file, whose size need not suit O_DIRECT.
     ET.SubElement(disk, "driver", name="qemu", type=image.format, discard="unmap",
-                  cache="none" if image.is_device else "writeback")
+                  cache="none" if image.is_device and image.format != "raw" else "writeback")
     ET.SubElement(disk, "source", {"dev" if image.is_device else "file": image.path})
     ET.SubElement(disk, "target", dev=target, bus="virtio")
 
@@ -182,6 +183,7 @@ class Vm:
             raise Wrong("tools", f"the agent's {action} fails on {host.name}: {said}")
 
     def note_running(self, host):
+        self.host.drop_caches()
         self.host, self.is_running = host or self.host, host is not None
         if self.cib:
             self.cib.record(host)
