@@ -162,6 +162,9 @@ class Sequence:
         if hit:
             host.wait_until_quiet()
             self.lockers.add(host)
+            for lock in self.locks():  # A lock that names no holder would expire only after a minute.
+                if lock.stat().st_size == 0:
+                    lock.unlink()
             self.count((argv[0], hit.split()[0], fault.fault))
         if status != 0 and not (may_fail or hit):
             raise Wrong("works", f"{argv[0]} fails: {said}")
@@ -169,10 +172,13 @@ class Sequence:
             raise Wrong("works", f"{argv[0]} has died of signal {-status}")
         return Result(status, said, hit)
 
+    def locks(self):
+        return list(Path(self.folder, "repository/locks").glob("[!.]*"))
+
     def unlock(self):
         """Only the host of a dead command can tell at once that its lock is stale."""
         for host in self.site.hosts:
-            if host in self.lockers and os.listdir(f"{self.folder}/repository/locks"):
+            if host in self.lockers and self.locks():
                 self.backup("unlock", host=host)
         self.lockers.clear()
 
