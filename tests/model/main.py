@@ -23,6 +23,7 @@ import os
 import random
 import sys
 import time
+import traceback
 from collections import Counter
 from contextlib import suppress
 from pathlib import Path
@@ -61,6 +62,8 @@ def play(seed, numbers, options, counts):
         for host in site.hosts:
             sequence.log += [f"QEMU's log on {host.name}: {line}" for line in host.qemu_complaints()]
         return sequence.log, played, wrong
+    except OSError:
+        return sequence.log, played, Wrong("tools", traceback.format_exc())
     finally:
         sequence.clear()
 

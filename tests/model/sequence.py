@@ -162,7 +162,7 @@ class Sequence:
         if hit:
             host.wait_until_quiet()
             self.lockers.add(host)
-            for lock in self.locks():  # A lock that names no holder would expire only after a minute.
+            for lock in self.locks():  # A lock that names no holder would expire only with its lease.
                 if lock.stat().st_size == 0:
                     lock.unlink()
             self.count((argv[0], hit.split()[0], fault.fault))

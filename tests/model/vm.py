@@ -114,6 +114,8 @@ class Vm:
 
     def backing_of(self, image):
         """Source: QEMU, docs/interop/qcow2.txt. The format of the backing file is in the extension 0xe2792aca."""
+        if not os.path.exists(self.file_of(image)):  # A forgotten definition may name an image that is gone.
+            return None
         with open(self.file_of(image), "rb") as file:
             header = file.read(4096)
         offset, size = int.from_bytes(header[8:16], "big"), int.from_bytes(header[16:20], "big")
