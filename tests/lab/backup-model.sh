@@ -29,7 +29,7 @@ lenient_schemas schemas
 export PATH=$VRMS_LAB_STAGE/usr/bin:$PATH VRMS_LIBEXECDIR=$VRMS_LAB_STAGE/usr/libexec/vrms LC_ALL=C.UTF-8 HOME=$work \
 	TMPDIR=$work LIBVIRT_DEFAULT_URI=qemu:///system PCMK_schema_directory=$work/schemas VRMS_MODEL_FAULTS=$work/faults.so
 unset CIB_file
-${CC:-cc} -shared -fPIC -o "$VRMS_MODEL_FAULTS" "$tests/model/faults.c" -ldl
+${CC:-cc} -shared -fPIC -o "$VRMS_MODEL_FAULTS" "$tests/fakes/step_faults.c" -ldl
 if [ $# -eq 0 ] && [ -n "${VRMS_SEED:-}" ]; then
 	set -- --seeds "$VRMS_SEED-$((VRMS_SEED + 59))"
 elif [ $# -eq 0 ]; then

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The steps of a command that can be disturbed, and the faults that faults.c causes at them."""
+"""The steps of a command that can be disturbed, and the faults that tests/fakes/step_faults.c causes at them."""
 from dataclasses import dataclass
 from pathlib import Path
 

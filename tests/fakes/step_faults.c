@@ -1,7 +1,7 @@
-/* faults.c - is preloaded into vrms-backup and its children, and disturbs one of their steps.
+/* step_faults.c - is preloaded into vrms-backup and its children, and disturbs one of their steps.
  *
  * A step is a call that changes something lasting.  The kinds of steps and the faults are described
- * in faults.py, which sets these variables:
+ * in tests/model/faults.py, which sets these variables:
  *
  *	VRMS_FAULT        "KIND NUMBER FAULT": the fault meets that step of this kind, counted from
  *1 VRMS_FAULT_STATE  a file of zeros, in which the processes count their steps together
