@@ -33,7 +33,7 @@ ${CC:-cc} -shared -fPIC -o "$VRMS_MODEL_FAULTS" "$tests/fakes/step_faults.c" -ld
 if [ $# -eq 0 ] && [ -n "${VRMS_SEED:-}" ]; then
 	set -- --seeds "$VRMS_SEED-$((VRMS_SEED + 59))"
 elif [ $# -eq 0 ]; then
-	set -- --seeds 11,27,46 --jobs 1 --expect "in a volume" --expect "in a device" --expect recoveries \
-		--expect "boots as" --expect "neither started nor backed up" --expect "on the other host"
+	set -- --seeds 11,27,46 --steps 1-12 --jobs 1 --expect "in a volume" --expect "in a device" \
+		--expect recoveries --expect "boots as" --expect "neither started nor backed up" --expect "on the other host"
 fi
 python3 -B "$tests/model/main.py" "$@"

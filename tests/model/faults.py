@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 from pathlib import Path
 
-# Each kind has about the largest number of such steps that a restore takes, up to which a random step is chosen.
+# Each kind has a guess at the number of such steps in a command, for the commands whose steps are not recorded first.
 KINDS = {
     "rename": 4,  # and links
     "unlink": 4,
@@ -37,6 +37,14 @@ class Fault:
     def choose(cls, r, kinds):
         kind = r.choice(kinds)
         return cls(kind, r.randint(1, r.choice([KINDS[kind], (KINDS[kind] + 1) // 2])), r.choice(faults_of(kind)))
+
+    @classmethod
+    def choose_among(cls, r, steps):
+        """Chooses one of the recorded steps, so that a rare kind is as likely as a common one. Locks count less."""
+        weights = [0.2 if "/locks" in step or " /run/" in step else 1 for step in steps]
+        kinds = [step.split()[0] for step in steps]
+        index = r.choices(range(len(steps)), [weight / kinds.count(kind) for weight, kind in zip(weights, kinds)])[0]
+        return cls(kinds[index], kinds[:index + 1].count(kinds[index]), r.choice(faults_of(kinds[index])))
 
     def __str__(self):
         return f"{self.kind} {self.number} {self.fault}"

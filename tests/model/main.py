@@ -112,13 +112,13 @@ def parse_options():
 
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--seeds", type=numbers, required=True, help="such as 1-300 or 4,17")
-    parser.add_argument("--steps", type=numbers, default="1-12", help="the steps of each seed to play; 0 for none")
+    parser.add_argument("--steps", type=numbers, default="1-10", help="the steps of each seed to play; 0 for none")
     parser.add_argument("--only", type=words, default=list(STEPS), help="kinds of steps: " + ", ".join(STEPS))
     parser.add_argument("--walk", type=words, nargs="?", const=FAULTS, metavar="FAULTS",
                         help=f"end with a restore whose every step meets each of these faults ({','.join(FAULTS)})")
     parser.add_argument("--expect", action="append", default=[], metavar="TEXT",
                         help="fail unless the summary counts something with this text")
-    parser.add_argument("--jobs", type=int, default=os.cpu_count(), help="how many seeds run side by side")
+    parser.add_argument("--jobs", type=int, default=os.cpu_count() + 1, help="how many seeds run side by side")
     parser.add_argument("--reduce", action="store_true", help="look for a shorter sequence that fails too")
     parser.add_argument("--verbose", action="store_true", help="print the sequences that pass, too")
     return parser.parse_args()

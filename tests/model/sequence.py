@@ -226,24 +226,28 @@ class Sequence:
 
     def save(self):
         """Saves all that a restore of the stopped VM can change. Returns a function that puts it back."""
-        copy = f"{self.site.folder}/saved"
+        copy, more = f"{self.site.folder}/saved", f"{self.site.folder}/saved-beside"
         shutil.rmtree(copy, ignore_errors=True)
         tool("cp", "-a", self.folder, copy)
-        tool("cp", "--sparse=always", *map(self.site.slot, DISKS), copy)
+        os.makedirs(more, exist_ok=True)
+        tool("cp", "--sparse=always", *map(self.site.slot, DISKS), more)
         defined = [host for host in self.site.hosts if host.virsh("list", "--all", "--name")]
         for host in defined:
-            Path(copy, f"{host.name}.xml").write_text(host.virsh("dumpxml", "--inactive", "vm"))
+            Path(more, f"{host.name}.xml").write_text(host.virsh("dumpxml", "--inactive", "vm"))
         model = dict(self.bytes), dict(self.points), dict(self.vm.unnamed), self.vm.host, len(self.log)
 
         def put_back():
-            self.clear()
-            tool("cp", "-a", copy, self.folder)
+            self.site.clear_hosts()
+            for path in sorted(Path(self.folder).rglob("*"), reverse=True):
+                if not Path(copy, path.relative_to(self.folder)).exists():
+                    (path.rmdir if path.is_dir() else path.unlink)()
+            tool("cp", "-a", f"{copy}/.", self.folder)  # An image keeps its inode, on which its next backup relies.
             for disk in DISKS:
-                tool("cp", "--sparse=always", f"{copy}/slot-{disk}", self.site.slot(disk))
+                tool("cp", "--sparse=always", f"{more}/slot-{disk}", self.site.slot(disk))
             for host in self.site.hosts:
                 host.drop_caches()
             for host in defined:
-                host.virsh("define", f"{copy}/{host.name}.xml")
+                host.virsh("define", f"{more}/{host.name}.xml")
             self.bytes, self.points, self.vm.unnamed = map(dict, model[:3])
             self.vm.host, self.vm.is_running = model[3], False
             del self.log[model[4]:]

@@ -43,13 +43,13 @@ class Restore:
             self.argv += [f"--disk={disk}={self.chains[disk][0 if how == 'top' else -1].path}" for disk in self.disks]
             self.argv += ["--define"] * (how == "bottom")
 
-    def choose_fault(self):
-        """Only kinds of steps that this restore is likely to take are chosen."""
-        images = [self.chains[disk][0] for disk in self.disks]
-        kinds = ["rename", "unlink", "sync", "write", "qemu-write", "qemu-write", "qemu-sync"]
-        kinds += ["cib", "cib"] if self.s.vm.cib else ["libvirt", "libvirt"]
-        kinds += ["libvirt"] * ("--define" in self.argv) + ["write"] * any(image.format == "raw" for image in images)
-        return Fault.choose(self.r, kinds)
+    def record(self):
+        """Runs the command once, and returns its steps and the function that has put the state back."""
+        put_back, recorder = self.s.save(), Fault()
+        self.s.backup(*self.argv, fault=recorder, may_fail=True)
+        steps = recorder.steps()
+        put_back()
+        return steps, put_back
 
     def run(self, faults):
         """Runs the command with each fault in turn and then without one, until it does not break off."""
@@ -141,15 +141,15 @@ class Restore:
 @step(12)
 def restore(s, r):
     command = Restore(s, r)
-    command.run([command.choose_fault() for _ in range(r.choice([1, 2, 2, 3]))])
+    steps = command.record()[0]
+    command.run([Fault.choose_among(r, steps) for _ in range(r.choice([0, 1, 1, 1, 1, 2, 2]))])
 
 
 def walk(s, r, wanted_faults):
     """Repeats one restore from the same state, once for each of its steps and each fault."""
-    command, recorder = Restore(s, r), Fault()
-    put_back = s.save()
-    command.run([recorder])
-    for number, name in enumerate(recorder.steps(), 1):
+    command = Restore(s, r)
+    steps, put_back = command.record()
+    for number, name in enumerate(steps, 1):
         for fault in faults_of(name.split()[0]):
             if fault in wanted_faults:
                 put_back()
