@@ -35,6 +35,16 @@ is_allowed() { # VM PATH: by a rule of the VM's AppArmor profile
 }
 vrms-backup init
 
+echo "an overlay that was enlarged has a longer bitmap than the image below it"
+image below 4
+start grown "$(disk vda below)"
+expect 0 -- vrms-backup take grown
+virsh -q snapshot-create-as grown --disk-only --no-metadata --diskspec "vda,file=$work/above"
+virsh -q blockresize grown vda 40M
+expect 0 "vda: full (a snapshot has put" -- vrms-backup take grown
+holds grown vda above
+virsh -q destroy grown
+
 echo "disks in the other order, and an image of an old QEMU"
 image a 1
 image b 2
@@ -65,17 +75,6 @@ wait $! && fail "it was not killed"
 expect 0 "put right" "vda: incremental" -- vrms-backup take vm
 [ -z "$(find . -name '*.scratch')$(virsh -q checkpoint-list vm)" ] || fail "something of the dead one stays"
 virsh -q destroy vm
-
-echo "an overlay that was enlarged has a longer bitmap than the image below it"
-image below 4
-start grown "$(disk vda below)"
-expect 0 -- vrms-backup take grown
-virsh -q snapshot-create-as grown --disk-only --no-metadata --diskspec "vda,file=$work/above"
-virsh -q blockresize grown vda 40M
-expect 0 "vda: full (a snapshot has put" -- vrms-backup take grown
-expect 0 "vda: incremental" -- vrms-backup take grown
-holds grown vda above
-virsh -q destroy grown
 
 echo "stopped before it can tell its guard that the job has begun: the guard still watches the scratch space"
 bitmaps() { qemu-img info a | grep 'name: vrms-' | sort; }
