@@ -41,7 +41,7 @@ class Fault:
     @classmethod
     def choose_among(cls, r, steps):
         """Chooses one of the recorded steps, so that a rare kind is as likely as a common one. Locks count less."""
-        weights = [0.2 if "/locks" in step or " /run/" in step else 1 for step in steps]
+        weights = [0.4 if "/locks" in step or " /run/" in step else 1 for step in steps]
         kinds = [step.split()[0] for step in steps]
         index = r.choices(range(len(steps)), [weight / kinds.count(kind) for weight, kind in zip(weights, kinds)])[0]
         return cls(kinds[index], kinds[:index + 1].count(kinds[index]), r.choice(faults_of(kinds[index])))
