@@ -155,8 +155,7 @@ void vrms_offsite_note_damage(const struct vrms_cli *cli, const struct vrms_repo
 		rc = vrms_offsite_bucket_open(&bucket, remote, cli->stop, &error);
 	}
 	if (rc == 0 && remote != NULL) {
-		rc =
-		    vrms_last_copies_find(&bucket, &(struct vrms_offsite_record){0}, &last, &error);
+		rc = vrms_last_copies_find(&bucket, NULL, &last, vrms_cli_warn, &error);
 	}
 	if (rc == 0) {
 		rc = vrms_offsite_mark_damage(&bucket, &last.rows[0].state, result->damages,

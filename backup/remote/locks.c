@@ -6,7 +6,11 @@
 
 #include "backup/repository/async_call.h"
 #include "common/alloc.h"
+#include "common/format.h"
 #include "common/progress.h"
+
+/* A copy that is dated so far ahead was stored under a wrong clock.  Readers use the same limit. */
+enum { AHEAD_MAX_S = 60 * 60 };
 
 struct extension {
 	const struct vrms_offsite_bucket *bucket;
@@ -27,8 +31,11 @@ static int extend_file(void *context, size_t index, struct vrms_error *error)
 	int rc = vrms_s3_extend(bucket->s3, file->path, file->id, extension->until_s, error);
 
 	if (vrms_s3_is_refusal(rc)) {
-		return vrms_s3_versions_find(&bucket->versions, file->path, file->id) != NULL ? -rc
-											      : 0;
+		bool is_gone =
+		    bucket->versions.count > 0 &&
+		    vrms_s3_versions_find(&bucket->versions, file->path, file->id) == NULL;
+
+		return is_gone ? 0 : -rc;
 	}
 	file->until_s = rc == 0 ? extension->until_s : file->until_s;
 	/* A server may fail for single objects.  After many failures it is taken to be down. */
@@ -52,6 +59,8 @@ void vrms_last_copies_done(struct vrms_last_copies *last)
 	for (size_t i = 0; i < last->count; i++) {
 		vrms_s3_state_done(&last->rows[i].state);
 	}
+	vrms_s3_state_done(&last->listed);
+	last->count = 0;
 }
 
 /* The record is believed before the server, because others can extend the lock of a state alone. */
@@ -87,14 +96,22 @@ static void add_older_files(const struct vrms_s3_versions *versions,
 
 int vrms_last_copies_find(const struct vrms_offsite_bucket *bucket,
 			  const struct vrms_offsite_record *record, struct vrms_last_copies *last,
-			  struct vrms_error *error)
+			  void (*warn)(const char *text), struct vrms_error *error)
 {
 	struct vrms_offsite_copies copies VRMS_CLEANUP(vrms_offsite_copies_done) = {0};
+	const struct vrms_offsite_record none = {0};
+	bool takes_unreadable = record != NULL;
 	size_t count;
+
+	record = record != NULL ? record : &none;
 	bool is_trusted = vrms_s3_versions_of(&bucket->versions, record->state, &count) == NULL;
-	bool has_others = false, is_whole = false;
+	bool has_own = false, has_others = false, is_whole = false;
 	int rc = vrms_offsite_copies_find(&bucket->versions, &copies, error);
 
+	for (size_t i = 0; i < copies.count; i++) {
+		(void)VRMS_ALLOCATED(
+		    vrms_s3_state_add(&last->listed, copies.rows[i].versions->key, 0));
+	}
 	for (size_t i = copies.count; i-- > 0 && !is_whole && last->count < 2;) {
 		const struct vrms_offsite_copy *copy = &copies.rows[i];
 		bool is_recorded = strcmp(copy->versions->key, record->state) == 0;
@@ -105,25 +122,56 @@ int vrms_last_copies_find(const struct vrms_offsite_bucket *bucket,
 			return number;
 		}
 		has_others |= number == -EEXIST;
+		has_own |= number >= 0 || is_recorded;
 		is_trusted |= is_recorded;
+		if (copy->time_ms / 1000 > vrms_s3_now_s(bucket->s3) + AHEAD_MAX_S) {
+			warn(vrms_format("%s is dated after the server's present time, so it does "
+					 "not count as the last copy",
+					 copy->versions->key)
+				 .text);
+			vrms_s3_state_done(&state);
+			continue;
+		}
 		is_whole =
 		    number >= 0 && is_trusted && vrms_offsite_is_whole(&bucket->versions, &state);
 		if (number >= 0 && (is_whole || last->count == 0)) {
 			*add_copy(bucket, record, &copy->versions[number], last) = state;
-		} else if (number < 0 && is_recorded) {
+		} else if (number < 0 && (is_recorded ||
+					  (takes_unreadable && is_trusted && number == -EBADMSG))) {
+			warn(vrms_format("%s cannot be read, so all older files count as its files",
+					 copy->versions->key)
+				 .text);
+			vrms_s3_state_done(&state);
 			add_older_files(&bucket->versions, copy,
 					add_copy(bucket, record, copy->versions, last));
 		} else {
 			vrms_s3_state_done(&state);
 		}
 	}
-	if (last->count == 0 && has_others) {
+	if (has_others && !has_own) {
+		vrms_last_copies_done(last);
 		return vrms_error_set(error, -EEXIST,
 				      "%s holds the copies of another repository; give this one "
 				      "another prefix in the url",
 				      vrms_s3_remote(bucket->s3)->url);
 	}
 	return rc;
+}
+
+void vrms_last_copies_recall(const struct vrms_offsite_bucket *bucket,
+			     struct vrms_offsite_record *record, struct vrms_last_copies *last)
+{
+	struct vrms_s3_version version = {.key = record->state,
+					  .id = record->state_id,
+					  .bytes = (uint64_t)record->state_bytes};
+	struct vrms_offsite_copy copy = {&version, 1};
+	struct vrms_s3_state state = {0};
+
+	snprintf(copy.name, sizeof(copy.name), "%.*s", VRMS_STATE_NAME_BYTES - 1, record->state);
+	if (bucket->s3 != NULL && record->state_bytes > 0 &&
+	    vrms_offsite_state_fetch(bucket->s3, &copy, &state, NULL) >= 0) {
+		*add_copy(bucket, record, &version, last) = state;
+	}
 }
 
 int vrms_last_copies_keep(const struct vrms_offsite_bucket *bucket, struct vrms_last_copies *last,

@@ -177,15 +177,18 @@ static int list_files(struct run *run, struct vrms_error *error)
 
 static int find_last_copies(struct run *run, struct vrms_error *error)
 {
-	int rc =
-	    vrms_offsite_bucket_open(&run->bucket, run->mirror->remote, run->mirror->stop, error);
+	const struct vrms_mirror *mirror = run->mirror;
+	int rc = vrms_offsite_bucket_open(&run->bucket, mirror->remote, mirror->stop, error);
 
-	return rc < 0 ? rc : vrms_last_copies_find(&run->bucket, &run->record, &run->last, error);
+	if (rc < 0) {
+		vrms_last_copies_recall(&run->bucket, &run->record, &run->last);
+		return rc;
+	}
+	return vrms_last_copies_find(&run->bucket, &run->record, &run->last, mirror->warn, error);
 }
 
 static int test_locks(struct run *run, struct vrms_error *error)
 {
-	const struct vrms_mirror *mirror = run->mirror;
 	struct vrms_s3 *s3 = run->bucket.s3;
 	/* The test's lock must outlast the test, whatever the remote's own is. */
 	int rc = vrms_s3_test_lock(s3, vrms_s3_now_s(s3) + 3600, error);
@@ -193,7 +196,7 @@ static int test_locks(struct run *run, struct vrms_error *error)
 	if (rc == 0) {
 		rc = vrms_s3_test_overflow(s3, &run->bucket.versions, error);
 	}
-	if (rc > 0 && !mirror->remote->allows_weak_locks) {
+	if (rc > 0 && !run->mirror->remote->allows_weak_locks) {
 		return vrms_error_set(
 		    error, -ENOLCK,
 		    "the server lets an intruder end the locks and delete the copy: upgrade the "
@@ -266,6 +269,8 @@ static int commit(struct run *run, int64_t until_s, struct vrms_error *error)
 	rc = vrms_s3_put(s3, key.text, &body, own_until_s, &id, error);
 	if (rc == 0) {
 		snprintf(run->record.state, sizeof(run->record.state), "%s", key.text);
+		snprintf(run->record.state_id, sizeof(run->record.state_id), "%s", id);
+		run->record.state_bytes = (int64_t)body.bytes;
 		run->record.until_s = run->result.until_s = until_s;
 		run->record.has_weak_locks = run->result.has_weak_locks;
 	}
@@ -366,18 +371,17 @@ static int prune(struct run *run, struct vrms_error *error)
 	const char *last_key =
 	    run->result.until_s > 0 ? run->record.state : last->rows[last->count > 1].key.text;
 	struct vrms_offsite_pruned pruned = {0};
-	int rc = vrms_offsite_prune(&run->bucket, last_key, &run->state, &pruned, error);
+	int rc = -EAGAIN;
 
-	if (rc == -EAGAIN) {
-		rc = vrms_offsite_prune(&run->bucket, last_key, &run->state, &pruned, error);
+	for (int attempt = 0; attempt < 2 && rc == -EAGAIN; attempt++) {
+		rc = vrms_offsite_prune(&run->bucket, last_key, &last->listed, &run->state, &pruned,
+					error);
 	}
 	run->result.removed_copies = pruned.copies;
 	run->result.freed_bytes = pruned.bytes;
-	if (rc < 0) {
-		return vrms_error_wrap(error, rc, "%spruning failed",
-				       run->result.until_s > 0 ? "the copy is complete, but " : "");
-	}
-	return 0;
+	const char *prefix = run->result.until_s > 0 ? "the copy is complete, but " : "";
+
+	return rc < 0 ? vrms_error_wrap(error, rc, "%spruning failed", prefix) : 0;
 }
 
 /* Runs a step that does not depend on the steps before it, whose result is `rc`.  The first failure
@@ -415,7 +419,7 @@ static int run_steps(struct run *run, struct vrms_error *error)
 	int rc = find_last_copies(run, error);
 
 	if (rc < 0) {
-		return rc;
+		return run->last.count > 0 ? run_anyway(run, keep_locks, rc, error) : rc;
 	}
 	run->is_keeping_refused = vrms_last_copies_keep(&run->bucket, &run->last, false, NULL) < 0;
 	rc = make_copy(run, error);

@@ -7,6 +7,7 @@
 
 #include "backup/policy/schedule_facts.h"
 #include "backup/repository/async_call.h"
+#include "common/word_list.h"
 
 /* Copies for the rules, from old to new.  They are added in front, so `rows` is filled from its
  * end. */
@@ -166,8 +167,9 @@ static int prune_copy(struct prune *prune, size_t index, bool is_judged, struct 
 }
 
 /* A state that the listing has missed would lose its files, and one with a wrong time would push
- * another out.  So a listing with other pages must have the same states. */
-static int check_states(const struct prune *prune, const char *last_key, struct vrms_error *error)
+ * another out.  So it must have the states of the earlier listings and of one with other pages. */
+static int check_states(const struct prune *prune, const char *last_key,
+			const struct vrms_s3_state *listed, struct vrms_error *error)
 {
 	struct vrms_s3_versions states VRMS_CLEANUP(vrms_s3_versions_done) = {0};
 	int rc = vrms_s3_list(prune->bucket->s3, VRMS_STATE_PREFIX, &states, error);
@@ -178,6 +180,16 @@ static int check_states(const struct prune *prune, const char *last_key, struct 
 	for (size_t i = 0; i < states.count; i++) {
 		is_same &= vrms_s3_versions_have(&prune->versions, &states.rows[i]);
 	}
+	for (size_t i = 0; i < listed->count; i++) {
+		is_same &=
+		    vrms_s3_versions_of(&prune->versions, listed->files[i].path, &count) != NULL;
+	}
+	for (size_t i = 0; i < prune->bucket->versions.count; i++) {
+		const char *key = prune->bucket->versions.rows[i].key;
+
+		is_same &= !vrms_starts_with(key, VRMS_STATE_PREFIX) ||
+			   vrms_s3_versions_of(&prune->versions, key, &count) != NULL;
+	}
 	if (rc == 0 && !is_same) {
 		return vrms_error_set(error, -EAGAIN, "the server's listings of the copies differ");
 	}
@@ -185,8 +197,8 @@ static int check_states(const struct prune *prune, const char *last_key, struct 
 }
 
 int vrms_offsite_prune(const struct vrms_offsite_bucket *bucket, const char *last_key,
-		       const struct vrms_s3_state *pending, struct vrms_offsite_pruned *ret_pruned,
-		       struct vrms_error *error)
+		       const struct vrms_s3_state *listed, const struct vrms_s3_state *pending,
+		       struct vrms_offsite_pruned *ret_pruned, struct vrms_error *error)
 {
 	static const int64_t no_rules[VRMS_KEEP_COUNT];
 	struct prune prune VRMS_CLEANUP(prune_done) = {.bucket = bucket};
@@ -197,7 +209,7 @@ int vrms_offsite_prune(const struct vrms_offsite_bucket *bucket, const char *las
 	int rc = vrms_offsite_list(bucket->s3, &prune.versions, error);
 
 	if (rc == 0) {
-		rc = check_states(&prune, last_key, error);
+		rc = check_states(&prune, last_key, listed, error);
 	}
 	if (rc == 0) {
 		rc = vrms_offsite_copies_find(&prune.versions, &prune.copies, error);

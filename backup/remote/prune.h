@@ -16,9 +16,11 @@ struct vrms_offsite_pruned {
  * server refuses to delete stays until a later call.  Without rules nothing is deleted.
  *
  * last_key: the rules judge this copy and the older ones.  It is "" if there is none.
+ * listed: its paths are the keys of states that an earlier listing had.  All must still be listed.
  * Returns an error at the end if a state cannot be read or an unlocked copy cannot be deleted. */
 VRMS_MUST_CHECK int vrms_offsite_prune(const struct vrms_offsite_bucket *bucket,
-				       const char *last_key, const struct vrms_s3_state *pending,
+				       const char *last_key, const struct vrms_s3_state *listed,
+				       const struct vrms_s3_state *pending,
 				       struct vrms_offsite_pruned *ret_pruned,
 				       struct vrms_error *error);
 

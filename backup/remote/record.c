@@ -29,11 +29,15 @@ int vrms_offsite_record_read(struct vrms_repository *repository,
 	    .until_s = vrms_field_int(own, "until_s"),
 	    .failed_s = vrms_field_int(own, "failed_s"),
 	    .has_weak_locks = vrms_field_true(own, "weak_locks"),
+	    .state_bytes = vrms_field_int(own, "state_bytes"),
 	};
 	snprintf(ret_record->state, sizeof(ret_record->state), "%s", vrms_field_text(own, "state"));
+	snprintf(ret_record->state_id, sizeof(ret_record->state_id), "%s",
+		 vrms_field_text(own, "state_id"));
 	snprintf(ret_record->failure, sizeof(ret_record->failure), "%s",
 		 vrms_field_text(own, "failure"));
 	vrms_utf8_mend(ret_record->state);
+	vrms_utf8_mend(ret_record->state_id);
 	vrms_utf8_mend(ret_record->failure);
 	vrms_utf8_mask_controls(ret_record->failure);
 	return 0;
@@ -47,10 +51,11 @@ int vrms_offsite_record_write(const struct vrms_store *notes,
 
 	vrms_utf8_mend(mended.failure);
 	json_auto_t *value =
-	    json_pack("{s:s,s:I,s:I,s:I,s:s,s:b,s:s}", "url", remote->url, "copied_s",
+	    json_pack("{s:s,s:I,s:I,s:I,s:s,s:b,s:s,s:s,s:I}", "url", remote->url, "copied_s",
 		      (json_int_t)record->copied_s, "until_s", (json_int_t)record->until_s,
 		      "failed_s", (json_int_t)record->failed_s, "failure", mended.failure,
-		      "weak_locks", record->has_weak_locks, "state", record->state);
+		      "weak_locks", record->has_weak_locks, "state", record->state, "state_id",
+		      record->state_id, "state_bytes", (json_int_t)record->state_bytes);
 
 	return vrms_document_write(notes, "record", NULL, value, error);
 }

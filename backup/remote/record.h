@@ -10,6 +10,7 @@
 #define VRMS_BACKUP_REMOTE_RECORD_H
 
 #include "backup/policy/policy.h"
+#include "backup/remote/s3_text.h"
 #include "backup/repository/repository.h"
 
 #define VRMS_REMOTES_PATH "remotes"
@@ -21,6 +22,8 @@ struct vrms_offsite_record {
 	int64_t failed_s;    /* An attempt failed then, and no copy has succeeded since. */
 	bool has_weak_locks; /* The server lets the credentials end the locks of that copy. */
 	char state[64];      /* This is the key of that copy's state, or "" in a record of 0.3. */
+	char state_id[VRMS_S3_TEXT_BYTES]; /* With its version and size, no listing is needed. */
+	int64_t state_bytes;
 	char failure[512];
 };
 

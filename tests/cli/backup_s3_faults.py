@@ -130,8 +130,7 @@ class Copies(unittest.TestCase):
             self.assertLessEqual(monthly | last, set(self.bucket.versions))
             if self.status == 0:
                 self.assertEqual(len(self.states()), 3)
-            if len(self.bucket.log) > 1:  # A copy can do nothing without its first listing.
-                self.assertGreaterEqual(self.days_locked(self.versions_of(self.states()[-1])), 30)
+            self.assertGreaterEqual(self.days_locked(self.versions_of(self.states()[-1])), 30)
 
     def test_a_wrong_byte_in_any_download_deletes_nothing(self):
         def garble(request):
@@ -303,6 +302,70 @@ class Copies(unittest.TestCase):
         self.first_copy()
         self.copy(60, busy_once)
         self.assertEqual(self.days_locked(self.versions_of(self.states()[-1])), 30)
+
+    def test_a_state_that_only_one_listing_has_loses_no_file(self):
+        def hide(request):
+            status, headers, body = self.bucket.answer(request)
+            if request.operation == "list" and len(self.asked("list", "")) != shown:
+                body = re.sub(f"<Version><Key>{state}<.*?</Version>".encode(), b"", body)
+            return status, headers, body
+
+        monthly, _ = self.two_months()
+        state = self.states()[0]
+        for shown in 1, 2:  # A copy that has sent files lists the bucket again before it prunes.
+            self.take()
+            self.assertIn("listings of the copies differ", self.copy(90 + shown, hide, 1))
+            self.assertLessEqual(monthly, set(self.bucket.versions))
+        self.copy(93)
+
+    def test_a_copy_from_the_future_is_named_and_displaces_no_other(self):
+        self.copy(0)
+        self.take()
+        self.copy(365)
+        real, future = self.states()
+        last = self.versions_of(real)
+        self.configure("keep_last = 1")
+        output = self.copy(50, self.refusing("put"), 1)
+        self.assertEqual(self.states(), [real, future])
+        self.assertEqual(self.days_locked(last), 30)
+        self.assertIn(f"{future} is dated after", output)
+        self.assertIn(f"{future} is dated after", self.copy(51))
+
+    def test_the_last_copy_stays_locked_while_listings_are_refused(self):
+        def refuse_a_lock_too(request):
+            return (self.refusing("list") if request.key == "" else self.refusing("put-lock", "index/"))(request)
+
+        last = self.first_copy()
+        self.take()
+        self.copy(1, self.refusing("put", "list-"), 1)  # The notes now lack files of the last copy.
+        for day in 20, 45:
+            self.copy(day, self.refusing("list"), 1)
+            self.assertEqual(self.days_locked(last), 30)
+        self.assertIn("cannot be locked again", self.copy(60, refuse_a_lock_too, 1))
+
+    def test_an_unreadable_copy_stays_locked_without_a_repository(self):
+        last = self.first_copy()
+        shutil.rmtree(self.repository)
+        output = self.copy(20, self.refusing("get", "list-", 404), 1)
+        self.assertEqual(self.days_locked(last), 30)
+        self.assertIn(f"{self.states()[0]} cannot be read", output)
+
+    def test_an_unreadable_state_does_not_open_the_bucket_to_another_repository(self):
+        last = self.first_copy()
+        self.copy(1)
+        shutil.rmtree(self.repository)
+        self.run_backup("init")
+        self.assertIn("another repository", self.copy(20, self.refusing("get", self.states()[1]), 1))
+        self.assertEqual(self.days_locked(last), 10)
+
+    def test_a_verify_marks_no_sound_file_because_of_an_unreadable_state(self):
+        self.first_copy()
+        self.copy(1)
+        first, second = self.states()
+        pack = self.largest("packs/")
+        pack.data = pack.data[:5000] + bytes(100) + pack.data[5100:]
+        self.copy(1, self.refusing("get", second), 1, ("verify", "-r", self.name, "--as-of", first))
+        self.assertEqual(len(self.bucket.find("damaged-")), 1)
 
     def test_a_renamed_remote_neither_sends_nor_downloads_a_pack(self):
         self.bucket.has_kms = True
