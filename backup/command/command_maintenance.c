@@ -95,8 +95,8 @@ int vrms_care_verify(const struct vrms_cli *cli, bool no_blocks, uint32_t again_
 								 : VRMS_STATUS_VERIFY,
 					   findings, error);
 	}
-	if (open.remote != NULL && verify.repository != NULL &&
-	    (findings > 0 || vrms_store_is_damage(rc))) {
+	if (open.remote != NULL && verify.repository != NULL && rc != -ECANCELED &&
+	    (findings > 0 || vrms_store_is_damage(rc) || rc == -ENOMEDIUM)) {
 		vrms_offsite_note_damage(cli, open.repository, &result);
 	}
 	if (rc < 0) {

@@ -211,7 +211,11 @@ static int64_t read_some(struct vrms_cache *cache, const struct vrms_cache_file 
 	cache->credit_bytes -= run.first == run.end ? (int64_t)size : 0;
 	pthread_mutex_unlock(&cache->lock);
 	if (run.first < run.end) {
-		return load(cache, file, run, ret_data, size, offset);
+		int64_t count = load(cache, file, run, ret_data, size, offset);
+
+		if (count != -EIO) { /* The unreadable bytes may lie outside the wanted ones. */
+			return count;
+		}
 	}
 	int rc = file->fetch(file->context, ret_data, size, offset);
 

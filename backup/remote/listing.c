@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "backup/remote/copies.h"
 #include "backup/repository/async_call.h"
@@ -97,6 +98,17 @@ struct marking {
 	atomic_int lost;
 };
 
+/* Returns 0 if a pack is archived or its table is unreadable, and otherwise 1 or an error.  No
+ * damaged block names such a pack if the index lacks it too. */
+static int has_end(struct vrms_s3 *s3, const struct vrms_s3_state_file *file,
+		   struct vrms_error *error)
+{
+	int rc = vrms_s3_get(s3, file->path, file->id, &(char){0}, MIN(file->bytes, 1),
+			     file->bytes - 1, error);
+
+	return rc == -ENOMEDIUM || rc == -EIO ? 0 : rc < 0 && !vrms_s3_is_refusal(rc) ? rc : 1;
+}
+
 static int mark_file(void *context, size_t index, struct vrms_error *error)
 {
 	struct marking *marking = context;
@@ -111,7 +123,8 @@ static int mark_file(void *context, size_t index, struct vrms_error *error)
 	const struct vrms_s3_version *version =
 	    vrms_s3_versions_find(versions, file->path, file->id);
 	bool is_suspect = file->is_damaged || !vrms_starts_with(file->path, "packs/");
-	int rc = is_suspect ? vrms_s3_has_digest(s3, version, file->md5, error) : 1;
+	int rc = is_suspect ? vrms_s3_has_digest(s3, version, file->md5, error)
+			    : has_end(s3, file, error);
 
 	if (rc != 0) {
 		return rc < 0 ? rc : 0;

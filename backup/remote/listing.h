@@ -44,7 +44,8 @@ bool vrms_offsite_is_whole(const struct vrms_s3_versions *versions,
 			   const struct vrms_s3_state *state);
 
 /* Compares a copy with the digests of what was sent: the packs of these damaged blocks,
- * and all files that are no packs.  It marks the versions that differ. Returns how many of those
+ * and all files that are no packs.  It marks the versions that differ, and all other packs whose
+ * last byte is archived or unreadable.  Returns how many of those
  * files the bucket has lost. */
 VRMS_MUST_CHECK int vrms_offsite_mark_damage(const struct vrms_offsite_bucket *bucket,
 					     struct vrms_s3_state *state,

@@ -19,6 +19,7 @@ enum {
 	DATA_CHUNKS = (1 << 30) / VRMS_CACHE_CHUNK_BYTES,
 	METADATA_CHUNKS = 64 * DATA_CHUNKS,
 	SMALL_BYTES = 512 << 10, /* Of a file that is no pack and no larger, most will be needed. */
+	FUTURE_S = 60 * 60, /* A copy that is dated so far ahead was stored under a wrong clock. */
 };
 
 struct file {
@@ -218,6 +219,26 @@ static int refuse_publish(void *context, const char *from, const char *to, struc
 	return refuse_change(context, to, error);
 }
 
+/* Returns the time of the last copy that is read by default.  A copy that is dated in the future
+ * may be older than all others, so it is read only if there is no other. */
+static int64_t default_as_of_s(struct vrms_offsite *remote,
+			       const struct vrms_offsite_copies *copies)
+{
+	int64_t limit_s = vrms_s3_now_s(remote->s3) + FUTURE_S;
+	const struct vrms_offsite_copy *last = &copies->rows[copies->count - 1];
+	struct vrms_error line;
+
+	if (last->time_ms / 1000 <= limit_s || copies->rows[0].time_ms / 1000 > limit_s) {
+		return INT64_MAX;
+	}
+	vrms_error_set(&line, 0,
+		       "copies that are dated after the server's present time are passed over "
+		       "(--as-of %s selects the last one)",
+		       last->name);
+	remote->warn(line.text);
+	return limit_s;
+}
+
 static int pick_copy(struct vrms_offsite *remote, const char *as_of, struct vrms_error *error)
 {
 	bool is_key = vrms_starts_with(as_of, VRMS_STATE_PREFIX);
@@ -240,6 +261,7 @@ static int pick_copy(struct vrms_offsite *remote, const char *as_of, struct vrms
 				      vrms_s3_remote(remote->s3)->url,
 				      is_key ? " of that name" : "");
 	}
+	as_of_s = as_of != NULL ? as_of_s : default_as_of_s(remote, &copies);
 	for (size_t i = copies.count; i-- > 0;) {
 		remote->time_s = copies.rows[i].time_ms / 1000;
 		if (remote->time_s > as_of_s) {
@@ -247,6 +269,10 @@ static int pick_copy(struct vrms_offsite *remote, const char *as_of, struct vrms
 		}
 		strcpy(remote->name, copies.rows[i].name);
 		rc = vrms_offsite_head_fetch(remote->s3, &copies.rows[i], &remote->state, error);
+		if (rc == -EBADMSG) { /* The download may have had a wrong byte. */
+			rc = vrms_offsite_head_fetch(remote->s3, &copies.rows[i], &remote->state,
+						     error);
+		}
 		if (rc < 0) {
 			return vrms_error_wrap(error, rc,
 					       "the copy of %s cannot be read (--as-of selects an "

@@ -15,7 +15,7 @@ struct vrms_offsite;
 struct vrms_offsite_request {
 	const struct vrms_policy_remote *settings;
 	/* A date selects the last copy up to that second, and a state's key selects that copy. NULL
-	 * selects the newest one. */
+	 * selects the newest one that is not dated in the server's future. */
 	const char *as_of;
 	const atomic_bool *stop; /* It may be NULL. */
 	/* A store's read returns only a number, so this function gets the reason of a failure. */

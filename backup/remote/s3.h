@@ -32,7 +32,7 @@ VRMS_MUST_CHECK int vrms_s3_get(struct vrms_s3 *s3, const char *key, const char 
 				size_t size, uint64_t offset, struct vrms_error *error);
 
 /* Downloads a version.  Returns 1 if it has this MD5 digest, and 0 if it has another one or the
- * server refuses to send it. */
+ * server refuses or is unable to send it. */
 VRMS_MUST_CHECK int vrms_s3_has_digest(struct vrms_s3 *s3, const struct vrms_s3_version *version,
 				       const uint8_t *md5, struct vrms_error *error);
 
@@ -57,7 +57,7 @@ VRMS_MUST_CHECK int vrms_s3_delete(struct vrms_s3 *s3, const char *key, const ch
 /* Returns true for a failure that concerns one object, so that requests for others may succeed. */
 static inline bool vrms_s3_is_refusal(int rc)
 {
-	return rc == -EACCES || rc == -ENOENT || rc == -EPROTO;
+	return rc == -EACCES || rc == -ENOENT || rc == -EPROTO || rc == -EIO || rc == -ENOMEDIUM;
 }
 
 #define VRMS_S3_LOCK_TEST_KEY "lock-test"

@@ -18,8 +18,11 @@
 #include "config.h"
 
 enum {
-	ATTEMPTS = 10,      /* Their pauses add up to about a minute. */
-	FIRST_ATTEMPTS = 3, /* A server that has never answered is more likely a wrong URL. */
+	ATTEMPTS = 10,       /* Their pauses add up to about a minute. */
+	FIRST_ATTEMPTS = 3,  /* A server that has never answered is more likely a wrong URL. */
+	DAMAGE_ATTEMPTS = 5, /* So many equal failures, within 3 s, show that a range is damaged. */
+	MORE_DAMAGE_ATTEMPTS = 2, /* Further damage needs only so many, without a pause. */
+	JUMP_MS = 5 * 60 * 1000,
 	OUTAGE_MS = 60 * 60 * 1000,
 	SILENT_MS = 5000, /* A shorter outage is not worth a message. */
 	PAUSE_MS_MIN = 200,
@@ -45,9 +48,13 @@ struct vrms_s3 {
 	atomic_bool has_warned;             /* of the present outage */
 	atomic_int_least64_t down_since_ms; /* It is 0 once a request has succeeded. */
 	int64_t paid_us; /* The bytes that were sent have used up the rate until this time. */
-	atomic_int_least64_t skew_s; /* The server's clock is so far ahead of the host's. */
-	pthread_mutex_t lock;        /* It protects paid_us and the idle handles. */
-	CURL *idle[IDLE_MAX];        /* They keep their connections open. */
+	/* The server's clock is so far ahead of the host's monotonic one.  Signatures follow the
+	 * last answer, and all else follows the last one that was believed. */
+	atomic_int_least64_t last_skew_ms, skew_ms;
+	atomic_bool has_damage;
+	char *_Atomic probe_url; /* This is the URL of the first download that has succeeded. */
+	pthread_mutex_t lock;    /* It protects paid_us and the idle handles. */
+	CURL *idle[IDLE_MAX];    /* They keep their connections open. */
 	size_t idle_count;
 };
 
@@ -57,8 +64,9 @@ struct attempt {
 	const struct vrms_s3_request *request;
 	struct vrms_s3_answer *answer;
 	uint64_t sent_bytes;
-	int rc;          /* A callback has failed with this error. */
-	bool is_passing; /* Another attempt may succeed. */
+	int rc;             /* A callback has failed with this error. */
+	bool is_passing;    /* Another attempt may succeed. */
+	bool is_unreadable; /* The server has failed as it does if its disk has damage. */
 	char problem[CURL_ERROR_SIZE];
 };
 
@@ -72,6 +80,7 @@ int vrms_s3_open(const struct vrms_policy_remote *remote, const atomic_bool *sto
 	}
 	s3->remote = *remote;
 	s3->stop = stop;
+	s3->skew_ms = s3->last_skew_ms = vrms_wall_ms() - vrms_now_ms();
 	pthread_mutex_init(&s3->lock, NULL);
 	int rc = vrms_policy_url_parse(remote->url, &s3->url, error);
 
@@ -100,6 +109,7 @@ void vrms_s3_close(struct vrms_s3 *s3)
 	}
 	pthread_mutex_destroy(&s3->lock);
 	explicit_bzero(&s3->credentials, sizeof(s3->credentials));
+	free(s3->probe_url);
 	free(s3);
 }
 
@@ -120,7 +130,7 @@ const char *vrms_s3_prefix(const struct vrms_s3 *s3)
 
 int64_t vrms_s3_now_s(const struct vrms_s3 *s3)
 {
-	return vrms_clock_date_s() + atomic_load(&s3->skew_s);
+	return (vrms_now_ms() + atomic_load(&s3->skew_ms)) / 1000;
 }
 
 void vrms_s3_answer_done(struct vrms_s3_answer *answer)
@@ -229,8 +239,9 @@ static struct curl_slist *make_headers(const struct attempt *attempt, const char
 	const struct vrms_s3 *s3 = attempt->s3;
 	char host[8 + sizeof(s3->url.host)], date[48], md5[48] = "content-md5:";
 	const char *headers[8] = {host, date, "x-amz-content-sha256:" PAYLOAD_HASH};
+	int64_t time_s = (vrms_now_ms() + atomic_load(&s3->last_skew_ms)) / 1000;
 	struct vrms_s3_signing signing = {
-	    &s3->credentials, s3->remote.region, vrms_s3_now_s(s3), request->method, path,
+	    &s3->credentials, s3->remote.region, time_s,      request->method, path,
 	    request->query,   headers,           PAYLOAD_HASH};
 	size_t count = 3;
 
@@ -301,6 +312,11 @@ static const char *header_of(CURL *curl, const char *name)
 		   : "";
 }
 
+static bool is_download(const struct vrms_s3_request *request)
+{
+	return request->key != NULL && request->answer_bytes_max > 0;
+}
+
 static int judge_transport(struct attempt *attempt, CURLcode code, struct vrms_error *error)
 {
 	if (attempt->rc < 0) {
@@ -309,6 +325,8 @@ static int judge_transport(struct attempt *attempt, CURLcode code, struct vrms_e
 	if (code == CURLE_ABORTED_BY_CALLBACK) {
 		return vrms_error_set(error, -ECANCELED, "stopped");
 	}
+	/* MinIO cuts a download short where it finds bit rot (its issue 19649). */
+	attempt->is_unreadable = code == CURLE_PARTIAL_FILE;
 	attempt->is_passing = code != CURLE_PEER_FAILED_VERIFICATION &&
 			      code != CURLE_SSL_CACERT_BADFILE && code != CURLE_URL_MALFORMAT;
 	return vrms_error_set(error, code == CURLE_OPERATION_TIMEDOUT ? -ETIMEDOUT : -ECOMM, "%s",
@@ -326,9 +344,7 @@ static int judge_answer(struct attempt *attempt, bool was_skewed, struct vrms_er
 
 	/* Amazon can send an error with the status 200, so its libraries look for one in each
 	 * answer but an object's content: _handle_200_error() in botocore. */
-	bool is_content = attempt->request->key != NULL && attempt->request->answer_bytes_max > 0;
-
-	if (status == 200 && !is_content && answer->size > 0 &&
+	if (status == 200 && !is_download(attempt->request) && answer->size > 0 &&
 	    memmem(answer->data, answer->size, "<Error>", strlen("<Error>")) != NULL) {
 		status = 500;
 	}
@@ -339,8 +355,13 @@ static int judge_answer(struct attempt *attempt, bool was_skewed, struct vrms_er
 
 	attempt->is_passing = status == 408 || status == 429 || (status >= 500 && status != 501) ||
 			      was_skewed || VRMS_WORD_LIST_HAS(passing, reason.code);
+	/* MinIO sends this code if the bit rot is at the beginning of the range. */
+	attempt->is_unreadable = strcmp(reason.code, "SlowDownRead") == 0;
 	return vrms_error_set(error,
-			      attempt->is_passing                       ? -ECOMM
+			      attempt->is_passing ? -ECOMM
+			      : strcmp(reason.code, "InvalidObjectState") == 0 &&
+				      is_download(attempt->request)
+				  ? -ENOMEDIUM
 			      : VRMS_WORD_LIST_HAS(absent, reason.code) ? -ENOENT
 									: -EACCES,
 			      "the server answers %ld%s%s%s%s", answer->status,
@@ -348,18 +369,26 @@ static int judge_answer(struct attempt *attempt, bool was_skewed, struct vrms_er
 			      reason.message[0] != '\0' ? ": " : "", reason.message);
 }
 
-/* Follows the server's clock.  Returns true if the request was signed with a time that was off by
- * more than a server tolerates, for which not every server has the same error code. */
+/* Follows the server's clock.  A lock cannot be shortened, so a date that jumps is believed only if
+ * it is the first one, or if the next answer or the host's clock agrees with it.
+ *
+ * Returns true if the request was signed with a time that was off by more than a server tolerates,
+ * for which not every server has the same error code. */
 static bool follow_clock(struct vrms_s3 *s3, const char *date)
 {
-	time_t server_s = curl_getdate(date, NULL);
+	int64_t server_ms = (int64_t)curl_getdate(date, NULL) * 1000;
+	int64_t skew_ms = server_ms - vrms_now_ms();
 
-	if (server_s <= 0) {
+	if (server_ms <= 0) {
 		return false;
 	}
-	int64_t skew_s = (int64_t)server_s - vrms_clock_date_s();
+	bool has_jumped = llabs(skew_ms - atomic_exchange(&s3->last_skew_ms, skew_ms)) > JUMP_MS;
 
-	return llabs(skew_s - atomic_exchange(&s3->skew_s, skew_s)) > 5 * 60;
+	if (!has_jumped || !atomic_load(&s3->has_answered) ||
+	    llabs(server_ms - vrms_wall_ms()) <= JUMP_MS) {
+		atomic_store(&s3->skew_ms, skew_ms);
+	}
+	return has_jumped;
 }
 
 static int perform(CURL *curl, struct attempt *attempt, struct vrms_error *error)
@@ -370,15 +399,15 @@ static int perform(CURL *curl, struct attempt *attempt, struct vrms_error *error
 	if (code != CURLE_OK) {
 		return judge_transport(attempt, code, error);
 	}
-	atomic_store(&attempt->s3->has_answered, true);
 	curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &answer->status);
 	snprintf(answer->version, sizeof(answer->version), "%s",
 		 header_of(curl, "x-amz-version-id"));
 	/* The date of a long answer is old by the time that it has arrived. */
-	return judge_answer(attempt,
-			    answer->size < ANSWER_BYTES_MIN &&
-				follow_clock(attempt->s3, header_of(curl, "Date")),
-			    error);
+	bool was_skewed =
+	    answer->size < ANSWER_BYTES_MIN && follow_clock(attempt->s3, header_of(curl, "Date"));
+
+	atomic_store(&attempt->s3->has_answered, true);
+	return judge_answer(attempt, was_skewed, error);
 }
 
 static int try_once(struct attempt *attempt, const char *path, const char *url,
@@ -440,11 +469,49 @@ static bool may_repeat(struct vrms_s3 *s3, int attempts, int64_t *since_ms, cons
 	return true;
 }
 
+/* Returns true if the server still sends the first byte of the first download. */
+static bool is_serving(struct vrms_s3 *s3)
+{
+	const char *url = atomic_load(&s3->probe_url);
+	struct vrms_s3_answer answer VRMS_CLEANUP(vrms_s3_answer_done) = {0};
+	char path[sizeof(struct vrms_s3_escaped)];
+
+	if (url == NULL) {
+		return false;
+	}
+	const char *start = strchr(url + strlen("https://"), '/'), *query = strchr(start, '?');
+	struct vrms_s3_request request = {"GET", "", query + 1, {"range:bytes=0-0"}, NULL, 1};
+
+	snprintf(path, sizeof(path), "%.*s", (int)(query - start), start);
+	return try_once(&(struct attempt){s3, &request, &answer}, path, url, NULL) == 0;
+}
+
+/* These failures of a download came in a row and at one byte, while the server sent other data. */
+struct failures {
+	int count;
+	size_t size;
+};
+
+static bool is_damaged(const struct attempt *attempt, struct failures *failures)
+{
+	struct vrms_s3 *s3 = attempt->s3;
+
+	if (!attempt->is_unreadable || !is_download(attempt->request) || !is_serving(s3)) {
+		failures->count = 0;
+		return false;
+	}
+	failures->count = attempt->answer->size == failures->size ? failures->count + 1 : 1;
+	failures->size = attempt->answer->size;
+	return failures->count >=
+	       (atomic_load(&s3->has_damage) ? MORE_DAMAGE_ATTEMPTS : DAMAGE_ATTEMPTS);
+}
+
 int vrms_s3_send(struct vrms_s3 *s3, const struct vrms_s3_request *request,
 		 struct vrms_s3_answer *ret_answer, struct vrms_error *error)
 {
 	char name[2 * VRMS_S3_TEXT_BYTES], *url VRMS_CLEANUP(vrms_freep) = NULL;
 	struct vrms_error why = {0};
+	struct failures failures = {0};
 	int64_t since_ms = 0;
 
 	snprintf(name, sizeof(name), "/%s%s%s%s", s3->url.bucket, request->key != NULL ? "/" : "",
@@ -468,13 +535,25 @@ int vrms_s3_send(struct vrms_s3 *s3, const struct vrms_s3_request *request,
 			if (atomic_exchange(&s3->has_warned, false)) {
 				tell(s3, "answers again", "");
 			}
+			if (is_download(request) &&
+			    atomic_compare_exchange_strong(&s3->probe_url, &(char *){NULL}, url)) {
+				url = NULL;
+			}
 			return 0;
+		}
+		if (is_damaged(&attempt, &failures)) {
+			atomic_store(&s3->has_damage, true);
+			atomic_store(&s3->down_since_ms, 0);
+			return vrms_error_set(error, -EIO, "the server cannot read %s: %s",
+					      path.text, why.text);
 		}
 		if (!attempt.is_passing || !may_repeat(s3, attempts, &since_ms, why.text)) {
 			return vrms_error_set(error, rc, "%s %s: %s", request->method, path.text,
 					      why.text);
 		}
-		pause_after(s3, attempts);
+		if (attempts > 1 || failures.count == 0 || !atomic_load(&s3->has_damage)) {
+			pause_after(s3, attempts);
+		}
 	}
 	return vrms_error_set(error, -ECANCELED, "stopped");
 }

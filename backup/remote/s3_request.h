@@ -66,7 +66,9 @@ void vrms_s3_answer_done(struct vrms_s3_answer *answer); /* accepts a zeroed one
  *
  * Returns -ENOENT if the key or version does not exist, -EACCES for any other refusal, -ETIMEDOUT
  * or -ECOMM if the server cannot be reached or stays busy, -EFBIG for too long an answer, or the
- * error of the body's `read`.  So no fault of the network counts as damage of the stored data. */
+ * error of the body's `read`.  So no fault of the network counts as damage of the stored data.
+ * A download returns -ENOMEDIUM if the object is archived, and -EIO if the server keeps failing at
+ * the same byte of it while it sends the first object that was downloaded, usually a state. */
 VRMS_MUST_CHECK int vrms_s3_send(struct vrms_s3 *s3, const struct vrms_s3_request *request,
 				 struct vrms_s3_answer *ret_answer, struct vrms_error *error);
 

@@ -461,6 +461,9 @@ int vrms_s3_state_part(struct vrms_s3 *s3, struct vrms_s3_state *state,
 		if (state->pages[i].rows.count == 0) {
 			rc = load_pages(s3, state, i, last, NULL, error);
 		}
+		if (rc == -EBADMSG) { /* The download may have had a wrong byte. */
+			rc = load_pages(s3, state, i, last, NULL, error);
+		}
 		if (rc == 0) {
 			rc = visit(&state->pages[i].rows, range);
 		}

@@ -149,7 +149,7 @@ static int decode_block(struct vrms_block_reader *reader, const struct vrms_bloc
 
 /* Reads and checks one copy.  ret_data has room for *raw_bytes; it must be exactly as long when
  * is_exact. */
-static int read_copy(struct vrms_block_reader *reader, const struct vrms_location *location,
+static int read_once(struct vrms_block_reader *reader, const struct vrms_location *location,
 		     bool is_exact, uint8_t *ret_data, uint32_t *raw_bytes,
 		     struct vrms_error *error)
 {
@@ -170,13 +170,31 @@ static int read_copy(struct vrms_block_reader *reader, const struct vrms_locatio
 	}
 	if (rc == 0) {
 		rc = decode_block(reader, &block, ret_data, error);
-		*raw_bytes = block.raw_bytes;
+		*raw_bytes = rc == 0 ? block.raw_bytes : *raw_bytes;
 	}
 	if (rc < 0) {
 		vrms_id_print(&pack.pack, text);
 		return vrms_error_wrap(error, rc, "pack %s", text);
 	}
 	return 0;
+}
+
+/* A download can have a wrong byte, so a bad record is fetched once more, past the cache. */
+static int read_copy(struct vrms_block_reader *reader, const struct vrms_location *location,
+		     bool is_exact, uint8_t *ret_data, uint32_t *raw_bytes,
+		     struct vrms_error *error)
+{
+	const struct vrms_pack_entry *entry = &location->entry;
+	uint64_t end = (uint64_t)entry->offset + VRMS_RECORD_HEADER_BYTES + entry->stored_bytes;
+	int rc = read_once(reader, location, is_exact, ret_data, raw_bytes, error);
+
+	if (rc != -EBADMSG || reader->distant == NULL ||
+	    entry->stored_bytes > VRMS_RECORD_BYTES_MAX) {
+		return rc;
+	}
+	vrms_error_clear(error);
+	rc = vrms_block_reader_prefetch(reader, location, end, error);
+	return rc < 0 ? rc : read_once(reader, location, is_exact, ret_data, raw_bytes, error);
 }
 
 int vrms_block_reader_check(struct vrms_block_reader *reader, const struct vrms_location *location,
@@ -230,6 +248,8 @@ static int find_copies(struct vrms_block_reader *reader, const struct vrms_want 
 	if (rc < 0) {
 		return rc;
 	}
+	/* No checksum covers one entry, and a wrong one in the cache may have spoiled the hint. */
+	copies->is_uncached = true;
 	rc = vrms_copies_find(reader->index, &want->name, copies);
 	if (rc < 0) {
 		return vrms_error_errno(error, rc, "index");
@@ -254,7 +274,7 @@ static int read_hinted(struct vrms_block_reader *reader, const struct vrms_want 
 		return rc;
 	}
 	rc = read_copy(reader, &hint, true, ret_data, &(uint32_t){want->raw_bytes}, &why);
-	if (rc < 0 && !is_bad_copy(rc) && rc != -EACCES) {
+	if (rc < 0 && !is_bad_copy(rc) && rc != -EACCES && rc != -ENOMEDIUM) {
 		return vrms_error_set(error, rc, "a block could not be read: %s", why.text);
 	}
 	return rc == 0;

@@ -188,5 +188,11 @@ int vrms_document_read(const struct vrms_store *store, const char *path,
 		return vrms_error_errno(error, rc, "%s", path);
 	}
 	rc = decode(master, path, bytes, size, ret_value, error);
+	if (rc == -EBADMSG && store->fetch != NULL) {
+		struct vrms_store uncached = vrms_store_uncached(store);
+
+		vrms_error_clear(error);
+		return vrms_document_read(&uncached, path, master, ret_value, error);
+	}
 	return rc < 0 ? vrms_error_wrap(error, rc, "%s", path) : 0;
 }

@@ -223,20 +223,34 @@ static int find_in(const struct vrms_index *index, const struct vrms_segment *se
 	return rc < 0 ? rc : (int)count;
 }
 
-int vrms_index_find(struct vrms_index *index, const struct vrms_name *name,
-		    struct vrms_location *ret_locations, size_t max)
+static int find(struct vrms_index *index, const struct vrms_name *name, bool is_uncached,
+		struct vrms_location *ret_locations, size_t max)
 {
+	struct vrms_store store = vrms_store_uncached(index->store);
 	size_t count = 0;
 	int rc = 0;
 
 	pthread_rwlock_rdlock(&index->lock);
 	/* New packs first: they are the ones most likely to be asked for. */
 	for (size_t i = index->segment_count; i-- > 0 && count < max && rc >= 0;) {
-		rc = find_in(index, index->segments[i], name, ret_locations + count, max - count);
+		struct vrms_segment uncached, *segment = index->segments[i];
+
+		if (is_uncached) {
+			uncached = *segment;
+			uncached.store = &store;
+			segment = &uncached;
+		}
+		rc = find_in(index, segment, name, ret_locations + count, max - count);
 		count += rc > 0 ? (size_t)rc : 0;
 	}
 	pthread_rwlock_unlock(&index->lock);
 	return rc < 0 ? rc : (int)count;
+}
+
+int vrms_index_find(struct vrms_index *index, const struct vrms_name *name,
+		    struct vrms_location *ret_locations, size_t max)
+{
+	return find(index, name, false, ret_locations, max);
 }
 
 void vrms_copies_done(struct vrms_copies *copies)
@@ -253,7 +267,7 @@ int vrms_copies_find(struct vrms_index *index, const struct vrms_name *name,
 	int count;
 
 	ret_copies->rows = ret_copies->few;
-	count = vrms_index_find(index, name, ret_copies->rows, max);
+	count = find(index, name, ret_copies->is_uncached, ret_copies->rows, max);
 	while (count == (int)max) {
 		struct vrms_location *rows;
 
@@ -264,7 +278,7 @@ int vrms_copies_find(struct vrms_index *index, const struct vrms_name *name,
 		}
 		vrms_copies_done(ret_copies);
 		ret_copies->rows = rows;
-		count = vrms_index_find(index, name, rows, max);
+		count = find(index, name, ret_copies->is_uncached, rows, max);
 	}
 	ret_copies->count = count > 0 ? (size_t)count : 0;
 	return count < 0 ? count : 0;

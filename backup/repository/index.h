@@ -36,6 +36,7 @@ struct vrms_copies {
 	struct vrms_location few[16];
 	struct vrms_location *rows;
 	size_t count;
+	bool is_uncached; /* The caller sets this to search a distant store past its cache. */
 };
 void vrms_copies_done(struct vrms_copies *copies); /* for VRMS_CLEANUP; accepts a zeroed one */
 /* Returns 0 or -errno.  ret_copies must be zeroed, and must not move. */

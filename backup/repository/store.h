@@ -44,7 +44,8 @@ struct vrms_store {
 	/* An existing file to read; -ENOENT when there is none. */
 	int (*open)(void *context, const char *path, void **ret_file, uint64_t *ret_bytes,
 		    struct vrms_error *error);
-	/* All of it or an error (-EBADMSG: the file ends before).  Safe from several threads. */
+	/* All of it or an error (-EBADMSG: the file ends before; -ENOMEDIUM: a distant store has
+	 * archived it, which is no damage).  Safe from several threads. */
 	int (*read)(void *file, void *buffer, size_t size, uint64_t offset);
 	/* Only a distant store has this.  It reads as `read` does, but exactly this range, and
 	 * keeps nothing.  It is for ranges that the caller has planned. */
@@ -72,6 +73,17 @@ struct vrms_store {
 static inline bool vrms_store_is_damage(int rc)
 {
 	return rc == -EBADMSG || rc == -EIO || rc == -EUCLEAN;
+}
+
+/* Returns a distant store as one that reads past its cache.  A download can have a wrong byte, so
+ * only a second one shows that the stored bytes are wrong. */
+static inline struct vrms_store vrms_store_uncached(const struct vrms_store *store)
+{
+	struct vrms_store uncached = *store;
+
+	uncached.read = store->fetch ?: store->read;
+	uncached.fetch = NULL;
+	return uncached;
 }
 
 struct vrms_store_posix;

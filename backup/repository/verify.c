@@ -221,7 +221,8 @@ static int check_pack(struct work *work, struct vrms_block_reader *reader, uint3
 	}
 	pthread_mutex_lock(&work->lock);
 	work->result.read_packs++;
-	if (vrms_store_is_damage(rc) || rc == -ENOENT) {
+	if (vrms_store_is_damage(rc) || rc == -ENOENT ||
+	    (rc == -ENOMEDIUM && vrms_repository_store(repository)->is_distant)) {
 		rc = lose_pack(work, row, text.text);
 	} else if (rc > 0) {
 		*VRMS_APPEND(work->result.verified, work->result.verified_count) = pack.pack;
@@ -500,10 +501,6 @@ int vrms_verify_run(const struct vrms_verify *verify, struct vrms_verify_result 
 	}
 	free(work.rows);
 	pthread_mutex_destroy(&work.lock);
-	if (rc < 0) {
-		vrms_verify_result_done(&work.result);
-	} else {
-		*ret_result = work.result;
-	}
+	*ret_result = work.result;
 	return rc;
 }

@@ -40,7 +40,8 @@ struct vrms_verify_result {
 
 void vrms_verify_result_done(struct vrms_verify_result *result); /* accepts a zeroed one */
 
-/* Reads packs, then sees whether every point still has all it needs. */
+/* Reads packs, then sees whether every point still has all it needs.  After a failure the
+ * result has the findings up to then, so the caller calls _done on it in every case. */
 VRMS_MUST_CHECK int vrms_verify_run(const struct vrms_verify *verify,
 				    struct vrms_verify_result *ret_result,
 				    struct vrms_error *error);

@@ -3,6 +3,7 @@
 SPDX-License-Identifier: GPL-2.0-or-later
 """
 import copy
+import email.utils
 import itertools
 import json
 import os
@@ -435,6 +436,123 @@ class Copies(unittest.TestCase):
         self.copy(first_day + 50)
         self.assertNotIn(old_state, self.states())
         self.assert_restores(disk)
+
+    def restore(self, fault, *options, status=0):
+        """Returns the output and the restored bytes."""
+        back = self.work / "back"
+        for path in self.work.glob("back*"):
+            if path.name != "backup.conf":
+                path.unlink()
+        output = self.copy(0, fault, status, ("restore", "vm", "-r", self.name, "--disk", "vda=back", *options))
+        return output, back.read_bytes() if back.exists() else None
+
+    def test_one_wrong_byte_in_any_download_of_a_restore_is_no_damage(self):
+        def garble(request):
+            status, headers, body = self.bucket.answer(request)
+            if request.key == key and len(self.asked("get", key)) == 1:
+                at = len(body) * eighths // 8
+                body = body[:at] + bytes([body[at] ^ 1]) + body[at + 1:]
+            return status, headers, body
+
+        self.copy(0)
+        self.assert_restores(self.disk)
+        for key in set(self.asked("get", "")):
+            for eighths in range(8) if key.startswith("index/") else (4,):
+                with self.subTest(key=key, eighths=eighths):
+                    self.assertTrue(self.restore(garble, "--salvage")[1] == self.disk)
+
+    def test_wrong_entries_in_a_download_of_a_large_index_lose_no_block(self):
+        def garble(request):
+            status, headers, body = self.bucket.answer(request)
+            if request.key == index.key and len(body) >= 16384:  # Only the cache fetches so much.
+                first = int(re.findall(r"\d+", request.headers["range"])[0])
+                body = spoiled[first:first + len(body)]
+            return status, headers, body
+
+        shutil.rmtree(self.repository)
+        self.run_backup("init", "--block-size", "4K")
+        (self.work / "disk").write_bytes(b"".join(b"%8d" % number * 512 for number in range(33000)))
+        self.run_backup("take", "other", "--image", "vda=raw:disk")
+        disk = self.take(8192)
+        self.copy(0)
+        index = self.largest("index/")
+        spoiled = index.data[:-33000 * 44] + bytes(33000 * 44 - 8) + index.data[-8:]
+        self.assertTrue(self.restore(garble, "--salvage")[1] == disk)
+
+    def test_a_copy_that_is_dated_in_the_future_is_read_only_by_name_or_for_lack_of_another(self):
+        self.copy(365)
+        [future] = self.states()
+        self.bucket.day = 0
+        self.assert_restores(self.disk)
+        disk = self.take()
+        self.copy(0)
+        output, restored = self.restore(None)
+        self.assertTrue(restored == disk)
+        self.assertIn("after the server's present time", output)
+        self.assert_restores(self.disk, "--as-of", future)
+
+    def test_a_range_that_the_server_cannot_read_is_damaged_and_sent_again(self):
+        def rot(request):
+            """MinIO sends what lies before the rotten part of its file, or an error if that is nothing."""
+            status, headers, body = self.bucket.answer(request)
+            if request.operation != "get" or request.query["versionId"] != pack.id:
+                return status, headers, body
+            first, last = map(int, re.findall(r"\d+", request.headers["range"]))
+            if first >= 310000 or last < 300000:
+                return status, headers, body
+            if first >= 300000:
+                return error(503, "SlowDownRead")
+            return status, {"content-length": len(body)}, body[:300000 - first]
+
+        disk = self.take(800000)
+        self.copy(0)
+        pack = self.largest("packs/")
+        output, restored = self.restore(rot, "--salvage", status=1)
+        self.assertEqual(re.findall(r"lost: (\d+) bytes", output), ["65536"])
+        self.assertLessEqual(sum(a != b for a, b in zip(disk, restored)), 65536)
+        self.assertIn("the bucket has lost 1 files", self.copy(0, rot, 1, ("verify", "-r", self.name)))
+        self.assertIn("sent 1 files", self.copy(0, rot))
+        self.assertTrue(self.restore(rot)[1] == disk)
+
+    def test_a_server_that_can_read_nothing_for_a_while_has_no_damage(self):
+        def fail(request):
+            is_down = 0 < len(self.asked("get", pack.key)) <= 5
+            return error(503, "SlowDownRead") if is_down else self.bucket.answer(request)
+
+        self.copy(0)
+        pack = self.largest("packs/")
+        output, restored = self.restore(fail, "--salvage")
+        self.assertTrue(restored == self.disk)
+        self.assertNotIn("cannot read", output)
+
+    def test_what_a_verify_finds_archived_is_sent_again_and_is_not_salvaged_as_zeros(self):
+        def archive(request):
+            is_archived = request.operation == "get" and request.query["versionId"] in archived
+            return error(403, "InvalidObjectState") if is_archived else self.bucket.answer(request)
+
+        self.copy(0)
+        for prefixes in ("packs/",), ("packs/", "index/"):
+            needed = self.versions_of(max(self.bucket.find("state-"), key=lambda row: row.time_s).key)
+            archived = {name for name in needed if self.bucket.versions[name].key.startswith(prefixes)}
+            output, restored = self.restore(archive, "--salvage", status=1)
+            self.assertIn("InvalidObjectState", output)
+            self.assertIsNone(restored)
+            self.assertIn(f"has lost {len(archived)} files", self.copy(0, archive, 1, ("verify", "-r", self.name)))
+            self.copy(0, archive)
+            self.assertTrue(self.restore(archive)[1] == self.disk)
+
+    def test_one_wrong_date_changes_no_lock(self):
+        def misdate(request):
+            status, headers, body = self.bucket.answer(request)
+            date = email.utils.formatdate(self.bucket.now_s() + 3650 * DAY_S, usegmt=True)
+            return status, {**headers, "date": date}, body
+
+        self.first_copy()
+        self.take()
+        for _ in self.in_turn(3, misdate, lambda request: len(self.bucket.log) > 1):
+            self.assertEqual(self.status, 0)
+            ends = [row.until_s for row in self.bucket.find() if row.mode == "COMPLIANCE"]
+            self.assertLess(max(ends), self.bucket.now_s() + 41 * DAY_S)
 
 
 unittest.main()

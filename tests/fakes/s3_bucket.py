@@ -144,9 +144,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
             bucket.log.append(request)
             status, headers, body = bucket.fault(request)
         self.send_response_only(status)
-        for name, value in {"date": email.utils.formatdate(bucket.now_s(), usegmt=True), **headers}.items():
+        usual = {"date": email.utils.formatdate(bucket.now_s(), usegmt=True), "content-length": len(body)}
+        for name, value in {**usual, **headers}.items():
             self.send_header(name, value)
-        self.send_header("content-length", len(body))
+        self.close_connection |= headers.get("content-length", 0) > len(body)
         self.end_headers()
         self.wfile.write(body)
 
