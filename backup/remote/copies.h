@@ -10,6 +10,9 @@
 
 enum { VRMS_STATE_NAME_BYTES = sizeof(VRMS_STATE_PREFIX "20261220T050000Z") };
 
+/* A copy that is dated further ahead was stored under a wrong clock. */
+enum { VRMS_STATE_AHEAD_S_MAX = 60 * 60 };
+
 /* The key of a state is its name, "-" and the hash of its content.  Anybody with the credentials
  * can add versions to a key, and MinIO even lets a client choose their times (the header
  * X-Minio-Source-Mtime).  The hash tells the true version from those. */

@@ -9,9 +9,6 @@
 #include "common/format.h"
 #include "common/progress.h"
 
-/* A copy that is dated so far ahead was stored under a wrong clock.  Readers use the same limit. */
-enum { AHEAD_MAX_S = 60 * 60 };
-
 struct extension {
 	const struct vrms_offsite_bucket *bucket;
 	struct vrms_s3_state *state;
@@ -124,7 +121,7 @@ int vrms_last_copies_find(const struct vrms_offsite_bucket *bucket,
 		has_others |= number == -EEXIST;
 		has_own |= number >= 0 || is_recorded;
 		is_trusted |= is_recorded;
-		if (copy->time_ms / 1000 > vrms_s3_now_s(bucket->s3) + AHEAD_MAX_S) {
+		if (copy->time_ms / 1000 > vrms_s3_now_s(bucket->s3) + VRMS_STATE_AHEAD_S_MAX) {
 			warn(vrms_format("%s is dated after the server's present time, so it does "
 					 "not count as the last copy",
 					 copy->versions->key)

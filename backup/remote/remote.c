@@ -19,7 +19,6 @@ enum {
 	DATA_CHUNKS = (1 << 30) / VRMS_CACHE_CHUNK_BYTES,
 	METADATA_CHUNKS = 64 * DATA_CHUNKS,
 	SMALL_BYTES = 512 << 10, /* Of a file that is no pack and no larger, most will be needed. */
-	FUTURE_S = 60 * 60, /* A copy that is dated so far ahead was stored under a wrong clock. */
 };
 
 struct file {
@@ -224,7 +223,7 @@ static int refuse_publish(void *context, const char *from, const char *to, struc
 static int64_t default_as_of_s(struct vrms_offsite *remote,
 			       const struct vrms_offsite_copies *copies)
 {
-	int64_t limit_s = vrms_s3_now_s(remote->s3) + FUTURE_S;
+	int64_t limit_s = vrms_s3_now_s(remote->s3) + VRMS_STATE_AHEAD_S_MAX;
 	const struct vrms_offsite_copy *last = &copies->rows[copies->count - 1];
 	struct vrms_error line;
 
