@@ -135,7 +135,9 @@ void vrms_cib_edit_pair(struct vrms_cib_edit *edit, xmlNode *resource, const cha
 		}
 	}
 	if (value[0] != '\0') {
-		set = set ?: vrms_xml_add(resource, sets, "id", id, "score", "INFINITY", NULL);
+		set = set
+			  ?: vrms_xml_add(resource, sets, "id", id, "score",
+					  must_override ? "INFINITY" : NULL, NULL);
 		edit->changed |= vrms_cib_set_nvpair(set, NULL, name, value);
 	} else if (pair != NULL) {
 		bool is_last = vrms_xml_has(set, "id", id) && xmlChildElementCount(set) == 1;
