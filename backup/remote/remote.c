@@ -12,6 +12,7 @@
 #include "backup/remote/cache.h"
 #include "backup/remote/copies.h"
 #include "common/array.h"
+#include "common/clock.h"
 #include "common/local_time.h"
 #include "common/word_list.h"
 
@@ -223,7 +224,9 @@ static int refuse_publish(void *context, const char *from, const char *to, struc
 static int64_t default_as_of_s(struct vrms_offsite *remote,
 			       const struct vrms_offsite_copies *copies)
 {
-	int64_t limit_s = vrms_s3_now_s(remote->s3) + VRMS_STATE_AHEAD_S_MAX;
+	/* The server's date comes from a single answer so far. */
+	int64_t limit_s =
+	    MAX(vrms_s3_now_s(remote->s3), vrms_clock_date_s()) + VRMS_STATE_AHEAD_S_MAX;
 	const struct vrms_offsite_copy *last = &copies->rows[copies->count - 1];
 	struct vrms_error line;
 

@@ -17,6 +17,9 @@
 #include "common/word_list.h"
 #include "config.h"
 
+#define FIRST_BYTE "range:bytes=0-0"
+#define LAST_BYTE  "range:bytes=-1"
+
 enum {
 	ATTEMPTS = 10,       /* Their pauses add up to about a minute. */
 	FIRST_ATTEMPTS = 3,  /* A server that has never answered is more likely a wrong URL. */
@@ -469,10 +472,9 @@ static bool may_repeat(struct vrms_s3 *s3, int attempts, int64_t *since_ms, cons
 	return true;
 }
 
-/* Returns true if the server still sends the first byte of the first download. */
-static bool is_serving(struct vrms_s3 *s3)
+/* Returns true if the server sends this byte of the version, whose URL may be NULL. */
+static bool is_serving(struct vrms_s3 *s3, const char *url, const char *range)
 {
-	const char *url = atomic_load(&s3->probe_url);
 	struct vrms_s3_answer answer VRMS_CLEANUP(vrms_s3_answer_done) = {0};
 	char path[sizeof(struct vrms_s3_escaped)];
 
@@ -480,7 +482,7 @@ static bool is_serving(struct vrms_s3 *s3)
 		return false;
 	}
 	const char *start = strchr(url + strlen("https://"), '/'), *query = strchr(start, '?');
-	struct vrms_s3_request request = {"GET", "", query + 1, {"range:bytes=0-0"}, NULL, 1};
+	struct vrms_s3_request request = {"GET", "", query + 1, {range}, NULL, 1};
 
 	snprintf(path, sizeof(path), "%.*s", (int)(query - start), start);
 	return try_once(&(struct attempt){s3, &request, &answer}, path, url, NULL) == 0;
@@ -489,21 +491,35 @@ static bool is_serving(struct vrms_s3 *s3)
 /* These failures of a download came in a row and at one byte, while the server sent other data. */
 struct failures {
 	int count;
+	int in_range; /* During the last so many of them, it sent a byte of the same version. */
 	size_t size;
 };
 
-static bool is_damaged(const struct attempt *attempt, struct failures *failures)
+/* Returns -EIO for a range that is damaged, -ENOMEDIUM for a version that stays out of reach, or 0.
+ * MinIO also answers SlowDownRead while too few drives of one erasure set are online
+ * (errErasureReadQuorum in its cmd/api-errors.go), so only a version that it serves has damage. */
+static int judge_failures(const struct attempt *attempt, const char *url, struct failures *failures)
 {
 	struct vrms_s3 *s3 = attempt->s3;
 
-	if (!attempt->is_unreadable || !is_download(attempt->request) || !is_serving(s3)) {
-		failures->count = 0;
-		return false;
+	if (!attempt->is_unreadable || !is_download(attempt->request) ||
+	    !is_serving(s3, atomic_load(&s3->probe_url), FIRST_BYTE)) {
+		*failures = (struct failures){0};
+		return 0;
 	}
-	failures->count = attempt->answer->size == failures->size ? failures->count + 1 : 1;
-	failures->size = attempt->answer->size;
-	return failures->count >=
-	       (atomic_load(&s3->has_damage) ? MORE_DAMAGE_ATTEMPTS : DAMAGE_ATTEMPTS);
+	if (attempt->answer->size != failures->size) {
+		*failures = (struct failures){.size = attempt->answer->size};
+	}
+	bool is_there = is_serving(s3, url, FIRST_BYTE) || is_serving(s3, url, LAST_BYTE);
+
+	failures->count++;
+	failures->in_range = is_there ? failures->in_range + 1 : 0;
+	if (failures->in_range >=
+	    (atomic_load(&s3->has_damage) ? MORE_DAMAGE_ATTEMPTS : DAMAGE_ATTEMPTS)) {
+		atomic_store(&s3->has_damage, true);
+		return -EIO;
+	}
+	return failures->count >= ATTEMPTS ? -ENOMEDIUM : 0;
 }
 
 int vrms_s3_send(struct vrms_s3 *s3, const struct vrms_s3_request *request,
@@ -541,17 +557,18 @@ int vrms_s3_send(struct vrms_s3 *s3, const struct vrms_s3_request *request,
 			}
 			return 0;
 		}
-		if (is_damaged(&attempt, &failures)) {
-			atomic_store(&s3->has_damage, true);
+		int lost = judge_failures(&attempt, url, &failures);
+
+		if (lost < 0) {
 			atomic_store(&s3->down_since_ms, 0);
-			return vrms_error_set(error, -EIO, "the server cannot read %s: %s",
+			return vrms_error_set(error, lost, "the server cannot read %s: %s",
 					      path.text, why.text);
 		}
 		if (!attempt.is_passing || !may_repeat(s3, attempts, &since_ms, why.text)) {
 			return vrms_error_set(error, rc, "%s %s: %s", request->method, path.text,
 					      why.text);
 		}
-		if (attempts > 1 || failures.count == 0 || !atomic_load(&s3->has_damage)) {
+		if (attempts > 1 || failures.in_range == 0 || !atomic_load(&s3->has_damage)) {
 			pause_after(s3, attempts);
 		}
 	}

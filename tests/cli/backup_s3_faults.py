@@ -514,16 +514,30 @@ class Copies(unittest.TestCase):
         self.assertIn("sent 1 files", self.copy(0, rot))
         self.assertTrue(self.restore(rot)[1] == disk)
 
-    def test_a_server_that_can_read_nothing_for_a_while_has_no_damage(self):
+    def test_a_server_that_can_read_nothing_or_one_pack_not_for_a_while_has_no_damage(self):
         def fail(request):
-            is_down = 0 < len(self.asked("get", pack.key)) <= 5
+            tries = [row for row in self.bucket.log
+                     if row.key == pack.key and row.headers["range"] not in ("bytes=0-0", "bytes=-1")]
+            is_down = 0 < len(tries) <= 5 and request.key.startswith(prefix)
             return error(503, "SlowDownRead") if is_down else self.bucket.answer(request)
 
         self.copy(0)
         pack = self.largest("packs/")
-        output, restored = self.restore(fail, "--salvage")
-        self.assertTrue(restored == self.disk)
-        self.assertNotIn("cannot read", output)
+        for prefix in "", pack.key:
+            output, restored = self.restore(fail, "--salvage")
+            self.assertTrue(restored == self.disk)
+            self.assertNotIn("cannot read", output)
+
+    def test_a_listing_with_a_past_date_hides_no_copy(self):
+        def misdate(request):
+            status, headers, body = self.bucket.answer(request)
+            date = email.utils.formatdate(time.time() - 2 * DAY_S, usegmt=True)
+            return status, {**headers, "date": date} if request.operation == "list" else headers, body
+
+        self.copy(-3)
+        disk = self.take()
+        self.copy(0)
+        self.assertTrue(self.restore(misdate)[1] == disk)
 
     def test_what_a_verify_finds_archived_is_sent_again_and_is_not_salvaged_as_zeros(self):
         def archive(request):

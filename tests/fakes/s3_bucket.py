@@ -112,6 +112,8 @@ class Bucket:
         if request.operation == "get":
             if version.storage_class != "STANDARD":
                 return error(403, "InvalidObjectState")
+            if request.headers["range"] == "bytes=-1":
+                return 206, {}, version.data[-1:]
             first, last = map(int, re.findall(r"\d+", request.headers["range"]))
             return 206, {}, version.data[first:last + 1]
         if request.operation == "get-lock":
