@@ -9,6 +9,7 @@
 #include "backup/command/restore_cluster.h"
 #include "common/file.h"
 #include "common/alloc.h"
+#include "hypervisor/overlay.h"
 
 /* Lists the disks of a definition that were restored, and returns their number.  When the VM is put
  * back as a whole, a disk that the definition has elsewhere is pointed at the restored image. */
@@ -101,10 +102,18 @@ static int amend(const struct vrms_restore_request *request, const struct vrms_k
 	return rc;
 }
 
-static void note_invalid_overlays(const struct vrms_restore_place *places, size_t count)
+static void retire_overlays(const struct vrms_restore_place *places, size_t count)
 {
 	for (const struct vrms_restore_place *place = places; place < places + count; place++) {
 		if (place->own_item != NULL && place->own_item->kind == VRMS_ITEM_BACKING) {
+			char link[VRMS_OVERLAY_LINK_BYTES];
+
+			if (place->owner->file !=
+			    NULL) { /* A device has its link beside that file. */
+				vrms_overlay_name_link(place->owner->file, place->own_item->target,
+						       link);
+				(void)unlink(link);
+			}
 			printf("the overlays of disk '%s' are no longer valid: move them to "
 			       "another directory before you start the VM\n",
 			       place->own_item->target);
@@ -134,6 +143,6 @@ int vrms_restore_amend(const struct vrms_restore_request *request,
 	if (rc < 0) {
 		return vrms_error_wrap(error, rc, "adapting the VM's definition");
 	}
-	note_invalid_overlays(places, count);
+	retire_overlays(places, count);
 	return 0;
 }

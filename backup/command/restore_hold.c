@@ -14,6 +14,7 @@
 #include "common/process.h"
 #include "common/word_list.h"
 #include "hypervisor/firmware_files.h"
+#include "hypervisor/overlay_record.h"
 #include "hypervisor/restore_record.h"
 #include "pacemaker/cib_change.h"
 #include "pacemaker/cib_edit.h"
@@ -64,6 +65,9 @@ static void describe_command(struct vrms_restore_hold *hold,
 
 		sum = vrms_checksum(text, strlen(text));
 		add_word(&hold->will_change, find_changed(request, place));
+		if (place->own_item != NULL && place->own_item->kind == VRMS_ITEM_BACKING) {
+			add_word(&hold->lowered, place->own_item->target);
+		}
 	}
 	hold->command = vrms_format("%016" PRIx64, sum);
 	VRMS_EACH_FIRMWARE_PART (part) {
@@ -191,6 +195,25 @@ static const char *own_value(const struct vrms_cib_edit *edit, const xmlNode *pr
 	return vrms_xml_get(vrms_cib_edit_own_pair(edit, primitive, sets, name), "value") ?: "";
 }
 
+/* The agent would take a restored device for the outdated image below these overlays. */
+static void forget_overlays(const struct vrms_restore_hold *hold, struct vrms_cib_edit *edit,
+			    xmlNode *primitive)
+{
+	char *old VRMS_CLEANUP(vrms_freep) =
+	    vrms_xstrdup(own_value(edit, primitive, "meta_attributes", VRMS_OVERLAY_ATTRIBUTE));
+	char *kept VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(strlen(old) + 2, 1);
+
+	for (char *rest = old, *entry; (entry = strtok_r(rest, " ", &rest)) != NULL;) {
+		const struct vrms_format target =
+		    vrms_format("%.*s", (int)strcspn(entry, ".="), entry);
+
+		if (!vrms_text_has_word(hold->lowered.text, ",", target.text)) {
+			strcat(strcat(kept, kept[0] != '\0' ? " " : ""), entry);
+		}
+	}
+	vrms_cib_edit_pair(edit, primitive, "meta_attributes", VRMS_OVERLAY_ATTRIBUTE, kept);
+}
+
 /* Both attributes change at once, or Pacemaker would restart a VM that has just been started. */
 static int edit_cib(void *context, const char *before, char **ret_after, struct vrms_error *error)
 {
@@ -222,6 +245,9 @@ static int edit_cib(void *context, const char *before, char **ret_after, struct 
 	if (found[0] == '\0' || sets_managed) {
 		hold->managed =
 		    vrms_format("%s", own_value(&edit, primitive, "meta_attributes", "is-managed"));
+	}
+	if (change->state == GONE && hold->has_begun && is_set(&hold->lowered)) {
+		forget_overlays(hold, &edit, primitive);
 	}
 	hold->in_cib = make_record(hold, change->state);
 	vrms_cib_edit_pair(&edit, primitive, "instance_attributes", VRMS_RESTORE_PARAM,

@@ -21,6 +21,7 @@ struct vrms_restore_hold {
 	struct vrms_format managed;
 	struct vrms_format changed;
 	struct vrms_format will_change; /* `changed` becomes this before the first change. */
+	struct vrms_format lowered;     /* the targets that get the image below their overlays */
 	bool is_in_libvirt;             /* libvirt's definition may have a record */
 	bool has_begun;                 /* This restore has begun to change the VM. */
 };

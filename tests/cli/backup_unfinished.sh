@@ -170,6 +170,16 @@ CIB_file=none expect 0 "vda: 2.0 MiB to $work/images/a.raw" -- vrms-backup resto
 echo '<node/>' >libvirt.xml
 domain web "$(file_disk vda images/a.raw)$(file_disk vdb images/moved.qcow2)" >web.xml
 
+echo "a restore to the image below an overlay ends the resource's record of that overlay"
+qemu-img create -q -f qcow2 -b moved.qcow2 -F qcow2 images/top.qcow2
+domain web "$(file_disk vda images/a.raw)$(file_disk vdb images/top.qcow2)" >web.xml
+cibadmin --modify --xml-text '<meta_attributes id="m"><nvpair id="v" name="vrms-overlays" value="vdb=/a vdbb=/b vdb.1=/c"/></meta_attributes>'
+ln -s images/top.qcow2 web.xml.vdb.vrms-overlay
+expect 0 "no longer valid" -- vrms-backup restore web --define --overwrite --disk vdb=images/moved.qcow2 --format qcow2
+expect 0 'value="vdbb=/b"' -- resource
+[ ! -L web.xml.vdb.vrms-overlay ] || fail "the link to the overlay stays"
+rm images/top.qcow2
+
 echo "a repeated command needs no --overwrite for the files that it has made itself"
 elsewhere=(vrms-backup restore web --define --cluster-config --output "$work/new")
 killed_at new/web-vdb.raw.vrms-partial "${elsewhere[@]}"
