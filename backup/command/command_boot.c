@@ -204,10 +204,7 @@ static int refuse_running(struct boot *boot, struct vrms_error *error)
 				      boot->name);
 	}
 	if (rc == 0) {
-		const char *in_cib = vrms_cluster_param(cluster, boot->name, VRMS_RESTORE_PARAM);
-
-		rc = vrms_restore_record_refuse(boot->name, in_cib ?: boot->restored_vm.record.text,
-						error);
+		rc = vrms_restore_record_refuse(boot->name, boot->restored_vm.record.text, error);
 	}
 	/* libvirt would go on with that, on the disks of today. */
 	if (rc == 0 && boot->restored_vm.has_memory) {

@@ -139,7 +139,14 @@ static int gather(void *context, const struct vrms_job_file **ret_files, size_t 
 	if (file->why.text[0] != '\0') {
 		vrms_cli_note(file->why.text);
 	}
-	if (rc == 0) { /* "virsh create" can start a VM that is half restored. */
+	/* "virsh create" can start a VM that is half restored.  One without a resource has the
+	 * record in its definition. */
+	for (size_t i = 0; file->text == NULL && i < file->files->count; i++) {
+		if (strcmp(file->files->rows[i].name, "domain.xml") == 0) {
+			file->record = vrms_restore_record_find(file->files->rows[i].data);
+		}
+	}
+	if (rc == 0) {
 		rc = vrms_restore_record_refuse(file->vm, file->record.text, error);
 	}
 	if (rc == 0 && file->text != NULL) {
@@ -170,10 +177,6 @@ static int add_definition(struct vrms_live *live, const struct vrms_domain_xml *
 	int rc = live != NULL ? vrms_live_xml(live, true, &xml, error)
 			      : vrms_stopped_read(vm->name, &xml, error);
 
-	if (rc == 0) {
-		rc =
-		    vrms_restore_record_refuse(vm->name, vrms_restore_record_find(xml).text, error);
-	}
 	if (rc < 0) {
 		return rc;
 	}

@@ -81,9 +81,10 @@ static void describe_command(struct vrms_restore_hold *hold,
 static int refuse_living(const struct vrms_restore_hold *hold, struct vrms_error *error)
 {
 	const struct vrms_cluster *cluster = hold->request->restored_vm->cluster;
-	const struct vrms_format host = vrms_restore_record_get(hold->earlier.text, "host");
-	pid_t pid = (pid_t)vrms_int_or(vrms_restore_record_get(hold->earlier.text, "pid").text, 1,
-				       INT32_MAX, 0);
+	const char *record = hold->request->restored_vm->record.text;
+	const struct vrms_format host = vrms_restore_record_get(record, "host");
+	pid_t pid =
+	    (pid_t)vrms_int_or(vrms_restore_record_get(record, "pid").text, 1, INT32_MAX, 0);
 
 	if (cluster != NULL && is_set(&host) &&
 	    strcmp(host.text, vrms_cluster_node(cluster)) != 0) {
@@ -115,11 +116,12 @@ static int refuse_incomplete(const struct vrms_restore_hold *hold, struct vrms_e
 	if (strcmp(both.text, hold->will_change.text) == 0) {
 		return 0;
 	}
-	return vrms_error_set(error, -EUCLEAN,
-			      "a restore from %s has broken off in '%s', and this one would not "
-			      "replace all of that: repeat that command first",
-			      vrms_restore_record_get(hold->earlier.text, "point").text,
-			      hold->changed.text);
+	return vrms_error_set(
+	    error, -EUCLEAN,
+	    "a restore from %s has broken off in '%s', and this one would not "
+	    "replace all of that: repeat that command first",
+	    vrms_restore_record_get(hold->request->restored_vm->record.text, "point").text,
+	    hold->changed.text);
 }
 
 int vrms_restore_hold_plan(struct vrms_restore_hold *hold,
@@ -131,11 +133,11 @@ int vrms_restore_hold_plan(struct vrms_restore_hold *hold,
 
 	hold->request = request;
 	hold->resource = vrms_format("%s", vrms_cluster_resource(vm->cluster, vm->vm) ?: "");
-	hold->in_cib =
-	    vrms_format("%s", vrms_cluster_param(vm->cluster, vm->vm, VRMS_RESTORE_PARAM) ?: "");
-	hold->earlier = is_set(&hold->in_cib) ? hold->in_cib : vm->record;
+	if (is_set(&hold->resource)) {
+		hold->in_cib = vm->record;
+	}
 	hold->managed = vrms_restore_record_get(hold->in_cib.text, "managed");
-	hold->changed = vrms_restore_record_get(hold->earlier.text, "changed");
+	hold->changed = vrms_restore_record_get(vm->record.text, "changed");
 	describe_command(hold, places, count);
 	int rc = request->cli->force ? 0 : refuse_living(hold, error);
 
@@ -145,7 +147,7 @@ int vrms_restore_hold_plan(struct vrms_restore_hold *hold,
 	if (rc < 0) {
 		return rc;
 	}
-	return strcmp(vrms_restore_record_get(hold->earlier.text, "command").text,
+	return strcmp(vrms_restore_record_get(vm->record.text, "command").text,
 		      hold->command.text) == 0;
 }
 
@@ -367,7 +369,7 @@ int vrms_restore_hold_begin(struct vrms_restore_hold *hold, struct vrms_error *e
 	if (rc == 0) {
 		return 0;
 	}
-	hold->is_in_libvirt = is_set(&vm->record);
+	hold->is_in_libvirt = false;
 	/* libvirt may no longer accept the definition that is going to be replaced. */
 	return hold->request->cli->define ? 0 : rc;
 }

@@ -15,7 +15,6 @@
 struct vrms_restore_hold {
 	const struct vrms_restore_request *request;
 	struct vrms_format resource; /* its id, or "" */
-	struct vrms_format earlier;  /* the record of a restore that has broken off, or "" */
 	struct vrms_format in_cib;   /* the record that the resource has now, or "" */
 	struct vrms_format command;  /* These three are values for the record. */
 	struct vrms_format managed;

@@ -90,6 +90,13 @@ int vrms_restored_vm_probe(struct vrms_restored_vm *restored_vm, struct vrms_err
 	}
 	restored_vm->known.is_forced = restored_vm->is_forced;
 	rc = ask_libvirt(restored_vm, error);
+	/* Another host may have finished the restore that has left a record in this libvirt. */
+	if (vrms_cluster_resource(restored_vm->cluster, restored_vm->vm) != NULL) {
+		const char *in_cib =
+		    vrms_cluster_param(restored_vm->cluster, restored_vm->vm, VRMS_RESTORE_PARAM);
+
+		restored_vm->record = vrms_format("%s", in_cib ?: "");
+	}
 	/* The resource agents start VMs as transient domains, so libvirt does not know a cluster's
 	 * VM while it is off. */
 	if (restored_vm->old_xml == NULL && find_old(restored_vm) != NULL) {

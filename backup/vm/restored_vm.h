@@ -43,7 +43,7 @@ struct vrms_restored_vm {
 	char *saved;        /* the definition in the point, unless the caller has set another */
 	struct vrms_domain_xml *saved_parsed;
 	char *old_xml;                   /* the old VM's definition, or NULL */
-	struct vrms_format record;       /* of a restore, which was taken out of old_xml */
+	struct vrms_format record;       /* of its unfinished restore, which old_xml lacks */
 	struct vrms_domain_xml *old;     /* old_xml, parsed */
 	bool is_active, has_memory;      /* the old VM runs, or has a managed save image */
 	char uuid[VRMS_UUID_TEXT_BYTES]; /* of the restored VM */

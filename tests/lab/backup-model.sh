@@ -1,7 +1,7 @@
 #!/bin/bash
 # Random sequences of writes, resizes, snapshots, moves between two hosts, backups, boots, recoveries and restores that
 # break off keep every byte.  tests/model/main.py has the facts and the options, to which the arguments are passed on.
-# Without arguments it plays three fixed seeds, or the 60 that begin at VRMS_SEED.
+# Without arguments it plays four fixed seeds, or the 60 that begin at VRMS_SEED.
 # SPDX-License-Identifier: GPL-2.0-or-later
 set -eu
 tests=$(dirname "$(realpath "$0")")/..
@@ -33,7 +33,7 @@ ${CC:-cc} -shared -fPIC -o "$VRMS_MODEL_FAULTS" "$tests/fakes/step_faults.c" -ld
 if [ $# -eq 0 ] && [ -n "${VRMS_SEED:-}" ]; then
 	set -- --seeds "$VRMS_SEED-$((VRMS_SEED + 59))"
 elif [ $# -eq 0 ]; then
-	set -- --seeds 11,27,46 --steps 1-12 --jobs 1 --expect "in a volume" --expect "in a device" \
+	set -- --seeds 11,27,46,196 --steps 1-12 --jobs 1 --expect "in a volume" --expect "in a device" \
 		--expect recoveries --expect "boots as" --expect "neither started nor backed up" --expect "on the other host"
 fi
 python3 -B "$tests/model/main.py" "$@"
