@@ -113,8 +113,8 @@ static int write_beside(struct vrms_restore_job *job, struct vrms_restore_place 
 	}
 	rc = place->is_resumed ? vrms_restore_update(&restore, place, error)
 			       : write_disk(job, place, error);
-	vrms_differences_done(
-	    &place->differences); /* From now on it is a new file like any other. */
+	/* From now on it is a new file like any other. */
+	vrms_differences_done(&place->differences);
 	return rc;
 }
 

@@ -399,6 +399,7 @@ static int copy_point(struct run *run, const struct vrms_point *point, const cha
 	}
 	vrms_session_close(run->session);
 	run->session = NULL;
+	run->building = NULL;
 	if (rc == 0) {
 		(void)!store->remove(store->context, run->unfinished_path, NULL);
 		*ret_there = there;
