@@ -71,8 +71,8 @@ int vrms_seen_load(const char *path, struct vrms_seen *ret_seen, struct vrms_err
 	return rc < 0 ? vrms_error_wrap(error, rc, "%s", path) : 0;
 }
 
-int64_t vrms_seen_unchanged_ms(const struct vrms_seen *seen, uint32_t node_id, uint64_t sequence,
-			       int64_t now_ms, int64_t young_ms)
+int64_t vrms_seen_since_ms(const struct vrms_seen *seen, uint32_t node_id, uint64_t sequence,
+			   int64_t now_ms, int64_t young_ms)
 {
 	if (seen->read_ms < 0 || now_ms < seen->read_ms || now_ms - seen->read_ms > young_ms) {
 		return -1;
@@ -82,8 +82,7 @@ int64_t vrms_seen_unchanged_ms(const struct vrms_seen *seen, uint32_t node_id, u
 
 		if (row->node_id != 0 && row->node_id == node_id && row->sequence == sequence &&
 		    row->changed_ms >= 0 && row->changed_ms <= seen->read_ms) {
-			/* Up to the daemon's last look: later it may have changed again. */
-			return seen->read_ms - row->changed_ms;
+			return row->changed_ms;
 		}
 	}
 	return -1;

@@ -47,11 +47,12 @@ VRMS_MUST_CHECK int vrms_seen_decode(const uint8_t bytes[VRMS_SEEN_BYTES],
 VRMS_MUST_CHECK int vrms_seen_load(const char *path, struct vrms_seen *ret_seen,
 				   struct vrms_error *error);
 
-/* For how long the daemon has seen this sequence of this node unchanged, in ms.
+/* Returns the time at which the daemon first saw this sequence of this node.  A sequence only
+ * grows, so a reader that still finds it knows that no heartbeat has arrived since.
  *
  * -1: unknown: no such row, another sequence, or the daemon's last look is older than young_ms.
  */
-int64_t vrms_seen_unchanged_ms(const struct vrms_seen *seen, uint32_t node_id, uint64_t sequence,
-			       int64_t now_ms, int64_t young_ms);
+int64_t vrms_seen_since_ms(const struct vrms_seen *seen, uint32_t node_id, uint64_t sequence,
+			   int64_t now_ms, int64_t young_ms);
 
 #endif

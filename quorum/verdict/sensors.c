@@ -45,17 +45,18 @@ static void update_slot(const struct vrms_sensors_config *config, const struct v
 			int64_t read_ms, struct vrms_observed_slot *slot)
 {
 	struct vrms_seen cache;
-	int64_t known_ms = vrms_seen_load(config->seen_path, &cache, NULL) < 0
+	int64_t since_ms = vrms_seen_load(config->seen_path, &cache, NULL) < 0
 			       ? -1
-			       : vrms_seen_unchanged_ms(&cache, beat->node_id, beat->sequence,
-							vrms_now_ms(), 2 * beat->interval_ms);
+			       : vrms_seen_since_ms(&cache, beat->node_id, beat->sequence,
+						    vrms_now_ms(), 2 * beat->interval_ms);
 
 	if (slot->changed_ms == 0 || beat->sequence != slot->beat.sequence) {
 		slot->has_beaten = slot->changed_ms != 0;
 		slot->changed_ms = vrms_now_ms();
 	}
 	slot->beat = *beat;
-	slot->unchanged_ms = MAX(MAX(known_ms, 0), read_ms - slot->changed_ms);
+	since_ms = since_ms < 0 ? slot->changed_ms : MIN(since_ms, slot->changed_ms);
+	slot->unchanged_ms = MAX(read_ms - since_ms, 0);
 }
 
 /* Returns PENDING when the node's slot may be one that was read in the middle of a write. */
@@ -119,6 +120,18 @@ static int read_remote(const struct vrms_sensors *sensors, struct vrms_beat_area
 	return 0;
 }
 
+/* A silence counts in whole intervals of the heartbeat, so a read follows the end of each one. */
+static int64_t choose_pause_ms(const struct vrms_sensors_config *config,
+			       const struct vrms_observed_slot *target)
+{
+	int64_t interval_ms = MAX(target->beat.interval_ms, POLL_MS);
+
+	if (config->remote != NULL) {
+		return REMOTE_POLL_MS;
+	}
+	return MIN(POLL_MS, interval_ms - target->unchanged_ms % interval_ms);
+}
+
 /* Returns when the area cannot be read. */
 static void poll_beats(const struct vrms_sensors *sensors, int fd)
 {
@@ -128,7 +141,7 @@ static void poll_beats(const struct vrms_sensors *sensors, int fd)
 	struct vrms_error error = {""};
 	int rc = vrms_beat_area_open(config->device, config->cluster, false, &area, &error);
 
-	for (; rc == 0; vrms_sleep_ms(config->remote != NULL ? REMOTE_POLL_MS : POLL_MS)) {
+	for (; rc == 0; vrms_sleep_ms(choose_pause_ms(config, &observation.target))) {
 		observation.begin_ms = vrms_now_ms();
 		if ((config->remote != NULL ? read_remote : read_ring)(sensors, area, &observation,
 								       &error) < 0) {

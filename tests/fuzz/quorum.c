@@ -68,8 +68,7 @@ FUZZ(heartbeat)
 	}
 	seal(cache, sizeof(cache), in);
 	if (fuzz_ok(vrms_seen_decode(cache, &seen, &fuzz_error))) {
-		vrms_seen_unchanged_ms(&seen, seen.rows[0].node_id, seen.rows[0].sequence, 1000,
-				       500);
+		vrms_seen_since_ms(&seen, seen.rows[0].node_id, seen.rows[0].sequence, 1000, 500);
 	}
 }
 

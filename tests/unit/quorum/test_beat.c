@@ -307,10 +307,10 @@ START_TEST(old_knowledge_and_other_sequences_say_nothing)
 	static const struct vrms_seen seen = {
 	    .read_ms = 5000, .rows[2] = {.node_id = 3, .sequence = 9, .changed_ms = 4400}};
 
-	ck_assert_int_eq(vrms_seen_unchanged_ms(&seen, 3, 9, 5100, 300), 600);
-	ck_assert_int_eq(vrms_seen_unchanged_ms(&seen, 3, 9, 5301, 300), -1);
-	ck_assert_int_eq(vrms_seen_unchanged_ms(&seen, 3, 10, 5100, 300), -1);
-	ck_assert_int_eq(vrms_seen_unchanged_ms(&seen, 4, 9, 5100, 300), -1);
+	ck_assert_int_eq(vrms_seen_since_ms(&seen, 3, 9, 5100, 300), 4400);
+	ck_assert_int_eq(vrms_seen_since_ms(&seen, 3, 9, 5301, 300), -1);
+	ck_assert_int_eq(vrms_seen_since_ms(&seen, 3, 10, 5100, 300), -1);
+	ck_assert_int_eq(vrms_seen_since_ms(&seen, 4, 9, 5100, 300), -1);
 }
 END_TEST
 

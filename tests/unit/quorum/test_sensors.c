@@ -158,6 +158,28 @@ START_TEST(what_the_daemon_knows_saves_the_wait)
 }
 END_TEST
 
+START_TEST(the_silence_counts_until_the_agents_own_read)
+{
+	const struct vrms_beats_observation *beats;
+	uint8_t bytes[VRMS_SEEN_BYTES];
+
+	make_area("own");
+	beat_once(7);
+	int64_t since_ms = vrms_now_ms() - 5000;
+	const struct vrms_seen seen = {vrms_now_ms() - 10, .rows[1] = {2, 7, since_ms}};
+
+	vrms_seen_encode(&seen, bytes);
+	ck_assert_int_eq(vrms_file_write(seen_path, bytes, sizeof(bytes), 0600, NULL), 0);
+	struct vrms_sensors *sensors VRMS_CLEANUP(vrms_sensors_freep) = start(area);
+
+	do {
+		beats = &observe(sensors, 100)->beats;
+	} while (beats->state == VRMS_BEAT_PENDING);
+	ck_assert_int_eq(beats->target.unchanged_ms, beats->begin_ms - since_ms);
+	remove_area();
+}
+END_TEST
+
 START_TEST(a_beating_target_takes_the_grace_and_no_more)
 {
 	make_area("alive");
@@ -251,8 +273,8 @@ START_TEST(no_child_outlives_the_sensors)
 END_TEST
 
 UNIT_MAIN("quorum_sensors", a_beat_that_stopped_is_silent_after_four_intervals,
-	  what_the_daemon_knows_saves_the_wait, a_beating_target_takes_the_grace_and_no_more,
-	  an_area_that_is_not_there_delays_nothing, storage_that_hangs_delays_by_the_read_timeout,
-	  a_node_without_a_slot_is_handed_over, no_child_outlives_the_sensors,
-	  of_the_reads_that_have_queued_up_the_newest_counts,
+	  what_the_daemon_knows_saves_the_wait, the_silence_counts_until_the_agents_own_read,
+	  a_beating_target_takes_the_grace_and_no_more, an_area_that_is_not_there_delays_nothing,
+	  storage_that_hangs_delays_by_the_read_timeout, a_node_without_a_slot_is_handed_over,
+	  no_child_outlives_the_sensors, of_the_reads_that_have_queued_up_the_newest_counts,
 	  a_slot_that_is_being_written_is_not_taken_for_no_slot)
