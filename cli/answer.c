@@ -28,6 +28,7 @@
 #include "cluster/firmware_state.h"
 #include "cluster/gather.h"
 #include "cluster/verbs.h"
+#include "quorum/api/prefork.h"
 #include "quorum/api/questions.h"
 
 #define ROW(name, access, handler) {name, handler},
@@ -38,15 +39,19 @@ static const struct question {
 
 static int run_answer(const struct vrms_call *call, struct vrms_error *error)
 {
+	/* This process must not keep vrmsd's priority or descriptors. */
+	(void)setpriority(PRIO_PROCESS, 0, 0);
+	closefrom(STDERR_FILENO + 1);
+	if (strcmp(call->argv[0], VRMS_PREFORK_ARGUMENT) == 0) {
+		vrms_prefork_serve(call->argv[0]);
+	}
 	json_auto_t *arguments = json_loadf(stdin, JSON_REJECT_DUPLICATES, NULL);
 
 	if (!json_is_object(arguments)) {
 		return vrms_error_set(error, -EINVAL, "standard input is no JSON object");
 	}
-	/* This process must not keep vrmsd's priority or descriptors.  The answer gets a descriptor
-	 * of its own, so that whatever a library or a child prints goes to standard error. */
-	(void)setpriority(PRIO_PROCESS, 0, 0);
-	closefrom(STDERR_FILENO + 1);
+	/* The answer gets a descriptor of its own, so that whatever a library or a child prints
+	 * goes to standard error. */
 	FILE *out = fdopen(fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1), "w");
 
 	if (out == NULL) {

@@ -14,7 +14,7 @@
 #include "quorum/api/gather.h"
 #include "quorum/api/ipc.h"
 
-enum { PAUSE_MS_MIN = 3, PAUSE_MS_MAX = 500, OUTPUT_BYTES_MAX = 1 << 30, SSH_FAILED = 255 };
+enum { PAUSE_MS_MIN = 2, PAUSE_MS_MAX = 500, OUTPUT_BYTES_MAX = 1 << 30, SSH_FAILED = 255 };
 
 /* ---- without vrmsd */
 
@@ -150,8 +150,8 @@ static void gather_alone(const struct vrms_question *question, struct vrms_error
 
 /* ---- through vrmsd */
 
-/* Polls vrmsd for the answers to a request; vrmsd enforces the time limit.  Each pause is a quarter
- * of the wait so far, which costs little time and little processor. */
+/* Polls vrmsd for the answers to a request; vrmsd enforces the time limit.  Each pause is a
+ * sixteenth of the wait so far, which costs little time and little processor. */
 static int collect(json_t *id, json_t *hosts, struct vrms_error *error)
 {
 	int64_t began_ms = vrms_now_ms();
@@ -160,7 +160,7 @@ static int collect(json_t *id, json_t *hosts, struct vrms_error *error)
 		json_auto_t *reply = NULL;
 		int rc = vrms_ipc_ask(json_pack("{s:s, s:O}", "command", "gathered", "id", id),
 				      &reply, error);
-		int64_t pause_ms = PAUSE_MS_MIN + (vrms_now_ms() - began_ms) / 4;
+		int64_t pause_ms = PAUSE_MS_MIN + (vrms_now_ms() - began_ms) / 16;
 
 		if (rc == -ECONNREFUSED) {
 			return vrms_error_set(error, -ECONNRESET, "vrmsd ended before the answer");

@@ -79,6 +79,7 @@ quorum_libvrms_quorum_api_a_SOURCES = \
 	quorum/api/settings_print.c \
 	quorum/api/verdict_socket.c quorum/api/verdict_socket.h \
 	quorum/api/vm_message.h \
+	quorum/api/prefork.c quorum/api/prefork.h \
 	quorum/api/vm_socket.c quorum/api/vm_socket.h
 QUORUM_API_LIBS = quorum/libvrms-quorum-api.a $(QUORUM_FENCING_LIBS) $(QUORUM_BEAT_LIBS) \
 	$(OCF_LIBS) $(JANSSON_LIBS) $(QB_LIBS) $(GNUTLS_LIBS)

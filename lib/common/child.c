@@ -48,7 +48,7 @@ void vrms_child_result_done(struct vrms_child_result *result)
 /* Standard input of the program.  A file in memory rather than a pipe: a program that
  * does not read cannot block us, and one that ends early cannot raise SIGPIPE here.
  */
-static int open_input(const char *input)
+int vrms_child_open_input(const char *input)
 {
 	if (input == NULL) {
 		return open("/dev/null", O_RDONLY | O_CLOEXEC);
@@ -202,7 +202,7 @@ int vrms_child_start(const struct vrms_child_spec *spec, pid_t *ret_pid)
 {
 	bool needs_input =
 	    spec->input_fd <= 0 && (spec->input != NULL || spec->group != VRMS_CHILD_FOREGROUND);
-	int input VRMS_CLEANUP(vrms_closep) = needs_input ? open_input(spec->input) : -1;
+	int input VRMS_CLEANUP(vrms_closep) = needs_input ? vrms_child_open_input(spec->input) : -1;
 
 	if (needs_input && input < 0) {
 		return -errno;

@@ -101,6 +101,10 @@ VRMS_MUST_CHECK int vrms_child_check(const struct vrms_child_spec *spec, struct 
 #define VRMS_CHILD_RUN(limit_ms, result, error, ...) \
 	vrms_child_run(VRMS_CHILD_SPEC(limit_ms, __VA_ARGS__), result, error)
 
+/* Returns a descriptor that reads the text, or nothing for NULL.  Returns -1 and sets errno after a
+ * failure. */
+int vrms_child_open_input(const char *input);
+
 /* Cuts the newlines off the end of a captured text, and returns its last line. */
 const char *vrms_child_last_line(char *text);
 

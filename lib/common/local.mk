@@ -54,6 +54,7 @@ lib_common_libvrms_system_a_SOURCES = \
 	lib/common/progress.c lib/common/progress.h \
 	lib/common/remote_hosts.c lib/common/remote_hosts.h \
 	lib/common/shut_out_marks.h \
+	lib/common/socket_fd.c lib/common/socket_fd.h \
 	lib/common/socket_peer.c lib/common/socket_peer.h \
 	lib/common/style.c lib/common/style.h \
 	lib/common/text.c lib/common/text.h \

@@ -3,20 +3,13 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "common/file.h"
+#include "common/socket_fd.h"
 #include "common/utf8.h"
 
 enum { BUFFER_BYTES = 1 << 20 };
-
-/* Room for one descriptor. */
-union control {
-	struct cmsghdr head;
-	char bytes[CMSG_SPACE(sizeof(int))];
-};
 
 int vrms_vm_socket_start(const char *program, const char *uri, pid_t *ret_pid, int *ret_fd,
 			 struct vrms_error *error)
@@ -48,33 +41,8 @@ int vrms_vm_socket_start(const char *program, const char *uri, pid_t *ret_pid, i
 
 int vrms_vm_socket_send(int fd, const struct vrms_vm_message *word)
 {
-	union control control = {.head = {.cmsg_level = SOL_SOCKET,
-					  .cmsg_type = SCM_RIGHTS,
-					  .cmsg_len = CMSG_LEN(sizeof(int))}};
-	struct iovec part = {.iov_base = (void *)word, .iov_len = sizeof(*word)};
-	struct msghdr message = {.msg_iov = &part, .msg_iovlen = 1};
-
-	if (word->process.pid > 0) {
-		memcpy(CMSG_DATA(&control.head), &word->process.pidfd, sizeof(int));
-		message.msg_control = &control;
-		message.msg_controllen = sizeof(control);
-	}
-	ssize_t sent = TEMP_FAILURE_RETRY(sendmsg(fd, &message, MSG_NOSIGNAL));
-
-	return sent < 0 ? -errno : 0;
-}
-
-static int take_descriptor(struct msghdr *message)
-{
-	int fd = -1;
-
-	for (struct cmsghdr *at = CMSG_FIRSTHDR(message); at != NULL;
-	     at = CMSG_NXTHDR(message, at)) {
-		if (at->cmsg_level == SOL_SOCKET && at->cmsg_type == SCM_RIGHTS) {
-			memcpy(&fd, CMSG_DATA(at), sizeof(fd));
-		}
-	}
-	return fd;
+	return vrms_socket_send_fd(fd, word, sizeof(*word),
+				   word->process.pid > 0 ? word->process.pidfd : -1);
 }
 
 static void terminate_texts(struct vrms_vm_message *word)
@@ -90,23 +58,11 @@ static void terminate_texts(struct vrms_vm_message *word)
 
 int vrms_vm_socket_receive(int fd, struct vrms_vm_message *ret_word)
 {
-	union control control;
-	struct iovec part = {.iov_base = ret_word, .iov_len = sizeof(*ret_word)};
-	struct msghdr message = {.msg_iov = &part,
-				 .msg_iovlen = 1,
-				 .msg_control = &control,
-				 .msg_controllen = sizeof(control)};
+	int descriptor;
+	int rc = vrms_socket_receive_fd(fd, ret_word, sizeof(*ret_word), &descriptor);
 
-	ssize_t got = TEMP_FAILURE_RETRY(recvmsg(fd, &message, MSG_CMSG_CLOEXEC));
-
-	if (got <= 0) {
-		return got == 0 || errno == ECONNRESET ? -EPIPE : -errno;
-	}
-	int descriptor = take_descriptor(&message);
-
-	if (got != sizeof(*ret_word) || (message.msg_flags & MSG_TRUNC) != 0) {
-		vrms_closep(&descriptor);
-		return -EBADMSG;
+	if (rc < 0) {
+		return rc;
 	}
 	ret_word->process.pidfd = descriptor; /* a number of this process, or none */
 	terminate_texts(ret_word);

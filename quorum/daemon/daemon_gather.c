@@ -40,6 +40,7 @@ struct vrms_daemon_gather {
 	struct child children[1 + CHILDREN_MAX];
 	struct question waiting[WAITING_MAX];
 	size_t waiting_count;
+	struct vrms_prefork prefork;
 };
 
 /* ---- the requests that a host accepts */
@@ -116,6 +117,7 @@ static int start_child(struct vrms_daemon_gather *gather, struct child *child,
 						 {VRMS_BINDIR "/vrms", "answer"},
 						 .input = question->input,
 						 .limit_ms = question->limit_ms,
+						 .prefork = &gather->prefork,
 						 .streams = VRMS_CHILD_JOB_STDOUT,
 						 .output_max = OUTPUT_BYTES_MAX,
 						 .done = on_answered};
@@ -238,6 +240,7 @@ void vrms_daemon_gather_stop(struct vrms_daemon *daemon)
 	for (size_t i = 0; i < VRMS_COUNT_OF(daemon->gather->children); i++) {
 		vrms_child_job_stop(&daemon->gather->children[i].job, 0);
 	}
+	vrms_prefork_stop(&daemon->gather->prefork);
 	vrms_gather_group_close(&daemon->gather->group);
 	vrms_gather_free(daemon->gather->core);
 	free(VRMS_TAKE(daemon->gather));

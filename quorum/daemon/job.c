@@ -34,21 +34,32 @@ static void release(struct vrms_child_job *job)
 
 /* A child that sleeps in the kernel outlives SIGKILL.  It keeps the job busy until it has ended, so
  * that such children do not pile up. */
-static void reap(struct vrms_child_job *job)
+static bool has_ended(const struct vrms_child_job *job, int *ret_status)
 {
 	siginfo_t info = {0};
-	int status = 0;
 
-	if (job->pid == 0 ||
-	    (waitid(P_PID, (id_t)job->pid, &info, WEXITED | WNOHANG | WNOWAIT) == 0 &&
-	     info.si_pid == 0)) {
-		return;
+	if (job->is_worker) {
+		return poll(&(struct pollfd){.fd = job->pidfd, .events = POLLIN}, 1, 0) > 0;
+	}
+	if (waitid(P_PID, (id_t)job->pid, &info, WEXITED | WNOHANG | WNOWAIT) == 0 &&
+	    info.si_pid == 0) {
+		return false;
 	}
 	/* The child is still a zombie, so the id of its group cannot have been reused. */
 	if (job->is_cancelled && info.si_pid != 0) {
 		kill(-job->pid, SIGKILL);
 	}
-	(void)waitpid(job->pid, &status, WNOHANG);
+	(void)waitpid(job->pid, ret_status, WNOHANG);
+	return true;
+}
+
+static void reap(struct vrms_child_job *job)
+{
+	int status = 0;
+
+	if (job->pid == 0 || !has_ended(job, &status)) {
+		return;
+	}
 	/* Only the written pages are read, because each page that vrmsd touches stays locked. */
 	size_t bytes = (size_t)lseek(job->output_fd, 0, SEEK_HOLE);
 
@@ -92,6 +103,14 @@ static int spawn(struct vrms_child_job *job, const char *argument)
 	    fcntl(job->output_fd, F_ADD_SEALS, F_SEAL_GROW) < 0) {
 		return -errno;
 	}
+	if (spec->prefork != NULL) {
+		job->pid = vrms_prefork_run(spec->prefork, argv[0], argv[1], argument, spec->input,
+					    job->output_fd, &job->pidfd);
+	}
+	job->is_worker = job->pid > 0;
+	if (job->is_worker) {
+		return 0;
+	}
 	const struct vrms_child_spec child = {
 	    .argv = argv,
 	    .input = spec->input,
@@ -121,18 +140,22 @@ int vrms_child_job_start(struct vrms_child_job *job, const struct vrms_child_job
 		return vrms_error_errno(error, rc, "%s", spec->argv[0]);
 	}
 	/* If the main loop cannot watch the child, the next tick notices its end. */
-	job->pidfd = vrms_pidfd_open(job->pid);
-	if (job->pidfd >= 0 &&
-	    qb_loop_poll_add(job->loop, QB_LOOP_MED, job->pidfd, POLLIN, job, on_end) < 0) {
-		vrms_closep(&job->pidfd);
+	if (!job->is_worker) {
+		job->pidfd = vrms_pidfd_open(job->pid);
+	}
+	if (job->pidfd >= 0) {
+		(void)qb_loop_poll_add(job->loop, QB_LOOP_MED, job->pidfd, POLLIN, job, on_end);
 	}
 	return 0;
 }
 
 static void send_signal(struct vrms_child_job *job, int number, int64_t now_ms)
 {
-	kill(-job->pid, number);
-	kill(-job->pid, SIGCONT); /* a stopped process would not act on SIGTERM */
+	/* A worker that has ended leaves no zombie that would keep its id from being reused. */
+	if (!job->is_worker || !has_ended(job, NULL)) {
+		kill(-job->pid, number);
+		kill(-job->pid, SIGCONT); /* a stopped process would not act on SIGTERM */
+	}
 	job->is_cancelled = true;
 	job->until_ms = now_ms + (job->spec.grace_ms ?: VRMS_CHILD_JOB_GRACE_MS);
 }

@@ -26,6 +26,7 @@
 
 #include "common/error.h"
 #include "common/log_lasting.h"
+#include "quorum/api/prefork.h"
 
 enum { VRMS_CHILD_JOB_WORDS_MAX = 8, VRMS_CHILD_JOB_GRACE_MS = 30000 };
 
@@ -43,6 +44,9 @@ struct vrms_child_job_spec {
 	/* The child does not inherit a negative nice value.  That costs a fork, and in return vrmsd
 	 * does not wait for the exec, as it does with posix_spawn(3). */
 	bool resets_nice;
+	/* If this is set, a waiting worker takes the place of the child when there is one.  The job
+	 * then has two words and an argument, captures standard output, and gets no exit status. */
+	struct vrms_prefork *prefork;
 	unsigned streams; /* VRMS_CHILD_JOB_STDOUT and so on */
 	size_t output_max;
 	/* Is called when the child has ended, unless it is NULL.  `status` is that of waitpid(2).
@@ -62,6 +66,7 @@ struct vrms_child_job {
 	int pidfd, output_fd;
 	int64_t until_ms;  /* the next signal is sent after this time */
 	bool is_cancelled; /* the child was sent SIGTERM */
+	bool is_worker;    /* the process is a worker of spec.prefork */
 	struct vrms_log_trouble overdue;
 };
 

@@ -21,6 +21,7 @@ quorum_tests = \
 	tests/unit/quorum/test_race_client \
 	tests/unit/quorum/test_ipc \
 	tests/unit/quorum/test_job \
+	tests/unit/quorum/test_prefork \
 	tests/unit/quorum/test_verdict_loop \
 	tests/unit/quorum/test_plan_timer \
 	tests/unit/quorum/test_latency \
