@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/cib_query.h"
+#include "cluster/node_name.h"
 #include "pacemaker/cib_vm_settings.h"
 
 void vrms_policy_world_done(struct vrms_policy_world *world)
@@ -73,6 +75,21 @@ static void hear_wishes(struct vrms_policy_world *world, const struct vrms_clust
 	}
 }
 
+static int open_cluster(struct vrms_policy_world *world, struct vrms_error *error)
+{
+	struct vrms_cib *cib = NULL;
+
+	if (!world->is_for_display) {
+		return vrms_cluster_open(&world->cluster, error);
+	}
+	int rc = vrms_cib_query_for_display(&cib, error);
+
+	if (rc == 0) {
+		world->cluster = vrms_cluster_new(cib, vrms_own_name(cib));
+	}
+	return rc;
+}
+
 int vrms_policy_world_look(struct vrms_policy_world *world, struct vrms_error *error)
 {
 	struct vrms_cluster *saved VRMS_CLEANUP(vrms_cluster_closep) = NULL;
@@ -83,7 +100,7 @@ int vrms_policy_world_look(struct vrms_policy_world *world, struct vrms_error *e
 	rc = vrms_live_list_read(world->cli.connect, &world->vms, error);
 	world->has_libvirt = rc == 0;
 	if (rc == 0 || rc == -ENOTCONN) {
-		rc = vrms_cluster_open(&world->cluster, error);
+		rc = open_cluster(world, error);
 	}
 	world->is_standalone = rc == -ENOTCONN && vrms_cluster_read_saved(&saved) == NULL;
 	if ((rc == 0 || rc == -ENOTCONN) && !world->has_cib_policies) {

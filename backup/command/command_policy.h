@@ -25,6 +25,7 @@ struct vrms_policy_world {
 	struct vrms_live_list vms;
 	struct vrms_cluster *cluster; /* NULL if Pacemaker does not answer */
 	bool is_standalone;           /* This host belongs to no cluster. */
+	bool is_for_display; /* Nothing is decided, so vm-watch's copy of the CIB will do. */
 	bool has_libvirt;
 	bool has_cib_policies; /* The attributes vrms-backup have been read, which happens once. */
 	bool are_policies_old; /* They were read without quorum, so they prune nothing. */

@@ -348,6 +348,7 @@ static int tell_status(const struct vrms_cli *cli, struct vrms_error *error)
 	int rc = vrms_policy_world_read(cli, true, &world, error);
 
 	if (rc == 0) {
+		world.is_for_display = true;
 		rc = vrms_policy_world_look(&world, error);
 	}
 	if (rc == 0) {

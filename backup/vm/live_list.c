@@ -9,6 +9,7 @@
 #include <libvirt/libvirt.h>
 
 #include "backup/vm/live.h"
+#include "cluster/cib_query.h"
 #include "common/array.h"
 #include "common/file.h"
 #include "hypervisor/definition_record.h"
@@ -56,8 +57,10 @@ static struct vrms_cib *read_cib(void)
  * is added too: it cannot be backed up, and that has to be noticed. */
 static void add_stopped(struct vrms_live_list *list)
 {
-	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = read_cib();
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 
+	/* A host outside a cluster has no CIB. */
+	(void)!vrms_cib_query_for_display(&cib, NULL);
 	for (int i = 0; cib != NULL && i < vrms_cib_resource_count(cib); i++) {
 		char name[VRMS_DOMAIN_NAME_BYTES];
 

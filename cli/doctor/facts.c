@@ -257,6 +257,13 @@ int vrms_facts_gather(struct vrms_doctor_facts *facts, struct vrms_error *error)
 		vrms_field_set_bool(facts->cluster, "no_cib", true);
 	}
 	const struct vrms_cib *cib = facts->cib;
+	const struct vrms_probe_call call = {
+	    .cib = cib,
+	    .node = cib != NULL ? vrms_cib_find_node(cib, vrms_own_name(cib)) : VRMS_CIB_NONE,
+	    .limit_ms = vrms_facts_limit_ms(cib, VRMS_PROBE_LONG_MS),
+	};
+	struct vrms_probes *running =
+	    vrms_probes_start(probes, cib != NULL ? VRMS_COUNT_OF(probes) : 1, call);
 	int rc = ask_hosts(facts, error);
 
 	/* The hosts are probed at different moments, so a VM that has just migrated can appear on
@@ -264,19 +271,9 @@ int vrms_facts_gather(struct vrms_doctor_facts *facts, struct vrms_error *error)
 	if (rc == 0 && has_duplicate_vm(facts)) {
 		rc = ask_hosts(facts, error);
 	}
-	if (rc < 0) {
-		return rc;
-	}
 	vrms_facts_choose_ring(facts);
-	struct vrms_probe_call call = {
-	    .cib = cib,
-	    .node = cib != NULL ? vrms_cib_find_node(cib, vrms_field_text(facts->cluster, "asker"))
-				: VRMS_CIB_NONE,
-	    .limit_ms = vrms_facts_limit_ms(cib, VRMS_PROBE_LONG_MS),
-	};
-
-	vrms_probes_run(probes, cib != NULL ? VRMS_COUNT_OF(probes) : 1, call, facts->cluster);
-	return 0;
+	vrms_probes_collect(running, facts->cluster);
+	return rc;
 }
 
 int vrms_facts_of_files(struct vrms_doctor_facts *facts, const char *state,

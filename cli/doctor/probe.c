@@ -12,8 +12,15 @@
 enum { TO_END_MS = 2000, OUTPUT_BYTES_MAX = 256 << 20 };
 
 struct running {
+	const char *what;
 	pid_t pid;
 	FILE *file; /* receives the probe's facts, or its error as a JSON string */
+};
+
+struct vrms_probes {
+	struct vrms_deadline deadline;
+	size_t count;
+	struct running rows[];
 };
 
 void vrms_probe_unseen(json_t *facts, const char *what, const char *why)
@@ -52,33 +59,50 @@ static json_t *wait_for(const struct running *running, const struct vrms_deadlin
 	return json_loadf(running->file, JSON_DECODE_ANY, NULL);
 }
 
-void vrms_probes_run(const struct vrms_probe *probes, size_t count, struct vrms_probe_call call,
-		     json_t *facts)
+struct vrms_probes *vrms_probes_start(const struct vrms_probe *probes, size_t count,
+				      struct vrms_probe_call call)
 {
 	/* A probe that hangs in the kernel must not keep the pipe of our output open. */
 	const unsigned flags =
 	    VRMS_FORK_NULL_STDIO | VRMS_FORK_NEW_GROUP | VRMS_FORK_DIE_WITH_PARENT;
-	struct vrms_deadline deadline = vrms_deadline_in(NULL, call.limit_ms);
-	struct running *all VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(count, sizeof(*all));
+	struct vrms_probes *all = vrms_xcalloc(1, sizeof(*all) + count * sizeof(all->rows[0]));
 
+	all->deadline = vrms_deadline_in(NULL, call.limit_ms);
+	all->count = count;
 	for (size_t i = 0; i < count; i++) {
-		all[i].file = fdopen(memfd_create("facts", MFD_CLOEXEC), "w+");
-		all[i].pid = all[i].file != NULL ? vrms_fork(flags, NULL, NULL) : -1;
-		if (all[i].pid == 0) {
-			run(&probes[i], call, all[i].file);
+		struct running *row = &all->rows[i];
+
+		row->what = probes[i].what;
+		row->file = fdopen(memfd_create("facts", MFD_CLOEXEC), "w+");
+		row->pid = row->file != NULL ? vrms_fork(flags, NULL, NULL) : -1;
+		if (row->pid == 0) {
+			run(&probes[i], call, row->file);
 		}
 	}
-	for (size_t i = 0; i < count; i++) {
-		json_auto_t *got = wait_for(&all[i], &deadline);
+	return all;
+}
+
+void vrms_probes_collect(struct vrms_probes *all, json_t *facts)
+{
+	for (size_t i = 0; i < all->count; i++) {
+		const struct running *row = &all->rows[i];
+		json_auto_t *got = wait_for(row, &all->deadline);
 
 		if (json_object_update(facts, got) < 0) {
-			vrms_probe_unseen(facts, probes[i].what,
+			vrms_probe_unseen(facts, row->what,
 					  json_string_value(got) ?: "the probe's process has died");
 		}
-		if (all[i].file != NULL) {
-			fclose(all[i].file);
+		if (row->file != NULL) {
+			fclose(row->file);
 		}
 	}
+	free(all);
+}
+
+void vrms_probes_run(const struct vrms_probe *probes, size_t count, struct vrms_probe_call call,
+		     json_t *facts)
+{
+	vrms_probes_collect(vrms_probes_start(probes, count, call), facts);
 }
 
 int vrms_probe_output(const struct vrms_probe_call *call, const char *const *argv, int also,

@@ -40,6 +40,10 @@ struct vrms_probe {
  * times out it adds {what, why} to the array "unseen". */
 void vrms_probes_run(const struct vrms_probe *probes, size_t count, struct vrms_probe_call call,
 		     json_t *facts);
+/* These are its two halves, between which the caller can do something else. */
+struct vrms_probes *vrms_probes_start(const struct vrms_probe *probes, size_t count,
+				      struct vrms_probe_call call);
+void vrms_probes_collect(struct vrms_probes *all, json_t *facts);
 void vrms_probe_unseen(json_t *facts, const char *what, const char *why);
 
 /* Runs a program and returns its output, which the caller frees.  `also` is an exit status that

@@ -9,7 +9,9 @@
 #include "cli/doctor/probe.h"
 #include "cli/planning/votes.h"
 #include "cluster/value.h"
+#include "common/alloc.h"
 #include "common/file.h"
+#include "common/format.h"
 #include "common/host.h"
 #include "common/nodelist.h"
 #include "common/remote_hosts.h"
@@ -83,10 +85,10 @@ const char *vrms_probe_node_name(const json_t *node)
 }
 
 /* corosync-cmapctl prints "KEY (TYPE) = VALUE". */
-static int read_map(const struct vrms_probe_call *call, const char *name, json_t *map)
+static int read_map(const struct vrms_probe_call *call, const char *const *argv, json_t *map)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = vrms_probe_output(call, VRMS_ARGV("corosync-cmapctl", "-m", name), 0, &text);
+	int rc = vrms_probe_output(call, argv, 0, &text);
 
 	for (char *rest = text, *line; (line = strsep(&rest, "\n")) != NULL;) {
 		const char *value = strstr(line, ") = ");
@@ -96,6 +98,33 @@ static int read_map(const struct vrms_probe_call *call, const char *name, json_t
 		}
 	}
 	return rc;
+}
+
+/* Each key costs Corosync two requests, and it has about thirty keys for each link.  So only the
+ * state of each link in the node list is read. */
+static int read_links(const struct vrms_probe_call *call, json_t *map)
+{
+	json_auto_t *words = json_pack("[s s s]", "corosync-cmapctl", "-m", "stats");
+
+	VRMS_EACH_MEMBER (key, value, map) {
+		char node[16], link[4];
+
+		if (sscanf(key, "nodelist.node.%15[0-9].ring%3[0-9]", node, link) == 2) {
+			const char *id =
+			    vrms_field_text(map, vrms_format("nodelist.node.%s.nodeid", node).text);
+
+			json_array_append_new(words,
+					      json_sprintf("stats.knet.node%s.link%s.connected", id,
+							   link));
+		}
+	}
+	const char **argv VRMS_CLEANUP(vrms_freep) =
+	    vrms_xcalloc(json_array_size(words) + 1, sizeof(*argv));
+
+	VRMS_EACH (word, words) {
+		argv[word_at] = json_string_value(word);
+	}
+	return read_map(call, argv, map);
 }
 
 /* Lists the settings of the file that the running corosync does not have.  The totem section is
@@ -158,12 +187,15 @@ int vrms_probe_corosync(const struct vrms_probe_call *call)
 		return 0;
 	}
 	json_auto_t *map = json_object();
-	int rc = read_map(call, "icmap", map);
+	int rc = read_map(call,
+			  VRMS_ARGV("corosync-cmapctl", "-m", "icmap", "quorum.", "nodelist.",
+				    "runtime.members.", "runtime.votequorum.this_node_id"),
+			  map);
 
 	if (rc < 0) {
 		return rc;
 	}
-	rc = read_map(call, "stats", map);
+	rc = read_links(call, map);
 	json_object_set_new(call->facts, "corosync",
 			    json_pack("{s:o, s:o}", "not_loaded", find_unloaded(call->ring, map),
 				      "links_down", find_links_down(call->ring, map)));

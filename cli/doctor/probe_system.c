@@ -15,9 +15,11 @@
 #include "cli/doctor/probe.h"
 #include "cli/doctor/remote_settings.h"
 #include "cli/planning/reach.h"
+#include "cluster/cache.h"
 #include "cluster/devices.h"
 #include "common/device.h"
 #include "common/file.h"
+#include "common/format.h"
 #include "common/host.h"
 #include "common/remote_hosts.h"
 #include "common/word_list.h"
@@ -189,6 +191,37 @@ static json_t *version_in(char *text)
 	return NULL;
 }
 
+enum { VERSION_CACHE_MS = 24 * 3600000 };
+
+/* These programs take longer to load than all other probes take, so an answer is kept until the
+ * program's file changes. */
+static json_t *find_version(const struct vrms_probe_call *call, const char *name,
+			    const char *const *argv)
+{
+	const struct vrms_format cache = vrms_format("version-%s", name);
+	json_auto_t *known = vrms_cache_read(cache.text, VERSION_CACHE_MS);
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	struct stat status;
+
+	if (stat(argv[0], &status) < 0) {
+		return NULL;
+	}
+	if (known != NULL && vrms_field_int(known, "since_s") == status.st_ctime) {
+		json_object_del(known, "age_ms");
+		return VRMS_TAKE(known);
+	}
+	if (vrms_probe_output(call, argv, 0, &text) < 0) {
+		return NULL;
+	}
+	json_t *found = json_pack("{s:s, s:o, s:I}", "name", name, "version", version_in(text),
+				  "since_s", (json_int_t)status.st_ctime);
+
+	if (found != NULL) {
+		vrms_cache_write(cache.text, found);
+	}
+	return found;
+}
+
 int vrms_probe_versions(const struct vrms_probe_call *call)
 {
 	struct utsname host = {0};
@@ -209,15 +242,10 @@ int vrms_probe_versions(const struct vrms_probe_call *call)
 	};
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(programs); i++) {
-		char *text VRMS_CLEANUP(vrms_freep) = NULL;
-		struct stat status;
+		json_t *version = find_version(call, programs[i][0], programs[i] + 1);
 
-		if (stat(programs[i][1], &status) == 0 &&
-		    vrms_probe_output(call, programs[i] + 1, 0, &text) == 0) {
-			vrms_field_push(call->facts, "versions",
-					json_pack("{s:s, s:o, s:I}", "name", programs[i][0],
-						  "version", version_in(text), "since_s",
-						  (json_int_t)status.st_ctime));
+		if (version != NULL) {
+			vrms_field_push(call->facts, "versions", version);
 		}
 	}
 	return 0;

@@ -216,7 +216,7 @@ static int weigh_risk(struct vrms_roll_turn *turn, const struct vrms_snapshot *s
 	const struct vrms_cib *cib = turn->drain.planning.live;
 	int lost[2] = {vrms_cib_find_node(cib, turn->host)};
 
-	if (!vrms_votes_outlast(snapshot->votes, cib, lost, 1)) {
+	if (!vrms_votes_outlast(snapshot->overview.votes, cib, lost, 1)) {
 		return vrms_error_set(error, -EPERM, "the other hosts have no quorum without %s",
 				      turn->host);
 	}
@@ -228,7 +228,7 @@ static int weigh_risk(struct vrms_roll_turn *turn, const struct vrms_snapshot *s
 		if (lost[1] < 0 || lost[1] == lost[0]) {
 			continue;
 		}
-		if (!vrms_votes_outlast(snapshot->votes, cib, lost, 2)) {
+		if (!vrms_votes_outlast(snapshot->overview.votes, cib, lost, 2)) {
 			turn->risk = vrms_format("the loss of another host would end the quorum");
 			return 0;
 		}

@@ -104,8 +104,11 @@ int vrms_votes_ask(int64_t limit_ms, json_t **ret_votes, struct vrms_error *erro
 	return 0;
 }
 
-static json_t *guess(const struct vrms_cib *cib)
+json_t *vrms_votes_guess(const struct vrms_cib *cib)
 {
+	if (cib == NULL) {
+		return NULL;
+	}
 	int expected = vrms_cib_count_nodes(cib, VRMS_CIB_NODE_MEMBER), total = 0;
 
 	VRMS_EACH_NODE (node, cib) {
@@ -119,7 +122,7 @@ json_t *vrms_votes_count(const struct vrms_cib *cib)
 {
 	json_t *votes = NULL;
 
-	return vrms_votes_ask(ASK_MS, &votes, NULL) == 0 || cib == NULL ? votes : guess(cib);
+	return vrms_votes_ask(ASK_MS, &votes, NULL) == 0 ? votes : vrms_votes_guess(cib);
 }
 
 static int64_t votes_of(const json_t *votes, const struct vrms_cib_node *node)

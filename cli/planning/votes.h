@@ -22,6 +22,8 @@ VRMS_MUST_CHECK int vrms_votes_ask(int64_t limit_ms, json_t **ret_votes, struct 
  * for two of them, as crmsh and pcs configure a cluster.  If `cib` is NULL too, the result is NULL.
  */
 json_t *vrms_votes_count(const struct vrms_cib *cib);
+/* Returns only that assumption. */
+json_t *vrms_votes_guess(const struct vrms_cib *cib);
 
 /* Returns the number of hosts in the ring, or 0 if Corosync has not answered. */
 int vrms_votes_member_count(const json_t *votes);

@@ -40,35 +40,48 @@ enum {
 	STACK_BYTES = 2 << 20
 };
 
-struct task {
+struct vrms_background {
 	json_t *(*work)(json_t *argument);
 	json_t *argument, *result;
+	pthread_t thread;
+	bool has_thread;
 };
 
-static void *run_task(void *context)
+static void *run_work(void *context)
 {
-	struct task *task = context;
+	struct vrms_background *call = context;
 
-	task->result = task->work(task->argument);
+	call->result = call->work(call->argument);
 	return NULL;
+}
+
+struct vrms_background *vrms_background_start(json_t *(*work)(json_t *argument),
+					      const json_t *argument)
+{
+	struct vrms_background *call = vrms_xcalloc(1, sizeof(*call));
+	const struct vrms_thread_job job = {run_work, call, STACK_BYTES};
+
+	*call = (struct vrms_background){.work = work, .argument = json_deep_copy(argument)};
+	call->has_thread = vrms_thread_start(&job, NULL, &call->thread, NULL) == 0;
+	return call;
+}
+
+json_t *vrms_background_wait(struct vrms_background *call, int64_t timeout_ms)
+{
+	if (call->has_thread && vrms_thread_join_within(call->thread, timeout_ms) < 0) {
+		return NULL; /* The thread may still use the call, so that is not freed. */
+	}
+	json_t *result = call->result;
+
+	json_decref(call->argument);
+	free(call);
+	return result;
 }
 
 json_t *vrms_run_within(json_t *(*work)(json_t *argument), const json_t *argument,
 			int64_t timeout_ms)
 {
-	struct task *task VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(1, sizeof(*task));
-	const struct vrms_thread_job job = {run_task, task, STACK_BYTES};
-	pthread_t thread;
-
-	*task = (struct task){.work = work, .argument = json_deep_copy(argument)};
-	if (vrms_thread_start(&job, NULL, &thread, NULL) == 0 &&
-	    vrms_thread_join_within(thread, timeout_ms) < 0) {
-		/* The thread may still use the task, so it is not freed. */
-		(void)VRMS_TAKE(task);
-		return NULL;
-	}
-	json_decref(task->argument);
-	return task->result;
+	return vrms_background_wait(vrms_background_start(work, argument), timeout_ms);
 }
 
 static json_t *query_domains(json_t *uri)

@@ -72,4 +72,12 @@ enum { VRMS_LOSSES_BURST_MS = 600000 };
 json_t *vrms_run_within(json_t *(*work)(json_t *argument), const json_t *argument,
 			int64_t timeout_ms);
 
+/* These are the two halves of vrms_run_within(), between which the caller can do something else. */
+struct vrms_background *vrms_background_start(json_t *(*work)(json_t *argument),
+					      const json_t *argument);
+json_t *vrms_background_wait(struct vrms_background *call, int64_t timeout_ms);
+
+/* This limit is for work that keeps a shorter one itself. */
+enum { VRMS_BACKGROUND_MS = 60000 };
+
 #endif

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "cli/domain/lookup.h"
+#include "cli/planning/votes.h"
 #include "cli/status/answers.h"
 #include "cli/status/rows.h"
 #include "cluster/cib_query.h"
@@ -137,6 +138,12 @@ static void explain_no_cib(struct vrms_overview *overview)
 	}
 }
 
+static json_t *count_votes(json_t *nothing)
+{
+	(void)nothing;
+	return vrms_votes_count(NULL);
+}
+
 int vrms_overview_read(struct vrms_overview *overview, const json_t *arguments,
 		       struct vrms_error *error)
 {
@@ -147,7 +154,14 @@ int vrms_overview_read(struct vrms_overview *overview, const json_t *arguments,
 	if (rc < 0 && rc != -ENOTCONN) {
 		return vrms_error_set(error, rc, "%s", overview->no_cib.text);
 	}
+	struct vrms_background *votes =
+	    vrms_field_has(arguments, "only") ? NULL : vrms_background_start(count_votes, NULL);
+
 	ask_hosts(overview, arguments);
+	if (votes != NULL) {
+		overview->votes = vrms_background_wait(votes, VRMS_BACKGROUND_MS)
+				      ?: vrms_votes_guess(overview->cib);
+	}
 	if (overview->cib == NULL) {
 		explain_no_cib(overview);
 		vrms_rows_add_answers(overview);
@@ -179,6 +193,7 @@ void vrms_overview_done(struct vrms_overview *overview)
 	json_decref(overview->domains);
 	json_decref(overview->answers);
 	json_decref(overview->silent);
+	json_decref(overview->votes);
 	vrms_model_free(overview->model);
 	vrms_cib_free(overview->cib);
 	*overview = (struct vrms_overview){0};

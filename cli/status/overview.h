@@ -110,6 +110,7 @@ struct vrms_overview {
 	struct vrms_model *model; /* of the CIB, if the planner has run */
 	json_t *answers;          /* {host: its answer to the question "host"} */
 	json_t *silent;           /* {host: why its libvirt could not be asked} */
+	json_t *votes;            /* as from vrms_votes_count(); NULL if only this host was asked */
 	/* This CIB may lack the probes that found nothing, so no change may be based on it.  It is
 	 * NULL if no cluster runs here, and `no_cib` then has the reason. */
 	struct vrms_cib *cib;

@@ -6,7 +6,6 @@
 
 #include "cli/doctor/checkup.h"
 #include "cli/domain/explain.h"
-#include "cli/planning/votes.h"
 #include "cli/status/answers.h"
 #include "cli/status/balancer_status.h"
 #include "cli/status/equipment.h"
@@ -30,10 +29,8 @@ static json_t *without_daemon(const struct vrms_cib *cib, const char *why)
 			 "members", "no_vrmsd", why);
 }
 
-static json_t *ask_backups(const json_t *before)
+static json_t *ask_backups(json_t *known)
 {
-	json_t *known = json_object_get(before, "backups");
-
 	return llabs(time(NULL) - vrms_field_int(known, "at_s")) < BACKUPS_CACHE_S
 		   ? json_incref(known)
 		   : vrms_repository_status(VRMS_REPOSITORY_SHORT_WAIT);
@@ -133,7 +130,10 @@ int vrms_snapshot_read(struct vrms_snapshot *snapshot, const json_t *before,
 	json_auto_t *wanted =
 	    json_pack("{s:b, s:b, s:b, s:b, s:i}", "jobs", true, "probes", true, "losses", true,
 		      "no_daemon", !has_daemon, "boots_s", snapshot->boots_s);
+	struct vrms_background *query =
+	    vrms_background_start(ask_backups, json_object_get(before, "backups"));
 	int rc = vrms_overview_read(overview, wanted, error);
+	json_auto_t *backups = vrms_background_wait(query, VRMS_BACKGROUND_MS);
 
 	if (rc < 0) {
 		return rc;
@@ -150,15 +150,14 @@ int vrms_snapshot_read(struct vrms_snapshot *snapshot, const json_t *before,
 
 	vrms_field_set_text(status, "cluster", cluster);
 	vrms_field_set_int(status, "at_s", time(NULL));
-	snapshot->votes = vrms_votes_count(overview->cib);
-	json_object_set(status, "votes", snapshot->votes);
+	json_object_set(status, "votes", overview->votes);
 	if (overview->cib != NULL) {
 		json_object_set_new(status, "fence_devices",
 				    vrms_equipment_fence_devices(overview->cib));
 	}
 	json_object_update_new(status, json_pack("{s:[], s:[]}", "hosts", "vms"));
-	json_object_set_new(status, "backups", ask_backups(before));
-	if (vrms_field_true(json_object_get(status, "backups"), "slow")) {
+	json_object_set(status, "backups", backups);
+	if (vrms_field_true(backups, "slow")) {
 		vrms_checkup_ask_again(); /* that run waits longer, and caches the answer */
 	}
 	json_object_set_new(status, "balancer",
@@ -176,7 +175,6 @@ void vrms_snapshot_done(struct vrms_snapshot *snapshot)
 {
 	vrms_overview_done(&snapshot->overview);
 	json_decref(snapshot->status);
-	json_decref(snapshot->votes);
 	*snapshot = (struct vrms_snapshot){0};
 }
 

@@ -14,7 +14,6 @@
 struct vrms_snapshot {
 	json_t *status; /* is for display, and the other members are for code that decides */
 	struct vrms_overview overview;
-	json_t *votes; /* the result of vrms_votes_count() */
 	/* The text of the problem that keeps hosts from going into maintenance, or NULL.  It is
 	 * borrowed from the status. */
 	const char *blocker;

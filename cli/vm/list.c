@@ -3,7 +3,7 @@
 #include <fnmatch.h>
 #include <time.h>
 
-#include "cli/planning/votes.h"
+#include "cli/status/answers.h"
 #include "cli/status/health.h"
 #include "cli/status/rows.h"
 #include "cli/status/screen.h"
@@ -59,32 +59,47 @@ static void add_row(struct vrms_task *task, struct vrms_columns *table, const js
 	vrms_columns_style(table, vrms_screen_vm_style(vm));
 }
 
-/* Returns {VM: time of its last restore point}, or NULL if that is unknown.  The time limit is
- * short, so that a repository that hangs does not hold up the list. */
-static json_t *read_backups(struct vrms_task *task)
+/* Returns {VM: time of its last restore point}, or a string that says why this is unknown.  The
+ * time limit is short, so that a repository that hangs does not hold up the list.  The function
+ * runs in a thread, and therefore has a task of its own. */
+static json_t *read_backups(json_t *given)
 {
-	json_t *times = vrms_task_own(task, json_object()), *rows = NULL;
-	int rc = vrms_backups_query(task, "status", NULL, BACKUPS_MS, &rows);
+	struct vrms_vm_options options = {.repository = json_string_value(json_array_get(given, 0)),
+					  .key_file = json_string_value(json_array_get(given, 1))};
+	struct vrms_task task VRMS_CLEANUP(vrms_task_done) = {0};
+	json_auto_t *times = json_object();
+	struct vrms_error error;
+	json_t *rows = NULL;
+
+	vrms_task_init(&task, &(struct vrms_task_options){0}, NULL, &error);
+	task.vm_options = &options;
+	int rc = vrms_backups_query(&task, "status", NULL, BACKUPS_MS, &rows);
 
 	VRMS_EACH (row, rows) {
 		json_object_set(times, vrms_field_text(row, "vm"), json_object_get(row, "last_s"));
 	}
-	return rc == 0 || rc == -ENOENT ? times : NULL;
+	return rc == 0 || rc == -ENOENT ? VRMS_TAKE(times) : vrms_json_message("%s", error.text);
 }
 
-static int read_overview(struct vrms_task *task, struct vrms_overview *overview)
+static int read_overview(struct vrms_task *task, struct vrms_overview *overview,
+			 json_t **ret_backups)
 {
+	json_auto_t *repository = json_pack("[s? s?]", vrms_vm_options(task)->repository,
+					    vrms_vm_options(task)->key_file);
+
 	if (vrms_vm_options(task)->connect != NULL) {
 		setenv("LIBVIRT_DEFAULT_URI", vrms_vm_options(task)->connect, true);
 	}
 	vrms_task_exit_on_signal(true);
+	struct vrms_background *query = vrms_background_start(read_backups, repository);
 	int rc = vrms_overview_read(overview, NULL, task->error);
 
 	if (rc == 0 && overview->cib != NULL) {
-		json_auto_t *status = json_pack("{s:o}", "votes", vrms_votes_count(overview->cib));
+		json_auto_t *status = json_pack("{s:O}", "votes", overview->votes);
 
 		vrms_health_find_obstacles(status, overview);
 	}
+	*ret_backups = vrms_background_wait(query, VRMS_BACKGROUND_MS);
 	task->cib = VRMS_TAKE(overview->cib);
 	if (rc < 0 || vrms_vm_options(task)->on == NULL) {
 		return rc;
@@ -96,7 +111,8 @@ int vrms_work_list(struct vrms_task *task)
 {
 	struct vrms_overview overview VRMS_CLEANUP(vrms_overview_done) = {0};
 	struct vrms_columns table VRMS_CLEANUP(vrms_columns_done) = {0};
-	int rc = read_overview(task, &overview);
+	json_auto_t *backups = NULL;
+	int rc = read_overview(task, &overview, &backups);
 
 	if (rc < 0) {
 		return rc;
@@ -112,8 +128,6 @@ int vrms_work_list(struct vrms_task *task)
 		return vrms_error_set(task->error, -ENOTCONN, "the cluster's VMs are not known: %s",
 				      overview.no_cib.text);
 	}
-	const json_t *backups = read_backups(task);
-
 	json_object_update_new(task->report,
 			       json_pack("{s[] sO}", "vms", "silent", overview.silent));
 	vrms_columns_add(&table, "vm", "state", "host", "since", "memory", "cpus", "backup",
@@ -124,7 +138,7 @@ int vrms_work_list(struct vrms_task *task)
 
 			json_object_set(row, "backup_s",
 					json_object_get(backups, vm->name) ?: json_null());
-			add_row(task, &table, row, backups != NULL);
+			add_row(task, &table, row, json_is_object(backups));
 			vrms_task_report(task, "vms", row);
 		}
 	}
@@ -137,8 +151,8 @@ int vrms_work_list(struct vrms_task *task)
 			 json_object_size(overview.silent) > 1 ? " and others" : "",
 			 vrms_field_text(overview.silent, silent));
 	}
-	if (backups == NULL) {
-		VRMS_SAY(task, "backups are not known: %s", task->error->text);
+	if (json_is_string(backups)) {
+		VRMS_SAY(task, "backups are not known: %s", json_string_value(backups));
 	}
 	return 0;
 }
