@@ -27,6 +27,7 @@ static volatile sig_atomic_t is_interrupted, exits_on_signal;
 void vrms_task_exit_on_signal(bool may_end)
 {
 	exits_on_signal = may_end;
+	vrms_interrupt_defer();
 }
 
 static void note_signal(int number)
@@ -305,6 +306,7 @@ void vrms_task_hold_signals(void)
 	const sigset_t set = interrupting_signals();
 
 	sigprocmask(SIG_BLOCK, &set, NULL);
+	vrms_interrupt_defer();
 }
 
 int vrms_task_pause(int64_t ms, struct vrms_error *error)
@@ -353,6 +355,7 @@ int vrms_task_call(struct vrms_task *task, const char *const *argv)
 		vrms_task_print_command(task, argv);
 		return 0;
 	}
+	vrms_interrupt_defer();
 	return vrms_child_check(&(struct vrms_child_spec){.argv = argv, .timeout_ms = CALL_MS},
 				task->error);
 }
@@ -373,6 +376,7 @@ int vrms_task_spawn(struct vrms_task *task, const char *const *argv)
 		return vrms_task_call(task, argv);
 	}
 	clear_progress(task);
+	vrms_interrupt_defer();
 	rc = vrms_child_start(&spec, &pid);
 	if (rc < 0) {
 		return vrms_error_errno(task->error, rc, "%s", argv[0]);
@@ -429,6 +433,7 @@ void vrms_task_push_undo(struct vrms_task *task, vrms_task_undo_fn *run, const c
 	va_end(values);
 	assert(task->undo_count < VRMS_TASK_UNDOS_MAX);
 	if (!task->options.dry_run && !task->is_undoing) {
+		vrms_interrupt_defer();
 		task->undos[task->undo_count++] = (struct vrms_task_undo){run, what, old, command};
 	}
 }
@@ -518,6 +523,7 @@ int vrms_task_run(const struct vrms_call *call, vrms_task_work *work, struct vrm
 	catch_signals();
 	int rc = check_and_work(&task, work);
 
+	vrms_interrupt_defer();
 	if (rc < 0) {
 		vrms_task_undo_all(&task);
 		snprintf(error->text, sizeof(error->text), "%.511s",

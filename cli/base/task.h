@@ -18,6 +18,7 @@
 #include <stdio.h>
 
 #include "cli/base/command.h"
+#include "cli/base/interrupt.h"
 #include "cli/base/options.h"
 #include "cluster/reply.h"
 #include "common/child.h"
@@ -54,12 +55,18 @@ struct vrms_task {
 	struct vrms_error *error;
 	char *cib_text; /* Both are NULL when no Pacemaker answers on this host. */
 	struct vrms_cib *cib;
-	const char *here;            /* this host's node name, once known */
-	struct vrms_replies domains; /* to the request "domains"; empty until it is sent */
-	struct vrms_managed_vm *vms; /* all VMs known so far (cli/domain/lookup.h) */
-	const char *why_outdated;    /* why `vms` may lack resources of the cluster, or NULL */
+	const char *here;                   /* this host's node name, once known */
+	struct vrms_replies domains;        /* to the request "domains"; empty until it is sent */
+	struct vrms_replies setting_params; /* likewise, to "setting-params" */
+	struct vrms_managed_vm *vms;        /* all VMs known so far (cli/domain/lookup.h) */
+	const char *why_outdated; /* why `vms` may lack resources of the cluster, or NULL */
 	/* The CIB that the scheduler predicted for the last change (cli/vm/preview.h). */
 	const char *simulated_cib;
+	/* A changed CIB that would disturb only the selected VMs, and the scheduler's result. */
+	struct {
+		const char *changed, *simulated;
+		int64_t until_ms;
+	} harmless;
 	json_t *report; /* what --json prints */
 	json_t *result; /* what a plain task prints instead, or NULL; the task frees it */
 	/* The JSON values and the memory that are freed with the task. */

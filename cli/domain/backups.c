@@ -327,5 +327,6 @@ int vrms_backups_set_policy(struct vrms_task *task, const char *vm, const char *
 		vrms_script_write(task, POLICIES, text, false);
 		return 0;
 	}
+	vrms_interrupt_defer();
 	return vrms_file_write_text(POLICIES, text, status.st_mode & 0777, task->error);
 }

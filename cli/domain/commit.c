@@ -60,6 +60,9 @@ static int apply(void *context, const char *before, char **ret_after, struct vrm
 	if (rc < 0) {
 		return rc;
 	}
+	if (!task->options.dry_run) {
+		vrms_interrupt_defer();
+	}
 	return vrms_deltas_apply(change->deltas, before, ret_after, error);
 }
 

@@ -2,6 +2,11 @@
 #include "cli/domain/hosts.h"
 
 #include "common/command_parts.h"
+#include "common/word_list.h"
+
+/* A command may end without the answer to these requests (cli/domain/requests.c). */
+#define READING_VERBS \
+	"compare connect domains drift fit inventory job look model ready setting-params state"
 
 const char *vrms_hosts_here(struct vrms_task *task)
 {
@@ -102,6 +107,9 @@ static struct vrms_replies ask(struct vrms_task *task, const struct vrms_managed
 	request = vrms_task_own(task, request ?: json_object());
 	if (vm != NULL) {
 		json_object_update_missing_new(request, json_pack("{ss*}", "name", vm->name));
+	}
+	if (!vrms_text_has_word(READING_VERBS, " ", vrms_field_text(request, "verb"))) {
+		vrms_interrupt_defer();
 	}
 	vrms_gather_vm(&hosts, host, request, &replies);
 	vrms_task_adopt(task, replies.rows);

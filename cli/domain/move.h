@@ -23,7 +23,8 @@ struct vrms_vm_move {
 	struct vrms_managed_vm *vm;
 	const char *placed; /* the id of the resource or group that has the move constraint */
 	const char *from, *to;
-	bool is_cold;        /* the VM is stopped and started */
+	const char *until; /* the end date of the constraint that "vrms vm migrate" has simulated */
+	bool is_cold;      /* the VM is stopped and started */
 	bool brings_storage; /* the target need not have the VM's disks and networks yet */
 	json_t *taken_pages; /* NULL, or an object that the checks of simultaneous moves share */
 	json_t *problems;    /* an array, to which the checks append messages */

@@ -66,8 +66,11 @@ static int run_steps(struct vrms_change *change)
 int vrms_change_run(struct vrms_task *task, vrms_change_step *plan)
 {
 	struct vrms_change change = {.task = task};
+
+	vrms_interrupt_at_once(task->call, task->options.json);
 	int rc = plan(&change);
 
+	vrms_interrupt_defer();
 	if (rc < 0) {
 		return rc;
 	}

@@ -175,6 +175,7 @@ int vrms_work_import(struct vrms_task *task)
 	if (count == 1 && names_vm(task, task->args[0])) {
 		return adopt(task);
 	}
+	vrms_interrupt_defer();
 	for (int i = 0; i < count; i++) {
 		json_array_append_new(sources, json_string_nocheck(task->args[i]));
 	}

@@ -3,7 +3,9 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <string.h>
 
+#include "common/local_time.h"
 #include "pacemaker/cib_change.h"
 #include "placement/io/cib_write.h"
 
@@ -161,10 +163,14 @@ int vrms_lists_write(struct vrms_planning *planning, struct vrms_error *error)
 
 static int renew(void *context, const char *before, char **ret_after, struct vrms_error *error)
 {
-	struct vrms_planning *planning = context;
+	const struct vrms_planning_reader *reader = context;
+	struct vrms_planning *planning = reader->planning;
 
 	(void)before;
-	if (!planning->facts.has_lists) {
+	/* A renewal in the background gives way to the next move, which ends with its own. */
+	if (!planning->facts.has_lists ||
+	    (reader->options->is_automatic &&
+	     strcmp(planning->facts.until, vrms_utc_date_in(0).text) > 0)) {
 		return VRMS_CIB_SKIP;
 	}
 	vrms_planning_list(planning, 1, false);
@@ -185,7 +191,7 @@ int vrms_planning_refresh_lists(const struct vrms_planning_options *given, struc
 	struct vrms_planning_options options = *given;
 	struct vrms_planning planning VRMS_CLEANUP(vrms_planning_close) = {0};
 	struct vrms_planning_reader reader = {&planning, &options};
-	const struct vrms_cib_commit commit = {renew, &planning, .read = vrms_planning_reopen,
+	const struct vrms_cib_commit commit = {renew, &reader, .read = vrms_planning_reopen,
 					       .reader = &reader, .tries = 2 * VRMS_PLANNING_TRIES};
 
 	/* Like those of "vrms plan", these lists depend on the VMs' sizes and not on their measured

@@ -237,6 +237,15 @@ static int compare(const struct course *course, struct vrms_error *error)
 
 /* ---- rounds */
 
+/* From the first change on, signals wait until vrms_task_pause(), so that what is in the CIB is
+ * known at every moment. */
+static void begin_change(const struct course *course)
+{
+	if (course->cluster->cib == NULL) {
+		vrms_task_hold_signals();
+	}
+}
+
 static int write_batch(const struct vrms_planning *planning, struct course *course,
 		       struct vrms_error *error)
 {
@@ -365,6 +374,7 @@ static int run_batch(const struct vrms_planning *planning, struct course *course
 		course->checked = course->end;
 	}
 	if (rc == 0) {
+		begin_change(course);
 		rc = write_batch(planning, course, error);
 	}
 	if (rc < 0) {
@@ -524,6 +534,7 @@ static int carry_out(const struct vrms_relocation *steer, struct course *course,
 	rc = do_moves(course, error);
 	if (rc == 0 &&
 	    (course->until[0] != '\0' || steer->close != NULL || steer->reopen != NULL)) {
+		begin_change(course);
 		rc = finish(course, error);
 	}
 	if (rc < 0 && withdraw(course, &later) < 0) {
@@ -537,10 +548,12 @@ int vrms_relocate_run(const struct vrms_relocation *steer, struct vrms_error *er
 	struct course course VRMS_CLEANUP(course_done) = {0};
 	int rc;
 
-	/* Signals wait until vrms_task_pause(), so that what is in the CIB is known at every
-	 * moment. */
-	vrms_task_hold_signals();
+	/* Any other caller may have steps of its own to undo. */
+	if (!vrms_interrupt_is_at_once()) {
+		vrms_task_hold_signals();
+	}
 	rc = carry_out(steer, &course, error);
+	vrms_task_hold_signals();
 	return rc < 0 ? rc : vrms_planning_refresh_lists(steer->options, error);
 }
 

@@ -45,6 +45,7 @@ enum replacement { UNCHANGED, COMMITTED, ANY };
 static int replace_synchronized(struct vrms_task *task, const char *path, const char *xml,
 				const char *old, enum replacement how)
 {
+	vrms_interrupt_defer();
 	const struct vrms_definition_name name = vrms_definitions_name(path);
 	struct vrms_shared_definition definition VRMS_CLEANUP(vrms_shared_definition_done) = {
 	    .name = name.text};
@@ -69,6 +70,7 @@ static int replace_synchronized(struct vrms_task *task, const char *path, const 
 
 static int create_shared(struct vrms_task *task, const char *path, const char *xml)
 {
+	vrms_interrupt_defer();
 	int fd VRMS_CLEANUP(vrms_closep) =
 	    open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 
@@ -88,6 +90,7 @@ static int create_shared(struct vrms_task *task, const char *path, const char *x
 static int replace_shared(struct vrms_task *task, const char *path, const char *xml,
 			  const char *old)
 {
+	vrms_interrupt_defer();
 	char *real VRMS_CLEANUP(vrms_freep) = realpath(path, NULL);
 	char *present VRMS_CLEANUP(vrms_freep) = NULL;
 	int fd VRMS_CLEANUP(vrms_closep) = open(path, O_RDWR | O_CLOEXEC);

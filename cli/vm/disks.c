@@ -425,6 +425,7 @@ static int create_file(struct vrms_task *task, const char *path)
 				vrms_task_quote(task, path));
 		return 0;
 	}
+	vrms_interrupt_defer();
 	int fd VRMS_CLEANUP(vrms_closep) =
 	    open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 

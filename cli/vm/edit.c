@@ -33,6 +33,7 @@ static void revision_done(struct vrms_revision *revision)
  * --dry-run. */
 static int run_editor(struct vrms_task *task, struct vrms_revision *revision)
 {
+	vrms_interrupt_defer();
 	const char *editor = "eval \"${VISUAL:-${EDITOR:-vi}}\" '\"$1\"'",
 		   *old = revision->old.text;
 	char *path = vrms_task_adopt(task, vrms_xasprintf("%s/vrms-vm-XXXXXX.xml",

@@ -345,6 +345,7 @@ static int write_ova(struct export_job *job)
 	if (rc < 0) {
 		return rc;
 	}
+	vrms_interrupt_defer();
 	if (mkdtemp(directory) == NULL) {
 		return vrms_error_errno(task->error, -errno, "%s", job->ova);
 	}

@@ -21,6 +21,7 @@ int vrms_work_firmware_state(struct vrms_task *task)
 		return vrms_error_set(task->error, -EBUSY, "%s runs on %s: stop it first", vm->name,
 				      vm->host);
 	}
+	vrms_interrupt_defer();
 	rc = vrms_firmware_fetch(&files,
 				 vrms_vm_options(task)->force ? VRMS_FIRMWARE_FORCE
 							      : VRMS_FIRMWARE_READ,

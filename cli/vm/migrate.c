@@ -35,6 +35,7 @@ static int check_scheduler(struct vrms_task *task, struct vrms_vm_move *move)
 	const struct vrms_deltas deltas = {&delta, 1};
 	int rc = vrms_preview_simulate(task, &deltas, &cib);
 
+	move->until = delta.until;
 	if (rc < 0 || !check_host(task, move, cib)) {
 		return rc;
 	}
@@ -143,8 +144,7 @@ static int migrate_resource(struct vrms_task *task, struct vrms_vm_move *move)
 	struct vrms_managed_vm *vm = move->vm;
 	struct vrms_deltas deltas = {0};
 
-	VRMS_DELTA(&deltas, MOVE, vm->id, move->to,
-		   .until = vrms_task_date(task, 1000LL * VRMS_MOVE_LIFE_S));
+	VRMS_DELTA(&deltas, MOVE, vm->id, move->to, .until = move->until);
 	int rc = vrms_preview_commit(task, &deltas);
 
 	if (rc < 0) {
@@ -298,7 +298,7 @@ int vrms_work_migrate(struct vrms_task *task)
 		}
 	}
 	if (rc == 0) {
-		vrms_preview_update_lists(task);
+		vrms_preview_update_lists_later(task);
 	}
 	return rc;
 }

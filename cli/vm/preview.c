@@ -1,19 +1,88 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/vm/preview.h"
 
+#include <unistd.h>
+
+#include "cli/planning/lists_write.h"
 #include "cli/planning/move_owner.h"
 #include "cli/planning/proof.h"
 #include "cli/planning/relocate.h"
 #include "cli/domain/explain.h"
+#include "cli/status/answers.h"
 #include "common/array.h"
+#include "common/clock.h"
+#include "common/file.h"
+#include "common/word_list.h"
 #include "pacemaker/cib_definition.h"
 
+/* A rule in the CIB may depend on the time, so an older simulation is repeated. */
+enum { SIMULATION_VALID_MS = 30000 };
+
 /* ---- what would happen */
+
+/* Returns the name under which an effect on the resource is reported, or NULL if it is not
+ * reported.  The selected VMs are expected to be affected. */
+static const char *affected_name(const struct vrms_task *task, const char *id)
+{
+	for (const struct vrms_managed_vm *at = task->vms; at != NULL; at = at->next) {
+		if (strcmp(at->id ?: "", id) == 0) {
+			return at->is_selected ? NULL : at->name;
+		}
+	}
+	return id;
+}
+
+/* It does not matter on which host a fence device is monitored.  The end of a maintenance makes
+ * Pacemaker place the VMs anew in any case, so a live migration at that time is not reported. */
+static bool is_expected(void *task, const struct vrms_action *action)
+{
+	bool disturbs = action->kind == VRMS_ACTION_STOP || action->kind == VRMS_ACTION_DEMOTE ||
+			(action->kind == VRMS_ACTION_MIGRATE && !action->is_deferred);
+
+	return !disturbs || action->is_device || affected_name(task, action->instance) == NULL;
+}
+
+/* Saves the commit a run of the scheduler, if this one shows that there is nothing to confirm. */
+static void note_if_harmless(struct vrms_task *task, const char *changed,
+			     struct vrms_simulation *simulation)
+{
+	struct vrms_action *actions VRMS_CLEANUP(vrms_freep) = NULL;
+	char *managed VRMS_CLEANUP(vrms_freep) = vrms_scheduler_end_maintenance(changed);
+	size_t count = vrms_simulation_actions(simulation, &actions);
+	bool is_harmless = managed == NULL;
+
+	VRMS_EACH_IN (action, actions, count) {
+		is_harmless = is_harmless && is_expected(task, action);
+	}
+	if (is_harmless) {
+		task->harmless.changed = vrms_task_text(task, "%s", changed);
+		task->harmless.simulated = vrms_task_text(task, "%s", simulation->cib);
+		task->harmless.until_ms = vrms_now_ms() + SIMULATION_VALID_MS;
+	}
+}
+
+/* The owner of a move and the version of a new VM's definition are known only at the commit.  The
+ * scheduler reads neither. */
+static bool is_known_harmless(const struct vrms_task *task, const struct vrms_deltas *deltas)
+{
+	struct vrms_deltas plain = {deltas->rows, deltas->count};
+	char *changed VRMS_CLEANUP(vrms_freep) = NULL;
+	struct vrms_error ignored;
+
+	if (plain.count > 0 && plain.rows[0].kind == VRMS_DELTA_CREATE &&
+	    plain.rows[plain.count - 1].kind == VRMS_DELTA_VERSION) {
+		plain.count--;
+	}
+	return vrms_now_ms() < task->harmless.until_ms &&
+	       vrms_deltas_apply(&plain, task->cib_text, &changed, &ignored) == 0 &&
+	       vrms_text_is(changed, task->harmless.changed);
+}
 
 int vrms_preview_simulate(struct vrms_task *task, const struct vrms_deltas *deltas,
 			  const char **cib)
 {
-	struct vrms_dry_run cluster VRMS_CLEANUP(vrms_dry_run_done) = {0};
+	struct vrms_simulation simulation VRMS_CLEANUP(vrms_simulation_done) = {0};
+	char *prepared VRMS_CLEANUP(vrms_freep) = NULL;
 	char *after VRMS_CLEANUP(vrms_freep) = NULL;
 	int rc = deltas == NULL ? 0 : vrms_deltas_apply(deltas, *cib, &after, task->error);
 
@@ -21,15 +90,19 @@ int vrms_preview_simulate(struct vrms_task *task, const struct vrms_deltas *delt
 		return rc;
 	}
 	vrms_task_progress(task, "asking Pacemaker's scheduler");
-	rc = vrms_dry_run_begin(&cluster, after ?: *cib, task->error);
+	rc = vrms_scheduler_prepare(after ?: *cib, &prepared, task->error);
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_dry_run_settle(&cluster, task->error);
-	if (rc == 0) {
-		*cib = vrms_task_text(task, "%s", cluster.cib);
+	rc = vrms_scheduler_run(prepared, VRMS_SCHEDULER_SETTLE, &simulation, task->error);
+	if (rc < 0) {
+		return rc;
 	}
-	return rc;
+	if (after != NULL && *cib == task->cib_text) {
+		note_if_harmless(task, after, &simulation);
+	}
+	*cib = vrms_task_adopt(task, VRMS_TAKE(simulation.cib));
+	return 0;
 }
 
 static bool is_no_stop(void *context, const struct vrms_action *action)
@@ -135,28 +208,6 @@ int vrms_preview_check_capacity(struct vrms_task *task, const struct vrms_deltas
 	return rc < 0 ? rc : check_survival(task, cib);
 }
 
-/* Returns the name under which an effect on the resource is reported, or NULL if it is not
- * reported.  The selected VMs are expected to be affected. */
-static const char *affected_name(const struct vrms_task *task, const char *id)
-{
-	for (const struct vrms_managed_vm *at = task->vms; at != NULL; at = at->next) {
-		if (strcmp(at->id ?: "", id) == 0) {
-			return at->is_selected ? NULL : at->name;
-		}
-	}
-	return id;
-}
-
-/* It does not matter on which host a fence device is monitored.  The end of a maintenance makes
- * Pacemaker place the VMs anew in any case, so a live migration at that time is not reported. */
-static bool is_expected(void *task, const struct vrms_action *action)
-{
-	bool disturbs = action->kind == VRMS_ACTION_STOP || action->kind == VRMS_ACTION_DEMOTE ||
-			(action->kind == VRMS_ACTION_MIGRATE && !action->is_deferred);
-
-	return !disturbs || action->is_device || affected_name(task, action->instance) == NULL;
-}
-
 /* `reported` has the effects that an earlier attempt has shown.  With a `refusal`, that is the
  * error, and nobody is asked. */
 static int confirm_effects(struct vrms_task *task, const struct vrms_deltas *deltas,
@@ -167,6 +218,11 @@ static int confirm_effects(struct vrms_task *task, const struct vrms_deltas *del
 	struct vrms_effects effects VRMS_CLEANUP(vrms_effects_done) = {0};
 	char *after VRMS_CLEANUP(vrms_freep) = NULL;
 	size_t known = json_object_size(reported);
+
+	if (is_known_harmless(task, deltas)) {
+		task->simulated_cib = task->harmless.simulated;
+		return vrms_task_sleep(task, 0);
+	}
 	int rc = vrms_deltas_apply(deltas, task->cib_text, &after, task->error);
 
 	if (rc < 0) {
@@ -274,14 +330,56 @@ int vrms_preview_commit_confirmed(struct vrms_task *task, struct vrms_deltas *de
 	return vrms_commit_checked(task, deltas, true, check_attempt, NULL);
 }
 
-void vrms_preview_update_lists(struct vrms_task *task)
+static _Noreturn void write_lists(int fd, bool is_automatic)
 {
 	struct vrms_dry_run live = {0};
-	const struct vrms_planning_options options = {.cluster = &live};
+	const struct vrms_planning_options options = {.cluster = &live,
+						      .is_automatic = is_automatic};
 	struct vrms_error reason = {""};
 
-	if (task->cib != NULL && !task->options.dry_run && !task->options.no_wait &&
-	    vrms_relocate_run(&(struct vrms_relocation){.options = &options}, &reason) < 0) {
+	if (vrms_planning_refresh_lists(&options, &reason) == 0) {
+		vrms_error_clear(&reason);
+	}
+	_exit(write(fd, &reason, sizeof(reason)) < 0);
+}
+
+/* In a large cluster this takes the scheduler many seconds.  The lists are written in one patch, so
+ * a child does the work, and a signal ends it. */
+void vrms_preview_update_lists(struct vrms_task *task)
+{
+	struct vrms_error reason = {"the fail-over lists were not renewed"};
+	int fd VRMS_CLEANUP(vrms_closep) = -1;
+
+	if (task->cib == NULL || task->options.dry_run || task->options.no_wait) {
+		return;
+	}
+	vrms_interrupt_defer();
+	pid_t pid = vrms_fork(VRMS_FORK_PIPE_FROM_CHILD | VRMS_FORK_DIE_WITH_PARENT, &fd, NULL);
+
+	if (pid == 0) {
+		write_lists(fd, false);
+	}
+	if (pid > 0) {
+		(void)!read(fd, &reason, sizeof(reason));
+		vrms_fork_end(pid, 0, VRMS_FORK_NO_LIMIT);
+	}
+	if (reason.text[0] != '\0') {
 		VRMS_SAY(task, "%s; \"vrms plan --apply\" writes them anew", reason.text);
+	}
+}
+
+void vrms_preview_update_lists_later(struct vrms_task *task)
+{
+	const unsigned flags = VRMS_FORK_DETACH | VRMS_FORK_NEW_SESSION | VRMS_FORK_NULL_STDIO |
+			       VRMS_FORK_CLOSE_FDS | VRMS_FORK_RESET_SIGNALS;
+	json_auto_t *settings =
+	    task->cib == NULL || task->options.dry_run ? NULL : vrms_answer_ask_daemon("settings");
+	pid_t pid = vrms_field_true(settings, "keeps_lists") ? vrms_fork(flags, NULL, NULL) : -1;
+
+	if (pid == 0) {
+		write_lists(STDOUT_FILENO, true);
+	}
+	if (pid < 0) {
+		vrms_preview_update_lists(task);
 	}
 }

@@ -55,5 +55,7 @@ VRMS_MUST_CHECK int vrms_preview_check_capacity(struct vrms_task *task,
 
 /* Updates the fail-over lists, if the CIB has any.  A command calls this as its last step. */
 void vrms_preview_update_lists(struct vrms_task *task);
+/* Does the same without waiting, if vrmsd keeps the lists and so makes up for a failure. */
+void vrms_preview_update_lists_later(struct vrms_task *task);
 
 #endif

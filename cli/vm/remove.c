@@ -55,6 +55,7 @@ static int save_definition(struct vrms_task *task, const char *name, const char 
 		vrms_script_write(task, path, xml, false);
 		return 0;
 	}
+	vrms_interrupt_defer();
 	empty_trash(folder);
 	int rc = vrms_file_mkdir_all(folder, 0755, task->error);
 
@@ -270,6 +271,7 @@ int vrms_work_remove(struct vrms_task *task)
 	if (rc < 0) {
 		return rc;
 	}
+	vrms_interrupt_defer();
 	rc = carry_out(task, vm, &definition, paths);
 	if (rc < 0) {
 		return rc;

@@ -264,12 +264,13 @@ static bool wants_setting_params(struct vrms_task *task)
 	if (vrms_vm_options(task)->balance == NULL && vrms_vm_options(task)->backup == NULL) {
 		return false;
 	}
-	const struct vrms_replies replies =
-	    vrms_hosts_ask_reachable(task, VRMS_REQUEST("setting-params"));
-
+	if (task->setting_params.count == 0) {
+		task->setting_params =
+		    vrms_hosts_ask_reachable(task, VRMS_REQUEST("setting-params"));
+	}
 	VRMS_EACH_NODE (node, task->cib) {
 		if (node->kind != VRMS_CIB_NODE_GUEST &&
-		    vrms_replies_find(&replies, node->name)->failure != NULL) {
+		    vrms_replies_find(&task->setting_params, node->name)->failure != NULL) {
 			return false;
 		}
 	}

@@ -65,6 +65,7 @@ const char *vrms_vm_sync_find_file(struct vrms_task *task, const char *name)
 static int settle(struct vrms_task *task, const char *path, bool gives_up_recorded,
 		  struct vrms_stamp *ret_stamp)
 {
+	vrms_interrupt_defer();
 	const struct vrms_definition_name name = vrms_definitions_name(path);
 	struct vrms_shared_definition definition VRMS_CLEANUP(
 	    vrms_shared_definition_done) = {.name = name.text,

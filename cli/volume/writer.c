@@ -152,6 +152,7 @@ static int64_t lock_limit_ms(const struct vrms_task *task)
 
 int vrms_writer_ask_ring(struct vrms_task *task, json_t *request)
 {
+	vrms_interrupt_defer();
 	json_auto_t *ring = list_ring(true), *answer = NULL;
 	const char *host = json_string_value(json_array_get(ring, 0));
 	int64_t timeout_ms = vrms_field_is(request, "verb", "reclaim")
@@ -177,6 +178,7 @@ int vrms_writer_ask_ring(struct vrms_task *task, json_t *request)
 
 int vrms_writer_begin(struct vrms_writer *writer, struct vrms_task *task)
 {
+	vrms_interrupt_defer();
 	if (vrms_remote_is_this_host()) {
 		return vrms_error_set(
 		    task->error, -EPERM,

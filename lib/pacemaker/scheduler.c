@@ -240,7 +240,8 @@ static int simulate_transition(const char *cib, const char *const *lost, int cou
 	const struct vrms_child_spec spec = {.argv = argv,
 					     .input = cib,
 					     .timeout_ms = limit_ms,
-					     .output_max = OUTPUT_BYTES_MAX};
+					     .output_max = OUTPUT_BYTES_MAX,
+					     .dies_with_parent = true};
 	int used = OPTIONS;
 
 	if (fd < 0) {

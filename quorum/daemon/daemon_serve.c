@@ -197,9 +197,12 @@ static json_t *answer_status(struct vrms_daemon *daemon, const json_t *request)
 static json_t *answer_settings(struct vrms_daemon *daemon, const json_t *request)
 {
 	(void)request;
-	return json_pack("{s:b, s:i, s:s*, s:b, s:s, s:s}", "ok", 1, "pid", (int)getpid(), "path",
-			 daemon->settings->path, "trial", daemon->settings->trial, "journal",
-			 daemon->settings->journal, "hypervisor", daemon->settings->hypervisor);
+	return json_pack("{s:b, s:i, s:s*, s:b, s:s, s:s, s:b}", "ok", 1, "pid", (int)getpid(),
+			 "path", daemon->settings->path, "trial", daemon->settings->trial,
+			 "journal", daemon->settings->journal, "hypervisor",
+			 daemon->settings->hypervisor, "keeps_lists",
+			 daemon->settings->plan == VRMS_SETTINGS_PLAN_KEEP &&
+			     !daemon->settings->trial);
 }
 
 static json_t *answer_tune(struct vrms_daemon *daemon, const json_t *request)

@@ -86,6 +86,38 @@ hosts_are() { # TEXT: of a, b, c and big
 	! grep 'vrms-move-\|vrms-hold-' cib.xml || fail "that stays in the CIB"
 }
 
+# ---- The scheduler's answer is used again only for the very same CIB.
+printf '#!/bin/sh\n[ "$1" != --simulate ] || . ./each_run\nexec %s "$@"\n' "$(command -v crm_simulate)" >bin/crm_simulate
+chmod +x bin/crm_simulate
+make_cluster 10
+echo 'echo >>runs' >each_run
+expect 0 -- "$vrms" vm migrate a n2
+[ "$(wc -l <runs)" = 3 ] || fail "a migration has run the scheduler $(wc -l <runs) times"
+make_cluster 10
+sed "s|</constraints>|<rsc_colocation id='w' rsc='b' with-rsc='a' score='INFINITY'/>&|; s/ epoch=\"/&1/" cib.xml >tied.xml
+echo '[ ! -e tied.xml ] || mv tied.xml cib.xml' >each_run
+expect 1 "b would migrate to n2" -- "$vrms" vm migrate a n2
+expect 1 "b would migrate to n2" -- "$vrms" vm migrate a n2
+hosts_are "n1 n1 n1 n3"
+
+# ---- A signal ends a command that has changed nothing, although its scheduler would never answer.
+make_cluster 10
+sed 's/>a</>new</' a.xml >new.xml
+echo 'echo $$ >scheduler; kill -INT $PPID; exec sleep 1000' >each_run
+for words in "migrate a n2" "stop a --force" "add new.xml --config-folder . --param remoteuri=test://$work/%n.xml"; do
+	# shellcheck disable=SC2086
+	expect 1 '"error": "interrupted"' '"holds": false' -- "$vrms" vm $words --json
+	soon has_ended "$(cat scheduler)"
+done
+[ ! -s moves ] || fail "the CIB was changed"
+
+# After the first change the signal waits, and the command undoes that change.
+rm bin/crm_simulate
+hash -r
+echo 'kill -INT $PPID; crm_simulate -x cib.xml -X >/dev/null' >event
+"$vrms" vm migrate a n2 >output 2>&1 || grep -q interrupted output
+hosts_are "n2 n1 n1 n3"
+
 # ---- No VM is sent to a host whose libvirt cannot be reached; the plan takes another one.
 make_cluster 10
 rm n2.xml

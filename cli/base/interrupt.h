@@ -1,0 +1,25 @@
+/* interrupt.h - lets Ctrl-C end a command at once while it has changed nothing.
+ *
+ * A task normally notices a signal only between two steps, so that it can undo them.  Its checks,
+ * however, may wait for minutes for the scheduler, a silent host or a file server.  Until the first
+ * change, SIGINT, SIGTERM and SIGHUP therefore end the process from their handler, with the message
+ * and the exit status of any interrupted command.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#ifndef VRMS_CLI_BASE_INTERRUPT_H
+#define VRMS_CLI_BASE_INTERRUPT_H
+
+#include <stdbool.h>
+
+struct vrms_call;
+
+/* Begins that time.  With `prints_json`, the command ends with the report of a failed task. */
+void vrms_interrupt_at_once(const struct vrms_call *call, bool prints_json);
+bool vrms_interrupt_is_at_once(void);
+
+/* Ends that time.  Call it before anything that leaves a trace, also a temporary file.  The helpers
+ * that change the CIB, a definition, a volume or a domain, or that run a program, call it. */
+void vrms_interrupt_defer(void);
+
+#endif
