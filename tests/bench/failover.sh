@@ -14,6 +14,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lab/lib.sh"
+# shellcheck source=tests/bench/failover-lib.sh
+. "$(dirname "$0")/failover-lib.sh"
 : "${VRMS_BENCH_DIR:?is not set; run \"make bench\"}"
 set -e
 
@@ -36,24 +38,6 @@ results=$(mktemp)
 trap 'rm -f "$results"; take_down >&2' EXIT
 
 has_vms() { [ "$hosts" -le 4 ]; }
-cib_modify() { in_node "$ASK" cibadmin --modify --allow-create --scope "$1" --xml-pipe; } # SECTION
-others() { printf '%s\n' "${nodes[@]}" | grep -vx "$1"; } # NODE
-settle() { online 120 && in_node "$ASK" crm_resource --wait --timeout 120s; }
-
-# The resources run on NODE, and go to the first two other hosts in turn when it is lost.  The scores
-# outweigh the lists that vrmsd may write.
-place() { # NODE
-	local i next
-	mapfile -t next < <(others "$1")
-	{
-		echo '<constraints>'
-		for i in "${!vms[@]}"; do
-			echo "<rsc_location id='home$i' rsc='${vms[i]}' node='$1' score='200000'/>"
-			echo "<rsc_location id='next$i' rsc='${vms[i]}' node='${next[i % 2]}' score='100000'/>"
-		done
-		echo '</constraints>'
-	} | cib_modify constraints
-}
 
 add_dummy() { # NAME
 	cib_modify resources <<-EOF
@@ -90,21 +74,6 @@ build() {
 	done
 }
 
-find_dc() { in_node "$ASK" crmadmin --dc_lookup --quiet; }
-
-# prepare NUMBER: boots the last victim, and meanwhile gathers the resources on the victim of this cut.  The DC
-# is cut as often as any other host.
-prepare() {
-	local last=$victim
-	victim=$(find_dc)
-	if (((2 * $1 + hosts) / (2 * hosts) == (2 * $1 - 2 + hosts) / (2 * hosts))); then
-		victim=$(others "$victim" | grep -vx "$last" | tail -n 1)
-	fi
-	place "$victim"
-	[ -z "$last" ] || lab power on "$last"
-	settle
-}
-
 # Prints the milliseconds that "virsh create" takes for all VMs at once, placed as in the EVENTS of a cut.
 time_virsh() { # EVENTS
 	local node names times
@@ -129,9 +98,16 @@ destroy_vms() {
 	done
 }
 
+# Prints how long the last second opinion went on after it had read the heartbeat and the membership.
+silence_wait_ms() {
+	cat "$DIR"/nodes/*/var/log/vrms/journal.jsonl | grep '"event":"verdict"' | jq -s '
+		sort_by(.at_ms) | .[map(.state) | rindex("asked"):]
+		| last.at_ms - map(select(.beat == "read" and .member == "out"))[0].at_ms'
+}
+
 # cut SIDE: cuts the victim's power and appends one line to the results.
 cut() {
-	local events virsh_ms=null token dc
+	local events virsh_ms=null silence_ms=0 token dc
 	ASK=$(others "$victim" | head -n 1)
 	dc=$(find_dc)
 	token=$(tokens "${nodes[@]}")
@@ -140,47 +116,13 @@ cut() {
 		virsh_ms=$(time_virsh "$events")
 		destroy_vms
 	fi
+	[ "$1" = limit ] || silence_ms=$(silence_wait_ms)
 	jq -cs --arg side "$1" --arg victim "$victim" --arg dc "$dc" \
 		"{hosts: $hosts, has_vms: $(has_vms && echo true || echo false), side: \$side, victim: \$victim,
-		  dc: (\$victim == \$dc), token_ms: $token, virsh_ms: $virsh_ms, events: .}" <<<"$events" >>"$results"
+		  dc: (\$victim == \$dc), token_ms: $token, virsh_ms: $virsh_ms, silence_ms: $silence_ms,
+		  events: .}" <<<"$events" >>"$results"
 	say "$1: $victim cut, DC $dc, token $token ms: $(jq -rs 'map(select(.event == "fenced"))[0].ms' <<<"$events") ms" \
 		"to the fence, $(jq -s '.[-1].ms' <<<"$events") ms in all, virsh $virsh_ms"
-}
-
-# tokens NODE...: prints each value that is in force on one of them.
-tokens() {
-	local node
-	for node; do
-		in_node "$node" corosync-cmapctl -g runtime.config.totem.token
-	done | sed 's/.* //' | sort -un
-}
-
-# set_token MS NODE...: changes the token while Corosync runs, as vrmsd does, by at most a factor of two at a
-# time (quorum/core/agree.h).  A short token in corosync.conf would also shorten knet's ping time-out.
-set_token() {
-	local now node pids
-	now=$(tokens "${@:2}" | tail -n 1)
-	while [ "$now" != "$1" ]; do
-		now=$(($1 > now * 2 ? now * 2 : $1 < now / 2 ? now / 2 : $1)) pids=()
-		for node in "${@:2}"; do
-			in_node "$node" sh -ec "corosync-cmapctl -s totem.token u32 $now
-				corosync-cmapctl -s totem.token_coefficient u32 0" &
-			pids+=($!)
-		done
-		for node in "${pids[@]}"; do wait "$node"; done
-		[ "$now" -le "$1" ] || sleep "$((now / 4))e-3"
-	done
-}
-
-# shellcheck disable=SC2046 # one word for each host
-cut_in_turns() { # SIDE
-	local number
-	for number in $(seq "$cuts"); do
-		prepare "$number"
-		set_token "$token" "${nodes[@]}"
-		cut "$1"
-		set_token "$default_token" $(others "$victim")
-	done
 }
 
 # vrmsd shortens the token in steps.  It has arrived when all hosts have had one value for eight seconds.
@@ -190,18 +132,6 @@ is_tuned() {
 }
 
 has_default_token() { [ "$(tokens "$@")" = "$default_token" ]; } # NODE...
-
-# With "trial", vrmsd goes on measuring and writing beats, but leaves the token to this script.  A host that is
-# off reads the line when it boots.
-stop_tuning() { # NODE...: those that are on
-	local node
-	for node in "${nodes[@]}"; do
-		echo 'trial = yes' >>"$DIR/nodes/$node/etc/corosync/vrmsd.conf"
-	done
-	for node; do
-		in_node "$node" kill -HUP "$(in_node "$node" pgrep -xo vrmsd)"
-	done
-}
 
 # shellcheck disable=SC2046 # one word for each host
 find_token() {
@@ -214,11 +144,6 @@ find_token() {
 	cut default
 }
 
-# As in "vrms-lab demo": a processor that sleeps may wake late, and vrmsd would lengthen the token for that.
-if [ -z "${VRMS_LAB_SHARED:-}" ] && [ -w /dev/cpu_dma_latency ]; then
-	exec {awake}>/dev/cpu_dma_latency
-	printf '\0\0\0\0' >&"$awake"
-fi
 for hosts in "${sizes[@]}"; do
 	mapfile -t nodes < <(seq -f 'node%g' "$hosts")
 	token=$given_token

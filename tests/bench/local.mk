@@ -35,7 +35,9 @@ BENCHES += tests/bench/import.sh
 BENCHES += tests/bench/long-actions.sh
 BENCHES += tests/bench/drain.sh
 BENCHES += tests/bench/move-disk.sh
-EXTRA_DIST += $(BENCHES) tests/bench/failover_report.py tests/bench/fence_scsi_off.sh
+BENCHES += tests/bench/commands.sh tests/bench/web-guest.sh
+EXTRA_DIST += $(BENCHES) tests/bench/commands.py tests/bench/failover-lib.sh \
+	tests/bench/failover_report.py tests/bench/fence_scsi_off.sh
 
 # One after the other: they measure time.  BENCH_FLAGS=--json for programs.
 .PHONY: bench bench-programs
