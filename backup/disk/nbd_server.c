@@ -111,11 +111,15 @@ static int wait_listening(struct vrms_nbd_server *server, const char *program,
 }
 
 /* Each request's buffer would be given back to the kernel and faulted in again, page by page, for
- * a fifteenth of a backup's processor time.  Source: mallopt(3), environment variables. */
+ * a fifteenth of a backup's processor time.  Source: mallopt(3), environment variables.
+ *
+ * The tunable puts the buffers into huge pages, for the reason given at vrms_io_buffer_new(). glibc
+ * ignores it before 2.35.  Source: the glibc manual, "Memory Allocation Tunables". */
 static void keep_buffers(void)
 {
 	setenv("MALLOC_MMAP_THRESHOLD_", "33554432", 0);
 	setenv("MALLOC_TRIM_THRESHOLD_", "268435456", 0);
+	setenv("GLIBC_TUNABLES", "glibc.malloc.hugetlb=1", 0);
 }
 
 static int spawn(struct vrms_nbd_server *server, const char *const *argv, struct vrms_error *error)

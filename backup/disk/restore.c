@@ -32,7 +32,7 @@ struct worker {
 	unsigned int lane;
 	struct vrms_block_reader *reader;
 	struct vrms_tree_cursor cursor;
-	uint8_t *buffer; /* RUN_BYTES, aligned */
+	uint8_t *buffer; /* at least RUN_BYTES, aligned */
 };
 
 int vrms_target_publish(struct vrms_target *target, struct vrms_error *error)
@@ -210,7 +210,7 @@ static int work_through(struct work *work, struct vrms_error *error)
 	pthread_mutex_unlock(&work->lock);
 	worker.cursor.reader = worker.reader;
 	worker.cursor.tree = work->restore->part->tree;
-	worker.buffer = aligned_alloc(VRMS_STORE_ALIGN, RUN_BYTES);
+	worker.buffer = vrms_io_buffer_new();
 	if (rc == 0 && worker.buffer == NULL) {
 		rc = vrms_error_set(error, -ENOMEM, "out of memory");
 	}

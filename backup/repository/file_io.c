@@ -6,10 +6,23 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/file.h"
+
+void *vrms_io_buffer_new(void)
+{
+	void *buffer = aligned_alloc(VRMS_IO_BUFFER_BYTES, VRMS_IO_BUFFER_BYTES);
+
+	if (buffer != NULL) {
+		(void)madvise(buffer, VRMS_IO_BUFFER_BYTES, MADV_HUGEPAGE);
+		/* The heap may already have small pages there, which would stay. */
+		(void)madvise(buffer, VRMS_IO_BUFFER_BYTES, MADV_DONTNEED);
+	}
+	return buffer;
+}
 
 int vrms_io_read(int fd, void *buffer, size_t size, uint64_t offset)
 {

@@ -12,6 +12,13 @@
 
 #include "common/error.h"
 
+enum { VRMS_IO_BUFFER_BYTES = 2 << 20 };
+
+/* Allocates VRMS_IO_BUFFER_BYTES for reads and writes around the page cache, as one huge page if
+ * the kernel has one (madvise(2), MADV_HUGEPAGE).  A request then reaches the disk as one segment,
+ * and not as one for every 4 KiB.  Returns NULL, or a buffer that the caller frees. */
+void *vrms_io_buffer_new(void);
+
 /* All of it; -ENODATA when the file ends before, or another -errno. */
 VRMS_MUST_CHECK int vrms_io_read(int fd, void *buffer, size_t size, uint64_t offset);
 

@@ -4,11 +4,11 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
-enum {
-	AHEAD_BYTES_MIN = 256 << 10, /* also what ends of reads are multiples of */
-	AHEAD_BYTES_MAX = 2 << 20,
-};
+#include "backup/repository/file_io.h"
+
+enum { AHEAD_BYTES_MIN = 256 << 10 }; /* The ends of reads are multiples of this too. */
 
 /* Bytes of a pack that are in memory. */
 struct piece {
@@ -121,7 +121,7 @@ static int fill_ahead(struct vrms_pack_window *window, const struct vrms_pack_re
 	}
 	if (is_of(ahead, pack) && offset > ahead->offset && offset <= ahead->offset + ahead->size) {
 		kept = (size_t)(ahead->offset + ahead->size - offset);
-		size = ahead->size < AHEAD_BYTES_MAX / 2 ? 2 * ahead->size : AHEAD_BYTES_MAX;
+		size = MIN(2 * ahead->size, VRMS_IO_BUFFER_BYTES - kept);
 	} else if (is_of(alone, pack) && offset == alone->offset + alone->size) {
 		offset -= offset % VRMS_STORE_ALIGN;
 	} else {
@@ -133,6 +133,10 @@ static int fill_ahead(struct vrms_pack_window *window, const struct vrms_pack_re
 	}
 	if (end < record_end) {
 		return -ENOENT;
+	}
+	if (ahead->room == NULL) {
+		ahead->room = vrms_io_buffer_new();
+		ahead->capacity = ahead->room != NULL ? VRMS_IO_BUFFER_BYTES : 0;
 	}
 	return fill(ahead, pack, offset, end, kept);
 }

@@ -6,11 +6,17 @@
 #include <string.h>
 
 #include "backup/repository/async_call.h"
+#include "backup/repository/file_io.h"
 #include "backup/repository/pack.h"
 #include "common/bytes.h"
 #include "common/array.h"
 
-enum { STAGING_BYTES = 2 << 20, STAGINGS = 2, ENTRIES_MAX = 1 << 16, SLOTS = 2 * ENTRIES_MAX };
+enum {
+	STAGING_BYTES = VRMS_IO_BUFFER_BYTES,
+	STAGINGS = 2,
+	ENTRIES_MAX = 1 << 16,
+	SLOTS = 2 * ENTRIES_MAX
+};
 
 struct vrms_pack_writer {
 	const struct vrms_store *store;
@@ -56,7 +62,7 @@ int vrms_pack_writer_new(const struct vrms_store *store, const struct vrms_pack_
 		writer->options = *options;
 		writer->async = vrms_async_new();
 		for (size_t i = 0; i < STAGINGS; i++) {
-			writer->stagings[i] = aligned_alloc(VRMS_STORE_ALIGN, STAGING_BYTES);
+			writer->stagings[i] = vrms_io_buffer_new();
 		}
 		writer->staging = writer->stagings[0];
 		writer->entries = malloc(ENTRIES_MAX * sizeof(*writer->entries));
