@@ -195,6 +195,7 @@ vrms_backup_SOURCES = \
 	backup/command/restore_target.c backup/command/restore_target.h \
 	backup/command/restore_update.c backup/command/restore_update.h \
 	backup/command/restore_write.c backup/command/restore_write.h \
+	backup/command/signals.c backup/command/signals.h \
 	backup/command/main.c
 vrms_backup_LDADD  = $(BACKUP_SITE_LIBS) $(BACKUP_FILES_LIBS) $(LVM_LIBS) $(BACKUP_LIVE_LIBS) $(BACKUP_REMOTE_LIBS)
 

@@ -20,7 +20,10 @@ static int run_key_command(const char *command, char **ret_secret, size_t *ret_s
 			   struct vrms_error *error)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	int rc = VRMS_CHILD_RUN(KEY_COMMAND_MS, &result, error, "/bin/sh", "-c", command);
+	const struct vrms_child_spec spec = {.argv = VRMS_ARGV("/bin/sh", "-c", command),
+					     .timeout_ms = KEY_COMMAND_MS,
+					     .dies_with_parent = true};
+	int rc = vrms_child_run(&spec, &result, error);
 
 	if (rc < 0) {
 		return rc;

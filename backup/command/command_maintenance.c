@@ -13,6 +13,7 @@
 #include "backup/command/cli.h"
 #include "backup/command/command_policy.h"
 #include "backup/command/command_remote.h"
+#include "backup/command/signals.h"
 #include "backup/policy/schedule_facts.h"
 #include "backup/repository/session.h"
 #include "backup/repository/status_record.h"
@@ -84,6 +85,7 @@ int vrms_care_verify(const struct vrms_cli *cli, bool no_blocks, uint32_t again_
 		rc = vrms_verify_run(&verify, &result, error);
 	}
 	if (rc == 0 && is_recording) {
+		vrms_signals_forbid_exit();
 		rc = vrms_verify_record(open.repository, &result, &oldest_s, error);
 		rc = rc < 0 ? rc : vrms_status_note_read(open.repository, oldest_s, error);
 	}

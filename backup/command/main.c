@@ -3,7 +3,6 @@
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include <inttypes.h>
-#include <signal.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -11,6 +10,7 @@
 #include "backup/command/cli.h"
 #include "backup/command/command_policy.h"
 #include "backup/command/command_recover.h"
+#include "backup/command/signals.h"
 #include "cluster/audit.h"
 #include "common/command.h"
 #include "common/divert.h"
@@ -298,24 +298,6 @@ static const struct vrms_param options[] = {
 	.takes = "repository config as-of key-file key-command lock-wait threads " names, \
 	.settings_bytes = sizeof(struct vrms_cli)
 
-static atomic_bool stop; /* set by signals, read by whatever takes long */
-
-static void on_signal(int number)
-{
-	(void)number;
-	atomic_store(&stop, true);
-}
-
-static void catch_signals(void)
-{
-	struct sigaction action = {.sa_handler = on_signal};
-
-	sigaction(SIGINT, &action, NULL);
-	sigaction(SIGTERM, &action, NULL);
-	sigaction(SIGHUP, &action, NULL);
-	signal(SIGPIPE, SIG_IGN);
-}
-
 typedef int command_fn(const struct vrms_cli *cli, struct vrms_error *error);
 
 /* Where no repository is named, that of backup.conf is meant, with the file's key. */
@@ -331,14 +313,24 @@ static int run_completed(command_fn *command, const struct vrms_cli *cli, struct
 	return vrms_policy_world_read(cli, true, &world, error) ?: command(&world.cli, error);
 }
 
+static bool has_nothing_to_undo(command_fn *command)
+{
+	return command == vrms_command_list || command == vrms_command_show ||
+	       command == vrms_command_diff || command == vrms_command_stats ||
+	       command == vrms_command_status || command == vrms_command_check ||
+	       command == vrms_command_verify;
+}
+
 static int run(command_fn *command, const struct vrms_call *call, struct vrms_error *error)
 {
 	struct vrms_cli *cli = call->settings;
 
 	cli->arguments = call->argv;
 	cli->argument_count = call->argc;
-	cli->stop = &stop;
-	catch_signals();
+	cli->stop = vrms_signals_catch();
+	if (has_nothing_to_undo(command)) {
+		vrms_signals_allow_exit(cli->nagios ? 3 /* unknown */ : 1);
+	}
 	umask(022); /* every mode here is meant: files are private, and folders let QEMU through */
 	vrms_progress_begin(call->command->name);
 	int rc = run_completed(command, cli, error);

@@ -37,6 +37,9 @@ struct vrms_lock {
 	bool is_ending;
 };
 
+static const struct vrms_lock *latest; /* This is the lock that vrms_lock_abandon() removes. */
+static pthread_mutex_t latest_mutex = PTHREAD_MUTEX_INITIALIZER;
+
 static int path_of(const struct vrms_lock *lock, const char *name, char **ret_path)
 {
 	return asprintf(ret_path, "%s/%s", lock->folder, name) < 0 ? -ENOMEM : 0;
@@ -93,21 +96,38 @@ int vrms_lock_check(const struct vrms_lock *lock, struct vrms_error *error)
 	return rc < 0 ? vrms_error_errno(error, rc, "%s", lock->path) : 0;
 }
 
+static void remove_own(const struct vrms_lock *lock)
+{
+	if (vrms_lock_check(lock, NULL) == 0) {
+		unlink(lock->path);
+	}
+}
+
+/* The mutex stays locked, so that no other thread takes or releases a lock any more. */
+void vrms_lock_abandon(void)
+{
+	pthread_mutex_lock(&latest_mutex);
+	if (latest != NULL) {
+		remove_own(latest);
+	}
+}
+
 void vrms_lock_release(struct vrms_lock *lock)
 {
 	if (lock == NULL) {
 		return;
 	}
+	pthread_mutex_lock(&latest_mutex);
+	latest = latest == lock ? NULL : latest;
 	if (lock->has_thread) {
 		pthread_mutex_lock(&lock->lock);
 		lock->is_ending = true;
 		pthread_cond_broadcast(&lock->wake);
 		pthread_mutex_unlock(&lock->lock);
 		pthread_join(lock->thread, NULL);
-		if (vrms_lock_check(lock, NULL) == 0) {
-			unlink(lock->path);
-		}
+		remove_own(lock);
 	}
+	pthread_mutex_unlock(&latest_mutex);
 	vrms_closep(&lock->fd);
 	free(lock->folder);
 	free(lock->path);
@@ -309,6 +329,9 @@ int vrms_lock_take(const struct vrms_lock_request *request, struct vrms_lock **r
 	}
 	rc = prepare(lock, request, error);
 	if (rc == 0) {
+		pthread_mutex_lock(&latest_mutex);
+		latest = lock;
+		pthread_mutex_unlock(&latest_mutex);
 		rc = acquire(lock, request, error);
 	}
 	if (rc == 0) {

@@ -48,6 +48,10 @@ VRMS_MUST_CHECK int vrms_lock_check(const struct vrms_lock *lock, struct vrms_er
 void vrms_lock_release(struct vrms_lock *lock); /* accepts NULL */
 VRMS_DEFINE_CLEANUP(struct vrms_lock *, vrms_lock_release);
 
+/* Removes the lock that this process has asked for last, unless it is released.  Any thread may
+ * call this while no other one writes to the repository, and must then end the process. */
+void vrms_lock_abandon(void);
+
 /* Removes all locks, because the caller knows that their holders are dead (fenced).
  * Returns how many, or -errno. */
 VRMS_MUST_CHECK int vrms_lock_break_all(const char *root, struct vrms_error *error);
