@@ -1,10 +1,12 @@
 #!/bin/bash
-# backup.sh - what backups and restores of one disk cost: ours beside virtnbdbackup, restic, nbdcopy, qemu-img and dd, of
+# backup.sh - what backups and restores of one disk cost: ours beside virtnbdbackup, restic, nbdcopy and the disk's own time, of
 # the same running VM in turns.
 # usage: backup.sh [--rounds N] [--size MIB] [--json]   (set by "make bench": VRMS_LAB_STAGE, VRMS_BENCH_DIR)
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lab/lib.sh"
+# shellcheck source=tests/bench/backup_report.sh
+. "$(dirname "$0")/backup_report.sh"
 : "${VRMS_BENCH_DIR:?is not set; run \"make bench\"}"
 LAB=${LAB/#check-/bench-} DIR=/var/lib/vrms-lab/${LAB/#check-/bench-} # the lab test has the same name
 
@@ -41,6 +43,7 @@ cost() {
 	local name=$1 pid=/run/libvirt/qemu/bench.pid words
 	shift
 	[ -e "$DIR/nodes/node1$pid" ] || node test -e "$pid" || pid=-
+	sync -f "$SAN/bench" # No case pays for the writes and deletions of the one before.
 	words=$(node /srv/bench/bench_cost "$pid" /srv/bench/log "$@") || {
 		tail -n 20 "$SAN/bench/log" >&2
 		case $name in virtnbd* | restic*) ;; *) give_up "$name failed: $*" ;; esac
@@ -120,21 +123,17 @@ to_null() { # what reading alone costs, through the same export
 	node virsh -q domjobabort bench
 }
 
+bare() { # CASE BYTES [PATTERN]: writes and flushes so many bytes, and meanwhile reads these files
+	cost "$1" sh -c "exec /srv/bench/bench_bare_io /srv/bench/copy $2 ${3:-}"
+	rm -f "$SAN/bench/copy"
+}
+
 one_round() {
-	local repository peer=(-d bench -i vdb -S /srv/disk -n)
+	local repository restored peer=(-d bench -i vdb -S /srv/disk -n)
 	vm_fresh
-	node sh -c 'cat /srv/disk/bench-data.qcow2 >/dev/null' # in memory, for whoever comes first
-	cost dd-direct dd if=/srv/disk/bench-data.qcow2 of=/srv/bench/copy bs=4M oflag=direct conv=fsync
-	rm -f "$SAN/bench/copy"
-	cost dd-direct-both dd if=/srv/disk/bench-data.qcow2 of=/srv/bench/copy bs=4M iflag=direct oflag=direct conv=fsync
-	rm -f "$SAN/bench/copy"
 	to_null
-	if [ "$round" = 1 ]; then # to have seen them: no goal is about these two
-		cost qemu-img-convert qemu-img convert -U -W -O qcow2 /srv/disk/bench-data.qcow2 /srv/bench/copy
-		rm -f "$SAN/bench/copy"
-		cost virtnbdbackup-full virtnbdbackup -l full "${peer[@]}" -o /srv/bench/peer.plain
-	fi
 	for repository in none fast plain; do
+		[ "$repository" = plain ] || [ "$round" = 1 ] || continue
 		case $repository in
 		none) set -- --hash xxh3 --compression none ;;
 		fast) set -- --fast ;;
@@ -145,10 +144,10 @@ one_round() {
 		figure "full-$repository-bytes" "$(bytes_in "$repository")"
 		[ "$repository" = plain ] || rm -rf "$SAN/bench/$repository"
 	done
-	rm -rf "$SAN/bench/peer.plain"
+	bare bare-io-of-full "$(bytes_in plain)" /srv/disk/bench-data.qcow2
 	cost virtnbdbackup-full-z virtnbdbackup -l full -z "${peer[@]}" -o /srv/bench/peer
 	figure virtnbdbackup-full-z-bytes "$(bytes_in peer)"
-	if command -v restic >/dev/null; then # the image as a file, which is right only while the VM writes nothing
+	if [ "$round" = 1 ] && command -v restic >/dev/null; then # the image as a file, which is right only while the VM writes nothing
 		set -- env RESTIC_PASSWORD=bench RESTIC_REPOSITORY=/srv/bench/restic restic --quiet --no-cache
 		node "$@" init
 		cost restic-full "$@" backup /srv/disk/bench-data.qcow2
@@ -170,7 +169,6 @@ one_round() {
 
 	mkdir "$SAN/bench/back"
 	cost virtnbdrestore virtnbdrestore -a restore -i /srv/bench/peer -o /srv/bench/back -d vdb -n
-	[ "$round" != 1 ] || cp --sparse=always "$(find "$SAN/bench/back" -size +1M -type f | head -n 1)" "$SAN/bench/peers"
 	rm -rf "$SAN/bench/back"
 	ours restore-raw plain restore bench --disk vdb=/srv/bench/back.raw --format raw
 	ours restore-qcow2 plain restore bench --disk vdb=/srv/bench/back.qcow2 --format qcow2
@@ -179,7 +177,11 @@ one_round() {
 			node qemu-img compare -U -f qcow2 -F qcow2 /srv/disk/bench-data.qcow2 /srv/bench/back.qcow2 >&2 ||
 			give_up "what was restored differs"
 	fi
-	rm -f "$SAN/bench/back.raw" "$SAN/bench/back.qcow2" "$SAN/bench/peers"
+	restored=$(du -B1 "$SAN/bench/back.raw" | cut -f1)
+	rm -f "$SAN/bench/back.raw" "$SAN/bench/back.qcow2"
+	figure bare-write-bytes "$restored"
+	bare bare-write "$restored"
+	bare bare-io-of-restore "$restored" '/srv/bench/plain/packs/*/*'
 
 	ours boot plain boot bench --name quick --output /srv/bench/quick --no-copy
 	node virsh -q destroy quick
@@ -220,56 +222,29 @@ set_up() {
 	lab_up -n 1
 	lab vm add bench --files-only
 	mkdir -p "$SAN/bench"
-	cp "$VRMS_BENCH_DIR/bench_cost" "$SAN/bench/"
+	cp "$VRMS_BENCH_DIR"/bench_{cost,bare_io} "$SAN/bench/"
 	make_data
 	sed -i 's|^ *<serial type="file">|  <disk type="file" device="disk"><driver name="qemu" type="qcow2" cache="none" discard="unmap"/><source file="/srv/disk/bench-data.qcow2"/><target dev="vdb" bus="virtio"/></disk>\n&|' "$SAN/vm/bench.xml"
 }
 
-# middle FILE NAME COLUMN: the median
-middle() {
-	awk -v name="$2" -v column="$3" '$1 == name { print $column }' "$1" | sort -g |
-		awk '{ v[NR] = $1 } END { if (NR) print NR % 2 ? v[(NR + 1) / 2] : (v[NR / 2] + v[NR / 2 + 1]) / 2 }'
-}
-of() { middle "$results" "$1" 3; } # NAME: seconds
-least() { awk -v name="$1" '$1 == name { print $3 }' "$results" | sort -g | head -n 1; }
-value() { middle "$figures" "$1" 2; } # NAME
-goal() { # TEXT OURS THEIRS LIMIT [OURS_LEAST THEIRS_LEAST]
-	awk -v text="$1" -v a="$2" -v b="$3" -v limit="$4" -v c="${5:-}" -v d="${6:-}" 'BEGIN {
-		if (a == "" || b == "" || b == 0) exit
-		least = c != "" && d > 0 ? sprintf("%6.2f", c / d) : "      "
-		printf "%-62s %6.2f %s  asked: %.2f  %s\n", text, a / b, least, limit, a / b <= limit ? "reached" : "NOT REACHED" }'
-}
-wall() { # TEXT OURS THEIRS LIMIT: names of cases
-	goal "$1" "$(of "$2")" "$(of "$3")" "$4" "$(least "$2")" "$(least "$3")"
-}
-
 report() {
-	local name
 	printf 'one disk of 8 GiB with %s MiB in it, %s MiB of changes; median of %s rounds; CPU with that of QEMU; RSS of the largest process\n\n' \
 		"$size" "$dirty" "$rounds"
-	printf '%-24s %8s %8s %8s %8s %8s\n' "" "wall s" "least" "CPU s" "RSS MiB" "MiB"
-	for name in $(awk '!seen[$1]++ { print $1 }' "$results"); do
-		printf '%-24s %8.2f %8.2f %8.2f %8.0f %8s\n' "$name" "$(of "$name")" \
-			"$(least "$name")" \
-			"$(middle "$results" "$name" 4)" "$(middle "$results" "$name" 6)" \
-			"$(v=$(value "$name-bytes"); [ -z "$v" ] || awk -v v="$v" 'BEGIN { printf "%.0f", v / 1048576 }')"
-	done
-	echo
-	printf '%-62s %6s %6s\n' "wall time" medians least
+	table
 	wall "full, sha256 + zstd / virtnbdbackup -z" full-plain virtnbdbackup-full-z 0.4
+	wall "  or / the disk's own time for its reads and writes" full-plain bare-io-of-full 1.1
 	goal "  its size" "$(value full-plain-bytes)" "$(value virtnbdbackup-full-z-bytes)" 1
 	wall "full, sha256 + zstd / restic" full-plain restic-full 1
 	wall "full, --fast / virtnbdbackup -z" full-fast virtnbdbackup-full-z 0.3
-	goal "  its size" "$(value full-fast-bytes)" "$(value virtnbdbackup-full-z-bytes)" 1
-	wall "full, uncompressed / dd O_DIRECT" full-none dd-direct 1.5
-	wall "  / dd O_DIRECT that reads as QEMU does, around the page cache" full-none dd-direct-both 1.5
+	goal "  its size" "$(value full-fast-bytes)" "$(sorted "$figures" virtnbdbackup-full-z-bytes 2 | head -n 1)" 1 # of the first round
 	wall "incremental / virtnbdbackup -z" incremental virtnbdbackup-inc-z 0.5
 	goal "  stored / compressed size of what changed" "$(value incremental-bytes)" "$(value changed-compressed-bytes)" 1.1
 	wall "after a crash of QEMU / virtnbdbackup full -z" after-a-crash virtnbdbackup-full-z 0.35
-	wall "restore to raw / virtnbdrestore" restore-raw virtnbdrestore 0.5
-	wall "restore to raw / dd O_DIRECT" restore-raw dd-direct 4
-	wall "restore to qcow2 / virtnbdrestore" restore-qcow2 virtnbdrestore 0.5
-	wall "restore to qcow2 / dd O_DIRECT" restore-qcow2 dd-direct 4
+	for format in raw qcow2; do
+		wall "restore to $format / virtnbdrestore" "restore-$format" virtnbdrestore 0.45
+		wall "  or / a bare write of as many bytes" "restore-$format" bare-write 1.1
+		wall "  / the disk's own time for its reads and writes" "restore-$format" bare-io-of-restore
+	done
 	goal "a VM runs from a point, s / 2 s" "$(of boot)" 2 1
 	goal "10,000 points listed, s / 1 s" "$(value large-list-s)" 1 1
 	goal "index of 18 million blocks in 24,000 packs opened, s / 2 s" "$(value large-open-s)" 2 1
