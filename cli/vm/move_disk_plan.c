@@ -171,6 +171,11 @@ static int check_room(struct vrms_task *task, const struct vrms_move_plan *plan)
 
 /* ---- VMs */
 
+static bool may_host(struct vrms_task *task, const struct vrms_managed_vm *vm, const char *host)
+{
+	return vrms_fit_may_run_on(task, vm, host) || vrms_text_is(vm->host, host);
+}
+
 /* A host of an older release would neither go on with the move nor migrate the VM during it. */
 static int check_hosts(struct vrms_task *task, const struct vrms_managed_vm *vm)
 {
@@ -178,8 +183,7 @@ static int check_hosts(struct vrms_task *task, const struct vrms_managed_vm *vm)
 
 	VRMS_EACH_REPLY (reply, &replies) {
 		if ((reply->failure != NULL || reply->is_direct) &&
-		    (vrms_fit_may_run_on(task, vm, reply->host) ||
-		     strcmp(reply->host, vm->host) == 0)) {
+		    may_host(task, vm, reply->host)) {
 			return vrms_error_set(
 			    task->error, -ENOTSUP,
 			    "%s needs vrmsd of this release to move a disk while %s runs (%s)",
@@ -414,6 +418,27 @@ int vrms_move_plan_check_running(struct vrms_task *task, const struct vrms_manag
 	return rc;
 }
 
+/* The pull can end on any host to which the VM may go.  A silent host counts as unsafe. */
+static bool may_crash(struct vrms_task *task, const struct vrms_managed_vm *vm)
+{
+	json_t *answer = NULL;
+
+	if (vm->id == NULL) {
+		int rc = vrms_hosts_ask(task, vm, vm->host, VRMS_REQUEST("check-pull"), &answer);
+
+		return rc < 0 || !vrms_field_true(answer, "safe");
+	}
+	const struct vrms_replies replies =
+	    vrms_hosts_ask_all(task, vm, VRMS_REQUEST("check-pull"));
+
+	VRMS_EACH_REPLY (reply, &replies) {
+		if (!vrms_field_true(reply->answer, "safe") && may_host(task, vm, reply->host)) {
+			return true;
+		}
+	}
+	return false;
+}
+
 static int plan_vm(struct vrms_task *task, struct vrms_managed_vm *vm,
 		   const struct vrms_move_plan *plan)
 {
@@ -440,6 +465,10 @@ static int plan_vm(struct vrms_task *task, struct vrms_managed_vm *vm,
 	}
 	vrms_field_set_text(json_array_get(disks, 0), "xml", definition.text);
 	vrms_field_set_text(json_array_get(disks, 0), "state", vm->state);
+	if (json_array_size(disks) > 0 && !vrms_managed_vm_is(vm, "stopped") &&
+	    !task->options.yes && !task->options.dry_run && may_crash(task, vm)) {
+		vrms_field_append(plan->at_risk, vm->name);
+	}
 	json_array_extend(plan->disks, disks);
 	return 0;
 }
@@ -451,6 +480,7 @@ int vrms_move_plan_make(struct vrms_task *task, struct vrms_managed_vm *vm,
 
 	plan->disks = vrms_task_own(task, json_array());
 	plan->left = vrms_task_own(task, json_array());
+	plan->at_risk = vrms_task_own(task, json_array());
 	if (read_place(task, options->to, &plan->to) < 0 || check_fenced(task, plan->to) < 0 ||
 	    (options->from != NULL && read_place(task, options->from, &plan->from) < 0)) {
 		return -ENOENT;
@@ -508,5 +538,12 @@ int vrms_move_plan_show(struct vrms_task *task, const struct vrms_move_plan *pla
 		vrms_task_print(task, "results", "there is no disk to move to %s", plan->to);
 	}
 	vrms_task_print_all(task, "reasons", plan->left);
+	if (json_array_size(plan->at_risk) > 0) {
+		return vrms_task_confirm(task,
+					 "the QEMU of %s can crash if a program asks about its "
+					 "disks just as a move ends, so stop monitoring such as "
+					 "\"virsh domstats\" or a libvirt exporter first",
+					 vrms_format_list(plan->at_risk, 3).text);
+	}
 	return asks ? vrms_task_confirm(task, "this would move these disks, one at a time") : 0;
 }

@@ -14,7 +14,8 @@ struct vrms_move_plan {
 	/* Each disk has the "vm", its target or "nvram" in "part", and the image's path in "from"
 	 * with its "format" and "bytes".  A move that is under way already has only the "vm". */
 	json_t *disks;
-	json_t *left; /* a sentence for each thing that stays behind */
+	json_t *left;    /* a sentence for each thing that stays behind */
+	json_t *at_risk; /* the VMs whose QEMU can crash at the end of a pull */
 };
 
 /* Refuses options that contradict each other, and converts the text of --rate to bytes. */
@@ -24,7 +25,8 @@ VRMS_MUST_CHECK int vrms_move_plan_check_options(struct vrms_task *task);
 VRMS_MUST_CHECK int vrms_move_plan_make(struct vrms_task *task, struct vrms_managed_vm *vm,
 					struct vrms_move_plan *plan);
 
-/* Prints what stays behind.  With --all it lists the disks too, and asks whether to go on. */
+/* Prints what stays behind.  With --all it lists the disks too.  Then, or if a VM is at
+ * risk, it asks whether to go on. */
 VRMS_MUST_CHECK int vrms_move_plan_show(struct vrms_task *task, const struct vrms_move_plan *plan);
 
 /* Checks and measures a planned disk again, because the disks before it may have taken hours. */

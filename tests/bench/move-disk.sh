@@ -44,7 +44,7 @@ round() { # VM
 	clear_new
 	measure virsh virsh -q blockcopy "$1" vda /srv/new/copy --wait --finish
 	clear_new
-	measure vrms vrms vm move-disk "$1" vda --to /srv/new
+	measure vrms vrms vm move-disk --yes "$1" vda --to /srv/new
 	on_host vrms vm stop --yes "$1"
 }
 

@@ -156,7 +156,7 @@ move() {
 	backup_is_right
 	newest >"$DIR/before"
 	cp "$SAN/model" "$SAN/before"
-	vrms vm move-disk db --to san --rate 64K --no-wait
+	vrms vm move-disk --yes db --to san --rate 64K --no-wait
 	wait_until 120 "the pull runs" job_is "Block Pull 65536"
 	steps_aside "Block Pull" 9 65536
 	backup_is_right
@@ -181,7 +181,7 @@ restore_follows() {
 # QEMU 7.2 removes the name of the backing file before it has flushed what it has pulled.
 half_moved_and_off() {
 	mkdir "$SAN/c"
-	vrms vm move-disk db --to /srv/c --rate 64K --no-wait
+	vrms vm move-disk --yes db --to /srv/c --rate 64K --no-wait
 	wait_until 120 "the pull runs" job_is "Block Pull 65536"
 	change 13
 	vrms vm restart --yes db
@@ -202,7 +202,7 @@ restore_ends_the_move() {
 
 old_storage_dies_half_way() {
 	mkdir "$SAN/d"
-	vrms vm move-disk db --to /srv/d --rate 64K --no-wait
+	vrms vm move-disk --yes db --to /srv/d --rate 64K --no-wait
 	vrms vm stop --yes db
 	rm -r "$SAN/c"
 	qemu-img rebase -u -b "" "$SAN/d/db-vda.qcow2"

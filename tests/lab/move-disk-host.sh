@@ -6,7 +6,7 @@
 . "$(dirname "$0")/helpers/lone-host.sh"
 
 add() { vrms vm add "$@" --virt-type qemu --backup no --memory 32M >/dev/null; }
-move() { vrms vm move-disk "$@"; }
+move() { vrms vm move-disk --yes "$@"; }
 write() { # BYTE OFFSET: to the running VM and to the expected image
 	local command
 	for command in "write -P $1 $2 64k" flush; do
@@ -42,13 +42,16 @@ expect 1 "by its name alone" -- move web --to /dev/pts --dry-run
 expect 1 "--rate takes" -- move web --to ./b --rate 200
 expect 1 "has 4.0 MiB free, and the move needs 8" -- move web --to ./small
 expect 0 "no disk to move" -- move web --to ./a
-expect 0 "# web: vda (64 MiB) moves from $work/a/web.raw" "vrms vm move-disk --to=./b web" -- move web --to ./b --dry-run
+expect 0 "# web: vda (64 MiB) moves from $work/a/web.raw" "vrms vm move-disk --to=./b web" -- vrms vm move-disk web --to ./b --dry-run
 virsh -q blockcopy web vda $work/copy --transient-job
 expect 1 "has a block job" -- move web --to ./b
 virsh -q blockjob web vda --abort
 truncate -s 32M a/web.raw # A LUN that has grown looks like this on a host that has not rescanned it.
 expect 1 "is smaller on this host" -- move web --to ./b
 truncate -s 64M a/web.raw
+if virsh version | grep -q 'hypervisor: QEMU [6-9]\.'; then
+	expect 1 "the QEMU of web can crash" "--yes goes on" -- vrms vm move-disk web --to ./b
+fi
 prints_nothing find b small -type f
 
 echo "a move pauses, keeps other commands away, and turns back with the guest's writes"
@@ -120,7 +123,7 @@ add linked --disk a/linked.qcow2
 expect 0 "stays: linked uses it" -- move web --to ./b --delete-old --rate 100M
 is_only_on b/web-vda.qcow2
 is_thin b/web-vda.qcow2
-expect 0 "linked: vda is on" -- move --all --from "./c & <d>" --to ./b --delete-old --yes
+expect 0 "linked: vda is on" -- move --all --from "./c & <d>" --to ./b --delete-old
 rm "c & <d>/web-vda.qcow2"
 expect 0 -- qemu-img compare -U b/linked-vda.qcow2 expected
 
@@ -134,7 +137,7 @@ virsh -q destroy full
 expect 0 "nvram is on $work/a/" -- move full nvram --to ./a
 virsh -q start full
 expect 1 "vdx of full cannot be moved: it is shareable" -- move full vdx --to ./b
-expect 2 "it is a CD" "UEFI variables move only" "a is still needed" -- move --all --from ./a --to ./b --delete-old --yes
+expect 2 "it is a CD" "UEFI variables move only" "a is still needed" -- move --all --from ./a --to ./b --delete-old
 virsh -q destroy full
 expect 2 "nvram is on" -- move full --from ./a --to ./b --delete-old
 expect 0 -- test "$(echo a/*)" = "a/cd.iso a/shared.raw"
@@ -159,7 +162,7 @@ echo "a file keeps its owner"
 virsh -q destroy kept
 chown 107:108 b/kept-vda.qcow2
 chmod 660 b/kept-vda.qcow2
-expect 0 -- move kept --to ./a
+expect 0 -- vrms vm move-disk kept --to ./a # A stopped VM needs no --yes.
 expect 0 "107:108 660" -- stat -c '%u:%g %a' a/kept-vda.qcow2
 
 echo "no pull can end while QEMU is asked for the size of another disk"

@@ -11,7 +11,7 @@
 . "$(dirname "$0")/helpers/real-guest.sh"
 
 VM=web DISK=vda
-move() { vrms vm move-disk "$VM" "$@"; }
+move() { vrms vm move-disk --yes "$VM" "$@"; }
 on_host() { in_node "$(host_of "$VM")" "$@"; }
 defined() { xmllint --xpath "string($1)" "$DIR/nodes/$ASK/etc/vrms/vm/$VM.xml"; }
 image() { defined "//disk[target/@dev='$DISK']/source/@*"; }
@@ -66,8 +66,11 @@ set_up() {
 four_directions() {
 	local place pid byte=0
 	pid=$(qemu_pid web node4)
+	if on_host virsh version | matches 'hypervisor: QEMU [6-9]\.'; then
+		refused "the QEMU of web can crash" vm move-disk web --to san
+	fi
 	in_node node1 mkdir /run/alone
-	refused "not every host could start web" vm move-disk web --to /run/alone
+	refused "not every host could start web" vm move-disk --yes web --to /run/alone
 	in_node node1 rmdir /run/alone
 	for place in san new /srv/b /srv/a; do
 		move --to "$place" --delete-old
@@ -217,12 +220,12 @@ definition_outside_vrmsd() {
 	local node
 	lab vm add plain
 	wait_until 120 "the VM runs" vm_is plain "" Started
-	vrms vm move-disk plain --to /srv/b
+	vrms vm move-disk --yes plain --to /srv/b
 	for node in node1 node2 node3 node4; do
 		in_node "$node" cp /srv/vm/plain.xml /run/plain.xml
 	done
 	ln -sf /run/plain.xml "$SAN/vm/plain.xml"
-	refused "has not reached every host" vm move-disk plain --to /srv/a
+	refused "has not reached every host" vm move-disk --yes plain --to /srv/a
 	same "the copies" "$(in_node node2 cksum /run/plain.xml)" "$(in_node node1 cksum /run/plain.xml)"
 	same "the overlay" "" "$(find "$SAN/a" -name 'plain*')"
 	vrms vm remove plain --yes --force
@@ -258,7 +261,7 @@ until_created() {
 	mkdir -p "$SAN/slow"
 	printf '#!/bin/sh\n/usr/bin/qemu-img "$@" || exit\n[ "$1" != rebase ] || { : >/srv/slow/made; sleep 600; }\n' >"$SAN/slow/qemu-img"
 	chmod +x "$SAN/slow/qemu-img"
-	on_host sh -c 'PATH=/srv/slow:$PATH exec vrms vm move-disk db1 vdb --to /srv/slow' &
+	on_host sh -c 'PATH=/srv/slow:$PATH exec vrms vm move-disk --yes db1 vdb --to /srv/slow' &
 	wait_until 120 "the overlay exists" test -e "$SAN/slow/made"
 }
 until_defined() { hold_steps && move vdb --to "$1" --delete-old --no-wait && await_writes && note_disks; }
