@@ -241,7 +241,17 @@ int vrms_block_jobs_query_disk(virDomainPtr domain, const char *disk, virDomainB
 	vrms_block_jobs_interrupt(domain, &lock);
 	int rc = virDomainGetBlockInfo(domain, disk, ret_info, 0);
 
+	/* Each call of libvirt resets the thread's error, and no public function sets it. */
+	virError cause = {0}, *last = virGetLastError();
+
+	if (last != NULL) {
+		virCopyLastError(&cause);
+	}
 	(void)vrms_block_jobs_release(domain, &lock, NULL);
+	if (last != NULL) {
+		virResetError(last);
+		*last = cause;
+	}
 	return rc;
 }
 

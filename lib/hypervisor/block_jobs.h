@@ -39,7 +39,8 @@ int vrms_block_jobs_resume(virDomainPtr domain, int *lock, struct vrms_error *er
 int vrms_block_jobs_release(virDomainPtr domain, int *lock, struct vrms_error *error);
 
 /* Does virDomainGetBlockInfo(), and interrupts the jobs meanwhile if one of them is a pull.  QEMU
- * 7.2 can crash if it is asked about any disk at the end of a pull. */
+ * can crash if it is asked about any disk at the end of a pull.  After a failure, libvirt's last
+ * error is that of the query. */
 int vrms_block_jobs_query_disk(virDomainPtr domain, const char *disk, virDomainBlockInfo *ret_info);
 
 /* Accepts -1, and suits VRMS_CLEANUP. */

@@ -173,6 +173,9 @@ stdbuf -oL virsh event two block-job --loop >events &
 size=8
 grows_aside() { vrms vm edit two --disk vdb=$((++size))M && grep canceled events; }
 soon grows_aside
+qemu-img create -q -f qcow2 a/absent.qcow2 8M
+virsh -q attach-disk two $work/a/absent.qcow2 vdc --subdriver qcow2 --config
+expect 1 "not assigned to domain" -- vrms vm edit two --disk vdc=9M
 expect 0 "Block Pull" -- virsh blockjob two vda
 
 echo "vrmsd's job leaves vrmsd's unit"
