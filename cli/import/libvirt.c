@@ -18,6 +18,7 @@
 #include "common/array.h"
 #include "common/word_list.h"
 #include "common/xml_read.h"
+#include "hypervisor/block_jobs.h"
 #include "lvm/domain.h"
 
 VRMS_DEFINE_CLEANUP(virStoragePoolPtr, virStoragePoolFree);
@@ -61,6 +62,8 @@ static int check_state(struct move *move)
 		reason = "neither runs nor is off: resume it, or shut it down";
 	} else if (!move->runs && virDomainHasManagedSaveImage(move->source, 0) == 1) {
 		reason = "has saved memory, which would be lost: start it first";
+	} else if (move->runs && vrms_block_jobs_exist(move->source)) {
+		reason = "has a block job, with which libvirt does not migrate it: let it end";
 	} else if (virDomainSnapshotNum(move->source, 0) > 0) {
 		reason = "has snapshots, with which libvirt does not migrate it: \"virsh "
 			 "snapshot-delete --metadata\" forgets them and keeps the disks";
@@ -119,6 +122,9 @@ static int64_t find_size(const struct move *move, const char *target)
 	virDomainBlockInfo disk = {0};
 	virStorageVolInfo info = {0};
 
+	if (move->runs && vrms_block_jobs_exist(move->source)) {
+		return 0; /* The query can crash QEMU if a pull has begun since check_state(). */
+	}
 	if (virDomainGetBlockInfo(move->source, target, &disk, 0) < 0 &&
 	    vrms_xml_get(source, "volume") != NULL) {
 		virStoragePoolPtr pool VRMS_CLEANUP(virStoragePoolFreep) =

@@ -255,6 +255,22 @@ int vrms_block_jobs_query_disk(virDomainPtr domain, const char *disk, virDomainB
 	return rc;
 }
 
+bool vrms_block_jobs_exist(virDomainPtr domain)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = virDomainGetXMLDesc(domain, 0);
+	xmlDoc *live VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_parse(text);
+	virDomainBlockJobInfo job;
+
+	VRMS_XML_FOR_EACH (disk, vrms_xml_child(xmlDocGetRootElement(live), "devices"), "disk") {
+		const char *target = vrms_xml_get(vrms_xml_child(disk, "target"), "dev");
+
+		if (virDomainGetBlockJobInfo(domain, target, &job, 0) == 1) {
+			return true;
+		}
+	}
+	return false;
+}
+
 /* libvirt has no call that flushes a disk.  qemu-io's "reopen" does, and unlike its "flush" it
  * reports a failure (bdrv_reopen_multiple()).  qemuDomainPrepareStorageSourceBlockdev() names the
  * nodes. */

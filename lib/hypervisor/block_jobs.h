@@ -18,6 +18,7 @@
 #define VRMS_HYPERVISOR_BLOCK_JOBS_H
 
 #include <libvirt/libvirt.h>
+#include <stdbool.h>
 
 #include "common/error.h"
 
@@ -42,6 +43,9 @@ int vrms_block_jobs_release(virDomainPtr domain, int *lock, struct vrms_error *e
  * can crash if it is asked about any disk at the end of a pull.  After a failure, libvirt's last
  * error is that of the query. */
 int vrms_block_jobs_query_disk(virDomainPtr domain, const char *disk, virDomainBlockInfo *ret_info);
+
+/* Returns whether a disk has a job.  This also works for a domain on another host. */
+bool vrms_block_jobs_exist(virDomainPtr domain);
 
 /* Accepts -1, and suits VRMS_CLEANUP. */
 void vrms_block_jobs_unlock(int *lock);

@@ -36,6 +36,9 @@ set_up() {
 a_running_vm_goes_to_a_volume_under_another_name() {
 	old_vm db
 	start_old db
+	old_virsh blockpull db vda --bytes --bandwidth 4096
+	refused "has a block job" vm import "$OLD#db" --net guests=guests --to san --dry-run
+	old_virsh blockjob db vda --abort
 	refused guests vm import "$OLD#db" --to san
 	refused "not for a VM that runs" vm import "$OLD#db" --net guests=guests --no-start
 	refused /missing/ vm import "$OLD#db" --net guests=guests --to san --yes --config-folder /missing
