@@ -193,7 +193,6 @@ static int simulate(const struct vrms_sim_arguments *arguments, struct run *run,
 		    "allows, and its VMs are assumed to run; --assert 'overcommits == 0' forbids "
 		    "that");
 	}
-	make_figures(arguments, run);
 	return VRMS_SIM_EXIT_OK;
 }
 
@@ -288,7 +287,6 @@ static int compare(struct vrms_sim_arguments *arguments, struct run *before,
 		vrms_error_wrap(error, -EINVAL, "after the change");
 		return VRMS_SIM_EXIT_FAILED;
 	}
-	after.new_notes = merge_notes(&after.scenario, &before->scenario);
 	int status = simulate(arguments, before, error);
 
 	if (status == VRMS_SIM_EXIT_OK) {
@@ -298,6 +296,9 @@ static int compare(struct vrms_sim_arguments *arguments, struct run *before,
 	if (status != VRMS_SIM_EXIT_OK) {
 		return status;
 	}
+	after.new_notes = merge_notes(&after.scenario, &before->scenario);
+	make_figures(arguments, before);
+	make_figures(arguments, &after);
 	vrms_sim_change_add(after.figures, before->figures);
 	return report(arguments, &after, error);
 }
@@ -327,7 +328,11 @@ int vrms_sim_command_run(const struct vrms_call *call, struct vrms_error *error)
 	}
 	int status = simulate(&arguments, &run, error);
 
-	return status != VRMS_SIM_EXIT_OK ? status : report(&arguments, &run, error);
+	if (status != VRMS_SIM_EXIT_OK) {
+		return status;
+	}
+	make_figures(&arguments, &run);
+	return report(&arguments, &run, error);
 }
 
 static void print_table(const struct vrms_sim_table *settings, const char *section)

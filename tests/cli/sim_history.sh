@@ -198,6 +198,10 @@ sed "s|\(<node [^>]*\)/>|\1>$(pairs utilization hv_memory=1024)</node>|g
 	s|\(<primitive $vm\)/>|\1>$(pairs utilization hv_memory=2048)</primitive>|" old/cib.xml >full.xml
 check "memory that Pacemaker does not limit breaks no rule" replay t --state=full.xml 'overcommits == 2'
 check "but all reports mention it" everywhere 'VMs are assumed to run'
+sed s/=.2048./=\"512\"/ full.xml >roomy.xml
+check "overcommitment that a change brings is a new note" \
+	ends 3 'after the change: a host is given more' replay t --state=roomy.xml --new-state=full.xml 'input.new_notes == 0'
+check "overcommitment that was there before is none" replay t --state=full.xml --new-state=full.xml 'input.new_notes == 0'
 edited() { sed "$1" old/cib.xml >edited.xml && replay t --new-state=edited.xml "${@:2}"; }
 check "a VM that a change adds runs" edited "s|</resources>|<primitive ${vm/db/web}/>&|" 'change.input.running_vms == 1'
 check "a fence device that the survivors may not use is noted" ends 0 'fence node2, although' \
