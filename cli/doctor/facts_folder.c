@@ -4,6 +4,7 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
+#include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fnmatch.h>
@@ -19,6 +20,7 @@
 #include "common/text.h"
 #include "common/word_list.h"
 #include "common/xml.h"
+#include "quorum/core/heuristic.h"
 
 enum { SECTION_DEPTH_MAX = 8 };
 
@@ -128,14 +130,48 @@ static bool has_secret_value(const xmlNode *element)
 					 : vrms_starts_with(name, "#digests-");
 }
 
+/* Each program has its own option for a password, so a text ends at its first option. */
+static void mask_options(char *text)
+{
+	for (char *at = text; (at = strchr(at, '-')) != NULL; at++) {
+		if ((at == text || strchr(" \t\n\"'", at[-1]) != NULL) &&
+		    isalpha((unsigned char)at[strspn(at, "-")]) != 0 &&
+		    strcasecmp(at, "-INFINITY") != 0) {
+			strcpy(at, "*");
+		}
+	}
+}
+
 static void mask_attribute(xmlNode *element, const char *name)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = vrms_xstrdup(vrms_xml_get(element, name) ?: "");
 
 	if (strchr(text, '=') != NULL || strstr(text, "://") != NULL) {
 		vrms_secret_mask(text);
+	}
+	if (!vrms_xml_has(element, "name", "migrate_options")) { /* The doctor judges those. */
+		mask_options(text);
+	}
+	if (vrms_xml_get(element, name) != NULL) {
 		vrms_xml_set(element, name, text);
 	}
+}
+
+/* Returns a copy of a host's or the cluster's facts without the commands of the admin's heuristics
+ * for a quorum device. */
+static json_t *without_commands(json_t *facts)
+{
+	json_t *copy = VRMS_ALLOCATED(json_copy(facts));
+
+	VRMS_EACH_MEMBER (key, value, facts) {
+		const char *name = strstr(key, "heuristics.exec_");
+		bool is_foreign =
+		    name != NULL && strcmp(name, "heuristics." VRMS_HEURISTIC_KEY) != 0;
+
+		json_object_set_new(copy, key,
+				    is_foreign ? json_string("****") : without_commands(value));
+	}
+	return copy;
 }
 
 /* Returns the CIB without passwords, without the admin's remarks, and without the digests of
@@ -229,14 +265,15 @@ int vrms_facts_save(const struct vrms_doctor_facts *facts, const char *folder,
 	if (mkdir(folder, 0700) < 0) {
 		return vrms_error_errno(error, -errno, "%s", folder);
 	}
-	int rc = save(folder, "cluster.json", json_dumps(facts->cluster, JSON_INDENT(1)), error);
+	json_auto_t *cluster = without_commands(facts->cluster);
+	int rc = save(folder, "cluster.json", json_dumps(cluster, JSON_INDENT(1)), error);
 
 	if (rc == 0 && facts->cib != NULL) {
 		rc = save(folder, "cib.xml", without_secrets(facts->cib), error);
 	}
 	if (rc == 0 && vrms_field_has(facts->cluster, "ring")) {
 		rc = save(folder, "corosync.conf",
-			  corosync_conf_of(json_object_get(facts->cluster, "ring")), error);
+			  corosync_conf_of(json_object_get(cluster, "ring")), error);
 	}
 	if (rc == 0 && vrmsd != NULL) {
 		rc = save(folder, "vrmsd.conf", vrmsd_conf_of(vrmsd), error);
@@ -247,8 +284,9 @@ int vrms_facts_save(const struct vrms_doctor_facts *facts, const char *folder,
 	VRMS_EACH (host, facts->hosts) {
 		/* The files are numbered, because a host's name is not safe as a file name. */
 		char *name VRMS_CLEANUP(vrms_freep) = vrms_xasprintf("host%zu.json", host_at + 1);
+		json_auto_t *masked = without_commands(host);
 
-		rc = save(folder, name, json_dumps(host, JSON_INDENT(1)), error);
+		rc = save(folder, name, json_dumps(masked, JSON_INDENT(1)), error);
 		if (rc < 0) {
 			return rc;
 		}

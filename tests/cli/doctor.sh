@@ -27,6 +27,15 @@ sed -i 's|<!--defaults-->|<alerts><alert id="chat" path="/x" description="sesame
 	"$work/site/cib.xml"
 expect 0 -- doctor --facts-from "$work/site" --facts-to "$work/site-saved"
 expect 1 -- grep -r sesame "$work/site-saved"
+cp -r "$healthy" "$work/commands"
+for pair in 'a=ipmitool -P sesame' 'b=-psesame' 'c=login --auth sesame' 'd=-INFINITY' 'migrate_options=--p2p'; do
+	sed -i "s|<!--plugs-->|&<nvpair id='${pair%=*}' name='${pair%=*}' value='${pair#*=}'/>|" "$work/commands/cib.xml"
+done
+sed -i 's|#quorum|device {\nheuristics {\nexec_bmc: ipmitool -P sesame\nexec_vrms: test -e x\n}\n}|' "$work/commands/corosync.conf"
+expect 0 -- doctor --facts-from "$work/commands" --facts-to "$work/commands-saved"
+expect 1 -- grep -r sesame "$work/commands-saved"
+expect 0 '"ipmitool *"' 'value="-INFINITY"' '"--p2p"' 'exec_vrms: test -e x' -- \
+	cat "$work/commands-saved/cib.xml" "$work/commands-saved/corosync.conf"
 
 # Two files: the plan is asked, and what needs hosts is not called fine.
 sed 's|<!--constraints-->|<rsc_location id="cli-ban-web-on-b" rsc="web" node="b" score="-INFINITY"/><rsc_location id="l" rsc="web" node="c" score="-INFINITY"/>|' \
