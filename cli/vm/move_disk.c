@@ -91,8 +91,9 @@ static int while_held(struct move *move, uint64_t calls, int (*work)(struct move
 
 /* ---- watching */
 
-/* vrmsd has tried the deletion already, but only another try tells why an image stays. */
-static int report_result(const struct move *move)
+/* The process that ends a move deletes the image.  If that was vrmsd's job, the administrator has
+ * not seen why the image stays. */
+static int report_result(const struct move *move, bool is_by_vrmsd)
 {
 	struct vrms_task *task = move->task;
 	const struct vrms_domain_drive *drive =
@@ -113,10 +114,12 @@ static int report_result(const struct move *move)
 		return vrms_error_set(task->error, VRMS_TASK_NOT_SO, "the move %s",
 				      is_back ? "was turned back" : "had finished already");
 	}
-	if (is_back || move->deletes) {
-		vrms_move_disk_delete(task, is_back ? move->to : move->from);
-	} else {
-		VRMS_SAY(task, "%s stays, and is outdated from now on", move->from);
+	const char *unused = is_back ? move->to : move->from;
+
+	if (!is_back && !move->deletes) {
+		VRMS_SAY(task, "%s stays, and is outdated from now on", unused);
+	} else if (is_by_vrmsd && vrms_move_disk_may_delete(task, unused)) {
+		VRMS_SAY(task, "%s stays: vrmsd could not delete it, but no VM uses it", unused);
 	}
 	return 0;
 }
@@ -210,7 +213,7 @@ static int watch(struct move *move)
 		}
 	}
 	if (rc > 0) {
-		return report_result(move);
+		return report_result(move, move->vm->id != NULL);
 	}
 	if (move->vm->id == NULL) {
 		pause_unwatched(move);
@@ -294,7 +297,7 @@ static int finish_stopped(struct move *move, const xmlNode *record)
 	if (rc == 0) {
 		rc = vrms_move_disk_end(task, move->vm, &move->definition);
 	}
-	return rc < 0 ? rc : report_result(move);
+	return rc < 0 ? rc : report_result(move, false);
 }
 
 static void apply_options(struct move *move, xmlNode *record)
@@ -503,7 +506,10 @@ static int begin(struct move *move, const struct vrms_move_plan *plan, const jso
 	move->from = vrms_field_text(disk, "from");
 	if (is_stopped) {
 		rc = copy_stopped(move, disk, format);
-		return rc < 0 ? rc : report_result(move);
+		if (rc == 0 && move->deletes) {
+			vrms_move_disk_delete(move->task, move->from);
+		}
+		return rc < 0 ? rc : report_result(move, false);
 	}
 	rc = add_overlay(move, disk);
 	return rc < 0 ? rc : watch(move);

@@ -68,7 +68,7 @@ static int check_no_snapshots(const char *path, struct vrms_error *error)
 	int rc = vrms_lv_use_image(&use, path, "raw", error);
 
 	if (rc < 0) {
-		return rc == -ENOENT ? 0 : rc; /* vrmsd may have deleted the volume already. */
+		return rc;
 	}
 	int fd VRMS_CLEANUP(vrms_closep) = open(path, O_RDONLY | O_CLOEXEC);
 
@@ -82,13 +82,13 @@ static int check_no_snapshots(const char *path, struct vrms_error *error)
 	return 0;
 }
 
-void vrms_move_disk_delete(struct vrms_task *task, const char *path)
+bool vrms_move_disk_may_delete(struct vrms_task *task, const char *path)
 {
 	json_auto_t *paths = json_pack("[s]", path);
 	struct stat status = {.st_mode = S_IFREG};
 
 	if (!vrms_lv_is(path) && lstat(path, &status) < 0 && errno == ENOENT) {
-		return;
+		return false;
 	}
 	const struct vrms_users users = vrms_users_of_paths(task, paths, "");
 	const char *unknown = users.unknown ?: users.silent;
@@ -99,9 +99,22 @@ void vrms_move_disk_delete(struct vrms_task *task, const char *path)
 		VRMS_SAY(task, "%s stays: %s uses it", path, vrms_field_text(users.of_path, path));
 	} else if (unknown != NULL) {
 		VRMS_SAY(task, "%s stays: it is not known which disks %s uses", path, unknown);
-	} else if (check_no_snapshots(path, task->error) < 0) {
-		VRMS_SAY(task, "%s stays: %s", path, task->error->text);
-	} else if (vrms_disks_delete(task, paths) < 0) {
+	} else {
+		int rc = check_no_snapshots(path, task->error);
+
+		if (rc < 0 && rc != -ENOENT) { /* vrmsd may have deleted the volume already. */
+			VRMS_SAY(task, "%s stays: %s", path, task->error->text);
+		}
+		return rc == 0;
+	}
+	return false;
+}
+
+void vrms_move_disk_delete(struct vrms_task *task, const char *path)
+{
+	json_auto_t *paths = json_pack("[s]", path);
+
+	if (vrms_move_disk_may_delete(task, path) && vrms_disks_delete(task, paths) < 0) {
 		VRMS_SAY(task, "%s", task->error->text);
 	}
 }

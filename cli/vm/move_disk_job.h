@@ -36,7 +36,10 @@ VRMS_MUST_CHECK int vrms_move_disk_conclude(struct vrms_task *task,
 VRMS_MUST_CHECK int vrms_move_disk_end(struct vrms_task *task, const struct vrms_managed_vm *vm,
 				       struct vrms_xml_edit *definition);
 
-/* Deletes a file or a volume that no VM uses.  Otherwise it prints why the image stays. */
+/* Returns whether a file or a volume exists and no VM uses it.  It prints why an image stays. */
+bool vrms_move_disk_may_delete(struct vrms_task *task, const char *path);
+
+/* Deletes such an image.  Otherwise it prints why the image stays. */
 void vrms_move_disk_delete(struct vrms_task *task, const char *path);
 
 /* Takes the steps of all announced moves for a minute. */

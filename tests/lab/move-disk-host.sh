@@ -156,6 +156,7 @@ qemu-img create -q -f qcow2 a/kept.qcow2 8M
 qemu-img snapshot -c before a/kept.qcow2
 add kept --disk a/kept.qcow2
 expect 0 "internal snapshots have not moved" -- move kept --to ./b --delete-old
+expect 0 -- test "$(grep -c 'kept.qcow2 stays' "$work/output")" = 1
 expect 0 before -- qemu-img snapshot -l a/kept.qcow2
 
 echo "a file keeps its owner"
