@@ -176,9 +176,8 @@ static void report(const struct step *step, const char *state)
 /* An image is a <disk> or a <backingStore>. */
 static const char *name_of(const xmlNode *image)
 {
-	const xmlNode *source = vrms_xml_child(image, "source");
-
-	return vrms_xml_get(source, "file") ?: vrms_xml_get(source, "dev") ?: vrms_xml_get(source, "volume");
+	return vrms_block_jobs_path(image)
+		   ?: vrms_xml_get(vrms_xml_child(image, "source"), "volume");
 }
 
 /* Returns -EBUSY while a new version of the definition would disturb Pacemaker. */

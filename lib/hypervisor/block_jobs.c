@@ -49,8 +49,10 @@ static int write_note(virDomainPtr domain, const char *text)
 				    VRMS_BLOCK_JOBS_SPACE, VIR_DOMAIN_AFFECT_LIVE);
 }
 
-static const char *path_of(const xmlNode *source)
+const char *vrms_block_jobs_path(const xmlNode *image)
 {
+	const xmlNode *source = vrms_xml_child(image, "source");
+
 	return vrms_xml_get(source, "file") ?: vrms_xml_get(source, "dev");
 }
 
@@ -59,8 +61,7 @@ static struct vrms_format identify(const xmlNode *mirror)
 {
 	struct stat status;
 
-	if (stat(path_of(vrms_xml_child(mirror, "source")) ?: "", &status) == 0 &&
-	    S_ISREG(status.st_mode)) {
+	if (stat(vrms_block_jobs_path(mirror) ?: "", &status) == 0 && S_ISREG(status.st_mode)) {
 		return vrms_format("inode %ju", (uintmax_t)status.st_ino);
 	}
 	return vrms_format("host %s", vrms_host_name());
@@ -76,7 +77,10 @@ static const char *name_image(const xmlNode *disk, const xmlNode *job, const cha
 	while (source != NULL && !vrms_xml_is_named(source, "source")) {
 		source = source->parent;
 	}
-	return node == NULL ? NULL : path_of(source) ?: vrms_xml_get(source, "name") ?: "unnamed";
+	if (node == NULL || source == NULL) {
+		return node == NULL ? NULL : "unnamed";
+	}
+	return vrms_block_jobs_path(source->parent) ?: vrms_xml_get(source, "name") ?: "unnamed";
 }
 
 /* The disk is noted by its path, so that libvirt does not find it after a pivot. */
@@ -96,9 +100,9 @@ static void note_job(virDomainPtr domain, const xmlNode *devices, const xmlNode 
 		      *mirror = vrms_xml_find(disk, "mirror", "job", "copy");
 	xmlNode *noted =
 	    vrms_xml_add(jobs, "job", "type", vrms_xml_get(job, "type"), "disk",
-			 path_of(vrms_xml_child(disk, "source")) ?: name, "top",
-			 name_image(disk, job, "top"), "base", name_image(disk, job, "base"),
-			 "flags", vrms_xml_get(job, "jobflags"), "bandwidth",
+			 vrms_block_jobs_path(disk) ?: name, "top", name_image(disk, job, "top"),
+			 "base", name_image(disk, job, "base"), "flags",
+			 vrms_xml_get(job, "jobflags"), "bandwidth",
 			 vrms_format("%lu", info.bandwidth).text, NULL);
 
 	if (mirror != NULL) {

@@ -1,13 +1,12 @@
 /* block_jobs.h - interrupts a domain's block pulls, commits and copies, and starts them again.
  *
- * libvirt neither migrates, saves nor backs up a domain with such a job
- *(qemuMigrationSrcIsAllowed(), qemuBlockJobRegister()), and cannot pause one.  A cancelled job
- *leaves the guest on its whole chain of images.  A pull keeps what it has copied, and a commit or a
- *copy begins anew.
+ * libvirt neither migrates, saves nor backs up a domain with such a job, and cannot pause one (see
+ * qemuMigrationSrcIsAllowed() and qemuBlockJobRegister()).  A cancelled job leaves the guest on its
+ * whole chain of images.  A pull keeps what it has copied, and a commit or a copy begins anew.
  *
  * The interrupted jobs are noted in the <metadata> of the running domain, so they migrate with it:
  *
- *	<jobs><job type="commit" disk="/a" top="/b" base="/c" flags="0x0" bandwidth="0"/></jobs>
+ *   <jobs><job type="commit" disk="/a" top="/b" base="/c" flags="0x0" bandwidth="0"/></jobs>
  *
  * A lock keeps VRMS from starting a job on this host meanwhile.  The caller holds it in an int that
  * begins as -1, and it ends with the process.  Only root sees jobs, and only in qemu:///system.
@@ -51,6 +50,9 @@ bool vrms_block_jobs_exist(virDomainPtr domain);
 void vrms_block_jobs_unlock(int *lock);
 
 struct _xmlNode;
+
+/* Returns the file or device of a <disk>, <backingStore> or <mirror>, or NULL. */
+const char *vrms_block_jobs_path(const struct _xmlNode *image);
 
 /* Flushes an image, which is a <disk> or a <backingStore> of the running domain.  QEMU ends a pull,
  * and drops the backing file from the header, while the tables for the copied data are still in its
