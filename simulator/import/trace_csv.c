@@ -12,8 +12,6 @@
 #include "common/format.h"
 #include "simulator/scenario/rows.h"
 
-#define MINUTE_US (INT64_C(60) * 1000000)
-
 enum form { FORM_ZONED_OUTAGES, FORM_ZONED_EVENTS, FORM_OUTAGES, FORM_EVENTS, FORM_LANL, FORM_FTA };
 
 /* Columns, in the order of the headings below. */
@@ -278,24 +276,18 @@ static int read_fta(struct reader *reader, struct vrms_csv_table *table, struct 
 	return read_outage(reader, table, column, FTA_START, FTA_STOP, error);
 }
 
-/* "6/21/2005 10:54", of a clock without time zone, as minutes since 1900. */
-static int read_minute(const char *text, int64_t *ret_minute, struct vrms_error *error)
+/* Reads "6/21/2005 10:54", of a clock without time zone, whatever the options say about dates. */
+static int read_lanl_time(const char *text, int64_t *ret_us, struct vrms_error *error)
 {
-	static const int before[] = {0, 31, 59, 90, 120, 151, 181, 212, 243, 273, 304, 334};
-	int month, day, year, hour, minute, end = 0;
+	const struct vrms_sim_input input = {.date_format = "%m/%d/%Y %H:%M", .time_zone = "UTC"};
+	double seconds = 0;
 
-	if (sscanf(text, "%2d/%2d/%4d %2d:%2d%n", &month, &day, &year, &hour, &minute, &end) != 5 ||
-	    text[end] != '\0' || month < 1 || month > 12 || day < 1 || day > 31 || hour > 23 ||
-	    minute > 59 || year < 1900) {
+	if (vrms_sim_date_parse(&(struct vrms_sim_traces){.input = &input}, text, &seconds, error) <
+	    0) {
 		return vrms_error_set(error, -EINVAL, "\"%s\" is not MONTH/DAY/YEAR HOUR:MINUTE",
 				      text);
 	}
-	bool leaps = (year % 4 == 0 && year % 100 != 0) || year % 400 == 0;
-	int64_t years = year - 1, leap_days = years / 4 - years / 100 + years / 400 - 460;
-	int64_t days = (year - 1900) * INT64_C(365) + leap_days + before[month - 1] + day - 1 +
-		       (leaps && month > 2 ? 1 : 0);
-
-	*ret_minute = (days * 24 + hour) * 60 + minute;
+	*ret_us = llround(seconds * 1e6);
 	return 0;
 }
 
@@ -316,7 +308,7 @@ static int read_lanl(struct reader *reader, struct vrms_csv_table *table, struct
 {
 	const char *wanted = reader->traces->input->system;
 	const char *cell[] = {NULL, NULL, NULL, NULL};
-	int64_t started = 0, fixed = -1;
+	int64_t started_us = 0, fixed_us = -1;
 	char name[VRMS_SIM_NAME_BYTES];
 	int rc = 0;
 
@@ -347,13 +339,11 @@ static int read_lanl(struct reader *reader, struct vrms_csv_table *table, struct
 		cell[LANL_NODE] = "0";
 	}
 	snprintf(name, sizeof(name), "s%.20sn%.20s", cell[LANL_SYSTEM], cell[LANL_NODE]);
-	rc = read_minute(cell[LANL_STARTED], &started, error);
+	rc = read_lanl_time(cell[LANL_STARTED], &started_us, error);
 	if (rc == 0 && cell[LANL_FIXED][0] != '\0') {
-		rc = read_minute(cell[LANL_FIXED], &fixed, error);
+		rc = read_lanl_time(cell[LANL_FIXED], &fixed_us, error);
 	}
-	return rc < 0 ? rc
-		      : add_outage(reader, name, started * MINUTE_US,
-				   fixed < 0 ? -1 : fixed * MINUTE_US, error);
+	return rc < 0 ? rc : add_outage(reader, name, started_us, fixed_us, error);
 }
 
 static int read_form(struct reader *reader, struct vrms_csv_table *table, struct vrms_error *error)
