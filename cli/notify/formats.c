@@ -11,6 +11,7 @@
 #include "common/alloc.h"
 #include "common/field.h"
 #include "common/format.h"
+#include "common/local_time.h"
 
 enum {
 	/* With "Subject: ", its frame and one more character, a word stays within 76 columns. */
@@ -202,17 +203,6 @@ static int add_fitting_body(json_t *bodies, json_t *values, const json_t *target
 			      bytes_max);
 }
 
-/* Source: RFC 3339, 5.6. */
-static void set_time(json_t *values, const char *name, time_t at)
-{
-	struct tm utc = {0};
-	char text[64];
-
-	gmtime_r(&at, &utc);
-	strftime(text, sizeof(text), "%FT%TZ", &utc);
-	vrms_field_set_text(values, name, text);
-}
-
 int vrms_notify_format_webhook(const json_t *message, const json_t *target, json_int_t now_s,
 			       json_t **ret_bodies, struct vrms_error *error)
 {
@@ -226,10 +216,12 @@ int vrms_notify_format_webhook(const json_t *message, const json_t *target, json
 	VRMS_EACH (values, requests) {
 		VRMS_FIELD_COPY(values, message, "id", "subject", "text");
 		if (vrms_field_has(target, "template")) {
+			json_int_t end_s =
+			    vrms_field_is(values, "state", "resolved") ? at_s : expires_s;
+
 			vrms_field_set_text(values, "cluster", "test");
-			set_time(values, "time", at_s);
-			set_time(values, "ends",
-				 vrms_field_is(values, "state", "resolved") ? at_s : expires_s);
+			vrms_field_set_text(values, "time", vrms_utc_date(at_s).text);
+			vrms_field_set_text(values, "ends", vrms_utc_date(end_s).text);
 		} else {
 			VRMS_FIELD_COPY(values, message, "at_s", "resolved");
 		}

@@ -15,12 +15,18 @@ struct vrms_quantity vrms_local_time(int64_t time_s)
 	return shown;
 }
 
+struct vrms_quantity vrms_utc_date(int64_t time_s)
+{
+	const time_t at = (time_t)time_s;
+	struct vrms_quantity date;
+	struct tm parts = {0};
+
+	gmtime_r(&at, &parts);
+	strftime(date.text, sizeof(date.text), "%Y-%m-%dT%H:%M:%SZ", &parts);
+	return date;
+}
+
 struct vrms_quantity vrms_utc_date_in(int64_t seconds)
 {
-	const time_t at = time(NULL) + (time_t)seconds;
-	struct vrms_quantity date;
-	struct tm parts;
-
-	strftime(date.text, sizeof(date.text), "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&at, &parts));
-	return date;
+	return vrms_utc_date(time(NULL) + seconds);
 }

@@ -12,8 +12,9 @@
  * not after the epoch, or that the calendar cannot hold, gives "-". */
 struct vrms_quantity vrms_local_time(int64_t time_s);
 
-/* Formats the time that lies so many seconds ahead as "2026-12-25T21:15:44Z".  Such dates sort as
- * text. */
+/* These format a time since 1970, or the time that lies so many seconds ahead, as
+ * "2026-12-25T21:15:44Z" (RFC 3339, 5.6).  Such dates sort as text. */
+struct vrms_quantity vrms_utc_date(int64_t time_s);
 struct vrms_quantity vrms_utc_date_in(int64_t seconds);
 
 #endif
