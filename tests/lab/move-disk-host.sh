@@ -49,7 +49,7 @@ virsh -q blockjob web vda --abort
 truncate -s 32M a/web.raw # A LUN that has grown looks like this on a host that has not rescanned it.
 expect 1 "is smaller on this host" -- move web --to ./b
 truncate -s 64M a/web.raw
-if virsh version | grep -q 'hypervisor: QEMU [6-9]\.'; then
+if [[ $(virsh version) == *"hypervisor: QEMU "[6-9].* ]]; then
 	expect 1 "the QEMU of web can crash" "--yes goes on" -- vrms vm move-disk web --to ./b
 fi
 prints_nothing find b small -type f
