@@ -315,6 +315,13 @@ static int report_move(struct vrms_request_call *call)
 	return 0;
 }
 
+static int check_pull(struct vrms_request_call *call)
+{
+	vrms_field_set_bool(call->answer, "safe",
+			    vrms_block_jobs_is_pull_safe(call->connection, call->domain));
+	return 0;
+}
+
 /* A host that knows this verb also reads the start order from the constraints. */
 static int try_readiness(struct vrms_request_call *call)
 {
@@ -361,6 +368,7 @@ static const struct handler {
     {"model", LIBVIRT, vrms_request_model},
     {"define", LIBVIRT, define},
     {"state", ANY_DOMAIN, report_uuid},
+    {"check-pull", ANY_DOMAIN, check_pull},
     {"look", DOMAIN, inspect},
     {"drift", DOMAIN, report_drift},
     {"job", DOMAIN, report_job},

@@ -43,6 +43,10 @@ int vrms_block_jobs_release(virDomainPtr domain, int *lock, struct vrms_error *e
  * error is that of the query. */
 int vrms_block_jobs_query_disk(virDomainPtr domain, const char *disk, virDomainBlockInfo *ret_info);
 
+/* Returns whether QEMU survives a query at the end of a pull.  It asks the domain's process, which
+ * may be older than the installed QEMU.  That one counts if the domain is NULL or does not run. */
+bool vrms_block_jobs_is_pull_safe(virConnectPtr connection, virDomainPtr domain);
+
 /* Returns whether a disk has a job.  This also works for a domain on another host. */
 bool vrms_block_jobs_exist(virDomainPtr domain);
 
