@@ -120,6 +120,7 @@ static json_t *open_observation(struct reader *reader, const json_t *line)
 	json_int_t noticed_ms =
 	    has_restarted ? vrms_field_amount(reader->ring, "mono_ms") : reader->now_ms;
 
+	vrms_field_copy(observation, line, "late_ms");
 	vrms_field_set_bool(observation, "restarted", has_restarted);
 	/* An old pause had another cause, and so has one that is over, except after a restart. */
 	if (pause != NULL && (!is_over || has_restarted) &&

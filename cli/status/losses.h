@@ -10,6 +10,7 @@
  *   ring, quorate, at_ms (since 1970), token_ms
  *   members   the number of hosts that can have observed the loss
  *   ring_before  the number of the last ring that had the host; older releases leave it out
+ *   late_ms   how long the host had been out of the ring by then; older releases leave it out
  *   restarted true if the host left and joined in one change of the ring
  *   remote    true for a remote host, whose loss only the DC observes; its ring is [0, at_ms],
  *             and it can have the step "requested"

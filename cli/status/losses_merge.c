@@ -179,7 +179,10 @@ static void add_view(json_t *losses, json_t *view)
 
 static bool kept_beating(const json_t *loss)
 {
-	return vrms_field_int(step_of(loss, "silent"), "after_ms") > 0 ||
+	const json_t *beat = step_of(loss, "silent");
+
+	return (beat != NULL &&
+		vrms_field_int(beat, "after_ms") > -vrms_field_amount(loss, "late_ms")) ||
 	       vrms_field_is(step_of(loss, "verdict"), "reason", "VERDICT_GRACE_OVER");
 }
 
@@ -243,13 +246,14 @@ static json_int_t add_first_signs(json_t *timeline, const json_t *loss)
 
 /* Adds the first steps, and returns the time when the host fell silent, counted from the new ring.
  * Without a last beat that time is estimated: the ring forms after token plus consensus, which are
- * 2.2 tokens by default (corosync.conf(5)). */
+ * 2.2 tokens by default (corosync.conf(5)), and Corosync may deliver it late. */
 static json_int_t add_silence(json_t *timeline, const json_t *loss)
 {
 	const json_t *beat = step_of(loss, "silent");
 	bool is_seen = beat != NULL && !kept_beating(loss);
 	json_int_t zero_ms = is_seen ? vrms_field_int(beat, "after_ms")
-				     : -vrms_field_int(loss, "token_ms") * 22 / 10;
+				     : -vrms_field_int(loss, "token_ms") * 22 / 10 -
+					   vrms_field_amount(loss, "late_ms");
 
 	add_step(timeline, "silent", 0,
 		 is_seen ? "last heartbeat on the SAN"
@@ -507,6 +511,9 @@ static void add_observation(json_t *loss, const json_t *original)
 
 	correct_delay(observation, loss);
 	correct_delay(loss, observation);
+	if (vrms_field_amount(observation, "late_ms") > vrms_field_amount(loss, "late_ms")) {
+		vrms_field_copy(loss, observation, "late_ms");
+	}
 	/* The date is that of the last heartbeat, so it has to come from a host that saw it. */
 	if (step_of(loss, "silent") == NULL && step_of(observation, "silent") != NULL) {
 		vrms_field_copy(loss, observation, "at_ms");

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "common/child.h"
+#include "common/clock.h"
 #include "quorum/corosync/corosync_versions.h"
 #include "common/socket_peer.h"
 #include "quorum/corosync/totem.h"
@@ -42,6 +43,10 @@ struct vrms_corosync {
 	struct vrms_corosync_conf conf;
 	qb_loop_timer_handle retry;
 	bool is_retrying;
+	struct {
+		uint32_t node; /* 0: free */
+		int64_t at_ms;
+	} left[NODES_MAX];
 };
 
 static int failure(cs_error_t code, const char *what, struct vrms_error *error)
@@ -132,6 +137,43 @@ static void on_token(cmap_handle_t handle, cmap_track_handle_t track, int32_t ev
 	if (value.type == CMAP_VALUETYPE_UINT32 && value.len == sizeof(token_ms)) {
 		memcpy(&token_ms, value.data, sizeof(token_ms));
 		cluster->events.token(cluster->events.context, token_ms);
+	}
+}
+
+int64_t vrms_corosync_take_absence_ms(struct vrms_corosync *cluster, uint32_t node)
+{
+	for (unsigned i = 0; i < NODES_MAX; i++) {
+		if (cluster->left[i].node == node) {
+			cluster->left[i].node = 0;
+			return vrms_now_ms() - cluster->left[i].at_ms;
+		}
+	}
+	return 0;
+}
+
+/* Corosync sets a member's status as soon as a ring has formed (confchg_fn() in exec/main.c). */
+static void on_member(cmap_handle_t handle, cmap_track_handle_t track, int32_t event,
+		      const char *key, struct cmap_notify_value value,
+		      struct cmap_notify_value old_value, void *context)
+{
+	struct vrms_corosync *cluster = context;
+	bool has_left = value.len == sizeof("left") && memcmp(value.data, "left", value.len) == 0;
+	unsigned node;
+
+	(void)handle;
+	(void)track;
+	(void)event;
+	(void)old_value;
+	if (sscanf(key, "runtime.members.%u.", &node) != 1) {
+		return;
+	}
+	(void)vrms_corosync_take_absence_ms(cluster, node);
+	for (unsigned i = 0; has_left && i < NODES_MAX; i++) {
+		if (cluster->left[i].node == 0) {
+			cluster->left[i].node = node;
+			cluster->left[i].at_ms = vrms_now_ms();
+			return;
+		}
 	}
 }
 
@@ -270,6 +312,11 @@ static int open_cmap(struct vrms_corosync *cluster, struct vrms_error *error)
 		   ? cmap_track_add(cluster->cmap, "config.totemconfig_reload_in_progress",
 				    CMAP_TRACK_MODIFY | CMAP_TRACK_ADD, on_reload, cluster, &track)
 		   : code;
+	if (code == CS_OK) {
+		code = cmap_track_add(cluster->cmap, "runtime.members.",
+				      CMAP_TRACK_MODIFY | CMAP_TRACK_PREFIX, on_member, cluster,
+				      &track);
+	}
 	if (code != CS_OK) {
 		cmap_finalize(cluster->cmap);
 		return failure(code, "follow the token", error);

@@ -43,6 +43,10 @@ VRMS_MUST_CHECK int vrms_corosync_open(qb_loop_t *loop, const struct vrms_corosy
 void vrms_corosync_free(struct vrms_corosync *cluster); /* accepts NULL */
 VRMS_DEFINE_CLEANUP(struct vrms_corosync *, vrms_corosync_free);
 
+/* Returns how long ago the node has left the ring, or 0, and forgets it.  Corosync delivers a ring
+ * only after its synchronization, which an outage in one direction can delay for many seconds. */
+int64_t vrms_corosync_take_absence_ms(struct vrms_corosync *cluster, uint32_t node);
+
 uint32_t vrms_corosync_self(const struct vrms_corosync *cluster);
 
 /* See vrms_totem_life(). */

@@ -38,17 +38,19 @@ static bool was_false_alarm(const struct vrms_daemon *daemon, const struct vrms_
 static void take_note(struct vrms_daemon *daemon, const struct vrms_members_note *note)
 {
 	char name[VRMS_COROSYNC_NAME_BYTES] = "";
+	json_int_t late_ms = 0;
 
 	if (note->node != 0 && daemon->cluster != NULL) {
 		vrms_corosync_node_name(daemon->cluster, note->node, name);
+		late_ms = vrms_corosync_take_absence_ms(daemon->cluster, note->node);
 	}
 	vrms_log(LOG_NOTICE, "%s%s%s", name, name[0] == '\0' ? "" : ": ",
 		 vrms_reason_text(note->reason));
 	vrms_daemon_record(daemon, "member",
-			   json_pack("{s:I, s:s, s:s, s:s, s:I}", "id", (json_int_t)note->node,
+			   json_pack("{s:I, s:s, s:s, s:s, s:I, s:I}", "id", (json_int_t)note->node,
 				     "name", name, "reason", vrms_reason_name(note->reason), "text",
 				     vrms_reason_text(note->reason), "away_ms",
-				     (json_int_t)note->away_ms));
+				     (json_int_t)note->away_ms, "late_ms", late_ms));
 	/* What breaks under the configured token is not the tuner's to mend. */
 	bool is_shortened = daemon->ring_token_ms < daemon->configured_ms;
 

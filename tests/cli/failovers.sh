@@ -32,6 +32,15 @@ start() { # HOST MS DOMAIN RESOURCE
 failovers() { ./vrms failovers --file "$work/1" --file "$work/2" --file "$work/3" "$@"; }
 lacks() { ! grep -- "$1" "$work/output" || fail "'$1' is told"; }
 
+# An outage in one direction makes Corosync deliver the ring late.  n1 has an older release.
+begin
+both 30000 ring '"representative":1,"ring":9,"members":[1,2]'
+line 1 30000 member '"name":"n3","reason":"MEMBER_LOST"'
+line 2 30000 member '"name":"n3","reason":"MEMBER_LOST","late_ms":13000'
+expect 0 "22:13:35  n3 fell silent on the network" "14.10 s  lost from the membership" -- failovers
+both 30100 beat '"name":"n3","state":"silent","unchanged_ms":1100'
+expect 0 "22:13:35  n3 was cut off, alive on the SAN" -- failovers
+
 # A power cut.  The beats are missed after the ring's change; one journal is rotated meanwhile.
 begin
 lose LOST
