@@ -8,10 +8,8 @@
 
 enum {
 	BLOCK_MS = 1000,
-	BLOCK_COUNT = 6 * 3600,
-	RECENT_MS = 600000,
+	BLOCK_COUNT = VRMS_TUNER_WINDOW_S * 1000 / BLOCK_MS,
 	FIT_EVERY_MS = 5000,
-	FALSE_LOSS_MS = 3600000,
 	EARN_FACTOR = 1000,
 	DAY_MS = 86400000,
 	PAUSE_DAYS = 28,
@@ -276,9 +274,9 @@ static int64_t recent_need_ms(const struct vrms_tuner *tuner, int64_t now_ms)
 		if (uses[i] == VRMS_TUNER_ROTATION) {
 			continue;
 		}
-		double value_us =
-		    (double)vrms_tail_recent_max_us(tuner->sources[i].tail, now_ms, RECENT_MS) +
-		    unseen_us(tuner, i);
+		double value_us = (double)vrms_tail_recent_max_us(tuner->sources[i].tail, now_ms,
+								  VRMS_TUNER_RECENT_MS) +
+				  unseen_us(tuner, i);
 
 		longest_us = value_us > longest_us ? value_us : longest_us;
 	}
@@ -505,7 +503,7 @@ static void absorb(struct vrms_tuner *tuner, const struct vrms_tuner_event *even
 		break;
 	case VRMS_TUNER_FALSE_LOSS:
 		tuner->observed.false_losses++;
-		tuner->false_loss_until_ms = event->now_ms + FALSE_LOSS_MS;
+		tuner->false_loss_until_ms = event->now_ms + VRMS_TUNER_FALSE_LOSS_MS;
 		break;
 	case VRMS_TUNER_TICK:
 		break;

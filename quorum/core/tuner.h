@@ -85,6 +85,15 @@
 #include "quorum/core/quantiles.h"
 #include "quorum/core/stall_model.h"
 
+enum {
+	VRMS_TUNER_WINDOW_S = 6 * 3600,     /* the measurements to which a tail is fitted */
+	VRMS_TUNER_RECENT_MS = 600000,      /* how long a delay counts as evidence */
+	VRMS_TUNER_FALSE_LOSS_MS = 3600000, /* how long a false loss keeps the token long */
+	VRMS_TUNER_SETTLE_MS = 15000,       /* vrmsd's settle_ms, for a host that boots */
+	VRMS_TUNER_PENALTY_MS = 600000,     /* vrmsd's penalty_ms */
+	VRMS_TUNER_SAMPLING_US = 20000,     /* vrmsd's sampling_us */
+};
+
 /* What a source is for: its tail is extrapolated; it is evidence of the last minutes only; or it is
  * the time of a rotation. */
 enum vrms_tuner_use { VRMS_TUNER_MODELLED, VRMS_TUNER_EVIDENCE, VRMS_TUNER_ROTATION };

@@ -10,9 +10,8 @@ enum {
 	CONNECT_EVERY_MS = 1000,
 	STEP_TIMEOUT_MS = 1000,
 	FOREIGN_AFTER_MS = 500,
-	SETTLE_MS = 15000, /* a host that boots */
-	KNOCK_MS = 15000,  /* for a node that boots to get into the ring */
-	STALE_MS = 60000,  /* a node lost and back silences what is measured of the ring for 20 s */
+	KNOCK_MS = 15000, /* for a node that boots to get into the ring */
+	STALE_MS = 60000, /* a node lost and back silences what is measured of the ring for 20 s */
 };
 
 static json_t *list_of(const uint32_t *nodes, unsigned count)
@@ -323,12 +322,12 @@ static struct vrms_tuner_config tuner_config(const struct vrms_daemon *daemon)
 	    .configured_ms = daemon->configured_ms,
 	    .floor_ms = settings->token_floor_ms,
 	    .load_floor_ms = settings->token_load_floor_ms,
-	    .settle_ms = SETTLE_MS,
+	    .settle_ms = VRMS_TUNER_SETTLE_MS,
 	    .warmup_ms = settings->warmup_ms,
 	    .stale_ms = STALE_MS,
 	    .shorten_after_ms = settings->shorten_after_ms,
 	    .hysteresis_pct = settings->hysteresis_pct,
-	    .penalty_ms = 600000,
+	    .penalty_ms = VRMS_TUNER_PENALTY_MS,
 	    .loss_per_year = year_ms / (double)settings->false_loss_every_ms,
 	    .loss_start_per_year = year_ms / (double)settings->false_loss_start_ms,
 	    .loss_guarded_per_year = year_ms / (double)settings->false_loss_every_guarded_ms,

@@ -15,10 +15,11 @@
 
 #include "common/cleanup.h"
 #include "common/error.h"
+#include "quorum/core/tuner.h"
 
 /* A stall that begins just after the thread has gone to sleep is seen shorter by this than it was:
  * see sampling_us in quorum/core/tuner.h.  Half of it costs 0.6 % of a core, this 0.3 %. */
-enum { VRMS_STALL_PERIOD_US = 20000 };
+enum { VRMS_STALL_PERIOD_US = VRMS_TUNER_SAMPLING_US };
 
 struct vrms_stall; /* opaque */
 

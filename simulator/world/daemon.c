@@ -27,9 +27,6 @@ enum {
 	RETRY_US = 20000,
 	AWAKE_US = 10000000, /* longer than BEATS_US and than the time between two fits */
 	ALARM = 1,
-	/* These are as in quorum/core/tuner.c. */
-	RECENT_MS = 600000,
-	FALSE_LOSS_MS = 3600000,
 };
 
 struct vrms_sim_daemon {
@@ -198,7 +195,7 @@ static void feed_members(struct vrms_sim_world *world, int node, struct vrms_mem
 			/* Even the configured token would have lost it otherwise. */
 			feed_tuner(world, node,
 				   (struct vrms_tuner_event){.kind = VRMS_TUNER_FALSE_LOSS});
-			wake_after(world, node, FALSE_LOSS_MS);
+			wake_after(world, node, VRMS_TUNER_FALSE_LOSS_MS);
 		}
 	}
 }
@@ -319,7 +316,7 @@ static void sample(struct vrms_sim_world *world, int node, enum vrms_tuner_sourc
 					     .value_us =
 						 (uint32_t)(value_us < 4e9 ? value_us : 4e9)});
 	if (source != VRMS_TUNER_LINK && is_long(world, value_us)) {
-		wake_after(world, node, RECENT_MS);
+		wake_after(world, node, VRMS_TUNER_RECENT_MS);
 	}
 }
 

@@ -7,9 +7,6 @@
 #include "common/array.h"
 #include "simulator/world/daemon.h"
 
-/* These are as in quorum/daemon/daemon_cluster.c. */
-enum { BOOT_MS = 15000, PENALTY_MS = 600000, SAMPLING_US = 20000 };
-
 struct vrms_tuner_config vrms_sim_daemon_tuner_config(const struct vrms_sim_world *world)
 {
 	const struct vrms_sim_settings *settings = world->settings;
@@ -20,16 +17,16 @@ struct vrms_tuner_config vrms_sim_daemon_tuner_config(const struct vrms_sim_worl
 	    .floor_ms = settings->token_floor_us / 1000,
 	    .load_floor_ms = settings->token_load_floor_us / 1000,
 	    .warmup_ms = settings->warmup_us / 1000,
-	    .settle_ms = BOOT_MS,
+	    .settle_ms = VRMS_TUNER_SETTLE_MS,
 	    .stale_ms = INT64_MAX, /* see measure_stall() in daemon.c */
-	    .sampling_us = SAMPLING_US,
+	    .sampling_us = VRMS_TUNER_SAMPLING_US,
 	    .pause_ms = settings->longest_pause_us / 1000,
 	    .loss_guarded_per_year = settings->false_loss_guarded_us > 0
 					 ? year_us / (double)settings->false_loss_guarded_us
 					 : 0,
 	    .shorten_after_ms = settings->shorten_after_us / 1000,
 	    .hysteresis_pct = settings->hysteresis_pct,
-	    .penalty_ms = PENALTY_MS,
+	    .penalty_ms = VRMS_TUNER_PENALTY_MS,
 	    .loss_per_year = year_us / (double)settings->false_loss_every_us,
 	    .loss_start_per_year = year_us / (double)settings->false_loss_start_us,
 	    .disturbances_per_year = year_us / (double)settings->disturbance_every_us,

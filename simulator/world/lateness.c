@@ -3,7 +3,7 @@
 
 #include <math.h>
 
-enum { WINDOW_S = 6 * 3600, VALUES_KEPT = 200 };
+enum { VALUES_KEPT = 200 };
 
 /* Sources: Box and Muller 1958, and for the tail beyond a cut Marsaglia 1964. */
 static double draw_normal(struct vrms_random *random, double cut)
@@ -31,7 +31,7 @@ void vrms_sim_lateness_advance(struct vrms_sim_world *world, struct vrms_sim_lat
 {
 	int64_t gap_s = 1;
 
-	if (series->age_s <= WINDOW_S && !world->settings->every_second) {
+	if (series->age_s <= VRMS_TUNER_WINDOW_S && !world->settings->every_second) {
 		double cut = fmax(1, series->cut + 0.02), above = erfc(cut * M_SQRT1_2) / 2;
 
 		if (above * (double)series->age_s >= VALUES_KEPT) {
