@@ -102,7 +102,7 @@ void vrms_checkup_store(const struct vrms_doctor_facts *facts, const json_t *rep
 			       "mark", cluster_state(facts->cib), "findings", findings);
 	vrms_cache_write(NAME, own_result);
 	if (vrms_unfit_is_outdated(facts)) {
-		vrms_checkup_ask_again();
+		vrms_ipc_ask_for_checkup();
 	}
 }
 
@@ -181,14 +181,6 @@ json_t *vrms_checkup_probe(json_t *nothing)
 					     .error = &error};
 
 	return vrms_probe_corosync(&call) < 0 ? NULL : VRMS_TAKE(facts);
-}
-
-void vrms_checkup_ask_again(void)
-{
-	json_auto_t *reply = NULL;
-
-	/* Without vrmsd the findings stay until somebody runs the doctor. */
-	(void)!vrms_ipc_ask(json_pack("{s:s}", "command", "checkup"), &reply, NULL);
 }
 
 /* Returns whether the finding's host has just probed the one fact that its check needs. */
@@ -298,7 +290,7 @@ json_t *vrms_checkup_find(const struct vrms_cib *cib, json_t *answers, const jso
 	vrms_mutes_apply(mutes, stored, time(NULL));
 	if (add_stored(all, stored, checkup, answers) &&
 	    vrms_field_int(cached, "age_ms") > FRESH_MS) {
-		vrms_checkup_ask_again();
+		vrms_ipc_ask_for_checkup();
 	}
 	for (int level = VRMS_ERROR; level >= VRMS_NOTE; level--) {
 		VRMS_EACH (finding, all) {

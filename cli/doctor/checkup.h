@@ -35,9 +35,6 @@ vrms_gather_answer_fn vrms_checkup_answer;
  * It ignores its argument, and can take seconds while corosync forms a ring. */
 json_t *vrms_checkup_probe(json_t *nothing);
 
-/* Asks this host's vrmsd to run all checks soon.  It does not wait for the run. */
-void vrms_checkup_ask_again(void);
-
 /* Returns whether the status lists the finding.  It lists errors, and the warnings that are marked
  * "degraded" because a redundant part has failed. */
 bool vrms_checkup_is_urgent(const json_t *finding);

@@ -131,10 +131,10 @@ static const char *find_flaw(const struct vrms_planning *planning)
 /* A bad verdict may rest on an outdated record of unfit hosts, which vrmsd's checkup renews. */
 static void ask_for_checkup(const struct vrms_cib *cib)
 {
-	json_auto_t *unfit = vrms_cib_unfit_read(cib), *reply = NULL;
+	json_auto_t *unfit = vrms_cib_unfit_read(cib);
 
 	if (json_object_size(unfit) > 0) {
-		(void)!vrms_ipc_ask(json_pack("{s:s}", "command", "checkup"), &reply, NULL);
+		vrms_ipc_ask_for_checkup();
 	}
 }
 

@@ -158,7 +158,7 @@ int vrms_snapshot_read(struct vrms_snapshot *snapshot, const json_t *before,
 	json_object_update_new(status, json_pack("{s:[], s:[]}", "hosts", "vms"));
 	json_object_set(status, "backups", backups);
 	if (vrms_field_true(backups, "slow")) {
-		vrms_checkup_ask_again(); /* that run waits longer, and caches the answer */
+		vrms_ipc_ask_for_checkup(); /* that run waits longer, and caches the answer */
 	}
 	json_object_set_new(status, "balancer",
 			    vrms_balancer_status(overview, time(NULL)) ?: json_null());

@@ -62,4 +62,7 @@ bool vrms_ipc_is_allowed(uid_t uid, gid_t gid);
  */
 VRMS_MUST_CHECK int vrms_ipc_ask(json_t *request, json_t **ret_reply, struct vrms_error *error);
 
+/* Asks vrmsd, if it runs, to run all of the doctor's checks soon.  It does not wait for them. */
+void vrms_ipc_ask_for_checkup(void);
+
 #endif

@@ -153,3 +153,10 @@ int vrms_ipc_ask(json_t *request, json_t **ret_reply, struct vrms_error *error)
 	}
 	return rc < 0 ? describe_failure(rc, error) : read_reply(answer, ret_reply, error);
 }
+
+void vrms_ipc_ask_for_checkup(void)
+{
+	json_auto_t *reply = NULL;
+
+	(void)!vrms_ipc_ask(json_pack("{s:s}", "command", "checkup"), &reply, NULL);
+}
