@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Options of a command by getopt_long(3). */
+#include "common/array.h"
 #include "common/command_parts.h"
 
 #include <errno.h>
@@ -34,14 +35,17 @@ struct room {
 	max_align_t settings[];
 };
 
+static bool takes(const struct vrms_command *command, const struct vrms_param *option)
+{
+	return command->takes == NULL || vrms_text_has_word(command->takes, " ", option->name);
+}
+
 const struct vrms_param *vrms_command_option(const struct vrms_command *command, size_t n)
 {
 	for (size_t i = 0; i < command->option_count; i++) {
 		const struct vrms_param *option = &command->options[i];
 
-		if ((command->takes == NULL ||
-		     vrms_text_has_word(command->takes, " ", option->name)) &&
-		    n-- == 0) {
+		if (takes(command, option) && n-- == 0) {
 			return option;
 		}
 	}
@@ -71,12 +75,11 @@ static bool is_later(const struct vrms_command *command, const struct vrms_param
 /* How many of the options of the first release begin like this. */
 static int count_older(const struct vrms_command *command, const char *text, size_t length)
 {
-	const struct vrms_param *option;
 	int count = strncmp("help", text, length) == 0;
 
-	for (size_t n = 0; (option = vrms_command_option(command, n)) != NULL; n++) {
-		count += !is_later(command, option) &&
-			 strncmp(option->obsoletes ?: option->name, text, length) == 0;
+	VRMS_EACH_IN (option, command->options, command->option_count) {
+		count += strncmp(option->obsoletes ?: option->name, text, length) == 0 &&
+			 takes(command, option) && !is_later(command, option);
 	}
 	return count;
 }
@@ -86,11 +89,13 @@ static int count_older(const struct vrms_command *command, const char *text, siz
 static int keep_beginnings(struct view *view, const struct vrms_command *command,
 			   const struct vrms_param *older, int value)
 {
-	const struct vrms_param *option;
 	const char *name = older->obsoletes ?: older->name;
 	size_t shared = 0;
 
-	for (size_t n = 0; (option = vrms_command_option(command, n)) != NULL; n++) {
+	VRMS_EACH_IN (option, command->options, command->option_count) {
+		if (option->name[0] != name[0] || !takes(command, option)) {
+			continue;
+		}
 		bool is_newer =
 		    is_later(command, option) || (option->obsoletes != NULL && option != older);
 		size_t length = 0;
