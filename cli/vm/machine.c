@@ -105,16 +105,27 @@ static const char *find_common_machine(const struct vrms_replies *hosts, const c
 	return oldest;
 }
 
+/* Without --virt-type, each host answers for its own default. */
+static bool has_other_type(const struct vrms_replies *hosts, const char *type)
+{
+	VRMS_EACH_REPLY (reply, hosts) {
+		if (reply->failure == NULL && !vrms_field_is(reply->answer, "type", type)) {
+			return true;
+		}
+	}
+	return false;
+}
+
 int vrms_machine_open(struct vrms_task *task, struct vrms_builder_model model,
 		      struct vrms_xml_edit *definition)
 {
 	const char *type = vrms_vm_options(task)->virt_type;
-	struct vrms_replies hosts = {0};
-	json_t *host = NULL;
-	int rc = vrms_hosts_ask(task, NULL, NULL, model_request(type, NULL), &host);
+	struct vrms_replies hosts = vrms_hosts_ask_all(task, NULL, model_request(type, NULL));
+	const struct vrms_reply *own = vrms_replies_find(&hosts, NULL);
+	const json_t *host = own->answer;
 
-	if (rc < 0) {
-		return rc;
+	if (vrms_reply_check(own, task->error) < 0) {
+		return -EIO;
 	}
 	if (type == NULL && !vrms_field_is(host, "type", "kvm")) {
 		VRMS_SAY(task, "this host has no KVM: %s is emulated, and slow", model.name);
@@ -122,7 +133,7 @@ int vrms_machine_open(struct vrms_task *task, struct vrms_builder_model model,
 	model.type = vrms_field_text(host, "type");
 	model.arch = vrms_field_text(host, "arch");
 	model.is_resource = task->cib != NULL;
-	if (model.is_resource) {
+	if (has_other_type(&hosts, model.type)) {
 		hosts = vrms_hosts_ask_all(task, NULL, model_request(model.type, NULL));
 	}
 	model.machine_type = find_common_machine(&hosts, vrms_field_text(host, "machine"));

@@ -5,6 +5,7 @@
 #include "cli/domain/move.h"
 #include "cli/domain/explain.h"
 #include "common/word_list.h"
+#include "pacemaker/cib_change.h"
 
 /* ---- the target */
 
@@ -118,6 +119,25 @@ static int unmove(struct vrms_task *task, const char *id, const char *old)
 	return vrms_commit_one(task, VRMS_DELTA_UNMOVE, id);
 }
 
+/* The result of the VM's first monitor would make a patch stale, so the constraint is deleted by
+ * its id.  The checks are those of a commit, which takes over if anything fails. */
+static int unmove_after_arrival(struct vrms_task *task, const char *id)
+{
+	const char *xpath =
+	    vrms_task_text(task,
+			   "/cib/configuration/constraints/rsc_location[@id='" VRMS_CIB_MOVE_PREFIX
+			   "%s']",
+			   id);
+
+	if (!task->options.dry_run &&
+	    vrms_cib_check_current(task->cib_text, false, task->error) == 0 &&
+	    vrms_task_call(task, VRMS_ARGV(VRMS_CIB_DELETE(xpath))) == 0 &&
+	    !vrms_cib_has_lost_quorum()) {
+		return 0;
+	}
+	return unmove(task, id, NULL);
+}
+
 static int follow(struct vrms_task *task, struct vrms_vm_move *move)
 {
 	struct vrms_vm_moves moves = {.rows = move,
@@ -157,7 +177,7 @@ static int migrate_resource(struct vrms_task *task, struct vrms_vm_move *move)
 	if (rc < 0) {
 		return rc;
 	}
-	rc = unmove(task, vm->id, NULL);
+	rc = unmove_after_arrival(task, vm->id);
 	if (rc < 0 || task->options.dry_run) {
 		return rc;
 	}
