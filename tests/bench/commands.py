@@ -48,6 +48,13 @@ def measure_reading(times: Times) -> None:
             times[line].append(run(line, says))
 
 
+def until_change_ms(pattern: str, began: datetime) -> float:
+    """Returns the time until the last change of the CIB that matches, from Pacemaker's log."""
+    log = Path("/var/log/pacemaker/pacemaker.log").read_text(errors="replace")
+    stamp = re.findall(rf"^\w+ +\d+ (\S+) pacemaker-based .*info: \+.*{pattern}", log, re.MULTILINE)[-1]
+    return (datetime.strptime(stamp, "%H:%M:%S.%f") - began).total_seconds() % 86400 * 1000
+
+
 def measure_migrations(times: Times) -> None:
     source, target = "node1", "node2"
     run("virsh create /srv/vm/bare.xml")
@@ -56,15 +63,12 @@ def measure_migrations(times: Times) -> None:
         rest()
         times["virsh"].append(run(f"virsh -c qemu+tcp://{source}/system migrate --live --unsafe bare "
                                   f"qemu+tcp://{target}/system"))
+        began = datetime.now()
         times["migrate"].append(run(f"vrms vm migrate vm1 {target}"))
+        times["until move"].append(until_change_ms('<rsc_location id="vrms-move-vm1"', began))
+        times["transition"].append(until_change_ms("vm1_last_0", began) - times["until move"][-1])
         source, target = target, source
     run(f"virsh -c qemu+tcp://{source}/system destroy bare")
-
-
-def until_resource_ms(name: str, began: datetime) -> float:
-    log = Path("/var/log/pacemaker/pacemaker.log").read_text(errors="replace")
-    stamp = re.findall(rf'^\w+ +\d+ (\S+) .*\+\+ .*<primitive id="{name}"', log, re.MULTILINE)[0]
-    return (datetime.strptime(stamp, "%H:%M:%S.%f") - began).total_seconds() % 86400 * 1000
 
 
 def measure_adding(times: Times) -> None:
@@ -73,7 +77,7 @@ def measure_adding(times: Times) -> None:
         times["checks"].append(run(ADD.format(name) + " --dry-run"))
         began = datetime.now()
         times["add"].append(run(ADD.format(name)))
-        times["until resource"].append(until_resource_ms(name, began))
+        times["until resource"].append(until_change_ms(f'<primitive id="{name}"', began))
         run(f"vrms vm remove --yes --force --keep-disks {name}")
 
 
@@ -107,8 +111,7 @@ def report(before: Times, now: Times) -> None:
     def ratio(key: str, base: str) -> float:
         return median(now[key]) / median(now[base])
 
-    # The two labs run one after the other, so each doctor is held against the crm_mon of its own lab.
-    doctor = ratio("vrms doctor", "crm_mon -1") * median(before["crm_mon -1"]) / median(before["vrms doctor"])
+    doctor = median(now["vrms doctor"]) / median(before["vrms doctor"])
     rows = [
         ("`crm_mon -1`", "crm_mon -1", "", ""),
         ("`vrms status`", "vrms status", f"{ratio('vrms status', 'crm_mon -1'):.1f} times crm_mon", "3 times"),
@@ -117,6 +120,8 @@ def report(before: Times, now: Times) -> None:
         ("`virsh migrate`", "virsh", "", ""),
         ("`vrms vm migrate`", "migrate", f"virsh plus {median(now['migrate']) - median(now['virsh']):.0f} ms",
          "plus 1000 ms"),
+        ("until Pacemaker has the constraint", "until move", "", ""),
+        ("from then until the stop on the source", "transition", "", ""),
         ("`vrms vm add`", "add", "", ""),
         ("its checks alone (`--dry-run`)", "checks", f"{100 * ratio('checks', 'add'):.0f} % of the whole", "25 %"),
         ("until Pacemaker has the resource", "until resource",

@@ -32,7 +32,7 @@ build() { # OPTION...: of the lab
 
 measure() { in_node node1 python3 - measure <"$here/commands.py"; }
 
-# At 1000 samples a second, each sample stands for a millisecond.  The doctor's warnings give the exit status 1.
+# At 1000 samples a second, each sample stands for a millisecond.  Findings give an exit status of up to 2.
 profile() { # COMMAND
 	perf record -qa -e cpu-clock -F 1000 -o "$DIR/perf.data" "$PROGRAM" --lab "$LAB" exec node1 \
 		bash -c "for i in {1..$PROFILE_RUNS}; do $1 >/dev/null; [ \$? -le 2 ] || exit 1; done"

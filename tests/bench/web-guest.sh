@@ -16,7 +16,9 @@ hosts=3 nodes=(node{1..3}) vms=(web) cuts=${VRMS_BENCH_ROUNDS:-7} token=200 vict
 GUEST=10.99.0.10
 
 # Without the permanent entry, the kernel would ask for the guest's address only once a second (arp(7)).
+# A bridge that has learned the address would send the requests to the dead host until the guest speaks.
 join_network() { # NODE
+	in_node "$1" ip link set guests type bridge ageing_time 0
 	in_node "$1" ip address replace "10.99.0.${1#node}/24" dev guests
 	in_node "$1" ip neighbour replace $GUEST lladdr "$mac" dev guests nud permanent
 }
@@ -66,8 +68,9 @@ cut() {
 	in_node node1 vrms vm add web --memory 256M --virt-type qemu --disk /srv/disk/web.qcow2 --net guests \
 		--backup no --param migration_transport=tcp
 	await_guest web
-	mac=$(in_guest web "echo 'ip link set eth0 up; ip address add $GUEST/24 dev eth0' >/etc/rc.local &&
-		sh /etc/rc.local && sync && cat /sys/class/net/eth0/address")
+	card=$(in_guest web 'ls /sys/class/net | grep -vx lo')
+	mac=$(in_guest web "echo 'ip link set $card up; ip address add $GUEST/24 dev $card' >/etc/rc.local &&
+		sh /etc/rc.local && sync && cat /sys/class/net/$card/address")
 	cut_in_turns guest
 } >&2
 jq -nr --slurpfile failover "$DIR/failover" --slurpfile virsh "$DIR/virsh" --arg option "${1:-}" '
