@@ -101,10 +101,11 @@ static int read_map(const struct vrms_probe_call *call, const char *const *argv,
 }
 
 /* Each key costs Corosync two requests, and it has about thirty keys for each link.  So only the
- * state of each link in the node list is read. */
+ * state of each link in the node list is read.  Only knet has those keys, and corosync-cmapctl
+ * fails if no prefix matches (its main()), so the first prefix is one that every transport has. */
 static int read_links(const struct vrms_probe_call *call, json_t *map)
 {
-	json_auto_t *words = json_pack("[s s s]", "corosync-cmapctl", "-m", "stats");
+	json_auto_t *words = json_pack("[s s s s]", "corosync-cmapctl", "-m", "stats", "stats.pg.");
 
 	VRMS_EACH_MEMBER (key, value, map) {
 		char node[16], link[4];

@@ -43,6 +43,20 @@ alone() { # SCRIPT: what corosync-cmapctl does
 	} 3<"$work/alone/vrms"
 }
 expect 0 "to n2: down" -- alone 'echo "stats.knet.node2.link0.connected (u8) = 0"'
+
+# The transport udpu has no keys of knet, and corosync-cmapctl fails if it finds no key at all.
+mkdir "$work/udpu"
+cat >"$work/udpu/corosync-cmapctl" <<'END'
+#!/bin/sh
+case $* in
+*icmap*) printf 'nodelist.node.0.%s\n' 'nodeid (u32) = 1' 'ring0_addr (str) = 127.0.0.1' ;;
+*stats | *stats.pg.*) echo 'stats.pg.msg_reserved (u32) = 0' ;;
+*) exit 1 ;;
+esac
+END
+chmod +x "$work/udpu/corosync-cmapctl"
+PATH=$work/udpu:$PATH holds '.answer.corosync.links_down == []' vrms answer facts <<<'{}'
+
 # shellcheck disable=SC2016
 expect 0 "not finished after 3000 ms" -- alone '[ "$2" != stats ] || kill -STOP $PPID'
 
