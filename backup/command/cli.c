@@ -16,15 +16,21 @@
 
 enum { KEY_BYTES_MAX = 1 << 20, KEY_COMMAND_MS = 60000, CONFIG_BYTES_MAX = 1 << 20 };
 
-static int run_key_command(const char *command, char **ret_secret, size_t *ret_size,
-			   struct vrms_error *error)
+/* A command that has been stopped already may need the key to undo its work. */
+static int run_key_command(const char *command, const atomic_bool *stop, char **ret_secret,
+			   size_t *ret_size, struct vrms_error *error)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 	const struct vrms_child_spec spec = {.argv = VRMS_ARGV("/bin/sh", "-c", command),
 					     .timeout_ms = KEY_COMMAND_MS,
-					     .dies_with_parent = true};
+					     .dies_with_parent = true,
+					     .stop =
+						 stop != NULL && !atomic_load(stop) ? stop : NULL};
 	int rc = vrms_child_run(&spec, &result, error);
 
+	if (rc == -ECANCELED) {
+		return vrms_error_set(error, rc, "stopped");
+	}
 	if (rc < 0) {
 		return rc;
 	}
@@ -74,15 +80,15 @@ static int open_with(const struct vrms_cli *cli, struct vrms_open *open, struct 
 	return 0;
 }
 
-int vrms_cli_secret(const char *file, const char *command, char **ret_secret, size_t *ret_size,
-		    struct vrms_error *error)
+int vrms_cli_secret(const char *file, const char *command, const atomic_bool *stop,
+		    char **ret_secret, size_t *ret_size, struct vrms_error *error)
 {
 	int rc = 0;
 
 	*ret_secret = NULL;
 	*ret_size = 0;
 	if (command != NULL) {
-		rc = run_key_command(command, ret_secret, ret_size, error);
+		rc = run_key_command(command, stop, ret_secret, ret_size, error);
 	} else if (file != NULL) {
 		rc = vrms_file_read(file, KEY_BYTES_MAX, ret_secret, ret_size, error);
 		vrms_cli_warn_of_readers(file);
@@ -190,7 +196,7 @@ static int open_remote(const struct vrms_cli *cli, const struct vrms_policies *p
 		keyed.key_file = policies->key_file[0] != '\0' ? policies->key_file : NULL;
 		keyed.key_command = policies->key_command[0] != '\0' ? policies->key_command : NULL;
 	}
-	int rc = vrms_cli_secret(keyed.key_file, keyed.key_command, &open->secret,
+	int rc = vrms_cli_secret(keyed.key_file, keyed.key_command, cli->stop, &open->secret,
 				 &open->secret_size, error);
 
 	if (rc == 0) {
@@ -233,7 +239,7 @@ int vrms_open_unlocked(const struct vrms_cli *cli, struct vrms_open *ret_open,
 		rc = vrms_store_posix_open(cli->repository, &ret_open->posix, error);
 	}
 	if (rc == 0) {
-		rc = vrms_cli_secret(cli->key_file, cli->key_command, &ret_open->secret,
+		rc = vrms_cli_secret(cli->key_file, cli->key_command, cli->stop, &ret_open->secret,
 				     &ret_open->secret_size, error);
 	}
 	if (rc < 0) {

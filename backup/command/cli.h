@@ -92,8 +92,8 @@ VRMS_MUST_CHECK int vrms_cli_refuse_remote(const struct vrms_cli *cli, struct vr
 void vrms_cli_warn_of_readers(const char *file);
 
 /* Reads a key; ret_secret stays NULL when neither is given. */
-VRMS_MUST_CHECK int vrms_cli_secret(const char *file, const char *command, char **ret_secret,
-				    size_t *ret_size, struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_cli_secret(const char *file, const char *command, const atomic_bool *stop,
+				    char **ret_secret, size_t *ret_size, struct vrms_error *error);
 
 /* "vrms-backup: note: TEXT" on standard error. */
 void vrms_cli_note(const char *text);

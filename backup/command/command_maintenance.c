@@ -398,8 +398,8 @@ int vrms_command_rekey(const struct vrms_cli *cli, struct vrms_error *error)
 	struct vrms_open open VRMS_CLEANUP(vrms_open_done) = {0};
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	struct vrms_secret secret;
-	int rc =
-	    vrms_cli_secret(cli->new_key_file, cli->new_key_command, &text, &secret.size, error);
+	int rc = vrms_cli_secret(cli->new_key_file, cli->new_key_command, cli->stop, &text,
+				 &secret.size, error);
 
 	if (rc == 0 && text == NULL) {
 		rc = vrms_error_set(error, -EINVAL, "which new key? (--new-key-file)");

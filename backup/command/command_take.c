@@ -69,7 +69,8 @@ int vrms_command_init(const struct vrms_cli *cli, struct vrms_error *error)
 	}
 	rc = read_config(cli, &config, error);
 	if (rc == 0 && cli->encrypt) {
-		rc = vrms_cli_secret(cli->key_file, cli->key_command, &text, &secret.size, error);
+		rc = vrms_cli_secret(cli->key_file, cli->key_command, cli->stop, &text,
+				     &secret.size, error);
 		secret.data = text;
 	}
 	if (rc == 0) {

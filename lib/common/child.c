@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "common/clock.h"
@@ -20,6 +21,7 @@
 
 enum {
 	CAPTURE_BYTES_MAX = 4 * 1024 * 1024,
+	STOP_POLL_MS = 50,
 	TERM_GRACE_MS = 1000, /* between TERM and KILL */
 	KILL_GRACE_MS = 2000, /* a process in an uninterruptible sleep outlives even KILL */
 };
@@ -323,12 +325,16 @@ static int pump_once(struct child *child, int64_t until_ms)
 	return polls[2].revents != 0 && !read_something;
 }
 
-static int pump_until(struct child *child, int64_t until_ms)
+static int pump_until(struct child *child, int64_t until_ms, const atomic_bool *stop)
 {
 	int rc;
 
 	do {
-		rc = pump_once(child, until_ms);
+		rc = pump_once(child, stop == NULL ? until_ms
+						   : MIN(until_ms, vrms_now_ms() + STOP_POLL_MS));
+		if (rc == 0 && stop != NULL && atomic_load(stop)) {
+			return -ECANCELED;
+		}
 		if (rc == 0 && vrms_now_ms() >= until_ms) {
 			return -ETIMEDOUT;
 		}
@@ -342,9 +348,9 @@ static int pump_until(struct child *child, int64_t until_ms)
 static void end_group(struct child *child)
 {
 	kill(-child->pid, SIGTERM);
-	(void)!pump_until(child, vrms_now_ms() + TERM_GRACE_MS);
+	(void)!pump_until(child, vrms_now_ms() + TERM_GRACE_MS, NULL);
 	kill(-child->pid, SIGKILL);
-	(void)!pump_until(child, vrms_now_ms() + KILL_GRACE_MS);
+	(void)!pump_until(child, vrms_now_ms() + KILL_GRACE_MS, NULL);
 }
 
 /* Does not wait: after KILL_GRACE_MS an unkillable process is left to init. */
@@ -371,7 +377,7 @@ int vrms_child_run(const struct vrms_child_spec *spec, struct vrms_child_result 
 	memset(result, 0, sizeof(*result));
 	int rc = start(&child, spec);
 	if (rc == 0) {
-		rc = pump_until(&child, vrms_now_ms() + spec->timeout_ms);
+		rc = pump_until(&child, vrms_now_ms() + spec->timeout_ms, spec->stop);
 		if (rc < 0) {
 			end_group(&child);
 		}

@@ -16,6 +16,7 @@
 #ifndef VRMS_COMMON_CHILD_H
 #define VRMS_COMMON_CHILD_H
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -56,6 +57,8 @@ struct vrms_child_spec {
 	bool closes_other_fds; /* also those that lack the close-on-exec flag */
 	bool dies_with_parent; /* see VRMS_FORK_DIE_WITH_PARENT */
 	bool resets_nice;      /* see VRMS_FORK_RESET_NICE */
+	/* Once this flag is set, the program is ended as after timeout_ms, with -ECANCELED. */
+	const atomic_bool *stop;
 
 	/* These are only for vrms_child_start(). */
 	int output_fd;    /* above 0, or VRMS_CHILD_DEV_NULL: standard output; otherwise ours */

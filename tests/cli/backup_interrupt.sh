@@ -28,10 +28,10 @@ head -c 64k /dev/urandom >disk
 "$backup" take vm --image "vda=$work/disk"
 
 echo "A key command hangs, and ends with vrms-backup."
-for command in list "show vm" "diff vm vm" stats "status --nagios"; do
+for command in list "show vm" "diff vm vm" stats "status --nagios" repair "restore vm --output ." "take vm --image vda=disk"; do
 	rm -f key.pid
 	# shellcheck disable=SC2086 # several words
-	"$backup" $command --key-command 'echo $$ >key.pid; exec sleep 100' >"$command.out" 2>&1 &
+	"$backup" $command --key-command 'sleep 100 & echo $! >key.pid; wait' >"$command.out" 2>&1 &
 	soon test -s key.pid
 	interrupt $! "$command" "$([[ $command != *nagios ]] || echo 3)"
 	soon has_ended "$(cat key.pid)"
