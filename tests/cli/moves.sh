@@ -7,7 +7,7 @@ set -eu
 . "${srcdir:-.}/tests/cli/lib.sh"
 
 needs "crm_diff crm_simulate cibadmin" "pacemaker-cli-utils"
-vrms=$PWD/vrms
+vrms=$PWD/vrms stand_in=$PWD/tests/fakes/vrmsd_stand_in
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 cd "$work"
@@ -117,6 +117,33 @@ hash -r
 echo 'kill -INT $PPID; crm_simulate -x cib.xml -X >/dev/null' >event
 "$vrms" vm migrate a n2 >output 2>&1 || grep -q interrupted output
 hosts_are "n2 n1 n1 n3"
+
+# ---- Where vrmsd keeps the fail-over lists, a migration ends before it has renewed them.
+make_cluster 10
+expect 0 -- "$vrms" plan --apply
+echo '{"settings": {"ok": true, "keeps_lists": true}}' >answers.json
+cat >each_query <<'END'
+[ "$(ps -o sid= $$)" = "$(ps -o sid= 1)" ] || until [ -e before.xml ]; do sleep 0.1; done
+END
+cat >later <<'END'
+mount -t tmpfs none /run && mount -t tmpfs none /dev/shm && mkdir /run/vrms
+"$1" cib.xml answers.json >ready &
+until [ -s ready ]; do sleep 0.1; done
+"$2" vm migrate a n2 2>&1 | cat
+cp cib.xml copy.xml && mv copy.xml before.xml
+while pgrep -x vrms >/dev/null; do sleep 0.1; done
+END
+set -- unshare --map-root-user --net --mount --pid --kill-child --mount-proc
+if "$@" true; then
+	expect 0 -- timeout -s KILL 120 "$@" sh -e later "$stand_in" "$vrms"
+	hosts_are "n2 n1 n1 n3"
+	! cmp -s before.xml cib.xml || fail "the lists were not renewed afterwards"
+	rm each_query
+	expect 0 "nothing is written" -- "$vrms" plan --apply
+else
+	echo "# The renewal in the background is not tested, because no namespaces can be made."
+fi
+rm -f each_query
 
 # ---- No VM is sent to a host whose libvirt cannot be reached; the plan takes another one.
 make_cluster 10
