@@ -3,11 +3,13 @@
 
 #include <fnmatch.h>
 #include <pwd.h>
+#include <stdatomic.h>
 #include <string.h>
 #include <syslog.h>
 #include <unistd.h>
 
 #include "common/alloc.h"
+#include "common/field.h"
 #include "common/format.h"
 #include "common/parse.h"
 #include "common/process.h"
@@ -124,6 +126,24 @@ static struct vrms_format find_origin(void)
 	return vrms_format("local");
 }
 
+/* The first record of the running command, until the second one is written. */
+static json_t *_Atomic open_record;
+
+/* The error's text is left out, because it may quote a secret. */
+void vrms_audit_end(int status)
+{
+	json_t *request = atomic_exchange(&open_record, NULL);
+	json_auto_t *reply = NULL;
+
+	if (request == NULL) {
+		return;
+	}
+	syslog(LOG_AUTHPRIV | LOG_NOTICE, "%s got exit status %d: %s",
+	       vrms_field_text(request, "user"), status, vrms_field_text(request, "line"));
+	vrms_field_set_int(request, "status", status);
+	(void)!vrms_ipc_ask(request, &reply, NULL);
+}
+
 int vrms_audit_frame(const struct vrms_call *call, struct vrms_error *error)
 {
 	const struct vrms_format line = format_line(call);
@@ -139,18 +159,14 @@ int vrms_audit_frame(const struct vrms_call *call, struct vrms_error *error)
 	const struct vrms_format user = find_user(), origin = find_origin();
 	json_auto_t *request = json_pack("{ss ss ss ss si}", "command", "record", "user", user.text,
 					 "origin", origin.text, "line", line.text, "pid", getpid());
-	json_auto_t *first_reply = NULL;
-	json_auto_t *second_reply = NULL;
+	json_auto_t *reply = NULL;
 
 	syslog(LOG_AUTHPRIV | LOG_NOTICE, "%s (%s) runs: %s", user.text, origin.text, line.text);
 	closelog();
-	(void)!vrms_ipc_ask(json_incref(request), &first_reply, NULL);
-	int rc = call->command->run(call, error), status = rc < 0 ? EXIT_FAILURE : rc;
+	(void)!vrms_ipc_ask(json_incref(request), &reply, NULL);
+	open_record = json_incref(request);
+	int rc = call->command->run(call, error);
 
-	/* The error's text is left out, because it may quote a secret. */
-	syslog(LOG_AUTHPRIV | LOG_NOTICE, "%s got exit status %d: %s", user.text, status,
-	       line.text);
-	json_object_set_new(request, "status", json_integer(status));
-	(void)!vrms_ipc_ask(json_incref(request), &second_reply, NULL);
+	vrms_audit_end(rc < 0 ? EXIT_FAILURE : rc);
 	return rc;
 }

@@ -14,4 +14,7 @@
 /* Runs the command between its records.  It is meant for vrms_command_use_frame(). */
 vrms_command_run vrms_audit_frame;
 
+/* Writes the second record for a command that will not return.  Any thread may call this. */
+void vrms_audit_end(int status);
+
 #endif

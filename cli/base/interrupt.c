@@ -1,15 +1,21 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/base/interrupt.h"
 
-#include <signal.h>
+#include <errno.h>
+#include <poll.h>
+#include <semaphore.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "cli/base/command.h"
+#include "cluster/audit.h"
 #include "common/clock.h"
 #include "common/command_parts.h"
 #include "common/format.h"
+#include "common/thread.h"
+
+enum { AUDIT_MS = 500, STACK_BYTES = 1 << 20 };
 
 static const int numbers[] = {SIGINT, SIGTERM, SIGHUP};
 
@@ -19,6 +25,8 @@ static struct {
 	struct vrms_format message;
 	bool prints_json;
 	int64_t began_ms;
+	bool has_auditor;
+	sem_t has_ended;
 } state;
 
 static void put(int fd, const char *text)
@@ -35,6 +43,29 @@ static void put_number(int fd, int64_t number)
 	put(fd, (char[]){(char)('0' + number % 10), '\0'});
 }
 
+/* A handler cannot write the audit's record, so this thread does.  It may need a lock that the
+ * interrupted code holds, which is why the handler waits only for AUDIT_MS. */
+static void *audit_end(void *unused)
+{
+	(void)unused;
+	(void)TEMP_FAILURE_RETRY(sem_wait(&state.has_ended));
+	vrms_audit_end(VRMS_EXIT_ERROR);
+	_exit(VRMS_EXIT_ERROR);
+}
+
+/* The thread inherits the mask, and so never takes a signal. */
+static void start_auditor(void)
+{
+	const struct vrms_thread_job job = {audit_end, NULL, STACK_BYTES};
+	sigset_t all, before;
+
+	sigfillset(&all);
+	sem_init(&state.has_ended, 0, 0);
+	sigprocmask(SIG_BLOCK, &all, &before);
+	state.has_auditor = vrms_thread_start(&job, NULL, NULL, NULL) == 0;
+	sigprocmask(SIG_SETMASK, &before, NULL);
+}
+
 /* A forked child inherits the handler, and ends without a word. */
 static void end_command(int number)
 {
@@ -49,6 +80,8 @@ static void end_command(int number)
 		put_number(STDOUT_FILENO, vrms_now_ms() - state.began_ms);
 		put(STDOUT_FILENO, "\n}\n");
 	}
+	sem_post(&state.has_ended);
+	poll(NULL, 0, AUDIT_MS);
 	_exit(VRMS_EXIT_ERROR);
 }
 
@@ -58,6 +91,9 @@ void vrms_interrupt_at_once(const struct vrms_call *call, bool prints_json)
 	char path[VRMS_COMMAND_PATH_BYTES];
 
 	vrms_interrupt_defer();
+	if (!state.has_auditor) {
+		start_auditor();
+	}
 	fflush(stdout);
 	state.message = vrms_format("%s%s: interrupted\n", isatty(STDERR_FILENO) ? "\r\033[K" : "",
 				    vrms_command_path(call, path));
@@ -72,6 +108,23 @@ void vrms_interrupt_at_once(const struct vrms_call *call, bool prints_json)
 			sigaction(numbers[i], &action, NULL);
 		}
 	}
+}
+
+sigset_t vrms_interrupt_block(void)
+{
+	sigset_t set, before;
+
+	sigemptyset(&set);
+	for (size_t i = 0; i < VRMS_COUNT_OF(numbers); i++) {
+		sigaddset(&set, numbers[i]);
+	}
+	sigprocmask(SIG_BLOCK, &set, &before);
+	return before;
+}
+
+void vrms_interrupt_unblock(const sigset_t *before)
+{
+	sigprocmask(SIG_SETMASK, before, NULL);
 }
 
 bool vrms_interrupt_is_at_once(void)

@@ -1,7 +1,7 @@
 /* interrupt.h - lets Ctrl-C end a command at once while it has changed nothing.
  *
  * A task normally notices a signal only between two steps, so that it can undo them.  Its checks,
- * however, may wait for minutes for the scheduler, a silent host or a file server.  Until the first
+ * however, may wait for minutes for the scheduler or for a host that is silent.  Until the first
  * change, SIGINT, SIGTERM and SIGHUP therefore end the process from their handler, with the message
  * and the exit status of any interrupted command.
  *
@@ -10,6 +10,7 @@
 #ifndef VRMS_CLI_BASE_INTERRUPT_H
 #define VRMS_CLI_BASE_INTERRUPT_H
 
+#include <signal.h>
 #include <stdbool.h>
 
 struct vrms_call;
@@ -21,5 +22,9 @@ bool vrms_interrupt_is_at_once(void);
 /* Ends that time.  Call it before anything that leaves a trace, also a temporary file.  The helpers
  * that change the CIB, a definition, a volume or a domain, or that run a program, call it. */
 void vrms_interrupt_defer(void);
+
+/* Signals wait between these two calls.  That is for a check that cleans up after itself. */
+sigset_t vrms_interrupt_block(void);
+void vrms_interrupt_unblock(const sigset_t *before);
 
 #endif

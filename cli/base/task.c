@@ -303,9 +303,7 @@ static sigset_t interrupting_signals(void)
 
 void vrms_task_hold_signals(void)
 {
-	const sigset_t set = interrupting_signals();
-
-	sigprocmask(SIG_BLOCK, &set, NULL);
+	vrms_interrupt_block();
 	vrms_interrupt_defer();
 }
 

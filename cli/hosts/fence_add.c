@@ -217,6 +217,7 @@ static int read_password(struct vrms_task *task, const char *file, const char **
 		vrms_task_adopt(task, password);
 		password[strcspn(password, "\r\n")] = '\0';
 	} else if (isatty(STDIN_FILENO)) {
+		vrms_interrupt_defer(); /* The terminal has to get its echo back. */
 		password = getpass("Password of the controller: ");
 	}
 	if (password == NULL || password[0] == '\0') {

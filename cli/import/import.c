@@ -175,7 +175,10 @@ int vrms_work_import(struct vrms_task *task)
 	if (count == 1 && names_vm(task, task->args[0])) {
 		return adopt(task);
 	}
-	vrms_interrupt_defer();
+	/* Several sources end with a summary, and another host may ask for a password. */
+	if (count > 1 || choose_work(task->args[0]) == vrms_import_libvirt_host) {
+		vrms_interrupt_defer();
+	}
 	for (int i = 0; i < count; i++) {
 		json_array_append_new(sources, json_string_nocheck(task->args[i]));
 	}

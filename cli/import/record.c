@@ -19,6 +19,7 @@ enum { VERSION = 1 };
 int vrms_import_lock(struct vrms_task *task, const char *directory, const char *refusal,
 		     int *ret_fd)
 {
+	vrms_interrupt_defer();
 	if (task->options.dry_run) {
 		return 0;
 	}

@@ -13,6 +13,7 @@
 #include "cli/volume/writer.h"
 #include "cli/vm/disks.h"
 #include "common/remote_hosts.h"
+#include "common/word_list.h"
 #include "lvm/call.h"
 #include "lvm/domain.h"
 #include "lvm/group.h"
@@ -65,6 +66,7 @@ static int work_delete(struct vrms_task *task)
 		return rc;
 	}
 	rc = vrms_task_confirm(task, "%s would be deleted for good", path);
+	vrms_interrupt_defer();
 	return rc < 0 ? rc : vrms_volumes_delete(task, path, settings->wipe);
 }
 
@@ -203,6 +205,11 @@ static int check_and_work(struct vrms_task *task)
 
 	if (geteuid() != 0) {
 		return vrms_error_set(task->error, -EPERM, "only root may use the storage");
+	}
+	/* The other commands change something before they take the storage's lock, or without it.
+	 */
+	if (vrms_text_has_word("list show delete extend", " ", task->call->command->name)) {
+		vrms_interrupt_at_once(task->call, task->options.json);
 	}
 	int rc = vrms_vg_is_any() ? 0 : vrms_writer_hosts(task, &hosts);
 

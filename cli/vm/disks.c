@@ -389,8 +389,10 @@ int vrms_disks_plan_copies(struct vrms_task *task, struct vrms_xml_edit *definit
 		}
 	}
 	bool reads_files = vrms_managed_vm_is(original, "stopped") && !task->options.dry_run;
+	const sigset_t signals = vrms_interrupt_block();
 	int rc = reads_files ? vrms_firmware_fetch_to_read(definition->text, task->error) : 0;
 
+	vrms_interrupt_unblock(&signals);
 	if (rc == 0) {
 		rc = plan_copies(task, definition, original, stem, requested, plan);
 	}
@@ -470,6 +472,7 @@ static int make_one(struct vrms_task *task, const char *path, const json_t *entr
 	struct vrms_lv_use source VRMS_CLEANUP(vrms_lv_use_done) = {0};
 	int rc = 0;
 
+	vrms_interrupt_defer();
 	if (!uses_backup) {
 		rc = vrms_lv_use_image(&source, vrms_field_text(entry, "from"),
 				       vrms_field_text(entry, "format"), task->error);

@@ -127,6 +127,7 @@ static int resize_image(struct vrms_task *task, const struct vrms_domain_drive *
 	if (rc < 0) {
 		return rc;
 	}
+	vrms_interrupt_defer();
 	rc = vrms_lv_use_image(&use, drive->path, vrms_disks_format(drive), task->error);
 	return rc < 0 ? rc : vrms_task_call(task, argv);
 }

@@ -73,6 +73,7 @@ static int while_held(struct move *move, uint64_t calls, int (*work)(struct move
 	const char *id = move->vm->id;
 	int rc = await_migrations(move);
 
+	vrms_interrupt_defer();
 	if (rc == 0 && id != NULL) {
 		rc = vrms_commit_one(task, VRMS_DELTA_HOLD, id);
 	}
@@ -192,6 +193,8 @@ static int watch(struct move *move)
 	json_auto_t *progress = json_object();
 	json_int_t fewest_tries = INT32_MAX;
 	bool has_cause = false;
+
+	vrms_interrupt_defer();
 	int rc = poll_move(move, progress, true);
 
 	for (int polls = 1; rc == 0 && move->waits; polls++) {
@@ -254,6 +257,7 @@ static int open_chain(const struct move *move, const char *path, const char *for
 	    vrms_xml_edit_find_own(&move->definition, move->part);
 	json_t *items = NULL;
 
+	vrms_interrupt_defer();
 	if (drive == NULL) {
 		return vrms_firmware_fetch_to_read(move->definition.text, move->task->error);
 	}

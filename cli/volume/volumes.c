@@ -61,6 +61,7 @@ static int ask_bytes(struct vrms_task *task, const char *const *argv, const char
 int vrms_volumes_disk_bytes(struct vrms_task *task, const char *path, const char *format,
 			    uint64_t *ret_bytes)
 {
+	sigset_t signals VRMS_CLEANUP(vrms_interrupt_unblock) = vrms_interrupt_block();
 	struct vrms_lv_use use VRMS_CLEANUP(vrms_lv_use_done) = {0};
 	const char *const *argv =
 	    VRMS_ARGV("qemu-img", "info", "-U", "--output=json", "-f", format, "--", path);
@@ -72,6 +73,7 @@ int vrms_volumes_disk_bytes(struct vrms_task *task, const char *path, const char
 int vrms_volumes_copy_bytes(struct vrms_task *task, const char *path, const char *format,
 			    uint64_t *ret_bytes)
 {
+	sigset_t signals VRMS_CLEANUP(vrms_interrupt_unblock) = vrms_interrupt_block();
 	struct vrms_lv_use use VRMS_CLEANUP(vrms_lv_use_done) = {0};
 	const char *const *argv = VRMS_ARGV("qemu-img", "measure", "-U", "--output=json", "-O",
 					    "qcow2", "-f", format, "--", path);

@@ -40,6 +40,14 @@ expect 1 -- vrms roll -- login hunter2 --dry-run
 expect 1 -- vrms plan --apply
 expect 1 -- vrms undrain "$(printf 'a\377\nb%5000s' c)"
 
+# Ctrl-C ends these commands in their checks, although cibadmin never answers.
+mkdir bin
+# shellcheck disable=SC2016 # a script
+printf '#!/bin/sh\nkill -INT $PPID\nexec sleep 1000\n' >bin/cibadmin
+chmod +x bin/cibadmin
+expect 1 interrupted -- env PATH="$work/bin:$PATH" timeout -s KILL 20 vrms vm stop web
+expect 1 interrupted -- env PATH="$work/bin:$PATH" timeout -s KILL 20 vrms vm import ./web.ova
+
 # These commands change nothing, or VRMS runs them by itself.
 expect 1 -- vrms plan
 expect 1 -- vrms plan --apply --dry-run
@@ -50,7 +58,8 @@ soon grep '"what":"last"' journal
 expect 0 "$user (ssh from 192.0.2.7, user id 0) runs: vrms tune no" "the command of $user has succeeded: vrms tune no" \
 	"$user (Cockpit, user id 0) runs: vrms tune observe" \
 	"(local, user id 0) runs: vrms-backup init --repository=points --encrypt --key-command=*" \
+	"has ended with exit status 1: vrms vm stop web" \
 	"has ended with exit status 1: vrms plan --apply" "vrms undrain 'a??b" -- vrms events --file journal
 expect 1 -- grep hunter2 journal
-[ "$(grep -c '"event":"command"' journal)" = 18 ] || fail "not two records for each of nine commands: $(cat journal)"
+[ "$(grep -c '"event":"command"' journal)" = 22 ] || fail "not two records for each of 11 commands: $(cat journal)"
 [ "$failures" = 0 ]

@@ -31,6 +31,18 @@ groups() {
 	same "groups" san "$(ASK=node3 vrms storage list --json | jq -r '.groups[].name')"
 }
 
+interrupted_check() {
+	mkdir "$SAN/interrupt"
+	# shellcheck disable=SC2016 # a script
+	printf '#!/bin/sh\nkill -INT $PPID\nexec /usr/bin/qemu-img "$@"\n' >"$SAN/interrupt/qemu-img"
+	chmod +x "$SAN/interrupt/qemu-img"
+	vrms storage create /dev/san/one 1M
+	# shellcheck disable=SC2016 # a script for the node
+	contains "the output" "$(in_node "$ASK" sh -c 'PATH=/srv/interrupt:$PATH vrms storage extend /dev/san/one 2>&1')" interrupted
+	in_node "$ASK" test ! -e /dev/san/one || fail "the volume stays mapped"
+	vrms storage delete --yes /dev/san/one
+}
+
 lists() { cat "$DIR"/nodes/node?/etc/vrms/storage/san.json; }
 seqno() { by_hand vgs --noheadings -o vg_seqno san; }
 
@@ -389,6 +401,7 @@ imported_from_device() { # VOLUME
 lab_up --san lvm
 run_case set_up "a repository"
 run_case groups "only blank LUNs that all hosts share become a group"
+run_case interrupted_check "Ctrl-C during a check leaves no volume mapped"
 run_case incomplete_view "a host that misses a LUN or has a wrong list of LUNs changes nothing"
 run_case luns_come_and_go "a refused LUN leaves no trace, and an empty or lost one can be taken out"
 run_case foreign_settings "a host's own LVM settings do not apply"
