@@ -46,15 +46,9 @@ static bool is_expected(void *task, const struct vrms_action *action)
 static void note_if_harmless(struct vrms_task *task, const char *changed,
 			     struct vrms_simulation *simulation)
 {
-	struct vrms_action *actions VRMS_CLEANUP(vrms_freep) = NULL;
-	char *managed VRMS_CLEANUP(vrms_freep) = vrms_scheduler_end_maintenance(changed);
-	size_t count = vrms_simulation_actions(simulation, &actions);
-	bool is_harmless = managed == NULL;
+	const struct vrms_effect_policy policy = {is_expected, .context = task};
 
-	VRMS_EACH_IN (action, actions, count) {
-		is_harmless = is_harmless && is_expected(task, action);
-	}
-	if (is_harmless) {
+	if (vrms_effects_are_ruled_out(changed, simulation, &policy)) {
 		task->harmless.changed = vrms_task_text(task, "%s", changed);
 		task->harmless.simulated = vrms_task_text(task, "%s", simulation->cib);
 		task->harmless.until_ms = vrms_now_ms() + SIMULATION_VALID_MS;

@@ -121,6 +121,21 @@ int vrms_effects_check(const char *before, const char *after,
 			      first->host, vrms_effect_when(first));
 }
 
+bool vrms_effects_are_ruled_out(const char *after, struct vrms_simulation *simulation,
+				const struct vrms_effect_policy *policy)
+{
+	struct vrms_action *actions VRMS_CLEANUP(vrms_freep) = NULL;
+	char *managed VRMS_CLEANUP(vrms_freep) = vrms_scheduler_end_maintenance(after);
+	size_t count = vrms_simulation_actions(simulation, &actions);
+
+	VRMS_EACH_IN (action, actions, count) {
+		if (!policy->allows(policy->context, action)) {
+			return false;
+		}
+	}
+	return managed == NULL;
+}
+
 bool vrms_effect_is_no_outage(void *context, const struct vrms_action *action)
 {
 	(void)context;

@@ -55,6 +55,10 @@ VRMS_MUST_CHECK int vrms_effects_check(const char *before, const char *after,
 				       const struct vrms_effect_policy *policy,
 				       struct vrms_error *error);
 
+/* Returns whether this simulation of `after` shows that vrms_effects_find() would find nothing. */
+bool vrms_effects_are_ruled_out(const char *after, struct vrms_simulation *simulation,
+				const struct vrms_effect_policy *policy);
+
 /* Serves as allows() for a caller that accepts everything after which the resource still runs. */
 bool vrms_effect_is_no_outage(void *context, const struct vrms_action *action);
 

@@ -3,6 +3,7 @@
 # host that is lost meanwhile.  The CIB is a file on which Pacemaker's real scheduler works after each
 # patch, and the libvirt of each host is a file of the test driver.
 # SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck disable=SC2016 # The test writes scripts.
 set -eu
 . "${srcdir:-.}/tests/cli/lib.sh"
 
