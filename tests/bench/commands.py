@@ -51,7 +51,7 @@ def measure_reading(times: Times) -> None:
 def until_change_ms(pattern: str, began: datetime) -> float:
     """Returns the time until the last change of the CIB that matches, from Pacemaker's log."""
     log = Path("/var/log/pacemaker/pacemaker.log").read_text(errors="replace")
-    stamp = re.findall(rf"^\w+ +\d+ (\S+) pacemaker-based .*info: \+.*{pattern}", log, re.MULTILINE)[-1]
+    stamp = re.findall(rf"^\w+ +\d+ (\S+) \S+ pacemaker-based .*info: \+.*{pattern}", log, re.MULTILINE)[-1]
     return (datetime.strptime(stamp, "%H:%M:%S.%f") - began).total_seconds() % 86400 * 1000
 
 
@@ -98,8 +98,9 @@ def interrupt(line: str) -> float:
 def measure_interrupts(times: Times) -> None:
     """Each command waits for this host's libvirtd, which is stopped."""
     run("vrms vm migrate vm1 node1")
+    run(ADD.format("kept"))
     libvirtd = int(Path("/run/libvirtd.pid").read_text())
-    for line in (ADD.format("new"), "vrms vm migrate vm1", "vrms vm edit vm1 --memory 1G", "vrms drain node1",
+    for line in (ADD.format("new"), "vrms vm migrate vm1", "vrms vm edit kept --memory 1G", "vrms drain node1",
                  "vrms doctor"):
         os.kill(libvirtd, signal.SIGSTOP)
         times["interrupt"].append(interrupt(line))
