@@ -98,16 +98,9 @@ destroy_vms() {
 	done
 }
 
-# Prints how long the last second opinion went on after it had read the heartbeat and the membership.
-silence_wait_ms() {
-	cat "$DIR"/nodes/*/var/log/vrms/journal.jsonl | grep '"event":"verdict"' | jq -s '
-		sort_by(.at_ms) | .[map(.state) | rindex("asked"):]
-		| last.at_ms - map(select(.beat == "read" and .member == "out"))[0].at_ms'
-}
-
 # cut SIDE: cuts the victim's power and appends one line to the results.
 cut() {
-	local events virsh_ms=null silence_ms=0 token dc
+	local events virsh_ms=null token dc
 	ASK=$(others "$victim" | head -n 1)
 	dc=$(find_dc)
 	token=$(tokens "${nodes[@]}")
@@ -116,11 +109,9 @@ cut() {
 		virsh_ms=$(time_virsh "$events")
 		destroy_vms
 	fi
-	[ "$1" = limit ] || silence_ms=$(silence_wait_ms)
 	jq -cs --arg side "$1" --arg victim "$victim" --arg dc "$dc" \
 		"{hosts: $hosts, has_vms: $(has_vms && echo true || echo false), side: \$side, victim: \$victim,
-		  dc: (\$victim == \$dc), token_ms: $token, virsh_ms: $virsh_ms, silence_ms: $silence_ms,
-		  events: .}" <<<"$events" >>"$results"
+		  dc: (\$victim == \$dc), token_ms: $token, virsh_ms: $virsh_ms, events: .}" <<<"$events" >>"$results"
 	say "$1: $victim cut, DC $dc, token $token ms: $(jq -rs 'map(select(.event == "fenced"))[0].ms' <<<"$events") ms" \
 		"to the fence, $(jq -s '.[-1].ms' <<<"$events") ms in all, virsh $virsh_ms"
 }

@@ -57,7 +57,6 @@ def summarize_side(cuts: list[Object], last_step: str) -> Object:
         "cuts": len(cuts),
         "dc_cuts": sum(cut["dc"] for cut in cuts),
         "token_ms": cuts[0]["token_ms"],
-        "silence_ms": round(statistics.median(cut["silence_ms"] for cut in cuts)),
         "median_ms": {step: round(statistics.median(one[step] for one in times)) for step in times[0]},
         "each_ms": [one[last_step] for one in times],
     }
@@ -78,7 +77,6 @@ def format_table(cluster: Object) -> str:
         lengths = [side["median_ms"][step] - side["median_ms"].get(before, 0) for side in sides.values()]
         rows.append([steps[step], *("" if step == "running" and not ms else str(ms) for ms in lengths)])
     rows.append([f"from the cut to {goal}", *(str(side["median_ms"][list(steps)[-1]]) for side in sides.values())])
-    rows.append(["of that, the wait for silence", *(str(side["silence_ms"]) for side in sides.values())])
     rows.append(["fastest and slowest cut",
                  *("{}, {}".format(min(side["each_ms"]), max(side["each_ms"])) if side["cuts"] > 1 else ""
                    for side in sides.values())])

@@ -10,7 +10,7 @@ trap 'rm -rf "$work"' EXIT
 
 one_cut() { # SIDE LAST_START_MS VIRSH_MS
 	jq -cn --arg side "$1" --argjson last "$2" --argjson virsh "$3" '
-		{hosts: 3, has_vms: true, side: $side, dc: false, token_ms: 200, virsh_ms: $virsh, silence_ms: 0,
+		{hosts: 3, has_vms: true, side: $side, dc: false, token_ms: 200, virsh_ms: $virsh,
 		 events: [["token_lost", "", "", 200], ["membership", "", "", 440], ["fence_asked", "node3", "", 500],
 			["fenced", "node3", "", 550], ["vm_start", "vm1", "node1", 560], ["vm_start", "vm2", "node2", 570],
 			["vm_started", "vm1", "node1", 580], ["vm_started", "vm2", "node2", $last],
