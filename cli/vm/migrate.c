@@ -120,7 +120,7 @@ static int unmove(struct vrms_task *task, const char *id, const char *old)
 }
 
 /* The result of the VM's first monitor would make a patch stale, so the constraint is deleted by
- * its id.  The checks are those of a commit, which takes over if anything fails. */
+ * its id.  The checks are those of a commit, which takes over if nothing was deleted. */
 static int unmove_after_arrival(struct vrms_task *task, const char *id)
 {
 	const char *xpath =
@@ -131,9 +131,8 @@ static int unmove_after_arrival(struct vrms_task *task, const char *id)
 
 	if (!task->options.dry_run &&
 	    vrms_cib_check_current(task->cib_text, false, task->error) == 0 &&
-	    vrms_task_call(task, VRMS_ARGV(VRMS_CIB_DELETE(xpath))) == 0 &&
-	    !vrms_cib_has_lost_quorum()) {
-		return 0;
+	    vrms_task_call(task, VRMS_ARGV(VRMS_CIB_DELETE(xpath))) == 0) {
+		return vrms_cib_check_written(task->error);
 	}
 	return unmove(task, id, NULL);
 }

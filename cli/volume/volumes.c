@@ -41,8 +41,11 @@ static int ask_bytes(struct vrms_task *task, const char *const *argv, const char
 		     const char *key, uint64_t *ret_bytes)
 {
 	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
-	const struct vrms_child_spec spec = {
-	    .argv = argv, .timeout_ms = strcmp(argv[1], "info") == 0 ? INFO_MS : MEASURE_MS};
+	const struct vrms_child_spec spec = {.argv = argv,
+					     .timeout_ms = strcmp(argv[1], "info") == 0
+							       ? INFO_MS
+							       : MEASURE_MS,
+					     .dies_with_parent = true};
 	int rc = vrms_child_run(&spec, &result, task->error);
 
 	if (rc < 0) {
@@ -67,6 +70,9 @@ int vrms_volumes_disk_bytes(struct vrms_task *task, const char *path, const char
 	    VRMS_ARGV("qemu-img", "info", "-U", "--output=json", "-f", format, "--", path);
 	int rc = vrms_device_forget(path) ? 0 : vrms_lv_use_image(&use, path, "raw", task->error);
 
+	if (use.paths == NULL) {
+		vrms_interrupt_unblock(&signals);
+	}
 	return rc < 0 ? rc : ask_bytes(task, argv, path, "virtual-size", ret_bytes);
 }
 
@@ -79,6 +85,9 @@ int vrms_volumes_copy_bytes(struct vrms_task *task, const char *path, const char
 					    "qcow2", "-f", format, "--", path);
 	int rc = vrms_lv_use_image(&use, path, format, task->error);
 
+	if (use.paths == NULL) {
+		vrms_interrupt_unblock(&signals);
+	}
 	return rc < 0 ? rc : ask_bytes(task, argv, path, "required", ret_bytes);
 }
 

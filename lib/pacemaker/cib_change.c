@@ -89,6 +89,18 @@ int vrms_cib_diff(const char *before, const char *after, char **ret_patch, struc
 	return 0;
 }
 
+int vrms_cib_check_written(struct vrms_error *error)
+{
+	if (vrms_cib_has_lost_quorum()) {
+		return vrms_error_set(
+		    error, -ENOLINK,
+		    "this partition has lost quorum during the change, so the other hosts may not "
+		    "have it, or may get it later in place of their own changes; check the "
+		    "configuration when they are back");
+	}
+	return 0;
+}
+
 static int write_change(const char *before, const char *after, struct vrms_error *error)
 {
 	char *patch VRMS_CLEANUP(vrms_freep) = NULL;
@@ -107,14 +119,7 @@ static int write_change(const char *before, const char *after, struct vrms_error
 		return rc;
 	}
 	rc = vrms_cib_send_patch(patch, ASK_MS, error);
-	if (rc == 0 && vrms_cib_has_lost_quorum()) {
-		return vrms_error_set(
-		    error, -ENOLINK,
-		    "this partition has lost quorum during the change, so the other hosts may not "
-		    "have it, or may get it later in place of their own changes; check the "
-		    "configuration when they are back");
-	}
-	return rc;
+	return rc < 0 ? rc : vrms_cib_check_written(error);
 }
 
 static int try_commit(const struct vrms_cib_commit *commit, const char *before, bool *ret_is_stale,

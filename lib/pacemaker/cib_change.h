@@ -75,4 +75,7 @@ struct vrms_cib_commit {
  * some seconds later, from the DC. */
 VRMS_MUST_CHECK int vrms_cib_commit(const struct vrms_cib_commit *commit, struct vrms_error *error);
 
+/* Follows a change that was made without a commit.  Returns -ENOLINK if quorum has been lost. */
+VRMS_MUST_CHECK int vrms_cib_check_written(struct vrms_error *error);
+
 #endif

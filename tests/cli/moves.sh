@@ -146,6 +146,13 @@ else
 fi
 rm -f each_query
 
+# ---- Quorum is lost just as the move's constraint is deleted.
+make_cluster 10
+printf '#!/bin/sh\n[ ! -s moves ] || grep -q vrms-move- cib.xml || exit 2\n' >bin/corosync-quorumtool
+chmod +x bin/corosync-quorumtool
+expect 1 "has lost quorum during the change" -- "$vrms" vm migrate a n2
+rm bin/corosync-quorumtool
+
 # ---- No VM is sent to a host whose libvirt cannot be reached; the plan takes another one.
 make_cluster 10
 rm n2.xml
