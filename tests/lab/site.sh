@@ -388,6 +388,14 @@ all_monitor() { [ "$(in_node node1 upsc -c ups@10.77.0.1 | wc -l)" = 3 ]; }
 
 has_more_halts() { [ "$(halts)" -gt "$1" ]; }
 
+# The power switch cuts a host off at once, but writes its line only when it has reaped the host's processes.
+last_halted() {
+	local day time node ms
+	sed -n 's/ halt, .*(/ /p' "$DIR/log/powerd.log" | while read -r day time node ms _; do
+		echo "$(($(date -d "$day $time" +%s%3N) - ms)) $node"
+	done | sort -n | tail -n 1 | cut -d' ' -f2
+}
+
 through_nut() {
 	local before
 	[ -x /lib/nut/dummy-ups ] || skip_all "no NUT (Debian package: nut-server)"
@@ -408,7 +416,7 @@ through_nut() {
 	test -s "$SAN/killpower"
 	wait_until 60 "the power switch has noted all three" has_more_halts $((before + 2))
 	show tail -n 3 "$DIR/log/powerd.log"
-	contains "the last host to go off" "$(grep ' halt, ' "$DIR/log/powerd.log" | tail -n 1)" "node1 halt"
+	same "the last host to go off" node1 "$(last_halted)"
 	# shellcheck disable=SC2086 # several nodes
 	lab power on $NODES
 	check_return

@@ -96,12 +96,13 @@ static pid_t ask_until_a_worker_answers(const char *expected)
 	return await_offer();
 }
 
-/* Check's time limit fails the test if the process stays. */
 static void await_end(pid_t pid)
 {
+	const struct vrms_deadline deadline = vrms_deadline_in(NULL, 30000);
+
 	ck_assert_int_gt(pid, 1);
 	while (vrms_process_is_alive(pid)) {
-		vrms_sleep_ms(5);
+		ck_assert(vrms_deadline_pause(&deadline, 5));
 	}
 }
 
