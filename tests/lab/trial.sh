@@ -58,9 +58,12 @@ troubles() {
 report() {
 	typed node1 vrms-setup.8 'vrms report'
 	in_node node2 vrms report --json >"$SAN/report"
-	jq -e '[.losses[].host] == ["node2", "node3"] and .losses[0].tuned_ms < 3000 and .losses[0].noticed_ms == 8030
+	jq -e '[.losses[].host] == ["node2", "node3"] and .losses[0].tuned_ms < 3000
 		and .no_backup == ["vm1"] and .vm_failures[0].vm == "vm1" and .unread == {}' "$SAN/report"
-	local at_s
+	local at_s late_ms
+	late_ms=$(journals | jq -se 'map(select(.reason == "MEMBER_LOST" and .name == "node2").late_ms) | max')
+	same "token, consensus and Corosync's delay in delivering the ring" $((8030 + late_ms)) \
+		"$(jq '.losses[0].noticed_ms' "$SAN/report")"
 	at_s=$(jq -e --argjson at "$(cat "$SAN/frozen")" '.stalls[] | select(.host == "node3" and .what == "host"
 		and (.at_ms - $at | fabs) < 2000 and .outcome == "fenced").at_ms / 1000 | floor' "$SAN/report")
 	contains "the freeze" "$(in_node node1 grep -B1 'node3 froze' /root/trial.html)" "$(date -d "@$at_s" +%H:%M)"
