@@ -83,6 +83,7 @@ static int64_t read_count(const char *root, const char *place, uint64_t page_byt
 
 struct pool {
 	int64_t total, free;
+	int64_t host_free; /* on all NUMA nodes */
 };
 
 /* Counts the pages on the NUMA nodes of the set, or with NULL on all.  The pages that the kernel
@@ -96,6 +97,7 @@ static struct pool read_pool(const char *root, uint64_t page_bytes, const char *
 	all.total += read_count(root, "kernel/mm", page_bytes, "nr");
 	all.free += read_count(root, "kernel/mm", page_bytes, "free") -
 		    read_count(root, "kernel/mm", page_bytes, "resv");
+	all.host_free = all.free;
 	if (nodes == NULL ||
 	    access(vrms_format("%s/sys/devices/system/node", root).text, F_OK) < 0) {
 		return all;
@@ -108,7 +110,7 @@ static struct pool read_pool(const char *root, uint64_t page_bytes, const char *
 			bound.free += read_count(root, place.text, page_bytes, "free");
 		}
 	}
-	return (struct pool){bound.total, MIN(bound.free, all.free)};
+	return (struct pool){bound.total, MIN(bound.free, all.free), all.free};
 }
 
 /* libvirt calls its hooks before a start and before an incoming migration (qemuProcessInit()).  If
@@ -246,8 +248,7 @@ int vrms_fit_check_pages(const char *root, const xmlNode *domain, json_t *taken,
 	VRMS_EACH_MEMBER (size, count, needs) {
 		uint64_t page_bytes = strtoull(size, NULL, 10);
 		const struct pool pool = read_pool(root, page_bytes, nodes);
-		int64_t left =
-		    take_pages(taken, size, NULL, read_pool(root, page_bytes, NULL).free, count);
+		int64_t left = take_pages(taken, size, NULL, pool.host_free, count);
 		const struct vrms_format need =
 		    vrms_format("the VM needs %lld huge pages of %s%s%s", json_integer_value(count),
 				vrms_units_size(page_bytes).text,
