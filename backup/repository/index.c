@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "backup/repository/index_struct.h"
 #include "backup/repository/pack.h"
@@ -245,12 +244,6 @@ static int find(struct vrms_index *index, const struct vrms_name *name, bool is_
 	}
 	pthread_rwlock_unlock(&index->lock);
 	return rc < 0 ? rc : (int)count;
-}
-
-int vrms_index_find(struct vrms_index *index, const struct vrms_name *name,
-		    struct vrms_location *ret_locations, size_t max)
-{
-	return find(index, name, false, ret_locations, max);
 }
 
 void vrms_copies_done(struct vrms_copies *copies)

@@ -27,10 +27,6 @@ struct vrms_index *vrms_index_new(const struct vrms_store *store, const struct v
 VRMS_MUST_CHECK int vrms_index_complete(struct vrms_index *index, struct vrms_error *error);
 void vrms_index_free(struct vrms_index *index); /* accepts NULL */
 
-/* Finds at most max copies of a block.  Returns their number, or -errno of a read. */
-VRMS_MUST_CHECK int vrms_index_find(struct vrms_index *index, const struct vrms_name *name,
-				    struct vrms_location *ret_locations, size_t max);
-
 /* All copies of a block: self-contained fulls make any number of them. */
 struct vrms_copies {
 	struct vrms_location few[16];

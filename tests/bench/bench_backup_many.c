@@ -218,7 +218,7 @@ static int open_index(char **arguments, struct vrms_error *error)
 {
 	struct vrms_store_posix *posix VRMS_CLEANUP(vrms_store_posix_closep) = NULL;
 	struct vrms_repository *repository VRMS_CLEANUP(vrms_repository_closep) = NULL;
-	struct vrms_location location;
+	struct vrms_copies copies VRMS_CLEANUP(vrms_copies_done) = {0};
 	struct vrms_index *index;
 	struct rusage usage;
 	int64_t start_ms = vrms_clock_now_ms(vrms_clock_system());
@@ -232,7 +232,7 @@ static int open_index(char **arguments, struct vrms_error *error)
 		return rc;
 	}
 	memset(&name, 0x77, sizeof(name)); /* is not there: the whole bucket is read */
-	if (vrms_index_find(index, &name, &location, 1) != 0) {
+	if (vrms_copies_find(index, &name, &copies) < 0 || copies.count > 0) {
 		return vrms_error_set(error, -EIO, "found what is not there");
 	}
 	getrusage(RUSAGE_SELF, &usage);

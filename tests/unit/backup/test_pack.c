@@ -230,9 +230,9 @@ static size_t count_found(struct vrms_index *index)
 
 	for (size_t i = 0; i < MANY; i++) {
 		struct vrms_name name = name_of(i);
-		struct vrms_location location;
+		struct vrms_copies copies VRMS_CLEANUP(vrms_copies_done) = {0};
 
-		found += vrms_index_find(index, &name, &location, 1) == 1;
+		found += vrms_copies_find(index, &name, &copies) == 0 && copies.count == 1;
 	}
 	return found;
 }
