@@ -20,15 +20,13 @@ static const char *const device_names[] = {"dm/uuid", "device/wwid", "wwid", "lo
 
 static void name_device(const struct stat *status, char *ret_name, size_t size)
 {
-	char path[80];
-
 	snprintf(ret_name, size, "-");
 	for (size_t i = 0; i < VRMS_COUNT_OF(device_names); i++) {
-		char *text VRMS_CLEANUP(vrms_freep) = NULL;
+		char *text VRMS_CLEANUP(vrms_freep) =
+		    vrms_file_load(PATH_MAX, "/sys/dev/block/%u:%u/%s", major(status->st_rdev),
+				   minor(status->st_rdev), device_names[i]);
 
-		snprintf(path, sizeof(path), "/sys/dev/block/%u:%u/%s", major(status->st_rdev),
-			 minor(status->st_rdev), device_names[i]);
-		if (vrms_file_read(path, PATH_MAX, &text, NULL, NULL) == 0 && text[0] != '\n') {
+		if (text != NULL && text[0] != '\n') {
 			text[strcspn(text, "\n")] = '\0';
 			snprintf(ret_name, size, "%s", text);
 			return;

@@ -2,11 +2,11 @@
 #include "backup/repository/status_record.h"
 
 #include <errno.h>
-#include <string.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "backup/repository/document.h"
+#include "common/alloc.h"
 #include "common/field.h"
 #include "common/host.h"
 #include "common/utf8.h"
@@ -28,10 +28,7 @@ int vrms_status_read(struct vrms_repository *repository, json_t **ret_record,
 	}
 	if (rc < 0 || !json_is_object(record)) {
 		json_decref(record);
-		record = json_object();
-	}
-	if (record == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
+		record = VRMS_ALLOCATED(json_object());
 	}
 	*ret_record = VRMS_TAKE(record);
 	return 0;

@@ -256,10 +256,8 @@ static void note_left_out(struct vrms_recovery *recovery, const char *text)
 	if (vrms_cib_read(text, strlen(text), "CIB", &cib, NULL) < 0) {
 		return;
 	}
-	for (int i = 0; i < vrms_cib_resource_count(old); i++) {
-		const struct vrms_cib_resource *resource = vrms_cib_resource(old, i);
-
-		if (resource->kind == VRMS_CIB_PRIMITIVE && !vrms_cib_is_vm(old, i) &&
+	VRMS_EACH_RESOURCE (resource, old) {
+		if (resource->kind == VRMS_CIB_PRIMITIVE && !vrms_cib_is_vm(old, resource_at) &&
 		    vrms_cib_find_resource(cib, resource->id) < 0) {
 			vrms_recovery_find(recovery, false,
 					   "the resource '%s' (%s) is no VM, and is not recovered",
