@@ -2,7 +2,6 @@
 #include "backup/repository/keys.h"
 
 #include <errno.h>
-#include <string.h>
 
 #include "backup/repository/mirrored.h"
 #include "backup/repository/recovery_key.h"

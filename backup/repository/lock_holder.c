@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "backup/repository/lock_holder.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -14,7 +13,6 @@
 
 #include "backup/repository/crypto.h"
 #include "backup/repository/file_io.h"
-#include "backup/repository/point.h"
 #include "common/file.h"
 #include "common/host.h"
 #include "common/process.h"

@@ -6,7 +6,6 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 enum { KINDS = 2, WRITERS = 2, UNSAVED_MAX = 1 << 15 };
 

@@ -12,7 +12,6 @@
 #include "backup/repository/status_record.h"
 #include "backup/repository/mirrored.h"
 #include "backup/repository/verify.h"
-#include "backup/repository/walk.h"
 #include "common/field.h"
 
 static const char path[] = "verified", times_path[] = "verified.times";

@@ -15,7 +15,6 @@
 #include "common/child.h"
 #include "common/clock.h"
 #include "common/file.h"
-#include "common/parse.h"
 #include "common/port.h"
 #include "common/word_list.h"
 #include "pacemaker/controller.h"

@@ -12,7 +12,7 @@
 bool vrms_readiness_lacks_channel(const char *config)
 {
 	struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) =
-	    config == NULL ? NULL : vrms_domain_xml_load(config, NULL);
+	    vrms_domain_xml_load(config, NULL);
 
 	return xml != NULL && !xml->has_guest_agent;
 }

@@ -10,7 +10,6 @@
 #include "common/format.h"
 #include "common/parse.h"
 #include "common/utf8.h"
-#include "common/word_list.h"
 #include "common/xml_read.h"
 #include "common/alloc.h"
 #include "hypervisor/drift.h"

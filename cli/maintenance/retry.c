@@ -19,7 +19,6 @@
 #include "cluster/cache.h"
 #include "cluster/cib_query.h"
 #include "cluster/gather_vm.h"
-#include "common/alloc.h"
 #include "common/clock.h"
 #include "common/format.h"
 #include "common/parse.h"

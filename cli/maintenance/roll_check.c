@@ -7,7 +7,6 @@
 #include "cli/domain/move.h"
 #include "cli/planning/votes.h"
 #include "cluster/roll_record.h"
-#include "common/array.h"
 #include "common/field.h"
 #include "placement/io/cib_unfit.h"
 

@@ -5,7 +5,6 @@
 #include "cli/planning/lists_write.h"
 #include "cli/planning/relocate.h"
 #include "common/xml.h"
-#include "pacemaker/cib_change.h"
 #include "pacemaker/cib_in_force.h"
 #include "pacemaker/cib_send.h"
 #include "pacemaker/cib_site.h"

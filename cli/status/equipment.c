@@ -6,7 +6,6 @@
 
 #include "cli/doctor/fenceable.h"
 #include "cli/status/answers.h"
-#include "cli/status/overview.h"
 #include "cluster/devices.h"
 #include "common/field.h"
 #include "hypervisor/domain_xml.h"

@@ -13,10 +13,8 @@
 #include "common/clock.h"
 #include "lab/cluster/cluster.h"
 #include "lab/demo/demo_run.h"
-#include "lab/node/iscsi.h"
 #include "lab/node/powerd.h"
 #include "lab/node/requirements.h"
-#include "lab/node/setup.h"
 #include "lab/demo/timeline.h"
 #include "lab/cluster/vm_files.h"
 

@@ -13,7 +13,6 @@
 #include "common/alloc.h"
 #include "common/clock.h"
 #include "lab/demo/demo_run.h"
-#include "lab/node/setup.h"
 
 enum {
 	NODES = 3,

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "lab/demo/demo.h"
 
-#include <errno.h>
 #include <jansson.h>
 #include <langinfo.h>
 #include <locale.h>

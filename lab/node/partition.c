@@ -2,7 +2,6 @@
 #include "lab/node/partition.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "common/alloc.h"

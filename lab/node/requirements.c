@@ -2,7 +2,6 @@
 #include "lab/node/requirements.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 

@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "common/field.h"
-#include "common/parse.h"
 
 enum { FORMAT = 1 };
 

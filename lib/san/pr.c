@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "san/pr.h"
 
-#include <assert.h>
-
 enum { AGAIN_MAX = 10, ROUND_MAX = 20, UNSAVED_MAX = 4, STALLS_PER_PATH = 8 };
 
 const char *vrms_pr_reason_text(enum vrms_pr_reason reason)

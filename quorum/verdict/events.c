@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/cleanup.h"
 #include "common/file.h"
 #include "quorum/api/verdict_socket.h"
 

@@ -4,7 +4,6 @@
 #include "simulator/report/report.h"
 
 #include <math.h>
-#include <string.h>
 
 #define YEAR_US (365.25 * 86400e6)
 

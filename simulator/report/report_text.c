@@ -3,7 +3,6 @@
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include <inttypes.h>
-#include <string.h>
 
 #include "common/field.h"
 #include "simulator/report/report.h"

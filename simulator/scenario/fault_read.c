@@ -6,7 +6,6 @@
 #include "simulator/scenario/reader.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "common/ini.h"

@@ -3,7 +3,6 @@
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include <stdio.h>
-#include <string.h>
 
 #include "common/alloc.h"
 #include "simulator/world/scores.h"

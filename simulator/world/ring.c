@@ -9,7 +9,6 @@
 #include "simulator/world/connection.h"
 
 #include <math.h>
-#include <string.h>
 
 static struct vrms_sim_ring *free_ring(struct vrms_sim_world *world)
 {

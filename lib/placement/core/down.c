@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Not everything fits: who stays down, the least important first, and as few as possible. */
 #include "placement/core/solver.h"
-#include "placement/core/sort.h"
 
 enum { STEPS_PART = 8 /* later tries get this part of the effort each */ };
 

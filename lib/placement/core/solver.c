@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "placement/core/solver.h"
 
-#include <string.h>
-
 /* A bound below this is no scale to measure by: an empty cluster. */
 static const double SCALE_MIN = 1e-6;
 

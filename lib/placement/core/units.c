@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* From VMs and rules to units: the dense form that the solvers work on. */
 #include <errno.h>
-#include <string.h>
 
 #include "placement/core/classes.h"
 

@@ -2,7 +2,6 @@
 #include "placement/io/cib_write.h"
 
 #include <jansson.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 
