@@ -39,6 +39,7 @@ enum {
 struct settings {
 	int64_t seed, minutes, rounds, bound_ms;
 	const char *only, *spare;
+	bool has_admin;
 };
 
 struct chaos {
@@ -253,12 +254,12 @@ static int run_round(struct chaos *chaos, struct vrms_error *error)
 	return rc < 0 ? rc : script(chaos, VRMS_ARGV("sample"), NULL, error);
 }
 
-static void print_growth(const struct chaos *chaos)
+static void print_output(const struct chaos *chaos, const char *function)
 {
 	char *table VRMS_CLEANUP(vrms_freep) = NULL;
 	struct vrms_error error;
 
-	if (script(chaos, VRMS_ARGV("growth"), &table, &error) < 0) {
+	if (script(chaos, VRMS_ARGV(function), &table, &error) < 0) {
 		vrms_lab_complain(error.text);
 		return;
 	}
@@ -279,7 +280,8 @@ static void print_summary(const struct chaos *chaos)
 			       chaos->failed[i]);
 		}
 	}
-	print_growth(chaos);
+	print_output(chaos, "growth");
+	print_output(chaos, "count_moves");
 	if (chaos->watch != NULL) {
 		printf(
 		    "%u fences, %u of them of living hosts; %u outages of the network, %u of them "
@@ -323,13 +325,15 @@ static unsigned find_features(const struct chaos *chaos)
 {
 	const struct vrms_lab *lab = chaos->lab;
 	bool has_order = script(chaos, VRMS_ARGV("has_order"), NULL, NULL) == 0;
+	bool has_real_guest = script(chaos, VRMS_ARGV("real_guests"), NULL, NULL) == 0;
 
 	return (vrms_lab_has_vrmsd(lab) ? VRMS_CHAOS_VRMSD : 0U) |
 	       (vrms_lab_has_iscsi(lab) ? VRMS_CHAOS_LUNS : VRMS_CHAOS_FOLDER) |
 	       (lab->setup.has_lvm ? VRMS_CHAOS_VOLUMES : 0U) |
 	       (vrms_lab_remote_count(lab) > 0 ? VRMS_CHAOS_REMOTES : 0U) |
 	       (lab->setup.has_qnetd ? VRMS_CHAOS_QNETD : 0U) |
-	       (has_order ? VRMS_CHAOS_ORDER : 0U) |
+	       (has_order ? VRMS_CHAOS_ORDER : 0U) | (has_real_guest ? VRMS_CHAOS_REAL_GUEST : 0U) |
+	       (chaos->settings.has_admin ? VRMS_CHAOS_ADMIN : 0U) |
 	       (chaos->settings.spare == NULL ? VRMS_CHAOS_ALL_HOSTS : 0U);
 }
 
@@ -500,6 +504,9 @@ static const struct vrms_param options[] = {
      VRMS_STRING_IN(struct settings, spare),
      .value = "HOST",
      .shortdesc = "aim no fault at this host, so that its daemons live long"},
+    {.name = "admin",
+     VRMS_FLAG_IN(struct settings, has_admin),
+     .shortdesc = "do an admin's work in every round, also with crm"},
 };
 
 const struct vrms_command *vrms_lab_chaos_rows(void)

@@ -13,6 +13,7 @@ read -r HOSTS RING TOKEN_MS VRMSD SPARED <<<"$4"
 mapfile -t NODES < <(seq -f 'node%g' "$HOSTS")
 shift 4
 BACKUPS=/srv/chaos-backup COPIES=/srv/chaos-copy
+UNDO=$DIR/run/chaos-undo EDIT=$DIR/run/chaos-edit PLACES=$DIR/run/chaos-places
 
 lab() { timeout --foreground -k 2 "${LIMIT:-60}" "$PROGRAM" --lab "$NAME" --dir "$DIR" "$@"; }
 on() { lab exec "$@"; }
@@ -224,10 +225,11 @@ grow_volume() {
 
 # The guest uses only its first sectors.  With data behind them, the move lasts about eight seconds.
 before_move_disk() {
-	local to=moved/$EPOCHREALTIME first=$DIR/san/disk/$VM.raw
+	local to=moved/$EPOCHREALTIME first=$DIR/san/disk/$VM.raw rate=64K
+	! real_guests | grep -qxF "$VM" || rate=8M
 	[ ! -e "$first" ] || dd if=/dev/urandom of="$first" bs=64K seek=1 count=15 conv=notrunc,fsync status=none
 	before_backup && mkdir -p "$DIR/san/$to" &&
-		on "$A" vrms vm move-disk --yes "$VM" vda --to "/srv/$to" --rate 64K --delete-old --no-wait
+		on "$A" vrms vm move-disk --yes "$VM" vda --to "/srv/$to" --rate $rate --delete-old --no-wait
 }
 move_disk() {
 	case $((MS % 4)) in
@@ -238,6 +240,68 @@ move_disk() {
 }
 have_moves_ended() {
 	! grep -qs urn:vrms:move-disk "$DIR"/san/vm/*.xml || { echo "the move of a disk has not ended" >&2 && return 1; }
+}
+count_moves() { [ ! -s "$PLACES" ] || echo "$(sort -u "$PLACES" | wc -l) moves of disks have reached their target"; }
+
+crm() { on "$B" crm "$@"; }
+# crm_and_back COMMAND OPPOSITE: a fault can make the cluster miss or forget the opposite, so mend repeats it.
+# shellcheck disable=SC2086 # Each has several words.
+crm_and_back() { echo "$2" >"$UNDO" && crm $1 && lasts && crm $2; }
+crm_move() {
+	[ "$(host)" != "$A" ] || A=$B
+	crm_and_back "resource move $VM $A" "resource clear $VM"
+}
+crm_ban() { crm_and_back "resource ban $VM $(host)" "resource clear $VM"; }
+crm_standby() { crm_and_back "node standby $A" "node online $A"; }
+crm_restart() { note "chaos asks $VM to restart" && TIME=0 crm_and_back "resource restart $VM" "resource start $VM"; }
+crm_cleanup() { crm resource cleanup "$VM" && lasts && crm resource refresh "$VM"; }
+crm_maintenance() {
+	case $((MS % 3)) in
+	0) crm_and_back "maintenance on" "maintenance off" ;;
+	1) crm_and_back "node maintenance $A" "node ready $A" ;;
+	2) crm_and_back "resource maintenance $VM on" "resource maintenance $VM off" ;;
+	esac
+}
+
+# Only an operating system releases devices, and the lab's own guests have no guest agent.
+real_guests() { grep -l org.qemu.guest_agent "$DIR"/san/vm/*.xml | grep -oP '[^/]*(?=\.xml$)'; }
+real_guest() { VM=$(real_guests | sed -n "$((MS % $(real_guests | wc -l) + 1))p"); }
+defined() { xmllint --xpath "string($1)" "$DIR/san/vm/$VM.xml"; } # XPATH
+edit() { echo "$VM $*" >"$EDIT" && on "$B" vrms vm edit --yes "$VM" "$@" && rm "$EDIT"; }
+# replace XPATH OPTION VALUE: adds a device, and then removes the older one that the path names.
+replace() {
+	local old
+	old=$(defined "$1")
+	edit "$2" "$3" && { [ -z "$old" ] || edit --remove "$old"; }
+}
+plug_disk() { real_guest && replace '//disk[2]/target/@dev' --disk 4M; }
+plug_card() { real_guest && replace //mac/@address --net guests; }
+# At 1 GiB and at four processors the VM shrinks, which waits for its next start.
+grow() { # OPTION UTILIZATION STEP LEAST UNIT
+	local size
+	size=$(on "$B" crm_resource --resource "$VM" --utilization --get-parameter "$2") &&
+		edit "$1" "$((size < 4 * $4 ? size + $3 : $4))$5"
+}
+plug_memory() { real_guest && grow --memory hv_memory 128 256 M; }
+plug_processor() { real_guest && grow --cpus cpu 1 1; }
+
+# An interrupted change has to succeed when it is repeated (doc/running-vm.md).
+finish_edit() {
+	local option value
+	[ -e "$EDIT" ] || return 0
+	read -r VM option value <"$EDIT"
+	if [ "$option" = --remove ] && [ -z "$(defined "//devices//@*[. = '$value']")" ]; then
+		rm "$EDIT"
+	elif ! B=node1 edit "$option" "$value" &>>"$DIR/log/chaos.log"; then
+		echo "vrms vm edit $VM $option $value fails when it is repeated" >&2 && return 1
+	fi
+}
+check_devices() {
+	local counts='concat(count(//devices/disk), " ", count(//devices/interface))'
+	for VM in $(real_guests); do
+		[ "$(on "$(host)" virsh dumpxml "$VM" | xmllint --xpath "$counts" -)" = "$(defined "$counts")" ] ||
+			{ echo "$VM runs with other disks or cards than its definition has" >&2 && return 1; }
+	done
 }
 
 # ---- what vrms-lab chaos calls
@@ -295,6 +359,8 @@ mend() {
 			if is_remote "$A" && is_disconnected; then on node1 vrms undrain "$A"; fi
 		fi
 	done >>"$DIR/log/chaos.log" 2>&1
+	# shellcheck disable=SC2046 # The file has the words of a command.
+	[ ! -e "$UNDO" ] || B=node1 crm $(<"$UNDO") >/dev/null || return
 	end_roll && lab wait --timeout 5s && have_moves_ended
 }
 
@@ -325,7 +391,9 @@ check_volumes() {
 # Is called once every VM runs again, so that the next round does not inherit this one's orders and
 # failures.
 tidy() {
-	check_repositories && check_volumes || return
+	check_repositories && check_volumes && finish_edit && check_devices || return
+	rm -f "$UNDO"
+	grep -ho '/srv/moved/[0-9.]*/' "$DIR"/san/vm/*.xml >>"$PLACES"
 	on node1 cibadmin --delete-all --force \
 		--xpath "//nodes//nvpair[@name='standby'] | //rsc_location[starts-with(@id, 'cli-prefer-')]" &&
 		on node1 crm_resource --cleanup

@@ -62,6 +62,16 @@ static const struct vrms_chaos_kind kinds[] = {
     {"new_volumes", VRMS_CHAOS_WORK, VRMS_CHAOS_VOLUMES},
     {"grow_volume", VRMS_CHAOS_WORK, VRMS_CHAOS_VOLUMES},
     {"move_disk", VRMS_CHAOS_WORK, VRMS_CHAOS_FOLDER | VRMS_CHAOS_VRMSD},
+    {"crm_move", VRMS_CHAOS_WORK, VRMS_CHAOS_ADMIN},
+    {"crm_ban", VRMS_CHAOS_WORK, VRMS_CHAOS_ADMIN},
+    {"crm_standby", VRMS_CHAOS_WORK, VRMS_CHAOS_ADMIN},
+    {"crm_restart", VRMS_CHAOS_WORK, VRMS_CHAOS_ADMIN},
+    {"crm_cleanup", VRMS_CHAOS_WORK, VRMS_CHAOS_ADMIN},
+    {"crm_maintenance", VRMS_CHAOS_WORK, VRMS_CHAOS_ADMIN},
+    {"plug_disk", VRMS_CHAOS_WORK, VRMS_CHAOS_REAL_GUEST},
+    {"plug_card", VRMS_CHAOS_WORK, VRMS_CHAOS_REAL_GUEST},
+    {"plug_memory", VRMS_CHAOS_WORK, VRMS_CHAOS_REAL_GUEST},
+    {"plug_processor", VRMS_CHAOS_WORK, VRMS_CHAOS_REAL_GUEST},
     {NULL},
 };
 _Static_assert(VRMS_COUNT_OF(kinds) <= VRMS_CHAOS_KINDS_MAX, "each kind is counted");
@@ -157,7 +167,8 @@ int vrms_chaos_draw(struct vrms_chaos_generator *generator,
 	int count = 0;
 
 	/* The work comes first, because its preparation can outlast a latent fault. */
-	if (has_turn(generator, VRMS_CHAOS_WORK, 2)) {
+	if (has_turn(generator, VRMS_CHAOS_WORK,
+		     (generator->has & VRMS_CHAOS_ADMIN) != 0 ? 1 : 2)) {
 		actions[count++] = draw_action(generator, VRMS_CHAOS_WORK, draw_aim(generator));
 	}
 	const struct vrms_chaos_action aim = draw_aim(generator);

@@ -26,6 +26,8 @@ enum {
 	VRMS_CHAOS_ORDER = 32,     /* A VM starts after another one. */
 	VRMS_CHAOS_ALL_HOSTS = 64, /* No host is spared. */
 	VRMS_CHAOS_QNETD = 128,
+	VRMS_CHAOS_ADMIN = 256, /* Every round has work, and crmsh is installed. */
+	VRMS_CHAOS_REAL_GUEST = 512,
 };
 
 struct vrms_chaos_kind {

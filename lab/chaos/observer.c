@@ -25,6 +25,7 @@ struct vm_state {
 	int64_t twice_ms;
 	struct vrms_guest_record record;
 	int64_t counted_ms;
+	pid_t writer; /* its QEMU at that time; the guest of a newer one may still be booting */
 };
 
 struct vrms_lab_observer {
@@ -132,6 +133,7 @@ static void check_disk(const struct vrms_lab *lab, struct vm_state *vm, int64_t 
 	observation->start_count += vm->counted_ms != 0 && now.boot_count > vm->record.boot_count;
 	vm->record = now;
 	vm->counted_ms = now_ms;
+	vm->writer = vm->pids[0];
 }
 
 /* If /proc cannot be read, no VM is seen to run. */
@@ -173,7 +175,7 @@ static void observe(struct vrms_lab_observer *observer, struct vrms_lab_observat
 		if (vm->copy_count != 1) {
 			vrms_error_set(&observation->unhealthy, -ESRCH, "%s has %d QEMU processes",
 				       vm->name, vm->copy_count);
-		} else if (now_ms - vm->counted_ms > STALLED_MS) {
+		} else if (now_ms - vm->counted_ms > STALLED_MS || vm->writer != vm->pids[0]) {
 			vrms_error_set(&observation->unhealthy, -ESRCH, "%s writes nothing",
 				       vm->name);
 		}

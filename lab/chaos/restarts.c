@@ -27,7 +27,9 @@ void vrms_lab_restarts_take_power(struct vrms_lab_restarts *restarts, const char
 		if (strstr(line, " chaos begins a round") != NULL) {
 			vrms_field_set_int(vm, "owed", MAX(vrms_field_int(vm, "owed"), 0));
 			vrms_field_set_bool(vm, "is_asked", false);
-		} else if (strstr(line, " chaos asks for the stop of all VMs") != NULL) {
+		} else if (strstr(line, " chaos asks for the stop of all VMs") != NULL ||
+			   strstr(line, vrms_format(" chaos asks %s to restart", name).text) !=
+			       NULL) {
 			vrms_field_set_bool(vm, "is_asked", true);
 		}
 	}

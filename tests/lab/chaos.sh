@@ -2,14 +2,39 @@
 # chaos.sh - random faults from a fixed seed in an unkind lab, and an observer that can say no.
 #
 # By hand: VRMS_CHAOS="--minutes 120" (a new seed), VRMS_CHAOS_LAB="-n 2 --san iscsi".
+# VRMS_CHAOS_GUESTS="raw qcow2" adds a real guest for each of these formats.
 # SPDX-License-Identifier: GPL-2.0-or-later
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/lab/helpers/real-guest.sh
+. "$(dirname "$0")/helpers/real-guest.sh"
 
 # The first rounds of this seed lose a host during a move, fence one and bring all back one by one, and have no roll.
 read -ra campaign <<<"${VRMS_CHAOS:---seed 37117 --minutes 2 --rounds 7}"
 read -ra kind <<<"${VRMS_CHAOS_LAB:--n 3}"
+read -ra formats <<<"${VRMS_CHAOS_GUESTS:-}"
+
+# The guest keeps the record of lab/guest/init in the free sector behind its partition table.  The observer
+# finds any image below /srv/moved.
+add_real_guest() { # NAME FORMAT
+	mkdir -p "$SAN/moved"
+	qemu-img convert -O "$2" "$SMALL_GUEST" "$SAN/moved/$1.$2"
+	in_node node1 vrms vm add "$1" --yes --memory 256M --virt-type qemu --disk "/srv/moved/$1.$2" --disk vdb=4M \
+		--net guests --backup no --config-folder /srv/vm --param migration_transport=tcp
+	await_guest "$1"
+	# shellcheck disable=SC2016 # The guest's shell expands it.
+	in_guest "$1" 'cat >/etc/rc.local <<-"END" && sync && sh /etc/rc.local
+		disk=$(findfs LABEL=guest | tr -d 0-9)
+		boot=$(dd if=$disk skip=1 count=1 | tr -d "\000" | cut -d" " -f3)
+		while :; do
+			tick=$((tick + 1))
+			echo "VRMS boot $((boot + 1)) tick $tick fail 0" | dd of=$disk seek=1 conv=sync,notrunc,fsync oflag=direct
+			sleep 1
+		done >/dev/null 2>&1 &
+	END'
+}
 
 set_up() {
+	local format
 	lab vm add plain
 	lab vm add made --template
 	lab vm add deaf --deadline 30s
@@ -20,6 +45,9 @@ set_up() {
 	if [ -e "$SAN/lab-lun1" ]; then
 		in_node node1 vrms vm edit --yes plain --disk vdb=4M
 	fi
+	for format in "${formats[@]}"; do
+		add_real_guest "linux-$format" "$format"
+	done
 }
 
 no_rule_is_broken() { lab chaos "${campaign[@]}"; }
@@ -119,6 +147,7 @@ false_message_is_seen() {
 	is_broken "node3 was lost 0 times, but reported 1 time" --only guests_cable --rounds 3 --seed 1
 }
 
+[ ${#formats[@]} = 0 ] || need_real_guests
 lab_up --vrmsd --token 1000 --no-sizes --qemu-user "${kind[@]}"
 run_case set_up "three VMs run, two of them in a start order"
 run_case growth_is_that_of_one_process "the growth of a daemon is that of its longest life"

@@ -47,6 +47,7 @@ START_TEST(every_kind_that_the_lab_allows_has_its_turn)
 	for (int round = 0; round < 50; round++) {
 		ck_assert_int_gt(vrms_chaos_draw(&generator, actions), 0);
 		ck_assert_int_eq(actions[0].node + actions[0].other, 1);
+		ck_assert_int_eq(kinds[actions[0].kind].role, VRMS_CHAOS_WORK);
 	}
 	for (int i = 0; kinds[i].name != NULL; i++) {
 		ck_assert_int_eq(generator.counts[i] > 0, kinds[i].needs != VRMS_CHAOS_LUNS);
@@ -420,9 +421,12 @@ START_TEST(each_boot_that_nobody_has_asked_for_needs_its_own_report)
 	ck_assert(!owes(&restarts, 8, "0  web failed on node1 and ran, the last of 2 failures"));
 	vrms_lab_restarts_take_power(&restarts, "0 0 chaos asks for the stop of all VMs");
 	ck_assert(!owes(&restarts, 9, ""));
-	ck_assert(owes(&restarts, 10, ""));
-	ck_assert(!owes(&restarts, 12, "0  web failed on node1\n  you get one message an hour\n"));
-	ck_assert(owes(&restarts, 12, "0  web failed on node1\n"));
+	vrms_lab_restarts_take_power(&restarts, "0 0 chaos asks web to restart");
+	ck_assert(!owes(&restarts, 10, ""));
+	vrms_lab_restarts_take_power(&restarts, "0 0 chaos asks web2 to restart");
+	ck_assert(owes(&restarts, 11, ""));
+	ck_assert(!owes(&restarts, 13, "0  web failed on node1\n  you get one message an hour\n"));
+	ck_assert(owes(&restarts, 13, "0  web failed on node1\n"));
 }
 END_TEST
 
