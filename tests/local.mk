@@ -76,6 +76,7 @@ other_logs = $(filter-out $(backup_logs) $(sim_logs),$(cli_logs)) tests/cli/back
 $(other_logs): $(every_program)
 hygiene_logs = $(HYGIENE_TESTS:.sh=.log)
 $(hygiene_logs): $(every_program) $(every_source) $(top_srcdir)/README.md $(top_srcdir)/HACKING.md
+tests/hygiene/documents.log: $(top_srcdir)/NEWS
 tests/hygiene/links-and-examples.log: html/index.html tests/hygiene/links.py tests/lab/manual.py tests/lab/manual.unrun
 tests/hygiene/mutations.log: tests/hygiene/mutations.list tests/hygiene/mutations.py $(quorum_tests) $(san_tests)
 tests/cli/failover_report.log: tests/bench/failover_report.py

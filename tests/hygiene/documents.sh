@@ -1,6 +1,6 @@
 #!/bin/sh
 # What the documents name is there: files and folders, targets of make, options of configure; and
-# the journal's events are those of the manual.  HACKING.md stays short.
+# the journal's events are those of the manual.  HACKING.md and NEWS stay short.
 # Environment: srcdir (from make).
 # SPDX-License-Identifier: GPL-2.0-or-later
 set -eu
@@ -50,7 +50,12 @@ check_map() { # DOCUMENT
 	awk 'length > 120 { print FILENAME ":" FNR ": wider than 120 columns" }' "$1"
 }
 
+check_news() { # DOCUMENT
+	[ "$(wc -l <"$1")" -le 90 ] || echo "$1: more than 90 lines; move the details to doc/upgrading.md"
+}
+
 check() {
+	check_news "$srcdir/NEWS"
 	check_map "$srcdir/HACKING.md"
 	for document in "$srcdir/README.md" "$srcdir/HACKING.md" "$srcdir"/doc/figures.md "$srcdir"/doc/internals/*.md; do
 		check_paths "$document"
@@ -68,11 +73,13 @@ printf 'See quorum/nothing.c, `make nothing` and --enable-nothing.\n' >"$work/wr
 	check_targets "$work/wrong.md"
 	printf '%13001s' x >"$work/long.md"
 	check_map "$work/long.md"
+	seq 91 >"$work/NEWS"
+	check_news "$work/NEWS"
 	sed '/^\.It Va vm-watch/d; s/^\.It Va load/.It Va burden/' "$srcdir/quorum/vrmsd.8" >"$work/wrong.8"
 	check_events "$work/wrong.8"
 } >"$work/self-test"
 for wanted in 'no quorum/nothing.c' 'no target nothing' 'no option --enable-nothing' 'longer than' 'wider than' \
-	'not among its events: vm-watch' 'not among its events: load' 'writes the event burden'; do
+	'not among its events: vm-watch' 'not among its events: load' 'writes the event burden' 'more than 90 lines'; do
 	if ! grep -qF -- "$wanted" "$work/self-test"; then
 		echo "self-test: not seen: $wanted"
 		exit 1
