@@ -74,9 +74,10 @@ def draw(default_ms: dict[str, int], vrms_ms: dict[str, int]) -> ET.ElementTree:
 
 def write_headline(cluster: dict[str, Any]) -> None:
     default_ms, vrms_ms = (cluster["sides"][name]["median_ms"] for name in ("default", "vrms"))
-    text = (f"In a lab of three hosts, a host that loses its power is fenced after {vrms_ms['fenced'] / 1000:.1f} s, "
-            f"and the last of its six VMs\nboots on another host after {vrms_ms['running'] / 1000:.1f} s. "
-            f"With Corosync's default token, that takes {default_ms['running'] / 1000:.1f} s.")
+    text = (f"**The six VMs of a dead host boot elsewhere after {vrms_ms['running'] / 1000:.1f} s "
+            f"instead of {default_ms['running'] / 1000:.1f} s** with Corosync's default token,\n"
+            "[measured](doc/figures.md#fail-over-after-a-power-cut) in a lab of three hosts. "
+            "A real fence device adds its own time.")
     replace_block(DOC.parent / "README.md", "3 hosts", text)
     draw(default_ms, vrms_ms).write(DOC / "failover.svg", encoding="unicode")
 

@@ -90,7 +90,7 @@ static const char man_examples[] =
     ".Bd -literal -offset indent\n"
     "primitive web ocf:vrms:VirtualMachine \\\\\n"
     "    params config=/srv/vm/web.xml hypervisor=qemu:///system \\\\\n"
-    "           migration_transport=tcp \\\\\n"
+    "           migration_transport=ssh \\\\\n"
     "    meta allow-migrate=true \\\\\n"
     "    op start timeout=90s op stop timeout=120s \\\\\n"
     "    op migrate_to timeout=" VRMS_VM_MIGRATE_TIMEOUT " \\\\\n"

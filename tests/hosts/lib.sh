@@ -34,9 +34,9 @@ on_each() { # COMMAND: on all hosts at the same time
 	done
 	cat "$work"/node?.said
 }
-typed_page() { # PAGE HOST
+typed_page() { # PAGE HOST SCRIPT: that script of sed fits the commands to these hosts
 	local command commands
-	mapfile -d '' commands < <("$here/../lab/manual.py" whole "$1")
+	mapfile -d '' commands < <("$here/../lab/manual.py" whole "$1" | sed -z "$3")
 	[ ${#commands[@]} != 0 ] || fail "$1 has no commands"
 	for command in "${commands[@]}"; do
 		on "$2" "$command"

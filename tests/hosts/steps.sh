@@ -32,7 +32,8 @@ three_bare_hosts_boot() {
 }
 
 the_manual_leads_to_a_protected_vm() {
-	typed_page first-cluster.md node1
+	# Emulated hosts pause for seconds, and have little memory.
+	typed_page first-cluster.md node1 '/^vrms cluster create/s/$/ --token 20s/; s/--memory 2G/--memory 256M/'
 	# Emulated hosts are always loaded, so Pacemaker would run one action at a time.
 	on node1 'crm_attribute --name load-threshold --update 10000%'
 	await_cluster
@@ -201,7 +202,7 @@ the_packages_are_upgraded_host_by_host() {
 		await_cluster
 	done
 	# An emulated target can need more than 15 s to prepare the domain, and the agent of 0.2.0 then aborts the
-	# migration.  NEWS gives this order for such hosts.  tests/lab/mixed-releases.sh migrates with the old agent.
+	# migration.  doc/upgrading.md gives this order.  tests/lab/mixed-releases.sh migrates with the old agent.
 	same "the VM's host" "$last" "$(vm_host)"
 	on "$last" "$install"
 	on "$last" "vrms drain $last"

@@ -1,5 +1,6 @@
 #!/bin/sh
 # Every link of the HTML manual works, and a lab test types every command of the manual or says why not.
+# The manual has no settings of a lab, one spelling for each command, and no diary.
 # Environment: srcdir, MAN_PAGES (from make).
 # SPDX-License-Identifier: GPL-2.0-or-later
 set -eu
@@ -23,15 +24,29 @@ vrms-none(8) <p>| a |' >"$work/html/index.html"
 touch "$work/html/lost.html"
 # shellcheck disable=SC2016 # Markdown
 printf '```sh\nvrms untyped\n```\n\n    vrms indented\n' >"$work/wrong.md"
+printf '%s\n' '```sh' 'vrms-backup take --token 20s' '```' '```text' 'a --unsafe' 'b' '[...]' '```' \
+	'It was not run for this' 'manual.' >>"$work/wrong.md"
 (MAN_PAGES="$MAN_PAGES $work/wrong.md" && check "$work/html") >"$work/self-test"
 for wanted in 'no file gone.html' 'no anchor #nowhere' 'no man page vrms-old.8' 'no man page vrms-none(8)' \
-	'not recognized' 'lost.html: no link' 'manual.unrun: vrms untyped' 'wrong.md: an indented block'; do
+	'not recognized' 'lost.html: no link' 'manual.unrun: vrms untyped' 'wrong.md: an indented block' \
+	'a lab has: --token' 'a lab has: --unsafe' 'in: vrms-backup take' 'a diary has: for this manual'; do
 	if ! grep -qF -- "$wanted" "$work/self-test"; then
 		echo "self-test: not seen: $wanted"
 		cat "$work/self-test"
 		exit 1
 	fi
 done
+
+# A recording cuts the lab's lines, gives the same page when it is repeated, and keeps the text that a test looks for.
+records() { # TEXT EXPECTED
+	printf '%s\n' 'cron has to run' 'a --unsafe' b c d e |
+		MAN_PAGES=$work/wrong.md "$srcdir/tests/lab/manual.py" record wrong.md vrms-backup "$1"
+	shown=$(MAN_PAGES=$work/wrong.md "$srcdir/tests/lab/manual.py" output wrong.md vrms-backup | xargs)
+	[ "$shown" = "$2" ] || { echo "self-test: recorded '$shown' in place of '$2'"; exit 1; }
+}
+records b '[...] b [...]'
+records b '[...] b [...]'
+records d '[...] b c d e'
 
 check html >"$work/found"
 cat "$work/found"

@@ -55,7 +55,7 @@ common_processor() {
 
 configured() {
 	in_node node1 crm_attribute --node node1 --name standby --update on
-	KEYS=y typed node1 cloud-images.md 'vrms vm import'
+	EDIT='s/2G/512M/; s/20G/800M/; s,/srv/disk,san,; s/,dns=.*//' KEYS=y typed node1 cloud-images.md 'vrms vm import'
 	await_login 12
 	typed node1 cloud-images.md 'ssh -i'
 	same "the name and the disk's sectors" "web2 1638400" "$(log_in 12 'hostname; cat /sys/block/vda/size' | xargs)"
@@ -75,7 +75,7 @@ fails_over() {
 cloned() {
 	local key
 	key=$(log_in 12 'sync; cat /etc/ssh/ssh_host_ed25519_key.pub')
-	KEYS=y,y typed node1 cloud-images.md 'vrms vm stop'
+	EDIT='s/,dns=.*//' KEYS=y,y typed node1 cloud-images.md 'vrms vm stop'
 	await_login 13
 	same "the name and the file of the user data" "web3 shop" "$(log_in 13 'hostname; cat /etc/role' | xargs)"
 	log_in 13 "! grep -F '${key% *}' /etc/ssh/ssh_host_ed25519_key.pub"

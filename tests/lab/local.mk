@@ -30,6 +30,7 @@ check-chaos: lab-stage
 
 # Types the task pages, and writes the real output of their commands into them.
 record-manual: lab-stage
+	VRMS_MANUAL_RECORD=yes VRMS_LAB_STAGE=$(LAB_STAGE) $(top_srcdir)/tests/lab/readme.sh
 	VRMS_MANUAL_RECORD=yes VRMS_LAB_STAGE=$(LAB_STAGE) $(top_srcdir)/tests/lab/tasks.sh
 	VRMS_MANUAL_RECORD=yes VRMS_LAB_STAGE=$(LAB_STAGE) $(top_srcdir)/tests/lab/two-hosts.sh
 	VRMS_MANUAL_RECORD=yes VRMS_LAB_STAGE=$(LAB_STAGE) $(top_srcdir)/tests/lab/replace-array.sh

@@ -5,15 +5,18 @@
 manual.py show PAGE BEGINNING [COUNT]   prints the command that begins so, and the rest of its block
 manual.py whole PAGE                    prints all commands of the page, each followed by a null character
 manual.py output PAGE BEGINNING         prints the output that the page shows behind that block
-manual.py record PAGE BEGINNING         makes standard input that output
-manual.py check SCRIPT...               fails unless each command is in a "typed" line or in manual.unrun
+manual.py record PAGE BEGINNING TEXT    makes standard input that output
+manual.py check SCRIPT...               fails unless each command is in a "typed" line or in manual.unrun,
+                                        and no page has a lab's settings, a second spelling or a diary
 
 PAGE is a file's name without its directory.  As in "hosts.md#reboot-a-host", it may name the heading at which the
 search begins.  The man pages are the files in MAN_PAGES, or else those under VRMS_LAB_STAGE.
 
 In Markdown, commands stand in a fence "sh", and their output in a fence "text" right behind it.  Where that output
-has the line "[...]", record keeps only as many lines before and behind it as the page has now.
+has the line "[...]", record keeps only as many lines before and behind it as the page has now, unless TEXT would
+be lost.  Lines that only a lab prints always become "[...]".
 """
+import itertools
 import os
 import re
 import shlex
@@ -29,6 +32,17 @@ COMMAND = re.compile(r"(\./|vrms|fence_|crm|pcs |cibadmin|corosync-|stonith_|sys
 LINES = r"(?:(?! *```).*\n)*"
 EXAMPLE = re.compile(rf"(?m)^(?P<indent> *)```sh\n(?P<commands>{LINES}) *```\n"
                      rf"(?:\n* *```text\n(?P<output>{LINES}) *```\n)?")
+# No example has these, because they are wrong or meaningless on real hosts.  A test adds what it needs.
+LAB_ONLY = re.compile(r"--unsafe|migration_transport=tcp|qemu\+tcp:|--virt-type qemu|--token\b|token: \d{5}|"
+                      r"realtime = no|(?i:(?:without|no) (?:systemd|KVM))|setsid -f|\bcron\b|fence_vrms_lab|"
+                      r"lab-lun|Trial of .*: [\d.]+ (?:s|min)\b|\b0 showed a sign of life|\.console' of this host|"
+                      r"--disk(?:-size | \w+=)\d+M|--memory (?:\d\d|[1-4]\d\d)M")
+LAB_PAGES = {"rehearsing.md", "figures.md", "vrms-lab.8", "fence_vrms_lab.8"}
+# The command is "vrms backup", except on the pages for a machine that may have only the package vrms-backup.
+SECOND_SPELLING = re.compile(r"(?:^ *|`|^\.(?:Dl|Ic|Li|Ql) )vrms-backup [a-z]+")
+BACKUP_PAGES = {"backup-apart.md", "vrms-backup.8"}
+DIARY = re.compile(r"(?i)\b(?:for this manual|this run (?:had|was)|in a run (?:of|on)|output on this page is from|"
+                   r"this (?:section|table) was)\b")
 
 
 def pages():
@@ -89,12 +103,23 @@ def output(page, beginning):
     return textwrap.dedent(example["output"] or "").splitlines() if example else []
 
 
-def record(page, beginning):
-    lines = [line.rstrip() for line in sys.stdin.read().strip("\n").splitlines()]
-    shown = output(page, beginning)
-    if GAP in shown and len(lines) > len(shown):
-        before = shown.index(GAP)
-        lines[before:len(lines) - (len(shown) - before - 1)] = [GAP]
+def merge_gaps(lines):
+    return [line for key, equal in itertools.groupby(lines) for line in ([GAP] if key == GAP else equal)]
+
+
+def shorten(lines, shown):
+    if GAP not in shown or len(lines) <= len(shown):
+        return lines
+    behind = shown[::-1].index(GAP)
+    return merge_gaps([*lines[:len(shown) - behind - 1], GAP, *lines[len(lines) - behind:]])
+
+
+def record(page, beginning, wanted):
+    said = sys.stdin.read().strip("\n").splitlines()
+    lines = merge_gaps(GAP if LAB_ONLY.search(line) else line.rstrip() for line in said)
+    short = shorten(lines, output(page, beginning))
+    if wanted in "\n".join(short):
+        lines = short
     path, offset, _ = find(page, beginning)
     text = path.read_text()
     example = EXAMPLE.match(text, offset)
@@ -114,6 +139,20 @@ def has_indented_block(path):
     return re.search(r"(?m)^\n {4}", prose)
 
 
+def wording_faults(path):
+    text = path.read_text()
+    if path.suffix == ".md":
+        examples = "".join(re.findall(rf"(?m)^ *```.*\n({LINES}) *```\n", text))
+    else:
+        examples = "\n".join(command for _, block in blocks(path) for command in block)
+    rules = [(LAB_ONLY, examples, LAB_PAGES, "only a lab has"),
+             (SECOND_SPELLING, text, BACKUP_PAGES, 'write "vrms backup" in'),
+             (DIARY, " ".join(text.split()), set(), "a diary has")]
+    return [f"{path.name}: {fault}: {found.strip('` ')}"
+            for pattern, part, exempt, fault in rules if path.name not in exempt
+            for line in part.splitlines() for found in pattern.findall(line)]
+
+
 def check(*scripts):
     typed, unrun = set(), set()
     for script in scripts:
@@ -130,6 +169,7 @@ def check(*scripts):
     faults = [f"{page}: neither typed nor in manual.unrun: {command}" for page, _, command in every - typed - unrun]
     faults += [f"{page}: an indented block needs a fence that says what it holds"
                for page, path in pages().items() if path.suffix == ".md" and has_indented_block(path)]
+    faults += [fault for path in pages().values() for fault in wording_faults(path)]
     if faults:
         sys.exit("\n".join(sorted(faults)))
     return [f"{len(typed)} commands are typed, and {len(unrun)} are in manual.unrun"]

@@ -23,8 +23,10 @@ set_up() {
 		KEYS=y typed "$node" README.md 'vrms setup   '
 	done
 	ALSO=2 typed node1 README.md 'vrms vm add'
+	in_node node1 vrms plan --apply # vrmsd would take up to a minute.
 	at_rest
 	wait_until 120 "the guest has booted" boots_are 1
+	typed node1 README.md 'vrms vm backup'
 	ALSO=2 SAYS="1 VM runs, survives the loss of any 1 host" typed node1 README.md 'vrms status'
 }
 
@@ -47,7 +49,7 @@ fails_over() {
 	differs "its host" "$lost" "$(host_of web1)"
 	same "fences" 1 "$(fence_count)"
 	contains "the fence" "$(in_node "$ASK" vrms failovers)" "second opinion: the heartbeat is silent"
-	in_node "$ASK" vrms backup restore web1@1 --disk vda=/srv/restored --format raw
+	in_node "$ASK" vrms backup restore web1@2 --disk vda=/srv/restored --format raw
 	head -c 1024 "$SAN/restored" | tail -c 512 | matches -a '^VRMS boot 0*1 tick'
 }
 

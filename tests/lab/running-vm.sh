@@ -51,8 +51,9 @@ guest_sees_devices() {
 	same "its host" node4 "$(host_of db1)"
 	await_guest db1
 	vrms vm backup db1
-	typed node1 running-vm.md 'vrms vm edit db1 --disk'
-	KEYS=y typed node2 running-vm.md 'vrms vm edit db1 --cpus'
+	EDIT='s/20G/100M/' typed node1 running-vm.md 'vrms vm edit db1 --disk'
+	EDIT='s/guests/br0/' typed node1 running-vm.md 'vrms vm edit db1 --net'
+	EDIT='s/2G/384M/' KEYS=y typed node2 running-vm.md 'vrms vm edit db1 --cpus'
 	wait_until 180 "the guest has the devices" has_counts "sr0 vda vdb 2 2"
 	wait_until 180 "the guest has the memory" has_memory 384
 	same "the CD" tools "$(in_guest db1 'head -c 5 /dev/sr0')"

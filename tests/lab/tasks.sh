@@ -63,7 +63,7 @@ existing_cluster() {
 	for node in node1 node2 node3; do
 		KEYS=y typed "$node" existing-cluster.md 'vrms setup --observe'
 	done
-	ALSO=2 SAYS=old1 typed node1 existing-cluster.md 'vrms report'
+	ALSO=2 FIND=old1 typed node1 existing-cluster.md 'vrms report'
 	KEYS=y SAYS=old1 typed node1 existing-cluster.md 'vrms setup --change-over'
 	SAYS=VirtualMachine typed node1 existing-cluster.md 'crm resource status'
 	KEYS=y typed node1 existing-cluster.md 'vrms setup --change-over --undo'
@@ -83,7 +83,7 @@ setup() {
 	typed node1 README.md 'vrms setup --beats' # a repeated setup has nothing to change
 	ALSO=2 typed node1 README.md 'vrms vm add'
 	settle
-	SAYS=survives typed node1 README.md 'vrms status'
+	FIND=survives typed node1 README.md 'vrms status'
 }
 
 vms() {
@@ -133,7 +133,7 @@ planning() {
 	typed node1 planning.md 'vrms plan --apply'
 	typed node1 planning.md 'vrms setup'
 	SAYS=db1 typed node1 planning.md 'vrms node show'
-	ALSO=2 typed node1 planning.md 'vrms plan --state'
+	EDIT='s,/usr/share/doc/vrms,doc,' ALSO=2 typed node1 planning.md 'vrms plan --state'
 }
 
 backups() {
@@ -208,7 +208,7 @@ waits_for_node3() { in_node node1 vrms status --json | jq -e '.quorate and (.pro
 site() {
 	local node
 	SAYS='The site needs' typed node1 site.md 'vrms site off --dry-run'
-	SAYS='The hosts are powering off' typed node1 site.md 'vrms site off --yes'
+	KEYS=y SAYS='The hosts are powering off' typed node1 site.md 'vrms site off  '
 	for node in node1 node2 node3; do
 		wait_until 180 "$node is off" is_off "$node"
 	done
@@ -225,7 +225,7 @@ roll() {
 	settle
 	typed node1 vrms-roll.8 'vrms roll --accept-risk'
 	ALSO=2 SAYS=--accept-risk typed node1 roll.md 'vrms roll --all'
-	KEYS=y SAYS='is finished' typed node1 roll.md 'vrms roll node2'
+	EDIT='s/$/ -- uname -r/' KEYS=y SAYS='is finished' typed node1 roll.md 'vrms roll node2'
 	typed node2 roll.md 'vrms roll --wait'
 	typed node1 roll.md 'vrms rebalance'
 	settle
@@ -246,8 +246,8 @@ monitoring() {
 }
 
 simulator() {
-	SAYS=VM typed node1 rehearsing.md 'vrms-sim run doc/examples/sim/three-nodes.sim --html'
-	typed node1 rehearsing.md 'vrms-sim run doc/examples/sim/three-nodes.sim --set'
+	SAYS=VM typed node1 rehearsing.md 'vrms-sim run /usr/share/vrms-sim/examples/three-nodes.sim --html'
+	typed node1 rehearsing.md 'vrms-sim run /usr/share/vrms-sim/examples/three-nodes.sim --set'
 	typed node1 rehearsing.md 'cibadmin'
 	ALSO=12 THEN='grep beat_device cluster/vrmsd.conf' typed node1 replaying.md 'vrms doctor'
 	typed node1 replaying.md echo
@@ -328,8 +328,8 @@ storage() {
 	lab_up --san lvm
 	in_node node1 vrms storage remove san --yes
 	KEYS=y SAYS=san typed node1 storage.md 'vrms storage add'
-	typed node1 storage.md 'vrms vm add'
-	SAYS=app1 typed node1 storage.md 'vrms storage show'
+	EDIT='s/4G/128M/; s/40G/100M/' typed node1 storage.md 'vrms vm add'
+	FIND=app1 typed node1 storage.md 'vrms storage show'
 }
 
 take_down

@@ -5,6 +5,8 @@
 
 TOP=$(cd "$(dirname "$0")/../.." && pwd)
 SAN=$DIR/san
+# The pages name the lab's LUNs as udev names multipath devices with the aliases lun1 to lun3.
+PAGE_LUN=by-id/dm-name-lun LAB_LUN=by-id/lab-lun
 
 vrms-lab() { lab "$@"; } # in this test's lab
 configuration() { in_node node1 cibadmin -Q -o configuration; }
@@ -25,12 +27,15 @@ on_terminal() {
 #   KEYS  the answers to the questions, with commas between them
 #   ALSO  the digits of exit statuses that are as good as 0
 #   COPY  a CIB in a file that takes the lines, because they name devices that no lab has
+#   EDIT  a script of sed that fits the commands to a lab, for example with a smaller disk
 #   THEN  a line to run behind the commands
 #   SAYS  the page shows the output, and this text has to be both there and in the real output
+#   FIND  this text has to be in the real output, which the page does not show
 # With VRMS_MANUAL_RECORD=yes in the environment, the real output goes into the page instead of being checked.
 typed() {
 	local lines said=$DIR/said
 	lines=$(manual show "${@:2}")
+	lines=$(sed -e "s,$PAGE_LUN,$LAB_LUN,g" -e "${EDIT:-}" <<<"$lines")
 	case $lines in
 	primitive* | fencing_topology*) lines="crm configure load update - <<'END'"$'\n'"$lines"$'\nEND' ;;
 	esac
@@ -40,9 +45,10 @@ typed() {
 		return
 	fi
 	on_terminal "$1" "$lines" | as_displayed | tee "$said"
+	[ -z "${FIND:-}" ] || contains "the output" "$(cat "$said")" "$FIND"
 	[ -n "${SAYS:-}" ] || return 0
 	if [ -n "${VRMS_MANUAL_RECORD:-}" ]; then
-		sed "s/$LAB/lab/g" "$said" | manual record "$2" "$3"
+		sed "s/$LAB/lab/g; s,$LAB_LUN,$PAGE_LUN,g" "$said" | manual record "$2" "$3" "$SAYS"
 	else
 		contains "the output" "$(cat "$said")" "$SAYS"
 		contains "the output in $2" "$(manual output "$2" "$3")" "$SAYS"
