@@ -7,7 +7,9 @@ manual_sources = $(wildcard $(addprefix $(top_srcdir)/,README.md NEWS HACKING.md
 	doc/internals/*.md doc/manual.css))
 manual_pages = $(dist_man_MANS) $(nodist_man_MANS)
 
-all-local html-local: html/index.html
+# Automake recognizes only the first target of a rule.
+all-local: html/index.html
+html-local: html/index.html
 html/index.html: doc/html.sh $(manual_sources) $(manual_pages)
 	$(AM_V_GEN)LOWDOWN='$(LOWDOWN)' MANDOC='$(MANDOC)' $< $(top_srcdir) html $(filter %.1 %.5 %.7 %.8,$^)
 
