@@ -12,6 +12,7 @@
 #include "common/alloc.h"
 #include "common/clock.h"
 #include "common/field.h"
+#include "common/json_output.h"
 #include "common/local_time.h"
 #include "common/printable.h"
 #include "common/word_list.h"
@@ -173,6 +174,7 @@ static int read_chosen_journal(const struct settings *options, struct reader *re
 	reader->since_ms = options->since_ms >= 0 ? vrms_wall_ms() - options->since_ms : 0;
 	reader->follow = options->follow;
 	reader->as_json = options->common.json;
+	vrms_json_output_release();
 	snprintf(reader->path, sizeof(reader->path), "%s", options->file ?: "");
 	if (reader->path[0] == '\0') {
 		int rc = vrms_settings_load(VRMS_SETTINGS_PATH, &settings, error);

@@ -16,7 +16,6 @@
 #include "common/divert.h"
 #include "common/printable.h"
 #include "common/progress.h"
-#include "common/utf8.h"
 #include "config.h"
 
 /* Fields of struct vrms_cli. */
@@ -357,9 +356,7 @@ static int run_reporting(command_fn *command, const struct vrms_call *call,
 
 	vrms_divert_end(saved);
 	if (result != NULL) {
-		vrms_utf8_mend(error->text);
-		vrms_cli_report(cli, json_pack("{s:b, s:s*}", "holds", rc == 0, "error",
-					       rc < 0 ? error->text : NULL));
+		vrms_cli_report(cli, json_pack("{s:b}", "holds", rc == 0));
 		vrms_cli_print_json(result);
 	}
 	return rc;

@@ -8,6 +8,7 @@
 
 #include "backup/repository/lock.h"
 #include "common/clock.h"
+#include "common/json_output.h"
 #include "common/progress.h"
 
 enum {
@@ -53,6 +54,11 @@ static void *await_signal(void *unused)
 		vrms_progress_clear();
 		fflush(stdout);
 		fputs("vrms-backup: stopped\n", stderr);
+		int json_fd = vrms_json_output_take();
+
+		if (json_fd >= 0) {
+			dprintf(json_fd, "{\"error\": \"stopped\"}\n");
+		}
 		_exit(exit_status);
 	}
 	pthread_mutex_unlock(&exit_lock);

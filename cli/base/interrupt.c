@@ -13,6 +13,7 @@
 #include "common/clock.h"
 #include "common/command_parts.h"
 #include "common/format.h"
+#include "common/json_output.h"
 #include "common/thread.h"
 
 enum { AUDIT_MS = 500, STACK_BYTES = 1 << 20 };
@@ -23,7 +24,6 @@ static struct {
 	pid_t pid; /* is 0 while signals are deferred */
 	struct sigaction before[VRMS_COUNT_OF(numbers)];
 	struct vrms_format message;
-	bool prints_json;
 	int64_t began_ms;
 	bool has_auditor;
 	sem_t has_ended;
@@ -74,18 +74,19 @@ static void end_command(int number)
 		_exit(VRMS_EXIT_ERROR);
 	}
 	put(STDERR_FILENO, state.message.text);
-	if (state.prints_json) {
-		put(STDOUT_FILENO,
-		    "{\n \"error\": \"interrupted\",\n \"holds\": false,\n \"took_ms\": ");
-		put_number(STDOUT_FILENO, vrms_now_ms() - state.began_ms);
-		put(STDOUT_FILENO, "\n}\n");
+	int json_fd = vrms_json_output_take();
+
+	if (json_fd >= 0) {
+		put(json_fd, "{\n \"error\": \"interrupted\",\n \"holds\": false,\n \"took_ms\": ");
+		put_number(json_fd, vrms_now_ms() - state.began_ms);
+		put(json_fd, "\n}\n");
 	}
 	sem_post(&state.has_ended);
 	poll(NULL, 0, AUDIT_MS);
 	_exit(VRMS_EXIT_ERROR);
 }
 
-void vrms_interrupt_at_once(const struct vrms_call *call, bool prints_json)
+void vrms_interrupt_at_once(const struct vrms_call *call)
 {
 	struct sigaction action = {.sa_handler = end_command};
 	char path[VRMS_COMMAND_PATH_BYTES];
@@ -97,7 +98,6 @@ void vrms_interrupt_at_once(const struct vrms_call *call, bool prints_json)
 	fflush(stdout);
 	state.message = vrms_format("%s%s: interrupted\n", isatty(STDERR_FILENO) ? "\r\033[K" : "",
 				    vrms_command_path(call, path));
-	state.prints_json = prints_json;
 	state.began_ms = vrms_now_ms();
 	state.pid = getpid();
 	sigfillset(&action.sa_mask);

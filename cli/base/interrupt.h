@@ -15,8 +15,8 @@
 
 struct vrms_call;
 
-/* Begins that time.  With `prints_json`, the command ends with the report of a failed task. */
-void vrms_interrupt_at_once(const struct vrms_call *call, bool prints_json);
+/* Begins that time.  With --json, the command ends with the report of a failed task. */
+void vrms_interrupt_at_once(const struct vrms_call *call);
 bool vrms_interrupt_is_at_once(void);
 
 /* Ends that time.  Call it before anything that leaves a trace, also a temporary file.  The helpers

@@ -146,12 +146,6 @@ void vrms_page_print_json(const json_t *value, bool in_one_line)
 
 int vrms_page_write_file(const char *path, const char *text, mode_t mode, struct vrms_error *error)
 {
-	/* /dev/stdout is a link, which must not be replaced when it leads to a file. */
-	if (strcmp(path, "-") != 0 && strcmp(path, "/dev/stdout") != 0) {
-		return vrms_file_write_text(path, text, mode, error);
-	}
-	if (fputs(text, stdout) == EOF || fflush(stdout) != 0) {
-		return vrms_error_errno(error, -errno, "standard output");
-	}
-	return 0;
+	return vrms_file_write_text(strcmp(path, "-") == 0 ? "/dev/stdout" : path, text, mode,
+				    error);
 }

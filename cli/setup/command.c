@@ -566,10 +566,6 @@ static int run_setup(struct vrms_task *task)
 
 	vrms_divert_end(saved);
 	vrms_field_set_bool(task->result, "holds", rc == 0);
-	if (rc < 0) {
-		json_object_set_new(task->result, "error",
-				    vrms_json_message("%s", task->error->text));
-	}
 	return rc;
 }
 

@@ -54,9 +54,9 @@ static json_t *ask(int64_t timeout_ms)
 	int64_t began_ms = vrms_now_ms();
 	struct vrms_error error;
 	int rc = VRMS_CHILD_RUN(timeout_ms, &result, &error, "vrms-backup", "status", "--json");
-	json_t *backups =
-	    json_pack("{s:I, s:b, s:o?}", "at_s", (json_int_t)time(NULL), "slow", rc == -ETIMEDOUT,
-		      "vms", rc < 0 ? NULL : json_loads(result.output, 0, NULL));
+	json_auto_t *rows = rc < 0 ? NULL : json_loads(result.output, 0, NULL);
+	json_t *backups = json_pack("{s:I, s:b, s:O?}", "at_s", (json_int_t)time(NULL), "slow",
+				    rc == -ETIMEDOUT, "vms", json_is_array(rows) ? rows : NULL);
 
 	if (vrms_field_has(backups, "vms")) {
 		json_object_update_new(backups,

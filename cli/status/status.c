@@ -14,6 +14,7 @@
 #include "cli/status/screen.h"
 #include "cli/status/terminal.h"
 #include "common/field.h"
+#include "common/json_output.h"
 
 enum { CHANGES_LEAST = 3, CHECKUP_S = 600 };
 
@@ -67,6 +68,7 @@ static int follow(bool as_json, struct vrms_error *error)
 	if (!as_json && vrms_terminal_show(&(struct vrms_view){NULL, draw, press}, NULL) == 0) {
 		return VRMS_EXIT_OK;
 	}
+	vrms_json_output_release();
 	while (fflush(stdout) == 0) {
 		if (!vrms_feed_wait(&feed, -1)) {
 			continue;

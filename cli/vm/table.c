@@ -167,7 +167,7 @@ static int check_text(const struct vrms_param *option, const char *text, struct 
 static int work(struct vrms_task *task)
 {
 	task->vm_options = task->settings;
-	vrms_interrupt_at_once(task->call, task->options.json);
+	vrms_interrupt_at_once(task->call);
 	return task->call->command->work(task);
 }
 

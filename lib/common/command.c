@@ -4,11 +4,13 @@
 #include <assert.h>
 #include <ctype.h>
 #include <errno.h>
+#include <fnmatch.h>
 #include <stdint.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "common/command_parts.h"
+#include "common/json_output.h"
 #include "common/utf8.h"
 
 /* A monitoring plugin reports a wrong command line or a failure of its own with this exit status.
@@ -16,6 +18,7 @@
 enum { PLUGIN_UNKNOWN = 3 };
 
 static vrms_command_run *program_frame;
+static bool line_has_json; /* counts only for a command line that is refused */
 
 void vrms_command_use_frame(vrms_command_run *frame)
 {
@@ -53,6 +56,16 @@ static int fail(const struct vrms_program *program, const struct vrms_call *call
 	}
 	complain(program, call, error->text);
 	return status;
+}
+
+/* Reports why no command is run. */
+static int refuse(const struct vrms_program *program, const struct vrms_call *call,
+		  const struct vrms_error *error, int status)
+{
+	if (line_has_json) {
+		vrms_json_output_fail(error->text);
+	}
+	return fail(program, call, error, status);
 }
 
 /* How many arguments the text allows; *ret_most -1: any number. */
@@ -113,28 +126,61 @@ static void lower_literals(const struct vrms_call *call)
 static int fail_usage(const struct vrms_program *program, const struct vrms_call *call,
 		      const struct vrms_error *error)
 {
-	int status = fail(program, call, error, program->usage_status);
+	int status = refuse(program, call, error, program->usage_status);
 
 	vrms_command_print_usage(call, stderr);
 	return status;
 }
 
+/* "--json=FILE" leaves standard output to the text. */
+static bool prints_json(const struct vrms_call *call)
+{
+	const struct vrms_texts *given = vrms_command_given(call);
+
+	for (size_t i = given->count; i-- > 0;) {
+		if (fnmatch("json?(=*)", given->rows[i], FNM_EXTMATCH) == 0) {
+			return fnmatch("json?(=|=-)", given->rows[i], FNM_EXTMATCH) == 0;
+		}
+	}
+	return false;
+}
+
+/* Another exit status without a text is a finding, such as an alarm, and no failure. */
+static void end_json(const struct vrms_program *program, int status, const struct vrms_error *error)
+{
+	if (error->text[0] != '\0') {
+		vrms_json_output_fail(error->text);
+	} else if (status < 0 || status == program->failed_status) {
+		vrms_json_output_fail("the command has failed; see its result and standard error");
+	} else {
+		vrms_json_output_release();
+	}
+}
+
 static int run_command(const struct vrms_program *program, const struct vrms_call *call)
 {
 	struct vrms_error error = {""};
+	bool is_json = program->usage_status != PLUGIN_UNKNOWN && prints_json(call);
+
+	if (is_json) {
+		vrms_json_output_hold();
+	}
 	int status = (program_frame ?: call->command->run)(call, &error);
 
 	if (status == 0) {
 		vrms_error_clear(&error); /* of a try before the one that was good */
 	}
-	if (error.text[0] == '\0' && (fflush(stdout) != 0 || ferror(stdout))) {
-		status = vrms_error_errno(&error, errno != 0 ? -errno : -EIO, "standard output");
-	}
 	if (error.text[0] != '\0' && status < 0) {
-		return fail(program, call, &error, program->failed_status);
-	}
-	if (error.text[0] != '\0') {
+		status = fail(program, call, &error, program->failed_status);
+	} else if (error.text[0] != '\0') {
 		complain(program, call, error.text);
+	}
+	if (is_json) {
+		end_json(program, status, &error);
+	}
+	if (error.text[0] == '\0' && (fflush(stdout) != 0 || ferror(stdout))) {
+		vrms_error_errno(&error, errno != 0 ? -errno : -EIO, "standard output");
+		return fail(program, call, &error, program->failed_status);
 	}
 	return status < 0 ? program->failed_status : status;
 }
@@ -146,7 +192,7 @@ static int become(const struct vrms_program *program, const struct vrms_call *ca
 	argv[0] = (char *)(uintptr_t)call->command->program;
 	execvp(argv[0], argv);
 	vrms_error_errno(&error, -errno, "'%s'", argv[0]);
-	return fail(program, call, &error, program->failed_status);
+	return refuse(program, call, &error, program->failed_status);
 }
 
 static int run(const struct vrms_program *program, const struct vrms_command *command,
@@ -188,7 +234,7 @@ static int run_part(const struct vrms_program *program, const struct vrms_call *
 		return help(program, group);
 	}
 	vrms_command_unknown(program, group, group->argv, &error);
-	return fail(program, group, &error, program->usage_status);
+	return refuse(program, group, &error, program->usage_status);
 }
 
 static int run(const struct vrms_program *program, const struct vrms_command *command,
@@ -223,11 +269,10 @@ static int run(const struct vrms_program *program, const struct vrms_command *co
 }
 
 /* The words are searched before they are parsed, because the parser stops at the first error. */
-static bool is_run_as_plugin(int argc, char **argv)
+static bool has_word(int argc, char **argv, const char *pattern)
 {
 	for (int i = 1; i < argc && strcmp(argv[i], "--") != 0; i++) {
-		if (strncmp(argv[i], "--nagios", strlen("--nagios")) == 0 ||
-		    strcmp(argv[i], "--plugin") == 0) {
+		if (fnmatch(pattern, argv[i], FNM_EXTMATCH) == 0) {
 			return true;
 		}
 	}
@@ -242,8 +287,10 @@ int vrms_program_run(const struct vrms_program *program, int argc, char **argv)
 		return 0;
 	}
 	struct vrms_program chosen = *program;
+	bool is_plugin = has_word(argc, argv, "--@(nagios*|plugin)");
 
-	if (is_run_as_plugin(argc, argv)) {
+	line_has_json = !is_plugin && has_word(argc, argv, "--j?(s|so|son)?(=|=-)");
+	if (is_plugin) {
 		chosen.usage_status = chosen.failed_status = PLUGIN_UNKNOWN;
 	}
 	return run(&chosen, program->command, NULL, argc, argv);

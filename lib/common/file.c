@@ -148,6 +148,12 @@ static int write_special(const char *path, const void *data, size_t size, struct
 int vrms_file_write(const char *path, const void *data, size_t size, mode_t mode,
 		    struct vrms_error *error)
 {
+	/* This is a link, which must not be replaced when it leads to a regular file. */
+	if (strcmp(path, "/dev/stdout") == 0) {
+		int rc = fflush(stdout) != 0 ? -errno : write_all(STDOUT_FILENO, data, size);
+
+		return rc < 0 ? vrms_error_errno(error, rc, "standard output") : 0;
+	}
 	if (is_special(path)) {
 		return write_special(path, data, size, error);
 	}

@@ -178,6 +178,8 @@ END
 # SIGTERM ends a command that has nothing to undo, as vrmsd expects of its jobs.
 expect 143 -- timeout --preserve-status -k 10 0.5 "$programs/vrms" events --follow --file /dev/null
 
+[ -n "${PROGRAMS:-}" ] || expect 0 -- python3 "$srcdir/tests/cli/json_failures.py"
+
 # Words of other programs, and slips.
 if [ -z "${PROGRAMS:-}" ]; then
 	expect 1 "here it is 'vrms drain'" -- run vrms node standby node1

@@ -114,6 +114,6 @@ tests/cli/doctor_advice.log: tests/cli/doctor_advice.py tests/cli/doctor/advice
 TESTS      += $(CLI_TESTS)
 LONG_TESTS += $(LONG_CLI_TESTS)
 EXTRA_DIST += $(CLI_TESTS) $(LONG_CLI_TESTS) tests/cli/command_line.options tests/cli/lib.sh tests/cli/backup_format.py \
-	tests/cli/repositories.tar.xz
+	tests/cli/json_failures.py tests/cli/repositories.tar.xz
 EXTRA_DIST += tests/cli/import_lib.sh tests/cli/esxi_disk.py
 tests/cli/import.log: tests/cli/import_lib.sh tests/cli/esxi_disk.py

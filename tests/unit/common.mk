@@ -21,6 +21,6 @@ common_tests = \
 	tests/unit/common/test_units \
 	tests/unit/common/test_xml
 UNIT_TESTS += $(common_tests)
-common_test_libs = $(COMMON_LIBS) $(XML_LIBS) $(QB_LIBS)
+common_test_libs = $(COMMON_LIBS) $(JANSSON_LIBS) $(XML_LIBS) $(QB_LIBS)
 $(common_tests): LDADD = $(common_test_libs) $(CHECK_LIBS)
 $(common_tests): $(filter %.a,$(common_test_libs))

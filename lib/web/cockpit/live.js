@@ -3,7 +3,7 @@
 "use strict";
 
 const PAUSE_MS = 1000, OVERDUE_MS = 20000, RETRY_MS = 5000, QUIET_MS = 60000, DOCTOR_REST_MS = 10000, STORAGE_REST_MS = 60000;
-const DULL_EVENT = /"event":"(need|token|load)"/;
+const DULL_EVENT = /"event":"(need|token|load)"|^\{"error"/;
 const live = {isLooking: false, isWanted: false, deaf: "", quiet: null, misses: 0, isDoctorBusy: false, doctorOld_s: 60,
 	isStorageBusy: false};
 const sleep = ms => new Promise(resolve => setTimeout(resolve, ms));

@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "common/json_output.h"
+
+#include <fcntl.h>
+#include <jansson.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "common/divert.h"
+#include "common/file.h"
+#include "common/utf8.h"
+
+static atomic_int real_fd = -1;
+
+int vrms_json_output_take(void)
+{
+	return atomic_exchange(&real_fd, -1);
+}
+
+/* A child that outlives the command must not keep the reader's pipe open. */
+static void close_real(void)
+{
+	int fd = vrms_json_output_take();
+
+	if (fd >= 0) {
+		close(fd);
+	}
+}
+
+void vrms_json_output_hold(void)
+{
+	real_fd = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
+	int fd VRMS_CLEANUP(vrms_closep) = real_fd < 0 ? -1 : memfd_create("json", MFD_CLOEXEC);
+
+	if (fd < 0 || dup2(fd, STDOUT_FILENO) < 0) {
+		close_real();
+	}
+	pthread_atfork(NULL, NULL, close_real);
+}
+
+/* Puts the real standard output back.  Returns the file with the collected output, or -1. */
+static int end_hold(void)
+{
+	int real = vrms_json_output_take();
+	int held = real < 0 ? -1 : dup(STDOUT_FILENO);
+
+	vrms_divert_end(real);
+	return held;
+}
+
+static void copy(int held, FILE *out)
+{
+	char buffer[BUFSIZ];
+	ssize_t size;
+
+	for (off_t at = 0; held >= 0 && (size = pread(held, buffer, sizeof(buffer), at)) > 0;
+	     at += size) {
+		fwrite(buffer, 1, (size_t)size, out);
+	}
+}
+
+void vrms_json_output_release(void)
+{
+	int held VRMS_CLEANUP(vrms_closep) = end_hold();
+
+	copy(held, stdout);
+}
+
+void vrms_json_output_fail(const char *text)
+{
+	int held VRMS_CLEANUP(vrms_closep) = end_hold();
+	json_auto_t *printed =
+	    held >= 0 && lseek(held, 0, SEEK_SET) == 0 ? json_loadfd(held, 0, NULL) : NULL;
+	json_auto_t *fresh = json_object();
+	json_t *object = json_is_object(printed) ? printed : fresh;
+	struct vrms_error mended;
+
+	if (json_is_string(json_object_get(printed, "error"))) {
+		copy(held, stdout);
+		return;
+	}
+	if (object == fresh) {
+		copy(held, stderr);
+	}
+	snprintf(mended.text, sizeof(mended.text), "%s", text);
+	vrms_utf8_mend(mended.text);
+	json_object_set_new(object, "error", json_string(mended.text));
+	json_dumpf(object, stdout, JSON_REAL_PRECISION(15) | JSON_ENSURE_ASCII);
+	putchar('\n');
+}

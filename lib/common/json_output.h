@@ -1,0 +1,27 @@
+/* json_output.h - makes the output of a command that fails under --json one object with "error".
+ *
+ * A command may fail before or after it has printed its result.  So vrms_program_run() holds
+ * standard output back until the command has ended, and commands only return their error.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#ifndef VRMS_COMMON_JSON_OUTPUT_H
+#define VRMS_COMMON_JSON_OUTPUT_H
+
+/* Collects what this process and its children print.  If the system has no descriptor for that, the
+ * output passes unchanged. */
+void vrms_json_output_hold(void);
+
+/* Prints what was collected, and ends the collecting.  A command that prints one object on each
+ * line calls this before the first, and its failure then becomes the last line. */
+void vrms_json_output_release(void);
+
+/* Prints the object that was collected, or a new one, with this text as its "error" unless it has
+ * one.  Any other output goes to standard error. */
+void vrms_json_output_fail(const char *text);
+
+/* Returns the real standard output to a signal handler that prints the object itself and exits.
+ * Returns -1 if nothing is held back. */
+int vrms_json_output_take(void);
+
+#endif

@@ -1,0 +1,88 @@
+#!/usr/bin/env python3
+"""With --json, each failure of each command is one object with "error" on standard output.
+
+The commands come from the programs' tables, by way of the completion.  They only get a wrong
+command line, so that none of them touches this machine.  The other failures use files of the test.
+
+SPDX-License-Identifier: GPL-2.0-or-later
+"""
+import json
+import os
+import pathlib
+import subprocess
+import tempfile
+import unittest
+from typing import Any, Iterator
+
+USAGE_STATUS = {"vrms": 1, "vrms backup": 2, "vrms-backup": 2, "vrms-sim": 2, "vrms-lab": 2}
+ENVIRONMENT = dict(os.environ, PATH=os.getcwd() + ":" + os.environ["PATH"], CIB_file="missing",
+                   VRMS_LIBEXECDIR=os.getcwd() + "/backup", VRMS_BACKUP_CONFIG="/dev/null",
+                   VRMS_BACKUP_REPOSITORY="repository")
+
+
+class Failures(unittest.TestCase):
+    def setUp(self) -> None:
+        directory = tempfile.TemporaryDirectory()
+        self.addCleanup(directory.cleanup)
+        self.work = pathlib.Path(directory.name)
+
+    def call(self, line: str, *more: str) -> "subprocess.CompletedProcess[str]":
+        return subprocess.run([*line.split(), *more], cwd=self.work, env=ENVIRONMENT, input="",
+                              capture_output=True, errors="replace", timeout=120)
+
+    def fails(self, status: int, part: str, line: str, *more: str) -> Any:
+        result = self.call(line, *more)
+        self.assertEqual(result.returncode, status, result)
+        self.assertTrue(result.stdout, result)
+        answer = json.loads(result.stdout)
+        self.assertIn(part, answer["error"], line)
+        return answer
+
+    def commands(self, program: str, path: str = "") -> Iterator[str]:
+        yield f"{program} {path}"
+        if "COMMAND --help" in self.call(f"{program} {path} --help").stdout:
+            for name in self.call(f"{program} --complete {path}", "").stdout.split():
+                if f"{program}{path} {name}" not in USAGE_STATUS:
+                    yield from self.commands(program, f"{path} {name}")
+
+    def test_each_command_refuses_a_wrong_line(self) -> None:
+        for program, status in USAGE_STATUS.items():
+            commands = list(self.commands(program))
+            self.assertGreater(len(commands), 7)
+            for command in commands:
+                self.fails(status, "unknown option '--nonsense'", command + " --nonsense --json")
+            self.fails(status, "unknown command '\"?", program, '"\udcff\033', "--js")
+
+    def test_a_command_fails_before_its_result(self) -> None:
+        for words in ("plan", "drain a", "undrain a", "rebalance", "place a", "status"):
+            self.fails(1, "missing", f"vrms {words} --state missing --json")
+        for words in ("events --follow --file .", "failovers --file missing", "san show missing"):
+            self.fails(1, "", f"vrms {words} --json")
+        for words in ("take a", "list", "show a", "diff a b", "verify", "check", "prune", "stats"):
+            self.fails(1, "repository", f"vrms backup {words} --json")
+        self.assertIs(self.fails(1, "repository", "vrms-backup repair --json")["holds"], False)
+        self.fails(2, "missing", "vrms-sim run missing --json=-")
+        self.assertEqual(self.call("vrms-sim run missing --json=file").stdout, "")
+
+    def test_a_result_keeps_its_keys(self) -> None:
+        (self.work / "disk").write_bytes(os.urandom(1 << 16))
+        for words in ("init", "take a --image vda=disk", "verify"):
+            self.assertNotIn("error", json.loads(self.call(f"vrms-backup {words} --json").stdout))
+        pack = max(self.work.glob("repository/*/**/*"), key=lambda path: path.stat().st_size)
+        pack.chmod(0o600)
+        with pack.open("r+b") as file:
+            file.seek(1000)
+            file.write(b"damaged")
+        self.assertEqual(self.fails(1, "failed", "vrms-backup verify --json")["damaged_blocks"], 1)
+
+    def test_a_signal_ends_a_command(self) -> None:
+        self.call("vrms-backup init")
+        os.mkfifo(self.work / "key")
+        with subprocess.Popen(["vrms-backup", "list", "--json", "--key-file", "key"], cwd=self.work,
+                              env=ENVIRONMENT, stdout=subprocess.PIPE) as process:
+            with open(self.work / "key", "w"):
+                process.terminate()
+                self.assertEqual(json.loads(process.communicate()[0]), {"error": "stopped"})
+
+
+unittest.main()
