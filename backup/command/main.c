@@ -537,7 +537,17 @@ static const struct vrms_command *rows(void)
 
 /* What users of restic, borg and virsh may type. */
 static const struct vrms_command_word words[] = {
-    {"backup", "take"}, {"create", "take"}, {"snapshots", "list"}, {"forget", "prune"}, {NULL},
+    {"backup|create|snapshot", "take"},
+    {"snapshots|points", "list"},
+    {"ls", "list", " for restore points, and 'files' for the files in one"},
+    {"mount|find", "files"},
+    {"dump|export-tar", "extract"},
+    {"info", "show"},
+    {"sync|transfer", "copy"},
+    {"rebuild-index", "repair"},
+    {"forget", "prune", " by rules, and 'remove' for one restore point"},
+    {"delete|rm", "remove"},
+    {NULL},
 };
 
 int main(int argc, char **argv)

@@ -206,9 +206,11 @@ static int complain_unknown(const struct vrms_command *command, const char *give
 	if (count > 1) {
 		return vrms_error_set(error, -EINVAL, "'--%s' may be %s", name, text);
 	}
-	return vrms_error_set(error, -EINVAL, "unknown option '--%s'%s%s%s", name,
-			      guess.name != NULL ? "; did you mean '--" : "",
-			      guess.name != NULL ? guess.name : "", guess.name != NULL ? "'?" : "");
+	if (guess.name == NULL || !vrms_command_may_offer(guess.name)) {
+		return vrms_error_set(error, -EINVAL, "unknown option '--%s'", name);
+	}
+	return vrms_error_set(error, -EINVAL, "unknown option '--%s'; did you mean '--%s'?", name,
+			      guess.name);
 }
 
 /* Why getopt stopped. */

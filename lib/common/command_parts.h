@@ -45,6 +45,10 @@ struct vrms_command_guess {
 };
 void vrms_command_guess_add(struct vrms_command_guess *guess, const char *name);
 
+/* Returns false for a command's path or an option's name that destroys something.  People follow a
+ * guess without thought, so none is made then. */
+bool vrms_command_may_offer(const char *words);
+
 /* -EINVAL, with a text for a word that is no command of the group. */
 int vrms_command_unknown(const struct vrms_program *program, const struct vrms_call *group,
 			 char **words, struct vrms_error *error);

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Words that are no command: what somebody may have meant. */
 #include "common/command_parts.h"
+#include "common/format.h"
 
 #include <errno.h>
+#include <fnmatch.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -48,13 +50,15 @@ void vrms_command_guess_add(struct vrms_command_guess *guess, const char *name)
 	}
 }
 
-/* Does what was typed begin with these words? */
-static bool begins_with(const char *typed, const char *words)
+bool vrms_command_may_offer(const char *words)
 {
-	size_t length = strlen(words);
+	/* These delete or overwrite data, cut the power, or switch a safeguard off. */
+	static const char destructive[] =
+	    "?(* )@(remove*|delete*|destroy|prune|reduce|tidy|wipe|leave|release|clear|undo|"
+	    "restore|overwrite|rekey|reinstall|off|down|power|reboot|roll|fence test|cold|"
+	    "force|yes|trust|unlock|no-save|accept-risk)";
 
-	return strncmp(typed, words, length) == 0 &&
-	       (typed[length] == '\0' || typed[length] == ' ');
+	return fnmatch(destructive, words, FNM_EXTMATCH) != 0;
 }
 
 /* What was typed behind the program's name, cut where the buffer ends. */
@@ -74,20 +78,18 @@ static void join(const struct vrms_call *group, char **words, char *buffer)
 	}
 }
 
-/* The longest row that fits. */
+/* Returns the first row that fits.  Its .theirs is an extended pattern of fnmatch(3). */
 static const struct vrms_command_word *translate(const struct vrms_program *program,
 						 const char *typed)
 {
-	const struct vrms_command_word *best = NULL;
-
 	for (const struct vrms_command_word *word = program->words;
 	     word != NULL && word->theirs != NULL; word++) {
-		if (begins_with(typed, word->theirs) &&
-		    (best == NULL || strlen(word->theirs) > strlen(best->theirs))) {
-			best = word;
+		if (fnmatch(vrms_format("@(%s)?( *)", word->theirs).text, typed,
+			    FNM_EXTMATCH | FNM_CASEFOLD) == 0) {
+			return word;
 		}
 	}
-	return best;
+	return NULL;
 }
 
 /* A command of this very name in a group below: "start" is "vm start". */
@@ -102,8 +104,9 @@ static bool find_below(const struct vrms_call *group, const char *name, char *bu
 		if (found != NULL && found->summary != NULL) {
 			struct vrms_call call = {.command = found, .above = &below};
 
-			vrms_command_path(&call, buffer);
-			return true;
+			if (vrms_command_may_offer(vrms_command_path(&call, buffer))) {
+				return true;
+			}
 		}
 	}
 	return false;
@@ -125,7 +128,7 @@ static bool find_near(const struct vrms_call *group, const char *name, char *buf
 
 		vrms_command_path(&call, buffer);
 	}
-	return guess.name != NULL;
+	return guess.name != NULL && vrms_command_may_offer(buffer);
 }
 
 int vrms_command_unknown(const struct vrms_program *program, const struct vrms_call *group,

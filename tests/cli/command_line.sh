@@ -187,6 +187,27 @@ if [ -z "${PROGRAMS:-}" ]; then
 	expect 2 "here it is 'vrms-backup list'" -- run vrms-backup snapshots
 	expect 2 "did you mean '--self-contained'" -- run vrms-backup take --self-contaned a
 	expect 2 "did you mean 'vrms-lab vm add'" -- run vrms-lab vm ad
+	while IFS=: read -r line ours; do
+		# shellcheck disable=SC2086 # words
+		expect 1 "'vrms $ours'" -- run vrms $line
+	done <<'END'
+host:node
+node drain a:drain
+Host Standby a:drain
+vm resize a:vm edit
+vm rename a b:vm clone
+vm recover a:vm start
+shutdown a:vm stop
+resource move a:vm migrate
+test:notify test
+END
+	# No guess leads to something destructive.
+	for line in 'vrms vm remote' 'vrms delete' 'vrms remove' 'vrms off' 'vrms fence list' 'vrms fence rest' \
+		'vrms leaf' 'vrms vm stop --farce' 'vrms vm remove --select-disks' 'vrms-backup remote' \
+		'vrms-backup run' 'vrms-backup prone' 'vrms-lab dawn'; do
+		# shellcheck disable=SC2086 # words
+		refused "unknown [a-z]* '[a-z-]*'\\(\$\\|; .* lists them\\)" run $line
+	done
 fi
 
 # Every command's help fits a terminal and has an example, whose command and options exist.
