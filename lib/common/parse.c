@@ -7,6 +7,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "common/utf8.h"
+
 int vrms_int_parse(const char *text, int64_t minimum, int64_t maximum, int64_t *ret_value,
 		   struct vrms_error *error)
 {
@@ -246,7 +248,8 @@ static uint64_t size_unit_bytes(const char *unit)
 	}
 	if (strcasecmp(unit + 1, "B") == 0) {
 		base = 1000;
-	} else if (unit[1] != '\0' && strcasecmp(unit + 1, "iB") != 0) {
+	} else if (unit[1] != '\0' && strcasecmp(unit + 1, "i") != 0 &&
+		   strcasecmp(unit + 1, "iB") != 0) {
 		return 0;
 	}
 	for (const char *p = prefixes; p <= prefix; p++) {
@@ -255,19 +258,39 @@ static uint64_t size_unit_bytes(const char *unit)
 	return bytes;
 }
 
+/* Returns 0.DIGITS units in bytes, rounded up.  Horner's rule keeps that exact for any number of
+ * digits, and ten times the largest unit fits into 64 bits. */
+static uint64_t fraction_bytes(const char *digits, size_t count, uint64_t unit_bytes)
+{
+	uint64_t bytes = 0;
+
+	while (count-- > 0) {
+		bytes = ((uint64_t)(digits[count] - '0') * unit_bytes + bytes + 9) / 10;
+	}
+	return bytes;
+}
+
 int vrms_size_parse(const char *text, uint64_t *ret_bytes, struct vrms_error *error)
 {
 	const char *at = text;
-	uint64_t number;
-	uint64_t bytes;
+	uint64_t number = 0, bytes;
 	int rc = take_number(&at, &number);
-	uint64_t unit_bytes = rc == 0 ? size_unit_bytes(skip_blanks(at)) : 0;
+	size_t decimals = *at == '.' ? strspn(at + 1, "0123456789") : 0;
+	const char *rest = decimals > 0 ? at + 1 + decimals : at;
+	char unit[64] = "?";
 
-	if (rc == -EINVAL || (rc == 0 && unit_bytes == 0)) {
-		return vrms_error_set(error, -EINVAL, "\"%s\" is not a size such as \"10GiB\"",
-				      text);
+	if (strlen(rest) < sizeof(unit)) {
+		strcpy(unit, rest);
 	}
-	if (rc == -ERANGE || __builtin_mul_overflow(number, unit_bytes, &bytes)) {
+	uint64_t unit_bytes = size_unit_bytes(vrms_utf8_trim(unit));
+
+	if (rc != -ERANGE &&
+	    (rest == text || unit_bytes == 0 || (decimals > 0 && unit_bytes == 1))) {
+		return vrms_error_set(error, -EINVAL,
+				      "\"%s\" is not a size such as \"10GiB\" or \"1.5G\"", text);
+	}
+	if (rc == -ERANGE || __builtin_mul_overflow(number, unit_bytes, &bytes) ||
+	    __builtin_add_overflow(bytes, fraction_bytes(at + 1, decimals, unit_bytes), &bytes)) {
 		return vrms_error_set(error, -ERANGE, "\"%s\" is too large a size", text);
 	}
 	*ret_bytes = bytes;

@@ -40,9 +40,9 @@ VRMS_MUST_CHECK int vrms_duration_parse(const char *text, int64_t *ret_ms,
 VRMS_MUST_CHECK int vrms_duration_us_parse(const char *text, int64_t *ret_us,
 					   struct vrms_error *error);
 
-/* Reads a size such as "512", "64K", "64KiB", "10M", "2GiB", "1TB" into bytes.
+/* Reads a size such as "512", "64K", "64KiB", "1.5G", "4Gi", "1TB" into bytes, rounded up.
  *
- * K, M, G, T, P and KiB, MiB... are powers of 1024; KB, MB... are powers of 1000.
+ * K, M, G, T, P, Ki, Mi... and KiB, MiB... are powers of 1024; KB, MB... are powers of 1000.
  * Source: libvirt's "scaled integers" (formatdomain, <memory unit=...>).
  */
 VRMS_MUST_CHECK int vrms_size_parse(const char *text, uint64_t *ret_bytes,
