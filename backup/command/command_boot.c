@@ -395,8 +395,14 @@ static void stagger(const struct boot *boot, const char *disk)
 
 static int copy_disks(struct boot *boot, struct vrms_error *error)
 {
+	virDomainPtr domain = vrms_live_domain(boot->live);
 	int rc = 0;
 
+	if (!vrms_block_jobs_is_pull_safe(virDomainGetConnect(domain), domain)) {
+		vrms_cli_warn("this QEMU can crash if a program asks about its disks just as a "
+			      "copy ends, so stop monitoring such as \"virsh domstats\" or a "
+			      "libvirt exporter until the disks are copied");
+	}
 	/* The pulls run side by side, so that QEMU goes on with each of them without us. */
 	for (size_t i = 0; i < boot->overlays.count; i++) {
 		const char *disk = boot->overlays.moves[i].target;
