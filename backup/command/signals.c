@@ -33,6 +33,10 @@ const atomic_bool *vrms_signals_catch(void)
 
 	sigemptyset(&caught);
 	for (size_t i = 0; i < VRMS_COUNT_OF(numbers); i++) {
+		/* A command under nohup goes on ignoring SIGHUP. */
+		if (numbers[i] == SIGHUP && signal(SIGHUP, SIG_IGN) == SIG_IGN) {
+			continue;
+		}
 		sigaddset(&caught, numbers[i]);
 		sigaction(numbers[i], &(struct sigaction){.sa_handler = on_signal}, NULL);
 	}

@@ -101,23 +101,35 @@ void vrms_interrupt_at_once(const struct vrms_call *call)
 	state.began_ms = vrms_now_ms();
 	state.pid = getpid();
 	sigfillset(&action.sa_mask);
+	vrms_interrupt_catch(&action);
+}
+
+void vrms_interrupt_catch(const struct sigaction *action)
+{
 	for (size_t i = 0; i < VRMS_COUNT_OF(numbers); i++) {
 		sigaction(numbers[i], NULL, &state.before[i]);
 		/* A command under nohup goes on ignoring SIGHUP. */
 		if (numbers[i] != SIGHUP || state.before[i].sa_handler != SIG_IGN) {
-			sigaction(numbers[i], &action, NULL);
+			sigaction(numbers[i], action, NULL);
 		}
 	}
 }
 
-sigset_t vrms_interrupt_block(void)
+sigset_t vrms_interrupt_signals(void)
 {
-	sigset_t set, before;
+	sigset_t set;
 
 	sigemptyset(&set);
 	for (size_t i = 0; i < VRMS_COUNT_OF(numbers); i++) {
 		sigaddset(&set, numbers[i]);
 	}
+	return set;
+}
+
+sigset_t vrms_interrupt_block(void)
+{
+	sigset_t set = vrms_interrupt_signals(), before;
+
 	sigprocmask(SIG_BLOCK, &set, &before);
 	return before;
 }

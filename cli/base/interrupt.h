@@ -23,6 +23,10 @@ bool vrms_interrupt_is_at_once(void);
  * that change the CIB, a definition, a volume or a domain, or that run a program, call it. */
 void vrms_interrupt_defer(void);
 
+/* These return the three signals, and install another handler for them outside that time. */
+sigset_t vrms_interrupt_signals(void);
+void vrms_interrupt_catch(const struct sigaction *action);
+
 /* Signals wait between these two calls.  That is for a check that cleans up after itself. */
 sigset_t vrms_interrupt_block(void);
 void vrms_interrupt_unblock(const sigset_t *before);

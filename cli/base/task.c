@@ -43,18 +43,11 @@ static void note_signal(int number)
  */
 static void catch_signals(void)
 {
-	static const int numbers[] = {SIGINT, SIGTERM, SIGHUP, SIGPIPE};
 	const struct sigaction action = {.sa_handler = note_signal};
 
-	for (size_t i = 0; i < VRMS_COUNT_OF(numbers); i++) {
-		struct sigaction old;
-
-		sigaction(numbers[i], &action, &old);
-		/* A command under nohup goes on ignoring SIGHUP. */
-		if (numbers[i] == SIGHUP && old.sa_handler == SIG_IGN) {
-			sigaction(SIGHUP, &old, NULL);
-		}
-	}
+	vrms_interrupt_defer();
+	vrms_interrupt_catch(&action);
+	sigaction(SIGPIPE, &action, NULL);
 }
 
 /* ---- texts */
@@ -290,17 +283,6 @@ bool vrms_task_offer(const struct vrms_task *task, const char *question)
 
 /* ---- sleeping */
 
-static sigset_t interrupting_signals(void)
-{
-	sigset_t set;
-
-	sigemptyset(&set);
-	sigaddset(&set, SIGINT);
-	sigaddset(&set, SIGTERM);
-	sigaddset(&set, SIGHUP);
-	return set;
-}
-
 void vrms_task_hold_signals(void)
 {
 	vrms_interrupt_block();
@@ -310,7 +292,7 @@ void vrms_task_hold_signals(void)
 int vrms_task_pause(int64_t ms, struct vrms_error *error)
 {
 	const struct timespec time = {.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000};
-	sigset_t held = interrupting_signals(), blocked;
+	sigset_t held = vrms_interrupt_signals(), blocked;
 
 	/* The mask may also be inherited from a command that has started this one. */
 	sigprocmask(SIG_BLOCK, NULL, &blocked);

@@ -175,6 +175,10 @@ done <<'END'
 2 vrms-sim sweep
 2 vrms-sim calibrate
 END
+# Under nohup, the end of the session does not stop vrms-backup.
+# shellcheck disable=SC2016 # for the other shell
+[ -n "${PROGRAMS:-}" ] || expect 0 -- nohup "$programs/vrms-backup" init -r "$work/sealed" --encrypt \
+	--key-command 'kill -HUP $PPID; sleep 0.5; echo key'
 # SIGTERM ends a command that has nothing to undo, as vrmsd expects of its jobs.
 expect 143 -- timeout --preserve-status -k 10 0.5 "$programs/vrms" events --follow --file /dev/null
 
