@@ -79,6 +79,10 @@ static struct vrms_format format_line(const struct vrms_call *call)
 	const struct vrms_texts *given = vrms_command_given(call);
 	bool is_secret = matches("vrms notify add *", path);
 
+	/* The record has one spelling, however the program was called. */
+	if (matches("vrms backup *", path)) {
+		line.text[strlen("vrms")] = '-';
+	}
 	for (int i = 0; i < call->argc; i++) {
 		add_word(&line, "", is_secret ? "*" : call->argv[i]);
 		is_secret = is_secret || strcmp(call->argv[i], "--") == 0;

@@ -16,6 +16,8 @@
 
 enum { KEY_BYTES_MAX = 1 << 20, KEY_COMMAND_MS = 60000, CONFIG_BYTES_MAX = 1 << 20 };
 
+const char *vrms_cli_name = "vrms-backup";
+
 /* A command that has been stopped already may need the key to undo its work. */
 static int run_key_command(const char *command, const atomic_bool *stop, char **ret_secret,
 			   size_t *ret_size, struct vrms_error *error)
@@ -49,8 +51,7 @@ void vrms_cli_warn_of_readers(const char *file)
 
 	if (stat(file, &status) == 0 && S_ISREG(status.st_mode) &&
 	    (status.st_mode & S_IROTH) != 0) {
-		fprintf(stderr, "vrms-backup: warning: every user can read the key in '%s'\n",
-			file);
+		VRMS_CLI_SAY("warning: every user can read the key in '%s'\n", file);
 	}
 }
 
@@ -73,10 +74,9 @@ static int open_with(const struct vrms_cli *cli, struct vrms_open *open, struct 
 		return rc;
 	}
 	vrms_error_clear(error);
-	fprintf(stderr,
-		"vrms-backup: warning: the first %zu bytes of the key open this repository: "
-		"run \"rekey\"\n",
-		secret.size);
+	VRMS_CLI_SAY("warning: the first %zu bytes of the key open this repository: "
+		     "run \"rekey\"\n",
+		     secret.size);
 	return 0;
 }
 
@@ -181,7 +181,7 @@ int vrms_cli_refuse_remote(const struct vrms_cli *cli, struct vrms_error *error)
 
 void vrms_cli_warn(const char *text)
 {
-	fprintf(stderr, "vrms-backup: warning: %s\n", text);
+	VRMS_CLI_SAY("warning: %s\n", text);
 }
 
 /* A copy has the key of the repository in backup.conf, unless another one is given. */
@@ -302,7 +302,7 @@ int vrms_open_second(const struct vrms_cli *cli, enum vrms_lock_kind kind, const
 
 void vrms_cli_note(const char *text)
 {
-	fprintf(stderr, "vrms-backup: note: %s\n", text);
+	VRMS_CLI_SAY("note: %s\n", text);
 }
 
 void vrms_cli_report(const struct vrms_cli *cli, json_t *members)

@@ -95,6 +95,11 @@ void vrms_cli_warn_of_readers(const char *file);
 VRMS_MUST_CHECK int vrms_cli_secret(const char *file, const char *command, const atomic_bool *stop,
 				    char **ret_secret, size_t *ret_size, struct vrms_error *error);
 
+/* This is "vrms backup" if the program was called that way, and otherwise "vrms-backup". */
+extern const char *vrms_cli_name;
+/* Prints a message with that name before it on standard error. */
+#define VRMS_CLI_SAY(format, ...) fprintf(stderr, "%s: " format, vrms_cli_name, ##__VA_ARGS__)
+
 /* "vrms-backup: note: TEXT" on standard error. */
 void vrms_cli_note(const char *text);
 /* Prints a warning to standard error. */

@@ -65,8 +65,7 @@ static void report_failed(void *context, const struct vrms_point *point, const c
 	if (!report->is_second_try) {
 		return;
 	}
-	fprintf(stderr, "vrms-backup: %s@%" PRIu64 " is not copied: %s\n", point->vm,
-		point->sequence, text);
+	VRMS_CLI_SAY("%s@%" PRIu64 " is not copied: %s\n", point->vm, point->sequence, text);
 	if (report->points != NULL) {
 		json_array_append_new(report->points,
 				      json_pack("{s:s,s:I,s:s}", "vm", point->vm, "sequence",

@@ -157,7 +157,7 @@ static int copy_paths(const struct reading *reading, struct vrms_unpack *unpack,
 static void print_missed(const char *text)
 {
 	vrms_progress_clear();
-	fputs("vrms-backup: cannot copy ", stderr);
+	VRMS_CLI_SAY("cannot copy ");
 	vrms_printable_line(text, stderr);
 }
 
@@ -167,9 +167,8 @@ static void print_totals(const struct reading *reading, const struct vrms_unpack
 
 	vrms_progress_clear();
 	if (totals->left_out > 0) {
-		fprintf(stderr,
-			"vrms-backup: note: devices and pipes that are left out: %" PRIu64 "\n",
-			totals->left_out);
+		VRMS_CLI_SAY("note: devices and pipes that are left out: %" PRIu64 "\n",
+			     totals->left_out);
 	}
 	if (cli->tar == NULL || strcmp(cli->tar, "-") != 0) {
 		printf("%s@%" PRIu64 ": %" PRIu64 " file%s, %s to %s\n", reading->point.vm,

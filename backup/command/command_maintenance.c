@@ -292,8 +292,8 @@ static int sweep(const struct vrms_cli *cli, struct vrms_repository *repository,
 	}
 	print_swept(cli, &result, report);
 	if (result.missing_blocks > 0) {
-		fprintf(stderr, "vrms-backup: %" PRIu64 " blocks are missing: run \"verify\"\n",
-			result.missing_blocks);
+		VRMS_CLI_SAY("%" PRIu64 " blocks are missing: run \"verify\"\n",
+			     result.missing_blocks);
 	}
 	return result.missing_blocks > 0;
 }
@@ -378,7 +378,7 @@ int vrms_command_remove(const struct vrms_cli *cli, struct vrms_error *error)
 		rc = vrms_point_read(open.repository, cli->arguments[0], &point, error);
 	}
 	if (vrms_store_is_damage(rc)) { /* whoever gives it up need not be able to read it */
-		fprintf(stderr, "vrms-backup: damaged point: %s\n", error->text);
+		VRMS_CLI_SAY("damaged point: %s\n", error->text);
 		rc = 0;
 	}
 	if (rc == 0 && !cli->dry_run) {
@@ -437,8 +437,7 @@ int vrms_command_unlock(const struct vrms_cli *cli, struct vrms_error *error)
 	vrms_cli_report(cli, json_pack("{s:i, s:i}", "removed_locks", rc, "live_locks", alive));
 	printf("%d locks removed\n", rc);
 	if (alive > 0) {
-		fprintf(stderr, "vrms-backup: %d left, of holders that live: %s\n", alive,
-			error->text);
+		VRMS_CLI_SAY("%d left, of holders that live: %s\n", alive, error->text);
 	}
 	return alive > 0;
 }

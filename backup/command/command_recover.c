@@ -169,7 +169,7 @@ static int write_plan(const struct vrms_cli *cli, struct vrms_error *error)
 	char *sections VRMS_CLEANUP(vrms_freep) = vrms_recovery_plan_print(&session.recovery.plan);
 	char *text VRMS_CLEANUP(vrms_freep) = vrms_xasprintf(
 	    "# The plan of a recovery; see vrms-backup(8). After an edit, check it with\n"
-	    "# \"vrms-backup recover --dry-run FILE\".\n%s%s",
+	    "# \"vrms backup recover --dry-run FILE\".\n%s%s",
 	    findings, sections);
 
 	rc = vrms_file_write_text(cli->plan, text, 0644, error);

@@ -24,7 +24,7 @@ static const char weak_locks[] = "the server lets an intruder end the locks and 
 static void print_damage(const char *text)
 {
 	vrms_progress_clear();
-	fprintf(stderr, "vrms-backup: damaged: %s\n", text);
+	VRMS_CLI_SAY("damaged: %s\n", text);
 }
 
 static void print_json(const char *name, const struct vrms_mirror_result *result)
@@ -115,12 +115,11 @@ static int copy(const struct vrms_cli *cli, const struct vrms_policy_remote *rem
 	}
 	(cli->json ? print_json : print_result)(remote->name, &result);
 	if (result.has_weak_locks) {
-		fprintf(stderr, "vrms-backup: warning: remote '%s': %s\n", remote->name,
-			weak_locks);
+		VRMS_CLI_SAY("warning: remote '%s': %s\n", remote->name, weak_locks);
 	}
 	if (result.findings > 0) {
-		fprintf(stderr, "vrms-backup: the copy has the damage of the repository: run "
-				"\"verify\" and \"repair\", and copy again\n");
+		VRMS_CLI_SAY("the copy has the damage of the repository: run "
+			     "\"verify\" and \"repair\", and copy again\n");
 	}
 	return result.findings > 0;
 }
@@ -214,7 +213,7 @@ int vrms_offsite_run_due(const struct vrms_cli *cli, const struct vrms_policies 
 			rc = cli->dry_run ? 0 : copy(cli, remote, true, &error);
 		}
 		if (rc < 0) {
-			fprintf(stderr, "vrms-backup: %s\n", error.text);
+			VRMS_CLI_SAY("%s\n", error.text);
 		}
 		failed += rc != 0;
 	}

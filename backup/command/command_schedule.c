@@ -218,7 +218,7 @@ static int run_vms(struct vrms_policy_world *world)
 		struct vrms_error error = {0};
 
 		if (visit_vm(world, vms.rows[i].name, &is_outdated, &error) < 0) {
-			fprintf(stderr, "vrms-backup: %s\n", error.text);
+			VRMS_CLI_SAY("%s\n", error.text);
 			failed++;
 		}
 	}
@@ -285,7 +285,7 @@ static int run_for_site(int (*job)(const struct vrms_policy_world *, struct vrms
 	int rc = job(world, &error);
 
 	if (rc < 0) {
-		fprintf(stderr, "vrms-backup: %s\n", error.text);
+		VRMS_CLI_SAY("%s\n", error.text);
 	}
 	return rc != 0;
 }
@@ -347,8 +347,7 @@ static int run(const struct vrms_cli *cli, struct vrms_error *error)
 	if (rc == 0 || !atomic_load(cli->stop) || getenv("INVOCATION_ID") == NULL) {
 		return rc;
 	}
-	fprintf(stderr, "vrms-backup: the run was cancelled%s%s\n", rc < 0 ? ": " : "",
-		rc < 0 ? error->text : "");
+	VRMS_CLI_SAY("the run was cancelled%s%s\n", rc < 0 ? ": " : "", rc < 0 ? error->text : "");
 	return 0;
 }
 

@@ -22,6 +22,7 @@
 #include "common/printable.h"
 #include "config.h"
 #include "common/field.h"
+#include "common/format.h"
 
 enum { COLUMNS = 80, LIST_LINES_MAX = 4, MORE_COLUMNS = 16 };
 
@@ -262,10 +263,10 @@ static void print_commands(const struct sheet *sheet)
 	       remote != NULL
 		   ? "After an intrusion, add --as-of with a date before it to each command.\n"
 		   : "DIR is the directory at which you have mounted the repository or a copy.\n");
-	printf("    vrms-backup list --repository %s\n"
-	       "    vrms-backup recover --repository %s --plan /root/plan\n"
-	       "    vrms-backup recover --repository %s /root/plan\n",
-	       from, from, from);
+	printf("    %s list --repository %s\n"
+	       "    %s recover --repository %s --plan /root/plan\n"
+	       "    %s recover --repository %s /root/plan\n",
+	       vrms_cli_name, from, vrms_cli_name, from, vrms_cli_name, from);
 }
 
 static int print_steps(const struct sheet *sheet, struct vrms_error *error)
@@ -370,7 +371,7 @@ int vrms_command_sheet(const struct vrms_cli *cli, struct vrms_error *error)
 static void warn(json_t *names, const char *name, const char *text)
 {
 	fflush(stdout);
-	fprintf(stderr, "vrms-backup: warning: %s\n", text);
+	VRMS_CLI_SAY("warning: %s\n", text);
 	vrms_field_append(names, name);
 }
 
@@ -388,13 +389,17 @@ json_t *vrms_sheet_warn(const struct vrms_policy_world *world, struct vrms_repos
 	}
 	if (vrms_repository_config(repository)->is_encrypted && vrms_status_sheet_s(record) == 0) {
 		warn(names, "key-on-hosts-alone",
-		     "the key may lie on the hosts alone: print \"vrms-backup sheet\", and keep it "
-		     "at another place");
+		     vrms_format("the key may lie on the hosts alone: print \"%s sheet\", and keep "
+				 "it at another place",
+				 vrms_cli_name)
+			 .text);
 	}
 	if (has_originals && !has_copy(&(struct sheet){world, repository, record})) {
 		warn(names, "only-copy",
-		     "no copy of the repository is known: make one with \"vrms-backup copy\", or "
-		     "name one with \"vrms-backup sheet --copy-at\"");
+		     vrms_format("no copy of the repository is known: make one with \"%s copy\", "
+				 "or name one with \"%s sheet --copy-at\"",
+				 vrms_cli_name, vrms_cli_name)
+			 .text);
 	}
 	return names;
 }

@@ -109,7 +109,7 @@ static void list_text(const struct vrms_point_list *list)
 void vrms_cli_tell_damaged(const struct vrms_point_list *list)
 {
 	for (size_t i = 0; i < list->damaged_count; i++) {
-		fprintf(stderr, "vrms-backup: damaged point: %s\n", list->damaged[i]);
+		VRMS_CLI_SAY("damaged point: %s\n", list->damaged[i]);
 	}
 }
 

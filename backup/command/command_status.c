@@ -329,8 +329,8 @@ static void report_rehearsal(struct report *report)
 	report->alarm_count++;
 	if (!cli->nagios) {
 		fprintf(cli->json ? stderr : stdout,
-			"ALARM: the last rehearsal %s (\"vrms-backup recover --report\")\n",
-			vrms_printable(summary).text);
+			"ALARM: the last rehearsal %s (\"%s recover --report\")\n",
+			vrms_printable(summary).text, vrms_cli_name);
 	} else if (report->level == LEVEL_OK) {
 		report->level = LEVEL_WARNING;
 		snprintf(report->worst, sizeof(report->worst), "the last rehearsal %s", summary);

@@ -139,10 +139,9 @@ const char *vrms_take_format(const char **path)
 		return format;
 	}
 	if (is_like_qcow2(*path)) {
-		fprintf(stderr,
-			"vrms-backup: note: '%s' is taken for a raw disk, in which a guest has "
-			"written what looks like a qcow2 image (if it is one: qcow2:%s)\n",
-			*path, *path);
+		VRMS_CLI_SAY("note: '%s' is taken for a raw disk, in which a guest has "
+			     "written what looks like a qcow2 image (if it is one: qcow2:%s)\n",
+			     *path, *path);
 	}
 	return "raw";
 }

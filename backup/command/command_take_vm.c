@@ -193,10 +193,9 @@ static void note_encrypted(const struct vrms_domain_xml *vm,
 	for (size_t i = 0; i < vm->drive_count; i++) {
 		if (vm->drives[i].is_encrypted &&
 		    !vrms_repository_config(repository)->is_encrypted) {
-			fprintf(stderr,
-				"vrms-backup: note: disk '%s' is encrypted in its image, its "
-				"content is not in this repository (init --encrypt)\n",
-				vm->drives[i].target);
+			VRMS_CLI_SAY("note: disk '%s' is encrypted in its image, its "
+				     "content is not in this repository (init --encrypt)\n",
+				     vm->drives[i].target);
 		}
 	}
 }
@@ -205,8 +204,8 @@ static void note_raw_luns(const struct vrms_domain_xml *vm)
 {
 	for (size_t i = 0; i < vm->drive_count; i++) {
 		if (vrms_domain_drive_is_raw_lun(&vm->drives[i])) {
-			fprintf(stderr, "vrms-backup: note: disk '%s' " VRMS_RAW_LUN_ADVICE "\n",
-				vm->drives[i].target);
+			VRMS_CLI_SAY("note: disk '%s' " VRMS_RAW_LUN_ADVICE "\n",
+				     vm->drives[i].target);
 		}
 	}
 }

@@ -45,7 +45,7 @@ static void run_done(struct run *run)
 
 	/* Closing it ends the VM in any case. */
 	if (run->live != NULL && vrms_live_destroy(run->live, &ignored) < 0) {
-		fprintf(stderr, "vrms-backup: %s\n", ignored.text);
+		VRMS_CLI_SAY("%s\n", ignored.text);
 	}
 	vrms_live_close(run->live);
 	vrms_overlays_done(&run->overlays);

@@ -12,7 +12,7 @@
 #include "backup/command/command_recover.h"
 #include "backup/command/signals.h"
 #include "cluster/audit.h"
-#include "common/command.h"
+#include "common/command_parts.h"
 #include "common/divert.h"
 #include "common/printable.h"
 #include "common/progress.h"
@@ -560,8 +560,13 @@ int main(int argc, char **argv)
 	     "init prune remove copy verify check repair sheet stats rekey unlock release"},
 	    {NULL},
 	};
-	static const struct vrms_command command = {
-	    .name = "vrms-backup",
+
+	if (getenv(VRMS_COMMAND_CALLED_AS) != NULL) {
+		vrms_cli_name = "vrms backup";
+		unsetenv(VRMS_COMMAND_CALLED_AS);
+	}
+	const struct vrms_command command = {
+	    .name = vrms_cli_name,
 	    .summary = "Makes full, incremental and differential backups of VMs, and restores them",
 	    .details = "A POINT is a restore point, written as VM@NUMBER. VM@latest and the VM's "
 		       "name alone stand for the newest one.",
@@ -570,7 +575,7 @@ int main(int argc, char **argv)
 	    EXAMPLE("list web1"),
 	    .groups = groups,
 	};
-	static const struct vrms_program program = {
+	const struct vrms_program program = {
 	    .command = &command,
 	    .version = PACKAGE_VERSION,
 	    .usage_status = 2,

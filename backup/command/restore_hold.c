@@ -433,10 +433,9 @@ void vrms_restore_hold_fail(struct vrms_restore_hold *hold)
 
 	is_gone &= !has_resource || write_cib(hold, state, NULL, NULL) == 0;
 	if ((state != GONE || !is_gone) && (has_resource || hold->is_in_libvirt)) {
-		fprintf(stderr,
-			"vrms-backup: note: VM '%s' %scannot start until the same command has "
-			"finished the restore\n",
-			hold->request->restored_vm->vm,
-			has_resource ? "stays unmanaged, and " : "");
+		VRMS_CLI_SAY("note: VM '%s' %scannot start until the same command has "
+			     "finished the restore\n",
+			     hold->request->restored_vm->vm,
+			     has_resource ? "stays unmanaged, and " : "");
 	}
 }

@@ -273,10 +273,8 @@ void vrms_restore_leave_partial(struct vrms_restore_place *places, size_t count,
 		}
 		path->is_set_aside |= keeps_all && place->differences.bits == NULL;
 		if (path->is_set_aside) {
-			fprintf(
-			    stderr,
-			    "vrms-backup: note: the image is left as '%s' for the same command\n",
-			    path->partial);
+			VRMS_CLI_SAY("note: the image is left as '%s' for the same command\n",
+				     path->partial);
 		}
 	}
 }

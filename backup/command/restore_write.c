@@ -24,9 +24,8 @@ static void note_loss(void *context, uint64_t offset, uint64_t bytes)
 {
 	struct vrms_restore_job *job = context;
 
-	fprintf(stderr,
-		"vrms-backup: lost: %" PRIu64 " bytes at %" PRIu64 " of %s, zeros are there now\n",
-		bytes, offset, job->disk);
+	VRMS_CLI_SAY("lost: %" PRIu64 " bytes at %" PRIu64 " of %s, zeros are there now\n", bytes,
+		     offset, job->disk);
 	job->lost_bytes += bytes;
 }
 

@@ -10,6 +10,7 @@
 #include "common/clock.h"
 #include "common/json_output.h"
 #include "common/progress.h"
+#include "backup/command/cli.h"
 
 enum {
 	GRACE_MS = 250,   /* The command has so long to notice the flag and end by itself. */
@@ -57,7 +58,7 @@ static void *await_signal(void *unused)
 		vrms_lock_abandon();
 		vrms_progress_clear();
 		fflush(stdout);
-		fputs("vrms-backup: stopped\n", stderr);
+		VRMS_CLI_SAY("stopped\n");
 		int json_fd = vrms_json_output_take();
 
 		if (json_fd >= 0) {

@@ -332,7 +332,7 @@ static int read_vm(struct vrms_recovery *recovery, struct vrms_recovery_vm *vm,
 	}
 	if (old == NULL || old->resource == NULL) {
 		return vrms_error_set(error, -ENOENT,
-				      "it was in no cluster: use \"vrms-backup boot\", and then "
+				      "it was in no cluster: use \"vrms backup boot\", and then "
 				      "\"vrms vm import\"");
 	}
 	if (vrms_point_disk_bytes(&vm->point) == 0) {

@@ -187,8 +187,10 @@ static int run_command(const struct vrms_program *program, const struct vrms_cal
 
 static int become(const struct vrms_program *program, const struct vrms_call *call, char **argv)
 {
+	char path[VRMS_COMMAND_PATH_BYTES];
 	struct vrms_error error;
 
+	setenv(VRMS_COMMAND_CALLED_AS, vrms_command_path(call, path), 1);
 	argv[0] = (char *)(uintptr_t)call->command->program;
 	execvp(argv[0], argv);
 	vrms_error_errno(&error, -errno, "'%s'", argv[0]);

@@ -184,6 +184,19 @@ static void print_lines(FILE *out, const char *text, const char *before)
 	}
 }
 
+/* An example of "vrms-backup" follows the program's name when that is "vrms backup". */
+static void print_example(const struct vrms_call *call, FILE *out)
+{
+	const char *example = call->command->example;
+	const char *name = (call->above ?: call)->command->name;
+
+	if (strchr(name, ' ') != NULL) {
+		fprintf(out, "    %s%s\n", name, strchrnul(example, ' '));
+	} else {
+		print_lines(out, example, "    ");
+	}
+}
+
 void vrms_command_print_usage(const struct vrms_call *call, FILE *out)
 {
 	const struct vrms_command *command = call->command;
@@ -219,7 +232,7 @@ void vrms_command_print_help(const struct vrms_call *call, FILE *out)
 	print_options(call, out);
 	if (command->example != NULL) {
 		fprintf(out, "\nExample%s:\n", strchr(command->example, '\n') != NULL ? "s" : "");
-		print_lines(out, command->example, "    ");
+		print_example(call, out);
 	}
 	if (command->parts != NULL) {
 		char path[VRMS_COMMAND_PATH_BYTES];

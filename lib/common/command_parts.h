@@ -9,6 +9,10 @@
 
 enum { VRMS_COMMAND_PATH_BYTES = 256 };
 
+/* This variable tells a row's .program the words by which it was called, such as "vrms backup".
+ * Its argv[0] stays its own name, because scripts search the processes for that. */
+#define VRMS_COMMAND_CALLED_AS "VRMS_CALLED_AS"
+
 /* The n-th option that the command takes, in the table's order; NULL: there are no more. */
 const struct vrms_param *vrms_command_option(const struct vrms_command *command, size_t n);
 
