@@ -29,7 +29,7 @@ enum {
 struct settings {
 	struct vrms_task_options common;
 	const char *server, *from, *login_file, *ca_file, *tls_name, *template;
-	int64_t max_bytes;
+	uint64_t max_bytes;
 	int format, level;
 };
 
@@ -184,7 +184,7 @@ static int fill_target(json_t *target, const char *kind, const char *address,
 		vrms_field_set_text(target, "tls_name", vrms_format("%s", options->tls_name).text);
 	}
 	if (options->max_bytes > 0) {
-		vrms_field_set_int(target, "max_bytes", options->max_bytes);
+		vrms_field_set_int(target, "max_bytes", (int64_t)options->max_bytes);
 	}
 	int rc = add_files(target, options, error);
 
@@ -379,7 +379,8 @@ static const struct vrms_param options[] = {
      .value = "FILE",
      .shortdesc = "the request's body as JSON, with placeholders such as {{subject}}"},
     {.name = "max-bytes",
-     VRMS_INTEGER_IN(struct settings, max_bytes),
+     VRMS_SIZE_IN(struct settings, max_bytes),
+     .value = "SIZE",
      .minimum = 500,
      .maximum = 1000000,
      .shortdesc = "the largest body (default: 4095, and 2000 for discord)"},

@@ -4,15 +4,13 @@
 #include "common/command_parts.h"
 
 #include <errno.h>
-#include <fnmatch.h>
 #include <getopt.h>
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/word_list.h"
 
-enum { HELP = 1, VERSION = 2, FIRST_OPTION = 256, DAY_MS = 86400000 };
+enum { HELP = 1, VERSION = 2, FIRST_OPTION = 256 };
 
 /* getopt's view of a command's options. */
 struct view {
@@ -259,26 +257,10 @@ const struct vrms_texts *vrms_command_given(const struct vrms_call *call)
 	return &room_of(call->settings)->given;
 }
 
-/* Points out a valid value that hardly means what it says.  The row's limits show whether the
- * option is about memory or a disk, and whether it is about days. */
-static void note_surprise(const struct vrms_param *option, const char *text, const void *field)
+/* Hardly anybody means a size of 1 to 999 bytes. */
+static bool lacks_unit(const char *size)
 {
-	bool is_size = option->type == VRMS_PARAM_SIZE;
-	bool is_long_time = option->type == VRMS_PARAM_DURATION_MS && option->maximum > 7 * DAY_MS;
-
-	if ((is_size || is_long_time) &&
-	    fnmatch("[1-9]?([0-9])?([0-9])", text, FNM_EXTMATCH) == 0) {
-		fprintf(stderr,
-			is_size
-			    ? "note: --%s %s has no unit and means %s bytes, not %sM or %sG\n"
-			    : "note: --%s %s has no unit and means %s seconds, not %smin or %sh\n",
-			option->name, text, text, text, text);
-	} else if (is_size && option->minimum >= 1 << 20 &&
-		   fnmatch("*[kmgt]b", text, FNM_CASEFOLD) == 0) {
-		fprintf(stderr, "note: --%s %s is %" PRIu64 " MiB; write %.*s for powers of 1024\n",
-			option->name, text, *(const uint64_t *)field >> 20, (int)strlen(text) - 1,
-			text);
-	}
+	return size[0] != '0' && strlen(size) <= 3 && size[strspn(size, "0123456789")] == '\0';
 }
 
 static int take(const struct vrms_param *option, const char *text, void *settings,
@@ -306,7 +288,10 @@ static int take(const struct vrms_param *option, const char *text, void *setting
 	if (rc < 0) {
 		return vrms_error_wrap(error, rc, "--%s", option->name);
 	}
-	note_surprise(option, text, (char *)settings + option->offset);
+	if (option->type == VRMS_PARAM_SIZE && lacks_unit(text)) {
+		fprintf(stderr, "note: --%s %s has no unit and means %s bytes, not %sM or %sG\n",
+			option->name, text, text, text, text);
+	}
 	return 0;
 }
 

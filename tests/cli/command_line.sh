@@ -205,8 +205,7 @@ shutdown a:vm stop
 resource move a:vm migrate
 test:notify test
 END
-	expect 0 "--memory 4GB is 3814 MiB; write 4G " -- run vrms vm add --memory 4GB --help
-	expect 0 "means 2 seconds" -- run vrms vm stop --for 2 --help
+	expect 0 Usage: -- run vrms notify add webhook --max-bytes 1.5K --help
 	expect 2 "vrms backup: unknown" "'vrms backup list'" -- env PATH="$programs" vrms backup snapshots
 	expect 0 "Usage: vrms backup list" "    vrms backup list web1" -- env PATH="$programs" vrms backup list -h
 	# No guess leads to something destructive.
