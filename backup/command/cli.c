@@ -223,8 +223,9 @@ int vrms_open_unlocked(const struct vrms_cli *cli, struct vrms_open *ret_open,
 
 	memset(ret_open, 0, sizeof(*ret_open));
 	if (cli->repository == NULL) {
-		return vrms_error_set(error, -EINVAL,
-				      "which repository? (--repository or VRMS_BACKUP_REPOSITORY)");
+		return vrms_error_set(
+		    error, -EINVAL,
+		    "no repository is named: give --repository, or set it in backup.conf");
 	}
 	rc = vrms_cli_find_remote(cli, cli->repository, &policies, &remote, error);
 	if (remote != NULL) {
@@ -294,8 +295,9 @@ int vrms_open_second(const struct vrms_cli *cli, enum vrms_lock_kind kind, const
 
 	memset(ret_open, 0, sizeof(*ret_open));
 	if (cli->to == NULL) {
-		return vrms_error_set(error, -EINVAL,
-				      "to which repository? (--to DIR, or the name of a remote)");
+		return vrms_error_set(
+		    error, -EINVAL,
+		    "say with --to DIR or --to REMOTE to which repository the points are copied");
 	}
 	return vrms_open_repository(&second, kind, purpose, ret_open, error);
 }

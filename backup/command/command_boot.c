@@ -40,7 +40,8 @@ static int check_served(const struct vrms_cli *cli, const struct vrms_point *poi
 	size_t count = 0;
 
 	if (cli->disks.count > 1) {
-		return vrms_error_set(error, -EINVAL, "--disk: one, or none for all");
+		return vrms_error_set(error, -EINVAL,
+				      "give --disk once, or leave it out to serve all disks");
 	}
 	for (size_t i = 0; i < point->part_count; i++) {
 		const struct vrms_point_part *part = &point->parts[i];
@@ -52,7 +53,8 @@ static int check_served(const struct vrms_cli *cli, const struct vrms_point *poi
 				      point->sequence, disk != NULL ? disk : "");
 	}
 	if (count > 1 && cli->writable) {
-		return vrms_error_set(error, -EINVAL, "--writable: which disk? (--disk NAME)");
+		return vrms_error_set(
+		    error, -EINVAL, "--writable needs --disk, because the point has several disks");
 	}
 	return 0;
 }
@@ -213,7 +215,7 @@ static int refuse_running(struct boot *boot, struct vrms_error *error)
 	if (rc == 0 && boot->restored_vm.has_memory) {
 		return vrms_error_set(
 		    error, -EBUSY,
-		    "VM '%s' has saved memory, with which it would go on: remove "
+		    "VM '%s' has saved memory, from which it would resume: remove "
 		    "that first (virsh managedsave-remove), or boot it as another "
 		    "(--name)",
 		    boot->name);
@@ -225,7 +227,8 @@ static int open_folder(struct boot *boot, struct vrms_error *error)
 {
 	const char *output = boot->cli->output;
 	int rc = output == NULL
-		     ? vrms_error_set(error, -EINVAL, "where may its disks grow? (--output DIR)")
+		     ? vrms_error_set(error, -EINVAL,
+				      "give a directory for the VM's disks with --output")
 		     : vrms_file_mkdir_all(output, 0711, error);
 
 	if (rc == 0) {

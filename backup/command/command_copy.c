@@ -27,7 +27,8 @@ static void print_copied(const struct vrms_point *point, uint64_t there, int64_t
 
 	vrms_progress_clear();
 	if (there != point->sequence) {
-		snprintf(as, sizeof(as), " as %" PRIu64 ", for another has its number", there);
+		snprintf(as, sizeof(as),
+			 " as %" PRIu64 ", because another restore point has its number", there);
 	}
 	if (stored_bytes < 0) {
 		printf("%s@%" PRIu64 ": is there already%s\n", point->vm, point->sequence, as);

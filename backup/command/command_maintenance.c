@@ -125,7 +125,7 @@ int vrms_command_repair(const struct vrms_cli *cli, struct vrms_error *error)
 	int rc = vrms_open_repository(cli, VRMS_LOCK_EXCLUSIVE, "repair", &open, error);
 
 	if (rc == 0) {
-		vrms_progress_doing("making the index anew");
+		vrms_progress_doing("rebuilding the index");
 		rc = vrms_repair_run(open.repository, &result, error);
 		vrms_progress_doing(NULL);
 	}
@@ -135,9 +135,10 @@ int vrms_command_repair(const struct vrms_cli *cli, struct vrms_error *error)
 	vrms_cli_report(cli,
 			json_pack("{s:I, s:I}", "healed_blocks", (json_int_t)result.healed_blocks,
 				  "lost_blocks", (json_int_t)result.lost_blocks));
-	printf("index made anew; %" PRIu64 " blocks healed, %" PRIu64 " lost%s\n",
+	printf("the index is rebuilt; %" PRIu64 " blocks repaired, %" PRIu64 " lost%s\n",
 	       result.healed_blocks, result.lost_blocks,
-	       result.lost_blocks > 0 ? " (the next backup that reads them heals them)" : "");
+	       result.lost_blocks > 0 ? " (the next backup that reads them stores them again)"
+				      : "");
 	return result.lost_blocks > 0;
 }
 
@@ -402,7 +403,8 @@ int vrms_command_rekey(const struct vrms_cli *cli, struct vrms_error *error)
 				 &secret.size, error);
 
 	if (rc == 0 && text == NULL) {
-		rc = vrms_error_set(error, -EINVAL, "which new key? (--new-key-file)");
+		rc = vrms_error_set(error, -EINVAL,
+				    "give the new key with --new-key-file or --new-key-command");
 	}
 	if (rc == 0) {
 		rc = vrms_open_repository(cli, VRMS_LOCK_EXCLUSIVE, "rekey", &open, error);
@@ -423,7 +425,9 @@ int vrms_command_unlock(const struct vrms_cli *cli, struct vrms_error *error)
 	int alive = 0, rc;
 
 	if (cli->repository == NULL) {
-		return vrms_error_set(error, -EINVAL, "which repository? (--repository)");
+		return vrms_error_set(
+		    error, -EINVAL,
+		    "no repository is named: give --repository, or set it in backup.conf");
 	}
 	rc = vrms_cli_refuse_remote(cli, error);
 	if (rc < 0) {
@@ -437,7 +441,8 @@ int vrms_command_unlock(const struct vrms_cli *cli, struct vrms_error *error)
 	vrms_cli_report(cli, json_pack("{s:i, s:i}", "removed_locks", rc, "live_locks", alive));
 	printf("%d locks removed\n", rc);
 	if (alive > 0) {
-		VRMS_CLI_SAY("%d left, of holders that live: %s\n", alive, error->text);
+		VRMS_CLI_SAY("%d locks remain, because their processes still run: %s\n", alive,
+			     error->text);
 	}
 	return alive > 0;
 }

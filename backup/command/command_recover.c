@@ -193,10 +193,9 @@ static int tell_result(const struct vrms_cli *cli, const struct vrms_recover_res
 				       (json_int_t)result->running_ms, "protected_ms",
 				       (json_int_t)result->protected_ms));
 	if (result->failed_count > 0) {
-		return vrms_error_set(error, -EIO,
-				      "%zu of %zu VMs are not recovered; the same command goes on",
-				      result->failed_count,
-				      result->failed_count + result->recovered_count);
+		return vrms_error_set(
+		    error, -EIO, "%zu of %zu VMs are not recovered; repeat the command to continue",
+		    result->failed_count, result->failed_count + result->recovered_count);
 	}
 	if (result->recovered_count == 0) {
 		puts("nothing is left to recover on this host");
@@ -251,7 +250,8 @@ static int recover(const struct vrms_cli *cli, const char *path, struct vrms_err
 	recovery->start_ms += vrms_now_ms() - asked_ms;
 	rc = vrms_recover_run(recovery, &result, error);
 	if (rc < 0) {
-		return vrms_error_set(error, rc, "%.400s; the same command goes on", error->text);
+		return vrms_error_set(error, rc, "%.400s; repeat the command to continue",
+				      error->text);
 	}
 	return tell_result(cli, &result, error);
 }

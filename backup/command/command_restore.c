@@ -252,8 +252,9 @@ static int look_around(struct request *request, struct vrms_error *error)
 	    .sanitizer = {cli->trust, vrms_cli_note},
 	};
 	if (cli->cluster_config && cli->name != NULL) {
-		return vrms_error_set(error, -EINVAL,
-				      "--cluster-config is for the VM itself: not with --name");
+		return vrms_error_set(
+		    error, -EINVAL,
+		    "--cluster-config is for the original VM, so it cannot be used with --name");
 	}
 	if (rc == 0) {
 		rc = probe(request, error);
@@ -344,7 +345,8 @@ int vrms_command_export(const struct vrms_cli *cli, struct vrms_error *error)
 	struct vrms_cli plain = *cli;
 
 	if (cli->output == NULL) {
-		return vrms_error_set(error, -EINVAL, "where to? (--output DIR)");
+		return vrms_error_set(error, -EINVAL,
+				      "give a directory for the images with --output");
 	}
 	plain.format = "qcow2";
 	return cli->chain ? vrms_export_chain(&plain, error) : vrms_command_restore(&plain, error);

@@ -64,8 +64,9 @@ int vrms_command_init(const struct vrms_cli *cli, struct vrms_error *error)
 	int rc;
 
 	if (cli->repository == NULL) {
-		return vrms_error_set(error, -EINVAL,
-				      "which repository? (--repository or VRMS_BACKUP_REPOSITORY)");
+		return vrms_error_set(
+		    error, -EINVAL,
+		    "no repository is named: give --repository, or set it in backup.conf");
 	}
 	rc = read_config(cli, &config, error);
 	if (rc == 0 && cli->encrypt) {
@@ -157,7 +158,7 @@ static int read_inputs(const struct vrms_cli *cli, struct inputs *inputs,
 {
 	/* Of those that are named, each is wanted. */
 	int rc = cli->images.count > 0 && cli->excluded.count > 0
-		     ? vrms_error_set(error, -EINVAL, "--exclude '%s': not with --image",
+		     ? vrms_error_set(error, -EINVAL, "--exclude '%s' cannot be used with --image",
 				      cli->excluded.rows[0])
 		     : 0;
 
@@ -267,11 +268,14 @@ int vrms_command_take(const struct vrms_cli *cli, struct vrms_error *error)
 
 	if (rc == 0 && cli->self_contained && take.mode != VRMS_MODE_AUTO &&
 	    take.mode != VRMS_MODE_FULL) {
-		rc = vrms_error_set(error, -EINVAL,
-				    "--self-contained is a full: not with --mode %s", cli->mode);
+		rc = vrms_error_set(
+		    error, -EINVAL,
+		    "--self-contained makes a full backup, so it cannot be used with --mode %s",
+		    cli->mode);
 	}
 	if (rc == 0 && cli->note != NULL && !vrms_point_is_note(cli->note)) {
-		rc = vrms_error_set(error, -EINVAL, "--note: one line of UTF-8, %d bytes at most",
+		rc = vrms_error_set(error, -EINVAL,
+				    "--note must be one line of UTF-8, %d bytes at most",
 				    VRMS_NOTE_BYTES_MAX);
 	}
 	if (rc == 0) {
@@ -288,6 +292,10 @@ int vrms_command_take(const struct vrms_cli *cli, struct vrms_error *error)
 		rc = take_images(cli, open.repository, &take, inputs.images, &point, error);
 	} else if (rc == 0) {
 		rc = vrms_take_vm(cli, open.repository, &take, &files, &point, error);
+	}
+	if (rc == -EREMOTE) {
+		vrms_error_set(error, rc, "%.400s; \"vrms vm backup\" works from any host",
+			       error->text);
 	}
 	if (rc < 0) {
 		return vrms_error_wrap(error, rc, "backup of '%s'", cli->arguments[0]);

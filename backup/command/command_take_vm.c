@@ -193,9 +193,10 @@ static void note_encrypted(const struct vrms_domain_xml *vm,
 	for (size_t i = 0; i < vm->drive_count; i++) {
 		if (vm->drives[i].is_encrypted &&
 		    !vrms_repository_config(repository)->is_encrypted) {
-			VRMS_CLI_SAY("note: disk '%s' is encrypted in its image, its "
-				     "content is not in this repository (init --encrypt)\n",
-				     vm->drives[i].target);
+			VRMS_CLI_SAY(
+			    "note: disk '%s' is encrypted in its image, but this repository stores "
+			    "its content unencrypted (see init --encrypt)\n",
+			    vm->drives[i].target);
 		}
 	}
 }

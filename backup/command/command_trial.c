@@ -255,7 +255,8 @@ static int record(const struct vrms_cli *cli, const struct vrms_point *point,
 	if (patient.lock_wait_ms < RECORD_WAIT_MS) {
 		patient.lock_wait_ms = RECORD_WAIT_MS;
 	}
-	rc = vrms_open_repository(&patient, VRMS_LOCK_WRITER, "a trial's result", &open, error);
+	rc = vrms_open_repository(&patient, VRMS_LOCK_WRITER, "the result of a test restore", &open,
+				  error);
 	return rc < 0 ? rc : vrms_trial_write(open.repository, point, trial, error);
 }
 
@@ -265,7 +266,7 @@ static int run_trial(struct run *run, struct vrms_error *error)
 	char purpose[80];
 	int rc;
 
-	snprintf(purpose, sizeof(purpose), "a trial of %.50s", run->cli->arguments[0]);
+	snprintf(purpose, sizeof(purpose), "a test restore of %.50s", run->cli->arguments[0]);
 	rc = vrms_open_point(run->cli, purpose, run->cli->arguments[0], &open, &run->point, error);
 	run->repository = open.repository;
 	return rc < 0 ? rc : try_point(run, error);

@@ -26,8 +26,9 @@ static int read_saved(struct vrms_repository *repository, const struct vrms_poin
 	uint8_t *data = NULL;
 
 	if (part == NULL) {
-		return vrms_error_set(error, -ENOENT,
-				      "the point has no cluster configuration: the VM was in none");
+		return vrms_error_set(
+		    error, -ENOENT,
+		    "the point has no cluster configuration, because the VM was in no cluster");
 	}
 	int rc = vrms_restore_read(repository, part, &data, error);
 

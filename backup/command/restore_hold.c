@@ -361,9 +361,6 @@ int vrms_restore_hold_begin(struct vrms_restore_hold *hold, struct vrms_error *e
 	if (rc < 0) {
 		return rc;
 	}
-	if (is_set(&hold->resource)) {
-		printf("Pacemaker leaves resource '%s' alone meanwhile\n", hold->resource.text);
-	}
 	hold->is_in_libvirt = vm->is_defined;
 	rc = write_libvirt(hold, RUNNING, NULL, error);
 	if (rc == 0) {
@@ -419,8 +416,6 @@ int vrms_restore_hold_end(struct vrms_restore_hold *hold, const char *config,
 		printf("resource '%s' was unmanaged before, and stays so (crm_resource "
 		       "--resource %s --meta --delete-parameter is-managed)\n",
 		       hold->resource.text, hold->resource.text);
-	} else if (rc == 0 && was_held) {
-		printf("Pacemaker manages the resource '%s' again\n", hold->resource.text);
 	}
 	return rc;
 }

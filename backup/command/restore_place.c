@@ -384,9 +384,9 @@ int vrms_restore_place_find(const struct vrms_restore_request *request,
 	} else if (vrms_restore_is_in_place(request) && part->source[0] != '\0') {
 		rc = put_back(request, place, error);
 	} else {
-		return vrms_error_set(error, -EINVAL,
-				      "disk '%s': where to? (--disk %s=PATH or --output DIR)",
-				      part->name, part->name);
+		return vrms_error_set(
+		    error, -EINVAL, "disk '%s' needs a target: give --disk %s=PATH or --output DIR",
+		    part->name, part->name);
 	}
 	if (rc < 0) {
 		return rc;

@@ -239,8 +239,12 @@ int vrms_restore_update(const struct vrms_restore *restore, struct vrms_restore_
 				       "'%s' is only partly restored, so restore it again",
 				       place->path);
 	}
-	printf("%s: %s differed\n", place->part->name,
-	       vrms_units_size(place->differences.bytes).text);
+	if (place->differences.bytes == 0 && !place->is_resumed) {
+		printf("%s is unchanged.\n", place->part->name);
+	} else {
+		printf("%s: %s rewritten in %s\n", place->part->name,
+		       vrms_units_size(place->differences.bytes).text, place->path);
+	}
 	return 0;
 }
 

@@ -24,8 +24,8 @@ static void note_loss(void *context, uint64_t offset, uint64_t bytes)
 {
 	struct vrms_restore_job *job = context;
 
-	VRMS_CLI_SAY("lost: %" PRIu64 " bytes at %" PRIu64 " of %s, zeros are there now\n", bytes,
-		     offset, job->disk);
+	VRMS_CLI_SAY("lost: %" PRIu64 " bytes at %" PRIu64 " of %s, which are replaced by zeros\n",
+		     bytes, offset, job->disk);
 	job->lost_bytes += bytes;
 }
 
@@ -87,7 +87,7 @@ static int compare(struct vrms_restore_job *job, struct vrms_restore_place *plac
 	if (rc == 0 || rc == -ECANCELED) {
 		return rc == 0 ? 0 : vrms_error_set(error, rc, "%s", why.text);
 	}
-	printf("%s: is written whole: %s\n", place->part->name, why.text);
+	printf("%s is written whole: %s\n", place->part->name, why.text);
 	return job->request.cli->force || place->is_direct
 		   ? 0
 		   : vrms_space_check(job->request.repository,
@@ -165,8 +165,10 @@ static int replace_disk(struct vrms_restore_job *job, struct vrms_restore_place 
 	}
 	vrms_target_close(&place->target);
 	vrms_cli_report_image(job->request.cli, place->part, place->path);
-	printf("%s: %s to %s\n", place->part->name, vrms_units_size(place->part->bytes).text,
-	       place->path);
+	if (!is_updated(place)) {
+		printf("%s: %s to %s\n", place->part->name,
+		       vrms_units_size(place->part->bytes).text, place->path);
+	}
 	return 0;
 }
 

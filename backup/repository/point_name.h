@@ -14,7 +14,7 @@
 #include "common/error.h"
 
 /* The note of the snapshot in which "vrms vm restore" saves the state that it replaces begins so.
- */
+ * The word has to stay, because release 0.3 would take any other snapshot for the latest point. */
 #define VRMS_POINT_BEFORE_RESTORE "before-revert-"
 
 enum {

@@ -136,8 +136,9 @@ int vrms_sim_command_calibrate(const struct vrms_call *call, struct vrms_error *
 	struct vrms_sim_scenario scenario VRMS_CLEANUP(vrms_sim_scenario_done) = {0};
 
 	if (!arguments->lab && arguments->samples == NULL) {
-		vrms_error_set(error, -EINVAL,
-			       "calibrate needs --lab, or --samples of an earlier one");
+		vrms_error_set(
+		    error, -EINVAL,
+		    "calibrate needs --lab, or --samples with the measurements of an earlier run");
 		return VRMS_SIM_EXIT_USAGE;
 	}
 	if (vrms_sim_arguments_read(arguments, &scenario, error) < 0) {

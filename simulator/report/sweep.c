@@ -86,10 +86,10 @@ static void print_rate(FILE *out, double per_year)
 
 void vrms_sim_sweep_print(FILE *out, const struct vrms_sim_cell *cells, int count)
 {
-	fprintf(out, "%-44s %9s %9s %9s %12s %12s %9s\n", "", "noticed", "", "running", "live lost",
-		"needless", "");
+	fprintf(out, "%-44s %9s %9s %9s %12s %12s %9s\n", "", "noticed", "", "running",
+		"false losses", "false fences", "");
 	fprintf(out, "%-44s %9s %9s %9s %12s %12s %9s\n", "settings", "p50 s", "p99 s", "p50 s",
-		"per node y", "fences p n y", "avail");
+		"/host/year", "/host/year", "available");
 	VRMS_EACH_IN (cell, cells, count) {
 		fprintf(out, "%-44s", cell->label);
 		print_seconds(out, cell->detect_p50_ms, cell->detections);
@@ -101,7 +101,7 @@ void vrms_sim_sweep_print(FILE *out, const struct vrms_sim_cell *cells, int coun
 			cell->unrecovered > 0 ? "  VMS STILL DOWN" : "",
 			cell->broken > 0 ? "  RULE BROKEN" : "");
 	}
-	fprintf(out, "\ndetectors by the book on the first row's network (closed formulas)\n");
+	fprintf(out, "\ntextbook detectors on the first row's network (closed formulas)\n");
 	for (size_t i = 0; i < VRMS_COUNT_OF(rivals); i++) {
 		for (int p = 0; p < VRMS_SIM_RIVAL_POINTS; p++) {
 			struct vrms_sim_detection detection = vrms_sim_sweep_rival(cells, i, p);

@@ -100,7 +100,7 @@ static void put_axes(const struct picture *picture)
 		put_text(out, x, PLOT + BAND + LINE, "middle", text);
 	}
 	put_text(out, (LEFT + RIGHT) / 2.0, PLOT + BAND + 2 * LINE, "middle",
-		 "median time to notice a dead node (logarithmic)");
+		 "median time to notice a dead host (logarithmic)");
 }
 
 static void put_rivals(const struct picture *picture)
@@ -223,8 +223,8 @@ static void put_panel(struct picture *picture, bool of_fences)
 
 	fprintf(picture->out,
 		"<g transform=\"translate(0 %d)\"><text x=\"8\" y=\"-26\" font-weight=\"bold\">%s "
-		"per node and year (logarithmic)</text>\n",
-		44 + (of_fences ? PANEL : 0), of_fences ? "Needless fences" : "Live nodes lost");
+		"per host and year (logarithmic)</text>\n",
+		44 + (of_fences ? PANEL : 0), of_fences ? "Needless fences" : "Live hosts lost");
 	put_axes(picture);
 	if (!of_fences) {
 		put_rivals(picture);

@@ -165,7 +165,7 @@ resources 64
 running
 "$backup" restore vm1 --disk "vda=$work/new.raw" --format raw >/dev/null
 cmp "$work/new.raw" "$work/before.raw"
-refused "not with --name" "$backup" restore vm1 --name vm9 --output "$work/n" --cluster-config
+refused "cannot be used with --name" "$backup" restore vm1 --name vm9 --output "$work/n" --cluster-config
 
 # Whose is the backup of a VM?  libvirt's own test driver has the VMs; we are n1.
 vm() { # NAME RUNSTATE: 1 runs, 5 is off

@@ -51,14 +51,14 @@ refused "no backup and no policy of VM 'vm2'" "$backup" status vm2 --config /dev
 refused "no point 'vm1@7'" "$backup" restore vm1@7 --output "$work/out.d"
 refused "names no point" "$backup" show vm1@x
 refused "no disk 'vdz'" "$backup" restore vm1 --disk "vdz=$work/out.d/x"
-refused "where to" "$backup" restore vm1
+refused "needs a target" "$backup" restore vm1
 refused "no 'domain.xml'" "$backup" boot vm1 --output "$work/out.d" --connect test:///default
 refused "no 'domain.xml'" "$backup" test-restore vm1 --connect test:///default
 refused "knows no VM 'vm9'" "$backup" take vm9 --connect test:///default
 refused "No such file" "$backup" take vm1 --image "vda=$work/none.raw"
 refused "unknown mode" "$backup" take vm1 --mode some --image "vda=$work/vda.raw"
-refused "is a full: not with --mode incremental" "$backup" take vm1 --mode incremental --self-contained --image "vda=$work/vda.raw"
-refused "not with --image" "$backup" take vm1 --image "vda=$work/vda.raw" --exclude vdb
+refused "full backup, so it cannot be used with --mode incremental" "$backup" take vm1 --mode incremental --self-contained --image "vda=$work/vda.raw"
+refused "cannot be used with --image" "$backup" take vm1 --image "vda=$work/vda.raw" --exclude vdb
 refused "disk 'vda' twice" "$backup" take vm1 --image "vda=$work/vda.raw" --image "vda=$work/vda.raw"
 
 # Targets.

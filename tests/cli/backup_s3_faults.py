@@ -297,7 +297,7 @@ class Copies(CopyCase):
         self.copy(0)
         (self.work / "disk").write_bytes(os.urandom(len(disk)))
         output = self.run_backup("restore", "vm", "-r", self.name, "--disk", "vda=disk", "--overwrite")
-        self.assertIn("4.0 MiB differed", output)
+        self.assertIn("4.0 MiB rewritten", output)
         self.assertTrue((self.work / "disk").read_bytes() == disk)
         self.assertLess(self.downloaded(), 1.3 * len(disk))
 

@@ -74,7 +74,7 @@ printf '#!/bin/sh\nexit 1\n' >"$work/failing/nbdkit"
 chmod +x "$work/failing/nbdkit"
 [ -z "$(PATH=$work/failing:$PATH "$backup" serve vm1@1 --socket "$work/nbd")" ] || fail "an address is printed too early"
 
-refused "which disk" "$backup" serve vm1@1 --writable --socket "$work/nbd"
+refused "needs --disk" "$backup" serve vm1@1 --writable --socket "$work/nbd"
 serve --disk vda --writable
 qemu-io -f raw -c "write -P 9 5M 1M" -c "read -P 9 5M 1M" "nbd+unix:///?socket=$work/nbd" | grep -q '^wrote' ||
 	fail "a writable one takes no writes"

@@ -90,7 +90,7 @@ export VRMS_BACKUP_CONFIG=$work/new/backup.conf
 read -ra words <<<"$(sed -n 's/^    vrms-backup list/list/p' sheet)"
 expect 0 web1@1 -- "$backup" "${words[@]}"
 echo changed | dd of=disk bs=64k seek=1 conv=notrunc status=none
-expect 0 "64.0 KiB differed" -- "$backup" restore web1 --repository offsite --disk "vda=$work/disk" --overwrite
+expect 0 "64.0 KiB rewritten" -- "$backup" restore web1 --repository offsite --disk "vda=$work/disk" --overwrite
 cmp disk back
 
 echo "the sheet of many VMs is one page"

@@ -58,7 +58,7 @@ vrms-backup take web >/dev/null
 resource >resource.before
 restore=(vrms-backup restore web@1 --define --overwrite)
 is_finished() {
-	expect 0 "Pacemaker manages the resource 'web' again" -- "$@"
+	expect 0 -- "$@"
 	cmp a.saved images/a.raw
 	cmp b.saved far
 	resource | diff resource.before - || fail "the resource is not as it was"
@@ -185,7 +185,8 @@ elsewhere=(vrms-backup restore web --define --cluster-config --output "$work/new
 killed_at new/web-vdb.raw.vrms-partial "${elsewhere[@]}"
 expect 1 "has broken off" -- vrms-backup take web
 [ -e new/web-vda.raw ] || fail "the first image has no name yet"
-expect 0 "vdb: 0 B differed" "manages the resource 'web' again" -- "${elsewhere[@]}"
+expect 0 "vdb is unchanged" -- "${elsewhere[@]}"
+[[ $(resource) != *is-managed* ]] || fail "the resource stays unmanaged"
 cmp b.saved new/web-vdb.raw
 expect 1 "exists; --overwrite" -- "${elsewhere[@]}"
 
@@ -194,7 +195,7 @@ for format in raw qcow2; do
 	head -c 1M a.saved >half
 	truncate -s 2M half
 	(umask 077 && qemu-img convert -O $format half part.$format.vrms-partial && chmod 600 part.$format.vrms-partial)
-	expect 0 "vda: 1.0 MiB differed" -- vrms-backup restore web --disk vda=part.$format --format $format
+	expect 0 "vda: 1.0 MiB rewritten" -- vrms-backup restore web --disk vda=part.$format --format $format
 	qemu-img compare -q -f raw -F $format a.saved part.$format
 done
 is_written_anew() { # FILE

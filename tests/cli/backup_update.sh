@@ -35,11 +35,11 @@ for format in raw qcow2; do
 	change $format disk.$format
 	chmod 644 disk.$format
 	inode=$(stat -c %i disk.$format)
-	expect 0 "vda: 193.0 KiB differed" -- restore $format
+	expect 0 "vda: 193.0 KiB rewritten" -- restore $format
 	is_restored $format disk.$format
 	[ "$(stat -c '%i %a' disk.$format)" = "$inode 600" ] || fail "the file was replaced, or all can read it"
 	touch -d 2020-02-02 disk.$format
-	expect 0 "vda: 0 B differed" -- restore $format
+	expect 0 "vda is unchanged" -- restore $format
 	[ "$(date -r disk.$format +%F)" != 2020-02-02 ] || fail "the agent would resume memory from before the restore"
 done
 
@@ -119,7 +119,7 @@ is_replaced "qemu-img check"
 echo "damage in the repository matters only where the disk differs, and then nothing is written"
 dd if=/dev/zero of="$(find repository/packs -type f -size +3M)" bs=4k seek=800 count=1 conv=notrunc status=none
 change qcow2 disk.qcow2
-expect 0 "193.0 KiB differed" -- restore qcow2
+expect 0 "193.0 KiB rewritten" -- restore qcow2
 "$backup" take other --image "vda=$work/disk.qcow2" >/dev/null # adds a bitmap
 qemu-io -f qcow2 -c "write -q -P 9 0 4M" disk.qcow2
 touch -d 2020-02-02 disk.qcow2

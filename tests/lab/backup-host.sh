@@ -165,6 +165,9 @@ for name in 'R&D' 'Windows Server 2019' 'Сервер бухгалтерии и 
 	virsh -q destroy "$name"
 	expect 1 "did not appear" -- vrms-backup test-restore "$name" --scratch $work --wait-for up --timeout 1ms
 	expect 0 "vda: copied" -- vrms-backup boot "$name" --output booted
+	if [[ $(virsh version) == *"hypervisor: QEMU "[6-9].* ]]; then
+		grep -q "warning: this QEMU can crash" "$work/output" || fail "boot does not warn"
+	fi
 	virsh -q destroy "$name"
 	holds "$name" vda "booted/$name-vda.qcow2"
 done

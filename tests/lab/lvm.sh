@@ -202,7 +202,7 @@ life() {
 	backup restore --overwrite --disk "vda=$disk" web@1
 	holds "$disk" "1 1M 1M"
 	backup restore --overwrite --disk "vda=$disk" web@2
-	contains "a restore of the same size" "$(backup restore --overwrite --disk "vda=$disk" web@2)" "vda: 0 B differed"
+	contains "a restore of the same size" "$(backup restore --overwrite --disk "vda=$disk" web@2)" "vda is unchanged"
 	holds "$disk" "1 1M 1M" "2 200M 1M"
 	only_a_point_names /dev/san/planted
 	refused "no disk of a VM" backup restore ghost --define
