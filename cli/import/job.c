@@ -56,7 +56,7 @@ void vrms_import_grow_disk(struct vrms_import_job *job)
 	struct vrms_import_disk *disk = &job->vm.disks[0];
 
 	if (bytes >= disk->bytes) {
-		disk->bytes = bytes;
+		disk->bytes = (bytes + 511) / 512 * 512; /* 1.1G is no whole number of sectors. */
 	} else if (bytes > 0) {
 		vrms_import_note_problem(
 		    job, vrms_error_set(job->task->error, -EINVAL,
