@@ -77,7 +77,7 @@ void vrms_json_output_fail(const char *text)
 	json_t *object = json_is_object(printed) ? printed : fresh;
 	struct vrms_error mended;
 
-	if (json_is_string(json_object_get(printed, "error"))) {
+	if (json_is_array(printed) || json_is_string(json_object_get(printed, "error"))) {
 		copy(held, stdout);
 		return;
 	}

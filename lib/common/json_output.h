@@ -17,7 +17,8 @@ void vrms_json_output_hold(void);
 void vrms_json_output_release(void);
 
 /* Prints the object that was collected, or a new one, with this text as its "error" unless it has
- * one.  Any other output goes to standard error. */
+ * one.  An array stays as it is, because scripts need the rows of "vrms-backup list" most when some
+ * points are damaged.  Any other output goes to standard error. */
 void vrms_json_output_fail(const char *text);
 
 /* Returns the real standard output to a signal handler that prints the object itself and exits.

@@ -47,7 +47,8 @@ echo "words" >"$work/notes"
 refused "no backup of VM 'vm2'" "$backup" restore vm2 --output "$work/out.d"
 refused "no backup of VM 'vm2'" "$backup" list vm2
 refused "no backup of VM 'vm2'" "$backup" prune vm2 --keep-last 1
-refused "no backup and no policy of VM 'vm2'" "$backup" status vm2 --config /dev/null --json
+output_of() { "$@" 2>/dev/null; }
+refused "^{.error.: .no backup and no policy of VM 'vm2'" output_of "$backup" status vm2 --config /dev/null --json
 refused "no point 'vm1@7'" "$backup" restore vm1@7 --output "$work/out.d"
 refused "names no point" "$backup" show vm1@x
 refused "no disk 'vdz'" "$backup" restore vm1 --disk "vdz=$work/out.d/x"

@@ -74,6 +74,9 @@ class Failures(unittest.TestCase):
             file.seek(1000)
             file.write(b"damaged")
         self.assertEqual(self.fails(1, "failed", "vrms-backup verify --json")["damaged_blocks"], 1)
+        (self.work / "repository/points/a/0000000002").write_text("damaged")
+        listed = self.call("vrms-backup list --json")
+        self.assertEqual((listed.returncode, json.loads(listed.stdout)[0]["vm"]), (1, "a"))
 
     def test_a_signal_ends_a_command(self) -> None:
         self.call("vrms-backup init")
