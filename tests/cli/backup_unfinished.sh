@@ -151,7 +151,7 @@ noise images/b.raw
 cp images/b.raw b.left
 qemu-img convert -O qcow2 images/b.raw images/moved.qcow2
 domain web "$(file_disk vda images/a.raw)$(file_disk vdb images/moved.qcow2)" >web.xml
-expect 0 "to $work/images/moved.qcow2" -- vrms-backup restore web --define --overwrite
+expect 0 "rewritten in $work/images/moved.qcow2" -- vrms-backup restore web --define --overwrite
 qemu-img compare -q -f raw -F qcow2 b.saved images/moved.qcow2
 cmp b.left images/b.raw
 
@@ -185,7 +185,7 @@ elsewhere=(vrms-backup restore web --define --cluster-config --output "$work/new
 killed_at new/web-vdb.raw.vrms-partial "${elsewhere[@]}"
 expect 1 "has broken off" -- vrms-backup take web
 [ -e new/web-vda.raw ] || fail "the first image has no name yet"
-expect 0 "vdb is unchanged" -- "${elsewhere[@]}"
+expect 0 "vdb: 0 B rewritten" -- "${elsewhere[@]}"
 [[ $(resource) != *is-managed* ]] || fail "the resource stays unmanaged"
 cmp b.saved new/web-vdb.raw
 expect 1 "exists; --overwrite" -- "${elsewhere[@]}"

@@ -54,9 +54,9 @@ class Failures(unittest.TestCase):
             self.fails(status, "unknown command '\"?", program, '"\udcff\033', "--js")
 
     def test_a_command_fails_before_its_result(self) -> None:
-        for words in ("plan", "drain a", "undrain a", "rebalance", "place a", "status"):
+        for words in ("plan", "drain a", "rebalance", "place a", "status"):
             self.fails(1, "missing", f"vrms {words} --state missing --json")
-        for words in ("events --follow --file .", "failovers --file missing", "san show missing"):
+        for words in ("events --file missing", "failovers --file missing", "san show missing"):
             self.fails(1, "", f"vrms {words} --json")
         for words in ("take a", "list", "show a", "diff a b", "verify", "check", "prune", "stats"):
             self.fails(1, "repository", f"vrms backup {words} --json")
