@@ -61,7 +61,7 @@ class Failures(unittest.TestCase):
         for words in ("take a", "list", "show a", "diff a b", "verify", "check", "prune", "stats"):
             self.fails(1, "repository", f"vrms backup {words} --json")
         self.assertIs(self.fails(1, "repository", "vrms-backup repair --json")["holds"], False)
-        self.fails(2, "missing", "vrms-sim run missing --json=-")
+        self.fails(1, "missing", "vrms-sim run missing --json=-")
         self.assertEqual(self.call("vrms-sim run missing --json=file").stdout, "")
 
     def test_a_result_keeps_its_keys(self) -> None:
