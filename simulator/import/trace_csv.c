@@ -8,6 +8,7 @@
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 
 #include "common/format.h"
 #include "simulator/scenario/rows.h"
@@ -276,18 +277,20 @@ static int read_fta(struct reader *reader, struct vrms_csv_table *table, struct 
 	return read_outage(reader, table, column, FTA_START, FTA_STOP, error);
 }
 
-/* Reads "6/21/2005 10:54", of a clock without time zone, whatever the options say about dates. */
+/* Reads "6/21/2005 10:54", of a clock without time zone, as the time since 1900.  An archive counts
+ * from its own beginning, so the range of vrms_sim_date_parse() does not apply to it. */
 static int read_lanl_time(const char *text, int64_t *ret_us, struct vrms_error *error)
 {
-	const struct vrms_sim_input input = {.date_format = "%m/%d/%Y %H:%M", .time_zone = "UTC"};
-	double seconds = 0;
+	struct tm parts = {0};
+	const char *rest = strptime(text, "%m/%d/%Y %H:%M", &parts);
+	int day = parts.tm_mday;
+	int64_t seconds = timegm(&parts) - timegm(&(struct tm){.tm_mday = 1});
 
-	if (vrms_sim_date_parse(&(struct vrms_sim_traces){.input = &input}, text, &seconds, error) <
-	    0) {
+	if (rest == NULL || rest[0] != '\0' || parts.tm_mday != day || seconds < 0) {
 		return vrms_error_set(error, -EINVAL, "\"%s\" is not MONTH/DAY/YEAR HOUR:MINUTE",
 				      text);
 	}
-	*ret_us = llround(seconds * 1e6);
+	*ret_us = seconds * VRMS_SIM_SECOND_US;
 	return 0;
 }
 

@@ -48,6 +48,10 @@ printf '%s\n' 'System,nodes,nodenumz,Prob Started,Prob Fixed' {2\,9\,4,17\,\,}',
 check "one system of LANL is chosen, and its size said" ends 0 'system 2 has 9 nodes' holds lanl.csv --system=2 'failures == 1'
 check "also one without numbers for its nodes" holds lanl.csv --system=17 'failures == 1'
 check "but none that is not there" ends 1 'no record is of system 5' holds lanl.csv --system=5
+for year in 1900 1969 1988 2100; do
+	sed "s/2004/$year/g" lanl.csv >year.csv
+	check "an outage of $year is read" holds year.csv --system=2 'failures == 1'
+done
 sed -i 's|3/1/2004 0|2/30/2004 0|' lanl.csv
 check "a day that the month lacks is refused" ends 1 '2/30/2004 0:00" is not' holds lanl.csv --system=2
 
