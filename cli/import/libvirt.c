@@ -40,7 +40,10 @@ struct move {
 
 static void move_done(struct move *move)
 {
-	virDomainFreep(&move->source);
+	/* libvirt must not be called before a connection has initialized it (virInitialize()). */
+	if (move->source != NULL) {
+		virDomainFree(move->source);
+	}
 	vrms_handover_done(&move->handover);
 	vrms_xml_edit_done(&move->domain.foreign);
 	vrms_xml_edit_done(&move->arriving);

@@ -88,6 +88,7 @@ expect 1 "would be libvirt's alone" -- env VRMS_CIB="$work/bare.xml" "$vrms" vm 
 # ---- a cluster: what is refused changes nothing
 crm_simulate -x left.xml -u n1 -u n2 -S -O cib.xml >/dev/null
 cp cib.xml before.xml
+expect 1 "other URLs have to be downloaded" -- vm import file:///web.ova
 domain "新 vm" >new.xml
 add() { vm add new.xml --config-folder vm "$@"; }
 # A VM that no host reports may still run.
