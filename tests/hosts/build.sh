@@ -10,7 +10,7 @@ set -eu
 [ $# = 3 ] || { echo "usage: build.sh 12|13 TARBALL DIRECTORY" >&2; exit 2; }
 release=$1 tarball=$2 directory=$3
 top=$(cd "$(dirname "$0")/../.." && pwd)
-LAST_RELEASE=5208029
+LAST_RELEASE=$(cat "$top/tests/last-release")
 SYSTEM="systemd-sysv udev dbus libpam-systemd linux-image-amd64 apparmor ifupdown bridge-utils iproute2 iputils-ping
 	openssh-server procps cron logrotate nfs-common open-iscsi multipath-tools jq"
 
@@ -46,7 +46,7 @@ build_packages new "packaging/deb.sh $(basename "$tarball") deb"
 
 if [ ! -d "$directory/old" ]; then
 	empty_sources
-	git -C "$top" archive --output "$directory/old.tar" $LAST_RELEASE
+	git -C "$top" archive --output "$directory/old.tar" "$LAST_RELEASE"
 	tar -xf "$directory/old.tar" -C "$directory/build/src"
 	build_packages old "./autogen.sh; ./configure -q; make -s deb"
 fi
