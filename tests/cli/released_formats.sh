@@ -14,7 +14,7 @@ unset VRMS_BACKUP_KEY_FILE
 
 area() {
 	./vrms san show "$samples/area" | sed '1d; s/heartbeat/beat/' >"$work/slots"
-	sed 1d "$samples/area.txt" | diff - "$work/slots" || fail "$samples: the slots differ"
+	sed '1d; s/heartbeat/beat/' "$samples/area.txt" | diff - "$work/slots" || fail "$samples: the slots differ"
 }
 
 journals() {
@@ -47,7 +47,7 @@ repository() { # NAME OPTION...
 	expect 0 "bk@3" -- ./vrms-backup take bk --image "vdb=$work/disk" "$@"
 }
 
-for samples in "$work/180d742" "$work/5208029"; do
+for samples in "$work/180d742" "$work/5208029" "$work/c25928d1"; do
 	area
 	journals
 	repository plain
