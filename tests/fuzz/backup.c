@@ -102,6 +102,7 @@ FUZZ(s3)
 	if (vrms_s3_state_decode(text, in->size, &state, NULL) == 0) {
 		for (size_t i = 0; i < state.count; i++) {
 			assert(vrms_s3_state_find(&state, state.files[i].path) == &state.files[i]);
+			vrms_s3_state_source(&state.files[i], (char[VRMS_S3_TEXT_BYTES]){0});
 		}
 	}
 }

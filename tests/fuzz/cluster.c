@@ -4,16 +4,23 @@
  */
 #include "tests/fuzz/fuzz.h"
 
+#include "cli/domain/explain.h"
 #include "cli/hosts/ring_conf.h"
 #include "cli/planning/votes.h"
+#include "cluster/balancer.h"
 #include "cluster/roll_record.h"
 #include "pacemaker/cib_allowed.h"
 #include "pacemaker/cib_definition.h"
 #include "pacemaker/cib_hold.h"
+#include "pacemaker/cib_migration.h"
 #include "pacemaker/cib_ops.h"
 #include "pacemaker/cib_site.h"
 #include "pacemaker/cib_start_order.h"
+#include "pacemaker/cib_vm_settings.h"
 #include "placement/io/cib_moves.h"
+#include "placement/io/cib_settings.h"
+#include "placement/io/cib_unfit.h"
+#include "placement/io/cib_write.h"
 #include "placement/io/import.h"
 #include "quorum/fencing/cib_fencing.h"
 #include "quorum/fencing/host_policy.h"
@@ -77,32 +84,72 @@ FUZZ(cib)
 	json_decref(vrms_roll_status(cib));
 }
 
-static void import(const char *text)
+static void read_vm_records(const struct vrms_cib *cib, int vm, int node)
+{
+	vrms_cib_vm_setting(cib, vm, "vrms-backup");
+	vrms_cib_refresh_obstacle(cib, vm, node);
+	VRMS_EACH_AWAITED (first, cib, vm) {
+		assert(first < vrms_cib_resource_count(cib));
+	}
+	vrms_explain_no_failover(cib, vm);
+	json_decref(vrms_explain_failing_migration(cib, vm));
+	json_decref(vrms_explain_not_running(cib, vm));
+	json_decref(vrms_explain_not_on(cib, vm, node));
+	json_decref(vrms_explain_preference(cib, vm, node));
+}
+
+/* Our own records in a CIB, and the reasons that it gives for a VM's state. */
+FUZZ(cib_records)
+{
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+	struct vrms_cib_edit edit VRMS_CLEANUP(vrms_cib_edit_done) = {0};
+
+	if (!fuzz_ok(vrms_cib_read((const char *)in->data, in->size, "cib", &cib, &fuzz_error)) ||
+	    vrms_cib_node_count(cib) == 0) {
+		return;
+	}
+	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
+		if (vrms_cib_resource(cib, i)->kind == VRMS_CIB_PRIMITIVE) {
+			read_vm_records(cib, i, (int)in->size % vrms_cib_node_count(cib));
+		}
+	}
+	assert(vrms_balancer_settings(cib, 1800000000).rest_s <= VRMS_BALANCE_REST_MAX_S);
+	json_decref(vrms_cib_unfit_read(cib));
+	if (fuzz_ok(vrms_cib_edit_open(&edit, in->text, &fuzz_error))) {
+		vrms_cib_clear_strategy(&edit);
+		vrms_cib_write_strategy(&edit);
+		vrms_cib_write_stickiness(&edit);
+	}
+}
+
+static void import(const char *text, const struct vrms_cib *cib)
 {
 	struct vrms_model *model VRMS_CLEANUP(vrms_model_freep) = NULL;
 	struct vrms_import_notes notes;
 
-	fuzz_ok(vrms_import_text(text, "state", &notes, &model, &fuzz_error));
+	if (fuzz_ok(vrms_import_text(text, "state", &notes, &model, &fuzz_error)) && cib != NULL) {
+		vrms_cib_scores_fit(cib, model);
+	}
 }
 
 FUZZ(planner_cib)
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 
-	import(in->text);
 	if (fuzz_ok(vrms_cib_read_lean(in->text, "CIB", &cib, &fuzz_error))) {
 		(void)vrms_cib_facts_read(cib);
 	}
+	import(in->text, cib);
 }
 
 FUZZ(planner_json)
 {
-	import(in->text);
+	import(in->text, NULL);
 }
 
 FUZZ(planner_ganeti)
 {
-	import(in->text);
+	import(in->text, NULL);
 }
 
 static size_t count_nodes(const char *text)

@@ -7,7 +7,8 @@
 
 #include "cli/doctor/facts.h"
 
-/* The public function would ask the hosts and the scheduler. */
+/* The public functions would write files, or ask the hosts and the scheduler. */
+#include "cli/doctor/facts_folder.c"
 #include "cli/setup/plan_undo.c"
 
 static void undo_and_leave(const char *cib)
@@ -40,6 +41,8 @@ FUZZ(facts)
 	}
 	if (fuzz_ok(vrms_facts_load(&facts, getenv("FUZZ_SCRATCH"), &fuzz_error))) {
 		json_decref(vrms_doctor_evaluate(&facts));
+		free(facts.cib != NULL ? without_secrets(facts.cib) : NULL);
+		free(corosync_conf_of(json_object_get(facts.cluster, "ring")));
 		undo_and_leave(cib);
 	}
 }

@@ -7,7 +7,8 @@ LONG_TESTS += tests/fuzz/run.sh
 EXTRA_DIST += tests/fuzz/run.sh tests/fuzz/seeds.sh tests/fuzz/targets.mk tests/fuzz/fuzz.h tests/fuzz/fuzz.c \
 	tests/fuzz/agents.c tests/fuzz/backup.c tests/fuzz/cli.c tests/fuzz/cluster.c tests/fuzz/common.c \
 	tests/fuzz/quorum.c tests/fuzz/repository.c tests/fuzz/simulator.c tests/fuzz/storage.c \
-	tests/fuzz/arguments.c tests/fuzz/facts.c tests/fuzz/host_files.c tests/fuzz/lines.c tests/fuzz/tool_output.c
+	tests/fuzz/arguments.c tests/fuzz/facts.c tests/fuzz/host_files.c tests/fuzz/lines.c tests/fuzz/tool_output.c \
+	tests/fuzz/definitions.c tests/fuzz/records.c tests/fuzz/typed.c
 
 .PHONY: fuzz clean-fuzz distclean-fuzz
 fuzz: all

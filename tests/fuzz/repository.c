@@ -148,6 +148,11 @@ FUZZ(index)
 
 			if (vrms_segment_read(segment, i, 1, &entry) == 0) {
 				(void)!vrms_segment_find(segment, &entry.name, &first);
+				(void)!vrms_segment_match(segment, &entry.name,
+							  (struct vrms_index_entry[2]){0}, 2,
+							  &first);
+				(void)!vrms_segment_pack(segment, entry.pack,
+							 &(struct vrms_index_pack){0});
 			}
 		}
 	}
@@ -211,6 +216,17 @@ static void read_blocks(const struct vrms_pack_reader *reader,
 	vrms_pack_window_free(window);
 }
 
+/* The table alone, as a look-up in a distant store reads it. */
+static void read_table(const struct vrms_store *store, const struct vrms_id *id)
+{
+	struct vrms_pack_reader *reader VRMS_CLEANUP(vrms_pack_reader_closep) = NULL;
+	struct vrms_pack_entry *entries VRMS_CLEANUP(vrms_freep) = NULL;
+
+	if (vrms_pack_reader_open_table(store, id, &reader, NULL) == 0) {
+		(void)!vrms_pack_reader_stored_table(reader, &entries, &(size_t){0});
+	}
+}
+
 /* A pack: its table, or its records when the table is damaged, and each block. */
 FUZZ(pack)
 {
@@ -223,6 +239,7 @@ FUZZ(pack)
 
 	one_file_init(&file, in->data, in->size, ENDS);
 	mend_pack(&file);
+	read_table(&file.port, &id);
 	if (vrms_pack_reader_open(&file.port, &id, NULL, &reader, &error) == 0 &&
 	    vrms_pack_reader_table(reader, &entries, &count, &error) == 0) {
 		read_blocks(reader, entries, count);

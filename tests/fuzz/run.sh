@@ -24,7 +24,7 @@ fuzzer() { # TARGET ARGUMENT...
 		awk '{ print } END { for (i = 0; i <= NR / 20; i++) print "0 -1 65536 2147483647 -2147483648 4294967296",
 			"9223372036854775807 -9223372036854775808 18446744073709551615 9999999999999999 1e308 nan" }' >"$FUZZ_WORDS"
 	LLVM_PROFILE_FILE=$FUZZ_SCRATCH/profile UBSAN_OPTIONS=print_stacktrace=1 $work/fuzzer -timeout=120 -rss_limit_mb=1024 \
-		-max_len=65536 -len_control=5 -artifact_prefix="tests/fuzz/found/$1-" "${@:2}"
+		-max_len=65536 -len_control=5 -print_funcs=0 -artifact_prefix="tests/fuzz/found/$1-" "${@:2}"
 }
 
 run_short() { # TARGET

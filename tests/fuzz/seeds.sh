@@ -16,7 +16,7 @@ healthy=$src/tests/cli/doctor/healthy examples=$src/doc/examples
 
 # ---- files that the tests and the manual have
 
-for target in cib planner_cib sim_cib; do cp "$healthy/cib.xml" "$src/tests/unit/pacemaker/everything.xml" "$seeds/$target"; done
+for target in cib cib_records planner_cib sim_cib; do cp "$healthy/cib.xml" "$src/tests/unit/pacemaker/everything.xml" "$seeds/$target"; done
 for target in ring_conf corosync_conf; do
 	cp "$healthy/corosync.conf" "$seeds/$target"
 	sed 's/name: \(.\)/&\n\t\tnodeid: 1\n\t\tquorum_votes: 2/; s/#quorum/expected_votes: 6\n\ttwo_node: 0/
@@ -30,6 +30,9 @@ for edit in '' 's|<!--b-->|<nvpair id="t" name="vrms-fence-tested" value="170000
 <cluster_property_set id="vrms-setup-record">\n<nvpair id="w" name="vrms-was-timeout.stop" value="100s 20s"/>|'; do
 	sed -s "$edit"'; $a\\f' "$healthy"/{cib.xml,cluster.json,a.json,b.json,corosync.conf} | seed facts
 done
+sed -s 's/#quorum/device {\nmodel: net\nvotes: 1\nnet {\nhost: a\nalgorithm: lms\n}\nheuristics {\nmode: sync\n}\n}/
+	s/"digest": 1/&, "cpus": 2, "memory_mib": 64, "drift": [{"part": "memory", "level": "warning", "text": "a", "takes": true}]/
+	s/"dead_paths"/"qdevice_votes": 0, "sbd_watchdog_ms": 5000, &/; $a\\f' "$healthy"/{cib.xml,cluster.json,a.json,b.json,corosync.conf} | seed facts
 for target in journal sim_journal lines; do split -l 25 "$examples/sim/recorded.jsonl" "$seeds/$target/"; done
 for target in ini backup_conf; do sed '/^# /d; s/^#//' "$src/backup/backup.conf.example" | seed $target; done
 cp "$examples/state.json" "$seeds/planner_json"
@@ -73,7 +76,7 @@ truncate -s '<2K' "$seeds"/image/*
 cp "$seeds"/image/* "$seeds/image_header"
 
 python3 - "$seeds" <<'END'
-import io, os, struct, sys, tarfile
+import base64, io, os, struct, sys, tarfile, zlib
 os.chdir(sys.argv[1])
 def seed(path, data):
     with open(path, 'wb') as file:
@@ -93,6 +96,8 @@ seed('uefi/gpt', sectors(b'', struct.pack('<72sQII', b'EFI PART', 2, 4, 128), st
 seed('uefi/variables', sectors(struct.pack(
     '<32xQ32s16sI8xHB33xII16s24s', 512, b'_FVH', bytes.fromhex('782cf3aa7b949a43a1802e144ec37792'), 440, 0x55aa, 0x3f, 20, 4,
     bytes.fromhex('61dfe48bca93d211aa0d00e098032b8c'), 'BootOrder'.encode('utf-16le'))))
+seed('records/firmware', b'{"format":1,"uuid":"77000000-0000-4000-9000-0000000000a1","epoch":2,"time_us":5,'
+     b'"parts":{"tpm":{"bytes":9,"data":"%s"}}}' % base64.b64encode(zlib.compress(bytes(9))))
 def reply(procedure, serial, payload):
     size = 28 + len(payload)
     return struct.pack('>H7I', size, size, 0x20008086, 1, procedure, 1, serial, 0) + payload
@@ -119,7 +124,7 @@ END
 
 # ---- texts
 
-seed units -17 '90 s' 250us PT1M30S P1DT2H 64KiB 1TB yes 0aF1
+seed units -17 '90 s' 250us PT1M30S P1DT2H 64KiB 1TB 1.5G 4Gi +10G yes 0aF1
 seed text '\xef\xbb\xbfa\r\n\xc2\xa0\xe4\xb8\xad\x1b[0m' '\xff\xfea\0\n\0\x3d\xd8\0\xde' '\0\0\xfe\xff\0\0\0a'
 seed ini '[vm "a \\"b" c\\ d]\nname = '"'x # y'"' # z\n; w\n'
 seed command_line '--config=a\n--force-stop\n--on-io-error\nresume\n--ready-timeout=5s\nhost\nvm' '--migr' '--\n-h'
@@ -138,6 +143,7 @@ seed lvm '{"devices":["/dev/mapper/a"]}\f'{'1:LVM-a:sda,sdb:vg-vm--a\n','!  WARN
 	'{"devices":["/dev/mapper/a"]}\f{"report":[{"lv":[{"lv_path":"/dev/vg/vm-a","lv_size":"4194304","lv_tags":"a,vrms_ready"}]}]}'
 seed vrmsd_conf 'tuning = always\ntoken_floor = 500ms\nbeat_device = "/dev/a" # b\njournal_keep = 3\nguest_interfaces = br0\n' \
 	'remote_name = r1\ncluster_name = c\nguest_addresses = 192.0.2.1\n'
+cp "$seeds"/vrmsd_conf/* "$seeds/sim_vrmsd"
 seed vrmsd_peers '{"ask":"host","id":7,"to":0,"root":true,"timeout_ms":500}\n{"a":[1]}' '{"id":1,"to":1}\n{"'{'answer":{}','error":"a"'}'}'
 seed vrmsd_clients '{"command":"'{status,settings,lock,checkup}'","uid":0}' '{"command":"tune","on":false,"observe":true}' \
 	'{"command":"announce","for_ms":5,"what":"a"}' '{"command":"vm-failed","host":"a","resource":"b","run":"c","uid":0}' \
@@ -145,11 +151,12 @@ seed vrmsd_clients '{"command":"'{status,settings,lock,checkup}'","uid":0}' '{"c
 	'{"ticket":1,"wants":true,"shot":false,"hold_ms":5,"boot":1}'
 seed relay '{"to":"","command":"gather","arguments":{"a":1}}' '{"error":"a"}' \
 	'{"view":{"vms":[{"id":"a","provider":"vrms","type":"VirtualMachine","run":"1","config":"/a","call":5,"meant":true}]}}'
-seed votes 'Expected votes: 2\nTotal votes: 2\nQuorum: 2\nFlags: Quorate AutoTieBreaker\n a = 2 1\n  1  1 a\n  2  1 b\n'
+seed votes 'Expected votes: 2\nTotal votes: 2\nQuorum: 2\nFlags: Quorate AutoTieBreaker\n a = 2 1\n  1  1 a\n  2  1 b\n' \
+	'Total votes: 3\nQuorum: 2 Activity blocked\n 1 1 A,V,NMW a\n 0 0 Qdevice (votes 1)\n'
 seed planner_ganeti 'g|u|preferred||\n\nn1|1000|100|400|10|10|4|N|u|1|rack:a\nn2|1000|100|900|10|10|4|M|u|1|rack:b\n
 a|300|0|2|running|Y|n1||ext|web:1|1\nb|100|0|1|ADMIN_down|Y|n2|n1|drbd|web:1|1\n\nhtools:iextags:web\nhtools:nlocation:rack\n'
 seed sim_trace 'time_s,node,event\n5,a,down\n9.5,a,up\n' 'node;down_s;up_s\n"a";1,5;20\n' 'vm,t0,t300\na,100,0\nb,0,50\n' \
-	'System,nodes,nodenumz,Prob Started,Prob Fixed\n2,9,4,3-1-2004 0:00,3-1-2004 1:00\n' \
+	'System,nodes,nodenumz,Prob Started,Prob Fixed\n2,9,4,3/1/2004 0:00,3/1/2004 1:00\n' \
 	'vm,vcpu,cpu_capacity_mhz,mem_kb\n7,1,2600,1048576\n' 'end_s,vm,duration_s,cpu_mhz\n300,7,300,1300\n' \
 	'1\t0\t7\t1\ta\t0\t10\t20\n'
 seed sim_proxmox '{"a":{"power":"off","maxcpu":8,"maxmem":16e9},"b":{"power":"on","network":"on"}}\f
@@ -164,9 +171,12 @@ seed journal "$(printf '{"v":1,"mono_ms":9000,"wall":"2026-11-23T05:59:03.286Z",
 	'"ring","representative":1,"ring":9,"members":[1,2]' '"member","name":"n3","reason":"MEMBER_LOST"' \
 	'"displaced","name":"n3","resource":"a"' '"fence","target":"n3","state":"fenced","text":"off by n1"' \
 	'"vm","vm":"a","resource":"a","state":'{'"VM_RUNNING"','"managed"','"failed"'} '"cib","started":"a","on":"n2"' \
+	'"vm","vm":"a","resource":"a","state":"VM_RUNNING","text":"'{'its guest agent has connected','it has passed its test of readiness'}'"' \
 	'"remote","name":"r1","reason":"REMOTE_ASKED","was":"REMOTE_WATCHED","dc":true,"unchanged_ms":600')"
 status='"cluster":"c","problems":[{"id":"vm.down","level":"error","what":"down","names":["web"]}],
 "hosts":[{"name":"n3","state":"offline"}],"vms":[{"resource":"web","state":"running"}],
+"boots":{"n1":[{"at_ms":99000000,"event":"boot","resource":"db"},{"at_ms":100000000,"event":"unasked","resource":"db"},
+{"at_ms":100000500,"event":"boot","resource":"db"},{"at_ms":100000900,"event":"boot","resource":"web"}]},
 "failures":[{"vm":"web","host":"n1","down_ms":900,"at_ms":100000000,"to":"n1"}],
 "failovers":[{"host":"n3","ring":[1,8],"at_ms":100000000,"fenced":true,"vms":[{"name":"web","resource":"web","to":"n1"}]}]'
 seed notify '{"targets":{"a":{"kind":"mail","added_s":90000}},"ledger":{"losses":{"n2 1.4":{"seen_s":90000,"told":"begun"}}},
@@ -180,6 +190,7 @@ seed host_files "1 (a) b) S $(echo {4..23})" 'qemu\0-name\0guest=a,,b,c\0' '0::/
 	'<primitive><meta_attributes><nvpair name="vrms-overlays" value="vda=/a%20b vdb=/c"/></meta_attributes></primitive>'
 seed tool_output 'Controller is: a S_IDLE' 'name="a" host="b" value="1"' '!does not exist' 'Total votes: 3\nQuorum: 2\n 1 1 a\n 0 1 Q\n' \
 	'stats.knet.node2.link0.connected (u8) = 0\nstats.knet.node2.link0.latency_ave (u32) = 9\nruntime.members.2.status (str) = joined\n' \
+	'nodelist.node.0.nodeid (u32) = 2\nnodelist.node.0.ring0_addr (str) = a\n' \
 	'Timeout (watchdog) : 5\nTimeout (msgwait) : 10\n' 'Id=a\nLoadState=loaded\n\n' 'a,0xa1\non:a\n127.0.0.1 a # b\n' \
 	"\$nrconf{restart} = 'a';\ncorosync '3.1.7'" '<r><list><item>f:0</item><fence_event target="a" origin="b" action="off"
 client="pacemaker-controld.1" completed="2026-12-03 03:16:56.1 +01:00" status="'{success,pending,failed}'"/></list></r>' \
@@ -190,6 +201,18 @@ seed arguments b %h-ring a,b vda=vg:40G /a,b.raw,size=1G,format=qcow2 migratepor
 seed lines '0 /\n' '{"at_s":5,"us":300000}\n' 'a = 1 # b\nkey: c\npassword=d\n' '1:LVM-a:v--g-l\n0:mpath-b:c\non:c\n' 'node1,node2|node3' \
 	'Jan 02 03:04:05.678 '{'A new membership (1.2a) left: 1 3',"Operation 'off' targeting node1 by a: OK",'Initiating start operation a_start_0 on b'} \
 	'2026-01-02 03:04:05.678 '{'node1 off, asked by node2: done (5 ms)','node1 on: done','chaos begins a round','chaos has cut the ring'}
+seed typed network=a,vlan=7 bridge=br0 dhcp,dns=::1 2001:db8::2/64,192.0.2.2/24,gateway={192.0.2.1,2001:db8::1} \
+	'# a\nssh-ed25519 AAAAC3 b\n' 'a\nERROR: sesame\n' 'iscsi://a%b@c https://d@e/f password=sesame'
+seed records '\n1797678000000 boot web\n' '999999999999 1 key' 'point=web%401 pid=5 changed=vda,firmware' '{"error":"a"}' \
+	'{"self":true,"answer":{"failure":"a","refused":"b","errno":5,"text":"c"}}' 'a\n  v: runs on b\n  v failed on a, the last of 3\n' \
+	'{"wanted":"pc-q35-rhel8.3.0","machines":[["pc-q35-4.2","pc-q35-7.2"],["pc-q35-4.2"]]}'
+answer='<xpath-query><cib epoch="1" have-quorum="1"/><status/>
+<nvpair id="a" name="standby" value="on"/>\n<rsc_location id="vrms-move-v"/>\n<date_expression operation="lt" end="2026-01-01"/>
+<node_state id="1" uname="a" in_ccm="true" crmd="online" join="member" expected="member"/>
+<nvpair id="h" name="#health-a" value="red"/>\n<nvpair id="f" name="fail-count-w" value="1"/>
+<node_state id="2" uname="b" in_ccm="true" crmd="online" join="member" expected="member"/>\n</xpath-query>'
+seed records "$answer\f"{"$answer","${answer//true/false}"}
+seed sim_scenario '[cluster]\nnodes = 2\n[vm]\ncount = 2\n[rule a]\nvms = vm1\nkind = '{{location,list}'\nnodes = node1:5','colocation\nothers = vm2:-INFINITY'}'\n'
 seed manifest 'SHA256(a.ovf)= 0aF1\r\nSHA1 (./a (1).vmdk) = 00\n'
 seed calendar 'Mon..Fri 02:00' '*-*-01 03:30' '*:0/15' quarterly 'Sat,Sun 2027..2030/2-02-29 1,2:3..9:10'
 seed backup_conf '[default]\naws_access_key_id = a\naws_secret_access_key = b\n'
@@ -207,13 +230,17 @@ seed saved_resource '<vrms-cluster-config resource="a"><resources><template id="
 <constraints><rsc_location id="d" rsc="a" node="n" score="1"/><rsc_order id="e"><resource_set id="f"><resource_ref id="a"/>
 </resource_set></rsc_order></constraints></vrms-cluster-config>\f<cib><configuration><resources>'{,'<group id="g"/>',"$vm/>"}'</resources>
 <constraints><rsc_location id="d" rsc="a" node="m" score="2"/></constraints></configuration></cib>'
-for target in cib planner_cib sim_cib; do
+for target in cib cib_records planner_cib sim_cib; do
 	seed $target <<'END'
 <cib have-quorum="1" dc-uuid="1"><configuration><crm_config><cluster_property_set id="p">
 <nvpair id="p1" name="node-health-strategy" value="progressive"/>
 <nvpair id="p2" name="stonith-watchdog-timeout" value="10s"/>
 <nvpair id="p3" name="vrms-roll-id" value="1"/><nvpair id="p4" name="vrms-roll-state" value="running"/>
 <nvpair id="p5" name="vrms-roll-hosts" value="a b"/><nvpair id="p6" name="vrms-roll-done" value="1"/>
+<nvpair id="p7" name="vrms-balance" value="act"/><nvpair id="p8" name="vrms-balance-failed-at" value="1799999000"/>
+<nvpair id="p9" name="vrms-former-strategy" value="minimal"/><nvpair id="pa" name="placement-strategy" value="utilization"/>
+</cluster_property_set><cluster_property_set id="vrms-plan-unfit">
+<nvpair id="q" name="vrms-unfit-a" value="v w"/>
 </cluster_property_set></crm_config><nodes>
 <node id="1" uname="a"><instance_attributes id="n"><nvpair id="n1" name="#health-x" value="yellow"/></instance_attributes></node>
 <node id="2" uname="b"><instance_attributes id="m"><nvpair id="m1" name="rack" value="1.2"/></instance_attributes></node>
@@ -240,15 +267,21 @@ for target in cib planner_cib sim_cib; do
 <resource_ref id="v"/>
 <resource_ref id="w"/>
 </resource_set></rsc_colocation>
+<rsc_order id="vrms-after-w-v" first="v" then="w" kind="Optional"/>
+<rsc_location id="vrms-plan-a-3" node="a" score="3"><resource_set id="k"><resource_ref id="w"/></resource_set></rsc_location>
 <rsc_order id="o"><resource_set id="o1"><resource_ref id="v"/></resource_set>
 <resource_set id="o2"><resource_ref id="w"/></resource_set></rsc_order>
 </constraints><fencing-topology>
 <fencing-level id="t" index="1" target-pattern="[ab]" devices="f,g"/>
 <fencing-level id="u" index="2" target-attribute="rack" target-value="1.2" devices="g"/>
-</fencing-topology></configuration></cib>
+</fencing-topology></configuration><status>
+<node_state id="2" uname="b" in_ccm="true" crmd="online" join="member" expected="member"/>
+<lrm_resources id="vrms-migration-v" source="a" target="b"/>
+<lrm_resources id="vrms-failed-migration-w" source="b" target="a" attempts="2" time="4000000000" reason="c" lost-host="a"/>
+</status></cib>
 END
 done
-for target in domain inventory saved_definition; do
+for target in definition domain inventory saved_definition; do
 	seed $target <<'END'
 <domain type='kvm'><name>a</name><memory unit='G'>1</memory><vcpu>2</vcpu><cputune/>
 <os><type>hvm</type><loader type='pflash'>/usr/share/a</loader><nvram template='/usr/share/b'>/a</nvram></os><devices>
@@ -268,6 +301,26 @@ END
 <tpm><backend type='emulator'/></tpm><filesystem><source dir='/srv/d'/></filesystem></devices></domain>
 END
 done
+domain='<domain type="kvm"><name>a</name><uuid>77000000-0000-4000-9000-0000000000a1</uuid><metadata>
+<d:drift xmlns:d="urn:vrms:drift">a1c9e02f4 s1c9e02f4 t77b01a3e o1c9e02f4 </d:drift>
+<m:move xmlns:m="urn:vrms:move-disk" disk="vda" from="/a" to="/b" phase="pull" cache="none"/>
+</metadata><memory unit="MiB">64</memory><vcpu current="2">4</vcpu>
+<memoryBacking><hugepages><page size="2048" nodeset="0-2,^1"/></hugepages></memoryBacking>
+<numatune><memory nodeset="0"/></numatune>
+<cpu><topology sockets="2" cores="2" threads="1"/><numa><cell id="0" memory="65536"/></numa></cpu>
+<os><type machine="q35">hvm</type><nvram>/var/lib/libvirt/qemu/nvram/a</nvram></os><devices>
+<disk type="file"><driver type="qcow2"/><source file="/b"/><target dev="vda" bus="virtio"/>
+<backingStore type="file"><format type="raw"/><source file="/a"><privateData><nodename name="n"/></privateData></source></backingStore>
+<mirror type="file" job="copy"><format type="raw"/><source file="/c"/></mirror>
+</disk><controller type="pci" index="1" model="pcie-root-port"/>
+<interface type="bridge"><mac address="52:54:00:00:00:01"/><source bridge="a"/><address type="pci" bus="0x01" slot="0"/></interface>
+<memory model="dimm"><target><size>4096</size><node>0</node></target></memory>
+<tpm><backend type="emulator"/></tpm>
+</devices><commandline><arg value="-VRMS has not finished the restore of this VM: point=a%401"/></commandline></domain>'
+seed drift "$domain\f"{"$domain","${domain/\/b\"\//\/d\"\/}\f${domain/64/32}","$(cat "$seeds/inventory/1")"}
+seed definition "$domain\f"'40\nHugepagesize: 2048 kB\na /b hugetlbfs rw,pagesize=2M 0 0\n'
+seed domain_status '<domstatus state="running" pid="self"><blockjobs><blockjob state="running" jobflags="0x4" type="'{pull,commit,copy}'">
+<disk dst="vda"/><base node="n"/></blockjob></blockjobs>'"$domain</domstatus>" '<jobs><job type="pull" disk="/a" bandwidth="5"/></jobs>'
 seed s3 <<'END'
 <ListVersionsResult><EncodingType>url</EncodingType><IsTruncated>true</IsTruncated><NextKeyMarker>b</NextKeyMarker>
 <NextVersionIdMarker>2</NextVersionIdMarker><Version><Key>a%2F+</Key><VersionId>1</VersionId><Size>7</Size>
@@ -278,6 +331,8 @@ END
 seed s3 '<R><Mode>COMPLIANCE</Mode><RetainUntilDate>2026-12-20T05:00:00Z</RetainUntilDate></R>' \
 	'<Error><Code>SlowDown</Code><Message>Please wait.</Message></Error>'
 printf '%064d\n{"format":"vrms-backup-state","version":1,"files":[%s]}' 0 \
+	"$(printf '{"path":"pieces/a/0001","version_id":"1","bytes":7,"md5":"%032d","head":"%0128d"}' 0 0)" | seed s3
+printf '%064d\n{"format":"vrms-backup-state","version":2,"pages":[{"first":"a","bytes":7,"sha256":"%064d"}],"list":%s}' 0 0 \
 	"$(printf '{"path":"a","version_id":"1","bytes":7,"md5":"%032d","head":"%0128d"}' 0 0)" | seed s3
 
 # ---- inputs that the parsers once failed on

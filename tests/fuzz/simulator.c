@@ -4,6 +4,8 @@
  */
 #include "tests/fuzz/fuzz.h"
 
+#include <ctype.h>
+
 #include "simulator/calibrate/calibrate.h"
 #include "simulator/import/cluster_import.h"
 #include "simulator/import/trace.h"
@@ -21,11 +23,13 @@ static void read_input(const char *path, bool skips_bad)
 }
 
 /* The simulator tells the kinds of files by their content.  A scenario can name other files, and
- * without a slash it cannot name one outside the target's directory. */
+ * without a slash it cannot name one outside the target's directory.  The slashes of a date stay.
+ */
 static void read_file(struct fuzz_input *in)
 {
-	for (char *slash = in->text; (slash = memchr(slash, '/', in->text + in->size - slash));) {
-		*slash = '-';
+	for (char *slash = in->text; (slash = memchr(slash, '/', in->text + in->size - slash));
+	     slash++) {
+		*slash = slash > in->text && isdigit((uint8_t)slash[-1]) ? '/' : '-';
 	}
 	read_input(fuzz_file("input", in->text, in->size), in->size % 2);
 }
@@ -107,6 +111,11 @@ FUZZ(sim_cib)
 FUZZ(corosync_conf)
 {
 	import(vrms_sim_corosync_import, in);
+}
+
+FUZZ(sim_vrmsd)
+{
+	import(vrms_sim_vrmsd_import, in);
 }
 
 /* The samples of a calibration, the lab's log, and the argument of --assert. */

@@ -15,6 +15,10 @@ parsers.drbd              = agents/drbd/drbd_events2 agents/drbd/drbd_json agent
 	agents/drbd/drbd_version agents/drbd/drbd_judge
 parsers.health            = agents/health/node_health_core agents/health/node_health_record
 parsers.inventory         = lib/hypervisor/inventory* lib/hypervisor/domain_xml lib/hypervisor/domain_drive
+parsers.drift             = lib/hypervisor/drift
+parsers.definition        = lib/hypervisor/move_record lib/hypervisor/restore_record cluster/vm_fit_pages \
+	$(addprefix cli/domain/,hardware pci xml_edit)
+parsers.domain_status     = lib/hypervisor/block_jobs lib/hypervisor/firmware_files
 parsers.image_header      = lib/hypervisor/image_header
 parsers.definition_record = lib/hypervisor/definition_record lib/hypervisor/definition_rule
 parsers.libvirt           = lib/hypervisor/libvirt_rpc
@@ -30,7 +34,9 @@ parsers.relay             = quorum/api/relay quorum/watch/remote_views
 parsers.cib               = $(addprefix lib/pacemaker/cib,_allowed _dates _health _hold _nodes _ops _pairs _resources _rules _runs \
 	_start_order) lib/pacemaker/cib $(addprefix quorum/fencing/,cib_fencing host_policy remote_facts topology) \
 	quorum/watch/cib_vms quorum/watch/vm_fail_count
-parsers.planner_cib       = $(addprefix lib/placement/io/,import_cib cib_colocations cib_dependencies cib_locations cib_unfit)
+parsers.cib_records       = $(addprefix lib/pacemaker/cib_,migration start_order vm_settings) cli/domain/explain cluster/balancer \
+	lib/placement/io/cib_settings lib/placement/io/cib_unfit
+parsers.planner_cib       = $(addprefix lib/placement/io/,import_cib cib_colocations cib_dependencies cib_lists cib_locations cib_unfit)
 parsers.planner_json      = lib/placement/io/import_json lib/placement/io/draft
 parsers.planner_ganeti    = lib/placement/io/*ganeti*
 parsers.ring_conf         = cli/hosts/ring_conf
@@ -42,6 +48,7 @@ parsers.sim_journal       = simulator/import/journal_read
 parsers.sim_proxmox       = simulator/import/proxmox*
 parsers.sim_cib           = simulator/import/cib_*
 parsers.corosync_conf     = quorum/corosync/corosync_file simulator/import/corosync_import
+parsers.sim_vrmsd         = simulator/import/vrmsd_import quorum/api/settings
 parsers.sim_samples       = simulator/calibrate/samples simulator/calibrate/lab_log simulator/report/assertion
 parsers.journal           = cli/status/losses* cli/status/incidents cli/base/journal_text
 parsers.notify            = $(addprefix cli/notify/,draft formats ledger outages problems event restarts incidents template)
@@ -67,28 +74,33 @@ parsers.pack              = backup/repository/pack_read backup/repository/pack_w
 parsers.recovery_key      = backup/repository/recovery_key
 parsers.point_name        = backup/repository/point_name backup/repository/lock_holder
 parsers.host_files        = agents/health/node_health_sample agents/vm/vm_overlay_record agents/vm/vm_record backup/disk/chain \
-	backup/site/recovery cli/hosts/member lib/common/process lib/common/remote_hosts lib/hypervisor/qemu_process lib/hypervisor/start_mark \
+	backup/site/recovery cli/hosts/member* lib/common/process lib/common/remote_hosts lib/hypervisor/qemu_process lib/hypervisor/start_mark \
 	cli/events lib/hypervisor/overlay_record quorum/fencing/storage_route
 parsers.tool_output       = $(addprefix cli/doctor/probe_,cluster devices ring san system) agents/san/san_cluster \
 	cli/maintenance/host_restart cli/planning/move_owner lib/pacemaker/scheduler cli/status/answers lib/pacemaker/controller \
 	agents/drbd/drbd_node quorum/verdict/fence_query
 parsers.arguments         = $(addprefix cli/,doctor/mentions doctor/mute hosts/arguments notify/send vm/disks vm/disks_lvm \
 	vm/resource) agents/power/fence_libvirt backup/remote/remote quorum/fencing/guest_nets simulator/command/command_sweep
-parsers.facts             = $(addprefix cli/doctor/,beat_place check checks_* devices run_checks) cli/setup/leave_cib cli/setup/plan_undo
+parsers.typed             = cli/domain/builder cli/hosts/fence_try cli/vm/seed lib/common/secret
+parsers.records           = agents/vm/vm_cluster agents/vm/vm_stop_cause cli/import/machine_type cluster/firmware_record cluster/reply \
+	lab/chaos/restarts lib/hypervisor/boot_log lib/hypervisor/restore_record quorum/verdict/reconnect
+parsers.facts             = $(addprefix cli/doctor/,beat_place check checks_* facts_folder run_checks) cluster/devices \
+	cli/setup/leave_cib cli/setup/plan_undo
 parsers.lines             = agents/vm/vm_devices backup/site/site_save cli/doctor/probe_san cli/setup/report_journal quorum/daemon/pauses \
 	$(addprefix lab/,chaos/history command/log_line demo/timeline node/partition)
 
 # The parsers and these files are compiled with the sanitizers.  All others come from the archives of
 # the ordinary build.
 others = $(addprefix lib/common/,array error names units xml xml_read) $(addprefix backup/repository/,coder format) \
-	backup/policy/civil backup/remote/s3_sign lib/common/format cli/domain/hardware cli/import/description cluster/roll_record \
+	backup/policy/civil backup/remote/s3_sign lib/common/format cli/import/description cluster/roll_record \
 	lib/pacemaker/cib_site lib/pacemaker/cib_versions lib/placement/core/model lib/placement/io/cib_moves lib/placement/io/declared \
 	cli/import/settings quorum/daemon/daemon_gather simulator/import/input simulator/scenario/scenario* lab/node/setup
 # A target includes these, and names those in lib/ without that directory.
 included := $(shell sed -n 's/^.include "\(.*\)\.c"$$/\1/p' $(src)/tests/fuzz/*.c)
 # The targets have a function __wrap_NAME in the place of each of these.
 wrapped  = glob ioctl sendto virDomainGetMetadata vrms_child_check vrms_child_run vrms_child_start vrms_device_attribute \
-	vrms_device_await_writes vrms_file_read vrms_fork_call vrms_fork_wait vrms_host_has_systemd vrms_route_find vrms_vg_is_any
+	vrms_device_await_writes vrms_file_read vrms_fork_call vrms_fork_wait vrms_host_has_systemd vrms_route_find vrms_vg_is_any \
+	virDomainGetBlockJobInfo virDomainGetName vrms_firmware_path
 
 files    = $(patsubst $(src)/%.c,%,$(wildcard $(1:%=$(src)/%.c)))
 rows     = $(filter parsers.%,$(.VARIABLES))
