@@ -109,9 +109,9 @@ EXTRA_DIST += tests/cli/large_copy_lib.sh tests/fakes/large_copy.py
 tests/cli/backup_large_copy.log: tests/cli/large_copy_lib.sh tests/fakes/large_copy.py
 EXTRA_DIST += tests/cli/releases.tar.xz
 tests/cli/released_formats.log: tests/cli/releases.tar.xz
-check_PROGRAMS += tests/cli/read_records
-tests_cli_read_records_LDADD = $(BACKUP_LIVE_LIBS) $(QUORUM_DAEMON_LIBS)
-tests/cli/released_records.log: tests/cli/releases.tar.xz tests/cli/read_records$(EXEEXT)
+check_PROGRAMS += tests/fakes/read_records
+tests_fakes_read_records_LDADD = $(BACKUP_LIVE_LIBS) $(QUORUM_DAEMON_LIBS)
+tests/cli/released_records.log: tests/cli/releases.tar.xz tests/fakes/read_records$(EXEEXT)
 EXTRA_DIST += tests/cli/doctor tests/cli/doctor_checks.py tests/cli/doctor_advice.py
 tests/cli/doctor_advice.log: tests/cli/doctor_advice.py tests/cli/doctor/advice
 

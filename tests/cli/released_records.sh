@@ -41,8 +41,8 @@ cp /var/lib/vrms/hosts.json /run/vrms
 version=$(printf %016d "$(jq .version /etc/vrms/vm/.state/win.json)")
 expect 0 "db has backup=weekly" "app has balance=no" "app starts after db" "app writes to /srv/source/app top" "app waits for db" \
 	"win has the definition $version-" "the disk of lost is known" "waits 420000 ms for 2 hosts" "node2 is listed" \
-	"node 2 may have the lock" -- tests/cli/read_records "$CIB_file" "$samples/waiting.xml"
-expect 0 "db migrates to node2" -- tests/cli/read_records "$samples/migrating.xml" "$samples/waiting.xml"
+	"node 2 may have the lock" -- tests/fakes/read_records "$CIB_file" "$samples/waiting.xml"
+expect 0 "db migrates to node2" -- tests/fakes/read_records "$samples/migrating.xml" "$samples/waiting.xml"
 rm /etc/vrms/relay.key /var/lib/vrms/site-off.json
 
 # ---- backups, and the recovery of a site

@@ -1,4 +1,4 @@
-/* read_records.c - prints the records of released_formats.sh that only a daemon or an agent reads.
+/* read_records.c - prints the records of released_records.sh that only a daemon or an agent reads.
  *
  * usage: read_records CIB DOMAIN, with the host's files in their places.
  *
