@@ -40,8 +40,7 @@ struct move {
 
 static void move_done(struct move *move)
 {
-	/* libvirt must not be called before a connection has initialized it (virInitialize()). */
-	if (move->source != NULL) {
+	if (move->source != NULL) { /* Otherwise libvirt may not even be initialized. */
 		virDomainFree(move->source);
 	}
 	vrms_handover_done(&move->handover);
