@@ -183,7 +183,7 @@ before_balance() {
 }
 balance() { LIMIT=30 on node1 vrms rebalance --once; }
 
-roll_state() { on node1 crm_attribute --quiet --query --name vrms-roll-state --default none; }
+roll_state() { on_any crm_attribute --quiet --query --name vrms-roll-state --default none; }
 # The command only follows the roll, which goes on when the time limit has ended the command.
 before_roll() {
 	local node hosts=("$A")
