@@ -15,7 +15,7 @@ struct vrms_task_options {
 	 * default.  Otherwise it is NULL. */
 	const char *script_tool;
 	int64_t timeout_ms; /* 0 if it is not given and has no default */
-	bool json, yes, dry_run, no_wait;
+	bool json, yes, dry_run, no_wait, verbose;
 };
 
 static const char *const vrms_script_tools[] = {"crm", "pcs", NULL};
@@ -35,6 +35,9 @@ static const char *const vrms_script_tools[] = {"crm", "pcs", NULL};
 /* These rows have the usual texts. */
 #define VRMS_OPTION_JSON VRMS_OPTION_JSON_AS("print JSON")
 #define VRMS_OPTION_YES VRMS_OPTION_YES_AS("answer yes to every question")
+/* It is `later`, so that an abbreviation such as --v keeps its meaning. */
+#define VRMS_OPTION_VERBOSE \
+	{"verbose", VRMS_COMMON_FLAG(verbose), .later = true, .shortdesc = "also print the details"}
 #define VRMS_OPTION_DRY_RUN VRMS_OPTION_DRY_RUN_AS("show what would be done, and change nothing")
 #define VRMS_OPTION_DRY_RUN_SCRIPT \
 	{"dry-run", VRMS_STRING_IN(struct vrms_task_options, script_tool), .value = "TOOL", \

@@ -218,6 +218,11 @@ void vrms_task_print_lines(struct vrms_task *task, const char *key, const char *
 	}
 }
 
+bool vrms_task_is_verbose(const struct vrms_task *task)
+{
+	return task->options.verbose || task->options.dry_run || task->options.json;
+}
+
 void vrms_task_print_table(const struct vrms_task *task, const struct vrms_columns *table)
 {
 	if (!task->options.json) {

@@ -134,6 +134,11 @@ void vrms_task_print_lines(struct vrms_task *task, const char *key, const char *
 /* Prints a note, which a plain task leaves out with --json.  Its control characters are masked. */
 #define VRMS_SAY(task, ...) vrms_task_print(task, "notes", __VA_ARGS__)
 
+/* Returns whether details are wanted, which --verbose, --dry-run and --json ask for. */
+bool vrms_task_is_verbose(const struct vrms_task *task);
+/* Prints a note only if details are wanted.  Otherwise the arguments are not evaluated. */
+#define VRMS_DETAIL(task, ...) (vrms_task_is_verbose(task) ? VRMS_SAY(task, __VA_ARGS__) : (void)0)
+
 /* Prints the table, unless --json is given. */
 void vrms_task_print_table(const struct vrms_task *task, const struct vrms_columns *table);
 /* Appends an entry to the report's array `key`, which only --json prints.  It takes over the
