@@ -76,7 +76,8 @@ int vrms_store_check(const json_t *record, struct vrms_error *error)
 				      NAME_BYTES);
 	}
 	if (version < 1 || version > VERSION_MAX) {
-		return vrms_error_set(error, -EINVAL, "%s: %lld is no version", name, version);
+		return vrms_error_set(error, -EINVAL, "%s: %lld is not a valid version", name,
+				      version);
 	}
 	if (strlen(xml) > VRMS_STORE_XML_BYTES ||
 	    json_dumpb(record, NULL, 0, JSON_COMPACT) > VRMS_STORE_RECORD_BYTES) {

@@ -219,7 +219,8 @@ static int ask_vrmsd(const struct vrms_question *question, struct vrms_replies *
 	struct vrms_error why = {""};
 
 	if (json_dumpb(given, NULL, 0, JSON_COMPACT) > VRMS_GATHER_BYTES_MAX) {
-		return vrms_error_set(error, -E2BIG, "vrmsd carries %d KiB at most",
+		return vrms_error_set(error, -E2BIG,
+				      "a request through vrmsd may have %d KiB at most",
 				      VRMS_GATHER_BYTES_MAX / 1024);
 	}
 	if (host != NULL && !vrms_utf8_is(host)) {

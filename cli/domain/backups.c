@@ -72,8 +72,8 @@ static int build(struct command_line *command_line, const char *command, const c
 	if (repository[0] == '\0') {
 		return vrms_error_set(error, -ENOENT,
 				      "no repository for backups is named in " POLICIES
-				      ": run \"vrms setup --backups FOLDER\", or \"vrms backup "
-				      "init\" outside a cluster");
+				      ": run \"vrms setup --backups DIR\", or \"vrms backup init\" "
+				      "outside a cluster");
 	}
 	return 0;
 }
@@ -123,11 +123,11 @@ const char *vrms_backups_find_timer_problem(void)
 	enum { SYSTEMCTL_MS = 10000 };
 
 	if (!vrms_host_has_systemd()) {
-		return "without systemd's timer, cron has to run \"vrms-backup schedule run\"";
+		return "without systemd's timer, cron has to run \"vrms backup schedule run\"";
 	}
 	return VRMS_CHILD_CHECK(SYSTEMCTL_MS, NULL, "systemctl", "is-active", "vrms-backup.timer") <
 		       0
-		   ? "the timer is off; run \"vrms-backup schedule install-timers\" on each host"
+		   ? "the timer is off; run \"vrms backup schedule install-timers\" on each host"
 		   : NULL;
 }
 
@@ -238,7 +238,7 @@ int vrms_backups_take(struct vrms_task *task, const struct vrms_managed_vm *vm, 
 		vrms_task_print_command(task, command_line.argv);
 		return 0;
 	}
-	vrms_task_progress(task, "%s takes a restore point, to its end also after Ctrl-C", host);
+	vrms_task_progress(task, "%s is making a restore point; Ctrl-C does not stop that", host);
 	vrms_task_exit_on_signal(task->undo_count == 0);
 	rc = vrms_hosts_ask(task, vm, host, json_incref(request), &answer);
 	vrms_task_exit_on_signal(false);

@@ -132,7 +132,7 @@ int vrms_commit_check_repeats(const struct vrms_cib *cib, json_t *seen, struct v
 		}
 		if (record.attempts - vrms_field_int(seen, id) >= REPEATS_MAX) {
 			return vrms_error_set(error, -EBUSY,
-					      "Pacemaker does not come to rest, because the "
+					      "Pacemaker does not become idle, because the "
 					      "migration of %s keeps failing: %s",
 					      id, vrms_printable(record.reason).text);
 		}
@@ -186,7 +186,8 @@ int vrms_commit_await(struct vrms_task *task, struct vrms_managed_vm *vm, const 
 		if (asked_ms - busy_ms > IDLE_MS + delay_ms ||
 		    (task->is_undoing && now_ms > UNDO_MS)) {
 			return vrms_error_set(task->error, VRMS_TASK_NOT_SO,
-					      "%s is %s, and Pacemaker does nothing more about it",
+					      "%s is %s, and Pacemaker does nothing more about it; "
+					      "see \"vrms vm show\"",
 					      vm->name, vm->state);
 		}
 		if (now_ms - asked_ms > IDLE_POLL_MS) {

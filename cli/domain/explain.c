@@ -334,7 +334,7 @@ struct vrms_cause vrms_explain_unmanaged(const struct vrms_cib *cib, int resourc
 	    {restore.text[0] != '\0', restore.text},
 	    maintenance_mode(cib),
 	    {is_true(held, false) && vrms_cib_edit_begins(held->parent, VRMS_CIB_HOLD_PREFIX),
-	     "the VM's resource is held", "vrms vm resume "},
+	     "vrms has put the VM's resource into maintenance", "vrms vm resume "},
 	    {is_true(held, false), "Pacemaker does not manage it", .pair = held},
 	    {!is_true(managed, true), "Pacemaker does not manage it", .pair = managed},
 	};
@@ -438,8 +438,7 @@ static void add_waits(const struct vrms_cib *cib, int resource, json_t *reasons)
 	}
 }
 
-/* Turns {reason: [name, ...]} into lines such as "a, b: reason". */
-static void add_grouped(const json_t *groups, json_t *lines)
+void vrms_explain_add_grouped(const json_t *groups, json_t *lines)
 {
 	VRMS_EACH_MEMBER (reason, names, groups) {
 		json_array_append_new(lines, json_sprintf("%s: %s",
@@ -465,7 +464,7 @@ bool vrms_explain_each_host(const struct vrms_cib *cib, int resource, int skippe
 			is_complete = is_complete && reason != NULL;
 		}
 	}
-	add_grouped(groups, lines);
+	vrms_explain_add_grouped(groups, lines);
 	return is_complete;
 }
 
@@ -528,6 +527,6 @@ json_t *vrms_explain_not_leaving(const struct vrms_cib *cib, int node)
 			vrms_field_push(groups, json_string_value(reason), json_string(row->id));
 		}
 	}
-	add_grouped(groups, lines);
+	vrms_explain_add_grouped(groups, lines);
 	return lines;
 }

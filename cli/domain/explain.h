@@ -41,6 +41,9 @@ bool vrms_explain_waits_for_storage(const struct vrms_cib *cib, int node);
  * VRMS_CIB_NONE, to another one that could run the resource. */
 json_t *vrms_explain_preference(const struct vrms_cib *cib, int resource, int node);
 
+/* Turns {reason: [name, ...]} into lines such as "a, b: reason". */
+void vrms_explain_add_grouped(const json_t *groups, json_t *lines);
+
 /* Calls explain() for each host but `skipped`, and appends its reasons to `lines`.  Hosts with the
  * same reason share a line.  Returns whether every host had a reason. */
 typedef json_t *vrms_explainer(const struct vrms_cib *cib, int resource, int node);

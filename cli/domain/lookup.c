@@ -219,8 +219,8 @@ static int find_known(struct vrms_task *task, const char *word,
 	}
 	if (best != NULL && best->id != NULL && task->cib == NULL) {
 		return vrms_error_set(task->error, -ENOTCONN,
-				      "%s is the cluster's (resource '%s') and may run elsewhere: "
-				      "Pacemaker does not answer on this host",
+				      "%s belongs to the cluster (resource '%s') and may run "
+				      "elsewhere: Pacemaker does not answer on this host",
 				      best->name, best->id);
 	}
 	*ret_machine = best;
@@ -300,7 +300,7 @@ static int mark(struct vrms_task *task, bool *ret_is_typed)
 	if (*ret_is_typed ? vrms_vm_options(task)->all
 			  : !vrms_vm_options(task)->all && vrms_vm_options(task)->on == NULL) {
 		return vrms_error_set(task->error, -EINVAL,
-				      "which VMs? Either names, --all or --on HOST");
+				      "give either the names of VMs, --all or --on HOST");
 	}
 	for (int i = 0; rc == 0 && i < task->arg_count; i++) {
 		struct vrms_managed_vm *vm = NULL;
@@ -367,7 +367,7 @@ int vrms_managed_vm_check_managed(struct vrms_task *task, const struct vrms_mana
 		reason = vrms_format("this partition has no quorum");
 	} else if (vrms_cib_resource(cib, vrms_cib_resource(cib, resource)->top)->kind ==
 		   VRMS_CIB_CLONE) {
-		reason = vrms_format("the VM's resource is a clone, which crm or pcs steers");
+		reason = vrms_format("the VM's resource is a clone; use crm or pcs for it");
 	}
 	if (reason.text[0] != '\0') {
 		return vrms_error_set(task->error, -EPERM, "%s: %s", vm->name, reason.text);
@@ -389,8 +389,8 @@ int vrms_managed_vm_check_host(struct vrms_task *task, const struct vrms_managed
 {
 	if (vm->id == NULL && strcmp(vm->host, vrms_hosts_here(task)) != 0) {
 		return vrms_error_set(task->error, -EREMOTE,
-				      "%s is a VM of %s alone: give this command there", vm->name,
-				      vm->host);
+				      "%s is not a VM of the cluster; run this command on %s",
+				      vm->name, vm->host);
 	}
 	return 0;
 }
@@ -464,6 +464,17 @@ int vrms_managed_vm_read(struct vrms_task *task, const struct vrms_managed_vm *v
 	return vrms_hosts_inspect(task, vm, vm->host, "definition", &info, definition);
 }
 
+static const char *describe_state(struct vrms_task *task, const struct vrms_managed_vm *vm)
+{
+	if (task->options.no_wait) {
+		return "may not be in its new state yet (--no-wait)";
+	}
+	const char *state =
+	    vrms_managed_vm_is(vm, "running") ? "runs" : vrms_task_text(task, "is %s", vm->state);
+
+	return vm->host == NULL ? state : vrms_task_text(task, "%s on %s", state, vm->host);
+}
+
 void vrms_managed_vm_report(struct vrms_task *task, const struct vrms_managed_vm *vm,
 			    const char *what)
 {
@@ -472,14 +483,12 @@ void vrms_managed_vm_report(struct vrms_task *task, const struct vrms_managed_vm
 	if (task->options.dry_run) {
 		return;
 	}
-	if (what == NULL) {
-		what = task->options.no_wait ? "asked for, not waited for"
-		       : vm->host == NULL    ? vm->state
-					  : vrms_task_text(task, "%s on %s", vm->state, vm->host);
-	}
 	vrms_task_report(task, "vms",
 			 json_pack("{ss ss? ss? ss ss}", "name", vm->name, "resource", vm->id,
 				   "host", vm->host, "state", vm->state, "through", through));
-	vrms_task_print(task, "results", "%s: %s (%s, %.1f s)", vm->name, what, through,
-			(double)vrms_task_elapsed_ms(task) / 1000);
+	vrms_task_print(task, "results", "%s %s.", vm->name, what ?: describe_state(task, vm));
+	if (task->options.verbose) {
+		VRMS_SAY(task, "that took %.1f s through %s",
+			 (double)vrms_task_elapsed_ms(task) / 1000, through);
+	}
 }

@@ -109,8 +109,8 @@ VRMS_MUST_CHECK int vrms_managed_vm_read(struct vrms_task *task, const struct vr
 VRMS_MUST_CHECK int vrms_managed_vm_read_file(struct vrms_task *task, const char *path,
 					      struct vrms_xml_edit *definition);
 
-/* Prints a command's result, such as "web1: running on node2 (Pacemaker, 1.2 s)".  If `what` is
- * NULL, the VM's state is the result. */
+/* Prints a command's answer: the VM's name and `what`, such as "is removed".  If `what` is NULL,
+ * the answer is the VM's state, as in "web1 runs on node2." */
 void vrms_managed_vm_report(struct vrms_task *task, const struct vrms_managed_vm *vm,
 			    const char *what);
 

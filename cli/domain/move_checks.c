@@ -98,15 +98,14 @@ int vrms_vm_move_check_source(struct vrms_task *task, struct vrms_vm_move *move)
 
 	if (unshared != NULL && !has_option(task, move, "--unsafe") &&
 	    !has_option(task, move, "--copy-storage")) {
-		VRMS_PROBLEM(
-		    move->problems,
-		    "libvirt does not take %s for shared storage, and migrate_options lacks "
-		    "--unsafe",
-		    unshared);
+		VRMS_PROBLEM(move->problems,
+			     "libvirt does not take %s for shared storage, and migrate_options "
+			     "lacks --unsafe; \"vrms vm move-disk\" moves a disk to other storage",
+			     unshared);
 	}
 	if (vrms_field_int(move->source_info, "snapshots") > 0) {
-		VRMS_PROBLEM(move->problems,
-			     "libvirt migrates no domain that has snapshots of libvirt's own");
+		VRMS_PROBLEM(move->problems, "libvirt does not migrate a domain that has "
+					     "snapshots; \"virsh snapshot-delete\" removes them");
 	}
 	if (json_object_get(move->source_info, "illness") != NULL) {
 		VRMS_PROBLEM(move->problems, "the domain is %s",
@@ -114,8 +113,10 @@ int vrms_vm_move_check_source(struct vrms_task *task, struct vrms_vm_move *move)
 	}
 	VRMS_XML_FOR_EACH (at, live.devices, "hostdev") {
 		if (!vrms_xml_has(at, "type", "usb")) {
-			VRMS_PROBLEM(move->problems, "a device of %s is passed through to it",
-				     move->from);
+			VRMS_PROBLEM(
+			    move->problems,
+			    "a device of %s is passed through to it, so it cannot migrate live",
+			    move->from);
 		}
 	}
 	return 0;
@@ -179,7 +180,7 @@ void vrms_vm_move_check_target(struct vrms_task *task, struct vrms_vm_move *move
 	}
 	add_lack(move, fit, "free_pages");
 	if (rc < 0 || (!move->is_cold && check_connection(task, move, &uri) < 0)) {
-		VRMS_PROBLEM(move->problems, "%s is not reached: %s", uri ?: move->to,
+		VRMS_PROBLEM(move->problems, "%s cannot be reached: %s", uri ?: move->to,
 			     task->error->text);
 	}
 	if (json_array_size(move->problems) == 0) {

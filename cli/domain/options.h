@@ -7,6 +7,12 @@
 
 #include "cli/base/task.h"
 
+/* A size that may be written as "+10G", to add it to the present one. */
+struct vrms_vm_size {
+	uint64_t bytes; /* 0 if it is not given */
+	bool is_added;
+};
+
 struct vrms_vm_options {
 	struct vrms_task_options common; /* The steps read the task's copy. */
 
@@ -17,7 +23,7 @@ struct vrms_vm_options {
 	/* add, import, clone and edit take these for the definition. */
 	const char *os, *firmware, *virt_type, *config_folder;
 	struct vrms_texts disks, nets, isos, removals;
-	uint64_t memory_bytes;
+	struct vrms_vm_size memory;
 	int64_t cpu_count;
 	bool tpm, no_watchdog, no_agent, no_start, running, virtio, no_virtio, from_running;
 
@@ -34,7 +40,7 @@ struct vrms_vm_options {
 	/* import takes these. */
 	const char *to, *name, *bus, *state_dir;
 	struct vrms_texts source_dirs;
-	uint64_t disk_bytes;
+	struct vrms_vm_size disk_size;
 	bool base;
 
 	/* move-disk takes these, and `to`. */
@@ -50,5 +56,9 @@ struct vrms_vm_options {
 /* Returns the task's options for VMs.  Other commands, such as "vrms drain", use some steps of
  * "vrms vm".  Their tasks share options in which nothing is set, and must not change them. */
 struct vrms_vm_options *vrms_vm_options(const struct vrms_task *task);
+
+/* Returns the MiB that --memory gives a VM that has `present_mib`, or 0 without the option.  The
+ * option then holds that size, so that later steps do not add it again. */
+uint64_t vrms_vm_options_resolve_memory(struct vrms_task *task, uint64_t present_mib);
 
 #endif

@@ -46,10 +46,10 @@ static int adopt(struct vrms_task *task)
 {
 	const struct vrms_vm_options *options = vrms_vm_options(task);
 
-	if (options->name != NULL || options->memory_bytes > 0 || options->cpu_count > 0 ||
+	if (options->name != NULL || options->memory.bytes > 0 || options->cpu_count > 0 ||
 	    options->to != NULL || options->nets.count > 0 || options->disks.count > 0 ||
 	    options->firmware != NULL || options->bus != NULL || options->base ||
-	    options->no_start || options->tpm || options->disk_bytes > 0 ||
+	    options->no_start || options->tpm || options->disk_size.bytes > 0 ||
 	    vrms_seed_is_asked(options)) {
 		return vrms_error_set(
 		    task->error, -EINVAL,

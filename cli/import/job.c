@@ -42,7 +42,9 @@ void vrms_import_apply_options(struct vrms_import_job *job)
 	if (options->name != NULL) {
 		snprintf(vm->name, sizeof(vm->name), "%s", options->name);
 	}
-	vm->memory_mib = (int64_t)(options->memory_bytes >> 20) ?: vm->memory_mib;
+	vm->memory_mib =
+	    (int64_t)vrms_vm_options_resolve_memory(job->task, (uint64_t)vm->memory_mib)
+		?: vm->memory_mib;
 	vm->cpu_count = options->cpu_count ?: vm->cpu_count;
 	if (vrms_new_vm_check_name(job->task, vm->name) < 0) {
 		vrms_import_note_problem(job, vrms_error_wrap(job->task->error, -EINVAL,
@@ -52,8 +54,9 @@ void vrms_import_apply_options(struct vrms_import_job *job)
 
 void vrms_import_grow_disk(struct vrms_import_job *job)
 {
-	int64_t bytes = (int64_t)vrms_vm_options(job->task)->disk_bytes;
+	const struct vrms_vm_size size = vrms_vm_options(job->task)->disk_size;
 	struct vrms_import_disk *disk = &job->vm.disks[0];
+	int64_t bytes = (int64_t)size.bytes + (size.is_added ? disk->bytes : 0);
 
 	if (bytes >= disk->bytes) {
 		disk->bytes = (bytes + 511) / 512 * 512; /* 1.1G is no whole number of sectors. */
@@ -249,7 +252,7 @@ int vrms_import_place(struct vrms_import_job *job, const char *target, const cha
 	}
 	if (vrms_vm_options(task)->to == NULL && json_array_size(groups) != 1) {
 		return vrms_error_set(task->error, -EINVAL,
-				      "where shall the disks go? Say --to /DIRECTORY%s",
+				      "the disks need a destination; give --to /DIRECTORY%s",
 				      json_array_size(groups) > 1 ? " or --to GROUP" : "");
 	}
 	return vrms_disks_name_volume(task, vrms_vm_options(task)->to, job->vm.name, ret_path);
@@ -319,7 +322,7 @@ int vrms_import_adapt_definition(struct vrms_import_job *job)
 	if (options->virt_type != NULL) {
 		vrms_xml_set(definition->root, "type", options->virt_type);
 	}
-	int rc = vrms_xml_edit_resize(definition, options->memory_bytes >> 20, options->cpu_count,
+	int rc = vrms_xml_edit_resize(definition, options->memory.bytes >> 20, options->cpu_count,
 				      job->task->error);
 
 	return rc < 0 ? rc : vrms_xml_edit_serialize(definition, job->task->error);
@@ -345,6 +348,12 @@ int vrms_import_build_definition(struct vrms_import_job *job)
 }
 
 /* ---- the report */
+
+/* A refusal comes with the whole plan, because its remedy needs the keys of disks and networks. */
+static bool shows_details(const struct vrms_import_job *job)
+{
+	return vrms_task_is_verbose(job->task) || json_array_size(job->problems) > 0;
+}
 
 static void show_disk(struct vrms_import_job *job, const struct vrms_import_disk *disk,
 		      const struct vrms_import_copy *copy)
@@ -463,7 +472,10 @@ static int show_space(struct vrms_import_job *job)
 		available = (uint64_t)status.f_bavail * status.f_frsize;
 	}
 	vrms_field_set_int(task->report, "needed_bytes", (json_int_t)needed);
-	vrms_task_print(task, "plan", "  space needed: up to %s", vrms_units_size(needed).text);
+	if (shows_details(job) || needed > available) {
+		vrms_task_print(task, "plan", "  space needed: up to %s",
+				vrms_units_size(needed).text);
+	}
 	if (needed <= available || json_array_size(job->problems) > 0) {
 		return 0;
 	}
@@ -488,11 +500,17 @@ int vrms_import_show(struct vrms_import_job *job)
 			vm->cpu_count == 1 ? "" : "s", vm->is_uefi ? "UEFI" : "BIOS",
 			vm->has_secure_boot ? " with Secure Boot" : "",
 			vm->has_tpm ? ", a TPM" : "");
-	for (size_t i = 0; i < vm->disk_count; i++) {
+	for (size_t i = 0; shows_details(job) && i < vm->disk_count; i++) {
 		show_disk(job, &vm->disks[i], &job->copies[i]);
 	}
 	for (size_t i = 0; i < vm->card_count; i++) {
-		show_card(job, &vm->cards[i], job->nets[i]);
+		const struct vrms_import_card *card = &vm->cards[i];
+
+		/* With each of these the guest may come up without its network. */
+		if (shows_details(job) || card->is_slot_assumed || card->mac[0] == '\0' ||
+		    card->is_trunk || card->is_down) {
+			show_card(job, card, job->nets[i]);
+		}
 	}
 	show_left(job);
 	show_named(job);

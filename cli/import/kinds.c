@@ -70,10 +70,10 @@ int vrms_import_describe_image(struct vrms_import_job *job)
 		*card = (struct vrms_import_card){"new", .model = is_foreign ? "e1000e" : "virtio"};
 		job->nets[vm->card_count - 1] = options->nets.rows[i];
 	}
-	if (options->memory_bytes == 0) {
-		vrms_import_note_problem(job,
-					 vrms_error_set(error, -EINVAL,
-							"a disk image needs --memory for its VM"));
+	if (options->memory.bytes == 0 || options->memory.is_added) {
+		vrms_import_note_problem(
+		    job, vrms_error_set(error, -EINVAL,
+					"a disk image needs --memory for its VM, such as 4G"));
 	}
 	return vrms_import_finish(vm, job->source, error);
 }

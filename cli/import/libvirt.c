@@ -152,7 +152,7 @@ static int check_options(const struct move *move)
 	}
 	if (options->firmware != NULL || options->bus != NULL || options->base ||
 	    options->disks.count > move->left_out_count || options->source_dirs.count > 0 ||
-	    options->disk_bytes > 0 || vrms_seed_is_asked(options)) {
+	    options->disk_size.bytes > 0 || vrms_seed_is_asked(options)) {
 		return vrms_error_set(move->task->error, -EINVAL,
 				      "--firmware, --bus, --base, --disk with a file, --disk-size, "
 				      "--source-dir and the options "
@@ -164,7 +164,7 @@ static int check_options(const struct move *move)
 				      "it, or shut the VM down");
 	}
 	if (move->runs && (options->no_start || options->tpm || options->virt_type != NULL ||
-			   options->memory_bytes > 0 || options->cpu_count > 0)) {
+			   options->memory.bytes > 0 || options->cpu_count > 0)) {
 		return vrms_error_set(move->task->error, -EINVAL,
 				      "--no-start, --tpm, --virt-type, --memory and --cpus are not "
 				      "for a VM that runs");

@@ -383,8 +383,8 @@ static int end_earlier_run(struct vrms_handover *handover, const char *text)
 		return rc;
 	}
 	vrms_task_print(task, "results",
-			"%s is in the cluster already; if its resource is held, \"vrms vm resume\" "
-			"releases it",
+			"%s is in the cluster already; if its resource is in maintenance, \"vrms "
+			"vm resume\" releases it",
 			vrms_field_text(handover->record, "name"));
 	unlink(path);
 	return 1;

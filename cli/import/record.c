@@ -158,7 +158,7 @@ static int delete_disk(struct vrms_task *task, const char *path)
 	if (rc < 0) {
 		return rc;
 	}
-	VRMS_SAY(task, "%s is of an earlier import, and cannot be used any more", path);
+	VRMS_SAY(task, "%s is left from an earlier import, and cannot be used any more", path);
 	return vrms_disks_delete(task, paths);
 }
 

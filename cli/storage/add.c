@@ -227,10 +227,11 @@ int vrms_storage_work_add(struct vrms_task *task)
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_task_print(task, "results", "%s: a volume group on %zu LUN%s, which every host knows",
-			group, json_array_size(all), json_array_size(all) == 1 ? "" : "s");
-	vrms_task_print(
-	    task, "notes",
-	    "keep each host's own LVM off those LUNs by global_filter: vrms-storage(8)");
+	vrms_task_print(task, "results",
+			"%s is a volume group on %zu LUN%s, which every host knows.", group,
+			json_array_size(all), json_array_size(all) == 1 ? "" : "s");
+	vrms_task_print(task, "notes",
+			"exclude these LUNs with global_filter in each host's lvm.conf, as "
+			"vrms-storage(8) shows");
 	return 0;
 }

@@ -189,7 +189,7 @@ int vrms_luns_check_blank(const char *path, struct vrms_error *error)
 	off_t size = vrms_device_forget(path) ? lseek(fd, 0, SEEK_END) : 0;
 
 	if (size < DEVICE_BYTES_MIN) {
-		return vrms_error_set(error, -EINVAL, "%s is no block device of 128 MiB or more",
+		return vrms_error_set(error, -EINVAL, "%s is not a block device of 128 MiB or more",
 				      path);
 	}
 	(void)posix_fadvise(fd, 0, 0, POSIX_FADV_RANDOM);
@@ -203,8 +203,8 @@ int vrms_luns_check_blank(const char *path, struct vrms_error *error)
 		if (memcmp(piece, zeros, (size_t)got) != 0) {
 			return vrms_error_set(
 			    error, -EEXIST,
-			    "%s holds something (from %jd KiB on), and is left alone: wipefs names "
-			    "what it knows, blkdiscard --zeroout destroys it",
+			    "%s holds data (from %jd KiB on), and is left alone; \"wipefs\" lists "
+			    "its signatures, and \"blkdiscard --zeroout\" erases the whole LUN",
 			    path, (intmax_t)at >> 10);
 		}
 		at = is_at_end ? at + got : MIN(at + size / SAMPLES, size - END_BYTES);

@@ -195,7 +195,7 @@ static int confirm_reduction(struct vrms_task *task, json_t *named, json_t *doom
 	for (int i = 1; i < task->arg_count; i++) {
 		if (!vrms_luns_has(listed, task->args[i])) {
 			return vrms_error_set(task->error, -ENOENT,
-					      "%s is no LUN of %s (vrms storage list)",
+					      "%s is not a LUN of %s; see \"vrms storage list\"",
 					      task->args[i], group);
 		}
 		vrms_field_append(named, task->args[i]);
@@ -235,7 +235,7 @@ int vrms_storage_work_reduce(struct vrms_task *task)
 	}
 	VRMS_EACH (device, named) {
 		vrms_task_print(task, "results",
-				"%s: taken out of %s; what was not wiped is still on it",
+				"%s is taken out of %s; data that was not wiped is still on it.",
 				json_string_value(device), luns.group);
 	}
 	rc = vrms_fence_luns_remove(task, named);
@@ -282,8 +282,8 @@ int vrms_storage_work_remove(struct vrms_task *task)
 	if (rc < 0) {
 		return rc;
 	}
-	if (vrms_task_confirm(task, "the group %s and the labels on its LUNs would go", group) <
-	    0) {
+	if (vrms_task_confirm(task, "the group %s and the labels on its LUNs would be removed",
+			      group) < 0) {
 		return -ECANCELED;
 	}
 	rc = begin(task, &writer, &luns);
@@ -299,7 +299,7 @@ int vrms_storage_work_remove(struct vrms_task *task)
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_task_print(task, "results", "%s: removed; what was not wiped is still on its LUNs",
-			group);
+	vrms_task_print(task, "results",
+			"%s is removed; data that was not wiped is still on its LUNs.", group);
 	return 0;
 }

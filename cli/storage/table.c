@@ -42,7 +42,7 @@ static int work_create(struct vrms_task *task)
 	}
 	rc = vrms_volumes_mark_ready(task, path);
 	if (rc == 0) {
-		vrms_task_print(task, "results", "%s: an empty qcow2 disk", path);
+		vrms_task_print(task, "results", "%s is created as an empty qcow2 disk.", path);
 	}
 	return rc;
 }
@@ -67,7 +67,14 @@ static int work_delete(struct vrms_task *task)
 	}
 	rc = vrms_task_confirm(task, "%s would be deleted for good", path);
 	vrms_interrupt_defer();
-	return rc < 0 ? rc : vrms_volumes_delete(task, path, settings->wipe);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_volumes_delete(task, path, settings->wipe);
+	if (rc == 0) {
+		vrms_task_print(task, "results", "%s is deleted.", path);
+	}
+	return rc;
 }
 
 /* A volume stops growing at twice the size that its disk needs, so that one VM with internal
@@ -97,7 +104,7 @@ static int work_extend(struct vrms_task *task)
 	bytes = (bytes + MAX(bytes / 10, STEP_BYTES_MIN)) >> 20 << 20;
 	rc = vrms_volumes_extend(task, path, bytes);
 	if (rc == 0) {
-		vrms_task_print(task, "results", "%s: extended to %" PRIu64 " MiB", path,
+		vrms_task_print(task, "results", "%s is extended to %" PRIu64 " MiB.", path,
 				bytes >> 20);
 	}
 	return rc;

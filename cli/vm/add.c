@@ -38,7 +38,7 @@ int vrms_new_vm_confirm_standalone(struct vrms_task *task)
 		return 0;
 	}
 	return vrms_task_confirm(
-	    task, "Pacemaker does not answer on this host, so the VM would be libvirt's alone");
+	    task, "Pacemaker does not answer on this host, so the VM would not be protected");
 }
 
 int vrms_new_vm_check_name(struct vrms_task *task, const char *name)
@@ -49,10 +49,11 @@ int vrms_new_vm_check_name(struct vrms_task *task, const char *name)
 	if (strlen(name) > NAME_BYTES_MAX || strchr(name, '/') != NULL || name[0] == '.' ||
 	    name[0] == ' ' || name[strlen(name) - 1] == ' ' ||
 	    strcmp(vrms_printable(name).text, name) != 0) {
-		return vrms_error_set(task->error, -EINVAL,
-				      "'%.80s' is no name for a VM: at most %d bytes, no '/' or "
-				      "control character, no dot in front, no blank at an end",
-				      name, NAME_BYTES_MAX);
+		return vrms_error_set(
+		    task->error, -EINVAL,
+		    "'%.80s' is not a valid name for a VM: it may have at most %d bytes, no '/' or "
+		    "control character, no leading dot, and no blank at either end",
+		    name, NAME_BYTES_MAX);
 	}
 	return 0;
 }
@@ -211,6 +212,7 @@ static void report_created(struct vrms_task *task, const struct vrms_new_vm *new
 	const char *problem = NULL, *unsafe = vrms_hardware_find_unsafe(new_vm->definition.devices);
 	int rc = 0;
 
+	vrms_managed_vm_report(task, vm, NULL);
 	if (vm->id == NULL && vrms_vm_options(task)->backup != NULL) {
 		rc = vrms_backups_set_policy(task, vm->name, vrms_vm_options(task)->backup);
 	}
@@ -231,13 +233,12 @@ static void report_created(struct vrms_task *task, const struct vrms_new_vm *new
 			 "power cut loses data",
 			 unsafe);
 	}
-	if (vm->id != NULL && !task->options.dry_run) {
+	if (vm->id != NULL && !task->options.dry_run && vrms_task_is_verbose(task)) {
 		vrms_resource_create(task, vm, &new_vm->definition,
 				     !vrms_vm_options(task)->no_start, &deltas);
 		vrms_commit_print(task, &deltas);
 	}
 	vrms_preview_update_lists(task);
-	vrms_managed_vm_report(task, vm, NULL);
 }
 
 int vrms_new_vm_make_disks(struct vrms_task *task, struct vrms_new_vm *new_vm)
@@ -328,7 +329,8 @@ static int read_definition(struct vrms_task *task, const char *path,
 	const struct vrms_vm_options *options = vrms_vm_options(task);
 
 	if (options->virt_type != NULL || options->firmware != NULL) {
-		return vrms_error_set(task->error, -EINVAL, "--%s: %s has its own",
+		return vrms_error_set(task->error, -EINVAL,
+				      "--%s cannot be combined with an XML file; change %s instead",
 				      options->virt_type != NULL ? "virt-type" : "firmware", path);
 	}
 	int rc = vrms_managed_vm_read_file(task, path, definition);
@@ -336,17 +338,23 @@ static int read_definition(struct vrms_task *task, const char *path,
 	if (rc < 0) {
 		return rc;
 	}
-	return vrms_xml_edit_resize(definition, options->memory_bytes >> 20, options->cpu_count,
-				    task->error);
+	return vrms_xml_edit_resize(definition,
+				    vrms_vm_options_resolve_memory(task, definition->memory_mib),
+				    options->cpu_count, task->error);
 }
 
 static int build_definition(struct vrms_task *task, const char *name,
 			    struct vrms_xml_edit *definition)
 {
-	if (vrms_vm_options(task)->memory_bytes == 0) {
+	if (vrms_vm_options(task)->memory.bytes == 0) {
 		return vrms_error_set(
 		    task->error, -EINVAL,
 		    "a new VM needs --memory; the name of a file has a '/' or ends in .xml");
+	}
+	if (vrms_vm_options(task)->memory.is_added) {
+		return vrms_error_set(
+		    task->error, -EINVAL,
+		    "--memory: a new VM has no memory to add to; leave the + out");
 	}
 	int rc = vrms_new_vm_check_name(task, name);
 
@@ -404,7 +412,7 @@ static int check_original(struct vrms_task *task, struct vrms_managed_vm *origin
 	if (!vrms_vm_options(task)->running) {
 		return vrms_error_set(
 		    task->error, -EBUSY,
-		    "%s runs: stop it, or --running clones it from a restore point",
+		    "%s runs: stop it, or use --running to clone it from a restore point",
 		    original->name);
 	}
 	return vrms_backups_check(task);
@@ -480,10 +488,10 @@ static int create_for_import(struct vrms_task *task, const struct vrms_new_vm *n
 	task->undo_count = 0;
 	rc = release_imported(task, vm);
 	if (rc < 0) {
-		return vrms_error_wrap(
-		    task->error, rc,
-		    "%s runs on untouched; its resource is held until \"vrms vm resume %s\"",
-		    vm->name, vm->id);
+		return vrms_error_wrap(task->error, rc,
+				       "%s keeps running, but its resource is in maintenance until "
+				       "\"vrms vm resume %s\"",
+				       vm->name, vm->id);
 	}
 	return 0;
 }

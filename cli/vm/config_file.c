@@ -33,7 +33,8 @@ static int check_unchanged(struct vrms_task *task, const char *path, const char 
 
 	if (vrms_text_clean(&text, &size, path, NULL) != 0 || strcmp(text, old) != 0) {
 		return vrms_error_set(task->error, -ESTALE,
-				      "somebody else has changed %s meanwhile", path);
+				      "somebody else has changed %s meanwhile; repeat the command",
+				      path);
 	}
 	return 0;
 }
@@ -214,8 +215,8 @@ static int explain_new(struct vrms_task *task, int rc)
 {
 	if (rc == -ECONNREFUSED) {
 		return vrms_error_wrap(task->error, rc,
-				       "name a shared directory by --config-folder, for nothing "
-				       "spreads the definition");
+				       "the definition cannot be copied to the other hosts; start "
+				       "vrmsd, or name a shared directory with --config-folder");
 	}
 	return rc;
 }

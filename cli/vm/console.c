@@ -57,7 +57,8 @@ int vrms_work_console(struct vrms_task *task)
 	const char *argv[VRMS_HOSTS_ARGS_MAX];
 
 	if (vrms_vm_options(task)->vnc && vrms_vm_options(task)->serial) {
-		return vrms_error_set(task->error, -EINVAL, "one of --serial and --vnc");
+		return vrms_error_set(task->error, -EINVAL,
+				      "--serial and --vnc exclude each other");
 	}
 	int rc = vrms_managed_vm_open(task, &vm);
 

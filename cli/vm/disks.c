@@ -148,13 +148,19 @@ static int name_disk(struct vrms_task *task, const struct vrms_xml_edit *definit
 	const xmlNode *first = vrms_hardware_next_disk(definition->devices, NULL);
 	const char *file = vrms_xml_get(vrms_xml_child(first, "source"), "file") ?: "";
 
+	if (request->is_added) {
+		return vrms_error_set(task->error, -EINVAL,
+				      "--disk: a size with + needs the target of a disk that the "
+				      "VM has, such as vda=+10G");
+	}
 	disk->target = request->target;
 	if (disk->target != NULL &&
 	    (fnmatch("[sv]d[a-z]", disk->target, 0) != 0 ||
 	     vrms_hardware_find_disk(definition->devices, disk->target) != NULL)) {
-		return vrms_error_set(task->error, -EINVAL,
-				      "--disk: '%s' is no free target of vda to vdz, or sda to sdz",
-				      disk->target);
+		return vrms_error_set(
+		    task->error, -EINVAL,
+		    "--disk: '%s' is not a free target from vda to vdz, or sda to sdz",
+		    disk->target);
 	}
 	if (request->group != NULL || vrms_vg_is_any() || disk->target == NULL || file[0] != '/') {
 		return vrms_disks_name_volume(task, request->group, name, &disk->path);
@@ -253,7 +259,7 @@ static int plan_copy(struct vrms_task *task, struct vrms_xml_edit *definition,
 	if (path == NULL) {
 		return vrms_error_set(
 		    task->error, -EINVAL,
-		    "the disk %s is no file here: where shall its copy be? (--disk %s=FILE)",
+		    "the disk %s is not a file on this host; name its copy with --disk %s=FILE",
 		    drive->target, drive->target);
 	}
 	const struct vrms_xml_edit_disk copy = {path,

@@ -171,7 +171,7 @@ static void consider(struct vrms_task *task, const struct vrms_xml_edit *definit
 		   (path[0] == '/' && lstat(path, &status) == 0 && S_ISREG(status.st_mode))) {
 		vrms_field_append(candidates, path);
 	} else if (kind != VRMS_ITEM_NVRAM || !is_missing) {
-		VRMS_SAY(task, "%s stays: it is no plain file of this host", path);
+		VRMS_SAY(task, "%s stays: it is not a plain file on this host", path);
 	}
 }
 
@@ -207,7 +207,7 @@ int vrms_disks_plan_deletion(struct vrms_task *task, const struct vrms_xml_edit 
 		}
 		json_array_append(paths, candidate);
 		if (vrms_vm_options(task)->wipe && !vrms_lv_is(path)) {
-			VRMS_SAY(task, "%s is not wiped: it is no volume", path);
+			VRMS_SAY(task, "%s is not wiped: it is not a volume", path);
 		}
 	}
 	return 0;

@@ -33,7 +33,9 @@ int vrms_disks_parse_request(struct vrms_task *task, const char *text,
 	if (strpbrk(text, "/,") != NULL || access(text, F_OK) == 0) {
 		return 0;
 	}
-	if (vrms_volumes_parse_size(size, &ret_request->bytes, task->error) < 0) {
+	ret_request->is_added = size[0] == '+';
+	if (vrms_volumes_parse_size(size + ret_request->is_added, &ret_request->bytes,
+				    task->error) < 0) {
 		if (size != text) {
 			return vrms_error_wrap(task->error, -EINVAL, "--disk");
 		}
@@ -52,11 +54,11 @@ int vrms_disks_name_volume(struct vrms_task *task, const char *group, const char
 	char stem[VRMS_LV_STEM_BYTES];
 
 	if (group == NULL && json_array_size(groups) != 1) {
-		return vrms_error_set(
-		    task->error, -EINVAL, "--disk: %s",
-		    json_array_size(groups) == 0
-			? "there is no volume group (vrms storage add); PATH,size=SIZE makes a file"
-			: "there are several volume groups: say GROUP:SIZE");
+		return vrms_error_set(task->error, -EINVAL, "--disk: %s",
+				      json_array_size(groups) == 0
+					  ? "there is no volume group; create one with \"vrms "
+					    "storage add\", or write PATH,size=SIZE for a file"
+					  : "there are several volume groups: say GROUP:SIZE");
 	}
 	vrms_lv_name_stem(vm, stem);
 	group = group ?: json_string_value(json_array_get(groups, 0));
@@ -75,7 +77,8 @@ int vrms_disks_delete_volume(struct vrms_task *task, const char *path, const cha
 	int rc = vrms_volumes_delete(task, path, vrms_vm_options(task)->wipe);
 
 	if (rc != -ENOENT && rc != 0) {
-		return vrms_error_wrap(task->error, rc, "%s stays (vrms storage delete)", path);
+		return vrms_error_wrap(task->error, rc,
+				       "%s stays until you run \"vrms storage delete\"", path);
 	}
 	return 0;
 }
@@ -205,8 +208,9 @@ static int check_growth(struct vrms_task *task, const struct vrms_domain_drive *
 		return rc;
 	}
 	return vrms_error_set(task->error, -EINVAL,
-			      "the disk %s has %" PRIu64 " MiB, and disks only grow", drive->target,
-			      old_bytes >> 20);
+			      "the disk %s has %" PRIu64
+			      " MiB, and disks only grow; write +SIZE to add to it",
+			      drive->target, old_bytes >> 20);
 }
 
 int vrms_disks_grow(struct vrms_task *task, struct vrms_managed_vm *vm,
@@ -234,7 +238,7 @@ int vrms_disks_grow(struct vrms_task *task, struct vrms_managed_vm *vm,
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_task_print(task, "results", "%s: %s has %" PRIu64 " MiB", vm->name, drive->target,
+	vrms_task_print(task, "results", "%s of %s has %" PRIu64 " MiB.", drive->target, vm->name,
 			bytes >> 20);
 	return 0;
 }

@@ -9,10 +9,11 @@
 
 #include "cli/domain/lookup.h"
 
-/* The form "[TARGET=][GROUP:]SIZE" of --disk. */
+/* The form "[TARGET=][GROUP:][+]SIZE" of --disk. */
 struct vrms_disk_request {
 	const char *target, *group; /* NULL if not given */
 	uint64_t bytes;
+	bool is_added;
 };
 
 /* Returns 1 when the text has that form, 0 when it has another one such as a path, or -EINVAL. */

@@ -179,7 +179,7 @@ static int apply_options(struct vrms_task *task, struct vrms_revision *revision)
 				"channel and the models of devices change only at a start");
 		revision->plug.waits = true;
 	}
-	rc = vrms_xml_edit_resize(new, vrms_vm_options(task)->memory_bytes >> 20,
+	rc = vrms_xml_edit_resize(new, vrms_vm_options_resolve_memory(task, new->memory_mib),
 				  vrms_vm_options(task)->cpu_count, task->error);
 	if (rc < 0) {
 		return rc;
@@ -197,7 +197,7 @@ static bool asks_for_hardware(const struct vrms_vm_options *options)
 	size_t devices = options->disks.count + options->nets.count + options->isos.count +
 			 options->removals.count;
 
-	return options->memory_bytes > 0 || options->cpu_count > 0 || devices > 0 ||
+	return options->memory.bytes > 0 || options->cpu_count > 0 || devices > 0 ||
 	       options->virtio || options->no_virtio || options->os != NULL ||
 	       options->firmware != NULL || options->virt_type != NULL || options->tpm ||
 	       options->no_watchdog || options->no_agent;
@@ -267,7 +267,8 @@ static int check_definition(struct vrms_task *task, struct vrms_revision *revisi
 	    (old->uuid[0] != '\0' && strcmp(old->uuid, new->uuid) != 0)) {
 		return vrms_error_set(
 		    task->error, -EINVAL,
-		    "name and UUID have to stay: by them hosts and backups know the VM");
+		    "the name and the UUID have to stay, because hosts and backups know the VM by "
+		    "them; see \"Renaming a VM\" in vrms-vm(8)");
 	}
 	if (vm->host != NULL &&
 	    (vrms_cib_is_true(vrms_hosts_param(task, vm, "save_config_on_stop"), false) ||
@@ -353,6 +354,16 @@ static int edit(struct vrms_task *task, struct vrms_revision *revision)
 	return rc < 0 ? rc : vrms_edit_apply(task, revision);
 }
 
+static bool adds_to_size(const struct vrms_vm_options *options)
+{
+	bool adds = options->memory.is_added;
+
+	for (size_t i = 0; i < options->disks.count; i++) {
+		adds |= strstr(options->disks.rows[i], "=+") != NULL;
+	}
+	return adds;
+}
+
 int vrms_work_edit(struct vrms_task *task)
 {
 	struct vrms_revision revision VRMS_CLEANUP(
@@ -364,7 +375,14 @@ int vrms_work_edit(struct vrms_task *task)
 		return rc;
 	}
 	revision.plug = (struct vrms_plug){revision.vm, vrms_task_own(task, json_array())};
+	bool adds = adds_to_size(vrms_vm_options(task));
+
 	rc = edit(task, &revision);
+	if (rc < 0 && adds &&
+	    (revision.new.text != NULL || json_object_size(revision.growth) > 0)) {
+		VRMS_SAY(task, "repeat the command only with the sizes above, because a + may add "
+			       "to a size a second time");
+	}
 	/* The status shows no change that waits, so only a fail-over would bring this to light. */
 	if (rc == 0 && revision.new.text != NULL && !task->options.dry_run &&
 	    !vrms_vm_options(task)->from_running &&

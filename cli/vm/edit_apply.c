@@ -16,7 +16,7 @@
 
 static bool asks_for_size(const struct vrms_vm_options *options)
 {
-	return options->memory_bytes > 0 || options->cpu_count > 0;
+	return options->memory.bytes > 0 || options->cpu_count > 0;
 }
 
 static int write_definition(struct vrms_task *task, const struct vrms_revision *revision)
@@ -28,8 +28,9 @@ static int write_definition(struct vrms_task *task, const struct vrms_revision *
 		return rc;
 	}
 	if (strcmp(now.text, revision->old.text) != 0) {
-		return vrms_error_set(task->error, -ESTALE,
-				      "somebody else has changed the definition meanwhile");
+		return vrms_error_set(
+		    task->error, -ESTALE,
+		    "somebody else has changed the definition meanwhile; repeat the command");
 	}
 	/* The mark of hypervisor/drift.h is updated first.  If that fails, the status may take
 	 * this edit for a change of the running domain. */
@@ -229,16 +230,15 @@ static const char *describe_result(const struct vrms_revision *revision, bool ha
 
 	if (!plug->waits && (revision->new.text == NULL || plug->live.root != NULL)) {
 		return has_settings || plug->has_changed || revision->new.text != NULL
-			   ? "the change is in force now"
-			   : "nothing was changed";
+			   ? "is changed"
+			   : "is unchanged";
 	}
 	if (plug->has_changed) {
-		return "a part of the change is in force now, and the rest applies from the next "
-		       "start";
+		return "is changed in part, and the rest applies from the next start";
 	}
 	return has_settings
-		   ? "the settings are in force now, and the definition applies from the next start"
-		   : "the definition applies from the next start";
+		   ? "has the new settings now, and its definition applies from the next start"
+		   : "has a new definition, which applies from the next start";
 }
 
 static int apply(struct vrms_task *task, struct vrms_revision *revision)
@@ -275,8 +275,8 @@ static int apply(struct vrms_task *task, struct vrms_revision *revision)
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_preview_update_lists(task);
 	vrms_managed_vm_report(task, vm, describe_result(revision, has_settings));
+	vrms_preview_update_lists(task);
 	return 0;
 }
 

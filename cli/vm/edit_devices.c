@@ -5,6 +5,7 @@
 #include "cli/domain/pci.h"
 #include "cli/vm/disks.h"
 #include "cli/vm/machine.h"
+#include "cli/volume/volumes.h"
 #include "common/word_list.h"
 #include "hypervisor/domain_identity.h"
 
@@ -98,6 +99,31 @@ static int add_drive(const struct editor *editor, const struct vrms_xml_edit_dis
 			vrms_builder_add_disk(editor->definition, disk, editor->lacks_virtio));
 }
 
+static int plan_growth(const struct editor *editor, const struct vrms_disk_request *request)
+{
+	const struct vrms_domain_drive *drive =
+	    vrms_xml_edit_find_own(editor->definition, request->target);
+	unsigned long long bytes = request->bytes;
+
+	/* vrms_disks_grow() refuses a disk without a path. */
+	if (request->is_added && drive->path[0] != '\0') {
+		uint64_t old_bytes = 0;
+		int rc = vrms_volumes_disk_bytes(editor->task, drive->path,
+						 vrms_disks_format(drive), &old_bytes);
+
+		if (rc < 0) {
+			return rc;
+		}
+		bytes += old_bytes;
+		bool is_round = bytes % (1 << 20) == 0;
+
+		VRMS_SAY(editor->task, "%s is taken as %s=%llu%s", editor->option, request->target,
+			 is_round ? bytes >> 20 : bytes, is_round ? "M" : "");
+	}
+	vrms_field_set_int(editor->growth, request->target, (json_int_t)bytes);
+	return 0;
+}
+
 static int add_or_grow_disk(struct editor *editor, const char *text)
 {
 	struct vrms_disk_request request = {0};
@@ -109,8 +135,7 @@ static int add_or_grow_disk(struct editor *editor, const char *text)
 	if (vrms_disks_parse_request(editor->task, text, &request) > 0 && request.group == NULL &&
 	    request.target != NULL &&
 	    vrms_xml_edit_find_own(editor->definition, request.target) != NULL) {
-		vrms_field_set_int(editor->growth, request.target, (json_int_t)request.bytes);
-		return 0;
+		return plan_growth(editor, &request);
 	}
 	int rc = vrms_disks_plan_one(editor->task, editor->definition, text, &disk, editor->plan);
 

@@ -412,7 +412,7 @@ int vrms_work_export(struct vrms_task *task)
 	rc = job.vm->id != NULL ? write_held(&job) : write_ova(&job);
 	if (rc == 0) {
 		vrms_managed_vm_report(task, job.vm,
-				       vrms_task_text(task, "exported to %s", job.ova));
+				       vrms_task_text(task, "is exported to %s", job.ova));
 	}
 	return rc;
 }

@@ -144,7 +144,7 @@ static void keep_to_able_hosts(struct vrms_task *task, const struct vrms_managed
 	if (is_narrower && able[0] != '\0') {
 		vrms_vm_options(task)->only = able + 1;
 		VRMS_SAY(task,
-			 "%s is kept to %s; \"vrms vm edit --only\" allows more hosts once "
+			 "%s may run only on %s; \"vrms vm edit --only\" allows more hosts once "
 			 "they can start it",
 			 vm->name, vrms_vm_options(task)->only);
 	}
@@ -173,7 +173,7 @@ static int report_problems(struct vrms_task *task, const struct vrms_managed_vm 
 	if (json_array_size(problems) > 0 && !vrms_vm_options(task)->force) {
 		return vrms_error_set(task->error, -ENODEV, "%s can run %s%s",
 				      has_several ? "not every host" : "no host", vm->name,
-				      has_several ? "; --only NODE,... keeps it to the others"
+				      has_several ? "; --only HOST,... restricts it to the others"
 						  : "");
 	}
 	return 0;

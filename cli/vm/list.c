@@ -147,7 +147,7 @@ int vrms_work_list(struct vrms_task *task)
 		VRMS_SAY(task, "VMs of the cluster may be missing: %s", overview.no_cib.text);
 	}
 	if (silent != NULL) {
-		VRMS_SAY(task, "libvirt was not heard on %s%s: %s", silent,
+		VRMS_SAY(task, "libvirt does not answer on %s%s: %s", silent,
 			 json_object_size(overview.silent) > 1 ? " and others" : "",
 			 vrms_field_text(overview.silent, silent));
 	}

@@ -20,7 +20,7 @@ struct vrms_builder_model vrms_machine_from_options(struct vrms_task *task, cons
 	bool is_win11 = vrms_machine_os_is(task, "win11");
 	const struct vrms_builder_model model = {
 	    .name = name,
-	    .memory_mib = options->memory_bytes >> 20,
+	    .memory_mib = vrms_vm_options_resolve_memory(task, 0),
 	    .cpu_count = options->cpu_count ?: (is_win11 ? WIN11_CPUS : 1),
 	    .is_windows = vrms_machine_os_is(task, "win"),
 	    .is_uefi =

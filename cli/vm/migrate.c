@@ -41,11 +41,10 @@ static int check_scheduler(struct vrms_task *task, struct vrms_vm_move *move)
 		return rc;
 	}
 	if (!vrms_vm_options(task)->cold && !vrms_preview_has_migrated(cib, id)) {
-		VRMS_PROBLEM(
-		    move->problems,
-		    "%s: Pacemaker would stop it on the way: it lacks allow-migrate, or stands "
-		    "on a resource that has to move; --cold accepts that",
-		    to);
+		VRMS_PROBLEM(move->problems,
+			     "%s: Pacemaker would stop it on the way: it lacks allow-migrate, or "
+			     "depends on a resource that has to move; --cold accepts that",
+			     to);
 	}
 	delta.kind = VRMS_DELTA_UNMOVE;
 	rc = vrms_preview_simulate(task, &deltas, &cib);
@@ -87,6 +86,25 @@ static int check_target(struct vrms_task *task, struct vrms_vm_move *move)
 	return rc;
 }
 
+/* Hosts with the same problem share a line, so that a constraint is named only once. */
+static void print_problems(struct vrms_task *task, const json_t *hosts, const json_t *problems)
+{
+	json_auto_t *groups = json_object(), *lines = json_array();
+
+	VRMS_EACH (problem, problems) {
+		const char *text = json_string_value(problem), *end = strstr(text, ": ");
+		const char *host = vrms_task_slice(task, text, end ?: text);
+
+		if (end != NULL && vrms_field_has(hosts, host)) {
+			vrms_field_push(groups, end + strlen(": "), json_string(host));
+		} else {
+			json_array_append(lines, problem);
+		}
+	}
+	vrms_explain_add_grouped(groups, lines);
+	vrms_task_print_all(task, "reasons", lines);
+}
+
 static int choose_host(struct vrms_task *task, struct vrms_vm_move *move)
 {
 	json_t *hosts = move->to != NULL ? vrms_task_own(task, json_pack("{sb}", move->to, true))
@@ -103,7 +121,7 @@ static int choose_host(struct vrms_task *task, struct vrms_vm_move *move)
 			return rc;
 		}
 	}
-	vrms_task_print_all(task, "reasons", move->problems);
+	print_problems(task, hosts, move->problems);
 	if (rc < 0) {
 		return rc;
 	}
@@ -171,7 +189,7 @@ static int migrate_resource(struct vrms_task *task, struct vrms_vm_move *move)
 	}
 	vrms_task_push_undo(task, unmove, vm->id, NULL,
 			    "crm configure delete " VRMS_CIB_MOVE_PREFIX "%s", vm->id);
-	VRMS_SAY(task, "%s: migrating from %s to %s", vm->name, move->from, move->to);
+	VRMS_DETAIL(task, "%s: migrating from %s to %s", vm->name, move->from, move->to);
 	rc = follow(task, move);
 	if (rc < 0) {
 		return rc;
@@ -215,11 +233,14 @@ static int check_request(struct vrms_task *task, const struct vrms_managed_vm *v
 	if (vm->id == NULL && (to == NULL || vrms_vm_options(task)->cold)) {
 		return vrms_error_set(
 		    task->error, -EINVAL,
-		    "%s is no resource: it moves only live, and to a host that is named", vm->name);
+		    "%s is not a VM of the cluster, so name the target host, and do not use --cold",
+		    vm->name);
 	}
 	if (!vrms_managed_vm_is(vm, "running") && !vrms_managed_vm_is(vm, "paused") &&
 	    !vrms_managed_vm_is(vm, "waiting")) {
-		return vrms_error_set(task->error, -ESRCH, "%s is %s: only a VM that runs can move",
+		return vrms_error_set(task->error, -ESRCH,
+				      "%s is %s: only a VM that runs can move; \"vrms vm edit "
+				      "--prefer\" chooses where it starts",
 				      vm->name, vm->state);
 	}
 	return vrms_managed_vm_check_managed(task, vm);
@@ -270,7 +291,7 @@ static int migrate(struct vrms_task *task, struct vrms_managed_vm *vm, const cha
 
 	if (vrms_hosts_ask(task, vm, move.to, request, &job) == 0 &&
 	    vrms_field_has(job, "downtime")) {
-		result = vrms_task_text(task, "running on %s after a pause of %lld ms", move.to,
+		result = vrms_task_text(task, "runs on %s after a pause of %lld ms", move.to,
 					vrms_field_int(job, "downtime"));
 	}
 	vrms_managed_vm_report(task, vm, result);

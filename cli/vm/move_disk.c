@@ -108,7 +108,7 @@ static int report_result(const struct move *move, bool is_by_vrmsd)
 		    move->part, move->to, move->from);
 	}
 	vrms_managed_vm_report(task, move->vm,
-			       vrms_task_text(task, "%s is %son %s", move->part,
+			       vrms_task_text(task, "has %s %son %s", move->part,
 					      is_back ? "back " : "",
 					      is_back ? move->from : move->to));
 	if (is_back != move->is_back) {

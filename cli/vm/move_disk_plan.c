@@ -269,7 +269,7 @@ static const char *find_obstacle(const struct vrms_managed_vm *vm,
 			   : "UEFI variables move only to a directory, while the VM is stopped";
 	}
 	if (drive == NULL) {
-		return "it is no disk; copy it, and name the copy with \"vrms vm edit\"";
+		return "it is not a disk; copy it, and name the copy with \"vrms vm edit\"";
 	}
 	if (drive->device == VRMS_DRIVE_REMOVABLE) {
 		return "it is a CD; change or eject it with \"vrms vm edit --iso\"";

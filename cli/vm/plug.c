@@ -337,7 +337,7 @@ static int add_all(struct vrms_task *task, struct vrms_plug *plug,
 		rc = note_step(task, waiting, "--cpus",
 			       add_processors(task, plug, definition->cpu_count));
 	}
-	if (rc == 0 && vrms_vm_options(task)->memory_bytes > 0) {
+	if (rc == 0 && vrms_vm_options(task)->memory.bytes > 0) {
 		rc = note_step(task, waiting, "--memory",
 			       add_memory(task, plug, definition->memory_mib));
 	}

@@ -12,6 +12,7 @@
 #include "cli/vm/users.h"
 #include "cli/domain/explain.h"
 #include "common/format.h"
+#include "common/units.h"
 #include "pacemaker/cib_change.h"
 #include "pacemaker/cib_allowed.h"
 #include "pacemaker/cib_hold.h"
@@ -96,7 +97,8 @@ static int make_startable(struct vrms_task *task, struct vrms_managed_vm *vm)
 	}
 	if (!vrms_explain_lacks_capacity(task->cib, resource)) {
 		return vrms_error_set(task->error, VRMS_TASK_NOT_SO,
-				      "%s is meant to run, and Pacemaker can start it nowhere",
+				      "Pacemaker cannot start %s on any host now, and will start "
+				      "it as soon as it can",
 				      vm->name);
 	}
 	if (vrms_task_confirm(task, "\"vrms place\" would migrate other VMs to make room") < 0 ||
@@ -304,9 +306,10 @@ static int plan_stop(struct vrms_task *task, struct vrms_managed_vm *vm, struct 
 
 	vm->is_selected = true;
 	if (vm->id == NULL && for_ms > 0) {
-		return vrms_error_set(task->error, -ENOTSUP,
-				      "--for: %s is no resource, so nothing would start it again",
-				      vm->name);
+		return vrms_error_set(
+		    task->error, -ENOTSUP,
+		    "--for: %s is not a VM of the cluster, so nothing would start it again",
+		    vm->name);
 	}
 	if (vm->id == NULL) {
 		return 0;
@@ -467,9 +470,11 @@ int vrms_work_stop(struct vrms_task *task)
 		return rc;
 	}
 	if (vrms_vm_options(task)->for_ms > 0 && !task->options.no_wait) {
-		int64_t end_s = time(NULL) + vrms_vm_options(task)->for_ms / 1000;
+		int64_t for_ms = vrms_vm_options(task)->for_ms;
 
-		result = vrms_task_text(task, "stopped until %s", vrms_format_date(end_s).text);
+		result = vrms_task_text(task, "is stopped for %s, until %s",
+					vrms_units_span_precise(1000.0 * (double)for_ms).text,
+					vrms_format_date(time(NULL) + for_ms / 1000).text);
 	}
 	rc = stop_checked(task, first);
 	for (; rc == 0 && first != NULL; first = first->next_selected) {

@@ -196,8 +196,8 @@ int vrms_preview_check_capacity(struct vrms_task *task, const struct vrms_deltas
 
 	if (rc == 0 && vrms_preview_host(task, cib, vm->id)[0] == '\0') {
 		vrms_preview_explain(task, cib, vm->id);
-		return vrms_error_set(task->error, -ENOSPC, "Pacemaker would run %s nowhere",
-				      vm->name);
+		return vrms_error_set(task->error, -ENOSPC,
+				      "Pacemaker could not run %s on any host", vm->name);
 	}
 	return rc < 0 ? rc : check_survival(task, cib);
 }
@@ -245,7 +245,8 @@ static int confirm_effects(struct vrms_task *task, const struct vrms_deltas *del
 		return vrms_error_set(task->error, -ENOSPC, "%s", refusal);
 	}
 	if (json_object_size(reported) > known &&
-	    vrms_task_confirm(task, "more would stop or move than was asked for") < 0) {
+	    vrms_task_confirm(task, "the change would stop or move the resources listed above") <
+		0) {
 		return -ECANCELED;
 	}
 	return vrms_task_sleep(task, 0);

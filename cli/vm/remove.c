@@ -65,7 +65,7 @@ static int save_definition(struct vrms_task *task, const char *name, const char 
 	rc = vrms_file_write_text(path, xml, 0600, task->error);
 
 	if (rc == 0) {
-		VRMS_SAY(task, "the definition is kept for %d days: %s", TRASH_DAYS, path);
+		VRMS_DETAIL(task, "the definition is kept for %d days: %s", TRASH_DAYS, path);
 	}
 	return rc;
 }
@@ -221,7 +221,7 @@ static int remove_definition(struct vrms_task *task, const char *name)
 	rc = vrms_config_remove(task, path);
 	if (rc == 0 && !task->options.dry_run) {
 		vrms_task_print(task, "results",
-				"%s had no resource and is removed; its disks stay", path);
+				"%s had no resource and is removed; its disks stay.", path);
 	}
 	return rc;
 }
@@ -259,7 +259,7 @@ int vrms_work_remove(struct vrms_task *task)
 
 	if (vrms_vm_options(task)->keep_disks && vrms_vm_options(task)->delete_disks) {
 		return vrms_error_set(task->error, -EINVAL,
-				      "one of --keep-disks and --delete-disks");
+				      "--keep-disks and --delete-disks exclude each other");
 	}
 	int rc = vrms_managed_vm_open(task, &vm);
 
@@ -280,9 +280,10 @@ int vrms_work_remove(struct vrms_task *task)
 		return rc;
 	}
 	vm->state = "removed";
-	vrms_preview_update_lists(task);
 	vrms_managed_vm_report(task, vm,
-			       json_array_size(paths) > 0 ? "removed, and those files are deleted"
-							  : "removed; its disks stay");
+			       json_array_size(paths) > 0
+				   ? "is removed, and those files are deleted"
+				   : "is removed; its disks stay");
+	vrms_preview_update_lists(task);
 	return 0;
 }

@@ -61,7 +61,7 @@ static int find_partners(struct vrms_task *task, struct vrms_texts *names)
 		if (partner->id == NULL || partner->is_selected) {
 			return vrms_error_set(
 			    task->error, -EINVAL,
-			    "--apart, --together: %s is no other resource of the cluster",
+			    "--apart, --together: %s is not another VM of the cluster",
 			    partner->name);
 		}
 		names->rows[i] = partner->id;
@@ -98,7 +98,7 @@ static int check_hang_timeout(struct vrms_task *task, const struct vrms_managed_
 	    (resource >= 0 && vrms_cib_definition_path(task->cib, resource) == NULL)) {
 		return vrms_error_set(
 		    task->error, -EINVAL,
-		    "--hang-timeout: %s is no resource of ocf:vrms:VirtualMachine", vm->name);
+		    "--hang-timeout: %s is not a resource of ocf:vrms:VirtualMachine", vm->name);
 	}
 	struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) =
 	    vrms_domain_xml_load(vm->config, NULL);
@@ -190,8 +190,8 @@ void vrms_resource_choose_params(struct vrms_task *task, struct vrms_managed_vm 
 	}
 	json_object_del(vm->params, "migration_transport");
 	VRMS_SAY(task,
-		 "the libvirt of %s answers by none of tls, tcp and ssh: %s can fail over, "
-		 "but not migrate",
+		 "the libvirt of %s cannot be reached by tls, tcp or ssh, so %s can fail over, but "
+		 "not migrate",
 		 peer, vm->name);
 }
 

@@ -68,8 +68,8 @@ static int read_keys(const char *path, json_t *keys, struct vrms_error *error)
 		    (fnmatch("*[ \t]AAAA*", line, 0) != 0 ||
 		     json_array_append_new(keys, json_string(line)) < 0)) {
 			return vrms_error_set(error, -EINVAL,
-					      "%s:%d: the line is no public key of OpenSSH", path,
-					      number);
+					      "%s:%d: the line is not a public key of OpenSSH",
+					      path, number);
 		}
 	}
 	if (rc == 0 && json_array_size(keys) == before) {

@@ -101,7 +101,7 @@ static void show_domain(struct vrms_task *task, struct vrms_managed_vm *vm)
 	if (json_object_get(info, "illness") != NULL || vrms_managed_vm_is(vm, "paused")) {
 		ITEM(task, "why", "it is %s",
 		     json_string_value(json_object_get(info, "illness"))
-			 ?: "paused; \"vrms vm resume\" lets it go on");
+			 ?: "paused; \"vrms vm resume\" resumes it");
 	}
 	if (has_live || has_next) {
 		show_devices(task, has_live ? &live : &next);
@@ -141,6 +141,23 @@ static void show_constraints(struct vrms_task *task, int resource)
 	}
 }
 
+/* A failure that keeps a VM from starting is among the reasons already. */
+static void drop_repeated_failures(const json_t *reasons, json_t *failures)
+{
+	VRMS_EACH (item, reasons) {
+		for (size_t i = json_array_size(failures); i-- > 0;) {
+			const char *reason = json_string_value(item);
+			const char *failure = json_string_value(json_array_get(failures, i));
+			size_t hosts_length = strcspn(failure, ":") + 1;
+
+			if (strncmp(reason, failure, hosts_length) == 0 &&
+			    strstr(reason, failure + hosts_length) != NULL) {
+				json_array_remove(failures, i);
+			}
+		}
+	}
+}
+
 static void show_resource(struct vrms_task *task, const struct vrms_managed_vm *vm)
 {
 	const struct vrms_cib *cib = task->cib;
@@ -170,6 +187,10 @@ static void show_resource(struct vrms_task *task, const struct vrms_managed_vm *
 				       vrms_explain_not_on,
 				       json_object_get(task->report, "other_hosts"));
 		json_object_set(task->report, "next_hosts", vrms_managed_vm_next_hosts(task, vm));
+	}
+	if (!vrms_task_is_verbose(task)) {
+		drop_repeated_failures(json_object_get(task->report, "why"),
+				       json_object_get(task->report, "failures"));
 	}
 	vrms_start_order_show(task, resource);
 	show_constraints(task, resource);
@@ -251,7 +272,8 @@ int vrms_work_show(struct vrms_task *task)
 			 vm->host == NULL ? vm->state
 					  : vrms_task_text(task, "%s on %s", vm->state, vm->host));
 	vrms_columns_add(&table, "resource",
-			 vm->id ?: "none: it is libvirt's alone, and not protected");
+			 vm->id
+			     ?: "none, so the VM is not protected; \"vrms vm import\" protects it");
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(headings); i++) {
 		char heading[16] = "";

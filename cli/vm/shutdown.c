@@ -277,7 +277,8 @@ int vrms_shutdown_finish(struct vrms_task *task, struct vrms_managed_vm *first, 
 	const struct vrms_error reason = *task->error;
 
 	if (release(task, first, true) < 0) {
-		VRMS_SAY(task, "%s; Pacemaker goes on when the hold has expired",
+		VRMS_SAY(task,
+			 "%s; Pacemaker takes over when the resource's maintenance has expired",
 			 task->error->text);
 	}
 	*task->error = reason;

@@ -19,7 +19,7 @@
 #include "hypervisor/firmware_files.h"
 #include "hypervisor/restore_record.h"
 
-enum { LIST_MS = 300000, READ_MIB_PER_S = 200 };
+enum { LIST_MS = 300000, READ_MIB_PER_S = 200, SLOW_READ_S = 10 };
 
 /* vrms-backup fails when it is asked for a VM without restore points.  To tell that from other
  * errors, the list of all VMs is read after a failure. */
@@ -111,7 +111,7 @@ static void warn_raw_disks(struct vrms_task *task, const struct vrms_managed_vm 
 		    open(drive->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 		long long mib = fd < 0 ? 0 : lseek(fd, 0, SEEK_END) / (1 << 20);
 
-		if (mib > 0) {
+		if (mib > (vrms_task_is_verbose(task) ? 0 : SLOW_READ_S * READ_MIB_PER_S)) {
 			VRMS_SAY(task,
 				 "%s is raw and keeps no record of changes: all %lld MiB "
 				 "are read, in %lld s at %d MiB/s",
@@ -135,7 +135,7 @@ int vrms_work_backup(struct vrms_task *task)
 		return rc;
 	}
 	json_object_set(task->report, "point", point);
-	vrms_task_print(task, "results", "%s: the backup is the restore point %s", vm->name,
+	vrms_task_print(task, "results", "%s is backed up as %s.", vm->name,
 			vrms_backups_name(task, vm->name, point));
 	return 0;
 }
@@ -162,11 +162,9 @@ int vrms_work_snapshot(struct vrms_task *task)
 	}
 	json_object_set(task->report, "point", point);
 	vrms_task_print(task, "results",
-			"%s: snapshot '%s' is the restore point @%lld, of disks and not of memory "
-			"(consistency: %s, %.1f s)",
-			vm->name, name, vrms_field_int(point, "sequence"),
-			vrms_field_text(point, "consistency"),
-			(double)vrms_task_elapsed_ms(task) / 1000);
+			"%s has the snapshot '%s' of its disks (@%lld, consistency: %s).", vm->name,
+			name, vrms_field_int(point, "sequence"),
+			vrms_field_text(point, "consistency"));
 	VRMS_EACH (need, json_object_get(point, "needs")) {
 		VRMS_SAY(task, "the %s '%s' is not in the snapshot", vrms_field_text(need, "name"),
 			 vrms_field_text(need, "source"));
@@ -311,7 +309,7 @@ static int check_unshared(struct vrms_task *task, const struct vrms_xml_edit *de
 
 	if (path != NULL) {
 		return vrms_error_set(task->error, -EBUSY,
-				      "nothing is reverted: %s uses %s or is based on it",
+				      "nothing is restored: %s uses %s or is based on it",
 				      vrms_field_text(users.of_path, path), path);
 	}
 	if (users.unknown == NULL && users.silent == NULL) {
@@ -391,10 +389,10 @@ static int revert(struct vrms_task *task, struct vrms_managed_vm *vm, const json
 		}
 		if (rc < 0) {
 			return vrms_error_wrap(task->error, rc,
-					       "nothing is reverted (--no-save does without a "
-					       "snapshot of the present state)");
+					       "nothing is restored, because the present disks "
+					       "were not saved (--no-save skips that)");
 		}
-		VRMS_SAY(task, "the state until now is the snapshot '%s'", before);
+		VRMS_SAY(task, "the previous disks are saved as the snapshot '%s'", before);
 	}
 	/* A VM whose disks are half restored must not be started again. */
 	task->undo_count = 0;
@@ -407,6 +405,25 @@ static int revert(struct vrms_task *task, struct vrms_managed_vm *vm, const json
 	}
 	rc = vm->id == NULL ? 0 : vrms_task_refresh(task);
 	return rc < 0 || !was_up ? rc : vrms_power_on(task, vm);
+}
+
+/* Scripts of release 0.3 restore a running VM without --yes, so that is asked only where somebody
+ * sees the question.  --force already says that the VM is to be switched off. */
+static int confirm_restore(struct vrms_task *task, const struct vrms_managed_vm *vm,
+			   const json_t *point)
+{
+	const struct vrms_vm_options *options = vrms_vm_options(task);
+	bool runs = !vrms_managed_vm_is(vm, "stopped");
+
+	if (options->no_save) {
+		return vrms_task_confirm(task, "the %spresent content of the disks would be lost",
+					 runs ? "VM would be stopped, and the " : "");
+	}
+	if (!runs || options->force || !vrms_task_is_interactive(task) || !isatty(STDERR_FILENO)) {
+		return 0;
+	}
+	return vrms_task_confirm(task, "%s would be shut down, and get its disks of %s back",
+				 vm->name, vrms_format_date(vrms_field_int(point, "time")).text);
 }
 
 static int plan_revert(struct vrms_task *task, struct vrms_managed_vm *vm, const json_t *point,
@@ -441,10 +458,25 @@ static int plan_revert(struct vrms_task *task, struct vrms_managed_vm *vm, const
 		return rc;
 	}
 	rc = check_unshared(task, &definition, items);
-	if (rc < 0 || !vrms_vm_options(task)->no_save) {
-		return rc;
+	return rc < 0 ? rc : confirm_restore(task, vm, point);
+}
+
+/* Turns the one argument "web1@3" into the two arguments "web1" and "web1@3". */
+static int split_argument(struct vrms_task *task)
+{
+	char *word = task->args[0];
+	const char *at = strrchr(word, '@');
+
+	if (at == NULL || at == word) {
+		return vrms_error_set(task->error, -EINVAL,
+				      "name the VM and its restore point, such as web1@3 or "
+				      "web1@latest; \"vrms vm points\" lists a VM's points");
 	}
-	return vrms_task_confirm(task, "the present content of the disks would be lost");
+	task->arg_count = 2;
+	task->args = vrms_task_adopt(task, vrms_xcalloc(3, sizeof(char *)));
+	task->args[0] = (char *)vrms_task_slice(task, word, at);
+	task->args[1] = word;
+	return 0;
 }
 
 int vrms_work_restore(struct vrms_task *task)
@@ -452,6 +484,10 @@ int vrms_work_restore(struct vrms_task *task)
 	struct vrms_managed_vm *vm = NULL;
 	json_auto_t *targets = json_object();
 	json_t *points = NULL;
+
+	if (task->arg_count == 1 && split_argument(task) < 0) {
+		return -EINVAL;
+	}
 	int rc = open_points(task, &vm, &points);
 
 	if (rc < 0) {
@@ -473,7 +509,7 @@ int vrms_work_restore(struct vrms_task *task)
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_task_print(task, "results", "%s: its disks are those of %s, taken at %s", vm->name,
+	vrms_task_print(task, "results", "%s has the disks of %s, taken at %s.", vm->name,
 			vrms_backups_name(task, vm->name, point),
 			vrms_format_date(vrms_field_int(point, "time")).text);
 	vrms_managed_vm_report(task, vm, NULL);

@@ -16,12 +16,26 @@
 #define LIST(field, word) VRMS_LIST_IN(struct vrms_vm_options, field), .value = word
 #define COUNT(field)      VRMS_INTEGER_IN(struct vrms_vm_options, field), .value = "N"
 #define TIME(field)       VRMS_DURATION_IN(struct vrms_vm_options, field), .value = "TIME"
-#define DAY_MS            INT64_C(86400000)
+#define SIZE(field)                                                 \
+	.type = VRMS_PARAM_OWN, .read = read_size, .value = "SIZE", \
+	.offset = VRMS_PARAM_FIELD(struct vrms_vm_options, field, struct vrms_vm_size)
+#define DAY_MS INT64_C(86400000)
 
 static const char *const policies[] = {VRMS_BACKUPS_INTERVALS, NULL};
 static const char *const firmwares[] = {"bios", "uefi", NULL};
 static const char *const buses[] = {"sata", "virtio", "ide", NULL};
 static const char *const types[] = {"kvm", "qemu", NULL};
+
+static int read_size(const struct vrms_param *option, const char *text, void *field,
+		     struct vrms_error *error)
+{
+	const struct vrms_param number = {option->name, VRMS_SIZE_IN(struct vrms_vm_size, bytes),
+					  .minimum = 1 << 20, .maximum = INT64_C(1) << 46};
+	struct vrms_vm_size *size = field;
+
+	size->is_added = text[0] == '+';
+	return vrms_param_read(&number, text + size->is_added, size, error);
+}
 
 static const struct vrms_param options[] = {
     {"all", FLAG(all), .shortdesc = "act on every VM"},
@@ -29,7 +43,7 @@ static const struct vrms_param options[] = {
     {"failed", FLAG(failed), .shortdesc = "list only the VMs that should run and do not"},
     {"force", FLAG(force), .shortdesc = "skip a check or a clean shutdown, at your own risk"},
     {"for", TIME(for_ms), .minimum = 1000, .maximum = 365 * DAY_MS,
-     .shortdesc = "let Pacemaker start the VM again after this time"},
+     .shortdesc = "let Pacemaker start the VM again after this time, such as 2h"},
     {"cold", FLAG(cold), .shortdesc = "shut the VM down, and start it on the other host"},
     {"serial", FLAG(serial), .shortdesc = "attach to the serial console (default)"},
     {"vnc", FLAG(vnc),
@@ -37,9 +51,8 @@ static const struct vrms_param options[] = {
     {"show-cmd", FLAG(show_cmd), .shortdesc = "only print the command"},
     {"running", FLAG(running),
      .shortdesc = "clone a running VM, from a restore point that is made now"},
-    {"memory", VRMS_SIZE_IN(struct vrms_vm_options, memory_bytes), .value = "SIZE",
-     .minimum = 1 << 20, .maximum = INT64_C(1) << 46,
-     .shortdesc = "the size of the VM's memory, such as 4G"},
+    {"memory", SIZE(memory),
+     .shortdesc = "the size of the VM's memory, such as 4G, or +1G for more"},
     {"cpus", COUNT(cpu_count), .minimum = 1, .maximum = 4096,
      .shortdesc = "the number of the VM's processors"},
     {"disk", LIST(disks, "DISK"), .unique = true,
@@ -61,9 +74,8 @@ static const struct vrms_param options[] = {
      .shortdesc = "the address that cloud-init gives to the next network card, such as "
 		  "192.0.2.12/24,gateway=192.0.2.1,dns=192.0.2.2, or dhcp"},
     {"user-data", TEXT(user_data, "FILE"), .shortdesc = "the user data for cloud-init"},
-    {"disk-size", VRMS_SIZE_IN(struct vrms_vm_options, disk_bytes), .value = "SIZE",
-     .minimum = 1 << 20, .maximum = INT64_C(1) << 46,
-     .shortdesc = "the size to which the first disk grows"},
+    {"disk-size", SIZE(disk_size),
+     .shortdesc = "the size to which the first disk grows, such as 40G or +10G"},
     {"to", TEXT(to, "DIR|GROUP"),
      .shortdesc =
 	 "the directory or volume group for the disks; an import takes the only group by default"},
@@ -144,6 +156,7 @@ static const struct vrms_param options[] = {
     {"connect", TEXT(connect, "URI"),
      .shortdesc = "the URI of this host's libvirt, if no resource names one"},
     VRMS_OPTION_JSON,
+    VRMS_OPTION_VERBOSE,
 };
 
 static int check_text(const struct vrms_param *option, const char *text, struct vrms_error *error)
@@ -204,7 +217,8 @@ static int run(const struct vrms_call *call, struct vrms_error *error)
 	"With --force the command goes on although a host lacks something that the VM needs."
 #define RESTORES "force no-save" POINTS WAITS
 
-#define TAKES(names) VRMS_OPTIONS(options, struct vrms_vm_options), .takes = names " connect json"
+#define TAKES(names) \
+	VRMS_OPTIONS(options, struct vrms_vm_options), .takes = names " connect json verbose"
 
 /* clang-format off */
 #define ROW(name, arguments, names, summary, details, lines) \
@@ -213,7 +227,7 @@ static int run(const struct vrms_call *call, struct vrms_error *error)
 
 static const struct vrms_command commands[] = {
     /* This is the earlier name of restore. */
-    {"revert", "VM POINT", .details = "This is another name for \"vrms vm restore\".",
+    {"revert", "VM [POINT]", .details = "This is another name for \"vrms vm restore\".",
      TAKES(RESTORES), .run = run, .work = vrms_work_restore},
     ROW(list, "[PATTERN]", "on failed" POINTS, "list the VMs of all hosts", NULL,
 	"vrms vm list --on kvm1 'web*'"),
@@ -255,8 +269,8 @@ static const struct vrms_command commands[] = {
 	"remove os firmware tpm virt-type no-watchdog no-agent timeout",
 	"change a VM's definition or its resource",
 	"A running VM gets the change at once where libvirt can do that. DISK is TARGET=SIZE, "
-	"such as vda=80G, for a disk that grows or is created, or it is written as for \"vrms vm "
-	"add\". --iso changes the CD, and --iso '' ejects it. If no option is given, the "
+	"such as vda=80G or vda=+10G, for a disk that grows or is created, or it is written as for "
+	"\"vrms vm add\". --iso changes the CD, and --iso '' ejects it. If no option is given, the "
 	"definition is opened in $EDITOR.\n" OVERRULES,
 	"vrms vm edit web1 --memory 8G --disk vda=80G"),
     {"move-disk", "[VM] [DISK]...", "move the disks of running or stopped VMs to other storage",
@@ -294,12 +308,13 @@ static const struct vrms_command commands[] = {
 	"vrms vm snapshots web1"),
     ROW(points, "VM", POINTS, "list the restore points of a VM, both backups and snapshots", NULL,
 	"vrms vm points web1"),
-    ROW(restore, "VM POINT", RESTORES, "put the disks of a restore point back into a VM",
-	"POINT is written as \"vrms vm points\" prints it, such as web1@3. It may also be @3, "
+    ROW(restore, "VM [POINT]", RESTORES, "put the disks of a restore point back into a VM",
+	"POINT is written as \"vrms vm points\" prints it, such as web1@3, and the VM may then "
+	"be left out. POINT may also be @3, "
 	"latest, or the name of a snapshot. The VM is stopped, its present disks are saved as "
 	"a snapshot, and the VM is started again if it ran. For a VM that no longer exists, "
 	"use \"vrms backup restore\".\n" SWITCHES_OFF,
-	"vrms vm restore web1 web1@3\nvrms vm restore web1 before-upgrade"),
+	"vrms vm restore web1@3\nvrms vm restore web1 before-upgrade"),
     ROW(log, "VM", "", "show what the hosts' journals and QEMU's log say about a VM", NULL,
 	"vrms vm log web1"),
     {NULL},

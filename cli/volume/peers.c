@@ -218,7 +218,7 @@ static int check_remote_hosts(const json_t *answers, bool needs_all, struct vrms
 	VRMS_EACH_NODE (node, cib) {
 		if (node->kind == VRMS_CIB_NODE_REMOTE && (needs_all || node->is_online) &&
 		    !vrms_field_has(answers, node->name)) {
-			return vrms_error_set(error, -EHOSTDOWN, "%s is away", node->name);
+			return vrms_error_set(error, -EHOSTDOWN, "%s is offline", node->name);
 		}
 	}
 	return 0;
@@ -250,7 +250,7 @@ int vrms_peers_ask(struct vrms_task *task, json_t *request, bool needs_all, json
 	}
 	VRMS_EACH (name, listed) {
 		if (rc == 0 && needs_all && !vrms_field_has(answers, json_string_value(name))) {
-			return vrms_error_set(task->error, -EHOSTDOWN, "%s is away",
+			return vrms_error_set(task->error, -EHOSTDOWN, "%s is offline",
 					      json_string_value(name));
 		}
 	}

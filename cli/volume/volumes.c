@@ -29,8 +29,8 @@ int vrms_volumes_parse_size(const char *text, uint64_t *ret_bytes, struct vrms_e
 
 	if (vrms_size_parse(text, &bytes, NULL) < 0 || bytes < 1 << 20 ||
 	    bytes > UINT64_C(1) << 50) {
-		return vrms_error_set(error, -EINVAL, "'%s' is no size from 1M to 1P, such as 40G",
-				      text);
+		return vrms_error_set(error, -EINVAL,
+				      "'%s' is not a size from 1M to 1P, such as 40G", text);
 	}
 	*ret_bytes = (bytes + SECTOR_BYTES - 1) / SECTOR_BYTES * SECTOR_BYTES;
 	return 0;
@@ -454,7 +454,7 @@ int vrms_volumes_answer(const json_t *request, json_t **ret_answer, struct vrms_
 
 	if (vrms_remote_is_this_host()) {
 		return vrms_error_set(error, -EPERM,
-				      "only a host of the ring writes LVM's metadata");
+				      "only a host that runs Corosync writes LVM's metadata");
 	}
 	vrms_task_init(&task, &options, stderr, error);
 	const struct step *step = VRMS_VERB_FIND(steps, vrms_field_text(request, "verb"), error);

@@ -56,8 +56,9 @@ int vrms_writer_hosts(struct vrms_task *task, json_t **ret_hosts)
 	if (vrms_remote_is_this_host()) {
 		*ret_hosts = vrms_task_own(task, list_ring(false));
 		if (json_array_size(*ret_hosts) == 0) {
-			return vrms_error_set(task->error, -ENOTCONN,
-					      "this host's vrmsd has not reached the ring");
+			return vrms_error_set(
+			    task->error, -ENOTCONN,
+			    "this host's vrmsd has not reached a host that runs Corosync");
 		}
 		return 0;
 	}
@@ -69,7 +70,8 @@ int vrms_writer_hosts(struct vrms_task *task, json_t **ret_hosts)
 	if (rc < 0 || json_array_size(*ret_hosts) > 0) {
 		return rc;
 	}
-	return vrms_error_set(task->error, -ENOTCONN, "this host's vrmsd is in no ring");
+	return vrms_error_set(task->error, -ENOTCONN,
+			      "this host's vrmsd is not connected to Corosync");
 }
 
 /* Collects in `off` the ids of the hosts that are known to be down.  Both a fence and a clean stop
@@ -116,7 +118,7 @@ static int try_lock(struct vrms_writer *writer, json_t *request, json_t **reply)
 	/* A host that is fenced at the storage must not take its host lock, which would keep it
 	 * from rejoining. */
 	if (access(VRMS_SHUT_OUT_MARK, F_OK) == 0) {
-		return vrms_error_set(task->error, -EACCES, "the storage has shut this host out");
+		return vrms_error_set(task->error, -EACCES, "this host is fenced from the storage");
 	}
 	int rc = *reply == NULL ? ask_vrmsd(task, request, reply) : 0;
 
@@ -124,7 +126,8 @@ static int try_lock(struct vrms_writer *writer, json_t *request, json_t **reply)
 		return rc;
 	}
 	if (!vrms_host_lock_take_writer(writer->host_lock_fd)) {
-		return vrms_error_set(task->error, -EAGAIN, "another command of this host has it");
+		return vrms_error_set(task->error, -EAGAIN,
+				      "another command on this host holds the lock");
 	}
 	if (!vrms_field_has(request, "writer") || vrms_field_true(*reply, "lost")) {
 		rc = read_cib(task, vrms_field_int(*reply, "self"),
@@ -164,7 +167,7 @@ int vrms_writer_ask_ring(struct vrms_task *task, json_t *request)
 	}
 	if (host == NULL) {
 		return vrms_error_set(task->error, -ENOTCONN,
-				      "this host knows of no host of the ring that is online");
+				      "this host knows of no online host that runs Corosync");
 	}
 	vrms_field_set_int(request, "lock_ms", lock_limit_ms(task));
 	int rc = vrms_gather_one(&(struct vrms_question){"volume", request, timeout_ms, host},
@@ -180,9 +183,9 @@ int vrms_writer_begin(struct vrms_writer *writer, struct vrms_task *task)
 {
 	vrms_interrupt_defer();
 	if (vrms_remote_is_this_host()) {
-		return vrms_error_set(
-		    task->error, -EPERM,
-		    "only a host of the ring changes a volume group: run this command there");
+		return vrms_error_set(task->error, -EPERM,
+				      "only a host that runs Corosync changes a volume group: run "
+				      "this command there");
 	}
 	int64_t began_ms = vrms_task_elapsed_ms(task);
 	int64_t limit_ms = lock_limit_ms(task);

@@ -73,6 +73,8 @@ for lifetime in --quiet --lifetime=P1D; do
 	crm_resource --move --resource vm1 --node n3 "$lifetime" >/dev/null
 	stops_migration "the constraint cli-prefer-vm1 pins it to n3"
 done
+cluster 's|<constraints/>|<constraints><rsc_location id="cli-prefer-vm1" rsc="vm1" node="n1" score="INFINITY"/></constraints>|'
+expect 1 "n2, n3: the constraint cli-prefer-vm1" -- vrms vm migrate --force --dry-run vm1
 cluster 's|<constraints/>|<constraints><rsc_colocation id="apart" rsc="vm1" with-rsc="vm2" score="-INFINITY"/></constraints>|'
 crm_resource --resource vm2 --meta --set-parameter is-managed --parameter-value false >/dev/null
 stops_migration "the constraint apart keeps it apart from vm2"
@@ -104,6 +106,13 @@ obey
 expect 0 -- vrms vm start --yes --dry-run vm1
 for host in n1 n2 n3; do transient $host standby on; done
 expect 2 "n2: the host is in standby; to change that: vrms undrain n2" -- vrms vm start --yes --dry-run vm1
+
+# A start that has failed everywhere is told once.
+cluster
+crm_simulate --xml-file "$CIB_file" --in-place --op-inject=vm1_start_0@n{1,2,3}=1 >/dev/null
+expect 0 "n1, n2, n3: " -- vrms vm show vm1
+[ "$(grep -c 'start failed' "$work/output")" = 1 ] || fail "not once: $(cat "$work/output")"
+expect 0 "start failed" -- sh -c "vrms vm show --json vm1 | jq .failures"
 
 # ---- reading back
 

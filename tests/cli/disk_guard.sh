@@ -205,7 +205,7 @@ expect 0 -- restore --force
 expect 1 "not known whether db" -- vrms vm restore web web@1
 situation n2_silent
 expect 1 "not known whether n2" -- vrms vm restore web web@1
-expect 0 "its disks are those of web@1" -- vrms vm restore web web@1 --yes
+expect 0 "has the disks of web@1" -- vrms vm restore web web@1 --yes
 situation "defines n2 other" n2_own_images
 expect 1 "on host 'n2'" "use --force" -- restore
 expect 0 -- restore --force

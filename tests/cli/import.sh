@@ -32,7 +32,7 @@ expect 1 "web: 64 MiB of memory, 2 processors, BIOS" "a chain of 2; 8 MiB on scs
 write_conf shop local:100/vm-100-disk-0.raw
 expect 1 "--source-dir local=DIR" "--net vmbr0.7=BRIDGE" "these 2 reasons" -- import shop.conf --net vmbr0=br0
 expect 1 "web.vmx: not imported: which bridge" "shop.conf: not imported" "2 of 2 sources" -- import web.vmx shop.conf
-expect 1 "where shall the disks go" -- "$vrms" vm import web.vmx --dry-run
+expect 1 "the disks need a destination" -- "$vrms" vm import web.vmx --dry-run
 expect 1 "such as scsi0:0=FILE" -- import web.vmx --disk sda=none
 expect 1 "the VM's name is empty" -- import web.vmx --name ''
 touch a.vma.zst a.xva

@@ -156,7 +156,7 @@ rm bin/corosync-quorumtool
 # ---- No VM is sent to a host whose libvirt cannot be reached; the plan takes another one.
 make_cluster 10
 rm n2.xml
-expect 0 "cannot move to n2: n2 is not reached" -- "$vrms" drain n1
+expect 0 "cannot move to n2: n2 cannot be reached" -- "$vrms" drain n1
 hosts_are "n3 n3 n3 n3"
 
 make_cluster 10
@@ -171,7 +171,7 @@ expect 1 "not for --reboot" -- "$vrms" drain n1 --force --reboot
 make_cluster 10
 constrain a n1 INFINITY
 rm n2.xml n3.xml
-expect 1 "is not reached" -- "$vrms" drain n1
+expect 1 "cannot be reached" -- "$vrms" drain n1
 [ ! -s moves ] || fail "the CIB was changed"
 
 # ---- n1 has huge pages for one VM, so two are not sent there at the same time.
@@ -225,7 +225,7 @@ inject() { echo "crm_simulate -x cib.xml --save-input new.xml -i $1 -i $2 >/dev/
 make_cluster 10
 inject a_monitor_0@n1=7 a_monitor_0@n2=0
 echo "sed -i '/id=\"a_last_0\".*operation=\"start\"/d; s/a_last_failure_0/a_last_0/' cib.xml" >>event
-expect 0 "running on n2" -- "$vrms" vm migrate a n2
+expect 0 "a runs on n2" -- "$vrms" vm migrate a n2
 for host in n1 n2; do
 	make_cluster 10
 	inject a_stop_0@n1=0 a_start_0@$host=0
@@ -407,7 +407,7 @@ for prefix in vrms-hold- vrms-abort-; do
 	expect 1 "big: " -- "$vrms" vm start big # n3 has left, and big may still run there
 	CIB_file=cib.xml cibadmin --delete-all --force --xpath "//node_state[@uname='n3']/lrm"
 	echo "<node/>" | tee n1.xml n2.xml >n3.xml # No libvirt runs big after the fence.
-	expect 0 "big: running" -- "$vrms" vm start big
+	expect 0 "big runs" -- "$vrms" vm start big
 	! grep $prefix cib.xml || fail "that stays in the CIB"
 done
 
@@ -437,7 +437,7 @@ crm_simulate -x cib.xml --save-input stopped.xml --op-inject big_stop_0@n3=0 >/d
 sed "s|</constraints>|<rsc_order id='o' first='a' then='big'/>&|" stopped.xml >cib.xml
 expect 1 "a second copy could start: big runs on n1" -- "$vrms" vm start --yes a
 cp stopped.xml cib.xml
-expect 0 "a: running" "libvirt on n3 does not answer" -- "$vrms" vm start --yes a
+expect 0 "a runs" "libvirt on n3 does not answer" -- "$vrms" vm start --yes a
 
 # ---- A fenced host joins again before it has its storage, and the fence test waits for that.
 make_cluster 20

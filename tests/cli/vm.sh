@@ -45,6 +45,12 @@ resource() { # ID NAME [DEVICES]
 	pair utilization "$1-u" hv_memory 20
 	echo "</primitive>"
 }
+answers() { # LINE COMMAND...: the command prints this line and nothing else.
+	line=$1
+	shift
+	expect 0 -- "$@"
+	[ "$(cat output)" = "$line" ] || fail "$*: $(cat output)"
+}
 unchanged() { cmp cib.xml before.xml || fail "the CIB was changed"; }
 
 WEB='-web 网'
@@ -52,7 +58,7 @@ echo "<node>$(domain loose)$(domain "$WEB")</node>" >node.xml
 
 # ---- libvirt alone
 expect 0 "not protected" "$WEB" -- vm list
-expect 0 "loose: stopped on" "(libvirt" -- vm stop loose
+expect 0 "loose is stopped on" "through libvirt" -- vm stop --verbose loose
 vrms-backup init --repository points >/dev/null
 expect 0 '"snapshots": []' -- vm snapshots --json --repository points loose
 expect 1 "need a resource" -- vm edit loose --ready agent
@@ -83,7 +89,7 @@ expect 1 "loose may have become a VM of the cluster" -- env LIBVIRT_DEFAULT_URI=
 expect 1 "its disks are left alone" -- vm clone loose twin
 sed '/<resources>/,/<\/constraints>/d' left.xml >bare.xml
 domain fresh >fresh.xml
-expect 1 "would be libvirt's alone" -- env VRMS_CIB="$work/bare.xml" "$vrms" vm add fresh.xml
+expect 1 "would not be protected" -- env VRMS_CIB="$work/bare.xml" "$vrms" vm add fresh.xml
 
 # ---- a cluster: what is refused changes nothing
 crm_simulate -x left.xml -u n1 -u n2 -S -O cib.xml >/dev/null
@@ -138,7 +144,7 @@ expect 1 "is used by $WEB" -- add --disk top.qcow2
 expect 1 "survive the loss of one host" -- add --memory 40M
 expect 1 "have to stay" -- env VISUAL="sed -i s/web/other/" "$vrms" vm edit db
 expect 1 "libvirt refuses" virtoi -- env VISUAL="sed -i \"s/dev='vda'/& bus='virtoi'/\"" "$vrms" vm edit --force db
-expect 0 "is kept to n2" "ne n2" -- add --net nowhere0 --force --no-start --dry-run
+expect 0 "may run only on n2" "ne n2" -- add --net nowhere0 --force --no-start --dry-run
 expect 1 "base.qcow2 is used by $WEB as its backing file" -- vm restart --yes db
 expect 1 "type the VM's name" -- vm remove --delete-disks --yes -- "$WEB"
 expect 0 "$WEB" n2 -- "$vrms" --complete vm migrate db ""
@@ -162,7 +168,7 @@ cat >bin/vrms-backup <<'END'
 END
 chmod +x bin/vrms-backup
 mv node.xml running.xml && echo "<node/>" >node.xml # The test driver does not follow Pacemaker's stop.
-expect 1 "nothing is reverted" -- vm revert --force --yes --repository points -- "$WEB" old
+expect 1 "nothing is restored" -- vm revert --force --yes --repository points -- "$WEB" old
 mv running.xml node.xml
 # A point is taken as it is listed, and a snapshot's name does not hide a point's number.
 cat >bin/vrms-backup <<'END'
@@ -173,8 +179,18 @@ echo "[$(point 1 '' false), $(point 2 '-web 网@1' true), $(point 3 1 true), $(p
 END
 expect 0 "$WEB@1" "$WEB@4" backup snapshot -- vm points --repository points -- "$WEB"
 for pair in "$WEB@1=1" @2=2 1=3 2=2 LATEST=4 "$WEB@latest=4"; do
-	expect 0 "its disks are those of $WEB@${pair#*=}" -- vm restore --dry-run --repository points -- "$WEB" "${pair%=*}"
+	expect 0 "has the disks of $WEB@${pair#*=}" -- vm restore --dry-run --repository points -- "$WEB" "${pair%=*}"
 done
+expect 0 "has the disks of $WEB@4" -- vm restore --dry-run --repository points -- "$WEB@latest"
+for word in loose @1; do
+	expect 1 "name the VM and its restore point" -- vm restore --repository points $word
+done
+# Only somebody at a terminal is asked.  A script gets as far as the stop, which fails here.
+touch refuse
+echo n >answer
+expect 1 "would be shut down" "not done" -- script -qec "vrms vm restore --repository points -- '$WEB@1'" /dev/null <answer
+expect 1 "the change of the CIB has failed" -- vm restore --repository points -- "$WEB@1"
+rm refuse
 expect 1 "has no restore point 'loose@1'" -- vm restore --repository points -- "$WEB" loose@1
 expect 0 "$WEB@4" -- vrms --complete vm restore --repository points -- "$WEB" ''
 rm bin/vrms-backup
@@ -192,15 +208,29 @@ vm add odd.xml --config-folder vm --no-start --backup no --dry-run >lines
 ! grep -q "$(printf '[\t]')" lines || fail "a tabulator cannot be pasted"
 [ "$(stat -c %a vm/odd.xml)" = 600 ] || fail "others can read the definition"
 mv vm/odd.xml pasted.xml
-expect 0 -- vm add odd.xml --config-folder vm --no-start --backup no
+answers "odd is stopped." vm add odd.xml --config-folder vm --no-start --backup no
 cmp vm/odd.xml pasted.xml
-expect 0 -- vm remove --trash trash odd
+answers "odd is removed; its disks stay." vm remove --trash trash odd
+for option in --verbose --json; do
+	expect 0 "crm configure primitive odd" -- vm add odd.xml --config-folder vm --no-start --backup no $option
+	expect 0 "the definition is kept" -- vm remove --trash trash odd $option
+done
 tabbed=$(printf 'a\tb.qcow2')
 domain tabbed >tabbed.xml
 vm add tabbed.xml --disk "$tabbed,size=1M" --config-folder vm --no-start --dry-run >lines
 (umask 022 && sed '/^crm/d' lines | sh -e)
 [ "$(stat -c %a "$tabbed")" = 600 ] || fail "others can read the disk"
 expect 0 "vrms vm edit --disk vda=2097152 -- db" -- vm edit --disk vda=2M --dry-run db
+expect 0 "taken as vda=3M" "vda=3145728" -- vm edit --disk vda=+2M --dry-run db
+expect 0 "taken as 25M" "set hv_memory 25" -- vm edit --memory +5M --dry-run db
+expect 0 "taken as 21M" "hv_memory=21" -- add --memory +1M --no-start --dry-run
+expect 0 "taken as 3814M" "powers of 1000" -- add --memory 4GB --no-start --dry-run
+expect 1 "a disk that the VM has" -- vm edit --disk vdb=+2M db
+expect 1 "no memory to add to" -- vm add small --memory +1G
+for size in + ++1M +-1M +0 +5; do
+	expect 1 --memory -- vm edit --memory $size --dry-run db
+	expect 1 "is not a size" -- vm edit --disk vda=$size --dry-run db
+done
 printf '<domain type="test"><name>big</name><description>%300000s</description><memory>1024</memory>
 	<os><type>hvm</type></os></domain>' x >big.xml
 expect 1 "256 KiB at most" -- vm add big.xml --no-start --backup no --dry-run
@@ -232,7 +262,7 @@ crm_simulate -x three.xml -u n3 -S -O cib.xml >/dev/null
 expect 1 "not every host can run" "n3: " -- add --no-start --dry-run
 expect 1 "which disks n3 uses" -- vm remove --delete-disks --yes --dry-run -- "$WEB"
 sed -i 's|</constraints>|<rsc_location id="voter" rsc-pattern="^(web\|db)$" node="n3" score="-INFINITY"/>&|' cib.xml
-expect 0 "is kept to n1,n2" -- add --no-start --dry-run
+expect 0 "may run only on n1,n2" -- add --no-start --dry-run
 expect 0 "top.qcow2 would be deleted" -- vm remove --delete-disks --yes --dry-run -- "$WEB"
 cp without.xml cib.xml
 
@@ -262,7 +292,7 @@ has 'first="web" then="third" kind="Optional"'
 # The histories that crm_simulate makes up do not allow a reload, so a new parameter would restart db.
 history() { grep '<lrm_rsc_op id="db_last_0"' cib.xml; }
 started=$(history)
-expect 0 "the change is in force now" "can never pass, because its time-out is shorter" -- vm edit db --ready 3min --ready-timeout 2min
+expect 0 "is changed." "can never pass, because its time-out is shorter" -- vm edit db --ready 3min --ready-timeout 2min
 expect 0 "starts before third" "ready: 3min" "ready time-out: 120s" -- vm show db
 expect 0 "no channel for the QEMU guest agent" -- vm edit db --ready agent
 # The port is bound, and nobody listens on it.
@@ -272,7 +302,7 @@ port.bind(("127.0.0.1", 0))
 sys.exit(subprocess.call(["vrms", "vm", "edit", "--ready=tcp:%s:%d" % port.getsockname(), "--", sys.argv[1]]))' "$WEB"
 expect 0 -- vm edit --ready '' -- "$WEB"
 expect 0 -- vm edit db --ready ''
-expect 0 "nothing was changed" -- env VISUAL=false "$vrms" vm edit db --ready ''
+expect 0 "is unchanged." -- env VISUAL=false "$vrms" vm edit db --ready ''
 [ "$(history)" = "$started" ] || fail "a test of readiness has restarted db"
 # A stopped VM takes the parameter.
 expect 0 -- vm edit third --ready 'tcp:[::1]:5432'
@@ -283,7 +313,7 @@ expect 0 -- vm edit third --after '' --after db
 expect 1 -- grep 'first="web" then="third"' cib.xml
 # After a rename, the id of a constraint names other VMs than its attributes do.
 sed -i 's/vrms-after-third--db/vrms-after-third--web/' cib.xml
-expect 0 "nothing was changed" -- vm edit third --after db
+expect 0 "is unchanged." -- vm edit third --after db
 expect 0 -- vm edit third --after="$WEB"
 expect 0 "starts after db" "starts after web" -- vm show third
 expect 0 -- vm edit third --after ''
@@ -295,7 +325,7 @@ has 'name="after" value="db web"'
 has 'first="db" then="third"'
 expect 0 -- vm edit third --after ''
 expect 1 -- grep 'vrms-after-\|name="after"\|ready' cib.xml
-expect 0 "the change is in force now" -- vm edit --after third -- "$WEB"
+expect 0 "is changed." -- vm edit --after third -- "$WEB"
 # VMs in an order are all stopped before the first one starts, and other VMs are restarted in turn.
 cp cib.xml ordered.xml
 for name in app dns lone; do
@@ -305,9 +335,9 @@ sed -i 's/value="70"/value="200"/' cib.xml
 expect 0 -- vm edit app --after dns
 steps() { vm "$@" --dry-run | sed -En 's/.* (location|delete) vrms-off-([a-z]*).*/\1 \2/p; s/.* (destroy) .*[ =]/\1 /p' | paste -sd,; }
 expect 0 "location dns,location app,delete dns,delete app,location lone,delete lone" -- steps restart app lone dns
-expect 0 "app: running" "dns: running" -- vm restart --force app dns
+expect 0 "app runs" "dns runs" -- vm restart --force app dns
 expect 1 -- grep 'vrms-off-\|vrms-move-' cib.xml
-expect 0 -- vm edit lone --after app
+answers "lone is changed." vm edit lone --after app
 expect 0 "destroy lone,destroy app,destroy dns" -- steps stop --force app lone dns
 # A list that cannot be removed without a restart is overridden.
 CIB_file=cib.xml crm_resource --resource lone --set-parameter after --parameter-value app >/dev/null
@@ -315,6 +345,7 @@ crm_simulate -x cib.xml -X >/dev/null
 expect 0 -- vm edit lone --after ''
 has 'name="vrms-after" value=""'
 expect 0 '"start_order": []' -- vm show --json lone
+expect 0 "lone is stopped for 2 min, until" -- vm stop --force --for 120 lone
 rm vm/app.xml vm/dns.xml vm/lone.xml
 mv ordered.xml cib.xml
 expect 1 "would be a circle" -- vm edit third --after="$WEB"
@@ -342,7 +373,7 @@ grep -q base.qcow2 trash/web.removed-*.xml
 # ---- 20 of 70 are taken on each host: 60 fit only when one VM has moved
 expect 0 -- vm start "a 副本 <&>"
 expect 0 -- add --memory 60M --no-start
-expect 0 "no room: it needs 60 of hv_memory" make-room "新 vm: running on" -- vm start --yes "新 vm"
+expect 0 "no room: it needs 60 of hv_memory" make-room "新 vm runs on" -- vm start --yes "新 vm"
 
 # ---- UEFI variables leave libvirt's folder
 domain uefi | sed "s/<os>/<os firmware='efi'>/" >uefi.xml

@@ -147,7 +147,7 @@ the_timer_takes_a_backup_that_is_restored() {
 	boots=$(guest_boots)
 	on node1 'vrms vm stop --timeout 20min web1 && vrms vm start --timeout 20min web1'
 	vm_runs $((boots + 1))
-	on node1 'vrms vm restore --timeout 20min web1 web1@1'
+	on node1 'vrms vm restore --yes --timeout 20min web1 web1@1'
 	await "the guest counts" guest_counts
 	[ "$(guest_boots)" -le $((boots + 1)) ] || fail "the restored disk remembers a boot that came after the backup"
 	[ "$(guest_boots)" -gt 1 ] || fail "the guest has not booted from the restored disk"

@@ -40,7 +40,7 @@ set_up() {
 	in_node node1 vrms backup init --repository /srv/backup
 	loose_vm web
 	sed -i "s|<name>web<|<name>$WEB<|" "$SAN/vm/web.xml"
-	typed 0 add /srv/vm/web.xml --prefer node2 --stop-timeout 20s
+	typed 0 add --verbose /srv/vm/web.xml --prefer node2 --stop-timeout 20s
 	said "crm configure primitive"
 	same "its host" node2 "$(host_of "$WEB")"
 	in_node node3 grep -q guest_agent "/etc/vrms/vm/$WEB.xml"
@@ -162,8 +162,8 @@ imports() {
 	typed 0 remove --force bare
 	loose_vm old
 	in_node node2 virsh -q define /srv/vm/old.xml
-	typed 0 start old
-	said "(libvirt"
+	typed 0 start --verbose old
+	said "through libvirt"
 	pid=$(qemu_pid old node2)
 	ASK=node2 typed 0 import old
 	settle

@@ -184,7 +184,7 @@ clean_stops() {
 	vrms storage create /dev/san/old 1M
 	vrms storage activate --on node4 /dev/san/old
 	stop_cleanly
-	contains "removal" "$(vrms storage delete --yes /dev/san/old)" "node4 is away"
+	contains "removal" "$(vrms storage delete --yes /dev/san/old)" "node4 is offline"
 	same "marked" old "$(volumes --select lv_tags=vrms_gone)"
 	in_node node4 sh -c 'corosync && setsid -f pacemakerd -f' >/dev/null 2>&1 </dev/null
 	wait_until 120 "it is freed when node4 is back" is_freed old

@@ -12,10 +12,10 @@ set_up() {
 
 groups() {
 	printf x | dd of="$SAN/lab-lun3" bs=1M seek=3 conv=notrunc status=none
-	refused "holds something" storage add other "${LUN}3"
+	refused "holds data" storage add other "${LUN}3"
 	cmp -n 3M "$SAN/lab-lun3" /dev/zero
 	fallocate --punch-hole --length 4M "$SAN/lab-lun3"
-	refused "holds something" storage add other "${LUN}1"
+	refused "holds data" storage add other "${LUN}1"
 	refused "no lasting name" storage add other /dev/null
 	refused "take another name" storage add shm "${LUN}3"
 	# The same name for another LUN.
@@ -309,7 +309,7 @@ dead_host() {
 		select(.event | startswith("storage")) | .text // .state' | grep -v 'by vrms: lvs') # the doctor's
 	say "since the loss: $calls"
 	same "calls of lvm and turns at the lock" "1 1" "$(wc -l <<<"$calls") $(grep -c 'lvchange -ay' <<<"$calls")"
-	contains "removal" "$(vrms vm remove --delete-disks copy <<<copy)" "node2 is away"
+	contains "removal" "$(vrms vm remove --delete-disks copy <<<copy)" "node2 is offline"
 	same "marked" "${disk##*/}" "$(volumes --select lv_tags=vrms_gone)"
 	refused "is removed" storage activate "$disk"
 	vrms vm stop --force web

@@ -243,9 +243,9 @@ start_order() {
 	for vm in db app; do lab vm add "$vm" --files-only; done
 	on "$NEW" vm add /srv/vm/db.xml --yes --only "$NEW" --param force_stop=true --backup no --ready 1h
 	on "$NEW" vm add /srv/vm/app.xml --yes --only "$OLD" --param force_stop=true --backup no --after db
-	contains "the restart" "$(on "$NEW" vm restart --yes app db)" "app: waiting on $OLD"
+	contains "the restart" "$(on "$NEW" vm restart --yes app db)" "app is waiting on $OLD"
 	on "$OLD" vm edit app --after ''
-	contains "the restart without the order" "$(on "$NEW" vm restart --yes app)" "app: running on $OLD"
+	contains "the restart without the order" "$(on "$NEW" vm restart --yes app)" "app runs on $OLD"
 	for vm in app db; do on "$NEW" vm remove --force --yes "$vm"; done
 }
 

@@ -63,7 +63,7 @@ expect 0 "vda is being moved to" -- vrms vm show web
 expect 1 "is being moved" -- vrms vm edit web --disk vda=1G
 expect 1 "is being moved" -- move web --to ./small
 expect 0 -- vrms vm edit web --no-watchdog
-expect 0 "vda is back on $work/a/web.raw" -- move web --back --rate 0
+expect 0 "has vda back on $work/a/web.raw" -- move web --back --rate 0
 expect 0 running -- virsh domstate web
 write 2 6M
 is_only_on a/web.raw
@@ -74,7 +74,7 @@ begin --to ./b
 write 3 5M
 crash
 expect 1 "is being moved" -- vrms vm clone web other
-expect 0 "is back on" -- move web --back
+expect 0 "has vda back on" -- move web --back
 is_only_on a/web.raw
 
 echo "an overlay that a commit with virsh has outdated is not used again"
@@ -89,7 +89,7 @@ is_only_on a/web.raw
 echo "no pull ends without the command, which has to flush it"
 expect 0 "is paused" -- move web --to ./b --rate 64K --no-wait
 expect 0 -- has_no_job
-expect 0 "is back on" -- move web --back --rate 0
+expect 0 "has vda back on" -- move web --back --rate 0
 
 echo "a move turns back from a directory that QEMU may not enter"
 mkdir -m 700 shut
@@ -103,7 +103,7 @@ begin --to ./small --delete-old
 mount -o remount,size=4m small
 expect 2 "the storage may be full" -- move web --rate 0
 mount -o remount,size=12m small
-expect 0 "vda is on" -- move web
+expect 0 "has vda on" -- move web
 crash
 is_only_on small/web-vda.qcow2
 prints_nothing ls a
@@ -123,7 +123,7 @@ add linked --disk a/linked.qcow2
 expect 0 "stays: linked uses it" -- move web --to ./b --delete-old --rate 100M
 is_only_on b/web-vda.qcow2
 is_thin b/web-vda.qcow2
-expect 0 "linked: vda is on" -- move --all --from "./c & <d>" --to ./b --delete-old
+expect 0 "linked has vda on" -- move --all --from "./c & <d>" --to ./b --delete-old
 rm "c & <d>/web-vda.qcow2"
 expect 0 -- qemu-img compare -U b/linked-vda.qcow2 expected
 
@@ -134,12 +134,12 @@ add full --disk a/full.qcow2,size=8M --iso a/cd.iso --user-data user-data --firm
 virsh -q attach-disk full $work/a/shared.raw vdx --mode shareable --config
 virsh -q start full
 virsh -q destroy full
-expect 0 "nvram is on $work/a/" -- move full nvram --to ./a
+expect 0 "has nvram on $work/a/" -- move full nvram --to ./a
 virsh -q start full
 expect 1 "vdx of full cannot be moved: it is shareable" -- move full vdx --to ./b
 expect 2 "it is a CD" "UEFI variables move only" "a is still needed" -- move --all --from ./a --to ./b --delete-old
 virsh -q destroy full
-expect 2 "nvram is on" -- move full --from ./a --to ./b --delete-old
+expect 2 "has nvram on" -- move full --from ./a --to ./b --delete-old
 expect 0 -- test "$(echo a/*)" = "a/cd.iso a/shared.raw"
 expect 0 -- virsh start full
 

@@ -77,7 +77,7 @@ volumes_and_backups() {
 	local disk
 	disk=$(disk_of web)
 	write_live web 1 1M
-	ASK=node4 refused "only a host of the ring" storage add --yes san "${LUN}3"
+	ASK=node4 refused "only a host that runs Corosync" storage add --yes san "${LUN}3"
 	on node5 vm edit web --disk vda=256M
 	write_live web 2 200M
 	on node4 vm migrate --yes web node5

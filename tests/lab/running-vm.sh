@@ -149,7 +149,7 @@ interrupted() {
 	in_node node1 ip link add br0 type bridge
 	ends_with 137 "" edit_with cibadmin 'grep -q ua-above /run/libvirt/qemu/web.xml' "$kill" "${words[@]}"
 	state_is 384 "384 2 1" "384 2 1"
-	ASK=node3 ends_with 0 "the change is in force now" vrms vm edit --yes web "${words[@]}"
+	ASK=node3 ends_with 0 "is changed." vrms vm edit --yes web "${words[@]}"
 	state_is 384 "384 2 1" "384 2 1"
 	same "unfinished options" 0 "$(defined web 'count(//@text)')"
 }

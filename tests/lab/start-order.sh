@@ -84,7 +84,7 @@ waiting_vm_is_handled() {
 	app=$(boots app) db_host=$(vm_node db)
 	contains restart "$(vm restart --force --yes app)" "app waits for db"
 	vm stop --yes app
-	contains start "$(vm start --yes app)" "app: waiting on"
+	contains start "$(vm start --yes app)" "app is waiting on"
 	vm migrate --yes app "$(node_of_others "$(vm_node app)")"
 	vm migrate --yes db "$(node_of_others "$db_host")"
 	is_idle

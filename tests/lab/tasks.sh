@@ -40,7 +40,7 @@ import_vms() {
 		tar cf wiki.ova wiki.ovf wiki-disk1.vmdk
 	)
 	SAYS=pvscsi typed node1 import.md "vrms vm import /srv/old/shop/shop.vmx --to /srv/disk --net 'VM Network=guests' --dry-run"
-	SAYS=lsisas typed node1 import.md 'vrms vm import /srv/old/wiki.ova'
+	SAYS="wiki: 64 MiB" typed node1 import.md 'vrms vm import /srv/old/wiki.ova'
 	SAYS=copied typed node1 import.md "vrms vm import /srv/old/shop/shop.vmx --to /srv/disk --net 'VM Network=guests' --base"
 	SAYS=earlier typed node1 import.md 'vrms vm import /srv/old/shop/shop.vmx --net'
 	THEN='vrms vm show shop | grep running' typed node1 import.md 'vrms vm list'
@@ -94,7 +94,12 @@ vms() {
 	typed node1 vms.md 'vrms plan'
 	SAYS=remote-viewer typed node1 vms.md 'vrms vm console'
 	SAYS=mail1 typed node1 vms.md 'vrms vm list'
-	KEYS=y SAYS=mail1 typed node1 vms.md 'vrms vm remove'
+	local uuid
+	uuid=$(in_node node2 virsh domuuid mail1)
+	wait_until 180 "mail1 has booted" booted_beyond mail1 0
+	typed node1 vms.md 'cp /etc/vrms/vm/'
+	same "the UUID after the rename" "$uuid" "$(in_node "$(host_of mail2)" virsh domuuid mail2)"
+	KEYS=y SAYS=mail2 typed node1 vms.md 'vrms vm remove mail2'
 	# A guest that has booted obeys the power button.
 	in_node node1 vrms vm stop --force db1
 	qemu-img dd -f raw -O qcow2 if="$SAN/seed" of="$SAN/disk/db1.qcow2"
@@ -108,7 +113,7 @@ vms() {
 	SAYS=db1 typed node1 vms.md 'vrms vm edit db1 --disk'
 	wait_until 180 "db1 has booted" has_written db1
 	typed node1 vms.md 'vrms vm restart'
-	SAYS="in force" typed node1 guest-health.md 'vrms vm edit'
+	SAYS="db1 is changed." typed node1 guest-health.md 'vrms vm edit'
 	KEYS=y typed node1 vms.md 'vrms vm edit db1 --apart'
 	typed node1 definitions.md 'vrms vm sync web1'
 	typed node1 definitions.md 'vrms vm sync --force'
@@ -281,8 +286,8 @@ host_died() {
 
 # Nothing answers at the page's address, so web1 waits until it is resumed.
 start_order() {
-	SAYS="in force" typed node1 start-order.md 'vrms vm edit db1 --ready tcp'
-	SAYS="in force" typed node1 start-order.md 'vrms vm edit web1'
+	SAYS="is changed." typed node1 start-order.md 'vrms vm edit db1 --ready tcp'
+	SAYS="is changed." typed node1 start-order.md 'vrms vm edit web1'
 	typed node1 start-order.md 'vrms vm edit db1 --ready-timeout'
 	KEYS=y SAYS='web1 waits for db1' typed node1 start-order.md 'vrms vm stop' 2
 	in_node node1 vrms vm resume web1

@@ -53,7 +53,7 @@ same "the hardware" "2 32 VirtualSCSI VmxNet3 00:50:56:00:00:07" \
 echo "our own import reads it back"
 mkdir new
 expect 0 "32 MiB of memory, 2 processors, BIOS" "00:50:56:00:00:07" -- \
-	vrms vm import vm.ova --name back --to new/ --net none --no-start --backup no --yes
+	vrms vm import --verbose vm.ova --name back --to new/ --net none --no-start --backup no --yes
 qemu-img compare -f qcow2 -F qcow2 system new/back-sda.qcow2
 qemu-img compare -f raw -F qcow2 data.raw new/back-sdb.qcow2
 
@@ -83,7 +83,7 @@ card() { virsh dumpxml "$name" | query "concat(//interface/model/@type, ' ', //i
 before=$(virsh dumpxml "$name") slot=$(card | cut -d' ' -f2)
 expect 1 "was not changed by --virtio" -- vrms vm edit "$name" --no-virtio
 expect 0 "--no-virtio" -- vrms vm edit "$name" --virtio
-expect 0 "nothing was changed" -- vrms vm edit "$name" --virtio
+expect 0 "is unchanged." -- vrms vm edit "$name" --virtio
 expect 0 -- vrms vm start "$name"
 same "the card" "virtio $slot" "$(card)"
 same "disks on SCSI, and other SCSI controllers" "3 0" "$(virsh dumpxml "$name" |

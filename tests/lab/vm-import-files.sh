@@ -42,7 +42,7 @@ write_vmx web web-000002.vmdk
 expect 1 "still runs" -- import web.vmx --net br0
 rm web-1.vswp
 expect 0 "-Bbase" -- import web.vmx --net br0 --dry-run
-expect 0 "1 of 3 images were copied earlier" "web: running" -- import web.vmx --net 'VM Network=br0'
+expect 0 "1 of 3 images were copied earlier" "web runs" -- import web.vmx --net 'VM Network=br0'
 same_data web-000002.vmdk web-sda
 boots web
 expect 0 "dev: pvscsi" "dev: vmxnet3" "slot = 192" -- monitor web info qtree

@@ -29,7 +29,7 @@ printf 'ide0:0.%s\n' 'present = "TRUE"' 'fileName = "data.vmdk"' >>wall.vmx
 expect 0 "scsi0:0 keeps the serial number 6000c291" "ide0:0 does not tell" "stay behind: novelty0" -- import wall.vmx --net br0
 expect 0 'serial = "6000c291112233445566778899aabbcc"' 'vendor = "VMware"' "slot = 192" -- devices wall
 expect 0 "bus=\"scsi\"" -- virsh dumpxml wall --xpath '//disk[boot/@order=1]/target'
-expect 0 "wall has the BIOS UUID" "esx: running" -- import esx.xml --net br0
+expect 0 "wall has the BIOS UUID" "esx runs" -- import esx.xml --net br0
 expect 0 "dev: pvscsi" 00:50:56:00:02:01 "slot = 192" -- devices esx
 expect 1 00:50:56:00:02:01 -- import esx.xml --net br0 --name again
 remove esx
@@ -73,11 +73,11 @@ rm ../to/wall-*
 
 # ---- Red Hat
 expect 1 "it is a LUN" "--disk sda=none" -- import rhel.xml --net br0
-expect 0 "so the VM gets pc-q35-6.2" "lacks the firmware" "cannot keep its processor" "rhel: running" -- \
+expect 0 "so the VM gets pc-q35-6.2" "lacks the firmware" "cannot keep its processor" "rhel runs" -- \
 	import rhel.xml --net br0 --disk sda=none
 expect 0 'serial = "system"' "acpi-index = 1" -- devices rhel
 remove rhel
-expect 0 "rhel: running" -- import rhel.xml --net br0 --disk sda=vm-1-disk-0.raw
+expect 0 "rhel runs" -- import rhel.xml --net br0 --disk sda=vm-1-disk-0.raw
 remove rhel
 
 # ---- an OVF with two VMs

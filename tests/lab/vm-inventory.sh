@@ -61,7 +61,7 @@ expect 0 -- vrms vm revert db monday
 expect 0 monday -- head -n 1 ${variables/gold/db}
 qemu-img create -q -f qcow2 -b "$work/pool/db" -F qcow2 far/test
 expect 0 -- add test "$(image far/test)"
-expect 1 "nothing is reverted: test uses" -- vrms vm revert db monday
+expect 1 "nothing is restored: test uses" -- vrms vm revert db monday
 
 echo "addresses, formats, and what the host lacks"
 card="<interface type='user'><mac address='52:54:00:00:00:0a'/></interface>"

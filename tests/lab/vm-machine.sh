@@ -67,7 +67,7 @@ truncate -s 1M cloud.raw
 printf '# admin\r\nssh-ed25519 AAAAkey "J\xc3\xb6rg"\r\n' >admin.pub
 echo '-----BEGIN OPENSSH PRIVATE KEY-----' >./admin
 printf '#cloud-config\npassword: sesame\n' >web.yaml
-expect 1 "admin:1: the line is no public key" -- bring --ssh-key admin
+expect 1 "admin:1: the line is not a public key" -- bring --ssh-key admin
 expect 1 "begin with #cloud-config" -- bring --user-data admin.pub
 expect 1 "a network card of its own" -- bring --address dhcp --address dhcp
 for address in 192.0.2.2 192.0.2.2/33 gateway=192.0.2.1 192.0.2.2/24,gateway=x "192.0.2.2/24," \
@@ -79,7 +79,7 @@ expect 1 "disks only grow" -- vrms vm import web.qcow2 --name small --memory 32M
 expect 0 "gold-seed.qcow2 would be the seed" -- bring --user-data web.yaml --dry-run
 ! grep sesame output || fail "the dry run has printed a secret"
 
-expect 0 -- bring --ssh-key admin.pub --user-data web.yaml --disk-size 9M \
+expect 0 -- bring --ssh-key admin.pub --user-data web.yaml --disk-size +8M \
 	--address 2001:db8::2/64,gateway=fe80::1,192.0.2.2/24,gateway=192.0.2.129,dns=192.0.2.1
 expect 0 "9 MiB" -- qemu-img info -U gold-vda.qcow2
 expect 0 600 -- stat -c %a gold-seed.qcow2
@@ -99,7 +99,7 @@ for pair in pc:0x00 q35:0x06; do
 	machine=${pair%:*} bus=${pair#*:}
 	printf '%s\n' "name: seeded-$machine" "machine: $machine" 'memory: 32' 'virtio0: local:1/a.raw' >1.conf
 	expect 0 -- vrms vm import 1.conf --disk virtio0=cloud.raw --to . --virt-type qemu --backup no --yes --ssh-key admin.pub
-	expect 0 "in force now" -- vrms vm edit "seeded-$machine" --disk vdb=1M
+	expect 0 "is changed." -- vrms vm edit "seeded-$machine" --disk vdb=1M
 	has "seeded-$machine" "$(at vda "$bus" 0x0a)" "$(at vdz "$bus" 0x0b)" "$(at vdb "$bus" 0x0c)"
 	expect 0 -- virsh destroy "seeded-$machine"
 done

@@ -28,13 +28,13 @@ sh -e lines.sh
 both_have "//source[@file='$work/web-vdb.qcow2']" "//vcpu[@current=2]"
 
 echo "a CD is plugged with its controller, changed and ejected"
-expect 0 "the change is in force now" -- edit --iso one.iso
+expect 0 "is changed." -- edit --iso one.iso
 both_have "//controller[@model='virtio-scsi']" "//source[@file='$work/one.iso']"
-expect 0 "the change is in force now" -- edit --iso two.iso
+expect 0 "is changed." -- edit --iso two.iso
 both_have "count(//disk) = 3" "//source[@file='$work/two.iso']"
 expect 0 -- edit --iso ''
 both_have "not(//disk[@device='cdrom']/source/@file)"
-expect 0 "the change is in force now" -- edit --iso one.iso
+expect 0 "is changed." -- edit --iso one.iso
 expect 0 -- edit --remove sda
 both_have "count(//disk) = 2"
 
@@ -55,22 +55,23 @@ expect 1 "no CD drive" -- edit --iso ''
 expect 1 "$(uname -n): a VLAN on the bridge br0 needs" -- edit --net br0,vlan=20
 echo data >used.raw
 expect 1 "exists already" -- edit --disk used.raw,size=8M
-expect 1 "--disk sets vdq again" "no free target" -- edit --disk vdq=8M --disk vdq=9M
+expect 1 "--disk sets vdq again" "not a free target" -- edit --disk vdq=8M --disk vdq=9M
 expect 1 "are for resources" -- edit --o here --f
 both_have "count(//disk) = 2" "not(//interface)"
 
 echo "a disk that the guest keeps stays in the definition"
-expect 2 "vdb stays in the definition" -- edit --remove vdb --timeout 1s
+expect 2 "vdb stays in the definition" "taken as vda=12M" "a second time" -- edit --remove vdb --timeout 1s --disk vda=+4M
+expect 0 12582912 -- virsh domblkinfo web vda
 both_have "//target[@dev='vdb']"
 
 echo "memory grows up to the maximum, and the rest waits for the next start"
 expect 0 "steps of 128 MiB" -- edit --memory 300M
-expect 0 "the change is in force now" -- edit --memory 384M
-expect 0 "the change is in force now" -- edit --memory 1G
+expect 0 "is changed." -- edit --memory 384M
+expect 0 "is changed." -- edit --memory +640M
 both_have "/domain[memory=1048576]"
 expect 0 "cannot shrink" "no room for so many" "processors: 2 of 4 now" -- edit --memory 256M --cpus 5
 expect 0 "sda waits for the next start" -- edit --disk sda=8M
-expect 0 "vdk waits for the next start" "a part of the change" -- edit --disk=vd{c..k}=1M
+expect 0 "vdk waits for the next start" "is changed in part" -- edit --disk=vd{c..k}=1M
 expect 0 "change only at a start" -- edit --no-watchdog --no-agent
 expect 0 -- vrms vm restart --force web
 both_have "/domain[memory=262144][vcpu/@current=5]" "count(//disk) = 12" "not(//channel | //watchdog[@model='i6300esb'])" "not(//*[@text])"
