@@ -380,7 +380,7 @@ static int offer_names(struct vrms_task *task, const char *kind, const char *beg
 {
 	bool wants_hosts = strstr(kind, "HOST") != NULL;
 
-	if (strcmp(kind, "POINT") == 0) {
+	if (strstr(kind, "POINT") != NULL) {
 		return offer_points(task, task->args[0], begun);
 	}
 	if ((!wants_hosts && strstr(kind, "VM") == NULL) || vrms_managed_vms_open(task) < 0 ||
@@ -411,7 +411,7 @@ void vrms_vm_offer(const struct vrms_call *call, const char *kind, const char *b
 	vrms_task_init(&task, &(struct vrms_task_options){0}, stdout, &ignored);
 	task.args = call->argv;
 	/* Only the restore points depend on options, namely those for the repository. */
-	if (call->command->options == options && strcmp(kind, "POINT") == 0) {
+	if (call->command->options == options && strstr(kind, "POINT") != NULL) {
 		task.vm_options = call->settings;
 	}
 	signal(SIGALRM, give_up); /* A cluster that hangs must not hang the shell. */
