@@ -45,11 +45,11 @@ resource() { # ID NAME [DEVICES]
 	pair utilization "$1-u" hv_memory 20
 	echo "</primitive>"
 }
-answers() { # LINE COMMAND...: the command prints this line and nothing else.
+answers() { # LINE COMMAND...: the command prints only this line, beside the warning about n2.
 	line=$1
 	shift
 	expect 0 -- "$@"
-	[ "$(cat output)" = "$line" ] || fail "$*: $(cat output)"
+	[ "$(grep -v "^n2 has no vrmsd" output)" = "$line" ] || fail "$*: $(cat output)"
 }
 unchanged() { cmp cib.xml before.xml || fail "the CIB was changed"; }
 
