@@ -210,8 +210,10 @@ vm add odd.xml --config-folder vm --no-start --backup no --dry-run >lines
 mv vm/odd.xml pasted.xml
 answers "odd is stopped." vm add odd.xml --config-folder vm --no-start --backup no
 cmp vm/odd.xml pasted.xml
-answers "odd is removed; its disks stay." vm remove --trash trash odd
+expect 0 "odd is removed; its disks stay." -- vm remove --trash trash odd
+! grep "is kept" output || fail "a detail was printed without --verbose"
 for option in --verbose --json; do
+	rm vm/odd.xml
 	expect 0 "crm configure primitive odd" -- vm add odd.xml --config-folder vm --no-start --backup no $option
 	expect 0 "the definition is kept" -- vm remove --trash trash odd $option
 done
@@ -345,7 +347,7 @@ crm_simulate -x cib.xml -X >/dev/null
 expect 0 -- vm edit lone --after ''
 has 'name="vrms-after" value=""'
 expect 0 '"start_order": []' -- vm show --json lone
-expect 0 "lone is stopped for 2 min, until" -- vm stop --force --for 120 lone
+expect 0 "lone is stopped for 120 s, until" -- vm stop --force --for 120 lone
 rm vm/app.xml vm/dns.xml vm/lone.xml
 mv ordered.xml cib.xml
 expect 1 "would be a circle" -- vm edit third --after="$WEB"
