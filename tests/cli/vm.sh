@@ -226,7 +226,7 @@ expect 0 "vrms vm edit --disk vda=2097152 -- db" -- vm edit --disk vda=2M --dry-
 expect 0 "taken as vda=3M" "vda=3145728" -- vm edit --disk vda=+2M --dry-run db
 expect 0 "taken as 25M" "set hv_memory 25" -- vm edit --memory +5M --dry-run db
 expect 0 "taken as 21M" "hv_memory=21" -- add --memory +1M --no-start --dry-run
-expect 0 "taken as 3814M" "powers of 1000" -- add --memory 4GB --no-start --dry-run
+expect 0 "taken as 1907M" "powers of 1000" -- add --memory 2GB --no-start --dry-run
 expect 1 "a disk that the VM has" -- vm edit --disk vdb=+2M db
 expect 1 "no memory to add to" -- vm add small --memory +1G
 for size in + ++1M +-1M +0 +5; do
