@@ -49,7 +49,7 @@ static int check_whole(const struct vrms_planning *planning, struct vrms_error *
 static int drain(struct vrms_planning *planning, const struct vrms_planning_options *options,
 		 struct vrms_error *error)
 {
-	int rc = vrms_planning_find(planning, "node", (const char *const *)options->names, 1,
+	int rc = vrms_planning_find(planning, "host", (const char *const *)options->names, 1,
 				    vrms_model_find_node, error);
 
 	if (rc == 0 && planning->live != NULL &&
@@ -83,7 +83,7 @@ static int rebalance(struct vrms_planning *planning, const struct vrms_planning_
 	bool *fixed VRMS_CLEANUP(vrms_freep) =
 	    vrms_xcalloc((size_t)vrms_model_vm_count(planning->model), sizeof(*fixed));
 	int rc = options->fill == NULL ? 0
-				       : vrms_planning_find(planning, "node", &options->fill, 1,
+				       : vrms_planning_find(planning, "host", &options->fill, 1,
 							    vrms_model_find_node, error);
 
 	for (int vm = 0; vm < vrms_model_vm_count(planning->model); vm++) {
@@ -102,7 +102,7 @@ static int place(struct vrms_planning *planning, const struct vrms_planning_opti
 		 struct vrms_error *error)
 {
 	int left = 0;
-	int rc = vrms_planning_find(planning, "vm", (const char *const *)options->names,
+	int rc = vrms_planning_find(planning, "VM", (const char *const *)options->names,
 				    options->name_count, vrms_model_find_vm, error);
 
 	for (int i = 0; rc == 0 && i < options->name_count; i++) {
@@ -354,7 +354,6 @@ static int preview(const struct job *job, const struct vrms_planning_options *op
 		    job->closes && !ahead->holds ? find_causes(&planning, options->names[0]) : NULL;
 
 		report = (struct vrms_report){.question = job->question,
-					      .is_brief = is_carried_out(options, ahead),
 					      .model = planning.model,
 					      .notes = &planning.notes,
 					      .planner = planning.planner,

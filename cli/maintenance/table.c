@@ -57,6 +57,7 @@ static const struct vrms_param options[] = {
     {"history", VRMS_FLAG_IN(struct vrms_planning_options, history), .later = true,
      .shortdesc = "print the VMs' load of the last four hours for vrms-sim"},
     VRMS_OPTION_DRY_RUN,
+    VRMS_OPTION_VERBOSE,
     VRMS_OPTION_JSON,
 };
 
@@ -67,21 +68,22 @@ static const struct vrms_command rows[] = {
      .details = "The options --apply, --keep and --clear change the running cluster, and --write "
 		"writes a copy of the CIB. Otherwise the command only shows the plan.",
      VRMS_PLAIN_TASK(vrms_command_plan), .example = "vrms plan --fail kvm2\nvrms plan --apply",
-     OPTIONS("state fail survive max-moves apply exclusive keep clear write timeout dry-run json")},
+     OPTIONS("state fail survive max-moves apply exclusive keep clear write timeout dry-run "
+	     "verbose json")},
     {"drain", "HOST", "move all VMs off a host, and put the host into standby",
      VRMS_PLAIN_TASK(vrms_command_drain),
      .example = "vrms drain kvm2 --dry-run\nvrms drain kvm2 --reboot",
-     OPTIONS("state parallel reboot stay-connected force timeout yes dry-run json")},
+     OPTIONS("state parallel reboot stay-connected force timeout yes dry-run verbose json")},
     {"undrain", "HOST", "let a drained host take VMs again", VRMS_PLAIN_TASK(vrms_command_undrain),
      OPTIONS("yes dry-run json"), .example = "vrms undrain kvm2"},
     {"rebalance", "", "level the hosts' load with a few live migrations",
      VRMS_PLAIN_TASK(vrms_command_rebalance),
      .example = "vrms rebalance --fill kvm2\nvrms rebalance --auto act",
      OPTIONS("state max-moves fill parallel force timeout auto threshold rest pause status once "
-	     "history yes dry-run json")},
+	     "history yes dry-run verbose json")},
     {"place", "VM...", "find hosts for VMs that run nowhere, and make room if necessary",
      VRMS_PLAIN_TASK(vrms_command_place), .example = "vrms place db1",
-     OPTIONS("state force timeout yes dry-run json")},
+     OPTIONS("state force timeout yes dry-run verbose json")},
     {NULL},
 };
 

@@ -218,7 +218,9 @@ int vrms_planning_show(const struct vrms_planning_options *options,
 		       const struct vrms_report *report, struct vrms_error *error)
 {
 	if (!options->common.json) {
-		vrms_report_print(report);
+		/* A plan for a state file is a dry run too. */
+		vrms_report_print(report, options->common.verbose || options->common.dry_run ||
+					      options->state != NULL);
 		return 0;
 	}
 	return vrms_report_json(report, error);

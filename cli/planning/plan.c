@@ -45,7 +45,7 @@ static int check_options(const struct vrms_planning_options *options, struct vrm
 static int plan(struct vrms_planning *planning, const struct vrms_planning_options *options,
 		struct vrms_report *report, struct vrms_error *error)
 {
-	int rc = vrms_planning_find(planning, "node", options->fail, options->fail_count,
+	int rc = vrms_planning_find(planning, "host", options->fail, options->fail_count,
 				    vrms_model_find_node, error);
 
 	if (rc < 0) {
@@ -60,6 +60,7 @@ static int plan(struct vrms_planning *planning, const struct vrms_planning_optio
 	}
 	*report = (struct vrms_report){.failed = options->fail,
 				       .failed_count = options->fail_count,
+				       .clears = options->clear,
 				       .model = planning->model,
 				       .notes = &planning->notes,
 				       .planner = planning->planner,

@@ -29,7 +29,7 @@ enum vrms_report_question {
 /* Everything a command found out; what is NULL or 0 was not asked for. */
 struct vrms_report {
 	enum vrms_report_question question;
-	bool is_brief; /* The moves are carried out next, so the text leaves out the load. */
+	bool clears;               /* The change removes the fail-over lists. */
 	const char *const *failed; /* the hosts of --fail */
 	int failed_count;
 	const struct vrms_model *model;
@@ -53,7 +53,8 @@ struct vrms_report {
 	char *patch; /* for WOULD_CHANGE: as `cibadmin --patch` takes it; the command's own */
 };
 
-void vrms_report_print(const struct vrms_report *report);
+/* Prints the answer first.  The details are the hosts' load and the losses that are survived. */
+void vrms_report_print(const struct vrms_report *report, bool is_detailed);
 
 /* Writes one JSON object to standard output.  Returns 0 or -ENOMEM. */
 VRMS_MUST_CHECK int vrms_report_json(const struct vrms_report *report, struct vrms_error *error);

@@ -488,37 +488,31 @@ static void print_notes(const struct vrms_import_notes *notes)
 	}
 }
 
-static void print_change(const struct vrms_report *report)
-{
-	switch (report->change) {
-	case VRMS_REPORT_NOT_ASKED:
-		return;
-	case VRMS_REPORT_UNCHANGED:
-		printf("\nThe CIB says so already: nothing is written.\n");
-		return;
-	case VRMS_REPORT_CHANGED:
-		printf("\nWritten to the CIB, in one change.\n");
-		return;
-	case VRMS_REPORT_WOULD_CHANGE:
-		printf("\nWould be written to the CIB:\n%s", report->patch);
-		return;
-	}
-}
-
-void vrms_report_print(const struct vrms_report *report)
+void vrms_report_print(const struct vrms_report *report, bool is_detailed)
 {
 	const struct vrms_outcome *last = report->trim != NULL ? report->trim : report->outcome;
+	bool is_refused = report->question != VRMS_REPORT_PLAN && !report->holds;
+	bool is_at_risk = report->survival != NULL && report->survival->survives < report->survive;
 
+	if (report->change == VRMS_REPORT_UNCHANGED) {
+		puts("The fail-over lists need no change, so nothing is written.");
+	} else if (report->change == VRMS_REPORT_CHANGED) {
+		printf("The fail-over lists are %s.\n", report->clears ? "removed" : "written");
+	}
+	/* The answer would be about the lists that are gone. */
+	if (report->clears && !is_detailed) {
+		return;
+	}
 	print_answer(report);
-	if (report->lists != NULL) {
+	if (report->lists != NULL && (is_detailed || is_at_risk)) {
 		print_failures(report);
 	}
-	if (report->outcome->move_count + last->move_count > 0) {
+	if (report->outcome->move_count + last->move_count > 0 && (is_detailed || !is_refused)) {
 		printf("\nMoves (those of one step are asked for together):\n");
 		print_moves(report, report->outcome);
 		print_moves(report, report->trim);
 	}
-	if (!report->is_brief && json_array_size(report->causes) == 0) {
+	if (is_detailed && json_array_size(report->causes) == 0) {
 		int hosts = vrms_model_node_count(report->model);
 
 		printf("\nThe cluster has %d host%s and %s.\n", hosts, plural(hosts),
@@ -527,5 +521,7 @@ void vrms_report_print(const struct vrms_report *report)
 		print_bounds(report, last);
 	}
 	print_notes(report->notes);
-	print_change(report);
+	if (report->change == VRMS_REPORT_WOULD_CHANGE) {
+		printf("\nWould be written to the CIB:\n%s", report->patch);
+	}
 }

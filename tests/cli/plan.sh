@@ -13,7 +13,7 @@ trap 'rm -rf "$work"' EXIT
 expect 0 'Survives the loss of any 2 hosts' -- "$vrms" plan --state "$example"
 expect 0 'recover' 'lost' 'no plan can get below' -- "$vrms" plan --state "$example" --fail cedar
 expect 2 'Survives the loss of any 2 hosts' -- "$vrms" plan --state "$example" --survive 3
-expect 1 "unknown node 'oak'" -- "$vrms" plan --state "$example" --fail oak
+expect 1 "unknown host 'oak'" -- "$vrms" plan --state "$example" --fail oak
 expect 1 'No such file' -- "$vrms" plan --state "$work/missing"
 expect 1 "unexpected 'word'" -- "$vrms" plan --state "$example" word
 expect 1 '--survive' -- "$vrms" plan --state "$example" --survive many

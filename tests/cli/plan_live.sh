@@ -100,12 +100,15 @@ expect 0 'Survives the loss of any 1 host' -- "$vrms" plan
 at=$(epoch)
 expect 0 'Would be written' 'rsc_location id="vrms-plan-' -- "$vrms" plan --apply --dry-run
 unchanged "--dry-run" "$at"
-expect 0 'Written to the CIB' -- "$vrms" plan --apply
+expect 0 'lists are written' -- "$vrms" plan --apply
 [ "$(epoch)" -gt "$at" ] || failures=$((failures + 1))
 cib_has 1 'value="utilization"'
 at=$(epoch)
 expect 0 'nothing is written' -- "$vrms" plan --apply
 unchanged "a second --apply" "$at"
+[ "$(cat "$work/output")" = "The fail-over lists need no change, so nothing is written.
+Survives the loss of any 1 host." ] || fail "--apply prints more than its answer: $(cat "$work/output")"
+expect 0 'start by list' '[###' -- "$vrms" plan --verbose
 expect 0 '"changed": false' -- "$vrms" plan --apply --json
 expect 0 '"state":"good"' '"survives":1' -- "$vrms" plan --keep
 expect 2 -- "$vrms" plan --apply --survive 2
@@ -188,7 +191,7 @@ expect 0 '"state":"frozen"' 'no quorum' -- "$vrms" plan --keep
 cib_has 0 vrms-
 make_cib 1
 : >"$RACE"
-expect 0 'Written to the CIB' -- "$vrms" plan --apply
+expect 0 'lists are written' -- "$vrms" plan --apply
 cib_has 1 'id="theirs"'
 cib_has 1 'vrms-plan-tag'
 
@@ -223,7 +226,7 @@ cib_has 0 vrms-move-
 at=$(epoch)
 expect 0 -- "$vrms" rebalance
 unchanged "a second rebalance" "$at"
-expect 1 "unknown node 'oak'" -- "$vrms" drain oak
+expect 1 "unknown host 'oak'" -- "$vrms" drain oak
 expect 0 -- "$vrms" plan --clear
 cib_has 0 'vrms-plan-n'
 
@@ -280,7 +283,7 @@ cib_has 0 vrms-plan-
 # Hosts that declare nothing: Pacemaker goes on counting nothing, and no VM stops.
 make_cib 1
 sed -i 's|<utilization id="u[1-3]">.*</utilization></node>|</node>|' "$CIB"
-expect 0 'Written to the CIB' -- "$vrms" plan --apply
+expect 0 'lists are written' -- "$vrms" plan --apply
 cib_has 0 placement-strategy
 cib_has 6 'operation="start"'
 expect 0 -- "$vrms" plan --clear
@@ -322,7 +325,7 @@ expect 0 'While n1 is drained' 'n1 is drained and runs no VM' -- "$vrms" drain N
 make_cib 1
 sed -i 's|\(vm[12]-live" name=\)"allow-migrate" value="true"|\1"target-role" value="stopped"|' "$CIB"
 sed -i 's|</resources><constraints>|<primitive id="db" class="ocf" provider="vrms" type="VirtualMachine"><meta_attributes id="db-meta"><nvpair id="db-role" name="target-role" value="Stopped"/></meta_attributes></primitive>&<rsc_colocation id="near" rsc="vm3" with-rsc="db" score="200"/>|' "$CIB"
-expect 0 'Written to the CIB' -- "$vrms" plan --apply
+expect 0 'lists are written' -- "$vrms" plan --apply
 sed -i 's/"Stopped"/"Started"/' "$CIB"
 expect 0 'Started n2' -- sh -c "crm_simulate -S -x '$CIB' | grep '[*] db.*Started'"
 

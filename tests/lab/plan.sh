@@ -86,7 +86,7 @@ apply_moves_nothing() {
 	same "constraints after --dry-run" 0 "$(cib | grep -c vrms-plan- || :)"
 	vrms plan --apply >"$SAN/plan.txt"
 	sed -n '1,/^"By list/s/^/# /p' "$SAN/plan.txt"
-	contains "the plan" "$(cat "$SAN/plan.txt")" "Written to the CIB"
+	contains "the plan" "$(cat "$SAN/plan.txt")" "lists are written"
 	wait_until 60 "the cluster is idle" idle
 	at=$(epoch)
 	vrms plan --apply >"$SAN/plan.txt"
