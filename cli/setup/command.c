@@ -69,6 +69,7 @@ static const struct vrms_param options[] = {
     VRMS_OPTION_YES_AS(
 	"make the changes without asking; optional features such as tuning stay off"),
     VRMS_OPTION_DRY_RUN_SCRIPT,
+    VRMS_OPTION_VERBOSE,
     VRMS_OPTION_JSON_AS("print the steps and the result as JSON"),
     {.name = "facts-from",
      VRMS_STRING_IN(struct settings, from),
@@ -138,7 +139,7 @@ static void print_measured(const char *name, const json_t *host)
 	const json_t *tuning = vrms_field_inner(host, "vrmsd", "tuning");
 	const json_t *delays = vrms_field_inner(tuning, "measured", "scheduling");
 
-	printf("#   %s: ", vrms_printable(name).text);
+	printf("  %s: ", vrms_printable(name).text);
 	if (!vrms_field_has(delays, "tail")) {
 		puts("too little was measured yet; ask again later by \"vrms setup\"");
 		return;
@@ -159,13 +160,13 @@ static int offer_tuning(struct vrms_setup *setup)
 	if (rc < 0) {
 		return vrms_error_wrap(setup->error, rc, "all but the tuning is set up");
 	}
-	puts("\n# Tuning: a dead host is noticed after 2.2 tokens, and a host that freezes\n"
-	     "# for two tokens is fenced. vrmsd would set the longest token that a host needs:");
+	puts("\nTuning: a dead host is noticed after 2.2 tokens, and a host that freezes\n"
+	     "for two tokens is fenced. vrmsd would set the longest token that a host needs:");
 	VRMS_EACH_REPLY (reply, &hosts) {
 		print_measured(reply->host, reply->answer);
 	}
 	if (!vrms_task_offer(setup->task, "Let vrmsd shorten the token of the whole cluster?")) {
-		puts("# This host asks for no shorter token until \"vrms tune yes\".");
+		puts("This host asks for no shorter token until \"vrms tune yes\".");
 		return 0;
 	}
 	json_array_clear(setup->steps);
@@ -187,7 +188,30 @@ static void print_line(const char *before, const char *text)
 	vrms_printable_line(text, stdout);
 }
 
-static void print_steps(const struct vrms_setup *setup, const struct settings *settings)
+/* Prints each change once, in words.  A step's line is printed only if it is a comment, which
+ * shows a setting, or if it completes a description that ends in a colon. */
+static void print_summary(const struct vrms_setup *setup)
+{
+	json_auto_t *changes = json_object();
+
+	VRMS_EACH (step, setup->steps) {
+		const char *why = vrms_field_text(step, "why"),
+			   *line = vrms_field_text(step, "crm");
+		json_t *lines = vrms_field_need(changes, why, json_array);
+
+		if (line[0] == '#' || vrms_text_is(strrchr(why, ':'), ":")) {
+			vrms_field_append(lines, line + strspn(line, "# "));
+		}
+	}
+	VRMS_EACH_MEMBER (why, lines, changes) {
+		print_line("- ", why);
+		VRMS_EACH (line, lines) {
+			print_line("    ", json_string_value(line));
+		}
+	}
+}
+
+static void print_script(const struct vrms_setup *setup, const struct settings *settings)
 {
 	bool has_only_pcs = access("/usr/sbin/crm", X_OK) < 0 && access("/usr/sbin/pcs", X_OK) == 0;
 	bool is_pcs = vrms_value_is(settings->common.script_tool, "pcs") ||
@@ -206,14 +230,27 @@ static void print_steps(const struct vrms_setup *setup, const struct settings *s
 			print_line("", vrms_field_text(step, is_pcs ? "pcs" : "crm"));
 		}
 	}
+}
+
+static void print_steps(const struct vrms_setup *setup, const struct settings *settings)
+{
+	bool is_script = vrms_task_is_verbose(setup->task);
+	const char *comment = is_script ? "# " : "";
+
 	if (json_array_size(setup->steps) == 0) {
-		puts(settings->undo ? "# Nothing to take back." : "# Nothing to change.");
+		print_line(comment,
+			   settings->undo ? "Nothing to take back." : "Nothing to change.");
+	} else if (is_script) {
+		print_script(setup, settings);
+	} else {
+		print_summary(setup);
 	}
 	VRMS_EACH (note, setup->notes) {
-		print_line(note_at == 0 ? "\n# " : "# ", json_string_value(note));
+		fputs(note_at == 0 ? "\n" : "", stdout);
+		print_line(comment, json_string_value(note));
 	}
 	VRMS_EACH_MEMBER (action, text, setup->effects) {
-		print_line("# ", json_string_value(text));
+		print_line(comment, json_string_value(text));
 	}
 }
 
@@ -387,7 +424,7 @@ static int offer_change_over(struct vrms_setup *setup, const struct settings *se
 	if (rc < 0) {
 		return rc;
 	}
-	puts("\n# VMs can change over from VirtualDomain to ocf:vrms:VirtualMachine while they "
+	puts("\nVMs can change over from VirtualDomain to ocf:vrms:VirtualMachine while they "
 	     "run.");
 	if (vrms_task_is_interactive(setup->task)) {
 		rc = vrms_setup_plan_change_over(setup, false);
@@ -396,9 +433,9 @@ static int offer_change_over(struct vrms_setup *setup, const struct settings *se
 		}
 	}
 	if (rc < 0 && rc != -ECANCELED) {
-		print_line("# Not now: ", setup->error->text);
+		print_line("Not now: ", setup->error->text);
 	}
-	puts("# They keep their agent until \"vrms setup --change-over\".");
+	puts("They keep their agent until \"vrms setup --change-over\".");
 	return 0;
 }
 

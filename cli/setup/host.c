@@ -307,7 +307,7 @@ static void plan_fixes(struct vrms_setup *setup)
 		if (vrms_field_is(finding, "host", setup->host) && vrms_doctor_can_fix(finding) &&
 		    !vrms_field_is(finding, "id", "host.boot")) {
 			vrms_setup_add_command(setup,
-					       VRMS_SETUP_TEXT("%s: %s.",
+					       VRMS_SETUP_TEXT("Fix %s: %s.",
 							       vrms_field_text(finding, "id"),
 							       vrms_field_text(finding, "text")),
 					       vrms_field_text(finding, "mend"),

@@ -198,7 +198,7 @@ static void fix_findings(struct vrms_editor *editor, const json_t *findings)
 					    : json_object_get(finding, "changes");
 		bool is_fixed = changes != NULL;
 
-		editor->why = VRMS_SETUP_TEXT("%s: %s.", vrms_field_text(finding, "id"),
+		editor->why = VRMS_SETUP_TEXT("Fix %s: %s.", vrms_field_text(finding, "id"),
 					      vrms_field_text(finding, "text"));
 		VRMS_EACH (change, changes) {
 			is_fixed = apply_change(editor, findings, change) && is_fixed;

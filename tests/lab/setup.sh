@@ -18,7 +18,12 @@ set_up() {
 
 refusals() {
 	head -c 1M /dev/urandom >"$SAN/used"
-	contains "no terminal" "$(in_node node1 vrms setup --beats /srv/beats 2>&1 </dev/null)" "needs --yes"
+	local said
+	if said=$(in_node node1 vrms setup --beats /srv/beats 2>&1 </dev/null); then fail "setup has not asked"; fi
+	contains "no terminal" "$said" "needs --yes"
+	contains "the changes in words" "$said" "- Before a fence, a second opinion"
+	[[ $said != *pcmk_off_retries=* ]] || fail "setup prints commands without --verbose: $said"
+	contains "--verbose" "$(in_node node1 vrms setup --verbose --beats /srv/beats 2>&1 </dev/null)" pcmk_off_retries=
 	contains "a device in use" "$(in_node node1 vrms setup --yes --beats /srv/used 2>&1)" "vrms setup: /srv/used"
 	contains "a mistyped device" "$(in_node node1 unshare -m sh -c "mount -t tmpfs none /dev && vrms san init /dev/lun --cluster c" 2>&1)" "No such file"
 	[ ! -e "$SAN/beats" ]
