@@ -204,6 +204,10 @@ static void add_losses(struct replay *replay)
 	json_auto_t *timelines = vrms_losses_merge(sightings);
 
 	VRMS_EACH (timeline, timelines) {
+		/* No token would have made a difference. */
+		if (vrms_field_true(timeline, "on_request")) {
+			continue;
+		}
 		const json_t *steps = json_object_get(timeline, "steps");
 		const json_t *back = vrms_field_find(steps, "step", "back");
 		const json_t *noticed = vrms_field_find(steps, "step", "noticed");

@@ -186,8 +186,25 @@ static bool kept_beating(const json_t *loss)
 	       vrms_field_is(step_of(loss, "verdict"), "reason", "VERDICT_GRACE_OVER");
 }
 
+/* Returns whether a fence has caused the loss, so that there was no failure to detect.  The
+ * fencer's client does not show who wanted it, because "crm node fence" only sets the node
+ * attribute "terminate" (crmsh's ui_node.py), and the controller then asks as it does after a
+ * failed stop. */
+static bool is_on_request(const json_t *loss)
+{
+	const json_t *verdict = step_of(loss, "verdict");
+
+	return !vrms_field_true(loss, "remote") &&
+	       (vrms_field_int(step_of(loss, "fenced"), "after_ms") < 0 ||
+		(vrms_field_is(verdict, "reason", "VERDICT_MEMBER") &&
+		 vrms_field_int(verdict, "after_ms") < 0));
+}
+
 static const char *find_why(const json_t *loss)
 {
+	if (is_on_request(loss)) {
+		return "was fenced while it was a member";
+	}
 	if (vrms_field_true(loss, "restarted")) {
 		return "restarted before the others missed it";
 	}
@@ -195,10 +212,6 @@ static const char *find_why(const json_t *loss)
 		return step_of(loss, "requested") != NULL ? "fell silent on network and SAN"
 		       : step_of(loss, "silent") != NULL  ? "fell silent on the SAN"
 							  : "was fenced by Pacemaker or an admin";
-	}
-	if (vrms_field_int(step_of(loss, "fenced"), "after_ms") < 0 ||
-	    vrms_field_is(step_of(loss, "verdict"), "reason", "VERDICT_MEMBER")) {
-		return "was fenced while it was a member";
 	}
 	if (step_of(loss, "fenced") == NULL &&
 	    vrms_field_is(step_of(loss, "back"), "reason", "MEMBER_BACK_SAME_BOOT")) {
@@ -221,8 +234,8 @@ static void add_step(json_t *timeline, const char *name, json_int_t after_ms, co
 			     "after_ms");
 }
 
-/* Adds the first steps of a loss that no token time-out has shown, which is that of a remote or a
- * restarted host.  Returns the time of the first one. */
+/* Adds the first steps of a loss that no token time-out has shown, which is that of a remote, a
+ * restarted or a fenced host.  Returns the time of the first one. */
 static json_int_t add_first_signs(json_t *timeline, const json_t *loss)
 {
 	json_int_t zero_ms = 0;
@@ -238,7 +251,7 @@ static json_int_t add_first_signs(json_t *timeline, const json_t *loss)
 	if (step_of(loss, "requested") != NULL) {
 		add_step(timeline, "noticed", -zero_ms,
 			 "silent on the network too; vrmsd asks the fencer");
-	} else if (vrms_field_true(loss, "restarted")) {
+	} else if (vrms_field_true(loss, "restarted") && !is_on_request(loss)) {
 		add_step(timeline, "noticed", -zero_ms, "its vrmsd reports a restart");
 	}
 	return zero_ms;
@@ -278,7 +291,8 @@ static json_int_t add_steps(json_t *timeline, const json_t *loss)
 	    {"fenced", "fenced"},
 	    {"back", "back"},
 	};
-	json_int_t zero_ms = vrms_field_true(loss, "remote") || vrms_field_true(loss, "restarted")
+	json_int_t zero_ms = vrms_field_true(loss, "remote") ||
+				     vrms_field_true(loss, "restarted") || is_on_request(loss)
 				 ? add_first_signs(timeline, loss)
 				 : add_silence(timeline, loss);
 
@@ -466,6 +480,7 @@ static json_t *make_timeline(const json_t *loss)
 	int missing = add_vms(timeline, loss, zero_ms);
 
 	add_wait(timeline, loss, zero_ms);
+	vrms_field_set_bool(timeline, "on_request", is_on_request(loss));
 	vrms_field_set_int(timeline, "at_ms", vrms_field_int(loss, "at_ms") + zero_ms);
 	vrms_field_copy(timeline, loss, "ring");
 	VRMS_EACH_MEMBER (name, number, json_object_get(loss, "rings")) {

@@ -57,7 +57,7 @@ expect 0 "2023-11-14 22:13:29  n3 fell silent on network and SAN; 2 VMs ran agai
 	"1.50 s  fenced: off by n1" "web        n3 -> n1, down for 2.00 s" "-数据 库   n3 -> n2, down for 3.50 s" \
 	"c          n3 -> not seen to start" -- failovers
 lacks 'bystander\|without the journal'
-expect 0 '"down_ms": 3500' '"step": "noticed"' -- failovers --json
+expect 0 '"down_ms": 3500' '"step": "noticed"' '"on_request": false' -- failovers --json
 expect 0 "without the journal of 1" -- ./vrms failovers --file "$work/1"
 expect 0 "no loss" -- failovers --since 24h
 
@@ -334,6 +334,19 @@ had 9010 a
 lose LOST
 start 1 11000 web a
 expect 0 "n3 was fenced while it was a member; 1 VM ran again" "n3 -> n1" -- failovers
+
+# An admin fences a healthy host.  No failure is detected, whether the device or the token is faster.
+for fenced_ms in 9500 10500; do
+	begin
+	both 9000 verdict '"target":"n3","state":"done","reason":"VERDICT_MEMBER"'
+	[ $fenced_ms -gt 10000 ] || fence $fenced_ms
+	lose LOST
+	[ $fenced_ms -lt 10000 ] || fence $fenced_ms
+	had 10510 a
+	start 1 11000 web a
+	expect 0 '"on_request": true' '"down_ms": 2000' -- failovers --json
+	lacks 'noticed\|silent'
+done
 
 begin
 had 9000
