@@ -73,11 +73,8 @@ static bool is_new(json_t *seen, const json_t *finding)
 	return !was_seen;
 }
 
-void vrms_checkup_store(const struct vrms_doctor_facts *facts, const json_t *report)
+static void store(const struct vrms_doctor_facts *facts, const json_t *report)
 {
-	if (facts->cib == NULL) {
-		return;
-	}
 	json_auto_t *quick = vrms_doctor_quick_check(facts->cib), *seen = json_object();
 	json_auto_t *all = json_copy(json_object_get(report, "findings"));
 	json_t *findings = json_array();
@@ -101,8 +98,13 @@ void vrms_checkup_store(const struct vrms_doctor_facts *facts, const json_t *rep
 					    (long long)time(NULL), (int)getpid()),
 			       "mark", cluster_state(facts->cib), "findings", findings);
 	vrms_cache_write(NAME, own_result);
-	if (vrms_unfit_is_outdated(facts)) {
-		vrms_ipc_ask_for_checkup();
+}
+
+void vrms_checkup_store(const struct vrms_doctor_facts *facts, const json_t *report)
+{
+	if (facts->cib != NULL) {
+		store(facts, report);
+		(void)!vrms_unfit_renew(facts, false, NULL);
 	}
 }
 
@@ -119,8 +121,8 @@ int vrms_checkup_run(bool records, struct vrms_error *error)
 	}
 	json_auto_t *report = vrms_doctor_evaluate(&facts);
 
-	vrms_checkup_store(&facts, report);
-	return records ? vrms_unfit_record(&facts, error) : 0;
+	store(&facts, report);
+	return vrms_unfit_renew(&facts, records, error);
 }
 
 json_t *vrms_checkup_offer(void)

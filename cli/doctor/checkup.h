@@ -21,7 +21,7 @@
 void vrms_checkup_store(const struct vrms_doctor_facts *facts, const json_t *report);
 
 /* Collects the facts, runs all checks and stores the findings.  Returns -ENOTCONN if Pacemaker does
- * not answer.  With `records` it ends with vrms_unfit_record(), which may change the CIB. */
+ * not answer.  With `records` it also rewrites the record of unfit hosts in the CIB. */
 VRMS_MUST_CHECK int vrms_checkup_run(bool records, struct vrms_error *error);
 
 /* Returns the {id, age_ms} of this host's stored findings, or NULL if it has none.  They are part

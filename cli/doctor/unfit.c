@@ -60,13 +60,6 @@ static json_t *find_unfit(const struct vrms_doctor_facts *facts)
 	return unfit;
 }
 
-bool vrms_unfit_is_outdated(const struct vrms_doctor_facts *facts)
-{
-	json_auto_t *found = find_unfit(facts), *recorded = vrms_cib_unfit_read(facts->cib);
-
-	return !json_equal(found, recorded);
-}
-
 static int replace_record(void *unfit, const char *before, char **ret_after,
 			  struct vrms_error *error)
 {
@@ -91,16 +84,20 @@ static int replace_record(void *unfit, const char *before, char **ret_after,
 	return vrms_cib_edit_text(&edit, ret_after, error);
 }
 
-int vrms_unfit_record(const struct vrms_doctor_facts *facts, struct vrms_error *error)
+int vrms_unfit_renew(const struct vrms_doctor_facts *facts, bool writes, struct vrms_error *error)
 {
+	json_auto_t *unfit = find_unfit(facts), *recorded = vrms_cib_unfit_read(facts->cib);
 	json_auto_t *settings = NULL;
 
-	if (!vrms_unfit_is_outdated(facts) ||
+	if (json_equal(unfit, recorded)) {
+		return 0;
+	}
+	vrms_ipc_ask_for_checkup();
+	if (!writes ||
 	    vrms_ipc_ask(json_pack("{s:s}", "command", "settings"), &settings, NULL) < 0 ||
 	    vrms_field_true(settings, "trial")) {
 		return 0;
 	}
-	json_auto_t *unfit = find_unfit(facts);
 	const struct vrms_cib_commit commit = {replace_record, unfit, .tries = VRMS_PLANNING_TRIES};
 
 	return vrms_cib_commit(&commit, error);

@@ -10,12 +10,10 @@
 
 #include "cli/doctor/doctor.h"
 
-/* Returns whether the record in the facts' CIB differs from the hosts' answers. */
-bool vrms_unfit_is_outdated(const struct vrms_doctor_facts *facts);
-
-/* Rewrites an outdated record.  It writes nothing while VMs are being moved, during a trial, or
+/* Asks vrmsd for a checkup if the record in the facts' CIB differs from the hosts' answers.  With
+ * `writes` it also rewrites the record, except while VMs are being moved, during a trial, or
  * without vrmsd.  Errors: those of vrms_cib_commit(). */
-VRMS_MUST_CHECK int vrms_unfit_record(const struct vrms_doctor_facts *facts,
-				      struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_unfit_renew(const struct vrms_doctor_facts *facts, bool writes,
+				     struct vrms_error *error);
 
 #endif
