@@ -165,9 +165,10 @@ static int fill_target(json_t *target, const char *kind, const char *address,
 		       const struct settings *options, struct vrms_error *error)
 {
 	bool is_mail = strcmp(kind, "mail") == 0;
+	char *server VRMS_CLEANUP(vrms_freep) = vrms_xstrdup(options->server ?: "");
 
 	vrms_field_set_text(target, "kind", kind);
-	vrms_field_set_text(target, "url", is_mail ? options->server : address);
+	vrms_field_set_text(target, "url", is_mail ? vrms_utf8_trim(server) : address);
 	if (strcmp(kind, "heartbeat") != 0) {
 		vrms_field_set_text(target, "level", levels[options->level]);
 	}
@@ -229,13 +230,15 @@ static int store_target(json_t *target, const char *address, struct vrms_error *
 
 static int run_add(struct vrms_task *task)
 {
-	char *address VRMS_CLEANUP(vrms_freep) = NULL;
+	char *typed VRMS_CLEANUP(vrms_freep) = NULL;
 	json_auto_t *target = json_object();
-	int rc = take_address(task->args[0], &address, task->error);
+	int rc = take_address(task->args[0], &typed, task->error);
 
 	if (rc < 0) {
 		return rc;
 	}
+	const char *address = vrms_utf8_trim(typed);
+
 	rc = fill_target(target, task->call->command->name, address, task->settings, task->error);
 	if (rc == 0 && vrms_notify_is_plain_http(target)) {
 		fprintf(stderr, "warning: http:// is not encrypted; use https:// if the URL or a "

@@ -121,8 +121,9 @@ int vrms_notify_check_target(const json_t *target, struct vrms_error *error)
 	     strcmp(scheme.text, is_mail ? "smtps" : "https") != 0) ||
 	    strlen(vrms_field_text(target, "url")) > URL_BYTES_MAX) {
 		return vrms_error_set(error, -EINVAL,
-				      "the %s must be a URL that begins with %ss:// or %s://",
-				      is_mail ? "server" : "address", plain, plain);
+				      "the %s must be a valid URL with %ss:// or %s://, no blanks "
+				      "and at most %d bytes",
+				      is_mail ? "server" : "address", plain, plain, URL_BYTES_MAX);
 	}
 	if (is_mail && part_of_url(target, CURLUPART_USER).text[0] != '\0') {
 		return vrms_error_set(

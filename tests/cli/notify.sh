@@ -48,6 +48,8 @@ expect 1 "there is no target;" -- vrms notify test
 starttls=$(add mail a@example.org --server smtp://localhost:2587 --login-file "$work/login")
 smtps=$(add mail b@example.org --server smtps://localhost:2465)
 https=$(echo https://localhost:8443/token | add webhook -)
+expect 0 "Replaced the target $https" -- vrms notify add webhook $' https://localhost:8443/token\xc2\xa0 '
+expect 0 "Replaced the target $smtps" -- vrms notify add mail 'b@example.org ' --server 'smtps://localhost:2465 '
 for target in "$starttls" "$smtps" "$https"; do
 	expect 2 "failed: SSL peer certificate" -- vrms notify test "$target"
 done
