@@ -73,11 +73,16 @@ static void print_actions(const struct vrms_fence_agent *agent, FILE *out)
 void vrms_fence_metadata_print(const struct vrms_fence_agent *agent, FILE *out)
 {
 	const struct vrms_param *param;
+	char summary[2048];
 
 	fputs("<?xml version=\"1.0\"?>\n<resource-agent", out);
 	vrms_xml_attribute_print(out, "name", agent->name);
 	vrms_xml_attribute_print(out, "shortdesc", agent->shortdesc);
-	vrms_xml_text_print(out, ">\n<longdesc>", agent->longdesc);
+	/* "crm ra info" prints this text before the parameters, so it has only the first paragraph.
+	 */
+	snprintf(summary, sizeof(summary), "%.*s\n\n%s(8) has the details.",
+		 (int)strcspn(agent->longdesc, "\n"), agent->longdesc, agent->name);
+	vrms_xml_text_print(out, ">\n<longdesc>", summary);
 	vrms_xml_text_print(out, "</longdesc>\n<vendor-url>",
 			    agent->vendor_url != NULL ? agent->vendor_url : "");
 	fputs("</vendor-url>\n<parameters>\n", out);

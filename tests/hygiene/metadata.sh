@@ -34,6 +34,12 @@ check_man() { # agent, section
 	"$MANDOC" -Tlint -W warning "$work/page.$2" || complain "$1: man page"
 }
 
+# "crm ra info" prints the description before the parameters.
+check_brevity() { # agent, file
+	[ "$("$XMLLINT" --xpath 'string(/*/longdesc)' "$2" | wc -w)" -le 120 ] ||
+		complain "$1: the description has more than 120 words"
+}
+
 check_ocf() { # agent
 	"$1" meta-data >"$work/ocf.xml" || complain "$1: meta-data fails"
 	"$XMLLINT" --noout --valid "$work/ocf.xml" || complain "$1: not valid by its own DTD"
@@ -45,6 +51,7 @@ check_ocf() { # agent
 	for action in start stop monitor meta-data validate-all; do
 		grep -q "<action name=\"$action\"" "$work/ocf.xml" || complain "$1: no action $action"
 	done
+	check_brevity "$1" "$work/ocf.xml"
 	check_man "$1" 7
 }
 
@@ -55,6 +62,7 @@ check_fence() { # agent
 	for action in monitor metadata validate-all; do
 		grep -q "<action name=\"$action\"" "$work/fence.xml" || complain "$1: no action $action"
 	done
+	check_brevity "$1" "$work/fence.xml"
 	check_man "$1" 8
 }
 
