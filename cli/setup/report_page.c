@@ -53,11 +53,14 @@ static void add_losses(json_t *sections, const json_t *report)
 	json_t *section = add_section(sections, "Losses of hosts", json_array_size(losses), "");
 
 	VRMS_EACH (loss, losses) {
-		ADD_ROW(section, date(loss, "at_ms").text, false,
-			"%s %s: noticed after about %s, with tuning after %s (token %s)",
+		struct vrms_format detection =
+		    vrms_format(": noticed after about %s, with tuning after %s (token %s)",
+				span(loss, "noticed_ms").text, span(loss, "tuned_ms").text,
+				span(loss, "token_ms").text);
+
+		ADD_ROW(section, date(loss, "at_ms").text, false, "%s %s%s",
 			vrms_field_text(loss, "host"), vrms_field_text(loss, "why"),
-			span(loss, "noticed_ms").text, span(loss, "tuned_ms").text,
-			span(loss, "token_ms").text);
+			vrms_field_true(loss, "on_request") ? "" : detection.text);
 	}
 }
 

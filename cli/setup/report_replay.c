@@ -204,13 +204,10 @@ static void add_losses(struct replay *replay)
 	json_auto_t *timelines = vrms_losses_merge(sightings);
 
 	VRMS_EACH (timeline, timelines) {
-		/* No token would have made a difference. */
-		if (vrms_field_true(timeline, "on_request")) {
-			continue;
-		}
 		const json_t *steps = json_object_get(timeline, "steps");
 		const json_t *back = vrms_field_find(steps, "step", "back");
-		const json_t *noticed = vrms_field_find(steps, "step", "noticed");
+		const json_t *noticed = vrms_field_find(steps, "step", "noticed")
+					    ?: vrms_field_find(steps, "step", "left");
 		json_t *row = json_pack("{s:I, s:s}", "at_ms", vrms_field_int(timeline, "at_ms"),
 					"host", vrms_field_text(timeline, "host"));
 
@@ -220,7 +217,7 @@ static void add_losses(struct replay *replay)
 			add_stall(replay, row);
 			continue;
 		}
-		vrms_field_copy(row, timeline, "why");
+		VRMS_FIELD_COPY(row, timeline, "why", "on_request");
 		vrms_field_set_int(row, "noticed_ms", vrms_field_int(noticed, "after_ms"));
 		json_array_append_new(replay->losses, row);
 	}

@@ -344,7 +344,7 @@ for fenced_ms in 9500 10500; do
 	[ $fenced_ms -lt 10000 ] || fence $fenced_ms
 	had 10510 a
 	start 1 11000 web a
-	expect 0 '"on_request": true' '"down_ms": 2000' -- failovers --json
+	expect 0 '"on_request": true' '"step": "left"' '"down_ms": 2000' -- failovers --json
 	lacks 'noticed\|silent'
 done
 
