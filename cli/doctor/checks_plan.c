@@ -4,9 +4,11 @@
  */
 #include <inttypes.h>
 
+#include "backup/policy/status.h"
 #include "cli/doctor/beat_place.h"
 #include "cli/doctor/check.h"
 #include "cluster/devices.h"
+#include "common/word_list.h"
 #include "placement/io/cib_write.h"
 
 static void one_loss(struct vrms_check_ctx *ctx)
@@ -137,6 +139,16 @@ static void beats_place(struct vrms_check_ctx *ctx)
 	}
 }
 
+static const char *describe_alarm(const char *name)
+{
+	for (enum vrms_status_alarm i = 0; i < VRMS_STATUS_ALARM_COUNT; i++) {
+		if (vrms_text_is(name, vrms_status_alarm_name(i))) {
+			return vrms_status_alarm_text(i);
+		}
+	}
+	return name;
+}
+
 static void backup_late(struct vrms_check_ctx *ctx)
 {
 	const json_t *backups = json_object_get(ctx->cluster, "backups");
@@ -144,11 +156,13 @@ static void backup_late(struct vrms_check_ctx *ctx)
 
 	VRMS_EACH (row, rows) {
 		const char *vm = vrms_field_text(row, "vm");
-		const json_t *alarms = json_object_get(row, "alarms");
+		json_auto_t *alarms = json_array();
 
+		VRMS_EACH (alarm, json_object_get(row, "alarms")) {
+			vrms_field_append(alarms, describe_alarm(json_string_value(alarm) ?: "?"));
+		}
 		if (json_array_size(alarms) > 0) {
-			vrms_check_report(ctx, vm, "backups of %s: %s", vm,
-					  vrms_check_list(ctx, alarms));
+			vrms_check_report(ctx, vm, "%s: %s", vm, vrms_check_list(ctx, alarms));
 			vrms_check_advise(ctx, "vrms backup status -- %s", vm);
 		}
 	}
@@ -157,7 +171,7 @@ static void backup_late(struct vrms_check_ctx *ctx)
 	}
 	if (rows != NULL) {
 		vrms_check_report(ctx, "", "no VM has a backup");
-		vrms_check_advise(ctx, "vrms backup take VM");
+		vrms_check_advise(ctx, "vrms vm backup VM");
 	} else {
 		vrms_check_report(ctx, "", "this host knows of no repository for backups");
 		vrms_check_advise(ctx, "vrms backup init   # and " VRMS_CONFDIR "/backup.conf");

@@ -282,7 +282,7 @@ static void banned(struct vrms_check_ctx *ctx)
 		    vrms_starts_with(id, "cli-prefer-") ? "is pinned to" : "may not run on";
 		const char *xml = vrms_check_xml(ctx, at);
 
-		vrms_check_report(ctx, vm, "%s %s %s for ever (%s)", vm, effect, node, id);
+		vrms_check_report(ctx, vm, "%s %s %s until %s is cleared", vm, effect, node, id);
 		vrms_check_fix(ctx, NULL,
 			       vrms_check_shell(ctx, "crm_resource -r %s --clear --node %s", vm,
 						node),

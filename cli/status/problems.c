@@ -113,18 +113,13 @@ static struct vrms_format describe_age(json_int_t age_s)
 	return vrms_format(" (as of %s ago)", vrms_units_age(age_s).text);
 }
 
-static void add_backups(json_t *found, const json_t *status, const struct vrms_overview *overview)
+static void add_backups(json_t *found, const json_t *status)
 {
 	const json_t *backups = json_object_get(status, "backups");
 	json_int_t age_s = vrms_field_int(status, "at_s") - vrms_field_int(backups, "at_s");
 	struct vrms_format age =
 	    age_s > BACKUPS_OLD_S ? describe_age(age_s) : vrms_format("%s", "");
-	json_auto_t *host_of = json_object();
 
-	/* Of several VMs with one name, the first counts. */
-	for (size_t i = overview->vm_count; i-- > 0;) {
-		vrms_field_set_text(host_of, overview->vms[i].name, overview->vms[i].host);
-	}
 	if (backups != NULL && !vrms_field_has(backups, "vms")) {
 		vrms_problem_add(found, NULL, "backup.unknown", "warning", "vrms backup status",
 				 "the state of the backups is not known%s", age.text);
@@ -133,10 +128,6 @@ static void add_backups(json_t *found, const json_t *status, const struct vrms_o
 		const char *first =
 		    json_string_value(json_array_get(json_object_get(row, "alarms"), 0));
 		const char *name = vrms_field_text(row, "vm");
-		/* Only a VM's own host can read its disks while it runs. */
-		struct vrms_format take =
-		    vrms_problem_on_host(status, vrms_field_text(host_of, name),
-					 "vrms backup take ");
 
 		for (enum vrms_status_alarm i = 0; first != NULL && i < VRMS_STATUS_ALARM_COUNT;
 		     i++) {
@@ -145,8 +136,8 @@ static void add_backups(json_t *found, const json_t *status, const struct vrms_o
 
 			if (strcmp(first, vrms_status_alarm_name(i)) == 0) {
 				vrms_problem_add(found, name, "backup.alarm", "warning",
-						 is_due ? take.text : "vrms backup status", "%s%s",
-						 vrms_status_alarm_text(i), age.text);
+						 is_due ? "vrms vm backup " : "vrms backup status",
+						 "%s%s", vrms_status_alarm_text(i), age.text);
 			}
 		}
 	}
@@ -276,7 +267,7 @@ json_t *vrms_health_problems(const json_t *status, const struct vrms_overview *o
 	vrms_problem_add_hosts(found, status, overview);
 	vrms_problem_add_vms(found, status, overview);
 	add_doctor(found, status);
-	add_backups(found, status, overview);
+	add_backups(found, status);
 	add_notifications(found, overview);
 	add_roll(found, json_object_get(status, "roll"));
 	add_balancer(found, json_object_get(status, "balancer"));

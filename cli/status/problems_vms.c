@@ -12,7 +12,7 @@
 #include "hypervisor/start_mark.h"
 #include "pacemaker/cib_definition.h"
 
-enum { VMS_EXPLAINED = 5 };
+enum { VMS_EXPLAINED = 5, LIST_DUE_S = 120 };
 
 static const struct vrms_problem_kind vm_kinds[VRMS_VM_STATE_COUNT] = {
     [VRMS_VM_DOWN] = {VRMS_BLOCKER_VM, "vm.down", "error", "down, and meant to run",
@@ -118,6 +118,14 @@ static void add_disk_move(json_t *found, const struct vrms_overview *overview,
 	}
 }
 
+/* With "plan = keep", vrmsd writes the list of a VM that has just started or moved.  It gets two of
+ * its default intervals for that. */
+static bool gets_list_soon(const json_t *status, const struct vrms_status_vm *vm)
+{
+	return vrms_field_true(status, "keeps_lists") &&
+	       llabs(vrms_field_int(status, "at_s") - vm->since_s) < LIST_DUE_S;
+}
+
 void vrms_problem_add_vms(json_t *found, const json_t *status, const struct vrms_overview *overview)
 {
 	int explained = 0;
@@ -143,7 +151,7 @@ void vrms_problem_add_vms(json_t *found, const json_t *status, const struct vrms
 					   "running on %s without Pacemaker's knowledge",
 					   vrms_format_list(vm->also_on, VRMS_NAMES_SHOWN).text);
 		}
-		if (vm->next_host != NULL && !vm->is_listed) {
+		if (vm->next_host != NULL && !vm->is_listed && !gets_list_soon(status, vm)) {
 			vrms_problem_add(found, name, "plan.unwritten", "note", "vrms plan --apply",
 					 "no fail-over list");
 		}

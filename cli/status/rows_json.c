@@ -63,10 +63,10 @@ static struct vrms_format describe_loss(const struct vrms_host_loss *loss)
 		return vrms_format("%s: nothing starts again", loss->barred);
 	}
 	if (loss->why != NULL) {
-		return vrms_format("%d %s again, %s %s", restart, start,
-				   vrms_format_list(loss->down, 1).text,
-				   json_array_size(loss->down) == 1 ? loss->why->of_one
-								    : loss->why->of_many);
+		return vrms_format(
+		    "%s%s %s", restart > 0 ? vrms_format("%d %s again, ", restart, start).text : "",
+		    vrms_format_list(loss->down, 1).text,
+		    json_array_size(loss->down) == 1 ? loss->why->of_one : loss->why->of_many);
 	}
 	if (moves > 0) {
 		return vrms_format("%d %s again after %d migration%s", restart, start, moves,

@@ -174,6 +174,11 @@ static json_t *describe_tuning(const struct vrms_daemon *daemon)
 	    "measured", describe_sources(daemon));
 }
 
+static bool keeps_lists(const struct vrms_daemon *daemon)
+{
+	return daemon->settings->plan == VRMS_SETTINGS_PLAN_KEEP && !daemon->settings->trial;
+}
+
 static json_t *answer_status(struct vrms_daemon *daemon, const json_t *request)
 {
 	json_t *problems = vrms_self_stop_problems(daemon);
@@ -181,7 +186,7 @@ static json_t *answer_status(struct vrms_daemon *daemon, const json_t *request)
 	(void)request;
 	vrms_remote_fencing_add_problems(daemon, problems);
 	return json_pack(
-	    "{s:b, s:s, s:b, s:b, s:b, s:I, s:I, s:o, s:o, s:o*, s:o*, s:o*, s:o*, s:o*, s:o}",
+	    "{s:b, s:s, s:b, s:b, s:b, s:I, s:I, s:o, s:o, s:o*, s:o*, s:o*, s:o*, s:o*, s:o, s:b}",
 	    "ok", 1, "node", daemon->node_name, "remote", vrms_daemon_is_remote(daemon), "attached",
 	    vrms_daemon_is_attached(daemon), "quorate", daemon->quorate, "ring",
 	    (json_int_t)daemon->ring.sequence, "ring_age_ms",
@@ -190,7 +195,8 @@ static json_t *answer_status(struct vrms_daemon *daemon, const json_t *request)
 	    daemon->beater != NULL ? describe_beats(daemon) : NULL, "machines",
 	    vrms_vms_status(daemon), "plan", vrms_plan_job_describe(daemon), "balancer",
 	    vrms_balance_job_describe(daemon), "remotes", vrms_remote_fencing_describe(daemon),
-	    "problems", vrms_daemon_add_problems(&daemon->troubles, problems));
+	    "problems", vrms_daemon_add_problems(&daemon->troubles, problems), "keeps_lists",
+	    keeps_lists(daemon));
 }
 
 /* Where this daemon looks, which "-c FILE" may have changed. */
@@ -200,9 +206,7 @@ static json_t *answer_settings(struct vrms_daemon *daemon, const json_t *request
 	return json_pack("{s:b, s:i, s:s*, s:b, s:s, s:s, s:b}", "ok", 1, "pid", (int)getpid(),
 			 "path", daemon->settings->path, "trial", daemon->settings->trial,
 			 "journal", daemon->settings->journal, "hypervisor",
-			 daemon->settings->hypervisor, "keeps_lists",
-			 daemon->settings->plan == VRMS_SETTINGS_PLAN_KEEP &&
-			     !daemon->settings->trial);
+			 daemon->settings->hypervisor, "keeps_lists", keeps_lists(daemon));
 }
 
 static json_t *answer_tune(struct vrms_daemon *daemon, const json_t *request)

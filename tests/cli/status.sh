@@ -158,6 +158,8 @@ expect 0 "2 start again, web1 is not managed" -- vrms node list
 cluster "$bans" .
 expect 0 "2 start again, web4 has no other host" -- vrms node list
 expect 0 "no other host" -- vrms vm list web4
+cluster "$bans; /vm[17]_start_0/d" 'del(at("n1").domains["web1", "web7"])'
+expect 0 "  web4 has no other host" -- vrms node list
 cluster "$unmanaged; $bans" .
 expect 0 "1 starts again, web1 and 1 more stay down" -- vrms node list
 cluster '/<node_state id="3"/s/"online" in_ccm="true"/"offline" in_ccm="false"/' 'del(.gathered.hosts.n3)'
@@ -211,13 +213,21 @@ quorum_problems $'Expected votes: 4\nTotal votes: 2\nQuorum: 3 Activity blocked\
 	'map(.mend) == ["corosync-quorumtool -s"]'
 rm "$work/bin/corosync-quorumtool"
 
-# Advice names the host on which it works.
+# A missing fail-over list is no problem while vrmsd is about to write it.
+unlisted='[.problems[] | select(.id == "plan.unwritten").names[] | select(IN("web1", "web4"))]'
+just_started="/vm1_start_0/s/1700000000/$(date +%s)/"
+cluster "$just_started" '.status.keeps_lists = true'
+holds "$unlisted"' == ["web4"]' vrms status --json
+cluster "$just_started" .
+holds "$unlisted"' == ["web1", "web4"]' vrms status --json
+
+# Advice works on any host, or names the host on which it does.
 printf '#!/bin/sh\necho %s\n' "'$(jq -nc '[{vm: "web3", alarms: ["late"]}, {vm: "web1", alarms: ["no-backup"]}]')'" \
 	>"$work/bin/vrms-backup"
 chmod +x "$work/bin/vrms-backup"
 cluster "$(transient 3 standby=on)" 'at("n2").domains.loose.state = "running" | at("n2").daemon += {beats: {open: false},
 	machines: {vms: [{vm: "web5", limited_ms: 9000}]}, problems: [{level: "warning", text: "full", mend: "df"}]}'
-VRMS_BACKUP_REPOSITORY=$work PATH=$work/bin:$PATH holds '["on n3: vrms backup take web3", "vrms backup take web1",
+VRMS_BACKUP_REPOSITORY=$work PATH=$work/bin:$PATH holds '["vrms vm backup web3", "vrms vm backup web1",
 	"on n2: vrms vm import loose", "on n2: vrms tune status", "on n2: vrms explain vm web5", "on n2: df",
 	"vrms undrain n3"] - [.problems[].mend] == []' vrms status --json
 
