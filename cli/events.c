@@ -221,7 +221,10 @@ static void take_of_story(struct reader *reader, json_t *line)
 	struct story *story = reader->story;
 	int64_t at_ms = wall_ms_of(line);
 
-	if (names(story, line)) {
+	/* Every host records this for the VMs that run elsewhere. */
+	if (!reader->as_json && vrms_field_is(line, "state", "not managed")) {
+		story->count += names(story, line);
+	} else if (names(story, line)) {
 		VRMS_EACH (earlier, story->held) {
 			if (wall_ms_of(earlier) >= at_ms - CONTEXT_BEFORE_MS) {
 				print_line(reader, earlier);

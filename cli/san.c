@@ -87,7 +87,7 @@ static int init(const char *device, const char *cluster, bool force, struct vrms
 	cluster = cluster != NULL ? cluster : found;
 	if (cluster == NULL || cluster[0] == '\0') {
 		return vrms_error_set(error, -ENOENT,
-				      "corosync tells no cluster name here: give --cluster");
+				      "Corosync reports no cluster name here: give --cluster");
 	}
 	int rc = vrms_beat_area_init(device, cluster, force, error);
 

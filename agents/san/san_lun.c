@@ -269,7 +269,8 @@ static int judge(const struct vrms_ocf_call *call, const struct vrms_san_lun_con
 	if (look.is_pending && look.health != VRMS_LUN_RED) {
 		char text[24];
 
-		vrms_log(LOG_WARNING, "no answer from the storage yet: the next monitor waits on");
+		vrms_log(LOG_WARNING,
+			 "no answer from the storage yet: the next monitor goes on waiting");
 		snprintf(text, sizeof(text), "%lld", (long long)since_ms);
 		return vrms_file_write(path, text, strlen(text), 0644, error);
 	}

@@ -256,7 +256,7 @@ static int start_process(const struct vrms_san *san, bool is_admitted, struct vr
 	prctl(PR_SET_NAME, "vrms-san-keeper");
 	rc = poll_until_replaced(&poller, error);
 	if (rc < 0) {
-		vrms_log(LOG_ERR, "the keeper of the keys ends: %s", error->text);
+		vrms_log(LOG_ERR, "lost keys are no longer registered again: %s", error->text);
 	}
 	_exit(rc < 0 ? EXIT_FAILURE : EXIT_SUCCESS);
 }

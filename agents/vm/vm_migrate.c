@@ -286,7 +286,7 @@ static int judge_failure(struct vrms_journey *journey, int rc, struct vrms_error
 	struct vrms_vm *vm = journey->vm;
 	struct vrms_vm_look look;
 	const struct vrms_error reason = *error;
-	const char *outcome = "; how it is here is not known";
+	const char *outcome = "; its state on this host is not known";
 
 	if (look_after_failure(vm, &look) == 0) {
 		if (arrived_nevertheless(journey, &look)) {

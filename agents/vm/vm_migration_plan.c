@@ -111,7 +111,7 @@ int vrms_journey_plan(struct vrms_journey *journey, struct vrms_error *error)
 
 	if (!vrms_param_is_set(journey->vm->call->migrate_target)) {
 		return vrms_error_set(error, -EINVAL,
-				      "OCF_RESKEY_CRM_meta_migrate_target: not set: where to?");
+				      "OCF_RESKEY_CRM_meta_migrate_target: not set");
 	}
 	if (journey->cluster.lacks_properties) {
 		return vrms_error_set(error, -EAGAIN,

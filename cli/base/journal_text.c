@@ -73,7 +73,9 @@ static const struct wording {
     {"balance", "{text}"},
     {"plan", "the fail-over lists were checked ({state}): {text}"},
     {"plan", "the fail-over lists were checked ({state})"},
-    {"vm", "libvirt reports on {vm}: {text}", "state", "libvirt"},
+    {"vm", "{vm}: destroyed", "text", "stopped: by somebody's will"}, /* up to release 0.3 */
+    {"vm", "Pacemaker expects {vm} on this host", "state", "managed"},
+    {"vm", "Pacemaker does not expect {vm} on this host", "state", "not managed"},
     {"vm", "Pacemaker has an operation on {vm} under way", "state", "operation"},
     {"vm", "{vm} has failed: {text}", "state", "failed"},
     {"vm", "{vm} is left to its monitor operation: {text}", "state", "left to its monitor"},

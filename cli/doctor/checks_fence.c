@@ -74,7 +74,7 @@ static void untested(struct vrms_check_ctx *ctx, int node, const char *name)
 	}
 	if (test.time_s == 0 &&
 	    vrms_cib_node_attribute(ctx->cib, node, VRMS_DEVICES_TESTED) != NULL) {
-		vrms_check_report(ctx, name, "the last fence test of %s has not ended well", name);
+		vrms_check_report(ctx, name, "the last fence test of %s has not succeeded", name);
 	} else if (last_s == 0) {
 		vrms_check_report(ctx, name, "nothing proves that %s can be fenced", name);
 	} else if (test.time_s > 0 && test.digest != vrms_devices_digest(ctx->cib, node)) {
@@ -166,8 +166,8 @@ static void beside_luns(struct vrms_check_ctx *ctx, const json_t *facts, const c
 	if (node >= 0 && json_array_size(vms) > 0 && has_only(ctx, node, vrms_devices_is_storage)) {
 		vrms_check_report(
 		    ctx, name,
-		    "%s is fenced at the LUNs only, and would write on to the files of %s", name,
-		    vrms_check_list(ctx, vms));
+		    "%s is fenced at the LUNs only, and would keep writing to the files of %s",
+		    name, vrms_check_list(ctx, vms));
 		vrms_check_advise(
 		    ctx, "put a power device into the same level, or move those disks to the LUNs");
 	}
@@ -205,7 +205,7 @@ static void race(struct vrms_check_ctx *ctx)
 	    vrms_field_is(ctx->ring, "quorum.auto_tie_breaker", "1")) {
 		return;
 	}
-	vrms_check_report(ctx, "", "when the two hosts part, each fences the other");
+	vrms_check_report(ctx, "", "when the two hosts lose contact, each fences the other");
 	vrms_check_advise(ctx, "crm_attribute -n priority-fencing-delay -v 15s && crm_attribute -t "
 			       "rsc_defaults -n priority -v 1");
 }

@@ -67,7 +67,8 @@ static void ignored(struct vrms_check_ctx *ctx)
 	const char *strategy = vrms_cib_property(ctx->cib, "placement-strategy") ?: "default";
 
 	if (vrms_value_is(strategy, "default") && vrms_check_count_vms(ctx->cib) > 0) {
-		vrms_check_report(ctx, "", "Pacemaker counts no sizes and may overfill a host");
+		vrms_check_report(ctx, "",
+				  "Pacemaker ignores the VMs' sizes and may overfill a host");
 		if (vrms_cib_count_nodes(ctx->cib, VRMS_CIB_NODE_REMOTE) > 0 &&
 		    vrms_cib_is_too_large_for_sizes(vrms_cib_node_count(ctx->cib),
 						    vrms_check_count_vms(ctx->cib))) {
@@ -105,7 +106,8 @@ static void beats(struct vrms_check_ctx *ctx, const json_t *facts, const char *n
 							       : NULL;
 
 	if (why != NULL && vrms_field_true(daemon, "attached")) {
-		vrms_check_report(ctx, name, "%s shows no sign of life on the SAN: %s", name, why);
+		vrms_check_report(ctx, name, "%s has no working heartbeat on the SAN: %s", name,
+				  why);
 		vrms_check_advise(ctx, "vrms san %s DEVICE   # beat_device in vrmsd.conf",
 				  area == NULL ? "init" : "show");
 	}
@@ -231,7 +233,7 @@ const struct vrms_check vrms_checks_plan[] = {
      "kills vrmsd or fails to stop, and a failed stop gets the host fenced.",
      .once = beats_place},
     {"backup.late", VRMS_WARNING, "backups",
-     "The repository is empty, or vrms-backup status has an alarm for a VM. An alarm means that "
+     "The repository is empty, or vrms backup status has an alarm for a VM. An alarm means that "
      "the VM has no backup, or that its backup is late, has failed, is damaged, has not been "
      "verified or has had no test restore. For a host without a repository the finding is a note, "
      "since other software may make the backups.",

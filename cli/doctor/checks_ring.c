@@ -97,7 +97,7 @@ static void wait_for_all(struct vrms_check_ctx *ctx)
 {
 	if (vrms_value_setting(ctx->ring, "quorum.two_node", 0) != 0 &&
 	    vrms_value_setting(ctx->ring, "quorum.wait_for_all", 1) == 0) {
-		vrms_check_report(ctx, "", "a host that boots and hears nobody fences the other");
+		vrms_check_report(ctx, "", "a host that boots without contact fences the other");
 		vrms_check_advise(ctx, "remove quorum.wait_for_all" VRMS_CHECK_RELOAD);
 	}
 }
@@ -188,8 +188,8 @@ static void retransmits(struct vrms_check_ctx *ctx)
 static void one_link(struct vrms_check_ctx *ctx)
 {
 	if (vrms_check_has_one_link(ctx)) {
-		vrms_check_report(ctx, "",
-				  "the ring has one link: a cable or a switch costs a host");
+		vrms_check_report(
+		    ctx, "", "the ring has one link: a broken cable or switch gets a host fenced");
 		vrms_check_advise(ctx, "give each node a ring1_addr" VRMS_CHECK_RELOAD);
 	}
 }

@@ -46,8 +46,8 @@ static void unfenced(struct vrms_check_ctx *ctx)
 		const char *id = vrms_field_text(lun, "not_in");
 		int device = vrms_cib_find_resource(ctx->cib, id);
 
-		vrms_check_report(ctx, path, "a fenced host could write on to the volumes on %s",
-				  path);
+		vrms_check_report(ctx, path,
+				  "a fenced host could keep writing to the volumes on %s", path);
 		if (device >= 0 &&
 		    vrms_value_is(vrms_cib_resource(ctx->cib, device)->type, "fence_vrms_scsi")) {
 			vrms_check_advise(ctx, "vrms fence add-lun %s", path);

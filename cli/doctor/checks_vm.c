@@ -201,7 +201,9 @@ static void no_monitor(struct vrms_check_ctx *ctx, int vm, const char *id)
 	const char *other = find_other_host(ctx, vm, id);
 
 	if (other == NULL) {
-		vrms_check_report(ctx, id, "Pacemaker never looks whether %s still runs", id);
+		vrms_check_report(ctx, id,
+				  "%s has no monitor, so Pacemaker does not notice its failure",
+				  id);
 		vrms_check_fix_op(ctx, vm, "monitor", "10s", advised_ms("monitor"));
 		return;
 	}
@@ -357,7 +359,7 @@ static void vm_left(struct vrms_check_ctx *ctx, int vm, const char *id)
 		vrms_check_report(ctx, id, "%s is not managed, and not protected", id);
 		vrms_check_fix_meta(ctx, vm, "is-managed", "true");
 	} else if (vrms_cib_is_stopped(ctx->cib, vm)) {
-		vrms_check_report(ctx, id, "%s has been told to stay stopped", id);
+		vrms_check_report(ctx, id, "%s is stopped by its target-role", id);
 		vrms_check_fix_meta(ctx, vm, "target-role", "Started");
 		lower_if_recent(ctx, max_of_stops(ctx, vm, VRMS_CIB_NONE, "last-rc-change"));
 	}
@@ -375,7 +377,7 @@ static void stickiness(struct vrms_check_ctx *ctx)
 		}
 	}
 	if (json_array_size(vms) > 0) {
-		vrms_check_report(ctx, "", "a host that comes back may set %s moving",
+		vrms_check_report(ctx, "", "Pacemaker may move %s when a host comes back",
 				  vrms_check_list(ctx, vms));
 		vrms_check_advise(ctx,
 				  "crm_attribute -t rsc_defaults -n resource-stickiness -v 1000");

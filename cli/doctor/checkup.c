@@ -139,7 +139,7 @@ int vrms_checkup_answer(const json_t *arguments, json_t **ret_answer, struct vrm
 	(void)arguments;
 	*ret_answer = vrms_cache_read(NAME, VALID_MS);
 	if (*ret_answer == NULL) {
-		return vrms_error_set(error, -ENOENT, "the doctor has not looked");
+		return vrms_error_set(error, -ENOENT, "the doctor has not run");
 	}
 	return 0;
 }

@@ -40,8 +40,9 @@ static int check_whole(const struct vrms_planning *planning, struct vrms_error *
 {
 	if (planning->text != NULL &&
 	    (planning->outcome->stopped_count > 0 || !planning->outcome->ordered)) {
-		return vrms_error_set(error, -ECANCELED,
-				      "not all VMs can move without stopping one");
+		return vrms_error_set(
+		    error, -ECANCELED,
+		    "not all VMs can move without stopping one; stop a VM to make room");
 	}
 	return 0;
 }
@@ -109,7 +110,7 @@ static int place(struct vrms_planning *planning, const struct vrms_planning_opti
 		int node = vrms_planner_where(planning->planner, planning->indices[i]);
 
 		if (node >= 0 && planning->text == NULL) {
-			rc = vrms_error_set(error, -EEXIST, "vm '%s' already runs on '%s'",
+			rc = vrms_error_set(error, -EEXIST, "VM '%s' already runs on '%s'",
 					    options->names[i],
 					    vrms_model_node_name(planning->model, node));
 		} else if (node < 0) {

@@ -271,7 +271,9 @@ static int wait_for_idle(const struct vrms_restart *restart, struct vrms_cib **c
 			return rc;
 		}
 	}
-	return vrms_error_set(error, -ETIMEDOUT, "Pacemaker does not come to rest");
+	return vrms_error_set(
+	    error, -ETIMEDOUT,
+	    "Pacemaker does not become idle; \"crm_mon -1\" shows its pending actions");
 }
 
 static int drain(struct vrms_restart *restart, struct vrms_error *error)

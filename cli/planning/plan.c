@@ -17,7 +17,8 @@ static int check_options(const struct vrms_planning_options *options, struct vrm
 	bool live = options->apply || options->keep || (options->clear && options->write == NULL);
 
 	if (options->apply + options->keep + options->clear > 1) {
-		return vrms_error_set(error, -EINVAL, "one of --apply, --keep and --clear");
+		return vrms_error_set(error, -EINVAL,
+				      "give only one of --apply, --keep and --clear");
 	}
 	if (live && (options->state != NULL || options->write != NULL || options->fail_count > 0)) {
 		return vrms_error_set(
@@ -92,7 +93,7 @@ static int write_file(struct vrms_planning *planning, const struct vrms_planning
 		return vrms_error_set(error, -EINVAL, "%s: not a CIB", options->state);
 	}
 	if (planning->lists == NULL) {
-		return vrms_error_set(error, -EINVAL, "--write: not with --fail alone");
+		return vrms_error_set(error, -EINVAL, "--write with --fail also needs --survive");
 	}
 	return vrms_file_write_text(options->write, planning->after ?: planning->cib, 0600, error);
 }

@@ -306,8 +306,9 @@ int vrms_planning_prove(struct vrms_planning *planning, const struct vrms_planni
 	rc = vrms_survive(planning->planner, planning->lists, k > covered ? k : covered, scratch,
 			  &planning->survival);
 	if (rc < 0) {
-		return vrms_error_set(error, rc, "--survive %d: more than %d losses to look at", k,
-				      VRMS_SURVIVE_LOSSES);
+		return vrms_error_set(
+		    error, rc, "--survive %d: more than %d losses to examine; give a lower number",
+		    k, VRMS_SURVIVE_LOSSES);
 	}
 	report->lists = planning->lists;
 	report->survival = &planning->survival;

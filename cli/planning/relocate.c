@@ -228,7 +228,7 @@ static int compare(const struct course *course, struct vrms_error *error)
 		if (told[0] != '\0' && strcmp(host, told) != 0) {
 			json_object_set_new(course->strays, name, json_true());
 			rc = vrms_error_set(error, -ECANCELED,
-					    "Pacemaker would have vm '%s' on '%s', not on '%s'",
+					    "Pacemaker would run VM '%s' on '%s', not on '%s'",
 					    name, host, told);
 		}
 	}
@@ -323,8 +323,8 @@ static int check_recovered(struct course *course, const struct vrms_model *model
 			   !is_planned(course, name)) {
 			return vrms_error_set(
 			    error, -ECANCELED,
-			    "vm '%s' does not run after the fail-over, so nothing "
-			    "more is moved; \"vrms place\" makes room for it",
+			    "VM '%s' does not run after the fail-over, so nothing more is moved; "
+			    "\"vrms place\" makes room for it",
 			    name);
 		}
 	}

@@ -391,12 +391,10 @@ static void print_next(const struct vrms_report *report)
 		cost = vrms_format(
 		    "the loss of one more host may leave no quorum, and no VM would start");
 	} else if (survival->fatal > 0) {
-		cost =
-		    vrms_format("the loss of %s would leave %s down%s",
-				name_of(report->next, survival->worst.node[0]).text,
-				vrms_format_vm_count(survival->worst.down).text,
-				survival->fatal > 1 ? ", and that of another host as many or fewer"
-						    : "");
+		cost = vrms_format("the loss of %s would leave %s down%s",
+				   name_of(report->next, survival->worst.node[0]).text,
+				   vrms_format_vm_count(survival->worst.down).text,
+				   survival->fatal > 1 ? ", which is the worst case" : "");
 	} else if (survival->open > 0) {
 		cost = vrms_format("it is not known what the loss of one more host would cost");
 	} else {
@@ -508,7 +506,7 @@ void vrms_report_print(const struct vrms_report *report, bool is_detailed)
 		print_failures(report);
 	}
 	if (report->outcome->move_count + last->move_count > 0 && (is_detailed || !is_refused)) {
-		printf("\nMoves (those of one step are asked for together):\n");
+		printf("\nMoves (those of one step run at the same time):\n");
 		print_moves(report, report->outcome);
 		print_moves(report, report->trim);
 	}

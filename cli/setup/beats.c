@@ -127,7 +127,8 @@ int vrms_setup_plan_beats(struct vrms_setup *setup, bool is_typed)
 	}
 	setup->makes_beat_area = rc < 0;
 	if (setup->makes_beat_area) {
-		vrms_setup_step(setup, "The heartbeat area; a device that is not empty is refused.",
+		vrms_setup_step(setup,
+				"Create the heartbeat area. A device that is not empty is refused.",
 				VRMS_SETUP_SHELL("vrms san init %s", setup->beats), NULL);
 	}
 	return 0;

@@ -280,8 +280,9 @@ static void plan_daemon(struct vrms_setup *setup)
 {
 	const char *why =
 	    setup->observe_only
-		? "vrmsd only watches, and keeps a journal for \"vrms report\"."
-		: "vrmsd watches the VMs, writes the heartbeats and answers the other hosts.";
+		? "Run vrmsd, which only watches and keeps a journal for \"vrms report\"."
+		: "Run vrmsd, which watches the VMs, writes the heartbeats and answers the other "
+		  "hosts.";
 
 	if (vrms_host_has_systemd() && vrms_setup_shell("systemctl is-enabled vrmsd", NULL) < 0) {
 		vrms_setup_add_command(setup, why, "systemctl enable vrmsd",

@@ -218,9 +218,8 @@ static int plan_host_backups(struct vrms_setup *setup, const char *path, bool is
 static void plan_timer(struct vrms_setup *setup)
 {
 	if (!vrms_host_has_systemd()) {
-		vrms_setup_note(
-		    setup, "No systemd, so no timer: let cron run \"vrms-backup schedule run\" "
-			   "every ten minutes.");
+		vrms_setup_note(setup, "No systemd, so no timer: let cron run \"vrms backup "
+				       "schedule run\" every ten minutes.");
 	} else if (!has_timer()) {
 		vrms_setup_add_command(setup, "A timer takes the backups that are due.",
 				       "vrms-backup schedule install-timers",
@@ -244,7 +243,7 @@ int vrms_setup_plan_backups(struct vrms_setup *setup, const char *typed)
 		path = vrms_task_is_interactive(setup->task) ? ask_repository(setup) : NULL;
 		if (path == NULL) {
 			vrms_setup_note(setup, "No timer takes scheduled backups before \"vrms "
-					       "setup --backups FOLDER\".");
+					       "setup --backups DIR\".");
 		}
 	}
 	if (path == NULL) {

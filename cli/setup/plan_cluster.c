@@ -126,7 +126,7 @@ static const char *const sizes[] = {"cpu", "hv_memory", "host_memory"};
 static int size_hosts(struct vrms_editor *editor)
 {
 	const char *why =
-	    VRMS_SETUP_TEXT("Room for VMs: %" PRId64
+	    VRMS_SETUP_TEXT("Declare the room for VMs: %" PRId64
 			    " virtual processors for each real one, memory less a reserve.",
 			    editor->setup->overcommit);
 
@@ -193,7 +193,7 @@ static int size_vms(struct vrms_editor *editor)
 	if (has_lists(editor)) {
 		return 0;
 	}
-	editor->why = "The sizes of VMs, from their definitions.";
+	editor->why = "Declare the sizes of the VMs, as their definitions give them.";
 	VRMS_EACH_VM (vm, editor->cib) {
 		if (json_object_size(sizes_of(editor, VRMS_CIB_NONE, vm)) == 0) {
 			size_vm(editor, vrms_cib_resource(editor->cib, vm)->id, declared);
@@ -265,8 +265,8 @@ static int add_lists(struct vrms_editor *editor)
 	if (rc == 0 && cib != NULL && strcmp(cib, setup->after) != 0) {
 		setup->after = VRMS_SETUP_TEXT("%s", cib);
 		vrms_setup_step(setup,
-				"Each VM gets a list of next hosts; Pacemaker counts sizes and "
-				"leaves running VMs in place.",
+				"Each VM gets a fail-over list; Pacemaker counts sizes and leaves "
+				"running VMs in place.",
 				"vrms plan --apply", NULL);
 	}
 	return rc;

@@ -73,7 +73,8 @@ int vrms_setup_keep_reboot(struct vrms_editor *editor, int device, bool is_new)
 	int64_t reboot_ms = vrms_topology_timeout_reader(cib)(timeout, is_new ? default_ms : 0);
 	const char *retries = vrms_check_param(cib, device, "pcmk_reboot_retries");
 
-	editor->why = "Behind a second opinion a reboot is an off and an on, which get its limits.";
+	editor->why =
+	    "Copy the limits of reboot to off and on, which replace it behind a second opinion.";
 	raise_timeout(editor, device, "pcmk_off_timeout", reboot_ms, default_ms);
 	raise_timeout(editor, device, "pcmk_on_timeout", reboot_ms, default_ms);
 	if (retries != NULL && vrms_check_param(cib, device, "pcmk_off_retries") == NULL) {
@@ -217,7 +218,8 @@ int vrms_setup_plan_policy(struct vrms_editor *editor)
 	 * has the default of tuning, and that only a spare level or this policy holds back. */
 	if (json_array_size(editor->setup->left) == 0 ||
 	    (!needs_vrmsd && has_spare_level(editor->cib))) {
-		editor->why = "A host that hears nobody keeps its VMs running until it is fenced.";
+		editor->why = "Change no-quorum-policy, so that a host without quorum keeps its "
+			      "VMs running until it is fenced.";
 		vrms_editor_property(editor, "no-quorum-policy", "freeze");
 	}
 	return 0;

@@ -506,10 +506,11 @@ static int add_level_steps(struct vrms_editor *editor)
 	}
 	VRMS_XML_FOR_EACH (at, before, LEVEL) {
 		if (vrms_xml_find(after, LEVEL, "id", vrms_xml_get(at, "id")) == NULL) {
-			vrms_setup_step(setup, "All hosts are set up: the spare levels go.",
-					VRMS_SETUP_SHELL("cibadmin -D -o fencing-topology -X %s",
-							 VRMS_SETUP_XML(at)),
-					pcs_delete(at));
+			vrms_setup_step(
+			    setup, "Remove the spare fencing levels, because all hosts are set up.",
+			    VRMS_SETUP_SHELL("cibadmin -D -o fencing-topology -X %s",
+					     VRMS_SETUP_XML(at)),
+			    pcs_delete(at));
 		}
 	}
 	return 0;

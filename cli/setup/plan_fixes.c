@@ -250,13 +250,13 @@ int vrms_setup_plan_fixes(struct vrms_editor *editor)
 	fix_findings(editor, editor->setup->findings);
 	if (vrms_value_ms(vrms_cib_property(editor->cib, "transition-delay"), 0) == 0) {
 		editor->why =
-		    "Pacemaker may otherwise sleep for a second between a loss and the fence.";
+		    "Keep Pacemaker from sleeping for a second between a loss and the fence.";
 		vrms_editor_property(editor, "transition-delay",
 				     members > QUICK_RING_HOSTS ? "300ms" : "50ms");
 	}
 	make_crm_wait(editor);
 	if (vrms_cib_property(editor->cib, "migration-limit") == NULL) {
-		editor->why = "After a standby, too many migrations would share the host's link.";
+		editor->why = "Limit the migrations that share a host's link after a standby.";
 		vrms_editor_property(editor, "migration-limit", "2");
 	}
 	return 0;

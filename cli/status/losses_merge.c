@@ -272,7 +272,7 @@ static json_int_t add_silence(json_t *timeline, const json_t *loss)
 
 	add_step(timeline, "silent", 0,
 		 is_seen ? "last heartbeat on the SAN"
-			 : "silent on the network (reckoned from the token)");
+			 : "silent on the network (estimated from the token)");
 	add_step(timeline, "noticed", -zero_ms,
 		 vrms_field_true(loss, "quorate") ? "lost from the membership"
 						  : "lost from the membership, and quorum with it");

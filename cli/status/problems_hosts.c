@@ -24,7 +24,7 @@ static const struct vrms_problem_kind host_kinds[VRMS_HOST_STATE_COUNT] = {
 			   "crm_mon -1 -A"},
     [VRMS_HOST_LEAVING] = {VRMS_BLOCKER_HOST, "host.leaving", "warning", "shutting down",
 			   "crm_mon -1 -A"},
-    [VRMS_HOST_ILL] = {VRMS_BLOCKER_HOST, "host.ill", "warning", "takes no VMs for its health",
+    [VRMS_HOST_ILL] = {VRMS_BLOCKER_HOST, "host.ill", "warning", "unhealthy, so it takes no VMs",
 		       "crm_mon -1 -A"},
 };
 
@@ -47,7 +47,7 @@ static void add_detection(json_t *found, const json_t *status, const json_t *dae
 	}
 	if (false_losses > 0) {
 		vrms_problem_add(found, NULL, "detection.false-loss", "warning", "vrms failovers",
-				 "%lld false losses seen: hosts were lost that lived",
+				 "%lld false losses: living hosts were declared lost",
 				 false_losses);
 	}
 	if (beats != NULL && (!vrms_field_true(beats, "open") || vrms_field_true(beats, "late"))) {

@@ -15,7 +15,7 @@
 enum { VMS_EXPLAINED = 5, LIST_DUE_S = 120 };
 
 static const struct vrms_problem_kind vm_kinds[VRMS_VM_STATE_COUNT] = {
-    [VRMS_VM_DOWN] = {VRMS_BLOCKER_VM, "vm.down", "error", "down, and meant to run",
+    [VRMS_VM_DOWN] = {VRMS_BLOCKER_VM, "vm.down", "error", "down, although it should run",
 		      "vrms vm show "},
     [VRMS_VM_LOST] = {VRMS_BLOCKER_VM, "vm.lost", "error", "on a lost host", "vrms failovers",
 		      true},

@@ -94,8 +94,9 @@ void vrms_screen_hosts(struct vrms_page *page, const json_t *hosts, int rows_max
 		    page, VRMS_STYLE_PLAIN,
 		    vrms_format(shown > 0 ? "%d more" : "%d hosts", hidden).text,
 		    vrms_format("with %s; %s", vrms_format_vm_count(vms).text,
-				unhealthy == 0 ? "all online and well"
-					       : vrms_format("%d of them not well", unhealthy).text)
+				unhealthy == 0
+				    ? "all online and healthy"
+				    : vrms_format("%d of them with problems", unhealthy).text)
 			.text,
 		    "vrms node list");
 	}

@@ -21,21 +21,21 @@
 	X(TUNER_LOAD_ANNOUNCED, "load has been announced")                                         \
 	X(TUNER_KNOCK, "the ring was given up and formed again: a host may be joining")            \
 	X(TUNER_DISTURBED, "the ring broke and formed again without a loss")                       \
-	X(TUNER_FALSE_LOSS, "a host was lost that was alive")                                      \
+	X(TUNER_FALSE_LOSS, "a living host was declared lost")                                     \
 	X(TUNER_FLOOR, "measurements allow less than the floor")                                   \
-	X(TUNER_LINKS, "a dead link must not cost its host: knet notices it only after its ping "  \
-		       "time-out")                                                                 \
+	X(TUNER_LINKS,                                                                             \
+	  "the token has to outlast knet's ping time-out, or a dead link gets its host fenced")    \
 	X(TUNER_CONFIGURED, "measurements need the configured value or more")                      \
 	/* agreement: what the cluster does */                                                     \
 	X(AGREE_UNCOVERED, "a member runs no vrmsd")                                               \
-	X(AGREE_UNREPORTED, "a member has not said yet what it needs")                             \
+	X(AGREE_UNREPORTED, "a member has not reported yet which token it needs")                  \
 	X(AGREE_NO_QUORUM, "the partition has no quorum")                                          \
 	X(AGREE_DETACHED, "the cluster cannot be reached")                                         \
 	X(AGREE_LEAVING, "vrmsd is stopping")                                                      \
 	/* membership */                                                                           \
 	X(MEMBER_JOINED, "joined the membership")                                                  \
-	X(MEMBER_LOST, "left the membership without a word")                                       \
-	X(MEMBER_LEFT, "left the membership after saying so")                                      \
+	X(MEMBER_LOST, "left the membership unexpectedly")                                         \
+	X(MEMBER_LEFT, "left the membership in an orderly way")                                    \
 	X(MEMBER_BACK_SAME_BOOT, "came back without a reboot")                                     \
 	X(MEMBER_BACK_NEW_BOOT, "came back after a restart")                                       \
 	X(MEMBER_FENCED, "was fenced")                                                             \
@@ -45,7 +45,7 @@
 	X(RING_BROKE, "the token had been lost, though no member was")                             \
 	/* verdict */                                                                              \
 	X(VERDICT_SILENT, "the heartbeat is silent")                                               \
-	X(VERDICT_REBOOTED, "the target has booted anew since it was asked for")                   \
+	X(VERDICT_REBOOTED, "the target has rebooted since the fence was requested")               \
 	X(VERDICT_RETURNED, "the target is a member, and the scheduler would not fence it")        \
 	X(VERDICT_MEMBER, "the target is a member: the fence has another cause than silence")      \
 	X(VERDICT_GRACE_OVER, "the heartbeat is fresh but the target did not return in time")      \
@@ -67,14 +67,14 @@
 	X(VM_RUNNING, "it runs")                                                                   \
 	X(VM_CONFIRMED, "the hypervisor confirms the failure")                                     \
 	X(VM_BUSY, "the cluster is stopping, starting or moving it")                               \
-	X(VM_NOT_MANAGED, "the cluster does not mean it to run here")                              \
+	X(VM_NOT_MANAGED, "Pacemaker does not expect it on this host")                             \
 	X(VM_FLAPPING, "it has failed too often in too short a time: left to the monitor")         \
 	X(VM_REPORT_FAILED, "Pacemaker could not be told; trying again")                           \
 	X(VM_REPORT_LATE, "Pacemaker has been told after all")                                     \
 	/* patience: why the token stays as configured */                                          \
 	X(PATIENCE_BEATS,                                                                          \
 	  "this host writes no heartbeats to the SAN: if it is cut off, it looks dead")            \
-	X(PATIENCE_CIB, "Pacemaker has not told how it fences")                                    \
+	X(PATIENCE_CIB, "Pacemaker's fencing settings are not known yet")                          \
 	X(PATIENCE_VERDICT, "not every fencing level of this host begins with a second opinion")   \
 	X(PATIENCE_GRACE, "the second opinion gives a living host less time than the configured "  \
 			  "token would")                                                           \
@@ -82,9 +82,9 @@
 	X(PATIENCE_POLICY,                                                                         \
 	  "no-quorum-policy is not freeze: a host that loses quorum stops its VMs")                \
 	/* more of the tuner's */                                                                  \
-	X(TUNER_PAUSE, "a host must outlive its pauses")                                           \
+	X(TUNER_PAUSE, "the token has to be longer than a host's pauses")                          \
 	X(TUNER_LINES, "a line of corosync.conf asks for it")                                      \
-	X(TUNER_RELOAD, "corosync is taking a new configuration in")                               \
+	X(TUNER_RELOAD, "Corosync is reloading its configuration")                                 \
 	X(AGREE_OBSERVED, "every host with vrmsd only observes")                                   \
 	/* two hosts */                                                                            \
 	X(DUEL_WON, "this host has claimed the fence on the SAN, and the target has not")          \

@@ -453,7 +453,7 @@ static const struct {
 		  .output_max = WARNING_BYTES - 1,
 		  .done = on_compared},
 		 is_compare_due,
-		 "definitions of VMs are not spread: "},
+		 "definitions of VMs are not copied to the other hosts: "},
     [TAKE_UP] = {{"vrms take-up-edits",
 		  {VRMS_BINDIR "/vrms", "take-up-edits"},
 		  .limit_ms = 15 * MINUTE_MS,

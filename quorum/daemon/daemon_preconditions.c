@@ -95,7 +95,7 @@ static void log_hold(const struct vrms_daemon *daemon, enum vrms_reason reason)
 	char advice[VRMS_TOTEM_REMARK_BYTES] = "";
 
 	if (reason == VRMS_REASON_NONE) {
-		vrms_log(LOG_NOTICE, "the token may be short: that costs no host that lives");
+		vrms_log(LOG_NOTICE, "all conditions for a short token are met");
 		return;
 	}
 	for (unsigned condition = 0; condition < VRMS_PRECONDITION_COUNT; condition++) {

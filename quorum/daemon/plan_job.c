@@ -52,8 +52,8 @@ static json_t *parse_output(int status, char *output)
 				 strsignal(WTERMSIG(status)), "signal", WTERMSIG(status));
 	}
 	return json_pack("{s:s, s:s, s:i}", "state", "failed", "text",
-			 output[0] != '\0' ? output : "the planner said nothing", "status",
-			 WEXITSTATUS(status));
+			 output[0] != '\0' ? output : "the planner ended without a result",
+			 "status", WEXITSTATUS(status));
 }
 
 /* The journal gets what is new, and each writing. */

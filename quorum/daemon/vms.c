@@ -80,16 +80,16 @@ static void record_resource(const struct vrms_vm_row *vm)
 	const struct vrms_vm_resource *resource = &vm->resource;
 
 	if (resource->is_moving) {
-		vrms_vm_row_record(vm, "moving", VRMS_REASON_NONE, "the cluster moves it");
+		vrms_vm_row_record(vm, "moving", VRMS_REASON_NONE, "Pacemaker is migrating it");
 	} else if (resource->is_busy) {
 		vrms_vm_row_record(vm, "operation", VRMS_REASON_NONE,
 				   "the cluster has an operation on it under way");
 	} else if (resource->is_meant) {
 		vrms_vm_row_record(vm, "managed", VRMS_REASON_NONE,
-				   "the cluster means it to run here");
+				   "Pacemaker expects it on this host");
 	} else {
 		vrms_vm_row_record(vm, "not managed", VRMS_REASON_NONE,
-				   "the cluster does not mean it to run here");
+				   "Pacemaker does not expect it on this host");
 	}
 }
 

@@ -208,7 +208,7 @@ static int32_t on_hangup(int32_t number, void *context)
 
 	(void)number;
 	if (!daemon->is_leaving && vrms_daemon_reload(daemon, &settings_, settings_path)) {
-		vrms_log(LOG_NOTICE, "beginning anew with the changed settings");
+		vrms_log(LOG_NOTICE, "restarting with the changed settings");
 		begins_anew = true;
 		leave(daemon);
 	}

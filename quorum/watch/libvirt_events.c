@@ -29,6 +29,8 @@ static const struct {
 	int event, detail;
 	struct vrms_vm_sign sign;
 } lifecycle[] = {
+    {VIR_DOMAIN_EVENT_DEFINED, ANY, NOTE("defined")},
+    {VIR_DOMAIN_EVENT_UNDEFINED, ANY, NOTE("undefined")},
     {VIR_DOMAIN_EVENT_STARTED, ANY, IS(RUNNING, "started")},
     {VIR_DOMAIN_EVENT_SUSPENDED, VIR_DOMAIN_EVENT_SUSPENDED_MIGRATED,
      IS(MOVING, "paused for a migration")},
@@ -41,8 +43,8 @@ static const struct {
     {VIR_DOMAIN_EVENT_SUSPENDED, VIR_DOMAIN_EVENT_SUSPENDED_POSTCOPY_FAILED,
      FAILED(POSTCOPY_FAILED, "paused by a failed post-copy migration")},
     {VIR_DOMAIN_EVENT_SUSPENDED, VIR_DOMAIN_EVENT_SUSPENDED_API_ERROR,
-     FAILED(STOPPED_FAILED, "paused, and libvirt could not let it run on")},
-    {VIR_DOMAIN_EVENT_SUSPENDED, ANY, NOTE("paused by somebody")},
+     FAILED(STOPPED_FAILED, "paused, and libvirt could not resume it")},
+    {VIR_DOMAIN_EVENT_SUSPENDED, ANY, NOTE("paused on request")},
     {VIR_DOMAIN_EVENT_RESUMED, VIR_DOMAIN_EVENT_RESUMED_POSTCOPY_FAILED,
      FAILED(POSTCOPY_FAILED, "runs in the middle of a failed post-copy migration")},
     {VIR_DOMAIN_EVENT_RESUMED, ANY, IS(RUNNING, "resumed")},
@@ -56,8 +58,10 @@ static const struct {
      IS(MOVED, "stopped: migrated away")},
     /* Libvirt starts it again from the snapshot; if it cannot, the monitor says so. */
     {VIR_DOMAIN_EVENT_STOPPED, VIR_DOMAIN_EVENT_STOPPED_FROM_SNAPSHOT,
-     IS(MOVING, "stopped: goes back to a snapshot")},
-    {VIR_DOMAIN_EVENT_STOPPED, ANY, FAILED(STOPPED_DESTROYED, "stopped: by somebody's will")},
+     IS(MOVING, "stopped: reverts to a snapshot")},
+    {VIR_DOMAIN_EVENT_STOPPED, VIR_DOMAIN_EVENT_STOPPED_SAVED,
+     FAILED(STOPPED_DESTROYED, "stopped: saved")},
+    {VIR_DOMAIN_EVENT_STOPPED, ANY, FAILED(STOPPED_DESTROYED, "destroyed")},
     /* The domain keeps running (processGuestCrashloadedEvent()), and kdump reboots the guest. */
     {VIR_DOMAIN_EVENT_CRASHED, VIR_DOMAIN_EVENT_CRASHED_CRASHLOADED,
      REBOOTS("its kernel panicked, and the guest writes a crash dump")},
@@ -88,7 +92,7 @@ struct vrms_vm_sign vrms_vm_sign_lifecycle(int event, int detail)
 			return lifecycle[i].sign;
 		}
 	}
-	return (struct vrms_vm_sign)NOTE("defined or undefined");
+	return (struct vrms_vm_sign)NOTE("an unknown event of libvirt");
 }
 
 struct vrms_vm_sign vrms_vm_sign_io_error(int action, const char *why)

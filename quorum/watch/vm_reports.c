@@ -116,7 +116,7 @@ static const char *check_run(const struct vrms_vm_reports *reports, const char *
 		return "Pacemaker has been told already";
 	}
 	if (!now->is_meant) {
-		return "the cluster does not mean it to run there";
+		return "Pacemaker does not expect it on that host";
 	}
 	return now->is_busy || run[0] == '\0' || strcmp(now->run, run) != 0
 		   ? "the cluster has begun an operation on it since"

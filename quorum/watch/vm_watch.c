@@ -207,7 +207,7 @@ static void on_guest_agent(virConnectPtr connection, virDomainPtr domain, int st
 	put_note(context, domain,
 		 state == VIR_CONNECT_DOMAIN_EVENT_AGENT_LIFECYCLE_STATE_CONNECTED
 		     ? VRMS_GUEST_AGENT_NOTE
-		     : "its guest agent has gone");
+		     : "its guest agent has disconnected");
 }
 
 static void on_threshold(virConnectPtr connection, virDomainPtr domain, const char *device,

@@ -84,6 +84,17 @@ got=0
 same "exit status about an unknown machine" 2 "$got" "$work/out"
 if "$vrms" explain web1 --file "$journal" >/dev/null 2>&1; then fail "explain takes a bare name"; fi
 
+# The records of release 0.3 are shown in today's words.
+{
+	line 3 vm '"vm":"a","state":"managed","text":"the cluster means it to run here"'
+	line 2 vm '"vm":"a","state":"libvirt","text":"shutting down"'
+	line 2 vm "\"vm\":\"a\",\"text\":\"stopped: by somebody's will\""
+	line 1 vm '"vm":"a","state":"not managed","text":"the cluster does not mean it to run here"'
+} >"$work/old"
+"$vrms" explain vm a --file "$work/old" >"$work/out"
+same "an old journal" "Pacemaker expects a on this host,a: shutting down,a: destroyed" \
+	"$(sed 's/.* vm  *//' "$work/out" | paste -sd,)" "$work/out"
+
 # ---- follow: a line is shown when it is whole, also after a rotation
 wait_for() { # PATTERN
 	for _ in $(seq 1200); do

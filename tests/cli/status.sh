@@ -298,7 +298,7 @@ shows() { # PATTERN
 "$srcdir/tests/fakes/cluster.py" 30 60 "$work"
 cluster '/<node id="17"/s/"off"/"on"/' 'at("n2").load["-数据 库"].now = 950'
 terminal new-session -d -x 80 -y 24 'export TERM=screen; vrms status --follow; vrms top; vrms top --read-only'
-shows '^29 more  with 58 VMs; all online and well'
+shows '^29 more  with 58 VMs; all online and healthy'
 shows '^n17  *drained'
 shows '^-数据 库  running   n2      95 %'
 terminal resize-window -x 200 -y 60

@@ -49,7 +49,7 @@ kill -HUP $daemon
 appears 'read anew' $work/log
 status_has '"mode": *"observe"' || fail "the new setting is not in force"
 ! status_has 'would not start again' || fail "the mended file is still told of"
-! grep 'beginning anew' $work/log || fail "the measurements were thrown away"
+! grep 'restarting with' $work/log || fail "the measurements were thrown away"
 
 journal=$work/elsewhere
 settings

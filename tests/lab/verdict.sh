@@ -343,7 +343,7 @@ story() {
 	for node in $NODES; do
 		[ "$node" != "$VICTIM" ] || continue
 		in_node "$node" vrms explain fence "$VICTIM" --since $((($(now_ms) - start) / 1000 + 1))s >"$RESULTS.story" || fail "$node knows nothing"
-		contains "$node's story" "$(cat "$RESULTS.story")" "left the membership without a word"
+		contains "$node's story" "$(cat "$RESULTS.story")" "left the membership unexpectedly"
 		contains "$node's story" "$(cat "$RESULTS.story")" "off by "
 		! grep -q 'verdict .*is it to be fenced' "$RESULTS.story" || {
 			told=$node

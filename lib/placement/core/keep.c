@@ -203,13 +203,13 @@ void vrms_keep_text(const struct vrms_keep_verdict *verdict, char *text, size_t 
 		snprintf(text, size, "there are no lists yet");
 		return;
 	case VRMS_KEEP_VM_NEW:
-		snprintf(text, size, "vm '%s' has no list", name);
+		snprintf(text, size, "%s has no list", name);
 		return;
 	case VRMS_KEEP_VM_SHORT:
-		snprintf(text, size, "vm '%s' has fewer hosts left than it could", name);
+		snprintf(text, size, "%s has moved, or a host of its list is gone", name);
 		return;
 	case VRMS_KEEP_NODE_NEW:
-		snprintf(text, size, "node '%s' is in no list", name);
+		snprintf(text, size, "%s is in no list", name);
 		return;
 	case VRMS_KEEP_DOWN:
 		snprintf(text, size, "after single failures %d VMs would stay down instead of %d",

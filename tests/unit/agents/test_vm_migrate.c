@@ -250,7 +250,7 @@ START_TEST(rest_on_the_target_stays_unless_the_source_runs)
 	fake_world_add(&world->local, "web", FAKE_UUID, VIR_DOMAIN_PAUSED,
 		       VIR_DOMAIN_PAUSED_MIGRATION);
 	ck_assert_int_eq(migrate_to(world), VRMS_OCF_ERR_GENERIC);
-	fake_world_says(world, "the wire broke; how it is here is not known");
+	fake_world_says(world, "the wire broke; its state on this host is not known");
 	ck_assert(!fake_world_has_called(&world->target, "destroy"));
 }
 END_TEST

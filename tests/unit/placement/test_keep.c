@@ -264,11 +264,11 @@ START_TEST(each_verdict_has_a_sentence_with_its_name_and_figures)
 		int demand[3], lists[3][2];
 		const char *text;
 	} rows[] = {
-	    {{10, 10, 10}, {{3, 1}, {3, 0}, {3, 0}}, "node 'n2' is in no list"},
-	    {{30, 20, 10}, {{1, 3}, {3, 0}, {3, 0}}, "node 'n2' is in no list"},
-	    {{10, 10, 10}, {{3, 1}, {3, 2}, {3, 1}}, "node 'n0' is in no list"},
-	    {{10, 10, 10}, {{3, 2}, {-1, -1}, {3, 0}}, "vm 'v1' has no list"},
-	    {{10, 10, 10}, {{0, 2}, {0, 2}, {0, 1}}, "vm 'v0' has fewer hosts left than it could"},
+	    {{10, 10, 10}, {{3, 1}, {3, 0}, {3, 0}}, "n2 is in no list"},
+	    {{30, 20, 10}, {{1, 3}, {3, 0}, {3, 0}}, "n2 is in no list"},
+	    {{10, 10, 10}, {{3, 1}, {3, 2}, {3, 1}}, "n0 is in no list"},
+	    {{10, 10, 10}, {{3, 2}, {-1, -1}, {3, 0}}, "v1 has no list"},
+	    {{10, 10, 10}, {{0, 2}, {0, 2}, {0, 1}}, "v0 has moved, or a host of its list is gone"},
 	    {{10, 10, 10}, {{-1, -1}, {-1, -1}, {-1, -1}}, "there are no lists yet"},
 	    {{30, 20, 10},
 	     {{1, 2}, {3, 0}, {3, 0}},
