@@ -363,6 +363,10 @@ void vrms_add_plan_copy(struct vrms_change *change)
 
 void vrms_add_plan_last_steps(struct vrms_change *change)
 {
+	change->closing = vrms_task_text(
+	    change->task,
+	    "%s is in the cluster. Next: \"vrms doctor\", and \"vrms fence test %s\".",
+	    change->host, change->host);
 	vrms_change_plan_setup(change);
 	vrms_change_plan(change, admit, NULL, "Let %s run VMs, unless you have drained it.",
 			 change->host);

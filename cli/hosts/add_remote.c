@@ -394,8 +394,5 @@ int vrms_node_add_remote_plan(struct vrms_change *change)
 	vrms_change_plan(change, connect_host, NULL, "Let Pacemaker connect to %s.", change->host);
 	change->has_exclusive_lists = true;
 	vrms_add_plan_last_steps(change);
-	change->closing =
-	    vrms_task_text(change->task, "Next: \"vrms doctor\", and \"vrms fence test %s\".",
-			   change->host);
 	return 0;
 }

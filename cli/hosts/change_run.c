@@ -54,7 +54,7 @@ static int run_steps(struct vrms_change *change)
 		if (rc < 0) {
 			return fail(change, i + 1, rc);
 		}
-		vrms_task_print(task, "done", "Step %d is done.", i + 1);
+		vrms_task_report(task, "done", vrms_json_message("Step %d is done.", i + 1));
 	}
 	if (change->closing != NULL) {
 		vrms_task_print(task, "notes", "%s", change->closing);

@@ -497,6 +497,7 @@ static int plan(struct vrms_change *change)
 	vrms_change_plan(change, create, changes, "Configure the fence device%s %s.",
 			 device_count == 1 ? "" : "s", vrms_format_list(ids, 32).text);
 	vrms_change_plan_setup(change);
+	change->closing = "The fence is configured. \"vrms fence test HOST\" proves that it works.";
 	return kind->script != NULL ? vrms_change_reach_others(change) : 0;
 }
 

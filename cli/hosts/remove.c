@@ -524,5 +524,7 @@ int vrms_node_remove_plan(struct vrms_change *change)
 	}
 	vrms_change_plan_setup(change);
 	vrms_change_plan_lists(change);
+	change->closing =
+	    vrms_task_text(change->task, "%s is removed from the cluster.", change->host);
 	return 0;
 }

@@ -43,7 +43,8 @@ a_removal_that_costs_the_quorum_is_refused() {
 a_running_host_is_removed() {
 	differs "keys of node3" 0 "$(keys_of 3)"
 	echo "repository = /srv/backup" >"$DIR/nodes/node3/etc/vrms/backup.conf"
-	vrms node remove node3 --yes
+	vrms node remove node3 --yes >"$DIR/said"
+	same "the answer" "node3 is removed from the cluster." "$(tail -n 1 "$DIR/said")"
 	in_node node3 test ! -e /etc/vrms/backup.conf
 	undisturbed
 	same "lines that name node3" "" "$(configuration | grep node3)"
