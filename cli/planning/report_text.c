@@ -332,7 +332,7 @@ static enum vrms_style style_of(bool is_good)
 	return is_good ? VRMS_STYLE_GOOD : VRMS_STYLE_ERROR;
 }
 
-static void print_survival(const struct vrms_report *report)
+static void print_survival(const struct vrms_report *report, bool is_detailed)
 {
 	const struct vrms_survival *survival = report->survival;
 
@@ -346,7 +346,7 @@ static void print_survival(const struct vrms_report *report)
 				   ? ""
 				   : vrms_format(", but not of any %d", report->survive).text);
 	}
-	if (survival->fatal > 0) {
+	if (survival->fatal > 0 && (is_detailed || survival->survives < report->survive)) {
 		print_sentence(
 		    VRMS_STYLE_PLAIN,
 		    "%lld of the %lld examined losses would leave VMs down. The worst is "
@@ -424,7 +424,7 @@ static void print_recovery(const struct vrms_report *report)
 	}
 }
 
-static void print_answer(const struct vrms_report *report)
+static void print_answer(const struct vrms_report *report, bool is_detailed)
 {
 	int count = report->outcome->move_count;
 	struct vrms_format moves =
@@ -462,9 +462,10 @@ static void print_answer(const struct vrms_report *report)
 		print_sentence(VRMS_STYLE_PLAIN, "Not possible: %s.", report->reason);
 	}
 	if (report->survival != NULL) {
-		print_survival(report);
+		print_survival(report, is_detailed);
 	}
-	if (report->no_quorum != NULL) {
+	if (report->no_quorum != NULL &&
+	    (is_detailed || !report->holds || report->no_quorum->count <= report->survive)) {
 		print_no_quorum(report);
 	}
 	if (report->next != NULL) {
@@ -501,7 +502,7 @@ void vrms_report_print(const struct vrms_report *report, bool is_detailed)
 	if (report->clears && !is_detailed) {
 		return;
 	}
-	print_answer(report);
+	print_answer(report, is_detailed);
 	if (report->lists != NULL && (is_detailed || is_at_risk)) {
 		print_failures(report);
 	}
