@@ -182,78 +182,6 @@ static int offer_tuning(struct vrms_setup *setup)
 
 /* ---- showing */
 
-static void print_line(const char *before, const char *text)
-{
-	fputs(before, stdout);
-	vrms_printable_line(text, stdout);
-}
-
-/* Prints each change once, in words.  A step's line is printed only if it is a comment, which
- * shows a setting, or if it completes a description that ends in a colon. */
-static void print_summary(const struct vrms_setup *setup)
-{
-	json_auto_t *changes = json_object();
-
-	VRMS_EACH (step, setup->steps) {
-		const char *why = vrms_field_text(step, "why"),
-			   *line = vrms_field_text(step, "crm");
-		json_t *lines = vrms_field_need(changes, why, json_array);
-
-		if (line[0] == '#' || vrms_text_is(strrchr(why, ':'), ":")) {
-			vrms_field_append(lines, line + strspn(line, "# "));
-		}
-	}
-	VRMS_EACH_MEMBER (why, lines, changes) {
-		print_line("- ", why);
-		VRMS_EACH (line, lines) {
-			print_line("    ", json_string_value(line));
-		}
-	}
-}
-
-static void print_script(const struct vrms_setup *setup, const struct settings *settings)
-{
-	bool has_only_pcs = access("/usr/sbin/crm", X_OK) < 0 && access("/usr/sbin/pcs", X_OK) == 0;
-	bool is_pcs = vrms_value_is(settings->common.script_tool, "pcs") ||
-		      (has_only_pcs && !vrms_value_is(settings->common.script_tool, "crm"));
-	const char *why = "";
-	/* The steps of an undo or a change-over have no empty lines between them. */
-	bool is_list = true;
-
-	VRMS_EACH (step, setup->steps) {
-		if (!vrms_field_is(step, "why", why)) {
-			why = vrms_field_text(step, "why");
-			print_line(is_list ? "# " : "\n# ", why);
-		}
-		is_list = settings->undo || (is_list && vrms_field_is(step, "crm", ""));
-		if (!vrms_field_is(step, "crm", "")) {
-			print_line("", vrms_field_text(step, is_pcs ? "pcs" : "crm"));
-		}
-	}
-}
-
-static void print_steps(const struct vrms_setup *setup, const struct settings *settings)
-{
-	bool is_script = vrms_task_is_verbose(setup->task);
-	const char *comment = is_script ? "# " : "";
-
-	if (json_array_size(setup->steps) == 0) {
-		print_line(comment,
-			   settings->undo ? "Nothing to take back." : "Nothing to change.");
-	} else if (is_script) {
-		print_script(setup, settings);
-	} else {
-		print_summary(setup);
-	}
-	VRMS_EACH (note, setup->notes) {
-		fputs(note_at == 0 ? "\n" : "", stdout);
-		print_line(comment, json_string_value(note));
-	}
-	VRMS_EACH_MEMBER (action, text, setup->effects) {
-		print_line(comment, json_string_value(text));
-	}
-}
-
 /* Adds a note for each error that only the administrator can fix, and returns their number. */
 static int note_errors(struct vrms_setup *setup)
 {
@@ -301,7 +229,8 @@ static void print_left(const struct vrms_setup *setup, const char *command, cons
 	struct vrms_format left = vrms_format("%s is done. Left: \"%s\" on %s.", setup->host,
 					      command, vrms_format_list(setup->left, 32).text);
 
-	print_line("\n", json_array_size(setup->left) == 0 ? otherwise : left.text);
+	putchar('\n');
+	vrms_printable_line(json_array_size(setup->left) == 0 ? otherwise : left.text, stdout);
 }
 
 /* Prints the steps and asks for confirmation.  Returns 1 if they are to be applied, 0 after a dry
@@ -310,7 +239,7 @@ static int propose(struct vrms_setup *setup, const struct settings *settings)
 {
 	struct vrms_task *task = setup->task;
 
-	print_steps(setup, settings);
+	vrms_setup_print(setup, settings->undo);
 	json_array_extend(json_object_get(task->result, "steps"), setup->steps);
 	json_array_extend(json_object_get(task->result, "notes"), setup->notes);
 	json_object_update(json_object_get(task->result, "effects"), setup->effects);
@@ -433,7 +362,7 @@ static int offer_change_over(struct vrms_setup *setup, const struct settings *se
 		}
 	}
 	if (rc < 0 && rc != -ECANCELED) {
-		print_line("Not now: ", setup->error->text);
+		printf("Not now: %s\n", vrms_printable(setup->error->text).text);
 	}
 	puts("They keep their agent until \"vrms setup --change-over\".");
 	return 0;

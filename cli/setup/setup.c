@@ -3,11 +3,14 @@
 
 #include <ctype.h>
 #include <malloc.h>
+#include <unistd.h>
 
 #include "cli/doctor/facts.h"
 #include "cli/status/answers.h"
 #include "common/clock.h"
+#include "common/printable.h"
 #include "common/remote_hosts.h"
+#include "common/word_list.h"
 
 enum { RING_MS = 15000, POLL_MS = 200 };
 
@@ -109,6 +112,77 @@ void vrms_setup_note(struct vrms_setup *setup, const char *text)
 {
 	if (!vrms_field_lists(setup->notes, text)) {
 		vrms_field_append(setup->notes, text);
+	}
+}
+
+static void print_line(const char *before, const char *text)
+{
+	fputs(before, stdout);
+	vrms_printable_line(text, stdout);
+}
+
+/* Prints each change once, in words.  A step's line is printed only if it is a comment, which
+ * shows a setting, or if it completes a description that ends in a colon. */
+static void print_summary(const struct vrms_setup *setup)
+{
+	json_auto_t *changes = json_object();
+
+	VRMS_EACH (step, setup->steps) {
+		const char *why = vrms_field_text(step, "why"),
+			   *line = vrms_field_text(step, "crm");
+		json_t *lines = vrms_field_need(changes, why, json_array);
+
+		if (line[0] == '#' || vrms_text_is(strrchr(why, ':'), ":")) {
+			vrms_field_append(lines, line + strspn(line, "# "));
+		}
+	}
+	VRMS_EACH_MEMBER (why, lines, changes) {
+		print_line("- ", why);
+		VRMS_EACH (line, lines) {
+			print_line("    ", json_string_value(line));
+		}
+	}
+}
+
+static void print_script(const struct vrms_setup *setup, bool is_undo)
+{
+	bool has_only_pcs = access("/usr/sbin/crm", X_OK) < 0 && access("/usr/sbin/pcs", X_OK) == 0;
+	bool is_pcs = vrms_value_is(setup->task->options.script_tool, "pcs") ||
+		      (has_only_pcs && !vrms_value_is(setup->task->options.script_tool, "crm"));
+	const char *why = "";
+	/* The steps of an undo or a change-over have no empty lines between them. */
+	bool is_list = true;
+
+	VRMS_EACH (step, setup->steps) {
+		if (!vrms_field_is(step, "why", why)) {
+			why = vrms_field_text(step, "why");
+			print_line(is_list ? "# " : "\n# ", why);
+		}
+		is_list = is_undo || (is_list && vrms_field_is(step, "crm", ""));
+		if (!vrms_field_is(step, "crm", "")) {
+			print_line("", vrms_field_text(step, is_pcs ? "pcs" : "crm"));
+		}
+	}
+}
+
+void vrms_setup_print(const struct vrms_setup *setup, bool is_undo)
+{
+	bool is_script = vrms_task_is_verbose(setup->task);
+	const char *comment = is_script ? "# " : "";
+
+	if (json_array_size(setup->steps) == 0) {
+		print_line(comment, is_undo ? "Nothing to take back." : "Nothing to change.");
+	} else if (is_script) {
+		print_script(setup, is_undo);
+	} else {
+		print_summary(setup);
+	}
+	VRMS_EACH (note, setup->notes) {
+		fputs(note_at == 0 ? "\n" : "", stdout);
+		print_line(comment, json_string_value(note));
+	}
+	VRMS_EACH_MEMBER (action, text, setup->effects) {
+		print_line(comment, json_string_value(text));
 	}
 }
 

@@ -74,6 +74,9 @@ VRMS_MUST_CHECK int vrms_setup_restart(struct vrms_setup *setup, const char *cib
 json_t *vrms_setup_step(struct vrms_setup *setup, const char *why, const char *crm,
 			const char *pcs);
 
+/* Prints the steps, the notes and the effects: in words, or as a script if details are wanted. */
+void vrms_setup_print(const struct vrms_setup *setup, bool is_undo);
+
 /* Adds a note, unless it is there already. */
 void vrms_setup_note(struct vrms_setup *setup, const char *text);
 
