@@ -16,7 +16,7 @@ function draw() {
 	fill(byId("cluster"), status.cluster ?? status.node);
 	fill(byId("seen"), "as ", named(status.node), " saw it at ", moment(1000 * status.at_s),
 		!page.tools && ` (${Intl.DateTimeFormat().resolvedOptions().timeZone})`);
-	for (const section of [drawTasks, drawHosts, drawEquipment, drawFailures, drawBackups, drawVms])
+	for (const section of [drawTasks, drawHosts, drawVms, drawEquipment, drawBackups, drawFailures])
 		section(status);
 }
 
@@ -30,11 +30,10 @@ function draw() {
 			make("span.small", {id: "live", role: "status"}), make("span.small", {id: "help"})),
 		make("p", {id: "verdict", role: "status"}),
 		make("p", {id: "roll", role: "status"}),
-		make("div", {id: "sections"}, section("tasks", "To do"), section("hosts", "Hosts"),
-			make("div.trio", section("detection", "Quorum and detection"), section("devices", "Fence devices"),
-				section("storage", "Storage")),
-			make("div.pair", section("failures", "Last failures"), section("backups", "Backups")),
-			section("vms", "Virtual machines", vmsFrame())),
+		make("div", {id: "sections"}, make("section.folds", foldFrame("tasks", "To do")),
+			section("hosts", "Hosts"), section("vms", "Virtual machines", vmsFrame()),
+			make("section.folds", foldFrame("detection", "Quorum"), foldFrame("devices", "Fence devices"),
+				foldFrame("storage", "Storage"), foldFrame("backups", "Backups"), foldFrame("failures", "Last failures"))),
 		make("p.unseen", {id: "spoken", role: "status"})));
 	byId("vms-note").setAttribute("role", "status");
 	byId("hosts").addEventListener("keydown", event => event.key === "Escape" && chooseVictim(null));

@@ -1,6 +1,6 @@
 /* Quorum, failure detection, fence devices and storage.
  * SPDX-License-Identifier: GPL-2.0-or-later */
-/* global bar, byId, counted, duration, fact, figure, fill, groupBy, inOrder, listed, make, marked, named, page, shortened, size */
+/* global bar, counted, drawFold, duration, fact, figure, groupBy, inOrder, listed, make, marked, named, page, problemLines, shortened, size */
 "use strict";
 
 function tellQuorum({quorate, votes}) {
@@ -24,10 +24,17 @@ function tellHeartbeats(beats) {
 }
 
 function detectionOf(status) {
-	return make("dl.facts", fact("Quorum", tellQuorum(status)), status.remote ?
+	const {quorate, votes, tuning} = status;
+	const facts = make("dl.facts", fact("Quorum", tellQuorum(status)), status.remote ?
 		fact("Token time-out", "Only the hosts of the ring know it, and the heartbeats.") : status.attached ?
-		[fact("Token time-out", tellToken(status.tuning)), fact("Heartbeats", tellHeartbeats(status.beats))] :
+		[fact("Token time-out", tellToken(tuning)), fact("Heartbeats", tellHeartbeats(status.beats))] :
 		fact("Token time-out", status.no_vrmsd ? "Not known without vrmsd." : "Not known without Corosync."));
+
+	return {
+		gist: [quorate ? "quorate" : "no quorum", votes && ` with ${figure(votes.total)} of ${counted(votes.expected, "vote")}`,
+			status.attached && !status.remote && `; token time-out ${duration(tuning.token_ms)}`],
+		body: [problemLines(/^(quorum|ring|beats|detection|vrmsd)\./), facts],
+	};
 }
 
 function deviceRow(device, hostCount) {
@@ -43,33 +50,49 @@ function deviceRow(device, hostCount) {
 function devicesOf(status) {
 	const rank = device => Number(device.enabled && (device.second_opinion || device.cannot_fence.length === 0));
 	const [devices, more] = shortened("devices", [...status.fence_devices ?? []].sort((one, other) => rank(one) - rank(other)), 3);
+	const real = (status.fence_devices ?? []).filter(device => device.enabled && !device.second_opinion);
+	const covered = new Set(real.flatMap(device => device.hosts.filter(host => !device.cannot_fence.includes(host))));
+	const bare = status.hosts.map(host => host.name).filter(host => !covered.has(host));
 
-	if (devices.length === 0)
-		return make("p", status.fence_devices ? "No fence device is configured." : "Not known without Pacemaker.");
-	return [devices.map(device => deviceRow(device, status.hosts.length)), more];
+	return {
+		gist: !status.fence_devices ? "not known without Pacemaker" : devices.length === 0 ? "none is configured" :
+			bare.length > 0 ? ["none for ", listed(bare, 3)] : `${counted(real.length, "device")} for all hosts`,
+		body: [problemLines(/^fence\.|^host\.lost$/), devices.map(device => deviceRow(device, status.hosts.length)), more],
+		isUnknown: !status.fence_devices || bare.length > 0,
+	};
 }
 
-function storageRow({kind, name, bytes, free_bytes, disks, error}) {
+/* Disk images grow as their guests write, and a volume does not. */
+const isNearlyFull = row => row.kind === "directory" && row.free_bytes < row.bytes / 20;
+const tellFree = row => `${size(row.free_bytes)} of ${size(row.bytes)} free`;
+
+function storageRow(row) {
+	const {kind, name, bytes, free_bytes, disks, error} = row;
 	const title = name && [kind === "group" && "Volume group ", named(name)];
 
 	if (error)
 		return make("p", marked("warning", title && [title, ": "], error));
 	return make("div.store", make("span.apart", make("span", title), " ", make("span.dim.small", counted(disks, "disk"))),
-		bar(["used", 1 - free_bytes / bytes]), make("div.dim.small", `${size(free_bytes)} of ${size(bytes)} free`));
+		bar(["used", 1 - free_bytes / bytes]),
+		make("div.dim.small", isNearlyFull(row) ? marked("warning", "only ", tellFree(row)) : tellFree(row)));
 }
 
 function storageOf(status) {
 	const all = status.storage ?? page.storage;
-	const [rows, more] = shortened("storage", all ?? [], 3);
-	const waiting = status.hosts.filter(host => host.state === "waiting").map(host => host.name);
+	const rank = row => row.error ? -2 : isNearlyFull(row) ? -1 : row.free_bytes / row.bytes;
+	const [rows, more] = shortened("storage", [...all ?? []].sort((one, other) => rank(one) - rank(other)), 3);
+	const [worst] = rows;
 
-	return [waiting.length > 0 && make("p", marked("warning", "Waiting for the storage: ", listed(waiting, 3))),
-		rows.map(storageRow), more,
-		rows.length === 0 && make("p", all ? [named(status.node), " sees no disk image and no volume group."] : "Measuring\u2026")];
+	return {
+		gist: !all ? "measuring\u2026" : !worst ? [named(status.node), " sees no disk image and no volume group"] :
+			worst.error ? "cannot be measured" : [tellFree(worst), " in ", named(worst.name), all.length > 1 && `, the fullest of ${all.length}`],
+		body: [problemLines(/^san\.|^host\.waiting$/), rows.map(storageRow), more],
+		isUnknown: !worst,
+	};
 }
 
 function drawEquipment(status) {
-	fill(byId("detection"), detectionOf(status));
-	fill(byId("devices"), devicesOf(status));
-	fill(byId("storage"), storageOf(status));
+	drawFold("detection", detectionOf(status));
+	drawFold("devices", devicesOf(status));
+	drawFold("storage", storageOf(status));
 }

@@ -4,7 +4,8 @@
 
 /* The steps at which a part of a bar ends, and the work that leads to each. */
 const PHASES = new Map([["noticed", "detection"], ["waited", "waiting for a running action"], ["asked", "Pacemaker"],
-	["verdict", "second opinion"], ["fence-failed", "failed fencing"], ["fenced", "fencing"], ["started", "VM start"]]);
+	["verdict", "second opinion"], ["fence-failed", "failed fencing"], ["fenced", "fencing"], ["left", "new membership"], ["started", "VM start"]]);
+const RECENT_MS = 86400000; /* For so long, a failure keeps its section open. */
 const failureRows = new Map();
 
 /* A VM's failure in the form of a host's. */
@@ -43,8 +44,9 @@ function phasesOf(story) {
 		.sort((one, other) => one.after_ms - other.after_ms || (other.step === "waited") - (one.step === "waited"));
 
 	for (const step of steps) {
-		/* A member that is fenced on purpose is noticed afterwards, so its fence delays nothing. */
-		if (step.after_ms >= (timeOf("noticed") ?? 0))
+		/* A step before the loss was noticed has delayed nothing.  A fence on request has no detection, and
+		 * its first step only starts the clock. */
+		if (step.after_ms >= (timeOf("noticed") ?? 1))
 			phases.push({...step, label: labelOf(step.step, before), ms: step.after_ms - (phases.at(-1)?.after_ms ?? 0)});
 		before.add(step.step);
 	}
@@ -79,15 +81,21 @@ function failureRow(story, scale_ms) {
 }
 
 function drawFailures(status) {
-	const [stories, more] = shortened("failures", (status.failovers ?? [])
+	const all = (status.failovers ?? [])
 		.map(story => ({...story, explain: vrms("explain fence", story.host)}))
 		.concat((status.vm_failures ?? []).map(storyOfVm))
-		.sort((one, other) => other.at_ms - one.at_ms), 3);
+		.sort((one, other) => other.at_ms - one.at_ms);
+	const [stories, more] = shortened("failures", all, 3);
 	const ticks = ticksTo(Math.max(100, ...stories.flatMap(phasesOf).map(phase => phase.after_ms)));
 
-	fill(byId("failures"), stories.length === 0 ? make("p", "The journals have no failure.") : [
-		stories.map(story => failureRow(story, ticks.at(-1).ms)),
-		make("div.scale", {"aria-hidden": true}, ticks.map(tick => make("span", tick.text))), more]);
+	drawFold("failures", {
+		gist: all.length === 0 ? "none in the journals" :
+			[all[0].on_request ? [named(all[0].host), " was fenced on request "] : "the last was ", ago(all[0].at_ms / 1000)],
+		body: all.length > 0 && [stories.map(story => failureRow(story, ticks.at(-1).ms)),
+			make("div.scale", {"aria-hidden": true}, ticks.map(tick => make("span", tick.text))), more],
+		levels: all.map(story => !story.on_request && 1000 * status.at_s - story.at_ms < RECENT_MS ? "warning" : "note"),
+		isUnknown: Boolean(status.no_vrmsd),
+	});
 }
 
 /* ---- backups */
@@ -115,10 +123,7 @@ function backupsOf(status) {
 	const fresh = planned.length - late - never.length, whole = planned.length + without.length;
 	const next = planned.filter(row => row.next_s).sort((one, other) => one.next_s - other.next_s)[0];
 	const [alarms, more] = shortened("alarms", all.filter(row => row.alarms.length > 0 && (row.last_s || row.failed_s)), 3);
-
-	return [
-		make("p.apart", make("span", make("strong.large", figure(fresh)), ` of ${counted(whole, "VM")} up to date`), " ",
-			late > 0 && make("span", make("i.key.late"), ` ${figure(late)} late`)),
+	const body = [
 		bar(["fresh", fresh / whole], ["late", late / whole]),
 		alarms.map(row => make("p", marked("warning", named(row.vm), `: ${alarmWords(row)}`,
 			row.last_s && make("span.dim", ` (${ago(row.last_s)})`)))), more,
@@ -129,13 +134,15 @@ function backupsOf(status) {
 			fact("Last test restore", tellRestoreTest(all)),
 			free_bytes + used_bytes > 0 && [make("dt", "Repository"),
 				make("dd", `${size(free_bytes)} free (${percent(free_bytes / (free_bytes + used_bytes))})`)])];
+
+	return {gist: [`${figure(fresh)} of ${counted(whole, "VM")} up to date`, late > 0 && `, ${figure(late)} late`], body, isUnknown: fresh === 0};
 }
 
 function drawBackups(status) {
 	const backups = status.backups;
 
-	fill(byId("backups"), backups?.vms ? backupsOf(status) : backups ?
-		[make("p", marked("warning", "Not known: ", backups.slow ? "the repository is slow to answer." : backups.error)),
-			copyable("vrms backup status")] :
-		[make("p", "No backups are set up on ", named(status.node), "."), copyable("man vrms_backup.conf")]);
+	drawFold("backups", backups?.vms ? backupsOf(status) : backups ?
+		{gist: "not known", body: [make("p", marked("warning", backups.slow ? "The repository is slow to answer." : backups.error)),
+			copyable("vrms backup status")]} :
+		{gist: ["not set up on ", named(status.node)], body: copyable("man vrms_backup.conf"), isUnknown: true});
 }

@@ -4,7 +4,8 @@
 
 let victimName = null;
 const hostPanels = new Map();
-const HOSTS_ALL = 48, HOSTS_OF_MANY = 24; /* Of more hosts than the first, the second are shown at first. */
+const HOSTS_ALL = 12, HOSTS_OF_MANY = 8; /* Of more hosts than the first, the second are shown at first. */
+const HOSTS_FEW = 4; /* So many hosts get wide tiles. */
 
 /* {host, arrivals: Map of a host's name to VMs, down, unprotected}; null: nobody is chosen. */
 function deathOf(status) {
@@ -23,6 +24,7 @@ function deathOf(status) {
 function chooseVictim(host) {
 	victimName = victimName === host ? null : host;
 	drawHosts(page.status);
+	drawVms(page.status);
 }
 
 const HOST_STATES = new Map([["drained", "drained, takes no VMs"], ["waiting", "waits for its storage"],
@@ -48,7 +50,17 @@ const tellAbsence = host => host.offline_since_s ?
 const gauge = (title, share, more) => typeof share === "number" && [make("span.dim", title),
 	bar(["used", share], ["coming", more]), make(more > 0 ? "em" : "span", percent(share + more))];
 
-function hostTile(host, death, hasRemote) {
+/* Names the first VMs of a host.  A VM that does not simply run has the sign of its state. */
+function vmChips(vms) {
+	const most = page.status.hosts.length <= HOSTS_FEW ? 12 : 5;
+	const shown = vms.sort(troubledFirst).slice(0, vms.length > most + 1 ? most : Infinity);
+
+	return make("span.chips.small", shown.map(vm => [make(`span.chip.${levelOfVm(vm)}`, {title: `${vm.name}: ${vm.state}`},
+		vm.state !== "running" && [sign(levelOfVm(vm)), make("span.unseen", `${vm.state}: `)], named(vm.name)), " "]),
+	shown.length < vms.length && make("span.dim", `${figure(vms.length - shown.length)} more`));
+}
+
+function hostTile(host, vms, death, hasRemote) {
 	const coming = death?.arrivals.get(host.name) ?? [];
 	const added = key => coming.reduce((sum, vm) => sum + (vm[key] ?? 0), 0);
 	const isAway = ["lost", "offline"].includes(host.state);
@@ -61,7 +73,8 @@ function hostTile(host, death, hasRemote) {
 		make("span.small.state", tellHost(host), hasRemote && !host.remote && make("span.dim", ", in the ring")), " ",
 		isAway ? make("span.small", tellAbsence(host)) : make("span.gauges.small",
 			gauge("Memory", host.memory, added("memory_bytes") / host.memory_bytes),
-			gauge("CPU", host.cpu, added("load") / host.cpus)));
+			gauge("CPU", host.cpu, added("load") / host.cpus)), " ",
+		vmChips(vms));
 }
 
 function tellDeath({host, arrivals, down}) {
@@ -97,23 +110,29 @@ function deathPanel(death) {
 	return panel;
 }
 
-/* Returns the hosts to draw, and the button for the others.  Among many hosts, those in trouble come first. */
+/* Returns the hosts to draw, and the button for the others.  Among many hosts, those in trouble come first.
+ * The chosen host stays when its trouble ends, because its panel may show a command. */
 function chooseHosts(hosts) {
 	const sorted = [...hosts].sort((one, other) => inOrder(one.name, other.name));
 	const rank = host => !host.online ? 0 : host.state !== "online" ? 1 : host.if_lost?.survived === false ? 2 : host.remote ? 4 : 3;
 
-	return hosts.length <= HOSTS_ALL ? [sorted, false] :
-		shortened("all-hosts", sorted.sort((one, other) => rank(one) - rank(other)), HOSTS_OF_MANY);
+	if (hosts.length <= HOSTS_ALL)
+		return [sorted, false];
+	const [first, more] = shortened("all-hosts", sorted.sort((one, other) => rank(one) - rank(other)), HOSTS_OF_MANY);
+
+	return [sorted.filter((host, at) => at < first.length || host.name === victimName), more];
 }
 
 function drawHosts(status) {
 	const death = deathOf(status), hasRemote = status.hosts.some(host => host.remote);
 	const [hosts, more] = chooseHosts(status.hosts);
+	const vms = groupBy(status.vms.filter(vm => vm.state !== "stopped"), vm => vm.host);
 
 	byId("hosts").style.setProperty("--count", status.hosts.length || 1);
-	byId("hosts").classList.toggle("few", status.hosts.length <= 4);
-	fill(byId("hosts-note"), `Choose a host to ${page.tools ? "drain it, or to " : ""}see what would happen if it failed.`,
+	byId("hosts").classList.toggle("few", status.hosts.length <= HOSTS_FEW);
+	fill(byId("hosts-note"), `Choose one to ${page.tools ? "drain it or to " : ""}forecast its failure.`,
 		more && [` ${figure(status.hosts.filter(host => host.online).length)} of ${figure(status.hosts.length)} are online. `, more]);
-	fill(byId("hosts"), hosts.map(host => [hostTile(host, death, hasRemote), death?.host === host && deathPanel(death)]));
+	fill(byId("hosts"), hosts.map(host =>
+		[hostTile(host, vms.get(host.name) ?? [], death, hasRemote), death?.host === host && deathPanel(death)]));
 	fill(byId("spoken"), death && tellDeath(death));
 }

@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 
 # In the order of lib/web/cockpit/index.html.
-CLUSTER_JS = lib/web/parts.js lib/web/verdict.js lib/web/hosts.js lib/web/equipment.js lib/web/history.js lib/web/vms.js lib/web/cluster.js
+CLUSTER_JS = lib/web/parts.js lib/web/folds.js lib/web/verdict.js lib/web/hosts.js lib/web/equipment.js \
+	lib/web/history.js lib/web/vms.js lib/web/cluster.js
 
 cockpitdir         = $(datadir)/cockpit/vrms
 dist_cockpit_DATA  = lib/web/page.css lib/web/page.js lib/web/cluster.css $(CLUSTER_JS) \
@@ -22,7 +23,7 @@ lib/web/page.c lib/web/cluster.c:
 		echo '#include "web/page.h"'; \
 		text css $(filter %.css,$^); text js $(filter %.js,$^); } >$@.new && mv $@.new $@
 
-# Draws the README's picture again.  It needs root and Chromium.
+# Draws the README's picture again.  It needs root, Chromium and Cockpit.
 .PHONY: page-picture
 page-picture: vrms tests/fakes/vrmsd_stand_in
 	$(srcdir)/tests/page/picture.sh $(abs_srcdir)/doc/page.png

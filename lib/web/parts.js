@@ -137,6 +137,7 @@ const vrms = (command, ...names) =>
 /* level: ok, warning, error, note, busy or off; each has a shape of its own. */
 const sign = level => make(`i.sign.${level}`, {"aria-hidden": true});
 const marked = (level, ...words) => make(`span.marked.${level}`, sign(level), make("span", words));
+const spokenLevel = level => make("span.unseen", {ok: "Good: ", warning: "Warning: ", error: "Error: "}[level]);
 const fact = (title, ...words) => [make("dt", title), make("dd", words)];
 const button = (label, onclick, more = {}) => make("button", {type: "button", "data-key": label, onclick, ...more}, label);
 
@@ -159,14 +160,15 @@ function copyable(line) {
 /* The first rows of a list, and the button that shows the others. */
 const unfolded = new Set();
 
-function shortened(key, rows, most) {
+function shortened(key, rows, most, label = `Show all ${figure(rows.length)}`) {
 	const isWhole = unfolded.has(key);
 	const toggle = () => {
 		unfolded[isWhole ? "delete" : "add"](key);
 		draw();
+		if (isWhole) /* The button has moved up with the end of the list. */
+			document.activeElement.closest("button")?.scrollIntoView({block: "nearest"});
 	};
 
 	return [isWhole ? rows : rows.slice(0, most), rows.length > most &&
-		button(isWhole ? "Show fewer" : rows.length === 1 ? "Show it" : `Show all ${figure(rows.length)}`, toggle,
-			{class: "link", "data-key": key, "aria-expanded": isWhole})];
+		button(isWhole ? "Show fewer" : label, toggle, {class: "link", "data-key": key, "aria-expanded": isWhole})];
 }

@@ -17,15 +17,15 @@ const SAME_CHECK = new Map([["plan.unwritten", "plan.stale"], ["host.lost", "fen
 
 function tasksOf(status) {
 	const findings = (status.checkup?.findings ?? []).filter(one => one.id !== "backup.late" || !status.backups?.vms?.length);
-	/* The status repeats the doctor's errors, an old one with its age behind the text. */
-	const texts = new Set(findings.map(one => one.text));
-	const problems = status.problems.filter(one => !texts.has(one.text.replace(/ \(as of [^()]* ago\)$/, "")));
+	/* The status repeats the first urgent finding of each check, with their number and age behind its text. */
+	const problems = status.problems.filter(one =>
+		!findings.some(({id, text}) => one.text === text || (one.id === id && one.text.startsWith(text))));
 	const isSaid = finding => problems.some(one => one.level === finding.level && (SAME_CHECK.get(one.id) ?? one.id) === finding.id &&
 		(!one.id.startsWith("host.") || one.names.includes(finding.object)));
 	const checks = groupBy(findings.filter(one => !isSaid(one)), one => `${one.level} ${one.id}`);
 
 	return problems
-		.concat([...checks.values()].map(all => ({...all[0], others: all.length - 1})))
+		.concat([...checks.values()].map(all => ({...all[0], others: all.slice(1)})))
 		.sort((one, other) => LEVELS.indexOf(one.level) - LEVELS.indexOf(other.level));
 }
 
@@ -109,29 +109,41 @@ function drawVerdict(status) {
 	const [level, ...words] = verdictOf(status);
 
 	byId("verdict").className = level;
-	fill(byId("verdict"), sign(level),
-		make("span", make("span.unseen", {ok: "Good: ", warning: "Warning: ", error: "Error: "}[level]), words));
+	fill(byId("verdict"), sign(level), make("span", spokenLevel(level), words));
 }
 
-/* Advice may begin with its host, which is no part of the command. */
-function mendOf(task) {
-	const [, host = task.host, line] = (task.mend ?? "").match(/^(?:on (\S+): )?(.*)/s);
+/* A fix mixes prose and commands.  A command begins with one of these programs, at the start or behind
+ * a colon or semicolon.  It ends before a comment or the next clause.  Quoted names are passed over. */
+const PROGRAM = "(?:vrms|vrms-backup|crm|crm_[a-z]+|pcs|cibadmin|stonith_admin|corosync-[a-z-]+|sbd(?= -)|virsh|" +
+	"systemctl|journalctl|timedatectl|multipath|lvchange|df|echo|man|mkdir)(?=[ ,;]|$)";
+const PIECES = String.raw`(?:[^'\\]|\\.|'[^']*')*?`;
+const FIRST_COMMAND = new RegExp(`^(|${PIECES}[:;] )(${PROGRAM}${PIECES})($|(?: +#|,|;(?! ${PROGRAM})) .*)`, "s");
 
-	return make("span.mend", host && make("span.dim.small", "on ", named(host), " "), line && copyable(line));
+function withCopyButtons(fix) {
+	const [, before, command, after] = fix.match(FIRST_COMMAND) ?? [];
+
+	return command ? [before, copyable(command), withCopyButtons(after.replace(/^ +#/, ""))] : fix;
+}
+
+const mendOf = ({mend, host}) => make("span.mend.dim", host && ["on ", named(host), ": "], withCopyButtons(mend ?? ""));
+
+/* Returns the row of a task, and if the reader has asked for them, those of the same check's other findings. */
+function taskRows(task) {
+	const [others, more] = shortened(`${task.level} ${task.id}`, task.others ?? [], 0, `Show ${task.others?.length} similar`);
+
+	return [make("li", marked(task.level, task.level), make("span", task.text, " ", more), mendOf(task)), others.map(taskRows)];
 }
 
 function drawTasks(status) {
 	const all = tasksOf(status), {at_s, current} = status.checkup ?? {};
 	const urgent = all.filter(task => task.level !== "note").length;
-	const [tasks, more] = shortened("tasks", all, Math.min(5, urgent));
+	const [tasks, more] = shortened("tasks", all, Math.min(3, urgent || all.length));
+	const counts = [...groupBy(all, task => task.level)].map(([level, rows]) => counted(rows.length, level));
 
-	fill(byId("tasks-note"), at_s ? `the doctor ran ${ago(at_s)}${current ? "" : ", before the last change"}` :
-		"the doctor has not run yet");
-	fill(byId("tasks"),
-		urgent === 0 && make("p", all.length > 0 ? `Nothing is urgent. There ${all.length === 1 ? "is" : "are"} ${counted(all.length, "note")}.` : "There is nothing to do."),
-		tasks.length > 0 && make("ul.tasks", tasks.map(task => make("li", marked(task.level, task.level),
-			make("span", task.text, task.found_s && make("span.dim", ` (found ${ago(task.found_s)})`),
-				task.others > 0 && make("span.dim", ` (and\u00a0${figure(task.others)}\u00a0more)`)),
-			mendOf(task)))),
-		more, page.tools?.doctor());
+	drawFold("tasks", {
+		gist: [all.length === 0 ? "nothing" : [urgent === 0 && "nothing urgent, ", counts.join(", ")], make("span.dim", "; the doctor ",
+			at_s ? `ran ${ago(at_s)}${current ? "" : ", before the last change"}` : "has not run yet")],
+		body: [make("ul.tasks", tasks.map(taskRows)), more, page.tools?.doctor()],
+		levels: all.map(task => task.level), isUnknown: !current,
+	});
 }

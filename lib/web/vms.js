@@ -1,35 +1,31 @@
-/* The VMs: a filter, and rows that open.  Rows are made as the reader scrolls.
+/* The VMs: a filter, and rows that open.
  * SPDX-License-Identifier: GPL-2.0-or-later */
 "use strict";
 
 const VM_LEVELS = {running: "ok", stopped: "off", paused: "warning", waiting: "warning", down: "error", lost: "error", failed: "error"};
 const VM_COLUMNS = ["Name", "State", "Host", "Fails over to", "Memory", "CPU", "Last backup"];
-const ROWS_FIRST = 12, ROWS_MORE = 30;
-const vmList = {most: ROWS_FIRST, rows: new Map(), panels: new Map(), open: new Set()};
+const ROWS_FIRST = 20;
+const vmList = {rows: new Map(), panels: new Map(), open: new Set()};
 
 /* Outside the cluster two hosts may have a VM of one name. */
 const keyOfVm = vm => vm.resource ?? `${vm.host}/${vm.name}`;
 
-function showVms(most) {
-	vmList.most = most;
-	drawVms(page.status);
-}
+const levelOfVm = vm => VM_LEVELS[vm.state] ?? "busy";
+const isTroubled = vm => ["error", "warning"].includes(levelOfVm(vm));
+const troubledFirst = (one, other) => isTroubled(other) - isTroubled(one) || inOrder(one.name, other.name);
 
 function vmsFrame() {
-	const more = button("Show more", () => showVms(vmList.most + ROWS_MORE), {id: "more", class: "link"});
-
-	addEventListener("scroll", () => {
-		if (more.offsetParent && more.getBoundingClientRect().top < innerHeight + 200)
-			more.click();
-	}, {passive: true});
-	addEventListener("beforeprint", () => page.status && showVms(Infinity));
+	addEventListener("beforeprint", () => {
+		unfolded.add("all-vms");
+		draw();
+	});
 	return [
 		make("div", {id: "vms-tools"}),
 		make("input", {id: "filter", type: "search", placeholder: "Filter by name, host or state", autocomplete: "off",
-			"aria-label": "Filter by name, host or state", oninput: () => showVms(ROWS_FIRST)}),
+			"aria-label": "Filter by name, host or state", oninput: () => drawVms(page.status)}),
 		make("table", {"aria-labelledby": "vms-title"},
 			make("thead", make("tr", VM_COLUMNS.map(title => make("th", {scope: "col"}, title)))), make("tbody", {id: "rows"})),
-		more];
+		make("div", {id: "more"})];
 }
 
 function tellNextHost(vm) {
@@ -109,26 +105,31 @@ function vmRow(vm, backup) {
 	if (row.vm !== vm || row.isOpen !== isOpen) {
 		fill(Object.assign(row, {vm, isOpen}),
 			make("th", {scope: "row"}, make("button", {type: "button", "data-key": key, "aria-expanded": isOpen}, named(vm.name))),
-			[marked(VM_LEVELS[vm.state] ?? "busy", vm.state, vm.waits_for && [" for ", named(vm.waits_for.join(", "))]),
+			[marked(levelOfVm(vm), vm.state, vm.waits_for && [" for ", named(vm.waits_for.join(", "))]),
 				named(vm.host ?? "\u2013"), tellNextHost(vm),
 				vm.memory_bytes ? size(vm.memory_bytes) : "\u2013",
-				vm.load >= 0 && vm.cpus ? percent(vm.load / vm.cpus) : "\u2013", tellBackup(backup)].map(cell => make("td", cell)));
+				vm.load >= 0 && vm.cpus ? percent(vm.load / vm.cpus) : "\u2013", tellBackup(backup)].map(cell => make("td", cell)),
+			page.tools?.shortcuts(vm));
 	}
 	return [row, isOpen && vmPanel(vm, backup)];
 }
 
 function drawVms(status) {
 	const folded = text => text.normalize().toLowerCase();
-	const words = folded(byId("filter").value).split(/\s+/);
+	const words = folded(byId("filter").value).split(/\s+/).filter(Boolean);
+	/* The filter searches all hosts.  Without it, the list has the VMs of the chosen host. */
+	const host = words.length === 0 && status.hosts.find(one => one.name === victimName)?.name;
+	const isWanted = vm => host ? vm.host === host :
+		words.every(word => folded([vm.name, vm.resource, vm.host, vm.state].join(" ")).includes(word));
 	const backups = new Map(status.backups?.vms?.map(row => [row.vm, row]));
-	const isIll = vm => ["error", "warning"].includes(VM_LEVELS[vm.state]);
 	/* A row in which a command was chosen stays when that changes its host or state. */
 	const isInUse = vm => vmList.open.has(keyOfVm(vm)) && vmList.panels.get(keyOfVm(vm))?.querySelector(".job");
-	const found = status.vms
-		.filter(vm => isInUse(vm) || words.every(word => !word || folded([vm.name, vm.resource, vm.host, vm.state].join(" ")).includes(word)))
-		.sort((one, other) => isIll(other) - isIll(one) || inOrder(one.name, other.name));
+	const found = status.vms.filter(vm => isInUse(vm) || isWanted(vm)).sort(troubledFirst);
+	const [first, more] = shortened("all-vms", found, ROWS_FIRST);
 
-	fill(byId("rows"), found.filter((vm, at) => at < vmList.most || isInUse(vm)).map(vm => vmRow(vm, backups.get(vm.name))));
-	fill(byId("vms-note"), `${found.length < status.vms.length ? `${figure(found.length)} of ` : ""}${figure(status.vms.length)}`);
-	byId("more").hidden = found.length <= vmList.most;
+	fill(byId("rows"), found.filter((vm, at) => at < first.length || isInUse(vm)).map(vm => vmRow(vm, backups.get(vm.name))));
+	fill(byId("vms-note"), host ?
+		[figure(found.filter(isWanted).length), " on ", named(host), " ", button("Show all hosts' VMs", () => chooseVictim(null), {class: "link"})] :
+		[found.length < status.vms.length && `${figure(found.length)} of `, figure(status.vms.length)]);
+	fill(byId("more"), more);
 }

@@ -25,8 +25,10 @@ def measure(url):
     browser.open(url)
     yield "first paint, whole page", 1000, browser.value(f"const began = 0; {PAINTED}"), busy_ms()
     yield "a host is chosen", 100, *timed("find('.tile').click()")
+    timed("find('.tile').click()")
+    yield "all VMs are listed", 1000, *timed("find('#more button').click()")
     frames = []
-    while browser.value("!byId('more').hidden"):
+    while browser.value("scrollY + innerHeight < document.body.offsetHeight - 1"):
         frames.append(timed("scrollBy(0, 600)"))
     yield "longest frame, scrolling to the end", 100, *map(max, zip(*frames))
     yield "a new status, all rows shown", 1000, *timed("page.status = structuredClone(page.status); draw()")

@@ -94,6 +94,11 @@ class Browser:
         self.until(f"(it => it && (it.focus(), true))(find({what!r}, {text!r}))")
         self.press("Enter")
 
+    def unfold(self, *folds):
+        for fold in folds:
+            if not self.texts(f"#{fold}-fold[open]"):
+                self.use(f"#{fold}-fold > summary")
+
     def press(self, key):
         code = {"Tab": 9, "Enter": 13, "Escape": 27}[key]
         self.call("Input.dispatchKeyEvent", type="keyDown", key=key, windowsVirtualKeyCode=code, text="\r" * (code == 13))

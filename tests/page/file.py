@@ -13,24 +13,39 @@ browser = Browser(f"{WORK}/browser")
 
 
 def photograph(name):
-    for width in 1280, 400:
+    for width in 1280, 390:
         for colours in "light", "dark":
             browser.photograph(name, width, colours)
+
+
+def open_folds():
+    return browser.texts(".fold[open] h2")
+
+
+def vms_begin_above(desktop_px, phone_px):
+    for width, limit in (390, phone_px), (1280, desktop_px):
+        browser.resize(width)
+        top = browser.value("find('tr.vm').getBoundingClientRect().top + scrollY")
+        assert top < limit, f"at a width of {width}, the first VM is at {top}"
 
 
 def a_sound_cluster_is_green():
     browser.open(scene("sound", 3, 26))
     same(browser.texts("#verdict.ok"), ["Good: All 26 VMs run. Any one host may fail: every VM comes back."])
-    same(browser.texts("h2"), ["To do", "Hosts", "Quorum and detection", "Fence devices", "Storage", "Last failures", "Backups",
-                               "Virtual machines"])
-    browser.sees("#backups", "26 of 26 VMs up to date")
+    same(browser.texts("h2"), ["To do", "Hosts", "Virtual machines", "Quorum", "Fence devices", "Storage", "Backups", "Last failures"])
+    same((open_folds(), len(browser.texts(".gist > .ok"))), ([], 6))
+    same(browser.texts(".tile:first-child .chip"), [f"web{number}" for number in range(1, 27, 3)])
+    vms_begin_above(500, 844)
+    photograph("sound")
+    browser.sees("#backups-note", "26 of 26 VMs up to date")
+    browser.unfold("detection", "devices", "storage", "backups", "failures")
     browser.sees("#backups", "passed 2\xa0days ago")
     browser.sees("#backups .facts", "Next backup" + time.strftime("%F %R", time.gmtime(NOW_S + 5 * 3600)))
     browser.sees("#detection", "Quorumyes, 3 of 3 votes 2 neededToken time-out3.00\xa0s")
     same(browser.texts("#devices .ok"), ["power fences all hostsfence_vrms_libvirt", ""])
     browser.sees("#storage", "/run/work/ 1 disk")
     same(browser.texts(".gauges")[0], "Memory52\xa0%CPU5\xa0%")
-    browser.photograph("sound")
+    browser.photograph("unfolded")
 
 
 def failures_share_one_scale():
@@ -43,14 +58,17 @@ def each_part_of_a_fail_over_has_the_right_name():
     def parts(steps, **more):
         story = loss("n3", 1, 1000, steps, {"web3": 9000}) | more
         browser.open(scene("parts", 3, 3, told_first={"losses": [story], "vm_failures": []}))
-        return [text.strip().replace("\xa0s", "") for text in browser.texts("#failures .legend > span")][1:]
+        return [text.strip().replace("\xa0s", "") for text in browser.texts("#failures .legend > span")]
 
-    same(parts({"asked": 3000, "verdict": 3020, "fenced": 4000}), ["Pacemaker 3.00", "second opinion 0.02", "fencing 0.98", "VM start 5.00"])
-    same(parts({"fenced": 4000}), ["Pacemaker and fencing 4.00", "VM start 5.00"])
-    same(parts({"asked": -900, "verdict": -880, "fenced": -500}), ["VM start 9.00"])
+    same(parts({"asked": 3000, "verdict": 3020, "fenced": 4000}),
+         ["detection 2.20", "Pacemaker 3.00", "second opinion 0.02", "fencing 0.98", "VM start 5.00"])
+    same(parts({"fenced": 4000}), ["detection 2.20", "Pacemaker and fencing 4.00", "VM start 5.00"])
+    same(open_folds(), ["Last failures"])
+    same(parts({"asked": -900, "verdict": -880, "fenced": -500}), ["second opinion 0.02", "fencing 0.38", "new membership 0.50", "VM start 9.00"])
+    browser.sees("#failures-fold:not([open])", "Good: n3 was fenced on request")
     late_line = {"stop": {"resource": "web1", "operation": "stop", "node": "n1", "after_ms": 3200}}
     same(parts({"asked": 3000, "verdict": 3020, "fenced": 4000}, actions=late_line),
-         ["waiting for a running action 3.00", "Pacemaker 0.00", "second opinion 0.02", "fencing 0.98", "VM start 5.00"])
+         ["detection 2.20", "waiting for a running action 3.00", "Pacemaker 0.00", "second opinion 0.02", "fencing 0.98", "VM start 5.00"])
 
 
 def an_offline_host_says_since_when():
@@ -59,7 +77,7 @@ def an_offline_host_says_since_when():
                   f'\\1 crmd="offline" in_ccm="false" join="down" expected="{expected}"></node_state>')]
         told = [{"host": "n3", "at_ms": 1000 * (NOW_S - age_s), "fenced": fenced, "orderly": orderly} for age_s, fenced, orderly in absences]
         browser.open(scene("offline", 3, 6, edits=state, told_first={"absences": told}, renamed={"web4": "new"}))
-        return browser.texts(".tile.dead .small")
+        return browser.texts(".tile.dead .small:not(.chips)")
 
     since = time.strftime("since %F %T (3\xa0h ago)", time.gmtime(NOW_S - 10800))
     same(tile("down"), ["offline", "No journal says since when."])
@@ -78,8 +96,9 @@ def keys_do_what_the_mouse_does():
     browser.press("Enter")
     browser.sees("#spoken", "If n2 failed now: 9 VMs would start again elsewhere.")
     browser.sees(".tile:focus[aria-expanded=true]", "n2")
+    same(browser.texts("tr.vm > :nth-child(3)"), ["n2"] * 9)
     browser.press("Escape")
-    same(browser.texts("#death"), [])
+    same((browser.texts("#death"), browser.texts("#vms-note")), ([], ["26"]))
     browser.use("tr.vm button", "web1")
     browser.sees("tr.opened", "vda /run/work/web1.qcow2")
     browser.sees("tr.vm :focus", "web1")
@@ -96,9 +115,48 @@ def green_needs_the_doctors_word():
     same(browser.texts(".tasks code"), [ERROR["mend"]])
     browser.open(scene("unfenced", 3, 3, edits=[('"n1 n2 n3"', '"n1 n2"')]))
     browser.sees("#verdict.error", "If n3 fails, its VMs do not come back: nothing can fence it.")
+    browser.sees("#devices-note", "Error: none for n3")
     browser.sees("#devices", "power fences n1 and n2")
     browser.click(".tile", "n3")
     same(browser.texts(".places dt, .places dd"), ["not started", "web3"])
+
+
+def a_fold_follows_its_trouble_and_the_reader():
+    def after(change):
+        browser.value(f"page.status = structuredClone(page.status); page.status.{change}; draw()")
+        return open_folds()
+
+    browser.open(scene("folds", 3, 3))
+    browser.unfold("devices")
+    same(after("storage[0].free_bytes = 1"), ["Fence devices", "Storage"])
+    browser.sees("summary:focus", "Fence devices")
+    same(after("storage = []"), ["Fence devices"])
+    same(after("beats.slots[2].state = 'silent'"), ["Quorum", "Fence devices"])
+    browser.use("summary", "Quorum")
+    same(after("at_s += 60"), ["Fence devices"])
+    same(after("quorate = false"), ["Quorum", "Fence devices"])
+    same(after("vm_failures[0].at_ms = Date.now()"), ["Quorum", "Fence devices", "Last failures"])
+    after("vms.forEach(vm => Object.assign(vm, {host: 'n1'}, vm.name === 'web3' && {state: 'paused'}))")
+    same(browser.texts(".chip:first-child"), ["paused: web3"])
+    browser.open(browser.value("location.href") + "?again")
+    same(open_folds(), ["Fence devices"])
+
+
+def only_commands_can_be_copied():
+    fixes = {"add a second level, a switched outlet or fence_vrms_scsi (vrms_luns(7))": [],
+             "sbd does not run: enable it on each host": [],
+             "give 'a: vrms leave' a host name of its own": [],
+             "repair the device, then: stonith_admin --reboot n2": ["stonith_admin --reboot n2"],
+             "on n2: systemctl enable vrmsd; systemctl restart vrmsd": ["systemctl enable vrmsd; systemctl restart vrmsd"],
+             r"vrms vm edit 'it'\''s, # odd' # give it its own": [r"vrms vm edit 'it'\''s, # odd'"],
+             "crm_attribute -n a -v b,c; delete any value, then: vrms setup": ["crm_attribute -n a -v b,c", "vrms setup"]}
+    browser.open(scene("fixes", 3, 3, findings=[{"id": ERROR["id"], "level": "error", "text": f"fault {at}", "mend": fix}
+                                                for at, fix in enumerate(fixes)]))
+    same(browser.texts(".tasks li > :nth-child(2)"), ["fault 0 Show 6 similar"])
+    browser.use(".tasks button", "Show 6 similar")
+    same(browser.value("all('.mend').map(fix => [...fix.querySelectorAll('code')].map(one => one.textContent))"), list(fixes.values()))
+    same([text.replace("Copy", "") for text in browser.texts(".mend")], [fix.replace("# give", "give") for fix in fixes])
+    browser.photograph("fixes")
 
 
 def a_roll_shows_its_progress_and_its_trouble():
@@ -123,8 +181,9 @@ def a_forecast_names_who_finds_no_room():
     same(browser.texts(".places dt"), ["no room", "to n1", "to n3"])
     same(browser.texts(".tile em"), [" +3", "100\xa0%", "6\xa0%", " +4", "100\xa0%", "6\xa0%"])
     browser.sees("#backups", "web4: too old (31\xa0h ago)")
-    browser.click("summary")
-    browser.click("tr.vm", "web1")
+    browser.unfold("failures")
+    browser.click("#failures summary")
+    browser.click("tr.vm", "web5")
     photograph("tight")
 
 
@@ -137,24 +196,30 @@ def names_stay_text():
         browser.click("tr.vm")
         same(shlex.split(browser.texts("tr.opened .command code")[0])[3:], ["--"] * (name[0] == "-") + [name])
     same(browser.texts("img, bdi *"), [])
-    browser.photograph("names", 400)
+    browser.photograph("names", 390)
     assert "&lt;/script&gt;" in (WORK / "names.html").read_text(), "not in the text for readers without scripts"
 
 
-def a_thousand_vms_come_by_scrolling():
+def a_thousand_vms_begin_near_the_top():
     browser.open(scene("large", 40, 1000, edits=[('(n17-standby" name="standby" value=)"off', '\\1"on')], late=["web4", "web70"]))
-    same((len(browser.texts(".tile")), len(browser.texts("tr.vm"))), (40, 12))
-    same([text for text in browser.texts(".tasks code") if "n17" in text], ["vrms undrain n17"])
-    browser.click(".tile", "n7")
+    same((len(browser.texts(".tile")), len(browser.texts("tr.vm"))), (8, 20))
+    same(browser.texts(".chips")[1], "web1 web41 web81 web121 web161 20 more")
     photograph("large")
-    browser.until("(scrollBy(0, 1e6), all('tr.vm').length > 150)")
+    vms_begin_above(900, 1600)
+    same([text for text in browser.texts(".tasks code") if "n17" in text], ["vrms undrain n17"])
+    browser.use("#more button", "Show all 1,000")
+    same(len(browser.texts("tr.vm")), 1000)
+    browser.click(".tile", "n17")
+    browser.sees("#vms-note", "25 on n17")
+    browser.value("page.status.hosts.find(host => host.name === 'n17').state = 'online'; draw()")
+    same(browser.texts(".tile[aria-expanded=true] strong"), ["n17"])
     browser.type("#filter", "N40 web10")
     same(browser.texts("tr.vm th, #vms-note"), ["1 of 1,000", "web1000"])
 
 
 def of_many_hosts_those_in_trouble_come_first():
     browser.open(scene("many", 250, 250, edits=[('(n170-standby" name="standby" value=)"off', '\\1"on')], ring=["3"]))
-    same((len(browser.texts(".tile")), browser.texts(".tile strong")[:5]), (24, ["n170", "n251", "n252", "n253", "n1"]))
+    same((len(browser.texts(".tile")), browser.texts(".tile strong")[:5]), (8, ["n170", "n251", "n252", "n253", "n1"]))
     browser.photograph("many", 1280, "light")
     browser.click("#hosts-note button", "Show all 253")
     same(len(browser.texts(".tile")), 253)
@@ -162,6 +227,7 @@ def of_many_hosts_those_in_trouble_come_first():
 
 run_cases(browser, a_sound_cluster_is_green, failures_share_one_scale, keys_do_what_the_mouse_does,
           each_part_of_a_fail_over_has_the_right_name, an_offline_host_says_since_when,
-          green_needs_the_doctors_word, a_roll_shows_its_progress_and_its_trouble,
+          green_needs_the_doctors_word, a_fold_follows_its_trouble_and_the_reader, only_commands_can_be_copied,
+          a_roll_shows_its_progress_and_its_trouble,
           a_forecast_names_who_finds_no_room, names_stay_text,
-          a_thousand_vms_come_by_scrolling, of_many_hosts_those_in_trouble_come_first)
+          a_thousand_vms_begin_near_the_top, of_many_hosts_those_in_trouble_come_first)

@@ -31,8 +31,8 @@ def choose(value):
     browser.value(f"find('select').value = {value!r}; find('select').dispatchEvent(new Event('change'))")
 
 
-def migrate(host, result):
-    browser.use("tr.opened button", "Migrate")
+def migrate(host, result, place="tr.opened"):
+    browser.use(f"{place} button", "Migrate")
     browser.sees("#vms .job button", "Run")
     choose(host)
     run(f"vrms vm migrate '{ODD}' {host}", result)
@@ -46,6 +46,9 @@ def the_page_shows_the_cluster():
     browser.sees("#tasks-note", "the doctor ran")
     browser.sees("#verdict", "Both VMs run.")
     browser.sees("#live .ok")
+    same(browser.texts(".chips"), ["", f"{ODD} ", "web "])
+    same(browser.texts("#failures-fold[open]"), [])
+    browser.unfold("detection", "devices", "storage")
     browser.sees("#detection", "yes, 3 of 3 votes 2 needed")
     browser.sees("#detection .ok", "arriving: node1, node2 and node3")
     browser.sees("#devices .ok", "gives a second opinion on all hosts")
@@ -72,8 +75,13 @@ def an_action_that_fails_shows_its_error():
 
 
 def a_button_migrates():
-    migrate("node3", "Done")
+    browser.use("#vms .job button", "Close")
+    browser.use("tr.vm button", ODD)
+    same(browser.texts("tr.opened"), [])
+    migrate("node3", "Done", ".shortcuts")
     row_says(ODD, "running", "node3")
+    same(browser.texts(".chips"), ["", "", f"{ODD} web "])
+    browser.sees("#storage", "/srv/disk/")
     assert ODD in in_node("node3", "virsh", "list")
 
 
@@ -111,7 +119,7 @@ def every_restore_point_can_be_restored():
     browser.sees(".job .line", f"vrms vm restore '{ODD}' @2")
     same([text.split(" \u00b7 ")[0:3:2] for text in browser.texts("option")], [["@2", "snapshot"], ["@1", "backup"]])
     choose("@1")
-    browser.photograph("restore", 400)
+    browser.photograph("restore", 390)
     run(f"vrms vm restore '{ODD}' @1", "Done")
     browser.sees("tr.opened .job pre", f"{ODD}@1")
     browser.sees("#backups", "Next backup")
@@ -149,7 +157,7 @@ def a_power_cut_is_told_without_a_reload():
     browser.sees(".tile.dead", "offline, fenced since 20")
     row_says(ODD, "running", "node2")
     browser.sees("#verdict:not(.ok)", "Both VMs run. node3 is offline.")
-    print(f"# {time.monotonic() - began:.1f} s after the cut:", browser.texts("summary")[0])
+    print(f"# {time.monotonic() - began:.1f} s after the cut:", browser.texts("#failures summary")[0])
     assert browser.value("view.isFirstLoad")
     browser.photograph("cut")
 

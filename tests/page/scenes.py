@@ -1,5 +1,6 @@
 # Pages that "vrms status --html" writes of invented clusters.  Runs behind tests/page/apart.sh.
 # SPDX-License-Identifier: GPL-2.0-or-later
+import contextlib
 import json
 import re
 import subprocess
@@ -27,8 +28,9 @@ def write_backups(names, late):
     (WORK / "backups.json").write_text(json.dumps(rows))
 
 
-def scene(name, hosts, vms, edits=(), renamed=None, findings=(), late=(), told_first=None, ring=()):
-    """edits: (pattern, replacement) for the CIB.  findings: of the doctor; None: it has not run.
+def invent(hosts, vms, edits=(), renamed=None, findings=(), late=(), told_first=None, ring=()):
+    """Writes the files of a cluster into WORK.
+    edits: (pattern, replacement) for the CIB.  findings: of the doctor; None: it has not run.
     told_first: members for the answer of the first host.  ring: further arguments of cluster.py."""
     subprocess.run([Path(__file__).parent / "../fakes/cluster.py", str(hosts), str(vms), WORK, *ring], check=True)
     cib, text = (WORK / "cib.xml").read_text(), (WORK / "answers.json").read_text()
@@ -56,9 +58,21 @@ def scene(name, hosts, vms, edits=(), renamed=None, findings=(), late=(), told_f
     write_backups([domain for answer in told for domain in answer["domains"]], late)
     Path("/run/vrms/doctor.json").write_text("" if findings is None else json.dumps(
         {"mono_ms": int(1000 * time.monotonic()), "mark": ["7"] + [True] * hosts, "findings": findings}))
+
+
+@contextlib.contextmanager
+def vrmsd():
     with subprocess.Popen(["tests/fakes/vrmsd_stand_in", WORK / "cib.xml", WORK / "answers.json"], stdout=subprocess.PIPE) as daemon:
         daemon.stdout.read()
-        done = subprocess.run(["vrms", "status", "--html", WORK / f"{name}.html"], check=False)
-        daemon.terminate()
-    done.check_returncode()
+        try:
+            yield
+        finally:
+            daemon.terminate()
+
+
+def scene(name, hosts, vms, **details):
+    """Returns the address of the page of an invented cluster."""
+    invent(hosts, vms, **details)
+    with vrmsd():
+        subprocess.run(["vrms", "status", "--html", WORK / f"{name}.html"], check=True)
     return f"file://{WORK}/{name}.html"

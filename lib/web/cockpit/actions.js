@@ -1,6 +1,6 @@
 /* The buttons of the page in Cockpit, and the commands behind them.
  * SPDX-License-Identifier: GPL-2.0-or-later */
-/* global Desk, ask, byId, cockpit, drawVms, fill, isUp, keyOfVm, lasting, look, make, moment, named, page, present, run, vrms */
+/* global Desk, ask, button, byId, cockpit, drawVms, fill, isUp, keyOfVm, lasting, look, make, moment, named, page, present, run, vmList, vrms */
 "use strict";
 
 async function pointsOf(vm) {
@@ -99,6 +99,19 @@ page.tools = {
 		return this.doctorsDesk ??= this.reader("Ask the doctor now", vrms("doctor"));
 	},
 
+	/* Returns the last cell of a VM's row.  Its buttons open the row and press their twins there, so Tab skips them. */
+	shortcuts(vm) {
+		const press = label => event => {
+			event.stopPropagation();
+			vmList.open.add(keyOfVm(vm));
+			drawVms(page.status);
+			vmList.panels.get(keyOfVm(vm)).querySelector(`[data-key="${label}"]`).click();
+		};
+
+		return make("td.shortcuts", actionsOf(vm).filter(({label}) => ["Start", "Stop", "Migrate", "Back up"].includes(label))
+			.map(({label}) => button(label, press(label), {tabindex: -1, "aria-label": `${label} ${vm.name}`})));
+	},
+
 	/* Adds buttons to a VM's panel.  Returns what is called with the VM at each drawing, and gives
 	 * what "vrms vm show" has said of it. */
 	machine(panel) {
@@ -135,5 +148,6 @@ page.tools = {
 		desk.button({label: "Import a VM", words: name => vrms("vm import", name || "VM"), choose: "Name", example: "web1",
 			note: "Protects a VM that this host's libvirt already has, without stopping it. Its name is"}));
 	fill(byId("vms-tools"), desk.element);
+	byId("vms").querySelector("thead tr").append(make("th.shortcuts", {scope: "col"}, make("span.unseen", "Commands")));
 	fill(byId("help"), make("a", {href: "manual/index.html", target: "_blank", rel: "noopener"}, "Help"));
 }
