@@ -85,6 +85,7 @@ function drawFailures(status) {
 		.map(story => ({...story, explain: vrms("explain fence", story.host)}))
 		.concat((status.vm_failures ?? []).map(storyOfVm))
 		.sort((one, other) => other.at_ms - one.at_ms);
+	const recent = all.filter(story => 1000 * status.at_s - story.at_ms < RECENT_MS);
 	const [stories, more] = shortened("failures", all, 3);
 	const ticks = ticksTo(Math.max(100, ...stories.flatMap(phasesOf).map(phase => phase.after_ms)));
 
@@ -93,8 +94,9 @@ function drawFailures(status) {
 			[all[0].on_request ? [named(all[0].host), " was fenced on request "] : "the last was ", ago(all[0].at_ms / 1000)],
 		body: all.length > 0 && [stories.map(story => failureRow(story, ticks.at(-1).ms)),
 			make("div.scale", {"aria-hidden": true}, ticks.map(tick => make("span", tick.text))), more],
-		levels: all.map(story => !story.on_request && 1000 * status.at_s - story.at_ms < RECENT_MS ? "warning" : "note"),
-		isUnknown: Boolean(status.no_vrmsd),
+		/* The journals do not say whether an admin or Pacemaker has requested a fence, so it is neither good nor bad. */
+		levels: recent.map(story => story.on_request ? "note" : "warning"),
+		isUnknown: recent.length > 0 || Boolean(status.no_vrmsd),
 	});
 }
 
@@ -135,7 +137,7 @@ function backupsOf(status) {
 			free_bytes + used_bytes > 0 && [make("dt", "Repository"),
 				make("dd", `${size(free_bytes)} free (${percent(free_bytes / (free_bytes + used_bytes))})`)])];
 
-	return {gist: [`${figure(fresh)} of ${counted(whole, "VM")} up to date`, late > 0 && `, ${figure(late)} late`], body, isUnknown: fresh === 0};
+	return {gist: [`${figure(fresh)} of ${counted(whole, "VM")} up to date`, late > 0 && `, ${figure(late)} late`], body, isUnknown: fresh < whole};
 }
 
 function drawBackups(status) {

@@ -65,7 +65,7 @@ def each_part_of_a_fail_over_has_the_right_name():
     same(parts({"fenced": 4000}), ["detection 2.20", "Pacemaker and fencing 4.00", "VM start 5.00"])
     same(open_folds(), ["Last failures"])
     same(parts({"asked": -900, "verdict": -880, "fenced": -500}), ["second opinion 0.02", "fencing 0.38", "new membership 0.50", "VM start 9.00"])
-    browser.sees("#failures-fold:not([open])", "Good: n3 was fenced on request")
+    browser.sees("#failures-fold:not([open]) .gist:has(.note)", "n3 was fenced on request")
     late_line = {"stop": {"resource": "web1", "operation": "stop", "node": "n1", "after_ms": 3200}}
     same(parts({"asked": 3000, "verdict": 3020, "fenced": 4000}, actions=late_line),
          ["detection 2.20", "waiting for a running action 3.00", "Pacemaker 0.00", "second opinion 0.02", "fencing 0.98", "VM start 5.00"])
