@@ -20,7 +20,8 @@ def write_cluster():
     names = ["web1", "-数据 库", *(f"web{number}" for number in range(3, len(VMS) + 1))]
     memory_gib = {r"n\d": 64} | {f"vm{number}": vm[1] for number, vm in enumerate(VMS, 1)}
     invent(3, len(VMS), renamed={old: vm[0] for old, vm in zip(names, VMS)},
-           edits=[(f'("{owner}-hv_memory" name="hv_memory" value=)"\\d+', f'\\1"{1024 * gib}') for owner, gib in memory_gib.items()])
+           edits=[(f'("{owner}-hv_memory" name="hv_memory" value=)"\\d+', f'\\1"{1024 * gib}')
+                  for owner, gib in memory_gib.items()])
     answers = json.loads((WORK / "answers.json").read_text())
     for at, (name, gib, cpus, load) in enumerate(VMS):
         answer = answers["gathered"]["hosts"][f"n{at % 3 + 1}"]["answer"]
@@ -30,7 +31,8 @@ def write_cluster():
         (WORK / f"vm{at + 1}.xml").write_text(
             f"<domain type='kvm'><name>{name}</name><memory>{gib << 20}</memory><vcpu>{cpus}</vcpu></domain>")
     (WORK / "answers.json").write_text(json.dumps(answers))
-    subprocess.run(["vrms", "plan", "--state", WORK / "cib.xml", "--write", WORK / "planned.xml"], check=True, stdout=subprocess.DEVNULL)
+    subprocess.run(["vrms", "plan", "--state", WORK / "cib.xml", "--write", WORK / "planned.xml"],
+                   check=True, stdout=subprocess.DEVNULL)
     # The doctor's stored run belongs to epoch 7.
     (WORK / "cib.xml").write_text(re.sub(r' epoch="\d+"', ' epoch="7"', (WORK / "planned.xml").read_text()))
 
@@ -42,7 +44,8 @@ def take_picture():
     browser.sees("tr.vm button", "Migrate")
     same(browser.texts(".marked.warning, .marked.error, .tasks li"), [])
     height = browser.value("find('#vms').parentNode.getBoundingClientRect().bottom + 10")
-    return browser.call("Page.captureScreenshot", clip={"x": 0, "y": 0, "width": WIDTH, "height": height, "scale": 1})["data"]
+    clip = {"x": 0, "y": 0, "width": WIDTH, "height": height, "scale": 1}
+    return browser.call("Page.captureScreenshot", clip=clip)["data"]
 
 
 browser = Browser(f"{WORK}/browser")
