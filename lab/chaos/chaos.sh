@@ -274,7 +274,11 @@ replace() {
 	old=$(defined "$1")
 	edit "$2" "$3" && { [ -z "$old" ] || edit --remove "$old"; }
 }
-plug_disk() { real_guest && replace '//disk[2]/target/@dev' --disk 4M; }
+plug_disk() {
+	local disk=/srv/disk/$EPOCHREALTIME.qcow2,size=4M
+	[ ! -e "$DIR/san/lab-lun1" ] || disk=4M
+	real_guest && replace '//disk[2]/target/@dev' --disk "$disk"
+}
 plug_card() { real_guest && replace //mac/@address --net guests; }
 # At 1 GiB and at four processors the VM shrinks, which waits for its next start.
 grow() { # OPTION UTILIZATION STEP LEAST UNIT
