@@ -252,7 +252,8 @@ crm_move() {
 	crm_and_back "resource move $VM $A" "resource clear $VM"
 }
 crm_ban() { crm_and_back "resource ban $VM $(host)" "resource clear $VM"; }
-crm_standby() { crm_and_back "node standby $A" "node online $A"; }
+# crmsh 4.4 refuses the standby of a remote host (list_cluster_nodes() in its utils.py).
+crm_standby() { in_ring && crm_and_back "node standby $A" "node online $A"; }
 crm_restart() { note "chaos asks $VM to restart" && TIME=0 crm_and_back "resource restart $VM" "resource start $VM"; }
 crm_cleanup() { crm resource cleanup "$VM" && lasts && crm resource refresh "$VM"; }
 crm_maintenance() {
