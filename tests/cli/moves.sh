@@ -354,7 +354,7 @@ hosts_are "n2 n2 n2 n2"
 make_cluster 90
 constrain big n2 -INFINITY
 lose_n3
-expect 1 "vm 'big' does not run after the fail-over" -- "$vrms" drain n1 --parallel 1
+expect 1 "VM 'big' does not run after the fail-over" -- "$vrms" drain n1 --parallel 1
 hosts_are "n1 n1 n1 Stopped"
 
 # ---- Pacemaker leaves the source after an abort has erased the VM's history there.
