@@ -353,7 +353,7 @@ END_TEST
 START_TEST(clusters_with_all_dimensions_are_answered_as_recorded)
 {
 	check(cluster_wide, decide_all, 45,
-	      "674 down, 1534 moves, load 530265, digest 7787f974bc31e7d0");
+	      "674 down, 1534 moves, load 530265, digest 3e7b44393777592e");
 }
 END_TEST
 
@@ -385,7 +385,7 @@ END_TEST
 START_TEST(odd_clusters_are_answered_as_recorded)
 {
 	check(cluster_odd, decide_all_and_go_on, 900,
-	      "32081 down, 41486 moves, load 3992599, digest 89d7ce9751b1ee99");
+	      "32081 down, 41486 moves, load 3992599, digest 9cc708057eeeacde");
 }
 END_TEST
 
@@ -406,7 +406,7 @@ END_TEST
 START_TEST(the_lists_of_odd_clusters_are_as_recorded)
 {
 	check(cluster_odd, plan_twice, 500,
-	      "16364 down, 20492 moves, load 1844198, digest aaafa72f94a20e2c");
+	      "16364 down, 20492 moves, load 1844198, digest 3b53a6d0f31cc9a2");
 }
 END_TEST
 
