@@ -81,7 +81,7 @@ expect 0 "rhel runs" -- import rhel.xml --net br0 --disk sda=vm-1-disk-0.raw
 remove rhel
 
 # ---- an OVF with two VMs
-expect 0 "empty; 3 MiB" "pair.ovf#one: imported" "pair.ovf#two: imported" -- import pair.ovf --no-start
+expect 0 "empty; 3 MiB" "pair.ovf#one: imported" "pair.ovf#two: imported" -- import pair.ovf --no-start --verbose
 expect 1 "for one source, such as pair.ovf#one" -- import pair.ovf --name three
 expect 0 "three: 32 MiB" -- import pair.ovf#two --name three --no-start
 expect 1 "has no VM with the id 'four'" -- import pair.ovf#four
