@@ -12,13 +12,14 @@
 #include "lvm/group.h"
 #include "pacemaker/cib_change.h"
 #include "pacemaker/cib_edit.h"
+#include "pacemaker/controller.h"
 #include "quorum/fencing/host_policy.h"
 
 #define FENCE_AGENT "fence_vrms_scsi"
 #define LUN_AGENT   "SanLun"
 #define BETWEEN     ", \t\n"
 
-enum { POLL_MS = 500, UNFENCE_MS = 120000, MONITOR_MS = 60000 };
+enum { POLL_MS = 500, UNFENCE_MS = 120000, MONITOR_MS = 60000, RESTART_S = 30 };
 
 /* ---- lists of LUNs */
 
@@ -209,6 +210,10 @@ static int probe_devices(struct vrms_task *task)
 {
 	int rc = 0;
 
+	/* New parameters restart a device.  A controller exits if a resource is refreshed while it
+	 * fetches the metadata for its start (metadata_complete() in controld_execd.c).  A cluster
+	 * that stays busy is refreshed too, because that repeats an unfencing that was given up. */
+	(void)!vrms_controller_wait_idle(RESTART_S, 2 * RESTART_S, NULL);
 	for (int i = 0; rc == 0 && i < vrms_cib_resource_count(task->cib); i++) {
 		const struct vrms_cib_resource *device = vrms_cib_resource(task->cib, i);
 
@@ -224,14 +229,14 @@ static int probe_devices(struct vrms_task *task)
 /* Has the hosts unfenced, and deletes the default as soon as that restarts nothing. */
 static int release(struct vrms_task *task)
 {
-	struct vrms_deadline deadline =
-	    vrms_deadline_in(NULL, task->is_undoing ? UNFENCE_MS : task->options.timeout_ms ?: UNFENCE_MS);
-
 	int rc = probe_devices(task);
 
 	if (rc < 0) {
 		return rc;
 	}
+	struct vrms_deadline deadline =
+	    vrms_deadline_in(NULL, task->is_undoing ? UNFENCE_MS : task->options.timeout_ms ?: UNFENCE_MS);
+
 	for (;;) {
 		rc = try_release(task);
 		if (rc != -EBUSY && rc != -ESTALE) {

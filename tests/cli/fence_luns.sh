@@ -13,11 +13,18 @@ exec </dev/null
 lenient_schemas "$work/schemas"
 export CIB_shadow_dir="$work" PCMK_schema_directory="$work/schemas"
 
-# A program that finds a script with its name and ".once" runs that in place of its work.
+# A program that finds a script with its name and ".once" runs that in place of its work, but not of a wait.
 mkdir bin
 printf '#!/bin/sh\nCIB_file=cib.xml exec %s "$@"\n' "$(command -v cibadmin)" >bin/cibadmin
 for program in fence_vrms_scsi crm_resource; do
-	printf '#!/bin/sh\n[ -e %s.once ] || exit 0\nmv %s.once happened\nexec sh happened\n' $program $program >bin/$program
+	cat >bin/$program <<END
+#!/bin/sh
+echo "\$1" >>$program.calls
+[ "\$1" != --wait ] || exec test ! -e busy
+[ -e $program.once ] || exit 0
+mv $program.once happened
+exec sh happened
+END
 done
 chmod +x bin/*
 PATH="$work/bin:$PATH"
@@ -43,6 +50,14 @@ refused "somebody else has changed the LUNs" "$vrms" fence add-lun $lun/2
 luns_are "$lun/1 $lun/3"
 "$vrms" fence add-lun $lun/2
 luns_are "$lun/1 $lun/3 $lun/2"
+
+# ---- The device is refreshed after its restart, or when the cluster has stayed busy.
+[ "$(xargs <crm_resource.calls)" = "--wait --refresh" ] || fail "crm_resource got $(xargs <crm_resource.calls)"
+make_cluster
+touch busy
+"$vrms" fence add-lun $lun/2
+luns_are "$lun/1 $lun/2"
+rm busy
 
 # ---- A failure restores the old list, unless that would drop the other's LUN.
 make_cluster
