@@ -107,6 +107,60 @@ FUZZ(s3)
 	}
 }
 
+static char *list_in_bucket;
+
+int __wrap_vrms_s3_get(struct vrms_s3 *s3, const char *key, const char *id, void *ret_data,
+		       size_t size, uint64_t offset, struct vrms_error *error)
+{
+	memcpy(ret_data, list_in_bucket + offset, size);
+	return 0;
+}
+
+static int check_listed(void *context, const struct vrms_s3_state_file *file)
+{
+	const struct vrms_s3_state_range *range = context;
+
+	assert(strcmp(range->from, file->path) <= 0 && strcmp(file->path, range->to) <= 0);
+	assert(file->id[0] != '\0');
+	vrms_s3_state_source(file, (char[VRMS_S3_TEXT_BYTES]){0});
+	return 0;
+}
+
+/* The list of a copy's files.  The parts are the two ends of a range of paths, and then the first
+ * path and the text of each page.  The pages get their right digests, which no mutation finds. */
+FUZZ(s3_list)
+{
+	enum { PAGES = 3 };
+	struct vrms_s3_state state VRMS_CLEANUP(
+	    vrms_s3_state_done) = {.list = {vrms_xstrdup("list-1"), vrms_xstrdup("1")},
+				   .pages = vrms_xcalloc(PAGES, sizeof(*state.pages)),
+				   .page_count = PAGES};
+	struct vrms_s3_state_range range = {fuzz_part(in), .seen = check_listed, .context = &range};
+
+	range.to = fuzz_part(in);
+	for (struct vrms_s3_state_page *page = state.pages; page < state.pages + PAGES; page++) {
+		page->first_path = vrms_xstrdup(fuzz_part(in));
+		const char *text = fuzz_part(in);
+
+		page->offset = state.list.bytes;
+		page->bytes = strlen(text);
+		state.list.bytes += page->bytes;
+		assert(vrms_digest(text, page->bytes, page->digest, NULL) == 0);
+		vrms_xappendf(&list_in_bucket, "%s", text);
+	}
+	bool has_range = fuzz_ok(vrms_s3_state_part(NULL, &state, &range, &fuzz_error));
+
+	/* A damaged page must not pass for a loaded one at the second call. */
+	assert(fuzz_ok(vrms_s3_state_part(NULL, &state, &range, &fuzz_error)) == has_range);
+	if (fuzz_ok(vrms_s3_state_load(NULL, &state, &fuzz_error))) {
+		assert(has_range && state.count > PAGES);
+		for (size_t i = 0; i < state.count; i++) {
+			assert(vrms_s3_state_find(&state, state.files[i].path) != NULL);
+		}
+	}
+	free(VRMS_TAKE(list_in_bucket));
+}
+
 static void note(const char *text)
 {
 	assert(text[0] != '\0');

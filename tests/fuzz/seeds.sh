@@ -334,6 +334,8 @@ printf '%064d\n{"format":"vrms-backup-state","version":1,"files":[%s]}' 0 \
 	"$(printf '{"path":"pieces/a/0001","version_id":"1","bytes":7,"md5":"%032d","head":"%0128d"}' 0 0)" | seed s3
 printf '%064d\n{"format":"vrms-backup-state","version":2,"pages":[{"first":"a","bytes":7,"sha256":"%064d"}],"list":%s}' 0 0 \
 	"$(printf '{"path":"a","version_id":"1","bytes":7,"md5":"%032d","head":"%0128d"}' 0 0)" | seed s3
+listed() { printf '{"path":"%s","version_id":"1","bytes":7,"locked_until":9,"damaged":true,"md5":"%032d","head":"%0128d"}' "$1" 0 0; }
+seed s3_list {'a\fz','b\fc'}"\fa\f[$(listed a),$(listed b)]\fc\f[$(listed c)]\fp\f[$(listed pieces/a/0001)]"
 
 # ---- inputs that the parsers once failed on
 
