@@ -170,10 +170,8 @@ static int work_tidy(struct vrms_task *task)
 	json_auto_t *groups = vrms_vg_names();
 	int rc = 0;
 
-	/* vrmsd starts this command, which must keep neither vrmsd's priority nor its descriptors.
-	 */
+	/* vrmsd starts this command, which must not keep vrmsd's priority. */
 	(void)setpriority(PRIO_PROCESS, 0, 0);
-	closefrom(STDERR_FILENO + 1);
 	if (vrms_peers_is_confined()) {
 		return vrms_task_spawn(task, VRMS_ARGV(VRMS_UNCONFINED_VRMS, "storage", "tidy",
 						       settings->mappings ? "--mappings" : NULL));

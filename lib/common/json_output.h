@@ -9,7 +9,7 @@
 #define VRMS_COMMON_JSON_OUTPUT_H
 
 /* Collects what this process and its children print.  If the system has no descriptor for that, the
- * output passes unchanged. */
+ * output passes unchanged.  The command must not close descriptors that it has not opened. */
 void vrms_json_output_hold(void);
 
 /* Prints what was collected, and ends the collecting.  A command that prints one object on each

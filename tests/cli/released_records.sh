@@ -69,6 +69,12 @@ holds 'any(.findings[]; .id == "vm.start-list")' vrms doctor --facts-from "$samp
 expect 0 vrms-setup-record -- vrms setup --undo --dry-run
 expect 0 'bus="sata"' e1000e -- vrms vm edit win --no-virtio --dry-run --force
 
+# The group has no valid file, so no device is opened.
+mkdir -p /etc/vrms/storage
+echo damaged >/etc/vrms/storage/broken.json
+holds '.error | contains("broken")' vrms storage tidy
+rm /etc/vrms/storage/broken.json
+
 # The roll's command has failed in the first attempt, so only a second one runs it again.
 vrms roll-command 1
 [ ! -e /var/log/vrms/roll.log ] || fail "the roll's command has run twice"
