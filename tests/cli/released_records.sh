@@ -69,12 +69,6 @@ holds 'any(.findings[]; .id == "vm.start-list")' vrms doctor --facts-from "$samp
 expect 0 vrms-setup-record -- vrms setup --undo --dry-run
 expect 0 'bus="sata"' e1000e -- vrms vm edit win --no-virtio --dry-run --force
 
-# The group has no valid file, so no device is opened.
-mkdir -p /etc/vrms/storage
-echo damaged >/etc/vrms/storage/broken.json
-holds '.error | contains("broken")' vrms storage tidy
-rm /etc/vrms/storage/broken.json
-
 # The roll's command has failed in the first attempt, so only a second one runs it again.
 vrms roll-command 1
 [ ! -e /var/log/vrms/roll.log ] || fail "the roll's command has run twice"
@@ -92,4 +86,8 @@ mkdir /var/log/libvirt
 LIBVIRT_DRIVER_DIR=$work/bin libvirtd --daemon --config /dev/null
 uri=$(jq -r .uri /var/lib/vrms/import/post/unfinished.json)
 expect 1 "post from $uri is unfinished" -- vrms vm import "$uri#post" --dry-run
+
+# A damaged file of the only group is reported as JSON, and no device is opened.
+echo damaged >/etc/vrms/storage/san.json
+holds '.error | contains("san.json")' vrms storage tidy
 [ "$failures" = 0 ]
