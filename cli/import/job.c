@@ -12,6 +12,7 @@
 #include "cli/import/domain.h"
 #include "cli/vm/disks_lvm.h"
 #include "cli/vm/machine.h"
+#include "cli/volume/volumes.h"
 #include "common/alloc.h"
 #include "common/units.h"
 #include "common/word_list.h"
@@ -59,7 +60,7 @@ void vrms_import_grow_disk(struct vrms_import_job *job)
 	int64_t bytes = (int64_t)size.bytes + (size.is_added ? disk->bytes : 0);
 
 	if (bytes >= disk->bytes) {
-		disk->bytes = (bytes + 511) / 512 * 512; /* 1.1G is no whole number of sectors. */
+		disk->bytes = (int64_t)vrms_volumes_round_size((uint64_t)bytes);
 	} else if (bytes > 0) {
 		vrms_import_note_problem(
 		    job, vrms_error_set(job->task->error, -EINVAL,

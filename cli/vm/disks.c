@@ -11,8 +11,8 @@
 #include "cli/domain/builder.h"
 #include "cli/domain/hardware.h"
 #include "cli/vm/users.h"
+#include "cli/volume/volumes.h"
 #include "cluster/firmware_state.h"
-#include "common/parse.h"
 #include "common/word_list.h"
 #include "hypervisor/image_header.h"
 #include "lvm/domain.h"
@@ -85,11 +85,10 @@ static int read_disk(struct vrms_task *task, const char *text, struct vrms_xml_e
 		if (strcmp(at, ",format=raw") == 0 || strcmp(at, ",format=qcow2") == 0) {
 			disk->format = strchr(at, '=') + 1;
 		} else if (!vrms_starts_with(at, ",size=") ||
-			   vrms_size_parse(strchr(at, '=') + 1, ret_bytes, NULL) < 0 ||
-			   *ret_bytes < DISK_BYTES_MIN || *ret_bytes > INT64_MAX) {
+			   vrms_volumes_parse_size(strchr(at, '=') + 1, ret_bytes, NULL) < 0) {
 			return vrms_error_set(task->error, -EINVAL,
 					      "--disk: '%s' is not format=qcow2, format=raw, or a "
-					      "size from 1M on such as size=40G",
+					      "size from 1M to 1P such as size=40G",
 					      at + 1);
 		}
 	}

@@ -21,7 +21,14 @@
 #include "lvm/domain.h"
 #include "lvm/group.h"
 
-enum { INFO_MS = 30000, MEASURE_MS = 600000, WIPE_BYTES = 256 << 20, SECTOR_BYTES = 512 };
+enum { INFO_MS = 30000, MEASURE_MS = 600000, WIPE_BYTES = 256 << 20 };
+
+uint64_t vrms_volumes_round_size(uint64_t bytes)
+{
+	enum { SECTOR_BYTES = 4096 };
+
+	return (bytes + SECTOR_BYTES - 1) / SECTOR_BYTES * SECTOR_BYTES;
+}
 
 int vrms_volumes_parse_size(const char *text, uint64_t *ret_bytes, struct vrms_error *error)
 {
@@ -32,7 +39,7 @@ int vrms_volumes_parse_size(const char *text, uint64_t *ret_bytes, struct vrms_e
 		return vrms_error_set(error, -EINVAL,
 				      "'%s' is not a size from 1M to 1P, such as 40G", text);
 	}
-	*ret_bytes = (bytes + SECTOR_BYTES - 1) / SECTOR_BYTES * SECTOR_BYTES;
+	*ret_bytes = vrms_volumes_round_size(bytes);
 	return 0;
 }
 

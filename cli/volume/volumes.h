@@ -46,6 +46,10 @@ VRMS_MUST_CHECK int vrms_volumes_disk_bytes(struct vrms_task *task, const char *
 VRMS_MUST_CHECK int vrms_volumes_copy_bytes(struct vrms_task *task, const char *path,
 					    const char *format, uint64_t *ret_bytes);
 
+/* Rounds the size of a disk up to sectors of 4 KiB.  On storage with such sectors, QEMU starts no
+ * VM with a raw image of another size ("not a multiple of request alignment" in its block.c). */
+uint64_t vrms_volumes_round_size(uint64_t bytes);
+
 /* Parses the size of a disk, from 1M to 1P, and rounds it up to whole sectors.  Returns 0 or
  * -EINVAL. */
 VRMS_MUST_CHECK int vrms_volumes_parse_size(const char *text, uint64_t *ret_bytes,
