@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/vm/disks_lvm.h"
 
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <unistd.h>
 
@@ -30,7 +31,9 @@ int vrms_disks_parse_request(struct vrms_task *task, const char *text,
 	const char *equals = strchr(text, '='), *rest = equals != NULL ? equals + 1 : text;
 	const char *colon = strchr(rest, ':'), *size = colon != NULL ? colon + 1 : rest;
 
-	if (strpbrk(text, "/,") != NULL || access(text, F_OK) == 0) {
+	/* A comma begins an option of a file, unless it stands in a number such as 1,5G. */
+	if (strchr(text, '/') != NULL || fnmatch("*,[!0-9]*", text, 0) == 0 ||
+	    access(text, F_OK) == 0) {
 		return 0;
 	}
 	ret_request->is_added = size[0] == '+';

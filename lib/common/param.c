@@ -92,6 +92,10 @@ static int say_limits(const struct vrms_param *param, const char *text, int rc,
 static int check_limits(const struct vrms_param *param, const char *text, int64_t value,
 			struct vrms_error *error)
 {
+	/* The text of the limits leaves such a maximum out. */
+	if (param->maximum >= UINT32_MAX && value > param->maximum) {
+		return vrms_error_set(error, -ERANGE, "\"%s\" is too large", text);
+	}
 	if (is_limited(param) && (value < param->minimum || value > param->maximum)) {
 		return say_limits(param, text, -ERANGE, error);
 	}

@@ -231,7 +231,8 @@ expect 0 "taken as 21M" "hv_memory=21" -- add --memory +1M --no-start --dry-run
 expect 0 "taken as 1907M" "powers of 1000" -- add --memory 2GB --no-start --dry-run
 expect 1 "a disk that the VM has" -- vm edit --disk vdb=+2M db
 expect 1 "no memory to add to" -- vm add small --memory +1G
-for size in + ++1M +-1M +0 +5; do
+expect 1 '"512T" is too large' -- vm edit --memory 512T --dry-run db
+for size in + ++1M +-1M +0 +5 1,5G; do
 	expect 1 --memory -- vm edit --memory $size --dry-run db
 	expect 1 "is not a size" -- vm edit --disk vda=$size --dry-run db
 done
