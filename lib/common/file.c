@@ -148,11 +148,16 @@ static int write_special(const char *path, const void *data, size_t size, struct
 int vrms_file_write(const char *path, const void *data, size_t size, mode_t mode,
 		    struct vrms_error *error)
 {
-	/* This is a link, which must not be replaced when it leads to a regular file. */
-	if (strcmp(path, "/dev/stdout") == 0) {
-		int rc = fflush(stdout) != 0 ? -errno : write_all(STDOUT_FILENO, data, size);
+	bool is_output = strcmp(path, "/dev/stdout") == 0;
 
-		return rc < 0 ? vrms_error_errno(error, rc, "standard output") : 0;
+	/* These are links, which must not be replaced when they lead to a regular file. */
+	if (is_output || strcmp(path, "/dev/stderr") == 0) {
+		FILE *stream = is_output ? stdout : stderr;
+		int rc = fflush(stream) != 0 ? -errno : write_all(fileno(stream), data, size);
+
+		return rc < 0
+			   ? vrms_error_errno(error, rc, "%s", is_output ? "standard output" : path)
+			   : 0;
 	}
 	if (is_special(path)) {
 		return write_special(path, data, size, error);

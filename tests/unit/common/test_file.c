@@ -102,6 +102,34 @@ START_TEST(a_pipe_or_device_is_written_to_and_stays_one)
 }
 END_TEST
 
+static void write_to_redirected(FILE *stream, const char *path)
+{
+	FILE *file = tmpfile();
+	int saved = dup(fileno(stream));
+	char text[16] = "";
+
+	fflush(stream);
+	dup2(fileno(file), fileno(stream));
+	fputs("ab", stream);
+	(void)!seteuid(65534); /* Root would replace the machine's link if this test failed. */
+	int rc = vrms_file_write(path, "cd", 2, 0600, NULL);
+
+	ck_assert_int_eq(seteuid(getuid()), 0);
+	dup2(saved, fileno(stream));
+	ck_assert_int_eq(rc, 0);
+	ck_assert_int_eq(pread(fileno(file), text, sizeof(text) - 1, 0), 4);
+	ck_assert_str_eq(text, "abcd");
+	close(saved);
+	fclose(file);
+}
+
+START_TEST(a_standard_stream_that_leads_to_a_file_is_appended_to)
+{
+	write_to_redirected(stdout, "/dev/stdout");
+	write_to_redirected(stderr, "/dev/stderr");
+}
+END_TEST
+
 START_TEST(larger_than_allowed_is_refused)
 {
 	struct vrms_error error = {""};
@@ -268,7 +296,8 @@ END_TEST
 UNIT_MAIN("file", a_lock_is_held_until_its_descriptor_is_closed,
 	  a_formatted_path_is_read_and_listed, a_file_can_be_removed_twice_but_a_folder_cannot,
 	  what_is_written_is_read, a_failed_write_leaves_the_old_file_and_nothing_else,
-	  a_pipe_or_device_is_written_to_and_stays_one, larger_than_allowed_is_refused,
+	  a_pipe_or_device_is_written_to_and_stays_one,
+	  a_standard_stream_that_leads_to_a_file_is_appended_to, larger_than_allowed_is_refused,
 	  a_file_that_is_known_to_be_too_large_is_not_read,
 	  files_of_proc_and_large_files_are_read_whole, missing_files_and_folders_are_named,
 	  folders_are_made_with_their_parents, closep_closes_once,
