@@ -55,15 +55,15 @@ static void *await_signal(void *unused)
 	pthread_mutex_lock(&exit_lock);
 	if (exit_status != 0) {
 		ualarm(CLEANUP_MS * 1000, 0);
-		vrms_lock_abandon();
-		vrms_progress_clear();
-		fflush(stdout);
-		VRMS_CLI_SAY("stopped\n");
 		int json_fd = vrms_json_output_take();
 
 		if (json_fd >= 0) {
 			dprintf(json_fd, "{\"error\": \"stopped\"}\n");
 		}
+		vrms_lock_abandon();
+		vrms_progress_clear();
+		fflush(stdout);
+		VRMS_CLI_SAY("stopped\n");
 		_exit(exit_status);
 	}
 	pthread_mutex_unlock(&exit_lock);

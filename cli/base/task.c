@@ -15,6 +15,7 @@
 #include "common/clock.h"
 #include "common/confirm.h"
 #include "common/format.h"
+#include "common/json_output.h"
 #include "common/local_time.h"
 #include "common/printable.h"
 #include "common/utf8.h"
@@ -33,8 +34,7 @@ void vrms_task_exit_on_signal(bool may_end)
 static void note_signal(int number)
 {
 	if (exits_on_signal) {
-		signal(number, SIG_DFL);
-		raise(number);
+		vrms_json_output_die(number);
 	}
 	is_interrupted = true;
 }

@@ -4,7 +4,9 @@
 #include <fcntl.h>
 #include <jansson.h>
 #include <pthread.h>
+#include <signal.h>
 #include <stdatomic.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
@@ -12,6 +14,7 @@
 #include "common/file.h"
 #include "common/utf8.h"
 
+static const int fatal_signals[] = {SIGINT, SIGTERM, SIGHUP, SIGABRT, SIGSEGV, SIGBUS};
 static atomic_int real_fd = -1;
 
 int vrms_json_output_take(void)
@@ -19,11 +22,48 @@ int vrms_json_output_take(void)
 	return atomic_exchange(&real_fd, -1);
 }
 
-/* A child that outlives the command must not keep the reader's pipe open. */
+static void print_end(bool is_interrupted)
+{
+	const char *text = is_interrupted ? "{\"error\": \"interrupted\"}\n"
+					  : "{\"error\": \"the command has crashed\"}\n";
+	int fd = vrms_json_output_take();
+
+	if (fd >= 0) {
+		(void)!write(fd, text, strlen(text));
+	}
+}
+
+/* A command calls exit() only when it is out of memory. */
+static void on_early_exit(void)
+{
+	print_end(false);
+}
+
+void vrms_json_output_die(int number)
+{
+	print_end(number == SIGINT || number == SIGTERM || number == SIGHUP);
+	signal(number, SIG_DFL);
+	raise(number);
+}
+
+static void replace_handlers(sighandler_t old, sighandler_t new)
+{
+	for (size_t i = 0; i < VRMS_COUNT_OF(fatal_signals); i++) {
+		struct sigaction action;
+
+		if (sigaction(fatal_signals[i], NULL, &action) == 0 && action.sa_handler == old) {
+			signal(fatal_signals[i], new);
+		}
+	}
+}
+
+/* A child that outlives the command must not keep the reader's pipe open.  It keeps no handler
+ * either, because only a fatal signal ends its wait for an NFS server. */
 static void close_real(void)
 {
 	int fd = vrms_json_output_take();
 
+	replace_handlers(vrms_json_output_die, SIG_DFL);
 	if (fd >= 0) {
 		close(fd);
 	}
@@ -37,6 +77,8 @@ void vrms_json_output_hold(void)
 	if (fd < 0 || dup2(fd, STDOUT_FILENO) < 0) {
 		close_real();
 	}
+	replace_handlers(SIG_DFL, vrms_json_output_die);
+	atexit(on_early_exit);
 	pthread_atfork(NULL, NULL, close_real);
 }
 

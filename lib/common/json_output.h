@@ -21,6 +21,10 @@ void vrms_json_output_release(void);
  * points are damaged.  Any other output goes to standard error. */
 void vrms_json_output_fail(const char *text);
 
+/* Prints the object if output is held back, and lets the signal end the process.  This is the
+ * handler for interruptions and crashes until the command installs its own. */
+void vrms_json_output_die(int number);
+
 /* Returns the real standard output to a signal handler that prints the object itself and exits.
  * Returns -1 if nothing is held back. */
 int vrms_json_output_take(void);

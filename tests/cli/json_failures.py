@@ -9,6 +9,8 @@ SPDX-License-Identifier: GPL-2.0-or-later
 import json
 import os
 import pathlib
+import resource
+import signal
 import subprocess
 import tempfile
 import unittest
@@ -86,6 +88,25 @@ class Failures(unittest.TestCase):
             with open(self.work / "key", "w"):
                 process.terminate()
                 self.assertEqual(json.loads(process.communicate()[0]), {"error": "stopped"})
+
+    def test_a_command_dies_by_a_signal(self) -> None:
+        resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
+        (self.work / "cibadmin").write_text("#!/bin/sh\nexec cat slow\n")
+        (self.work / "cibadmin").chmod(0o700)
+        environment = dict(ENVIRONMENT, PATH=f"{self.work}:{ENVIRONMENT['PATH']}",
+                           LIBVIRT_DEFAULT_URI="test:///default")
+        for line, number, text in (("vrms vm show a", signal.SIGTERM, "interrupted"),
+                                   ("vrms-sim run slow", signal.SIGTERM, "interrupted"),
+                                   ("vrms-sim run slow", signal.SIGABRT, "crashed")):
+            (self.work / "slow").unlink(missing_ok=True)
+            os.mkfifo(self.work / "slow")
+            with self.subTest(line), subprocess.Popen([*line.split(), "--json"], cwd=self.work,
+                                                      env=environment,
+                                                      stdout=subprocess.PIPE) as process:
+                with open(self.work / "slow", "w"):
+                    process.send_signal(number)
+                    self.assertIn(text, json.loads(process.communicate()[0])["error"])
+                self.assertEqual(process.returncode, -number)
 
 
 unittest.main()
