@@ -395,7 +395,7 @@ COMMAND(stats, run);
 COMMAND(rekey, run_reporting);
 COMMAND(unlock, run_reporting);
 COMMAND(release, run_reporting);
-COMMAND(schedule, run);
+COMMAND(schedule, (strcmp(call->argv[0], "next") == 0 ? run : run_reporting));
 COMMAND(status, run);
 
 #define EXAMPLE(words) .example = "vrms-backup " words

@@ -80,6 +80,14 @@ class Failures(unittest.TestCase):
         listed = self.call("vrms-backup list --json")
         self.assertEqual((listed.returncode, json.loads(listed.stdout)[0]["vm"]), (1, "a"))
 
+    def test_a_scheduled_run_keeps_its_progress_out_of_the_json(self) -> None:
+        (self.work / "conf").write_text("[vm test]\nfull = daily\n")
+        self.call("vrms-backup init")
+        result = self.call("env -u CIB_file vrms-backup schedule run --config conf --dry-run",
+                           "--connect=test:///default", "--json")
+        self.assertEqual(json.loads(result.stdout), {"holds": True})
+        self.assertIn("test: full is due", result.stderr)
+
     def test_a_signal_ends_a_command(self) -> None:
         self.call("vrms-backup init")
         os.mkfifo(self.work / "key")
