@@ -407,8 +407,9 @@ static int revert(struct vrms_task *task, struct vrms_managed_vm *vm, const json
 	return rc < 0 || !was_up ? rc : vrms_power_on(task, vm);
 }
 
-/* Scripts of release 0.3 restore a running VM without --yes, so that is asked only where somebody
- * sees the question.  --force already says that the VM is to be switched off. */
+/* Scripts of release 0.3 restore a running VM without --yes, also from a terminal.  So only a
+ * command that was typed asks, which a shell makes the leader of the terminal's foreground process
+ * group.  --force already says that the VM is to be switched off. */
 static int confirm_restore(struct vrms_task *task, const struct vrms_managed_vm *vm,
 			   const json_t *point)
 {
@@ -419,7 +420,8 @@ static int confirm_restore(struct vrms_task *task, const struct vrms_managed_vm 
 		return vrms_task_confirm(task, "the %spresent content of the disks would be lost",
 					 runs ? "VM would be stopped, and the " : "");
 	}
-	if (!runs || options->force || !vrms_task_is_interactive(task) || !isatty(STDERR_FILENO)) {
+	if (!runs || options->force || !vrms_task_is_interactive(task) ||
+	    tcgetpgrp(STDERR_FILENO) != getpid()) {
 		return 0;
 	}
 	return vrms_task_confirm(task, "%s would be shut down, and get its disks of %s back",

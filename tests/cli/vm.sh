@@ -185,10 +185,12 @@ expect 0 "has the disks of $WEB@4" -- vm restore --dry-run --repository points -
 for word in loose @1; do
 	expect 1 "name the VM and its restore point" -- vm restore --repository points $word
 done
-# Only somebody at a terminal is asked.  A script gets as far as the stop, which fails here.
+# Only somebody who types the command is asked.  A script gets as far as the stop, which fails here.
 touch refuse
 echo n >answer
-expect 1 "would be shut down" "not done" -- script -qec "vrms vm restore --repository points -- '$WEB@1'" /dev/null <answer
+expect 1 "would be shut down" "not done" -- script -qec "set -m; vrms vm restore --repository points -- '$WEB@1'" /dev/null <answer
+expect 1 "the change of the CIB has failed" -- script -qec "vrms vm restore --repository points -- '$WEB@1'; exit" /dev/null
+expect 1 "the change of the CIB has failed" -- script -qec "exec vrms vm restore --json --repository points -- '$WEB@1'" /dev/null
 expect 1 "the change of the CIB has failed" -- vm restore --repository points -- "$WEB@1"
 rm refuse
 expect 1 "has no restore point 'loose@1'" -- vm restore --repository points -- "$WEB" loose@1
