@@ -262,18 +262,22 @@ static int recover(const struct vrms_cli *cli, const char *path, struct vrms_err
 static char *summarize(const json_t *report)
 {
 	const json_t *vms = json_object_get(report, "vms");
-	size_t work_count = 0, failed_count = 0;
+	size_t work_count = 0, failed_count = 0, unchecked_count = 0;
 
 	VRMS_EACH (vm, vms) {
 		work_count += vrms_field_is(vm, "result", "works");
 		failed_count += vrms_field_is(vm, "result", "failed");
+		unchecked_count += vrms_field_is(vm, "result", "started");
 	}
+	const char *verdict = unchecked_count > 0 ? "was inconclusive" : "passed";
+
 	return vrms_xasprintf(
 	    "%s after %.1f s: of %zu VMs %zu showed a sign of life and %zu failed; %zu things do "
-	    "not fit",
-	    vrms_field_true(report, "passed") ? "passed" : FAILED,
+	    "not fit%s",
+	    vrms_field_true(report, "passed") ? verdict : FAILED,
 	    (double)vrms_field_int(report, "took_ms") / 1e3, json_array_size(vms), work_count,
-	    failed_count, vrms_field_count(report, "problems"));
+	    failed_count, vrms_field_count(report, "problems"),
+	    unchecked_count > 0 ? "; a guest without an agent needs wait_for in the plan" : "");
 }
 
 static int keep_report(const struct vrms_cli *cli, const json_t *report, const char *summary,

@@ -49,6 +49,7 @@ rm /etc/vrms/relay.key /var/lib/vrms/site-off.json
 
 reads_as_before site vrms-backup list site/
 reads_as_before rehearsal vrms-backup recover --report
+expect 0 "was inconclusive after" "needs wait_for" -- vrms-backup recover --report
 sed -n '/VRMS-KEY/,+4p' "$samples/sheet" >/etc/vrms/backup.key
 expect 0 "0 damaged" -- vrms-backup verify
 expect 1 "/srv/source/db top" -- vrms-backup take db

@@ -84,7 +84,7 @@ site_is_saved() {
 		ASK=$host backup schedule run
 	done
 	SAYS=site/node3/secrets typed node1 site-recovery.md 'vrms backup list site/'
-	FIND=passed typed node1 site-recovery.md 'vrms backup recover --rehearse'
+	FIND='was inconclusive' typed node1 site-recovery.md 'vrms backup recover --rehearse'
 	backup copy --to offsite
 	backup sheet | tee "$AWAY/sheet"
 }
