@@ -41,9 +41,11 @@ static void report_unchecked(struct vrms_task *task, const struct vrms_managed_v
 
 		if ((is_remote || !node->is_online) && node->kind != VRMS_CIB_NODE_GUEST &&
 		    vrms_fit_may_run_on(task, vm, node->name)) {
-			VRMS_SAY(task, "%s %s", node->name,
-				 is_remote ? "has no vrmsd: its files and bridges were not checked"
-					   : "is offline and was not checked");
+			VRMS_SAY(task,
+				 is_remote ? "vrmsd does not answer on %s, so its files and "
+					     "bridges were not checked"
+					   : "%s is offline and was not checked",
+				 node->name);
 		}
 	}
 }

@@ -49,7 +49,7 @@ answers() { # LINE COMMAND...: the command prints only this line, beside the war
 	line=$1
 	shift
 	expect 0 -- "$@"
-	[ "$(grep -v "^n2 has no vrmsd" output)" = "$line" ] || fail "$*: $(cat output)"
+	[ "$(grep -v "^vrmsd does not answer on n2" output)" = "$line" ] || fail "$*: $(cat output)"
 }
 unchanged() { cmp cib.xml before.xml || fail "the CIB was changed"; }
 
