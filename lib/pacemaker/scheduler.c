@@ -218,6 +218,14 @@ static int report_failure(const xmlDoc *output, const char *errors, struct vrms_
 	const char *text = vrms_xml_text(vrms_xml_child(vrms_xml_child(status, "errors"), "error"));
 
 	text = text ?: vrms_xml_get(status, "message") ?: errors ?: "-";
+	/* Actions were left whose inputs never completed (pcmk__execute_graph()). */
+	if (strstr(text, "Transition failed: terminated") != NULL) {
+		return vrms_error_set(
+		    error, -EIO,
+		    "it has planned actions that cannot be carried out (\"Transition failed\"); "
+		    "during a fail-over, repeat the command after \"crm_resource --wait\", and "
+		    "otherwise look for a circle of order constraints");
+	}
 	return vrms_error_set(error, -EIO, "crm_simulate: %.*s", (int)MIN(strcspn(text, "\n"), 255),
 			      text);
 }

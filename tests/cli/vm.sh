@@ -260,6 +260,12 @@ expect 0 "this host may start from it" -- env HA_RSCTMP="$work/run" "$vrms" vm s
 [ "$(cat run/*"$key".overruled)" = $version ] || fail "not overruled"
 mv without.xml cib.xml
 
+# ---- the scheduler plans two starts that wait for each other
+cp cib.xml without.xml
+sed '/<lrm /,/<\/lrm>/d; s|</constraints>|<rsc_order id="circle" first="web" then="db"/>&|' before.xml >cib.xml
+expect 1 "cannot be carried out" "crm_resource --wait" -- add --dry-run
+mv without.xml cib.xml
+
 # ---- n3 only votes, and has no libvirt
 cp cib.xml without.xml
 sed -e 's|</nodes>|<node id="3" uname="n3"/>&|' -e "s|name=.remoteuri. value=.[^>]*|name='remoteuri' value='test://$work/%n.xml'/|" \
