@@ -501,8 +501,12 @@ int vrms_import_show(struct vrms_import_job *job)
 			vm->cpu_count == 1 ? "" : "s", vm->is_uefi ? "UEFI" : "BIOS",
 			vm->has_secure_boot ? " with Secure Boot" : "",
 			vm->has_tpm ? ", a TPM" : "");
-	for (size_t i = 0; shows_details(job) && i < vm->disk_count; i++) {
-		show_disk(job, &vm->disks[i], &job->copies[i]);
+	for (size_t i = 0; i < vm->disk_count; i++) {
+		/* A guest may not boot from another bus, and may miss the data of an empty disk. */
+		if (shows_details(job) || job->copies[i].bus != NULL ||
+		    vm->disks[i].file[0] == '\0') {
+			show_disk(job, &vm->disks[i], &job->copies[i]);
+		}
 	}
 	for (size_t i = 0; i < vm->card_count; i++) {
 		const struct vrms_import_card *card = &vm->cards[i];

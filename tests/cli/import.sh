@@ -154,6 +154,9 @@ expect 1 "import: which bridge" -- import two.xml --disk vdb=none
 write_ovf mixed base.vmdk
 sed -i '\|disk/data|s|<r:Parent>3</r:Parent>||' mixed.ovf
 expect 1 "disk disk1 (base.vmdk" "disk disk2 (empty" -- import mixed.ovf
+# The short plan names an empty disk and a new controller too.  The run ends at the question about the snapshot.
+sed s/lsilogicsas/lsilogic/ mixed.ovf >parallel.ovf
+expect 1 "disk disk2 (empty" ", here on sata" "--yes goes on" -- import parallel.ovf --net none
 sed -i 's|</System>|&<ExtraConfig key="disk.enableUUID" value="1"/>|' mixed.ovf
 expect 1 "its WWN stays behind" -- import mixed.ovf
 
