@@ -103,7 +103,7 @@ class Failures(unittest.TestCase):
         (self.work / "cibadmin").chmod(0o700)
         environment = dict(ENVIRONMENT, PATH=f"{self.work}:{ENVIRONMENT['PATH']}",
                            LIBVIRT_DEFAULT_URI="test:///default")
-        for line, number, text in (("vrms vm show a", signal.SIGTERM, "interrupted"),
+        for line, number, text in (("vrms vm list", signal.SIGTERM, "interrupted"),
                                    ("vrms-sim run slow", signal.SIGTERM, "interrupted"),
                                    ("vrms-sim run slow", signal.SIGABRT, "crashed")):
             (self.work / "slow").unlink(missing_ok=True)
