@@ -288,7 +288,8 @@ static int take(const struct vrms_param *option, const char *text, void *setting
 	if (rc < 0) {
 		return vrms_error_wrap(error, rc, "--%s", option->name);
 	}
-	if (option->type == VRMS_PARAM_SIZE && lacks_unit(text)) {
+	if (option->type == VRMS_PARAM_SIZE && lacks_unit(text) &&
+	    (option->maximum == 0 || option->maximum >= 1 << 20)) {
 		fprintf(stderr, "note: --%s %s has no unit and means %s bytes, not %sM or %sG\n",
 			option->name, text, text, text, text);
 	}

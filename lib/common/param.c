@@ -194,7 +194,7 @@ static int read_size(const struct vrms_param *param, const char *text, void *fie
 				  error);
 	}
 	if (rc == -ERANGE && text[strspn(text, "0123456789")] == '\0' && strlen(text) < 8 &&
-	    bytes > 0) {
+	    bytes > 0 && param->maximum >= 1 << 20) {
 		return vrms_error_set(error, rc,
 				      "\"%s\" has no unit and would be %s bytes; write %sM or %sG",
 				      text, text, text, text);
