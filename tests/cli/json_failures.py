@@ -99,15 +99,15 @@ class Failures(unittest.TestCase):
 
     def test_a_command_dies_by_a_signal(self) -> None:
         resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
-        (self.work / "cibadmin").write_text("#!/bin/sh\nexec cat slow\n")
+        os.mkfifo(self.work / "slow")
+        (self.work / "cibadmin").write_text("#!/bin/sh\nexec timeout 30 cat slow\n")
         (self.work / "cibadmin").chmod(0o700)
         environment = dict(ENVIRONMENT, PATH=f"{self.work}:{ENVIRONMENT['PATH']}",
                            LIBVIRT_DEFAULT_URI="test:///default")
-        for line, number, text in (("vrms vm list", signal.SIGTERM, "interrupted"),
-                                   ("vrms-sim run slow", signal.SIGTERM, "interrupted"),
-                                   ("vrms-sim run slow", signal.SIGABRT, "crashed")):
-            (self.work / "slow").unlink(missing_ok=True)
-            os.mkfifo(self.work / "slow")
+        # "vm list" comes last, because a child that it leaves behind may still open the pipe.
+        for line, number, text in (("vrms-sim run slow", signal.SIGTERM, "interrupted"),
+                                   ("vrms-sim run slow", signal.SIGABRT, "crashed"),
+                                   ("vrms vm list", signal.SIGTERM, "interrupted")):
             with self.subTest(line), subprocess.Popen([*line.split(), "--json"], cwd=self.work,
                                                       env=environment,
                                                       stdout=subprocess.PIPE) as process:
