@@ -206,8 +206,7 @@ static void add_losses(struct replay *replay)
 	VRMS_EACH (timeline, timelines) {
 		const json_t *steps = json_object_get(timeline, "steps");
 		const json_t *back = vrms_field_find(steps, "step", "back");
-		const json_t *noticed = vrms_field_find(steps, "step", "noticed")
-					    ?: vrms_field_find(steps, "step", "left");
+		const json_t *noticed = vrms_field_find(steps, "step", "noticed");
 		json_t *row = json_pack("{s:I, s:s}", "at_ms", vrms_field_int(timeline, "at_ms"),
 					"host", vrms_field_text(timeline, "host"));
 

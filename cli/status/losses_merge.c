@@ -252,7 +252,7 @@ static json_int_t add_first_signs(json_t *timeline, const json_t *loss)
 		add_step(timeline, "noticed", -zero_ms,
 			 "silent on the network too; vrmsd asks the fencer");
 	} else if (is_on_request(loss)) {
-		add_step(timeline, "left", -zero_ms, "out of the membership");
+		add_step(timeline, "noticed", -zero_ms, "out of the membership");
 	} else if (vrms_field_true(loss, "restarted")) {
 		add_step(timeline, "noticed", -zero_ms, "its vrmsd reports a restart");
 	}

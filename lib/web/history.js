@@ -4,7 +4,7 @@
 
 /* The steps at which a part of a bar ends, and the work that leads to each. */
 const PHASES = new Map([["noticed", "detection"], ["waited", "waiting for a running action"], ["asked", "Pacemaker"],
-	["verdict", "second opinion"], ["fence-failed", "failed fencing"], ["fenced", "fencing"], ["left", "new membership"], ["started", "VM start"]]);
+	["verdict", "second opinion"], ["fence-failed", "failed fencing"], ["fenced", "fencing"], ["started", "VM start"]]);
 const RECENT_MS = 86400000; /* For so long, a failure keeps its section open. */
 const failureRows = new Map();
 
@@ -23,9 +23,11 @@ function storyOfVm(failure) {
 
 /* Names a part of a bar.  Where the journals lack the step before it, the part also holds that
  * step's time, and its name says so. */
-function labelOf(step, before) {
+function labelOf(step, before, story) {
 	const isDecided = ["asked", "verdict", "fence-failed", "fenced"].some(one => before.has(one));
 
+	if (step === "noticed" && story.on_request)
+		return "new membership";
 	if (["verdict", "fence-failed", "fenced"].includes(step) && !isDecided)
 		return `Pacemaker and ${PHASES.get(step)}`;
 	if (["fence-failed", "fenced"].includes(step) && before.has("asked") && !before.has("verdict"))
@@ -46,8 +48,8 @@ function phasesOf(story) {
 	for (const step of steps) {
 		/* A step before the loss was noticed has delayed nothing.  A fence on request has no detection, and
 		 * its first step only starts the clock. */
-		if (step.after_ms >= (timeOf("noticed") ?? 1))
-			phases.push({...step, label: labelOf(step.step, before), ms: step.after_ms - (phases.at(-1)?.after_ms ?? 0)});
+		if (step.after_ms >= (story.on_request ? 1 : timeOf("noticed") ?? 0))
+			phases.push({...step, label: labelOf(step.step, before, story), ms: step.after_ms - (phases.at(-1)?.after_ms ?? 0)});
 		before.add(step.step);
 	}
 	return phases;

@@ -344,8 +344,9 @@ for fenced_ms in 9500 10500; do
 	[ $fenced_ms -lt 10000 ] || fence $fenced_ms
 	had 10510 a
 	start 1 11000 web a
-	expect 0 '"on_request": true' '"step": "left"' '"down_ms": 2000' -- failovers --json
-	lacks 'noticed\|silent'
+	expect 0 '"on_request": true' '"step": "noticed"' '"down_ms": 2000' -- failovers --json
+	lacks 'silent'
+	expect 0 '1.00 s  out of the membership' -- failovers
 done
 
 begin
