@@ -90,8 +90,8 @@ static void take_line(struct reader *reader, const char *text)
 	}
 }
 
-/* Every whole line from here on. */
-static void read_lines(struct reader *reader, FILE *in)
+/* Takes every whole line from here on.  Returns 0, or the negative errno of a failed read. */
+static int read_lines(struct reader *reader, FILE *in)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	size_t size = 0;
@@ -103,8 +103,11 @@ static void read_lines(struct reader *reader, FILE *in)
 		}
 		take_line(reader, text);
 	}
+	int rc = ferror(in) ? -errno : 0;
+
 	clearerr(in);
 	fflush(stdout);
+	return rc;
 }
 
 static void read_old_files(struct reader *reader)
@@ -135,15 +138,15 @@ static bool was_rotated(const struct reader *reader, FILE *in)
 
 static int read_journal(struct reader *reader, struct vrms_error *error)
 {
-
 	FILE *in = fopen(reader->path, "re");
 
 	if (in == NULL) {
 		return vrms_error_errno(error, -errno, "%s", reader->path);
 	}
 	read_old_files(reader);
-	read_lines(reader, in);
-	while (reader->follow && ferror(stdout) == 0) {
+	int rc = read_lines(reader, in);
+
+	while (rc == 0 && reader->follow && ferror(stdout) == 0) {
 		vrms_sleep_ms(FOLLOW_MS);
 		if (was_rotated(reader, in)) {
 			read_lines(reader, in);
@@ -152,10 +155,10 @@ static int read_journal(struct reader *reader, struct vrms_error *error)
 				return vrms_error_errno(error, -errno, "%s", reader->path);
 			}
 		}
-		read_lines(reader, in);
+		rc = read_lines(reader, in);
 	}
 	fclose(in);
-	return 0;
+	return rc < 0 ? vrms_error_errno(error, rc, "%s", reader->path) : 0;
 }
 
 struct settings {
@@ -200,9 +203,9 @@ static int run_events(struct vrms_task *task)
 struct story {
 	const char *name;
 	bool is_fence;
-	int64_t until_ms; /* wall clock: the last line that named it, and some time */
-	unsigned count;
-	json_t *held; /* about the cluster: told when a line that names it follows soon */
+	int64_t until_ms;       /* wall clock: the last line that named it, and some time */
+	unsigned count, hidden; /* the lines that name it, and are printed or left out */
+	json_t *held;           /* about the cluster: told when a line that names it follows soon */
 };
 
 static bool names(const struct story *story, const json_t *line)
@@ -223,7 +226,7 @@ static void take_of_story(struct reader *reader, json_t *line)
 
 	/* Every host records this for the VMs that run elsewhere. */
 	if (!reader->as_json && vrms_field_is(line, "state", "not managed")) {
-		story->count += names(story, line);
+		story->hidden += names(story, line);
 	} else if (names(story, line)) {
 		VRMS_EACH (earlier, story->held) {
 			if (wall_ms_of(earlier) >= at_ms - CONTEXT_BEFORE_MS) {
@@ -264,10 +267,14 @@ static int run_explain(struct vrms_task *task)
 	if (rc < 0) {
 		return rc;
 	}
-	if (story.count == 0) {
-		printf("this host's journal knows nothing of %s\n",
-		       vrms_printable(story.name).text);
+	if (story.count + story.hidden == 0) {
+		vrms_error_set(task->error, -ENOENT, "this host's journal knows nothing of %s",
+			       vrms_printable(story.name).text);
 		return VRMS_EXIT_NOT_SO;
+	}
+	if (story.count == 0) {
+		VRMS_SAY(task, "%s has no events on this host; \"vrms vm log\" asks all hosts.",
+			 story.name);
 	}
 	return VRMS_EXIT_OK;
 }

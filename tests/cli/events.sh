@@ -94,6 +94,17 @@ if "$vrms" explain web1 --file "$journal" >/dev/null 2>&1; then fail "explain ta
 "$vrms" explain vm a --file "$work/old" >"$work/out"
 same "an old journal" "Pacemaker expects a on this host,a: shutting down,a: destroyed" \
 	"$(sed 's/.* vm  *//' "$work/out" | paste -sd,)" "$work/out"
+tail -n 1 "$work/old" >"$work/elsewhere"
+"$vrms" explain vm a --file "$work/elsewhere" >"$work/out"
+same "a VM of another host" 1 "$(count 'a has no events on this host' "$work/out")" "$work/out"
+got=0
+"$vrms" explain vm nobody --json --file "$journal" >"$work/out" 2>/dev/null || got=$?
+same "an unknown VM as JSON" "2 1" "$got $(count '^{"error": .*nothing of nobody' "$work/out")" "$work/out"
+for option in --since=1h --follow; do
+	got=0
+	timeout 60 "$vrms" events $option --file "$work" 2>"$work/out" || got=$?
+	same "a directory with $option" "1 1" "$got $(count 'Is a directory' "$work/out")" "$work/out"
+done
 
 # ---- follow: a line is shown when it is whole, also after a rotation
 wait_for() { # PATTERN
