@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "common/field.h"
+#include "common/format.h"
 #include "simulator/report/report_page.h"
 #include "simulator/scenario/settings.h"
 #include "web/page.h"
@@ -247,9 +248,9 @@ static void put_input(const struct vrms_sim_page *page)
 	fputs("<section id=\"input\"><h2>Input and settings</h2><p><code>", out);
 	put_paths(page);
 	fprintf(out,
-		"</code>: %zu faults and repairs, %d VMs with rules. The configured token, with "
+		"</code>: %zu faults and repairs, %s with rules. The configured token, with "
 		"its coefficient, is %s.</p>\n",
-		scenario->fault_count, scenario->ruled_count,
+		scenario->fault_count, vrms_format_vm_count(scenario->ruled_count).text,
 		vrms_units_span_precise((double)token_us).text);
 	put_settings(page, true);
 	for (int i = 0; i < scenario->device_count; i++) {

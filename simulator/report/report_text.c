@@ -5,6 +5,7 @@
 #include <inttypes.h>
 
 #include "common/field.h"
+#include "common/format.h"
 #include "simulator/report/report.h"
 #include "simulator/report/format.h"
 
@@ -153,10 +154,12 @@ static void print_head(FILE *out, const struct vrms_sim_scenario *scenario,
 {
 	size_t tests = vrms_field_count(figures, "tests");
 
-	fprintf(out, "%d hosts, %d VMs, %s simulated, %zu failures, seed %" PRId64 "\n",
-		result->node_count, result->vm_count,
+	fprintf(out, "%d host%s, %s, %s simulated, %zu failure%s, seed %" PRId64 "\n",
+		result->node_count, result->node_count == 1 ? "" : "s",
+		vrms_format_vm_count(result->vm_count).text,
 		vrms_units_span_precise((double)result->simulated_us).text,
-		result->record.failure_count, scenario->settings.seed);
+		result->record.failure_count, result->record.failure_count == 1 ? "" : "s",
+		scenario->settings.seed);
 	fprintf(out, "%zu of %zu tests passed\n", tests - vrms_sim_tests_failed(figures), tests);
 	VRMS_EACH (test, json_object_get(figures, "tests")) {
 		if (!vrms_field_true(test, "holds")) {
@@ -179,8 +182,9 @@ void vrms_sim_report_text(FILE *out, const struct vrms_sim_scenario *scenario,
 	print_fences(out, result, figures);
 	fprintf(out,
 		"  live hosts lost by mistake %" PRId64 ", rings formed again %" PRId64
-		", quorum lost %" PRId64 " times\n",
-		record->mistakes, record->reformed, record->quorum_losses);
+		", quorum lost %" PRId64 " time%s\n",
+		record->mistakes, record->reformed, record->quorum_losses,
+		record->quorum_losses == 1 ? "" : "s");
 	print_downtime(out, scenario, result);
 	if (figure(figures, "balance", "count") > 0) {
 		fprintf(out,
@@ -203,9 +207,10 @@ void vrms_sim_report_text(FILE *out, const struct vrms_sim_scenario *scenario,
 			figure(figures, "load", "overloaded") * 100);
 	}
 	if (record->token_changes > 0) {
-		fprintf(out, "  token: mean %.0f ms, %.0f to %.0f ms, changed %" PRId64 " times\n",
+		fprintf(out, "  token: mean %.0f ms, %.0f to %.0f ms, changed %" PRId64 " time%s\n",
 			figure(figures, "token", "mean_ms"), figure(figures, "token", "min_ms"),
-			figure(figures, "token", "max_ms"), record->token_changes);
+			figure(figures, "token", "max_ms"), record->token_changes,
+			record->token_changes == 1 ? "" : "s");
 	}
 	if (record->agreement.asked > 0) {
 		const struct vrms_sim_agreement *agreement = &record->agreement;

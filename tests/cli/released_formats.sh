@@ -29,7 +29,7 @@ journals() {
 		set -- "$@" --file "$journal"
 	done
 	expect 0 "node3 fell silent on network and SAN; 1 VM ran again" "fenced: off by" -- ./vrms failovers "$@"
-	expect 0 "3 hosts" " 1 failures" -- ./vrms-sim run "$samples/node1.jsonl"
+	expect 0 "3 hosts" " 1 failure," -- ./vrms-sim run "$samples/node1.jsonl"
 }
 
 repository() { # NAME OPTION...

@@ -132,7 +132,7 @@ check "give the same figures" cmp small.json run.json
 scenario '[vm db]' '[files]' 'trace = t.csv'
 printf 'vm,t0,t300\nDB,50,50\n' >t.csv
 check "a load trace in capitals" holds s.sim
-check "adds no VM" grep -q '^3 hosts, 1 VMs' run.txt
+check "adds no VM" grep -q '^3 hosts, 1 VM,' run.txt
 scenario '[vm db]' '[vm DB]' '[faults]' '10s vm-crash DB'
 check "VMs that differ only in case are two" holds s.sim 'per_vm.DB.outages == 1' 'per_vm.db.outages == 0'
 scenario '[vm db]' '[vm DB]' '[faults]' '10s vm-crash Db'
