@@ -166,49 +166,32 @@ vrms_is_removed() {
 	vm_runs "$boots"
 }
 
-# The README of the last release gives these steps.
-change_the_agent() {
-	on node1 'crm_attribute --name maintenance-mode --update true
-		cibadmin --query --scope resources | sed "/type=\"VirtualDomain\"/ { s/heartbeat/vrms/; s/VirtualDomain/VirtualMachine/ }" |
-			cibadmin --replace --scope resources --xml-pipe
-		crm_resource --refresh
-		crm_resource --wait
-		crm_attribute --name maintenance-mode --update false'
-	await_cluster
-}
-
 the_last_release_is_installed() {
 	local host boots
 	boots=$(guest_boots)
 	on_each 'apt-get install -qy ./old-packages/vrms{,-agents,d,-backup,-sim}_*.deb'
-	# Status 2 means "done, with a finding": that release waits only 5 s for a login to another host.
+	# Status 2 means "done, with a finding": a login to another emulated host can take too long.
 	on node1 'vrms setup --yes --beats /dev/mapper/beats || [ $? = 2 ]'
 	for host in node2 node3; do
 		on $host 'vrms setup --yes || [ $? = 2 ]'
 	done
-	change_the_agent
+	on node1 'vrms setup --change-over --yes'
+	await_cluster
 	on node1 "crm_mon -1 | grep 'web1.*VirtualMachine.*Started'"
 	vm_runs "$boots"
 }
 
 the_packages_are_upgraded_host_by_host() {
-	local host boots last install='apt-get install -qy ./packages/vrms{,-agents,d,-backup,-sim}_*.deb'
-	boots=$(guest_boots) last=$(vm_host)
+	local host boots
+	boots=$(guest_boots)
+	# This is the order of doc/upgrading.md, so the old agent migrates the VM at least once.
 	for host in "${HOSTS[@]}"; do
-		[ "$host" != "$last" ] || continue
-		on "$host" "vrms drain $host"
-		on "$host" "$install"
+		on node1 "vrms drain --timeout 20min $host"
+		[ "$(vm_host)" != "$host" ] || fail "the VM has not left $host"
+		on "$host" 'apt-get install -qy ./packages/vrms{,-agents,d,-backup,-sim}_*.deb'
 		on "$host" "vrms undrain $host"
 		await_cluster
 	done
-	# An emulated target can need more than 15 s to prepare the domain, and the agent of 0.2.0 then aborts the
-	# migration.  doc/upgrading.md gives this order.  tests/lab/mixed-releases.sh migrates with the old agent.
-	same "the VM's host" "$last" "$(vm_host)"
-	on "$last" "$install"
-	on "$last" "vrms drain $last"
-	[ "$(vm_host)" != "$last" ] || fail "the VM has not left $last"
-	on "$last" "vrms undrain $last"
-	await_cluster
 	on_each 'test "$(dpkg-query -W -f "\${Version}" vrmsd)" = "$(dpkg-deb -f packages/vrmsd_*.deb Version)"'
 	on node1 'vrms setup --yes'
 	vm_runs "$boots"

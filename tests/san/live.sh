@@ -118,7 +118,7 @@ expect 1 node2 'put late $LUN 500' 'Invalid exchange'
 
 say "vrms storage on the multipath device, under vrmsd's lock"
 on node1 "start_vrmsd; vrms storage delete --yes --wipe $ONE; vrms storage remove --yes san"
-expect 1 node1 'put data $LUN 0; vrms storage add new $LUN' 'holds something'
+expect 1 node1 'put data $LUN 0; vrms storage add new $LUN' 'holds data'
 on node1 'for mib in 0 500; do gnu-dd if=/dev/zero of=$LUN bs=1M seek=$mib count=1 oflag=direct status=none; done'
 on node1 'vrms storage add new /dev/disk/by-id/dm-uuid-mpath-*'
 on node1 'vrms storage create /dev/new/disk 64M; vrms storage activate --on node1 /dev/new/disk'
