@@ -530,3 +530,21 @@ json_t *vrms_explain_not_leaving(const struct vrms_cib *cib, int node)
 	vrms_explain_add_grouped(groups, lines);
 	return lines;
 }
+
+struct vrms_format vrms_explain_not_moved(const struct vrms_cib *cib, const char *id,
+					  const char *target)
+{
+	int resource = vrms_cib_find_resource(cib, id), node = vrms_cib_find_node(cib, target);
+	json_auto_t *reasons = json_array();
+
+	if (resource >= 0) {
+		add_settings(cib, resource, reasons);
+		json_array_append_new(reasons,
+				      node < 0 ? to_json(vrms_explain_no_failover(cib, resource))
+					       : vrms_explain_not_on(cib, resource, node));
+	}
+	return vrms_format("Pacemaker does not move %s %s %s: %s", id,
+			   target != NULL ? "to" : "off", target ?: "its host",
+			   json_string_value(json_array_get(reasons, 0))
+			       ?: "\"crm_simulate -sL\" shows its scores");
+}

@@ -53,6 +53,11 @@ bool vrms_explain_each_host(const struct vrms_cib *cib, int resource, int skippe
 /* Returns a new array of messages about the VMs and group members that cannot leave the node. */
 json_t *vrms_explain_not_leaving(const struct vrms_cib *cib, int node);
 
+/* Says that Pacemaker does not move the resource to the target, or off its host if `target` is
+ * NULL, and why. */
+struct vrms_format vrms_explain_not_moved(const struct vrms_cib *cib, const char *id,
+					  const char *target);
+
 /* Returns a new array of messages about a primitive that runs nowhere.  These are the reasons that
  * apply to all hosts or, if there are none, the reasons of each host.  The array is empty when no
  * reason is found. */

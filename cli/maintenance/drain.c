@@ -7,7 +7,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/domain/explain.h"
 #include "cli/maintenance/balance.h"
 #include "cli/maintenance/host_restart.h"
 #include "cli/maintenance/remote_host.h"
@@ -106,6 +105,16 @@ static int place(struct vrms_planning *planning, const struct vrms_planning_opti
 	int rc = vrms_planning_find(planning, "VM", (const char *const *)options->names,
 				    options->name_count, vrms_model_find_vm, error);
 
+	/* The model leaves out a VM that is stopped on purpose or banned from all hosts. */
+	for (int i = 0; rc < 0 && i < options->name_count; i++) {
+		const char *name = options->names[i];
+		json_auto_t *causes = vrms_barred_moves(planning, VRMS_REPORT_PLACE, &name, 1);
+
+		if (vrms_model_find_vm(planning->model, name) < 0 && json_array_size(causes) > 0) {
+			return vrms_error_set(error, rc, "%s",
+					      json_string_value(json_array_get(causes, 0)));
+		}
+	}
 	for (int i = 0; rc == 0 && i < options->name_count; i++) {
 		int node = vrms_planner_where(planning->planner, planning->indices[i]);
 
@@ -135,7 +144,7 @@ struct job {
 struct course_ahead {
 	struct vrms_dry_run
 	    cluster; /* the cluster afterwards, when Pacemaker's scheduler was asked */
-	bool holds;
+	bool holds, is_barred;
 	bool by_itself;        /* Pacemaker does it by its own choice */
 	struct vrms_error why; /* it does not hold */
 };
@@ -304,7 +313,8 @@ static int look_ahead(const struct vrms_planning_options *options, struct course
 static bool is_carried_out(const struct vrms_planning_options *options,
 			   const struct course_ahead *ahead)
 {
-	return ahead->holds && options->state == NULL && !options->common.dry_run;
+	return ahead->holds && !ahead->is_barred && options->state == NULL &&
+	       !options->common.dry_run;
 }
 
 static void note_limit(struct vrms_planning *planning, const struct vrms_planning_options *options)
@@ -316,17 +326,6 @@ static void note_limit(struct vrms_planning *planning, const struct vrms_plannin
 		vrms_planning_note(planning, "--parallel, because the cluster property "
 					     "migration-limit allows fewer migrations");
 	}
-}
-
-/* Returns a new array that says why VMs cannot leave the host, or NULL if the state is no CIB. */
-static json_t *find_causes(const struct vrms_planning *planning, const char *host)
-{
-	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
-
-	if (planning->cib == NULL || vrms_cib_read_lean(planning->cib, "CIB", &cib, NULL) < 0) {
-		return NULL;
-	}
-	return vrms_explain_not_leaving(cib, vrms_cib_find_node(cib, host));
 }
 
 /* Plans on the cluster as it is, and shows that. */
@@ -351,9 +350,13 @@ static int preview(const struct job *job, const struct vrms_planning_options *op
 		rc = look_ahead(options, ahead, &planning, &afterwards, &next, error);
 	}
 	if (rc == 0) {
-		json_auto_t *causes =
-		    job->closes && !ahead->holds ? find_causes(&planning, options->names[0]) : NULL;
+		json_auto_t *causes = !ahead->holds || job->decide == rebalance
+					  ? vrms_barred_moves(&planning, job->question,
+							      (const char *const *)options->names,
+							      options->name_count)
+					  : NULL;
 
+		ahead->is_barred = json_array_size(causes) > 0;
 		report = (struct vrms_report){.question = job->question,
 					      .model = planning.model,
 					      .notes = &planning.notes,
@@ -490,9 +493,8 @@ static int check_live(const struct vrms_planning *planning, struct vrms_error *e
 	const struct vrms_cib *cib = planning->live;
 
 	if (outcome->stopped_count > 0) {
-		json_auto_t *causes =
-		    find_causes(planning,
-				vrms_model_node_name(planning->model, planning->indices[0]));
+		const char *host = vrms_model_node_name(planning->model, planning->indices[0]);
+		json_auto_t *causes = vrms_barred_moves(planning, VRMS_REPORT_DRAIN, &host, 1);
 		const char *cause = json_string_value(json_array_get(causes, 0));
 
 		return vrms_error_set(error, -ECANCELED, "no other host can take %s%s%s",

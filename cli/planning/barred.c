@@ -3,8 +3,10 @@
 
 #include <sys/param.h>
 
+#include "cli/domain/explain.h"
 #include "cli/planning/proof.h"
 #include "cli/planning/votes.h"
+#include "common/field.h"
 
 static int node_in_cib(const struct vrms_planning *planning, int node)
 {
@@ -169,4 +171,52 @@ void vrms_barred_losses(struct vrms_planning *planning, const struct vrms_planni
 	}
 	report->barred = planning->barred;
 	report->holds = report->holds && planning->survival.survives >= report->survive;
+}
+
+/* The planner knows a VM in a group by the group's id. */
+static void add_not_running(const struct vrms_cib *cib, const char *name, json_t *groups)
+{
+	int named = vrms_cib_find_resource(cib, name);
+
+	VRMS_EACH_VM (vm, cib) {
+		if (vrms_cib_resource(cib, vm)->top == named && vrms_cib_host(cib, vm) < 0) {
+			json_auto_t *reasons = vrms_explain_not_running(cib, vm);
+
+			VRMS_EACH (reason, reasons) {
+				vrms_field_push(groups, json_string_value(reason),
+						json_string(vrms_cib_resource(cib, vm)->id));
+			}
+		}
+	}
+}
+
+json_t *vrms_barred_moves(const struct vrms_planning *planning, enum vrms_report_question question,
+			  const char *const *names, int count)
+{
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+
+	if (planning->cib == NULL || vrms_cib_read_lean(planning->cib, "CIB", &cib, NULL) < 0) {
+		return NULL;
+	}
+	if (question == VRMS_REPORT_DRAIN) {
+		return vrms_explain_not_leaving(cib, vrms_cib_find_node(cib, names[0]));
+	}
+	if (question == VRMS_REPORT_REBALANCE) {
+		int vm = vrms_cib_next_vm(cib, 0);
+
+		if (vm < 0 ||
+		    !vrms_cib_is_true(vrms_cib_property(cib, "maintenance-mode"), false)) {
+			return NULL;
+		}
+		return json_pack("[s]",
+				 vrms_explain_sentence(vrms_explain_unmanaged(cib, vm)).text);
+	}
+	json_auto_t *groups = json_object();
+	json_t *lines = json_array();
+
+	for (int i = 0; i < count; i++) {
+		add_not_running(cib, names[i], groups);
+	}
+	vrms_explain_add_grouped(groups, lines);
+	return lines;
 }

@@ -21,4 +21,10 @@ void vrms_barred_fail(struct vrms_planning *planning, const struct vrms_planning
 void vrms_barred_losses(struct vrms_planning *planning, const struct vrms_planning_options *options,
 			struct vrms_report *report);
 
+/* Returns a new array of messages with their remedies: why the named host cannot be drained, why
+ * the named VMs do not run, or why no VM can be rebalanced.  It is empty or NULL if no reason is
+ * known. */
+json_t *vrms_barred_moves(const struct vrms_planning *planning, enum vrms_report_question question,
+			  const char *const *names, int count);
+
 #endif

@@ -8,6 +8,7 @@
 #include <sys/param.h>
 
 #include "cli/domain/commit.h"
+#include "cli/domain/explain.h"
 #include "cli/domain/move.h"
 #include "cli/planning/batch.h"
 #include "cli/planning/lists_write.h"
@@ -105,22 +106,29 @@ static bool is_on_course(const struct course *course, const struct vrms_model *m
 
 /* ---- waiting */
 
-static bool have_arrived(const struct course *course, const struct vrms_model *model)
+/* Returns whether all VMs have arrived.  If not, `why` names one that has not, with the reason. */
+static bool have_arrived(const struct course *course, const struct vrms_planning *now,
+			 struct vrms_format *why)
 {
+	const struct vrms_model *model = now->model;
 	int closed =
 	    course->empty == NULL ? VRMS_NODE_NONE : vrms_model_find_node(model, course->empty);
 
 	for (int vm = 0; closed >= 0 && vm < vrms_model_vm_count(model); vm++) {
 		if (vrms_model_vm_host(model, vm) == closed) {
+			*why =
+			    vrms_explain_not_moved(now->live, vrms_model_vm_name(model, vm), NULL);
 			return false;
 		}
 	}
 	for (int i = course->first; i < course->end; i++) {
-		int vm = vrms_model_find_vm(model, course->legs[i].vm);
-		int node = vrms_model_find_node(model, course->legs[i].to);
+		const struct vrms_planned_move *leg = &course->legs[i];
+		int vm = vrms_model_find_vm(model, leg->vm);
 
 		/* A VM that was deleted meanwhile has nowhere to arrive. */
-		if (vm >= 0 && vrms_model_vm_host(model, vm) != node) {
+		if (vm >= 0 &&
+		    vrms_model_vm_host(model, vm) != vrms_model_find_node(model, leg->to)) {
+			*why = vrms_explain_not_moved(now->live, leg->vm, leg->to);
 			return false;
 		}
 	}
@@ -136,7 +144,7 @@ static int check_members(const struct course *course, const struct vrms_planning
 }
 
 static int look(const struct course *course, json_t *attempts, bool *ret_arrived, bool *ret_idle,
-		struct vrms_error *error)
+		struct vrms_format *why, struct vrms_error *error)
 {
 	const struct vrms_planning_options options = {.cluster = course->cluster};
 	struct vrms_planning now VRMS_CLEANUP(vrms_planning_close) = {0};
@@ -161,7 +169,7 @@ static int look(const struct course *course, json_t *attempts, bool *ret_arrived
 				      "standby; to remove such attributes: vrms undrain %s",
 				      course->empty, course->empty);
 	}
-	*ret_arrived = have_arrived(course, now.model);
+	*ret_arrived = have_arrived(course, &now, why);
 	rc = vrms_commit_check_repeats(now.live, attempts, error);
 	return rc < 0
 		   ? rc
@@ -179,7 +187,8 @@ static int wait_for(const struct course *course, struct vrms_error *error)
 	for (;;) {
 		int64_t now_ms = vrms_now_ms();
 		bool arrived = false, idle = false;
-		int rc = look(course, attempts, &arrived, &idle, error);
+		struct vrms_format why = {""};
+		int rc = look(course, attempts, &arrived, &idle, &why, error);
 
 		if (rc < 0 || (arrived && idle)) {
 			return rc;
@@ -190,9 +199,7 @@ static int wait_for(const struct course *course, struct vrms_error *error)
 			continue;
 		}
 		if (idle && (rested || now_ms - idle_ms > IDLE_ELSEWHERE_MS)) {
-			return vrms_error_set(error, -ECANCELED,
-					      "Pacemaker is idle and has not done all moves of "
-					      "this step; \"crm_simulate -sL\" tells why");
+			return vrms_error_set(error, -ECANCELED, "%s", why.text);
 		}
 		if (now_ms - begin_ms > timeout_ms) {
 			return vrms_error_set(error, -ETIMEDOUT, "not done within %lld s",

@@ -48,7 +48,7 @@ struct vrms_report {
 	const char **barred; /* [case of the lists] why Pacemaker would start nothing, or NULL */
 	bool holds;          /* what was asked for */
 	const char *reason;  /* why it does not, or NULL */
-	json_t *causes;      /* messages about the VMs that cannot leave a host, or NULL */
+	json_t *causes;      /* messages about what prevents the moves, or NULL */
 	enum vrms_report_change change;
 	char *patch; /* for WOULD_CHANGE: as `cibadmin --patch` takes it; the command's own */
 };

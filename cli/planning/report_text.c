@@ -447,6 +447,8 @@ static void print_answer(const struct vrms_report *report, bool is_detailed)
 		print_sentence(style, "The VMs can be placed with %s.", moves.text);
 	} else if (count > 0) {
 		print_sentence(style, "The load can be rebalanced with %s.", moves.text);
+	} else if (json_array_size(report->causes) > 0) {
+		print_sentence(VRMS_STYLE_WARNING, "No VM can be moved.");
 	} else {
 		print_sentence(style, "No move would improve the balance enough.");
 	}

@@ -233,9 +233,27 @@ cib_has 0 'vrms-plan-n'
 # Pacemaker does otherwise: the constraints are out again and the node is open.
 make_cib 1
 : >"$MUTE"
-expect 1 'Pacemaker is idle and has not done all moves' -- "$vrms" drain n2
+expect 1 'Pacemaker does not move vm' 'shows its scores' -- "$vrms" drain n2
 cib_has 0 vrms-move-
 cib_has 0 standby
+
+# An admin begins maintenance during the moves.  Each command names what is in its way.
+"$vrms" drain n2 >"$work/drain" 2>&1 &
+soon grep -q vrms-move- "$CIB"
+soon grep -q -- '->' "$work/drain"
+sed -i 's|<nvpair id="p-s"|<nvpair id="p-m" name="maintenance-mode" value="true"/>&|' "$CIB"
+status=0
+wait $! || status=$?
+[ $status = 1 ] || fail "a drain into maintenance-mode has ended with $status"
+expect 0 'does not move vm' 'maintenance-mode is on; to change' -- cat "$work/drain"
+expect 0 'No VM can be moved' 'maintenance-mode is on; to change' -- "$vrms" rebalance
+! grep 'is done' "$work/output" || fail "rebalance claims to have worked"
+make_cib 1
+CIB_file=$CIB crm_resource -r vm1 --meta -p target-role -v Stopped >/dev/null
+expect 1 'told to stop' 'vrms vm start vm1' -- "$vrms" place vm1
+expect 1 "unknown VM 'oak'" -- "$vrms" place oak
+CIB_file=$CIB crm_attribute --name stop-all-resources --update true
+expect 2 'vm2, vm3: stop-all-resources is on' -- "$vrms" place vm2 vm3
 
 # Stopped half-way: likewise.
 make_cib 1
