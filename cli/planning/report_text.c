@@ -332,6 +332,27 @@ static enum vrms_style style_of(bool is_good)
 	return is_good ? VRMS_STYLE_GOOD : VRMS_STYLE_ERROR;
 }
 
+/* Pacemaker does not make room by itself, so such a loss is survived only with help. */
+static void print_room_needed(const struct vrms_report *report)
+{
+	json_auto_t *losses = json_array();
+
+	for (int i = 0; i < vrms_failover_case_count(report->lists); i++) {
+		const struct vrms_case *found = vrms_failover_case(report->lists, i);
+
+		if (found->shifts > 0 &&
+		    (found->node[1] < 0 ? 1 : 2) <= report->survival->survives) {
+			vrms_field_append(losses, names_of(report, found->node, 2).text);
+		}
+	}
+	if (json_array_size(losses) > 0) {
+		print_sentence(VRMS_STYLE_WARNING,
+			       "After the loss of %s, live migrations have to make room first. "
+			       "That takes \"vrms place\", or plan = keep in vrmsd.conf.",
+			       vrms_format_list(losses, 3).text);
+	}
+}
+
 static void print_survival(const struct vrms_report *report, bool is_detailed)
 {
 	const struct vrms_survival *survival = report->survival;
@@ -346,6 +367,7 @@ static void print_survival(const struct vrms_report *report, bool is_detailed)
 				   ? ""
 				   : vrms_format(", but not of any %d", report->survive).text);
 	}
+	print_room_needed(report);
 	if (survival->fatal > 0 && (is_detailed || survival->survives < report->survive)) {
 		print_sentence(
 		    VRMS_STYLE_PLAIN,

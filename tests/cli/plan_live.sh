@@ -116,6 +116,12 @@ expect 2 -- "$vrms" plan --apply --survive 2
 # Exit 2, and written all the same: the best there is.
 cib_has 1 'obj_ref id="vrms-plan-n1-rank1"'
 
+# The short answer says so when a loss is survived only after live migrations.
+make_cib 1
+sed -i 's/\(id="vm1-m" name="memory" value=\)"20"/\1"70"/; s/stonith-enabled" value="false/stonith-enabled" value="true/
+	s|<resources>|&<primitive id="power" class="stonith" type="fence_dummy"/>|' "$CIB"
+expect 0 'any 1 host' 'After the loss of n1, live migrations have to make room' -- "$vrms" plan
+
 # Room is not enough: one of three nodes has no quorum.
 make_cib 1
 sed -i 's/value="100"\/><\/utilization/value="900"\/><\/utilization/' "$CIB"
