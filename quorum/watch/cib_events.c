@@ -76,7 +76,12 @@ static bool is_present(const struct vrms_cib *cib, int index)
 	const struct vrms_cib_node *node = vrms_cib_node(cib, index);
 
 	if (node->kind != VRMS_CIB_NODE_REMOTE) {
-		return node->is_online;
+		/* A fenced DC stays online until the election has ended, and by then its history is
+		 * gone (send_stonith_update() in Pacemaker's controld_fencing.c). */
+		bool is_fenced = !node->is_leaving && vrms_xml_has(node->state, "join", "down") &&
+				 vrms_xml_has(node->state, "expected", "down");
+
+		return node->is_online && !is_fenced;
 	}
 	return (node->is_online || node->is_unclean) && !vrms_cib_connection(cib, index).is_fenced;
 }

@@ -373,6 +373,40 @@ START_TEST(only_an_action_that_is_pending_at_a_loss_is_reported_when_it_ends)
 }
 END_TEST
 
+/* These are the states of a DC that "crm node fence" hits, as Pacemaker 2.1.5 writes them. */
+START_TEST(the_vms_of_a_fenced_member_are_reported_before_its_history_is_erased)
+{
+	static const char *const states[] = {"crmd='online' join='member' expected='member'",
+					     "crmd='online' join='down' expected='down'",
+					     "crmd='offline' join='down' expected='down'"};
+	static const char history[] =
+	    "<lrm id='2'><lrm_resources><lrm_resource id='web'><lrm_rsc_op id='web_last_0' "
+	    "operation='start' call-id='1' rc-code='0' op-status='0' interval='0'/>"
+	    "</lrm_resource></lrm_resources></lrm>";
+	static char text[2048];
+	struct vrms_vm_message word;
+	int line;
+
+	(void)start(&line);
+	xmlNode *message = read_xml("<notify/>");
+
+	for (int i = 0; i < 3; i++) {
+		snprintf(text, sizeof(text),
+			 "<cib><configuration><nodes><node id='1' uname='node1'/>"
+			 "<node id='2' uname='node2'/></nodes><resources>"
+			 "<primitive id='web' class='ocf' provider='vrms' type='VirtualMachine'/>"
+			 "</resources></configuration><status><node_state id='2' uname='node2' "
+			 "in_ccm='true' %s>%s</node_state></status></cib>",
+			 states[i], i < 2 ? history : "");
+		whole_cib = text;
+		on_change("cib_diff_notify", message);
+		ck_assert(hear(line, VRMS_VM_MESSAGE_DISPLACED, &word) == (i == 1));
+	}
+	ck_assert_str_eq(word.resource.id, "web");
+	free_xml(message);
+}
+END_TEST
+
 START_TEST(the_facts_about_fencing_are_withdrawn_while_the_cib_cannot_be_indexed)
 {
 	struct vrms_vm_message word;
@@ -515,6 +549,7 @@ END_TEST
 UNIT_MAIN("quorum_pacemaker", a_probe_that_does_not_begin_is_asked_for_again,
 	  the_target_of_a_pending_migration_is_probed_after_the_fence_of_the_source,
 	  vrmsd_learns_the_name_of_each_member_once,
+	  the_vms_of_a_fenced_member_are_reported_before_its_history_is_erased,
 	  the_facts_about_fencing_are_withdrawn_while_the_cib_cannot_be_indexed,
 	  the_dc_deletes_the_copy_of_a_probe_while_no_action_runs,
 	  the_dc_deletes_a_hold_that_expires_in_a_quiet_cluster,
