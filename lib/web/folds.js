@@ -1,6 +1,6 @@
 /* The sections that are folded to one line while all is well in them.
  * SPDX-License-Identifier: GPL-2.0-or-later */
-/* global byId, fill, make, marked, page, sign, spokenLevel */
+/* global byId, fill, make, marked, page, sign, spokenLevel, tasksOf */
 "use strict";
 
 /* Returns what the browser keeps while the tab is open.  A browser that blocks cookies throws. */
@@ -23,9 +23,9 @@ function foldFrame(id, title) {
 	return Object.assign(fold, {open: tabMemory()[key] === "open", errors: 0, troubles: 0});
 }
 
-/* Returns a line for each of the status's warnings and errors whose id matches. */
-const problemLines = pattern => page.status.problems.filter(one => one.level !== "note" && pattern.test(one.id))
-	.map(one => make("p", marked(one.level, one.text)));
+/* Returns a line for each warning and error of "To do" whose id matches. */
+const problemLines = pattern => tasksOf(page.status).filter(one => one.level !== "note" && pattern.test(one.id))
+	.map(one => make("p", marked(one.level, one.text, one.others?.length > 0 && `, and ${one.others.length} similar`)));
 
 /* Draws a fold.  It opens when it gets worse, and closes when it is well again, unless the reader has used it.
  * gist:      the words behind its title.

@@ -93,7 +93,7 @@ function drawFailures(status) {
 
 	drawFold("failures", {
 		gist: all.length === 0 ? "none in the journals" :
-			[all[0].on_request ? [named(all[0].host), " was fenced on request "] : "the last was ", ago(all[0].at_ms / 1000)],
+			[all[0].on_request ? [named(all[0].host), " was fenced by Pacemaker or an admin "] : "the last was ", ago(all[0].at_ms / 1000)],
 		body: all.length > 0 && [stories.map(story => failureRow(story, ticks.at(-1).ms)),
 			make("div.scale", {"aria-hidden": true}, ticks.map(tick => make("span", tick.text))), more],
 		/* The journals do not say whether an admin or Pacemaker has requested a fence, so it is neither good nor bad. */

@@ -137,7 +137,7 @@ function taskRows(task) {
 function drawTasks(status) {
 	const all = tasksOf(status), {at_s, current} = status.checkup ?? {};
 	const urgent = all.filter(task => task.level !== "note").length;
-	const most = Math.min(3, urgent || all.length);
+	const most = Math.max(Math.min(3, urgent || all.length), all.filter(task => task.level === "error").length);
 	const [tasks, more] = shortened("tasks", all, most, `Show ${all.length - most} more`);
 	const counts = [...groupBy(all, task => task.level)].map(([level, rows]) => counted(rows.length, level));
 

@@ -65,7 +65,7 @@ def each_part_of_a_fail_over_has_the_right_name():
     same(parts({"fenced": 4000}), ["detection 2.20", "Pacemaker and fencing 4.00", "VM start 5.00"])
     same(open_folds(), ["Last failures"])
     same(parts({"asked": -900, "verdict": -880, "fenced": -500}), ["second opinion 0.02", "fencing 0.38", "new membership 0.50", "VM start 9.00"])
-    browser.sees("#failures-fold:not([open]) .gist:has(.note)", "n3 was fenced on request")
+    browser.sees("#failures-fold:not([open]) .gist:has(.note)", "n3 was fenced by Pacemaker or an admin")
     late_line = {"stop": {"resource": "web1", "operation": "stop", "node": "n1", "after_ms": 3200}}
     same(parts({"asked": 3000, "verdict": 3020, "fenced": 4000}, actions=late_line),
          ["detection 2.20", "waiting for a running action 3.00", "Pacemaker 0.00", "second opinion 0.02", "fencing 0.98", "VM start 5.00"])
@@ -119,6 +119,14 @@ def green_needs_the_doctors_word():
     browser.sees("#devices", "power fences n1 and n2")
     browser.click(".tile", "n3")
     same(browser.texts(".places dt, .places dd"), ["not started", "web3"])
+
+
+def no_error_is_hidden_and_no_warning_has_a_tick():
+    errors = [ERROR | {"id": f"vm.check{number}", "text": f"error {number}"} for number in range(4)]
+    warning = {"id": "fence.wrong-host", "level": "warning", "text": "power would switch another host off"}
+    browser.open(scene("hidden", 3, 3, findings=[*errors, warning]))
+    same((len(browser.texts("#tasks li")), open_folds()), (4, ["To do", "Fence devices"]))
+    browser.sees("#devices .warning", warning["text"])
 
 
 def a_fold_follows_its_trouble_and_the_reader():
@@ -227,6 +235,7 @@ def of_many_hosts_those_in_trouble_come_first():
 
 run_cases(browser, a_sound_cluster_is_green, failures_share_one_scale, keys_do_what_the_mouse_does,
           each_part_of_a_fail_over_has_the_right_name, an_offline_host_says_since_when,
+          no_error_is_hidden_and_no_warning_has_a_tick,
           green_needs_the_doctors_word, a_fold_follows_its_trouble_and_the_reader, only_commands_can_be_copied,
           a_roll_shows_its_progress_and_its_trouble,
           a_forecast_names_who_finds_no_room, names_stay_text,
