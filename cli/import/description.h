@@ -102,6 +102,7 @@ struct vrms_import_card {
 	int pci_bridge;    /* Proxmox's bridge or oVirt's root port that has the slot, or 0 */
 	int boot_order;    /* from 1, or 0 if the VM does not boot from the card */
 	bool boots_before_disks, is_slot_assumed, is_trunk, is_down;
+	bool is_added; /* by --net, to a source that describes no cards */
 };
 
 struct vrms_import_description {

@@ -388,9 +388,9 @@ static void show_card(struct vrms_import_job *job, const struct vrms_import_card
 			       : vrms_task_text(task, " in slot %d%s", card->pci_slot,
 						card->is_slot_assumed ? ", which is assumed" : "");
 
-	vrms_task_print(task, "plan", "  network %s (%s%s; %s%s%s) -> %s", network_of(task, card),
-			card->model ?: "a card", slot,
-			card->mac[0] != '\0' ? card->mac : "a new MAC address",
+	vrms_task_print(task, "plan", "  network %s (%s%s; %s%s%s) -> %s",
+			card->is_added ? "card" : network_of(task, card), card->model ?: "a card",
+			slot, card->mac[0] != '\0' ? card->mac : "a new MAC address",
 			card->is_trunk ? "; needs a trunk of VLANs" : "",
 			card->is_down ? "; link down" : "", net ?: "?");
 	vrms_task_report(task, "networks",

@@ -67,7 +67,8 @@ int vrms_import_describe_image(struct vrms_import_job *job)
 		if (card == NULL) {
 			return -EINVAL;
 		}
-		*card = (struct vrms_import_card){"new", .model = is_foreign ? "e1000e" : "virtio"};
+		*card = (struct vrms_import_card){"new", .model = is_foreign ? "e1000e" : "virtio",
+						  .is_added = true};
 		job->nets[vm->card_count - 1] = options->nets.rows[i];
 	}
 	if (options->memory.bytes == 0 || options->memory.is_added) {

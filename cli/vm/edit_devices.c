@@ -56,7 +56,7 @@ bool vrms_edit_devices_finish(struct vrms_xml_edit *definition)
 /* ---- the options */
 
 /* Gives a new device its address, and has it plugged. */
-static int take_new(const struct editor *editor, xmlNode *device)
+static int take_new(const struct editor *editor, const char *kind, xmlNode *device)
 {
 	const char *key = vrms_hardware_key(device);
 	xmlNode *on_pci = vrms_hardware_scsi_of(device->parent, device) ?: device;
@@ -70,7 +70,7 @@ static int take_new(const struct editor *editor, xmlNode *device)
 	if (editor->has_addresses && vrms_pci_lacks_address(on_pci)) {
 		vrms_pci_place(editor->definition, on_pci);
 	}
-	VRMS_SAY(editor->task, "%s becomes %s", editor->option, key);
+	VRMS_SAY(editor->task, "%s adds the %s %s", editor->option, kind, key);
 	vrms_field_append(editor->plug->devices, key);
 	record_option(editor, key);
 	return 0;
@@ -85,7 +85,7 @@ static int add_card(struct editor *editor, const char *text)
 	int rc = vrms_builder_connect_card(card, text, editor->task->error);
 
 	vrms_domain_identity_complete(editor->definition->root);
-	return rc < 0 ? rc : take_new(editor, card);
+	return rc < 0 ? rc : take_new(editor, "network card", card);
 }
 
 static int add_drive(const struct editor *editor, const struct vrms_xml_edit_disk *disk)
@@ -95,7 +95,7 @@ static int add_drive(const struct editor *editor, const struct vrms_xml_edit_dis
 		return vrms_error_set(editor->task->error, -E2BIG,
 				      "so many disks have to be described in the editor");
 	}
-	return take_new(editor,
+	return take_new(editor, disk->is_cdrom ? "CD drive" : "disk",
 			vrms_builder_add_disk(editor->definition, disk, editor->lacks_virtio));
 }
 

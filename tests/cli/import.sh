@@ -220,6 +220,10 @@ create -f qcow2 db.qcow2 8M
 create -f qcow2 -u -b /old/images/db.qcow2 -F qcow2 db.monday 8M
 expect 1 "db.monday is a snapshot on top of" "--yes goes on" -- import db.qcow2 --memory 64M
 
+# The card of a bare image has no old network to name.
+create -f qcow2 bare.qcow2 8M
+expect 1 "network card (virtio; a new MAC address) -> br0" -- import bare.qcow2 --net br0
+
 # libvirt does not need the name of the backing file in the image.
 create -f qcow2 db.tuesday 8M
 cat >db.xml <<'END'

@@ -212,6 +212,8 @@ vm add odd.xml --config-folder vm --no-start --backup no --dry-run >lines
 mv vm/odd.xml pasted.xml
 answers "odd is stopped." vm add odd.xml --config-folder vm --no-start --backup no
 cmp vm/odd.xml pasted.xml
+expect 0 "size=2M adds the disk vda" "br0 adds the network card 52:54:00:" -- \
+	vm edit --disk data.qcow2,size=2M --net br0 --force --dry-run odd
 expect 0 "odd is removed; its disks stay." -- vm remove --trash trash odd
 ! grep "is kept" output || fail "a detail was printed without --verbose"
 for option in --verbose --json; do
