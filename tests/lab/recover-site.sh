@@ -141,7 +141,7 @@ another_host_takes_over() {
 	vrms vm remove dns2 --yes --force
 	rm -f "$SAN/images/dns2.raw"
 	before=$(backup list --repository offsite --copies)
-	s3_tool put "site/state-$(date -u -d '+1 day' +%Y%m%dT%H%M%SZ)-junk" "$AWAY/sheet"
+	s3_tool put "site/state-$(date -u -d '+10 minutes' +%Y%m%dT%H%M%SZ)-junk" "$AWAY/sheet"
 	refused "cannot be read" recover --repository offsite --dry-run /root/plan
 	backup recover --repository offsite --as-of "$before" --plan /srv/plan
 	edit_plan "$SAN/plan"
