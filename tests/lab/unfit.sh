@@ -19,6 +19,7 @@ objects() { # TEXT COMMAND...
 	! output=$(vrms "${@:2}" 2>&1) || fail "vrms ${*:2} has succeeded: $output"
 	contains "vrms $2" "$output" "$1"
 }
+diagnose() { [ ! -e "$SAN/roll.txt" ] || cat "$SAN/roll.txt"; }
 is_recorded() { in_node node1 crm_attribute --query --name vrms-unfit-node2; }
 
 set_up() {
@@ -64,6 +65,7 @@ a_bridge_is_followed() {
 
 # The running domain has no card on that bridge, as the fresh check of the drain finds.
 a_possible_drain_is_made() {
+	pool node1 8 8 # A VM that leaves frees its pages.
 	vrms drain node1 >/dev/null
 	same "the host of db" node2 "$(vm_node db)"
 	same "boots of db" 1 "$(boots db)"
