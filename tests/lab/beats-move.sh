@@ -107,7 +107,8 @@ host_dies() {
 	lab power off node2
 	move_breaks_off
 	wait_until 180 "the VM runs elsewhere" eval 'vm_is one node1 Started || vm_is one node3 Started'
-	same "fences for a silent heartbeat" 1 "$(events VERDICT_SILENT)"
+	# If vrmsd has gone on to the new area, the second opinion wins the race before it has seen the silence itself.
+	same "fences that the heartbeat area has decided" 1 "$(events 'VERDICT_SILENT|DUEL_WON')"
 	in_node node1 crm_resource --clear --resource one
 	lab vm remove one
 	refused "node2 is offline" /srv/second
@@ -134,13 +135,15 @@ remote_host_dies() {
 
 # The host that runs the command loses the race, because its guests have no network.
 hosts_race() {
+	local won
+	won=$(events DUEL_WON)
 	hold_move /srv/fourth crm_resource 'beat_device = /srv/fourth'
 	at_rest
 	move_connection node3 node2
 	lab unplug node1 guests
 	lab partition node1
 	wait_until 180 "node1 is off" is_off node1
-	same "races won against a living host" 1 "$(events DUEL_WON)"
+	same "races won against a living host" 1 "$(($(events DUEL_WON) - won))"
 	ASK=node2 at_rest
 	same "hosts that are off" node1 "$(hosts_off)"
 	comes_back node1
