@@ -90,7 +90,7 @@ esxi_disk vmfs esx "$NEARLY_2_TIB"
 for kind in vmfsSparse seSparse; do
 	esxi_disk $kind esx-2 "$NEARLY_2_TIB" esx
 	expect 0 -- import esx.vmx --net br0 --base
-	expect 0 "up to 64.0 KiB" -- prlimit --cpu=5 vrms vm import "${OPTIONS[@]}" esx.vmx --net br0
+	expect 0 "up to 64.0 KiB" -- prlimit --cpu=5 vrms vm import "${OPTIONS[@]}" esx.vmx --net br0 --verbose
 	qemu-io -r -U -c "read -q -P 0x5a $((NEARLY_2_TIB - 4096)) 4k" ../to/esx-sda.qcow2
 	remove esx
 done
