@@ -166,7 +166,8 @@ backup_apart() {
 
 restore() {
 	SAYS=web1@1 typed node2 restore.md 'vrms vm points'
-	KEYS=y SAYS=web1 typed node2 restore.md 'vrms vm restore'
+	# The command asks only under job control, which an interactive shell has.
+	EDIT='s/^/set -m; /' FIND='would be shut down' KEYS=y SAYS=web1 typed node2 restore.md 'vrms vm restore'
 	SAYS=before- typed node2 restore.md 'vrms vm snapshots'
 	SAYS=web1-old typed node2 restore.md 'vrms backup restore web1@1'
 	typed node2 restore.md 'vrms backup boot'
