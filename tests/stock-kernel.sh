@@ -21,7 +21,7 @@ fetch_kernel() { # into FOLDER/kernel
 		echo "FAILED: ${kernel:-linux-image-amd64} cannot be downloaded"
 		exit 99
 	}
-	mv "$work/tree" "$folder/kernel"
+	mv -T "$work/tree" "$folder/kernel" || [ -d "$folder/kernel" ] # Another test may have been faster.
 	rm -rf "$work"
 }
 
