@@ -142,7 +142,7 @@ comebacks() {
 	vrms vm clone --running --no-start db twin
 	holds "$(disk_of twin)" "1 1M 1M"
 	vrms vm snapshot twin
-	refused "in use" backup restore -r /srv/backup --overwrite --disk "vda=$disk" twin@latest
+	refused "VM 'db' uses" backup restore -r /srv/backup --overwrite --disk "vda=$disk" twin@latest
 	write_live db 2 1M
 	ASK=node3 vrms vm revert --force db one
 	vrms vm edit twin --disk vdb=8M
