@@ -10,26 +10,37 @@
 #include "quorum/api/ipc.h"
 
 /* A complaint that the VM's own host makes too does not count, because the VM runs in spite of it.
- * For example, libvirt may miss a feature of the processor that QEMU does without. */
+ * For example, libvirt may miss a feature of the processor that QEMU does without.  While the VM
+ * runs nowhere, the same holds for a complaint of all hosts, which would outlast its next start. */
+static bool counts(const struct vrms_doctor_facts *facts, int vm, const char *kind,
+		   const char *complaint)
+{
+	const char *id = vrms_cib_resource(facts->cib, vm)->id;
+	int home = vrms_cib_host(facts->cib, vm);
+
+	VRMS_EACH_NODE (node, facts->cib) {
+		if (home >= 0 && node_at != home) {
+			continue;
+		}
+		const json_t *host = vrms_field_find(facts->hosts, "host", node->name);
+		const json_t *row = vrms_field_inner(host, "definitions", id);
+
+		if ((home >= 0 || row != NULL) && !vrms_field_is(row, kind, complaint)) {
+			return true;
+		}
+	}
+	return false;
+}
+
 static bool is_unfit(const struct vrms_doctor_facts *facts, int vm, int node, const json_t *row)
 {
 	static const char *const kinds[] = {"disk", "network", "device",    "machine",
 					    "cpu",  "pages",   "free_pages"};
-	const struct vrms_cib *cib = facts->cib;
 
 	VRMS_EACH_IN (kind, kinds, VRMS_COUNT_OF(kinds)) {
-		if (!vrms_field_has(row, *kind)) {
-			continue;
-		}
-		int host = vrms_cib_host(cib, vm);
-		const json_t *home = host < 0 ? NULL
-					      : vrms_field_find(facts->hosts, "host",
-								vrms_cib_node(cib, host)->name);
-		const json_t *own =
-		    vrms_field_inner(home, "definitions", vrms_cib_resource(cib, vm)->id);
-
-		if (!vrms_field_is(own, *kind, vrms_field_text(row, *kind)) &&
-		    vrms_check_must_have(cib, vm, node, *kind)) {
+		if (vrms_field_has(row, *kind) &&
+		    counts(facts, vm, *kind, vrms_field_text(row, *kind)) &&
+		    vrms_check_must_have(facts->cib, vm, node, *kind)) {
 			return true;
 		}
 	}

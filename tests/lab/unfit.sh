@@ -36,6 +36,20 @@ set_up() {
 	vrms plan --apply >/dev/null
 }
 
+a_stopped_vm_keeps_a_host() {
+	lab vm add idle --memory 16 --param force_stop=true
+	wait_until 120 "idle has booted" booted_beyond idle 0
+	vrms vm stop idle
+	sed -i "s|</devices>|<interface type='bridge'><source bridge='spare'/></interface>&|" "$SAN/vm/idle.xml"
+	vrms checkup
+	! is_recorded || fail "what all hosts lack is recorded"
+	in_node node1 ip link add spare type bridge
+	vrms checkup
+	contains "the record" "$(is_recorded)" idle
+	lab vm remove idle
+	vrms checkup
+}
+
 add_refuses() {
 	echo "<domain type='qemu'><name>new</name><memory unit='MiB'>16</memory>$PAGES
 		<os><type arch='x86_64' machine='q35'>hvm</type></os></domain>" >"$SAN/new.xml"
@@ -92,6 +106,7 @@ is_back() { in_node node2 virsh domstate db | grep running; }
 [ -d /sys/kernel/mm/hugepages ] || skip_all "this kernel has no huge pages"
 lab_up --nodes 2 --vrmsd --boot-delay 1s
 run_case set_up "a VM runs, and its definition asks for huge pages and a bridge"
+run_case a_stopped_vm_keeps_a_host "a stopped VM is kept only from hosts that are worse than another"
 run_case add_refuses "vm add refuses a VM for which a host has too few huge pages"
 run_case pages_are_followed "the plan counts on a host only while it has free pages"
 run_case a_bridge_is_followed "a drain is not planned onto a host without the VM's bridge"
