@@ -189,6 +189,7 @@ reason Diskless
 [ "$(score node1)" = 10 ] || fail "score of a diskless node: $(score node1)"
 on node1 "drbdadm attach r0"
 wait_for node1 60 "ds:UpToDate/UpToDate"
+wait_for node2 60 "ds:UpToDate/UpToDate"
 
 say "--- split brain"
 on node1 "ip link set eth0 down"
