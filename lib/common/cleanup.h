@@ -12,7 +12,9 @@
 
 #define VRMS_MUST_CHECK         __attribute__((warn_unused_result))
 #define VRMS_PRINTF(fmt, first) __attribute__((format(printf, fmt, first)))
-#define VRMS_CLEANUP(function)  __attribute__((cleanup(function)))
+
+/* clang 14 calls a variable unused if only its cleanup reads it. */
+#define VRMS_CLEANUP(function) __attribute__((cleanup(function), unused))
 
 /* Moves a pointer out of a variable that has VRMS_CLEANUP: the variable becomes NULL. */
 #define VRMS_TAKE(pointer)                              \
