@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/hosts/cib_levels.h"
 
+#include <fnmatch.h>
 #include <sys/param.h>
 
 #include "cli/setup/ids.h"
@@ -133,4 +134,57 @@ int vrms_cib_levels_add(struct vrms_host_edit *host, struct vrms_error *error)
 		add_own_levels(host, topology, last, used);
 	}
 	return 0;
+}
+
+static bool has_same_target(const xmlNode *level, const xmlNode *other)
+{
+	static const char *const names[] = {"target", "target-pattern", "target-attribute",
+					    "target-value"};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(names); i++) {
+		if (strcmp(vrms_xml_get(level, names[i]) ?: "",
+			   vrms_xml_get(other, names[i]) ?: "") != 0) {
+			return false;
+		}
+	}
+	return true;
+}
+
+/* Makes the device the last level of the target that `model` has.  "vrms setup --undo" has to
+ * remove the new level together with those of setup, or it would be the host's only one. */
+static void append_level(struct vrms_host_edit *host, const char *device, xmlNode *model)
+{
+	const char *target = vrms_xml_get(model, "target"), *id = vrms_xml_get(model, "id");
+	const char *prefix = VRMS_SETUP_LEVEL;
+	int index = 0;
+
+	VRMS_XML_FOR_EACH (level, model->parent, "fencing-level") {
+		if (!has_same_target(level, model)) {
+			continue;
+		}
+		if (fnmatch(vrms_format("?(*,)%s?(,*)", device).text,
+			    vrms_xml_get(level, "devices") ?: "", FNM_EXTMATCH) == 0) {
+			return;
+		}
+		index = MAX(index, (int)vrms_value_number(vrms_xml_get(level, "index"), 0) + 1);
+		prefix = vrms_cib_edit_begins(level, VRMS_SETUP_PREFIX) ? prefix : "level-";
+	}
+	xmlNode *level = xmlAddChild(model->parent, VRMS_ALLOCATED(xmlCopyNode(model, 1)));
+
+	vrms_xml_set(level, "id", vrms_format("%s%s-%d", prefix, target ?: id, index).text);
+	vrms_xml_set(level, "index", vrms_format("%d", index).text);
+	vrms_xml_set(level, "devices", device);
+	VRMS_HOST_CHANGE(host, "add the fencing level %d of %s%s", index,
+			 target == NULL ? "the hosts of " : "", target ?: id);
+}
+
+void vrms_cib_levels_append(struct vrms_host_edit *host, const char *device, const char *target)
+{
+	xmlNode *topology = vrms_xml_child(host->edit.configuration, "fencing-topology");
+
+	VRMS_XML_FOR_EACH (level, topology, "fencing-level") {
+		if (target == NULL || vrms_value_is(vrms_xml_get(level, "target"), target)) {
+			append_level(host, device, level);
+		}
+	}
 }

@@ -1,4 +1,4 @@
-/* cib_levels.h - gives a new host fencing levels like those of another host.
+/* cib_levels.h - adds the fencing levels of a new host or a new device.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -10,5 +10,10 @@
 /* Copies each level whose devices can fence the host too, or have a counterpart for it.  The host
  * has to be in the edited CIB.  A host that has levels keeps them. */
 vrms_host_editor vrms_cib_levels_add;
+
+/* Makes the device the last level of the host `target`, if that host has levels and none of them
+ * names the device.  With NULL it does so for every target in the topology, including patterns and
+ * attributes. */
+void vrms_cib_levels_append(struct vrms_host_edit *host, const char *device, const char *target);
 
 #endif

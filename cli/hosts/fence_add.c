@@ -6,16 +6,16 @@
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include <fnmatch.h>
-#include <sys/param.h>
 #include <unistd.h>
 
 #include "cli/doctor/remote_settings.h"
 #include "cli/domain/delta.h"
 #include "cli/hosts/arguments.h"
 #include "cli/hosts/change.h"
+#include "cli/hosts/cib_levels.h"
 #include "cli/hosts/fence_try.h"
 #include "cli/hosts/member.h"
-#include "cli/setup/ids.h"
+#include "cli/maintenance/fence_luns.h"
 #include "cluster/devices.h"
 #include "cluster/value.h"
 #include "cluster/verbs.h"
@@ -23,6 +23,7 @@
 #include "common/format.h"
 #include "common/text.h"
 #include "pacemaker/cib_allowed.h"
+#include "pacemaker/cib_current.h"
 
 enum { PASSWORD_BYTES_MAX = 1024 };
 
@@ -116,33 +117,14 @@ static void add_constraints(struct vrms_host_edit *host, const struct vrms_fence
 	}
 }
 
-/* Pacemaker ignores a device that is in none of a host's levels.  "vrms setup --undo" has to remove
- * the new level together with those of setup, or it would be the host's only one. */
-static void add_level(struct vrms_host_edit *host, const struct vrms_fence_device *device,
-		      const char *target)
+/* Pacemaker fences a host that has levels only by the devices in them. */
+static int add_levels(struct vrms_host_edit *host, struct vrms_error *error)
 {
-	xmlNode *topology = vrms_xml_child(host->edit.configuration, "fencing-topology");
-	const char *prefix = VRMS_SETUP_LEVEL;
-	int64_t last = 0;
-
-	VRMS_XML_FOR_EACH (level, topology, "fencing-level") {
-		if (!vrms_value_is(vrms_xml_get(level, "target"), target)) {
-			continue;
-		}
-		if (fnmatch(vrms_format("?(*,)%s?(,*)", device->id).text,
-			    vrms_xml_get(level, "devices") ?: "", FNM_EXTMATCH) == 0) {
-			return;
-		}
-		last = MAX(last, vrms_value_number(vrms_xml_get(level, "index"), 0));
-		prefix = vrms_cib_edit_begins(level, VRMS_SETUP_PREFIX) ? prefix : "level-";
+	(void)error;
+	for (size_t i = 0; i < device_count; i++) {
+		vrms_cib_levels_append(host, devices[i].id, devices[i].host);
 	}
-	if (last > 0) {
-		vrms_xml_add(topology, "fencing-level", "id",
-			     vrms_format("%s%s-%d", prefix, target, (int)last + 1).text, "target",
-			     target, "index", vrms_format("%d", (int)last + 1).text, "devices",
-			     device->id, NULL);
-		VRMS_HOST_CHANGE(host, "add the fencing level %d of %s", (int)last + 1, target);
-	}
+	return 0;
 }
 
 static int add_device(struct vrms_host_edit *host, const struct vrms_fence_device *device,
@@ -155,12 +137,6 @@ static int add_device(struct vrms_host_edit *host, const struct vrms_fence_devic
 	}
 	add_primitive(host, device);
 	add_constraints(host, device);
-	VRMS_EACH_NODE (node, host->cib) {
-		if (device->host == NULL ? node->kind != VRMS_CIB_NODE_GUEST
-					 : vrms_value_is(node->name, device->host)) {
-			add_level(host, device, node->name);
-		}
-	}
 	return 0;
 }
 
@@ -171,7 +147,7 @@ static int edit(struct vrms_host_edit *host, struct vrms_error *error)
 	for (size_t i = 0; rc == 0 && i < device_count; i++) {
 		rc = add_device(host, &devices[i], error);
 	}
-	return rc;
+	return rc < 0 ? rc : add_levels(host, error);
 }
 
 /* ---- the steps */
@@ -200,6 +176,25 @@ static int store_password(struct vrms_change *change)
 static int create(struct vrms_change *change)
 {
 	return vrms_change_commit(change, edit);
+}
+
+/* A fencer hangs or crashes when it unfences a host by a device that is in none of the host's
+ * levels (the loop over auto_list in get_op_total_timeout(), daemons/fenced/fenced_remote.c of
+ * Pacemaker 2.1.5 and 3.0.0).  The DC may order the unfencing before another host has applied the
+ * same change, so all hosts get the levels first. */
+static int create_san(struct vrms_change *change)
+{
+	int rc = vrms_change_commit(change, add_levels);
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_cib_await_members(change->task->cib, change->task->error);
+	if (rc < 0) {
+		return rc;
+	}
+	rc = create(change);
+	return rc < 0 ? rc : vrms_fence_luns_unfence(change->task);
 }
 
 /* ---- the plan */
@@ -494,8 +489,9 @@ static int plan(struct vrms_change *change)
 				 device_count == 1 ? devices[0].script_path : VRMS_FENCE_SECRETS,
 				 vrms_format_list(change->others, 32).text);
 	}
-	vrms_change_plan(change, create, changes, "Configure the fence device%s %s.",
-			 device_count == 1 ? "" : "s", vrms_format_list(ids, 32).text);
+	vrms_change_plan(change, kind->address == NULL ? create_san : create, changes,
+			 "Configure the fence device%s %s.", device_count == 1 ? "" : "s",
+			 vrms_format_list(ids, 32).text);
 	vrms_change_plan_setup(change);
 	change->closing = "The fence is configured. \"vrms fence test HOST\" proves that it works.";
 	return kind->script != NULL ? vrms_change_reach_others(change) : 0;

@@ -11,6 +11,7 @@
 #include "lvm/call.h"
 #include "lvm/group.h"
 #include "pacemaker/cib_change.h"
+#include "pacemaker/cib_current.h"
 #include "pacemaker/cib_edit.h"
 #include "pacemaker/controller.h"
 #include "quorum/fencing/host_policy.h"
@@ -261,6 +262,41 @@ int vrms_fence_luns_release(struct vrms_task *task)
 	return rc < 0 || !vrms_devices_has_lun_change(task->cib) ? rc : release(task);
 }
 
+static bool has_unfencing(const struct vrms_cib *cib)
+{
+	VRMS_EACH_RESOURCE (device, cib) {
+		if (vrms_value_is(device->type, FENCE_AGENT) &&
+		    vrms_devices_is_enabled(cib, device_at) &&
+		    vrms_value_is(vrms_cib_meta(cib, device_at, "provides"), "unfencing")) {
+			return true;
+		}
+	}
+	return false;
+}
+
+int vrms_fence_luns_unfence(struct vrms_task *task)
+{
+	if (!has_unfencing(task->cib)) {
+		return 0;
+	}
+	int rc = vrms_cib_await_members(task->cib, task->error);
+
+	/* The CIB is read for each host, so that one which was fenced meanwhile stays so. */
+	for (int i = 0;
+	     rc == 0 && (rc = vrms_task_refresh(task)) == 0 && i < vrms_cib_node_count(task->cib);
+	     i++) {
+		const struct vrms_cib_node *node = vrms_cib_node(task->cib, i);
+
+		if (node->kind == VRMS_CIB_NODE_MEMBER && node->is_online && !node->is_unclean &&
+		    VRMS_CHILD_CHECK(UNFENCE_MS, task->error, "stonith_admin", "--unfence",
+				     node->name) < 0) {
+			return vrms_error_wrap(task->error, -EIO, "%s has not taken the LUNs",
+					       node->name);
+		}
+	}
+	return rc;
+}
+
 static int restore_values(struct vrms_task *task, const char *what, const char *text)
 {
 	const json_t *both = vrms_task_own(task, json_loads(text, 0, NULL));
@@ -420,6 +456,9 @@ static int change_luns(struct vrms_task *task, bool adds, const json_t *luns)
 	/* The devices come first, because a monitor of SanLun fails on a LUN without the host's
 	 * key. */
 	rc = apply(task, &change, FENCE_AGENT, change.devices);
+	if (rc == 0 && adds) {
+		rc = vrms_fence_luns_unfence(task);
+	}
 	if (rc < 0) {
 		return rc;
 	}

@@ -262,3 +262,20 @@ int vrms_cib_check_current(const char *text, bool will_patch, struct vrms_error 
 	}
 	return vrms_error_set(error, -ENOTCONN, "this partition has no quorum: nothing is changed");
 }
+
+/* A query for another node takes the same way through the ring as the changes before it. */
+int vrms_cib_await_members(const struct vrms_cib *cib, struct vrms_error *error)
+{
+	VRMS_EACH_NODE (node, cib) {
+		struct vrms_child_result answer VRMS_CLEANUP(vrms_child_result_done) = {0};
+		const struct vrms_cibadmin_query query = {.node = node->name, .no_children = true};
+
+		if (node->kind == VRMS_CIB_NODE_MEMBER && node->is_online &&
+		    vrms_cibadmin_query(&query, &answer, error) < 0) {
+			return vrms_error_wrap(error, -ENOTCONN,
+					       "%s has not confirmed the change of the CIB",
+					       node->name);
+		}
+	}
+	return 0;
+}

@@ -13,6 +13,8 @@
 #include "common/cleanup.h"
 #include "common/error.h"
 
+struct vrms_cib;
+
 /* Pacemaker keeps the configuration in this file, also while it does not run. */
 #define VRMS_SAVED_CIB "/var/lib/pacemaker/cib/cib.xml"
 
@@ -50,5 +52,9 @@ VRMS_MUST_CHECK int vrms_cib_check_current(const char *text, bool will_patch,
 /* Asks Corosync, which knows of a new membership before the DC has written have-quorum.  A remote
  * host has no Corosync, and gets false. */
 bool vrms_cib_has_lost_quorum(void);
+
+/* Returns when each member that is online in `cib` has applied the changes that were made before
+ * the call.  Returns 0 or -ENOTCONN. */
+VRMS_MUST_CHECK int vrms_cib_await_members(const struct vrms_cib *cib, struct vrms_error *error);
 
 #endif

@@ -16,7 +16,7 @@ export CIB_shadow_dir="$work" PCMK_schema_directory="$work/schemas"
 # A program that finds a script with its name and ".once" runs that in place of its work, but not of a wait.
 mkdir bin
 printf '#!/bin/sh\nCIB_file=cib.xml exec %s "$@"\n' "$(command -v cibadmin)" >bin/cibadmin
-for program in fence_vrms_scsi crm_resource; do
+for program in fence_vrms_scsi crm_resource stonith_admin; do
 	cat >bin/$program <<END
 #!/bin/sh
 echo "\$1" >>$program.calls
@@ -69,6 +69,19 @@ luns_are "$lun/1"
 echo "$other_adds; exit 1" >crm_resource.once
 refused "vrms fence remove-lun" "$vrms" fence add-lun $lun/2
 luns_are "$lun/1 $lun/3 $lun/2"
+
+# ---- Only a device that provides unfencing has the hosts unfenced once more, and only for a new LUN.
+[ ! -e stonith_admin.calls ] || fail "a host was unfenced"
+make_cluster
+sed -i 's|</primitive>|<meta_attributes id="m"><nvpair id="p" name="provides" value="unfencing"/></meta_attributes>&|' cib.xml
+# The hosts' unfencing by Pacemaker stays pending in a file, so the cluster does not fence.
+sed -i 's|<crm_config/>|<crm_config><cluster_property_set id="c"><nvpair id="s" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>|' cib.xml
+echo "exit 1" >stonith_admin.once
+refused "has not taken the LUNs" "$vrms" fence add-lun $lun/2
+luns_are "$lun/1"
+"$vrms" fence add-lun $lun/2
+"$vrms" fence remove-lun --yes $lun/2
+[ "$(xargs <stonith_admin.calls)" = "--unfence --unfence" ] || fail "stonith_admin got $(xargs <stonith_admin.calls)"
 
 # ---- A resource that itself requires unfencing would restart, at once or after its maintenance.
 make_cluster

@@ -94,12 +94,38 @@ power_devices_run_and_no_password_shows() {
 	same "the mode on node2" 700 "$(stat -c %a "$DIR/nodes/node2/etc/vrms/fence/fence-ipmi-node2.sh")"
 }
 
+delay_patches() { # WRITER READER: the reader applies each of the writer's patches of the CIB two seconds late
+	mkfifo "$SAN/patch" "$SAN/stopped"
+	in_node "$2" setsid -f sh -c 'exec >/srv/delays 2>&1 </dev/null; while cat /srv/patch; do
+		pkill -STOP -ox pacemaker-based; echo stopped | tee /srv/stopped; sleep 2; pkill -CONT -ox pacemaker-based; done'
+	cat >"$SAN/cibadmin" <<'END'
+#!/bin/sh
+[ "$1" != --patch ] || { : >/srv/patch; cat /srv/stopped >/dev/null; }
+exec /run/cibadmin "$@"
+END
+	in_node "$1" sh -ec 'chmod +x /srv/cibadmin; cp /usr/sbin/cibadmin /run; mount --bind /srv/cibadmin /usr/sbin/cibadmin'
+}
+
+# The other host's fencer unfences the DC, and hangs if the SAN is in none of the levels that it knows by then.  That
+# takes more devices for the DC than the DC has itself, and the DC's answer before the first device is chosen.  The libvirt
+# device of node1 ensures the first, and the levels of the deleted device ensure the second.
 the_san_is_added_beside_a_running_vm() {
-	local luns
+	local luns dc node
+	vrms fence add libvirt node1 --address test:///default --domain test --yes
 	luns=$(in_node node1 crm_resource --resource san --get-parameter luns)
-	in_node node1 cibadmin --delete-all --force --xpath '//fencing-level[@devices="san"] | //primitive[@id="san"]'
+	in_node node1 cibadmin --delete --xpath '//primitive[@id="san"]'
+	in_node node1 sh -c 'cibadmin --query --scope fencing-topology | sed "s/target=\"node1/target-pattern=\"^node1/" |
+		cibadmin --replace --scope fencing-topology --xml-pipe'
 	in_node node1 crm_resource --wait
-	vrms fence add san "$luns" --yes
+	dc=$(in_node node1 crmadmin --dc_lookup --quiet)
+	delay_patches "$dc" "$(node_of_others "$dc")"
+	in_node "$dc" vrms fence add san "$luns" --yes
+	contains "the delays" "$(cat "$SAN/delays")" stopped
+	for node in node1 node2; do
+		matches "Operation 'on' .* targeting $node using fence-san returned 0" <"$DIR/nodes/$node/var/log/pacemaker/pacemaker.log" ||
+			fail "$node was not unfenced at the SAN"
+	done
+	same "levels with the SAN" 2 "$(configuration | grep -c 'devices="fence-san"')"
 	in_node node1 crm_resource --wait
 	contains "the device" "$(in_node node1 crm_resource --locate --resource fence-san)" "running on"
 	same "boots of the guest" 1 "$(boots vm1)"
@@ -109,5 +135,5 @@ lab_up -n 2 --san iscsi
 run_case set_up "a VM runs, and the controllers of node2 listen"
 run_case bad_devices_are_not_created "a device that is wrong or does not answer is not created"
 run_case power_devices_run_and_no_password_shows "IPMI, Redfish and libvirt devices run, and no log has the password"
-run_case the_san_is_added_beside_a_running_vm "the SAN becomes a fence device, and no VM restarts"
+run_case the_san_is_added_beside_a_running_vm "the SAN becomes a fence device while one host's CIB lags, and no VM restarts"
 finish
