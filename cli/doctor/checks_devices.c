@@ -226,11 +226,15 @@ static void unused(struct vrms_check_ctx *ctx, int device, const char *id)
 			is_used = true;
 		}
 	}
+	bool unfences = vrms_value_is(vrms_cib_meta(ctx->cib, device, "provides"), "unfencing");
+
 	/* A device without a list of hosts is taken to be meant for those that use it. */
 	if (json_array_size(hosts) > 0 && !vrms_devices_is_dummy(ctx->cib, device) &&
-	    (!is_used || vrms_devices_has_host_list(ctx->cib, device))) {
-		vrms_check_report(ctx, id, "%s is in no fencing level of %s, so it is not used", id,
-				  vrms_check_list(ctx, hosts));
+	    (unfences || !is_used || vrms_devices_has_host_list(ctx->cib, device))) {
+		vrms_check_report(ctx, id, "%s is in no fencing level of %s, so %s", id,
+				  vrms_check_list(ctx, hosts),
+				  unfences ? "an unfencing can hang Pacemaker's fencer"
+					   : "it is not used");
 		vrms_check_advise(ctx, "add a fencing level with %s", id);
 		vrms_check_mind_verdict(ctx);
 	}
@@ -392,7 +396,9 @@ const struct vrms_check vrms_checks_devices[] = {
     {"fence.unused", VRMS_WARNING, "cib",
      "The device could fence a host, but the host has fencing levels and none of them names it. "
      "Pacemaker then ignores the device. This happens when a device is added after vrms setup has "
-     "made the levels.",
+     "made the levels. If the device provides unfencing, Pacemaker still calls it for that, and "
+     "the "
+     "fencer of versions 2.1.5 to 3.0.0 can then hang or crash, which gets its host fenced.",
      .device = unused},
     {"fence.wrong-host", VRMS_WARNING, "cib",
      "The device has the address of one host's controller, but no list of hosts or fencing level "
