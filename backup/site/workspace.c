@@ -189,8 +189,7 @@ int vrms_workspace_serve(struct vrms_workspace *workspace, struct vrms_error *er
 	serve.outlives = true;
 	int rc = vrms_serve_socket_of_vm(serve.vm, serve.sequence, socket, error);
 	/* The new client comes before the old one goes, which may be the last. */
-	__attribute__((unused)) struct vrms_source old VRMS_CLEANUP(vrms_source_close) =
-	    workspace->client;
+	struct vrms_source old VRMS_CLEANUP(vrms_source_close) = workspace->client;
 
 	workspace->client = (struct vrms_source){0};
 	if (rc < 0 || (workspace->state != NULL && connect_to(workspace, socket, NULL) == 0)) {
