@@ -250,6 +250,20 @@ static bool is_cpu_checked(const xmlNode *domain, const xmlNode *cpu)
 	       strcmp(vrms_xml_text(vrms_xml_child(cpu, "model")), "qemu64") != 0;
 }
 
+/* The XML of a running EPYC guest requires "topoext".  QEMU always allows that feature, but leaves
+ * it out of the host's model with which libvirt compares (no_autoenable_flags in
+ * target/i386/cpu.c). */
+static char *print_for_comparison(const xmlNode *cpu)
+{
+	xmlNode *copy = VRMS_ALLOCATED(xmlDocCopyNode((xmlNode *)cpu, cpu->doc, 1));
+
+	vrms_xml_remove(vrms_xml_find(copy, "feature", "name", "topoext"));
+	char *text = vrms_xml_print(copy, 0);
+
+	xmlFreeNode(copy);
+	return text;
+}
+
 int vrms_fit_check_machine(virConnectPtr connection, const xmlNode *domain, char **ret_machine,
 			   struct vrms_error *error)
 {
@@ -274,7 +288,7 @@ int vrms_fit_check_machine(virConnectPtr connection, const xmlNode *domain, char
 	    strcmp(vrms_xml_get(cpu, "mode") ?: "custom", "custom") != 0) {
 		return 0;
 	}
-	char *text VRMS_CLEANUP(vrms_freep) = vrms_xml_print(cpu, 0);
+	char *text VRMS_CLEANUP(vrms_freep) = print_for_comparison(cpu);
 
 	snprintf(listed, sizeof(listed), ">%s</model>", model);
 	if (strstr(capabilities, listed) == NULL) {

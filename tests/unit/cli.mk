@@ -17,6 +17,11 @@ $(cli_vm_tests): LDADD = $(CLI_VM_LIBS) $(CHECK_LIBS)
 $(cli_vm_tests): $(filter %.a,$(CLI_VM_LIBS))
 tests_unit_cli_test_fit_pages_SOURCES = tests/unit/cli/test_fit_pages.c cluster/vm_fit_pages.c
 
+fit_cpu_test = tests/unit/cli/test_fit_cpu
+UNIT_TESTS += $(fit_cpu_test)
+$(fit_cpu_test): LDADD = $(CLUSTER_LIBS) $(LIBVIRT_ADAPTER_LIBS) $(DOMAIN_XML_LIBS) $(CHECK_LIBS)
+$(fit_cpu_test): $(filter %.a,$(CLUSTER_LIBS) $(LIBVIRT_ADAPTER_LIBS) $(DOMAIN_XML_LIBS))
+
 import_test = tests/unit/cli/test_import
 UNIT_TESTS += $(import_test)
 $(import_test): LDADD = $(CLI_IMPORT_LIBS) $(CHECK_LIBS)
