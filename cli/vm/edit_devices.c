@@ -114,7 +114,7 @@ static int plan_growth(const struct editor *editor, const struct vrms_disk_reque
 		if (rc < 0) {
 			return rc;
 		}
-		bytes += old_bytes;
+		bytes = vrms_volumes_round_size(bytes + old_bytes);
 		bool is_round = bytes % (1 << 20) == 0;
 
 		VRMS_SAY(editor->task, "%s is taken as %s=%llu%s", editor->option, request->target,

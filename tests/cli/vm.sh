@@ -228,6 +228,9 @@ vm add tabbed.xml --disk "$tabbed,size=1M" --config-folder vm --no-start --dry-r
 [ "$(stat -c %a "$tabbed")" = 600 ] || fail "others can read the disk"
 expect 0 "vrms vm edit --disk vda=2097152 -- db" -- vm edit --disk vda=2M --dry-run db
 expect 0 "taken as vda=3M" "vda=3145728" -- vm edit --disk vda=+2M --dry-run db
+qemu-img resize -q base.qcow2 +512
+expect 0 "vda=3149824" -- vm edit --disk vda=+2M --dry-run db
+qemu-img resize -q --shrink base.qcow2 1M
 expect 0 "vda=1181118464" -- vm edit --disk vda=1.1G --dry-run db
 expect 0 "odd.raw 1181118464" -- add --disk odd.raw,size=1.1G --no-start --dry-run
 expect 0 "taken as 25M" "set hv_memory 25" -- vm edit --memory +5M --dry-run db
