@@ -10,9 +10,10 @@
 #include "common/word_list.h"
 
 /* The first row that fits a record is used.  It fits if the record has the member `key` with that
- * value, and a value for each name in braces.  vrmsd(8) lists the records. */
+ * value, a text that begins with `prefix`, and a value for each name in braces.  vrmsd(8) lists the
+ * records. */
 static const struct wording {
-	const char *event, *sentence, *key, *value;
+	const char *event, *sentence, *key, *value, *prefix;
 } wordings[] = {
     {"start", "vrmsd {version} has started"},
     {"stop", "vrmsd has stopped"},
@@ -54,6 +55,8 @@ static const struct wording {
     {"remote-signs", "{text}"},
     {"claim", "{text} (the other host is {target})"},
     {"claim", "{text}"},
+    {"fence", "{target} was unfenced: {text}", "state", "fenced", "on by "},
+    {"fence", "the unfencing of {target} has failed: {text}", .prefix = "on by "},
     {"fence", "{target} was fenced: {text}", "state", "fenced"},
     {"fence", "the fence of {target} has failed: {text}"},
     {"shut-out", "{text}"},
@@ -108,6 +111,7 @@ static bool is_about(const struct wording *wording, const json_t *record)
 	    format_value(json_object_get(record, wording->key ?: ""));
 
 	return vrms_field_is(record, "event", wording->event) &&
+	       vrms_starts_with(vrms_field_text(record, "text"), wording->prefix ?: "") &&
 	       (wording->key == NULL || strcmp(value, wording->value) == 0);
 }
 

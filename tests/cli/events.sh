@@ -49,6 +49,14 @@ line 900 vm '"vm":"web1","resource":"r-web1","state":"managed","text":"","pid":7
 } >"$journal"
 
 # ---- events
+for action in on off; do
+	line 1 fence '"target":"n3","state":"fenced","text":"'$action' by n1"'
+	line 1 fence '"target":"n3","state":"failed","text":"'$action' by n1"'
+done >"$work/fences"
+"$vrms" events --file "$work/fences" >"$work/out"
+for text in "was unfenced: on" "the unfencing of n3 has failed: on" "was fenced: off" "the fence of n3 has failed: off"; do
+	same "$text" 1 "$(count "$text" "$work/out")" "$work/out"
+done
 "$vrms" events --file "$journal" >"$work/out"
 same "all, old files first" 11 "$(wc -l <"$work/out")" "$work/out"
 head -n 1 "$work/out" | grep -q ' start ' || fail "the oldest file is not first" "$work/out"
