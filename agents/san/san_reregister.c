@@ -281,9 +281,10 @@ int vrms_san_unfence_self(const struct vrms_san *san, struct vrms_error *error)
 	if (vrms_san_is_configured(san) <= 0) {
 		return vrms_san_admit(san, true, error);
 	}
-	struct vrms_san once = vrms_san_impatient(san);
+	struct vrms_san patient = *san;
 
-	once.has_reregistration = true;
+	patient.has_reregistration = true;
+	struct vrms_san once = vrms_san_impatient(&patient);
 	int rc = vrms_san_admit(&once, true, error);
 
 	if (vrms_san_is_transient(rc) || rc == -ENODEV) {
@@ -293,7 +294,7 @@ int vrms_san_unfence_self(const struct vrms_san *san, struct vrms_error *error)
 			return postpone(san, error);
 		}
 		vrms_error_clear(error);
-		rc = vrms_san_admit(san, true, error);
+		rc = vrms_san_admit(&patient, true, error);
 	}
 	return rc < 0 ? rc : start_process(san, true, error);
 }
