@@ -81,11 +81,16 @@ static bool uses_reservations(const struct vrms_cib *cib, int device)
 	return has_type(cib, device, "*@(scsi|mpath)*");
 }
 
+bool vrms_devices_unfences(const struct vrms_cib *cib, int resource)
+{
+	return vrms_value_is(vrms_cib_meta(cib, resource, "provides"), "unfencing");
+}
+
 bool vrms_devices_is_storage(const struct vrms_cib *cib, int resource)
 {
 	return uses_reservations(cib, resource) ||
 	       has_type(cib, resource, "fence_@(brocade|sanbox2|cisco_mds|ifmib)") ||
-	       vrms_value_is(vrms_cib_meta(cib, resource, "provides"), "unfencing");
+	       vrms_devices_unfences(cib, resource);
 }
 
 const char *vrms_devices_address(const struct vrms_cib *cib, int device, int node)

@@ -46,6 +46,7 @@ bool vrms_devices_is_enabled(const struct vrms_cib *cib,
 			     int resource); /* of class stonith, not stopped */
 bool vrms_devices_is_storage(const struct vrms_cib *cib,
 			     int resource); /* it does not cut the power */
+bool vrms_devices_unfences(const struct vrms_cib *cib, int resource);    /* provides=unfencing */
 bool vrms_devices_is_verdict(const struct vrms_cib *cib, int resource);  /* a second opinion */
 bool vrms_devices_is_watchdog(const struct vrms_cib *cib, int resource); /* fence_watchdog */
 bool vrms_devices_is_sbd(const struct vrms_cib *cib, int resource);      /* enabled, and of sbd */

@@ -12,6 +12,7 @@
 #include "agents/san/san_off.h"
 #include "agents/san/san_params.h"
 #include "agents/san/san_unames.h"
+#include "agents/san/san_users.h"
 #include "agents/san/san_watch.h"
 #include "common/field.h"
 #include "common/remote_hosts.h"
@@ -261,6 +262,7 @@ static int run_status(const struct vrms_fence_call *call, const void *settings,
 /* What a monitor finds out about one LUN. */
 struct checked {
 	unsigned path_count, good_count, standby_count;
+	bool is_reserved;
 	struct vrms_error trouble;    /* of the first path that does not work */
 	char id[VRMS_ISCSI_ID_BYTES]; /* over the first path that works; "": it has none */
 };
@@ -312,6 +314,7 @@ static int check_path(const struct vrms_san *san, const struct vrms_san_wait *wa
 		return rc;
 	}
 	note_lun(wait->lun, path, id, &view);
+	checked->is_reserved = view.is_reserved;
 	uint64_t foreign = foreign_key(san, &view);
 	if (foreign != 0) {
 		return vrms_error_set(error, -EPERM, "%s: 0x%" PRIx64,
@@ -361,6 +364,22 @@ static int check_lun(const struct vrms_san *san, size_t index, void *all, struct
 	return rc;
 }
 
+/* iscsi-guest.so registers a session only if the key file exists when QEMU logs in. */
+static void warn_of_keyless_vm(const struct vrms_san *san, const struct checked *all,
+			       struct vrms_error *error)
+{
+	bool will_reserve = false;
+
+	for (size_t i = 0; i < san->luns.count; i++) {
+		will_reserve |= !all[i].is_reserved && !vrms_san_is_kernels(&san->luns.luns[i]);
+	}
+	pid_t qemu = will_reserve && access(san->key_file, F_OK) < 0 ? vrms_san_find_qemu(san) : 0;
+
+	if (qemu != 0) {
+		vrms_error_set(error, 0, VRMS_PR_KEYLESS_VM_TEXT " (QEMU, process %d)", (int)qemu);
+	}
+}
+
 /* A LUN that cannot be fenced on is a failure, a path less is a warning. */
 static int run_monitor(const struct vrms_fence_call *call, const void *settings,
 		       struct vrms_error *error)
@@ -379,6 +398,9 @@ static int run_monitor(const struct vrms_fence_call *call, const void *settings,
 				       vrms_san_lun_name(lun, name, sizeof(name)),
 				       all[i].good_count, all[i].path_count, all[i].trouble.text);
 		}
+	}
+	if (rc == 0) {
+		warn_of_keyless_vm(&san, all, error);
 	}
 	return rc < 0 ? rc : VRMS_FENCE_OK;
 }

@@ -153,8 +153,7 @@ void vrms_check_append(struct vrms_check_ctx *ctx, const char *text)
  * unfencing (pe_fence_op() in lib/pengine/pe_actions.c). */
 void vrms_check_mind_unfencing(struct vrms_check_ctx *ctx, int device)
 {
-	if (device >= 0 &&
-	    vrms_value_is(vrms_cib_meta(ctx->cib, device, "provides"), "unfencing")) {
+	if (device >= 0 && vrms_devices_unfences(ctx->cib, device)) {
 		vrms_check_append(ctx, "   # restarts the VMs, because the device unfences");
 		json_object_del(ctx->last, "fix");
 		json_object_del(ctx->last, "undo");

@@ -226,7 +226,7 @@ static void unused(struct vrms_check_ctx *ctx, int device, const char *id)
 			is_used = true;
 		}
 	}
-	bool unfences = vrms_value_is(vrms_cib_meta(ctx->cib, device, "provides"), "unfencing");
+	bool unfences = vrms_devices_unfences(ctx->cib, device);
 
 	/* A device without a list of hosts is taken to be meant for those that use it. */
 	if (json_array_size(hosts) > 0 && !vrms_devices_is_dummy(ctx->cib, device) &&

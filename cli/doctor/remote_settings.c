@@ -89,7 +89,7 @@ const char *vrms_remote_san_obstacle(const struct vrms_cib *cib, int node)
 		if (!registers_keys(cib, node)) {
 			return "no clone of ocf:vrms:SanLun registers its key";
 		}
-		if (!has_power && vrms_value_is(vrms_cib_meta(cib, *at, "provides"), "unfencing")) {
+		if (!has_power && vrms_devices_unfences(cib, *at)) {
 			return "fence_vrms_scsi has provides=unfencing, and no device can unfence "
 			       "it";
 		}

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/hosts/cib_levels.h"
 
+#include <errno.h>
 #include <fnmatch.h>
 #include <sys/param.h>
 
@@ -9,6 +10,7 @@
 #include "cluster/value.h"
 #include "common/alloc.h"
 #include "common/format.h"
+#include "quorum/fencing/topology.h"
 
 /* Returns the only device of that agent that is meant for `node` and not for `other`, or a negative
  * number. */
@@ -133,7 +135,15 @@ int vrms_cib_levels_add(struct vrms_host_edit *host, struct vrms_error *error)
 	if (!are_from_setup) { /* "vrms setup" completes its own levels */
 		add_own_levels(host, topology, last, used);
 	}
-	return 0;
+	/* An unfencing by a device outside the levels can hang the fencer (create_san() in
+	 * fence_add.c). */
+	VRMS_EACH_RESOURCE (device, cib) {
+		if (rc == 0 && vrms_devices_unfences(cib, device_at) &&
+		    vrms_devices_can_fence(cib, device_at, node, VRMS_CIB_NONE)) {
+			rc = vrms_cib_levels_append(host, device->id, host->host, error);
+		}
+	}
+	return rc;
 }
 
 static bool has_same_target(const xmlNode *level, const xmlNode *other)
@@ -152,7 +162,8 @@ static bool has_same_target(const xmlNode *level, const xmlNode *other)
 
 /* Makes the device the last level of the target that `model` has.  "vrms setup --undo" has to
  * remove the new level together with those of setup, or it would be the host's only one. */
-static void append_level(struct vrms_host_edit *host, const char *device, xmlNode *model)
+static int append_level(struct vrms_host_edit *host, const char *device, xmlNode *model,
+			struct vrms_error *error)
 {
 	const char *target = vrms_xml_get(model, "target"), *id = vrms_xml_get(model, "id");
 	const char *prefix = VRMS_SETUP_LEVEL;
@@ -164,10 +175,16 @@ static void append_level(struct vrms_host_edit *host, const char *device, xmlNod
 		}
 		if (fnmatch(vrms_format("?(*,)%s?(,*)", device).text,
 			    vrms_xml_get(level, "devices") ?: "", FNM_EXTMATCH) == 0) {
-			return;
+			return 0;
 		}
 		index = MAX(index, (int)vrms_value_number(vrms_xml_get(level, "index"), 0) + 1);
 		prefix = vrms_cib_edit_begins(level, VRMS_SETUP_PREFIX) ? prefix : "level-";
+	}
+	if (index > VRMS_TOPOLOGY_LEVELS_MAX) {
+		return vrms_error_set(
+		    error, -ERANGE,
+		    "no fencing level is left for %s after those of %s: give them lower numbers",
+		    device, target ?: id);
 	}
 	xmlNode *level = xmlAddChild(model->parent, VRMS_ALLOCATED(xmlCopyNode(model, 1)));
 
@@ -176,15 +193,20 @@ static void append_level(struct vrms_host_edit *host, const char *device, xmlNod
 	vrms_xml_set(level, "devices", device);
 	VRMS_HOST_CHANGE(host, "add the fencing level %d of %s%s", index,
 			 target == NULL ? "the hosts of " : "", target ?: id);
+	return 0;
 }
 
-void vrms_cib_levels_append(struct vrms_host_edit *host, const char *device, const char *target)
+int vrms_cib_levels_append(struct vrms_host_edit *host, const char *device, const char *target,
+			   struct vrms_error *error)
 {
 	xmlNode *topology = vrms_xml_child(host->edit.configuration, "fencing-topology");
+	int rc = 0;
 
 	VRMS_XML_FOR_EACH (level, topology, "fencing-level") {
-		if (target == NULL || vrms_value_is(vrms_xml_get(level, "target"), target)) {
-			append_level(host, device, level);
+		if (rc == 0 &&
+		    (target == NULL || vrms_value_is(vrms_xml_get(level, "target"), target))) {
+			rc = append_level(host, device, level, error);
 		}
 	}
+	return rc;
 }

@@ -13,7 +13,8 @@ vrms_host_editor vrms_cib_levels_add;
 
 /* Makes the device the last level of the host `target`, if that host has levels and none of them
  * names the device.  With NULL it does so for every target in the topology, including patterns and
- * attributes. */
-void vrms_cib_levels_append(struct vrms_host_edit *host, const char *device, const char *target);
+ * attributes.  Returns 0, or -ERANGE if the last number is taken. */
+VRMS_MUST_CHECK int vrms_cib_levels_append(struct vrms_host_edit *host, const char *device,
+					   const char *target, struct vrms_error *error);
 
 #endif

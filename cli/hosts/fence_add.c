@@ -15,7 +15,7 @@
 #include "cli/hosts/cib_levels.h"
 #include "cli/hosts/fence_try.h"
 #include "cli/hosts/member.h"
-#include "cli/maintenance/fence_luns.h"
+#include "cli/maintenance/unfence.h"
 #include "cluster/devices.h"
 #include "cluster/value.h"
 #include "cluster/verbs.h"
@@ -120,11 +120,12 @@ static void add_constraints(struct vrms_host_edit *host, const struct vrms_fence
 /* Pacemaker fences a host that has levels only by the devices in them. */
 static int add_levels(struct vrms_host_edit *host, struct vrms_error *error)
 {
-	(void)error;
-	for (size_t i = 0; i < device_count; i++) {
-		vrms_cib_levels_append(host, devices[i].id, devices[i].host);
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < device_count; i++) {
+		rc = vrms_cib_levels_append(host, devices[i].id, devices[i].host, error);
 	}
-	return 0;
+	return rc;
 }
 
 static int add_device(struct vrms_host_edit *host, const struct vrms_fence_device *device,
@@ -194,7 +195,7 @@ static int create_san(struct vrms_change *change)
 		return rc;
 	}
 	rc = create(change);
-	return rc < 0 ? rc : vrms_fence_luns_unfence(change->task);
+	return rc < 0 ? rc : vrms_unfence_late_hosts(change->task);
 }
 
 /* ---- the plan */

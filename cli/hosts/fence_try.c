@@ -4,6 +4,7 @@
 #include "cli/domain/hosts.h"
 #include "cli/hosts/member.h"
 #include "cluster/value.h"
+#include "san/pr.h"
 
 enum { STATUS_OFF = 2 };
 
@@ -63,6 +64,20 @@ static const char *pass_on(struct vrms_task *task, const char *password, const j
 	return cause ?: last;
 }
 
+static int check_warnings(struct vrms_task *task, const char *user, const json_t *errors)
+{
+	size_t size;
+	const char *text = vrms_task_adopt(task, vrms_member_content(errors, &size));
+	const char *warning = strstr(text ?: "", VRMS_PR_KEYLESS_VM_TEXT);
+
+	if (warning == NULL) {
+		return 0;
+	}
+	return vrms_error_set(task->error, -EBUSY,
+			      "on %s, %.*s: stop the VMs on these LUNs until the device is added",
+			      user, (int)strcspn(warning, "\n"), warning);
+}
+
 static int try_from(struct vrms_change *change, const struct vrms_fence_device *device,
 		    const char *user)
 {
@@ -73,7 +88,7 @@ static int try_from(struct vrms_change *change, const struct vrms_fence_device *
 	int rc = vrms_member_ask(task, user, make_request(task, device), &answer);
 
 	if (rc < 0 || vrms_field_int(answer, "status") == 0) {
-		return rc;
+		return rc < 0 ? rc : check_warnings(task, user, json_object_get(answer, "errors"));
 	}
 	if (device->host == NULL || vrms_field_int(answer, "status") != STATUS_OFF) {
 		return vrms_error_set(task->error, -EIO, "%s: %s on %s: %s", device->id,

@@ -3,6 +3,7 @@
 
 #include "cli/doctor/facts.h"
 #include "cli/domain/commit.h"
+#include "cli/maintenance/unfence.h"
 #include "cluster/devices.h"
 #include "cluster/value.h"
 #include "common/alloc.h"
@@ -11,7 +12,6 @@
 #include "lvm/call.h"
 #include "lvm/group.h"
 #include "pacemaker/cib_change.h"
-#include "pacemaker/cib_current.h"
 #include "pacemaker/cib_edit.h"
 #include "pacemaker/controller.h"
 #include "quorum/fencing/host_policy.h"
@@ -219,7 +219,7 @@ static int probe_devices(struct vrms_task *task)
 		const struct vrms_cib_resource *device = vrms_cib_resource(task->cib, i);
 
 		if (vrms_value_is(device->type, FENCE_AGENT) ||
-		    vrms_value_is(vrms_cib_meta(task->cib, i, "provides"), "unfencing")) {
+		    vrms_devices_unfences(task->cib, i)) {
 			rc = vrms_task_call(task, VRMS_ARGV("crm_resource", "--refresh", "--force",
 							    "--resource", device->id));
 		}
@@ -260,41 +260,6 @@ int vrms_fence_luns_release(struct vrms_task *task)
 	int rc = vrms_task_refresh(task);
 
 	return rc < 0 || !vrms_devices_has_lun_change(task->cib) ? rc : release(task);
-}
-
-static bool has_unfencing(const struct vrms_cib *cib)
-{
-	VRMS_EACH_RESOURCE (device, cib) {
-		if (vrms_value_is(device->type, FENCE_AGENT) &&
-		    vrms_devices_is_enabled(cib, device_at) &&
-		    vrms_value_is(vrms_cib_meta(cib, device_at, "provides"), "unfencing")) {
-			return true;
-		}
-	}
-	return false;
-}
-
-int vrms_fence_luns_unfence(struct vrms_task *task)
-{
-	if (!has_unfencing(task->cib)) {
-		return 0;
-	}
-	int rc = vrms_cib_await_members(task->cib, task->error);
-
-	/* The CIB is read for each host, so that one which was fenced meanwhile stays so. */
-	for (int i = 0;
-	     rc == 0 && (rc = vrms_task_refresh(task)) == 0 && i < vrms_cib_node_count(task->cib);
-	     i++) {
-		const struct vrms_cib_node *node = vrms_cib_node(task->cib, i);
-
-		if (node->kind == VRMS_CIB_NODE_MEMBER && node->is_online && !node->is_unclean &&
-		    VRMS_CHILD_CHECK(UNFENCE_MS, task->error, "stonith_admin", "--unfence",
-				     node->name) < 0) {
-			return vrms_error_wrap(task->error, -EIO, "%s has not taken the LUNs",
-					       node->name);
-		}
-	}
-	return rc;
 }
 
 static int restore_values(struct vrms_task *task, const char *what, const char *text)
@@ -457,7 +422,7 @@ static int change_luns(struct vrms_task *task, bool adds, const json_t *luns)
 	 * key. */
 	rc = apply(task, &change, FENCE_AGENT, change.devices);
 	if (rc == 0 && adds) {
-		rc = vrms_fence_luns_unfence(task);
+		rc = vrms_unfence_late_hosts(task);
 	}
 	if (rc < 0) {
 		return rc;

@@ -30,11 +30,6 @@ VRMS_MUST_CHECK int vrms_fence_luns_remove(struct vrms_task *task, const json_t 
 void vrms_fence_luns_hold(struct vrms_cib_edit *edit);
 VRMS_MUST_CHECK int vrms_fence_luns_release(struct vrms_task *task);
 
-/* Unfences each member that is online once more, after a device has got a new LUN.  The DC does not
- * wait until all fencers know a change, and a host whose fencer was late counts as unfenced without
- * its key.  Does nothing unless a fence_vrms_scsi device provides unfencing. */
-VRMS_MUST_CHECK int vrms_fence_luns_unfence(struct vrms_task *task);
-
 vrms_command_rows vrms_fence_luns_rows; /* add-lun, remove-lun */
 
 #endif

@@ -6,6 +6,7 @@ vrms_SOURCES += \
 	cli/maintenance/balance_once.c \
 	cli/maintenance/drain.c cli/maintenance/drain.h \
 	cli/maintenance/fence_luns.c cli/maintenance/fence_luns.h \
+	cli/maintenance/unfence.c cli/maintenance/unfence.h \
 	cli/maintenance/fence_test.c \
 	cli/maintenance/host_restart.c cli/maintenance/host_restart.h \
 	cli/maintenance/drain_reboot.c cli/maintenance/undrain.c \

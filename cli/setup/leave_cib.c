@@ -137,17 +137,23 @@ static void drop_type(struct vrms_cib_edit *edit, const char *type, FILE *out)
 	}
 }
 
+static bool is_plain_level_of_setup(const xmlNode *level)
+{
+	return vrms_cib_edit_begins(level, VRMS_SETUP_LEVEL) &&
+	       strchr(vrms_xml_get(level, "devices") ?: "", ',') == NULL;
+}
+
+/* A host keeps all its levels or none, because Pacemaker would use only the devices in the rest. */
 bool vrms_leave_levels(struct vrms_cib_edit *edit)
 {
 	xmlNode *topology = vrms_xml_child(edit->configuration, "fencing-topology");
 	int count = vrms_cib_edit_remove(topology, VRMS_SETUP_SPARE);
 
 	VRMS_XML_FOR_EACH (at, topology, "fencing-level") {
-		bool goes = vrms_cib_edit_begins(at, VRMS_SETUP_LEVEL) &&
-			    strchr(vrms_xml_get(at, "devices") ?: "", ',') == NULL;
+		bool goes = is_plain_level_of_setup(at);
 
 		VRMS_XML_FOR_EACH (other, topology, "fencing-level") {
-			goes = goes && (vrms_cib_edit_begins(other, VRMS_SETUP_LEVEL) ||
+			goes = goes && (is_plain_level_of_setup(other) ||
 					!vrms_xml_has(other, "target", vrms_xml_get(at, "target")));
 		}
 		if (goes) {

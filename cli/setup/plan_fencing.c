@@ -190,10 +190,11 @@ static void add_levels_of(struct vrms_editor *editor, int node)
 		if (count == 0 || (are_ours && !listens)) {
 			add_level(editor, host, device->id);
 		} else {
-			VRMS_SETUP_NOTE(editor->setup,
-					"%s is in no fencing level of %s, so Pacemaker "
-					"does not use it for that host.",
-					device->id, host);
+			VRMS_SETUP_NOTE(editor->setup, "%s is in no fencing level of %s, so %s.",
+					device->id, host,
+					vrms_devices_unfences(editor->cib, i % resources)
+					    ? "an unfencing can hang Pacemaker's fencer"
+					    : "Pacemaker does not use it for that host");
 		}
 	}
 }

@@ -28,6 +28,10 @@ enum {
 /* fence_vrms_scsi's action "status" prints this behind a LUN's name, and vrms doctor reads it. */
 #define VRMS_PR_NO_KEY_TEXT "the node has no key on this LUN"
 
+/* Its action "monitor" warns with these words, and "vrms fence add" then refuses the device. */
+#define VRMS_PR_KEYLESS_VM_TEXT \
+	"a running VM has no key, and cannot write once the LUNs are reserved"
+
 /* What READ KEYS and READ RESERVATION say. */
 struct vrms_pr_view {
 	size_t key_count;

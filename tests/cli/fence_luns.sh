@@ -70,19 +70,6 @@ echo "$other_adds; exit 1" >crm_resource.once
 refused "vrms fence remove-lun" "$vrms" fence add-lun $lun/2
 luns_are "$lun/1 $lun/3 $lun/2"
 
-# ---- Only a device that provides unfencing has the hosts unfenced once more, and only for a new LUN.
-[ ! -e stonith_admin.calls ] || fail "a host was unfenced"
-make_cluster
-sed -i 's|</primitive>|<meta_attributes id="m"><nvpair id="p" name="provides" value="unfencing"/></meta_attributes>&|' cib.xml
-# The hosts' unfencing by Pacemaker stays pending in a file, so the cluster does not fence.
-sed -i 's|<crm_config/>|<crm_config><cluster_property_set id="c"><nvpair id="s" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>|' cib.xml
-echo "exit 1" >stonith_admin.once
-refused "has not taken the LUNs" "$vrms" fence add-lun $lun/2
-luns_are "$lun/1"
-"$vrms" fence add-lun $lun/2
-"$vrms" fence remove-lun --yes $lun/2
-[ "$(xargs <stonith_admin.calls)" = "--unfence --unfence" ] || fail "stonith_admin got $(xargs <stonith_admin.calls)"
-
 # ---- A resource that itself requires unfencing would restart, at once or after its maintenance.
 make_cluster
 sed -i 's|</primitive>|<meta_attributes id="m"><nvpair id="p" name="provides" value="unfencing"/></meta_attributes>&\
@@ -97,3 +84,23 @@ refused "would stop web" "$vrms" fence add-lun --timeout 1s $lun/2
 sed -i 's/"maintenance" value="false"/"maintenance" value="true"/' cib.xml
 refused "when the maintenance ends" "$vrms" fence add-lun --timeout 1s $lun/2
 luns_are "$lun/1"
+
+# ---- A host is unfenced again only if it counts as unfenced and still lacks a key.
+cat >bin/fence_vrms_scsi <<'END'
+#!/bin/sh
+[ "$(tail -n 1)" != action=status ] || [ -e has-key ] || echo "lun: the node has no key on this LUN" >&2
+END
+make_cluster
+"$vrms" fence add-lun $lun/2
+make_cluster
+sed -i "s|/></status>|><transient_attributes id='1'><instance_attributes id='t'><nvpair id='u' name='#node-unfenced' value='1'/>\
+</instance_attributes></transient_attributes></node_state></status>|" cib.xml
+touch has-key
+"$vrms" fence add-lun $lun/2
+[ ! -e stonith_admin.calls ] || fail "the host was unfenced without a need"
+rm has-key
+echo "exit 1" >stonith_admin.once
+refused "may have no key on the new LUNs" "$vrms" fence add-lun $lun/3
+luns_are "$lun/1 $lun/2"
+"$vrms" fence add-lun $lun/3
+[ "$(xargs <stonith_admin.calls)" = "--unfence --unfence" ] || fail "stonith_admin got $(xargs <stonith_admin.calls)"

@@ -104,6 +104,9 @@ sed 's/value="freeze"/value="suicide"/; s|<nvpair [^>]*allow-migrate|<nvpair id=
 	s|</fencing-topology>|<fencing-level id="mine" target="a" index="3" devices="dump"/>&|' "$work/done" >"$cib"
 expect 0 "changed since" -- on a --undo
 holds '//nvpair[@value="suicide"] and //nvpair[@name="priority"] and count(//fencing-level[@target="a"])=3'
+sed '/target="a"/s/,dump"/,dump,san"/' "$work/done" >"$cib"
+expect 0 -- on a --undo
+holds 'count(//fencing-level[@target="a"])=2 and not(//fencing-level[@target="b"])'
 
 # Three hosts whose second opinion runs already, without its settings or with the admin's own.
 cp "$work/corosync.conf" "$work/pair.conf"

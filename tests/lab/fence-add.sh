@@ -94,6 +94,21 @@ power_devices_run_and_no_password_shows() {
 	same "the mode on node2" 700 "$(stat -c %a "$DIR/nodes/node2/etc/vrms/fence/fence-ipmi-node2.sh")"
 }
 
+no_lun_is_reserved_under_a_vm_without_a_key() {
+	local luns host
+	vrms fence add libvirt node1 --address test:///default --domain test --yes
+	luns=$(in_node node1 crm_resource --resource san --get-parameter luns) host=$(vm_node vm1)
+	in_node node1 cibadmin --delete --xpath '//primitive[@id="san"]'
+	in_node node1 crm_resource --wait
+	truncate -s 1M "$SAN/lun9"
+	TGT_IPC_SOCKET=$DIR/run/tgtd tgtadm -C 0 --lld iscsi --mode logicalunit --op new --tid 1 --lun 9 --backing-store "$SAN/lun9"
+	luns+=" $(dirname "${luns##* }")/9"
+	in_node "$host" mv /run/vrms/san.key /run/vrms/hidden
+	refused "on $host, a running VM has no key" fence add san "$luns" --yes
+	in_node "$host" mv /run/vrms/hidden /run/vrms/san.key
+	echo "$luns" >"$SAN/luns"
+}
+
 delay_patches() { # WRITER READER: the reader applies each of the writer's patches of the CIB two seconds late
 	mkfifo "$SAN/patch" "$SAN/stopped"
 	in_node "$2" setsid -f sh -c 'exec >/srv/delays 2>&1 </dev/null; while cat /srv/patch; do
@@ -111,9 +126,7 @@ END
 # device of node1 ensures the first, and the levels of the deleted device ensure the second.
 the_san_is_added_beside_a_running_vm() {
 	local luns dc node
-	vrms fence add libvirt node1 --address test:///default --domain test --yes
-	luns=$(in_node node1 crm_resource --resource san --get-parameter luns)
-	in_node node1 cibadmin --delete --xpath '//primitive[@id="san"]'
+	luns=$(cat "$SAN/luns")
 	in_node node1 sh -c 'cibadmin --query --scope fencing-topology | sed "s/target=\"node1/target-pattern=\"^node1/" |
 		cibadmin --replace --scope fencing-topology --xml-pipe'
 	in_node node1 crm_resource --wait
@@ -122,8 +135,7 @@ the_san_is_added_beside_a_running_vm() {
 	in_node "$dc" vrms fence add san "$luns" --yes
 	contains "the delays" "$(cat "$SAN/delays")" stopped
 	for node in node1 node2; do
-		matches "Operation 'on' .* targeting $node using fence-san returned 0" <"$DIR/nodes/$node/var/log/pacemaker/pacemaker.log" ||
-			fail "$node was not unfenced at the SAN"
+		in_node node1 fence_vrms_scsi -o status -n $node -l "${luns##* }" || fail "$node has no key on the new LUN"
 	done
 	same "levels with the SAN" 2 "$(configuration | grep -c 'devices="fence-san"')"
 	in_node node1 crm_resource --wait
@@ -135,5 +147,6 @@ lab_up -n 2 --san iscsi
 run_case set_up "a VM runs, and the controllers of node2 listen"
 run_case bad_devices_are_not_created "a device that is wrong or does not answer is not created"
 run_case power_devices_run_and_no_password_shows "IPMI, Redfish and libvirt devices run, and no log has the password"
+run_case no_lun_is_reserved_under_a_vm_without_a_key "the SAN is refused while a VM without a key would lose its writes"
 run_case the_san_is_added_beside_a_running_vm "the SAN becomes a fence device while one host's CIB lags, and no VM restarts"
 finish
