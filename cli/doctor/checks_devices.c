@@ -396,9 +396,8 @@ const struct vrms_check vrms_checks_devices[] = {
     {"fence.unused", VRMS_WARNING, "cib",
      "The device could fence a host, but the host has fencing levels and none of them names it. "
      "Pacemaker then ignores the device. This happens when a device is added after vrms setup has "
-     "made the levels. If the device provides unfencing, Pacemaker still calls it for that, and "
-     "the "
-     "fencer of versions 2.1.5 to 3.0.0 can then hang or crash, which gets its host fenced.",
+     "made the levels. If the device provides unfencing, Pacemaker still calls it for that. "
+     "The fencer of versions 2.1.5 to 3.0.0 can then hang or crash, which gets its host fenced.",
      .device = unused},
     {"fence.wrong-host", VRMS_WARNING, "cib",
      "The device has the address of one host's controller, but no list of hosts or fencing level "

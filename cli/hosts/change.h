@@ -91,7 +91,9 @@ void vrms_change_plan(struct vrms_change *change, vrms_change_step *run, const j
 VRMS_MUST_CHECK int vrms_change_preview(struct vrms_change *change, vrms_host_editor *editor,
 					const char **ret_after, json_t **ret_changes);
 
-/* Does the same and writes the result to the cluster. */
+/* These do the same and write the result to the cluster.  The second one then waits for the
+ * unfencing that this or an earlier change has caused. */
+VRMS_MUST_CHECK int vrms_change_write(struct vrms_change *change, vrms_host_editor *editor);
 VRMS_MUST_CHECK int vrms_change_commit(struct vrms_change *change, vrms_host_editor *editor);
 
 /* Runs a step that may change fence devices.  In a cluster with unfencing, Pacemaker would restart

@@ -108,9 +108,14 @@ int vrms_change_preview(struct vrms_change *change, vrms_host_editor *editor,
 	return rc;
 }
 
+int vrms_change_write(struct vrms_change *change, vrms_host_editor *editor)
+{
+	return submit(&(struct request){change, editor}, false);
+}
+
 int vrms_change_commit(struct vrms_change *change, vrms_host_editor *editor)
 {
-	int rc = submit(&(struct request){change, editor}, false);
+	int rc = vrms_change_write(change, editor);
 
 	return rc < 0 ? rc : vrms_fence_luns_release(change->task);
 }
@@ -127,7 +132,7 @@ static int hold(struct vrms_host_edit *host, struct vrms_error *error)
 
 int vrms_change_run_held(struct vrms_change *change, vrms_change_step *step)
 {
-	int rc = submit(&(struct request){change, hold}, false);
+	int rc = vrms_change_write(change, hold);
 
 	if (rc == 0) {
 		rc = step(change);

@@ -135,15 +135,7 @@ int vrms_cib_levels_add(struct vrms_host_edit *host, struct vrms_error *error)
 	if (!are_from_setup) { /* "vrms setup" completes its own levels */
 		add_own_levels(host, topology, last, used);
 	}
-	/* An unfencing by a device outside the levels can hang the fencer (create_san() in
-	 * fence_add.c). */
-	VRMS_EACH_RESOURCE (device, cib) {
-		if (rc == 0 && vrms_devices_unfences(cib, device_at) &&
-		    vrms_devices_can_fence(cib, device_at, node, VRMS_CIB_NONE)) {
-			rc = vrms_cib_levels_append(host, device->id, host->host, error);
-		}
-	}
-	return rc;
+	return 0;
 }
 
 static bool has_same_target(const xmlNode *level, const xmlNode *other)

@@ -185,7 +185,7 @@ static int create(struct vrms_change *change)
  * same change, so all hosts get the levels first. */
 static int create_san(struct vrms_change *change)
 {
-	int rc = vrms_change_commit(change, add_levels);
+	int rc = vrms_change_write(change, add_levels);
 
 	if (rc < 0) {
 		return rc;

@@ -74,8 +74,8 @@ static int check_warnings(struct vrms_task *task, const char *user, const json_t
 		return 0;
 	}
 	return vrms_error_set(task->error, -EBUSY,
-			      "on %s, %.*s: stop the VMs on these LUNs until the device is added",
-			      user, (int)strcspn(warning, "\n"), warning);
+			      "on %s, %.*s: stop that VM until the device is added", user,
+			      (int)strcspn(warning, "\n"), warning);
 }
 
 static int try_from(struct vrms_change *change, const struct vrms_fence_device *device,

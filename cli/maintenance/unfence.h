@@ -10,9 +10,9 @@
 
 #include "cli/base/task.h"
 
-/* Unfences each member again that is online, counts as unfenced, and lacks a key of
- * fence_vrms_scsi. The agent refuses that on a host which was fenced and still has a VM from
- * before. */
+/* Unfences each member again that is online, counts as unfenced, and lacks a key of its first
+ * device of the type fence_vrms_scsi. The agent refuses that on a host which was fenced and still
+ * has a VM from before. */
 VRMS_MUST_CHECK int vrms_unfence_late_hosts(struct vrms_task *task);
 
 #endif

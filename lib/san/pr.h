@@ -30,7 +30,7 @@ enum {
 
 /* Its action "monitor" warns with these words, and "vrms fence add" then refuses the device. */
 #define VRMS_PR_KEYLESS_VM_TEXT \
-	"a running VM has no key, and cannot write once the LUNs are reserved"
+	"a running VM has no key, and may lose its writes once the LUNs are reserved"
 
 /* What READ KEYS and READ RESERVATION say. */
 struct vrms_pr_view {

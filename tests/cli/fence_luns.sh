@@ -16,7 +16,7 @@ export CIB_shadow_dir="$work" PCMK_schema_directory="$work/schemas"
 # A program that finds a script with its name and ".once" runs that in place of its work, but not of a wait.
 mkdir bin
 printf '#!/bin/sh\nCIB_file=cib.xml exec %s "$@"\n' "$(command -v cibadmin)" >bin/cibadmin
-for program in fence_vrms_scsi crm_resource stonith_admin; do
+for program in fence_vrms_scsi crm_resource; do
 	cat >bin/$program <<END
 #!/bin/sh
 echo "\$1" >>$program.calls
@@ -88,19 +88,30 @@ luns_are "$lun/1"
 # ---- A host is unfenced again only if it counts as unfenced and still lacks a key.
 cat >bin/fence_vrms_scsi <<'END'
 #!/bin/sh
-[ "$(tail -n 1)" != action=status ] || [ -e has-key ] || echo "lun: the node has no key on this LUN" >&2
+[ "$(tail -n 1)" != action=status ] || . ./status
 END
+cat >bin/stonith_admin <<'END'
+#!/bin/sh
+[ "$1" != --history ] || exec cat history
+echo "$1" >>stonith_admin.calls
+END
+chmod +x bin/stonith_admin
+lose_key() { echo 'echo "lun: the node has no key on this LUN" >&2' >status; }
+lose_key
 make_cluster
 "$vrms" fence add-lun $lun/2
 make_cluster
 sed -i "s|/></status>|><transient_attributes id='1'><instance_attributes id='t'><nvpair id='u' name='#node-unfenced' value='1'/>\
 </instance_attributes></transient_attributes></node_state></status>|" cib.xml
-touch has-key
+echo "exit 0" >status
 "$vrms" fence add-lun $lun/2
-[ ! -e stonith_admin.calls ] || fail "the host was unfenced without a need"
-rm has-key
-echo "exit 1" >stonith_admin.once
-refused "may have no key on the new LUNs" "$vrms" fence add-lun $lun/3
+echo "exit 1" >status
+"$vrms" fence add-lun $lun/2 2>&1 | grep "cannot read the keys"
+lose_key
+echo '<r><fence_event action="off" status="pending"/></r>' >history
+refused "Pacemaker may be fencing it" "$vrms" fence add-lun $lun/3
 luns_are "$lun/1 $lun/2"
+[ ! -e stonith_admin.calls ] || fail "the host was unfenced"
+sed -i s/off/on/ history
 "$vrms" fence add-lun $lun/3
-[ "$(xargs <stonith_admin.calls)" = "--unfence --unfence" ] || fail "stonith_admin got $(xargs <stonith_admin.calls)"
+[ "$(cat stonith_admin.calls)" = --unfence ] || fail "the host was not unfenced once"

@@ -4,6 +4,7 @@
  */
 #include <errno.h>
 
+#include "cli/hosts/cib_levels.h"
 #include "cli/hosts/cib_remote.h"
 #include "cli/hosts/ring_conf.h"
 #include "cluster/devices.h"
@@ -299,20 +300,21 @@ START_TEST(one_device_never_stands_for_two_power_supplies)
 }
 END_TEST
 
-#define WITH_UNFENCING(index)                                                        \
-	CIB(OWN("pdu", "n1,n2") "<primitive id='san' class='stonith' "               \
-				"type='fence_y'><meta_attributes id='m'>"            \
-				"<nvpair id='p' name='provides' "                    \
-				"value='unfencing'/></meta_attributes></primitive>", \
-	    "", "<fencing-topology>" LEVEL("l1", "n1", index, "pdu") "</fencing-topology>")
+#define LAST_LEVEL(index) \
+	CIB("", "", "<fencing-topology>" LEVEL("l1", "n1", index, "pdu") "</fencing-topology>")
 
-START_TEST(a_device_that_unfences_is_in_the_levels_of_a_new_host)
+static int append_san(struct vrms_host_edit *host, struct vrms_error *error)
+{
+	return vrms_cib_levels_append(host, "san", NULL, error);
+}
+
+START_TEST(a_new_device_gets_no_level_that_pacemaker_ignores)
 {
 	char *after VRMS_CLEANUP(vrms_freep) = NULL, *refused = NULL;
 
-	ck_assert_int_eq(edit(vrms_cib_hosts_add, "n3", WITH_UNFENCING("8"), &after), 0);
-	HAS(after, "target=\"n3\" index=\"9\" devices=\"san\"");
-	ck_assert_int_eq(edit(vrms_cib_hosts_add, "n3", WITH_UNFENCING("9"), &refused), -ERANGE);
+	ck_assert_int_eq(edit(append_san, "n1", LAST_LEVEL("8"), &after), 0);
+	HAS(after, "target=\"n1\" index=\"9\" devices=\"san\"");
+	ck_assert_int_eq(edit(append_san, "n1", LAST_LEVEL("9"), &refused), -ERANGE);
 }
 END_TEST
 
@@ -447,7 +449,7 @@ UNIT_MAIN("cli_hosts", a_host_name_selects_the_entry_that_corosync_would_take,
 	  a_remote_host_is_added_stopped_and_removed_without_a_trace,
 	  an_unseen_remote_host_is_not_down_and_leaves_no_history_on_an_offline_host,
 	  only_a_pacemaker_that_needs_and_knows_the_quorum_option_gets_it,
-	  a_device_that_unfences_is_in_the_levels_of_a_new_host,
+	  a_new_device_gets_no_level_that_pacemaker_ignores,
 	  only_a_host_that_is_expected_to_be_down_counts_as_down,
 	  votes_two_node_and_the_version_follow_the_node_list,
 	  a_quorum_device_excludes_two_node_and_a_broken_file_is_refused,
