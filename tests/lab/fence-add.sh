@@ -135,7 +135,7 @@ the_san_is_added_beside_a_running_vm() {
 	in_node "$dc" vrms fence add san "$luns" --yes
 	contains "the delays" "$(cat "$SAN/delays")" stopped
 	for node in node1 node2; do
-		in_node node1 fence_vrms_scsi -o status -n $node -l "${luns##* }" || fail "$node has no key on the new LUN"
+		in_node node1 fence_vrms_scsi -o status -n "$node" -l "${luns##* }" || fail "$node has no key on the new LUN"
 	done
 	same "levels with the SAN" 2 "$(configuration | grep -c 'devices="fence-san"')"
 	in_node node1 crm_resource --wait

@@ -33,7 +33,7 @@ static struct world {
 static struct machine *const machines = world.machines;
 static struct vrms_remote_host *const hosts = world.hosts;
 
-static void probe(void *context, int host)
+static inline void probe(void *context, int host)
 {
 	(void)context;
 	machines[host].is_probed = true;
@@ -41,7 +41,7 @@ static void probe(void *context, int host)
 }
 
 /* These are the promises of the rule, in terms of what really happens. */
-static void fence(void *context, int host)
+static inline void fence(void *context, int host)
 {
 	struct machine *machine = &machines[host];
 	const struct vrms_remote_ring *ring = &world.ring;
@@ -56,14 +56,14 @@ static void fence(void *context, int host)
 	machine->asked_ms = ring->now_ms;
 }
 
-static void reconnect(void *context, int host)
+static inline void reconnect(void *context, int host)
 {
 	(void)context;
 	ck_assert(world.ring.is_dc && hosts[host].standing != VRMS_REMOTE_ONLINE);
 	machines[host].reconnect_count++;
 }
 
-static void note(void *context, int host, enum vrms_reason old_state)
+static inline void note(void *context, int host, enum vrms_reason old_state)
 {
 	(void)context;
 	if (hosts[host].state == old_state) {
@@ -71,7 +71,7 @@ static void note(void *context, int host, enum vrms_reason old_state)
 	}
 }
 
-static void run_machine(int index, bool is_read)
+static inline void run_machine(int index, bool is_read)
 {
 	struct machine *machine = &machines[index];
 	int64_t now_ms = world.ring.now_ms;
@@ -96,7 +96,7 @@ static void run_machine(int index, bool is_read)
 	machine->is_probed = false;
 }
 
-static void pass(int64_t ms)
+static inline void pass(int64_t ms)
 {
 	struct vrms_remote_ring *ring = &world.ring;
 
@@ -115,7 +115,7 @@ static void pass(int64_t ms)
 	}
 }
 
-static void begin(int count)
+static inline void begin(int count)
 {
 	world = (struct world){
 	    .rule = {hosts, count, {NULL, probe, fence, reconnect, note}},
@@ -129,27 +129,27 @@ static void begin(int count)
 	}
 }
 
-static void begin_watched(int count)
+static inline void begin_watched(int count)
 {
 	begin(count);
 	pass(900);
 	ck_assert_int_eq(hosts[count - 1].state, VRMS_REASON_REMOTE_WATCHED);
 }
 
-static void cut(int first, int count)
+static inline void cut(int first, int count)
 {
 	for (int i = first; i < first + count; i++) {
 		machines[i].lacks_san = machines[i].lacks_network = true;
 	}
 }
 
-static void boot(int host)
+static inline void boot(int host)
 {
 	machines[host].lacks_san = machines[host].lacks_network = false;
 	machines[host].boot++;
 }
 
-static int count_fences(void)
+static inline int count_fences(void)
 {
 	int count = 0;
 

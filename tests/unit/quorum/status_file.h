@@ -28,14 +28,14 @@ const struct vrms_qemu_roots *__wrap_vrms_qemu_roots_system(void)
 	return &roots;
 }
 
-static void write_status(const char *domain, const char *text)
+static inline void write_status(const char *domain, const char *text)
 {
 	ck_assert_ptr_nonnull(mkdtemp(status_folder));
 	snprintf(status_path, sizeof(status_path), "%s/%s.xml", status_folder, domain);
 	ck_assert_int_eq(vrms_file_write(status_path, text, strlen(text), 0600, NULL), 0);
 }
 
-static void remove_status(void)
+static inline void remove_status(void)
 {
 	ck_assert_int_eq(unlink(status_path), 0);
 	ck_assert_int_eq(rmdir(status_folder), 0);

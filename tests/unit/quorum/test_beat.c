@@ -20,8 +20,8 @@ static const struct vrms_beat_header header = {.version = 1,
 
 static struct vrms_beat a_beat(uint32_t node_id)
 {
-	struct vrms_beat beat = {
-	    .node_id = node_id,
+	/* The tests compare all bytes, and only the padding of a static object is zero. */
+	static const struct vrms_beat model = {
 	    .boot_id = {9, 8, 7},
 	    .sequence = 41,
 	    .age_ms = 123456,
@@ -32,7 +32,10 @@ static struct vrms_beat a_beat(uint32_t node_id)
 	    .last_us = 300,
 	    .slowest_us = 900,
 	};
+	struct vrms_beat beat;
 
+	memcpy(&beat, &model, sizeof(beat));
+	beat.node_id = node_id;
 	snprintf(beat.name, sizeof(beat.name), "node%u", node_id);
 	return beat;
 }

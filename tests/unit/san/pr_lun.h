@@ -37,7 +37,7 @@ struct lun {
 	bool taken_by_force;
 };
 
-static struct lun good_lun(void)
+static inline struct lun good_lun(void)
 {
 	return (struct lun){.holder = NOBODY,
 			    .has_abort = true,
@@ -46,19 +46,19 @@ static struct lun good_lun(void)
 			    .sessions = {NOBODY, NOBODY, NOBODY, NOBODY}};
 }
 
-static int register_nexus(struct lun *lun, uint64_t key)
+static inline int register_nexus(struct lun *lun, uint64_t key)
 {
 	lun->key_of[lun->next_nexus] = key;
 	return lun->next_nexus++;
 }
 
-static void reserve(struct lun *lun, int nexus, unsigned type)
+static inline void reserve(struct lun *lun, int nexus, unsigned type)
 {
 	lun->holder = nexus;
 	lun->type = type;
 }
 
-static void unregister(struct lun *lun, int nexus)
+static inline void unregister(struct lun *lun, int nexus)
 {
 	lun->key_of[nexus] = 0;
 	if (lun->holder == nexus) {
@@ -66,7 +66,7 @@ static void unregister(struct lun *lun, int nexus)
 	}
 }
 
-static struct vrms_pr_view view_of(const struct lun *lun)
+static inline struct vrms_pr_view view_of(const struct lun *lun)
 {
 	struct vrms_pr_view view = {.key_count = 0};
 
@@ -81,19 +81,19 @@ static struct vrms_pr_view view_of(const struct lun *lun)
 	return view;
 }
 
-static bool may_write(const struct lun *lun, int nexus)
+static inline bool may_write(const struct lun *lun, int nexus)
 {
 	return lun->lets_all_write || lun->holder == NOBODY || lun->key_of[nexus] != 0;
 }
 
-static bool key_may_write(const struct lun *lun, uint64_t key)
+static inline bool key_may_write(const struct lun *lun, uint64_t key)
 {
 	const struct vrms_pr_view view = view_of(lun);
 
 	return lun->holder == NOBODY || vrms_pr_view_has(&view, key);
 }
 
-static int session_of(struct lun *lun, enum vrms_pr_party party)
+static inline int session_of(struct lun *lun, enum vrms_pr_party party)
 {
 	if (lun->sessions[party] == NOBODY) {
 		lun->sessions[party] = register_nexus(lun, 0);
@@ -102,7 +102,8 @@ static int session_of(struct lun *lun, enum vrms_pr_party party)
 	return lun->sessions[party];
 }
 
-static enum vrms_pr_answer preempt(struct lun *lun, int nexus, const struct vrms_pr_step *step)
+static inline enum vrms_pr_answer preempt(struct lun *lun, int nexus,
+					  const struct vrms_pr_step *step)
 {
 	bool is_found = false;
 
@@ -125,7 +126,7 @@ static enum vrms_pr_answer preempt(struct lun *lun, int nexus, const struct vrms
 	return is_found ? VRMS_PR_GOOD : VRMS_PR_CONFLICT;
 }
 
-static enum vrms_pr_answer perform(struct lun *lun, const struct vrms_pr_step *step)
+static inline enum vrms_pr_answer perform(struct lun *lun, const struct vrms_pr_step *step)
 {
 	int nexus = session_of(lun, step->party);
 
@@ -154,7 +155,7 @@ static enum vrms_pr_answer perform(struct lun *lun, const struct vrms_pr_step *s
 	}
 }
 
-static struct vrms_pr_job job_of(enum vrms_pr_goal goal)
+static inline struct vrms_pr_job job_of(enum vrms_pr_goal goal)
 {
 	return (struct vrms_pr_job){.goal = goal,
 				    .cluster_key = CLUSTER,
@@ -165,7 +166,7 @@ static struct vrms_pr_job job_of(enum vrms_pr_goal goal)
 }
 
 /* One step; the trouble is what happens instead of the command. */
-static void step_once(struct vrms_pr_job *job, struct lun *lun, enum vrms_pr_answer trouble)
+static inline void step_once(struct vrms_pr_job *job, struct lun *lun, enum vrms_pr_answer trouble)
 {
 	struct vrms_pr_step step;
 

@@ -32,8 +32,9 @@ static struct lun any_lun(struct vrms_random *random)
 		register_nexus(&lun, any_key(random));
 	}
 	if (count > 0 && vrms_random_below(random, 4) != 0) {
-		reserve(&lun, (int)vrms_random_below(random, (uint64_t)count),
-			types[vrms_random_below(random, VRMS_COUNT_OF(types))]);
+		unsigned type = types[vrms_random_below(random, VRMS_COUNT_OF(types))];
+
+		reserve(&lun, (int)vrms_random_below(random, (uint64_t)count), type);
 	}
 	return lun;
 }
