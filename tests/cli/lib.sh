@@ -113,3 +113,15 @@ are_valid_cibs() {
 	shift
 	xmllint --noout --quiet --relaxng "$schema" "$@"
 }
+
+# Shows /etc/vrms in the place of the build's own directory of settings, CONFDIR.  The test needs a mount
+# namespace with its own /run.  The overlay keeps the mount point out of the real file system.
+bind_confdir() {
+	[ "${CONFDIR:=/etc/vrms}" != /etc/vrms ] || return 0
+	parent=$CONFDIR
+	until [ -d "$parent" ]; do parent=$(dirname "$parent"); done
+	mkdir /run/upper /run/overlay
+	mount -t overlay -o "lowerdir=$parent,upperdir=/run/upper,workdir=/run/overlay" none "$parent"
+	mkdir -p "$CONFDIR"
+	mount --bind /etc/vrms "$CONFDIR"
+}

@@ -31,6 +31,7 @@ mount -t tmpfs none /run
 mkdir -p /run/vrms /run/etc/vrms/storage /run/etc/pacemaker
 cp -a /etc/passwd /etc/group /etc/ld.so.cache /etc/alternatives /run/etc
 mount --bind /run/etc /etc
+bind_confdir
 echo '{}' >/etc/vrms/storage/san.json
 echo "the key of Pacemaker" >/etc/pacemaker/authkey
 echo '[{"name": "node4", "address": "127.0.0.1", "remote": true, "online": true}]' >/run/vrms/hosts.json
@@ -42,7 +43,7 @@ expect '"answer"' unmap_without_key
 echo "with the key it does, and a host without the key cannot free a volume"
 echo "the key of root" >/etc/vrms/relay.key
 expect "no vrmsd listens on port 3122" ask
-expect "the host that asks has no /etc/vrms/relay.key" unmap_without_key
+expect "the host that asks has no $CONFDIR/relay.key" unmap_without_key
 
 echo "root reaches the relay without the key of Pacemaker"
 rm /etc/pacemaker/authkey

@@ -138,13 +138,15 @@ expect 2 "san1: no quorum" "n1: definitions of VMs as of 2023-11-14 22:13:20" --
 mkdir -p "$work/etc/vrms/vm/.state"
 cp -a /etc/passwd /etc/group /etc/ld.so.cache /etc/alternatives "$work/etc"
 mount --bind "$work/etc" /etc
+bind_confdir
 no_copies='{"copies_digest": "0000000000000000-2e1472b57af294d1"}'
 holds '.answer | .same_copies and .copies == null' vrms answer host <<<"$no_copies"
 echo '{"name": "vm1", "version": 1, "xml": "<domain/>"}' >/etc/vrms/vm/.state/vm1.json
 echo '<edited/>' >/etc/vrms/vm/vm1.xml
 holds '.answer | .same_copies == null and .copies.vm1' vrms answer host <<<"$no_copies"
-cluster "s,$work/vm1.xml,/etc/vrms/vm/vm1.xml," 'at("n2").same_copies = true'
-expect 0 "n2: /etc/vrms/vm/vm1.xml has an edit" -- vrms status
+cluster "s,$work/vm1.xml,$CONFDIR/vm/vm1.xml," 'at("n2").same_copies = true'
+expect 0 "n2: $CONFDIR/vm/vm1.xml has an edit" -- vrms status
+rm -r "$work/etc/vrms/vm"
 umount --lazy /etc
 cluster '' 'at("n2").conflicts = ["/etc/vrms/vm/web1.conflict-1"]'
 expect 0 "n2: the edit in /etc/vrms/vm/web1.conflict-1 conflicts" -- vrms status
