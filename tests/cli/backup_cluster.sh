@@ -11,7 +11,7 @@ backup=$(readlink -f "${VRMS_BACKUP:-./vrms-backup}")
 needs "cibadmin crm_mon crm_resource qemu-img" "pacemaker-cli-utils qemu-utils"
 work=$(mktemp -d "${TMPDIR:-/tmp}/backup-cluster.XXXXXX")
 trap 'rm -rf "$work"' EXIT
-export VRMS_BACKUP_REPOSITORY="$work/repository"
+export VRMS_BACKUP_REPOSITORY="$work/repository" VRMS_STATEDIR="$work/state"
 export LIBVIRT_DEFAULT_URI=test:///default
 export CIB_file="$work/cib.xml"
 

@@ -16,6 +16,8 @@ if [ $# = 0 ]; then
 fi
 vrms=$PWD/vrms backup=$PWD/vrms-backup agent=$PWD/agents/vm-agent
 mount -t tmpfs none /run
+mkdir -p "${STATEDIR:=/var/lib/vrms}"
+mount -t tmpfs none "$STATEDIR"
 work=/run/work
 mkdir -p /run/vrms $work/bin
 export PATH="$work/bin:$PATH" VRMS_CIB=$work/none VRMS_BACKUP_REPOSITORY=$work/repository

@@ -39,7 +39,7 @@ check-mutations:
 AM_TESTS_ENVIRONMENT = \
 	PURE_ARCHIVES='$(PURE_ARCHIVES)'; export PURE_ARCHIVES; \
 	ARCHIVES='$(noinst_LIBRARIES)'; export ARCHIVES; \
-	CONFDIR='$(vrmsconfdir)'; export CONFDIR; \
+	CONFDIR='$(vrmsconfdir)' STATEDIR='$(localstatedir)/lib/vrms'; export CONFDIR STATEDIR; \
 	OCF_AGENTS='$(OCF_AGENTS) tests/fakes/ocf_dummy'; export OCF_AGENTS; \
 	FENCE_AGENTS='$(FENCE_AGENTS) tests/fakes/fence_dummy'; export FENCE_AGENTS; \
 	INSTALLED='$(bin_PROGRAMS) $(sbin_PROGRAMS) $(fence_PROGRAMS) $(vrmsagent_PROGRAMS)'; \
