@@ -88,8 +88,8 @@ be_member() {
 	mkdir -p /etc/corosync /var/lib/corosync
 	printf '%s\n' 'totem {' 'version: 2' 'cluster_name: check' 'transport: udpu' '}' 'quorum {' 'provider: corosync_votequorum' '}' \
 		'nodelist {' 'node {' 'name: node1' 'nodeid: 1' 'ring0_addr: 10.99.0.1' '}' '}' >/etc/corosync/corosync.conf
-	echo '<cib><configuration><nodes><node id="1" uname="node1"/></nodes><resources/></configuration><status>
-		<node_state id="1" uname="node1" crmd="online" expected="member"/></status></cib>' >/tmp/cib
+	echo '<cib dc-uuid="1" have-quorum="1"><configuration><nodes><node id="1" uname="node1"/></nodes><resources/></configuration><status>
+		<node_state id="1" uname="node1" in_ccm="true" crmd="online" join="member" expected="member"/></status></cib>' >/tmp/cib
 	printf '%s\n' '#!/bin/sh' 'case $* in *fence_vrms_scsi*) ;; *xpath*) exit 105 ;; *) cat /tmp/cib ;; esac' >/usr/sbin/cibadmin
 	printf '%s\n' '#!/bin/sh' 'echo "<history/>"' >/usr/sbin/stonith_admin
 	chmod +x /usr/sbin/cibadmin /usr/sbin/stonith_admin
