@@ -85,20 +85,36 @@ static int write_sector(int fd, const char *path, const char *sector, int lba,
 	return 0;
 }
 
-int vrms_guest_order_write(const char *path, enum vrms_guest_order order, struct vrms_error *error)
+/* Writes a sector that has only zeros after its first byte. */
+static int store_letter(const char *path, int lba, char letter, struct vrms_error *error)
 {
-	char sector[VRMS_GUEST_SECTOR_BYTES] = {letters[order]};
+	const char sector[VRMS_GUEST_SECTOR_BYTES] = {letter};
 	int fd VRMS_CLEANUP(vrms_closep) = open(path, O_RDWR | O_CLOEXEC);
 
 	if (fd < 0) {
 		return vrms_error_errno(error, -errno, "%s", path);
 	}
-	int rc = write_sector(fd, path, sector, ORDER_LBA, error);
+	int rc = write_sector(fd, path, sector, lba, error);
 	/* QEMU reads past the page cache. */
 	if (rc == 0 && fdatasync(fd) < 0) {
 		rc = vrms_error_errno(error, -errno, "%s", path);
 	}
 	return rc;
+}
+
+int vrms_guest_order_write(const char *path, enum vrms_guest_order order, struct vrms_error *error)
+{
+	return store_letter(path, ORDER_LBA, letters[order], error);
+}
+
+int vrms_guest_disk_reset(const char *path, struct vrms_error *error)
+{
+	int rc = store_letter(path, RECORD_LBA, '\0', error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	return vrms_guest_order_write(path, VRMS_GUEST_OBEY, error);
 }
 
 int vrms_guest_disk_create(const char *path, struct vrms_error *error)

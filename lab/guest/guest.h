@@ -71,6 +71,9 @@ VRMS_MUST_CHECK int vrms_guest_order_parse(const char *text, enum vrms_guest_ord
 VRMS_MUST_CHECK int vrms_guest_order_write(const char *path, enum vrms_guest_order order,
 					   struct vrms_error *error);
 
+/* Erases the record and the order that an earlier guest has left on a disk. */
+VRMS_MUST_CHECK int vrms_guest_disk_reset(const char *path, struct vrms_error *error);
+
 /* Makes a guest's disk; an existing one is kept as it is. */
 VRMS_MUST_CHECK int vrms_guest_disk_create(const char *path, struct vrms_error *error);
 

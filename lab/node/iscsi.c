@@ -94,7 +94,7 @@ static int give(const struct vrms_lab *lab, int lun, const char *disk_path,
 	    symlink(vrms_format("../lun/%d.raw", lun).text, disk_path) < 0) {
 		return vrms_error_errno(error, -errno, "%s", disk_path);
 	}
-	return vrms_guest_order_write(disk_path, VRMS_GUEST_OBEY, error);
+	return vrms_guest_disk_reset(disk_path, error);
 }
 
 int vrms_lab_iscsi_take(const struct vrms_lab *lab, const char *disk_path, int *ret_lun,

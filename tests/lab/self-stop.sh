@@ -45,6 +45,12 @@ returned() {
 	end_patience verdict verdict2
 }
 
+lun_is_reused() {
+	lab vm add heir --files-only
+	same "the record on a new VM's LUN" "" "$(record heir)"
+	lab vm remove heir
+}
+
 parted() {
 	note_host
 	in_node "$HOST" virsh -q create /dev/stdin \
@@ -79,6 +85,7 @@ recover() {
 
 lab_up -n 2 --san iscsi --vrmsd --token 1000
 run_case returned "a host that returns in time is spared by both levels"
+run_case lun_is_reused "the LUN of a removed VM has no boots when the next VM gets it"
 lab vm add one
 lab vm order one deaf
 run_case silent "storage that is silent ends no VM"
