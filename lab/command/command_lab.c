@@ -133,7 +133,10 @@ static int complete(struct vrms_lab *lab, const struct vrms_lab_options *options
 	if (rc == 0 && options->setup.remote_count > 0) {
 		rc = vrms_lab_wait_members(lab, options->setup.node_count, &wait, error);
 	}
-	return rc == 0 && options->setup.has_lvm ? vrms_lab_lvm_make_group(lab, error) : rc;
+	if (rc == 0 && options->setup.has_lvm) {
+		rc = vrms_lab_lvm_make_group(lab, error);
+	}
+	return rc < 0 ? rc : vrms_lab_wait_check(&wait, error);
 }
 
 static int run_up(const struct vrms_call *call, struct vrms_error *error)
