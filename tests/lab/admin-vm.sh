@@ -184,8 +184,11 @@ explains() {
 	said "Cannot access storage file"
 	mv "$SAN/disk/away" "$SAN/disk/web.raw"
 	settle
+	local starts
+	starts=$(boots web)
 	typed 0 start -- "$WEB"
 	said "clearing their fail counts"
+	wait_until 60 "the guest boots again" booted_beyond web "$starts"
 	typed 0 log -- "$WEB" | grep -A4 -e '--- journal'
 	said "starting up libvirt"
 }
@@ -257,6 +260,7 @@ drain_notices_backup() {
 	node=$(host_of "$WEB")
 	lab vm add waiter
 	wait_until 60 "the second guest counts" booted_beyond waiter 0
+	in_node "$node" crm_resource --wait --timeout 120s
 	in_node "$node" vrms vm migrate waiter "$node"
 	in_node "$node" virsh -q blockresize waiter /srv/disk/waiter.raw 21M
 	dd if=/dev/urandom of="$SAN/disk/waiter.raw" bs=1M seek=1 count=20 conv=notrunc status=none
@@ -300,6 +304,7 @@ drain_yields() {
 	node=$(host_of "$WEB") starts=$(boots web)
 	lab vm add victim
 	wait_until 60 "the second guest counts" booted_beyond victim 0
+	in_node "$node" crm_resource --wait --timeout 120s
 	lost=$(vm_node victim) ASK=$node
 	differs "the second VM's host" "$node" "$lost"
 	slow_down "$node"
@@ -330,7 +335,7 @@ fence_waits() {
 	lost=$(printf '%s\n' node1 node2 node3 | grep -vx -e "$node" -e "$lost" | head -n 1)
 	in_node "$node" cibadmin --create --scope resources --xml-text \
 		'<primitive id="slow" class="ocf" provider="pacemaker" type="Dummy">
-		<instance_attributes id="slow-a"><nvpair id="slow-s" name="op_sleep" value="15"/></instance_attributes>
+		<instance_attributes id="slow-a"><nvpair id="slow-s" name="op_sleep" value="30"/></instance_attributes>
 		<meta_attributes id="slow-m"><nvpair id="slow-r" name="target-role" value="Stopped"/></meta_attributes>
 		<operations><op id="slow-p" name="monitor" interval="0" timeout="120s"/></operations></primitive>'
 	wait_until 30 "its action is pending" has_pending_action "$node"
@@ -381,6 +386,7 @@ edit_on_lagging_host() { # SECONDS COMMAND...: the command runs on the DC before
 	done
 	in_node "$dc" "${@:2}"
 	typed 0 edit --yes --stop-timeout "$1s" -- "$WEB"
+	await_copy "$ASK" "$dc"
 	contains "the DC's configuration" "$(ASK=$dc configuration)" "timeout=\"$1s\""
 	same "the configuration of $ASK" "$(ASK=$dc configuration)" "$(configuration)"
 }

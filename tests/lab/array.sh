@@ -37,6 +37,7 @@ both_in() { # freshly booted hosts at a new array
 guest() { # NODE
 	rm -f "$work/commands"
 	mkfifo "$work/commands"
+	: >"$work/guest.log" # The child empties it only after this function may have returned.
 	VRMS_SAN_KEY_FILE=$work/$1.key LD_PRELOAD=$GUEST qemu-io -f raw "$ONE" <"$work/commands" >"$work/guest.log" 2>&1 &
 	guest_pid=$! writes=0
 	exec 5>"$work/commands"

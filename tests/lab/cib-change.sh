@@ -41,6 +41,7 @@ host_joins() {
 	lab power on node1
 	# The command is refused while node1 is the DC of a partition of its own.
 	in_node node1 timeout 120 sh -c 'until vrms undrain node3; do sleep 0.05; done' 2>&1 | uniq
+	await_copy node1 node2
 	same "standby in the cluster's CIB" off "$(standby_of node3 node2)"
 }
 

@@ -55,12 +55,12 @@ fixes_mend() {
 	ASK=node3 vrms doctor --fix host.autostart --yes
 }
 
+mutes_of_node2_are() { is "$1" "$(ASK=node2 vrms doctor --json | jq -r '.muted[] | "\(.object): \(.muted.why)"')"; }
 a_mute_holds_on_all_hosts() {
 	vrms doctor mute -- vm.unprotected "$STRAY" 2w 'a "test" <机>'
-	same "muted" "$STRAY: a \"test\" <机>" \
-		"$(ASK=node2 vrms doctor --json | jq -r '.muted[] | "\(.object): \(.muted.why)"')"
+	wait_until 60 "node2 has the mute" mutes_of_node2_are "$STRAY: a \"test\" <机>"
 	vrms doctor unmute vm.unprotected
-	finds vm.unprotected
+	wait_until 60 "the finding is back" finds vm.unprotected
 }
 
 a_host_with_a_stray_vm_is_not_fenced() {

@@ -101,8 +101,10 @@ up_interrupted() {
 		"$PROGRAM" --lab "$LAB" up "${shared[@]}" -n 3 --no-libvirt --token 1000 >/dev/null 2>&1 &
 		pid=$!
 		sleep $moment
+		kill -STOP "$pid" # It could finish while the namespaces are listed.
 		namespaces_of node1 node2 node3 2>/dev/null >"$seen" || :
 		kill -TERM "$pid"
+		kill -CONT "$pid" 2>/dev/null || [ ! -e "/proc/$pid" ]
 		wait "$pid" || rc=$?
 		say "interrupted after $moment s: exit status $rc"
 		[ "$rc" != 0 ] || fail "an interrupted up says that it succeeded"

@@ -254,6 +254,9 @@ opinions() {
 }
 has_more_opinions() { [ "$(opinions "${@:2}")" -gt "$1" ]; } # COUNT STATE [HOST]
 
+# Returns when READER's CIB has the changes that WRITER has made, because the query follows them through the ring.
+await_copy() { in_node "$1" cibadmin --query --node "$2" --no-children >/dev/null; } # WRITER READER
+
 # A fault that ends on an event is far from these limits, however busy the machine is.
 make_opinion_patient() { # DEVICE...
 	local device

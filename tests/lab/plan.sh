@@ -131,7 +131,7 @@ expected() { # NODE
 is_as_planned() { is "$(placed)" "$1"; }
 
 power_cut() {
-	local lost=node1 want count start boots_before
+	local lost=node1 want count start boots_before victims vm before
 	ASK=$(node_of_others "$lost")
 	vrms plan --apply --json >"$SAN/plan.json" || fail "no plan for the loss of one node"
 	wait_until 60 "the cluster is idle" idle
@@ -139,10 +139,14 @@ power_cut() {
 	count=$(on "$lost")
 	differs "VMs on $lost" 0 "$count"
 	boots_before=$(all_boots | grep -vf <(placed | sed -n "s/ $lost\$//p" | sed 's/$/ /'))
+	victims=$(all_boots | grep -vxF "$boots_before")
 	start=$(now_ms)
 	lab power off "$lost"
 	QUIET=1 wait_until 120 "all VMs run again" all_run_without "$lost"
 	say "$lost cut with $count VMs: all run after $(seconds $(($(now_ms) - start)))"
+	while read -r vm before; do
+		QUIET=1 wait_until 120 "$vm has booted again" booted_beyond "$vm" "$before"
+	done <<<"$victims"
 	wait_until 60 "the cluster is idle" idle
 	is_as_planned "$want" || {
 		diff <(echo "$want") <(placed) | sed 's/^/# /'
@@ -202,6 +206,7 @@ stop_vrmsd() { # NODE
 	wait_until 30 "vrmsd of $1 has ended" has_ended "$1"
 }
 writings() { in_node "$1" jq -s '[.[] | select(.event == "plan" and .state == "written")] | length' $JOURNAL; } # NODE
+has_written() { [ "$(writings "$1")" -gt 0 ]; } # NODE
 # No grep -q here: it would end the pipe before the CIB does.
 has_lists() { [ "$(cib | grep -c vrms-plan-tag)" -gt 0 ]; }
 has_list() { # VM
@@ -226,7 +231,7 @@ keeper() {
 	stop_vrmsd node1
 	vrms plan --clear >/dev/null
 	wait_until 90 "vrmsd of another node has written lists" has_lists
-	differs "writings of node2" 0 "$(writings node2)"
+	wait_until 90 "node2 has recorded its writing" has_written node2
 	stop_vrmsd node2
 	vrms plan --clear >/dev/null # crm_resource refuses to delete what a constraint names
 	lab vm remove vm9

@@ -129,12 +129,18 @@ attribute() { # NODE NAME
 }
 
 health_is() { [ "$(attribute node2 '#health-vrms-storage')" = "$1" ]; } # a moment after it was told
+# A busy machine can delay a read beyond the default limit, so the start is repeated.
+is_green_after_start() {
+	health_is green && return
+	sanlun node2 start
+	return 1
+}
 
 case_slow_storage() {
 	ASK=node1
 	sanlun node2 start
 	same "start: $words" 0 "$rc"
-	wait_until 20 "health of node2 is green" health_is green
+	wait_until 60 "health of node2 is green" is_green_after_start
 	lab slow node2 san 32
 	sanlun node2 monitor latency_warn=20ms
 	same "monitor of slow storage: $words" 0 "$rc"

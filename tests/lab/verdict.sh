@@ -274,7 +274,8 @@ has_verdict() { [ -n "$(verdict_since "$1")" ]; } # WALL_MS
 refused_after() {
 	local start before
 	recover
-	set_verdict pcmk_delay_base 5s
+	set_verdict pcmk_delay_base 15s
+	in_node "$ASK" crm_resource --wait --timeout 120s
 	QUIET=1 wait_until 60 "the cluster is idle" is_idle
 	before=$(fences) start=$(now_ms)
 	lab partition "$VICTIM"
@@ -342,6 +343,7 @@ story() {
 	QUIET=1 wait_until 60 "fenced" is_fenced_since "$start"
 	for node in $NODES; do
 		[ "$node" != "$VICTIM" ] || continue
+		NODES=$node QUIET=1 wait_until 60 "$node has recorded the fence" is_fenced_since "$start"
 		in_node "$node" vrms explain fence "$VICTIM" --since $((($(now_ms) - start) / 1000 + 1))s >"$RESULTS.story" || fail "$node knows nothing"
 		contains "$node's story" "$(cat "$RESULTS.story")" "left the membership unexpectedly"
 		contains "$node's story" "$(cat "$RESULTS.story")" "off by "
