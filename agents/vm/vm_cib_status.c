@@ -7,6 +7,7 @@
  *     vm-cib-status --delete XPATH            deletes all matches
  *     vm-cib-status --refresh RESOURCE NODE   refreshes the VM here and on its record's nodes
  *     vm-cib-status --refresh RESOURCE        refreshes it on all nodes
+ *     vm-cib-status --refresh-stale RESOURCE  does so if an action is pending and the DC is idle
  *
  * Since Pacemaker 2.1.7, the DC starts an election when cibadmin or an unknown client changes these
  * sections (do_cib_updated() in controld_control.c).  The election cancels the transition, so a
@@ -35,6 +36,7 @@
 #include "common/xml_read.h"
 #include "pacemaker/cib_migration.h"
 #include "pacemaker/cibadmin.h"
+#include "pacemaker/controller.h"
 
 enum { REPLY_MS = 15000, POLL_MS = 100, CANCEL_MS = 20 };
 
@@ -225,7 +227,15 @@ static int tell_controller(const struct vrms_cib *cib, int resource, int node, b
 	return pcmk_rc2legacy(rc);
 }
 
-static int refresh(cib_t *connection, const char *id, const char *here)
+static bool is_dc_idle(void)
+{
+	bool is_idle = false;
+
+	return vrms_controller_is_idle(NULL, VRMS_CONTROLLER_ASK_MS, &is_idle, NULL) == 0 &&
+	       is_idle;
+}
+
+static int refresh(cib_t *connection, const char *id, const char *here, bool only_if_stale)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
@@ -238,6 +248,9 @@ static int refresh(cib_t *connection, const char *id, const char *here)
 
 	if (resource < 0) {
 		return -ENXIO;
+	}
+	if (only_if_stale && !(vrms_cib_may_have_stale_action(cib, resource) && is_dc_idle())) {
+		return 0;
 	}
 	int host = vrms_cib_host(cib, resource);
 
@@ -270,7 +283,10 @@ static int change(cib_t *cib, char **argv)
 		return rc;
 	}
 	if (strcmp(argv[1], "--refresh") == 0) {
-		rc = refresh(cib, argv[2], argv[3]);
+		rc = refresh(cib, argv[2], argv[3], false);
+	} else if (strcmp(argv[1], "--refresh-stale") == 0) {
+		/* The DC has to be idle both before and after the CIB is read. */
+		rc = is_dc_idle() ? refresh(cib, argv[2], NULL, true) : 0;
 	} else if (strcmp(argv[1], "--merge") == 0 || strcmp(argv[1], "--patch") == 0) {
 		rc = send_input(cib, argv[2]);
 	} else {
@@ -283,12 +299,13 @@ static int change(cib_t *cib, char **argv)
 
 int main(int argc, char **argv)
 {
-	static const char *const options[] = {"--modify", "--merge", "--delete", "--refresh"};
+	static const char *const options[] = {"--modify", "--merge", "--delete", "--refresh",
+					      "--refresh-stale"};
 	bool is_patch = argc == 2 && strcmp(argv[1], "--patch") == 0 && cib_internal_op != NULL;
 
 	if (!is_patch && (argc < 3 || !VRMS_WORD_LIST_HAS(options, argv[1]))) {
 		fputs("usage: vm-cib-status --modify XML [XPATH] | --merge XPATH | --patch | "
-		      "--delete XPATH | --refresh RESOURCE [NODE]\n",
+		      "--delete XPATH | --refresh RESOURCE [NODE] | --refresh-stale RESOURCE\n",
 		      stderr);
 		return 2;
 	}

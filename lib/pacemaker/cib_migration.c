@@ -71,3 +71,21 @@ const char *vrms_cib_refresh_obstacle(const struct vrms_cib *cib, int resource, 
 	}
 	return NULL;
 }
+
+bool vrms_cib_may_have_stale_action(const struct vrms_cib *cib, int resource)
+{
+	bool is_pending = false;
+
+	VRMS_EACH_NODE (node, cib) {
+		const struct vrms_cib_run run = vrms_cib_run(cib, resource, node_at);
+
+		if ((run.is_busy && node->kind != VRMS_CIB_NODE_MEMBER) ||
+		    ((run.is_busy || run.is_running) &&
+		     vrms_cib_refresh_obstacle(cib, resource, node_at) != NULL)) {
+			return false;
+		}
+		is_pending |= run.is_busy && vrms_xml_has(vrms_cib_history(cib, resource, node_at),
+							  "provider", "vrms");
+	}
+	return is_pending && vrms_cib_has_quorum(cib, false);
+}

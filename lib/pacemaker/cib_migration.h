@@ -66,4 +66,9 @@ struct vrms_cib_failed_migration vrms_cib_failed_migration_read(const xmlNode *r
  * Both indices may be VRMS_CIB_NONE. */
 const char *vrms_cib_refresh_obstacle(const struct vrms_cib *cib, int resource, int node);
 
+/* Returns whether the VM may be refreshed, and has a pending action that cannot be running if the
+ * DC is idle.  That holds only on a member, whose history loses the pending actions when it joins a
+ * new DC (build_active_RAs() in controld_execd.c). */
+bool vrms_cib_may_have_stale_action(const struct vrms_cib *cib, int resource);
+
 #endif

@@ -66,6 +66,32 @@ static bool remind_of_probe(const struct vrms_cib *cib, const char *here)
 	return false;
 }
 
+/* "crm node standby" and "crm node online" of crmsh 4.4 read the CIB twice, and undo whatever has
+ * changed in between (do_online() in ui_node.py).  An action is then pending for ever.  If it had
+ * ended with a refresh, Pacemaker has the VM on the wrong host, and monitors it on none.
+ * Returns whether an action is pending. */
+static bool sweep_stale_actions(const struct vrms_cib *cib)
+{
+	enum { SWEEPS_BETWEEN = 20 };
+	static unsigned sweeps;
+
+	VRMS_EACH_VM (vm, cib) {
+		const char *const *argv =
+		    VRMS_ARGV(VRMS_LIBEXECDIR "/vm-cib-status", "--refresh-stale",
+			      vrms_cib_resource(cib, vm)->id);
+
+		if (vrms_cib_may_have_stale_action(cib, vm)) {
+			if (++sweeps % SWEEPS_BETWEEN == 0 && VRMS_CHILD_DETACH(argv) < 0) {
+				vrms_log(LOG_WARNING, "%s: its pending action cannot be checked",
+					 argv[2]);
+			}
+			return true;
+		}
+	}
+	sweeps = 0;
+	return false;
+}
+
 static bool has_probe_copy(const xmlNode *history)
 {
 	VRMS_XML_FOR_EACH (op, history, "lrm_rsc_op") {
@@ -172,6 +198,7 @@ bool vrms_hold_watch_sweep(const xmlNode *root, const char *node)
 		}
 	}
 	has_holds = sweep_crash_bans(cib) || has_holds;
+	has_holds = sweep_stale_actions(cib) || has_holds;
 	delete_probe_copies(cib);
 	if (may_need_retry(cib)) {
 		(void)!vrms_file_write(VRMS_RETRY_MARK, "", 0, 0644, NULL);

@@ -1,7 +1,8 @@
 /* hold_watch.h - lets vm-watch end what keeps Pacemaker from recovering a VM: a stale hold
- * (pacemaker/cib_hold.h), a migration whose target it has overlooked, or a probe that does not
- * begin.  It also deletes a record that would make Pacemaker restart a VM without need, and the
- * expired ban of a VM that kept crashing.  For a failed start it calls for the job "vrms retry".
+ * (pacemaker/cib_hold.h), a migration whose target it has overlooked, a probe that does not
+ * begin, or an action whose result is lost.  It also deletes a record that would make Pacemaker
+ * restart a VM without need, and the expired ban of a VM that kept crashing.  For a failed start it
+ * calls for the job "vrms retry".
  *
  * A hold is stale when it has expired or its host was fenced.  The command that created it may have
  * died, so the cluster has to remove it.

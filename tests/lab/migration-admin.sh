@@ -57,6 +57,25 @@ killed_agent() {
 	resource web --clear
 }
 
+# crmsh 4.4 sends such a patch when a migration ends between its two queries.
+end_is_undone() {
+	local pending="//lrm_resource[@id='web']/*[@operation='migrate_to'][@op-status='-1']"
+	begin
+	slow_migrations_to "$target"
+	resource web --move --node "$target"
+	wait_until 60 "web is being copied" is_copying web "$source"
+	resource web --clear
+	in_node "$ASK" /usr/libexec/vrms/vm-cib-status --refresh-stale web
+	cib_has "$pending" || fail "a running action was taken for stale"
+	in_node "$ASK" cibadmin --query >"$SAN/first.xml"
+	fast_migrations_to "$target"
+	expect_undisturbed "$target"
+	in_node "$ASK" cibadmin --query >"$SAN/second.xml"
+	in_node "$ASK" sh -c 'crm_diff -u -o /srv/second.xml -n /srv/first.xml | cibadmin -p -P --force'
+	wait_until 120 "the migration is no longer pending" cib_lacks "$pending"
+	expect_undisturbed "$target"
+}
+
 failure_beside_another_copy() {
 	begin
 	slow_migrations_to "$target" "$ASK"
@@ -162,6 +181,7 @@ lab_up -n 3 --remotes 1 --vrmsd --token 10000
 run_case set_up "two VMs run"
 run_case refresh_after_a_migration "a refresh restarts no VM that has migrated"
 run_case killed_agent "a guest outlives the agent that migrates it"
+run_case end_is_undone "Pacemaker finds a VM again after crm has undone the end of its migration"
 run_case failure_beside_another_copy "Pacemaker knows a VM's host while another migration delays its probe"
 run_case shutdown_of_the_source "a guest outlives the shutdown of its source and a change of its target"
 run_case source_dies_before_its_stop "a guest outlives a source that dies right after migrate_from"

@@ -546,7 +546,40 @@ START_TEST(a_probe_that_does_not_begin_is_asked_for_again)
 }
 END_TEST
 
-UNIT_MAIN("quorum_pacemaker", a_probe_that_does_not_begin_is_asked_for_again,
+/* Returns how often the DC checks an action of web within a minute. */
+static int count_checks(int has_quorum, const char *provider, int status)
+{
+	g_autofree char *text = g_strdup_printf(
+	    "<cib dc-uuid='1' have-quorum='%d'><configuration><nodes><node id='1' "
+	    "uname='dc'/></nodes>"
+	    "<resources><primitive id='web' class='ocf' provider='vrms' type='VirtualMachine'/>"
+	    "</resources></configuration><status><node_state id='1' uname='dc' crmd='online'><lrm>"
+	    "<lrm_resources><lrm_resource id='web' provider='%s'>"
+	    "<lrm_rsc_op id='m' operation='migrate_to' op-status='%d'/>"
+	    "</lrm_resource></lrm_resources></lrm></node_state></status></cib>",
+	    has_quorum, provider, status);
+	xmlNode *root = read_xml(text);
+	int count = 0;
+
+	for (int second = 1; second <= 60 && vrms_hold_watch_sweep(root, "dc"); second++) {
+		count += strstr(spawned, "--refresh-stale web") != NULL;
+		spawned[0] = '\0';
+	}
+	free_xml(root);
+	return count;
+}
+
+START_TEST(an_action_that_stays_pending_is_checked)
+{
+	ck_assert_int_eq(count_checks(1, "vrms", -1), 3);
+	ck_assert_int_eq(count_checks(1, "vrms", 0), 0);
+	ck_assert_int_eq(count_checks(0, "vrms", -1), 0);
+	ck_assert_int_eq(count_checks(1, "heartbeat", -1), 0);
+}
+END_TEST
+
+UNIT_MAIN("quorum_pacemaker", an_action_that_stays_pending_is_checked,
+	  a_probe_that_does_not_begin_is_asked_for_again,
 	  the_target_of_a_pending_migration_is_probed_after_the_fence_of_the_source,
 	  vrmsd_learns_the_name_of_each_member_once,
 	  the_vms_of_a_fenced_member_are_reported_before_its_history_is_erased,
