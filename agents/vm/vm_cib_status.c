@@ -31,6 +31,7 @@
 #include <string.h>
 
 #include "common/clock.h"
+#include "common/log.h"
 #include "common/word_list.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
@@ -250,7 +251,7 @@ static int refresh(cib_t *connection, const char *id, const char *here, bool onl
 		return -ENXIO;
 	}
 	if (only_if_stale && !(vrms_cib_may_have_stale_action(cib, resource) && is_dc_idle())) {
-		return 0;
+		return -EALREADY;
 	}
 	int host = vrms_cib_host(cib, resource);
 
@@ -275,6 +276,21 @@ static int refresh(cib_t *connection, const char *id, const char *here, bool onl
 	return tell_controller(cib, resource, last, true);
 }
 
+/* The DC has to be idle both before and after the CIB is read.  vm-watch does not wait for the
+ * result, so it goes to the log. */
+static int refresh_stale(cib_t *connection, const char *id)
+{
+	int rc = is_dc_idle() ? refresh(connection, id, NULL, true) : -EALREADY;
+
+	if (rc == -EALREADY) {
+		return 0;
+	}
+	vrms_log_open("vm-cib-status", false);
+	vrms_log(LOG_WARNING, "%s: the CIB has lost the result of an action; refreshing the VM: %s",
+		 id, pcmk_strerror(rc));
+	return rc;
+}
+
 static int change(cib_t *cib, char **argv)
 {
 	int rc = cib->cmds->signon(cib, "crm_resource", cib_command);
@@ -285,8 +301,7 @@ static int change(cib_t *cib, char **argv)
 	if (strcmp(argv[1], "--refresh") == 0) {
 		rc = refresh(cib, argv[2], argv[3], false);
 	} else if (strcmp(argv[1], "--refresh-stale") == 0) {
-		/* The DC has to be idle both before and after the CIB is read. */
-		rc = is_dc_idle() ? refresh(cib, argv[2], NULL, true) : 0;
+		rc = refresh_stale(cib, argv[2]);
 	} else if (strcmp(argv[1], "--merge") == 0 || strcmp(argv[1], "--patch") == 0) {
 		rc = send_input(cib, argv[2]);
 	} else {

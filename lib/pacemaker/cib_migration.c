@@ -74,13 +74,15 @@ const char *vrms_cib_refresh_obstacle(const struct vrms_cib *cib, int resource, 
 
 bool vrms_cib_may_have_stale_action(const struct vrms_cib *cib, int resource)
 {
+	const xmlNode *record = vrms_cib_migration_record(cib, VRMS_CIB_MIGRATION_PREFIX, resource);
 	bool is_pending = false;
 
 	VRMS_EACH_NODE (node, cib) {
 		const struct vrms_cib_run run = vrms_cib_run(cib, resource, node_at);
+		bool is_target = node->is_online && vrms_xml_has(record, "target", node->name);
 
 		if ((run.is_busy && node->kind != VRMS_CIB_NODE_MEMBER) ||
-		    ((run.is_busy || run.is_running) &&
+		    ((run.is_busy || run.is_running || is_target) &&
 		     vrms_cib_refresh_obstacle(cib, resource, node_at) != NULL)) {
 			return false;
 		}

@@ -66,8 +66,8 @@ static bool remind_of_probe(const struct vrms_cib *cib, const char *here)
 	return false;
 }
 
-/* "crm node standby" and "crm node online" of crmsh 4.4 read the CIB twice, and undo whatever has
- * changed in between (do_online() in ui_node.py).  An action is then pending for ever.  If it had
+/* "crm node standby" and "crm node online" of crmsh 4.4.1 read the CIB twice, and undo whatever has
+ * changed in between (do_online() in ui_node.py).  An action may then stay pending.  If it had
  * ended with a refresh, Pacemaker has the VM on the wrong host, and monitors it on none.
  * Returns whether an action is pending. */
 static bool sweep_stale_actions(const struct vrms_cib *cib)

@@ -57,7 +57,7 @@ killed_agent() {
 	resource web --clear
 }
 
-# crmsh 4.4 sends such a patch when a migration ends between its two queries.
+# crmsh 4.4.1 sends such a patch when a migration ends between its two queries.
 end_is_undone() {
 	local pending="//lrm_resource[@id='web']/*[@operation='migrate_to'][@op-status='-1']"
 	begin
