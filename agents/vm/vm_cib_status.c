@@ -286,8 +286,9 @@ static int refresh_stale(cib_t *connection, const char *id)
 		return 0;
 	}
 	vrms_log_open("vm-cib-status", false);
-	vrms_log(LOG_WARNING, "%s: the CIB has lost the result of an action; refreshing the VM: %s",
-		 id, pcmk_strerror(rc));
+	vrms_log(LOG_WARNING,
+		 "%s: refreshing the VM, whose action is pending while the DC is idle: %s", id,
+		 pcmk_strerror(rc));
 	return rc;
 }
 

@@ -57,7 +57,8 @@ killed_agent() {
 	resource web --clear
 }
 
-# crmsh 4.4.1 sends such a patch when a migration ends between its two queries.
+# crmsh 4.4.1 sends such a patch when a migration ends between its two queries.  The test sends it by our
+# program, because Pacemaker 3 would answer cibadmin with an election that rewrites the history.
 end_is_undone() {
 	local pending="//lrm_resource[@id='web']/*[@operation='migrate_to'][@op-status='-1']"
 	begin
@@ -71,7 +72,8 @@ end_is_undone() {
 	fast_migrations_to "$target"
 	expect_undisturbed "$target"
 	in_node "$ASK" cibadmin --query >"$SAN/second.xml"
-	in_node "$ASK" sh -c 'crm_diff -u -o /srv/second.xml -n /srv/first.xml | cibadmin -p -P --force'
+	in_node "$ASK" sh -c 'crm_diff -u -o /srv/second.xml -n /srv/first.xml | /usr/libexec/vrms/vm-cib-status --patch'
+	wait_until 120 "the refresh is logged" in_node "$ASK" grep -q 'web: refreshing the VM, .*: OK' /var/log/pacemaker/pacemaker.log
 	wait_until 120 "the migration is no longer pending" cib_lacks "$pending"
 	expect_undisturbed "$target"
 }

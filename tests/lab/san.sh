@@ -132,7 +132,7 @@ health_is() { [ "$(attribute node2 '#health-vrms-storage')" = "$1" ]; } # a mome
 # A busy machine can delay a read beyond the default limit, so the start is repeated.
 is_green_after_start() {
 	health_is green && return
-	sanlun node2 start
+	! health_is yellow || sanlun node2 start
 	return 1
 }
 
@@ -141,6 +141,7 @@ case_slow_storage() {
 	sanlun node2 start
 	same "start: $words" 0 "$rc"
 	wait_until 60 "health of node2 is green" is_green_after_start
+	same "the last start: $words" 0 "$rc"
 	lab slow node2 san 32
 	sanlun node2 monitor latency_warn=20ms
 	same "monitor of slow storage: $words" 0 "$rc"

@@ -547,17 +547,20 @@ START_TEST(a_probe_that_does_not_begin_is_asked_for_again)
 END_TEST
 
 /* Returns how often the DC checks an action of web within a minute. */
-static int count_checks(int has_quorum, const char *provider, int status)
+static int count_checks(int has_quorum, const char *provider, int status, const char *discovery)
 {
 	g_autofree char *text = g_strdup_printf(
-	    "<cib dc-uuid='1' have-quorum='%d'><configuration><nodes><node id='1' "
-	    "uname='dc'/></nodes>"
-	    "<resources><primitive id='web' class='ocf' provider='vrms' type='VirtualMachine'/>"
-	    "</resources></configuration><status><node_state id='1' uname='dc' crmd='online'><lrm>"
+	    "<cib dc-uuid='1' have-quorum='%d'><configuration><nodes><node id='1' uname='dc'/>"
+	    "<node id='2' uname='b'/></nodes><resources>"
+	    "<primitive id='web' class='ocf' provider='vrms' type='VirtualMachine'/></resources>"
+	    "<constraints><rsc_location rsc='web' node='b' score='1' resource-discovery='%s'/>"
+	    "</constraints></configuration><status><node_state id='2' uname='b' crmd='online'/>"
+	    "<lrm_resources id='vrms-migration-web' target='b'/>"
+	    "<node_state id='1' uname='dc' crmd='online'><lrm>"
 	    "<lrm_resources><lrm_resource id='web' provider='%s'>"
 	    "<lrm_rsc_op id='m' operation='migrate_to' op-status='%d'/>"
 	    "</lrm_resource></lrm_resources></lrm></node_state></status></cib>",
-	    has_quorum, provider, status);
+	    has_quorum, discovery, provider, status);
 	xmlNode *root = read_xml(text);
 	int count = 0;
 
@@ -571,10 +574,11 @@ static int count_checks(int has_quorum, const char *provider, int status)
 
 START_TEST(an_action_that_stays_pending_is_checked)
 {
-	ck_assert_int_eq(count_checks(1, "vrms", -1), 3);
-	ck_assert_int_eq(count_checks(1, "vrms", 0), 0);
-	ck_assert_int_eq(count_checks(0, "vrms", -1), 0);
-	ck_assert_int_eq(count_checks(1, "heartbeat", -1), 0);
+	ck_assert_int_eq(count_checks(1, "vrms", -1, "always"), 3);
+	ck_assert_int_eq(count_checks(1, "vrms", -1, "never"), 0);
+	ck_assert_int_eq(count_checks(1, "vrms", 0, "always"), 0);
+	ck_assert_int_eq(count_checks(0, "vrms", -1, "always"), 0);
+	ck_assert_int_eq(count_checks(1, "heartbeat", -1, "always"), 0);
 }
 END_TEST
 
