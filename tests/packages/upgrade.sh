@@ -70,7 +70,7 @@ from_this_release() {
 
 from_the_last_release() {
 	cp -R "$released" "$copy/released"
-	inside "$copy" "dpkg --install /released/vrms{,-agents,d,-backup,-sim,-lab}_*.deb"
+	inside "$copy" "dpkg --auto-deconfigure --install /released/vrms{,-agents,d,-backup,-sim,-lab}_*.deb"
 	upgrade_ends_well
 }
 
