@@ -260,11 +260,11 @@ int vrms_sync_compare(const struct vrms_sync *peers, bool is_quorate, json_t *ed
 	rc = -EAGAIN;
 	for (int round = 0; rc == -EAGAIN && round < ROUNDS_MAX; round++) {
 		rc = sync_round(peers, false, own, edited, error);
-	}
-	/* The hosts may confirm their copies only now, when it is known that none has a newer
-	 * record. */
-	if (rc > 0 && is_quorate && vrms_store_confirmed_s(peers->folder) != 0) {
-		rc = sync_round(peers, true, own, edited, error);
+		/* The hosts may confirm their copies only now, when it is known that none has a
+		 * newer record.  A change that arrives meanwhile calls for another round. */
+		if (rc > 0 && is_quorate && vrms_store_confirmed_s(peers->folder) != 0) {
+			rc = sync_round(peers, true, own, edited, error);
+		}
 	}
 	return rc;
 }

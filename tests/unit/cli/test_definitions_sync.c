@@ -21,6 +21,10 @@ static const char *deaf = "";      /* these members do not answer */
 static struct vrms_stamp recorded; /* in the CIB */
 static struct vrms_error error;
 
+/* Another command's change, which comes just before the answer with this number. */
+static void (*interfere)(void);
+static int answers_until_interference;
+
 static int ask(const json_t *arguments, const char *host, struct vrms_replies *replies,
 	       struct vrms_error *why)
 {
@@ -30,6 +34,9 @@ static int ask(const json_t *arguments, const char *host, struct vrms_replies *r
 		json_t *answer = NULL;
 
 		if (host == NULL || host[0] == *at) {
+			if (--answers_until_interference == 0) {
+				interfere();
+			}
 			int rc = strchr(deaf, *at) != NULL
 				     ? vrms_error_set(why, -EIO, "no vrmsd")
 				     : vrms_sync_answer(&(struct vrms_sync){name, name}, arguments,
@@ -365,6 +372,27 @@ START_TEST(what_cannot_be_stored_is_not_confirmed)
 }
 END_TEST
 
+static void change_web(void)
+{
+	ck_assert_int_eq(put(members, "web", all_have(XML("1")) ? XML("2") : XML("1")), 0);
+}
+
+START_TEST(a_change_at_any_moment_of_a_comparison_does_not_fail_it)
+{
+	const struct timespec long_ago[2] = {{1}, {1}};
+
+	ck_assert_int_eq(put("abc", "web", XML("1")), 0);
+	interfere = change_web;
+	for (int answer = 1; answer <= 6; answer++) { /* Three hosts answer two requests. */
+		ck_assert_int_eq(utimensat(AT_FDCWD, "c/.state/lock", long_ago, 0), 0);
+		answers_until_interference = answer;
+		compare("abc");
+		ck_assert(all_have(answer % 2 == 1 ? XML("2") : XML("1")));
+		ck_assert_int_gt(vrms_store_confirmed_s("c"), 1);
+	}
+}
+END_TEST
+
 START_TEST(more_than_a_message_holds_goes_in_several)
 {
 	static char xml[VRMS_STORE_XML_BYTES];
@@ -395,4 +423,5 @@ UNIT_MAIN("cli_definitions_sync", a_host_that_was_away_gets_changes_and_removals
 	  new_hosts_with_a_restored_cib_take_up_a_later_edit_before_pacemaker_runs,
 	  records_of_the_first_releases_are_read_and_replaced_in_both_directions,
 	  a_change_outlives_a_power_cut_and_a_clock_that_is_ahead_bars_none,
+	  a_change_at_any_moment_of_a_comparison_does_not_fail_it,
 	  what_cannot_be_stored_is_not_confirmed, more_than_a_message_holds_goes_in_several)
