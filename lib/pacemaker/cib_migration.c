@@ -72,10 +72,24 @@ const char *vrms_cib_refresh_obstacle(const struct vrms_cib *cib, int resource, 
 	return NULL;
 }
 
+static bool has_pending_action(const struct vrms_cib *cib, int resource)
+{
+	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
+		if (vrms_cib_run(cib, resource, node).is_busy &&
+		    vrms_xml_has(vrms_cib_history(cib, resource, node), "provider", "vrms")) {
+			return true;
+		}
+	}
+	return false;
+}
+
 bool vrms_cib_may_have_stale_action(const struct vrms_cib *cib, int resource)
 {
+	/* This comes first, because the search for an obstacle looks at all resources. */
+	if (!has_pending_action(cib, resource)) {
+		return false;
+	}
 	const xmlNode *record = vrms_cib_migration_record(cib, VRMS_CIB_MIGRATION_PREFIX, resource);
-	bool is_pending = false;
 
 	VRMS_EACH_NODE (node, cib) {
 		const struct vrms_cib_run run = vrms_cib_run(cib, resource, node_at);
@@ -86,8 +100,6 @@ bool vrms_cib_may_have_stale_action(const struct vrms_cib *cib, int resource)
 		     vrms_cib_refresh_obstacle(cib, resource, node_at) != NULL)) {
 			return false;
 		}
-		is_pending |= run.is_busy && vrms_xml_has(vrms_cib_history(cib, resource, node_at),
-							  "provider", "vrms");
 	}
-	return is_pending && vrms_cib_has_quorum(cib, false);
+	return vrms_cib_has_quorum(cib, false);
 }
