@@ -24,6 +24,7 @@ was_fenced() { [ "$(fence_count)" = 1 ]; }
 set_up() {
 	lab vm add vm1
 	wait_until 90 "vm1 runs" vm_is vm1 "" Started
+	wait_until 90 "the guest counts" booted_beyond vm1 0
 }
 
 versions_work_together() {

@@ -34,6 +34,7 @@ token_is() { # OPERATOR MILLISECONDS: in the Corosync of each host
 }
 migrate() { # TYPED_ON TARGET
 	on "$1" vm migrate bk "$2"
+	await_copy "$1" "$ASK"
 	same "the host of bk" "$2" "$(host_of bk)"
 	settle
 }
@@ -47,6 +48,7 @@ set_up() {
 	local disk
 	runs_stage "$OLD" "$old_stage"
 	runs_stage "$NEW" "$VRMS_LAB_STAGE"
+	on "$THIRD" tune off
 	in_node "$ASK" crm_attribute --type rsc_defaults --name resource-stickiness --update 1000
 	ASK=$OLD make_repository node1 node2 node3
 	lab vm add bk --files-only
@@ -57,14 +59,16 @@ set_up() {
 file='/srv/disk/bk-$disk.qcow2'/><target dev='$disk' bus='virtio'/><alias name='ua-$disk'/></disk>\n&|" "$SAN/vm/bk.xml"
 	done
 	on "$NEW" vm add /srv/vm/bk.xml --yes --prefer "$OLD" --no-agent --param migration_transport=tcp
+	await_copy "$NEW" "$ASK"
 	same "the host of bk" "$OLD" "$(host_of bk)"
 	same "the backups as the old host reads them" daily "$(in_node "$OLD" crm_resource --resource bk --meta --get-parameter vrms-backup)"
 	wait_until 60 "the guest counts" booted_beyond bk 0
 }
 
-# The token stays long at the end, so that a busy machine loses no host in the later cases.
+# In all other cases the host that stays up keeps the token long, so that a busy machine loses no host.
 one_token() {
 	local host
+	on "$THIRD" tune on
 	for host in "$OLD" "$NEW"; do
 		wait_until 90 "$host has the needs and heartbeats of all" hears_all "$host"
 		wait_until 300 "all hosts have a shorter token" token_is -lt "$CONFIGURED_TOKEN_MS"
@@ -72,6 +76,7 @@ one_token() {
 		wait_until 30 "all hosts follow $host to the configured token" token_is -eq "$CONFIGURED_TOKEN_MS"
 		[ "$host" = "$NEW" ] || on "$host" tune on
 	done
+	on "$THIRD" tune off
 }
 
 overviews() {

@@ -50,6 +50,7 @@ agent_is_missing() {
 	# The next failure takes back only its own change.
 	in_node node1 vrms setup --change-over --yes
 	lab vm add later --agent heartbeat
+	at_rest
 	in_node "$other" mount -t tmpfs none "$agents"
 	contains "the second change-over" "$(in_node node1 vrms setup --change-over --yes 2>&1)" "later: change to ocf:heartbeat"
 	in_node "$other" umount "$agents"

@@ -127,6 +127,7 @@ versions_are_recorded() {
 	in_node node1 vrms vm stop --force kept
 	in_node node1 cibadmin --delete-all --force --xpath "//rsc_location[@rsc='kept']"
 	in_node node1 cibadmin --delete --xml-text '<primitive id="kept"/>'
+	await_copy node1 node3
 	in_node node3 vrms vm remove /etc/vrms/vm/kept.xml
 	in_node node2 test ! -e /etc/vrms/vm/kept.xml
 }

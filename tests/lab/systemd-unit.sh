@@ -13,7 +13,7 @@ mkdir -p "$GROUP" || skip_all "no cgroup of its own"
 tidy() { take_down && find "$GROUP" -depth -type d -delete; }
 trap tidy EXIT
 
-host() { in_node node1 nsenter -t "$(in_node node1 pgrep -x systemd)" -m -p -C "$@"; }
+host() { in_node node1 nsenter -t "$(in_node node1 pgrep -ox systemd)" -m -p -C "$@"; }
 unit() { host systemctl show vrmsd --value -p ActiveState -p UnitFileState | paste -s -d ' '; }
 autostarted() { in_node node1 virsh list --all --autostart --name; }
 

@@ -31,6 +31,7 @@ set_up() {
 	done
 	lab vm add db --memory 16 --param force_stop=true
 	wait_until 120 "db has booted" booted_beyond db 0
+	in_node node1 crm_resource --wait --timeout 120s
 	[ "$(vm_node db)" = node1 ] || vrms vm migrate --yes db node1
 	sed -i "s|</name>|&$PAGES|; s|</devices>|<interface type='bridge'><source bridge='dmz'/></interface>&|" "$SAN/vm/db.xml"
 	vrms plan --apply >/dev/null
