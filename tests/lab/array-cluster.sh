@@ -12,10 +12,10 @@ VMS=(vm1 vm2 vm3 vm4 vm5 vm6)
 LUN=iscsi://10.77.2.254/iqn.2026-01.local.vrms-lab:$LAB/1
 lives() { for vm in "${VMS[@]}"; do record "$vm" | cut -d' ' -f1,3; done | xargs; } # boots, failed writes
 key_is() { [ "$(in_node node1 fence_vrms_scsi -o status -n "$1" -l "$LUN" 2>/dev/null)" = "Status: $2" ]; }
+log_lines() { grep -h "$1" "$DIR"/nodes/*/var/log/{pacemaker/pacemaker.log,libvirt/qemu/*.log}; } # PATTERN
 logged() { # PATTERN
-	local line
-	line=$(grep -h "$1" "$DIR"/nodes/*/var/log/{pacemaker/pacemaker.log,libvirt/qemu/*.log} | tail -n 1) || fail "no log says: $1"
-	say "$line"
+	QUIET=1 wait_until 90 "a log says: $1" log_lines "$1"
+	say "$(log_lines "$1" | tail -n 1)"
 }
 diagnose() { grep -E 'fence_vrms_scsi +\[|SanLun\(|^vrms:|error: ' "$DIR"/nodes/*/var/log/{pacemaker/pacemaker.log,libvirt/qemu/*.log} | sed "s,^$DIR/nodes/,# ,"; }
 all_write() {

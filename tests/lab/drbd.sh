@@ -27,6 +27,8 @@ constraint() { in_node "$ASK" cibadmin --query --scope constraints | grep -A3 'i
 other() { [ "$1" = node1 ] && echo node2 || echo node1; }
 tool() { in_node "$1" drbdadm "$2" r0; } # NODE VERB
 settle() { in_node "$ASK" crm_resource --wait --timeout 60s; }
+# "crm node" of crmsh 4.4.1 would undo the results and scores that reach the CIB between its two queries.
+set_standby() { in_node "$ASK" crm_attribute --node "$1" --name standby --update "$2"; } # NODE on|off
 
 # Up to drbd-utils 9.22 at least, guess_if_pacemaker_will_fence() compares crmd with "online" as it is.
 need_handler() {
@@ -41,6 +43,7 @@ resync() { # NODE
 	echo up >"$SAN/drbd/link"
 	rm -f "$SAN"/drbd/node?.knows
 	tool "$1" unfence-peer || fail "crm-unfence-peer on $1: $?"
+	await_copy "$1" "$ASK"
 	same "constraints of the handler" "" "$(constraint)"
 }
 
@@ -95,13 +98,14 @@ case_link_lost() {
 	wait_until 30 "$primary without a peer: its score" score_is "$primary" 10000
 	wait_until 30 "$peer, whose data may be old: its score" score_is "$peer" 1000
 	same "promoted" "$primary" "$(promoted)"
-	in_node "$ASK" crm node standby "$primary"
+	set_standby "$primary" on
 	wait_until 60 "$primary is not promoted any more" is_promoted ""
 	sleep 5 # two monitors, and what Pacemaker would make of them
 	same "promoted although it must not be" "" "$(promoted)"
 	runs_unpromoted "$peer" || fail "$peer does not run"
-	in_node "$ASK" crm node online "$primary"
+	set_standby "$primary" off
 	wait_until 60 "$primary, which the constraint names, is promoted again" is_promoted "$primary"
+	await_copy "$ASK" node1 # The next case asks there.
 }
 
 # The link is back and the peer has caught up: after-resync-target takes the constraint away.
@@ -113,9 +117,9 @@ case_resynced() {
 	ASK=$primary
 	resync "$peer"
 	wait_until 30 "the score of $peer is 10000" score_is "$peer" 10000
-	in_node "$ASK" crm node standby "$primary"
+	set_standby "$primary" on
 	wait_until 60 "$peer is promoted now" is_promoted "$peer"
-	in_node "$ASK" crm node online "$primary"
+	set_standby "$primary" off
 	wait_until 60 "$primary follows" runs_unpromoted "$primary"
 	# It was away when its peer was promoted: the handler was asked then, too.
 	contains "the constraint" "$(constraint)" "operation=\"ne\" value=\"$peer\""

@@ -49,6 +49,8 @@ fenced_by_the_cluster() {
 	same "processes of the fenced node" "" "$(living_in "$namespace")"
 	power_is node3 off
 	same "its cables" "" "$(nsenter --net="$DIR/run/switch.net" ip -o link show | grep -o 'n3-[01]')"
+	# The DC may have seen the loss before the result, and its own fence would hit the new boot.
+	in_node node1 crm_resource --wait --timeout 120s
 	in_node node1 stonith_admin --unfence node3 --timeout 20
 	power_is node3 on
 	wait_until 60 "it is a member again" lab wait --timeout 1s

@@ -163,6 +163,7 @@ relate() {
 	[ "$relation $side" != "order 0" ] || parameters=(after=web)
 	! has_partner || prefer partner "$partner_host" 1000
 	set_resources "$relation" "${parameters[@]}"
+	await_copy "$ASK" "$dc"
 	rest
 	case $relation-$side in
 	apart-?) constrain colocation apart "rsc='${pair[side]}' with-rsc='${pair[1 - side]}' score='-INFINITY'" ;;

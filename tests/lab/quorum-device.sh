@@ -56,7 +56,7 @@ host_without_the_guests_network_loses() {
 
 drained_host_loses_even_so() {
 	begin node2
-	in_node node2 crm node standby node1
+	in_node node2 crm_attribute --node node1 --name standby --update on
 	lab unplug node2 guests
 	sleep 2 # vrmsd has noticed the cable by then.
 	expect_node2_to_win 0

@@ -13,6 +13,7 @@ set_up() {
 	in_node node1 sh -c 'grep -q vrms-lab-init "$(command -v systemctl)"'
 	lab vm add db
 	wait_until 120 "db runs" booted_beyond db 0
+	in_node node1 crm_resource --wait --timeout 120s
 	[ "$(vm_node db)" = node1 ] || in_node node1 vrms vm migrate --yes db node1
 	in_node node1 crm_resource --wait --timeout 120s
 }

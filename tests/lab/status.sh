@@ -98,7 +98,7 @@ versions_are_recorded() {
 	before=$(recorded) calls=$(history)
 	in_node node3 sed -i 's|</name>|&<title>by hand</title>|' /etc/vrms/vm/kept.xml
 	wait_until 40 "the CIB has the version of the edit" is_recorded_anew "$before"
-	in_node node2 grep -q "by hand" /etc/vrms/vm/kept.xml
+	wait_until 40 "node2 has the edit" in_node node2 grep -q "by hand" /etc/vrms/vm/kept.xml
 	is_idle
 	same "Pacemaker's operations" "$calls" "$(history)"
 

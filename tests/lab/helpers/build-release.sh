@@ -33,6 +33,6 @@ if [ ! -d "$stage" ]; then
 	trap '[ $? = 0 ] || tail -n 30 "$work/log" >&2; rm -rf "$work"' EXIT
 	trap 'exit 1' HUP INT TERM
 	build "$1" >"$work/log" 2>&1
-	mv -T "$work/stage" "$stage"
+	mv -T "$work/stage" "$stage" || [ -d "$stage" ] # Another test may have built it at the same time.
 fi
 echo "$stage"

@@ -16,7 +16,7 @@ esac
 id=${me#node} peer_id=${peer#node}
 
 of() { cat "$state/$1" 2>/dev/null; }
-put() { printf '%s\n' "$2" >"$state/$1"; }
+put() { printf '%s\n' "$2" >"$state/.$me.$$" && mv "$state/.$me.$$" "$state/$1"; }
 is_up() { [ -e "$state/$1.role" ]; }
 is_connected() { is_up "$peer" && [ "$(of link)" = up ]; }
 
