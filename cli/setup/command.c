@@ -520,16 +520,31 @@ static int set_up(struct vrms_task *task, const struct settings *settings)
 	return rc;
 }
 
+static void reset_result(struct vrms_task *task)
+{
+	json_decref(task->result);
+	task->result = json_pack("{s:b, s:[], s:[], s:{}}", "dry_run", task->options.dry_run,
+				 "steps", "notes", "effects");
+}
+
 static int run_setup(struct vrms_task *task)
 {
+	enum { TRIES = 3 };
 	const struct settings *settings = task->settings;
 
 	task->options.dry_run |= settings->from != NULL;
-	task->result = json_pack("{s:b, s:[], s:[], s:{}}", "dry_run", task->options.dry_run,
-				 "steps", "notes", "effects");
+	reset_result(task);
 	int saved = vrms_divert_begin(task->options.json);
 	int rc = set_up(task, settings);
 
+	/* vrmsd changes the configuration too, above all soon after a host has joined. */
+	for (int tries = 1; rc == -ESTALE && !settings->change_over && tries < TRIES; tries++) {
+		reset_result(task);
+		vrms_task_print(task, "notes",
+				"The cluster's configuration has changed meanwhile, so setup plans "
+				"the remaining steps again.");
+		rc = set_up(task, settings);
+	}
 	vrms_divert_end(saved);
 	vrms_field_set_bool(task->result, "holds", rc == 0);
 	return rc;

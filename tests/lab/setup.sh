@@ -117,9 +117,41 @@ retention() {
 	in_node node3 rm /etc/vrms/backup.conf
 }
 
+# Another writer counts a property up just before each of the first patches of the command.
+disturbed() { # PATCHES OPTION...
+	mkdir -p "$SAN/disturb"
+	echo "$1" >"$SAN/disturb/left"
+	install /dev/stdin "$SAN/disturb/cibadmin" <<-'END'
+		#!/bin/bash -e
+		PATH=${PATH#*:} left=$(cat /srv/disturb/left)
+		if [[ $* = *--patch* && -z $CIB_file && $left -gt 0 ]]; then
+			echo $((left - 1)) >/srv/disturb/left
+			crm_attribute --name others --update $(($(crm_attribute --name others --query --quiet) + 1))
+		fi </dev/null
+		exec cibadmin "$@"
+	END
+	in_node node1 sh -c "PATH=/srv/disturb:\$PATH exec vrms setup --yes ${*:2} 2>&1"
+}
+beside_another_writer() {
+	local output
+	in_node node1 crm_attribute --name others --update 0
+	output=$(disturbed 2 --beats /srv/disturbed --backups /srv/disturbed-backups) || fail "$output"
+	contains "the output" "$output" "plans the remaining steps again"
+	contains "the configuration" "$(configuration)" /srv/disturbed
+	contains "backup.conf" "$(conf_of node1)" "prune = daily"
+	! output=$(disturbed 3 --undo) || fail "setup has not given up: $output"
+	contains "the error" "$output" "repeat the command"
+	has_daemon node1 >/dev/null
+	disturbed 1 --undo
+	same "the other writer's changes" 6 "$(in_node node1 crm_attribute --name others --query --quiet)"
+	in_node node1 crm_attribute --name others --delete
+	{ configuration; host_files; } | diff "$SAN/before" -
+}
+
 take_down
 run_case set_up "a plain cluster"
 run_case refusals "a setup that is refused changes nothing"
+run_case beside_another_writer "setup plans again when the configuration changes, and overwrites nothing"
 run_case retention "only a new repository gets a retention, on all of its hosts"
 run_case agent_is_missing "a change-over that fails on one host is taken back"
 run_case walk "set up, a VM protected, its host's power cut, the VM back"
