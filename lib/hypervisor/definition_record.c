@@ -32,18 +32,34 @@ struct vrms_version vrms_record_version(const json_t *record)
 	return version;
 }
 
-struct vrms_definition_copy vrms_record_read_copy(const char *path)
+static struct vrms_stamp read_stamp(const char *path, const char *suffix)
 {
 	const char *file = basename(path), *ending = strrchr(file, '.') ?: file;
 	char record_path[PATH_MAX];
 
-	snprintf(record_path, sizeof(record_path), "%.*s.state/%.*s.json", (int)(file - path), path,
-		 (int)(ending - file), file);
+	snprintf(record_path, sizeof(record_path), "%.*s.state/%.*s%s", (int)(file - path), path,
+		 (int)(ending - file), file, suffix);
 	json_auto_t *record = json_load_file(record_path, 0, NULL);
+
+	return vrms_record_stamp(record);
+}
+
+struct vrms_definition_copy vrms_record_read_copy(const char *path)
+{
+	struct vrms_definition_copy copy = {.taken = read_stamp(path, ".json")};
 	char *xml VRMS_CLEANUP(vrms_freep) = vrms_file_load(VRMS_DOMAIN_XML_BYTES_MAX, "%s", path);
 
-	return (struct vrms_definition_copy){vrms_record_stamp(record),
-					     vrms_record_stamp_of(0, xml ?: "")};
+	copy.file = vrms_record_stamp_of(0, xml ?: "");
+	/* A change may be arriving.  cluster/definitions_store.c writes its record as NAME.new,
+	 * replaces the file, and only then renames the record. */
+	for (int i = 0; i < 2 && !vrms_stamp_has_same_xml(copy.taken, copy.file); i++) {
+		const struct vrms_stamp later = read_stamp(path, i == 0 ? ".new" : ".json");
+
+		if (vrms_stamp_has_same_xml(later, copy.file)) {
+			copy.taken = later;
+		}
+	}
+	return copy;
 }
 
 int vrms_record_overrule(const char *key, struct vrms_stamp recorded, struct vrms_error *error)

@@ -358,6 +358,22 @@ START_TEST(a_change_outlives_a_power_cut_and_a_clock_that_is_ahead_bars_none)
 }
 END_TEST
 
+START_TEST(a_file_that_is_ahead_of_its_record_is_no_edit)
+{
+	ck_assert_int_eq(put("a", "web", XML("1")), 0);
+	const struct vrms_stamp first = vrms_record_read_copy("a/web.xml").taken;
+
+	edit("a/.state/web.new",
+	     "{\"name\":\"web\",\"version\":99999999999999,\"xml\":\"" XML("2") "\"}");
+	ck_assert_int_eq(vrms_stamp_compare(vrms_record_read_copy("a/web.xml").taken, first), 0);
+	edit("a/web.xml", XML("by hand"));
+	ck_assert_int_eq(vrms_stamp_compare(vrms_record_read_copy("a/web.xml").taken, first), 0);
+	edit("a/web.xml", XML("2"));
+	ck_assert_int_eq(vrms_definition_state_of(vrms_record_read_copy("a/web.xml"), first),
+			 VRMS_DEFINITION_CURRENT);
+}
+END_TEST
+
 START_TEST(what_cannot_be_stored_is_not_confirmed)
 {
 	ck_assert_int_eq(put("ab", "../web", XML("1")), -EINVAL);
@@ -424,4 +440,5 @@ UNIT_MAIN("cli_definitions_sync", a_host_that_was_away_gets_changes_and_removals
 	  records_of_the_first_releases_are_read_and_replaced_in_both_directions,
 	  a_change_outlives_a_power_cut_and_a_clock_that_is_ahead_bars_none,
 	  a_change_at_any_moment_of_a_comparison_does_not_fail_it,
-	  what_cannot_be_stored_is_not_confirmed, more_than_a_message_holds_goes_in_several)
+	  a_file_that_is_ahead_of_its_record_is_no_edit, what_cannot_be_stored_is_not_confirmed,
+	  more_than_a_message_holds_goes_in_several)
