@@ -85,6 +85,7 @@ static int replace_record(void *unfit, const char *before, char **ret_after,
 
 	if (vrms_cib_definition_disturbs_migration(cib) ||
 	    vrms_relocate_check_free(&now, NULL) < 0) {
+		vrms_ipc_ask_for_checkup();
 		return VRMS_CIB_SKIP;
 	}
 	rc = vrms_cib_edit_open(&edit, before, error);
@@ -103,9 +104,11 @@ int vrms_unfit_renew(const struct vrms_doctor_facts *facts, bool writes, struct 
 	if (json_equal(unfit, recorded)) {
 		return 0;
 	}
-	vrms_ipc_ask_for_checkup();
-	if (!writes ||
-	    vrms_ipc_ask(json_pack("{s:s}", "command", "settings"), &settings, NULL) < 0 ||
+	if (!writes) {
+		vrms_ipc_ask_for_checkup();
+		return 0;
+	}
+	if (vrms_ipc_ask(json_pack("{s:s}", "command", "settings"), &settings, NULL) < 0 ||
 	    vrms_field_true(settings, "trial")) {
 		return 0;
 	}

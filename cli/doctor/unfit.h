@@ -11,8 +11,8 @@
 #include "cli/doctor/doctor.h"
 
 /* Asks vrmsd for a checkup if the record in the facts' CIB differs from the hosts' answers.  With
- * `writes` it also rewrites the record, except while VMs are being moved, during a trial, or
- * without vrmsd.  Errors: those of vrms_cib_commit(). */
+ * `writes` it rewrites the record instead, unless VMs are being moved.  It writes nothing during a
+ * trial or without vrmsd.  Errors: those of vrms_cib_commit(). */
 VRMS_MUST_CHECK int vrms_unfit_renew(const struct vrms_doctor_facts *facts, bool writes,
 				     struct vrms_error *error);
 

@@ -103,7 +103,6 @@ static bool is_checkup_due(struct vrms_daemon *daemon, int64_t now_ms, bool is_i
 	if (!is_idle || checkup.idle_since_ms == 0) {
 		checkup.idle_since_ms = now_ms;
 	}
-	checkup.is_requested = checkup.is_requested && is_idle;
 	if (!is_idle || every_ms <= 0 || daemon->cluster == NULL || daemon->is_leaving) {
 		return false;
 	}

@@ -180,6 +180,19 @@ START_TEST(any_host_runs_a_requested_checkup_once_and_pauses_longer_after_a_slow
 }
 END_TEST
 
+START_TEST(a_request_during_a_checkup_gets_a_run_of_its_own)
+{
+	is_first = false;
+	vrmsd.ring_ms = now_ms;
+	request_checkup();
+	ck_assert_int_eq(count_after(CHECKUP, 15500), 1);
+	request_checkup();
+	ck_assert_int_eq(count_after(CHECKUP, 500), 1);
+	end(CHECKUP, 0);
+	ck_assert_int_eq(count_after(CHECKUP, MINUTE_MS), 2);
+}
+END_TEST
+
 START_TEST(pacemaker_may_start_once_the_definitions_are_compared)
 {
 	vrmsd.ring_count = 1;
@@ -242,6 +255,7 @@ UNIT_MAIN("quorum_daemon_jobs", tidy_waits_for_all_hosts_and_then_only_the_first
 	  a_tidy_that_fails_is_repeated_after_growing_pauses,
 	  the_checkup_runs_at_its_interval_and_a_minute_after_a_new_ring,
 	  any_host_runs_a_requested_checkup_once_and_pauses_longer_after_a_slow_one,
+	  a_request_during_a_checkup_gets_a_run_of_its_own,
 	  pacemaker_may_start_once_the_definitions_are_compared,
 	  a_comparison_that_hangs_delays_pacemaker_for_a_minute,
 	  a_comparison_that_cannot_start_does_not_delay_pacemaker,
