@@ -113,6 +113,10 @@ int vrms_unfit_renew(const struct vrms_doctor_facts *facts, bool writes, struct 
 		return 0;
 	}
 	const struct vrms_cib_commit commit = {replace_record, unfit, .tries = VRMS_PLANNING_TRIES};
+	int rc = vrms_cib_commit(&commit, error);
 
-	return vrms_cib_commit(&commit, error);
+	if (rc < 0) {
+		vrms_ipc_ask_for_checkup();
+	}
+	return rc;
 }
