@@ -308,7 +308,7 @@ static int undo(struct vrms_setup *setup, const struct settings *settings)
 		return rc;
 	}
 	find_left(setup);
-	rc = vrms_setup_commit(setup);
+	rc = vrms_setup_commit_or_replan(setup, true);
 	if (rc < 0) {
 		return rc;
 	}
@@ -381,7 +381,7 @@ static int apply(struct vrms_setup *setup, const struct settings *settings)
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_setup_commit(setup);
+	rc = vrms_setup_commit_or_replan(setup, false);
 	if (rc < 0 || json_array_size(setup->left) > 0) {
 		return rc;
 	}
@@ -434,6 +434,7 @@ static int protect(struct vrms_setup *setup, const struct settings *settings)
 	if (rc < 0) {
 		return rc;
 	}
+	setup->host_step_count = json_array_size(setup->steps);
 	rc = vrms_setup_plan_cluster(setup);
 	if (rc < 0) {
 		return rc;
@@ -520,31 +521,16 @@ static int set_up(struct vrms_task *task, const struct settings *settings)
 	return rc;
 }
 
-static void reset_result(struct vrms_task *task)
-{
-	json_decref(task->result);
-	task->result = json_pack("{s:b, s:[], s:[], s:{}}", "dry_run", task->options.dry_run,
-				 "steps", "notes", "effects");
-}
-
 static int run_setup(struct vrms_task *task)
 {
-	enum { TRIES = 3 };
 	const struct settings *settings = task->settings;
 
 	task->options.dry_run |= settings->from != NULL;
-	reset_result(task);
+	task->result = json_pack("{s:b, s:[], s:[], s:{}}", "dry_run", task->options.dry_run,
+				 "steps", "notes", "effects");
 	int saved = vrms_divert_begin(task->options.json);
 	int rc = set_up(task, settings);
 
-	/* vrmsd changes the configuration too, above all soon after a host has joined. */
-	for (int tries = 1; rc == -ESTALE && !settings->change_over && tries < TRIES; tries++) {
-		reset_result(task);
-		vrms_task_print(task, "notes",
-				"The cluster's configuration has changed meanwhile, so setup plans "
-				"the remaining steps again.");
-		rc = set_up(task, settings);
-	}
 	vrms_divert_end(saved);
 	vrms_field_set_bool(task->result, "holds", rc == 0);
 	return rc;

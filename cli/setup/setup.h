@@ -38,11 +38,12 @@ struct vrms_setup {
 	/* The steps are [{why, crm, pcs}], with a shell command for each of the two tools.  A step
 	 * on this host may also have "run": true and "undo". */
 	json_t *steps;
-	json_t *notes;      /* texts that say what is left out, and why */
-	json_t *effects;    /* {action: text} for the migrations and starts that will follow */
-	json_t *left;       /* names of the hosts that are not set up after this run */
-	bool is_incomplete; /* a note names something that was asked for and is not done */
-	const char *lacked; /* the planned value of VRMS_SETUP_LACKED */
+	size_t host_step_count; /* so many steps stand before those of the cluster */
+	json_t *notes;          /* texts that say what is left out, and why */
+	json_t *effects;        /* {action: text} for the migrations and starts that will follow */
+	json_t *left;           /* names of the hosts that are not set up after this run */
+	bool is_incomplete;     /* a note names something that was asked for and is not done */
+	const char *lacked;     /* the planned value of VRMS_SETUP_LACKED */
 	/* The CIB, with the same pointer while nothing changes.  Only its configuration goes to the
 	 * cluster, so it may lack the empty probes. */
 	const char *before, *after;
@@ -114,6 +115,12 @@ VRMS_MUST_CHECK int vrms_setup_validate(struct vrms_setup *setup);
 /* Writes setup->after to the cluster in one patch.  Returns -ESTALE if the configuration has
  * changed since setup->before was read. */
 VRMS_MUST_CHECK int vrms_setup_commit(struct vrms_setup *setup);
+
+/* ---- replan.c */
+
+/* Calls vrms_setup_commit().  If the configuration has changed, it plans the cluster's part again,
+ * and returns -ESTALE only if that gives other steps or the configuration keeps changing. */
+VRMS_MUST_CHECK int vrms_setup_commit_or_replan(struct vrms_setup *setup, bool is_undo);
 
 /* ---- beats.c */
 

@@ -118,33 +118,38 @@ retention() {
 }
 
 # Another writer counts a property up just before each of the first patches of the command.
-disturbed() { # PATCHES OPTION...
+disturbed() { # PROPERTY PATCHES OPTION...
 	mkdir -p "$SAN/disturb"
-	echo "$1" >"$SAN/disturb/left"
+	echo "$2" >"$SAN/disturb/left"
 	install /dev/stdin "$SAN/disturb/cibadmin" <<-'END'
 		#!/bin/bash -e
 		PATH=${PATH#*:} left=$(cat /srv/disturb/left)
 		if [[ $* = *--patch* && -z $CIB_file && $left -gt 0 ]]; then
 			echo $((left - 1)) >/srv/disturb/left
-			crm_attribute --name others --update $(($(crm_attribute --name others --query --quiet) + 1))
+			crm_attribute -n "$PROPERTY" --update $(($(crm_attribute -n "$PROPERTY" --query --quiet --default 0) + 1))
 		fi </dev/null
 		exec cibadmin "$@"
 	END
-	in_node node1 sh -c "PATH=/srv/disturb:\$PATH exec vrms setup --yes ${*:2} 2>&1"
+	in_node node1 sh -c "PROPERTY=$1 PATH=/srv/disturb:\$PATH exec vrms setup --yes ${*:3} 2>&1"
 }
-beside_another_writer() {
+gives_up() { # as disturbed
 	local output
-	in_node node1 crm_attribute --name others --update 0
-	output=$(disturbed 2 --beats /srv/disturbed --backups /srv/disturbed-backups) || fail "$output"
-	contains "the output" "$output" "plans the remaining steps again"
-	contains "the configuration" "$(configuration)" /srv/disturbed
-	contains "backup.conf" "$(conf_of node1)" "prune = daily"
-	! output=$(disturbed 3 --undo) || fail "setup has not given up: $output"
-	contains "the error" "$output" "repeat the command"
-	has_daemon node1 >/dev/null
-	disturbed 1 --undo
-	same "the other writer's changes" 6 "$(in_node node1 crm_attribute --name others --query --quiet)"
-	in_node node1 crm_attribute --name others --delete
+	! output=$(disturbed "$@") || fail "setup has not given up: $output"
+	contains "the error" "$output" "the CIB was not changed: somebody has changed"
+}
+property() { in_node node1 crm_attribute --name "$1" --query --quiet; }
+beside_another_writer() {
+	local name
+	# Setup would have set this property itself, so it now needs other steps.
+	gives_up migration-limit 1 --beats /srv/disturbed --backups /srv/copies --plan keep
+	disturbed others 2 --beats /srv/disturbed
+	same "the answers of the first run" "keep /srv/copies" "$(property vrms-lists) $(property vrms-backups)"
+	same "the hosts that are to prune" "node2 node3" "$(property vrms-prune | xargs -n 1 | sort | xargs)"
+	gives_up others 3 --undo
+	has_daemon node1
+	disturbed others 1 --undo
+	same "the other writer's changes" "1 6" "$(property migration-limit) $(property others)"
+	for name in migration-limit others; do in_node node1 crm_attribute --name "$name" --delete; done
 	{ configuration; host_files; } | diff "$SAN/before" -
 }
 
