@@ -382,6 +382,12 @@ static int apply(struct vrms_setup *setup, const struct settings *settings)
 		return rc;
 	}
 	rc = vrms_setup_commit_or_replan(setup, false);
+	if (rc < 0) {
+		return rc;
+	}
+	setup->pending = NULL;
+	json_object_del(setup->record, "pending");
+	rc = vrms_setup_save_record(setup);
 	if (rc < 0 || json_array_size(setup->left) > 0) {
 		return rc;
 	}

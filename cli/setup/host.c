@@ -374,7 +374,7 @@ void vrms_setup_plan_host_undo(struct vrms_setup *setup)
 
 /* ---- applying */
 
-static int save_record(struct vrms_setup *setup)
+int vrms_setup_save_record(struct vrms_setup *setup)
 {
 	char *text VRMS_CLEANUP(vrms_freep) =
 	    VRMS_ALLOCATED(json_dumps(setup->record, JSON_INDENT(1)));
@@ -461,7 +461,7 @@ static int take_step(struct vrms_setup *setup, const json_t *step)
 	if (vrms_field_has(step, "undo")) {
 		json_array_insert(json_object_get(setup->record, "undo"), 0,
 				  json_object_get(step, "undo"));
-		int rc = save_record(setup);
+		int rc = vrms_setup_save_record(setup);
 
 		if (rc < 0) {
 			return rc;
@@ -483,7 +483,8 @@ int vrms_setup_apply_host(struct vrms_setup *setup)
 	if (setup->lacked != NULL && vrms_value_is(setup->plan, "keep")) {
 		vrms_field_set_text(setup->record, "lacked", setup->lacked);
 	}
-	int rc = save_record(setup);
+	json_object_set(setup->record, "pending", setup->pending);
+	int rc = vrms_setup_save_record(setup);
 
 	if (rc < 0) {
 		return rc;

@@ -26,22 +26,24 @@ static bool is_open(const struct vrms_setup *setup, const char *answer)
 	return answer == NULL && (hosts == NULL || vrms_setup_has_word(hosts, setup->host));
 }
 
-/* Returns whether setup has written this line into a file.  A run that has failed before its change
- * of the CIB has left its answers only there. */
-static bool has_written(const char *text, const char *line)
+/* A run that has failed before its change of the CIB has applied its answer only on this host. */
+static const char *resume(struct vrms_setup *setup, const char *property, const char *option)
 {
-	return strstr(VRMS_SETUP_TEXT("\n%s", text ?: ""),
-		      VRMS_SETUP_TEXT("\n%s" VRMS_SETUP_MARK, line)) != NULL;
+	const char *answer = vrms_setup_pending(setup, property);
+
+	if (answer != NULL) {
+		VRMS_SETUP_NOTE(setup, "The unfinished last run has chosen \"%s %s\", which stays.",
+				option, answer);
+	}
+	return answer;
 }
 
 void vrms_setup_choose_plan(struct vrms_setup *setup, const char *typed)
 {
+	typed = typed ?: resume(setup, VRMS_SETUP_PLAN, "--plan");
 	setup->plan = typed ?: vrms_cib_property(setup->facts.cib, VRMS_SETUP_PLAN);
 	if (!vrms_setup_has_word("keep advise", setup->plan ?: "")) {
 		setup->plan = NULL;
-	}
-	if (is_open(setup, setup->plan) && has_written(setup->conf_before, "plan = keep")) {
-		setup->plan = "keep";
 	}
 	if (!is_open(setup, setup->plan) || vrms_setup_conf_has(setup, "plan")) {
 		return;
@@ -81,13 +83,6 @@ static int read_conf(struct vrms_setup *setup, struct conf *ret_conf)
 					  policies->prune.count > 0};
 	}
 	return rc;
-}
-
-static const char *repository_line(const char *path)
-{
-	char quoted[1024];
-
-	return VRMS_SETUP_TEXT("repository = %s", vrms_ini_quote(path, quoted, sizeof(quoted)));
 }
 
 static bool has_timer(void)
@@ -157,8 +152,9 @@ static void plan_retention(struct vrms_setup *setup, const char *path, bool is_n
 {
 	const char *left = vrms_cib_property(setup->facts.cib, VRMS_SETUP_PRUNE);
 	bool has_conf = conf->text[0] != '\0';
-	bool is_first = is_new && (!has_conf || has_written(conf->text, "prune = daily")) &&
-			is_empty(VRMS_SETUP_TEXT("%s/points", path));
+	bool may_choose =
+	    !has_conf || (conf->prunes && vrms_setup_pending(setup, VRMS_SETUP_PRUNE) != NULL);
+	bool is_first = is_new && may_choose && is_empty(VRMS_SETUP_TEXT("%s/points", path));
 
 	if (is_first || vrms_setup_has_word(left, setup->host)) {
 		setup->prune_hosts = "";
@@ -192,6 +188,7 @@ static int plan_host_backups(struct vrms_setup *setup, const char *path, bool is
 {
 	const char *why = "A timer takes the backups that are due.";
 	struct conf conf;
+	char quoted[1024];
 	int rc = read_conf(setup, &conf);
 
 	if (rc < 0) {
@@ -218,7 +215,8 @@ static int plan_host_backups(struct vrms_setup *setup, const char *path, bool is
 				      setup->error);
 	}
 	if (rc == 0 && conf.repository[0] == '\0') {
-		const char *line = repository_line(path);
+		const char *line = VRMS_SETUP_TEXT("repository = %s",
+						   vrms_ini_quote(path, quoted, sizeof(quoted)));
 
 		setup->backup_conf = VRMS_SETUP_TEXT("%s" VRMS_SETUP_MARK "\n%s", line, conf.text);
 		vrms_setup_step(setup, why,
@@ -255,12 +253,7 @@ int vrms_setup_plan_backups(struct vrms_setup *setup, const char *typed)
 	if (rc < 0 || setup->conf_path == NULL) { /* a rehearsal has no host */
 		return rc;
 	}
-	struct conf conf;
-
-	if (is_open(setup, path) && read_conf(setup, &conf) == 0 &&
-	    has_written(conf.text, repository_line(conf.repository))) {
-		path = conf.repository;
-	}
+	path = path ?: resume(setup, VRMS_SETUP_BACKUPS, "--backups");
 	if (is_open(setup, path) && !has_timer() &&
 	    vrms_setup_shell("command -v vrms-backup", NULL) == 0) {
 		path = vrms_task_is_interactive(setup->task) ? ask_repository(setup) : NULL;

@@ -39,7 +39,10 @@ static const char *record_missing(struct vrms_editor *editor)
 			missing = VRMS_SETUP_TEXT("%s %s", missing, sections[i]);
 		}
 	}
+	/* The vrmsd that an unfinished run has started may have written lists since. */
+	missing = vrms_setup_pending(editor->setup, VRMS_SETUP_LACKED) ?: missing;
 	vrms_editor_record(editor, VRMS_SETUP_LACKED, missing);
+	vrms_field_set_text(editor->setup->pending, VRMS_SETUP_LACKED, missing);
 	return missing;
 }
 
@@ -50,6 +53,7 @@ static bool record_choice(struct vrms_editor *editor, const char *name, const ch
 		return false;
 	}
 	vrms_editor_record(editor, name, value);
+	vrms_field_set_text(editor->setup->pending, name, value);
 	return true;
 }
 
@@ -58,6 +62,7 @@ static int update_record(struct vrms_editor *editor)
 	struct vrms_setup *setup = editor->setup;
 	const char *hosts = vrms_cib_property(editor->cib, VRMS_SETUP_HOSTS);
 
+	setup->pending = vrms_task_own(setup->task, json_object());
 	setup->lacked =
 	    hosts == NULL
 		? record_missing(editor)

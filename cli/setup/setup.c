@@ -186,6 +186,16 @@ void vrms_setup_print(const struct vrms_setup *setup, bool is_undo)
 	}
 }
 
+const char *vrms_setup_pending(const struct vrms_setup *setup, const char *property)
+{
+	const char *value = json_string_value(vrms_field_inner(setup->record, "pending", property));
+
+	if (value == NULL || vrms_cib_property(setup->facts.cib, property) != NULL) {
+		return NULL;
+	}
+	return VRMS_SETUP_TEXT("%s", value);
+}
+
 bool vrms_setup_has_word(const char *words, const char *word)
 {
 	for (const char *at = words ?: ""; *at != '\0'; at += strspn(at, " ")) {

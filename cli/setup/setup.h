@@ -48,7 +48,9 @@ struct vrms_setup {
 	 * cluster, so it may lack the empty probes. */
 	const char *before, *after;
 
-	json_t *record; /* this host's {undo: [lines], started, made_conf, lacked}, or NULL */
+	json_t
+	    *record; /* this host's {undo: [lines], started, made_conf, lacked, pending}, or NULL */
+	json_t *pending; /* {property: value} for the answers that the CIB still lacks, or NULL */
 	const char *conf_path, *conf_before, *conf_after; /* vrmsd.conf; "" for no file */
 	const char *backup_conf;                          /* the new text of backup.conf, or NULL */
 	int daemon;                                       /* the pid of vrmsd; 0: none runs */
@@ -85,6 +87,9 @@ void vrms_setup_note(struct vrms_setup *setup, const char *text);
 #define VRMS_SETUP_NOTE(setup, ...) vrms_setup_note(setup, VRMS_SETUP_TEXT(__VA_ARGS__))
 #define VRMS_SETUP_DESCRIBE(setup, ...) \
 	vrms_setup_step(setup, VRMS_SETUP_TEXT(__VA_ARGS__), "", NULL)
+
+/* Returns the value that the last run on this host has failed to record in the CIB, or NULL. */
+const char *vrms_setup_pending(const struct vrms_setup *setup, const char *property);
 
 /* Returns true if a list that is separated by spaces contains the word, in any case.  `words` may
  * be NULL. */
@@ -163,6 +168,9 @@ VRMS_MUST_CHECK int vrms_setup_apply_change_over(struct vrms_setup *setup, bool 
 
 #define VRMS_SETUP_BACKUP_CONF VRMS_CONFDIR "/backup.conf"
 #define VRMS_SETUP_MARK        " # by vrms setup" /* ends each line that setup writes into a file */
+
+/* Writes setup->record to its file. */
+VRMS_MUST_CHECK int vrms_setup_save_record(struct vrms_setup *setup);
 
 /* Runs a line of the shell.  A non-zero exit status is -EIO. */
 VRMS_MUST_CHECK int vrms_setup_shell(const char *line, struct vrms_error *error);

@@ -142,11 +142,15 @@ beside_another_writer() {
 	local name
 	# Setup would have set this property itself, so it now needs other steps.
 	gives_up migration-limit 1 --beats /srv/disturbed --backups /srv/copies --plan keep
+	in_node node1 cibadmin --create --scope configuration --xml-text '<tags/>' # as vrmsd's first lists would
 	disturbed others 2 --beats /srv/disturbed
 	same "the answers of the first run" "keep /srv/copies" "$(property vrms-lists) $(property vrms-backups)"
 	same "the hosts that are to prune" "node2 node3" "$(property vrms-prune | xargs -n 1 | sort | xargs)"
 	gives_up others 3 --undo
 	has_daemon node1
+	in_node node2 vrms setup --undo --yes
+	in_node node1 vrms setup --yes
+	! property vrms-backups || fail "an answer has outlived the undo"
 	disturbed others 1 --undo
 	same "the other writer's changes" "1 6" "$(property migration-limit) $(property others)"
 	for name in migration-limit others; do in_node node1 crm_attribute --name "$name" --delete; done
