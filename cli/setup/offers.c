@@ -246,6 +246,7 @@ static void plan_timer(struct vrms_setup *setup)
 int vrms_setup_plan_backups(struct vrms_setup *setup, const char *typed)
 {
 	const char *recorded = vrms_cib_property(setup->facts.cib, VRMS_SETUP_BACKUPS);
+	const char *pending = vrms_setup_pending(setup, VRMS_SETUP_BACKUPS);
 	const char *path = typed ?: recorded;
 	int rc = typed != NULL ? check_repository(setup, typed, recorded ?: "") : 0;
 
@@ -253,7 +254,10 @@ int vrms_setup_plan_backups(struct vrms_setup *setup, const char *typed)
 	if (rc < 0 || setup->conf_path == NULL) { /* a rehearsal has no host */
 		return rc;
 	}
-	path = path ?: resume(setup, VRMS_SETUP_BACKUPS, "--backups");
+	/* The last run may have failed just because it could not make the repository. */
+	if (path == NULL && pending != NULL && !is_empty(pending)) {
+		path = resume(setup, VRMS_SETUP_BACKUPS, "--backups");
+	}
 	if (is_open(setup, path) && !has_timer() &&
 	    vrms_setup_shell("command -v vrms-backup", NULL) == 0) {
 		path = vrms_task_is_interactive(setup->task) ? ask_repository(setup) : NULL;

@@ -157,10 +157,18 @@ beside_another_writer() {
 	{ configuration; host_files; } | diff "$SAN/before" -
 }
 
+impossible_repository() {
+	! in_node node1 vrms setup --yes --backups /srv/before/copies || fail "setup has made a repository below a file"
+	in_node node1 vrms setup --yes
+	! property vrms-backups || fail "the CIB names that repository"
+	in_node node1 vrms setup --undo --yes
+}
+
 take_down
 run_case set_up "a plain cluster"
 run_case refusals "a setup that is refused changes nothing"
 run_case beside_another_writer "setup plans again when the configuration changes, and overwrites nothing"
+run_case impossible_repository "a repository that cannot be made does not stop the next run"
 run_case retention "only a new repository gets a retention, on all of its hosts"
 run_case agent_is_missing "a change-over that fails on one host is taken back"
 run_case walk "set up, a VM protected, its host's power cut, the VM back"
