@@ -48,8 +48,8 @@ struct vrms_setup {
 	 * cluster, so it may lack the empty probes. */
 	const char *before, *after;
 
-	json_t
-	    *record; /* this host's {undo: [lines], started, made_conf, lacked, pending}, or NULL */
+	/* This host's {undo: [lines], started, made_conf, lacked, pending}, or NULL. */
+	json_t *record;
 	json_t *pending; /* {property: value} for the answers that the CIB still lacks, or NULL */
 	const char *conf_path, *conf_before, *conf_after; /* vrmsd.conf; "" for no file */
 	const char *backup_conf;                          /* the new text of backup.conf, or NULL */
