@@ -40,10 +40,11 @@ static const char *record_missing(struct vrms_editor *editor)
 		}
 	}
 	/* The vrmsd that an unfinished run has started may have written lists since. */
-	missing = vrms_setup_pending(editor->setup, VRMS_SETUP_LACKED) ?: missing;
-	vrms_editor_record(editor, VRMS_SETUP_LACKED, missing);
-	vrms_field_set_text(editor->setup->pending, VRMS_SETUP_LACKED, missing);
-	return missing;
+	const char *lacked = vrms_setup_pending(editor->setup, VRMS_SETUP_LACKED) ?: missing;
+
+	vrms_editor_record(editor, VRMS_SETUP_LACKED, lacked);
+	vrms_field_set_text(editor->setup->pending, VRMS_SETUP_LACKED, lacked);
+	return lacked;
 }
 
 /* Records a choice that each host has to follow, and returns true if it is a new one. */
