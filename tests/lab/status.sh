@@ -68,7 +68,7 @@ boot_into() { # CODE: the first three guests run that instead of their boot sect
 busy_vms_are_parted() {
 	boot_into '\xeb\xfe' # jmp to itself
 	wait_until 120 "their load is measured" says node1 \
-		'([.vms[:3][].load_hour] | min) > 2.5 * ([.vms[3:6][].load_hour, 0.02] | max)'
+		'all(.vms[:6][]; .load_hour != null) and ([.vms[:3][].load_hour] | min) > 2.5 * ([.vms[3:6][].load_hour, 0.02] | max)'
 	show node2 vrms rebalance
 	wait_until 20 "each has a node of its own" says node1 '[.vms[:3][].host] | unique | length == 3'
 	same "moves of a second run" '[]' "$(in_node node3 vrms rebalance --dry-run --json | jq -c .vms)"
