@@ -14,6 +14,7 @@
 
 enum {
 	ASK_TIMEOUT_MS = 30000,
+	SETUP_TIMEOUT_MS = 180000,
 	EXIT_DISCONNECTED = 102, /* CRM_EX_DISCONNECT of Pacemaker's crm/common/results.h */
 	EXIT_NO_SUCH = 105,      /* CRM_EX_NOSUCH */
 };
@@ -122,16 +123,9 @@ int vrms_lab_cluster_view(const struct vrms_lab *lab, struct vrms_lab_view *ret_
 	return rc < 0 ? rc : vrms_lab_view_parse(output, vrms_lab_prefix(lab), ret_view, error);
 }
 
-static void add_properties(xmlNode *parent, const struct vrms_lab *lab)
+/* A stock lab leaves these properties to "vrms setup". */
+static void add_tuning(xmlNode *set, const struct vrms_lab *lab)
 {
-	xmlNode *set =
-	    vrms_xml_add(parent, "cluster_property_set", "id", "cib-bootstrap-options", NULL);
-
-	vrms_lab_add_pair(set, "stonith-enabled", "true");
-	vrms_lab_add_pair(set, "stonith-action", "off");
-	vrms_lab_add_pair(set, "dc-deadtime", "2s");
-	vrms_lab_add_pair(set, "placement-strategy",
-			  lab->setup.without_sizes ? "default" : "balanced");
 	/* The load average is that of the whole machine: every node would think itself overloaded
 	 * and start one VM at a time. */
 	vrms_lab_add_pair(set, "load-threshold", "100000%");
@@ -153,6 +147,27 @@ static void add_properties(xmlNode *parent, const struct vrms_lab *lab)
 	if (vrms_lab_remote_count(lab) > 0) {
 		vrms_lab_add_pair(set, "concurrent-fencing", "true");
 	}
+}
+
+static void add_properties(xmlNode *parent, const struct vrms_lab *lab)
+{
+	xmlNode *set =
+	    vrms_xml_add(parent, "cluster_property_set", "id", "cib-bootstrap-options", NULL);
+
+	vrms_lab_add_pair(set, "stonith-enabled", "true");
+	vrms_lab_add_pair(set, "stonith-action", "off");
+	vrms_lab_add_pair(set, "dc-deadtime", "2s");
+	vrms_lab_add_pair(set, "placement-strategy",
+			  lab->setup.without_sizes ? "default" : "balanced");
+	if (!lab->setup.is_stock) {
+		add_tuning(set, lab);
+	}
+}
+
+/* In a stock lab, "vrms setup" adds the second opinions. */
+static bool adds_verdicts(const struct vrms_lab *lab)
+{
+	return vrms_lab_has_vrmsd(lab) && !lab->setup.is_stock;
 }
 
 /* Adds a fence device, and returns the set for its parameters. */
@@ -188,6 +203,10 @@ static void add_fence(xmlNode *parent, const struct vrms_lab *lab)
 	add_host_list(params, lab);
 	if (vrms_lab_has_vrmsd(lab)) {
 		vrms_lab_add_pair(params, "pcmk_off_timeout", "20s");
+	}
+	/* Setup gives "off" at least the time of a reboot: vrms-setup(8). */
+	if (vrms_lab_has_vrmsd(lab) && lab->setup.is_stock) {
+		vrms_lab_add_pair(params, "pcmk_reboot_timeout", "20s");
 	}
 	if (vrms_lab_remote_count(lab) > 0) {
 		vrms_lab_add_pair(params, "pcmk_action_limit", "-1");
@@ -267,12 +286,12 @@ static void add_level(xmlNode *parent, const struct vrms_lab *lab, const char *n
 	vrms_xml_add(parent, "fencing-level", "id",
 		     vrms_format("level-%s-%d", node, level + 1).text, "target", node, "index",
 		     vrms_format("%d", level + 1).text, "devices",
-		     vrms_lab_has_vrmsd(lab) ? both : device_of(lab, level), NULL);
+		     adds_verdicts(lab) ? both : device_of(lab, level), NULL);
 }
 
 static void add_topology(xmlNode *parent, const struct vrms_lab *lab)
 {
-	if (!vrms_lab_has_iscsi(lab) && !vrms_lab_has_vrmsd(lab)) {
+	if (!vrms_lab_has_iscsi(lab) && !adds_verdicts(lab)) {
 		return;
 	}
 	xmlNode *topology = vrms_xml_add(parent, "fencing-topology", NULL);
@@ -345,7 +364,7 @@ static void add_resources(xmlNode *parent, const struct vrms_lab *lab)
 	if (vrms_lab_has_iscsi(lab)) {
 		add_san(resources, lab);
 	}
-	for (int level = 0; vrms_lab_has_vrmsd(lab) && device_of(lab, level) != NULL; level++) {
+	for (int level = 0; adds_verdicts(lab) && device_of(lab, level) != NULL; level++) {
 		add_verdict(resources, lab, verdict_of(level));
 	}
 	for (int i = vrms_lab_ring_count(lab); i < vrms_lab_node_count(lab); i++) {
@@ -361,7 +380,7 @@ static void add_ties(xmlNode *parent, const struct vrms_lab *lab)
 {
 	xmlNode *constraints = vrms_xml_add(parent, "constraints", NULL);
 
-	for (int level = 0; vrms_lab_has_vrmsd(lab) && device_of(lab, level) != NULL; level++) {
+	for (int level = 0; adds_verdicts(lab) && device_of(lab, level) != NULL; level++) {
 		const char *verdict = verdict_of(level), *device = device_of(lab, level);
 
 		vrms_xml_add(constraints, "rsc_colocation", "id",
@@ -370,6 +389,21 @@ static void add_ties(xmlNode *parent, const struct vrms_lab *lab)
 		vrms_xml_add(constraints, "rsc_order", "id",
 			     vrms_format("%s-after-%s", verdict, device).text, "first", device,
 			     "then", verdict, NULL);
+	}
+}
+
+/* With sizes but without stickiness, Pacemaker would move VMs after each change. */
+static void add_defaults(xmlNode *parent, const struct vrms_lab *lab)
+{
+	if (lab->setup.is_stock && lab->setup.without_sizes) {
+		return;
+	}
+	xmlNode *defaults = vrms_lab_add_set(vrms_xml_add(parent, "rsc_defaults", NULL),
+					     "meta_attributes", "rsc", "options");
+
+	vrms_lab_add_pair(defaults, "resource-stickiness", "100");
+	if (!lab->setup.is_stock) {
+		vrms_lab_add_pair(defaults, "migration-threshold", "3");
 	}
 }
 
@@ -383,11 +417,7 @@ static char *configuration_xml(const struct vrms_lab *lab)
 	add_resources(configuration, lab);
 	add_ties(configuration, lab);
 	add_topology(configuration, lab);
-	xmlNode *defaults = vrms_lab_add_set(vrms_xml_add(configuration, "rsc_defaults", NULL),
-					     "meta_attributes", "rsc", "options");
-
-	vrms_lab_add_pair(defaults, "resource-stickiness", "100");
-	vrms_lab_add_pair(defaults, "migration-threshold", "3");
+	add_defaults(configuration, lab);
 	return VRMS_ALLOCATED(vrms_xml_print(configuration, VRMS_XML_INDENT));
 }
 
@@ -408,4 +438,24 @@ int vrms_lab_cluster_configure(const struct vrms_lab *lab, struct vrms_error *er
 	char *xml VRMS_CLEANUP(vrms_freep) = configuration_xml(lab);
 
 	return vrms_lab_cluster_modify(lab, "configuration", xml, error);
+}
+
+int vrms_lab_cluster_set_up(const struct vrms_lab *lab, int index, struct vrms_error *error)
+{
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	const struct vrms_child_spec *spec =
+	    VRMS_CHILD_SPEC(SETUP_TIMEOUT_MS, "vrms", "setup", "--yes", "--tuning", "yes");
+	int rc = vrms_lab_node_run(lab, index, spec, &result, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	if (result.exit_code != 0) {
+		const char *note = strstr(result.output, "Left to you");
+
+		return vrms_error_set(error, -EIO, "\"vrms setup\" fails on %s: %s",
+				      vrms_lab_node_name(lab, index),
+				      note ?: vrms_child_last_line(result.errors));
+	}
+	return 0;
 }

@@ -25,9 +25,14 @@ VRMS_MUST_CHECK int vrms_lab_cluster_run(const struct vrms_lab *lab, const char 
  * Fencing by fence_vrms_lab, with off (a node that is back before its fencing is
  * announced shuts itself down for good); VMs spread by memory; no throttling by
  * the load of the machine, which all nodes share; a connection to each remote host.
+ * A stock lab gets none of the settings that "vrms setup" makes, and no migration-threshold.
  */
 VRMS_MUST_CHECK int vrms_lab_cluster_configure(const struct vrms_lab *lab,
 					       struct vrms_error *error);
+
+/* Runs "vrms setup" on a host whose vrmsd runs.  -EIO: it has failed or has left an error. */
+VRMS_MUST_CHECK int vrms_lab_cluster_set_up(const struct vrms_lab *lab, int index,
+					    struct vrms_error *error);
 
 /* Adds or changes XML in a section of the CIB ("resources", "nodes" ...). */
 VRMS_MUST_CHECK int vrms_lab_cluster_modify(const struct vrms_lab *lab, const char *section,

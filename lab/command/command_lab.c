@@ -76,6 +76,10 @@ static const struct vrms_param up_options[] = {
     {.name = "qemu-user",
      VRMS_FLAG_IN(struct up_settings, options.setup.has_qemu_user),
      .shortdesc = "run QEMU as libvirt's own user and not as root"},
+    {.name = "stock",
+     VRMS_FLAG_IN(struct up_settings, options.setup.is_stock),
+     .later = true,
+     .shortdesc = "leave Pacemaker's settings to \"vrms setup\", and run QEMU as its own user"},
     {.name = "shared",
      VRMS_FLAG_IN(struct up_settings, options.setup.is_shared),
      .shortdesc = "use no real-time priority, because other labs run too"},
@@ -120,6 +124,21 @@ static int give_up(struct vrms_lab *lab, struct vrms_error *error)
 	return VRMS_LAB_EXIT_FAILED;
 }
 
+/* Setup reports a host that has not been unfenced yet as an error, so Pacemaker has to be idle. */
+static int set_up_hosts(const struct vrms_lab *lab, const struct vrms_lab_wait *wait,
+			struct vrms_error *error)
+{
+	int rc = vrms_lab_cluster_wait_idle(lab, vrms_deadline_left_ms(&wait->deadline), error);
+
+	for (int i = 0; rc == 0 && i < vrms_lab_ring_count(lab); i++) {
+		rc = vrms_lab_wait_check(wait, error);
+		if (rc == 0) {
+			rc = vrms_lab_cluster_set_up(lab, i, error);
+		}
+	}
+	return rc;
+}
+
 /* The ring is online.  Remote hosts follow when the cluster has their connections. */
 static int complete(struct vrms_lab *lab, const struct vrms_lab_options *options, int64_t start_ms,
 		    struct vrms_error *error)
@@ -132,6 +151,9 @@ static int complete(struct vrms_lab *lab, const struct vrms_lab_options *options
 
 	if (rc == 0 && options->setup.remote_count > 0) {
 		rc = vrms_lab_wait_members(lab, options->setup.node_count, &wait, error);
+	}
+	if (rc == 0 && options->setup.is_stock && vrms_lab_has_vrmsd(lab)) {
+		rc = set_up_hosts(lab, &wait, error);
 	}
 	if (rc == 0 && options->setup.has_lvm) {
 		rc = vrms_lab_lvm_make_group(lab, error);
@@ -158,6 +180,10 @@ static int run_up(const struct vrms_call *call, struct vrms_error *error)
 		vrms_error_set(error, -ERANGE,
 			       "--nodes and --remotes make %d hosts, but a lab has at most %d",
 			       options.setup.node_count, VRMS_LAB_NODES_MAX);
+		return VRMS_LAB_EXIT_USAGE;
+	}
+	if (options.setup.is_stock && options.without_wait) {
+		vrms_error_set(error, -EINVAL, "--stock needs running hosts, so omit --no-wait");
 		return VRMS_LAB_EXIT_USAGE;
 	}
 	options.stages_of = up->stages_of.rows;

@@ -56,6 +56,7 @@ struct vrms_lab_setup {
 	bool has_qemu_user; /* QEMU without root */
 	bool has_locks;     /* VMs under libvirt's lock manager */
 	bool has_qnetd;     /* The ring has a quorum device. */
+	bool is_stock;      /* "vrms setup" makes the settings: lab/cluster/cluster.h */
 	bool is_shared;     /* other labs run beside it */
 	bool without_sizes; /* nodes declare none */
 };

@@ -179,14 +179,28 @@ static int cover_sysrq(struct vrms_error *error)
 	return bind("/dev/null", "/proc/sysrq-trigger", true, error);
 }
 
+/* Lays a new file with this text over one of the machine, if the machine has that. */
+static int cover(const char *target, const char *path, const char *text, mode_t mode,
+		 struct vrms_error *error)
+{
+	int rc = vrms_file_write_text(path, text, mode, error);
+
+	return rc < 0 ? rc : bind(path, target, true, error);
+}
+
 /* The guests need no KVM.  Where root may use it and QEMU's user may not, libvirt asks QEMU for its
  * abilities anew at every call, and a start takes half a minute. */
 static int cover_kvm(struct vrms_error *error)
 {
-	static const char nothing[] = "/run/vrms-lab/no-kvm";
-	int rc = vrms_file_write(nothing, "", 0, 0600, error);
+	return cover("/dev/kvm", "/run/vrms-lab/no-kvm", "", 0600, error);
+}
 
-	return rc < 0 ? rc : bind(nothing, "/dev/kvm", true, error);
+/* The kernel's load average counts all hosts and all labs.  Pacemaker reads this file to throttle
+ * its host (throttle_load_avg() in controld_throttle.c), and a test can write to it. */
+static int cover_load(struct vrms_error *error)
+{
+	return cover("/proc/loadavg", "/run/vrms-lab/loadavg", "0.00 0.00 0.00 1/1 1\n", 0644,
+		     error);
 }
 
 static int turn_off_ipv6(struct vrms_error *error)
@@ -222,6 +236,7 @@ int vrms_lab_furnish(const struct vrms_lab *lab, int index, struct vrms_error *e
 	rc = rc < 0 ? rc : make_run_folders(error);
 	rc = rc < 0 ? rc : vrms_lab_shutdown_prepare(error);
 	rc = rc < 0 || !lab->setup.has_qemu_user ? rc : cover_kvm(error);
+	rc = rc < 0 || !lab->setup.is_stock ? rc : cover_load(error);
 	rc = rc < 0 ? rc : bind_disk(lab, index, error);
 	rc = rc < 0 || !lab->setup.has_lvm ? rc : vrms_lab_lvm_set_up_mounts(error);
 	rc = rc < 0 ? rc : turn_off_ipv6(error);

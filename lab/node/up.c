@@ -92,6 +92,7 @@ static int make_setup(const struct vrms_lab_options *options, const char *name,
 
 	setup.has_libvirt = !options->without_libvirt;
 	setup.has_vrmsd |= setup.has_lvm;
+	setup.has_qemu_user |= setup.is_stock;
 	if (rc == 0) {
 		rc = vrms_lab_setup_set_prefix(&setup, options->host_prefix ?: "", error);
 	}
