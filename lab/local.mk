@@ -37,10 +37,13 @@ lab_libvrms_lab_a_SOURCES = \
 	lab/node/config_files.c lab/node/config_files.h \
 	lab/node/requirements.c lab/node/requirements.h \
 	lab/node/setup.c lab/node/setup.h \
+	lab/node/storage.c lab/node/storage.h \
+	lab/node/storage_fuse.c lab/node/storage_fuse.h \
 	lab/node/up.c \
 	lab/node/wait.c lab/node/wait.h
 
-LAB_LIBS = $(LAB_VM_LIBS) lab/libvrms-lab.a $(LAB_VM_LIBS) $(COMMON_LIBS) $(JANSSON_LIBS) $(XML_LIBS) $(QB_LIBS)
+LAB_LIBS = $(LAB_VM_LIBS) lab/libvrms-lab.a $(LAB_VM_LIBS) $(COMMON_LIBS) $(JANSSON_LIBS) $(XML_LIBS) $(QB_LIBS) \
+	$(FUSE_LIBS)
 
 bin_PROGRAMS += vrms-lab
 vrms_lab_SOURCES = lab/command/main.c

@@ -12,7 +12,7 @@ BuildRequires:  gcc make systemd-rpm-macros /usr/bin/lowdown /usr/bin/mandoc /us
 BuildRequires:  pkgconfig(check) pkgconfig(gnutls) pkgconfig(jansson) pkgconfig(libarchive) pkgconfig(libcfg)
 BuildRequires:  pkgconfig(libcmap) pkgconfig(libcorosync_common) pkgconfig(libcpg) pkgconfig(libcrypto)
 BuildRequires:  pkgconfig(libcurl) pkgconfig(libiscsi) pkgconfig(libnbd) pkgconfig(libqb) pkgconfig(libquorum)
-BuildRequires:  pkgconfig(libvirt) pkgconfig(libvirt-qemu) pkgconfig(libxml-2.0) pkgconfig(libxxhash)
+BuildRequires:  pkgconfig(libvirt) pkgconfig(libvirt-qemu) pkgconfig(libxml-2.0) pkgconfig(libxxhash) pkgconfig(fuse3)
 BuildRequires:  pkgconfig(libzstd) pkgconfig(nbdkit) pkgconfig(ncursesw) pkgconfig(pacemaker-cib)
 BuildRequires:  pkgconfig(pacemaker-fencing) pkgconfig(zlib)
 Recommends:     fence-agents-ipmilan fence-agents-redfish libvirt-client openssh-clients pacemaker-cli qemu-img

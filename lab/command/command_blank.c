@@ -58,7 +58,7 @@ static int run_reinstall(const struct vrms_call *call, struct vrms_error *error)
 
 static int run_ssh(const struct vrms_call *call, struct vrms_error *error)
 {
-	int fd = vrms_lab_power_connect("/srv/" VRMS_LAB_POWER_SOCKET);
+	int fd = vrms_lab_power_connect(VRMS_LAB_POWER_PATH);
 	FILE *answer = fd < 0 ? NULL : fdopen(fd, "r");
 	char line[512] = "the power switch does not answer\n", *rest;
 	int status = EXIT_NO_CONNECTION;

@@ -23,7 +23,7 @@ struct up_settings {
 	struct vrms_texts stages_of;
 };
 
-static const char *const sans[] = {"folder", "iscsi", "lvm", NULL};
+static const char *const sans[] = {"folder", "iscsi", "lvm", "fuse", NULL};
 
 static const struct vrms_param up_options[] = {
     {.name = "nodes",
@@ -60,8 +60,8 @@ static const struct vrms_param up_options[] = {
      VRMS_CHOICE_IN(struct up_settings, san, sans),
      .value = "WHAT",
      .fallback = "folder",
-     .shortdesc = "where the disks are: in files, on LUNs with fencing at the storage, or in a "
-		  "volume group"},
+     .shortdesc = "where the disks are: in files, on LUNs with fencing at the storage, in a "
+		  "volume group, or in files whose mounts can fail"},
     {.name = "locks",
      VRMS_FLAG_IN(struct up_settings, options.setup.has_locks),
      .shortdesc = "put the VMs under libvirt's lock manager (virtlockd)"},
@@ -161,6 +161,24 @@ static int complete(struct vrms_lab *lab, const struct vrms_lab_options *options
 	return rc < 0 ? rc : vrms_lab_wait_check(&wait, error);
 }
 
+static int check_options(const struct vrms_lab_options *options, struct vrms_error *error)
+{
+	if (options->setup.node_count > VRMS_LAB_NODES_MAX) {
+		return vrms_error_set(
+		    error, -ERANGE, "--nodes and --remotes make %d hosts, but a lab has at most %d",
+		    options->setup.node_count, VRMS_LAB_NODES_MAX);
+	}
+	if (options->setup.is_stock && options->without_wait) {
+		return vrms_error_set(error, -EINVAL,
+				      "--stock needs running hosts, so omit --no-wait");
+	}
+	if (options->setup.has_fuse && options->setup.has_locks) {
+		return vrms_error_set(error, -EINVAL,
+				      "with --san fuse the hosts share no locks, so omit --locks");
+	}
+	return 0;
+}
+
 static int run_up(const struct vrms_call *call, struct vrms_error *error)
 {
 	const struct vrms_lab_context *context = vrms_lab_context_of(call);
@@ -176,16 +194,6 @@ static int run_up(const struct vrms_call *call, struct vrms_error *error)
 	options.setup.node_count =
 	    (up->ring_count > 0 ? (int)up->ring_count : defaults.setup.node_count) +
 	    options.setup.remote_count;
-	if (options.setup.node_count > VRMS_LAB_NODES_MAX) {
-		vrms_error_set(error, -ERANGE,
-			       "--nodes and --remotes make %d hosts, but a lab has at most %d",
-			       options.setup.node_count, VRMS_LAB_NODES_MAX);
-		return VRMS_LAB_EXIT_USAGE;
-	}
-	if (options.setup.is_stock && options.without_wait) {
-		vrms_error_set(error, -EINVAL, "--stock needs running hosts, so omit --no-wait");
-		return VRMS_LAB_EXIT_USAGE;
-	}
 	options.stages_of = up->stages_of.rows;
 	options.stage_of_count = up->stages_of.count;
 	options.setup.boot_delay_ms = options.setup.boot_delay_ms >= 0
@@ -194,6 +202,10 @@ static int run_up(const struct vrms_call *call, struct vrms_error *error)
 	options.timeout_ms = options.timeout_ms > 0 ? options.timeout_ms : defaults.timeout_ms;
 	options.setup.has_iscsi = strcmp(sans[up->san], "iscsi") == 0;
 	options.setup.has_lvm = strcmp(sans[up->san], "lvm") == 0;
+	options.setup.has_fuse = strcmp(sans[up->san], "fuse") == 0;
+	if (check_options(&options, error) < 0) {
+		return VRMS_LAB_EXIT_USAGE;
+	}
 	options.interrupted = context->interrupted;
 	options.progress = isatty(STDERR_FILENO) ? show_progress : NULL;
 	options.progress_context = last;

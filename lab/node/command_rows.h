@@ -41,7 +41,7 @@ vrms_command_rows vrms_lab_network_rows; /* partition, heal */
 vrms_command_rows vrms_lab_logs_rows;    /* logs */
 vrms_command_rows vrms_lab_vm_rows;      /* vm */
 vrms_command_rows vrms_lab_demo_rows;    /* demo */
-vrms_command_rows vrms_lab_san_rows;     /* unplug, plug, slow, bmc */
+vrms_command_rows vrms_lab_san_rows;     /* unplug, plug, slow, storage, bmc */
 vrms_command_rows vrms_lab_array_rows;
 vrms_command_rows vrms_lab_demo_san_rows;
 vrms_command_rows vrms_lab_demo_outages_rows;

@@ -21,7 +21,7 @@ static const struct vrms_param params[] = {
 	.name = "socket",
 	.type = VRMS_PARAM_STRING,
 	.offset = VRMS_PARAM_FIELD(struct lab_config, socket, const char *),
-	.fallback = "/srv/" VRMS_LAB_POWER_SOCKET,
+	.fallback = VRMS_LAB_POWER_PATH,
 	.shortdesc = "Socket of the lab's power switch",
 	.longdesc = "Path of the socket at which the power switch of the lab listens; the "
 		    "default is right in every node.",

@@ -53,6 +53,7 @@ struct vrms_lab_setup {
 	bool has_vrmsd;
 	bool has_iscsi;     /* VMs on LUNs of a target, SAN fencing before power */
 	bool has_lvm;       /* lab/node/lvm.h */
+	bool has_fuse;      /* lab/node/storage.h */
 	bool has_qemu_user; /* QEMU without root */
 	bool has_locks;     /* VMs under libvirt's lock manager */
 	bool has_qnetd;     /* The ring has a quorum device. */
@@ -121,7 +122,8 @@ bool vrms_lab_has_locks(const struct vrms_lab *lab);
 #define VRMS_LAB_VRMSD_SETTINGS "/etc/corosync/vrmsd.conf"
 
 /* Where the nodes see the beat area. */
-#define VRMS_LAB_BEAT_AREA "/srv/beat/area"
+#define VRMS_LAB_BEAT_AREA_BELOW_SAN "/beat/area"
+#define VRMS_LAB_BEAT_AREA           "/srv" VRMS_LAB_BEAT_AREA_BELOW_SAN
 int vrms_lab_node_count(const struct vrms_lab *lab);
 
 /* Returns how many hosts run Corosync.  They come first, and the others are remote hosts. */

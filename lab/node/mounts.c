@@ -17,6 +17,8 @@
 #include "lab/node/internal.h"
 #include "lab/node/lvm.h"
 #include "lab/node/node_shutdown.h"
+#include "lab/node/power_client.h"
+#include "lab/node/storage.h"
 
 struct filesystem {
 	const char *type;
@@ -151,7 +153,23 @@ static int bind_disk(const struct vrms_lab *lab, int index, struct vrms_error *e
 			  vrms_format("/%s", disk_mounts[i].path).text, disk_mounts[i].is_optional,
 			  error);
 	}
-	return rc < 0 ? rc : bind(vrms_lab_san_path(lab), "/srv", false, error);
+	return rc;
+}
+
+static int mount_san(const struct vrms_lab *lab, int fuse_fd, struct vrms_error *error)
+{
+	if (fuse_fd < 0) {
+		if (symlink("/srv", VRMS_LAB_DIRECT_SAN) < 0) {
+			return vrms_error_errno(error, -errno, VRMS_LAB_DIRECT_SAN);
+		}
+		return bind(vrms_lab_san_path(lab), "/srv", false, error);
+	}
+	int rc = vrms_file_mkdir_all(VRMS_LAB_DIRECT_SAN, 0755, error);
+
+	if (rc == 0) {
+		rc = bind(vrms_lab_san_path(lab), VRMS_LAB_DIRECT_SAN, false, error);
+	}
+	return rc < 0 ? rc : vrms_lab_storage_mount(fuse_fd, error);
 }
 
 /* The stage over the installed programs: read-only, so no upper layer is needed and any
@@ -217,7 +235,7 @@ static int turn_off_ipv6(struct vrms_error *error)
 	return 0;
 }
 
-int vrms_lab_furnish(const struct vrms_lab *lab, int index, struct vrms_error *error)
+int vrms_lab_furnish(const struct vrms_lab *lab, int index, int fuse_fd, struct vrms_error *error)
 {
 	const char *name = vrms_lab_node_name(lab, index);
 	const struct rlimit no_core = {0, 0};
@@ -238,6 +256,7 @@ int vrms_lab_furnish(const struct vrms_lab *lab, int index, struct vrms_error *e
 	rc = rc < 0 || !lab->setup.has_qemu_user ? rc : cover_kvm(error);
 	rc = rc < 0 || !lab->setup.is_stock ? rc : cover_load(error);
 	rc = rc < 0 ? rc : bind_disk(lab, index, error);
+	rc = rc < 0 ? rc : mount_san(lab, fuse_fd, error);
 	rc = rc < 0 || !lab->setup.has_lvm ? rc : vrms_lab_lvm_set_up_mounts(error);
 	rc = rc < 0 ? rc : turn_off_ipv6(error);
 	rc = rc < 0 ? rc : mount_filesystem(&scratch, error);

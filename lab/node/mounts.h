@@ -11,9 +11,9 @@
 #define VRMS_LAB_BOOT_STATE "/run/vrms-lab/boot"
 
 /* In pid 1 of the new namespaces: host name, mounts, limits.  Affects this process's
- * namespaces, which must not be the machine's.
+ * namespaces, which must not be the machine's.  fuse_fd is for lab/node/storage.h, or -1.
  */
-VRMS_MUST_CHECK int vrms_lab_furnish(const struct vrms_lab *lab, int index,
+VRMS_MUST_CHECK int vrms_lab_furnish(const struct vrms_lab *lab, int index, int fuse_fd,
 				     struct vrms_error *error);
 
 #endif

@@ -14,6 +14,7 @@
 #include "lab/node/enter.h"
 #include "lab/node/internal.h"
 #include "lab/node/network.h"
+#include "lab/node/storage.h"
 
 enum {
 	DEATH_TIMEOUT_MS = 15000, /* less than a fence agent waits for the answer (20 s) */
@@ -211,6 +212,10 @@ int vrms_lab_node_kill(const struct vrms_lab *lab, int index, struct vrms_error 
 		if (rc < 0) {
 			return rc;
 		}
+	}
+	rc = vrms_lab_storage_stop(lab, index, error);
+	if (rc < 0) {
+		return rc;
 	}
 	if (was_on) {
 		rc = end_all_processes(lab, index, &init, error);

@@ -18,6 +18,7 @@
 #include "lab/node/mounts.h"
 #include "lab/node/internal.h"
 #include "lab/node/network.h"
+#include "lab/node/storage.h"
 #include "lab/node/config_files.h"
 
 enum { SETUP_TIMEOUT_MS = 30000 };
@@ -30,6 +31,7 @@ enum { SETUP_TIMEOUT_MS = 30000 };
 struct birth {
 	int tell[2]; /* middle and pid 1 -> starter: "<pid>\n", then what went wrong, if anything */
 	int go[2];   /* starter -> pid 1: closed by both ends when the record is written */
+	int fuse_fd; /* Pid 1 mounts it, and the starter gives it to the server; or -1. */
 };
 
 static void close_birth(struct birth *birth)
@@ -38,6 +40,7 @@ static void close_birth(struct birth *birth)
 	vrms_closep(&birth->tell[1]);
 	vrms_closep(&birth->go[0]);
 	vrms_closep(&birth->go[1]);
+	vrms_closep(&birth->fuse_fd);
 }
 
 static void complain_and_exit(const struct birth *birth, const char *text)
@@ -63,7 +66,7 @@ static void become_init(const struct vrms_lab *lab, int index, const struct birt
 	if (!vrms_lab_process_print_to(vrms_lab_node_log_path(lab, index, "boot"))) {
 		complain_and_exit(birth, "boot.log cannot be written");
 	}
-	if (vrms_lab_furnish(lab, index, &error) < 0) {
+	if (vrms_lab_furnish(lab, index, birth->fuse_fd, &error) < 0) {
 		complain_and_exit(birth, error.text);
 	}
 	snprintf(number, sizeof(number), "%d", index + 1);
@@ -184,8 +187,11 @@ static int bring_up(const struct vrms_lab *lab, int index, struct birth *birth,
 
 static int give_birth(const struct vrms_lab *lab, int index, struct vrms_error *error)
 {
-	struct birth birth VRMS_CLEANUP(close_birth) = {{-1, -1}, {-1, -1}};
+	struct birth birth VRMS_CLEANUP(close_birth) = {{-1, -1}, {-1, -1}, -1};
 
+	if (lab->setup.has_fuse && (birth.fuse_fd = open("/dev/fuse", O_RDWR | O_CLOEXEC)) < 0) {
+		return vrms_error_errno(error, -errno, "--san fuse needs /dev/fuse");
+	}
 	if (pipe2(birth.tell, O_CLOEXEC) < 0 || pipe2(birth.go, O_CLOEXEC) < 0) {
 		return vrms_error_errno(error, -errno, "pipe");
 	}
@@ -202,6 +208,9 @@ static int give_birth(const struct vrms_lab *lab, int index, struct vrms_error *
 	int rc = bring_up(lab, index, &birth, error);
 	vrms_closep(&birth.go[1]);
 	vrms_fork_wait(middle, VRMS_FORK_NO_LIMIT);
+	if (rc == 0 && lab->setup.has_fuse) {
+		rc = vrms_lab_storage_start(lab, index, birth.fuse_fd, error);
+	}
 	return rc;
 }
 

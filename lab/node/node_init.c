@@ -25,6 +25,7 @@
 #include "lab/node/internal.h"
 #include "lab/node/lvm.h"
 #include "lab/node/node_shutdown.h"
+#include "lab/node/power_client.h"
 #include "lab/node/config_files.h"
 
 enum {
@@ -152,7 +153,8 @@ static int prepare_vrmsd(const struct order *order, struct vrms_error *error)
 				    NULL};
 	struct vrms_child_spec spec = {.argv = argv, .timeout_ms = SERVICE_TIMEOUT_MS};
 
-	if (order->index != 0 || access(VRMS_LAB_BEAT_AREA, F_OK) == 0) {
+	if (order->index != 0 ||
+	    access(VRMS_LAB_DIRECT_SAN VRMS_LAB_BEAT_AREA_BELOW_SAN, F_OK) == 0) {
 		return 0;
 	}
 	int rc = vrms_file_mkdir_all("/srv/beat", 0755, error);

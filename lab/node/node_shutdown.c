@@ -85,8 +85,8 @@ void vrms_lab_shutdown(const char *node, bool reboots)
 		while (vrms_process_is_alive(pid) && vrms_deadline_pause(&deadline, POLL_MS)) {
 		}
 	}
-	if (vrms_lab_power_ask("/srv/" VRMS_LAB_POWER_SOCKET, reboots ? "restart" : "halt", node,
-			       ASK_MS, answer, &error) < 0) {
+	if (vrms_lab_power_ask(VRMS_LAB_POWER_PATH, reboots ? "restart" : "halt", node, ASK_MS,
+			       answer, &error) < 0) {
 		fprintf(stderr, "shutdown: %s\n", error.text);
 	}
 }

@@ -24,6 +24,10 @@ enum { VRMS_LAB_ANSWER_SIZE = 4096 };
 /* Name of the switch's socket in the shared folder. */
 #define VRMS_LAB_POWER_SOCKET ".power"
 
+/* The lab's own programs in a node find the shared folder here, also while /srv hangs. */
+#define VRMS_LAB_DIRECT_SAN "/run/vrms-lab/san"
+#define VRMS_LAB_POWER_PATH VRMS_LAB_DIRECT_SAN "/" VRMS_LAB_POWER_SOCKET
+
 /* Returns a connected socket or a negative errno. */
 VRMS_MUST_CHECK int vrms_lab_power_connect(const char *socket_path);
 

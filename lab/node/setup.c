@@ -137,6 +137,7 @@ char *vrms_lab_setup_print(const struct vrms_lab_setup *setup)
 	json_object_set_new(json, "remotes", json_integer(setup->remote_count));
 	json_object_set_new(json, "quorum_device", json_boolean(setup->has_qnetd));
 	json_object_set_new(json, "stock", json_boolean(setup->is_stock));
+	json_object_set_new(json, "fuse", json_boolean(setup->has_fuse));
 	return json_dumps(json, JSON_INDENT(2));
 }
 
@@ -206,6 +207,7 @@ int vrms_lab_setup_parse(const char *text, struct vrms_lab_setup *ret_setup,
 	setup.has_lvm = json_is_true(json_object_get(json, "lvm"));
 	setup.has_locks = vrms_field_true(json, "locks");
 	setup.has_qnetd = vrms_field_true(json, "quorum_device");
+	setup.has_fuse = vrms_field_true(json, "fuse");
 	setup.is_stock = vrms_field_true(json, "stock");
 	setup.is_shared = vrms_field_true(json, "shared");
 	setup.without_sizes = vrms_field_true(json, "no_sizes");
