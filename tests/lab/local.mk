@@ -13,6 +13,7 @@ LAB_ROWS  = check always others
 lab-stage: all
 	rm -rf $(LAB_STAGE)
 	$(MAKE) $(AM_MAKEFLAGS) install DESTDIR=$(LAB_STAGE) fencedir=/usr/sbin >/dev/null
+	CC='$(CC)' $(top_srcdir)/tests/lab/helpers/repair-tcg.sh $(LAB_STAGE)
 
 check-lab-main: LAB_ROWS = check
 check-lab-main: check-lab
