@@ -5,6 +5,7 @@ enum {
 	HANDOVER_MS = 2000, /* libvirt's state files on two nodes are read at different times */
 	/* Without vrmsd, only the power switch ends the old copy, and the switch may be slow. */
 	STORAGE_FENCED_MS = 8000,
+	HIDDEN_MS = 60000,
 };
 
 int64_t vrms_lab_copies_allowed_ms(const struct vrms_lab_copy *one,
@@ -31,4 +32,9 @@ bool vrms_lab_has_two_writers(const struct vrms_guest_record *earlier,
 	return later->boot_count < earlier->boot_count ||
 	       (later->boot_count == earlier->boot_count &&
 		later->tick_count < earlier->tick_count);
+}
+
+bool vrms_lab_is_outage_hidden(int64_t down_ms, int64_t alarm_ms, int64_t calm_ms)
+{
+	return calm_ms - down_ms >= HIDDEN_MS && calm_ms - alarm_ms >= HIDDEN_MS;
 }

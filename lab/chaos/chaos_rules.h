@@ -1,6 +1,6 @@
-/* chaos_rules.h - decides whether an observation shows that a VM runs twice.  Two QEMU processes of
- * one VM are normal during a migration, and for a short time after a fence at the storage, so the
- * observer cannot simply count them.
+/* chaos_rules.h - decides whether an observation shows that a VM runs twice, or is down unnoticed.
+ * Two QEMU processes of one VM are normal during a migration, and for a short time after a fence at
+ * the storage, so the observer cannot simply count them.
  *
  * The module is pure.
  *
@@ -34,5 +34,11 @@ int64_t vrms_lab_copies_allowed_ms(const struct vrms_lab_copy *one,
  * of the VM has written to the disk. */
 bool vrms_lab_has_two_writers(const struct vrms_guest_record *earlier,
 			      const struct vrms_guest_record *later);
+
+/* Returns true if a status has hidden the outage of a guest, which began at down_ms.
+ *
+ * The status last had an error at alarm_ms, or never with 0, and last had none at calm_ms.  The
+ * minute begins anew with an error, because a guest needs time to boot after its cause has gone. */
+bool vrms_lab_is_outage_hidden(int64_t down_ms, int64_t alarm_ms, int64_t calm_ms);
 
 #endif

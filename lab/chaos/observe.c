@@ -60,9 +60,10 @@ const struct vrms_command *vrms_lab_observe_rows(void)
 	static const struct vrms_command rows[] = {
 	    {
 		.name = "observe",
-		.summary = "Check from outside the hosts that no VM runs twice",
+		.summary =
+		    "Check from outside the hosts that no VM runs twice or is down unnoticed",
 		.example = "vrms-lab observe",
-		.details = "It runs until you interrupt it, or until it sees a VM run twice.",
+		.details = "It runs until you interrupt it, or until a rule is broken.",
 		.run = run_observe,
 	    },
 	    {NULL},

@@ -10,17 +10,21 @@
 #include "common/clock.h"
 #include "common/process.h"
 #include "common/thread.h"
+#include "lab/chaos/status_check.h"
+#include "lab/chaos/uplink.h"
 #include "lab/node/node.h"
 #include "lab/cluster/cluster.h"
 #include "lab/cluster/vm_files.h"
 
-enum { POLL_MS = 200, STALLED_MS = 3000, COPIES_MAX = 4 };
+enum { POLL_MS = 200, STATUS_POLL_MS = 2000, STALLED_MS = 3000, COPIES_MAX = 4 };
 
 struct vm_state {
 	const char *name;
 	struct vrms_lab_copy copies[COPIES_MAX];
 	pid_t pids[COPIES_MAX];
 	int copy_count;
+	bool is_cut_off; /* A process that runs the guest has a bridge without an uplink. */
+	bool is_held;    /* An admin or the start order has paused the guest. */
 	/* Since when the VM has two processes of which one has to end; 0 if it has not. */
 	int64_t twice_ms;
 	struct vrms_guest_record record;
@@ -33,20 +37,26 @@ struct vrms_lab_observer {
 	struct vm_state vms[VRMS_LAB_OBSERVED_MAX];
 	int count;
 	uint64_t namespaces[VRMS_LAB_NODES_MAX]; /* the nodes' pid namespaces; 0: off */
-	pthread_t thread;
-	pthread_mutex_t mutex; /* guards sight */
+	struct vrms_lab_status_check status;
+	pthread_t threads[2];
+	size_t thread_count;
+	pthread_mutex_t mutex; /* guards the next two members */
 	struct vrms_lab_observation observation;
+	struct vrms_error status_violation;
 	atomic_bool is_ending;
 };
 
 /* Reads the status file in which libvirtd keeps a domain's state across its own restarts. */
-static bool is_paused(pid_t pid, const char *name)
+static char *read_domain_status(pid_t pid, const char *name)
 {
 	char path[VRMS_LAB_PATH_SIZE];
 
 	snprintf(path, sizeof(path), "root/run/libvirt/qemu/%s.xml", name);
-	char *text VRMS_CLEANUP(vrms_freep) = vrms_process_read(pid, path, NULL);
+	return vrms_process_read(pid, path, NULL);
+}
 
+static bool is_paused(const char *text)
+{
 	return text == NULL ||
 	       strstr(text, "<domstatus state='paused' reason='migration'") != NULL ||
 	       strstr(text, "<domstatus state='paused' reason='starting up'") != NULL ||
@@ -70,13 +80,17 @@ static void add_if_qemu(struct vrms_lab_observer *observer, int node, pid_t pid)
 		snprintf(guest, sizeof(guest), "guest=%s,", vm->name);
 		if (vm->copy_count < COPIES_MAX &&
 		    memmem(command_line, bytes, guest, strlen(guest)) != NULL) {
+			char *status VRMS_CLEANUP(vrms_freep) = read_domain_status(pid, vm->name);
+
+			vm->is_cut_off |= !is_paused(status) && !vrms_lab_has_uplinks(pid, status);
+			vm->is_held |= strstr(status ?: "", "state='paused' reason='user'") != NULL;
 			vm->pids[vm->copy_count] = pid;
 			vm->copies[vm->copy_count++] = (struct vrms_lab_copy){
 			    .node = node,
 			    .start_ticks = process.start_ticks,
 			    .is_incoming =
 				memmem(command_line, bytes, "-incoming", sizeof("-incoming")),
-			    .is_paused = is_paused(pid, vm->name),
+			    .is_paused = is_paused(status),
 			    .is_frozen = vrms_lab_process_is_stopped(pid),
 			};
 		}
@@ -153,6 +167,21 @@ static void find_copies(struct vrms_lab_observer *observer)
 	}
 }
 
+static void note_outage(const struct vm_state *vm, int64_t now_ms, struct vrms_lab_outage *outage)
+{
+	outage->why = NULL;
+	if (vm->copy_count == 0) {
+		outage->why = "has no QEMU";
+	} else if (now_ms - vm->counted_ms > STALLED_MS || vm->writer != vm->pids[0]) {
+		outage->why = "writes nothing";
+	} else if (vm->is_cut_off) {
+		outage->why = "has a bridge without an uplink";
+	}
+	if (outage->why == NULL || vm->is_held || outage->since_ms == 0) {
+		outage->since_ms = now_ms;
+	}
+}
+
 static void observe(struct vrms_lab_observer *observer, struct vrms_lab_observation *observation)
 {
 	for (int node = 0; node < vrms_lab_node_count(observer->lab); node++) {
@@ -172,14 +201,16 @@ static void observe(struct vrms_lab_observer *observer, struct vrms_lab_observat
 		check_copies(observer->lab, vm, now_ms, &observation->violation);
 		check_disk(observer->lab, vm, now_ms, observation);
 		observation->boot_counts[i] = vm->record.boot_count;
+		note_outage(vm, now_ms, &observation->outages[i]);
 		if (vm->copy_count != 1) {
 			vrms_error_set(&observation->unhealthy, -ESRCH, "%s has %d QEMU processes",
 				       vm->name, vm->copy_count);
-		} else if (now_ms - vm->counted_ms > STALLED_MS || vm->writer != vm->pids[0]) {
-			vrms_error_set(&observation->unhealthy, -ESRCH, "%s writes nothing",
-				       vm->name);
+		} else if (observation->outages[i].why != NULL) {
+			vrms_error_set(&observation->unhealthy, -ESRCH, "%s %s", vm->name,
+				       observation->outages[i].why);
 		}
 		vm->copy_count = 0;
+		vm->is_cut_off = vm->is_held = false;
 	}
 }
 
@@ -191,10 +222,30 @@ static void *run(void *context)
 	while (!observer->is_ending && observation.violation.text[0] == '\0') {
 		observe(observer, &observation);
 		pthread_mutex_lock(&observer->mutex);
+		if (observation.violation.text[0] == '\0') {
+			observation.violation = observer->status_violation;
+		}
 		observer->observation = observation;
 		pthread_mutex_unlock(&observer->mutex);
 		vrms_sleep_ms(POLL_MS);
 	}
+	return NULL;
+}
+
+/* This has its own thread, because a query can hang for longer than two copies of a VM live. */
+static void *run_status_check(void *context)
+{
+	struct vrms_lab_observer *observer = context;
+	struct vrms_error violation = {.text = ""};
+
+	while (!observer->is_ending &&
+	       vrms_lab_status_check_step(&observer->status, &violation) == 0) {
+		vrms_sleep_ms(STATUS_POLL_MS);
+		observer->status.observation = vrms_lab_observer_latest(observer);
+	}
+	pthread_mutex_lock(&observer->mutex);
+	observer->status_violation = violation;
+	pthread_mutex_unlock(&observer->mutex);
 	return NULL;
 }
 
@@ -219,12 +270,14 @@ int vrms_lab_observed_read(const struct vrms_lab *lab, struct vrms_lab_observed 
 int vrms_lab_observer_start(const struct vrms_lab *lab, const struct vrms_lab_observed *vms,
 			    struct vrms_lab_observer **ret_observer, struct vrms_error *error)
 {
-	struct vrms_lab_observer *observer VRMS_CLEANUP(vrms_freep) =
-	    vrms_xcalloc(1, sizeof(*observer));
-	const struct vrms_thread_job job = {.run = run,
-					    .context = observer,
-					    .stack_bytes = 1 << 20};
+	struct vrms_lab_observer *observer = vrms_xcalloc(1, sizeof(*observer));
+	const struct vrms_thread_job jobs[VRMS_COUNT_OF(observer->threads)] = {
+	    {.run = run, .context = observer, .stack_bytes = 1 << 20},
+	    {.run = run_status_check, .context = observer, .stack_bytes = 1 << 20},
+	};
 
+	observer->status =
+	    (struct vrms_lab_status_check){.lab = lab, .vms = vms, .stop = &observer->is_ending};
 	observer->lab = lab;
 	observer->count = vms->count;
 	for (int i = 0; i < vms->count; i++) {
@@ -232,19 +285,26 @@ int vrms_lab_observer_start(const struct vrms_lab *lab, const struct vrms_lab_ob
 	}
 	vrms_error_set(&observer->observation.unhealthy, -EAGAIN, "nothing has been seen yet");
 	pthread_mutex_init(&observer->mutex, NULL);
-	int rc = vrms_thread_start(&job, NULL, &observer->thread, error);
+	for (size_t i = 0; i < VRMS_COUNT_OF(jobs); i++) {
+		int rc = vrms_thread_start(&jobs[i], NULL, &observer->threads[i], error);
 
-	if (rc == 0) {
-		*ret_observer = VRMS_TAKE(observer);
+		if (rc < 0) {
+			vrms_lab_observer_free(observer);
+			return rc;
+		}
+		observer->thread_count++;
 	}
-	return rc;
+	*ret_observer = observer;
+	return 0;
 }
 
 void vrms_lab_observer_free(struct vrms_lab_observer *observer)
 {
 	if (observer != NULL) {
 		observer->is_ending = true;
-		pthread_join(observer->thread, NULL);
+		for (size_t i = 0; i < observer->thread_count; i++) {
+			pthread_join(observer->threads[i], NULL);
+		}
 		free(observer);
 	}
 }

@@ -133,6 +133,19 @@ static void add_disk(xmlNode *parent, const struct vrms_lab_vm *vm)
 	vrms_xml_add(disk, "target", "dev", "vda", "bus", "virtio", NULL);
 }
 
+/* The address comes from the UUID, so that it is the same at each start. */
+static void add_card(xmlNode *parent, const struct vrms_lab_vm *vm)
+{
+	xmlNode *card = vrms_xml_add(parent, "interface", "type", "bridge", NULL);
+	struct vrms_format mac =
+	    vrms_format("52:54:00:%.2s:%.2s:%.2s", vm->uuid, vm->uuid + 2, vm->uuid + 4);
+
+	vrms_xml_add(card, "mac", "address", mac.text, NULL);
+	vrms_xml_add(card, "source", "bridge", "guests", NULL);
+	vrms_xml_add(card, "model", "type", "virtio", NULL);
+	vrms_xml_add(card, "rom", "enabled", "no", NULL);
+}
+
 static void add_devices(xmlNode *parent, const struct vrms_lab_vm *vm)
 {
 	xmlNode *devices = vrms_xml_add(parent, "devices", NULL);
@@ -144,6 +157,9 @@ static void add_devices(xmlNode *parent, const struct vrms_lab_vm *vm)
 		add_network_disk(devices, vm);
 	} else {
 		add_disk(devices, vm);
+	}
+	if (vm->has_card) {
+		add_card(devices, vm);
 	}
 	if (vm->has_lease) {
 		add_lease(devices, vm);

@@ -28,6 +28,8 @@ lab_libvrms_vms_a_SOURCES = \
 	lab/guest/bootsector.S \
 	lab/guest/files.S \
 	lab/chaos/observer.c lab/chaos/observer.h \
+	lab/chaos/status_check.c lab/chaos/status_check.h \
+	lab/chaos/uplink.c lab/chaos/uplink.h \
 	lab/chaos/history_watch.c lab/chaos/history_watch.h \
 	lab/chaos/receiver.c lab/chaos/receiver.h \
 	lab/chaos/restarts.c lab/chaos/restarts.h \

@@ -43,6 +43,7 @@ struct vrms_lab_vm {
 	const char *target; /* borrowed; the disk is LUN `lun` of this iSCSI target; NULL: a file */
 	int lun;
 	bool has_template;    /* agent and operations come from a resource template */
+	bool has_card;        /* on the bridge "guests" */
 	bool has_lease;       /* under libvirt's lock manager */
 	const char *monitor;  /* borrowed; interval; NULL: 10s */
 	const char *deadline; /* borrowed; timeout of start and stop; NULL: 90s */

@@ -26,6 +26,10 @@ static void read_resource(const xmlNode *element, struct vrms_lab_resource *reso
 	get(element, "pending", resource->pending);
 	resource->failed = vrms_xml_has(element, "failed", "true");
 	resource->blocked = vrms_xml_has(element, "blocked", "true");
+	/* Pacemaker also calls a resource unmanaged that is blocked by its failure. */
+	resource->is_unwanted =
+	    strcasecmp(vrms_xml_get(element, "target_role") ?: "", "Stopped") == 0 ||
+	    (vrms_xml_has(element, "managed", "false") && !resource->failed);
 	VRMS_XML_FOR_EACH (node, element, "node") {
 		if (resource->node_count++ == 0) {
 			get(node, "name", resource->node);
@@ -89,6 +93,17 @@ const struct vrms_lab_resource *vrms_lab_view_find(const struct vrms_lab_view *v
 		}
 	}
 	return NULL;
+}
+
+bool vrms_lab_view_should_run(const struct vrms_lab_view *view, const char *name)
+{
+	const struct vrms_lab_resource *resource = vrms_lab_view_find(view, name);
+	bool has_host = false;
+
+	for (int i = 0; i < VRMS_LAB_NODES_MAX; i++) {
+		has_host |= view->members[i].is_online && !view->members[i].is_standby;
+	}
+	return has_host && resource != NULL && !resource->is_unwanted;
 }
 
 bool vrms_lab_resource_is_vm(const struct vrms_lab_resource *resource)

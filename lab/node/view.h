@@ -21,6 +21,7 @@ struct vrms_lab_resource {
 	char node[VRMS_LAB_VIEW_NAME_SIZE];    /* the first it runs on; "" */
 	int node_count;                        /* on how many it runs */
 	bool failed, blocked;
+	bool is_unwanted; /* An admin has stopped it or has taken it out of Pacemaker's hands. */
 };
 
 struct vrms_lab_member {
@@ -50,6 +51,10 @@ void vrms_lab_view_done(struct vrms_lab_view *view); /* accepts a zeroed one */
 /* NULL when there is no such resource. */
 const struct vrms_lab_resource *vrms_lab_view_find(const struct vrms_lab_view *view,
 						   const char *name);
+
+/* Returns true unless an admin has removed, stopped or unmanaged the resource, or has put all hosts
+ * that are online into standby, as "vrms site off" does. */
+bool vrms_lab_view_should_run(const struct vrms_lab_view *view, const char *name);
 
 /* Is it one of the two agents for virtual machines? */
 bool vrms_lab_resource_is_vm(const struct vrms_lab_resource *resource);

@@ -2,10 +2,12 @@
 #include <errno.h>
 #include <stdio.h>
 
+#include "common/format.h"
 #include "lab/chaos/chaos_round.h"
 #include "lab/chaos/chaos_rules.h"
 #include "lab/chaos/history.h"
 #include "lab/chaos/restarts.h"
+#include "lab/node/view.h"
 #include "tests/unit/unit.h"
 
 START_TEST(only_a_migration_or_a_fence_at_the_storage_excuses_two_processes)
@@ -430,7 +432,42 @@ START_TEST(each_boot_that_nobody_has_asked_for_needs_its_own_report)
 }
 END_TEST
 
-UNIT_MAIN("lab_chaos", each_loss_in_a_round_needs_its_own_message,
+START_TEST(a_status_may_lack_an_error_for_one_minute_of_an_outage)
+{
+	ck_assert(!vrms_lab_is_outage_hidden(100000, 0, 0));
+	ck_assert(!vrms_lab_is_outage_hidden(100000, 0, 159999));
+	ck_assert(vrms_lab_is_outage_hidden(100000, 0, 160000));
+	ck_assert(vrms_lab_is_outage_hidden(100000, 90000, 160000));
+	ck_assert(!vrms_lab_is_outage_hidden(100000, 300000, 359999));
+	ck_assert(vrms_lab_is_outage_hidden(100000, 300000, 360000));
+}
+END_TEST
+
+static bool should_run(const char *host, const char *vm)
+{
+	struct vrms_lab_view view VRMS_CLEANUP(vrms_lab_view_done) = {0};
+	struct vrms_format text =
+	    vrms_format("<pacemaker-result><summary/><nodes><node name='node1' online='true' "
+			"%s/></nodes><resources><resource %s/></resources></pacemaker-result>",
+			host, vm);
+
+	ck_assert_int_eq(vrms_lab_view_parse(text.text, "node", &view, NULL), 0);
+	return vrms_lab_view_should_run(&view, "web");
+}
+
+START_TEST(only_an_admin_excuses_a_vm_from_running)
+{
+	ck_assert(should_run("", "id='web' role='Stopped'"));
+	ck_assert(should_run("", "id='web' managed='false' failed='true'"));
+	ck_assert(!should_run("", "id='web' managed='false'"));
+	ck_assert(!should_run("", "id='web' target_role='stopped'"));
+	ck_assert(!should_run("", "id='db'"));
+	ck_assert(!should_run("standby='true'", "id='web'"));
+}
+END_TEST
+
+UNIT_MAIN("lab_chaos", a_status_may_lack_an_error_for_one_minute_of_an_outage,
+	  only_an_admin_excuses_a_vm_from_running, each_loss_in_a_round_needs_its_own_message,
 	  a_host_that_a_majority_has_lost_is_reported_even_without_a_fence,
 	  a_host_that_is_fenced_during_its_shutdown_is_reported,
 	  neither_a_later_loss_nor_another_date_hides_a_second_message,
