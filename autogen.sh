@@ -19,7 +19,7 @@ usage: ./autogen.sh            make ./configure (needs autoconf and automake)
        ./autogen.sh check [--all | --rest]
                                build, then the unit and CLI tests and the lab tests of the main
                                promises (root; 4 to 8 minutes after the build); --all runs all that
-                               CI runs (up to 40 minutes); --rest runs only what --all adds
+                               CI runs (up to an hour); --rest runs only what --all adds
        ./autogen.sh deb        Debian packages, in ./build/deb
        ./autogen.sh apt KEY [12 | 13]
                                a repository with the packages for both releases of Debian or for
@@ -193,7 +193,7 @@ check() {
 	case $* in
 	'') need_root check ;;
 	--all) need_root check; exec .ci/run ;;
-	--rest) need_root check; build; exec .ci/run packages long promises changed ;;
+	--rest) need_root check; build; exec .ci/run packages long promises shard ;;
 	*) usage >&2; die "check takes --all or --rest, not '$*'" ;;
 	esac
 	build

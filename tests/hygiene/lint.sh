@@ -2,8 +2,6 @@
 # clang-format, cppcheck, shellcheck, eslint and flake8 over all files, and mypy over the Python that is no
 # test.  Pairs of tool and file in lint.old were unclean when that tool's check began; the list only gets
 # shorter: a pair that is clean now has to be taken off it.
-# With VRMS_LINT_SINCE=COMMIT, cppcheck and shellcheck get only the files that have changed since then,
-# and those that include or source them.
 # usage: lint.sh [TOOL...]      in the source tree
 # SPDX-License-Identifier: GPL-2.0-or-later
 set -eu
@@ -28,29 +26,6 @@ sources() { # PATTERN...: files of ours, also where there is no git
 		-type f \( "$@" \) -print | sed 's,^\./,,' | sort
 }
 
-# Prints the changed files, and again and again those that name one of them.
-find_affected() {
-	{ git diff --name-only "$VRMS_LINT_SINCE" -- && git ls-files --others --exclude-standard; } >"$work/new"
-	sort -u -o "$work/new" "$work/new"
-	until cmp -s "$work/new" "$work/before"; do
-		cp "$work/new" "$work/before"
-		sed -n 's,^lib/,,; /\.[ch]$/s/.*/"&"/p; /\.sh$/s,.*/,/,p' "$work/before" >"$work/names"
-		sources -name '*.[ch]' -o -name '*.sh' | xargs grep -lFf "$work/names" >>"$work/new" || [ $? = 123 ]
-		sort -u -o "$work/new" "$work/new"
-	done
-	cat "$work/new"
-}
-# A change of the checks themselves affects all files.
-if [ -n "${VRMS_LINT_SINCE:-}" ] && git diff --quiet "$VRMS_LINT_SINCE" -- "$old" tests/hygiene/lint.sh .shellcheckrc; then
-	find_affected >"$work/affected"
-fi
-affected() { # TOOL: filters the names of files
-	case $1:$PWD in
-	cppcheck:"$top" | shellcheck:"$top") [ ! -e "$work/affected" ] || { sort | comm -12 - "$work/affected"; return; } ;;
-	esac
-	cat
-}
-
 # Each prints FILE:LINE: TEXT.
 run() {
 	case $1 in
@@ -59,13 +34,13 @@ run() {
 		;;
 	cppcheck)
 		# What it does not know: the cleanup attribute, and that glibc's NULL is a pointer.
-		sources -name '*.c' | affected cppcheck | xargs -r cppcheck -q --std=c11 --language=c --enable=warning,portability --inline-suppr \
+		sources -name '*.c' | xargs -r cppcheck -q --std=c11 --language=c --enable=warning,portability --inline-suppr \
 			--suppress=missingInclude --suppress=missingIncludeSystem --suppress=unknownMacro \
 			--suppress=memleak --suppress=resourceLeak --suppress=varFuncNullUB \
 			--suppress=internalAstError -D_GNU_SOURCE -I. -Ilib --template='{file}:{line}: {id}: {message}' 2>&1
 		;;
 	shellcheck)
-		sources -name '*.sh' -o -path ./.ci/run | affected shellcheck | xargs -r shellcheck -x -f gcc || [ $? = 123 ]
+		sources -name '*.sh' -o -path ./.ci/run | xargs -r shellcheck -x -f gcc || [ $? = 123 ]
 		;;
 	eslint)
 		# A Node.js that is not Debian's does not look for modules where Debian's packages put them.
@@ -124,7 +99,7 @@ for tool; do
 		grep "^$file:" "$work/found"
 		bad=1
 	done
-	comm -13 "$work/unclean" "$work/old" | cut -d' ' -f2 | affected "$tool" | while read -r file; do
+	comm -13 "$work/unclean" "$work/old" | cut -d' ' -f2 | while read -r file; do
 		echo "$old: clean now, take it off the list: $tool $file"
 	done >"$work/gone"
 	cat "$work/gone"

@@ -1,5 +1,5 @@
 #!/bin/bash
-# The harness ends a test that hangs, counts every skip, and runs the lab tests that a change touches.
+# The harness ends a test that hangs, counts every skip, and gives every lab test its turn in CI.
 # Environment: srcdir (from make).
 # SPDX-License-Identifier: GPL-2.0-or-later
 set -eu
@@ -9,13 +9,12 @@ tests=$(cd "${srcdir:-.}/tests" && pwd)
 needs "git python3" "git python3"
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-unset VRMS_CI_BASE VRMS_LAB_JOBS
+unset VRMS_BUILD VRMS_LAB_JOBS
 
-mkdir -p "$work"/top/{tests/{lab/helpers,page,fakes},common,agents,backup} "$work/build"
+mkdir -p "$work"/top/{tests/lab,.ci,build} "$work/build"
 cd "$work/top"
 cp "$tests/run-one.sh" tests
 cp "$tests/lab/schedule.py" tests/lab
-touch tests/{stock-kernel.sh,last-release,lab/helpers/shared.sh}
 script() { printf '#!/bin/bash\n%s\n' "$2" >"tests/lab/$1.sh" && chmod +x "tests/lab/$1.sh"; } # NAME CODE
 # shellcheck disable=SC2016 # The scripts expand it.
 {
@@ -23,18 +22,17 @@ script() { printf '#!/bin/bash\n%s\n' "$2" >"tests/lab/$1.sh" && chmod +x "tests
 	script cases 'echo "$VRMS_LAB_CASES $SIZE"; echo "SKIP: no TPM"; echo "3 passed, 0 failed, 1 skipped"'
 	script passes :
 	script nested 'echo "SKIP: tests/unit/inner"' # as automake's harness prints it
-	script mute ': helpers/shared.sh; exit 77'
+	script mute 'exit 77'
 	script fails 'echo "1 passed, 2 failed, 0 skipped"; exit 1'
 }
 cat >tests/lab/schedule <<'END'
-*          |  0 | | common/
 cases.main | 10 | one two | check
 passes     | 10 | all | always
 nested     | 10 | all | always
-cases      | 20 | rest SIZE=8 | agents/ backup/
-hangs      | 10 | all | backup/
-mute       | 30 | all | agents/
-fails      | 40 | all alone | agents/vm
+cases      | 20 | rest SIZE=8
+hangs      | 10 | all
+mute       | 30 | all
+fails      | 40 | all alone
 END
 schedule() { (cd "$work/build" && "$work/top/tests/lab/schedule.py" "$@"); }
 summary() { (cd "$work/build" && "$tests/summary.sh" "$@"); }
@@ -54,32 +52,33 @@ expect 0 "it has skipped tests/unit/inner" -- summary tests/lab/nested
 echo 'lab/cases | no TPM | The machine has none.' >"$work/skips"
 expect 0 "3 passed, 0 failed, 1 skipped" -- summary --skips "$work/skips" tests/lab/cases
 expect 1 "lab/cases.main has a skip" "does not name: it gives no reason" -- summary --skips "$work/skips" tests/lab/{cases.main,mute}
-expect 0 "SKIP: tests/lab/hangs" -- schedule --until "$EPOCHSECONDS" hangs
-expect 0 "SKIP: lab/hangs: this run has no time left for it" -- summary --skips "$tests/allowed-skips" tests/lab/hangs
 
-selects() { # ROWS
-	local rows
-	rows=$(schedule --list changed | sed 's,.*/,,' | xargs)
-	[ "$rows" = "$1" ] || fail "the rows are '$rows' and not '$1'"
-}
-commit() { # DATE FILE...
-	local file
-	for file in "${@:2}"; do
-		echo >>"$file"
-	done
-	git add .
-	GIT_COMMITTER_DATE=$1 git -c user.name=test -c user.email=test@example.org commit -qm change
-}
-selects cases
+for row in 'passes | 10 | all | agents/' 'passes | 9999 | all' 'passes | 10 |'; do
+	echo "$row" >tests/lab/schedule
+	expect 1 "schedule:1: this is not" -- schedule --shards
+done
+# Four of these rows fit side by side, and the one that runs alone needs a shard for itself.
+printf 'passes.%s | 800 | all %s\n' a alone b '' c '' d '' e '' f '' g '| always' >tests/lab/schedule
+expect 1 "the shards are 1 to 3" -- schedule shard=4
+expect 0 -- test "$(schedule --list shard=1)" = tests/lab/passes.a
+
+# In as many commits as there are shards, CI runs each row once.  It is told that it is root.
+cp "$tests/../.ci/run" .ci
+cp "$tests"/{summary.sh,allowed-skips} tests
+touch autogen.sh NEWS Makefile.am README.md
+# shellcheck disable=SC2016 # Make expands it.
+printf 'check-lab:\n\t../tests/lab/schedule.py $(LAB_ROWS)\n' >build/Makefile
+printf '#!/bin/sh\necho 0\n' | install -D /dev/stdin "$work/bin/id"
+ci() { PATH=$work/bin:$PATH .ci/run "$@"; }
+expect 0 "shard 1 of 3" -- ci shard
 git init -q
-commit 2020-01-01T00:00Z
-selects cases
-commit 2020-01-02T00:00Z README
-selects ""
-commit 2020-01-02T01:00Z backup/a.c
-commit 2020-01-02T02:00Z tests/lab/helpers/shared.sh
-selects "hangs cases mute"
-VRMS_CI_BASE=HEAD^ selects mute
-commit 2020-01-03T00:00Z common/a.c agents/vm.c
-selects "cases mute fails hangs"
+for _ in 1 2 3; do
+	git -c user.name=test -c user.email=test@example.org commit -qm change --allow-empty
+	ci shard >>"$work/turns"
+done
+expect 0 -- test "$(sed -n 's,^PASS: tests/lab/passes.,,p' "$work/turns" | sort | xargs)" = "a b c d e f"
+expect 0 "shard 3 of 3" "2 passed, 0 failed" -- ci shard 3
+expect 2 "there is no part 'shard-4'" -- ci shard 4
+script passes 'exit 1'
+expect 1 "FAIL lab/passes.a" -- ci shard 1
 [ "$failures" = 0 ]

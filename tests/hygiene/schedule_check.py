@@ -39,25 +39,12 @@ def check_tests(rows):
             yield f"no row runs the case {case} of {script}"
 
 
-def check_sources(rows, shared):
-    beginnings = {path for row in rows if not schedule.is_fixed(row) for path in row.when} | set(shared)
-    for beginning in beginnings:
-        if not any(TOP.glob(f"{beginning}*")):
-            yield f"no path begins with {beginning}"
-    # A row for all of cli/ would hide a new directory there that no test of its own follows.
-    beginnings.discard("cli/")
-    folders = {"lib", *(path.parent.name for path in TOP.glob("*/local.mk"))} - {"tests", "doc", "packaging"}
-    for path in (path for folder in folders for path in (TOP / folder).rglob("*") if path.suffix in (".c", ".js")):
-        if not str(path.relative_to(TOP)).startswith(tuple(beginnings)):
-            yield f"no row runs when {path.relative_to(TOP)} changes"
-
-
 def check_promises(rows):
     table = re.search(r"(?s)\n## The promises.*?(?=\n## |$)", (TOP / "doc/internals/testing.md").read_text())[0]
     linked = set(re.findall(r"\]\(\.\./([\w.-]+)", table))
     for page in {path.name for path in TOP.glob("doc/*.md")} - NO_TASK_PAGES - linked:
         yield f"the table of promises lacks doc/{page}"
-    in_ci = {f"{Path(row.script).stem}{case}" for row in rows if schedule.is_fixed(row)
+    in_ci = {f"{Path(row.script).stem}{case}" for row in rows if row.when
              for case in ["", ":set_up", *(f":{name}" for name in cases_run_by(row, rows))]}
     for line in re.findall(r"(?m)^\|.*\|(.*)\|$", table)[2:]:
         for test in re.findall(r"`([^`]+)`", line) or ["nothing"]:
@@ -66,8 +53,8 @@ def check_promises(rows):
 
 
 def main():
-    rows, shared = schedule.read_table(TOP)
-    for fault in sorted({*check_tests(rows), *check_sources(rows, shared), *check_promises(rows)}):
+    rows = schedule.read_table(TOP)
+    for fault in sorted({*check_tests(rows), *check_promises(rows)}):
         print(fault)
 
 

@@ -5,53 +5,50 @@
 A selection is the name of a row, or one of these:
   check    the rows of "./autogen.sh check"
   always   the rows that CI adds in every run
-  changed  the other rows whose sources have changed, those with the most changed files first
+  shard=N  one shard of the other rows, from 1 to the number that --shards prints
   others   all other rows
 
 Each row leaves tests/lab/ROW.log and .trs, as automake's harness would.
 """
 import argparse
+import itertools
 import os
 import re
 import signal
 import subprocess
 import sys
-import time
 from collections import namedtuple
 from pathlib import Path
 
 TOP = Path(__file__).resolve().parents[2]
 LOGS = Path("tests/lab")
-# A row may take this many times its seconds on a slow machine.
-SLOW_FACTOR = 2
-# A clone without history runs one of so many rows.
-SHARE = 4
+JOBS = 4
+# This is what the fixed parts of CI leave of an hour on a slow machine, less a reserve.
+SHARD_SECONDS = 900
 
 Row = namedtuple("Row", "name script seconds cases environment is_alone when")
 
 
+def parse_row(line):
+    (name,), (seconds,), words, *when = (field.split() for field in line.split("|"))
+    row = Row(name, f"tests/lab/{name.partition('.')[0]}.sh", int(seconds),
+              [word for word in words if "=" not in word and word != "alone"],
+              dict(word.split("=", 1) for word in words if "=" in word), "alone" in words, " ".join(sum(when, [])))
+    if row.when not in ("", "check", "always") or not row.cases or not 0 < row.seconds <= SHARD_SECONDS:
+        raise ValueError
+    return row
+
+
 def read_table(top=TOP):
-    """Returns the rows, and the paths on which all of them depend."""
-    rows, shared = [], []
-    for number, line in enumerate((top / "tests/lab/schedule").read_text().splitlines(), 1):
-        if not line.strip() or line.startswith("#"):
-            continue
+    rows = []
+    for number, line in enumerate((top / "tests/lab/schedule").read_text("utf-8-sig", "replace").splitlines(), 1):
         try:
-            (name,), (seconds,), words, when = (field.split() for field in line.split("|"))
-            row = Row(name, f"tests/lab/{name.partition('.')[0]}.sh", int(seconds),
-                      [word for word in words if "=" not in word and word != "alone"],
-                      dict(word.split("=", 1) for word in words if "=" in word), "alone" in words, when)
+            if line.strip() and not line.lstrip().startswith("#"):
+                rows.append(parse_row(line))
         except ValueError:
-            sys.exit(f"tests/lab/schedule:{number}: this is not ROW | SECONDS | CASES | WHEN")
-        if name == "*":
-            shared += when
-        else:
-            rows.append(row)
-    return rows, shared
-
-
-def is_fixed(row):
-    return row.when in (["check"], ["always"])
+            sys.exit(f"tests/lab/schedule:{number}: this is not ROW | SECONDS | CASES [| check or always], "
+                     f"with 1 to {SHARD_SECONDS} seconds")
+    return rows
 
 
 def named_elsewhere(row, rows):
@@ -67,67 +64,42 @@ def pattern_of(row, rows):
     return f"@({'|'.join(row.cases)})"
 
 
-def git(*words):
-    """Returns the lines of the output, or None.  Git must not search: a tarball may lie in another repository."""
-    try:
-        done = subprocess.run(["git", "--git-dir", ".git", *words], cwd=TOP, text=True, capture_output=True)
-    except FileNotFoundError:
-        return None
-    return done.stdout.splitlines() if done.returncode == 0 else None
+def in_order(rows):
+    """The longest rows begin first, so that none runs alone at the end."""
+    return sorted(rows, key=lambda row: (row.is_alone, -row.seconds))
 
 
-def find_base():
-    """Returns the commit to compare with, or None."""
-    named = os.environ.get("VRMS_CI_BASE")
-    if named:
-        return (git("rev-parse", "--verify", f"{named}^{{commit}}") or sys.exit(f"VRMS_CI_BASE: no commit {named}"))[0]
-    head = git("log", "-1", "--format=%H %ct")
-    if not head:
-        return None
-    commit, seconds = head[0].split()
-    fork = git("merge-base", "HEAD", "origin/HEAD")
-    if fork and fork != [commit]:
-        return fork[0]
-    # A clone of the main branch does not know which of its commits were pushed together.
-    return (git("rev-list", "-1", f"--before={int(seconds) - 12 * 3600}", "HEAD") or [None])[0]
+def seconds_of(rows):
+    """Returns the time that run() needs for the rows, if each takes its seconds."""
+    ends = [0] * JOBS
+    for row in in_order(rows):
+        ends = [max(ends) + row.seconds] * JOBS if row.is_alone else sorted([ends[0] + row.seconds, *ends[1:]])
+    return max(ends)
 
 
-def own_files(script):
-    """Returns the script and the files under tests/ that it or one of its helpers names."""
-    unnamed = {path for folder in ("lab/helpers", "page", "fakes") for path in (TOP / "tests" / folder).iterdir()
-               if path.is_file()}
-    unnamed |= {*TOP.glob("tests/cli/*lib.sh"), TOP / "tests/stock-kernel.sh", TOP / "tests/last-release"}
-    found = [TOP / script]
-    for path in found:
-        text = path.read_text()
-        named = {other for other in unnamed if f"{other.parent.name}/{other.name}" in text or
-                 (other.name != "lib.sh" and f"/{other.name}" in text)}
-        found += named
-        unnamed -= named
-    return {str(path.relative_to(TOP)) for path in found}
+def work_of(row):
+    return row.seconds * (JOBS if row.is_alone else 1)
 
 
-def changed_rows(rows, shared):
-    base = find_base()
-    if base is None:
-        print(f"There is no history to compare with, so one of {SHARE} rows runs.", file=sys.stderr)
-        return rows[::SHARE]
-    changed = {*git("diff", "--name-only", "--no-renames", base), *git("ls-files", "--others", "--exclude-standard")}
-    print(f"{len(changed)} files have changed since {base[:8]}.", file=sys.stderr)
-    all_are_touched = any(file.startswith(tuple(shared)) for file in changed)
-    weights = {row.name: sum(file.startswith(tuple(row.when)) for file in changed) +
-               len(changed & own_files(row.script)) for row in rows}
-    return sorted((row for row in rows if weights[row.name] or all_are_touched),
-                  key=lambda row: (not weights[row.name], row.is_alone, -weights[row.name], row.seconds))
+def divide(rows):
+    """Divides the rows that are not in every run into few shards of about the same length."""
+    others = sorted((row for row in rows if not row.when), key=lambda row: (not row.is_alone, -row.seconds))
+    for count in itertools.count(1):
+        shards = [[] for _ in range(count)]
+        for row in others:
+            fitting = [shard for shard in shards if seconds_of([*shard, row]) <= SHARD_SECONDS]
+            if not fitting:
+                break
+            min(fitting, key=lambda shard: sum(map(work_of, shard))).append(row)
+        else:
+            return shards
 
 
-def select(word, rows, shared):
-    others = [row for row in rows if not is_fixed(row)]
-    if word == "changed":
-        return changed_rows(others, shared)
-    found = others if word == "others" else [row for row in rows if word == row.name or row.when == [word]]
-    # The longest begin first, so that none runs alone at the end.
-    return sorted(found, key=lambda row: (row.is_alone, -row.seconds)) or sys.exit(
+def select(word, rows):
+    if word.startswith("shard="):
+        shards = {f"shard={number}": shard for number, shard in enumerate(divide(rows), 1)}
+        return shards.get(word) or sys.exit(f"there is no {word}, because the shards are 1 to {len(shards)}")
+    return [row for row in rows if word in (row.name, row.when or "others")] or sys.exit(
         f"tests/lab/schedule has no row '{word}'")
 
 
@@ -149,17 +121,13 @@ def start(row, rows):
                                 stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
 
-def run(waiting, rows, jobs, until):
+def run(waiting, rows, jobs):
     """Runs so many rows at a time, and returns whether none has failed."""
     running, has_failed = {}, False
     try:
         while waiting or running:
             company = [row for row, _ in running.values()] + waiting[:1]
-            if waiting and time.time() + SLOW_FACTOR * waiting[0].seconds > until:
-                row = waiting.pop(0)
-                (LOGS / f"{row.name}.log").write_text("SKIP: this run has no time left for it\n")
-                record(row, "SKIP")
-            elif not running or (waiting and len(running) < jobs and not any(row.is_alone for row in company)):
+            if not running or (waiting and len(running) < jobs and not any(row.is_alone for row in company)):
                 row = waiting.pop(0)
                 child = start(row, rows)
                 running[child.pid] = row, child
@@ -183,21 +151,19 @@ def has_passed(row):
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("selection", nargs="*")
-    parser.add_argument("--base", action="store_true", help="only print the commit with which 'changed' compares")
+    parser.add_argument("--shards", action="store_true", help="only print the number of shards")
     parser.add_argument("--list", action="store_true", help="only print the rows, as tests/summary.sh takes them")
-    parser.add_argument("--jobs", type=int, default=os.environ.get("VRMS_LAB_JOBS", "4"), metavar="N",
+    parser.add_argument("--jobs", type=int, default=os.environ.get("VRMS_LAB_JOBS", JOBS), metavar="N",
                         help="run so many labs at a time (default: VRMS_LAB_JOBS, or 4)")
     parser.add_argument("--resume", action="store_true", help="leave out the rows that have passed without a skip")
-    parser.add_argument("--until", type=float, default=float("inf"), metavar="EPOCH",
-                        help="skip the rows that might not end before this time")
     options = parser.parse_args()
-    if options.base:
-        print(find_base() or "")
+    rows = read_table()
+    if options.shards:
+        print(len(divide(rows)))
         return True
     if options.jobs < 1 or not options.selection:
         parser.error("it needs a selection, and a number of jobs above 0")
-    rows, shared = read_table()
-    chosen = {row.name: row for word in options.selection for row in select(word, rows, shared)}.values()
+    chosen = {row.name: row for word in options.selection for row in in_order(select(word, rows))}.values()
     chosen = [row for row in chosen if not (options.resume and has_passed(row))]
     if options.list:
         sys.stdout.writelines(f"{LOGS / row.name}\n" for row in chosen)
@@ -205,7 +171,7 @@ def main():
     LOGS.mkdir(parents=True, exist_ok=True)
     for number in (signal.SIGHUP, signal.SIGINT, signal.SIGTERM):
         signal.signal(number, lambda number, _: sys.exit(128 + number))
-    return run(chosen, rows, options.jobs, options.until)
+    return run(chosen, rows, options.jobs)
 
 
 if __name__ == "__main__":
