@@ -44,6 +44,18 @@ prints_nothing() {
 	[ -z "$printed" ] || { echo "$printed" >&2; return 1; }
 }
 
+# lacks PATTERN COMMAND...: the command succeeds, and no line of its standard output matches the extended
+# regular expression.
+lacks() {
+	unwanted=$1
+	shift
+	printed=$("$@") || fail "exit $?: $*"
+	printed=$(printf '%s\n' "$printed" | grep_or_none -aE -- "$unwanted") || fail "grep refuses the pattern $unwanted"
+	[ -z "$printed" ] || fail "$* has printed: $printed"
+}
+
+grep_or_none() { grep "$@" || [ $? = 1 ]; }
+
 can_trace() { strace -f -o /dev/null true 2>/dev/null; }
 
 # killed_at_index REPOSITORY NUMBER COMMAND...: kills vrms-backup when it syncs the directory index/ for

@@ -5,6 +5,7 @@
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/lib.sh"
 
+REST_LIMIT_S=60
 WEB='-web 服务器' DB="--db's 数据库" COPY='-副本 2'
 OUT=$DIR/typed
 
@@ -24,12 +25,11 @@ said() { grep -qF -- "$1" "$OUT" || fail "it did not say \"$1\""; }
 host_of() { # NAME: the nodes on which its QEMU is
 	local node
 	for node in node1 node2 node3; do
-		! in_node "$node" test -e "/run/libvirt/qemu/$1.xml" || echo "$node"
+		in_node "$node" test ! -e "/run/libvirt/qemu/$1.xml" || is_off "$node" || echo "$node"
 	done
 }
 configuration() { in_node "$ASK" cibadmin --query --scope configuration; }
-nothing_stays() { ! configuration | grep -E 'vrms-(move|hold|off|abort)-' || fail "left in the CIB"; }
-settle() { in_node node1 crm_resource --wait --timeout 60s; }
+nothing_stays() { lacks 'vrms-(move|hold|off|abort)-' configuration; }
 
 set_up() {
 	local node
@@ -112,7 +112,7 @@ migrates() {
 	KEYS=interrupt typed 1 migrate -- "$WEB"
 	in_node node3 nft delete table inet slow
 	said "stays on node3"
-	settle
+	at_rest
 	same "its host" node3 "$(host_of "$WEB")"
 	same "its QEMU" "$pid" "$(qemu_pid "$WEB" node3)"
 	same "its boots" "$starts" "$(boots web)"
@@ -149,7 +149,7 @@ clones() {
 	KEYS=say_name typed 0 remove --delete-disks --force -- "$COPY"
 	[ ! -e "$SAN/disk/$COPY-vda.raw" ]
 	in_node node2 test ! -e "/etc/vrms/vm/$COPY.xml"
-	same "its host" "" "$(host_of "$COPY")"
+	prints_nothing host_of "$COPY"
 }
 
 imports() {
@@ -166,7 +166,7 @@ imports() {
 	said "through libvirt"
 	pid=$(qemu_pid old node2)
 	ASK=node2 typed 0 import old
-	settle
+	at_rest
 	same "its host" node2 "$(host_of old)"
 	same "its QEMU" "$pid" "$(qemu_pid old node2)"
 	nothing_stays
@@ -183,7 +183,7 @@ explains() {
 	typed 0 show -- "$WEB"
 	said "Cannot access storage file"
 	mv "$SAN/disk/away" "$SAN/disk/web.raw"
-	settle
+	at_rest
 	local starts
 	starts=$(boots web)
 	typed 0 start -- "$WEB"
@@ -196,11 +196,11 @@ is_barred_thrice() { [ "$(in_node node1 vrms vm show -- "$WEB" | grep -o '.*: ba
 
 # vm_is_untouched NODE PID BOOTS: the same QEMU runs there, and Pacemaker has no failure on record.
 vm_is_untouched() {
-	settle
+	at_rest
 	same "its host" "$1" "$(host_of "$WEB")"
 	same "its QEMU" "$2" "$(qemu_pid "$WEB" "$1")"
 	same "its boots" "$3" "$(boots web)"
-	same "failures" 0 "$(in_node "$1" cibadmin --query | grep -c 'name="fail-count-' || :)"
+	lacks 'name="fail-count-' in_node "$1" cibadmin --query
 	nothing_stays
 }
 refuse_migrations() { # NODE
@@ -254,7 +254,7 @@ drain_waits_for_backup() {
 }
 
 # Pacemaker migrates one VM at a time, the one with the higher priority first.
-is_withdrawn() { ! configuration | matches "vrms-move-$1"; } # RESOURCE
+is_withdrawn() (lacks "vrms-move-$1" configuration) # RESOURCE
 drain_notices_backup() {
 	local node backup drain
 	node=$(host_of "$WEB")
@@ -270,7 +270,7 @@ drain_notices_backup() {
 	in_node "$ASK" vrms drain "$node" >"$OUT" 2>&1 &
 	drain=$!
 	wait_until 60 "it migrates" is_on_its_way "$node"
-	! is_withdrawn waiter || fail "the second move does not wait in Pacemaker's queue"
+	configuration | matches vrms-move-waiter || fail "the second move does not wait in Pacemaker's queue"
 	in_node "$node" vrms backup take --rate 1M waiter >"$DIR/backup" 2>&1 &
 	backup=$!
 	wait_until 30 "the second move is withdrawn" is_withdrawn waiter
@@ -377,7 +377,7 @@ recover() {
 # After a join, a node can lack an update of the status until the DC has compared the copies.
 edit_on_lagging_host() { # SECONDS COMMAND...: the command runs on the DC before the edit
 	local node dc
-	settle
+	at_rest
 	dc=$(in_node node1 crmadmin --dc_lookup --quiet)
 	local ASK=node$((${dc#node} % 3 + 1))
 	for node in node1 node2 node3; do

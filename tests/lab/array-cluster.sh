@@ -32,7 +32,7 @@ costs_no_vm() { # EVENT DURATION
 	lab array "$@"
 	all_write
 	same "boots and failed writes" "$before" "$(lives)"
-	same "failures" "" "$(in_node node1 cibadmin -Q -o status | grep fail-count)"
+	lacks fail-count in_node node1 cibadmin -Q -o status
 }
 
 set_up() {
@@ -91,14 +91,14 @@ case_fenced() {
 }
 
 waits() { in_node node1 cibadmin -Q -o status | grep 'name="vrms-storage" value="waiting"'; }
-is_back() { ! in_node node1 cibadmin -Q -o status | grep 'name="standby"\|name="vrms-storage"'; }
+is_back() (lacks 'name="(standby|vrms-storage)"' in_node node1 cibadmin -Q -o status)
 # The key leaves the first LUN early in a fence.  The fence device switches the power off after the
 # last LUN, in the background, and would hit a node3 that has been switched on meanwhile.
 fence_is_over() {
 	local node
 	in_node node1 cibadmin --query --xpath "//node_state[@uname='node3'][@expected='down']" || return
 	for node in node1 node2; do
-		in_node "$node" sh -c '! pgrep -f "[f]ence_vrms_lab -o off"' || return
+		has_no_process "$node" -f "[f]ence_vrms_lab -o off" || return
 	done
 }
 case_boot_without_storage() {

@@ -68,12 +68,12 @@ case_waiting() {
 	done
 	array busy
 	fence off node1 --power-timeout 2 >/dev/null
-	refused "busy for good" "the target is busy"
+	expect_refusal "busy for good" "the target is busy"
 	contains "the log" "$words" "waiting for up to"
 	lun monitor latency_fail=60s CRM_meta_timeout=1000
 	went "a monitor with less time than latency_fail"
 	lun monitor latency_fail=500ms CRM_meta_timeout=600
-	refused "the next one counts that time" "the target is busy"
+	expect_refusal "the next one counts that time" "the target is busy"
 	lun stop
 	for_a_second off on
 	lun start
@@ -89,10 +89,10 @@ case_lacks() {
 	fence off node1 --settle 0
 	went "off through the other portal"
 	LUNS=$ONE fence status node1 --power-timeout 2
-	refused "that portal alone" "in standby: name the active"
+	expect_refusal "that portal alone" "in standby: name the active"
 	array full
 	fence on node3
-	refused "no room" "no room for more keys"
+	expect_refusal "no room" "no room for more keys"
 	array forget
 	array unsaved
 	fence on node3
@@ -118,7 +118,7 @@ case_stays_out() {
 	lun start
 	went "a start after the array forgot" 4
 	fence off node1
-	refused "a fence by the fenced host" "own key is gone"
+	expect_refusal "a fence by the fenced host" "own key is gone"
 }
 
 case_duel() {
@@ -166,7 +166,7 @@ case_old_guest() {
 	writes 6 6
 	fence off node1 --settle 0
 	as node1 fence on node1
-	refused "on beside the old guest" "still runs (QEMU, process $guest_pid)"
+	expect_refusal "on beside the old guest" "still runs (QEMU, process $guest_pid)"
 	array restart
 	writes 7 6
 	array forget
@@ -272,7 +272,7 @@ case_watch() {
 	wait_until 30 "another host was quicker" watch_says maybe
 	as node1 fence on node1 >/dev/null
 	wait_until 30 "the key is back" watch_says in
-	! grep ^out "$work/watched" || fail "out without a fence"
+	lacks ^out cat "$work/watched"
 	as node2 fence off node1 >/dev/null
 	wait_until 30 "the fence is seen" watch_says out
 }

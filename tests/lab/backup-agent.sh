@@ -52,7 +52,7 @@ frozen() {
 	take
 	contains "consistency" "$words" "consistency: filesystem"
 	restored
-	! needs_recovery "$SAN/new.raw" || fail "the file system was not frozen"
+	lacks needs_recovery dumpe2fs -h "$SAN/new.raw"
 	goes_on
 	take --no-freeze
 	contains "consistency" "$words" "consistency: crash"
@@ -82,7 +82,7 @@ killed_while_frozen() {
 	on kill -KILL "$pid"
 	wait || :
 	take
-	same "jobs left" "" "$(on virsh -q domjobinfo bk | grep -i backup || :)"
+	lacks '[Bb]ackup' on virsh -q domjobinfo bk
 }
 
 # As by a backup that died with its guard on the host that the VM came from.

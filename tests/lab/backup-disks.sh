@@ -187,12 +187,12 @@ powered_off() {
 	vm_exec virsh -q shutdown bk
 	wait $! && fail "a backup of a VM that ended succeeded: $(cat "$DIR/words")"
 	say "$(cat "$DIR/words")"
-	wait_until 30 "the VM is off" is_off
+	wait_until 30 "the VM is off" is_shut_off
 	start
 	change "write -P 33 108M 1M"
 	took "incremental, read"
 }
-is_off() { [ "$(vm_exec virsh -q domstate bk)" = "shut off" ]; }
+is_shut_off() { [ "$(vm_exec virsh -q domstate bk)" = "shut off" ]; }
 
 libvirtd_killed() {
 	slow_backup
@@ -218,7 +218,7 @@ qemu_killed() {
 	take full
 	change "write -P 36 114M 1M" flush
 	vm_exec sh -c 'kill -KILL "$(cat /run/libvirt/qemu/bk.pid)"'
-	wait_until 30 "the VM is off" is_off
+	wait_until 30 "the VM is off" is_shut_off
 	start
 	took "full (the disk has no good bitmap"
 	took "incremental, read"
@@ -255,20 +255,20 @@ on_the_network() {
 	words=$(backup take far 2>&1) || fail "take: $words"
 	taken_as "full (the image's format keeps no bitmap"
 	cp --sparse=always "$SAN/disk/lun.img" "$SAN/state.lun"
-	refused "a restore over a disk in use" "is running" backup restore far --disk "vdb=$LUN" --overwrite
+	refused "is running" backup restore far --disk "vdb=$LUN" --overwrite
 
 	vm_exec virsh -q destroy far
 	words=$(backup take far 2>&1) || fail "take of a VM that is off: $words"
 	printf '%s\n' "$words" | sed 's/^/# /'
 	contains "consistency" "$words" "consistency: offline"
-	refused "a restore over what is there" "exists; --overwrite" backup restore far --disk "vdb=$LUN"
+	refused "exists; --overwrite" backup restore far --disk "vdb=$LUN"
 	for point in 2 3; do
 		dd if=/dev/zero of="$SAN/disk/lun.img" bs=1M count=16 conv=notrunc status=none
 		vm_exec virsh -q undefine far
 		backup restore "far@$point" --define --overwrite --trust | sed 's/^/# /'
 		cmp "$SAN/disk/lun.img" "$SAN/state.lun" || fail "the LUN differs after point $point"
 	done
-	refused "to a stranger's disk" "where they were" backup restore far --define --name other --output /srv/other --disk vda --disk "vdb=$LUN"
+	refused "where they were" backup restore far --define --name other --output /srv/other --disk vda --disk "vdb=$LUN"
 	vm_exec virsh -q start far
 	is_running far
 	vm_exec virsh -q destroy far

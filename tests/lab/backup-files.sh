@@ -183,5 +183,5 @@ expect 1 "copy /Share/Dedup: only Windows" "copy /Share/Wof: only Windows" "copy
 	vrms-backup extract windows /Share /Secret /Share/Cloud/In /Share/Junction/Public /Last --output share
 listed=$(find share ! -type d -printf '%P %l\n' | LC_ALL=C sort | xargs)
 [ "$listed" = "Last Share/Junction /Users Share/Zeros Share/Тайна2" ] || fail "the output has: $listed"
-[ -z "$(ls repository/locks)" ] || fail "a server has stayed"
+prints_nothing ls repository/locks
 [ "$failures" = 0 ]

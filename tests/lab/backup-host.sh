@@ -73,11 +73,12 @@ soon grep -q '"has_begun":true' -r /run/vrms-backup
 kill -KILL "$(pgrep -P $! -f guard)" $!
 wait $! && fail "it was not killed"
 expect 0 "put right" "vda: incremental" -- vrms-backup take vm
-[ -z "$(find . -name '*.scratch')$(virsh -q checkpoint-list vm)" ] || fail "something of the dead one stays"
+prints_nothing find . -name '*.scratch'
+prints_nothing virsh -q checkpoint-list vm
 virsh -q destroy vm
 
 echo "stopped before it can tell its guard that the job has begun: the guard still watches the scratch space"
-bitmaps() { qemu-img info a | grep 'name: vrms-' | sort; }
+bitmaps() (set -o pipefail; qemu-img info a | grep_or_none 'name: vrms-' | sort)
 before=$(bitmaps)
 virsh -q create --paused vm.xml
 mkdir scratch
@@ -97,13 +98,14 @@ cc -shared -fPIC -o stop.so stop.c -ldl
 LD_PRELOAD=$work/stop.so vrms-backup take vm --scratch $work/scratch 2>words &
 soon grep -q '^State:.T' /proc/$!/status
 fallocate -l "$(df -B1 --output=avail scratch | tail -n 1)" scratch/others
-has_no_job() { ! virsh backup-dumpxml vm; }
+has_no_job() { virsh backup-dumpxml vm 2>&1 | grep 'no domain backup job'; }
 soon has_no_job
 kill -CONT $!
 wait $! && fail "a point of a job that was given up"
 grep "space for scratch files runs out" words || fail "$(cat words)"
 virsh -q destroy vm
-[ -z "$(comm -13 <(echo "$before") <(bitmaps))" ] || fail "a bitmap of the failed backup stays: $(bitmaps)"
+bitmaps >after
+prints_nothing comm -13 - after <<<"$before"
 
 echo "a start goes before the backup of a VM that is off"
 virsh -q define vm.xml

@@ -121,8 +121,8 @@ failing() {
 	contains "what is next" "$(backup schedule next --config "$CONFIG")" "waits after a failure"
 }
 
-managed() { in_node "$ASK" cibadmin --query --xpath "//primitive[@id='bk']" | grep -c "is-managed" || :; }
-constraint() { in_node "$ASK" cibadmin --query --scope constraints | grep -o 'id="bk-likes[^"]*"' || :; }
+managed() { count_lines is-managed in_node "$ASK" cibadmin --query --xpath "//primitive[@id='bk']"; }
+constraint() { in_node "$ASK" cibadmin --query --scope constraints | grep_or_none -o 'id="bk-likes[^"]*"'; }
 
 refused_on() { # NODE WORDS: a VM that runs is not restored over, wherever one asks for it
 	local words
@@ -147,7 +147,7 @@ put_back() {
 	in_node "$ASK" crm_resource --resource bk --meta --set-parameter target-role --parameter-value Stopped
 	wait_until 60 "the VM has stopped" vm_is bk "" Stopped
 	in_node "$ASK" cibadmin --delete --scope constraints --xml-text '<rsc_location id="bk-likes-node2"/>'
-	same "the constraint" "" "$(constraint)"
+	prints_nothing constraint
 	# Somebody starts it in the middle: Pacemaker must not before the end.
 	(trap - ERR; backup restore bk --disk vda=/srv/disk/big.raw --overwrite --cluster-config >"$DIR/words" 2>&1) &
 	PROMPT=1 wait_until 30 "Pacemaker leaves it alone" is_held
@@ -155,7 +155,7 @@ put_back() {
 	in_node "$ASK" crm_resource --resource bk --meta --delete-parameter target-role
 	in_node "$ASK" crm_resource --wait --timeout 120s
 	is_held || fail "the restore had ended before the start was asked for"
-	same "the VM's host during the restore" "" "$(vm_node bk)"
+	prints_nothing vm_node bk
 	in_node "$ASK" pkill -CONT -f '^vrms-backup restore'
 	wait $! || fail "the restore failed: $(cat "$DIR/words")"
 	sed 's/^/# /' "$DIR/words"
@@ -165,7 +165,7 @@ put_back() {
 	state=$(boots bk)
 	say "boot $state of its disk"
 }
-is_held() { [ "$(managed)" != 0 ]; }
+is_held() { [ "$(managed)" -gt 0 ]; }
 
 # What is half restored does not start, also if the admin hands it to Pacemaker, until the restore is repeated.
 broken_off() {
@@ -187,7 +187,7 @@ broken_off() {
 	in_node "$ASK" crm_resource --resource bk --meta --set-parameter is-managed --parameter-value true
 	in_node "$ASK" crm_resource --resource bk --meta --delete-parameter target-role
 	in_node "$ASK" crm_resource --wait --timeout 120s
-	same "the VM's host" "" "$(vm_node bk)"
+	prints_nothing vm_node bk
 	contains "Pacemaker's reason" "$(in_node "$ASK" crm_mon -1)" "its restore from bk@"
 	backup "${restore[@]}"
 	wait_until 90 "Pacemaker starts the VM" vm_is bk "" Started
@@ -293,7 +293,7 @@ boot_over_link_is_refused() { # COMMAND...
 	in_node node1 mv "$config~" "$config"
 }
 
-has_node3_left() { ! in_node node3 pidof pacemakerd && in_node node1 crmadmin --dc_lookup | matches 'node[12]$'; }
+has_node3_left() { has_no_process node3 -x pacemakerd && in_node node1 crmadmin --dc_lookup | matches 'node[12]$'; }
 booted_beside_its_resource() {
 	local boot=(vrms-backup boot bk --repository /srv/repository --output)
 	in_node node1 vrms vm stop --force bk --for 1h

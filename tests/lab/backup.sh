@@ -50,12 +50,14 @@ killed() {
 }
 job_runs() { vm_exec virsh -q domjobinfo bk | matches -i backup; }
 nothing_left_quietly() { (nothing_left) >/dev/null; }
+has_socket() { sockets | matches vrms.nbd; }
 
 ended_by_signal() {
 	local pid
 	change "write -P 22 40M 8M"
 	(trap - ERR; backup take bk --mode incremental --rate 1M >"$DIR/words" 2>&1) &
 	wait_until 30 "the backup's job runs" job_runs
+	wait_until 30 "the search for sockets finds that of the job" has_socket
 	pid=$(vm_exec pgrep -f 'vrms-backup take bk' | head -n 1)
 	vm_exec kill -TERM "$pid"
 	wait $! && fail "a cancelled backup succeeded"
@@ -121,13 +123,13 @@ power_cut() {
 put_back() {
 	host=node2
 	is_running bk
-	refused "a restore of a VM that runs" "is running" backup restore bk@2 --define --overwrite
-	refused "a restore over a disk in use" "is running" \
+	refused "is running" backup restore bk@2 --define --overwrite
+	refused "is running" \
 		backup restore bk@2 --disk vdb=/srv/disk/bk-data.qcow2 --overwrite
-	host=node1 refused "the same where nobody knows the VM" "another process is using" \
+	host=node1 refused "another process is using" \
 		backup restore bk@2 --disk vdb=/srv/disk/bk-data.qcow2 --overwrite
 	vm_exec virsh -q destroy bk --graceful
-	refused "a path that only the point names" "no disk of a VM" backup restore bk@2 --define --overwrite
+	refused "no disk of a VM" backup restore bk@2 --define --overwrite
 	backup restore bk@2 --define --overwrite --trust | sed 's/^/# /'
 	cp --sparse=always "$SAN/state.2" "$SAN/expected"
 	change_off "write -P 60 180M 1M"
@@ -163,14 +165,14 @@ scratch_fills() {
 	say "given up before the guest wrote at $((at / 1024)) MiB: $(cat "$DIR/words")"
 	contains "why it was given up" "$(cat "$DIR/words")" "the space for scratch files runs out"
 	nothing_left
-	same "scratch files left" "" "$(vm_exec ls -A /run/tiny)"
+	prints_nothing vm_exec ls -A /run/tiny
 	vm_exec umount /run/tiny
 	take incremental
 	taken_as "incremental, read"
 	last_point_restores
 }
 
-nobody_serves() { ! vm_exec pgrep -x nbdkit; }
+nobody_serves() { has_no_process "$host" -x nbdkit; }
 
 tried() {
 	host=node2
@@ -188,9 +190,9 @@ tried() {
 	say "$words"
 	contains "the result" "$words" "bk@4: FAILED"
 	contains "the point" "$(backup show bk@4)" "FAILED after"
-	refused "a trial with nothing to wait for" "no guest agent" backup test-restore bk@2
+	refused "no guest agent" backup test-restore bk@2
 	same "VMs left" "bk" "$(vm_exec virsh -q list --all --name | grep .)"
-	same "what is left in scratch" "" "$(ls -d "$SAN"/vrms-trial.* 2>/dev/null || :)"
+	lacks '^vrms-trial\.' ls "$SAN"
 	nobody_serves || fail "nbdkit still serves"
 }
 
@@ -198,13 +200,13 @@ copies() { vm_exec virsh blockjob bk vdb --info 2>&1 | matches 'Block Pull'; }
 booted() {
 	local at pid
 	host=node2
-	refused "booting a VM that runs" "is running" backup boot bk@2 --output /srv/quick
+	refused "is running" backup boot bk@2 --output /srv/quick
 	vm_exec virsh -q destroy bk --graceful
 	words=$(backup boot bk@2 --output /srv/quick --no-copy 2>&1) || fail "boot: $words"
 	say "$words"
 	is_running bk
 	wait_until 60 "the guest has booted and counts" console_shows_more bk 2
-	refused "a prune under a VM that reads" "serving bk@2" backup prune --keep-last 1
+	refused "serving bk@2" backup prune --keep-last 1
 	# Who has started it has gone; what the guest never touched is read all the same.
 	words=$(backup take bk --mode full 2>&1) || fail "take of a VM that runs from the repository: $words"
 	is_running bk

@@ -15,7 +15,7 @@ qemu_count() { in_node "$1" virsh -q list --name | grep -c .; } # NODE
 moves_in_journal() { in_node node1 vrms events --json | jq -s '[.[] | select(.event == "balance" and .state == "moved")] | length'; }
 journal_has() { in_node node1 vrms events | matches "$1"; } # PATTERN
 start_vrmsd_again() { # NODE
-	wait_until 60 "vrmsd of $1 has ended" in_node "$1" sh -c '! pgrep -x vrmsd'
+	wait_until 60 "vrmsd of $1 has ended" has_no_process "$1" -x vrmsd
 	# shellcheck disable=SC2016 # the host's shell expands it
 	in_node "$1" sh -c 'PATH=/srv/race:$PATH setsid vrmsd -c /etc/corosync/vrmsd.conf </dev/null >/dev/null 2>&1 &'
 }

@@ -13,10 +13,6 @@ diagnose() {
 	grep -hE '"(claim|verdict|fence)"' "$DIR"/nodes/*/var/log/vrms/journal.jsonl | tail -n 8
 }
 move() { in_node node1 vrms setup --yes --beats "$1"; }
-refused() { # WORDS PATH
-	! words=$(move "$2" 2>&1) || fail "the move to $2 was not refused"
-	contains "the refusal" "$words" "$1"
-}
 area_in_cib() { in_node node1 crm_resource --resource verdict --get-parameter device; }
 sequences() { in_node node1 vrms san show "$1" --json | jq -r '.slots[] | select(.state == "beating") | "\(.name) \(.sequence)"'; }
 all_beat_in() { [ "$({ sequences "$1"; sleep 0.5; sequences "$1"; } | sort -u | wc -l)" = 6 ]; }
@@ -64,9 +60,9 @@ set_up() {
 refusals() {
 	head -c 1M /dev/urandom >"$SAN/used"
 	ln -s beat/area "$SAN/alias"
-	refused "looks used" /srv/used
-	refused "is the present heartbeat area" /srv/alias
-	refused "no host was changed: node2: /run/unshared" /run/unshared
+	refused "looks used" move /srv/used
+	refused "is the present heartbeat area" move /srv/alias
+	refused "no host was changed: node2: /run/unshared" move /run/unshared
 	in_node node1 vrms setup --dry-run --beats /srv/first
 	[ ! -e "$SAN/first" ]
 	uses_only /srv/beat/area
@@ -82,7 +78,7 @@ old_area_is_lost() {
 undisturbed() {
 	in_node node1 vrms setup --yes --json --beats /srv/first | jq -es 'length == 1 and .[0].holds'
 	uses_only /srv/first
-	same "heartbeats in the old area" "" "$(sequences /srv/beat/area)"
+	prints_nothing sequences /srv/beat/area
 	same "starts of vrmsd" 3 "$(events '"event":"start"')"
 	wait_until 30 "the remote host is watched" all_watched
 }
@@ -92,9 +88,9 @@ other_storage_behind_the_path() {
 	for node in node1 node2 node3; do
 		in_node "$node" vrms san init /var/log/own --cluster "$LAB"
 	done
-	refused "no heartbeat of node2 arrives" /var/log/own
+	refused "no heartbeat of node2 arrives" move /var/log/own
 	same "the second opinion's area" /srv/first "$(area_in_cib)"
-	refused "finish the move" /srv/second
+	refused "finish the move" move /srv/second
 	move /srv/first
 	uses_only /srv/first
 }
@@ -111,7 +107,7 @@ host_dies() {
 	same "fences that the heartbeat area has decided" 1 "$(events 'VERDICT_SILENT|DUEL_WON')"
 	in_node node1 crm_resource --clear --resource one
 	lab vm remove one
-	refused "node2 is offline" /srv/second
+	refused "node2 is offline" move /srv/second
 	comes_back node2
 	contains "the doctor" "$(in_node node1 vrms doctor)" san.beats-move
 	move /srv/second

@@ -6,7 +6,6 @@
 
 SLOW=(--bandwidth 4096 --bytes)
 virsh() { in_node "$(host_of db)" virsh -q "$@"; }
-at_rest() { in_node node1 crm_resource --wait --timeout 180s; }
 job() { virsh blockjob db vda --raw --bytes | sed -n 's/^ *\(type\|bandwidth\)=//p' | xargs; }
 job_is() { [ "$(job)" = "$1" ]; }
 chain() { virsh dumpxml db | sed -n "s/.*<source \(file\|dev\)='\([^']*\)'.*/\2/p" | xargs; }
@@ -104,7 +103,7 @@ failed_migration() {
 	local host other pid
 	host=$(host_of db) other=$(node_of_others "$host") pid=$(qemu_pid db "$host")
 	in_node "$other" nft 'table ip test { chain in { type filter hook input priority 0; tcp dport 49152-49215 reject with tcp reset; }; }'
-	refused "refused" vm migrate --yes db "$other"
+	refused "refused" vrms vm migrate --yes db "$other"
 	at_rest
 	in_node "$other" nft delete table ip test
 	same "the guest's process" "$pid" "$(qemu_pid db "$host")"
@@ -144,14 +143,14 @@ other_destination() {
 	other=$(node_of_others "$(host_of db)")
 	in_node "$other" truncate -s 32M /var/lib/libvirt/local
 	virsh blockcopy db vda /var/lib/libvirt/local --format raw "${SLOW[@]}"
-	refused "not on shared storage" vm migrate --yes db "$other"
+	refused "not on shared storage" vrms vm migrate --yes db "$other"
 	standby "$(host_of db)"
-	same "the job" "" "$(job)"
+	prints_nothing job
 	in_node "$other" cmp -n 32M /var/lib/libvirt/local /dev/zero
 }
 
 newest() { backup list db --json | jq '[.. | .sequence? | numbers] | max'; }
-has_moved() { ! in_node node1 grep -q urn:vrms:move-disk /etc/vrms/vm/db.xml; }
+has_moved() (lacks urn:vrms:move-disk in_node node1 cat /etc/vrms/vm/db.xml)
 move() {
 	backup_is_right
 	newest >"$DIR/before"
@@ -206,7 +205,7 @@ old_storage_dies_half_way() {
 	vrms vm stop --yes db
 	rm -r "$SAN/c"
 	qemu-img rebase -u -b "" "$SAN/d/db-vda.qcow2"
-	refused /srv/c/db-vda.qcow2 backup take db
+	refused /srv/c/db-vda.qcow2 vrms backup take db
 	vrms vm restore --yes --no-save db "$(newest)"
 	has_moved
 	vrms vm start db

@@ -4,7 +4,8 @@
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/lib.sh"
 
-settle() { in_node "$1" crm_resource --wait --timeout 120s; }
+REST_LIMIT_S=120
+
 standby_of() { in_node "$2" crm_standby --node "$1" --query --quiet; } # NODE ASKED-NODE
 
 # From Pacemaker 2.1.7 on, the DC logs this when cibadmin has changed the section nodes or status.
@@ -13,7 +14,7 @@ helper() { in_node node1 /usr/libexec/vrms/vm-cib-status "$@"; }
 
 no_election() {
 	local before status=0
-	settle node1
+	at_rest
 	before=$(elections)
 	in_node node1 vrms drain node3 --yes
 	same "standby after the drain" on "$(standby_of node3 node1)"
@@ -21,7 +22,7 @@ no_election() {
 	helper --merge /cib/status <<<'<status><node_state id="3"><transient_attributes id="3"><instance_attributes id="brief">
 		<nvpair id="brief-standby" name="standby" value="on"/></instance_attributes></transient_attributes></node_state></status>'
 	contains "the undrain" "$(in_node node1 vrms undrain node3)" "has left standby"
-	settle node1
+	at_rest
 	same "elections" "$before" "$(elections)"
 	helper --patch <<<'<diff format="2"><version><source admin_epoch="0" epoch="1" num_updates="0"/>
 		<target admin_epoch="0" epoch="2" num_updates="0"/></version></diff>' || status=$?
@@ -29,7 +30,7 @@ no_election() {
 	if printf '%s\n' 2.1.7 "$(in_node node1 crm_attribute --name dc-version --query --quiet)" | sort -CV; then
 		in_node node1 cibadmin --modify --scope nodes --xml-text '<node id="3" description="x"/>'
 		wait_until 60 "the election after cibadmin is counted" has_elected_since "$before"
-		settle node1
+		at_rest
 	fi
 }
 has_elected_since() { [ "$(elections)" -gt "$1" ]; }
@@ -53,7 +54,7 @@ dc_is_cut_off() {
 	in_node "$dc" crm_standby --node "$other" --update on
 	# Without fencing, the DC lives long enough to show what the command has done.
 	in_node "$dc" crm_attribute --name stonith-enabled --update false
-	settle "$dc"
+	ASK=$dc at_rest
 	lab partition "$dc"
 	! in_node "$dc" vrms undrain "$other" || fail "the command has reported success"
 	same "standby in the DC's copy" on "$(standby_of "$other" "$dc")"

@@ -10,7 +10,6 @@ command -v ssh >/dev/null || skip_all "ssh not found (Debian package: openssh-cl
 [ -x /sbin/lvm ] || skip_all "no lvm (Debian package: lvm2)"
 losetup --find >/dev/null || skip_all "this machine has no loop devices"
 
-vrms() { in_node node1 vrms "$@"; }
 log_in() { in_node node1 ssh -n -i /root/admin "debian@192.0.2.$1" "$2"; } # NUMBER COMMAND
 # sshd starts after the stage in which cloud-init sets the name and the keys, and writes files.
 await_login() { wait_until 1500 "192.0.2.$1 lets the key in" log_in "$1" true; }
@@ -60,7 +59,7 @@ configured() {
 	typed node1 cloud-images.md 'ssh -i'
 	same "the name and the disk's sectors" "web2 1638400" "$(log_in 12 'hostname; cat /sys/block/vda/size' | xargs)"
 	contains "the routes" "$(log_in 12 'ip route')" "default via 192.0.2.1"
-	same "findings about the machine" "" "$(vrms doctor --json | jq -r '.findings[] | select(.id == "vm.hardware").text')"
+	lacks '^vm\.hardware ' list_findings
 }
 
 fails_over() {
@@ -68,7 +67,7 @@ fails_over() {
 	boot=$(log_in 12 'sync; cat /proc/sys/kernel/random/boot_id')
 	lab power off "$(host_of web2)"
 	await_login 12
-	log_in 12 "! grep $boot /proc/sys/kernel/random/boot_id"
+	lacks "$boot" log_in 12 "cat /proc/sys/kernel/random/boot_id"
 	contains "the data source" "$(log_in 12 'cat /run/cloud-init/status.json')" "seed=/dev/vdb"
 }
 
@@ -78,7 +77,7 @@ cloned() {
 	EDIT='s/,dns=.*//' KEYS=y,y typed node1 cloud-images.md 'vrms vm stop'
 	await_login 13
 	same "the name and the file of the user data" "web3 shop" "$(log_in 13 'hostname; cat /etc/role' | xargs)"
-	log_in 13 "! grep -F '${key% *}' /etc/ssh/ssh_host_ed25519_key.pub"
+	log_in 13 "grep -F '${key% *}' /etc/ssh/ssh_host_ed25519_key.pub; [ \$? = 1 ]"
 	vrms vm stop --force --yes web3
 }
 

@@ -4,12 +4,6 @@
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/lib.sh"
 
-vrms() { in_node node1 vrms "$@"; }
-refused() { # TEXT WORDS...
-	local said
-	! said=$(vrms "${@:2}" 2>&1) || fail "not refused: vrms ${*:2}"
-	contains "vrms ${*:2}" "$said" "$1"
-}
 conf_of() { echo "$DIR/nodes/$1/etc/corosync/corosync.conf"; }
 fake_virsh() { printf '#!/bin/sh\n%s\n' "$1" >"$SAN/virsh" && chmod +x "$SAN/virsh"; }
 CREATE=(cluster create vms node1 node2 --link1 %h-net1 --token 10s --beats /srv/beats --backups /srv/backups)
@@ -44,37 +38,37 @@ END
 bad_requests_change_nothing() {
 	local before
 	before=$(cat "$(conf_of node2)")
-	refused "ssh root@node9" cluster create vms node1 node9 --link0 10.77.0.1,10.77.0.9 --yes
-	refused "node1 does not have the address 10.77.1.2" cluster create vms node1 node2 --link1 10.77.1.2,10.77.1.1 --yes
+	refused "ssh root@node9" vrms cluster create vms node1 node9 --link0 10.77.0.1,10.77.0.9 --yes
+	refused "node1 does not have the address 10.77.1.2" vrms cluster create vms node1 node2 --link1 10.77.1.2,10.77.1.1 --yes
 	contains "a name that leads to another host" "$(in_node node1 env VRMS_SSH='sh -c "vrms answer member"' \
 		vrms "${CREATE[@]}" --yes 2>&1)" "reaches a machine with the host name node1"
 	fake_virsh 'echo "<uuid>11111111-1111-1111-1111-111111111111</uuid>"; echo node1'
 	in_node node2 mount --bind /srv/virsh /usr/bin/virsh
-	refused "node2 and node1 have the same UUID" "${CREATE[@]}" --yes
+	refused "node2 and node1 have the same UUID" vrms "${CREATE[@]}" --yes
 	fake_virsh '[ -n "$SSH_AUTH_SOCK" ] && echo "<uuid>$2</uuid>" && echo node1'
 	contains "a login that needs ssh-agent" "$(in_node node2 env SSH_AUTH_SOCK=/run/agent \
 		vrms "${CREATE[@]}" --dry-run 2>&1)" "without ssh-agent"
 	fake_virsh 'echo "<uuid>$2</uuid>"; echo localhost'
 	vrms "${CREATE[@]}" --dry-run
 	sed -i 's/^migration_host/#&/' "$DIR/nodes/node1/etc/libvirt/qemu.conf"
-	refused "'localhost', for which node2 finds no address" "${CREATE[@]}" --yes
+	refused "'localhost', for which node2 finds no address" vrms "${CREATE[@]}" --yes
 	in_node node2 mount --bind /bin/false /usr/bin/virsh
-	refused "node2: qemu+tcp://node1/system" "${CREATE[@]}" --yes
+	refused "node2: qemu+tcp://node1/system" vrms "${CREATE[@]}" --yes
 	in_node node2 sh -c 'umount /usr/bin/virsh && umount /usr/bin/virsh'
 	cp /bin/sleep "$SAN/pacemaker-remoted"
 	in_node node2 sh -c '/srv/pacemaker-remoted 600 >/dev/null 2>&1 & echo $! >/run/remote.pid'
-	refused "node2 runs pacemaker_remote" "${CREATE[@]}" --yes
+	refused "node2 runs pacemaker_remote" vrms "${CREATE[@]}" --yes
 	in_node node2 sh -c 'kill "$(cat /run/remote.pid)"; touch /run/libvirt/qemu/old.pid'
 	contains "a VM outside the cluster" "$(vrms "${CREATE[@]}" --dry-run)" "node2 runs old. "
 	in_node node2 rm /run/libvirt/qemu/old.pid
-	refused "--yes" "${CREATE[@]}" </dev/null
+	refused "--yes" vrms "${CREATE[@]}"
 	contains "the plan on node2" "$(in_node node2 vrms "${CREATE[@]}" --dry-run)" "node2: 10.77.0.2 and 10.77.1.2"
 	same "corosync.conf" "$before" "$(cat "$(conf_of node2)")"
 }
 
 a_second_run_finishes_after_a_failure() {
-	refused "step 4 has failed" cluster create vms node1 node2 --beats /root/unshared --backups /root/backups --yes
-	refused "has put node1 into a cluster with node2" cluster create vms node1 node9 --link0 10.77.0.1,10.77.0.9 --yes
+	refused "step 4 has failed" vrms cluster create vms node1 node2 --beats /root/unshared --backups /root/backups --yes
+	refused "has put node1 into a cluster with node2" vrms cluster create vms node1 node9 --link0 10.77.0.1,10.77.0.9 --yes
 	vrms "${CREATE[@]}" --yes
 	contains "the votes" "$(in_node node2 corosync-quorumtool -s)" "2Node Quorate"
 	contains "the cipher" "$(in_node node2 corosync-cmapctl -g totem.crypto_cipher)" aes256
@@ -104,7 +98,7 @@ a_vm_starts_only_with_fence_devices() {
 	local node domain="<domain type='test'><name>%s</name><memory>8192</memory><os><type>hvm</type></os></domain>"
 	local add=(vm add web1 --memory 64M --disk /srv/web1.qcow2 --yes)
 	qemu-img create -q -f qcow2 "$SAN/web1.qcow2" 1M
-	refused "no fence device" "${add[@]}"
+	refused "no fence device" vrms "${add[@]}"
 	echo "<node>${domain/\%s/node1}${domain/\%s/node2}</node>" >"$SAN/outer.xml"
 	contains "the question" "$(in_node node1 python3 - y vrms fence add libvirt node1 node2 --address test:///srv/outer.xml \
 		<"$(dirname "$0")/helpers/terminal.py")" "These steps change the cluster. Go on?"
@@ -116,8 +110,8 @@ a_vm_starts_only_with_fence_devices() {
 	vrms "${add[@]}"
 	same "the transport after a slow login" tcp "$(in_node node1 crm_resource --resource web1 --get-parameter migration_transport)"
 	wait_until 120 "the VM is protected" is_protected
-	refused "in use already" "${CREATE[@]}" --yes
-	refused "another cluster" cluster create other node1 node2 --yes
+	refused "in use already" vrms "${CREATE[@]}" --yes
+	refused "another cluster" vrms cluster create other node1 node2 --yes
 }
 is_protected() { vrms status | matches '1 VM runs, survives the loss of'; }
 

@@ -8,16 +8,10 @@ for program in corosync-qdevice corosync-qnetd; do
 	command -v "$program" >/dev/null || skip_all "no $program (Debian package: $program)"
 done
 
-vrms() { in_node node1 vrms "$@"; }
-refused() { # TEXT WORDS...
-	local said
-	! said=$(vrms "${@:2}" 2>&1) || fail "not refused: vrms ${*:2}"
-	contains "vrms ${*:2}" "$said" "$1"
-}
 state() { in_node node1 cibadmin --query --scope configuration && cat "$DIR"/nodes/node[12]/etc/corosync/corosync.conf; }
 settings() { sed -n '/expected_votes\|wait_for_all\|two_node/p' "$DIR/nodes/node1/etc/corosync/corosync.conf" | xargs; }
 has_voters() { is "$(in_node node1 corosync-quorumtool -s | grep -c ' A,V,')" "$1"; }
-is_bare() { is "$(in_node "$1" ps -e -o comm= | grep -E '^(corosync|pacemakerd|vrmsd|vrms-listener)')" ""; }
+is_bare() (lacks '^(corosync|pacemakerd|vrmsd|vrms-listener)' in_node "$1" ps -e -o comm=)
 is_fenced() { in_node node1 cibadmin --query --xpath "//node_state[@uname='$1'][@expected='down']"; }
 CREATE=(cluster create vms node1 node2 --quorum-device node4 --beats /srv/beats --yes)
 
@@ -31,10 +25,10 @@ set_up() {
 }
 
 a_pair_is_created_only_with_the_vote() {
-	refused "does not answer on TCP port 5403" "${CREATE[@]}"
+	refused "does not answer on TCP port 5403" vrms "${CREATE[@]}"
 	in_node node4 sh -c 'mkdir -p /run/corosync-qnetd && corosync-qnetd-certutil -i && corosync-qnetd -s req'
 	wait_until 60 "qnetd listens" vrms "${CREATE[@]}" --dry-run
-	refused "were undone: node1 has not joined the ring with the vote" "${CREATE[@]}" --no-tls
+	refused "were undone: node1 has not joined the ring with the vote" vrms "${CREATE[@]}" --no-tls
 	is_bare node2
 	vrms "${CREATE[@]}"
 	has_voters 2
@@ -48,10 +42,10 @@ a_third_host_joins_only_with_the_vote() {
 	before=$(state)
 	in_node node2 corosync-qdevice-tool -H
 	wait_until 60 "node2 has no vote" has_voters 1
-	refused "gives node2 no vote" node add node3 --yes
+	refused "gives node2 no vote" vrms node add node3 --yes
 	vrms node add node2 --yes
 	in_node node3 mount --bind /bin/false /usr/sbin/corosync-qdevice
-	refused "were undone: node3 has not joined" node add node3 --yes
+	refused "were undone: node3 has not joined" vrms node add node3 --yes
 	same "the cluster" "$before" "$(state)"
 	is_bare node3
 	in_node node3 umount /usr/sbin/corosync-qdevice

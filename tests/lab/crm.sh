@@ -4,9 +4,9 @@
 # shellcheck source=tests/lab/helpers/manual-lib.sh
 . "$(dirname "$0")/helpers/manual-lib.sh"
 
+REST_LIMIT_S=180
 TRACES=/var/lib/heartbeat/trace_ra/VirtualMachine
 
-settle() { in_node node1 crm_resource --wait --timeout 180s; }
 cib_has() { in_node node1 cibadmin --query --xpath "$1" >/dev/null 2>&1; } # XPATH
 cib_lacks() { cib_has "/cib[not($1)]"; }
 is_on() { [ "$(host_of web1)" = "$1" ]; }
@@ -47,7 +47,7 @@ check() { # TASK OUTPUT
 	"pause the cluster") cib_has "//nvpair[@name='maintenance-mode'][@value='true']" ;;
 	"resume it") cib_lacks "//nvpair[@name='maintenance-mode'][@value='true']" ;;
 	"forget failures") wait_until 60 "it is gone" cib_lacks "//nvpair[starts-with(@name,'fail-count-web1')]" ;;
-	"check the configuration") [ "$tool" = vrms ] || same "the complaints about VRMS" "" "$(grep -E 'vrms|web1|unknown' <<<"$2")" ;;
+	"check the configuration") [ "$tool" = vrms ] || lacks 'vrms|web1|unknown' echo "$2" ;;
 	"remove a VM") cib_lacks "//configuration//*[@id='web1']"; vm_absent_from web1 node1 ;;
 	*) fail "no check for the task '$1'" ;;
 	esac
@@ -61,7 +61,7 @@ add_vm() {
 		--param migration_transport=tcp --param migrate_options=--unsafe "$@"
 	has_booted
 	in_node node1 vrms plan --apply >/dev/null
-	settle
+	at_rest
 }
 
 type_column() { # TOOL COLUMN_NUMBER
@@ -75,7 +75,7 @@ type_column() { # TOOL COLUMN_NUMBER
 		also=
 		[ "${row#*|}" != "vrms doctor" ] || also=2 # A lab has findings.
 		said=$(ALSO=$also KEYS=y,y on_terminal node1 "${row#*|}" | as_displayed) || fail "$said"
-		settle
+		at_rest
 		check "${row%%|*}" "$said"
 	done
 }
@@ -100,7 +100,7 @@ old_attribute_is_replaced() {
 	in_node node1 crm_resource --resource web1 --meta --set-parameter vrms-backup --parameter-value hourly
 	contains "the VM" "$(in_node node1 vrms vm show web1)" hourly
 	in_node node1 vrms vm edit web1 --backup hourly
-	settle
+	at_rest
 	cib_lacks "//nvpair[@name='vrms-backup']"
 	contains "the VM" "$(in_node node1 vrms vm show web1)" hourly
 	same "the boots of web1" 1 "$(boots web1)"
@@ -111,10 +111,10 @@ old_attribute_is_replaced() {
 no_setting_restarts_the_vm() {
 	in_node node1 crm resource trace web1
 	wait_until 120 "the guest has booted again" booted_beyond web1 1
-	settle
+	at_rest
 	in_node "$(host_of web1)" sh -c "cat $TRACES/web1.start.*" | matches "start ends with 0"
 	in_node node1 vrms vm edit web1 --backup weekly
-	settle
+	at_rest
 	cib_has "//nvpair[@name='vrms-backup'][@value='weekly']"
 	same "the boots of web1" 2 "$(boots web1)"
 }

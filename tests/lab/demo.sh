@@ -8,14 +8,14 @@ WORK=$(mktemp -d)
 
 trap 'take_down; rm -r "$WORK"' EXIT
 
-no_lab_is_left() { same "labs that are left" "" "$(compgen -G "$DIR@(|-defaults)")"; }
+no_lab_is_left() { [[ ! -e $DIR && ! -e $DIR-defaults ]] || fail "a lab is left"; }
 
 without_options() {
 	local text
 	lab demo | tee "$WORK/text" | sed 's/^/# /'
 	no_lab_is_left
 	text=$(cat "$WORK/text")
-	same "escape sequences and goals" "" "$(grep -iE $'\033|goal|reached|median' <<<"$text")"
+	lacks $'\033|goal|reached|median' echo "${text,,}"
 	contains "the first cut" "$text" "token time-out, which is 3650 ms"
 	same "recoveries" 2 "$(grep -c 'All six VMs run' <<<"$text")"
 	same "the times side by side are those of the last guest of each cut" \
@@ -93,7 +93,7 @@ without_real_time() { # OPTIONS...: of a lab
 	lab up --no-libvirt --vrmsd --no-wait "$@" >/dev/null
 	for node in node1 node2; do
 		QUIET=1 wait_until 180 "$node runs Pacemaker" in_node "$node" pgrep -x pacemakerd
-		same "$node: threads with real-time priority" 0 "$(in_node "$node" ps -eLo cls= | grep -c RR || :)"
+		lacks RR in_node "$node" ps -eLo cls=
 		same "$node: corosync's session" -20 "$(session_nice "$node" corosync)"
 		same "$node: vrmsd's session" -20 "$(session_nice "$node" vrmsd)"
 		same "$node: pacemakerd's session" -10 "$(session_nice "$node" pacemakerd)"

@@ -147,8 +147,7 @@ a_host_that_only_votes_needs_no_libvirt() {
 	wait_until 60 "the status misses libvirt" libvirt_is_missed
 	in_node node1 crm --force configure location voter /^vm/ -inf: node3
 	same "problems with libvirt" false "$(libvirt_is_missed)"
-	same "findings about node3's libvirt" "" "$(vrms doctor --json | jq -r '.findings[] |
-		select(.id == "host.unseen" or .id == "host.migration-path").object | select(test("node3"))')"
+	lacks '^host\.(unseen|migration-path) .*node3' list_findings
 }
 
 lab_up --vrmsd

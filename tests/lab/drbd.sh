@@ -5,6 +5,8 @@
 # shellcheck shell=bash
 . "${srcdir:-.}/tests/lab/lib.sh"
 
+REST_LIMIT_S=60
+
 for handler in crm-fence-peer.9.sh crm-unfence-peer.9.sh; do
 	[ -x /usr/lib/drbd/$handler ] || skip_all "no /usr/lib/drbd/$handler (Debian package: drbd-utils)"
 done
@@ -23,10 +25,9 @@ runs_unpromoted() {
 }
 score() { in_node "$ASK" crm_attribute --promotion=disk --node "$1" --lifetime reboot --query --quiet 2>/dev/null || echo none; }
 score_is() { [ "$(score "$1")" = "$2" ]; }
-constraint() { in_node "$ASK" cibadmin --query --scope constraints | grep -A3 'id="drbd-fence-by-handler' || :; }
+constraint() { in_node "$ASK" cibadmin --query --scope constraints | grep_or_none -A3 'id="drbd-fence-by-handler'; }
 other() { [ "$1" = node1 ] && echo node2 || echo node1; }
 tool() { in_node "$1" drbdadm "$2" r0; } # NODE VERB
-settle() { in_node "$ASK" crm_resource --wait --timeout 60s; }
 # "crm node" of crmsh 4.4.1 would undo the results and scores that reach the CIB between its two queries.
 set_standby() { in_node "$ASK" crm_attribute --node "$1" --name standby --update "$2"; } # NODE on|off
 
@@ -44,7 +45,7 @@ resync() { # NODE
 	rm -f "$SAN"/drbd/node?.knows
 	tool "$1" unfence-peer || fail "crm-unfence-peer on $1: $?"
 	await_copy "$1" "$ASK"
-	same "constraints of the handler" "" "$(constraint)"
+	prints_nothing constraint
 }
 
 dress() { # NODE: the made-up DRBD over the programs of drbd-utils
@@ -77,9 +78,9 @@ set_up() {
 		wait_until 60 "the score of $node is 10000" score_is $node 10000
 	done
 	wait_until 60 "one node is promoted" any_promoted
-	settle
-	same "constraints of the handler" "" "$(constraint)"
-	same "Pacemaker's complaints about meta-data" "" "$(grep -rh new_private_data "$DIR"/nodes/*/var/log/pacemaker)"
+	at_rest
+	prints_nothing constraint
+	prints_nothing files_with new_private_data "$DIR"/nodes/*/var/log/pacemaker
 }
 
 # The replication link is lost, the nodes see each other: the handler keeps the peer from promotion.
@@ -101,7 +102,7 @@ case_link_lost() {
 	set_standby "$primary" on
 	wait_until 60 "$primary is not promoted any more" is_promoted ""
 	sleep 5 # two monitors, and what Pacemaker would make of them
-	same "promoted although it must not be" "" "$(promoted)"
+	prints_nothing promoted
 	runs_unpromoted "$peer" || fail "$peer does not run"
 	set_standby "$primary" off
 	wait_until 60 "$primary, which the constraint names, is promoted again" is_promoted "$primary"
@@ -130,7 +131,7 @@ case_resynced() {
 case_power_cut() {
 	local primary peer
 	need_handler
-	settle
+	at_rest
 	primary=$(promoted)
 	peer=$(other "$primary")
 	ASK=$peer

@@ -4,10 +4,9 @@
 # shellcheck source=tests/lab/helpers/manual-lib.sh
 . "$(dirname "$0")/helpers/manual-lib.sh"
 
-vrms() { in_node node1 vrms "$@"; }
 host() { in_node node1 crm_resource --locate --quiet --resource web1; }
 virsh() { in_node "$(host)" virsh -q "$@"; }
-differences() { vrms vm show web1 --json | jq -r '.differences[]'; }
+differences() { vrms_report vm show web1 --json | jq -r '.differences[]'; }
 drift_in() { # COMMAND: the levels that status or doctor report
 	{ vrms "$1" --json || [ $? = 2 ]; } | jq -r '[(.problems // .findings)[] | select(.id == "vm.drift").level] | join(" ")'
 }
@@ -35,7 +34,7 @@ set_up() {
 	vrms vm add /srv/web1.xml --yes --backup no --param force_stop=true --param migration_transport=tcp --prefer node2
 	in_node node1 cibadmin --modify --scope resources --xml-text "<op id='$(monitor_id)' interval='1h'/>"
 	in_node node1 crm_resource --wait --timeout 120s
-	same "differences of a new VM" "" "$(differences)"
+	prints_nothing differences
 }
 
 an_edit_waits_without_an_alarm() {
@@ -68,7 +67,7 @@ virsh_edit_is_reported() {
 	wait_until 60 "the status has a warning" status_has warning
 	shows "virsh edit"
 	vrms vm restart --yes web1
-	same "differences after a restart" "" "$(differences)"
+	prints_nothing differences
 	contains "the disks" "$(virsh domblklist web1)" extra
 }
 
@@ -88,7 +87,7 @@ a_conflict_is_asked_about() {
 	virsh attach-disk web1 /srv/disk/theirs vdc --cache none
 	contains "the answer" "$(vrms vm edit web1 --from-running 2>&1 </dev/null)" "would be lost"
 	vrms vm edit web1 --from-running --yes
-	same "differences" "" "$(differences)"
+	prints_nothing differences
 }
 
 a_pivot_outlasts_a_power_cut() {
@@ -98,7 +97,7 @@ a_pivot_outlasts_a_power_cut() {
 	lab power off "$(host)"
 	wait_until 180 "node1 refuses the old disk" shows "node1.*: .*has moved to /srv/disk/new"
 	in_node node1 crm_resource --wait --timeout 120s
-	same "its host" "" "$(host)"
+	prints_nothing host
 	in_node node1 env VISUAL="sed -i 's|disk/old|disk/new|; 0,/qcow2/s//raw/'" vrms vm edit web1
 	vrms vm start web1
 	contains "the disks" "$(virsh domblklist web1)" /srv/disk/new

@@ -9,12 +9,6 @@ for program in ipmi_sim ipmitool fence_ipmilan fence_redfish openssl; do
 done
 
 PASSWORD="se\$am'e_x42"
-vrms() { in_node node1 vrms "$@"; }
-refused() { # TEXT WORDS...
-	local said
-	! said=$(vrms "${@:2}" 2>&1) || fail "not refused: vrms ${*:2}"
-	contains "vrms ${*:2}" "$said" "$1"
-}
 configuration() { in_node node1 cibadmin --query --scope configuration; }
 runs_on_node1() { in_node node1 crm_resource --locate --resource "$1" | matches 'running on: node1'; }
 IPMI=(fence add ipmi node2 --address 127.0.0.1 --user admin --param ipport=9623 --param cipher=3 --yes)
@@ -51,28 +45,28 @@ END
 bad_devices_are_not_created() {
 	local before
 	before=$(configuration)
-	refused "not ipmi, redfish" fence add plug node2
-	refused "no password" "${IPMI[@]}" </dev/null
-	refused "Pacemaker's log" "${IPMI[@]}" --password-file /srv/password --param password=x
-	refused "step 1 has failed" "${IPMI[@]}" --password-file /srv/wrong
-	refused "step 1 has failed" fence add libvirt node2 --address test:///default --yes
-	refused "one address for each host" fence add ipmi node1 node2 --address 127.0.0.1 --user admin
-	refused "127.0.0.1 twice" fence add ipmi node1 node2 --address 127.0.0.1,127.0.0.1 --user admin
-	refused "for one host" fence add libvirt node1 node2 --address test:///default --domain test
-	refused "fence-redfish-node1: fence_redfish" fence add redfish node2 node1 --address 127.0.0.1,127.0.0.2 --user admin \
+	refused "not ipmi, redfish" vrms fence add plug node2
+	refused "no password" vrms "${IPMI[@]}"
+	refused "Pacemaker's log" vrms "${IPMI[@]}" --password-file /srv/password --param password=x
+	refused "step 1 has failed" vrms "${IPMI[@]}" --password-file /srv/wrong
+	refused "step 1 has failed" vrms fence add libvirt node2 --address test:///default --yes
+	refused "one address for each host" vrms fence add ipmi node1 node2 --address 127.0.0.1 --user admin
+	refused "127.0.0.1 twice" vrms fence add ipmi node1 node2 --address 127.0.0.1,127.0.0.1 --user admin
+	refused "for one host" vrms fence add libvirt node1 node2 --address test:///default --domain test
+	refused "fence-redfish-node1: fence_redfish" vrms fence add redfish node2 node1 --address 127.0.0.1,127.0.0.2 --user admin \
 		--password-file /srv/password --param ipport=9443 --param ssl_insecure=1 --yes
-	refused "does not trust the controller's certificate" fence add redfish node2 --address 127.0.0.1 --user admin \
+	refused "does not trust the controller's certificate" vrms fence add redfish node2 --address 127.0.0.1 --user admin \
 		--password-file /srv/password --param ipport=9443 --yes
-	refused "fence_redfish on node2" fence add redfish node1 --address 127.0.0.1 --user admin \
+	refused "fence_redfish on node2" vrms fence add redfish node1 --address 127.0.0.1 --user admin \
 		--password-file /srv/password --param ipport=9443 --param ssl_insecure=1 --yes
 	printf '#!/bin/sh\nsed "s/.*/ERROR: & is wrong/" /srv/password >&2; exit 1\n' >"$SAN/talker"
 	chmod +x "$SAN/talker"
 	in_node node1 mount --bind /srv/talker /usr/sbin/fence_ipmilan
-	refused "on node1: * is wrong" "${IPMI[@]}" --password-file /srv/password
+	refused "on node1: * is wrong" vrms "${IPMI[@]}" --password-file /srv/password
 	in_node node1 umount /usr/sbin/fence_ipmilan
-	refused "add-lun" fence add san /dev/null --yes
+	refused "add-lun" vrms fence add san /dev/null --yes
 	same "the configuration" "$before" "$(configuration)"
-	same "stored passwords" "" "$(find "$DIR"/nodes/*/etc/vrms/fence -type f)"
+	prints_nothing find "$DIR"/nodes/*/etc -ignore_readdir_race -path '*/etc/vrms/fence/*' -type f
 }
 
 power_devices_run_and_no_password_shows() {
@@ -90,7 +84,7 @@ power_devices_run_and_no_password_shows() {
 		contains "the levels" "$(configuration)" "devices=\"fence-$type-node2\""
 	done
 	contains "ipmitool's arguments" "$(cat "$DIR/nodes/node1/var/log/ipmitool.arguments")" "power status"
-	same "files with the password" "" "$(grep -rlF 'e_x42' "$DIR"/nodes/*/var/{log,lib/pacemaker})"
+	prints_nothing files_with e_x42 "$DIR"/nodes/*/var/{log,lib/pacemaker}
 	same "the mode on node2" 700 "$(stat -c %a "$DIR/nodes/node2/etc/vrms/fence/fence-ipmi-node2.sh")"
 }
 
@@ -104,7 +98,7 @@ no_lun_is_reserved_under_a_vm_without_a_key() {
 	TGT_IPC_SOCKET=$DIR/run/tgtd tgtadm -C 0 --lld iscsi --mode logicalunit --op new --tid 1 --lun 9 --backing-store "$SAN/lun9"
 	luns+=" $(dirname "${luns##* }")/9"
 	in_node "$host" mv /run/vrms/san.key /run/vrms/hidden
-	refused "on $host, a running VM has no key" fence add san "$luns" --yes
+	refused "on $host, a running VM has no key" vrms fence add san "$luns" --yes
 	in_node "$host" mv /run/vrms/hidden /run/vrms/san.key
 	echo "$luns" >"$SAN/luns"
 }

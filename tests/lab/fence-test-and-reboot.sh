@@ -24,7 +24,7 @@ each_fence_is_proved() {
 }
 
 then_a_backup_makes_it_healthy() {
-	REPOSITORY=/srv/backups
+	vrms_environment=(VRMS_BACKUP_REPOSITORY=/srv/backups)
 	vrms backup init
 	finds backup.late
 	ASK=$(vm_node vm1) vrms backup take vm1

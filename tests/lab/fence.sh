@@ -26,7 +26,7 @@ outer_pid() { # NODE PATTERN: the host's number of a process in a node
 }
 
 agent_answers() {
-	same "monitor" "" "$(fence -o monitor)"
+	prints_nothing fence -o monitor
 	same "list" "node1, node2, node3," "$(fence -o list | tr '\n' ' ' | sed 's/ $//')"
 	contains "list-status" "$(fence -o list-status)" "node2,,ON"
 	contains "status" "$(fence -o status -n node2)" "ON"
@@ -46,9 +46,9 @@ fenced_by_the_cluster() {
 	pin_namespace "$namespace"
 	[ -n "$(living_in "$namespace")" ] || fail "the check sees no process of a running node"
 	in_node node1 stonith_admin --fence node3 --timeout 20
-	same "processes of the fenced node" "" "$(living_in "$namespace")"
+	prints_nothing living_in "$namespace"
 	power_is node3 off
-	same "its cables" "" "$(nsenter --net="$DIR/run/switch.net" ip -o link show | grep -o 'n3-[01]')"
+	lacks 'n3-[01]' nsenter --net="$DIR/run/switch.net" ip -o link show
 	# The DC may have seen the loss before the result, and its own fence would hit the new boot.
 	in_node node1 crm_resource --wait --timeout 120s
 	in_node node1 stonith_admin --unfence node3 --timeout 20
@@ -64,7 +64,7 @@ frozen_is_fenced_too() {
 	power_is node3 frozen
 	contains "status" "$(fence -o status -n node3)" "ON"
 	fence -o off -n node3
-	same "processes of the fenced node" "" "$(living_in "$namespace")"
+	prints_nothing living_in "$namespace"
 	lab power on node3
 	online
 }
@@ -98,7 +98,7 @@ time.sleep(600)' "$sleeper" >"$DIR/traced" &
 	wait "$tracer" || :
 	fence -o off -n node3
 	power_is node3 off
-	same "processes of the fenced node" "" "$(living_in "$namespace")"
+	prints_nothing living_in "$namespace"
 	lab power on node3
 	online
 }
@@ -139,7 +139,7 @@ strangers_are_refused() {
 }
 
 SWITCH="vrms-lab --lab $LAB --dir $DIR powerd"
-is_without_switch() { ! pgrep -f "$SWITCH"; }
+is_without_switch() (exits_with 1 pgrep -f "$SWITCH")
 without_a_switch() {
 	local words rc=0
 	pkill -KILL -f "$SWITCH"

@@ -12,7 +12,6 @@ trap 'take_down; rm -rf "$scratch"' EXIT
 make_guest() { "$(dirname "$0")/helpers/foreign-guest.sh" $CACHE "$scratch/$1.raw" "${@:2}"; } # NAME MODULE...
 make_guest vmware vmw_pvscsi vmxnet3 || exit
 
-vrms() { in_node node1 vrms "$@"; }
 import_vm() { vrms vm import "$@" --to /srv/disk --virt-type qemu --backup no --yes --param migration_transport=tcp; }
 
 set_address() { # FORMAT IMAGE CARD NUMBER

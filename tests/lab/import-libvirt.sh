@@ -37,20 +37,20 @@ a_running_vm_goes_to_a_volume_under_another_name() {
 	old_vm db
 	start_old db
 	old_virsh blockpull db vda --bytes --bandwidth 4096
-	refused "has a block job" vm import "$OLD#db" --net guests=guests --to san --dry-run
+	refused "has a block job" vrms vm import "$OLD#db" --net guests=guests --to san --dry-run
 	old_virsh blockjob db vda --abort
-	refused guests vm import "$OLD#db" --to san
-	refused "not for a VM that runs" vm import "$OLD#db" --net guests=guests --no-start
-	refused /missing/ vm import "$OLD#db" --net guests=guests --to san --yes --config-folder /missing
+	refused guests vrms vm import "$OLD#db" --to san
+	refused "not for a VM that runs" vrms vm import "$OLD#db" --net guests=guests --no-start
+	refused /missing/ vrms vm import "$OLD#db" --net guests=guests --to san --yes --config-folder /missing
 	states_are db "running, absent"
 	import_old db --dry-run
-	same "volumes after the dry run" "" "$(volumes)"
+	prints_nothing volumes
 	import_old db --name db2
 	wait_until 120 "db2 runs" vm_is db2 node1 Started
 	vrms vm migrate db2 node2
 	wait_until 120 "it counts on" ticks_beyond "$(ticks_in node3 "$IMAGES"/db.qcow2)" node2 "$(disk_of db2)"
 	same "its boots" 1 "$(count_in node2 "$(disk_of db2)" | cut -d' ' -f1)"
-	same "the old host's log file in the definition" "" "$(in_node node1 grep db.serial /etc/vrms/vm/db2.xml)"
+	lacks db.serial in_node node1 cat /etc/vrms/vm/db2.xml
 	vrms vm remove db2 --force --yes
 }
 
@@ -60,7 +60,7 @@ an_interrupted_copy_leaves_the_old_vm_alone() {
 	old_virsh migrate-setspeed mail 1
 	begin_import mail
 	wait_until 120 "the copy runs" is_copying mail
-	refused "being imported already" vm import "$OLD#mail"
+	refused "being imported already" vrms vm import "$OLD#mail"
 	signal_import TERM
 	import_fails
 	states_are mail "running, absent"
@@ -170,13 +170,13 @@ a_vm_that_may_run_elsewhere_is_a_question() {
 	old_virsh dumpxml --migratable gone | sed "s|$IMAGES/gone.qcow2|/srv/disk/gone.qcow2|; /<backingStore/,/<.backingStore/d" >"$SAN/gone.xml"
 	old_virsh migrate --live --copy-storage-all --xml /srv/gone.xml gone qemu+tcp://node2/system
 	in_node node2 virsh -q destroy gone
-	refused "was migrated away from the old host" vm import "$OLD#gone" --net guests=guests --to /srv/disk
+	refused "was migrated away from the old host" vrms vm import "$OLD#gone" --net guests=guests --to /srv/disk
 
 	old_vm lun "" "<disk type='block'><source dev='/dev/mapper/lun'/><target dev='vdb'/></disk>"
 	contains "the dry run" "$(import_old lun --to /srv/disk --dry-run 2>&1)" "whether the VM runs on another host"
 
 	old_vm san "" "<disk type='block' device='lun'><source dev='/dev/mapper/lun'/><target dev='sdb' bus='scsi'/></disk>"
-	refused "sdb=none leaves it out" vm import "$OLD#san" --net guests=guests --to /srv/disk
+	refused "sdb=none leaves it out" vrms vm import "$OLD#san" --net guests=guests --to /srv/disk
 	import_old san --to /srv/disk --disk sdb=none
 	in_node node3 qemu-img compare "$IMAGES"/san.qcow2 /srv/disk/san-vda.qcow2
 }

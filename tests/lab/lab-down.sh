@@ -23,7 +23,7 @@ processes_in() { # FILE OF NAMESPACES: those that live; a zombie holds nothing
 	done || : # find complains about processes that end meanwhile
 }
 processes_of_the_lab() { # the power switch and anything else that is started with the lab's name
-	pgrep -af "vrms-lab.*$LAB( |\$|/)" | grep -v " up \| down" || :
+	{ pgrep -af "vrms-lab.*$LAB( |\$|/)" || [ $? = 1 ]; } | grep_or_none -v " up \| down"
 }
 nothing_is_left() { # FILE OF NAMESPACES
 	local left try
@@ -37,7 +37,7 @@ nothing_is_left() { # FILE OF NAMESPACES
 	[ -z "$left" ] || fail "processes in the nodes' namespaces: $left"
 	left=$(processes_of_the_lab)
 	[ -z "$left" ] || fail "processes of the lab: $left"
-	left=$(grep -F "$DIR" /proc/mounts || :)
+	left=$(grep_or_none -F "$DIR" /proc/mounts)
 	[ -z "$left" ] || fail "mounts: $left"
 	[ ! -e "$DIR" ] || fail "its folder: $(find "$DIR" | head)"
 }

@@ -85,6 +85,43 @@ below() { # WHAT MILLISECONDS LIMIT_MILLISECONDS
 	[ "$2" -lt "$3" ] || fail "$1 took too long"
 }
 
+# ---- checks of absence, which also fail when their query fails
+#
+# These four end the case.  A function for wait_until calls them in a subshell: is_clean() (lacks ...).
+
+prints_nothing() { # COMMAND...
+	local printed
+	printed=$("$@") || fail "exit $?: $*"
+	[ -z "$printed" ] || fail "$* has printed: $printed"
+}
+lacks() { # PATTERN COMMAND...: no line of the output matches the extended regular expression.
+	local printed
+	printed=$("${@:2}") || fail "exit $?: ${*:2}"
+	printed=$(grep_or_none -aE -- "$1" <<<"$printed") || fail "grep refuses the pattern $1"
+	[ -z "$printed" ] || fail "${*:2} has printed: $printed"
+}
+exits_with() { # STATUS COMMAND...
+	local exit_status=0
+	"${@:2}" || exit_status=$?
+	same "the exit status of ${*:2}" "$1" "$exit_status"
+}
+refused() { # TEXT COMMAND...: the command fails, and its output contains the text.
+	local printed
+	! printed=$("${@:2}" 2>&1 </dev/null) || fail "not refused: ${*:2}: $printed"
+	contains "${*:2}" "$printed" "$1"
+	say "${printed//$'\n'/$'\n# '}"
+}
+
+# shellcheck disable=SC2034 # The tests use it.
+NO_SUCH_OBJECT=105 # Pacemaker's programs exit with CRM_EX_NOSUCH.
+grep_or_none() { grep "$@" || [ $? = 1 ]; }
+count_lines() { # PATTERN COMMAND...: prints no number if the command fails.
+	local printed
+	printed=$("${@:2}") && grep_or_none -c -- "$1" <<<"$printed"
+}
+# grep fails when a daemon renames a file during the search, which is then repeated.
+files_with() { grep_or_none -rlE -- "$@" || grep_or_none -rlE -- "$@"; } # PATTERN PATH...
+
 # Each new libvirtd starts QEMU several times to learn its capabilities, which is a quarter of a short
 # test's processor time.  So labs that measure nothing hand the answers on.  libvirt asks again if they
 # do not fit its QEMU, its kernel or itself (virQEMUCapsIsValid()).
@@ -224,12 +261,22 @@ pin_namespace() {
 # ---- the cluster
 
 online() { lab wait --timeout "${1:-60}"; }
+is_off() { is "$(lab power status "$1")" "$1 off"; } # NODE
+REST_LIMIT_S=180
+at_rest() { in_node "$ASK" crm_resource --wait --timeout "${REST_LIMIT_S}s"; }
+vrms_environment=() # NAME=VALUE...
+vrms() { in_node "$ASK" env "${vrms_environment[@]}" vrms "$@"; }
+# A command that has found a problem exits with 2, and its report is complete.
+vrms_report() { vrms "$@" || [ $? = 2 ]; }
+list_findings() { vrms_report doctor --json | jq -r '.findings[] | "\(.id) \(.object)"'; }
+# The status of pgrep would not do, because in_node also exits with 1 when it cannot enter the node.
+has_no_process() { is "$(in_node "$1" pgrep --count "${@:2}")" 0 || is_off "$1"; } # NODE PGREP_ARGUMENT...
 # These two are polled, and the start of jq 1.6 costs as much as their question.
 vm_is() { # NAME NODE STATE: as Pacemaker says; an empty NODE means any
 	[[ $(lab vm list) =~ $'\n'"$1"\ +([^ ]+)\ +"$3"\  ]] && [ "${2:-${BASH_REMATCH[1]}}" = "${BASH_REMATCH[1]}" ]
 }
 vm_node() { lab vm list | awk -v name="$1" '$1 "" == name { print $2 == "-" ? "" : $2 }'; }
-vm_absent_from() { ! in_node "$2" test -e "/run/libvirt/qemu/$1.pid"; }
+vm_absent_from() { in_node "$2" test ! -e "/run/libvirt/qemu/$1.pid" || is_off "$2"; } # NAME NODE
 qemu_pid() { in_node "$2" cat "/run/libvirt/qemu/$1.pid"; } # NAME NODE
 fail_count() { # NAME: over all nodes
 	in_node "$ASK" crm_failcount --query -r "$1" -N "$2" 2>/dev/null | sed 's/.*value=//'
@@ -240,10 +287,9 @@ node_of_others() { # NODE: the first node that is another one
 		[ "$node" = "$1" ] || { echo "$node"; return; }
 	done
 }
-fence_count() { # how often any node was fenced, as the survivors remember; without --verbose, once at most
-	in_node "$ASK" stonith_admin --history '*' --verbose --output-as=xml 2>/dev/null |
-		grep -c '<fence_event .*status="success"' || :
-}
+# Without --verbose, the history has only the last fence of each node.
+fence_history() { in_node "$ASK" stonith_admin --history '*' --verbose --output-as=xml; }
+fence_count() { count_lines '<fence_event .*status="success"' fence_history; } # as the survivors remember
 ASK=node1 # a node that is up
 
 # opinions STATE [HOST]: how often a second opinion has been "asked", has "seen" a change, is "done" or
@@ -348,7 +394,7 @@ io_teardown() { # NODES...
 disk_fills() {
 	in_node "$1" sh -c 'cd /run/small && size=$(stat -c %s vmio.raw) && for i in $(seq 50); do
 			fallocate --punch-hole --offset 0 --length "$size" vmio.raw
-			! cat /dev/zero 2>/dev/null >>filler
+			cat /dev/zero 2>/dev/null >>filler
 			[ "$(stat -c %b vmio.raw)" != 0 ] || exit 0
 		done
 		exit 1'

@@ -18,8 +18,9 @@ move_to() {
 	in_node node1 crm_resource --clear -r vm1
 	in_node node1 crm_resource --wait
 }
-has_no_daemon() { ! in_node "$1" pgrep -x vrmsd; }
+has_no_daemon() { has_no_process "$1" -x vrmsd; }
 was_fenced() { [ "$(fence_count)" = 1 ]; }
+configuration_without_lab() { in_node node1 cibadmin -Q -o configuration | grep -v fence_vrms_lab; }
 
 set_up() {
 	lab vm add vm1
@@ -80,7 +81,7 @@ vrms_leaves() {
 		in_node "$node" env VRMS_BACKUP_REPOSITORY=/srv/backup vrms leave host || [ $? = 2 ]
 	done
 	in_node node1 vrms leave cluster
-	same "what is left" "" "$(in_node node1 cibadmin -Q -o configuration | grep 'vrms\|verdict\|maintenance' | grep -v fence_vrms_lab)"
+	lacks 'vrms|verdict|maintenance' configuration_without_lab
 	same "the QEMU of vm1" "$pid" "$(qemu_pid vm1 "$host")"
 	same "boots of vm1" 1 "$(boots vm1)"
 	lab power off "$host"

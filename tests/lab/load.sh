@@ -53,7 +53,7 @@ tokens_in_force() { # WALL_MS
 			| select(.s > 0) | "\(.token) ms \(.s) s"] | join(", ")')"
 }
 rings_without_all() { # WALL_MS
-	history_since "$1" | grep -c 'ring of [12]$' || :
+	count_lines 'ring of [12]$' history_since "$1"
 }
 fences() {
 	cat "$DIR"/nodes/*/var/log/pacemaker/pacemaker.log |
@@ -62,7 +62,7 @@ fences() {
 }
 
 under_load() {
-	local start end round=0 vm node
+	local start end round=0 vm node fenced
 	PIDS=$(mktemp -d)/pids
 	wait_until 240 "the token is shorter than configured" is_short
 	say "token $(token node1) ms when the load begins"
@@ -87,7 +87,8 @@ under_load() {
 	done
 	tokens_in_force "$start"
 	same "rings without all nodes" 0 "$(rings_without_all "$start")"
-	same "fences" 0 "$(fences)"
+	fenced=$(fences)
+	same "fences" 0 "$fenced"
 	online 60
 }
 
@@ -97,7 +98,7 @@ use_defaults() {
 	for node in $NODES; do
 		in_node "$node" sh -c 'printf "beat_device = /srv/beat/area\nsecond_opinion = yes\n" >/etc/corosync/vrmsd.conf'
 		in_node "$node" pkill -TERM -o -x vrmsd
-		wait_until 30 "vrmsd of $node has stopped" sh -c "! \"$PROGRAM\" --lab $LAB exec $node pgrep -x vrmsd"
+		wait_until 30 "vrmsd of $node has stopped" has_no_process "$node" -x vrmsd
 		in_node "$node" sh -c 'setsid vrmsd -c /etc/corosync/vrmsd.conf </dev/null >/dev/null 2>&1 &'
 	done
 }

@@ -42,6 +42,8 @@ write_storm_script() {
 }
 count() { wc -l <"$SAN/storm/$1"; }
 present() { sort "$SAN/storm/$1" | comm -12 - <(volumes); }
+lost_volumes() { volumes >"$DIR/volumes" && sort "$SAN/storm/kept" | comm -23 - "$DIR/volumes"; }
+surplus_volumes() { volumes | comm -13 <(sort "$SAN/storm/kept" "$SAN/storm/unsure") -; }
 
 writers() {
 	local node name
@@ -53,15 +55,15 @@ writers() {
 	vrms storage tidy
 	[ -s "$SAN/storm/killed" ] || fail "no writer was killed"
 	say "$(count kept) kept, $(count deleted) deleted, $(count killed) writers killed, $(volumes | wc -l) volumes"
-	same "errors" "" "$(grep -v 'ended with 137\|exit code 137' "$SAN/storm/errors")"
-	same "lost" "" "$(sort "$SAN/storm/kept" | comm -23 - <(volumes))"
+	prints_nothing grep_or_none -v 'ended with 137\|exit code 137' "$SAN/storm/errors"
+	prints_nothing lost_volumes
 	same "half made or half removed" "$(volumes)" "$(volumes --select lv_tags=vrms_ready)"
 	# A killed command has done all or nothing.
 	say "$(present unsure | wc -l) creations were killed when done, $(present undeleted | wc -l) removals before they began"
 	for name in $(present undeleted); do
 		vrms storage delete --yes "/dev/san/$name"
 	done
-	same "left over" "" "$(sort "$SAN/storm/kept" "$SAN/storm/unsure" | comm -13 - <(volumes))"
+	prints_nothing surplus_volumes
 	group_is_sound
 }
 
@@ -95,7 +97,7 @@ again() { # COMMAND...
 }
 snapshot() { vrms vm snapshot "$1" || { backup unlock --force; return 1; }; }
 remove() { vrms vm remove --force --delete-disks "$1" <<<"$1"; }
-has_no_vm_volume() { [ -z "$(volumes --select 'lv_name=~^vm-')" ]; }
+has_no_vm_volume() (lacks ^vm- volumes)
 
 machines() {
 	local i all cutter
@@ -142,14 +144,14 @@ comebacks() {
 	vrms vm clone --running --no-start db twin
 	holds "$(disk_of twin)" "1 1M 1M"
 	vrms vm snapshot twin
-	refused "VM 'db' uses" backup restore -r /srv/backup --overwrite --disk "vda=$disk" twin@latest
+	refused "VM 'db' uses" vrms backup restore -r /srv/backup --overwrite --disk "vda=$disk" twin@latest
 	write_live db 2 1M
 	ASK=node3 vrms vm revert --force db one
 	vrms vm edit twin --disk vdb=8M
 	vrms vm start twin
 	vrms storage show san
-	same "findings about disks" "" "$(vrms doctor | grep 'disk-missing\|san\.')"
-	refused volume leave --dry-run cluster
+	lacks 'disk-missing|san\.' vrms_report doctor
+	refused volume vrms leave --dry-run cluster
 	remove twin
 	vrms vm stop --force db
 	holds "$disk" "1 1M 1M"
@@ -172,7 +174,7 @@ confined() {
 	same "units" 2 "$(wc -l <"$SAN/unit/calls")"
 }
 
-has_ended() { ! in_node node4 pgrep -x "$1"; }
+has_ended() { has_no_process node4 -x "$1"; }
 stop_cleanly() {
 	local daemon
 	for daemon in pacemakerd corosync; do

@@ -12,20 +12,20 @@ set_up() {
 
 groups() {
 	printf x | dd of="$SAN/lab-lun3" bs=1M seek=3 conv=notrunc status=none
-	refused "holds data" storage add other "${LUN}3"
+	refused "holds data" vrms storage add other "${LUN}3"
 	cmp -n 3M "$SAN/lab-lun3" /dev/zero
 	fallocate --punch-hole --length 4M "$SAN/lab-lun3"
-	refused "holds data" storage add other "${LUN}1"
-	refused "no lasting name" storage add other /dev/null
-	refused "take another name" storage add shm "${LUN}3"
+	refused "holds data" vrms storage add other "${LUN}1"
+	refused "no lasting name" vrms storage add other /dev/null
+	refused "take another name" vrms storage add shm "${LUN}3"
 	# The same name for another LUN.
 	truncate -s 1G "$SAN/stranger"
 	in_node node3 sh -c "mv ${LUN}3 /dev/aside && vrms-lab node-map ${LUN}3 /srv/stranger 0 $((1 << 30))"
-	refused "node3 sees other LUNs" storage add other "${LUN}3"
+	refused "node3 sees other LUNs" vrms storage add other "${LUN}3"
 	in_node node3 mv /dev/aside "${LUN}3"
 	vrms storage add other "${LUN}3"
 	ASK=node2 vrms storage create /dev/other/one 1M
-	refused "still has volumes" storage remove --yes other
+	refused "still has volumes" vrms storage remove --yes other
 	vrms storage delete --yes --wipe /dev/other/one
 	vrms storage remove --yes other
 	same "groups" san "$(ASK=node3 vrms storage list --json | jq -r '.groups[].name')"
@@ -52,24 +52,24 @@ incomplete_view() {
 	vrms storage create /dev/san/two 1M
 	before=$(lists) number=$(seqno)
 	hide node2 2
-	ASK=node2 refused "misses a LUN of san" storage delete --yes /dev/san/one
-	ASK=node2 refused "misses a LUN of san" storage create /dev/san/three 1M
-	ASK=node2 refused "misses a LUN of san" storage add --yes san "${LUN}3"
-	ASK=node2 refused "misses a LUN of san" storage remove --yes san
-	ASK=node2 refused "sees a LUN of san that this host misses" storage reduce --yes san "${LUN}2"
+	ASK=node2 refused "misses a LUN of san" vrms storage delete --yes /dev/san/one
+	ASK=node2 refused "misses a LUN of san" vrms storage create /dev/san/three 1M
+	ASK=node2 refused "misses a LUN of san" vrms storage add --yes san "${LUN}3"
+	ASK=node2 refused "misses a LUN of san" vrms storage remove --yes san
+	ASK=node2 refused "sees a LUN of san that this host misses" vrms storage reduce --yes san "${LUN}2"
 	show node2 2
 	in_node node2 mv "$file" /dev/list
-	ASK=node2 refused "that this host does not see" storage add --yes san "${LUN}3"
+	ASK=node2 refused "that this host does not see" vrms storage add --yes san "${LUN}3"
 	in_node node2 sh -c "echo '{\"devices\": [\"${LUN}1\"]}' >$file"
-	ASK=node2 refused "misses a LUN of san" storage add --yes san
+	ASK=node2 refused "misses a LUN of san" vrms storage add --yes san
 	in_node node2 sh -c "echo '{\"devices\": [\"${LUN}3\"]}' >$file"
-	ASK=node2 refused "that this host does not see" storage remove --yes san
+	ASK=node2 refused "that this host does not see" vrms storage remove --yes san
 	in_node node2 mv /dev/list "$file"
 	same "the hosts' lists" "$before" "$(lists)"
 	same "the version of the metadata" "$number" "$(seqno)"
 
 	in_node node1 /sbin/lvm lvchange -qq --devices "${LUN}1" --addtag spoiled san/one san/two 2>/dev/null
-	refused "misses a LUN of san" storage delete --yes /dev/san/one
+	refused "misses a LUN of san" vrms storage delete --yes /dev/san/one
 	vrms storage add --yes san
 	vrms storage delete --yes /dev/san/one
 	vrms storage delete --yes /dev/san/two
@@ -81,24 +81,24 @@ luns_come_and_go() {
 	for node in node1 node2 node3; do
 		in_node "$node" losetup --sector-size 4096 "${LUN}3"
 	done
-	refused "block sizes" storage add --yes san "${LUN}3"
+	refused "block sizes" vrms storage add --yes san "${LUN}3"
 	same "the lists after a refusal" "$before" "$(lists)"
 	for node in node1 node2 node3; do
 		in_node "$node" losetup --sector-size 512 "${LUN}3"
 	done
 	vrms storage add --yes san "${LUN}3"
-	refused "no other LUN" storage reduce --yes san "${LUN}"{1,2,3}
+	refused "no other LUN" vrms storage reduce --yes san "${LUN}"{1,2,3}
 	ASK=node2 vrms storage reduce --yes san "${LUN}3"
 	cmp -n 17M "$SAN/lab-lun3" /dev/zero
 
 	vrms storage add --yes san "${LUN}3"
 	in_node node1 /sbin/lvm lvcreate -qq --devices "${LUN}1,${LUN}2,${LUN}3" -an -Zn -l 1 -n last --addtag vrms_ready \
 		san "${LUN}3" 2>/dev/null
-	refused "still lie on these LUNs: /dev/san/last" storage reduce --yes san "${LUN}3"
+	refused "still lie on these LUNs: /dev/san/last" vrms storage reduce --yes san "${LUN}3"
 	for node in node1 node2 node3; do
 		hide "$node" 3
 	done
-	refused "deleted for good: /dev/san/last" storage reduce san "${LUN}3"
+	refused "deleted for good: /dev/san/last" vrms storage reduce san "${LUN}3"
 	vrms storage reduce --yes san "${LUN}3"
 	same "the lists at the end" "$before" "$(lists)"
 	is_freed last
@@ -134,7 +134,7 @@ killed_writer() {
 	wait_until 60 "its lvm keeps the lock" waits_for "node2 has the lock"
 	in_node node2 kill -KILL "$(in_node node2 pgrep -ox vrmsd)"
 	wait_until 60 "also without vrmsd" waits_for "node2 runs no vrmsd"
-	ASK=node2 refused "volume groups need vrmsd" storage create /dev/san/next 1M
+	ASK=node2 refused "volume groups need vrmsd" vrms storage create /dev/san/next 1M
 	in_node node2 setsid -f vrmsd -c /etc/corosync/vrmsd.conf >/dev/null 2>&1 </dev/null
 	wait_until 60 "its new vrmsd keeps the lock for the lvm that lives" waits_for "node2 has the lock"
 	is_freed early
@@ -184,8 +184,8 @@ life() {
 	disk=$(disk_of web)
 	write_live web 1 1M
 	same "first backup" full "$(ASK=node2 mode_of_backup)"
-	refused "only grow" vm edit web --disk vda=8M
-	refused "is a disk of web" storage delete --yes "$disk"
+	refused "only grow" vrms vm edit web --disk vda=8M
+	refused "is a disk of web" vrms storage delete --yes "$disk"
 	vrms storage activate --on node3 "$disk"
 	vrms vm edit web --disk vda=256M
 	same "size of the other mapping" $((320 << 20)) "$(in_node node3 blockdev --getsize64 "$disk")"
@@ -205,7 +205,7 @@ life() {
 	contains "a restore of the same size" "$(backup restore --overwrite --disk "vda=$disk" web@2)" "vda is unchanged"
 	holds "$disk" "1 1M 1M" "2 200M 1M"
 	only_a_point_names /dev/san/planted
-	refused "no disk of a VM" backup restore ghost --define
+	refused "no disk of a VM" vrms backup restore ghost --define
 	only_a_point_names /dev/san/vm-ghost-1f0c3a7e
 	backup restore ghost --define
 	in_node "$ASK" virsh -q undefine ghost
@@ -229,7 +229,7 @@ start_by_hand() { # NODE RESOURCE CONFIG [VARIABLE=VALUE]: prints what the agent
 wrong_disks() {
 	vrms storage create /dev/san/plain 1M
 	describe raw /dev/san/plain raw
-	refused "would show old data" vm add --yes /srv/raw.xml
+	refused "would show old data" vrms vm add --yes /srv/raw.xml
 	contains "a start" "$(start_by_hand node1 raw /srv/raw.xml)" "would show old data"
 	vrms storage activate /dev/san/plain
 	in_node node1 sh -c "printf '\125\252' | dd of=/dev/san/plain bs=1 seek=510 conv=fsync status=none"
@@ -239,16 +239,16 @@ wrong_disks() {
 	describe url /srv/url raw
 	sed -i "s|'file'|'network'|; s|<source file.*|<source protocol='iscsi' name='iqn.2026-01.lab:a/2'><host name='::1'/></source>|" \
 		"$SAN/url.xml"
-	refused "is a LUN of the volume group san" vm add --yes /srv/url.xml
+	refused "is a LUN of the volume group san" vrms vm add --yes /srv/url.xml
 	describe whole "${LUN}2" raw
-	refused "is a LUN of the volume group san" vm add --yes /srv/whole.xml
+	refused "is a LUN of the volume group san" vrms vm add --yes /srv/whole.xml
 	contains "a start" "$(start_by_hand node1 whole /srv/whole.xml)" "is a LUN of the volume group san"
-	refused "is a LUN of the volume group san" backup restore --overwrite --disk "vda=${LUN}2" web@2
+	refused "is a LUN of the volume group san" vrms backup restore --overwrite --disk "vda=${LUN}2" web@2
 	vrms storage delete --yes /dev/san/plain
 }
 
 overlays_of() { in_node node1 crm_resource -r "$1" --meta -g vrms-overlays 2>/dev/null | grep vda=; }
-has_no_overlays() { ! overlays_of "$1"; }
+has_no_overlays() (lacks 'vrms-overlays.*vda=' in_node node1 cibadmin --query --xpath "//primitive[@id='$1']")
 # Only the header of the volume "upper" names the volume "lower".
 chains() {
 	vrms storage create /dev/san/lower 4M
@@ -256,10 +256,10 @@ chains() {
 	vrms storage activate /dev/san/lower /dev/san/upper
 	in_node node1 qemu-img rebase -u -f qcow2 -b /dev/san/lower -F qcow2 /dev/san/upper
 	vrms storage deactivate /dev/san/lower /dev/san/upper
-	refused "is the backing file of /dev/san/upper" storage delete --yes /dev/san/lower
-	refused "is the backing file of /dev/san/upper" backup restore --overwrite --disk vda=/dev/san/lower web@2
+	refused "is the backing file of /dev/san/upper" vrms storage delete --yes /dev/san/lower
+	refused "is the backing file of /dev/san/upper" vrms backup restore --overwrite --disk vda=/dev/san/lower web@2
 	describe base /dev/san/lower qcow2
-	refused "is the backing file of /dev/san/upper" vm add --yes /srv/base.xml
+	refused "is the backing file of /dev/san/upper" vrms vm add --yes /srv/base.xml
 	describe fresh /srv/fresh.qcow2 qcow2
 	start_by_hand node1 fresh /srv/fresh.xml OCF_RESKEY_backingfile=/dev/san/upper
 	in_node node1 virsh -q destroy fresh
@@ -271,23 +271,23 @@ chains() {
 	wait_until 60 "the CIB knows the snapshot" overlays_of chain
 	contains "a start elsewhere" "$(start_by_hand node1 chain /etc/vrms/vm/chain.xml)" "below the snapshot /srv/a b"
 	wait_until 60 "no link can outlive the merge" in_node node3 test ! -L /etc/vrms/vm/chain.xml.vda.vrms-overlay
-	refused "below the snapshot /srv/a b" vm restart --force chain
-	refused "below the snapshot /srv/a b" vm restore --force --yes chain chain@1
+	refused "below the snapshot /srv/a b" vrms vm restart --force chain
+	refused "below the snapshot /srv/a b" vrms vm restore --force --yes chain chain@1
 	in_node node3 virsh -q blockcommit chain vda --shallow --active --pivot --wait
 	wait_until 60 "the CIB forgets the merged snapshot" has_no_overlays chain
 	in_node node3 virsh -q snapshot-create-as chain --disk-only --no-metadata --diskspec vda,file=/srv/kept
 	wait_until 60 "the CIB knows the second snapshot" overlays_of chain
 	vrms vm stop --force chain
-	refused "below the snapshot /srv/kept" backup take chain
-	refused "below the snapshot /srv/kept" backup restore --overwrite --disk vda=/dev/san/upper chain@1
-	refused "below the snapshot /srv/kept" vm export chain --ova /srv/chain.ova
+	refused "below the snapshot /srv/kept" vrms backup take chain
+	refused "below the snapshot /srv/kept" vrms backup restore --overwrite --disk vda=/dev/san/upper chain@1
+	refused "below the snapshot /srv/kept" vrms vm export chain --ova /srv/chain.ova
 	rm "$SAN/kept"
 	ASK=node2 backup take chain
 	vrms storage activate /dev/san/lower
 	in_node node1 qemu-img create -q -f qcow2 /srv/gold.qcow2 4M
 	in_node node1 qemu-img rebase -u -f qcow2 -b /srv/gold.qcow2 -F qcow2 /dev/san/lower
 	vrms storage deactivate /dev/san/lower
-	refused "is used by chain as its backing file" vm add gold --memory 16M --disk /srv/gold.qcow2 --no-start
+	refused "is used by chain as its backing file" vrms vm add gold --memory 16M --disk /srv/gold.qcow2 --no-start
 	vrms vm remove --delete-disks chain <<<chain
 	vrms storage delete --yes /dev/san/lower
 }
@@ -311,7 +311,7 @@ dead_host() {
 	same "calls of lvm and turns at the lock" "1 1" "$(wc -l <<<"$calls") $(grep -c 'lvchange -ay' <<<"$calls")"
 	contains "removal" "$(vrms vm remove --delete-disks copy <<<copy)" "node2 is offline"
 	same "marked" "${disk##*/}" "$(volumes --select lv_tags=vrms_gone)"
-	refused "is removed" storage activate "$disk"
+	refused "is removed" vrms storage activate "$disk"
 	vrms vm stop --force web
 	lab power on node2
 	wait_until 120 "it is freed when node2 is back" is_freed "$disk"
@@ -331,7 +331,7 @@ full_volume() {
 		qemu-img snapshot -c old $disk
 		(echo write -q 64k 62M; seq -f 'write -q %gk 64k' 63552 64 65472) | qemu-io -f qcow2 $disk | grep -c 'No space'"
 	by_hand lvcreate -qq -an -Zn -l 100%FREE -n filler san
-	refused "not made by VRMS" storage delete --yes /dev/san/filler
+	refused "not made by VRMS" vrms storage delete --yes /dev/san/filler
 	vrms vm start --no-wait full
 	wait_until 90 "the full group is told" journal_has "stays paused: $disk is full"
 	pid=$(qemu_pid full node1)
@@ -343,7 +343,7 @@ full_volume() {
 	group_is_sound
 }
 
-has_ended() { ! in_node "$1" pidof "$2"; }
+has_ended() { in_node "$1" sh -c "pidof $2; [ \$? = 1 ]"; }
 end_program() { # NODE PROGRAM
 	in_node "$1" kill "$(in_node "$1" pgrep -ox "$2")"
 	wait_until 90 "$2 ends on $1" has_ended "$@"
@@ -372,7 +372,7 @@ imported() {
 		qemu-img create -q -f vmdk -b old.vmdk -F vmdk old-000001.vmdk
 		write_vmx old old-000001.vmdk
 	)
-	refused "/srv/absent/: No such" "${import[@]}" --base --config-folder /srv/absent
+	refused "/srv/absent/: No such" vrms "${import[@]}" --base --config-folder /srv/absent
 	vrms "${import[@]}" --base
 	qemu-io -c 'write -q -P 2 2M 2M' "$SAN/old-000001.vmdk"
 	contains "the second step" "$(vrms "${import[@]}" --no-start)" "1 of 2 images were copied earlier"
@@ -390,7 +390,7 @@ imported_from_device() { # VOLUME
 	(cd "$SAN" && write_conf pve local-lvm:vm-100-disk-0)
 	vrms storage activate "$1"
 	in_node "$ASK" sh -c "mkdir /dev/pve && ln -s $1 /dev/pve/vm-100-disk-0"
-	refused "cannot see whether the VM still runs" "${import[@]}"
+	refused "cannot see whether the VM still runs" vrms "${import[@]}"
 	vrms "${import[@]}" --yes
 	in_node "$ASK" qemu-img compare -f raw -F qcow2 "$1" /srv/pve-sda.qcow2
 	vrms vm remove --yes pve

@@ -133,7 +133,7 @@ leaving() {
 	typed node2 vrms-leave.8 'vrms leave host' 1
 	typed node1 vrms-leave.8 'vrms leave host' 2
 	in_node node1 test ! -e /etc/vrms/vrmsd.conf -a ! -e /var/lib/vrms/setup.json
-	same "what is left" "" "$(configuration | grep -E 'name="vrms-|vrms-doctor|vrms-setup-record|verdict|fencing-level')"
+	lacks 'name="vrms-|vrms-doctor|vrms-setup-record|verdict|fencing-level' configuration
 	KEYS=y typed node3 vrms-setup.8 'vrms setup --undo'
 }
 

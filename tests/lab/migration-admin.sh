@@ -9,7 +9,6 @@
 . "$(dirname "$0")/helpers/remote-lib.sh"
 
 resource() { in_node "$ASK" crm_resource --resource "$@"; }
-rest() { in_node "$ASK" crm_resource --wait --timeout 180s; }
 
 # The source is not the DC, and both VMs run on it.
 begin() {
@@ -22,7 +21,7 @@ begin() {
 
 expect_undisturbed() { # NODE
 	wait_until 120 "Pacemaker has web on $1" vm_is web "$1" Started
-	rest
+	at_rest
 	wait_until 30 "the guest counts on" counts web "$(ticks web)"
 	same "the boots of web" "$before" "$(boots web)"
 	cib_lacks "//*[@id='vrms-migration-web']" || fail "the record of the migration is left"
@@ -137,7 +136,7 @@ source_dies_after_its_stop() { source_dies_in_its_stop "/run/real-agent stop"; }
 virsh_in_maintenance() {
 	begin
 	resource web --meta --set-parameter maintenance --parameter-value true
-	rest
+	at_rest
 	in_node "$source" virsh migrate --live --unsafe web "qemu+tcp://$target/system"
 	expect_undisturbed "$target"
 	resource web --meta --delete-parameter maintenance
@@ -170,7 +169,7 @@ standby_towards_a_remote_host() {
 			--xml-text "<rsc_location id='to-$vm' rsc='$vm' node='node4' score='50'/>"
 	done
 	in_node "$ASK" crm configure location holder node4 1000: "$source"
-	rest
+	at_rest
 	in_node "$ASK" crm node standby "$source"
 	for vm in "${vms[@]}"; do
 		wait_until 180 "Pacemaker has $vm on node4" vm_is "$vm" node4 Started

@@ -4,7 +4,8 @@
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/lib.sh"
 
-settle() { in_node node1 crm_resource --wait --timeout 120s; }
+REST_LIMIT_S=120
+
 downtime() { in_node "$1" virsh -q migrate-getmaxdowntime busy; }
 has_longer_downtime() { [ "$(downtime node1)" -gt 300 ]; }
 has_streams() { [ "$(in_node "$1" ss -Htn state established dst 10.77.1.0/24 | wc -l)" = "$2" ]; } # NODE COUNT
@@ -37,13 +38,13 @@ cluster_options() {
 	wait_until 90 "vm1 runs" booted_beyond vm1 0
 	in_node node1 crm_attribute --type rsc_defaults --name resource-stickiness --update 1000
 	set_options --tsl
-	settle
+	at_rest
 	from=$(vm_node vm1) to=$(node_of_others "$from")
 	said=$(in_node node1 vrms vm migrate vm1 "$to" 2>&1) && fail "a wrong option is accepted"
 	contains "the refusal" "$said" 'property vrms-migrate-options: "--tsl"'
 
 	set_options '--migrateuri tcp://%n-net1 --tls --parallel-connections 4'
-	settle
+	at_rest
 	in_node "$from" tc qdisc replace dev eth1 root tbf rate 400kbit burst 16kb latency 1s
 	in_node node1 vrms vm migrate vm1 "$to" &
 	wait_until 90 "the main connection and four more use the second network" has_streams "$from" 5

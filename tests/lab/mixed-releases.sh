@@ -10,6 +10,7 @@
 # shellcheck source=tests/lab/helpers/long-actions-lib.sh
 . "$(dirname "$0")/helpers/long-actions-lib.sh"
 
+REST_LIMIT_S=90
 RELEASE=${VRMS_LAB_RELEASE:-$(cat "$(dirname "$0")/../last-release")}
 CONFIGURED_TOKEN_MS=3650 # Corosync's default for three hosts
 OLD=${VRMS_LAB_OLD_HOST:-node1}
@@ -21,7 +22,6 @@ old_stage=$("$(dirname "$0")/helpers/build-release.sh" "$RELEASE") || exit
 is_0_2() { [ "$("$old_stage/usr/sbin/vrmsd" -V)" = "vrmsd 0.2.0" ]; }
 runs_stage() { in_node "$1" cat /usr/sbin/vrmsd | cmp - "$2/usr/sbin/vrmsd"; } # HOST STAGE
 on() { in_node "$1" vrms "${@:2}"; } # HOST WORD...
-settle() { in_node "$ASK" crm_resource --wait --timeout 90s; }
 hears_all() { # HOST
 	{ on "$1" status --json || :; } |
 		jq -e '[(.members[] | select(.need_ms)), (.beats.slots[] | select(.state == "fresh"))] | length == 6'
@@ -36,7 +36,7 @@ migrate() { # TYPED_ON TARGET
 	on "$1" vm migrate bk "$2"
 	await_copy "$1" "$ASK"
 	same "the host of bk" "$2" "$(host_of bk)"
-	settle
+	at_rest
 }
 is_on() { [ "$(host_of bk)" = "$1" ]; }
 is_defined_with() { [ "$(cat "$DIR"/nodes/node?/etc/vrms/vm/bk.xml | grep -c ">$1</memory>")" = 3 ]; } # MIB
@@ -99,13 +99,13 @@ migrations() {
 		migrate "$host" "$NEW"
 		migrate "$host" "$OLD"
 		status=$(in_node "$ASK" cibadmin --query --scope status)
-		same "the records of migrations" "" "$(grep vrms-migration- <<<"$status")"
+		lacks vrms-migration- echo "$status"
 	done
 	on "$NEW" drain "$OLD" >/dev/null
 	differs "the host of bk" "$OLD" "$(host_of bk)"
 	runs bk
 	on "$OLD" undrain "$OLD"
-	settle
+	at_rest
 	same "the boots of bk" 1 "$(boots bk)"
 }
 
@@ -123,7 +123,7 @@ disturbed_migration() {
 	in_node "$ASK" crm_resource --resource bk --clear
 	fast_migrations_to "$OLD"
 	wait_until 120 "Pacemaker has bk on the old host" is_on "$OLD"
-	settle
+	at_rest
 	wait_until 30 "the guest counts on" counts bk "$(ticks bk)"
 	same "the boots of bk" 1 "$(boots bk)"
 }
@@ -187,7 +187,7 @@ definitions() {
 	is_defined_with 30
 	in_node "$NEW" sed -i 's|>30</memory>|>32</memory>|' /etc/vrms/vm/bk.xml
 	wait_until 60 "an edit by hand on $NEW reaches all hosts" is_defined_with 32
-	same "the conflicts" "" "$(find "$DIR"/nodes/*/etc/vrms/vm -name '*.conflict-*')"
+	prints_nothing find "$DIR"/nodes/*/etc/vrms/vm -ignore_readdir_race -name '*.conflict-*'
 }
 
 storage_lock() {
@@ -212,7 +212,7 @@ lun_is_taken_out() {
 	for host in node1 node2 node3; do
 		hide "$host" 3
 	done
-	refused "upgrade all hosts" storage reduce --yes san "${LUN}3"
+	refused "upgrade all hosts" vrms storage reduce --yes san "${LUN}3"
 	for host in node1 node2 node3; do
 		show "$host" 3
 	done
@@ -225,7 +225,7 @@ fail_over() { # VICTIM SURVIVOR MIB
 	local before host
 	is_on "$1" || migrate "$2" "$1"
 	on "$2" vm edit bk --yes --only "$1,$2"
-	settle
+	at_rest
 	before=$(boots bk)
 	lab power off "$1"
 	wait_until 120 "bk runs again" booted_beyond bk "$before"
@@ -238,7 +238,7 @@ fail_over() { # VICTIM SURVIVOR MIB
 		wait_until 90 "$host has the needs and heartbeats of all" hears_all "$host"
 		contains "the losses on $host" "$(on "$host" failovers)" "$1 fell silent on network and SAN; 1 VM ran again"
 	done
-	settle
+	at_rest
 }
 old_host_dies() { fail_over "$OLD" "$NEW" 36; }
 new_host_dies() { fail_over "$NEW" "$OLD" 40; }

@@ -17,7 +17,8 @@ defined() { xmllint --xpath "string($1)" "$DIR/nodes/$ASK/etc/vrms/vm/$VM.xml"; 
 image() { defined "//disk[target/@dev='$DISK']/source/@*"; }
 phase_is() { [ "$(defined //@phase)" = "$1" ]; }
 job_is() { on_host virsh blockjob "$VM" "$DISK" 2>&1 | matches "$1"; }
-status_has() { vrms status --json >"$DIR/status"; jq -r '.problems[] | .id + " " + .text' "$DIR/status" | matches "$1"; }
+problems() { vrms_report status --json | tee "$DIR/status" | jq -r '.problems[] | .id + " " + .text'; }
+status_has() { problems | matches "$1"; }
 all_answer() { [ "$(vrms status --json | jq '[.hosts[] | select(has("cpu"))] | length')" = 4 ]; }
 begin() { move "$DISK" --rate 64K --no-wait "$@" && wait_until 120 "the pull runs" job_is Pull; }
 all_volumes() { volumes && in_node "$ASK" /sbin/lvm lvs --devices "${LUN}3" --noheadings 2>/dev/null; }
@@ -67,10 +68,10 @@ four_directions() {
 	local place pid byte=0
 	pid=$(qemu_pid web node4)
 	if on_host virsh version | matches 'hypervisor: QEMU [6-9]\.'; then
-		refused "the QEMU of web can crash" vm move-disk web --to san
+		refused "the QEMU of web can crash" vrms vm move-disk web --to san
 	fi
 	in_node node1 mkdir /run/alone
-	refused "not every host could start web" vm move-disk --yes web --to /run/alone
+	refused "not every host could start web" vrms vm move-disk --yes web --to /run/alone
 	in_node node1 rmdir /run/alone
 	for place in san new /srv/b /srv/a; do
 		move --to "$place" --delete-old
@@ -109,7 +110,7 @@ turns_back() {
 	begin --to san
 	write 5 11M
 	wait_until 120 "the status shows the move" status_has 'vm.disk-move.*vda is being moved to /dev/san.* left'
-	! status_has vm.drift || fail "the move counts as a change outside VRMS"
+	lacks vm.drift problems
 	move --pause
 	wait_until 120 "the status shows the pause" status_has 'vm.disk-move.*paused'
 	vrms vm migrate --yes web node2
@@ -118,7 +119,7 @@ turns_back() {
 	write 6 11M
 	vrms vm restart web
 	same "the disk" "$old" "$(image)"
-	same "the volumes" "" "$(volumes)"
+	prints_nothing volumes
 	has_data
 }
 
@@ -150,7 +151,7 @@ outdated_overlay_is_refused() {
 	on_host virsh -q "blockjob web vda --abort; blockcommit web vda --active --pivot"
 	write 8 0
 	rm "$SAN/held"
-	refused "changed outside VRMS" vm move-disk web
+	refused "changed outside VRMS" vrms vm move-disk web
 	move --back
 	has_data
 }
@@ -195,7 +196,7 @@ is_finished_while_stopped() {
 	vrms vm start web
 	begin --to san
 	vrms vm remove web --yes --delete-disks <<<web
-	same "the volumes" "" "$(all_volumes)"
+	prints_nothing all_volumes
 }
 
 # The CIB keeps a record of the snapshot, which must not bar the new disk.
@@ -225,9 +226,9 @@ definition_outside_vrmsd() {
 		in_node "$node" cp /srv/vm/plain.xml /run/plain.xml
 	done
 	ln -sf /run/plain.xml "$SAN/vm/plain.xml"
-	refused "has not reached every host" vm move-disk --yes plain --to /srv/a
+	refused "has not reached every host" vrms vm move-disk --yes plain --to /srv/a
 	same "the copies" "$(in_node node2 cksum /run/plain.xml)" "$(in_node node1 cksum /run/plain.xml)"
-	same "the overlay" "" "$(find "$SAN/a" -name 'plain*')"
+	prints_nothing find "$SAN/a" -name 'plain*'
 	vrms vm remove plain --yes --force
 }
 

@@ -6,21 +6,16 @@
 # shellcheck source=tests/lab/helpers/old-host.sh
 . "$(dirname "$0")/helpers/old-host.sh"
 
-vrms() { in_node node1 vrms "$@"; }
-refused() { # TEXT WORDS...
-	local said
-	! said=$(vrms "${@:2}" 2>&1) || fail "not refused: vrms ${*:2}"
-	contains "vrms ${*:2}" "$said" "$1"
-}
 configuration() { in_node node1 cibadmin --query --scope configuration | grep -v last-lrm-refresh; }
 votes() { in_node node1 corosync-quorumtool -s | sed -n 's/^\(Expected votes\|Flags\): *//p' | xargs; }
 has_no_slot() { vrms doctor --facts | jq -e --arg name "$1" 'all(.vrmsd.beats.slots[]?; .name != $name)'; }
-leftovers() { vrms doctor --json | jq -r '.findings[] | select(.id == "host.leftover").text'; }
-keys_of() { # NODE_ID: how many the LUNs have
+fence_events() { fence_history | grep_or_none -v 'action="on"'; } # without unfencing
+keys() {
 	local luns
 	luns=$(in_node node1 crm_resource --resource san --get-parameter luns)
-	in_node node1 fence_vrms_scsi -o monitor --verbose -l "$luns" 2>&1 | grep -c "key .*0000000$1\$" || :
+	grep 'key .*0000000' <(in_node node1 fence_vrms_scsi -o monitor --verbose -l "$luns" 2>&1) # node1 always has one.
 }
+keys_of() { count_lines "0000000$1\$" keys; } # NODE_ID: how many the LUNs have
 is_empty() { ! vm_is vm1 "$1" Started && vm_is vm1 "" Started; }
 undisturbed() { same "boots of the guest" 1 "$(boots vm1)"; }
 
@@ -36,25 +31,25 @@ set_up() {
 # The votes come from the running Corosync.  tests/cli/node_refused.sh has the other refusals.
 a_removal_that_costs_the_quorum_is_refused() {
 	in_node node1 corosync-quorumtool -e 4
-	refused "lose their quorum" node remove node3 --yes
+	refused "lose their quorum" vrms node remove node3 --yes
 	in_node node1 corosync-quorumtool -e 3
 }
 
 a_running_host_is_removed() {
-	differs "keys of node3" 0 "$(keys_of 3)"
+	[ "$(keys_of 3)" -gt 0 ] || fail "node3 has no keys"
 	echo "repository = /srv/backup" >"$DIR/nodes/node3/etc/vrms/backup.conf"
 	vrms node remove node3 --yes >"$DIR/said"
 	same "the answer" "node3 is removed from the cluster." "$(tail -n 1 "$DIR/said")"
 	in_node node3 test ! -e /etc/vrms/backup.conf
 	undisturbed
-	same "lines that name node3" "" "$(configuration | grep node3)"
+	lacks node3 configuration
 	contains "votes" "$(votes)" "2 2Node Quorate"
 	same "keys of node3" 0 "$(keys_of 3)"
-	same "slots of node3" "" "$(vrms san show /srv/beat/area | grep node3)"
-	same "daemons on node3" "" "$(in_node node3 ps -e -o comm= | grep -xE 'corosync|pacemakerd|vrmsd')"
+	lacks node3 vrms san show /srv/beat/area
+	lacks '^(corosync|pacemakerd|vrmsd)$' in_node node3 ps -e -o comm=
 	wait_until 60 "vrmsd has read the freed slot" has_no_slot node3
-	same "leftovers" "" "$(leftovers)"
-	same "node3 in the controller's cache" "" "$(in_node node2 crm_node --list | grep node3)"
+	lacks '^host\.leftover ' list_findings
+	lacks node3 in_node node2 crm_node --list
 	same "actions at a time of a pair's second opinion" 1 "$(in_node node1 crm_resource --resource verdict --get-parameter pcmk_action_limit)"
 }
 
@@ -63,23 +58,23 @@ a_failed_addition_changes_nothing() {
 	lab reinstall node3
 	before=$(configuration; votes; cat "$conf")
 	in_node node3 nft 'table ip wall { chain in { type filter hook input priority 0; ip saddr 10.77.1.2 udp dport 5406 drop; }; }'
-	refused "node2: UDP port 5406 of 10.77.1.3 does not answer" node add node3 --yes
+	refused "node2: UDP port 5406 of 10.77.1.3 does not answer" vrms node add node3 --yes
 	in_node node3 nft delete table ip wall
 	cp "$hosts" "$SAN/hosts"
 	sed 's/^10.77.0.3/10.77.0.9/' "$SAN/hosts" >"$hosts"
-	refused "but 10.77.0.9 on node2" node add node3 --address node3 --address 10.77.1.3 --yes
+	refused "but 10.77.0.9 on node2" vrms node add node3 --address node3 --address 10.77.1.3 --yes
 	cat "$SAN/hosts" >"$hosts"
 	in_node node2 mount --bind -o ro /etc/corosync /etc/corosync
-	refused "step 4 has failed, and the changes were undone" node add node3 --yes
+	refused "step 4 has failed, and the changes were undone" vrms node add node3 --yes
 	in_node node2 umount /etc/corosync
 	for program in corosync cibadmin; do
 		in_node node3 mount --bind /bin/false "/usr/sbin/$program"
-		refused "the changes were undone" node add node3 --yes
+		refused "the changes were undone" vrms node add node3 --yes
 		in_node node3 umount "/usr/sbin/$program"
 		same "the cluster after $program has failed" "$before" "$(configuration; votes; cat "$conf")"
 	done
 	same "keys of node3" 0 "$(keys_of 3)"
-	same "slots of node3" "" "$(vrms san show /srv/beat/area | grep node3)"
+	lacks node3 vrms san show /srv/beat/area
 	undisturbed
 }
 
@@ -87,17 +82,17 @@ a_failed_addition_changes_nothing() {
 a_blank_host_is_added_after_a_failure() {
 	lab reinstall node3
 	printf 'nodelist {\nnode {\nring0_addr: 192.0.2.1\n}\n}\n' >"$DIR/nodes/node3/etc/corosync/corosync.conf"
-	refused "another cluster" node add node3 --yes
+	refused "another cluster" vrms node add node3 --yes
 	rm "$DIR/nodes/node3/etc/corosync/corosync.conf"
-	refused "node3 does not have the address 10.77.1.9" node add node3 --address 10.77.0.3 --address 10.77.1.9 --yes
-	refused "node3 does not have the address localhost" node add node3 --address 10.77.0.3 --address localhost --yes
+	refused "node3 does not have the address 10.77.1.9" vrms node add node3 --address 10.77.0.3 --address 10.77.1.9 --yes
+	refused "node3 does not have the address localhost" vrms node add node3 --address 10.77.0.3 --address localhost --yes
 	in_node node3 hostname node2
-	refused "which Corosync would take for node2" node add node3 --yes
+	refused "which Corosync would take for node2" vrms node add node3 --yes
 	in_node node3 hostname node3
 	in_node node1 crm_attribute --name have-watchdog --update true
 	in_node node3 mkdir -p /run/systemd/system
 	in_node node3 sh -c '! command -v systemctl || mount --bind /bin/false "$(command -v systemctl)"'
-	refused "the cluster uses sbd" node add node3 --yes
+	refused "the cluster uses sbd" vrms node add node3 --yes
 	in_node node3 rmdir /run/systemd/system
 	in_node node1 crm_attribute --name have-watchdog --update false
 	in_node node1 sh -c 'umask 077; echo secret >"/root/backup key"; echo "key_file = \"/root/backup key\"" >/etc/vrms/backup.conf'
@@ -113,11 +108,10 @@ a_blank_host_is_added_after_a_failure() {
 	same "votes" "3 Quorate" "$(votes)"
 	same "the key of the backups" "600 7" "$(in_node node3 stat -c "%a %s" "/root/backup key")"
 	contains "the second link" "$(in_node node2 cat /etc/corosync/corosync.conf)" "ring1_addr: 10.77.1.3"
-	differs "keys of node3" 0 "$(keys_of 3)"
+	[ "$(keys_of 3)" -gt 0 ] || fail "node3 has no keys"
 	vrms vm migrate vm1 node3
 	undisturbed
-	same "fences other than unfencing" "" "$(in_node node1 stonith_admin --history "*" --verbose --output-as=xml |
-		grep "<fence_event " | grep -v 'action="on"')"
+	lacks '<fence_event ' fence_events
 }
 
 a_dead_host_is_replaced_only_after_its_fence() {
@@ -126,8 +120,8 @@ a_dead_host_is_replaced_only_after_its_fence() {
 	lab reinstall node2
 	wait_until 120 "node2 is lost" in_node node1 cibadmin --query --xpath \
 		'//node_state[@uname="node2"][@in_ccm="false" or @in_ccm="0"]'
-	refused "neither fenced nor stopped" node remove node2 --yes
-	refused "neither fenced nor stopped" node add node2 --yes
+	refused "neither fenced nor stopped" vrms node remove node2 --yes
+	refused "neither fenced nor stopped" vrms node add node2 --yes
 	in_node node1 crm_attribute --name maintenance-mode --delete
 	wait_until 120 "node2 is fenced" in_node node1 cibadmin --query --xpath \
 		'//node_state[@uname="node2"][@expected="down"]'
@@ -137,7 +131,6 @@ a_dead_host_is_replaced_only_after_its_fence() {
 	vrms vm migrate vm1 node2
 	undisturbed
 }
-is_off() { is "$(lab power status "$1")" "$1 off"; }
 
 a_dead_host_is_removed() {
 	lab power off node3
@@ -145,7 +138,7 @@ a_dead_host_is_removed() {
 		'//node_state[@uname="node3"][@expected="down"]'
 	wait_until 120 "its heartbeat is old" vrms node remove node3 --dry-run
 	vrms node remove node3 --yes
-	same "lines that name node3" "" "$(configuration | grep node3)"
+	lacks node3 configuration
 	contains "votes" "$(votes)" "2 2Node Quorate"
 	undisturbed
 }

@@ -7,15 +7,13 @@
 . "$(dirname "$0")/helpers/remote-lib.sh"
 
 AREA=/srv/beat/area
-vrms() { in_node node1 env VRMS_SSH="sh /srv/ssh" vrms "$@"; }
-refused() { # TEXT WORDS...
-	local said
-	! said=$(vrms "${@:2}" 2>&1) || fail "not refused: vrms ${*:2}"
-	contains "vrms ${*:2}" "$said" "$1"
-}
+vrms_environment=(VRMS_SSH="sh /srv/ssh")
 area() { vrms san show "$AREA" --json | jq -c "$1"; } # FILTER
 configuration() { in_node node1 cibadmin --query --scope configuration | grep -v last-lrm-refresh; }
 findings() { { in_node "$1" vrms doctor --json || [ $? = 2 ]; } | jq -r --arg id "$2" '.findings[] | select(.id | test($id)).text'; } # HOST PATTERN
+failed_beats() { # HOST WALL_MS
+	in_node "$1" vrms events --json --since "$(($(now_ms) - $2))ms" | jq -c '.. | objects | select(.event == "beats" and .state == "failed")'
+}
 undisturbed() {
 	same "boots of the guest" 1 "$(boots vm1)"
 	same "fences" 0 "$(fence_count)"
@@ -41,7 +39,7 @@ set_up() {
 	sh "$(dirname "$0")/../../lab/node/fetch-remoted.sh" /var/cache/vrms-lab/remoted
 	lab vm add vm1 --on node1 --on node2 --on node3
 	wait_until 120 "vm1 runs" vm_is vm1 node1 Started
-	refused "a host of the ring" node add --remote node3 --yes
+	refused "a host of the ring" vrms node add --remote node3 --yes
 	vrms node remove node3 --yes
 	lab reinstall node3
 	in_node node1 cibadmin --delete-all --force --xpath '//rsc_location[@rsc="vm1"]'
@@ -52,7 +50,7 @@ the_migration_waits_for_every_host() {
 	local before
 	before=$(configuration)
 	pause_heartbeats node2
-	refused "node2 writes no heartbeat" node add --remote node3 --yes
+	refused "node2 writes no heartbeat" vrms node add --remote node3 --yes
 	resume_heartbeats
 	same "the version" 1 "$(area .version)"
 	same "the configuration" "$before" "$(configuration)"
@@ -61,29 +59,28 @@ the_migration_waits_for_every_host() {
 a_remote_host_is_added_after_a_failure() {
 	local began_ms before remoted
 	began_ms=$(now_ms)
-	refused "does not have the address" node add --remote node3 --address 192.0.2.1 --yes
+	refused "does not have the address" vrms node add --remote node3 --address 192.0.2.1 --yes
 	in_node node1 crm_attribute --name enable-acl --update true
-	refused "no acl_target lets node3" node add --remote node3 --yes
+	refused "no acl_target lets node3" vrms node add --remote node3 --yes
 	in_node node1 crm_attribute --name enable-acl --delete
 	before=$(configuration)
 	in_node node2 nft 'table ip wall { chain in { type filter hook input priority 0; tcp dport 3122 reject; }; }'
-	refused "node3: TCP port 3122 of node2 does not answer" node add --remote node3 --yes
+	refused "node3: TCP port 3122 of node2 does not answer" vrms node add --remote node3 --yes
 	in_node node2 nft delete table ip wall
 	remoted=$(in_node node3 sh -c 'command -v pacemaker-remoted')
 	in_node node3 sh -c 'echo "#!/missing" >/run/broken && chmod +x /run/broken'
 	in_node node3 mount --bind /run/broken "$remoted"
-	refused "were undone: node3: pacemaker-remoted" node add --remote node3 --yes
+	refused "were undone: node3: pacemaker-remoted" vrms node add --remote node3 --yes
 	in_node node3 umount "$remoted"
 	in_node node3 mount --bind /bin/false "$(in_node node3 sh -c 'command -v cibadmin')"
-	refused "the changes were undone" node add --remote node3 --yes
+	refused "the changes were undone" vrms node add --remote node3 --yes
 	same "the configuration" "$before" "$(configuration)"
 	same "remote slots" "[]" "$(area '.slots | map(select(.remote))')"
 	in_node node3 umount "$(in_node node3 sh -c 'command -v cibadmin')"
 	vrms node add --remote node3 --yes
 	# The two failed runs have freed the slots 64 and 65, which are used again only after all others.
 	same "the area" '[2,[66,"beating"]]' "$(area '[.version, (.slots[] | select(.remote) | [.slot, .state])]')"
-	same "interruptions of node2's heartbeat" "" "$(in_node node2 vrms events --json --since "$(($(now_ms) - began_ms))ms" |
-		jq -c '.. | objects | select(.event == "beats" and .state == "failed")')"
+	prints_nothing failed_beats node2 "$began_ms"
 	same "the key" "root haclient 640" "$(in_node node2 stat -c '%U %G %a' /etc/pacemaker/authkey)"
 	same "the relay key" "root 600" "$(in_node node3 stat -c '%U %a' /etc/vrms/relay.key)"
 	vrms vm migrate vm1 node3
@@ -99,7 +96,7 @@ the_doctor_works_with_and_on_the_remote_host() {
 	in_node node2 chmod 600 /etc/pacemaker/authkey
 	contains "a key that Pacemaker cannot read" "$(findings node1 remote.key)" "node2 cannot be read"
 	vrms node add node3 --yes
-	same "findings after a repeated addition" "" "$(findings node1 remote.key)"
+	prints_nothing findings node1 remote.key
 	undisturbed
 }
 
@@ -121,9 +118,10 @@ the_remote_host_is_removed() {
 	vrms node remove node3 --yes
 	at_rest
 	same "fences" "$fences" "$(fence_count)"
-	same "lines that name node3" "" "$(in_node node1 cibadmin --query | grep '<node.*node3'; configuration | grep node3)"
+	lacks '<node.*node3' in_node node1 cibadmin --query
+	lacks node3 configuration
 	same "remote slots" "[]" "$(area '.slots | map(select(.remote))')"
-	same "daemons on node3" "" "$(in_node node3 ps -e -o comm= | grep -xE 'pacemaker-remot|vrmsd')"
+	lacks '^(pacemaker-remot|vrmsd)$' in_node node3 ps -e -o comm=
 	same "boots of the guest" 1 "$(boots vm1)"
 }
 
@@ -135,7 +133,8 @@ a_dead_remote_host_is_removed() {
 	wait_until 120 "node3 is fenced" vrms node remove node3 --dry-run
 	vrms node remove node3 --yes
 	at_rest
-	same "lines that name node3" "" "$(in_node node1 crm_mon -1 | grep -i 'remote.*node3'; configuration | grep node3)"
+	lacks '[Rr]emote.*node3' in_node node1 crm_mon -1
+	lacks node3 configuration
 	same "remote slots" "[]" "$(area '.slots | map(select(.remote))')"
 	same "boots of the guest" 1 "$(boots vm1)"
 }

@@ -82,7 +82,7 @@ receiver_never_answers() {
 	local silent
 	silent=$(in_node node1 vrms notify add heartbeat "http://$RECEIVER:8081/secret" | grep -om1 'heartbeat-[0-9a-f]*' | uniq)
 	wait_until 180 "the sender waits for the receiver" hold_sender
-	same "secrets in the list of processes" "" "$(in_node node1 ps -eo args | sed -n "/$RECEIVER:/p")"
+	lacks "$RECEIVER:" in_node node1 ps -eo args
 	lab power off node2
 	wait_until 180 "the fail-over has ended, and the sender still waits" down_ms_of_node2
 	say "vm2 was down for $(seconds "$(cat "$DIR/usual_ms")") with a receiver that answers"
@@ -100,14 +100,14 @@ down_ms_of_node2() {
 # The receivers end with node3, so this case reads the messages in the ledger.
 has_told() { listed "any(.messages[]; .subject | contains(\"$1\"))"; }
 only_unasked_restarts_are_reported() {
-	[ "$(lab power status node2)" != "node2 off" ] || lab power on node2
+	! is_off node2 || lab power on node2
 	is_back 2
 	in_node node3 vrms vm restart --yes vm1
 	in_node node3 crm_resource --restart --resource vm2
 	in_node node3 vrms vm stop --yes vm1
 	in_node node3 vrms vm start vm1
 	wait_until 120 "all messages are sent" all_is_sent node1
-	same "mails about restarts" "" "$(jq -r 'select(.subject | contains("restarted")).text' "$SAN/mail")"
+	prints_nothing jq -r 'select(.subject | contains("restarted")).text' "$SAN/mail"
 	in_node node1 virsh qemu-monitor-command --hmp vm1 watchdog_action reset
 	lab vm order vm1 watchdog
 	wait_until 120 "the reset is reported" has_told "vm1 failed on node1 and rebooted"
@@ -117,8 +117,7 @@ only_unasked_restarts_are_reported() {
 }
 
 secrets_stay_in_one_file() {
-	same "files with an address" "" \
-		"$(grep -rlsE '/secret|ops@example' "$DIR"/nodes/*/var/{log,lib/pacemaker} "$DIR"/nodes/*/etc)"
+	prints_nothing files_with '/secret|ops@example' "$DIR"/nodes/*/var/{log,lib/pacemaker} "$DIR"/nodes/*/etc
 	same "modes" "600 600 600" "$(stat -c %a "$DIR"/nodes/*/var/lib/vrms/notify.json | xargs)"
 }
 

@@ -8,7 +8,6 @@
 VMS=8
 CAPACITY=4096 # of each node's hv_memory, see lab/cluster/cluster.c
 
-vrms() { in_node "$ASK" vrms "$@"; } # COMMAND ...
 vms() { seq -f 'vm%g' $VMS; }
 cib() { in_node "$ASK" cibadmin --query; }
 epoch() { cib | sed -n 's/^<cib .* epoch="\([0-9]*\)".*/\1/p'; }
@@ -23,7 +22,7 @@ diagnose() {
 placed() { lab vm list --json | jq -r '.[] | select(.state == "Started") | "\(.name) \(.node)"' | sort; }
 all_run() { is "$(placed | wc -l)" $VMS; }
 all_run_without() { is "$(placed | grep -vc " $1\$")" $VMS; }
-on() { placed | grep -c " $1\$" || :; } # NODE
+on() { count_lines " $1\$" placed; } # NODE
 all_boots() { local vm; for vm in $(vms); do echo "$vm $(boots "$vm")"; done; }
 all_ticks() { local vm; for vm in $(vms); do echo "$vm $(ticks "$vm")"; done; }
 
@@ -83,7 +82,7 @@ apply_moves_nothing() {
 	ticks_before=$(all_ticks)
 	vrms plan --apply --dry-run >"$SAN/plan.txt"
 	contains "what would be written" "$(cat "$SAN/plan.txt")" "vrms-plan-"
-	same "constraints after --dry-run" 0 "$(cib | grep -c vrms-plan- || :)"
+	lacks vrms-plan- cib
 	vrms plan --apply >"$SAN/plan.txt"
 	sed -n '1,/^"By list/s/^/# /p' "$SAN/plan.txt"
 	contains "the plan" "$(cat "$SAN/plan.txt")" "lists are written"
@@ -108,7 +107,7 @@ vrms_moves() {
 	say "$what: $(wc -l <"$SAN/moves.log") moves told, $(diff <(echo "$before") <(placed) |
 		grep -c '^>' || :) VMs elsewhere, $(seconds $(($(now_ms) - start)))"
 	differs "where VMs run after the $what" "$before" "$(placed)"
-	same "moves left in the CIB" 0 "$(cib | grep -c vrms-move- || :)"
+	lacks vrms-move- cib
 	same "VMs that run" $VMS "$(placed | wc -l)"
 	none_restarted "$boots_before" "$ticks_before"
 }
@@ -119,7 +118,7 @@ rebalance() {
 	vrms_moves "rebalance" rebalance
 	say "hv_memory max/mean before $before, after $(vrms plan --json | spread)"
 	vrms rebalance --dry-run >"$SAN/moves.txt"
-	same "moves of a second rebalance" 0 "$(grep -c ' -> ' "$SAN/moves.txt" || :)"
+	lacks ' -> ' cat "$SAN/moves.txt"
 }
 
 # Each VM of the node on the first host of its list, all others where they were.
@@ -200,7 +199,7 @@ start_vrmsd() { # NODE
 		in_node "$1" tee /run/vrms/vrmsd.conf >/dev/null
 	in_node "$1" sh -c 'PCMK_logfacility=none setsid vrmsd -c /run/vrms/vrmsd.conf >>/run/vrms/out 2>&1 </dev/null &'
 }
-has_ended() { ! in_node "$1" pgrep -x vrmsd; } # NODE
+has_ended() { has_no_process "$1" -x vrmsd; } # NODE
 stop_vrmsd() { # NODE
 	in_node "$1" pkill -TERM -o -x vrmsd
 	wait_until 30 "vrmsd of $1 has ended" has_ended "$1"
@@ -243,7 +242,7 @@ take_out() {
 	local before
 	before=$(placed)
 	vrms plan --clear
-	same "constraints of ours" 0 "$(cib | grep -c 'rsc_location id="vrms-' || :)"
+	lacks 'rsc_location id="vrms-' cib
 	wait_until 60 "the cluster is idle" idle
 	same "where VMs run" "$before" "$(placed)"
 }

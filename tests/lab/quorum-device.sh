@@ -11,7 +11,7 @@ VRMS_LAB_SHARED=yes
 ASK=node2
 
 is_preferred() { in_node "$1" test -e /run/vrms/preferred; }
-only_prefers() { is_preferred "$1" && ! is_preferred "$(node_of_others "$1")"; }
+only_prefers() { is_preferred "$1" && in_node "$(node_of_others "$1")" test ! -e /run/vrms/preferred; }
 has_vote() { in_node "$1" corosync-quorumtool -s | matches 'A,V,.*(local)'; }
 
 set_up() { lab vm add web; }
@@ -75,7 +75,7 @@ booting_host_takes_no_vote() {
 	wait_until 60 "corosync-qnetd denies node1 its vote" is_denied
 	sleep 5
 	in_node node2 corosync-quorumtool -s | matches '^Quorate: *Yes' || fail "node2 has lost its quorum"
-	same "hosts that are off" "" "$(hosts_off)"
+	prints_nothing hosts_off
 }
 
 lab_up -n 2 --quorum-device --vrmsd --qemu-user

@@ -122,7 +122,7 @@ all_is_as_it_was() {
 		is_protected "$name"
 	done
 	differs "the host of dns2 beside that of dns1" "$(host_of dns1)" "$(host_of dns2)"
-	same "the stopped VM's host" "" "$(host_of old1)"
+	prints_nothing host_of old1
 	for name in dns1 dns2 win1 old1; do
 		has_data "$name" "/srv/images/$name.raw" raw kvm1
 	done
@@ -142,7 +142,7 @@ another_host_takes_over() {
 	rm -f "$SAN/images/dns2.raw"
 	before=$(backup list --repository offsite --copies)
 	s3_tool put "site/state-$(date -u -d '+10 minutes' +%Y%m%dT%H%M%SZ)-junk" "$AWAY/sheet"
-	refused "cannot be read" recover --repository offsite --dry-run /root/plan
+	refused "cannot be read" backup recover --repository offsite --dry-run /root/plan
 	backup recover --repository offsite --as-of "$before" --plan /srv/plan
 	edit_plan "$SAN/plan"
 	killed_after qemu-img "raw /srv/images/dns2.raw" --repository offsite
@@ -152,7 +152,7 @@ another_host_takes_over() {
 	ASK=kvm2
 	wait_until 180 "kvm1 is fenced, and kvm2 runs its VMs" \
 		in_node kvm2 sh -c 'crm_resource --wait && stonith_admin --history kvm1 | grep successful'
-	refused "make sure that this host is switched off" recover --repository offsite /srv/plan
+	refused "make sure that this host is switched off" backup recover --repository offsite /srv/plan
 	backup recover --repository offsite /srv/plan --take-over kvm1
 	wait_until 120 "dns2 has booted with what it wrote on kvm1" has_booted dns2 3
 	nothing_is_left

@@ -37,7 +37,7 @@ scheduled_rehearsal() {
 	same "the report" "db works,web works" \
 		"$(backup recover --report --json 2>/dev/null | jq -r '[.vms[] | .vm + " " + .result] | join(",")')"
 	same "the real db" "$pid 1" "$(qemu_pid db node1) $(boots db)"
-	same "networks" "" "$(in_node node1 virsh -q net-list --all --name)"
+	prints_nothing in_node node1 virsh -q net-list --all --name
 }
 
 rehearsal_is_isolated() {
@@ -48,13 +48,13 @@ rehearsal_is_isolated() {
 	wait_until 60 "libvirt shows it" in_node node1 virsh -q domiflist vrms-rehearsal-1
 	same "its card" "vrms-rehearsal-1 $(in_node node1 virsh -q domiflist db | awk '{ print $5 }')" \
 		"$(in_node node1 virsh -q domiflist vrms-rehearsal-1 | awk '{ print $3, $5 }')"
-	! in_node node1 virsh net-dumpxml vrms-rehearsal-1 | matches '<forward\|<ip ' || fail "the network has a way out"
+	lacks '<forward|<ip ' in_node node1 virsh net-dumpxml vrms-rehearsal-1
 	pid=$(in_node node1 pgrep -x vrms-backup)
 	in_node node1 kill -KILL "$pid"
 	wait_until 60 "the guest ends with the command" vm_absent_from vrms-rehearsal-1 node1
-	refused "db failed: its text has not appeared" recover --rehearse /srv/rehearsal --timeout 1s
-	same "networks" "" "$(in_node node1 virsh -q net-list --all --name)"
-	refused "ALARM: the last rehearsal FAILED" status
+	refused "db failed: its text has not appeared" backup recover --rehearse /srv/rehearsal --timeout 1s
+	prints_nothing in_node node1 virsh -q net-list --all --name
+	refused "ALARM: the last rehearsal FAILED" backup status
 }
 
 plan_names_what_does_not_fit() {
@@ -62,28 +62,28 @@ plan_names_what_does_not_fit() {
 	configure
 	backup recover --plan /srv/plan
 	same "the order" "db web old" "$(sed -n 's/^\[vm \(.*\)\]/\1/p' "$SAN/plan" | xargs)"
-	refused "db: this host lacks the bridge 'guests'" recover /srv/plan --yes
+	refused "db: this host lacks the bridge 'guests'" backup recover /srv/plan --yes
 	edit_plan "$SAN/plan"
 	echo "another's" >"$SAN/images/web.raw"
-	refused "'/srv/images/web.raw' exists" recover /srv/plan --yes --force
+	refused "'/srv/images/web.raw' exists" backup recover /srv/plan --yes --force
 	same "the foreign disk" "another's" "$(cat "$SAN/images/web.raw")"
 	rm "$SAN/images/web.raw"
-	refused "--yes" recover /srv/plan
-	same "VMs" "" "$(in_node kvm1 virsh -q list --all --name)"
+	refused "--yes" backup recover /srv/plan
+	prints_nothing in_node kvm1 virsh -q list --all --name
 	backup recover --dry-run /srv/plan
 }
 
 guests_boot_once() {
 	echo "<domain type='qemu'><name>db</name><memory unit='MiB'>16</memory><os><type>hvm</type></os></domain>" >"$SAN/early.xml"
 	in_node kvm2 virsh -q create /srv/early.xml --paused
-	refused "VM 'db' runs on host 'kvm2'" recover /srv/plan --yes --force
+	refused "VM 'db' runs on host 'kvm2'" backup recover /srv/plan --yes --force
 	in_node kvm2 virsh -q destroy db
 	killed_after qemu-img "raw /srv/images/db.raw"
 	wait_until 120 "db has booted from the repository" overlay_has_booted db 2
 	wait_until 120 "web has booted from the repository" overlay_has_booted web 2
 	sed 's/^host = kvm1/host = kvm2/' "$SAN/plan" >"$SAN/plan2"
 	ASK=kvm2 configure
-	ASK=kvm2 refused "kvm1 has begun its recovery" recover /srv/plan2 --yes --take-over kvm1
+	ASK=kvm2 refused "kvm1 has begun its recovery" backup recover /srv/plan2 --yes --take-over kvm1
 }
 
 # The guest of db is lost, as in a power cut.  That of web loses its server.
@@ -112,7 +112,7 @@ crashes_lose_nothing() {
 cluster_has_them() {
 	is_protected db
 	is_protected web
-	same "the stopped VM's host" "" "$(host_of old)"
+	prints_nothing host_of old
 	cmp "$AWAY/old.raw" "$SAN/images/old.raw"
 	contains "the preferred host" "$(cib)" 'node="kvm1"'
 	nothing_is_left

@@ -10,7 +10,11 @@
 
 ALL="node1 node2 node3 node4 node5"
 on() { in_node "$1" vrms "${@:2}"; } # HOST WORD...
-records() { journal "$1" | jq -se "map(select($2)) | length > 0"; } # HOST FILTER
+records() { # HOST FILTER: the status is 1 only if the journal was read
+	local events
+	events=$(journal "$1") || return 2
+	jq -se "map(select($2)) | length > 0" <<<"$events"
+}
 copies() { cat "$DIR"/nodes/node?/etc/vrms/vm/web.xml | grep -c "$1"; } # PATTERN
 answering() { on "$1" status --json | jq -r '[.hosts[] | select(has("cpu")) | .name] | join(" ")'; }
 all_answer() { [ "$(answering "$1")" = "$ALL" ]; }
@@ -60,24 +64,24 @@ dead_vm_after_a_move() {
 	at_rest
 	move_connection node4 "$(node_of_others "$(holder_of node4)")"
 	kill_vm node4
-	same "reports that outlast the restart" "" "$(in_node node1 cibadmin --query | grep 'call-id="999999999"')"
+	lacks 'call-id="999999999"' in_node node1 cibadmin --query
 	in_node node1 cibadmin --delete --xml-text '<op id="web-watch"/>'
 	on node5 vm start web
 }
 
 wrong_key() {
 	in_node node5 sh -c 'cp /etc/vrms/relay.key /run/key && echo >>/etc/vrms/relay.key'
-	refused "the same on both hosts" storage deactivate --on node5 /dev/san/none
+	refused "the same on both hosts" vrms storage deactivate --on node5 /dev/san/none
 	in_node node5 sh -c 'cat /run/key >/etc/vrms/relay.key'
 	on node1 storage deactivate --on node5 /dev/san/none
 }
 
-writers() { grep -lE 'lvcreate|lvextend|lvremove|addtag' "$DIR"/nodes/*/var/log/vrms/journal.jsonl | grep -o 'nodes/node.'; }
+writers() { files_with 'lvcreate|lvextend|lvremove|addtag' "$DIR"/nodes/*/var/log/vrms/journal.jsonl | grep_or_none -o 'nodes/node.'; }
 volumes_and_backups() {
 	local disk
 	disk=$(disk_of web)
 	write_live web 1 1M
-	ASK=node4 refused "only a host that runs Corosync" storage add --yes san "${LUN}3"
+	ASK=node4 refused "only a host that runs Corosync" vrms storage add --yes san "${LUN}3"
 	on node5 vm edit web --disk vda=256M
 	write_live web 2 200M
 	on node4 vm migrate --yes web node5
@@ -90,7 +94,7 @@ volumes_and_backups() {
 	ASK=node4 holds /dev/san/restored "1 1M 1M" "2 200M 1M"
 	on node4 storage delete --yes /dev/san/restored
 	is_freed restored
-	same "hosts that have written metadata" "" "$(writers | grep 'node[45]')"
+	lacks 'node[45]' writers
 	contains "hosts that have written metadata" "$(writers)" node
 	group_is_sound
 }
@@ -141,7 +145,7 @@ failed_migration() {
 }
 
 # The agent is paused for the cut, because pacemaker-remoted hangs if its peer dies within a message.
-is_quiet() { ! in_node "$1" pgrep --runstates R,S,D --exact cibadmin; } # HOST
+is_quiet() { has_no_process "$1" --runstates R,S,D --exact cibadmin; } # HOST
 qemu_boots() { awk '/^-name guest=/ { n++ } /^-incoming/ { n-- } END { print n }' "$DIR"/nodes/*/var/log/libvirt/qemu/"$1".log; }
 holder_lost_in_migration() {
 	local source target holder agent before
@@ -191,7 +195,7 @@ lost_holder() {
 	same "the QEMU of web" "$pid" "$(qemu_pid web "$host")"
 	kill_vm "$host"
 	same "hosts that answer" "${ALL/$lost /}" "$(answering "$host")"
-	! records "$ASK" ".event == \"displaced\" and .name == \"$host\"" || fail "$host counts as lost"
+	exits_with 1 records "$ASK" ".event == \"displaced\" and .name == \"$host\""
 }
 
 lab_up -n 3 --remotes 2 --san lvm --vrmsd

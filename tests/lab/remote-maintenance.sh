@@ -11,7 +11,7 @@ VMS=2
 ASK=node3
 
 show() { "$@" 2>&1 | sed 's/^/# /'; }
-connections_of() { vrms status --json | jq -r --arg host "$1" '.hosts[] | select(.holder == $host).name'; }
+connections_of() { vrms_report status --json | jq -r --arg host "$1" '.hosts[] | select(.holder == $host).name'; }
 all_online() { status_is 'all(.hosts[]; .state == "online")'; }
 cib_count() { in_node "$ASK" cibadmin --query | xmllint --xpath "count($1)" -; }
 move_to() { [ "$(vm_node "$1")" = "$2" ] || show vrms vm migrate "$1" "$2"; }
@@ -22,7 +22,7 @@ set_up() {
 	vrms plan --apply --exclusive >/dev/null
 	move_to vm1 node4
 	move_to vm2 node5
-	settle
+	at_rest
 	all_boots >"$SAN/guests"
 	ASK=node4 show vrms status
 	ASK=node4 status_is '.votes.expected == 3 and .survives == 1 and ([.hosts[] | select(.remote)] | length) == 2'
@@ -31,7 +31,7 @@ set_up() {
 hosts_are_drained() {
 	local holder
 	show vrms drain node4
-	same "VMs on node4" "" "$(vms_on node4)"
+	prints_nothing vms_on node4
 	show vrms undrain node4
 	move_to vm1 node5
 	show vrms rebalance --fill node4 --yes
@@ -40,7 +40,7 @@ hosts_are_drained() {
 	move_to vm2 node5
 	holder=$(holder_of node4)
 	ASK=node5 show vrms drain "$holder"
-	same "connections of $holder" "" "$(connections_of "$holder")"
+	prints_nothing connections_of "$holder"
 	same "host of vm1" node4 "$(vm_node vm1)"
 	show vrms undrain "$holder"
 	none_restarted "$(cat "$SAN/guests")"
@@ -132,7 +132,7 @@ the_site_goes_off_and_on() {
 
 a_drained_host_returns_with_the_site() {
 	local host boots
-	settle
+	at_rest
 	show vrms drain node4
 	boots=$(boots vm1)
 	show vrms site off --yes
@@ -150,7 +150,7 @@ a_drained_host_returns_with_the_site() {
 # The connection of node4 stays on its dead holder, so Pacemaker cannot tell node4 to do anything.
 the_site_goes_off_without_two_hosts() {
 	local holder host boots
-	settle
+	at_rest
 	move_to vm1 node4
 	move_to vm2 node5
 	holder=$(holder_of node4) boots=$(boots vm1)

@@ -10,7 +10,7 @@
 luns() { in_node node1 crm_resource --resource san --get-parameter luns; }
 scsi() { in_node "$1" fence_vrms_scsi --luns "$(luns)" "${@:2}"; } # HOST WORD...
 key_of() { scsi "$1" -o list | grep "^$2,"; }                     # HOST TARGET
-has_no_qemu() { ! in_node node2 pgrep -f guest=one,; }
+has_no_qemu() { has_no_process node2 -f guest=one,; }
 
 set_up() {
 	wait_until 120 "the ring knows the key of a remote host" key_of node1 node2

@@ -54,8 +54,9 @@ last_fence_by() { # HOST: the program that asked for its latest successful fence
 		sort | sed -n '$s/.*[ .]\([^ .]*\)\.[0-9]*$/\1/p'
 }
 journal_has() { # REASON HOST: the DC's vrmsd has written that down since $began_ms
-	in_node "$(dc)" vrms events --json --since "$(($(now_ms) - began_ms))ms" |
-		jq -es --arg reason "$1" --arg name "$2" 'any(.event == "remote" and .reason == $reason and .name == $name)'
+	local events
+	events=$(in_node "$(dc)" vrms events --json --since "$(($(now_ms) - began_ms))ms") || return 2
+	jq -es --arg reason "$1" --arg name "$2" 'any(.event == "remote" and .reason == $reason and .name == $name)' <<<"$events"
 }
 
 # ---- the parts of a case
@@ -139,7 +140,7 @@ network_cut_briefly() {
 	lab heal
 	at_rest
 	expect_no_change
-	! journal_has REMOTE_ASKED "$victim" >/dev/null || fail "vrmsd has asked for the fence of $victim"
+	exits_with 1 journal_has REMOTE_ASKED "$victim"
 }
 
 network_cut() {
@@ -299,7 +300,7 @@ many_silent() {
 	sleep 5
 	at_rest
 	for host in "${many[@]}"; do
-		! journal_has REMOTE_ASKED "$host" >/dev/null || fail "vrmsd has asked for the fence of $host"
+		exits_with 1 journal_has REMOTE_ASKED "$host"
 	done
 	expect_off
 }
@@ -335,7 +336,7 @@ has_refused() { # RING-HOST HOST: the second opinion there has refused a fence o
 }
 
 has_given_up() { # RING-HOST HOST
-	has_refused "$1" "$2" || [ -z "$(ASK=$1 holder_of "$2")" ]
+	has_refused "$1" "$2" || (ASK=$1 prints_nothing holder_of "$2")
 }
 
 # Before Pacemaker 3.0.1, a holder without quorum asks for the fence of a remote host if an action there

@@ -5,9 +5,11 @@
 . "$(dirname "$0")/helpers/manual-lib.sh"
 
 LUN=/dev/disk/by-id/lab-lun
-vrms() { in_node "$ASK" vrms "$@"; }
 diagnose() { vrms status; }
 findings() { { vrms doctor --json || [ $? = 2 ]; } | jq -r '.findings[] | select(.level != "note") | .id' | sort -u; }
+new_findings() { findings | comm -13 "$DIR/findings" -; }
+# ls fails when a process ends meanwhile, so the query counts as answered if it has listed any file.
+open_files() { in_node "$1" sh -c 'ls -l /proc/[0-9]*/fd/ 2>&1 | grep " -> "'; } # NODE
 qemus() { for vm in app1 app2; do echo "$vm $(host_of "$vm") $(qemu_pid "$vm" "$(host_of "$vm")")"; done; }
 disk_of() { in_node "$(host_of "$1")" virsh -q domblklist "$1" | awk '$1 == "vda" { print $2 }'; }
 has_booted() { # VM COUNT: as the guest has counted on its disk
@@ -58,13 +60,13 @@ page() {
 old_array_is_gone() {
 	local node
 	for node in node1 node2 node3; do
-		same "open on $node" "" "$(in_node "$node" sh -c 'ls -l /proc/[0-9]*/fd/ 2>&1' | grep -E 'lab-lun1|/dev/san/|/srv/beat/')"
+		lacks 'lab-lun1|/dev/san/|/srv/beat/' open_files "$node"
 		in_node "$node" rm "${LUN}1"
 	done
 	truncate -s 0 "$SAN/lab-lun1" "$SAN/beat/area"
-	same "old paths in the CIB" "" "$(configuration | grep -E 'lab-lun1|/dev/san/|/srv/beat/')"
+	lacks 'lab-lun1|/dev/san/|/srv/beat/' configuration
 	ALSO=2 typed node1 replace-array.md 'vrms san show'
-	same "new findings" "" "$(findings | comm -13 "$DIR/findings" -)"
+	prints_nothing new_findings
 	at_rest
 	same "QEMU's processes" "$(cat "$DIR/qemus")" "$(qemus)"
 	has_booted app1 1

@@ -16,7 +16,7 @@ is_healthy() { status_is 'all(.hosts[]; .online) and all(.vms[]; .state == "runn
 
 note_start() {
 	wait_until 300 "all hosts and VMs are up" is_healthy
-	settle
+	at_rest
 	boots_before=$(all_boots) moves_before=$(migrations) reboots_before=$(reboots)
 }
 new_reboots() { reboots | sed "s/^$reboots_before *//"; }
@@ -65,7 +65,7 @@ host_never_returns() {
 	contains "the reason" "$said" "node3 has not come back from its reboot"
 	roll 1 --continue
 	wait_until 400 "the notification has come" grep "node3 has not come back" "$SAN/http"
-	same "reboots" "" "$(new_reboots)"
+	prints_nothing new_reboots
 	lab power on node3
 	wait_until 300 "node3 is back" is_healthy
 	roll 0 --continue --timeout 30min
@@ -79,7 +79,7 @@ migration_fails() {
 	touch "$SAN/refuse"
 	ASK=node1 roll 2 node4 node2 node3 node1 --accept-risk -- install -D /srv/hook /etc/libvirt/hooks/qemu
 	contains "the reason" "$said" "node2 is not drained: the migration to node4 has failed"
-	same "the VMs of node4" "" "$(vms_on node4)"
+	prints_nothing vms_on node4
 	status_is '.hosts[] | select(.name == "node2") | .state == "online"'
 	same "reboots" "node4" "$(new_reboots)"
 	none_restarted "$boots_before"
@@ -141,7 +141,7 @@ stop_and_cancel() {
 	status_is 'any(.problems[]; .id == "roll.stopped")'
 	roll 0 --cancel
 	wait_until 120 "node4 has dropped its order" test ! -e "$DIR/nodes/node4/var/lib/vrms/roll.json"
-	same "reboots" "" "$(new_reboots)"
+	prints_nothing new_reboots
 	status_is '.roll == null'
 }
 

@@ -43,8 +43,8 @@ END
 	ASK=node1 roll 2 node1 node2 --accept-risk -- sh /srv/upgrade 'a $ecret'
 	status_is '.problems[] | select(.id == "roll.failed" and .level == "error") | .text | contains("status 7 on node1")'
 	contains "the status" "$(vrms status)" "0 of 2 hosts done; stopped at node1"
-	same "reboots" "" "$(reboots)"
-	same "the command in the CIB" 0 "$(in_node node3 cibadmin --query | grep -c 'ecret\|/srv/upgrade')"
+	prints_nothing reboots
+	lacks 'ecret|/srv/upgrade' in_node node3 cibadmin --query
 	touch "$SAN/may-upgrade"
 	ASK=node1 roll any --continue
 	roll 0 --wait

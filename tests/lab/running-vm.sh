@@ -13,7 +13,7 @@
 [ -x /sbin/lvm ] || skip_all "no lvm (Debian package: lvm2)"
 losetup --find >/dev/null || skip_all "this machine has no loop devices"
 
-vrms() { in_node "$ASK" vrms "$@"; }
+REST_LIMIT_S=180
 add() { vrms vm add "$@" --yes --backup no --param migration_transport=tcp | tail -n 1; }
 on_its_host() { in_node "$(host_of "$1")" "${@:2}"; }                                   # VM COMMAND...
 running() { on_its_host "$1" virsh dumpxml "$1" | xmllint --xpath "$2" -; }             # VM XPATH
@@ -59,7 +59,7 @@ guest_sees_devices() {
 	same "the CD" tools "$(in_guest db1 'head -c 5 /dev/sr0')"
 	in_guest db1 'echo kept | dd of=/dev/vdb conv=fsync'
 	same "the utilization" 384 "$(reserved db1)"
-	! vrms vm show db1 | matches "in the definition" || fail "the domain differs from its definition"
+	lacks "in the definition" vrms_report vm show db1
 }
 
 migrates_and_is_backed_up() {

@@ -20,7 +20,6 @@ fenced() { # NODE: without --verbose only the oldest success is told, and that i
 	history=$(in_node "$ASK" stonith_admin --history "$1" --verbose --output-as=xml 2>/dev/null)
 	grep -q 'action="off".*status="success"' <<<"$history"
 }
-is_off() { lab power status "$1" | matches off; }
 
 set_up() {
 	online 90
@@ -164,10 +163,6 @@ case_slow_storage() {
 
 luns_of() { in_node "$ASK" crm_resource --resource "$1" --get-parameter luns; }
 qemus() { for node in node1 node2 node3; do in_node "$node" sh -c 'cat /run/libvirt/qemu/*.pid 2>/dev/null; echo'; done; }
-refuses() { # WORDS ARGUMENT...: of vrms fence
-	! words=$(in_node "$ASK" vrms fence "${@:2}" 2>&1 </dev/null) || fail "vrms fence ${*:2}: not refused"
-	contains "vrms fence ${*:2}" "$words" "$1"
-}
 
 case_one_more_lun() {
 	local before all last node
@@ -179,10 +174,10 @@ case_one_more_lun() {
 	in_node node1 crm_resource --wait --timeout 120s
 	in_node node1 crm configure order storage-first Mandatory: storages one
 	before=$(qemus)
-	refuses "no LUN would be left" remove-lun --yes "$all"
-	refuses "/9: the target has no such LUN" add-lun "${last%/*}/9"
+	refused "no LUN would be left" vrms fence remove-lun --yes "$all"
+	refused "/9: the target has no such LUN" vrms fence add-lun "${last%/*}/9"
 	in_node node1 crm_resource --resource two --meta --set-parameter requires --parameter-value unfencing
-	refuses "would stop two" remove-lun --yes "$last"
+	refused "would stop two" vrms fence remove-lun --yes "$last"
 	in_node node1 crm_resource --resource two --meta --delete-parameter requires
 
 	in_node node1 vrms fence remove-lun --yes "$last"
@@ -199,7 +194,7 @@ case_one_more_lun() {
 	done
 	in_node node1 crm_resource --wait --timeout 120s
 	same "QEMU's processes" "$before" "$(qemus)"
-	same "defaults that are left" "" "$(in_node node1 cibadmin --query | sed -n /vrms-lun-change/p)"
+	lacks vrms-lun-change in_node node1 cibadmin --query
 }
 
 case_lun_is_unmapped() {
@@ -208,7 +203,7 @@ case_lun_is_unmapped() {
 	ASK=$(node_of_others "$victim")
 	in_node "$ASK" vrms fence remove-lun --yes "${all##* }"
 	TGT_IPC_SOCKET=$DIR/run/tgtd tgtadm -C 0 --lld iscsi --mode logicalunit --op delete --tid 1 --lun "${all##*/}"
-	refuses "the target has no such LUN" add-lun "${all##* }"
+	refused "the target has no such LUN" vrms fence add-lun "${all##* }"
 	in_node "$ASK" crm_resource --wait --timeout 120s
 	same "QEMU's processes" "$before" "$(qemus)"
 	before=$(boots one)

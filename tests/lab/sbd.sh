@@ -31,7 +31,6 @@ start_sbd() { # NODE
 watches() { in_node "$1" pgrep -f "sbd: watcher: $PILL"; }
 slot() { sbd -d "$PILL" list | awk -v node="$1" '$2 == node { print $3 }'; }
 slot_is() { [ "$(slot "$1")" = "$2" ]; }
-is_off() { lab power status "$1" | matches off; }
 elsewhere() { [ "$(boots "$1")" -ge 2 ] && [ "$(vm_node "$1")" != "$2" ]; }
 
 set_up() {

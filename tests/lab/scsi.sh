@@ -13,16 +13,16 @@ case_keys() {
 	fence validate-all node1
 	went validate-all
 	fence validate-all node1 --keys "node3=0xa1 node2=0xa1"
-	refused "two nodes with one key" "key collision: node2 and node3 both have 0xa1"
+	expect_refusal "two nodes with one key" "key collision: node2 and node3 both have 0xa1"
 	fence off node9
-	refused "a node that is not there" 'no node "node9" in the cluster "lab"'
+	expect_refusal "a node that is not there" 'no node "node9" in the cluster "lab"'
 	for LUNS in "#naa.1" "|" "iscsi://127.0.0.1/$T:t1" "iscsi://127.0.0.1/$T:t1/x" "iscsi:///$T:t1/1"; do
 		fence validate-all node1
-		refused "no LUN: $LUNS" "luns: number 1: "
+		expect_refusal "no LUN: $LUNS" "luns: number 1: "
 	done
 	LUNS="iscsi://vrms%sec/ret@127.0.0.9/$T:t1/1"
 	fence off node1 --power-timeout 500ms
-	refused "a portal that is not there" "127.0.0.9/$T:t1/1"
+	expect_refusal "a portal that is not there" "127.0.0.9/$T:t1/1"
 	case $words in *sec*) fail "the password is in the message: $words" ;; esac
 }
 
@@ -128,12 +128,12 @@ case_portals() {
 	went "off over the second portal"
 	LUNS="$LUN1 iscsi://127.0.0.9:3260/$T:t1/2"
 	fence off node3 --power-timeout 2
-	refused "one LUN of two is out of reach" "no portal can be used"
+	expect_refusal "one LUN of two is out of reach" "no portal can be used"
 	fence monitor node1 --power-timeout 1
-	refused "monitor" "127.0.0.9"
+	expect_refusal "monitor" "127.0.0.9"
 	LUNS="$LUN1|iscsi://127.0.0.2/$T:t1/2"
 	fence monitor node1
-	refused "portals of two LUNs" "the portals lead to different LUNs"
+	expect_refusal "portals of two LUNs" "the portals lead to different LUNs"
 }
 
 # What a switch that died leaves: the connection is made, or is not even that, and nothing comes.
@@ -183,12 +183,12 @@ case_foreign_keys() {
 	fence on node1
 	fence on node3 --keys "node3=0xee"
 	fence off node1
-	refused "off beside a key of nobody" "a key that belongs to no node of this cluster is registered: 0xee"
+	expect_refusal "off beside a key of nobody" "a key that belongs to no node of this cluster is registered: 0xee"
 	fence status node1
 	went "it may be that of node1"
 	contains status "$words" "Status: ON"
 	fence monitor node1
-	refused monitor "a key that belongs to no node of this cluster is registered: 0xee"
+	expect_refusal monitor "a key that belongs to no node of this cluster is registered: 0xee"
 	fence off node1 --foreign-keys allow
 	went "the admin knows it"
 	fence status node1 --foreign-keys allow
@@ -210,9 +210,9 @@ case_identity() {
 	went "the LUN that is meant"
 	LUNS="iscsi://127.0.0.1/$T:t1/2#$id"
 	fence off node2
-	refused "another LUN" "not $id"
+	expect_refusal "another LUN" "not $id"
 	fence status node2
-	refused "another LUN" "not $id"
+	expect_refusal "another LUN" "not $id"
 	LUNS="iscsi://127.0.0.1/$T:t1/2"
 	fence status node2
 	went "and nothing was done there"
@@ -226,7 +226,7 @@ case_stranger() {
 	went "another cluster takes the LUN"
 	for rule in on off; do
 		fence $rule node1
-		refused "$rule" "the reservation is held by a key that belongs to no node of this cluster"
+		expect_refusal "$rule" "the reservation is held by a key that belongs to no node of this cluster"
 	done
 	fence status node1 --cluster another
 	went "it has kept it"
@@ -236,9 +236,9 @@ case_stranger() {
 case_without_reservations() {
 	LUNS="iscsi://127.0.0.1/$T:t2/1"
 	fence monitor node1
-	refused monitor "the target has no persistent reservations"
+	expect_refusal monitor "the target has no persistent reservations"
 	fence off node1
-	refused off "the target has no persistent reservations"
+	expect_refusal off "the target has no persistent reservations"
 }
 
 case_access_list() {
@@ -255,9 +255,9 @@ case_access_list() {
 case_chap() {
 	LUNS="iscsi://127.0.0.1/$T:t3/1"
 	fence off node1
-	refused "no password" "uthenti"
+	expect_refusal "no password" "uthenti"
 	fence off node1 --chap-user vrms --chap-password wrong-wrong-12
-	refused "wrong password" "uthenti"
+	expect_refusal "wrong password" "uthenti"
 	echo "not-a-secret-12" >"$work/password"
 	fence on node1 --chap-user vrms --chap-password-file "$work/password"
 	went "right password"

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 . "$(dirname "$0")/lib.sh"
 
-has_no_qemu() { ! in_node "$1" pgrep -f "guest=$2,"; } # NODE VM
+has_no_qemu() { has_no_process "$1" -f "guest=$2,"; } # NODE VM
 is_let_in() { in_node "$1" test ! -e /run/vrms/shut-out; }
 goes_on() { # BOOTS
 	wait_until 30 "the VM counts" counts one $(($(ticks one) + 2))
@@ -40,14 +40,14 @@ returned() {
 	online 60
 	in_node node1 crm_resource --wait --timeout 120s
 	goes_on "$BOOTS"
-	! grep -h "perform 'off' .* using \(san\|fence\)" "$DIR"/nodes/*/var/log/pacemaker/pacemaker.log || fail "a device was asked"
+	lacks "perform 'off' .* using (san|fence)" cat "$DIR"/nodes/*/var/log/pacemaker/pacemaker.log
 	lab vm remove one
 	end_patience verdict verdict2
 }
 
 lun_is_reused() {
 	lab vm add heir --files-only
-	same "the record on a new VM's LUN" "" "$(record heir)"
+	prints_nothing record heir
 	lab vm remove heir
 }
 

@@ -6,7 +6,7 @@
 
 host_files() { in_node node1 find /etc/vrms /var/lib/vrms -maxdepth 1 -type f -exec cksum {} +; }
 has_daemon() { in_node "$1" pgrep -x vrmsd; }
-has_none() { ! has_daemon "$1"; }
+has_none() { has_no_process "$1" -x vrmsd; }
 has_list() { configuration | matches '<resource_ref id="web1"'; }
 is_back() { in_node node1 vrms failovers --json | jq -e '.failovers[] | select(.fenced).vms[0].to'; }
 
@@ -45,7 +45,7 @@ agent_is_missing() {
 	in_node "$other" mount -t tmpfs none "$agents"
 	contains "the change-over" "$(in_node node1 vrms setup --change-over --yes 2>&1)" "use VirtualDomain again: the probe of old has failed on $other"
 	in_node "$other" umount "$agents"
-	same "what is left" "" "$(configuration | grep -E 'VirtualMachine|maintenance|change-over')"
+	lacks 'VirtualMachine|maintenance|change-over' configuration
 
 	# The next failure takes back only its own change.
 	in_node node1 vrms setup --change-over --yes
@@ -62,7 +62,7 @@ agent_is_missing() {
 		mount --bind /etc/vrms/old.xml $config
 		vrms setup --change-over --undo --yes" 2>&1)" "old uses the volume /dev/vg/data"
 	in_node node1 vrms setup --change-over --undo --yes
-	same "what the way back leaves" "" "$(configuration | grep -E 'VirtualMachine|maintenance|change-over')"
+	lacks 'VirtualMachine|maintenance|change-over' configuration
 	same "its QEMU" "$pid" "$(qemu_pid old "$host")"
 	in_node node1 cibadmin -D -X '<rsc_order id="waits-after"/>'
 	for name in waits off; do in_node node1 crm_resource --delete -t primitive -r "$name"; done
@@ -108,11 +108,11 @@ retention() {
 	contains "a host with a backup.conf" "$(set_up_backups node3)" "Nothing is pruned by node3"
 	in_node node2 rm /etc/vrms/backup.conf
 	contains "a host that is installed anew" "$(set_up_backups node2)" "Nothing is pruned by node2"
-	same "their rules" "" "$({ conf_of node2; conf_of node3; } | grep prune)"
+	for node in node2 node3; do lacks prune conf_of "$node"; done
 	for node in node1 node2 node3; do in_node "$node" vrms setup --undo --yes; done
 	contains "a repository with points" "$(set_up_backups node1)" "Nothing is pruned by node1"
 	contains "its second host" "$(set_up_backups node2)" "Nothing is pruned by node2"
-	same "their rules" "" "$({ conf_of node1; conf_of node2; } | grep prune)"
+	for node in node1 node2; do lacks prune conf_of "$node"; done
 	for node in node1 node2; do in_node "$node" vrms setup --undo --yes; done
 	in_node node3 rm /etc/vrms/backup.conf
 }
@@ -150,7 +150,7 @@ beside_another_writer() {
 	has_daemon node1
 	in_node node2 vrms setup --undo --yes
 	in_node node1 vrms setup --yes
-	! property vrms-backups || fail "an answer has outlived the undo"
+	exits_with "$NO_SUCH_OBJECT" property vrms-backups
 	disturbed others 1 --undo
 	same "the other writer's changes" "1 6" "$(property migration-limit) $(property others)"
 	for name in migration-limit others; do in_node node1 crm_attribute --name "$name" --delete; done
@@ -160,7 +160,7 @@ beside_another_writer() {
 impossible_repository() {
 	! in_node node1 vrms setup --yes --backups /srv/before/copies || fail "setup has made a repository below a file"
 	in_node node1 vrms setup --yes
-	! property vrms-backups || fail "the CIB names that repository"
+	exits_with "$NO_SUCH_OBJECT" property vrms-backups
 	in_node node1 vrms setup --undo --yes
 }
 

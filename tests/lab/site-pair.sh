@@ -5,7 +5,6 @@
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/lib.sh"
 
-is_off() { lab power status "$1" | matches -w off; }
 is_lost() { in_node node1 vrms status --json | jq -e 'any(.hosts[]; .state == "lost")'; }
 
 set_up() {

@@ -5,6 +5,7 @@
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/lib.sh"
 
+REST_LIMIT_S=120
 NODES="node1 node2 node3"
 EXAMPLE=$(dirname "$0")/../../cli/maintenance/nut.conf.example
 RUNNING="app db other"
@@ -12,20 +13,18 @@ RUNNING="app db other"
 show() { "$@" | sed 's/^/# /'; }
 says() { in_node "$1" vrms "$2" --json | jq -e "$3"; } # NODE COMMAND FILTER
 has_problem() { says "$1" status "[.problems[].id] == [\"$2\"]"; } # NODE ID: and no other one
-is_idle() { in_node node1 crm_resource --wait --timeout 120s; }
 logs() { cat "$DIR"/nodes/*/var/log/pacemaker/pacemaker.log; }
-logged() { logs | grep -c "$1" || [ $? = 1 ]; }
+logged() { count_lines "$1" logs; }
 last_ms() { logs | grep "$1" | cut -c 1-19 | date -f - +%s%3N | sort -n | tail -n 1; } # PATTERN
 fences() { logged 'Requesting fencing'; }
 migrations() { logged 'Initiating migrate_to'; }
 halts() { grep -c ' halt, asked by' "$DIR/log/powerd.log" || [ $? = 1 ]; }
-is_off() { lab power status "$1" | matches -w off; }
 running() { lab vm list --json | jq -r '[.[] | select(.state != "Stopped").name] | sort | join(" ")'; }
 runs() { [ "$(running)" = "$1" ]; }
 counts_on() { wait_until 60 "$1 still runs" counts "$1" $(($(ticks "$1") + 1)); }
 make_deaf() { lab vm order "$1" deaf && counts_on "$1"; } # A guest reads its order once a tick.
 device_hosts() { in_node node1 crm_resource --resource fence --locate --quiet; }
-lacks_pacemaker() { ! in_node "$1" pgrep -x pacemakerd; }
+lacks_pacemaker() { has_no_process "$1" -x pacemakerd; }
 
 set_up() {
 	local name
@@ -41,7 +40,7 @@ set_up() {
 	in_node node1 vrms vm stop --yes unused
 	in_node node1 vrms vm edit db --ready 10s
 	in_node node1 vrms vm edit app --after db
-	is_idle
+	at_rest
 }
 
 # remember, and later check_return [FENCES], enclose one round.
@@ -53,7 +52,7 @@ check_return() {
 	local lead_ms
 	wait_until 240 "app runs again" booted_beyond app "$before_app"
 	wait_until 120 "other runs again" booted_beyond other "$before_other"
-	is_idle
+	at_rest
 	same "running VMs" "$RUNNING" "$(running)"
 	same "boots" "$((before_app + 1)) $((before_db + 1)) $((before_other + 1))" \
 		"$(boots app) $(boots db) $(boots other)"
@@ -68,7 +67,7 @@ all_go_off() { # [NODES]
 		wait_until 240 "$node is off" is_off "$node"
 	done
 }
-bring_back() { lab power on "$1" && online 180 && is_idle; } # NODE: a fence leaves it off.
+bring_back() { lab power on "$1" && online 180 && at_rest; } # NODE: a fence leaves it off.
 has_no_failovers() {
 	says node1 failovers '.failovers == []' ||
 		fail "$(in_node node1 vrms failovers; tail -n 80 "$DIR"/nodes/*/var/log/vrms/journal.jsonl)"
@@ -132,10 +131,10 @@ taken_back() {
 	lab vm order app obey
 	wait_until 180 "other runs again" booted_beyond other "$before_other"
 	wait_until 180 "app runs again" booted_beyond app "$before_app"
-	is_idle
+	at_rest
 	same "running VMs" "$RUNNING" "$(running)"
 	same "boots of db, halts and migrations" "$before_db $halts $before_migrations" "$(boots db) $(halts) $(migrations)"
-	same "records" "" "$(find "$DIR"/nodes/*/var/lib/vrms -name site-off.json)"
+	prints_nothing find "$DIR"/nodes/*/var/lib/vrms -ignore_readdir_race -name site-off.json
 }
 
 # One command runs on each host at once, and a guest never obeys.
@@ -161,7 +160,7 @@ go_off_without_node3() {
 	in_node node1 crm_resource --resource fence --move --node node3 || [ "$(device_hosts)" = node3 ]
 	[ "$(vm_node db)" != node3 ] || in_node node1 vrms vm migrate --yes db node1
 	[ "$(vm_node app)" = node3 ] || in_node node1 vrms vm migrate --yes app node3
-	is_idle
+	at_rest
 	lab bmc node3 dead
 	lab power off node3
 	wait_until 120 "node3 is lost" says node1 status 'any(.hosts[]; .state == "lost")'
@@ -223,7 +222,7 @@ host_boots_meanwhile() {
 	local node asked
 	in_node node3 systemctl poweroff
 	all_go_off node3
-	is_idle
+	at_rest
 	remember
 	make_deaf app
 	in_node node2 sh -ec 'sed -i "2i [ \"\$*\" != poweroff ] || ! mkdir /srv/killed || exec kill -KILL \$PPID" /run/vrms-lab/bin/systemctl'
@@ -316,7 +315,7 @@ roll_command_ends_first() {
 	check_return
 	in_node node1 vrms roll --cancel
 	in_node node1 vrms undrain node3
-	is_idle
+	at_rest
 }
 
 # Each of the two would wait two minutes for the other.  Their upsmon has set the power-down flag.

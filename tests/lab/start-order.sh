@@ -6,16 +6,16 @@
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/lib.sh"
 
+REST_LIMIT_S=90
 PORT=5432
 NODES="node1 node2 node3 node4 node5"
 
 vm() { in_node node1 vrms vm "$@"; }
 show() { "$@" | sed 's/^/# /'; }
 says() { in_node node1 vrms "$1" --json | jq -e "$2"; } # COMMAND FILTER
-is_idle() { in_node node1 crm_resource --wait --timeout 90s; }
 app_waits() { says status '.vms[] | select(.name == "app") | .state == "waiting" and .waits_for == ["db"]'; }
 has_waiter() { in_node "$(vm_node "$1")" pgrep -f "vm-wait $1\$"; }
-lacks_waiter() { ! has_waiter "$1"; }
+lacks_waiter() { has_no_process "$(vm_node "$1")" -f "vm-wait $1\$"; }
 # The lab's guests have no network, so the port of db is opened on the loopback of its host.
 db_answers() {
 	open_port "$(vm_node db)" "$PORT" booted_beyond app "$1"
@@ -27,17 +27,17 @@ set_up() {
 	lab vm add other --param force_stop=true
 	for pair in db:node5 app:node5 other:node4; do
 		wait_until 90 "${pair%:*} runs" booted_beyond "${pair%:*}" 0
-		is_idle
+		at_rest
 		[ "$(vm_node "${pair%:*}")" = "${pair#*:}" ] || vm migrate --yes "${pair%:*}" "${pair#*:}"
 	done
 	before=$(boots db)/$(boots app)
 	contains edit "$(vm edit db --ready "tcp:127.0.0.1:$PORT" --ready-timeout 1h)" "fails on node5"
 	# The edit replaces this list of release 0.3 by a constraint.
 	in_node node1 crm_resource --resource app --set-parameter after --parameter-value db
-	is_idle
+	at_rest
 	vm edit app --after db
 	same "findings" vm.not-ready "$(in_node node1 vrms doctor --json | jq -r '.findings[].id | select(test("not-ready|start-list"))')"
-	is_idle
+	at_rest
 	same "boots after the edits" "$before" "$(boots db)/$(boots app)"
 }
 
@@ -47,10 +47,10 @@ fail_over() {
 	# Only node4 and node5 are cut, so neither db nor app may go there.
 	in_node node1 cibadmin --create --scope constraints --xml-text \
 		'<rsc_location id="away" rsc-pattern="^(db|app)$" node="node4" score="-INFINITY"/>'
-	is_idle
+	at_rest
 	lab power off node5
 	wait_until 120 "app waits for db" app_waits
-	is_idle
+	at_rest
 	lab power off node4
 	wait_until 120 "the VM of another host runs again" booted_beyond other "$other"
 	wait_until 60 "failovers says for whom app waits" says failovers \
@@ -73,7 +73,7 @@ db_fails_alone() {
 	app=$(boots app) db=$(boots db)
 	in_node "$(vm_node db)" virsh -q destroy db
 	wait_until 90 "db runs again" booted_beyond db "$db"
-	is_idle
+	at_rest
 	same "boots of app" "$app" "$(boots app)"
 	says status '.vms[] | select(.name == "app").state == "running"'
 }
@@ -87,7 +87,7 @@ waiting_vm_is_handled() {
 	contains start "$(vm start --yes app)" "app is waiting on"
 	vm migrate --yes app "$(node_of_others "$(vm_node app)")"
 	vm migrate --yes db "$(node_of_others "$db_host")"
-	is_idle
+	at_rest
 	vm snapshot --repository "$(points)" app
 	waiter=$(has_waiter app)
 	in_node "$(vm_node app)" kill -KILL "$waiter"
@@ -108,7 +108,7 @@ power_failure() {
 	in_node node1 cibadmin --create --scope constraints --xml-text '<rsc_location id="late" rsc="db">
 		<rule id="late-rule" score="-INFINITY">
 		<expression id="late-host" attribute="#uname" operation="ne" value="node4"/></rule></rsc_location>'
-	is_idle
+	at_rest
 	for node in $NODES; do lab power off "$node"; done
 	for node in node1 node2 node3; do lab power on "$node" & done
 	wait
@@ -129,9 +129,9 @@ renamed_and_traced() {
 	db=$(boots db)
 	vm start postgres shop
 	wait_until 90 "db boots" booted_beyond db "$db"
-	is_idle
+	at_rest
 	vm edit postgres --ready 30min
-	is_idle
+	at_rest
 	same "boots of db" $((db + 1)) "$(boots db)"
 	same "the overriding test" 30min "$(in_node node1 crm_resource --resource postgres --meta --get-parameter vrms-ready)"
 	vm restart --force --yes shop postgres

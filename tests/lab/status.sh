@@ -6,12 +6,12 @@
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/lib.sh"
 
+REST_LIMIT_S=60
 ODD='-数据 库'
 
 says() { in_node "$1" vrms status --json | jq -e --arg odd "$ODD" "$2"; } # NODE FILTER
 show() { in_node "$@" | sed 's/^/# /'; }
 definition() { echo "$DIR/nodes/$1/etc/vrms/vm/$ODD.xml"; } # NODE
-is_idle() { in_node node1 crm_resource --wait --timeout 60s; }
 compare_now() { in_node node1 sh -c 'vrms compare-definitions 3>&1'; } # as vrmsd does once a minute
 
 # Six VMs of one size, of which vm1 to vm3 share node1.
@@ -23,7 +23,7 @@ set_up() {
 	done | sed '1i<constraints>' | sed '$a</constraints>' | in_node node1 cibadmin --modify --scope constraints --xml-pipe
 	wait_until 120 "the VMs are in their places" says node1 \
 		'[.vms[] | select(.state == "running").host[4:]] | add == "111233"'
-	is_idle
+	at_rest
 	in_node node1 cibadmin --delete-all --force --xpath "//rsc_location[starts-with(@id, 'at')]"
 }
 
@@ -94,12 +94,12 @@ retitle() { # NODE ROUND: the edit is taken up, or it is kept and reported as a 
 versions_are_recorded() {
 	local before calls round
 	in_node node1 vrms vm add kept --memory 32M --virt-type qemu --backup no --only node2 --param force_stop=true --yes
-	is_idle
+	at_rest
 	before=$(recorded) calls=$(history)
 	in_node node3 sed -i 's|</name>|&<title>by hand</title>|' /etc/vrms/vm/kept.xml
 	wait_until 40 "the CIB has the version of the edit" is_recorded_anew "$before"
 	wait_until 40 "node2 has the edit" in_node node2 grep -q "by hand" /etc/vrms/vm/kept.xml
-	is_idle
+	at_rest
 	same "Pacemaker's operations" "$calls" "$(history)"
 
 	in_node node1 vrms vm stop --force kept

@@ -60,7 +60,7 @@ restart_switch() { # ROUND
 nothing_is_harmed() {
 	local vm
 	QUIET=1 wait_until 120 "all hosts are online and the cluster is idle" round_has_ended
-	same "fenced hosts" "" "$(hosts_off)"
+	prints_nothing hosts_off
 	for vm in vm1 vm2 vm3; do
 		QUIET=1 wait_until 30 "$vm counts on" counts "$vm" "$(ticks "$vm")"
 		same "boots of $vm" 1 "$(boots "$vm")"

@@ -50,7 +50,7 @@ life() {
 	host vrms-backup list
 	contains "the other host" "$(in_node node2 vrms setup --dry-run)" 'repository = "/srv/my backups"'
 	contains "beats" "$(host vrms san show /srv/beats)" beating
-	same "autostart after the doctor's fix" "" "$(autostarted)"
+	prints_nothing autostarted
 	host systemctl stop vrmsd
 	host systemctl start corosync
 	wait_until 30 "vrmsd starts with corosync" host systemctl is-active vrmsd

@@ -209,7 +209,6 @@ hosts() {
 	settle
 }
 
-is_off() { lab power status "$1" | matches -w off; }
 waits_for_node3() { in_node node1 vrms status --json | jq -e '.quorate and (.problems[0].text | endswith("for node3"))'; }
 site() {
 	local node
@@ -327,7 +326,7 @@ leaving() {
 		typed "$node" installing.md 'vrms leave host'
 	done
 	SAYS=VirtualDomain typed node1 installing.md 'vrms leave cluster'
-	same "what is left" "" "$(configuration | grep -E 'provider="vrms"|verdict')"
+	lacks 'provider="vrms"|verdict' configuration
 }
 
 storage() {

@@ -71,7 +71,7 @@ report() {
 
 untouched() {
 	state | diff "$SAN/before" -
-	same "changes of the token" 0 "$(journals | jq -s 'map(select(.event == "token")) | length')"
+	lacks '"event":"token"' journals
 }
 
 ends() {

@@ -22,7 +22,7 @@ have_configured() { # NODES...
 }
 is_attached() { in_node "$1" vrms status --json | jq -e '.attached and .quorate'; }
 vrmsd_pid() { in_node "$1" pgrep -x -o vrmsd; }
-has_no_vrmsd() { ! in_node "$1" pgrep -x vrmsd >/dev/null; }
+has_no_vrmsd() { has_no_process "$1" -x vrmsd; }
 answers() { in_node "$1" vrms tune status; }
 start_vrmsd() { # NODE; a case's end kills what it has left behind, so it waits for the daemon
 	in_node "$1" sh -c 'setsid vrmsd -c /etc/corosync/vrmsd.conf </dev/null >/dev/null 2>&1 &'
@@ -32,9 +32,7 @@ start_vrmsd() { # NODE; a case's end kills what it has left behind, so it waits 
 becomes_short() { wait_until 240 "the token is shorter than configured, and the same everywhere" are_short; say "token $(tokens)ms"; }
 becomes_configured() { wait_until 60 "the configured token is in force everywhere" are_configured; }
 keys_are_the_admins() { # NODE: as in corosync.conf, where neither is set
-	same "$1: totem.token" "" "$(cmap "$1" totem.token)"
-	same "$1: totem.token_coefficient" "" "$(cmap "$1" totem.token_coefficient)"
-	same "$1: what was kept" "" "$(cmap "$1" vrms.totem.configured)"
+	lacks '^(totem\.token|totem\.token_coefficient|vrms\.totem\.configured) ' in_node "$1" corosync-cmapctl
 }
 
 chosen() {
@@ -132,7 +130,7 @@ admins_word() {
 	wait_until 30 "the guardian of node3 is gone" has_no_vrmsd node3
 	same "the token" "totem.token (u32) = 5000" "$(in_node node3 corosync-cmapctl -g totem.token)"
 }
-has_no_corosync() { ! in_node "$1" pgrep -x corosync >/dev/null; }
+has_no_corosync() { has_no_process "$1" -x corosync; }
 restarted_corosync() {
 	local pid
 	pid=$(vrmsd_pid node3)
@@ -150,7 +148,7 @@ start_pacemaker() {
 	in_node "$1" sh -c 'PCMK_logfile=/var/log/pacemaker/pacemaker.log PCMK_logfacility=none \
 		setsid pacemakerd -f </dev/null >/dev/null 2>&1 &'
 }
-has_no_pacemaker() { ! in_node "$1" pgrep -x pacemakerd >/dev/null; }
+has_no_pacemaker() { has_no_process "$1" -x pacemakerd; }
 diagnose() { # why a token is what it is
 	local node
 	for node in $NODES; do
@@ -163,7 +161,7 @@ recover() {
 	local node
 	lab heal >/dev/null 2>&1 || :
 	for node in $NODES; do
-		[ "$(lab power status "$node")" != "$node off" ] || lab power on "$node"
+		! is_off "$node" || lab power on "$node"
 	done
 	for node in $NODES; do
 		! has_no_pacemaker "$node" || start_pacemaker "$node"

@@ -40,7 +40,7 @@ a_running_pair_gets_a_device() {
 	in_node node1 vrms checkup
 	SAYS='quorum 3 of 3' typed node1 two-hosts.md 'vrms status'
 	ALSO=2 typed node1 two-hosts.md 'vrms doctor'
-	same "findings" "" "$(findings)"
+	prints_nothing findings
 	vm_was_not_restarted
 }
 
@@ -52,12 +52,12 @@ the_doctors_fixes_stop_no_vm() {
 	contains "the drain" "$(in_node node1 vrms drain node1 --dry-run 2>&1)" "lacks the heuristic"
 	reload 's/#off //'
 	contains "the daemon" "$(in_node node2 corosync-qdevice-tool -sv)" "Enabled only on sync"
-	same "findings" "" "$(findings)"
+	prints_nothing findings
 	restart 's/host: node3/host: node2-net1/; s/ffsplit/lms/; s/ votes: 1/ votes: 0/'
 	same "findings" "quorum.device quorum.device-inside quorum.device-votes quorum.votes" "$(findings)"
 	restart 's/host: node2-net1/host: node3/; s/lms$/ffsplit/; s/ votes: 0/ votes: 1/'
 	both_vote
-	same "findings" "" "$(findings)"
+	prints_nothing findings
 	vm_was_not_restarted
 }
 
@@ -105,8 +105,6 @@ the_survivor_keeps_its_quorum() {
 	vm_was_not_restarted
 }
 
-is_off() { is "$(lab power status "$1")" "$1 off"; }
-
 # The roll has left the VM on node2, while the device's tie breaker prefers node1.
 the_host_with_the_vm_wins_a_split() {
 	same "the VM's host" node2 "$(host_of web1)"
@@ -150,7 +148,7 @@ create() {
 	on_both certutil -L -d /etc/corosync/qdevice/net/nssdb -n 'Cluster Cert' >/dev/null
 	KEYS=y typed node1 two-hosts.md 'vrms cluster create'
 	both_vote
-	same "findings" "" "$(findings)"
+	prints_nothing findings
 }
 
 run_case a_running_pair_gets_a_device "a pair with two_node gets a quorum device while its VM runs"

@@ -6,7 +6,6 @@
 # shellcheck disable=SC2016 # for the shell in the node
 . "$(dirname "$0")/lib.sh"
 
-is_off() { [ "$(lab power status "$1")" = "$1 off" ]; }
 one_is_off() { is_off node1 || is_off node2; }
 both_beat() {
 	in_node "$1" vrms status --json | jq -e '[.beats.slots[] | select(.state == "fresh")] | length == 2'

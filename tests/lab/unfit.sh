@@ -8,16 +8,10 @@
 
 PAGES="<memoryBacking><hugepages><page size='2048'/></hugepages><source type='memfd'/></memoryBacking>"
 
-vrms() { in_node node1 vrms "$@"; }
 pool() { # NODE RESERVED FREE
 	mkdir -p "$SAN/pages-$1/hugepages-2048kB"
 	echo "$2" >"$SAN/pages-$1/hugepages-2048kB/nr_hugepages"
 	echo "$3" >"$SAN/pages-$1/hugepages-2048kB/free_hugepages"
-}
-objects() { # TEXT COMMAND...
-	local output
-	! output=$(vrms "${@:2}" 2>&1) || fail "vrms ${*:2} has succeeded: $output"
-	contains "vrms $2" "$output" "$1"
 }
 diagnose() { [ ! -e "$SAN/roll.txt" ] || cat "$SAN/roll.txt"; }
 is_recorded() { in_node node1 crm_attribute --query --name vrms-unfit-node2; }
@@ -43,7 +37,7 @@ a_stopped_vm_keeps_a_host() {
 	vrms vm stop idle
 	sed -i "s|</devices>|<interface type='bridge'><source bridge='spare'/></interface>&|" "$SAN/vm/idle.xml"
 	vrms checkup
-	! is_recorded || fail "what all hosts lack is recorded"
+	exits_with "$NO_SUCH_OBJECT" is_recorded
 	in_node node1 ip link add spare type bridge
 	vrms checkup
 	contains "the record" "$(is_recorded)" idle
@@ -55,17 +49,17 @@ add_refuses() {
 	echo "<domain type='qemu'><name>new</name><memory unit='MiB'>16</memory>$PAGES
 		<os><type arch='x86_64' machine='q35'>hvm</type></os></domain>" >"$SAN/new.xml"
 	pool node2 7 7
-	objects "node2: the VM needs 8 huge pages of 2.0 MiB, but 7 are reserved" vm add /srv/new.xml --no-start
+	refused "node2: the VM needs 8 huge pages of 2.0 MiB, but 7 are reserved" vrms vm add /srv/new.xml --no-start
 	pool node2 8 3
-	objects "but 3 are free" vm add /srv/new.xml --dry-run
+	refused "but 3 are free" vrms vm add /srv/new.xml --dry-run
 }
 
 pages_are_followed() {
 	pool node1 8 0
 	pool node2 8 0
-	objects "db cannot start on node2: " doctor
+	refused "db cannot start on node2: " vrms doctor
 	wait_until 180 "vrmsd has recorded it" is_recorded
-	objects "node2 as a host for db" plan
+	refused "node2 as a host for db" vrms plan
 	pool node2 8 8
 	vrms checkup
 	vrms plan >/dev/null
@@ -74,7 +68,7 @@ pages_are_followed() {
 a_bridge_is_followed() {
 	in_node node2 ip link delete dmz
 	vrms checkup
-	objects "node2 lacks something that db needs" drain node1 --dry-run
+	refused "node2 lacks something that db needs" vrms drain node1 --dry-run
 	same "the host of db" node1 "$(vm_node db)"
 }
 

@@ -28,7 +28,6 @@ diagnose() { # the logs of a dozen failures would bury the table
 }
 
 token() { in_node "$ASK" corosync-cmapctl -g runtime.config.totem.token | sed 's/.*= //'; }
-is_off() { [ "$(lab power status "$1")" = "$1 off" ]; }
 vm_runs() { vm_is "$VM" "" Started; }
 
 # journal_since WALL_MS FILTER: of all survivors, in the order of time; each line has .ms since then.
@@ -191,7 +190,7 @@ both() { trial "network and SAN cut" 1 1 both_gone; }
 corosync_killed() { trial "corosync killed" 1 1 kill_in_victim corosync; }
 corosync_stalled() { trial "corosync stalled" 0 1 spared stop_corosync continue_corosync; }
 has_quorum() { in_node "$1" vrms tune status | grep '^host .*with quorum'; }
-is_without_budget() { ! in_node "$ASK" vrms tune status | matches '^token.*budget'; }
+is_without_budget() (lacks '^token.*budget' vrms_report tune status)
 vrmsd_killed() {
 	trial "vrmsd killed" 0 6 kill_in_victim vrmsd
 	wait_until 20 "the configured token is back" is_without_budget
@@ -213,18 +212,23 @@ one_way_and_back() {
 	both_ways
 	QUIET=1 wait_until 120 "the cluster is at rest" is_over "$start"
 	if has_more_opinions "$asked" asked; then
+		was_asked=yes
 		wait_until 120 "it refuses the fence" has_more_opinions "$refused" refused
 	fi
 	online 120
 	end_patience verdict
 }
-asymmetric() { trial "asymmetric partition" 0 1 one_way_and_back; }
+asymmetric() {
+	local was_asked=no
+	trial "asymmetric partition" 0 1 one_way_and_back
+	[ "$was_asked" = yes ] || skip_all "the second opinion was never asked, because no membership has lasted"
+}
 
 set_clock() { printf '%s\n' "$1" | in_node "$VICTIM" tee /run/clock >/dev/null; } # SECONDS_AHEAD
 has_none_of() { # NODE PROGRAM...
 	local node=$1 program
 	shift
-	for program; do ! in_node "$node" pgrep -x "$program" || return 1; done
+	for program; do has_no_process "$node" -x "$program" || return 1; done
 }
 # The node's cluster programs, anew and with a wall clock that can be set.
 start_with_own_clock() { # NODE

@@ -51,13 +51,13 @@ case_told_wrong() {
 	in_node "$there" crm_attribute --name stonith-timeout --update 5s
 	before=$(boots one)
 	lab freeze "$here"
-	refused() {
+	is_refused() {
 		in_node "$there" crm_mon --one-shot --output-as=xml | matches 'exitreason="[^"]*is locked'
 	}
 	gone() { in_node "$there" crm_mon --one-shot | matches "$here.*\(UNCLEAN\|pending\|OFFLINE\)"; }
 	wait_until 60 "$here is lost" gone
 	in_node "$there" stonith_admin --confirm "$here"
-	wait_until 150 "the start elsewhere is refused by the lease" refused
+	wait_until 150 "the start elsewhere is refused by the lease" is_refused
 	lab thaw "$here"
 	same "boots" "$before" "$(boots one)"
 	lab bmc "$here" alive

@@ -74,7 +74,7 @@ mkdir small
 for size in 1m 5m; do # The first is full during the conversion, the second while the archive is packed.
 	mount -t tmpfs -o size=$size none small
 	expect 1 "No space left" -- vrms vm export "$name" --ova small/vm.ova
-	same "what is left" "" "$(ls -A small)"
+	prints_nothing ls -A small
 	umount small
 done
 

@@ -33,7 +33,7 @@ stop_vrmsd() { # NODE
 	in_node "$1" pkill -TERM -o -x vrmsd
 	wait_until 30 "vrmsd of $1 has ended" is_without_vrmsd "$1"
 }
-is_without_vrmsd() { ! in_node "$1" pgrep -x vrmsd; }
+is_without_vrmsd() { has_no_process "$1" -x vrmsd; }
 journal() { in_node "$1" cat $JOURNAL; } # NODE
 # The last words of vm-watch about its two connections, since the daemon's last start.
 listens() {
@@ -322,7 +322,7 @@ flapping() {
 		if [ "$i" = 3 ]; then
 			wait_until 20 "vrmsd says so" has_state "$node" flap VM_FLAPPING "$at"
 			wait_until 90 "its monitor finds it" has_stop "$node" flap "$at"
-			[ -z "$(state_ms "$node" flap failed "$at")" ] || fail "it was reported"
+			prints_nothing state_ms "$node" flap failed "$at"
 			settled flap
 			in_node "$node" vrms status >"$OUT" || fail "no status"
 			contains "the status" "$(cat "$OUT")" "has failed too often: left to its monitor for another"
@@ -396,7 +396,7 @@ pacemaker_restarted() {
 	forget_failures vm2
 	settled vm2
 }
-is_without_pacemaker() { ! in_node "$1" pgrep -x pacemakerd; }
+is_without_pacemaker() { has_no_process "$1" -x pacemakerd; }
 is_disconnected() { journal "$1" | jq -se --arg e "$2" 'map(select(.event == $e)) | last.connected == false'; }
 
 # A resource of the old agent is watched like one of ours.

@@ -8,7 +8,6 @@
 
 vm() { in_node "$ASK" vrms vm "$@"; }
 says() { in_node "$ASK" vrms "$1" --json | jq -e "$2"; } # COMMAND FILTER
-is_idle() { in_node "$ASK" crm_resource --wait --timeout 180s; }
 has_event() { in_node "$1" vrms explain vm "$2" | matches "$3"; } # HOST VM TEXT
 run_of() { # VM: its host and its process
 	local host
@@ -32,7 +31,7 @@ full_file_system() {
 	io_setup node1 node2 node3
 	lab vm add vmio --disk /run/small/vmio.raw --monitor 5s
 	wait_until 120 "the guest counts" console_shows_more vmio 1
-	is_idle
+	at_rest
 	host=$(vm_node vmio) run=$(run_of vmio)
 	disk_fills "$host"
 	wait_until 90 "the status tells of it" says status \
@@ -44,7 +43,7 @@ full_file_system() {
 	wait_until 120 "the status keeps the cause while a standby tries to move the VM" says status \
 		'any(.vms[]; .state == "migrating") and any(.problems[]; .id == "vm.paused")'
 	in_node node1 crm_standby --node "$host" --update off
-	is_idle
+	at_rest
 	shown=$(console_ticks vmio)
 	in_node "$host" rm /run/small/filler
 	wait_until 90 "the guest goes on by itself" console_shows_more vmio $((shown + 2))
@@ -55,12 +54,12 @@ full_file_system() {
 
 crash() {
 	local run host
-	is_idle
+	at_rest
 	run=$(run_of loop) host=$(guest_host loop)
 	in_node "$host" kill -KILL "$(qemu_pid loop "$host")"
 	wait_until 120 "the VM has a new QEMU" has_restarted loop "$run"
 }
-has_no_ban() { ! in_node node1 cibadmin --query --scope constraints | matches vrms-crash-; }
+has_no_ban() (lacks vrms-crash- in_node node1 cibadmin --query --scope constraints)
 
 crash_loop() {
 	local first
@@ -74,11 +73,11 @@ crash_loop() {
 	crash
 	differs "its host after three" "$first" "$(guest_host loop)"
 	wait_until 120 "the ban is deleted" has_no_ban
-	is_idle
+	at_rest
 	vm migrate --yes loop "$first"
 	crash
 	wait_until 90 "the guest has had to pause" has_event "$first" loop "waits for crash-loop-pause"
-	is_idle
+	at_rest
 	wait_until 120 "it boots by itself" says status 'any(.vms[]; .name == "loop" and .state == "running")'
 	crash
 	wait_until 60 "the status tells of the next pause" says status 'any(.problems[]; .id == "vm.crash-loop")'
@@ -105,7 +104,7 @@ crash_kernel() { # HOST
 
 panic() {
 	local host run
-	is_idle
+	at_rest
 	host=$(guest_host web1) run=$(run_of web1)
 	crash_kernel "$host"
 	wait_until 180 "the VM has a new QEMU" has_restarted web1 "$run"
@@ -121,7 +120,7 @@ hang() {
 	contains "the refusal of a VM without a guest agent" \
 		"$(vm add deaf --memory 64M --disk /srv/disk/deaf.qcow2,size=1M --no-agent --hang-timeout 30s 2>&1)" "has no channel"
 	vm edit web1 --hang-timeout 30s
-	is_idle
+	at_rest
 	ask_guest_agent "$host" web1 '{"execute":"guest-fsfreeze-freeze"}'
 	in_node "$host" rm -f /run/resource-agents/VirtualMachine-web1.silent
 	wait_until 180 "the frozen guest has answered a monitor" \
@@ -152,7 +151,7 @@ broken_channel() {
 
 power_cut() {
 	local host before findings
-	is_idle
+	at_rest
 	host=$(guest_host web1) before=$(cat "$SAN/vm/web1.xml")
 	ASK=$(node_of_others "$host")
 	rm "$SAN/disk/debian.iso"

@@ -39,7 +39,7 @@ refuses_the_image_below() { # DISK-TYPE SOURCE
 	rm far/monday
 	expect 0 -- agent start
 	expect 0 -- agent stop force_stop=true
-	[ -z "$(find . -name '*.vrms-overlay')" ] || fail "a link stays"
+	prints_nothing find . -name '*.vrms-overlay'
 }
 # The guest is idle, so the overlay stays newer than its image.
 starts_after_a_merge() { # OVERLAY

@@ -19,7 +19,7 @@ monitor() { virsh qemu-monitor-command --hmp "$@"; }
 shows() { grep -q -- "$2" <(monitor "$1" "$3"); }
 boots() { soon shows "$1" 0x5641feeb 'xp /1xw 0x7c00'; }
 remove() { virsh -q destroy "$1" && virsh -q undefine --nvram "$1" && rm ../to/"$1"-*; }
-is_clean() { [ -z "$(find ../to ../state -mindepth 1)$(virsh -q list --all)" ] || fail "$1 has left something"; }
+is_clean() { (prints_nothing find ../to ../state -mindepth 1 && prints_nothing virsh -q list --all) || fail "$1 has left something"; }
 
 # The boot sector is an endless loop and a mark.
 printf '\xeb\xfeAV' >disk.raw

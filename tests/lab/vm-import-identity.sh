@@ -67,7 +67,7 @@ expect 0 "-> network=switch,vlan=7" '<tag id="7"/>' -- import wall.conf --net vm
 expect 1 "the VLAN tag 7 stays behind" "--net vmbr0.7=BRIDGE" -- import wall.conf --net vmbr0=br0 --dry-run
 expect 0 "the VLAN tag 7 stays behind" -- import wall.conf --net br0 --dry-run
 expect 0 "network=switch has to carry this VLAN untagged" -- import wall.conf --net network=switch --no-start
-[[ $(virsh dumpxml wall) != *"<vlan"* ]] || fail "a plain --net has tagged a card"
+lacks '<vlan' virsh dumpxml wall
 virsh -q undefine wall
 rm ../to/wall-*
 

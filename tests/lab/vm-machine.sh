@@ -77,7 +77,7 @@ done
 expect 1 "outside the subnet" -- bring --address 192.0.2.2/25,2001:db8::2/64,gateway=192.0.2.129 --dry-run
 expect 1 "disks only grow" -- vrms vm import web.qcow2 --name small --memory 32M --to . --disk-size 4M
 expect 0 "gold-seed.qcow2 would be the seed" -- bring --user-data web.yaml --dry-run
-! grep sesame output || fail "the dry run has printed a secret"
+lacks sesame cat output
 
 expect 0 -- bring --ssh-key admin.pub --user-data web.yaml --disk-size +8M \
 	--address 2001:db8::2/64,gateway=fe80::1,192.0.2.2/24,gateway=192.0.2.129,dns=192.0.2.1
@@ -88,7 +88,7 @@ expect 0 "$(virsh -q domuuid gold)" sesame '["ssh-ed25519AAAAkey\"Jörg\""]' '["
 expect 0 -- vrms backup init
 expect 0 -- vrms vm clone gold copy --running --no-start --backup no
 expect 0 "$(virsh -q domuuid copy)" '"local-hostname":"copy"' -- seed_of copy
-! grep -q 'sesame\|192.0.2.2' seed.iso || fail "the clone has the seed of its original"
+lacks 'sesame|192.0.2.2' cat -v seed.iso
 has copy "count(//disk) = 2" "//disk[serial='vrms-seed']/source[@file='$work/copy-seed.qcow2']"
 expect 0 -- vrms vm remove --delete-disks copy <<<copy
 [ ! -e copy-seed.qcow2 ] || fail "the seed has outlived its VM"

@@ -9,7 +9,7 @@
 RUNNING=0 GENERIC=1 STOPPED=7
 
 is_gone() { # NAME NODE: no QEMU of that name lives there
-	! in_node "$2" pgrep -f "guest=$1[,]"
+	has_no_process "$2" -f "guest=$1[,]"
 }
 domstate() { in_node "$2" virsh -q domstate "$1"; }
 
@@ -282,14 +282,14 @@ libvirtd_stopped() {
 	agent node2 stop vmx 30000
 	expect "stop without libvirtd" 0
 	below "stop without libvirtd" "$took" 30000
-	! in_node node2 test -e "/proc/$pid" || fail "QEMU $pid lives"
+	in_node node2 test ! -e "/proc/$pid" || fail "QEMU $pid lives"
 	agent node2 monitor vmx 20000
 	expect "monitor afterwards" $STOPPED
 	start_libvirtd node2
 	agent node2 monitor vmx 20000
 	expect "monitor with libvirtd back" $STOPPED
 }
-is_without_libvirtd() { ! libvirtd_pid "$1"; }
+is_without_libvirtd() { has_no_process "$1" -x libvirtd; }
 
 libvirtd_stuck() {
 	local pid stuck fences
@@ -306,7 +306,7 @@ libvirtd_stuck() {
 	agent node2 stop vmx 30000
 	expect "stop with a stuck libvirtd" 0
 	below "stop with a stuck libvirtd" "$took" 30000
-	! in_node node2 test -e "/proc/$pid" || fail "QEMU $pid lives"
+	in_node node2 test ! -e "/proc/$pid" || fail "QEMU $pid lives"
 	in_node node2 kill -CONT "$stuck"
 	wait_until 30 "libvirtd answers" libvirtd_answers node2
 	agent node2 monitor vmx 20000
@@ -359,7 +359,7 @@ short_stop() {
 	agent node3 stop vmx 8000
 	expect "stop of a deaf guest" 0
 	below "stop of a deaf guest" "$took" 8000
-	! in_node node3 test -e "/proc/$pid" || fail "QEMU $pid lives"
+	in_node node3 test ! -e "/proc/$pid" || fail "QEMU $pid lives"
 	lab vm remove vmx
 }
 
@@ -380,7 +380,7 @@ panic_and_watchdog() {
 		lab vm remove vmx
 	done
 }
-is_not_running() { ! is "$(domstate "$1" "$2")" running; }
+is_not_running() (lacks "^$1\$" in_node "$2" virsh -q list --state-running --name)
 
 linux_guest() {
 	local node other before

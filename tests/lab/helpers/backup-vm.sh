@@ -46,11 +46,16 @@ take() {
 	nothing_left
 }
 taken_as() { contains "how vdb was taken" "$words" "vdb: $1"; } # MODE...
+# QEMU's socket lies in libvirt's directory for the domain.  Other servers have a directory in /run.
+sockets() {
+	vm_exec find /run -ignore_readdir_race -maxdepth 1 -name 'vrms-backup.*' &&
+		vm_exec find /var/lib/libvirt/qemu -ignore_readdir_race -name vrms.nbd
+}
 nothing_left() {
-	same "jobs left" "" "$(vm_exec virsh -q domjobinfo bk | grep -i backup || :)"
-	same "checkpoints left" "" "$(vm_exec virsh -q checkpoint-list bk)"
-	same "sockets left" "" "$(vm_exec sh -c 'ls -d /run/vrms-backup.* 2>/dev/null || :')"
-	same "scratch files left" "" "$(ls -A "$SAN/disk" | grep scratch || :)"
+	[ "$(vm_exec virsh -q domstate bk)" = "shut off" ] || lacks '[Bb]ackup' vm_exec virsh -q domjobinfo bk
+	prints_nothing vm_exec virsh -q checkpoint-list bk
+	prints_nothing sockets
+	lacks scratch ls -A "$SAN/disk"
 }
 restores() { # NUMBER
 	backup restore "bk@$1" --disk vdb=/srv/new.raw --format raw --overwrite >/dev/null ||
@@ -74,13 +79,4 @@ bitmaps() { # of ours in the image, of a VM that is off
 change_off() { # the same for a VM that is off
 	qemu-io -f qcow2 -c "$1" "$SAN/disk/bk-data.qcow2" >/dev/null
 	qemu-io -f raw -c "$1" "$SAN/expected" >/dev/null
-}
-refused() { # WHAT PART COMMAND...
-	local what=$1 part=$2
-	shift 2
-	if words=$("$@" 2>&1); then
-		fail "$what was not refused: $words"
-	fi
-	say "$words"
-	contains "why $what was refused" "$words" "$part"
 }

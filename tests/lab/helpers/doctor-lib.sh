@@ -3,7 +3,6 @@
 # shellcheck shell=bash source=tests/lab/lib.sh
 . "$(dirname "$0")/lib.sh"
 
-vrms() { in_node "$ASK" env VRMS_BACKUP_REPOSITORY="${REPOSITORY:-}" vrms "$@"; }
 as_hacluster() { in_node node1 setpriv --reuid hacluster --regid haclient --clear-groups "$@"; }
 show() { # WORDS...: of a command that may say "not so"
 	echo "$ASK\$ vrms $*"

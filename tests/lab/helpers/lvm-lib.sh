@@ -10,12 +10,6 @@ if [ ! -e /dev/loop-control ] || ! losetup --find >/dev/null; then
 fi
 LUN=/dev/disk/by-id/lab-lun
 
-vrms() { in_node "$ASK" vrms "$@"; }
-refused() { # PART WORD...: of vrms
-	local said
-	! said=$(vrms "${@:2}" 2>&1 </dev/null) || fail "vrms ${*:2}: not refused: $said"
-	contains "vrms ${*:2}" "$said" "$1"
-}
 by_hand() {
 	in_node "$ASK" /sbin/lvm "$1" --devices "${LUN}1,${LUN}2" "${@:2}" 2> >(grep -v "leaked on\|Activation disabled" >&2)
 }
@@ -78,4 +72,4 @@ with_slow_lvm() { # NODE COMMAND...: runs in the background, and its lvm hangs u
 	wait_until 60 "lvm hangs on $1" test -s "$SAN/slow/holder"
 }
 hold_lock() { with_slow_lvm "$1" vrms storage create "/dev/san/$2" 1M; } # NODE NAME
-waits_for() { (refused "$1" storage create --timeout 1s /dev/san/early 1M); }
+waits_for() { (refused "$1" vrms storage create --timeout 1s /dev/san/early 1M); }

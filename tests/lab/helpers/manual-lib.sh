@@ -3,6 +3,7 @@
 # shellcheck shell=bash source=tests/lab/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
 
+REST_LIMIT_S=3600 # This is Pacemaker's default.
 TOP=$(cd "$(dirname "$0")/../.." && pwd)
 SAN=$DIR/san
 # The pages name the lab's LUNs as udev names multipath devices with the aliases lun1 to lun3.
@@ -12,7 +13,6 @@ vrms-lab() { lab "$@"; } # in this test's lab
 configuration() { in_node node1 cibadmin -Q -o configuration; }
 token() { in_node "$1" corosync-cmapctl -g runtime.config.totem.token; }
 
-at_rest() { in_node "$ASK" crm_resource --wait; }
 host_of() { in_node "$ASK" crm_resource --locate --quiet -r "$1"; }
 manual() { "$TOP/tests/lab/manual.py" "$@"; }
 

@@ -48,7 +48,7 @@ start_old() {
 has_arrived() {
 	local disk
 	disk=$(new_disk "$1")
-	same "the old host's domains named $1" "" "$(old_virsh list --all --name | grep -x "$1")"
+	lacks "^$1\$" old_virsh list --all --name
 	in_node node3 test ! -L "/etc/libvirt/qemu/autostart/$1.xml"
 	wait_until 120 "Pacemaker has $1" vm_is "$1" node1 Started
 	wait_until 120 "$1 counts on" ticks_beyond "$(ticks_in node3 "$IMAGES/$1.qcow2")" node1 "$disk"

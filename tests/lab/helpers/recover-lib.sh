@@ -8,15 +8,9 @@
 AWAY=$(mktemp -d)
 trap 'take_down; rm -rf "$AWAY"' EXIT
 
-vrms() { in_node "$ASK" vrms "$@"; }
 backup() { in_node "$ASK" vrms-backup "$@"; }
 put() { in_node "$1" sh -c 'umask 077; cat >"$0"' "$2"; } # HOST FILE
 cib() { in_node "$ASK" cibadmin --query --scope configuration; }
-refused() { # PART WORD...: of vrms-backup
-	local said
-	! said=$(backup "${@:2}" 2>&1 </dev/null) || fail "${*:2}: not refused: $said"
-	contains "${*:2}" "$said" "$1"
-}
 
 make_disk() { # NAME: with the lab's guest
 	lab vm add "$1" --files-only >/dev/null
@@ -57,8 +51,8 @@ new_boots() { new_record "/srv/images/$1.raw" raw 1; }
 has_booted() { [ "$(new_boots "$1")" = "$2" ]; } # VM TIMES
 is_protected() { [ -n "$(host_of "$1")" ] || fail "Pacemaker does not run $1"; }
 nothing_is_left() {
-	same "files of the recovery" "" "$(find "$SAN/images" -name '*.recovering')"
-	! cib | matches vrms-recover || fail "a claim is left in the CIB"
+	prints_nothing find "$SAN/images" -name '*.recovering'
+	lacks vrms-recover cib
 }
 
 # Runs the recovery until it has called the program with that text, and kills it there.

@@ -10,8 +10,6 @@ holder_of() { # HOST: the ring host on which its connection runs
 host_is() { # HOST STATE: online, offline or unclean, as Pacemaker says
 	lab status --json | jq -e --arg n "$1" --arg s "$2" '.nodes[] | select(.name == $n and .cluster == $s)'
 }
-is_off() { [ "$(lab power status "$1")" = "$1 off" ]; }
-at_rest() { in_node "$ASK" crm_resource --wait --timeout 180s; }
 
 cut_power() { # HOST...: all at once
 	local host pids=()

@@ -4,13 +4,14 @@
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/lib.sh"
 
-vrms() { in_node "$ASK" vrms "$@" </dev/null; }
+REST_LIMIT_S=300
+
+exec </dev/null # No command may ask a question.
 status_is() { vrms status --json | jq -e "$1"; } # FILTER
 record_has() { is "$(in_node "$ASK" crm_attribute --quiet --query --name "vrms-roll-$1")" "$2"; }
 placed() { lab vm list --json | jq -r '.[] | select(.state == "Started") | "\(.name) \(.node)"' | sort; }
 vms_on() { placed | sed -n "s/ $1\$//p"; } # NODE
 all_run() { is "$(placed | wc -l)" "$VMS"; }
-settle() { in_node "$ASK" crm_resource --wait --timeout 300s; }
 all_boots() { local n; for n in $(seq "$VMS"); do echo "vm$n $(boots "vm$n")"; done; }
 reboots() { sed -n 's/.* \(node[0-9]*\) restart, .*/\1/p' "$DIR/log/powerd.log" | paste -s -d ' '; }
 arrivals() { # NODE: how many migrations have ended there
@@ -23,7 +24,7 @@ add_vms() {
 		lab vm add "vm$n" --param force_stop=true --monitor 60s
 	done
 	wait_until 300 "all $VMS VMs run" all_run
-	settle
+	at_rest
 	for n in $(seq "$VMS"); do
 		QUIET=1 wait_until 120 "vm$n has booted" booted_beyond "vm$n" 0
 	done

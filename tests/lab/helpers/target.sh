@@ -76,7 +76,7 @@ fence() {
 	took=$(($(now_ms) - start))
 	printf '%s\n' "$words" | sed 's/^/#   /'
 }
-refused() { # WHAT WORDS
+expect_refusal() { # WHAT WORDS
 	[ "$rc" = 1 ] || fail "$1: exit code $rc instead of 1: $words"
 	contains "$1" "$words" "$2"
 }

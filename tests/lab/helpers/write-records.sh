@@ -14,7 +14,7 @@
 release=$("$(dirname "$0")/build-release.sh" "${1:?names no commit}") || exit
 samples=$PWD/$1/records
 
-vrms() { in_node node1 vrms "$@" </dev/null; }
+exec </dev/null # No command may ask a question.
 keep() { in_node "$1" sh -c "cd / && tar -cS ${*:2}" | tar -xC "$samples/root"; } # HOST PATTERN...
 keep_cib() { in_node node1 cibadmin --query >"$samples/$1.xml"; }
 add_vm() { # NAME OPTION...
@@ -26,7 +26,7 @@ add_file_vm() { # NAME OPTION...
 	add_vm "$@" --disk "/srv/disk/$1.qcow2"
 }
 killed_at_sync() { # DIRECTORY NUMBER WORD...: of vrms
-	! in_node node1 strace -o /dev/null -P "$1" -e "inject=fsync:signal=KILL:when=$2" vrms "${@:3}" </dev/null
+	exits_with 137 in_node node1 strace -o /dev/null -P "$1" -e "inject=fsync:signal=KILL:when=$2" vrms "${@:3}"
 }
 
 set_up() {
