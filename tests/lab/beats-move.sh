@@ -13,7 +13,7 @@ diagnose() {
 	grep -hE '"(claim|verdict|fence)"' "$DIR"/nodes/*/var/log/vrms/journal.jsonl | tail -n 8
 }
 move() { in_node node1 vrms setup --yes --beats "$1"; }
-area_in_cib() { in_node node1 crm_resource --resource verdict --get-parameter device; }
+area_in_cib() { in_node node1 crm_resource --resource "$VERDICT" --get-parameter device; }
 sequences() { in_node node1 vrms san show "$1" --json | jq -r '.slots[] | select(.state == "beating") | "\(.name) \(.sequence)"'; }
 all_beat_in() { [ "$({ sequences "$1"; sleep 0.5; sequences "$1"; } | sort -u | wc -l)" = 6 ]; }
 uses_only() { # PATH

@@ -34,9 +34,12 @@ add_real_guest() { # NAME FORMAT
 }
 
 set_up() {
-	local format
-	lab vm add plain
-	lab vm add made --template
+	local format node
+	for node in $(lab status --json | jq -r '.nodes[] | select(.remote | not).name'); do
+		in_node "$node" vrms setup --yes --plan keep
+	done
+	lab vm add plain --net
+	lab vm add made --template --net
 	lab vm add deaf --deadline 30s
 	lab vm order deaf deaf
 	in_node node1 crm_resource --wait --timeout 120s
@@ -148,7 +151,7 @@ false_message_is_seen() {
 }
 
 [ ${#formats[@]} = 0 ] || need_real_guests
-lab_up --vrmsd --token 1000 --no-sizes --qemu-user "${kind[@]}"
+lab_up --vrmsd --token 1000 --no-sizes "${kind[@]}"
 run_case set_up "three VMs run, two of them in a start order"
 run_case growth_is_that_of_one_process "the growth of a daemon is that of its longest life"
 run_case only_steady_growth_is_a_leak "a daemon that keeps growing fails the run, and one that warms up does not"

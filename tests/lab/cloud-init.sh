@@ -99,7 +99,7 @@ restored() {
 }
 
 need_real_guests
-lab_up --san lvm --qemu-user
+lab_up --san lvm
 run_case set_up "the image and a key are there"
 run_case common_processor "a VM with the common processor starts without one of its features, and migrates with its seed"
 run_case configured "ssh with the given key reaches the given address"

@@ -90,6 +90,7 @@ session_nice() { # NODE PROGRAM
 without_real_time() { # OPTIONS...: of a lab
 	local node
 	[ -e /proc/self/autogroup ] || skip_all "the kernel does not group processes by session"
+	local stock=()
 	lab up --no-libvirt --vrmsd --no-wait "$@" >/dev/null
 	for node in node1 node2; do
 		QUIET=1 wait_until 180 "$node runs Pacemaker" in_node "$node" pgrep -x pacemakerd

@@ -146,7 +146,7 @@ without_a_switch() {
 	wait_until 60 "the power switch has ended" is_without_switch
 	words=$(fence -o off -n node2) || rc=$?
 	same "exit status without a power switch" 1 "$rc"
-	contains "what it says" "$words" "no power switch at /srv/.power"
+	contains "what it says" "$words" "no power switch at /run/vrms-lab/san/.power"
 	power_is node2 on 2>/dev/null # which starts it again
 	contains "monitor" "$(fence -o status -n node2)" "ON"
 }

@@ -187,7 +187,7 @@ foreign_paths_are_not_touched() {
 	test -e "$SAN/variables"
 }
 
-lab_up -n 2 --remotes 1 --vrmsd --san lvm --qemu-user
+lab_up -n 2 --remotes 1 --vrmsd --san lvm
 run_case set_up "a VM with UEFI and a TPM is added on a volume, without a warning"
 run_case changes_are_copied "each change reaches the other hosts, also after a migration"
 run_case stopped_vm_is_read_anywhere "a backup and a clone of the stopped VM have its state on any host"

@@ -36,9 +36,13 @@ SAN=
 
 shared=() # for those commands that start a lab
 [ -z "${VRMS_LAB_SHARED:-}" ] || shared=(--shared)
+# The benchmarks keep the lab of the demo, in which doc/figures.md was measured.
+stock=(--stock)
+[[ $(realpath "$0") != */tests/bench/* ]] || stock=()
 lab() {
 	case $1 in
-	up | demo) "$PROGRAM" --lab "$LAB" "$1" "${shared[@]}" "${@:2}" ;;
+	up) "$PROGRAM" --lab "$LAB" up "${stock[@]}" "${shared[@]}" "${@:2}" ;;
+	demo) "$PROGRAM" --lab "$LAB" demo "${shared[@]}" "${@:2}" ;;
 	*) "$PROGRAM" --lab "$LAB" "$@" ;;
 	esac {name_lock}>&-
 }
@@ -126,10 +130,9 @@ files_with() { grep_or_none -rlE -- "$@" || grep_or_none -rlE -- "$@"; } # PATTE
 # test's processor time.  So labs that measure nothing hand the answers on.  libvirt asks again if they
 # do not fit its QEMU, its kernel or itself (virQEMUCapsIsValid()).
 capabilities=
-lend_capabilities() { # OPTION...: of the lab
+lend_capabilities() {
 	local cache
-	capabilities=/var/cache/vrms-lab/as-root/capabilities
-	[[ $* != *--qemu-user* ]] || capabilities=/var/cache/vrms-lab/without-kvm/capabilities
+	capabilities=/var/cache/vrms-lab/without-kvm/capabilities
 	mkdir -p $capabilities
 	for cache in "$DIR"/nodes/*/var/cache/libvirt/qemu; do
 		flock $capabilities cp -R $capabilities "$cache"
@@ -165,7 +168,7 @@ lab_up() {
 	start=$(now_ms)
 	lab up "$@" || { echo "# the lab did not come up"; exit 99; }
 	say "lab up in $(seconds $(($(now_ms) - start)))"
-	[ -z "${VRMS_LAB_SHARED:-}" ] || lend_capabilities "$@"
+	[ -z "${VRMS_LAB_SHARED:-}" ] || lend_capabilities
 }
 
 diagnose() {
@@ -291,6 +294,9 @@ node_of_others() { # NODE: the first node that is another one
 fence_history() { in_node "$ASK" stonith_admin --history '*' --verbose --output-as=xml; }
 fence_count() { count_lines '<fence_event .*status="success"' fence_history; } # as the survivors remember
 ASK=node1 # a node that is up
+
+# shellcheck disable=SC2034 # The tests use it.
+VERDICT=vrms-setup-verdict1-fence # This is setup's second opinion before the power switch.
 
 # opinions STATE [HOST]: how often a second opinion has been "asked", has "seen" a change, is "done" or
 # has "refused".  Each host's vrmsd records those of its own fencer.

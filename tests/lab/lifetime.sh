@@ -63,7 +63,7 @@ settings_are_read_anew() {
 
 slot_is_freed() {
 	local area
-	area=$(in_node node1 crm_resource -r verdict -g device)
+	area=$(in_node node1 crm_resource -r "$VERDICT" -g device)
 	contains "a member" "$(in_node node1 vrms san free "$area" node3 2>&1)" "nodelist"
 	contains "a host that beats" "$(in_node node1 vrms san free "$area" node3 --force 2>&1)" "still writes heartbeats"
 	in_node node3 kill "$(in_node node3 pgrep -ox vrmsd)"

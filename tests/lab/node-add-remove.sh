@@ -50,7 +50,7 @@ a_running_host_is_removed() {
 	wait_until 60 "vrmsd has read the freed slot" has_no_slot node3
 	lacks '^host\.leftover ' list_findings
 	lacks node3 in_node node2 crm_node --list
-	same "actions at a time of a pair's second opinion" 1 "$(in_node node1 crm_resource --resource verdict --get-parameter pcmk_action_limit)"
+	same "actions at a time of a pair's second opinion" 1 "$(in_node node1 crm_resource --resource vrms-setup-verdict1-san --get-parameter pcmk_action_limit)"
 }
 
 a_failed_addition_changes_nothing() {

@@ -78,7 +78,7 @@ booting_host_takes_no_vote() {
 	prints_nothing hosts_off
 }
 
-lab_up -n 2 --quorum-device --vrmsd --qemu-user
+lab_up -n 2 --quorum-device --vrmsd
 run_case set_up "two hosts have a quorum device and a VM"
 run_case token_stays_as_configured "vrmsd does not shorten the token"
 run_case host_with_the_vms_wins "the host with the VMs wins a split"

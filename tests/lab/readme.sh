@@ -53,7 +53,7 @@ fails_over() {
 	head -c 1024 "$SAN/restored" | tail -c 512 | matches -a '^VRMS boot 0*1 tick'
 }
 
-lab_up --no-sizes --qemu-user
+lab_up --no-sizes
 run_case set_up "the README's commands set VRMS up and protect a VM"
 run_case migrates "the VM migrates live"
 run_case fails_over "it runs again after a power cut, and its backup has the disk from before"

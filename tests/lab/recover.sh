@@ -128,7 +128,7 @@ run_case set_up "the schedule saves three VMs and the site"
 run_case scheduled_rehearsal "a scheduled rehearsal boots the VMs beside the real ones, and keeps a report"
 run_case rehearsal_is_isolated "a rehearsal has isolated networks, leaves nothing when killed, and raises an alarm"
 ASK=kvm1
-new_lab_up -n 2 --vrmsd --qemu-user
+new_lab_up -n 2 --vrmsd
 run_case plan_names_what_does_not_fit "a missing bridge and a foreign disk are refused"
 run_case guests_boot_once "the guests run from the repository, and no other host boots them"
 run_case crashes_lose_nothing "the recovery goes on after crashes, with what the guests have written"

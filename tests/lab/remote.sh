@@ -168,13 +168,13 @@ network_returns() {
 	local victim seen
 	begin
 	victim=$(busy_hosts 1)
-	make_opinion_patient verdict
+	make_opinion_patient "$VERDICT"
 	seen=$(opinions seen "$victim")
 	lab partition "$victim"
 	wait_until 120 "Pacemaker asks for the fence of $victim" has_more_opinions "$seen" seen "$victim"
 	lab heal
 	expect_spared
-	end_patience verdict
+	end_patience "$VERDICT"
 }
 
 # The ring goes on over its second link.
@@ -367,13 +367,13 @@ holder_returns() {
 	remote=$(busy_hosts 1)
 	holder=$(holder_of "$remote")
 	ASK=$(node_of_others "$holder")
-	make_opinion_patient verdict
+	make_opinion_patient "$VERDICT"
 	seen=$(opinions seen "$holder") refused=$(opinions refused "$holder")
 	lab partition "$holder"
 	wait_until 120 "Pacemaker asks for the fence of $holder" has_more_opinions "$seen" seen "$holder"
 	lab heal
 	wait_until 120 "$holder is spared" has_more_opinions "$refused" refused "$holder"
-	end_patience verdict
+	end_patience "$VERDICT"
 	expect_no_change
 	same "the holder of $remote" "$holder" "$(holder_of "$remote")"
 }

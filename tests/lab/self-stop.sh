@@ -30,7 +30,7 @@ silent() {
 
 # When a fence device changes, Pacemaker unfences all hosts again and restarts their VMs.  So no VM runs then.
 returned() {
-	make_opinion_patient verdict verdict2
+	make_opinion_patient vrms-setup-verdict{1-san,2-fence}
 	lab vm add one
 	note_host
 	lab partition node1
@@ -42,7 +42,7 @@ returned() {
 	goes_on "$BOOTS"
 	lacks "perform 'off' .* using (san|fence)" cat "$DIR"/nodes/*/var/log/pacemaker/pacemaker.log
 	lab vm remove one
-	end_patience verdict verdict2
+	end_patience vrms-setup-verdict{1-san,2-fence}
 }
 
 lun_is_reused() {

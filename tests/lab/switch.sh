@@ -37,7 +37,7 @@ set_up() {
 	for n in 1 2 3; do
 		lab vm add "vm$n"
 	done
-	make_opinion_patient verdict
+	make_opinion_patient "$VERDICT"
 	for n in 1 2 3; do
 		wait_until 90 "vm$n counts" booted_beyond "vm$n" 0
 	done

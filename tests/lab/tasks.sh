@@ -338,12 +338,9 @@ storage() {
 }
 
 take_down
-# With --qemu-user the hosts have no KVM, which is slow for a boot sector.  The pages shall not mention that.
-if [ -n "${VRMS_MANUAL_RECORD:-}" ]; then
-	lab_up --no-sizes
-else
-	lab_up --no-sizes --qemu-user
-fi
+# The hosts of a stock lab have no KVM, which the pages shall not mention.
+[ -z "${VRMS_MANUAL_RECORD:-}" ] || stock=()
+lab_up --no-sizes
 make_examples
 in_node node1 crm_attribute -n stonith-action -v reboot
 run_case first_cluster "a first cluster"

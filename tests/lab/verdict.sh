@@ -139,14 +139,14 @@ trial() {
 # spared FAULT REPAIR: the fault lasts until the second opinion is asked, which then has to refuse.
 spared() {
 	local start asked refused
-	make_opinion_patient verdict
+	make_opinion_patient "$VERDICT"
 	start=$(now_ms) asked=$(opinions asked) refused=$(opinions refused)
 	"$1"
 	wait_until 120 "the second opinion is asked" has_more_opinions "$asked" asked
 	"$2"
 	wait_until 120 "it refuses the fence" has_more_opinions "$refused" refused
 	QUIET=1 wait_until 120 "the cluster is at rest" is_over "$start"
-	end_patience verdict
+	end_patience "$VERDICT"
 }
 
 freeze() { lab freeze "$VICTIM"; }
@@ -205,7 +205,7 @@ memberships() { grep -c 'A new membership' "$DIR/nodes/$VICTIM/var/log/corosync/
 has_reacted() { has_more_opinions "$1" asked || [ "$(memberships)" -ge $(($2 + 5)) ]; } # ASKED MEMBERSHIPS
 one_way_and_back() {
 	local start asked refused formed
-	make_opinion_patient verdict
+	make_opinion_patient "$VERDICT"
 	start=$(now_ms) asked=$(opinions asked) refused=$(opinions refused) formed=$(memberships)
 	one_way
 	wait_until 120 "the second opinion is asked, or no membership lasts" has_reacted "$asked" "$formed"
@@ -216,7 +216,7 @@ one_way_and_back() {
 		wait_until 120 "it refuses the fence" has_more_opinions "$refused" refused
 	fi
 	online 120
-	end_patience verdict
+	end_patience "$VERDICT"
 }
 asymmetric() {
 	local was_asked=no
@@ -269,8 +269,8 @@ clock_stepped() {
 
 # ---- requests that outlive their cause
 
-set_verdict() { in_node "$ASK" crm_resource --resource verdict --set-parameter "$1" --parameter-value "$2" >/dev/null; }
-unset_verdict() { in_node "$ASK" crm_resource --resource verdict --delete-parameter "$1" >/dev/null; }
+set_verdict() { in_node "$ASK" crm_resource --resource "$VERDICT" --set-parameter "$1" --parameter-value "$2" >/dev/null; }
+unset_verdict() { in_node "$ASK" crm_resource --resource "$VERDICT" --delete-parameter "$1" >/dev/null; }
 is_asked_for() { in_node "$ASK" stonith_admin --history "$VICTIM" --verbose --output-as=xml | grep 'status="pending"'; }
 has_verdict() { [ -n "$(verdict_since "$1")" ]; } # WALL_MS
 
@@ -323,19 +323,19 @@ area_broken() { trial "beat area unreadable, then a power cut" 1 1 no_area_no_po
 # hosts that it has here its off finds that out, and without one its status.
 level_alone() {
 	local hosts asked
-	hosts=$(in_node "$ASK" crm_resource --resource verdict --get-parameter pcmk_host_list)
+	hosts=$(in_node "$ASK" crm_resource --resource "$VERDICT" --get-parameter pcmk_host_list)
 	for asked in off status; do
 		recover
-		in_node "$ASK" cibadmin --modify --xml-text "<fencing-level id=\"level-$VICTIM-1\" devices=\"verdict\"/>"
+		in_node "$ASK" cibadmin --modify --xml-text "<fencing-level id=\"vrms-setup-level-$VICTIM-1\" devices=\"$VERDICT\"/>"
 		in_node "$ASK" cibadmin --create --scope fencing-topology \
 			--xml-text "<fencing-level id=\"second\" target=\"$VICTIM\" index=\"2\" devices=\"fence\"/>"
-		[ "$asked" = off ] || in_node "$ASK" crm_resource --resource verdict --delete-parameter pcmk_host_list
+		[ "$asked" = off ] || in_node "$ASK" crm_resource --resource "$VERDICT" --delete-parameter pcmk_host_list
 		in_node "$ASK" stonith_admin --fence "$VICTIM" --timeout 60
 		is_off "$VICTIM" || fail "it counts as fenced and is on ($asked)"
 		in_node "$ASK" cibadmin --delete --xml-text '<fencing-level id="second"/>'
-		in_node "$ASK" cibadmin --modify --xml-text "<fencing-level id=\"level-$VICTIM-1\" devices=\"verdict,fence\"/>"
+		in_node "$ASK" cibadmin --modify --xml-text "<fencing-level id=\"vrms-setup-level-$VICTIM-1\" devices=\"$VERDICT,fence\"/>"
 	done
-	in_node "$ASK" crm_resource --resource verdict --set-parameter pcmk_host_list --parameter-value "$hosts"
+	in_node "$ASK" crm_resource --resource "$VERDICT" --set-parameter pcmk_host_list --parameter-value "$hosts"
 }
 
 # The node whose fencer ran the agent knows all of it; every survivor knows how it ended.

@@ -18,8 +18,6 @@ has_restarted() { # VM RUN
 	run=$(run_of "$1") && [ "$run" != "$2" ]
 }
 
-set_up() { in_node node1 crm_attribute --type rsc_defaults --name migration-threshold --delete; }
-
 # The guest runs for a moment whenever the monitor tries to resume it.
 resume_is_refused() {
 	local said
@@ -166,7 +164,6 @@ power_cut() {
 }
 
 lab_up --nodes 3 --vrmsd
-run_case set_up "the cluster has no migration-threshold"
 run_case full_file_system "a guest stays paused while its file system is full, and then goes on"
 run_case crash_loop "a guest that keeps crashing gets another host, and then pauses"
 run_case real_guest_boots "a real guest boots"

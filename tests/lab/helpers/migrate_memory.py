@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Migrates a guest between two bare QEMUs in several passes, and compares their memory.  It writes into its directory."""
+"""Migrates a guest between two bare QEMUs in several passes, and compares their memory in the current directory."""
 import json
 import socket
 import subprocess
@@ -18,7 +18,8 @@ def qemu(*options):
     ours, theirs = socket.socketpair()
     process = subprocess.Popen(["qemu-system-x86_64", "-accel", "tcg", "-m", "32", "-nodefaults", "-display", "none",
                                 "-drive", "file=guest,format=raw,if=virtio,readonly=on", "-mon", "qmp,mode=control",
-                                "-chardev", f"socket,id=qmp,fd={theirs.fileno()}", *options], pass_fds=[theirs.fileno()])
+                                "-chardev", f"socket,id=qmp,fd={theirs.fileno()}", *options],
+                               pass_fds=[theirs.fileno()])
     theirs.close()
     replies = (reply for reply in map(json.loads, ours.makefile()) if "return" in reply or "error" in reply)
 

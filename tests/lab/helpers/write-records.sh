@@ -140,6 +140,7 @@ site_off() {
 	cp "$record" "$samples/root/var/lib/vrms"
 }
 
+stock=() # The samples begin with a cluster that no setup has touched.
 lab_up -n 2 --remotes 1 --token 20000 --san lvm --vrmsd --stage-of="node"{1,2,3}"=$release"
 # The lab's stand-in for lvm runs vrms-lab, which the release's stage does not have.
 cp "$PROGRAM" "$SAN/vrms-lab"

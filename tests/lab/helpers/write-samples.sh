@@ -63,6 +63,7 @@ journals_and_area() {
 	env -C "$samples" "$release/usr/bin/vrms" san show area >"$samples/area.txt"
 }
 
+stock=() # The samples begin with a cluster that no setup has touched.
 lab_up --vrmsd --stage-of="node"{1,2,3}"=$release"
 run_case set_up "a VM with a qcow2 disk runs"
 run_case repositories "it is backed up into two repositories"
