@@ -34,6 +34,7 @@ BENCHES += tests/bench/remote.sh
 BENCHES += tests/bench/import.sh
 BENCHES += tests/bench/long-actions.sh
 BENCHES += tests/bench/drain.sh
+BENCHES += tests/bench/calibration.sh
 BENCHES += tests/bench/move-disk.sh
 BENCHES += tests/bench/commands.sh tests/bench/web-guest.sh
 EXTRA_DIST += $(BENCHES) tests/bench/commands.py tests/bench/failover-lib.sh \

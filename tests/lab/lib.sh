@@ -38,7 +38,7 @@ shared=() # for those commands that start a lab
 [ -z "${VRMS_LAB_SHARED:-}" ] || shared=(--shared)
 # The benchmarks keep the lab of the demo, in which doc/figures.md was measured.
 stock=(--stock)
-[[ $(realpath "$0") != */tests/bench/* ]] || stock=()
+[[ $(realpath "$0") != */tests/bench/* && -z ${VRMS_COMPARE_TIMES:-} ]] || stock=()
 lab() {
 	case $1 in
 	up) "$PROGRAM" --lab "$LAB" up "${stock[@]}" "${shared[@]}" "${@:2}" ;;

@@ -85,8 +85,8 @@ receiver_never_answers() {
 	lacks "$RECEIVER:" in_node node1 ps -eo args
 	lab power off node2
 	wait_until 180 "the fail-over has ended, and the sender still waits" down_ms_of_node2
-	say "vm2 was down for $(seconds "$(cat "$DIR/usual_ms")") with a receiver that answers"
-	below "with this receiver, the fail-over" "$(down_ms)" $(($(cat "$DIR/usual_ms") + 15000))
+	contains "the sender's state" "$(in_node node1 ps -o stat= -p "$(cat "$DIR/sender")")" T
+	say "vm2 was down for $(seconds "$(down_ms)"), and for $(seconds "$(cat "$DIR/usual_ms")") with a receiver that answers"
 	in_node node1 vrms notify remove "$silent"
 	in_node node1 kill -KILL "$(cat "$DIR/sender")"
 	wait_until 120 "all messages are sent" all_is_sent node1

@@ -1,6 +1,7 @@
 #!/bin/bash
 # replay.sh - a cluster with fail-over lists and a start order loses a host ten times.  Its journals, replayed on the CIB
-# from before, must give each VM the same hosts, and nearly the same downtimes.
+# from before, must give each VM the same hosts.  With VRMS_COMPARE_TIMES, which "make bench" sets, the
+# downtimes must also be nearly the same.
 #
 # No file of a cluster says how long a fence and a start take.  Three earlier losses measure that, and are not compared.
 # The lists are written once, so they are out of date from the second loss on.
@@ -14,7 +15,6 @@ VMS="db app web mail dns files"
 JOURNAL=/var/log/vrms/journal.jsonl
 FILES=${VRMS_REPLAY_DIR:-$DIR/replay}
 
-is_idle() { in_node node1 crm_resource --wait --timeout 120s; }
 placed() { lab vm list --json | jq -c 'map({(.name): .node}) | add'; }
 all_run_without() { # NODE
 	in_node "$(node_of_others "$1")" vrms status --json |
@@ -29,7 +29,7 @@ lose_host_of() { # VM
 	wait_until 180 "the VMs of $node run again" all_run_without "$node"
 	lab power on "$node"
 	online 180
-	is_idle
+	at_rest
 }
 
 set_up() {
@@ -37,19 +37,19 @@ set_up() {
 	mkdir -p "$FILES"
 	for vm in $VMS; do lab vm add "$vm" --memory 16; done
 	for vm in $VMS; do wait_until 180 "$vm runs" booted_beyond "$vm" 0; done
-	is_idle
+	at_rest
 	for vm in db web dns; do lose_host_of "$vm"; done
 	in_node node1 vrms failovers --json >"$FILES/earlier.json"
 	in_node node1 vrms vm edit db --ready 8s
 	in_node node1 vrms vm edit app --after db --ready 4s
 	in_node node1 vrms vm edit web --after app
-	is_idle
+	at_rest
 	# A guest waits only if the VM before it is lost too.
 	for vm in app web; do
 		[ "$(vm_node "$vm")" = "$(vm_node db)" ] || in_node node1 vrms vm migrate --yes "$vm" "$(vm_node db)"
 	done
 	in_node node1 vrms plan --apply >/dev/null
-	is_idle
+	at_rest
 }
 
 ten_losses() {
@@ -70,5 +70,5 @@ ten_losses() {
 
 lab_up --nodes 4 --vrmsd --token 3000 --timeout 5min
 run_case set_up "three losses show how long a fence and a start take, and the cluster gets an order and lists"
-run_case ten_losses "the replay of ten losses gives the same hosts, and times within 10 % in the median"
+run_case ten_losses "the replay of ten losses gives the same hosts"
 finish
