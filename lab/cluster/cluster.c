@@ -15,6 +15,7 @@
 enum {
 	ASK_TIMEOUT_MS = 30000,
 	SETUP_TIMEOUT_MS = 180000,
+	EXIT_LEFT_TO_ADMIN = 2,  /* vrms-setup(8) */
 	EXIT_DISCONNECTED = 102, /* CRM_EX_DISCONNECT of Pacemaker's crm/common/results.h */
 	EXIT_NO_SUCH = 105,      /* CRM_EX_NOSUCH */
 };
@@ -442,20 +443,14 @@ int vrms_lab_cluster_configure(const struct vrms_lab *lab, struct vrms_error *er
 
 int vrms_lab_cluster_set_up(const struct vrms_lab *lab, int index, struct vrms_error *error)
 {
-	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
 	const struct vrms_child_spec *spec =
 	    VRMS_CHILD_SPEC(SETUP_TIMEOUT_MS, "vrms", "setup", "--yes", "--tuning", "yes");
-	int rc = vrms_lab_node_run(lab, index, spec, &result, error);
+	int rc = run_on(lab, index, spec, NULL, error);
 
-	if (rc < 0) {
-		return rc;
+	if (rc != 0 && rc != EXIT_LEFT_TO_ADMIN) {
+		return vrms_error_wrap(error, -EIO, "the setup of %s",
+				       vrms_lab_node_name(lab, index));
 	}
-	if (result.exit_code != 0) {
-		const char *note = strstr(result.output, "Left to you");
-
-		return vrms_error_set(error, -EIO, "\"vrms setup\" fails on %s: %s",
-				      vrms_lab_node_name(lab, index),
-				      note ?: vrms_child_last_line(result.errors));
-	}
+	vrms_error_clear(error);
 	return 0;
 }

@@ -30,7 +30,8 @@ VRMS_MUST_CHECK int vrms_lab_cluster_run(const struct vrms_lab *lab, const char 
 VRMS_MUST_CHECK int vrms_lab_cluster_configure(const struct vrms_lab *lab,
 					       struct vrms_error *error);
 
-/* Runs "vrms setup" on a host whose vrmsd runs.  -EIO: it has failed or has left an error. */
+/* Runs "vrms setup" on a host whose vrmsd runs.  It may leave errors to the admin, such as the
+ * missing SanLun clone for remote hosts.  -EIO: it has failed. */
 VRMS_MUST_CHECK int vrms_lab_cluster_set_up(const struct vrms_lab *lab, int index,
 					    struct vrms_error *error);
 

@@ -124,7 +124,7 @@ static int give_up(struct vrms_lab *lab, struct vrms_error *error)
 	return VRMS_LAB_EXIT_FAILED;
 }
 
-/* Setup reports a host that has not been unfenced yet as an error, so Pacemaker has to be idle. */
+/* As at a site, the fence devices have started and have unfenced the hosts before setup runs. */
 static int set_up_hosts(const struct vrms_lab *lab, const struct vrms_lab_wait *wait,
 			struct vrms_error *error)
 {
