@@ -17,7 +17,7 @@ lab-stage: all
 
 check-lab-main: LAB_ROWS = check
 check-lab-main: check-lab
-check-lab: lab-stage
+check-lab: lab-stage tests/fakes/vrmsd_stand_in
 	VRMS_LAB_STAGE=$(LAB_STAGE) CC='$(CC)' $(top_srcdir)/tests/lab/schedule.py $(LAB_FLAGS) $(LAB_ROWS)
 
 # Three hours of random faults on new seeds; VRMS_CHAOS_MINUTES sets another time.  The tests that have a
