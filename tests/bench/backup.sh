@@ -97,7 +97,7 @@ make_dirt() {
 	# Else QEMU alone knows where it wrote.
 	echo "qemu-monitor-command bench --hmp 'qemu-io -d /machine/peripheral/virtio-disk1/virtio-backend flush'" >>"$SAN/bench/commands"
 	node sh -c 'virsh -q </srv/bench/commands' >"$SAN/bench/log" 2>&1
-	! grep -i 'error\|fail' "$SAN/bench/log" >&2 || give_up "the disk was not changed"
+	prints_nothing grep_or_none -i 'error\|fail' "$SAN/bench/log" >&2
 }
 
 vm_stop() { node virsh -q destroy bench >/dev/null 2>&1 || :; }
@@ -189,7 +189,7 @@ one_round() {
 	rm -rf "$SAN/bench/quick"
 
 	node sh -c 'kill -KILL "$(cat /run/libvirt/qemu/bench.pid)"'
-	QUIET=yes wait_until 30 "libvirt knows that the VM is gone" node sh -c '! virsh domstate bench | grep -q running'
+	QUIET=yes wait_until 30 "libvirt knows that the VM is gone" node sh -c 'virsh domstate bench | grep -q "shut off"'
 	node virsh -q start bench
 	before_ours=$(bytes_in plain)
 	ours after-a-crash plain take bench

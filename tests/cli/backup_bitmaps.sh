@@ -119,7 +119,7 @@ for signal in TERM INT HUP; do
 	[ $status = 1 ] || fail "ended by $signal: exit status $status: $(cat "$work/out")"
 	[ "$(bitmaps)" = "$before" ] || fail "$signal leaves a bitmap: $(bitmaps)"
 	[ "$("$backup" list vm1 | wc -l)" = "$points" ] || fail "$signal leaves a point"
-	[ -z "$(find "$work/repository/tmp" "$work/repository/locks" -type f)" ] || fail "$signal leaves files"
+	prints_nothing find "$work/repository/tmp" "$work/repository/locks" -type f || fail "$signal leaves files"
 done
 took "incremental, read"
 

@@ -69,10 +69,8 @@ resources 128
 grep -q 'name="is-managed" value="false"' "$work/held.xml" || fail "it was not left alone meanwhile"
 [ "$(memory)" = 64 ] || fail "the resource is not as it was: $(memory)"
 cibadmin --query --scope constraints | grep -q 'id="likes"' || fail "the constraint is not back"
-! grep vrms-plan "$CIB_file" || fail "an old fail-over list is back"
-if grep -q is-managed "$CIB_file"; then
-	fail "it is still unmanaged"
-fi
+lacks vrms-plan cat "$CIB_file" || fail "an old fail-over list is back"
+lacks is-managed cat "$CIB_file" || fail "it is still unmanaged"
 
 # Gone from the cluster: made anew.
 cibadmin --empty >"$CIB_file"
@@ -102,7 +100,7 @@ grep -q "only partly restored" "$work/out" || fail "the state of the disk is not
 grep -q 'name="is-managed" value="false"' "$CIB_file" || fail "Pacemaker may start what is half restored"
 [ ! -e "$work/vda.raw" ] || fail "libvirt could start what is half restored"
 "$backup" restore vm1 --disk "vda=$work/vda.raw" --format raw --overwrite >"$work/out"
-! grep 'is-managed\|restoring' "$CIB_file" || fail "the repeated restore does not give the resource back"
+lacks 'is-managed|restoring' cat "$CIB_file" || fail "the repeated restore does not give the resource back"
 crm_resource --resource vm1 --meta --set-parameter is-managed --parameter-value false >/dev/null
 "$backup" restore vm1 --disk "vda=$work/vda.raw" --format raw --overwrite >"$work/out"
 grep -q "was unmanaged before, and stays so" "$work/out" || fail "the resource seems to be managed again"
@@ -157,7 +155,7 @@ done
 refused "use its disks: this partition has no quorum" "$backup" boot vm1 --output "$work/boot"
 refused "use its disks: Pacemaker does not answer" stopped "$backup" restore vm1 --disk "vda=nbd+unix:///?socket=$work/none"
 refused "no quorum" "$backup" restore vm1 --output "$work/early" --cluster-config
-[ -z "$(ls "$work/early")" ] || fail "a refused restore has written files"
+prints_nothing ls "$work/early" || fail "a refused restore has written files"
 cmp "$work/other.raw" "$work/before.raw"
 stopped "$backup" restore vm1 --disk "vda=$work/vda.raw" --format raw --overwrite --force >/dev/null
 # Another place is another matter.

@@ -101,9 +101,7 @@ export VRMS_BACKUP_REPOSITORY="$work/taken"
 "$backup" copy --to "$work/apart" >/dev/null
 "$backup" remove vm1@2 --repository "$work/apart" >/dev/null
 "$backup" copy --to "$work/apart" >"$work/out"
-if grep -q 'vm1@2' "$work/out"; then
-	fail "what was dropped is fetched again"
-fi
+lacks vm1@2 cat "$work/out" || fail "what was dropped is fetched again"
 rm -r "$work/taken/points/vm1"
 refused "vm1: the source had . points and has none" "$backup" copy --to "$work/apart"
 for pack in "$work"/taken/packs/*/*; do # and all blocks are overwritten

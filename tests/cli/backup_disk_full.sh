@@ -39,7 +39,7 @@ for state in 1 2 3; do
 done
 change
 refused "No space left" take
-[ -z "$(ls "$work/fs/repository/tmp")" ] || fail "what did not fit is still there"
+prints_nothing ls "$work/fs/repository/tmp" || fail "what did not fit is still there"
 fill
 "$backup" list vm >/dev/null || fail "no list on a full disk"
 all_restore
@@ -60,7 +60,7 @@ printf 'half a pack' >"$work/fs/repository/tmp/0123456789abcdef0123456789abcdef"
 fill
 "$backup" prune --keep-last 1
 rm "$work/state.2"
-[ -z "$(ls "$work/fs/repository/tmp")" ] || fail "leftovers in tmp/"
+prints_nothing ls "$work/fs/repository/tmp" || fail "leftovers in tmp/"
 take >/dev/null
 cp "$work/disk" "$work/state.4"
 all_restore

@@ -93,7 +93,7 @@ write images/real 7
 expect 1 "unheard-of" -- "$backup" restore vm --define --overwrite
 reads images/real 7
 reads images/front 6
-[ -z "$(find . -name '*.vrms-partial')" ] || fail "a half-written file stays"
+prints_nothing find . -name '*.vrms-partial' || fail "a half-written file stays"
 
 echo "the file of a cluster's VM loses its backing chain and its encryption, and gets a new generation ID"
 host_has ""
@@ -112,7 +112,7 @@ for how in "--disk vda=images/top" --define; do
 	expect 1 "as its backing file" -- "$backup" restore dc --disk vda=images/base --overwrite
 	# shellcheck disable=SC2086 # words
 	expect 0 "dc.xml', which was adapted" -- "$backup" restore dc $how --overwrite
-	! grep "backingStore\|$generation" dc.xml || fail "the file is as before 'restore $how'"
+	lacks "backingStore|$generation" cat dc.xml || fail "the file is as before 'restore $how'"
 	grep -q '<genid>.\{36\}<' dc.xml || fail "the generation ID is gone"
 	# Another host may still have the old file.
 	qemu-img rebase -u -b base -F qcow2 images/top
@@ -162,13 +162,13 @@ rm images/top images/second elsewhere/snapshot
 expect 0 -- "$backup" take dc
 image elsewhere/snapshot -b data -F qcow2
 expect 1 "below the snapshot" -- "$backup" restore dc --disk vda --define --overwrite --whole
-! grep unmanaged "$work/output" || fail "a refusal leaves the resource unmanaged"
+lacks unmanaged cat "$work/output" || fail "a refusal leaves the resource unmanaged"
 cluster_has "$(disk vda images/base)"
 expect 0 -- "$backup" take dc
 cluster_has "$(disk vda images/base "<encryption format='luks'><secret type='passphrase' uuid='$generation'/></encryption>")"
 expect 1 "is encrypted" -- "$backup" restore dc --disk vda=images/base --overwrite
 expect 0 "was encrypted" -- "$backup" restore dc --define --overwrite
-! grep encryption dc.xml || fail "the file says that the new image is encrypted"
+lacks encryption cat dc.xml || fail "the file says that the new image is encrypted"
 
 echo "an edit of the definition during the restore is kept"
 cluster_has "$(disk vda images/base)"
@@ -251,7 +251,7 @@ host_has "$(domain lean "$(disk vda images/base)<filesystem><source dir='/srv/sh
 	<disk type='file' device='cdrom'><source file='/srv/setup.iso'/><target dev='hdc'/></disk>" \
 	"<os><type>hvm</type><kernel>/srv/vmlinuz</kernel></os>")"
 expect 0 "directory '/srv/share' is not" "kernel '/srv/vmlinuz' is not in the backup" "'/srv/setup.iso' is not" -- "$backup" take lean
-! "$backup" list lean | grep INCOMPLETE || fail "what the host provides makes the point incomplete"
+lacks INCOMPLETE "$backup" list lean || fail "what the host provides makes the point incomplete"
 answer=$("$backup" show lean --json | jq -c '.missing, ([.needs[].source] | sort)' | xargs)
 [ "$answer" = "[] [/srv/setup.iso,/srv/share,/srv/vmlinuz]" ] || fail "show says $answer"
 

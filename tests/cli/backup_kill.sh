@@ -80,7 +80,7 @@ while [ $round -lt "$rounds" ]; do
 	wait_closed
 	qemu-img convert -O raw "$work/vda.qcow2" "$work/state.$((number + 1))"
 	check_all
-	[ -z "$(ls "$work/repository/tmp")" ] || fail "leftovers in tmp/"
+	prints_nothing ls "$work/repository/tmp" || fail "leftovers in tmp/"
 done
 
 # The timed kills may all miss the incrementals, so one more is killed at a fixed system call.
@@ -96,7 +96,7 @@ if can_trace; then
 	wait_closed
 	qemu-img convert -O raw "$work/vda.qcow2" "$work/state.$((number + 1))"
 	check_all
-	[ -z "$(ls "$work/repository/tmp")" ] || fail "leftovers in tmp/"
+	prints_nothing ls "$work/repository/tmp" || fail "leftovers in tmp/"
 else
 	echo "SKIP: killing an incremental midway needs strace and the right to trace (Debian package: strace)"
 fi

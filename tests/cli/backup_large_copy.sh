@@ -78,5 +78,5 @@ done
 
 large_start 1024 --fault wrong-page
 refused "its list of files is damaged" restore --salvage
-! grep -q zeros "$work/out" || fail "a damaged list counts as damage of the disk"
+lacks zeros cat "$work/out" || fail "a damaged list counts as damage of the disk"
 [ "$failures" = 0 ]

@@ -38,9 +38,7 @@ for vm in one two; do
 	change $vm 50
 	take $vm
 done
-if grep -rqa "a secret that nobody" "$work/repository"; then
-	fail "plain text in an encrypted repository"
-fi
+prints_nothing grep_or_none -rl "a secret that nobody" "$work/repository" || fail "plain text in an encrypted repository"
 
 says "0 damaged" "$backup" verify
 read_bytes() { sed -n 's/^read [0-9]* blocks (\(.*\)) in.*/\1/p' "$work/out"; }

@@ -62,7 +62,7 @@ done
 status 0
 status 0 --nagios
 status 0 --json
-[ "$(alarms vm1)" = "" ] || fail "vm1 has alarms"
+prints_nothing alarms vm1 || fail "vm1 has alarms"
 [ "$(jq length "$work/out")" = 2 ] || fail "not two VMs"
 [ "$(jq '.[0].verify_s' "$work/out")" = null ] || fail "verified without a verify"
 "$backup" verify --repository "$work/repository" >/dev/null

@@ -204,7 +204,7 @@ case_refusals() {
 	done
 	fault no_versions
 	refused "does not lock objects: it keeps no versions" "$backup" copy --to proxy
-	[ -z "$(s3_tool list refusals/packs/)" ] || fail "packs went to a server that does not lock"
+	prints_nothing s3_tool list refusals/packs/ || fail "packs went to a server that does not lock"
 	[ "$(alarms)" = copy-failed ] || fail "alarms after a refusal: $(alarms)"
 
 	s3_tool bucket plain plain
@@ -238,14 +238,14 @@ case_refusals() {
 	fault overflow
 	: >"$requests"
 	refused 'accept that with "allow_weak_locks = yes"' "$backup" copy --to proxy --config "$work/strict.conf"
-	! grep 'PUT.*/\(packs/\|state-\)' "$requests" || fail "a server with weak locks got a copy"
+	lacks 'PUT.*/(packs/|state-)' cat "$requests" || fail "a server with weak locks got a copy"
 	restores "$work/disk" -r proxy --config "$work/strict.conf"
 	expect 0 "warning: remote 'proxy': the server lets an intruder end the locks" -- "$backup" copy --to proxy
 	expect 0 "the server lets an intruder end the locks" -- sh -c '"$@" || [ $? = 3 ]' - "$backup" status "${offline[@]}"
 	fault 2106 2099
 	s3_tool put refusals/lock-test-2106 "$work/key" # An object without a lock says nothing about the server.
 	"$backup" copy --to proxy --config "$work/strict.conf" >"$work/out" 2>&1
-	! grep warning "$work/out" || fail "a sound server gets a warning"
+	lacks warning cat "$work/out" || fail "a sound server gets a warning"
 }
 
 case_network() {
@@ -263,7 +263,7 @@ case_network() {
 	pack=$(find "$work/network/packs" -type f -size +1000k -printf '%f\n' -quit)
 	fault deny "$pack"
 	refused "AccessDenied" restore -r proxy --salvage
-	! grep -q -i 'zeros\|damaged' "$work/out" || fail "a refusal counts as damage"
+	prints_nothing grep_or_none -i 'zeros\|damaged' "$work/out" || fail "a refusal counts as damage"
 	fault lose "$pack"
 	expect 1 "damaged: " -- "$backup" verify -r proxy
 	expect 1 "zeros" -- restore -r proxy --salvage
@@ -322,7 +322,8 @@ case_pauses() {
 		"$backup" schedule run "${offline[@]}"
 	done
 	restores "$work/disk" -r offsite
-	[ -z "$(s3_tool list pauses/packs/ | cut -d' ' -f1 | uniq -d)" ] || fail "a pack was sent twice"
+	s3_tool list pauses/packs/ >"$work/sent"
+	cut -d' ' -f1 "$work/sent" | prints_nothing uniq -d || fail "a pack was sent twice"
 
 	configure pauses
 	fault deny state-

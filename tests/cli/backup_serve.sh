@@ -61,9 +61,7 @@ refused "read.only\|Permission denied\|Operation not permitted\|not permitted" \
 	qemu-io -f raw -c "write 0 512" "nbd+unix:///vda?socket=$work/nbd"
 refused "vdc" nbdinfo "nbd+unix:///vdc?socket=$work/nbd"
 refused "somebody listens" "$backup" serve vm1@1 --socket "$work/nbd"
-if grep -q '^nbd+unix' "$work/out"; then
-	fail "a server that does not serve tells where: $(cat "$work/out")"
-fi
+lacks '^nbd\+unix' cat "$work/out" || fail "a server that does not serve tells where"
 # What is read must stay while it is served.
 refused "serving vm1@1" "$backup" prune --keep-last 9
 end
@@ -72,7 +70,8 @@ end
 mkdir "$work/failing"
 printf '#!/bin/sh\nexit 1\n' >"$work/failing/nbdkit"
 chmod +x "$work/failing/nbdkit"
-[ -z "$(PATH=$work/failing:$PATH "$backup" serve vm1@1 --socket "$work/nbd")" ] || fail "an address is printed too early"
+serve_in_vain() { PATH=$work/failing:$PATH "$backup" serve vm1@1 --socket "$work/nbd" || [ $? = 1 ]; }
+prints_nothing serve_in_vain || fail "an address is printed too early"
 
 refused "needs --disk" "$backup" serve vm1@1 --writable --socket "$work/nbd"
 serve --disk vda --writable

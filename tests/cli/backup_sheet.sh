@@ -51,7 +51,8 @@ for to in beside "$away"; do
 	"$backup" copy --to "$to" --to-key-file key >/dev/null
 done
 warns ""
-[ -z "$("$backup" status --repository "$away" 2>&1 | sed -n "/no copy/p")" ] || fail "a copy asks for a copy"
+expect 0 -- "$backup" status --repository "$away"
+lacks "no copy" cat "$work/output" || fail "a copy asks for a copy"
 expect 0 "Copy: $away, made 2" "Copy: b1:/srv/pulled" -- "$backup" sheet --copy-at b1:/srv/pulled
 expect 1 "one line" -- "$backup" sheet --copy-at $'two\nlines'
 
@@ -104,5 +105,5 @@ warns only-copy
 "$backup" sheet | tee sheet
 grep -q "name-1[0-9].*, and [0-9]* more$" sheet || fail "the list is not cut"
 [ "$(wc -l <sheet)" -le 60 ] || fail "the sheet has more than one page"
-[ -z "$(typed backup.key)" ] || fail "a repository without encryption has a key"
+prints_nothing typed backup.key || fail "a repository without encryption has a key"
 [ "$failures" = 0 ]

@@ -80,7 +80,7 @@ holds site/n1 >"$work/text"
 for part in 'cluster_name: site' 192.0.2.1 '<name>never</name>' '<pool ' 'id="apart"' SBD_PACEMAKER=yes PCMK_debug; do
 	grep -qF "$part" "$work/text" || fail "the site lacks $part"
 done
-! grep hidden "$work/text" || fail "a secret is in an open repository"
+lacks hidden cat "$work/text" || fail "a secret is in an open repository"
 cibadmin --create --scope nodes --xml-text '<node id="4" uname="n4"/>'
 save
 same "after a change" "site/n1@1 site/n1@2" "$(sites)"
@@ -117,7 +117,7 @@ same "the hosts" "k1,k2," "$(setting 'host n1' to),$(setting 'host n2' to),$(set
 for part in "never cannot be recovered" "\[storage $work/old\] has no new place" "lacks the bridge 'oldbr'"; do
 	grep -q "^# .*$part" "$plan" || fail "the plan does not say: $part"
 done
-! grep vrms-plan "$plan" || fail "the plan has a fail-over list"
+lacks vrms-plan cat "$plan" || fail "the plan has a fail-over list"
 refused "exists; --overwrite" "$backup" recover --plan "$plan"
 
 sed -i -e "/^\[storage/,/^to/s,^to.*,to = $work/new/," -e 's/^to = oldbr/to = lo/' -e "s,^directory.*,directory = $work," "$plan"

@@ -72,7 +72,7 @@ take third web "" "" ""
 umask 077
 expect 0 "monitor_scripts='theirs' is left out" "<emulator> is left out" "opens '$work/line'" "waits for 'db'" "host 'gone'" -- \
 	"$backup" restore web --define --cluster-config --output new
-! grep theirs cib.xml new/web.xml || fail "a stranger's program or file got in"
+lacks theirs cat cib.xml new/web.xml || fail "a stranger's program or file got in"
 grep -q force_stop cib.xml || fail "a harmless parameter is lost"
 grep -q fd00::5 cib.xml || fail "a test of readiness with an IPv6 address is lost"
 grep -q "$work/new/web.xml" cib.xml || fail "the resource does not start from the new file"

@@ -138,7 +138,7 @@ cp cib.xml unshared.xml
 cibadmin --create --scope resources --xml-text '<primitive id="other" class="ocf" provider="pacemaker" type="Dummy">
 	<instance_attributes id-ref="i"/><meta_attributes id-ref="m"/></primitive>'
 break_off "${restore[@]}"
-! cibadmin --query --xpath "//*[@id='i' or @id='m']" | grep 'restoring\|is-managed' || fail "the record is shared"
+lacks 'restoring|is-managed' cibadmin --query --xpath "//*[@id='i' or @id='m']" || fail "the record is shared"
 is_finished "${restore[@]}"
 cp unshared.xml cib.xml
 

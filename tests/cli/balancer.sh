@@ -167,7 +167,7 @@ holds '.state == "advised"' rebalance --once --dry-run
 expect 0 "web1 (1.0 GiB) moved from n1 to n2" -- vrms rebalance --once
 [ "$(host_of vm1)" = n2 ] || fail "vm1 is on $(host_of vm1)"
 grep -q 'id="vrms-move-vm1-auto"' "$work/patched" || fail "the agent cannot tell that the balancer has asked"
-! grep vrms-move- "$work/cib.xml" || fail "the move constraint has stayed"
+lacks vrms-move- cat "$work/cib.xml" || fail "the move constraint has stayed"
 
 # ---- After one failure another VM is tried, and after two the balancer only advises.
 cluster "$ACT" .

@@ -208,7 +208,7 @@ END
 	expect 0 Usage: -- run vrms notify add webhook --max-bytes 1.5K --help
 	# No hint advises megabytes where they are beyond the maximum.
 	expect 1 '"100" is not 500 to' -- run vrms notify add webhook --max-bytes 500 --max-bytes 100
-	! grep 500M "$work/output" || fail "--max-bytes was taken for a size that lacks its unit"
+	lacks 500M cat "$work/output" || fail "--max-bytes was taken for a size that lacks its unit"
 	expect 2 "vrms backup: unknown" "'vrms backup list'" -- env PATH="$programs" vrms backup snapshots
 	expect 0 "Usage: vrms backup list" "    vrms backup list web1" -- env PATH="$programs" vrms backup list -h
 	# No guess leads to something destructive.

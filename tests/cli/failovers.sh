@@ -30,7 +30,6 @@ start() { # HOST MS DOMAIN RESOURCE
 	line "$1" $(($2 + 90)) vm "\"vm\":\"$3\",\"resource\":\"$4\",\"state\":\"managed\""
 }
 failovers() { ./vrms failovers --file "$work/1" --file "$work/2" --file "$work/3" "$@"; }
-lacks() { ! grep -- "$1" "$work/output" || fail "'$1' is told"; }
 
 # An outage in one direction makes Corosync deliver the ring late.  n1 has an older release.
 begin
@@ -56,7 +55,7 @@ printf '{"v":1,"event":"vm","sta' >>"$work/1"
 expect 0 "2023-11-14 22:13:29  n3 fell silent on network and SAN; 2 VMs ran again after 3.5 s" \
 	"1.50 s  fenced: off by n1" "web        n3 -> n1, down for 2.00 s" "-数据 库   n3 -> n2, down for 3.50 s" \
 	"c          n3 -> not seen to start" -- failovers
-lacks 'bystander\|without the journal'
+lacks 'bystander|without the journal' cat "$work/output"
 expect 0 '"down_ms": 3500' '"step": "noticed"' '"on_request": false' -- failovers --json
 expect 0 "without the journal of 1" -- ./vrms failovers --file "$work/1"
 expect 0 "no loss" -- failovers --since 24h
@@ -103,7 +102,7 @@ line 1 41100 verdict '"target":"n3","state":"asked"'
 ended 42000 late start
 fence 43000
 expect 0 "32.10 s  the fence has waited 31.0 s for the start of db on n1" -- failovers
-lacks 'of ip\|of late'
+lacks 'of ip|of late' cat "$work/output"
 expect 0 '"waited_for": {' '"operation": "start"' '"waited_ms": 31000' '"step": "waited"' -- failovers --json
 
 # Neither a short action is named, nor one that outlasts the fence.
@@ -113,7 +112,7 @@ ended 10100 ip stop
 fence 11000
 ended 41000 db start
 expect 0 '"waited_for": null' -- failovers --json
-lacks '"waited"'
+lacks '"waited"' cat "$work/output"
 
 # Cut off for a while: n3 has seen the others go.
 begin
@@ -125,7 +124,7 @@ line 3 10001 member '"name":"","reason":"QUORUM_LOST"'
 both 12000 member '"name":"n3","reason":"MEMBER_JOINED"'
 both 12010 member '"name":"n3","reason":"MEMBER_BACK_SAME_BOOT"'
 expect 0 "n3 was away and came back alive" "1.10 s  lost from" -- failovers
-lacks 'n1\|not seen'
+lacks 'n1|not seen' cat "$work/output"
 
 # The others record nothing if Corosync has not finished the synchronization of their ring before n3 returns.
 line 3 12000 member '"name":"n1","reason":"MEMBER_JOINED"'
@@ -163,7 +162,7 @@ placed 14000 b n3
 had 15000 other
 expect 0 "n3 restarted before the others missed it; 2 VMs ran again after 4.9 s" "0.00 s  last heartbeat" \
 	"0.90 s  its vrmsd reports a restart" "n3 -> n1, down for 2.90 s" "n3 -> n3" -- failovers
-lacks 'without the journal\|other  '
+lacks 'without the journal|other  ' cat "$work/output"
 
 # The report comes late when the new ring has to wait for a quorum device.
 begin
@@ -182,7 +181,7 @@ restart LEFT
 expect 0 "no loss" -- failovers
 had 10200 a
 expect 0 "22:13:30  n3 restarted" "0.00 s  its vrmsd reports a restart" -- failovers
-lacks 'opinion\|fencing failed'
+lacks 'opinion|fencing failed' cat "$work/output"
 
 # Pacemaker then fences the host, which is a second loss.  The VM belongs to the first.
 fence 11000
@@ -190,7 +189,7 @@ both 12000 ring '"representative":1,"ring":13,"members":[1,2]'
 both 12000 member '"id":3,"name":"n3","reason":"MEMBER_LOST"'
 start 1 13000 web a
 expect 0 "missed it; 1 VM ran again after 3.0 s" "n3 was fenced while it was a member" -- failovers
-lacks 'a member;'
+lacks 'a member;' cat "$work/output"
 
 # ring "HOSTS" MS NUMBER CHANGE...: these hosts form a ring.  A change is nX:REASON, or a reason about the quorum.
 ring() {
@@ -305,7 +304,7 @@ placed 11200 b n1
 libvirt 1 12000 c resumed
 libvirt 1 12010 c "waits for a"
 expect 0 "2 VMs ran again" "1 VM waiting in the start order" "n3 -> waiting for a, c" "n1, down for 3.10 s, waited for a" -- failovers
-lacks 'not seen'
+lacks 'not seen' cat "$work/output"
 libvirt 2 20000 b started
 start 2 20000 b b
 libvirt 2 20100 b "waits for c"
@@ -325,7 +324,7 @@ libvirt 1 11000 a resumed
 line 1 11000 vm '"vm":"a","resource":"a","state":"VM_RUNNING"'
 libvirt 1 11001 a started
 expect 0 "1 VM ran again after 2.1 s" -- failovers
-lacks 'waited for'
+lacks 'waited for' cat "$work/output"
 
 # Fenced first, as after a failed stop.
 begin
@@ -345,7 +344,7 @@ for fenced_ms in 9500 10500; do
 	had 10510 a
 	start 1 11000 web a
 	expect 0 '"on_request": true' '"step": "noticed"' '"down_ms": 2000' -- failovers --json
-	lacks 'silent'
+	lacks 'silent' cat "$work/output"
 	expect 0 '1.00 s  out of the membership' -- failovers
 done
 
@@ -372,7 +371,7 @@ fence 40000
 remote 40010 FENCED REMOTE_WATCHED 100
 expect 0 "n3 fell silent on network and SAN; 1 VM ran again after 1.5 s" "0.60 s  silent on the network too" \
 	"0.90 s  fenced: off by n1" "n3 -> n7" "10.60 s  back" "n3 was fenced by Pacemaker or an admin" -- failovers
-lacks 'membership\|without the journal'
+lacks 'membership|without the journal' cat "$work/output"
 [ "$(failovers --json | grep -c '"why"')" = 2 ] || fail "the remote host was not lost exactly twice"
 remote 50000 WATCHED REMOTE_REBOOTED 0
 remote 60000 RESTARTED REMOTE_EXEMPT 0

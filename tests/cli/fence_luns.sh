@@ -64,7 +64,7 @@ make_cluster
 echo "exit 1" >crm_resource.once
 refused "crm_resource" "$vrms" fence add-lun $lun/2
 luns_are "$lun/1"
-! grep vrms-lun-change cib.xml || fail "the resource default stays"
+lacks vrms-lun-change cat cib.xml || fail "the resource default stays"
 
 echo "$other_adds; exit 1" >crm_resource.once
 refused "vrms fence remove-lun" "$vrms" fence add-lun $lun/2

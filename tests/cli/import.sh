@@ -323,5 +323,5 @@ END
 expect 1 "--to names another place now" -- import vm-100-disk-0.raw --name moved --memory 64M
 [ -e ../first/moved-vda.qcow2 ] || fail "the base was deleted"
 
-[ -z "$(ls ../to)" ] || fail "a refused import has left a disk"
+prints_nothing ls ../to || fail "a refused import has left a disk"
 [ $failures = 0 ]

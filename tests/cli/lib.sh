@@ -34,9 +34,7 @@ soon() {
 }
 
 # has_ended PID: a process also counts as ended while its parent has not yet waited for it.
-has_ended() {
-	! grep '^State:' "/proc/$1/status" 2>/dev/null | grep -qv Z
-}
+has_ended() { ! grep -qs '^State:[[:space:]]*[^Z[:space:]]' "/proc/$1/status"; }
 
 # prints_nothing COMMAND...: the command succeeds, and its standard output is empty.
 prints_nothing() {
@@ -51,7 +49,7 @@ lacks() {
 	shift
 	printed=$("$@") || fail "exit $?: $*"
 	printed=$(printf '%s\n' "$printed" | grep_or_none -aE -- "$unwanted") || fail "grep refuses the pattern $unwanted"
-	[ -z "$printed" ] || fail "$* has printed: $printed"
+	[ -z "$printed" ] || { echo "$* has printed: $printed" >&2; return 1; }
 }
 
 grep_or_none() { grep "$@" || [ $? = 1 ]; }

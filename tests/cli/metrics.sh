@@ -16,7 +16,6 @@ cluster() { # SED: what is other in the CIB
 	stand_in "$work/changed.xml" "$work/changed.json"
 }
 metrics() { vrms metrics --output "$work/vrms.prom" && sed 's/cluster="san1",\?//; s/$/;/' "$work/vrms.prom"; }
-lacks() { ! grep -- "$1" "$work/output" || fail "'$1' is exported"; }
 line() { # SECOND EVENT FIELDS
 	printf '{"mono_ms":%d000,"wall":"%(%FT%T)T.000Z","node":"n1","event":"%s",%s}\n' \
 		"$1" $((1700000000 + $1)) "$2" "$3" >>"$work/journal"
@@ -38,7 +37,7 @@ expect 0 'vm_info{vm="a\"\\b",resource="vm7",state="running",node="n1"} 1;' 'tok
 	'vm_info{vm="web3",resource="vm3",state="lost",node="n3"} 1;' 'plan_survives_hosts{} 0;' \
 	'plan_vms_down{node="n2"} 3;' 'fences_total{target="n3",result="failed"} 0;' \
 	'doctor_finding{id="fence.failed",object="n3",level="error"} 1;' -- metrics
-lacks web5
+lacks web5 cat "$work/output"
 promtool check metrics <"$work/vrms.prom"
 expect 0 644 -- stat -c %a "$work/vrms.prom"
 
@@ -89,7 +88,7 @@ counted=('failures_total{vm="web1",reason="VM_STOPPED_CRASHED"} 1;' '{vm="web1",
 	'{vm="web1",cause="planned"} 0;' '{vm="web4",cause="planned"} 60;' '{vm="web3",cause="host"} 5.1;'
 	'{target="n3",result="fenced"} 1;')
 expect 0 "${counted[@]}" '{target="n3",result="failed"} 1;' -- metrics
-lacks 'plan_\|doctor_\|vm9'
+lacks 'plan_|doctor_|vm9' cat "$work/output"
 
 # The journal turns over and forgets; counters neither fall nor count twice.
 tail -n 4 "$work/journal" >"$work/journal.1"
@@ -102,6 +101,7 @@ jq '{groups: [{name: "panels", rules: [.panels[] | .id as $id | .targets[] | {re
 	"$ours/vrms.dashboard.json" >"$work/panels.yml"
 promtool check rules "$work/panels.yml"
 sed -n 's/^\tX(\([a-z_]*\),.*/\1/p' "$ours/sheet.h" >"$work/names"
-! grep -ohP 'vrms_\K\w+' "$ours"/vrms.{rules.yml,dashboard.json} | grep -vxFf "$work/names" || fail "no such metric"
-! grep -vxFf <(grep -oP '\w+' "$ours/vrms-metrics.8") "$work/names" || fail "not in the manual"
+grep -ohP 'vrms_\K\w+' "$ours"/vrms.{rules.yml,dashboard.json} >"$work/used"
+prints_nothing grep_or_none -vxFf "$work/names" "$work/used" || fail "no such metric"
+prints_nothing grep_or_none -vxFf <(grep -oP '\w+' "$ours/vrms-metrics.8") "$work/names" || fail "not in the manual"
 [ "$failures" = 0 ]

@@ -84,7 +84,7 @@ constrain() { sed -i "s|</constraints>|<rsc_location id='l' rsc='$1' node='$2' s
 hosts_are() { # TEXT: of a, b, c and big
 	got=$(crm_simulate -x cib.xml | awk '/VirtualMachine/ { printf "%s%s", blank, $NF; blank = " " }')
 	[ "$got" = "$1" ] || fail "the VMs are on '$got', not on '$1', after: $(cat output)"
-	! grep 'vrms-move-\|vrms-hold-' cib.xml || fail "that stays in the CIB"
+	lacks 'vrms-move-|vrms-hold-' cat cib.xml || fail "that stays in the CIB"
 }
 
 # ---- The scheduler's answer is used again only for the very same CIB.
@@ -248,7 +248,7 @@ make_cluster 10
 sed -i "s|<primitive id=\"c\"|<group id='g'>&|; s|<primitive id=\"big\"|$DUMMY</group>&|" cib.xml
 crm_simulate -x cib.xml -X >/dev/null
 expect 0 -- "$vrms" drain n1 --json
-! grep '"live": false' output || fail "the group is planned to move cold"
+lacks '"live": false' cat output || fail "the group is planned to move cold"
 
 # ---- The agent of VRMS 0.3 reports a failed migration, and holds the VM for the next few queries.
 # shellcheck disable=SC2016 # the quotes are XML inside a here-document
@@ -408,7 +408,7 @@ for prefix in vrms-hold- vrms-abort-; do
 	CIB_file=cib.xml cibadmin --delete-all --force --xpath "//node_state[@uname='n3']/lrm"
 	echo "<node/>" | tee n1.xml n2.xml >n3.xml # No libvirt runs big after the fence.
 	expect 0 "big runs" -- "$vrms" vm start big
-	! grep $prefix cib.xml || fail "that stays in the CIB"
+	lacks $prefix cat cib.xml || fail "that stays in the CIB"
 done
 
 # The two constraints of a restart go with the hold; a move constraint of another command stays.
@@ -424,7 +424,7 @@ grep -q vrms-move-big cib.xml || fail "a move constraint without a ban was delet
 add_hold vrms-hold- big "$FUTURE" n3
 until_future vrms-off-big -INFINITY
 expect 0 -- "$vrms" vm start big
-! grep 'vrms-move-\|vrms-off-' cib.xml || fail "that stays in the CIB"
+lacks 'vrms-move-|vrms-off-' cat cib.xml || fail "that stays in the CIB"
 
 # ---- The domain of big runs on n1 behind Pacemaker's back.  It prevents only a start that brings big up.
 make_cluster 10

@@ -107,7 +107,7 @@ CIB_file=$work/sbd.xml VRMS_SSH=willing changes_nothing 1 "UDP port 5405 of 192.
 
 changes_nothing 1 "--yes" remove n2
 changes_nothing 0 "delete the rsc_location likes" remove n2 --dry-run
-! grep "leave two_node off" "$work/output" || fail "two hosts that can fence each other get no two_node"
+lacks "leave two_node off" cat "$work/output" || fail "two hosts that can fence each other get no two_node"
 crm_attribute --name stonith-enabled --update false
 changes_nothing 0 "leave two_node off" remove n2 --dry-run
 crm_attribute --name stonith-enabled --update true

@@ -70,12 +70,12 @@ expect 0 ": sent" -- vrms notify test "$(add mail d@example.org --server smtp://
 # Only root's file has the secrets.
 [ "$(stat -c %a $STATE)" = 600 ] || fail "others can read $STATE"
 { vrms notify list && vrms notify list --json; } >"$work/lists"
-! grep -E 'token|cret|wrong' "$work/lists" || fail "the list shows a secret"
+lacks 'token|cret|wrong' cat "$work/lists" || fail "the list shows a secret"
 expect 0 "Removed" -- vrms notify remove "$https"
-! grep token $STATE || fail "the URL of a removed target is still stored"
+lacks token cat $STATE || fail "the URL of a removed target is still stored"
 echo '{"version": 1, "records": se:cret' >$STATE
 expect 1 "$STATE is damaged" -- vrms notify list
-! grep cret "$work/output" || fail "the error quotes the file"
+lacks cret cat "$work/output" || fail "the error quotes the file"
 
 # A failed backup of a VM with an odd name reaches each target once, as text.
 start_afresh
@@ -145,7 +145,7 @@ soon failing "$mail"
 add webhook http://localhost:8080/token
 vrms notify run
 expect 0 "$mail: waits" -- vrms notify list
-! grep "$hook: waits" "$work/output" || fail "a message still waits for the removed target"
+lacks "$hook: waits" cat "$work/output" || fail "a message still waits for the removed target"
 
 # A message names all hosts that are lost together, although the status otherwise has only five losses.
 start_afresh

@@ -144,7 +144,7 @@ vrms notify run
 calls_after 60 1
 calls_after 240 0
 expect 0 "withheld while no message gets out" -- vrms notify list
-! grep closed $STATE || fail "the server's words are stored"
+lacks closed cat $STATE || fail "the server's words are stored"
 rm "$work/away-second"
 calls_after 60 1
 

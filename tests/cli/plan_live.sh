@@ -253,7 +253,7 @@ wait $! || status=$?
 [ $status = 1 ] || fail "a drain into maintenance-mode has ended with $status"
 expect 0 'does not move vm' 'maintenance-mode is on; to change' -- cat "$work/drain"
 expect 0 'No VM can be moved' 'maintenance-mode is on; to change' -- "$vrms" rebalance
-! grep 'is done' "$work/output" || fail "rebalance claims to have worked"
+lacks 'is done' cat "$work/output" || fail "rebalance claims to have worked"
 make_cib 1
 CIB_file=$CIB crm_resource -r vm1 --meta -p target-role -v Stopped >/dev/null
 expect 1 'told to stop' 'vrms vm start vm1' -- "$vrms" place vm1

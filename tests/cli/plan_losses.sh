@@ -70,6 +70,6 @@ for lost in n1 n2 n3 n4; do
 		<<<"$level" >"$work/expected"
 	crm_simulate --xml-file "$CIB" --simulate --node-fail $lost --save-output "$work/after.xml" >"$work/transition"
 	placed "$work/after.xml" | diff "$work/expected" - || fail "after the loss of $lost, not every VM is where its list says"
-	! grep -E "Resource action: vm[0-9]+ +(stop|migrate_to) " "$work/transition" ||
+	lacks "Resource action: vm[0-9]+ +(stop|migrate_to) " cat "$work/transition" ||
 		fail "the loss of $lost has stopped or moved a VM of another host"
 done

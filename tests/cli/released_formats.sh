@@ -25,7 +25,7 @@ journals() {
 		# A record that has no sentence is shown as "KEY: VALUE; KEY: VALUE".
 		jq -r 'keys[] | "  \(.): ", "; \(.): "' "$journal" >"$work/keys"
 		./vrms events --file "$journal" >"$work/sentences"
-		! grep -Ff "$work/keys" "$work/sentences" || fail "$journal: these records have no sentence"
+		prints_nothing grep_or_none -Ff "$work/keys" "$work/sentences" || fail "$journal: these records have no sentence"
 		set -- "$@" --file "$journal"
 	done
 	expect 0 "node3 fell silent on network and SAN; 1 VM ran again" "fenced: off by" -- ./vrms failovers "$@"

@@ -67,14 +67,15 @@ warned_hosts() { # SECTION LINES: more for the section quorum.device
 	printf 'quorum {\ndevice {\nmodel: net\n%s {\n%b\n}\n}\n}\nnodelist {\nnode {\nnodeid: 2\n}\nnode {\nnodeid: 1\n}\n}\n' \
 		"$@" >/etc/corosync/corosync.conf
 	for host in n1 n2; do
-		vrms drain $host --dry-run 2>&1 | sed -n 's/.*lacks the heuristic.* the empty \(n.\) .*/\1/p'
+		vrms drain $host --dry-run >"$work/drain" 2>&1 || fail "exit $?: $(cat "$work/drain")"
+		sed -n 's/.*lacks the heuristic.* the empty \(n.\) .*/\1/p' "$work/drain"
 	done
 	rm /etc/corosync/corosync.conf
 }
 expect 0 -- test "$(warned_hosts net '')" = n1
 expect 0 -- test "$(warned_hosts net 'tie_breaker: highest')" = n2
 expect 0 -- test "$(warned_hosts net 'tie_breaker: 2')" = n2
-expect 0 -- test -z "$(warned_hosts heuristics 'mode: sync\nexec_vrms: /usr/bin/test -e /run/vrms/preferred')"
+prints_nothing warned_hosts heuristics 'mode: sync\nexec_vrms: /usr/bin/test -e /run/vrms/preferred'
 [ "$failures" = 0 ]
 
 # ---- a host that has not joined

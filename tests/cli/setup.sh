@@ -342,6 +342,6 @@ for tool in ${VRMS_SETUP_TOOLS:-}; do
 	sed "s|\bpcs |env -u CIB_file pcs -f $cib |g" "$work/lines" | CIB_file=$cib sh -ex
 	holds 'count(//fencing-level)=4'
 	on a >"$work/lines"
-	! grep '^[^#]' "$work/lines" || fail "the lines of $tool have left that undone"
+	lacks '^[^#]' cat "$work/lines" || fail "the lines of $tool have left that undone"
 done
 [ "$failures" = 0 ]

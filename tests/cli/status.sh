@@ -324,6 +324,6 @@ expect 0 'quorum 3 of 3, 8 VMs run, survives the loss of any 1 host' 'n2 silent'
 expect 0 'held by n6' -- vrms node show n1
 cluster '/id="n1_last_0".*"start"/s|/>|&<lrm_rsc_op id="n1_last_failure_0" operation="monitor" call-id="9" rc-code="1"/>|' '.status.remote = true'
 expect 0 'quorum 3 of 3, 6 of 8 VMs run' 'n1: lost, and not fenced yet' -- vrms status
-! grep token "$work/output" || fail "a remote host shows a token"
+lacks token cat "$work/output" || fail "a remote host shows a token"
 
 [ "$failures" = 0 ]

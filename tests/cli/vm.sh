@@ -155,7 +155,7 @@ export GLIBC_TUNABLES
 expect 1 "the change of the CIB has failed" -- add --no-start --disk new.qcow2,size=1M
 unset GLIBC_TUNABLES
 rm refuse
-if [ -e new.qcow2 ] || grep -q 新 vm/*; then
+if [ -e new.qcow2 ] || ! lacks 新 cat vm/*; then
 	fail "an add that failed was not undone"
 fi
 unchanged
@@ -207,7 +207,7 @@ printf '%s</description><memory>1024</memory><os><type>hvm</type></os></domain>\
 vm add odd.xml --config-folder vm --no-start --backup no --dry-run >lines
 (umask 022 && sed '/^crm/d' lines | sh -e)
 [ ! -e ran ] || fail "a description has run as a command"
-! grep -q "$(printf '[\t]')" lines || fail "a tabulator cannot be pasted"
+lacks "$(printf '[\t]')" cat lines || fail "a tabulator cannot be pasted"
 [ "$(stat -c %a vm/odd.xml)" = 600 ] || fail "others can read the definition"
 mv vm/odd.xml pasted.xml
 answers "odd is stopped." vm add odd.xml --config-folder vm --no-start --backup no
@@ -215,7 +215,7 @@ cmp vm/odd.xml pasted.xml
 expect 0 "size=2M adds the disk vda" "br0 adds the network card 52:54:00:" -- \
 	vm edit --disk data.qcow2,size=2M --net br0 --force --dry-run odd
 expect 0 "odd is removed; its disks stay." -- vm remove --trash trash odd
-! grep "is kept" output || fail "a detail was printed without --verbose"
+lacks "is kept" cat output || fail "a detail was printed without --verbose"
 for option in --verbose --json; do
 	rm vm/odd.xml
 	expect 0 "crm configure primitive odd" -- vm add odd.xml --config-folder vm --no-start --backup no $option

@@ -138,7 +138,7 @@ if [ "$(id -u)" = 0 ] && unshare --net --mount true 2>/dev/null; then
 	printf '%s\n' 'NO no no' 'on yes no' 'observe observe observe' 'off no observe' \
 		'observe observe observe' 'yes yes yes' | diff - "$work/tuned" || fail "vrms tune" "$work/conf"
 	[ "$(cat "$work/second.rc")" != 0 ] || fail "two daemons run" "$work/second"
-	! grep -q token "$work/second" || fail "the second daemon sets the token" "$work/second"
+	[ "$(grep -c token "$work/second")" = 0 ] || fail "the second daemon sets the token" "$work/second"
 	[ "$(grep -c 'VMs are not watched' "$work/log")" -le 1 ] || fail "said more than once" "$work/log"
 	grep -q '"vrmsd"' "$work/second" || fail "the second daemon does not say why" "$work/second"
 	cmp -s "$work/area" "$work/before" || fail "beats were written without a cluster"

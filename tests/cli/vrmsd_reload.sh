@@ -18,7 +18,8 @@ appears() { # TEXT FILE
 	(soon grep -qs -- "$1" "$2") || fail "no '$1' in $2; the log: $(cat $work/log)"
 }
 settings() { printf '%s\n' "journal = $journal" 'vm_watch = no' "$@" >$work/conf; }
-status_has() { ./vrms status --json 2>&1 | grep -q "$1"; }
+print_status() { ./vrms status --json 2>&1 || [ $? = 2 ]; }
+status_has() { print_status | grep -q "$1"; }
 
 settings
 ./vrmsd -v -c $work/conf 2>$work/log &
@@ -48,8 +49,8 @@ settings 'tuning = observe' 'token_floor = 1500ms'
 kill -HUP $daemon
 appears 'read anew' $work/log
 status_has '"mode": *"observe"' || fail "the new setting is not in force"
-! status_has 'would not start again' || fail "the mended file is still told of"
-! grep 'restarting with' $work/log || fail "the measurements were thrown away"
+lacks 'would not start again' print_status || fail "the mended file is still told of"
+lacks 'restarting with' cat $work/log || fail "the measurements were thrown away"
 
 journal=$work/elsewhere
 settings

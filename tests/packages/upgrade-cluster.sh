@@ -9,6 +9,7 @@
 # shellcheck source=tests/lab/helpers/remote-lib.sh
 . "$TOP/tests/lab/helpers/remote-lib.sh"
 
+REST_LIMIT_S=180
 UPGRADED=$1
 STAGES=$(mktemp -d)
 mkdir -p "$STAGES/unchanged/usr"
@@ -139,7 +140,7 @@ last_steps() {
 	at_rest
 	contains "the schema" "$(in_node node1 cibadmin --query)" 'validate-with="pacemaker-4.'
 	ALSO=2 typed node1 debian-upgrade.md#check-that-it-worked 'vrms doctor'
-	same "the findings on versions" "" "$(grep host.versions "$DIR/said")"
+	lacks host.versions cat "$DIR/said"
 	on node4 backup take web1
 	on node1 backup restore web1@1 --disk vda=/srv/restored --format raw
 	head -c 1024 "$SAN/restored" | tail -c 512 | matches -a '^VRMS boot 0*1 tick'

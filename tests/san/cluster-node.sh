@@ -122,7 +122,9 @@ portals() { # add|del: a route that swallows all packets to the target
 		ip route "$1" blackhole "$portal"
 	done
 }
-has_no_session() { ! grep -q LOGGED_IN /sys/class/iscsi_session/*/state; }
+has_no_session() {
+	states=$(cat /sys/class/iscsi_session/*/state) && [ "${states#*LOGGED_IN}" = "$states" ]
+}
 has_sessions() { [ "$(cat /sys/class/iscsi_session/*/state | grep -c LOGGED_IN)" = 2 ]; }
 
 # ---- Pacemaker
@@ -186,6 +188,10 @@ allow_for_emulation() {
 }
 host_of() { crm_resource --locate --quiet -r "$1" 2>/dev/null; }
 qemu_pids() { grep -ls 'gues[t]=' /proc/[0-9]*/cmdline | cut -d / -f 3; }
+has_no_qemu() {
+	grep -q 'gues[t]=' /proc/[0-9]*/cmdline
+	[ $? = 1 ]
+}
 guest_io() { # VM COMMAND: by the VM's QEMU, on the guest's side of its disk
 	virsh -q qemu-monitor-command --hmp "$1" "qemu-io -d /machine/peripheral/virtio-disk0/virtio-backend \"$2\""
 }

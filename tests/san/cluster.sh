@@ -137,7 +137,7 @@ done
 say "its paths come back, and so does node2"
 on node2 'portals del'
 await node2 has_sessions
-await node2 'test -z "$(qemu_pids)"'
+await node2 has_no_qemu
 on node2 recover
 await node3 'has_storage node2'
 on node3 is_idle
