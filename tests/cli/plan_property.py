@@ -3,7 +3,8 @@
 
 Each seed gives one cluster, which comes to rest and gets its lists.  An admin then changes something, and Pacemaker's
 scheduler decides with and without the lists' constraints.  The test counts all differences, and fails on those that
-vrms-plan(8) does not allow.
+vrms-plan(8) does not allow.  It also fails if the lists leave more than one VM down for each 500 clusters, after
+changes and losses together, that would run without them.
 
 VRMS_PLAN_CLUSTERS is the number of clusters, and VRMS_SEED the first seed.  VRMS names the program under test.
 VRMS_PLAN_EARLIER may name the vrms of an earlier release, whose lists are then written first and replaced.
@@ -27,6 +28,7 @@ CIB = WORK / "cib.xml"
 SCHEDULER = shutil.which("crm_simulate")
 TOP_SCORE = 3
 CHANGES_PER_CLUSTER = 4
+MOST_DOWN = CLUSTERS // 500
 STICKINESS = [0, 1, 1, 2, 100, 100, 1000, "INFINITY"]
 SCORES = [1, 2, 50, 99, 100, 101, 200, 2000, "INFINITY", -1, -50]
 STRATEGIES = ["default", "utilization", "balanced", "minimal"]
@@ -142,7 +144,8 @@ class Cluster:
         self.save(lost)
         output = ET.fromstring(subprocess.run([SCHEDULER, "-Rs", "-x", CIB, "--output-as=xml"],
                                               capture_output=True, check=True).stdout)
-        where = dict(self.where)
+        # Without fencing, the scheduler has no action for a VM of the lost host that finds no other one.
+        where = {vm: None if host == lost else host for vm, host in self.where.items()}
         for action in output.iter("rsc_action"):
             host = action.get("dest") or action.get("node") or action.get("source")
             where[action.get("resource")] = None if action.get("action") == "stop" or action.get("blocked") else host
@@ -199,11 +202,19 @@ def find_cause(cluster, vm, hosts, scores):
     return None if cluster.has_room else "scarce room"
 
 
+def count_down(event, plain, listed):
+    """Counts the VMs that only one of two decisions of the scheduler leaves down."""
+    for vm in plain:
+        seen[f"{event}: VMs that are down only with lists"] += listed[vm] is None and plain[vm] is not None
+        seen[f"{event}: VMs that are down only without lists"] += plain[vm] is None and listed[vm] is not None
+
+
 def check_change(cluster, change, dice):
     changed = copy.deepcopy(cluster)
     change(changed, dice)
     (plain, scores), (listed, _) = changed.without_lists().schedule(), changed.schedule()
     seen["changes: " + name_difference(changed.where, plain, listed)] += 1
+    count_down("changes", plain, listed)
     differ = [vm for vm in plain if plain[vm] != listed[vm]]
     # One VM's other host can change the hosts of further VMs, so one cause is enough.
     cause = min(filter(None, (find_cause(changed, vm, (plain[vm], listed[vm]), scores) for vm in differ)), default=None)
@@ -220,6 +231,7 @@ def check_change(cluster, change, dice):
 def check_loss(cluster, lists, dice):
     lost = dice.choice(cluster.hosts)
     after, _ = cluster.schedule(lost)
+    count_down("losses", cluster.without_lists().schedule(lost)[0], after)
     for vm, host in cluster.where.items():
         seen["losses: VMs that are down"] += host is not None and after[vm] is None
         seen["losses: VMs of other hosts that move or stop"] += host not in (None, lost, after[vm])
@@ -260,12 +272,26 @@ def skip_proofs():
     os.environ["PATH"] = f"{WORK}:{os.environ['PATH']}"
 
 
+def sees_vm_without_host():
+    """Few clusters leave a VM down, so this one bans a VM from all hosts and then loses its host."""
+    cluster = Cluster(random.Random(1))
+    for host in cluster.hosts:
+        cluster.constrain("rsc_location", rsc="vm0", node=host, score="-INFINITY")
+    vm = cluster.members["vm0"][0]
+    return cluster.schedule(cluster.where[vm])[0][vm] is None
+
+
 def main():
+    assert sees_vm_without_host()
     skip_proofs()
     for seed in range(FIRST_SEED, FIRST_SEED + CLUSTERS):
         for fault in check_cluster(random.Random(seed)):
             print(f"FAILED: seed {seed}: {fault}")
             seen["faults"] += 1
+    down = sum(seen[f"{event}: VMs that are down only with lists"] for event in ("changes", "losses"))
+    if down > MOST_DOWN:
+        print(f"FAILED: the count of VMs that only the lists leave down is {down}, and the limit is {MOST_DOWN}")
+        seen["faults"] += 1
     for name, count in sorted(seen.items()):
         print(f"# {count:5} {name}")
     return 1 if seen["faults"] > 0 or seen["clusters with lists"] < CLUSTERS // 2 else 0
