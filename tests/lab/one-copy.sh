@@ -24,6 +24,8 @@ export AGENT VRMS_LIBEXECDIR
 steps=${VRMS_COPIES_STEPS:-60} seed=${VRMS_SEED:-1}
 mount -t tmpfs tmpfs /run && mkdir -p /run/copies && cd /run/copies || exit 99
 T=$PWD
+# Where QEMU's user cannot use KVM, libvirt asks QEMU for its capabilities at every start.
+[ ! -e /dev/kvm ] || { install -m 0 /dev/null no-kvm && mount --bind no-kvm /dev/kvm; }
 ip link set lo up
 echo "127.0.0.1 localhost a b" >names
 declare -A first=()
@@ -37,7 +39,7 @@ host_up() { # HOST UUID-DIGIT
 	rm -rf "$1"/etc/qemu/*.xml "$1"/etc/qemu/autostart/* "$1"/etc/qemu/networks/autostart/*
 	printf '%s\n' "unix_sock_dir = \"$T/$1\"" 'auth_unix_rw = "none"' \
 		"host_uuid = \"99000000-0000-4000-9000-00000000000$2\"" >"$1/etc/libvirtd.conf"
-	printf '%s\n' 'user = "root"' 'group = "root"' 'dynamic_ownership = 0' 'remember_owner = 0' 'cgroup_controllers = []' \
+	printf '%s\n' 'remember_owner = 0' 'cgroup_controllers = []' \
 		'security_driver = "none"' 'namespaces = []' 'stdio_handler = "file"' >"$1/etc/qemu.conf"
 	cat >"$1/boot.sh" <<-B
 		hostname $1
@@ -168,6 +170,8 @@ restart_libvirtds() {
 		h=${hosts[RANDOM % 2]} pause=$((RANDOM % 60 + 5))
 		pid=$(on "$h" cat /run/libvirt/pid) || continue
 		on "$h" kill "$pid" || continue
+		# libvirtd may not end while it has a migration, and systemd would kill it after TimeoutStopSec.
+		on "$h" sh -c "timeout 90 tail --pid=$pid -f /dev/null || { echo '# libvirtd is killed'; kill -KILL $pid; }" &
 		echo restart >>libvirtd.log
 		# The file stays new for as long as the restart takes.
 		while touch "$h.restart" && { on "$h" kill -0 "$pid" || ! virsh_at "$h" version; } >/dev/null 2>&1; do
@@ -181,11 +185,9 @@ restart_libvirtds() {
 
 host_up a 1
 host_up b 2
-kind=qemu
-[ ! -w /dev/kvm ] || kind=kvm
 for vm in "${vms[@]}"; do
 	cat >"$vm.xml" <<-X
-		<domain type='$kind'><name>$vm</name><uuid>99000000-0000-4000-9000-0000000001${vm#vm}0</uuid>
+		<domain type='qemu'><name>$vm</name><uuid>99000000-0000-4000-9000-0000000001${vm#vm}0</uuid>
 		<memory unit='MiB'>16</memory><vcpu>1</vcpu><os><type arch='x86_64' machine='pc'>hvm</type></os>
 		<features><acpi/></features><devices><emulator>/usr/bin/qemu-system-x86_64</emulator></devices></domain>
 	X
