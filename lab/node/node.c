@@ -183,6 +183,43 @@ static int prove_death(const struct vrms_lab *lab, int index, uint64_t pid_ns,
 	return rc;
 }
 
+/* A process that waits for hung storage takes its SIGSTOP only when that call returns. */
+static bool waits_for_storage(const struct vrms_lab *lab, pid_t pid)
+{
+	struct vrms_process_stat stat;
+
+	return lab->setup.has_fuse && vrms_process_stat(NULL, pid, &stat, NULL) == 0 &&
+	       stat.state == 'D';
+}
+
+/* Signals all processes, because SIGCONT also has to discard a SIGSTOP that is still pending.
+ * Returns the number of those that were not in the wanted state, or -errno. */
+static int signal_once(const struct vrms_lab *lab, uint64_t pid_ns, int signal)
+{
+	struct vrms_process_walk walk VRMS_CLEANUP(vrms_process_walk_done) = {0};
+	int count = 0, rc;
+
+	while ((rc = vrms_lab_process_next(&walk)) > 0) {
+		if (vrms_lab_process_pid_ns(walk.pid) == pid_ns) {
+			count += vrms_lab_process_is_stopped(walk.pid) != (signal == SIGSTOP) &&
+				 !waits_for_storage(lab, walk.pid);
+			kill(walk.pid, signal);
+		}
+	}
+	return rc < 0 ? rc : count;
+}
+
+/* Some calls to a hung /srv end only with its server.  The host's processes are killed first, or
+ * they could log the errors that follow. */
+static int end_storage(const struct vrms_lab *lab, int index, uint64_t pid_ns,
+		       struct vrms_error *error)
+{
+	int rc = signal_once(lab, pid_ns, SIGKILL);
+
+	return rc < 0 ? vrms_error_errno(error, rc, "/proc")
+		      : vrms_lab_storage_stop(lab, index, error);
+}
+
 /* The kernel gives the number of a namespace that has ended to the next one, which may be another
  * lab's.  While the namespace is held open, the number stays its own (namespaces(7)). */
 static int end_all_processes(const struct vrms_lab *lab, int index,
@@ -190,8 +227,11 @@ static int end_all_processes(const struct vrms_lab *lab, int index,
 {
 	int pin VRMS_CLEANUP(vrms_closep) =
 	    open(vrms_format("/proc/%d/ns/pid", (int)init->pid).text, O_RDONLY | O_CLOEXEC);
-	int rc = vrms_lab_process_kill(init, DEATH_TIMEOUT_MS, error);
+	int rc = lab->setup.has_fuse && pin >= 0 ? end_storage(lab, index, init->pid_ns, error) : 0;
 
+	if (rc == 0) {
+		rc = vrms_lab_process_kill(init, DEATH_TIMEOUT_MS, error);
+	}
 	return rc < 0 ? rc : prove_death(lab, index, init->pid_ns, error);
 }
 
@@ -213,10 +253,6 @@ int vrms_lab_node_kill(const struct vrms_lab *lab, int index, struct vrms_error 
 			return rc;
 		}
 	}
-	rc = vrms_lab_storage_stop(lab, index, error);
-	if (rc < 0) {
-		return rc;
-	}
 	if (was_on) {
 		rc = end_all_processes(lab, index, &init, error);
 		if (rc < 0) {
@@ -233,22 +269,6 @@ int vrms_lab_node_kill(const struct vrms_lab *lab, int index, struct vrms_error 
 	return vrms_file_remove(record_path(lab, index).text, error);
 }
 
-/* Signals all processes, because SIGCONT also has to discard a SIGSTOP that is still pending.
- * Returns the number of those that were not in the wanted state, or -errno. */
-static int signal_once(uint64_t pid_ns, int signal)
-{
-	struct vrms_process_walk walk VRMS_CLEANUP(vrms_process_walk_done) = {0};
-	int count = 0, rc;
-
-	while ((rc = vrms_lab_process_next(&walk)) > 0) {
-		if (vrms_lab_process_pid_ns(walk.pid) == pid_ns) {
-			count += vrms_lab_process_is_stopped(walk.pid) != (signal == SIGSTOP);
-			kill(walk.pid, signal);
-		}
-	}
-	return rc < 0 ? rc : count;
-}
-
 /* Goes round until a round finds nothing to do: what runs may fork. */
 static int signal_all(const struct vrms_lab *lab, int index, int signal, struct vrms_error *error)
 {
@@ -262,7 +282,7 @@ static int signal_all(const struct vrms_lab *lab, int index, int signal, struct 
 		return rc == -ESRCH ? vrms_error_set(error, -EHOSTDOWN, "%s is off", name) : rc;
 	}
 	for (int round = 0; round < FREEZE_ROUNDS_MAX; round++) {
-		rc = signal_once(init.pid_ns, signal);
+		rc = signal_once(lab, init.pid_ns, signal);
 		if (rc <= 0) {
 			return rc < 0 ? vrms_error_errno(error, rc, "/proc") : 0;
 		}

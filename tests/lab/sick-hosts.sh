@@ -74,8 +74,13 @@ lost_uplink_is_seen() {
 
 fence_needs_no_storage() {
 	lab storage hang node1 node3
+	in_node node3 sh -c 'exec cat /srv/probe 2>/root/errors' &
+	wait_until 60 "a reader waits" in_node node3 pgrep -x cat
+	lab freeze node3
+	lab thaw node3
 	in_node node1 fence_vrms_lab -o off -n node3
 	is_off node3
+	prints_nothing cat "$DIR/nodes/node3/root/errors"
 	lab storage well node1
 	wait_until 120 "Pacemaker has fenced node3" in_node node1 sh -c 'crm_mon -1 | grep "OFFLINE:.*node3"'
 	lab power on node3
