@@ -169,15 +169,19 @@ static void find_copies(struct vrms_lab_observer *observer)
 
 static void note_outage(const struct vm_state *vm, int64_t now_ms, struct vrms_lab_outage *outage)
 {
+	bool is_excused = vm->is_held;
+
 	outage->why = NULL;
 	if (vm->copy_count == 0) {
 		outage->why = "has no QEMU";
-	} else if (now_ms - vm->counted_ms > STALLED_MS || vm->writer != vm->pids[0]) {
-		outage->why = "writes nothing";
 	} else if (vm->is_cut_off) {
 		outage->why = "has a bridge without an uplink";
+	} else if (now_ms - vm->counted_ms > STALLED_MS || vm->writer != vm->pids[0]) {
+		outage->why = "writes nothing";
+		/* A guest whose record was never found may be one that keeps none. */
+		is_excused |= vm->counted_ms == 0;
 	}
-	if (outage->why == NULL || vm->is_held || outage->since_ms == 0) {
+	if (outage->why == NULL || is_excused || outage->since_ms == 0) {
 		outage->since_ms = now_ms;
 	}
 }

@@ -28,7 +28,7 @@ VRMS_MUST_CHECK int vrms_lab_observed_read(const struct vrms_lab *lab,
 /* A VM is up only while its guest writes to its disk and its bridges have an uplink. */
 struct vrms_lab_outage {
 	const char *why;  /* continues the VM's name; NULL while the VM is up */
-	int64_t since_ms; /* when it was last up, or paused on purpose */
+	int64_t since_ms; /* when it was last up, or had an excuse such as a pause */
 };
 
 struct vrms_lab_observation {

@@ -72,6 +72,14 @@ lost_uplink_is_seen() {
 	lab plug node2 guests
 }
 
+other_vms_raise_no_alarm() {
+	vrms vm add foreign --yes --memory 32M --disk /srv/disk/foreign.qcow2,size=4M --virt-type qemu --backup no
+	vrms vm pause web
+	observe 80
+	vrms vm resume web
+	vrms vm remove foreign --yes --force
+}
+
 fence_needs_no_storage() {
 	lab storage hang node1 node3
 	in_node node3 sh -c 'exec cat /srv/probe 2>/root/errors' &
@@ -125,6 +133,7 @@ run_case mounts_serve_migrations_and_backups "the hosts' own mounts work as shar
 run_case storage_fails_for_the_named_hosts "the storage gives errors or hangs, for one host or for all"
 run_case hung_storage_is_seen "the observer reports a guest whose storage hangs"
 run_case lost_uplink_is_seen "the observer reports a guest without an uplink"
+run_case other_vms_raise_no_alarm "it reports neither a paused guest nor one that keeps no record"
 run_case fence_needs_no_storage "the power switch works while the storage hangs, and the hang outlasts a reboot"
 run_case controller_dies_with_its_host "nothing fences a host whose power cable is pulled"
 run_case down_ends_a_hang "a lab whose storage hangs can be taken down"
