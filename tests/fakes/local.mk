@@ -9,7 +9,7 @@ tests_fakes_ocf_dummy_SOURCES   = tests/fakes/ocf_dummy.c
 tests_fakes_ocf_dummy_LDADD     = $(OCF_LIBS)
 
 # Preloaded, and built, by tests/lab/verdict.sh, tests/cli/backup_maintenance.sh and tests/lab/backup-model.sh.
-EXTRA_DIST += tests/fakes/clock_step.c tests/fakes/bad_disk.c tests/fakes/step_faults.c
+EXTRA_DIST += tests/fakes/clock_step.c tests/fakes/bad_disk.c tests/fakes/step_faults.c tests/fakes/repair_tcg.c
 
 check_PROGRAMS += tests/fakes/vrmsd_stand_in
 tests_fakes_vrmsd_stand_in_LDADD = $(QUORUM_WATCH_LIBS)
