@@ -37,9 +37,6 @@ head -c 262144 /dev/zero | tr '\0' '\364' >"$own/firmware"
 mount --bind "$own/firmware" /usr/share/seabios/bios-256k.bin
 
 cat >/etc/libvirt/qemu.conf <<END
-user = "root"
-group = "root"
-dynamic_ownership = 0
 remember_owner = 0
 security_driver = "none"
 stdio_handler = "file"
