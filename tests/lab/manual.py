@@ -4,6 +4,7 @@
 
 manual.py show PAGE BEGINNING [COUNT]   prints the command that begins so, and the rest of its block
 manual.py whole PAGE                    prints all commands of the page, each followed by a null character
+manual.py settings PAGE BEGINNING       prints the fence "ini" that begins so
 manual.py output PAGE BEGINNING         prints the output that the page shows behind that block
 manual.py record PAGE BEGINNING TEXT    makes standard input that output
 manual.py check SCRIPT...               fails unless each command is in a "typed" line or in manual.unrun,
@@ -97,6 +98,13 @@ def whole(name):
     return []
 
 
+def settings(name, beginning):
+    for block in re.findall(rf"(?m)^ *```ini\n({LINES})", find(name, "")[0].read_text()):
+        if block.lstrip().startswith(beginning):
+            return textwrap.dedent(block).splitlines()
+    sys.exit(f"{name} has no settings that begin with '{beginning}'")
+
+
 def output(page, beginning):
     path, offset, _ = find(page, beginning)
     example = EXAMPLE.match(path.read_text(), offset)
@@ -175,7 +183,7 @@ def check(*scripts):
     return [f"{len(typed)} commands are typed, and {len(unrun)} are in manual.unrun"]
 
 
-VERBS = {verb.__name__: verb for verb in (show, whole, output, record, check)}
+VERBS = {verb.__name__: verb for verb in (show, whole, settings, output, record, check)}
 if len(sys.argv) < 3 or sys.argv[1] not in VERBS:
     sys.exit(__doc__)
 for printed in VERBS[sys.argv[1]](*sys.argv[2:]):
