@@ -1,14 +1,17 @@
 #!/bin/bash
-# check.sh IMAGES LOGS - takes three bare Debian machines through the life of a cluster ("make check-hosts").
-# IMAGES is the directory of build.sh.  LOGS gets the consoles, and after a failure the hosts' system logs.
-# The steps are in steps.sh.  They need root, 10 GiB of memory, and up to three hours.
+# check.sh IMAGES LOGS SCENARIO - tests VRMS on whole Debian machines; see doc/internals/whole-machines.md.
+# For the scenario "one-host", IMAGES is the directory of build-one.sh, and the steps are in one-host.sh.
+# For the others it is the directory of build.sh, and the steps are in steps.sh.
+# LOGS gets the consoles, and after a failure the hosts' system logs.
 # With VRMS_HOSTS_KEEP=1 the machines stay up after a failure, until this script gets SIGTERM.
 # SPDX-License-Identifier: GPL-2.0-or-later
 set -euo pipefail
-[ $# = 2 ] || { echo "usage: check.sh IMAGES LOGS" >&2; exit 2; }
-images=$(realpath "$1") logs=$(realpath "$2")
+[ $# = 3 ] || { echo "usage: check.sh IMAGES LOGS SCENARIO" >&2; exit 2; }
+images=$(realpath "$1") logs=$(realpath -m "$2") scenario=$3
 work=$images/work
+umask 022
 
+[ $EUID = 0 ] || { echo "SKIP: only root can make the machines' networks"; exit 77; }
 for program in qemu-system-x86_64 ganesha.nfsd tgtd ipmi_sim faketime ssh debugfs; do
 	command -v $program >/dev/null ||
 		{ echo "SKIP: $program is missing; packaging/debian.packages names what \"hosts\" needs"; exit 77; }
@@ -16,14 +19,23 @@ done
 # As process 1 of a namespace, this script takes all machines and servers with it when it ends.
 [ $$ = 1 ] || exec unshare --net --mount --pid --fork --kill-child --mount-proc "$0" "$@"
 
+exec 9>"$work.lock"
+flock 9
+HOSTS=(node1 node2 node3)
+[ "$scenario" != one-host ] || HOSTS=(node1)
 rm -rf "$work" "$logs"/node?.{console,journal}
 mkdir -p "$work" "$logs"
 # shellcheck source=tests/hosts/site.sh
 . "$(dirname "$0")/site.sh"
 # shellcheck source=tests/hosts/lib.sh
 . "$here/lib.sh"
-# shellcheck source=tests/hosts/steps.sh
-. "$here/steps.sh"
+if [ "$scenario" = one-host ]; then
+	# shellcheck source=tests/hosts/one-host.sh
+	. "$here/one-host.sh"
+else
+	# shellcheck source=tests/hosts/steps.sh
+	. "$here/steps.sh"
+fi
 
 finish() {
 	local status=$?

@@ -1,8 +1,7 @@
 # lib.sh - how the steps of check.sh type commands on the hosts, wait for states, and judge the result.
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
-: "${work:?}" "${here:?}"
-HOSTS=(node1 node2 node3)
+: "${work:?}" "${here:?}" "${HOSTS:?}"
 PATIENCE_S=3600
 
 say() { printf '%4d s  %s\n' $SECONDS "$*"; }
@@ -11,14 +10,19 @@ fail() {
 	exit 1
 }
 same() { [ "$2" = "$3" ] || fail "$1: expected '$2', got '$3'"; } # WHAT EXPECTED FOUND
+prints_nothing() { # WHAT COMMAND...
+	local found
+	found=$("${@:2}") || fail "$1: the query has failed"
+	[ -z "$found" ] || fail "$1: $found"
+}
 
 ask() { ssh_to "$1" -n "timeout $PATIENCE_S bash -o pipefail -ec $(printf %q "$2")"; } # HOST COMMAND
-# An admin types the command at a terminal, and answers its questions with yes.
+# An admin types the command at a terminal, and answers its questions with yes, or with KEYS.  $work/output.HOST gets the output.
 at_terminal() { # HOST COMMAND
 	say "$1# $2"
-	python3 "$here/../lab/helpers/terminal.py" y,y,y,y,y bash -c "$(declare -p work NETWORKS; declare -f ssh_to); ssh_to \"\$@\"" - \
+	python3 "$here/../lab/helpers/terminal.py" "${KEYS:-y,y,y,y,y}" bash -c "$(declare -p work NETWORKS; declare -f ssh_to); ssh_to \"\$@\"" - \
 		"$1" -t "timeout --foreground $PATIENCE_S env NO_COLOR=1 PAGER=cat bash -o pipefail -ec $(printf %q "$2")" |
-		sed -u 's/\r*$//; s/.*\r//; s/\x1b\[[?0-9;]*[a-zA-Z]//g; s/^/          /'
+		sed -u 's/\r*$//; s/.*\r//; s/\x1b\[[?0-9;]*[a-zA-Z]//g; s/^/          /' | tee "$work/output.$1"
 }
 on() { at_terminal "$@" || fail "$1: $2"; } # HOST COMMAND
 # The command takes its host down, which may end it with SIGHUP or SIGTERM, or end ssh with 255.
@@ -34,9 +38,24 @@ on_each() { # COMMAND: on all hosts at the same time
 	done
 	cat "$work"/node?.said
 }
+manual() { "$here/../lab/manual.py" "$@"; }
+# typed HOST PAGE BEGINNING [COUNT] types the commands that manual.py finds.  As in the lab, EDIT is a script of sed that
+# fits them to these hosts, FIND has to be in their output, and ALSO has the digits of statuses that are as good as 0.
+typed() {
+	local lines
+	lines=$(manual show "${@:2}" | sed "${EDIT:-}")
+	at_terminal "$1" "$lines" || [[ $? = [0${ALSO:-}] ]] || fail "$1: $lines"
+	[ -z "${FIND:-}" ] || grep -qF -- "$FIND" "$work/output.$1" || fail "the output lacks '$FIND'"
+}
+# The command ought to work, but VRMS has a fault.  The command has to fail, and its output has to match the reason.
+known_fault() { # FAULT REASON HOST COMMAND
+	! at_terminal "$3" "$4" || fail "this fault is gone, so make an ordinary step of it: $1"
+	grep -qE -- "$2" <(tr -s ' \n' ' ' <"$work/output.$3") || fail "the reason is not '$2', so the fault is not this one: $1"
+	say "expected failure: $1"
+}
 typed_page() { # PAGE HOST SCRIPT: that script of sed fits the commands to these hosts
 	local command commands
-	mapfile -d '' commands < <("$here/../lab/manual.py" whole "$1" | sed -z "$3")
+	mapfile -d '' commands < <(manual whole "$1" | sed -z "$3")
 	[ ${#commands[@]} != 0 ] || fail "$1 has no commands"
 	for command in "${commands[@]}"; do
 		on "$2" "$command"
@@ -85,6 +104,19 @@ power_on() { # HOST...
 		await "$host has booted" has_booted "$host"
 	done
 }
+# Prints the commands that connect a host to all LUNs, on two paths.
+connect_san() {
+	echo "for portal in ${NETWORKS[*]/%/.9}; do iscsiadm -m discovery -t sendtargets -p \$portal; done
+		iscsiadm -m node -o update -n node.startup -v automatic
+		iscsiadm -m node --login
+		until [ \$(multipath -ll | grep -c 'active ready') = $((2 * ${#LUNS[@]})) ]; do sleep 1; done"
+}
+# The timer of the backups fires every 40 minutes by the real clock, and at its start if it has missed a time.
+miss_a_backup_time() { # HOST
+	on "$1" 'systemctl stop vrms-backup.timer
+		touch -d yesterday /var/lib/systemd/timers/stamp-vrms-backup.timer
+		systemctl start vrms-backup.timer'
+}
 # shellcheck disable=SC2016 # The host's shell expands it.
 is_whole() {
 	ask node1 'test "$(crm_mon --output-as xml | grep -c "<node name=.* online=\"true\" .* pending=\"false\" unclean=\"false\"")" = 3
@@ -122,18 +154,21 @@ vm_runs() { # BOOTS: it runs once, has booted so often, and its disk has refused
 # ---- What has to hold after each step
 
 # On a slow machine, libvirtd 11.3 can wait in vain for one of its threads when it stops, with or without VRMS.
-# It says so after 30 s and exits with 1 (virNetDaemonRun()).  Only that failure is left out.
+# It says so after 30 s and exits with 1 (virNetDaemonRun()).  That failure is left out.
+# So are the lines that match a pattern which a step has given to excuse_denial.
 logged_failures() { # HOST
-	# journalctl exits with 1 if nothing matches.
-	ask "$1" 'journalctl --quiet --grep "apparmor=\"DENIED\"|: Failed with result|Make forcefull daemon shutdown" || [ $? = 1 ]' |
-		awk '/^-- Boot/ { next } /Make forcefull/ { forced = 1; next } forced && /libvirtd.service/ { forced = 0; next } { print }'
+	ask "$1" 'journalctl --quiet --output cat' | awk -v known="${excused:-^$}" '
+		/Make forcefull daemon shutdown/ { forced = 1 }
+		forced && /libvirtd.service: Failed with result/ { forced = 0; next }
+		/apparmor="DENIED"|: Failed with result/ && $0 !~ known
+		END { exit NR == 0 }'
 }
+excuse_denial() { excused+="${excused:+|}DENIED.*$1"; } # PATTERN
 nothing_has_failed() {
 	local host
 	for host in "${HOSTS[@]}"; do
-		same "failed units on $host" "" "$(ask "$host" 'systemctl --failed --no-legend --plain' || echo unknown)"
-		same "what AppArmor has denied on $host, and units that have failed there before" "" \
-			"$(logged_failures "$host" || echo unknown)"
+		prints_nothing "failed units on $host" ask "$host" 'systemctl --failed --no-legend --plain'
+		prints_nothing "AppArmor's denials on $host, and units that have failed there before" logged_failures "$host"
 	done
 }
 # On busy machines the doctor's logins to the other hosts can take too long, so it gets more than one try.

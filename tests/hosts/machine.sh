@@ -2,7 +2,7 @@
 # machine.sh DIRECTORY NUMBER run | get power | set power 0|1 - one host of check.sh.
 # "run" is the machine itself: it runs QEMU, without KVM, whenever the power is on.
 # "get" and "set" are its power switch, as ipmi_sim calls it (chassis_control in ipmi_lan(5)).
-# The file DIRECTORY/nodeNUMBER.power exists while the power is on.
+# The file DIRECTORY/nodeNUMBER.power exists while the power is on.  The machine has PROCESSORS processors, by default two.
 # SPDX-License-Identifier: GPL-2.0-or-later
 set -u
 directory=$1 number=$2
@@ -16,6 +16,7 @@ shift 2
 # and the kernel then panics with "Oops: int3".
 # QEMU's imitation of AMD-V would give the machine KVM, under which a guest can crash after a migration.
 # Linux 6.12 on QEMU 7.2 can die of a double fault right after cmpxchg16b, with garbage in the flags.
+# The kernel's rate limit would drop some of AppArmor's denials.
 # Debian's unit openipmi fails on a machine in which it finds no controller.
 qemu() {
 	local network cards=()
@@ -24,9 +25,9 @@ qemu() {
 			-device "virtio-net-pci,netdev=net$network,addr=$((network + 3)),mac=52:54:00:99:0$network:0$number,romfile=")
 	done
 	"$(dirname "$0")/slowly.sh" "$directory" qemu-system-x86_64 \
-		-accel tcg,thread=single,tb-size=1024 -cpu qemu64,-svm,-cx16 -smp 2 -m 3072 -display none -nodefaults -no-user-config -pidfile "$node.pid" \
+		-accel tcg,thread=single,tb-size=1024 -cpu qemu64,-svm,-cx16 -smp "${PROCESSORS:-2}" -m 3072 -display none -nodefaults -no-user-config -pidfile "$node.pid" \
 		-uuid "$(cat "$node.uuid")" -kernel "$directory/vmlinuz" -initrd "$directory/initrd.img" \
-		-append "root=/dev/vda console=ttyS0 quiet no_timer_check mitigations=off init_on_alloc=0 norandmaps" \
+		-append "root=/dev/vda console=ttyS0 quiet no_timer_check mitigations=off init_on_alloc=0 norandmaps sysctl.kernel.printk_ratelimit=0" \
 		-chardev "file,id=console,path=$node.console,append=on" -serial chardev:console \
 		-drive "file=$node.disk,format=raw,if=none,id=disk,cache=unsafe" -device virtio-blk-pci,drive=disk,addr=8 \
 		-device virtio-rng-pci,addr=9 -device ipmi-bmc-sim,id=bmc -device isa-ipmi-kcs,bmc=bmc "${cards[@]}" </dev/null

@@ -1,19 +1,22 @@
-# site.sh - the surroundings of the three hosts of check.sh: networks, storage, IPMI controllers, and ssh.
+# site.sh - the surroundings of the hosts of check.sh: networks, storage, IPMI controllers, and ssh.
 # It runs in network, mount and process namespaces of its own, and starts servers that end with them.
-# The script that sources it sets $images, the directory of build.sh, and $work, an empty directory.
+# The script that sources it sets $images, the directory of build.sh, $work, an empty directory, and HOSTS.
+# It also defines prepare_system ROOT, which adds to the files of a new host.
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
-: "${images:?}" "${work:?}"
+: "${images:?}" "${work:?}" "${HOSTS:?}"
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 NETWORKS=(192.0.2 198.51.100) # A third one, for the guests, has no addresses.
 VM_DISK=$work/export/disk/web1.qcow2
+LUNS=([1]=beats) # These are the aliases of the LUNs by their numbers.
+LUN_ID=360000000000000000e0000000001000 # tgtd derives it from the target's number, and appends the LUN's.
 
 make_networks() {
 	local network n
 	ip link set lo up
 	for network in 0 1 2; do
 		ip link add "switch$network" up type bridge
-		for n in 1 2 3; do
+		for n in "${HOSTS[@]#node}"; do
 			ip tuntap add "node$n-$network" mode tap
 			ip link set "node$n-$network" up master "switch$network"
 		done
@@ -32,7 +35,9 @@ make_vm_disk() {
 }
 
 start_storage() {
+	local lun
 	mkdir -p /run/ganesha "$work/ganesha"
+	install -d -o 65534 -g 65534 "$work/squashed"
 	# With NFS 4.2, Linux 6.6 and later read with READ_PLUS, and get zeros from nfs-ganesha before 6.2
 	# (github.com/nfs-ganesha/nfs-ganesha/issues/1188).
 	cat >"$work/ganesha.conf" <<-END
@@ -42,17 +47,23 @@ start_storage() {
 		Export_Id = 1; Path = "$work/export"; Pseudo = /export/vms; Access_Type = RW; Squash = None;
 		Attr_Expiration_Time = 0; FSAL { Name = VFS; }
 		}
+		EXPORT {
+		Export_Id = 2; Path = "$work/squashed"; Pseudo = /export/squashed; Access_Type = RW; Squash = Root;
+		Anonymous_Uid = 65534; Anonymous_Gid = 65534; Attr_Expiration_Time = 0; FSAL { Name = VFS; }
+		}
 	END
 	# The server has to count leases by the clock of its clients.
 	"$here/slowly.sh" "$work" ganesha.nfsd -F -f "$work/ganesha.conf" -L "$work/ganesha.log" -p "$work/ganesha.pid" &
-	truncate -s 64M "$work/lun"
 	tgtd -f >"$work/tgtd.log" 2>&1 &
 	until tgtadm --mode system --op show >/dev/null 2>&1; do
 		kill -0 $!
 		sleep 0.5
 	done
 	tgtadm --mode target --op new --tid 1 --targetname iqn.2026-01.example:san
-	tgtadm --mode logicalunit --op new --tid 1 --lun 1 --backing-store "$work/lun"
+	for lun in "${!LUNS[@]}"; do
+		truncate -s 1G "$work/${LUNS[lun]}"
+		tgtadm --mode logicalunit --op new --tid 1 --lun "$lun" --backing-store "$work/${LUNS[lun]}"
+	done
 	tgtadm --mode target --op bind --tid 1 --initiator-address ALL
 }
 
@@ -87,12 +98,18 @@ make_system_disk() {
 	: >"$root/etc/resolv.conf"
 	echo '/dev/vda / ext4 defaults 0 1' >"$root/etc/fstab"
 	printf '127.0.0.1 localhost\n%s files\n' "${NETWORKS[0]}.9" >"$root/etc/hosts"
-	for n in 1 2 3; do
+	for n in "${HOSTS[@]#node}"; do
 		printf '%s\n' "${NETWORKS[0]}.$n node$n" "${NETWORKS[1]}.$n node$n-b" "${NETWORKS[0]}.1$n node$n-bmc"
 	done >>"$root/etc/hosts"
-	printf 'multipaths {\n multipath {\n  wwid %s\n  alias beats\n }\n}\n' $LUN_ID >"$root/etc/multipath.conf"
 	mkdir -p "$root/etc/multipath" "$root/var/lib/systemd/linger"
-	echo "/$LUN_ID/" >"$root/etc/multipath/wwids"
+	{
+		echo 'multipaths {'
+		for n in "${!LUNS[@]}"; do
+			printf ' multipath {\n  wwid %s\n  alias %s\n }\n' "$LUN_ID$n" "${LUNS[n]}"
+			echo "/$LUN_ID$n/" >>"$root/etc/multipath/wwids"
+		done
+		echo '}'
+	} >"$root/etc/multipath.conf"
 	touch "$root/var/lib/systemd/linger/root" # Otherwise each login starts a "systemd --user".
 	ssh-keygen -q -t ed25519 -N '' -f "$work/id_ed25519"
 	echo "node* $(cat "$root/etc/ssh/ssh_host_ed25519_key.pub")" >"$work/known_hosts"
@@ -102,12 +119,12 @@ make_system_disk() {
 	# ipmi_sim ignores the question for its cipher suites, and ipmitool would wait 14 s for the answer at each call.
 	printf '#!/bin/sh\nexec /usr/bin/ipmitool -C 3 "$@"\n' >"$root/usr/local/bin/ipmitool"
 	chmod +x "$root/usr/local/bin/ipmitool"
+	prepare_system "$root"
 	cp "$root"/boot/vmlinuz-* "$work/vmlinuz"
 	cp "$root"/boot/initrd.img-* "$work/initrd.img"
 	mke2fs -q -t ext4 -E lazy_itable_init=0,lazy_journal_init=0 -d "$root" "$work/system.disk" 6G >/dev/null
 	umount "$root"
 }
-LUN_ID=360000000000000000e00000000010001 # tgtd derives it from the numbers of the target and the LUN.
 
 install_system() { # NUMBER: makes the host a new machine with a bare system
 	local node=$work/node$1
@@ -138,9 +155,9 @@ make_site() {
 	make_vm_disk
 	start_storage
 	make_system_disk
-	for n in 1 2 3; do
-		install_system $n
-		start_machine $n
+	for n in "${HOSTS[@]#node}"; do
+		install_system "$n"
+		start_machine "$n"
 	done
 }
 

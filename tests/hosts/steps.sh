@@ -1,43 +1,50 @@
-# steps.sh - the life of a cluster of three Debian machines, for check.sh.  Each step begins where the one before has ended.
+# steps.sh - the scenarios of check.sh for three Debian machines.  Each begins with bare hosts.
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
 # shellcheck disable=SC2016,SC2034 # The hosts' shells expand what is quoted, and check.sh reads STEPS.
-STEPS=(
-	three_bare_hosts_boot
-	the_manual_leads_to_a_protected_vm
-	the_vm_migrates
-	two_hosts_are_rebooted_in_turn
-	the_site_goes_off_and_on
-	a_host_is_rebooted
-	a_host_loses_its_power
-	all_hosts_lose_their_power
-	libvirt_and_corosync_are_upgraded
-	the_timer_takes_a_backup_that_is_restored
-	vrms_is_removed
-	the_last_release_is_installed
-	the_packages_are_upgraded_host_by_host
-	a_host_is_replaced
-	vrms_is_removed
-)
+STEPS=(three_bare_hosts_boot the_manual_leads_to_a_protected_vm)
+case ${scenario:?} in
+roll) STEPS+=(the_vm_migrates two_hosts_are_rebooted_in_turn) ;;
+shutdown) STEPS+=(the_site_goes_off_and_on a_host_is_rebooted) ;;
+power) STEPS+=(a_host_loses_its_power all_hosts_lose_their_power) ;;
+services) STEPS+=(libvirt_and_corosync_are_upgraded the_timer_takes_a_backup_that_is_restored) ;;
+upgrade) STEPS+=(vrms_is_removed the_last_release_is_installed the_packages_are_upgraded_host_by_host vrms_is_removed) ;;
+replace) STEPS+=(a_host_is_replaced vrms_is_removed) ;;
+*) fail "there is no scenario '$scenario'" ;;
+esac
 
-CONNECT_SAN="for portal in ${NETWORKS[*]/%/.9}; do iscsiadm -m discovery -t sendtargets -p \$portal; done
-	iscsiadm -m node -o update -n node.startup -v automatic
-	iscsiadm -m node --login
-	until [ \$(multipath -ll beats | grep -c 'active ready') = 2 ]; do sleep 5; done"
+prepare_system() { :; } # The hosts are bare, because the manual installs VRMS.
 
 three_bare_hosts_boot() {
 	power_on "${HOSTS[@]}"
 	on_each 'aa-enabled && uname -r && cat /etc/debian_version'
-	on_each "$CONNECT_SAN"
+	on_each "$(connect_san)"
+}
+
+# Debian 12's QEMU 7.2 can lose an emulated guest's writes during a migration, if the memory is a multiple of 256 KiB.
+# libvirt rounds each size up to whole MiB, so QEMU gets the odd size on its command line.
+qemu_loses_writes() { grep -q '^12' "${images:?}/host/etc/debian_version"; }
+make_memory_odd() {
+	local arguments
+	arguments=$(printf '<qemu:arg value="%s"/>' -m 131080k -object memory-backend-ram,id=odd,size=131080k -machine memory-backend=odd)
+	cat >"${work:?}/export/odd-memory" <<-END
+		s|</domain>|<qemu:commandline xmlns:qemu="http://libvirt.org/schemas/domain/qemu/1.0">$arguments</qemu:commandline>&|
+	END
+	on node1 'EDITOR="sed -i -f /srv/odd-memory" vrms vm edit web1 && vrms vm restart --timeout 20min web1'
+	vm_runs 2
+	on "$(vm_host)" 'virsh qemu-monitor-command --hmp web1 info mtree | grep "@odd 0*-0*8001fff"'
 }
 
 the_manual_leads_to_a_protected_vm() {
+	local memory=256M
+	! qemu_loses_writes || memory=128M # So small a VM has no NUMA node, whose size would have to change too.
 	# Emulated hosts pause for seconds, and have little memory.
-	typed_page first-cluster.md node1 '/^vrms cluster create/s/$/ --token 20s/; s/--memory 2G/--memory 256M/'
+	typed_page first-cluster.md node1 '/^vrms cluster create/s/$/ --token 20s/; s/--memory 2G/--memory '$memory/
 	# Emulated hosts are always loaded, so Pacemaker would run one action at a time.
 	on node1 'crm_attribute --name load-threshold --update 10000%'
 	await_cluster
 	vm_runs 1
+	! qemu_loses_writes || make_memory_odd
 	ask_the_doctor
 }
 
@@ -140,9 +147,10 @@ libvirt_and_corosync_are_upgraded() {
 }
 
 has_point() { ask node1 'vrms-backup list web1' | grep web1@; }
-# This step comes late, because the timer fires only every 40 minutes by the real clock.
 the_timer_takes_a_backup_that_is_restored() {
 	local boots
+	on_each 'systemctl is-active vrms-backup.timer && systemctl is-enabled vrms-backup.timer'
+	miss_a_backup_time "$(vm_host)"
 	await "the timer has taken a backup" has_point
 	boots=$(guest_boots)
 	on node1 'vrms vm stop --timeout 20min web1 && vrms vm start --timeout 20min web1'
@@ -206,7 +214,7 @@ a_host_is_replaced() {
 	await "node3 is off" is_off node3
 	install_system 3
 	power_on node3
-	on node3 "$CONNECT_SAN"
+	on node3 "$(connect_san)"
 	on node3 "$(ask node1 'grep /srv /etc/fstab' | sed 's/.*/echo "&" >>\/etc\/fstab/'); mount /srv"
 	on node3 'apt-get install -qy ./packages/vrms{,-agents,d,-backup,-sim}_*.deb'
 	on node1 'vrms node add node3 && vrms undrain node3'
