@@ -34,6 +34,12 @@ prepare_system() { # ROOT
 	echo "${NETWORKS[0]}.9 mail.example.org" >>"$1/etc/hosts"
 	# Debian's corosync.conf describes a cluster of node1 alone.  An emulated host pauses for seconds.
 	sed -i 's/^totem {$/&\n\ttoken: 20000/' "$1/etc/corosync/corosync.conf"
+	# No other host could fence this one, or be the DC.
+	chroot "$1" sh -ec 'export CIB_file=/var/lib/pacemaker/cib/cib.xml
+		cibadmin --empty >$CIB_file
+		crm_attribute --name stonith-enabled --update false
+		crm_attribute --name dc-deadtime --update 2s
+		chown -R hacluster:haclient ${CIB_file%/*}'
 	sed -i "s,^devices {\$,&\\n\\tglobal_filter = [ \"r|/dev/disk/by-id/.*$LUN_ID|\" ]," "$1/etc/lvm/lvm.conf"
 	# libvirt compiles a VM's profile five times for each start.  This halves that time, and changes no rule.
 	echo Optimize=no-expr-simplify >>"$1/etc/apparmor/parser.conf"
@@ -61,8 +67,6 @@ a_stock_host_boots() {
 	on node1 "$(connect_san)"
 	EDIT='s/ node2 node3//' typed node1 first-cluster.md 'for host in node1 node2 node3; do ssh -n $host '"'echo"
 	await "the host is the DC" ask node1 'crm_mon -1 | grep "DC: node1"'
-	# No other host could fence this one.
-	on node1 'crm_attribute --name stonith-enabled --update false'
 }
 
 vrms_is_set_up() {
@@ -116,6 +120,8 @@ a_copy_boots_from_the_repository() {
 
 a_vm_gets_a_volume_that_moves() {
 	local pid
+	# Debian 13's QEMU asks whether each block device has zones.  libvirt's profile forbids that, with or without VRMS.
+	excuse_denial 'name="/sys/devices/virtual/block/dm-[0-9]+/queue/zoned"'
 	typed node1 storage.md 'vrms storage add'
 	EDIT='s/4G/64M/; s/40G/16M/' typed node1 storage.md 'vrms vm add'
 	FIND=app1 typed node1 storage.md 'vrms storage show'
