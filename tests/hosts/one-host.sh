@@ -216,7 +216,6 @@ a_move_turns_back_after_a_backup() {
 	on node1 'mkdir /srv/new; vrms vm move-disk db1 --to /srv/new --rate 64K --yes --no-wait'
 	await "the copy has begun" ask node1 'grep "<blockjob " /run/libvirt/qemu/db1.xml'
 	on node1 'vrms vm backup db1'
-	excuse_denial 'profile="libvirt-.* name="/srv/disk/db1.qcow2"'
 	known_fault "after a backup, AppArmor forbids the block commit that turns a move back" "block-commit.*Permission denied" \
 		node1 'vrms vm move-disk db1 --back --rate 0 --yes --timeout 20s'
 	on node1 'vrms vm stop --force db1'
