@@ -20,7 +20,10 @@ move_to() {
 }
 has_no_daemon() { has_no_process "$1" -x vrmsd; }
 was_fenced() { [ "$(fence_count)" = 1 ]; }
-configuration_without_lab() { in_node node1 cibadmin -Q -o configuration | grep -v fence_vrms_lab; }
+# Pacemaker's own properties stay with the ids that setup has given them: vrms-leave(8).
+configuration_without_lab() {
+	in_node node1 cibadmin -Q -o configuration | sed '/fence_vrms_lab/d; s/ id="vrms-setup-cib-bootstrap-options-[^"]*"//'
+}
 
 set_up() {
 	lab vm add vm1
