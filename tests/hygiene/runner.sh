@@ -65,6 +65,7 @@ expect 0 -- test "$(schedule --list shard=1)" = tests/lab/passes.a
 # In as many commits as there are shards, CI runs each row once.  It is told that it is root.
 cp "$tests/../.ci/run" .ci
 cp "$tests"/{summary.sh,allowed-skips} tests
+install -D "$tests/hosts/steps.sh" tests/hosts/steps.sh
 touch autogen.sh NEWS Makefile.am README.md
 # shellcheck disable=SC2016 # Make expands it.
 printf 'check-lab:\n\t../tests/lab/schedule.py $(LAB_ROWS)\n' >build/Makefile
@@ -78,7 +79,7 @@ for _ in 1 2 3; do
 done
 expect 0 -- test "$(sed -n 's,^PASS: tests/lab/passes.,,p' "$work/turns" | sort | xargs)" = "a b c d e f"
 expect 0 "shard 3 of 3" "2 passed, 0 failed" -- ci shard 3
-expect 2 "there is no part 'shard-4'" -- ci shard 4
+expect 2 "there is no part 'shard-4'" " hosts-13-power " -- ci shard 4
 script passes 'exit 1'
 expect 1 "FAIL lab/passes.a" -- ci shard 1
 [ "$failures" = 0 ]
