@@ -406,8 +406,8 @@ disk_fills() {
 		exit 1'
 }
 # The guest's next write fails with EFBIG.  QEMU's threads block the signal that comes with it.
-disk_fails() { in_node "$1" prlimit --pid "$(qemu_pid vmio "$1")" --fsize=0:; }     # NODE
-disk_answers() { in_node "$1" prlimit --pid "$(qemu_pid vmio "$1")" --fsize=unlimited:; } # NODE
+disk_fails() { in_node "$1" runuser -u libvirt-qemu -- prlimit --pid "$(qemu_pid vmio "$1")" --fsize=0:; }     # NODE
+disk_answers() { in_node "$1" runuser -u libvirt-qemu -- prlimit --pid "$(qemu_pid vmio "$1")" --fsize=unlimited:; } # NODE
 console_ticks() { # NAME: how many ticks its console has shown
 	grep -c '^VRMS boot' "$SAN/disk/$1.serial"
 }

@@ -30,6 +30,7 @@ set_up() {
 		in_node "$node" kill "$(libvirtd_pid "$node")"
 		start_libvirtd "$node"
 	done
+	chown -R libvirt-qemu "$SAN/pki"
 }
 
 cluster_options() {

@@ -233,8 +233,8 @@ lose_link() { # RING-HOST
 	in_node "$ASK" crm_resource --cleanup >/dev/null
 	expect_spared
 }
-holder_loses_link() { begin && lose_link "$(node_of_others "$(holder_of verdict)")"; }
-fencer_loses_link() { begin && lose_link "$(holder_of verdict)"; }
+holder_loses_link() { begin && lose_link "$(node_of_others "$(holder_of "$VERDICT")")"; }
+fencer_loses_link() { begin && lose_link "$(holder_of "$VERDICT")"; }
 
 # The kernel still accepts connections, so the host seems to be back.
 remoted_hangs() {

@@ -198,7 +198,7 @@ no_room() {
 }
 
 beside_jobs() {
-	echo "<domainbackup mode='pull'><server transport='unix' socket='/run/pull'/></domainbackup>" >"$SAN/pull.xml"
+	echo "<domainbackup mode='pull'><server transport='unix' socket='/tmp/pull'/></domainbackup>" >"$SAN/pull.xml"
 	in_node node1 virsh backup-begin web /srv/pull.xml
 	ends_with 2 "waiting for the end of its backup" vrms vm edit web --net br0 --timeout 1s
 	in_node node1 virsh domjobabort web
