@@ -13,7 +13,8 @@ check() { # DIRECTORY
 	"$srcdir/tests/hygiene/links.py" "$1"
 	# shellcheck disable=SC2046 # no blanks
 	"$srcdir/tests/lab/manual.py" check $(grep -l 'helpers/manual-lib.sh' "$srcdir"/tests/lab/*.sh) \
-		"$srcdir/tests/hosts/steps.sh" "$srcdir"/tests/packages/*.sh >"$work/commands" 2>&1 ||
+		"$srcdir/tests/hosts/steps.sh" "$srcdir/tests/hosts/one-host.sh" \
+		"$srcdir"/tests/packages/*.sh >"$work/commands" 2>&1 ||
 		cat "$work/commands"
 }
 
