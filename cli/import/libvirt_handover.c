@@ -18,7 +18,7 @@
 #define RECORD  "unfinished.json"
 #define OLD_XML "old.xml"
 
-enum { RECORD_VERSION = 1, RECORD_BYTES_MAX = 16 << 20, ABORT_POLL_MS = 500 };
+enum { RECORD_VERSION = 1, RECORD_BYTES_MAX = 16 << 20, ABORT_POLL_MS = 500, ABORT_POLLS = 120 };
 
 static const char *path_of(const struct vrms_handover *handover, const char *name)
 {
@@ -174,14 +174,19 @@ static bool is_migrating(virDomainPtr domain)
 	return operation == VIR_DOMAIN_JOB_OPERATION_MIGRATION_OUT;
 }
 
-/* The old host notices the end of a killed run only when it next writes to the copy, and until then
- * it refuses another migration. */
+/* The old host notices a killed run or a broken connection only when it next writes to the copy,
+ * and until then it refuses another migration. */
 static int end_old_migration(struct vrms_handover *handover)
 {
 	struct side old VRMS_CLEANUP(side_done) = {0};
 	int rc = find_old(handover, &old);
 
-	while (rc == 0 && is_migrating(old.domain)) {
+	for (int polls = 0; rc == 0 && is_migrating(old.domain); polls++) {
+		if (polls == ABORT_POLLS) {
+			return vrms_error_set(handover->task->error, -ETIMEDOUT,
+					      "the old host does not end the migration of %s",
+					      handover->old_name);
+		}
 		vrms_task_progress(handover->task, "ending the earlier migration");
 		(void)virDomainAbortJob(old.domain);
 		rc = vrms_task_sleep(handover->task, ABORT_POLL_MS);
@@ -284,7 +289,7 @@ static int decide(struct vrms_handover *handover, bool is_of_earlier_run)
 	if (rc < 0) {
 		return rc;
 	}
-	rc = is_of_earlier_run && !is_copied ? end_old_migration(handover) : 0;
+	rc = is_copied ? 0 : end_old_migration(handover);
 	if (rc < 0) {
 		return rc;
 	}
