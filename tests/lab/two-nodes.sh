@@ -79,7 +79,8 @@ run_case broken_cable "the host whose guests' network works wins"
 run_case dead_device "the better host cannot fence: the other one has its turn"
 run_case no_vrmsd "a host that cannot claim waits"
 run_case no_san "a host that cannot read the claims waits"
-run_case member "an admin can fence a member"
 run_case more_vms "else the host with more VMs wins"
+# If the host leaves the ring before an admin's fence is confirmed, Pacemaker fences it again.  So it stays off.
+run_case member "an admin can fence a member"
 run_case own_fence "the last host does not report its own fence and stay on"
 finish
