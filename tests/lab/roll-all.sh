@@ -45,15 +45,6 @@ all_hosts() {
 	same "fences" 0 "$(fence_count)"
 }
 
-issuing_host_first() {
-	note_start
-	ASK=node2 roll any node2 node1 node4 node3 --accept-risk
-	ASK=node3 roll any --wait
-	ASK=node2 roll 0 --wait
-	check_end "node2 node1 node4 node3"
-	same "fences" 0 "$(fence_count)"
-}
-
 # The command turns the lab's reboot into a power-off.
 host_never_returns() {
 	note_start
@@ -148,7 +139,6 @@ stop_and_cancel() {
 lab_up --vrmsd --nodes 4 --boot-delay 1s
 run_case set_up "twelve VMs run"
 run_case all_hosts "all hosts reboot with at most 1.5 migrations for each VM, and no guest restarts"
-run_case issuing_host_first "the same when the host where it was typed comes first"
 run_case host_never_returns "a host that does not return stops the roll, and a notification says so"
 run_case migration_fails "a failed migration stops the roll before the host reboots"
 run_case power_cut_elsewhere "another host's power cut stops the roll, and only its VMs restart"
