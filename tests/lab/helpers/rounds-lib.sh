@@ -134,8 +134,10 @@ reset_queue() { in_node "$1" tc qdisc replace dev eth0 root handle 2: pfifo; }
 
 # The guest needs about a minute at this rate.  Packets are queued and not dropped, because TCP would
 # stay slow for many seconds after losses.  The match of the source port spares the replies of daemons.
+# QEMU pauses the guest when its socket has taken the last page, so the socket's buffer must stay small.
 slow_copy() { # SOURCE TARGET
 	reset_queue "$1"
+	in_node "$1" sh -c 'echo 4096 16384 65536 >/proc/sys/net/ipv4/tcp_wmem'
 	in_node "$1" tc -batch - <<-END
 		qdisc replace dev eth0 root handle 1: htb
 		class add dev eth0 parent 1: classid 1:1 htb rate 64kbit quantum 1514
