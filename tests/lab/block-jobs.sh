@@ -152,9 +152,7 @@ other_destination() {
 newest() { backup list db --json | jq '[.. | .sequence? | numbers] | max'; }
 has_moved() (lacks urn:vrms:move-disk in_node node1 cat /etc/vrms/vm/db.xml)
 move() {
-	# The source of a migration gives the image back to root, unless libvirt knows the file system to be shared
-	# (virSecurityDACRestoreImageLabelSingle()).  QEMU could then not open it again as a backing file.
-	chown --changes --recursive libvirt-qemu "$SAN/b"
+	give_to_qemu "$SAN/b" # QEMU opens the image again as a backing file.
 	backup_is_right
 	newest >"$DIR/before"
 	cp "$SAN/model" "$SAN/before"

@@ -342,6 +342,10 @@ counts() { # NAME TICKS: has counted beyond that
 }
 booted_beyond() { [ "$(boots "$1")" -gt "$2" ] && [ "$(ticks "$1")" -ge 2 ]; }
 
+# The source of a migration gives an image back to root, unless libvirt knows the file system to be shared
+# (virSecurityDACRestoreImageLabelSingle()).  This puts back the owner that the image would keep on NFS.
+give_to_qemu() { chown --changes --recursive libvirt-qemu "$@"; } # PATH...
+
 # ---- the agent, run by hand as Pacemaker would
 
 # agent NODE ACTION NAME TIMEOUT_MS [PARAM=VALUE...]: its exit code in $rc, time in $took, words in

@@ -88,6 +88,7 @@ waiting_vm_is_handled() {
 	vm migrate --yes app "$(node_of_others "$(vm_node app)")"
 	vm migrate --yes db "$(node_of_others "$db_host")"
 	at_rest
+	give_to_qemu "$SAN/disk/app.raw" # A guest that has migrated while it was paused opens its disk when it resumes.
 	vm snapshot --repository "$(points)" app
 	waiter=$(has_waiter app)
 	in_node "$(vm_node app)" kill -KILL "$waiter"
