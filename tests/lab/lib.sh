@@ -409,9 +409,15 @@ disk_fills() {
 		done
 		exit 1'
 }
+# Without CAP_SYS_RESOURCE, prlimit(2) needs both the user and the group of the process.
+limit_file_size() { # NODE BYTES
+	# shellcheck disable=SC2016 # The node's shell expands it.
+	in_node "$1" sh -c 'setpriv $(stat -c "--reuid %u --regid %g" /proc/$0) --clear-groups prlimit --pid $0 --fsize=$1:' \
+		"$(qemu_pid vmio "$1")" "$2"
+}
 # The guest's next write fails with EFBIG.  QEMU's threads block the signal that comes with it.
-disk_fails() { in_node "$1" runuser -u libvirt-qemu -- prlimit --pid "$(qemu_pid vmio "$1")" --fsize=0:; }     # NODE
-disk_answers() { in_node "$1" runuser -u libvirt-qemu -- prlimit --pid "$(qemu_pid vmio "$1")" --fsize=unlimited:; } # NODE
+disk_fails() { limit_file_size "$1" 0; }           # NODE
+disk_answers() { limit_file_size "$1" unlimited; } # NODE
 console_ticks() { # NAME: how many ticks its console has shown
 	grep -c '^VRMS boot' "$SAN/disk/$1.serial"
 }
