@@ -25,6 +25,8 @@ LOGS = Path("tests/lab")
 JOBS = 4
 # This is what the fixed parts of CI leave of an hour on a slow machine, less a reserve.
 SHARD_SECONDS = 900
+# The same machine has needed up to half as much processor time again at another time, so a shard is not filled.
+SHARD_WORK = 0.8 * JOBS * SHARD_SECONDS
 
 Row = namedtuple("Row", "name script seconds cases environment is_alone when")
 
@@ -81,13 +83,17 @@ def work_of(row):
     return row.seconds * (JOBS if row.is_alone else 1)
 
 
+def fits(rows):
+    return len(rows) == 1 or (seconds_of(rows) <= SHARD_SECONDS and sum(map(work_of, rows)) <= SHARD_WORK)
+
+
 def divide(rows):
     """Divides the rows that are not in every run into few shards of about the same length."""
     others = sorted((row for row in rows if not row.when), key=lambda row: (not row.is_alone, -row.seconds))
     for count in itertools.count(1):
         shards = [[] for _ in range(count)]
         for row in others:
-            fitting = [shard for shard in shards if seconds_of([*shard, row]) <= SHARD_SECONDS]
+            fitting = [shard for shard in shards if fits([*shard, row])]
             if not fitting:
                 break
             min(fitting, key=lambda shard: sum(map(work_of, shard))).append(row)
