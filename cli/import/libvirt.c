@@ -503,6 +503,7 @@ static int migrate(struct move *move)
 		return rc;
 	}
 	rc = vrms_import_migrate(task, &migration);
+	move->handover.has_begun = migration.has_begun;
 	if (rc < 0) {
 		return rc;
 	}

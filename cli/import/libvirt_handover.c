@@ -289,7 +289,8 @@ static int decide(struct vrms_handover *handover, bool is_of_earlier_run)
 	if (rc < 0) {
 		return rc;
 	}
-	rc = is_copied ? 0 : end_old_migration(handover);
+	rc = (is_of_earlier_run || handover->has_begun) && !is_copied ? end_old_migration(handover)
+								      : 0;
 	if (rc < 0) {
 		return rc;
 	}

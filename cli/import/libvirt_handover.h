@@ -28,6 +28,7 @@ struct vrms_handover {
 	json_t *record;
 	const char *directory;
 	int lock_fd;
+	bool has_begun; /* The old host has accepted the migration of this run. */
 };
 
 /* Connects to both hosts and takes the lock of this VM.  It then ends an unfinished import, and

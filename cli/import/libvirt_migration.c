@@ -305,6 +305,7 @@ int vrms_import_migrate(struct vrms_task *task, struct vrms_import_migration *mi
 	if (ignored == NULL) {
 		return vrms_import_libvirt_error(task, "the old host cannot migrate the VM");
 	}
+	migration->has_begun = true;
 	int rc = prepare(task, migration);
 
 	if (rc < 0) {

@@ -23,6 +23,7 @@ struct vrms_import_migration {
 	/* The domain on this host, still under its old name, and the name that it gets.  The source
 	 * checks by the XML that the guest will see the same machine. */
 	const char *xml, *name;
+	bool has_begun; /* a result: the source has accepted the migration */
 	/* The rest is private. */
 	virTypedParameterPtr params;
 	int param_count, param_max;
