@@ -2,10 +2,10 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
-#include <fnmatch.h>
 #include <inttypes.h>
 
 #include "cli/doctor/check.h"
+#include "cli/doctor/fenceable.h"
 #include "cli/doctor/qdevice.h"
 #include "cli/doctor/remote_settings.h"
 #include "cluster/devices.h"
@@ -119,32 +119,9 @@ static void monitor(struct vrms_check_ctx *ctx, int device, const char *id)
 	}
 }
 
-/* Returns true if the device is a controller on the host's board, or needs the host's own kernel.
- */
-static bool dies_with_host(const struct vrms_cib *cib, int device)
-{
-	return fnmatch("@(*@(ipmi|drac|ilo|redfish|_imm|_amt|_rsa|_rsb|kdump)*|?(external/)ssh)",
-		       vrms_cib_resource(cib, device)->type, FNM_EXTMATCH) == 0;
-}
-
-/* Returns true if the host has fence devices, all of them satisfy the predicate, and no watchdog
- * fences it. */
-static bool has_only(const struct vrms_check_ctx *ctx, int node,
-		     bool (*is_such)(const struct vrms_cib *, int))
-{
-	struct vrms_devices devices = vrms_devices_of(ctx->cib, node);
-
-	for (int i = 0; i < devices.count; i++) {
-		if (!is_such(ctx->cib, devices.rows[i])) {
-			return false;
-		}
-	}
-	return devices.count > 0 && !devices.by_watchdog;
-}
-
 static void same_power(struct vrms_check_ctx *ctx, int node, const char *name)
 {
-	if (has_only(ctx, node, dies_with_host)) {
+	if (vrms_fence_needs_power(ctx->cib, node)) {
 		vrms_check_report(ctx, name, "%s cannot be fenced once it has lost its power",
 				  name);
 		vrms_check_advise(
@@ -163,7 +140,8 @@ static void beside_luns(struct vrms_check_ctx *ctx, const json_t *facts, const c
 			vrms_field_append(vms, id);
 		}
 	}
-	if (node >= 0 && json_array_size(vms) > 0 && has_only(ctx, node, vrms_devices_is_storage)) {
+	if (node >= 0 && json_array_size(vms) > 0 &&
+	    vrms_fence_has_only(ctx->cib, node, vrms_devices_is_storage)) {
 		vrms_check_report(
 		    ctx, name,
 		    "%s is fenced at the LUNs only, and would keep writing to the files of %s",

@@ -237,3 +237,29 @@ struct vrms_obstacle vrms_fence_obstacle(const struct vrms_cib *cib, int node, c
 	return answer.kind == VRMS_OBSTACLE_NONE ? find_overlap(cib, node, listed, levels, count)
 						 : answer;
 }
+
+/* Returns true if the device is a controller on the host's board, or needs the host's own kernel.
+ */
+static bool dies_with_host(const struct vrms_cib *cib, int device)
+{
+	return fnmatch("@(*@(ipmi|drac|ilo|redfish|_imm|_amt|_rsa|_rsb|kdump)*|?(external/)ssh)",
+		       vrms_cib_resource(cib, device)->type, FNM_EXTMATCH) == 0;
+}
+
+bool vrms_fence_has_only(const struct vrms_cib *cib, int node,
+			 bool (*is_such)(const struct vrms_cib *, int))
+{
+	struct vrms_devices devices = vrms_devices_of(cib, node);
+
+	for (int i = 0; i < devices.count; i++) {
+		if (!is_such(cib, devices.rows[i])) {
+			return false;
+		}
+	}
+	return devices.count > 0 && !devices.by_watchdog;
+}
+
+bool vrms_fence_needs_power(const struct vrms_cib *cib, int node)
+{
+	return vrms_fence_has_only(cib, node, dies_with_host);
+}

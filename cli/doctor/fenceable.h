@@ -55,4 +55,12 @@ bool vrms_fence_is_in_levels(const struct vrms_topology_level *levels, int count
  * and that switches nothing off, or NULL. */
 const char *vrms_fence_idle_action(const struct vrms_cib *cib, int device);
 
+/* Returns true if the host has fence devices, all of them satisfy the predicate, and no watchdog
+ * fences it. */
+bool vrms_fence_has_only(const struct vrms_cib *cib, int node,
+			 bool (*is_such)(const struct vrms_cib *, int));
+
+/* Returns true if all of the host's fence devices lose their power with it. */
+bool vrms_fence_needs_power(const struct vrms_cib *cib, int node);
+
 #endif

@@ -90,10 +90,13 @@ static struct vrms_format evaluate_losses(json_t *status, struct vrms_overview *
 	json_auto_t *fatal = json_array();
 	size_t known = 0;
 	bool is_doubtful = has_failed_plan_check(status, overview);
+	bool needs_power = false;
 
 	vrms_health_find_obstacles(status, overview);
 	VRMS_EACH_HOST_ROW (host, overview) {
 		known += host->is_planned;
+		needs_power |= host->is_planned && vrms_devices_are_on(overview->cib) &&
+			       vrms_fence_needs_power(overview->cib, host->node);
 		if (host->is_planned && !host->if_lost.is_survived) {
 			vrms_field_append(fatal, host->name);
 		}
@@ -111,8 +114,11 @@ static struct vrms_format evaluate_losses(json_t *status, struct vrms_overview *
 		return vrms_format(", does not survive the loss of %s",
 				   vrms_format_list(fatal, 1).text);
 	}
-	return vrms_format(is_doubtful ? ", may not survive the loss of a host"
-				       : ", survives the loss of any 1 host");
+	if (is_doubtful) {
+		return vrms_format(", may not survive the loss of a host");
+	}
+	return vrms_format(", survives the loss of any 1 host%s",
+			   needs_power ? ", but not of its power" : "");
 }
 
 static struct vrms_format count_vms(const struct vrms_overview *overview)

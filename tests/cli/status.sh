@@ -26,6 +26,9 @@ for slip in 'status --warning 2' 'status --json' 'status --html -' 'stauts' 'doc
 done
 CIB_file=$work/cib.xml expect 0 "9 VMs run, survives" "vrmsd does not run here" "-数据 库" -- vrms status
 expect 0 "9 VMs run, survives" -- vrms status --state "$work/cib.xml"
+lacks "its power" vrms status --state "$work/cib.xml"
+sed 's/type="fence_[a-z_]*"/type="fence_ipmilan"/' "$work/cib.xml" >"$work/ipmi.xml"
+expect 0 "any 1 host, but not of its power" -- vrms status --state "$work/ipmi.xml"
 expect 1 "$work/none.xml: No such file" -- vrms status --state "$work/none.xml"
 
 # Without vrmsd a child answers for this host.  It gets the caller's time limit, and it starts even
