@@ -12,11 +12,11 @@
 
 #include "hypervisor/libvirt_rpc.h"
 #include "hypervisor/worker.h"
+#include "common/device_read.h"
 #include "common/file.h"
 
 enum {
 	TEXT_BYTES_MAX = 4 << 20,
-	SAN_READ_BYTES = 4096,
 	SAN_MS_MAX = 5000, /* a read that takes longer is given up: that long it counts */
 	LIBVIRT_MS_MAX = 2000,
 };
@@ -150,23 +150,7 @@ struct san_read {
 
 static int run_san_read(struct vrms_worker_job *job)
 {
-	struct san_read *read_job = (struct san_read *)job;
-	void *buffer VRMS_CLEANUP(vrms_freep) = NULL;
-	int fd VRMS_CLEANUP(vrms_closep) = open(read_job->path, O_RDONLY | O_DIRECT | O_CLOEXEC);
-
-	if (fd < 0) {
-		return vrms_error_errno(&job->error, -errno, "%s", read_job->path);
-	}
-	if (posix_memalign(&buffer, SAN_READ_BYTES, SAN_READ_BYTES) != 0) {
-		return -ENOMEM;
-	}
-	ssize_t size = pread(fd, buffer, SAN_READ_BYTES, 0);
-	if (size < 0) {
-		return vrms_error_errno(&job->error, -errno, "%s", read_job->path);
-	}
-	return size > 0
-		   ? 0
-		   : vrms_error_set(&job->error, -ENODATA, "%s: the file is empty", read_job->path);
+	return vrms_device_read(((struct san_read *)job)->path);
 }
 
 static void free_san_read(struct vrms_worker_job *job)
@@ -213,25 +197,13 @@ static int read_san_latency(const struct vrms_health_sources *sources, double *r
 /* --- libvirtd, memory --------------------------------------------------------------------------
  */
 
-/* Any answer will do, for it shows that somebody listens. */
 static int read_libvirtd(const struct vrms_health_sources *sources, double *ret_value,
 			 struct vrms_error *error)
 {
-	static const struct vrms_libvirt_question question = {
-	    .uri = "qemu:///system",
-	    .domain = "none",
-	    .uuid = "00000000-0000-0000-0000-000000000000",
-	};
-	struct vrms_libvirt_answer answer;
 	int64_t now_ms = vrms_clock_now_ms(sources->clock);
 	int64_t deadline_ms = MIN(now_ms + LIBVIRT_MS_MAX, sources->deadline_ms);
-	int fd VRMS_CLEANUP(vrms_closep) = vrms_libvirt_connect(vrms_libvirt_sockets(), error);
-	int rc = fd < 0
-		     ? fd
-		     : vrms_libvirt_ask(fd, &question, sources->clock, deadline_ms, &answer, error);
-	bool is_answer = rc == 0 || rc == -ENOMEDIUM || rc == -EREMOTEIO || rc == -EACCES;
 
-	*ret_value = is_answer ? 0 : 1;
+	*ret_value = vrms_libvirt_answers(sources->clock, deadline_ms, error) ? 0 : 1;
 	return 0;
 }
 

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/un.h>
+#include <unistd.h>
 
 #include "common/bytes.h"
 #include "common/file.h"
@@ -448,4 +449,24 @@ int vrms_libvirt_connect(const char *const *sockets, struct vrms_error *error)
 		rc = connect_to(sockets[i], error);
 	}
 	return rc;
+}
+
+bool vrms_libvirt_answers(const struct vrms_clock *clock, int64_t deadline_ms,
+			  struct vrms_error *error)
+{
+	static const struct vrms_libvirt_question question = {
+	    .uri = "qemu:///system",
+	    .domain = "none",
+	    .uuid = "00000000-0000-0000-0000-000000000000",
+	};
+	struct vrms_libvirt_answer answer;
+	int fd = vrms_libvirt_connect(vrms_libvirt_sockets(), error);
+
+	if (fd < 0) {
+		return false;
+	}
+	int rc = vrms_libvirt_ask(fd, &question, clock, deadline_ms, &answer, error);
+
+	close(fd);
+	return rc == 0 || rc == -ENOMEDIUM || rc == -EREMOTEIO || rc == -EACCES;
 }

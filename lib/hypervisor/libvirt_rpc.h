@@ -53,4 +53,8 @@ VRMS_MUST_CHECK int vrms_libvirt_ask(int fd, const struct vrms_libvirt_question 
 				     struct vrms_libvirt_answer *ret_answer,
 				     struct vrms_error *error);
 
+/* Returns whether the local libvirtd gives any answer before the deadline, even a refusal. */
+bool vrms_libvirt_answers(const struct vrms_clock *clock, int64_t deadline_ms,
+			  struct vrms_error *error);
+
 #endif
