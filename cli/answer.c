@@ -21,6 +21,7 @@
 #include "cli/planning/reach.h"
 #include "cli/setup/beats_move.h"
 #include "cli/setup/report.h"
+#include "cli/sickness/jobs.h"
 #include "cli/status/answers.h"
 #include "cli/volume/peers.h"
 #include "cli/volume/volumes.h"

@@ -20,6 +20,7 @@ include cli/metrics/local.mk
 include cli/notify/local.mk
 include cli/planning/local.mk
 include cli/setup/local.mk
+include cli/sickness/local.mk
 include cli/status/local.mk
 include cli/vm/local.mk
 include cli/import/local.mk

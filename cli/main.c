@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/base/command.h"
+#include "cli/sickness/jobs.h"
 #include "cli/maintenance/roll_job.h"
 #include "cli/notify/commands.h"
 #include "cluster/audit.h"
@@ -86,6 +87,7 @@ static vrms_command_rows *const parts[] = {
     vrms_answer_rows,
     vrms_relay_rows,
     vrms_firmware_rows,
+    vrms_sickness_rows,
     NULL,
 };
 

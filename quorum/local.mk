@@ -11,6 +11,8 @@ quorum_libvrms_quorum_core_a_SOURCES = \
 	quorum/core/latency.c quorum/core/latency.h \
 	quorum/core/loads.c quorum/core/loads.h \
 	quorum/core/members.c quorum/core/members.h \
+	quorum/core/need.c quorum/core/need.h \
+	quorum/core/sickness.c quorum/core/sickness.h \
 	quorum/core/plan_timer.c quorum/core/plan_timer.h \
 	quorum/core/preconditions.c quorum/core/preconditions.h \
 	quorum/core/quantiles.c quorum/core/quantiles.h \
@@ -156,6 +158,7 @@ quorum_libvrms_quorum_daemon_a_SOURCES = \
 	quorum/daemon/gather_group.c quorum/daemon/gather_group.h \
 	quorum/daemon/job.c quorum/daemon/job.h \
 	quorum/daemon/journal.c quorum/daemon/journal.h \
+	quorum/daemon/marked_jobs.c quorum/daemon/marked_jobs.h \
 	quorum/daemon/notify.c quorum/daemon/notify.h \
 	quorum/daemon/pauses.c quorum/daemon/pauses.h \
 	quorum/daemon/plan_job.c quorum/daemon/plan_job.h \

@@ -14,6 +14,7 @@
 #include "pacemaker/cib_edit.h"
 #include "pacemaker/cib_hold.h"
 #include "pacemaker/cib_start_order.h"
+#include "pacemaker/cib_sick.h"
 
 static const char empty_cib[] = "<cib><configuration><crm_config/><nodes/><resources/>"
 				"<constraints/></configuration></cib>";
@@ -219,7 +220,8 @@ static void remove_transient(xmlNode *parent)
 {
 	static const char *const prefixes[] = {"vrms-plan-",         "vrms-mover-",
 					       VRMS_CIB_HOLD_PREFIX, VRMS_CIB_ABORT_PREFIX,
-					       VRMS_CIB_OFF_PREFIX,  VRMS_CIB_MOVE_PREFIX};
+					       VRMS_CIB_OFF_PREFIX,  VRMS_CIB_MOVE_PREFIX,
+					       VRMS_CIB_SICK_BAN};
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(prefixes); i++) {
 		vrms_cib_edit_remove(parent, prefixes[i]);

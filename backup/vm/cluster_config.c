@@ -11,6 +11,7 @@
 #include "common/xml.h"
 #include "common/xml_read.h"
 #include "pacemaker/cib_edit.h"
+#include "pacemaker/cib_sick.h"
 
 static const char *const constraints[] = {"rsc_location", "rsc_colocation", "rsc_order",
 					  "rsc_ticket"};
@@ -91,7 +92,8 @@ char *vrms_cluster_config(const struct vrms_cluster *cluster, const char *vm, co
 		xmlAddChild(resources, copy_with_place(own->element, document));
 	}
 	VRMS_XML_FOR_EACH (constraint, vrms_cib_section(cib, "constraints"), NULL) {
-		if (find_name(constraint, is_same, resource) != NULL) {
+		if (find_name(constraint, is_same, resource) != NULL &&
+		    !vrms_cib_sick_owns(constraint)) {
 			vrms_xml_add_copy(others, constraint);
 		}
 	}

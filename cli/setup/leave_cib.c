@@ -11,6 +11,7 @@
 #include "pacemaker/cib_allowed.h"
 #include "pacemaker/cib_definition.h"
 #include "pacemaker/cib_hold.h"
+#include "pacemaker/cib_sick.h"
 #include "placement/io/cib_write.h"
 
 /* The administrator's maintenance-mode=false has this name during our maintenance. */
@@ -228,6 +229,7 @@ int vrms_leave_placement(struct vrms_cib_edit *edit, FILE *out, struct vrms_erro
 	} leftovers[] = {
 	    {"constraints", VRMS_REACH_PREFIX, "remove the preferences of connections\n"},
 	    {"constraints", VRMS_CIB_MOVE_PREFIX, "remove the constraints of unfinished moves\n"},
+	    {"constraints", VRMS_CIB_SICK_BAN, "remove the bans from sick hosts\n"},
 	    {"crm_config", "vrms-balance", "remove the balancer's settings\n"},
 	    {"crm_config", "vrms-roll", "remove the record of vrms roll\n"},
 	    {"crm_config", "vrms-doctor", "remove the doctor's mutes\n"},
@@ -239,6 +241,8 @@ int vrms_leave_placement(struct vrms_cib_edit *edit, FILE *out, struct vrms_erro
 	if (rc < 0) {
 		return rc;
 	}
+	/* vrmsd still runs, and would write the bans again. */
+	vrms_cib_edit_property(edit, "vrms-options", NULL, VRMS_CIB_SICK_PROPERTY, NULL);
 	for (size_t i = 0; i < VRMS_COUNT_OF(leftovers); i++) {
 		if (vrms_cib_edit_remove(vrms_xml_child(edit->configuration, leftovers[i].section),
 					 leftovers[i].prefix) > 0) {

@@ -7,6 +7,7 @@
 #include "common/field.h"
 #include "common/units.h"
 #include "pacemaker/cib_definition.h"
+#include "pacemaker/cib_sick.h"
 #include "pacemaker/cib_site.h"
 
 enum { DEFINITIONS_OLD_S = 300 };
@@ -155,6 +156,25 @@ static void add_host_state(json_t *found, const json_t *status,
 	}
 }
 
+static void add_sickness(json_t *found, const struct vrms_cib *cib,
+			 const struct vrms_status_host *host)
+{
+	if (host->node < 0 || !host->is_online) {
+		return;
+	}
+	const char *fault = vrms_cib_node_attribute(cib, host->node, VRMS_CIB_SICK);
+	const char *cure = vrms_cib_node_attribute(cib, host->node, VRMS_CIB_SICK_CURE);
+
+	if (fault != NULL && strcmp(fault, VRMS_CIB_RECOVERING) == 0) {
+		VRMS_PROBLEM_BLOCK(VRMS_BLOCKER_HOST, found, host->name, "host.recovering",
+				   "warning", "",
+				   "has been sick, and takes VMs again if it stays well");
+	} else if (fault != NULL) {
+		VRMS_PROBLEM_BLOCK(VRMS_BLOCKER_HOST, found, host->name, "host.sick", "error", "",
+				   "%s%s%s", fault, cure != NULL ? "; " : "", cure ?: "");
+	}
+}
+
 /* Such a host can wait for hours, and an admin who confirmed its fence would start its VMs twice.
  */
 static void add_living_hosts(json_t *found, const json_t *status,
@@ -183,6 +203,7 @@ void vrms_problem_add_hosts(json_t *found, const json_t *status,
 
 	VRMS_EACH_HOST_ROW (host, overview) {
 		add_host_state(found, status, overview, host);
+		add_sickness(found, overview->cib, host);
 	}
 	add_living_hosts(found, status, overview);
 	add_daemon(found, status, status, self);

@@ -8,6 +8,7 @@
 #include "common/xml.h"
 #include "pacemaker/cib_data.h"
 #include "pacemaker/cib_edit.h"
+#include "pacemaker/cib_sick.h"
 
 enum {
 	PATTERN_BYTES_MAX = 512,
@@ -154,7 +155,9 @@ static int64_t sum_scores(struct subject subject, int node, bool ignores_dates)
 	int64_t sum = 0;
 
 	VRMS_XML_FOR_EACH (at, vrms_cib_section(cib, "constraints"), "rsc_location") {
-		if (vrms_cib_edit_begins(at, VRMS_CIB_LIST_PREFIX) || !is_located_by(subject, at)) {
+		if (vrms_cib_edit_begins(at, VRMS_CIB_LIST_PREFIX) ||
+		    (ignores_dates && vrms_cib_edit_begins(at, VRMS_CIB_SICK_BAN)) ||
+		    !is_located_by(subject, at)) {
 			continue;
 		}
 		const char *text = score_on(cib, at, scope);

@@ -24,7 +24,7 @@ int64_t vrms_cib_location_score(const struct vrms_cib *cib, int resource, int no
 
 /* Returns false if the resource can never run on the node, because it is banned there, or a
  * resource is banned that it must run with.  A ban that depends on the date does not count, and
- * neither does the state of the node. */
+ * neither does the state of the node or a ban for its sickness. */
 bool vrms_cib_may_run(const struct vrms_cib *cib, int resource, int node);
 
 /* Returns true if Pacemaker probes the resource on the node when it has no history there. */

@@ -21,6 +21,7 @@ lib_pacemaker_libvrms_pacemaker_a_SOURCES = \
 	lib/pacemaker/cib_rules.c \
 	lib/pacemaker/cib_runs.c \
 	lib/pacemaker/cib_send.c lib/pacemaker/cib_send.h \
+	lib/pacemaker/cib_sick.c lib/pacemaker/cib_sick.h \
 	lib/pacemaker/cib_site.c lib/pacemaker/cib_site.h \
 	lib/pacemaker/cib_vm_settings.c lib/pacemaker/cib_vm_settings.h \
 	lib/pacemaker/cib_start_order.c lib/pacemaker/cib_start_order.h \

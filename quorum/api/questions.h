@@ -28,6 +28,7 @@ enum vrms_question_access {
 	X("links", VRMS_ACCESS_CLIENTS, vrms_answer_links)                \
 	X("losses", VRMS_ACCESS_CLIENTS, vrms_answer_losses)              \
 	X("member", VRMS_ACCESS_SSH, vrms_member_answer)                  \
+	X("needs", VRMS_ACCESS_ROOT, vrms_sick_answer)                    \
 	X("notify-records", VRMS_ACCESS_ROOT, vrms_notify_records_answer) \
 	X("notify-send", VRMS_ACCESS_ROOT, vrms_notify_send_answer)       \
 	X("reach", VRMS_ACCESS_CLIENTS, vrms_reach_answer)                \

@@ -103,5 +103,9 @@ struct vrms_vm_message {
 
 /* vm-watch creates this file when "vrms retry" may have work, and that job deletes it. */
 #define VRMS_RETRY_MARK "/run/vrms/retry-due"
+/* The same holds for "vrms cure-hosts". */
+#define VRMS_CURE_MARK "/run/vrms/cure-due"
+/* vm-watch keeps the CIB's epoch in this file while "vrms watch-needs" has to run. */
+#define VRMS_NEEDS_MARK "/run/vrms/needs-epoch"
 
 #endif

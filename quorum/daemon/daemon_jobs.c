@@ -12,11 +12,11 @@
 #include "common/utf8.h"
 #include "hypervisor/move_record.h"
 #include "lvm/group.h"
-#include "quorum/api/vm_message.h"
 #include "quorum/daemon/folder_watch.h"
 #include "quorum/daemon/job.h"
+#include "quorum/daemon/marked_jobs.h"
 
-enum { MINUTE_MS = 60000, DAY_MS = 86400000 };
+enum { MINUTE_MS = 60000, DAY_MS = 86400000, MARKED_OUTPUT_BYTES = 16384 };
 
 /* ---- vrms storage tidy */
 
@@ -302,37 +302,6 @@ static void on_rolled(struct vrms_child_job *job, int status, char *output)
 	roll_due_ms = vrms_now_ms() + (goes_on ? ROLL_SOON_MS : ROLL_STOPPED_MS);
 }
 
-/* ---- vrms retry */
-
-enum { RETRY_EVERY_MS = 15000, RETRY_OUTPUT_BYTES = 16384 };
-
-static struct {
-	int64_t due_ms;
-	bool has_work;
-} retry;
-
-static bool is_retry_due(struct vrms_daemon *daemon, int64_t now_ms, bool is_idle,
-			 const char **ret_argument)
-{
-	(void)ret_argument;
-	if (!is_idle || now_ms < retry.due_ms || daemon->cluster == NULL || daemon->is_leaving ||
-	    vrms_daemon_is_trial(daemon)) {
-		return false;
-	}
-	retry.due_ms = now_ms + RETRY_EVERY_MS;
-	return retry.has_work || access(VRMS_RETRY_MARK, F_OK) == 0;
-}
-
-static void on_retried(struct vrms_child_job *job, int status, char *output)
-{
-	(void)job;
-	retry.has_work = status != 0;
-	retry.due_ms = vrms_now_ms() + RETRY_EVERY_MS;
-	for (char *line; (line = strsep(&output, "\n")) != NULL && line[0] != '\0';) {
-		vrms_log(LOG_NOTICE, "%s", line);
-	}
-}
-
 /* ---- vrms move-disks */
 
 enum { MOVE_AGAIN_MS = 2000 };
@@ -413,6 +382,8 @@ enum {
 	REMOVED,
 	ROLL,
 	RETRY,
+	CURE,
+	NEEDS,
 	MOVE,
 	FIRMWARE,
 	RELAY,
@@ -487,10 +458,19 @@ static const struct {
 		.limit_ms = 15 * MINUTE_MS,
 		.resets_nice = true,
 		.streams = VRMS_CHILD_JOB_STDOUT,
-		.output_max = RETRY_OUTPUT_BYTES,
-		.done = on_retried},
-	       is_retry_due,
+		.output_max = MARKED_OUTPUT_BYTES,
+		.done = vrms_marked_on_retried},
+	       vrms_marked_is_retry_due,
 	       "failed starts are not tried again: "},
+    [CURE] = {{"vrms cure-hosts",
+	       {VRMS_BINDIR "/vrms", "cure-hosts"},
+	       .limit_ms = 15 * MINUTE_MS,
+	       .resets_nice = true,
+	       .streams = VRMS_CHILD_JOB_STDOUT,
+	       .output_max = MARKED_OUTPUT_BYTES,
+	       .done = vrms_marked_on_cured},
+	      vrms_marked_is_cure_due,
+	      "VMs do not leave sick hosts: "},
     /* A run ends itself after a minute, and QEMU copies without it. */
     [MOVE] = {{"vrms move-disks",
 	       {VRMS_BINDIR "/vrms", "move-disks"},
@@ -499,6 +479,11 @@ static const struct {
 	      is_move_due,
 	      "the moves of disks do not go on: "},
     /* These run as long as vrmsd does. */
+    [NEEDS] = {{"vrms watch-needs",
+		{VRMS_BINDIR "/vrms", "watch-needs"},
+		.limit_ms = INT64_MAX / 2},
+	       vrms_marked_is_needs_due,
+	       "the storage and the networks of the VMs are not probed: "},
     [FIRMWARE] = {{"vrms watch-firmware",
 		   {VRMS_BINDIR "/vrms", "watch-firmware"},
 		   .limit_ms = INT64_MAX / 2,
@@ -566,6 +551,8 @@ void vrms_daemon_jobs_stop(void)
 	vrms_child_job_stop(&jobs[NOTIFY], 0);
 	vrms_child_job_stop(&jobs[REMOVED], 0);
 	vrms_child_job_stop(&jobs[RETRY], 0);
+	vrms_child_job_stop(&jobs[CURE], 0);
+	vrms_child_job_stop(&jobs[NEEDS], 0);
 	vrms_child_job_stop(&jobs[FIRMWARE], 0);
 	vrms_child_job_stop(&jobs[RELAY], RELAY_STOP_MS);
 }

@@ -65,6 +65,14 @@ static bool has_uplink(const char *folder, const char *name, bool fallback)
 	return fallback;
 }
 
+bool vrms_guest_nets_is_up(const char *folder, const char *name)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s/%s/brif", folder, name);
+	return access(path, F_OK) == 0 ? has_uplink(folder, name, true) : has_carrier(folder, name);
+}
+
 static uint32_t count_down_bridges(const char *folder)
 {
 	glob_t all VRMS_CLEANUP(globfree) = vrms_glob(0, "%s/*", folder);

@@ -9,6 +9,7 @@
 #ifndef VRMS_QUORUM_FENCING_GUEST_NETS_H
 #define VRMS_QUORUM_FENCING_GUEST_NETS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/error.h"
@@ -22,6 +23,11 @@ struct vrms_guest_nets; /* opaque */
  * or commas.  If it is NULL, every bridge with a port that is not a guest's is checked.
  */
 uint32_t vrms_guest_nets_count_down(const char *folder, const char *names);
+
+/* Returns whether an interface has a carrier, or a bridge an uplink.  A bridge that only connects
+ * guests counts as up.  A bond or a VLAN takes its carrier from the interfaces below it
+ * (bond_set_carrier() and vlan_device_event() in Linux). */
+bool vrms_guest_nets_is_up(const char *folder, const char *name);
 
 /* Checks a list of addresses, which may be NULL.  Returns 0, -EINVAL if an entry is no IPv4 or IPv6
  * address, or -E2BIG if there are too many. */

@@ -13,6 +13,7 @@
 #include "pacemaker/cib_change.h"
 #include "pacemaker/cib_hold.h"
 #include "pacemaker/cib_migration.h"
+#include "pacemaker/cib_sick.h"
 #include "quorum/api/vm_message.h"
 
 static void start(const char *resource, const char *purpose, const char *const *argv)
@@ -173,13 +174,27 @@ static bool may_need_retry(const struct vrms_cib *cib)
 	return false;
 }
 
+static void mark_needs(const struct vrms_cib *cib)
+{
+	const char *epoch = vrms_xml_get(vrms_cib_root(cib), "epoch") ?: "";
+
+	if (vrms_cib_sick_is_on(cib)) {
+		(void)!vrms_file_write_text(VRMS_NEEDS_MARK, epoch, 0644, NULL);
+	} else {
+		(void)!vrms_file_remove(VRMS_NEEDS_MARK, NULL);
+	}
+}
+
 bool vrms_hold_watch_sweep(const xmlNode *root, const char *node)
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 	bool has_holds = false;
 
-	if (root == NULL || vrms_cib_from_tree(root, "CIB", &cib, NULL) < 0 ||
-	    vrms_cib_controller(cib) < 0 ||
+	if (root == NULL || vrms_cib_from_tree(root, "CIB", &cib, NULL) < 0) {
+		return false;
+	}
+	mark_needs(cib);
+	if (vrms_cib_controller(cib) < 0 ||
 	    vrms_cib_controller(cib) != vrms_cib_find_node(cib, node)) {
 		return false;
 	}
@@ -202,6 +217,9 @@ bool vrms_hold_watch_sweep(const xmlNode *root, const char *node)
 	delete_probe_copies(cib);
 	if (may_need_retry(cib)) {
 		(void)!vrms_file_write(VRMS_RETRY_MARK, "", 0, 0644, NULL);
+	}
+	if (vrms_cib_sick_has_any(cib)) {
+		(void)!vrms_file_write(VRMS_CURE_MARK, "", 0, 0644, NULL);
 	}
 	return remind_of_probe(cib, node) || has_holds;
 }

@@ -60,6 +60,7 @@ CLI_TESTS = \
 	tests/cli/sim_outages.sh \
 	tests/cli/vrmsd_reload.sh \
 	tests/cli/status.sh \
+	tests/cli/cure_hosts.sh \
 	tests/cli/trace.sh \
 	tests/cli/verdict.sh \
 	tests/cli/unit_capabilities.sh \

@@ -57,7 +57,7 @@ lab/chaos: common lab/guest lab/node lab/cluster
 END
 # Each of these may include every folder that stands before it.
 for top in cli/base cli/volume cli/domain cli/planning cli/doctor cli/status cli/vm cli/import cli/setup cli/maintenance \
-	cli/hosts cli/metrics cli/notify cli/storage cli tests/fakes tests/fuzz tests/unit tests/bench tests/scenario; do
+	cli/hosts cli/metrics cli/notify cli/sickness cli/storage cli tests/fakes tests/fuzz tests/unit tests/bench tests/scenario; do
 	below=$(sed 's/:.*//' "$work/rules" | tr '\n' ' ')
 	case $top in
 	cli*) below=$(echo "$below" | sed -E 's,(lab|simulator)/[a-z]+ |quorum/(daemon|verdict) ,,g') ;;

@@ -24,6 +24,7 @@ quorum_tests = \
 	tests/unit/quorum/test_prefork \
 	tests/unit/quorum/test_verdict_loop \
 	tests/unit/quorum/test_plan_timer \
+	tests/unit/quorum/test_sickness \
 	tests/unit/quorum/test_latency \
 	tests/unit/quorum/test_lost_history \
 	tests/unit/quorum/test_members \

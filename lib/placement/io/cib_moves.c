@@ -14,8 +14,8 @@
 /* The rule of a move that is vouched for has the id PREFIX NUMBER-NODE. */
 #define MOVER_PREFIX "vrms-mover-"
 
-static void write_move(xmlNode *constraints, const struct vrms_cib_move *move,
-		       const struct vrms_cib_moves *steering)
+xmlNode *vrms_cib_add_move(xmlNode *constraints, const struct vrms_cib_move *move,
+			   const struct vrms_cib_moves *steering)
 {
 	char id[512];
 
@@ -38,6 +38,7 @@ static void write_move(xmlNode *constraints, const struct vrms_cib_move *move,
 	snprintf(id, sizeof(id), "%s%s-end", VRMS_CIB_MOVE_PREFIX, move->vm);
 	vrms_xml_add(rule, "date_expression", "id", id, "operation", "lt", "end", steering->until,
 		     NULL);
+	return rule;
 }
 
 /* With the ids of crm_attribute, so that it and crm_standby find the attribute again. */
@@ -109,7 +110,7 @@ static void write_moves(struct vrms_cib_edit *edit, const struct vrms_cib_moves 
 		const struct vrms_cib_move *move = &steering->moves[i];
 
 		edit->changed = vrms_cib_admit(constraints, move->vm, move->node) || edit->changed;
-		write_move(constraints, move, steering);
+		vrms_cib_add_move(constraints, move, steering);
 	}
 	char *after VRMS_CLEANUP(vrms_freep) =
 	    VRMS_ALLOCATED(vrms_cib_edit_text_of(constraints, VRMS_CIB_MOVE_PREFIX));

@@ -38,6 +38,10 @@ VRMS_MUST_CHECK int vrms_cib_write_moves(const char *cib_text,
 					 const struct vrms_cib_moves *steering, char **ret_text,
 					 struct vrms_error *error);
 
+/* Appends the constraint of one move, and returns its <rule>. */
+xmlNode *vrms_cib_add_move(xmlNode *constraints, const struct vrms_cib_move *move,
+			   const struct vrms_cib_moves *steering);
+
 /* What a CIB says about itself, besides its nodes and resources. */
 struct vrms_cib_facts {
 	bool has_quorum;

@@ -1,0 +1,161 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/sickness/needs.h"
+
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+
+#include "cli/doctor/check.h"
+#include "cli/sickness/probes.h"
+#include "common/file.h"
+#include "common/format.h"
+#include "common/text.h"
+#include "common/word_list.h"
+#include "common/xml.h"
+#include "common/xml_read.h"
+#include "hypervisor/domain_xml.h"
+#include "hypervisor/inventory.h"
+#include "lvm/group.h"
+
+static json_t *add(json_t *needs, const char *prefix, const char *name, bool is_vital)
+{
+	json_t *need = vrms_field_need(needs, vrms_format("%s%s", prefix, name).text, json_object);
+
+	vrms_field_set_bool(need, "vital", is_vital || vrms_field_true(need, "vital"));
+	return need;
+}
+
+static void add_file(json_t *needs, const char *path, bool is_vital)
+{
+	int length = (int)(strrchr(path, '/') - path) ?: 1;
+	struct vrms_format directory = vrms_format("%.*s", length, path);
+
+	vrms_field_set_text(add(needs, VRMS_PROBE_DIRECTORY, directory.text, is_vital), "file",
+			    path);
+}
+
+/* Returns whether a mapped volume has extents on the LUN (bd_link_disk_holder() in Linux). */
+static bool lies_on(const char *volume, const char *lun)
+{
+	char *node VRMS_CLEANUP(vrms_freep) = realpath(lun, NULL);
+	struct stat status;
+
+	if (node == NULL || stat(volume, &status) < 0) {
+		return false;
+	}
+	struct vrms_format link =
+	    vrms_format("/sys/dev/block/%u:%u/slaves%s", major(status.st_rdev),
+			minor(status.st_rdev), strrchr(node, '/'));
+
+	return access(link.text, F_OK) == 0;
+}
+
+/* Only the VM's host maps a volume, so the LUNs of its group stand for it.  A DRBD device cannot be
+ * read while it is secondary. */
+static void add_device(json_t *needs, const char *path)
+{
+	json_auto_t *luns = json_array();
+	struct vrms_lv volume;
+
+	if (vrms_lv_parse(path, &volume) && vrms_vg_devices(volume.group, luns, NULL) == 0) {
+		VRMS_EACH (lun, luns) {
+			const char *name = json_string_value(lun);
+
+			add(needs, VRMS_PROBE_DEVICE, name,
+			    json_array_size(luns) == 1 || lies_on(path, name));
+		}
+	} else if (!vrms_starts_with(path, "/dev/drbd")) {
+		add(needs, VRMS_PROBE_DEVICE, path, true);
+	}
+}
+
+/* A guest works without its CDs, and the agent starts it without them. */
+static void add_item(json_t *needs, const struct vrms_item *item, bool starts_networks)
+{
+	bool is_disk = item->kind == VRMS_ITEM_DISK && item->use != VRMS_USE_READ;
+
+	if (item->is_optional || item->is_created) {
+		return;
+	}
+	if (is_disk && vrms_starts_with(item->name, "/dev/")) {
+		add_device(needs, item->name);
+	} else if (is_disk && item->name[0] == '/') {
+		add_file(needs, item->name, true);
+	} else if (item->kind == VRMS_ITEM_INTERFACE && item->use == VRMS_USE_READ) {
+		add(needs, VRMS_PROBE_INTERFACE, item->name, true);
+	} else if (item->kind == VRMS_ITEM_NETWORK && !starts_networks) {
+		add(needs, VRMS_PROBE_NETWORK, item->name, true);
+	}
+}
+
+/* Reads a definition or a status file of libvirt.  Returns NULL after a failure. */
+static json_t *read_domain(const char *path, bool starts_networks)
+{
+	struct vrms_inventory inventory VRMS_CLEANUP(vrms_inventory_done) = {0};
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+
+	if (vrms_text_read(path, VRMS_DOMAIN_XML_BYTES_MAX, &text, NULL, NULL) < 0) {
+		return NULL;
+	}
+	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_parse(text);
+	const xmlNode *root = xmlDocGetRootElement(document);
+	const xmlNode *domain = vrms_xml_child(root, "domain") ?: root;
+	char *xml VRMS_CLEANUP(vrms_freep) = domain != NULL ? vrms_xml_print(domain, 0) : NULL;
+
+	if (xml == NULL || vrms_inventory_read(&inventory, xml, path, NULL, NULL) < 0) {
+		return NULL;
+	}
+	json_t *needs = json_object();
+
+	VRMS_EACH_ITEM (item, &inventory) {
+		add_item(needs, item, starts_networks);
+	}
+	return json_pack("{s:s, s:o}", "domain", vrms_xml_text(vrms_xml_child(domain, "name")),
+			 "needs", needs);
+}
+
+json_t *vrms_needs_of_vms(const struct vrms_cib *cib, int node, const json_t *before)
+{
+	json_t *vms = json_object();
+
+	VRMS_EACH_VM (vm, cib) {
+		const char *id = vrms_cib_resource(cib, vm)->id;
+		const char *config = vrms_cib_param(cib, vm, node, "config") ?: "";
+		const char *starts = vrms_cib_param(cib, vm, node, "start_resources");
+		const char *uri = vrms_cib_param(cib, vm, node, "hypervisor");
+
+		if (config[0] != '/' || (uri != NULL && !vrms_text_is(uri, "qemu:///system")) ||
+		    !vrms_check_must_be_ready(cib, vm, node)) {
+			continue;
+		}
+		json_t *row = read_domain(config, vrms_cib_is_true(starts, false))
+				  ?: json_deep_copy(json_object_get(before, id)) ?: json_object();
+		json_t *needs = vrms_field_need(row, "needs", json_object);
+
+		if (!vrms_starts_with(config, "/etc/")) {
+			add_file(needs, config, false);
+		}
+		add(needs, VRMS_PROBE_LIBVIRT, "", false);
+		vrms_field_set_bool(row, "is_stopped",
+				    vrms_cib_is_stopped(cib, vm) && vrms_cib_host(cib, vm) < 0);
+		json_object_set_new(vms, id, row);
+	}
+	return vms;
+}
+
+/* libvirt keeps a status file for each running domain (virDomainObjSave()).  One that cannot be
+ * read still stands for a guest. */
+json_t *vrms_needs_of_guests(void)
+{
+	glob_t files VRMS_CLEANUP(globfree) =
+	    vrms_glob(GLOB_PERIOD | GLOB_BRACE, "/run/libvirt/{qemu,lxc}/*.xml");
+	json_t *guests = json_object();
+
+	for (size_t i = 0; i < files.gl_pathc; i++) {
+		json_auto_t *row = read_domain(files.gl_pathv[i], false);
+
+		json_object_set(guests, vrms_field_text(row, "domain"),
+				json_object_get(row, "needs") ?: json_null());
+	}
+	return guests;
+}

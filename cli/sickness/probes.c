@@ -1,0 +1,139 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/sickness/probes.h"
+
+#include <errno.h>
+#include <net/if.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <sys/vfs.h>
+#include <unistd.h>
+
+#include "common/device_read.h"
+#include "common/field.h"
+#include "common/file.h"
+#include "common/format.h"
+#include "common/word_list.h"
+#include "common/xml.h"
+#include "common/xml_read.h"
+#include "hypervisor/libvirt_rpc.h"
+#include "quorum/fencing/guest_nets.h"
+
+enum { NETWORK_BYTES_MAX = 1 << 20, LIBVIRT_MS = 60000 };
+
+/* Only an error that a guest would get too may lead to a fence.  ESTALE is none, because it may
+ * concern the directory alone.  A refusal, as by root_squash, shows that the server answers. */
+static enum vrms_need_state state_of(int rc)
+{
+	switch (-rc) {
+	case 0:
+	case EACCES:
+	case EPERM:
+		return VRMS_NEED_WORKS;
+	case EIO:
+	case ENXIO: /* The SCSI device is offline (sd_open() in Linux). */
+	case ENOLINK:
+	case ENOTCONN:
+	case EHOSTDOWN:
+	case ETIMEDOUT:
+		return VRMS_NEED_FAILED;
+	default:
+		return VRMS_NEED_MISSING;
+	}
+}
+
+static enum vrms_need_state probe_device(const char *path)
+{
+	return state_of(vrms_device_read(path));
+}
+
+/* A file server answers each statfs(2) itself (nfs_statfs() and fuse_statfs() in Linux), and the
+ * call takes no lock or delegation from a guest's host.  Other file systems answer from memory, so
+ * their device is read. */
+static enum vrms_need_state probe_directory(const char *path)
+{
+	struct statfs space;
+	struct stat status;
+
+	if (statfs(path, &space) < 0 || stat(path, &status) < 0) {
+		return state_of(-errno);
+	}
+	struct vrms_format device =
+	    vrms_format("/dev/block/%u:%u", major(status.st_dev), minor(status.st_dev));
+
+	return probe_device(device.text) == VRMS_NEED_FAILED ? VRMS_NEED_FAILED : VRMS_NEED_WORKS;
+}
+
+static enum vrms_need_state probe_interface(const char *name)
+{
+	if (if_nametoindex(name) == 0) {
+		return VRMS_NEED_MISSING;
+	}
+	return vrms_guest_nets_is_up("/sys/class/net", name) ? VRMS_NEED_WORKS : VRMS_NEED_FAILED;
+}
+
+/* libvirt keeps this file while the network is active (virNetworkObjSaveStatus()). */
+static enum vrms_need_state probe_network(const char *name)
+{
+	char *text VRMS_CLEANUP(vrms_freep) =
+	    vrms_file_load(NETWORK_BYTES_MAX, "/run/libvirt/network/%s.xml", name);
+	xmlDoc *status VRMS_CLEANUP(xmlFreeDocp) = text != NULL ? vrms_xml_parse(text) : NULL;
+	const xmlNode *network = vrms_xml_child(xmlDocGetRootElement(status), "network");
+	const char *bridge = vrms_xml_get(vrms_xml_child(network, "bridge"), "name");
+
+	if (network == NULL) {
+		return VRMS_NEED_MISSING;
+	}
+	return bridge != NULL ? probe_interface(bridge) : VRMS_NEED_WORKS;
+}
+
+static enum vrms_need_state probe_libvirt(const char *nothing)
+{
+	(void)nothing;
+	return vrms_libvirt_answers(NULL, vrms_now_ms() + LIBVIRT_MS, NULL) ? VRMS_NEED_WORKS
+									    : VRMS_NEED_FAILED;
+}
+
+static const struct probe {
+	const char *prefix;
+	enum vrms_need_kind kind;
+	enum vrms_need_state (*run)(const char *rest);
+} probes[] = {
+    {VRMS_PROBE_DIRECTORY, VRMS_NEED_STORAGE, probe_directory},
+    {VRMS_PROBE_DEVICE, VRMS_NEED_STORAGE, probe_device},
+    {VRMS_PROBE_INTERFACE, VRMS_NEED_NETWORK, probe_interface},
+    {VRMS_PROBE_NETWORK, VRMS_NEED_NETWORK, probe_network},
+    {"", VRMS_NEED_LIBVIRT, probe_libvirt},
+};
+
+static const struct probe *find_probe(const char *name)
+{
+	const struct probe *probe = probes;
+
+	while (!vrms_starts_with(name, probe->prefix)) {
+		probe++;
+	}
+	return probe;
+}
+
+enum vrms_need_kind vrms_probe_kind(const char *name)
+{
+	return find_probe(name)->kind;
+}
+
+static bool has_any(const json_t *files)
+{
+	VRMS_EACH (file, files) {
+		if (access(json_string_value(file) ?: "", F_OK) == 0 || errno != ENOENT) {
+			return true;
+		}
+	}
+	return json_array_size(files) == 0;
+}
+
+enum vrms_need_state vrms_probe_run(const char *name, const json_t *files)
+{
+	const struct probe *probe = find_probe(name);
+	enum vrms_need_state state = probe->run(name + strlen(probe->prefix));
+
+	return state == VRMS_NEED_WORKS && !has_any(files) ? VRMS_NEED_MISSING : state;
+}

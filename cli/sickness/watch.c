@@ -1,0 +1,248 @@
+/* "vrms watch-needs" probes on each host what the VMs need.
+ *
+ * Each need has a thread, and one more thread reads the CIB and the definitions.  All of them may
+ * hang.  The main thread touches no shared storage, and publishes what the others have found.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include <unistd.h>
+
+#include "cli/sickness/jobs.h"
+#include "cli/sickness/needs.h"
+#include "cli/sickness/probes.h"
+#include "cluster/cache.h"
+#include "cluster/cib_query.h"
+#include "cluster/node_name.h"
+#include "common/alloc.h"
+#include "common/clock.h"
+#include "common/file.h"
+#include "common/format.h"
+#include "common/thread.h"
+#include "common/word_list.h"
+#include "pacemaker/cib_sick.h"
+#include "quorum/api/vm_message.h"
+
+enum {
+	STACK_BYTES = 1 << 20,
+	SURVEY_MS = 30000, /* An edit of a definition need not change the CIB. */
+	REPEAT_MS = 15000, /* Pacemaker forgets the attribute when it restarts. */
+	NEEDS_SHOWN = 2,
+	MARK_BYTES_MAX = 64,
+};
+
+struct probe {
+	char *name;
+	struct vrms_need need;
+	struct probe *next;
+};
+
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static struct {
+	json_t *files;        /* {need: [path]}; the thread of a need ends when it is not listed */
+	json_t *former_views; /* those that the last run of this job has left */
+	struct probe *probes;
+	struct vrms_format host;
+	bool is_off;
+} locked;
+
+static struct probe **find_probe(const char *name)
+{
+	struct probe **link = &locked.probes;
+
+	while (*link != NULL && strcmp((*link)->name, name) != 0) {
+		link = &(*link)->next;
+	}
+	return link;
+}
+
+static void remove_probe(struct probe *probe)
+{
+	*find_probe(probe->name) = probe->next;
+	free(probe->name);
+	free(probe);
+}
+
+static void *keep_probing(void *context)
+{
+	struct probe *probe = context;
+
+	pthread_mutex_lock(&lock);
+	while (vrms_field_has(locked.files, probe->name)) {
+		json_auto_t *files = json_deep_copy(json_object_get(locked.files, probe->name));
+
+		probe->need.probe_ms = vrms_now_ms();
+		pthread_mutex_unlock(&lock);
+		enum vrms_need_state result = vrms_probe_run(probe->name, files);
+
+		pthread_mutex_lock(&lock);
+		vrms_need_record(&probe->need, result, vrms_now_ms());
+		pthread_mutex_unlock(&lock);
+		vrms_sleep_ms(VRMS_NEED_PROBE_MS);
+		pthread_mutex_lock(&lock);
+	}
+	remove_probe(probe);
+	pthread_mutex_unlock(&lock);
+	return NULL;
+}
+
+static void start_probe(const char *name)
+{
+	const json_t *former = json_object_get(locked.former_views, name);
+	struct probe *probe = vrms_xcalloc(1, sizeof(*probe));
+	const struct vrms_thread_job job = {keep_probing, probe, STACK_BYTES};
+
+	*probe = (struct probe){vrms_xstrdup(name), {vrms_probe_kind(name)}, locked.probes};
+	if (former != NULL && vrms_field_int(former, "state") != VRMS_NEED_WORKS) {
+		vrms_need_resume(&probe->need, vrms_now_ms());
+	}
+	json_object_del(locked.former_views, name);
+	locked.probes = probe;
+	if (vrms_thread_start(&job, NULL, NULL, NULL) < 0) {
+		remove_probe(probe); /* The need stays unknown until the next survey. */
+	}
+}
+
+static void follow(const json_t *survey)
+{
+	pthread_mutex_lock(&lock);
+	locked.host = vrms_format("%s", vrms_field_text(survey, "host"));
+	locked.is_off = vrms_field_true(survey, "is_off");
+	json_object_clear(locked.files);
+	VRMS_EACH_MEMBER (id, vm, json_object_get(survey, "vms")) {
+		if (vrms_field_true(vm, "is_stopped")) {
+			continue; /* Its storage or network may be gone on purpose. */
+		}
+		VRMS_EACH_MEMBER (name, need, json_object_get(vm, "needs")) {
+			vrms_field_append(vrms_field_need(locked.files, name, json_array),
+					  json_string_value(json_object_get(need, "file")));
+			if (*find_probe(name) == NULL) {
+				start_probe(name);
+			}
+		}
+	}
+	pthread_mutex_unlock(&lock);
+}
+
+static void renew(json_t *survey)
+{
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+	int node = vrms_cib_query_for_display(&cib, NULL) < 0
+		       ? VRMS_CIB_NONE
+		       : vrms_cib_find_node(cib, vrms_own_name(cib));
+
+	if (node < 0) {
+		return;
+	}
+	json_auto_t *before = json_incref(json_object_get(survey, "vms"));
+
+	json_object_clear(survey);
+	vrms_field_set_text(survey, "host", vrms_cib_node(cib, node)->name);
+	if (vrms_cib_sick_is_on(cib)) {
+		json_object_set_new(survey, "vms", vrms_needs_of_vms(cib, node, before));
+	}
+	vrms_cache_write(VRMS_SICK_CACHE_VMS, survey);
+	vrms_field_set_bool(survey, "is_off", !vrms_cib_sick_is_on(cib));
+	follow(survey);
+}
+
+static struct vrms_format read_mark(void)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = vrms_file_load(MARK_BYTES_MAX, VRMS_NEEDS_MARK);
+
+	return vrms_format("%s", text ?: "");
+}
+
+static void *keep_surveying(void *survey)
+{
+	for (;;) {
+		struct vrms_format mark = read_mark();
+
+		renew(survey);
+		const struct vrms_deadline next = vrms_deadline_in(NULL, SURVEY_MS);
+
+		while (vrms_deadline_pause(&next, VRMS_NEED_PROBE_MS) &&
+		       vrms_text_is(read_mark().text, mark.text)) {
+		}
+	}
+	return NULL;
+}
+
+static const char *describe(enum vrms_need_kind kind, enum vrms_need_state state)
+{
+	if (state == VRMS_NEED_MISSING) {
+		return kind == VRMS_NEED_STORAGE ? "lacks the VMs' data" : "is missing";
+	}
+	return kind == VRMS_NEED_NETWORK ? "has no uplink" : "hangs or gives errors";
+}
+
+/* Stores the states of the needs, and returns the value for the node attribute. */
+static struct vrms_format store_views(void)
+{
+	json_auto_t *stored = json_object();
+	json_auto_t *faults = json_array();
+	json_t *views = vrms_field_need(stored, "views", json_object);
+	bool is_recovering = false;
+
+	for (const struct probe *probe = locked.probes; probe != NULL; probe = probe->next) {
+		struct vrms_need_view view = vrms_need_view(&probe->need, vrms_now_ms());
+		const char *fault = describe(probe->need.kind, view.state);
+
+		if (!vrms_field_has(locked.files, probe->name)) {
+			continue;
+		}
+		json_object_set_new(views, probe->name,
+				    json_pack("{s:i, s:I}", "state", (int)view.state, "for_ms",
+					      (json_int_t)view.for_ms));
+		if (view.state < VRMS_NEED_UNKNOWN) {
+			vrms_field_append(faults, vrms_format("%s %s", probe->name, fault).text);
+		}
+		is_recovering = is_recovering || view.state == VRMS_NEED_RECOVERING;
+	}
+	vrms_cache_write(VRMS_SICK_CACHE_VIEWS, stored);
+	if (json_array_size(faults) == 0) {
+		return vrms_format("%s", is_recovering ? VRMS_CIB_RECOVERING : "");
+	}
+	return vrms_format_list(faults, NEEDS_SHOWN);
+}
+
+/* Returns when the cluster property is off and the attribute is deleted. */
+static void keep_publishing(void)
+{
+	struct vrms_format published = {""};
+	int64_t due_ms = 0;
+
+	for (bool is_off = false; !is_off || due_ms != INT64_MAX;) {
+		vrms_sleep_ms(VRMS_NEED_PROBE_MS);
+		pthread_mutex_lock(&lock);
+		struct vrms_format host = locked.host, value = store_views();
+
+		is_off = locked.is_off;
+		pthread_mutex_unlock(&lock);
+		due_ms = strcmp(value.text, published.text) != 0 ? 0 : due_ms;
+		if (host.text[0] != '\0' && vrms_now_ms() >= due_ms &&
+		    vrms_sick_set_attribute(host.text, VRMS_CIB_SICK, value.text, NULL) == 0) {
+			published = value;
+			due_ms = value.text[0] != '\0' ? vrms_now_ms() + REPEAT_MS : INT64_MAX;
+		}
+	}
+}
+
+int vrms_command_watch_needs(struct vrms_task *task)
+{
+	/* The first survey may hang, so the probes begin with the needs of the last run. */
+	json_t *survey = vrms_cache_read(VRMS_SICK_CACHE_VMS, INT64_MAX) ?: json_object();
+	json_t *former = vrms_task_own(task, vrms_cache_read(VRMS_SICK_CACHE_VIEWS, SURVEY_MS));
+	const struct vrms_thread_job job = {keep_surveying, survey, STACK_BYTES};
+
+	xmlInitParser();
+	locked.files = json_object();
+	locked.former_views = json_object_get(former, "views");
+	follow(survey);
+	int rc = vrms_thread_start(&job, NULL, NULL, task->error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	keep_publishing();
+	_exit(VRMS_EXIT_OK); /* The other threads still use the libraries. */
+}

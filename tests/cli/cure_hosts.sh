@@ -1,0 +1,67 @@
+#!/bin/bash
+# vrms cure-hosts with Pacemaker's scheduler on a generated cluster, whose host n2 is sick and runs vm2 and vm5.
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck disable=SC2016 # for jq and the stand-ins
+set -eu
+# shellcheck source=tests/cli/lib.sh
+. "${srcdir:=.}/tests/cli/lib.sh"
+needs "cibadmin crm_simulate jq python3" "pacemaker-cli-utils jq python3"
+# shellcheck source=tests/fakes/stand_in.sh
+. "$srcdir/tests/fakes/stand_in.sh"
+
+"$srcdir/tests/fakes/cluster.py" 3 6 "$work"
+for program in attrd_updater stonith_admin crm_node; do
+	printf '#!/bin/sh\necho "$*" >>$0.calls\necho n1\n' | install -D /dev/stdin "$work/bin/$program"
+done
+export PATH=$work/bin:$PATH CIB_file=$work/live.xml
+sed -i -e 's|</cluster_property_set>|<nvpair id="on" name="vrms-sick-hosts" value="true"/>&|' \
+	-e 's|<nvpair id="n2-standby"|<nvpair id="sick" name="vrms-sick" value="a fault"/>&|' "$work/cib.xml"
+
+# vm5 has its disk in /b, and the others in /a.
+ANSWERS='def needs: {"directory /\(if . == 5 then "b" else "a" end)": {vital: true}, "interface guests": {vital: true}};
+	def at(host): .gathered.hosts[host].answer;
+	def fails(host; need): at(host).views[need] = {state: 0, for_ms: 200000};
+	reduce (1, 2, 3) as $host (.; at("n\($host)") = {
+		views: (reduce ("directory /a", "directory /b", "interface guests") as $need ({}; .[$need] = {state: 4, for_ms: 900000})),
+		vms: ([range(1; 7) | {"vm\(.)": {domain: "web\(.)", needs: needs}}] | add),
+		guests: ([$host, $host + 3 | {"web\(.)": needs}] | add)})'
+UPLINK='fails("n2"; "interface guests")'
+STORAGE='fails("n2"; "directory /a") | fails("n2"; "directory /b")'
+
+decides() { # SED JQ TEXT OUTCOME: the outcome lists the VMs that get a move, and the fence.
+	local outcome
+	sed "$1" "$work/cib.xml" >"$CIB_file"
+	jq "$ANSWERS | $2" "$work/answers.json" >"$work/changed.json"
+	stand_in "$CIB_file" "$work/changed.json"
+	: >"$work/bin/stonith_admin.calls"
+	expect 2 "$3" -- vrms cure-hosts
+	outcome=$({ sed -n 's/.*id="vrms-sick-move-\([^"]*\)".*/\1/p' "$CIB_file" && cut -d' ' -f1,2 "$work/bin/stonith_admin.calls"; } | xargs)
+	[ "$outcome" = "$4" ] || fail "$1, $2: \"$outcome\" instead of \"$4\""
+	lacks '(Stop|Move|Restart) +vm' crm_simulate --run --xml-file "$CIB_file"
+}
+with() { echo "s|<constraints/>|<constraints>$1</constraints>|"; }
+COLD='s/\(vm5-allow__migrate[^>]*\)true/\1false/'
+
+decides '' "$UPLINK" "being migrated" "vm2 vm5"
+expect 0 "vrms-sick-ban-vm1-on-n2" -- cibadmin --query --scope constraints
+expect 0 "error    n2: a fault" -- vrms status --state "$CIB_file"
+crm_attribute --name vrms-sick-hosts --update false
+expect 2 -- vrms cure-hosts
+lacks vrms-sick cibadmin --query --scope constraints
+
+decides "$COLD" "$UPLINK" "being migrated" vm2
+decides "$(with '<rsc_location id="pin" rsc="vm2" node="n2" score="INFINITY"/>')" "$UPLINK" "being migrated" vm5
+decides "$COLD; $(with '<rsc_colocation id="pair" rsc="vm5" with-rsc="vm2" score="INFINITY"/>')" "$UPLINK" "not allowed" ""
+decides "$(with '<rsc_colocation id="apart" rsc="vm2" with-rsc="vm1" score="-INFINITY"/>')" "$UPLINK" "being migrated" "vm2 vm5"
+expired='<rule id="r" score="INFINITY"><date_expression id="d" operation="lt" end="2020-01-01"/></rule>'
+decides "$(with "<rsc_location id=\"vrms-move-vm2\" rsc=\"vm2\">$expired</rsc_location>")" "$UPLINK" "being migrated" "vm2 vm5"
+
+decides '' 'fails("n2"; "directory /a")' "being migrated" vm5
+decides "$COLD" 'fails("n2"; "directory /a")' "cannot migrate" ""
+decides '' "$STORAGE" "being fenced" "--reboot n2"
+decides 's/"4096"/"2048"/g' "$STORAGE" "no room" ""
+decides '' "$STORAGE"' | at("n2").guests.outside = {}' "cannot migrate" ""
+decides '' "$STORAGE"' | at("n1").views = 7 | at("n3").views[].state = 99' "no other host" ""
+decides '/<node_state id="3"/s/crmd=.*/crmd="offline" in_ccm="false" join="down" expected="down">/; /vm[36]_start_0/d' \
+	"$STORAGE" "end the quorum" ""
+[ "$failures" = 0 ]

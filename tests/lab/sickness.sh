@@ -1,0 +1,141 @@
+#!/bin/bash
+# sickness.sh - VMs avoid and leave a sick host, as the table in doc/sick-hosts.md says.
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck disable=SC2016 # for jq, and for shells in nodes
+# shellcheck source=tests/lab/helpers/manual-lib.sh
+. "$(dirname "$0")/helpers/manual-lib.sh"
+
+REST_LIMIT_S=180
+
+status_says() { # HOST TEXT
+	vrms status --json | jq -e --arg host "$1" --arg text "$2" \
+		'any(.problems[]; .id == "host.sick" and .level == "error" and any(.names[]; . == $host) and (.text | contains($text)))'
+}
+is_banned() { in_node "$ASK" cibadmin --query --xpath "//rsc_location[@id='vrms-sick-ban-$1-on-$2']"; } # VM HOST
+is_all_well() (lacks 'name="vrms-sick(-cure)?"|vrms-sick-(ban|move)' in_node "$ASK" cibadmin --query)
+is_probed() { in_node "$1" vrms answer needs <<<'{}' | jq -e '.answer.views | length == 3 and all(.[]; .state == 4)'; }
+has_left() { vm_is "$1" "" Started && ! vm_is "$1" "$2" Started; } # VM HOST
+works() { wait_until 120 "the guest of web writes" counts web "$(ticks web)"; }
+set_property() { in_node "$ASK" crm_attribute --name "$1" --update "$2"; }
+
+# web prefers $home, which is the DC at first, so that the sick host has to decide about itself.
+begin() {
+	local node
+	home=$(<"$DIR/home")
+	ASK=$(node_of_others "$home")
+	third=node$((6 - ${home#node} - ${ASK#node}))
+	for node in node1 node2 node3; do
+		QUIET=1 wait_until 120 "$node has all that web needs" is_probed "$node"
+	done
+	wait_until 120 "no host is sick" is_all_well
+	at_rest
+	[ "$(vm_node web)" = "$home" ] || vrms vm migrate --yes web "$home"
+	before="$(boots web) $(fence_count)"
+}
+is_undisturbed() {
+	works
+	same "the boots and the fences" "$before" "$(boots web) $(fence_count)"
+}
+
+set_up() {
+	in_node node1 crmadmin --quiet --dc_lookup >"$DIR/home"
+	typed node1 sick-hosts.md crm_attribute
+	lab vm add web --files-only
+	vrms vm add web --yes --memory 32M --disk /srv/disk/web.raw --net guests --virt-type qemu --backup no --prefer "$(<"$DIR/home")"
+	wait_until 120 "web runs" booted_beyond web 0
+}
+
+missing_mount() {
+	begin
+	in_node "$ASK" mount -t tmpfs empty /srv/disk
+	wait_until 60 "the status has an error" status_says "$ASK" "directory /srv/disk lacks"
+	wait_until 60 "web is kept from that host" is_banned web "$ASK"
+	in_node "$ASK" crm_standby --node "$home" --update on
+	wait_until 120 "web is on the healthy host" vm_is web "$third" Started
+	in_node "$ASK" crm_standby --node "$home" --delete
+	in_node "$ASK" umount --lazy /srv/disk
+	is_undisturbed
+}
+
+hung_libvirtd() {
+	local node
+	begin
+	for node in "$home" "$third"; do in_node "$node" sh -c 'kill -STOP $(cat /run/libvirtd.pid)'; done
+	wait_until 60 "web is kept from the empty host" is_banned web "$third"
+	wait_until 60 "the status has an error" status_says "$home" "libvirt hangs"
+	exits_with $NO_SUCH_OBJECT is_banned web "$home"
+	for node in "$home" "$third"; do in_node "$node" sh -c 'kill -CONT $(cat /run/libvirtd.pid)'; done
+	is_undisturbed
+}
+
+# The first host recovers when the others have been without storage for longer than a fence waits.
+common_outage() {
+	begin
+	lab storage hang
+	wait_until 60 "the status says why nothing moves" status_says "$home" "no other host is known to be better"
+	sleep 60
+	lab storage well "$ASK"
+	sleep 50
+	lab storage well
+	is_undisturbed
+	same "the host of web" "$home" "$(vm_node web)"
+}
+
+hung_storage() {
+	begin
+	lab storage hang "$home"
+	wait_until 60 "the status has an error" status_says "$home" "directory /srv/disk hangs"
+	wait_until 240 "web works on another host" booted_beyond web "${before% *}"
+	is_off "$home"
+	lab storage well
+	lab power on "$home"
+	online 180
+}
+
+has_failed_to_migrate() { in_node "$ASK" cibadmin --query --xpath "//*[@id='vrms-failed-migration-web']"; }
+
+# This limit would restart a guest that is banned from its host.
+refused_migration() {
+	begin
+	set_property vrms-migrate-attempts 1
+	in_node "$home" nft 'table inet wall { chain out { type filter hook output priority 0;
+		tcp dport 49152-49215 tcp flags == syn reject with tcp reset; }; }'
+	lab unplug "$home" guests
+	wait_until 120 "the migration has failed" has_failed_to_migrate
+	wait_until 60 "the status says so" status_says "$home" "cannot migrate now"
+	in_node "$home" nft delete table inet wall
+	wait_until 240 "the next attempt succeeds" has_left web "$home"
+	is_undisturbed
+	lab plug "$home" guests
+	set_property vrms-sick-hosts false # This ends the host's recovery.
+	wait_until 60 "the probes have ended" has_no_process "$home" -f "vrms watch-needs"
+	set_property vrms-sick-hosts true
+}
+
+lost_uplink() {
+	begin
+	set_property maintenance-mode true
+	lab unplug "$home" guests
+	wait_until 60 "the status has an error" status_says "$home" "guests has no uplink; its VMs stay because of a maintenance"
+	set_property maintenance-mode false
+	wait_until 120 "web has migrated" has_left web "$home"
+	lab plug "$home" guests
+	wait_until 60 "the host recovers" in_node "$ASK" sh -c 'vrms status --json | grep host.recovering'
+	wait_until 60 "web is kept from it meanwhile" is_banned web "$home"
+	set_property vrms-sick-hosts false
+	wait_until 60 "nothing is left in the CIB" is_all_well
+	is_undisturbed
+}
+
+recover() { lab storage well; }
+
+[ -w /dev/fuse ] || skip_all "the kernel has no FUSE"
+lab_up --san fuse --vrmsd
+run_case set_up "a VM with a network card runs on the DC"
+run_case missing_mount "a standby sends no VM to a host without the mount"
+run_case hung_libvirtd "a host whose libvirtd hangs gets no VM, and keeps its guest"
+run_case common_outage "nothing moves when all hosts lose the storage and get it back one by one"
+run_case hung_storage "a host whose storage hangs is fenced, and its VM starts elsewhere"
+run_case refused_migration "a guest whose migration fails works on, and leaves later"
+run_case lost_uplink "a VM migrates from a host without an uplink, but not during a maintenance"
+finish
