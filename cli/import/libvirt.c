@@ -502,8 +502,7 @@ static int migrate(struct move *move)
 	if (rc < 0) {
 		return rc;
 	}
-	rc = vrms_import_migrate(task, &migration);
-	move->handover.has_begun = migration.has_begun;
+	rc = vrms_import_migrate(task, &migration, &move->handover.has_begun);
 	if (rc < 0) {
 		return rc;
 	}

@@ -290,7 +290,8 @@ static int finish(struct vrms_task *task, struct vrms_import_migration *migratio
 	return vrms_import_libvirt_error(task, vrms_task_text(task, "%son this host", before));
 }
 
-int vrms_import_migrate(struct vrms_task *task, struct vrms_import_migration *migration)
+int vrms_import_migrate(struct vrms_task *task, struct vrms_import_migration *migration,
+			bool *has_begun)
 {
 	if (!find_calls()) {
 		return vrms_error_set(task->error, -ENOSYS,
@@ -305,7 +306,7 @@ int vrms_import_migrate(struct vrms_task *task, struct vrms_import_migration *mi
 	if (ignored == NULL) {
 		return vrms_import_libvirt_error(task, "the old host cannot migrate the VM");
 	}
-	migration->has_begun = true;
+	*has_begun = true;
 	int rc = prepare(task, migration);
 
 	if (rc < 0) {

@@ -23,7 +23,6 @@ struct vrms_import_migration {
 	/* The domain on this host, still under its old name, and the name that it gets.  The source
 	 * checks by the XML that the guest will see the same machine. */
 	const char *xml, *name;
-	bool has_begun; /* a result: the source has accepted the migration */
 	/* The rest is private. */
 	virTypedParameterPtr params;
 	int param_count, param_max;
@@ -43,9 +42,9 @@ const char *vrms_import_common_machine(struct vrms_task *task, virConnectPtr her
 				       virConnectPtr old);
 
 /* Copies the disks and the memory.  After a success the domain is paused on both hosts.  A signal
- * or --timeout cancels the migration. */
+ * or --timeout cancels the migration.  *has_begun becomes true when the source accepts it. */
 VRMS_MUST_CHECK int vrms_import_migrate(struct vrms_task *task,
-					struct vrms_import_migration *migration);
+					struct vrms_import_migration *migration, bool *has_begun);
 
 /* Tells the source to end its QEMU, or to resume it.  The answer may get lost, so the caller has to
  * ask the source what has become of the domain. */
