@@ -30,14 +30,3 @@ int vrms_sick_set_attribute(const char *host, const char *name, const char *valu
 	return VRMS_CHILD_CHECK(ATTRIBUTE_MS, error, "attrd_updater", "--node", host, "--name",
 				name, deletes ? "--delete" : "--update", deletes ? NULL : value);
 }
-
-const struct vrms_command *vrms_sickness_rows(void)
-{
-	static const struct vrms_command rows[] = {
-	    {"watch-needs", "", VRMS_PLAIN_TASK(vrms_command_watch_needs)},
-	    {"cure-hosts", "", VRMS_PLAIN_TASK(vrms_command_cure_hosts)},
-	    {NULL},
-	};
-
-	return rows;
-}

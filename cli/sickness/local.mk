@@ -6,4 +6,5 @@ vrms_SOURCES += \
 	cli/sickness/model.c cli/sickness/model.h \
 	cli/sickness/needs.c cli/sickness/needs.h \
 	cli/sickness/probes.c cli/sickness/probes.h \
+	cli/sickness/table.c \
 	cli/sickness/watch.c

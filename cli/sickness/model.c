@@ -13,7 +13,7 @@
 #include "pacemaker/cib_edit.h"
 #include "pacemaker/cib_migration.h"
 #include "pacemaker/cib_sick.h"
-#include "pacemaker/scheduler.h"
+#include "pacemaker/effects.h"
 #include "placement/io/cib_moves.h"
 #include "placement/io/import.h"
 
@@ -109,38 +109,38 @@ int vrms_sick_model_write(const struct vrms_sick_model *model, char **ret_text,
 	return vrms_cib_edit_text(&edit, ret_text, error);
 }
 
-/* Returns false if a resource that is no VM would end, because guests may use it. */
-static bool read_forecast(const struct vrms_sick_model *model, struct vrms_simulation *simulation)
+/* The rule judges the stops of VMs.  No other resource may end, because guests may use it. */
+static bool take_action(void *context, const struct vrms_action *action)
+{
+	const struct vrms_sick_model *model = context;
+	int resource = vrms_cib_find_resource(model->cib, action->id);
+
+	if (resource < 0) {
+		return true;
+	}
+	model->cluster.vms[resource].would_stop |= action->kind == VRMS_ACTION_STOP;
+	return action->is_vm || !action->is_outage || action->keeps_role ||
+	       vrms_cib_is_stopped(model->cib, resource);
+}
+
+static void read_hosts(const struct vrms_sick_model *model,
+		       const struct vrms_simulation *simulation)
 {
 	struct vrms_instance *instances VRMS_CLEANUP(vrms_freep) = NULL;
-	struct vrms_action *actions VRMS_CLEANUP(vrms_freep) = NULL;
-	size_t instance_count = vrms_simulation_instances(simulation, &instances);
-	size_t action_count = vrms_simulation_actions(simulation, &actions);
-	struct vrms_sick_vm *vms = model->cluster.vms;
+	size_t count = vrms_simulation_instances(simulation, &instances);
 
-	VRMS_EACH_IN (vm, vms, model->cluster.vm_count) {
+	VRMS_EACH_IN (vm, model->cluster.vms, model->cluster.vm_count) {
 		vm->next_host = VRMS_SICK_NO_HOST;
 		vm->would_stop = false;
 	}
-	for (size_t i = 0; i < instance_count; i++) {
-		int vm = vrms_cib_find_resource(model->cib, instances[i].id);
+	VRMS_EACH_IN (instance, instances, count) {
+		int vm = vrms_cib_find_resource(model->cib, instance->id);
 
-		if (vm >= 0 && instances[i].host != NULL) {
-			vms[vm].next_host = vrms_cib_find_node(model->cib, instances[i].host);
+		if (vm >= 0 && instance->host != NULL) {
+			model->cluster.vms[vm].next_host =
+			    vrms_cib_find_node(model->cib, instance->host);
 		}
 	}
-	for (size_t i = 0; i < action_count; i++) {
-		int vm = vrms_cib_find_resource(model->cib, actions[i].id);
-
-		if (vm >= 0 && actions[i].kind == VRMS_ACTION_STOP) {
-			vms[vm].would_stop = true;
-		}
-		if (vm >= 0 && !actions[i].is_vm && actions[i].is_outage &&
-		    !actions[i].keeps_role && !vrms_cib_is_stopped(model->cib, vm)) {
-			return false;
-		}
-	}
-	return true;
 }
 
 static bool forecast(struct vrms_sick_cluster *cluster, int fenced)
@@ -157,7 +157,12 @@ static bool forecast(struct vrms_sick_cluster *cluster, int fenced)
 		VRMS_SAY(model->task, "Pacemaker's scheduler gives no forecast: %s", why.text);
 		return false;
 	}
-	return simulation.is_stable && read_forecast(model, &simulation);
+	/* A VM in maintenance gets neither a ban nor a move. */
+	const struct vrms_effect_policy policy = {take_action, .context = cluster->context,
+						  .ignores_maintenance = true};
+
+	read_hosts(model, &simulation);
+	return simulation.is_stable && vrms_effects_are_ruled_out(prepared, &simulation, &policy);
 }
 
 /* ---- VMs */

@@ -133,7 +133,7 @@ bool vrms_effects_are_ruled_out(const char *after, struct vrms_simulation *simul
 			return false;
 		}
 	}
-	return managed == NULL;
+	return managed == NULL || policy->ignores_maintenance;
 }
 
 bool vrms_effect_is_no_outage(void *context, const struct vrms_action *action)

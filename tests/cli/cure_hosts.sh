@@ -59,6 +59,7 @@ decides "$(with "<rsc_location id=\"vrms-move-vm2\" rsc=\"vm2\">$expired</rsc_lo
 decides '' 'fails("n2"; "directory /a")' "being migrated" vm5
 decides "$COLD" 'fails("n2"; "directory /a")' "cannot migrate" ""
 decides '' "$STORAGE" "being fenced" "--reboot n2"
+decides 's|<nvpair id="vm1-allow|<nvpair id="m" name="is-managed" value="false"/>&|' "$STORAGE" "being fenced" "--reboot n2"
 decides 's/"4096"/"2048"/g' "$STORAGE" "no room" ""
 decides '' "$STORAGE"' | at("n2").guests.outside = {}' "cannot migrate" ""
 decides '' "$STORAGE"' | at("n1").views = 7 | at("n3").views[].state = 99' "no other host" ""

@@ -63,7 +63,7 @@ hung_libvirtd() {
 	for node in "$home" "$third"; do in_node "$node" sh -c 'kill -STOP $(cat /run/libvirtd.pid)'; done
 	wait_until 60 "web is kept from the empty host" is_banned web "$third"
 	wait_until 60 "the status has an error" status_says "$home" "libvirt hangs"
-	exits_with $NO_SUCH_OBJECT is_banned web "$home"
+	exits_with "$NO_SUCH_OBJECT" is_banned web "$home"
 	for node in "$home" "$third"; do in_node "$node" sh -c 'kill -CONT $(cat /run/libvirtd.pid)'; done
 	is_undisturbed
 }
