@@ -65,10 +65,12 @@ advises() {
 	same placement "node1 node1" "$(placement)"
 }
 
+# The agent knows a backup of VRMS by the name of its socket.
 late_backup_is_spared() {
 	local id
 	id=$(in_node node1 virsh -q domid vm2)
-	echo "<domainbackup mode='pull'><server transport='unix' socket='/var/lib/libvirt/qemu/nbd'/></domainbackup>" >"$SAN/race/backup.xml"
+	echo "<domainbackup mode='pull'><server transport='unix' socket='/var/lib/libvirt/qemu/vrms.nbd'/></domainbackup>" \
+		>"$SAN/race/backup.xml"
 	balancer --auto act
 	wait_until 180 "the balancer has met the backup" journal_has "the backup of vm2 has just begun"
 	same "the QEMU of vm2" "$id" "$(in_node node1 virsh -q domid vm2)"
