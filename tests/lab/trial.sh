@@ -12,6 +12,7 @@ would_tune() {
 	done
 }
 has_fenced() { [ "$(fence_count)" = "$1" ]; }
+is_fenced() { fence_history | grep "target=\"$1\"" | matches 'status="success"'; } # NODE
 has_seen_failure() { [[ $(journals) = *"left to its monitor"* ]]; }
 
 set_up() {
@@ -83,7 +84,7 @@ ends() {
 		in_node "$node" mount --bind /dev/null /usr/sbin/fence_vrms_verdict
 	done
 	lab power off node1
-	ASK=node2 wait_until 90 "node1 is fenced" has_fenced 3
+	ASK=node2 wait_until 90 "node1 is fenced" is_fenced node1
 }
 
 lab_up --no-sizes
