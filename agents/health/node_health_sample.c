@@ -2,7 +2,6 @@
 #include "agents/health/node_health_sample.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <glob.h>
 #include <limits.h>
 #include <stdio.h>
@@ -12,7 +11,7 @@
 
 #include "hypervisor/libvirt_rpc.h"
 #include "hypervisor/worker.h"
-#include "common/device_read.h"
+#include "common/device.h"
 #include "common/file.h"
 
 enum {

@@ -2,11 +2,10 @@
 #include "cli/sickness/needs.h"
 
 #include <sys/stat.h>
-#include <sys/sysmacros.h>
-#include <unistd.h>
 
 #include "cli/doctor/check.h"
 #include "cli/sickness/probes.h"
+#include "common/device.h"
 #include "common/file.h"
 #include "common/format.h"
 #include "common/text.h"
@@ -43,11 +42,10 @@ static bool lies_on(const char *volume, const char *lun)
 	if (node == NULL || stat(volume, &status) < 0) {
 		return false;
 	}
-	struct vrms_format link =
-	    vrms_format("/sys/dev/block/%u:%u/slaves%s", major(status.st_rdev),
-			minor(status.st_rdev), strrchr(node, '/'));
+	struct vrms_format name = vrms_format("slaves%s/dev", strrchr(node, '/'));
+	char *number VRMS_CLEANUP(vrms_freep) = vrms_device_attribute(status.st_rdev, name.text);
 
-	return access(link.text, F_OK) == 0;
+	return number != NULL;
 }
 
 /* Only the VM's host maps a volume, so the LUNs of its group stand for it.  A DRBD device cannot be

@@ -8,7 +8,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
-#include "common/device_read.h"
+#include "common/device.h"
 #include "common/field.h"
 #include "common/file.h"
 #include "common/format.h"

@@ -38,6 +38,18 @@ bool vrms_device_forget(const char *path)
 	return fd >= 0;
 }
 
+int vrms_device_read(const char *path)
+{
+	_Alignas(BLOCK_BYTES_MAX) char block[BLOCK_BYTES_MAX];
+	int fd VRMS_CLEANUP(vrms_closep) = open(path, O_RDONLY | O_DIRECT | O_CLOEXEC);
+	ssize_t bytes = fd < 0 ? -1 : pread(fd, block, sizeof(block), 0);
+
+	if (bytes < 0) {
+		return -errno;
+	}
+	return bytes > 0 ? 0 : -ENODATA;
+}
+
 bool vrms_device_is_same(const char *path, const char *other)
 {
 	struct stat a, b;

@@ -22,6 +22,10 @@
  */
 bool vrms_device_forget(const char *path);
 
+/* Reads the first block past the page cache, and hangs for as long as the device does.  Returns 0,
+ * -ENODATA if there is no block, or an error of open(2) or pread(2). */
+int vrms_device_read(const char *path);
+
 /* Tells whether the path lies in a subdirectory of /dev.  The kernel's own names, such as /dev/sdb
  * and /dev/dm-3, can mean a different device on another host or after a reboot. */
 bool vrms_device_is_lasting(const char *path);

@@ -36,7 +36,6 @@ lib_common_libvrms_system_a_SOURCES = \
 	lib/common/command_words.c \
 	lib/common/confirm.c lib/common/confirm.h \
 	lib/common/device.c lib/common/device.h \
-	lib/common/device_read.c lib/common/device_read.h \
 	lib/common/device_writes.c lib/common/device_writes.h \
 	lib/common/divert.c lib/common/divert.h \
 	lib/common/entropy.c lib/common/entropy.h \
