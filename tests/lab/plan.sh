@@ -247,7 +247,7 @@ take_out() {
 	same "where VMs run" "$before" "$(placed)"
 }
 
-lab_up -n 4 --token 1000
+lab_up -n 4
 run_case set_up "eight VMs of unequal size run on four nodes"
 run_case apply_moves_nothing "plan --apply writes lists once and moves nothing that runs"
 run_case rebalance "rebalance levels the load by live migration and stops"

@@ -12,7 +12,8 @@ would_tune() {
 	done
 }
 has_fenced() { [ "$(fence_count)" = "$1" ]; }
-is_fenced() { fence_history | grep "target=\"$1\"" | matches 'status="success"'; } # NODE
+# The fencer of a host that lacks an agent may be restarted, and then has no history.
+is_fenced() { in_node "$ASK" cibadmin --query --xpath "//node_state[@uname='$1'][@expected='down']"; } # NODE
 has_seen_failure() { [[ $(journals) = *"left to its monitor"* ]]; }
 
 set_up() {
@@ -85,6 +86,8 @@ ends() {
 	done
 	lab power off node1
 	ASK=node2 wait_until 90 "node1 is fenced" is_fenced node1
+	same "the fences of node1" 1 "$(count_lines "targeting node1 using fence returned 0" cat "$DIR"/nodes/node[23]/var/log/pacemaker/pacemaker.log)"
+	sed -n '/pacemaker-fenced.* \(terminated\|exited\)/s/^/# /p' "$DIR"/nodes/node[23]/var/log/pacemaker/pacemaker.log
 }
 
 lab_up --no-sizes
