@@ -447,6 +447,7 @@ void vrms_vm_forget(struct vrms_vm *vm)
 	vrms_vm_forget_cache(vm);
 	vrms_vm_number_write(vm->call->instance, VRMS_VM_UNASKED, VRMS_VM_NO_NUMBER);
 	vrms_vm_number_write(vm->call->instance, VRMS_VM_SILENT, VRMS_VM_NO_NUMBER);
+	vrms_vm_number_write(vm->call->instance, VRMS_VM_IO_SINCE, VRMS_VM_NO_NUMBER);
 	if (vm->is_guess) {
 		return;
 	}

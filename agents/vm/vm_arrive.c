@@ -55,8 +55,11 @@ static int await_arrival(struct vrms_vm *vm, struct vrms_vm_look *look, struct v
 		int rc = vrms_vm_look(vm, vrms_vm_share_ms(vm, LOOK_PERCENT), look, error);
 		enum arrival arrival = rc < 0 ? ON_ITS_WAY : judge(look);
 
-		if (arrival == ARRIVED || (arrival == FAILED && look->health == VRMS_VM_IO_ERROR &&
-					   vrms_vm_retry_full_disks(vm, &look->id))) {
+		bool may_wait = arrival == FAILED && look->health == VRMS_VM_IO_ERROR &&
+				(vrms_vm_retry_full_disks(vm, &look->id) ||
+				 vm->config->on_io_error == VRMS_ON_IO_ERROR_WAIT);
+
+		if (arrival == ARRIVED || may_wait) {
 			vrms_error_clear(error);
 			return 0;
 		}

@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <libvirt/libvirt.h>
 #include <sys/param.h>
+#include <unistd.h>
 
 #include "agents/vm/vm.h"
 #include "agents/vm/vm_destination.h"
@@ -11,10 +12,12 @@
 #include "agents/vm/vm_firmware.h"
 #include "agents/vm/vm_order.h"
 #include "agents/vm/vm_overlay.h"
+#include "agents/vm/vm_record.h"
 #include "agents/vm/vm_refresh.h"
 #include "agents/vm/vm_volumes.h"
 #include "agents/vm/vm_wait.h"
 #include "common/log.h"
+#include "pacemaker/cib_sick.h"
 
 enum {
 	ANSWER_PERCENT = 50,   /* of the time left: libvirt's share, the rest is for /proc ... */
@@ -22,7 +25,8 @@ enum {
 	RESUME_RESERVE_MS = 2000,
 	RESUME_PROOF_MS = 1000, /* it runs this long: the disks answer */
 	RESUME_RETRY_MS = 1000,
-	WRITES_MS_MAX = 2000, /* for the last writes of a dead QEMU; the stop waits longer */
+	IO_ERRORS_MS = 100000, /* An array may take 90 s to take over. */
+	WRITES_MS_MAX = 2000,  /* for the last writes of a dead QEMU; the stop waits longer */
 };
 
 static int64_t answer_until_ms(const struct vrms_vm *vm)
@@ -80,6 +84,26 @@ static bool resume_in_time(struct vrms_vm *vm, const struct vrms_domain_id *id)
 	return true;
 }
 
+/* The wait has an end, because only a restart cures some errors, such as a lock that NFS has lost.
+ * A probe resumes nothing: its host may return from a fence at the storage, and the guest's pending
+ * write would then reach a disk that another host uses. */
+static bool waits_for_storage(struct vrms_vm *vm, const struct vrms_domain_id *id)
+{
+	int64_t since_ms = vrms_vm_number_read(vm->call->instance, VRMS_VM_IO_SINCE);
+
+	if (since_ms == VRMS_VM_NO_NUMBER || access(VRMS_SICK_STORAGE_MARK, F_OK) == 0) {
+		since_ms = vrms_vm_now_ms(vm);
+	}
+	vm->hypervisor->deadline_ms = answer_until_ms(vm);
+	bool runs = !vm->call->is_probe && try_resume(vm, id);
+
+	/* A request may take seconds to fail again, so only the next monitor ends the count. */
+	vrms_vm_number_write(vm->call->instance, VRMS_VM_IO_SINCE, since_ms);
+	vrms_log(LOG_WARNING, "%s: an I/O error has paused it, and it %s", id->name,
+		 runs ? "was resumed" : "waits for its storage");
+	return runs || vrms_vm_now_ms(vm) - since_ms < IO_ERRORS_MS;
+}
+
 /* True when the monitor goes on as if the machine were healthy. */
 static bool is_io_error_tolerated(struct vrms_vm *vm, const struct vrms_domain_id *id,
 				  struct vrms_error *error)
@@ -119,6 +143,7 @@ static int check_services(struct vrms_vm *vm, const struct vrms_vm_look *look,
 	if (look->source == VRMS_VM_BY_LIBVIRT) {
 		vm->hypervisor->deadline_ms = answer_until_ms(vm);
 		vrms_vm_forbid_autostart(vm, &look->domain);
+		vrms_vm_number_write(vm->call->instance, VRMS_VM_IO_SINCE, VRMS_VM_NO_NUMBER);
 		vrms_vm_mark_drift(vm, &look->domain, false);
 		/* The cache is written before the disks are read, so that a snapshot taken
 		 * meanwhile makes it stale. */
@@ -190,7 +215,9 @@ static int judge_active(struct vrms_vm *vm, const struct vrms_vm_look *look,
 {
 	if (look->health == VRMS_VM_IO_ERROR) {
 		vrms_vm_forget_cache(vm);
-		if (vrms_vm_retry_full_disks(vm, &look->id)) {
+		if (vrms_vm_retry_full_disks(vm, &look->id) ||
+		    (vm->config->on_io_error == VRMS_ON_IO_ERROR_WAIT &&
+		     waits_for_storage(vm, &look->id))) {
 			vrms_vm_hang_excuse(vm);
 			return 0; /* Its services cannot have answered. */
 		}

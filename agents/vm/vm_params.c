@@ -4,7 +4,7 @@
 #include "agents/vm/vm_ready.h"
 #include "agents/vm/vm_table.h"
 
-static const char *const on_io_error_choices[] = {"fail", "resume", "ignore", NULL};
+static const char *const on_io_error_choices[] = {"fail", "resume", "ignore", "wait", NULL};
 
 /* Order: ocf:heartbeat:VirtualDomain's own parameters first, in its order. */
 static const struct vrms_param params[] = {
@@ -284,10 +284,13 @@ static const struct vrms_param params[] = {
     {
 	.name = "on_io_error",
 	VRMS_CHOICE_IN(struct vrms_vm_config, on_io_error, on_io_error_choices),
-	.fallback = "fail",
+	.fallback = "wait",
 	.reloadable = true,
 	.shortdesc = "Result of a monitor for a VM that an I/O error has paused",
 	.longdesc =
+	    "With wait, each monitor tries to resume the guest, and fails when the errors have "
+	    "lasted for 100 s. That time begins anew while vrmsd sees the host's storage fail, "
+	    "because the property vrms-sick-hosts then moves the VM if another host is better. "
 	    "With fail, the monitor operation fails and the cluster recovers the VM. With resume, "
 	    "the monitor waits up to io_error_wait for the VM's disks to answer again, resumes the "
 	    "guest, and fails only if that does not work. With ignore, the error is logged and the "

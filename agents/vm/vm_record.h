@@ -34,5 +34,7 @@ void vrms_vm_number_write(const char *instance, const char *kind, int64_t number
 /* The kinds of the numbers of vm_hang.c, which end with each run of the VM. */
 #define VRMS_VM_UNASKED "unasked"
 #define VRMS_VM_SILENT  "silent"
+/* This kind holds the time from which the guest's present I/O errors count. */
+#define VRMS_VM_IO_SINCE "io-errors-since"
 
 #endif

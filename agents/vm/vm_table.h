@@ -17,6 +17,7 @@ enum vrms_on_io_error {
 	VRMS_ON_IO_ERROR_FAIL,   /* a domain paused by an I/O error is a failure */
 	VRMS_ON_IO_ERROR_RESUME, /* wait for the disks, resume; a failure when they stay away */
 	VRMS_ON_IO_ERROR_IGNORE, /* log it, report success */
+	VRMS_ON_IO_ERROR_WAIT, /* Each monitor resumes it, for as long as a restart cannot help. */
 };
 
 /* Texts are borrowed from the environment; NULL: not set. */

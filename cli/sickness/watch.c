@@ -181,7 +181,7 @@ static struct vrms_format store_views(void)
 	json_auto_t *stored = json_object();
 	json_auto_t *faults = json_array();
 	json_t *views = vrms_field_need(stored, "views", json_object);
-	bool is_recovering = false;
+	bool is_recovering = false, storage_fails = false;
 
 	for (const struct probe *probe = locked.probes; probe != NULL; probe = probe->next) {
 		struct vrms_need_view view = vrms_need_view(&probe->need, vrms_now_ms());
@@ -197,6 +197,13 @@ static struct vrms_format store_views(void)
 			vrms_field_append(faults, vrms_format("%s %s", probe->name, fault).text);
 		}
 		is_recovering = is_recovering || view.state == VRMS_NEED_RECOVERING;
+		storage_fails |=
+		    probe->need.kind == VRMS_NEED_STORAGE && view.state == VRMS_NEED_FAILED;
+	}
+	if (storage_fails) {
+		(void)!vrms_file_write_text(VRMS_SICK_STORAGE_MARK, "", 0644, NULL);
+	} else {
+		unlink(VRMS_SICK_STORAGE_MARK);
 	}
 	vrms_cache_write(VRMS_SICK_CACHE_VIEWS, stored);
 	if (json_array_size(faults) == 0) {

@@ -59,7 +59,7 @@ enum vrms_vm_message_kind {
 
 enum vrms_vm_io_policy {
 	VRMS_VM_IO_FAIL,  /* an I/O error is a failure */
-	VRMS_VM_IO_AGENT, /* the agent resumes or ignores it: on_io_error=resume, ignore */
+	VRMS_VM_IO_AGENT, /* the agent resumes or ignores it: on_io_error is not "fail" */
 };
 
 enum {

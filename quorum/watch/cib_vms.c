@@ -76,15 +76,16 @@ bool vrms_cib_vms_read(const struct vrms_cib *cib, int resource, int node,
 	    strlen(from->id) >= sizeof(ret_vm->resource.id)) {
 		return false;
 	}
-	const char *policy = vrms_cib_param(cib, resource, node, "on_io_error");
+	const char *policy = vrms_cib_param(cib, resource, node, "on_io_error")
+				 ?: vrms_text_is(from->type, "VirtualMachine") ? "wait"
+									       : "fail";
 	struct vrms_cib_vm vm = {.call = -1};
 
 	copy(vm.resource.id, sizeof(vm.resource.id), from->id);
 	copy(vm.resource.type, sizeof(vm.resource.type), from->type);
 	copy(vm.resource.provider, sizeof(vm.resource.provider), from->provider);
 	copy(vm.config, sizeof(vm.config), vrms_cib_param(cib, resource, node, "config"));
-	vm.resource.io_policy =
-	    policy == NULL || strcmp(policy, "fail") == 0 ? VRMS_VM_IO_FAIL : VRMS_VM_IO_AGENT;
+	vm.resource.io_policy = strcmp(policy, "fail") == 0 ? VRMS_VM_IO_FAIL : VRMS_VM_IO_AGENT;
 	if (node >= 0) {
 		struct vrms_cib_run run = vrms_cib_run(cib, resource, node);
 

@@ -150,7 +150,7 @@ need_vmio() {
 	[ ! -e "$SAN/vm/vmio.xml" ] || return 0
 	# shellcheck disable=SC2086
 	io_setup $NODES
-	lab vm add vmio --disk /run/small/vmio.raw --monitor 60s --deadline 20s
+	lab vm add vmio --disk /run/small/vmio.raw --monitor 60s --deadline 20s --param on_io_error=fail
 }
 
 io_error() {

@@ -257,7 +257,7 @@ io_error() {
 io_error_in_the_cluster() {
 	local node
 	io_setup node1 node2 node3
-	lab vm add vmio --disk /run/small/vmio.raw --monitor 2s --deadline 20s
+	lab vm add vmio --disk /run/small/vmio.raw --monitor 2s --deadline 20s --param on_io_error=fail
 	wait_until 60 "vmio runs" vm_is vmio "" Started
 	node=$(vm_node vmio)
 	wait_until 20 "the guest counts" console_shows_more vmio 1

@@ -49,6 +49,8 @@ START_TEST(arrival_that_does_not_come_is_an_error)
 
 	fake_world_add(&world->local, "web", FAKE_UUID, VIR_DOMAIN_PAUSED,
 		       VIR_DOMAIN_PAUSED_IOERROR);
+	ck_assert_int_eq(migrate_from(world), VRMS_OCF_SUCCESS);
+	world->config.on_io_error = VRMS_ON_IO_ERROR_FAIL;
 	ck_assert_int_eq(migrate_from(world), VRMS_OCF_ERR_GENERIC);
 	fake_world_says(world, "I/O error");
 }

@@ -49,6 +49,7 @@ START_TEST(a_guest_that_waits_for_room_outlasts_a_busy_libvirt)
 {
 	WORLD;
 
+	world->config.on_io_error = VRMS_ON_IO_ERROR_FAIL;
 	fake_world_boot(world);
 	fake_world_add(&world->local, "web", FAKE_UUID, VIR_DOMAIN_PAUSED,
 		       VIR_DOMAIN_PAUSED_IOERROR);

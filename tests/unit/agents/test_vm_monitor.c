@@ -93,10 +93,37 @@ START_TEST(panic_watchdog_and_crash_are_failures_with_their_reason)
 }
 END_TEST
 
+START_TEST(a_guest_outlasts_90_s_of_io_errors_each_time)
+{
+	WORLD;
+
+	set_state(world, VIR_DOMAIN_PAUSED, VIR_DOMAIN_PAUSED_IOERROR);
+	(void)strcpy(world->local.disk_errors, "vda: error");
+	world->call.is_probe = true;
+	ck_assert_int_eq(monitor(world), VRMS_OCF_SUCCESS);
+	ck_assert(!fake_world_has_called(&world->local, "resume"));
+	world->call.is_probe = false;
+	world->now_ms += 90000;
+	ck_assert_int_eq(monitor(world), VRMS_OCF_SUCCESS);
+	ck_assert(fake_world_has_called(&world->local, "resume"));
+	ck_assert_int_eq(monitor(world), VRMS_OCF_SUCCESS);
+
+	world->local.resume_fails_again = true;
+	set_state(world, VIR_DOMAIN_PAUSED, VIR_DOMAIN_PAUSED_IOERROR);
+	ck_assert_int_eq(monitor(world), VRMS_OCF_SUCCESS);
+	world->now_ms += 90000;
+	ck_assert_int_eq(monitor(world), VRMS_OCF_SUCCESS);
+	world->now_ms += 10000;
+	ck_assert_int_eq(monitor(world), VRMS_OCF_ERR_GENERIC);
+	fake_world_says(world, "(vda: error)");
+}
+END_TEST
+
 START_TEST(io_error_fails_and_names_the_disk)
 {
 	WORLD;
 
+	world->config.on_io_error = VRMS_ON_IO_ERROR_FAIL;
 	set_state(world, VIR_DOMAIN_PAUSED, VIR_DOMAIN_PAUSED_IOERROR);
 	(void)strcpy(world->local.disk_errors, "vda: no space, vdb: error");
 	ck_assert_int_eq(monitor(world), VRMS_OCF_ERR_GENERIC);
@@ -480,8 +507,8 @@ UNIT_MAIN("vm_monitor", an_error_of_kvm_is_a_failure_and_its_stop_waits_for_no_g
 	  running_machine_is_success_and_remembered, absent_and_shut_off_machines_are_not_running,
 	  pauses_by_somebodys_will_are_no_failure,
 	  panic_watchdog_and_crash_are_failures_with_their_reason,
-	  io_error_fails_and_names_the_disk, io_error_can_be_ignored,
-	  io_error_is_resumed_when_the_disks_answer,
+	  a_guest_outlasts_90_s_of_io_errors_each_time, io_error_fails_and_names_the_disk,
+	  io_error_can_be_ignored, io_error_is_resumed_when_the_disks_answer,
 	  resuming_is_bounded_by_its_parameter_and_the_deadline, level_ten_asks_the_guest_agent,
 	  monitor_scripts_run_in_order_until_one_fails, process_answers_when_libvirt_is_down,
 	  stuck_libvirt_leaves_time_to_look_at_the_process, never_not_running_when_nobody_can_tell,

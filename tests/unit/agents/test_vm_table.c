@@ -110,7 +110,7 @@ START_TEST(every_row_has_texts_and_a_default_that_can_be_read)
 		ck_assert_int_eq(vrms_params_read(&param, 1, lookup, nothing, &config, &error), 0);
 	}
 	ck_assert_int_eq(config.destroy_reserve_ms, 17000);
-	ck_assert_int_eq(config.on_io_error, VRMS_ON_IO_ERROR_FAIL);
+	ck_assert_int_eq(config.on_io_error, VRMS_ON_IO_ERROR_WAIT);
 }
 END_TEST
 

@@ -26,7 +26,7 @@ static const char CIB[] =
     "</crm_config><nodes><node id='1' uname='node1'/></nodes><resources>"
     "<primitive id='ip' class='ocf' provider='heartbeat' type='IPaddr2'/>"
     "<template id='big' class='ocf' provider='vrms' type='VirtualMachine'>"
-    "<instance_attributes id='t'><nvpair id='t1' name='on_io_error' value='resume'/>"
+    "<instance_attributes id='t'><nvpair id='t1' name='on_io_error' value='fail'/>"
     "</instance_attributes></template>"
     "<group id='g'><primitive id='vm1' class='ocf' provider='vrms' type='VirtualMachine'>"
     "<instance_attributes id='a'><nvpair id='a1' name='config' value='/srv/vm1.xml'/>"
@@ -88,10 +88,10 @@ START_TEST(resources_that_run_domains_are_found_with_what_they_inherit)
 	ck_assert_uint_eq(found.count, 2);
 	ck_assert_str_eq(found.vms[0].resource.id, "vm1");
 	ck_assert_str_eq(found.vms[0].config, "/srv/vm1.xml");
-	ck_assert_int_eq(found.vms[0].resource.io_policy, VRMS_VM_IO_FAIL);
+	ck_assert_int_eq(found.vms[0].resource.io_policy, VRMS_VM_IO_AGENT);
 	ck_assert_str_eq(found.vms[1].resource.id, "vm2");
 	ck_assert_str_eq(found.vms[1].resource.provider, "vrms");
-	ck_assert_int_eq(found.vms[1].resource.io_policy, VRMS_VM_IO_AGENT);
+	ck_assert_int_eq(found.vms[1].resource.io_policy, VRMS_VM_IO_FAIL);
 	ck_assert(!found.vms[1].resource.is_meant); /* no history here */
 }
 END_TEST
