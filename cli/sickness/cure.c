@@ -13,11 +13,11 @@
 #include "cluster/devices.h"
 #include "cluster/gather.h"
 #include "common/format.h"
-#include "common/word_list.h"
 #include "pacemaker/cib_change.h"
 #include "pacemaker/cib_definition.h"
 #include "pacemaker/cib_sick.h"
 #include "quorum/api/vm_message.h"
+#include "quorum/fencing/topology.h"
 
 enum { ASK_MS = 5000, FENCE_MS = 600000 };
 
@@ -78,18 +78,21 @@ static bool is_unchanged(const struct vrms_sick_model *model, const char *host)
 }
 
 /* Unlike the node attribute "terminate", a request that fails leaves nothing behind that would
- * fence the host after its recovery. */
+ * fence the host after its recovery.  But sbd on a host that has lost its disk reads no message,
+ * and resets the host only if the CIB shows it as unclean (compute_status() in sbd-pacemaker.c). */
 static int fence(const struct vrms_sick_model *model, const char *host)
 {
-	const char *action = vrms_cib_property(model->cib, "stonith-action") ?: "reboot";
 	int64_t timeout_ms = vrms_value_ms(vrms_cib_property(model->cib, "stonith-timeout"),
 					   VRMS_DEVICES_TIMEOUT_MS);
 
 	if (!is_unchanged(model, host)) {
 		return 0;
 	}
+	if (vrms_cib_is_true(vrms_cib_property(model->cib, "have-watchdog"), false)) {
+		return vrms_sick_set_attribute(host, "terminate", "true", model->task->error);
+	}
 	return VRMS_CHILD_CHECK(FENCE_MS, model->task->error, "stonith_admin",
-				vrms_text_is(action, "reboot") ? "--reboot" : "--fence", host,
+				vrms_topology_reboots(model->cib) ? "--reboot" : "--fence", host,
 				"--tag", VRMS_CIB_SICK_PROPERTY, "--timeout",
 				vrms_format("%" PRId64, timeout_ms / 1000).text);
 }

@@ -23,17 +23,21 @@ enum {
 	RETRY_S = 120, /* after a failed migration */
 };
 
+/* This score outweighs a preference, but not the move of an admin.  Unlike a ban of the only other
+ * host, it lets the VM migrate when its own host goes into standby. */
+#define HOLD_SCORE "500000"
+
 #define ALLOCATE(model, array, count) \
 	((array) =                    \
 	     vrms_task_adopt((model)->task, vrms_xcalloc((size_t)(count) + 1, sizeof(*(array)))))
 
 /* ---- bans and forecasts */
 
-static void add_ban(xmlNode *constraints, const char *vm, const char *host)
+static void add_score(xmlNode *constraints, const char *vm, const char *host, const char *score)
 {
 	vrms_xml_add(constraints, "rsc_location", "id",
 		     vrms_format(VRMS_CIB_SICK_BAN "%s-on-%s", vm, host).text, "rsc", vm, "node",
-		     host, "score", "-INFINITY", NULL);
+		     host, "score", score, NULL);
 }
 
 /* The agent deletes such a move if the migration fails.  An admin's move of the same VM stays until
@@ -64,7 +68,8 @@ static char *summarize(const xmlNode *constraints)
 		const xmlNode *rule = vrms_xml_child(at, "rule");
 
 		if (vrms_cib_sick_owns(at)) {
-			vrms_xappendf(&text, "%s %s %s\n", vrms_xml_get(at, "id") ?: "",
+			vrms_xappendf(&text, "%s %s %s %s\n", vrms_xml_get(at, "id") ?: "",
+				      vrms_xml_get(at, "score") ?: "",
 				      vrms_xml_get(vrms_xml_child(rule, "expression"), "value")
 					  ?: "",
 				      vrms_xml_get(vrms_xml_child(rule, "date_expression"), "end")
@@ -99,7 +104,10 @@ int vrms_sick_model_write(const struct vrms_sick_model *model, char **ret_text,
 				add_move(model, constraints,
 					 &(struct vrms_cib_move){id, node->name});
 			} else if (model->cluster.vms[vm].bans[node_at] && node->is_online) {
-				add_ban(constraints, id, node->name);
+				add_score(constraints, id, node->name, "-INFINITY");
+			} else if (model->cluster.vms[vm].is_held &&
+				   model->cluster.vms[vm].host == node_at) {
+				add_score(constraints, id, node->name, HOLD_SCORE);
 			}
 		}
 	}

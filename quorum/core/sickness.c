@@ -109,12 +109,15 @@ static bool has_better_host(const struct vrms_sick_cluster *cluster, const struc
 /* Lets the VM stay where it is, and keeps it from each sick host while there is a better one. */
 static void let_stay(const struct vrms_sick_cluster *cluster, struct vrms_sick_vm *vm)
 {
+	vm->is_held = false;
 	for (int host = 0; host < cluster->host_count; host++) {
 		enum vrms_need_state state = fitness(&cluster->hosts[host], vm);
-		bool is_sick = state != VRMS_NEED_UNKNOWN && state != VRMS_NEED_WORKS;
+		bool avoids = state != VRMS_NEED_UNKNOWN && state != VRMS_NEED_WORKS &&
+			      vm->is_managed && host != vm->host;
 
-		vm->bans[host] = is_sick && vm->is_managed && host != vm->host &&
-				 has_better_host(cluster, vm, state);
+		vm->bans[host] = avoids && has_better_host(cluster, vm, state);
+		vm->is_held |= avoids && !vm->bans[host] && vm->host >= 0 &&
+			       fitness(&cluster->hosts[vm->host], vm) == VRMS_NEED_WORKS;
 	}
 	vm->target = VRMS_SICK_NO_HOST;
 	vm->leaves = false;

@@ -64,6 +64,7 @@ struct vrms_sick_vm {
 	int next_host;
 	bool would_stop; /* also for a restart */
 	bool leaves;     /* private */
+	bool is_held;    /* a result: no preference may draw it to a sick host that is not banned */
 };
 
 struct vrms_sick_cluster {

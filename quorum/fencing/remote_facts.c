@@ -196,11 +196,10 @@ void vrms_remote_facts_read(const struct vrms_cib *cib, const char *node,
 	if (facts->count == 0) {
 		return;
 	}
-	const char *action = vrms_cib_property(cib, "stonith-action") ?: "reboot";
 
 	policy->is_dc = here >= 0 && vrms_cib_controller(cib) == here;
 	policy->fences = vrms_cib_is_true(vrms_cib_property(cib, "stonith-enabled"), true);
-	policy->reboots = strcasecmp(action, "off") != 0 && strcasecmp(action, "poweroff") != 0;
+	policy->reboots = vrms_topology_reboots(cib);
 	policy->timeout_ms =
 	    vrms_topology_ms(vrms_cib_property(cib, "stonith-timeout"), VRMS_TOPOLOGY_TIMEOUT_MS);
 }

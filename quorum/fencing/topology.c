@@ -359,3 +359,10 @@ struct vrms_topology_times vrms_topology_times(const struct vrms_cib *cib)
 	    .timeout_ms = VRMS_RACE_WAITS * order_ms + grace_ms + TIMEOUT_SPARE_MS,
 	};
 }
+
+bool vrms_topology_reboots(const struct vrms_cib *cib)
+{
+	const char *action = vrms_cib_property(cib, "stonith-action") ?: "reboot";
+
+	return strcasecmp(action, "off") != 0 && strcasecmp(action, "poweroff") != 0;
+}

@@ -87,4 +87,7 @@ struct vrms_topology_times {
 };
 struct vrms_topology_times vrms_topology_times(const struct vrms_cib *cib);
 
+/* Returns false if stonith-action says that a fenced host stays off. */
+bool vrms_topology_reboots(const struct vrms_cib *cib);
+
 #endif

@@ -34,7 +34,7 @@ decides() { # SED JQ TEXT OUTCOME: the outcome lists the VMs that get a move, an
 	jq "$ANSWERS | $2" "$work/answers.json" >"$work/changed.json"
 	stand_in "$CIB_file" "$work/changed.json"
 	: >"$work/bin/stonith_admin.calls"
-	expect 2 "$3" -- vrms cure-hosts
+	expect 2 ${3:+"$3"} -- vrms cure-hosts
 	outcome=$({ sed -n 's/.*id="vrms-sick-move-\([^"]*\)".*/\1/p' "$CIB_file" && cut -d' ' -f1,2 "$work/bin/stonith_admin.calls"; } | xargs)
 	[ "$outcome" = "$4" ] || fail "$1, $2: \"$outcome\" instead of \"$4\""
 	lacks '(Stop|Move|Restart) +vm' crm_simulate --run --xml-file "$CIB_file"
@@ -53,6 +53,9 @@ decides "$COLD" "$UPLINK" "being migrated" vm2
 decides "$(with '<rsc_location id="pin" rsc="vm2" node="n2" score="INFINITY"/>')" "$UPLINK" "being migrated" vm5
 decides "$COLD; $(with '<rsc_colocation id="pair" rsc="vm5" with-rsc="vm2" score="INFINITY"/>')" "$UPLINK" "not allowed" ""
 decides "$(with '<rsc_colocation id="apart" rsc="vm2" with-rsc="vm1" score="-INFINITY"/>')" "$UPLINK" "being migrated" "vm2 vm5"
+decides "$(with '<rsc_location id="likes" rsc="vm1" node="n2" score="10000"/>')" \
+	'at("n2", "n3").views["interface guests"].state = 3' "" ""
+lacks 'Migrate +vm1' crm_simulate --run --xml-file "$CIB_file"
 expired='<rule id="r" score="INFINITY"><date_expression id="d" operation="lt" end="2020-01-01"/></rule>'
 decides "$(with "<rsc_location id=\"vrms-move-vm2\" rsc=\"vm2\">$expired</rsc_location>")" "$UPLINK" "being migrated" "vm2 vm5"
 
@@ -60,6 +63,9 @@ decides '' 'fails("n2"; "directory /a")' "being migrated" vm5
 decides "$COLD" 'fails("n2"; "directory /a")' "cannot migrate" ""
 decides '' "$STORAGE" "being fenced" "--reboot n2"
 decides 's|<nvpair id="vm1-allow|<nvpair id="m" name="is-managed" value="false"/>&|' "$STORAGE" "being fenced" "--reboot n2"
+decides 's|<nvpair id="on"|<nvpair id="a" name="stonith-action" value="Reboot"/>&|' "$STORAGE" "being fenced" "--reboot n2"
+decides 's|<nvpair id="on"|<nvpair id="w" name="have-watchdog" value="true"/>&|' "$STORAGE" "being fenced" ""
+expect 0 "n2 --name terminate --update true" -- cat "$work/bin/attrd_updater.calls"
 decides 's/"4096"/"2048"/g' "$STORAGE" "no room" ""
 decides '' "$STORAGE"' | at("n2").guests.outside = {}' "cannot migrate" ""
 decides '' "$STORAGE"' | at("n1").views = 7 | at("n3").views[].state = 99' "no other host" ""

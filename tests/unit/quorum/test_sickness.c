@@ -68,7 +68,8 @@ static bool forecast(struct vrms_sick_cluster *cluster, int fenced)
 				       ? i
 				       : (site.preferred[v] + i) % cluster->host_count;
 
-			if ((vm->next_host < 0 || (host == site.preferred[v] && vm->target < 0)) &&
+			if ((vm->next_host < 0 ||
+			     (host == site.preferred[v] && vm->target < 0 && !vm->is_held)) &&
 			    host != vm->next_host && host != fenced && site.hosts[host].takes_vms &&
 			    !vm->bans[host] && counts[host] < site.room) {
 				vm->next_host = host;
@@ -353,11 +354,11 @@ START_TEST(a_link_that_flaps_causes_at_most_one_evacuation)
 
 		site.room = VMS;
 		site.vms[last].can_migrate = site.vms[last].is_managed = true;
-		site.preferred[last] = site.cluster.host_count > 2 ? 0 : VRMS_SICK_NO_HOST;
+		site.preferred[last] = 0;
 		FAULT(0, UPLINK, ERRORS, 10, 1400, down_s + 1 + below(599), down_s);
 		run_until(2002);
 		REQUIRE(site.departures[last] <= 1 && site.fences == 0);
-		REQUIRE(site.vms[last].host == 0 || site.preferred[last] < 0);
+		REQUIRE(site.vms[last].host == 0);
 		REQUIRE(site.departures[last] == 1 || down_s < 23);
 	}
 }
