@@ -124,9 +124,9 @@ static void same_power(struct vrms_check_ctx *ctx, int node, const char *name)
 	if (vrms_fence_needs_power(ctx->cib, node)) {
 		vrms_check_report(ctx, name, "%s cannot be fenced once it has lost its power",
 				  name);
-		vrms_check_advise(
-		    ctx, "add a second level, a switched outlet or fence_vrms_scsi (vrms_luns(7))");
-		vrms_check_mind_verdict(ctx);
+		vrms_check_advise(ctx,
+				  "add a last level with \"vrms fence add san LUN...\" if the VMs "
+				  "are on LUNs, and otherwise with \"vrms fence add sbd LUN\"");
 	}
 }
 

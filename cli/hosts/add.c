@@ -18,6 +18,7 @@
 #include "cli/hosts/migration.h"
 #include "cli/hosts/qdevice.h"
 #include "cli/hosts/ring_conf.h"
+#include "cli/hosts/sbd.h"
 #include "cli/setup/setup.h"
 #include "cluster/value.h"
 #include "common/file.h"
@@ -401,6 +402,9 @@ static int plan_blank_host(struct vrms_change *change, const json_t *look)
 	}
 	if (rc == 0) {
 		rc = vrms_qdevice_collect(change);
+	}
+	if (rc == 0) {
+		rc = vrms_sbd_plan_new_host(change);
 	}
 	return rc < 0 ? rc : vrms_add_collect_shared_files(change);
 }

@@ -275,7 +275,7 @@ static bool goes_by_name(const xmlNode *pair, int listed)
 	/* "vrms setup" extends its own second opinions, which may be meant for one host. */
 	return listed > 1 ||
 	       (listed == 1 && !vrms_cib_edit_begins(pair->parent->parent, VRMS_SETUP_PREFIX) &&
-		fnmatch("fence_vrms_@(verdict|scsi|lab)", agent, FNM_EXTMATCH) == 0);
+		fnmatch("fence_@(sbd|vrms_@(verdict|scsi|lab))", agent, FNM_EXTMATCH) == 0);
 }
 
 static void add_to_list(struct vrms_host_edit *host, xmlNode *pair)
@@ -289,6 +289,9 @@ static void add_to_list(struct vrms_host_edit *host, xmlNode *pair)
 		  ? listed > 0 && !host->is_remote
 		  : vrms_xml_has(pair, "name", "pcmk_host_list") && goes_by_name(pair, listed))) {
 		return;
+	}
+	if (host->is_remote && vrms_xml_has(pair->parent->parent, "type", "fence_sbd")) {
+		return; /* Nothing starts sbd on a remote host. */
 	}
 	char *value VRMS_CLEANUP(vrms_freep) =
 	    vrms_xasprintf("%s %s%s%s", vrms_xml_get(pair, "value"), host->host, has_ids ? ":" : "",

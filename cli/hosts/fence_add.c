@@ -15,6 +15,7 @@
 #include "cli/hosts/cib_levels.h"
 #include "cli/hosts/fence_try.h"
 #include "cli/hosts/member.h"
+#include "cli/hosts/sbd.h"
 #include "cli/maintenance/unfence.h"
 #include "cluster/devices.h"
 #include "cluster/value.h"
@@ -33,19 +34,23 @@ struct settings {
 	const char *address, *user, *password_file, *domain;
 };
 
+enum { IPMI, REDFISH, LIBVIRT, SAN, SBD };
+
 static const struct kind {
 	const char *name, *agent;
-	const char *address; /* the parameter for --address; NULL for the SAN */
+	const char *address; /* the parameter for --address; NULL for one device of all hosts */
 	const char *script;  /* the one that names the script; NULL without a password */
 	const char *run;     /* the script's last line */
 } kinds[] = {
     /* fence_ipmilan would put the password on ipmitool's command line, so the script stands in for
      * ipmitool.  -E reads it from the environment, and overrides the agent's empty -P. */
-    {"ipmi", "fence_ipmilan", "ip", "ipmitool_path",
-     "IPMI_PASSWORD=$password exec ipmitool \"$@\" -E"},
-    {"redfish", "fence_redfish", "ip", "password_script", "printf '%s\\n' \"$password\""},
-    {"libvirt", "fence_vrms_libvirt", "uri"},
-    {"san", "fence_vrms_scsi"},
+    [IPMI] = {"ipmi", "fence_ipmilan", "ip", "ipmitool_path",
+	      "IPMI_PASSWORD=$password exec ipmitool \"$@\" -E"},
+    [REDFISH] = {"redfish", "fence_redfish", "ip", "password_script",
+		 "printf '%s\\n' \"$password\""},
+    [LIBVIRT] = {"libvirt", "fence_vrms_libvirt", "uri"},
+    [SAN] = {"san", "fence_vrms_scsi"},
+    [SBD] = {"sbd", "fence_sbd"},
 };
 
 /* The devices that this run of the command creates, and their kind. */
@@ -76,9 +81,14 @@ static void add_primitive(struct vrms_host_edit *host, const struct vrms_fence_d
 			     id_of(device, "monitor"), "name", "monitor", "interval", "60s",
 			     "timeout", "60s", NULL);
 		if (device->host == NULL) {
-			vrms_cib_set_nvpair(vrms_xml_add(primitive, "meta_attributes", "id",
-							 id_of(device, "meta"), NULL),
-					    NULL, "provides", "unfencing");
+			xmlNode *meta = vrms_xml_add(primitive, "meta_attributes", "id",
+						     id_of(device, "meta"), NULL);
+
+			/* The device has to start again after an outage of the storage. */
+			vrms_cib_set_nvpair(meta, NULL, "failure-timeout", "60s");
+			if (kind == &kinds[SAN]) {
+				vrms_cib_set_nvpair(meta, NULL, "provides", "unfencing");
+			}
 		}
 	}
 	VRMS_EACH_MEMBER (name, value, device->params) {
@@ -128,6 +138,40 @@ static int add_levels(struct vrms_host_edit *host, struct vrms_error *error)
 	return rc;
 }
 
+/* sbd runs only on the hosts of the ring.  The DC would not notice it before the next election
+ * (do_dc_takeover() in controld_election.c). */
+static int add_sbd_levels(struct vrms_host_edit *host, struct vrms_error *error)
+{
+	int rc = 0;
+
+	vrms_cib_edit_property(&host->edit, "cib-bootstrap-options", NULL, "have-watchdog", "true");
+	VRMS_EACH_NODE (node, host->cib) {
+		if (rc == 0 && node->kind == VRMS_CIB_NODE_MEMBER) {
+			rc = vrms_cib_levels_append(host, devices[0].id, node->name, error);
+		}
+	}
+	return rc;
+}
+
+/* After a power cut, the last level has to wait until the controller's has failed. */
+static void limit_controllers(struct vrms_host_edit *host)
+{
+	xmlNode *resources = vrms_xml_child(host->edit.configuration, "resources");
+
+	VRMS_EACH_RESOURCE (device, host->cib) {
+		xmlNode *primitive = vrms_xml_find(resources, "primitive", "id", device->id);
+
+		if (primitive != NULL &&
+		    fnmatch("fence-@(ipmi|redfish)-*", device->id, FNM_EXTMATCH) == 0 &&
+		    vrms_cib_param(host->cib, device_at, VRMS_CIB_NONE, "pcmk_off_timeout") ==
+			NULL) {
+			vrms_cib_edit_pair(&host->edit, primitive, "instance_attributes",
+					   "pcmk_off_timeout", "20s");
+			VRMS_HOST_CHANGE(host, "%s: set pcmk_off_timeout=20s", device->id);
+		}
+	}
+}
+
 static int add_device(struct vrms_host_edit *host, const struct vrms_fence_device *device,
 		      struct vrms_error *error)
 {
@@ -148,7 +192,13 @@ static int edit(struct vrms_host_edit *host, struct vrms_error *error)
 	for (size_t i = 0; rc == 0 && i < device_count; i++) {
 		rc = add_device(host, &devices[i], error);
 	}
-	return rc < 0 ? rc : add_levels(host, error);
+	if (rc < 0) {
+		return rc;
+	}
+	if (kind->address == NULL) {
+		limit_controllers(host);
+	}
+	return kind == &kinds[SBD] ? add_sbd_levels(host, error) : add_levels(host, error);
 }
 
 /* ---- the steps */
@@ -269,7 +319,7 @@ static int describe_host(struct vrms_change *change, const char *address, const 
 	}
 	json_object_set_new(device->params, "username", vrms_json_message("%s", settings->user));
 	vrms_field_set_text(device->params, "pcmk_host_list", device->host);
-	if (strcmp(kind->name, "ipmi") == 0) {
+	if (kind == &kinds[IPMI]) {
 		vrms_field_set_text(device->params, "lanplus", "1");
 	}
 	device->password = password;
@@ -341,14 +391,11 @@ static int describe_power(struct vrms_change *change, const struct settings *set
 	return 0;
 }
 
-static int describe_san(struct vrms_change *change, const struct settings *settings)
+static int describe_san(struct vrms_change *change)
 {
 	struct vrms_task *task = change->task;
 	const char *luns = task->args[1], *hosts = "";
 
-	if ((settings->address ?: settings->user ?: settings->password_file ?: settings->domain) != NULL) {
-		return vrms_error_set(task->error, -EINVAL, "san takes only LUNs and --param");
-	}
 	struct vrms_fence_device *device = new_device(task, "fence-san");
 
 	for (int i = 2; i < task->arg_count; i++) {
@@ -421,7 +468,8 @@ static int describe(struct vrms_change *change)
 	kind = VRMS_VERB_FIND(kinds, task->args[0], NULL);
 	if (kind == NULL) {
 		return vrms_error_set(task->error, -EINVAL,
-				      "'%s' is not ipmi, redfish, libvirt or san", task->args[0]);
+				      "'%s' is not ipmi, redfish, libvirt, san or sbd",
+				      task->args[0]);
 	}
 	int rc = vrms_change_open(change, NULL);
 
@@ -429,8 +477,14 @@ static int describe(struct vrms_change *change)
 		return rc;
 	}
 	devices = vrms_task_adopt(task, vrms_xcalloc((size_t)task->arg_count, sizeof(*devices)));
-	rc = kind->address == NULL ? describe_san(change, settings)
-				   : describe_power(change, settings);
+	if (kind->address == NULL && (settings->address ?: settings->user ?: settings->password_file ?: settings->domain) != NULL) {
+		return vrms_error_set(task->error, -EINVAL, "%s takes only LUNs and --param",
+				      kind->name);
+	}
+	rc = kind == &kinds[SAN] ? describe_san(change)
+	     : kind == &kinds[SBD]
+		 ? vrms_sbd_plan_cluster(change, new_device(task, VRMS_SBD_RESOURCE)->params)
+		 : describe_power(change, settings);
 	for (size_t i = 0; rc == 0 && i < device_count; i++) {
 		rc = take_params(task, &devices[i]);
 	}
@@ -472,7 +526,7 @@ static int plan(struct vrms_change *change)
 	if (rc == 0) {
 		rc = find_users(change, after);
 	}
-	if (rc == 0 && kind->address == NULL) {
+	if (rc == 0 && kind == &kinds[SAN]) {
 		rc = vrms_remote_check_san(after, NULL, change->task->error);
 	}
 	if (rc < 0) {
@@ -490,7 +544,7 @@ static int plan(struct vrms_change *change)
 				 device_count == 1 ? devices[0].script_path : VRMS_FENCE_SECRETS,
 				 vrms_format_list(change->others, 32).text);
 	}
-	vrms_change_plan(change, kind->address == NULL ? create_san : create, changes,
+	vrms_change_plan(change, kind == &kinds[SAN] ? create_san : create, changes,
 			 "Configure the fence device%s %s.", device_count == 1 ? "" : "s",
 			 vrms_format_list(ids, 32).text);
 	vrms_change_plan_setup(change);
@@ -521,7 +575,8 @@ const struct vrms_command *vrms_fence_add_rows(void)
 	static const struct vrms_command rows[] = {
 	    {"add", "TYPE TARGET...", "try a fence device and configure it",
 	     .details =
-		 "TYPE is ipmi, redfish or libvirt with hosts as TARGET, or san with LUNs.\n"
+		 "TYPE is ipmi, redfish or libvirt with hosts as TARGET, san with the VMs' LUNs,\n"
+		 "or sbd with one small empty LUN.\n"
 		 "Separate the controllers' addresses by commas, or write %h for the host's name.",
 	     VRMS_OPTIONS(options, struct settings),
 	     .example = "vrms fence add ipmi node2 --address 192.0.2.12 --user admin",

@@ -12,7 +12,7 @@
 
 struct vrms_fence_device {
 	const char *id, *agent;
-	const char *host, *plug; /* NULL for the SAN, which fences all hosts */
+	const char *host, *plug; /* NULL for a device that fences all hosts */
 	/* The script holds the password, and the parameter names its path.  All are NULL without a
 	 * login. */
 	const char *script, *script_path, *script_param, *password;

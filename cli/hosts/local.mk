@@ -24,6 +24,8 @@ vrms_SOURCES += \
 	cli/hosts/remove.c cli/hosts/remove.h \
 	cli/hosts/removed.c \
 	cli/hosts/ring_conf.c cli/hosts/ring_conf.h \
+	cli/hosts/sbd.c cli/hosts/sbd.h \
+	cli/hosts/sbd_answer.c \
 	cli/hosts/services.c cli/hosts/services.h \
 	cli/hosts/table.c
 

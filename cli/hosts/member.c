@@ -14,6 +14,7 @@
 #include "cli/domain/hosts.h"
 #include "cli/hosts/paths.h"
 #include "cli/hosts/qdevice.h"
+#include "cli/hosts/sbd.h"
 #include "cli/hosts/services.h"
 #include "cli/setup/setup.h"
 #include "cluster/site_state.h"
@@ -522,6 +523,7 @@ int vrms_member_answer(const json_t *request, json_t **ret_answer, struct vrms_e
 						 {"start-remote", start_remote},
 						 {"paths", vrms_paths_answer},
 						 {"try-fence", try_fence},
+						 {"sbd", vrms_sbd_answer},
 						 {"start-device", start_device},
 						 {"check-device", check_device}};
 	const struct vrms_verb *verb =

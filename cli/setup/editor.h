@@ -80,6 +80,9 @@ vrms_editor_pass vrms_setup_plan_fixes, vrms_setup_plan_further_fixes;
 /* Sets no-quorum-policy to freeze where that is safe (plan_devices.c). */
 vrms_editor_pass vrms_setup_plan_policy;
 
+/* If the resource is a fence_sbd, it gets that much more time before it reports a fence. */
+void vrms_setup_raise_sbd_wait(struct vrms_editor *editor, int resource, int64_t detection_ms);
+
 /* Makes a device that is the only real one of a level act behind the second opinion as it did
  * alone.  `is_new` is true if the level gets its second opinion in this run.  In that case the
  * function returns -ENOTSUP if the device would act differently. */

@@ -84,6 +84,25 @@ int vrms_setup_keep_reboot(struct vrms_editor *editor, int device, bool is_new)
 	return 0;
 }
 
+/* A host that loses the ring and sbd's disk together is reset only after it has noticed that,
+ * perhaps by the long configured token.  msgwait cannot change while the cluster runs, but the
+ * agent also sleeps for power_wait seconds (multi_reboot_cycle_fn() in fencing.py). */
+void vrms_setup_raise_sbd_wait(struct vrms_editor *editor, int resource, int64_t detection_ms)
+{
+	const struct vrms_cib_resource *device = vrms_cib_resource(editor->cib, resource);
+	int wait_s = (int)((detection_ms + 999) / 1000);
+
+	if (vrms_value_is(device->type, "fence_sbd") &&
+	    vrms_value_number(vrms_check_param(editor->cib, resource, "power_wait"), 0) < wait_s) {
+		int64_t limit_ms =
+		    vrms_devices_timeout_ms(editor->cib, resource, "pcmk_off_timeout");
+
+		vrms_editor_attribute(editor, VRMS_EDITOR_PARAM, device->id, "power_wait",
+				      VRMS_SETUP_TEXT("%d", wait_s));
+		raise_timeout(editor, resource, "pcmk_off_timeout", limit_ms + 1000LL * wait_s, 0);
+	}
+}
+
 /* ---- no-quorum-policy */
 
 /* Returns the device by which the level leaves a fenced host running, or VRMS_CIB_NONE if one of

@@ -538,6 +538,7 @@ static int raise_graces(struct vrms_editor *editor)
 		if (vrms_devices_is_verdict(editor->cib, i)) {
 			raise_param(editor, i, "grace", grace_ms_of(editor));
 		}
+		vrms_setup_raise_sbd_wait(editor, i, grace_ms_of(editor));
 	}
 	return 0;
 }

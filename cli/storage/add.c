@@ -27,7 +27,8 @@ static int choose(struct vrms_task *task, json_t *all, json_t *new)
 		return rc;
 	}
 	VRMS_EACH (device, new) {
-		rc = vrms_luns_check_blank(json_string_value(device), task->error);
+		rc = vrms_device_check_blank(json_string_value(device), VRMS_LUNS_MIB_MIN,
+					     task->error);
 		if (rc < 0) {
 			return rc;
 		}

@@ -14,11 +14,6 @@
 #include "lvm/group.h"
 
 enum {
-	PIECE_BYTES = 65536,
-	END_BYTES = 8 << 20,
-	SAMPLES = 1024,
-	SAMPLE_BYTES = 4096,
-	DEVICE_BYTES_MIN = 128 << 20,
 	LABEL_BYTES = 17 << 20,  /* the label and the metadata area */
 	LABEL_SCAN_BYTES = 2048, /* LVM looks for a label in the first four sectors (pvck(8)) */
 	ASK_MS = 90000,
@@ -175,43 +170,6 @@ int vrms_luns_run(const struct vrms_writer *writer, const char *group, const cha
 	return json_array_size(devices) == 0 ? 0 : vrms_writer_run(writer, group, argv);
 }
 
-/* Both ends are read in full, because labels of all kinds lie there.  Between them only samples are
- * read. */
-int vrms_luns_check_blank(const char *path, struct vrms_error *error)
-{
-	static const char zeros[PIECE_BYTES];
-	char piece[PIECE_BYTES];
-	int fd VRMS_CLEANUP(vrms_closep) = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-
-	if (fd < 0) {
-		return vrms_error_errno(error, -errno, "%s", path);
-	}
-	off_t size = vrms_device_forget(path) ? lseek(fd, 0, SEEK_END) : 0;
-
-	if (size < DEVICE_BYTES_MIN) {
-		return vrms_error_set(error, -EINVAL, "%s is not a block device of 128 MiB or more",
-				      path);
-	}
-	(void)posix_fadvise(fd, 0, 0, POSIX_FADV_RANDOM);
-	for (off_t at = 0; at < size;) {
-		bool is_at_end = at < END_BYTES || at >= size - END_BYTES;
-		ssize_t got = pread(fd, piece, is_at_end ? sizeof(piece) : SAMPLE_BYTES, at);
-
-		if (got <= 0) {
-			return vrms_error_errno(error, got < 0 ? -errno : -EIO, "%s", path);
-		}
-		if (memcmp(piece, zeros, (size_t)got) != 0) {
-			return vrms_error_set(
-			    error, -EEXIST,
-			    "%s holds data (from %jd KiB on), and is left alone; \"wipefs\" lists "
-			    "its signatures, and \"blkdiscard --zeroout\" erases the whole LUN",
-			    path, (intmax_t)at >> 10);
-		}
-		at = is_at_end ? at + got : MIN(at + size / SAMPLES, size - END_BYTES);
-	}
-	return 0;
-}
-
 /* Also zeroes the header of the metadata area.  pvremove leaves it behind, and the device would not
  * count as blank again. */
 int vrms_luns_unlabel(const struct vrms_writer *writer, const char *path, struct vrms_error *error)
@@ -237,7 +195,7 @@ int vrms_luns_label(const struct vrms_writer *writer, const char *path, struct v
 	json_auto_t *alone = json_pack("[s]", path);
 	/* The check is repeated, because this may be a second path to a device that was just
 	 * labelled. */
-	int rc = vrms_luns_check_blank(path, error);
+	int rc = vrms_device_check_blank(path, VRMS_LUNS_MIB_MIN, error);
 
 	if (rc < 0) {
 		return rc;

@@ -45,8 +45,7 @@ VRMS_MUST_CHECK int vrms_luns_store(struct vrms_task *task, const char *group, j
 VRMS_MUST_CHECK int vrms_luns_run(const struct vrms_writer *writer, const char *group,
 				  const char *const *words, const json_t *devices);
 
-/* Returns -EEXIST when the device holds anything but zeros. */
-VRMS_MUST_CHECK int vrms_luns_check_blank(const char *path, struct vrms_error *error);
+enum { VRMS_LUNS_MIB_MIN = 128 };
 
 /* The first function refuses a device that is not blank, and the second one that is in a group. */
 VRMS_MUST_CHECK int vrms_luns_label(const struct vrms_writer *writer, const char *path,

@@ -11,6 +11,7 @@
 #include <scsi/sg.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
@@ -18,6 +19,7 @@
 #include "common/file.h"
 
 enum { BLOCK_BYTES_MAX = 4096, COMMAND_MS = 30000, TRIES = 4 };
+enum { PIECE_BYTES = 65536, END_BYTES = 8 << 20, SAMPLES = 1024, SAMPLE_BYTES = 4096 };
 
 static int open_device(const char *path, struct stat *status)
 {
@@ -146,4 +148,41 @@ int vrms_device_check_size(const char *path, struct vrms_error *error)
 			      file != NULL
 				  ? "losetup --set-capacity"
 				  : "rescan-scsi-bus.sh --resize, then multipathd resize map");
+}
+
+/* Both ends are read in full, because labels of all kinds lie there.  Between them only samples are
+ * read. */
+int vrms_device_check_blank(const char *path, int least_mib, struct vrms_error *error)
+{
+	static const char zeros[PIECE_BYTES];
+	char piece[PIECE_BYTES];
+	int fd VRMS_CLEANUP(vrms_closep) = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+
+	if (fd < 0) {
+		return vrms_error_errno(error, -errno, "%s", path);
+	}
+	off_t size = vrms_device_forget(path) ? lseek(fd, 0, SEEK_END) : 0;
+
+	if (size < (off_t)least_mib << 20) {
+		return vrms_error_set(error, -EINVAL, "%s is not a block device of %d MiB or more",
+				      path, least_mib);
+	}
+	(void)posix_fadvise(fd, 0, 0, POSIX_FADV_RANDOM);
+	for (off_t at = 0; at < size;) {
+		bool is_at_end = at < END_BYTES || at >= size - END_BYTES;
+		ssize_t got = pread(fd, piece, is_at_end ? sizeof(piece) : SAMPLE_BYTES, at);
+
+		if (got <= 0) {
+			return vrms_error_errno(error, got < 0 ? -errno : -EIO, "%s", path);
+		}
+		if (memcmp(piece, zeros, (size_t)got) != 0) {
+			return vrms_error_set(
+			    error, -EEXIST,
+			    "%s holds data (from %jd KiB on), and is left alone; \"wipefs\" lists "
+			    "its signatures, and \"blkdiscard --zeroout\" erases the whole LUN",
+			    path, (intmax_t)at >> 10);
+		}
+		at = is_at_end ? at + got : MIN(at + size / SAMPLES, size - END_BYTES);
+	}
+	return 0;
 }

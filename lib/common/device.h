@@ -42,4 +42,9 @@ char *vrms_device_attribute(dev_t device, const char *name);
  * real size cannot be queried, gives 0. */
 VRMS_MUST_CHECK int vrms_device_check_size(const char *path, struct vrms_error *error);
 
+/* Returns -EINVAL unless the path is a block device of at least that size, and -EEXIST when it
+ * holds anything but zeros. */
+VRMS_MUST_CHECK int vrms_device_check_blank(const char *path, int least_mib,
+					    struct vrms_error *error);
+
 #endif

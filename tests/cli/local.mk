@@ -38,6 +38,7 @@ CLI_TESTS = \
 	tests/cli/cluster_create.sh \
 	tests/cli/fence_luns.sh \
 	tests/cli/node_refused.sh \
+	tests/cli/fence_sbd.sh \
 	tests/cli/notify.sh \
 	tests/cli/plan.sh \
 	tests/cli/plan_live.sh \

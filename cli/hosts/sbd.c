@@ -1,0 +1,198 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "cli/hosts/sbd.h"
+
+#include <fnmatch.h>
+
+#include "cli/hosts/member.h"
+#include "cli/hosts/ring_conf.h"
+#include "cluster/devices.h"
+#include "cluster/value.h"
+#include "common/device.h"
+#include "common/format.h"
+#include "common/word_list.h"
+#include "quorum/fencing/sbd_conf.h"
+#include "quorum/fencing/topology.h"
+
+/* A host that knows of its isolation is reset within 11 s (quorum/core/watchdog.h).  "vrms setup"
+ * adds the time that the host needs to notice it. */
+#define WATCHDOG_S "5"
+#define MSGWAIT_S  "12"
+
+enum { RUN_MS = 120000, DISK_MIB_MIN = 4 };
+
+/* ---- the steps */
+
+static const char *disk; /* of this run of the command */
+
+static int ask(struct vrms_change *change, const char *host, const char *step)
+{
+	char *header VRMS_CLEANUP(vrms_freep) = vrms_sbd_query(disk, "dump");
+
+	return vrms_member_ask(change->task, host,
+			       json_pack("{ssssssssss*}", "verb", "sbd", "step", step, "disk", disk,
+					 "host", host, "header", header),
+			       NULL);
+}
+
+static int ask_all(struct vrms_change *change, const char *step)
+{
+	VRMS_EACH (host, change->others) {
+		int rc = ask(change, json_string_value(host), step);
+
+		if (rc < 0) {
+			return rc;
+		}
+	}
+	return 0;
+}
+
+static int create_disk(struct vrms_change *change)
+{
+	int rc = vrms_device_check_blank(disk, DISK_MIB_MIN, change->task->error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	return VRMS_CHILD_CHECK(RUN_MS, change->task->error, "sbd", "-d", disk, "-1", WATCHDOG_S,
+				"-4", MSGWAIT_S, "create");
+}
+
+/* A daemon clears a test message from its slot.  "sbd ping" waits for that, but always exits with 0
+ * (ping_via_slots() in sbd-md.c). */
+static int ping(const char *host, struct vrms_error *error)
+{
+	int rc = VRMS_CHILD_CHECK(RUN_MS, error, "sbd", "-d", disk, "ping", host);
+	char *slots VRMS_CLEANUP(vrms_freep) = vrms_sbd_query(disk, "list");
+
+	if (rc == 0 && strstr(slots ?: "", vrms_format("\t%s\tclear", host).text) == NULL) {
+		return vrms_error_set(error, -EIO,
+				      "sbd on %s does not read %s: if it has run before without "
+				      "this disk, reboot the hosts with \"vrms roll\"",
+				      host, disk);
+	}
+	return rc;
+}
+
+static int start_all(struct vrms_change *change)
+{
+	int rc = ask_all(change, "start");
+
+	VRMS_EACH (host, change->others) {
+		rc = rc < 0 ? rc : ping(json_string_value(host), change->task->error);
+	}
+	return rc;
+}
+
+static int configure_new_host(struct vrms_change *change)
+{
+	return ask(change, change->host, "configure");
+}
+
+/* ---- the plans */
+
+static const char *find_obstacle(const struct vrms_change *change)
+{
+	if (change->task->arg_count != 2) {
+		return "sbd takes one LUN";
+	}
+	if (fnmatch("/dev/+([[:alnum:]/_.:+@-])", disk, FNM_EXTMATCH) != 0 ||
+	    fnmatch("/dev/@(?d|dm-|nvme)*([!/])", disk, FNM_EXTMATCH) == 0) {
+		return "sbd needs a name of its disk that outlasts a reboot, in /dev/mapper or "
+		       "/dev/disk/by-id";
+	}
+	if (json_array_size(change->offline) > 0) {
+		return "all hosts of the ring have to be online, because sbd would report the "
+		       "fence of a host on which it does not run";
+	}
+	if (vrms_devices_has_watchdog(change->task->cib)) {
+		return "stonith-watchdog-timeout is set, but sbd with a disk resets no host that "
+		       "has only lost the quorum";
+	}
+	/* Source: sbd_cpg_membership_health_update() in sbd-cluster.c. */
+	if (vrms_ring_conf_has_device(change->conf) &&
+	    vrms_value_setting(change->conf, "quorum.device.sync_timeout", INT32_MAX) >
+		VRMS_SBD_WATCHDOG_MS) {
+		return "an outage of the storage would reset all hosts: first give the quorum "
+		       "device "
+		       "\"sync_timeout: 4000\" and \"timeout: 2000\" in corosync.conf";
+	}
+	return NULL;
+}
+
+/* An earlier run may have initialized the disk.  One of another cluster has other hosts. */
+static int check_slots(struct vrms_change *change, char *slots)
+{
+	char name[64];
+
+	for (const char *line; (line = strsep(&slots, "\n")) != NULL;) {
+		if (sscanf(line, "%*d %63s", name) == 1 &&
+		    !vrms_field_lists(change->others, name) &&
+		    vrms_cib_find_resource(change->task->cib, VRMS_SBD_RESOURCE) < 0) {
+			return vrms_error_set(
+			    change->task->error, -EEXIST,
+			    "%s has a slot for %s, which is no host of this cluster", disk, name);
+		}
+	}
+	return 0;
+}
+
+/* Behind a second opinion, a reboot becomes "off" and "on".  sbd cannot switch a host on, and would
+ * wait for msgwait once more. */
+static void describe(struct vrms_change *change, json_t *params)
+{
+	const char *hosts = "";
+
+	VRMS_EACH (entry, json_object_get(change->conf, "nodes")) {
+		hosts =
+		    vrms_task_text(change->task, "%s %s", hosts, vrms_field_text(entry, "name"));
+	}
+	vrms_field_set_text(params, "devices", disk);
+	vrms_field_set_text(params, "pcmk_host_list", hosts + 1);
+	vrms_field_set_text(params, "pcmk_on_action", "list");
+	if (vrms_topology_reboots(change->task->cib)) {
+		vrms_field_set_text(params, "pcmk_off_action", "reboot");
+	}
+}
+
+int vrms_sbd_plan_cluster(struct vrms_change *change, json_t *params)
+{
+	disk = change->task->args[1];
+	describe(change, params);
+	const char *obstacle = find_obstacle(change);
+
+	if (obstacle != NULL) {
+		return vrms_error_set(change->task->error, -EINVAL, "%s", obstacle);
+	}
+	int rc = ask_all(change, "check");
+
+	if (rc < 0) {
+		return rc;
+	}
+	char *slots VRMS_CLEANUP(vrms_freep) = vrms_sbd_query(disk, "list");
+
+	if (slots == NULL) {
+		vrms_change_plan(change, create_disk, NULL, "Initialize %s for sbd.", disk);
+	}
+	vrms_change_plan(change, start_all, NULL,
+			 "Start sbd with the watchdog on %s, now and at each boot, and send each a "
+			 "test message.",
+			 vrms_format_list(change->others, 32).text);
+	return slots != NULL ? check_slots(change, slots)
+			     : vrms_device_check_blank(disk, DISK_MIB_MIN, change->task->error);
+}
+
+int vrms_sbd_plan_new_host(struct vrms_change *change)
+{
+	const struct vrms_cib *cib = change->task->cib;
+	int device = vrms_cib_find_resource(cib, VRMS_SBD_RESOURCE);
+	char *own = vrms_task_adopt(change->task, vrms_sbd_conf_copy("SBD_DEVICE"));
+
+	/* An administrator's own device may have that id too, and other disks. */
+	if (device < 0 || own == NULL ||
+	    !vrms_text_is(vrms_cib_param(cib, device, VRMS_CIB_NONE, "devices"), own)) {
+		return 0;
+	}
+	disk = own;
+	vrms_change_plan(change, configure_new_host, NULL, "Configure sbd on %s.", change->host);
+	return ask(change, change->host, "check");
+}

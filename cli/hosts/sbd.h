@@ -1,0 +1,29 @@
+/* sbd.h - sets up sbd with a shared disk on the hosts of the ring.
+ *
+ * With a disk, sbd feeds the watchdog while it reads the disk, and also while its host is online
+ * and has quorum (inquisitor_child() in sbd-inquisitor.c).  So a host is not reset by the loss of
+ * the ring alone, nor by that of the storage alone.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#ifndef VRMS_CLI_HOSTS_SBD_H
+#define VRMS_CLI_HOSTS_SBD_H
+
+#include "cli/hosts/change.h"
+
+#define VRMS_SBD_RESOURCE "fence-sbd"
+
+/* Checks the cluster and the disk on the command line, plans the steps after which sbd runs on all
+ * hosts, and adds the fence device's parameters to `params`. */
+VRMS_MUST_CHECK int vrms_sbd_plan_cluster(struct vrms_change *change, json_t *params);
+
+/* If the cluster has VRMS_SBD_RESOURCE, checks change->host and plans its configuration. */
+vrms_change_step vrms_sbd_plan_new_host;
+
+/* Returns the output of a command of sbd, which the caller frees, or NULL after a failure. */
+char *vrms_sbd_query(const char *path, const char *command);
+
+/* Answers the verb "sbd" of member.h. */
+int vrms_sbd_answer(const json_t *request, json_t *answer, struct vrms_error *error);
+
+#endif

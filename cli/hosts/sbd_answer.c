@@ -1,0 +1,115 @@
+/* The part of sbd.h that runs on each host.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cli/hosts/sbd.h"
+#include "cli/hosts/services.h"
+#include "common/alloc.h"
+#include "common/file.h"
+#include "common/host.h"
+#include "common/word_list.h"
+#include "quorum/fencing/sbd_conf.h"
+
+#define UNIT_DIRECTORY "/etc/systemd/system/sbd.service.d"
+
+enum { RUN_MS = 120000, CONF_BYTES_MAX = 1 << 20 };
+
+char *vrms_sbd_query(const char *path, const char *command)
+{
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+	int rc = VRMS_CHILD_RUN(RUN_MS, &result, NULL, "sbd", "-d", path, command);
+
+	return rc == 0 && result.exit_code == 0 ? vrms_xstrdup(result.output) : NULL;
+}
+
+static int check_host(const char *path, struct vrms_error *error)
+{
+	char *used VRMS_CLEANUP(vrms_freep) = vrms_sbd_conf_copy("SBD_DEVICE");
+	char *watchdog VRMS_CLEANUP(vrms_freep) = vrms_sbd_conf_copy("SBD_WATCHDOG_DEV");
+	char *options VRMS_CLEANUP(vrms_freep) = vrms_sbd_conf_copy("SBD_OPTS");
+	struct stat status;
+
+	if (!vrms_host_has_systemd() || !vrms_services_is_installed("sbd") ||
+	    !vrms_services_is_installed("fence_sbd")) {
+		return vrms_error_set(error, -ENOENT,
+				      "the host needs systemd and the programs sbd and fence_sbd");
+	}
+	/* sbd would also run with /dev/null, or with -W twice, and then reset no frozen host. */
+	if (!vrms_starts_with(watchdog ?: "/dev/watchdog", "/dev/watchdog") ||
+	    access(watchdog ?: "/dev/watchdog", F_OK) < 0 || strstr(options ?: "", "-W") != NULL) {
+		return vrms_error_set(
+		    error, -ENODEV,
+		    "sbd has no watchdog, without which Corosync will not start again: "
+		    "load a driver such as ipmi_watchdog at each boot, or remove sbd");
+	}
+	if (used != NULL && used[0] != '\0' && strcmp(used, path) != 0) {
+		return vrms_error_set(error, -EEXIST, "sbd has the disk %s already", used);
+	}
+	if (stat(path, &status) < 0 || !S_ISBLK(status.st_mode)) {
+		return vrms_error_set(error, -ENOTBLK, "%s is not a block device", path);
+	}
+	return 0;
+}
+
+/* Corosync requires sbd, and nothing repeats a failed start.  After a power cut of the site, sbd
+ * therefore has to wait for the array (-s, in seconds). */
+static int configure(const char *path, const char *host, struct vrms_error *error)
+{
+	const char *conf =
+	    access("/etc/sysconfig/sbd", F_OK) == 0 ? "/etc/sysconfig/sbd" : "/etc/default/sbd";
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	char *lines VRMS_CLEANUP(vrms_freep) = vrms_xasprintf(
+	    "\n# These lines of \"vrms fence add\" override those above.\nSBD_DEVICE=%s\n"
+	    "SBD_PACEMAKER=yes\nSBD_DELAY_START=yes\nSBD_OPTS=\"-n %s -s 1000000\"\n",
+	    path, host);
+	int rc = vrms_file_read(conf, CONF_BYTES_MAX, &text, NULL, error);
+
+	if (rc == 0 && strstr(text, lines) == NULL) {
+		vrms_xappendf(&text, "%s", lines);
+		rc = vrms_file_write_text(conf, text, 0644, error);
+	}
+	if (rc == 0) {
+		rc = vrms_file_mkdir_all(UNIT_DIRECTORY, 0755, error);
+	}
+	if (rc == 0) {
+		rc = vrms_file_write_text(UNIT_DIRECTORY "/vrms.conf",
+					  "[Unit]\nAfter=multipathd.service open-iscsi.service\n"
+					  "[Service]\nTimeoutStartSec=infinity\n",
+					  0644, error);
+	}
+	return rc < 0 ? rc : VRMS_CHILD_CHECK(RUN_MS, error, "systemctl", "enable", "sbd");
+}
+
+/* The unit refuses a manual start.  The start of the Corosync that already runs pulls it in, and
+ * disturbs no VM (Requires= in systemd.unit(5)). */
+static int start(struct vrms_error *error)
+{
+	if (VRMS_CHILD_CHECK(RUN_MS, NULL, "systemctl", "start", "corosync", "pacemaker") == 0 &&
+	    VRMS_CHILD_CHECK(RUN_MS, NULL, "systemctl", "is-active", "sbd") == 0) {
+		return 0;
+	}
+	return vrms_error_set(error, -EIO,
+			      "sbd does not start, and Corosync needs it at the next boot: see "
+			      "\"journalctl -u sbd\"");
+}
+
+int vrms_sbd_answer(const json_t *request, json_t *answer, struct vrms_error *error)
+{
+	const char *path = vrms_field_text(request, "disk");
+	int rc = check_host(path, error);
+
+	(void)answer;
+	if (rc < 0 || vrms_field_is(request, "step", "check")) {
+		return rc;
+	}
+	char *header VRMS_CLEANUP(vrms_freep) = vrms_sbd_query(path, "dump"); /* It has a UUID. */
+
+	if (header == NULL || !vrms_field_is(request, "header", header)) {
+		return vrms_error_set(error, -ENXIO, "%s is not the same disk on all hosts", path);
+	}
+	rc = configure(path, vrms_field_text(request, "host"), error);
+	return rc == 0 && vrms_field_is(request, "step", "start") ? start(error) : rc;
+}
