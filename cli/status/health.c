@@ -104,6 +104,7 @@ static struct vrms_format evaluate_losses(json_t *status, struct vrms_overview *
 	json_object_set_new(status, "survives",
 			    known == 0 ? json_null()
 				       : json_integer(json_array_size(fatal) == 0 && !is_doubtful));
+	vrms_field_set_bool(status, "fence_needs_power", needs_power);
 	if (known == 0) {
 		return vrms_format("%s", "");
 	}

@@ -194,6 +194,35 @@ static void add_living_hosts(json_t *found, const json_t *status,
 	}
 }
 
+static bool has_fence_failed(const json_t *status, const char *host)
+{
+	const json_t *last = NULL;
+
+	VRMS_EACH (loss, json_object_get(status, "failovers")) {
+		last = vrms_field_is(loss, "host", host) ? json_object_get(loss, "steps") : last;
+	}
+	return vrms_field_find(last, "step", "fence-failed") != NULL &&
+	       vrms_field_find(last, "step", "back") == NULL;
+}
+
+/* Nobody is advised to confirm the fence of a host that still writes its heartbeat. */
+static void add_failed_fence(json_t *found, const json_t *status,
+			     const struct vrms_status_host *host)
+{
+	const json_t *beat =
+	    vrms_field_find(vrms_field_inner(status, "beats", "slots"), "name", host->name)
+		?: vrms_field_find(vrms_field_inner(status, "beats", "remotes"), "name",
+				   host->name);
+
+	if (host->state == VRMS_HOST_LOST && vrms_field_true(status, "quorate") &&
+	    !vrms_field_is(beat, "state", "fresh") && has_fence_failed(status, host->name)) {
+		vrms_problem_add(
+		    found, host->name, "host.lost-unfenced", "error", "stonith_admin --confirm ",
+		    "its fence has failed; confirm it only when you have seen that the host "
+		    "is off, or two copies of its VMs destroy their disks");
+	}
+}
+
 void vrms_problem_add_hosts(json_t *found, const json_t *status,
 			    const struct vrms_overview *overview)
 {
@@ -203,6 +232,7 @@ void vrms_problem_add_hosts(json_t *found, const json_t *status,
 
 	VRMS_EACH_HOST_ROW (host, overview) {
 		add_host_state(found, status, overview, host);
+		add_failed_fence(found, status, host);
 		add_sickness(found, overview->cib, host);
 	}
 	add_living_hosts(found, status, overview);

@@ -86,6 +86,8 @@ function tellRisk(status, errors, warnings) {
 		return [offline, `Do not count on a fail-over: ${counted(errors, "error")} must be fixed.`];
 	if (!status.survives)
 		return [offline, "It is not certain that every VM comes back when a host fails."];
+	if (status.fence_needs_power)
+		return [offline, "Any one host may crash, but its VMs stay down if it loses its power."];
 	if (!status.checkup.current)
 		return [offline, `There is room to lose a host; the doctor has not run ${status.checkup.at_s ? "since the last change" : "yet"}.`];
 	return [offline, "Any one host may fail: every ",

@@ -12,6 +12,7 @@ works() { wait_until 120 "the guest of $1 writes" counts "$1" "$(ticks "$1")"; }
 observe() { timeout --preserve-status "$1" "$PROGRAM" --lab "$LAB" observe {name_lock}>&-; } # SECONDS
 
 set_up() {
+	in_node node1 crm_attribute --name vrms-sick-hosts --update false
 	lab vm add web --files-only
 	vrms vm add web --yes --memory 32M --disk /srv/disk/web.raw --net guests --virt-type qemu --backup no --prefer node2
 	wait_until 120 "web runs" booted_beyond web 0
@@ -56,7 +57,7 @@ storage_fails_for_the_named_hosts() {
 	same "boots" 1 "$(boots web)"
 }
 
-# is_reported TEXT: the status has no error today, so the observer has to report the outage.
+# is_reported TEXT: without the probes the status has no error, so the observer has to report the outage.
 is_reported() { refused "web $1, and after a minute the status on" observe 240; }
 
 hung_storage_is_seen() {
@@ -105,6 +106,7 @@ controller_dies_with_its_host() {
 	lab unplug node2 power
 	is_off node2
 	observe 90
+	contains "the status" "$(vrms status)" "stonith_admin --confirm node2"
 	same "fences" "$fences" "$(fence_count)"
 	same "boots" 1 "$(boots web)"
 	lab plug node2 power
