@@ -329,6 +329,7 @@ static unsigned find_features(const struct chaos *chaos)
 
 	return (vrms_lab_has_vrmsd(lab) ? VRMS_CHAOS_VRMSD : 0U) |
 	       (vrms_lab_has_iscsi(lab) ? VRMS_CHAOS_LUNS : VRMS_CHAOS_FOLDER) |
+	       (lab->setup.has_fuse ? VRMS_CHAOS_MOUNTS : 0U) |
 	       (lab->setup.has_lvm ? VRMS_CHAOS_VOLUMES : 0U) |
 	       (vrms_lab_remote_count(lab) > 0 ? VRMS_CHAOS_REMOTES : 0U) |
 	       (lab->setup.has_qnetd ? VRMS_CHAOS_QNETD : 0U) |

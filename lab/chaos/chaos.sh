@@ -137,6 +137,15 @@ storage_paused() { for A in "${NODES[@]}"; do harm; done && lab array silent "${
 storage_slow() { harm && lab slow "$A" san 32 && lasts lab slow "$A" san off; }
 storage_gone() { harm && lab unplug "$A" san && lasts lab plug "$A" san; }
 
+# These last eight times as long, so that some of them outlast the waits in doc/sick-hosts.md.
+lasts_long() { TIME=$((8 * MS))e-3 lasts "$@"; }
+mount_hangs() { harm && lab storage hang "$A" && lasts_long lab storage well "$A"; }
+mount_fails() { harm && lab storage fail "$A" && lasts_long lab storage well "$A"; }
+mount_missing() { on "$A" mount -t tmpfs empty /srv/disk && lasts_long on "$A" umount --lazy /srv/disk; }
+uplink_lost() { lab unplug "$A" guests && lasts_long lab plug "$A" guests; }
+uplink_flaps() { for _ in 1 2 3; do TIME=$((2 * MS))e-3 guests_cable && lasts || return; done; }
+power_cable() { lab unplug "$A" power && lasts_long lab plug "$A" power; }
+
 switch_slow() { lab bmc "$A" 5s && lasts lab bmc "$A" alive && sleep 5; } # until its last cut is done
 switch_dead() { lab bmc "$A" dead && lasts lab bmc "$A" alive; }
 kill_qnetd() { lab qnetd off && lasts lab qnetd on; }

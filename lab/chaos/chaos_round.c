@@ -39,6 +39,12 @@ static const struct vrms_chaos_kind kinds[] = {
     {"storage_paused", VRMS_CHAOS_FAULT, VRMS_CHAOS_LUNS},
     {"storage_slow", VRMS_CHAOS_FAULT, VRMS_CHAOS_LUNS},
     {"storage_gone", VRMS_CHAOS_FAULT, VRMS_CHAOS_LUNS},
+    {"mount_hangs", VRMS_CHAOS_FAULT, VRMS_CHAOS_MOUNTS},
+    {"mount_fails", VRMS_CHAOS_FAULT, VRMS_CHAOS_MOUNTS},
+    {"mount_missing", VRMS_CHAOS_FAULT, VRMS_CHAOS_MOUNTS},
+    {"uplink_lost", VRMS_CHAOS_FAULT, VRMS_CHAOS_MOUNTS},
+    {"uplink_flaps", VRMS_CHAOS_FAULT, VRMS_CHAOS_MOUNTS},
+    {"power_cable", VRMS_CHAOS_FAULT, VRMS_CHAOS_MOUNTS},
     {"power_remote", VRMS_CHAOS_FAULT, VRMS_CHAOS_REMOTES},
     {"power_holder", VRMS_CHAOS_FAULT, VRMS_CHAOS_REMOTES},
     {"kill_remoted", VRMS_CHAOS_FAULT, VRMS_CHAOS_REMOTES},
@@ -93,7 +99,7 @@ int vrms_chaos_choose(struct vrms_chaos_generator *generator, const char *name)
 			if ((kinds[i].needs & ~generator->has) != 0) {
 				return -ENOTSUP;
 			}
-			generator->only |= UINT64_C(1) << i;
+			generator->is_limited = generator->only[i] = true;
 			return 0;
 		}
 	}
@@ -104,13 +110,13 @@ static bool is_allowed(const struct vrms_chaos_generator *generator, int kind,
 		       enum vrms_chaos_role role)
 {
 	return kinds[kind].role == role && (kinds[kind].needs & ~generator->has) == 0 &&
-	       (generator->only == 0 || (generator->only >> kind & 1) != 0);
+	       (!generator->is_limited || generator->only[kind]);
 }
 
 /* Returns whether this round gets an action of the role, as one in `rounds` does by default. */
 static bool has_turn(struct vrms_chaos_generator *generator, enum vrms_chaos_role role, int rounds)
 {
-	if (generator->only == 0) {
+	if (!generator->is_limited) {
 		return below(generator, rounds) == 0;
 	}
 	for (int i = 0; kinds[i].name != NULL; i++) {
@@ -179,7 +185,7 @@ int vrms_chaos_draw(struct vrms_chaos_generator *generator,
 	if (has_turn(generator, VRMS_CHAOS_FAULT, 1)) {
 		actions[count++] = draw_action(generator, VRMS_CHAOS_FAULT, aim);
 	}
-	if (generator->only == 0 && has_turn(generator, VRMS_CHAOS_FAULT, 3)) {
+	if (!generator->is_limited && has_turn(generator, VRMS_CHAOS_FAULT, 3)) {
 		actions[count++] = draw_action(generator, VRMS_CHAOS_FAULT, draw_aim(generator));
 	}
 	assert(count <= VRMS_CHAOS_ACTIONS_MAX);

@@ -8,6 +8,8 @@
 #ifndef VRMS_LAB_CHAOS_CHAOS_ROUND_H
 #define VRMS_LAB_CHAOS_CHAOS_ROUND_H
 
+#include <stdbool.h>
+
 #include "common/random.h"
 
 enum vrms_chaos_role {
@@ -28,6 +30,7 @@ enum {
 	VRMS_CHAOS_QNETD = 128,
 	VRMS_CHAOS_ADMIN = 256, /* Every round has work, and crmsh is installed. */
 	VRMS_CHAOS_REAL_GUEST = 512,
+	VRMS_CHAOS_MOUNTS = 1024, /* Each host has its own mount of the storage. */
 };
 
 struct vrms_chaos_kind {
@@ -36,7 +39,7 @@ struct vrms_chaos_kind {
 	unsigned needs;
 };
 
-enum { VRMS_CHAOS_KINDS_MAX = 64, VRMS_CHAOS_ACTIONS_MAX = 4 };
+enum { VRMS_CHAOS_KINDS_MAX = 80, VRMS_CHAOS_ACTIONS_MAX = 4 };
 
 /* Returns the table of all kinds.  Its last row has no name. */
 const struct vrms_chaos_kind *vrms_chaos_kinds(void);
@@ -50,7 +53,8 @@ struct vrms_chaos_generator {
 	struct vrms_random random;
 	unsigned has;
 	int node_count, vm_count; /* at least two nodes and one VM */
-	uint64_t only;            /* a bit for each kind that may be drawn; 0: all */
+	bool is_limited;          /* to the kinds that are true in `only` */
+	bool only[VRMS_CHAOS_KINDS_MAX];
 	unsigned counts[VRMS_CHAOS_KINDS_MAX];
 };
 

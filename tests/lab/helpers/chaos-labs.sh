@@ -11,6 +11,7 @@ runs=(
 	"-n 2 --san lvm|"
 	"-n 2 --quorum-device --token 3000|"
 	"-n 3 --san iscsi|"
+	"-n 3 --san fuse|"
 	"-n 3 --remotes 2 --san lvm|"
 	"-n 5 --token 3000|"
 	"-n 3 --remotes 1|--spare node1"
