@@ -7,6 +7,7 @@
 #include "cli/doctor/check.h"
 #include "cli/doctor/mentions.h"
 #include "pacemaker/cib_allowed.h"
+#include "pacemaker/cib_sick.h"
 
 #define NEEDRESTART "/etc/needrestart/conf.d/vrms.conf"
 
@@ -374,6 +375,16 @@ static void memory(struct vrms_check_ctx *ctx, const json_t *facts, const char *
 	}
 }
 
+static void unprobed(struct vrms_check_ctx *ctx)
+{
+	if (vrms_cib_property(ctx->cib, "vrms-hosts") != NULL &&
+	    vrms_cib_property(ctx->cib, VRMS_CIB_SICK_PROPERTY) == NULL) {
+		vrms_check_report(
+		    ctx, "", "VMs stay on a host that loses its storage or the guests' network");
+		vrms_check_fix_property(ctx, VRMS_CIB_SICK_PROPERTY, "true");
+	}
+}
+
 static void throttle(struct vrms_check_ctx *ctx)
 {
 	const char *threshold = vrms_cib_property(ctx->cib, "load-threshold");
@@ -460,6 +471,12 @@ const struct vrms_check vrms_checks_host[] = {
      "daemons are delayed and the host may be fenced. The finding is a warning as long as the "
      "host does not swap.",
      .host = memory},
+    {"host.unprobed", VRMS_WARNING, "cib",
+     "The property vrms-sick-hosts is not set, so nothing notices a host whose storage hangs or "
+     "whose bridge has no uplink. With the value true, vrmsd moves the VMs from such a host, and "
+     "fences it if its storage stays away. Upgrade all hosts first. The value false ends this "
+     "finding.",
+     .once = unprobed},
     {"host.throttle", VRMS_NOTE, "cib",
      "With the default load-threshold, Pacemaker starts fewer VMs at once on a busy host, and "
      "booting VMs make it busy. If a host has more than five VMs, the last ones start seconds "

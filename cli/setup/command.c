@@ -432,6 +432,7 @@ static int protect(struct vrms_setup *setup, const struct settings *settings)
 		return rc;
 	}
 	vrms_setup_choose_plan(setup, settings->plan);
+	vrms_setup_choose_sick_hosts(setup);
 	rc = settings->from != NULL ? 0 : vrms_setup_plan_host(setup, settings->tuning);
 	if (rc < 0) {
 		return rc;

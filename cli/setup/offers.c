@@ -1,5 +1,6 @@
-/* Plans what "vrms setup" does only at the administrator's wish: scheduled backups, and fail-over
- * lists that vrmsd keeps current.  Both need each host, so the answers are kept in setup's record.
+/* Plans what "vrms setup" does only at the administrator's wish: leaving sick hosts, scheduled
+ * backups, and fail-over lists that vrmsd keeps current.  The last two need each host, so their
+ * answers are kept in setup's record.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -12,6 +13,7 @@
 #include "common/ini.h"
 #include "common/printable.h"
 #include "common/text.h"
+#include "pacemaker/cib_sick.h"
 #include "pacemaker/cib_vm_settings.h"
 
 #define TIMER "vrms-backup.timer"
@@ -57,6 +59,25 @@ void vrms_setup_choose_plan(struct vrms_setup *setup, const char *typed)
 		vrms_setup_note(setup,
 				"A VM that is added later gets no fail-over list before \"vrms "
 				"plan --apply\" or \"vrms setup --plan keep\".");
+	}
+}
+
+void vrms_setup_choose_sick_hosts(struct vrms_setup *setup)
+{
+	const struct vrms_cib *cib = setup->facts.cib;
+
+	if (!is_open(setup, vrms_cib_property(cib, VRMS_CIB_SICK_PROPERTY))) {
+		return;
+	}
+	setup->leaves_sick_hosts =
+	    vrms_check_count_vms(cib) == 0 ||
+	    vrms_task_offer(
+		setup->task,
+		"vrmsd can move the VMs from a host that has lost its storage or the "
+		"guests' network.\nIt fences a host whose storage stays away. Allow that?");
+	if (!setup->leaves_sick_hosts) {
+		vrms_setup_note(setup, "VMs stay on a host without storage or network before "
+				       "\"vrms doctor --fix host.unprobed\".");
 	}
 }
 

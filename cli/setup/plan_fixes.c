@@ -3,6 +3,7 @@
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include "cli/setup/editor.h"
+#include "pacemaker/cib_sick.h"
 
 enum { QUICK_RING_HOSTS = 4 /* a larger ring is still synchronising after 50 ms: vrmsd(8) */ };
 
@@ -192,10 +193,11 @@ static void fix_findings(struct vrms_editor *editor, const json_t *findings)
 {
 	VRMS_EACH (finding, findings) {
 		/* Somebody has chosen maintenance or stopped a VM on purpose, so setup does not
-		 * revert that. */
-		const json_t *changes = vrms_field_is(finding, "id", "vm.left")
-					    ? NULL
-					    : json_object_get(finding, "changes");
+		 * revert that.  It asks about sick hosts by itself. */
+		const json_t *changes =
+		    vrms_setup_has_word("vm.left host.unprobed", vrms_field_text(finding, "id"))
+			? NULL
+			: json_object_get(finding, "changes");
 		bool is_fixed = changes != NULL;
 
 		editor->why = VRMS_SETUP_TEXT("Fix %s: %s.", vrms_field_text(finding, "id"),
@@ -255,6 +257,11 @@ int vrms_setup_plan_fixes(struct vrms_editor *editor)
 				     members > QUICK_RING_HOSTS ? "300ms" : "50ms");
 	}
 	make_crm_wait(editor);
+	if (editor->setup->leaves_sick_hosts) {
+		editor->why =
+		    "Let VMs leave a host that has lost its storage or the guests' network.";
+		vrms_editor_property(editor, VRMS_CIB_SICK_PROPERTY, "true");
+	}
 	if (vrms_cib_property(editor->cib, "migration-limit") == NULL) {
 		editor->why = "Limit the migrations that share a host's link after a standby.";
 		vrms_editor_property(editor, "migration-limit", "2");

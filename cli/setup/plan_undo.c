@@ -6,6 +6,7 @@
 #include <errno.h>
 
 #include "cli/setup/editor.h"
+#include "pacemaker/cib_sick.h"
 #include "placement/io/cib_write.h"
 
 /* Returns a name such as "stop of web" or "no-quorum-policy of the cluster". */
@@ -85,7 +86,7 @@ static bool is_ours(const xmlNode *element)
 	static const char pairs[] =
 	    "allow-migrate cpu hv_memory host_memory grace pcmk_off_timeout pcmk_reboot_timeout "
 	    "pcmk_on_timeout pcmk_list_timeout pcmk_status_timeout pcmk_off_retries "
-	    "pcmk_action_limit";
+	    "pcmk_action_limit power_wait";
 	const char *kind = (const char *)element->name;
 
 	if (strcmp(kind, "nvpair") == 0 &&
@@ -128,6 +129,13 @@ static const char *find_lacked(const struct vrms_setup *setup)
 static int drop_own_elements(struct vrms_editor *editor)
 {
 	prune(editor, editor->edit.configuration, find_lacked(editor->setup));
+	/* No vrmsd will be left to lift these bans. */
+	if (vrms_cib_edit_remove(vrms_xml_child(editor->edit.configuration, "constraints"),
+				 VRMS_CIB_SICK_BAN) > 0) {
+		editor->edit.changed = true;
+		VRMS_SETUP_DESCRIBE(editor->setup, "remove the bans from sick hosts");
+	}
+	vrms_cib_edit_property(&editor->edit, "vrms-options", NULL, VRMS_CIB_SICK_PROPERTY, NULL);
 	return 0;
 }
 

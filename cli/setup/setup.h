@@ -33,6 +33,7 @@ struct vrms_setup {
 	const char *prune_hosts; /* the new value of VRMS_SETUP_PRUNE, or NULL */
 	const char *plan;        /* the setting "plan" for vrmsd.conf; NULL leaves it alone */
 	int64_t overcommit;      /* virtual processors for each real one */
+	bool leaves_sick_hosts;  /* This run switches the property vrms-sick-hosts on. */
 	bool observe_only;       /* --observe: vrmsd only watches, and the CIB is not changed */
 
 	/* The steps are [{why, crm, pcs}], with a shell command for each of the two tools.  A step
@@ -150,6 +151,9 @@ VRMS_MUST_CHECK int vrms_setup_plan_cluster_undo(struct vrms_setup *setup);
 
 void vrms_setup_choose_plan(struct vrms_setup *setup, const char *typed);
 VRMS_MUST_CHECK int vrms_setup_plan_backups(struct vrms_setup *setup, const char *typed);
+
+/* A cluster without VMs is new, and is not asked. */
+void vrms_setup_choose_sick_hosts(struct vrms_setup *setup);
 
 /* ---- change_over.c: with `is_back`, the VMs that were changed over get VirtualDomain again. */
 

@@ -39,7 +39,6 @@ is_undisturbed() {
 
 set_up() {
 	in_node node1 crmadmin --quiet --dc_lookup >"$DIR/home"
-	typed node1 sick-hosts.md crm_attribute
 	lab vm add web --files-only
 	vrms vm add web --yes --memory 32M --disk /srv/disk/web.raw --net guests --virt-type qemu --backup no --prefer "$(<"$DIR/home")"
 	wait_until 120 "web runs" booted_beyond web 0
@@ -68,14 +67,15 @@ hung_libvirtd() {
 	is_undisturbed
 }
 
-# The first host recovers when the others have been without storage for longer than a fence waits.
+# The first host recovers when the others have been without storage for longer than a fence or the agent waits.
 common_outage() {
 	begin
 	lab storage hang
+	lab storage fail "$home"
 	wait_until 60 "the status says why nothing moves" status_says "$home" "no other host is known to be better"
 	sleep 60
 	lab storage well "$ASK"
-	sleep 50
+	sleep 70
 	lab storage well
 	is_undisturbed
 	same "the host of web" "$home" "$(vm_node web)"
@@ -109,7 +109,7 @@ refused_migration() {
 	lab plug "$home" guests
 	set_property vrms-sick-hosts false # This ends the host's recovery.
 	wait_until 60 "the probes have ended" has_no_process "$home" -f "vrms watch-needs"
-	set_property vrms-sick-hosts true
+	typed "$ASK" sick-hosts.md crm_attribute
 }
 
 lost_uplink() {
