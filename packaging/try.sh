@@ -4,6 +4,7 @@
 #              packages, the README's steps on a cluster that runs them, and their removal
 #   all        the README's two commands and the other lab tests
 #   packages   the packages and lintian; in a second root the README's first steps, demo and removal
+#              With VRMS_CI_HALF=1 it ends before the packages, and with 2 it begins with them.
 # With VRMS_KEEP=yes the roots stay, in /var/tmp/vrms-debian.*.
 # SPDX-License-Identifier: GPL-2.0-or-later
 set -eu
@@ -28,21 +29,32 @@ install_packages() { # ROOT
 		apt-get install -qy ./build/deb/*.deb </dev/null"
 }
 
-case $what in
-ci)
-	new build "$("$here/packages.sh" "$release" build,demo)"
-	# Both builds do without optimization and debugging information, which halves their time.  The sanitizers
-	# make the random histories ten times slower, so they get fewer of them.
+# Both builds of "ci" do without optimization and debugging information, which halves their time.  The sanitizers
+# make the random histories ten times slower, so they get fewer of them.
+try_sanitizers() {
 	configure="../configure -q --disable-dependency-tracking --enable-sanitize CFLAGS=-O0"
 	inside build "mkdir build-unit; cd build-unit; $configure --enable-demo-only; make -s -j$jobs install-demo DESTDIR=/stage"
 	inside build "apt-get install -qy --no-install-recommends \$(packaging/packages.sh $release build unit deb demo) </dev/null
 		cd build-unit; $configure; VRMS_HISTORIES=1 VRMS_PROPERTY_TIMES=0.1 make -s -j$((jobs + 1)) check-unit VERBOSE=1"
-	inside build "DEB_BUILD_OPTIONS='noopt nostrip noautodbgsym' DEB_CFLAGS_STRIP=-g ./autogen.sh deb"
+	results="\$(find build-unit -name '*.trs')"
+}
+try_packages() {
+	inside build "apt-get install -qy --no-install-recommends \$(packaging/packages.sh $release build unit deb demo) </dev/null
+		DEB_BUILD_OPTIONS='noopt nostrip noautodbgsym' DEB_CFLAGS_STRIP=-g ./autogen.sh deb"
 	# The root has the programs of a cluster already, and the recommended packages would take minutes.
 	echo 'APT::Install-Recommends "false";' >"$work/build/etc/apt/apt.conf.d/no-recommends"
 	install_packages build
-	inside build "VRMS_LAB_STAGE=installed tests/lab/schedule.py readme; packaging/debian/tests/removal
-		tests/summary.sh tests/lab/readme \$(find build-unit -name '*.trs')"
+	inside build "VRMS_LAB_STAGE=installed tests/lab/schedule.py readme; packaging/debian/tests/removal"
+	results="tests/lab/readme $results"
+}
+
+case $what in
+ci)
+	new build "$("$here/packages.sh" "$release" build,demo)"
+	results=
+	[ "${VRMS_CI_HALF:-}" = 2 ] || try_sanitizers
+	[ "${VRMS_CI_HALF:-}" = 1 ] || try_packages
+	inside build "tests/summary.sh $results"
 	;;
 all)
 	new build ""
