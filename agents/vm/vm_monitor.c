@@ -2,7 +2,7 @@
 #include <errno.h>
 #include <libvirt/libvirt.h>
 #include <sys/param.h>
-#include <unistd.h>
+#include <sys/stat.h>
 
 #include "agents/vm/vm.h"
 #include "agents/vm/vm_destination.h"
@@ -26,7 +26,9 @@ enum {
 	RESUME_PROOF_MS = 1000, /* it runs this long: the disks answer */
 	RESUME_RETRY_MS = 1000,
 	IO_ERRORS_MS = 100000, /* An array may take 90 s to take over. */
-	WRITES_MS_MAX = 2000,  /* for the last writes of a dead QEMU; the stop waits longer */
+	RESUMED_LAST = 0, /* This stands for the time of the first error after the last attempt. */
+	MARK_AGE_S_MAX = 30,
+	WRITES_MS_MAX = 2000, /* for the last writes of a dead QEMU; the stop waits longer */
 };
 
 static int64_t answer_until_ms(const struct vrms_vm *vm)
@@ -84,6 +86,14 @@ static bool resume_in_time(struct vrms_vm *vm, const struct vrms_domain_id *id)
 	return true;
 }
 
+static bool is_storage_failing(void)
+{
+	struct stat mark;
+
+	return stat(VRMS_SICK_STORAGE_MARK, &mark) == 0 &&
+	       vrms_clock_date_s() - mark.st_mtime <= MARK_AGE_S_MAX;
+}
+
 /* The wait has an end, because only a restart cures some errors, such as a lock that NFS has lost.
  * A probe resumes nothing: its host may return from a fence at the storage, and the guest's pending
  * write would then reach a disk that another host uses. */
@@ -91,17 +101,22 @@ static bool waits_for_storage(struct vrms_vm *vm, const struct vrms_domain_id *i
 {
 	int64_t since_ms = vrms_vm_number_read(vm->call->instance, VRMS_VM_IO_SINCE);
 
-	if (since_ms == VRMS_VM_NO_NUMBER || access(VRMS_SICK_STORAGE_MARK, F_OK) == 0) {
+	if (since_ms == VRMS_VM_NO_NUMBER || is_storage_failing()) {
 		since_ms = vrms_vm_now_ms(vm);
 	}
+	if (since_ms == RESUMED_LAST) {
+		return false;
+	}
 	vm->hypervisor->deadline_ms = answer_until_ms(vm);
+	bool is_last = vrms_vm_now_ms(vm) - since_ms >= IO_ERRORS_MS;
 	bool runs = !vm->call->is_probe && try_resume(vm, id);
 
 	/* A request may take seconds to fail again, so only the next monitor ends the count. */
-	vrms_vm_number_write(vm->call->instance, VRMS_VM_IO_SINCE, since_ms);
+	vrms_vm_number_write(vm->call->instance, VRMS_VM_IO_SINCE,
+			     is_last ? RESUMED_LAST : since_ms);
 	vrms_log(LOG_WARNING, "%s: an I/O error has paused it, and it %s", id->name,
 		 runs ? "was resumed" : "waits for its storage");
-	return runs || vrms_vm_now_ms(vm) - since_ms < IO_ERRORS_MS;
+	return runs || !is_last;
 }
 
 /* True when the monitor goes on as if the machine were healthy. */

@@ -16,7 +16,8 @@
 #define VRMS_CIB_SICK_CURE  "vrms-sick-cure" /* The DC writes what it does about that. */
 #define VRMS_CIB_RECOVERING "recovering"     /* a value of the first */
 
-/* This file exists while the probes of this host find that storage hangs or gives errors. */
+/* This file is written each second while the probes of this host find that storage hangs or gives
+ * errors. */
 #define VRMS_SICK_STORAGE_MARK "/run/vrms/storage-fails"
 
 static inline bool vrms_cib_sick_is_on(const struct vrms_cib *cib)

@@ -119,6 +119,20 @@ START_TEST(a_guest_outlasts_90_s_of_io_errors_each_time)
 }
 END_TEST
 
+START_TEST(a_guest_whose_requests_fail_slowly_is_restarted_too)
+{
+	WORLD;
+
+	fake_world_boot(world);
+	(void)strcpy(world->local.disk_errors, "vda: error");
+	for (int i = 0; i < 4; i++, world->now_ms += 60000) {
+		fake_world_add(&world->local, "web", FAKE_UUID, VIR_DOMAIN_PAUSED,
+			       VIR_DOMAIN_PAUSED_IOERROR);
+		ck_assert_int_eq(monitor(world), i < 3 ? VRMS_OCF_SUCCESS : VRMS_OCF_ERR_GENERIC);
+	}
+}
+END_TEST
+
 START_TEST(io_error_fails_and_names_the_disk)
 {
 	WORLD;
@@ -507,7 +521,8 @@ UNIT_MAIN("vm_monitor", an_error_of_kvm_is_a_failure_and_its_stop_waits_for_no_g
 	  running_machine_is_success_and_remembered, absent_and_shut_off_machines_are_not_running,
 	  pauses_by_somebodys_will_are_no_failure,
 	  panic_watchdog_and_crash_are_failures_with_their_reason,
-	  a_guest_outlasts_90_s_of_io_errors_each_time, io_error_fails_and_names_the_disk,
+	  a_guest_outlasts_90_s_of_io_errors_each_time,
+	  a_guest_whose_requests_fail_slowly_is_restarted_too, io_error_fails_and_names_the_disk,
 	  io_error_can_be_ignored, io_error_is_resumed_when_the_disks_answer,
 	  resuming_is_bounded_by_its_parameter_and_the_deadline, level_ten_asks_the_guest_agent,
 	  monitor_scripts_run_in_order_until_one_fails, process_answers_when_libvirt_is_down,
