@@ -19,6 +19,9 @@
 #include "quorum/api/vm_message.h"
 #include "quorum/fencing/topology.h"
 
+/* This spelling of true tells our node attribute "terminate" from that of an admin. */
+#define TERMINATE "On"
+
 enum { ASK_MS = 5000, FENCE_MS = 600000 };
 
 static const char *const cure_texts[VRMS_CURE_COUNT] = {
@@ -89,12 +92,30 @@ static int fence(const struct vrms_sick_model *model, const char *host)
 		return 0;
 	}
 	if (vrms_cib_is_true(vrms_cib_property(model->cib, "have-watchdog"), false)) {
-		return vrms_sick_set_attribute(host, "terminate", "true", model->task->error);
+		return vrms_sick_set_attribute(host, "terminate", TERMINATE, model->task->error);
 	}
 	return VRMS_CHILD_CHECK(FENCE_MS, model->task->error, "stonith_admin",
 				vrms_topology_reboots(model->cib) ? "--reboot" : "--fence", host,
 				"--tag", VRMS_CIB_SICK_PROPERTY, "--timeout",
 				vrms_format("%" PRId64, timeout_ms / 1000).text);
+}
+
+/* A fence that has failed must not be repeated once its reason has gone. */
+static int withdraw_fences(const struct vrms_sick_model *model)
+{
+	VRMS_EACH_NODE (node, model->cib) {
+		enum vrms_cure cure = model->cluster.hosts[node_at].cure;
+		bool is_known = !vrms_cib_sick_is_on(model->cib) ||
+				vrms_replies_find(model->replies, node->name)->answer != NULL;
+
+		if (is_known && (cure == VRMS_CURE_NONE || cure == VRMS_CURE_MAINTENANCE) &&
+		    strcmp(vrms_cib_node_attribute(model->cib, node_at, "terminate") ?: "",
+			   TERMINATE) == 0) {
+			return vrms_sick_set_attribute(node->name, "terminate", "",
+						       model->task->error);
+		}
+	}
+	return 0;
 }
 
 /* With the property off no host is asked, so the rule takes all bans back. */
@@ -122,7 +143,8 @@ static int cure(struct vrms_task *task, const char *text, const struct vrms_cib 
 		return rc;
 	}
 	publish_cures(&model);
-	return fenced >= 0 ? fence(&model, vrms_cib_node(cib, fenced)->name) : 0;
+	return fenced >= 0 ? fence(&model, vrms_cib_node(cib, fenced)->name)
+			   : withdraw_fences(&model);
 }
 
 /* The mark goes before the CIB is read, so that a change in between leads to another run. */

@@ -278,7 +278,10 @@ static bool has_other_guests(const struct vrms_sick_model *model, int node)
 static bool can_be_fenced(const struct vrms_cib *cib, const json_t *votes, int node)
 {
 	VRMS_EACH_NODE (other, cib) {
-		if (other->is_unclean) {
+		if (other->is_unclean ||
+		    (other_at != node && other->is_online &&
+		     vrms_cib_is_true(vrms_cib_node_attribute(cib, other_at, "terminate"),
+				      false))) {
 			return false;
 		}
 	}

@@ -21,6 +21,7 @@
 #include "common/word_list.h"
 #include "pacemaker/cib_sick.h"
 #include "quorum/api/vm_message.h"
+#include "quorum/fencing/sbd_conf.h"
 
 enum {
 	STACK_BYTES = 1 << 20,
@@ -102,6 +103,14 @@ static void start_probe(const char *name)
 	}
 }
 
+static void want(const char *name, const char *file)
+{
+	vrms_field_append(vrms_field_need(locked.files, name, json_array), file);
+	if (*find_probe(name) == NULL) {
+		start_probe(name);
+	}
+}
+
 static void follow(const json_t *survey)
 {
 	pthread_mutex_lock(&lock);
@@ -113,11 +122,17 @@ static void follow(const json_t *survey)
 			continue; /* Its storage or network may be gone on purpose. */
 		}
 		VRMS_EACH_MEMBER (name, need, json_object_get(vm, "needs")) {
-			vrms_field_append(vrms_field_need(locked.files, name, json_array),
-					  json_string_value(json_object_get(need, "file")));
-			if (*find_probe(name) == NULL) {
-				start_probe(name);
-			}
+			want(name, json_string_value(json_object_get(need, "file")));
+		}
+	}
+	/* No VM moves for this disk, but a host without it may be reset when another one reboots.
+	 */
+	char *disks VRMS_CLEANUP(vrms_freep) =
+	    vrms_field_true(survey, "has_sbd") ? vrms_sbd_conf_copy("SBD_DEVICE") : NULL;
+
+	for (char *rest = disks, *disk; (disk = strsep(&rest, "; ")) != NULL;) {
+		if (disk[0] == '/') {
+			want(vrms_format(VRMS_PROBE_DEVICE "%s", disk).text, NULL);
 		}
 	}
 	pthread_mutex_unlock(&lock);
@@ -139,6 +154,9 @@ static void renew(json_t *survey)
 	vrms_field_set_text(survey, "host", vrms_cib_node(cib, node)->name);
 	if (vrms_cib_sick_is_on(cib)) {
 		json_object_set_new(survey, "vms", vrms_needs_of_vms(cib, node, before));
+		vrms_field_set_bool(survey, "has_sbd",
+				    vrms_cib_is_true(vrms_cib_property(cib, "have-watchdog"),
+						     false));
 	}
 	vrms_cache_write(VRMS_SICK_CACHE_VMS, survey);
 	vrms_field_set_bool(survey, "is_off", !vrms_cib_sick_is_on(cib));
