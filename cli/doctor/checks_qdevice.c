@@ -281,7 +281,8 @@ static void watchdog(struct vrms_check_ctx *ctx)
 {
 	struct watchdogs found = find_watchdogs(ctx);
 
-	if (!vrms_qdevice_exists(ctx->ring) || !vrms_devices_has_diskless_sbd(ctx->cib)) {
+	if (!vrms_qdevice_exists(ctx->ring) ||
+	    !vrms_cib_is_true(vrms_cib_property(ctx->cib, "have-watchdog"), false)) {
 		return;
 	}
 	if (found.shortest_ms > 0 && sync_timeout_ms(ctx) >= found.shortest_ms) {
@@ -346,7 +347,7 @@ const struct vrms_check vrms_checks_qdevice[] = {
      .once = late_vote},
     {"fence.watchdog-device", VRMS_ERROR, "cib ring",
      "With a quorum device, a host may learn only after quorum.device.sync_timeout, 30 s by "
-     "default, that it has lost quorum. With sbd and no disk, that time has to be below "
+     "default, that it has lost quorum. With sbd, that time has to be below "
      "SBD_WATCHDOG_TIMEOUT, 5 s by default, and stonith-watchdog-timeout has to be at least twice "
      "the latter. Otherwise sbd distrusts the quorum and resets healthy hosts, or VMs start "
      "elsewhere while their host still runs. If the way to the device is too slow for short "

@@ -243,7 +243,8 @@ static json_t *companion_units(const struct vrms_change *change)
 	bool has_sbd =
 	    vrms_cib_is_true(vrms_cib_property(change->task->cib, "have-watchdog"), false);
 
-	return json_pack("[s*]", has_sbd ? "sbd" : NULL);
+	return json_pack("[s*]",
+			 has_sbd && vrms_sbd_disk(change->task->cib) == NULL ? "sbd" : NULL);
 }
 
 static int look_at_host(struct vrms_change *change, json_t **ret_look)

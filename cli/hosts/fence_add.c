@@ -156,18 +156,18 @@ static int add_sbd_levels(struct vrms_host_edit *host, struct vrms_error *error)
 /* After a power cut, the last level has to wait until the controller's has failed. */
 static void limit_controllers(struct vrms_host_edit *host)
 {
-	xmlNode *resources = vrms_xml_child(host->edit.configuration, "resources");
+	static const char *const names[] = {"pcmk_off_timeout", "pcmk_reboot_timeout"};
 
-	VRMS_EACH_RESOURCE (device, host->cib) {
-		xmlNode *primitive = vrms_xml_find(resources, "primitive", "id", device->id);
+	VRMS_XML_FOR_EACH (at, vrms_xml_child(host->edit.configuration, "resources"), "primitive") {
+		const char *id = vrms_xml_get(at, "id") ?: "";
 
-		if (primitive != NULL &&
-		    fnmatch("fence-@(ipmi|redfish)-*", device->id, FNM_EXTMATCH) == 0 &&
-		    vrms_cib_param(host->cib, device_at, VRMS_CIB_NONE, "pcmk_off_timeout") ==
-			NULL) {
-			vrms_cib_edit_pair(&host->edit, primitive, "instance_attributes",
-					   "pcmk_off_timeout", "20s");
-			VRMS_HOST_CHANGE(host, "%s: set pcmk_off_timeout=20s", device->id);
+		for (size_t i = 0; i < VRMS_COUNT_OF(names); i++) {
+			if (fnmatch("fence-@(ipmi|redfish)-*", id, FNM_EXTMATCH) == 0 &&
+			    vrms_cib_edit_find_pair(at, "instance_attributes", names[i]) == NULL) {
+				vrms_cib_edit_pair(&host->edit, at, "instance_attributes", names[i],
+						   "20s");
+				VRMS_HOST_CHANGE(host, "%s: set %s=20s", id, names[i]);
+			}
 		}
 	}
 }
@@ -195,7 +195,7 @@ static int edit(struct vrms_host_edit *host, struct vrms_error *error)
 	if (rc < 0) {
 		return rc;
 	}
-	if (kind->address == NULL) {
+	if (kind->address == NULL || vrms_sbd_disk(host->cib) != NULL) {
 		limit_controllers(host);
 	}
 	return kind == &kinds[SBD] ? add_sbd_levels(host, error) : add_levels(host, error);

@@ -22,16 +22,21 @@ enum { RUN_MS = 120000, DISK_MIB_MIN = 4 };
 
 /* ---- the steps */
 
-static const char *disk; /* of this run of the command */
+/* This is the disk of this run of the command, and whether some host was configured with it. */
+static const char *disk;
+static bool is_known;
 
 static int ask(struct vrms_change *change, const char *host, const char *step)
 {
 	char *header VRMS_CLEANUP(vrms_freep) = vrms_sbd_query(disk, "dump");
+	json_t *answer;
+	int rc = vrms_member_ask(change->task, host,
+				 json_pack("{ssssssssss*}", "verb", "sbd", "step", step, "disk",
+					   disk, "host", host, "header", header),
+				 &answer);
 
-	return vrms_member_ask(change->task, host,
-			       json_pack("{ssssssssss*}", "verb", "sbd", "step", step, "disk", disk,
-					 "host", host, "header", header),
-			       NULL);
+	is_known |= vrms_field_true(answer, "has_disk");
+	return rc;
 }
 
 static int ask_all(struct vrms_change *change, const char *step)
@@ -119,23 +124,6 @@ static const char *find_obstacle(const struct vrms_change *change)
 	return NULL;
 }
 
-/* An earlier run may have initialized the disk.  One of another cluster has other hosts. */
-static int check_slots(struct vrms_change *change, char *slots)
-{
-	char name[64];
-
-	for (const char *line; (line = strsep(&slots, "\n")) != NULL;) {
-		if (sscanf(line, "%*d %63s", name) == 1 &&
-		    !vrms_field_lists(change->others, name) &&
-		    vrms_cib_find_resource(change->task->cib, VRMS_SBD_RESOURCE) < 0) {
-			return vrms_error_set(
-			    change->task->error, -EEXIST,
-			    "%s has a slot for %s, which is no host of this cluster", disk, name);
-		}
-	}
-	return 0;
-}
-
 /* Behind a second opinion, a reboot becomes "off" and "on".  sbd cannot switch a host on, and would
  * wait for msgwait once more. */
 static void describe(struct vrms_change *change, json_t *params)
@@ -147,6 +135,7 @@ static void describe(struct vrms_change *change, json_t *params)
 		    vrms_task_text(change->task, "%s %s", hosts, vrms_field_text(entry, "name"));
 	}
 	vrms_field_set_text(params, "devices", disk);
+	vrms_field_set_text(params, "sbd_path", VRMS_SBD_SCRIPT);
 	vrms_field_set_text(params, "pcmk_host_list", hosts + 1);
 	vrms_field_set_text(params, "pcmk_on_action", "list");
 	if (vrms_topology_reboots(change->task->cib)) {
@@ -170,6 +159,10 @@ int vrms_sbd_plan_cluster(struct vrms_change *change, json_t *params)
 	}
 	char *slots VRMS_CLEANUP(vrms_freep) = vrms_sbd_query(disk, "list");
 
+	if (slots != NULL && slots[0] != '\0' && !is_known) {
+		return vrms_error_set(change->task->error, -EEXIST,
+				      "%s has the slots of another cluster", disk);
+	}
 	if (slots == NULL) {
 		vrms_change_plan(change, create_disk, NULL, "Initialize %s for sbd.", disk);
 	}
@@ -177,22 +170,28 @@ int vrms_sbd_plan_cluster(struct vrms_change *change, json_t *params)
 			 "Start sbd with the watchdog on %s, now and at each boot, and send each a "
 			 "test message.",
 			 vrms_format_list(change->others, 32).text);
-	return slots != NULL ? check_slots(change, slots)
-			     : vrms_device_check_blank(disk, DISK_MIB_MIN, change->task->error);
+	return slots != NULL ? 0 : vrms_device_check_blank(disk, DISK_MIB_MIN, change->task->error);
+}
+
+const char *vrms_sbd_disk(const struct vrms_cib *cib)
+{
+	int device = vrms_cib_find_resource(cib, VRMS_SBD_RESOURCE);
+
+	if (device < 0 || !vrms_text_is(vrms_cib_param(cib, device, VRMS_CIB_NONE, "sbd_path"),
+					VRMS_SBD_SCRIPT)) {
+		return NULL;
+	}
+	return vrms_cib_param(cib, device, VRMS_CIB_NONE, "devices");
 }
 
 int vrms_sbd_plan_new_host(struct vrms_change *change)
 {
-	const struct vrms_cib *cib = change->task->cib;
-	int device = vrms_cib_find_resource(cib, VRMS_SBD_RESOURCE);
-	char *own = vrms_task_adopt(change->task, vrms_sbd_conf_copy("SBD_DEVICE"));
+	const char *path = vrms_sbd_disk(change->task->cib);
 
-	/* An administrator's own device may have that id too, and other disks. */
-	if (device < 0 || own == NULL ||
-	    !vrms_text_is(vrms_cib_param(cib, device, VRMS_CIB_NONE, "devices"), own)) {
+	if (path == NULL) {
 		return 0;
 	}
-	disk = own;
+	disk = vrms_task_text(change->task, "%s", path);
 	vrms_change_plan(change, configure_new_host, NULL, "Configure sbd on %s.", change->host);
 	return ask(change, change->host, "check");
 }

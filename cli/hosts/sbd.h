@@ -10,14 +10,19 @@
 #define VRMS_CLI_HOSTS_SBD_H
 
 #include "cli/hosts/change.h"
+#include "cli/hosts/member.h"
 
 #define VRMS_SBD_RESOURCE "fence-sbd"
+#define VRMS_SBD_SCRIPT   VRMS_FENCE_SECRETS "/" VRMS_SBD_RESOURCE ".sh"
+
+/* Returns the disk of the device that "vrms fence add sbd" has made, or NULL. */
+const char *vrms_sbd_disk(const struct vrms_cib *cib);
 
 /* Checks the cluster and the disk on the command line, plans the steps after which sbd runs on all
  * hosts, and adds the fence device's parameters to `params`. */
 VRMS_MUST_CHECK int vrms_sbd_plan_cluster(struct vrms_change *change, json_t *params);
 
-/* If the cluster has VRMS_SBD_RESOURCE, checks change->host and plans its configuration. */
+/* If the cluster has that device, checks change->host and plans its configuration. */
 vrms_change_step vrms_sbd_plan_new_host;
 
 /* Returns the output of a command of sbd, which the caller frees, or NULL after a failure. */

@@ -2,6 +2,7 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
+#include <libgen.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -13,7 +14,14 @@
 #include "common/word_list.h"
 #include "quorum/fencing/sbd_conf.h"
 
-#define UNIT_DIRECTORY "/etc/systemd/system/sbd.service.d"
+static const char unit[] = "[Unit]\nAfter=multipathd.service open-iscsi.service\n"
+			   "[Service]\nTimeoutStartSec=infinity\n";
+
+/* sbd reports success when the disk has refused its message (slot_msg() in sbd-md.c of 1.5.2).  So
+ * fence_sbd calls this script in its place, which reads the slot back. */
+static const char script[] =
+    "#!/bin/sh\n# Written by \"vrms fence add\".\nsbd \"$@\" || exit\n"
+    "[ \"$3\" != message ] || sbd -d \"$2\" list | cut -f 2,3 | grep -qxF \"$4\t$5\"\n";
 
 enum { RUN_MS = 120000, CONF_BYTES_MAX = 1 << 20 };
 
@@ -25,7 +33,7 @@ char *vrms_sbd_query(const char *path, const char *command)
 	return rc == 0 && result.exit_code == 0 ? vrms_xstrdup(result.output) : NULL;
 }
 
-static int check_host(const char *path, struct vrms_error *error)
+static int check_host(const char *path, json_t *answer, struct vrms_error *error)
 {
 	char *used VRMS_CLEANUP(vrms_freep) = vrms_sbd_conf_copy("SBD_DEVICE");
 	char *watchdog VRMS_CLEANUP(vrms_freep) = vrms_sbd_conf_copy("SBD_WATCHDOG_DEV");
@@ -42,8 +50,7 @@ static int check_host(const char *path, struct vrms_error *error)
 	    access(watchdog ?: "/dev/watchdog", F_OK) < 0 || strstr(options ?: "", "-W") != NULL) {
 		return vrms_error_set(
 		    error, -ENODEV,
-		    "sbd has no watchdog, without which Corosync will not start again: "
-		    "load a driver such as ipmi_watchdog at each boot, or remove sbd");
+		    "sbd has no watchdog: load a driver such as iTCO_wdt, now and at each boot");
 	}
 	if (used != NULL && used[0] != '\0' && strcmp(used, path) != 0) {
 		return vrms_error_set(error, -EEXIST, "sbd has the disk %s already", used);
@@ -51,11 +58,21 @@ static int check_host(const char *path, struct vrms_error *error)
 	if (stat(path, &status) < 0 || !S_ISBLK(status.st_mode)) {
 		return vrms_error_set(error, -ENOTBLK, "%s is not a block device", path);
 	}
+	vrms_field_set_bool(answer, "has_disk", vrms_text_is(used, path));
 	return 0;
 }
 
+static int install(const char *path, const char *text, mode_t mode, struct vrms_error *error)
+{
+	char *directory VRMS_CLEANUP(vrms_freep) = vrms_xstrdup(path);
+	int rc = vrms_file_mkdir_all(dirname(directory), 0755, error);
+
+	return rc < 0 ? rc : vrms_file_write_text(path, text, mode, error);
+}
+
 /* Corosync requires sbd, and nothing repeats a failed start.  After a power cut of the site, sbd
- * therefore has to wait for the array (-s, in seconds). */
+ * therefore has to wait for the array (-s, in seconds).  The delay keeps a host that boots quickly
+ * from joining before its fence is reported. */
 static int configure(const char *path, const char *host, struct vrms_error *error)
 {
 	const char *conf =
@@ -63,22 +80,20 @@ static int configure(const char *path, const char *host, struct vrms_error *erro
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	char *lines VRMS_CLEANUP(vrms_freep) = vrms_xasprintf(
 	    "\n# These lines of \"vrms fence add\" override those above.\nSBD_DEVICE=%s\n"
-	    "SBD_PACEMAKER=yes\nSBD_DELAY_START=yes\nSBD_OPTS=\"-n %s -s 1000000\"\n",
+	    "SBD_PACEMAKER=yes\nSBD_DELAY_START=30\nSBD_TIMEOUT_ACTION=noflush,reboot\n"
+	    "SBD_OPTS=\"-n %s -s 1000000\"\n",
 	    path, host);
 	int rc = vrms_file_read(conf, CONF_BYTES_MAX, &text, NULL, error);
 
 	if (rc == 0 && strstr(text, lines) == NULL) {
 		vrms_xappendf(&text, "%s", lines);
-		rc = vrms_file_write_text(conf, text, 0644, error);
+		rc = install(conf, text, 0644, error);
 	}
 	if (rc == 0) {
-		rc = vrms_file_mkdir_all(UNIT_DIRECTORY, 0755, error);
+		rc = install("/etc/systemd/system/sbd.service.d/vrms.conf", unit, 0644, error);
 	}
 	if (rc == 0) {
-		rc = vrms_file_write_text(UNIT_DIRECTORY "/vrms.conf",
-					  "[Unit]\nAfter=multipathd.service open-iscsi.service\n"
-					  "[Service]\nTimeoutStartSec=infinity\n",
-					  0644, error);
+		rc = install(VRMS_SBD_SCRIPT, script, 0700, error);
 	}
 	return rc < 0 ? rc : VRMS_CHILD_CHECK(RUN_MS, error, "systemctl", "enable", "sbd");
 }
@@ -99,9 +114,8 @@ static int start(struct vrms_error *error)
 int vrms_sbd_answer(const json_t *request, json_t *answer, struct vrms_error *error)
 {
 	const char *path = vrms_field_text(request, "disk");
-	int rc = check_host(path, error);
+	int rc = check_host(path, answer, error);
 
-	(void)answer;
 	if (rc < 0 || vrms_field_is(request, "step", "check")) {
 		return rc;
 	}

@@ -17,13 +17,12 @@ truncate -s 4M "$work/lun"
 loop=$(losetup --find --show "$work/lun")
 exec 8<"$loop"
 losetup --detach "$loop"
-mkdir -p "$work"/{bin,facts,dev/mapper,dev/shm} /run/systemd/system
+mkdir -p "$work"/{bin,facts,etc,overlay,dev/mapper,dev/shm} /run/systemd/system
 cp -a /dev/{null,zero,urandom,fd,stdin} "$work/dev"
 cp -a "$loop" "$work/dev/mapper/sbd"
 mount --bind "$work/dev" /dev
-for folder in /etc/default /etc/systemd /etc/sysconfig; do
-	[ ! -d $folder ] || mount -t tmpfs none $folder
-done
+mount -t overlay -o "lowerdir=/etc,upperdir=$work/etc,workdir=$work/overlay" overlay /etc
+rm -f /etc/sysconfig/sbd
 echo SBD_WATCHDOG_DEV=/dev/watchdog >/etc/default/sbd
 
 program() { printf '#!/bin/sh\n%s\n' "$2" | install /dev/stdin "$work/bin/$1"; } # NAME LINES
@@ -67,8 +66,8 @@ done
 printf data >/dev/mapper/sbd
 is_refused "holds data"
 head -c 4 /dev/zero >/dev/mapper/sbd
-printf '0\tstranger\tclear\n' >/run/slots
-is_refused "has a slot for stranger"
+printf '0\tn1\tclear\n' >/run/slots
+is_refused "slots of another cluster"
 rm /run/slots
 APART=n3 is_refused "not the same disk"
 DEAF=n3 is_refused "sbd on n3 does not read"
@@ -80,4 +79,10 @@ expect 0 SBD_DEVICE=/dev/mapper/sbd -- cat /etc/default/sbd
 cat "$CIB_file" /etc/default/sbd >"$work/before"
 expect 0 -- add
 cat "$CIB_file" /etc/default/sbd | diff "$work/before" -
+
+# The stand-in writes no message, as sbd does not to a disk that refuses it.
+script=$(crm_resource --resource fence-sbd --get-parameter sbd_path)
+expect 1 -- "$script" -d /dev/mapper/sbd message n2 reset
+sed -i 's/n2\tclear/n2\treset/' /run/slots
+expect 0 -- "$script" -d /dev/mapper/sbd message n2 reset
 [ "$failures" = 0 ]
