@@ -58,3 +58,5 @@ cp -r "$directory/old" "$directory/host/root/old-packages"
 inside host "apt-get install -qy \$(apt-get install --simulate --install-recommends \
 	/root/packages/vrms_* /root/packages/vrmsd_* /root/packages/vrms-[abs]* | awk '/^Inst / && \$2 !~ /^vrms/ { print \$2 }') \
 	--no-install-recommends; apt-get clean"
+# The package of sbd enables its unit, which must not happen before the manual's step for sbd.
+inside host "apt-get install -qy --no-install-recommends '^(fence-agents-)?sbd\$'; systemctl disable sbd; apt-get clean"

@@ -30,7 +30,7 @@ qemu() {
 		-append "root=/dev/vda console=ttyS0 quiet no_timer_check mitigations=off init_on_alloc=0 norandmaps sysctl.kernel.printk_ratelimit=0" \
 		-chardev "file,id=console,path=$node.console,append=on" -serial chardev:console \
 		-drive "file=$node.disk,format=raw,if=none,id=disk,cache=unsafe" -device virtio-blk-pci,drive=disk,addr=8 \
-		-device virtio-rng-pci,addr=9 -device ipmi-bmc-sim,id=bmc -device isa-ipmi-kcs,bmc=bmc "${cards[@]}" </dev/null
+		-device virtio-rng-pci,addr=9 -device i6300esb,addr=a -device ipmi-bmc-sim,id=bmc -device isa-ipmi-kcs,bmc=bmc "${cards[@]}" </dev/null
 }
 
 case $* in

@@ -8,7 +8,7 @@
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 NETWORKS=(192.0.2 198.51.100) # A third one, for the guests, has no addresses.
 VM_DISK=$work/export/disk/web1.qcow2
-LUNS=([1]=beats) # These are the aliases of the LUNs by their numbers.
+LUNS=([1]=beats [2]=sbd) # These are the aliases of the LUNs by their numbers.
 LUN_ID=360000000000000000e0000000001000 # tgtd derives it from the target's number, and appends the LUN's.
 
 make_networks() {

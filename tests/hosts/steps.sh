@@ -7,6 +7,8 @@ case ${scenario:?} in
 roll) STEPS+=(the_vm_migrates two_hosts_are_rebooted_in_turn) ;;
 shutdown) STEPS+=(the_site_goes_off_and_on a_host_is_rebooted) ;;
 power) STEPS+=(a_host_loses_its_power all_hosts_lose_their_power) ;;
+sbd) STEPS+=(sbd_outlasts_the_loss_of_its_disk sbd_outlasts_the_loss_of_the_ring a_host_and_its_controller_lose_their_power) ;;
+sick) STEPS+=(a_host_loses_all_storage) ;;
 services) STEPS+=(libvirt_and_corosync_are_upgraded the_timer_takes_a_backup_that_is_restored) ;;
 upgrade) STEPS+=(vrms_is_removed the_last_release_is_installed the_packages_are_upgraded_host_by_host vrms_is_removed) ;;
 replace) STEPS+=(a_host_is_replaced vrms_is_removed) ;;
@@ -120,6 +122,44 @@ a_host_loses_its_power() {
 	vm_runs $((boots + 1))
 	on node1 'vrms failovers | tee /dev/stderr | grep -c fenced'
 }
+
+# Each outage lasts for 40 s by the hosts' clocks.
+nothing_is_reset_by() { # RULE: of nft, for the frames that the switches drop
+	local ids boots
+	ids=$(boot_ids) boots=$(guest_boots)
+	drop_frames "$1"
+	sleep 160
+	nft delete table bridge faults
+	await_cluster
+	same "the hosts' boots" "$ids" "$(boot_ids)"
+	vm_runs "$boots"
+}
+drop_frames() { nft "table bridge faults { chain frames { type filter hook prerouting priority 0; $1 drop; }; }"; } # RULE
+sbd_outlasts_the_loss_of_its_disk() { nothing_is_reset_by 'tcp dport 3260'; }
+sbd_outlasts_the_loss_of_the_ring() { nothing_is_reset_by 'udp dport 5405-5406'; }
+
+has_booted_beyond() { [ "$(guest_boots)" -gt "$1" ]; } # BOOTS
+fails_over_from_node3() { # COMMAND...: the fault, which ends with the table of nft
+	local boots boot began
+	on node1 'vrms vm migrate --timeout 20min web1 node3'
+	boots=$(guest_boots) boot=$(boot_id node3) began=$SECONDS
+	"$@"
+	await "the guest boots elsewhere" has_booted_beyond "$boots"
+	say "that took $(((SECONDS - began) / 4)) s by the hosts' clocks"
+	nft delete table bridge faults
+	hang_up node3
+	power node3 1
+	await "node3 has booted again" has_booted node3 "$boot"
+	await_cluster
+	vm_runs $((boots + 1))
+	on node1 'vrms failovers'
+}
+pull_power_cable() {
+	drop_frames "ip daddr ${NETWORKS[0]}.13"
+	cut_power node3
+}
+a_host_and_its_controller_lose_their_power() { fails_over_from_node3 pull_power_cable; }
+a_host_loses_all_storage() { fails_over_from_node3 drop_frames 'iifname "node3-*" tcp dport { 2049, 3260 }'; }
 
 all_hosts_lose_their_power() {
 	local boots
