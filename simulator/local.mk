@@ -63,6 +63,7 @@ SIM_SOURCES = \
 	simulator/scenario/setting_value.c \
 	simulator/world/scheduler.h \
 	simulator/scenario/settings.c simulator/scenario/settings.h \
+	simulator/world/sickness.c \
 	simulator/world/sim.c simulator/world/sim.h \
 	simulator/world/totem.c \
 	simulator/world/unit.c \

@@ -11,6 +11,7 @@
 #include "common/parse.h"
 #include "common/text.h"
 #include "common/xml.h"
+#include "pacemaker/cib_sick.h"
 #include "pacemaker/cib_start_order.h"
 #include "pacemaker/cib_vm_settings.h"
 #include "placement/core/model_data.h"
@@ -197,6 +198,7 @@ static int read_properties(const struct import *import)
 	if (rc < 0) {
 		return vrms_error_wrap(import->error, rc, "%s", import->path);
 	}
+	settings->sick_hosts = vrms_cib_sick_is_on(import->cib);
 	/* "vrms setup" records the setting "plan" of vrmsd here. */
 	if (strcmp(vrms_cib_property(import->cib, "vrms-lists") ?: "", "keep") == 0) {
 		settings->policy = VRMS_SIM_PLAN;

@@ -89,7 +89,7 @@ static double unfinished_ms(const json_t *figures, const char *path)
 /* The JSON has 0 for the times and the balance of failures that never happened. */
 static bool is_unmeasured(const json_t *figures, const char *path)
 {
-	if (fnmatch("@(detect|vm_detect|recover|split|balance).!(*count)", path, FNM_EXTMATCH) !=
+	if (fnmatch("@(?(vm_|sick_)detect|recover|split|balance).!(*count)", path, FNM_EXTMATCH) !=
 	    0) {
 		return false;
 	}

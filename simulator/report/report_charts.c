@@ -58,7 +58,8 @@ int64_t vrms_sim_page_longest_us(const struct vrms_sim_page *page)
 static void put_split(const struct vrms_sim_page *page, const char *label,
 		      const struct vrms_sim_failure *failure)
 {
-	static const char *const names[PARTS] = {"detection", "Pacemaker, or waiting for quorum",
+	static const char *const names[PARTS] = {"detection",
+						 "Pacemaker, or waiting for quorum or storage",
 						 "fencing", "VM start", "guests' boot"};
 	/* The cluster's page and doc/failover.svg use the same colours. */
 	static const int colours[PARTS] = {0, 4, 1, 2, 3};
@@ -161,7 +162,8 @@ void vrms_sim_page_detection(const struct vrms_sim_page *page)
 	double whole_us = (floor(longest_us / step_us) + 1) * step_us;
 
 	VRMS_EACH_IN (failure, record->failure, record->failure_count) {
-		if (failure->vm < 0 && failure->detected_us >= failure->at_us) {
+		if (failure->vm < 0 && !vrms_sim_fault_is_illness(failure->fault) &&
+		    failure->detected_us >= failure->at_us) {
 			int index =
 			    (int)fmin(BINS - 1, (double)(failure->detected_us - failure->at_us) /
 						    whole_us * BINS);

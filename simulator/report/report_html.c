@@ -31,7 +31,9 @@ static void put_head(const struct vrms_sim_page *page)
 	      "<title>vrms-sim: ",
 	      page->out);
 	put_paths(page);
-	fprintf(page->out, "</title>\n<style>\n%s</style>\n<script>\n%s</script></head><body>\n",
+	fprintf(page->out,
+		"</title>\n<style>\n:root { --part9: var(--bad); }\n%s</style>\n"
+		"<script>\n%s</script></head><body>\n",
 		vrms_page_css(), vrms_page_js());
 	fprintf(page->out, "<h1>%d host%s, %d VM%s, %s</h1><p class=\"dim\">Simulated from <code>",
 		result->node_count, result->node_count == 1 ? "" : "s", result->vm_count,
@@ -193,6 +195,7 @@ static void put_times(const struct vrms_sim_page *page)
 	put_row(out, "then fence asked for", json_object_get(split, "decide"));
 	put_row(out, "then fenced", json_object_get(split, "fence"));
 	put_row(out, "then all VMs running", json_object_get(split, "start"));
+	put_row(out, "host sick: noticed", json_object_get(page->figures, "sick_detect"));
 	put_row(out, "VM failed: noticed", json_object_get(page->figures, "vm_detect"));
 	put_row(out, "any failure: VM running", json_object_get(page->figures, "recover"));
 	fputs("</table></div><p class=\"dim\">The last row counts each VM that was started again, "

@@ -25,16 +25,20 @@ static json_t *quantiles(struct vrms_sim_series *series)
 			 (json_int_t)series->count);
 }
 
+enum subject { LOST_HOST, SICK_HOST, FAILED_VM };
+
 /* Time between two moments of each host failure that had both; which: 0 detect ... 3 start. */
-static json_t *phase(struct vrms_sim_record *record, int which, bool of_vms)
+static json_t *phase(struct vrms_sim_record *record, int which, enum subject subject)
 {
 	struct vrms_sim_series series = {0};
 
 	VRMS_EACH_IN (failure, record->failure, record->failure_count) {
 		const int64_t moments[] = {failure->at_us, failure->detected_us, failure->asked_us,
 					   failure->fenced_us, failure->running_us};
+		enum subject host =
+		    vrms_sim_fault_is_illness(failure->fault) ? SICK_HOST : LOST_HOST;
 
-		if ((failure->vm >= 0) == of_vms && moments[which] >= 0 &&
+		if ((failure->vm >= 0 ? FAILED_VM : host) == subject && moments[which] >= 0 &&
 		    moments[which + 1] >= moments[which]) {
 			vrms_sim_series_add(&series,
 					    (double)(moments[which + 1] - moments[which]) / 1000);
@@ -168,9 +172,9 @@ static int64_t count_no_room(const struct vrms_sim_record *record)
 
 static json_t *split(struct vrms_sim_record *record)
 {
-	return json_pack("{s:o, s:o, s:o, s:o}", "detect", phase(record, 0, false), "decide",
-			 phase(record, 1, false), "fence", phase(record, 2, false), "start",
-			 phase(record, 3, false));
+	return json_pack("{s:o, s:o, s:o, s:o}", "detect", phase(record, 0, LOST_HOST), "decide",
+			 phase(record, 1, LOST_HOST), "fence", phase(record, 2, LOST_HOST), "start",
+			 phase(record, 3, LOST_HOST));
 }
 
 static json_t *agreement(const struct vrms_sim_agreement *agreement)
@@ -214,19 +218,20 @@ json_t *vrms_sim_report_json(const struct vrms_sim_scenario *scenario,
 	struct vrms_sim_record *record = &result->record;
 	json_t *figures =
 	    json_pack("{s:o, s:o, s:o, s:{s:o, s:o}, s:I, s:o, s:I, s:I, s:o, s:o, s:I}", "detect",
-		      phase(record, 0, false), "recover", quantiles(&record->recover_ms), "fence",
-		      fences(result), "vm", "lost_s", number(result->vm_lost_s), "availability",
-		      number(result->availability), "migrations", (json_int_t)record->migrations,
-		      "balance", balance(record), "violations", (json_int_t)record->broken_count,
-		      "events", (json_int_t)result->events, "sim_s",
-		      number((double)result->simulated_us / 1e6), "wall_s",
+		      phase(record, 0, LOST_HOST), "recover", quantiles(&record->recover_ms),
+		      "fence", fences(result), "vm", "lost_s", number(result->vm_lost_s),
+		      "availability", number(result->availability), "migrations",
+		      (json_int_t)record->migrations, "balance", balance(record), "violations",
+		      (json_int_t)record->broken_count, "events", (json_int_t)result->events,
+		      "sim_s", number((double)result->simulated_us / 1e6), "wall_s",
 		      wall_s < 0 ? json_null() : number(wall_s), "seed",
 		      (json_int_t)scenario->settings.seed);
 
 	json_object_set_new(figures, "membership", membership(record));
 	json_object_set_new(figures, "split", split(record));
 	json_object_set_new(figures, "noticed", failures(record, scenario));
-	json_object_set_new(figures, "vm_detect", phase(record, 0, true));
+	json_object_set_new(figures, "vm_detect", phase(record, 0, FAILED_VM));
+	json_object_set_new(figures, "sick_detect", phase(record, 0, SICK_HOST));
 	json_object_set_new(figures, "mistakes", mistakes(result));
 	json_object_set_new(figures, "rules", rules(record));
 	vrms_field_set_int(figures, "n_plus_k_violations", count_no_room(record));

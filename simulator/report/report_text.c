@@ -47,6 +47,9 @@ static void print_times(FILE *out, const json_t *figures)
 	print_quantiles(out, "  then fence asked for", json_object_get(split, "decide"));
 	print_quantiles(out, "  then fenced", json_object_get(split, "fence"));
 	print_quantiles(out, "  then all VMs running", json_object_get(split, "start"));
+	if (figure(figures, "sick_detect", "count") > 0) {
+		print_quantiles(out, "host sick: noticed", json_object_get(figures, "sick_detect"));
+	}
 	print_quantiles(out, "VM failed: noticed", json_object_get(figures, "vm_detect"));
 	print_quantiles(out, "any failure: VM running", json_object_get(figures, "recover"));
 }

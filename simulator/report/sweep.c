@@ -23,7 +23,8 @@ static void measure_detection(struct vrms_sim_cell *cell, struct vrms_sim_record
 	struct vrms_sim_series series = {0};
 
 	VRMS_EACH_IN (failure, record->failure, record->failure_count) {
-		if (failure->vm < 0 && failure->detected_us >= 0) {
+		if (failure->vm < 0 && !vrms_sim_fault_is_illness(failure->fault) &&
+		    failure->detected_us >= 0) {
 			vrms_sim_series_add(&series,
 					    (double)(failure->detected_us - failure->at_us) / 1000);
 		}

@@ -41,7 +41,7 @@ int vrms_sim_fault_ended_by(enum vrms_sim_fault_kind kind)
 	case VRMS_SIM_FAULT_SLOW_IO:
 		return VRMS_SIM_ENDS_ITSELF;
 	default:
-		return VRMS_SIM_DOES_NOT_LAST;
+		return vrms_sim_fault_is_illness(kind) ? (int)kind + 1 : VRMS_SIM_DOES_NOT_LAST;
 	}
 }
 

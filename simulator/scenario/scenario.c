@@ -432,6 +432,11 @@ static void settle_strategy(struct vrms_sim_scenario *scenario)
 	if (has_scores && settings->strategy == VRMS_SIM_STRATEGY_NONE) {
 		settings->strategy = VRMS_SIM_STRATEGY_UTILIZATION;
 	}
+	VRMS_EACH_IN (fault, scenario->fault, scenario->fault_count) {
+		if (vrms_sim_fault_is_illness(fault->kind)) { /* The forecasts need scores. */
+			settings->strategy = settings->strategy ?: VRMS_SIM_STRATEGY_BALANCED;
+		}
+	}
 	if (has_scores && settings->policy == VRMS_SIM_PROXMOX) {
 		vrms_sim_scenario_note(
 		    scenario,

@@ -70,7 +70,7 @@ struct vrms_sim_settings {
 
 	/* pacemaker */
 	int no_quorum, fence_action, policy, strategy;
-	bool stonith, start_failure_is_fatal, rebalance, pacemaker3;
+	bool stonith, start_failure_is_fatal, rebalance, pacemaker3, sick_hosts;
 	int64_t report_us, fence_overhead_us;
 	int64_t scheduler_us, scheduler_per_vm_node_ns, sync_retry_us, election_us, join_us;
 	int64_t transition_delay_us, sync_window_us, dc_deadtime_us;
@@ -249,11 +249,28 @@ struct vrms_sim_constraints {
 	X(VM_DISABLE, "vm-disable", "v", "as vm-stop, and the VM is managed again")              \
 	X(VM_ADOPT, "vm-adopt", "vn", "the cluster takes over a VM that runs on the node")       \
 	X(VM_MIGRATE, "vm-migrate", "vn", "live migration of the VM to the node")                \
-	X(VM_RELOCATE, "vm-relocate", "vn", "the VM is stopped and started on the node")
+	X(VM_RELOCATE, "vm-relocate", "vn", "the VM is stopped and started on the node")         \
+	X(STORAGE_LOST, "storage-lost", "n", "the guests' storage hangs or gives errors")        \
+	X(STORAGE_BACK, "storage-back", "n", "the storage works again")                          \
+	X(UPLINK_LOST, "uplink-lost", "n", "the guests' bridge loses its uplink")                \
+	X(UPLINK_BACK, "uplink-back", "n", "the uplink is back")                                 \
+	X(LIBVIRT_HANGS, "libvirt-hangs", "n", "libvirtd hangs, guests go on")                   \
+	X(LIBVIRT_BACK, "libvirt-back", "n", "libvirtd answers again")                           \
+	X(MOUNT_LOST, "mount-lost", "n", "a mount is missing, guests go on")                     \
+	X(MOUNT_BACK, "mount-back", "n", "the mount is back")
 
 #define VRMS_SIM_FAULT_ENUM(name, word, subject, text) VRMS_SIM_FAULT_##name,
 enum vrms_sim_fault_kind { VRMS_SIM_FAULTS(VRMS_SIM_FAULT_ENUM) VRMS_SIM_FAULT_COUNT };
 #undef VRMS_SIM_FAULT_ENUM
+
+/* The table above ends with a pair of faults for each of these needs: an illness and its end. */
+enum { VRMS_SIM_STORAGE, VRMS_SIM_UPLINK, VRMS_SIM_LIBVIRT, VRMS_SIM_MOUNT, VRMS_SIM_NEEDS };
+_Static_assert(VRMS_SIM_FAULT_STORAGE_LOST + 2 * VRMS_SIM_NEEDS == VRMS_SIM_FAULT_COUNT, "pairs");
+
+static inline bool vrms_sim_fault_is_illness(int kind)
+{
+	return kind >= VRMS_SIM_FAULT_STORAGE_LOST && (kind - VRMS_SIM_FAULT_STORAGE_LOST) % 2 == 0;
+}
 
 enum { VRMS_SIM_ENDS_ITSELF = -1, VRMS_SIM_DOES_NOT_LAST = -2 };
 

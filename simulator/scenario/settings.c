@@ -122,6 +122,8 @@ static const struct vrms_param settings[] = {
      .shortdesc = "the time after which a ban ends; 0: when the host comes back"},
     {YES_NO("pacemaker", "start_failure_is_fatal", start_failure_is_fatal), "yes",
      .shortdesc = "whether one failed start bans the VM from the host"},
+    {YES_NO("pacemaker", "sick_hosts", sick_hosts), "yes",
+     .shortdesc = "vrms-sick-hosts: whether VMs avoid and leave a host that has an illness"},
     {TIME("pacemaker", "monitor_interval", monitor_interval_us), "10s", LIMITS(1000, LONG_US),
      .shortdesc = "the interval of the VMs' monitor operation"},
     {TIME("pacemaker", "start_timeout", start_timeout_us), "90s", LIMITS(1000, LONG_US),

@@ -78,17 +78,23 @@ void vrms_sim_vm_interrupt(struct vrms_sim_world *world, int vm, enum vrms_sim_c
 	item->outage = open_span(world, &world->record.outages, vm, (int)cause);
 }
 
-/* Ends the VM's outage at at_us. */
+/* Ends the VM's outage at at_us, unless an illness of its host keeps it out of service. */
 void vrms_sim_vm_resume(struct vrms_sim_world *world, int vm, int64_t at_us)
 {
 	struct vrms_sim_vm *item = &world->vm[vm];
 
-	if (item->down_us < 0 || item->on < 0 || item->paused || item->waits) {
+	if (item->on < 0 || item->paused || item->waits) {
 		return;
 	}
-	add_downtime(world, vm, item->down_us, at_us);
-	item->serving_us = at_us;
-	item->down_us = -1;
+	if (world->node[item->on].lacks[VRMS_SIM_STORAGE]) {
+		vrms_sim_vm_interrupt(world, vm, VRMS_SIM_CAUSE_STORAGE);
+	} else if (world->node[item->on].lacks[VRMS_SIM_UPLINK]) {
+		vrms_sim_vm_interrupt(world, vm, VRMS_SIM_CAUSE_NO_UPLINK);
+	} else if (item->down_us >= 0) {
+		add_downtime(world, vm, item->down_us, at_us);
+		item->serving_us = at_us;
+		item->down_us = -1;
+	}
 }
 
 /* Attributes the further downtime of a VM that runs nowhere to another cause. */
@@ -149,6 +155,8 @@ void vrms_sim_accounts_wanted(struct vrms_sim_world *world, int vm)
 		vrms_sim_vm_interrupt(world, vm, VRMS_SIM_CAUSE_FROZEN);
 	} else if (item->paused || world->node[item->on].io_hangs) {
 		vrms_sim_vm_interrupt(world, vm, VRMS_SIM_CAUSE_STORAGE);
+	} else {
+		vrms_sim_vm_resume(world, vm, world->now_us);
 	}
 }
 
@@ -167,7 +175,8 @@ static enum vrms_sim_health health_of(const struct vrms_sim_world *world, int in
 	if (node->absent) {
 		return VRMS_SIM_ABSENT;
 	}
-	if (!vrms_sim_is_live(node) || node->io_hangs) {
+	if (!vrms_sim_is_live(node) || node->io_hangs || node->lacks[VRMS_SIM_STORAGE] ||
+	    node->lacks[VRMS_SIM_UPLINK]) {
 		return VRMS_SIM_DOWN;
 	}
 	if (node->health == VRMS_SIM_WELL && node->ring >= 0 &&

@@ -365,6 +365,10 @@ static void reset_resource(const struct vrms_sim_world *world, int index)
 			score[node] = -VRMS_SIM_INFINITY;
 		}
 	}
+	for (int node = 0; index >= 0 && world->sickness && node < world->node_count; node++) {
+		score[node] =
+		    vrms_sim_score_add(score[node], vrms_sim_sickness_score(world, index, node));
+	}
 	memcpy(resource->merged, score, (size_t)world->node_count * sizeof(*score));
 	resource->is_begun = resource->is_assigned = false;
 	if (resource->is_pinned) {

@@ -8,7 +8,7 @@
 
 static bool counts(const struct vrms_sim_node *node)
 {
-	return node->state == VRMS_SIM_MEMBER;
+	return node->state == VRMS_SIM_MEMBER && !node->is_avoided;
 }
 
 /* What is levelled: CPU demand where there are load traces, else memory. */
@@ -45,9 +45,9 @@ static double room_below(struct vrms_sim_world *world, double level)
 	return room;
 }
 
-void vrms_sim_balance_bound(struct vrms_sim_world *world, const int32_t *vms, int count)
+void vrms_sim_balance_bound(struct vrms_sim_world *world, int failure, const int32_t *vms,
+			    int count)
 {
-	int failure = world->vm[vms[0]].failure;
 	double needed = 0, low = 0, high = 1;
 
 	if (failure < 0) {

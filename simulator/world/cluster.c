@@ -245,5 +245,5 @@ void vrms_sim_cluster_displace(struct vrms_sim_world *world, int index)
 			vrms_sim_todo_add(world, vm);
 		}
 	}
-	node->fence_wanted = false;
+	node->fence_wanted = node->has_sick_fence = false;
 }

@@ -43,7 +43,12 @@ static void handle_vm(struct vrms_sim_world *world, const struct vrms_sim_event 
 	switch (event->kind) {
 	case VRMS_SIM_EVENT_OPERATION:
 		if (item->stamp == event->stamp) {
+			int source = item->state == VRMS_SIM_VM_MIGRATING ? item->host : -1;
+
 			vrms_sim_operation_done(world, vm);
+			if (source >= 0 && world->sickness != NULL) {
+				vrms_sim_sickness_moved(world, vm, source);
+			}
 		}
 		break;
 	case VRMS_SIM_EVENT_VM_SIGN:
@@ -178,6 +183,9 @@ void vrms_sim_handle(struct vrms_sim_world *world, const struct vrms_sim_event *
 		break;
 	case VRMS_SIM_EVENT_MANAGER:
 		vrms_sim_manager_tick(world);
+		break;
+	case VRMS_SIM_EVENT_PROBE:
+		vrms_sim_sickness_look(world);
 		break;
 	case VRMS_SIM_EVENT_KEEP:
 		vrms_sim_keep_look(world);

@@ -299,7 +299,7 @@ static void tell(struct vrms_sim_world *world, const struct vrms_sim_fault *faul
 	};
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(told); i++) {
-		if (told[i] == fault->kind) {
+		if (told[i] == fault->kind || vrms_sim_fault_is_illness(fault->kind)) {
 			return;
 		}
 	}
@@ -324,6 +324,9 @@ void vrms_sim_fault_apply(struct vrms_sim_world *world, const struct vrms_sim_fa
 	case VRMS_SIM_FAULT_QDEVICE_DOWN:
 	case VRMS_SIM_FAULT_QDEVICE_UP:
 		count_device_vote(world, fault->kind == VRMS_SIM_FAULT_QDEVICE_UP);
+		break;
+	case VRMS_SIM_FAULT_STORAGE_LOST ... VRMS_SIM_FAULT_MOUNT_BACK:
+		vrms_sim_sickness_fault(world, fault);
 		break;
 	case VRMS_SIM_FAULT_VM_CRASH:
 		vrms_sim_vm_crash(world, fault->first);

@@ -204,6 +204,8 @@ static void give_up(struct vrms_sim_world *world, int index, int64_t retry_us)
 
 	target->fence_busy = false;
 	target->fence_stamp++;
+	target->fence_wanted &= !target->has_sick_fence; /* The rule decides anew. */
+	target->has_sick_fence = false;
 	vrms_sim_round_for_node(world, by, retry_us);
 }
 

@@ -2,6 +2,7 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
+#include "quorum/core/sickness.h"
 #include "simulator/world/injected_bugs.h"
 #include "simulator/world/scores.h"
 
@@ -50,6 +51,13 @@ double vrms_sim_free_share(const struct vrms_sim_world *world, int node)
 	return (capacity - (double)world->node[node].used_memory) / capacity;
 }
 
+int32_t vrms_sim_sickness_score(const struct vrms_sim_world *world, int vm, int node)
+{
+	const struct vrms_sick_vm *sick = &world->sick_vms[vm];
+
+	return sick->target == node ? VRMS_SIM_INFINITY : sick->bans[node] ? -VRMS_SIM_INFINITY : 0;
+}
+
 bool vrms_sim_vm_banned(const struct vrms_sim_world *world, int vm, int node)
 {
 	const struct vrms_sim_vm *item = &world->vm[vm];
@@ -59,7 +67,7 @@ bool vrms_sim_vm_banned(const struct vrms_sim_world *world, int vm, int node)
 			return true;
 		}
 	}
-	return false;
+	return world->sickness != NULL && vrms_sim_sickness_score(world, vm, node) < 0;
 }
 
 /* Is it there, or on its way? */

@@ -166,7 +166,7 @@ void vrms_sim_host_freeze(struct vrms_sim_world *world, int index, int64_t for_u
 	}
 }
 
-static void resume_guests(struct vrms_sim_world *world, const struct vrms_sim_node *node)
+void vrms_sim_host_resume_guests(struct vrms_sim_world *world, const struct vrms_sim_node *node)
 {
 	for (int vm = node->guests.head; vm >= 0; vm = world->vm[vm].next[VRMS_SIM_GUEST]) {
 		if (node->io_hangs || world->vm[vm].paused) {
@@ -199,7 +199,7 @@ void vrms_sim_host_thaw(struct vrms_sim_world *world, int index)
 	node->thaw_us = world->now_us;
 	vrms_sim_host_over(world, index);
 	begin_beats(world, node);
-	resume_guests(world, node);
+	vrms_sim_host_resume_guests(world, node);
 	vrms_sim_totem_back(world, index);
 	vrms_sim_accounts_host(world, index);
 	vrms_sim_daemon_stalled(world, index, world->now_us - node->freeze_us);
@@ -238,7 +238,7 @@ void vrms_sim_host_set_io(struct vrms_sim_world *world, int index, bool works)
 	if (works) {
 		begin_beats(world, node);
 		if (vrms_sim_is_live(node)) {
-			resume_guests(world, node);
+			vrms_sim_host_resume_guests(world, node);
 		}
 		return;
 	}

@@ -74,6 +74,9 @@ static int64_t duration_us(struct vrms_sim_world *world, int vm)
 						? settings->vm_stop_us
 						: settings->vm_cleanup_us);
 	}
+	if (node->lacks[VRMS_SIM_STORAGE] || node->lacks[VRMS_SIM_LIBVIRT]) {
+		return settings->start_timeout_us;
+	}
 	double others = (double)(node->operations - 1);
 	int64_t start_us = settings->vm_start_us + settings->vm_start_wakeups * settings->wakeup_us;
 
@@ -333,7 +336,7 @@ static void start_done(struct vrms_sim_world *world, int vm)
 
 	item->begun = false;
 	world->record.starts++;
-	if (!has_storage(world, node) ||
+	if (!has_storage(world, node) || !vrms_sim_can_operate(&world->node[node]) ||
 	    must_fail(world, vm, &item->failed_starts, world->scenario->vm[vm].failing_starts) ||
 	    vrms_sim_chance(world, world->settings->start_failure_pct)) {
 		start_failed(world, vm);
@@ -408,6 +411,8 @@ static void migrate_done(struct vrms_sim_world *world, int vm)
 	bool arrives =
 	    item->on == source && vrms_sim_is_live(&world->node[target]) &&
 	    world->node[target].ring == world->node[source].ring && has_storage(world, target) &&
+	    vrms_sim_can_operate(&world->node[source]) &&
+	    vrms_sim_can_operate(&world->node[target]) &&
 	    !must_fail(world, vm, &item->failed_moves, world->scenario->vm[vm].failing_moves);
 
 	release_target(world, vm);

@@ -115,7 +115,8 @@ struct vrms_sim_broken {
 	X(STORAGE, "storage", "no storage")             \
 	X(CRASHED, "crashed", "VM crashed")             \
 	X(UNMANAGED, "unmanaged", "not managed")        \
-	X(PLANNED, "planned", "started or moved")
+	X(PLANNED, "planned", "started or moved")       \
+	X(NO_UPLINK, "no_uplink", "no uplink")
 
 #define VRMS_SIM_CAUSE_ENUM(name, key, text) VRMS_SIM_CAUSE_##name,
 enum vrms_sim_cause { VRMS_SIM_CAUSES(VRMS_SIM_CAUSE_ENUM) VRMS_SIM_CAUSE_COUNT };

@@ -118,7 +118,7 @@ static void start_homeless(struct vrms_sim_world *world, int count)
 	}
 	qsort_r(vms, (size_t)count, sizeof(*vms), compare_order, world);
 	lift(world, vms, count, 1);
-	vrms_sim_balance_bound(world, vms, count);
+	vrms_sim_balance_bound(world, world->vm[vms[0]].failure, vms, count);
 	vrms_sim_place(world, vms, count, target);
 	lift(world, vms, count, -1);
 	if (world->opinion != NULL) {
@@ -341,6 +341,7 @@ void vrms_sim_round_run(struct vrms_sim_world *world, int index)
 	}
 	if (vrms_sim_round_decides(world, index)) {
 		decide(world, index);
+		vrms_sim_sickness_wake(world);
 	} else if (world->settings->no_quorum == VRMS_SIM_STOP) {
 		stop_all(world, ring);
 		let_leave(world, index);

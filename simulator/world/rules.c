@@ -98,7 +98,7 @@ static bool could_run(const struct vrms_sim_world *world, int vm)
 	}
 	for (int node = 0; node < world->node_count; node++) {
 		if (vrms_sim_is_live(&world->node[node]) && has_quorum(world, node) &&
-		    world->node[node].paths &&
+		    world->node[node].paths && vrms_sim_can_operate(&world->node[node]) &&
 		    world->scenario->node[node].memory - world->node[node].used_memory >=
 			world->scenario->vm[vm].memory &&
 		    vrms_sim_place_fits(world, vm, node)) {

@@ -28,6 +28,7 @@ static void world_done(struct vrms_sim_world *world)
 	vrms_sim_opinion_free(world->opinion);
 	vrms_sim_manager_free(world->manager);
 	vrms_sim_remote_free(world->remotes);
+	vrms_sim_sickness_free(world->sickness);
 	vrms_sim_net_done(world);
 	vrms_sim_queue_free(world->queue);
 	free(world->node);

@@ -17,7 +17,7 @@ static uint64_t mix(uint64_t digest, int64_t value)
 /* Returns a digest of the facts whose change aborts a transition. */
 static uint64_t digest_causes(const struct vrms_sim_world *world)
 {
-	uint64_t digest = mix(1, world->record.failed_starts);
+	uint64_t digest = mix(1 + world->sick_digest, world->record.failed_starts);
 
 	for (int i = 0; i < world->node_count; i++) {
 		digest =
@@ -108,7 +108,7 @@ static void plan(struct vrms_sim_world *world, int ring)
 		}
 	}
 	if (count > 0) {
-		vrms_sim_balance_bound(world, homeless, count);
+		vrms_sim_balance_bound(world, world->vm[homeless[0]].failure, homeless, count);
 	}
 }
 

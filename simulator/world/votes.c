@@ -66,7 +66,7 @@ int64_t vrms_sim_votes_due_us(const struct vrms_sim_world *world)
 }
 
 /* Returns -1 for the ring with the tie breaker, and otherwise its first member. */
-static int tie_rank(const struct vrms_sim_world *world, const struct vrms_sim_ring *ring)
+static int tie_rank(const struct vrms_sim_world *world, const struct vrms_sim_ring *ring, int lost)
 {
 	int breaker = world->node_count - 1;
 
@@ -74,7 +74,7 @@ static int tie_rank(const struct vrms_sim_world *world, const struct vrms_sim_ri
 		breaker--;
 	}
 	for (int i = 0; i < ring->count; i++) {
-		if (ring->member[i] == breaker) {
+		if (ring->member[i] == breaker && breaker != lost) {
 			return -1;
 		}
 	}
@@ -99,20 +99,22 @@ static bool has_device_vote(const struct vrms_sim_world *world, const struct vrm
 		int theirs = live_members(world, rival);
 
 		if (theirs > mine ||
-		    (theirs == mine && tie_rank(world, rival) < tie_rank(world, ring))) {
+		    (theirs == mine && tie_rank(world, rival, -1) < tie_rank(world, ring, -1))) {
 			return false;
 		}
 	}
 	return true;
 }
 
-static bool has_majority(const struct vrms_sim_world *world, const struct vrms_sim_ring *ring)
+bool vrms_sim_votes_suffice(const struct vrms_sim_world *world, const struct vrms_sim_ring *ring,
+			    int lost)
 {
 	const struct vrms_sim_settings *settings = world->settings;
 	int votes = vrms_sim_votes_of(world, ring->member, ring->count);
 	int expected = settings->last_man_standing ? ring->expected : world->votes;
 	int device = settings->qdevice == VRMS_SIM_QDEVICE_LMS ? world->votes - 1 : 1;
 
+	votes -= lost >= 0 ? (int)world->scenario->node[lost].votes : 0;
 	if (settings->two_node) {
 		return votes > 0;
 	}
@@ -124,7 +126,8 @@ static bool has_majority(const struct vrms_sim_world *world, const struct vrms_s
 	if (votes * 2 > expected) {
 		return true;
 	}
-	return settings->auto_tie_breaker && votes * 2 == expected && tie_rank(world, ring) < 0;
+	return settings->auto_tie_breaker && votes * 2 == expected &&
+	       tie_rank(world, ring, lost) < 0;
 }
 
 /* wait_for_all: nobody in here has seen all nodes since it was started. */
@@ -147,7 +150,7 @@ static bool waits_for_all(struct vrms_sim_world *world, const struct vrms_sim_ri
 
 void vrms_sim_votes_count(struct vrms_sim_world *world, struct vrms_sim_ring *ring)
 {
-	ring->quorate = !waits_for_all(world, ring) && has_majority(world, ring);
+	ring->quorate = !waits_for_all(world, ring) && vrms_sim_votes_suffice(world, ring, -1);
 }
 
 void vrms_sim_votes_last_man(struct vrms_sim_world *world, int index)

@@ -58,6 +58,7 @@ enum vrms_sim_event_kind {
 	VRMS_SIM_EVENT_REMOTE,      /* the remote hosts are looked at */
 	VRMS_SIM_EVENT_WAIT,        /* a paused guest looks at the VMs before it; subject: VM */
 	VRMS_SIM_EVENT_KEEP,        /* vrmsd checks the fail-over lists */
+	VRMS_SIM_EVENT_PROBE,       /* the hosts probe the needs of the VMs */
 	VRMS_SIM_EVENT_COUNT
 };
 
@@ -92,7 +93,7 @@ struct vrms_sim_node {
 	int64_t confirmed_us;     /* the cluster last knew for certain that nothing ran here */
 	int64_t stall_until_us;   /* overload or slow death: stalls until then */
 	int64_t stall_from_us;
-	bool dying;
+	bool dying, lacks[VRMS_SIM_NEEDS];
 	bool absent; /* has not joined the cluster yet */
 	/* the end of the last of its faults "for TIME", which may overlap */
 	int64_t broken_until_us, frozen_until_us, io_until_us;
@@ -114,13 +115,14 @@ struct vrms_sim_node {
 	int64_t ready_us;           /* its controller waits for a DC until then */
 	uint32_t known_life;        /* the boot that the cluster knows */
 	bool standby, fence_wanted; /* fence_wanted: a stop has failed there */
+	bool is_avoided;            /* The DC knows that it is sick or recovers. */
 	int32_t operations, migrations;
 	int64_t used_memory, used_cores;
 	struct vrms_sim_list residents; /* VMs with host == this node */
 	struct vrms_sim_list waiting;   /* operations not begun */
 
 	/* fencing of this node */
-	bool fence_busy;
+	bool fence_busy, has_sick_fence; /* The rule for sick hosts may set fence_wanted. */
 	uint32_t fence_stamp;
 	int32_t fence_by; /* node that runs the agent */
 	int fence_level, fence_device, fence_phase;
@@ -284,7 +286,10 @@ struct vrms_sim_world {
 	struct vrms_sim_remotes *remotes;        /* NULL: there is no remote host */
 	struct vrms_sim_connection *connections; /* connection.h */
 	int connection_count;
-	struct vrms_error *error; /* of the scheduler */
+	struct vrms_sim_sickness *sickness;  /* NULL before the first illness */
+	const struct vrms_sick_vm *sick_vms; /* [vm] its bans and moves */
+	uint64_t sick_digest;                /* of those; 0: there are none */
+	struct vrms_error *error;            /* of the scheduler */
 	struct vrms_sim_record record;
 	double rest_us; /* the sum of the times in which VMs were not meant to run */
 	int64_t events;
@@ -324,6 +329,13 @@ static inline bool vrms_sim_seems_open(const struct vrms_sim_world *world, int i
 static inline bool vrms_sim_is_remote(const struct vrms_sim_world *world, int node)
 {
 	return world->scenario->node[node].remote;
+}
+
+/* Returns whether the agent can start or migrate a VM on the host. */
+static inline bool vrms_sim_can_operate(const struct vrms_sim_node *node)
+{
+	return !node->lacks[VRMS_SIM_STORAGE] && !node->lacks[VRMS_SIM_LIBVIRT] &&
+	       !node->lacks[VRMS_SIM_MOUNT];
 }
 
 /* Does its vrmsd write beats at this moment? */
@@ -403,6 +415,9 @@ int vrms_sim_votes_of(const struct vrms_sim_world *world, const int32_t *nodes, 
 bool vrms_sim_votes_anywhere(const struct vrms_sim_world *world);  /* has a live host quorum? */
 int64_t vrms_sim_votes_due_us(const struct vrms_sim_world *world); /* of the quorum device */
 void vrms_sim_votes_count(struct vrms_sim_world *world, struct vrms_sim_ring *ring);
+/* Returns whether the ring has a majority without the member `lost`, which may be -1. */
+bool vrms_sim_votes_suffice(const struct vrms_sim_world *world, const struct vrms_sim_ring *ring,
+			    int lost);
 void vrms_sim_votes_last_man(struct vrms_sim_world *world, int ring);
 
 /* cluster.c: what Pacemaker makes of memberships */
@@ -451,6 +466,7 @@ void vrms_sim_host_power_on(struct vrms_sim_world *world, int node);
 void vrms_sim_host_freeze(struct vrms_sim_world *world, int node, int64_t for_us);
 void vrms_sim_host_thaw(struct vrms_sim_world *world, int node);
 void vrms_sim_host_over(struct vrms_sim_world *world, int node); /* its freeze or cut has ended */
+void vrms_sim_host_resume_guests(struct vrms_sim_world *world, const struct vrms_sim_node *node);
 void vrms_sim_host_emptied(struct vrms_sim_world *world, int node);
 void vrms_sim_host_set_io(struct vrms_sim_world *world, int node, bool works);
 void vrms_sim_host_failure(struct vrms_sim_world *world, int node, int fault);
@@ -481,6 +497,13 @@ int vrms_sim_order_begin(struct vrms_sim_world *world);
 /* Lets a guest that waits boot if it may, and otherwise looks again later. */
 void vrms_sim_order_look(struct vrms_sim_world *world, int vm);
 
+/* sickness.c */
+void vrms_sim_sickness_fault(struct vrms_sim_world *world, const struct vrms_sim_fault *fault);
+void vrms_sim_sickness_free(struct vrms_sim_sickness *sickness); /* accepts NULL */
+void vrms_sim_sickness_look(struct vrms_sim_world *world);       /* probes, then decides */
+void vrms_sim_sickness_wake(struct vrms_sim_world *world);       /* The scheduler has run. */
+void vrms_sim_sickness_moved(struct vrms_sim_world *world, int vm, int source); /* or failed to */
+
 /* generate.c */
 void vrms_sim_generate_begin(struct vrms_sim_world *world);
 void vrms_sim_generate_event(struct vrms_sim_world *world, const struct vrms_sim_event *event);
@@ -491,11 +514,14 @@ double vrms_sim_node_demand(struct vrms_sim_world *world, int node);
 
 /* balance.c */
 void vrms_sim_load_look(struct vrms_sim_world *world);
-void vrms_sim_balance_bound(struct vrms_sim_world *world, const int32_t *vms, int count);
+void vrms_sim_balance_bound(struct vrms_sim_world *world, int failure, const int32_t *vms,
+			    int count);
 void vrms_sim_balance_settle(struct vrms_sim_world *world, int failure);
 
 /* fits.c: may the VM run there? */
 bool vrms_sim_vm_banned(const struct vrms_sim_world *world, int vm, int node);
+/* Returns the score of a sickness's ban or move, or 0.  There must be a world->sickness. */
+int32_t vrms_sim_sickness_score(const struct vrms_sim_world *world, int vm, int node);
 bool vrms_sim_place_is_open(const struct vrms_sim_world *world, int node);
 bool vrms_sim_place_fits(const struct vrms_sim_world *world, int vm, int node);
 bool vrms_sim_affinity_allows(const struct vrms_sim_world *world, int vm, int node);

@@ -59,6 +59,7 @@ CLI_TESTS = \
 	tests/cli/sim_import.sh \
 	tests/cli/sim_limits.sh \
 	tests/cli/sim_outages.sh \
+	tests/cli/sim_sickness.sh \
 	tests/cli/vrmsd_reload.sh \
 	tests/cli/status.sh \
 	tests/cli/cure_hosts.sh \

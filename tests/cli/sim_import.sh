@@ -36,6 +36,9 @@ check "votes that are expected and missing count" holds s.sim --set=cluster.expe
 import dc-deadtime=7 pcmk_host_list=a
 check "a host that no device fences keeps its VM down" holds s.sim 'fence.count == 0' 'unrecovered.count == 1'
 check "dc-deadtime is read" grep -qx 'dc_deadtime = 7s' s.sim
+check "without the property no VM leaves a sick host" grep -qx 'sick_hosts = no' s.sim
+import vrms-sick-hosts=true
+check "the property for sick hosts is read" grep -qx 'sick_hosts = yes' s.sim
 import maintenance-mode=true
 check "nothing is recovered in maintenance" holds s.sim 'migrations == 0' 'vm.cause_s.unmanaged > 500'
 
