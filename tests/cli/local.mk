@@ -29,7 +29,6 @@ CLI_TESTS = \
 	tests/cli/backup_resize.sh \
 	tests/cli/backup_readme.sh \
 	tests/cli/audit.sh \
-	tests/cli/balancer.sh \
 	tests/cli/doctor.sh \
 	tests/cli/events.sh \
 	tests/cli/leave.sh \
@@ -41,13 +40,11 @@ CLI_TESTS = \
 	tests/cli/fence_sbd.sh \
 	tests/cli/notify.sh \
 	tests/cli/plan.sh \
-	tests/cli/plan_live.sh \
 	tests/cli/reach.sh \
 	tests/cli/relay.sh \
 	tests/cli/released_formats.sh \
 	tests/cli/remote_disconnected.sh \
 	tests/cli/retry.sh \
-	tests/cli/moves.sh \
 	tests/cli/causes.sh \
 	tests/cli/san_reload.sh \
 	tests/cli/roll.sh \
@@ -71,6 +68,9 @@ CLI_TESTS = \
 	tests/cli/vrmsd.sh
 
 LONG_CLI_TESTS = \
+	tests/cli/balancer.sh \
+	tests/cli/moves.sh \
+	tests/cli/plan_live.sh \
 	tests/cli/doctor_advice.sh \
 	tests/cli/backup_in_place.sh \
 	tests/cli/backup_large_copy.sh \
