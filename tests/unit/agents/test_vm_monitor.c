@@ -99,10 +99,10 @@ START_TEST(a_guest_outlasts_90_s_of_io_errors_each_time)
 
 	set_state(world, VIR_DOMAIN_PAUSED, VIR_DOMAIN_PAUSED_IOERROR);
 	(void)strcpy(world->local.disk_errors, "vda: error");
-	world->call.is_probe = true;
+	world->call.interval_ms = 0;
 	ck_assert_int_eq(monitor(world), VRMS_OCF_SUCCESS);
 	ck_assert(!fake_world_has_called(&world->local, "resume"));
-	world->call.is_probe = false;
+	world->call.interval_ms = 10000;
 	world->now_ms += 90000;
 	ck_assert_int_eq(monitor(world), VRMS_OCF_SUCCESS);
 	ck_assert(fake_world_has_called(&world->local, "resume"));
