@@ -44,10 +44,11 @@
  * try-fence
  *          Runs the fence "agent" with the "input", while the file "script" exists.  It answers
  *          with the exit "status", and with the agent's "errors" as a file.
- * sbd      Checks that sbd could run with the "disk".  If the "step" is "configure" or "start", the
- *          disk must have the "header", and sbd is configured with the name "host", or also
- * started. leave    Does a reset, disables the services, sets corosync.conf, all keys and the
- * vrmsd.conf of a remote host aside, and deletes the passwords of fence devices and notifications.
+ * sbd      Checks that sbd could run with the "disk", and says whether it "has_disk" already.
+ *          With the "step" configure, the disk must have the "header", and sbd gets it and the name
+ *          "host".  The step start also starts sbd.
+ * leave    Does a reset, disables the services, sets corosync.conf, all keys and the vrmsd.conf of
+ *          a remote host aside, and deletes the passwords of fence devices and notifications.
  *          Unless it "keeps_jobs", it disables the timers, sets backup.conf aside, and answers
  *          "has_ended_jobs".
  * setup    Runs "vrms setup --yes", with the options "beats", "backups" and "plan" if given.
