@@ -23,10 +23,6 @@ enum {
 	RETRY_S = 120, /* after a failed migration */
 };
 
-/* This score outweighs a preference, but not the move of an admin.  Unlike a ban of the only other
- * host, it lets the VM migrate when its own host goes into standby. */
-#define HOLD_SCORE "500000"
-
 #define ALLOCATE(model, array, count) \
 	((array) =                    \
 	     vrms_task_adopt((model)->task, vrms_xcalloc((size_t)(count) + 1, sizeof(*(array)))))
@@ -107,7 +103,8 @@ int vrms_sick_model_write(const struct vrms_sick_model *model, char **ret_text,
 				add_score(constraints, id, node->name, "-INFINITY");
 			} else if (model->cluster.vms[vm].is_held &&
 				   model->cluster.vms[vm].host == node_at) {
-				add_score(constraints, id, node->name, HOLD_SCORE);
+				add_score(constraints, id, node->name,
+					  vrms_format("%d", VRMS_SICK_HOLD_SCORE).text);
 			}
 		}
 	}

@@ -21,6 +21,9 @@ enum {
 	VRMS_SICK_FENCE_MS = 100000,
 	/* When two hosts have had the same fault, one may recover this long after the other. */
 	VRMS_SICK_LAG_MS = 300000,
+	/* A held VM has this score on its host, which outweighs a preference but not a move. Unlike
+	   a ban of the only other host, it lets the VM migrate at a standby. */
+	VRMS_SICK_HOLD_SCORE = 500000,
 };
 
 /* What is done for the guests of a host, or why nothing is. */

@@ -32,7 +32,7 @@ static void put_head(const struct vrms_sim_page *page)
 	      page->out);
 	put_paths(page);
 	fprintf(page->out,
-		"</title>\n<style>\n:root { --part9: var(--bad); }\n%s</style>\n"
+		"</title>\n<style>\n%s</style>\n"
 		"<script>\n%s</script></head><body>\n",
 		vrms_page_css(), vrms_page_js());
 	fprintf(page->out, "<h1>%d host%s, %d VM%s, %s</h1><p class=\"dim\">Simulated from <code>",

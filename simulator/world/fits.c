@@ -55,6 +55,9 @@ int32_t vrms_sim_sickness_score(const struct vrms_sim_world *world, int vm, int 
 {
 	const struct vrms_sick_vm *sick = &world->sick_vms[vm];
 
+	if (sick->is_held && sick->host == node && !sick->bans[node]) {
+		return VRMS_SICK_HOLD_SCORE;
+	}
 	return sick->target == node ? VRMS_SIM_INFINITY : sick->bans[node] ? -VRMS_SIM_INFINITY : 0;
 }
 
