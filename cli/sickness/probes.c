@@ -120,20 +120,29 @@ enum vrms_need_kind vrms_probe_kind(const char *name)
 	return find_probe(name)->kind;
 }
 
-static bool has_any(const json_t *files)
+static enum vrms_need_state probe_files(const json_t *files, bool reads)
 {
+	enum vrms_need_state state =
+	    json_array_size(files) == 0 ? VRMS_NEED_WORKS : VRMS_NEED_MISSING;
+
 	VRMS_EACH (file, files) {
-		if (access(json_string_value(file) ?: "", F_OK) == 0 || errno != ENOENT) {
-			return true;
+		const char *path = json_string_value(file) ?: "";
+
+		if (access(path, F_OK) < 0 && errno == ENOENT) {
+			continue;
 		}
+		if (!reads || probe_device(path) != VRMS_NEED_FAILED) {
+			return VRMS_NEED_WORKS;
+		}
+		state = VRMS_NEED_FAILED;
 	}
-	return json_array_size(files) == 0;
+	return state;
 }
 
-enum vrms_need_state vrms_probe_run(const char *name, const json_t *files)
+enum vrms_need_state vrms_probe_run(const char *name, const json_t *files, bool reads)
 {
 	const struct probe *probe = find_probe(name);
 	enum vrms_need_state state = probe->run(name + strlen(probe->prefix));
 
-	return state == VRMS_NEED_WORKS && !has_any(files) ? VRMS_NEED_MISSING : state;
+	return state == VRMS_NEED_WORKS ? probe_files(files, reads) : state;
 }

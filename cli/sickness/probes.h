@@ -21,7 +21,8 @@
 enum vrms_need_kind vrms_probe_kind(const char *name);
 
 /* Returns FAILED, MISSING or WORKS, and hangs for as long as the storage does.  `files` is an array
- * of paths, and a directory is missing if it has none of them. */
-enum vrms_need_state vrms_probe_run(const char *name, const json_t *files);
+ * of paths, and a directory is missing if it has none of them.  With `reads`, it has also failed if
+ * none of them can be read. */
+enum vrms_need_state vrms_probe_run(const char *name, const json_t *files, bool reads);
 
 #endif

@@ -27,6 +27,7 @@ enum {
 	STACK_BYTES = 1 << 20,
 	SURVEY_MS = 30000, /* An edit of a definition need not change the CIB. */
 	REPEAT_MS = 15000, /* Pacemaker forgets the attribute when it restarts. */
+	SUSPICION_MS = 20000,
 	NEEDS_SHOWN = 2,
 	MARK_BYTES_MAX = 64,
 };
@@ -43,6 +44,7 @@ static struct {
 	json_t *former_views; /* those that the last run of this job has left */
 	struct probe *probes;
 	struct vrms_format host;
+	int64_t reads_until_ms;
 	bool is_off;
 } locked;
 
@@ -70,10 +72,11 @@ static void *keep_probing(void *context)
 	pthread_mutex_lock(&lock);
 	while (vrms_field_has(locked.files, probe->name)) {
 		json_auto_t *files = json_deep_copy(json_object_get(locked.files, probe->name));
+		bool reads = vrms_now_ms() < locked.reads_until_ms;
 
 		probe->need.probe_ms = vrms_now_ms();
 		pthread_mutex_unlock(&lock);
-		enum vrms_need_state result = vrms_probe_run(probe->name, files);
+		enum vrms_need_state result = vrms_probe_run(probe->name, files, reads);
 
 		pthread_mutex_lock(&lock);
 		vrms_need_record(&probe->need, result, vrms_now_ms());
@@ -230,6 +233,15 @@ static struct vrms_format store_views(void)
 	return vrms_format_list(faults, NEEDS_SHOWN);
 }
 
+/* A file server may answer for a directory and fail each read.  But a read takes delegations from
+ * the guest's host and flushes its cache, so the images are read only when something is wrong. */
+static void update_suspicion(void)
+{
+	if (unlink(VRMS_IO_ERROR_MARK) == 0 || strstr(read_mark().text, VRMS_NEEDS_SICK) != NULL) {
+		locked.reads_until_ms = vrms_now_ms() + SUSPICION_MS;
+	}
+}
+
 /* Returns when the cluster property is off and the attribute is deleted. */
 static void keep_publishing(void)
 {
@@ -242,6 +254,7 @@ static void keep_publishing(void)
 		struct vrms_format host = locked.host, value = store_views();
 
 		is_off = locked.is_off;
+		update_suspicion();
 		pthread_mutex_unlock(&lock);
 		due_ms = strcmp(value.text, published.text) != 0 ? 0 : due_ms;
 		if (host.text[0] != '\0' && vrms_now_ms() >= due_ms &&

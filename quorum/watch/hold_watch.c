@@ -179,7 +179,12 @@ static void mark_needs(const struct vrms_cib *cib)
 	const char *epoch = vrms_xml_get(vrms_cib_root(cib), "epoch") ?: "";
 
 	if (vrms_cib_sick_is_on(cib)) {
-		(void)!vrms_file_write_text(VRMS_NEEDS_MARK, epoch, 0644, NULL);
+		(void)!vrms_file_write_text(VRMS_NEEDS_MARK,
+					    vrms_format("%s%s", epoch,
+							vrms_cib_sick_has_any(cib) ? VRMS_NEEDS_SICK
+										   : "")
+						.text,
+					    0644, NULL);
 	} else {
 		(void)!vrms_file_remove(VRMS_NEEDS_MARK, NULL);
 	}

@@ -178,6 +178,7 @@ static void on_io_error(virConnectPtr connection, virDomainPtr domain, const cha
 	snprintf(text, sizeof(text), "%s (%s, %.100s)", sign.text, device, path);
 	sign.text = text;
 	put_event(context, domain, &sign);
+	(void)!vrms_file_write_text(VRMS_IO_ERROR_MARK, "", 0644, NULL);
 }
 
 static void on_watchdog(virConnectPtr connection, virDomainPtr domain, int action, void *context)
