@@ -1,10 +1,10 @@
 #!/bin/sh
 # try.sh WHAT RELEASE TARBALL - tries a tarball in a clean Debian 12 or 13.  Needs root.
 #   ci         the demo's build with only its own packages, the unit tests under the sanitizers, the
-#              packages, the README's steps on a cluster that runs them, and their removal
+#              packages, the README's steps on a cluster that runs them, and their removal.
+#              With VRMS_CI_HALF=1 it ends before the packages, and with 2 it begins with them.
 #   all        the README's two commands and the other lab tests
 #   packages   the packages and lintian; in a second root the README's first steps, demo and removal
-#              With VRMS_CI_HALF=1 it ends before the packages, and with 2 it begins with them.
 # With VRMS_KEEP=yes the roots stay, in /var/tmp/vrms-debian.*.
 # SPDX-License-Identifier: GPL-2.0-or-later
 set -eu

@@ -160,9 +160,13 @@ static void limit_controllers(struct vrms_host_edit *host)
 
 	VRMS_XML_FOR_EACH (at, vrms_xml_child(host->edit.configuration, "resources"), "primitive") {
 		const char *id = vrms_xml_get(at, "id") ?: "";
+		int node =
+		    fnmatch("fence-@(ipmi|redfish)-*", id, FNM_EXTMATCH) != 0
+			? VRMS_CIB_NONE
+			: vrms_cib_find_node(host->cib, strchr(id + strlen("fence-"), '-') + 1);
 
-		for (size_t i = 0; i < VRMS_COUNT_OF(names); i++) {
-			if (fnmatch("fence-@(ipmi|redfish)-*", id, FNM_EXTMATCH) == 0 &&
+		for (size_t i = 0; node >= 0 && i < VRMS_COUNT_OF(names); i++) {
+			if (vrms_cib_node(host->cib, node)->kind == VRMS_CIB_NODE_MEMBER &&
 			    vrms_cib_edit_find_pair(at, "instance_attributes", names[i]) == NULL) {
 				vrms_cib_edit_pair(&host->edit, at, "instance_attributes", names[i],
 						   "20s");
@@ -195,7 +199,7 @@ static int edit(struct vrms_host_edit *host, struct vrms_error *error)
 	if (rc < 0) {
 		return rc;
 	}
-	if (kind->address == NULL || vrms_sbd_disk(host->cib) != NULL) {
+	if (kind->address == NULL) {
 		limit_controllers(host);
 	}
 	return kind == &kinds[SBD] ? add_sbd_levels(host, error) : add_levels(host, error);

@@ -100,17 +100,26 @@ static int fence(const struct vrms_sick_model *model, const char *host)
 				vrms_format("%" PRId64, timeout_ms / 1000).text);
 }
 
-/* A fence that has failed must not be repeated once its reason has gone. */
+static bool is_fence_pending(const char *host)
+{
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+
+	return VRMS_CHILD_RUN(ASK_MS, &result, NULL, "stonith_admin", "--history", host,
+			      "--verbose", "--output-as=xml") < 0 ||
+	       result.exit_code != 0 || strstr(result.output, "status=\"pending\"") != NULL;
+}
+
+/* A fence that has failed must not be repeated once its reason has gone.  A host that is still sick
+ * may read no message of sbd, so it stays unclean for as long as an attempt is under way. */
 static int withdraw_fences(const struct vrms_sick_model *model)
 {
 	VRMS_EACH_NODE (node, model->cib) {
-		enum vrms_cure cure = model->cluster.hosts[node_at].cure;
-		bool is_known = !vrms_cib_sick_is_on(model->cib) ||
-				vrms_replies_find(model->replies, node->name)->answer != NULL;
+		const char *order = vrms_cib_node_attribute(model->cib, node_at, "terminate") ?: "";
+		const char *fault = vrms_cib_node_attribute(model->cib, node_at, VRMS_CIB_SICK);
+		bool is_well = fault == NULL || strcmp(fault, VRMS_CIB_RECOVERING) == 0;
 
-		if (is_known && (cure == VRMS_CURE_NONE || cure == VRMS_CURE_MAINTENANCE) &&
-		    strcmp(vrms_cib_node_attribute(model->cib, node_at, "terminate") ?: "",
-			   TERMINATE) == 0) {
+		if (node->is_online && strcmp(order, TERMINATE) == 0 &&
+		    (is_well || !is_fence_pending(node->name))) {
 			return vrms_sick_set_attribute(node->name, "terminate", "",
 						       model->task->error);
 		}

@@ -28,9 +28,11 @@ static void add_file(json_t *needs, const char *path, bool is_vital)
 {
 	int length = (int)(strrchr(path, '/') - path) ?: 1;
 	struct vrms_format directory = vrms_format("%.*s", length, path);
+	json_t *need = add(needs, VRMS_PROBE_DIRECTORY, directory.text, is_vital);
 
-	vrms_field_set_text(add(needs, VRMS_PROBE_DIRECTORY, directory.text, is_vital), "file",
-			    path);
+	if (!vrms_field_has(need, "file")) { /* The disks come before the definition. */
+		vrms_field_set_text(need, "file", path);
+	}
 }
 
 /* Returns whether a mapped volume has extents on the LUN (bd_link_disk_holder() in Linux). */

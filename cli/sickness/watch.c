@@ -5,6 +5,7 @@
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
+#include <stdatomic.h>
 #include <unistd.h>
 
 #include "cli/sickness/jobs.h"
@@ -36,8 +37,10 @@ struct probe {
 	char *name;
 	struct vrms_need need;
 	struct probe *next;
+	bool is_for_vms;
 };
 
+static atomic_bool is_survey_due;
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct {
 	json_t *files;        /* {need: [path]}; the thread of a need ends when it is not listed */
@@ -79,6 +82,9 @@ static void *keep_probing(void *context)
 		enum vrms_need_state result = vrms_probe_run(probe->name, files, reads);
 
 		pthread_mutex_lock(&lock);
+		if (result == VRMS_NEED_MISSING && probe->need.result != result) {
+			is_survey_due = true; /* Pacemaker may have unmounted it on purpose. */
+		}
 		vrms_need_record(&probe->need, result, vrms_now_ms());
 		pthread_mutex_unlock(&lock);
 		vrms_sleep_ms(VRMS_NEED_PROBE_MS);
@@ -89,13 +95,14 @@ static void *keep_probing(void *context)
 	return NULL;
 }
 
-static void start_probe(const char *name)
+static void start_probe(const char *name, bool is_for_vms)
 {
 	const json_t *former = json_object_get(locked.former_views, name);
 	struct probe *probe = vrms_xcalloc(1, sizeof(*probe));
 	const struct vrms_thread_job job = {keep_probing, probe, STACK_BYTES};
 
-	*probe = (struct probe){vrms_xstrdup(name), {vrms_probe_kind(name)}, locked.probes};
+	*probe =
+	    (struct probe){vrms_xstrdup(name), {vrms_probe_kind(name)}, locked.probes, is_for_vms};
 	if (former != NULL && vrms_field_int(former, "state") != VRMS_NEED_WORKS) {
 		vrms_need_resume(&probe->need, vrms_now_ms());
 	}
@@ -106,11 +113,11 @@ static void start_probe(const char *name)
 	}
 }
 
-static void want(const char *name, const char *file)
+static void want(const char *name, const char *file, bool is_for_vms)
 {
 	vrms_field_append(vrms_field_need(locked.files, name, json_array), file);
 	if (*find_probe(name) == NULL) {
-		start_probe(name);
+		start_probe(name, is_for_vms);
 	}
 }
 
@@ -125,7 +132,7 @@ static void follow(const json_t *survey)
 			continue; /* Its storage or network may be gone on purpose. */
 		}
 		VRMS_EACH_MEMBER (name, need, json_object_get(vm, "needs")) {
-			want(name, json_string_value(json_object_get(need, "file")));
+			want(name, json_string_value(json_object_get(need, "file")), true);
 		}
 	}
 	/* No VM moves for this disk, but a host without it may be reset when another one reboots.
@@ -135,7 +142,7 @@ static void follow(const json_t *survey)
 
 	for (char *rest = disks, *disk; (disk = strsep(&rest, "; ")) != NULL;) {
 		if (disk[0] == '/') {
-			want(vrms_format(VRMS_PROBE_DEVICE "%s", disk).text, NULL);
+			want(vrms_format(VRMS_PROBE_DEVICE "%s", disk).text, NULL, false);
 		}
 	}
 	pthread_mutex_unlock(&lock);
@@ -178,10 +185,11 @@ static void *keep_surveying(void *survey)
 	for (;;) {
 		struct vrms_format mark = read_mark();
 
+		is_survey_due = false;
 		renew(survey);
 		const struct vrms_deadline next = vrms_deadline_in(NULL, SURVEY_MS);
 
-		while (vrms_deadline_pause(&next, VRMS_NEED_PROBE_MS) &&
+		while (vrms_deadline_pause(&next, VRMS_NEED_PROBE_MS) && !is_survey_due &&
 		       vrms_text_is(read_mark().text, mark.text)) {
 		}
 	}
@@ -218,8 +226,8 @@ static struct vrms_format store_views(void)
 			vrms_field_append(faults, vrms_format("%s %s", probe->name, fault).text);
 		}
 		is_recovering = is_recovering || view.state == VRMS_NEED_RECOVERING;
-		storage_fails |=
-		    probe->need.kind == VRMS_NEED_STORAGE && view.state == VRMS_NEED_FAILED;
+		storage_fails |= probe->is_for_vms && probe->need.kind == VRMS_NEED_STORAGE &&
+				 view.state == VRMS_NEED_FAILED;
 	}
 	if (storage_fails) {
 		(void)!vrms_file_write_text(VRMS_SICK_STORAGE_MARK, "", 0644, NULL);
@@ -230,14 +238,17 @@ static struct vrms_format store_views(void)
 	if (json_array_size(faults) == 0) {
 		return vrms_format("%s", is_recovering ? VRMS_CIB_RECOVERING : "");
 	}
-	return vrms_format_list(faults, NEEDS_SHOWN);
+	return vrms_format("%s%s", vrms_format_list(faults, NEEDS_SHOWN).text,
+			   storage_fails && vrms_now_ms() < locked.reads_until_ms
+			       ? VRMS_CIB_IO_ERRORS
+			       : "");
 }
 
 /* A file server may answer for a directory and fail each read.  But a read takes delegations from
- * the guest's host and flushes its cache, so the images are read only when something is wrong. */
+ * the guest's host and flushes its cache, so the images are read only after I/O errors. */
 static void update_suspicion(void)
 {
-	if (unlink(VRMS_IO_ERROR_MARK) == 0 || strstr(read_mark().text, VRMS_NEEDS_SICK) != NULL) {
+	if (unlink(VRMS_IO_ERROR_MARK) == 0 || strstr(read_mark().text, VRMS_NEEDS_READ) != NULL) {
 		locked.reads_until_ms = vrms_now_ms() + SUSPICION_MS;
 	}
 }

@@ -15,6 +15,7 @@
 #define VRMS_CIB_SICK       "vrms-sick"      /* The host writes what it lacks. */
 #define VRMS_CIB_SICK_CURE  "vrms-sick-cure" /* The DC writes what it does about that. */
 #define VRMS_CIB_RECOVERING "recovering"     /* a value of the first */
+#define VRMS_CIB_IO_ERRORS  ", and guests get I/O errors" /* may end the first */
 
 /* This file is written each second while the probes of this host find that storage hangs or gives
  * errors. */

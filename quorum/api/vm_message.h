@@ -107,7 +107,7 @@ struct vrms_vm_message {
 #define VRMS_CURE_MARK "/run/vrms/cure-due"
 /* vm-watch keeps the CIB's epoch in this file while "vrms watch-needs" has to run. */
 #define VRMS_NEEDS_MARK "/run/vrms/needs-epoch"
-#define VRMS_NEEDS_SICK " sick" /* ends its text while some host is sick */
+#define VRMS_NEEDS_READ " read" /* ends its text while a sick host reports I/O errors */
 /* vm-watch creates this file when a guest gets an I/O error, and "vrms watch-needs" deletes it. */
 #define VRMS_IO_ERROR_MARK "/run/vrms/io-error"
 

@@ -177,14 +177,17 @@ static bool may_need_retry(const struct vrms_cib *cib)
 static void mark_needs(const struct vrms_cib *cib)
 {
 	const char *epoch = vrms_xml_get(vrms_cib_root(cib), "epoch") ?: "";
+	bool has_errors = false;
 
+	VRMS_EACH_NODE (node, cib) {
+		has_errors |= node->is_online &&
+			      strstr(vrms_cib_node_attribute(cib, node_at, VRMS_CIB_SICK) ?: "",
+				     VRMS_CIB_IO_ERRORS) != NULL;
+	}
 	if (vrms_cib_sick_is_on(cib)) {
-		(void)!vrms_file_write_text(VRMS_NEEDS_MARK,
-					    vrms_format("%s%s", epoch,
-							vrms_cib_sick_has_any(cib) ? VRMS_NEEDS_SICK
-										   : "")
-						.text,
-					    0644, NULL);
+		(void)!vrms_file_write_text(
+		    VRMS_NEEDS_MARK,
+		    vrms_format("%s%s", epoch, has_errors ? VRMS_NEEDS_READ : "").text, 0644, NULL);
 	} else {
 		(void)!vrms_file_remove(VRMS_NEEDS_MARK, NULL);
 	}

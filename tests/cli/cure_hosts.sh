@@ -69,7 +69,10 @@ expect 0 "n2 --name terminate --update On" -- cat "$work/bin/attrd_updater.calls
 sed 's|<nvpair id="sick"|<nvpair id="t" name="terminate" value="On"/>&|' "$work/cib.xml" >"$CIB_file"
 jq "$ANSWERS" "$work/answers.json" >"$work/changed.json"
 stand_in "$CIB_file" "$work/changed.json"
-expect 2 -- vrms cure-hosts
+echo 'echo "<fence_event status=\"$FENCE\"/>"' >>"$work/bin/stonith_admin"
+FENCE=pending expect 2 -- vrms cure-hosts
+lacks 'terminate --delete' cat "$work/bin/attrd_updater.calls"
+FENCE=failed expect 2 -- vrms cure-hosts
 expect 0 "n2 --name terminate --delete" -- cat "$work/bin/attrd_updater.calls"
 decides 's/"4096"/"2048"/g' "$STORAGE" "no room" ""
 decides '' "$STORAGE"' | at("n2").guests.outside = {}' "cannot migrate" ""

@@ -38,7 +38,9 @@ program sbd 'case $* in
 lenient_schemas "$work/schemas"
 export CIB_file=$work/cib.xml CIB_shadow_dir=$work PCMK_schema_directory=$work/schemas VRMS_SSH=$work/bin/ssh PATH=$work/bin:$PATH
 "$srcdir/tests/fakes/cluster.py" 3 2 "$work"
-cibadmin --create --scope resources --xml-text '<primitive id="fence-ipmi-n2" class="stonith" type="fence_ipmilan"/>'
+for host in n2 far; do
+	cibadmin --create --scope resources --xml-text "<primitive id='fence-ipmi-$host' class='stonith' type='fence_ipmilan'/>"
+done
 cibadmin --create --scope configuration \
 	--xml-text '<fencing-topology><fencing-level id="l" target="n2" index="1" devices="fence-ipmi-n2"/></fencing-topology>'
 ring() { # LINE...: of the section "quorum"
@@ -74,6 +76,7 @@ DEAF=n3 is_refused "sbd on n3 does not read"
 
 expect 0 "fence-ipmi-n2: set pcmk_off_timeout=20s" "pcmk_off_action=reboot" -- add
 expect 0 -- cibadmin --query --xpath "//fencing-level[@target='n2'][@index='2'][@devices='fence-sbd']"
+lacks timeout cibadmin --query --xpath "//primitive[@id='fence-ipmi-far']"
 expect 0 true -- crm_attribute --query --name have-watchdog
 expect 0 SBD_DEVICE=/dev/mapper/sbd -- cat /etc/default/sbd
 cat "$CIB_file" /etc/default/sbd >"$work/before"

@@ -70,8 +70,8 @@ hung_libvirtd() {
 # The first host recovers when the others have been without storage for longer than a fence or the agent waits.
 common_outage() {
 	begin
-	lab storage hang
-	lab storage fail "$home"
+	lab storage fail
+	lab storage hang "$third"
 	wait_until 60 "the status says why nothing moves" status_says "$home" "no other host is known to be better"
 	sleep 60
 	lab storage well "$ASK"
