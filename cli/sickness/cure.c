@@ -15,6 +15,7 @@
 #include "common/format.h"
 #include "pacemaker/cib_change.h"
 #include "pacemaker/cib_definition.h"
+#include "pacemaker/cib_migration.h"
 #include "pacemaker/cib_sick.h"
 #include "quorum/api/vm_message.h"
 #include "quorum/fencing/topology.h"
@@ -127,6 +128,31 @@ static int withdraw_fences(const struct vrms_sick_model *model)
 	return 0;
 }
 
+static bool prevents_migration(const struct vrms_sick_model *model, const char *host, int vm)
+{
+	int node = vrms_cib_find_node(model->cib, host);
+
+	return node >= 0 && vrms_sickness_prevents_migration(&model->cluster.hosts[node],
+							     &model->cluster.vms[vm]);
+}
+
+/* Pacemaker repeats such a migration without a gap.  During the agent's pause before the next
+ * attempt, its record names the source as the target. */
+static bool will_fail_again(const struct vrms_sick_model *model, int vm)
+{
+	const struct vrms_cib_failed_migration last = vrms_cib_failed_migration_read(
+	    vrms_cib_migration_record(model->cib, VRMS_CIB_FAILED_MIGRATION_PREFIX, vm));
+	const char *target =
+	    vrms_xml_get(vrms_cib_migration_record(model->cib, VRMS_CIB_MIGRATION_PREFIX, vm),
+			 "target");
+
+	if (target == NULL || strcmp(target, last.source) == 0) {
+		target = last.target;
+	}
+	return last.attempts > 0 && (prevents_migration(model, last.source, vm) ||
+				     prevents_migration(model, target, vm));
+}
+
 /* With the property off no host is asked, so the rule takes all bans back. */
 static int cure(struct vrms_task *task, const char *text, const struct vrms_cib *cib)
 {
@@ -139,6 +165,12 @@ static int cure(struct vrms_task *task, const char *text, const struct vrms_cib 
 		return rc;
 	}
 	vrms_sick_model_build(&model);
+	/* A change of the constraints could restart a VM that is about to arrive. */
+	for (int i = 0; i < model.cluster.vm_count; i++) {
+		if (vrms_cib_is_migrating(cib, i) && !will_fail_again(&model, i)) {
+			return 0;
+		}
+	}
 	int fenced = vrms_sickness_decide(&model.cluster);
 
 	rc = vrms_sick_model_write(&model, &after, task->error);
@@ -175,7 +207,7 @@ int vrms_command_cure_hosts(struct vrms_task *task)
 	    vrms_cib_controller(cib) != vrms_cib_find_node(cib, vrms_own_name(cib))) {
 		return VRMS_EXIT_OK;
 	}
-	rc = vrms_cib_definition_disturbs_migration(cib) ? 0 : cure(task, text, cib);
+	rc = cure(task, text, cib);
 	if (rc < 0 && rc != -ESTALE) {
 		VRMS_SAY(task, "The sick hosts have to wait: %s", task->error->text);
 	}

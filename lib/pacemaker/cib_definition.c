@@ -186,16 +186,25 @@ void vrms_cib_definition_copy_settings(xmlNode *op)
 
 /* ---- recording */
 
-bool vrms_cib_definition_disturbs_migration(const struct vrms_cib *cib)
+bool vrms_cib_is_migrating(const struct vrms_cib *cib, int resource)
 {
 	VRMS_EACH_NODE (node, cib) {
-		for (int i = 0; node->is_online && i < vrms_cib_resource_count(cib); i++) {
-			const struct vrms_cib_run run = vrms_cib_run(cib, i, node_at);
+		const struct vrms_cib_run run = vrms_cib_run(cib, resource, node_at);
 
-			if (run.is_moving ||
-			    (run.is_leaving && vrms_cib_is_managed(cib, i, node_at))) {
-				return true;
-			}
+		if (node->is_online &&
+		    (run.is_moving ||
+		     (run.is_leaving && vrms_cib_is_managed(cib, resource, node_at)))) {
+			return true;
+		}
+	}
+	return false;
+}
+
+bool vrms_cib_definition_disturbs_migration(const struct vrms_cib *cib)
+{
+	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
+		if (vrms_cib_is_migrating(cib, i)) {
+			return true;
 		}
 	}
 	return false;

@@ -36,6 +36,7 @@ bool vrms_cib_definition_lags_template(const struct vrms_cib *cib, int resource)
  * Pacemaker restarts a VM between migrate_to and migrate_from if it then chooses another target
  * (pcmk__primitive_create_actions() in lib/pacemaker/pcmk_sched_primitive.c). */
 bool vrms_cib_definition_disturbs_migration(const struct vrms_cib *cib);
+bool vrms_cib_is_migrating(const struct vrms_cib *cib, int resource); /* the same for one */
 
 /* Records the version of the definition at `path` for the primitive with that id.  One that has no
  * start operation of its own gets one, with the settings of its template's.  Each later call copies

@@ -42,16 +42,29 @@ static enum vrms_need_state fitness(const struct vrms_sick_host *host,
 	return vm->use_count > 0 ? worst : VRMS_NEED_UNKNOWN;
 }
 
-/* Returns whether the agent can start or migrate the VM there, for which it needs no uplink. */
-static bool can_operate(const struct vrms_sick_host *host, const struct vrms_sick_vm *vm)
+/* Returns the state of the worst need for a start or a migration, which need no uplink. */
+static enum vrms_need_state operability(const struct vrms_sick_host *host,
+					const struct vrms_sick_vm *vm)
 {
+	enum vrms_need_state worst = VRMS_NEED_WORKS;
+
 	VRMS_EACH_IN (use, vm->uses, vm->use_count) {
-		if (use->kind != VRMS_NEED_NETWORK &&
-		    host->views[use->need].state < VRMS_NEED_RECOVERING) {
-			return false;
+		if (use->kind != VRMS_NEED_NETWORK) {
+			worst = MIN(worst, host->views[use->need].state);
 		}
 	}
-	return true;
+	return worst;
+}
+
+static bool can_operate(const struct vrms_sick_host *host, const struct vrms_sick_vm *vm)
+{
+	return operability(host, vm) > VRMS_NEED_UNKNOWN;
+}
+
+bool vrms_sickness_prevents_migration(const struct vrms_sick_host *host,
+				      const struct vrms_sick_vm *vm)
+{
+	return operability(host, vm) < VRMS_NEED_UNKNOWN;
 }
 
 /* A target has all that the VM needs, and has had it throughout the fault of the VM's host. */

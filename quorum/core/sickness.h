@@ -85,4 +85,9 @@ struct vrms_sick_cluster {
  * VRMS_SICK_NO_HOST. */
 int vrms_sickness_decide(struct vrms_sick_cluster *cluster);
 
+/* Returns whether the host is known to lack something without which the VM cannot leave or arrive.
+ */
+bool vrms_sickness_prevents_migration(const struct vrms_sick_host *host,
+				      const struct vrms_sick_vm *vm);
+
 #endif

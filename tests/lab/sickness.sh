@@ -46,12 +46,13 @@ set_up() {
 
 missing_mount() {
 	begin
+	in_node "$ASK" cibadmin --create --scope constraints --xml-text "<rsc_location id='next' rsc='web' node='$ASK' score='10'/>"
 	in_node "$ASK" mount -t tmpfs empty /srv/disk
+	in_node "$ASK" crm_standby --node "$home" --update on # The first migration begins before the fault is reported.
 	wait_until 60 "the status has an error" status_says "$ASK" "directory /srv/disk lacks"
-	wait_until 60 "web is kept from that host" is_banned web "$ASK"
-	in_node "$ASK" crm_standby --node "$home" --update on
 	wait_until 120 "web is on the healthy host" vm_is web "$third" Started
 	in_node "$ASK" crm_standby --node "$home" --delete
+	in_node "$ASK" cibadmin --delete --xpath "//rsc_location[@id='next']"
 	in_node "$ASK" umount --lazy /srv/disk
 	is_undisturbed
 }
