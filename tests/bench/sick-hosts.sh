@@ -75,7 +75,7 @@ run_all() (
 )
 
 [ -w /dev/fuse ] || skip_all "the kernel has no FUSE"
-lab_up --san fuse --vrmsd --no-sizes >&2
+lab_up --stock --san fuse --vrmsd --no-sizes >&2
 for node in node1 node2 node3; do in_node $node vrms tune no >&2; done # A site has no short token by default.
 run_all >&2
 status=$?
