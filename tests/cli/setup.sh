@@ -73,7 +73,8 @@ holds '//nvpair[@name="migration-limit"][@value="2"]'
 holds '//nvpair[@name="stonith-max-attempts"] and not(//nvpair[@name="pcmk_action_limit"])'
 vrms doctor --facts-from "$work" --json >"$work/findings" || [ $? = 2 ] || fail "the doctor fails"
 found=$(jq -c '[.findings[] | select(.fix or (.id | test("^fence"))).id]' "$work/findings")
-[ "$found" = "[]" ] || fail "the doctor still finds '$found'"
+# Nobody was asked, so a cluster with VMs must not have begun to fence sick hosts.
+[ "$found" = '["host.unprobed"]' ] || fail "the doctor still finds '$found'"
 expect 0 "Nothing to change" -- on a
 cp "$cib" "$work/done"
 undone
@@ -198,6 +199,7 @@ sed -i "s|</constraints>|<rsc_colocation id=\"vrms-setup-verdict3-pdu-with-2\" r
 	s|\(id=\"pdu\" class=\"stonith\" type=\)\"fence_apc\"|\1\"fence_sbd\"|" "$cib"
 expect 0 "pcmk_off_action=reboot" -- on b
 holds 'count(//rsc_colocation[@rsc="vrms-setup-verdict3-pdu"])=1'
+holds '//primitive[@id="pdu"]//nvpair[@name="power_wait"][@value="11"]' # That is the token and the consensus.
 
 # A time-out in a shared set is overridden for the one device, and the administrator's levels stay.
 with "$(device pdu fence_apc pcmk_reboot_timeout=200s pcmk_off_timeout=10s)"'<primitive id="spare" class="stonith" type="fence_apc"><instance_attributes id-ref="pdu-a"/></primitive>' \

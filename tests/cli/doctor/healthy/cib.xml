@@ -5,6 +5,7 @@
     <nvpair id="properties-0" name="no-quorum-policy" value="freeze"/>
     <nvpair id="properties-1" name="placement-strategy" value="balanced"/>
     <nvpair id="attempts" name="stonith-max-attempts" value="1000"/>
+    <nvpair id="sick" name="vrms-sick-hosts" value="true"/>
     <!--properties-->
    </cluster_property_set>
   </crm_config>
