@@ -153,10 +153,13 @@ static int add_sbd_levels(struct vrms_host_edit *host, struct vrms_error *error)
 	return rc;
 }
 
-/* After a power cut, the last level has to wait until the controller's has failed. */
+/* After a power cut, the last level has to wait until the controller's has failed.  The fence must
+ * not wait behind a monitor of that controller either. */
 static void limit_controllers(struct vrms_host_edit *host)
 {
-	static const char *const names[] = {"pcmk_off_timeout", "pcmk_reboot_timeout"};
+	static const char *const params[][2] = {{"pcmk_off_timeout", "20s"},
+						{"pcmk_reboot_timeout", "20s"},
+						{"pcmk_action_limit", "-1"}};
 
 	VRMS_XML_FOR_EACH (at, vrms_xml_child(host->edit.configuration, "resources"), "primitive") {
 		const char *id = vrms_xml_get(at, "id") ?: "";
@@ -165,12 +168,14 @@ static void limit_controllers(struct vrms_host_edit *host)
 			? VRMS_CIB_NONE
 			: vrms_cib_find_node(host->cib, strchr(id + strlen("fence-"), '-') + 1);
 
-		for (size_t i = 0; node >= 0 && i < VRMS_COUNT_OF(names); i++) {
+		for (size_t i = 0; node >= 0 && i < VRMS_COUNT_OF(params); i++) {
 			if (vrms_cib_node(host->cib, node)->kind == VRMS_CIB_NODE_MEMBER &&
-			    vrms_cib_edit_find_pair(at, "instance_attributes", names[i]) == NULL) {
-				vrms_cib_edit_pair(&host->edit, at, "instance_attributes", names[i],
-						   "20s");
-				VRMS_HOST_CHANGE(host, "%s: set %s=20s", id, names[i]);
+			    vrms_cib_edit_find_pair(at, "instance_attributes", params[i][0]) ==
+				NULL) {
+				vrms_cib_edit_pair(&host->edit, at, "instance_attributes",
+						   params[i][0], params[i][1]);
+				VRMS_HOST_CHANGE(host, "%s: set %s=%s", id, params[i][0],
+						 params[i][1]);
 			}
 		}
 	}

@@ -74,7 +74,7 @@ rm /run/slots
 APART=n3 is_refused "not the same disk"
 DEAF=n3 is_refused "sbd on n3 does not read"
 
-expect 0 "fence-ipmi-n2: set pcmk_off_timeout=20s" "pcmk_off_action=reboot" -- add
+expect 0 "fence-ipmi-n2: set pcmk_off_timeout=20s" "pcmk_action_limit=-1" "pcmk_off_action=reboot" -- add
 expect 0 -- cibadmin --query --xpath "//fencing-level[@target='n2'][@index='2'][@devices='fence-sbd']"
 lacks timeout cibadmin --query --xpath "//primitive[@id='fence-ipmi-far']"
 expect 0 true -- crm_attribute --query --name have-watchdog
