@@ -28,7 +28,7 @@ set_up() {
 	at_rest
 	in_node node1 cibadmin -Q >"$SAN/plain.xml"
 	typed node1 vrms-setup.8 'vrms setup --dry-run'
-	KEYS=,y,y typed node1 vrms-setup.8 'vrms setup --beats' 1
+	KEYS=y,,y typed node1 vrms-setup.8 'vrms setup --beats' 1
 	KEYS=y typed node2 vrms-setup.8 'vrms setup  '
 	KEYS=y,y,n typed node3 vrms-setup.8 'vrms setup  '
 	in_node node3 grep '^tuning = yes' /etc/vrms/vrmsd.conf
