@@ -123,13 +123,14 @@ a_host_loses_its_power() {
 	on node1 'vrms failovers | tee /dev/stderr | grep -c fenced'
 }
 
-# Each outage lasts for 40 s by the hosts' clocks.
+# Each outage lasts for 80 s by the hosts' clocks, because Corosync notices a loss after 45 s.
 nothing_is_reset_by() { # RULE: of nft, for the frames that the switches drop
 	local ids boots
 	ids=$(boot_ids) boots=$(guest_boots)
 	drop_frames "$1"
-	sleep 160
+	sleep 320
 	nft delete table bridge faults
+	await "no host is sick" ask node1 'vrms status --json | jq -e "all(.problems[]; .id | test(\"host.(sick|recovering|lost)\") | not)"'
 	await_cluster
 	same "the hosts' boots" "$ids" "$(boot_ids)"
 	vm_runs "$boots"

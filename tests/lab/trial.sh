@@ -87,7 +87,7 @@ ends() {
 	lab power off node1
 	ASK=node2 wait_until 90 "node1 is fenced" is_fenced node1
 	same "the fences of node1" 1 "$(count_lines "targeting node1 using fence returned 0" cat "$DIR"/nodes/node[23]/var/log/pacemaker/pacemaker.log)"
-	sed -n '/pacemaker-fenced.* \(terminated\|exited\)/s/^/# /p' "$DIR"/nodes/node[23]/var/log/pacemaker/pacemaker.log
+	sed -n '/pacemaker-fenced\[[0-9]*\] \(terminated\|exited\)/s/^/# /p' "$DIR"/nodes/node[23]/var/log/pacemaker/pacemaker.log
 }
 
 lab_up --no-sizes
