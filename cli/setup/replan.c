@@ -33,6 +33,7 @@ static bool plan_again(const struct vrms_setup *agreed, bool is_undo, struct vrm
 	again->prune_hosts = agreed->prune_hosts;
 	again->plan = agreed->plan;
 	again->overcommit = agreed->overcommit;
+	again->leaves_sick_hosts = agreed->leaves_sick_hosts;
 	again->record = json_incref(agreed->record);
 	for (size_t i = 0; i < agreed->host_step_count; i++) {
 		json_array_append(again->steps, json_array_get(agreed->steps, i));
