@@ -8,7 +8,12 @@
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <unistd.h>
 
+#include "common/fork.h"
+#include "common/log.h"
 #include "quorum/watch/pacemaker_versions.h"
 #include "quorum/api/vm_socket.h"
 
@@ -116,8 +121,32 @@ static gboolean on_connect_time(void *context)
 	return G_SOURCE_REMOVE;
 }
 
-void vrms_fencer_start(int fd)
+static void on_child_end(GPid pid, gint status, gpointer context)
 {
+	(void)pid;
+	(void)status;
+	(void)context;
+	vrms_log(LOG_ERR, "fence-watch has ended");
+	_exit(EXIT_FAILURE);
+}
+
+int vrms_fencer_start(int fd, struct vrms_error *error)
+{
+	/* With autogroups, a nice value counts only within a session (sched(7)). */
+	pid_t pid = vrms_fork(VRMS_FORK_DIE_WITH_PARENT | VRMS_FORK_NEW_SESSION, NULL, error);
+
+	if (pid < 0) {
+		return pid;
+	}
+	if (pid > 0) {
+		g_child_watch_add(pid, on_child_end, NULL);
+		return 0;
+	}
+	(void)prctl(PR_SET_NAME, "fence-watch");
+	(void)setpriority(PRIO_PROCESS, 0, PRIO_MIN);
 	line_fd = fd;
 	g_idle_add(on_connect_time, NULL);
+	for (;;) {
+		g_main_context_iteration(NULL, TRUE);
+	}
 }

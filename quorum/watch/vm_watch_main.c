@@ -85,7 +85,6 @@ static int follow_cluster(struct vrms_error *error)
 	int rc = vrms_pacemaker_start(VRMS_VM_SOCKET_FD, &pacemaker, error);
 
 	if (rc == 0) {
-		vrms_fencer_start(VRMS_VM_SOCKET_FD);
 		hand_out_copies(pacemaker);
 		g_unix_fd_add(VRMS_VM_SOCKET_FD, G_IO_IN | G_IO_HUP, on_word, pacemaker);
 	}
@@ -101,7 +100,8 @@ int main(int argc, char **argv)
 		return 2;
 	}
 	vrms_log_open("vm-watch", false);
-	if (vrms_vm_watch_start(argv[1], VRMS_VM_SOCKET_FD, &error) < 0 ||
+	if ((!vrms_remote_is_this_host() && vrms_fencer_start(VRMS_VM_SOCKET_FD, &error) < 0) ||
+	    vrms_vm_watch_start(argv[1], VRMS_VM_SOCKET_FD, &error) < 0 ||
 	    follow_cluster(&error) < 0) {
 		vrms_log(LOG_ERR, "%s", error.text);
 		return EXIT_FAILURE;

@@ -273,6 +273,7 @@ is_awaited() { # HOST RING-HOST: the latter has sent something that the former h
 }
 
 # Pacemaker by itself would send probes to the fenced host, and fence it again when they fail.
+# The stopped vm-watch stands for one that is busy with a large CIB.
 lost_during_monitor() {
 	local victim holder
 	begin
@@ -280,9 +281,11 @@ lost_during_monitor() {
 	holder=$(holder_of "$victim")
 	lab partition "$victim"
 	wait_until 30 "the monitor waits for $victim" is_awaited "$victim" "$holder"
+	in_node "$holder" pkill -STOP -x vm-watch
 	cut_power "$victim"
 	lab heal
 	expect_fenced vrmsd "$victim"
+	in_node "$holder" pkill -CONT -x vm-watch
 	expect_off "$victim"
 }
 
