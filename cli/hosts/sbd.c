@@ -101,7 +101,7 @@ static const char *find_obstacle(const struct vrms_change *change)
 		return "sbd takes one LUN";
 	}
 	if (fnmatch("/dev/+([[:alnum:]/_.:+@-])", disk, FNM_EXTMATCH) != 0 ||
-	    fnmatch("/dev/@(?d|dm-|nvme)*([!/])", disk, FNM_EXTMATCH) == 0) {
+	    !vrms_device_is_lasting(disk)) {
 		return "sbd needs a name of its disk that outlasts a reboot, in /dev/mapper or "
 		       "/dev/disk/by-id";
 	}
@@ -115,11 +115,10 @@ static const char *find_obstacle(const struct vrms_change *change)
 	}
 	/* Source: sbd_cpg_membership_health_update() in sbd-cluster.c. */
 	if (vrms_ring_conf_has_device(change->conf) &&
-	    vrms_value_setting(change->conf, "quorum.device.sync_timeout", INT32_MAX) >
+	    vrms_value_setting(change->conf, "quorum.device.sync_timeout", INT32_MAX) >=
 		VRMS_SBD_WATCHDOG_MS) {
 		return "an outage of the storage would reset all hosts: first give the quorum "
-		       "device "
-		       "\"sync_timeout: 4000\" and \"timeout: 2000\" in corosync.conf";
+		       "device \"sync_timeout: 4000\" and \"timeout: 2000\" in corosync.conf";
 	}
 	return NULL;
 }

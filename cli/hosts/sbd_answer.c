@@ -17,11 +17,18 @@
 static const char unit[] = "[Unit]\nAfter=multipathd.service open-iscsi.service\n"
 			   "[Service]\nTimeoutStartSec=infinity\n";
 
-/* sbd reports success when the disk has refused its message (slot_msg() in sbd-md.c of 1.5.2).  So
- * fence_sbd calls this script in its place, which reads the slot back. */
-static const char script[] =
-    "#!/bin/sh\n# Written by \"vrms fence add\".\nsbd \"$@\" || exit\n"
-    "[ \"$3\" != message ] || sbd -d \"$2\" list | cut -f 2,3 | grep -qxF \"$4\t$5\"\n";
+/* sbd reports success when the disk has refused its message (slot_msg() in sbd-md.c of 1.5.2), and
+ * when a target with quorum cannot read it.  So fence_sbd calls this script in its place.  It reads
+ * the slot back, and waits until the target has left the ring or the fencer's time is up. */
+static const char script[] = "#!/bin/sh\n"
+			     "# Written by \"vrms fence add\".\n"
+			     "sbd \"$@\" || exit\n"
+			     "[ \"$3\" = message ] || exit 0\n"
+			     "sbd -d \"$2\" list | cut -f 2,3 | grep -qxF \"$4\t$5\" || exit\n"
+			     "while members=$(crm_node --partition); do\n"
+			     "\tcase \" $members \" in *\" $4 \"*) sleep 1 ;; *) exit 0 ;; esac\n"
+			     "done\n"
+			     "exit 1\n";
 
 enum { RUN_MS = 120000, CONF_BYTES_MAX = 1 << 20 };
 
@@ -75,8 +82,7 @@ static int install(const char *path, const char *text, mode_t mode, struct vrms_
  * from joining before its fence is reported. */
 static int configure(const char *path, const char *host, struct vrms_error *error)
 {
-	const char *conf =
-	    access("/etc/sysconfig/sbd", F_OK) == 0 ? "/etc/sysconfig/sbd" : "/etc/default/sbd";
+	const char *conf = vrms_sbd_conf_path();
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	char *lines VRMS_CLEANUP(vrms_freep) = vrms_xasprintf(
 	    "\n# These lines of \"vrms fence add\" override those above.\nSBD_DEVICE=%s\n"

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/cleanup.h"
 #include "common/ini.h"
@@ -10,9 +11,15 @@
 
 enum { FILE_BYTES_MAX = 1 << 20 };
 
-/* The last assignment counts, as in the shell. */
-static char *copy_from(const char *path, const char *wanted)
+const char *vrms_sbd_conf_path(void)
 {
+	return access("/etc/default/sbd", F_OK) == 0 ? "/etc/default/sbd" : "/etc/sysconfig/sbd";
+}
+
+/* The last assignment counts, as in the shell. */
+char *vrms_sbd_conf_copy(const char *wanted)
+{
+	const char *path = vrms_sbd_conf_path();
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	char *copy = NULL;
 	struct vrms_ini ini VRMS_CLEANUP(vrms_ini_done) = {0};
@@ -31,9 +38,4 @@ static char *copy_from(const char *path, const char *wanted)
 		}
 	}
 	return copy;
-}
-
-char *vrms_sbd_conf_copy(const char *name)
-{
-	return copy_from("/etc/default/sbd", name) ?: copy_from("/etc/sysconfig/sbd", name);
 }

@@ -7,9 +7,11 @@
 
 enum { VRMS_SBD_WATCHDOG_MS = 5000 }; /* the default of SBD_WATCHDOG_TIMEOUT */
 
-/* Returns the value of a variable such as SBD_DEVICE in /etc/default/sbd or /etc/sysconfig/sbd,
- * which the caller frees.  Returns NULL if neither file can be read and sets it.  Source: sbd(8).
+/* Returns /etc/default/sbd if that exists, and otherwise /etc/sysconfig/sbd.  Source: sbd(8). */
+const char *vrms_sbd_conf_path(void);
+
+/* Returns the value of a variable such as SBD_DEVICE in that file, which the caller frees, or NULL.
  */
-char *vrms_sbd_conf_copy(const char *name);
+char *vrms_sbd_conf_copy(const char *wanted);
 
 #endif

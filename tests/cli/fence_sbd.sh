@@ -57,6 +57,8 @@ is_refused() { # TEXT [ARGUMENTS]
 
 ring 'device {' 'model: net' '}'
 is_refused "would reset all hosts"
+ring 'device {' 'model: net' 'sync_timeout: 5000' '}'
+is_refused "would reset all hosts"
 ring
 is_refused "sbd has no watchdog"
 touch /dev/watchdog /dev/mapper/file
@@ -85,7 +87,13 @@ cat "$CIB_file" /etc/default/sbd | diff "$work/before" -
 
 # The stand-in writes no message, as sbd does not to a disk that refuses it.
 script=$(crm_resource --resource fence-sbd --get-parameter sbd_path)
+program crm_node "echo n1 n22 n3"
 expect 1 -- "$script" -d /dev/mapper/sbd message n2 reset
 sed -i 's/n2\tclear/n2\treset/' /run/slots
 expect 0 -- "$script" -d /dev/mapper/sbd message n2 reset
+# A target that is still in the ring has not read its message.
+program crm_node "echo n1 n2 n3"
+expect 124 -- timeout 2 "$script" -d /dev/mapper/sbd message n2 reset
+program crm_node "exit 102"
+expect 1 -- "$script" -d /dev/mapper/sbd message n2 reset
 [ "$failures" = 0 ]
