@@ -151,6 +151,11 @@ int64_t vrms_devices_verdict_timeout_ms(const struct vrms_cib *cib, int verdict)
 	return vrms_topology_ms(grace, DEFAULT_GRACE_MS) + BEYOND_GRACE_MS;
 }
 
+bool vrms_devices_has_sbd(const struct vrms_cib *cib)
+{
+	return vrms_cib_is_true(vrms_cib_property(cib, "have-watchdog"), false);
+}
+
 bool vrms_devices_has_diskless_sbd(const struct vrms_cib *cib)
 {
 	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
@@ -158,15 +163,14 @@ bool vrms_devices_has_diskless_sbd(const struct vrms_cib *cib)
 			return false;
 		}
 	}
-	return vrms_cib_is_true(vrms_cib_property(cib, "have-watchdog"), false);
+	return vrms_devices_has_sbd(cib);
 }
 
 bool vrms_devices_has_watchdog(const struct vrms_cib *cib)
 {
 	const char *timeout = vrms_cib_property(cib, "stonith-watchdog-timeout");
 
-	return timeout != NULL && vrms_value_ms(timeout, 1) != 0 &&
-	       vrms_cib_is_true(vrms_cib_property(cib, "have-watchdog"), false);
+	return timeout != NULL && vrms_value_ms(timeout, 1) != 0 && vrms_devices_has_sbd(cib);
 }
 
 bool vrms_devices_are_on(const struct vrms_cib *cib)

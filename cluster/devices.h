@@ -55,6 +55,13 @@ bool vrms_devices_is_real(const struct vrms_cib *cib,
 bool vrms_devices_exist(const struct vrms_cib *cib); /* some device is real in that sense */
 bool vrms_devices_has_watchdog(const struct vrms_cib *cib);
 
+/* Returns true if sbd runs.  The DC sets have-watchdog to that (Pacemaker Explained, "Cluster
+ * Options"). */
+bool vrms_devices_has_sbd(const struct vrms_cib *cib);
+
+/* This pattern for FNM_EXTMATCH matches the ids that "vrms fence add" gives to controllers. */
+#define VRMS_DEVICES_CONTROLLER_IDS "fence-@(ipmi|redfish)-*"
+
 /* Returns true if sbd runs, and no fence device uses a disk of it. */
 bool vrms_devices_has_diskless_sbd(const struct vrms_cib *cib);
 bool vrms_devices_are_on(const struct vrms_cib *cib); /* stonith-enabled */

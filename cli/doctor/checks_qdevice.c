@@ -281,8 +281,7 @@ static void watchdog(struct vrms_check_ctx *ctx)
 {
 	struct watchdogs found = find_watchdogs(ctx);
 
-	if (!vrms_qdevice_exists(ctx->ring) ||
-	    !vrms_cib_is_true(vrms_cib_property(ctx->cib, "have-watchdog"), false)) {
+	if (!vrms_qdevice_exists(ctx->ring) || !vrms_devices_has_sbd(ctx->cib)) {
 		return;
 	}
 	if (found.shortest_ms > 0 && sync_timeout_ms(ctx) >= found.shortest_ms) {

@@ -20,6 +20,7 @@
 #include "cli/hosts/ring_conf.h"
 #include "cli/hosts/sbd.h"
 #include "cli/setup/setup.h"
+#include "cluster/devices.h"
 #include "cluster/value.h"
 #include "common/file.h"
 #include "common/format.h"
@@ -236,12 +237,10 @@ static int extend_conf(struct vrms_change *change, const json_t *look, json_t *d
 
 /* ---- the new host */
 
-/* Returns the units that the cluster relies on, and that the administrator has to set up. Pacemaker
- * sets have-watchdog where sbd runs (Pacemaker Explained, "Cluster Options"). */
+/* Returns the units that the cluster relies on, and that the administrator has to set up. */
 static json_t *companion_units(const struct vrms_change *change)
 {
-	bool has_sbd =
-	    vrms_cib_is_true(vrms_cib_property(change->task->cib, "have-watchdog"), false);
+	bool has_sbd = vrms_devices_has_sbd(change->task->cib);
 
 	return json_pack("[s*]",
 			 has_sbd && vrms_sbd_disk(change->task->cib) == NULL ? "sbd" : NULL);

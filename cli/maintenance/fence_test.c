@@ -17,6 +17,7 @@
 #include "common/format.h"
 #include "common/printable.h"
 #include "pacemaker/cib_change.h"
+#include "quorum/fencing/topology.h"
 
 enum {
 	FENCE_MS = 3600000 /* the fencer has its own limits */,
@@ -75,8 +76,7 @@ static int check_and_confirm(struct vrms_restart *restart, struct vrms_error *er
 	}
 	/* The DC asks for a fence of its own when it misses the host, and the fencer merges only
 	 * requests with the same action (merge_duplicates() in Pacemaker's fenced_remote.c). */
-	if (!vrms_value_is(vrms_cib_property(restart->cib, "stonith-action") ?: "reboot",
-			   "reboot")) {
+	if (!vrms_topology_reboots(restart->cib)) {
 		fputs("stonith-action is not reboot, so Pacemaker may switch the host off again. "
 		      "If it does, switch the host on.\n",
 		      stderr);

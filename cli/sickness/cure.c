@@ -92,7 +92,7 @@ static int fence(const struct vrms_sick_model *model, const char *host)
 	if (!is_unchanged(model, host)) {
 		return 0;
 	}
-	if (vrms_cib_is_true(vrms_cib_property(model->cib, "have-watchdog"), false)) {
+	if (vrms_devices_has_sbd(model->cib)) {
 		return vrms_sick_set_attribute(host, "terminate", TERMINATE, model->task->error);
 	}
 	return VRMS_CHILD_CHECK(FENCE_MS, model->task->error, "stonith_admin",

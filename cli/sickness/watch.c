@@ -13,6 +13,7 @@
 #include "cli/sickness/probes.h"
 #include "cluster/cache.h"
 #include "cluster/cib_query.h"
+#include "cluster/devices.h"
 #include "cluster/node_name.h"
 #include "common/alloc.h"
 #include "common/clock.h"
@@ -164,9 +165,7 @@ static void renew(json_t *survey)
 	vrms_field_set_text(survey, "host", vrms_cib_node(cib, node)->name);
 	if (vrms_cib_sick_is_on(cib)) {
 		json_object_set_new(survey, "vms", vrms_needs_of_vms(cib, node, before));
-		vrms_field_set_bool(survey, "has_sbd",
-				    vrms_cib_is_true(vrms_cib_property(cib, "have-watchdog"),
-						     false));
+		vrms_field_set_bool(survey, "has_sbd", vrms_devices_has_sbd(cib));
 	}
 	vrms_cache_write(VRMS_SICK_CACHE_VMS, survey);
 	vrms_field_set_bool(survey, "is_off", !vrms_cib_sick_is_on(cib));
