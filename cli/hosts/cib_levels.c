@@ -102,6 +102,31 @@ static void add_own_levels(struct vrms_host_edit *host, xmlNode *topology, int i
 	}
 }
 
+void vrms_cib_levels_limit_controllers(struct vrms_host_edit *host, const struct vrms_cib *cib)
+{
+	static const char *const params[][2] = {{"pcmk_off_timeout", "20s"},
+						{"pcmk_reboot_timeout", "20s"},
+						{"pcmk_action_limit", "-1"}};
+
+	VRMS_XML_FOR_EACH (at, vrms_xml_child(host->edit.configuration, "resources"), "primitive") {
+		const char *id = vrms_xml_get(at, "id") ?: "";
+		int node = fnmatch(VRMS_DEVICES_CONTROLLER_IDS, id, FNM_EXTMATCH) != 0
+			       ? VRMS_CIB_NONE
+			       : vrms_cib_find_node(cib, strchr(id + strlen("fence-"), '-') + 1);
+
+		for (size_t i = 0; node >= 0 && i < VRMS_COUNT_OF(params); i++) {
+			if (vrms_cib_node(cib, node)->kind == VRMS_CIB_NODE_MEMBER &&
+			    vrms_cib_edit_find_pair(at, "instance_attributes", params[i][0]) ==
+				NULL) {
+				vrms_cib_edit_pair(&host->edit, at, "instance_attributes",
+						   params[i][0], params[i][1]);
+				VRMS_HOST_CHANGE(host, "%s: set %s=%s", id, params[i][0],
+						 params[i][1]);
+			}
+		}
+	}
+}
+
 int vrms_cib_levels_add(struct vrms_host_edit *host, struct vrms_error *error)
 {
 	xmlNode *topology = vrms_xml_child(host->edit.configuration, "fencing-topology");
@@ -134,6 +159,10 @@ int vrms_cib_levels_add(struct vrms_host_edit *host, struct vrms_error *error)
 	}
 	if (!are_from_setup) { /* "vrms setup" completes its own levels */
 		add_own_levels(host, topology, last, used);
+	}
+	if (strstr(used, "," VRMS_SBD_RESOURCE ",") != NULL ||
+	    strstr(used, "," VRMS_SAN_RESOURCE ",") != NULL) {
+		vrms_cib_levels_limit_controllers(host, cib);
 	}
 	return 0;
 }

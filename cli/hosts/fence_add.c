@@ -80,15 +80,15 @@ static void add_primitive(struct vrms_host_edit *host, const struct vrms_fence_d
 		vrms_xml_add(vrms_xml_add(primitive, "operations", NULL), "op", "id",
 			     id_of(device, "monitor"), "name", "monitor", "interval", "60s",
 			     "timeout", "60s", NULL);
-		if (device->host == NULL) {
-			xmlNode *meta = vrms_xml_add(primitive, "meta_attributes", "id",
-						     id_of(device, "meta"), NULL);
+		xmlNode *meta =
+		    vrms_xml_add(primitive, "meta_attributes", "id", id_of(device, "meta"), NULL);
 
-			/* The device has to start again after an outage of the storage. */
-			vrms_cib_set_nvpair(meta, NULL, "failure-timeout", "60s");
-			if (kind == &kinds[SAN]) {
-				vrms_cib_set_nvpair(meta, NULL, "provides", "unfencing");
-			}
+		/* The device has to start again after an outage.  Each attempt with a controller
+		 * that is still dead holds up Pacemaker's transitions, so those are rare. */
+		vrms_cib_set_nvpair(meta, NULL, "failure-timeout",
+				    device->host == NULL ? "60s" : "1h");
+		if (kind == &kinds[SAN]) {
+			vrms_cib_set_nvpair(meta, NULL, "provides", "unfencing");
 		}
 	}
 	VRMS_EACH_MEMBER (name, value, device->params) {
@@ -153,34 +153,6 @@ static int add_sbd_levels(struct vrms_host_edit *host, struct vrms_error *error)
 	return rc;
 }
 
-/* After a power cut, the last level has to wait until the controller's has failed.  The fence must
- * not wait behind a monitor of that controller either. */
-static void limit_controllers(struct vrms_host_edit *host)
-{
-	static const char *const params[][2] = {{"pcmk_off_timeout", "20s"},
-						{"pcmk_reboot_timeout", "20s"},
-						{"pcmk_action_limit", "-1"}};
-
-	VRMS_XML_FOR_EACH (at, vrms_xml_child(host->edit.configuration, "resources"), "primitive") {
-		const char *id = vrms_xml_get(at, "id") ?: "";
-		int node =
-		    fnmatch("fence-@(ipmi|redfish)-*", id, FNM_EXTMATCH) != 0
-			? VRMS_CIB_NONE
-			: vrms_cib_find_node(host->cib, strchr(id + strlen("fence-"), '-') + 1);
-
-		for (size_t i = 0; node >= 0 && i < VRMS_COUNT_OF(params); i++) {
-			if (vrms_cib_node(host->cib, node)->kind == VRMS_CIB_NODE_MEMBER &&
-			    vrms_cib_edit_find_pair(at, "instance_attributes", params[i][0]) ==
-				NULL) {
-				vrms_cib_edit_pair(&host->edit, at, "instance_attributes",
-						   params[i][0], params[i][1]);
-				VRMS_HOST_CHANGE(host, "%s: set %s=%s", id, params[i][0],
-						 params[i][1]);
-			}
-		}
-	}
-}
-
 static int add_device(struct vrms_host_edit *host, const struct vrms_fence_device *device,
 		      struct vrms_error *error)
 {
@@ -205,7 +177,7 @@ static int edit(struct vrms_host_edit *host, struct vrms_error *error)
 		return rc;
 	}
 	if (kind->address == NULL) {
-		limit_controllers(host);
+		vrms_cib_levels_limit_controllers(host, host->cib);
 	}
 	return kind == &kinds[SBD] ? add_sbd_levels(host, error) : add_levels(host, error);
 }
@@ -405,7 +377,7 @@ static int describe_san(struct vrms_change *change)
 	struct vrms_task *task = change->task;
 	const char *luns = task->args[1], *hosts = "";
 
-	struct vrms_fence_device *device = new_device(task, "fence-san");
+	struct vrms_fence_device *device = new_device(task, VRMS_SAN_RESOURCE);
 
 	for (int i = 2; i < task->arg_count; i++) {
 		luns = vrms_task_text(task, "%s %s", luns, task->args[i]);

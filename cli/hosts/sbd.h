@@ -10,10 +10,10 @@
 #define VRMS_CLI_HOSTS_SBD_H
 
 #include "cli/hosts/change.h"
+#include "cli/hosts/cib_levels.h"
 #include "cli/hosts/member.h"
 
-#define VRMS_SBD_RESOURCE "fence-sbd"
-#define VRMS_SBD_SCRIPT   VRMS_FENCE_SECRETS "/" VRMS_SBD_RESOURCE ".sh"
+#define VRMS_SBD_SCRIPT VRMS_FENCE_SECRETS "/" VRMS_SBD_RESOURCE ".sh"
 
 /* Returns the disk of the device that "vrms fence add sbd" has made, or NULL. */
 const char *vrms_sbd_disk(const struct vrms_cib *cib);

@@ -83,6 +83,11 @@ vrms_editor_pass vrms_setup_plan_policy;
 /* If the resource is a fence_sbd, it gets that much more time before it reports a fence. */
 void vrms_setup_raise_sbd_wait(struct vrms_editor *editor, int resource, int64_t detection_ms);
 
+/* If the resource is a controller that "vrms fence add" has limited, the limit has to outlast the
+ * time in which Corosync notices a loss. */
+void vrms_setup_raise_controller_limit(struct vrms_editor *editor, int resource,
+				       int64_t detection_ms);
+
 /* Makes a device that is the only real one of a level act behind the second opinion as it did
  * alone.  `is_new` is true if the level gets its second opinion in this run.  In that case the
  * function returns -ENOTSUP if the device would act differently. */

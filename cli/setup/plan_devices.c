@@ -4,6 +4,7 @@
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include <errno.h>
+#include <fnmatch.h>
 
 #include "cli/setup/editor.h"
 #include "cluster/devices.h"
@@ -26,8 +27,7 @@ static const char *find_other_action(const struct vrms_cib *cib, int device)
 	bool is_switch = strcmp(reboot, "reboot") == 0 && strcmp(off, "off") == 0 &&
 			 !vrms_setup_has_word(resetting, of->type);
 
-	if (is_switch || strcmp(reboot, off) == 0 ||
-	    !vrms_value_is(vrms_cib_property(cib, "stonith-action") ?: "reboot", "reboot")) {
+	if (is_switch || strcmp(reboot, off) == 0 || !vrms_topology_reboots(cib)) {
 		return NULL;
 	}
 	return VRMS_SETUP_TEXT("behind a second opinion %s (%s) is asked for \"%s\" in place of "
@@ -100,6 +100,21 @@ void vrms_setup_raise_sbd_wait(struct vrms_editor *editor, int resource, int64_t
 		vrms_editor_attribute(editor, VRMS_EDITOR_PARAM, device->id, "power_wait",
 				      VRMS_SETUP_TEXT("%d", wait_s));
 		raise_timeout(editor, resource, "pcmk_off_timeout", limit_ms + 1000LL * wait_s, 0);
+	}
+}
+
+/* A host that is switched off stalls the ring, and the fencer's result with it.  If that comes
+ * after the time-out, the fencer never switches the host on. */
+void vrms_setup_raise_controller_limit(struct vrms_editor *editor, int resource,
+				       int64_t detection_ms)
+{
+	enum { SWITCH_MS = 10000 };
+
+	if (fnmatch(VRMS_DEVICES_CONTROLLER_IDS, vrms_cib_resource(editor->cib, resource)->id,
+		    FNM_EXTMATCH) == 0 &&
+	    vrms_check_param(editor->cib, resource, "pcmk_reboot_timeout") != NULL) {
+		raise_timeout(editor, resource, "pcmk_off_timeout",
+			      (detection_ms + SWITCH_MS) / 1000 * 1000, INT64_MAX);
 	}
 }
 

@@ -539,6 +539,7 @@ static int raise_graces(struct vrms_editor *editor)
 			raise_param(editor, i, "grace", grace_ms_of(editor));
 		}
 		vrms_setup_raise_sbd_wait(editor, i, grace_ms_of(editor));
+		vrms_setup_raise_controller_limit(editor, i, grace_ms_of(editor));
 	}
 	return 0;
 }

@@ -201,6 +201,11 @@ expect 0 "pcmk_off_action=reboot" -- on b
 holds 'count(//rsc_colocation[@rsc="vrms-setup-verdict3-pdu"])=1'
 holds '//primitive[@id="pdu"]//nvpair[@name="power_wait"][@value="11"]' # That is the token and the consensus.
 
+# The limit of a controller outlasts the token and the consensus.
+with "$(device fence-ipmi-a fence_ipmilan pcmk_reboot_timeout=20s pcmk_off_timeout=20s)"
+expect 0 -- on a --beats /srv/beats
+holds '//primitive[@id="fence-ipmi-a"]//nvpair[@name="pcmk_off_timeout"][@value="21s"]'
+
 # A time-out in a shared set is overridden for the one device, and the administrator's levels stay.
 with "$(device pdu fence_apc pcmk_reboot_timeout=200s pcmk_off_timeout=10s)"'<primitive id="spare" class="stonith" type="fence_apc"><instance_attributes id-ref="pdu-a"/></primitive>' \
 	's|<constraints/>|&<fencing-topology><fencing-level id="all" target-pattern="." index="1" devices="pdu"/></fencing-topology>|'

@@ -82,6 +82,7 @@ power_devices_run_and_no_password_shows() {
 	for type in ipmi redfish libvirt; do
 		wait_until 120 "the $type device runs on node1" runs_on_node1 "fence-$type-node2"
 		contains "the levels" "$(configuration)" "devices=\"fence-$type-node2\""
+		same "the expiry of a failed start" 1h "$(in_node node1 crm_resource --resource "fence-$type-node2" --meta -g failure-timeout)"
 	done
 	contains "ipmitool's arguments" "$(cat "$DIR/nodes/node1/var/log/ipmitool.arguments")" "power status"
 	prints_nothing files_with e_x42 "$DIR"/nodes/*/var/{log,lib/pacemaker}

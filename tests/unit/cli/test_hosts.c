@@ -284,6 +284,24 @@ END_TEST
 #define LEVEL_OF_N1(devices) \
 	"<fencing-topology>" LEVEL("l1", "n1", "1", devices) "</fencing-topology>"
 
+START_TEST(the_controller_of_a_new_host_is_limited_where_a_last_level_follows)
+{
+	static const char *const texts[] = {CIB(OWN("fence-ipmi-n3", "n3") OWN("pdu", "n1,n2"), "",
+						LEVEL_OF_N1("pdu")),
+					    CIB(OWN("fence-ipmi-n3", "n3")
+						    OWN("fence-sbd", "n1,n2"),
+						"", LEVEL_OF_N1("fence-sbd"))};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(texts); i++) {
+		char *after VRMS_CLEANUP(vrms_freep) = NULL;
+
+		ck_assert_int_eq(edit(vrms_cib_hosts_add, "n3", texts[i], &after), 0);
+		ck_assert_int_eq(strstr(after, "\"pcmk_off_timeout\" value=\"20s\"") != NULL,
+				 i == 1);
+	}
+}
+END_TEST
+
 START_TEST(one_device_never_stands_for_two_power_supplies)
 {
 	static const char *const texts[] = {
@@ -461,4 +479,5 @@ UNIT_MAIN("cli_hosts", a_host_name_selects_the_entry_that_corosync_would_take,
 	  a_pair_needs_fence_devices_and_a_watchdog_is_none,
 	  a_removed_host_takes_its_own_device_and_all_references_with_it,
 	  the_last_exclusive_constraint_of_a_resource_is_not_deleted,
+	  the_controller_of_a_new_host_is_limited_where_a_last_level_follows,
 	  a_new_host_gets_the_shared_devices_and_its_own_in_the_same_levels)
