@@ -79,6 +79,13 @@ static int ban_until(const struct vrms_cib *cib, int node, const char *end,
 		return rc;
 	}
 	rc = VRMS_CHILD_CHECK(CALL_MS, error, VRMS_CIB_MODIFY("constraints", xml));
+	/* On the host itself, the ban can close the connection before the answer has come through.
+	 */
+	if (rc < 0 && strcasecmp(host->name, vrms_own_name(NULL)) == 0 &&
+	    is_disconnected(host->name)) {
+		vrms_error_clear(error);
+		return 0;
+	}
 	return rc < 0 ? rc : wait_for_disconnection(host->name, error);
 }
 

@@ -86,7 +86,18 @@ END
 is_parked() { status_is "any(.hosts[]; .name == \"$1\" and .state == \"drained\" and .holder == null)"; }
 
 a_drained_host_is_left_alone() {
-	ASK=node4 show vrms drain node4
+	# The answer to the ban of the connection is lost with that connection.
+	install -D /dev/stdin "$SAN/lossy/cibadmin" <<-'END'
+		#!/bin/bash -e
+		PATH=${PATH#*:}
+		[[ $* = *--modify*vrms-off-node4* ]] || exec cibadmin "$@"
+		touch /srv/lossy/lost
+		cibadmin "$@"
+		while timeout 5 cibadmin --query --no-children; do sleep 0.5; done
+		exit 124
+	END
+	show in_node node4 env "PATH=/srv/lossy:/usr/sbin:/usr/bin" vrms drain node4
+	test -e "$SAN/lossy/lost"
 	is_parked node4
 	in_node node4 systemctl reboot
 	wait_until 120 "node4 is off" is_off node4
