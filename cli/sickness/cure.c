@@ -10,14 +10,17 @@
 #include "cli/doctor/check.h"
 #include "cli/sickness/jobs.h"
 #include "cli/sickness/model.h"
+#include "cli/sickness/probes.h"
 #include "cluster/devices.h"
 #include "cluster/gather.h"
 #include "common/format.h"
+#include "pacemaker/cib_allowed.h"
 #include "pacemaker/cib_change.h"
 #include "pacemaker/cib_definition.h"
 #include "pacemaker/cib_migration.h"
 #include "pacemaker/cib_sick.h"
 #include "quorum/api/vm_message.h"
+#include "quorum/fencing/sbd_conf.h"
 #include "quorum/fencing/topology.h"
 
 /* This spelling of true tells our node attribute "terminate" from that of an admin. */
@@ -81,9 +84,24 @@ static bool is_unchanged(const struct vrms_sick_model *model, const char *host)
 	return json_equal(json_object_get(before, "guests"), json_object_get(now, "guests"));
 }
 
-/* Unlike the node attribute "terminate", a request that fails leaves nothing behind that would
- * fence the host after its recovery.  But sbd on a host that has lost its disk reads no message,
- * and resets the host only if the CIB shows it as unclean (compute_status() in sbd-pacemaker.c). */
+static json_t *views_of(const struct vrms_sick_model *model, const char *host)
+{
+	return json_object_get(vrms_replies_find(model->replies, host)->answer, "views");
+}
+
+static bool reads_sbd_disk(const struct vrms_sick_model *model, const char *host)
+{
+	char *disk VRMS_CLEANUP(vrms_freep) = vrms_sbd_conf_copy("SBD_DEVICE");
+	const json_t *view = json_object_get(views_of(model, host),
+					     vrms_format(VRMS_PROBE_DEVICE "%s", disk ?: "").text);
+
+	return vrms_field_int(view, "state") == VRMS_NEED_WORKS;
+}
+
+/* The node attribute "terminate" outlasts a fence that fails.  If it arrives just after its host
+ * has left the ring, it even counts as a fence (determine_online_status_fencing() in unpack.c).  So
+ * it is only for a host whose sbd reads no message.  That sbd resets the host when it loses the
+ * quorum, or when the CIB shows it as unclean (compute_status() in sbd-pacemaker.c). */
 static int fence(const struct vrms_sick_model *model, const char *host)
 {
 	int64_t timeout_ms = vrms_value_ms(vrms_cib_property(model->cib, "stonith-timeout"),
@@ -92,7 +110,7 @@ static int fence(const struct vrms_sick_model *model, const char *host)
 	if (!is_unchanged(model, host)) {
 		return 0;
 	}
-	if (vrms_devices_has_sbd(model->cib)) {
+	if (vrms_devices_has_sbd(model->cib) && !reads_sbd_disk(model, host)) {
 		return vrms_sick_set_attribute(host, "terminate", TERMINATE, model->task->error);
 	}
 	return VRMS_CHILD_CHECK(FENCE_MS, model->task->error, "stonith_admin",
@@ -110,17 +128,27 @@ static bool is_fence_pending(const char *host)
 	       result.exit_code != 0 || strstr(result.output, "status=\"pending\"") != NULL;
 }
 
+static bool has_all_storage(const struct vrms_sick_model *model, const char *host)
+{
+	VRMS_EACH_MEMBER (name, view, views_of(model, host)) {
+		if (vrms_probe_kind(name) == VRMS_NEED_STORAGE &&
+		    vrms_field_int(view, "state") == VRMS_NEED_FAILED) {
+			return false;
+		}
+	}
+	return views_of(model, host) != NULL;
+}
+
 /* A fence that has failed must not be repeated once its reason has gone.  A host that is still sick
  * may read no message of sbd, so it stays unclean for as long as an attempt is under way. */
 static int withdraw_fences(const struct vrms_sick_model *model)
 {
 	VRMS_EACH_NODE (node, model->cib) {
 		const char *order = vrms_cib_node_attribute(model->cib, node_at, "terminate") ?: "";
-		const char *fault = vrms_cib_node_attribute(model->cib, node_at, VRMS_CIB_SICK);
-		bool is_well = fault == NULL || strcmp(fault, VRMS_CIB_RECOVERING) == 0;
 
 		if (node->is_online && strcmp(order, TERMINATE) == 0 &&
-		    (is_well || !is_fence_pending(node->name))) {
+		    (!vrms_cib_sick_is_on(model->cib) || has_all_storage(model, node->name) ||
+		     !is_fence_pending(node->name))) {
 			return vrms_sick_set_attribute(node->name, "terminate", "",
 						       model->task->error);
 		}
@@ -137,7 +165,8 @@ static bool prevents_migration(const struct vrms_sick_model *model, const char *
 }
 
 /* Pacemaker repeats such a migration without a gap.  During the agent's pause before the next
- * attempt, its record names the source as the target. */
+ * attempt, its record names the source as the target.  That attempt has the same target as the last
+ * one, unless the VM has been banned from there. */
 static bool will_fail_again(const struct vrms_sick_model *model, int vm)
 {
 	const struct vrms_cib_failed_migration last = vrms_cib_failed_migration_read(
@@ -147,7 +176,11 @@ static bool will_fail_again(const struct vrms_sick_model *model, int vm)
 			 "target");
 
 	if (target == NULL || strcmp(target, last.source) == 0) {
-		target = last.target;
+		int node = vrms_cib_find_node(model->cib, last.target);
+		bool is_banned = node >= 0 && vrms_cib_location_score(model->cib, vm, node) <=
+						  -VRMS_CIB_INFINITY;
+
+		target = is_banned ? last.source : last.target;
 	}
 	return last.attempts > 0 && (prevents_migration(model, last.source, vm) ||
 				     prevents_migration(model, target, vm));
@@ -168,7 +201,7 @@ static int cure(struct vrms_task *task, const char *text, const struct vrms_cib 
 	/* A change of the constraints could restart a VM that is about to arrive. */
 	for (int i = 0; i < model.cluster.vm_count; i++) {
 		if (vrms_cib_is_migrating(cib, i) && !will_fail_again(&model, i)) {
-			return 0;
+			return withdraw_fences(&model);
 		}
 	}
 	int fenced = vrms_sickness_decide(&model.cluster);

@@ -64,15 +64,25 @@ decides "$COLD" 'fails("n2"; "directory /a")' "cannot migrate" ""
 decides '' "$STORAGE" "being fenced" "--reboot n2"
 decides 's|<nvpair id="vm1-allow|<nvpair id="m" name="is-managed" value="false"/>&|' "$STORAGE" "being fenced" "--reboot n2"
 decides 's|<nvpair id="on"|<nvpair id="a" name="stonith-action" value="Reboot"/>&|' "$STORAGE" "being fenced" "--reboot n2"
-decides 's|<nvpair id="on"|<nvpair id="w" name="have-watchdog" value="true"/>&|' "$STORAGE" "being fenced" ""
+mount -t tmpfs tmpfs /etc/default
+echo SBD_DEVICE=/dev/mapper/sbd >/etc/default/sbd
+SBD='s|<nvpair id="on"|<nvpair id="w" name="have-watchdog" value="true"/>&|'
+NO_DISK='fails("n2"; "device /dev/mapper/sbd")'
+decides "$SBD" "$STORAGE"' | at("n2").views["device /dev/mapper/sbd"].state = 4' "being fenced" "--reboot n2"
+decides "$SBD" "$STORAGE | $NO_DISK" "being fenced" ""
 expect 0 "n2 --name terminate --update On" -- cat "$work/bin/attrd_updater.calls"
 sed 's|<nvpair id="sick"|<nvpair id="t" name="terminate" value="On"/>&|' "$work/cib.xml" >"$CIB_file"
-jq "$ANSWERS" "$work/answers.json" >"$work/changed.json"
+jq "$ANSWERS | $NO_DISK" "$work/answers.json" >"$work/changed.json"
 stand_in "$CIB_file" "$work/changed.json"
 echo 'echo "<fence_event status=\"$FENCE\"/>"' >>"$work/bin/stonith_admin"
 FENCE=pending expect 2 -- vrms cure-hosts
 lacks 'terminate --delete' cat "$work/bin/attrd_updater.calls"
 FENCE=failed expect 2 -- vrms cure-hosts
+expect 0 "n2 --name terminate --delete" -- cat "$work/bin/attrd_updater.calls"
+: >"$work/bin/attrd_updater.calls"
+jq "$ANSWERS | $UPLINK" "$work/answers.json" >"$work/changed.json"
+stand_in "$CIB_file" "$work/changed.json"
+FENCE=pending expect 2 -- vrms cure-hosts
 expect 0 "n2 --name terminate --delete" -- cat "$work/bin/attrd_updater.calls"
 decides 's/"4096"/"2048"/g' "$STORAGE" "no room" ""
 decides '' "$STORAGE"' | at("n2").guests.outside = {}' "cannot migrate" ""
