@@ -11,12 +11,6 @@
 #include "common/format.h"
 #include "common/word_list.h"
 #include "quorum/fencing/sbd_conf.h"
-#include "quorum/fencing/topology.h"
-
-/* A host that knows of its isolation is reset within 11 s (quorum/core/watchdog.h).  "vrms setup"
- * adds the time that the host needs to notice it. */
-#define WATCHDOG_S "5"
-#define MSGWAIT_S  "12"
 
 enum { RUN_MS = 120000, DISK_MIB_MIN = 4 };
 
@@ -58,8 +52,8 @@ static int create_disk(struct vrms_change *change)
 	if (rc < 0) {
 		return rc;
 	}
-	return VRMS_CHILD_CHECK(RUN_MS, change->task->error, "sbd", "-d", disk, "-1", WATCHDOG_S,
-				"-4", MSGWAIT_S, "create");
+	return VRMS_CHILD_CHECK(RUN_MS, change->task->error, "sbd", "-d", disk, "-1",
+				VRMS_SBD_WATCHDOG_S, "-4", VRMS_SBD_MSGWAIT_S, "create");
 }
 
 /* A daemon clears a test message from its slot.  "sbd ping" waits for that, but always exits with 0
@@ -124,7 +118,8 @@ static const char *find_obstacle(const struct vrms_change *change)
 }
 
 /* Behind a second opinion, a reboot becomes "off" and "on".  sbd cannot switch a host on, and would
- * wait for msgwait once more. */
+ * wait for msgwait once more.  The agent's "off" succeeds whenever the slot has such a message,
+ * also an unread one (get_power_status() in fence_sbd). */
 static void describe(struct vrms_change *change, json_t *params)
 {
 	const char *hosts = "";
@@ -137,9 +132,7 @@ static void describe(struct vrms_change *change, json_t *params)
 	vrms_field_set_text(params, "sbd_path", VRMS_SBD_SCRIPT);
 	vrms_field_set_text(params, "pcmk_host_list", hosts + 1);
 	vrms_field_set_text(params, "pcmk_on_action", "list");
-	if (vrms_topology_reboots(change->task->cib)) {
-		vrms_field_set_text(params, "pcmk_off_action", "reboot");
-	}
+	vrms_field_set_text(params, "pcmk_off_action", "reboot");
 }
 
 int vrms_sbd_plan_cluster(struct vrms_change *change, json_t *params)

@@ -15,6 +15,11 @@
 
 #define VRMS_SBD_SCRIPT VRMS_FENCE_SECRETS "/" VRMS_SBD_RESOURCE ".sh"
 
+/* A host that knows of its isolation is reset within 11 s (quorum/core/watchdog.h).  "vrms setup"
+ * adds the time that the host needs to notice it. */
+#define VRMS_SBD_WATCHDOG_S "5"
+#define VRMS_SBD_MSGWAIT_S  "12"
+
 /* Returns the disk of the device that "vrms fence add sbd" has made, or NULL. */
 const char *vrms_sbd_disk(const struct vrms_cib *cib);
 

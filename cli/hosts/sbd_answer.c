@@ -19,16 +19,20 @@ static const char unit[] = "[Unit]\nAfter=multipathd.service open-iscsi.service\
 
 /* sbd reports success when the disk has refused its message (slot_msg() in sbd-md.c of 1.5.2), and
  * when a target with quorum cannot read it.  So fence_sbd calls this script in its place.  It reads
- * the slot back, and waits until the target has left the ring or the fencer's time is up. */
-static const char script[] = "#!/bin/sh\n"
-			     "# Written by \"vrms fence add\".\n"
-			     "sbd \"$@\" || exit\n"
-			     "[ \"$3\" = message ] || exit 0\n"
-			     "sbd -d \"$2\" list | cut -f 2,3 | grep -qxF \"$4\t$5\" || exit\n"
-			     "while members=$(crm_node --partition); do\n"
-			     "\tcase \" $members \" in *\" $4 \"*) sleep 1 ;; *) exit 0 ;; esac\n"
-			     "done\n"
-			     "exit 1\n";
+ * the slot back.  For a target in the ring, msgwait only begins when that has left. */
+static const char script[] =
+    "#!/bin/sh\n"
+    "# Written by \"vrms fence add\".\n"
+    "[ \"$3\" = message ] || exec sbd \"$@\"\n"
+    "is_member() {\n"
+    "\tmembers=$(crm_node --partition) || exit 1\n"
+    "\tprintf '%s\\n' $members | grep -qxF \"$1\"\n"
+    "}\n"
+    "if is_member \"$4\"; then pause=" VRMS_SBD_MSGWAIT_S "; else pause=0; fi\n"
+    "sbd \"$@\" || exit\n"
+    "sbd -d \"$2\" list | cut -f 2,3 | grep -qxF \"$4\t$5\" || exit\n"
+    "while is_member \"$4\"; do pause=" VRMS_SBD_MSGWAIT_S "; sleep 1; done\n"
+    "sleep $pause\n";
 
 enum { RUN_MS = 120000, CONF_BYTES_MAX = 1 << 20 };
 

@@ -94,6 +94,10 @@ expect 0 -- "$script" -d /dev/mapper/sbd message n2 reset
 # A target that is still in the ring has not read its message.
 program crm_node "echo n1 n2 n3"
 expect 124 -- timeout 2 "$script" -d /dev/mapper/sbd message n2 reset
+program crm_node '[ -e /run/left ] || echo n2; touch /run/left'
+program sleep 'echo "slept $1"'
+expect 0 "slept 12" -- "$script" -d /dev/mapper/sbd message n2 reset
+rm "$work/bin/sleep"
 program crm_node "exit 102"
 expect 1 -- "$script" -d /dev/mapper/sbd message n2 reset
 [ "$failures" = 0 ]
