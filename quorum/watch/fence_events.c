@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "quorum/watch/fence_events.h"
 
+#include <crm/common/xml.h>
 #include <crm/crm.h>
 #include <crm/stonith-ng.h>
 #include <glib.h>
@@ -66,6 +67,9 @@ static gboolean on_history_time(void *context)
 			(void)vrms_vm_socket_send(line_fd, &word);
 		}
 	}
+	if (word.domain[0] != '\0') { /* A new vrmsd may not know that host yet. */
+		history_source = g_timeout_add(RETRY_MS, on_history_time, fencer);
+	}
 	stonith_history_free(history);
 	/* The answer takes 4 KiB for each of up to 500 past fences, and free() keeps those pages.
 	 */
@@ -77,9 +81,8 @@ static gboolean on_history_time(void *context)
 static void on_history(stonith_t *fencer, stonith_event_t *event)
 {
 	(void)event;
-	if (history_source == 0) {
-		history_source = g_idle_add(on_history_time, fencer);
-	}
+	g_clear_handle_id(&history_source, g_source_remove);
+	history_source = g_idle_add(on_history_time, fencer);
 }
 
 /* In the callback of a library that is still using it: taken apart at the next attempt. */
@@ -144,6 +147,7 @@ int vrms_fencer_start(int fd, struct vrms_error *error)
 	}
 	(void)prctl(PR_SET_NAME, "fence-watch");
 	(void)setpriority(PRIO_PROCESS, 0, PRIO_MIN);
+	crm_xml_init();
 	line_fd = fd;
 	g_idle_add(on_connect_time, NULL);
 	for (;;) {
