@@ -95,7 +95,8 @@ from_ova() { # NUMBER FIRMWARE ANSWER
 	for i in system data; do
 		qemu-img convert -f raw -O vmdk -o subformat=streamOptimized "$i.raw" "$i.vmdk"
 	done
-	end=$(dd if=data.vmdk skip=1 count=20 status=none | tr -d '\0' | wc -c)
+	# qemu-img rewrites the descriptor with a random CID, so the rest of a longer one may follow the first NUL.
+	end=$(dd if=data.vmdk skip=1 count=20 status=none | sed -nz 1p | tr -d '\0' | wc -c)
 	echo "$VMWARE_UUID" | dd of=data.vmdk bs=1 seek=$((512 + end)) conv=notrunc status=none
 	cat >vm.ovf <<END
 <Envelope xmlns='http://schemas.dmtf.org/ovf/envelope/1' xmlns:ovf='http://schemas.dmtf.org/ovf/envelope/1'
