@@ -3,7 +3,6 @@
 
 #include <time.h>
 
-#include "cluster/devices.h"
 #include "common/array.h"
 #include "common/printable.h"
 #include "common/word_list.h"
@@ -252,7 +251,7 @@ static bool lacks_fencing(const struct vrms_cib *cib)
 		}
 	}
 	return vrms_cib_is_true(vrms_cib_property(cib, "stonith-enabled"), true) &&
-	       !vrms_devices_has_sbd(cib);
+	       !vrms_cib_is_true(vrms_cib_property(cib, "have-watchdog"), false);
 }
 
 struct mode {
