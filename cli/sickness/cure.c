@@ -63,6 +63,11 @@ static void publish_cures(const struct vrms_sick_model *model)
 	}
 }
 
+static json_t *views_of(const struct vrms_sick_model *model, const char *host)
+{
+	return json_object_get(vrms_replies_find(model->replies, host)->answer, "views");
+}
+
 /* The forecast may have taken long, so the host has to confirm its guests and its failures. */
 static bool is_unchanged(const struct vrms_sick_model *model, const char *host)
 {
@@ -72,7 +77,7 @@ static bool is_unchanged(const struct vrms_sick_model *model, const char *host)
 	const json_t *before = vrms_replies_find(model->replies, host)->answer;
 	const json_t *now = vrms_replies_find(&replies, host)->answer;
 
-	VRMS_EACH_MEMBER (name, view, json_object_get(before, "views")) {
+	VRMS_EACH_MEMBER (name, view, views_of(model, host)) {
 		const json_t *again = vrms_field_inner(now, "views", name);
 
 		if (vrms_field_int(view, "state") == VRMS_NEED_FAILED &&
@@ -82,11 +87,6 @@ static bool is_unchanged(const struct vrms_sick_model *model, const char *host)
 		}
 	}
 	return json_equal(json_object_get(before, "guests"), json_object_get(now, "guests"));
-}
-
-static json_t *views_of(const struct vrms_sick_model *model, const char *host)
-{
-	return json_object_get(vrms_replies_find(model->replies, host)->answer, "views");
 }
 
 static bool reads_sbd_disk(const struct vrms_sick_model *model, const char *host)
