@@ -381,7 +381,8 @@ static void unprobed(struct vrms_check_ctx *ctx)
 	    vrms_cib_property(ctx->cib, VRMS_CIB_SICK_PROPERTY) == NULL) {
 		vrms_check_report(
 		    ctx, "", "VMs stay on a host that loses its storage or the guests' network");
-		vrms_check_fix_property(ctx, VRMS_CIB_SICK_PROPERTY, "true");
+		vrms_check_fix(ctx, NULL, VRMS_CIB_SICK_SWITCH_ON,
+			       "crm_attribute --name " VRMS_CIB_SICK_PROPERTY " --delete");
 	}
 }
 

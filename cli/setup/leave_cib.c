@@ -242,7 +242,7 @@ int vrms_leave_placement(struct vrms_cib_edit *edit, FILE *out, struct vrms_erro
 		return rc;
 	}
 	/* vrmsd still runs, and would write the bans again. */
-	vrms_cib_edit_property(edit, "vrms-options", NULL, VRMS_CIB_SICK_PROPERTY, NULL);
+	vrms_cib_edit_property(edit, VRMS_CIB_SICK_SET, NULL, VRMS_CIB_SICK_PROPERTY, NULL);
 	for (size_t i = 0; i < VRMS_COUNT_OF(leftovers); i++) {
 		if (vrms_cib_edit_remove(vrms_xml_child(edit->configuration, leftovers[i].section),
 					 leftovers[i].prefix) > 0) {

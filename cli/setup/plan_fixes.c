@@ -193,11 +193,10 @@ static void fix_findings(struct vrms_editor *editor, const json_t *findings)
 {
 	VRMS_EACH (finding, findings) {
 		/* Somebody has chosen maintenance or stopped a VM on purpose, so setup does not
-		 * revert that.  It asks about sick hosts by itself. */
-		const json_t *changes =
-		    vrms_setup_has_word("vm.left host.unprobed", vrms_field_text(finding, "id"))
-			? NULL
-			: json_object_get(finding, "changes");
+		 * revert that. */
+		const json_t *changes = vrms_field_is(finding, "id", "vm.left")
+					    ? NULL
+					    : json_object_get(finding, "changes");
 		bool is_fixed = changes != NULL;
 
 		editor->why = VRMS_SETUP_TEXT("Fix %s: %s.", vrms_field_text(finding, "id"),
@@ -258,9 +257,12 @@ int vrms_setup_plan_fixes(struct vrms_editor *editor)
 	}
 	make_crm_wait(editor);
 	if (editor->setup->leaves_sick_hosts) {
-		editor->why =
-		    "Let VMs leave a host that has lost its storage or the guests' network.";
-		vrms_editor_property(editor, VRMS_CIB_SICK_PROPERTY, "true");
+		vrms_cib_edit_property(&editor->edit, VRMS_CIB_SICK_SET, NULL,
+				       VRMS_CIB_SICK_PROPERTY, "true");
+		vrms_setup_step(
+		    editor->setup,
+		    "Let VMs leave a host that has lost its storage or the guests' network.",
+		    VRMS_CIB_SICK_SWITCH_ON, NULL);
 	}
 	if (vrms_cib_property(editor->cib, "migration-limit") == NULL) {
 		editor->why = "Limit the migrations that share a host's link after a standby.";

@@ -135,7 +135,8 @@ static int drop_own_elements(struct vrms_editor *editor)
 		editor->edit.changed = true;
 		VRMS_SETUP_DESCRIBE(editor->setup, "remove the bans from sick hosts");
 	}
-	vrms_cib_edit_property(&editor->edit, "vrms-options", NULL, VRMS_CIB_SICK_PROPERTY, NULL);
+	vrms_cib_edit_property(&editor->edit, VRMS_CIB_SICK_SET, NULL, VRMS_CIB_SICK_PROPERTY,
+			       NULL);
 	return 0;
 }
 

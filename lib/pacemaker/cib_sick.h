@@ -7,9 +7,16 @@
 
 #include "pacemaker/cib.h"
 
+/* The property has its own set, because "crm configure verify" warns of unknown names in
+ * cib-bootstrap-options (CibProperty.check_sanity() in crmsh's cibconfig.py). */
+#define VRMS_CIB_SICK_SET      "vrms-options"
 #define VRMS_CIB_SICK_PROPERTY "vrms-sick-hosts"
-#define VRMS_CIB_SICK_BAN      "vrms-sick-ban-"  /* begins the ids of the location constraints */
-#define VRMS_CIB_SICK_MOVE     "vrms-sick-move-" /* begins the ids of the rules of moves */
+#define VRMS_CIB_SICK_SWITCH_ON                                                         \
+	"crm_attribute --set-name " VRMS_CIB_SICK_SET " --name " VRMS_CIB_SICK_PROPERTY \
+	" --update true"
+
+#define VRMS_CIB_SICK_BAN  "vrms-sick-ban-"  /* begins the ids of the location constraints */
+#define VRMS_CIB_SICK_MOVE "vrms-sick-move-" /* begins the ids of the rules of moves */
 
 /* Both transient node attributes are texts for the admin.  No move or fence is based on them. */
 #define VRMS_CIB_SICK       "vrms-sick"      /* The host writes what it lacks. */

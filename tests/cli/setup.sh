@@ -79,6 +79,12 @@ expect 0 "Nothing to change" -- on a
 cp "$cib" "$work/done"
 undone
 
+# In a cluster without VMs they leave sick hosts, and crm would warn of that property in its own set.
+cluster '/<primitive id="web"/,/<\/primitive>/d'
+expect 0 "crm_attribute --set-name vrms-options --name vrms-sick-hosts" -- on a --beats /srv/beats
+holds 'count(//nvpair[@name="vrms-sick-hosts"])=1 and //*[@id="vrms-options"]/nvpair[@name="vrms-sick-hosts"][@value="true"]'
+undone
+
 # A new parameter of a device that unfences would restart all VMs.
 cluster 's|<nvpair id="q"|<nvpair id="dc" name="dc-version" value="2.1.5"/>&|
 	s|<instance_attributes id="s">|<meta_attributes id="m"><nvpair id="u" name="provides" value="unfencing"/></meta_attributes>&|
