@@ -32,6 +32,21 @@ is_idle() {
 }
 round_has_ended() { [ -n "$(hosts_off)" ] || { online 1 && is_idle; }; }
 
+has_short_token() { # NODE
+	is "$(in_node "$1" corosync-cmapctl -g runtime.config.totem.token | sed 's/.*= //')" "$TOKEN_MS"
+}
+# On a busy machine, the ring falls apart by itself with this token.  The setup would then find no quorum.
+shorten_token() {
+	local n
+	for n in 1 2 3; do
+		in_node "node$n" sed -i "s/token: .*/token: $TOKEN_MS/" /etc/corosync/corosync.conf
+	done
+	in_node node1 corosync-cfgtool -R
+	for n in 1 2 3; do
+		wait_until 60 "node$n has the short token" has_short_token "node$n"
+	done
+}
+
 set_up() {
 	local n
 	for n in 1 2 3; do
@@ -41,9 +56,8 @@ set_up() {
 	for n in 1 2 3; do
 		wait_until 90 "vm$n counts" booted_beyond "vm$n" 0
 	done
+	shorten_token
 	wait_until 90 "the cluster is idle" round_has_ended
-	same "the token" "$TOKEN_MS" \
-		"$(in_node node1 corosync-cmapctl -g runtime.config.totem.token | sed 's/.*= //')"
 }
 
 restart_switch() { # ROUND
@@ -96,7 +110,7 @@ switch_restarts() {
 	say "Pacemaker has asked for $(fence_requests) fences, and none was carried out"
 }
 
-lab_up --vrmsd --token "$TOKEN_MS"
+lab_up --vrmsd --token 3000
 run_case set_up "three VMs run at a token of $TOKEN_MS ms"
 run_case last_host_is_spared "the fence of the host that returns last is refused"
 run_case switch_restarts "$ROUNDS more restarts of the switch fence no host and stop no VM"
