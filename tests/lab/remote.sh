@@ -2,7 +2,7 @@
 # remote.sh - faults of remote hosts and of their ring: vrmsd has the dead fenced, and no VM runs twice.
 #
 # A ring of three has VRMS_REMOTES remote hosts (default: 3), and each of those begins with one VM.  The
-# case four_lost needs eight.  The lab fences by switching off, so the hosts that are off are the hosts
+# cases in which several are lost need eight.  The lab fences by switching off, so the hosts that are off are the hosts
 # that were cut or fenced.  "vrms-lab observe" watches the VMs from the first case to the last.
 #
 # A host counts as silent only after three seconds here, so that a busy machine gets no living host
@@ -256,17 +256,52 @@ frozen() {
 	expect_off "$victim"
 }
 
-lose() { # COUNT: of remote hosts
+# score_among SCORE HOST...: gives each VM of these hosts that score on the others of them.
+score_among() {
+	in_node "$ASK" cibadmin --modify --allow-create --scope constraints --xml-text "<constraints>$(
+		jq -r --arg score "$1" '.[] | select(.node | IN($ARGS.positional[])) | .name as $vm | ($ARGS.positional - [.node])[] |
+			"<rsc_location id=\"among-\($vm)-\(.)\" rsc=\"\($vm)\" node=\"\(.)\" score=\"\($score)\"/>"' --args "${@:2}" <<<"$before"
+	)</constraints>"
+	at_rest
+	same "the VMs" "$before" "$(placement)"
+}
+drop_scores() { in_node "$ASK" cibadmin --delete-all --force --xpath "//rsc_location[starts-with(@id,'among-')]"; }
+
+lose() { # HOST...
+	cut_power "$@"
+	expect_fenced vrmsd "$@"
+	expect_off "$@"
+}
+one_lost() { begin && lose "$(busy_hosts 1)"; }
+
+# The bans keep Pacemaker from choosing a host whose fence ends later, which is the subject of the next case.
+four_lost() {
 	local victims
 	begin
-	read -ra victims <<<"$(busy_hosts "$1")"
-	same "hosts with VMs" "$1" "${#victims[@]}"
-	cut_power "${victims[@]}"
-	expect_fenced vrmsd "${victims[@]}"
-	expect_off "${victims[@]}"
+	read -ra victims <<<"$(busy_hosts 4)"
+	same "hosts with VMs" 4 "${#victims[@]}"
+	score_among -INFINITY "${victims[@]}"
+	lose "${victims[@]}"
+	drop_scores
 }
-one_lost() { lose 1; }
-four_lost() { lose 4; }
+
+starts_sent_to() { count_lines "Initiating start operation vm[0-9]*_start_0 on $1\b" cat "$DIR"/nodes/*/var/log/pacemaker/pacemaker.log; }
+start_meets_lost_host() {
+	local fast slow starts
+	begin
+	read -r fast slow <<<"$(busy_hosts 2)"
+	score_among 90 "$fast" "$slow"
+	starts=$(starts_sent_to "$slow")
+	lab bmc "$slow" 8s
+	cut_power "$fast" "$slow"
+	wait_until 180 "the VMs of $fast and $slow run elsewhere" recovered_from "$fast" "$slow"
+	differs "the starts that Pacemaker has sent to $slow" "$starts" "$(starts_sent_to "$slow")"
+	at_rest
+	recovered_from "$fast" "$slow"
+	expect_off "$fast" "$slow"
+	lab bmc "$slow" alive
+	drop_scores
+}
 
 is_awaited() { # HOST RING-HOST: the latter has sent something that the former has not acknowledged
 	in_node "$2" ss -Htn state established dst "10.77.0.${1#node}:3121" | awk '$2 > 0 { found = 1 } END { exit !found }'
@@ -570,6 +605,7 @@ run_case frozen "a host that freezes is fenced"
 run_case many_silent "vrmsd asks for no fence when most hosts are silent"
 run_case one_lost "a host that loses its power is fenced at vrmsd's request"
 [ "$REMOTES" -lt 8 ] || run_case four_lost "so are four at once"
+[ "$REMOTES" -lt 8 ] || run_case start_meets_lost_host "a VM that is first sent to another lost host boots once, and disturbs no other"
 run_case lost_during_monitor "so is one for which the monitor of its connection is waiting"
 run_case network_cut "Pacemaker fences a host that writes heartbeats but stays cut off"
 run_case network_returns "one that returns within the grace period keeps its VMs"
