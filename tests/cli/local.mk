@@ -4,18 +4,14 @@
 
 CLI_TESTS = \
 	tests/cli/backup_crash_points.sh \
-	tests/cli/backup_maintenance.sh \
-	tests/cli/backup_cluster.sh \
 	tests/cli/backup_copy.sh \
 	tests/cli/backup_device.sh \
-	tests/cli/disk_guard.sh \
 	tests/cli/backup_file_server.sh \
 	tests/cli/backup_format.sh \
 	tests/cli/backup_disk_full.sh \
 	tests/cli/backup_alike.sh \
 	tests/cli/backup_hooks.sh \
 	tests/cli/backup_interrupt.sh \
-	tests/cli/backup_sheet.sh \
 	tests/cli/backup_update.sh \
 	tests/cli/backup_kill.sh \
 	tests/cli/backup_released_format.sh \
@@ -23,7 +19,6 @@ CLI_TESTS = \
 	tests/cli/backup_policy.sh \
 	tests/cli/backup_refused.sh \
 	tests/cli/backup_serve.sh \
-	tests/cli/backup_site.sh \
 	tests/cli/backup_tampering.sh \
 	tests/cli/backup_bitmaps.sh \
 	tests/cli/backup_resize.sh \
@@ -38,14 +33,12 @@ CLI_TESTS = \
 	tests/cli/fence_luns.sh \
 	tests/cli/node_refused.sh \
 	tests/cli/fence_sbd.sh \
-	tests/cli/notify.sh \
 	tests/cli/plan.sh \
 	tests/cli/reach.sh \
 	tests/cli/relay.sh \
 	tests/cli/released_formats.sh \
 	tests/cli/remote_disconnected.sh \
 	tests/cli/retry.sh \
-	tests/cli/causes.sh \
 	tests/cli/san_reload.sh \
 	tests/cli/roll.sh \
 	tests/cli/roll_return.sh \
@@ -59,15 +52,22 @@ CLI_TESTS = \
 	tests/cli/sim_sickness.sh \
 	tests/cli/vrmsd_reload.sh \
 	tests/cli/status.sh \
-	tests/cli/cure_hosts.sh \
 	tests/cli/trace.sh \
 	tests/cli/verdict.sh \
 	tests/cli/unit_capabilities.sh \
-	tests/cli/vm.sh \
-	tests/cli/import.sh \
 	tests/cli/vrmsd.sh
 
 LONG_CLI_TESTS = \
+	tests/cli/vm.sh \
+	tests/cli/disk_guard.sh \
+	tests/cli/backup_cluster.sh \
+	tests/cli/import.sh \
+	tests/cli/causes.sh \
+	tests/cli/backup_site.sh \
+	tests/cli/backup_sheet.sh \
+	tests/cli/notify.sh \
+	tests/cli/backup_maintenance.sh \
+	tests/cli/cure_hosts.sh \
 	tests/cli/balancer.sh \
 	tests/cli/moves.sh \
 	tests/cli/plan_live.sh \
