@@ -59,4 +59,4 @@ inside host "apt-get install -qy \$(apt-get install --simulate --install-recomme
 	/root/packages/vrms_* /root/packages/vrmsd_* /root/packages/vrms-[abs]* | awk '/^Inst / && \$2 !~ /^vrms/ { print \$2 }') \
 	--no-install-recommends; apt-get clean"
 # The package of sbd enables its unit, which must not happen before the manual's step for sbd.
-inside host "apt-get install -qy --no-install-recommends '^(fence-agents-)?sbd\$'; systemctl disable sbd; apt-get clean"
+inside host "apt-get install -qy --no-install-recommends lvm2 '^(fence-agents-)?sbd\$'; systemctl disable sbd; apt-get clean"

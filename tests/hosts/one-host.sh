@@ -40,7 +40,7 @@ prepare_system() { # ROOT
 		crm_attribute --name stonith-enabled --update false
 		crm_attribute --name dc-deadtime --update 2s
 		chown -R hacluster:haclient ${CIB_file%/*}'
-	sed -i "s,^devices {\$,&\\n\\tglobal_filter = [ \"r|/dev/disk/by-id/.*$LUN_ID|\" ]," "$1/etc/lvm/lvm.conf"
+	hide_luns_from_lvm "$1"
 	# libvirt compiles a VM's profile five times for each start.  This halves that time, and changes no rule.
 	echo Optimize=no-expr-simplify >>"$1/etc/apparmor/parser.conf"
 	# Debian's daily jobs would only take time, and without Exim's daemon each mail stays in the queue.

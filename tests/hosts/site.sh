@@ -126,6 +126,10 @@ make_system_disk() {
 	umount "$root"
 }
 
+hide_luns_from_lvm() { # ROOT
+	sed -i "s,^devices {\$,&\\n\\tglobal_filter = [ \"r|/dev/disk/by-id/.*$LUN_ID|\" ]," "$1/etc/lvm/lvm.conf"
+}
+
 install_system() { # NUMBER: makes the host a new machine with a bare system
 	local node=$work/node$1
 	cp --sparse=always "$work/system.disk" "$node.disk"

@@ -9,13 +9,15 @@ shutdown) STEPS+=(the_site_goes_off_and_on a_host_is_rebooted) ;;
 power) STEPS+=(a_host_loses_its_power all_hosts_lose_their_power) ;;
 sbd) STEPS+=(sbd_outlasts_the_loss_of_its_disk sbd_outlasts_the_loss_of_the_ring a_host_and_its_controller_lose_their_power) ;;
 sick) STEPS+=(a_host_loses_all_storage) ;;
+multipath) STEPS+=(the_disk_moves_to_a_multipath_device a_host_loses_all_paths) LUNS[3]=lun1 ;;
 services) STEPS+=(libvirt_and_corosync_are_upgraded the_timer_takes_a_backup_that_is_restored) ;;
 upgrade) STEPS+=(vrms_is_removed the_last_release_is_installed the_packages_are_upgraded_host_by_host vrms_is_removed) ;;
 replace) STEPS+=(a_host_is_replaced vrms_is_removed) ;;
 *) fail "there is no scenario '$scenario'" ;;
 esac
 
-prepare_system() { :; } # The hosts are bare, because the manual installs VRMS.
+# The hosts are bare, because the manual installs VRMS.
+prepare_system() { [ -z "${LUNS[3]:-}" ] || hide_luns_from_lvm "$1"; } # ROOT
 
 three_bare_hosts_boot() {
 	power_on "${HOSTS[@]}"
@@ -41,7 +43,7 @@ the_manual_leads_to_a_protected_vm() {
 	local memory=256M
 	! qemu_loses_writes || memory=128M # So small a VM has no NUMA node, whose size would have to change too.
 	# Emulated hosts pause for seconds, and have little memory.
-	typed_page first-cluster.md node1 '/^vrms cluster create/s/$/ --token 20s/; s/--memory 2G/--memory '$memory/
+	typed_page first-cluster.md node1 "/^vrms cluster create/s/\$/ --token ${VRMS_HOSTS_TOKEN:-20s}/; s/--memory 2G/--memory $memory/"
 	# Emulated hosts are always loaded, so Pacemaker would run one action at a time.
 	on node1 'crm_attribute --name load-threshold --update 10000%'
 	await_cluster
@@ -140,13 +142,16 @@ sbd_outlasts_the_loss_of_its_disk() { nothing_is_reset_by 'tcp dport 3260'; }
 sbd_outlasts_the_loss_of_the_ring() { nothing_is_reset_by 'udp dport 5405-5406'; }
 
 has_booted_beyond() { [ "$(guest_boots)" -gt "$1" ]; } # BOOTS
+timed() { # WHAT COMMAND...: counts from $began
+	await "$@"
+	say "that took $(((SECONDS - began) / 4)) s by the hosts' clocks"
+}
 fails_over_from_node3() { # COMMAND...: the fault, which ends with the table of nft
-	local boots boot began
+	local boots boot
 	on node1 'vrms vm migrate --timeout 20min web1 node3'
 	boots=$(guest_boots) boot=$(boot_id node3) began=$SECONDS
 	"$@"
-	await "the guest boots elsewhere" has_booted_beyond "$boots"
-	say "that took $(((SECONDS - began) / 4)) s by the hosts' clocks"
+	timed "the guest boots elsewhere" has_booted_beyond "$boots"
 	nft delete table bridge faults
 	hang_up node3
 	power node3 1
@@ -160,7 +165,26 @@ pull_power_cable() {
 	cut_power node3
 }
 a_host_and_its_controller_lose_their_power() { fails_over_from_node3 pull_power_cable; }
-a_host_loses_all_storage() { fails_over_from_node3 drop_frames 'iifname "node3-*" tcp dport { 2049, 3260 }'; }
+cut_storage() { # PORTS NEED
+	drop_frames "iifname \"node3-*\" tcp dport { $1 }"
+	timed "the status has an error" ask node1 'vrms status --json >status || test $? = 2
+		jq -e "any(.problems[]; .id == \"host.sick\" and .level == \"error\" and .names == [\"node3\"])" status'
+	await "the host knows what it lacks" ask node3 "vrms answer needs <<<{} | jq -e '.answer.views[\"$2\"].state == 0'"
+}
+a_host_loses_all_storage() { fails_over_from_node3 cut_storage '2049, 3260' 'directory /srv/disk'; }
+a_host_loses_all_paths() { fails_over_from_node3 cut_storage 3260 'device /dev/disk/by-id/dm-name-lun1'; }
+
+# From here on, the guest's record is read from the file behind the LUN.
+the_disk_moves_to_a_multipath_device() {
+	local boots sectors
+	boots=$(guest_boots)
+	typed node1 storage.md 'vrms storage add'
+	on node1 'vrms vm move-disk web1 --to san --yes --timeout 20min'
+	sectors=$(ask "$(vm_host)" 'dmsetup table $(virsh domblklist web1 | grep -o "/dev/san/.*")' | cut -d ' ' -f 5)
+	VM_DISK=json:$(jq -nc --arg filename "$work/lun1" --argjson offset $((sectors * 512)) \
+		'{driver: "qcow2", file: {driver: "raw", $offset, file: {driver: "file", $filename}}}')
+	vm_runs "$boots"
+}
 
 all_hosts_lose_their_power() {
 	local boots
