@@ -35,7 +35,7 @@ static int send_change(const char *option, const char *xpath, const char *const 
 	if (rc == -ENOENT || (rc == 0 && result.exit_code == UNKNOWN_OPTION)) {
 		vrms_child_result_done(&result);
 		spec.argv = cibadmin;
-		rc = vrms_child_run(&spec, &result, error);
+		rc = vrms_cibadmin_run(&spec, &result, error);
 	}
 	if (rc < 0 || result.exit_code == 0) {
 		return rc;

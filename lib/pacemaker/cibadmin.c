@@ -4,11 +4,42 @@
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
 
 enum {
 	ASK_MS = 30000,
 	NO_SUCH_OBJECT = 105, /* CRM_EX_NOSUCH */
+	SIGN_ON_ATTEMPTS = 2,
 };
+
+/* cibadmin prints this before it has sent its request (do_init() in cibadmin.c of Pacemaker). */
+static bool has_not_signed_on(const struct vrms_child_result *result)
+{
+	return result->exit_code != 0 &&
+	       strstr(result->errors ?: "", "Could not connect to the CIB") != NULL;
+}
+
+static int run_until_signed_on(const struct vrms_cibadmin_query *query,
+			       const struct vrms_child_spec *spec, struct vrms_child_result *result,
+			       struct vrms_error *error)
+{
+	for (int attempt = 1;; attempt++) {
+		int rc = query != NULL && query->run != NULL
+			     ? query->run(query->context, spec, result, error)
+			     : vrms_child_run(spec, result, error);
+
+		if (rc < 0 || attempt == SIGN_ON_ATTEMPTS || !has_not_signed_on(result)) {
+			return rc;
+		}
+		vrms_child_result_done(result);
+	}
+}
+
+int vrms_cibadmin_run(const struct vrms_child_spec *spec, struct vrms_child_result *result,
+		      struct vrms_error *error)
+{
+	return run_until_signed_on(NULL, spec, result, error);
+}
 
 int vrms_cibadmin_query(const struct vrms_cibadmin_query *query, struct vrms_child_result *answer,
 			struct vrms_error *error)
@@ -33,8 +64,7 @@ int vrms_cibadmin_query(const struct vrms_cibadmin_query *query, struct vrms_chi
 		*next++ = "--xpath";
 		*next = query->xpath;
 	}
-	int rc = query->run != NULL ? query->run(query->context, &spec, answer, error)
-				    : vrms_child_run(&spec, answer, error);
+	int rc = run_until_signed_on(query, &spec, answer, error);
 
 	if (rc < 0 || answer->exit_code == 0) {
 		return rc;

@@ -11,6 +11,12 @@
 
 enum { VRMS_CIBADMIN_BYTES_MAX = 1 << 30 };
 
+/* Runs cibadmin as vrms_child_run() does.  On a remote host, the controller that relays its
+ * connection can refuse the sign-on although the host is online (remote_proxy_cb() in Pacemaker's
+ * proxy_common.c), so a cibadmin that has not signed on is run once more. */
+VRMS_MUST_CHECK int vrms_cibadmin_run(const struct vrms_child_spec *spec,
+				      struct vrms_child_result *result, struct vrms_error *error);
+
 /* The arguments of "cibadmin --query".  A zeroed one asks for the whole CIB. */
 struct vrms_cibadmin_query {
 	const char *scope;  /* a section such as "configuration", or NULL */

@@ -82,6 +82,17 @@ END
 bare() { (PATH=$work/bin && "$@"); }
 refused "VM 'old' runs on host 'n1'" bare restore
 expect 0 '"host": "node4"' -- bare "$vrms" vm start vm1 --yes --json
+echo "it tries again when the controller refuses a sign-on"
+cp $work/bin/cibadmin $work/connected
+cat >$work/bin/cibadmin <<END
+#!/bin/sh
+[ ! -s $work/refused ] || { : >$work/refused; exec $work/connected; }
+echo once >$work/refused
+echo "Could not connect to the CIB: Communication error on send" >&2
+exit 102
+END
+refused "VM 'old' runs on host 'n1'" bare restore
+cp $work/connected $work/bin/cibadmin
 echo "the schedule does not fetch the CIB for each VM of another host"
 for vm in 1 2 3 4 5 6 7 8; do
 	domain "far$vm" file "file='$work/vda.raw'" "<test:runstate>5</test:runstate>"
