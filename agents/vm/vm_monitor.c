@@ -16,7 +16,9 @@
 #include "agents/vm/vm_refresh.h"
 #include "agents/vm/vm_volumes.h"
 #include "agents/vm/vm_wait.h"
+#include "common/file.h"
 #include "common/log.h"
+#include "common/word_list.h"
 #include "pacemaker/cib_sick.h"
 
 enum {
@@ -28,6 +30,7 @@ enum {
 	IO_ERRORS_MS = 100000, /* An array may take 90 s to take over. */
 	RESUMED_LAST = 0, /* This stands for the time of the first error after the last attempt. */
 	MARK_AGE_S_MAX = 30,
+	MARK_BYTES_MAX = 1 << 20,
 	WRITES_MS_MAX = 2000, /* for the last writes of a dead QEMU; the stop waits longer */
 };
 
@@ -86,11 +89,13 @@ static bool resume_in_time(struct vrms_vm *vm, const struct vrms_domain_id *id)
 	return true;
 }
 
-static bool is_storage_failing(void)
+static bool is_storage_failing(const struct vrms_vm *vm)
 {
+	char *ids VRMS_CLEANUP(vrms_freep) = vrms_file_load(MARK_BYTES_MAX, VRMS_SICK_STORAGE_MARK);
 	struct stat mark;
 
-	return stat(VRMS_SICK_STORAGE_MARK, &mark) == 0 &&
+	return vrms_text_has_word(ids ?: "", " ", vm->call->instance) &&
+	       stat(VRMS_SICK_STORAGE_MARK, &mark) == 0 &&
 	       vrms_clock_date_s() - mark.st_mtime <= MARK_AGE_S_MAX;
 }
 
@@ -101,7 +106,7 @@ static bool waits_for_storage(struct vrms_vm *vm, const struct vrms_domain_id *i
 {
 	int64_t since_ms = vrms_vm_number_read(vm->call->instance, VRMS_VM_IO_SINCE);
 
-	if (since_ms == VRMS_VM_NO_NUMBER || is_storage_failing()) {
+	if (since_ms == VRMS_VM_NO_NUMBER || is_storage_failing(vm)) {
 		since_ms = vrms_vm_now_ms(vm);
 	}
 	if (since_ms == RESUMED_LAST) {

@@ -41,38 +41,42 @@ static enum vrms_need_state state_of(int rc)
 	}
 }
 
-static enum vrms_need_state probe_device(const char *path)
+static struct vrms_probe_result probe_device(const char *path)
 {
-	return state_of(vrms_device_read(path));
+	return (struct vrms_probe_result){state_of(vrms_device_read(path))};
 }
 
 /* A file server answers each statfs(2) itself (nfs_statfs() and fuse_statfs() in Linux), and the
  * call takes no lock or delegation from a guest's host.  Other file systems answer from memory, so
  * their device is read. */
-static enum vrms_need_state probe_directory(const char *path)
+static struct vrms_probe_result probe_directory(const char *path)
 {
 	struct statfs space;
 	struct stat status;
 
 	if (statfs(path, &space) < 0 || stat(path, &status) < 0) {
-		return state_of(-errno);
+		return (struct vrms_probe_result){state_of(-errno)};
 	}
 	struct vrms_format device =
 	    vrms_format("/dev/block/%u:%u", major(status.st_dev), minor(status.st_dev));
+	bool has_failed = probe_device(device.text).state == VRMS_NEED_FAILED;
 
-	return probe_device(device.text) == VRMS_NEED_FAILED ? VRMS_NEED_FAILED : VRMS_NEED_WORKS;
+	return (struct vrms_probe_result){has_failed ? VRMS_NEED_FAILED : VRMS_NEED_WORKS};
 }
 
-static enum vrms_need_state probe_interface(const char *name)
+static struct vrms_probe_result probe_interface(const char *name)
 {
 	if (if_nametoindex(name) == 0) {
-		return VRMS_NEED_MISSING;
+		return (struct vrms_probe_result){VRMS_NEED_MISSING};
 	}
-	return vrms_guest_nets_is_up("/sys/class/net", name) ? VRMS_NEED_WORKS : VRMS_NEED_FAILED;
+	struct vrms_guest_net net = vrms_guest_nets_read("/sys/class/net", name);
+
+	return (struct vrms_probe_result){net.is_up ? VRMS_NEED_WORKS : VRMS_NEED_FAILED,
+					  net.has_port, net.is_bridge && !net.has_port};
 }
 
 /* libvirt keeps this file while the network is active (virNetworkObjSaveStatus()). */
-static enum vrms_need_state probe_network(const char *name)
+static struct vrms_probe_result probe_network(const char *name)
 {
 	char *text VRMS_CLEANUP(vrms_freep) =
 	    vrms_file_load(NETWORK_BYTES_MAX, "/run/libvirt/network/%s.xml", name);
@@ -80,23 +84,28 @@ static enum vrms_need_state probe_network(const char *name)
 	const xmlNode *network = vrms_xml_child(xmlDocGetRootElement(status), "network");
 	const char *bridge = vrms_xml_get(vrms_xml_child(network, "bridge"), "name");
 
-	if (network == NULL) {
-		return VRMS_NEED_MISSING;
+	if (bridge == NULL) {
+		return (struct vrms_probe_result){network ? VRMS_NEED_WORKS : VRMS_NEED_MISSING};
 	}
-	return bridge != NULL ? probe_interface(bridge) : VRMS_NEED_WORKS;
+	struct vrms_probe_result result = probe_interface(bridge);
+
+	/* libvirt makes the bridge of any other network itself, and gives it no port. */
+	result.lacks_port &= vrms_xml_has(vrms_xml_child(network, "forward"), "mode", "bridge");
+	return result;
 }
 
-static enum vrms_need_state probe_libvirt(const char *nothing)
+static struct vrms_probe_result probe_libvirt(const char *nothing)
 {
+	bool answers = vrms_libvirt_answers(NULL, vrms_now_ms() + LIBVIRT_MS, NULL);
+
 	(void)nothing;
-	return vrms_libvirt_answers(NULL, vrms_now_ms() + LIBVIRT_MS, NULL) ? VRMS_NEED_WORKS
-									    : VRMS_NEED_FAILED;
+	return (struct vrms_probe_result){answers ? VRMS_NEED_WORKS : VRMS_NEED_FAILED};
 }
 
 static const struct probe {
 	const char *prefix;
 	enum vrms_need_kind kind;
-	enum vrms_need_state (*run)(const char *rest);
+	struct vrms_probe_result (*run)(const char *rest);
 } probes[] = {
     {VRMS_PROBE_DIRECTORY, VRMS_NEED_STORAGE, probe_directory},
     {VRMS_PROBE_DEVICE, VRMS_NEED_STORAGE, probe_device},
@@ -131,7 +140,7 @@ static enum vrms_need_state probe_files(const json_t *files, bool reads)
 		if (access(path, F_OK) < 0 && errno == ENOENT) {
 			continue;
 		}
-		if (!reads || probe_device(path) != VRMS_NEED_FAILED) {
+		if (!reads || probe_device(path).state != VRMS_NEED_FAILED) {
 			return VRMS_NEED_WORKS;
 		}
 		state = VRMS_NEED_FAILED;
@@ -139,10 +148,13 @@ static enum vrms_need_state probe_files(const json_t *files, bool reads)
 	return state;
 }
 
-enum vrms_need_state vrms_probe_run(const char *name, const json_t *files, bool reads)
+struct vrms_probe_result vrms_probe_run(const char *name, const json_t *files, bool reads)
 {
 	const struct probe *probe = find_probe(name);
-	enum vrms_need_state state = probe->run(name + strlen(probe->prefix));
+	struct vrms_probe_result result = probe->run(name + strlen(probe->prefix));
 
-	return state == VRMS_NEED_WORKS ? probe_files(files, reads) : state;
+	if (result.state == VRMS_NEED_WORKS) {
+		result.state = probe_files(files, reads);
+	}
+	return result;
 }

@@ -20,9 +20,15 @@
 /* A name of a later release has the kind VRMS_NEED_LIBVIRT, for which no guest is moved. */
 enum vrms_need_kind vrms_probe_kind(const char *name);
 
-/* Returns FAILED, MISSING or WORKS, and hangs for as long as the storage does.  `files` is an array
+struct vrms_probe_result {
+	enum vrms_need_state state; /* FAILED, MISSING or WORKS */
+	/* A bridge has one of these.  They count only the ports that are not those of guests. */
+	bool has_port, lacks_port;
+};
+
+/* Probes a need once, and hangs for as long as the storage does.  `files` is an array
  * of paths, and a directory is missing if it has none of them.  With `reads`, it has also failed if
  * none of them can be read. */
-enum vrms_need_state vrms_probe_run(const char *name, const json_t *files, bool reads);
+struct vrms_probe_result vrms_probe_run(const char *name, const json_t *files, bool reads);
 
 #endif

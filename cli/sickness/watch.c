@@ -14,6 +14,7 @@
 #include "cluster/cache.h"
 #include "cluster/cib_query.h"
 #include "cluster/devices.h"
+#include "cluster/gather.h"
 #include "cluster/node_name.h"
 #include "common/alloc.h"
 #include "common/clock.h"
@@ -30,6 +31,7 @@ enum {
 	SURVEY_MS = 30000, /* An edit of a definition need not change the CIB. */
 	REPEAT_MS = 15000, /* Pacemaker forgets the attribute when it restarts. */
 	SUSPICION_MS = 20000,
+	ASK_MS = 5000,
 	NEEDS_SHOWN = 2,
 	MARK_BYTES_MAX = 64,
 };
@@ -38,7 +40,7 @@ struct probe {
 	char *name;
 	struct vrms_need need;
 	struct probe *next;
-	bool is_for_vms;
+	struct vrms_probe_result last;
 };
 
 static atomic_bool is_survey_due;
@@ -46,6 +48,8 @@ static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct {
 	json_t *files;        /* {need: [path]}; the thread of a need ends when it is not listed */
 	json_t *former_views; /* those that the last run of this job has left */
+	json_t *vms;          /* as in the survey */
+	json_t *peers;        /* [the views of another host]; empty unless wants_peers() */
 	struct probe *probes;
 	struct vrms_format host;
 	int64_t reads_until_ms;
@@ -69,6 +73,33 @@ static void remove_probe(struct probe *probe)
 	free(probe);
 }
 
+/* A bridge without a port may be meant so, and a restart elsewhere may cure a VM whose storage is
+ * missing.  Only the other hosts can tell. */
+static bool wants_peers(const struct vrms_probe_result *result)
+{
+	return result->lacks_port || result->state == VRMS_NEED_MISSING;
+}
+
+static bool have_all_peers_a_port(const char *name)
+{
+	VRMS_EACH (views, locked.peers) {
+		if (!vrms_field_true(json_object_get(views, name), "has_port")) {
+			return false;
+		}
+	}
+	return json_array_size(locked.peers) > 0;
+}
+
+static bool has_any_peer(const char *name)
+{
+	VRMS_EACH (views, locked.peers) {
+		if (vrms_field_int(json_object_get(views, name), "state") > VRMS_NEED_UNKNOWN) {
+			return true;
+		}
+	}
+	return false;
+}
+
 static void *keep_probing(void *context)
 {
 	struct probe *probe = context;
@@ -80,13 +111,17 @@ static void *keep_probing(void *context)
 
 		probe->need.probe_ms = vrms_now_ms();
 		pthread_mutex_unlock(&lock);
-		enum vrms_need_state result = vrms_probe_run(probe->name, files, reads);
+		struct vrms_probe_result result = vrms_probe_run(probe->name, files, reads);
 
 		pthread_mutex_lock(&lock);
-		if (result == VRMS_NEED_MISSING && probe->need.result != result) {
-			is_survey_due = true; /* Pacemaker may have unmounted it on purpose. */
+		if (wants_peers(&result) && !wants_peers(&probe->last)) {
+			is_survey_due = true; /* Pacemaker may also have unmounted it on purpose. */
 		}
-		vrms_need_record(&probe->need, result, vrms_now_ms());
+		probe->last = result;
+		if (result.lacks_port && have_all_peers_a_port(probe->name)) {
+			result.state = VRMS_NEED_FAILED;
+		}
+		vrms_need_record(&probe->need, result.state, vrms_now_ms());
 		pthread_mutex_unlock(&lock);
 		vrms_sleep_ms(VRMS_NEED_PROBE_MS);
 		pthread_mutex_lock(&lock);
@@ -96,14 +131,13 @@ static void *keep_probing(void *context)
 	return NULL;
 }
 
-static void start_probe(const char *name, bool is_for_vms)
+static void start_probe(const char *name)
 {
 	const json_t *former = json_object_get(locked.former_views, name);
 	struct probe *probe = vrms_xcalloc(1, sizeof(*probe));
 	const struct vrms_thread_job job = {keep_probing, probe, STACK_BYTES};
 
-	*probe =
-	    (struct probe){vrms_xstrdup(name), {vrms_probe_kind(name)}, locked.probes, is_for_vms};
+	*probe = (struct probe){vrms_xstrdup(name), {vrms_probe_kind(name)}, locked.probes};
 	if (former != NULL && vrms_field_int(former, "state") != VRMS_NEED_WORKS) {
 		vrms_need_resume(&probe->need, vrms_now_ms());
 	}
@@ -114,11 +148,11 @@ static void start_probe(const char *name, bool is_for_vms)
 	}
 }
 
-static void want(const char *name, const char *file, bool is_for_vms)
+static void want(const char *name, const char *file)
 {
 	vrms_field_append(vrms_field_need(locked.files, name, json_array), file);
 	if (*find_probe(name) == NULL) {
-		start_probe(name, is_for_vms);
+		start_probe(name);
 	}
 }
 
@@ -127,13 +161,15 @@ static void follow(const json_t *survey)
 	pthread_mutex_lock(&lock);
 	locked.host = vrms_format("%s", vrms_field_text(survey, "host"));
 	locked.is_off = vrms_field_true(survey, "is_off");
+	json_decref(locked.vms);
+	locked.vms = json_deep_copy(json_object_get(survey, "vms"));
 	json_object_clear(locked.files);
 	VRMS_EACH_MEMBER (id, vm, json_object_get(survey, "vms")) {
 		if (vrms_field_true(vm, "is_stopped")) {
 			continue; /* Its storage or network may be gone on purpose. */
 		}
 		VRMS_EACH_MEMBER (name, need, json_object_get(vm, "needs")) {
-			want(name, json_string_value(json_object_get(need, "file")), true);
+			want(name, json_string_value(json_object_get(need, "file")));
 		}
 	}
 	/* No VM moves for this disk, but a host without it may be reset when another one reboots.
@@ -143,7 +179,34 @@ static void follow(const json_t *survey)
 
 	for (char *rest = disks, *disk; (disk = strsep(&rest, "; ")) != NULL;) {
 		if (disk[0] == '/') {
-			want(vrms_format(VRMS_PROBE_DEVICE "%s", disk).text, NULL, false);
+			want(vrms_format(VRMS_PROBE_DEVICE "%s", disk).text, NULL);
+		}
+	}
+	pthread_mutex_unlock(&lock);
+}
+
+static void ask_peers(const struct vrms_cib *cib)
+{
+	const struct vrms_question question = {"needs", NULL, ASK_MS, .cib = cib,
+					       .route = VRMS_VIA_RING};
+	struct vrms_replies replies VRMS_CLEANUP(vrms_replies_done) = {0};
+	bool is_wanted = false;
+
+	pthread_mutex_lock(&lock);
+	for (const struct probe *probe = locked.probes; probe != NULL; probe = probe->next) {
+		is_wanted = is_wanted || wants_peers(&probe->last);
+	}
+	pthread_mutex_unlock(&lock);
+	if (is_wanted) {
+		vrms_gather(&question, &replies, NULL);
+	}
+	pthread_mutex_lock(&lock);
+	json_array_clear(locked.peers);
+	VRMS_EACH_REPLY (reply, &replies) {
+		const json_t *views = json_object_get(reply->answer, "views");
+
+		if (!reply->is_self && json_object_size(views) > 0) {
+			json_array_append_new(locked.peers, json_deep_copy(views));
 		}
 	}
 	pthread_mutex_unlock(&lock);
@@ -170,6 +233,7 @@ static void renew(json_t *survey)
 	vrms_cache_write(VRMS_SICK_CACHE_VMS, survey);
 	vrms_field_set_bool(survey, "is_off", !vrms_cib_sick_is_on(cib));
 	follow(survey);
+	ask_peers(cib);
 }
 
 static struct vrms_format read_mark(void)
@@ -203,13 +267,47 @@ static const char *describe(enum vrms_need_kind kind, enum vrms_need_state state
 	return kind == VRMS_NEED_NETWORK ? "has no uplink" : "hangs or gives errors";
 }
 
+static bool has_to_wait(const json_t *vm)
+{
+	VRMS_EACH_MEMBER (name, need, json_object_get(vm, "needs")) {
+		const struct probe *probe = *find_probe(name);
+		enum vrms_need_state state = probe != NULL && probe->need.kind == VRMS_NEED_STORAGE
+						 ? vrms_need_view(&probe->need, vrms_now_ms()).state
+						 : VRMS_NEED_UNKNOWN;
+
+		if (state == VRMS_NEED_FAILED ||
+		    (state == VRMS_NEED_MISSING && !has_any_peer(name))) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Writes or removes VRMS_SICK_STORAGE_MARK, and returns whether it names a VM. */
+static bool mark_waiting_vms(void)
+{
+	char *ids VRMS_CLEANUP(vrms_freep) = vrms_xstrdup("");
+
+	VRMS_EACH_MEMBER (id, vm, locked.vms) {
+		if (has_to_wait(vm)) {
+			vrms_xappendf(&ids, "%s ", id);
+		}
+	}
+	if (ids[0] == '\0') {
+		unlink(VRMS_SICK_STORAGE_MARK);
+		return false;
+	}
+	(void)!vrms_file_write_text(VRMS_SICK_STORAGE_MARK, ids, 0644, NULL);
+	return true;
+}
+
 /* Stores the states of the needs, and returns the value for the node attribute. */
 static struct vrms_format store_views(void)
 {
 	json_auto_t *stored = json_object();
 	json_auto_t *faults = json_array();
 	json_t *views = vrms_field_need(stored, "views", json_object);
-	bool is_recovering = false, storage_fails = false;
+	bool is_recovering = false, storage_fails = mark_waiting_vms();
 
 	for (const struct probe *probe = locked.probes; probe != NULL; probe = probe->next) {
 		struct vrms_need_view view = vrms_need_view(&probe->need, vrms_now_ms());
@@ -219,19 +317,13 @@ static struct vrms_format store_views(void)
 			continue;
 		}
 		json_object_set_new(views, probe->name,
-				    json_pack("{s:i, s:I}", "state", (int)view.state, "for_ms",
-					      (json_int_t)view.for_ms));
+				    json_pack("{s:i, s:I, s:b}", "state", (int)view.state, "for_ms",
+					      (json_int_t)view.for_ms, "has_port",
+					      probe->last.has_port));
 		if (view.state < VRMS_NEED_UNKNOWN) {
 			vrms_field_append(faults, vrms_format("%s %s", probe->name, fault).text);
 		}
 		is_recovering = is_recovering || view.state == VRMS_NEED_RECOVERING;
-		storage_fails |= probe->is_for_vms && probe->need.kind == VRMS_NEED_STORAGE &&
-				 view.state == VRMS_NEED_FAILED;
-	}
-	if (storage_fails) {
-		(void)!vrms_file_write_text(VRMS_SICK_STORAGE_MARK, "", 0644, NULL);
-	} else {
-		unlink(VRMS_SICK_STORAGE_MARK);
 	}
 	vrms_cache_write(VRMS_SICK_CACHE_VIEWS, stored);
 	if (json_array_size(faults) == 0) {
@@ -284,6 +376,7 @@ int vrms_command_watch_needs(struct vrms_task *task)
 
 	xmlInitParser();
 	locked.files = json_object();
+	locked.peers = json_array();
 	locked.former_views = json_object_get(former, "views");
 	follow(survey);
 	int rc = vrms_thread_start(&job, NULL, NULL, task->error);

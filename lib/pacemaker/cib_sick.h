@@ -24,8 +24,9 @@
 #define VRMS_CIB_RECOVERING "recovering"     /* a value of the first */
 #define VRMS_CIB_IO_ERRORS  ", and guests get I/O errors" /* may end the first */
 
-/* This file is written each second while the probes of this host find that storage hangs or gives
- * errors. */
+/* This file lists the resources whose storage hangs or gives errors on this host, or is missing on
+ * all hosts.  Blanks separate their ids.  It is written each second, and is absent when there are
+ * none. */
 #define VRMS_SICK_STORAGE_MARK "/run/vrms/storage-fails"
 
 static inline bool vrms_cib_sick_is_on(const struct vrms_cib *cib)

@@ -43,34 +43,37 @@ static bool has_carrier(const char *folder, const char *name)
 	return text != NULL && text[0] == '1';
 }
 
-/* Returns true if a port of the bridge that is not a guest's has a carrier, or `fallback` if there
- * is no such port.  The bridge's own carrier is of no use, because any guest's tap keeps it up. */
-static bool has_uplink(const char *folder, const char *name, bool fallback)
+/* The bridge's own carrier does not show an uplink, because any guest's tap keeps it up. */
+struct vrms_guest_net vrms_guest_nets_read(const char *folder, const char *name)
 {
 	char path[PATH_MAX];
 	glob_t ports VRMS_CLEANUP(globfree) = vrms_glob(0, "%s/%s/brif/*", folder, name);
+	/* An interface that is down refuses this read (carrier_show() in Linux). */
+	char *carrier VRMS_CLEANUP(vrms_freep) =
+	    vrms_file_load(4096, "%s/%s/carrier", folder, name);
+	struct vrms_guest_net net = {0};
 
+	snprintf(path, sizeof(path), "%s/%s/brif", folder, name);
+	net.is_bridge = access(path, F_OK) == 0;
 	for (size_t i = 0; i < ports.gl_pathc; i++) {
 		const char *port = strrchr(ports.gl_pathv[i], '/') + 1;
 
 		snprintf(path, sizeof(path), "%s/%s/tun_flags", folder, port);
-		if (access(path, F_OK) == 0) {
-			continue;
+		if (access(path, F_OK) < 0) {
+			net.has_port = true;
+			net.has_uplink = net.has_uplink || has_carrier(folder, port);
 		}
-		if (has_carrier(folder, port)) {
-			return true;
-		}
-		fallback = false;
 	}
-	return fallback;
+	net.is_up = carrier != NULL &&
+		    (net.is_bridge ? net.has_uplink || !net.has_port : carrier[0] == '1');
+	return net;
 }
 
-bool vrms_guest_nets_is_up(const char *folder, const char *name)
+static bool lacks_uplink(const char *folder, const char *name)
 {
-	char path[PATH_MAX];
+	struct vrms_guest_net net = vrms_guest_nets_read(folder, name);
 
-	snprintf(path, sizeof(path), "%s/%s/brif", folder, name);
-	return access(path, F_OK) == 0 ? has_uplink(folder, name, true) : has_carrier(folder, name);
+	return net.has_port && !net.has_uplink;
 }
 
 static uint32_t count_down_bridges(const char *folder)
@@ -79,7 +82,7 @@ static uint32_t count_down_bridges(const char *folder)
 	uint32_t count = 0;
 
 	for (size_t i = 0; i < all.gl_pathc; i++) {
-		count += !has_uplink(folder, strrchr(all.gl_pathv[i], '/') + 1, true);
+		count += lacks_uplink(folder, strrchr(all.gl_pathv[i], '/') + 1);
 	}
 	return count;
 }
@@ -95,8 +98,8 @@ uint32_t vrms_guest_nets_count_down(const char *folder, const char *names)
 	for (char *rest = copy; rest != NULL;) {
 		const char *name = strsep(&rest, BETWEEN);
 
-		count += name[0] != '\0' &&
-			 !(has_carrier(folder, name) && has_uplink(folder, name, true));
+		count +=
+		    name[0] != '\0' && (!has_carrier(folder, name) || lacks_uplink(folder, name));
 	}
 	return count;
 }

@@ -24,10 +24,18 @@ struct vrms_guest_nets; /* opaque */
  */
 uint32_t vrms_guest_nets_count_down(const char *folder, const char *names);
 
-/* Returns whether an interface has a carrier, or a bridge an uplink.  A bridge that only connects
- * guests counts as up.  A bond or a VLAN takes its carrier from the interfaces below it
+struct vrms_guest_net {
+	bool is_bridge;
+	bool has_port;   /* one that is not a guest's */
+	bool has_uplink; /* Such a port has a carrier. */
+	/* An interface has a carrier, or a bridge is up and has an uplink or only connects guests.
+	 */
+	bool is_up;
+};
+
+/* Reads the state of an interface.  A bond or a VLAN takes its carrier from the interfaces below it
  * (bond_set_carrier() and vlan_device_event() in Linux). */
-bool vrms_guest_nets_is_up(const char *folder, const char *name);
+struct vrms_guest_net vrms_guest_nets_read(const char *folder, const char *name);
 
 /* Checks a list of addresses, which may be NULL.  Returns 0, -EINVAL if an entry is no IPv4 or IPv6
  * address, or -E2BIG if there are too many. */
