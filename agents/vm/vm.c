@@ -9,11 +9,31 @@
 
 #include "agents/vm/vm_record.h"
 #include "common/file.h"
+#include "common/fork_call.h"
 #include "common/host.h"
 #include "common/log.h"
 #include "hypervisor/move_record.h"
 
 /* --- Who it is ------------------------------------------------------------------- */
+
+enum { CONFIG_PERCENT = 20, CONFIG_MS_MAX = 3000 };
+
+static void try_to_read(void *path)
+{
+	free(vrms_file_load(VRMS_DOMAIN_XML_BYTES_MAX, "%s", *(const char **)path));
+}
+
+/* A monitor that timed out would have the guest restarted, although that only waits for the same
+ * storage.  The agent's memory tells which domain it is. */
+static bool must_skip_config(const struct vrms_vm *vm)
+{
+	const char *path = vm->config->config;
+	int64_t limit_ms =
+	    vrms_vm_share_up_to_ms(vm, CONFIG_PERCENT, CONFIG_MS_MAX) - vrms_vm_now_ms(vm);
+
+	return vm->has_run_here && strcmp(vm->call->action, "monitor") == 0 &&
+	       vrms_fork_call(try_to_read, &path, sizeof(path), limit_ms, NULL) == -ETIMEDOUT;
+}
 
 static int read_config(struct vrms_vm *vm, struct vrms_error *error)
 {
@@ -21,6 +41,9 @@ static int read_config(struct vrms_vm *vm, struct vrms_error *error)
 
 	if (path == NULL || path[0] == '\0') {
 		return vrms_error_set(error, -EINVAL, "config: required, not set");
+	}
+	if (must_skip_config(vm)) {
+		return vrms_error_set(error, -ETIMEDOUT, "config: the storage of %s hangs", path);
 	}
 
 	int rc = vrms_vm_config_identify(path, &vm->config_id, error);
@@ -104,13 +127,13 @@ int vrms_vm_identify(struct vrms_vm *vm, struct vrms_error *error)
 	struct vrms_vm_memory memory;
 	struct vrms_error memory_error = {.text = ""};
 
-	vrms_error_clear(&vm->config_error);
-	vm->config_rc = read_config(vm, &vm->config_error);
-	vm->id_count = 0;
-
 	int rc = vrms_vm_memory_read(vm->call->instance, &memory, &memory_error);
 	vm->has_run_here = rc == 0 && memory.is_running;
 	vm->may_be_starting = rc == 0 && memory.is_starting;
+
+	vrms_error_clear(&vm->config_error);
+	vm->config_rc = read_config(vm, &vm->config_error);
+	vm->id_count = 0;
 	if (rc == 0 && (memory.is_running || memory.is_starting || vm->xml == NULL)) {
 		add_id(vm, memory.id.name, memory.id.uuid);
 	} else if (rc < 0 && rc != -ENOENT) {

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "common/file.h"
+#include "common/fork_call.h"
 #include "common/host.h"
 
 /* The file, one line each, in this order; then one "param NAME=VALUE" for every parameter:
@@ -26,7 +27,7 @@
 static const char MAGIC[] = "vrms-vm-cache 1\n";
 static const char PARAM_PREFIX[] = "OCF_RESKEY_";
 enum { PARAM_PREFIX_LENGTH = sizeof(PARAM_PREFIX) - 1 };
-enum { CACHE_BYTES_MAX = 64 * 1024 };
+enum { CACHE_BYTES_MAX = 64 * 1024, CONFIG_WAIT_MS = 1000 };
 
 /* --- Identity of the configuration file ------------------------------------------- */
 
@@ -303,14 +304,35 @@ static int check_params(char *text, char *const *environment)
 	return count == count_params(environment) ? 0 : -ESTALE;
 }
 
-static int check_config(const struct vrms_vm_cache *cache)
+struct comparison {
+	const struct vrms_vm_cache *cache;
+	bool is_same;
+};
+
+static void compare_config(void *data)
 {
+	struct comparison *comparison = data;
 	struct vrms_vm_config_id now;
 
-	if (vrms_vm_config_identify(cache->config, &now, NULL) < 0) {
-		return -ESTALE; /* whatever it means, it is another situation than then */
+	comparison->is_same = vrms_vm_config_identify(comparison->cache->config, &now, NULL) == 0 &&
+			      memcmp(&now, &comparison->cache->config_id, sizeof(now)) == 0;
+}
+
+/* Any file system but that of /etc may be shared storage, where even the lookup of a path can hang.
+ * The file then counts as unchanged. */
+static int check_config(const struct vrms_vm_cache *cache)
+{
+	struct comparison comparison = {cache};
+	struct vrms_vm_config_id etc;
+
+	if (vrms_vm_config_identify("/etc", &etc, NULL) == 0 &&
+	    etc.device == cache->config_id.device) {
+		compare_config(&comparison);
+	} else if (vrms_fork_call(compare_config, &comparison, sizeof(comparison), CONFIG_WAIT_MS,
+				  NULL) == -ETIMEDOUT) {
+		return 0;
 	}
-	return memcmp(&now, &cache->config_id, sizeof(now)) == 0 ? 0 : -ESTALE;
+	return comparison.is_same ? 0 : -ESTALE;
 }
 
 static int read_cache(const char *path, char *const *environment, int64_t now_s,
