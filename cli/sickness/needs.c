@@ -70,17 +70,18 @@ static void add_device(json_t *needs, const char *path)
 }
 
 /* A guest works without its CDs, and the agent starts it without them. */
-static void add_item(json_t *needs, const struct vrms_item *item, bool starts_networks)
+static void add_item(json_t *needs, const struct vrms_item *item, const char *path,
+		     bool starts_networks)
 {
 	bool is_disk = item->kind == VRMS_ITEM_DISK && item->use != VRMS_USE_READ;
 
 	if (item->is_optional || item->is_created) {
 		return;
 	}
-	if (is_disk && vrms_starts_with(item->name, "/dev/")) {
-		add_device(needs, item->name);
-	} else if (is_disk && item->name[0] == '/') {
-		add_file(needs, item->name, true);
+	if (is_disk && vrms_starts_with(path, "/dev/")) {
+		add_device(needs, path);
+	} else if (is_disk && path[0] == '/') {
+		add_file(needs, path, true);
 	} else if (item->kind == VRMS_ITEM_INTERFACE && item->use == VRMS_USE_READ) {
 		add(needs, VRMS_PROBE_INTERFACE, item->name, true);
 	} else if (item->kind == VRMS_ITEM_NETWORK && !starts_networks) {
@@ -108,7 +109,7 @@ static json_t *read_domain(const char *path, bool starts_networks)
 	json_t *needs = json_object();
 
 	VRMS_EACH_ITEM (item, &inventory) {
-		add_item(needs, item, starts_networks);
+		add_item(needs, item, vrms_inventory_path_of(&inventory, item), starts_networks);
 	}
 	return json_pack("{s:s, s:o}", "domain", vrms_xml_text(vrms_xml_child(domain, "name")),
 			 "needs", needs);

@@ -130,6 +130,11 @@ struct _xmlNode;
 VRMS_MUST_CHECK int vrms_inventory_read_chains(struct vrms_inventory *inventory,
 					       const struct _xmlNode *domain);
 
+/* Returns the item's name.  For "volume:POOL/VOLUME" it returns the path that follows from the
+ * pool's definition on this host, if there is one.  With an inventory without a host it touches no
+ * storage. */
+const char *vrms_inventory_path_of(struct vrms_inventory *inventory, const struct vrms_item *item);
+
 void vrms_inventory_done(struct vrms_inventory *inventory);
 
 /* Returns the first item of that kind that belongs to the disk `target`, or NULL.  The target NULL

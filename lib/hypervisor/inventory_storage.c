@@ -78,13 +78,26 @@ static const char *find_volume(struct vrms_inventory *inventory, const char *nam
 	if (group != NULL && strstr(" rbd gluster ", type) != NULL) {
 		return TEXT("%s:///%s/%s", vrms_xml_get(pool, "type"), group, volume);
 	}
-	if (host->find_volume != NULL &&
+	if (host != NULL && host->find_volume != NULL &&
 	    host->find_volume(host->context, name, volume, path) == 0) {
 		return TEXT("%s", path);
 	}
 	return folder != NULL && strstr(" dir fs netfs logical vstorage zfs ", type) != NULL
 		   ? TEXT("%s/%s", folder, volume)
 		   : NULL;
+}
+
+const char *vrms_inventory_path_of(struct vrms_inventory *inventory, const struct vrms_item *item)
+{
+	const char *pool =
+	    vrms_starts_with(item->name, "volume:") ? strchr(item->name, ':') + 1 : "";
+	const char *slash = strchr(pool, '/');
+
+	if (slash == NULL) {
+		return item->name;
+	}
+	return find_volume(inventory, TEXT("%.*s", (int)(slash - pool), pool), slash + 1)
+		   ?: item->name;
 }
 
 static void name_volume(struct vrms_inventory *inventory, struct vrms_item *item,
