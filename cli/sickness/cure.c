@@ -160,8 +160,8 @@ static bool prevents_migration(const struct vrms_sick_model *model, const char *
 {
 	int node = vrms_cib_find_node(model->cib, host);
 
-	return node >= 0 && vrms_sickness_prevents_migration(&model->cluster.hosts[node],
-							     &model->cluster.vms[vm]);
+	return node >= 0 &&
+	       vrms_sickness_prevents_migration(&model->cluster, &model->cluster.vms[vm], node);
 }
 
 /* Pacemaker repeats such a migration without a gap.  During the agent's pause before the next
@@ -198,9 +198,12 @@ static int cure(struct vrms_task *task, const char *text, const struct vrms_cib 
 		return rc;
 	}
 	vrms_sick_model_build(&model);
-	/* A change of the constraints could restart a VM that is about to arrive. */
+	/* A change of the constraints could restart a VM that is about to arrive.  A guest without
+	 * its storage does not arrive, because QEMU flushes its disks first
+	 * (vm_stop_force_state()). */
 	for (int i = 0; i < model.cluster.vm_count; i++) {
-		if (vrms_cib_is_migrating(cib, i) && !will_fail_again(&model, i)) {
+		if (vrms_cib_is_migrating(cib, i) && !will_fail_again(&model, i) &&
+		    !vrms_sickness_is_stranded(&model.cluster, &model.cluster.vms[i])) {
 			return withdraw_fences(&model);
 		}
 	}

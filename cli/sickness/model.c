@@ -213,10 +213,13 @@ static void add_uses(const struct vrms_sick_model *model, struct vrms_sick_vm *v
 		if (!vrms_field_has(numbers, name)) {
 			vrms_field_set_int(numbers, name, (json_int_t)json_object_size(numbers));
 		}
+		bool is_vital = vrms_field_true(json_object_get(guest, name), "vital");
+
+		/* LVM reads all LUNs of a group to map a volume, but none to unmap it. */
 		vm->uses[vm->use_count++] =
 		    (struct vrms_sick_use){(int)vrms_field_int(numbers, name),
-					   vrms_probe_kind(name),
-					   vrms_field_true(json_object_get(guest, name), "vital")};
+					   vrms_probe_kind(name), is_vital,
+					   !is_vital && vrms_starts_with(name, VRMS_PROBE_DEVICE)};
 	}
 }
 

@@ -29,6 +29,12 @@ static bool is_stuck(const struct vrms_sick_cluster *cluster, const struct vrms_
 	return suffered_ms(cluster, vm, VRMS_NEED_STORAGE) >= 0;
 }
 
+bool vrms_sickness_is_stranded(const struct vrms_sick_cluster *cluster,
+			       const struct vrms_sick_vm *vm)
+{
+	return suffered_ms(cluster, vm, VRMS_NEED_STORAGE) >= VRMS_SICK_EVACUATE_MS;
+}
+
 /* Returns the state of the VM's worst need on the host.  A host with a stuck guest may soon be
  * fenced, so it suits no VM. */
 static enum vrms_need_state fitness(const struct vrms_sick_host *host,
@@ -43,28 +49,29 @@ static enum vrms_need_state fitness(const struct vrms_sick_host *host,
 }
 
 /* Returns the state of the worst need for a start or a migration, which need no uplink. */
-static enum vrms_need_state operability(const struct vrms_sick_host *host,
-					const struct vrms_sick_vm *vm)
+static enum vrms_need_state operability(const struct vrms_sick_cluster *cluster,
+					const struct vrms_sick_vm *vm, int host)
 {
 	enum vrms_need_state worst = VRMS_NEED_WORKS;
 
 	VRMS_EACH_IN (use, vm->uses, vm->use_count) {
-		if (use->kind != VRMS_NEED_NETWORK) {
-			worst = MIN(worst, host->views[use->need].state);
+		if (use->kind != VRMS_NEED_NETWORK && !(use->is_for_target && host == vm->host)) {
+			worst = MIN(worst, cluster->hosts[host].views[use->need].state);
 		}
 	}
 	return worst;
 }
 
-static bool can_operate(const struct vrms_sick_host *host, const struct vrms_sick_vm *vm)
+static bool can_operate(const struct vrms_sick_cluster *cluster, const struct vrms_sick_vm *vm,
+			int host)
 {
-	return operability(host, vm) > VRMS_NEED_UNKNOWN;
+	return operability(cluster, vm, host) > VRMS_NEED_UNKNOWN;
 }
 
-bool vrms_sickness_prevents_migration(const struct vrms_sick_host *host,
-				      const struct vrms_sick_vm *vm)
+bool vrms_sickness_prevents_migration(const struct vrms_sick_cluster *cluster,
+				      const struct vrms_sick_vm *vm, int host)
 {
-	return operability(host, vm) < VRMS_NEED_UNKNOWN;
+	return operability(cluster, vm, host) < VRMS_NEED_UNKNOWN;
 }
 
 /* A target has all that the VM needs, and has had it throughout the fault of the VM's host. */
@@ -86,8 +93,7 @@ static bool is_target(const struct vrms_sick_cluster *cluster, const struct vrms
 static enum vrms_cure find_obstacle(const struct vrms_sick_cluster *cluster,
 				    const struct vrms_sick_vm *vm)
 {
-	bool can_migrate =
-	    vm->can_migrate && vm->should_run && can_operate(&cluster->hosts[vm->host], vm);
+	bool can_migrate = vm->can_migrate && vm->should_run && can_operate(cluster, vm, vm->host);
 
 	if (!vm->is_managed) {
 		return VRMS_CURE_MAINTENANCE;
@@ -213,8 +219,7 @@ static void lift_harmful_bans(struct vrms_sick_cluster *cluster)
 		bool is_costly = does_harm || (vm->should_run && vm->next_host < 0);
 
 		for (int host = 0; vm->host < 0 && host < cluster->host_count; host++) {
-			if (is_costly &&
-			    (!vm->should_run || can_operate(&cluster->hosts[host], vm))) {
+			if (is_costly && (!vm->should_run || can_operate(cluster, vm, host))) {
 				vm->bans[host] = false;
 			}
 		}

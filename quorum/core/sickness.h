@@ -52,7 +52,8 @@ struct vrms_sick_host {
 struct vrms_sick_use {
 	int need;
 	enum vrms_need_kind kind;
-	bool is_vital; /* The running guest does not work without it. */
+	bool is_vital;      /* The running guest does not work without it. */
+	bool is_for_target; /* The host that the guest leaves can do without it. */
 };
 
 struct vrms_sick_vm {
@@ -85,9 +86,14 @@ struct vrms_sick_cluster {
  * VRMS_SICK_NO_HOST. */
 int vrms_sickness_decide(struct vrms_sick_cluster *cluster);
 
+/* Returns whether the guest has been without its storage for so long that its host may soon be
+ * fenced. */
+bool vrms_sickness_is_stranded(const struct vrms_sick_cluster *cluster,
+			       const struct vrms_sick_vm *vm);
+
 /* Returns whether the host is known to lack something without which the VM cannot leave or arrive.
  */
-bool vrms_sickness_prevents_migration(const struct vrms_sick_host *host,
-				      const struct vrms_sick_vm *vm);
+bool vrms_sickness_prevents_migration(const struct vrms_sick_cluster *cluster,
+				      const struct vrms_sick_vm *vm, int host);
 
 #endif

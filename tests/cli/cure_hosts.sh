@@ -62,8 +62,18 @@ decides "$(with "<rsc_location id=\"vrms-move-vm2\" rsc=\"vm2\">$expired</rsc_lo
 decides '' 'fails("n2"; "directory /a")' "being migrated" vm5
 decides "$COLD" 'fails("n2"; "directory /a")' "cannot migrate" ""
 decides '' "$STORAGE" "being fenced" "--reboot n2"
+# The volumes of vm2 and vm5 lie on one LUN each, and in the same volume group.
+decides '' 'def luns(own): reduce ("device /a", "device /b") as $lun ({}; .[$lun] = {vital: ($lun == own)});
+	at("n1", "n2", "n3").views += (luns("") | map_values({state: 4, for_ms: 900000})) |
+	at("n2").guests = {web2: luns("device /a"), web5: luns("device /b")} | fails("n2"; "device /a")' "being migrated" vm5
 decides 's|<nvpair id="vm1-allow|<nvpair id="m" name="is-managed" value="false"/>&|' "$STORAGE" "being fenced" "--reboot n2"
 decides 's|<nvpair id="on"|<nvpair id="a" name="stonith-action" value="Reboot"/>&|' "$STORAGE" "being fenced" "--reboot n2"
+MIGRATING='s|<lrm_rsc_op id="vm2_last_0" operation_key="vm2_start_0"[^>]*>|&<lrm_rsc_op id="vm2_pending" operation="migrate_to" \
+	operation_key="vm2_migrate_to_0" call-id="-1" rc-code="193" op-status="-1" interval="0" migrate_source="n2" migrate_target="n1" \
+	transition-key="1:9:0:00000000-0000-0000-0000-000000000000" transition-magic="-1:193;1:9:0:00000000-0000-0000-0000-000000000000" \
+	last-rc-change="2000000000"/>|'
+decides "$MIGRATING" "$UPLINK" "" ""
+decides "$MIGRATING" "$STORAGE" "being fenced" "--reboot n2"
 mount -t tmpfs tmpfs /etc/default
 echo SBD_DEVICE=/dev/mapper/sbd >/etc/default/sbd
 SBD='s|<nvpair id="on"|<nvpair id="w" name="have-watchdog" value="true"/>&|'
