@@ -68,6 +68,66 @@ hung_libvirtd() {
 	is_undisturbed
 }
 
+# Without this, a host whose uplink has been away for long would recover for ten minutes.
+forget_faults() {
+	local node
+	set_property vrms-sick-hosts false
+	for node in node1 node2 node3; do
+		QUIET=1 wait_until 60 "the probes of $node have ended" has_no_process $node -f "vrms watch-needs"
+	done
+	typed "$ASK" sick-hosts.md crm_attribute
+}
+
+broken_bridges() {
+	begin
+	in_node "$ASK" ip link set guests down
+	in_node "$third" ip link set eth3 nomaster
+	wait_until 60 "a bridge that is down is an error" status_says "$ASK" "guests has no uplink"
+	wait_until 90 "so is one that lacks the port which the other hosts have" status_says "$third" "guests has no uplink"
+	in_node "$ASK" ip link set guests up
+	in_node "$third" ip link set eth3 master guests
+	forget_faults
+	is_undisturbed
+}
+
+waits_on() { in_node "$1" grep -w web /run/vrms/storage-fails; } # HOST
+may_restart_on() { in_node "$1" test ! -e /run/vrms/storage-fails; }
+mount_missing_everywhere() {
+	local node
+	begin
+	for node in node1 node2 node3; do in_node $node mount -t tmpfs empty /srv/disk; done
+	wait_until 90 "the agent is told to wait" waits_on "$home"
+	in_node "$ASK" umount --lazy /srv/disk
+	wait_until 90 "it may restart the VM once another host has the mount" may_restart_on "$home"
+	for node in "$home" "$third"; do in_node "$node" umount --lazy /srv/disk; done
+	is_undisturbed
+}
+
+# Many VMs of VirtualDomain are defined in this way.  The hang outlasts the interval and the time-out of a monitor.
+pool_and_shared_definition() {
+	local node pid
+	begin
+	mkdir "$SAN/pool"
+	for node in node1 node2 node3; do in_node $node virsh -q pool-create-as images dir --target /srv/pool; done
+	loose_vm old
+	mv "$SAN/disk/old.raw" "$SAN/pool"
+	for node in node1 node2 node3; do in_node $node virsh -q pool-refresh images; done
+	mv "$SAN/vm/old.xml" "$SAN"
+	sed -i "s|<disk type=.file.|<disk type='volume'|; s|<source file=./srv/disk/old.raw.|<source pool='images' volume='old.raw'|" "$SAN/old.xml"
+	vrms vm add /srv/old.xml --yes --no-agent --backup no --config-folder /srv/vm --prefer "$home"
+	pid=$(qemu_pid old "$home")
+	wait_until 60 "the pool is probed" in_node "$home" sh -c 'echo {} | vrms answer needs | grep "directory /srv/pool"'
+	lab storage hang
+	sleep 60
+	lab storage well
+	at_rest
+	same "the QEMU of the VM" "$pid" "$(qemu_pid old "$home")"
+	same "its failures" 0 "$(fail_count old "$home")"
+	vrms vm stop --force old
+	vrms vm remove --yes old
+	is_undisturbed
+}
+
 # The first host recovers when the others have been without storage for longer than a fence or the agent waits.
 common_outage() {
 	begin
@@ -108,9 +168,7 @@ refused_migration() {
 	wait_until 240 "the next attempt succeeds" has_left web "$home"
 	is_undisturbed
 	lab plug "$home" guests
-	set_property vrms-sick-hosts false # This ends the host's recovery.
-	wait_until 60 "the probes have ended" has_no_process "$home" -f "vrms watch-needs"
-	typed "$ASK" sick-hosts.md crm_attribute
+	forget_faults
 }
 
 lost_uplink() {
@@ -135,6 +193,9 @@ lab_up --san fuse --vrmsd
 run_case set_up "a VM with a network card runs on the DC"
 run_case missing_mount "a standby sends no VM to a host without the mount"
 run_case hung_libvirtd "a host whose libvirtd hangs gets no VM, and keeps its guest"
+run_case broken_bridges "a host is sick when its bridge is down or has lost its port"
+run_case mount_missing_everywhere "a paused guest waits for a mount that no host has"
+run_case pool_and_shared_definition "a disk in a pool is probed, and a definition on storage that hangs restarts no guest"
 run_case common_outage "nothing moves when all hosts lose the storage and get it back one by one"
 run_case hung_storage "a host whose storage hangs is fenced, and its VM starts elsewhere"
 run_case refused_migration "a guest whose migration fails works on, and leaves later"
