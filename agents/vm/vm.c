@@ -6,8 +6,10 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
+#include <sys/vfs.h>
 
 #include "agents/vm/vm_record.h"
+#include "common/array.h"
 #include "common/file.h"
 #include "common/fork_call.h"
 #include "common/host.h"
@@ -18,13 +20,28 @@
 
 enum { CONFIG_PERCENT = 20, CONFIG_MS_MAX = 3000 };
 
-static void try_to_read(void *path)
+/* A file server answers each statfs(2) itself, whereas a read may come from the cache. */
+static void touch_storage(void *data)
 {
-	free(vrms_file_load(VRMS_DOMAIN_XML_BYTES_MAX, "%s", *(const char **)path));
+	const char *path = *(const char **)data;
+	char *text VRMS_CLEANUP(vrms_freep) = vrms_file_load(VRMS_DOMAIN_XML_BYTES_MAX, "%s", path);
+	struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) = NULL;
+	struct statfs space;
+
+	if (text == NULL || statfs(path, &space) < 0 ||
+	    vrms_domain_xml_parse(text, strlen(text), path, &xml, NULL) < 0) {
+		return;
+	}
+	VRMS_EACH_IN (drive, xml->drives, xml->drive_count) {
+		if (drive->device == VRMS_DRIVE_DISK) {
+			(void)!statfs(drive->path, &space);
+		}
+	}
 }
 
-/* A monitor that timed out would have the guest restarted, although that only waits for the same
- * storage.  The agent's memory tells which domain it is. */
+/* A monitor that timed out would have the guest restarted, although the guest is only waiting for
+ * the same storage.  Without the definition, a monitor touches no shared storage, and takes the
+ * domain's name from the agent's memory. */
 static bool must_skip_config(const struct vrms_vm *vm)
 {
 	const char *path = vm->config->config;
@@ -32,7 +49,7 @@ static bool must_skip_config(const struct vrms_vm *vm)
 	    vrms_vm_share_up_to_ms(vm, CONFIG_PERCENT, CONFIG_MS_MAX) - vrms_vm_now_ms(vm);
 
 	return vm->has_run_here && strcmp(vm->call->action, "monitor") == 0 &&
-	       vrms_fork_call(try_to_read, &path, sizeof(path), limit_ms, NULL) == -ETIMEDOUT;
+	       vrms_fork_call(touch_storage, &path, sizeof(path), limit_ms, NULL) == -ETIMEDOUT;
 }
 
 static int read_config(struct vrms_vm *vm, struct vrms_error *error)
@@ -43,7 +60,8 @@ static int read_config(struct vrms_vm *vm, struct vrms_error *error)
 		return vrms_error_set(error, -EINVAL, "config: required, not set");
 	}
 	if (must_skip_config(vm)) {
-		return vrms_error_set(error, -ETIMEDOUT, "config: the storage of %s hangs", path);
+		return vrms_error_set(error, -ETIMEDOUT,
+				      "config: the storage of %s or of a disk hangs", path);
 	}
 
 	int rc = vrms_vm_config_identify(path, &vm->config_id, error);

@@ -125,7 +125,8 @@ void vrms_vm_save_config(struct vrms_vm *vm, const char *uuid)
 {
 	struct vrms_error error = {.text = ""};
 
-	if (!vm->config->save_config_on_stop && !vm->config->sync_config_on_stop) {
+	if ((!vm->config->save_config_on_stop && !vm->config->sync_config_on_stop) ||
+	    vm->config_rc == -ETIMEDOUT) {
 		return;
 	}
 	if (save_config(vm, uuid, &error) < 0) {

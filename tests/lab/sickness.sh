@@ -96,14 +96,14 @@ mount_missing_everywhere() {
 	local node
 	begin
 	for node in node1 node2 node3; do in_node $node mount -t tmpfs empty /srv/disk; done
-	wait_until 90 "the agent is told to wait" waits_on "$home"
+	wait_until 120 "the agent is told to wait" waits_on "$home"
 	in_node "$ASK" umount --lazy /srv/disk
 	wait_until 90 "it may restart the VM once another host has the mount" may_restart_on "$home"
 	for node in "$home" "$third"; do in_node "$node" umount --lazy /srv/disk; done
 	is_undisturbed
 }
 
-# Many VMs of VirtualDomain are defined in this way.  The hang outlasts the interval and the time-out of a monitor.
+# Many VMs of VirtualDomain are defined in this way.  Each half of the hang outlasts the interval and the time-out of a monitor.
 pool_and_shared_definition() {
 	local node pid
 	begin
@@ -118,7 +118,9 @@ pool_and_shared_definition() {
 	pid=$(qemu_pid old "$home")
 	wait_until 60 "the pool is probed" in_node "$home" sh -c 'echo {} | vrms answer needs | grep "directory /srv/pool"'
 	lab storage hang
-	sleep 60
+	sleep 45
+	in_node "$home" rm /run/resource-agents/VirtualMachine-{old,web}.state # The main agent takes over from the fast path.
+	sleep 45
 	lab storage well
 	at_rest
 	same "the QEMU of the VM" "$pid" "$(qemu_pid old "$home")"
