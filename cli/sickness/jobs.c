@@ -17,7 +17,7 @@ int vrms_sick_answer(const json_t *arguments, json_t **ret_answer, struct vrms_e
 		return vrms_error_set(error, -ESRCH, "nothing probes the needs of the VMs");
 	}
 	vrms_field_copy(answer, vms, "vms");
-	json_object_set_new(answer, "guests", vrms_needs_of_guests());
+	json_object_set_new(answer, "guests", vrms_needs_of_guests(json_object_get(vms, "vms")));
 	*ret_answer = answer;
 	return 0;
 }

@@ -71,7 +71,7 @@ static void add_device(json_t *needs, const char *path)
 
 /* A guest works without its CDs, and the agent starts it without them. */
 static void add_item(json_t *needs, const struct vrms_item *item, const char *path,
-		     bool starts_networks)
+		     bool starts_resources)
 {
 	bool is_disk = item->kind == VRMS_ITEM_DISK && item->use != VRMS_USE_READ;
 
@@ -84,13 +84,13 @@ static void add_item(json_t *needs, const struct vrms_item *item, const char *pa
 		add_file(needs, path, true);
 	} else if (item->kind == VRMS_ITEM_INTERFACE && item->use == VRMS_USE_READ) {
 		add(needs, VRMS_PROBE_INTERFACE, item->name, true);
-	} else if (item->kind == VRMS_ITEM_NETWORK && !starts_networks) {
+	} else if (item->kind == VRMS_ITEM_NETWORK && !starts_resources) {
 		add(needs, VRMS_PROBE_NETWORK, item->name, true);
 	}
 }
 
 /* Reads a definition or a status file of libvirt.  Returns NULL after a failure. */
-static json_t *read_domain(const char *path, bool starts_networks)
+static json_t *read_domain(const char *path, bool starts_resources)
 {
 	struct vrms_inventory inventory VRMS_CLEANUP(vrms_inventory_done) = {0};
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
@@ -107,9 +107,18 @@ static json_t *read_domain(const char *path, bool starts_networks)
 		return NULL;
 	}
 	json_t *needs = json_object();
+	/* In post-copy the guest works on the target, and would die with a fence of either host
+	 * (virDomainPausedReason and virDomainRunningReason in libvirt's domain_conf.c). */
+	bool is_post_copy = vrms_xml_has(root, "reason", "post-copy");
 
 	VRMS_EACH_ITEM (item, &inventory) {
-		add_item(needs, item, vrms_inventory_path_of(&inventory, item), starts_networks);
+		/* A pool that the agent starts is not there before the VM is. */
+		const char *place =
+		    starts_resources ? item->name : vrms_inventory_path_of(&inventory, item);
+
+		if (!is_post_copy) {
+			add_item(needs, item, place, starts_resources);
+		}
 	}
 	return json_pack("{s:s, s:o}", "domain", vrms_xml_text(vrms_xml_child(domain, "name")),
 			 "needs", needs);
@@ -137,6 +146,7 @@ json_t *vrms_needs_of_vms(const struct vrms_cib *cib, int node, const json_t *be
 			add_file(needs, config, false);
 		}
 		add(needs, VRMS_PROBE_LIBVIRT, "", false);
+		vrms_field_set_bool(row, "starts_resources", vrms_cib_is_true(starts, false));
 		vrms_field_set_bool(row, "is_stopped",
 				    vrms_cib_is_stopped(cib, vm) && vrms_cib_host(cib, vm) < 0);
 		json_object_set_new(vms, id, row);
@@ -144,16 +154,29 @@ json_t *vrms_needs_of_vms(const struct vrms_cib *cib, int node, const json_t *be
 	return vms;
 }
 
+static bool belongs_to_starter(const json_t *vms, const char *status_file)
+{
+	VRMS_EACH_MEMBER (id, vm, (json_t *)vms) {
+		if (vrms_field_true(vm, "starts_resources") &&
+		    vrms_text_is(strrchr(status_file, '/') + 1,
+				 vrms_format("%s.xml", vrms_field_text(vm, "domain")).text)) {
+			return true;
+		}
+	}
+	return false;
+}
+
 /* libvirt keeps a status file for each running domain (virDomainObjSave()).  One that cannot be
  * read still stands for a guest. */
-json_t *vrms_needs_of_guests(void)
+json_t *vrms_needs_of_guests(const json_t *vms)
 {
 	glob_t files VRMS_CLEANUP(globfree) =
 	    vrms_glob(GLOB_PERIOD | GLOB_BRACE, "/run/libvirt/{qemu,lxc}/*.xml");
 	json_t *guests = json_object();
 
 	for (size_t i = 0; i < files.gl_pathc; i++) {
-		json_auto_t *row = read_domain(files.gl_pathv[i], false);
+		json_auto_t *row =
+		    read_domain(files.gl_pathv[i], belongs_to_starter(vms, files.gl_pathv[i]));
 
 		json_object_set(guests, vrms_field_text(row, "domain"),
 				json_object_get(row, "needs") ?: json_null());

@@ -22,7 +22,7 @@ enum vrms_need_kind vrms_probe_kind(const char *name);
 
 struct vrms_probe_result {
 	enum vrms_need_state state; /* FAILED, MISSING or WORKS */
-	/* A bridge has one of these.  They count only the ports that are not those of guests. */
+	/* For a bridge, one of the two is true.  The ports of guests do not count. */
 	bool has_port, lacks_port;
 };
 

@@ -73,8 +73,8 @@ static void remove_probe(struct probe *probe)
 	free(probe);
 }
 
-/* A bridge without a port may be meant so, and a restart elsewhere may cure a VM whose storage is
- * missing.  Only the other hosts can tell. */
+/* Only the other hosts can tell whether a bridge has no port on purpose, and whether a VM whose
+ * storage is missing could start elsewhere. */
 static bool wants_peers(const struct vrms_probe_result *result)
 {
 	return result->lacks_port || result->state == VRMS_NEED_MISSING;
@@ -90,14 +90,21 @@ static bool have_all_peers_a_port(const char *name)
 	return json_array_size(locked.peers) > 0;
 }
 
-static bool has_any_peer(const char *name)
+/* Some peer has to lack the need, and none may have it. */
+static bool do_peers_lack(const char *name)
 {
+	bool is_lacking = false;
+
 	VRMS_EACH (views, locked.peers) {
-		if (vrms_field_int(json_object_get(views, name), "state") > VRMS_NEED_UNKNOWN) {
-			return true;
+		const json_t *view = json_object_get(views, name);
+		json_int_t state = view != NULL ? vrms_field_int(view, "state") : VRMS_NEED_UNKNOWN;
+
+		if (state > VRMS_NEED_UNKNOWN) {
+			return false;
 		}
+		is_lacking = is_lacking || state < VRMS_NEED_UNKNOWN;
 	}
-	return false;
+	return is_lacking;
 }
 
 static void *keep_probing(void *context)
@@ -115,7 +122,8 @@ static void *keep_probing(void *context)
 
 		pthread_mutex_lock(&lock);
 		if (wants_peers(&result) && !wants_peers(&probe->last)) {
-			is_survey_due = true; /* Pacemaker may also have unmounted it on purpose. */
+			is_survey_due =
+			    true; /* It also finds a file system that Pacemaker has unmounted. */
 		}
 		probe->last = result;
 		if (result.lacks_port && have_all_peers_a_port(probe->name)) {
@@ -200,14 +208,19 @@ static void ask_peers(const struct vrms_cib *cib)
 	if (is_wanted) {
 		vrms_gather(&question, &replies, NULL);
 	}
-	pthread_mutex_lock(&lock);
-	json_array_clear(locked.peers);
+	json_auto_t *peers = json_array();
+
 	VRMS_EACH_REPLY (reply, &replies) {
 		const json_t *views = json_object_get(reply->answer, "views");
 
 		if (!reply->is_self && json_object_size(views) > 0) {
-			json_array_append_new(locked.peers, json_deep_copy(views));
+			json_array_append_new(peers, json_deep_copy(views));
 		}
+	}
+	pthread_mutex_lock(&lock);
+	if (!is_wanted || json_array_size(peers) > 0) {
+		json_decref(locked.peers);
+		locked.peers = VRMS_TAKE(peers);
 	}
 	pthread_mutex_unlock(&lock);
 }
@@ -271,12 +284,14 @@ static bool has_to_wait(const json_t *vm)
 {
 	VRMS_EACH_MEMBER (name, need, json_object_get(vm, "needs")) {
 		const struct probe *probe = *find_probe(name);
-		enum vrms_need_state state = probe != NULL && probe->need.kind == VRMS_NEED_STORAGE
+		enum vrms_need_state state = probe != NULL &&
+						     probe->need.kind == VRMS_NEED_STORAGE &&
+						     vrms_field_true(need, "vital")
 						 ? vrms_need_view(&probe->need, vrms_now_ms()).state
 						 : VRMS_NEED_UNKNOWN;
 
 		if (state == VRMS_NEED_FAILED ||
-		    (state == VRMS_NEED_MISSING && !has_any_peer(name))) {
+		    (state == VRMS_NEED_MISSING && do_peers_lack(name))) {
 			return true;
 		}
 	}

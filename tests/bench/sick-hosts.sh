@@ -1,5 +1,5 @@
 #!/bin/bash
-# sick-hosts.sh - how soon the status reports a sick host and its VM leaves, as a share of the limit for each time.
+# sick-hosts.sh - how soon the status reports a sick host, and a VM leaves a sick or dead one, as a share of the limit for each time.
 # usage: sick-hosts.sh [--json]
 #        (set by "make bench": VRMS_LAB_STAGE)
 # SPDX-License-Identifier: GPL-2.0-or-later
@@ -74,11 +74,30 @@ run_all() (
 	measure "no uplink: the migration begins" 30000 is_arriving
 )
 
+# The lab's own device for the SAN is the first level, whereas the manual makes it the last one.
+power_cut() (
+	set -e
+	luns=$(in_node node1 crm_resource --resource san --get-parameter luns)
+	in_node node1 cibadmin --delete-all --force --xpath '//fencing-level | //primitive[@id="san"]'
+	at_rest
+	for node in node1 node2 node3; do in_node $node vrms setup --yes --beats /srv/beats; done
+	vrms fence add san "$luns" --yes
+	lab vm add web --on node2 --on node1 --on node3
+	wait_until 120 "web runs" booted_beyond web 0
+	at_rest
+	host=$(vm_node web) boot=$(boots web) began_ms=$(now_ms)
+	lab unplug "$host" power
+	measure "power cut: the guest boots elsewhere" 60000 booted_beyond web "$boot"
+)
+
 [ -w /dev/fuse ] || skip_all "the kernel has no FUSE"
 lab_up --stock --san fuse --vrmsd --no-sizes >&2
 for node in node1 node2 node3; do in_node $node vrms tune no >&2; done # A site has no short token by default.
 run_all >&2
 status=$?
+lab_up --stock --san iscsi --no-sizes >&2
+power_cut >&2
+status=$((status | $?))
 if [ $# = 1 ]; then
 	jq -s . "$results"
 else

@@ -79,7 +79,7 @@ expect 0 "Nothing to change" -- on a
 cp "$cib" "$work/done"
 undone
 
-# In a cluster without VMs they leave sick hosts, and crm would warn of that property in its own set.
+# Setup enables vrms-sick-hosts in a cluster without VMs.  crm would warn of it in cib-bootstrap-options.
 cluster '/<primitive id="web"/,/<\/primitive>/d'
 expect 0 "crm_attribute --set-name vrms-options --name vrms-sick-hosts" -- on a --beats /srv/beats
 holds 'count(//nvpair[@name="vrms-sick-hosts"])=1 and //*[@id="vrms-options"]/nvpair[@name="vrms-sick-hosts"][@value="true"]'
