@@ -103,45 +103,42 @@ mount_missing_everywhere() {
 	is_undisturbed
 }
 
-# Many VMs of VirtualDomain are defined in this way.  Each half of the hang outlasts the interval and the time-out of a monitor.
-pool_and_shared_definition() {
-	local node pid
-	begin
+# The VM "old" has its disk in a pool and its definition on the shared storage, as many VMs of VirtualDomain do.
+add_old_vm() { # HOST
+	local node
 	mkdir "$SAN/pool"
-	for node in node1 node2 node3; do in_node $node virsh -q pool-create-as images dir --target /srv/pool; done
 	loose_vm old
 	mv "$SAN/disk/old.raw" "$SAN/pool"
-	for node in node1 node2 node3; do in_node $node virsh -q pool-refresh images; done
-	mv "$SAN/vm/old.xml" "$SAN"
-	sed -i "s|<disk type=.file.|<disk type='volume'|; s|<source file=./srv/disk/old.raw.|<source pool='images' volume='old.raw'|" "$SAN/old.xml"
-	vrms vm add /srv/old.xml --yes --no-agent --backup no --config-folder /srv/vm --prefer "$home"
-	pid=$(qemu_pid old "$home")
-	wait_until 60 "the pool is probed" in_node "$home" sh -c 'echo {} | vrms answer needs | grep "directory /srv/pool"'
-	lab storage hang
-	sleep 45
-	in_node "$home" rm /run/resource-agents/VirtualMachine-{old,web}.state # The main agent takes over from the fast path.
-	sleep 45
-	lab storage well
+	for node in node1 node2 node3; do in_node $node virsh -q pool-create-as images dir --target /srv/pool; done
+	sed "s|<disk type=.file.|<disk type='volume'|; s|<source file=./srv/disk/old.raw.|<source pool='images' volume='old.raw'|" \
+		"$SAN/vm/old.xml" >"$SAN/old.xml"
+	rm "$SAN/vm/old.xml"
+	vrms vm add /srv/old.xml --yes --no-agent --backup no --config-folder /srv/vm --prefer "$1"
+	wait_until 60 "the pool is probed" in_node "$1" sh -c 'echo {} | vrms answer needs | jq -e ".answer.views[\"directory /srv/pool\"]"'
 	at_rest
-	same "the QEMU of the VM" "$pid" "$(qemu_pid old "$home")"
-	same "its failures" 0 "$(fail_count old "$home")"
-	vrms vm stop --force old
-	vrms vm remove --yes old
-	is_undisturbed
 }
 
 # The first host recovers when the others have been without storage for longer than a fence or the agent waits.
+# Each half of the outage outlasts the interval and the time-out of a monitor.
 common_outage() {
+	local pid
 	begin
+	add_old_vm "$third"
+	pid=$(qemu_pid old "$third")
 	lab storage fail
 	lab storage hang "$third"
 	wait_until 60 "the status says why nothing moves" status_says "$home" "no other host is known to be better"
 	sleep 60
 	lab storage well "$ASK"
+	in_node "$third" rm -f /run/resource-agents/VirtualMachine-old.state # The main agent takes over from the fast path.
 	sleep 70
 	lab storage well
 	is_undisturbed
 	same "the host of web" "$home" "$(vm_node web)"
+	at_rest
+	same "the QEMU of old, and its failures" "$pid 0" "$(qemu_pid old "$third") $(fail_count old "$third")"
+	vrms vm stop --force old
+	vrms vm remove --yes old
 }
 
 hung_storage() {
@@ -197,8 +194,7 @@ run_case missing_mount "a standby sends no VM to a host without the mount"
 run_case hung_libvirtd "a host whose libvirtd hangs gets no VM, and keeps its guest"
 run_case broken_bridges "a host is sick when its bridge is down or has lost its port"
 run_case mount_missing_everywhere "a paused guest waits for a mount that no host has"
-run_case pool_and_shared_definition "a disk in a pool is probed, and a definition on storage that hangs restarts no guest"
-run_case common_outage "nothing moves when all hosts lose the storage and get it back one by one"
+run_case common_outage "nothing moves or restarts when all hosts lose the storage and get it back one by one"
 run_case hung_storage "a host whose storage hangs is fenced, and its VM starts elsewhere"
 run_case refused_migration "a guest whose migration fails works on, and leaves later"
 run_case lost_uplink "a VM migrates from a host without an uplink, but not during a maintenance"
