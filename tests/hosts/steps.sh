@@ -7,7 +7,8 @@ case ${scenario:?} in
 roll) STEPS+=(the_vm_migrates two_hosts_are_rebooted_in_turn) ;;
 shutdown) STEPS+=(the_site_goes_off_and_on a_host_is_rebooted) ;;
 power) STEPS+=(a_host_loses_its_power all_hosts_lose_their_power) ;;
-sbd) STEPS+=(sbd_outlasts_the_loss_of_its_disk sbd_outlasts_the_loss_of_the_ring a_host_and_its_controller_lose_their_power) ;;
+sbd) STEPS+=(sbd_outlasts_the_loss_of_its_disk sbd_outlasts_the_loss_of_the_ring) ;;
+cable) STEPS+=(a_host_and_its_controller_lose_their_power) ;;
 sick) STEPS+=(a_host_loses_all_storage) ;;
 multipath) STEPS+=(the_disk_moves_to_a_multipath_device a_host_loses_all_paths) LUNS[3]=lun1 ;;
 services) STEPS+=(libvirt_and_corosync_are_upgraded the_timer_takes_a_backup_that_is_restored) ;;
