@@ -73,7 +73,7 @@ forget_faults() {
 	local node
 	set_property vrms-sick-hosts false
 	for node in node1 node2 node3; do
-		QUIET=1 wait_until 60 "the probes of $node have ended" has_no_process $node -f "vrms watch-needs"
+		QUIET=1 wait_until 60 "the probes of $node have ended" has_no_process "$node" -f "vrms watch-needs"
 	done
 	typed "$ASK" sick-hosts.md crm_attribute
 }
@@ -95,7 +95,7 @@ may_restart_on() { in_node "$1" test ! -e /run/vrms/storage-fails; }
 mount_missing_everywhere() {
 	local node
 	begin
-	for node in node1 node2 node3; do in_node $node mount -t tmpfs empty /srv/disk; done
+	for node in node1 node2 node3; do in_node "$node" mount -t tmpfs empty /srv/disk; done
 	wait_until 120 "the agent is told to wait" waits_on "$home"
 	in_node "$ASK" umount --lazy /srv/disk
 	wait_until 90 "it may restart the VM once another host has the mount" may_restart_on "$home"
@@ -109,7 +109,7 @@ add_old_vm() { # HOST
 	mkdir "$SAN/pool"
 	loose_vm old
 	mv "$SAN/disk/old.raw" "$SAN/pool"
-	for node in node1 node2 node3; do in_node $node virsh -q pool-create-as images dir --target /srv/pool; done
+	for node in node1 node2 node3; do in_node "$node" virsh -q pool-create-as images dir --target /srv/pool; done
 	sed "s|<disk type=.file.|<disk type='volume'|; s|<source file=./srv/disk/old.raw.|<source pool='images' volume='old.raw'|" \
 		"$SAN/vm/old.xml" >"$SAN/old.xml"
 	rm "$SAN/vm/old.xml"
