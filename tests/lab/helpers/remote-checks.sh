@@ -55,6 +55,7 @@ expect_fenced() { # CLIENT HOST...
 	done
 }
 
+# shellcheck disable=SC2120 # The cases pass hosts.
 expect_off() { same "hosts that are off" "$(sorted "$@")" "$(hosts_off)"; } # HOST...
 
 # A fence that vrmsd had asked for would be over within these two seconds.
