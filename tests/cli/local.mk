@@ -13,14 +13,11 @@ CLI_TESTS = \
 	tests/cli/backup_hooks.sh \
 	tests/cli/backup_interrupt.sh \
 	tests/cli/backup_update.sh \
-	tests/cli/backup_kill.sh \
-	tests/cli/backup_released_format.sh \
 	tests/cli/backup_announce.sh \
 	tests/cli/backup_policy.sh \
 	tests/cli/backup_refused.sh \
 	tests/cli/backup_serve.sh \
 	tests/cli/backup_tampering.sh \
-	tests/cli/backup_bitmaps.sh \
 	tests/cli/backup_resize.sh \
 	tests/cli/backup_readme.sh \
 	tests/cli/audit.sh \
@@ -34,14 +31,12 @@ CLI_TESTS = \
 	tests/cli/node_refused.sh \
 	tests/cli/fence_sbd.sh \
 	tests/cli/plan.sh \
-	tests/cli/reach.sh \
 	tests/cli/relay.sh \
 	tests/cli/released_formats.sh \
 	tests/cli/remote_disconnected.sh \
 	tests/cli/retry.sh \
 	tests/cli/san_reload.sh \
 	tests/cli/roll.sh \
-	tests/cli/roll_return.sh \
 	tests/cli/sim.sh \
 	tests/cli/sim_balance.sh \
 	tests/cli/sim_fuzz.sh \
@@ -51,13 +46,18 @@ CLI_TESTS = \
 	tests/cli/sim_outages.sh \
 	tests/cli/sim_sickness.sh \
 	tests/cli/vrmsd_reload.sh \
-	tests/cli/status.sh \
 	tests/cli/trace.sh \
 	tests/cli/verdict.sh \
 	tests/cli/unit_capabilities.sh \
 	tests/cli/vrmsd.sh
 
 LONG_CLI_TESTS = \
+	tests/cli/status.sh \
+	tests/cli/backup_bitmaps.sh \
+	tests/cli/reach.sh \
+	tests/cli/backup_kill.sh \
+	tests/cli/roll_return.sh \
+	tests/cli/backup_released_format.sh \
 	tests/cli/vm.sh \
 	tests/cli/disk_guard.sh \
 	tests/cli/backup_cluster.sh \
