@@ -331,6 +331,66 @@ int vrms_scheduler_run(const char *cib, enum vrms_scheduler_depth depth,
 	return run_transitions(cib, NULL, 0, depth, simulation, error);
 }
 
+static xmlNode *histories_of(const xmlNode *cib, const char *node)
+{
+	const xmlNode *state =
+	    vrms_xml_find(vrms_xml_child(cib, "status"), "node_state", "uname", node ?: "");
+
+	return state == NULL
+		   ? NULL
+		   : vrms_xml_ensure(vrms_xml_ensure((xmlNode *)state, "lrm"), "lrm_resources");
+}
+
+/* Returns the CIB after a plan that only moves primitives, or NULL for any other plan. */
+static char *carry_out_moves(const char *cib, const xmlDoc *plan)
+{
+	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_parse(cib);
+	const xmlNode *root = xmlDocGetRootElement(document), *actions = part_of(plan, "actions");
+
+	VRMS_XML_FOR_EACH (at, actions, NULL) {
+		const char *id = vrms_xml_get(at, "resource") ?: "";
+		xmlNode *target = histories_of(root, vrms_xml_get(at, "dest"));
+		xmlNode *history = vrms_xml_find(histories_of(root, vrms_xml_get(at, "source")),
+						 "lrm_resource", "id", id);
+
+		if (!(vrms_xml_has(at, "action", "migrate") ||
+		      vrms_xml_has(at, "action", "move")) ||
+		    vrms_xml_has(at, "blocked", "true") || history == NULL || target == NULL) {
+			return NULL;
+		}
+		vrms_xml_remove(vrms_xml_find(target, "lrm_resource", "id", id));
+		xmlUnlinkNode(history);
+		xmlAddChild(target, history);
+	}
+	return root == NULL ? NULL : vrms_xml_print_document(document, 0);
+}
+
+/* crm_simulate plans fifty migrations forty times faster than it carries them out.  So this moves
+ * the resources' histories itself, and returns true if the scheduler is content with the result. */
+static bool settles_by_moves(const char *cib, struct vrms_simulation *simulation)
+{
+	char *moved VRMS_CLEANUP(vrms_freep) = NULL;
+
+	if (vrms_scheduler_run(cib, VRMS_SCHEDULER_PLAN, simulation, NULL) == 0) {
+		moved = carry_out_moves(cib, simulation->outputs[0]);
+	}
+	simulation->is_stable =
+	    moved != NULL &&
+	    simulate_transition(moved, NULL, 0, false, VRMS_SCHEDULER_MS, simulation, NULL) == 0 &&
+	    has_no_effect(simulation->outputs[1]);
+	return simulation->is_stable;
+}
+
+int vrms_scheduler_settle_moves(const char *prepared, struct vrms_simulation *simulation,
+				struct vrms_error *error)
+{
+	if (settles_by_moves(prepared, simulation)) {
+		return 0;
+	}
+	vrms_simulation_done(simulation);
+	return vrms_scheduler_run(prepared, VRMS_SCHEDULER_SETTLE, simulation, error);
+}
+
 int vrms_scheduler_settle(const char *prepared, const char *const *lost, int count,
 			  struct vrms_simulation *simulation, struct vrms_error *error)
 {

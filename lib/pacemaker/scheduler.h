@@ -67,6 +67,11 @@ VRMS_MUST_CHECK int vrms_scheduler_settle(const char *prepared, const char *cons
 					  struct vrms_simulation *simulation,
 					  struct vrms_error *error);
 
+/* Does the same without a loss, and is much faster if Pacemaker only has to move resources. */
+VRMS_MUST_CHECK int vrms_scheduler_settle_moves(const char *prepared,
+						struct vrms_simulation *simulation,
+						struct vrms_error *error);
+
 /* An instance of a primitive.  `group` is NULL outside a group, and `host` if it does not run. */
 struct vrms_instance {
 	const char *id, *group, *host;
