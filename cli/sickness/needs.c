@@ -112,9 +112,7 @@ static json_t *read_domain(const char *path, bool starts_resources)
 	bool is_post_copy = vrms_xml_has(root, "reason", "post-copy");
 
 	VRMS_EACH_ITEM (item, &inventory) {
-		/* A pool that the agent starts is not there before the VM is. */
-		const char *place =
-		    starts_resources ? item->name : vrms_inventory_path_of(&inventory, item);
+		const char *place = vrms_inventory_path_of(&inventory, item, starts_resources);
 
 		if (!is_post_copy) {
 			add_item(needs, item, place, starts_resources);

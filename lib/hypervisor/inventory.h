@@ -132,8 +132,10 @@ VRMS_MUST_CHECK int vrms_inventory_read_chains(struct vrms_inventory *inventory,
 
 /* Returns the item's name.  For "volume:POOL/VOLUME" it returns the path that follows from the
  * pool's definition on this host, if there is one.  With an inventory without a host it touches no
- * storage. */
-const char *vrms_inventory_path_of(struct vrms_inventory *inventory, const struct vrms_item *item);
+ * storage.  With `may_be_inactive` it does so only if the path exists without a start of the pool.
+ */
+const char *vrms_inventory_path_of(struct vrms_inventory *inventory, const struct vrms_item *item,
+				   bool may_be_inactive);
 
 void vrms_inventory_done(struct vrms_inventory *inventory);
 

@@ -87,7 +87,16 @@ static const char *find_volume(struct vrms_inventory *inventory, const char *nam
 		   : NULL;
 }
 
-const char *vrms_inventory_path_of(struct vrms_inventory *inventory, const struct vrms_item *item)
+static bool is_directory_pool(const char *name)
+{
+	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = read_pool(name);
+	const xmlNode *root = xmlDocGetRootElement(document);
+
+	return vrms_xml_has(vrms_xml_child(root, "pool") ?: root, "type", "dir");
+}
+
+const char *vrms_inventory_path_of(struct vrms_inventory *inventory, const struct vrms_item *item,
+				   bool may_be_inactive)
 {
 	const char *pool =
 	    vrms_starts_with(item->name, "volume:") ? strchr(item->name, ':') + 1 : "";
@@ -96,8 +105,11 @@ const char *vrms_inventory_path_of(struct vrms_inventory *inventory, const struc
 	if (slash == NULL) {
 		return item->name;
 	}
-	return find_volume(inventory, TEXT("%.*s", (int)(slash - pool), pool), slash + 1)
-		   ?: item->name;
+	pool = TEXT("%.*s", (int)(slash - pool), pool);
+	if (may_be_inactive && !is_directory_pool(pool)) {
+		return item->name;
+	}
+	return find_volume(inventory, pool, slash + 1) ?: item->name;
 }
 
 static void name_volume(struct vrms_inventory *inventory, struct vrms_item *item,

@@ -99,4 +99,33 @@ decides '' "$STORAGE"' | at("n2").guests.outside = {}' "cannot migrate" ""
 decides '' "$STORAGE"' | at("n1").views = 7 | at("n3").views[].state = 99' "no other host" ""
 decides '/<node_state id="3"/s/crmd=.*/crmd="offline" in_ccm="false" join="down" expected="down">/; /vm[36]_start_0/d' \
 	"$STORAGE" "end the quorum" ""
+
+# In a cluster at rest, the forecast of migrations does not have crm_simulate carry them out, which is slow.
+crm_simulate --simulate --xml-file "$work/cib.xml" --save-output "$work/settled.xml" >/dev/null
+mv "$work/settled.xml" "$work/cib.xml"
+printf '#!/bin/bash\nset -o pipefail\n%s "$@" | tee -a $0.output\n' "$(command -v crm_simulate)" | install /dev/stdin "$work/bin/crm_simulate"
+hash -r
+decides '' "$UPLINK" "being migrated" "vm2 vm5"
+lacks 'op="migrate_to"' cat "$work/bin/crm_simulate.output"
+decides "$COLD" "$UPLINK" "being migrated" vm2
+decides "$(with '<rsc_order id="o" first="vm2" then="vm1"/>')" "$UPLINK" "being migrated" "vm2 vm5"
+decides "$COLD; $(with '<rsc_colocation id="pair" rsc="vm5" with-rsc="vm2" score="INFINITY"/>')" "$UPLINK" "not allowed" ""
+decides 's/"4096"/"2048"/g' "$UPLINK" "no room" ""
+
+# What a running guest needs follows from libvirt's status files.
+guest_needs() { # STARTS_RESOURCES POOL_TYPE REASON NEEDS
+	mkdir -p /run/vrms /run/libvirt/{qemu,storage}
+	echo "<poolstate><pool type='$2'><target><path>/images</path></target></pool></poolstate>" >/run/libvirt/storage/p.xml
+	echo "<domstatus reason='$3'><domain><name>web</name><devices><disk type='volume'><source pool='p' volume='v'/></disk>
+		</devices></domain></domstatus>" >/run/libvirt/qemu/web.xml
+	python3 -c 'import json, sys, time
+now_ms = int(time.monotonic() * 1000)
+json.dump({"mono_ms": now_ms, "vms": {"web": {"domain": "web", "starts_resources": sys.argv[1] == "true"}}}, open("/run/vrms/needs.json", "w"))
+json.dump({"mono_ms": now_ms}, open("/run/vrms/need-states.json", "w"))' "$1"
+	[ "$(env -u CIB_file vrms answer needs <<<'{}' | jq -c '.answer.guests.web | keys')" = "$4" ] || fail "guest_needs $*"
+}
+guest_needs false netfs booted '["directory /images"]'
+guest_needs true netfs booted '[]'
+guest_needs true dir booted '["directory /images"]'
+guest_needs false dir post-copy '[]'
 [ "$failures" = 0 ]
