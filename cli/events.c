@@ -17,6 +17,7 @@
 #include "common/printable.h"
 #include "common/word_list.h"
 #include "quorum/api/settings.h"
+#include "common/log_reader.h"
 
 enum {
 	FOLLOW_MS = 200,
@@ -91,23 +92,13 @@ static void take_line(struct reader *reader, const char *text)
 }
 
 /* Takes every whole line from here on.  Returns 0, or the negative errno of a failed read. */
-static int read_lines(struct reader *reader, FILE *in)
+static int read_lines(struct reader *reader, struct vrms_log_reader *lines)
 {
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	size_t size = 0;
-
-	for (long at = ftell(in); getline(&text, &size, in) > 0; at = ftell(in)) {
-		if (strchr(text, '\n') == NULL) {
-			fseek(in, at, SEEK_SET); /* it is still being written */
-			break;
-		}
+	for (const char *text; (text = vrms_log_reader_next(lines)) != NULL;) {
 		take_line(reader, text);
 	}
-	int rc = ferror(in) ? -errno : 0;
-
-	clearerr(in);
 	fflush(stdout);
-	return rc;
+	return lines->error;
 }
 
 static void read_old_files(struct reader *reader)
@@ -119,12 +110,10 @@ static void read_old_files(struct reader *reader)
 		snprintf(path, sizeof(path), "%s.%d", reader->path, number);
 		bool is_over =
 		    stat(path, &file) == 0 && file.st_mtime + 1 < reader->since_ms / 1000;
-		FILE *in = is_over ? NULL : fopen(path, "re");
+		struct vrms_log_reader lines VRMS_CLEANUP(vrms_log_reader_done) = {
+		    is_over ? NULL : fopen(path, "re")};
 
-		if (in != NULL) {
-			read_lines(reader, in);
-			fclose(in);
-		}
+		read_lines(reader, &lines);
 	}
 }
 
@@ -138,26 +127,26 @@ static bool was_rotated(const struct reader *reader, FILE *in)
 
 static int read_journal(struct reader *reader, struct vrms_error *error)
 {
-	FILE *in = fopen(reader->path, "re");
+	struct vrms_log_reader lines VRMS_CLEANUP(
+	    vrms_log_reader_done) = {fopen(reader->path, "re"), .follows = true};
 
-	if (in == NULL) {
+	if (lines.in == NULL) {
 		return vrms_error_errno(error, -errno, "%s", reader->path);
 	}
 	read_old_files(reader);
-	int rc = read_lines(reader, in);
+	int rc = read_lines(reader, &lines);
 
 	while (rc == 0 && reader->follow && ferror(stdout) == 0) {
 		vrms_sleep_ms(FOLLOW_MS);
-		if (was_rotated(reader, in)) {
-			read_lines(reader, in);
-			in = freopen(reader->path, "re", in);
-			if (in == NULL) {
+		if (was_rotated(reader, lines.in)) {
+			read_lines(reader, &lines);
+			lines.in = freopen(reader->path, "re", lines.in);
+			if (lines.in == NULL) {
 				return vrms_error_errno(error, -errno, "%s", reader->path);
 			}
 		}
-		rc = read_lines(reader, in);
+		rc = read_lines(reader, &lines);
 	}
-	fclose(in);
 	return rc < 0 ? vrms_error_errno(error, rc, "%s", reader->path) : 0;
 }
 

@@ -11,6 +11,7 @@
 #include "cli/status/answers.h"
 #include "cli/base/journal_text.h"
 #include "cli/status/losses.h"
+#include "common/log_reader.h"
 
 /* Together with 200 losses, this many entries fit into one answer. */
 enum { TOKENS_MAX = 7000, STALLS_MAX = 500, FAILURES_MAX = 100 };
@@ -117,24 +118,18 @@ static void take_line(struct reader *reader, const json_t *line)
 	take_event(reader, line, at_ms);
 }
 
+/* A rotated file need not exist. */
 static void read_file(struct reader *reader, const char *path)
 {
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	FILE *in = fopen(path, "re");
-	size_t capacity = 0;
+	struct vrms_log_reader lines VRMS_CLEANUP(vrms_log_reader_done) = {fopen(path, "re")};
 
-	if (in == NULL) {
-		return; /* a rotated file need not exist */
-	}
-	for (ssize_t length; (length = getline(&text, &capacity, in)) > 0;) {
-		/* A power cut leaves half a line, or zeros before the next. */
-		json_auto_t *line = json_loads(memchr(text, '{', (size_t)length), 0, NULL);
+	for (const char *text; (text = vrms_log_reader_next(&lines)) != NULL;) {
+		json_auto_t *line = json_loads(text + strcspn(text, "{"), 0, NULL);
 
-		if (text[strspn(text, " \r")] != '\n') {
+		if (lines.has_gap || text[strspn(text, " \r")] != '\n') {
 			take_line(reader, line);
 		}
 	}
-	fclose(in);
 }
 
 int vrms_setup_report_digest(const char *path, bool is_on, json_t **ret_digest,

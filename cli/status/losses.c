@@ -7,6 +7,7 @@
 
 #include "cli/base/journal_text.h"
 #include "cli/status/incidents.h"
+#include "common/log_reader.h"
 #include "common/field.h"
 #include "common/format.h"
 #include "hypervisor/start_mark.h"
@@ -520,31 +521,29 @@ static bool take_line(struct reader *reader, const char *text)
 
 static int read_file(struct reader *reader, const char *path, struct vrms_error *error)
 {
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	bool is_journal = false;
-	FILE *in = fopen(path, "re");
-	size_t room = 0, number = 0;
+	struct vrms_log_reader lines VRMS_CLEANUP(vrms_log_reader_done) = {fopen(path, "re")};
+	bool is_journal = false, is_blank = true;
+	const char *text;
 
-	if (in == NULL) {
+	if (lines.in == NULL) {
 		return vrms_error_errno(error, -errno, "%s", path);
 	}
-	for (reader->is_rewritten = false; !reader->is_rewritten && getline(&text, &room, in) > 0;
-	     number++) {
+	reader->is_rewritten = false;
+	while (!reader->is_rewritten && (text = vrms_log_reader_next(&lines)) != NULL) {
 		is_journal = take_line(reader, text + strcspn(text, "{")) || is_journal;
+		is_blank = is_blank && lines.has_gap && lines.text[0] == '\0' &&
+			   text[strspn(text, "\n")] == '\0';
 	}
-	int rc = ferror(in) != 0 ? -errno : 0;
-
-	fclose(in);
 	if (reader->is_rewritten) {
 		return vrms_error_set(
 		    error, -EINVAL,
 		    "%s:%zu: \"mono_ms\" is no whole number, or \"wall\" no time in UTC", path,
-		    number);
+		    lines.number);
 	}
-	if (rc < 0) {
-		return vrms_error_errno(error, rc, "%s", path);
+	if (lines.error < 0) {
+		return vrms_error_errno(error, lines.error, "%s", path);
 	}
-	if (is_journal || number == 0) {
+	if (is_journal || is_blank) {
 		return 0;
 	}
 	return vrms_error_set(error, -EINVAL, "%s: no journal of vrmsd (JSON lines in UTF-8)",

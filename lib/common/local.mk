@@ -47,6 +47,7 @@ lib_common_libvrms_system_a_SOURCES = \
 	lib/common/json_output.c lib/common/json_output.h \
 	lib/common/local_time.c lib/common/local_time.h \
 	lib/common/log.c lib/common/log.h lib/common/log_lasting.h \
+	lib/common/log_reader.c lib/common/log_reader.h \
 	lib/common/nodelist.h \
 	lib/common/pidfd.h \
 	lib/common/port.c lib/common/port.h \

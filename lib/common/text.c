@@ -154,8 +154,23 @@ int vrms_text_clean(char **text, size_t *size, const char *name, struct vrms_err
 	return 0;
 }
 
-int vrms_text_read(const char *path, size_t size_max, char **ret_text, size_t *ret_size,
-		   struct vrms_error *error)
+static size_t end_lines_at_nul(char *text, size_t size)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < size; i++) {
+		if (text[i] != '\0') {
+			text[kept++] = text[i];
+		} else if (kept > 0 && text[kept - 1] != '\n') {
+			text[kept++] = '\n';
+		}
+	}
+	text[kept] = '\0';
+	return kept;
+}
+
+static int read_text(const char *path, size_t size_max, bool is_log, char **ret_text,
+		     size_t *ret_size, struct vrms_error *error)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	size_t size;
@@ -163,6 +178,9 @@ int vrms_text_read(const char *path, size_t size_max, char **ret_text, size_t *r
 
 	if (rc < 0) {
 		return rc;
+	}
+	if (is_log && encoding_of(text, size).name == NULL) {
+		size = end_lines_at_nul(text, size);
 	}
 	rc = vrms_text_clean(&text, &size, path, error);
 	if (rc < 0) {
@@ -175,12 +193,18 @@ int vrms_text_read(const char *path, size_t size_max, char **ret_text, size_t *r
 	return 0;
 }
 
-int vrms_text_read_some(const char *path, size_t size_max, char **ret_text,
-			struct vrms_error *error)
+int vrms_text_read(const char *path, size_t size_max, char **ret_text, size_t *ret_size,
+		   struct vrms_error *error)
+{
+	return read_text(path, size_max, false, ret_text, ret_size, error);
+}
+
+static int read_some(const char *path, size_t size_max, bool is_log, char **ret_text,
+		     struct vrms_error *error)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	struct stat status;
-	int rc = vrms_text_read(path, size_max, &text, NULL, error);
+	int rc = read_text(path, size_max, is_log, &text, NULL, error);
 
 	if (rc < 0) {
 		return rc;
@@ -191,4 +215,15 @@ int vrms_text_read_some(const char *path, size_t size_max, char **ret_text,
 	}
 	*ret_text = VRMS_TAKE(text);
 	return 0;
+}
+
+int vrms_text_read_some(const char *path, size_t size_max, char **ret_text,
+			struct vrms_error *error)
+{
+	return read_some(path, size_max, false, ret_text, error);
+}
+
+int vrms_text_read_log(const char *path, size_t size_max, char **ret_text, struct vrms_error *error)
+{
+	return read_some(path, size_max, true, ret_text, error);
 }

@@ -26,6 +26,11 @@ VRMS_MUST_CHECK int vrms_text_read(const char *path, size_t size_max, char **ret
 VRMS_MUST_CHECK int vrms_text_read_some(const char *path, size_t size_max, char **ret_text,
 					struct vrms_error *error);
 
+/* Does the same for a log, in which a power cut may have left NUL bytes (log_reader.h).  Each run
+ * of them ends a line. */
+VRMS_MUST_CHECK int vrms_text_read_log(const char *path, size_t size_max, char **ret_text,
+				       struct vrms_error *error);
+
 /* Converts bytes that the caller has already read.  *text is a heap buffer with a NUL after *size
  * bytes, and may be replaced by another buffer.  Error messages call the input `name`. */
 VRMS_MUST_CHECK int vrms_text_clean(char **text, size_t *size, const char *name,

@@ -8,7 +8,8 @@
 
 #include "common/clock.h"
 #include "common/field.h"
-#include "common/file.h"
+#include "common/format.h"
+#include "common/log_reader.h"
 #include "quorum/daemon/journal.h"
 
 enum { LEAST_US = 200000, FILE_BYTES_MAX = 65536, DAY_S = 86400 };
@@ -32,11 +33,11 @@ static void remember(struct vrms_pauses *pauses, int64_t at_s, uint32_t us)
 static void read_file(struct vrms_pauses *pauses, const char *suffix,
 		      void (*take)(void *context, int64_t age_ms, uint32_t us), void *context)
 {
-	char *text VRMS_CLEANUP(vrms_freep) =
-	    vrms_file_load(2 * FILE_BYTES_MAX, "%s%s", pauses->path, suffix);
+	struct vrms_log_reader lines VRMS_CLEANUP(vrms_log_reader_done) = {
+	    fopen(vrms_format("%s%s", pauses->path, suffix).text, "re")};
 	int64_t now_s = time(NULL);
 
-	for (char *rest = text, *line; (line = strsep(&rest, "\n")) != NULL;) {
+	for (const char *line; (line = vrms_log_reader_next(&lines)) != NULL;) {
 		json_auto_t *object = json_loads(line, 0, NULL);
 		json_int_t at_s = vrms_field_int(object, "at_s"), us = vrms_field_int(object, "us");
 

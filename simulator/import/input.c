@@ -77,15 +77,18 @@ static int read_cluster(const struct vrms_sim_cluster_files *files,
 	return rc < 0 ? rc : vrms_sim_vrmsd_import(scenario, has_vrmsd ? vrmsd : NULL, error);
 }
 
-static int read_text(json_t *pipes, const char *path, char **ret_text, struct vrms_error *error)
+static int read_text(const struct vrms_sim_input *input, const char *path, char **ret_text,
+		     struct vrms_error *error)
 {
+	json_t *pipes = input->pipes;
 	struct stat file;
 
 	if (vrms_field_has(pipes, path)) {
 		*ret_text = vrms_xstrdup(vrms_field_text(pipes, path));
 		return 0;
 	}
-	int rc = vrms_text_read_some(path, FILE_BYTES_MAX, ret_text, error);
+	int rc = input->skip_bad ? vrms_text_read_log(path, FILE_BYTES_MAX, ret_text, error)
+				 : vrms_text_read_some(path, FILE_BYTES_MAX, ret_text, error);
 
 	if (rc == 0 && pipes != NULL && stat(path, &file) == 0 && !S_ISREG(file.st_mode)) {
 		json_object_set_new_nocheck(pipes, path, json_string_nocheck(*ret_text));
@@ -124,7 +127,7 @@ static int take_data(struct reading *reading, const char *path, const char *text
 static int take_named_trace(struct reading *reading, const char *path, struct vrms_error *error)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = read_text(reading->input->pipes, path, &text, error);
+	int rc = read_text(reading->input, path, &text, error);
 
 	if (rc == 0) {
 		rc = take_data(reading, path, text, error);
@@ -203,7 +206,7 @@ static int take_file(struct reading *reading, const char *path, struct vrms_erro
 		return vrms_sim_proxmox_read(reading->scenario, path, reading->input->skip_bad,
 					     error);
 	}
-	int rc = read_text(reading->input->pipes, path, &text, error);
+	int rc = read_text(reading->input, path, &text, error);
 
 	if (rc == -EISDIR) {
 		return vrms_error_wrap(error, rc, "the facts of a cluster need --facts-from");

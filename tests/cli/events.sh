@@ -57,6 +57,9 @@ done >"$work/fences"
 for text in "was unfenced: on" "the unfencing of n3 has failed: on" "was fenced: off" "the fence of n3 has failed: off"; do
 	same "$text" 1 "$(count "$text" "$work/out")" "$work/out"
 done
+{ cat "$work/fences"; printf '{"v":1,"se\000\000\000'; cat "$work/fences"; } >"$work/cut"
+"$vrms" events --file "$work/cut" >"$work/out"
+same "the events around the NUL bytes of a power cut" 8 "$(wc -l <"$work/out")" "$work/out"
 "$vrms" events --file "$journal" >"$work/out"
 same "all, old files first" 11 "$(wc -l <"$work/out")" "$work/out"
 head -n 1 "$work/out" | grep -q ' start ' || fail "the oldest file is not first" "$work/out"

@@ -92,6 +92,9 @@ printf 'time_s,node,event\n1,a,down\n2,b,sideways\n3,a,up\n' >"$work/t.csv"
 check "a broken line of a trace is named" says 1 't.csv:3: "sideways"' "$sim" run "$work/t.csv"
 check "or skipped and counted" "$sim" run "$work/t.csv" --skip-bad --assert 'skipped_lines == 1' \
 	--assert 'nodes == 1'
+printf 'time_s,node,event\n1,a,down\n2,a,u\000\000\0003,b,down\n' >"$work/cut.csv"
+check "so is one that a power cut has torn" "$sim" run "$work/cut.csv" --skip-bad --assert 'skipped_lines == 1' \
+	--assert 'nodes == 2'
 printf 'node,down_s,up_s,cause\na,100,200,x\nb,150,150,y\nc,1e3,,z\n' >"$work/o.csv"
 check "outages are read" "$sim" run "$work/o.csv" --assert 'failures == 3' --assert 'nodes == 3'
 printf '1\t1\tn1\t1\thost1\t0\t1000000000.5\t1000000900\t0\n2\t1\tn1\t1\thost1\t1\t1000000900\t1000009999\t0\n' \
