@@ -37,7 +37,10 @@ static unsigned int choose_flags(const struct vrms_vm_config *config, unsigned i
 
 /* Adds the cluster's options where the VM's parameters leave the choice open.  A tunnel has no
  * connection of its own, and QEMU cannot combine parallel connections with post-copy or with the
- * compression of a single stream. */
+ * compression of a single stream.
+ *
+ * TLS brings parallel connections along.  GnuTLS renews its key after 32 GiB, which crashes a QEMU
+ * that also reads from that connection (GnuTLS's issue 1717), and it reads only from the first. */
 static int add_defaults(struct vrms_journey *journey, struct vrms_error *error)
 {
 	const unsigned int own_streams =
@@ -56,7 +59,9 @@ static int add_defaults(struct vrms_journey *journey, struct vrms_error *error)
 		journey->flags |= defaults->flags & VIR_MIGRATE_TLS;
 	}
 	if ((journey->flags & own_streams) == 0) {
-		journey->flags |= defaults->flags & VIR_MIGRATE_PARALLEL;
+		journey->flags |= (journey->flags & VIR_MIGRATE_TLS) != 0
+				      ? VIR_MIGRATE_PARALLEL
+				      : defaults->flags & VIR_MIGRATE_PARALLEL;
 		if (defaults->value_count > 0 && options->value_count < VRMS_MIGRATE_VALUE_MAX) {
 			options->values[options->value_count++] = defaults->values[0];
 		}

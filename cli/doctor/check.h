@@ -57,7 +57,7 @@ struct vrms_check {
 extern const struct vrms_check vrms_checks_devices[], vrms_checks_fence[], vrms_checks_ring[],
     vrms_checks_host[], vrms_checks_vm[], vrms_checks_domain[], vrms_checks_plan[],
     vrms_checks_san[], vrms_checks_remote[], vrms_checks_drift[], vrms_checks_qdevice[],
-    vrms_checks_guards[];
+    vrms_checks_guards[], vrms_checks_moves[];
 
 const struct vrms_check *vrms_check_at(size_t index); /* NULL after the last check */
 const struct vrms_check *vrms_check_find(const char *id);

@@ -12,7 +12,6 @@
 #include "cli/domain/delta.h"
 #include "cli/domain/readiness.h"
 #include "common/parse.h"
-#include "hypervisor/migrate_options.h"
 #include "pacemaker/cib_edit.h"
 #include "pacemaker/cib_hold.h"
 #include "pacemaker/cib_vm_settings.h"
@@ -116,18 +115,6 @@ static bool suits_size(const struct vrms_check_ctx *ctx, const char *id, int64_t
 		}
 	}
 	return timeout_ms >= MIGRATE_MS_MIN;
-}
-
-static void migrate_options(struct vrms_check_ctx *ctx, int vm, const char *id)
-{
-	struct vrms_migrate_options options;
-	struct vrms_error error;
-	const char *text = vrms_cib_migration_setting(ctx->cib, vm, VRMS_MIGRATE_DEFAULTS);
-
-	if (vrms_migrate_defaults_parse(text, &options, &error) < 0) {
-		vrms_check_report(ctx, id, "%s cannot migrate: %s", id, error.text);
-		vrms_check_advise(ctx, "crm_attribute -n %s -v OPTIONS", VRMS_MIGRATE_DEFAULTS);
-	}
 }
 
 static const char *const timed_actions[] = {"start", "migrate_to", "migrate_from"};
@@ -536,10 +523,6 @@ const struct vrms_check vrms_checks_vm[] = {
      "and with VirtualDomain the VM is then restarted. For migrate_to, 120 s count as enough; our "
      "agent also needs one second for each 10 MiB of the running VM. The fix restarts nothing.",
      .vm = timeouts},
-    {"vm.migrate-options", VRMS_ERROR, "cib",
-     "The cluster property vrms-migrate-options is wrong, so every migration fails. It "
-     "takes --migrateuri, --tls, --parallel and --parallel-connections.",
-     .vm = migrate_options},
     {"vm.no-monitor", VRMS_WARNING, "cib",
      "The resource has no enabled, recurring monitor. When the VM dies and vrmsd does not report "
      "it, nothing starts it again.",
@@ -573,8 +556,9 @@ const struct vrms_check vrms_checks_vm[] = {
      "VM this is a warning, because no host can read its volumes.",
      .vm = refused},
     {"vm.failed", VRMS_WARNING, "cib",
-     "The VM has a fail count. Without a failure-timeout the count never expires, and one failed "
-     "start bans the VM from that host permanently. vrms explain vm shows what happened.",
+     "The VM has a fail count. Without a failure-timeout the count never expires. One failed "
+     "start bans the VM from that host until vrmsd has cleared it. vrms explain vm shows what "
+     "happened.",
      .vm = failed},
     {"vm.banned", VRMS_WARNING, "cib",
      "crm resource move or ban has left a constraint that never expires. A ban applies even when "

@@ -15,7 +15,8 @@ const struct vrms_check *vrms_check_at(size_t index)
 							  vrms_checks_ring,   vrms_checks_remote,
 							  vrms_checks_host,   vrms_checks_san,
 							  vrms_checks_domain, vrms_checks_vm,
-							  vrms_checks_drift,  vrms_checks_plan};
+							  vrms_checks_moves,  vrms_checks_drift,
+							  vrms_checks_plan};
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(tables); i++) {
 		for (const struct vrms_check *check = tables[i]; check->id != NULL; check++) {

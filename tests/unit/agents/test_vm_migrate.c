@@ -109,7 +109,8 @@ START_TEST(parameters_reach_the_migration)
 	ck_assert_str_eq(world->peer_uri, "qemu+tls://mover@node2-mig/system ");
 	ck_assert_str_eq(world->migration_uri, "tcp://node2-mig:50000");
 	ck_assert_uint_eq(world->migration_flags, VIR_MIGRATE_LIVE | VIR_MIGRATE_PEER2PEER |
-						      VIR_MIGRATE_TLS | VIR_MIGRATE_AUTO_CONVERGE |
+						      VIR_MIGRATE_TLS | VIR_MIGRATE_PARALLEL |
+						      VIR_MIGRATE_AUTO_CONVERGE |
 						      VIR_MIGRATE_UNSAFE);
 	ck_assert_int_eq(world->downtime_ms, 77);
 	ck_assert_int_eq(world->migration_speed_mibs, 100);
