@@ -49,6 +49,7 @@ agents_libvrms_vm_a_SOURCES = \
 	agents/vm/vm_devices.c agents/vm/vm_devices.h \
 	agents/vm/vm_firmware.c agents/vm/vm_firmware.h \
 	agents/vm/vm_exit.c agents/vm/vm_exit.h \
+	agents/vm/vm_frozen.c agents/vm/vm_frozen.h \
 	agents/vm/vm_hang.c agents/vm/vm_hang.h \
 	agents/vm/vm_stop_cause.c agents/vm/vm_stop_cause.h \
 	agents/vm/vm_crash_loop.c agents/vm/vm_crash_loop.h \

@@ -121,6 +121,7 @@ quorum_libvrms_quorum_watch_a_SOURCES = \
 	quorum/watch/hold_watch.c quorum/watch/hold_watch.h \
 	quorum/watch/libvirt_events.c quorum/watch/libvirt_events.h \
 	quorum/watch/load.c quorum/watch/load.h \
+	quorum/watch/qemu_watch.c quorum/watch/qemu_watch.h \
 	quorum/watch/load_watch.c quorum/watch/load_watch.h \
 	quorum/watch/pacemaker.c quorum/watch/pacemaker.h \
 	quorum/watch/pacemaker_versions.h \

@@ -483,12 +483,15 @@ void vrms_vm_forget_cache(struct vrms_vm *vm)
 
 void vrms_vm_forget(struct vrms_vm *vm)
 {
+	static const char *const kinds[] = {VRMS_VM_UNASKED,  VRMS_VM_SILENT,      VRMS_VM_WRITTEN,
+					    VRMS_VM_WROTE_AT, VRMS_VM_STILL_SINCE, VRMS_VM_IO_BYTES,
+					    VRMS_VM_IO_SINCE};
 	struct vrms_domain_id id = vm->ids[0];
 
 	vrms_vm_forget_cache(vm);
-	vrms_vm_number_write(vm->call->instance, VRMS_VM_UNASKED, VRMS_VM_NO_NUMBER);
-	vrms_vm_number_write(vm->call->instance, VRMS_VM_SILENT, VRMS_VM_NO_NUMBER);
-	vrms_vm_number_write(vm->call->instance, VRMS_VM_IO_SINCE, VRMS_VM_NO_NUMBER);
+	VRMS_EACH_IN (kind, kinds, VRMS_COUNT_OF(kinds)) {
+		vrms_vm_number_write(vm->call->instance, *kind, VRMS_VM_NO_NUMBER);
+	}
 	if (vm->is_guess) {
 		return;
 	}
@@ -497,6 +500,24 @@ void vrms_vm_forget(struct vrms_vm *vm)
 		memcpy(id.uuid, vm->xml->uuid, sizeof(id.uuid));
 	}
 	write_memory(vm, &(struct vrms_vm_memory){.id = id});
+}
+
+struct vrms_qemu_storage vrms_vm_inspect_storage(struct vrms_vm *vm,
+						 const struct vrms_domain_id *id)
+{
+	enum { PERCENT = 20 };
+	char *xml VRMS_CLEANUP(vrms_freep) = NULL;
+
+	if (vm->config_rc == -ETIMEDOUT) {
+		return (struct vrms_qemu_storage){VRMS_STORAGE_HANGS};
+	}
+	vm->hypervisor->deadline_ms = vrms_vm_share_ms(vm, PERCENT);
+	if (!vrms_vm_is_local_qemu(vm) ||
+	    vm->hypervisor->ops->get_xml(vm->hypervisor, id->uuid, &xml, NULL) < 0) {
+		return (struct vrms_qemu_storage){VRMS_STORAGE_UNSEEN};
+	}
+	return vm->host->inspect_storage(vm->host->context, id->name, xml,
+					 vrms_vm_share_ms(vm, PERCENT) - vrms_vm_now_ms(vm));
 }
 
 void vrms_vm_hold_block_jobs(struct vrms_vm *vm, const struct vrms_domain_id *id, bool holds)

@@ -122,6 +122,10 @@ bool vrms_vm_may_still_happen(int rc);
  * The caller frees it.  Unless ret_text is NULL, the caller also gets and frees its XML. */
 struct vrms_domain_xml *vrms_vm_read_domain(struct vrms_vm *vm, const char *uuid, char **ret_text);
 
+/* Tries the storage of the running domain, for at most a fifth of the time that is left. */
+struct vrms_qemu_storage vrms_vm_inspect_storage(struct vrms_vm *vm,
+						 const struct vrms_domain_id *id);
+
 /* Where a drive lies on this host: its path, or that of its volume in a storage pool.
  * False: on the network, or libvirt does not say. */
 bool vrms_vm_find_drive(struct vrms_vm *vm, const struct vrms_domain_drive *drive,

@@ -82,6 +82,16 @@ static bool read_cache(struct vrms_vm_cache *cache)
 	       strcmp(cache->uri, "qemu:///system") == 0;
 }
 
+static bool is_listed_as_silent(const struct vrms_vm_cache *cache)
+{
+	char *names VRMS_CLEANUP(vrms_freep) =
+	    vrms_file_load(VRMS_VM_SILENT_BYTES_MAX, VRMS_VM_SILENT_MARK);
+	char line[sizeof(cache->domain) + 2];
+
+	(void)snprintf(line, sizeof(line), "\n%s\n", cache->domain);
+	return names != NULL && strstr(names, line) != NULL;
+}
+
 /* True only when the domain certainly runs well; false: who knows. */
 static bool runs_well(int64_t deadline_ms)
 {
@@ -89,7 +99,7 @@ static bool runs_well(int64_t deadline_ms)
 	struct vrms_libvirt_answer answer;
 
 	/* Libvirt is asked about the UUID, which another machine may have by now. */
-	if (!read_cache(&cache) ||
+	if (!read_cache(&cache) || is_listed_as_silent(&cache) ||
 	    !vrms_qemu_has_pid_file(vrms_qemu_roots_system(), cache.domain) ||
 	    vrms_qemu_has_changed(vrms_qemu_roots_system(), cache.domain, &cache.written)) {
 		return false;

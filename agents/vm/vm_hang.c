@@ -2,6 +2,7 @@
 #include "agents/vm/vm_hang.h"
 
 #include <errno.h>
+#include <sys/param.h>
 
 #include "agents/vm/vm_record.h"
 #include "common/log.h"
@@ -11,6 +12,8 @@ enum {
 	PING_PERCENT = 30, /* Otherwise monitor_scripts still need their time after a silence. */
 	GUEST_AGENT_LEVEL = 10,
 	UNASKED_MS_MAX = 10 * 60 * 1000,
+	WRITING_MS_MAX = 60 * 60 * 1000, /* Writes excuse a silence for this long. */
+	WRITTEN_PERCENT = 30,
 };
 
 /* The number VRMS_VM_SILENT is one of these, or the time of the first unanswered ping. */
@@ -51,16 +54,45 @@ static bool is_unasked_too_long(const struct vrms_vm *vm)
 	return vrms_vm_now_ms(vm) - since_ms > UNASKED_MS_MAX;
 }
 
-static bool is_silent_too_long(const struct vrms_vm *vm)
+/* Returns whether the guest has written to a disk since the last call. */
+static bool has_written(struct vrms_vm *vm, const struct vrms_domain_id *id)
+{
+	int64_t before_bytes = vrms_vm_number_read(vm->call->instance, VRMS_VM_WRITTEN), bytes;
+
+	vm->hypervisor->deadline_ms = vrms_vm_share_ms(vm, WRITTEN_PERCENT);
+	if (vm->hypervisor->ops->get_written(vm->hypervisor, id->uuid, &bytes, NULL) < 0) {
+		return false;
+	}
+	vrms_vm_number_write(vm->call->instance, VRMS_VM_WRITTEN, bytes);
+	return before_bytes != VRMS_VM_NO_NUMBER && bytes != before_bytes;
+}
+
+/* A guest without its storage cannot answer, and a restart would not help it. */
+static bool is_silent_too_long(struct vrms_vm *vm, const struct vrms_domain_id *id, bool decides)
 {
 	int64_t silence = read_silence(vm), now_ms = vrms_vm_now_ms(vm);
 
-	if (silence == HEARD) {
-		write_silence(vm, now_ms);
-	} else if (silence > HUNG && now_ms - silence >= vm->config->hang_timeout_ms) {
+	if (silence == NOT_HEARD && !decides) {
+		return false;
+	}
+	if (silence == HUNG) {
+		return true;
+	}
+	bool lacks_storage = vrms_vm_inspect_storage(vm, id).state == VRMS_STORAGE_HANGS;
+
+	if (silence < HUNG || lacks_storage) {
+		write_silence(vm, silence = now_ms);
+	}
+	if (lacks_storage || (has_written(vm, id) && now_ms - silence < WRITING_MS_MAX)) {
+		vrms_vm_number_write(vm->call->instance, VRMS_VM_WROTE_AT, now_ms);
+		return false;
+	}
+	int64_t since_ms = MAX(silence, vrms_vm_number_read(vm->call->instance, VRMS_VM_WROTE_AT));
+
+	if (!decides && now_ms - since_ms >= vm->config->hang_timeout_ms) {
 		write_silence(vm, HUNG);
 	}
-	return vrms_vm_is_hung(vm);
+	return decides || vrms_vm_is_hung(vm);
 }
 
 /* A guest that boots, or updates its agent, has closed the channel, which gives -EAGAIN.  So does a
@@ -70,6 +102,9 @@ static int ping(struct vrms_vm *vm, const struct vrms_domain_id *id, struct vrms
 	struct vrms_error why = {.text = ""};
 	bool decides = vm->call->check_level >= GUEST_AGENT_LEVEL;
 
+	if (decides) {
+		(void)has_written(vm, id);
+	}
 	vm->hypervisor->deadline_ms =
 	    vrms_vm_share_ms(vm, decides ? ONLY_PING_PERCENT : PING_PERCENT);
 	int rc = vm->hypervisor->ops->ping_agent(vm->hypervisor, id->uuid, &why);
@@ -84,7 +119,7 @@ static int ping(struct vrms_vm *vm, const struct vrms_domain_id *id, struct vrms
 	}
 	bool is_silent = rc == -EIO || is_unasked_too_long(vm);
 
-	if (is_silent && (decides || is_silent_too_long(vm))) {
+	if (is_silent && is_silent_too_long(vm, id, decides)) {
 		return vrms_error_set(error, -EIO, "guest agent of \"%s\" does not answer: %s",
 				      id->name, why.text);
 	}

@@ -2,7 +2,8 @@
  *
  * A monitor with OCF_CHECK_LEVEL=10 fails at the first ping that stays unanswered.  With the
  * parameter hang_timeout, every monitor pings, and fails when a guest agent that has answered
- * before has been silent for that time.
+ * before has been silent for that time.  Neither counts while the storage hangs, or while the guest
+ * writes to its disks during the first hour of its silence.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */

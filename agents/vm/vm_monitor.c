@@ -10,6 +10,7 @@
 #include "agents/vm/vm_hang.h"
 #include "agents/vm/vm_drift.h"
 #include "agents/vm/vm_firmware.h"
+#include "agents/vm/vm_frozen.h"
 #include "agents/vm/vm_order.h"
 #include "agents/vm/vm_overlay.h"
 #include "agents/vm/vm_record.h"
@@ -27,7 +28,8 @@ enum {
 	RESUME_RESERVE_MS = 2000,
 	RESUME_PROOF_MS = 1000, /* it runs this long: the disks answer */
 	RESUME_RETRY_MS = 1000,
-	IO_ERRORS_MS = 100000, /* An array may take 90 s to take over. */
+	ELSEWHERE_MS = 100000, /* An array may take 90 s to take over. */
+	REOPENING_MS = 30000,
 	RESUMED_LAST = 0, /* This stands for the time of the first error after the last attempt. */
 	MARK_AGE_S_MAX = 30,
 	MARK_BYTES_MAX = 1 << 20,
@@ -89,7 +91,7 @@ static bool resume_in_time(struct vrms_vm *vm, const struct vrms_domain_id *id)
 	return true;
 }
 
-static bool is_storage_failing(const struct vrms_vm *vm)
+static bool is_storage_elsewhere(const struct vrms_vm *vm)
 {
 	char *ids VRMS_CLEANUP(vrms_freep) = vrms_file_load(MARK_BYTES_MAX, VRMS_SICK_STORAGE_MARK);
 	struct stat mark;
@@ -99,26 +101,38 @@ static bool is_storage_failing(const struct vrms_vm *vm)
 	       vrms_clock_date_s() - mark.st_mtime <= MARK_AGE_S_MAX;
 }
 
-/* The wait has an end, because only a restart cures some errors, such as a lock that NFS has lost.
- * A probe resumes nothing: its host may return from a fence at the storage, and the guest's pending
+/* Returns for how long the errors may last before a restart, or -1 if a restart would not help. */
+static int64_t find_patience_ms(struct vrms_vm *vm, const struct vrms_domain_id *id)
+{
+	if (is_storage_elsewhere(vm)) {
+		return ELSEWHERE_MS;
+	}
+	return vrms_vm_inspect_storage(vm, id).state == VRMS_STORAGE_NEEDS_REOPENING ? REOPENING_MS
+										     : -1;
+}
+
+/* A probe resumes nothing: its host may return from a fence at the storage, and the guest's pending
  * write would then reach a disk that another host uses. */
 static bool waits_for_storage(struct vrms_vm *vm, const struct vrms_domain_id *id)
 {
 	int64_t since_ms = vrms_vm_number_read(vm->call->instance, VRMS_VM_IO_SINCE);
+	int64_t patience_ms = find_patience_ms(vm, id);
 
-	if (since_ms == VRMS_VM_NO_NUMBER || is_storage_failing(vm)) {
+	if (since_ms == VRMS_VM_NO_NUMBER || patience_ms < 0) {
 		since_ms = vrms_vm_now_ms(vm);
 	}
 	if (since_ms == RESUMED_LAST) {
 		return false;
 	}
 	vm->hypervisor->deadline_ms = answer_until_ms(vm);
-	bool is_last = vrms_vm_now_ms(vm) - since_ms >= IO_ERRORS_MS;
+	bool is_last = patience_ms >= 0 && vrms_vm_now_ms(vm) - since_ms >= patience_ms;
 	bool runs = !vm->call->is_probe && try_resume(vm, id);
 
 	/* A request may take seconds to fail again, so only the next monitor ends the count. */
 	vrms_vm_number_write(vm->call->instance, VRMS_VM_IO_SINCE,
-			     is_last ? RESUMED_LAST : since_ms);
+			     is_last           ? RESUMED_LAST
+			     : patience_ms < 0 ? VRMS_VM_NO_NUMBER
+					       : since_ms);
 	vrms_log(LOG_WARNING, "%s: an I/O error has paused it, and it %s", id->name,
 		 runs ? "was resumed" : "waits for its storage");
 	return runs || !is_last;
@@ -249,7 +263,14 @@ static int judge_active(struct vrms_vm *vm, const struct vrms_vm_look *look,
 		return vrms_error_set(error, -EIO, "domain \"%s\" is %s", look->id.name,
 				      vrms_vm_health_text(look->health));
 	}
-	return check_services(vm, look, error);
+	int rc = vrms_vm_frozen_check(vm, look, error);
+
+	if (rc == 0) {
+		return check_services(vm, look, error);
+	}
+	vrms_vm_forget_cache(vm);
+	vrms_vm_hang_excuse(vm);
+	return MIN(rc, 0);
 }
 
 static int judge(struct vrms_vm *vm, const struct vrms_vm_look *look, struct vrms_error *error)

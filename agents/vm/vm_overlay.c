@@ -398,6 +398,8 @@ static void remove_local_links(const struct vrms_vm *vm, const json_t *record)
 	}
 }
 
+enum { STORAGE_PERCENT = 30 }; /* of the time that the action has left */
+
 bool vrms_vm_note_overlays(struct vrms_vm *vm, const struct vrms_domain_view *domain)
 {
 	if (!domain->present || vm->xml == NULL || vm->xml->drive_count == 0) {
@@ -425,6 +427,16 @@ bool vrms_vm_note_overlays(struct vrms_vm *vm, const struct vrms_domain_view *do
 			: vrms_domain_xml_find_drive(xml, named->target);
 		char link[VRMS_OVERLAY_LINK_BYTES];
 		bool is_same = known != NULL && has_same_source(named, known);
+
+		/* The headers of the images are read next, and this process must not hang in that.
+		 */
+		if (known != NULL && !is_same && is_active && named->device == VRMS_DRIVE_DISK &&
+		    vm->host->inspect_storage(vm->host->context, domain->id.name, live,
+					      vrms_vm_share_ms(vm, STORAGE_PERCENT) -
+						  vrms_vm_now_ms(vm))
+			    .state == VRMS_STORAGE_HANGS) {
+			return false;
+		}
 		bool is_above =
 		    known != NULL && !is_same && note_drive(vm, named, known, is_active, record);
 

@@ -288,9 +288,11 @@ static const struct vrms_param params[] = {
 	.reloadable = true,
 	.shortdesc = "Result of a monitor for a VM that an I/O error has paused",
 	.longdesc =
-	    "With wait, each monitor tries to resume the guest, and fails when the errors have "
-	    "lasted for 100 s. That time begins anew while vrmsd sees the host's storage fail, "
-	    "because the property vrms-sick-hosts then moves the VM if another host is better. "
+	    "With wait, each monitor tries to resume the guest, for as long as a restart could not "
+	    "help. It fails only when QEMU has been unable for 30 s to read a file that this host "
+	    "can open anew, as after a lost lock of NFS, or when the storage has been missing for "
+	    "100 s on this host while another one has it. If the storage fails on this host "
+	    "alone, the property vrms-sick-hosts moves the VM. "
 	    "With fail, the monitor operation fails and the cluster recovers the VM. With resume, "
 	    "the monitor waits up to io_error_wait for the VM's disks to answer again, resumes the "
 	    "guest, and fails only if that does not work. With ignore, the error is logged and the "
@@ -447,10 +449,12 @@ static const struct vrms_param params[] = {
 	.maximum = VRMS_READY_MS_MAX,
 	.reloadable = true,
 	.shortdesc = "Time after which a guest whose guest agent is silent is restarted",
-	.longdesc = "Each monitor operation pings the QEMU guest agent, and fails if one that has "
-		    "answered before is silent for this long. The VM is then switched off without "
-		    "a shutdown. A guest that boots, sleeps or is paused is spared. By default, "
-		    "and with 0, no ping is sent.",
+	.longdesc =
+	    "Each monitor operation pings the QEMU guest agent, and fails if one that has "
+	    "answered before is silent for this long. The VM is then switched off without "
+	    "a shutdown. A guest that boots, sleeps, is paused or waits for its storage is spared. "
+	    "So is one that writes to its disks, for an hour. By default, and with 0, no ping is "
+	    "sent.",
     },
 };
 

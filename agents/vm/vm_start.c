@@ -59,7 +59,11 @@ static int judge_before_start(const struct vrms_vm *vm, const struct vrms_vm_loo
 	if (!look->is_active) {
 		return vrms_restore_record_refuse(wanted(vm)->name, vm->config->restoring, error);
 	}
-	if (vrms_vm_health_is_failure(look->health) && !vrms_vm_lacks_space(vm, look)) {
+	bool waits =
+	    look->health == VRMS_VM_IO_ERROR &&
+	    (vm->config->on_io_error == VRMS_ON_IO_ERROR_WAIT || vrms_vm_lacks_space(vm, look));
+
+	if (vrms_vm_health_is_failure(look->health) && !waits) {
 		return vrms_error_set(error, -EIO, "domain \"%s\" is %s", look->id.name,
 				      vrms_vm_health_text(look->health));
 	}
@@ -132,7 +136,9 @@ static int await_running(struct vrms_vm *vm, struct vrms_domain_view *ret_domain
 			     (vm->awaited[0] != '\0' && domain.reason == VIR_DOMAIN_PAUSED_USER);
 
 		if ((health == VRMS_VM_HEALTHY && is_up) ||
-		    (health == VRMS_VM_IO_ERROR && vrms_vm_retry_full_disks(vm, &domain.id))) {
+		    (health == VRMS_VM_IO_ERROR &&
+		     (vrms_vm_retry_full_disks(vm, &domain.id) ||
+		      vm->config->on_io_error == VRMS_ON_IO_ERROR_WAIT))) {
 			*ret_domain = domain;
 			return 0;
 		}

@@ -8,6 +8,7 @@
 #include "agents/vm/vm_devices.h"
 #include "agents/vm/vm_hang.h"
 #include "agents/vm/vm_firmware.h"
+#include "agents/vm/vm_frozen.h"
 #include "agents/vm/vm_order.h"
 #include "agents/vm/vm_overlay.h"
 #include "agents/vm/vm_refresh.h"
@@ -72,6 +73,9 @@ static enum readiness judge(const struct vrms_domain_view *domain)
 	case VIR_DOMAIN_SHUTDOWN:
 		return IS_BUSY;
 	case VIR_DOMAIN_PAUSED:
+		if (domain->reason == VIR_DOMAIN_PAUSED_STARTING_UP) { /* No guest has run yet. */
+			return IS_DEAF;
+		}
 		return domain->reason == VIR_DOMAIN_PAUSED_USER ||
 			       domain->reason == VIR_DOMAIN_PAUSED_UNKNOWN
 			   ? HAS_TO_WAKE
@@ -260,7 +264,7 @@ static int stop_by_libvirt(struct vrms_vm *vm, const struct vrms_vm_look *look,
 	vrms_vm_note_overlays(vm, &look->domain);
 	vrms_vm_save_config(vm, look->id.uuid);
 	/* A guest that hangs or has never run has nothing to shut down or to save. */
-	if (!vm->config->force_stop && !vrms_vm_is_hung(vm) &&
+	if (!vm->config->force_stop && !vrms_vm_is_hung(vm) && !vrms_vm_is_frozen(vm) &&
 	    !vrms_vm_order_is_waiting(vm, &look->domain)) {
 		vm->hypervisor->deadline_ms = destroy_at_ms(vm);
 		is_off = vrms_vm_save_memory(vm, &look->id, destroy_at_ms(vm)) ||

@@ -278,7 +278,7 @@ static void add_fit(virConnectPtr connection, const char *xml, bool starts_resou
 static void separate_missing_cd(virConnectPtr connection, const char *xml, bool starts_resources,
 				json_t *row)
 {
-	char *without_cds VRMS_CLEANUP(vrms_freep) = vrms_domain_make_cds_optional(xml, NULL, NULL);
+	char *without_cds VRMS_CLEANUP(vrms_freep) = vrms_domain_eject_cds(xml, NULL, NULL);
 
 	if (without_cds != NULL) {
 		json_object_set(row, "cd", json_object_get(row, "disk"));

@@ -132,7 +132,7 @@ static char *read_definition(const struct vrms_cib *cib, int vm)
 	    vrms_text_read(path, VRMS_DOMAIN_XML_BYTES_MAX, &text, NULL, NULL) < 0) {
 		return NULL;
 	}
-	return vrms_domain_make_cds_optional(text, NULL, NULL) ?: VRMS_TAKE(text);
+	return vrms_domain_eject_cds(text, NULL, NULL) ?: VRMS_TAKE(text);
 }
 
 /* A host sees neither a disk to which QEMU connects itself, nor a pool that the agent starts. */

@@ -90,21 +90,14 @@ static bool have_all_peers_a_port(const char *name)
 	return json_array_size(locked.peers) > 0;
 }
 
-/* Some peer has to lack the need, and none may have it. */
-static bool do_peers_lack(const char *name)
+static bool has_any_peer(const char *name)
 {
-	bool is_lacking = false;
-
 	VRMS_EACH (views, locked.peers) {
-		const json_t *view = json_object_get(views, name);
-		json_int_t state = view != NULL ? vrms_field_int(view, "state") : VRMS_NEED_UNKNOWN;
-
-		if (state > VRMS_NEED_UNKNOWN) {
-			return false;
+		if (vrms_field_int(json_object_get(views, name), "state") == VRMS_NEED_WORKS) {
+			return true;
 		}
-		is_lacking = is_lacking || state < VRMS_NEED_UNKNOWN;
 	}
-	return is_lacking;
+	return false;
 }
 
 static void *keep_probing(void *context)
@@ -280,40 +273,42 @@ static const char *describe(enum vrms_need_kind kind, enum vrms_need_state state
 	return kind == VRMS_NEED_NETWORK ? "has no uplink" : "hangs or gives errors";
 }
 
-static bool has_to_wait(const json_t *vm)
+/* Returns the name of some storage of the VM that is in this state, or NULL. */
+static const char *find_storage(const json_t *vm, enum vrms_need_state state)
 {
 	VRMS_EACH_MEMBER (name, need, json_object_get(vm, "needs")) {
 		const struct probe *probe = *find_probe(name);
-		enum vrms_need_state state = probe != NULL &&
-						     probe->need.kind == VRMS_NEED_STORAGE &&
-						     vrms_field_true(need, "vital")
-						 ? vrms_need_view(&probe->need, vrms_now_ms()).state
-						 : VRMS_NEED_UNKNOWN;
 
-		if (state == VRMS_NEED_FAILED ||
-		    (state == VRMS_NEED_MISSING && do_peers_lack(name))) {
-			return true;
+		if (probe != NULL && probe->need.kind == VRMS_NEED_STORAGE &&
+		    (vrms_field_true(need, "vital") || vrms_starts_with(name, VRMS_PROBE_DEVICE)) &&
+		    vrms_need_view(&probe->need, vrms_now_ms()).state == state) {
+			return name;
 		}
 	}
-	return false;
+	return NULL;
 }
 
-/* Writes or removes VRMS_SICK_STORAGE_MARK, and returns whether it names a VM. */
-static bool mark_waiting_vms(void)
+/* Writes or removes VRMS_SICK_STORAGE_MARK.  Returns whether the storage of any VM fails. */
+static bool mark_vms(void)
 {
 	char *ids VRMS_CLEANUP(vrms_freep) = vrms_xstrdup("");
+	bool storage_fails = false;
 
 	VRMS_EACH_MEMBER (id, vm, locked.vms) {
-		if (has_to_wait(vm)) {
+		const char *missing = find_storage(vm, VRMS_NEED_MISSING);
+
+		if (find_storage(vm, VRMS_NEED_FAILED) != NULL) {
+			storage_fails = true;
+		} else if (missing != NULL && has_any_peer(missing)) {
 			vrms_xappendf(&ids, "%s ", id);
 		}
 	}
 	if (ids[0] == '\0') {
 		unlink(VRMS_SICK_STORAGE_MARK);
-		return false;
+	} else {
+		(void)!vrms_file_write_text(VRMS_SICK_STORAGE_MARK, ids, 0644, NULL);
 	}
-	(void)!vrms_file_write_text(VRMS_SICK_STORAGE_MARK, ids, 0644, NULL);
-	return true;
+	return storage_fails;
 }
 
 /* Stores the states of the needs, and returns the value for the node attribute. */
@@ -322,7 +317,7 @@ static struct vrms_format store_views(void)
 	json_auto_t *stored = json_object();
 	json_auto_t *faults = json_array();
 	json_t *views = vrms_field_need(stored, "views", json_object);
-	bool is_recovering = false, storage_fails = mark_waiting_vms();
+	bool is_recovering = false, storage_fails = mark_vms();
 
 	for (const struct probe *probe = locked.probes; probe != NULL; probe = probe->next) {
 		struct vrms_need_view view = vrms_need_view(&probe->need, vrms_now_ms());

@@ -337,8 +337,9 @@ void vrms_resource_create(struct vrms_task *task, const struct vrms_managed_vm *
 	if (has_setting_params) {
 		add_settings(task, vm, true, deltas);
 	}
+	/* An NFS server keeps the locks of a dead host for 90 s (nfsv4leasetime in nfsd(7)). */
+	VRMS_DELTA(deltas, TIMEOUT, id, "start", "120s");
 	/* With Pacemaker's default time-out of 20 s, a slow guest would get its host fenced. */
-	VRMS_DELTA(deltas, TIMEOUT, id, "start", "90s");
 	VRMS_DELTA(deltas, TIMEOUT, id, "stop",
 		   seconds(task, vrms_vm_options(task)->stop_timeout_ms ?: 90000));
 	VRMS_DELTA(deltas, TIMEOUT, id, "monitor", "30s");

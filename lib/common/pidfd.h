@@ -1,4 +1,4 @@
-/* pidfd.h - pidfd_open(2) and pidfd_send_signal(2), for which glibc has functions only since 2.36.
+/* pidfd.h - the system calls for pidfds, for which glibc has functions only since 2.36.
  *
  * Like system calls, these return -1 and set errno.
  *
@@ -13,6 +13,11 @@
 static inline int vrms_pidfd_open(pid_t pid)
 {
 	return (int)syscall(SYS_pidfd_open, pid, 0);
+}
+
+static inline int vrms_pidfd_getfd(int pidfd, int number)
+{
+	return (int)syscall(SYS_pidfd_getfd, pidfd, number, 0);
 }
 
 static inline int vrms_pidfd_signal(int pidfd, int signal)

@@ -152,10 +152,9 @@ int vrms_domain_drive_read(const xmlNode *node, struct vrms_domain_drive *drive)
 	return read_below(node, &drive->below);
 }
 
-char *vrms_domain_make_cds_optional(const char *text,
-				    bool (*selects)(void *context,
-						    const struct vrms_domain_drive *drive),
-				    void *context)
+char *vrms_domain_eject_cds(const char *text,
+			    bool (*selects)(void *context, const struct vrms_domain_drive *drive),
+			    void *context)
 {
 	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_parse(text);
 	bool has_disk = false, is_changed = false;
@@ -168,10 +167,14 @@ char *vrms_domain_make_cds_optional(const char *text,
 		if (vrms_domain_drive_read(disk, &drive) < 0 ||
 		    drive.device != VRMS_DRIVE_REMOVABLE) {
 			has_disk = true;
-		} else if (source != NULL && vrms_xml_get(source, "startupPolicy") == NULL &&
+		} else if (source != NULL &&
+			   strcmp(vrms_xml_get(source, "startupPolicy") ?: "optional",
+				  "optional") == 0 &&
 			   strcmp(drive.type, "block") != 0 &&
 			   (selects == NULL || selects(context, &drive))) {
-			is_changed = vrms_xml_set(source, "startupPolicy", "optional");
+			vrms_xml_remove(source);
+			vrms_xml_remove(vrms_xml_child(disk, "backingStore"));
+			is_changed = vrms_xml_set(disk, "type", "file");
 		}
 	}
 	return has_disk && is_changed ? vrms_xml_print_document(document, 0) : NULL;

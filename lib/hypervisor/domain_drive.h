@@ -47,14 +47,11 @@ struct _xmlNode;
 /* Reads one <disk>.  Returns 0 or -ENOMEM; *ret_drive is the caller's in both cases. */
 int vrms_domain_drive_read(const struct _xmlNode *node, struct vrms_domain_drive *ret_drive);
 
-/* Returns a copy of a domain's XML in which the CDs have startupPolicy="optional", so that libvirt
- * leaves a drive empty whose image is missing (formatdomain, "Hard drives, floppy disks, CDROMs").
- * `selects` chooses the CDs, or is NULL for all.  A policy in the XML is respected, and a VM
- * without any disk needs its CD.  The caller frees the copy, which is NULL if nothing has changed.
- */
-char *vrms_domain_make_cds_optional(const char *text,
-				    bool (*selects)(void *context,
-						    const struct vrms_domain_drive *drive),
-				    void *context);
+/* Returns a copy of a domain's XML in which CD drives are empty.  `selects` chooses the CDs, or is
+ * NULL for all.  A startupPolicy other than "optional" keeps a CD in, and so does a VM without any
+ * disk.  The caller frees the copy, which is NULL if nothing has changed. */
+char *vrms_domain_eject_cds(const char *text,
+			    bool (*selects)(void *context, const struct vrms_domain_drive *drive),
+			    void *context);
 
 #endif

@@ -9,15 +9,31 @@
 
 enum { DISK_COUNT_MAX = 64, MONITOR_STUCK_MS = 10000 };
 
+int64_t vrms_domain_stats_silence_ms(virDomainPtr domain)
+{
+	virDomainControlInfo control;
+
+	if (virDomainGetControlInfo(domain, &control, 0) < 0 ||
+	    control.state != VIR_DOMAIN_CONTROL_OCCUPIED) {
+		return 0;
+	}
+	return (int64_t)control.stateTime;
+}
+
+/* The empty name stands for the sum of all disks (virDomainBlockStats()). */
+int64_t vrms_domain_stats_written_bytes(virDomainPtr domain)
+{
+	virDomainBlockStatsStruct stats;
+
+	return virDomainBlockStats(domain, "", &stats, sizeof(stats)) < 0 ? -1 : stats.wr_bytes;
+}
+
 /* No disk has an error if the agent has just resumed the guest, and that is no failure either. */
 static bool lacks_only_space(virDomainPtr domain)
 {
 	virDomainDiskError errors[DISK_COUNT_MAX];
-	virDomainControlInfo control;
 
-	if (virDomainGetControlInfo(domain, &control, 0) < 0 ||
-	    (control.state == VIR_DOMAIN_CONTROL_OCCUPIED &&
-	     control.stateTime > MONITOR_STUCK_MS)) {
+	if (vrms_domain_stats_silence_ms(domain) > MONITOR_STUCK_MS) {
 		return false;
 	}
 	int count = virDomainGetDiskErrors(domain, errors, DISK_COUNT_MAX, 0), full_count = 0;
@@ -57,7 +73,7 @@ static json_t *describe_domain(virDomainPtr domain)
 		return NULL;
 	}
 	enum vrms_vm_health health = vrms_vm_health_from(state, reason);
-	bool has_failed = vrms_vm_health_is_failure(health);
+	bool has_failed = vrms_vm_health_is_failure(health) && health != VRMS_VM_IO_ERROR;
 	bool is_paused = state == VIR_DOMAIN_PAUSED || state == VIR_DOMAIN_PMSUSPENDED;
 	const char *state_name = has_failed              ? "failed"
 				 : health == VRMS_VM_OFF ? "stopped"

@@ -10,6 +10,13 @@
 
 #include <jansson.h>
 #include <libvirt/libvirt.h>
+#include <stdint.h>
+
+/* Returns for how long QEMU has owed libvirt an answer, or 0.  It does not wait for QEMU. */
+int64_t vrms_domain_stats_silence_ms(virDomainPtr domain);
+
+/* Returns what the guest has written to all its disks, or -1 after an error of libvirt. */
+int64_t vrms_domain_stats_written_bytes(virDomainPtr domain);
 
 /* Works like virDomainGetState(), and also knows VRMS_PAUSED_NO_SPACE (hypervisor/vm_state.h).  For
  * that it asks a QEMU that an I/O error has paused, unless that QEMU is known to hang. */
@@ -19,8 +26,8 @@ int vrms_domain_stats_state(virDomainPtr domain, int *ret_state, int *ret_reason
  * when libvirt has failed.  `waits_for` is `awaited` of hypervisor/start_mark.h, and `restoring` is
  * the record of hypervisor/restore_record.h.
  *
- * The state is running, paused, stopped or failed, and `trouble` describes a failure or a lack of
- * space.  No running QEMU is asked, so one that hangs does not delay the answer.
+ * The state is running, paused, stopped or failed, and `trouble` describes a failure, an I/O error
+ * or a lack of space.  No running QEMU is asked, so one that hangs does not delay the answer.
  * flags: virConnectListAllDomainsFlags. */
 json_t *vrms_domain_stats_query(virConnectPtr connection, unsigned int flags);
 

@@ -70,8 +70,8 @@ struct vrms_hypervisor_ops {
 	 * included; the caller frees *ret_xml. */
 	int (*get_xml)(struct vrms_hypervisor *hypervisor, const char *uuid, char **ret_xml,
 		       struct vrms_error *error);
-	/* Starts a transient domain; returns once its CPUs run, or would run if it were not paused.
-	 */
+	/* Starts a transient domain and announces it on its networks.  Returns once its CPUs run,
+	 * or would run if it were not paused. */
 	int (*create)(struct vrms_hypervisor *hypervisor, const char *xml, bool is_paused,
 		      struct vrms_error *error);
 	/* Removes a persistent definition and its autostart, and first of all the memory that
@@ -99,6 +99,12 @@ struct vrms_hypervisor_ops {
 	 */
 	int (*ping_agent)(struct vrms_hypervisor *hypervisor, const char *uuid,
 			  struct vrms_error *error);
+	/* For how long QEMU has owed libvirt an answer, or 0.  This does not wait for QEMU. */
+	int (*get_silence)(struct vrms_hypervisor *hypervisor, const char *uuid, int64_t *ret_ms,
+			   struct vrms_error *error);
+	/* What the guest has written to all its disks since QEMU's start. */
+	int (*get_written)(struct vrms_hypervisor *hypervisor, const char *uuid, int64_t *ret_bytes,
+			   struct vrms_error *error);
 };
 
 /* State files and what a domain stands on. */

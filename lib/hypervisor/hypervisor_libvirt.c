@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "hypervisor/block_jobs.h"
+#include "hypervisor/domain_stats.h"
 #include "hypervisor/libvirt_call.h"
 #include "hypervisor/libvirt_connect.h"
 #include "hypervisor/vm_state.h"
@@ -167,8 +168,56 @@ static int get_xml(struct vrms_hypervisor *hypervisor, const char *uuid, char **
 	return rc;
 }
 
+static int on_get_silence(struct vrms_libvirt_call *call, virDomainPtr domain)
+{
+	call->number = vrms_domain_stats_silence_ms(domain);
+	return 0;
+}
+
+static int get_silence(struct vrms_hypervisor *hypervisor, const char *uuid, int64_t *ret_ms,
+		       struct vrms_error *error)
+{
+	struct vrms_libvirt_call call = {.on_domain = on_get_silence};
+	int rc = vrms_libvirt_run(hypervisor, uuid, &call, error);
+
+	*ret_ms = rc == 0 ? call.number : 0;
+	return rc;
+}
+
+static int on_get_written(struct vrms_libvirt_call *call, virDomainPtr domain)
+{
+	call->number = vrms_domain_stats_written_bytes(domain);
+	return call->number < 0 ? -1 : 0;
+}
+
+static int get_written(struct vrms_hypervisor *hypervisor, const char *uuid, int64_t *ret_bytes,
+		       struct vrms_error *error)
+{
+	struct vrms_libvirt_call call = {.on_domain = on_get_written};
+	int rc = vrms_libvirt_run(hypervisor, uuid, &call, error);
+
+	if (rc == 0) {
+		*ret_bytes = call.number;
+	}
+	return rc;
+}
+
 /* --- Beginning and ending ----------------------------------------------------------------------
  */
+
+/* A guest need not send a frame at its boot, so the switches would keep its former port.  These are
+ * the times that QEMU uses after a migration (AnnounceParameters in its qapi/net.json).  libvirt
+ * has no call for this, and marks the domain as tainted. */
+static void announce(virDomainPtr domain)
+{
+	char *answer VRMS_CLEANUP(vrms_freep) = NULL;
+
+	(void)virDomainQemuMonitorCommand(
+	    domain,
+	    "{\"execute\":\"announce-self\","
+	    "\"arguments\":{\"initial\":50,\"max\":550,\"rounds\":5,\"step\":100}}",
+	    &answer, 0);
+}
 
 static int on_create(struct vrms_libvirt_call *call, virConnectPtr connection)
 {
@@ -176,6 +225,9 @@ static int on_create(struct vrms_libvirt_call *call, virConnectPtr connection)
 
 	if (domain == NULL) {
 		return -1;
+	}
+	if (strstr(call->text, "<interface") != NULL) {
+		announce(domain);
 	}
 	/* A definition that was copied from a running domain may note the jobs of that run. */
 	if (strstr(call->text, VRMS_BLOCK_JOBS_SPACE) != NULL) {
@@ -277,6 +329,8 @@ static const struct vrms_hypervisor_ops ops = {
     .destroy = destroy,
     .resume = resume,
     .ping_agent = ping_agent,
+    .get_silence = get_silence,
+    .get_written = get_written,
 };
 
 /* --- The adapter itself --------------------------------------------------------------------------

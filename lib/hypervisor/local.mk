@@ -29,6 +29,8 @@ lib_hypervisor_libvrms_domain_xml_a_SOURCES = lib/hypervisor/domain_xml.c lib/hy
 	lib/hypervisor/inventory_elements.c lib/hypervisor/inventory_storage.c \
 	lib/hypervisor/overlay.c lib/hypervisor/overlay.h \
 	lib/hypervisor/overlay_record.c lib/hypervisor/overlay_record.h \
+	lib/hypervisor/qemu_storage.c lib/hypervisor/qemu_storage.h \
+	lib/hypervisor/qemu_user.c lib/hypervisor/qemu_user.h \
 	lib/hypervisor/move_record.c lib/hypervisor/move_record.h \
 	lib/hypervisor/restore_record.c lib/hypervisor/restore_record.h \
 	lib/hypervisor/local_path.c lib/hypervisor/local_path.h

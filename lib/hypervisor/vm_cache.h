@@ -22,6 +22,13 @@
 /* A monitor by the full agent at least this often: it also refreshes utilization attributes. */
 #define VRMS_VM_CACHE_AGE_MAX_S (15 * 60)
 
+/* vm-watch lists in this file the domains whose QEMU owes libvirt an answer, with a newline before
+ * and after each name.  Their monitors have to be the full agent's. */
+#define VRMS_VM_SILENT_MARK "/run/vrms/silent-domains"
+/* The file also has this line if the open question is that of vm-watch.  No name has a slash. */
+#define VRMS_VM_ASKED_LINE "\n/%s\n"
+enum { VRMS_VM_SILENT_BYTES_MAX = 1 << 20 };
+
 /* Which file, and which state of it. */
 struct vrms_vm_config_id {
 	uint64_t device, inode, bytes;

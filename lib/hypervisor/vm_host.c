@@ -56,6 +56,13 @@ static bool has_migrated(void *context, const char *name)
 	return vrms_qemu_has_migrated(vrms_qemu_roots_system(), name);
 }
 
+static struct vrms_qemu_storage inspect_storage(void *context, const char *name, const char *xml,
+						int64_t timeout_ms)
+{
+	(void)context;
+	return vrms_qemu_storage_inspect(name, xml, timeout_ms);
+}
+
 static void log_event(void *context, const char *event, const char *resource)
 {
 	int rc = vrms_boot_log_append(VRMS_BOOT_LOG_PATH, event, resource);
@@ -80,6 +87,7 @@ const struct vrms_vm_host *vrms_vm_host_system(void)
 	    .find_process = find_process,
 	    .end_process = end_process,
 	    .has_migrated = has_migrated,
+	    .inspect_storage = inspect_storage,
 	    .log_event = log_event,
 	    .run_program = run_program,
 	};

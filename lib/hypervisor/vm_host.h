@@ -12,6 +12,7 @@
 
 #include "hypervisor/hypervisor.h"
 #include "hypervisor/qemu_process.h"
+#include "hypervisor/qemu_storage.h"
 #include "common/child.h"
 
 struct vrms_vm_host {
@@ -26,6 +27,9 @@ struct vrms_vm_host {
 			   struct vrms_error *error);
 	/* As vrms_qemu_has_migrated(). */
 	bool (*has_migrated)(void *context, const char *name);
+	/* As vrms_qemu_storage_inspect(). */
+	struct vrms_qemu_storage (*inspect_storage)(void *context, const char *name,
+						    const char *xml, int64_t timeout_ms);
 	/* Appends an event to the log of hypervisor/boot_log.h.  A failure is only logged. */
 	void (*log_event)(void *context, const char *event, const char *resource);
 	/* As vrms_child_run(). */

@@ -18,6 +18,7 @@
 #include "quorum/watch/fence_events.h"
 #include "quorum/watch/load_watch.h"
 #include "quorum/watch/pacemaker.h"
+#include "quorum/watch/qemu_watch.h"
 #include "quorum/watch/remote_watch.h"
 #include "quorum/api/vm_socket.h"
 #include "quorum/watch/vm_watch.h"
@@ -102,7 +103,7 @@ int main(int argc, char **argv)
 	vrms_log_open("vm-watch", false);
 	if ((!vrms_remote_is_this_host() && vrms_fencer_start(VRMS_VM_SOCKET_FD, &error) < 0) ||
 	    vrms_vm_watch_start(argv[1], VRMS_VM_SOCKET_FD, &error) < 0 ||
-	    follow_cluster(&error) < 0) {
+	    vrms_qemu_watch_start(argv[1], &error) < 0 || follow_cluster(&error) < 0) {
 		vrms_log(LOG_ERR, "%s", error.text);
 		return EXIT_FAILURE;
 	}

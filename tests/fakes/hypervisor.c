@@ -39,8 +39,7 @@ static int take_fault(struct fake_hypervisor *hypervisor, const char *operation,
 	return 0;
 }
 
-/* What every operation begins with. */
-static int enter(struct vrms_hypervisor *port, const char *operation, struct vrms_error *error)
+int fake_enter(struct vrms_hypervisor *port, const char *operation, struct vrms_error *error)
 {
 	struct fake_hypervisor *hypervisor = of(port);
 
@@ -70,10 +69,10 @@ static struct fake_domain *lookup(struct fake_hypervisor *hypervisor, const char
 	return NULL;
 }
 
-static int enter_domain(struct vrms_hypervisor *port, const char *operation, const char *uuid,
-			struct fake_domain **ret_domain, struct vrms_error *error)
+int fake_enter_domain(struct vrms_hypervisor *port, const char *operation, const char *uuid,
+		      struct fake_domain **ret_domain, struct vrms_error *error)
 {
-	int rc = enter(port, operation, error);
+	int rc = fake_enter(port, operation, error);
 
 	if (rc < 0) {
 		return rc;
@@ -85,7 +84,7 @@ static int enter_domain(struct vrms_hypervisor *port, const char *operation, con
 static int get_uri(struct vrms_hypervisor *port, char *buffer, size_t bytes,
 		   struct vrms_error *error)
 {
-	int rc = enter(port, "get_uri", error);
+	int rc = fake_enter(port, "get_uri", error);
 
 	if (rc == 0) {
 		(void)snprintf(buffer, bytes, "qemu:///system");
@@ -96,7 +95,7 @@ static int get_uri(struct vrms_hypervisor *port, char *buffer, size_t bytes,
 static int find(struct vrms_hypervisor *port, const char *name, struct vrms_domain_view *ret_view,
 		struct vrms_error *error)
 {
-	int rc = enter(port, "find", error);
+	int rc = fake_enter(port, "find", error);
 
 	if (rc == 0) {
 		const struct fake_domain *domain = lookup(of(port), name, "");
@@ -110,7 +109,7 @@ static int get_size(struct vrms_hypervisor *port, const char *uuid,
 		    struct vrms_domain_size *ret_size, struct vrms_error *error)
 {
 	struct fake_domain *domain;
-	int rc = enter_domain(port, "get_size", uuid, &domain, error);
+	int rc = fake_enter_domain(port, "get_size", uuid, &domain, error);
 
 	if (rc == 0) {
 		*ret_size = (struct vrms_domain_size){.cpu_count = 2, .memory_mib = 512};
@@ -122,7 +121,7 @@ static int get_xml(struct vrms_hypervisor *port, const char *uuid, char **ret_xm
 		   struct vrms_error *error)
 {
 	struct fake_domain *domain;
-	int rc = enter_domain(port, "get_xml", uuid, &domain, error);
+	int rc = fake_enter_domain(port, "get_xml", uuid, &domain, error);
 
 	if (rc == 0) {
 		*ret_xml = strdup(of(port)->xml);
@@ -134,7 +133,7 @@ static int create(struct vrms_hypervisor *port, const char *text, bool is_paused
 		  struct vrms_error *error)
 {
 	struct vrms_domain_xml *xml VRMS_CLEANUP(vrms_domain_xml_freep) = NULL;
-	int rc = enter(port, "create", error);
+	int rc = fake_enter(port, "create", error);
 
 	if (rc == 0) {
 		rc = vrms_domain_xml_parse(text, strlen(text), "create", &xml, error);
@@ -161,8 +160,8 @@ static int undefine(struct vrms_hypervisor *port, const char *uuid, bool drops_s
 		    struct vrms_error *error)
 {
 	struct fake_domain *domain;
-	int rc =
-	    enter_domain(port, drops_snapshots ? "undefine_all" : "undefine", uuid, &domain, error);
+	int rc = fake_enter_domain(port, drops_snapshots ? "undefine_all" : "undefine", uuid,
+				   &domain, error);
 
 	if (rc == 0) {
 		if (of(port)->undefine_removes_config) {
@@ -183,7 +182,7 @@ static int shut_down(struct vrms_hypervisor *port, const char *uuid, unsigned in
 
 	(void)snprintf(text, sizeof(text), "%u ", flags);
 	fake_append(hypervisor->shutdown_flags, sizeof(hypervisor->shutdown_flags), text, "");
-	int rc = enter_domain(port, "shutdown", uuid, &domain, error);
+	int rc = fake_enter_domain(port, "shutdown", uuid, &domain, error);
 	if (rc == 0 && hypervisor->deaf_count > 0) {
 		hypervisor->deaf_count--;
 	} else if (rc == 0 && hypervisor->shutdown_ms != FAKE_NEVER && domain->off_at_ms == 0) {
@@ -196,7 +195,7 @@ static int destroy(struct vrms_hypervisor *port, const char *uuid, struct vrms_e
 {
 	struct fake_domain *domain;
 	struct fake_world *world = of(port)->world;
-	int rc = enter_domain(port, "destroy", uuid, &domain, error);
+	int rc = fake_enter_domain(port, "destroy", uuid, &domain, error);
 
 	if (rc == 0) {
 		fake_domain_end(domain);
@@ -210,7 +209,7 @@ static int destroy(struct vrms_hypervisor *port, const char *uuid, struct vrms_e
 static int resume(struct vrms_hypervisor *port, const char *uuid, struct vrms_error *error)
 {
 	struct fake_domain *domain;
-	int rc = enter_domain(port, "resume", uuid, &domain, error);
+	int rc = fake_enter_domain(port, "resume", uuid, &domain, error);
 
 	if (rc == 0 && !of(port)->resume_fails_again) {
 		domain->view.state = VIR_DOMAIN_RUNNING;
@@ -223,12 +222,31 @@ static int ping_agent(struct vrms_hypervisor *port, const char *uuid, struct vrm
 {
 	struct fake_domain *domain;
 
-	return enter_domain(port, "ping_agent", uuid, &domain, error);
+	return fake_enter_domain(port, "ping_agent", uuid, &domain, error);
+}
+
+static int get_silence(struct vrms_hypervisor *port, const char *uuid, int64_t *ret_ms,
+		       struct vrms_error *error)
+{
+	struct fake_domain *domain;
+	int64_t since_ms = of(port)->silent_since_ms;
+
+	*ret_ms = since_ms == 0 ? 0 : of(port)->world->now_ms - since_ms;
+	return fake_enter_domain(port, "get_silence", uuid, &domain, error);
+}
+
+static int get_written(struct vrms_hypervisor *port, const char *uuid, int64_t *ret_bytes,
+		       struct vrms_error *error)
+{
+	struct fake_domain *domain;
+
+	*ret_bytes = of(port)->written_bytes += of(port)->bytes_per_question;
+	return fake_enter_domain(port, "get_written", uuid, &domain, error);
 }
 
 static int ping(struct vrms_hypervisor *port, struct vrms_error *error)
 {
-	return enter(port, "ping", error);
+	return fake_enter(port, "ping", error);
 }
 
 static const struct vrms_hypervisor_ops ops = {
@@ -243,6 +261,8 @@ static const struct vrms_hypervisor_ops ops = {
     .destroy = destroy,
     .resume = resume,
     .ping_agent = ping_agent,
+    .get_silence = get_silence,
+    .get_written = get_written,
 };
 
 /* --- Storage --------------------------------------------------------------------------------- */
@@ -251,7 +271,7 @@ static int save(struct vrms_hypervisor *port, const char *uuid, const char *path
 		struct vrms_error *error)
 {
 	struct fake_domain *domain;
-	int rc = enter_domain(port, "save", uuid, &domain, error);
+	int rc = fake_enter_domain(port, "save", uuid, &domain, error);
 
 	if (rc == 0) {
 		FILE *file = fopen(path, "w");
@@ -267,7 +287,7 @@ static int save(struct vrms_hypervisor *port, const char *uuid, const char *path
 
 static int restore(struct vrms_hypervisor *port, const char *path, struct vrms_error *error)
 {
-	int rc = enter(port, "restore", error);
+	int rc = fake_enter(port, "restore", error);
 
 	if (rc == 0 && access(path, F_OK) == 0) {
 		fake_world_boot(of(port)->world);
@@ -278,13 +298,13 @@ static int restore(struct vrms_hypervisor *port, const char *path, struct vrms_e
 static int start_pool(struct vrms_hypervisor *port, const char *name, struct vrms_error *error)
 {
 	(void)name;
-	return enter(port, "start_pool", error);
+	return fake_enter(port, "start_pool", error);
 }
 
 static int start_network(struct vrms_hypervisor *port, const char *name, struct vrms_error *error)
 {
 	(void)name;
-	return enter(port, "start_network", error);
+	return fake_enter(port, "start_network", error);
 }
 
 /* Every pool is the world's folder. */
@@ -293,14 +313,14 @@ static int find_volume(struct vrms_hypervisor *port, const char *pool, const cha
 {
 	(void)pool;
 	(void)snprintf(ret_path, PATH_MAX, "%s/%s", of(port)->world->folder, volume);
-	return enter(port, "find_volume", error);
+	return fake_enter(port, "find_volume", error);
 }
 
 static int get_disk_errors(struct vrms_hypervisor *port, const char *uuid, char *buffer,
 			   size_t bytes, struct vrms_error *error)
 {
 	struct fake_domain *domain;
-	int rc = enter_domain(port, "get_disk_errors", uuid, &domain, error);
+	int rc = fake_enter_domain(port, "get_disk_errors", uuid, &domain, error);
 
 	if (rc == 0) {
 		(void)snprintf(buffer, bytes, "%s", of(port)->disk_errors);
@@ -315,7 +335,7 @@ static int get_disk_room(struct vrms_hypervisor *port, const char *uuid, const c
 
 	(void)target;
 	*ret_bytes = of(port)->disk_room_bytes;
-	return enter_domain(port, "get_disk_room", uuid, &domain, error);
+	return fake_enter_domain(port, "get_disk_room", uuid, &domain, error);
 }
 
 static const struct vrms_hypervisor_storage_ops storage_ops = {
@@ -329,184 +349,19 @@ static const struct vrms_hypervisor_storage_ops storage_ops = {
     .hold_block_jobs = fake_hold_block_jobs,
 };
 
-/* --- Migration ---------------------------------------------------------------------------------
- */
-
-static int open_peer(struct vrms_hypervisor *port, const char *uri,
-		     struct vrms_hypervisor **ret_peer, struct vrms_error *error)
-{
-	struct fake_world *world = of(port)->world;
-	int rc = enter(port, "open_peer", error);
-
-	if (rc == 0) {
-		fake_append(world->peer_uri, sizeof(world->peer_uri), uri, " ");
-		*ret_peer = &world->target.port;
-	}
-	return rc;
-}
-
-static void close_peer(struct vrms_hypervisor *peer)
-{
-	fake_append(of(peer)->calls, sizeof(of(peer)->calls), "close_peer", " ");
-}
-
-static int begin(struct vrms_hypervisor *port, const struct vrms_migration *migration,
-		 struct vrms_error *error)
-{
-	struct fake_world *world = of(port)->world;
-	int rc = enter(port, "begin", error);
-
-	if (rc == 0) {
-		world->is_migrating = true;
-		world->migration_started_ms = world->now_ms;
-		world->migration_flags = migration->flags;
-		fake_append(world->migration_xml, sizeof(world->migration_xml),
-			    migration->xml ?: "", "");
-		world->migration_speed_mibs = migration->speed_mibs;
-		world->migration_spares_backup = migration->spares_backup;
-		fake_append(world->migration_uri, sizeof(world->migration_uri),
-			    migration->migrate_uri == NULL ? "" : migration->migrate_uri, "");
-	}
-	return rc;
-}
-
-static void arrive(struct fake_world *world)
-{
-	fake_world_add(&world->target, "web", FAKE_UUID, VIR_DOMAIN_RUNNING,
-		       VIR_DOMAIN_RUNNING_MIGRATED);
-	world->is_migrating = false;
-	if (!world->stays_after_migration) {
-		world->has_migrated = true;
-		fake_domain_end(&world->local.domains[0]);
-		world->has_process = false;
-	}
-}
-
-static int fail_migration(struct fake_world *world, struct vrms_migration_progress *progress,
-			  struct vrms_error *error)
-{
-	progress->phase = VRMS_MIGRATION_FAILED;
-	progress->failure = vrms_error_set(error, world->is_aborted ? -EIO : world->migration_rc,
-					   world->is_aborted ? "canceled" : "the wire broke");
-	if (world->arrives_though_failed) {
-		arrive(world);
-	}
-	if (world->leaves_rest_on_target) {
-		fake_world_add(&world->target, "web", FAKE_UUID, VIR_DOMAIN_PAUSED,
-			       VIR_DOMAIN_PAUSED_MIGRATION);
-	}
-	world->is_migrating = false;
-	return 0;
-}
-
-static int poll_migration(struct vrms_hypervisor *port, const char *uuid,
-			  struct vrms_migration_progress *progress, struct vrms_error *error)
-{
-	struct fake_world *world = of(port)->world;
-	int64_t spent_ms = world->now_ms - world->migration_started_ms;
-	int rc = enter(port, "poll", error);
-
-	(void)uuid;
-	if (rc < 0 || !world->is_migrating) {
-		return rc;
-	}
-	if (world->is_aborted) {
-		return fail_migration(world, progress, error);
-	}
-	/* The adapter waits a moment for the end. */
-	int64_t left_ms =
-	    world->migration_ms == FAKE_NEVER ? INT64_MAX : world->migration_ms - spent_ms;
-	int64_t wait_ms = MAX(0, MIN(left_ms, 500));
-
-	fake_world_pass(world, wait_ms);
-	spent_ms += wait_ms;
-	if (world->migration_ms != FAKE_NEVER && spent_ms >= world->migration_ms) {
-		if (world->migration_rc < 0) {
-			return fail_migration(world, progress, error);
-		}
-		arrive(world);
-		progress->phase = VRMS_MIGRATION_SUCCEEDED;
-		return 0;
-	}
-	progress->total_bytes = 1U << 30U;
-	progress->remaining_bytes = 1U << 29U;
-	progress->pass_count = (uint64_t)spent_ms / 1000 + 1;
-	return 0;
-}
-
-static int abort_migration(struct vrms_hypervisor *port, const char *uuid, struct vrms_error *error)
-{
-	int rc = enter(port, "abort", error);
-
-	(void)uuid;
-	if (rc == 0) {
-		of(port)->world->is_aborted = !of(port)->world->abort_fails;
-	}
-	return rc;
-}
-
-static int switch_to_post_copy(struct vrms_hypervisor *port, const char *uuid,
-			       struct vrms_error *error)
-{
-	struct fake_world *world = of(port)->world;
-	int rc = enter(port, "post_copy", error);
-
-	(void)uuid;
-	if (rc == 0) {
-		world->is_post_copy = true;
-		world->migration_ms = world->now_ms - world->migration_started_ms + 1000;
-	}
-	return rc;
-}
-
-static int set_downtime(struct vrms_hypervisor *port, const char *uuid, int64_t ms,
-			struct vrms_error *error)
-{
-	struct fake_domain *domain;
-	int rc = enter_domain(port, "set_downtime", uuid, &domain, error);
-
-	if (rc == 0) {
-		of(port)->world->downtime_ms = ms;
-	}
-	return rc;
-}
-
-static int suspend(struct vrms_hypervisor *port, const char *uuid, struct vrms_error *error)
-{
-	struct fake_domain *domain;
-	struct fake_world *world = of(port)->world;
-	int rc = enter_domain(port, "suspend", uuid, &domain, error);
-
-	if (rc == 0) {
-		world->migration_ms = world->now_ms - world->migration_started_ms + 500;
-	}
-	return rc;
-}
-
-static const struct vrms_hypervisor_migration_ops migration_ops = {
-    .open_peer = open_peer,
-    .close_peer = close_peer,
-    .begin = begin,
-    .poll = poll_migration,
-    .abort = abort_migration,
-    .switch_to_post_copy = switch_to_post_copy,
-    .set_downtime = set_downtime,
-    .suspend = suspend,
-};
-
 /* --- Definitions ---------------------------------------------------------------------------- */
 
 static int define(struct vrms_hypervisor *port, const char *xml, struct vrms_error *error)
 {
 	(void)xml;
-	return enter(port, "define", error);
+	return fake_enter(port, "define", error);
 }
 
 static int forbid_autostart(struct vrms_hypervisor *port, const char *uuid, bool *ret_was_on,
 			    struct vrms_error *error)
 {
 	struct fake_domain *domain;
-	int rc = enter_domain(port, "forbid_autostart", uuid, &domain, error);
+	int rc = fake_enter_domain(port, "forbid_autostart", uuid, &domain, error);
 
 	if (rc == 0) {
 		*ret_was_on = domain->starts_with_host;
@@ -519,7 +374,8 @@ static int mark(struct vrms_hypervisor *port, const char *uuid, const char *reso
 		struct vrms_error *error)
 {
 	struct fake_domain *domain;
-	int rc = enter_domain(port, resource == NULL ? "unmark" : "mark", uuid, &domain, error);
+	int rc =
+	    fake_enter_domain(port, resource == NULL ? "unmark" : "mark", uuid, &domain, error);
 
 	if (rc == 0) {
 		(void)snprintf(domain->mark, sizeof(domain->mark), "%s",
@@ -532,7 +388,7 @@ static int find_marked(struct vrms_hypervisor *port, const char *resource,
 		       struct vrms_domain_view *ret_view, struct vrms_error *error)
 {
 	struct fake_hypervisor *hypervisor = of(port);
-	int rc = enter(port, "find_marked", error);
+	int rc = fake_enter(port, "find_marked", error);
 
 	for (size_t i = 0; rc == 0 && i < hypervisor->domain_count; i++) {
 		if (strcmp(hypervisor->domains[i].mark, resource) == 0) {
@@ -546,7 +402,7 @@ static int get_start_mark(struct vrms_hypervisor *port, const char *uuid,
 			  struct vrms_start_mark *ret_mark, struct vrms_error *error)
 {
 	struct fake_domain *domain;
-	int rc = enter_domain(port, "get_start_mark", uuid, &domain, error);
+	int rc = fake_enter_domain(port, "get_start_mark", uuid, &domain, error);
 
 	if (rc == 0) {
 		*ret_mark = domain->start_mark;
@@ -558,7 +414,7 @@ static int set_start_mark(struct vrms_hypervisor *port, const char *uuid,
 			  const struct vrms_start_mark *start_mark, struct vrms_error *error)
 {
 	struct fake_domain *domain;
-	int rc = enter_domain(port, "set_start_mark", uuid, &domain, error);
+	int rc = fake_enter_domain(port, "set_start_mark", uuid, &domain, error);
 
 	if (rc == 0) {
 		domain->start_mark = *start_mark;
@@ -572,7 +428,7 @@ static int set_drift_mark(struct vrms_hypervisor *port, const char *uuid, const 
 	struct fake_domain *domain;
 
 	(void)element;
-	return enter_domain(port, "set_drift_mark", uuid, &domain, error);
+	return fake_enter_domain(port, "set_drift_mark", uuid, &domain, error);
 }
 
 static const struct vrms_hypervisor_definition_ops definition_ops = {
@@ -593,7 +449,7 @@ void fake_hypervisor_init(struct fake_world *world, struct fake_hypervisor *hype
 	hypervisor->port = (struct vrms_hypervisor){
 	    .ops = &ops,
 	    .storage = &storage_ops,
-	    .migration = &migration_ops,
+	    .migration = &fake_migration_ops,
 	    .definition = &definition_ops,
 	    .context = hypervisor,
 	};

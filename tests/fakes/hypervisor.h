@@ -48,6 +48,8 @@ struct fake_hypervisor {
 	bool resume_fails_again;
 	char disk_errors[64];
 	int64_t disk_room_bytes;
+	int64_t silent_since_ms; /* 0: QEMU answers */
+	int64_t written_bytes, bytes_per_question;
 	const char *xml;   /* what get_xml gives */
 	int created_state; /* 0: RUNNING */
 	int created_reason;
@@ -75,6 +77,14 @@ void fake_world_fail(struct fake_hypervisor *hypervisor, const char *operation, 
 		     const char *text);
 
 bool fake_world_has_called(const struct fake_hypervisor *hypervisor, const char *operation);
+
+/* Every operation begins with one of these, which note the call and return the fault that is due.
+ */
+int fake_enter(struct vrms_hypervisor *port, const char *operation, struct vrms_error *error);
+int fake_enter_domain(struct vrms_hypervisor *port, const char *operation, const char *uuid,
+		      struct fake_domain **ret_domain, struct vrms_error *error);
+
+extern const struct vrms_hypervisor_migration_ops fake_migration_ops;
 
 /* A fake domain has no block jobs.  tests/lab/block-jobs.sh has real ones. */
 int fake_hold_block_jobs(struct vrms_hypervisor *port, const char *uuid, bool holds,

@@ -83,6 +83,17 @@ static int find_process(void *context, const char *name, pid_t *ret_pid,
 	return 0;
 }
 
+static struct vrms_qemu_storage inspect_storage(void *context, const char *name, const char *xml,
+						int64_t timeout_ms)
+{
+	struct fake_world *world = context;
+
+	(void)name;
+	(void)xml;
+	fake_world_pass(world, world->storage.state == VRMS_STORAGE_HANGS ? timeout_ms : 0);
+	return world->storage;
+}
+
 static int end_process(void *context, const char *name, int64_t grace_ms, int64_t deadline_ms,
 		       struct vrms_error *error)
 {
@@ -203,6 +214,7 @@ struct fake_world *fake_world_new(void)
 	(void)snprintf(world->config_path, sizeof(world->config_path), "%s/web.xml", world->folder);
 	fake_world_write_config(world, FAKE_CONFIG);
 	world->now_ms = 1000000;
+	world->storage.state = VRMS_STORAGE_WORKS;
 	world->clock = (struct vrms_clock){
 	    .context = world,
 	    .now_ms = get_now_ms,
@@ -249,6 +261,7 @@ enum vrms_ocf_exit fake_world_run(struct fake_world *world, const char *action, 
 	    .end_process = end_process,
 	    .log_event = log_event,
 	    .has_migrated = has_migrated,
+	    .inspect_storage = inspect_storage,
 	    .run_program = world->run_program ?: run_program,
 	};
 

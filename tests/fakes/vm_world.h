@@ -33,7 +33,8 @@ struct fake_world {
 	int end_process_count;
 	bool destroy_leaves_process;
 	bool libvirt_keeps_the_dead; /* it lists what end_process ended */
-	const char *last_event;      /* of hypervisor/boot_log.h */
+	struct vrms_qemu_storage storage;
+	const char *last_event; /* of hypervisor/boot_log.h */
 
 	/* Programs: exit codes in order, the last one for all that follow. */
 	int exit_codes[8];

@@ -90,13 +90,13 @@ broken_bridges() {
 	is_undisturbed
 }
 
-waits_on() { in_node "$1" grep -w web /run/vrms/storage-fails; } # HOST
-may_restart_on() { in_node "$1" test ! -e /run/vrms/storage-fails; }
+may_restart_on() { in_node "$1" grep -w web /run/vrms/storage-elsewhere; } # HOST
 mount_missing_everywhere() {
 	local node
 	begin
 	for node in node1 node2 node3; do in_node "$node" mount -t tmpfs empty /srv/disk; done
-	wait_until 120 "the agent is told to wait" waits_on "$home"
+	wait_until 120 "the status has an error" status_says "$home" "directory /srv/disk lacks"
+	in_node "$home" test ! -e /run/vrms/storage-elsewhere
 	in_node "$ASK" umount --lazy /srv/disk
 	wait_until 90 "it may restart the VM once another host has the mount" may_restart_on "$home"
 	for node in "$home" "$third"; do in_node "$node" umount --lazy /srv/disk; done

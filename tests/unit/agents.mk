@@ -47,7 +47,7 @@ tests_unit_agents_test_vm_utilization_CPPFLAGS = $(AM_CPPFLAGS) \
 	-DUTILIZATION_PROGRAM='"$(abs_top_builddir)/agents/vm-utilization"'
 EXTRA_tests_unit_agents_test_vm_utilization_DEPENDENCIES = agents/vm-utilization
 # The actions, on a made-up node.
-VM_WORLD = tests/fakes/hypervisor.c tests/fakes/hypervisor.h tests/fakes/vm_world.c \
+VM_WORLD = tests/fakes/hypervisor.c tests/fakes/hypervisor.h tests/fakes/migration.c tests/fakes/vm_world.c \
 	tests/fakes/vm_world.h
 tests_unit_agents_test_vm_devices_SOURCES = tests/unit/agents/test_vm_devices.c $(VM_WORLD)
 tests_unit_agents_test_vm_health_SOURCES = tests/unit/agents/test_vm_health.c $(VM_WORLD)

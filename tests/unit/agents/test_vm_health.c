@@ -135,6 +135,96 @@ START_TEST(a_pause_does_not_count_as_silence)
 }
 END_TEST
 
+START_TEST(writes_excuse_a_silence_for_an_hour)
+{
+	WORLD;
+
+	watch_for_hangs(world);
+	world->local.bytes_per_question = 512;
+	ck_assert(survives(world, 10, 0));
+	for (int minute = 0; minute < 60; minute++) {
+		ck_assert(survives(world, 60, -EIO));
+	}
+	ck_assert(!survives(world, 60, -EIO));
+}
+END_TEST
+
+START_TEST(the_time_of_a_hang_counts_from_the_last_write_or_the_return_of_the_storage)
+{
+	for (int writes = 0; writes <= 1; writes++) {
+		WORLD;
+
+		watch_for_hangs(world);
+		ck_assert(survives(world, 10, 0));
+		world->local.bytes_per_question = writes;
+		world->storage.state = writes ? VRMS_STORAGE_WORKS : VRMS_STORAGE_HANGS;
+		for (int i = 0; i < 3; i++) {
+			ck_assert(survives(world, 100, -EIO));
+		}
+		world->local.bytes_per_question = 0;
+		world->storage.state = VRMS_STORAGE_WORKS;
+		ck_assert(survives(world, 30, -EIO));
+		ck_assert(!survives(world, 30, -EIO));
+	}
+}
+END_TEST
+
+/* Returns how many monitors succeed, of ten, after QEMU has fallen silent. */
+static int count_silent_monitors(struct fake_world *world, int64_t bytes_per_monitor)
+{
+	int count = 0;
+
+	fake_world_boot(world);
+	world->local.silent_since_ms = world->now_ms;
+	for (; count < 10 && survives(world, 10, 0); count++) {
+		world->storage.io_bytes += bytes_per_monitor;
+	}
+	return count;
+}
+
+START_TEST(a_stopped_qemu_fails_after_25_s)
+{
+	WORLD;
+
+	world->has_process = true;
+	world->process_state = VRMS_QEMU_STOPPED;
+	ck_assert_int_eq(count_silent_monitors(world, 0), 3);
+}
+END_TEST
+
+/* vm-watch has not asked the open question. */
+START_TEST(a_frozen_qemu_fails_and_gets_no_shutdown)
+{
+	WORLD;
+
+	ck_assert_int_eq(count_silent_monitors(world, 0), 10);
+	ck_assert(!survives(world, 510, 0));
+	fake_world_says(world, "although its storage works");
+	ck_assert(succeeds(world, "stop"));
+	ck_assert(!fake_world_has_called(&world->local, "shutdown"));
+}
+END_TEST
+
+START_TEST(a_qemu_that_waits_for_its_storage_is_not_frozen)
+{
+	static const struct vrms_qemu_storage rows[] = {
+	    {VRMS_STORAGE_HANGS},
+	    {VRMS_STORAGE_FAILS},
+	    {VRMS_STORAGE_UNSEEN},
+	    {VRMS_STORAGE_WORKS, .is_blocked = true},
+	    {VRMS_STORAGE_WORKS, .io_bytes = 4096},
+	};
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(rows); i++) {
+		WORLD;
+
+		world->storage = rows[i];
+		ck_assert_int_eq(count_silent_monitors(world, rows[i].io_bytes), 10);
+		ck_assert(survives(world, 3600, 0));
+	}
+}
+END_TEST
+
 /* Stops the VM when Pacemaker's last failure has that number, and returns the pause in seconds. */
 static int pause_after(struct fake_world *world, int call)
 {
@@ -232,7 +322,7 @@ END_TEST
 #define DISK       "<disk type='file'><source file='/nowhere/web.raw'/></disk>"
 #define CD(source) "<disk type='file' device='cdrom'><source " source "/></disk>"
 
-START_TEST(only_a_missing_cd_that_the_vm_can_spare_becomes_optional)
+START_TEST(only_a_missing_cd_that_the_vm_can_spare_is_ejected)
 {
 	static const char *const configs[] = {
 	    DOMAIN(DISK CD("file='/nowhere/a.iso'")),
@@ -247,7 +337,8 @@ START_TEST(only_a_missing_cd_that_the_vm_can_spare_becomes_optional)
 
 		fake_world_write_config(world, configs[i]);
 		ck_assert(succeeds(world, "start"));
-		ck_assert_int_eq(strstr(world->local.created, "optional") != NULL, i == 0);
+		ck_assert_int_eq(strcmp(world->local.created, configs[i]) != 0, i == 0);
+		ck_assert(i > 0 || strstr(world->local.created, "a.iso") == NULL);
 	}
 }
 END_TEST
@@ -256,6 +347,10 @@ UNIT_MAIN("vm_health", a_full_file_system_is_no_failure,
 	  a_guest_that_waits_for_room_outlasts_a_busy_libvirt,
 	  a_hung_guest_fails_after_its_time_and_gets_no_shutdown,
 	  a_guest_that_cannot_answer_is_spared, a_pause_does_not_count_as_silence,
+	  writes_excuse_a_silence_for_an_hour,
+	  the_time_of_a_hang_counts_from_the_last_write_or_the_return_of_the_storage,
+	  a_stopped_qemu_fails_after_25_s, a_frozen_qemu_fails_and_gets_no_shutdown,
+	  a_qemu_that_waits_for_its_storage_is_not_frozen,
 	  a_crash_loop_gets_another_host_and_then_growing_pauses,
 	  a_threshold_or_a_follower_prevents_the_ban, no_ban_displaces_a_healthy_resource,
-	  only_a_missing_cd_that_the_vm_can_spare_becomes_optional)
+	  only_a_missing_cd_that_the_vm_can_spare_is_ejected)

@@ -93,25 +93,43 @@ START_TEST(panic_watchdog_and_crash_are_failures_with_their_reason)
 }
 END_TEST
 
-START_TEST(a_guest_outlasts_90_s_of_io_errors_each_time)
+START_TEST(a_guest_waits_while_a_restart_cannot_help)
+{
+	for (int state = VRMS_STORAGE_HANGS; state <= VRMS_STORAGE_WORKS; state++) {
+		WORLD;
+
+		set_state(world, VIR_DOMAIN_PAUSED, VIR_DOMAIN_PAUSED_IOERROR);
+		(void)strcpy(world->local.disk_errors, "vda: error");
+		world->storage.state = (enum vrms_qemu_storage_state)state;
+		ck_assert_int_eq(probe(world), VRMS_OCF_SUCCESS);
+		ck_assert(!fake_world_has_called(&world->local, "resume"));
+		world->call.interval_ms = 10000;
+		world->local.resume_fails_again = true;
+		for (int hour = 0; hour < 4; hour++, world->now_ms += 3600000) {
+			ck_assert_int_eq(monitor(world), VRMS_OCF_SUCCESS);
+		}
+		world->local.resume_fails_again = false;
+		ck_assert_int_eq(monitor(world), VRMS_OCF_SUCCESS);
+		ck_assert_int_eq(world->local.domains[0].view.state, VIR_DOMAIN_RUNNING);
+	}
+}
+END_TEST
+
+START_TEST(a_dead_descriptor_leads_to_a_restart_after_30_s)
 {
 	WORLD;
 
 	set_state(world, VIR_DOMAIN_PAUSED, VIR_DOMAIN_PAUSED_IOERROR);
 	(void)strcpy(world->local.disk_errors, "vda: error");
-	world->call.interval_ms = 0;
-	ck_assert_int_eq(monitor(world), VRMS_OCF_SUCCESS);
-	ck_assert(!fake_world_has_called(&world->local, "resume"));
-	world->call.interval_ms = 10000;
-	world->now_ms += 90000;
-	ck_assert_int_eq(monitor(world), VRMS_OCF_SUCCESS);
-	ck_assert(fake_world_has_called(&world->local, "resume"));
-	ck_assert_int_eq(monitor(world), VRMS_OCF_SUCCESS);
-
 	world->local.resume_fails_again = true;
-	set_state(world, VIR_DOMAIN_PAUSED, VIR_DOMAIN_PAUSED_IOERROR);
+	world->storage.state = VRMS_STORAGE_NEEDS_REOPENING;
 	ck_assert_int_eq(monitor(world), VRMS_OCF_SUCCESS);
-	world->now_ms += 90000;
+	world->now_ms += 60000;
+	world->storage.state = VRMS_STORAGE_FAILS;
+	ck_assert_int_eq(monitor(world), VRMS_OCF_SUCCESS);
+	world->storage.state = VRMS_STORAGE_NEEDS_REOPENING;
+	ck_assert_int_eq(monitor(world), VRMS_OCF_SUCCESS);
+	world->now_ms += 20000;
 	ck_assert_int_eq(monitor(world), VRMS_OCF_SUCCESS);
 	world->now_ms += 10000;
 	ck_assert_int_eq(monitor(world), VRMS_OCF_ERR_GENERIC);
@@ -125,7 +143,8 @@ START_TEST(a_guest_whose_requests_fail_slowly_is_restarted_too)
 
 	fake_world_boot(world);
 	(void)strcpy(world->local.disk_errors, "vda: error");
-	for (int i = 0; i < 4; i++, world->now_ms += 60000) {
+	world->storage.state = VRMS_STORAGE_NEEDS_REOPENING;
+	for (int i = 0; i < 4; i++, world->now_ms += 20000) {
 		fake_world_add(&world->local, "web", FAKE_UUID, VIR_DOMAIN_PAUSED,
 			       VIR_DOMAIN_PAUSED_IOERROR);
 		ck_assert_int_eq(monitor(world), i < 3 ? VRMS_OCF_SUCCESS : VRMS_OCF_ERR_GENERIC);
@@ -521,7 +540,8 @@ UNIT_MAIN("vm_monitor", an_error_of_kvm_is_a_failure_and_its_stop_waits_for_no_g
 	  running_machine_is_success_and_remembered, absent_and_shut_off_machines_are_not_running,
 	  pauses_by_somebodys_will_are_no_failure,
 	  panic_watchdog_and_crash_are_failures_with_their_reason,
-	  a_guest_outlasts_90_s_of_io_errors_each_time,
+	  a_guest_waits_while_a_restart_cannot_help,
+	  a_dead_descriptor_leads_to_a_restart_after_30_s,
 	  a_guest_whose_requests_fail_slowly_is_restarted_too, io_error_fails_and_names_the_disk,
 	  io_error_can_be_ignored, io_error_is_resumed_when_the_disks_answer,
 	  resuming_is_bounded_by_its_parameter_and_the_deadline, level_ten_asks_the_guest_agent,

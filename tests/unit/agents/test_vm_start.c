@@ -65,6 +65,8 @@ START_TEST(failed_machine_is_not_a_started_one)
 	fake_world_boot(world);
 	fake_world_add(&world->local, "web", FAKE_UUID, VIR_DOMAIN_PAUSED,
 		       VIR_DOMAIN_PAUSED_IOERROR);
+	ck_assert_int_eq(start(world), VRMS_OCF_SUCCESS);
+	world->config.on_io_error = VRMS_ON_IO_ERROR_FAIL;
 	refused(world, "I/O error");
 }
 END_TEST
