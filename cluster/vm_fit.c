@@ -10,9 +10,11 @@
 #include "common/alloc.h"
 #include "common/field.h"
 #include "common/file.h"
+#include "common/word_list.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
 #include "hypervisor/domain_xml.h"
+#include "hypervisor/qemu_user.h"
 #include "lvm/call.h"
 #include "lvm/domain.h"
 #include "lvm/group.h"
@@ -50,6 +52,23 @@ static int check_volume(const struct vrms_fit_host *host, const char *path,
 	return 0;
 }
 
+/* libvirt itself opens some files, and the sockets and logs of a domain. */
+static int check_access(const struct vrms_fit_host *host, const struct vrms_item *item,
+			struct vrms_error *error)
+{
+	static const char *const of_libvirt[] = {"script", "program", "lease file",
+						 "template of the UEFI variables"};
+	bool is_opened_by_qemu =
+	    item->kind <= VRMS_ITEM_NVRAM ||
+	    (item->kind == VRMS_ITEM_FILE && !VRMS_WORD_LIST_HAS(of_libvirt, item->what));
+
+	if (is_opened_by_qemu && !item->is_default &&
+	    vrms_qemu_user_check(host->xml, item->name, item->use != VRMS_USE_READ, error) < 0) {
+		return -ENODEV;
+	}
+	return 0;
+}
+
 /* A file that is yet to be created needs only its folder, and libvirt makes its own folders. */
 static int check_path(const struct vrms_fit_host *host, const struct vrms_item *item,
 		      struct vrms_error *error)
@@ -77,7 +96,7 @@ static int check_path(const struct vrms_fit_host *host, const struct vrms_item *
 		return vrms_error_set(error, -ENODEV, "the backing chain of %s is damaged",
 				      item->target);
 	}
-	return 1;
+	return check_access(host, item, error) < 0 ? -ENODEV : 1;
 }
 
 /* Binding to port 0 takes no port away from anybody. */
@@ -220,8 +239,11 @@ int vrms_fit_check_item(const struct vrms_fit_host *host, const struct vrms_inve
 {
 	int rc = check_in_libvirt(host, item, error);
 
-	if (rc < 0 || host->is_afar || item->is_optional) {
+	if (rc < 0 || host->is_afar) {
 		return rc;
+	}
+	if (item->is_optional) { /* libvirt leaves it out only if it is missing. */
+		return item->error < 0 ? 0 : check_access(host, item, error);
 	}
 	const struct vrms_item *pool = vrms_inventory_find(inventory, VRMS_ITEM_POOL, item->target);
 

@@ -19,6 +19,7 @@ struct vrms_fit_host {
 	const json_t *planned; /* {path: true} for the disks that are yet to be created, or NULL */
 	bool is_afar; /* The libvirt is another host's, so files and interfaces are not checked. */
 	bool starts_resources; /* The agent starts inactive networks and pools. */
+	const char *xml;       /* the definition */
 };
 
 /* Does what vrms_inventory_read() does, and refreshes a pool that seems to lack a volume. */

@@ -111,7 +111,7 @@ static int check_definition(struct vrms_recovery *recovery, struct vrms_recovery
 {
 	struct vrms_inventory inventory VRMS_CLEANUP(vrms_inventory_done) = {0};
 	char *xml VRMS_CLEANUP(vrms_freep) = NULL, *machine VRMS_CLEANUP(vrms_freep) = NULL;
-	const struct vrms_fit_host host = {recovery->libvirt, vrms_lvm_volumes};
+	const struct vrms_fit_host host = {recovery->libvirt, vrms_lvm_volumes, .xml = xml};
 
 	if (sanitize(recovery, vm, &xml, error) < 0 ||
 	    vrms_fit_read(&host, xml, &inventory, error) < 0) {

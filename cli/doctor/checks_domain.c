@@ -191,21 +191,27 @@ static bool report_missing(struct vrms_check_ctx *ctx, int vm, const char *id, c
 {
 	json_auto_t *hosts = json_array();
 	const char *why = NULL;
+	bool has_fit_host = false;
 
 	VRMS_EACH (host, ctx->hosts) {
 		const json_t *definition = vrms_field_inner(host, "definitions", id);
-		int node = vrms_field_has(definition, key)
-			       ? vrms_cib_find_node(ctx->cib, vrms_field_text(host, "host"))
-			       : VRMS_CIB_NONE;
+		int node = vrms_cib_find_node(ctx->cib, vrms_field_text(host, "host"));
 
-		if (node >= 0 && vrms_check_must_have(ctx->cib, vm, node, key)) {
+		if (definition == NULL || node < 0 ||
+		    !vrms_check_must_have(ctx->cib, vm, node, key)) {
+			continue;
+		}
+		if (vrms_field_has(definition, key)) {
 			json_array_append(hosts, json_object_get(host, "host"));
 			why = vrms_field_text(definition, key);
+		} else {
+			has_fit_host = true;
 		}
 	}
 	if (why != NULL) {
 		vrms_check_report(ctx, id, "%s cannot start on %s: %s", id,
 				  vrms_check_list(ctx, hosts), why);
+		vrms_field_set_bool(ctx->last, "everywhere", !has_fit_host);
 	}
 	return why != NULL;
 }
@@ -260,7 +266,9 @@ static void disk_missing(struct vrms_check_ctx *ctx, int vm, const char *id)
 {
 	if (report_missing(ctx, vm, id, "disk") ||
 	    report_difference(ctx, vm, id, "unshared", "local copies of a disk")) {
-		vrms_check_advise(ctx, "put the disk on shared storage, or keep %s off those hosts",
+		vrms_check_advise(ctx,
+				  "put the disk on shared storage that is open to QEMU's user, or "
+				  "keep %s off those hosts",
 				  id);
 	}
 }

@@ -54,7 +54,7 @@ static json_t *shorten(const json_t *finding)
 	json_t *brief = json_object();
 
 	VRMS_FIELD_COPY(brief, finding, "id", "level", "object", "text", "mend", "host", "found_s",
-			"degraded");
+			"degraded", "everywhere");
 	if (vrms_field_true(finding, "fix") &&
 	    strchr(vrms_field_text(finding, "mend"), '<') != NULL) {
 		json_object_set_new(brief, "mend", json_sprintf("vrms doctor --fix %s", id));

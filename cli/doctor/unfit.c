@@ -9,14 +9,17 @@
 #include "placement/io/cib_unfit.h"
 #include "quorum/api/ipc.h"
 
-/* A complaint that the VM's own host makes too does not count, because the VM runs in spite of it.
- * For example, libvirt may miss a feature of the processor that QEMU does without.  While the VM
- * runs nowhere, the same holds for a complaint of all hosts, which would outlast its next start. */
+/* A complaint of all hosts does not count, because the plan would have no host left, and the record
+ * would outlast the repair.  The status shows the doctor's finding instead.  Nor does one about the
+ * machine that the VM's own host makes too, because the VM runs in spite of it.  For example,
+ * libvirt may miss a feature of the processor that QEMU does without. */
 static bool counts(const struct vrms_doctor_facts *facts, int vm, const char *kind,
 		   const char *complaint)
 {
 	const char *id = vrms_cib_resource(facts->cib, vm)->id;
-	int home = vrms_cib_host(facts->cib, vm);
+	int home = vrms_text_has_word("disk network device", " ", kind)
+		       ? VRMS_CIB_NONE
+		       : vrms_cib_host(facts->cib, vm);
 
 	VRMS_EACH_NODE (node, facts->cib) {
 		if (home >= 0 && node_at != home) {
@@ -25,7 +28,10 @@ static bool counts(const struct vrms_doctor_facts *facts, int vm, const char *ki
 		const json_t *host = vrms_field_find(facts->hosts, "host", node->name);
 		const json_t *row = vrms_field_inner(host, "definitions", id);
 
-		if ((home >= 0 || row != NULL) && !vrms_field_is(row, kind, complaint)) {
+		bool is_candidate =
+		    row != NULL && vrms_check_must_have(facts->cib, vm, node_at, kind);
+
+		if ((home >= 0 || is_candidate) && !vrms_field_is(row, kind, complaint)) {
 			return true;
 		}
 	}

@@ -20,6 +20,9 @@
  * to a name server that is down (resolv.conf(5)), and still succeeds. */
 enum { VRMS_LOGIN_MS = 20000 };
 
+/* These words in the failure of a request to plug say that the domain has not got the device. */
+#define VRMS_REQUEST_REFUSED "libvirt has refused it"
+
 struct vrms_request_call {
 	const json_t *request;
 	json_t *answer;

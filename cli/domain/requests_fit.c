@@ -8,6 +8,7 @@
 #include "cli/volume/peers.h"
 #include "cli/domain/xml_edit.h"
 #include "cli/domain/requests.h"
+#include "cli/domain/writers.h"
 #include "cluster/vm_fit.h"
 #include "common/alloc.h"
 #include "common/entropy.h"
@@ -85,10 +86,12 @@ static const char *kind_of_problem(const struct vrms_item *item)
 static int check_items(struct vrms_request_call *call, const char *xml)
 {
 	struct vrms_inventory inventory VRMS_CLEANUP(vrms_inventory_done) = {0};
-	const struct vrms_fit_host host = {call->connection, list_volumes,
+	const struct vrms_fit_host host = {call->connection,
+					   list_volumes,
 					   json_object_get(call->request, "planned"),
 					   vrms_field_true(call->request, "afar"),
-					   vrms_field_true(call->request, "start_resources")};
+					   vrms_field_true(call->request, "start_resources"),
+					   xml};
 	int rc = vrms_fit_read(&host, xml, &inventory, call->error);
 
 	VRMS_EACH_ITEM (item, &inventory) {
@@ -99,7 +102,13 @@ static int check_items(struct vrms_request_call *call, const char *xml)
 			add_problem(call, kind_of_problem(item), why.text);
 		} else if (found > 0) {
 			note_if_local(call, item);
+		} else if (item->kind == VRMS_ITEM_DISK && item->is_optional && item->error < 0) {
+			vrms_field_push(call->answer, "left_out",
+					vrms_json_message("%s", item->name));
 		}
+	}
+	if (vrms_field_true(call->request, "writers")) {
+		vrms_writers_report(&inventory, call->answer);
 	}
 	return rc;
 }

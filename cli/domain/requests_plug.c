@@ -4,6 +4,7 @@
 
 #include "cli/domain/requests.h"
 #include "cli/volume/peers.h"
+#include "common/alloc.h"
 #include "common/parse.h"
 #include "lvm/group.h"
 
@@ -12,7 +13,7 @@
 static int check_result(struct vrms_request_call *call, int result)
 {
 	int code = virGetLastErrorCode();
-	const char *message = virGetLastErrorMessage();
+	char *message VRMS_CLEANUP(vrms_freep) = vrms_xstrdup(virGetLastErrorMessage());
 
 	if (result == 0) {
 		return 0;
@@ -28,7 +29,12 @@ static int check_result(struct vrms_request_call *call, int result)
 		json_object_set_new(call->answer, "unable", vrms_json_message("%s", message));
 		return 0;
 	}
-	return vrms_error_set(call->error, -EIO, "libvirt: %s", message);
+	bool is_cut_off = virGetLastErrorDomain() == VIR_FROM_RPC ||
+			  virGetLastErrorDomain() == VIR_FROM_REMOTE ||
+			  virDomainIsActive(call->domain) != 1;
+
+	return vrms_error_set(call->error, -EIO, "%s: %s",
+			      is_cut_off ? "libvirt" : VRMS_REQUEST_REFUSED, message);
 }
 
 int vrms_request_plug(struct vrms_request_call *call)

@@ -1,9 +1,9 @@
 /* "vrms retry", the job with which the DC's vrmsd takes up what Pacemaker has given up.
  *
  * One failed start bars a resource from its host for good (Pacemaker Explained,
- * start-failure-is-fatal), so a site whose storage boots last would stay down.  A failure-timeout
- * would retry a broken VM for ever, and would also forget its other failures.  This job therefore
- * clears failed starts itself.  "Storage that boots last" in vrms-site(8) has the rules.
+ * start-failure-is-fatal), so a VM would stay down after its cause has gone.  A failure-timeout
+ * would start it from a disk that is half copied, and would also forget its other failures.  This
+ * job therefore clears failed starts itself, by the rule in doc/vm-down.md.
  *
  * The job also connects a drained remote host whose standby crm or pcs has ended.
  *
@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "cli/base/task.h"
+#include "cli/doctor/check.h"
 #include "cli/maintenance/remote_host.h"
 #include "cli/maintenance/site_host.h"
 #include "cluster/cache.h"
@@ -25,46 +26,48 @@
 #include "common/text.h"
 #include "hypervisor/domain_drive.h"
 #include "hypervisor/domain_xml.h"
-#include "hypervisor/inventory.h"
 #include "pacemaker/cib_change.h"
 #include "pacemaker/cib_edit.h"
 #include "pacemaker/cib_hold.h"
 #include "quorum/api/vm_message.h"
 
 enum {
-	/* A later failure is left to the admin, who may be copying a lost disk back. */
-	RETURN_S = 7200,
-	FIRST_PAUSE_S = 30,
-	DOUBLINGS_MAX = 3,
-	TRIES = 3,
-	BLIND_TRIES = 30, /* where only a start shows whether the storage is back */
+	FIRST_PAUSE_S = 15,
+	PAUSE_S_MAX = 900,
+	DOWN_PAUSE_S_MAX = 40, /* With vrmsd's interval, that is less than a minute. */
+	DOUBLINGS_MAX = 6,
+	SLOW_START_S = 30,
+	UNWRITTEN_MS = 20000,
+	ASK_MS = 10000, /* A host whose storage hangs must not hold up the others. */
 	CALL_MS = 60000,
 };
 
-#define TRIES_PATH "/run/vrms/retries.json"
+#define TRIES_PATH "/run/vrms/failed-starts.json"
 #define STORAGE_AGENTS \
 	"@(SanLun|Filesystem|LVM|LVM-activate|iscsi|*.mount|fence_@(vrms_scsi|scsi|mpath|sbd))"
 
 struct round {
 	struct vrms_task *task;
 	const struct vrms_cib *cib;
-	int64_t began_s; /* when the cluster started */
-	json_t *tries;   /* {resource: the number of clean-ups since this host booted} */
-	json_t *silent;  /* {host: true} for those that are not asked again in this round */
+	bool has_down_vm;
+	/* {resource: {tries, marks, marked_ms}} for those that do not run, or are barred from a
+	 * host. The marks are those of cli/domain/writers.h, and are unchanged since that monotonic
+	 * time. */
+	json_t *records;
+	json_t *silent; /* {host: true} for those that are not asked again in this round */
+	json_t *due;    /* the ids of the resources that are cleaned up in this round */
 };
 
 /* ---- what the CIB says */
 
-/* The status section does not outlast a power failure, so its oldest operation dates the start. */
-static int64_t find_cluster_start_s(const struct vrms_cib *cib)
+static bool has_down_vm(const struct vrms_cib *cib)
 {
-	const xmlNode *status = vrms_xml_child(vrms_cib_root(cib), "status");
-	int64_t first_s = vrms_clock_date_s();
-
-	for (const xmlNode *at = status; at != NULL; at = vrms_xml_walk(status, at)) {
-		first_s = vrms_int_or(vrms_xml_get(at, "last-rc-change"), 1, first_s, first_s);
+	VRMS_EACH_VM (vm, cib) {
+		if (vrms_cib_host(cib, vm) < 0 && !vrms_cib_is_stopped(cib, vm)) {
+			return true;
+		}
 	}
-	return first_s;
+	return false;
 }
 
 /* Returns the date of the resource's last failure in that operation on the node, or 0. */
@@ -86,20 +89,33 @@ static int64_t barred_at_s(const struct vrms_cib *cib, int resource, int node)
 	return is_barred ? failed_at_s(cib, resource, node, "start") : 0;
 }
 
-/* Returns the date of the last start that has barred the resource, or 0.  A failed start counts
- * INFINITY.  A VM with any other count has run, so its storage did not boot late. */
+/* Returns the date of the last start that has barred the resource, or 0. */
 static int64_t last_barred_s(const struct vrms_cib *cib, int resource)
 {
 	int64_t last_s = 0;
 
 	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
-		if (vrms_cib_failures(cib, resource, node) % VRMS_CIB_INFINITY != 0 &&
-		    vrms_cib_is_vm(cib, resource)) {
-			return 0;
-		}
 		last_s = MAX(last_s, barred_at_s(cib, resource, node));
 	}
 	return last_s;
+}
+
+/* Returns how long the longest of those starts has taken. */
+static int64_t failed_starts_ms(const struct vrms_cib *cib, int resource)
+{
+	int64_t longest_ms = 0;
+
+	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
+		VRMS_XML_FOR_EACH (op, vrms_cib_history(cib, resource, node), "lrm_rsc_op") {
+			if (vrms_xml_has(op, "operation", "start") &&
+			    !vrms_xml_has(op, "rc-code", "0")) {
+				longest_ms =
+				    MAX(longest_ms, vrms_int_or(vrms_xml_get(op, "exec-time"), 0,
+								INT32_MAX, 0));
+			}
+		}
+	}
+	return longest_ms;
 }
 
 /* crm_resource cleans up a whole group or clone, so Pacemaker must be done with all members. */
@@ -135,71 +151,122 @@ static char *read_definition(const struct vrms_cib *cib, int vm)
 	return vrms_domain_eject_cds(text, NULL, NULL) ?: VRMS_TAKE(text);
 }
 
-/* A host sees neither a disk to which QEMU connects itself, nor a pool that the agent starts. */
-static bool has_unseen_storage(const char *xml, bool starts_pools)
+/* Returns a new reference to the host's answer to "fit", or NULL. */
+static json_t *ask(struct round *round, int vm, const char *xml, const char *host)
 {
-	struct vrms_inventory inventory VRMS_CLEANUP(vrms_inventory_done) = {0};
+	const char *starts = vrms_cib_param(round->cib, vm, VRMS_CIB_NONE, "start_resources");
+	json_auto_t *params = vrms_gather_vm_params(round->cib, vm);
+	json_auto_t *request =
+	    json_pack("{s:s, s:s, s:b, s:b, s:i}", "verb", "fit", "xml", xml, "start_resources",
+		      vrms_cib_is_true(starts, false), "writers", true, "timeout_ms", ASK_MS);
+	const struct vrms_vm_hosts hosts = {round->cib, vrms_own_name(round->cib), params};
+	struct vrms_replies replies VRMS_CLEANUP(vrms_replies_done) = {0};
 
-	if (vrms_inventory_read(&inventory, xml, "definition", NULL, NULL) < 0) {
-		return false;
+	if (request == NULL || vrms_field_true(round->silent, host)) {
+		return NULL;
 	}
-	VRMS_EACH_ITEM (item, &inventory) {
-		if (strstr(item->name, "://") != NULL ||
-		    (item->kind == VRMS_ITEM_POOL && starts_pools)) {
+	vrms_gather_vm(&hosts, host, request, &replies);
+	const struct vrms_reply *reply = vrms_replies_find(&replies, host);
+
+	if (reply->answer == NULL || (reply->is_direct && !reply->is_self)) {
+		vrms_field_set_bool(round->silent, host, true);
+		return NULL;
+	}
+	return reply->failure == NULL ? json_incref(reply->answer) : NULL;
+}
+
+/* Returns the answer of a host from which the VM is barred and which has its disks and networks
+ * now, or NULL.  Another resource or the agent may provide them only at the start. */
+static json_t *find_fit(struct round *round, int vm, const char *xml)
+{
+	bool makes_disk = vrms_cib_param(round->cib, vm, VRMS_CIB_NONE, "backingfile") != NULL;
+
+	VRMS_EACH_NODE (node, round->cib) {
+		json_auto_t *fit = barred_at_s(round->cib, vm, node_at) > 0
+				       ? ask(round, vm, xml, node->name)
+				       : NULL;
+		bool lacks = (vrms_field_inner(fit, "lacks", "disk") != NULL && !makes_disk) ||
+			     vrms_field_inner(fit, "lacks", "network") != NULL;
+
+		if (fit != NULL && (!lacks || !vrms_check_must_be_ready(round->cib, vm, node_at))) {
+			return VRMS_TAKE(fit);
+		}
+	}
+	return NULL;
+}
+
+/* Returns whether the images have not changed for a while.  No clock of a file server is trusted.
+ */
+static bool note_marks(json_t *record, const json_t *fit)
+{
+	json_t *marks = json_object_get(fit, "marks") ?: json_null();
+
+	if (!json_equal(marks, json_object_get(record, "marks"))) {
+		json_object_set(record, "marks", marks);
+		vrms_field_set_int(record, "marked_ms", vrms_now_ms());
+	}
+	return vrms_now_ms() - vrms_field_int(record, "marked_ms") >= UNWRITTEN_MS;
+}
+
+/* A copy can stall, and one to a block device changes no mark. */
+static bool has_writer(struct round *round, int vm, const char *xml)
+{
+	VRMS_EACH_NODE (node, round->cib) {
+		json_auto_t *fit = node->is_online && node->kind != VRMS_CIB_NODE_GUEST
+				       ? ask(round, vm, xml, node->name)
+				       : NULL;
+
+		if (vrms_field_true(fit, "written")) {
 			return true;
 		}
 	}
 	return false;
 }
 
-/* Returns whether one of the hosts from which the VM is barred has all its disks now. */
-static bool has_disks(struct round *round, int vm, const char *xml, bool starts_pools)
+/* The images are watched during the pause too.  Only a start can tell about a VM whose definition
+ * this host cannot read. */
+static bool may_start_now(struct round *round, int vm, json_t *record, bool is_due)
 {
-	json_auto_t *params = vrms_gather_vm_params(round->cib, vm);
-	json_auto_t *request = json_pack("{s:s, s:s, s:b}", "verb", "fit", "xml", xml,
-					 "start_resources", starts_pools);
-	const struct vrms_vm_hosts hosts = {round->cib, vrms_own_name(round->cib), params};
+	bool runs = vrms_cib_host(round->cib, vm) >= 0;
 
-	VRMS_EACH_NODE (node, round->cib) {
-		struct vrms_replies replies VRMS_CLEANUP(vrms_replies_done) = {0};
-
-		if (request == NULL || barred_at_s(round->cib, vm, node_at) == 0 ||
-		    vrms_field_true(round->silent, node->name)) {
-			continue;
-		}
-		vrms_gather_vm(&hosts, node->name, request, &replies);
-		const struct vrms_reply *reply = vrms_replies_find(&replies, node->name);
-
-		if (reply->answer == NULL || (reply->is_direct && !reply->is_self)) {
-			vrms_field_set_bool(round->silent, node->name, true);
-		} else if (reply->failure == NULL &&
-			   vrms_field_inner(reply->answer, "lacks", "disk") == NULL) {
-			return true;
-		}
+	if (runs && !is_due) {
+		return false;
 	}
-	return false;
+	char *xml VRMS_CLEANUP(vrms_freep) = read_definition(round->cib, vm);
+
+	if (xml == NULL) {
+		return is_due;
+	}
+	json_auto_t *fit = find_fit(round, vm, xml);
+
+	return fit != NULL &&
+	       (runs || (note_marks(record, fit) && is_due && !has_writer(round, vm, xml)));
 }
 
 /* ---- the clean-up */
 
-static int forget_failed_starts(void *id, const char *before, char **ret_after,
+static int forget_failed_starts(void *ids, const char *before, char **ret_after,
 				struct vrms_error *error)
 {
 	struct vrms_cib_edit edit VRMS_CLEANUP(vrms_cib_edit_done) = {0};
-	struct vrms_format name = vrms_format("fail-count-%s#start_0", (const char *)id);
 	int rc = vrms_cib_edit_open(&edit, before, error);
 
 	if (rc < 0) {
 		return rc;
 	}
 	VRMS_XML_FOR_EACH (state, vrms_xml_child(edit.root, "status"), "node_state") {
-		xmlNode *count = vrms_xml_search(state, "nvpair", "name", name.text);
-		xmlNode *history = vrms_xml_search(state, "lrm_resource", "id", id);
+		VRMS_EACH (id, (json_t *)ids) {
+			struct vrms_format name =
+			    vrms_format("fail-count-%s#start_0", json_string_value(id));
+			xmlNode *count = vrms_xml_search(state, "nvpair", "name", name.text);
+			xmlNode *history =
+			    vrms_xml_search(state, "lrm_resource", "id", json_string_value(id));
 
-		if (count != NULL && history != NULL) {
-			vrms_xml_remove(count);
-			vrms_xml_remove(history);
-			edit.changed = true;
+			if (count != NULL && history != NULL) {
+				vrms_xml_remove(count);
+				vrms_xml_remove(history);
+				edit.changed = true;
+			}
 		}
 	}
 	return vrms_cib_edit_text(&edit, ret_after, error);
@@ -211,28 +278,54 @@ static bool stops_nothing(void *context, const struct vrms_action *action)
 	return action->kind != VRMS_ACTION_STOP || action->is_device;
 }
 
-/* A resource that runs elsewhere may prefer the host from which it is barred.  With --operation,
- * crm_resource leaves a stop alone that has failed since the CIB was read (clear_rsc_failures() in
- * tools/crm_resource_runtime.c). */
-static int clean_up(const struct round *round, int resource, struct vrms_error *error)
+/* A resource that runs may prefer the host from which it is barred.  One that is down may take the
+ * room of a running VM, which would then be stopped for each attempt. */
+static int check_harmless(json_t *ids, struct vrms_error *error)
 {
 	static const struct vrms_effect_policy policy = {stops_nothing,
 							 .depth = VRMS_SCHEDULER_PLAN};
-	const char *id = vrms_cib_resource(round->cib, resource)->id;
-	const struct vrms_cib_commit trial = {forget_failed_starts, (void *)id, &policy,
+	const struct vrms_cib_commit trial = {forget_failed_starts, ids, &policy,
 					      .is_dry_run = true};
 
-	vrms_field_add(round->tries, id, 1);
-	int rc = vrms_cache_save(TRIES_PATH, round->tries, error);
+	return vrms_cib_commit(&trial, error);
+}
 
-	if (rc == 0 && vrms_cib_host(round->cib, resource) >= 0) {
-		rc = vrms_cib_commit(&trial, error);
+/* Usually one run of the scheduler answers for all resources.  With --operation, crm_resource
+ * leaves a stop alone that has failed since the CIB was read (clear_rsc_failures() in
+ * tools/crm_resource_runtime.c). */
+static void clean_up(const struct round *round)
+{
+	struct vrms_error why;
+	bool are_harmless =
+	    json_array_size(round->due) > 1 && check_harmless(round->due, &why) >= 0;
+
+	VRMS_EACH (element, round->due) {
+		json_auto_t *alone = json_pack("[O]", element);
+		const char *id = json_string_value(element);
+
+		if ((!are_harmless && check_harmless(alone, &why) < 0) ||
+		    VRMS_CHILD_CHECK(CALL_MS, &why, "crm_resource", "--cleanup", "--resource", id,
+				     "--operation", "start", "--interval", "0") < 0) {
+			VRMS_SAY(round->task, "The failed starts of %s stay: %s", id, why.text);
+		} else {
+			VRMS_SAY(round->task,
+				 "The failed starts of %s are cleared, so that it is tried again.",
+				 id);
+		}
 	}
-	if (rc < 0) {
-		return rc;
+}
+
+/* Pacemaker begins no fail-over while a start is under way.  So one that has kept failing slowly,
+ * as when QEMU waits for a silent server, gets a pause that is longer than the start itself. */
+static int64_t find_pause_s(const struct round *round, int resource, int64_t tries)
+{
+	int doublings = (int)MIN(MAX(tries, 0), DOUBLINGS_MAX);
+	int64_t taken_s = failed_starts_ms(round->cib, resource) / 1000;
+
+	if (tries > 0 && taken_s >= SLOW_START_S) {
+		return MIN(taken_s << (doublings + 1), PAUSE_S_MAX);
 	}
-	return VRMS_CHILD_CHECK(CALL_MS, error, "crm_resource", "--cleanup", "--resource", id,
-				"--operation", "start", "--interval", "0");
+	return MIN(FIRST_PAUSE_S << doublings, round->has_down_vm ? DOWN_PAUSE_S_MAX : PAUSE_S_MAX);
 }
 
 /* Returns whether the resource needs another round. */
@@ -240,35 +333,29 @@ static bool retry(struct round *round, int resource)
 {
 	const struct vrms_cib *cib = round->cib;
 	const struct vrms_cib_resource *row = vrms_cib_resource(cib, resource);
-	int64_t tries = MAX(vrms_field_int(round->tries, row->id), 0);
 	int64_t failed_s = last_barred_s(cib, resource);
-	bool is_vm = vrms_cib_is_vm(cib, resource);
-	struct vrms_error why;
+	bool is_vm = vrms_cib_is_vm(cib, resource), is_stopped = vrms_cib_is_stopped(cib, resource);
 
-	if (failed_s == 0 || failed_s > round->began_s + RETURN_S ||
-	    vrms_cib_is_stopped(cib, resource) || !is_settled(cib, row->top) ||
+	if ((failed_s == 0 && !vrms_field_has(round->records, row->id)) ||
+	    !is_settled(cib, row->top)) {
+		return false;
+	}
+	if (is_stopped || (failed_s == 0 && vrms_cib_host(cib, resource) >= 0)) {
+		json_object_del(round->records, row->id);
+	}
+	if (failed_s == 0 || is_stopped ||
 	    (!is_vm && fnmatch(STORAGE_AGENTS, row->type ?: "", FNM_EXTMATCH) != 0)) {
 		return false;
 	}
-	char *xml VRMS_CLEANUP(vrms_freep) = is_vm ? read_definition(cib, resource) : NULL;
-	bool starts_pools =
-	    vrms_cib_is_true(vrms_cib_param(cib, resource, VRMS_CIB_NONE, "start_resources"),
-			     false);
-
-	if (tries >= (xml == NULL || has_unseen_storage(xml, starts_pools) ? BLIND_TRIES : TRIES)) {
-		return false;
-	}
+	json_t *record = vrms_field_need(round->records, row->id, json_object);
 	/* The clock may have been set back since the boot. */
-	if (llabs(vrms_clock_date_s() - failed_s) < FIRST_PAUSE_S << MIN(tries, DOUBLINGS_MAX) ||
-	    (xml != NULL && !has_disks(round, resource, xml, starts_pools))) {
-		return true;
-	}
-	if (clean_up(round, resource, &why) < 0) {
-		VRMS_SAY(round->task, "The failed starts of %s stay: %s", row->id, why.text);
-	} else {
-		VRMS_SAY(round->task,
-			 "The failed starts of %s are cleared, because its storage may be back.",
-			 row->id);
+	bool is_due = llabs(vrms_clock_date_s() - failed_s) >=
+		      find_pause_s(round, resource, vrms_field_int(record, "tries"));
+
+	if (!vrms_param_is_set(vrms_cib_param(cib, resource, VRMS_CIB_NONE, "restoring")) &&
+	    (is_vm ? may_start_now(round, resource, record, is_due) : is_due)) {
+		vrms_field_add(record, "tries", 1);
+		vrms_field_append(round->due, row->id);
 	}
 	return true;
 }
@@ -276,9 +363,9 @@ static bool retry(struct round *round, int resource)
 /* Returns whether another round is needed. */
 static bool run_round(struct vrms_task *task, const struct vrms_cib *cib)
 {
-	json_auto_t *tries = json_load_file(TRIES_PATH, 0, NULL) ?: json_object();
-	json_auto_t *silent = json_object();
-	struct round round = {task, cib, find_cluster_start_s(cib), tries, silent};
+	json_auto_t *records = json_load_file(TRIES_PATH, 0, NULL) ?: json_object();
+	json_auto_t *silent = json_object(), *due = json_array();
+	struct round round = {task, cib, has_down_vm(cib), records, silent, due};
 	bool goes_on = false;
 
 	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
@@ -290,6 +377,8 @@ static bool run_round(struct vrms_task *task, const struct vrms_cib *cib)
 	for (int resource = 0; resource < vrms_cib_resource_count(cib); resource++) {
 		goes_on = retry(&round, resource) || goes_on;
 	}
+	(void)!vrms_cache_save(TRIES_PATH, records, NULL);
+	clean_up(&round);
 	return goes_on;
 }
 

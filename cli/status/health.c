@@ -6,6 +6,8 @@
 #include "cluster/devices.h"
 #include "common/field.h"
 #include "common/format.h"
+#include "common/word_list.h"
+#include "placement/io/cib_unfit.h"
 
 /* Returns whether a fence of the host would fail, so that Pacemaker starts nothing.  A dummy device
  * reports success; that is the doctor's error.  The doctor also knows what the running fencer
@@ -84,12 +86,55 @@ static bool has_failed_plan_check(const json_t *status, const struct vrms_overvi
 	return false;
 }
 
+static bool is_recorded_as_unfit(const struct vrms_cib *cib, json_t *unfit, int resource)
+{
+	VRMS_EACH_MEMBER (host, vms, unfit) {
+		if (vrms_field_has(
+			vms, vrms_cib_resource(cib, vrms_cib_resource(cib, resource)->top)->id)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* The planner knows only the hosts that are recorded as unfit (cli/doctor/unfit.h).  It does not
+ * know of a VM that no host can start, or whose definition is missing or refused. */
+static bool has_unstartable_vm(const json_t *status, const struct vrms_overview *overview)
+{
+	json_auto_t *unfit = vrms_cib_unfit_read(overview->cib);
+
+	VRMS_EACH (finding, vrms_field_inner(status, "checkup", "findings")) {
+		const char *id = vrms_field_text(finding, "id");
+		int vm = vrms_cib_find_resource(overview->cib, vrms_field_text(finding, "object"));
+
+		if (vm < 0 || vrms_cib_is_stopped(overview->cib, vm) ||
+		    !vrms_field_is(finding, "level", "error")) {
+			continue;
+		}
+		if (vrms_text_has_word("vm.config-missing vm.refused", " ", id) ||
+		    (vrms_text_has_word("vm.disk-missing vm.network-missing vm.device-missing", " ",
+					id) &&
+		     (vrms_field_true(finding, "everywhere") ||
+		      !is_recorded_as_unfit(overview->cib, unfit, vm)))) {
+			return true;
+		}
+	}
+	VRMS_EACH_VM_ROW (vm, overview) {
+		if (vm->state == VRMS_VM_DOWN ||
+		    (vm->state == VRMS_VM_PAUSED && vm->trouble != NULL)) {
+			return true;
+		}
+	}
+	return false;
+}
+
 /* Evaluates the loss of each host, and returns the last clause of the verdict. */
 static struct vrms_format evaluate_losses(json_t *status, struct vrms_overview *overview)
 {
 	json_auto_t *fatal = json_array();
 	size_t known = 0;
-	bool is_doubtful = has_failed_plan_check(status, overview);
+	bool is_doubtful = has_failed_plan_check(status, overview) ||
+			   (overview->cib != NULL && has_unstartable_vm(status, overview));
 	bool needs_power = false;
 
 	vrms_health_find_obstacles(status, overview);

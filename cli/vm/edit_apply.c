@@ -203,12 +203,9 @@ static int redefine(struct vrms_task *task, struct vrms_revision *revision)
 		   : vrms_plug_remove(task, &revision->plug, &revision->old);
 }
 
-/* Nothing is undone from here on, because the guest may write to a new disk. */
 static int change_running(struct vrms_task *task, struct vrms_revision *revision)
 {
 	struct vrms_xml_edit now VRMS_CLEANUP(vrms_xml_edit_done) = {0};
-
-	task->undo_count = 0;
 	int rc = vrms_plug_add(task, &revision->plug, outcome(revision));
 
 	if (rc < 0 || task->options.dry_run) {

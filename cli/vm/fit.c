@@ -6,10 +6,13 @@
 
 #include "cli/doctor/check.h"
 #include "cli/domain/hosts.h"
+#include "common/format.h"
 #include "common/word_list.h"
 #include "pacemaker/cib_allowed.h"
 
 #define SCHEMA "/usr/share/libvirt/schemas/domain.rng"
+
+enum { HOSTS_SHOWN = 8 };
 
 bool vrms_fit_is_banned(const struct vrms_task *task, const struct vrms_managed_vm *vm,
 			const char *host)
@@ -69,6 +72,21 @@ static void report_local_state(struct vrms_task *task, const struct vrms_managed
 			    "hosts, so %s may find a blank or an old one after a fail-over",
 			    vrms_field_text(state, "what"), path, vm->name);
 		}
+	}
+}
+
+static void report_left_out(struct vrms_task *task, const struct vrms_managed_vm *vm, json_t *fits)
+{
+	json_auto_t *lacking = json_object();
+
+	VRMS_EACH_MEMBER (host, fit, fits) {
+		VRMS_EACH (path, json_object_get(fit, "left_out")) {
+			vrms_field_push(lacking, json_string_value(path) ?: "?", json_string(host));
+		}
+	}
+	VRMS_EACH_MEMBER (path, hosts, lacking) {
+		VRMS_SAY(task, "%s is missing on %s, where %s starts without it", path,
+			 vrms_format_list(hosts, HOSTS_SHOWN).text, vm->name);
 	}
 }
 
@@ -235,6 +253,7 @@ int vrms_fit_check(struct vrms_task *task, const struct vrms_managed_vm *vm,
 	}
 	if (step <= VRMS_FIT_EDITED) {
 		report_local_state(task, vm, fits, home);
+		report_left_out(task, vm, fits);
 		report_used_pages(task, fits,
 				  step == VRMS_FIT_NEW && !vrms_vm_options(task)->no_start);
 	}

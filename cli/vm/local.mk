@@ -56,7 +56,8 @@ vrms_SOURCES += \
 	cli/vm/table.c \
 	cli/domain/readiness.c cli/domain/readiness.h \
 	cli/domain/requests.c cli/domain/requests.h \
-	cli/domain/requests_fit.c cli/domain/requests_plug.c \
+	cli/domain/requests_fit.c cli/domain/writers.c cli/domain/writers.h \
+	cli/domain/requests_plug.c \
 	cli/vm/users.c cli/vm/users.h \
 	cli/vm/commands.h
 vrms_LDADD += agents/libvrms-vm.a $(VM_LIBS) $(LIBVIRT_ADAPTER_LIBS) $(BACKUP_LIBS) $(CLI_VM_LIBS)

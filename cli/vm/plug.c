@@ -6,6 +6,7 @@
 #include "cli/base/script.h"
 #include "cli/domain/hardware.h"
 #include "cli/domain/hosts.h"
+#include "cli/domain/requests.h"
 #include "cli/volume/peers.h"
 #include "common/alloc.h"
 #include "hypervisor/drift.h"
@@ -102,6 +103,8 @@ static int ask(struct vrms_task *task, struct vrms_plug *plug, const char *verb,
 					      vrms_field_text(answer, "unable"));
 		}
 		plug->has_changed |= rc == 0;
+		plug->may_have_change |=
+		    rc < 0 && strstr(task->error->text, VRMS_REQUEST_REFUSED) == NULL;
 		return rc;
 	}
 	int count = vrms_hosts_virsh(task, vm, verb, argv);
@@ -243,6 +246,7 @@ static int add_device(struct vrms_task *task, struct vrms_plug *plug,
 		return vrms_error_set(task->error, -ESTALE, "somebody else has removed it");
 	}
 	if (running != NULL) {
+		plug->may_have_change |= !vrms_xml_has(running, "device", "cdrom");
 		return vrms_xml_has(running, "device", "cdrom")
 			   ? change_medium(task, plug, running, device)
 			   : 0;
@@ -368,11 +372,20 @@ int vrms_plug_add(struct vrms_task *task, struct vrms_plug *plug,
 		  const struct vrms_xml_edit *definition)
 {
 	json_auto_t *waiting = json_array();
+	int undo_count = task->undo_count;
+
+	task->undo_count = 0;
 	int rc = add_all(task, plug, definition, waiting);
 
 	/* A migration may have begun after the domain was read. */
 	if (rc == -EIO) {
 		rc = add_all(task, plug, definition, waiting);
+	}
+	if (rc == -EIO && plug->vm->id != NULL && plug->live.root != NULL && !plug->has_changed &&
+	    !plug->may_have_change) {
+		task->undo_count = undo_count;
+		return vrms_error_wrap(task->error, VRMS_TASK_NOT_SO,
+				       "the definition stays as it was");
 	}
 	if (rc < 0) {
 		return vrms_error_wrap(task->error, VRMS_TASK_NOT_SO,

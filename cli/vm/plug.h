@@ -19,8 +19,9 @@ struct vrms_plug {
 	struct vrms_xml_edit live;
 	const char *why_silent; /* why the domain of a VM that is not off cannot be read, or NULL */
 	bool host_can_plug;
-	bool has_changed; /* The running domain has taken a request. */
-	bool waits;       /* A part of the change applies only from the next start. */
+	bool has_changed;     /* The running domain has taken a request. */
+	bool may_have_change; /* It may have a new device or size without such a request. */
+	bool waits;           /* A part of the change applies only from the next start. */
 };
 
 /* Waits until the VM neither starts, stops or migrates nor is backed up, and then reads its running
@@ -35,7 +36,9 @@ VRMS_MUST_CHECK int vrms_plug_remove(struct vrms_task *task, struct vrms_plug *p
 
 /* Gives the running domain plug->devices as the definition has them, and the sizes of --cpus and
  * --memory.  It prints what waits for the next start.  Returns VRMS_TASK_NOT_SO after a failure
- * that a repetition may cure. */
+ * that a repetition may cure.  If the domain has certainly got nothing, that failure gives the task
+ * its `undo_count` back, so that the old definition is restored.  Otherwise nothing is undone,
+ * because the guest may write to a new disk. */
 VRMS_MUST_CHECK int vrms_plug_add(struct vrms_task *task, struct vrms_plug *plug,
 				  const struct vrms_xml_edit *definition);
 

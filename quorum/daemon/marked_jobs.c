@@ -10,7 +10,7 @@ static struct marked {
 	const char *mark;
 	int64_t pause_ms, due_ms;
 	bool has_work;
-} retry = {VRMS_RETRY_MARK, 15000}, cure = {VRMS_CURE_MARK, 2000}, needs = {VRMS_NEEDS_MARK, 2000};
+} retry = {VRMS_RETRY_MARK, 10000}, cure = {VRMS_CURE_MARK, 2000}, needs = {VRMS_NEEDS_MARK, 2000};
 
 static bool is_marked_due(struct marked *job, const struct vrms_daemon *daemon, int64_t now_ms)
 {

@@ -1,5 +1,5 @@
 #!/bin/bash
-# vrms retry clears the starts that have failed because the storage booted last, and no other failures.
+# vrms retry clears failed starts whose cause may have gone, and no other failures.
 # SPDX-License-Identifier: GPL-2.0-or-later
 set -eu
 # shellcheck source=tests/cli/lib.sh
@@ -12,7 +12,7 @@ printf '#!/bin/sh\necho "$*" >>%s\n' "$work/calls" >"$work/bin/crm_resource"
 printf '#!/bin/sh\necho n1\n' >"$work/bin/crm_node"
 chmod +x "$work"/bin/*
 export PATH=$work/bin:$PATH CIB_file=$work/cib.xml CIB_shadow_dir=$work
-now=$(date +%s) failed=$((now - 600))
+failed=$(($(date +%s) - 600))
 
 op() { # ID OPERATION CALL STATUS DATE
 	echo "<lrm_rsc_op id='web_$1_0' operation_key='web_$2_0' operation='$2' call-id='$3' rc-code='$4' op-status='0'" \
@@ -41,38 +41,56 @@ disk() { # TYPE SOURCE
 	echo "<domain type='test'><name>web</name><memory>1024</memory><os><type>hvm</type></os><devices>
 		<disk type='$1' device='disk'>$2<target dev='vda'/></disk></devices></domain>" >"$work/web.xml"
 }
-clears() { # COUNT ROUNDS LAST_STATUS SITUATION [SED_SCRIPT]
-	sed "${5:-}" "$work/failed.xml" >"$CIB_file"
-	rm -f /run/vrms/retries.json
+STATE=/run/vrms/failed-starts.json
+# The images seem to have stayed as they are for 20 s after each round.  $MEANWHILE runs then too.
+clears() { # COUNT LAST_STATUS SITUATION [SED_SCRIPT]: in four rounds
+	sed "${4:-}" "$work/failed.xml" >"$CIB_file"
+	echo "{\"web\": {\"tries\": ${TRIES:-0}}}" >$STATE
 	: >"$work/calls"
-	for _ in $(seq "$2"); do
+	for _ in 1 2 3 4; do
 		status=0
 		vrms retry >"$work/said" || status=$?
+		jq 'map_values(.marked_ms = (.marked_ms // 0) - 20000)' $STATE >"$work/aged"
+		cp "$work/aged" $STATE
+		eval "${MEANWHILE:-}"
 	done
 	got="$(wc -l <"$work/calls") $status"
-	[ "$got" = "$1 $3" ] || fail "$4: the clean-ups and the exit status are $got, not $1 $3: $(cat "$work/said")"
+	[ "$got" = "$1 $2" ] || fail "$3: the clean-ups and the exit status are $got, not $1 $2: $(cat "$work/said")"
 }
+ago() { echo "s/$failed/$(($(date +%s) - $1))/"; } # SECONDS
+runs_elsewhere="/call-id='9'/s/stop/start/g"
 
 disk file "<source file='$work/disk'/>"
-clears 0 4 2 "the disk is missing"
+clears 0 2 "the disk is missing"
 touch "$work/disk"
-clears 3 4 0 "the VM keeps failing with its disk"
+clears 3 2 "the disk is back"
 grep -qx -- '--cleanup --resource web --operation start --interval 0' "$work/calls" || fail "it ran: $(cat "$work/calls")"
-clears 0 1 2 "the start has just failed" "s/$failed/$(date +%s)/"
-clears 0 1 0 "the cluster started long before" "s/$((failed - 10))/$((failed - 7201))/"
-clears 0 1 0 "the VM has run and crashed" 's|<nvpair id="f"|<nvpair id="g" name="fail-count-web#monitor_10000" value="1"/>&|'
-clears 0 1 0 "the stop has failed" "/call-id='6'/s/rc-code='0'/rc-code='1'/"
-clears 0 1 0 "a stop has failed on another host" "/call-id='9'/s/rc-code='0'/rc-code='1'/"
-clears 0 1 0 "the stop is still due" "/call-id='6'/d"
-clears 0 1 0 "the VM is meant to be off" 's/"priority" value="0"/"target-role" value="Stopped"/'
-clears 0 1 0 "the VM is unmanaged" 's/"priority" value="0"/"is-managed" value="false"/'
-clears 0 1 0 "there is no quorum" 's/have-quorum="1"/have-quorum="0"/'
-clears 0 1 0 "another host is the DC" 's/dc-uuid="1"/dc-uuid="2"/'
-clears 1 1 2 "the VM runs elsewhere" "/call-id='9'/s/stop/start/g"
-clears 0 1 2 "the clean-up would restart the VM" "/call-id='9'/s/stop/start/g; s/score=\"0\"/score=\"100\"/"
-clears 30 31 0 "a file system keeps failing" s/VirtualMachine/Filesystem/
-clears 0 1 0 "the resource is no storage" s/VirtualMachine/IPaddr2/
+MEANWHILE="echo >>$work/disk" clears 0 2 "the disk is being copied"
+clears 0 2 "a copy has stalled" 9>>"$work/disk"
+clears 3 2 "somebody reads the disk" 9<"$work/disk"
+clears 0 2 "the VM is being restored" 's|<nvpair id="c"|<nvpair id="r" name="restoring" value="web@1"/>&|'
+TRIES=5 clears 0 2 "the start has just failed" "$(ago 0)"
+TRIES=1000 clears 3 2 "the VM has kept failing" "$(ago 40)"
+slow="/call-id='5'/s/interval=/exec-time='110000' &/"
+clears 1 2 "the start keeps running into its time-out" "$slow; $(ago 400)"
+clears 0 2 "the attempt would stop a VM that runs" "s|</resources>|<primitive id='db' $agent/>&|
+	s|</constraints>|<rsc_colocation id='apart' rsc='db' with-rsc='web' score='-INFINITY'/>&|
+	s|</constraints>|<rsc_location id='off' rsc-pattern='.' node='n2' score='-INFINITY'/>&|
+	s|<lrm id=.1.><lrm_resources>|&<lrm_resource id='db' $agent>$(op last start 2 0 1 | sed s/web/db/g)</lrm_resource>|"
+clears 3 2 "the cluster started long before" "s/$((failed - 10))/$((failed - 3000000))/"
+clears 3 2 "the VM has run and crashed" 's|<nvpair id="f"|<nvpair id="g" name="fail-count-web#monitor_10000" value="1"/>&|'
+clears 0 0 "the stop has failed" "/call-id='6'/s/rc-code='0'/rc-code='1'/"
+clears 0 0 "a stop has failed on another host" "/call-id='9'/s/rc-code='0'/rc-code='1'/"
+clears 0 0 "the stop is still due" "/call-id='6'/d"
+clears 0 0 "the VM is meant to be off" 's/"priority" value="0"/"target-role" value="Stopped"/'
+clears 0 0 "the VM is unmanaged" 's/"priority" value="0"/"is-managed" value="false"/'
+clears 0 0 "there is no quorum" 's/have-quorum="1"/have-quorum="0"/'
+clears 0 0 "another host is the DC" 's/dc-uuid="1"/dc-uuid="2"/'
+TRIES=4 clears 2 2 "the VM runs elsewhere, so the pause grows beyond ten minutes" "$runs_elsewhere"
+clears 0 2 "the clean-up would restart the VM" "$runs_elsewhere; s/score=\"0\"/score=\"100\"/"
+clears 4 2 "a file system keeps failing" s/VirtualMachine/Filesystem/
+clears 0 0 "the resource is no storage" s/VirtualMachine/IPaddr2/
 disk network "<source protocol='iscsi' name='iqn.2026-01.test:a/1'><host name='127.0.0.1'/></source>"
-clears 4 4 2 "only QEMU sees the disk"
+clears 3 2 "only QEMU sees the disk"
 rm "$work/web.xml"
-clears 4 4 2 "the definition is on the storage"
+clears 4 2 "the definition is on the storage"

@@ -227,10 +227,8 @@ start_or_explain() { echo "vrms vm start $1 || { journalctl --unit libvirtd --ou
 paths_that_qemu_cannot_open_keep_no_vm_down() {
 	on node1 'mount -t nfs4 files:/export/squashed /mnt
 		vrms vm add mail1 --yes --memory 64M --disk /srv/disk/mail1.qcow2,size=8M --no-start'
-	known_fault "move-disk leaves a file that QEMU's user cannot open on a share with root_squash" "/mnt/mail1-vda.qcow2'[^/]*Permission denied" \
-		node1 "vrms vm move-disk mail1 --yes --to /mnt --delete-old || echo refused; $(start_or_explain mail1)"
+	on node1 "vrms vm move-disk mail1 --yes --to /mnt --delete-old || echo refused; $(start_or_explain mail1)"
 	on node1 'mkdir -m 750 /srv/iso; cp /srv/tools.iso /srv/iso
 		vrms vm add mail2 --yes --memory 64M --disk /srv/disk/mail2.qcow2,size=8M --no-start'
-	known_fault "a definition gets a CD that root sees, but that QEMU's user cannot open" "/srv/iso/tools.iso'[^/]*Permission denied" \
-		node1 "vrms vm edit mail2 --yes --iso /srv/iso/tools.iso || echo refused; $(start_or_explain mail2)"
+	on node1 "vrms vm edit mail2 --yes --iso /srv/iso/tools.iso || echo refused; $(start_or_explain mail2)"
 }
