@@ -8,7 +8,7 @@
  * "hosts" are those of the ring, and only they keep the record.  "remotes" is missing if the
  * command could not tell which remote hosts were up, and then all of them are waited for.
  * The record is written when the site begins to go off, and removed when Pacemaker may start again.
- * A host that was down copies it from another one.  The other files are empty and vanish with the
+ * A host that was down copies it from another one.  The other files vanish with the
  * next boot.  The functions of cli/maintenance/site_host.h write all of them.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
@@ -24,6 +24,11 @@
 #define VRMS_SITE_STOPPING_MARK     VRMS_IPC_FOLDER "/site-stopping"
 #define VRMS_SITE_POWERING_OFF_MARK VRMS_IPC_FOLDER "/site-powering-off"
 #define VRMS_SITE_WAITING_MARK      VRMS_IPC_FOLDER "/site-waiting"
+/* This file exists while the host waits for guests that shut down.  It has the arguments "leader"
+ * and "guests_ms" of the request. */
+#define VRMS_SITE_GUESTS_MARK VRMS_IPC_FOLDER "/site-guests"
+/* The leader writes its notes about slow guests into this file. */
+#define VRMS_SITE_GUESTS_LOG VRMS_IPC_FOLDER "/site-guests.log"
 
 /* The hosts exchange these numbers. */
 enum vrms_site_state {

@@ -7,7 +7,7 @@
 /* A command may end without the answer to these requests (cli/domain/requests.c). */
 #define READING_VERBS                                                                  \
 	"check-pull compare connect domains drift fit inventory job look model ready " \
-	"setting-params state users"
+	"setting-params state users written"
 
 const char *vrms_hosts_here(struct vrms_task *task)
 {

@@ -17,8 +17,15 @@
  * from the start of the command. */
 struct vrms_managed_vm_shutdown {
 	bool is_held;
-	int64_t ask_at_ms;
+	bool is_off;  /* The guest has ended, or did not run. */
+	bool is_slow; /* It has outlasted its stop time-out, because it writes. */
+	bool was_cut; /* It was switched off although it still wrote. */
+	int64_t began_ms, ask_at_ms;
 	int64_t destroy_at_ms; /* 0 until the guest has been asked to shut down */
+	int64_t written_bytes; /* -1 if that is not known */
+	/* The selected VMs that start after this one, and so shut down before it. */
+	struct vrms_managed_vm **later;
+	size_t later_count;
 };
 
 struct vrms_managed_vm {
@@ -34,6 +41,7 @@ struct vrms_managed_vm {
 	struct vrms_managed_vm *next;          /* the list of all VMs of the task */
 	struct vrms_managed_vm *next_selected; /* the list of the selected VMs */
 	bool is_selected;
+	const char *next_host; /* where a restart that is under way starts it again, or NULL */
 	struct vrms_managed_vm_shutdown shutdown;
 };
 

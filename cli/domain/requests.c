@@ -21,6 +21,7 @@
 #include "hypervisor/drift_libvirt.h"
 #include "hypervisor/libvirt_connect.h"
 #include "hypervisor/move_record.h"
+#include "hypervisor/qemu_storage.h"
 #include "hypervisor/start_mark.h"
 #include "hypervisor/vm_state.h"
 #include "lvm/group.h"
@@ -55,6 +56,9 @@ static int report_state(virDomainPtr domain, json_t *into)
 					: has_failed                ? "failed"
 					: is_paused                 ? "paused"
 								    : "running"));
+	if (health == VRMS_VM_IO_ERROR) {
+		vrms_field_set_bool(into, "io_error", true);
+	}
 	if (state == VIR_DOMAIN_PMSUSPENDED) {
 		vrms_field_set_bool(into, "sleeps", true);
 	} else if (vrms_vm_health_trouble(health) != NULL) {
@@ -96,6 +100,32 @@ static int report_uuid(struct vrms_request_call *call)
 		vrms_field_set_text(call->answer, "uuid", uuid);
 	}
 	return 0;
+}
+
+static bool lacks_storage(virDomainPtr domain)
+{
+	enum { READ_MS = 2000 };
+	char *xml VRMS_CLEANUP(vrms_freep) = virDomainGetXMLDesc(domain, 0);
+	int state = VIR_DOMAIN_NOSTATE, reason = 0;
+
+	(void)virDomainGetState(domain, &state, &reason, 0);
+	return vrms_vm_health_from(state, reason) == VRMS_VM_IO_ERROR ||
+	       (xml != NULL &&
+		vrms_qemu_storage_inspect(virDomainGetName(domain), xml, READ_MS).state ==
+		    VRMS_STORAGE_HANGS);
+}
+
+/* A QEMU whose storage hangs may not answer, so it is not asked. */
+static int report_written(struct vrms_request_call *call)
+{
+	if (lacks_storage(call->domain)) {
+		vrms_field_set_bool(call->answer, "lacks_storage", true);
+		return 0;
+	}
+	int64_t bytes = vrms_domain_stats_written_bytes(call->domain);
+
+	vrms_field_set_int(call->answer, "bytes", bytes);
+	return check_libvirt(call, bytes >= 0);
 }
 
 static int list_domains(struct vrms_request_call *call)
@@ -372,6 +402,7 @@ static const struct handler {
     {"look", DOMAIN, inspect},
     {"drift", DOMAIN, report_drift},
     {"job", DOMAIN, report_job},
+    {"written", DOMAIN, report_written},
     {"blockresize", DOMAIN, grow_disk},
     {"attach-device", DOMAIN, vrms_request_plug},
     {"detach-device", DOMAIN, vrms_request_plug},

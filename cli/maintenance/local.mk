@@ -18,6 +18,7 @@ vrms_SOURCES += \
 	cli/maintenance/roll_host.c cli/maintenance/roll_host.h \
 	cli/maintenance/roll_job.c cli/maintenance/roll_job.h \
 	cli/maintenance/site.c \
+	cli/maintenance/site_guests.c \
 	cli/maintenance/site_host.c cli/maintenance/site_host.h \
 	cli/maintenance/site_peers.c \
 	cli/maintenance/site_power_off.c \

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <signal.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "cli/base/task.h"
@@ -13,12 +14,18 @@
 #include "cli/maintenance/site_host.h"
 #include "cli/planning/votes.h"
 #include "cli/planning/reach.h"
+#include "cli/vm/shutdown.h"
 #include "cluster/cib_query.h"
 #include "cluster/site_state.h"
+#include "common/array.h"
 #include "common/clock.h"
 #include "common/field.h"
 #include "common/format.h"
+#include "common/log_reader.h"
 #include "common/printable.h"
+#include "common/process.h"
+#include "common/units.h"
+#include "common/word_list.h"
 #include "pacemaker/cib_change.h"
 #include "pacemaker/cib_send.h"
 #include "pacemaker/cib_site.h"
@@ -163,6 +170,34 @@ static void print_exceptions(struct vrms_task *task, const struct vrms_cib *cib)
 	}
 }
 
+/* A UPS's battery has been sized for the time that the site needs without slow guests. */
+static bool is_run_by_ups(void)
+{
+	static const char *const daemons[] = {"upsmon", "upssched", "apcupsd"};
+
+	for (int pid = getppid(); pid > 1;) {
+		char *status VRMS_CLEANUP(vrms_freep) = vrms_process_read(pid, "status", NULL);
+
+		VRMS_EACH_IN (daemon, daemons, VRMS_COUNT_OF(daemons)) {
+			if (vrms_process_is_named(pid, *daemon)) {
+				return true;
+			}
+		}
+		if (sscanf(strstr(status ?: "", "\nPPid:") ?: "", " PPid: %9d", &pid) != 1) {
+			break;
+		}
+	}
+	return false;
+}
+
+static int64_t guests_ms(const struct vrms_task *task)
+{
+	if (task->options.timeout_ms >= 0) {
+		return MIN(task->options.timeout_ms, VRMS_SHUTDOWN_MS_MAX);
+	}
+	return is_run_by_ups() ? 0 : VRMS_SHUTDOWN_MS_MAX;
+}
+
 static int print_plan(struct vrms_task *task, const struct vrms_cib *cib, const json_t *hosts,
 		      const json_t *vms)
 {
@@ -189,14 +224,23 @@ static int print_plan(struct vrms_task *task, const struct vrms_cib *cib, const 
 		 "The site needs up to %" PRId64 " s to go off: %" PRId64
 		 " s if every VM uses up its stop time-out, and %d s for the hosts.",
 		 vms_s + VRMS_SITE_HOSTS_MS / 1000, vms_s, VRMS_SITE_HOSTS_MS / 1000);
+	if (guests_ms(task) > 0 && json_object_size(vms) > 0) {
+		VRMS_SAY(task,
+			 "Guests that still write to their disks get up to %s more, unless you "
+			 "give --timeout 0.",
+			 vrms_units_span(guests_ms(task)).text);
+	}
 	return 0;
 }
 
 /* Sends the request to all hosts.  If vrmsd has not delivered it to this host, this process answers
- * it, so that the VMs stop in any case.  A second request changes nothing (site_host.h). */
-static int send_off(const json_t *record, struct vrms_replies *replies, struct vrms_error *error)
+ * it, so that the VMs stop in any case.  A second request does no harm (site_host.h). */
+static int send_off(const json_t *record, int64_t wait_ms, struct vrms_replies *replies,
+		    struct vrms_error *error)
 {
-	json_auto_t *arguments = json_pack("{s:s, s:O}", "action", "off", "record", record);
+	json_auto_t *arguments =
+	    json_pack("{s:s, s:O, s:s, s:I}", "action", "off", "record", record, "leader",
+		      vrms_own_name(NULL), "guests_ms", (json_int_t)wait_ms);
 	const struct vrms_question question = {"site", arguments, VRMS_SITE_CALL_MS,
 					       .answer_here = vrms_site_answer};
 
@@ -247,12 +291,18 @@ static bool print_answers(struct vrms_task *task, const json_t *hosts,
 /* Prints each VM of `vms` when it is off, until this host leaves the state "stopping". */
 static void watch_vms(struct vrms_task *task, json_t *vms)
 {
+	struct vrms_log_reader notes VRMS_CLEANUP(vrms_log_reader_done) = {.follows = true};
 	int64_t began_ms = vrms_now_ms();
 
 	for (bool is_last = false; !is_last; vrms_sleep_ms(is_last ? 0 : POLL_MS)) {
 		struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 
 		is_last = vrms_site_state() != VRMS_SITE_STOPPING || !vrms_site_is_at_work();
+		notes.in = notes.in ?: fopen(VRMS_SITE_GUESTS_LOG, "re");
+		for (const char *note; (note = vrms_log_reader_next(&notes)) != NULL;) {
+			VRMS_SAY(task, "%6.1f s  %.*s", (double)(vrms_now_ms() - began_ms) / 1000,
+				 (int)strcspn(note, "\n"), note);
+		}
 		if (json_object_size(vms) == 0 || vrms_cib_query_for_display(&cib, NULL) < 0) {
 			continue;
 		}
@@ -274,7 +324,7 @@ static void watch_vms(struct vrms_task *task, json_t *vms)
 static int go_off(struct vrms_task *task, const json_t *record, const json_t *hosts, json_t *vms)
 {
 	struct vrms_replies answers VRMS_CLEANUP(vrms_replies_done) = {0};
-	int rc = send_off(record, &answers, task->error);
+	int rc = send_off(record, guests_ms(task), &answers, task->error);
 
 	if (rc < 0) {
 		return rc;
@@ -481,6 +531,8 @@ static const struct vrms_command *site_rows(void)
 	    {"boot-wait", VRMS_DURATION_IN(struct options, boot_wait_ms), .value = "TIME",
 	     .fallback = "10min", .maximum = VRMS_SITE_BOOT_WAIT_MS_MAX,
 	     .shortdesc = "when the power returns, wait this long for a host that is missing"},
+	    VRMS_OPTION_TIMEOUT(0, "wait no longer than this for guests that still write",
+				.absent = -1),
 	    VRMS_OPTION_YES,
 	    VRMS_OPTION_DRY_RUN_AS("only print how long the site needs to go off"),
 	};

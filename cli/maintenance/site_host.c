@@ -10,6 +10,7 @@
 #include "cli/domain/lookup.h"
 #include "cli/maintenance/roll_host.h"
 #include "cli/planning/reach.h"
+#include "cluster/cache.h"
 #include "cluster/site_state.h"
 #include "cluster/verbs.h"
 #include "common/clock.h"
@@ -88,6 +89,21 @@ static int write_record(const json_t *record, struct vrms_error *error)
 	return rc < 0 ? rc : vrms_file_write_text(VRMS_SITE_RECORD, text, 0644, error);
 }
 
+static void note_guests(const json_t *request, bool is_first)
+{
+	json_auto_t *mark = json_object();
+
+	VRMS_FIELD_COPY(mark, request, "leader", "guests_ms");
+	if (is_first) {
+		(void)unlink(VRMS_SITE_GUESTS_LOG);
+	}
+	if (vrms_field_int(mark, "guests_ms") <= 0) {
+		(void)unlink(VRMS_SITE_GUESTS_MARK);
+	} else if (is_first) {
+		(void)!vrms_cache_save(VRMS_SITE_GUESTS_MARK, mark, NULL);
+	}
+}
+
 /* A full disk must not keep a host running on a battery, so the host goes off without its record
  * if it has to, and the answer's "warning" then says why. */
 static int begin_going_off(const json_t *request, json_t *answer, struct vrms_error *error)
@@ -101,6 +117,7 @@ static int begin_going_off(const json_t *request, json_t *answer, struct vrms_er
 	int lock VRMS_CLEANUP(vrms_closep) = take_lock(false, error);
 	int rc = MIN(lock, 0);
 
+	note_guests(request, rc == 0 && !is_going_off((int)vrms_site_state()));
 	if (rc == 0 && vrms_site_state() != VRMS_SITE_POWERING_OFF) {
 		if (!vrms_remote_is_this_host()) { /* Only the ring waits at the return. */
 			(void)write_record(record, &warning);
@@ -175,10 +192,12 @@ int vrms_site_answer(const json_t *arguments, json_t **ret_answer, struct vrms_e
 		return rc;
 	}
 	json_t *state =
-	    json_pack("{s:i, s:b, s:b, s:b, s:s, s:o*}", "state", vrms_site_state(),
+	    json_pack("{s:i, s:b, s:b, s:b, s:b, s:s, s:o*}", "state", vrms_site_state(),
 		      "runs_pacemaker", vrms_site_runs(VRMS_SITE_PACEMAKER), "runs_upsd",
 		      vrms_site_runs("upsd"), "runs_command", vrms_roll_command_is_running(),
-		      "warning", "", "record", vrms_site_record());
+		      "awaits_guests",
+		      access(VRMS_SITE_GUESTS_MARK, F_OK) == 0 && vrms_site_is_at_work(), "warning",
+		      "", "record", vrms_site_record());
 
 	json_object_update_missing_new(*ret_answer, state);
 	return 0;

@@ -3,7 +3,7 @@
  * The command only sends one request to all hosts.  Each host then goes on by itself in a detached
  * process, which puts all hosts into standby (pacemaker/cib_site.h), waits until the resources have
  * stopped, and powers its own host off.  So the command may be killed at any moment, any host may
- * die, and a second request changes nothing.
+ * die, and a second request can only shorten the wait for slow guests.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -25,11 +25,14 @@ enum {
 };
 
 /* Answers the request "site" with {"state": enum vrms_site_state, "runs_pacemaker": BOOLEAN,
- * "runs_upsd": BOOLEAN, "runs_command": BOOLEAN, "warning": TEXT}, and with "record" if the host
- * has one.  The command is that of a roll.  The request's "action" is one of:
+ * "runs_upsd": BOOLEAN, "runs_command": BOOLEAN, "awaits_guests": BOOLEAN, "warning": TEXT}, and
+ * with "record" if the host has one.  The command is that of a roll.  The request's "action" is one
+ * of:
  *
  *   state    changes nothing
- *   off      begins to go off; the argument "record" is described in cluster/site_state.h
+ *   off      begins to go off; the argument "record" is described in cluster/site_state.h.
+ *            With "guests_ms" the host waits that long for the host "leader" to shut the guests
+ *            down.  A request without it ends such a wait.
  *   release  lets Pacemaker start on a host that has booted
  *   on       does the same, and stops a host from going off unless it is powering off already
  */
@@ -47,6 +50,9 @@ bool vrms_site_runs(const char *program);
 
 /* Does the work of the detached process, once the host's state is VRMS_SITE_STOPPING. */
 void vrms_site_go_off(void);
+
+/* Does the first step of that work, if the request has asked for it (site_guests.c). */
+void vrms_site_await_guests(void);
 
 /* Returns whether this host's detached process runs. */
 bool vrms_site_is_at_work(void);

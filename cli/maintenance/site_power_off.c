@@ -38,7 +38,7 @@ static int set_standby(const struct vrms_cib *cib, struct vrms_error *error)
 					"reboot", "--name", "standby", "--delete", "--node",
 					vrms_cib_node(cib, node)->name);
 	}
-	char *xml VRMS_CLEANUP(vrms_freep) = vrms_cib_site_standby_xml(cib);
+	char *xml VRMS_CLEANUP(vrms_freep) = vrms_cib_site_standby_xml(cib, false);
 
 	if (xml == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
@@ -207,6 +207,7 @@ void vrms_site_go_off(void)
 	vrms_log_open("vrms-site", false);
 	vrms_log(LOG_NOTICE, "the site goes off");
 	leave_service();
+	vrms_site_await_guests();
 	wait_for_resources();
 	if (vrms_site_state() != VRMS_SITE_POWERING_OFF &&
 	    rename(VRMS_SITE_STOPPING_MARK, VRMS_SITE_POWERING_OFF_MARK) < 0) {

@@ -480,5 +480,5 @@ int vrms_work_stop(struct vrms_task *task)
 	for (; rc == 0 && first != NULL; first = first->next_selected) {
 		vrms_managed_vm_report(task, first, result);
 	}
-	return rc;
+	return rc < 0 ? rc : vrms_shutdown_check_cuts(task);
 }

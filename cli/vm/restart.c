@@ -9,8 +9,6 @@
 #include "cli/vm/users.h"
 #include "common/parse.h"
 
-enum { CYCLE_SPARE_MS = 300000 }; /* A restart's constraints outlast the stops by this time. */
-
 /* `ids` has the resources, separated by blanks. */
 static int undo_cycle(struct vrms_task *task, const char *ids, const char *old)
 {
@@ -29,24 +27,13 @@ static int undo_cycle(struct vrms_task *task, const char *ids, const char *old)
 	return vrms_commit(task, &deltas);
 }
 
-/* Both constraints of a VM have an end date, so it comes back by itself if this process dies. */
-static int begin_stop(struct vrms_task *task, struct vrms_managed_vm *first, const json_t *hosts,
-		      bool force)
+static int begin_stop(struct vrms_task *task, struct vrms_managed_vm *first, bool force)
 {
 	struct vrms_deltas deltas = {0};
 	const char *ids = "", *constraints = "";
-	int64_t stop_ms = 0;
 
+	vrms_shutdown_add_cycle(task, first, &deltas);
 	for (struct vrms_managed_vm *at = first; at != NULL; at = at->next_selected) {
-		int resource = vrms_managed_vm_resource(task, at);
-
-		stop_ms += resource < 0 ? 0 : vrms_cib_op(task->cib, resource, "stop").timeout_ms;
-	}
-	const char *until = vrms_task_date(task, stop_ms + CYCLE_SPARE_MS);
-
-	for (struct vrms_managed_vm *at = first; at != NULL; at = at->next_selected) {
-		VRMS_DELTA(&deltas, OFF, at->id, .until = until);
-		VRMS_DELTA(&deltas, MOVE, at->id, vrms_field_text(hosts, at->id), .until = until);
 		ids = vrms_task_text(task, "%s%s%s", ids, at == first ? "" : " ", at->id);
 		constraints =
 		    vrms_task_text(task, "%s " VRMS_CIB_OFF_PREFIX "%s " VRMS_CIB_MOVE_PREFIX "%s",
@@ -95,10 +82,8 @@ static int stop_and_start(struct vrms_task *task, struct vrms_managed_vm *first,
 static int cycle(struct vrms_task *task, struct vrms_managed_vm *first, const char *target,
 		 bool force)
 {
-	json_t *hosts = vrms_task_own(task, json_object());
-
 	for (struct vrms_managed_vm *at = first; at != NULL; at = at->next_selected) {
-		vrms_field_set_text(hosts, at->id, target ?: at->host);
+		at->next_host = target ?: at->host;
 		int rc =
 		    vrms_vm_sync_for_start(task, &(struct vrms_managed_vm){.config = at->config});
 
@@ -109,7 +94,7 @@ static int cycle(struct vrms_task *task, struct vrms_managed_vm *first, const ch
 			return rc;
 		}
 	}
-	int rc = begin_stop(task, first, hosts, force);
+	int rc = begin_stop(task, first, force);
 
 	if (rc == 0) {
 		rc = stop_and_start(task, first, force);
@@ -119,7 +104,7 @@ static int cycle(struct vrms_task *task, struct vrms_managed_vm *first, const ch
 	}
 	task->undo_count--;
 	for (struct vrms_managed_vm *at = first; at != NULL; at = at->next_selected) {
-		const char *host = vrms_field_text(hosts, at->id);
+		const char *host = VRMS_TAKE(at->next_host);
 
 		if (strcmp(at->host, host) != 0) {
 			return vrms_error_set(
@@ -199,5 +184,5 @@ int vrms_work_restart(struct vrms_task *task)
 			vrms_managed_vm_report(task, vms[i], NULL);
 		}
 	}
-	return rc;
+	return rc < 0 ? rc : vrms_shutdown_check_cuts(task);
 }

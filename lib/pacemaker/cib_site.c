@@ -77,7 +77,7 @@ int vrms_cib_site_find_override(const struct vrms_cib *cib)
 	return VRMS_CIB_NONE;
 }
 
-char *vrms_cib_site_standby_xml(const struct vrms_cib *cib)
+char *vrms_cib_site_standby_xml(const struct vrms_cib *cib, bool holds)
 {
 	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_new("status");
 	xmlNode *status = xmlDocGetRootElement(document);
@@ -98,7 +98,8 @@ char *vrms_cib_site_standby_xml(const struct vrms_cib *cib)
 		(void)snprintf(pair_id, sizeof(pair_id), VRMS_CIB_SITE_PREFIX "%s-standby", id);
 		(void)vrms_xml_add(vrms_xml_add(sets, "instance_attributes", "id", set_id, NULL),
 				   "nvpair", "id", pair_id, "name",
-				   is_lost ? "maintenance" : "standby", "value", "on", NULL);
+				   is_lost || holds ? "maintenance" : "standby", "value", "on",
+				   NULL);
 	}
 	return vrms_xml_print(status, 0);
 }

@@ -36,8 +36,9 @@ bool vrms_cib_site_is_written(const struct vrms_cib *cib);
 int vrms_cib_site_find_override(const struct vrms_cib *cib);
 
 /* Returns the <status> with which "cibadmin --modify" sets these attributes of all hosts, or
- * NULL for lack of memory.  The caller frees it. */
-char *vrms_cib_site_standby_xml(const struct vrms_cib *cib);
+ * NULL for lack of memory.  The caller frees it.  With `holds` all hosts get the maintenance, in
+ * which the guests can take their time to shut down, and which the standby replaces later. */
+char *vrms_cib_site_standby_xml(const struct vrms_cib *cib, bool holds);
 
 /* Returns whether Pacemaker will not stop the resource on the node because it is unmanaged.  A hold
  * (cib_hold.h) ends by itself, so it only delays the stop. */

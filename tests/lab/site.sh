@@ -20,7 +20,11 @@ fences() { logged 'Requesting fencing'; }
 migrations() { logged 'Initiating migrate_to'; }
 halts() { grep -c ' halt, asked by' "$DIR/log/powerd.log" || [ $? = 1 ]; }
 running() { lab vm list --json | jq -r '[.[] | select(.state != "Stopped").name] | sort | join(" ")'; }
-runs() { [ "$(running)" = "$1" ]; }
+# Pacemaker does not see the guests go off while the hosts are in maintenance.
+runs() {
+	local node
+	[ "$(for node in $NODES; do is_off "$node" || in_node "$node" virsh -q list --name; done | sort | xargs)" = "$1" ]
+}
 counts_on() { wait_until 60 "$1 still runs" counts "$1" $(($(ticks "$1") + 1)); }
 make_deaf() { lab vm order "$1" deaf && counts_on "$1"; } # A guest reads its order once a tick.
 device_hosts() { in_node node1 crm_resource --resource fence --locate --quiet; }
@@ -143,7 +147,7 @@ host_stays_away() {
 	remember
 	make_deaf other
 	for node in $NODES; do
-		in_node "$node" vrms site off --yes --boot-wait 10s >"$DIR/output.$node" &
+		in_node "$node" vrms site off --yes --boot-wait 10s --timeout 15s >"$DIR/output.$node" &
 	done
 	all_go_off
 	wait

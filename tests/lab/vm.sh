@@ -168,13 +168,20 @@ power_cut_during_a_shutdown() {
 	rejoin "$victim"
 }
 
-# The stop time-out of the first command ends the deaf guest; the second one gives up before that.
+# The deaf guest outlasts its stop time-out while it writes.  The second command gives up before that.
 shutdown_that_does_not_end() {
-	local rc=0
+	local rc=0 restart
 	lab vm add vmt --deadline 8s
 	wait_until 60 "vmt counts" counts vmt 1
 	order_guest vmt deaf
-	contains "vrms vm restart" "$(in_node node1 vrms vm restart --yes vmt)" "was switched off"
+	in_node node1 vrms vm restart --yes vmt >"$DIR/restart" &
+	restart=$!
+	wait_until 90 "the command says that it waits" grep "while it writes" "$DIR/restart"
+	wait_until 60 "vmt goes on counting" counts vmt $(($(ticks vmt) + 2))
+	same "its boots" 1 "$(boots vmt)"
+	lab vm order vmt hang
+	wait "$restart"
+	contains "vrms vm restart" "$(<"$DIR/restart")" "was switched off"
 	wait_until 60 "vmt has booted again" booted_beyond vmt 1
 	order_guest vmt deaf
 	in_node node1 vrms vm stop --yes --timeout 3s vmt || rc=$?
@@ -504,7 +511,7 @@ run_case third_node_lost_during_a_migration "a fail-over does not wait for a mig
 run_case dc_lost_during_a_migration "the same when the DC is lost"
 run_case target_lost_during_a_migration "the same when the migration's target is lost"
 run_case power_cut_during_a_shutdown "a fail-over does not wait for the guest of vrms vm restart"
-run_case shutdown_that_does_not_end "a deaf guest is switched off; a command that gives up leaves the stop to Pacemaker"
+run_case shutdown_that_does_not_end "a deaf guest is switched off when it stops writing; a command that gives up leaves the stop to Pacemaker"
 run_case qemu_killed "QEMU killed: found by the monitor and recovered, no fence"
 run_case self_made_reboot "a guest that reboots itself is no failure"
 run_case io_error "a pause by an I/O error is a failure with its reason, ignored or resumed on demand"

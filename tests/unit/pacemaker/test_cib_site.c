@@ -133,7 +133,7 @@ START_TEST(an_offline_host_gets_no_standby)
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) =
 	    read_cib("", "", HOST("1", "offline", "", "") HOST("2", "online", "", ""));
-	char *xml VRMS_CLEANUP(vrms_freep) = vrms_cib_site_standby_xml(cib);
+	char *xml VRMS_CLEANUP(vrms_freep) = vrms_cib_site_standby_xml(cib, false);
 
 	ck_assert_str_eq(xml,
 			 "<status><node_state id=\"2\"><transient_attributes id=\"2\">"
@@ -167,7 +167,7 @@ START_TEST(a_lost_host_is_in_maintenance_until_it_returns)
 	for (size_t i = 0; i < VRMS_COUNT_OF(rows); i++) {
 		struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) =
 		    read_cib("", "", rows[i].status);
-		char *xml VRMS_CLEANUP(vrms_freep) = vrms_cib_site_standby_xml(cib);
+		char *xml VRMS_CLEANUP(vrms_freep) = vrms_cib_site_standby_xml(cib, false);
 		char pair[128];
 
 		snprintf(pair, sizeof(pair), "id=\"vrms-site-off-1-standby\" name=\"%s\"",
