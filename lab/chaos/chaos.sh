@@ -142,6 +142,8 @@ lasts_long() { TIME=$((8 * MS))e-3 lasts "$@"; }
 mount_hangs() { harm && lab storage hang "$A" && lasts_long lab storage well "$A"; }
 mount_fails() { harm && lab storage fail "$A" && lasts_long lab storage well "$A"; }
 mount_missing() { on "$A" mount -t tmpfs empty /srv/disk && lasts_long on "$A" umount --lazy /srv/disk; }
+all_hang() { lab storage hang && lasts_long lab storage well; }
+all_fail() { lab storage fail && lasts_long lab storage well; }
 uplink_lost() { lab unplug "$A" guests && lasts_long lab plug "$A" guests; }
 uplink_flaps() { for _ in 1 2 3; do TIME=$((2 * MS))e-3 guests_cable && lasts || return; done; }
 power_cable() { lab unplug "$A" power && lasts_long lab plug "$A" power; }

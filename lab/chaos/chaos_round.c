@@ -42,6 +42,8 @@ static const struct vrms_chaos_kind kinds[] = {
     {"mount_hangs", VRMS_CHAOS_FAULT, VRMS_CHAOS_MOUNTS},
     {"mount_fails", VRMS_CHAOS_FAULT, VRMS_CHAOS_MOUNTS},
     {"mount_missing", VRMS_CHAOS_FAULT, VRMS_CHAOS_MOUNTS},
+    {"all_hang", VRMS_CHAOS_FAULT, VRMS_CHAOS_MOUNTS | VRMS_CHAOS_ALL_HOSTS},
+    {"all_fail", VRMS_CHAOS_FAULT, VRMS_CHAOS_MOUNTS | VRMS_CHAOS_ALL_HOSTS},
     {"uplink_lost", VRMS_CHAOS_FAULT, VRMS_CHAOS_MOUNTS},
     {"uplink_flaps", VRMS_CHAOS_FAULT, VRMS_CHAOS_MOUNTS},
     {"power_cable", VRMS_CHAOS_FAULT, VRMS_CHAOS_MOUNTS},
