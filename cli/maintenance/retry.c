@@ -50,11 +50,11 @@ struct round {
 	struct vrms_task *task;
 	const struct vrms_cib *cib;
 	bool has_down_vm;
-	/* {resource: {tries, marks, marked_ms}} for those that do not run, or are barred from a
-	 * host. The marks are those of cli/domain/writers.h, and are unchanged since that monotonic
-	 * time. */
+	/* {resource: {tries, refused_s, marks, marked_ms}} for those that do not run, or are barred
+	 * from a host. The marks are those of cli/domain/writers.h, and are unchanged since that
+	 * monotonic time. */
 	json_t *records;
-	json_t *silent; /* {host: true} for those that are not asked again in this round */
+	json_t *silent; /* {host and directory: true} for what is not asked again in this round */
 	json_t *due;    /* the ids of the resources that are cleaned up in this round */
 };
 
@@ -151,6 +151,16 @@ static char *read_definition(const struct vrms_cib *cib, int vm)
 	return vrms_domain_eject_cds(text, NULL, NULL) ?: VRMS_TAKE(text);
 }
 
+/* Names the host and the directory of the VM's first image, since either of them may hang. */
+static struct vrms_format name_place(const char *xml, const char *host)
+{
+	struct vrms_domain_xml *domain VRMS_CLEANUP(vrms_domain_xml_freep) = NULL;
+	int rc = vrms_domain_xml_parse(xml, strlen(xml), "definition", &domain, NULL);
+	const char *path = rc == 0 && domain->drive_count > 0 ? domain->drives[0].path : "";
+
+	return vrms_format("%s %.*s", host, (int)((strrchr(path, '/') ?: path) - path), path);
+}
+
 /* Returns a new reference to the host's answer to "fit", or NULL. */
 static json_t *ask(struct round *round, int vm, const char *xml, const char *host)
 {
@@ -161,15 +171,16 @@ static json_t *ask(struct round *round, int vm, const char *xml, const char *hos
 		      vrms_cib_is_true(starts, false), "writers", true, "timeout_ms", ASK_MS);
 	const struct vrms_vm_hosts hosts = {round->cib, vrms_own_name(round->cib), params};
 	struct vrms_replies replies VRMS_CLEANUP(vrms_replies_done) = {0};
+	struct vrms_format place = name_place(xml, host);
 
-	if (request == NULL || vrms_field_true(round->silent, host)) {
+	if (request == NULL || vrms_field_true(round->silent, place.text)) {
 		return NULL;
 	}
 	vrms_gather_vm(&hosts, host, request, &replies);
 	const struct vrms_reply *reply = vrms_replies_find(&replies, host);
 
 	if (reply->answer == NULL || (reply->is_direct && !reply->is_self)) {
-		vrms_field_set_bool(round->silent, host, true);
+		vrms_field_set_bool(round->silent, place.text, true);
 		return NULL;
 	}
 	return reply->failure == NULL ? json_incref(reply->answer) : NULL;
@@ -306,6 +317,8 @@ static void clean_up(const struct round *round)
 		if ((!are_harmless && check_harmless(alone, &why) < 0) ||
 		    VRMS_CHILD_CHECK(CALL_MS, &why, "crm_resource", "--cleanup", "--resource", id,
 				     "--operation", "start", "--interval", "0") < 0) {
+			vrms_field_set_int(json_object_get(round->records, id), "refused_s",
+					   vrms_clock_date_s());
 			VRMS_SAY(round->task, "The failed starts of %s stay: %s", id, why.text);
 		} else {
 			VRMS_SAY(round->task,
@@ -313,6 +326,8 @@ static void clean_up(const struct round *round)
 				 id);
 		}
 	}
+	json_array_clear(round->due);
+	(void)!vrms_cache_save(TRIES_PATH, round->records, NULL);
 }
 
 /* Pacemaker begins no fail-over while a start is under way.  So one that has kept failing slowly,
@@ -349,8 +364,9 @@ static bool retry(struct round *round, int resource)
 	}
 	json_t *record = vrms_field_need(round->records, row->id, json_object);
 	/* The clock may have been set back since the boot. */
-	bool is_due = llabs(vrms_clock_date_s() - failed_s) >=
-		      find_pause_s(round, resource, vrms_field_int(record, "tries"));
+	bool is_due =
+	    llabs(vrms_clock_date_s() - MAX(failed_s, vrms_field_int(record, "refused_s"))) >=
+	    find_pause_s(round, resource, vrms_field_int(record, "tries"));
 
 	if (!vrms_param_is_set(vrms_cib_param(cib, resource, VRMS_CIB_NONE, "restoring")) &&
 	    (is_vm ? may_start_now(round, resource, record, is_due) : is_due)) {
@@ -366,6 +382,7 @@ static bool run_round(struct vrms_task *task, const struct vrms_cib *cib)
 	json_auto_t *records = json_load_file(TRIES_PATH, 0, NULL) ?: json_object();
 	json_auto_t *silent = json_object(), *due = json_array();
 	struct round round = {task, cib, has_down_vm(cib), records, silent, due};
+	int64_t cleaned_ms = vrms_now_ms();
 	bool goes_on = false;
 
 	for (int node = 0; node < vrms_cib_node_count(cib); node++) {
@@ -376,8 +393,12 @@ static bool run_round(struct vrms_task *task, const struct vrms_cib *cib)
 	}
 	for (int resource = 0; resource < vrms_cib_resource_count(cib); resource++) {
 		goes_on = retry(&round, resource) || goes_on;
+		if (vrms_now_ms() - cleaned_ms >=
+		    ASK_MS) { /* What is due must not wait for storage that hangs. */
+			clean_up(&round);
+			cleaned_ms = vrms_now_ms();
+		}
 	}
-	(void)!vrms_cache_save(TRIES_PATH, records, NULL);
 	clean_up(&round);
 	return goes_on;
 }
