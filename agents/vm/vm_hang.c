@@ -102,13 +102,13 @@ static int ping(struct vrms_vm *vm, const struct vrms_domain_id *id, struct vrms
 	struct vrms_error why = {.text = ""};
 	bool decides = vm->call->check_level >= GUEST_AGENT_LEVEL;
 
-	if (decides) {
-		(void)has_written(vm, id);
-	}
 	vm->hypervisor->deadline_ms =
 	    vrms_vm_share_ms(vm, decides ? ONLY_PING_PERCENT : PING_PERCENT);
 	int rc = vm->hypervisor->ops->ping_agent(vm->hypervisor, id->uuid, &why);
 
+	if (decides && rc == 0) { /* The first silence is judged by the writes since now. */
+		(void)has_written(vm, id);
+	}
 	if (rc == -EAGAIN && read_silence(vm) != NOT_HEARD) {
 		vrms_log(LOG_WARNING, "%s: a hang cannot be noticed: %s", id->name, why.text);
 	}

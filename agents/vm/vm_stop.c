@@ -73,9 +73,6 @@ static enum readiness judge(const struct vrms_domain_view *domain)
 	case VIR_DOMAIN_SHUTDOWN:
 		return IS_BUSY;
 	case VIR_DOMAIN_PAUSED:
-		if (domain->reason == VIR_DOMAIN_PAUSED_STARTING_UP) { /* No guest has run yet. */
-			return IS_DEAF;
-		}
 		return domain->reason == VIR_DOMAIN_PAUSED_USER ||
 			       domain->reason == VIR_DOMAIN_PAUSED_UNKNOWN
 			   ? HAS_TO_WAKE
@@ -263,9 +260,14 @@ static int stop_by_libvirt(struct vrms_vm *vm, const struct vrms_vm_look *look,
 	vm->hypervisor->deadline_ms = destroy_at_ms(vm);
 	vrms_vm_note_overlays(vm, &look->domain);
 	vrms_vm_save_config(vm, look->id.uuid);
+	/* A domain that is starting up has no guest yet, unless it loads its saved memory. */
+	bool is_empty = look->domain.state == VIR_DOMAIN_PAUSED &&
+			look->domain.reason == VIR_DOMAIN_PAUSED_STARTING_UP &&
+			!vrms_param_is_set(vm->config->snapshot);
+
 	/* A guest that hangs or has never run has nothing to shut down or to save. */
-	if (!vm->config->force_stop && !vrms_vm_is_hung(vm) && !vrms_vm_is_frozen(vm) &&
-	    !vrms_vm_order_is_waiting(vm, &look->domain)) {
+	if (!vm->config->force_stop && !is_empty && !vrms_vm_is_hung(vm) &&
+	    !vrms_vm_is_frozen(vm) && !vrms_vm_order_is_waiting(vm, &look->domain)) {
 		vm->hypervisor->deadline_ms = destroy_at_ms(vm);
 		is_off = vrms_vm_save_memory(vm, &look->id, destroy_at_ms(vm)) ||
 			 shut_down(vm, &look->id);

@@ -91,13 +91,14 @@ static int write_record(const json_t *record, struct vrms_error *error)
 
 static void note_guests(const json_t *request, bool is_first)
 {
-	json_auto_t *mark = json_object();
+	json_auto_t *mark = json_object(), *old = json_load_file(VRMS_SITE_GUESTS_MARK, 0, NULL);
 
 	VRMS_FIELD_COPY(mark, request, "leader", "guests_ms");
 	if (is_first) {
 		(void)unlink(VRMS_SITE_GUESTS_LOG);
 	}
-	if (vrms_field_int(mark, "guests_ms") <= 0) {
+	if (vrms_field_int(mark, "guests_ms") <
+	    MAX(is_first ? 0 : vrms_field_int(old, "guests_ms"), 1)) {
 		(void)unlink(VRMS_SITE_GUESTS_MARK);
 	} else if (is_first) {
 		(void)!vrms_cache_save(VRMS_SITE_GUESTS_MARK, mark, NULL);

@@ -32,7 +32,7 @@ enum {
  *   state    changes nothing
  *   off      begins to go off; the argument "record" is described in cluster/site_state.h.
  *            With "guests_ms" the host waits that long for the host "leader" to shut the guests
- *            down.  A request without it ends such a wait.
+ *            down.  A later request for less time ends that wait.
  *   release  lets Pacemaker start on a host that has booted
  *   on       does the same, and stops a host from going off unless it is powering off already
  */

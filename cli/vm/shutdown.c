@@ -319,15 +319,15 @@ static bool keep_asking(struct vrms_task *task, struct vrms_managed_vm *vm)
 	return true;
 }
 
-/* An I/O error during the shutdown only pauses it. */
+/* An I/O error during the shutdown, or during the wait for its turn, only pauses a guest. */
 static int read_state(struct vrms_task *task, struct vrms_managed_vm *vm)
 {
 	json_t *answer = NULL;
 	int rc = vrms_hosts_ask(task, vm, vm->host, VRMS_REQUEST("state"), &answer);
 
 	if (rc == 0) {
-		bool goes_on =
-		    vm->shutdown.destroy_at_ms != 0 && vrms_field_true(answer, "io_error");
+		bool goes_on = (vm->shutdown.destroy_at_ms != 0 || vm->shutdown.later_count > 0) &&
+			       vrms_field_true(answer, "io_error");
 
 		vm->state = goes_on ? "paused" : vrms_hosts_state(answer);
 	}
