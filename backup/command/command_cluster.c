@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "backup/command/command_cluster.h"
 
+#include "backup/vm/live_list.h"
+
 #include <errno.h>
 
 #include "backup/command/cli.h"
@@ -8,7 +10,7 @@
 #include "hypervisor/restore_record.h"
 
 int vrms_cluster_save(const char *vm, char **ret_text, struct vrms_format *ret_record,
-		      struct vrms_error *error)
+		      bool *ret_lacks_uuid, struct vrms_error *error)
 {
 	struct vrms_cluster *cluster VRMS_CLEANUP(vrms_cluster_closep) = NULL;
 	struct vrms_error why = {0};
@@ -21,8 +23,11 @@ int vrms_cluster_save(const char *vm, char **ret_text, struct vrms_format *ret_r
 		return vrms_error_set(error, rc, "%s", why.text);
 	}
 	const char *resource = vrms_cluster_resource(cluster, vm);
+	const struct vrms_cib *cib = vrms_cluster_cib(cluster);
 
 	*ret_record = vrms_format("%s", vrms_cluster_param(cluster, vm, VRMS_RESTORE_PARAM) ?: "");
+	*ret_lacks_uuid =
+	    resource != NULL && vrms_stopped_lacks_uuid(cib, vrms_cib_find_resource(cib, resource));
 	*ret_text = resource != NULL ? vrms_cluster_config(cluster, vm, resource) : NULL;
 	return 0;
 }

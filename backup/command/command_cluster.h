@@ -14,9 +14,11 @@
 #define VRMS_CLUSTER_FILE "cluster.xml" /* of a point */
 
 /* The VM's configuration, to be saved.  *ret_text is NULL without a cluster, or when the VM is
- * not in it; the caller frees it.  *ret_record is that of an unfinished restore, or "". */
+ * not in it; the caller frees it.  *ret_record is that of an unfinished restore, or "".
+ * *ret_lacks_uuid is the result of vrms_stopped_lacks_uuid(). */
 VRMS_MUST_CHECK int vrms_cluster_save(const char *vm, char **ret_text,
-				      struct vrms_format *ret_record, struct vrms_error *error);
+				      struct vrms_format *ret_record, bool *ret_lacks_uuid,
+				      struct vrms_error *error);
 
 /* What a command has to know before it touches the disks of a VM that is off on this host. */
 struct vrms_cluster_guard {

@@ -20,7 +20,9 @@
 #include "backup/repository/sweep.h"
 #include "backup/repository/verify.h"
 #include "backup/site/site.h"
+#include "common/array.h"
 #include "common/confirm.h"
+#include "common/field.h"
 #include "common/local_time.h"
 #include "common/printable.h"
 #include "common/progress.h"
@@ -188,28 +190,52 @@ static struct vrms_retention find_rules(const struct vrms_cli *cli,
 	return policy != NULL ? vrms_policy_retention(policy->keep) : (struct vrms_retention){{0}};
 }
 
-/* Judges the points first .. first + count - 1, which are of one VM.  The decisions are
- * appended to `report`, or printed when that is NULL. */
+/* Adds the reasons for which the rules keep the backups of the VM with that UUID. */
+static void add_reasons(const struct vrms_retention *retention, const struct vrms_point *points,
+			size_t count, const char *uuid, uint32_t *reasons)
+{
+	struct vrms_point *backups VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(count, sizeof(*backups));
+	struct vrms_retention_point *rows VRMS_CLEANUP(vrms_freep) =
+	    vrms_xcalloc(count, sizeof(*rows));
+	size_t backup_count = vrms_points_choose_backups(points, count, uuid, backups);
+
+	for (size_t i = 0; i < backup_count; i++) {
+		rows[i] = (struct vrms_retention_point){backups[i].sequence, backups[i].time_s,
+							backups[i].fetched_s};
+	}
+	vrms_retention_apply(retention, vrms_zone_here(), rows, backup_count);
+	for (size_t i = 0, row = 0; i < count && row < backup_count; i++) {
+		if (points[i].sequence == rows[row].sequence) {
+			reasons[i] |= rows[row++].reasons;
+		}
+	}
+}
+
+/* Judges the points that have one name, for each VM that has had it.  The decisions are appended to
+ * `report`, or printed when that is NULL. */
 static void judge_vm(const struct vrms_retention *retention, const struct vrms_point *points,
 		     size_t count, bool tells_all, json_t *report, bool *ret_removes)
 {
-	struct vrms_retention_point *rows = vrms_xcalloc(count, sizeof(*rows));
+	uint32_t *reasons VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(count, sizeof(*reasons));
+	json_auto_t *judged = json_object();
 
-	for (size_t i = 0; i < count; i++) {
-		rows[i].sequence = points[i].sequence;
-		rows[i].time_s = points[i].time_s;
-		rows[i].fetched_s = points[i].fetched_s;
-	}
-	vrms_retention_apply(retention, vrms_zone_here(), rows, count);
-	for (size_t i = 0; i < count; i++) {
-		ret_removes[i] = rows[i].reasons == 0 && !points[i].is_kept;
-		if (report != NULL) {
-			json_array_append_new(report, encode_reasons(&points[i], rows[i].reasons));
-		} else if (tells_all || ret_removes[i]) {
-			print_reasons(&points[i], rows[i].reasons);
+	VRMS_EACH_IN (point, points, count) {
+		if (point->uuid[0] != '\0' && !vrms_field_has(judged, point->uuid)) {
+			vrms_field_set_bool(judged, point->uuid, true);
+			add_reasons(retention, points, count, point->uuid, reasons);
 		}
 	}
-	free(rows);
+	if (json_object_size(judged) == 0) {
+		add_reasons(retention, points, count, "", reasons);
+	}
+	for (size_t i = 0; i < count; i++) {
+		ret_removes[i] = reasons[i] == 0 && !points[i].is_kept;
+		if (report != NULL) {
+			json_array_append_new(report, encode_reasons(&points[i], reasons[i]));
+		} else if (tells_all || ret_removes[i]) {
+			print_reasons(&points[i], reasons[i]);
+		}
+	}
 }
 
 static void judge(const struct vrms_cli *cli, const struct vrms_policies *policies,

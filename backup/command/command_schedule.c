@@ -18,6 +18,7 @@
 #include "backup/policy/schedule_facts.h"
 #include "backup/repository/status_record.h"
 #include "cluster/announce.h"
+#include "common/alloc.h"
 #include "common/local_time.h"
 #include "hypervisor/domain_xml.h"
 #include "pacemaker/cib_allowed.h"
@@ -25,7 +26,7 @@
 enum { LOCK_WAIT_MS = 3600 * 1000, PRUNE_WAIT_MS = 300 * 1000 };
 
 static int judge(struct vrms_repository *repository, const struct vrms_policy *policy,
-		 const char *vm, struct vrms_schedule_decision *ret_decision,
+		 const char *vm, const char *uuid, struct vrms_schedule_decision *ret_decision,
 		 struct vrms_error *error)
 {
 	struct vrms_point_list list VRMS_CLEANUP(vrms_point_list_done) = {0};
@@ -37,7 +38,11 @@ static int judge(struct vrms_repository *repository, const struct vrms_policy *p
 		rc = vrms_status_read(repository, &record, error);
 	}
 	if (rc == 0) {
-		vrms_schedule_facts(list.points, list.count, record, vm, &done);
+		struct vrms_point *backups VRMS_CLEANUP(vrms_freep) =
+		    vrms_xcalloc(list.count + 1, sizeof(*backups));
+		size_t count = vrms_points_choose_backups(list.points, list.count, uuid, backups);
+
+		vrms_schedule_facts(backups, count, record, vm, &done);
 		vrms_schedule_decide(policy, &done, vrms_zone_here(), time(NULL), ret_decision);
 	}
 	return rc;
@@ -118,7 +123,7 @@ static int finish(struct vrms_hooked *hooked, int rc, struct vrms_error *error)
 
 /* The lock may have been waited for: what another node did meanwhile is not done again. */
 static int take_if_still_due(const struct vrms_cli *cli, const struct vrms_policy *policy,
-			     const char *vm, struct vrms_error *error)
+			     const char *vm, const char *uuid, struct vrms_error *error)
 {
 	struct vrms_open open VRMS_CLEANUP(vrms_open_done) = {0};
 	struct vrms_schedule_decision decision;
@@ -135,7 +140,7 @@ static int take_if_still_due(const struct vrms_cli *cli, const struct vrms_polic
 	snprintf(purpose, sizeof(purpose), VRMS_BACKUP_PURPOSE, vm);
 	rc = vrms_open_repository(cli, VRMS_LOCK_WRITER, purpose, &open, error);
 	if (rc == 0) {
-		rc = judge(open.repository, policy, vm, &decision, error);
+		rc = judge(open.repository, policy, vm, uuid, &decision, error);
 	}
 	if (rc < 0 || decision.hold != VRMS_SCHEDULE_GO) {
 		return rc;
@@ -161,6 +166,7 @@ static int take_if_still_due(const struct vrms_cli *cli, const struct vrms_polic
 static int run_vm(const struct vrms_policy_world *world, const struct vrms_policy *policy,
 		  const char *vm, struct vrms_error *error)
 {
+	const char *uuid = vrms_live_list_uuid(&world->vms, vm);
 	struct vrms_schedule_decision decision;
 	int rc;
 
@@ -169,7 +175,7 @@ static int run_vm(const struct vrms_policy_world *world, const struct vrms_polic
 
 		rc = vrms_open_repository(&world->cli, VRMS_LOCK_READER, "schedule", &open, error);
 		if (rc == 0) {
-			rc = judge(open.repository, policy, vm, &decision, error);
+			rc = judge(open.repository, policy, vm, uuid, &decision, error);
 		}
 	}
 	if (rc < 0 || decision.hold != VRMS_SCHEDULE_GO) {
@@ -180,7 +186,7 @@ static int run_vm(const struct vrms_policy_world *world, const struct vrms_polic
 	if (world->cli.dry_run) {
 		return 0;
 	}
-	return take_if_still_due(&world->cli, policy, vm, error);
+	return take_if_still_due(&world->cli, policy, vm, uuid, error);
 }
 
 /* Looks again after each VM of this host, whose backup may have taken hours.  The VMs of other
@@ -395,7 +401,7 @@ static int next_vm(const struct vrms_policy_world *world, struct vrms_repository
 	}
 	place = vrms_policy_place(world, vm, &node);
 	where = place_text(place, node);
-	rc = judge(repository, policy, vm, &decision, error);
+	rc = judge(repository, policy, vm, vrms_live_list_uuid(&world->vms, vm), &decision, error);
 	if (rc < 0) {
 		return rc;
 	}

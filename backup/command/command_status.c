@@ -16,6 +16,7 @@
 #include "backup/policy/status.h"
 #include "backup/repository/status_record.h"
 #include "backup/site/site.h"
+#include "common/alloc.h"
 #include "common/field.h"
 #include "common/printable.h"
 #include "common/style.h"
@@ -42,8 +43,9 @@ struct report {
 struct row {
 	const char *vm;
 	const struct vrms_policy *policy; /* NULL none */
-	const struct vrms_point *points;
+	const struct vrms_point *points;  /* its backups */
 	size_t count;
+	size_t named_count;              /* all points that have its name */
 	const struct vrms_point *last;   /* NULL none */
 	const struct vrms_point *tested; /* that was tried last, NULL none */
 	struct vrms_status_facts facts;
@@ -144,9 +146,6 @@ static void fill_row(const struct report *report, struct row *row)
 	};
 	look_at_care(report, &row->facts);
 	row->disk_bytes = row->last != NULL ? vrms_point_disk_bytes(row->last) : 0;
-	for (size_t i = 0; i < row->count; i++) {
-		row->stored_bytes += row->points[i].stored_bytes;
-	}
 	row->alarms = vrms_status_judge(row->policy, &row->facts) |
 		      (row->count > 0 ? report->copy_alarms : 0);
 }
@@ -164,7 +163,7 @@ static void print_row(const struct report *report, const struct row *row)
 	enum vrms_style style = row->alarms != 0 ? VRMS_STYLE_ERROR : VRMS_STYLE_PLAIN;
 
 	vrms_style_begin(style, stdout);
-	printf("%-20s %6zu %-8s %-11s %10s %10s %-8s %-8s %s\n", row->vm, row->count,
+	printf("%-20s %6zu %-8s %-11s %10s %10s %-8s %-8s %s\n", row->vm, row->named_count,
 	       age_of(report->now_s, row->facts.last_s).text,
 	       row->last != NULL ? row->last->consistency : "-",
 	       vrms_units_size(row->disk_bytes).text, vrms_units_size(row->stored_bytes).text,
@@ -212,9 +211,9 @@ static int row_json(const struct report *report, const struct row *row)
 	}
 	value =
 	    json_pack("{s:s,s:b,s:I,s:o,s:s,s:I,s:I,s:o,s:o,s:I,s:b,s:s,s:o,s:s,s:o}", "vm",
-		      row->vm, "has_policy", row->policy != NULL, "points", (json_int_t)row->count,
-		      "last_s", time_json(row->facts.last_s), "consistency",
-		      row->last != NULL ? row->last->consistency : "", "disk_bytes",
+		      row->vm, "has_policy", row->policy != NULL, "points",
+		      (json_int_t)row->named_count, "last_s", time_json(row->facts.last_s),
+		      "consistency", row->last != NULL ? row->last->consistency : "", "disk_bytes",
 		      (json_int_t)row->disk_bytes, "stored_bytes", (json_int_t)row->stored_bytes,
 		      "verify_s", time_json(row->facts.verify_s), "test_s", time_json(test->time_s),
 		      "test_point", (json_int_t)(row->tested != NULL ? row->tested->sequence : 0),
@@ -266,11 +265,19 @@ static int report_vm(struct report *report, const char *vm, const struct vrms_po
 		     size_t count, struct vrms_error *error)
 {
 	const struct vrms_cli *cli = &report->world->cli;
-	struct row row = {.vm = vm, .points = points, .count = count};
+	struct vrms_point *backups VRMS_CLEANUP(vrms_freep) =
+	    vrms_xcalloc(count + 1, sizeof(*backups));
+	struct row row = {.vm = vm, .points = backups, .named_count = count};
 
 	if (vrms_saved_site_is_point(vm) ||
 	    (cli->argument_count > 0 && strcmp(cli->arguments[0], vm) != 0)) {
 		return 0;
+	}
+	row.count =
+	    vrms_points_choose_backups(points, count, vrms_live_list_uuid(&report->world->vms, vm),
+				       backups);
+	for (size_t i = 0; i < count; i++) {
+		row.stored_bytes += points[i].stored_bytes;
 	}
 	fill_row(report, &row);
 	report->row_count++;

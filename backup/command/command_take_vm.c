@@ -110,6 +110,7 @@ struct cluster_file {
 	const char *vm;
 	struct vrms_take_files *files;
 	char *text;
+	bool lacks_uuid;
 	struct vrms_format record; /* of a restore */
 	struct vrms_error why;     /* it could not be asked */
 };
@@ -126,12 +127,12 @@ static int ask_cluster(void *context, struct vrms_error *error)
 
 	(void)error;
 	/* What cannot be asked now is no reason to have no backup. */
-	(void)!vrms_cluster_save(file->vm, &file->text, &file->record, &file->why);
+	(void)!vrms_cluster_save(file->vm, &file->text, &file->record, &file->lacks_uuid,
+				 &file->why);
 	return 0;
 }
 
-static int gather(void *context, const struct vrms_job_file **ret_files, size_t *ret_count,
-		  struct vrms_error *error)
+static int gather(void *context, struct vrms_take *take, struct vrms_error *error)
 {
 	struct cluster_file *file = context;
 	int rc = vrms_async_wait(file->async, error);
@@ -152,8 +153,9 @@ static int gather(void *context, const struct vrms_job_file **ret_files, size_t 
 	if (rc == 0 && file->text != NULL) {
 		rc = add_text(file->files, VRMS_CLUSTER_FILE, VRMS_TAKE(file->text), error);
 	}
-	*ret_files = file->files->rows;
-	*ret_count = file->files->count;
+	take->files = file->files->rows;
+	take->file_count = file->files->count;
+	take->uuid = file->lacks_uuid ? "" : take->uuid;
 	return rc;
 }
 

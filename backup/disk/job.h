@@ -44,10 +44,9 @@ struct vrms_take {
 	bool is_kept;
 	const struct vrms_job_file *files;
 	size_t file_count;
-	/* Called once, before the job: for files that are gathered while the backup begins.
-	 * NULL: files are complete. */
-	int (*gather)(void *context, const struct vrms_job_file **ret_files, size_t *ret_count,
-		      struct vrms_error *error);
+	/* Called once, before the job: for files that are gathered while the backup begins.  It
+	 * sets them and may correct the UUID.  NULL: files are complete. */
+	int (*gather)(void *context, struct vrms_take *take, struct vrms_error *error);
 	void *gather_context;
 	const struct vrms_point_gaps *gaps; /* what is not saved; NULL: nothing */
 	unsigned int thread_count;

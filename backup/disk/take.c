@@ -97,7 +97,7 @@ int vrms_take_run(struct vrms_repository *repository, struct vrms_job job,
 		rc = vrms_random_fill(&job.seed, sizeof(job.seed), error);
 	}
 	if (rc == 0 && take.gather != NULL) {
-		rc = take.gather(take.gather_context, &take.files, &take.file_count, error);
+		rc = take.gather(take.gather_context, &take, error);
 	}
 	if (rc < 0) {
 		return rc;

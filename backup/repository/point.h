@@ -78,7 +78,7 @@ struct vrms_trial {
 
 struct vrms_point {
 	char *vm;
-	char *uuid; /* "" unknown */
+	char *uuid; /* "" if it is unknown, or if the VM gets another one at each start */
 	uint64_t sequence;
 	int64_t time_s;      /* since 1970, as the host believed */
 	uint32_t generation; /* whose packs hold everything the point needs */
@@ -141,6 +141,19 @@ bool vrms_point_list_has_vm(const struct vrms_point_list *list, const char *vm);
 /* Counts the points from `first` on that belong to the same VM as that one. */
 size_t vrms_point_list_count_of_vm(const struct vrms_point_list *list, size_t first);
 
+/* Chooses the backups of one VM among points that have its name.  They lack the snapshots with
+ * which restores have saved the state that the admin wanted to be rid of, and the points of other
+ * VMs that have had this name.  A point without a UUID counts for every VM, and so do all if `uuid`
+ * is "".
+ *
+ * ret_backups has room for `count` points, and gets copies that borrow all their members.  Returns
+ * their number. */
+size_t vrms_points_choose_backups(const struct vrms_point *points, size_t count, const char *uuid,
+				  struct vrms_point *ret_backups);
+
+/* Returns the newest of those backups of any VM, or the newest point if there is none. */
+const struct vrms_point *vrms_points_latest(const struct vrms_point *points, size_t count);
+
 /* Damaged ones are listed, not an error. */
 VRMS_MUST_CHECK int vrms_points_read(struct vrms_repository *repository, const char *vm,
 				     struct vrms_point_list *ret_list, struct vrms_error *error);
@@ -151,7 +164,7 @@ VRMS_MUST_CHECK int vrms_point_locate(struct vrms_repository *repository, const 
 				      char *ret_vm, uint64_t *ret_sequence,
 				      struct vrms_error *error);
 
-/* Reads one point by its name: "VM@7", "VM@latest", or "VM" for the latest.
+/* Reads one point by its name: "VM@7", "VM@latest", or "VM" for the latest backup.
  * Returns -ENOENT when there is no such point, -EINVAL when it is no name. */
 VRMS_MUST_CHECK int vrms_point_read(struct vrms_repository *repository, const char *name,
 				    struct vrms_point *ret_point, struct vrms_error *error);

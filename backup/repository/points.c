@@ -14,6 +14,7 @@
 #include "backup/repository/point_name.h"
 #include "common/array.h"
 #include "common/utf8.h"
+#include "common/word_list.h"
 
 static const char trial_suffix[] = ".trial";
 static const char removed_suffix[] = ".removed";
@@ -49,6 +50,35 @@ size_t vrms_point_list_count_of_vm(const struct vrms_point_list *list, size_t fi
 		end++;
 	}
 	return end - first;
+}
+
+static bool is_backup_of(const struct vrms_point *point, const char *uuid)
+{
+	return !(point->is_kept && vrms_starts_with(point->note, VRMS_POINT_BEFORE_RESTORE)) &&
+	       (uuid[0] == '\0' || point->uuid[0] == '\0' || strcasecmp(point->uuid, uuid) == 0);
+}
+
+size_t vrms_points_choose_backups(const struct vrms_point *points, size_t count, const char *uuid,
+				  struct vrms_point *ret_backups)
+{
+	size_t chosen = 0;
+
+	VRMS_EACH_IN (point, points, count) {
+		if (is_backup_of(point, uuid)) {
+			ret_backups[chosen++] = *point;
+		}
+	}
+	return chosen;
+}
+
+const struct vrms_point *vrms_points_latest(const struct vrms_point *points, size_t count)
+{
+	for (size_t i = count; i-- > 0;) {
+		if (is_backup_of(&points[i], "")) {
+			return &points[i];
+		}
+	}
+	return count > 0 ? &points[count - 1] : NULL;
 }
 
 /* Sizes that contradict each other: another program's fault, or a stranger's work.  Nothing is
@@ -297,22 +327,60 @@ int vrms_point_locate(struct vrms_repository *repository, const char *name, char
 	return rc;
 }
 
+/* If a point is damaged, it may be the latest backup, and no older one takes its place in silence.
+ */
+static int find_latest(struct vrms_repository *repository, const char *vm, uint64_t *sequence,
+		       struct vrms_error *error)
+{
+	struct vrms_point_list list VRMS_CLEANUP(vrms_point_list_done) = {0};
+	int rc = vrms_points_read(repository, vm, &list, error);
+
+	if (rc == 0 && list.damaged_count > 0) {
+		return vrms_error_set(error, -EBADMSG, "%s; name the point by its number",
+				      list.damaged[0]);
+	}
+	if (rc == 0 && list.count > 0) {
+		*sequence = vrms_points_latest(list.points, list.count)->sequence;
+	}
+	return rc;
+}
+
+static int read_numbered(struct vrms_repository *repository, const char *vm, uint64_t sequence,
+			 struct vrms_point *ret_point, struct vrms_error *error)
+{
+	char path[VRMS_POINT_PATH_BYTES];
+	int rc = vrms_point_path(vm, sequence, path, error);
+
+	if (rc == 0) {
+		rc = read_point(repository, path, ret_point, error);
+	}
+	if (rc == 0) {
+		read_trial(repository, path, &ret_point->trial);
+	}
+	return rc;
+}
+
+/* The newest point is usually the latest backup, which saves reading the others. */
 int vrms_point_read(struct vrms_repository *repository, const char *name,
 		    struct vrms_point *ret_point, struct vrms_error *error)
 {
-	char vm[VRMS_VM_BYTES_MAX + 1], path[VRMS_POINT_PATH_BYTES];
-	uint64_t sequence = 0;
-	int rc = vrms_point_locate(repository, name, vm, &sequence, error);
+	char vm[VRMS_VM_BYTES_MAX + 1];
+	uint64_t named = 0, sequence = 0;
+	int rc = vrms_point_name_parse(name, vm, &named, error);
 
 	if (rc == 0) {
-		rc = vrms_point_path(vm, sequence, path, error);
+		rc = vrms_point_locate(repository, name, vm, &sequence, error);
 	}
 	if (rc < 0) {
 		return rc;
 	}
-	rc = read_point(repository, path, ret_point, error);
-	if (rc == 0) {
-		read_trial(repository, path, &ret_point->trial);
+	rc = read_numbered(repository, vm, sequence, ret_point, error);
+	if (rc == 0 && named == 0 && !is_backup_of(ret_point, "")) {
+		vrms_point_done(ret_point);
+		rc = find_latest(repository, vm, &sequence, error);
+		if (rc == 0) {
+			rc = read_numbered(repository, vm, sequence, ret_point, error);
+		}
 	}
 	return rc == -ENOENT ? vrms_error_set(error, rc, "no point '%s'", name) : rc;
 }

@@ -178,17 +178,6 @@ static char *adopt_resource(struct vrms_repository *repository, const struct vrm
 	return vrms_config_file_find(config, &resource, &path, NULL) == 0 ? resource : NULL;
 }
 
-/* The snapshot of a restore holds the state that the admin wanted to be rid of. */
-static const struct vrms_point *newest_of(const struct vrms_point *points, size_t count)
-{
-	for (size_t i = count; i-- > 0;) {
-		if (!vrms_starts_with(points[i].note, VRMS_POINT_BEFORE_RESTORE)) {
-			return &points[i];
-		}
-	}
-	return &points[count - 1];
-}
-
 /* A VM that the site's point lacks belongs to the site if one of its hosts has backed it up later.
  * A constraint between two such VMs gets in with the second of them. */
 static void add_backed_up_vms(struct vrms_repository *repository, const struct vrms_cib *saved,
@@ -196,7 +185,7 @@ static void add_backed_up_vms(struct vrms_repository *repository, const struct v
 {
 	for (size_t i = 0, count; i < site->points.count; i += count) {
 		count = vrms_point_list_count_of_vm(&site->points, i);
-		const struct vrms_point *point = newest_of(&site->points.points[i], count);
+		const struct vrms_point *point = vrms_points_latest(&site->points.points[i], count);
 		const struct vrms_saved_site_vm *known = vrms_saved_site_find(site, point->vm);
 
 		if (known != NULL) {

@@ -27,7 +27,8 @@ void vrms_live_list_done(struct vrms_live_list *list)
 	memset(list, 0, sizeof(*list));
 }
 
-char *vrms_stopped_describe(const struct vrms_cib *cib, int resource, char *ret_name)
+/* ret_uuid has VRMS_UUID_TEXT_BYTES. */
+static char *describe(const struct vrms_cib *cib, int resource, char *ret_name, char *ret_uuid)
 {
 	struct vrms_domain_xml *vm VRMS_CLEANUP(vrms_domain_xml_freep) = NULL;
 	char *xml VRMS_CLEANUP(vrms_freep) = NULL;
@@ -38,7 +39,23 @@ char *vrms_stopped_describe(const struct vrms_cib *cib, int resource, char *ret_
 
 	snprintf(ret_name, VRMS_DOMAIN_NAME_BYTES, "%s",
 		 is_read ? vm->name : vrms_cib_resource(cib, resource)->id);
+	snprintf(ret_uuid, VRMS_UUID_TEXT_BYTES, "%s", is_read ? vm->uuid : "");
 	return is_read ? VRMS_TAKE(xml) : NULL;
+}
+
+char *vrms_stopped_describe(const struct vrms_cib *cib, int resource, char *ret_name)
+{
+	char uuid[VRMS_UUID_TEXT_BYTES];
+
+	return describe(cib, resource, ret_name, uuid);
+}
+
+bool vrms_stopped_lacks_uuid(const struct vrms_cib *cib, int resource)
+{
+	char name[VRMS_DOMAIN_NAME_BYTES], uuid[VRMS_UUID_TEXT_BYTES];
+	char *xml VRMS_CLEANUP(vrms_freep) = describe(cib, resource, name, uuid);
+
+	return xml != NULL && uuid[0] == '\0';
 }
 
 /* Returns NULL when this host is in no cluster, or when the cluster does not answer. */
@@ -63,17 +80,19 @@ static void add_stopped(struct vrms_live_list *list)
 	(void)!vrms_cib_query_for_display(&cib, NULL);
 	for (int i = 0; cib != NULL && i < vrms_cib_resource_count(cib); i++) {
 		char name[VRMS_DOMAIN_NAME_BYTES];
+		struct vrms_live_vm vm = {0};
 
 		if (!vrms_cib_is_vm(cib, i)) {
 			continue;
 		}
-		char *xml VRMS_CLEANUP(vrms_freep) = vrms_stopped_describe(cib, i, name);
+		char *xml VRMS_CLEANUP(vrms_freep) = describe(cib, i, name, vm.uuid);
 
 		if ((xml == NULL && vrms_cib_host(cib, i) >= 0) ||
 		    vrms_live_list_find(list, name) != NULL) {
 			continue;
 		}
-		VRMS_APPEND(list->rows, list->count)->name = vrms_xstrdup(name);
+		vm.name = vrms_xstrdup(name);
+		*VRMS_APPEND(list->rows, list->count) = vm;
 	}
 }
 
@@ -125,6 +144,7 @@ static void add(struct vrms_live_list *list, virDomainPtr domain)
 		return;
 	}
 	vm->name = vrms_xstrdup(virDomainGetName(domain));
+	(void)virDomainGetUUIDString(domain, vm->uuid);
 	vm->is_active = state != VIR_DOMAIN_SHUTOFF && state != VIR_DOMAIN_CRASHED;
 	vm->is_arriving = state == VIR_DOMAIN_PAUSED && reason == VIR_DOMAIN_PAUSED_MIGRATION;
 	list->count++;
@@ -175,4 +195,11 @@ const struct vrms_live_vm *vrms_live_list_find(const struct vrms_live_list *list
 		}
 	}
 	return NULL;
+}
+
+const char *vrms_live_list_uuid(const struct vrms_live_list *list, const char *vm)
+{
+	const struct vrms_live_vm *row = vrms_live_list_find(list, vm);
+
+	return row != NULL ? row->uuid : "";
 }

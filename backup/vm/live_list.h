@@ -18,8 +18,9 @@
 
 struct vrms_live_vm {
 	char *name;
-	bool is_active;   /* runs or is paused here */
-	bool is_arriving; /* is being migrated to here: it runs elsewhere */
+	char uuid[VRMS_UUID_TEXT_BYTES]; /* "" if it is not known */
+	bool is_active;                  /* runs or is paused here */
+	bool is_arriving;                /* is being migrated to here: it runs elsewhere */
 };
 
 struct vrms_live_list {
@@ -35,6 +36,12 @@ VRMS_MUST_CHECK int vrms_live_list_read(const char *uri, struct vrms_live_list *
 
 /* NULL when it is not there. */
 const struct vrms_live_vm *vrms_live_list_find(const struct vrms_live_list *list, const char *vm);
+
+/* Returns the VM's UUID, or "" if that is not known. */
+const char *vrms_live_list_uuid(const struct vrms_live_list *list, const char *vm);
+
+/* Returns whether the resource has a definition without a UUID, so that each start draws one. */
+bool vrms_stopped_lacks_uuid(const struct vrms_cib *cib, int resource);
 
 /* Returns the definition of a resource's VM, which the caller frees, or NULL when this host cannot
  * read it.  ret_name has VRMS_DOMAIN_NAME_BYTES and receives the VM's name, or without a definition

@@ -11,6 +11,7 @@ CLI_TESTS = \
 	tests/cli/backup_disk_full.sh \
 	tests/cli/backup_alike.sh \
 	tests/cli/backup_hooks.sh \
+	tests/cli/backup_identity.sh \
 	tests/cli/backup_interrupt.sh \
 	tests/cli/backup_update.sh \
 	tests/cli/backup_announce.sh \
