@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include "backup/command/command_policy.h"
@@ -14,10 +15,13 @@
 #include "backup/command/command_sheet.h"
 #include "backup/policy/schedule_facts.h"
 #include "backup/policy/status.h"
+#include "backup/repository/reserve.h"
 #include "backup/repository/status_record.h"
 #include "backup/site/site.h"
 #include "common/alloc.h"
+#include "common/array.h"
 #include "common/field.h"
+#include "common/format.h"
 #include "common/printable.h"
 #include "common/style.h"
 #include "common/units.h"
@@ -37,6 +41,7 @@ struct report {
 	enum level level; /* with --nagios: of the first of the worst alarms */
 	char worst[400];
 	uint32_t copy_alarms; /* They concern every VM that has a restore point. */
+	int64_t room_days;    /* -1 if that is not known */
 };
 
 /* One VM. */
@@ -98,6 +103,28 @@ static int64_t find_prune_due(const struct report *report)
 						     vrms_zone_here(), last_s, report->now_s);
 }
 
+/* Returns for how many days the free space would take backups like those of the last week, if no
+ * prune freed any.  A VM's first backup is not repeated, so it does not count. */
+static int64_t find_room_days(const struct vrms_point_list *list, const char *root, int64_t now_s)
+{
+	enum { DAY_S = 86400, WEEK_S = 7 * DAY_S, DAYS_MAX = 36500 };
+	uint64_t free_bytes = vrms_reserve_free_bytes(root);
+	int64_t oldest_s = now_s - DAY_S;
+	double bytes = 0;
+
+	VRMS_EACH_IN (point, list->points, list->count) {
+		oldest_s = MIN(oldest_s, MAX(point->time_s, now_s - WEEK_S));
+		bytes += point->sequence > 1 && point->time_s > now_s - WEEK_S
+			     ? (double)point->stored_bytes
+			     : 0;
+	}
+	if (free_bytes == UINT64_MAX || bytes < 1) {
+		return -1;
+	}
+	return (int64_t)MIN((double)free_bytes / bytes * (double)(now_s - oldest_s) / DAY_S,
+			    DAYS_MAX);
+}
+
 static void look_at_care(const struct report *report, struct vrms_status_facts *facts)
 {
 	int64_t found, sample_found;
@@ -148,6 +175,10 @@ static void fill_row(const struct report *report, struct row *row)
 	row->disk_bytes = row->last != NULL ? vrms_point_disk_bytes(row->last) : 0;
 	row->alarms = vrms_status_judge(row->policy, &row->facts) |
 		      (row->count > 0 ? report->copy_alarms : 0);
+	if (row->count > 0 && report->room_days >= 0 &&
+	    report->room_days < VRMS_STATUS_ROOM_DAYS_MIN) {
+		row->alarms |= 1U << VRMS_STATUS_NEARLY_FULL;
+	}
 }
 
 /* "3 h", "2 d", "never" */
@@ -219,6 +250,8 @@ static int row_json(const struct report *report, const struct row *row)
 		      "test_point", (json_int_t)(row->tested != NULL ? row->tested->sequence : 0),
 		      "test_good", (int)test->is_passed, "test_text", test->text, "failed_s",
 		      time_json(attempt.failed_s), "failure", attempt.text, "alarms", alarms);
+	json_object_set_new(value, "room_days",
+			    report->room_days >= 0 ? json_integer(report->room_days) : json_null());
 	json_object_set_new(value, "next_s", time_json(row->next_s));
 	json_object_set_new(value, "missing",
 			    row->last != NULL ? vrms_point_gaps_encode(&row->last->gaps, false)
@@ -375,6 +408,8 @@ static int tell_status(const struct vrms_cli *cli, struct vrms_error *error)
 		return rc;
 	}
 	report.record = record;
+	report.room_days =
+	    find_room_days(&list, open.remote == NULL ? world.cli.repository : NULL, report.now_s);
 	if (rows == NULL && !cli->nagios) {
 		printf("%-20s %6s %-8s %-11s %10s %10s %-8s %-8s %s\n", "vm", "points", "age",
 		       "consistency", "disks", "stored", "verified", "tested", "state");
@@ -383,6 +418,15 @@ static int tell_status(const struct vrms_cli *cli, struct vrms_error *error)
 	if (rc == 0 && cli->argument_count > 0 && report.row_count == 0) {
 		rc = vrms_error_set(error, -ENOENT, "no backup and no policy of VM '%s'",
 				    cli->arguments[0]);
+	}
+	if (rows == NULL && !cli->nagios && report.room_days >= 0 &&
+	    report.room_days < VRMS_STATUS_ROOM_DAYS_MIN) {
+		printf("Without a prune, the repository is full %s.\n",
+		       report.room_days == 0
+			   ? "within a day"
+			   : vrms_format("in %d to %d days", (int)report.room_days,
+					 (int)report.room_days + 1)
+				 .text);
 	}
 	report_rehearsal(&report);
 	vrms_cli_tell_damaged(&list);

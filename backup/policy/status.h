@@ -26,7 +26,8 @@
 	X(NO_COPY, "no-copy", "a remote has no complete copy")                         \
 	X(COPY_LATE, "copy-late", "the copy to a remote is a day late")                \
 	X(COPY_FAILED, "copy-failed", "the last copy to a remote failed")              \
-	X(LOCK_ENDING, "lock-ending", "more than half of a remote's lock has run out")
+	X(LOCK_ENDING, "lock-ending", "more than half of a remote's lock has run out") \
+	X(NEARLY_FULL, "nearly-full", "the repository has room for less than a week of backups")
 
 enum vrms_status_alarm {
 #define ROW(name, word, text) VRMS_STATUS_##name,
@@ -35,7 +36,7 @@ enum vrms_status_alarm {
 	    VRMS_STATUS_ALARM_COUNT
 };
 
-enum { VRMS_STATUS_LATE_S = 86400 };
+enum { VRMS_STATUS_LATE_S = 86400, VRMS_STATUS_ROOM_DAYS_MIN = 7 };
 
 /* What is known of a VM. */
 struct vrms_status_facts {

@@ -72,6 +72,17 @@ static void give_handle(struct vrms_repository *repository, struct vrms_handle *
 	pthread_mutex_unlock(&repository->lock);
 }
 
+void vrms_repository_close_packs(struct vrms_repository *repository)
+{
+	pthread_mutex_lock(&repository->lock);
+	for (size_t i = 0; i < VRMS_HANDLES; i++) {
+		if (repository->handles[i].users == 0) {
+			vrms_pack_reader_close(VRMS_TAKE(repository->handles[i].reader));
+		}
+	}
+	pthread_mutex_unlock(&repository->lock);
+}
+
 static int open_index(struct vrms_block_reader *reader, struct vrms_error *error)
 {
 	struct vrms_repository *repository = reader->repository;

@@ -71,6 +71,9 @@ VRMS_MUST_CHECK int vrms_index_save(struct vrms_index *index, struct vrms_error 
 VRMS_MUST_CHECK int vrms_index_rewrite(struct vrms_index *index, const bool *drops,
 				       struct vrms_error *error);
 
+/* Notes that the pack in this row has been deleted. */
+void vrms_index_note_missing(struct vrms_index *index, uint32_t row);
+
 /* After a rewrite: entries by number, for marking.  Otherwise -EINVAL / 0. */
 uint64_t vrms_index_entry_count(struct vrms_index *index);
 VRMS_MUST_CHECK int vrms_index_read(struct vrms_index *index, uint64_t first, size_t count,

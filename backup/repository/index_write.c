@@ -245,3 +245,10 @@ int vrms_index_rewrite(struct vrms_index *index, const bool *drops, struct vrms_
 	pthread_rwlock_unlock(&index->lock);
 	return rc;
 }
+
+void vrms_index_note_missing(struct vrms_index *index, uint32_t row)
+{
+	pthread_rwlock_wrlock(&index->lock);
+	index->packs.is_missing[row] = true;
+	pthread_rwlock_unlock(&index->lock);
+}

@@ -151,4 +151,8 @@ VRMS_MUST_CHECK int vrms_block_reader_check(struct vrms_block_reader *reader,
 					    const struct vrms_location *location, void *ret_data,
 					    uint32_t *ret_raw_bytes, struct vrms_error *error);
 
+/* Closes the packs that nobody reads now.  A deleted pack keeps its space for as long as it is
+ * open. */
+void vrms_repository_close_packs(struct vrms_repository *repository);
+
 #endif

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "backup/repository/reserve.h"
 #include "backup/repository/session.h"
 #include "backup/repository/walk.h"
 #include "common/progress.h"
@@ -47,6 +48,7 @@ struct run {
 	struct move *moves;
 	size_t move_count;
 	uint32_t last_rank;
+	bool lacks_room; /* Some packs are not rewritten because their new copies would not fit. */
 	struct vrms_sweep_result result;
 	struct vrms_error *error;
 };
@@ -228,6 +230,9 @@ static void find_bad_copies(struct run *run)
 static int judge_packs(struct run *run)
 {
 	uint64_t room = MAX(MOVES_MAX, run->entry_count / MOVES_SHARE);
+	/* The other half is left to the new index, and to others who use the file system. */
+	uint64_t room_bytes =
+	    run->sweep->is_dry_run ? UINT64_MAX : vrms_reserve_free_bytes(run->sweep->root) / 2;
 	int rc = for_each_marked(run, count_use);
 
 	find_bad_copies(run);
@@ -241,11 +246,16 @@ static int judge_packs(struct run *run)
 		use->is_rewritten =
 		    use->live_blocks > 0 && use->live_blocks <= room && !use->has_only_copy &&
 		    (use->has_bad_copy || use->live_bytes * 100 < bytes * run->sweep->live_pct_min);
+		if (use->is_rewritten && use->live_bytes > room_bytes) {
+			use->is_rewritten = false;
+			run->lacks_room = true;
+		}
 		if (!vrms_index_pack_is_missing(run->index, i) && use->is_dropped) {
 			run->result.removed_packs++;
 			run->result.freed_bytes += bytes;
 		} else if (use->is_rewritten) {
 			room -= use->live_blocks;
+			room_bytes -= use->live_bytes;
 			run->result.rewritten_packs++;
 			run->result.freed_bytes += bytes - use->live_bytes;
 		}
@@ -387,6 +397,7 @@ static int remove_packs(struct run *run, const bool *drops)
 	const struct vrms_store *store = vrms_repository_store(run->repository);
 	int rc = 0;
 
+	vrms_repository_close_packs(run->repository);
 	for (uint32_t i = 0; i < run->pack_count && rc == 0; i++) {
 		char path[VRMS_PACK_PATH_BYTES];
 		struct vrms_index_pack pack = vrms_index_pack(run->index, i);
@@ -395,15 +406,31 @@ static int remove_packs(struct run *run, const bool *drops)
 		if (drops[i]) {
 			rc = store->remove(store->context, path, run->error);
 		}
+		if (drops[i] && rc == 0 && run->lacks_room) {
+			vrms_index_note_missing(run->index, i);
+		}
 	}
 	return rc;
 }
 
+/* A quota does not show in the free space.  The unused packs go even if it prevents the rewriting.
+ */
 static int apply(struct run *run)
 {
 	int rc = rewrite_packs(run);
 
-	if (rc < 0) {
+	if (rc == -ENOSPC || rc == -EDQUOT) {
+		vrms_error_clear(run->error);
+		for (uint32_t i = 0; i < run->pack_count; i++) {
+			if (run->packs[i].is_rewritten) {
+				run->packs[i].is_rewritten = false;
+				run->result.rewritten_packs--;
+				run->result.freed_bytes -=
+				    vrms_index_pack(run->index, i).pack_bytes -
+				    run->packs[i].live_bytes;
+			}
+		}
+	} else if (rc < 0) {
 		return rc;
 	}
 	bool *drops VRMS_CLEANUP(vrms_freep) =
@@ -419,42 +446,52 @@ static int apply(struct run *run)
 	return rc < 0 ? rc : remove_packs(run, drops);
 }
 
+static int sweep_once(struct run *run)
+{
+	int rc = vrms_repository_index(run->repository, &run->index, run->error);
+
+	if (rc == 0) {
+		rc = vrms_index_rewrite(run->index, NULL, run->error);
+	}
+	if (rc < 0) {
+		return rc;
+	}
+	run->entry_count = vrms_index_entry_count(run->index);
+	run->pack_count = vrms_index_pack_count(run->index);
+	run->marks = calloc(run->entry_count / 8 + 1, 1);
+	run->packs = calloc(run->pack_count + 1, sizeof(*run->packs));
+	if (run->marks == NULL || run->packs == NULL) {
+		return vrms_error_set(run->error, -ENOMEM, "out of memory");
+	}
+	rc = walk_all(run, &(struct vrms_walk_calls){run, mark, lose_map});
+	if (rc == 0) {
+		rc = judge_packs(run);
+	}
+	return rc < 0 || run->sweep->is_dry_run ? rc : apply(run);
+}
+
+/* On a full file system, each round frees the room in which the next one rewrites further packs. */
 int vrms_sweep_run(const struct vrms_sweep *sweep, struct vrms_sweep_result *ret_result,
 		   struct vrms_error *error)
 {
-	struct run run VRMS_CLEANUP(run_done) = {
-	    .sweep = sweep,
-	    .repository = sweep->repository,
-	    .error = error,
-	};
-	int rc;
-
 	assert(vrms_repository_holds(sweep->repository, VRMS_LOCK_EXCLUSIVE));
 	if (vrms_repository_lost_damages(sweep->repository)) { /* and good copies would go */
 		return vrms_error_set(error, -EBADMSG,
 				      "the list of damaged blocks cannot be read: run \"verify\"");
 	}
-	rc = vrms_repository_index(sweep->repository, &run.index, error);
-	if (rc == 0) {
-		rc = vrms_index_rewrite(run.index, NULL, error);
+	*ret_result = (struct vrms_sweep_result){0};
+	vrms_reserve_give_if_needed(sweep->root);
+	for (;;) {
+		struct run run VRMS_CLEANUP(run_done) = {sweep, sweep->repository, .error = error};
+		int rc = sweep_once(&run);
+
+		ret_result->freed_bytes += run.result.freed_bytes;
+		ret_result->removed_packs += run.result.removed_packs;
+		ret_result->rewritten_packs += run.result.rewritten_packs;
+		ret_result->live_bytes = run.result.live_bytes;
+		ret_result->missing_blocks = run.result.missing_blocks;
+		if (rc < 0 || !run.lacks_room || run.result.freed_bytes == 0) {
+			return rc;
+		}
 	}
-	if (rc < 0) {
-		return rc;
-	}
-	run.entry_count = vrms_index_entry_count(run.index);
-	run.pack_count = vrms_index_pack_count(run.index);
-	run.marks = calloc(run.entry_count / 8 + 1, 1);
-	run.packs = calloc(run.pack_count + 1, sizeof(*run.packs));
-	if (run.marks == NULL || run.packs == NULL) {
-		return vrms_error_set(error, -ENOMEM, "out of memory");
-	}
-	rc = walk_all(&run, &(struct vrms_walk_calls){&run, mark, lose_map});
-	if (rc == 0) {
-		rc = judge_packs(&run);
-	}
-	if (rc == 0 && !sweep->is_dry_run) {
-		rc = apply(&run);
-	}
-	*ret_result = run.result;
-	return rc;
 }

@@ -23,6 +23,8 @@ struct vrms_sweep {
 	struct vrms_repository *repository;
 	const struct vrms_point *points; /* all that remain, by VM and then by sequence */
 	size_t point_count;
+	const char
+	    *root; /* the repository's directory, whose free space limits each round; or NULL */
 	bool is_dry_run;
 	bool is_forced; /* also when a part of a point's map cannot be read: else -EBADMSG */
 	unsigned int live_pct_min; /* packs with less are rewritten; 50 is usual; also those with

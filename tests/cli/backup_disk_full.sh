@@ -65,4 +65,22 @@ take >/dev/null
 cp "$work/disk" "$work/state.4"
 all_restore
 "$backup" verify
+
+# All old packs stay partly used, so room comes only from rewriting them.
+rm -r "$VRMS_BACKUP_REPOSITORY" "$work/fs/ballast" "$work"/state.*
+"$backup" init --pack-size 1M >/dev/null
+head -c 12M /dev/urandom >"$work/disk"
+take >/dev/null
+for mib in $(seq 0 11); do
+	dd if=/dev/urandom of="$work/disk" bs=256K seek=$((4 * mib)) count=3 conv=notrunc status=none
+done
+take >/dev/null
+cp "$work/disk" "$work/state.2"
+refused "WARNING - vm: the repository has room for less than a week" "$backup" status --nagios
+refused "full within a day" "$backup" status
+fill
+"$backup" prune --keep-last 1
+[ $(($(stat -f -c '%a * %S' "$work/fs"))) -gt 8000000 ] || fail "too little is free: $(df "$work/fs")"
+all_restore
+"$backup" verify
 echo "a full disk costs no point"
