@@ -342,7 +342,7 @@ nobody_is_busy() {
 }
 # The words of an admin: the state now, the past, one machine's story.
 told() {
-	local at follower
+	local at follower first
 	settled vm1
 	quiet_cluster
 	wait_until 10 "no operation is shown where nothing is under way" nobody_is_busy
@@ -362,10 +362,11 @@ told() {
 	kill "$follower"
 	rm -f "$OUT.follow"
 	wait_until 20 "vm1 is being stopped" has_stop "$node" vm1 "$at"
-	settled vm1
-	in_node "$node" vrms explain vm vm1 --file $JOURNAL --since 1min >"$OUT" || fail "nothing is known"
+	first=$node
+	settled vm1 # It may run on another host now.
+	in_node "$first" vrms explain vm vm1 --file $JOURNAL --since 1min >"$OUT" || fail "nothing is known"
 	sed 's/^/# /' "$OUT"
-	in_node "$node" vrms explain vm vm1 --file $JOURNAL --since 1min --json | jq .state >"$OUT"
+	in_node "$first" vrms explain vm vm1 --file $JOURNAL --since 1min --json | jq .state >"$OUT"
 	# In order: the death, from one source or both; the report; the cluster's operation.
 	grep -oE '"(process ended|failed|operation)"' "$OUT" | uniq | tr -d '\n' |
 		grep -qE '("process ended""failed"|"failed""process ended")"operation"' ||
