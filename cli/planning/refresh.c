@@ -115,6 +115,9 @@ static const char *find_flaw(const struct vrms_planning *planning)
 	    vrms_cib_property(planning->live, VRMS_CIB_LISTS_OUTDATED) != NULL) {
 		return "a host has gained or lost something that a VM needs";
 	}
+	if (vrms_cib_unfit_is_listed(planning->live)) {
+		return "a list has a host that lacks something which the VM needs";
+	}
 	if (!planning->is_exclusive) {
 		return NULL;
 	}

@@ -379,6 +379,14 @@ expect 0 -- starts_on vm2 n3
 expect 0 -- "$vrms" plan --clear
 cib_has 0 unfit
 
+# A list keeps a host that its VM has left, although the record is older than the list.
+make_cib 1
+expect 0 -- "$vrms" plan --apply
+unfit vm1 n3
+sed -i 's|<nvpair id="outdated"[^>]*>||' "$CIB"
+expect 0 '"state":"written"' 'a list has a host' -- "$vrms" plan --keep
+expect 0 '"state":"good"' -- "$vrms" plan --keep
+
 make_cib 1
 unfit vm1 n2 n3
 expect 2 'n2 as a host for vm1' -- "$vrms" plan --apply

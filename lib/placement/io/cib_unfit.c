@@ -5,6 +5,7 @@
 #include "common/field.h"
 #include "common/format.h"
 #include "common/word_list.h"
+#include "placement/io/cib_exclusive.h"
 
 #define PROPERTY "vrms-unfit-"
 
@@ -33,6 +34,27 @@ static json_t *read_record(const xmlNode *config)
 json_t *vrms_cib_unfit_read(const struct vrms_cib *cib)
 {
 	return read_record(vrms_cib_section(cib, "crm_config"));
+}
+
+bool vrms_cib_unfit_is_listed(const struct vrms_cib *cib)
+{
+	json_auto_t *unfit = vrms_cib_unfit_read(cib);
+
+	VRMS_XML_FOR_EACH (location, vrms_cib_section(cib, "constraints"), "rsc_location") {
+		const char *host = vrms_xml_get(location, "node") ?: "";
+		json_t *vms = vrms_cib_is_rank(location) ? json_object_get(unfit, host) : NULL;
+
+		VRMS_EACH_MEMBER (id, value, vms) {
+			int vm = vrms_cib_find_resource(cib, id);
+			int home = vm >= 0 ? vrms_cib_host(cib, vm) : VRMS_CIB_NONE;
+
+			if (home >= 0 && home != vrms_cib_find_node(cib, host) &&
+			    vrms_xml_search(location, "resource_ref", "id", id) != NULL) {
+				return true;
+			}
+		}
+	}
+	return false;
 }
 
 void vrms_cib_unfit_write(struct vrms_cib_edit *edit, const json_t *unfit, bool has_lists)

@@ -25,6 +25,10 @@ json_t *vrms_cib_unfit_read(const struct vrms_cib *cib);
 /* Replaces the record by such an object. */
 void vrms_cib_unfit_write(struct vrms_cib_edit *edit, const json_t *unfit, bool has_lists);
 
+/* Returns whether the fail-over list of a running VM has an unfit host, such as one that it has
+ * left. */
+bool vrms_cib_unfit_is_listed(const struct vrms_cib *cib);
+
 /* Keeps each running VM from its unfit hosts, except from the one on which it runs.  A VM that is
  * down only dislikes them, so that it gets one of them rather than none. */
 void vrms_draft_add_unfit(struct vrms_draft *draft, const struct vrms_cib *cib);
