@@ -166,8 +166,7 @@ the_timer_runs_the_hooks_of_a_backup() {
 	await "the hook after the backup has run" test -s "$SRV/sendmail.status"
 	on node1 'systemctl stop vrms-backup.timer; systemctl start vrms-backup.service
 		test -e /srv/dumped; journalctl --output cat --identifier root | grep -x "backup of db1: db1@1"'
-	known_fault "the sandbox of vrms-backup.service keeps a hook from sending a mail" 'Operation not permitted' \
-		node1 'cat /srv/sendmail.log; grep -rx saved /var/spool/exim4/input'
+	on node1 'cat /srv/sendmail.log; grep -rx saved /var/spool/exim4/input'
 }
 
 a_vm_has_a_seed_uefi_and_a_tpm() {
