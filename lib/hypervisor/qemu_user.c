@@ -84,6 +84,24 @@ static bool has_dynamic_ownership(void)
 	return value != 0;
 }
 
+/* Returns 0, or the errno of root's attempt.  ProtectHome= and ProtectSystem= of a service make
+ * mounts read-only for this process alone, so the host's first process decides about that. */
+static int try_to_write(const char *path)
+{
+	if (access(path, W_OK) == 0) {
+		return 0;
+	}
+	if (errno != EROFS) {
+		return errno;
+	}
+	char *real VRMS_CLEANUP(vrms_freep) = realpath(path, NULL);
+
+	return real != NULL && access(vrms_format("/proc/1/root%s", real).text, W_OK) < 0 &&
+		       errno == EROFS
+		   ? EROFS
+		   : 0;
+}
+
 /* With root_squash, a file server gives root's new files to another user (anonuid in exports(5)).
  */
 static bool is_root_squashed(const char *path)
@@ -108,7 +126,7 @@ static bool can_be_given_away(const char *path, bool writes)
 	struct stat status;
 
 	return has_dynamic_ownership() && stat(path, &status) == 0 &&
-	       (status.st_mode & needed) == needed && access(path, W_OK) == 0 &&
+	       (status.st_mode & needed) == needed && try_to_write(path) == 0 &&
 	       (status.st_uid == 0 || vrms_path_is_local(path) || !is_root_squashed(path));
 }
 
@@ -126,7 +144,7 @@ int vrms_qemu_user_check(const char *xml, const char *path, bool writes, struct 
 		return vrms_error_set(error, -EACCES,
 				      "QEMU's user may not enter a directory above %s", path);
 	}
-	if (trial.use_error == EROFS) {
+	if (trial.use_error == EROFS && try_to_write(path) == EROFS) {
 		return vrms_error_set(error, -EACCES, "%s is on a read-only file system", path);
 	}
 	if (trial.use_error == EACCES && !can_be_given_away(path, writes)) {

@@ -1,11 +1,12 @@
 #!/bin/sh
-# With the capabilities that vrmsd.service leaves to vrmsd's children, libvirt can start ssh.
+# With the capabilities that vrmsd.service leaves to vrmsd's children, libvirt can start ssh, and files can
+# be tried as QEMU's user.
 # SPDX-License-Identifier: GPL-2.0-or-later
 set -eu
 # shellcheck source=tests/cli/lib.sh
 . "${srcdir:-.}/tests/cli/lib.sh"
 
-needs virsh libvirt-clients
+needs "virsh jq" "libvirt-clients jq"
 setpriv --bounding-set -all true 2>/dev/null || skip "only root can limit capabilities"
 
 work=$(mktemp -d)
@@ -17,3 +18,20 @@ capabilities=$(sed -n 's/^CapabilityBoundingSet=//p' "${srcdir:-.}/quorum/vrmsd.
 ! setpriv --no-new-privs --bounding-set "-all,$capabilities" \
 	virsh -c "qemu+ssh://host.invalid/system?command=$work/ssh" hostname >"$work/said" 2>&1 || fail "virsh has connected"
 [ -e "$work/started" ] || fail "libvirt has not started ssh: $(cat "$work/said")"
+
+# The directory is read-only, as ProtectHome= makes /home.
+lacks() {
+	jq -n --arg xml "<domain type='test'><name>web</name><memory>1024</memory><os><type>hvm</type></os><devices><disk type='file'>
+		<source file='$work/home/disk'/><target dev='vda'/></disk></devices></domain>" '{verb: "fit", uri: "test:///default", $xml}' |
+		unshare --mount sh -ec "mount -t tmpfs none /var/lib; install -d -o nobody /var/lib/libvirt/qemu
+			mount --bind -o ro $work/home $work/home
+			exec setpriv --no-new-privs --bounding-set -all,$capabilities ${VRMS:-./vrms} answer vm" | jq -r '.answer.lacks.disk // "nothing"'
+}
+mkdir "$work/home"
+truncate -s 1M "$work/home/disk"
+[ "$(lacks)" = "QEMU's user may not enter a directory above $work/home/disk" ] || fail "in a closed directory it lacks $(lacks)"
+chmod 755 "$work"
+for mode in 600 666; do
+	chmod $mode "$work/home/disk"
+	[ "$(lacks)" = nothing ] || fail "with the mode $mode: $(lacks)"
+done
