@@ -20,7 +20,7 @@ capabilities=$(sed -n 's/^CapabilityBoundingSet=//p' "${srcdir:-.}/quorum/vrmsd.
 [ -e "$work/started" ] || fail "libvirt has not started ssh: $(cat "$work/said")"
 
 # The directory is read-only, as ProtectHome= makes /home.
-lacks() {
+what_lacks() {
 	jq -n --arg xml "<domain type='test'><name>web</name><memory>1024</memory><os><type>hvm</type></os><devices><disk type='file'>
 		<source file='$work/home/disk'/><target dev='vda'/></disk></devices></domain>" '{verb: "fit", uri: "test:///default", $xml}' |
 		unshare --mount sh -ec "mount -t tmpfs none /var/lib; install -d -o nobody /var/lib/libvirt/qemu
@@ -29,9 +29,9 @@ lacks() {
 }
 mkdir "$work/home"
 truncate -s 1M "$work/home/disk"
-[ "$(lacks)" = "QEMU's user may not enter a directory above $work/home/disk" ] || fail "in a closed directory it lacks $(lacks)"
+[ "$(what_lacks)" = "QEMU's user may not enter a directory above $work/home/disk" ] || fail "in a closed directory it lacks $(what_lacks)"
 chmod 755 "$work"
 for mode in 600 666; do
 	chmod $mode "$work/home/disk"
-	[ "$(lacks)" = nothing ] || fail "with the mode $mode: $(lacks)"
+	[ "$(what_lacks)" = nothing ] || fail "with the mode $mode: $(what_lacks)"
 done

@@ -49,13 +49,13 @@ shutdown_outlasts_outages() {
 	stop=$!
 	wait_until 90 "the command says that it waits" grep "while it writes" "$DIR/stop"
 	for fault in fail hang; do
-		lab storage $fault
+		lab storage "$fault"
 		sleep 30
 		lab storage well
 		wait_until 90 "slow writes again" counts slow $(($(ticks slow) + 2))
 	done
 	lab vm order slow obey
-	wait $stop
+	wait "$stop"
 	lacks "switched off" cat "$DIR/stop"
 }
 

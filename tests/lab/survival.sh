@@ -27,7 +27,7 @@ set_up() {
 
 # A command may refuse its change.
 edit() { vrms vm edit web --yes --timeout 5s "$@" || say "refused"; }
-rewrite() { in_node "$ASK" sed -i "s|$1|$2|" $DEFINITION && vrms vm sync web; }
+rewrite() { in_node "$ASK" sed -i "s|$1|$2|" "$DEFINITION" && vrms vm sync web; }
 
 # Each row is a change and its opposite.  @ stands for a host.
 changes=(
@@ -72,7 +72,8 @@ fails_over() {
 	in_node "$ASK" crm_resource --quiet --ban --resource web --node "$host"
 	at_rest
 	lacks 'fail-count-web#start' in_node "$ASK" cibadmin --query
-	vm_is web "" Started && [ "$(vm_node web)" != "$host" ] || fail "web has not left $host"
+	vm_is web "" Started
+	differs "the host of web" "$host" "$(vm_node web)"
 	in_node "$ASK" crm_resource --quiet --clear --resource web
 	at_rest
 }
