@@ -4,6 +4,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,7 +15,6 @@
 
 #include "backup/repository/file_io.h"
 #include "common/file.h"
-#include "common/format.h"
 #include "common/random.h"
 
 enum {
@@ -59,9 +59,12 @@ uint64_t vrms_reserve_free_bytes(const char *root)
 /* A prune writes a new index before it deletes anything, and as much again is left for packs. */
 static uint64_t find_wanted_bytes(const char *root)
 {
-	DIR *folder = opendir(vrms_format("%s/index", root).text);
+	char path[PATH_MAX];
 	uint64_t index_bytes = 0;
 	struct stat status;
+
+	snprintf(path, sizeof(path), "%s/index", root);
+	DIR *folder = opendir(path);
 
 	for (const struct dirent *entry; folder != NULL && (entry = readdir(folder)) != NULL;) {
 		if (fstatat(dirfd(folder), entry->d_name, &status, 0) == 0 &&

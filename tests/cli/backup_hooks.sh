@@ -14,7 +14,7 @@ cd "$work"
 export VRMS_STATEDIR=$work/state VRMS_BACKUP_REPOSITORY=$work/repository LIBVIRT_DEFAULT_URI=test://$work/node.xml
 vm='db;touch planted'
 cat >node.xml <<END
-<node><domain type='test' xmlns:test='http://libvirt.org/schemas/domain/test/1.0'><name>$vm</name>
+<node><domain type='test' xmlns:test='http://libvirt.org/schemas/domain/test/1.0'><name>$vm</name><uuid>00000000-0000-0000-0000-000000000001</uuid>
 <memory>8192</memory><test:runstate>5</test:runstate><os><type>hvm</type></os><devices>
 <disk type='file'><driver name='qemu' type='raw'/><source file='$work/disk'/><target dev='vda'/></disk>
 </devices></domain></node>
