@@ -182,6 +182,18 @@ static int count_silent_monitors(struct fake_world *world, int64_t bytes_per_mon
 	return count;
 }
 
+START_TEST(a_domain_that_is_starting_up_is_destroyed_at_once)
+{
+	WORLD;
+	int64_t began_ms = world->now_ms;
+
+	fake_world_add(&world->local, "web", FAKE_UUID, VIR_DOMAIN_PAUSED,
+		       VIR_DOMAIN_PAUSED_STARTING_UP);
+	ck_assert(succeeds(world, "stop"));
+	ck_assert_int_lt(world->now_ms - began_ms, 5000);
+}
+END_TEST
+
 START_TEST(a_stopped_qemu_fails_after_25_s)
 {
 	WORLD;
@@ -349,8 +361,8 @@ UNIT_MAIN("vm_health", a_full_file_system_is_no_failure,
 	  a_guest_that_cannot_answer_is_spared, a_pause_does_not_count_as_silence,
 	  writes_excuse_a_silence_for_an_hour,
 	  the_time_of_a_hang_counts_from_the_last_write_or_the_return_of_the_storage,
-	  a_stopped_qemu_fails_after_25_s, a_frozen_qemu_fails_and_gets_no_shutdown,
-	  a_qemu_that_waits_for_its_storage_is_not_frozen,
+	  a_domain_that_is_starting_up_is_destroyed_at_once, a_stopped_qemu_fails_after_25_s,
+	  a_frozen_qemu_fails_and_gets_no_shutdown, a_qemu_that_waits_for_its_storage_is_not_frozen,
 	  a_crash_loop_gets_another_host_and_then_growing_pauses,
 	  a_threshold_or_a_follower_prevents_the_ban, no_ban_displaces_a_healthy_resource,
 	  only_a_missing_cd_that_the_vm_can_spare_is_ejected)

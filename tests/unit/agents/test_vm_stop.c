@@ -43,18 +43,6 @@ START_TEST(guest_that_missed_the_request_is_asked_again)
 }
 END_TEST
 
-START_TEST(domain_that_is_starting_up_is_destroyed_at_once)
-{
-	WORLD;
-	int64_t began_ms = world->now_ms;
-
-	fake_world_add(&world->local, "web", FAKE_UUID, VIR_DOMAIN_PAUSED,
-		       VIR_DOMAIN_PAUSED_STARTING_UP);
-	ck_assert_int_eq(fake_world_run(world, "stop", 90000), VRMS_OCF_SUCCESS);
-	ck_assert_int_lt(world->now_ms - began_ms, 5000);
-}
-END_TEST
-
 START_TEST(deaf_guest_is_destroyed_with_the_reserve_left)
 {
 	WORLD;
@@ -578,7 +566,6 @@ UNIT_MAIN("vm_stop", pacemakers_default_time_out_leaves_the_guest_fifteen_second
 	  libvirt_that_hangs_is_waited_for_only_while_a_guest_could_be_asked,
 	  an_error_of_libvirt_cuts_no_shutdown_short, guest_is_asked_and_given_its_time,
 	  guest_that_missed_the_request_is_asked_again,
-	  domain_that_is_starting_up_is_destroyed_at_once,
 	  deaf_guest_is_destroyed_with_the_reserve_left, short_timeout_keeps_half_for_destroying,
 	  only_the_source_of_a_migration_is_waited_for,
 	  source_that_stays_paused_is_not_waited_for_to_the_end, what_is_off_is_success,
