@@ -62,14 +62,15 @@ static void try_as_user(void *data)
 	}
 }
 
-/* Source: "Security label" in libvirt's formatdomain. */
+/* Source: "Security label" in libvirt's formatdomain.  Xen does not use QEMU's user either. */
 static bool has_own_user(const char *xml)
 {
 	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_parse(xml);
 	const xmlNode *label =
 	    vrms_xml_find(xmlDocGetRootElement(document), "seclabel", "model", "dac");
 
-	return vrms_xml_has(label, "type", "static") || vrms_xml_has(label, "type", "none");
+	return vrms_xml_has(xmlDocGetRootElement(document), "type", "xen") ||
+	       vrms_xml_has(label, "type", "static") || vrms_xml_has(label, "type", "none");
 }
 
 static bool has_dynamic_ownership(void)

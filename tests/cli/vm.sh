@@ -8,6 +8,7 @@ set -eu
 needs "crm_diff crm_simulate cibadmin qemu-img python3" "pacemaker-cli-utils qemu-utils python3"
 vrms=$PWD/vrms
 work=$(mktemp -d)
+chmod 755 "$work" # The commands check that QEMU's user can reach the disks.
 trap 'rm -rf "$work"' EXIT
 cd "$work"
 exec </dev/null
