@@ -190,44 +190,62 @@ static struct vrms_retention find_rules(const struct vrms_cli *cli,
 	return policy != NULL ? vrms_policy_retention(policy->keep) : (struct vrms_retention){{0}};
 }
 
-/* Adds the reasons for which the rules keep the backups of the VM with that UUID. */
+/* Adds the reasons for which the rules keep some of the points, which are `chosen`. */
 static void add_reasons(const struct vrms_retention *retention, const struct vrms_point *points,
-			size_t count, const char *uuid, uint32_t *reasons)
+			const struct vrms_point *chosen, size_t chosen_count, uint32_t *reasons)
 {
-	struct vrms_point *backups VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(count, sizeof(*backups));
 	struct vrms_retention_point *rows VRMS_CLEANUP(vrms_freep) =
-	    vrms_xcalloc(count, sizeof(*rows));
-	size_t backup_count = vrms_points_choose_backups(points, count, uuid, backups);
+	    vrms_xcalloc(chosen_count + 1, sizeof(*rows));
 
-	for (size_t i = 0; i < backup_count; i++) {
-		rows[i] = (struct vrms_retention_point){backups[i].sequence, backups[i].time_s,
-							backups[i].fetched_s};
+	for (size_t i = 0; i < chosen_count; i++) {
+		rows[i] = (struct vrms_retention_point){chosen[i].sequence, chosen[i].time_s,
+							chosen[i].fetched_s};
 	}
-	vrms_retention_apply(retention, vrms_zone_here(), rows, backup_count);
-	for (size_t i = 0, row = 0; i < count && row < backup_count; i++) {
+	vrms_retention_apply(retention, vrms_zone_here(), rows, chosen_count);
+	for (size_t i = 0, row = 0; row < chosen_count; i++) {
 		if (points[i].sequence == rows[row].sequence) {
 			reasons[i] |= rows[row++].reasons;
 		}
 	}
 }
 
-/* Judges the points that have one name, for each VM that has had it.  The decisions are appended to
+/* The rules apply to the backups of each VM that has had the name.  They apply once more to the
+ * snapshots of restores that are not kept anyway, as after a copy from another repository. */
+static void find_reasons(const struct vrms_retention *retention, const struct vrms_point *points,
+			 size_t count, uint32_t *reasons)
+{
+	struct vrms_point *chosen VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(count, sizeof(*chosen));
+	json_auto_t *uuids = json_object();
+	size_t snapshot_count = 0;
+
+	VRMS_EACH_IN (point, points, count) {
+		struct vrms_point backup;
+
+		if (point->uuid[0] != '\0') {
+			json_object_set_new_nocheck(uuids, point->uuid, json_true());
+		}
+		if (!point->is_kept && vrms_points_choose_backups(point, 1, "", &backup) == 0) {
+			chosen[snapshot_count++] = *point;
+		}
+	}
+	add_reasons(retention, points, chosen, snapshot_count, reasons);
+	if (json_object_size(uuids) == 0) {
+		vrms_field_set_bool(uuids, "", true);
+	}
+	VRMS_EACH_MEMBER (uuid, value, uuids) {
+		add_reasons(retention, points, chosen,
+			    vrms_points_choose_backups(points, count, uuid, chosen), reasons);
+	}
+}
+
+/* Judges the points that have one name.  The decisions are appended to
  * `report`, or printed when that is NULL. */
 static void judge_vm(const struct vrms_retention *retention, const struct vrms_point *points,
 		     size_t count, bool tells_all, json_t *report, bool *ret_removes)
 {
 	uint32_t *reasons VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(count, sizeof(*reasons));
-	json_auto_t *judged = json_object();
 
-	VRMS_EACH_IN (point, points, count) {
-		if (point->uuid[0] != '\0' && !vrms_field_has(judged, point->uuid)) {
-			vrms_field_set_bool(judged, point->uuid, true);
-			add_reasons(retention, points, count, point->uuid, reasons);
-		}
-	}
-	if (json_object_size(judged) == 0) {
-		add_reasons(retention, points, count, "", reasons);
-	}
+	find_reasons(retention, points, count, reasons);
 	for (size_t i = 0; i < count; i++) {
 		ret_removes[i] = reasons[i] == 0 && !points[i].is_kept;
 		if (report != NULL) {

@@ -54,7 +54,7 @@ size_t vrms_point_list_count_of_vm(const struct vrms_point_list *list, size_t fi
 
 static bool is_backup_of(const struct vrms_point *point, const char *uuid)
 {
-	return !(point->is_kept && vrms_starts_with(point->note, VRMS_POINT_BEFORE_RESTORE)) &&
+	return !vrms_starts_with(point->note, VRMS_POINT_BEFORE_RESTORE) &&
 	       (uuid[0] == '\0' || point->uuid[0] == '\0' || strcasecmp(point->uuid, uuid) == 0);
 }
 

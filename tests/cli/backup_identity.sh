@@ -52,3 +52,9 @@ same "the alarms after its backup" "," "$(alarms),$(due)"
 take image --image "vda=$work/disk"
 backup prune --keep-last 2 >/dev/null
 same "the points with one of an image" "2 3 5 6" "$(points)"
+
+# A copy from another repository does not keep the snapshot of a restore for good.
+take ruined --note before-revert-2
+take ruined --note before-revert-3
+backup prune --keep-last 1 >/dev/null
+same "the points with such snapshots" "3 6 8" "$(points)"

@@ -10,6 +10,7 @@ set -eu
 backup=$(readlink -f "${VRMS_BACKUP:-./vrms-backup}")
 needs "cibadmin crm_simulate qemu-img jq" "pacemaker-cli-utils qemu-utils jq"
 work=$(mktemp -d "${TMPDIR:-/tmp}/backup-site.XXXXXX")
+chmod 755 "$work" # The plan checks that QEMU's user can reach the disks.
 trap 'rm -rf "$work"' EXIT
 export LIBVIRT_DEFAULT_URI=test:///default CIB_file="$work/cib.xml" VRMS_SITE_ROOT="$work/root" VRMS_STATEDIR="$work/state"
 mkdir -p "$work/bin" "$work/old" "$work/new" "$work/root/etc/corosync" "$work/root/etc/libvirt/storage"
