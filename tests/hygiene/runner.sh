@@ -62,24 +62,26 @@ printf 'passes.%s | 800 | all %s\n' a alone b '' c '' d '' e '' f '' g '| always
 expect 1 "the shards are 1 to 3" -- schedule shard=4
 expect 0 -- test "$(schedule --list shard=1)" = tests/lab/passes.a
 
-# In as many commits as there are shards, CI runs each row once.  It is told that it is root.
+# In as many commits as there are shards, CI runs each row and each half of check-debian-ci once.  It is told that it is root.
 cp "$tests/../.ci/run" .ci
 cp "$tests"/{summary.sh,allowed-skips} tests
 install -D "$tests/hosts/steps.sh" tests/hosts/steps.sh
 touch autogen.sh NEWS Makefile.am README.md
 # shellcheck disable=SC2016 # Make expands it.
-printf 'check-lab:\n\t../tests/lab/schedule.py $(LAB_ROWS)\n' >build/Makefile
+printf '%s\n\t%s\n' check-lab: '../tests/lab/schedule.py $(LAB_ROWS)' as-test-check-debian-ci: \
+	'echo "half $$VRMS_CI_HALF"; echo :global-test-result: PASS >tests/$(TEST_NAME).trs' >build/Makefile
 printf '#!/bin/sh\necho 0\n' | install -D /dev/stdin "$work/bin/id"
 ci() { PATH=$work/bin:$PATH .ci/run "$@"; }
-expect 0 "shard 1 of 3" -- ci shard
+expect 0 "shard 1 of 5" -- ci shard
 git init -q
-for _ in 1 2 3; do
+for _ in 1 2 3 4 5; do
 	git -c user.name=test -c user.email=test@example.org commit -qm change --allow-empty
 	ci shard >>"$work/turns"
 done
 expect 0 -- test "$(sed -n 's,^PASS: tests/lab/passes.,,p' "$work/turns" | sort | xargs)" = "a b c d e f"
-expect 0 "shard 3 of 3" "2 passed, 0 failed" -- ci shard 3
-expect 2 "there is no part 'shard-4'" " hosts-13-power " -- ci shard 4
+expect 0 -- test "$(grep '^half' "$work/turns" | xargs)" = "half 1 half 2"
+expect 0 "shard 3 of 5" "2 passed, 0 failed" -- ci shard 3
+expect 2 "there is no part 'shard-6'" " hosts-13-power " -- ci shard 6
 script passes 'exit 1'
 expect 1 "FAIL lab/passes.a" -- ci shard 1
 [ "$failures" = 0 ]
