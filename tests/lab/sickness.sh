@@ -96,7 +96,8 @@ mount_missing_everywhere() {
 	begin
 	for node in node1 node2 node3; do in_node "$node" mount -t tmpfs empty /srv/disk; done
 	wait_until 120 "the status has an error" status_says "$home" "directory /srv/disk lacks"
-	in_node "$home" test ! -e /run/vrms/storage-elsewhere
+	# The hosts notice the loss one after another, and ask each other every 30 s.  The agent acts after 100 s.
+	wait_until 45 "it knows that no other host has the mount" in_node "$home" test ! -e /run/vrms/storage-elsewhere
 	in_node "$ASK" umount --lazy /srv/disk
 	wait_until 90 "it may restart the VM once another host has the mount" may_restart_on "$home"
 	for node in "$home" "$third"; do in_node "$node" umount --lazy /srv/disk; done
