@@ -8,6 +8,7 @@
 #include "cli/domain/hosts.h"
 #include "common/format.h"
 #include "common/word_list.h"
+#include "hypervisor/domain_drive.h"
 #include "pacemaker/cib_allowed.h"
 
 #define SCHEMA "/usr/share/libvirt/schemas/domain.rng"
@@ -268,6 +269,34 @@ int vrms_fit_check(struct vrms_task *task, const struct vrms_managed_vm *vm,
 		return rc;
 	}
 	return pin_machine_type(task, definition, fits);
+}
+
+/* Only a start can tell if the definition cannot be read or the host does not answer.  The agent
+ * starts a VM without a CD that is missing. */
+int vrms_fit_check_restart(struct vrms_task *task, struct vrms_managed_vm *vm)
+{
+	struct vrms_xml_edit definition VRMS_CLEANUP(vrms_xml_edit_done) = {0};
+	json_t *fit = NULL;
+	int rc = vrms_managed_vm_read(task, vm, &definition);
+	char *bare VRMS_CLEANUP(vrms_freep) =
+	    rc == 0 ? vrms_domain_eject_cds(definition.text, NULL, NULL) : NULL;
+
+	if (rc < 0 ||
+	    vrms_hosts_ask(task, vm, vm->host,
+			   vrms_hosts_fit_request(task, vm, bare ?: definition.text, NULL),
+			   &fit) < 0) {
+		vrms_error_clear(task->error);
+		return 0;
+	}
+	const json_t *lack =
+	    vrms_field_inner(fit, "lacks", "disk") ?: vrms_field_inner(fit, "lacks", "network");
+
+	if (lack == NULL) {
+		return 0;
+	}
+	return vrms_error_set(task->error, -ENODEV,
+			      "%s keeps running, because it would not start again on %s: %s",
+			      vm->name, vm->host, json_string_value(lack) ?: "?");
 }
 
 /* ---- the schema */

@@ -33,6 +33,9 @@ VRMS_MUST_CHECK int vrms_fit_check(struct vrms_task *task, const struct vrms_man
 				   struct vrms_xml_edit *definition, json_t *planned,
 				   enum vrms_fit_step step);
 
+/* Returns -ENODEV if a running VM would lack a disk or a network at a new start on its host. */
+VRMS_MUST_CHECK int vrms_fit_check_restart(struct vrms_task *task, struct vrms_managed_vm *vm);
+
 /* Returns -EINVAL when the new definition breaks libvirt's schema and the old one did not, unless
  * --force is given.  libvirt's parser drops a misspelled element without a word. */
 VRMS_MUST_CHECK int vrms_fit_check_schema(struct vrms_task *task, const struct vrms_xml_edit *old,

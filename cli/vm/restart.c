@@ -3,6 +3,7 @@
  * that Pacemaker stops them in reverse order and starts them in order. */
 #include "cli/domain/hosts.h"
 #include "cli/vm/commands.h"
+#include "cli/vm/fit.h"
 #include "cli/vm/shutdown.h"
 #include "cli/vm/start_order.h"
 #include "cli/vm/sync.h"
@@ -89,6 +90,9 @@ static int cycle(struct vrms_task *task, struct vrms_managed_vm *first, const ch
 
 		if (rc == 0) {
 			rc = vrms_users_check_restart(task, at);
+		}
+		if (rc == 0 && target == NULL && !force) {
+			rc = vrms_fit_check_restart(task, at);
 		}
 		if (rc < 0) {
 			return rc;

@@ -431,6 +431,14 @@ start_libvirtd() {
 	wait_until 30 "libvirtd of $1 answers" libvirtd_answers "$1"
 }
 
+# During a migration libvirtd may hang in its shutdown.  It is then killed, as systemd would do later.
+restart_libvirtd() { # HOST
+	local pid
+	pid=$(in_node "$1" cat /run/libvirtd.pid)
+	in_node "$1" sh -c "kill $pid && { timeout 3 tail -f -s 0.1 --pid $pid /dev/null || kill -KILL $pid || [ ! -e /proc/$pid ]; }"
+	start_libvirtd "$1"
+}
+
 # open_port NODE PORT COMMAND...: keeps a port open on the node's loopback until the command succeeds.
 open_port() {
 	in_node "$1" touch /run/open-port

@@ -228,14 +228,6 @@ expect_copy() { is_under_way || fail "the copy has ended before the event"; }
 
 is_loss_noticed() { ! web_leaves "$source" || ! is_online "$absent"; }
 
-# During a migration libvirtd may hang in its shutdown.  It is then killed, as systemd would do later.
-restart_libvirtd() { # HOST
-	local pid
-	pid=$(in_node "$1" cat /run/libvirtd.pid)
-	in_node "$1" sh -c "kill $pid && { timeout 3 tail -f -s 0.1 --pid $pid /dev/null || kill -KILL $pid || [ ! -e /proc/$pid ]; }"
-	start_libvirtd "$1"
-}
-
 power_on() {
 	lab power on "$absent"
 	returning=$absent absent=

@@ -29,6 +29,16 @@ start_is_announced() {
 		matches "$(in_node "$host" virsh -q domiflist web | awk '{ print $NF }')"
 }
 
+restart_is_refused_without_the_disk() {
+	local before said
+	before=$(boots web)
+	chmod 700 "$DIR/san/disk"
+	said=$(vrms vm restart web 2>&1) && fail "the restart was not refused: $said"
+	chmod 755 "$DIR/san/disk"
+	contains "the refusal" "$said" "would not start again"
+	same boots "$before" "$(boots web)"
+}
+
 frozen_qemu() {
 	local host before
 	host=$(vm_node web) before=$(boots web)
@@ -48,6 +58,7 @@ shutdown_outlasts_outages() {
 	vrms vm stop slow >"$DIR/stop" &
 	stop=$!
 	wait_until 90 "the command says that it waits" grep "while it writes" "$DIR/stop"
+	restart_libvirtd "$(vm_node slow)"
 	for fault in fail hang; do
 		lab storage "$fault"
 		sleep 30
@@ -131,6 +142,7 @@ recover() { lab storage well; }
 lab_up --san fuse --vrmsd
 run_case set_up "a VM runs with the default settings"
 run_case start_is_announced "the bridge knows a guest that has sent nothing"
+run_case restart_is_refused_without_the_disk "a restart is refused if QEMU could not open the disk again"
 run_case frozen_qemu "a QEMU that stands still is replaced"
 run_case shutdown_outlasts_outages "an outage of the storage does not end a slow shutdown"
 run_case disk_is_copied_back "a VM starts by itself when its disk is back, and not from half a copy"
