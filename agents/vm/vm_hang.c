@@ -102,6 +102,11 @@ static int ping(struct vrms_vm *vm, const struct vrms_domain_id *id, struct vrms
 	struct vrms_error why = {.text = ""};
 	bool decides = vm->call->check_level >= GUEST_AGENT_LEVEL;
 
+	/* After a start or a migration, the writes during the first ping excuse its silence. */
+	if (decides &&
+	    vrms_vm_number_read(vm->call->instance, VRMS_VM_WRITTEN) == VRMS_VM_NO_NUMBER) {
+		(void)has_written(vm, id);
+	}
 	vm->hypervisor->deadline_ms =
 	    vrms_vm_share_ms(vm, decides ? ONLY_PING_PERCENT : PING_PERCENT);
 	int rc = vm->hypervisor->ops->ping_agent(vm->hypervisor, id->uuid, &why);

@@ -17,9 +17,10 @@
  * from the start of the command. */
 struct vrms_managed_vm_shutdown {
 	bool is_held;
-	bool is_off;  /* The guest has ended, or did not run. */
-	bool is_slow; /* It has outlasted its stop time-out, because it writes. */
-	bool was_cut; /* It was switched off although it still wrote. */
+	bool is_off;       /* The guest has ended, or did not run. */
+	bool is_slow;      /* It has outlasted its stop time-out, because it writes. */
+	bool was_cut;      /* It was switched off although it still wrote. */
+	bool has_io_error; /* It was paused by one at the last look. */
 	int64_t began_ms, ask_at_ms;
 	int64_t destroy_at_ms; /* 0 until the guest has been asked to shut down */
 	int64_t written_bytes; /* -1 if that is not known */

@@ -326,10 +326,10 @@ static int read_state(struct vrms_task *task, struct vrms_managed_vm *vm)
 	int rc = vrms_hosts_ask(task, vm, vm->host, VRMS_REQUEST("state"), &answer);
 
 	if (rc == 0) {
-		bool goes_on = (vm->shutdown.destroy_at_ms != 0 || vm->shutdown.later_count > 0) &&
-			       vrms_field_true(answer, "io_error");
-
-		vm->state = goes_on ? "paused" : vrms_hosts_state(answer);
+		vm->shutdown.has_io_error =
+		    (vm->shutdown.destroy_at_ms != 0 || vm->shutdown.later_count > 0) &&
+		    vrms_field_true(answer, "io_error");
+		vm->state = vm->shutdown.has_io_error ? "paused" : vrms_hosts_state(answer);
 	}
 	return rc;
 }
@@ -356,9 +356,12 @@ static bool advance(struct vrms_task *task, struct vrms_managed_vm *vm)
 			return shutdown->later[i]->shutdown.is_held;
 		}
 	}
-	if (read_state(task, vm) < 0 || vrms_managed_vm_is(vm, "stopped") ||
-	    vrms_managed_vm_is(vm, "failed") || vrms_managed_vm_is(vm, "waiting")) {
-		shutdown->is_off = !vrms_managed_vm_is(vm, "running");
+	if (read_state(task, vm) < 0) { /* A restart of libvirtd must not end the guest's time. */
+		return vrms_task_elapsed_ms(task) < shutdown->destroy_at_ms;
+	}
+	if (vrms_managed_vm_is(vm, "stopped") || vrms_managed_vm_is(vm, "failed") ||
+	    vrms_managed_vm_is(vm, "waiting")) {
+		shutdown->is_off = true;
 		return false;
 	}
 	if (shutdown->destroy_at_ms != 0) {
@@ -367,7 +370,9 @@ static bool advance(struct vrms_task *task, struct vrms_managed_vm *vm)
 	shutdown->began_ms = vrms_task_elapsed_ms(task);
 	shutdown->destroy_at_ms = shutdown->began_ms + stop_timeout_ms(task, vm);
 	follow_writes(task, vm);
-	return !domain_needs_agent(task, vm) && request_shutdown(task, vm);
+	/* libvirt refuses the shutdown of a guest that an I/O error has paused again. */
+	return !domain_needs_agent(task, vm) &&
+	       (request_shutdown(task, vm) || shutdown->has_io_error);
 }
 
 /* ---- all of them */
