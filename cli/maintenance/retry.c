@@ -10,6 +10,7 @@
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include <fnmatch.h>
+#include <mntent.h>
 #include <sys/param.h>
 #include <unistd.h>
 
@@ -20,10 +21,12 @@
 #include "cluster/cache.h"
 #include "cluster/cib_query.h"
 #include "cluster/gather_vm.h"
+#include "common/alloc.h"
 #include "common/clock.h"
 #include "common/format.h"
 #include "common/parse.h"
 #include "common/text.h"
+#include "common/word_list.h"
 #include "hypervisor/domain_drive.h"
 #include "hypervisor/domain_xml.h"
 #include "pacemaker/cib_change.h"
@@ -50,11 +53,11 @@ struct round {
 	struct vrms_task *task;
 	const struct vrms_cib *cib;
 	bool has_down_vm;
-	/* {resource: {tries, refused_s, marks, marked_ms}} for those that do not run, or are barred
-	 * from a host. The marks are those of cli/domain/writers.h, and are unchanged since that
-	 * monotonic time. */
+	/* {resource: {tries, refused_s, lacked, marks, marked_ms}} for those that do not run, or
+	 * are barred from a host. The marks are those of cli/domain/writers.h, and are unchanged
+	 * since that monotonic time. */
 	json_t *records;
-	json_t *silent; /* {host and directory: true} for what is not asked again in this round */
+	json_t *silent; /* {storage and host: true} for what is not asked again in this round */
 	json_t *due;    /* the ids of the resources that are cleaned up in this round */
 };
 
@@ -151,14 +154,41 @@ static char *read_definition(const struct vrms_cib *cib, int vm)
 	return vrms_domain_eject_cds(text, NULL, NULL) ?: VRMS_TAKE(text);
 }
 
-/* Names the host and the directory of the VM's first image, since either of them may hang. */
-static struct vrms_format name_place(const char *xml, const char *host)
+/* Returns the length of that beginning of the path which names the storage that can hang.  That is
+ * the mount point, or the directory if it lies in the root file system or in /dev. */
+static int measure_storage(const char *path)
+{
+	FILE *mounts = setmntent("/proc/self/mounts", "re");
+	size_t longest = 0;
+
+	for (const struct mntent *mount; mounts != NULL && (mount = getmntent(mounts)) != NULL;) {
+		size_t length = strlen(mount->mnt_dir);
+
+		if (vrms_starts_with(path, mount->mnt_dir) && path[length] == '/' &&
+		    strcmp(mount->mnt_dir, "/dev") != 0) {
+			longest = MAX(longest, length);
+		}
+	}
+	if (mounts != NULL) {
+		endmntent(mounts);
+	}
+	return longest > 0 ? (int)longest : (int)((strrchr(path, '/') ?: path) - path);
+}
+
+/* Names the storage of all of the VM's images.  The caller frees the result. */
+static char *name_storage(const char *xml)
 {
 	struct vrms_domain_xml *domain VRMS_CLEANUP(vrms_domain_xml_freep) = NULL;
 	int rc = vrms_domain_xml_parse(xml, strlen(xml), "definition", &domain, NULL);
-	const char *path = rc == 0 && domain->drive_count > 0 ? domain->drives[0].path : "";
+	char *names = vrms_xstrdup("");
 
-	return vrms_format("%s %.*s", host, (int)((strrchr(path, '/') ?: path) - path), path);
+	for (size_t i = 0; rc == 0 && i < domain->drive_count; i++) {
+		const char *path = domain->drives[i].path;
+		struct vrms_format name = vrms_format("<%.*s>", measure_storage(path), path);
+
+		vrms_xappendf(&names, "%s", strstr(names, name.text) == NULL ? name.text : "");
+	}
+	return names;
 }
 
 /* Returns a new reference to the host's answer to "fit", or NULL. */
@@ -171,16 +201,17 @@ static json_t *ask(struct round *round, int vm, const char *xml, const char *hos
 		      vrms_cib_is_true(starts, false), "writers", true, "timeout_ms", ASK_MS);
 	const struct vrms_vm_hosts hosts = {round->cib, vrms_own_name(round->cib), params};
 	struct vrms_replies replies VRMS_CLEANUP(vrms_replies_done) = {0};
-	struct vrms_format place = name_place(xml, host);
+	char *place VRMS_CLEANUP(vrms_freep) = name_storage(xml);
 
-	if (request == NULL || vrms_field_true(round->silent, place.text)) {
+	vrms_xappendf(&place, "%s", host);
+	if (request == NULL || vrms_field_true(round->silent, place)) {
 		return NULL;
 	}
 	vrms_gather_vm(&hosts, host, request, &replies);
 	const struct vrms_reply *reply = vrms_replies_find(&replies, host);
 
 	if (reply->answer == NULL || (reply->is_direct && !reply->is_self)) {
-		vrms_field_set_bool(round->silent, place.text, true);
+		vrms_field_set_bool(round->silent, place, true);
 		return NULL;
 	}
 	return reply->failure == NULL ? json_incref(reply->answer) : NULL;
@@ -250,6 +281,11 @@ static bool may_start_now(struct round *round, int vm, json_t *record, bool is_d
 	}
 	json_auto_t *fit = find_fit(round, vm, xml);
 
+	if (fit != NULL && !runs && vrms_field_true(record, "lacked")) {
+		vrms_field_set_int(record, "tries",
+				   0); /* The cause has gone, so no long pause is due. */
+	}
+	vrms_field_set_bool(record, "lacked", fit == NULL);
 	return fit != NULL &&
 	       (runs || (note_marks(record, fit) && is_due && !has_writer(round, vm, xml)));
 }

@@ -73,6 +73,8 @@ TRIES=5 clears 0 2 "the start has just failed" "$(ago 0)"
 TRIES=1000 clears 3 2 "the VM has kept failing" "$(ago 40)"
 slow="/call-id='5'/s/interval=/exec-time='110000' &/"
 clears 1 2 "the start keeps running into its time-out" "$slow; $(ago 400)"
+rm "$work/disk"
+TRIES=5 MEANWHILE="[ -e $work/disk ] || touch $work/disk" clears 1 2 "the cause of slow failures has gone" "$slow; $(ago 400)"
 clears 0 2 "the attempt would stop a VM that runs" "s|</resources>|<primitive id='db' $agent/>&|
 	s|</constraints>|<rsc_colocation id='apart' rsc='db' with-rsc='web' score='-INFINITY'/>&|
 	s|</constraints>|<rsc_location id='off' rsc-pattern='.' node='n2' score='-INFINITY'/>&|
