@@ -24,11 +24,13 @@
 #define VRMS_SITE_STOPPING_MARK     VRMS_IPC_FOLDER "/site-stopping"
 #define VRMS_SITE_POWERING_OFF_MARK VRMS_IPC_FOLDER "/site-powering-off"
 #define VRMS_SITE_WAITING_MARK      VRMS_IPC_FOLDER "/site-waiting"
-/* This file exists while the host waits for guests that shut down.  It has the arguments "leader"
- * and "guests_ms" of the request. */
+/* This file exists while the host waits for guests that shut down.  It has the request's
+ * "leader", and the monotonic time "ends_ms". */
 #define VRMS_SITE_GUESTS_MARK VRMS_IPC_FOLDER "/site-guests"
 /* The leader writes its notes about slow guests into this file. */
 #define VRMS_SITE_GUESTS_LOG VRMS_IPC_FOLDER "/site-guests.log"
+#define VRMS_SITE_WAIT_IS_OVER \
+	"the wait is over, and the other guests get only their stop time-outs"
 
 /* The hosts exchange these numbers. */
 enum vrms_site_state {

@@ -288,11 +288,13 @@ static bool print_answers(struct vrms_task *task, const json_t *hosts,
 	return have_all;
 }
 
-/* Prints each VM of `vms` when it is off, until this host leaves the state "stopping". */
-static void watch_vms(struct vrms_task *task, json_t *vms)
+/* Prints each VM of `vms` when it is off, until this host leaves the state "stopping".
+ * Returns false if the wait for the guests has ended before they had shut down. */
+static bool watch_vms(struct vrms_task *task, json_t *vms)
 {
 	struct vrms_log_reader notes VRMS_CLEANUP(vrms_log_reader_done) = {.follows = true};
 	int64_t began_ms = vrms_now_ms();
+	bool had_time = true;
 
 	for (bool is_last = false; !is_last; vrms_sleep_ms(is_last ? 0 : POLL_MS)) {
 		struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
@@ -302,6 +304,7 @@ static void watch_vms(struct vrms_task *task, json_t *vms)
 		for (const char *note; (note = vrms_log_reader_next(&notes)) != NULL;) {
 			VRMS_SAY(task, "%6.1f s  %.*s", (double)(vrms_now_ms() - began_ms) / 1000,
 				 (int)strcspn(note, "\n"), note);
+			had_time = had_time && !vrms_starts_with(note, VRMS_SITE_WAIT_IS_OVER);
 		}
 		if (json_object_size(vms) == 0 || vrms_cib_query_for_display(&cib, NULL) < 0) {
 			continue;
@@ -319,6 +322,7 @@ static void watch_vms(struct vrms_task *task, json_t *vms)
 			}
 		}
 	}
+	return had_time;
 }
 
 static int go_off(struct vrms_task *task, const json_t *record, const json_t *hosts, json_t *vms)
@@ -333,7 +337,8 @@ static int go_off(struct vrms_task *task, const json_t *record, const json_t *ho
 
 	VRMS_SAY(task, "The site goes off even if this command ends. While VMs still run, \"vrms "
 		       "site on\" takes that back.");
-	watch_vms(task, vms);
+	bool had_time = watch_vms(task, vms) || task->options.timeout_ms >= 0;
+
 	if (vrms_site_state() != VRMS_SITE_POWERING_OFF) {
 		VRMS_SAY(task, "%s",
 			 vrms_site_state() != VRMS_SITE_STOPPING
@@ -347,7 +352,7 @@ static int go_off(struct vrms_task *task, const json_t *record, const json_t *ho
 	if (rc < 0) {
 		return rc;
 	}
-	return have_all ? VRMS_EXIT_OK : VRMS_EXIT_NOT_SO;
+	return have_all && had_time ? VRMS_EXIT_OK : VRMS_EXIT_NOT_SO;
 }
 
 /* A starting cluster fences each remote host to which it may not connect (handle_startup_fencing()

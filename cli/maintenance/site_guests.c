@@ -87,10 +87,12 @@ static _Noreturn void lead(void)
 	_exit(0);
 }
 
-static bool goes_on(const struct vrms_deadline *deadline)
+static bool goes_on(void)
 {
+	json_auto_t *mark = json_load_file(VRMS_SITE_GUESTS_MARK, 0, NULL);
+
 	return vrms_site_state() == VRMS_SITE_STOPPING &&
-	       access(VRMS_SITE_GUESTS_MARK, F_OK) == 0 && !vrms_deadline_has_passed(deadline);
+	       vrms_now_ms() < vrms_field_int(mark, "ends_ms");
 }
 
 static void tell_of_end(void)
@@ -99,14 +101,13 @@ static void tell_of_end(void)
 	    vrms_site_state() == VRMS_SITE_STOPPING ? fopen(VRMS_SITE_GUESTS_LOG, "ae") : NULL;
 
 	if (out != NULL) {
-		fputs("the wait is over, and the other guests get only their stop time-outs\n",
-		      out);
+		fputs(VRMS_SITE_WAIT_IS_OVER "\n", out);
 		fclose(out);
 	}
 }
 
 /* A child does the work, so that a host that does not answer cannot delay the end of the wait. */
-static void await_child(const struct vrms_deadline *deadline)
+static void await_child(void)
 {
 	pid_t pid = vrms_fork(VRMS_FORK_DIE_WITH_PARENT | VRMS_FORK_CLOSE_FDS | VRMS_FORK_NEW_GROUP,
 			      NULL, NULL);
@@ -115,7 +116,7 @@ static void await_child(const struct vrms_deadline *deadline)
 		lead();
 	}
 	while (pid > 0 && vrms_fork_wait(pid, POLL_MS) == -ETIMEDOUT) {
-		if (!goes_on(deadline)) {
+		if (!goes_on()) {
 			vrms_fork_end(-pid, 0, ASK_PAUSE_MS);
 			tell_of_end();
 			return;
@@ -123,12 +124,12 @@ static void await_child(const struct vrms_deadline *deadline)
 	}
 }
 
-static void await_leader(const char *leader, const struct vrms_deadline *deadline)
+static void await_leader(const char *leader)
 {
 	json_auto_t *arguments = json_pack("{s:s}", "action", "state");
 	struct vrms_deadline silence = vrms_deadline_in(NULL, SILENT_MS);
 
-	while (goes_on(deadline) && !vrms_deadline_has_passed(&silence)) {
+	while (goes_on() && !vrms_deadline_has_passed(&silence)) {
 		json_auto_t *answer = NULL;
 
 		(void)!vrms_gather_one(&(struct vrms_question){"site", arguments, ASK_MS, leader},
@@ -140,7 +141,7 @@ static void await_leader(const char *leader, const struct vrms_deadline *deadlin
 		}
 		const struct vrms_deadline pause = vrms_deadline_in(NULL, ASK_PAUSE_MS);
 
-		while (goes_on(deadline) && vrms_deadline_pause(&pause, POLL_MS)) {
+		while (goes_on() && vrms_deadline_pause(&pause, POLL_MS)) {
 		}
 	}
 }
@@ -148,13 +149,11 @@ static void await_leader(const char *leader, const struct vrms_deadline *deadlin
 void vrms_site_await_guests(void)
 {
 	json_auto_t *mark = json_load_file(VRMS_SITE_GUESTS_MARK, 0, NULL);
-	int64_t guests_ms = MIN(vrms_field_amount(mark, "guests_ms"), VRMS_SHUTDOWN_MS_MAX);
-	const struct vrms_deadline deadline = vrms_deadline_in(NULL, guests_ms);
 
 	if (mark != NULL && strcasecmp(vrms_field_text(mark, "leader"), vrms_own_name(NULL)) == 0) {
-		await_child(&deadline);
+		await_child();
 	} else if (mark != NULL) {
-		await_leader(vrms_field_text(mark, "leader"), &deadline);
+		await_leader(vrms_field_text(mark, "leader"));
 	}
 	(void)unlink(VRMS_SITE_GUESTS_MARK);
 }

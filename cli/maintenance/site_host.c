@@ -10,6 +10,7 @@
 #include "cli/domain/lookup.h"
 #include "cli/maintenance/roll_host.h"
 #include "cli/planning/reach.h"
+#include "cli/vm/shutdown.h"
 #include "cluster/cache.h"
 #include "cluster/site_state.h"
 #include "cluster/verbs.h"
@@ -89,20 +90,25 @@ static int write_record(const json_t *record, struct vrms_error *error)
 	return rc < 0 ? rc : vrms_file_write_text(VRMS_SITE_RECORD, text, 0644, error);
 }
 
+/* A second request can shorten the wait, but neither lengthens it nor changes its leader. */
 static void note_guests(const json_t *request, bool is_first)
 {
-	json_auto_t *mark = json_object(), *old = json_load_file(VRMS_SITE_GUESTS_MARK, 0, NULL);
+	json_auto_t *mark =
+	    is_first ? json_pack("{s:s, s:I}", "leader", vrms_field_text(request, "leader"),
+				 "ends_ms", (json_int_t)INT64_MAX)
+		     : json_load_file(VRMS_SITE_GUESTS_MARK, 0, NULL);
+	int64_t wait_ms = MIN(vrms_field_amount(request, "guests_ms"), VRMS_SHUTDOWN_MS_MAX);
 
-	VRMS_FIELD_COPY(mark, request, "leader", "guests_ms");
 	if (is_first) {
 		(void)unlink(VRMS_SITE_GUESTS_LOG);
 	}
-	if (vrms_field_int(mark, "guests_ms") <
-	    MAX(is_first ? 0 : vrms_field_int(old, "guests_ms"), 1)) {
+	if (mark == NULL || wait_ms == 0) {
 		(void)unlink(VRMS_SITE_GUESTS_MARK);
-	} else if (is_first) {
-		(void)!vrms_cache_save(VRMS_SITE_GUESTS_MARK, mark, NULL);
+		return;
 	}
+	vrms_field_set_int(mark, "ends_ms",
+			   MIN(vrms_field_int(mark, "ends_ms"), vrms_now_ms() + wait_ms));
+	(void)!vrms_cache_save(VRMS_SITE_GUESTS_MARK, mark, NULL);
 }
 
 /* A full disk must not keep a host running on a battery, so the host goes off without its record
