@@ -43,8 +43,29 @@ static const struct vrms_domain_id *wanted(const struct vrms_vm *vm)
 	return &vm->ids[vm->id_count - 1];
 }
 
+/* A VM that was restored before it got its resource has the record only in libvirt's definition,
+ * which the start would replace.  A restore of a resource may have been finished on another host.
+ */
+static int refuse_restoring(struct vrms_vm *vm, const struct vrms_vm_look *look,
+			    struct vrms_error *error)
+{
+	char *xml VRMS_CLEANUP(vrms_freep) = NULL;
+	int rc = vrms_restore_record_refuse(wanted(vm)->name, vm->config->restoring, error);
+
+	if (rc < 0 || !look->domain.present || !look->domain.persistent ||
+	    vm->hypervisor->ops->get_xml(vm->hypervisor, look->domain.id.uuid, &xml, NULL) < 0) {
+		return rc;
+	}
+	const struct vrms_format record = vrms_restore_record_find(xml);
+
+	if (vrms_restore_record_get(record.text, "in_cib").text[0] != '\0') {
+		return 0;
+	}
+	return vrms_restore_record_refuse(wanted(vm)->name, record.text, error);
+}
+
 /* Returns 1 when there is nothing left to start. */
-static int judge_before_start(const struct vrms_vm *vm, const struct vrms_vm_look *look,
+static int judge_before_start(struct vrms_vm *vm, const struct vrms_vm_look *look,
 			      struct vrms_error *error)
 {
 	if (look->is_orphan) {
@@ -57,7 +78,7 @@ static int judge_before_start(const struct vrms_vm *vm, const struct vrms_vm_loo
 		return vrms_error_set(error, look->no_libvirt_rc, "%s", look->no_libvirt.text);
 	}
 	if (!look->is_active) {
-		return vrms_restore_record_refuse(wanted(vm)->name, vm->config->restoring, error);
+		return refuse_restoring(vm, look, error);
 	}
 	bool waits =
 	    look->health == VRMS_VM_IO_ERROR &&

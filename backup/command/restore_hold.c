@@ -174,6 +174,7 @@ static struct vrms_format make_record(const struct vrms_restore_hold *hold, enum
 	vrms_restore_record_add(&record, "changed", hold->changed.text);
 	vrms_restore_record_add(&record, "command", hold->command.text);
 	vrms_restore_record_add(&record, "managed", hold->managed.text);
+	vrms_restore_record_add(&record, "in_cib", is_set(&hold->resource) ? "1" : NULL);
 	if (state == RUNNING) {
 		vrms_restore_record_add(&record, "host",
 					cluster != NULL ? vrms_cluster_node(cluster) : NULL);

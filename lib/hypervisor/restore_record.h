@@ -11,6 +11,7 @@
  *	point    the restore point, such as web1@3
  *	command  a checksum of the point and its places, by which a repeated command is recognized
  *	managed  the resource's own is-managed from before the restore, if it had one
+ *	in_cib   is present if the VM has a resource, whose record then counts on all hosts
  *	host     the host and the process of the restore, unless that has ended with an error
  *	pid
  *	changed  what the restore has begun to change: targets and "firmware", with commas
