@@ -10,6 +10,7 @@
 #include "backup/disk/source.h"
 #include "backup/files/guest.h"
 #include "backup/vm/serve.h"
+#include "common/field.h"
 #include "common/printable.h"
 #include "common/progress.h"
 #include "common/units.h"
@@ -111,6 +112,17 @@ static int launch(struct reading *reading, struct vrms_error *error)
 	return rc;
 }
 
+static int mount_guest(const struct reading *reading, json_t *unmounted, struct vrms_error *error)
+{
+	int rc = vrms_guest_mount(reading->fish, reading->cli->filesystem, unmounted, error);
+
+	VRMS_EACH_MEMBER (place, reason, unmounted) {
+		VRMS_CLI_SAY("note: the guest's '%.100s' is left out: %s\n",
+			     vrms_printable(place).text, json_string_value(reason));
+	}
+	return rc;
+}
+
 int vrms_command_files(const struct vrms_cli *cli, struct vrms_error *error)
 {
 	struct reading reading VRMS_CLEANUP(reading_done) = {.cli = cli};
@@ -125,7 +137,9 @@ int vrms_command_files(const struct vrms_cli *cli, struct vrms_error *error)
 	if (cli->argument_count == 1 && cli->filesystem == NULL) {
 		return vrms_guest_print_filesystems(reading.fish, stdout, error);
 	}
-	rc = vrms_guest_mount(reading.fish, cli->filesystem, vrms_cli_note, error);
+	json_auto_t *unmounted = json_object();
+
+	rc = mount_guest(&reading, unmounted, error);
 	if (rc < 0) {
 		return rc;
 	}
@@ -139,13 +153,14 @@ static int copy_paths(const struct reading *reading, struct vrms_unpack *unpack,
 		      struct vrms_error *error)
 {
 	const struct vrms_cli *cli = reading->cli;
-	int rc = vrms_guest_mount(reading->fish, cli->filesystem, vrms_cli_note, error);
+	json_auto_t *unmounted = json_object();
+	int rc = mount_guest(reading, unmounted, error);
 
 	for (int i = 1; i < cli->argument_count && rc == 0; i++) {
 		rc = vrms_guest_check_path(reading->fish, cli->arguments[i], error);
 	}
 	for (int i = 1; i < cli->argument_count && rc == 0; i++) {
-		rc = vrms_guest_copy(reading->fish, cli->arguments[i], unpack, error);
+		rc = vrms_guest_copy(reading->fish, cli->arguments[i], unmounted, unpack, error);
 		if (rc < 0) {
 			vrms_error_wrap(error, rc, "'%.200s' is not copied completely",
 					vrms_printable(cli->arguments[i]).text);

@@ -7,6 +7,8 @@
 
 #include "common/child.h"
 #include "common/columns.h"
+#include "common/field.h"
+#include "common/format.h"
 #include "common/printable.h"
 #include "common/word_list.h"
 #include "common/alloc.h"
@@ -164,8 +166,8 @@ static int mount_only_one(struct vrms_guestfish *fish, struct vrms_error *error)
 	return mount_root(fish, device, error);
 }
 
-int vrms_guest_mount(struct vrms_guestfish *fish, const char *device,
-		     void (*note)(const char *text), struct vrms_error *error)
+int vrms_guest_mount(struct vrms_guestfish *fish, const char *device, json_t *unmounted,
+		     struct vrms_error *error)
 {
 	struct table mounts VRMS_CLEANUP(table_done) = {0};
 
@@ -185,9 +187,8 @@ int vrms_guest_mount(struct vrms_guestfish *fish, const char *device,
 		rc = vrms_guestfish_ask(fish, VRMS_ARGV("-mount-ro", row->value, row->key), NULL,
 					error);
 		if (rc == 0 && vrms_guestfish_check(fish, &why) < 0) {
-			vrms_error_wrap(&why, 0, "the guest's '%.100s' is left out",
-					vrms_printable(row->key).text);
-			note(why.text);
+			json_object_set_new_nocheck(unmounted, row->key,
+						    json_string_nocheck(why.text));
 		}
 	}
 	return rc;
@@ -360,14 +361,30 @@ static int miss_unread(struct vrms_guestfish *fish, const char *path, struct vrm
 				    : vrms_error_set(error, -ENODATA, "not all of it can be read");
 }
 
-static int copy_folder(struct vrms_guestfish *fish, const char *path, struct vrms_unpack *unpack,
-		       struct vrms_error *error)
+static bool lies_in(const char *path, const char *folder)
+{
+	size_t length = strlen(folder);
+
+	return vrms_starts_with(path, folder) &&
+	       (length == 1 || path[length] == '/' || path[length] == '\0');
+}
+
+static int copy_folder(struct vrms_guestfish *fish, const char *path, json_t *unmounted,
+		       struct vrms_unpack *unpack, struct vrms_error *error)
 {
 	char *real VRMS_CLEANUP(vrms_freep) = NULL;
 	/* tar runs outside the guest's root, where an absolute link would lead into the appliance.
 	 */
 	int rc = vrms_guestfish_ask(fish, VRMS_ARGV("realpath", path), &real, error);
 
+	VRMS_EACH_MEMBER (place, reason, unmounted) {
+		if (rc == 0 && (lies_in(place, real) || lies_in(real, place))) {
+			vrms_unpack_miss(unpack, place, "",
+					 vrms_format("its file system cannot be mounted: %s",
+						     json_string_value(reason))
+					     .text);
+		}
+	}
 	if (rc == 0) {
 		rc = vrms_guestfish_ask(fish, VRMS_ARGV("-debug", "sh", wrap_tar), NULL, error);
 	}
@@ -387,8 +404,8 @@ static int copy_folder(struct vrms_guestfish *fish, const char *path, struct vrm
 	return rc == 0 && has_failed ? miss_unread(fish, path, unpack, error) : rc;
 }
 
-int vrms_guest_copy(struct vrms_guestfish *fish, const char *path, struct vrms_unpack *unpack,
-		    struct vrms_error *error)
+int vrms_guest_copy(struct vrms_guestfish *fish, const char *path, json_t *unmounted,
+		    struct vrms_unpack *unpack, struct vrms_error *error)
 {
 	const struct vrms_unpack_source source = {read_download, fish};
 	struct stat status;
@@ -399,7 +416,7 @@ int vrms_guest_copy(struct vrms_guestfish *fish, const char *path, struct vrms_u
 		return rc < 0 ? rc : vrms_unpack_add_file(unpack, path, &status, &source, error);
 	}
 	if (rc == 0) {
-		rc = copy_folder(fish, path, unpack, error);
+		rc = copy_folder(fish, path, unmounted, unpack, error);
 	}
 	if (rc != -ENODATA) {
 		return rc;

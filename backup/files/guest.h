@@ -5,6 +5,7 @@
 #ifndef VRMS_BACKUP_FILES_GUEST_H
 #define VRMS_BACKUP_FILES_GUEST_H
 
+#include <jansson.h>
 #include <stdio.h>
 
 #include "backup/files/guestfish.h"
@@ -24,9 +25,10 @@ VRMS_MUST_CHECK int vrms_guest_print_filesystems(struct vrms_guestfish *fish, FI
 /* Mounts the file system `device` as the root.  With NULL, it mounts the file systems as the
  * guest's operating system does, or else the only one that there is.
  *
- * note: is told of each file system below the root that cannot be mounted. */
+ * unmounted: receives {mount point: reason} for each file system below the root that cannot be
+ *            mounted. */
 VRMS_MUST_CHECK int vrms_guest_mount(struct vrms_guestfish *fish, const char *device,
-				     void (*note)(const char *text), struct vrms_error *error);
+				     json_t *unmounted, struct vrms_error *error);
 
 /* Prints a directory or a file as "ls -la" does, with names that are safe for a terminal. */
 VRMS_MUST_CHECK int vrms_guest_print_path(struct vrms_guestfish *fish, const char *path, FILE *out,
@@ -39,8 +41,9 @@ VRMS_MUST_CHECK int vrms_guest_check_path(struct vrms_guestfish *fish, const cha
 
 /* Copies a file, or a directory with all that is below it.  Symbolic links in `path` itself are
  * followed, within the guest.  An entry that cannot be read is reported to `unpack`, and is no
- * error. */
+ * error.  So is a file system of `unmounted` that belongs to the directory. */
 VRMS_MUST_CHECK int vrms_guest_copy(struct vrms_guestfish *fish, const char *path,
-				    struct vrms_unpack *unpack, struct vrms_error *error);
+				    json_t *unmounted, struct vrms_unpack *unpack,
+				    struct vrms_error *error);
 
 #endif

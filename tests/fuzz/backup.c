@@ -232,9 +232,11 @@ FUZZ(guestfish)
 	fish.answers_fd = pair[0];
 	fish.given = fish.filled = fish.is_answering = false;
 	fuzz_ok(vrms_guest_print_filesystems(&fish, fuzz_nowhere, &fuzz_error));
-	fuzz_ok(vrms_guest_mount(&fish, NULL, note, &fuzz_error));
+	json_auto_t *unmounted = json_object();
+
+	fuzz_ok(vrms_guest_mount(&fish, NULL, unmounted, &fuzz_error));
 	fuzz_ok(vrms_guest_print_path(&fish, "/a", fuzz_nowhere, &fuzz_error));
-	fuzz_ok(vrms_guest_copy(&fish, "/a", unpack, &fuzz_error));
+	fuzz_ok(vrms_guest_copy(&fish, "/a", unmounted, unpack, &fuzz_error));
 	close(pair[0]);
 }
 

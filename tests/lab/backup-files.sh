@@ -136,6 +136,9 @@ facts=$(stat -c '%a %u:%g %h' got got/etc/shortcut/{data,program} got/srv/data |
 [ "$failures" = 0 ] || exit 1
 [ -z "${VRMS_ONLY_EXTRACT:-}" ] || exit 0
 
+echo "a file system that cannot be mounted does not come out as an empty directory"
+expect 1 "cannot copy" "cannot be mounted" -- vrms-backup extract vm@2 /lost --output got-lost
+
 echo "the file systems are listed with their mount points"
 vrms-backup files vm | tee listed
 for row in '/dev/guest/root ext4 /' '/dev/sdb xfs /srv' '/dev/sdc ntfs /windows'; do
