@@ -108,6 +108,9 @@ xmlNode *vrms_builder_add_disk_on(struct vrms_xml_edit *definition,
 			     disk->is_device ? NULL : "unmap", NULL);
 	}
 	vrms_xml_add(element, "target", "dev", disk->target, "bus", bus, NULL);
+	if (disk->serial != NULL) {
+		vrms_xml_set_text(vrms_xml_add(element, "serial", NULL), disk->serial);
+	}
 	vrms_xml_edit_move_disk(definition, disk->target, disk);
 	return element;
 }

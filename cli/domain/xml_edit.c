@@ -12,6 +12,7 @@
 #include "common/utf8.h"
 #include "common/xml_read.h"
 #include "common/alloc.h"
+#include "hypervisor/disk_identity.h"
 #include "hypervisor/drift.h"
 #include "hypervisor/move_record.h"
 
@@ -138,6 +139,7 @@ xmlNode *vrms_xml_edit_begin_move(struct vrms_xml_edit *definition, const char *
 	vrms_xml_set(record, "discard", vrms_xml_get(driver, "discard"));
 	vrms_xml_add(old, "format", "type", vrms_xml_get(driver, "type") ?: "raw", NULL);
 	copy_chain(old, disk);
+	vrms_disk_identity_note_move(disk, overlay->path);
 	vrms_xml_edit_move_disk(definition, target, overlay);
 	vrms_xml_add_copy(disk, old);
 	vrms_xml_remove(old);

@@ -38,6 +38,7 @@ struct vrms_xml_edit_disk {
 	bool is_device, is_cdrom;
 	const char *target; /* of a new disk: "vdX", "sdX", or NULL for the next free one */
 	bool takes_blank;   /* A new file may replace one that has only zeros. */
+	const char *serial; /* of a new disk, or NULL */
 };
 
 /* Replaces the sizes, the topology and the NUMA cells by those of a new VM of this size

@@ -14,6 +14,7 @@
 #include "cli/volume/volumes.h"
 #include "cluster/firmware_state.h"
 #include "common/word_list.h"
+#include "hypervisor/disk_identity.h"
 #include "hypervisor/image_header.h"
 #include "lvm/domain.h"
 #include "lvm/group.h"
@@ -132,6 +133,7 @@ static int plan_disk(struct vrms_task *task, struct vrms_xml_edit_disk *disk, ui
 	if (bytes == 0) {
 		return 0;
 	}
+	disk->serial = vrms_task_text(task, "%s", vrms_disk_identity_draw().text);
 	return vrms_disks_plan_path(task, plan, disk->path,
 				    json_pack("{ss sI sb}", "format", disk->format, "bytes",
 					      (json_int_t)bytes, "blank",
@@ -498,7 +500,9 @@ int vrms_disks_make(struct vrms_task *task, json_t *plan, const struct vrms_mana
 			   json_object_size(plan) > 0;
 	json_auto_t *targets = json_object();
 	json_t *point = NULL;
-	int rc = uses_backup ? vrms_backups_take(task, original, "for a clone", false, &point) : 0;
+	int rc = uses_backup
+		     ? vrms_backups_take(task, original, "for a clone", VRMS_BACKUPS_WHOLE, &point)
+		     : 0;
 
 	if (rc < 0) {
 		return rc;

@@ -18,6 +18,7 @@
 #include "cli/volume/volumes.h"
 #include "cluster/firmware_state.h"
 #include "common/word_list.h"
+#include "hypervisor/disk_identity.h"
 #include "hypervisor/move_record.h"
 #include "hypervisor/overlay.h"
 #include "lvm/domain.h"
@@ -469,6 +470,9 @@ static int copy_stopped(struct move *move, const json_t *disk, const char *forma
 	if (strcmp(move->part, "nvram") == 0) {
 		vrms_xml_edit_move_nvram(&move->definition, move->to);
 	} else {
+		vrms_disk_identity_note_move(vrms_hardware_find_disk(move->definition.devices,
+								     move->part),
+					     move->to);
 		vrms_xml_edit_move_disk(&move->definition, move->part, &image);
 	}
 	move->deletes = vrms_vm_options(task)->delete_old;

@@ -20,6 +20,7 @@ HOST_LIBS = lib/hypervisor/libvrms-host.a lib/hypervisor/libvrms-hypervisor-core
 # The one reader of a domain's XML.
 noinst_LIBRARIES += lib/hypervisor/libvrms-domain-xml.a
 lib_hypervisor_libvrms_domain_xml_a_SOURCES = lib/hypervisor/domain_xml.c lib/hypervisor/domain_xml.h \
+	lib/hypervisor/disk_identity.c lib/hypervisor/disk_identity.h \
 	lib/hypervisor/domain_drive.c lib/hypervisor/domain_drive.h \
 	lib/hypervisor/domain_identity.c lib/hypervisor/domain_identity.h \
 	lib/hypervisor/drift.c lib/hypervisor/drift.h \
