@@ -12,6 +12,7 @@ backup_libvrms_backup_core_a_SOURCES = \
 	backup/policy/policy_remote.c \
 	backup/policy/retention.c backup/policy/retention.h \
 	backup/policy/schedule.c backup/policy/schedule.h \
+	backup/policy/sharing.c backup/policy/sharing.h \
 	backup/policy/status.c backup/policy/status.h \
 	backup/policy/zone.c backup/policy/zone.h
 backup_libvrms_backup_core_a_CFLAGS = $(AM_CFLAGS) -fPIC
@@ -115,6 +116,7 @@ backup_libvrms_backup_live_a_SOURCES = \
 	backup/vm/live_base.c backup/vm/live_base.h \
 	backup/vm/live_guard.c backup/vm/live_guard.h \
 	backup/vm/live_list.c backup/vm/live_list.h \
+	backup/vm/pairing.c backup/vm/pairing.h \
 	backup/vm/overlay.c backup/vm/overlay.h \
 	backup/vm/cleanup_job.c backup/vm/cleanup_job.h \
 	backup/vm/qemu_guest.c backup/vm/qemu_guest.h \
@@ -127,9 +129,13 @@ backup_libvrms_backup_live_a_SOURCES = \
 	backup/vm/known_disks.c backup/vm/known_disks.h \
 	backup/vm/known_vms.c backup/vm/known_vms.h
 backup_libvrms_backup_live_a_CPPFLAGS = $(AM_CPPFLAGS) -DVRMS_LIBEXECDIR='"$(vrmslibexecdir)"'
-BACKUP_LIVE_LIBS = backup/libvrms-backup-live.a $(CLUSTER_LIBS) agents/libvrms-vm.a $(VM_LIBS) \
+BACKUP_LIVE_LIBS = backup/libvrms-backup-live.a backup/libvrms-backup-hosts.a $(CLUSTER_LIBS) agents/libvrms-vm.a $(VM_LIBS) \
 	lib/pacemaker/libvrms-pacemaker.a \
 	lib/hypervisor/libvrms-libvirt.a $(DOMAIN_XML_LIBS) $(BACKUP_LIBS) $(LIBVIRT_QEMU_LIBS) $(LIBVIRT_LIBS)
+
+# The policy on all hosts, which vrms needs too.
+noinst_LIBRARIES += backup/libvrms-backup-hosts.a
+backup_libvrms_backup_hosts_a_SOURCES = backup/vm/policy_hosts.c backup/vm/policy_hosts.h
 
 # Single files out of a restore point.
 noinst_LIBRARIES += backup/libvrms-backup-files.a
@@ -174,6 +180,7 @@ vrms_backup_SOURCES = \
 	backup/command/command_copy.c \
 	backup/command/command_files.c \
 	backup/command/command_hook.c backup/command/command_hook.h \
+	backup/command/command_points.c \
 	backup/command/command_policy.c backup/command/command_policy.h \
 	backup/command/command_recover.c backup/command/command_recover.h \
 	backup/command/command_release.c \
@@ -195,6 +202,7 @@ vrms_backup_SOURCES = \
 	backup/command/restore_target.c backup/command/restore_target.h \
 	backup/command/restore_update.c backup/command/restore_update.h \
 	backup/command/restore_write.c backup/command/restore_write.h \
+	backup/command/schedule_vms.c backup/command/schedule_vms.h \
 	backup/command/signals.c backup/command/signals.h \
 	backup/command/main.c
 vrms_backup_LDADD  = $(BACKUP_SITE_LIBS) $(BACKUP_FILES_LIBS) $(LVM_LIBS) $(BACKUP_LIVE_LIBS) $(BACKUP_REMOTE_LIBS)

@@ -8,6 +8,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "backup/vm/policy_hosts.h"
 #include "cli/base/command.h"
 #include "cli/doctor/checkup.h"
 #include "cli/domain/requests.h"

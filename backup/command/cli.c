@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "backup/command/cli.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -121,6 +122,7 @@ void vrms_open_done(struct vrms_open *open)
 
 static int ask_lock(const void *context, struct vrms_error *error)
 {
+	assert(vrms_lock_is_writer(context));
 	return vrms_lock_check(context, error);
 }
 
@@ -250,12 +252,10 @@ int vrms_open_unlocked(const struct vrms_cli *cli, struct vrms_open *ret_open,
 	return rc < 0 ? vrms_error_wrap(error, rc, "repository '%s'", cli->repository) : 0;
 }
 
-int vrms_open_repository(const struct vrms_cli *cli, enum vrms_lock_kind kind, const char *purpose,
-			 struct vrms_open *ret_open, struct vrms_error *error)
+static int open_locked(const struct vrms_cli *cli, const struct vrms_lock_request *request,
+		       struct vrms_open *ret_open, struct vrms_error *error)
 {
-	struct vrms_lock_request request = {cli->repository, kind, purpose, cli->lock_wait_ms,
-					    cli->stop};
-	int rc = kind != VRMS_LOCK_READER ? vrms_cli_refuse_remote(cli, error) : 0;
+	int rc = request->kind != VRMS_LOCK_READER ? vrms_cli_refuse_remote(cli, error) : 0;
 
 	if (rc == 0) {
 		rc = vrms_open_unlocked(cli, ret_open, error);
@@ -263,14 +263,34 @@ int vrms_open_repository(const struct vrms_cli *cli, enum vrms_lock_kind kind, c
 	if (rc < 0 || ret_open->remote != NULL) {
 		return rc;
 	}
-	rc = vrms_lock_take(&request, &ret_open->lock, error);
-	if (rc == 0 && kind != VRMS_LOCK_READER) {
-		vrms_reserve_make(cli->repository);
+	rc = vrms_lock_take(request, &ret_open->lock, error);
+	if (rc < 0) {
+		return vrms_error_wrap(error, rc, "repository '%s'", cli->repository);
 	}
-	if (rc == 0) {
-		vrms_repository_set_guard(ret_open->repository, kind, ask_lock, ret_open->lock);
+	if (request->kind == VRMS_LOCK_WRITER) {
+		vrms_reserve_make(cli->repository, false);
 	}
-	return rc < 0 ? vrms_error_wrap(error, rc, "repository '%s'", cli->repository) : 0;
+	vrms_store_posix_set_owner(ret_open->posix, vrms_lock_subject_name(ret_open->lock));
+	vrms_repository_set_guard(ret_open->repository, request->kind, ask_lock, ret_open->lock);
+	return 0;
+}
+
+int vrms_open_repository(const struct vrms_cli *cli, enum vrms_lock_kind kind, const char *purpose,
+			 struct vrms_open *ret_open, struct vrms_error *error)
+{
+	const struct vrms_lock_request request = {cli->repository, kind, purpose, cli->lock_wait_ms,
+						  cli->stop};
+
+	return open_locked(cli, &request, ret_open, error);
+}
+
+int vrms_open_for_subject(const struct vrms_cli *cli, const char *subject, const char *purpose,
+			  struct vrms_open *ret_open, struct vrms_error *error)
+{
+	const struct vrms_lock_request request = {cli->repository,   VRMS_LOCK_WRITER, purpose,
+						  cli->lock_wait_ms, cli->stop,        subject};
+
+	return open_locked(cli, &request, ret_open, error);
 }
 
 int vrms_open_point(const struct vrms_cli *cli, const char *purpose, const char *name,

@@ -15,8 +15,7 @@
 #include "backup/vm/serve.h"
 #include "common/param.h"
 
-#define VRMS_POLICY_CONFIG  VRMS_CONFDIR "/backup.conf"
-#define VRMS_BACKUP_PURPOSE "a backup of %.50s" /* as the lock states it, for a VM's name */
+#define VRMS_POLICY_CONFIG VRMS_CONFDIR "/backup.conf"
 
 enum { VRMS_CLI_LIST_MAX = VRMS_TEXTS_MAX };
 
@@ -33,7 +32,7 @@ struct vrms_cli {
 	    no_freeze, define, cluster_config, writable, no_copy, whole, salvage, is_kept, trust;
 	const char *copy_at, *filesystem, *tar;
 	bool nagios, yes;
-	bool copies;
+	bool copies, follows_policy, pairs, all, links_down;
 	const char *plan, *site, *take_over;
 	uint64_t memory_bytes;
 	bool rehearse, report;
@@ -57,6 +56,11 @@ void vrms_open_done(struct vrms_open *open);
 VRMS_MUST_CHECK int vrms_open_repository(const struct vrms_cli *cli, enum vrms_lock_kind kind,
 					 const char *purpose, struct vrms_open *ret_open,
 					 struct vrms_error *error);
+
+/* Opens it for a writer who locks only a subject (backup/repository/lock.h). */
+VRMS_MUST_CHECK int vrms_open_for_subject(const struct vrms_cli *cli, const char *subject,
+					  const char *purpose, struct vrms_open *ret_open,
+					  struct vrms_error *error);
 
 /* Opens it without a lock.  A prune may then remove what is being read. */
 VRMS_MUST_CHECK int vrms_open_unlocked(const struct vrms_cli *cli, struct vrms_open *ret_open,
@@ -145,6 +149,7 @@ int vrms_command_verify(const struct vrms_cli *cli, struct vrms_error *error);
 int vrms_command_check(const struct vrms_cli *cli, struct vrms_error *error);
 int vrms_command_repair(const struct vrms_cli *cli, struct vrms_error *error);
 int vrms_command_prune(const struct vrms_cli *cli, struct vrms_error *error);
+int vrms_command_keep(const struct vrms_cli *cli, struct vrms_error *error);
 int vrms_command_remove(const struct vrms_cli *cli, struct vrms_error *error);
 int vrms_command_stats(const struct vrms_cli *cli, struct vrms_error *error);
 int vrms_command_rekey(const struct vrms_cli *cli, struct vrms_error *error);

@@ -295,6 +295,7 @@ static int start_vm(struct boot *boot, struct vrms_error *error)
 	    .disks = boot->overlays.moves,
 	    .disk_count = boot->overlays.count,
 	    .pauses_on_error = true,
+	    .has_links_down = boot->cli->links_down,
 	};
 	int rc = vrms_restored_vm_define(&boot->restored_vm, &disks, &xml, error);
 
@@ -303,6 +304,12 @@ static int start_vm(struct boot *boot, struct vrms_error *error)
 	}
 	if (rc < 0) {
 		return rc;
+	}
+	if (boot->cli->name != NULL && !boot->cli->links_down &&
+	    strstr(xml, "<interface") != NULL) {
+		vrms_cli_warn("the copy is on the original's network, and its guest has the "
+			      "original's fixed addresses "
+			      "and jobs; --links-down keeps it off the network");
 	}
 	rc = put_state(boot, xml, error);
 	if (rc == 0) {

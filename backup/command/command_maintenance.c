@@ -1,4 +1,4 @@
-/* command_maintenance.c - verify, check, repair, prune, remove, rekey, unlock.
+/* command_maintenance.c - verify, check, repair, prune, rekey, unlock.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
-#include <unistd.h>
 
 #include "backup/command/cli.h"
 #include "backup/command/command_policy.h"
@@ -21,10 +20,8 @@
 #include "backup/repository/verify.h"
 #include "backup/site/site.h"
 #include "common/array.h"
-#include "common/confirm.h"
 #include "common/field.h"
 #include "common/local_time.h"
-#include "common/printable.h"
 #include "common/progress.h"
 #include "common/units.h"
 #include "common/alloc.h"
@@ -74,10 +71,12 @@ int vrms_care_verify(const struct vrms_cli *cli, bool no_blocks, uint32_t again_
 	    .context = (void *)(uintptr_t)cli,
 	};
 	int64_t findings, oldest_s;
-	/* Findings are written down, so it is a writer.  A remote takes only marks. */
+	/* Findings are written down, under a subject that is no VM's name.  A remote takes only
+	 * marks. */
 	bool is_recording = !no_blocks && vrms_cli_refuse_remote(cli, NULL) == 0;
-	int rc = vrms_open_repository(cli, is_recording ? VRMS_LOCK_WRITER : VRMS_LOCK_READER,
-				      no_blocks ? "check" : "verify", &open, error);
+	int rc = is_recording ? vrms_open_for_subject(cli, "/verify", "verify", &open, error)
+			      : vrms_open_repository(cli, VRMS_LOCK_READER,
+						     no_blocks ? "check" : "verify", &open, error);
 
 	if (rc == 0 && open.posix != NULL) {
 		vrms_store_posix_forget(open.posix);
@@ -85,6 +84,9 @@ int vrms_care_verify(const struct vrms_cli *cli, bool no_blocks, uint32_t again_
 	if (rc == 0) {
 		verify.repository = open.repository;
 		rc = vrms_verify_run(&verify, &result, error);
+	}
+	if (rc == 0 && is_recording) {
+		rc = vrms_lock_raise(open.lock, error);
 	}
 	if (rc == 0 && is_recording) {
 		vrms_signals_forbid_exit();
@@ -354,7 +356,8 @@ int vrms_care_prune(const struct vrms_cli *cli, const struct vrms_policies *poli
 	int kept, rc = vrms_open_repository(cli, VRMS_LOCK_EXCLUSIVE, "prune", &open, error);
 
 	if (rc == 0) { /* on a full disk it is what makes the room to work in */
-		rc = vrms_session_clear_leftovers(vrms_repository_store(open.repository), error);
+		rc = vrms_session_clear_leftovers(vrms_repository_store(open.repository), true,
+						  error);
 	}
 	if (rc == 0) {
 		rc = vrms_points_read(open.repository, NULL, &list, error);
@@ -388,55 +391,6 @@ int vrms_care_prune(const struct vrms_cli *cli, const struct vrms_policies *poli
 int vrms_command_prune(const struct vrms_cli *cli, struct vrms_error *error)
 {
 	return vrms_care_prune(cli, NULL, error);
-}
-
-/* A script has no terminal and is not asked.  The question comes before the lock is taken, so that
- * no backup waits for the answer. */
-static int confirm_removal(const struct vrms_cli *cli, struct vrms_error *error)
-{
-	char question[sizeof(struct vrms_printable) + 64];
-
-	snprintf(question, sizeof(question), "Remove the restore point %s for good?",
-		 vrms_printable(cli->arguments[0]).text);
-	return vrms_confirm(question,
-			    cli->yes || cli->dry_run || !isatty(STDIN_FILENO) ||
-				!isatty(STDERR_FILENO),
-			    error);
-}
-
-int vrms_command_remove(const struct vrms_cli *cli, struct vrms_error *error)
-{
-	struct vrms_open open VRMS_CLEANUP(vrms_open_done) = {0};
-	struct vrms_point point VRMS_CLEANUP(vrms_point_done) = {0};
-	char vm[VRMS_VM_BYTES_MAX + 1];
-	struct vrms_point named = {.vm = vm};
-	int rc = confirm_removal(cli, error);
-
-	if (rc < 0) {
-		return rc;
-	}
-	rc = vrms_open_repository(cli, VRMS_LOCK_EXCLUSIVE, "remove", &open, error);
-	if (rc == 0) {
-		rc = vrms_point_locate(open.repository, cli->arguments[0], vm, &named.sequence,
-				       error);
-	}
-	if (rc == 0) {
-		rc = vrms_point_read(open.repository, cli->arguments[0], &point, error);
-	}
-	if (vrms_store_is_damage(rc)) { /* whoever gives it up need not be able to read it */
-		VRMS_CLI_SAY("damaged point: %s\n", error->text);
-		rc = 0;
-	}
-	if (rc == 0 && !cli->dry_run) {
-		rc = vrms_point_remove(open.repository, &named, error);
-	}
-	if (rc == 0) {
-		vrms_cli_report_point(cli, &named);
-		vrms_cli_report(cli, json_pack("{s:b}", "dry_run", cli->dry_run));
-		printf("%s %s@%" PRIu64 "\n", cli->dry_run ? "would remove" : "removed", vm,
-		       named.sequence);
-	}
-	return rc;
 }
 
 int vrms_command_rekey(const struct vrms_cli *cli, struct vrms_error *error)

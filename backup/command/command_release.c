@@ -119,7 +119,7 @@ int vrms_command_release(const struct vrms_cli *cli, struct vrms_error *error)
 	struct vrms_open open VRMS_CLEANUP(vrms_open_done) = {0};
 	struct release release = {0};
 	/* No backup of the VM can run meanwhile. */
-	int rc = vrms_open_repository(cli, VRMS_LOCK_WRITER, "release", &open, error);
+	int rc = vrms_open_for_subject(cli, cli->arguments[0], "release", &open, error);
 
 	for (size_t i = 0; i < cli->images.count && rc == 0; i++) {
 		const char *equals = strchr(cli->images.rows[i], '=');

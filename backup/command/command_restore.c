@@ -95,6 +95,7 @@ static int find_places(struct request *request, struct vrms_error *error)
 	request->job.places = vrms_xcalloc(count + 1, sizeof(*request->job.places));
 	request->moves = vrms_xcalloc(count + 1, sizeof(*request->moves));
 	request->job.definition.disks = request->moves;
+	request->job.definition.has_links_down = request->cli->links_down;
 	for (size_t i = 0; i < count; i++) {
 		struct vrms_restore_place *place = &request->job.places[request->job.place_count];
 		int rc = vrms_restore_place_find(&request->job.request, &request->point->parts[i],
@@ -251,6 +252,9 @@ static int look_around(struct request *request, struct vrms_error *error)
 	    .is_replacing = cli->overwrite,
 	    .sanitizer = {cli->trust, vrms_cli_note},
 	};
+	if (cli->links_down && !cli->define) {
+		return vrms_error_set(error, -EINVAL, "--links-down needs --define");
+	}
 	if (cli->cluster_config && cli->name != NULL) {
 		return vrms_error_set(
 		    error, -EINVAL,

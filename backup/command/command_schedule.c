@@ -8,228 +8,18 @@
 #include <string.h>
 #include <time.h>
 
-#include "backup/command/command_hook.h"
 #include "backup/command/command_policy.h"
 #include "backup/command/command_remote.h"
 #include "backup/command/command_recover.h"
-#include "backup/command/command_take.h"
 #include "backup/command/command_timers.h"
-#include "backup/vm/known_vms.h"
+#include "backup/command/schedule_vms.h"
 #include "backup/policy/schedule_facts.h"
+#include "backup/vm/policy_hosts.h"
 #include "backup/repository/status_record.h"
-#include "cluster/announce.h"
-#include "common/alloc.h"
 #include "common/local_time.h"
-#include "hypervisor/domain_xml.h"
 #include "pacemaker/cib_allowed.h"
 
 enum { LOCK_WAIT_MS = 3600 * 1000, PRUNE_WAIT_MS = 300 * 1000 };
-
-static int judge(struct vrms_repository *repository, const struct vrms_policy *policy,
-		 const char *vm, const char *uuid, struct vrms_schedule_decision *ret_decision,
-		 struct vrms_error *error)
-{
-	struct vrms_point_list list VRMS_CLEANUP(vrms_point_list_done) = {0};
-	json_t *record VRMS_CLEANUP(json_decrefp) = NULL;
-	struct vrms_schedule_done done;
-	int rc = vrms_points_read(repository, vm, &list, error);
-
-	if (rc == 0) {
-		rc = vrms_status_read(repository, &record, error);
-	}
-	if (rc == 0) {
-		struct vrms_point *backups VRMS_CLEANUP(vrms_freep) =
-		    vrms_xcalloc(list.count + 1, sizeof(*backups));
-		size_t count = vrms_points_choose_backups(list.points, list.count, uuid, backups);
-
-		vrms_schedule_facts(backups, count, record, vm, &done);
-		vrms_schedule_decide(policy, &done, vrms_zone_here(), time(NULL), ret_decision);
-	}
-	return rc;
-}
-
-/* The index is a vrms_policy_job. */
-static const enum vrms_mode modes[] = {VRMS_MODE_FULL, VRMS_MODE_DIFFERENTIAL,
-				       VRMS_MODE_INCREMENTAL};
-
-/* The policy as if it had been written on the command line.  disks: holds the names. */
-static int apply_policy(const struct vrms_policy *policy, const char *vm, struct vrms_cli *cli,
-			struct vrms_domain_xml **disks, struct vrms_error *error)
-{
-	struct vrms_live *live VRMS_CLEANUP(vrms_live_closep) = NULL;
-	char *xml VRMS_CLEANUP(vrms_freep) = NULL;
-	bool is_active;
-	int rc = vrms_known_vm_open(cli->connect, vm, &live, &xml, &is_active, error);
-
-	if (rc == 0) {
-		rc = vrms_domain_xml_parse(xml, strlen(xml), "libvirt", disks, error);
-	}
-	cli->no_freeze = policy->consistency == VRMS_POLICY_CRASH;
-	cli->excluded.count = 0;
-	for (size_t i = 0; rc == 0 && i < (*disks)->drive_count; i++) {
-		if (vrms_policy_excludes(policy, (*disks)->drives[i].target)) {
-			cli->excluded.rows[cli->excluded.count++] = (*disks)->drives[i].target;
-		}
-		if (cli->excluded.count == VRMS_CLI_LIST_MAX) {
-			break;
-		}
-	}
-	return rc;
-}
-
-static int take(const struct vrms_cli *base, struct vrms_repository *repository,
-		struct vrms_hooked *hooked, const struct vrms_take *take, struct vrms_error *error)
-{
-	struct vrms_take_files files VRMS_CLEANUP(vrms_take_files_done) = {0};
-	struct vrms_point point VRMS_CLEANUP(vrms_point_done) = {0};
-	struct vrms_domain_xml *disks VRMS_CLEANUP(vrms_domain_xml_freep) = NULL;
-	struct vrms_announce *announce VRMS_CLEANUP(vrms_announce_endp) = NULL;
-	struct vrms_cli cli = *base;
-	char what[80];
-	int rc = vrms_hook_before(hooked, error);
-
-	if (rc < 0) {
-		return rc;
-	}
-	rc = apply_policy(hooked->policy, take->vm, &cli, &disks, error);
-	/* Not before the lock is ours: that may take an hour. */
-	snprintf(what, sizeof(what), "backup of %.60s", take->vm);
-	announce = rc == 0 ? vrms_announce_begin(what) : NULL;
-
-	if (rc == 0) {
-		rc = vrms_take_vm(&cli, repository, take, &files, &point, error);
-	}
-	if (rc == 0) {
-		vrms_take_print(&point);
-		hooked->sequence = point.sequence;
-	}
-	return rc;
-}
-
-/* Runs the after_command, and returns the first of the two failures. */
-static int finish(struct vrms_hooked *hooked, int rc, struct vrms_error *error)
-{
-	struct vrms_error why = {0};
-
-	if (rc == 0) {
-		return vrms_hook_after(hooked, error);
-	}
-	hooked->failure = error->text;
-	if (vrms_hook_after(hooked, &why) < 0) {
-		vrms_cli_note(why.text);
-	}
-	return rc;
-}
-
-/* The lock may have been waited for: what another node did meanwhile is not done again. */
-static int take_if_still_due(const struct vrms_cli *cli, const struct vrms_policy *policy,
-			     const char *vm, const char *uuid, struct vrms_error *error)
-{
-	struct vrms_open open VRMS_CLEANUP(vrms_open_done) = {0};
-	struct vrms_schedule_decision decision;
-	struct vrms_take request = {
-	    .vm = vm,
-	    .thread_count = vrms_take_thread_count(cli),
-	    .rate_bytes = policy->rate_bytes,
-	    .stop = cli->stop,
-	};
-	struct vrms_hooked hooked = {.policy = policy, .vm = vm, .repository = cli->repository};
-	char purpose[80];
-	int rc;
-
-	snprintf(purpose, sizeof(purpose), VRMS_BACKUP_PURPOSE, vm);
-	rc = vrms_open_repository(cli, VRMS_LOCK_WRITER, purpose, &open, error);
-	if (rc == 0) {
-		rc = judge(open.repository, policy, vm, uuid, &decision, error);
-	}
-	if (rc < 0 || decision.hold != VRMS_SCHEDULE_GO) {
-		return rc;
-	}
-	request.mode = modes[decision.job];
-	request.is_self_contained = decision.is_self_contained;
-	rc = take(cli, open.repository, &hooked, &request, error);
-	/* One that moved or ended meanwhile is no failure: whoever has it now takes it. */
-	if (rc != -ECANCELED && rc != -ENOENT && rc != -EREMOTE) {
-		struct vrms_error why = {0};
-
-		if (vrms_status_note_attempt(open.repository, vm, rc < 0 ? error->text : NULL,
-					     &why) < 0) {
-			vrms_cli_note(why.text);
-		}
-	}
-	vrms_open_done(&open); /* The after_command may use the repository. */
-	rc = finish(&hooked, rc, error);
-	return rc < 0 ? vrms_error_wrap(error, rc, "backup of '%s'", vm) : 0;
-}
-
-/* Looks first as a reader: most of the time nothing is due. */
-static int run_vm(const struct vrms_policy_world *world, const struct vrms_policy *policy,
-		  const char *vm, struct vrms_error *error)
-{
-	const char *uuid = vrms_live_list_uuid(&world->vms, vm);
-	struct vrms_schedule_decision decision;
-	int rc;
-
-	{
-		struct vrms_open open VRMS_CLEANUP(vrms_open_done) = {0};
-
-		rc = vrms_open_repository(&world->cli, VRMS_LOCK_READER, "schedule", &open, error);
-		if (rc == 0) {
-			rc = judge(open.repository, policy, vm, uuid, &decision, error);
-		}
-	}
-	if (rc < 0 || decision.hold != VRMS_SCHEDULE_GO) {
-		return rc;
-	}
-	printf("%s: %s is due\n", vm, vrms_policy_job_name(decision.job));
-	fflush(stdout);
-	if (world->cli.dry_run) {
-		return 0;
-	}
-	return take_if_still_due(&world->cli, policy, vm, uuid, error);
-}
-
-/* Looks again after each VM of this host, whose backup may have taken hours.  The VMs of other
- * hosts cost no look, because each look fetches the CIB, and every host visits every VM. */
-static int visit_vm(struct vrms_policy_world *world, const char *vm, bool *is_outdated,
-		    struct vrms_error *error)
-{
-	const struct vrms_policy *policy = vrms_policies_find(world->policies, vm);
-	enum vrms_place place;
-	const char *node;
-	int rc;
-
-	if (policy == NULL) {
-		return 0;
-	}
-	rc = *is_outdated ? vrms_policy_world_look(world, error) : 0;
-	policy = vrms_policies_find(world->policies, vm); /* a look may add policies */
-	if (rc < 0 || policy == NULL) {
-		return rc;
-	}
-	place = vrms_policy_place(world, vm, &node);
-	*is_outdated = place == VRMS_PLACE_HERE || place == VRMS_PLACE_OFF;
-	return *is_outdated ? run_vm(world, policy, vm, error) : 0;
-}
-
-/* One VM's failure is not another's.  Returns how many failed. */
-static int run_vms(struct vrms_policy_world *world)
-{
-	struct vrms_live_list vms VRMS_CLEANUP(vrms_live_list_done) = world->vms;
-	bool is_outdated = true;
-	int failed = 0;
-
-	memset(&world->vms, 0, sizeof(world->vms)); /* the first visit looks anew */
-	for (size_t i = 0; i < vms.count && !atomic_load(world->cli.stop); i++) {
-		struct vrms_error error = {0};
-
-		if (visit_vm(world, vms.rows[i].name, &is_outdated, &error) < 0) {
-			VRMS_CLI_SAY("%s\n", error.text);
-			failed++;
-		}
-	}
-	return failed;
-}
 
 /* Of what was read before so much is due again that all has had its turn after all_ms; in
  * millionths. */
@@ -306,9 +96,40 @@ static bool needs_libvirt(const struct vrms_cluster *cluster)
 	return here < 0 || !vrms_cib_only_votes(cib, here);
 }
 
+/* Returns whether the policy that was read may prune.  It may have been edited since, on any host.
+ * Another file than backup.conf is this host's own affair. */
+static bool may_prune(const struct vrms_policy_world *world)
+{
+	struct vrms_error why = {0};
+	uint64_t digest = 0;
+
+	if (world->cli.config != NULL || world->cluster == NULL || !vrms_policy_is_keeper(world)) {
+		return true;
+	}
+	if (vrms_policy_hosts_share(false, &digest, &why) < 0 ||
+	    digest != world->policies->digest) {
+		VRMS_CLI_SAY("nothing is pruned: %s\n",
+			     why.text[0] != '\0' ? why.text : "backup.conf has just changed");
+		return false;
+	}
+	return true;
+}
+
+static void forbid_prunes(struct vrms_policies *policies)
+{
+	policies->prune.count = 0;
+	for (size_t i = 0; i < policies->remote_count; i++) {
+		memset(policies->remotes[i].keep, 0, sizeof(policies->remotes[i].keep));
+	}
+}
+
 static int run_due(const struct vrms_cli *cli, struct vrms_error *error)
 {
 	struct vrms_policy_world world VRMS_CLEANUP(vrms_policy_world_done) = {0};
+
+	if (cli->config == NULL && !cli->dry_run) { /* Only a prune depends on the result. */
+		(void)!vrms_policy_hosts_share(true, &(uint64_t){0}, NULL);
+	}
 	int failed, rc = vrms_policy_world_read(cli, false, &world, error);
 
 	if (rc == 0) {
@@ -324,7 +145,10 @@ static int run_due(const struct vrms_cli *cli, struct vrms_error *error)
 		world.cli.lock_wait_ms = LOCK_WAIT_MS;
 	}
 	failed = run_for_site(vrms_care_save_site, &world);
-	failed += run_vms(&world);
+	failed += vrms_schedule_run_vms(&world);
+	if (!may_prune(&world)) {
+		forbid_prunes(world.policies);
+	}
 	rc = run_care(&world, VRMS_STATUS_PRUNE, &world.policies->prune, error);
 	if (rc >= 0) {
 		int found = run_care(&world,
@@ -401,7 +225,7 @@ static int next_vm(const struct vrms_policy_world *world, struct vrms_repository
 	}
 	place = vrms_policy_place(world, vm, &node);
 	where = place_text(place, node);
-	rc = judge(repository, policy, vm, vrms_live_list_uuid(&world->vms, vm), &decision, error);
+	rc = vrms_schedule_judge(world, repository, vm, &decision, error);
 	if (rc < 0) {
 		return rc;
 	}
@@ -464,18 +288,32 @@ static int next(const struct vrms_cli *cli, struct vrms_error *error)
 	return rc;
 }
 
+static int share(const struct vrms_cli *cli, struct vrms_error *error)
+{
+	int rc = vrms_policy_hosts_share(!cli->dry_run, &(uint64_t){0}, error);
+
+	if (rc == 0) {
+		puts("all hosts that answer have the same policy");
+	}
+	return rc;
+}
+
 int vrms_command_schedule(const struct vrms_cli *cli, struct vrms_error *error)
 {
 	static const struct {
 		const char *word;
 		int (*run)(const struct vrms_cli *cli, struct vrms_error *error);
-	} words[] = {{"run", run}, {"next", next}, {"install-timers", vrms_install_timers}};
+	} words[] = {{"run", run},
+		     {"next", next},
+		     {"sync", share},
+		     {"install-timers", vrms_install_timers}};
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(words); i++) {
 		if (strcmp(words[i].word, cli->arguments[0]) == 0) {
 			return words[i].run(cli, error);
 		}
 	}
-	return vrms_error_set(error, -EINVAL, "schedule: '%s' is none of run, next, install-timers",
+	return vrms_error_set(error, -EINVAL,
+			      "schedule: '%s' is none of run, next, sync, install-timers",
 			      cli->arguments[0]);
 }

@@ -11,6 +11,8 @@
 #include "backup/site/site.h"
 #include "backup/command/command_cluster.h"
 #include "backup/disk/restore.h"
+#include "backup/vm/pairing.h"
+#include "backup/vm/restored_vm.h"
 #include "common/columns.h"
 #include "common/local_time.h"
 #include "common/units.h"
@@ -182,6 +184,51 @@ static int show_cluster(struct vrms_repository *repository, const struct vrms_po
 	return rc;
 }
 
+static void print_pair(const struct vrms_point_part *part, const struct vrms_pair *pair)
+{
+	if (pair->partner != NULL) {
+		printf("%s is the VM's disk %s at %s\n", part->name, pair->partner->target,
+		       pair->partner->name);
+	} else if (pair->suspect != NULL) {
+		printf("%s may be the VM's disk %s at %s\n", part->name, pair->suspect->target,
+		       pair->suspect->name);
+	} else {
+		printf("%s is no disk of the VM\n", part->name);
+	}
+}
+
+static int show_pairs(const struct vrms_cli *cli, struct vrms_repository *repository,
+		      const struct vrms_point *point, struct vrms_error *error)
+{
+	struct vrms_restored_vm vm VRMS_CLEANUP(vrms_restored_vm_done) = {.connect = cli->connect,
+									  .vm = point->vm};
+	struct vrms_pair *pairs VRMS_CLEANUP(vrms_freep) = NULL;
+	json_auto_t *rows = json_object();
+	int rc = vrms_restored_vm_try_probe(&vm, error);
+
+	if (rc == 0) {
+		rc = vrms_pair_disks(repository, point, vm.known.count > 0 ? vm.known.rows : NULL,
+				     &pairs, error);
+	}
+	for (size_t i = 0; rc == 0 && i < point->part_count; i++) {
+		const struct vrms_pair *pair = &pairs[i];
+
+		if (point->parts[i].is_disk && !cli->json) {
+			print_pair(&point->parts[i], pair);
+		} else if (point->parts[i].is_disk) {
+			json_object_set_new(
+			    rows, point->parts[i].name,
+			    json_pack("{s:s?, s:s?, s:s, s:s, s:b}", "partner",
+				      pair->partner != NULL ? pair->partner->target : NULL,
+				      "suspect",
+				      pair->suspect != NULL ? pair->suspect->target : NULL,
+				      "serial", pair->serial.text, "first", pair->first.text, "own",
+				      pair->was_own));
+		}
+	}
+	return rc == 0 && cli->json ? print_json(rows) : rc;
+}
+
 int vrms_command_show(const struct vrms_cli *cli, struct vrms_error *error)
 {
 	struct vrms_open open VRMS_CLEANUP(vrms_open_done) = {0};
@@ -190,6 +237,9 @@ int vrms_command_show(const struct vrms_cli *cli, struct vrms_error *error)
 
 	if (rc < 0) {
 		return rc;
+	}
+	if (cli->pairs) {
+		return show_pairs(cli, open.repository, &point, error);
 	}
 	if (cli->cluster_config) {
 		return show_cluster(open.repository, &point, error);

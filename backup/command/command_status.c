@@ -13,11 +13,13 @@
 #include "backup/command/command_recover.h"
 #include "backup/command/command_remote.h"
 #include "backup/command/command_sheet.h"
+#include "backup/policy/civil.h"
 #include "backup/policy/schedule_facts.h"
 #include "backup/policy/status.h"
 #include "backup/repository/reserve.h"
 #include "backup/repository/status_record.h"
 #include "backup/site/site.h"
+#include "backup/vm/policy_hosts.h"
 #include "common/alloc.h"
 #include "common/array.h"
 #include "common/field.h"
@@ -40,8 +42,8 @@ struct report {
 	size_t alarm_count, row_count;
 	enum level level; /* with --nagios: of the first of the worst alarms */
 	char worst[400];
-	uint32_t copy_alarms; /* They concern every VM that has a restore point. */
-	int64_t room_days;    /* -1 if that is not known */
+	uint32_t common_alarms; /* They concern every VM that has a restore point. */
+	int64_t room_days;      /* -1 if that is not known */
 };
 
 /* One VM. */
@@ -107,9 +109,9 @@ static int64_t find_prune_due(const struct report *report)
  * prune freed any.  A VM's first backup is not repeated, so it does not count. */
 static int64_t find_room_days(const struct vrms_point_list *list, const char *root, int64_t now_s)
 {
-	enum { DAY_S = 86400, WEEK_S = 7 * DAY_S, DAYS_MAX = 36500 };
+	enum { WEEK_S = 7 * VRMS_DAY_S, DAYS_MAX = 36500 };
 	uint64_t free_bytes = vrms_reserve_free_bytes(root);
-	int64_t oldest_s = now_s - DAY_S;
+	int64_t oldest_s = now_s - VRMS_DAY_S;
 	double bytes = 0;
 
 	VRMS_EACH_IN (point, list->points, list->count) {
@@ -121,8 +123,13 @@ static int64_t find_room_days(const struct vrms_point_list *list, const char *ro
 	if (free_bytes == UINT64_MAX || bytes < 1) {
 		return -1;
 	}
-	return (int64_t)MIN((double)free_bytes / bytes * (double)(now_s - oldest_s) / DAY_S,
+	return (int64_t)MIN((double)free_bytes / bytes * (double)(now_s - oldest_s) / VRMS_DAY_S,
 			    DAYS_MAX);
+}
+
+static bool is_nearly_full(const struct report *report)
+{
+	return report->room_days >= 0 && report->room_days < VRMS_STATUS_ROOM_DAYS_MIN;
 }
 
 static void look_at_care(const struct report *report, struct vrms_status_facts *facts)
@@ -174,9 +181,8 @@ static void fill_row(const struct report *report, struct row *row)
 	look_at_care(report, &row->facts);
 	row->disk_bytes = row->last != NULL ? vrms_point_disk_bytes(row->last) : 0;
 	row->alarms = vrms_status_judge(row->policy, &row->facts) |
-		      (row->count > 0 ? report->copy_alarms : 0);
-	if (row->count > 0 && report->room_days >= 0 &&
-	    report->room_days < VRMS_STATUS_ROOM_DAYS_MIN) {
+		      (row->count > 0 ? report->common_alarms : 0);
+	if (row->count > 0 && is_nearly_full(report)) {
 		row->alarms |= 1U << VRMS_STATUS_NEARLY_FULL;
 	}
 }
@@ -401,12 +407,18 @@ static int tell_status(const struct vrms_cli *cli, struct vrms_error *error)
 		rc = vrms_status_read(open.repository, &record, error);
 	}
 	if (rc == 0) {
-		rc = vrms_offsite_status(open.repository, world.policies,
-					 rows == NULL && !cli->nagios, &report.copy_alarms, error);
+		rc =
+		    vrms_offsite_status(open.repository, world.policies,
+					rows == NULL && !cli->nagios, &report.common_alarms, error);
 	}
 	if (rc < 0) {
 		return rc;
 	}
+	const struct vrms_format differs = cli->config == NULL && open.remote == NULL
+					       ? vrms_policy_hosts_note()
+					       : vrms_format("%s", "");
+
+	report.common_alarms |= differs.text[0] != '\0' ? 1U << VRMS_STATUS_POLICY_DIFFERS : 0;
 	report.record = record;
 	report.room_days =
 	    find_room_days(&list, open.remote == NULL ? world.cli.repository : NULL, report.now_s);
@@ -419,14 +431,16 @@ static int tell_status(const struct vrms_cli *cli, struct vrms_error *error)
 		rc = vrms_error_set(error, -ENOENT, "no backup and no policy of VM '%s'",
 				    cli->arguments[0]);
 	}
-	if (rows == NULL && !cli->nagios && report.room_days >= 0 &&
-	    report.room_days < VRMS_STATUS_ROOM_DAYS_MIN) {
+	if (rows == NULL && !cli->nagios && is_nearly_full(&report)) {
 		printf("Without a prune, the repository is full %s.\n",
 		       report.room_days == 0
 			   ? "within a day"
 			   : vrms_format("in %d to %d days", (int)report.room_days,
 					 (int)report.room_days + 1)
 				 .text);
+	}
+	if (differs.text[0] != '\0' && !cli->nagios) {
+		VRMS_CLI_SAY("nothing is pruned: %s\n", vrms_printable(differs.text).text);
 	}
 	report_rehearsal(&report);
 	vrms_cli_tell_damaged(&list);

@@ -248,6 +248,20 @@ static int take_images(const struct vrms_cli *cli, struct vrms_repository *repos
 					 error);
 }
 
+static int take_by_policy(const struct vrms_cli *cli, struct vrms_repository *repository,
+			  const struct vrms_take *take, struct vrms_take_files *files,
+			  struct vrms_point *ret_point, struct vrms_error *error)
+{
+	struct vrms_policies *policies VRMS_CLEANUP(vrms_policies_freep) = NULL;
+	int rc = vrms_cli_read_policies(cli, true, &policies, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	return vrms_take_vm_by_policy(cli, vrms_policies_settings(policies, take->vm), repository,
+				      take, files, ret_point, error);
+}
+
 int vrms_command_take(const struct vrms_cli *cli, struct vrms_error *error)
 {
 	struct vrms_open open VRMS_CLEANUP(vrms_open_done) = {0};
@@ -287,9 +301,12 @@ int vrms_command_take(const struct vrms_cli *cli, struct vrms_error *error)
 	take.files = files.rows;
 	take.file_count = files.count;
 	snprintf(purpose, sizeof(purpose), VRMS_BACKUP_PURPOSE, take.vm);
-	rc = vrms_open_repository(cli, VRMS_LOCK_WRITER, purpose, &open, error);
+	rc = vrms_open_for_subject(cli, take.vm, purpose, &open, error);
+	take.lock = open.lock;
 	if (rc == 0 && cli->images.count > 0) {
 		rc = take_images(cli, open.repository, &take, inputs.images, &point, error);
+	} else if (rc == 0 && cli->follows_policy) {
+		rc = take_by_policy(cli, open.repository, &take, &files, &point, error);
 	} else if (rc == 0) {
 		rc = vrms_take_vm(cli, open.repository, &take, &files, &point, error);
 	}

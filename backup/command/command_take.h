@@ -26,6 +26,14 @@ VRMS_MUST_CHECK int vrms_take_vm(const struct vrms_cli *cli, struct vrms_reposit
 				 const struct vrms_take *wanted, struct vrms_take_files *files,
 				 struct vrms_point *ret_point, struct vrms_error *error);
 
+/* Does the same with the policy's exclude, consistency and rate, in addition to the options. */
+VRMS_MUST_CHECK int vrms_take_vm_by_policy(const struct vrms_cli *base,
+					   const struct vrms_policy *policy,
+					   struct vrms_repository *repository,
+					   const struct vrms_take *wanted,
+					   struct vrms_take_files *files,
+					   struct vrms_point *ret_point, struct vrms_error *error);
+
 /* The format of a disk that the admin has named: as said before a colon, which is cut off *path
  * ("qcow2:/srv/web"), or by the name's end; else raw, with a word about it where that is odd. */
 const char *vrms_take_format(const char **path);

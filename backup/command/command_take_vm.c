@@ -461,3 +461,37 @@ int vrms_take_vm(const struct vrms_cli *cli, struct vrms_repository *repository,
 	}
 	return rc;
 }
+
+int vrms_take_vm_by_policy(const struct vrms_cli *base, const struct vrms_policy *policy,
+			   struct vrms_repository *repository, const struct vrms_take *wanted,
+			   struct vrms_take_files *files, struct vrms_point *ret_point,
+			   struct vrms_error *error)
+{
+	struct vrms_live *live VRMS_CLEANUP(vrms_live_closep) = NULL;
+	struct vrms_domain_xml *vm VRMS_CLEANUP(vrms_domain_xml_freep) = NULL;
+	char *xml VRMS_CLEANUP(vrms_freep) = NULL;
+	struct vrms_cli cli = *base;
+	struct vrms_take take = *wanted;
+	bool is_active;
+
+	/* A policy may name disks that this VM lacks, which the option refuses. */
+	if (policy->exclude[0] != '\0') {
+		int rc = vrms_known_vm_open(cli.connect, take.vm, &live, &xml, &is_active, error);
+
+		if (rc == 0) {
+			rc = vrms_domain_xml_parse(xml, strlen(xml), "libvirt", &vm, error);
+		}
+		if (rc < 0) {
+			return rc;
+		}
+	}
+	for (size_t i = 0;
+	     vm != NULL && i < vm->drive_count && cli.excluded.count < VRMS_CLI_LIST_MAX; i++) {
+		if (vrms_policy_excludes(policy, vm->drives[i].target)) {
+			cli.excluded.rows[cli.excluded.count++] = vm->drives[i].target;
+		}
+	}
+	cli.no_freeze = cli.no_freeze || policy->consistency == VRMS_POLICY_CRASH;
+	take.rate_bytes = take.rate_bytes ?: policy->rate_bytes;
+	return vrms_take_vm(&cli, repository, &take, files, ret_point, error);
+}

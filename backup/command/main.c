@@ -86,6 +86,22 @@ static const struct vrms_param options[] = {
      FLAG(is_kept),
      .later = true,
      .shortdesc = "keep the point until \"remove\" is used; no prune removes it"},
+    {.name = "policy",
+     FLAG(follows_policy),
+     .later = true,
+     .shortdesc = "follow exclude, consistency and rate of the VM's policy in backup.conf"},
+    {.name = "pairs",
+     FLAG(pairs),
+     .later = true,
+     .shortdesc = "show which of the VM's present disks are those of the point"},
+    {.name = "all",
+     FLAG(all),
+     .later = true,
+     .shortdesc = "remove all points of the VM, also those that are kept"},
+    {.name = "links-down",
+     FLAG(links_down),
+     .later = true,
+     .shortdesc = "keep the VM off the network, as if its cards had no cables"},
     {.name = "image",
      LIST(images),
      .value = "DISK=PATH",
@@ -390,6 +406,7 @@ COMMAND(verify, run);
 COMMAND(check, run);
 COMMAND(repair, run_reporting);
 COMMAND(prune, run);
+COMMAND(keep, run_reporting);
 COMMAND(remove, run_reporting);
 COMMAND(stats, run);
 COMMAND(rekey, run_reporting);
@@ -406,19 +423,19 @@ static const struct vrms_command commands[] = {
      EXAMPLE("init --repository /srv/backup")},
     {"take", "VM", "back a VM up now", .run = run_take,
      OPTIONS("mode self-contained note keep exclude rate no-freeze scratch connect image file "
-	     "json"),
+	     "policy json"),
      EXAMPLE("take web1 --rate 100M")},
     {"list", "[VM]", "list the restore points", .run = run_list, OPTIONS("copies json"),
      EXAMPLE("list web1")},
     {"show", "POINT", "show one restore point in full", .run = run_show,
-     OPTIONS("json cluster-config"), EXAMPLE("show web1@3")},
+     OPTIONS("json cluster-config + pairs connect"), EXAMPLE("show web1@3")},
     {"diff", "POINT POINT", "compare two restore points, disk by disk", .run = run_diff,
      OPTIONS("json"), EXAMPLE("diff web1@2 web1@3")},
     {"restore", "POINT", "write a restore point's disks to images, and define the VM",
      "To put a point back into a VM that still exists, use \"vrms vm restore\".",
      .run = run_restore,
      OPTIONS("disk format output overwrite force salvage define name connect cluster-config trust "
-	     "whole json"),
+	     "whole links-down json"),
      EXAMPLE("restore web1@3 --output /srv/vm --define --name web1-copy")},
     {"files", "POINT [PATH]", "list a directory of the guest, or its file systems",
      .run = run_files, OPTIONS("filesystem"), EXAMPLE("files web1@3 /etc/nginx")},
@@ -428,7 +445,7 @@ static const struct vrms_command commands[] = {
     {"serve", "POINT", "serve a restore point's disks over NBD", .run = run_serve,
      OPTIONS("disk socket writable"), EXAMPLE("serve web1@3 --socket /run/web1.sock")},
     {"boot", "POINT", "start a VM from a restore point, and copy its disks meanwhile",
-     .run = run_boot, OPTIONS("name output connect rate no-copy force socket trust"),
+     .run = run_boot, OPTIONS("name output connect rate no-copy force socket trust links-down"),
      EXAMPLE("boot web1@3 --name web1-copy --output /srv/vm")},
     {"test-restore", "POINT", "check that a restore point boots, in an isolated VM",
      .run = run_test_restore, OPTIONS("wait-for timeout scratch whole force connect json"),
@@ -453,13 +470,16 @@ static const struct vrms_command commands[] = {
      OPTIONS("keep-last keep-hourly keep-daily keep-weekly keep-monthly keep-yearly dry-run force "
 	     "min-live json"),
      EXAMPLE("prune --keep-daily 7 --keep-weekly 4 --dry-run")},
-    {"remove", "POINT", "remove one restore point; the next prune frees its space",
-     .run = run_remove, OPTIONS("yes dry-run json"), EXAMPLE("remove web1@3")},
+    {"keep", "POINT", "protect a restore point from every prune", .run = run_keep,
+     OPTIONS("note json"), EXAMPLE("keep web1@3 --note audit-2026")},
+    {"remove", "POINT", "remove one restore point, or all of a VM; the next prune frees the space",
+     .run = run_remove, OPTIONS("all yes dry-run json"), EXAMPLE("remove web1@3")},
     {"release", "VM", "remove the backup's bitmaps before a libvirt snapshot is reverted",
      .run = run_release, OPTIONS("connect image json"), EXAMPLE("release web1")},
-    {"schedule", "run|next|install-timers",
-     "take the backups that are due, show the next ones, or set up the timer", .run = run_schedule,
-     OPTIONS("connect scratch dry-run json output"), EXAMPLE("schedule next")},
+    {"schedule", "run|next|sync|install-timers",
+     "take the backups that are due, show the next ones, pass an edited policy on, or set up the "
+     "timer",
+     .run = run_schedule, OPTIONS("connect scratch dry-run json output"), EXAMPLE("schedule next")},
     {"status", "[VM]", "show the age, size and alarms of each VM's backups", .run = run_status,
      OPTIONS("connect json nagios"), EXAMPLE("status")},
     {"sheet", "", "print one page with all that is needed after the loss of the site",
@@ -557,7 +577,7 @@ int main(int argc, char **argv)
 	    {"Every day", "status list show take schedule"},
 	    {"Restoring", "restore files extract boot serve export test-restore diff recover"},
 	    {"Looking after the repository",
-	     "init prune remove copy verify check repair sheet stats rekey unlock release"},
+	     "init prune keep remove copy verify check repair sheet stats rekey unlock release"},
 	    {NULL},
 	};
 

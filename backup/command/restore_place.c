@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "backup/vm/known_disks.h"
+#include "backup/vm/pairing.h"
 #include "common/array.h"
 #include "common/word_list.h"
 #include "lvm/call.h"
@@ -139,53 +140,6 @@ static int set_path(const struct vrms_restore_request *request, struct vrms_rest
 	return 0;
 }
 
-/* Returns the VM's present disk that is the part, or NULL.  That is the disk which has the point's
- * path as its image or below an external snapshot, whatever its target is by now.  Otherwise it is
- * the disk with the part's target, which has been moved. */
-static const struct vrms_item *find_present(const struct vrms_point *point,
-					    const struct vrms_restore_place *place,
-					    const struct vrms_known_vm *vm)
-{
-	const char *target = place->own_item != NULL ? place->own_item->target : place->part->name;
-
-	/* Several disks may lie on one backing file. */
-	VRMS_EACH_ITEM (item, &vm->inventory) {
-		if (strcmp(item->target, place->part->name) == 0 &&
-		    vrms_item_is_same(item, place->inventory.items)) {
-			target = item->target;
-		}
-	}
-	const struct vrms_item *disk = vrms_inventory_find(&vm->inventory, VRMS_ITEM_DISK, target);
-	const struct vrms_domain_drive *drive = vrms_domain_xml_find_drive(vm->parsed, target);
-
-	if (disk == NULL || drive == NULL || drive->device == VRMS_DRIVE_REMOVABLE ||
-	    (disk->use != VRMS_USE_WRITE && place->own_item == NULL) ||
-	    (disk->name[0] != '/' && drive->path[0] == '\0')) {
-		return NULL;
-	}
-	/* Another disk of the point may have taken the target of one that is gone. */
-	VRMS_EACH_IN (other, point->parts, point->part_count) {
-		if (place->own_item == NULL && other->is_disk &&
-		    vrms_image_is_same(other->source, disk->name)) {
-			return NULL;
-		}
-	}
-	return disk;
-}
-
-/* A disk that was detached looks like one that was copied away, except that its successor at the
- * target may have another size. */
-static bool may_be_another_disk(const struct vrms_restore_place *place,
-				const struct vrms_item *disk)
-{
-	struct vrms_image image VRMS_CLEANUP(vrms_image_done) = {0};
-
-	return place->own_item == NULL && place->inventory.items->error == 0 &&
-	       vrms_image_inspect(disk->name, disk->format[0] != '\0' ? disk->format : "raw",
-				  &image, NULL) == 0 &&
-	       image.bytes != place->part->bytes;
-}
-
 /* The point's name is not used, because it may be that of a whole device of which the VM has only a
  * partition. */
 static int take_present(const struct vrms_restore_request *request,
@@ -203,13 +157,6 @@ static int take_present(const struct vrms_restore_request *request,
 				      "disk '%s' has moved to the network address '%s': restore it "
 				      "with --disk %s=%s, and without --define",
 				      part->name, path, part->name, path);
-	}
-	if (may_be_another_disk(place, disk)) {
-		return vrms_error_set(
-		    error, -EINVAL,
-		    "disk '%s' was at '%s', and is now an image of another size at "
-		    "'%s': say with --disk %s=PATH which of them is replaced",
-		    part->name, part->source, path, part->name);
 	}
 	/* A volume or an overlay has to remain a qcow2 image, whatever the disk was before. */
 	if (request->cli->format == NULL && disk->name[0] == '/' &&
@@ -278,21 +225,59 @@ static bool may_create(const struct vrms_restore_request *request, const char *p
 	return vrms_image_is_same(folder, ".") || vrms_known_vms_is_disk_folder(vms, folder);
 }
 
+/* Refuses to give a disk without a partner its old place if that could cost the VM another disk. */
+static int check_removed(const struct vrms_restore_request *request,
+			 const struct vrms_restore_place *place, const struct vrms_known_vm *vm,
+			 const struct vrms_pair *pair, struct vrms_error *error)
+{
+	const struct vrms_point_part *part = place->part;
+	const struct vrms_item *other = pair->suspect ?: place->own_item;
+
+	if (other != NULL) {
+		return vrms_error_set(
+		    error, -EINVAL,
+		    "disk '%s' was at '%.150s', and the VM's disk at '%.150s' %s another one: say "
+		    "with --disk %s=PATH where it is written",
+		    part->name, part->source, other->name, other == pair->suspect ? "may be" : "is",
+		    part->name);
+	}
+	if (vm->file != NULL && !request->cli->cluster_config) {
+		return vrms_error_set(error, -EINVAL,
+				      "disk '%s' has been removed from the VM's resource: \"vrms "
+				      "vm restore\" brings it "
+				      "back, and --cluster-config the whole definition",
+				      part->name);
+	}
+	other = vrms_inventory_find(&vm->inventory, VRMS_ITEM_DISK, part->name);
+	if (other != NULL) {
+		VRMS_CLI_SAY("note: disk '%s' takes the target of '%s', which is left as it is\n",
+			     part->name, other->name);
+	}
+	return 0;
+}
+
 static int put_back(const struct vrms_restore_request *request, struct vrms_restore_place *place,
 		    struct vrms_error *error)
 {
 	const struct vrms_point_part *part = place->part;
+	struct vrms_pair *pairs VRMS_CLEANUP(vrms_freep) = NULL;
 	int rc = set_path(request, place, part->source, error);
-
-	if (rc < 0) {
-		return rc;
-	}
 	const struct vrms_known_vms *known = &request->restored_vm->known;
 	const struct vrms_known_vm *vm = place->owner ?: known->count > 0 ? known->rows : NULL;
-	const struct vrms_item *disk = vm != NULL ? find_present(request->point, place, vm) : NULL;
 
-	if (disk != NULL) {
-		return take_present(request, place, vm, disk, error);
+	if (rc == 0 && vm != NULL) {
+		rc = vrms_pair_disks(request->repository, request->point, vm, &pairs, error);
+	}
+	if (rc == 0 && vm != NULL) {
+		const struct vrms_pair *pair = &pairs[part - request->point->parts];
+
+		if (pair->partner != NULL) {
+			return take_present(request, place, vm, pair->partner, error);
+		}
+		rc = check_removed(request, place, vm, pair, error);
+	}
+	if (rc < 0) {
+		return rc;
 	}
 	if (request->cli->trust) {
 		return 0;

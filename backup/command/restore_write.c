@@ -10,7 +10,6 @@
 #include "backup/command/restore_cluster.h"
 #include "backup/command/restore_update.h"
 #include "backup/disk/space.h"
-#include "backup/repository/lock_holder.h"
 #include "cluster/firmware_state.h"
 #include "common/array.h"
 #include "common/file.h"
@@ -212,18 +211,12 @@ static int forget_memory(struct vrms_restore_job *job, struct vrms_error *error)
 static int outwait_backup(const struct vrms_restore_job *job, struct vrms_error *error)
 {
 	const struct vrms_cli *cli = job->request.cli;
-	const struct vrms_lock_request request = {cli->repository, VRMS_LOCK_WRITER, "a restore",
-						  cli->lock_wait_ms, cli->stop};
+	const struct vrms_lock_request request = {cli->repository, VRMS_LOCK_READER,
+						  "a restore",     cli->lock_wait_ms,
+						  cli->stop,       job->request.restored_vm->vm};
 	struct vrms_lock *lock VRMS_CLEANUP(vrms_lock_releasep) = NULL;
-	struct vrms_lock_holder holder;
 
-	if (vrms_lock_holder_read(vrms_format("%s/locks/writer", cli->repository).text, &holder) <
-		0 ||
-	    strcmp(holder.purpose,
-		   vrms_format(VRMS_BACKUP_PURPOSE, job->request.restored_vm->vm).text) != 0) {
-		return 0;
-	}
-	return vrms_lock_take(&request, &lock, error);
+	return is_distant(job) ? 0 : vrms_lock_take(&request, &lock, error);
 }
 
 /* Only the record protects a disk that keeps its name. */

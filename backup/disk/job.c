@@ -403,7 +403,11 @@ int vrms_job_run(struct vrms_repository *repository, const struct vrms_job *job,
 	}
 	run.point.stored_bytes = vrms_session_stored_bytes(run.session);
 	run.point.duration_ms = vrms_now_ms() - start_ms;
-	rc = vrms_point_commit(repository, &run.point, error);
+	rc = vrms_lock_raise(job->take->lock, error);
+	if (rc == 0) {
+		rc = vrms_point_commit(repository, &run.point, error);
+	}
+	vrms_lock_lower(job->take->lock);
 	if (rc == 0) {
 		*ret_point = run.point;
 		run.point = (struct vrms_point){0};

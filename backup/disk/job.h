@@ -52,6 +52,7 @@ struct vrms_take {
 	unsigned int thread_count;
 	uint64_t rate_bytes;     /* per second, over all disks; 0: no limit */
 	const atomic_bool *stop; /* may be NULL */
+	struct vrms_lock *lock;  /* It is raised for the commit, and may be NULL. */
 	/* Asked when all is read, before the point is there; a failure leaves none.  May be NULL.
 	 */
 	int (*confirm)(void *context, struct vrms_error *error);
@@ -73,7 +74,7 @@ struct vrms_job {
 	uint64_t seed; /* of the audit's sample */
 };
 
-/* Runs the job.  The caller holds the write lock.
+/* Runs the job.  The caller holds the VM's lock or the writer's.
  *
  * ret_point: the committed point; the caller calls vrms_point_done().
  * On failure nothing is visible; blocks already stored help the next run.

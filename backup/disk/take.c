@@ -63,6 +63,11 @@ static int pick_generation(struct vrms_repository *repository, const struct vrms
 {
 	struct vrms_point_list all VRMS_CLEANUP(vrms_point_list_done) = {0};
 	uint32_t newest = 0;
+
+	if (!take->is_self_contained && points->count > 0) {
+		*ret_generation = points->points[points->count - 1].generation;
+		return 0;
+	}
 	int rc = vrms_points_read(repository, NULL, &all, error);
 
 	if (rc < 0) {
@@ -71,13 +76,7 @@ static int pick_generation(struct vrms_repository *repository, const struct vrms
 	VRMS_EACH_IN (point, all.points, all.count) {
 		newest = point->generation > newest ? point->generation : newest;
 	}
-	if (take->is_self_contained) {
-		*ret_generation = newest + 1;
-	} else if (points->count > 0) {
-		*ret_generation = points->points[points->count - 1].generation;
-	} else {
-		*ret_generation = newest > 0 ? newest : 1;
-	}
+	*ret_generation = newest + (take->is_self_contained || newest == 0);
 	return 0;
 }
 

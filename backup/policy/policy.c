@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "backup/policy/civil.h"
+#include "backup/policy/sharing.h"
 #include "common/array.h"
 #include "common/ini.h"
 #include "common/param.h"
@@ -45,6 +46,11 @@ static const struct vrms_param global_keys[] = {
     {.name = "rehearse", OWN(vrms_policies, rehearse, read_times)},
     {.name = "rehearse_plan", OWN(vrms_policies, rehearse_plan, read_text)},
     {.name = "rehearse_memory", SIZE(vrms_policies, rehearse_bytes)},
+    {.name = "parallel",
+     .type = VRMS_PARAM_INTEGER,
+     .minimum = 1,
+     .maximum = VRMS_POLICY_PARALLEL_MAX,
+     .offset = OF(vrms_policies, parallel)},
 };
 
 static const struct vrms_param policy_keys[] = {
@@ -464,6 +470,9 @@ int vrms_policies_parse(const char *text, const char *name, struct vrms_policies
 	rc = rc < 0 ? rc : read_lines(reader, error);
 	vrms_ini_done(&reader->ini);
 	if (rc == 0) {
+		rc = vrms_sharing_digest(text, &policies->digest, error);
+	}
+	if (rc == 0) {
 		policies->defaults = reader->defaults;
 		*ret_policies = VRMS_TAKE(policies);
 	}
@@ -476,14 +485,11 @@ int vrms_policies_wish(struct vrms_policies *policies, const char *vm, const cha
 	static const int64_t no_rules[VRMS_KEEP_COUNT];
 	const struct vrms_param *key =
 	    vrms_param_find(policy_keys, VRMS_COUNT_OF(policy_keys), NULL, "incremental");
-	struct vrms_policy policy = policies->defaults;
+	struct vrms_policy policy = *vrms_policies_settings(policies, vm);
 	int rc;
 
-	for (size_t i = 0; i < policies->count; i++) {
-		if (strcmp(policies->rows[i].vm, vm) == 0) {
-			return 0;
-		}
-		policy = strcmp(policies->rows[i].vm, "*") == 0 ? policies->rows[i] : policy;
+	if (vrms_policies_has_section(policies, vm)) {
+		return 0;
 	}
 	snprintf(policy.vm, sizeof(policy.vm), "%s", vm);
 	policy.is_backed_up = strcasecmp(wish, "no") != 0;
@@ -514,22 +520,43 @@ void vrms_policies_free(struct vrms_policies *policies)
 	}
 }
 
+const struct vrms_policy *vrms_policies_settings(const struct vrms_policies *policies,
+						 const char *vm)
+{
+	const struct vrms_policy *found = &policies->defaults;
+
+	VRMS_EACH_IN (policy, policies->rows, policies->count) {
+		if (strcmp(policy->vm, vm) == 0) {
+			return policy;
+		}
+		found = strcmp(policy->vm, "*") == 0 ? policy : found;
+	}
+	return found;
+}
+
 const struct vrms_policy *vrms_policies_find(const struct vrms_policies *policies, const char *vm)
 {
-	const struct vrms_policy *found = NULL;
+	const struct vrms_policy *found = vrms_policies_settings(policies, vm);
 
-	for (size_t i = 0; i < policies->count; i++) {
-		const struct vrms_policy *policy = &policies->rows[i];
+	return found != &policies->defaults && found->is_backed_up ? found : NULL;
+}
 
-		if (strcmp(policy->vm, vm) == 0) {
-			found = policy;
-			break;
-		}
-		if (strcmp(policy->vm, "*") == 0) {
-			found = policy;
-		}
+bool vrms_policies_has_section(const struct vrms_policies *policies, const char *vm)
+{
+	return strcmp(vrms_policies_settings(policies, vm)->vm, vm) == 0;
+}
+
+/* The admin's commands may have been written for one backup at a time, such as those that mount a
+ * disk and unmount it again. */
+int64_t vrms_policies_parallel(const struct vrms_policies *policies)
+{
+	bool has_command = false;
+
+	VRMS_EACH_IN (policy, policies->rows, policies->count) {
+		has_command |=
+		    policy->before_command[0] != '\0' || policy->after_command[0] != '\0';
 	}
-	return found != NULL && found->is_backed_up ? found : NULL;
+	return policies->parallel ?: has_command ? 1 : 2;
 }
 
 bool vrms_policy_window_has(const struct vrms_policy_window *window, int64_t local_s)

@@ -13,6 +13,7 @@
 enum {
 	VRMS_POLICY_TEXT_BYTES = 256,
 	VRMS_POLICY_TIMES_MAX = 6,
+	VRMS_POLICY_PARALLEL_MAX = 32,
 	VRMS_POLICY_NAME_BYTES = 256, /* of a VM */
 	/* The retention of a VM whose resource asks for backups, unless backup.conf has a rule. */
 	VRMS_POLICY_KEEP_DAILY = 7,
@@ -99,6 +100,8 @@ struct vrms_policies {
 	struct vrms_policy_times rehearse;
 	char rehearse_plan[VRMS_POLICY_TEXT_BYTES];
 	int64_t rehearse_bytes; /* of memory; 0: not said */
+	int64_t parallel;       /* 0: not said */
+	uint64_t digest;        /* of the text, by vrms_sharing_digest() */
 	struct vrms_policy defaults;
 	struct vrms_policy *rows;
 	size_t count;
@@ -127,6 +130,16 @@ VRMS_MUST_CHECK int vrms_policies_wish(struct vrms_policies *policies, const cha
 
 /* The policy of a VM; NULL when it has none, or is not to be backed up. */
 const struct vrms_policy *vrms_policies_find(const struct vrms_policies *policies, const char *vm);
+
+/* Returns the settings for a backup by hand, also of a VM that has no scheduled ones. */
+const struct vrms_policy *vrms_policies_settings(const struct vrms_policies *policies,
+						 const char *vm);
+
+/* Returns whether a section names the VM, and thereby overrules its resource. */
+bool vrms_policies_has_section(const struct vrms_policies *policies, const char *vm);
+
+/* Returns how many VMs a host backs up at a time. */
+int64_t vrms_policies_parallel(const struct vrms_policies *policies);
 
 /* Adds a remote with the default settings.  `names` is what follows "remote" in the section's
  * header. Returns -EINVAL unless that is one valid name, -EEXIST or -ENOMEM. */

@@ -29,7 +29,7 @@ bool vrms_status_is_critical(uint32_t alarms)
 				  1U << VRMS_STATUS_CONSISTENCY | 1U << VRMS_STATUS_VERIFY_OLD |
 				  1U << VRMS_STATUS_TEST_OLD | 1U << VRMS_STATUS_NO_COPY |
 				  1U << VRMS_STATUS_COPY_LATE | 1U << VRMS_STATUS_COPY_FAILED |
-				  1U << VRMS_STATUS_NEARLY_FULL;
+				  1U << VRMS_STATUS_NEARLY_FULL | 1U << VRMS_STATUS_POLICY_DIFFERS;
 
 	return (alarms & ~warnings) != 0;
 }

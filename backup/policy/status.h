@@ -10,24 +10,25 @@
 #include "backup/policy/policy.h"
 
 /* name: for programs.  text: for people. */
-#define VRMS_STATUS_ALARMS(X)                                                          \
-	X(NO_BACKUP, "no-backup", "there is no backup")                                \
-	X(LATE, "late", "a backup is a day late")                                      \
-	X(TOO_OLD, "too-old", "the last backup is older than alarm_age")               \
-	X(PRUNE_LATE, "prune-late", "nothing could be pruned for more than a day")     \
-	X(FAILED, "failed", "the last attempt failed")                                 \
-	X(CONSISTENCY, "consistency", "the last backup is less consistent than asked") \
-	X(DAMAGED, "damaged", "a point cannot be read")                                \
-	X(VERIFY_FOUND, "verify-found", "the last verify found damage")                \
-	X(VERIFY_OLD, "verify-old", "the last verify is older than alarm_verify_age")  \
-	X(TEST_FAILED, "test-failed", "the last test-restore failed")                  \
-	X(TEST_OLD, "test-old", "the last test-restore is older than alarm_test_age")  \
-	X(INCOMPLETE, "incomplete", "the last backup is incomplete")                   \
-	X(NO_COPY, "no-copy", "a remote has no complete copy")                         \
-	X(COPY_LATE, "copy-late", "the copy to a remote is a day late")                \
-	X(COPY_FAILED, "copy-failed", "the last copy to a remote failed")              \
-	X(LOCK_ENDING, "lock-ending", "more than half of a remote's lock has run out") \
-	X(NEARLY_FULL, "nearly-full", "the repository has room for less than a week of backups")
+#define VRMS_STATUS_ALARMS(X)                                                                    \
+	X(NO_BACKUP, "no-backup", "there is no backup")                                          \
+	X(LATE, "late", "a backup is a day late")                                                \
+	X(TOO_OLD, "too-old", "the last backup is older than alarm_age")                         \
+	X(PRUNE_LATE, "prune-late", "nothing could be pruned for more than a day")               \
+	X(FAILED, "failed", "the last attempt failed")                                           \
+	X(CONSISTENCY, "consistency", "the last backup is less consistent than asked")           \
+	X(DAMAGED, "damaged", "a point cannot be read")                                          \
+	X(VERIFY_FOUND, "verify-found", "the last verify found damage")                          \
+	X(VERIFY_OLD, "verify-old", "the last verify is older than alarm_verify_age")            \
+	X(TEST_FAILED, "test-failed", "the last test-restore failed")                            \
+	X(TEST_OLD, "test-old", "the last test-restore is older than alarm_test_age")            \
+	X(INCOMPLETE, "incomplete", "the last backup is incomplete")                             \
+	X(NO_COPY, "no-copy", "a remote has no complete copy")                                   \
+	X(COPY_LATE, "copy-late", "the copy to a remote is a day late")                          \
+	X(COPY_FAILED, "copy-failed", "the last copy to a remote failed")                        \
+	X(LOCK_ENDING, "lock-ending", "more than half of a remote's lock has run out")           \
+	X(NEARLY_FULL, "nearly-full", "the repository has room for less than a week of backups") \
+	X(POLICY_DIFFERS, "policy-differs", "the hosts have different policies in backup.conf")
 
 enum vrms_status_alarm {
 #define ROW(name, word, text) VRMS_STATUS_##name,

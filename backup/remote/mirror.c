@@ -64,7 +64,9 @@ static int open_notes(struct run *run, struct vrms_error *error)
 	if (rc == 0) {
 		rc = vrms_lock_take(&request, &run->lock, error);
 	}
-	return rc < 0 ? rc : vrms_session_clear_leftovers(vrms_store_posix_port(run->notes), error);
+	return rc < 0
+		   ? rc
+		   : vrms_session_clear_leftovers(vrms_store_posix_port(run->notes), true, error);
 }
 
 static void add_file(struct run *run, const char *path, uint64_t bytes)

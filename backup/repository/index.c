@@ -9,6 +9,8 @@
 #include "backup/repository/pack_list.h"
 #include "common/array.h"
 
+enum { ATTEMPTS_MAX = 20 };
+
 static void close_segments(struct vrms_index *index)
 {
 	for (size_t i = 0; i < index->segment_count; i++) {
@@ -77,7 +79,7 @@ static int open_segments(struct vrms_index *index, struct vrms_error *error)
 		if (vrms_store_is_damage(rc)) {
 			index->damaged_count++;
 			rc = 0;
-		} else if (rc == -ENOENT) { /* joined into another one since */
+		} else if (rc == -ENOENT || rc == -ESTALE) { /* joined into another one since */
 			rc = -EAGAIN;
 		}
 	}
@@ -171,23 +173,43 @@ struct vrms_index *vrms_index_new(const struct vrms_store *store, const struct v
 	return index;
 }
 
+/* Another program may join index files while they are listed.  The caller holds the lock. */
+static int load_again(struct vrms_index *index, bool keeps_rows, struct vrms_error *error)
+{
+	int rc = -EAGAIN;
+
+	for (int attempt = 0; attempt < ATTEMPTS_MAX && rc == -EAGAIN; attempt++) {
+		(keeps_rows ? close_segments : vrms_index_unload)(index);
+		rc = vrms_index_load(index, error);
+	}
+	return rc;
+}
+
 int vrms_index_complete(struct vrms_index *index, struct vrms_error *error)
 {
 	if (index->is_complete) {
 		return 0;
 	}
 	pthread_rwlock_wrlock(&index->lock);
-	int rc = index->is_complete ? 0 : -EAGAIN;
+	/* Only the rows of a distant store can be in use already. */
+	int rc = index->is_complete ? 0 : load_again(index, index->store->is_distant, error);
 
-	/* Another program may join index files while they are listed. */
-	for (int attempt = 0; attempt < 5 && rc == -EAGAIN; attempt++) {
-		/* Only the rows of a distant store can be in use already. */
-		(index->store->is_distant ? close_segments : vrms_index_unload)(index);
-		rc = vrms_index_load(index, error);
-	}
 	index->is_complete = rc == 0;
 	pthread_rwlock_unlock(&index->lock);
 	return rc;
+}
+
+/* On NFS, an open file cannot be read any more once another host has removed it (nfs(5), "ESTALE"),
+ * as it does after it has joined the file into another one.  Returns whether to read again. */
+static bool has_reopened(struct vrms_index *index, int *rc, int attempt)
+{
+	if (*rc != -ESTALE || attempt == ATTEMPTS_MAX) {
+		return false;
+	}
+	pthread_rwlock_wrlock(&index->lock);
+	*rc = index->failure = load_again(index, true, NULL);
+	pthread_rwlock_unlock(&index->lock);
+	return *rc == 0;
 }
 
 static int find_in(const struct vrms_index *index, const struct vrms_segment *segment,
@@ -222,14 +244,15 @@ static int find_in(const struct vrms_index *index, const struct vrms_segment *se
 	return rc < 0 ? rc : (int)count;
 }
 
-static int find(struct vrms_index *index, const struct vrms_name *name, bool is_uncached,
-		struct vrms_location *ret_locations, size_t max)
+static int find_once(struct vrms_index *index, const struct vrms_name *name, bool is_uncached,
+		     struct vrms_location *ret_locations, size_t max)
 {
 	struct vrms_store store = vrms_store_uncached(index->store);
 	size_t count = 0;
-	int rc = 0;
 
 	pthread_rwlock_rdlock(&index->lock);
+	int rc = index->failure;
+
 	/* New packs first: they are the ones most likely to be asked for. */
 	for (size_t i = index->segment_count; i-- > 0 && count < max && rc >= 0;) {
 		struct vrms_segment uncached, *segment = index->segments[i];
@@ -244,6 +267,17 @@ static int find(struct vrms_index *index, const struct vrms_name *name, bool is_
 	}
 	pthread_rwlock_unlock(&index->lock);
 	return rc < 0 ? rc : (int)count;
+}
+
+static int find(struct vrms_index *index, const struct vrms_name *name, bool is_uncached,
+		struct vrms_location *ret_locations, size_t max)
+{
+	int rc, attempt = 0;
+
+	do {
+		rc = find_once(index, name, is_uncached, ret_locations, max);
+	} while (has_reopened(index, &rc, attempt++));
+	return rc;
 }
 
 void vrms_copies_done(struct vrms_copies *copies)
@@ -334,7 +368,9 @@ size_t vrms_index_check(struct vrms_index *index)
 
 	pthread_rwlock_rdlock(&index->lock);
 	for (size_t i = 0; i < index->segment_count; i++) {
-		damaged += vrms_segment_check(index->segments[i]) < 0;
+		int rc = vrms_segment_check(index->segments[i]);
+
+		damaged += rc < 0 && rc != -ESTALE;
 	}
 	pthread_rwlock_unlock(&index->lock);
 	return damaged;
@@ -363,12 +399,15 @@ static int each_in(const struct vrms_segment *segment, uint32_t row,
 int vrms_index_each(struct vrms_index *index, uint32_t row,
 		    int (*seen)(void *context, const struct vrms_pack_entry *entry), void *context)
 {
-	int rc = 0;
+	int rc, attempt = 0;
 
-	pthread_rwlock_rdlock(&index->lock);
-	for (size_t i = 0; i < index->segment_count && rc == 0; i++) {
-		rc = each_in(index->segments[i], row, seen, context);
-	}
-	pthread_rwlock_unlock(&index->lock);
+	do {
+		pthread_rwlock_rdlock(&index->lock);
+		rc = index->failure;
+		for (size_t i = 0; i < index->segment_count && rc == 0; i++) {
+			rc = each_in(index->segments[i], row, seen, context);
+		}
+		pthread_rwlock_unlock(&index->lock);
+	} while (has_reopened(index, &rc, attempt++));
 	return rc;
 }

@@ -2,7 +2,8 @@
  *
  * The packs are the truth; an index file only saves reading their tables.  A
  * pack that no index file names is read when the index is opened, a pack that
- * is gone or has another size is left out.
+ * is gone or has another size is left out.  So writers need no common lock for the
+ * index.  Two that join the same files leave entries twice, until the next join.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */

@@ -265,7 +265,7 @@ int vrms_segment_merge(const struct vrms_merge *merge, char *ret_name, struct vr
 {
 	const struct vrms_store *store = merge->store;
 	struct output output VRMS_CLEANUP(output_done) = {.merge = merge};
-	char temporary[8 + VRMS_ID_TEXT_BYTES], path[8 + VRMS_ID_TEXT_BYTES];
+	char temporary[VRMS_STORE_TEMPORARY_BYTES], path[8 + VRMS_ID_TEXT_BYTES];
 	struct vrms_id id;
 	int rc = vrms_random_fill(&id, sizeof(id), error);
 
@@ -279,7 +279,7 @@ int vrms_segment_merge(const struct vrms_merge *merge, char *ret_name, struct vr
 		return vrms_error_errno(error, rc, "an index file");
 	}
 	vrms_id_print(&id, ret_name);
-	snprintf(temporary, sizeof(temporary), "tmp/%s", ret_name);
+	vrms_store_name_temporary(store, ret_name, temporary);
 	snprintf(path, sizeof(path), "index/%s", ret_name);
 	rc = prepare(&output);
 	if (rc < 0) {
@@ -292,6 +292,7 @@ int vrms_segment_merge(const struct vrms_merge *merge, char *ret_name, struct vr
 	rc = write_segment(&output);
 	store->close(output.file);
 	if (rc < 0) {
+		(void)!store->remove(store->context, temporary, NULL);
 		return vrms_error_errno(error, rc, "%s", path);
 	}
 	return store->publish(store->context, temporary, path, error);

@@ -21,6 +21,7 @@ struct vrms_index {
 	size_t segment_count;
 	struct vrms_pack_table packs;
 	size_t damaged_count;
+	int failure; /* A negative errno says that some files are not open. */
 };
 
 /* Takes the segment over, also when it fails.  Returns 0 or -ENOMEM. */

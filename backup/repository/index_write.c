@@ -80,6 +80,12 @@ static int join(struct vrms_index *index, const bool *joins, const bool *drops,
 	}
 	index->segment_count = kept;
 	rc = vrms_index_open_segment(index, name, error);
+	/* Another writer may have joined the new file already.  The next look-up opens the files
+	 * again. */
+	if (rc == -ENOENT || rc == -ESTALE) {
+		index->failure = -ESTALE;
+		rc = 0;
+	}
 	for (size_t i = 0; i < merge.segment_count; i++) {
 		char path[8 + VRMS_ID_TEXT_BYTES];
 
@@ -123,7 +129,8 @@ static int join_levels(struct vrms_index *index, struct vrms_error *error)
 		if (count >= JOIN_COUNT) {
 			rc = join(index, joins, index->packs.is_missing, error);
 		}
-		if (vrms_store_is_damage(rc)) { /* left as they are, for a repair */
+		/* The files are left to a repair, or another writer has joined them. */
+		if (vrms_store_is_damage(rc) || rc == -ESTALE) {
 			rc = 0;
 		}
 	}

@@ -4,6 +4,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <pthread.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -13,6 +14,7 @@
 #include <unistd.h>
 
 #include "backup/repository/file_io.h"
+#include "backup/repository/format.h"
 #include "backup/repository/lock_file.h"
 #include "backup/repository/lock_watch.h"
 #include "backup/repository/reserve.h"
@@ -21,9 +23,10 @@
 #include "common/thread.h"
 #include "common/utf8.h"
 
-enum { BEAT_MS = 5000, LOOK_MS = 200, HALF_WRITTEN_MS = 20, AGAIN_MAX = 50 };
+enum { BEAT_MS = 5000, LOOK_MS = 200, HALF_WRITTEN_MS = 20, AGAIN_MAX = 50, RAISE_MS = 3600000 };
 
 struct vrms_lock {
+	char *root;
 	char *folder; /* ROOT/locks */
 	char name[16 + VRMS_ID_TEXT_BYTES];
 	char *path; /* FOLDER/NAME */
@@ -35,10 +38,20 @@ struct vrms_lock {
 	pthread_mutex_t lock;
 	pthread_cond_t wake;
 	bool is_ending;
+	const atomic_bool *stop;
+	/* With a subject, this is the purpose under which release 0.4 backs it up as the writer. */
+	char rival[80];
+	struct vrms_lock *raised; /* the writer's lock, or NULL */
+	struct vrms_lock *next;
 };
 
-static const struct vrms_lock *latest; /* This is the lock that vrms_lock_abandon() removes. */
-static pthread_mutex_t latest_mutex = PTHREAD_MUTEX_INITIALIZER;
+static struct vrms_lock *all; /* These are the locks that vrms_lock_abandon() removes. */
+static pthread_mutex_t all_mutex = PTHREAD_MUTEX_INITIALIZER;
+
+static bool has_subject(const struct vrms_lock *lock)
+{
+	return lock->rival[0] != '\0';
+}
 
 static int path_of(const struct vrms_lock *lock, const char *name, char **ret_path)
 {
@@ -79,7 +92,7 @@ static int start_beat(struct vrms_lock *lock, struct vrms_error *error)
 	return rc != 0 ? vrms_error_errno(error, -rc, "lock") : 0;
 }
 
-int vrms_lock_check(const struct vrms_lock *lock, struct vrms_error *error)
+static int check_file(const struct vrms_lock *lock, struct vrms_error *error)
 {
 	struct vrms_lock_holder now;
 	int rc;
@@ -96,9 +109,16 @@ int vrms_lock_check(const struct vrms_lock *lock, struct vrms_error *error)
 	return rc < 0 ? vrms_error_errno(error, rc, "%s", lock->path) : 0;
 }
 
+int vrms_lock_check(const struct vrms_lock *lock, struct vrms_error *error)
+{
+	int rc = check_file(lock, error);
+
+	return rc < 0 || lock->raised == NULL ? rc : check_file(lock->raised, error);
+}
+
 static void remove_own(const struct vrms_lock *lock)
 {
-	if (vrms_lock_check(lock, NULL) == 0) {
+	if (!lock->is_phantom && check_file(lock, NULL) == 0) {
 		unlink(lock->path);
 	}
 }
@@ -106,9 +126,9 @@ static void remove_own(const struct vrms_lock *lock)
 /* The mutex stays locked, so that no other thread takes or releases a lock any more. */
 void vrms_lock_abandon(void)
 {
-	pthread_mutex_lock(&latest_mutex);
-	if (latest != NULL) {
-		remove_own(latest);
+	pthread_mutex_lock(&all_mutex);
+	for (const struct vrms_lock *lock = all; lock != NULL; lock = lock->next) {
+		remove_own(lock);
 	}
 }
 
@@ -117,8 +137,17 @@ void vrms_lock_release(struct vrms_lock *lock)
 	if (lock == NULL) {
 		return;
 	}
-	pthread_mutex_lock(&latest_mutex);
-	latest = latest == lock ? NULL : latest;
+	vrms_lock_release(lock->raised);
+	if (lock->has_thread && lock->holder.kind == VRMS_LOCK_EXCLUSIVE) {
+		vrms_reserve_make(lock->root, true);
+	}
+	pthread_mutex_lock(&all_mutex);
+	for (struct vrms_lock **link = &all; *link != NULL; link = &(*link)->next) {
+		if (*link == lock) {
+			*link = lock->next;
+			break;
+		}
+	}
 	if (lock->has_thread) {
 		pthread_mutex_lock(&lock->lock);
 		lock->is_ending = true;
@@ -127,18 +156,27 @@ void vrms_lock_release(struct vrms_lock *lock)
 		pthread_join(lock->thread, NULL);
 		remove_own(lock);
 	}
-	pthread_mutex_unlock(&latest_mutex);
+	pthread_mutex_unlock(&all_mutex);
 	vrms_closep(&lock->fd);
+	free(lock->root);
 	free(lock->folder);
 	free(lock->path);
 	free(lock);
 }
 
 /* Whether these two cannot go together. */
-static bool is_barred(enum vrms_lock_kind own, enum vrms_lock_kind other)
+static bool is_barred(const struct vrms_lock *lock, const char *name,
+		      const struct vrms_lock_holder *other)
 {
-	return own == VRMS_LOCK_READER ? other == VRMS_LOCK_EXCLUSIVE
-				       : own == VRMS_LOCK_EXCLUSIVE || other != VRMS_LOCK_READER;
+	if (has_subject(lock) &&
+	    (strcmp(name, lock->name) == 0 ||
+	     (other->kind == VRMS_LOCK_WRITER && strcmp(other->purpose, lock->rival) == 0))) {
+		return true;
+	}
+	if (lock->holder.kind == VRMS_LOCK_READER) {
+		return other->kind == VRMS_LOCK_EXCLUSIVE;
+	}
+	return lock->holder.kind == VRMS_LOCK_EXCLUSIVE || other->kind != VRMS_LOCK_READER;
 }
 
 /* A lock of which only the name is there yet has its content in an instant. */
@@ -175,8 +213,7 @@ static int is_in_the_way(struct vrms_lock *lock, const char *name, struct vrms_l
 	}
 	rc = read_other(path, &other);
 	if (rc == -ENOENT || strcmp(other.id, lock->holder.id) == 0 ||
-	    (rc == -EACCES && lock->is_phantom) ||
-	    (rc == 0 && !is_barred(lock->holder.kind, other.kind))) {
+	    (rc == -EACCES && lock->is_phantom) || (rc == 0 && !is_barred(lock, name, &other))) {
 		return 0;
 	}
 	if (rc < 0 && rc != -EBADMSG) { /* a file server that is away says nothing of its locks */
@@ -258,23 +295,39 @@ static int wait_for(struct vrms_lock *lock, const struct vrms_lock_request *requ
 	return rc;
 }
 
+static void name_lock(struct vrms_lock *lock, const struct vrms_lock_request *request)
+{
+	const char *subject = request->subject;
+
+	lock->holder.kind = subject != NULL ? VRMS_LOCK_READER : request->kind;
+	if (subject != NULL) {
+		snprintf(lock->name, sizeof(lock->name), "subject-%016" PRIx64,
+			 vrms_checksum(subject, strlen(subject)));
+		snprintf(lock->rival, sizeof(lock->rival), VRMS_BACKUP_PURPOSE, subject);
+		vrms_utf8_mend(lock->rival);
+	} else if (request->kind == VRMS_LOCK_READER) {
+		snprintf(lock->name, sizeof(lock->name), "reader-%s", lock->holder.id);
+	} else {
+		strcpy(lock->name, "writer");
+	}
+}
+
 static int prepare(struct vrms_lock *lock, const struct vrms_lock_request *request,
 		   struct vrms_error *error)
 {
 	int rc;
 
 	lock->fd = -1;
-	lock->holder.kind = request->kind;
+	lock->stop = request->stop;
+	lock->root = strdup(request->root);
 	snprintf(lock->holder.purpose, sizeof(lock->holder.purpose), "%s", request->purpose);
 	vrms_utf8_mend(lock->holder.purpose);
-	if (asprintf(&lock->folder, "%s/locks", request->root) < 0) {
+	if (lock->root == NULL || asprintf(&lock->folder, "%s/locks", request->root) < 0) {
 		lock->folder = NULL;
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
 	rc = vrms_lock_holder_fill(&lock->holder, error);
-	snprintf(lock->name, sizeof(lock->name), "%s%s",
-		 request->kind == VRMS_LOCK_READER ? "reader-" : "writer",
-		 request->kind == VRMS_LOCK_READER ? lock->holder.id : "");
+	name_lock(lock, request);
 	if (path_of(lock, lock->name, &lock->path) < 0) {
 		lock->path = NULL;
 		return vrms_error_set(error, -ENOMEM, "out of memory");
@@ -302,7 +355,8 @@ static int acquire(struct vrms_lock *lock, const struct vrms_lock_request *reque
 		vrms_error_clear(error);
 		rc = wait_for(lock, request, error);
 	}
-	if (is_full(rc) && vrms_reserve_give(request->root)) {
+	if (is_full(rc) && request->kind == VRMS_LOCK_EXCLUSIVE &&
+	    vrms_reserve_give(request->root)) {
 		vrms_error_clear(error);
 		rc = wait_for(lock, request, error);
 	}
@@ -329,13 +383,42 @@ int vrms_lock_take(const struct vrms_lock_request *request, struct vrms_lock **r
 	}
 	rc = prepare(lock, request, error);
 	if (rc == 0) {
-		pthread_mutex_lock(&latest_mutex);
-		latest = lock;
-		pthread_mutex_unlock(&latest_mutex);
+		pthread_mutex_lock(&all_mutex);
+		lock->next = all;
+		all = lock;
+		pthread_mutex_unlock(&all_mutex);
 		rc = acquire(lock, request, error);
 	}
 	if (rc == 0) {
 		*ret_lock = VRMS_TAKE(lock);
 	}
 	return rc;
+}
+
+int vrms_lock_raise(struct vrms_lock *lock, struct vrms_error *error)
+{
+	if (lock == NULL || !has_subject(lock) || lock->raised != NULL) {
+		return 0;
+	}
+	const struct vrms_lock_request request = {lock->root, VRMS_LOCK_WRITER,
+						  lock->holder.purpose, RAISE_MS, lock->stop};
+
+	return vrms_lock_take(&request, &lock->raised, error);
+}
+
+void vrms_lock_lower(struct vrms_lock *lock)
+{
+	if (lock != NULL) {
+		vrms_lock_release(VRMS_TAKE(lock->raised));
+	}
+}
+
+bool vrms_lock_is_writer(const struct vrms_lock *lock)
+{
+	return lock->holder.kind != VRMS_LOCK_READER || lock->raised != NULL;
+}
+
+const char *vrms_lock_subject_name(const struct vrms_lock *lock)
+{
+	return has_subject(lock) ? lock->name : NULL;
 }

@@ -24,7 +24,7 @@ struct vrms_pack_writer {
 	struct vrms_id pack;
 	struct vrms_key key; /* of this pack */
 	void *file;          /* NULL: nothing written yet */
-	char temporary[8 + VRMS_ID_TEXT_BYTES];
+	char temporary[VRMS_STORE_TEMPORARY_BYTES];
 	uint8_t *stagings[STAGINGS]; /* one is filled while another is written */
 	uint8_t *staging;            /* the one that is filled: bytes at file_bytes */
 	size_t staged_bytes;
@@ -230,7 +230,7 @@ static int begin(struct vrms_pack_writer *writer, struct vrms_error *error)
 	}
 	writer->pack = header.pack;
 	vrms_id_print(&header.pack, text);
-	snprintf(writer->temporary, sizeof(writer->temporary), "tmp/%s", text);
+	vrms_store_name_temporary(writer->store, text, writer->temporary);
 	rc = writer->store->create(writer->store->context, writer->temporary, &writer->file, error);
 	if (rc < 0) {
 		writer->file = NULL;

@@ -141,10 +141,7 @@ bool vrms_point_list_has_vm(const struct vrms_point_list *list, const char *vm);
 /* Counts the points from `first` on that belong to the same VM as that one. */
 size_t vrms_point_list_count_of_vm(const struct vrms_point_list *list, size_t first);
 
-/* Chooses the backups of one VM among points that have its name.  They lack the snapshots with
- * which restores have saved the state that the admin wanted to be rid of, and the points of other
- * VMs that have had this name.  A point without a UUID counts for every VM, and so do all if `uuid`
- * is "".
+/* Chooses the backups of one VM among points that have its name, by vrms_point_is_backup().
  *
  * ret_backups has room for `count` points, and gets copies that borrow all their members.  Returns
  * their number. */

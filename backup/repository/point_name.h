@@ -10,8 +10,10 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <strings.h>
 
 #include "common/error.h"
+#include "common/word_list.h"
 
 /* The note of the snapshot in which "vrms vm restore" saves the state that it replaces begins so.
  * The word has to stay, because release 0.3 would take any other snapshot for the latest point. */
@@ -22,6 +24,15 @@ enum {
 	VRMS_POINT_FOLDER_BYTES = 7 + 255 + 1,
 	VRMS_POINT_PATH_BYTES = VRMS_POINT_FOLDER_BYTES + 48, /* with a suffix */
 };
+
+/* Returns whether a point with this note and UUID is a backup of the VM that has `vm_uuid`.  The
+ * snapshot of a restore is none, because it holds the state that the admin wanted to be rid of.  A
+ * point without a UUID counts for every VM of its name, and so does any if `vm_uuid` is "". */
+static inline bool vrms_point_is_backup(const char *note, const char *uuid, const char *vm_uuid)
+{
+	return !vrms_starts_with(note, VRMS_POINT_BEFORE_RESTORE) &&
+	       (vm_uuid[0] == '\0' || uuid[0] == '\0' || strcasecmp(uuid, vm_uuid) == 0);
+}
 
 /* Returns "points/VM".  Every byte except letters, digits and "-_." becomes %XX, and so does a
  * leading dot.  A name that is then too long for a file system is cut and ends in a hash

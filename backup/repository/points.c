@@ -54,8 +54,7 @@ size_t vrms_point_list_count_of_vm(const struct vrms_point_list *list, size_t fi
 
 static bool is_backup_of(const struct vrms_point *point, const char *uuid)
 {
-	return !vrms_starts_with(point->note, VRMS_POINT_BEFORE_RESTORE) &&
-	       (uuid[0] == '\0' || point->uuid[0] == '\0' || strcasecmp(point->uuid, uuid) == 0);
+	return vrms_point_is_backup(point->note, point->uuid, uuid);
 }
 
 size_t vrms_points_choose_backups(const struct vrms_point *points, size_t count, const char *uuid,

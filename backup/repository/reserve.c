@@ -78,7 +78,7 @@ static uint64_t find_wanted_bytes(const char *root)
 	return (2 * index_bytes / STEP_BYTES + 1) * STEP_BYTES;
 }
 
-void vrms_reserve_make(const char *root)
+void vrms_reserve_make(const char *root, bool is_given_back)
 {
 	char *path VRMS_CLEANUP(vrms_freep) = reserve_path(root);
 	uint64_t wanted_bytes = find_wanted_bytes(root);
@@ -86,7 +86,7 @@ void vrms_reserve_make(const char *root)
 	uint64_t bytes = path != NULL && lstat(path, &status) == 0 ? (uint64_t)status.st_size : 0;
 
 	if (path == NULL || bytes >= wanted_bytes ||
-	    vrms_reserve_free_bytes(root) / FREE_SHARE < wanted_bytes) {
+	    vrms_reserve_free_bytes(root) / (is_given_back ? 1 : FREE_SHARE) < wanted_bytes) {
 		return;
 	}
 	int fd VRMS_CLEANUP(vrms_closep) =
@@ -96,13 +96,6 @@ void vrms_reserve_make(const char *root)
 	if (fd >= 0 && fstat(fd, &status) == 0 && S_ISREG(status.st_mode) && status.st_nlink == 1 &&
 	    fill(fd, bytes, wanted_bytes) < 0) {
 		unlink(path);
-	}
-}
-
-void vrms_reserve_give_if_needed(const char *root)
-{
-	if (root != NULL && vrms_reserve_free_bytes(root) < find_wanted_bytes(root)) {
-		(void)vrms_reserve_give(root);
 	}
 }
 

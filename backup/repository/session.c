@@ -6,6 +6,9 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
+
+#include "common/word_list.h"
 
 enum { KINDS = 2, WRITERS = 2, UNSAVED_MAX = 1 << 15 };
 
@@ -29,17 +32,28 @@ struct vrms_session {
 	bool has_thread;
 };
 
-/* Only the holder of the write lock has files in tmp/. */
-int vrms_session_clear_leftovers(const struct vrms_store *store, struct vrms_error *error)
+static bool is_own(const struct vrms_store *store, const char *name)
+{
+	return store->owner != NULL ? vrms_starts_with(name, store->owner)
+				    : strchr(name, '.') == NULL;
+}
+
+int vrms_session_clear_leftovers(const struct vrms_store *store, bool is_alone,
+				 struct vrms_error *error)
 {
 	struct vrms_store_list list VRMS_CLEANUP(vrms_store_list_done) = {0};
 	int rc = store->list(store->context, "tmp", &list, error);
 
 	for (size_t i = 0; i < list.count && rc == 0; i++) {
-		char path[8 + VRMS_ID_TEXT_BYTES];
+		const char *name = list.rows[i].name;
+		char path[VRMS_STORE_TEMPORARY_BYTES];
 
-		snprintf(path, sizeof(path), "tmp/%.32s", list.rows[i].name);
-		rc = store->remove(store->context, path, error);
+		/* An NFS client renames a file that is deleted while it is open to .nfs and a
+		 * number. */
+		if (name[0] != '.' && (is_alone || is_own(store, name))) {
+			snprintf(path, sizeof(path), "tmp/%.90s", name);
+			rc = store->remove(store->context, path, error);
+		}
 	}
 	return rc;
 }
@@ -85,7 +99,7 @@ int vrms_session_open(struct vrms_repository *repository, uint32_t generation,
 	if (session->compressed == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
-	rc = vrms_session_clear_leftovers(vrms_repository_store(repository), error);
+	rc = vrms_session_clear_leftovers(vrms_repository_store(repository), false, error);
 	if (rc == 0) {
 		rc = vrms_repository_index(repository, &session->index, error);
 	}

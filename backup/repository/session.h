@@ -9,11 +9,12 @@
 
 struct vrms_session;
 
-/* Removes the unfinished files of writers that died.  Needs the write lock. */
-VRMS_MUST_CHECK int vrms_session_clear_leftovers(const struct vrms_store *store,
+/* Removes the unfinished files of those who held this writer's lock before.  With is_alone, which
+ * needs the exclusive lock, it removes those of all writers. */
+VRMS_MUST_CHECK int vrms_session_clear_leftovers(const struct vrms_store *store, bool is_alone,
 						 struct vrms_error *error);
 
-/* Starts to store.  The caller holds the repository's write lock, and owns the result.
+/* Starts to store.  The caller holds the writer's lock or that of a subject, and owns the result.
  *
  * generation: blocks count as known only when this generation has a good copy.
  * Leftovers of killed writers are cleared first.

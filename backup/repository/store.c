@@ -61,10 +61,17 @@ static int write_and_sync(const struct vrms_store *store, const char *path, cons
 	return rc < 0 ? vrms_error_errno(error, rc, "%s", path) : 0;
 }
 
+void vrms_store_name_temporary(const struct vrms_store *store, const char *id,
+			       char ret_path[VRMS_STORE_TEMPORARY_BYTES])
+{
+	snprintf(ret_path, VRMS_STORE_TEMPORARY_BYTES, "tmp/%s%s%s", store->owner ?: "",
+		 store->owner != NULL ? "." : "", id);
+}
+
 int vrms_store_put(const struct vrms_store *store, const char *path, const void *data, size_t size,
 		   struct vrms_error *error)
 {
-	char temporary[sizeof("tmp/") + VRMS_ID_TEXT_BYTES];
+	char temporary[VRMS_STORE_TEMPORARY_BYTES];
 	char text[VRMS_ID_TEXT_BYTES];
 	struct vrms_id id;
 	int rc = vrms_random_fill(&id, sizeof(id), error);
@@ -73,7 +80,7 @@ int vrms_store_put(const struct vrms_store *store, const char *path, const void 
 		return rc;
 	}
 	vrms_id_print(&id, text);
-	snprintf(temporary, sizeof(temporary), "tmp/%s", text);
+	vrms_store_name_temporary(store, text, temporary);
 	rc = write_and_sync(store, temporary, data, size, error);
 	if (rc == 0) {
 		rc = store->publish(store->context, temporary, path, error);

@@ -39,6 +39,9 @@ struct vrms_store {
 	void *context;
 	/* Each read is a request over a network, so large reads are worth planning. */
 	bool is_distant;
+	/* The names of this writer's files in tmp/ begin with this text and a dot.  It is NULL for
+	 * the holder of the writer's lock. */
+	const char *owner;
 	/* A new empty file to write; -EEXIST when there is one. */
 	int (*create)(void *context, const char *path, void **ret_file, struct vrms_error *error);
 	/* An existing file to read; -ENOENT when there is none. */
@@ -97,6 +100,15 @@ VRMS_DEFINE_CLEANUP(struct vrms_store_posix *, vrms_store_posix_close);
  * opened. */
 void vrms_store_posix_forget(struct vrms_store_posix *posix);
 const struct vrms_store *vrms_store_posix_port(struct vrms_store_posix *posix);
+
+/* Sets the port's owner, which is borrowed. */
+void vrms_store_posix_set_owner(struct vrms_store_posix *posix, const char *owner);
+
+/* Returns the path under which a file with this id is written.  Release 0.4 clears only names of up
+ * to 32 bytes from tmp/, and so spares those that have an owner. */
+enum { VRMS_STORE_TEMPORARY_BYTES = 96 };
+void vrms_store_name_temporary(const struct vrms_store *store, const char *id,
+			       char ret_path[VRMS_STORE_TEMPORARY_BYTES]);
 
 /* Whole small files through the port: tmp file, sync, publish. */
 VRMS_MUST_CHECK int vrms_store_put(const struct vrms_store *store, const char *path,

@@ -363,6 +363,11 @@ void vrms_store_posix_forget(struct vrms_store_posix *posix)
 	posix->forgets = true;
 }
 
+void vrms_store_posix_set_owner(struct vrms_store_posix *posix, const char *owner)
+{
+	posix->port.owner = owner;
+}
+
 const struct vrms_store *vrms_store_posix_port(struct vrms_store_posix *posix)
 {
 	return &posix->port;

@@ -343,6 +343,18 @@ static int list_moves(struct run *run)
 	return rc;
 }
 
+static void give_up_rewriting(struct run *run, uint32_t pack)
+{
+	struct pack_use *use = &run->packs[pack];
+
+	if (use->is_rewritten) {
+		use->is_rewritten = false;
+		run->result.rewritten_packs--;
+		run->result.freed_bytes -=
+		    vrms_index_pack(run->index, pack).pack_bytes - use->live_bytes;
+	}
+}
+
 static int rewrite_block(struct run *run, struct rewrite *rewrite, const struct vrms_location *from)
 {
 	enum vrms_pack_kind kind = vrms_index_pack(run->index, from->pack).kind;
@@ -353,7 +365,7 @@ static int rewrite_block(struct run *run, struct rewrite *rewrite, const struct 
 	vrms_progress_add(from->entry.stored_bytes);
 	if (rc == -EBADMSG || rc == -ENOENT) {
 		/* Not ours to judge: the pack stays, and verify will tell. */
-		run->packs[from->pack].is_rewritten = false;
+		give_up_rewriting(run, from->pack);
 		return 0;
 	}
 	return rc < 0 ? rc
@@ -422,13 +434,7 @@ static int apply(struct run *run)
 	if (rc == -ENOSPC || rc == -EDQUOT) {
 		vrms_error_clear(run->error);
 		for (uint32_t i = 0; i < run->pack_count; i++) {
-			if (run->packs[i].is_rewritten) {
-				run->packs[i].is_rewritten = false;
-				run->result.rewritten_packs--;
-				run->result.freed_bytes -=
-				    vrms_index_pack(run->index, i).pack_bytes -
-				    run->packs[i].live_bytes;
-			}
+			give_up_rewriting(run, i);
 		}
 	} else if (rc < 0) {
 		return rc;
@@ -480,7 +486,9 @@ int vrms_sweep_run(const struct vrms_sweep *sweep, struct vrms_sweep_result *ret
 				      "the list of damaged blocks cannot be read: run \"verify\"");
 	}
 	*ret_result = (struct vrms_sweep_result){0};
-	vrms_reserve_give_if_needed(sweep->root);
+	if (sweep->root != NULL) { /* The free space says nothing about a quota. */
+		(void)vrms_reserve_give(sweep->root);
+	}
 	for (;;) {
 		struct run run VRMS_CLEANUP(run_done) = {sweep, sweep->repository, .error = error};
 		int rc = sweep_once(&run);

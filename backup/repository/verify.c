@@ -417,17 +417,12 @@ static int count_lost(void *context, const struct vrms_walk_step *step, const ch
 	return 0;
 }
 
-static int check_points(struct work *work, struct vrms_error *error)
+static int check_points(struct work *work, const struct vrms_point_list *list,
+			struct vrms_error *error)
 {
 	struct vrms_walk *walk VRMS_CLEANUP(vrms_walk_freep) = NULL;
-	struct vrms_point_list all VRMS_CLEANUP(vrms_point_list_done) = {0};
-	const struct vrms_point_list *list =
-	    work->verify->points != NULL ? work->verify->points : &all;
-	int rc = list == &all ? vrms_points_read(work->verify->repository, NULL, &all, error) : 0;
+	int rc = vrms_walk_new(work->verify->repository, &walk, error);
 
-	if (rc == 0) {
-		rc = vrms_walk_new(work->verify->repository, &walk, error);
-	}
 	for (size_t i = 0; i < list->damaged_count && rc == 0; i++) {
 		work->result.damaged_points++;
 		tell(work, list->damaged[i]);
@@ -472,8 +467,14 @@ int vrms_verify_run(const struct vrms_verify *verify, struct vrms_verify_result 
 		    struct vrms_error *error)
 {
 	struct work work = {.verify = verify};
-	int rc = vrms_repository_index(verify->repository, &work.index, error);
+	struct vrms_point_list all VRMS_CLEANUP(vrms_point_list_done) = {0};
+	/* The index would lack the blocks of a point that a backup publishes after it was read. */
+	int rc =
+	    verify->points == NULL ? vrms_points_read(verify->repository, NULL, &all, error) : 0;
 
+	if (rc == 0) {
+		rc = vrms_repository_index(verify->repository, &work.index, error);
+	}
 	if (rc < 0) {
 		return rc;
 	}
@@ -497,7 +498,7 @@ int vrms_verify_run(const struct vrms_verify *verify, struct vrms_verify_result 
 		}
 	}
 	if (rc == 0) {
-		rc = check_points(&work, error);
+		rc = check_points(&work, verify->points ?: &all, error);
 	}
 	free(work.rows);
 	pthread_mutex_destroy(&work.lock);

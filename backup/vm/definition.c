@@ -9,6 +9,7 @@
 #include "common/word_list.h"
 #include "common/xml.h"
 #include "hypervisor/block_jobs.h"
+#include "hypervisor/disk_identity.h"
 #include "hypervisor/domain_identity.h"
 #include "hypervisor/drift.h"
 #include "hypervisor/inventory.h"
@@ -142,6 +143,9 @@ static void edit_disks(xmlNode *devices, const struct vrms_definition *wanted)
 		    vrms_definition_find(wanted, vrms_definition_target(disk));
 
 		if (place != NULL) {
+			if (wanted->name == NULL) {
+				vrms_disk_identity_note_move(disk, place->path);
+			}
 			move_disk(disk, place);
 		} else if (wanted->name != NULL && is_exclusive(disk)) {
 			vrms_xml_remove(disk);
@@ -200,6 +204,10 @@ int vrms_definition_edit(const char *saved, const struct vrms_definition *wanted
 	place_tpm(vrms_xml_child(root, "devices"), wanted->tpm_folder);
 	place_nvram(root, wanted->nvram);
 	edit_disks(vrms_xml_child(root, "devices"), wanted);
+	VRMS_XML_FOR_EACH (card, wanted->has_links_down ? vrms_xml_child(root, "devices") : NULL,
+			   "interface") {
+		vrms_xml_set(vrms_xml_ensure(card, "link"), "state", "down");
+	}
 	*ret_text = vrms_definition_print(document);
 	return 0;
 }
@@ -244,6 +252,7 @@ int vrms_definition_amend(const char *present, const struct vrms_definition *wan
 		    vrms_definition_find(wanted, vrms_definition_target(disk));
 
 		if (place != NULL && place->path != NULL) {
+			vrms_disk_identity_note_move(disk, place->path);
 			move_disk(disk, place);
 		} else if (place != NULL) {
 			forget_old_image(disk, place);

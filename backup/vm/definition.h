@@ -36,6 +36,7 @@ struct vrms_definition {
 	/* An I/O error pauses the VM and is not reported to the guest.  This is for disks that are
 	 * read from a server which may be away for a while. */
 	bool pauses_on_error;
+	bool has_links_down; /* The network cards are there, but as without cables. */
 	const struct vrms_sanitizer *sanitizer; /* reports the devices that are lost; may be NULL */
 };
 

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <unistd.h>
 
+#include "backup/vm/policy_hosts.h"
 #include "cli/status/commands.h"
 #include "cluster/cib_query.h"
 #include "cluster/definitions.h"
@@ -109,6 +110,10 @@ int vrms_command_compare_definitions(struct vrms_task *task)
 	if (is_quorate && vrms_firmware_compare(cib, &why_not_copied) < 0 && rc == 0) {
 		rc = vrms_error_set(&why_not_taken, -EAGAIN, "a firmware state is not copied: %s",
 				    why_not_copied.text);
+	}
+	/* "vrms-backup status" reports a difference.  A host that starts must not wait for this. */
+	if (cib != NULL && access(VRMS_CONFDIR "/backup.conf", F_OK) == 0) {
+		(void)!vrms_policy_hosts_share(true, &(uint64_t){0}, NULL);
 	}
 	if (others == 0 && vrms_remote_is_this_host()) {
 		others = vrms_error_set(&why, -EHOSTUNREACH, "no host of the ring has answered");

@@ -18,6 +18,7 @@ enum vrms_question_access {
 
 /* Each row has the question, its access, and its handler in vrms. */
 #define VRMS_QUESTIONS(X)                                                 \
+	X("backup-policy", VRMS_ACCESS_ORDERED, vrms_policy_hosts_answer) \
 	X("beats", VRMS_ACCESS_ROOT, vrms_beats_move_answer)              \
 	X("checkup", VRMS_ACCESS_CLIENTS, vrms_checkup_answer)            \
 	X("connect", VRMS_ACCESS_ROOT, vrms_remote_host_answer)           \

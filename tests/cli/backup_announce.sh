@@ -25,9 +25,9 @@ soon ./vrms tune status
 printf '%s\n' "repository = $work/repository" 'connect = test:///default' '[vm test]' 'full = daily' >$work/backup.conf
 ./vrms-backup init --repository $work/repository
 expect 1 "backup of 'test'" -- ./vrms-backup schedule run --config $work/backup.conf
-soon grep 'end of the backup' $work/journal
+soon grep 'end of the scheduled' $work/journal
 
 # A slow machine may have renewed the announcement in between.  A time of 0 would end those of others.
 told=$(jq -r 'select(.event == "load") | "\(.for_ms) \(.what)"' $work/journal | sed -n '1p; $p' | paste -s -d ,)
-[ "$told" = "10000 backup of test,1 end of the backup of test" ] || fail "vrmsd was told: $told"
+[ "$told" = "10000 scheduled backups,1 end of the scheduled backups" ] || fail "vrmsd was told: $told"
 [ "$failures" = 0 ]

@@ -43,9 +43,13 @@ prints_nothing ls "$work/fs/repository/tmp" || fail "what did not fit is still t
 fill
 "$backup" list vm >/dev/null || fail "no list on a full disk"
 all_restore
-[ ! -e "$work/fs/repository/reserve" ] || fail "nobody needed the reserve: the disk is not full"
+refused "No space left" take
+"$backup" prune --keep-last 1 --dry-run >/dev/null
+"$backup" prune --keep-last 9 >/dev/null
+[ -s "$work/fs/repository/reserve" ] || fail "a reader, a backup or a prune that frees nothing has used up the reserve"
 
 # Not even a lock fits: who only reads goes without, the others say why.
+rm "$work/fs/repository/reserve"
 fill
 all_restore
 refused "No space left" "$backup" prune --keep-last 1

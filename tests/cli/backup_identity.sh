@@ -39,6 +39,7 @@ same "the points after a restore" "2 3" "$(points)"
 backup restore web --disk "vda=$work/latest" --format raw >/dev/null
 same "the latest backup" good "$(xargs <"$work/latest")"
 same "the alarms, and what is due" "," "$(alarms),$(due)"
+same "the point that remove takes for the latest" "would remove web@2" "$(backup remove web@latest --dry-run)"
 
 define 2
 same "the same for a new VM of that name" no-backup,full "$(alarms),$(due)"
@@ -58,3 +59,13 @@ take ruined --note before-revert-2
 take ruined --note before-revert-3
 backup prune --keep-last 1 >/dev/null
 same "the points with such snapshots" "3 6 8" "$(points)"
+
+backup keep web@6 --note audit >/dev/null
+take later
+backup prune --keep-last 1 >/dev/null
+same "the points after one was protected" "3 6 8 9" "$(points)"
+backup remove web --all --dry-run >/dev/null
+same "the points after a dry run" "3 6 8 9" "$(points)"
+backup remove web --all >/dev/null
+take again
+same "the points after all were removed" 10 "$(points)"

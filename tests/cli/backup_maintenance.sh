@@ -101,11 +101,11 @@ says "0 blocks lost" "$backup" check
 # Locks whose holders are known to be dead.
 "$backup" take one --image "vda=$work/one.raw" --rate 64K >/dev/null 2>&1 &
 pid=$!
-soon test -s "$work/repository/locks/writer"
+soon grep "a backup of one" -r "$work/repository/locks" --include "subject-*"
 refused "in use by" "$backup" prune --keep-last 1
 kill -9 $pid
 wait $pid 2>/dev/null || :
-sed -i 's/"host":"[^"]*"/"host":"gone.example"/; s/"machine":"[^"]*"/"machine":"another"/' "$work/repository/locks/writer"
+sed -i 's/"host":"[^"]*"/"host":"gone.example"/; s/"machine":"[^"]*"/"machine":"another"/' "$work"/repository/locks/subject-*
 refused "on gone.example" "$backup" prune --keep-last 9
 says "1" "$backup" unlock --force
 says "keep" "$backup" prune --keep-last 9

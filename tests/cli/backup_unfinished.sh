@@ -118,7 +118,7 @@ is_finished "${restore[@]}"
 
 echo "a restore waits for a backup that is reading the VM's disk on the network"
 vrms-backup take web --mode full --rate 64K >taken 2>&1 &
-soon grep -q "a backup of web" repository/locks/writer
+soon grep "a backup of web" -r repository/locks --include "subject-*"
 expect 1 "a backup of web" -- "${restore[@]}" --lock-wait 0
 kill $!
 wait $! && fail "the backup was too fast: $(cat taken)"

@@ -3,7 +3,6 @@
 # The programs as a user types them.
 
 CLI_TESTS = \
-	tests/cli/backup_crash_points.sh \
 	tests/cli/backup_copy.sh \
 	tests/cli/backup_device.sh \
 	tests/cli/backup_file_server.sh \
@@ -20,7 +19,6 @@ CLI_TESTS = \
 	tests/cli/backup_serve.sh \
 	tests/cli/backup_tampering.sh \
 	tests/cli/backup_resize.sh \
-	tests/cli/backup_readme.sh \
 	tests/cli/audit.sh \
 	tests/cli/doctor.sh \
 	tests/cli/events.sh \
@@ -35,7 +33,6 @@ CLI_TESTS = \
 	tests/cli/relay.sh \
 	tests/cli/released_formats.sh \
 	tests/cli/remote_disconnected.sh \
-	tests/cli/retry.sh \
 	tests/cli/san_reload.sh \
 	tests/cli/roll.sh \
 	tests/cli/sim.sh \
@@ -65,6 +62,11 @@ LONG_CLI_TESTS = \
 	tests/cli/import.sh \
 	tests/cli/causes.sh \
 	tests/cli/backup_site.sh \
+	tests/cli/backup_pairs.sh \
+	tests/cli/backup_parallel.sh \
+	tests/cli/backup_crash_points.sh \
+	tests/cli/backup_readme.sh \
+	tests/cli/retry.sh \
 	tests/cli/backup_sheet.sh \
 	tests/cli/notify.sh \
 	tests/cli/backup_maintenance.sh \

@@ -64,7 +64,7 @@ one_node() {
 	run_everywhere
 	took_once 1 "$node"
 	same "asked for" full "$(last_of mode)"
-	contains "what vrmsd was told" "$(in_node "$node" vrms events --json --since 5min | grep '"load"')" "backup of bk"
+	contains "what vrmsd was told" "$(in_node "$node" vrms events --json --since 5min | grep '"load"')" "scheduled backups"
 	next_slot
 	run_everywhere
 	took_once 2 "$node"

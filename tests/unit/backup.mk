@@ -15,6 +15,7 @@ backup_tests = \
 	tests/unit/backup/test_pack \
 	tests/unit/backup/test_plan \
 	tests/unit/backup/test_policy \
+	tests/unit/backup/test_sharing \
 	tests/unit/backup/test_record \
 	tests/unit/backup/test_remote \
 	tests/unit/backup/test_recovery_key \

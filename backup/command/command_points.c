@@ -1,0 +1,130 @@
+/* command_points.c - keep, remove: the commands for points that the admin names.
+ *
+ * SPDX-License-Identifier: GPL-2.0-or-later
+ */
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "backup/command/cli.h"
+#include "common/confirm.h"
+#include "common/printable.h"
+
+/* The flag is in the point's own document, where the prune of every release finds it. */
+int vrms_command_keep(const struct vrms_cli *cli, struct vrms_error *error)
+{
+	struct vrms_open open VRMS_CLEANUP(vrms_open_done) = {0};
+	struct vrms_point point VRMS_CLEANUP(vrms_point_done) = {0};
+	struct vrms_cli patient = *cli;
+
+	if (cli->note != NULL && !vrms_point_is_note(cli->note)) {
+		return vrms_error_set(error, -EINVAL,
+				      "--note must be one line of UTF-8, %d bytes at most",
+				      VRMS_NOTE_BYTES_MAX);
+	}
+	/* Each backup is the writer for a moment, and one that has died for the time of a lease. */
+	patient.lock_wait_ms = cli->lock_wait_ms ?: 2 * VRMS_LOCK_LEASE_MS;
+	int rc = vrms_open_repository(&patient, VRMS_LOCK_WRITER, "keep", &open, error);
+
+	if (rc == 0) {
+		rc = vrms_point_read(open.repository, cli->arguments[0], &point, error);
+	}
+	if (rc == 0 && cli->note != NULL && vrms_point_set_text(&point.note, cli->note) < 0) {
+		rc = vrms_error_set(error, -ENOMEM, "out of memory");
+	}
+	if (rc == 0) {
+		point.is_kept = true;
+		rc = vrms_point_commit(open.repository, &point, error);
+	}
+	if (rc == 0) {
+		vrms_cli_report_point(cli, &point);
+		printf("%s@%" PRIu64 " is kept until you remove it\n", point.vm, point.sequence);
+	}
+	return rc;
+}
+
+/* A script has no terminal and is not asked.  The question comes before the lock is taken, so that
+ * no backup waits for the answer. */
+static int confirm_removal(const struct vrms_cli *cli, struct vrms_error *error)
+{
+	char question[sizeof(struct vrms_printable) + 64];
+
+	snprintf(question, sizeof(question), "Remove %s %s for good?",
+		 cli->all ? "all restore points of" : "the restore point",
+		 vrms_printable(cli->arguments[0]).text);
+	return vrms_confirm(question,
+			    cli->yes || cli->dry_run || !isatty(STDIN_FILENO) ||
+				!isatty(STDERR_FILENO),
+			    error);
+}
+
+/* The newest point goes last, and leaves the mark that keeps its number from being given out again.
+ * A damaged point has to be named, because nobody knows whose it is. */
+static int remove_all(const struct vrms_cli *cli, struct vrms_repository *repository,
+		      struct vrms_error *error)
+{
+	struct vrms_point_list list VRMS_CLEANUP(vrms_point_list_done) = {0};
+	json_auto_t *removed = json_array();
+	int rc = vrms_points_read(repository, cli->arguments[0], &list, error);
+
+	if (rc == 0 && list.count + list.damaged_count == 0) {
+		return vrms_error_set(error, -ENOENT, "no backup of VM '%s'", cli->arguments[0]);
+	}
+	for (size_t i = 0; i < list.count && rc == 0; i++) {
+		const struct vrms_point *point = &list.points[i];
+
+		if (!cli->dry_run) {
+			rc = (i + 1 < list.count ? vrms_point_remove_older
+						 : vrms_point_remove)(repository, point, error);
+		}
+		if (rc == 0) {
+			json_array_append_new(removed, json_integer((json_int_t)point->sequence));
+			printf("%s %s@%" PRIu64 "\n", cli->dry_run ? "would remove" : "removed",
+			       point->vm, point->sequence);
+		}
+	}
+	vrms_cli_report(cli, json_pack("{s:s, s:O, s:b}", "vm", cli->arguments[0], "sequences",
+				       removed, "dry_run", cli->dry_run));
+	vrms_cli_tell_damaged(&list);
+	return rc < 0 ? rc : list.damaged_count > 0;
+}
+
+int vrms_command_remove(const struct vrms_cli *cli, struct vrms_error *error)
+{
+	struct vrms_open open VRMS_CLEANUP(vrms_open_done) = {0};
+	struct vrms_point point VRMS_CLEANUP(vrms_point_done) = {0};
+	char vm[VRMS_VM_BYTES_MAX + 1];
+	struct vrms_point named = {.vm = vm};
+	int rc = confirm_removal(cli, error);
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = vrms_open_repository(cli, VRMS_LOCK_EXCLUSIVE, "remove", &open, error);
+	if (rc == 0 && cli->all) {
+		return remove_all(cli, open.repository, error);
+	}
+	if (rc == 0) {
+		rc = vrms_point_locate(open.repository, cli->arguments[0], vm, &named.sequence,
+				       error);
+	}
+	if (rc == 0) {
+		rc = vrms_point_read(open.repository, cli->arguments[0], &point, error);
+		named.sequence = rc == 0 ? point.sequence : named.sequence;
+	}
+	if (vrms_store_is_damage(rc)) { /* whoever gives it up need not be able to read it */
+		VRMS_CLI_SAY("damaged point: %s\n", error->text);
+		rc = 0;
+	}
+	if (rc == 0 && !cli->dry_run) {
+		rc = vrms_point_remove(open.repository, &named, error);
+	}
+	if (rc == 0) {
+		vrms_cli_report_point(cli, &named);
+		vrms_cli_report(cli, json_pack("{s:b}", "dry_run", cli->dry_run));
+		printf("%s %s@%" PRIu64 "\n", cli->dry_run ? "would remove" : "removed", vm,
+		       named.sequence);
+	}
+	return rc;
+}

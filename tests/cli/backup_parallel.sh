@@ -1,0 +1,88 @@
+#!/bin/bash
+# Backups of different VMs write into one repository at the same time.
+# SPDX-License-Identifier: GPL-2.0-or-later
+set -eu
+# shellcheck source=tests/cli/lib.sh
+. "${srcdir:-.}/tests/cli/lib.sh"
+
+needs "jq strace" "jq strace"
+program=$(realpath "${VRMS_BACKUP:-./vrms-backup}") work=$(mktemp -d)
+trap 'jobs -p | xargs -r kill -KILL; rm -rf "$work"' EXIT
+cd "$work"
+export VRMS_BACKUP_REPOSITORY=$work/repository LIBVIRT_DEFAULT_URI=test:///default VRMS_STATEDIR=$work/state
+backup() { "$program" "$@"; }
+take() { backup take "$1" --image "vda=$1.raw" "${@:2}" >/dev/null; } # VM OPTION...
+restores() { backup restore "$1" --disk vda=out --format raw --overwrite >/dev/null && cmp out "$1.raw"; } # VM
+has_unfinished_pack() { find repository/tmp -type f | grep .; }
+
+backup init --block-size 4K >/dev/null
+for vm in large a b c; do head -c 8M /dev/urandom >$vm.raw; done
+
+echo "Others go on beside a long backup, and leave its unfinished pack alone."
+"$program" take large --image vda=large.raw --rate 1M >/dev/null &
+large=$!
+soon has_unfinished_pack
+kill -STOP $large
+take a --keep
+restores a
+backup verify >/dev/null
+expect 1 "a backup of large" -- take large
+expect 1 "a backup of large" -- backup prune --keep-last 1
+[ "$(find repository/tmp -type f -printf '%f\n' | cut -c 33- | grep -c .)" = 1 ] || fail "release 0.4 would delete the pack"
+kill -CONT $large
+wait $large
+restores large
+
+echo "The next backup of a VM clears what a killed one has left."
+"$program" take b --image vda=b.raw --rate 1M >/dev/null &
+soon has_unfinished_pack
+kill -KILL $!
+wait $! && fail "the backup was too fast"
+take b
+prints_nothing ls repository/tmp || fail "the unfinished pack is still there"
+
+echo "Three writers join the index files, while others check the repository."
+writers=()
+for vm in a b c; do
+	for round in {1..12}; do
+		dd if=/dev/urandom of=$vm.raw bs=64K seek="$round" count=1 conv=notrunc status=none
+		take $vm
+	done &
+	writers+=($!)
+done
+until has_ended "${writers[0]}"; do backup check >said || fail "check: $(cat said)"; done
+for writer in "${writers[@]}"; do wait "$writer"; done
+[ "$(backup list --json | jq length)" = 39 ] || fail "points are missing: $(backup list)"
+for vm in a b c; do restores $vm; done
+backup verify >/dev/null
+backup prune --keep-last 1 >/dev/null
+backup verify >/dev/null
+
+echo "The schedule takes as many VMs at a time as it is told to."
+for vm in a b c; do
+	domains+="<domain type='test' xmlns:test='http://libvirt.org/schemas/domain/test/1.0'><name>new-$vm</name><memory>1024</memory>
+		<os><type>hvm</type></os><devices><disk type='file'><driver type='raw'/><source file='$work/$vm.raw'/><target dev='vda'/>
+		</disk></devices><test:runstate>5</test:runstate></domain>"
+done
+echo "<node>$domains</node>" >host.xml
+# shellcheck disable=SC2016 # The command's shell expands it.
+printf '%s\n' "parallel = 2" "connect = test://$work/host.xml" "[vm *]" "full = yearly" \
+	'before_command = touch began-$VRMS_VM; until [ -e go ]; do sleep 0.1; done' >backup.conf
+"$program" schedule run --config backup.conf >said 2>&1 &
+soon test -e began-new-a -a -e began-new-b
+sleep 1
+[ ! -e began-new-c ] || fail "a third backup has begun"
+touch go
+wait $! || fail "the schedule has failed: $(cat said)"
+[ "$(grep -c '^new-.@1: stored' said)" = 3 ] || fail "the schedule has said: $(cat said)"
+
+echo "A restore goes on when NFS takes a large index file away from it."
+can_trace || skip "strace cannot trace here"
+seq -f %4095.0f 40000 >numbers.raw
+take numbers
+backup prune --keep-last 1 >/dev/null
+strace -f -o trace -P "$work"/repository/index/* -e inject=pread64:error=ESTALE:when=100 \
+	"$program" restore numbers --disk vda=out --format raw --overwrite >/dev/null
+grep -q INJECTED trace || fail "no read has failed"
+cmp out numbers.raw
+[ "$failures" = 0 ]
