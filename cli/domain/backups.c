@@ -13,6 +13,7 @@
 #include "common/child.h"
 #include "common/file.h"
 #include "common/text.h"
+#include "pacemaker/cib_vm_settings.h"
 #include "quorum/api/gather.h"
 #include "common/alloc.h"
 #include "common/host.h"
@@ -163,6 +164,7 @@ static int build_take(struct command_line *command_line, const json_t *request,
 	add(command_line,
 	    VRMS_ARGV("--lock-wait", "10min", "--note", vrms_field_text(request, "note"),
 		      vrms_field_true(request, "keep") ? "--keep" : NULL));
+	add(command_line, VRMS_ARGV(vrms_field_true(request, "policy") ? "--policy" : NULL));
 	add(command_line, VRMS_ARGV("--json", "--", vrms_field_text(request, "name")));
 	return 0;
 }
@@ -209,15 +211,17 @@ int vrms_request_take(struct vrms_request_call *call)
 }
 
 int vrms_backups_take(struct vrms_task *task, const struct vrms_managed_vm *vm, const char *note,
-		      bool is_kept, json_t **ret_point)
+		      enum vrms_backups_kind kind, json_t **ret_point)
 {
 	struct command_line command_line VRMS_CLEANUP(command_line_done) = {0};
 	json_auto_t *request =
-	    json_pack("{ss ss ss sb ss* ss* ss* si}", "verb", "take", "name", vm->name, "note",
-		      note, "keep", is_kept, "uri", vrms_hosts_param(task, vm, "hypervisor"),
-		      "repository", vrms_task_path(task, vrms_vm_options(task)->repository),
-		      "key_file", vrms_task_path(task, vrms_vm_options(task)->key_file),
-		      "timeout_ms", VRMS_GATHER_TIMEOUT_MS_MAX);
+	    json_pack("{ss ss ss sb sb ss* ss* ss* si}", "verb", "take", "name", vm->name, "note",
+		      note, "keep", kind == VRMS_BACKUPS_KEPT, "policy",
+		      kind == VRMS_BACKUPS_BY_POLICY, "uri",
+		      vrms_hosts_param(task, vm, "hypervisor"), "repository",
+		      vrms_task_path(task, vrms_vm_options(task)->repository), "key_file",
+		      vrms_task_path(task, vrms_vm_options(task)->key_file), "timeout_ms",
+		      VRMS_GATHER_TIMEOUT_MS_MAX);
 	const char *host = vm->host ?: vrms_hosts_here(task);
 	json_t *answer = NULL;
 	int rc = build_take(&command_line, request, task->error);
@@ -253,30 +257,67 @@ const char *vrms_backups_name(struct vrms_task *task, const char *vm, const json
 		   : vrms_task_text(task, "%s@%lld", vm, vrms_field_int(point, "sequence"));
 }
 
-int vrms_backups_restore(struct vrms_task *task, const struct vrms_managed_vm *vm,
-			 const json_t *point, json_t *targets)
+static void add_connect(struct vrms_task *task, struct command_line *command_line,
+			const struct vrms_managed_vm *vm)
+{
+	add_option(command_line, "--connect",
+		   vm != NULL ? vrms_hosts_param(task, vm, "hypervisor")
+			      : vrms_vm_options(task)->connect);
+}
+
+int vrms_backups_pair(struct vrms_task *task, const struct vrms_managed_vm *vm, const json_t *point,
+		      json_t **ret_pairs)
 {
 	struct command_line command_line VRMS_CLEANUP(command_line_done) = {0};
-	const char *name = vrms_backups_name(task, vm->name, point);
-	int rc = build_for_task(task, &command_line, "restore");
+	int rc = build_for_task(task, &command_line, "show");
 
 	if (rc < 0) {
 		return rc;
 	}
-	add_option(&command_line, "--connect", vrms_hosts_param(task, vm, "hypervisor"));
+	add_connect(task, &command_line, vm);
+	add(&command_line,
+	    VRMS_ARGV("--pairs", "--json", "--", vrms_backups_name(task, vm->name, point)));
+	rc = read_json(command_line.argv, VRMS_BACKUPS_LIST_MS, ret_pairs, task->error);
+	if (rc == 0) {
+		vrms_task_own(task, *ret_pairs);
+	}
+	return rc;
+}
+
+int vrms_backups_run(struct vrms_task *task, const struct vrms_managed_vm *vm, const char *command,
+		     const char *const *options, json_t *targets, const char *point)
+{
+	struct command_line command_line VRMS_CLEANUP(command_line_done) = {0};
+	int rc = build_for_task(task, &command_line, command);
+
+	if (rc < 0) {
+		return rc;
+	}
+	if (targets != NULL) {
+		add_connect(task, &command_line, vm);
+	}
 	VRMS_EACH_MEMBER (part, path, targets) {
 		add_option(&command_line, "--disk",
 			   vrms_task_text(task, "%s=%s", part, json_string_value(path)));
 	}
-	add(&command_line, VRMS_ARGV("--lock-wait", "10min", "--overwrite", "--", name));
+	add(&command_line, VRMS_ARGV("--lock-wait", "10min"));
+	add(&command_line, options);
+	add(&command_line, VRMS_ARGV("--", point));
 	if (command_line.count == ARGS_MAX) {
-		return vrms_error_set(task->error, -E2BIG, "%s has too many disks", vm->name);
+		return vrms_error_set(task->error, -E2BIG, "%s has too many disks", point);
 	}
-	setenv(VRMS_USERS_CONFIRMED, "1", 1);
 	return vrms_task_spawn(task, command_line.argv);
 }
 
-/* ---- policies outside a cluster */
+int vrms_backups_restore(struct vrms_task *task, const struct vrms_managed_vm *vm,
+			 const json_t *point, json_t *targets)
+{
+	setenv(VRMS_USERS_CONFIRMED, "1", 1);
+	return vrms_backups_run(task, vm, "restore", VRMS_ARGV("--overwrite"), targets,
+				vrms_backups_name(task, vm->name, point));
+}
+
+/* ---- the policies */
 
 bool vrms_backups_has_policy(struct vrms_task *task, const char *vm)
 {
@@ -284,6 +325,26 @@ bool vrms_backups_has_policy(struct vrms_task *task, const char *vm)
 
 	return build_for_task(task, &command_line, "list") == 0 &&
 	       vrms_policies_find(command_line.policies, vm) != NULL;
+}
+
+bool vrms_backups_has_section(struct vrms_task *task, const char *vm)
+{
+	struct command_line command_line VRMS_CLEANUP(command_line_done) = {0};
+
+	return build_for_task(task, &command_line, "list") == 0 &&
+	       vrms_policies_has_section(command_line.policies, vm);
+}
+
+bool vrms_backups_is_declined(struct vrms_task *task, const struct vrms_managed_vm *vm)
+{
+	int resource = vrms_managed_vm_resource(task, vm);
+
+	if (vrms_backups_has_section(task, vm->name)) {
+		return !vrms_backups_has_policy(task, vm->name);
+	}
+	return resource >= 0 &&
+	       strcasecmp(vrms_cib_vm_setting(task->cib, resource, VRMS_BACKUPS_META) ?: "",
+			  "no") == 0;
 }
 
 static const char *section_of(struct vrms_task *task, const char *vm, const char *how_often)

@@ -15,6 +15,8 @@
 #define VRMS_BACKUPS_META      "vrms-backup"
 #define VRMS_BACKUPS_INTERVALS "hourly", "daily", "weekly", "no"
 
+enum { VRMS_BACKUPS_LIST_MS = 300000 };
+
 /* Returns -ENOENT, with advice in the message, when no repository is configured. */
 VRMS_MUST_CHECK int vrms_backups_check(struct vrms_task *task);
 
@@ -25,13 +27,29 @@ const char *vrms_backups_find_timer_problem(void);
 VRMS_MUST_CHECK int vrms_backups_query(struct vrms_task *task, const char *command, const char *vm,
 				       int64_t timeout_ms, json_t **ret_rows);
 
-/* Takes a restore point on the VM's host.  With is_kept, pruning never removes that point.  With
- * --dry-run, *ret_point is NULL. */
+enum vrms_backups_kind {
+	VRMS_BACKUPS_WHOLE,     /* The point has all disks. */
+	VRMS_BACKUPS_KEPT,      /* So it has here, and no prune removes it. */
+	VRMS_BACKUPS_BY_POLICY, /* It follows the VM's policy, as a scheduled backup does. */
+};
+
+/* Takes a restore point on the VM's host.  With --dry-run, *ret_point is NULL. */
 VRMS_MUST_CHECK int vrms_backups_take(struct vrms_task *task, const struct vrms_managed_vm *vm,
-				      const char *note, bool is_kept, json_t **ret_point);
+				      const char *note, enum vrms_backups_kind kind,
+				      json_t **ret_point);
 
 /* Returns the name of a point, such as "web1@3".  A NULL point stands for the newest one. */
 const char *vrms_backups_name(struct vrms_task *task, const char *vm, const json_t *point);
+
+/* Returns what "vrms-backup show --pairs --json" says about the point's disks. */
+VRMS_MUST_CHECK int vrms_backups_pair(struct vrms_task *task, const struct vrms_managed_vm *vm,
+				      const json_t *point, json_t **ret_pairs);
+
+/* Runs a command of vrms-backup for a point at the terminal.  `targets` is {part: path} for its
+ * --disk.  It and `vm`, whose libvirt is meant, may be NULL. */
+VRMS_MUST_CHECK int vrms_backups_run(struct vrms_task *task, const struct vrms_managed_vm *vm,
+				     const char *command, const char *const *options,
+				     json_t *targets, const char *point);
 
 /* Restores disks and files of a point, and overwrites what is there.  `targets` is {part: path}. */
 VRMS_MUST_CHECK int vrms_backups_restore(struct vrms_task *task, const struct vrms_managed_vm *vm,
@@ -39,6 +57,13 @@ VRMS_MUST_CHECK int vrms_backups_restore(struct vrms_task *task, const struct vr
 
 /* Returns whether this host's backup.conf has a policy for the VM. */
 bool vrms_backups_has_policy(struct vrms_task *task, const char *vm);
+
+/* Returns whether a section of backup.conf names the VM, so that its resource's setting is ignored.
+ */
+bool vrms_backups_has_section(struct vrms_task *task, const char *vm);
+
+/* Returns whether the admin has said that the VM gets no backups. */
+bool vrms_backups_is_declined(struct vrms_task *task, const struct vrms_managed_vm *vm);
 
 /* Writes a section for a VM outside the cluster into this host's backup.conf, and removes the one
  * that this function wrote before.  how_often is a value of --backup; with NULL the section is only

@@ -44,6 +44,7 @@ vrms_task_work vrms_work_show, vrms_work_log;  /* show.c */
 vrms_task_work vrms_work_add, vrms_work_clone; /* add.c */
 vrms_task_work vrms_work_backup, vrms_work_export, vrms_work_move_disk;
 vrms_task_work vrms_work_import; /* cli/import/import.c */
-vrms_task_work vrms_work_snapshot, vrms_work_snapshots, vrms_work_points, vrms_work_restore;
+vrms_task_work vrms_work_snapshot, vrms_work_snapshots, vrms_work_points, vrms_work_remove_snapshot;
+vrms_task_work vrms_work_restore;
 
 #endif

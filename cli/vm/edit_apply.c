@@ -272,6 +272,12 @@ static int apply(struct vrms_task *task, struct vrms_revision *revision)
 	if (rc < 0) {
 		return rc;
 	}
+	if (vm->id != NULL && options->backup != NULL && vrms_backups_has_section(task, vm->name)) {
+		VRMS_SAY(task,
+			 "--backup %s is not in force, because the section of %s in backup.conf "
+			 "overrules it",
+			 options->backup, vm->name);
+	}
 	vrms_managed_vm_report(task, vm, describe_result(revision, has_settings));
 	vrms_preview_update_lists(task);
 	return 0;

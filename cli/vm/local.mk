@@ -51,7 +51,8 @@ vrms_SOURCES += \
 	cli/vm/resume.c cli/vm/resume.h \
 	cli/vm/seed.c cli/vm/seed.h \
 	cli/vm/show.c \
-	cli/vm/snapshot.c \
+	cli/vm/restore.c cli/vm/restore_plan.c cli/vm/restore_plan.h \
+	cli/vm/snapshot.c cli/vm/snapshot.h \
 	cli/vm/sync.c cli/vm/sync.h \
 	cli/vm/table.c \
 	cli/domain/readiness.c cli/domain/readiness.h \

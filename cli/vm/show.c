@@ -194,7 +194,9 @@ static void show_resource(struct vrms_task *task, const struct vrms_managed_vm *
 	}
 	vrms_start_order_show(task, resource);
 	show_constraints(task, resource);
-	if (policy != NULL) {
+	if (vrms_backups_has_section(task, vm->name)) {
+		ITEM(task, "backup", "policy: its section in backup.conf");
+	} else if (policy != NULL) {
 		ITEM(task, "backup", "policy: %s", policy);
 	}
 }

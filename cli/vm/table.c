@@ -144,6 +144,8 @@ static const struct vrms_param options[] = {
     {"trash", TEXT(trash, "DIR"), .fallback = VRMS_STATEDIR "/trash",
      .shortdesc = "the directory that keeps the VM's definition for 30 days"},
     {"no-save", FLAG(no_save), .shortdesc = "do not save the present disks as a snapshot first"},
+    {"links-up", FLAG(links_up),
+     .shortdesc = "connect a copy to the network although its original runs"},
     {"repository", TEXT(repository, "DIR"), .environment = "VRMS_BACKUP_REPOSITORY",
      .shortdesc = "the backup repository, if it is not the one in backup.conf"},
     {"key-file", TEXT(key_file, "FILE"), .environment = "VRMS_BACKUP_KEY_FILE",
@@ -215,7 +217,7 @@ static int run(const struct vrms_call *call, struct vrms_error *error)
 #define SWITCHES_OFF "With --force the VM is switched off, and its guest is not asked to shut down."
 #define OVERRULES \
 	"With --force the command goes on although a host lacks something that the VM needs."
-#define RESTORES "force no-save" POINTS WAITS
+#define RESTORES "force no-save" POINTS WAITS " + disk name to links-up no-start"
 
 #define TAKES(names) \
 	VRMS_OPTIONS(options, struct vrms_vm_options), .takes = names " connect json verbose"
@@ -298,23 +300,28 @@ static const struct vrms_command commands[] = {
     ROW(remove, "VM", "keep-disks delete-disks wipe trash force" WAITS,
 	"stop a VM and remove it from the cluster", SWITCHES_OFF,
 	"vrms vm remove web2 --delete-disks"),
-    ROW(backup, "VM", "dry-run" POINTS,
+    ROW(backup, "[VM]", "dry-run" POINTS " + all",
 	"back a VM up now, from any host; the restore point is pruned like others", NULL,
-	"vrms vm backup web1"),
+	"vrms vm backup web1\nvrms vm backup --all"),
     ROW(snapshot, "VM [NAME]", "dry-run" POINTS,
 	"make a restore point of a VM's disks that is never pruned", NULL,
 	"vrms vm snapshot web1 before-upgrade"),
     ROW(snapshots, "VM", POINTS, "list only the snapshots of a VM", NULL,
 	"vrms vm snapshots web1"),
+    {"remove-snapshot", "VM NAME", "remove a snapshot; the next prune frees its space",
+     TAKES("yes dry-run" POINTS), .run = run, .work = vrms_work_remove_snapshot,
+     .example = "vrms vm remove-snapshot web1 before-upgrade"},
     ROW(points, "VM", POINTS, "list the restore points of a VM, both backups and snapshots", NULL,
 	"vrms vm points web1"),
     ROW(restore, "VM [POINT]", RESTORES, "put the disks of a restore point back into a VM",
 	"POINT is written as \"vrms vm points\" prints it, such as web1@3, and the VM may then "
 	"be left out. POINT may also be @3, "
 	"latest, or the name of a snapshot. The VM is stopped, its present disks are saved as "
-	"a snapshot, and the VM is started again if it ran. For a VM that no longer exists, "
-	"use \"vrms backup restore\".\n" SWITCHES_OFF,
-	"vrms vm restore web1@3\nvrms vm restore web1 before-upgrade"),
+	"a snapshot, and the VM is started again if it ran. A disk or a VM that has been "
+	"removed comes back. With --name the point becomes another VM. DISK is a disk of the point, "
+	"such as vdb, and the others then stay as they are.\n" SWITCHES_OFF,
+	"vrms vm restore web1@3\nvrms vm restore web1 before-upgrade\n"
+	"vrms vm restore web1@3 --name web1-old"),
     ROW(log, "VM", "", "show what the hosts' journals and QEMU's log say about a VM", NULL,
 	"vrms vm log web1"),
     {NULL},
@@ -334,7 +341,7 @@ const struct vrms_command *vrms_vm_rows(void)
 	    {"Run VMs", "start stop restart migrate pause resume"},
 	    {"Create, change and remove VMs",
 	     "add import export clone edit move-disk sync firmware-state remove"},
-	    {"Restore points", "backup points restore snapshot snapshots"},
+	    {"Restore points", "backup points restore snapshot snapshots remove-snapshot"},
 	    {NULL},
 	};
 	static const struct vrms_command rows[] = {

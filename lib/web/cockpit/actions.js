@@ -7,7 +7,9 @@ async function pointsOf(vm) {
 	const {points, error} = await ask(vrms("vm points --json", vm.name));
 	const describe = point => present([`@${point.sequence}`, moment(1000 * point.time), point.keep ? "snapshot" : "backup", point.note]);
 
-	return points?.length > 0 ? {choices: points.reverse().map(point => [`@${point.sequence}`, describe(point).join(" \u00b7 ")])} :
+	/* The first choice is preselected, so the VM's own backups come before other points. */
+	points?.reverse().sort((one, other) => other.backup - one.backup);
+	return points?.length > 0 ? {choices: points.map(point => [`@${point.sequence}`, describe(point).join(" \u00b7 ")])} :
 		{error: error ?? "This VM has no restore point yet."};
 }
 
