@@ -13,7 +13,9 @@
 #include "backup/command/command_cluster.h"
 #include "backup/vm/cluster_config.h"
 #include "backup/vm/config_file.h"
+#include "cluster/definitions.h"
 #include "common/file.h"
+#include "common/format.h"
 #include "common/word_list.h"
 #include "pacemaker/cib_change.h"
 
@@ -225,15 +227,23 @@ static bool is_current(const char *path, const struct vrms_definition *disks)
 	return found == disks->disk_count;
 }
 
-/* Chooses the path DIR/VM.xml and creates DIR.  Where possible DIR is the folder of the VM's
- * images, because every host sees that.  ret_path has PATH_MAX bytes. */
-static int name_file(const struct vrms_restore_request *request,
+/* Returns whether the VM's file was one that vrmsd copies to all hosts, and can be so again. */
+static bool may_share_again(const struct vrms_restore_request *request, const char *saved)
+{
+	return vrms_text_is(saved,
+			    vrms_format(VRMS_CONFDIR "/vm/%s.xml", request->point->vm).text) &&
+	       access(saved, F_OK) < 0 && vrms_definitions_check_quorum(NULL) == 0;
+}
+
+/* Chooses the path DIR/VM.xml and creates DIR.  Unless vrmsd copies the file, DIR is the folder of
+ * the VM's images where possible, because every host sees that.  ret_path has PATH_MAX bytes. */
+static int name_file(const struct vrms_restore_request *request, const char *saved,
 		     const struct vrms_definition *disks, char *ret_path, struct vrms_error *error)
 {
 	const char *folder = request->restored_vm->folder;
 	char first[PATH_MAX];
 
-	if (folder == NULL && disks->disk_count > 0 &&
+	if (folder == NULL && !may_share_again(request, saved) && disks->disk_count > 0 &&
 	    !vrms_starts_with(disks->disks[0].path, "/dev/")) {
 		snprintf(first, sizeof(first), "%s", disks->disks[0].path);
 		folder = dirname(first);
@@ -267,7 +277,7 @@ int vrms_restore_cluster_file(const struct vrms_restore_request *request, const 
 	if (rc < 0 || saved == NULL || (is_trusted_path && is_current(saved, disks))) {
 		return rc;
 	}
-	rc = name_file(request, disks, path, error);
+	rc = name_file(request, saved, disks, path, error);
 	if (rc < 0) {
 		return rc;
 	}

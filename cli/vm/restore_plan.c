@@ -114,7 +114,7 @@ int vrms_restore_plan_new(struct vrms_task *task, const struct vrms_managed_vm *
 				 path);
 		}
 	}
-	if (rc < 0 || original != NULL) {
+	if (rc < 0 || vrms_vm_options(task)->name != NULL) {
 		return rc;
 	}
 	return vrms_task_confirm(task,
@@ -315,7 +315,7 @@ static int place_disks(struct vrms_task *task, const struct vrms_managed_vm *vm,
 				 : vrms_task_confirm(task, "the disk %s is not in the point",
 						     drive->target);
 			if (rc == 0) {
-				VRMS_SAY(task, "the disk %s keeps its present content",
+				VRMS_SAY(task, "the VM's present disk %s keeps its content",
 					 drive->target);
 			}
 		}

@@ -83,7 +83,7 @@ for image in web.qcow2 web-vdb.qcow2; do
 	expect 0 -- qemu-io -c 'write -P 7 0 4k' $image
 done
 expect 1 "vdb is not in the point" -- vrms vm restore web @1
-expect 0 "vdb keeps its present content" -- vrms vm restore --yes --no-save web @1
+expect 0 "present disk vdb keeps its content" -- vrms vm restore --yes --no-save web @1
 expect 0 -- qemu-io -c 'read -P 0 0 4k' web.qcow2
 expect 0 -- qemu-io -c 'read -P 7 0 4k' web-vdb.qcow2
 
