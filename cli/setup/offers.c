@@ -198,7 +198,7 @@ static void plan_retention(struct vrms_setup *setup, const char *path, bool is_n
 	} else if (!conf->prunes) {
 		VRMS_SETUP_NOTE(setup,
 				"Nothing is pruned by %s. To choose a rule, put \"prune = daily\" "
-				"and keep_ settings into backup.conf on each host.",
+				"and keep_ settings into backup.conf.",
 				setup->host);
 	}
 }

@@ -95,7 +95,7 @@ backups_are_taken_and_restored() {
 	qemu-io -r -U -c 'read -q -P 7 512k 64k' "$VM_DISK"
 	FIND='vda: incremental' typed node1 backups.md 'vrms backup take'
 	FIND=': 0 damaged' typed node1 backups.md 'vrms backup verify'
-	FIND='has the disks of web1@1' typed node1 restore.md 'vrms vm restore'
+	FIND='has the disks of web1@1' typed node1 restore.md 'vrms vm restore web1 '
 	vm_runs 2
 	qemu-io -r -U -c 'read -q -P 0 512k 64k' "$VM_DISK"
 	on node1 'vrms vm remove --yes web1'
@@ -111,11 +111,12 @@ the_guests_get_an_idle_firmware() {
 }
 
 a_copy_boots_from_the_repository() {
-	typed node1 restore.md 'vrms backup restore web1@1'
+	EDIT='s,$, --to /srv/old --no-start,; s,^,mkdir /srv/old; ,' typed node1 restore.md 'vrms vm restore web1@1'
 	typed node1 restore.md 'vrms backup boot'
 	on node1 'virsh destroy web1-quick'
 	qemu-img compare "$SRV"/{old,quick}/*.qcow2
 	VM_DISK=$SRV/old/web1-old-vda.qcow2 guest_record
+	on node1 'vrms vm remove --yes web1-old'
 }
 
 a_vm_gets_a_volume_that_moves() {

@@ -167,13 +167,14 @@ backup_apart() {
 restore() {
 	SAYS=web1@1 typed node2 restore.md 'vrms vm points'
 	# The command asks only under job control, which an interactive shell has.
-	EDIT='s/^/set -m; /' FIND='would be shut down' KEYS=y SAYS=web1 typed node2 restore.md 'vrms vm restore'
+	EDIT='s/^/set -m; /' FIND='would be shut down' KEYS=y SAYS=web1 typed node2 restore.md 'vrms vm restore web1 '
 	SAYS=before- typed node2 restore.md 'vrms vm snapshots'
-	SAYS=web1-old typed node2 restore.md 'vrms backup restore web1@1'
+	SAYS=web1-old typed node2 restore.md 'vrms vm restore web1@1'
+	in_node node2 vrms vm remove web1-old --force --yes
 	typed node2 restore.md 'vrms backup boot'
-	in_node node2 sh -c 'virsh destroy web1-quick; virsh undefine web1-quick; virsh undefine web1-old'
+	in_node node2 sh -c 'virsh destroy web1-quick; virsh undefine web1-quick'
 	in_node node1 vrms vm remove db1 --force --yes
-	SAYS=db1 typed node1 restore.md 'vrms backup restore db1'
+	SAYS=db1 typed node1 restore.md 'vrms vm restore db1'
 	settle
 }
 
