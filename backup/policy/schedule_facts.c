@@ -54,6 +54,11 @@ void vrms_schedule_facts(const struct vrms_point *points, size_t count, const js
 		} else if (first == VRMS_POLICY_FULL) {
 			ret_done->fulls_since_self_contained++;
 		}
+		/* A full backup that was due may have been pruned from the gap before this point.
+		 */
+		if (i > 0 && points[i].sequence > points[i - 1].sequence + 1) {
+			first = VRMS_POLICY_FULL;
+		}
 		/* A full does for a differential too, and any point for an incremental. */
 		for (int job = (int)first; job < VRMS_POLICY_JOB_COUNT; job++) {
 			ret_done->last_s[job] = points[i].time_s;

@@ -113,6 +113,22 @@ START_TEST(a_point_does_for_what_it_was_asked_to_be_and_for_less)
 }
 END_TEST
 
-UNIT_MAIN("backup_record", failures_are_counted_until_one_goes_well,
-	  care_is_remembered_with_its_findings, a_damaged_record_is_begun_anew,
-	  a_point_does_for_what_it_was_asked_to_be_and_for_less)
+START_TEST(a_pruned_full_backup_is_not_taken_again)
+{
+	const struct vrms_point points[] = {
+	    {.sequence = 1, .mode = VRMS_MODE_FULL, .time_s = 1000},
+	    {.sequence = 8, .mode = VRMS_MODE_INCREMENTAL, .time_s = 8000},
+	    {.sequence = 9, .mode = VRMS_MODE_INCREMENTAL, .time_s = 9000},
+	};
+	json_auto_t *record = json_object();
+	struct vrms_schedule_done done;
+
+	vrms_schedule_facts(points, 3, record, "a", &done);
+	ck_assert_int_eq(done.last_s[VRMS_POLICY_FULL], 8000);
+	ck_assert_uint_eq(done.fulls_since_self_contained, 1);
+}
+END_TEST
+
+UNIT_MAIN("backup_record", a_pruned_full_backup_is_not_taken_again,
+	  failures_are_counted_until_one_goes_well, care_is_remembered_with_its_findings,
+	  a_damaged_record_is_begun_anew, a_point_does_for_what_it_was_asked_to_be_and_for_less)
