@@ -16,6 +16,7 @@ define() { # TARGET:IMAGE[:SERIAL[:FIRST_IMAGE]]...
 	local disk target image serial first disks='' rows=''
 	for disk; do
 		IFS=: read -r target image serial first <<<"$disk"
+		serial=${serial/#vrms/vrms000000000000000} # It gets the length of one that VRMS draws.
 		[ -e "$work/$image.raw" ] || printf %-512s "$image" >"$work/$image.raw"
 		disks+="<disk type='file'><driver type='raw'/><source file='$work/$image.raw'/><target dev='$target'/>"
 		disks+="${serial:+<serial>$serial</serial>}</disk>"
