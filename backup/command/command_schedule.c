@@ -13,6 +13,7 @@
 #include "backup/command/command_recover.h"
 #include "backup/command/command_timers.h"
 #include "backup/command/schedule_vms.h"
+#include "backup/policy/civil.h"
 #include "backup/policy/schedule_facts.h"
 #include "backup/vm/policy_hosts.h"
 #include "backup/repository/status_record.h"
@@ -29,6 +30,28 @@ static uint32_t share_of(int64_t last_s, int64_t all_ms)
 	double share = all_ms > 0 && since_s > 0 ? since_s * 1000 / (double)all_ms : 0;
 
 	return share < 1 ? (uint32_t)(share * 1e6) : 1000000;
+}
+
+/* Somebody may read for days, and the VMs' next backups must not wait for that.  So they wait only
+ * for a prune that is a day late, and only for minutes. */
+static int prune(struct vrms_cli *cli, const struct vrms_policies *policies, int64_t last_s,
+		 struct vrms_error *error)
+{
+	struct vrms_lock *lock VRMS_CLEANUP(vrms_lock_releasep) = NULL;
+	int64_t now_s = time(NULL);
+
+	cli->lock_wait_ms = cli->lock_wait_ms < PRUNE_WAIT_MS ? cli->lock_wait_ms : PRUNE_WAIT_MS;
+	if (last_s != VRMS_SCHEDULE_NEVER &&
+	    now_s - vrms_schedule_due_since(&policies->prune, vrms_zone_here(), last_s, now_s) >
+		VRMS_DAY_S) {
+		const struct vrms_lock_request request = {cli->repository, VRMS_LOCK_READER,
+							  "prune",         cli->lock_wait_ms,
+							  cli->stop,       VRMS_LOCK_PRUNE_WAITS};
+
+		(void)!vrms_lock_take(&request, &lock,
+				      NULL); /* A full repository has no room for it. */
+	}
+	return vrms_care_prune(cli, policies, error);
 }
 
 /* What is done once for the whole repository. */
@@ -62,10 +85,7 @@ static int run_care(const struct vrms_policy_world *world, enum vrms_status_care
 		return 0;
 	}
 	if (care == VRMS_STATUS_PRUNE) {
-		/* Somebody may read for days; the VMs' next backups must not wait for that. */
-		cli.lock_wait_ms =
-		    cli.lock_wait_ms < PRUNE_WAIT_MS ? cli.lock_wait_ms : PRUNE_WAIT_MS;
-		return vrms_care_prune(&cli, world->policies, error);
+		return prune(&cli, world->policies, last_s, error);
 	}
 	cli.budget_bytes = (uint64_t)world->policies->verify_bytes;
 	cli.only_new = cli.budget_bytes == 0;

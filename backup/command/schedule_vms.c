@@ -127,8 +127,11 @@ static int take_if_still_due(const struct vrms_policy_world *world, const char *
 	struct vrms_hooked hooked = {.policy = vrms_policies_find(world->policies, vm),
 				     .vm = vm,
 				     .repository = cli->repository};
-	int rc =
-	    vrms_open_for_subject(cli, vm, vrms_format(VRMS_BACKUP_PURPOSE, vm).text, &open, error);
+	const struct vrms_format purpose = vrms_format(VRMS_BACKUP_PURPOSE, vm);
+
+	vrms_lock_give_way(&(struct vrms_lock_request){cli->repository, VRMS_LOCK_READER,
+						       purpose.text, cli->lock_wait_ms, cli->stop});
+	int rc = vrms_open_for_subject(cli, vm, purpose.text, &open, error);
 
 	if (rc == 0) {
 		rc = vrms_schedule_judge(world, open.repository, vm, &decision, error);

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <pthread.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -24,11 +25,12 @@
 #include "common/utf8.h"
 
 enum { BEAT_MS = 5000, LOOK_MS = 200, HALF_WRITTEN_MS = 20, AGAIN_MAX = 50, RAISE_MS = 3600000 };
+enum { NAME_BYTES = 16 + VRMS_ID_TEXT_BYTES };
 
 struct vrms_lock {
 	char *root;
 	char *folder; /* ROOT/locks */
-	char name[16 + VRMS_ID_TEXT_BYTES];
+	char name[NAME_BYTES];
 	char *path; /* FOLDER/NAME */
 	struct vrms_lock_holder holder;
 	int fd; /* of the file, for beats */
@@ -164,6 +166,12 @@ void vrms_lock_release(struct vrms_lock *lock)
 	free(lock);
 }
 
+static void name_subject(const char *subject, char ret_name[NAME_BYTES])
+{
+	snprintf(ret_name, NAME_BYTES, "subject-%016" PRIx64,
+		 vrms_checksum(subject, strlen(subject)));
+}
+
 /* Whether these two cannot go together. */
 static bool is_barred(const struct vrms_lock *lock, const char *name,
 		      const struct vrms_lock_holder *other)
@@ -176,7 +184,11 @@ static bool is_barred(const struct vrms_lock *lock, const char *name,
 	if (lock->holder.kind == VRMS_LOCK_READER) {
 		return other->kind == VRMS_LOCK_EXCLUSIVE;
 	}
-	return lock->holder.kind == VRMS_LOCK_EXCLUSIVE || other->kind != VRMS_LOCK_READER;
+	char waiting[NAME_BYTES];
+
+	name_subject(VRMS_LOCK_PRUNE_WAITS, waiting);
+	return (lock->holder.kind == VRMS_LOCK_EXCLUSIVE && strcmp(name, waiting) != 0) ||
+	       other->kind != VRMS_LOCK_READER;
 }
 
 /* A lock of which only the name is there yet has its content in an instant. */
@@ -301,8 +313,7 @@ static void name_lock(struct vrms_lock *lock, const struct vrms_lock_request *re
 
 	lock->holder.kind = subject != NULL ? VRMS_LOCK_READER : request->kind;
 	if (subject != NULL) {
-		snprintf(lock->name, sizeof(lock->name), "subject-%016" PRIx64,
-			 vrms_checksum(subject, strlen(subject)));
+		name_subject(subject, lock->name);
 		snprintf(lock->rival, sizeof(lock->rival), VRMS_BACKUP_PURPOSE, subject);
 		vrms_utf8_mend(lock->rival);
 	} else if (request->kind == VRMS_LOCK_READER) {
@@ -393,6 +404,20 @@ int vrms_lock_take(const struct vrms_lock_request *request, struct vrms_lock **r
 		*ret_lock = VRMS_TAKE(lock);
 	}
 	return rc;
+}
+
+void vrms_lock_give_way(const struct vrms_lock_request *request)
+{
+	struct vrms_lock *lock VRMS_CLEANUP(vrms_lock_releasep) = NULL;
+	struct vrms_lock_request own = *request;
+	char name[NAME_BYTES], path[PATH_MAX];
+
+	own.subject = VRMS_LOCK_PRUNE_WAITS;
+	name_subject(own.subject, name);
+	snprintf(path, sizeof(path), "%s/locks/%s", own.root, name);
+	if (access(path, F_OK) == 0) {
+		(void)!vrms_lock_take(&own, &lock, NULL);
+	}
 }
 
 int vrms_lock_raise(struct vrms_lock *lock, struct vrms_error *error)

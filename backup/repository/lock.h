@@ -22,6 +22,10 @@
 
 #define VRMS_BACKUP_PURPOSE "a backup of %.50s" /* as the lock states it, for a VM's name */
 
+/* A prune that has found no pause between the backups for long holds this subject while it waits.
+ * It keeps out only those who call vrms_lock_give_way(). */
+#define VRMS_LOCK_PRUNE_WAITS "/prune"
+
 enum { VRMS_LOCK_LEASE_MS = 30000 };
 
 /* Each allows what the one before does. */
@@ -51,6 +55,9 @@ struct vrms_lock_request {
  */
 VRMS_MUST_CHECK int vrms_lock_take(const struct vrms_lock_request *request,
 				   struct vrms_lock **ret_lock, struct vrms_error *error);
+
+/* Waits as the request says while somebody holds VRMS_LOCK_PRUNE_WAITS. */
+void vrms_lock_give_way(const struct vrms_lock_request *request);
 
 /* Adds the writer's lock to that of a subject, and waits up to an hour for it.  Other locks and
  * NULL need nothing.  Returns as vrms_lock_take(). */

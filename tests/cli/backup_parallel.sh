@@ -5,9 +5,9 @@ set -eu
 # shellcheck source=tests/cli/lib.sh
 . "${srcdir:-.}/tests/cli/lib.sh"
 
-needs "jq strace" "jq strace"
+needs "faketime jq strace" "faketime jq strace"
 program=$(realpath "${VRMS_BACKUP:-./vrms-backup}") work=$(mktemp -d)
-trap 'jobs -p | xargs -r kill -KILL; rm -rf "$work"' EXIT
+trap '{ jobs -pr; jobs -ps; } | xargs -r kill -KILL; rm -rf "$work"' EXIT
 cd "$work"
 export VRMS_BACKUP_REPOSITORY=$work/repository LIBVIRT_DEFAULT_URI=test:///default VRMS_STATEDIR=$work/state
 backup() { "$program" "$@"; }
@@ -75,6 +75,28 @@ sleep 1
 touch go
 wait $! || fail "the schedule has failed: $(cat said)"
 [ "$(grep -c '^new-.@1: stored' said)" = 3 ] || fail "the schedule has said: $(cat said)"
+
+echo "A prune that is late holds scheduled backups back, but no snapshot."
+printf '%s\n' "prune = daily" "connect = test:///default" >pruner.conf
+printf '%s\n' "connect = test://$work/host.xml" "[vm new-a]" "full = daily" >writer.conf
+later() { NO_FAKE_STAT=1 faketime -m --exclude-monotonic -f +3d "$program" schedule run --config "$1"; }
+has_locks() { [ "$(find repository/locks -name 'subject-*' | wc -l)" = "$1" ]; }
+"$program" take large --image vda=large.raw --rate 1M >/dev/null &
+large=$!
+soon has_locks 1
+kill -STOP $large
+later pruner.conf >/dev/null &
+pruner=$!
+soon has_locks 2
+later writer.conf >said 2>&1 &
+soon grep -q 'new-a: full is due' said
+take a --keep --lock-wait 1min
+sleep 1
+! grep stored said || fail "a scheduled backup has not waited"
+kill -CONT $large
+wait $pruner
+wait $!
+grep -q 'new-a@2: stored' said || fail "the schedule has said: $(cat said)"
 
 echo "A restore goes on when NFS takes a large index file away from it."
 can_trace || skip "strace cannot trace here"
