@@ -101,10 +101,12 @@ static int rate(const struct pairing *pairing, size_t row, const struct vrms_ite
 	const struct vrms_pair *pair = &pairing->pairs[row];
 	bool has_serial = pair->serial.text[0] != '\0' &&
 			  strcmp(pair->serial.text, serial_of(pairing->present, disk->target)) == 0;
-	bool has_moved =
-	    vrms_text_is(vrms_disk_identity_first(pairing->present, disk->name), pair->first.text);
 	bool stayed = has_path(pairing, part, disk);
 	int has_target = strcmp(disk->target, part->name) == 0;
+	const char *first = vrms_disk_identity_first(pairing->present, disk->name);
+	/* A point from before the first move lacks the mark.  No move changes a target. */
+	bool has_moved = vrms_text_is(first, pair->first.text) ||
+			 (has_target && vrms_disk_identity_began_at(first, pair->first.text));
 
 	if (is_newer(pairing, pair, disk) || (!stayed && disk->use != VRMS_USE_WRITE)) {
 		return 0;

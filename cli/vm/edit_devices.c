@@ -208,6 +208,12 @@ static int remove_device(struct editor *editor, const char *key)
 		VRMS_SAY(editor->task, "%s does not delete the image %s", editor->option,
 			 drive->path);
 	}
+	const char *serial = vrms_xml_text(vrms_xml_child(device, "serial"));
+
+	if (drive != NULL && serial != NULL) {
+		VRMS_SAY(editor->task, "if you attach it again, it lacks its serial number %s",
+			 serial);
+	}
 	vrms_xml_remove(device);
 	record_option(editor, NULL);
 	/* QEMU asks the guest only for a PCI device. */

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "common/alloc.h"
 #include "common/entropy.h"
 #include "common/word_list.h"
 
@@ -17,7 +18,14 @@ struct vrms_format vrms_disk_identity_draw(void)
 
 bool vrms_disk_identity_is_drawn(const char *serial)
 {
-	return serial != NULL && vrms_starts_with(serial, PREFIX) && strlen(serial) == SERIAL_LENGTH;
+	return serial != NULL && vrms_starts_with(serial, PREFIX) &&
+	       strlen(serial) == SERIAL_LENGTH;
+}
+
+bool vrms_disk_identity_began_at(const char *first, const char *path)
+{
+	return first != NULL && vrms_starts_with(first, path) && first[strlen(path)] == '#' &&
+	       vrms_disk_identity_is_drawn(first + strlen(path) + 1);
 }
 
 static xmlNode *find_record(const xmlNode *domain)
@@ -73,7 +81,11 @@ void vrms_disk_identity_note_move(const xmlNode *disk, const char *to)
 	if (from != NULL && strcmp(from, to) != 0 && vrms_xml_child(disk, "serial") == NULL) {
 		xmlNode *domain = disk->parent->parent;
 
+		const struct vrms_format mark = vrms_disk_identity_draw();
+		char *first VRMS_CLEANUP(vrms_freep) = vrms_xstrdup(from);
+
+		vrms_xappendf(&first, "#%s", mark.text);
 		vrms_disk_identity_set_first(domain, to,
-					     vrms_disk_identity_first(domain, from) ?: from);
+					     vrms_disk_identity_first(domain, from) ?: first);
 	}
 }

@@ -2,9 +2,9 @@
  *
  * A disk that VRMS creates gets a random <serial>.  A guest may depend on the serial numbers that
  * it knows, so any other disk is identified by the first path that it had.  The <metadata> has that
- * path for the disks that have moved:
+ * path for the disks that have moved, with a random mark, because another disk may begin there too:
  *
- *   <disks><disk path="/new/a.qcow2" first="/old/a.qcow2"/></disks>
+ *   <disks><disk path="/new/a.qcow2" first="/old/a.qcow2#vrms0123456789abcdef"/></disks>
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -24,6 +24,9 @@ bool vrms_disk_identity_is_drawn(const char *serial);
 
 /* Returns the first path of the disk that is at `path` now, or NULL if it has not moved. */
 const char *vrms_disk_identity_first(const xmlNode *domain, const char *path);
+
+/* Returns whether `first`, which may be NULL, is that path with any mark. */
+bool vrms_disk_identity_began_at(const char *first, const char *path);
 
 /* Notes that the disk at `path` had the path `first` at the beginning. */
 void vrms_disk_identity_set_first(xmlNode *domain, const char *path, const char *first);

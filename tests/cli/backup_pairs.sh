@@ -12,7 +12,7 @@ export VRMS_BACKUP_REPOSITORY=$work/repository LIBVIRT_DEFAULT_URI=test://$work/
 backup() { "${VRMS_BACKUP:-./vrms-backup}" "$@"; }
 
 # libvirt's test driver gets a VM that is off.
-define() { # TARGET:IMAGE[:SERIAL[:FIRST_IMAGE]]...
+define() { # TARGET:IMAGE[:SERIAL[:FIRST_IMAGE#MARK]]...
 	local disk target image serial first disks='' rows=''
 	for disk; do
 		IFS=: read -r target image serial first <<<"$disk"
@@ -20,7 +20,7 @@ define() { # TARGET:IMAGE[:SERIAL[:FIRST_IMAGE]]...
 		[ -e "$work/$image.raw" ] || printf %-512s "$image" >"$work/$image.raw"
 		disks+="<disk type='file'><driver type='raw'/><source file='$work/$image.raw'/><target dev='$target'/>"
 		disks+="${serial:+<serial>$serial</serial>}</disk>"
-		rows+=${first:+<disk path=\"$work/$image.raw\" first=\"$work/$first.raw\"/>}
+		rows+=${first:+<disk path=\"$work/$image.raw\" first=\"$work/${first%#*}.raw#vrms000000000000000${first#*#}\"/>}
 	done
 	echo "<node><domain type='test' xmlns:test='http://libvirt.org/schemas/domain/test/1.0'><name>web</name>
 		<uuid>00000000-0000-0000-0000-00000000000${UUID:-1}</uuid><memory>1024</memory><os><type>hvm</type></os>
@@ -46,15 +46,20 @@ pairs "vda -" "a new disk has taken its target" vda:a vdb:c:vrms1
 pairs "vda -" "a new disk has taken its path" vda:a vdb:b:vrms1
 expect 1 "is another one" -- backup restore web --define --overwrite --trust
 pairs "vda vdb" "the admin has added a serial number" vda:a vdb:b:data
-pairs "vda vdb" "the disk has moved" vda:a vdb:c::b
+pairs "vda vdb" "the disk has moved" vda:a vdb:c::b#1
+pairs "vda -" "another disk has begun at its path" vda:a vdc:c::b#2
 pairs "vda vdb?" "the disk was moved or replaced by hand" vda:a vdb:c
 expect 1 "may be another one" -- backup restore web --define --overwrite
 [ "$(xargs <"$work/c.raw")" = c ] || fail "the restore has overwritten a disk that is in no point"
-pairs "vda vdb?" "the disk has moved, and its old image is attached" vda:a vdb:c::b vdc:b
+pairs "vda vdb?" "the disk has moved, and its old image is attached" vda:a vdb:c::b#1 vdc:b
 
-take vdb:c::b vdc:b
-pairs "vdb vdc" "the point has both of them" vdb:c::b vdc:b
-pairs "vdb vdc" "and the disk has moved again" vdb:d::b vdc:b
+take vdb:c::b#1 vdc:b
+pairs "vdb vdc" "the point has both of them" vdb:c::b#1 vdc:b
+pairs "vdb vdc" "and the disk has moved again" vdb:d::b#1 vdc:b
+
+take vdb:c::b#1 vdc:d::b#2
+pairs "vdb vdc" "two disks have begun at one path" vdb:c::b#1 vdc:d::b#2
+pairs "- vdc" "one of them is removed" vdc:d::b#2
 
 take vda:a:vrms1 vdb:b:vrms2
 pairs "vdb vda" "disks with serial numbers have moved" vda:c:vrms2 vdb:d:vrms1
