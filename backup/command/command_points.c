@@ -9,6 +9,7 @@
 
 #include "backup/command/cli.h"
 #include "common/confirm.h"
+#include "common/format.h"
 #include "common/printable.h"
 
 /* The flag is in the point's own document, where the prune of every release finds it. */
@@ -29,6 +30,13 @@ int vrms_command_keep(const struct vrms_cli *cli, struct vrms_error *error)
 
 	if (rc == 0) {
 		rc = vrms_point_read(open.repository, cli->arguments[0], &point, error);
+	}
+	if (rc == 0 && cli->note != NULL &&
+	    vrms_starts_with(point.note, VRMS_POINT_BEFORE_RESTORE) &&
+	    !vrms_starts_with(cli->note, VRMS_POINT_BEFORE_RESTORE)) {
+		return vrms_error_set(error, -EINVAL,
+				      "--note has to begin with '" VRMS_POINT_BEFORE_RESTORE
+				      "', or the snapshot of a restore would count as a backup");
 	}
 	if (rc == 0 && cli->note != NULL && vrms_point_set_text(&point.note, cli->note) < 0) {
 		rc = vrms_error_set(error, -ENOMEM, "out of memory");
@@ -109,9 +117,11 @@ int vrms_command_remove(const struct vrms_cli *cli, struct vrms_error *error)
 		rc = vrms_point_locate(open.repository, cli->arguments[0], vm, &named.sequence,
 				       error);
 	}
-	if (rc == 0) {
-		rc = vrms_point_read(open.repository, cli->arguments[0], &point, error);
-		named.sequence = rc == 0 ? point.sequence : named.sequence;
+	if (rc ==
+	    0) { /* Here "latest" may be the snapshot of a restore, which spares the backup. */
+		rc = vrms_point_read(open.repository,
+				     vrms_format("%s@%" PRIu64, vm, named.sequence).text, &point,
+				     error);
 	}
 	if (vrms_store_is_damage(rc)) { /* whoever gives it up need not be able to read it */
 		VRMS_CLI_SAY("damaged point: %s\n", error->text);

@@ -39,7 +39,8 @@ same "the points after a restore" "2 3" "$(points)"
 backup restore web --disk "vda=$work/latest" --format raw >/dev/null
 same "the latest backup" good "$(xargs <"$work/latest")"
 same "the alarms, and what is due" "," "$(alarms),$(due)"
-same "the point that remove takes for the latest" "would remove web@2" "$(backup remove web@latest --dry-run)"
+same "the point that remove takes for the latest" "would remove web@3" "$(backup remove web@latest --dry-run)"
+expect 1 "would count as a backup" -- backup keep web@3 --note evidence
 
 define 2
 same "the same for a new VM of that name" no-backup,full "$(alarms),$(due)"
