@@ -122,7 +122,8 @@ int vrms_sharing_compare(struct vrms_sharing_version one, struct vrms_sharing_ve
 	return (one.digest > other.digest) - (one.digest < other.digest);
 }
 
-/* A host without a version has taken the empty policy, so any other one is an edit there. */
+/* A host without a version has taken the empty policy, so any other one is an edit there.  An
+ * empty policy is more likely a file that was made anew, and replaces no other. */
 int vrms_sharing_choose(const struct vrms_sharing_copy *copies, size_t count,
 			struct vrms_sharing_version *ret_version)
 {
@@ -143,7 +144,8 @@ int vrms_sharing_choose(const struct vrms_sharing_copy *copies, size_t count,
 			based = vrms_sharing_compare(copy->taken, newest) == 0 ? copy : based;
 		}
 	}
-	if (edit != NULL ? based == NULL : current == NULL) {
+	if (edit != NULL ? based == NULL || (edit->digest == 0 && current != NULL)
+			 : current == NULL) {
 		return -EEXIST;
 	}
 	*ret_version = based != NULL

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <sys/stat.h>
+#include <syslog.h>
 #include <unistd.h>
 
 #include "backup/policy/policy.h"
@@ -12,6 +13,7 @@
 #include "common/alloc.h"
 #include "common/field.h"
 #include "common/file.h"
+#include "common/printable.h"
 #include "common/text.h"
 #include "common/utf8.h"
 #include "quorum/api/ipc.h"
@@ -89,6 +91,10 @@ static int replace_file(const struct own *own, const json_t *take, struct vrms_e
 
 	if (rc == 0) {
 		rc = vrms_file_write_text(path ?: CONF, text, mode, error);
+	}
+	if (rc == 0) {
+		syslog(LOG_DAEMON | LOG_NOTICE, CONF " has got the policy that %s had",
+		       vrms_printable(vrms_field_text(take, "host")).text);
 	}
 	if (rc == 0 && chown(CONF, own->status.st_uid, own->status.st_gid) < 0) {
 		return vrms_error_errno(error, -errno, CONF);
@@ -261,11 +267,11 @@ static int check_agreement(const struct vrms_replies *replies, struct vrms_error
 			    reply->host);
 		}
 	}
-	return vrms_error_set(
-	    error, -EEXIST,
-	    "the policy in " CONF
-	    " on %s differs from that on %s: copy the right one to the other hosts",
-	    vrms_format_list(same, HOSTS_SHOWN).text, vrms_format_list(others, HOSTS_SHOWN).text);
+	return vrms_error_set(error, -EEXIST,
+			      "the policy in " CONF
+			      " on %s differs from that on %s: make the files agree",
+			      vrms_format_list(same, HOSTS_SHOWN).text,
+			      vrms_format_list(others, HOSTS_SHOWN).text);
 }
 
 static void tell_hosts(struct vrms_replies *replies, const char *note)

@@ -19,7 +19,9 @@ START_TEST(own_settings_and_comments_are_no_part_of_the_policy)
 {
 	uint64_t digest = digest_of("prune = daily\n[vm a]\nfull = 01:00\n");
 
-	ck_assert_uint_eq(digest_of("Scratch=/x\r\n# why\nprune=daily\n\n[vm a]\n full =  01:00 # so"), digest);
+	ck_assert_uint_eq(digest_of(
+			      "Scratch=/x\r\n# why\nprune=daily\n\n[vm a]\n full =  01:00 # so"),
+			  digest);
 	ck_assert_uint_ne(digest_of("prune = daily\n[vm a]\nfull = 02:00\n"), digest);
 	ck_assert_uint_ne(digest_of("prune = daily\n[vm b]\nfull = 01:00\n"), digest);
 	ck_assert_uint_eq(digest_of("repository = /srv\nkey_command = echo secret\n"), 0);
@@ -28,14 +30,17 @@ END_TEST
 
 START_TEST(own_settings_neither_travel_nor_change)
 {
-	const char *edited = "# ours\nrepository = /a\nkey_command = echo secret\nprune = daily\n[vm a]\nfull = daily\n";
+	const char *edited = "# ours\nrepository = /a\nkey_command = echo secret\nprune = "
+			     "daily\n[vm a]\nfull = daily\n";
 	char *sent VRMS_CLEANUP(vrms_freep) = vrms_sharing_merge(edited, NULL);
 	char *same VRMS_CLEANUP(vrms_freep) = vrms_sharing_merge(sent, edited);
-	char *other VRMS_CLEANUP(vrms_freep) = vrms_sharing_merge(sent, "verify = daily\nrepository = /b\nscratch = /s");
+	char *other VRMS_CLEANUP(vrms_freep) =
+	    vrms_sharing_merge(sent, "verify = daily\nrepository = /b\nscratch = /s");
 
 	ck_assert_ptr_null(strstr(sent, "secret"));
 	ck_assert_str_eq(same, edited);
-	ck_assert_str_eq(other, "scratch = /s\n# ours\nrepository = /b\nprune = daily\n[vm a]\nfull = daily\n");
+	ck_assert_str_eq(
+	    other, "scratch = /s\n# ours\nrepository = /b\nprune = daily\n[vm a]\nfull = daily\n");
 }
 END_TEST
 
@@ -51,6 +56,8 @@ START_TEST(only_one_edit_of_the_newest_version_is_passed_on)
 	    {{{{1, 5}, 5}, {{1, 5}, 6}, {{0}, 6}}, {2, 6}},    /* until it is copied */
 	    {{{{1, 5}, 5}, {{1, 5}, 6}, {{1, 5}, 5}}, {2, 6}}, /* an edit */
 	    {{{{1, 5}, 7}, {{1, 5}, 6}, {{1, 5}, 5}}, {0}},    /* two edits */
+	    {{{{1, 5}, 5}, {{1, 5}, 0}, {{1, 5}, 5}}, {0}},    /* a file that was made anew */
+	    {{{{1, 5}, 0}, {{1, 5}, 0}, {{1, 5}, 0}}, {2, 0}}, /* on all hosts */
 	    {{{{2, 6}, 6}, {{2, 6}, 6}, {{1, 5}, 5}}, {2, 6}}, /* a host that was off */
 	    {{{{2, 6}, 6}, {{2, 6}, 6}, {{1, 5}, 7}}, {0}},    /* and was edited meanwhile */
 	    {{{{2, 6}, 5}, {{2, 6}, 6}, {{1, 5}, 5}}, {3, 5}}, /* an edit that is taken back */
@@ -61,7 +68,9 @@ START_TEST(only_one_edit_of_the_newest_version_is_passed_on)
 		int source = vrms_sharing_choose(rows[i].copies, 3, &version);
 
 		ck_assert_msg(vrms_sharing_compare(version, rows[i].version) == 0, "row %zu", i);
-		ck_assert_msg(version.number == 0 ? source == -EEXIST : rows[i].copies[source].digest == version.digest, "row %zu", i);
+		ck_assert_msg(version.number == 0 ? source == -EEXIST
+						  : rows[i].copies[source].digest == version.digest,
+			      "row %zu", i);
 	}
 }
 END_TEST
