@@ -257,6 +257,18 @@ static int check_new_name(struct vrms_task *task, const char *name)
 	return rc;
 }
 
+/* A VM that has been renamed still has the UUID and the addresses that its old points have. */
+static struct vrms_managed_vm *find_by_uuid(struct vrms_task *task, const char *uuid)
+{
+	vrms_managed_vms_ask_hosts(task);
+	for (struct vrms_managed_vm *vm = task->vms; vm != NULL && uuid[0] != '\0'; vm = vm->next) {
+		if (strcasecmp(vm->uuid ?: "", uuid) == 0) {
+			return vm;
+		}
+	}
+	return NULL;
+}
+
 /* vrms-backup defines the VM in this host's libvirt.  A removed VM gets its resource back, and any
  * other one is then imported into the cluster.  `original` is NULL if the VM has been removed. */
 static int create(struct vrms_task *task, struct vrms_managed_vm *original,
@@ -268,8 +280,7 @@ static int create(struct vrms_task *task, struct vrms_managed_vm *original,
 	bool has_resource =
 	    task->cib != NULL && options->name == NULL &&
 	    vrms_field_find(json_object_get(plan->point, "parts"), "name", "cluster.xml") != NULL;
-	bool is_offline =
-	    original != NULL && !vrms_managed_vm_is(original, "stopped") && !options->links_up;
+	bool is_offline = original != NULL && !options->links_up;
 	int rc = check_new_name(task, name);
 
 	if (rc == 0) {
@@ -289,8 +300,9 @@ static int create(struct vrms_task *task, struct vrms_managed_vm *original,
 		rc = run_step(task, "import", name, options->name != NULL ? "--backup=no" : NULL);
 	}
 	if (rc == 0 && is_offline) {
-		VRMS_SAY(task, "the links of %s are down, because %s runs with the same addresses",
-			 name, old_name);
+		VRMS_SAY(task,
+			 "the links of %s are down, because its guest has the addresses of %s",
+			 name, original->name);
 	}
 	return rc < 0 || options->no_start ? rc : run_step(task, "start", name, NULL);
 }
@@ -329,8 +341,17 @@ int vrms_work_restore(struct vrms_task *task)
 		    task->args[1], found == 0 ? "vm points" : "backup list",
 		    vrms_task_argument(task, name));
 	}
-	if (found < 0 || vrms_vm_options(task)->name != NULL) {
-		return create(task, found == 0 ? vm : NULL, &plan);
+	if (found == 0 && vrms_vm_options(task)->name == NULL) {
+		return put_back(task, vm, &plan);
 	}
-	return put_back(task, vm, &plan);
+	struct vrms_managed_vm *twin = find_by_uuid(task, vrms_field_text(plan.point, "uuid"));
+
+	if (twin != NULL && vrms_vm_options(task)->name == NULL) {
+		return vrms_error_set(
+		    task->error, -EEXIST,
+		    "the point is of the VM that is now called %s, so it can only "
+		    "become a copy; name that with --name",
+		    twin->name);
+	}
+	return create(task, twin ?: found == 0 ? vm : NULL, &plan);
 }

@@ -116,6 +116,13 @@ removed_vm_comes_back() {
 	vrms vm migrate web
 }
 
+renamed_vm_does_not_run_twice() {
+	sed 's|<name>web</name>|<name>shop</name>|' "$DIR/nodes/$ASK/etc/vrms/vm/web.xml" >"$SAN/shop.xml"
+	vrms vm remove web --yes --force
+	vrms vm add /srv/shop.xml --yes --no-agent --no-start
+	refused "now called shop" vrms vm restore web@latest --yes
+}
+
 lab_up -n 3 --vrmsd
 run_case set_up "three hosts have a repository"
 run_case edit_reaches_all_hosts "an edited policy reaches all hosts, which keep their own settings"
@@ -125,4 +132,5 @@ run_case removed_disk_comes_back "a restore follows a moved disk, spares a new o
 run_case doubt_is_refused "a disk that may be another one is overwritten only if the admin names it"
 run_case copy_has_its_links_down "a copy beside its running original is off the network"
 run_case removed_vm_comes_back "a removed VM comes back beside the disks that it has left"
+run_case renamed_vm_does_not_run_twice "the point of a renamed VM does not come back beside it"
 finish
