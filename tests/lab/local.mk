@@ -22,7 +22,8 @@ check-lab: lab-stage tests/fakes/vrmsd_stand_in
 
 # Three hours of random faults on new seeds; VRMS_CHAOS_MINUTES sets another time.  The tests that have a
 # seed leave no result here, which would replace that of their fixed seed.
-seeded_tests = cli/backup_crash_points.sh lab/one-copy.sh lab/switch.sh lab/backup-model.sh lab/survival.sh
+seeded_tests = cli/backup_crash_points.sh lab/one-copy.sh lab/switch.sh lab/backup-model.sh lab/backup-year.sh \
+	lab/survival.sh
 check-chaos: lab-stage
 	export VRMS_SEED=$$(($$(date +%s) % 32768)) VRMS_LAB_STAGE=$(LAB_STAGE) srcdir=$(abs_top_srcdir); \
 	echo "VRMS_SEED=$$VRMS_SEED"; \

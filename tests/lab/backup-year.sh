@@ -1,0 +1,10 @@
+#!/bin/bash
+# Every point that the policy promises outlasts a year of a site's backups, prunes and restores.  tests/model/year.py has
+# the facts and the options, to which the arguments are passed on.
+# SPDX-License-Identifier: GPL-2.0-or-later
+model=$(dirname "$(realpath "$0")")/../model
+# shellcheck source=tests/lab/helpers/lone-host.sh
+. "$(dirname "$0")/helpers/lone-host.sh"
+
+needs "faketime python3" "faketime python3"
+VRMS_MODEL_FAKETIME=$(faketime -m now printenv LD_PRELOAD) TMPDIR=$work python3 -B "$model/year.py" "$@"
