@@ -202,6 +202,7 @@ vrms_backup_SOURCES = \
 	backup/command/restore_target.c backup/command/restore_target.h \
 	backup/command/restore_update.c backup/command/restore_update.h \
 	backup/command/restore_write.c backup/command/restore_write.h \
+	backup/command/run.c backup/command/run.h \
 	backup/command/schedule_vms.c backup/command/schedule_vms.h \
 	backup/command/signals.c backup/command/signals.h \
 	backup/command/main.c

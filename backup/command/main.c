@@ -4,18 +4,14 @@
  */
 #include <inttypes.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "backup/command/cli.h"
-#include "backup/command/command_policy.h"
 #include "backup/command/command_recover.h"
-#include "backup/command/signals.h"
+#include "backup/command/run.h"
 #include "cluster/audit.h"
 #include "common/command_parts.h"
-#include "common/divert.h"
 #include "common/printable.h"
-#include "common/progress.h"
 #include "config.h"
 
 /* Fields of struct vrms_cli. */
@@ -313,71 +309,6 @@ static const struct vrms_param options[] = {
 	.takes = "repository config as-of key-file key-command lock-wait threads " names, \
 	.settings_bytes = sizeof(struct vrms_cli)
 
-typedef int command_fn(const struct vrms_cli *cli, struct vrms_error *error);
-
-/* Where no repository is named, that of backup.conf is meant, with the file's key. */
-static int run_completed(command_fn *command, const struct vrms_cli *cli, struct vrms_error *error)
-{
-	struct vrms_policy_world world VRMS_CLEANUP(vrms_policy_world_done) = {0};
-	bool reads_file_itself = command == vrms_command_schedule ||
-				 command == vrms_command_status || command == vrms_command_sheet;
-
-	if (cli->repository != NULL || reads_file_itself || command == vrms_command_guard) {
-		return command(cli, error);
-	}
-	return vrms_policy_world_read(cli, true, &world, error) ?: command(&world.cli, error);
-}
-
-static bool has_nothing_to_undo(command_fn *command)
-{
-	return command == vrms_command_list || command == vrms_command_show ||
-	       command == vrms_command_diff || command == vrms_command_stats ||
-	       command == vrms_command_status || command == vrms_command_check ||
-	       command == vrms_command_verify;
-}
-
-static int run(command_fn *command, const struct vrms_call *call, struct vrms_error *error)
-{
-	struct vrms_cli *cli = call->settings;
-
-	cli->arguments = call->argv;
-	cli->argument_count = call->argc;
-	cli->stop = vrms_signals_catch();
-	if (has_nothing_to_undo(command)) {
-		vrms_signals_allow_exit(cli->nagios ? 3 /* unknown */ : 1);
-	}
-	umask(022); /* every mode here is meant: files are private, and folders let QEMU through */
-	vrms_progress_begin(call->command->name);
-	int rc = run_completed(command, cli, error);
-
-	vrms_progress_end();
-
-	if (rc >= 0) {
-		vrms_error_clear(error); /* of something that was tried and is not needed */
-	}
-	return rc; /* a positive one: findings */
-}
-
-/* Runs a command that only prints its progress.  With --json that goes to standard error, and the
- * command's result is printed at the end. */
-static int run_reporting(command_fn *command, const struct vrms_call *call,
-			 struct vrms_error *error)
-{
-	struct vrms_cli *cli = call->settings;
-	json_auto_t *result = cli->json ? json_object() : NULL;
-	int saved = vrms_divert_begin(cli->json);
-
-	cli->result = result;
-	int rc = run(command, call, error);
-
-	vrms_divert_end(saved);
-	if (result != NULL) {
-		vrms_cli_report(cli, json_pack("{s:b}", "holds", rc == 0));
-		vrms_cli_print_json(result);
-	}
-	return rc;
-}
-
 /* run_init() and so on: the commands as the table wants them. */
 #define COMMAND(name, runner)                                                         \
 	static int run_##name(const struct vrms_call *call, struct vrms_error *error) \
@@ -386,34 +317,34 @@ static int run_reporting(command_fn *command, const struct vrms_call *call,
 	}                                                                             \
 	struct vrms_command
 
-COMMAND(init, run_reporting);
-COMMAND(take, run);
-COMMAND(guard, run);
-COMMAND(list, run);
-COMMAND(show, run);
-COMMAND(diff, run);
-COMMAND(restore, run_reporting);
-COMMAND(files, run);
-COMMAND(extract, run);
-COMMAND(sheet, run);
-COMMAND(serve, run);
-COMMAND(boot, run);
-COMMAND(test_restore, run_reporting);
-COMMAND(recover, run_reporting);
-COMMAND(copy, run);
-COMMAND(export, run_reporting);
-COMMAND(verify, run);
-COMMAND(check, run);
-COMMAND(repair, run_reporting);
-COMMAND(prune, run);
-COMMAND(keep, run_reporting);
-COMMAND(remove, run_reporting);
-COMMAND(stats, run);
-COMMAND(rekey, run_reporting);
-COMMAND(unlock, run_reporting);
-COMMAND(release, run_reporting);
-COMMAND(schedule, (strcmp(call->argv[0], "next") == 0 ? run : run_reporting));
-COMMAND(status, run);
+COMMAND(init, vrms_run_reporting);
+COMMAND(take, vrms_run_plain);
+COMMAND(guard, vrms_run_plain);
+COMMAND(list, vrms_run_plain);
+COMMAND(show, vrms_run_plain);
+COMMAND(diff, vrms_run_plain);
+COMMAND(restore, vrms_run_reporting);
+COMMAND(files, vrms_run_plain);
+COMMAND(extract, vrms_run_plain);
+COMMAND(sheet, vrms_run_plain);
+COMMAND(serve, vrms_run_plain);
+COMMAND(boot, vrms_run_plain);
+COMMAND(test_restore, vrms_run_reporting);
+COMMAND(recover, vrms_run_reporting);
+COMMAND(copy, vrms_run_plain);
+COMMAND(export, vrms_run_reporting);
+COMMAND(verify, vrms_run_plain);
+COMMAND(check, vrms_run_plain);
+COMMAND(repair, vrms_run_reporting);
+COMMAND(prune, vrms_run_plain);
+COMMAND(keep, vrms_run_reporting);
+COMMAND(remove, vrms_run_reporting);
+COMMAND(stats, vrms_run_plain);
+COMMAND(rekey, vrms_run_reporting);
+COMMAND(unlock, vrms_run_reporting);
+COMMAND(release, vrms_run_reporting);
+COMMAND(schedule, (strcmp(call->argv[0], "next") == 0 ? vrms_run_plain : vrms_run_reporting));
+COMMAND(status, vrms_run_plain);
 
 #define EXAMPLE(words) .example = "vrms-backup " words
 
@@ -546,7 +477,7 @@ static void offer(const struct vrms_call *call, const char *kind, const char *be
 	if (strstr(kind, "VM") != NULL || strstr(kind, "POINT") != NULL) {
 		cli->arguments = (char **)words;
 		alarm(OFFER_S); /* A repository that hangs must not hang the shell. */
-		run_completed(offer_names, cli, &ignored);
+		vrms_run_completed(offer_names, cli, &ignored);
 	}
 }
 
