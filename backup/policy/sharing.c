@@ -81,7 +81,10 @@ static char *add_line(char *end, const char *text, int number)
 	while (--number > 0) {
 		text = skip_line(text);
 	}
-	return stpcpy(mempcpy(end, text, strcspn(text, "\n")), "\n");
+	size_t length = strcspn(text, "\n");
+
+	memcpy(end, text, length);
+	return stpcpy(end + length, "\n");
 }
 
 char *vrms_sharing_merge(const char *text, const char *own)

@@ -16,11 +16,10 @@
 #include "common/printable.h"
 #include "common/text.h"
 #include "common/utf8.h"
-#include "quorum/api/ipc.h"
 
 #define CONF  VRMS_CONFDIR "/backup.conf"
 #define TAKEN VRMS_STATEDIR "/backup-policy.json"
-#define NOTE  VRMS_IPC_FOLDER "/backup-policy-differs"
+#define NOTE  "/run/vrms/backup-policy-differs"
 
 enum { ASK_MS = 10000, TEXT_BYTES_MAX = 1 << 20, SHARED_BYTES_MAX = 256 << 10, HOSTS_SHOWN = 6 };
 

@@ -92,7 +92,7 @@ later writer.conf >said 2>&1 &
 soon grep -q 'new-a: full is due' said
 take a --keep --lock-wait 1min
 sleep 1
-! grep stored said || fail "a scheduled backup has not waited"
+lacks stored cat said
 kill -CONT $large
 wait $pruner
 wait $!

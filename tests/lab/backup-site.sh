@@ -60,7 +60,7 @@ nothing_is_pruned_while_hosts_differ() {
 	cp "$(conf_of node1)" "$(conf_of node2)"
 	contains "the next run" "$(in_node "$dc" vrms-backup schedule run)" "prune is due"
 	all_have 'keep_last = 3'
-	same alarms "" "$(alarms)"
+	prints_nothing alarms
 }
 
 removed_disk_comes_back() {
