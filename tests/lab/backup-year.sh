@@ -7,4 +7,5 @@ model=$(dirname "$(realpath "$0")")/../model
 . "$(dirname "$0")/helpers/lone-host.sh"
 
 needs "faketime python3" "faketime python3"
+PATH=$VRMS_LAB_STAGE/usr/bin:/usr/bin # Each command would otherwise ask cibadmin, which triples the time.
 VRMS_MODEL_FAKETIME=$(faketime -m now printenv LD_PRELOAD) TMPDIR=$work python3 -B "$model/year.py" "$@"

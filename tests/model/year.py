@@ -7,7 +7,7 @@ removes and rebuilds VMs, moves and replaces disks, and changes the policy. Thes
 
   due      Each VM gets exactly one backup in a night.
   kept     Every point that the policy promises exists.
-  point    It gives back the bytes that the guest had. That is checked on its last day, after all prunes that it has met.
+  point    It gives back the bytes that the guest had. That is checked on its last day, after all of its prunes.
   restore  A restore gives the VM each disk of the point once, and changes no other disk.
   works    A command succeeds unless it was killed.
 
@@ -154,8 +154,8 @@ class Year:
 
     def choose_point(self, name, own):
         """Returns one of the VM's points and how the admin writes it, or None twice."""
-        names = sorted((other for other, point in self.points.items() if point.vm == name and own in (None, point.uuid)),
-                       key=lambda other: self.points[other].taken)
+        names = [other for other, point in self.points.items() if point.vm == name and own in (None, point.uuid)]
+        names.sort(key=lambda other: self.points[other].taken)
         backups = [other for other in names if self.points[other].is_backup]
         if backups and self.r.random() < 0.4:
             return self.points[backups[-1]], f"{name}@latest"
@@ -178,14 +178,19 @@ class Year:
             self.site.run("vrms", "vm", "restore", typed, "--yes", "--no-start")
             self.check_disks(name, point.disks.values())
 
+    def do(self, step, name):
+        self.site.now += timedelta(hours=1)
+        step(name)
+        self.counts[step.__name__.replace("_", " ")] += 1
+
     def day(self):
-        steps = [self.change_policy, self.remove_vm, self.rebuild_vm, self.add_disk, self.remove_disk, self.replace_disk,
-                 self.move_disk, self.snapshot, self.keep_point, *[self.restore] * 4]
+        of_disks = [self.add_disk, self.remove_disk, self.replace_disk, self.move_disk]
+        others = [self.change_policy, self.remove_vm, self.rebuild_vm, self.snapshot, self.keep_point, self.restore]
         for name in self.r.choices(NAMES, k=self.r.randint(0, 2)):
-            step = self.r.choice(steps if name in self.vms else [self.rebuild_vm, self.restore_removed_vm])
-            self.site.now += timedelta(hours=1)
-            step(name)
-            self.counts[step.__name__.replace("_", " ")] += 1
+            step = self.r.choice(of_disks + others if name in self.vms else [self.rebuild_vm, self.restore_removed_vm])
+            self.do(step, name)
+            if step in of_disks and self.r.random() < 0.5:  # The admin regrets it.
+                self.do(self.restore, name)
         for name, disks in self.vms.items():
             self.write(name, self.r.choice(sorted(disks)), self.r.randrange(1, BLOCKS))
 
