@@ -135,7 +135,7 @@ grep -q "vda: full (the disk has no good bitmap" "$work/out" || fail "taken as w
 unset VRMS_BACKUP_REPOSITORY
 
 # Bad input: a clear line each.
-refused "is none of run, next, install-timers" "$backup" schedule later --config "$config"
+refused "is none of run, next, sync, install-timers" "$backup" schedule later --config "$config"
 refused "$work/none: No such file" "$backup" schedule next --config "$work/none"
 printf '[vm vm1]\nfull = daily\n' >>"$config"
 refused "$config:11: VM 'vm1' has a policy in line 7 already" \

@@ -32,6 +32,8 @@ static void remove_root(void)
 	ck_assert_int_ge(vrms_lock_break_all(root, NULL), 0);
 	snprintf(folder, sizeof(folder), "%s/locks", root);
 	ck_assert_int_eq(rmdir(folder), 0);
+	snprintf(folder, sizeof(folder), "%s/reserve", root);
+	(void)unlink(folder); /* The end of an exclusive lock fills the reserve. */
 	ck_assert_int_eq(rmdir(root), 0);
 }
 
