@@ -15,7 +15,7 @@
 struct pairing {
 	const struct vrms_point *point;
 	const struct vrms_known_vm *vm;
-	const xmlNode *present;
+	const xmlNode *saved, *present; /* the definitions; either may be NULL */
 	bool is_remade; /* The VM only has the name of the point's, so its serial numbers are
 			   others. */
 	struct vrms_pair *pairs;
@@ -51,13 +51,19 @@ static bool is_free(const struct pairing *pairing, const struct vrms_item *item)
 	       (item->name[0] == '/' || drive->path[0] != '\0');
 }
 
-/* Returns whether the part's image is the disk's, or lies below an external snapshot of it. */
-static bool has_path(const struct pairing *pairing, const struct vrms_point_part *part,
-		     const struct vrms_item *disk)
+static const char *path_of(const xmlNode *domain, const char *target)
+{
+	const xmlNode *source = vrms_xml_child(find_disk(domain, target), "source");
+
+	return vrms_xml_get(source, "file") ?: vrms_xml_get(source, "dev");
+}
+
+/* Returns whether the image is the disk's, or lies below an external snapshot of it. */
+static bool has_path(const struct pairing *pairing, const char *path, const struct vrms_item *disk)
 {
 	struct vrms_inventory source VRMS_CLEANUP(vrms_inventory_done) = {0};
 
-	if (vrms_inventory_read_image(&source, part->source, "") < 0 || source.count == 0) {
+	if (path == NULL || vrms_inventory_read_image(&source, path, "") < 0 || source.count == 0) {
 		return false;
 	}
 	VRMS_EACH_ITEM (item, &pairing->vm->inventory) {
@@ -101,8 +107,10 @@ static int rate(const struct pairing *pairing, size_t row, const struct vrms_ite
 	const struct vrms_pair *pair = &pairing->pairs[row];
 	bool has_serial = pair->serial.text[0] != '\0' &&
 			  strcmp(pair->serial.text, serial_of(pairing->present, disk->target)) == 0;
-	bool stayed = has_path(pairing, part, disk);
 	int has_target = strcmp(disk->target, part->name) == 0;
+	/* "take --image" may have read a snapshot of the array, or a relative path. */
+	bool stayed = has_path(pairing, part->source, disk) ||
+		      (has_target && has_path(pairing, path_of(pairing->saved, part->name), disk));
 	const char *first = vrms_disk_identity_first(pairing->present, disk->name);
 	/* A point from before the first move lacks the mark.  No move changes a target. */
 	bool has_moved = vrms_text_is(first, pair->first.text) ||
@@ -202,13 +210,14 @@ int vrms_pair_disks(struct vrms_repository *repository, const struct vrms_point 
 	xmlDoc *saved VRMS_CLEANUP(xmlFreeDocp) =
 	    text != NULL ? vrms_xml_parse((char *)text) : NULL;
 	xmlDoc *present VRMS_CLEANUP(xmlFreeDocp) = vm != NULL ? vrms_xml_parse(vm->xml) : NULL;
-	struct pairing pairing = {point, vm, xmlDocGetRootElement(present),
+	struct pairing pairing = {point, vm, xmlDocGetRootElement(saved),
+				  xmlDocGetRootElement(present),
 				  .pairs =
 				      vrms_xcalloc(point->part_count + 1, sizeof(*pairing.pairs))};
 
 	for (size_t i = 0; i < point->part_count; i++) {
 		if (point->parts[i].is_disk) {
-			describe(xmlDocGetRootElement(saved), &point->parts[i], &pairing.pairs[i]);
+			describe(pairing.saved, &point->parts[i], &pairing.pairs[i]);
 		}
 	}
 	if (vm != NULL) {

@@ -142,7 +142,7 @@ lacks 'restoring|is-managed' cibadmin --query --xpath "//*[@id='i' or @id='m']" 
 is_finished "${restore[@]}"
 cp unshared.xml cib.xml
 
-echo "a disk goes to the place that its target has now"
+echo "a disk that was moved by hand goes to its new place once the admin has named that"
 noise images/b.raw
 domain web "$(file_disk vda images/a.raw)$(file_disk vdb images/b.raw)" >web.xml
 cp images/b.raw b.saved
@@ -151,7 +151,8 @@ noise images/b.raw
 cp images/b.raw b.left
 qemu-img convert -O qcow2 images/b.raw images/moved.qcow2
 domain web "$(file_disk vda images/a.raw)$(file_disk vdb images/moved.qcow2)" >web.xml
-expect 0 "rewritten in $work/images/moved.qcow2" -- vrms-backup restore web --define --overwrite
+expect 1 "may be another one" -- vrms-backup restore web --define --overwrite
+expect 0 "rewritten in $work/images/moved.qcow2" -- vrms-backup restore web --define --overwrite --disk vda --disk "vdb=$work/images/moved.qcow2"
 qemu-img compare -q -f raw -F qcow2 b.saved images/moved.qcow2
 cmp b.left images/b.raw
 
@@ -159,7 +160,7 @@ echo "another disk that has taken the target is spared"
 qemu-img create -q -f qcow2 images/later.qcow2 3M
 cp images/later.qcow2 later.before
 domain web "$(file_disk vda images/a.raw)$(file_disk vdb images/later.qcow2)" >web.xml
-expect 1 "an image of another size" -- vrms-backup restore web --define --overwrite
+expect 1 "may be another one" -- vrms-backup restore web --define --overwrite
 qemu-img create -q -f qcow2 -b b.raw -F raw images/top.qcow2
 libvirt_has web "$(file_disk vda images/a.raw)$(file_disk vdb images/later.qcow2)$(file_disk vdc images/top.qcow2)"
 CIB_file=none expect 0 "vdb: 2.0 MiB to $work/images/top.qcow2" -- vrms-backup restore web --define --overwrite

@@ -165,7 +165,8 @@ unchanged
 # is the name of another VM.
 cat >bin/vrms-backup <<'END'
 #!/bin/sh
-[ "$1" = list ] && echo '[{"keep": true, "note": "old", "parts": [{"name": "vda", "format": "qcow2", "kind": "disk"}]}]'
+[ "$1" = show ] && exec echo '{"vda": {"partner": "vda", "own": true}}'
+[ "$1" = list ] && echo '[{"vm": "-web 网", "keep": true, "note": "old", "parts": [{"name": "vda", "format": "qcow2", "kind": "disk"}]}]'
 END
 chmod +x bin/vrms-backup
 mv node.xml running.xml && echo "<node/>" >node.xml # The test driver does not follow Pacemaker's stop.
@@ -174,7 +175,9 @@ mv running.xml node.xml
 # A point is taken as it is listed, and a snapshot's name does not hide a point's number.
 cat >bin/vrms-backup <<'END'
 #!/bin/sh
-point() { echo "{\"sequence\": $1, \"note\": \"$2\", \"keep\": $3, \"parts\": [{\"name\": \"vda\", \"format\": \"qcow2\"}]}"; }
+[ "$1" = show ] && exec echo '{"vda": {"partner": "vda", "own": true}}'
+point() { echo "{\"vm\": \"-web 网\", \"sequence\": $1, \"note\": \"$2\", \"keep\": $3,
+	\"parts\": [{\"name\": \"vda\", \"format\": \"qcow2\", \"kind\": \"disk\"}]}"; }
 echo "[$(point 1 '' false), $(point 2 '-web 网@1' true), $(point 3 1 true), $(point 4 '' false),
 	$(point 5 before-revert-20260101-120000 true)]"
 END
