@@ -53,9 +53,11 @@ START_TEST(a_record_in_libvirt_counts_unless_the_resource_had_one)
 {
 	WORLD;
 	char *alone VRMS_CLEANUP(vrms_freep) = vrms_restore_record_put("<domain/>", "point=web@3");
-	char *stale VRMS_CLEANUP(vrms_freep) = vrms_restore_record_put("<domain/>", "in_cib=1 point=web@3");
+	char *stale VRMS_CLEANUP(vrms_freep) =
+	    vrms_restore_record_put("<domain/>", "in_cib=1 point=web@3");
 
-	fake_world_add(&world->local, "web", FAKE_UUID, VIR_DOMAIN_SHUTOFF, 0)->view.persistent = true;
+	fake_world_add(&world->local, "web", FAKE_UUID, VIR_DOMAIN_SHUTOFF, 0)->view.persistent =
+	    true;
 	world->local.xml = alone;
 	refused(world, "its restore from web@3 has broken off");
 	world->local.xml = stale;
@@ -525,12 +527,12 @@ START_TEST(disk_path_replaces_the_extension_only)
 END_TEST
 
 UNIT_MAIN("vm_start", a_restart_of_libvirtd_right_after_the_start_is_waited_for,
-	  start_creates_and_remembers, a_vm_that_is_being_restored_does_not_start, a_record_in_libvirt_counts_unless_the_resource_had_one,
-	  what_runs_is_left_alone, failed_machine_is_not_a_started_one,
-	  the_name_is_the_machine_whatever_its_uuid, a_copy_with_the_same_uuid_is_another_machine,
-	  an_old_definition_goes_before_the_start, old_memory_that_cannot_be_removed_is_a_refusal,
-	  process_that_libvirt_forgot_is_a_refusal, disk_in_use_elsewhere_is_the_reason,
-	  lock_of_a_dead_host_is_waited_for, peers_are_asked,
+	  start_creates_and_remembers, a_vm_that_is_being_restored_does_not_start,
+	  a_record_in_libvirt_counts_unless_the_resource_had_one, what_runs_is_left_alone,
+	  failed_machine_is_not_a_started_one, the_name_is_the_machine_whatever_its_uuid,
+	  a_copy_with_the_same_uuid_is_another_machine, an_old_definition_goes_before_the_start,
+	  old_memory_that_cannot_be_removed_is_a_refusal, process_that_libvirt_forgot_is_a_refusal,
+	  disk_in_use_elsewhere_is_the_reason, lock_of_a_dead_host_is_waited_for, peers_are_asked,
 	  peers_that_do_not_answer_are_not_waited_for, peers_need_a_uri,
 	  persistent_definition_is_removed_and_its_file_kept,
 	  definition_that_must_stay_does_not_hinder, libvirt_that_comes_back_is_waited_for,
