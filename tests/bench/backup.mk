@@ -18,5 +18,5 @@ tests_bench_bench_backup_many_SOURCES = tests/bench/bench_backup_many.c
 tests_bench_bench_backup_many_LDADD = $(BACKUP_LIBS)
 
 BENCHES += tests/bench/backup.sh tests/bench/backup_full.sh tests/bench/backup_s3.sh
-BENCHES += tests/bench/backup_year.sh
+BENCHES += tests/bench/backup_site.sh tests/bench/backup_year.sh
 EXTRA_DIST += tests/bench/backup_report.sh
