@@ -12,6 +12,7 @@
 #include <fnmatch.h>
 #include <mntent.h>
 #include <sys/param.h>
+#include <sys/statfs.h>
 #include <unistd.h>
 
 #include "cli/base/task.h"
@@ -23,6 +24,8 @@
 #include "cluster/gather_vm.h"
 #include "common/alloc.h"
 #include "common/clock.h"
+#include "common/file.h"
+#include "common/fork_call.h"
 #include "common/format.h"
 #include "common/parse.h"
 #include "common/text.h"
@@ -42,6 +45,7 @@ enum {
 	SLOW_START_S = 30,
 	UNWRITTEN_MS = 20000,
 	ASK_MS = 10000, /* A host whose storage hangs must not hold up the others. */
+	READ_MS = 3000,
 	CALL_MS = 60000,
 };
 
@@ -53,9 +57,9 @@ struct round {
 	struct vrms_task *task;
 	const struct vrms_cib *cib;
 	bool has_down_vm;
-	/* {resource: {tries, refused_s, lacked, marks, marked_ms}} for those that do not run, or
-	 * are barred from a host. The marks are those of cli/domain/writers.h, and are unchanged
-	 * since that monotonic time. */
+	/* {resource: {tries, refused_s, lacked, silent_ms, marks, marked_ms}} for those that do not
+	 * run, or are barred from a host. The marks are those of cli/domain/writers.h, and are
+	 * unchanged since that monotonic time. */
 	json_t *records;
 	json_t *silent; /* {storage and host: true} for what is not asked again in this round */
 	json_t *due;    /* the ids of the resources that are cleaned up in this round */
@@ -141,19 +145,6 @@ static bool is_settled(const struct vrms_cib *cib, int top)
 
 /* ---- the storage of a VM */
 
-/* Returns the definition, which the caller frees, or NULL.  It may lie on the storage too. */
-static char *read_definition(const struct vrms_cib *cib, int vm)
-{
-	const char *path = vrms_cib_param(cib, vm, VRMS_CIB_NONE, "config");
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
-
-	if (path == NULL ||
-	    vrms_text_read(path, VRMS_DOMAIN_XML_BYTES_MAX, &text, NULL, NULL) < 0) {
-		return NULL;
-	}
-	return vrms_domain_eject_cds(text, NULL, NULL) ?: VRMS_TAKE(text);
-}
-
 /* Returns the length of that beginning of the path which names the storage that can hang.  That is
  * the mount point, or the directory if it lies in the root file system or in /dev. */
 static int measure_storage(const char *path)
@@ -191,6 +182,47 @@ static char *name_storage(const char *xml)
 	return names;
 }
 
+static json_t *find_record(const struct round *round, int resource)
+{
+	return json_object_get(round->records, vrms_cib_resource(round->cib, resource)->id);
+}
+
+static void note_silence(struct round *round, int vm, const char *place)
+{
+	vrms_field_set_bool(round->silent, place, true);
+	vrms_field_set_int(find_record(round, vm), "silent_ms", vrms_now_ms());
+}
+
+/* A file server answers each statfs(2) itself, whereas a read may come from the cache. */
+static void touch_file(void *data)
+{
+	const char *path = *(const char **)data;
+
+	free(vrms_file_load(VRMS_DOMAIN_XML_BYTES_MAX, "%s", path));
+	(void)!statfs(path, &(struct statfs){0});
+}
+
+/* The definition may lie on the storage too.  Returns -ETIMEDOUT if that hangs. */
+static int read_definition(struct round *round, int vm, char **ret_xml)
+{
+	const char *path = vrms_cib_param(round->cib, vm, VRMS_CIB_NONE, "config") ?: "";
+	const struct vrms_format place = vrms_format("<%.*s>", measure_storage(path), path);
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+
+	if (vrms_field_true(round->silent, place.text)) {
+		return -ETIMEDOUT;
+	}
+	if (vrms_fork_call(touch_file, &path, sizeof(path), READ_MS, NULL) == -ETIMEDOUT) {
+		note_silence(round, vm, place.text);
+		return -ETIMEDOUT;
+	}
+	if (vrms_text_read(path, VRMS_DOMAIN_XML_BYTES_MAX, &text, NULL, NULL) < 0) {
+		return -ENOENT;
+	}
+	*ret_xml = vrms_domain_eject_cds(text, NULL, NULL) ?: VRMS_TAKE(text);
+	return 0;
+}
+
 /* Returns a new reference to the host's answer to "fit", or NULL. */
 static json_t *ask(struct round *round, int vm, const char *xml, const char *host)
 {
@@ -211,7 +243,7 @@ static json_t *ask(struct round *round, int vm, const char *xml, const char *hos
 	const struct vrms_reply *reply = vrms_replies_find(&replies, host);
 
 	if (reply->answer == NULL || (reply->is_direct && !reply->is_self)) {
-		vrms_field_set_bool(round->silent, place, true);
+		note_silence(round, vm, place);
 		return NULL;
 	}
 	return reply->failure == NULL ? json_incref(reply->answer) : NULL;
@@ -274,10 +306,12 @@ static bool may_start_now(struct round *round, int vm, json_t *record, bool is_d
 	if (runs && !is_due) {
 		return false;
 	}
-	char *xml VRMS_CLEANUP(vrms_freep) = read_definition(round->cib, vm);
+	char *xml VRMS_CLEANUP(vrms_freep) = NULL;
+	int rc = read_definition(round, vm, &xml);
 
-	if (xml == NULL) {
-		return is_due;
+	if (rc < 0) {
+		vrms_field_set_bool(record, "lacked", true);
+		return is_due && rc != -ETIMEDOUT;
 	}
 	json_auto_t *fit = find_fit(round, vm, xml);
 
@@ -412,12 +446,38 @@ static bool retry(struct round *round, int resource)
 	return true;
 }
 
+/* A silence is laid to the storage of the VM's top images, although a backing file elsewhere may
+ * have caused it.  The VM whose question has timed out therefore comes last in the next round, so
+ * that it cannot keep its neighbours down. */
+static int compare_turns(const void *one, const void *other, void *round)
+{
+	int first = *(const int *)one, second = *(const int *)other;
+	int64_t first_ms = vrms_field_int(find_record(round, first), "silent_ms");
+	int64_t second_ms = vrms_field_int(find_record(round, second), "silent_ms");
+
+	return first_ms == second_ms ? first - second : first_ms < second_ms ? -1 : 1;
+}
+
+/* Returns all resources in the order of their turns.  The caller frees the result. */
+static int *order_turns(struct round *round)
+{
+	size_t count = (size_t)vrms_cib_resource_count(round->cib);
+	int *turns = vrms_xcalloc(count + 1, sizeof(*turns));
+
+	for (size_t i = 0; i < count; i++) {
+		turns[i] = (int)i;
+	}
+	qsort_r(turns, count, sizeof(*turns), compare_turns, round);
+	return turns;
+}
+
 /* Returns whether another round is needed. */
 static bool run_round(struct vrms_task *task, const struct vrms_cib *cib)
 {
 	json_auto_t *records = json_load_file(TRIES_PATH, 0, NULL) ?: json_object();
 	json_auto_t *silent = json_object(), *due = json_array();
 	struct round round = {task, cib, has_down_vm(cib), records, silent, due};
+	int *turns VRMS_CLEANUP(vrms_freep) = order_turns(&round);
 	int64_t cleaned_ms = vrms_now_ms();
 	bool goes_on = false;
 
@@ -427,8 +487,8 @@ static bool run_round(struct vrms_task *task, const struct vrms_cib *cib)
 			goes_on = true;
 		}
 	}
-	for (int resource = 0; resource < vrms_cib_resource_count(cib); resource++) {
-		goes_on = retry(&round, resource) || goes_on;
+	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {
+		goes_on = retry(&round, turns[i]) || goes_on;
 		if (vrms_now_ms() - cleaned_ms >=
 		    ASK_MS) { /* What is due must not wait for storage that hangs. */
 			clean_up(&round);

@@ -43,11 +43,11 @@ disk() { # TYPE SOURCE
 }
 STATE=/run/vrms/failed-starts.json
 # The images seem to have stayed as they are for 20 s after each round.  $MEANWHILE runs then too.
-clears() { # COUNT LAST_STATUS SITUATION [SED_SCRIPT]: in four rounds
+clears() { # COUNT LAST_STATUS SITUATION [SED_SCRIPT]: in $ROUNDS rounds, or four
 	sed "${4:-}" "$work/failed.xml" >"$CIB_file"
 	echo "{\"web\": {\"tries\": ${TRIES:-0}}}" >$STATE
 	: >"$work/calls"
-	for _ in 1 2 3 4; do
+	for _ in $(seq "${ROUNDS:-4}"); do
 		status=0
 		vrms retry >"$work/said" || status=$?
 		jq 'map_values(.marked_ms = (.marked_ms // 0) - 20000)' $STATE >"$work/aged"
@@ -92,6 +92,17 @@ TRIES=4 clears 2 2 "the VM runs elsewhere, so the pause grows beyond ten minutes
 clears 0 2 "the clean-up would restart the VM" "$runs_elsewhere; s/score=\"0\"/score=\"100\"/"
 clears 4 2 "a file system keeps failing" s/VirtualMachine/Filesystem/
 clears 0 0 "the resource is no storage" s/VirtualMachine/IPaddr2/
+# Whoever opens the pipe hangs.  The VM "db" comes first in the CIB, and has failed as web has.
+mkfifo "$work/hung"
+neighbour() { # CONFIG [NVPAIR]
+	echo "s|<resources>|&<primitive id='db' $agent><instance_attributes id='db-i'>${2:-}<nvpair id='db-c' name='config' value='$1'/></instance_attributes></primitive>|
+		/fail-count-web/{p;s/web/db/g;s/id=\"/&db-/g}
+		s|<lrm id=.1.><lrm_resources>|&<lrm_resource id='db' $agent>$({ op last_failure start 3 1 $failed; op last stop 4 0 $failed; } | tr -d '\n' | sed s/web/db/g)</lrm_resource>|"
+}
+ROUNDS=3 clears 1 2 "a neighbour's definition is on storage that hangs" "$(neighbour "$work/hung")"
+ROUNDS=3 clears 1 2 "the question about a neighbour times out" \
+	"$(neighbour "$work/web.xml" "<nvpair id='db-h' name='hypervisor' value='test://$work/hung'/>")"
+grep -q -- '--resource web' "$work/calls" || fail "it ran: $(cat "$work/calls")"
 disk network "<source protocol='iscsi' name='iqn.2026-01.test:a/1'><host name='127.0.0.1'/></source>"
 clears 3 2 "only QEMU sees the disk"
 rm "$work/web.xml"
