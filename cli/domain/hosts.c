@@ -75,6 +75,12 @@ const char *vrms_hosts_param(struct vrms_task *task, const struct vrms_managed_v
 	return json_string_value(json_object_get(params_of(task, vm), name));
 }
 
+bool vrms_hosts_saves_definition(struct vrms_task *task, const struct vrms_managed_vm *vm)
+{
+	return vrms_cib_is_true(vrms_hosts_param(task, vm, "save_config_on_stop"), false) ||
+	       vrms_cib_is_true(vrms_hosts_param(task, vm, "sync_config_on_stop"), false);
+}
+
 int vrms_hosts_uri(struct vrms_task *task, const struct vrms_managed_vm *vm, const char *host,
 		   const char **ret_uri)
 {

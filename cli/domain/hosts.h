@@ -24,6 +24,9 @@ VRMS_MUST_CHECK int vrms_hosts_find(struct vrms_task *task, const char *name,
 const char *vrms_hosts_param(struct vrms_task *task, const struct vrms_managed_vm *vm,
 			     const char *name);
 
+/* Returns whether the agent's stop writes the running domain into the VM's file. */
+bool vrms_hosts_saves_definition(struct vrms_task *task, const struct vrms_managed_vm *vm);
+
 /* Returns {name: value} of the parameters that say how libvirt is reached and how VMs migrate, as
  * far as all VMs of the cluster have the same value.  --connect and --param override them. */
 json_t *vrms_hosts_common_params(struct vrms_task *task);

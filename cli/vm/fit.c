@@ -271,12 +271,31 @@ int vrms_fit_check(struct vrms_task *task, const struct vrms_managed_vm *vm,
 	return pin_machine_type(task, definition, fits);
 }
 
+/* Returns what a restart would fail for, or NULL.  The agent creates a disk that has a backingfile.
+ * A processor model that libvirt doubts may work, and the VM's own huge pages become free. */
+static const json_t *find_lack(struct vrms_task *task, const struct vrms_managed_vm *vm,
+			       const json_t *fit)
+{
+	static const char *const kinds[] = {"network", "device", "machine", "pages"};
+	bool makes_disk = vrms_hosts_param(task, vm, "backingfile") != NULL;
+	const json_t *lack = makes_disk ? NULL : vrms_field_inner(fit, "lacks", "disk");
+
+	for (size_t i = 0; lack == NULL && i < VRMS_COUNT_OF(kinds); i++) {
+		lack = vrms_field_inner(fit, "lacks", kinds[i]);
+	}
+	return lack;
+}
+
 /* Only a start can tell if the definition cannot be read or the host does not answer.  The agent
  * starts a VM without a CD that is missing. */
 int vrms_fit_check_restart(struct vrms_task *task, struct vrms_managed_vm *vm)
 {
 	struct vrms_xml_edit definition VRMS_CLEANUP(vrms_xml_edit_done) = {0};
 	json_t *fit = NULL;
+
+	if (vrms_hosts_saves_definition(task, vm)) {
+		return 0; /* The start will use the running domain's definition. */
+	}
 	int rc = vrms_managed_vm_read(task, vm, &definition);
 	char *bare VRMS_CLEANUP(vrms_freep) =
 	    rc == 0 ? vrms_domain_eject_cds(definition.text, NULL, NULL) : NULL;
@@ -288,8 +307,7 @@ int vrms_fit_check_restart(struct vrms_task *task, struct vrms_managed_vm *vm)
 		vrms_error_clear(task->error);
 		return 0;
 	}
-	const json_t *lack =
-	    vrms_field_inner(fit, "lacks", "disk") ?: vrms_field_inner(fit, "lacks", "network");
+	const json_t *lack = find_lack(task, vm, fit);
 
 	if (lack == NULL) {
 		return 0;

@@ -263,8 +263,7 @@ int vrms_users_check_restart(struct vrms_task *task, struct vrms_managed_vm *vm)
 	json_t *items = NULL;
 
 	/* The agent's stop writes the overlay into the definition. */
-	if (vrms_cib_is_true(vrms_hosts_param(task, vm, "save_config_on_stop"), false) ||
-	    vrms_cib_is_true(vrms_hosts_param(task, vm, "sync_config_on_stop"), false)) {
+	if (vrms_hosts_saves_definition(task, vm)) {
 		return 0;
 	}
 	/* A host that cannot read the definition leaves the search for snapshots to the agent. */

@@ -357,6 +357,21 @@ sed -i 's/value="70"/value="200"/' cib.xml
 expect 0 -- vm edit app --after dns
 steps() { vm "$@" --dry-run | sed -En 's/.* (location|delete) vrms-off-([a-z]*).*/\1 \2/p; s/.* (destroy) .*[ =]/\1 /p' | paste -sd,; }
 expect 0 "location dns,location app,delete dns,delete app,location lone,delete lone" -- steps restart app lone dns
+# A restart is refused if the start would fail, unless the agent makes the disk or writes the file anew.
+with_parameter() { # NAME VALUE COMMAND...
+	cp cib.xml plain.xml
+	CIB_file=cib.xml crm_resource --resource lone --set-parameter "$1" --parameter-value "$2" >/dev/null
+	shift 2
+	"$@"
+	mv plain.xml cib.xml
+}
+domain lone "$(disk lost.qcow2)" >vm/lone.xml
+expect 1 "would not start again" lost.qcow2 -- vm restart --dry-run lone
+with_parameter backingfile "$work/base.qcow2" expect 0 -- vm restart --dry-run lone
+with_parameter save_config_on_stop true expect 0 -- vm restart --dry-run lone
+domain lone | sed 's/>20</>99999999</' >vm/lone.xml
+expect 1 "would not start again" memory -- vm restart --dry-run lone
+domain lone >vm/lone.xml
 expect 0 "app runs" "dns runs" -- vm restart --force app dns
 expect 1 -- grep 'vrms-off-\|vrms-move-' cib.xml
 answers "lone is changed." vm edit lone --after app
