@@ -264,6 +264,9 @@ static int open_locked(const struct vrms_cli *cli, const struct vrms_lock_reques
 		return rc;
 	}
 	rc = vrms_lock_take(request, &ret_open->lock, error);
+	if (rc == 0 && request->kind != VRMS_LOCK_READER) {
+		rc = vrms_repository_load_damages(ret_open->repository, error);
+	}
 	if (rc < 0) {
 		return vrms_error_wrap(error, rc, "repository '%s'", cli->repository);
 	}

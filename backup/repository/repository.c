@@ -195,8 +195,11 @@ static int read_damages(struct vrms_repository *repository, struct vrms_error *e
 }
 
 /* Without these notes everything is still there: no restore is refused for them. */
-static int load_damages(struct vrms_repository *repository, struct vrms_error *error)
+int vrms_repository_load_damages(struct vrms_repository *repository, struct vrms_error *error)
 {
+	free(VRMS_TAKE(repository->damages));
+	repository->damage_count = 0;
+	repository->lost_damages = false;
 	int rc = read_damages(repository, error);
 
 	if (vrms_store_is_damage(rc)) {
@@ -253,7 +256,7 @@ int vrms_repository_open(const struct vrms_store *store, const struct vrms_secre
 				     error);
 	}
 	if (rc == 0) {
-		rc = load_damages(repository, error);
+		rc = vrms_repository_load_damages(repository, error);
 	}
 	if (rc < 0) {
 		return rc;

@@ -100,6 +100,9 @@ struct vrms_damage {
 };
 bool vrms_repository_is_damaged(const struct vrms_repository *repository,
 				const struct vrms_id *pack, uint32_t offset);
+/* Reads the list again.  A verify may have changed it while the caller waited for its lock. */
+VRMS_MUST_CHECK int vrms_repository_load_damages(struct vrms_repository *repository,
+						 struct vrms_error *error);
 /* The list cannot be read: nothing may be stored or freed before all blocks are read again. */
 bool vrms_repository_lost_damages(const struct vrms_repository *repository);
 const struct vrms_damage *vrms_repository_damages(const struct vrms_repository *repository,

@@ -415,7 +415,11 @@ static int remove_packs(struct run *run, const bool *drops)
 		struct vrms_index_pack pack = vrms_index_pack(run->index, i);
 
 		vrms_pack_path(&pack.pack, path);
+		/* Whoever takes the lock over adopts the packs that are still there. */
 		if (drops[i]) {
+			rc = vrms_repository_guard(run->repository, run->error);
+		}
+		if (drops[i] && rc == 0) {
 			rc = store->remove(store->context, path, run->error);
 		}
 		if (drops[i] && rc == 0 && run->lacks_room) {

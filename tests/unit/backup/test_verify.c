@@ -9,6 +9,7 @@
 
 #include "backup/disk/restore.h"
 #include "backup/repository/session.h"
+#include "backup/repository/sweep.h"
 #include "backup/repository/verify.h"
 #include "tests/fakes/backup_world.h"
 #include "tests/unit/unit.h"
@@ -498,6 +499,42 @@ START_TEST(who_has_only_a_readers_lock_stores_nothing)
 }
 END_TEST
 
+struct stall {
+	struct world *world;
+	unsigned int pack_count;
+};
+
+/* The lock is lost while the first pack is being removed. */
+static int is_ours_until_a_removal(const void *context, struct vrms_error *error)
+{
+	const struct stall *stall = context;
+
+	return store_memory_count(stall->world->memory, "packs/") < stall->pack_count
+		   ? vrms_error_set(error, -ESTALE, "the lock is lost")
+		   : 0;
+}
+
+START_TEST(a_prune_that_has_lost_its_lock_removes_no_further_pack)
+{
+	struct world *world = world_new(23, false);
+	struct vrms_sweep_result result;
+
+	for (int i = 0; i < 3; i++) {
+		world_live(world);
+		world_must_take(world, VRMS_MODE_INCREMENTAL);
+	}
+	const struct stall stall = {world, store_memory_count(world->memory, "packs/")};
+
+	vrms_repository_set_guard(world->repository, VRMS_LOCK_EXCLUSIVE, is_ours_until_a_removal,
+				  &stall);
+	ck_assert_int_eq(vrms_sweep_run(&(struct vrms_sweep){.repository = world->repository},
+					&result, NULL),
+			 -ESTALE);
+	ck_assert_uint_eq(store_memory_count(world->memory, "packs/"), stall.pack_count - 1);
+	world_free(world);
+}
+END_TEST
+
 START_TEST(a_session_belongs_to_one_thread)
 {
 	struct world *world = world_new(41, false);
@@ -508,10 +545,11 @@ START_TEST(a_session_belongs_to_one_thread)
 END_TEST
 
 UNIT_MAIN("backup_verify", who_has_only_a_readers_lock_stores_nothing,
-	  a_session_belongs_to_one_thread, old_blocks_are_read_again_in_turn,
-	  prune_frees_what_nobody_needs, a_damaged_block_heals_at_the_next_backup,
-	  what_was_verified_is_not_new, no_flipped_byte_restores_wrong_content,
-	  a_damaged_index_costs_nothing, what_cannot_be_read_is_damaged_and_no_more,
+	  a_prune_that_has_lost_its_lock_removes_no_further_pack, a_session_belongs_to_one_thread,
+	  old_blocks_are_read_again_in_turn, prune_frees_what_nobody_needs,
+	  a_damaged_block_heals_at_the_next_backup, what_was_verified_is_not_new,
+	  no_flipped_byte_restores_wrong_content, a_damaged_index_costs_nothing,
+	  what_cannot_be_read_is_damaged_and_no_more,
 	  a_pack_whose_head_is_damaged_heals_at_the_next_backup,
 	  prune_leaves_the_only_copy_of_a_block_however_bad,
 	  prune_frees_nothing_when_a_map_cannot_be_read,
