@@ -36,7 +36,8 @@ struct vrms_lock {
 	int fd; /* of the file, for beats */
 	pthread_t thread;
 	bool has_thread;
-	bool is_phantom; /* of a reader who cannot write: nobody knows of it */
+	bool is_phantom;   /* of a reader who cannot write: nobody knows of it */
+	bool owes_reserve; /* It has used the room of the reserve, or may have. */
 	pthread_mutex_t lock;
 	pthread_cond_t wake;
 	bool is_ending;
@@ -140,7 +141,7 @@ void vrms_lock_release(struct vrms_lock *lock)
 		return;
 	}
 	vrms_lock_release(lock->raised);
-	if (lock->has_thread && lock->holder.kind == VRMS_LOCK_EXCLUSIVE) {
+	if (lock->owes_reserve) {
 		vrms_reserve_make(lock->root, true);
 	}
 	pthread_mutex_lock(&all_mutex);
@@ -237,7 +238,7 @@ static int is_in_the_way(struct vrms_lock *lock, const char *name, struct vrms_l
 		snprintf(other.host, sizeof(other.host), "some host");
 	}
 	if (vrms_lock_holder_is_dead(&other) ||
-	    vrms_lock_watch_stood_still(watch, name, other.beat, vrms_now_ms(),
+	    vrms_lock_watch_stood_still(watch, name, other.id, other.beat, vrms_now_ms(),
 					VRMS_LOCK_LEASE_MS)) {
 		vrms_lock_file_remove_stale(lock->folder, name, &other);
 		return 0;
@@ -263,13 +264,18 @@ static int look(struct vrms_lock *lock, struct vrms_lock_watch *watch, struct vr
 }
 
 /* First our file, then the look at the others: of two that start together at
- * least one sees the other. */
+ * least one sees the other.  An exclusive file would turn all commands away while its owner only
+ * waits, so its owner also looks before it. */
 static int try_once(struct vrms_lock *lock, struct vrms_lock_watch *watch, struct vrms_error *error)
 {
-	int rc = lock->is_phantom
-		     ? 0
-		     : vrms_lock_file_make(lock->folder, lock->name, &lock->holder, error);
+	int rc = lock->holder.kind == VRMS_LOCK_EXCLUSIVE ? look(lock, watch, error) : 0;
 
+	if (rc != 0) {
+		return rc > 0 ? -EBUSY : rc;
+	}
+	if (!lock->is_phantom) {
+		rc = vrms_lock_file_make(lock->folder, lock->name, &lock->holder, error);
+	}
 	if (rc == -EEXIST) { /* another writer, dead or alive */
 		rc = look(lock, watch, error);
 		return rc > 0 ? -EBUSY : rc < 0 ? rc : -EAGAIN;
@@ -368,6 +374,7 @@ static int acquire(struct vrms_lock *lock, const struct vrms_lock_request *reque
 	}
 	if (is_full(rc) && request->kind == VRMS_LOCK_EXCLUSIVE &&
 	    vrms_reserve_give(request->root)) {
+		lock->owes_reserve = true;
 		vrms_error_clear(error);
 		rc = wait_for(lock, request, error);
 	}
@@ -380,6 +387,7 @@ static int acquire(struct vrms_lock *lock, const struct vrms_lock_request *reque
 			rc = 0;
 		}
 	}
+	lock->owes_reserve |= rc == 0 && request->kind == VRMS_LOCK_EXCLUSIVE;
 	return rc < 0 || lock->is_phantom ? rc : start_beat(lock, error);
 }
 

@@ -78,7 +78,7 @@ static void check_lock(struct search *search, const char *name, struct vrms_erro
 		return;
 	}
 	if (vrms_lock_holder_is_dead(&other) ||
-	    vrms_lock_watch_stood_still(&search->watch, name, other.beat, vrms_now_ms(),
+	    vrms_lock_watch_stood_still(&search->watch, name, other.id, other.beat, vrms_now_ms(),
 					VRMS_LOCK_LEASE_MS)) {
 		vrms_lock_file_remove_stale(search->folder, name, &other);
 		search->removed++;

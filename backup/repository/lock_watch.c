@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "backup/repository/lock_watch.h"
 
+#include <stdio.h>
 #include <string.h>
 
 static struct vrms_lock_watched *find(const struct vrms_lock_watch *watch, const char *name)
@@ -13,8 +14,9 @@ static struct vrms_lock_watched *find(const struct vrms_lock_watch *watch, const
 	return NULL;
 }
 
-bool vrms_lock_watch_stood_still(struct vrms_lock_watch *watch, const char *name, uint64_t beat,
-				 int64_t now_ms, int64_t lease_ms)
+bool vrms_lock_watch_stood_still(struct vrms_lock_watch *watch, const char *name,
+				 const char *holder, uint64_t beat, int64_t now_ms,
+				 int64_t lease_ms)
 {
 	struct vrms_lock_watched *row = find(watch, name);
 
@@ -25,7 +27,7 @@ bool vrms_lock_watch_stood_still(struct vrms_lock_watch *watch, const char *name
 		row = &watch->rows[watch->count++];
 		strcpy(row->name, name);
 		row->first = row->beat = beat;
-	} else if (row->beat != beat) {
+	} else if (row->beat != beat || strcmp(row->holder, holder) != 0) {
 		row->beat = beat;
 		row->still_ms = 0;
 	} else {
@@ -33,6 +35,7 @@ bool vrms_lock_watch_stood_still(struct vrms_lock_watch *watch, const char *name
 
 		row->still_ms += seen_ms < VRMS_LOCK_LOOK_MAX_MS ? seen_ms : VRMS_LOCK_LOOK_MAX_MS;
 	}
+	snprintf(row->holder, sizeof(row->holder), "%s", holder);
 	row->looked_ms = now_ms;
 	return row->still_ms >= lease_ms;
 }

@@ -16,7 +16,8 @@ enum { VRMS_LOCK_WATCHED_MAX = 64, VRMS_LOCK_LOOK_MAX_MS = 1000 };
 
 struct vrms_lock_watched {
 	char name[64];
-	uint64_t first; /* beat that was seen */
+	char holder[64]; /* Each new holder of a name begins with the same beat. */
+	uint64_t first;  /* beat that was seen */
 	uint64_t beat;
 	int64_t looked_ms; /* last */
 	int64_t still_ms;  /* seen with this beat */
@@ -30,8 +31,9 @@ struct vrms_lock_watch {
 /* Notes a lock's beat.  True when it has been seen standing still for lease_ms: of the time
  * between two looks no more than VRMS_LOCK_LOOK_MAX_MS counts, for who slept, or waited for a file
  * server, saw nothing.  A lock that finds no room is taken for alive. */
-bool vrms_lock_watch_stood_still(struct vrms_lock_watch *watch, const char *name, uint64_t beat,
-				 int64_t now_ms, int64_t lease_ms);
+bool vrms_lock_watch_stood_still(struct vrms_lock_watch *watch, const char *name,
+				 const char *holder, uint64_t beat, int64_t now_ms,
+				 int64_t lease_ms);
 
 /* The beat that this lock had when it was first seen; `beat` for one that was never. */
 uint64_t vrms_lock_watch_first(const struct vrms_lock_watch *watch, const char *name,

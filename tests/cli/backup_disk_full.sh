@@ -48,6 +48,13 @@ refused "No space left" take
 "$backup" prune --keep-last 9 >/dev/null
 [ -s "$work/fs/repository/reserve" ] || fail "a reader, a backup or a prune that frees nothing has used up the reserve"
 
+rm "$work/fs/ballast"
+echo "a reader of a later release" >"$work/fs/repository/locks/reader-1"
+fill
+refused "in use" "$backup" prune --keep-last 1
+[ -s "$work/fs/repository/reserve" ] || fail "a prune that did not get its lock has used up the reserve"
+rm "$work/fs/repository/locks/reader-1"
+
 # Not even a lock fits: who only reads goes without, the others say why.
 rm "$work/fs/repository/reserve"
 fill

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -183,14 +184,45 @@ START_TEST(a_beat_that_stands_still_for_the_lease_is_dead)
 	int64_t now = 1000;
 
 	for (; now < 1000 + lease; now += 200) {
-		ck_assert(!vrms_lock_watch_stood_still(&watch, "writer", 5, now, lease));
+		ck_assert(!vrms_lock_watch_stood_still(&watch, "writer", "one", 5, now, lease));
 	}
-	ck_assert(!vrms_lock_watch_stood_still(&watch, "writer", 6, now, lease));
+	ck_assert(!vrms_lock_watch_stood_still(&watch, "writer", "one", 6, now, lease));
 	for (int64_t end = now + lease - 200; now < end; now += 200) {
-		ck_assert(!vrms_lock_watch_stood_still(&watch, "writer", 6, now, lease));
+		ck_assert(!vrms_lock_watch_stood_still(&watch, "writer", "one", 6, now, lease));
 	}
-	ck_assert(!vrms_lock_watch_stood_still(&watch, "reader-1", 6, now + 200, lease));
-	ck_assert(vrms_lock_watch_stood_still(&watch, "writer", 6, now + 200, lease));
+	ck_assert(!vrms_lock_watch_stood_still(&watch, "reader-1", "one", 6, now + 200, lease));
+	ck_assert(vrms_lock_watch_stood_still(&watch, "writer", "one", 6, now + 200, lease));
+}
+END_TEST
+
+START_TEST(holders_that_follow_each_other_are_alive)
+{
+	struct vrms_lock_watch watch = {0};
+
+	for (int i = 0; i < 10; i++) {
+		ck_assert(!vrms_lock_watch_stood_still(&watch, "writer", i % 2 ? "one" : "other", 1,
+						       i * 1000, 2000));
+	}
+}
+END_TEST
+
+/* Any file that it made would change the directory's date. */
+START_TEST(a_prune_that_must_wait_turns_nobody_away)
+{
+	static const struct timespec dates[2] = {{1}, {1}};
+	struct vrms_lock *reader, *prune = NULL;
+	struct stat status;
+	char folder[80];
+
+	make_root();
+	snprintf(folder, sizeof(folder), "%s/locks", root);
+	ck_assert_int_eq(take(VRMS_LOCK_READER, &reader, NULL), 0);
+	ck_assert_int_eq(utimensat(AT_FDCWD, folder, dates, 0), 0);
+	ck_assert_int_eq(take(VRMS_LOCK_EXCLUSIVE, &prune, NULL), -EBUSY);
+	ck_assert_int_eq(stat(folder, &status), 0);
+	ck_assert_int_eq(status.st_mtime, 1);
+	vrms_lock_release(reader);
+	remove_root();
 }
 END_TEST
 
@@ -199,9 +231,11 @@ START_TEST(time_that_was_slept_proves_nothing)
 	struct vrms_lock_watch watch = {0};
 	const int64_t lease = VRMS_LOCK_LEASE_MS;
 
-	ck_assert(!vrms_lock_watch_stood_still(&watch, "writer", 5, 1000, lease));
-	ck_assert(!vrms_lock_watch_stood_still(&watch, "writer", 5, 1000 + 3 * lease, lease));
-	ck_assert(!vrms_lock_watch_stood_still(&watch, "writer", 5, 1200 + 3 * lease, lease));
+	ck_assert(!vrms_lock_watch_stood_still(&watch, "writer", "one", 5, 1000, lease));
+	ck_assert(
+	    !vrms_lock_watch_stood_still(&watch, "writer", "one", 5, 1000 + 3 * lease, lease));
+	ck_assert(
+	    !vrms_lock_watch_stood_still(&watch, "writer", "one", 5, 1200 + 3 * lease, lease));
 }
 END_TEST
 
@@ -231,15 +265,16 @@ START_TEST(the_watch_keeps_each_first_beat_and_takes_a_lock_without_room_for_ali
 
 	memset(name, 'w', sizeof(name) - 1);
 	for (size_t i = 0; i < sizeof(name); i++) {
-		ck_assert(!vrms_lock_watch_stood_still(&watch, name + i, 5, 0, 1000));
-		ck_assert(!vrms_lock_watch_stood_still(&watch, name + i, 6, 0, 1000));
-		ck_assert(!vrms_lock_watch_stood_still(&watch, name + i, 6, 999, 1000));
-		ck_assert_int_eq(vrms_lock_watch_stood_still(&watch, name + i, 6, 1000, 1000),
+		ck_assert(!vrms_lock_watch_stood_still(&watch, name + i, "one", 5, 0, 1000));
+		ck_assert(!vrms_lock_watch_stood_still(&watch, name + i, "one", 6, 0, 1000));
+		ck_assert(!vrms_lock_watch_stood_still(&watch, name + i, "one", 6, 999, 1000));
+		ck_assert_int_eq(vrms_lock_watch_stood_still(&watch, name + i, "one", 6, 1000,
+							     1000),
 				 i > 0);
 		ck_assert_uint_eq(vrms_lock_watch_first(&watch, name + i, 9), i > 0 ? 5 : 9);
 	}
 	ck_assert_uint_eq(watch.count, VRMS_LOCK_WATCHED_MAX);
-	ck_assert(!vrms_lock_watch_stood_still(&watch, "one too many", 5, 0, 0));
+	ck_assert(!vrms_lock_watch_stood_still(&watch, "one too many", "one", 5, 0, 0));
 }
 END_TEST
 
@@ -247,5 +282,6 @@ UNIT_MAIN("backup_lock", readers_and_one_writer_go_together,
 	  a_prune_waits_for_readers_and_readers_for_a_prune, locks_of_the_dead_are_taken_over,
 	  locks_of_the_living_and_of_other_hosts_are_respected,
 	  a_beat_that_stands_still_for_the_lease_is_dead, time_that_was_slept_proves_nothing,
+	  holders_that_follow_each_other_are_alive, a_prune_that_must_wait_turns_nobody_away,
 	  who_lost_its_lock_knows_and_leaves_the_next_holders_alone,
 	  the_watch_keeps_each_first_beat_and_takes_a_lock_without_room_for_alive)
