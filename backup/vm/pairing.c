@@ -99,6 +99,20 @@ static bool is_newer(const struct pairing *pairing, const struct vrms_pair *pair
 	       strcmp(serial, pair->serial.text) != 0;
 }
 
+/* Returns whether both have a serial number or the mark of a move, and these differ.  The path
+ * alone proves nothing then. */
+static bool differs(const struct pairing *pairing, const struct vrms_pair *pair,
+		    const struct vrms_item *disk)
+{
+	const char *serial = serial_of(pairing->present, disk->target);
+	const char *first = vrms_disk_identity_first(pairing->present, disk->name);
+
+	if (serial[0] != '\0' && pair->serial.text[0] != '\0') {
+		return !pairing->is_remade && strcmp(serial, pair->serial.text) != 0;
+	}
+	return first != NULL && pair->has_moved && strcmp(first, pair->first.text) != 0;
+}
+
 /* Returns 0 for another disk, and otherwise more for a stronger proof.  Several disks may lie on
  * one backing file, or have been given one serial number, and only then does the target decide. */
 static int rate(const struct pairing *pairing, size_t row, const struct vrms_item *disk)
@@ -116,7 +130,8 @@ static int rate(const struct pairing *pairing, size_t row, const struct vrms_ite
 	bool has_moved = vrms_text_is(first, pair->first.text) ||
 			 (has_target && vrms_disk_identity_began_at(first, pair->first.text));
 
-	if (is_newer(pairing, pair, disk) || (!stayed && disk->use != VRMS_USE_WRITE)) {
+	if (is_newer(pairing, pair, disk) || differs(pairing, pair, disk) ||
+	    (!stayed && disk->use != VRMS_USE_WRITE)) {
 		return 0;
 	}
 	if (has_serial) {
@@ -191,6 +206,7 @@ static void describe(const xmlNode *saved, const struct vrms_point_part *part,
 	pair->serial = vrms_format("%s", serial_of(saved, part->name));
 	pair->first =
 	    vrms_format("%s", vrms_disk_identity_first(saved, part->source) ?: part->source);
+	pair->has_moved = vrms_disk_identity_first(saved, part->source) != NULL;
 	pair->was_own =
 	    vrms_xml_child(disk, "readonly") == NULL && vrms_xml_child(disk, "shareable") == NULL;
 }

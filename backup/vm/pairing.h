@@ -19,8 +19,9 @@ struct vrms_pair {
 	 * removed. */
 	const struct vrms_item *suspect;
 	struct vrms_format serial,
-	    first;    /* The disk had this identity; the serial number may be "". */
-	bool was_own; /* The VM wrote to the disk, and did not share it. */
+	    first;      /* The disk had this identity; the serial number may be "". */
+	bool has_moved; /* `first` has the mark of a move. */
+	bool was_own;   /* The VM wrote to the disk, and did not share it. */
 };
 
 /* Returns a new array with a pair for each part of the point, which is zeroed for a file.  `vm` is

@@ -7,6 +7,7 @@
 #include "cli/vm/machine.h"
 #include "cli/volume/volumes.h"
 #include "common/word_list.h"
+#include "hypervisor/disk_identity.h"
 #include "hypervisor/domain_identity.h"
 
 #define RECORD "unfinished-edit"
@@ -207,6 +208,7 @@ static int remove_device(struct editor *editor, const char *key)
 	if (drive != NULL) {
 		VRMS_SAY(editor->task, "%s does not delete the image %s", editor->option,
 			 drive->path);
+		vrms_disk_identity_forget(editor->definition->root, drive->path);
 	}
 	const char *serial = vrms_xml_text(vrms_xml_child(device, "serial"));
 

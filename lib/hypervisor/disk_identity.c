@@ -73,6 +73,11 @@ void vrms_disk_identity_set_first(xmlNode *domain, const char *path, const char 
 	}
 }
 
+void vrms_disk_identity_forget(const xmlNode *domain, const char *path)
+{
+	vrms_xml_remove(vrms_xml_find(find_record(domain), "disk", "path", path));
+}
+
 void vrms_disk_identity_note_move(const xmlNode *disk, const char *to)
 {
 	const xmlNode *source = vrms_xml_child(disk, "source");

@@ -31,6 +31,9 @@ bool vrms_disk_identity_began_at(const char *first, const char *path);
 /* Notes that the disk at `path` had the path `first` at the beginning. */
 void vrms_disk_identity_set_first(xmlNode *domain, const char *path, const char *first);
 
+/* Forgets the disk at `path`, so that another image which is attached there is not taken for it. */
+void vrms_disk_identity_forget(const xmlNode *domain, const char *path);
+
 /* Notes that a <disk> of a <domain> is going to be at another path, unless it has a serial number.
  */
 void vrms_disk_identity_note_move(const xmlNode *disk, const char *to);

@@ -60,6 +60,11 @@ pairs "vdb vdc" "and the disk has moved again" vdb:d::b#1 vdc:b
 take vdb:c::b#1 vdc:d::b#2
 pairs "vdb vdc" "two disks have begun at one path" vdb:c::b#1 vdc:d::b#2
 pairs "- vdc" "one of them is removed" vdc:d::b#2
+pairs "- vdc" "and the other has moved to its path" vdc:c::b#2
+pairs "vdb? vdc" "and a third has moved to its path" vdb:c::e#3 vdc:d::b#2
+
+take vda:a:system vdb:b:data
+pairs "vda vdb?" "a disk with another serial number of the admin has the path" vda:a:system vdb:b:logs
 
 take vda:a:vrms1 vdb:b:vrms2
 pairs "vdb vda" "disks with serial numbers have moved" vda:c:vrms2 vdb:d:vrms1
