@@ -5,11 +5,13 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "backup/policy/schedule_facts.h"
 #include "backup/remote/locks.h"
 #include "backup/remote/mirror.h"
 #include "backup/remote/record.h"
+#include "backup/vm/policy_hosts.h"
 #include "common/clock.h"
 #include "common/format.h"
 #include "common/local_time.h"
@@ -127,12 +129,19 @@ static int copy(const struct vrms_cli *cli, const struct vrms_policy_remote *rem
 int vrms_offsite_copy(const struct vrms_cli *cli, const struct vrms_policy_remote *remote,
 		      struct vrms_error *error)
 {
+	static const struct vrms_policy_remote no_rules;
 	struct vrms_policy_remote own = *remote;
+	struct vrms_error why = {0};
 
 	if (cli->argument_count > 0 || cli->to_key_file != NULL) {
 		return vrms_error_set(error, -EINVAL,
 				      "a remote gets the whole repository with its own key, so "
 				      "neither a VM nor --to-key-file can be given");
+	}
+	if (cli->config == NULL && memcmp(own.keep, no_rules.keep, sizeof(own.keep)) != 0 &&
+	    vrms_policy_hosts_share(false, &(uint64_t){0}, &why) < 0) {
+		VRMS_CLI_SAY("nothing is pruned: %s\n", why.text);
+		memset(own.keep, 0, sizeof(own.keep));
 	}
 	own.rate_bytes = cli->rate_bytes > 0 ? cli->rate_bytes : own.rate_bytes;
 	return copy(cli, &own, false, error);

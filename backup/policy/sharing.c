@@ -126,7 +126,8 @@ int vrms_sharing_compare(struct vrms_sharing_version one, struct vrms_sharing_ve
 }
 
 /* A host without a version has taken the empty policy, so any other one is an edit there.  An
- * empty policy is more likely a file that was made anew, and replaces no other. */
+ * empty policy is more likely a file that was made anew, and replaces no other, not even that of a
+ * host which is off. */
 int vrms_sharing_choose(const struct vrms_sharing_copy *copies, size_t count,
 			struct vrms_sharing_version *ret_version)
 {
@@ -147,7 +148,7 @@ int vrms_sharing_choose(const struct vrms_sharing_copy *copies, size_t count,
 			based = vrms_sharing_compare(copy->taken, newest) == 0 ? copy : based;
 		}
 	}
-	if (edit != NULL ? based == NULL || (edit->digest == 0 && current != NULL)
+	if (edit != NULL ? based == NULL || (edit->digest == 0 && (current != NULL || count == 1))
 			 : current == NULL) {
 		return -EEXIST;
 	}

@@ -290,7 +290,8 @@ int vrms_policy_hosts_share(bool may_change, uint64_t *ret_digest, struct vrms_e
 	struct vrms_error why = {0};
 	int rc = vrms_definitions_check_quorum(&why);
 
-	if (rc < 0 && rc != -ENOTCONN && read_own(&own, NULL) == 0 && own.copy.taken.number == 0) {
+	if (rc < 0 && rc != -ENOTCONN && read_own(&own, NULL) == 0 && own.copy.taken.number == 0 &&
+	    vrms_policy_hosts_note().text[0] == '\0') {
 		*ret_digest = own.copy.digest;
 		return 0;
 	}

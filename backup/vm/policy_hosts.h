@@ -19,8 +19,8 @@
 /* Compares the hosts' policies.  With may_change, and if there is a quorum, it passes an edit on.
  *
  * ret_digest: that of this host's policy afterwards.
- * Returns 0 if all hosts that run have the same policy, or if this host has never shared one and
- * runs no vrmsd.  Otherwise the error names the hosts. */
+ * Returns 0 if all hosts that run have the same policy, or if this host has never shared one, knows
+ * of no difference and runs no vrmsd.  Otherwise the error names the hosts. */
 VRMS_MUST_CHECK int vrms_policy_hosts_share(bool may_change, uint64_t *ret_digest,
 					    struct vrms_error *error);
 

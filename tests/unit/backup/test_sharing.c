@@ -72,6 +72,10 @@ START_TEST(only_one_edit_of_the_newest_version_is_passed_on)
 						  : rows[i].copies[source].digest == version.digest,
 			      "row %zu", i);
 	}
+	/* The file was made anew while the other host is off. */
+	ck_assert_int_eq(vrms_sharing_choose(&(struct vrms_sharing_copy){{1, 5}, 0}, 1,
+					     &(struct vrms_sharing_version){0}),
+			 -EEXIST);
 }
 END_TEST
 
