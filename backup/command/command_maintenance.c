@@ -13,6 +13,7 @@
 #include "backup/command/command_policy.h"
 #include "backup/command/command_remote.h"
 #include "backup/command/signals.h"
+#include "backup/disk/plan.h"
 #include "backup/policy/schedule_facts.h"
 #include "backup/repository/session.h"
 #include "backup/repository/status_record.h"
@@ -192,9 +193,11 @@ static struct vrms_retention find_rules(const struct vrms_cli *cli,
 	return policy != NULL ? vrms_policy_retention(policy->keep) : (struct vrms_retention){{0}};
 }
 
-/* Adds the reasons for which the rules keep some of the points, which are `chosen`. */
-static void add_reasons(const struct vrms_retention *retention, const struct vrms_point *points,
-			const struct vrms_point *chosen, size_t chosen_count, uint32_t *reasons)
+/* Adds the reasons for which the rules keep some of the points, which are `chosen`.  `rules` has a
+ * bit for each rule that counts. */
+static void add_reasons(const struct vrms_retention *retention, uint32_t rules,
+			const struct vrms_point *points, const struct vrms_point *chosen,
+			size_t chosen_count, uint32_t *reasons)
 {
 	struct vrms_retention_point *rows VRMS_CLEANUP(vrms_freep) =
 	    vrms_xcalloc(chosen_count + 1, sizeof(*rows));
@@ -206,9 +209,24 @@ static void add_reasons(const struct vrms_retention *retention, const struct vrm
 	vrms_retention_apply(retention, vrms_zone_here(), rows, chosen_count);
 	for (size_t i = 0, row = 0; row < chosen_count; i++) {
 		if (points[i].sequence == rows[row].sequence) {
-			reasons[i] |= rows[row++].reasons;
+			reasons[i] |= rows[row++].reasons & rules;
 		}
 	}
+}
+
+/* A kept point can be removed by hand later.  So it does not stand alone for its day or month. */
+static void add_reasons_of_periods(const struct vrms_retention *retention,
+				   const struct vrms_point *points, struct vrms_point *chosen,
+				   size_t chosen_count, uint32_t *reasons)
+{
+	size_t count = 0;
+
+	VRMS_EACH_IN (point, chosen, chosen_count) {
+		if (!point->is_kept) {
+			chosen[count++] = *point;
+		}
+	}
+	add_reasons(retention, ~(1U << VRMS_KEEP_LAST), points, chosen, count, reasons);
 }
 
 /* The rules apply to the backups of each VM that has had the name.  They apply once more to the
@@ -230,29 +248,52 @@ static void find_reasons(const struct vrms_retention *retention, const struct vr
 			chosen[snapshot_count++] = *point;
 		}
 	}
-	add_reasons(retention, points, chosen, snapshot_count, reasons);
+	add_reasons(retention, UINT32_MAX, points, chosen, snapshot_count, reasons);
 	if (json_object_size(uuids) == 0) {
 		vrms_field_set_bool(uuids, "", true);
 	}
 	VRMS_EACH_MEMBER (uuid, value, uuids) {
-		add_reasons(retention, points, chosen,
-			    vrms_points_choose_backups(points, count, uuid, chosen), reasons);
+		size_t own_count = vrms_points_choose_backups(points, count, uuid, chosen);
+
+		add_reasons(retention, UINT32_MAX, points, chosen, own_count, reasons);
+		add_reasons_of_periods(retention, points, chosen, own_count, reasons);
+	}
+}
+
+/* Without its base, each differential backup would read the whole disk.  So the last full backup of
+ * each disk stays. */
+static void keep_bases(const struct vrms_point *points, size_t count, uint32_t *reasons)
+{
+	VRMS_EACH_IN (part, points[count - 1].parts, points[count - 1].part_count) {
+		const struct vrms_point *base =
+		    vrms_plan_find_base(points, count, part->name, true);
+
+		if (base != NULL) {
+			reasons[base - points] |= 1U << VRMS_KEEP_LAST;
+		}
 	}
 }
 
 /* Judges the points that have one name.  The decisions are appended to
  * `report`, or printed when that is NULL. */
-static void judge_vm(const struct vrms_retention *retention, const struct vrms_point *points,
-		     size_t count, bool tells_all, json_t *report, bool *ret_removes)
+static void judge_vm(const struct vrms_cli *cli, const struct vrms_policies *policies,
+		     const struct vrms_point *points, size_t count, json_t *report,
+		     bool *ret_removes)
 {
 	uint32_t *reasons VRMS_CLEANUP(vrms_freep) = vrms_xcalloc(count, sizeof(*reasons));
+	const struct vrms_retention retention = find_rules(cli, policies, points->vm);
+	const struct vrms_policy *policy =
+	    policies != NULL ? vrms_policies_find(policies, points->vm) : NULL;
 
-	find_reasons(retention, points, count, reasons);
+	find_reasons(&retention, points, count, reasons);
+	if (policy != NULL && policy->times[VRMS_POLICY_DIFFERENTIAL].count > 0) {
+		keep_bases(points, count, reasons);
+	}
 	for (size_t i = 0; i < count; i++) {
 		ret_removes[i] = reasons[i] == 0 && !points[i].is_kept;
 		if (report != NULL) {
 			json_array_append_new(report, encode_reasons(&points[i], reasons[i]));
-		} else if (tells_all || ret_removes[i]) {
+		} else if (policies == NULL || ret_removes[i]) {
 			print_reasons(&points[i], reasons[i]);
 		}
 	}
@@ -267,9 +308,7 @@ static void judge(const struct vrms_cli *cli, const struct vrms_policies *polici
 		count = vrms_point_list_count_of_vm(list, first);
 		if (policies != NULL || cli->argument_count == 0 ||
 		    strcmp(cli->arguments[0], vm) == 0) {
-			struct vrms_retention rules = find_rules(cli, policies, vm);
-
-			judge_vm(&rules, &list->points[first], count, policies == NULL, report,
+			judge_vm(cli, policies, &list->points[first], count, report,
 				 removes + first);
 		}
 	}

@@ -335,6 +335,7 @@ static int describe(struct run *run)
 	point->time_s = job->time_s;
 	point->generation = job->generation;
 	point->is_self_contained = job->take->is_self_contained;
+	point->full_count = job->full_count;
 	point->is_kept = job->take->is_kept;
 	point->mode = job->take->mode;
 	VRMS_EACH_IN (disk, job->disks, job->disk_count) {

@@ -71,7 +71,8 @@ struct vrms_job {
 	/* vrms_take_run() sets the rest. */
 	int64_t time_s;
 	uint32_t generation;
-	uint64_t seed; /* of the audit's sample */
+	uint16_t full_count; /* for the point */
+	uint64_t seed;       /* of the audit's sample */
 };
 
 /* Runs the job.  The caller holds the VM's lock or the writer's.

@@ -80,6 +80,15 @@ static int pick_generation(struct vrms_repository *repository, const struct vrms
 	return 0;
 }
 
+/* Each point hands the count on, because a prune removes the full backups themselves. */
+static uint16_t count_fulls(const struct vrms_take *take, const struct vrms_point_list *points)
+{
+	uint16_t before = points->count > 0 ? points->points[points->count - 1].full_count : 0;
+	bool is_full = take->mode == VRMS_MODE_FULL || points->count == 0;
+
+	return take->is_self_contained ? 0 : (uint16_t)(before + (is_full && before < UINT16_MAX));
+}
+
 int vrms_take_run(struct vrms_repository *repository, struct vrms_job job,
 		  const struct vrms_point_list *points, struct vrms_point *ret_point,
 		  struct vrms_error *error)
@@ -88,6 +97,7 @@ int vrms_take_run(struct vrms_repository *repository, struct vrms_job job,
 
 	job.take = &take;
 	job.time_s = time(NULL);
+	job.full_count = count_fulls(&take, points);
 	int rc = vrms_point_is_note(take.vm)
 		     ? pick_generation(repository, &take, points, &job.generation, error)
 		     : vrms_error_set(error, -EINVAL, "a VM's name is one line of UTF-8");

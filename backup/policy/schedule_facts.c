@@ -54,6 +54,9 @@ void vrms_schedule_facts(const struct vrms_point *points, size_t count, const js
 		} else if (first == VRMS_POLICY_FULL) {
 			ret_done->fulls_since_self_contained++;
 		}
+		if (points[i].full_count > ret_done->fulls_since_self_contained) {
+			ret_done->fulls_since_self_contained = points[i].full_count;
+		}
 		/* A full backup that was due may have been pruned from the gap before this point.
 		 */
 		if (i > 0 && points[i].sequence > points[i - 1].sequence + 1) {

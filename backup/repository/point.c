@@ -203,6 +203,9 @@ json_t *vrms_point_encode(const struct vrms_point *point)
 	    json_object_set_new(value, "keep", json_boolean(point->is_kept)) != 0) {
 		return NULL;
 	}
+	if (point->full_count > 0) {
+		vrms_field_set_int(value, "full_count", point->full_count);
+	}
 	if (point->fetched_s > 0 &&
 	    (json_object_set_new(value, "fetched", json_integer(point->fetched_s)) != 0 ||
 	     json_object_set_new(value, "origin", json_string(point->origin)) != 0)) {
@@ -323,6 +326,7 @@ static int decode(json_t *value, struct vrms_point *point, struct vrms_error *er
 	point->full_sequence = (uint64_t)full;
 	point->stored_bytes = (uint64_t)stored;
 	point->duration_ms = duration;
+	point->full_count = (uint16_t)vrms_field_int(value, "full_count");
 	point->is_kept = vrms_field_true(value, "keep");
 	snprintf(point->origin, sizeof(point->origin), "%s", vrms_field_text(value, "origin"));
 	VRMS_EACH (part, parts) {

@@ -83,6 +83,7 @@ struct vrms_point {
 	int64_t time_s;      /* since 1970, as the host believed */
 	uint32_t generation; /* whose packs hold everything the point needs */
 	bool is_self_contained;
+	uint16_t full_count; /* of the VM's full backups since its last self-contained one */
 	enum vrms_mode mode; /* asked for */
 	char *consistency;   /* "application", "filesystem", "crash", "offline" */
 	char *host;

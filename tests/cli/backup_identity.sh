@@ -70,3 +70,31 @@ same "the points after a dry run" "3 6 8 9" "$(points)"
 backup remove web --all >/dev/null
 take again
 same "the points after all were removed" 10 "$(points)"
+
+# A snapshot may be removed later, so it does not displace the day's backup.
+take snapshot --keep --note before-upgrade
+backup prune --keep-daily 7 >/dev/null
+same "the points with a snapshot" "10 11" "$(points)"
+
+# The schedule's prune leaves the base of the differential backups.
+rm -r "$VRMS_BACKUP_REPOSITORY"
+backup init >/dev/null
+qemu-img create -q -f qcow2 "$work/db.qcow2" 1M
+for mode in full differential differential; do
+	backup take db --image "vda=$work/db.qcow2" --mode $mode >/dev/null
+done
+printf 'prune = daily\n[vm db]\ndifferential = daily\nkeep_last = 1\n' >"$work/backup.conf"
+VRMS_STATEDIR=$work/state backup schedule run --config "$work/backup.conf" >/dev/null
+same "the points of differential backups" "1 3" "$(points)"
+
+# Full backups count towards the next self-contained one, also when they have been pruned.
+take one --mode full
+take two --mode full
+take three --mode incremental
+backup prune web --keep-last 1 >/dev/null
+printf '[vm web]\nfull = hourly\nself_contained = 3\n' >"$work/backup.conf"
+${CC:-cc} -shared -fPIC -D_GNU_SOURCE -o "$work/clock_step.so" "${srcdir:-.}/tests/fakes/clock_step.c"
+echo 7200 >"$work/step"
+CLOCK_STEP=$work/step LD_PRELOAD=$work/clock_step.so VRMS_STATEDIR=$work/state \
+	ASAN_OPTIONS=verify_asan_link_order=0 backup schedule run --config "$work/backup.conf" >/dev/null
+same "whether the third full backup is self-contained" true "$(backup show web --json | jq .self_contained)"
