@@ -7,7 +7,8 @@
 . "$(dirname "$0")/backup_report.sh"
 # shellcheck source=tests/lab/helpers/lone-host.sh
 . "$(dirname "$0")/../lab/helpers/lone-host.sh"
-needs "virtnbdbackup faketime" "virtnbdbackup faketime"
+needs virtnbdbackup virtnbdbackup
+build_clock_step
 rounds=${ROUNDS:-3} half=$((${MIB:-256} / 2)) large=(large{1..4}) small=(small{1..50})
 data=$(mktemp -d /var/tmp/bench-site.XXXXXX)
 trap 'rm -rf "$data"' EXIT
@@ -81,7 +82,8 @@ policy "" "${small[@]}" >small.conf
 new_repository
 vrms-backup schedule run --config small.conf >log 2>&1
 for round in $(seq "$rounds"); do
-	NO_FAKE_STAT=1 cost fifty-unchanged faketime -m --exclude-monotonic -f "+${round}d" vrms-backup schedule run --config small.conf
+	echo $((round * 86400)) >step
+	cost fifty-unchanged env CLOCK_STEP=$work/step LD_PRELOAD=$work/clock_step.so vrms-backup schedule run --config small.conf
 	has_stored 50 'vda: incremental'
 done
 

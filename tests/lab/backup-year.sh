@@ -6,6 +6,7 @@ model=$(dirname "$(realpath "$0")")/../model
 # shellcheck source=tests/lab/helpers/lone-host.sh
 . "$(dirname "$0")/helpers/lone-host.sh"
 
-needs "faketime python3" "faketime python3"
+needs python3 python3
+build_clock_step
 PATH=$VRMS_LAB_STAGE/usr/bin:/usr/bin # Each command would otherwise ask cibadmin, which triples the time.
-VRMS_MODEL_FAKETIME=$(faketime -m now printenv LD_PRELOAD) TMPDIR=$work python3 -B "$model/year.py" "$@"
+VRMS_MODEL_CLOCK=$work/clock_step.so TMPDIR=$work python3 -B "$model/year.py" "$@"

@@ -3,11 +3,13 @@
 
 The first block of each disk is its label and never changes, so the model knows a disk without the help of VRMS.
 """
+import calendar
 import json
 import os
 import shlex
 import subprocess
 import tempfile
+import time
 import uuid
 from pathlib import Path
 from xml.etree import ElementTree
@@ -58,10 +60,16 @@ class Site:
         self.folder, self.now, self.log = Path(folder), now, []
         self.policy = self.folder / "backup.conf"
 
+    def write_step(self):
+        """Returns a new file for tests/fakes/clock_step.c, with which a program begins at the model's time."""
+        with tempfile.NamedTemporaryFile("w", dir=self.folder, delete=False) as step:
+            print(calendar.timegm(self.now.timetuple()) - int(time.time()), file=step)
+        return step.name
+
     def start(self, *argv):
         """The output goes to a file, because the children of a killed program would hold a pipe."""
-        env = {**os.environ, "LD_PRELOAD": os.environ["VRMS_MODEL_FAKETIME"], "FAKETIME": f"@{self.now}", "TZ": "UTC",
-               "FAKETIME_DONT_FAKE_MONOTONIC": "1", "NO_FAKE_STAT": "1", "VRMS_BACKUP_CONFIG": str(self.policy),
+        env = {**os.environ, "LD_PRELOAD": os.environ["VRMS_MODEL_CLOCK"], "CLOCK_STEP": self.write_step(), "TZ": "UTC",
+               "VRMS_BACKUP_CONFIG": str(self.policy),
                "VRMS_BACKUP_REPOSITORY": str(self.folder / "repository"), "VRMS_STATEDIR": str(self.folder / "state")}
         output = tempfile.TemporaryFile("w+", errors="replace")
         process = subprocess.Popen(argv, env=env, cwd=self.folder, stdin=subprocess.DEVNULL, stdout=output,

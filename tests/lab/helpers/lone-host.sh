@@ -12,7 +12,7 @@ if [ $$ != 1 ]; then
 	exec unshare --mount --net --pid --fork --mount-proc --kill-child bash "$0" "$@"
 fi
 
-work=/run/work
+work=/run/work fakes=$(realpath "$(dirname "$0")/../fakes")
 for folder in /run /etc/libvirt /var/{lib,cache,log}/libvirt; do
 	mount -t tmpfs -o mode=755 none "$folder"
 done
@@ -33,3 +33,7 @@ printf 'auth_unix_%s = "none"\n' ro rw >/etc/libvirt/libvirtd.conf
 libvirtd 2>libvirtd.log &
 
 soon virsh list
+
+# Builds $work/clock_step.so.  libfaketime would make each sleep of our programs a busy loop, because it shifts the end of
+# clock_nanosleep(2) even on the monotonic clock.
+build_clock_step() { ${CC:-cc} -shared -fPIC -O2 -D_GNU_SOURCE -o $work/clock_step.so "$fakes/clock_step.c"; }
