@@ -50,8 +50,10 @@ def promised(points, rules):
         backups = [name for name, point in points.items() if point.uuid == own and point.is_backup]
         backups.sort(key=lambda name: points[name].taken)
         for rule, count in {"last": 1, **rules}.items():
-            newest = {PERIODS[rule](points[name].taken): name for name in backups}
-            names.update(list(newest.values())[-count:])
+            # A kept point can be removed later, so it does not stand alone for its period.
+            for chosen in backups, [name for name in backups if rule != "last" and not points[name].is_kept]:
+                newest = {PERIODS[rule](points[name].taken): name for name in chosen}
+                names.update(list(newest.values())[-count:])
     return names
 
 
