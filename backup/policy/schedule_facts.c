@@ -49,6 +49,10 @@ void vrms_schedule_facts(const struct vrms_point *points, size_t count, const js
 	for (size_t i = 0; i < count; i++) {
 		enum vrms_policy_job first = job_of(points, i);
 
+		/* The self-contained point that began a generation may have been pruned. */
+		if (i > 0 && points[i].generation != points[i - 1].generation) {
+			ret_done->fulls_since_self_contained = 0;
+		}
 		if (points[i].is_self_contained) {
 			ret_done->fulls_since_self_contained = 0;
 		} else if (first == VRMS_POLICY_FULL) {

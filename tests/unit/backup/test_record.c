@@ -129,6 +129,25 @@ START_TEST(a_pruned_full_backup_is_not_taken_again)
 }
 END_TEST
 
-UNIT_MAIN("backup_record", a_pruned_full_backup_is_not_taken_again,
-	  failures_are_counted_until_one_goes_well, care_is_remembered_with_its_findings,
-	  a_damaged_record_is_begun_anew, a_point_does_for_what_it_was_asked_to_be_and_for_less)
+START_TEST(a_pruned_self_contained_backup_still_ends_the_count)
+{
+	const struct vrms_point points[] = {
+	    {.sequence = 7, .mode = VRMS_MODE_INCREMENTAL, .generation = 1, .full_count = 3},
+	    {.sequence = 9, .mode = VRMS_MODE_INCREMENTAL, .generation = 2},
+	    {.sequence = 12, .mode = VRMS_MODE_INCREMENTAL, .generation = 2, .full_count = 1},
+	};
+	const unsigned int counts[] = {3, 0, 1};
+	json_auto_t *record = json_object();
+	struct vrms_schedule_done done;
+
+	for (size_t i = 0; i < 3; i++) {
+		vrms_schedule_facts(points, i + 1, record, "a", &done);
+		ck_assert_uint_eq(done.fulls_since_self_contained, counts[i]);
+	}
+}
+END_TEST
+
+UNIT_MAIN("backup_record", a_pruned_self_contained_backup_still_ends_the_count,
+	  a_pruned_full_backup_is_not_taken_again, failures_are_counted_until_one_goes_well,
+	  care_is_remembered_with_its_findings, a_damaged_record_is_begun_anew,
+	  a_point_does_for_what_it_was_asked_to_be_and_for_less)
