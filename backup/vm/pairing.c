@@ -99,8 +99,8 @@ static bool is_newer(const struct pairing *pairing, const struct vrms_pair *pair
 	       strcmp(serial, pair->serial.text) != 0;
 }
 
-/* Returns whether both have a serial number or the mark of a move, and these differ.  The path
- * alone proves nothing then. */
+/* Returns whether both have a serial number or the mark of a move, and these differ, or whether the
+ * disk is another one of the point that has moved since.  The path alone proves nothing then. */
 static bool differs(const struct pairing *pairing, const struct vrms_pair *pair,
 		    const struct vrms_item *disk)
 {
@@ -109,6 +109,13 @@ static bool differs(const struct pairing *pairing, const struct vrms_pair *pair,
 
 	if (serial[0] != '\0' && pair->serial.text[0] != '\0') {
 		return !pairing->is_remade && strcmp(serial, pair->serial.text) != 0;
+	}
+	for (size_t i = 0; i < pairing->point->part_count; i++) {
+		if (&pairing->pairs[i] != pair && pairing->point->parts[i].is_disk &&
+		    strcmp(pairing->point->parts[i].name, disk->target) == 0 &&
+		    vrms_disk_identity_began_at(first, pairing->pairs[i].first.text)) {
+			return true;
+		}
 	}
 	return first != NULL && pair->has_moved && strcmp(first, pair->first.text) != 0;
 }

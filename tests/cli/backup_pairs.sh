@@ -48,6 +48,7 @@ expect 1 "is another one" -- backup restore web --define --overwrite --trust
 pairs "vda vdb" "the admin has added a serial number" vda:a vdb:b:data
 pairs "vda vdb" "the disk has moved" vda:a vdb:c::b#1
 pairs "vda -" "another disk has begun at its path" vda:a vdc:c::b#2
+pairs "- vdb" "a disk has moved to the path of one that is removed" vdb:a::b#1
 pairs "vda vdb?" "the disk was moved or replaced by hand" vda:a vdb:c
 expect 1 "may be another one" -- backup restore web --define --overwrite
 [ "$(xargs <"$work/c.raw")" = c ] || fail "the restore has overwritten a disk that is in no point"
