@@ -298,7 +298,7 @@ static bool has_writer(struct round *round, int vm, const char *xml)
 }
 
 /* The images are watched during the pause too.  Only a start can tell about a VM whose definition
- * this host cannot read. */
+ * this host cannot read, but none is tried while the storage of the definition hangs. */
 static bool may_start_now(struct round *round, int vm, json_t *record, bool is_due)
 {
 	bool runs = vrms_cib_host(round->cib, vm) >= 0;
