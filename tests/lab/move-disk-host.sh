@@ -91,9 +91,9 @@ expect 0 "is paused" -- move web --to ./b --rate 64K --no-wait
 expect 0 -- has_no_job
 expect 0 "has vda back on" -- move web --back --rate 0
 
-echo "a move turns back from a directory that QEMU may not enter"
+echo "a move to a directory that QEMU may not enter is refused before any change"
 mkdir -m 700 shut
-expect 2 "Permission denied" "was turned back" -- move web --to ./shut
+expect 1 "QEMU's user may not enter" "not every host could start web" -- move web --to ./shut
 is_only_on a/web.raw
 prints_nothing ls shut
 
