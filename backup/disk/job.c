@@ -382,6 +382,16 @@ static int take_all(struct run *run, struct vrms_error *error)
 	return rc == 0 ? vrms_session_flush(run->session, error) : rc;
 }
 
+/* The files without an owner are those of a killed prune, or of another holder of the writer's
+ * lock. If they cannot be removed, that is no reason to give up a finished backup. */
+static void clear_writers_leftovers(struct vrms_repository *repository)
+{
+	struct vrms_store store = *vrms_repository_store(repository);
+
+	store.owner = NULL;
+	(void)!vrms_session_clear_leftovers(&store, false, NULL);
+}
+
 int vrms_job_run(struct vrms_repository *repository, const struct vrms_job *job,
 		 struct vrms_point *ret_point, struct vrms_error *error)
 {
@@ -406,6 +416,7 @@ int vrms_job_run(struct vrms_repository *repository, const struct vrms_job *job,
 	run.point.duration_ms = vrms_now_ms() - start_ms;
 	rc = vrms_lock_raise(job->take->lock, error);
 	if (rc == 0) {
+		clear_writers_leftovers(repository);
 		rc = vrms_point_commit(repository, &run.point, error);
 	}
 	vrms_lock_lower(job->take->lock);
