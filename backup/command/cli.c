@@ -110,8 +110,8 @@ int vrms_cli_secret(const char *file, const char *command, const atomic_bool *st
 void vrms_open_done(struct vrms_open *open)
 {
 	vrms_repository_close(open->repository);
-	vrms_lock_release(open->lock);
 	vrms_store_posix_close(open->posix);
+	vrms_lock_release(open->lock);
 	vrms_offsite_close(open->remote);
 	if (open->secret != NULL) {
 		explicit_bzero(open->secret, open->secret_size);
@@ -264,6 +264,10 @@ static int open_locked(const struct vrms_cli *cli, const struct vrms_lock_reques
 		return rc;
 	}
 	rc = vrms_lock_take(request, &ret_open->lock, error);
+	if (rc == 0 && request->kind != VRMS_LOCK_READER) {
+		rc = vrms_store_posix_revoke_removals(ret_open->posix,
+						      request->kind == VRMS_LOCK_EXCLUSIVE, error);
+	}
 	if (rc == 0 && request->kind != VRMS_LOCK_READER) {
 		rc = vrms_repository_load_damages(ret_open->repository, error);
 	}

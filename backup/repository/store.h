@@ -101,6 +101,14 @@ VRMS_DEFINE_CLEANUP(struct vrms_store_posix *, vrms_store_posix_close);
 void vrms_store_posix_forget(struct vrms_store_posix *posix);
 const struct vrms_store *vrms_store_posix_port(struct vrms_store_posix *posix);
 
+/* Makes the request of an earlier prune fail that is still on its way to a file server, because the
+ * caller may build on the pack that it names.  Every writer calls this when it has got its lock.
+ *
+ * is_remover: The lock is exclusive.  The store then removes each pack by way of a directory of its
+ * own, which the next writer takes away.  Close the store before the lock is released. */
+VRMS_MUST_CHECK int vrms_store_posix_revoke_removals(struct vrms_store_posix *posix,
+						     bool is_remover, struct vrms_error *error);
+
 /* Sets the port's owner, which is borrowed. */
 void vrms_store_posix_set_owner(struct vrms_store_posix *posix, const char *owner);
 

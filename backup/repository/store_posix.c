@@ -14,13 +14,18 @@
 #include "backup/repository/file_io.h"
 #include "backup/repository/store.h"
 #include "common/file.h"
+#include "common/word_list.h"
 
 struct vrms_store_posix {
 	struct vrms_store port;
 	char *root;
 	int folder;
+	int removals; /* the directory REMOVALS, or a negative number */
 	bool forgets; /* what the page cache has of a file that is opened */
 };
+
+#define REMOVALS     "locks/.removals"
+#define REMOVED_PACK "pack"
 
 enum { AROUND_BYTES_MIN = 128 << 10, NOT_OPEN = -1, REFUSED = -2 };
 
@@ -235,19 +240,75 @@ static int publish_file(void *context, const char *from, const char *to, struct 
 	return fsync(parent) < 0 ? failed(context, to, -errno, error) : 0;
 }
 
+static int unlink_name(int parent, const char *name)
+{
+	return unlinkat(parent, name, 0) == 0 ||
+		       (errno == EISDIR && unlinkat(parent, name, AT_REMOVEDIR) == 0)
+		   ? 0
+		   : -errno;
+}
+
+/* A rename into a directory that has been removed fails with ENOENT, or on NFS with ESTALE, because
+ * the request names the directory by its file handle (RFC 1813, 3.3.14). */
+static int unlink_through(int removals, int parent, const char *name)
+{
+	int rc = vrms_io_rename(parent, name, removals, REMOVED_PACK);
+
+	if (rc == -ENOSPC || rc == -EDQUOT || rc == -EXDEV) {
+		return unlink_name(parent, name);
+	}
+	if (rc == -ENOENT && faccessat(parent, name, F_OK, 0) == 0) {
+		return -ESTALE;
+	}
+	return rc < 0 ? rc : unlink_name(removals, REMOVED_PACK);
+}
+
 static int remove_file(void *context, const char *path, struct vrms_error *error)
 {
+	const struct vrms_store_posix *posix = context;
 	const char *name;
-	int parent VRMS_CLEANUP(vrms_closep) = open_parent(context, path, false, &name, error);
+	int parent VRMS_CLEANUP(vrms_closep) = open_parent(posix, path, false, &name, error);
 
 	if (parent < 0) {
 		return parent == -ENOENT ? 0 : parent;
 	}
-	if (unlinkat(parent, name, 0) < 0 &&
-	    (errno != EISDIR || unlinkat(parent, name, AT_REMOVEDIR) < 0)) {
-		return errno == ENOENT ? 0 : failed(context, path, -errno, error);
+	int rc = posix->removals >= 0 && vrms_starts_with(path, "packs/")
+		     ? unlink_through(posix->removals, parent, name)
+		     : unlink_name(parent, name);
+
+	if (rc < 0) {
+		return rc == -ENOENT ? 0 : failed(posix, path, rc, error);
 	}
-	return fsync(parent) < 0 ? failed(context, path, -errno, error) : 0;
+	return fsync(parent) < 0 ? failed(posix, path, -errno, error) : 0;
+}
+
+/* If the directory is not empty, the one request that was on its way has just been carried out. */
+static int remove_removals(struct vrms_store_posix *posix, struct vrms_error *error)
+{
+	int rc = remove_file(posix, REMOVALS "/" REMOVED_PACK, error);
+
+	if (rc == 0 || rc == -ENOTDIR) {
+		vrms_error_clear(error);
+		rc = remove_file(posix, REMOVALS, error);
+	}
+	if (rc == -ENOTEMPTY) {
+		vrms_error_clear(error);
+		return 0;
+	}
+	return rc;
+}
+
+int vrms_store_posix_revoke_removals(struct vrms_store_posix *posix, bool is_remover,
+				     struct vrms_error *error)
+{
+	const char *name;
+	int rc = remove_removals(posix, error);
+
+	if (rc == 0 && is_remover) { /* A full repository is pruned without the directory. */
+		posix->removals =
+		    vrms_io_open_parent(posix->folder, REMOVALS "/" REMOVED_PACK, true, &name);
+	}
+	return rc;
 }
 
 static int list_into(DIR *stream, struct vrms_store_list *list)
@@ -323,6 +384,7 @@ int vrms_store_posix_open(const char *root, struct vrms_store_posix **ret_posix,
 	if (posix == NULL) {
 		return vrms_error_set(error, -ENOMEM, "out of memory");
 	}
+	posix->removals = NOT_OPEN;
 	posix->folder = open(root, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (posix->folder < 0) {
 		return vrms_error_errno(error, -errno, "repository '%s'", root);
@@ -352,6 +414,10 @@ void vrms_store_posix_close(struct vrms_store_posix *posix)
 {
 	if (posix == NULL) {
 		return;
+	}
+	if (posix->removals >= 0) {
+		vrms_closep(&posix->removals);
+		(void)!remove_removals(posix, NULL); /* The next writer tries again. */
 	}
 	vrms_closep(&posix->folder);
 	free(posix->root);

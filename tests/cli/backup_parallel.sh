@@ -41,6 +41,14 @@ wait $! && fail "the backup was too fast"
 take b
 prints_nothing ls repository/tmp || fail "the unfinished pack is still there"
 
+echo "A backup also clears what a killed prune has left."
+can_trace || skip "strace cannot trace here"
+strace -f -o /dev/null -P "$work/repository/tmp" -e inject=renameat:signal=KILL "$program" prune --keep-last 9 >/dev/null &&
+	fail "the prune was not killed"
+has_unfinished_pack
+take b
+prints_nothing ls repository/tmp || fail "the file of the prune is still there"
+
 echo "Three writers join the index files, while others check the repository."
 writers=()
 for vm in a b c; do
@@ -52,7 +60,7 @@ for vm in a b c; do
 done
 until has_ended "${writers[0]}"; do backup check >said || fail "check: $(cat said)"; done
 for writer in "${writers[@]}"; do wait "$writer"; done
-[ "$(backup list --json | jq length)" = 39 ] || fail "points are missing: $(backup list)"
+[ "$(backup list --json | jq length)" = 40 ] || fail "points are missing: $(backup list)"
 for vm in a b c; do restores $vm; done
 backup verify >/dev/null
 backup prune --keep-last 1 >/dev/null
@@ -99,7 +107,6 @@ wait $!
 grep -q 'new-a@2: stored' said || fail "the schedule has said: $(cat said)"
 
 echo "A restore goes on when NFS takes a large index file away from it."
-can_trace || skip "strace cannot trace here"
 seq -f %4095.0f 40000 >numbers.raw
 take numbers
 backup prune --keep-last 1 >/dev/null
@@ -107,4 +114,20 @@ strace -f -o trace -P "$work"/repository/index/* -e inject=pread64:error=ESTALE:
 	"$program" restore numbers --disk vda=out --format raw --overwrite >/dev/null
 grep -q INJECTED trace || fail "no read has failed"
 cmp out numbers.raw
+
+echo "A removal that reaches the file server after a prune has lost its lock harms no later backup."
+export VRMS_BACKUP_REPOSITORY=$work/stalled
+backup init >/dev/null
+take a
+backup remove a@1 >/dev/null
+strace -D -o trace -P "$(find "$work/stalled/packs" -type f -size +1M -printf %h)" -e inject=renameat,unlinkat:delay_enter=600s \
+	"$program" prune --keep-last 1 >said 2>&1 &
+soon grep -E '^(renameat|unlinkat)' trace
+backup unlock --force >/dev/null
+take a
+kill -KILL "$(awk '$1 == "TracerPid:" { print $2 }' /proc/$!/status)"
+wait $! && fail "the prune has not noticed that it has lost its lock"
+restores a
+backup prune --keep-last 1 >/dev/null
+prints_nothing ls -A stalled/locks || fail "the prune has left its directory"
 [ "$failures" = 0 ]
