@@ -101,8 +101,8 @@ VRMS_DEFINE_CLEANUP(struct vrms_store_posix *, vrms_store_posix_close);
 void vrms_store_posix_forget(struct vrms_store_posix *posix);
 const struct vrms_store *vrms_store_posix_port(struct vrms_store_posix *posix);
 
-/* Makes the request of an earlier prune fail that is still on its way to a file server, because the
- * caller may build on the pack that it names.  Every writer calls this when it has got its lock.
+/* Revokes any removal that an earlier prune still has on its way to the file server, because the
+ * caller may build on that pack.  Every writer calls this when it has got its lock.
  *
  * is_remover: The lock is exclusive.  The store then removes each pack by way of a directory of its
  * own, which the next writer takes away.  Close the store before the lock is released. */

@@ -2,6 +2,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -27,7 +28,7 @@ struct vrms_store_posix {
 #define REMOVALS     "locks/.removals"
 #define REMOVED_PACK "pack"
 
-enum { AROUND_BYTES_MIN = 128 << 10, NOT_OPEN = -1, REFUSED = -2 };
+enum { AROUND_BYTES_MIN = 128 << 10, NOT_OPEN = -1, REFUSED = -2, REVOKE_ATTEMPTS = 3 };
 
 struct file {
 	int fd;
@@ -282,35 +283,6 @@ static int remove_file(void *context, const char *path, struct vrms_error *error
 	return fsync(parent) < 0 ? failed(posix, path, -errno, error) : 0;
 }
 
-/* If the directory is not empty, the one request that was on its way has just been carried out. */
-static int remove_removals(struct vrms_store_posix *posix, struct vrms_error *error)
-{
-	int rc = remove_file(posix, REMOVALS "/" REMOVED_PACK, error);
-
-	if (rc == 0 || rc == -ENOTDIR) {
-		vrms_error_clear(error);
-		rc = remove_file(posix, REMOVALS, error);
-	}
-	if (rc == -ENOTEMPTY) {
-		vrms_error_clear(error);
-		return 0;
-	}
-	return rc;
-}
-
-int vrms_store_posix_revoke_removals(struct vrms_store_posix *posix, bool is_remover,
-				     struct vrms_error *error)
-{
-	const char *name;
-	int rc = remove_removals(posix, error);
-
-	if (rc == 0 && is_remover) { /* A full repository is pruned without the directory. */
-		posix->removals =
-		    vrms_io_open_parent(posix->folder, REMOVALS "/" REMOVED_PACK, true, &name);
-	}
-	return rc;
-}
-
 static int list_into(DIR *stream, struct vrms_store_list *list)
 {
 	const char *name;
@@ -375,6 +347,42 @@ static int make_folder(void *context, const char *path, struct vrms_error *error
 	return rc < 0 ? failed(context, path, rc, error) : 0;
 }
 
+/* Only the removal of the directory itself counts, because other writers may empty it too, and a
+ * late request may still put a pack into it. */
+static int remove_removals(struct vrms_store_posix *posix, struct vrms_error *error)
+{
+	int rc = remove_file(posix, REMOVALS, error);
+
+	for (int attempt = 0; rc == -ENOTEMPTY && attempt < REVOKE_ATTEMPTS; attempt++) {
+		struct vrms_store_list list VRMS_CLEANUP(vrms_store_list_done) = {0};
+		char path[sizeof(REMOVALS) + NAME_MAX + 1];
+
+		(void)!list_folder(posix, REMOVALS, &list, NULL);
+		for (size_t i = 0; i < list.count; i++) {
+			snprintf(path, sizeof(path), REMOVALS "/%s", list.rows[i].name);
+			(void)!remove_file(posix, path, NULL);
+		}
+		vrms_error_clear(error);
+		rc = remove_file(posix, REMOVALS, error);
+	}
+	return rc;
+}
+
+int vrms_store_posix_revoke_removals(struct vrms_store_posix *posix, bool is_remover,
+				     struct vrms_error *error)
+{
+	const char *name;
+	int rc = remove_removals(posix, error);
+
+	if (rc < 0 || !is_remover) {
+		return rc;
+	}
+	rc = vrms_io_open_parent(posix->folder, REMOVALS "/" REMOVED_PACK, true, &name);
+	posix->removals = rc;
+	/* A full repository is pruned without the directory. */
+	return rc >= 0 || rc == -ENOSPC || rc == -EDQUOT ? 0 : failed(posix, REMOVALS, rc, error);
+}
+
 int vrms_store_posix_open(const char *root, struct vrms_store_posix **ret_posix,
 			  struct vrms_error *error)
 {
@@ -415,10 +423,13 @@ void vrms_store_posix_close(struct vrms_store_posix *posix)
 	if (posix == NULL) {
 		return;
 	}
-	if (posix->removals >= 0) {
-		vrms_closep(&posix->removals);
+	struct stat status;
+
+	/* If the directory is gone, one with its name is that of the next prune. */
+	if (posix->removals >= 0 && fstat(posix->removals, &status) == 0 && status.st_nlink > 0) {
 		(void)!remove_removals(posix, NULL); /* The next writer tries again. */
 	}
+	vrms_closep(&posix->removals);
 	vrms_closep(&posix->folder);
 	free(posix->root);
 	free(posix);

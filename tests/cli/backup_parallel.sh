@@ -124,6 +124,7 @@ strace -D -o trace -P "$(find "$work/stalled/packs" -type f -size +1M -printf %h
 	"$program" prune --keep-last 1 >said 2>&1 &
 soon grep -E '^(renameat|unlinkat)' trace
 backup unlock --force >/dev/null
+touch stalled/locks/.removals/.DS_Store
 take a
 kill -KILL "$(awk '$1 == "TracerPid:" { print $2 }' /proc/$!/status)"
 wait $! && fail "the prune has not noticed that it has lost its lock"
