@@ -76,13 +76,14 @@ one_by_one() {
 	done
 }
 # A host that another fault keeps from going off loses its power, as it would when the battery is empty.
+# The time-out is that of a UPS, because a guest that ignores the request keeps writing and would get an hour.
 site_off() {
 	local node status=0
 	for node in "${NODES[@]}"; do
 		note "$node is shut down"
 	done
 	note "chaos asks for the stop of all VMs"
-	LIMIT=120 on "$B" vrms site off --yes --boot-wait 1min
+	LIMIT=120 on "$B" vrms site off --yes --timeout 0 --boot-wait 1min
 	for node in "${NODES[@]}"; do
 		soon $((status == 0 ? 90 : 0)) is_off "$node" || status=1
 	done
