@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "lab/chaos/chaos_rules.h"
 
+#include <string.h>
+
 enum {
 	HANDOVER_MS = 2000, /* libvirt's state files on two nodes are read at different times */
 	/* Without vrmsd, only the power switch ends the old copy, and the switch may be slow. */
@@ -37,4 +39,11 @@ bool vrms_lab_has_two_writers(const struct vrms_guest_record *earlier,
 bool vrms_lab_is_outage_hidden(int64_t down_ms, int64_t alarm_ms, int64_t calm_ms)
 {
 	return calm_ms - down_ms >= HIDDEN_MS && calm_ms - alarm_ms >= HIDDEN_MS;
+}
+
+/* libvirt saves the state of a channel in processSerialChangedEvent() of src/qemu/qemu_driver.c. */
+bool vrms_lab_awaits_guest_agent(const char *status)
+{
+	return status != NULL && strstr(status, "<domstatus state='running'") != NULL &&
+	       strstr(status, "name='org.qemu.guest_agent.0' state='disconnected'") != NULL;
 }

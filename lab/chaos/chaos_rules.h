@@ -41,4 +41,8 @@ bool vrms_lab_has_two_writers(const struct vrms_guest_record *earlier,
  * minute begins anew with an error, because a guest needs time to boot after its cause has gone. */
 bool vrms_lab_is_outage_hidden(int64_t down_ms, int64_t alarm_ms, int64_t calm_ms);
 
+/* Returns true if libvirt's status file of a domain shows a guest that runs, but whose guest agent
+ * has not connected.  An emulated Linux stays so for over a minute on a busy machine. */
+bool vrms_lab_awaits_guest_agent(const char *status);
+
 #endif

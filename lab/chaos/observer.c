@@ -25,6 +25,7 @@ struct vm_state {
 	int copy_count;
 	bool is_cut_off; /* A process that runs the guest has a bridge without an uplink. */
 	bool is_held;    /* An admin or the start order has paused the guest. */
+	bool awaits_guest_agent;
 	/* Since when the VM has two processes of which one has to end; 0 if it has not. */
 	int64_t twice_ms;
 	struct vrms_guest_record record;
@@ -84,6 +85,7 @@ static void add_if_qemu(struct vrms_lab_observer *observer, int node, pid_t pid)
 
 			vm->is_cut_off |= !is_paused(status) && !vrms_lab_has_uplinks(pid, status);
 			vm->is_held |= strstr(status ?: "", "state='paused' reason='user'") != NULL;
+			vm->awaits_guest_agent = vrms_lab_awaits_guest_agent(status);
 			vm->pids[vm->copy_count] = pid;
 			vm->copies[vm->copy_count++] = (struct vrms_lab_copy){
 			    .node = node,
@@ -180,6 +182,9 @@ static void note_outage(const struct vm_state *vm, int64_t now_ms, struct vrms_l
 		outage->why = "writes nothing";
 		/* A guest whose record was never found may be one that keeps none. */
 		is_excused |= vm->counted_ms == 0;
+		/* A guest that boots is no error.  Only the bound of the round limits that time. */
+		is_excused |=
+		    vm->writer != vm->pids[0] && vm->awaits_guest_agent && !vm->copies[0].is_frozen;
 	}
 	if (outage->why == NULL || is_excused || outage->since_ms == 0) {
 		outage->since_ms = now_ms;

@@ -2,8 +2,7 @@
 # chaos.sh - random faults from a fixed seed in an unkind lab, and an observer that can say no.
 #
 # By hand: VRMS_CHAOS="--minutes 120" (a new seed), VRMS_CHAOS_LAB="-n 2 --san iscsi".
-# VRMS_CHAOS_GUESTS="raw qcow2" adds a real guest for each of these formats.  These need idle processors,
-# because the observer takes a guest that writes nothing for a minute for hung, even while it boots.
+# VRMS_CHAOS_GUESTS="raw qcow2" adds a real guest for each of these formats.
 # SPDX-License-Identifier: GPL-2.0-or-later
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/lab/helpers/real-guest.sh

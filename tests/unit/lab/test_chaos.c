@@ -443,6 +443,26 @@ START_TEST(a_status_may_lack_an_error_for_one_minute_of_an_outage)
 }
 END_TEST
 
+static bool awaits_guest_agent(const char *state, const char *channel, const char *connection)
+{
+	struct vrms_format status = vrms_format(
+	    "<domstatus state='%s' reason='booted' pid='7'><target type='virtio' name='%s' "
+	    "state='%s'/></domstatus>",
+	    state, channel, connection);
+
+	return vrms_lab_awaits_guest_agent(status.text);
+}
+
+START_TEST(only_a_running_guest_with_a_silent_agent_may_be_booting)
+{
+	ck_assert(awaits_guest_agent("running", "org.qemu.guest_agent.0", "disconnected"));
+	ck_assert(!awaits_guest_agent("running", "org.qemu.guest_agent.0", "connected"));
+	ck_assert(!awaits_guest_agent("paused", "org.qemu.guest_agent.0", "disconnected"));
+	ck_assert(!awaits_guest_agent("running", "com.redhat.spice.0", "disconnected"));
+	ck_assert(!vrms_lab_awaits_guest_agent(NULL));
+}
+END_TEST
+
 static bool should_run(const char *host, const char *vm)
 {
 	struct vrms_lab_view view VRMS_CLEANUP(vrms_lab_view_done) = {0};
@@ -467,6 +487,7 @@ START_TEST(only_an_admin_excuses_a_vm_from_running)
 END_TEST
 
 UNIT_MAIN("lab_chaos", a_status_may_lack_an_error_for_one_minute_of_an_outage,
+	  only_a_running_guest_with_a_silent_agent_may_be_booting,
 	  only_an_admin_excuses_a_vm_from_running, each_loss_in_a_round_needs_its_own_message,
 	  a_host_that_a_majority_has_lost_is_reported_even_without_a_fence,
 	  a_host_that_is_fenced_during_its_shutdown_is_reported,
