@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -26,6 +27,7 @@ struct vrms_nbd_server {
 	pid_t pid;
 	int words; /* its standard error */
 	char folder[64];
+	int folder_lock;
 	char socket[80];
 	char uri[120];
 };
@@ -40,15 +42,22 @@ int vrms_nbd_server_probe(const char *path)
 											 : -errno;
 }
 
-/* Who is killed with -9 leaves its folder.  One that has rested for a while, and whose socket
- * refuses or never was made, has no server any more. */
+static int open_folder(const char *folder)
+{
+	return open(folder, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+}
+
+/* A process that is killed leaves its folder, but not its lock.  Release 0.4 takes no lock, so the
+ * folder also has to be old, and its socket has to refuse or to be missing. */
 static void clear_leftover(const char *folder)
 {
+	int lock VRMS_CLEANUP(vrms_closep) = open_folder(folder);
 	char path[120];
 	struct stat status;
 	int rc;
 
-	if (stat(folder, &status) < 0 || time(NULL) - status.st_mtime < LEFT_S) {
+	if (lock < 0 || fstat(lock, &status) < 0 || status.st_uid != geteuid() ||
+	    time(NULL) - status.st_mtime < LEFT_S || flock(lock, LOCK_EX | LOCK_NB) < 0) {
 		return;
 	}
 	snprintf(path, sizeof(path), "%s/nbd", folder);
@@ -65,6 +74,36 @@ static void clear_leftovers(const char *root)
 	for (size_t i = 0; i < found.gl_pathc; i++) {
 		clear_leftover(found.gl_pathv[i]);
 	}
+}
+
+/* Returns -ENOENT if clear_leftover() in another process has come first. */
+static int lock_folder(const char *folder, int *ret_lock)
+{
+	int lock VRMS_CLEANUP(vrms_closep) = open_folder(folder);
+
+	if (lock < 0 || flock(lock, LOCK_EX | LOCK_NB) < 0 || access(folder, F_OK) < 0) {
+		return errno == EWOULDBLOCK ? -ENOENT : -errno;
+	}
+	*ret_lock = lock;
+	lock = -1;
+	return 0;
+}
+
+int vrms_nbd_folder_make(char *folder, size_t size, int *ret_lock, struct vrms_error *error)
+{
+	const char *root = access("/run", W_OK) == 0 ? "/run" : "/tmp";
+	int rc;
+
+	clear_leftovers(root);
+	do {
+		snprintf(folder, size, "%s/vrms-backup.XXXXXX", root);
+		if (mkdtemp(folder) == NULL) {
+			folder[0] = '\0';
+			return vrms_error_errno(error, -errno, "%s", root);
+		}
+		rc = lock_folder(folder, ret_lock);
+	} while (rc == -ENOENT);
+	return rc < 0 ? vrms_error_errno(error, rc, "%s", folder) : 0;
 }
 
 static int last_words(struct vrms_nbd_server *server, const char *program, struct vrms_error *error)
@@ -162,15 +201,13 @@ int vrms_nbd_server_start(const char *const *argv, struct vrms_nbd_server **ret_
 {
 	struct vrms_nbd_server *server VRMS_CLEANUP(vrms_nbd_server_stopp) =
 	    vrms_xcalloc(1, sizeof(*server));
-	const char *root = access("/run", W_OK) == 0 ? "/run" : "/tmp";
 	int rc;
 
-	server->words = -1;
-	clear_leftovers(root);
-	snprintf(server->folder, sizeof(server->folder), "%s/vrms-backup.XXXXXX", root);
-	if (mkdtemp(server->folder) == NULL) {
-		server->folder[0] = '\0';
-		return vrms_error_errno(error, -errno, "%s", root);
+	server->words = server->folder_lock = -1;
+	rc = vrms_nbd_folder_make(server->folder, sizeof(server->folder), &server->folder_lock,
+				  error);
+	if (rc < 0) {
+		return rc;
 	}
 	snprintf(server->socket, sizeof(server->socket), "%s/nbd", server->folder);
 	snprintf(server->uri, sizeof(server->uri), "nbd+unix:///?socket=%s", server->socket);
@@ -198,6 +235,7 @@ void vrms_nbd_server_stop(struct vrms_nbd_server *server)
 		unlink(server->socket);
 		rmdir(server->folder);
 	}
+	vrms_closep(&server->folder_lock);
 	free(server);
 }
 

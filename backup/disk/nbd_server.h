@@ -5,6 +5,8 @@
 #ifndef VRMS_BACKUP_DISK_NBD_SERVER_H
 #define VRMS_BACKUP_DISK_NBD_SERVER_H
 
+#include <stddef.h>
+
 #include "common/error.h"
 
 struct vrms_nbd_server;
@@ -26,6 +28,11 @@ void vrms_nbd_server_explain(struct vrms_nbd_server *server, struct vrms_error *
 /* Ends it, waits for it, removes the socket.  Accepts NULL. */
 void vrms_nbd_server_stop(struct vrms_nbd_server *server);
 VRMS_DEFINE_CLEANUP(struct vrms_nbd_server *, vrms_nbd_server_stop);
+
+/* Creates a private folder for a socket, and writes its path to folder, or "" if there is none.
+ * The caller removes it and then closes the lock.  Other backups remove a folder without a lock. */
+VRMS_MUST_CHECK int vrms_nbd_folder_make(char *folder, size_t size, int *ret_lock,
+					 struct vrms_error *error);
 
 /* Tries a unix socket: 0 when somebody listens there, -ECONNREFUSED, -ENOENT, another -errno. */
 VRMS_MUST_CHECK int vrms_nbd_server_probe(const char *path);

@@ -11,6 +11,7 @@
 
 #include "backup/disk/chain.h"
 #include "backup/disk/image.h"
+#include "backup/disk/nbd_server.h"
 #include "backup/vm/drives.h"
 #include "backup/vm/job_xml.h"
 #include "backup/vm/live_base.h"
@@ -53,6 +54,7 @@ struct run {
 	const char *consistency;
 	char checkpoint[VRMS_TAKE_BITMAP_BYTES]; /* that begins with the job */
 	char folder[64];                         /* made for the socket; "": libvirt's is used */
+	int folder_lock;
 	char socket[108];
 	int note_fd;               /* holds the lock on the VM's note */
 	struct vrms_job_note note; /* texts are borrowed */
@@ -177,12 +179,9 @@ static void say(const struct run *run, const char *text)
 /* Of a VM whose libvirt has no folder for it on this host: one that QEMU's user may write to. */
 static int make_folder(struct run *run, struct vrms_error *error)
 {
-	snprintf(run->folder, sizeof(run->folder), "%s/vrms-backup.XXXXXX",
-		 access("/run", W_OK) == 0 ? "/run" : "/tmp");
-	if (mkdtemp(run->folder) == NULL) {
-		int rc = vrms_error_errno(error, -errno, "%s", run->folder);
+	int rc = vrms_nbd_folder_make(run->folder, sizeof(run->folder), &run->folder_lock, error);
 
-		run->folder[0] = '\0';
+	if (rc < 0) {
 		return rc;
 	}
 	snprintf(run->socket, sizeof(run->socket), "%s/" VRMS_BACKUP_JOB_SOCKET, run->folder);
@@ -526,6 +525,7 @@ static int end(struct run *run, int rc, const struct vrms_point *point, struct v
 	if (run->folder[0] != '\0') {
 		rmdir(run->folder);
 	}
+	vrms_closep(&run->folder_lock);
 	if (vrms_live_guard_end(&run->guard, end_rc == 0) && rc < 0) {
 		return vrms_error_set(error, -ENOSPC,
 				      "the space for scratch files runs out: the backup was given "
@@ -542,6 +542,7 @@ int vrms_take_live(struct vrms_repository *repository, const struct vrms_take_li
 	    .vm = request->vm,
 	    .repository = repository,
 	    .consistency = "crash",
+	    .folder_lock = -1,
 	    .note_fd = -1,
 	    .block_jobs_lock = -1,
 	};

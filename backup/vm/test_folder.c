@@ -75,7 +75,7 @@ int vrms_test_folder_make(const char *root, struct vrms_test_folder *ret_folder,
 {
 	char *absolute VRMS_CLEANUP(vrms_freep) = realpath(root, NULL);
 	struct vrms_test_folder folder = {.lock = -1};
-	char lock_path[220];
+	char new_path[220], lock_path[220];
 
 	if (absolute == NULL) {
 		return vrms_error_errno(error, -errno, "%s", root);
@@ -90,9 +90,11 @@ int vrms_test_folder_make(const char *root, struct vrms_test_folder *ret_folder,
 		return vrms_error_errno(error, -errno, "%s", folder.path);
 	}
 	snprintf(lock_path, sizeof(lock_path), "%s/%s", folder.path, lock_name);
-	folder.lock = open(lock_path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	/* The file gets its name only when it is locked, or clear_old() could take it first. */
+	snprintf(new_path, sizeof(new_path), "%s/%s.new", folder.path, lock_name);
+	folder.lock = open(new_path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (folder.lock < 0 || flock(folder.lock, LOCK_EX | LOCK_NB) < 0 ||
-	    chmod(folder.path, 0711) < 0) {
+	    rename(new_path, lock_path) < 0 || chmod(folder.path, 0711) < 0) {
 		int rc = vrms_error_errno(error, -errno, "%s", folder.path);
 
 		vrms_test_folder_remove(&folder);

@@ -5,9 +5,9 @@ set -eu
 # shellcheck source=tests/cli/lib.sh
 . "${srcdir:-.}/tests/cli/lib.sh"
 
-needs "faketime jq strace" "faketime jq strace"
+needs "faketime jq strace qemu-img qemu-nbd" "faketime jq strace qemu-utils"
 program=$(realpath "${VRMS_BACKUP:-./vrms-backup}") work=$(mktemp -d)
-trap '{ jobs -pr; jobs -ps; } | xargs -r kill -KILL; rm -rf "$work"' EXIT
+trap 'jobs -pr | xargs -r kill -KILL; jobs -ps | xargs -r kill -KILL; rm -rf "$work"' EXIT
 cd "$work"
 export VRMS_BACKUP_REPOSITORY=$work/repository LIBVIRT_DEFAULT_URI=test:///default VRMS_STATEDIR=$work/state
 backup() { "$program" "$@"; }
@@ -40,6 +40,28 @@ kill -KILL $!
 wait $! && fail "the backup was too fast"
 take b
 prints_nothing ls repository/tmp || fail "the unfinished pack is still there"
+
+echo "The folder for the socket of qemu-nbd stays while its backup lives, even if a step of the clock has made it old."
+qemu-img create -q -f qcow2 image.qcow2 1M
+backup init -r images >/dev/null
+mkdir slow
+cat >slow/qemu-nbd <<END
+#!/bin/bash
+socket=\${*: -1}
+[[ \$socket = --socket=* ]] && dirname "\${socket#*=}" >folder && exec sleep 600
+exec $(command -v qemu-nbd) "\$@"
+END
+chmod +x slow/qemu-nbd
+PATH=$work/slow:$PATH "$program" take waiting -r images --image vda=image.qcow2 >/dev/null &
+soon test -s folder
+kill -STOP $!
+touch -d '-1 hour' "$(<folder)"
+backup take other -r images --image vda=image.qcow2 >/dev/null
+[ -d "$(<folder)" ] || fail "the folder of a living backup is gone"
+kill -KILL $!
+wait $! && fail "the backup has not waited for qemu-nbd"
+backup take other -r images --image vda=image.qcow2 >/dev/null
+soon test ! -d "$(<folder)"
 
 echo "A backup also clears what a killed prune has left."
 can_trace || skip "strace cannot trace here"
