@@ -2,6 +2,9 @@
 #include "cli/maintenance/remote_host.h"
 
 #include <errno.h>
+#include <poll.h>
+#include <qb/qbipcc.h>
+#include <unistd.h>
 
 #include "cli/doctor/facts.h"
 #include "cluster/gather.h"
@@ -17,7 +20,9 @@
 #include "pacemaker/cib_change.h"
 #include "pacemaker/cib_hold.h"
 
-enum { CALL_MS = 120000, DISCONNECT_MS = 300000, POLL_MS = 500 };
+enum { CALL_MS = 120000, DISCONNECT_MS = 300000, POLL_MS = 500, IPC_BYTES = 128 * 1024 };
+
+VRMS_DEFINE_CLEANUP(qb_ipcc_connection_t *, qb_ipcc_disconnect);
 
 bool vrms_remote_host_listens(const char *address, json_int_t port)
 {
@@ -40,10 +45,26 @@ static bool is_disconnected(const char *host)
 	       (!vrms_cib_node(cib, node)->is_online && !vrms_cib_node(cib, node)->is_unclean);
 }
 
-static int wait_for_disconnection(const char *host, struct vrms_error *error)
+/* The holder's controller crashes if a client connects on the remote host just before the
+ * connection is stopped, because remote_config_check() in controld_execd_state.c then uses freed
+ * memory.  So a host must not poll the CIB while it awaits its own disconnection.  It connects one
+ * idle client beforehand, which pacemaker-remoted drops together with the connection
+ * (ipc_proxy_remove_provider() in remoted_proxy.c).  Returns NULL on all other hosts. */
+static qb_ipcc_connection_t *connect_idle_client(const char *host)
+{
+	return strcasecmp(host, vrms_own_name(NULL)) == 0 ? qb_ipcc_connect("cib_ro", IPC_BYTES)
+							  : NULL;
+}
+
+static int wait_for_disconnection(const char *host, qb_ipcc_connection_t *idle_client,
+				  struct vrms_error *error)
 {
 	struct vrms_deadline deadline = vrms_deadline_in(NULL, DISCONNECT_MS);
+	struct pollfd hangup = {.events = POLLRDHUP};
 
+	if (idle_client != NULL && qb_ipcc_fd_get(idle_client, &hangup.fd) == 0) {
+		(void)TEMP_FAILURE_RETRY(poll(&hangup, 1, (int)vrms_deadline_left_ms(&deadline)));
+	}
 	while (!is_disconnected(host)) {
 		if (!vrms_deadline_pause(&deadline, POLL_MS)) {
 			return vrms_error_set(error, -ETIMEDOUT,
@@ -78,6 +99,9 @@ static int ban_until(const struct vrms_cib *cib, int node, const char *end,
 	if (rc < 0) {
 		return rc;
 	}
+	qb_ipcc_connection_t *idle_client VRMS_CLEANUP(qb_ipcc_disconnectp) =
+	    connect_idle_client(host->name);
+
 	rc = VRMS_CHILD_CHECK(CALL_MS, error, VRMS_CIB_MODIFY("constraints", xml));
 	/* On the host itself, the ban can close the connection before the answer has come through.
 	 */
@@ -86,7 +110,7 @@ static int ban_until(const struct vrms_cib *cib, int node, const char *end,
 		vrms_error_clear(error);
 		return 0;
 	}
-	return rc < 0 ? rc : wait_for_disconnection(host->name, error);
+	return rc < 0 ? rc : wait_for_disconnection(host->name, idle_client, error);
 }
 
 int vrms_remote_host_disconnect(const struct vrms_cib *cib, int node, int64_t for_s,

@@ -93,7 +93,7 @@ a_drained_host_is_left_alone() {
 		[[ $* = *--modify*vrms-off-node4* ]] || exec cibadmin "$@"
 		touch /srv/lossy/lost
 		cibadmin "$@"
-		while timeout 5 cibadmin --query --no-children; do sleep 0.5; done
+		while [ -n "$(ss -Ht state established sport = 3121)" ]; do sleep 0.5; done
 		exit 124
 	END
 	show in_node node4 env "PATH=/srv/lossy:/usr/sbin:/usr/bin" vrms drain node4
@@ -112,6 +112,36 @@ a_drained_host_is_left_alone() {
 	in_node "$ASK" crm_standby --node node4 --update off
 	wait_until 120 "node4 is connected without vrms undrain" all_online
 	same "fences" 0 "$(fence_count)"
+}
+
+# A new client can crash the controller that stops the connection.  The scheduler is held up, so
+# that the connection outlasts the ban by some seconds.
+a_host_awaits_its_disconnection_in_silence() {
+	local controller
+	controller=$(dc)
+	install -D /dev/stdin "$SAN/silent/cibadmin" <<-'END'
+		#!/bin/bash -e
+		PATH=${PATH#*:}
+		if [[ $* = *--modify*vrms-off-node4* ]]; then
+			touch /srv/silent/bans
+			until [ -e /srv/silent/held ]; do sleep 0.1; done
+		elif [ -e /srv/silent/held ] && [ ! -e /srv/silent/released ]; then
+			echo "$*" >>/srv/silent/calls
+		fi
+		exec cibadmin "$@"
+	END
+	: >"$SAN/silent/calls"
+	in_node node4 env "PATH=/srv/silent:/usr/sbin:/usr/bin" vrms drain node4 >/dev/null &
+	wait_until 120 "node4 is about to ban its connection" test -e "$SAN/silent/bans"
+	in_node "$controller" pkill -STOP -x pacemaker-sched
+	touch "$SAN/silent/held"
+	sleep 3
+	touch "$SAN/silent/released"
+	in_node "$controller" pkill -CONT -x pacemaker-sched
+	wait $!
+	is_parked node4
+	show vrms undrain node4
+	prints_nothing cat "$SAN/silent/calls"
 }
 
 a_host_reboots_and_is_fenced() {
@@ -187,6 +217,7 @@ run_case hosts_are_drained "a remote host is drained and filled again, and a rin
 run_case a_firewall_keeps_a_connection_away "the doctor names a host that cannot reach a remote host, and a drain avoids it"
 run_case hosts_are_rolled "a roll reboots a remote host and a holder without a fence"
 run_case a_drained_host_is_left_alone "a drained remote host reboots in three ways without a fence"
+run_case a_host_awaits_its_disconnection_in_silence "a remote host does not poll the CIB while its connection is stopped"
 run_case a_host_reboots_and_is_fenced "drain --reboot and fence test connect to a remote host again at once"
 run_case the_site_goes_off_and_on "remote hosts power off with the site, and the ring waits for them"
 run_case a_drained_host_returns_with_the_site "a drained remote host goes off and on with the site without a fence"
