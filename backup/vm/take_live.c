@@ -74,6 +74,7 @@ static void run_done(struct run *run)
 	free(run->disks);
 	free(run->rows);
 	free(run->job_disks);
+	vrms_closep(&run->folder_lock);
 	vrms_closep(&run->note_fd);
 	vrms_point_list_done(&run->points);
 }
@@ -525,7 +526,6 @@ static int end(struct run *run, int rc, const struct vrms_point *point, struct v
 	if (run->folder[0] != '\0') {
 		rmdir(run->folder);
 	}
-	vrms_closep(&run->folder_lock);
 	if (vrms_live_guard_end(&run->guard, end_rc == 0) && rc < 0) {
 		return vrms_error_set(error, -ENOSPC,
 				      "the space for scratch files runs out: the backup was given "
