@@ -222,7 +222,6 @@ static int check_path(const struct vrms_restore_request *request,
 	struct vrms_target_path target VRMS_CLEANUP(vrms_target_path_done) = {0};
 	int rc = vrms_target_path_init(&target, want->path, request->cli->overwrite, error);
 
-	free(VRMS_TAKE(target.partial)); /* A check removes nothing that an earlier restore left. */
 	if (rc < 0 || !target.is_device) {
 		return rc;
 	}
@@ -370,6 +369,12 @@ int vrms_restore_check_target(const struct vrms_restore_request *request,
 	rc = place->own_item != NULL ? check_own_disk(request, place, error) : 0;
 	if (rc < 0) {
 		return rc;
+	}
+	char *partial VRMS_CLEANUP(vrms_freep) = vrms_target_partial(place->file);
+
+	/* The check of an image that is resumed already writes to it. */
+	if (vrms_image_is_reserved(partial)) {
+		return vrms_error_set(error, -EBUSY, "'%s': another process is using it", partial);
 	}
 	rc = check_disk(request, place, error);
 	return rc < 0 ? rc : vrms_restore_refuse_open(place, error);

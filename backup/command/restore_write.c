@@ -83,7 +83,7 @@ static int compare(struct vrms_restore_job *job, struct vrms_restore_place *plac
 		return rc;
 	}
 	rc = vrms_restore_compare(&job->request, &restore, place, &why);
-	if (rc == 0 || rc == -ECANCELED) {
+	if (rc == 0 || rc == -ECANCELED || rc == -EBUSY) {
 		return rc == 0 ? 0 : vrms_error_set(error, rc, "%s", why.text);
 	}
 	printf("%s is written whole: %s\n", place->part->name, why.text);

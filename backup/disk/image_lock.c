@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "backup/disk/image_lock.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -11,6 +12,10 @@
  * that it denies to others.  Source: QEMU, block/file-posix.c, RAW_LOCK_PERM_BASE and
  * RAW_LOCK_SHARED_BASE; include/block/block-common.h, where BLK_PERM_WRITE is bit 1. */
 enum { FIRST_BYTE = 100, WRITE_BYTE = FIRST_BYTE + 1, ALL_BYTES = 200 };
+
+/* This byte lies beyond the end of any image, because SMB refuses writes to a locked range
+ * (flock(2), "CIFS details"). */
+#define RESERVED_BYTE (INT64_C(1) << 62)
 
 static bool is_locked(const char *path, off_t start, off_t length)
 {
@@ -39,6 +44,18 @@ void vrms_image_lock(int fd, bool is_held)
 		    &(struct flock){.l_type = is_held ? F_RDLCK : F_UNLCK,
 				    .l_start = WRITE_BYTE,
 				    .l_len = 1});
+}
+
+bool vrms_image_reserve(int fd)
+{
+	struct flock lock = {.l_type = F_WRLCK, .l_start = RESERVED_BYTE, .l_len = 1};
+
+	return fcntl(fd, F_OFD_SETLK, &lock) == 0 || (errno != EAGAIN && errno != EACCES);
+}
+
+bool vrms_image_is_reserved(const char *path)
+{
+	return is_locked(path, RESERVED_BYTE, 1);
 }
 
 /* The file is opened anew, because that makes a network file system ask its server for the

@@ -22,6 +22,11 @@ bool vrms_image_is_open(const char *path);
 /* Makes the file count as open and written, where locks work, or ends that. */
 void vrms_image_lock(int fd, bool is_held);
 
+/* Reserves the file for one restore until the descriptor is closed, without keeping QEMU from it.
+ * Returns false if another restore has reserved it, and true also where locks do not work. */
+bool vrms_image_reserve(int fd);
+bool vrms_image_is_reserved(const char *path);
+
 /* These attributes of a file stay the same as long as nobody writes to it. */
 struct vrms_image_mark {
 	uint64_t inode;

@@ -110,9 +110,10 @@ static int open_device(struct file_target *target, uint64_t *ret_bytes, struct v
 static int open_file(struct file_target *target, uint64_t bytes, struct vrms_error *error)
 {
 	const char *path = target->path.partial;
+	int rc = vrms_target_path_create(&target->path, error);
 
-	if (vrms_target_create_private(path, error) < 0) {
-		return -EIO;
+	if (rc < 0) {
+		return rc;
 	}
 	target->buffered = open(path, O_RDWR | O_CLOEXEC);
 	if (target->buffered < 0 || ftruncate(target->buffered, (off_t)bytes) < 0) {

@@ -362,7 +362,7 @@ int vrms_target_qcow2_open(const struct vrms_qcow2 *image, struct vrms_target *r
 		vrms_device_forget(image->path);
 		rc = refuse_mounted(image->path, error);
 	} else if (rc == 0) {
-		rc = vrms_target_create_private(target->path.partial, error);
+		rc = vrms_target_path_create(&target->path, error);
 	}
 	if (rc == 0) {
 		rc = create_image(image, written_path(target), error);
@@ -383,11 +383,11 @@ int vrms_target_existing_open(const char *path, const char *format, uint64_t byt
 	if (rc == 0 && target->path.is_device) {
 		vrms_device_forget(path);
 		rc = refuse_mounted(path, error);
-	} else if (rc == 0 && is_partial) {
-		target->path.is_set_aside = true;
-		path = target->path.partial;
-	} else if (rc == 0 && stat(path, &status) == 0) {
-		unlink(target->path.partial); /* of a restore that was killed */
+	} else if (rc == 0) {
+		rc = vrms_target_path_reuse(&target->path, is_partial, error);
+		path = is_partial ? target->path.partial : path;
+	}
+	if (rc == 0 && !target->path.is_device && !is_partial && stat(path, &status) == 0) {
 		target->keeps_date = true;
 		target->date = status.st_mtim;
 	}

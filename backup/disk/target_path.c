@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "backup/disk/image_lock.h"
 #include "backup/repository/file_io.h"
 #include "common/alloc.h"
 #include "common/file.h"
@@ -88,9 +89,81 @@ int vrms_target_create_private(const char *path, struct vrms_error *error)
 	return 0;
 }
 
+/* Whether the name still leads to the file that this restore has reserved. */
+static bool is_own(const struct vrms_target_path *path, const char *name)
+{
+	struct stat own, named;
+
+	return path->is_reserved && fstat(path->reservation, &own) == 0 &&
+	       stat(name, &named) == 0 && own.st_dev == named.st_dev && own.st_ino == named.st_ino;
+}
+
+static int refuse_busy(const char *name, struct vrms_error *error)
+{
+	return vrms_error_set(error, -EBUSY, "'%s': another process is using it", name);
+}
+
+static int reserve(struct vrms_target_path *path, const char *name, int flags,
+		   struct vrms_error *error)
+{
+	path->reservation = open(name, O_RDWR | O_NONBLOCK | O_CLOEXEC | flags, 0600);
+	path->is_reserved = path->reservation >= 0;
+	if (!path->is_reserved) {
+		return vrms_error_errno(error, -errno, "'%s'", name);
+	}
+	if (!vrms_image_reserve(path->reservation) || !is_own(path, name)) {
+		vrms_closep(&path->reservation);
+		path->is_reserved = false;
+		return refuse_busy(name, error);
+	}
+	return 0;
+}
+
+/* Removes the partial file of a restore that has ended, and refuses that of one that goes on. */
+static int remove_abandoned(const char *partial, struct vrms_error *error)
+{
+	struct vrms_target_path old = {0};
+	int rc = reserve(&old, partial, O_NOFOLLOW, NULL);
+
+	if (rc == -EBUSY) {
+		return refuse_busy(partial, error);
+	}
+	if (rc != -ENOENT) {
+		unlink(partial);
+	}
+	vrms_target_path_done(&old);
+	return 0;
+}
+
+int vrms_target_path_create(struct vrms_target_path *path, struct vrms_error *error)
+{
+	int rc = remove_abandoned(path->partial, error);
+
+	if (rc == 0) {
+		rc = reserve(path, path->partial, O_CREAT | O_EXCL, error);
+	}
+	path->is_created = rc == 0;
+	/* A restore in place reserves the final name first, so one of the two sees the other. */
+	return rc == 0 && vrms_image_is_reserved(path->final) ? refuse_busy(path->final, error)
+							      : rc;
+}
+
+int vrms_target_path_reuse(struct vrms_target_path *path, bool is_partial, struct vrms_error *error)
+{
+	int rc = reserve(path, is_partial ? path->partial : path->final, 0, error);
+
+	path->is_set_aside = is_partial;
+	return rc < 0 || is_partial ? rc : remove_abandoned(path->partial, error);
+}
+
 /* Returns 0, or -1 with errno set. */
 static int set_attributes(const struct vrms_target_path *path)
 {
+	/* Release 0.4 replaces a partial file although it is reserved. */
+	if (!is_own(path, path->partial)) {
+		errno = ESTALE;
+		return -1;
+	}
 	/* Only its owner can change the mode of a file that was kept. */
 	if (path->has_old &&
 	    (chown(path->partial, path->owner, path->group) < 0 ||
@@ -141,8 +214,11 @@ int vrms_target_path_publish(struct vrms_target_path *path, struct vrms_error *e
 
 void vrms_target_path_done(struct vrms_target_path *path)
 {
-	if (path->partial != NULL && !path->is_set_aside && !path->is_published) {
+	if (path->is_created && !path->is_set_aside && is_own(path, path->partial)) {
 		unlink(path->partial);
+	}
+	if (path->is_reserved) {
+		close(path->reservation);
 	}
 	free(path->final);
 	free(path->partial);

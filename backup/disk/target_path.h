@@ -23,11 +23,24 @@ struct vrms_target_path {
 	gid_t group;
 	bool is_set_aside; /* The partial file stays after a failure, for the next attempt. */
 	bool is_published;
+	bool is_created; /* by this restore, so it is nobody's only copy */
+	bool is_reserved;
+	int reservation; /* an open file whose lock keeps other restores from the image */
 };
 
 /* Returns -EEXIST when something is there and is_overwriting is false. */
 VRMS_MUST_CHECK int vrms_target_path_init(struct vrms_target_path *path, const char *final,
 					  bool is_overwriting, struct vrms_error *error);
+
+/* Creates an empty partial file that only its owner can read, and reserves it until
+ * vrms_target_path_done().  Returns -EBUSY if another restore has reserved the image. */
+VRMS_MUST_CHECK int vrms_target_path_create(struct vrms_target_path *path,
+					    struct vrms_error *error);
+
+/* Reserves the file that has the final name or the partial one, for changes in place.  Returns
+ * -EBUSY if another restore has reserved it. */
+VRMS_MUST_CHECK int vrms_target_path_reuse(struct vrms_target_path *path, bool is_partial,
+					   struct vrms_error *error);
 
 /* Returns the path at the end of a chain of symbolic links, where no file need exist.  The caller
  * frees it. */
@@ -47,7 +60,7 @@ VRMS_MUST_CHECK int vrms_target_path_set_aside(struct vrms_target_path *path, bo
 VRMS_MUST_CHECK int vrms_target_path_publish(struct vrms_target_path *path,
 					     struct vrms_error *error);
 
-/* Removes what was not published. */
+/* Removes the partial file that this restore has created and has not published. */
 void vrms_target_path_done(struct vrms_target_path *path);
 
 #endif

@@ -51,6 +51,26 @@ expect 0 "vda: incremental" "changed 256.0 KiB" -- "$backup" take qcow2 --image 
 expect 0 -- "$backup" restore qcow2 --disk vda=copy.qcow2
 is_restored qcow2 copy.qcow2
 
+echo "a second restore to the same file is refused, also while no QEMU has the image open"
+mkdir slow
+cat >slow/qemu-nbd <<END
+#!/bin/bash
+touch $work/waits
+while [ -e $work/waits ]; do sleep 0.1; done
+exec $(command -v qemu-nbd) "\$@"
+END
+chmod +x slow/qemu-nbd
+for image in new.qcow2 disk.qcow2; do
+	PATH=$work/slow:$PATH "$backup" restore qcow2@1 --disk "vda=$work/$image" --overwrite >/dev/null &
+	soon test -e waits
+	for way in "" --whole; do
+		expect 1 "another process is using it" -- "$backup" restore qcow2@2 --disk "vda=$work/$image" --overwrite $way
+	done
+	rm waits
+	wait $! || fail "the first restore to $image has failed"
+	is_restored qcow2 $image
+done
+
 echo "a disk on the network gets no other write"
 cp original far
 change raw far
