@@ -2,9 +2,7 @@
 #include "cli/maintenance/remote_host.h"
 
 #include <errno.h>
-#include <poll.h>
 #include <qb/qbipcc.h>
-#include <unistd.h>
 
 #include "cli/doctor/facts.h"
 #include "cluster/gather.h"
@@ -16,6 +14,7 @@
 #include "common/local_time.h"
 #include "common/port.h"
 #include "common/remote_hosts.h"
+#include "common/socket_peer.h"
 #include "common/xml.h"
 #include "pacemaker/cib_change.h"
 #include "pacemaker/cib_hold.h"
@@ -52,20 +51,19 @@ static bool is_disconnected(const char *host)
  * (ipc_proxy_remove_provider() in remoted_proxy.c).  Returns NULL on all other hosts. */
 static qb_ipcc_connection_t *connect_idle_client(const char *host)
 {
-	return strcasecmp(host, vrms_own_name(NULL)) == 0 ? qb_ipcc_connect("cib_ro", IPC_BYTES)
-							  : NULL;
+	if (strcasecmp(host, vrms_own_name(NULL)) != 0 || !vrms_ipc_is_served_by_root("cib_ro")) {
+		return NULL;
+	}
+	return qb_ipcc_connect("cib_ro", IPC_BYTES);
 }
 
 static int wait_for_disconnection(const char *host, qb_ipcc_connection_t *idle_client,
 				  struct vrms_error *error)
 {
 	struct vrms_deadline deadline = vrms_deadline_in(NULL, DISCONNECT_MS);
-	struct pollfd hangup = {.events = POLLRDHUP};
 
-	if (idle_client != NULL && qb_ipcc_fd_get(idle_client, &hangup.fd) == 0) {
-		(void)TEMP_FAILURE_RETRY(poll(&hangup, 1, (int)vrms_deadline_left_ms(&deadline)));
-	}
-	while (!is_disconnected(host)) {
+	while ((idle_client != NULL && qb_ipcc_is_connected(idle_client)) ||
+	       !is_disconnected(host)) {
 		if (!vrms_deadline_pause(&deadline, POLL_MS)) {
 			return vrms_error_set(error, -ETIMEDOUT,
 					      "Pacemaker does not close its connection to %s",
