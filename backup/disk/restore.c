@@ -45,6 +45,7 @@ void vrms_target_close(struct vrms_target *target)
 	if (target->close != NULL) {
 		target->close(target->context);
 		target->close = NULL;
+		target->path = NULL;
 	}
 }
 

@@ -5,6 +5,7 @@
 set -eu
 . "${srcdir:-.}/tests/cli/lib.sh"
 
+needs nbdkit nbdkit
 backup=${VRMS_BACKUP:-./vrms-backup}
 work=$(mktemp -d "${TMPDIR:-/tmp}/backup-device.XXXXXX")
 device= small=
@@ -40,6 +41,18 @@ refused "as raw" "$backup" restore vm1 --disk "vda=$device" --format qcow2 --ove
 refused "are needed" "$backup" restore vm1 --disk "vda=$small" --overwrite
 "$backup" restore vm1 --disk "vda=$device" --overwrite >/dev/null
 cmp "$work/state" "$device" || fail "what the device had before is still there"
+# A device that cannot be read for the comparison is written whole.
+mkdir "$work/unreadable"
+cat >"$work/unreadable/qemu-nbd" <<END
+#!/bin/sh
+for socket; do :; done
+exec nbdkit --foreground --unix "\${socket#*=}" --filter=error file $device error-pread-rate=1
+END
+chmod +x "$work/unreadable/qemu-nbd"
+dd if=/dev/urandom of="$device" bs=64k count=1 conv=fsync,notrunc status=none
+PATH="$work/unreadable:$PATH" "$backup" restore vm1 --disk "vda=$device" --overwrite >"$work/out"
+grep -q 'vda is written whole: reading at' "$work/out" || fail "restored as: $(cat "$work/out")"
+cmp "$work/state" "$device" || fail "the unreadable device is not restored"
 "$backup" take vm1 --image "vda=$device" >"$work/out"
 grep -q 'stored [0-9]* B in\|stored 0 B' "$work/out" || fail "stored again: $(cat "$work/out")"
 # A qcow2 image on a logical volume comes back as one.
