@@ -98,3 +98,4 @@ echo 7200 >"$work/step"
 CLOCK_STEP=$work/step LD_PRELOAD=$work/clock_step.so VRMS_STATEDIR=$work/state \
 	ASAN_OPTIONS=verify_asan_link_order=0 backup schedule run --config "$work/backup.conf" >/dev/null
 same "whether the third full backup is self-contained" true "$(backup show web --json | jq .self_contained)"
+[ "$failures" = 0 ]
