@@ -53,6 +53,7 @@ static struct {
 	struct probe *probes;
 	struct vrms_format host;
 	int64_t reads_until_ms;
+	bool have_peers_answered; /* the last question; otherwise `peers` is older */
 	bool is_off;
 } locked;
 
@@ -90,8 +91,12 @@ static bool have_all_peers_a_port(const char *name)
 	return json_array_size(locked.peers) > 0;
 }
 
+/* An old answer still tells how a bridge is meant to be, but not that its host could run a VM. */
 static bool has_any_peer(const char *name)
 {
+	if (!locked.have_peers_answered) {
+		return false;
+	}
 	VRMS_EACH (views, locked.peers) {
 		if (vrms_field_int(json_object_get(views, name), "state") == VRMS_NEED_WORKS) {
 			return true;
@@ -211,7 +216,8 @@ static void ask_peers(const struct vrms_cib *cib)
 		}
 	}
 	pthread_mutex_lock(&lock);
-	if (!is_wanted || json_array_size(peers) > 0) {
+	locked.have_peers_answered = json_array_size(peers) > 0;
+	if (!is_wanted || locked.have_peers_answered) {
 		json_decref(locked.peers);
 		locked.peers = VRMS_TAKE(peers);
 	}

@@ -91,6 +91,7 @@ broken_bridges() {
 }
 
 may_restart_on() { in_node "$1" grep -w web /run/vrms/storage-elsewhere; } # HOST
+signal_probes() { in_node "$2" pkill "-$1" -f "vrms watch-needs"; } # SIGNAL HOST
 mount_missing_everywhere() {
 	local node
 	begin
@@ -100,6 +101,10 @@ mount_missing_everywhere() {
 	wait_until 45 "it knows that no other host has the mount" in_node "$home" test ! -e /run/vrms/storage-elsewhere
 	in_node "$ASK" umount --lazy /srv/disk
 	wait_until 90 "it may restart the VM once another host has the mount" may_restart_on "$home"
+	# A host whose probes stand still gives no views, just as a dead one.
+	for node in "$ASK" "$third"; do signal_probes STOP "$node"; done
+	wait_until 90 "it may not when the other hosts no longer answer" in_node "$home" test ! -e /run/vrms/storage-elsewhere
+	for node in "$ASK" "$third"; do signal_probes CONT "$node"; done
 	for node in "$home" "$third"; do in_node "$node" umount --lazy /srv/disk; done
 	is_undisturbed
 }
