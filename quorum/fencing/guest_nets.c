@@ -3,6 +3,9 @@
 
 #include <errno.h>
 #include <limits.h>
+#include <linux/ethtool.h>
+#include <linux/sockios.h>
+#include <net/if.h>
 #include <netdb.h>
 #include <netinet/icmp6.h>
 #include <netinet/ip_icmp.h>
@@ -10,6 +13,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "common/cleanup.h"
@@ -43,6 +47,18 @@ static bool has_carrier(const char *folder, const char *name)
 	return text != NULL && text[0] == '1';
 }
 
+/* The interface that has the name of such a bridge is only the host's own port, and the bridge
+ * works while it is down.  internal_dev_getinfo() in Linux gives the name of its driver. */
+static bool is_open_vswitch(const char *name)
+{
+	int fd VRMS_CLEANUP(vrms_closep) = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	struct ethtool_drvinfo info = {.cmd = ETHTOOL_GDRVINFO};
+	struct ifreq request = {.ifr_data = (void *)&info};
+
+	snprintf(request.ifr_name, sizeof(request.ifr_name), "%s", name);
+	return ioctl(fd, SIOCETHTOOL, &request) == 0 && strcmp(info.driver, "openvswitch") == 0;
+}
+
 /* The bridge's own carrier does not show an uplink, because any guest's tap keeps it up. */
 struct vrms_guest_net vrms_guest_nets_read(const char *folder, const char *name)
 {
@@ -64,8 +80,11 @@ struct vrms_guest_net vrms_guest_nets_read(const char *folder, const char *name)
 			net.has_uplink = net.has_uplink || has_carrier(folder, port);
 		}
 	}
-	net.is_up = carrier != NULL &&
-		    (net.is_bridge ? net.has_uplink || !net.has_port : carrier[0] == '1');
+	if (carrier == NULL) {
+		net.is_up = is_open_vswitch(name);
+	} else {
+		net.is_up = net.is_bridge ? net.has_uplink || !net.has_port : carrier[0] == '1';
+	}
 	return net;
 }
 

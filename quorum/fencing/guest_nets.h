@@ -29,7 +29,7 @@ struct vrms_guest_net {
 	bool has_port;   /* one that is not a guest's */
 	bool has_uplink; /* Such a port has a carrier. */
 	/* An interface has a carrier, or a bridge is up and has an uplink or only connects guests.
-	 */
+	 * A bridge of Open vSwitch always counts as up. */
 	bool is_up;
 };
 

@@ -5,9 +5,13 @@
 #include "quorum/fencing/fence_advice.h"
 
 #include <errno.h>
+#include <linux/ethtool.h>
+#include <net/if.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 
 #include "common/child.h"
 #include "quorum/fencing/guest_nets.h"
@@ -171,6 +175,29 @@ START_TEST(a_guests_tap_is_no_uplink)
 }
 END_TEST
 
+/* This replaces the call of the C library.  Each interface has the name of its driver. */
+int ioctl(int fd, unsigned long code, ...)
+{
+	va_list arguments;
+
+	va_start(arguments, code);
+	const struct ifreq *request = va_arg(arguments, struct ifreq *);
+	struct ethtool_drvinfo *info = (void *)request->ifr_data;
+
+	va_end(arguments);
+	ck_assert_int_ge(fd, 0);
+	ck_assert_uint_eq(info->cmd, ETHTOOL_GDRVINFO);
+	strcpy(info->driver, request->ifr_name);
+	return 0;
+}
+
+START_TEST(a_bridge_of_open_vswitch_works_while_its_interface_is_down)
+{
+	ck_assert(vrms_guest_nets_read("/nonexistent", "openvswitch").is_up);
+	ck_assert(!vrms_guest_nets_read("/nonexistent", "e1000").is_up);
+}
+END_TEST
+
 START_TEST(the_times_of_the_slowest_host_count)
 {
 	struct cluster cluster = good;
@@ -209,4 +236,5 @@ UNIT_MAIN("quorum_fence_advice", the_times_of_the_slowest_host_count,
 	  clones_and_loose_devices_are_named, what_runs_against_the_claim_is_named,
 	  waits_fit_into_the_time_out_that_is_set, a_watchdog_needs_room_for_the_longest_token,
 	  the_advice_on_a_watchdog_has_a_token_of_a_second_at_least, a_guests_tap_is_no_uplink,
+	  a_bridge_of_open_vswitch_works_while_its_interface_is_down,
 	  only_the_line_that_limits_the_token_is_remarked_on)
