@@ -84,8 +84,9 @@ static void add_item(json_t *needs, const struct vrms_item *item, const char *pa
 		add_file(needs, path, true);
 	} else if (item->kind == VRMS_ITEM_INTERFACE && item->use == VRMS_USE_READ) {
 		add(needs, VRMS_PROBE_INTERFACE, item->name, true);
-	} else if (item->kind == VRMS_ITEM_NETWORK && !starts_resources) {
-		add(needs, VRMS_PROBE_NETWORK, item->name, true);
+	} else if (item->kind == VRMS_ITEM_NETWORK) {
+		add(needs, starts_resources ? VRMS_PROBE_DEFINED_NETWORK : VRMS_PROBE_NETWORK,
+		    item->name, true);
 	}
 }
 

@@ -94,6 +94,27 @@ static struct vrms_probe_result probe_network(const char *name)
 	return result;
 }
 
+/* "virsh net-define" writes this file.  Only in the mode "bridge" does the bridge exist before the
+ * network starts ("Using an existing host bridge" in libvirt's formatnetwork.html). */
+static struct vrms_probe_result probe_defined_network(const char *name)
+{
+	struct vrms_probe_result active = probe_network(name);
+
+	if (active.state != VRMS_NEED_MISSING) {
+		return active; /* An edit of the definition takes effect only at the next start. */
+	}
+	char *text VRMS_CLEANUP(vrms_freep) =
+	    vrms_file_load(NETWORK_BYTES_MAX, "/etc/libvirt/qemu/networks/%s.xml", name);
+	xmlDoc *definition VRMS_CLEANUP(xmlFreeDocp) = text != NULL ? vrms_xml_parse(text) : NULL;
+	const xmlNode *network = xmlDocGetRootElement(definition);
+	const char *bridge = vrms_xml_get(vrms_xml_child(network, "bridge"), "name");
+
+	if (bridge != NULL && vrms_xml_has(vrms_xml_child(network, "forward"), "mode", "bridge")) {
+		return probe_interface(bridge);
+	}
+	return (struct vrms_probe_result){network ? VRMS_NEED_WORKS : VRMS_NEED_MISSING};
+}
+
 static struct vrms_probe_result probe_libvirt(const char *nothing)
 {
 	bool answers = vrms_libvirt_answers(NULL, vrms_now_ms() + LIBVIRT_MS, NULL);
@@ -111,6 +132,7 @@ static const struct probe {
     {VRMS_PROBE_DEVICE, VRMS_NEED_STORAGE, probe_device},
     {VRMS_PROBE_INTERFACE, VRMS_NEED_NETWORK, probe_interface},
     {VRMS_PROBE_NETWORK, VRMS_NEED_NETWORK, probe_network},
+    {VRMS_PROBE_DEFINED_NETWORK, VRMS_NEED_NETWORK, probe_defined_network},
     {"", VRMS_NEED_LIBVIRT, probe_libvirt},
 };
 

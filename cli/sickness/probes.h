@@ -16,6 +16,8 @@
 #define VRMS_PROBE_INTERFACE "interface "
 #define VRMS_PROBE_NETWORK   "network "
 #define VRMS_PROBE_LIBVIRT   "libvirt"
+/* The agent starts this network, so it need not be active. */
+#define VRMS_PROBE_DEFINED_NETWORK "defined network "
 
 /* A name of a later release has the kind VRMS_NEED_LIBVIRT, for which no guest is moved. */
 enum vrms_need_kind vrms_probe_kind(const char *name);

@@ -90,6 +90,35 @@ broken_bridges() {
 	is_undisturbed
 }
 
+# The network is inactive on the hosts on which the VM has not run.
+network_of_the_agent() {
+	local node boot
+	begin
+	echo "<network><name>lan</name><forward mode='bridge'/><bridge name='guests'/></network>" >"$SAN/lan.xml"
+	for node in node1 node2 node3; do in_node "$node" virsh -q net-define /srv/lan.xml; done
+	lab vm add own --files-only
+	vrms vm add own --yes --memory 32M --disk /srv/disk/own.raw --net network=lan --virt-type qemu --backup no \
+		--param start_resources=true --prefer "$third"
+	wait_until 120 "own runs" booted_beyond own 0
+	for node in node1 node2 node3; do
+		wait_until 60 "$node has the network" in_node "$node" \
+			sh -c 'echo {} | vrms answer needs | jq -e ".answer.views[\"defined network lan\"].state == 4"'
+	done
+	same "the host of own" "$third" "$(vm_node own)"
+	boot=$(boots own)
+	# The active network stays on its bridge, whatever its definition says for the next start.
+	in_node "$third" sed -i "s/'guests'/'lo'/" /etc/libvirt/qemu/networks/lan.xml
+	in_node "$third" grep -q "'lo'" /etc/libvirt/qemu/networks/lan.xml
+	lab unplug "$third" guests
+	wait_until 120 "own has migrated" has_left own "$third"
+	same "the boots of own" "$boot" "$(boots own)"
+	lab plug "$third" guests
+	vrms vm stop --force own
+	vrms vm remove --yes own
+	forget_faults
+	is_undisturbed
+}
+
 may_restart_on() { in_node "$1" grep -w web /run/vrms/storage-elsewhere; } # HOST
 signal_probes() { in_node "$2" pkill "-$1" -f "vrms watch-needs"; } # SIGNAL HOST
 mount_missing_everywhere() {
@@ -199,6 +228,7 @@ run_case set_up "a VM with a network card runs on the DC"
 run_case missing_mount "a standby sends no VM to a host without the mount"
 run_case hung_libvirtd "a host whose libvirtd hangs gets no VM, and keeps its guest"
 run_case broken_bridges "a host is sick when its bridge is down or has lost its port"
+run_case network_of_the_agent "a VM with start_resources leaves a host whose network has no uplink"
 run_case mount_missing_everywhere "a paused guest waits for a mount that no host has"
 run_case common_outage "nothing moves or restarts when all hosts lose the storage and get it back one by one"
 run_case hung_storage "a host whose storage hangs is fenced, and its VM starts elsewhere"
