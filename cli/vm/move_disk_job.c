@@ -273,6 +273,7 @@ static int start_job(const struct step *step)
 			 ? "the copy begins"
 			 : "the copy has broken off; the storage may be full or failing");
 	vrms_field_add(step->progress, "tries", 1);
+	vrms_field_set_int(step->progress, "first_bytes", 0);
 	vrms_field_set_int(step->progress, "start_ms", vrms_now_ms() + RETRY_MS);
 	if (step->is_back) {
 		const unsigned int flags = VIR_DOMAIN_BLOCK_COMMIT_ACTIVE |
@@ -310,6 +311,23 @@ static void measure(const struct step *step, const virDomainBlockJobInfo *job)
 	vrms_field_set_int(progress, "done_bytes", (json_int_t)job->cur);
 }
 
+/* An active commit also copies what the guest writes meanwhile, and becomes ready only when nothing
+ * is left (mirror_run() in QEMU's block/mirror.c).  It would never end if the guest wrote faster
+ * than the rate allows, so the rate doubles each time that the job has copied its first size. */
+static unsigned long next_rate(const struct step *step, const virDomainBlockJobInfo *job)
+{
+	const unsigned long long first =
+	    (unsigned long long)vrms_field_int(step->progress, "first_bytes") ?: job->end;
+	unsigned long rate = step->rate;
+
+	vrms_field_set_int(step->progress, "first_bytes", (json_int_t)first);
+	for (unsigned long long passes = step->is_back && first > 0 ? job->cur / first : 0;
+	     passes > 0 && rate > 0; passes--) {
+		rate = rate > LONG_MAX / 2 ? 0 : 2 * rate;
+	}
+	return rate;
+}
+
 static int steer_job(struct step *step, const virDomainBlockJobInfo *job)
 {
 	int wanted = step->is_back ? VIR_DOMAIN_BLOCK_JOB_TYPE_ACTIVE_COMMIT
@@ -328,9 +346,11 @@ static int steer_job(struct step *step, const virDomainBlockJobInfo *job)
 		return pivot(step);
 	}
 	measure(step, job);
+	const unsigned long rate = next_rate(step, job);
+
 	return check_libvirt(
-	    step, job->bandwidth == step->rate ||
-		      virDomainBlockJobSetSpeed(step->domain, step->target, step->rate,
+	    step, job->bandwidth == rate ||
+		      virDomainBlockJobSetSpeed(step->domain, step->target, rate,
 						VIR_DOMAIN_BLOCK_JOB_SPEED_BANDWIDTH_BYTES) == 0);
 }
 

@@ -278,7 +278,8 @@ static const struct vrms_command commands[] = {
     {"move-disk", "[VM] [DISK]...", "move the disks of running or stopped VMs to other storage",
      "DISK is a target such as vda, or nvram; by default all disks move. The move of a running "
      "resource's disk goes on after Ctrl-C, a migration or a fail-over. Without --to the command "
-     "watches or changes that move.",
+     "watches or changes that move. With --back, the rate rises until the copy has caught up "
+     "with the guest's writes.",
      TAKES("to from all rate delete-old pause back no-wait" WAITS), .run = run,
      .work = vrms_work_move_disk,
      .example = "vrms vm move-disk db1 vda --to newsan --rate 200M\n"

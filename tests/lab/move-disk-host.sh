@@ -7,12 +7,12 @@
 
 add() { vrms vm add "$@" --virt-type qemu --backup no --memory 32M >/dev/null; }
 move() { vrms vm move-disk --yes "$@"; }
-write() { # BYTE OFFSET: to the running VM and to the expected image
+write() { # BYTE OFFSET [LENGTH]: to the running VM and to the expected image
 	local command
-	for command in "write -P $1 $2 64k" flush; do
+	for command in "write -P $1 $2 ${3:-64k}" flush; do
 		virsh -q qemu-monitor-command --hmp web "qemu-io -d /machine/peripheral/virtio-disk0/virtio-backend \"$command\""
 	done
-	qemu-io -f raw -c "write -q -P $1 $2 64k" expected
+	qemu-io -f raw -c "write -q -P $1 $2 ${3:-64k}" expected
 }
 is_only_on() { # IMAGE
 	expect 0 "$work/$1" -- virsh domblklist --inactive web
@@ -68,6 +68,15 @@ expect 0 running -- virsh domstate web
 write 2 6M
 is_only_on a/web.raw
 prints_nothing ls b
+
+echo "the way back ends although the guest writes faster than the rate allows"
+begin --to ./b
+touch busy
+while [ -e busy ]; do write 5 4M 512k; done >/dev/null &
+expect 0 "has vda back on" -- move web --back --timeout 60s
+rm busy
+wait $!
+is_only_on a/web.raw
 
 echo "a stopped VM turns back too"
 begin --to ./b
