@@ -316,13 +316,18 @@ static void measure(const struct step *step, const virDomainBlockJobInfo *job)
  * than the rate allows, so the rate doubles each time that the job has copied its first size. */
 static unsigned long next_rate(const struct step *step, const virDomainBlockJobInfo *job)
 {
-	const unsigned long long first =
-	    (unsigned long long)vrms_field_int(step->progress, "first_bytes") ?: job->end;
 	unsigned long rate = step->rate;
 
+	/* libvirt gives the size 1 while QEMU still scans the image (qemuBlockJobInfoTranslate()).
+	 */
+	if (!step->is_back || job->cur == 0 || job->end == 0) {
+		return rate;
+	}
+	const unsigned long long first =
+	    (unsigned long long)vrms_field_int(step->progress, "first_bytes") ?: job->end;
+
 	vrms_field_set_int(step->progress, "first_bytes", (json_int_t)first);
-	for (unsigned long long passes = step->is_back && first > 0 ? job->cur / first : 0;
-	     passes > 0 && rate > 0; passes--) {
+	for (unsigned long long passes = job->cur / first; passes > 0 && rate > 0; passes--) {
 		rate = rate > LONG_MAX / 2 ? 0 : 2 * rate;
 	}
 	return rate;
