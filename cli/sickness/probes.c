@@ -76,10 +76,12 @@ static struct vrms_probe_result probe_interface(const char *name)
 }
 
 /* libvirt keeps this file while the network is active (virNetworkObjSaveStatus()). */
+#define NETWORK_STATUS_PATH "/run/libvirt/network/%s.xml"
+
 static struct vrms_probe_result probe_network(const char *name)
 {
 	char *text VRMS_CLEANUP(vrms_freep) =
-	    vrms_file_load(NETWORK_BYTES_MAX, "/run/libvirt/network/%s.xml", name);
+	    vrms_file_load(NETWORK_BYTES_MAX, NETWORK_STATUS_PATH, name);
 	xmlDoc *status VRMS_CLEANUP(xmlFreeDocp) = text != NULL ? vrms_xml_parse(text) : NULL;
 	const xmlNode *network = vrms_xml_child(xmlDocGetRootElement(status), "network");
 	const char *bridge = vrms_xml_get(vrms_xml_child(network, "bridge"), "name");
@@ -98,10 +100,10 @@ static struct vrms_probe_result probe_network(const char *name)
  * network starts ("Using an existing host bridge" in libvirt's formatnetwork.html). */
 static struct vrms_probe_result probe_defined_network(const char *name)
 {
-	struct vrms_probe_result active = probe_network(name);
-
-	if (active.state != VRMS_NEED_MISSING) {
-		return active; /* An edit of the definition takes effect only at the next start. */
+	/* The agent leaves an active network as it is, also if its bridge has gone, and an edit of
+	 * the definition takes effect only at the next start. */
+	if (access(vrms_format(NETWORK_STATUS_PATH, name).text, F_OK) == 0) {
+		return probe_network(name);
 	}
 	char *text VRMS_CLEANUP(vrms_freep) =
 	    vrms_file_load(NETWORK_BYTES_MAX, "/etc/libvirt/qemu/networks/%s.xml", name);

@@ -113,6 +113,9 @@ network_of_the_agent() {
 	wait_until 120 "own has migrated" has_left own "$third"
 	same "the boots of own" "$boot" "$(boots own)"
 	lab plug "$third" guests
+	# The agent would not make the bridge of an active network again.
+	in_node "$third" sed -i "s/'guests'/'gone'/" /run/libvirt/network/lan.xml
+	wait_until 60 "the status says that the network is missing" status_says "$third" "lan is missing"
 	vrms vm stop --force own
 	vrms vm remove --yes own
 	forget_faults
