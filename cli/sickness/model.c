@@ -10,6 +10,7 @@
 #include "common/clock.h"
 #include "common/format.h"
 #include "common/word_list.h"
+#include "pacemaker/cib_allowed.h"
 #include "pacemaker/cib_edit.h"
 #include "pacemaker/cib_migration.h"
 #include "pacemaker/cib_sick.h"
@@ -330,8 +331,7 @@ void vrms_sick_model_build(struct vrms_sick_model *model)
 			    read_view(json_object_get(views, name),
 				      was_sick ? VRMS_NEED_RECOVERING : VRMS_NEED_UNKNOWN);
 		}
-		host->takes_vms = node->is_online && !node->is_standby && !node->is_maintenance &&
-				  !node->is_leaving && !node->is_unhealthy;
+		host->takes_vms = vrms_cib_takes_resources(node);
 		host->has_other_guests = has_other_guests(model, node_at);
 		host->can_be_fenced = can_be_fenced(model->cib, votes, node_at);
 	}

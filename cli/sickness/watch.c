@@ -22,6 +22,7 @@
 #include "common/format.h"
 #include "common/thread.h"
 #include "common/word_list.h"
+#include "pacemaker/cib_allowed.h"
 #include "pacemaker/cib_sick.h"
 #include "quorum/api/vm_message.h"
 #include "quorum/fencing/sbd_conf.h"
@@ -50,10 +51,10 @@ static struct {
 	json_t *former_views; /* those that the last run of this job has left */
 	json_t *vms;          /* as in the survey */
 	json_t *peers;        /* [the views of another host]; empty unless wants_peers() */
+	json_t *targets;      /* {VM: [the latest views of a host on which it may start now]} */
 	struct probe *probes;
 	struct vrms_format host;
 	int64_t reads_until_ms;
-	bool have_peers_answered; /* the last question; otherwise `peers` is older */
 	bool is_off;
 } locked;
 
@@ -91,13 +92,9 @@ static bool have_all_peers_a_port(const char *name)
 	return json_array_size(locked.peers) > 0;
 }
 
-/* An old answer still tells how a bridge is meant to be, but not that its host could run a VM. */
-static bool has_any_peer(const char *name)
+static bool has_any_target(const char *vm, const char *name)
 {
-	if (!locked.have_peers_answered) {
-		return false;
-	}
-	VRMS_EACH (views, locked.peers) {
+	VRMS_EACH (views, json_object_get(locked.targets, vm)) {
 		if (vrms_field_int(json_object_get(views, name), "state") == VRMS_NEED_WORKS) {
 			return true;
 		}
@@ -191,7 +188,24 @@ static void follow(const json_t *survey)
 	pthread_mutex_unlock(&lock);
 }
 
-static void ask_peers(const struct vrms_cib *cib)
+static void add_target(json_t *targets, const struct vrms_cib *cib, const json_t *vms, int node,
+		       json_t *views)
+{
+	if (node < 0 || !vrms_cib_takes_resources(vrms_cib_node(cib, node))) {
+		return;
+	}
+	VRMS_EACH_MEMBER (id, vm, vms) {
+		int resource = vrms_cib_find_resource(cib, id);
+
+		if (resource >= 0 && vrms_cib_may_run(cib, resource, node) &&
+		    vrms_cib_location_score(cib, resource, node) > -VRMS_CIB_INFINITY) {
+			json_array_append(vrms_field_need(targets, id, json_array), views);
+		}
+	}
+}
+
+/* An old answer still tells how a bridge is meant to be, but not that its host could run a VM. */
+static void ask_peers(const struct vrms_cib *cib, const json_t *vms)
 {
 	const struct vrms_question question = {"needs", NULL, ASK_MS, .cib = cib,
 					       .route = VRMS_VIA_RING};
@@ -207,17 +221,20 @@ static void ask_peers(const struct vrms_cib *cib)
 		vrms_gather(&question, &replies, NULL);
 	}
 	json_auto_t *peers = json_array();
+	json_t *targets = json_object();
 
 	VRMS_EACH_REPLY (reply, &replies) {
-		const json_t *views = json_object_get(reply->answer, "views");
+		json_auto_t *views = json_deep_copy(json_object_get(reply->answer, "views"));
 
 		if (!reply->is_self && json_object_size(views) > 0) {
-			json_array_append_new(peers, json_deep_copy(views));
+			json_array_append(peers, views);
+			add_target(targets, cib, vms, vrms_cib_find_node(cib, reply->host), views);
 		}
 	}
 	pthread_mutex_lock(&lock);
-	locked.have_peers_answered = json_array_size(peers) > 0;
-	if (!is_wanted || locked.have_peers_answered) {
+	json_decref(locked.targets);
+	locked.targets = targets;
+	if (!is_wanted || json_array_size(peers) > 0) {
 		json_decref(locked.peers);
 		locked.peers = VRMS_TAKE(peers);
 	}
@@ -245,7 +262,7 @@ static void renew(json_t *survey)
 	vrms_cache_write(VRMS_SICK_CACHE_VMS, survey);
 	vrms_field_set_bool(survey, "is_off", !vrms_cib_sick_is_on(cib));
 	follow(survey);
-	ask_peers(cib);
+	ask_peers(cib, json_object_get(survey, "vms"));
 }
 
 static struct vrms_format read_mark(void)
@@ -305,7 +322,7 @@ static bool mark_vms(void)
 
 		if (find_storage(vm, VRMS_NEED_FAILED) != NULL) {
 			storage_fails = true;
-		} else if (missing != NULL && has_any_peer(missing)) {
+		} else if (missing != NULL && has_any_target(id, missing)) {
 			vrms_xappendf(&ids, "%s ", id);
 		}
 	}

@@ -343,6 +343,12 @@ bool vrms_cib_may_run(const struct vrms_cib *cib, int resource, int node)
 	return true;
 }
 
+bool vrms_cib_takes_resources(const struct vrms_cib_node *node)
+{
+	return node->is_online && !node->is_standby && !node->is_maintenance && !node->is_leaving &&
+	       !node->is_unhealthy;
+}
+
 bool vrms_cib_only_votes(const struct vrms_cib *cib, int node)
 {
 	VRMS_EACH_VM (vm, cib) {

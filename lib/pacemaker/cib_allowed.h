@@ -27,6 +27,9 @@ int64_t vrms_cib_location_score(const struct vrms_cib *cib, int resource, int no
  * neither does the state of the node or a ban for its sickness. */
 bool vrms_cib_may_run(const struct vrms_cib *cib, int resource, int node);
 
+/* Returns true if the state of the node lets Pacemaker start resources on it. */
+bool vrms_cib_takes_resources(const struct vrms_cib_node *node);
+
 /* Returns true if Pacemaker probes the resource on the node when it has no history there. */
 bool vrms_cib_is_discovered(const struct vrms_cib *cib, int resource, int node);
 

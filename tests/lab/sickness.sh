@@ -123,6 +123,7 @@ network_of_the_agent() {
 }
 
 may_restart_on() { in_node "$1" grep -w web /run/vrms/storage-elsewhere; } # HOST
+may_not_restart_on() { in_node "$1" test ! -e /run/vrms/storage-elsewhere; } # HOST
 signal_probes() { in_node "$2" pkill "-$1" -f "vrms watch-needs"; } # SIGNAL HOST
 mount_missing_everywhere() {
 	local node
@@ -130,12 +131,20 @@ mount_missing_everywhere() {
 	for node in node1 node2 node3; do in_node "$node" mount -t tmpfs empty /srv/disk; done
 	wait_until 120 "the status has an error" status_says "$home" "directory /srv/disk lacks"
 	# The hosts notice the loss one after another, and ask each other every 30 s.  The agent acts after 100 s.
-	wait_until 45 "it knows that no other host has the mount" in_node "$home" test ! -e /run/vrms/storage-elsewhere
+	wait_until 45 "it knows that no other host has the mount" may_not_restart_on "$home"
 	in_node "$ASK" umount --lazy /srv/disk
 	wait_until 90 "it may restart the VM once another host has the mount" may_restart_on "$home"
+	in_node "$ASK" crm_standby --node "$ASK" --update on
+	wait_until 90 "it may not while that host is in standby" may_not_restart_on "$home"
+	in_node "$ASK" crm_standby --node "$ASK" --delete
+	wait_until 90 "it may after the standby" may_restart_on "$home"
+	in_node "$ASK" crm_resource --resource web --ban --node "$ASK"
+	wait_until 90 "it may not while the VM is banned from that host" may_not_restart_on "$home"
+	in_node "$ASK" crm_resource --resource web --clear --node "$ASK"
+	wait_until 90 "it may after the ban" may_restart_on "$home"
 	# A host whose probes stand still gives no views, just as a dead one.
 	for node in "$ASK" "$third"; do signal_probes STOP "$node"; done
-	wait_until 90 "it may not when the other hosts no longer answer" in_node "$home" test ! -e /run/vrms/storage-elsewhere
+	wait_until 90 "it may not when the other hosts no longer answer" may_not_restart_on "$home"
 	for node in "$ASK" "$third"; do signal_probes CONT "$node"; done
 	for node in "$home" "$third"; do in_node "$node" umount --lazy /srv/disk; done
 	is_undisturbed
