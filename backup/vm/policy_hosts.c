@@ -136,14 +136,19 @@ struct vrms_format vrms_policy_hosts_note(void)
 	return vrms_format("%s", vrms_field_text(record, "note"));
 }
 
+void vrms_policy_hosts_forget(void)
+{
+	(void)unlink(TAKEN);
+}
+
 int vrms_policy_hosts_answer(const json_t *arguments, json_t **ret_answer, struct vrms_error *error)
 {
 	struct own own VRMS_CLEANUP(own_done) = {0};
 	int rc = read_own(&own, error);
 
-	if (rc ==
-	    -ENOENT) { /* A host that has left must not bring its version to another cluster. */
-		(void)unlink(TAKEN);
+	/* A host that has left must not bring its version to another cluster. */
+	if (rc == -ENOENT) {
+		vrms_policy_hosts_forget();
 		*ret_answer = json_object();
 		return 0;
 	}

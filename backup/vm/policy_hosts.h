@@ -24,6 +24,9 @@
 VRMS_MUST_CHECK int vrms_policy_hosts_share(bool may_change, uint64_t *ret_digest,
 					    struct vrms_error *error);
 
+/* Forgets which version this host has taken, because its backup.conf is gone or is a new one. */
+void vrms_policy_hosts_forget(void);
+
 /* Returns why the policies differed at the last comparison, or "". */
 struct vrms_format vrms_policy_hosts_note(void);
 

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "backup/vm/policy_hosts.h"
 #include "cli/doctor/print.h"
 #include "cli/setup/setup.h"
 #include "common/printable.h"
@@ -408,6 +409,9 @@ static int save_conf(struct vrms_setup *setup)
 	int rc = 0;
 
 	if (backups != NULL) {
+		if (backups[0] == '\0' || access(VRMS_SETUP_BACKUP_CONF, F_OK) < 0) {
+			vrms_policy_hosts_forget();
+		}
 		rc = save_file(VRMS_SETUP_BACKUP_CONF, backups[0] != '\0' ? backups : NULL,
 			       setup->error);
 	}

@@ -197,8 +197,9 @@ static void plan_retention(struct vrms_setup *setup, const char *path, bool is_n
 				"#   in " VRMS_SETUP_BACKUP_CONF ": prune = daily", NULL);
 	} else if (!conf->prunes) {
 		VRMS_SETUP_NOTE(setup,
-				"Nothing is pruned by %s. To choose a rule, put \"prune = daily\" "
-				"and keep_ settings into backup.conf.",
+				"Nothing is pruned by %s, unless it gets such a policy from the "
+				"other hosts. To choose a rule, put \"prune = daily\" and keep_ "
+				"settings into backup.conf.",
 				setup->host);
 	}
 }

@@ -108,13 +108,15 @@ retention() {
 	contains "a host with a backup.conf" "$(set_up_backups node3)" "Nothing is pruned by node3"
 	in_node node2 rm /etc/vrms/backup.conf
 	contains "a host that is installed anew" "$(set_up_backups node2)" "Nothing is pruned by node2"
-	for node in node2 node3; do lacks prune conf_of "$node"; done
+	in_node node1 vrms backup schedule sync
+	for node in node2 node3; do contains "the cluster's policy on $node" "$(conf_of "$node")" "prune = daily"; done
 	for node in node1 node2 node3; do in_node "$node" vrms setup --undo --yes; done
 	contains "a repository with points" "$(set_up_backups node1)" "Nothing is pruned by node1"
 	contains "its second host" "$(set_up_backups node2)" "Nothing is pruned by node2"
 	for node in node1 node2; do lacks prune conf_of "$node"; done
 	for node in node1 node2; do in_node "$node" vrms setup --undo --yes; done
-	in_node node3 rm /etc/vrms/backup.conf
+	in_node node3 test ! -e /etc/vrms/backup.conf
+	contains "the administrator's file" "$(in_node node3 cat /etc/vrms/backup.conf.old)" "# mine"
 }
 
 # Another writer counts a property up just before each of the first patches of the command.
