@@ -11,6 +11,7 @@
 
 #include "backup/vm/policy_hosts.h"
 #include "cli/doctor/print.h"
+#include "cli/setup/conf_edit.h"
 #include "cli/setup/setup.h"
 #include "common/printable.h"
 #include "common/alloc.h"
@@ -18,7 +19,6 @@
 #include "common/clock.h"
 #include "common/file.h"
 #include "common/host.h"
-#include "common/ini.h"
 #include "common/process.h"
 #include "common/text.h"
 #include "quorum/corosync/corosync_file.h"
@@ -44,92 +44,6 @@ int vrms_setup_shell(const char *line, struct vrms_error *error)
 		return vrms_error_wrap(error, rc, "%s", line);
 	}
 	return 0;
-}
-
-/* ---- reversible edits of vrmsd.conf */
-
-/* Each new line ends in a comment that identifies it, and the line that it replaces stays in the
- * file as a comment. */
-#define NEW VRMS_SETUP_MARK
-#define OLD "# before vrms setup: "
-
-/* Returns the names of the settings in a text, each preceded by a space. */
-static const char *names_in(const char *text)
-{
-	const char *names = "", *name;
-	struct vrms_ini ini VRMS_CLEANUP(vrms_ini_done) = {0};
-	char *value;
-
-	if (vrms_ini_begin(&ini, "", text, NULL) < 0) {
-		return names;
-	}
-	while (vrms_ini_next(&ini)) {
-		if (vrms_ini_setting(&ini, &name, &value, NULL) == 0) {
-			names = VRMS_SETUP_TEXT("%s %s", names, name);
-		}
-	}
-	return names;
-}
-
-bool vrms_setup_conf_has(const struct vrms_setup *setup, const char *name)
-{
-	return vrms_setup_has_word(names_in(setup->conf_before ?: ""), name);
-}
-
-static const char *next_line(const char **rest)
-{
-	const char *line = *rest, *end = strchrnul(line, '\n');
-
-	*rest = end + (*end == '\n');
-	return *line == '\0' ? NULL : VRMS_SETUP_TEXT("%.*s", (int)(end - line), line);
-}
-
-static const char *conf_line(const char *name, const char *value, const char *mark)
-{
-	char quoted[2 * PATH_MAX];
-
-	return value == NULL ? ""
-			     : VRMS_SETUP_TEXT("%s = %s%s\n", name,
-					       vrms_ini_quote(value, quoted, sizeof(quoted)), mark);
-}
-
-/* Returns the text with that setting, or with the setting's default if `value` is NULL. */
-static const char *conf_set(const char *text, const char *name, const char *value)
-{
-	const char *after = "";
-
-	for (const char *line; (line = next_line(&text)) != NULL;) {
-		bool matches = vrms_setup_has_word(names_in(line), name);
-
-		if (!matches || strstr(line, NEW) == NULL) {
-			after = VRMS_SETUP_TEXT("%s%s%s\n", after, matches ? OLD : "", line);
-		}
-	}
-	return VRMS_SETUP_TEXT("%s%s", after, conf_line(name, value, NEW));
-}
-
-/* Returns the text without setup's edits.  Lines that others have written in the meantime stay. */
-static const char *conf_undo(const char *text)
-{
-	const char *theirs = "", *after = "";
-
-	for (const char *line; (line = next_line(&text)) != NULL;) {
-		if (strstr(line, NEW) == NULL) {
-			theirs = VRMS_SETUP_TEXT("%s%s\n", theirs, line);
-		}
-	}
-	const char *names = names_in(theirs); /* vrmsd refuses a name that comes twice */
-
-	for (const char *line; (line = next_line(&theirs)) != NULL;) {
-		const char *name = vrms_starts_with(line, OLD) ? names_in(line + strlen(OLD)) : "";
-
-		if (name[0] != '\0' && !vrms_setup_has_word(names, name + 1)) {
-			names = VRMS_SETUP_TEXT("%s%s", names, name);
-			line += strlen(OLD);
-		}
-		after = VRMS_SETUP_TEXT("%s%s\n", after, line);
-	}
-	return after;
 }
 
 /* ---- reading the host's state */
@@ -204,7 +118,7 @@ void vrms_setup_add_command(struct vrms_setup *setup, const char *why, const cha
 
 static void set_option(struct vrms_setup *setup, const char *name, const char *value)
 {
-	setup->conf_after = conf_set(setup->conf_after, name, value);
+	setup->conf_after = vrms_setup_conf_set(setup->conf_after, name, value);
 	vrms_setup_step(setup, VRMS_SETUP_TEXT("In %s of %s:", setup->conf_path, setup->host),
 			VRMS_SETUP_TEXT("#   %s = %s", name, value ?: "no"), NULL);
 }
@@ -345,8 +259,8 @@ static void plan_backup_conf_undo(struct vrms_setup *setup)
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 
 	if (vrms_text_read(VRMS_SETUP_BACKUP_CONF, BACKUP_CONF_BYTES_MAX, &text, NULL, NULL) == 0 &&
-	    strstr(text, NEW) != NULL) {
-		setup->backup_conf = conf_undo(text);
+	    strstr(text, VRMS_SETUP_MARK) != NULL) {
+		setup->backup_conf = vrms_setup_conf_undo(text);
 		VRMS_SETUP_DESCRIBE(setup,
 				    "remove the lines of vrms setup from " VRMS_SETUP_BACKUP_CONF
 				    "; the backups stay");
@@ -360,7 +274,7 @@ void vrms_setup_plan_host_undo(struct vrms_setup *setup)
 	if (setup->record == NULL) {
 		return;
 	}
-	setup->conf_after = conf_undo(setup->conf_before);
+	setup->conf_after = vrms_setup_conf_undo(setup->conf_before);
 	VRMS_SETUP_DESCRIBE(setup, "remove the lines of vrms setup from %s", setup->conf_path);
 	plan_backup_conf_undo(setup);
 	if (setup->daemon != 0) {
@@ -550,15 +464,16 @@ int vrms_setup_save_areas(struct vrms_setup *setup, const char *first, const cha
 {
 	const char *text = setup->conf_before, *kept = "", *mark = "";
 
-	for (const char *line; (line = next_line(&text)) != NULL;) {
-		if (strcasestr(names_in(line), "beat_device") == NULL) {
+	for (const char *line; (line = vrms_setup_conf_next_line(&text)) != NULL;) {
+		if (strcasestr(vrms_setup_conf_names(line), "beat_device") == NULL) {
 			kept = VRMS_SETUP_TEXT("%s%s\n", kept, line);
-		} else if (strstr(line, NEW) != NULL) {
-			mark = NEW;
+		} else if (strstr(line, VRMS_SETUP_MARK) != NULL) {
+			mark = VRMS_SETUP_MARK;
 		}
 	}
-	setup->conf_after = VRMS_SETUP_TEXT("%s%s%s", kept, conf_line("beat_device", first, mark),
-					    conf_line("second_beat_device", second, mark));
+	setup->conf_after =
+	    VRMS_SETUP_TEXT("%s%s%s", kept, vrms_setup_conf_line("beat_device", first, mark),
+			    vrms_setup_conf_line("second_beat_device", second, mark));
 	return save_and_reload(setup);
 }
 
@@ -579,7 +494,7 @@ int vrms_setup_save_tuning(struct vrms_task *task, const char *word)
 		return vrms_error_set(task->error, -EPERM,
 				      "this host only watches: \"vrms setup\" ends the trial");
 	}
-	setup.conf_after = conf_set(setup.conf_before, "tuning", word);
+	setup.conf_after = vrms_setup_conf_set(setup.conf_before, "tuning", word);
 	return save_and_reload(&setup);
 }
 
@@ -595,7 +510,7 @@ int vrms_setup_forget_host(struct vrms_task *task)
 	if (setup.record == NULL) {
 		return 0;
 	}
-	setup.conf_after = conf_undo(setup.conf_before);
+	setup.conf_after = vrms_setup_conf_undo(setup.conf_before);
 	rc = save_conf(&setup);
 	return rc < 0 ? rc : vrms_file_remove(RECORD, task->error);
 }

@@ -14,6 +14,7 @@ vrms_SOURCES += \
 	cli/setup/plan_fencing.c \
 	cli/setup/plan_cluster.c \
 	cli/setup/plan_undo.c \
+	cli/setup/conf_edit.c cli/setup/conf_edit.h \
 	cli/setup/host.c \
 	cli/setup/leave.c \
 	cli/setup/leave_cib.c cli/setup/leave_cib.h \
