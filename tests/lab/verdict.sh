@@ -14,7 +14,7 @@ VICTIM=node3 # in a trial: where the machine runs
 NODES="node1 node2 node3"
 RESULTS=$(mktemp)
 # The configured token is the tuner's upper bound: what is lost, is lost after 2.2 times as long.
-TOKEN_MS=1000
+TOKEN_MS=${VRMS_VERDICT_TOKEN_MS:-1000}
 
 # ---- what is looked at
 
@@ -292,7 +292,14 @@ refused_after() {
 	unset_verdict pcmk_delay_base
 	same "fences" "$before" "$(fences)"
 }
-back_early() { refused_after "the scheduler would not fence it" lab heal; }
+# The ring has to hold during the whole delay, or the fence is refused for the lack of quorum instead.
+# So this case has its own row with a token that outlasts a stall of the machine, and vrmsd must not shorten it.
+back_early() {
+	recover
+	in_node node1 vrms tune no
+	refused_after "the scheduler would not fence it" lab heal
+	in_node node1 vrms tune yes
+}
 quorum_lost() { refused_after "this host has lost its quorum" lab partition node1 / node2 / node3; }
 
 # The host is not the DC, whose request for its own fence is relayed and looks like an admin's.
@@ -362,7 +369,7 @@ story() {
 	[ -n "$told" ] || fail "no survivor's flight recorder has the verdict"
 }
 
-lab_up -n 3 --vrmsd --token $TOKEN_MS
+lab_up -n 3 --vrmsd --token "$TOKEN_MS"
 lab vm add "$VM"
 in_node node1 cibadmin --create --scope constraints \
 	--xml-text "<rsc_location id='prefers-$VM' rsc='$VM' node='$VICTIM' score='50'/>" || exit 99
