@@ -189,17 +189,12 @@ static int start_vrmsd(const struct order *order, struct service *service, struc
 /* corosync-qdevice ends by itself when Corosync does. */
 static int start_qdevice(const struct order *order, struct vrms_error *error)
 {
-	struct service service = {"corosync-qdevice",
-				  VRMS_ARGV("corosync-qdevice", "-f"),
-				  NULL,
-				  VRMS_LAB_SHARE_RING,
-				  -20,
-				  0};
-	bool has_device =
-	    VRMS_CHILD_CHECK(PROBE_TIMEOUT_MS, NULL, "grep", "-q",
-			     "^[[:space:]]*model:", "/etc/corosync/corosync.conf") == 0;
+	static const char script[] =
+	    "grep -q '^[[:space:]]*model:' /etc/corosync/corosync.conf && " VRMS_LAB_QDEVICE_UNIT;
+	struct service service = {
+	    "corosync-qdevice", VRMS_ARGV("sh", "-c", script), NULL, VRMS_LAB_SHARE_RING, -20, 0};
 
-	return has_device ? start(order, &service, error) : 0;
+	return start(order, &service, error);
 }
 
 static int start_services(const struct order *order, struct vrms_error *error)

@@ -12,6 +12,8 @@ enum { POLL_MS = 50, ASK_MS = 60000 };
 
 int vrms_lab_shutdown_prepare(struct vrms_error *error)
 {
+	/* The daemon has its own session before systemctl returns.  With "setsid -f" it could still
+	 * be in the caller's, and would get SIGHUP when the caller's terminal closes. */
 	static const char script[] =
 	    "#!/bin/sh\n"
 	    "case $(cat /proc/1/comm):$* in\n"
@@ -24,10 +26,8 @@ int vrms_lab_shutdown_prepare(struct vrms_error *error)
 	    "		while pkill -ox corosync-qdevic; do sleep 0.3; done ;;\n"
 	    "	esac\n"
 	    "	case $1 in *start | enable)\n"
-	    "		pidof -q corosync-qdevice || setsid -f sh -c \\\n"
-	    "		'for try in 1 2 3 4 5; do corosync-qdevice -f && break; sleep 0.1; done' "
-	    "\\\n"
-	    "		</dev/null >>/var/log/corosync/qdevice.log 2>&1 ;;\n"
+	    "		pidof -q corosync-qdevice ||\n"
+	    "		setsid -w sh -c '" VRMS_LAB_QDEVICE_UNIT " &' ;;\n"
 	    "	esac ;;\n"
 	    "*) exec /bin/systemctl \"$@\" ;;\n"
 	    "esac\n";

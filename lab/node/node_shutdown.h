@@ -3,8 +3,7 @@
  * A stand-in for systemctl comes first in the node's PATH.  For "systemctl reboot" and "systemctl
  * poweroff" it signals the node's pid 1 and returns at once, as the real one does.  It also tells
  * whether Pacemaker is active, which crmsh 5 asks before it waits (wait_for_dc() in utils.py).  It
- * starts and stops corosync-qdevice, whose unit has Restart=on-failure, and hands every other
- * command line to the real systemctl.
+ * starts and stops corosync-qdevice, and hands every other command line to the real systemctl.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -17,6 +16,13 @@
 #include "common/error.h"
 
 #define VRMS_LAB_STAND_INS "/run/vrms-lab/bin"
+
+/* This shell command stands in for corosync-qdevice.service, which has Restart=on-failure and
+ * systemd's limit of five starts.  A daemon that a signal has ended stays dead, so that tests can
+ * see what follows from that. */
+#define VRMS_LAB_QDEVICE_UNIT                                                              \
+	"for try in 1 2 3 4 5; do corosync-qdevice -f && break; [ $? -lt 128 ] || break; " \
+	"sleep 0.1; done </dev/null >>/var/log/corosync/qdevice.log 2>&1"
 
 enum { VRMS_LAB_SIGNAL_REBOOT = SIGUSR1, VRMS_LAB_SIGNAL_POWEROFF = SIGUSR2 };
 
