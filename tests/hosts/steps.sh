@@ -167,6 +167,8 @@ pull_power_cable() {
 }
 a_host_and_its_controller_lose_their_power() { fails_over_from_node3 pull_power_cable; }
 cut_storage() { # PORTS NEED
+	# A backup without storage rightly fails, but a failed unit fails the test.  The start waits for a running backup.
+	on node3 'systemctl stop vrms-backup.timer && systemctl start vrms-backup.service'
 	drop_frames "iifname \"node3-*\" tcp dport { $1 }"
 	timed "the status has an error" ask node1 'vrms status --json >status || test $? = 2
 		jq -e "any(.problems[]; .id == \"host.sick\" and .level == \"error\" and .names == [\"node3\"])" status'
