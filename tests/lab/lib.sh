@@ -171,9 +171,20 @@ lab_up() {
 	[ -z "${VRMS_LAB_SHARED:-}" ] || lend_capabilities
 }
 
+diagnose_votes() {
+	local node
+	for node in "$DIR"/nodes/*; do
+		echo "--- the votes of ${node##*/}"
+		in_node "${node##*/}" timeout 20 sh -c 'corosync-quorumtool | grep -A 20 ^Expected; vrms status; echo "exit $?"'
+		tail -n 8 "$node/var/log/corosync/qdevice.log"
+	done
+	tail -n 12 "$DIR/log/qnetd.log"
+}
+
 diagnose() {
 	local log
 	lab status || :
+	[ ! -e "$DIR/log/qnetd.log" ] || diagnose_votes 2>&1 | sed 's/^/# /'
 	for log in "$DIR"/nodes/*/var/log/corosync/corosync.log; do
 		grep -E 'new membership|Token has not|link: 0 is' "$log" | tail -n 8 | sed 's/^/# /'
 	done
