@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sched.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -12,7 +13,7 @@
 #include "lab/node/internal.h"
 #include "lab/node/process.h"
 
-enum { START_TIMEOUT_MS = 20000, POLL_MS = 50 };
+enum { START_TIMEOUT_MS = 20000, POLL_MS = 50, QNETD_STARTS_MAX = 5 };
 
 static struct vrms_lab_path record_path(const struct vrms_lab *lab, const char *daemon)
 {
@@ -57,6 +58,26 @@ static void become_qnetd(const struct vrms_lab *lab)
 	_exit(EXIT_FAILURE);
 }
 
+/* Starts the daemon again after a crash, as corosync-qnetd.service does (Restart=on-abnormal).
+ * Version 3.0.3 crashes if one host's old connection times out while the other host has connected
+ * but has not sent its node list (qnetd_algo_ffsplit_is_preferred_partition()). */
+static void supervise_qnetd(const struct vrms_lab *lab)
+{
+	for (int starts = 0; starts < QNETD_STARTS_MAX; starts++) {
+		pid_t pid = vrms_fork(0, NULL, NULL);
+
+		if (pid == 0) {
+			become_qnetd(lab);
+		}
+		int status = pid < 0 ? pid : vrms_fork_wait(pid, VRMS_FORK_NO_LIMIT);
+
+		if (status != 128 + SIGSEGV && status != 128 + SIGABRT) {
+			break;
+		}
+	}
+	_exit(EXIT_SUCCESS);
+}
+
 int vrms_lab_qnetd_start(const struct vrms_lab *lab, struct vrms_error *error)
 {
 	struct vrms_deadline deadline = vrms_deadline_in(NULL, START_TIMEOUT_MS);
@@ -66,13 +87,14 @@ int vrms_lab_qnetd_start(const struct vrms_lab *lab, struct vrms_error *error)
 		return 0;
 	}
 	int rc = vrms_file_remove(socket.text, error);
-	pid_t pid = rc < 0 ? rc : vrms_fork(VRMS_LAB_DAEMON_FLAGS, NULL, error);
+	unsigned flags = VRMS_LAB_DAEMON_FLAGS | VRMS_FORK_CLOSE_FDS | VRMS_FORK_NULL_OUTPUT;
+	pid_t pid = rc < 0 ? rc : vrms_fork(flags, NULL, error);
 
 	if (pid < 0) {
 		return pid;
 	}
 	if (pid == 0) {
-		become_qnetd(lab);
+		supervise_qnetd(lab);
 	}
 	while (access(socket.text, F_OK) < 0) {
 		if (!vrms_deadline_pause(&deadline, POLL_MS)) {

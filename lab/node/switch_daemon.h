@@ -26,7 +26,7 @@ bool vrms_lab_daemon_is_running(const struct vrms_lab *lab, const char *daemon);
 VRMS_MUST_CHECK int vrms_lab_daemon_kill(const struct vrms_lab *lab, const char *daemon,
 					 struct vrms_error *error);
 
-/* Starts the daemon "qnetd" unless it runs, and waits until it listens. */
+/* Starts the daemon "qnetd" unless it runs, and waits until it listens.  A crash restarts it. */
 VRMS_MUST_CHECK int vrms_lab_qnetd_start(const struct vrms_lab *lab, struct vrms_error *error);
 
 #endif

@@ -22,6 +22,15 @@ token_stays_as_configured() {
 	contains "the token" "$(in_node node2 corosync-cmapctl -g runtime.config.totem.token)" "= 3000"
 }
 
+serves_both_hosts() { corosync-qnetd-tool -s -p "$DIR/run/qnetd.sock" | matches '^Connected clients:[[:space:]]*2$'; }
+crashed_server_returns() {
+	local pid
+	pid=$(cat "$DIR/run/qnetd.pid")
+	kill -SEGV "$pid"
+	wait_until 60 "corosync-qnetd has started again" grep -vx "$pid" "$DIR/run/qnetd.pid"
+	wait_until 60 "both hosts are connected to it" serves_both_hosts
+}
+
 begin() { # HOST: of the VM
 	lab heal
 	lab power on node1 node2
@@ -81,6 +90,7 @@ booting_host_takes_no_vote() {
 lab_up -n 2 --quorum-device --vrmsd
 run_case set_up "two hosts have a quorum device and a VM"
 run_case token_stays_as_configured "vrmsd does not shorten the token"
+run_case crashed_server_returns "the lab restarts corosync-qnetd after a crash, as its unit does"
 run_case host_with_the_vms_wins "the host with the VMs wins a split"
 run_case host_without_the_guests_network_loses "it loses if its guests have no network"
 run_case drained_host_loses_even_so "it wins even then against a host in standby"
