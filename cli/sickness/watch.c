@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cli/sickness/jobs.h"
+#include "cli/sickness/model.h"
 #include "cli/sickness/needs.h"
 #include "cli/sickness/probes.h"
 #include "cluster/cache.h"
@@ -22,15 +23,16 @@
 #include "common/format.h"
 #include "common/thread.h"
 #include "common/word_list.h"
-#include "pacemaker/cib_allowed.h"
 #include "pacemaker/cib_sick.h"
+#include "pacemaker/cibadmin.h"
 #include "quorum/api/vm_message.h"
 #include "quorum/fencing/sbd_conf.h"
 
 enum {
 	STACK_BYTES = 1 << 20,
-	SURVEY_MS = 30000, /* An edit of a definition need not change the CIB. */
-	REPEAT_MS = 15000, /* Pacemaker forgets the attribute when it restarts. */
+	SURVEY_MS = 30000,           /* An edit of a definition need not change the CIB. */
+	REPEAT_MS = 15000,           /* Pacemaker forgets the attribute when it restarts. */
+	RESTARTS_MS = 3 * SURVEY_MS, /* A survey that hangs must not leave its verdict in force. */
 	SUSPICION_MS = 20000,
 	ASK_MS = 5000,
 	NEEDS_SHOWN = 2,
@@ -51,10 +53,11 @@ static struct {
 	json_t *former_views; /* those that the last run of this job has left */
 	json_t *vms;          /* as in the survey */
 	json_t *peers;        /* [the views of another host]; empty unless wants_peers() */
-	json_t *targets;      /* {VM: [the latest views of a host on which it may start now]} */
+	json_t *restarts;     /* from find_restarts(), or NULL */
 	struct probe *probes;
 	struct vrms_format host;
-	int64_t reads_until_ms;
+	int64_t reads_until_ms, restarts_until_ms;
+	bool lacks_storage; /* The storage of some VM is missing on this host. */
 	bool is_off;
 } locked;
 
@@ -90,16 +93,6 @@ static bool have_all_peers_a_port(const char *name)
 		}
 	}
 	return json_array_size(locked.peers) > 0;
-}
-
-static bool has_any_target(const char *vm, const char *name)
-{
-	VRMS_EACH (views, json_object_get(locked.targets, vm)) {
-		if (vrms_field_int(json_object_get(views, name), "state") == VRMS_NEED_WORKS) {
-			return true;
-		}
-	}
-	return false;
 }
 
 static void *keep_probing(void *context)
@@ -188,31 +181,42 @@ static void follow(const json_t *survey)
 	pthread_mutex_unlock(&lock);
 }
 
-static void add_target(json_t *targets, const struct vrms_cib *cib, const json_t *vms, int node,
-		       json_t *views)
+/* Returns {VM: true} for the VMs that the rule allows to be restarted. */
+static json_t *find_restarts(const struct vrms_replies *replies)
 {
-	if (node < 0 || !vrms_cib_takes_resources(vrms_cib_node(cib, node))) {
-		return;
-	}
-	VRMS_EACH_MEMBER (id, vm, vms) {
-		int resource = vrms_cib_find_resource(cib, id);
+	struct vrms_task task VRMS_CLEANUP(vrms_task_done) = {0};
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	json_t *restarts = json_object();
+	struct vrms_error error;
 
-		if (resource >= 0 && vrms_cib_may_run(cib, resource, node) &&
-		    vrms_cib_location_score(cib, resource, node) > -VRMS_CIB_INFINITY) {
-			json_array_append(vrms_field_need(targets, id, json_array), views);
+	vrms_task_init(&task, &(struct vrms_task_options){0}, stdout, &error);
+	if (vrms_cib_fetch(&text, &error) < 0 ||
+	    vrms_cib_read_lean(text, "live CIB", &cib, &error) < 0) {
+		return restarts;
+	}
+	struct vrms_sick_model model = {&task, text, cib, replies};
+
+	vrms_sick_model_build(&model);
+	vrms_sickness_allow_restarts(&model.cluster);
+	VRMS_EACH_VM (vm, cib) {
+		if (model.cluster.vms[vm].may_restart) {
+			vrms_field_set_bool(restarts, vrms_cib_resource(cib, vm)->id, true);
 		}
 	}
+	return restarts;
 }
 
 /* An old answer still tells how a bridge is meant to be, but not that its host could run a VM. */
-static void ask_peers(const struct vrms_cib *cib, const json_t *vms)
+static void ask_peers(const struct vrms_cib *cib)
 {
 	const struct vrms_question question = {"needs", NULL, ASK_MS, .cib = cib,
 					       .route = VRMS_VIA_RING};
 	struct vrms_replies replies VRMS_CLEANUP(vrms_replies_done) = {0};
-	bool is_wanted = false;
 
 	pthread_mutex_lock(&lock);
+	bool lacks_storage = locked.lacks_storage, is_wanted = lacks_storage;
+
 	for (const struct probe *probe = locked.probes; probe != NULL; probe = probe->next) {
 		is_wanted = is_wanted || wants_peers(&probe->last);
 	}
@@ -221,19 +225,19 @@ static void ask_peers(const struct vrms_cib *cib, const json_t *vms)
 		vrms_gather(&question, &replies, NULL);
 	}
 	json_auto_t *peers = json_array();
-	json_t *targets = json_object();
+	json_t *restarts = lacks_storage ? find_restarts(&replies) : NULL;
 
 	VRMS_EACH_REPLY (reply, &replies) {
 		json_auto_t *views = json_deep_copy(json_object_get(reply->answer, "views"));
 
 		if (!reply->is_self && json_object_size(views) > 0) {
 			json_array_append(peers, views);
-			add_target(targets, cib, vms, vrms_cib_find_node(cib, reply->host), views);
 		}
 	}
 	pthread_mutex_lock(&lock);
-	json_decref(locked.targets);
-	locked.targets = targets;
+	json_decref(locked.restarts);
+	locked.restarts = restarts;
+	locked.restarts_until_ms = vrms_now_ms() + RESTARTS_MS;
 	if (!is_wanted || json_array_size(peers) > 0) {
 		json_decref(locked.peers);
 		locked.peers = VRMS_TAKE(peers);
@@ -262,7 +266,7 @@ static void renew(json_t *survey)
 	vrms_cache_write(VRMS_SICK_CACHE_VMS, survey);
 	vrms_field_set_bool(survey, "is_off", !vrms_cib_sick_is_on(cib));
 	follow(survey);
-	ask_peers(cib, json_object_get(survey, "vms"));
+	ask_peers(cib);
 }
 
 static struct vrms_format read_mark(void)
@@ -296,8 +300,7 @@ static const char *describe(enum vrms_need_kind kind, enum vrms_need_state state
 	return kind == VRMS_NEED_NETWORK ? "has no uplink" : "hangs or gives errors";
 }
 
-/* Returns the name of some storage of the VM that is in this state, or NULL. */
-static const char *find_storage(const json_t *vm, enum vrms_need_state state)
+static bool has_storage_in(const json_t *vm, enum vrms_need_state state)
 {
 	VRMS_EACH_MEMBER (name, need, json_object_get(vm, "needs")) {
 		const struct probe *probe = *find_probe(name);
@@ -305,27 +308,33 @@ static const char *find_storage(const json_t *vm, enum vrms_need_state state)
 		if (probe != NULL && probe->need.kind == VRMS_NEED_STORAGE &&
 		    (vrms_field_true(need, "vital") || vrms_starts_with(name, VRMS_PROBE_DEVICE)) &&
 		    vrms_need_view(&probe->need, vrms_now_ms()).state == state) {
-			return name;
+			return true;
 		}
 	}
-	return NULL;
+	return false;
 }
 
 /* Writes or removes VRMS_SICK_STORAGE_MARK.  Returns whether the storage of any VM fails. */
 static bool mark_vms(void)
 {
 	char *ids VRMS_CLEANUP(vrms_freep) = vrms_xstrdup("");
-	bool storage_fails = false;
+	const json_t *restarts = vrms_now_ms() < locked.restarts_until_ms ? locked.restarts : NULL;
+	bool storage_fails = false, lacks_storage = false;
 
 	VRMS_EACH_MEMBER (id, vm, locked.vms) {
-		const char *missing = find_storage(vm, VRMS_NEED_MISSING);
-
-		if (find_storage(vm, VRMS_NEED_FAILED) != NULL) {
+		if (has_storage_in(vm, VRMS_NEED_FAILED)) {
 			storage_fails = true;
-		} else if (missing != NULL && has_any_target(id, missing)) {
-			vrms_xappendf(&ids, "%s ", id);
+		} else if (has_storage_in(vm, VRMS_NEED_MISSING)) {
+			lacks_storage = true;
+			if (vrms_field_true(restarts, id)) {
+				vrms_xappendf(&ids, "%s ", id);
+			}
 		}
 	}
+	if (lacks_storage && !locked.lacks_storage) {
+		is_survey_due = true;
+	}
+	locked.lacks_storage = lacks_storage;
 	if (ids[0] == '\0') {
 		unlink(VRMS_SICK_STORAGE_MARK);
 	} else {

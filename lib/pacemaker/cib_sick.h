@@ -24,8 +24,8 @@
 #define VRMS_CIB_RECOVERING "recovering"     /* a value of the first */
 #define VRMS_CIB_IO_ERRORS  ", and guests get I/O errors" /* may end the first */
 
-/* This file lists the resources whose storage is missing on this host and works on another one.
- * Blanks separate their ids.  It is written each second, and is absent when there are
+/* This file lists the resources whose storage is missing on this host and which would start on
+ * another one.  Blanks separate their ids.  It is written each second, and is absent when there are
  * none. */
 #define VRMS_SICK_STORAGE_MARK "/run/vrms/storage-elsewhere"
 

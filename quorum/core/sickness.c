@@ -89,6 +89,16 @@ static bool is_target(const struct vrms_sick_cluster *cluster, const struct vrms
 	return host->takes_vms && fitness(host, vm) == VRMS_NEED_WORKS;
 }
 
+static bool has_target(const struct vrms_sick_cluster *cluster, const struct vrms_sick_vm *vm)
+{
+	VRMS_EACH_IN (host, cluster->hosts, cluster->host_count) {
+		if (is_target(cluster, vm, host)) {
+			return true;
+		}
+	}
+	return false;
+}
+
 /* Returns why the VM cannot leave its host, or VRMS_CURE_NONE. */
 static enum vrms_cure find_obstacle(const struct vrms_sick_cluster *cluster,
 				    const struct vrms_sick_vm *vm)
@@ -101,12 +111,7 @@ static enum vrms_cure find_obstacle(const struct vrms_sick_cluster *cluster,
 	if (!can_migrate && !is_stuck(cluster, vm)) {
 		return VRMS_CURE_GUESTS_STAY;
 	}
-	VRMS_EACH_IN (host, cluster->hosts, cluster->host_count) {
-		if (is_target(cluster, vm, host)) {
-			return VRMS_CURE_NONE;
-		}
-	}
-	return VRMS_CURE_NO_TARGET;
+	return has_target(cluster, vm) ? VRMS_CURE_NONE : VRMS_CURE_NO_TARGET;
 }
 
 /* ---- bans */
@@ -139,7 +144,7 @@ static void let_stay(const struct vrms_sick_cluster *cluster, struct vrms_sick_v
 			       fitness(&cluster->hosts[vm->host], vm) == VRMS_NEED_WORKS;
 	}
 	vm->target = VRMS_SICK_NO_HOST;
-	vm->leaves = false;
+	vm->leaves = vm->may_restart = false;
 }
 
 /* These bans make a forecast choose the VM's target. */
@@ -162,7 +167,8 @@ static void let_all_stay(struct vrms_sick_cluster *cluster, int host)
 
 /* ---- forecasts */
 
-/* Only a stuck guest that is sent away may be restarted, and no other stuck guest may move. */
+/* Only a guest without its storage that is sent away may be restarted, and no other stuck guest may
+ * move. */
 static bool is_harmed(const struct vrms_sick_cluster *cluster, const struct vrms_sick_vm *vm)
 {
 	if (vm->host < 0 || !vm->should_run) {
@@ -174,8 +180,9 @@ static bool is_harmed(const struct vrms_sick_cluster *cluster, const struct vrms
 	}
 	bool moves = vm->next_host != vm->host;
 
-	return is_stuck(cluster, vm) ? moves && !vm->leaves
-				     : vm->would_stop || (moves && !vm->can_migrate);
+	return is_stuck(cluster, vm)
+		   ? moves && !vm->leaves
+		   : !vm->may_restart && (vm->would_stop || (moves && !vm->can_migrate));
 }
 
 static bool is_any_harmed(const struct vrms_sick_cluster *cluster)
@@ -366,7 +373,7 @@ static enum vrms_cure cure_host(struct vrms_sick_cluster *cluster, int host)
 	return network == VRMS_CURE_MIGRATE || storage == VRMS_CURE_NONE ? network : storage;
 }
 
-int vrms_sickness_decide(struct vrms_sick_cluster *cluster)
+static void begin_decision(struct vrms_sick_cluster *cluster)
 {
 	VRMS_EACH_IN (host, cluster->hosts, cluster->host_count) {
 		host->has_stuck_guest = false;
@@ -381,6 +388,11 @@ int vrms_sickness_decide(struct vrms_sick_cluster *cluster)
 		let_stay(cluster, vm);
 	}
 	lift_harmful_bans(cluster);
+}
+
+int vrms_sickness_decide(struct vrms_sick_cluster *cluster)
+{
+	begin_decision(cluster);
 	/* A fence changes the room and the votes, so the other hosts wait for the next decision. */
 	for (int host = 0; host < cluster->host_count; host++) {
 		cluster->hosts[host].cure = cure_host(cluster, host);
@@ -389,4 +401,51 @@ int vrms_sickness_decide(struct vrms_sick_cluster *cluster)
 		}
 	}
 	return VRMS_SICK_NO_HOST;
+}
+
+/* ---- restarts */
+
+/* A LUN that has vanished no longer shows whether it was under the VM's volume, so each one counts.
+ */
+static bool has_lost_storage(const struct vrms_sick_cluster *cluster, const struct vrms_sick_vm *vm)
+{
+	VRMS_EACH_IN (use, vm->uses, vm->use_count) {
+		if (use->kind == VRMS_NEED_STORAGE && (use->is_vital || use->is_for_target) &&
+		    cluster->hosts[vm->host].views[use->need].state == VRMS_NEED_MISSING) {
+			return vm->should_run && vm->is_managed && !is_stuck(cluster, vm);
+		}
+	}
+	return false;
+}
+
+/* A VM without any better host has no ban, so a colocation can draw it to where it cannot run. */
+static bool does_any_move_in_vain(const struct vrms_sick_cluster *cluster)
+{
+	VRMS_EACH_IN (vm, cluster->vms, cluster->vm_count) {
+		if (vm->host >= 0 && vm->next_host >= 0 && vm->next_host != vm->host &&
+		    fitness(&cluster->hosts[vm->next_host], vm) < VRMS_NEED_UNKNOWN) {
+			return true;
+		}
+	}
+	return false;
+}
+
+void vrms_sickness_allow_restarts(struct vrms_sick_cluster *cluster)
+{
+	begin_decision(cluster);
+	for (int host = 0; host < cluster->host_count; host++) {
+		int count = 0;
+
+		VRMS_EACH_IN (vm, cluster->vms, cluster->vm_count) {
+			if (vm->host == host && has_lost_storage(cluster, vm) &&
+			    has_target(cluster, vm)) {
+				send_away(cluster, vm);
+				vm->may_restart = true;
+				count++;
+			}
+		}
+		if (count > 0 && (!drop_harmed(cluster, host) || does_any_move_in_vain(cluster))) {
+			let_all_stay(cluster, host);
+		}
+	}
 }

@@ -69,6 +69,7 @@ struct vrms_sick_vm {
 	bool would_stop; /* also for a restart */
 	bool leaves;     /* private */
 	bool is_held;    /* a result: no preference may draw it to a sick host that is not banned */
+	bool may_restart; /* the result of vrms_sickness_allow_restarts() */
 };
 
 struct vrms_sick_cluster {
@@ -85,6 +86,11 @@ struct vrms_sick_cluster {
 /* Sets all bans, targets and cures.  Returns the host to fence once the bans are in force, or
  * VRMS_SICK_NO_HOST. */
 int vrms_sickness_decide(struct vrms_sick_cluster *cluster);
+
+/* Finds the guests whose storage is missing on their host, and which would start on another host
+ * without displacing any VM.  The agent may restart such a guest if I/O errors keep it paused.  The
+ * bans that this function sets are only for its forecasts. */
+void vrms_sickness_allow_restarts(struct vrms_sick_cluster *cluster);
 
 /* Returns whether the guest has been without its storage for so long that its host may soon be
  * fenced. */

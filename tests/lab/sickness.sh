@@ -142,6 +142,12 @@ mount_missing_everywhere() {
 	wait_until 90 "it may not while the VM is banned from that host" may_not_restart_on "$home"
 	in_node "$ASK" crm_resource --resource web --clear --node "$ASK"
 	wait_until 90 "it may after the ban" may_restart_on "$home"
+	in_node "$ASK" crm_resource --resource web --meta --set-parameter migration-threshold --parameter-value 1
+	in_node "$ASK" attrd_updater --name fail-count-web#monitor_10000 --update 1
+	wait_until 90 "it may not while an earlier failure bars the VM from that host" may_not_restart_on "$home"
+	in_node "$ASK" attrd_updater --name fail-count-web#monitor_10000 --delete
+	wait_until 90 "it may without that failure" may_restart_on "$home"
+	in_node "$ASK" crm_resource --resource web --meta --delete-parameter migration-threshold
 	# A host whose probes stand still gives no views, just as a dead one.
 	for node in "$ASK" "$third"; do signal_probes STOP "$node"; done
 	wait_until 90 "it may not when the other hosts no longer answer" may_not_restart_on "$home"

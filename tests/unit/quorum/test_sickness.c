@@ -276,6 +276,50 @@ START_TEST(a_host_without_mount_or_libvirt_keeps_its_guests_and_gets_none)
 }
 END_TEST
 
+START_TEST(a_guest_without_its_mount_is_restarted_only_if_it_would_start_elsewhere)
+{
+	enum { NOTHING, NO_MOUNT, NO_UPLINK, NO_LIBVIRT, NO_ROOM, STANDBY, MAINTENANCE, OBSTACLES };
+
+	for (int obstacle = NOTHING; obstacle < OBSTACLES; obstacle++) {
+		build(2);
+		add_vm(1, FILER);
+		add_vm(0, ARRAY)->can_migrate = false;
+		add_vm(0, ARRAY);
+		add_vm(0, FILER);
+		FAULT(0, ARRAY, UNMOUNTED, 10, NEVER);
+		FAULT(1, ARRAY, obstacle == NO_MOUNT ? UNMOUNTED : WELL, 10, NEVER);
+		FAULT(1, UPLINK, obstacle == NO_UPLINK ? ERRORS : WELL, 10, NEVER);
+		FAULT(1, LIBVIRT, obstacle == NO_LIBVIRT ? HANG : WELL, 10, NEVER);
+		run_until(20);
+		site.room = obstacle == NO_ROOM ? 1 : 2;
+		site.hosts[1].takes_vms = obstacle != STANDBY;
+		site.vms[1].is_managed = site.vms[2].is_managed = obstacle != MAINTENANCE;
+		vrms_sickness_allow_restarts(&site.cluster);
+		ck_assert_msg(site.vms[1].may_restart == (obstacle == NOTHING), "obstacle %d",
+			      obstacle);
+		ck_assert(!site.vms[2].may_restart); /* The other host has room for one at most. */
+		ck_assert(!site.vms[0].may_restart && !site.vms[3].may_restart);
+	}
+}
+END_TEST
+
+START_TEST(no_restart_draws_another_vm_to_a_host_that_cannot_run_it)
+{
+	for (int follows = 0; follows <= 1; follows++) {
+		build(2);
+		add_vm(0, ARRAY);
+		add_vm(0, FILER);
+		FAULT(0, ARRAY, UNMOUNTED, 10, NEVER);
+		FAULT(0, FILER, UNMOUNTED, 10, NEVER);
+		FAULT(1, FILER, UNMOUNTED, 10, NEVER);
+		run_until(20);
+		site.preferred[1] = follows;
+		vrms_sickness_allow_restarts(&site.cluster);
+		ck_assert_int_eq(site.vms[0].may_restart, !follows);
+	}
+}
+END_TEST
+
 START_TEST(a_vm_starts_on_a_recovering_host_rather_than_nowhere)
 {
 	for (int room = 1; room <= 2; room++) {
@@ -395,6 +439,8 @@ END_TEST
 UNIT_MAIN("quorum_sickness", working_guests_migrate_before_the_fence,
 	  each_obstacle_of_a_fence_is_named, as_many_guests_as_fit_leave_a_host_without_uplink,
 	  a_host_without_mount_or_libvirt_keeps_its_guests_and_gets_none,
+	  a_guest_without_its_mount_is_restarted_only_if_it_would_start_elsewhere,
+	  no_restart_draws_another_vm_to_a_host_that_cannot_run_it,
 	  a_vm_starts_on_a_recovering_host_rather_than_nowhere,
 	  a_host_that_stays_behind_after_a_common_outage_is_fenced,
 	  a_fault_of_all_hosts_moves_nothing, a_link_that_flaps_causes_at_most_one_evacuation,
