@@ -58,7 +58,7 @@ for row in 'passes | 10 | all | agents/' 'passes | 9999 | all' 'passes | 10 |'; 
 	expect 1 "schedule:1: this is not" -- schedule --shards
 done
 # Three of these rows fit side by side, and the one that runs alone needs a shard for itself.
-printf 'passes.%s | 800 | all %s\n' a alone b '' c '' d '' e '' f '' g '| always' >tests/lab/schedule
+printf 'passes.%s | 600 | all %s\n' a alone b '' c '' d '' e '' f '' g '| always' >tests/lab/schedule
 expect 1 "the shards are 1 to 3" -- schedule shard=4
 expect 0 -- test "$(schedule --list shard=1)" = tests/lab/passes.a
 

@@ -25,8 +25,9 @@ LOGS = Path("tests/lab")
 JOBS = 4
 # This is what the fixed parts of CI leave of an hour on a slow machine, less a reserve.
 SHARD_SECONDS = 900
-# The same machine has needed up to half as much processor time again at another time, so a shard is not filled.
-SHARD_WORK = 0.8 * JOBS * SHARD_SECONDS
+# The same machine has needed up to half as much processor time again at another time, and the fixed parts then take
+# longer too.  So a shard is only half filled.
+SHARD_WORK = 0.5 * JOBS * SHARD_SECONDS
 
 Row = namedtuple("Row", "name script seconds cases environment is_alone when")
 
