@@ -49,6 +49,12 @@ place() { # BYTES: "LUN:FIRST-LAST", or nothing when it fits nowhere
 }
 
 if [ "${0##*/}" = dmsetup ]; then
+	# With --retry, libdm tries for five seconds (DM_IOCTL_RETRIES in libdm/ioctl/libdm-iface.c).
+	while [ "${3:-}" = --retry ] && [ $SECONDS -lt 5 ]; do
+		! why=$(as_dmsetup "$@" 2>&1) || exit 0
+		[[ $why = *busy ]] || break
+		sleep 0.2
+	done
 	as_dmsetup "$@"
 	exit
 fi

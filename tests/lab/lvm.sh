@@ -149,6 +149,8 @@ hung_refresh() {
 	with_slow_lvm node1 sh -c 'echo "{\"verb\": \"refresh\", \"path\": \"/dev/san/node1-1\"}" | vrms answer storage >/dev/null'
 	in_node node1 timeout 40 vrms storage activate /dev/san/node1-2
 	rm "$SAN/slow/holder"
+	# The refresh goes on and opens its volume for a moment, as udev would.
+	in_node node1 sh -c 'exec </dev/san/node1-1; setsid -f sleep 2 >/dev/null 2>&1'
 	vrms storage deactivate /dev/san/node1-1 /dev/san/node1-2
 }
 
