@@ -61,6 +61,7 @@ backup() { vrms backup "$@"; } # in the repository of backup.conf
 recover() { rm -f "$SAN/slow/holder"; }
 with_slow_lvm() { # NODE COMMAND...: runs in the background, and its lvm hangs until slow/holder is removed
 	mkdir -p "$SAN/slow"
+	rm -f "$SAN/slow/holder" # A host that has died with the lock has left this file.
 	cat >"$SAN/slow/lvm" <<-'END'
 		#!/bin/sh
 		echo $PPID >/srv/slow/holder
