@@ -13,7 +13,7 @@
 #include "common/xml_read.h"
 #include "pacemaker/cib_change.h"
 #include "pacemaker/cib_migration.h"
-#include "quorum/watch/cib_copy.h"
+#include "pacemaker/cib_copy.h"
 
 enum { ASK_MS = 10000, CIB_BYTES_MAX = 1 << 30 };
 
@@ -96,12 +96,8 @@ static char *read_saved(const char *path)
 
 int vrms_cib_query_for_display(struct vrms_cib **ret_cib, struct vrms_error *error)
 {
-	/* With these variables Pacemaker's programs use a CIB other than this host's; see
-	 * cib_new(). */
-	bool is_shadow = getenv("CIB_shadow") != NULL;
-	const char *saved = is_shadow ? NULL : getenv("CIB_file");
-	struct vrms_cib *copy =
-	    is_shadow || saved != NULL || getenv("CIB_port") != NULL ? NULL : vrms_cib_copy_fetch();
+	const char *saved = getenv("CIB_shadow") != NULL ? NULL : getenv("CIB_file");
+	struct vrms_cib *copy = vrms_cib_copy_fetch();
 
 	if (copy != NULL) {
 		*ret_cib = copy;

@@ -112,7 +112,6 @@ quorum/fence_vrms_verdict.8: fence_vrms_verdict$(EXEEXT)
 noinst_LIBRARIES += quorum/libvrms-quorum-watch.a
 quorum_libvrms_quorum_watch_a_CPPFLAGS = $(AM_CPPFLAGS) -DVRMS_LIBEXECDIR='"$(vrmslibexecdir)"'
 quorum_libvrms_quorum_watch_a_SOURCES = \
-	quorum/watch/cib_copy.c quorum/watch/cib_copy.h \
 	quorum/watch/lost_history.c quorum/watch/lost_history.h \
 	quorum/watch/lost_source.c quorum/watch/lost_source.h \
 	quorum/watch/cib_events.c quorum/watch/cib_events.h \

@@ -22,6 +22,7 @@ enum {
 	QUERY_MS = 3000,
 	POLL_MS = 400,
 	REMOTE_POLL_MS = 5000,
+	UNCHANGED_POLL_MS = 2000,
 	CIBADMIN_PERCENT = 50,
 	CIBADMIN_MS_MAX = 20000,
 	XPATH_BYTES = 4096
@@ -225,6 +226,7 @@ static void read_answer(const struct vrms_vm *vm, const xmlNode *now,
 	*cluster = (struct vrms_vm_cluster){
 	    .first = cluster->first,
 	    .due_ms = cluster->due_ms,
+	    .follower = cluster->follower,
 	    .online_count = cluster->online_count,
 	    .is_connection_moving = vrms_xml_find(now, NULL, "operation", "migrate_to") != NULL,
 	    .has_move_constraint = vrms_xml_child(now, "rsc_location") != NULL,
@@ -275,6 +277,7 @@ static void poll_once(const struct vrms_vm *vm, struct vrms_vm_cluster *cluster)
 	int rc = query_state(vm, cluster->lacks_properties ? limit_ms(vm) : QUERY_MS, &answer);
 
 	if (answer == NULL) {
+		vrms_cib_follower_done(&cluster->follower); /* The next poll needs no change. */
 		cluster->lacks_properties =
 		    cluster->first == NULL && (rc == -ETIMEDOUT || vrms_remote_is_this_host());
 		return;
@@ -294,7 +297,9 @@ bool vrms_vm_cluster_is_due(const struct vrms_vm *vm, struct vrms_vm_cluster *cl
 	VRMS_EACH (host, hosts) {
 		online_count += vrms_field_true(host, "online");
 	}
-	if (vrms_vm_now_ms(vm) < cluster->due_ms && online_count == cluster->online_count) {
+	if (online_count == cluster->online_count &&
+	    (vrms_vm_now_ms(vm) < cluster->due_ms ||
+	     !vrms_cib_follower_has_news(&cluster->follower, UNCHANGED_POLL_MS))) {
 		return false;
 	}
 	cluster->due_ms = vrms_vm_now_ms(vm) + (hosts == NULL ? POLL_MS : REMOTE_POLL_MS);
@@ -381,4 +386,5 @@ const char *vrms_vm_cluster_obstacle(const struct vrms_vm *vm, const char *host)
 void vrms_vm_cluster_done(struct vrms_vm_cluster *cluster)
 {
 	xmlFreeDoc(VRMS_TAKE(cluster->first));
+	vrms_cib_follower_done(&cluster->follower);
 }

@@ -12,6 +12,7 @@
 #include <libxml/tree.h>
 
 #include "agents/vm/vm.h"
+#include "pacemaker/cib_follow.h"
 #include "pacemaker/cib_migration.h"
 
 enum { VRMS_VM_NODE_BYTES = 256 };
@@ -46,6 +47,7 @@ struct vrms_vm_cluster {
 	xmlDoc *first;    /* the first answer, with which later ones are compared; NULL: none yet */
 	int64_t due_ms;   /* when the next poll is due */
 	int online_count; /* of the hosts in a remote host's list at that poll */
+	struct vrms_cib_follower follower;
 	/* A cluster runs but has not answered yet.  An agent that is run by hand may have none. */
 	bool lacks_properties;
 
@@ -60,7 +62,8 @@ struct vrms_vm_cluster {
 	bool is_automatic;         /* that command is the balancer */
 };
 
-/* Returns whether a loop should query the CIB again.
+/* Returns whether a loop should query the CIB again.  It seldom should while vm-watch has seen no
+ * change.
  *
  * pacemaker-remoted hangs if its holder dies in the middle of a message
  * (pcmk__read_remote_message()), and the host is then fenced.  So a remote host asks seldom, unless

@@ -13,6 +13,7 @@
 #include "agents/vm/vm_ready.h"
 #include "common/log.h"
 #include "common/xml.h"
+#include "pacemaker/cib_copy.h"
 #include "pacemaker/cib_vm_settings.h"
 
 #define ATTRIBUTE "--name=vrms-booting-%s"
@@ -137,20 +138,10 @@ static void append(char list[VRMS_AWAITED_BYTES], const char *id)
 	}
 }
 
-bool vrms_vm_order_ask(const struct vrms_vm *vm, char ret_awaited[VRMS_AWAITED_BYTES],
-		       int64_t *ret_limit_ms)
+/* Returns whether an earlier VM is awaited. */
+static bool list_awaited(const struct vrms_vm *vm, const struct vrms_cib *cib,
+			 char ret_awaited[VRMS_AWAITED_BYTES], int64_t *ret_limit_ms)
 {
-	struct vrms_child_result answer VRMS_CLEANUP(vrms_child_result_done) = {0};
-	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
-
-	if (vrms_vm_crash_loop_is_pausing(vm)) {
-		strcpy(ret_awaited, VRMS_AWAITED_CRASH_PAUSE);
-		return true;
-	}
-	if (vrms_vm_cluster_query(vm, NULL, call_ms(vm), &answer, NULL) < 0 ||
-	    vrms_cib_read(answer.output, strlen(answer.output), "CIB", &cib, NULL) < 0) {
-		return false;
-	}
 	int own = vrms_cib_find_resource(cib, vm->call->instance);
 
 	ret_awaited[0] = '\0';
@@ -163,6 +154,29 @@ bool vrms_vm_order_ask(const struct vrms_vm *vm, char ret_awaited[VRMS_AWAITED_B
 	if (ret_limit_ms != NULL && ret_awaited[0] != '\0') {
 		*ret_limit_ms = wait_limit_ms(cib, own);
 	}
+	return ret_awaited[0] != '\0';
+}
+
+bool vrms_vm_order_ask(const struct vrms_vm *vm, const struct vrms_cib *copy,
+		       char ret_awaited[VRMS_AWAITED_BYTES], int64_t *ret_limit_ms)
+{
+	struct vrms_child_result answer VRMS_CLEANUP(vrms_child_result_done) = {0};
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+	char of_copy[VRMS_AWAITED_BYTES];
+
+	if (vrms_vm_crash_loop_is_pausing(vm)) {
+		strcpy(ret_awaited, VRMS_AWAITED_CRASH_PAUSE);
+		return true;
+	}
+	if (copy != NULL && list_awaited(vm, copy, of_copy, ret_limit_ms)) {
+		strcpy(ret_awaited, of_copy);
+		return true;
+	}
+	if (vrms_vm_cluster_query(vm, NULL, call_ms(vm), &answer, NULL) < 0 ||
+	    vrms_cib_read_lean(answer.output, "CIB", &cib, NULL) < 0) {
+		return false;
+	}
+	list_awaited(vm, cib, ret_awaited, ret_limit_ms);
 	return true;
 }
 
@@ -253,10 +267,13 @@ int vrms_vm_order_resume(struct vrms_vm *vm, const struct vrms_domain_view *doma
 void vrms_vm_order_plan(struct vrms_vm *vm, const xmlDoc *answer)
 {
 	take_answer(vm, answer);
+	struct vrms_cib *copy VRMS_CLEANUP(vrms_cib_freep) =
+	    vm->order.has_earlier ? vrms_cib_copy_fetch() : NULL;
+
 	vm->awaited[0] = '\0';
 	if (vrms_vm_crash_loop_is_pausing(vm)) {
 		strcpy(vm->awaited, VRMS_AWAITED_CRASH_PAUSE);
-	} else if (vm->order.has_earlier && !vrms_vm_order_ask(vm, vm->awaited, NULL)) {
+	} else if (vm->order.has_earlier && !vrms_vm_order_ask(vm, copy, vm->awaited, NULL)) {
 		/* The waiter asks again. */
 		append(vm->awaited,
 		       vrms_param_is_set(vm->config->after) ? vm->config->after : "...");

@@ -37,13 +37,14 @@
 /* Fills vm->order unless it is known.  If the CIB does not answer, only the parameters count. */
 void vrms_vm_order_learn(struct vrms_vm *vm);
 
-/* Asks Pacemaker which of the earlier VMs are not ready, and returns false if it does not
- * answer.
+/* Finds out which of the earlier VMs are not ready, and returns false if Pacemaker does not answer.
  *
+ * copy:         vm-watch's copy of the CIB, or NULL.  It may lag, so it can only keep the guest
+ *               waiting.  Pacemaker is asked before the guest may boot.
  * ret_awaited:  their ids, separated by blanks, or VRMS_AWAITED_CRASH_PAUSE.
  * ret_limit_ms: NULL, or receives the longest time for which this VM waits. */
-bool vrms_vm_order_ask(const struct vrms_vm *vm, char ret_awaited[VRMS_AWAITED_BYTES],
-		       int64_t *ret_limit_ms);
+bool vrms_vm_order_ask(const struct vrms_vm *vm, const struct vrms_cib *copy,
+		       char ret_awaited[VRMS_AWAITED_BYTES], int64_t *ret_limit_ms);
 
 /* Sets vm->awaited before a start.  The domain has to be created paused unless that is "".
  * answer: the result of a query that includes VRMS_VM_ORDER_XPATH, or NULL. */

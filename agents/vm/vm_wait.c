@@ -13,6 +13,7 @@
 #include "common/log.h"
 #include "common/port.h"
 #include "hypervisor/vm_state.h"
+#include "pacemaker/cib_copy.h"
 
 enum {
 	PAUSE_MS = 500,
@@ -20,6 +21,7 @@ enum {
 	/* The pause is this many times as long as the questions to Pacemaker took, so that many
 	 * waiters do not slow down a cluster that is busy with a fail-over. */
 	PAUSE_FACTOR = 10,
+	COPY_AGE_MS_MAX = 10000,
 	AGENT_MS = 4000,
 	HUNG_MS = 3 * VRMS_VM_WAIT_STEP_MS,
 	TAKE_OVER_PERCENT = 50, /* of the time that the monitor has left */
@@ -120,6 +122,12 @@ static bool has_run(const struct vrms_domain_view *domain)
 	       vrms_vm_health_is_failure(vrms_vm_health_from(domain->state, domain->reason));
 }
 
+void vrms_vm_wait_done(struct vrms_vm_wait *wait)
+{
+	vrms_cib_follower_done(&wait->follower);
+	vrms_cib_free(VRMS_TAKE(wait->copy));
+}
+
 static void let_boot(struct vrms_vm *vm, struct vrms_vm_wait *wait,
 		     const struct vrms_domain_view *domain, const char *awaited)
 {
@@ -147,7 +155,11 @@ static int64_t wait_step(struct vrms_vm *vm, struct vrms_vm_wait *wait, struct v
 	struct vrms_start_mark mark;
 	int64_t asked_ms = vrms_vm_now_ms(vm), waited_ms = asked_ms - wait->began_ms;
 
-	(void)vrms_vm_order_ask(vm, now.awaited, &wait->limit_ms);
+	if (vrms_cib_follower_has_news(&wait->follower, COPY_AGE_MS_MAX) || wait->copy == NULL) {
+		vrms_cib_free(wait->copy);
+		wait->copy = vrms_cib_copy_fetch();
+	}
+	(void)vrms_vm_order_ask(vm, wait->copy, now.awaited, &wait->limit_ms);
 	/* Pacemaker may have taken seconds, in which the administrator may have paused the guest.
 	 */
 	if (!look(vm, wait->domain, &domain, &mark) || mark.since_ms != now.since_ms) {
@@ -156,6 +168,7 @@ static int64_t wait_step(struct vrms_vm *vm, struct vrms_vm_wait *wait, struct v
 	if (has_run(&domain) || now.awaited[0] == '\0' ||
 	    waited_ms >= (wait->limit_ms ?: VRMS_READY_TIMEOUT_MS)) {
 		let_boot(vm, wait, &domain, now.awaited);
+		vrms_vm_wait_done(wait);
 		return PAUSE_MS;
 	}
 	int64_t pause_ms = (vrms_vm_now_ms(vm) - asked_ms) * PAUSE_FACTOR;
@@ -231,7 +244,7 @@ void vrms_vm_wait_take_over(struct vrms_vm *vm, const struct vrms_domain_view *d
 	}
 	struct vrms_ocf_call call = *vm->call;
 	struct vrms_vm hurried = *vm;
-	struct vrms_vm_wait wait = {.domain = domain->id.name};
+	struct vrms_vm_wait wait VRMS_CLEANUP(vrms_vm_wait_done) = {.domain = domain->id.name};
 	struct vrms_domain_view now;
 	struct vrms_start_mark mark;
 

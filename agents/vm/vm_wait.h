@@ -10,6 +10,8 @@
 #define VRMS_AGENTS_VM_VM_WAIT_H
 
 #include "agents/vm/vm.h"
+#include "pacemaker/cib.h"
+#include "pacemaker/cib_follow.h"
 
 /* The time that one step may take; the caller sets the deadline of vm->call by it. */
 enum { VRMS_VM_WAIT_STEP_MS = 60000 };
@@ -22,7 +24,11 @@ struct vrms_vm_wait {
 	int64_t limit_ms; /* of the wait for other VMs; 0 until Pacemaker has answered */
 	int64_t seen_ms;  /* when libvirt last answered a step, on the call's clock; or 0 */
 	bool has_warned;  /* that Pacemaker does not take the attribute */
+	struct vrms_cib_follower follower;
+	struct vrms_cib *copy; /* vm-watch's copy of the CIB while the guest waits, or NULL */
 };
+
+void vrms_vm_wait_done(struct vrms_vm_wait *wait);
 
 /* Takes one step.  Returns the pause before the next one in milliseconds, or 0 at the end. */
 int64_t vrms_vm_wait_step(struct vrms_vm *vm, struct vrms_vm_wait *wait);

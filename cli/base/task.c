@@ -5,6 +5,7 @@
 #include <ctype.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/signalfd.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -14,6 +15,7 @@
 #include "common/child.h"
 #include "common/clock.h"
 #include "common/confirm.h"
+#include "common/file.h"
 #include "common/format.h"
 #include "common/json_output.h"
 #include "common/local_time.h"
@@ -294,14 +296,21 @@ void vrms_task_hold_signals(void)
 	vrms_interrupt_defer();
 }
 
-int vrms_task_pause(int64_t ms, struct vrms_error *error)
+static sigset_t held_signals(void)
 {
-	const struct timespec time = {.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000};
 	sigset_t held = vrms_interrupt_signals(), blocked;
 
 	/* The mask may also be inherited from a command that has started this one. */
 	sigprocmask(SIG_BLOCK, NULL, &blocked);
 	sigandset(&held, &held, &blocked);
+	return held;
+}
+
+int vrms_task_pause(int64_t ms, struct vrms_error *error)
+{
+	const struct timespec time = {.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000};
+	const sigset_t held = held_signals();
+
 	if (sigtimedwait(&held, NULL, &time) > 0) {
 		is_interrupted = true;
 		return vrms_error_set(error, -EINTR, "interrupted");
@@ -325,6 +334,24 @@ int vrms_task_sleep(struct vrms_task *task, int64_t ms)
 				      (double)limit_ms / 1000);
 	}
 	return 0;
+}
+
+int vrms_task_pause_for_change(const struct vrms_cib_follower *follower, int64_t ms,
+			       struct vrms_error *error)
+{
+	const sigset_t held = held_signals();
+	int signal_fd VRMS_CLEANUP(vrms_closep) = signalfd(-1, &held, SFD_CLOEXEC);
+
+	vrms_cib_follower_wait(follower, ms, signal_fd);
+	return vrms_task_pause(0, error);
+}
+
+int vrms_task_await_change(struct vrms_task *task, int64_t ms)
+{
+	if (!is_interrupted || task->is_undoing) {
+		(void)!vrms_task_pause_for_change(&task->follower, ms, NULL);
+	}
+	return vrms_task_sleep(task, 1);
 }
 
 /* ---- programs */
@@ -387,24 +414,39 @@ static int on_join_wait(void *task)
 	return vrms_task_sleep(task, 1);
 }
 
-int vrms_task_refresh(struct vrms_task *task)
+/* It takes over the text in every case. */
+static int replace_cib(struct vrms_task *task, char *text)
 {
-	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	struct vrms_cib *cib = NULL;
-	int rc = vrms_cib_fetch_joined(on_join_wait, task, &text, task->error);
+	int rc = vrms_cib_read(text, strlen(text), "CIB", &cib, task->error);
 
 	if (rc < 0) {
-		return rc;
-	}
-	rc = vrms_cib_read(text, strlen(text), "CIB", &cib, task->error);
-	if (rc < 0) {
+		vrms_cib_follower_done(&task->follower);
+		free(text);
 		return rc;
 	}
 	vrms_cib_free(task->cib);
 	free(task->cib_text);
 	task->cib = cib;
-	task->cib_text = VRMS_TAKE(text);
+	task->cib_text = text;
 	return 0;
+}
+
+int vrms_task_refresh(struct vrms_task *task)
+{
+	char *text;
+
+	vrms_cib_follower_done(&task->follower);
+	int rc = vrms_cib_fetch_joined(on_join_wait, task, &text, task->error);
+
+	return rc < 0 ? rc : replace_cib(task, text);
+}
+
+int vrms_task_follow(struct vrms_task *task)
+{
+	int rc = vrms_cib_follower_read(&task->follower, on_join_wait, task, task->error);
+
+	return rc <= 0 ? rc : replace_cib(task, vrms_xstrdup(task->follower.text));
 }
 
 void vrms_task_push_undo(struct vrms_task *task, vrms_task_undo_fn *run, const char *what,
@@ -481,6 +523,7 @@ void vrms_task_done(struct vrms_task *task)
 	free(task->blocks);
 	vrms_cib_free(task->cib);
 	free(task->cib_text);
+	vrms_cib_follower_done(&task->follower);
 	json_decref(task->report);
 	json_decref(task->result);
 	json_decref(task->owned);

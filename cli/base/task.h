@@ -25,6 +25,7 @@
 #include "common/columns.h"
 #include "common/field.h"
 #include "pacemaker/cib.h"
+#include "pacemaker/cib_follow.h"
 
 enum {
 	/* The command has done its work, but the requested state does not hold (exit status 2). */
@@ -55,6 +56,7 @@ struct vrms_task {
 	struct vrms_error *error;
 	char *cib_text; /* Both are NULL when no Pacemaker answers on this host. */
 	struct vrms_cib *cib;
+	struct vrms_cib_follower follower;
 	const char *here;                   /* this host's node name, once known */
 	struct vrms_replies domains;        /* to the request "domains"; empty until it is sent */
 	struct vrms_replies setting_params; /* likewise, to "setting-params" */
@@ -106,6 +108,10 @@ void vrms_task_done(struct vrms_task *task);
 
 /* Reads the CIB again.  Pointers into the previous CIB become invalid. */
 VRMS_MUST_CHECK int vrms_task_refresh(struct vrms_task *task);
+
+/* Does the same in a loop that waits, where only the first call asks Pacemaker (cib_follow.h).  The
+ * loop pauses with vrms_task_await_change(). */
+VRMS_MUST_CHECK int vrms_task_follow(struct vrms_task *task);
 
 /* These hand a JSON reference, memory from malloc(), or a newly formatted string to the task, which
  * frees it at its end.  Each returns the value, and the first two accept NULL. */
@@ -176,6 +182,11 @@ VRMS_MUST_CHECK int vrms_task_pause(int64_t ms, struct vrms_error *error);
 /* Pauses, and returns -EINTR if a signal has arrived or VRMS_TASK_NOT_SO if --timeout is over.
  * With 0 ms it only checks for a signal. */
 VRMS_MUST_CHECK int vrms_task_sleep(struct vrms_task *task, int64_t ms);
+
+/* These do the same as the last two, but also end when the CIB has changed since it was read. */
+VRMS_MUST_CHECK int vrms_task_pause_for_change(const struct vrms_cib_follower *follower, int64_t ms,
+					       struct vrms_error *error);
+VRMS_MUST_CHECK int vrms_task_await_change(struct vrms_task *task, int64_t ms);
 
 /* Runs a program at the administrator's terminal without a time limit, and passes signals on to it.
  * With --dry-run it prints the command line instead.  Returns -EIO when the program has failed; the

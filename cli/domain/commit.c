@@ -79,6 +79,7 @@ int vrms_commit_checked(struct vrms_task *task, struct vrms_deltas *deltas, bool
 
 	if (deltas->count > 0 && (!task->options.dry_run || !rereads)) {
 		rc = vrms_cib_commit(&commit, task->error);
+		vrms_cib_follower_done(&task->follower);
 	}
 	if (rc == 0 && task->options.dry_run) {
 		vrms_commit_print(task, deltas);
@@ -140,10 +141,10 @@ int vrms_commit_check_repeats(const struct vrms_cib *cib, json_t *seen, struct v
 	return 0;
 }
 
-static int refresh_and_test(struct vrms_task *task, struct vrms_managed_vm *vm,
-			    vrms_commit_test *test, void *context)
+static int follow_and_test(struct vrms_task *task, struct vrms_managed_vm *vm,
+			   vrms_commit_test *test, void *context)
 {
-	int rc = vrms_task_refresh(task);
+	int rc = vrms_task_follow(task);
 
 	if (rc < 0) {
 		return rc;
@@ -158,7 +159,16 @@ static int refresh_and_test(struct vrms_task *task, struct vrms_managed_vm *vm,
 	return test(task, vm, context);
 }
 
-/* The pause between two polls is short at first, and grows the longer the wait takes. */
+/* This asks Pacemaker, because the copy may lag behind what the controller has said. */
+static int refresh_and_test(struct vrms_task *task, struct vrms_managed_vm *vm,
+			    vrms_commit_test *test, void *context)
+{
+	vrms_cib_follower_done(&task->follower);
+	return follow_and_test(task, vm, test, context);
+}
+
+/* A test may also depend on libvirt or the controller, so it is repeated without a change of the
+ * CIB.  That pause is short at first, and grows the longer the wait takes. */
 int vrms_commit_await(struct vrms_task *task, struct vrms_managed_vm *vm, const char *what,
 		      vrms_commit_test *test, void *context)
 {
@@ -172,8 +182,9 @@ int vrms_commit_await(struct vrms_task *task, struct vrms_managed_vm *vm, const 
 				NULL) < 0) {
 		delay_ms = 0;
 	}
+	vrms_cib_follower_done(&task->follower);
 	for (;;) {
-		int rc = refresh_and_test(task, vm, test, context);
+		int rc = follow_and_test(task, vm, test, context);
 		int64_t now_ms = vrms_task_elapsed_ms(task) - began_ms,
 			pause_ms = POLL_MS_MIN + now_ms / 100;
 
@@ -197,7 +208,7 @@ int vrms_commit_await(struct vrms_task *task, struct vrms_managed_vm *vm, const 
 		if (what != NULL) {
 			vrms_task_progress(task, "%s: %s", vm->name, what);
 		}
-		rc = vrms_task_sleep(task, pause_ms < POLL_MS_MAX ? pause_ms : POLL_MS_MAX);
+		rc = vrms_task_await_change(task, pause_ms < POLL_MS_MAX ? pause_ms : POLL_MS_MAX);
 		if (rc < 0 && what != NULL && task->undo_count == 0) {
 			return vrms_error_wrap(task->error, rc, "Pacemaker goes on %s %s", what,
 					       vm->name);

@@ -74,7 +74,13 @@ void vrms_managed_vm_locate(struct vrms_task *task, struct vrms_managed_vm *vm)
 
 int vrms_managed_vm_refresh(struct vrms_task *task, struct vrms_managed_vm *vm)
 {
-	int rc = vm->id != NULL ? vrms_task_refresh(task) : vrms_hosts_act(task, vm, "state");
+	vrms_cib_follower_done(&task->follower);
+	return vrms_managed_vm_follow(task, vm);
+}
+
+int vrms_managed_vm_follow(struct vrms_task *task, struct vrms_managed_vm *vm)
+{
+	int rc = vm->id != NULL ? vrms_task_follow(task) : vrms_hosts_act(task, vm, "state");
 
 	vrms_managed_vm_locate(task, vm);
 	return rc;

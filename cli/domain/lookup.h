@@ -88,6 +88,8 @@ bool vrms_managed_vm_is(const struct vrms_managed_vm *vm, const char *state);
 /* Updates the VM's state from a new CIB or, for a VM outside the cluster, from its host's libvirt.
  */
 VRMS_MUST_CHECK int vrms_managed_vm_refresh(struct vrms_task *task, struct vrms_managed_vm *vm);
+/* Does the same in a loop that waits; see vrms_task_follow(). */
+VRMS_MUST_CHECK int vrms_managed_vm_follow(struct vrms_task *task, struct vrms_managed_vm *vm);
 
 /* Returns -EPERM with the reason if Pacemaker would not act on the resource now.  A VM outside the
  * cluster always passes. */

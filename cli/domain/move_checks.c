@@ -28,7 +28,7 @@ static int watch_hosts(struct vrms_task *task, int64_t sleep_ms, json_t *online)
 	if (rc < 0 || task->cib == NULL) {
 		return rc;
 	}
-	rc = vrms_task_refresh(task);
+	rc = vrms_task_follow(task);
 	return rc < 0 ? rc : vrms_vm_check_members(task->cib, online, task->error);
 }
 

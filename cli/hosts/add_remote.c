@@ -123,13 +123,13 @@ static int await_online(struct vrms_change *change)
 	struct vrms_deadline deadline = vrms_deadline_in(NULL, CONNECT_MS);
 	int rc;
 
-	while ((rc = vrms_task_refresh(task)) == 0 && !is_online(change)) {
+	while ((rc = vrms_task_follow(task)) == 0 && !is_online(change)) {
 		if (vrms_deadline_has_passed(&deadline)) {
 			return vrms_error_set(
 			    task->error, -ETIMEDOUT,
 			    "Pacemaker has not connected to %s: see \"crm_mon -1\"", change->host);
 		}
-		rc = vrms_task_sleep(task, POLL_MS);
+		rc = vrms_task_await_change(task, POLL_MS);
 		if (rc < 0) {
 			break;
 		}

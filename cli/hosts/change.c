@@ -406,8 +406,8 @@ int vrms_change_await_join(struct vrms_change *change, const char *host)
 	int rc = 0;
 
 	while (rc == 0) {
-		int node = vrms_task_refresh(task) < 0 ? VRMS_CIB_NONE
-						       : vrms_cib_find_node(task->cib, host);
+		int node = vrms_task_follow(task) < 0 ? VRMS_CIB_NONE
+						      : vrms_cib_find_node(task->cib, host);
 
 		if (node >= 0 &&
 		    vrms_xml_has(vrms_cib_node(task->cib, node)->state, "join", "member")) {
@@ -419,7 +419,7 @@ int vrms_change_await_join(struct vrms_change *change, const char *host)
 					      "\"corosync-cfgtool -s\"",
 					      host);
 		}
-		rc = vrms_task_sleep(task, POLL_MS);
+		rc = vrms_task_await_change(task, POLL_MS);
 	}
 	return rc;
 }

@@ -107,14 +107,17 @@ int vrms_remove_await_down(struct vrms_change *change)
 	int rc = 0;
 
 	while (rc == 0) {
-		rc = vrms_task_refresh(task);
+		rc = vrms_task_follow(task);
+		if (rc == 0 && check_down(change) == 0) {
+			rc = vrms_task_refresh(task); /* Only Pacemaker's own answer is a proof. */
+		}
 		if (rc < 0 || check_down(change) == 0) {
 			break;
 		}
 		if (vrms_deadline_has_passed(&deadline)) {
 			return -EBUSY;
 		}
-		rc = vrms_task_sleep(task, POLL_MS);
+		rc = vrms_task_await_change(task, POLL_MS);
 	}
 	return rc;
 }

@@ -11,6 +11,7 @@
 #include "cli/domain/explain.h"
 #include "cli/maintenance/remote_host.h"
 #include "cli/planning/votes.h"
+#include "cluster/cib_query.h"
 #include "common/divert.h"
 #include "common/printable.h"
 #include "common/remote_hosts.h"
@@ -255,7 +256,8 @@ static int wait_for_idle(const struct vrms_restart *restart, struct vrms_cib **c
 
 	for (bool is_idle = false; !vrms_deadline_has_passed(&deadline);) {
 		vrms_cib_free(VRMS_TAKE(*cib));
-		int rc = vrms_facts_read_cib(NULL, cib, error);
+		int rc = is_idle ? vrms_facts_read_cib(NULL, cib, error)
+				 : vrms_cib_query_for_display(cib, error);
 
 		if (rc < 0 || is_idle) {
 			return rc;
@@ -317,7 +319,7 @@ int vrms_restart_wait(struct vrms_restart *restart, struct vrms_error *error)
 	     rc = vrms_task_pause(POLL_MS, error)) {
 		struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 		int64_t boot = restart->boot != 0 ? vrms_restart_boot_id(restart->host, NULL) : 0;
-		int node = vrms_facts_read_cib(NULL, &cib, NULL) < 0
+		int node = vrms_cib_query_for_display(&cib, NULL) < 0
 			       ? VRMS_CIB_NONE
 			       : vrms_cib_find_node(cib, restart->host);
 

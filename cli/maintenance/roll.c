@@ -81,7 +81,7 @@ static int watch(struct vrms_task *task, const json_t *begun)
 	for (;; vrms_sleep_ms(POLL_MS)) {
 		struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 		struct vrms_error why;
-		int rc = vrms_roll_read_cib(&cib, &why);
+		int rc = vrms_roll_read_cib(&task->follower, &cib, &why);
 		json_auto_t *record = vrms_roll_read(cib);
 
 		if (rc == 0 && !vrms_field_is(record, "id", vrms_field_text(begun, "id"))) {
@@ -492,7 +492,7 @@ static int halt(struct roll *roll, struct vrms_error *error)
 static int read_first_cib(struct roll *roll, struct vrms_error *error)
 {
 	const struct vrms_deadline deadline = vrms_deadline_in(NULL, JOIN_MS);
-	int rc = vrms_roll_read_cib(&roll->cib, error);
+	int rc = vrms_roll_read_cib(NULL, &roll->cib, error);
 
 	if (rc != -ENOTCONN || !roll->options->wait) {
 		return rc;
@@ -501,7 +501,7 @@ static int read_first_cib(struct roll *roll, struct vrms_error *error)
 		 "This host is not in the cluster. The command waits a minute for it to join.");
 	while (rc == -ENOTCONN && vrms_deadline_pause(&deadline, POLL_MS)) {
 		vrms_error_clear(error);
-		rc = vrms_roll_read_cib(&roll->cib, error);
+		rc = vrms_roll_read_cib(NULL, &roll->cib, error);
 	}
 	return rc;
 }

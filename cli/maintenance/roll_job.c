@@ -25,7 +25,8 @@
 struct job {
 	json_t *order, *record;
 	struct vrms_cib *cib;
-	int node; /* the host whose turn it is */
+	struct vrms_cib_follower follower; /* It reads the CIB during a drain. */
+	int node;                          /* the host whose turn it is */
 	int64_t boot;
 	struct vrms_roll_view view;
 	struct vrms_roll_turn turn;
@@ -36,17 +37,23 @@ static void job_done(struct job *job)
 {
 	vrms_roll_turn_done(&job->turn);
 	vrms_cib_free(job->cib);
+	vrms_cib_follower_done(&job->follower);
 	json_decref(job->record);
 	json_decref(job->order);
 }
 
 /* ---- looking */
 
-int vrms_roll_read_cib(struct vrms_cib **ret_cib, struct vrms_error *error)
+int vrms_roll_read_cib(struct vrms_cib_follower *follower, struct vrms_cib **ret_cib,
+		       struct vrms_error *error)
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
-	int rc = vrms_facts_read_cib(NULL, &cib, error);
+	int rc = follower == NULL ? vrms_facts_read_cib(NULL, &cib, error)
+				  : vrms_cib_follower_read(follower, NULL, NULL, error);
 
+	if (rc >= 0 && follower != NULL) {
+		rc = vrms_cib_read_lean(follower->text, "CIB", &cib, error);
+	}
 	if (rc < 0) {
 		return rc;
 	}
@@ -175,6 +182,7 @@ static int check_ready(struct job *job, enum vrms_roll_action action, struct vrm
 
 static int enter(struct job *job, const char *phase, struct vrms_error *error)
 {
+	vrms_cib_follower_done(&job->follower);
 	return vrms_roll_change(&job->record,
 				json_pack("{s:s, s:I, s:I, s:s}", "phase", phase, "since",
 					  (json_int_t)time(NULL), "boot", (json_int_t)job->boot,
@@ -196,7 +204,7 @@ static int go_on_draining(void *context, struct vrms_error *error)
 {
 	struct job *job = context;
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
-	int rc = vrms_roll_read_cib(&cib, error);
+	int rc = vrms_roll_read_cib(&job->follower, &cib, error);
 
 	if (rc < 0) {
 		return rc;
@@ -389,7 +397,7 @@ int vrms_command_roll_step(const struct vrms_call *call, struct vrms_error *erro
 	if (is_remote_bystander(job.order)) {
 		return VRMS_EXIT_OK;
 	}
-	if (lock < 0 || vrms_roll_read_cib(&job.cib, error) < 0) {
+	if (lock < 0 || vrms_roll_read_cib(NULL, &job.cib, error) < 0) {
 		vrms_error_clear(error);
 		return VRMS_EXIT_NOT_SO;
 	}

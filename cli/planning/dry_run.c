@@ -53,7 +53,9 @@ int vrms_dry_run_query(const struct vrms_dry_run *cluster, char **ret_text,
 		return 0;
 	}
 	struct vrms_error why = {""};
-	int rc = vrms_cib_fetch_joined(NULL, NULL, ret_text, &why);
+	int rc = cluster->follower != NULL
+		     ? vrms_cib_follower_read(cluster->follower, NULL, NULL, &why)
+		     : vrms_cib_fetch_joined(NULL, NULL, ret_text, &why);
 
 	if (rc == -ENOTCONN) {
 		return vrms_error_set(
@@ -62,6 +64,9 @@ int vrms_dry_run_query(const struct vrms_dry_run *cluster, char **ret_text,
 	}
 	if (rc < 0) {
 		return vrms_error_set(error, rc, "%s", why.text);
+	}
+	if (cluster->follower != NULL) {
+		*ret_text = vrms_xstrdup(cluster->follower->text);
 	}
 	return 0;
 }

@@ -11,12 +11,14 @@
 #define VRMS_CLI_PLANNING_DRY_RUN_H
 
 #include "pacemaker/cib_change.h"
+#include "pacemaker/cib_follow.h"
 #include "placement/core/model.h"
 #include "placement/io/cib_moves.h"
 
 struct vrms_dry_run {
 	char *cib;      /* the simulated cluster's current CIB; NULL for the running cluster */
 	bool is_stable; /* the simulated cluster has no actions left to run */
+	struct vrms_cib_follower *follower; /* reads the running cluster during a wait, or NULL */
 };
 
 /* Begins a dry run from a copy of `cib`.  Returns 0, or -EINVAL when the text is not a CIB. */

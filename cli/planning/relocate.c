@@ -143,11 +143,15 @@ static int check_members(const struct course *course, const struct vrms_planning
 		   : vrms_vm_check_members(now->live, course->online, error);
 }
 
-static int look(const struct course *course, json_t *attempts, bool *ret_arrived, bool *ret_idle,
-		struct vrms_format *why, struct vrms_error *error)
+static int look(const struct course *course, struct vrms_cib_follower *follower, json_t *attempts,
+		bool *ret_arrived, bool *ret_idle, struct vrms_format *why,
+		struct vrms_error *error)
 {
-	const struct vrms_planning_options options = {.cluster = course->cluster};
+	struct vrms_dry_run followed = *course->cluster;
+	const struct vrms_planning_options options = {.cluster = &followed};
 	struct vrms_planning now VRMS_CLEANUP(vrms_planning_close) = {0};
+
+	followed.follower = follower;
 	int rc = vrms_planning_open(&now, &options, error);
 
 	if (rc < 0) {
@@ -181,6 +185,7 @@ static int wait_for(const struct course *course, struct vrms_error *error)
 {
 	int64_t timeout_ms = course->steer->options->common.timeout_ms ?: VRMS_PLANNING_WAIT_MS;
 	json_auto_t *attempts = json_object();
+	struct vrms_cib_follower follower VRMS_CLEANUP(vrms_cib_follower_done) = {0};
 	int64_t begin_ms = vrms_now_ms(), idle_ms = 0;
 	bool rested = false; /* rehearsal: it has done all that it wanted to */
 
@@ -188,8 +193,14 @@ static int wait_for(const struct course *course, struct vrms_error *error)
 		int64_t now_ms = vrms_now_ms();
 		bool arrived = false, idle = false;
 		struct vrms_format why = {""};
-		int rc = look(course, attempts, &arrived, &idle, &why, error);
+		bool may_be_copy = follower.text != NULL;
+		int rc = look(course, &follower, attempts, &arrived, &idle, &why, error);
 
+		/* Only Pacemaker's own answer ends the wait. */
+		if (rc == 0 && arrived && idle && may_be_copy) {
+			vrms_cib_follower_done(&follower);
+			continue;
+		}
 		if (rc < 0 || (arrived && idle)) {
 			return rc;
 		}
@@ -205,8 +216,8 @@ static int wait_for(const struct course *course, struct vrms_error *error)
 			return vrms_error_set(error, -ETIMEDOUT, "not done within %lld s",
 					      (long long)timeout_ms / 1000);
 		}
-		rc =
-		    vrms_task_pause(MIN(POLL_MS_MIN + (now_ms - begin_ms) / 4, POLL_MS_MAX), error);
+		rc = vrms_task_pause_for_change(
+		    &follower, MIN(POLL_MS_MIN + (now_ms - begin_ms) / 4, POLL_MS_MAX), error);
 		if (rc < 0) {
 			return rc;
 		}

@@ -50,9 +50,9 @@ static int await_migrations(const struct move *move)
 	while (rc == 0 && move->vm->id != NULL &&
 	       vrms_cib_definition_disturbs_migration(task->cib)) {
 		vrms_task_progress(task, "waiting for the end of a migration");
-		rc = vrms_task_sleep(task, MIGRATION_POLL_MS);
+		rc = vrms_task_await_change(task, MIGRATION_POLL_MS);
 		if (rc == 0) {
-			rc = vrms_managed_vm_refresh(task, move->vm);
+			rc = vrms_managed_vm_follow(task, move->vm);
 		}
 	}
 	return rc;

@@ -43,7 +43,8 @@ static const char *find_job(struct vrms_task *task, const struct vrms_managed_vm
 static int await_jobs(struct vrms_task *task, struct vrms_managed_vm *vm)
 {
 	for (int polls = 0;; polls++) {
-		int rc = vrms_managed_vm_refresh(task, vm);
+		int rc = polls == 0 ? vrms_managed_vm_refresh(task, vm)
+				    : vrms_managed_vm_follow(task, vm);
 		const char *job = rc < 0 ? NULL : find_job(task, vm);
 
 		if (job == NULL) {

@@ -416,7 +416,7 @@ static int await_guests(struct vrms_task *task, struct vrms_managed_vm *first)
 		const char *name = first_held(first)->name;
 
 		vrms_task_progress(task, "%s: shutting down", name);
-		int rc = vrms_task_refresh(task);
+		int rc = vrms_task_follow(task);
 
 		if (rc < 0) {
 			return rc;
@@ -480,7 +480,7 @@ int vrms_shutdown_site(struct vrms_task *task, int (*begin_maintenance)(struct v
 	while (rc == 0 && first_held(task->vms) != NULL) {
 		rc = vrms_task_sleep(task, POLL_MS);
 		if (rc == 0) {
-			rc = vrms_task_refresh(task);
+			rc = vrms_task_follow(task);
 		}
 		for (struct vrms_managed_vm *at = task->vms; rc == 0 && at != NULL; at = at->next) {
 			if (at->shutdown.is_held && !advance(task, at)) {

@@ -6,10 +6,12 @@ lib_pacemaker_libvrms_pacemaker_a_SOURCES = \
 	lib/pacemaker/cib.c lib/pacemaker/cib.h lib/pacemaker/cib_data.h lib/pacemaker/cib_in_force.h \
 	lib/pacemaker/cib_allowed.c lib/pacemaker/cib_allowed.h \
 	lib/pacemaker/cib_change.c lib/pacemaker/cib_change.h \
+	lib/pacemaker/cib_copy.c lib/pacemaker/cib_copy.h \
 	lib/pacemaker/cib_current.c lib/pacemaker/cib_current.h \
 	lib/pacemaker/cib_dates.c \
 	lib/pacemaker/cib_definition.c lib/pacemaker/cib_definition.h \
 	lib/pacemaker/cib_edit.c lib/pacemaker/cib_edit.h \
+	lib/pacemaker/cib_follow.c lib/pacemaker/cib_follow.h \
 	lib/pacemaker/cib_health.c \
 	lib/pacemaker/cib_hold.c lib/pacemaker/cib_hold.h \
 	lib/pacemaker/cib_migration.c lib/pacemaker/cib_migration.h \

@@ -11,6 +11,7 @@
 
 #include "common/remote_hosts.h"
 #include "pacemaker/cib.h"
+#include "pacemaker/cib_copy.h"
 #include "quorum/watch/cib_events.h"
 #include "quorum/fencing/cib_fencing.h"
 #include "quorum/watch/cib_vms.h"
@@ -30,6 +31,7 @@ static const char PATCH_FIELD[] = "cib_update_result";
 
 struct vrms_pacemaker {
 	int fd;
+	int change_fd; /* the socket of those who wait for a change, or negative */
 	cib_t *cib;
 	bool is_signed_on;
 	xmlNode *tree; /* a copy of the CIB; NULL: to be asked for */
@@ -92,6 +94,11 @@ static gboolean on_news_time(void *context)
 	return G_SOURCE_REMOVE;
 }
 
+void vrms_pacemaker_wake_at_changes(struct vrms_pacemaker *pacemaker, int change_fd)
+{
+	pacemaker->change_fd = change_fd;
+}
+
 xmlNode *vrms_pacemaker_cib(const struct vrms_pacemaker *pacemaker)
 {
 	return pacemaker->is_retrying ? NULL : pacemaker->tree;
@@ -124,6 +131,7 @@ static void look_again(struct vrms_pacemaker *pacemaker)
 {
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 
+	vrms_cib_copy_wake(pacemaker->change_fd);
 	if (pacemaker->tree == NULL || pacemaker->node[0] == '\0') {
 		return;
 	}
@@ -180,6 +188,7 @@ static void lose(struct vrms_pacemaker *pacemaker, const char *what)
 		return;
 	}
 	pacemaker->is_retrying = true;
+	vrms_cib_copy_wake(pacemaker->change_fd);
 	vrms_remote_views_write(&pacemaker->views, NULL);
 	tell_connected(pacemaker, false, what);
 	vrms_cib_events_send_remotes(&pacemaker->events, NULL, pacemaker->node);
@@ -394,6 +403,7 @@ int vrms_pacemaker_start(int fd, struct vrms_pacemaker **ret_pacemaker, struct v
 	pacemaker->views =
 	    (struct vrms_remote_views){VRMS_RELAY_VIEWS_FOLDER, VRMS_REMOTE_HOSTS_PATH};
 	vrms_remote_views_write(&pacemaker->views, NULL);
+	pacemaker->change_fd = -1;
 	listener = pacemaker;
 	g_idle_add(on_connect_time, pacemaker);
 	*ret_pacemaker = pacemaker;

@@ -38,4 +38,7 @@ void vrms_pacemaker_fail(struct vrms_pacemaker *pacemaker, const struct vrms_vm_
 /* The CIB as it is now, borrowed until the main loop goes on; NULL: not connected. */
 xmlNode *vrms_pacemaker_cib(const struct vrms_pacemaker *pacemaker);
 
+/* From now on, each change of that CIB calls vrms_cib_copy_wake() for this socket. */
+void vrms_pacemaker_wake_at_changes(struct vrms_pacemaker *pacemaker, int change_fd);
+
 #endif

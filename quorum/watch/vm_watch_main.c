@@ -14,7 +14,7 @@
 
 #include "common/log.h"
 #include "common/remote_hosts.h"
-#include "quorum/watch/cib_copy.h"
+#include "pacemaker/cib_copy.h"
 #include "quorum/watch/fence_events.h"
 #include "quorum/watch/load_watch.h"
 #include "quorum/watch/pacemaker.h"
@@ -50,9 +50,15 @@ static void on_copy_written(GPid pid, gint status, gpointer context)
 	g_spawn_close_pid(pid);
 }
 
-static gboolean on_copy_wanted(gint fd, GIOCondition condition, gpointer pacemaker)
+struct copy_socket {
+	enum vrms_cib_socket which;
+	const struct vrms_pacemaker *pacemaker;
+};
+
+static gboolean on_copy_wanted(gint fd, GIOCondition condition, gpointer context)
 {
-	pid_t pid = vrms_cib_copy_serve(fd, vrms_pacemaker_cib(pacemaker));
+	const struct copy_socket *socket = context;
+	pid_t pid = vrms_cib_copy_serve(fd, socket->which, vrms_pacemaker_cib(socket->pacemaker));
 
 	(void)condition;
 	if (pid > 0) {
@@ -61,16 +67,22 @@ static gboolean on_copy_wanted(gint fd, GIOCondition condition, gpointer pacemak
 	return G_SOURCE_CONTINUE;
 }
 
-/* Only "vrms status" and its like need the copies: failures are reported without them. */
-static void hand_out_copies(struct vrms_pacemaker *pacemaker)
+/* Failures are reported without these sockets, and their clients then ask Pacemaker. */
+static void open_socket(struct vrms_pacemaker *pacemaker, enum vrms_cib_socket which)
 {
 	struct vrms_error error;
-	int fd = vrms_cib_copy_listen(&error);
+	int fd = vrms_cib_copy_listen(which, &error);
 
 	if (fd < 0) {
 		vrms_log(LOG_WARNING, "no copies of the CIB are handed out: %s", error.text);
-	} else { /* behind the changes of the CIB that have come already */
-		g_unix_fd_add_full(G_PRIORITY_LOW, fd, G_IO_IN, on_copy_wanted, pacemaker, NULL);
+	} else if (which == VRMS_CIB_SOCKET_CHANGE) {
+		vrms_pacemaker_wake_at_changes(pacemaker, fd);
+	} else {
+		struct copy_socket *socket = g_new(struct copy_socket, 1);
+
+		/* A copy comes behind the changes of the CIB that have arrived already. */
+		*socket = (struct copy_socket){which, pacemaker};
+		g_unix_fd_add_full(G_PRIORITY_LOW, fd, G_IO_IN, on_copy_wanted, socket, g_free);
 	}
 }
 
@@ -86,7 +98,9 @@ static int follow_cluster(struct vrms_error *error)
 	int rc = vrms_pacemaker_start(VRMS_VM_SOCKET_FD, &pacemaker, error);
 
 	if (rc == 0) {
-		hand_out_copies(pacemaker);
+		open_socket(pacemaker, VRMS_CIB_SOCKET_LEAN);
+		open_socket(pacemaker, VRMS_CIB_SOCKET_WHOLE);
+		open_socket(pacemaker, VRMS_CIB_SOCKET_CHANGE);
 		g_unix_fd_add(VRMS_VM_SOCKET_FD, G_IO_IN | G_IO_HUP, on_word, pacemaker);
 	}
 	return rc;

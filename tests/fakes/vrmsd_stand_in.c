@@ -11,7 +11,7 @@
 
 #include "common/child.h"
 #include "common/field.h"
-#include "quorum/watch/cib_copy.h"
+#include "pacemaker/cib_copy.h"
 #include "quorum/api/ipc.h"
 
 static json_t *run_program(const char *program, const json_t *request)
@@ -42,7 +42,7 @@ static json_t *answer(void *answers, const json_t *request)
 static int32_t on_copy_wanted(int32_t fd, int32_t revents, void *cib)
 {
 	(void)revents;
-	vrms_cib_copy_serve(fd, xmlDocGetRootElement(cib));
+	vrms_cib_copy_serve(fd, VRMS_CIB_SOCKET_LEAN, xmlDocGetRootElement(cib));
 	return 0;
 }
 
@@ -51,7 +51,7 @@ int main(int argc, char **argv)
 	struct vrms_error error = {"usage: vrmsd_stand_in CIB ANSWERS"};
 	xmlDoc *cib = argc == 3 ? xmlReadFile(argv[1], NULL, XML_PARSE_NOBLANKS) : NULL;
 	json_t *answers = cib != NULL ? json_load_file(argv[2], 0, NULL) : NULL;
-	int fd = answers != NULL ? vrms_cib_copy_listen(&error) : -1;
+	int fd = answers != NULL ? vrms_cib_copy_listen(VRMS_CIB_SOCKET_LEAN, &error) : -1;
 	qb_loop_t *loop = qb_loop_create();
 	struct vrms_ipc_server *server;
 
