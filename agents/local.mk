@@ -92,6 +92,14 @@ agents_vm_wait_LDADD = $(agents_vm_agent_LDADD)
 resourceagentsdepsdir = $(systemdsystemunitdir:=/resource-agents-deps.target.d)
 dist_resourceagentsdeps_DATA = agents/vm/vrms.conf
 
+# Pacemaker gets a buffer that holds the CIB of a large site.
+pacemakerunitdir = $(systemdsystemunitdir:=/pacemaker.service.d)
+dist_pacemakerunit_DATA = agents/vm/vrms-buffer.conf
+pacemakerremoteunitdir = $(systemdsystemunitdir:=/pacemaker_remote.service.d)
+pacemakerremoteunit_DATA = agents/vm/vrms-buffer.conf
+sysctldir = $(prefix)/lib/sysctl.d
+dist_sysctl_DATA = agents/vm/10-vrms-aio.conf
+
 # Fencing where the disks are.
 noinst_LIBRARIES += agents/libvrms-sanagent.a
 agents_libvrms_sanagent_a_SOURCES = agents/san/san_params.h agents/san/san_settings.c agents/san/san_settings.h \

@@ -126,6 +126,9 @@ find %{buildroot} -name '*vrms[-_]lab*' ! -name '*.html' -delete
 %{_sbindir}/fence_vrms_libvirt
 %{_sbindir}/fence_vrms_scsi
 %{_unitdir}/resource-agents-deps.target.d
+%{_unitdir}/pacemaker.service.d
+%{_unitdir}/pacemaker_remote.service.d
+%{_prefix}/lib/sysctl.d/10-vrms-aio.conf
 
 %files -n vrmsd
 %config(noreplace) %{_sysconfdir}/vrms/vrmsd.conf

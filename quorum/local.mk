@@ -116,6 +116,7 @@ quorum_libvrms_quorum_watch_a_SOURCES = \
 	quorum/watch/lost_source.c quorum/watch/lost_source.h \
 	quorum/watch/cib_events.c quorum/watch/cib_events.h \
 	quorum/watch/cib_vms.c quorum/watch/cib_vms.h \
+	quorum/watch/dc_watch.c quorum/watch/dc_watch.h \
 	quorum/watch/fence_events.c quorum/watch/fence_events.h \
 	quorum/watch/hold_watch.c quorum/watch/hold_watch.h \
 	quorum/watch/libvirt_events.c quorum/watch/libvirt_events.h \

@@ -57,7 +57,7 @@ struct vrms_check {
 extern const struct vrms_check vrms_checks_devices[], vrms_checks_fence[], vrms_checks_ring[],
     vrms_checks_host[], vrms_checks_vm[], vrms_checks_domain[], vrms_checks_plan[],
     vrms_checks_san[], vrms_checks_remote[], vrms_checks_drift[], vrms_checks_qdevice[],
-    vrms_checks_guards[], vrms_checks_moves[];
+    vrms_checks_guards[], vrms_checks_moves[], vrms_checks_limits[];
 
 const struct vrms_check *vrms_check_at(size_t index); /* NULL after the last check */
 const struct vrms_check *vrms_check_find(const char *id);
@@ -93,6 +93,10 @@ void vrms_check_fix_param(struct vrms_check_ctx *ctx, int device, const char *na
 			  const char *value);
 void vrms_check_fix_op(struct vrms_check_ctx *ctx, int resource, const char *name,
 		       const char *interval, int64_t timeout_ms);
+/* Writes the drop-in file `name` of a unit on the host of these facts.  printf(1) gets the lines.
+ */
+void vrms_check_fix_unit(struct vrms_check_ctx *ctx, const json_t *facts, const char *unit,
+			 const char *name, const char *lines);
 /* Changes an XML attribute that the element has already. */
 void vrms_check_fix_attribute(struct vrms_check_ctx *ctx, const xmlNode *element, const char *name,
 			      const char *value);
@@ -140,6 +144,12 @@ bool vrms_check_has_one_link(struct vrms_check_ctx *ctx);
 
 /* Returns true if a host's facts show that systemd starts the unit at each boot. */
 bool vrms_check_is_enabled(const json_t *facts, const char *unit);
+
+/* Returns the name of the unit that runs Pacemaker on the host of these facts. */
+const char *vrms_check_pacemaker_unit(const json_t *facts);
+
+/* Returns the memory of the domains that run on the host of these facts. */
+double vrms_check_promised_mib(const json_t *facts);
 
 /* Returns true if the constraints keep all VMs away from the host of that name. */
 bool vrms_check_only_votes(const struct vrms_check_ctx *ctx, const char *host);

@@ -11,7 +11,7 @@
 
 #define NEEDRESTART "/etc/needrestart/conf.d/vrms.conf"
 
-enum { FULL_PCT = 90, UPGRADE_DAYS = 7, THROTTLED_VMS = 5 };
+enum { FULL_PCT = 90, UPGRADE_DAYS = 7 };
 
 static void unseen(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
 {
@@ -151,7 +151,7 @@ static bool is_used(const json_t *facts, const char *unit)
 }
 
 /* Debian's packages of the two conflict, but other systems have both. */
-static const char *pacemaker_unit(const json_t *facts)
+const char *vrms_check_pacemaker_unit(const json_t *facts)
 {
 	return is_used(facts, "pacemaker_remote.service") && !is_used(facts, "pacemaker.service")
 		   ? "pacemaker_remote.service"
@@ -162,7 +162,8 @@ static const char *pacemaker_unit(const json_t *facts)
  * includes the units that name it in Before=. */
 static bool outlasts_pacemaker(const json_t *facts, const char *unit)
 {
-	const char *after = vrms_field_text(unit_of(facts, pacemaker_unit(facts)), "After");
+	const char *after =
+	    vrms_field_text(unit_of(facts, vrms_check_pacemaker_unit(facts)), "After");
 
 	return strstr(after, unit) != NULL ||
 	       (strstr(after, "resource-agents-deps.target") != NULL &&
@@ -170,11 +171,10 @@ static bool outlasts_pacemaker(const json_t *facts, const char *unit)
 		       unit) != NULL);
 }
 
-static void fix_order(struct vrms_check_ctx *ctx, const json_t *facts, const char *name,
-		      const char *lines)
+void vrms_check_fix_unit(struct vrms_check_ctx *ctx, const json_t *facts, const char *unit,
+			 const char *name, const char *lines)
 {
-	const char *directory =
-	    vrms_check_text(ctx, "/etc/systemd/system/%s.d", pacemaker_unit(facts));
+	const char *directory = vrms_check_text(ctx, "/etc/systemd/system/%s.d", unit);
 	const char *file = vrms_check_text(ctx, "%s/%s", directory, name);
 
 	vrms_check_fix(ctx, vrms_field_text(facts, "host"),
@@ -191,7 +191,8 @@ static void shutdown_order(struct vrms_check_ctx *ctx, const json_t *facts, cons
 	const char *daemon =
 	    is_used(facts, "virtqemud.service") ? "virtqemud.service" : "libvirtd.service";
 
-	if (unit_of(facts, pacemaker_unit(facts)) == NULL || unit_of(facts, daemon) == NULL ||
+	if (unit_of(facts, vrms_check_pacemaker_unit(facts)) == NULL ||
+	    unit_of(facts, daemon) == NULL ||
 	    (outlasts_pacemaker(facts, daemon) &&
 	     outlasts_pacemaker(facts, "virt-guest-shutdown.target")) ||
 	    vrms_check_only_votes(ctx, name)) {
@@ -199,22 +200,22 @@ static void shutdown_order(struct vrms_check_ctx *ctx, const json_t *facts, cons
 	}
 	vrms_check_report(ctx, name, "a reboot of %s kills its VMs before Pacemaker moves them",
 			  name);
-	fix_order(ctx, facts, "vrms-order.conf",
-		  "[Unit]\\nAfter=libvirtd.service virtqemud.service "
-		  "virt-guest-shutdown.target\\nWants=virt-guest-shutdown.target\\n");
+	vrms_check_fix_unit(ctx, facts, vrms_check_pacemaker_unit(facts), "vrms-order.conf",
+			    "[Unit]\\nAfter=libvirtd.service virtqemud.service "
+			    "virt-guest-shutdown.target\\nWants=virt-guest-shutdown.target\\n");
 }
 
 static void libvirt_guests(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
 {
-	if (unit_of(facts, pacemaker_unit(facts)) != NULL &&
+	if (unit_of(facts, vrms_check_pacemaker_unit(facts)) != NULL &&
 	    is_used(facts, "libvirt-guests.service") &&
 	    !outlasts_pacemaker(facts, "libvirt-guests.service") &&
 	    !vrms_check_only_votes(ctx, name)) {
 		vrms_check_report(ctx, name,
 				  "libvirt-guests of %s shuts VMs down while Pacemaker moves them",
 				  name);
-		fix_order(ctx, facts, "vrms-guests.conf",
-			  "[Unit]\\nAfter=libvirt-guests.service\\n");
+		vrms_check_fix_unit(ctx, facts, vrms_check_pacemaker_unit(facts),
+				    "vrms-guests.conf", "[Unit]\\nAfter=libvirt-guests.service\\n");
 	}
 }
 
@@ -225,7 +226,7 @@ static void boot(struct vrms_check_ctx *ctx, const json_t *facts, const char *na
 		vrms_check_report(ctx, name, "%s does not start pacemaker_remote at boot", name);
 		vrms_check_advise(ctx, "on %s: systemctl enable pacemaker_remote", name);
 	} else if (vrms_check_is_enabled(facts, "corosync.service") &&
-		   !vrms_check_is_enabled(facts, pacemaker_unit(facts))) {
+		   !vrms_check_is_enabled(facts, vrms_check_pacemaker_unit(facts))) {
 		vrms_check_report(ctx, name, "%s starts corosync at boot, and not Pacemaker", name);
 		vrms_check_advise(ctx, "on %s: systemctl enable pacemaker   # or disable corosync",
 				  name);
@@ -356,15 +357,23 @@ static void space(struct vrms_check_ctx *ctx, const json_t *facts, const char *n
 	}
 }
 
-static void memory(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
+double vrms_check_promised_mib(const json_t *facts)
 {
-	const json_t *has = json_object_get(facts, "memory");
-	double promised_mib = 0, total_mib = vrms_field_real(has, "total_mib");
+	double promised_mib = 0;
 
 	VRMS_EACH (domain, json_object_get(facts, "domains")) {
 		promised_mib +=
 		    vrms_field_true(domain, "active") ? vrms_field_real(domain, "memory_mib") : 0;
 	}
+	return promised_mib;
+}
+
+static void memory(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
+{
+	const json_t *has = json_object_get(facts, "memory");
+	double promised_mib = vrms_check_promised_mib(facts);
+	double total_mib = vrms_field_real(has, "total_mib");
+
 	if (total_mib > 0 && promised_mib > total_mib) {
 		bool swaps = vrms_field_int(has, "swapped_mib") > 0;
 
@@ -383,21 +392,6 @@ static void unprobed(struct vrms_check_ctx *ctx)
 		    ctx, "", "VMs stay on a host that loses its storage or the guests' network");
 		vrms_check_fix(ctx, NULL, VRMS_CIB_SICK_SWITCH_ON,
 			       "crm_attribute --name " VRMS_CIB_SICK_PROPERTY " --delete");
-	}
-}
-
-static void throttle(struct vrms_check_ctx *ctx)
-{
-	const char *threshold = vrms_cib_property(ctx->cib, "load-threshold");
-	int hosts =
-	    vrms_cib_node_count(ctx->cib) - vrms_cib_count_nodes(ctx->cib, VRMS_CIB_NODE_GUEST);
-
-	if ((threshold == NULL || vrms_value_is(threshold, "80%")) &&
-	    vrms_cib_count_nodes(ctx->cib, VRMS_CIB_NODE_REMOTE) == 0 &&
-	    vrms_check_count_vms(ctx->cib) > THROTTLED_VMS * hosts) {
-		vrms_check_report(ctx, "",
-				  "Pacemaker slows a fail-over down while the first VMs boot");
-		vrms_check_fix_property(ctx, "load-threshold", "400%");
 	}
 }
 
@@ -478,10 +472,5 @@ const struct vrms_check vrms_checks_host[] = {
      "fences it if its storage stays away. Upgrade all hosts first. The value false ends this "
      "finding.",
      .once = unprobed},
-    {"host.throttle", VRMS_NOTE, "cib",
-     "With the default load-threshold, Pacemaker starts fewer VMs at once on a busy host, and "
-     "booting VMs make it busy. If a host has more than five VMs, the last ones start seconds "
-     "later than they could.",
-     .once = throttle},
     {0},
 };

@@ -9,6 +9,7 @@ vrms_SOURCES += \
 	cli/doctor/checks_fence.c \
 	cli/doctor/checks_guards.c cli/doctor/guards.h \
 	cli/doctor/checks_host.c \
+	cli/doctor/checks_limits.c \
 	cli/doctor/checks_moves.c cli/doctor/checks_plan.c \
 	cli/doctor/checks_remote.c \
 	cli/doctor/checks_qdevice.c cli/doctor/qdevice.h \

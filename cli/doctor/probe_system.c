@@ -24,6 +24,7 @@
 #include "common/remote_hosts.h"
 #include "common/word_list.h"
 #include "lvm/group.h"
+#include "pacemaker/ipc_buffer.h"
 #include "quorum/api/ipc.h"
 
 /* "systemctl show" prints NAME=VALUE, and an empty line between two units. */
@@ -31,11 +32,12 @@ int vrms_probe_units(const struct vrms_probe_call *call)
 {
 	const char *const *argv =
 	    VRMS_ARGV("systemctl", "show",
-		      "--property=Id,LoadState,ActiveState,UnitFileState,After",
+		      "--property=Id,LoadState,ActiveState,UnitFileState,After,TimeoutStopUSec,"
+		      "JobTimeoutUSec",
 		      "pacemaker.service", "pacemaker_remote.service", "corosync.service",
 		      "vrmsd.service", "libvirtd.service", "virtqemud.service",
 		      "libvirt-guests.service", "resource-agents-deps.target",
-		      "corosync-qdevice.service");
+		      "corosync-qdevice.service", "reboot.target", "poweroff.target");
 	char *text VRMS_CLEANUP(vrms_freep) = NULL;
 	json_auto_t *unit = json_object();
 	int rc = vrms_host_has_systemd() ? vrms_probe_output(call, argv, 0, &text) : 0;
@@ -56,6 +58,13 @@ int vrms_probe_units(const struct vrms_probe_call *call)
 	return rc;
 }
 
+static json_int_t read_aio(const char *name)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = vrms_file_load(32, "/proc/sys/fs/%s", name);
+
+	return strtoll(text ?: "", NULL, 10);
+}
+
 /* systemd calls a clock synchronised while its largest error is below 16 s (timedated.c). */
 int vrms_probe_kernel(const struct vrms_probe_call *call)
 {
@@ -71,6 +80,10 @@ int vrms_probe_kernel(const struct vrms_probe_call *call)
 		      (json_int_t)system.totalram * system.mem_unit >> 20, "swapped_mib",
 		      (json_int_t)(system.totalswap - system.freeswap) * system.mem_unit >> 20));
 	vrms_field_set_int(call->facts, "processors", get_nprocs());
+	vrms_field_set_int(call->facts, "ipc_buffer_bytes", vrms_ipc_buffer_in_force());
+	json_object_set_new(call->facts, "aio",
+			    json_pack("{s:I, s:I}", "used", read_aio("aio-nr"), "max",
+				      read_aio("aio-max-nr")));
 	json_object_set_new(call->facts, "clock",
 			    adjtimex(&clock) < 0
 				? json_object()

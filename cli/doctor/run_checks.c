@@ -13,10 +13,10 @@ const struct vrms_check *vrms_check_at(size_t index)
 	static const struct vrms_check *const tables[] = {vrms_checks_guards, vrms_checks_devices,
 							  vrms_checks_fence,  vrms_checks_qdevice,
 							  vrms_checks_ring,   vrms_checks_remote,
-							  vrms_checks_host,   vrms_checks_san,
-							  vrms_checks_domain, vrms_checks_vm,
-							  vrms_checks_moves,  vrms_checks_drift,
-							  vrms_checks_plan};
+							  vrms_checks_host,   vrms_checks_limits,
+							  vrms_checks_san,    vrms_checks_domain,
+							  vrms_checks_vm,     vrms_checks_moves,
+							  vrms_checks_drift,  vrms_checks_plan};
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(tables); i++) {
 		for (const struct vrms_check *check = tables[i]; check->id != NULL; check++) {

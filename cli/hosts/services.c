@@ -15,6 +15,7 @@
 #include "common/format.h"
 #include "common/host.h"
 #include "common/process.h"
+#include "pacemaker/ipc_buffer.h"
 
 #define NOTIFY_PATH  "/run/vrms-node-add.sock"
 #define REMOTED_COMM "pacemaker-remot" /* The kernel keeps 15 characters of a name. */
@@ -22,27 +23,11 @@
 
 enum { WAIT_MS = 300000, POLL_MS = 200 };
 
-/* Returns the daemon's pid, or 0.  A process in a container or in a lab does not count. */
-static pid_t find_daemon(const char *name)
-{
-	struct vrms_process_walk walk VRMS_CLEANUP(vrms_process_walk_done) = {0};
-	struct stat own, its;
-
-	while (stat("/proc/self/ns/pid", &own) == 0 && vrms_process_next(&walk) > 0) {
-		if (vrms_process_is_named(walk.pid, name) && vrms_process_is_alive(walk.pid) &&
-		    stat(vrms_format("/proc/%d/ns/pid", (int)walk.pid).text, &its) == 0 &&
-		    its.st_ino == own.st_ino) {
-			return walk.pid;
-		}
-	}
-	return 0;
-}
-
 int vrms_services_stop_daemon(const char *name, struct vrms_error *error)
 {
 	struct vrms_deadline deadline = vrms_deadline_in(NULL, WAIT_MS);
 
-	for (pid_t pid, told = 0; (pid = find_daemon(name)) != 0; told = pid) {
+	for (pid_t pid, told = 0; (pid = vrms_process_find_daemon(name)) != 0; told = pid) {
 		if (pid != told) {
 			kill(pid, SIGTERM);
 		}
@@ -110,6 +95,15 @@ static int start_daemon(const char *const *argv, struct vrms_error *error)
 	return 0;
 }
 
+/* Under systemd, a drop-in file sets the buffer.  env(1) would hide that the program cannot run. */
+static int start_pacemaker(const char *const *argv, struct vrms_error *error)
+{
+	static char setting[] = VRMS_IPC_BUFFER_SETTING;
+
+	return putenv(setting) != 0 ? vrms_error_errno(error, -errno, "%s", setting)
+				    : start_daemon(argv, error);
+}
+
 /* vrmsd reports that it is ready, as it does to systemd (sd_notify(3)), when this host has the VMs'
  * definitions.  Pacemaker must not probe the VMs before that. */
 static int start_vrmsd(struct vrms_error *error)
@@ -136,11 +130,14 @@ static int start_vrmsd(struct vrms_error *error)
 static int start_corosync(struct vrms_error *error)
 {
 	struct vrms_deadline deadline = vrms_deadline_in(NULL, WAIT_MS);
-	int rc = find_daemon("corosync") != 0 ? 0 : VRMS_CHILD_CHECK(WAIT_MS, error, "corosync");
+	int rc = vrms_process_find_daemon("corosync") != 0
+		     ? 0
+		     : VRMS_CHILD_CHECK(WAIT_MS, error, "corosync");
 
 	while (rc == 0 &&
 	       VRMS_CHILD_CHECK(WAIT_MS, NULL, "corosync-cmapctl", "totem.version") < 0) {
-		if (find_daemon("corosync") == 0 || !vrms_deadline_pause(&deadline, POLL_MS)) {
+		if (vrms_process_find_daemon("corosync") == 0 ||
+		    !vrms_deadline_pause(&deadline, POLL_MS)) {
 			return vrms_error_set(error, -EIO,
 					      "corosync does not get ready: see its log");
 		}
@@ -156,7 +153,7 @@ int vrms_services_start_device(struct vrms_error *error)
 	}
 	int rc = start_corosync(error);
 
-	if (rc < 0 || find_daemon(QDEVICE_COMM) != 0) {
+	if (rc < 0 || vrms_process_find_daemon(QDEVICE_COMM) != 0) {
 		return rc;
 	}
 	rc = vrms_file_mkdir_all("/run/corosync-qdevice", 0770, error);
@@ -171,13 +168,13 @@ int vrms_services_start(bool with_vrmsd, struct vrms_error *error)
 	}
 	int rc = start_corosync(error);
 
-	if (rc == 0 && with_vrmsd && find_daemon("vrmsd") == 0) {
+	if (rc == 0 && with_vrmsd && vrms_process_find_daemon("vrmsd") == 0) {
 		rc = start_vrmsd(error);
 	}
-	if (rc < 0 || find_daemon("pacemakerd") != 0) {
+	if (rc < 0 || vrms_process_find_daemon("pacemakerd") != 0) {
 		return rc;
 	}
-	return start_daemon(VRMS_ARGV("pacemakerd", "-f"), error);
+	return start_pacemaker(VRMS_ARGV("pacemakerd", "-f"), error);
 }
 
 int vrms_services_start_remote(bool with_vrmsd, bool restarts_vrmsd, struct vrms_error *error)
@@ -188,13 +185,13 @@ int vrms_services_start_remote(bool with_vrmsd, bool restarts_vrmsd, struct vrms
 		return VRMS_CHILD_CHECK(WAIT_MS, error, "systemctl", "enable", "--now",
 					"pacemaker_remote", with_vrmsd ? "vrmsd" : NULL);
 	}
-	if (rc == 0 && with_vrmsd && find_daemon("vrmsd") == 0) {
+	if (rc == 0 && with_vrmsd && vrms_process_find_daemon("vrmsd") == 0) {
 		rc = start_vrmsd(error);
 	}
 	if (rc < 0 || vrms_services_runs_remote()) {
 		return rc;
 	}
-	return start_daemon(VRMS_ARGV("pacemaker-remoted"), error);
+	return start_pacemaker(VRMS_ARGV("pacemaker-remoted"), error);
 }
 
 bool vrms_services_is_installed(const char *program)
@@ -205,7 +202,8 @@ bool vrms_services_is_installed(const char *program)
 /* The program has two names. */
 bool vrms_services_runs_remote(void)
 {
-	return find_daemon(REMOTED_COMM) != 0 || find_daemon("pacemaker_remot") != 0;
+	return vrms_process_find_daemon(REMOTED_COMM) != 0 ||
+	       vrms_process_find_daemon("pacemaker_remot") != 0;
 }
 
 bool vrms_services_is_disabled(const char *unit)

@@ -85,10 +85,10 @@ static int count_hosts_held_by_fence(void)
 }
 
 /* The DC shuts down only after all fences (schedule_fencing_and_shutdowns() in Pacemaker's
- * pcmk_sched_allocate.c), or after shutdown-escalation, which is 20 minutes.  The loss of quorum
- * does not help a host that keeps it alone, as with two_node.  A second SIGTERM ends the controller
- * at once (crm_shutdown() in controld_control.c), and pacemakerd then stops the other daemons.
- * Only the last host sends it, so nobody is left who could take that for a failure. */
+ * pcmk_sched_allocate.c), or after shutdown-escalation, which setup makes a day.  The loss of
+ * quorum does not help a host that keeps it alone, as with two_node.  A second SIGTERM ends the
+ * controller at once (crm_shutdown() in controld_control.c), and pacemakerd then stops the other
+ * daemons. Only the last host sends it, so nobody is left who could take that for a failure. */
 void vrms_site_abandon_fence(void)
 {
 	if (count_hosts_held_by_fence() == 0 || !send_signal("pacemakerd", SIGTERM)) {

@@ -12,6 +12,7 @@
 #include "lvm/group.h"
 #include "pacemaker/cib_change.h"
 #include "pacemaker/controller.h"
+#include "pacemaker/ipc_buffer.h"
 #include "quorum/api/ipc.h"
 
 enum { IDLE_S = 600, PROGRAM_MS = 660000 };
@@ -187,6 +188,19 @@ static int take_steps(bool is_whole, bool dry_run, char **cib, struct vrms_error
 	return 0;
 }
 
+/* The larger buffer comes from a file of our packages. */
+static void warn_of_buffer(const char *text)
+{
+	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
+
+	if (vrms_cib_read_lean(text, "CIB", &cib, NULL) == 0 &&
+	    2 * vrms_ipc_buffer_needed(cib) >= VRMS_IPC_BUFFER_DEFAULT_BYTES) {
+		puts("before you remove the packages, add " VRMS_IPC_BUFFER_SETTING
+		     " to /etc/default/pacemaker on each host, because this CIB may outgrow "
+		     "Pacemaker's own buffer, and nothing fails over then");
+	}
+}
+
 static int leave_cluster(bool is_whole, bool dry_run, struct vrms_error *error)
 {
 	struct vrms_cib_edit edit VRMS_CLEANUP(vrms_cib_edit_done) = {0};
@@ -215,6 +229,9 @@ static int leave_cluster(bool is_whole, bool dry_run, struct vrms_error *error)
 		return rc;
 	}
 	vrms_error_clear(error);
+	if (is_whole) {
+		warn_of_buffer(text);
+	}
 	if (is_whole && vrms_leave_list_remaining(&edit, stdout) > 0) {
 		return VRMS_EXIT_NOT_SO;
 	}

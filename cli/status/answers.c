@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <libvirt/virterror.h>
 #include <sys/param.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "cli/doctor/checkup.h"
@@ -22,9 +23,11 @@
 #include "hypervisor/drift_libvirt.h"
 #include "hypervisor/libvirt_connect.h"
 #include "hypervisor/move_record.h"
+#include "pacemaker/ipc_buffer.h"
 #include "quorum/api/gather.h"
 #include "quorum/api/ipc.h"
 #include "quorum/api/settings.h"
+#include "quorum/api/vm_message.h"
 #include "quorum/watch/load.h"
 
 enum {
@@ -236,6 +239,13 @@ static void add_daemon(json_t *answer, json_t *status)
 	json_object_set(answer, "daemon", status);
 }
 
+static json_int_t unscheduled_s(void)
+{
+	struct stat mark;
+
+	return stat(VRMS_UNSCHEDULED_MARK, &mark) < 0 ? 0 : vrms_wall_ms() / 1000 - mark.st_mtime;
+}
+
 json_t *vrms_answer_keep_last(json_t *rows, json_int_t burst_ms)
 {
 	json_int_t newest_ms =
@@ -352,6 +362,10 @@ int vrms_answer_host(const json_t *arguments, json_t **ret_answer, struct vrms_e
 	}
 	if (vrms_field_true(arguments, "losses")) {
 		add_failures(answer, vrms_field_text(settings, "journal"));
+	}
+	vrms_field_set_int(answer, "ipc_buffer_bytes", vrms_ipc_buffer_in_force());
+	if (status != NULL) {
+		vrms_field_set_int(answer, "unscheduled_s", unscheduled_s());
 	}
 	json_object_set_new(answer, "checkup", vrms_checkup_offer());
 	json_object_set_new(answer, "load", vrms_load_hour(load, now_ms));

@@ -32,6 +32,8 @@
  *   same_copies     true instead of that, if they fit the argument "copies_digest"
  *   conflicts       see vrms_store_conflicts()
  *   undelivered     {target of "vrms notify": why its messages wait}; only if root answers
+ *   ipc_buffer_bytes   see vrms_ipc_buffer_in_force()
+ *   unscheduled_s   the age of VRMS_UNSCHEDULED_MARK, or 0; only if vrmsd answers
  *   checkup         see vrms_checkup_offer()
  *   probed          see vrms_checkup_probe(), if the argument "probes" is true and corosync runs
  *   jobs            libvirt's jobs, if the argument "jobs" is true

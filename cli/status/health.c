@@ -134,6 +134,8 @@ static struct vrms_format evaluate_losses(json_t *status, struct vrms_overview *
 	json_auto_t *fatal = json_array();
 	size_t known = 0;
 	bool is_doubtful = has_failed_plan_check(status, overview) ||
+			   vrms_health_buffer_pct(overview) >= 100 ||
+			   vrms_health_is_unscheduled(overview) ||
 			   (overview->cib != NULL && has_unstartable_vm(status, overview));
 	bool needs_power = false;
 

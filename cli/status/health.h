@@ -24,4 +24,11 @@ void vrms_health_find_obstacles(const json_t *status, struct vrms_overview *over
  * maintenance, the higher is its "blocker". */
 json_t *vrms_health_problems(const json_t *status, const struct vrms_overview *overview);
 
+/* Returns the percentage that the CIB needs of the smallest IPC buffer among the hosts that can
+ * be the DC, or 0. */
+int64_t vrms_health_buffer_pct(const struct vrms_overview *overview);
+
+/* Returns true if no host has seen a DC schedule for longer than a large site's scheduler needs. */
+bool vrms_health_is_unscheduled(const struct vrms_overview *overview);
+
 #endif

@@ -13,10 +13,11 @@
 #include "common/field.h"
 #include "common/format.h"
 #include "common/units.h"
+#include "pacemaker/ipc_buffer.h"
 #include "quorum/api/ipc.h"
 #include "quorum/fencing/fence_advice.h"
 
-enum { BACKUPS_OLD_S = 60, OVERLOADED_LONG_S = 900 };
+enum { BACKUPS_OLD_S = 60, OVERLOADED_LONG_S = 900, UNSCHEDULED_S = 20 };
 
 /* Names the hosts without the quorum device's vote.  Returns how many votes this host lacks for
  * that reason. */
@@ -71,6 +72,60 @@ static void add_votes(json_t *found, const json_t *status, const struct vrms_ove
 	}
 }
 
+int64_t vrms_health_buffer_pct(const struct vrms_overview *overview)
+{
+	int64_t needed = overview->cib == NULL ? 0 : vrms_ipc_buffer_needed(overview->cib), pct = 0;
+
+	VRMS_EACH_HOST_ROW (host, overview) {
+		int64_t limit = vrms_field_int(json_object_get(overview->answers, host->name),
+					       "ipc_buffer_bytes");
+
+		if (!host->is_remote && limit > 0 && 100 * needed / limit > pct) {
+			pct = 100 * needed / limit;
+		}
+	}
+	return pct;
+}
+
+/* One host's mark proves nothing, because its vm-watch may hang, or it may have just joined. */
+bool vrms_health_is_unscheduled(const struct vrms_overview *overview)
+{
+	int witnesses = 0;
+
+	VRMS_EACH_HOST_ROW (host, overview) {
+		const json_t *answer = json_object_get(overview->answers, host->name);
+
+		if (host->is_online && !host->is_remote &&
+		    vrms_field_has(answer, "unscheduled_s")) {
+			if (vrms_field_int(answer, "unscheduled_s") < UNSCHEDULED_S) {
+				return false;
+			}
+			witnesses++;
+		}
+	}
+	return witnesses > 0 && overview->cib != NULL;
+}
+
+static void add_scheduling(json_t *found, const struct vrms_overview *overview)
+{
+	int64_t buffer_pct = vrms_health_buffer_pct(overview);
+
+	if (vrms_health_is_unscheduled(overview)) {
+		VRMS_PROBLEM_BLOCK(VRMS_BLOCKER_DAEMON, found, NULL, "pacemaker.unscheduled",
+				   "error", "journalctl -u pacemaker -p err",
+				   "no DC has scheduled for more than %d s, so nothing fails over",
+				   UNSCHEDULED_S);
+	}
+	/* This is no blocker, because a roll is the repair. */
+	if (buffer_pct >= 50) {
+		vrms_problem_add(found, NULL, "limit.ipc-buffer",
+				 buffer_pct >= 100 ? "error" : "warning", "vrms doctor",
+				 "the CIB needs about %d %% of PCMK_ipc_buffer, and nothing fails "
+				 "over when it needs more than all of it",
+				 (int)buffer_pct);
+	}
+}
+
 static void add_cluster(json_t *found, const json_t *status, const struct vrms_overview *overview)
 {
 	if (vrms_field_has(status, "no_vrmsd")) {
@@ -97,6 +152,7 @@ static void add_cluster(json_t *found, const json_t *status, const struct vrms_o
 		VRMS_PROBLEM_BLOCK(VRMS_BLOCKER_DAEMON, found, NULL, "pacemaker.silent", "error",
 				   "systemctl status pacemaker", "Pacemaker does not answer here");
 	}
+	add_scheduling(found, overview);
 	if (overview->no_plan.text[0] != '\0') {
 		VRMS_PROBLEM_BLOCK(VRMS_BLOCKER_PLAN, found, NULL, "plan.failed", "warning",
 				   "vrms plan", "no plan: %s", overview->no_plan.text);

@@ -250,6 +250,8 @@ const char *const *vrms_lab_service_environment(void)
 	    /* There is no syslog in a node. */
 	    "PCMK_logfile=/var/log/pacemaker/pacemaker.log",
 	    "PCMK_logfacility=none",
+	    /* On a host, a drop-in file of the agents gives Pacemaker's unit this variable. */
+	    "PCMK_ipc_buffer=1048576",
 	    NULL,
 	};
 

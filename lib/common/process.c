@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
+#include <sys/stat.h>
 
 #include "common/file.h"
 #include "common/parse.h"
@@ -110,4 +111,21 @@ void vrms_process_walk_done(struct vrms_process_walk *walk)
 	if (walk->stream != NULL) {
 		closedir(VRMS_TAKE(walk->stream));
 	}
+}
+
+pid_t vrms_process_find_daemon(const char *name)
+{
+	struct vrms_process_walk walk VRMS_CLEANUP(vrms_process_walk_done) = {0};
+	struct stat own, its;
+
+	while (stat("/proc/self/ns/pid", &own) == 0 && vrms_process_next(&walk) > 0) {
+		char path[64];
+
+		snprintf(path, sizeof(path), "/proc/%d/ns/pid", (int)walk.pid);
+		if (vrms_process_is_named(walk.pid, name) && vrms_process_is_alive(walk.pid) &&
+		    stat(path, &its) == 0 && its.st_ino == own.st_ino) {
+			return walk.pid;
+		}
+	}
+	return 0;
 }

@@ -44,6 +44,10 @@ char *vrms_process_read(pid_t pid, const char *file, size_t *ret_size);
  * process can choose any name, so the name alone is no reason to trust it. */
 bool vrms_process_is_named(pid_t pid, const char *name);
 
+/* Returns the pid of the first living process with that name, or 0.  A process in a container or
+ * in a lab does not count. */
+pid_t vrms_process_find_daemon(const char *name);
+
 /* Waits until the process of `pidfd` has ended.  It checks once even when the deadline has passed.
  * Returns 0, -ETIMEDOUT, or the error of poll(2). */
 VRMS_MUST_CHECK int vrms_process_wait_end(int pidfd, const struct vrms_deadline *deadline);

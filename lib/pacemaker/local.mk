@@ -31,6 +31,7 @@ lib_pacemaker_libvrms_pacemaker_a_SOURCES = \
 	lib/pacemaker/cibadmin.c lib/pacemaker/cibadmin.h \
 	lib/pacemaker/controller.c lib/pacemaker/controller.h \
 	lib/pacemaker/effects.c lib/pacemaker/effects.h \
+	lib/pacemaker/ipc_buffer.c lib/pacemaker/ipc_buffer.h \
 	lib/pacemaker/scheduler.c lib/pacemaker/scheduler.h
 lib/pacemaker/cib_send.$(OBJEXT): FOLDER_CPPFLAGS += -DVRMS_LIBEXECDIR='"$(vrmslibexecdir)"'
 PACEMAKER_CIB_LIBS = lib/pacemaker/libvrms-pacemaker.a $(COMMON_LIBS) $(XML_LIBS)

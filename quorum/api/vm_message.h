@@ -105,6 +105,8 @@ struct vrms_vm_message {
 #define VRMS_RETRY_MARK "/run/vrms/retry-due"
 /* The same holds for "vrms cure-hosts". */
 #define VRMS_CURE_MARK "/run/vrms/cure-due"
+/* This file exists from a change of the CIB until vm-watch has seen that the DC has scheduled. */
+#define VRMS_UNSCHEDULED_MARK "/run/vrms/unscheduled"
 /* vm-watch keeps the CIB's epoch in this file while "vrms watch-needs" has to run. */
 #define VRMS_NEEDS_MARK "/run/vrms/needs-epoch"
 #define VRMS_NEEDS_READ " read" /* ends its text while a sick host reports I/O errors */

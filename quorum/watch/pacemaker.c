@@ -15,6 +15,7 @@
 #include "quorum/watch/cib_events.h"
 #include "quorum/fencing/cib_fencing.h"
 #include "quorum/watch/cib_vms.h"
+#include "quorum/watch/dc_watch.h"
 #include "quorum/watch/hold_watch.h"
 #include "quorum/watch/lost_history.h"
 #include "quorum/watch/pacemaker_versions.h"
@@ -43,6 +44,7 @@ struct vrms_pacemaker {
 	struct vrms_vm_reports reports;
 	struct vrms_remote_views views;
 	struct vrms_cib_events events;
+	struct vrms_dc_watch dc;
 	xmlDoc *lost_histories;
 	bool has_news;
 	bool is_watching_holds;
@@ -148,6 +150,7 @@ static void look_again(struct vrms_pacemaker *pacemaker)
 		vrms_cib_events_send_remotes(&pacemaker->events, NULL, pacemaker->node);
 		return; /* what is known of the VMs stays until it can be read */
 	}
+	vrms_dc_watch_take_cib(&pacemaker->dc, cib);
 	tell_fencing(pacemaker, cib);
 	vrms_cib_events_send_losses(&pacemaker->events, cib);
 	vrms_cib_events_send_remotes(&pacemaker->events, cib, pacemaker->node);
@@ -218,6 +221,7 @@ static void on_cib_change(const char *event, xmlNode *message)
 	if (listener == NULL || listener->cib == NULL) {
 		return;
 	}
+	vrms_dc_watch_expect(&listener->dc);
 	/* A change that does not fit its predecessor: one was missed, or the CIB was replaced. */
 	if (listener->tree == NULL || patch == NULL ||
 	    xml_apply_patchset(listener->tree, patch, true) != 0) {
@@ -240,8 +244,11 @@ static void on_controller(pcmk_ipc_api_t *api, enum pcmk_ipc_event event, crm_ex
 	}
 	if (event == pcmk_ipc_event_disconnect) {
 		lose(pacemaker, "the connection to the controller is lost");
-	} else if (event == pcmk_ipc_event_reply && status == CRM_EX_OK && reply != NULL &&
-		   reply->reply_type == pcmk_controld_reply_info &&
+	} else if (event != pcmk_ipc_event_reply || status != CRM_EX_OK || reply == NULL) {
+		return;
+	} else if (reply->reply_type == pcmk_controld_reply_ping) {
+		vrms_dc_watch_take_state(&pacemaker->dc, reply->data.ping.fsa_state);
+	} else if (reply->reply_type == pcmk_controld_reply_info &&
 		   reply->data.node_info.uname != NULL && pacemaker->node[0] == '\0') {
 		snprintf(pacemaker->node, sizeof(pacemaker->node), "%s",
 			 reply->data.node_info.uname);
@@ -309,8 +316,10 @@ static gboolean on_connect_time(void *context)
 
 	disconnect(pacemaker);
 	pacemaker->node[0] = '\0';
+	vrms_dc_watch_expect(&pacemaker->dc);
 	const char *trouble = sign_on(pacemaker);
 
+	pacemaker->dc.has_seen_dc &= trouble == NULL;
 	trouble = trouble != NULL ? trouble : connect_controller(pacemaker);
 	trouble = trouble != NULL ? trouble : follow_cib(pacemaker);
 	if (trouble == NULL) {
@@ -404,6 +413,7 @@ int vrms_pacemaker_start(int fd, struct vrms_pacemaker **ret_pacemaker, struct v
 	    (struct vrms_remote_views){VRMS_RELAY_VIEWS_FOLDER, VRMS_REMOTE_HOSTS_PATH};
 	vrms_remote_views_write(&pacemaker->views, NULL);
 	pacemaker->change_fd = -1;
+	pacemaker->dc.controller = &pacemaker->controller;
 	listener = pacemaker;
 	g_idle_add(on_connect_time, pacemaker);
 	*ret_pacemaker = pacemaker;

@@ -73,6 +73,12 @@ crm_simulate -x "$CIB_file" --node-up n2 -X >/dev/null
 sed -i '/<node id="guest"/d' "$CIB_file" # crm_simulate has added it as a member.
 expect 2 "end maintenance-mode" -- ./vrms leave cluster --dry-run
 
+# A large site is told that Pacemaker's larger buffer goes with the packages.
+cluster ''
+sed -i "s|</resources>|$(seq -f '<primitive id="d%g" class="ocf" provider="pacemaker" type="Dummy"/>' 340 | tr -d '\n')&|" "$CIB_file"
+crm_simulate -x "$CIB_file" -X >/dev/null
+expect 2 "add PCMK_ipc_buffer=1048576 to /etc/default/pacemaker" -- ./vrms leave cluster --dry-run
+
 cluster ''
 cp "$CIB_file" "$work/before"
 expect 2 "remove verdict" "kind: change to" "end maintenance-mode" -- ./vrms leave cluster --dry-run

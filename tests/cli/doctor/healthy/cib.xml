@@ -6,6 +6,9 @@
     <nvpair id="properties-1" name="placement-strategy" value="balanced"/>
     <nvpair id="attempts" name="stonith-max-attempts" value="1000"/>
     <nvpair id="sick" name="vrms-sick-hosts" value="true"/>
+    <nvpair id="threshold" name="load-threshold" value="10000%"/>
+    <nvpair id="escalation" name="shutdown-escalation" value="24h"/>
+    <nvpair id="queue" name="cluster-ipc-limit" value="100000"/>
     <!--properties-->
    </cluster_property_set>
   </crm_config>
