@@ -1,0 +1,54 @@
+#!/bin/bash
+# A cluster with many VMs and only the settings of "vrms setup" loses its DC.
+#
+# VRMS_HOSTS and VRMS_VMS give its size, and VRMS_STOPPED says how many of those VMs are stopped.  With VRMS_TOKEN_MS, Corosync keeps
+# that token.  Otherwise vrmsd shortens it first.
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck disable=SC2016 # for jq
+# shellcheck source=tests/lab/lib.sh
+. "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/lab/helpers/large-site-lib.sh
+. "$(dirname "$0")/helpers/large-site-lib.sh"
+
+HOSTS=${VRMS_HOSTS:-3} VMS=${VRMS_VMS:-150}
+RUNNING=$((VMS - ${VRMS_STOPPED:-0}))
+mapfile -t names < <(seq -f vm%03g "$VMS")
+
+token_ms() { in_node "$ASK" corosync-cmapctl -g runtime.config.totem.token | sed 's/.*= //'; }
+is_tuned() { [ "$(token_ms)" -lt 3650 ]; }
+
+set_up() {
+	local host
+	set_site_up
+	[ -z "${VRMS_TOKEN_MS:-}" ] || for host in $(all_hosts); do in_node "$host" vrms tune no; done
+	add_stopped_vms "${names[@]}"
+	set_role Started "${names[@]:0:RUNNING}"
+	# shellcheck disable=SC2046 # several hosts
+	count_qemus_is "$RUNNING" $(all_hosts)
+	renew_plan
+	say "the compressed CIB has $(change_cib --query | sed 's/^ *//' | tr -d '\n' | bzip2 -4 | wc -c) bytes"
+	lacks '^limit\.' list_findings
+}
+
+the_dc_is_lost() {
+	local lost planned survivors
+	lost=$(dc)
+	mapfile -t survivors < <(others_than "$lost")
+	ASK=${survivors[0]}
+	[ -n "${VRMS_TOKEN_MS:-}" ] || wait_until 900 "vrmsd has shortened the token" is_tuned
+	planned=$(vrms status --json | jq -r --arg lost "$lost" \
+		'.vms[] | select(.host != null) | "\(.name) \(if .host == $lost then .next_host else .host end)"' | sort)
+	say "$lost has $(list_qemus "$lost" | wc -l) VMs, and the token is $(token_ms) ms"
+	mark_logs
+	lab power off "$lost"
+	wait_until 900 "all VMs run again" count_qemus_is "$RUNNING" "${survivors[@]}"
+	at_rest
+	diff <(echo "$planned") <(list_qemus "${survivors[@]}") || fail "these VMs are not where the plan said"
+	same "the fenced hosts" "$lost" "$(fence_history | sed -n 's/.*<fence_event .*target="\([^"]*\)".*/\1/p' | sort -u)"
+	prints_nothing logged 'Result of (stop|migrate_to) operation for vm|Evicting client|unresponsive to ipc after'
+}
+
+lab_up --nodes "$HOSTS" --vrmsd ${VRMS_TOKEN_MS:+--token "$VRMS_TOKEN_MS"}
+run_case set_up "$HOSTS hosts have $VMS VMs, of which $RUNNING run"
+run_case the_dc_is_lost "the DC's VMs arrive where the plan says, and no other host is fenced"
+finish
