@@ -226,7 +226,10 @@ four_lost() {
 	drop_scores
 }
 
-starts_sent_to() { count_lines "Initiating start operation vm[0-9]*_start_0 on $1\b" cat "$DIR"/nodes/*/var/log/pacemaker/pacemaker.log; }
+# The DC writes "locally" if it holds that host's connection itself (execute_rsc_action() in Pacemaker's controld_te_actions.c).
+starts_sent_to() {
+	count_lines "Initiating start operation vm[0-9]*_start_0 [a-z ]*on $1\b" cat "$DIR"/nodes/*/var/log/pacemaker/pacemaker.log
+}
 start_meets_lost_host() {
 	local fast slow starts
 	begin
