@@ -11,8 +11,8 @@ CREATE=(cluster create vms node1 node2 --link1 %h-net1 --token 10s --beats /srv/
 # Debian's packages start a cluster in which every host is called node1.
 set_up() {
 	local node
+	reinstall_all node1 node2
 	for node in node1 node2; do
-		lab reinstall "$node"
 		cat >"$(conf_of "$node")" <<END
 totem {
 	version: 2

@@ -17,8 +17,8 @@ CREATE=(cluster create vms node1 node2 --quorum-device node4 --beats /srv/beats 
 
 set_up() {
 	local node domains=
+	reinstall_all node1 node2 node3 node4
 	for node in node1 node2 node3 node4; do
-		lab reinstall "$node"
 		domains+="<domain type='test'><name>$node</name><memory>8192</memory><os><type>hvm</type></os></domain>"
 	done
 	echo "<node>$domains</node>" >"$SAN/outer.xml"

@@ -276,6 +276,12 @@ pin_namespace() {
 
 online() { lab wait --timeout "${1:-60}"; }
 is_off() { is "$(lab power status "$1")" "$1 off"; } # NODE
+# All are switched off first, because the rest of their cluster would fence one that has already booted blank.
+reinstall_all() { # NODE...
+	local node
+	lab power off "$@"
+	for node; do lab reinstall "$node"; done
+}
 REST_LIMIT_S=180
 at_rest() { in_node "$ASK" crm_resource --wait --timeout "${REST_LIMIT_S}s"; }
 vrms_environment=() # NAME=VALUE...

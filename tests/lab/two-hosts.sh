@@ -128,11 +128,8 @@ a_host_that_boots_alone_waits() {
 
 # Here node3 is a machine of the lab, and demands TLS.  The lab has no sshd, so scripts stand in for ssh and scp.
 create() {
-	local node
 	lab_up --nodes 3
-	for node in node1 node2 node3; do
-		lab reinstall "$node"
-	done
+	reinstall_all node1 node2 node3
 	add_name 10.77.1.1 node1-b
 	add_name 10.77.1.2 node2-b
 	in_node node3 sh -c 'mkdir -p /run/corosync-qnetd && corosync-qnetd-certutil -i && corosync-qnetd -s req'
