@@ -18,7 +18,7 @@ int vrms_lab_shutdown_prepare(struct vrms_error *error)
 	    "#!/bin/sh\n"
 	    "case $(cat /proc/1/comm):$* in\n"
 	    "vrms-lab-init:reboot) kill -s USR1 1 ;;\n"
-	    "vrms-lab-init:*poweroff*) kill -s USR2 1 ;;\n"
+	    "vrms-lab-init:poweroff | vrms-lab-init:start?poweroff.target*) kill -s USR2 1 ;;\n"
 	    "*:reboot | *:*poweroff*) exit 1 ;;\n"
 	    "*:is-active?pacemaker.service) pidof -q pacemakerd ;;\n"
 	    "*:*start?corosync-qdevice | *:*--now?corosync-qdevice | *:stop?corosync-qdevice)\n"

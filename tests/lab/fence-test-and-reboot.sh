@@ -37,6 +37,7 @@ then_a_backup_makes_it_healthy() {
 a_host_reboots() {
 	contains "refused" "$(vrms drain node2 --reboot 2>&1)" "no systemd"
 	in_node node2 mkdir -p /run/systemd/system
+	list_findings >/dev/null # The doctor now asks systemctl about poweroff.target, which must not switch the node off.
 	vrms drain node2 --reboot --timeout 90s | tee "$SAN/said"
 	contains "the next host" "$(cat "$SAN/said")" "next: vrms drain node3 --reboot"
 	same "boots of the guests" "1 1" "$(boots vm1) $(boots vm2)"
