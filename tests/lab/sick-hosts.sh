@@ -22,7 +22,8 @@ set_up() {
 
 settings_are_those_of_a_site() {
 	same "QEMU's user" libvirt-qemu "$(in_node node2 stat -c %U "/proc/$(qemu_pid web node2)")"
-	lacks 'load-threshold|migration-threshold' in_node node1 cibadmin --query --scope configuration
+	lacks migration-threshold in_node node1 cibadmin --query --scope configuration
+	same "the load-threshold of setup" 10000% "$(in_node node1 crm_attribute -qG --name load-threshold)"
 	same "the hosts that setup knows" "node1 node2 node3" "$(in_node node1 crm_attribute -qG --name vrms-hosts)"
 	in_node node3 sh -c 'echo "9999.00 0.00 0.00 1/1 1" >/proc/loadavg'
 	wait_until 120 "Pacemaker throttles the busy host" grep "High CPU load" "$DIR/nodes/node3/var/log/pacemaker/pacemaker.log"
