@@ -241,8 +241,10 @@ static void add_check(json_t *found, const json_t *status, json_t *findings)
 static void add_doctor(json_t *found, const json_t *status)
 {
 	json_auto_t *checks = json_object();
-	/* The hosts' answers are newer than the CIB's quorum and the doctor's comparison. */
-	json_auto_t *reported = json_pack("{s:b, s:b}", "quorum.none", true, "vm.drift", true);
+	/* The hosts' answers are newer than the CIB's quorum and than what the doctor has seen of
+	 * the definitions and of Pacemaker's buffer. */
+	json_auto_t *reported = json_pack("{s:b, s:b, s:b}", "quorum.none", true, "vm.drift", true,
+					  "limit.ipc-buffer", true);
 
 	VRMS_EACH_MEMBER (text, problem, found) {
 		const char *id = vrms_field_text(problem, "id");

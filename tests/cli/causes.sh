@@ -65,6 +65,13 @@ for row in 2999:true 2000:false; do
 	stand_in "$CIB_file" "$work/answers.json"
 	expect 0 "${row#*:}" -- env -u CIB_file sh -c "vrms status --json | jq .checkup.current"
 done
+
+# The doctor has seen a buffer with which Pacemaker no longer runs.  Its other error is still shown.
+jq '.findings = [("limit.ipc-buffer", "host.boot") | {id: ., level: "error", object: "n1", text: .}]' /run/vrms/doctor.json >"$work/stored"
+cp "$work/stored" /run/vrms/doctor.json
+env -u CIB_file vrms status --json | jq -r '.problems[].text' >"$work/problems"
+expect 0 host.boot -- cat "$work/problems"
+lacks limit.ipc-buffer cat "$work/problems" || fail "the status shows the doctor's outdated error"
 no_stand_in
 rm /run/vrms/doctor.json
 
