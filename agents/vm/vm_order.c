@@ -267,13 +267,15 @@ int vrms_vm_order_resume(struct vrms_vm *vm, const struct vrms_domain_view *doma
 void vrms_vm_order_plan(struct vrms_vm *vm, const xmlDoc *answer)
 {
 	take_answer(vm, answer);
-	struct vrms_cib *copy VRMS_CLEANUP(vrms_cib_freep) =
-	    vm->order.has_earlier ? vrms_cib_copy_fetch() : NULL;
-
 	vm->awaited[0] = '\0';
 	if (vrms_vm_crash_loop_is_pausing(vm)) {
 		strcpy(vm->awaited, VRMS_AWAITED_CRASH_PAUSE);
-	} else if (vm->order.has_earlier && !vrms_vm_order_ask(vm, copy, vm->awaited, NULL)) {
+		return;
+	}
+	struct vrms_cib *copy VRMS_CLEANUP(vrms_cib_freep) =
+	    vm->order.has_earlier ? vrms_cib_copy_fetch() : NULL;
+
+	if (vm->order.has_earlier && !vrms_vm_order_ask(vm, copy, vm->awaited, NULL)) {
 		/* The waiter asks again. */
 		append(vm->awaited,
 		       vrms_param_is_set(vm->config->after) ? vm->config->after : "...");

@@ -190,10 +190,7 @@ static void race(struct vrms_check_ctx *ctx)
 
 static void one_by_one(struct vrms_check_ctx *ctx)
 {
-	int hosts =
-	    vrms_cib_node_count(ctx->cib) - vrms_cib_count_nodes(ctx->cib, VRMS_CIB_NODE_GUEST);
-
-	if (hosts >= 4 && !vrms_remote_fences_at_once(ctx->cib)) {
+	if (vrms_cib_count_hosts(ctx->cib) >= 4 && !vrms_remote_fences_at_once(ctx->cib)) {
 		vrms_check_report(ctx, "",
 				  "hosts that are lost together are fenced one after the other");
 		vrms_check_fix_property(ctx, "concurrent-fencing", "true");

@@ -26,11 +26,6 @@ enum {
 	AIO_REQUESTS = 1048576,
 };
 
-static int count_hosts(const struct vrms_cib *cib)
-{
-	return vrms_cib_node_count(cib) - vrms_cib_count_nodes(cib, VRMS_CIB_NODE_GUEST);
-}
-
 /* With remote hosts, remote.throttle also replaces a value that the administrator has chosen. */
 static void throttle(struct vrms_check_ctx *ctx)
 {
@@ -127,7 +122,8 @@ static void ipc_queue(struct vrms_check_ctx *ctx)
 {
 	const char *value = vrms_cib_property(ctx->cib, "cluster-ipc-limit");
 	int64_t limit = MAX(vrms_value_number(value, 0), DEFAULT_QUEUE_LENGTH);
-	bool is_near = 2LL * vrms_cib_resource_count(ctx->cib) * count_hosts(ctx->cib) >= limit;
+	bool is_near =
+	    2LL * vrms_cib_resource_count(ctx->cib) * vrms_cib_count_hosts(ctx->cib) >= limit;
 
 	if (limit < QUEUE_LENGTH && (value == NULL || is_near)) {
 		vrms_check_report(ctx, "",
@@ -195,7 +191,7 @@ static void aio(struct vrms_check_ctx *ctx, const json_t *facts, const char *nam
 
 static void vms_per_host(struct vrms_check_ctx *ctx)
 {
-	int count = vrms_check_count_vms(ctx->cib) / MAX(count_hosts(ctx->cib) - 1, 1);
+	int count = vrms_check_count_vms(ctx->cib) / MAX(vrms_cib_count_hosts(ctx->cib) - 1, 1);
 
 	if (2 * count >= VMS_PER_HOST_MAX) {
 		vrms_check_report(ctx, "",

@@ -2,7 +2,6 @@
 #include "cli/domain/commit.h"
 
 #include "cli/domain/explain.h"
-#include "common/parse.h"
 #include "pacemaker/cib_change.h"
 #include "common/alloc.h"
 #include "common/printable.h"
@@ -172,16 +171,14 @@ static int refresh_and_test(struct vrms_task *task, struct vrms_managed_vm *vm,
 int vrms_commit_await(struct vrms_task *task, struct vrms_managed_vm *vm, const char *what,
 		      vrms_commit_test *test, void *context)
 {
-	int64_t began_ms = vrms_task_elapsed_ms(task), asked_ms = 0, busy_ms = 0, delay_ms = 0;
+	int64_t began_ms = vrms_task_elapsed_ms(task), asked_ms = 0, busy_ms = 0;
 	json_auto_t *attempts = json_object();
 
 	if (task->options.dry_run) {
 		return vrms_task_call(task, VRMS_ARGV("crm_resource", "--wait"));
 	}
-	if (vrms_duration_parse(vrms_cib_property(task->cib, "transition-delay") ?: "0", &delay_ms,
-				NULL) < 0) {
-		delay_ms = 0;
-	}
+	int64_t delay_ms = vrms_cib_transition_delay_ms(task->cib);
+
 	vrms_cib_follower_done(&task->follower);
 	for (;;) {
 		int rc = follow_and_test(task, vm, test, context);

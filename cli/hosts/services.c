@@ -15,10 +15,10 @@
 #include "common/format.h"
 #include "common/host.h"
 #include "common/process.h"
+#include "common/remote_hosts.h"
 #include "pacemaker/ipc_buffer.h"
 
 #define NOTIFY_PATH  "/run/vrms-node-add.sock"
-#define REMOTED_COMM "pacemaker-remot" /* The kernel keeps 15 characters of a name. */
 #define QDEVICE_COMM "corosync-qdevic"
 
 enum { WAIT_MS = 300000, POLL_MS = 200 };
@@ -55,7 +55,7 @@ static int stop_service(const char *unit, const char *daemon, bool disables,
 int vrms_services_stop(bool disables, struct vrms_error *error)
 {
 	static const char *const services[][2] = {{"pacemaker", "pacemakerd"},
-						  {"pacemaker_remote", REMOTED_COMM},
+						  {"pacemaker_remote", VRMS_REMOTED_COMM},
 						  {"vrmsd", "vrmsd"},
 						  {"corosync-qdevice", QDEVICE_COMM},
 						  {"corosync", "corosync"}};
@@ -202,7 +202,7 @@ bool vrms_services_is_installed(const char *program)
 /* The program has two names. */
 bool vrms_services_runs_remote(void)
 {
-	return vrms_process_find_daemon(REMOTED_COMM) != 0 ||
+	return vrms_process_find_daemon(VRMS_REMOTED_COMM) != 0 ||
 	       vrms_process_find_daemon("pacemaker_remot") != 0;
 }
 

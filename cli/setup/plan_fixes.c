@@ -249,7 +249,7 @@ int vrms_setup_plan_fixes(struct vrms_editor *editor)
 	int members = vrms_cib_count_nodes(editor->setup->facts.cib, VRMS_CIB_NODE_MEMBER);
 
 	fix_findings(editor, editor->setup->findings);
-	if (vrms_value_ms(vrms_cib_property(editor->cib, "transition-delay"), 0) == 0) {
+	if (vrms_cib_transition_delay_ms(editor->cib) == 0) {
 		editor->why =
 		    "Keep Pacemaker from sleeping for a second between a loss and the fence.";
 		vrms_editor_property(editor, "transition-delay",

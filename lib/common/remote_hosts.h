@@ -13,6 +13,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#define VRMS_REMOTED_COMM "pacemaker-remot" /* The kernel keeps 15 characters of a name. */
+
 /* Root's key for the requests between hosts (quorum/api/relay.h), which "vrms node add --remote"
  * makes.  A cluster without it may have remote nodes of its own, but they take no part in VRMS. */
 #define VRMS_REMOTE_RELAY_KEY_PATH VRMS_CONFDIR "/relay.key"

@@ -59,6 +59,14 @@ const xmlNode *vrms_cib_section(const struct vrms_cib *cib, const char *name)
 }
 
 /* Source: unpack_config() in lib/pengine/unpack.c. */
+int64_t vrms_cib_transition_delay_ms(const struct vrms_cib *cib)
+{
+	const char *value = vrms_cib_property(cib, "transition-delay");
+	int64_t delay_ms;
+
+	return value != NULL && vrms_duration_parse(value, &delay_ms, NULL) == 0 ? delay_ms : 0;
+}
+
 enum vrms_cib_no_quorum vrms_cib_no_quorum_policy(const struct vrms_cib *cib)
 {
 	static const char *const names[] = {"stop", "freeze", "ignore", "demote", "fence"};

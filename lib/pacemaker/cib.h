@@ -52,6 +52,9 @@ const xmlNode *vrms_cib_root(const struct vrms_cib *cib);
 /* A cluster property, such as "placement-strategy"; NULL: not set. */
 const char *vrms_cib_property(const struct vrms_cib *cib, const char *name);
 
+/* Returns for how long the DC waits after a change before it schedules. */
+int64_t vrms_cib_transition_delay_ms(const struct vrms_cib *cib);
+
 /* The values of the cluster property no-quorum-policy. */
 enum vrms_cib_no_quorum {
 	VRMS_CIB_NO_QUORUM_STOP, /* also when the property is not set, or is not valid */
@@ -100,6 +103,7 @@ struct vrms_cib_node {
 
 int vrms_cib_node_count(const struct vrms_cib *cib);
 int vrms_cib_count_nodes(const struct vrms_cib *cib, enum vrms_cib_node_kind kind);
+int vrms_cib_count_hosts(const struct vrms_cib *cib); /* the nodes that are no guest nodes */
 const struct vrms_cib_node *vrms_cib_node(const struct vrms_cib *cib, int node);
 int vrms_cib_find_node(const struct vrms_cib *cib, const char *name); /* or NONE; takes NULL */
 

@@ -181,6 +181,11 @@ int vrms_cib_count_nodes(const struct vrms_cib *cib, enum vrms_cib_node_kind kin
 	return count;
 }
 
+int vrms_cib_count_hosts(const struct vrms_cib *cib)
+{
+	return cib->node_count - vrms_cib_count_nodes(cib, VRMS_CIB_NODE_GUEST);
+}
+
 int vrms_cib_find_node(const struct vrms_cib *cib, const char *name)
 {
 	for (int i = 0; name != NULL && i < cib->node_count; i++) {

@@ -8,6 +8,7 @@
 #include "common/field.h"
 #include "common/parse.h"
 #include "common/process.h"
+#include "common/remote_hosts.h"
 #include "common/word_list.h"
 #include "common/xml.h"
 
@@ -22,7 +23,7 @@ int64_t vrms_ipc_buffer_in_force(void)
 {
 	static const char opening[] = "PCMK_ipc_buffer=";
 	pid_t pid =
-	    vrms_process_find_daemon("pacemakerd") ?: vrms_process_find_daemon("pacemaker-remot");
+	    vrms_process_find_daemon("pacemakerd") ?: vrms_process_find_daemon(VRMS_REMOTED_COMM);
 	size_t size = 0;
 	char *text VRMS_CLEANUP(vrms_freep) =
 	    pid == 0 ? NULL : vrms_process_read(pid, "environ", &size);
@@ -40,7 +41,7 @@ int64_t vrms_ipc_buffer_in_force(void)
  */
 int64_t vrms_ipc_buffer_needed(const struct vrms_cib *cib)
 {
-	int64_t hosts = vrms_cib_node_count(cib) - vrms_cib_count_nodes(cib, VRMS_CIB_NODE_GUEST);
+	int64_t hosts = vrms_cib_count_hosts(cib);
 	json_auto_t *exclusive = json_object();
 	int64_t bytes = 0;
 

@@ -5,7 +5,6 @@
 
 #include "common/clock.h"
 #include "common/file.h"
-#include "common/parse.h"
 #include "quorum/api/vm_message.h"
 
 /* Pacemaker 2.1.5 logs each question, so they are rare. */
@@ -43,10 +42,7 @@ void vrms_dc_watch_expect(struct vrms_dc_watch *watch)
 
 void vrms_dc_watch_take_cib(struct vrms_dc_watch *watch, const struct vrms_cib *cib)
 {
-	if (vrms_duration_parse(vrms_cib_property(cib, "transition-delay") ?: "0", &watch->delay_ms,
-				NULL) < 0) {
-		watch->delay_ms = 0;
-	}
+	watch->delay_ms = vrms_cib_transition_delay_ms(cib);
 	if (!watch->has_seen_dc && vrms_cib_controller(cib) >= 0) {
 		watch->has_seen_dc = true;
 		if (watch->is_waiting) {
