@@ -58,7 +58,6 @@ const xmlNode *vrms_cib_section(const struct vrms_cib *cib, const char *name)
 	return vrms_xml_child(cib->configuration, name);
 }
 
-/* Source: unpack_config() in lib/pengine/unpack.c. */
 int64_t vrms_cib_transition_delay_ms(const struct vrms_cib *cib)
 {
 	const char *value = vrms_cib_property(cib, "transition-delay");
@@ -67,6 +66,7 @@ int64_t vrms_cib_transition_delay_ms(const struct vrms_cib *cib)
 	return value != NULL && vrms_duration_parse(value, &delay_ms, NULL) == 0 ? delay_ms : 0;
 }
 
+/* Source: unpack_config() in lib/pengine/unpack.c. */
 enum vrms_cib_no_quorum vrms_cib_no_quorum_policy(const struct vrms_cib *cib)
 {
 	static const char *const names[] = {"stop", "freeze", "ignore", "demote", "fence"};
