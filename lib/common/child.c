@@ -353,10 +353,11 @@ static void end_group(struct child *child)
 	(void)!pump_until(child, vrms_now_ms() + KILL_GRACE_MS, NULL);
 }
 
-/* Does not wait: after KILL_GRACE_MS an unkillable process is left to init. */
-static int reap(pid_t pid)
+/* An unkillable process is left to init.  One that has ended is waited for, because its parent gets
+ * the status only after a tracer such as strace has seen it ("Death under ptrace" in ptrace(2)). */
+static int reap(pid_t pid, bool has_ended)
 {
-	int exit_code = vrms_fork_wait(pid, 0);
+	int exit_code = vrms_fork_wait(pid, has_ended ? KILL_GRACE_MS : 0);
 
 	return exit_code < 0 ? 128 + SIGKILL : exit_code;
 }
@@ -381,7 +382,7 @@ int vrms_child_run(const struct vrms_child_spec *spec, struct vrms_child_result 
 		if (rc < 0) {
 			end_group(&child);
 		}
-		result->exit_code = reap(child.pid);
+		result->exit_code = reap(child.pid, rc == 0);
 		vrms_trace("%s has exited with %d %s", name, result->exit_code,
 			   child.streams[1].text ?: "");
 	}

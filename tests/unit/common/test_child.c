@@ -6,6 +6,8 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/ptrace.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -249,7 +251,48 @@ START_TEST(the_short_form_passes_arguments_and_the_time_limit)
 }
 END_TEST
 
-UNIT_MAIN("child", the_short_form_passes_arguments_and_the_time_limit,
+/* Attaches to the process that writes its pid into one pipe, lets it go on through the other, and
+ * sees its end late.  Where Yama forbids the attachment, the process ends as usual. */
+static _Noreturn void trace_slowly(void)
+{
+	char text[16] = "";
+
+	if (read(open("pid", O_RDONLY), text, sizeof(text) - 1) <= 0) {
+		_exit(1);
+	}
+	pid_t pid = (pid_t)strtol(text, NULL, 10);
+
+	ptrace(PTRACE_SEIZE, pid, NULL, NULL);
+	close(open("go", O_WRONLY));
+	usleep(200000);
+	waitpid(pid, NULL, __WALL);
+	_exit(0);
+}
+
+START_TEST(a_traced_program_keeps_its_exit_code)
+{
+	char directory[] = "/tmp/vrms-child-XXXXXX";
+
+	ck_assert(mkdtemp(directory) != NULL && chdir(directory) == 0);
+	ck_assert(mkfifo("pid", 0600) == 0 && mkfifo("go", 0600) == 0);
+	pid_t tracer = fork();
+
+	if (tracer == 0) {
+		trace_slowly();
+	}
+	int rc = shell("echo $$ >pid; read line <go; exit 7", NULL, 5000);
+
+	waitpid(tracer, NULL, 0);
+	ck_assert(unlink("pid") == 0 && unlink("go") == 0 && chdir("/") == 0 &&
+		  rmdir(directory) == 0);
+	ck_assert_int_eq(rc, 0);
+	ck_assert_int_eq(result.exit_code, 7);
+	vrms_child_result_done(&result);
+}
+END_TEST
+
+UNIT_MAIN("child", a_traced_program_keeps_its_exit_code,
+	  the_short_form_passes_arguments_and_the_time_limit,
 	  a_started_program_gets_exactly_its_descriptors,
 	  a_started_program_is_in_the_group_that_was_asked_for,
 	  a_missing_program_is_enoent_even_when_detached, output_errors_and_exit_code_come_back,
