@@ -5,6 +5,7 @@
 #include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 
 #include "common/file.h"
@@ -469,10 +470,21 @@ static const struct vrms_inventory_rule rules[] = {
     {"*/controller/master", "startport", guest},
 };
 
+/* This excludes nearly all rules much faster than fnmatch(3) does.  Their only wildcard is '*'. */
+static bool has_same_end(const char *pattern, const char *element, size_t length)
+{
+	const char *star = strrchr(pattern, '*'), *end = star != NULL ? star + 1 : pattern;
+
+	return strlen(end) <= length && strcmp(element + length - strlen(end), end) == 0;
+}
+
 const struct vrms_inventory_rule *vrms_inventory_rule_for(const char *element, const char *value)
 {
+	size_t length = strlen(element);
+
 	for (size_t i = 0; i < VRMS_COUNT_OF(rules); i++) {
-		if ((rules[i].values[0] == '*' ||
+		if (has_same_end(rules[i].element, element, length) &&
+		    (rules[i].values[0] == '*' ||
 		     vrms_text_has_word(rules[i].values, " ", value)) &&
 		    fnmatch(rules[i].element, element, 0) == 0) {
 			return &rules[i];
