@@ -199,11 +199,9 @@ bool vrms_services_is_installed(const char *program)
 	return VRMS_CHILD_CHECK(WAIT_MS, NULL, "sh", "-c", "command -v \"$0\"", program) == 0;
 }
 
-/* The program has two names. */
 bool vrms_services_runs_remote(void)
 {
-	return vrms_process_find_daemon(VRMS_REMOTED_COMM) != 0 ||
-	       vrms_process_find_daemon("pacemaker_remot") != 0;
+	return vrms_remote_find_remoted() != 0;
 }
 
 bool vrms_services_is_disabled(const char *unit)

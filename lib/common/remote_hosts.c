@@ -8,6 +8,7 @@
 
 #include "common/field.h"
 #include "common/ini.h"
+#include "common/process.h"
 #include "common/text.h"
 
 enum { SETTINGS_BYTES_MAX = 65536, NAME_BYTES = 256 };
@@ -67,6 +68,12 @@ uint32_t vrms_remote_id(const char *name)
 		hash = (hash ^ (uint8_t)tolower((unsigned char)*at)) * 16777619U;
 	}
 	return hash | 1U << 31;
+}
+
+pid_t vrms_remote_find_remoted(void)
+{
+	return vrms_process_find_daemon(VRMS_REMOTED_COMM)
+		   ?: vrms_process_find_daemon("pacemaker_remot");
 }
 
 bool vrms_remote_has_relay_key(void)

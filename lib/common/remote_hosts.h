@@ -12,8 +12,12 @@
 #include <jansson.h>
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/types.h>
 
 #define VRMS_REMOTED_COMM "pacemaker-remot" /* The kernel keeps 15 characters of a name. */
+
+/* Returns the pid of pacemaker-remoted, which also runs under its old name, or 0. */
+pid_t vrms_remote_find_remoted(void);
 
 /* Root's key for the requests between hosts (quorum/api/relay.h), which "vrms node add --remote"
  * makes.  A cluster without it may have remote nodes of its own, but they take no part in VRMS. */

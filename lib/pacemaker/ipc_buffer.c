@@ -19,11 +19,10 @@ enum {
 	HOSTS_OF_EXCLUSIVE = 8, /* on which a resource with an exclusive constraint is probed */
 };
 
-int64_t vrms_ipc_buffer_in_force(void)
+/* Returns 0 if the process does not exist or cannot be read. */
+static int64_t read_buffer(pid_t pid)
 {
 	static const char opening[] = "PCMK_ipc_buffer=";
-	pid_t pid =
-	    vrms_process_find_daemon("pacemakerd") ?: vrms_process_find_daemon(VRMS_REMOTED_COMM);
 	size_t size = 0;
 	char *text VRMS_CLEANUP(vrms_freep) =
 	    pid == 0 ? NULL : vrms_process_read(pid, "environ", &size);
@@ -35,6 +34,22 @@ int64_t vrms_ipc_buffer_in_force(void)
 		}
 	}
 	return size > 0 ? VRMS_IPC_BUFFER_DEFAULT_BYTES : 0;
+}
+
+/* A pacemakerd that systemd has restarted adopts the running daemons, which keep their buffer
+ * (find_and_track_existing_processes() in pcmkd_subdaemons.c). */
+int64_t vrms_ipc_buffer_in_force(void)
+{
+	static const char *const daemons[] = {"pacemakerd", "pacemaker-based", "pacemaker-contr",
+					      "pacemaker-fence"};
+	int64_t least = 0;
+
+	for (size_t i = 0; i < VRMS_COUNT_OF(daemons); i++) {
+		int64_t bytes = read_buffer(vrms_process_find_daemon(daemons[i]));
+
+		least = least == 0 || (bytes > 0 && bytes < least) ? bytes : least;
+	}
+	return least ?: read_buffer(vrms_remote_find_remoted());
 }
 
 /* Asking for each resource and host whether it is probed there would take seconds on a large site.

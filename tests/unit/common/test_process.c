@@ -9,6 +9,7 @@
 
 #include "common/host.h"
 #include "common/pidfd.h"
+#include "common/remote_hosts.h"
 #include "tests/unit/unit.h"
 
 START_TEST(a_name_with_brackets_does_not_shift_the_fields)
@@ -62,6 +63,15 @@ START_TEST(a_walk_meets_this_process_once)
 }
 END_TEST
 
+START_TEST(pacemaker_remoted_is_found_under_both_names)
+{
+	ck_assert_int_eq(prctl(PR_SET_NAME, "pacemaker-remoted"), 0);
+	ck_assert_int_ne(vrms_remote_find_remoted(), 0);
+	ck_assert_int_eq(prctl(PR_SET_NAME, "pacemaker_remoted"), 0);
+	ck_assert_int_ne(vrms_remote_find_remoted(), 0);
+}
+END_TEST
+
 START_TEST(a_list_that_cannot_be_read_is_not_an_empty_one)
 {
 	struct vrms_process_walk walk = {.proc = "/nonexistent"};
@@ -83,5 +93,6 @@ END_TEST
 
 UNIT_MAIN("process", a_name_with_brackets_does_not_shift_the_fields,
 	  a_zombie_has_ended_and_is_not_alive, a_walk_meets_this_process_once,
+	  pacemaker_remoted_is_found_under_both_names,
 	  a_list_that_cannot_be_read_is_not_an_empty_one,
 	  the_host_has_the_kernels_name_and_a_boot_id_without_newline)
