@@ -36,6 +36,7 @@ struct vrms_pacemaker {
 	cib_t *cib;
 	bool is_signed_on;
 	xmlNode *tree; /* a copy of the CIB; NULL: to be asked for */
+	bool is_ahead; /* The tree may have the changes of notifications that are still queued. */
 	pcmk_ipc_api_t *controller;
 	char node[VRMS_VM_RESOURCE_MAX]; /* this one's name; "": not known yet */
 	bool is_retrying;
@@ -209,6 +210,7 @@ static void on_cib_lost(void *cib)
 static int query(struct vrms_pacemaker *pacemaker)
 {
 	free_xml(VRMS_TAKE(pacemaker->tree));
+	pacemaker->is_ahead = true;
 	return pacemaker->cib->cmds->query(pacemaker->cib, NULL, &pacemaker->tree,
 					   cib_scope_local | cib_sync_call);
 }
@@ -222,13 +224,20 @@ static void on_cib_change(const char *event, xmlNode *message)
 		return;
 	}
 	vrms_dc_watch_expect(&listener->dc);
+	int rc = listener->tree == NULL || patch == NULL
+		     ? -ENODATA
+		     : xml_apply_patchset(listener->tree, patch, true);
+
+	/* A query for each of these would never catch up with a busy cluster.  pacemaker-fenced
+	 * skips them too (update_cib_cache_cb()). */
+	if (rc == -pcmk_err_old_data && listener->is_ahead) {
+		return;
+	}
+	listener->is_ahead = false;
 	/* A change that does not fit its predecessor: one was missed, or the CIB was replaced. */
-	if (listener->tree == NULL || patch == NULL ||
-	    xml_apply_patchset(listener->tree, patch, true) != 0) {
-		if (query(listener) < 0) {
-			lose(listener, "the CIB cannot be read"); /* a quiet cluster has no next */
-			return;
-		}
+	if (rc != 0 && query(listener) < 0) {
+		lose(listener, "the CIB cannot be read"); /* a quiet cluster has no next */
+		return;
 	}
 	look_again(listener);
 }

@@ -65,7 +65,7 @@ tests_unit_quorum_test_ringwatch_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=vrms_ipc_is_
 # The tests write libvirt's status files.
 tests_unit_quorum_test_vm_rows_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=vrms_qemu_roots_system
 tests_unit_quorum_test_vm_watch_LDFLAGS = $(tests_unit_quorum_test_vm_rows_LDFLAGS)
-EXTRA_DIST += tests/unit/quorum/status_file.h
+EXTRA_DIST += tests/unit/quorum/pacemaker_world.h tests/unit/quorum/status_file.h
 # Without libvirt: it is in the test.
 tests_unit_quorum_test_vm_watch_SOURCES = tests/unit/quorum/test_vm_watch.c quorum/watch/vm_watch.c \
 	lib/hypervisor/libvirt_connect.c

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * vm-watch's side that speaks to Pacemaker, with a CIB and a controller of this file.
+ * vm-watch's side that speaks to Pacemaker, with a CIB and a controller of pacemaker_world.h.
  */
 #include "quorum/watch/pacemaker.h"
 
@@ -9,7 +9,6 @@
 #include <crm/common/xml.h>
 #include <errno.h>
 #include <glib.h>
-#include <libxml/parser.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -19,168 +18,8 @@
 #include "quorum/watch/cib_events.h"
 #include "quorum/watch/hold_watch.h"
 #include "quorum/api/vm_socket.h"
+#include "tests/unit/quorum/pacemaker_world.h"
 #include "tests/unit/unit.h"
-
-static xmlNode *read_xml(const char *text)
-{
-	return xmlDocGetRootElement(xmlReadMemory(text, (int)strlen(text), "test", NULL, 0));
-}
-
-static pcmk_ipc_callback_t on_event;
-static void *event_context;
-static int controller; /* its address is the connection's */
-static void (*on_change)(const char *event, xmlNode *message);
-static unsigned fail_count, sign_on_count;
-static int fail_rc, query_rc, sign_on_rc, connect_rc;
-static int controller_count; /* of the objects whose memory has not been freed */
-static char config[64];
-static const char *whole_cib; /* replaces the usual answer to a query */
-
-/* ---- Pacemaker */
-
-static int sign_on(cib_t *cib, const char *name, enum cib_conn_type type)
-{
-	(void)cib;
-	(void)name;
-	(void)type;
-	sign_on_count++;
-	return sign_on_rc;
-}
-
-static int sign_off(cib_t *cib)
-{
-	(void)cib;
-	return 0;
-}
-
-static int notify_of_end(cib_t *cib, void (*function)(gpointer context))
-{
-	(void)cib;
-	(void)function;
-	return 0;
-}
-
-static int notify_of_changes(cib_t *cib, const char *event,
-			     void (*function)(const char *event, xmlNode *message))
-{
-	(void)cib;
-	(void)event;
-	on_change = function;
-	return 0;
-}
-
-static int query(cib_t *cib, const char *section, xmlNode **ret_tree, int options)
-{
-	char text[2048];
-
-	(void)cib;
-	(void)section;
-	(void)options;
-	snprintf(text, sizeof(text),
-		 "<cib><configuration><nodes><node id='1' uname='node1'/></nodes><resources>"
-		 "<primitive id='r1' class='ocf' provider='vrms' type='VirtualMachine'>"
-		 "<instance_attributes id='a'><nvpair id='a1' name='config' value='%s'/>"
-		 "</instance_attributes></primitive></resources></configuration><status>"
-		 "<node_state id='1' uname='node1'><lrm id='1'><lrm_resources>"
-		 "<lrm_resource id='r1'><lrm_rsc_op id='r1_last_0' operation='start' "
-		 "op-status='0' rc-code='0' call-id='12'/></lrm_resource></lrm_resources></lrm>"
-		 "</node_state></status></cib>",
-		 config);
-	*ret_tree = query_rc < 0 ? NULL : read_xml(whole_cib != NULL ? whole_cib : text);
-	return query_rc;
-}
-
-cib_t *cib_new_no_shadow(void)
-{
-	static cib_api_operations_t commands = {.signon = sign_on,
-						.signoff = sign_off,
-						.set_connection_dnotify = notify_of_end,
-						.add_notify_callback = notify_of_changes,
-						.query = query};
-	static cib_t cib = {.cmds = &commands};
-
-	return &cib;
-}
-
-void cib_delete(cib_t *cib)
-{
-	(void)cib;
-}
-
-int pcmk_new_ipc_api(pcmk_ipc_api_t **api, enum pcmk_ipc_server server)
-{
-	(void)server;
-	controller_count++;
-	*api = (pcmk_ipc_api_t *)&controller;
-	return 0;
-}
-
-void pcmk_register_ipc_callback(pcmk_ipc_api_t *api, pcmk_ipc_callback_t function, void *context)
-{
-	(void)api;
-	on_event = function;
-	event_context = context;
-}
-
-int pcmk_connect_ipc(pcmk_ipc_api_t *api, enum pcmk_ipc_dispatch dispatch_type)
-{
-	(void)api;
-	/* The library then loses the buffer of the connection. */
-	controller_count += connect_rc != 0 && dispatch_type == pcmk_ipc_dispatch_main;
-	return connect_rc;
-}
-
-void pcmk_disconnect_ipc(pcmk_ipc_api_t *api)
-{
-	(void)api;
-}
-
-void pcmk_free_ipc_api(pcmk_ipc_api_t *api)
-{
-	(void)api;
-	controller_count--;
-}
-
-int pcmk_controld_api_node_info(pcmk_ipc_api_t *api, uint32_t node)
-{
-	pcmk_controld_api_reply_t reply = {.reply_type = pcmk_controld_reply_info,
-					   .data.node_info.uname = "node1"};
-
-	(void)node;
-	on_event(api, pcmk_ipc_event_reply, CRM_EX_OK, &reply, event_context);
-	return 0;
-}
-
-int pcmk_controld_api_fail(pcmk_ipc_api_t *api, const char *node, const char *router,
-			   const char *resource, const char *long_id, const char *standard,
-			   const char *provider, const char *type)
-{
-	(void)api;
-	(void)router;
-	(void)long_id;
-	ck_assert_str_eq(node, "node1");
-	ck_assert_str_eq(resource, "r1");
-	ck_assert_str_eq(standard, "ocf");
-	ck_assert_str_eq(provider, "vrms");
-	ck_assert_str_eq(type, "VirtualMachine");
-	fail_count++;
-	return fail_rc;
-}
-
-static char spawned[1024]; /* the last command line */
-
-/* The linker puts this in the place of vrms_child_start(). */
-int __wrap_vrms_child_start(const struct vrms_child_spec *spec, pid_t *ret_pid);
-int __wrap_vrms_child_start(const struct vrms_child_spec *spec, pid_t *ret_pid)
-{
-	g_autofree char *line = g_strjoinv(" ", (char **)spec->argv);
-
-	ck_assert(spec->is_detached && ret_pid == NULL);
-	snprintf(spawned, sizeof(spawned), "%s", line);
-	return 0;
-}
-
-/* ---- vm-watch */
 
 /* Lets the main loop run until nothing is left to do, and gives the last word of that kind. */
 static bool hear(int line, enum vrms_vm_message_kind kind, struct vrms_vm_message *ret_word)
@@ -282,6 +121,41 @@ START_TEST(a_cib_that_cannot_be_read_is_asked_for_again)
 		g_main_context_iteration(NULL, TRUE);
 	} while (!hear(line, VRMS_VM_MESSAGE_CLUSTER, &word));
 	ck_assert(word.yes);
+}
+END_TEST
+
+static void notify(int from, int to)
+{
+	char text[512];
+
+	snprintf(text, sizeof(text),
+		 "<notify><cib_update_result><diff format='2'><version>"
+		 "<source admin_epoch='0' epoch='1' num_updates='%d'/>"
+		 "<target admin_epoch='0' epoch='1' num_updates='%d'/></version>"
+		 "<change operation='modify' path='/cib'><change-list/><change-result>"
+		 "<cib admin_epoch='0' epoch='1' num_updates='%d'/></change-result></change>"
+		 "</diff></cib_update_result></notify>",
+		 from, to, to);
+	xmlNode *message = read_xml(text);
+
+	on_change("cib_diff_notify", message);
+	free_xml(message);
+}
+
+START_TEST(the_changes_that_a_query_has_overtaken_cause_no_further_query)
+{
+	int line;
+
+	(void)start(&line);
+	whole_cib =
+	    "<cib admin_epoch='0' epoch='1' num_updates='9'><configuration/><status/></cib>";
+	query_count = 0;
+	for (int version = 3; version < 12; version++) {
+		notify(version, version + 1);
+	}
+	ck_assert_uint_eq(query_count, 1);
+	notify(12, 12); /* The CIB was replaced by another one with the same version. */
+	ck_assert_uint_eq(query_count, 2);
 }
 END_TEST
 
@@ -584,6 +458,7 @@ END_TEST
 
 UNIT_MAIN("quorum_pacemaker", an_action_that_stays_pending_is_checked,
 	  a_probe_that_does_not_begin_is_asked_for_again,
+	  the_changes_that_a_query_has_overtaken_cause_no_further_query,
 	  the_target_of_a_pending_migration_is_probed_after_the_fence_of_the_source,
 	  vrmsd_learns_the_name_of_each_member_once,
 	  the_vms_of_a_fenced_member_are_reported_before_its_history_is_erased,
