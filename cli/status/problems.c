@@ -87,23 +87,21 @@ int64_t vrms_health_buffer_pct(const struct vrms_overview *overview)
 	return pct;
 }
 
-/* One host's mark proves nothing, because its vm-watch may hang, or it may have just joined. */
+/* The majority decides, because a host's vm-watch may hang with or without a mark, and a host may
+ * have just joined. */
 bool vrms_health_is_unscheduled(const struct vrms_overview *overview)
 {
-	int witnesses = 0;
+	int balance = 0;
 
 	VRMS_EACH_HOST_ROW (host, overview) {
 		const json_t *answer = json_object_get(overview->answers, host->name);
 
 		if (host->is_online && !host->is_remote &&
 		    vrms_field_has(answer, "unscheduled_s")) {
-			if (vrms_field_int(answer, "unscheduled_s") < UNSCHEDULED_S) {
-				return false;
-			}
-			witnesses++;
+			balance += vrms_field_int(answer, "unscheduled_s") < UNSCHEDULED_S ? -1 : 1;
 		}
 	}
-	return witnesses > 0 && overview->cib != NULL;
+	return balance > 0 && overview->cib != NULL;
 }
 
 static void add_scheduling(json_t *found, const struct vrms_overview *overview)

@@ -90,6 +90,29 @@ a_delayed_transition_is_awaited() {
 	in_node node1 crm_attribute --name transition-delay --update 0
 }
 
+a_hung_vm_watch_hides_no_stuck_scheduler() {
+	local stuck hung
+	at_rest
+	stuck=$(dc)
+	hung=$(others_than "$stuck" | tail -n 1)
+	wait_until 60 "the DC has scheduled" in_node "$hung" test ! -e /run/vrms/unscheduled
+	in_node "$hung" pkill -STOP -x vm-watch
+	in_node "$stuck" pkill -STOP -x pacemakerd # It would kill the scheduler.
+	in_node "$stuck" pkill -STOP -x pacemaker-sched
+	in_node node1 crm_resource --resource slow --meta --set-parameter priority --parameter-value 2
+	wait_until 60 "the status has the error" is_unscheduled
+	in_node "$stuck" pkill -CONT -x 'pacemakerd|pacemaker-sched'
+	in_node "$hung" pkill -CONT -x vm-watch
+	wait_until 60 "the status is green" is_scheduled
+}
+
+a_new_pacemakerd_does_not_raise_the_buffer() {
+	in_node node3 pkill -KILL -x pacemakerd
+	in_node node3 setsid -f sh -c 'exec env PCMK_logfacility=none PCMK_ipc_buffer=4194304 pacemakerd -f >/dev/null 2>&1'
+	wait_until 30 "pacemakerd runs again" in_node node3 pgrep -x pacemakerd
+	same "the buffer of the adopted daemons" 1048576 "$(buffer_of node3)"
+}
+
 restart_pacemaker() { # NODE [VARIABLE=VALUE]
 	in_node "$1" pacemakerd --shutdown
 	wait_until 120 "Pacemaker has ended" has_no_process "$1" -x pacemakerd
@@ -151,6 +174,8 @@ run_case a_command_waits_without_asking_pacemaker "a command that waits for eigh
 run_case a_command_ends_although_vm_watch_hangs "a command sees the start although vm-watch hangs"
 run_case a_guest_waits_without_asking_pacemaker "a guest in the start order asks Pacemaker only before it boots"
 run_case a_delayed_transition_is_awaited "a change counts as unscheduled until transition-delay is over"
+run_case a_hung_vm_watch_hides_no_stuck_scheduler "the status sees a stuck scheduler although one vm-watch hangs"
 run_case an_overflow_is_an_error "the status has an error for as long as the DC cannot read the CIB"
 run_case a_small_buffer_counts_until_pacemaker_restarts "the status and the doctor judge by the buffer that is in force"
+run_case a_new_pacemakerd_does_not_raise_the_buffer "the buffer of the daemons that a new pacemakerd adopts stays in force"
 finish
