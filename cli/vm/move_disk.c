@@ -47,10 +47,13 @@ static int await_migrations(const struct move *move)
 	struct vrms_task *task = move->task;
 	int rc = vrms_managed_vm_refresh(task, move->vm);
 
-	while (rc == 0 && move->vm->id != NULL &&
-	       vrms_cib_definition_disturbs_migration(task->cib)) {
-		vrms_task_progress(task, "waiting for the end of a migration");
-		rc = vrms_task_await_change(task, MIGRATION_POLL_MS);
+	while (rc == 0 && move->vm->id != NULL) {
+		if (vrms_cib_definition_disturbs_migration(task->cib)) {
+			vrms_task_progress(task, "waiting for the end of a migration");
+			rc = vrms_task_await_change(task, MIGRATION_POLL_MS);
+		} else if (vrms_cib_follower_confirm(&task->follower)) {
+			break;
+		}
 		if (rc == 0) {
 			rc = vrms_managed_vm_follow(task, move->vm);
 		}

@@ -47,6 +47,9 @@ static int await_jobs(struct vrms_task *task, struct vrms_managed_vm *vm)
 				    : vrms_managed_vm_follow(task, vm);
 		const char *job = rc < 0 ? NULL : find_job(task, vm);
 
+		if (job == NULL && rc == 0 && !vrms_cib_follower_confirm(&task->follower)) {
+			continue;
+		}
 		if (job == NULL) {
 			return rc;
 		}

@@ -263,6 +263,7 @@ static int is_switched_off(struct vrms_task *task, struct vrms_managed_vm *vm, v
 	    node = vrms_cib_find_node(task->cib, vm->host);
 
 	if (vrms_explain_has_operation(task->cib, resource, node, "stop", "op-status", "-1") &&
+	    vrms_cib_follower_confirm(&task->follower) &&
 	    vrms_hosts_ask(task, vm, vm->host, VRMS_REQUEST("destroy"), NULL) == 0) {
 		return 0;
 	}

@@ -28,6 +28,15 @@ void vrms_cib_follower_done(struct vrms_cib_follower *follower)
 	*follower = (struct vrms_cib_follower){0};
 }
 
+bool vrms_cib_follower_confirm(struct vrms_cib_follower *follower)
+{
+	if (!follower->is_copy) {
+		return true;
+	}
+	vrms_cib_follower_done(follower);
+	return false;
+}
+
 /* The subscription comes before the caller reads, so that no change can fall between the two. */
 bool vrms_cib_follower_has_news(struct vrms_cib_follower *follower, int64_t max_age_ms)
 {
@@ -84,7 +93,8 @@ int vrms_cib_follower_read(struct vrms_cib_follower *follower, int (*on_wait)(vo
 						  ? vrms_cib_copy_text(VRMS_CIB_SOCKET_WHOLE)
 						  : NULL;
 
-	if (text == NULL || !may_replace(text, follower->text)) {
+	follower->is_copy = text != NULL && may_replace(text, follower->text);
+	if (!follower->is_copy) {
 		free(VRMS_TAKE(text));
 		int rc = vrms_cib_fetch_joined(on_wait, context, &text, error);
 

@@ -21,7 +21,8 @@
 
 /* A zeroed follower is ready for use. */
 struct vrms_cib_follower {
-	char *text; /* the whole CIB as it was last read, or NULL */
+	char *text;   /* the whole CIB as it was last read, or NULL */
+	bool is_copy; /* The text is vm-watch's, which may lag behind. */
 	bool is_subscribed;
 	int fd;
 	int64_t subscribed_ms;
@@ -31,6 +32,11 @@ struct vrms_cib_follower {
 /* Frees the follower's resources and zeroes it.  Its next read then asks Pacemaker, which is needed
  * after a change of the caller's own, because the copy may not have that change yet. */
 void vrms_cib_follower_done(struct vrms_cib_follower *follower);
+
+/* Whoever acts on what a wait has seen calls this first.  It returns true if the text is
+ * Pacemaker's own answer.  Otherwise the caller has to read and test again, and that read asks
+ * Pacemaker. */
+bool vrms_cib_follower_confirm(struct vrms_cib_follower *follower);
 
 /* Returns true if the CIB may have changed since this last returned true.  After `max_age_ms` it
  * assumes so, because a vm-watch that hangs wakes nobody. */
