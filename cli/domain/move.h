@@ -27,6 +27,7 @@ struct vrms_vm_move {
 	bool is_cold;      /* the VM is stopped and started */
 	bool brings_storage; /* the target need not have the VM's disks and networks yet */
 	json_t *taken_pages; /* NULL, or an object that the checks of simultaneous moves share */
+	json_t *connections; /* NULL, or such an object for the connections that have worked */
 	json_t *problems;    /* an array, to which the checks append messages */
 	json_t *source_info, *source_fit; /* the source's answers to "look" and "fit" */
 	bool is_target_unreachable;

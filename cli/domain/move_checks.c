@@ -146,10 +146,19 @@ static int check_connection(struct vrms_task *task, const struct vrms_vm_move *m
 	if (rc < 0) {
 		return rc;
 	}
+	const char *path = vrms_task_text(task, "%s %s", move->from, *ret_uri);
+
+	if (vrms_field_has(move->connections, path)) {
+		return 0;
+	}
 	json_t *request = json_pack("{ss ss si}", "verb", "connect", "uri", *ret_uri, "timeout_ms",
 				    VRMS_LOGIN_MS);
 
-	return vrms_hosts_ask(task, move->vm, move->from, request, NULL);
+	rc = vrms_hosts_ask(task, move->vm, move->from, request, NULL);
+	if (rc == 0 && move->connections != NULL) {
+		vrms_field_set_bool(move->connections, path, true);
+	}
+	return rc;
 }
 
 static void add_lack(struct vrms_vm_move *move, const json_t *fit, const char *kind)

@@ -175,12 +175,13 @@ static int check_automatic(struct vrms_task *task, struct vrms_vm_move *move,
  * Otherwise it returns the same as vrms_batch_check(). */
 static int check_vm(struct vrms_batch *batch, const struct vrms_model *model,
 		    struct vrms_managed_vm *vm, const struct vrms_planned_move *planned,
-		    json_t *taken_pages)
+		    json_t *taken_pages, json_t *connections)
 {
 	struct vrms_task *task = &batch->task;
 	struct vrms_vm_move move = make_move(task, vm, planned);
 
 	move.taken_pages = taken_pages;
+	move.connections = connections;
 	if (batch->steer->options->is_automatic) {
 		return check_automatic(task, &move, model, batch->steer->options->denied);
 	}
@@ -203,6 +204,7 @@ static int check_each(struct vrms_batch *batch, const struct vrms_model *model)
 {
 	struct vrms_error refusal = {""};
 	json_auto_t *taken_pages = json_object();
+	json_auto_t *connections = json_object();
 	int rc = 0;
 
 	VRMS_EACH_IN (planned, batch->moves, batch->count) {
@@ -214,7 +216,7 @@ static int check_each(struct vrms_batch *batch, const struct vrms_model *model)
 		}
 		for (struct vrms_managed_vm *at = batch->task.vms; at != NULL; at = at->next) {
 			if (rc == 0 && is_moved_by(&batch->task, at, planned)) {
-				rc = check_vm(batch, model, at, planned, taken_pages);
+				rc = check_vm(batch, model, at, planned, taken_pages, connections);
 			}
 		}
 		/* The balancer wants all refusals at once, unless each of them costs a time-out. */

@@ -209,7 +209,8 @@ int vrms_dry_run_steer(struct vrms_dry_run *cluster, const char *before,
 								   : VRMS_SCHEDULER_STEP,
 						  .keeps_probes = !is_live,
 						  .ignores_maintenance = moves->close == NULL,
-						  .cancels_on_failure = is_live};
+						  .cancels_on_failure = is_live,
+						  .expects_moves = moves->move_count > 0};
 
 	if (is_live) {
 		const struct vrms_cib_commit commit = {vrms_dry_run_edit_moves, (void *)moves,

@@ -160,7 +160,8 @@ static bool forecast(struct vrms_sick_cluster *cluster, int fenced)
 	if (vrms_sick_model_write(model, &text, &why) < 0 ||
 	    vrms_scheduler_prepare(text ?: model->text, &prepared, &why) < 0 ||
 	    (lost != NULL ? vrms_scheduler_settle(prepared, &lost, 1, &simulation, &why)
-			  : vrms_scheduler_settle_moves(prepared, &simulation, &why)) < 0) {
+			  : vrms_scheduler_run_moves(prepared, VRMS_SCHEDULER_SETTLE, &simulation,
+						     &why)) < 0) {
 		VRMS_SAY(model->task, "Pacemaker's scheduler gives no forecast: %s", why.text);
 		return false;
 	}

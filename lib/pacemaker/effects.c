@@ -19,7 +19,9 @@ static int simulate(const char *cib, const struct vrms_effect_policy *policy,
 	int rc = policy->keeps_probes ? 0 : vrms_scheduler_prepare(cib, &prepared, error);
 
 	if (rc == 0) {
-		rc = vrms_scheduler_run(prepared ?: cib, policy->depth, simulation, error);
+		rc = (policy->expects_moves
+			  ? vrms_scheduler_run_moves
+			  : vrms_scheduler_run)(prepared ?: cib, policy->depth, simulation, error);
 	}
 	if (rc < 0 && policy->cancels_on_failure) {
 		return vrms_error_wrap(error, -ECANCELED, "nothing is written");

@@ -42,6 +42,8 @@ struct vrms_effect_policy {
 	bool ignores_maintenance;
 	/* A failure of the scheduler is returned as -ECANCELED, with "nothing is written". */
 	bool cancels_on_failure;
+	/* The simulations use vrms_scheduler_run_moves(). */
+	bool expects_moves;
 };
 
 /* Finds the effects that policy->allows() does not allow.  `effects` must be zeroed, and needs

@@ -341,12 +341,31 @@ static xmlNode *histories_of(const xmlNode *cib, const char *node)
 		   : vrms_xml_ensure(vrms_xml_ensure((xmlNode *)state, "lrm"), "lrm_resources");
 }
 
+/* Only the execution of a plan shows that its actions wait for each other in a circle.  Moves of
+ * primitives cannot form one if each order constraint begins with a clone.  Pacemaker itself breaks
+ * the circles that utilization makes (ordering_is_invalid() in pcmk_sched_ordering.c). */
+static bool orders_only_after_clones(const xmlNode *cib)
+{
+	const xmlNode *configuration = vrms_xml_child(cib, "configuration");
+
+	VRMS_XML_FOR_EACH (at, vrms_xml_child(configuration, "constraints"), "rsc_order") {
+		if (vrms_xml_find(vrms_xml_child(configuration, "resources"), "clone", "id",
+				  vrms_xml_get(at, "first") ?: "") == NULL) {
+			return false;
+		}
+	}
+	return true;
+}
+
 /* Returns the CIB after a plan that only moves primitives, or NULL for any other plan. */
 static char *carry_out_moves(const char *cib, const xmlDoc *plan)
 {
 	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_parse(cib);
 	const xmlNode *root = xmlDocGetRootElement(document), *actions = part_of(plan, "actions");
 
+	if (!orders_only_after_clones(root)) {
+		return NULL;
+	}
 	VRMS_XML_FOR_EACH (at, actions, NULL) {
 		const char *id = vrms_xml_get(at, "resource") ?: "";
 		xmlNode *target = histories_of(root, vrms_xml_get(at, "dest"));
@@ -381,14 +400,14 @@ static bool settles_by_moves(const char *cib, struct vrms_simulation *simulation
 	return simulation->is_stable;
 }
 
-int vrms_scheduler_settle_moves(const char *prepared, struct vrms_simulation *simulation,
-				struct vrms_error *error)
+int vrms_scheduler_run_moves(const char *prepared, enum vrms_scheduler_depth depth,
+			     struct vrms_simulation *simulation, struct vrms_error *error)
 {
 	if (settles_by_moves(prepared, simulation)) {
 		return 0;
 	}
 	vrms_simulation_done(simulation);
-	return vrms_scheduler_run(prepared, VRMS_SCHEDULER_SETTLE, simulation, error);
+	return vrms_scheduler_run(prepared, depth, simulation, error);
 }
 
 int vrms_scheduler_settle(const char *prepared, const char *const *lost, int count,

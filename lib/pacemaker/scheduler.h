@@ -67,10 +67,11 @@ VRMS_MUST_CHECK int vrms_scheduler_settle(const char *prepared, const char *cons
 					  struct vrms_simulation *simulation,
 					  struct vrms_error *error);
 
-/* Does the same without a loss, and is much faster if Pacemaker only has to move resources. */
-VRMS_MUST_CHECK int vrms_scheduler_settle_moves(const char *prepared,
-						struct vrms_simulation *simulation,
-						struct vrms_error *error);
+/* Does the same as vrms_scheduler_run() with VRMS_SCHEDULER_STEP or VRMS_SCHEDULER_SETTLE.  It is
+ * much faster if Pacemaker only has to move resources, and otherwise a little slower. */
+VRMS_MUST_CHECK int vrms_scheduler_run_moves(const char *prepared, enum vrms_scheduler_depth depth,
+					     struct vrms_simulation *simulation,
+					     struct vrms_error *error);
 
 /* An instance of a primitive.  `group` is NULL outside a group, and `host` if it does not run. */
 struct vrms_instance {

@@ -167,6 +167,19 @@ expect 1 "cannot move to n3" "not all VMs can move" -- "$vrms" drain n1
 expect 0 -- "$vrms" drain n1 --force
 expect 1 "not for --reboot" -- "$vrms" drain n1 --force --reboot
 
+# The slow execution of the migrations is left out, unless order constraints could make them wait for each other.
+printf '#!/bin/sh\n%s "$@" >simulated || failed=$?\ngrep "<rsc_action .*op=.migrate_to" simulated >>executed\ncat simulated\nexit ${failed:-0}\n' \
+	"$(command -v crm_simulate)" >bin/crm_simulate
+chmod +x bin/crm_simulate
+make_cluster 10
+expect 0 -- "$vrms" drain n1 --dry-run
+[ ! -s executed ] || fail "the scheduler has executed: $(cat executed)"
+sed -i 's|</constraints>|<rsc_order id="ab" first="a" then="b"/>&|' cib.xml
+expect 0 -- "$vrms" drain n1 --dry-run
+[ -s executed ] || fail "the scheduler has executed no migration"
+rm bin/crm_simulate
+hash -r
+
 # The hosts are checked also where Pacemaker's own choice is the plan.
 make_cluster 10
 constrain a n1 INFINITY
