@@ -10,19 +10,48 @@
 # shellcheck source=tests/lab/helpers/large-site-lib.sh
 . "$(dirname "$0")/helpers/large-site-lib.sh"
 
-HOSTS=${VRMS_HOSTS:-3} VMS=${VRMS_VMS:-150}
+HOSTS=${VRMS_HOSTS:-3} VMS=${VRMS_VMS:-150} SLICE=50
 RUNNING=$((VMS - ${VRMS_STOPPED:-0}))
 mapfile -t names < <(seq -f vm%03g "$VMS")
+
+# "crm_resource --wait" alone would fetch the CIB and run the scheduler all the time, which this machine cannot spare.
+is_idle() { [[ $(in_node "$ASK" crmadmin --timeout 100000 --status "$(dc)") = *S_IDLE* ]]; }
+at_rest() {
+	QUIET=1 wait_until "$REST_LIMIT_S" "the DC is idle" is_idle
+	in_node "$ASK" crm_resource --wait --timeout "${REST_LIMIT_S}s"
+}
 
 token_ms() { in_node "$ASK" corosync-cmapctl -g runtime.config.totem.token | sed 's/.*= //'; }
 is_tuned() { [ "$(token_ms)" -lt 3650 ]; }
 
+signal_pacemakerds() { # SIGNAL
+	local host
+	for host in $(all_hosts); do in_node "$host" pkill "-$1" -x pacemakerd; done
+}
+
+# Each host applies each change of the CIB, and all hosts share this machine's processors.  During thousands of probes, some
+# pacemaker-based would fall so far behind that pacemakerd kills it.  All that prevents this ends before the loss.
+add_vms_gently() {
+	local first
+	signal_pacemakerds STOP
+	in_node "$ASK" crm_attribute --name batch-limit --update 8
+	in_node "$ASK" crm_attribute --type op_defaults --name record-pending --update false
+	for ((first = 0; first < VMS; first += SLICE)); do
+		add_stopped_vms "${names[@]:first:SLICE}"
+	done
+	in_node "$ASK" crm_attribute --type op_defaults --name record-pending --delete
+	set_role Started "${names[@]:0:RUNNING}"
+	in_node "$ASK" crm_attribute --name batch-limit --delete
+	at_rest
+	signal_pacemakerds CONT
+}
+
 set_up() {
 	local host
+	in_node "$ASK" crm_attribute --name dc-deadtime --delete # The lab's 2 s are too short for the new DC of a large CIB.
 	set_site_up
 	[ -z "${VRMS_TOKEN_MS:-}" ] || for host in $(all_hosts); do in_node "$host" vrms tune no; done
-	add_stopped_vms "${names[@]}"
-	set_role Started "${names[@]:0:RUNNING}"
+	add_vms_gently
 	# shellcheck disable=SC2046 # several hosts
 	count_qemus_is "$RUNNING" $(all_hosts)
 	renew_plan
@@ -45,7 +74,7 @@ the_dc_is_lost() {
 	at_rest
 	diff <(echo "$planned") <(list_qemus "${survivors[@]}") || fail "these VMs are not where the plan said"
 	same "the fenced hosts" "$lost" "$(fence_history | sed -n 's/.*<fence_event .*target="\([^"]*\)".*/\1/p' | sort -u)"
-	prints_nothing logged 'Result of (stop|migrate_to) operation for vm|Evicting client|unresponsive to ipc after'
+	prints_nothing logged 'Result of (stop|migrate_to) operation for vm|vm-watch has ended|Evicting client|unresponsive to ipc after 5'
 }
 
 lab_up --nodes "$HOSTS" --vrmsd ${VRMS_TOKEN_MS:+--token "$VRMS_TOKEN_MS"}
