@@ -189,6 +189,21 @@ static void aio(struct vrms_check_ctx *ctx, const json_t *facts, const char *nam
 	}
 }
 
+/* The parser of AppArmor 4 gains nothing by the setting (doc/figures.md). */
+static void apparmor(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
+{
+	const json_t *parser = json_object_get(facts, "apparmor");
+
+	if (parser != NULL && vrms_field_int(parser, "parser_major") < 4 &&
+	    !vrms_field_true(parser, "has_expr_setting")) {
+		vrms_check_report(ctx, name,
+				  "AppArmor's parser slows each start of a VM on %s down", name);
+		vrms_check_fix(ctx, name,
+			       "sed -i '$a Optimize=no-expr-simplify' /etc/apparmor/parser.conf",
+			       "sed -i '/^Optimize=no-expr-simplify$/d' /etc/apparmor/parser.conf");
+	}
+}
+
 static void vms_per_host(struct vrms_check_ctx *ctx)
 {
 	int count = vrms_check_count_vms(ctx->cib) / MAX(vrms_cib_count_hosts(ctx->cib) - 1, 1);
@@ -230,6 +245,12 @@ const struct vrms_check vrms_checks_limits[] = {
      "A VM whose disks have io='native' takes 1024 of the kernel's requests, and may not start "
      "without them. The agents' package raises the limit at the host's next boot.",
      .host = aio},
+    {"host.apparmor", VRMS_NOTE, "apparmor",
+     "libvirt compiles the AppArmor profile of a VM several times for each start. AppArmor 3 does "
+     "that much faster if it does not simplify expressions, and the VM gets the same policy. The "
+     "setting holds for all profiles of the host. It changes a file of Debian's package, so an "
+     "upgrade of that package may ask which version to keep.",
+     .host = apparmor},
     {"limit.vms", VRMS_WARNING, "cib",
      "A Linux bridge has at most 1023 ports, and virtlockd serves 1024 VMs by default. After the "
      "loss of one host, the others would on average be at half of these limits.",

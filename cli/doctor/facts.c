@@ -92,6 +92,7 @@ int vrms_facts_answer(const json_t *arguments, json_t **ret_answer, struct vrms_
 	    {"mappings", vrms_probe_mappings},   {"lvm.conf", vrms_probe_lvm_settings},
 	    {"authkey", vrms_probe_remote_key},  {"remote hosts", vrms_probe_reach},
 	    {"readiness", vrms_probe_readiness}, {"fence agents", vrms_probe_fence_agents},
+	    {"AppArmor", vrms_probe_apparmor},
 	};
 	struct vrms_cib *cib VRMS_CLEANUP(vrms_cib_freep) = NULL;
 	struct vrms_probe_call call = {.node = VRMS_CIB_NONE};

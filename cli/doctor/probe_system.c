@@ -129,6 +129,32 @@ int vrms_probe_needrestart(const struct vrms_probe_call *call)
 	return 0;
 }
 
+/* libvirt makes the profile of each VM from the template (security_apparmor.c). */
+int vrms_probe_apparmor(const struct vrms_probe_call *call)
+{
+	char *enabled VRMS_CLEANUP(vrms_freep) =
+	    vrms_file_load(8, "/sys/module/apparmor/parameters/enabled");
+	char *conf VRMS_CLEANUP(vrms_freep) = vrms_file_load(1 << 20, "/etc/apparmor/parser.conf");
+	char *version VRMS_CLEANUP(vrms_freep) = NULL;
+	bool is_chosen = false;
+	int major = 0;
+
+	if (!vrms_text_is(enabled, "Y\n") || conf == NULL || conf[0] == '\0' ||
+	    access("/etc/apparmor.d/libvirt/TEMPLATE.qemu", F_OK) < 0 ||
+	    vrms_probe_output(call, VRMS_ARGV("apparmor_parser", "--version"), 0, &version) < 0 ||
+	    sscanf(version, "AppArmor parser version %2d", &major) != 1) {
+		return 0;
+	}
+	for (char *rest = conf, *line; (line = strsep(&rest, "\n")) != NULL;) {
+		line[strcspn(line, "#")] = '\0';
+		is_chosen |= strstr(line, "expr-simplify") != NULL;
+	}
+	json_object_set_new(call->facts, "apparmor",
+			    json_pack("{s:i, s:b}", "parser_major", major, "has_expr_setting",
+				      is_chosen));
+	return 0;
+}
+
 /* Only sysfs is read, because I/O to the LUN may hang.  The paths of a multipath device are its
  * "slaves". */
 static json_t *describe_lun(const char *path)

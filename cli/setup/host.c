@@ -217,11 +217,27 @@ static void plan_daemon(struct vrms_setup *setup)
 	}
 }
 
+/* The setting holds for all profiles, so it needs the administrator's wish.  Each host asks only at
+ * its first setup. */
+static bool wants_apparmor_fix(struct vrms_setup *setup)
+{
+	if (!vrms_setup_has_word(vrms_cib_property(setup->facts.cib, VRMS_SETUP_HOSTS),
+				 setup->host) &&
+	    vrms_task_offer(setup->task,
+			    "VMs start faster, and are confined as before, if AppArmor does not "
+			    "simplify\nexpressions. Set that in /etc/apparmor/parser.conf?")) {
+		return true;
+	}
+	vrms_setup_note(setup, "VMs start faster after \"vrms doctor --fix host.apparmor\".");
+	return false;
+}
+
 static void plan_fixes(struct vrms_setup *setup)
 {
 	VRMS_EACH (finding, setup->findings) {
 		if (vrms_field_is(finding, "host", setup->host) && vrms_doctor_can_fix(finding) &&
-		    !vrms_field_is(finding, "id", "host.boot")) {
+		    !vrms_field_is(finding, "id", "host.boot") &&
+		    (!vrms_field_is(finding, "id", "host.apparmor") || wants_apparmor_fix(setup))) {
 			vrms_setup_add_command(setup,
 					       VRMS_SETUP_TEXT("Fix %s: %s.",
 							       vrms_field_text(finding, "id"),

@@ -29,7 +29,7 @@ tests_bench_drbd_tool_LDADD = $(COMMON_LIBS)
 
 BENCHES += tests/bench/agents.sh tests/bench/drbd.sh tests/bench/failover.sh \
 	tests/bench/recovery.sh tests/bench/san.sh tests/bench/status.sh tests/bench/vm.sh
-BENCHES += tests/bench/large-site.sh tests/bench/many_hosts.sh tests/bench/page.sh
+BENCHES += tests/bench/apparmor.sh tests/bench/large-site.sh tests/bench/many_hosts.sh tests/bench/page.sh
 BENCHES += tests/bench/remote.sh
 BENCHES += tests/bench/import.sh
 BENCHES += tests/bench/long-actions.sh

@@ -1,6 +1,6 @@
 #!/bin/bash
 # check.sh IMAGES LOGS SCENARIO - tests VRMS on whole Debian machines; see doc/internals/whole-machines.md.
-# For the scenario "one-host", IMAGES is the directory of build-one.sh, and the steps are in one-host.sh.
+# For the scenarios "one-host" and "apparmor", IMAGES is the directory of build-one.sh, and the steps are in the file of that name.
 # For the others it is the directory of build.sh, and the steps are in steps.sh.
 # LOGS gets the consoles, and after a failure the hosts' system logs.
 # With VRMS_HOSTS_KEEP=1 the machines stay up after a failure, until this script gets SIGTERM.
@@ -22,16 +22,16 @@ done
 exec 9>"$work.lock"
 flock 9
 HOSTS=(node1 node2 node3)
-[ "$scenario" != one-host ] || HOSTS=(node1)
+[[ $scenario != @(one-host|apparmor) ]] || HOSTS=(node1)
 rm -rf "$work" "$logs"/node?.{console,journal}
 mkdir -p "$work" "$logs"
 # shellcheck source=tests/hosts/site.sh
 . "$(dirname "$0")/site.sh"
 # shellcheck source=tests/hosts/lib.sh
 . "$here/lib.sh"
-if [ "$scenario" = one-host ]; then
+if [ ${#HOSTS[@]} = 1 ]; then
 	# shellcheck source=tests/hosts/one-host.sh
-	. "$here/one-host.sh"
+	. "$here/$scenario.sh"
 else
 	# shellcheck source=tests/hosts/steps.sh
 	. "$here/steps.sh"

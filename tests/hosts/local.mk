@@ -2,7 +2,7 @@
 #
 # These targets test VRMS on whole Debian machines in QEMU; see doc/internals/whole-machines.md.
 
-EXTRA_DIST += tests/hosts/build.sh tests/hosts/build-one.sh tests/hosts/check.sh tests/hosts/idle.S tests/hosts/lib.sh \
+EXTRA_DIST += tests/hosts/apparmor.sh tests/hosts/build.sh tests/hosts/build-one.sh tests/hosts/check.sh tests/hosts/idle.S tests/hosts/lib.sh \
 	tests/hosts/machine.sh tests/hosts/one-host.sh tests/hosts/site.sh tests/hosts/slowly.sh tests/hosts/steps.sh
 
 .PHONY: check-host check-hosts

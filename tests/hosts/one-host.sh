@@ -41,8 +41,6 @@ prepare_system() { # ROOT
 		crm_attribute --name dc-deadtime --update 2s
 		chown -R hacluster:haclient ${CIB_file%/*}'
 	hide_luns_from_lvm "$1"
-	# libvirt compiles a VM's profile five times for each start.  This halves that time, and changes no rule.
-	echo Optimize=no-expr-simplify >>"$1/etc/apparmor/parser.conf"
 	# Debian's daily jobs would only take time, and without Exim's daemon each mail stays in the queue.
 	rm -f "$1"/etc/systemd/system/{timers.target.wants/*,multi-user.target.wants/exim4.service} "$1"/etc/rc?.d/S*exim4
 	# The host stands in for the guest to which the hook in backups.md logs in.
@@ -70,7 +68,11 @@ a_stock_host_boots() {
 }
 
 vrms_is_set_up() {
-	KEYS=y,n ALSO=2 typed node1 setup.md 'vrms setup --beats'
+	local offers=1
+	[[ $(ask node1 'cat /etc/debian_version') = 12* ]] || offers=0
+	KEYS=$([ $offers = 0 ] || echo y,)y,n ALSO=2 typed node1 setup.md 'vrms setup --beats'
+	same "AppArmor's setting, which setup offers only on Debian 12" $offers \
+		"$(ask node1 "awk '/^Optimize=no-expr-simplify/ { n++ } END { print n + 0 }' /etc/apparmor/parser.conf")"
 	# A later step starts the timer again, so that no backup begins by chance.
 	on node1 'systemctl is-active vrmsd && systemctl is-active vrms-backup.timer && systemctl stop vrms-backup.timer'
 	"$here/../fakes/receivers.py" "$work" "${NETWORKS[0]}.9" &
