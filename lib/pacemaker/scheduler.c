@@ -341,20 +341,29 @@ static xmlNode *histories_of(const xmlNode *cib, const char *node)
 		   : vrms_xml_ensure(vrms_xml_ensure((xmlNode *)state, "lrm"), "lrm_resources");
 }
 
-/* Only the execution of a plan shows that its actions wait for each other in a circle.  Moves of
- * primitives cannot form one if each order constraint begins with a clone.  Pacemaker itself breaks
- * the circles that utilization makes (ordering_is_invalid() in pcmk_sched_ordering.c). */
-static bool orders_only_after_clones(const xmlNode *cib)
+/* Returns true for a clone, and for a primitive outside a group that the plan leaves alone. */
+static bool stays(const xmlNode *resources, const xmlNode *actions, const char *id)
+{
+	return id != NULL && (vrms_xml_find(resources, "clone", "id", id) != NULL ||
+			      (vrms_xml_find(resources, "primitive", "id", id) != NULL &&
+			       vrms_xml_find(actions, "rsc_action", "resource", id) == NULL));
+}
+
+/* Only the execution of a plan shows that its actions wait for each other in a circle.  For that,
+ * moves need an order constraint of which both ends move.  Pacemaker itself breaks the circles that
+ * utilization makes (ordering_is_invalid() in pcmk_sched_ordering.c). */
+static bool may_have_circle(const xmlNode *cib, const xmlNode *actions)
 {
 	const xmlNode *configuration = vrms_xml_child(cib, "configuration");
+	const xmlNode *resources = vrms_xml_child(configuration, "resources");
 
 	VRMS_XML_FOR_EACH (at, vrms_xml_child(configuration, "constraints"), "rsc_order") {
-		if (vrms_xml_find(vrms_xml_child(configuration, "resources"), "clone", "id",
-				  vrms_xml_get(at, "first") ?: "") == NULL) {
-			return false;
+		if (!stays(resources, actions, vrms_xml_get(at, "first")) &&
+		    !stays(resources, actions, vrms_xml_get(at, "then"))) {
+			return true;
 		}
 	}
-	return true;
+	return false;
 }
 
 /* Returns the CIB after a plan that only moves primitives, or NULL for any other plan. */
@@ -363,7 +372,7 @@ static char *carry_out_moves(const char *cib, const xmlDoc *plan)
 	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_parse(cib);
 	const xmlNode *root = xmlDocGetRootElement(document), *actions = part_of(plan, "actions");
 
-	if (!orders_only_after_clones(root)) {
+	if (may_have_circle(root, actions)) {
 		return NULL;
 	}
 	VRMS_XML_FOR_EACH (at, actions, NULL) {

@@ -172,9 +172,10 @@ printf '#!/bin/sh\n%s "$@" >simulated || failed=$?\ngrep "<rsc_action .*op=.migr
 	"$(command -v crm_simulate)" >bin/crm_simulate
 chmod +x bin/crm_simulate
 make_cluster 10
+sed -i 's|</constraints>|<rsc_order id="big-a" first="big" then="a"/>&|' cib.xml
 expect 0 -- "$vrms" drain n1 --dry-run
 [ ! -s executed ] || fail "the scheduler has executed: $(cat executed)"
-sed -i 's|</constraints>|<rsc_order id="ab" first="a" then="b"/>&|' cib.xml
+sed -i 's|</constraints>|<rsc_order id="bc" first="b" then="c"/>&|' cib.xml
 expect 0 -- "$vrms" drain n1 --dry-run
 [ -s executed ] || fail "the scheduler has executed no migration"
 rm bin/crm_simulate
