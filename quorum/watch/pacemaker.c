@@ -36,7 +36,6 @@ struct vrms_pacemaker {
 	cib_t *cib;
 	bool is_signed_on;
 	xmlNode *tree; /* a copy of the CIB; NULL: to be asked for */
-	bool is_ahead; /* The tree may have the changes of notifications that are still queued. */
 	pcmk_ipc_api_t *controller;
 	char node[VRMS_VM_RESOURCE_MAX]; /* this one's name; "": not known yet */
 	bool is_retrying;
@@ -210,9 +209,18 @@ static void on_cib_lost(void *cib)
 static int query(struct vrms_pacemaker *pacemaker)
 {
 	free_xml(VRMS_TAKE(pacemaker->tree));
-	pacemaker->is_ahead = true;
 	return pacemaker->cib->cmds->query(pacemaker->cib, NULL, &pacemaker->tree,
 					   cib_scope_local | cib_sync_call);
+}
+
+/* A patch that leaves the version as it is also counts as old (xml_patch_version_check()). */
+static bool begins_at(const xmlNode *patch, const xmlNode *cib)
+{
+	const xmlNode *source = vrms_xml_child(vrms_xml_child(patch, "version"), "source");
+
+	return vrms_xml_has(source, "admin_epoch", vrms_xml_get(cib, "admin_epoch")) &&
+	       vrms_xml_has(source, "epoch", vrms_xml_get(cib, "epoch")) &&
+	       vrms_xml_has(source, "num_updates", vrms_xml_get(cib, "num_updates"));
 }
 
 static void on_cib_change(const char *event, xmlNode *message)
@@ -228,12 +236,12 @@ static void on_cib_change(const char *event, xmlNode *message)
 		     ? -ENODATA
 		     : xml_apply_patchset(listener->tree, patch, true);
 
-	/* A query for each of these would never catch up with a busy cluster.  pacemaker-fenced
-	 * skips them too (update_cib_cache_cb()). */
-	if (rc == -pcmk_err_old_data && listener->is_ahead) {
+	/* The last query has overtaken this change.  One more query for each such change would
+	 * never catch up with a busy cluster.  pacemaker-fenced skips them too
+	 * (update_cib_cache_cb()). */
+	if (rc == -pcmk_err_old_data && !begins_at(patch, listener->tree)) {
 		return;
 	}
-	listener->is_ahead = false;
 	/* A change that does not fit its predecessor: one was missed, or the CIB was replaced. */
 	if (rc != 0 && query(listener) < 0) {
 		lose(listener, "the CIB cannot be read"); /* a quiet cluster has no next */

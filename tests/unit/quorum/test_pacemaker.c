@@ -156,6 +156,8 @@ START_TEST(the_changes_that_a_query_has_overtaken_cause_no_further_query)
 	ck_assert_uint_eq(query_count, 1);
 	notify(12, 12); /* The CIB was replaced by another one with the same version. */
 	ck_assert_uint_eq(query_count, 2);
+	notify(9, 9);
+	ck_assert_uint_eq(query_count, 3);
 }
 END_TEST
 
