@@ -3,6 +3,9 @@
 #
 # VRMS_HOSTS and VRMS_VMS give its size, and VRMS_STOPPED says how many of those VMs are stopped.  With VRMS_TOKEN_MS, Corosync keeps
 # that token.  Otherwise vrmsd shortens it first.
+#
+# pacemakerd kills a daemon that does not answer for 30 s.  With more than three hosts, each has only a fraction of a processor, so
+# pacemakerd stays paused.  The daemons must then get through the whole fail-over with less processor time than that.
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck disable=SC2016 # for jq
 # shellcheck source=tests/lab/lib.sh
@@ -10,7 +13,7 @@
 # shellcheck source=tests/lab/helpers/large-site-lib.sh
 . "$(dirname "$0")/helpers/large-site-lib.sh"
 
-HOSTS=${VRMS_HOSTS:-3} VMS=${VRMS_VMS:-150} SLICE=50
+HOSTS=${VRMS_HOSTS:-3} VMS=${VRMS_VMS:-150} SLICE=50 FEW_HOSTS=3
 RUNNING=$((VMS - ${VRMS_STOPPED:-0}))
 mapfile -t names < <(seq -f vm%03g "$VMS")
 
@@ -30,7 +33,7 @@ signal_pacemakerds() { # SIGNAL
 }
 
 # Each host applies each change of the CIB, and all hosts share this machine's processors.  During thousands of probes, some
-# pacemaker-based would fall so far behind that pacemakerd kills it.  All that prevents this ends before the loss.
+# pacemaker-based would fall so far behind that pacemakerd kills it.  The two settings end before the loss.
 add_vms_gently() {
 	local first
 	signal_pacemakerds STOP
@@ -43,7 +46,15 @@ add_vms_gently() {
 	set_role Started "${names[@]:0:RUNNING}"
 	in_node "$ASK" crm_attribute --name batch-limit --delete
 	at_rest
-	signal_pacemakerds CONT
+	((HOSTS > FEW_HOSTS)) || signal_pacemakerds CONT
+}
+
+# Prints "HOST/DAEMON SECONDS" with the processor time of each daemon whose work grows with the CIB.
+list_processor_times() { # HOST...
+	local host
+	for host; do
+		in_node "$host" ps -o comm=,times= -C pacemaker-based,pacemaker-fenced,pacemaker-controld,pacemaker-schedulerd | sed "s|^|$host/|"
+	done | sort
 }
 
 set_up() {
@@ -60,7 +71,7 @@ set_up() {
 }
 
 the_dc_is_lost() {
-	local lost planned survivors
+	local lost planned survivors before busiest
 	lost=$(dc)
 	mapfile -t survivors < <(others_than "$lost")
 	ASK=${survivors[0]}
@@ -69,8 +80,12 @@ the_dc_is_lost() {
 		'.vms[] | select(.host != null) | "\(.name) \(if .host == $lost then .next_host else .host end)"' | sort)
 	say "$lost has $(list_qemus "$lost" | wc -l) VMs, and the token is $(token_ms) ms"
 	mark_logs
+	before=$(list_processor_times "${survivors[@]}")
 	lab power off "$lost"
 	wait_until 900 "all VMs run again" count_qemus_is "$RUNNING" "${survivors[@]}"
+	busiest=$(join <(echo "$before") <(list_processor_times "${survivors[@]}") | awk '{ print $3 - $2, $1 }' | sort -n | tail -n 1)
+	say "the busiest daemon has used this many seconds of processor time: $busiest"
+	((${busiest% *} < 30)) || fail "pacemakerd might have killed it even on a host with its own processors"
 	at_rest
 	diff <(echo "$planned") <(list_qemus "${survivors[@]}") || fail "these VMs are not where the plan said"
 	same "the fenced hosts" "$lost" "$(fence_history | sed -n 's/.*<fence_event .*target="\([^"]*\)".*/\1/p' | sort -u)"
