@@ -8,6 +8,7 @@
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
 #include <glib-unix.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -115,6 +116,8 @@ int main(int argc, char **argv)
 		return 2;
 	}
 	vrms_log_open("vm-watch", false);
+	/* libvirt's event loop may answer a keepalive after libvirtd has closed the connection. */
+	signal(SIGPIPE, SIG_IGN);
 	if ((!vrms_remote_is_this_host() && vrms_fencer_start(VRMS_VM_SOCKET_FD, &error) < 0) ||
 	    vrms_vm_watch_start(argv[1], VRMS_VM_SOCKET_FD, &error) < 0 ||
 	    vrms_qemu_watch_start(argv[1], &error) < 0 || follow_cluster(&error) < 0) {

@@ -75,6 +75,15 @@ a_guest_waits_without_asking_pacemaker() {
 	same "whole queries before app boots" 1 "$(whole_queries_by vm-wait)"
 }
 
+# libvirtd gives up on a client that misses its keepalives, as vm-watch does when the CIB changes faster than it can follow.
+vm_watch_outlives_a_closed_connection() {
+	local before
+	before=$(in_node node2 pgrep --oldest -x vm-watch)
+	in_node node2 kill -PIPE "$before"
+	sleep 2
+	same "the pid of vm-watch" "$before" "$(in_node node2 pgrep --oldest -x vm-watch)"
+}
+
 has_mark() { in_node node1 test -e /run/vrms/unscheduled; }
 has_no_mark() { in_node node1 test ! -e /run/vrms/unscheduled; }
 
@@ -173,6 +182,7 @@ run_case setup_has_raised_the_limits "setup has raised Pacemaker's limits"
 run_case a_command_waits_without_asking_pacemaker "a command that waits for eight seconds fetches the CIB only a few times"
 run_case a_command_ends_although_vm_watch_hangs "a command sees the start although vm-watch hangs"
 run_case a_guest_waits_without_asking_pacemaker "a guest in the start order asks Pacemaker only before it boots"
+run_case vm_watch_outlives_a_closed_connection "SIGPIPE does not end vm-watch"
 run_case a_delayed_transition_is_awaited "a change counts as unscheduled until transition-delay is over"
 run_case a_hung_vm_watch_hides_no_stuck_scheduler "the status sees a stuck scheduler although one vm-watch hangs"
 run_case an_overflow_is_an_error "the status has an error for as long as the DC cannot read the CIB"
