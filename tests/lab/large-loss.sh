@@ -95,4 +95,8 @@ the_dc_is_lost() {
 lab_up --nodes "$HOSTS" --vrmsd ${VRMS_TOKEN_MS:+--token "$VRMS_TOKEN_MS"}
 run_case set_up "$HOSTS hosts have $VMS VMs, of which $RUNNING run"
 run_case the_dc_is_lost "the DC's VMs arrive where the plan says, and no other host is fenced"
+# The other hosts' elections would leave a host too little processor time to end within the lab's limit.
+for host in $(all_hosts); do
+	is_off "$host" || in_node "$host" pkill -STOP pacemaker
+done
 finish
