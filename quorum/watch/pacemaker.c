@@ -25,7 +25,7 @@
 #include "quorum/api/relay.h"
 #include "quorum/api/vm_socket.h"
 
-enum { RETRY_MS = 500, NEWS_MS = 300, HOLDS_MS = 1000 };
+enum { RETRY_MS = 500, NEWS_MS = 300, HOLDS_MS = 1000, QUERY_S = 30 };
 
 /* Where a notification holds the change (source: libcib of Pacemaker 2.1). */
 static const char PATCH_FIELD[] = "cib_update_result";
@@ -284,6 +284,9 @@ static const char *sign_on(struct vrms_pacemaker *pacemaker)
 	}
 	int rc = cib->cmds->signon(cib, "vrmsd", cib_query);
 
+	/* An answer that is too large for the buffer never comes, and libcib would wait two minutes
+	 * for it (cib_native_signon_raw()). */
+	cib->call_timeout = QUERY_S;
 	pacemaker->is_signed_on = rc >= 0;
 	return rc < 0 ? pcmk_strerror(rc) : NULL;
 }
