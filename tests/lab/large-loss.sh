@@ -89,7 +89,7 @@ the_dc_is_lost() {
 	at_rest
 	diff <(echo "$planned") <(list_qemus "${survivors[@]}") || fail "these VMs are not where the plan said"
 	same "the fenced hosts" "$lost" "$(fence_history | sed -n 's/.*<fence_event .*target="\([^"]*\)".*/\1/p' | sort -u)"
-	prints_nothing logged 'Result of (stop|migrate_to) operation for vm|vm-watch has ended|Evicting client|unresponsive to ipc after 5'
+	prints_nothing logged 'Result of (stop|migrate_to) operation for vm|vm-watch has ended|Evicting client|unresponsive to ipc after'
 }
 
 lab_up --nodes "$HOSTS" --vrmsd ${VRMS_TOKEN_MS:+--token "$VRMS_TOKEN_MS"}
