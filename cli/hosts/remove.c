@@ -108,8 +108,9 @@ int vrms_remove_await_down(struct vrms_change *change)
 
 	while (rc == 0) {
 		rc = vrms_task_follow(task);
-		if (rc == 0 && check_down(change) == 0) {
-			rc = vrms_task_refresh(task); /* Only Pacemaker's own answer is a proof. */
+		if (rc == 0 && check_down(change) == 0 &&
+		    !vrms_cib_follower_confirm(&task->follower)) {
+			continue;
 		}
 		if (rc < 0 || check_down(change) == 0) {
 			break;

@@ -193,12 +193,9 @@ static int wait_for(const struct course *course, struct vrms_error *error)
 		int64_t now_ms = vrms_now_ms();
 		bool arrived = false, idle = false;
 		struct vrms_format why = {""};
-		bool may_be_copy = follower.text != NULL;
 		int rc = look(course, &follower, attempts, &arrived, &idle, &why, error);
 
-		/* Only Pacemaker's own answer ends the wait. */
-		if (rc == 0 && arrived && idle && may_be_copy) {
-			vrms_cib_follower_done(&follower);
+		if (rc == 0 && arrived && idle && !vrms_cib_follower_confirm(&follower)) {
 			continue;
 		}
 		if (rc < 0 || (arrived && idle)) {

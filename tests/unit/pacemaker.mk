@@ -5,6 +5,7 @@ pacemaker_tests = \
 	tests/unit/pacemaker/test_cib_allowed \
 	tests/unit/pacemaker/test_cib_change \
 	tests/unit/pacemaker/test_cib_definition \
+	tests/unit/pacemaker/test_cib_follow \
 	tests/unit/pacemaker/test_cib_site \
 	tests/unit/pacemaker/test_cib_start_order \
 	tests/unit/pacemaker/test_effects \
@@ -17,6 +18,8 @@ $(pacemaker_tests): LDADD = $(pacemaker_test_libs) $(CHECK_LIBS)
 $(pacemaker_tests): $(filter %.a,$(pacemaker_test_libs))
 
 tests_unit_pacemaker_test_cib_change_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=vrms_deadline_pause
+tests_unit_pacemaker_test_cib_follow_LDFLAGS = $(AM_LDFLAGS) \
+	-Wl,--wrap=vrms_cib_copy_subscribe,--wrap=vrms_cib_copy_text,--wrap=vrms_cib_fetch_joined
 
 EXTRA_DIST += tests/unit/pacemaker/everything.xml
 tests_unit_pacemaker_test_cib_users_SOURCES = tests/unit/pacemaker/test_cib_users.c simulator/import/cib_import.c simulator/import/cib_rules.c \
