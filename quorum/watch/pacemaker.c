@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 #include "common/remote_hosts.h"
+#include "common/word_list.h"
 #include "pacemaker/cib.h"
 #include "pacemaker/cib_copy.h"
 #include "quorum/watch/cib_events.h"
@@ -228,7 +229,10 @@ static void on_cib_change(const char *event, xmlNode *message)
 	xmlNode *patch = vrms_pacemaker_message_xml(message, PATCH_FIELD);
 
 	(void)event;
-	if (listener == NULL || listener->cib == NULL) {
+	/* pacemaker-based also announces a change that it has refused, with its patch and the error
+	 * (cib_diff_notify()).  After a failed query, each queued change would wait for another. */
+	if (listener == NULL || listener->cib == NULL || listener->is_retrying ||
+	    !vrms_text_is(vrms_xml_get(message, "cib_rc") ?: "0", "0")) {
 		return;
 	}
 	vrms_dc_watch_expect(&listener->dc);

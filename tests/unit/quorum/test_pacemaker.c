@@ -112,8 +112,11 @@ START_TEST(a_cib_that_cannot_be_read_is_asked_for_again)
 	(void)start(&line);
 	message = read_xml("<notify/>");
 	query_rc = -ETIME;
+	query_count = 0;
+	on_change("cib_diff_notify", message);
 	on_change("cib_diff_notify", message);
 	free_xml(message);
+	ck_assert_msg(query_count == 1, "each queued change would wait for a query of its own");
 	ck_assert_msg(hear(line, VRMS_VM_MESSAGE_CLUSTER, &word) && !word.yes,
 		      "what it knew of the CIB would be old until the next change");
 	query_rc = 0;
