@@ -87,21 +87,28 @@ int64_t vrms_health_buffer_pct(const struct vrms_overview *overview)
 	return pct;
 }
 
-/* The majority decides, because a host's vm-watch may hang with or without a mark, and a host may
- * have just joined. */
-bool vrms_health_is_unscheduled(const struct vrms_overview *overview)
+/* Counts the hosts which say that the DC has stopped scheduling, or those which deny it. */
+static int count_witnesses(const struct vrms_overview *overview, bool is_unscheduled)
 {
-	int balance = 0;
+	int count = 0;
 
 	VRMS_EACH_HOST_ROW (host, overview) {
 		const json_t *answer = json_object_get(overview->answers, host->name);
 
 		if (host->is_online && !host->is_remote &&
 		    vrms_field_has(answer, "unscheduled_s")) {
-			balance += vrms_field_int(answer, "unscheduled_s") < UNSCHEDULED_S ? -1 : 1;
+			count += (vrms_field_int(answer, "unscheduled_s") >= UNSCHEDULED_S) ==
+				 is_unscheduled;
 		}
 	}
-	return balance > 0 && overview->cib != NULL;
+	return overview->cib != NULL ? count : 0;
+}
+
+/* The majority decides, because a host's vm-watch may hang with or without a mark, and a host may
+ * have just joined. */
+bool vrms_health_is_unscheduled(const struct vrms_overview *overview)
+{
+	return count_witnesses(overview, true) > count_witnesses(overview, false);
 }
 
 static void add_scheduling(json_t *found, const struct vrms_overview *overview)
@@ -113,6 +120,12 @@ static void add_scheduling(json_t *found, const struct vrms_overview *overview)
 				   "error", "journalctl -u pacemaker -p err",
 				   "no DC has scheduled for more than %d s, so nothing fails over",
 				   UNSCHEDULED_S);
+	} else if (count_witnesses(overview, true) >= (count_witnesses(overview, false) ?: 1)) {
+		vrms_problem_add(found, NULL, "pacemaker.unscheduled", "warning",
+				 "journalctl -u pacemaker -u vrmsd -p err",
+				 "half of the hosts have not seen the DC schedule for more than %d "
+				 "s, so fail-over may have stopped",
+				 UNSCHEDULED_S);
 	}
 	/* This is no blocker, because a roll is the repair. */
 	if (buffer_pct >= 50) {

@@ -99,8 +99,20 @@ a_delayed_transition_is_awaited() {
 	in_node node1 crm_attribute --name transition-delay --update 0
 }
 
-a_hung_vm_watch_hides_no_stuck_scheduler() {
-	local stuck hung
+copy_has() { in_node node2 python3 -c 'import socket
+copy = socket.socket(socket.AF_UNIX)
+copy.connect("/run/vrms/cib-whole")
+print(copy.makefile().read())' | matches "$1"; }
+
+a_refused_change_stays_out_of_the_copy() {
+	refused "schema" in_node node1 cibadmin --create --scope resources --xml-text '<primitive id="refused"/>'
+	in_node node1 crm_attribute --node node1 --lifetime reboot --name after-refusal --update 1
+	wait_until 30 "vm-watch has the next change" copy_has after-refusal
+	! copy_has 'id="refused"' || fail "vm-watch has the refused resource"
+}
+
+# Sets "stuck" to the DC, whose scheduler hangs, and "hung" to another host, whose vm-watch hangs.
+hang_scheduler_and_vm_watch() { # PRIORITY
 	at_rest
 	stuck=$(dc)
 	hung=$(others_than "$stuck" | tail -n 1)
@@ -108,11 +120,28 @@ a_hung_vm_watch_hides_no_stuck_scheduler() {
 	in_node "$hung" pkill -STOP -x vm-watch
 	in_node "$stuck" pkill -STOP -x pacemakerd # It would kill the scheduler.
 	in_node "$stuck" pkill -STOP -x pacemaker-sched
-	in_node node1 crm_resource --resource slow --meta --set-parameter priority --parameter-value 2
-	wait_until 60 "the status has the error" is_unscheduled
+	in_node node1 crm_resource --resource slow --meta --set-parameter priority --parameter-value "$1"
+}
+end_hangs() {
 	in_node "$stuck" pkill -CONT -x 'pacemakerd|pacemaker-sched'
 	in_node "$hung" pkill -CONT -x vm-watch
+}
+
+a_hung_vm_watch_hides_no_stuck_scheduler() {
+	local stuck hung
+	hang_scheduler_and_vm_watch 2
+	wait_until 60 "the status has the error" is_unscheduled
+	end_hangs
 	wait_until 60 "the status is green" is_scheduled
+}
+
+two_witnesses_that_disagree_give_a_warning() {
+	local stuck hung
+	hang_scheduler_and_vm_watch 3
+	ASK=$stuck
+	in_node "$(others_than "$stuck" | head -n 1)" pkill -x vrmsd
+	wait_until 60 "the status has the warning" says 'any(.problems[]; .id == "pacemaker.unscheduled" and .level == "warning")'
+	end_hangs
 }
 
 a_new_pacemakerd_does_not_raise_the_buffer() {
@@ -183,9 +212,11 @@ run_case a_command_waits_without_asking_pacemaker "a command that waits for eigh
 run_case a_command_ends_although_vm_watch_hangs "a command sees the start although vm-watch hangs"
 run_case a_guest_waits_without_asking_pacemaker "a guest in the start order asks Pacemaker only before it boots"
 run_case vm_watch_outlives_a_closed_connection "SIGPIPE does not end vm-watch"
+run_case a_refused_change_stays_out_of_the_copy "a change that Pacemaker refuses does not reach the copy of vm-watch"
 run_case a_delayed_transition_is_awaited "a change counts as unscheduled until transition-delay is over"
 run_case a_hung_vm_watch_hides_no_stuck_scheduler "the status sees a stuck scheduler although one vm-watch hangs"
 run_case an_overflow_is_an_error "the status has an error for as long as the DC cannot read the CIB"
 run_case a_small_buffer_counts_until_pacemaker_restarts "the status and the doctor judge by the buffer that is in force"
 run_case a_new_pacemakerd_does_not_raise_the_buffer "the buffer of the daemons that a new pacemakerd adopts stays in force"
+run_case two_witnesses_that_disagree_give_a_warning "the status warns if only one of two hosts sees a stuck scheduler"
 finish
