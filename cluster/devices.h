@@ -17,6 +17,9 @@
 #define VRMS_DEVICES_TESTED "vrms-fence-tested"
 #define VRMS_DEVICES_BEGUN  "begun"  /* its value until the test has ended well */
 #define VRMS_DEVICES_MISSED "missed" /* the device reported success, and the host ran on */
+/* "vrms node add" writes this word and the time, because earlier fences have hit another machine.
+ */
+#define VRMS_DEVICES_ADDED "added"
 
 enum { VRMS_DEVICES_MAX = 64, VRMS_DEVICES_TIMEOUT_MS = 60000 /* stonith-timeout's default */ };
 

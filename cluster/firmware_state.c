@@ -14,8 +14,10 @@
 #include "hypervisor/local_path.h"
 #include "hypervisor/qemu_process.h"
 #include "pacemaker/cib_definition.h"
+#include "pacemaker/cibadmin.h"
 
-#define PROBE_PATH VRMS_SWTPM_FOLDER "/.vrms-probe-%lld"
+#define TPM_PROPERTY "vrms-tpm-%s"
+#define PROBE_PATH   VRMS_SWTPM_FOLDER "/.vrms-probe-%lld"
 
 enum { ANSWER_MS = 15000, HASTY_MS = 3000, ROUNDS_MAX = 3 };
 enum { RETRY_MS = 10000, BRIEF_RETRY_MS = HASTY_MS + 1000, RETRY_PAUSE_MS = 500 };
@@ -286,11 +288,43 @@ int vrms_firmware_send(const struct vrms_firmware_files *files, json_t *sent,
 	return rc;
 }
 
+static bool has_tpm_part(const json_t *record)
+{
+	return vrms_field_inner(record, "parts", "tpm") != NULL ||
+	       vrms_field_inner(record, "parts", "tpm1.2") != NULL;
+}
+
+/* A host that has no copy cannot tell a new VM from one whose copies are all out of reach.  So the
+ * CIB has an epoch in which the VM has had a TPM's state.  A removal or --force begins a later one.
+ */
+static int refuse_blank_tpm(const json_t *record, const struct vrms_firmware_files *files,
+			    struct vrms_error *error)
+{
+	if (!files->has_tpm || has_tpm_part(record)) {
+		return 0;
+	}
+	int found = vrms_cibadmin_has(ANSWER_MS,
+				      "/cib/configuration/crm_config/*/nvpair[@name='" TPM_PROPERTY
+				      "'][@value>=%lld]",
+				      files->id.uuid, vrms_field_int(record, "epoch"));
+
+	if (found == 0 || found == -ENOTCONN) {
+		return 0;
+	}
+	if (found < 0) {
+		return vrms_error_set(error, -ESTALE,
+				      "the CIB does not tell whether the VM's TPM is new");
+	}
+	return vrms_error_set(error, -ESTALE,
+			      "no host that answers has the VM's TPM state (see \"vrms vm "
+			      "firmware-state\")");
+}
+
 static bool lacks_part(const json_t *record, const struct vrms_firmware_files *files)
 {
 	const json_t *parts = json_object_get(record, "parts");
 
-	if (files->has_tpm && !vrms_field_has(parts, "tpm") && !vrms_field_has(parts, "tpm1.2")) {
+	if (files->has_tpm && !has_tpm_part(record)) {
 		return true;
 	}
 	return files->nvram.text[0] != '\0' && !(vrms_field_has(parts, "nvram") &&
@@ -352,16 +386,23 @@ static int find_newest(json_t *record, const struct vrms_firmware_files *files,
 int vrms_firmware_fetch(const struct vrms_firmware_files *files, enum vrms_firmware_fetch purpose,
 			struct vrms_error *doubt, struct vrms_error *error)
 {
-	if (lacks_vrmsd(files->id.uuid)) {
-		return vrms_error_set(doubt, 0,
-				      "no vrmsd runs here, so only this host's files are known");
-	}
 	json_auto_t *record = open_record(files);
 	/* This host's files count even if its own vrmsd does not answer. */
 	int rc = refresh(record, false, error);
 
+	if (lacks_vrmsd(files->id.uuid)) {
+		vrms_error_set(doubt, 0, "no vrmsd runs here, so only this host's files are known");
+		rc = refuse_blank_tpm(record, files, error);
+		if (rc == 0 || purpose != VRMS_FIRMWARE_FORCE) {
+			return rc;
+		}
+		rc = 0; /* The administrator's choice needs a record. */
+	}
 	if (rc == 0) {
 		rc = find_newest(record, files, purpose, doubt, error);
+	}
+	if (rc == 0 && purpose != VRMS_FIRMWARE_FORCE) {
+		rc = refuse_blank_tpm(record, files, error);
 	}
 	VRMS_EACH_FIRMWARE_PART (part) {
 		bool is_used = strcmp(*part, "nvram") == 0
@@ -451,7 +492,25 @@ int vrms_firmware_remove(const char *uuid, const char *nvram, struct vrms_error 
 	become_owner(record, nvram);
 	json_object_clear(json_object_get(record, "parts"));
 	vrms_field_set_bool(record, "removed", true);
+	(void)!VRMS_CHILD_CHECK(ANSWER_MS, NULL, "crm_attribute", "--set-name", VRMS_FIRMWARE_SET,
+				"--name", vrms_format(TPM_PROPERTY, uuid).text, "--delete");
 	return rc < 0 ? rc : offer(record, error);
+}
+
+/* A change of the CIB could make Pacemaker restart a VM that migrates, so the next run may do it.
+ */
+static int note_tpm(const struct vrms_cib *cib, const char *uuid, struct vrms_error *error)
+{
+	const struct vrms_format name = vrms_format(TPM_PROPERTY, uuid);
+	json_auto_t *record =
+	    vrms_cib_property(cib, name.text) == NULL ? vrms_firmware_record_load(uuid) : NULL;
+
+	if (!has_tpm_part(record) || vrms_cib_definition_disturbs_migration(cib)) {
+		return 0;
+	}
+	return VRMS_CHILD_CHECK(ANSWER_MS, error, "crm_attribute", "--set-name", VRMS_FIRMWARE_SET,
+				"--name", name.text, "--update",
+				vrms_format("%lld", vrms_field_int(record, "epoch")).text);
 }
 
 int vrms_firmware_compare(const struct vrms_cib *cib, struct vrms_error *error)
@@ -479,8 +538,9 @@ int vrms_firmware_compare(const struct vrms_cib *cib, struct vrms_error *error)
 	}
 	for (int i = 0; cib != NULL && i < vrms_cib_resource_count(cib); i++) {
 		if (vrms_firmware_files_load(vrms_cib_definition_path(cib, i), &files) &&
-		    !vrms_firmware_is_kept(files.id.uuid) &&
-		    vrms_firmware_send(&files, NULL, &why) < 0) {
+		    ((!vrms_firmware_is_kept(files.id.uuid) &&
+		      vrms_firmware_send(&files, NULL, &why) < 0) ||
+		     note_tpm(cib, files.id.uuid, &why) < 0)) {
 			rc = vrms_error_set(error, -EAGAIN, "%s: %s", files.id.name, why.text);
 		}
 	}

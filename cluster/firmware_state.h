@@ -20,6 +20,9 @@
 #include "cluster/firmware_record.h"
 #include "cluster/gather.h"
 
+/* This set of cluster properties has vrms-tpm-UUID=EPOCH for each VM that has had a TPM's state. */
+#define VRMS_FIRMWARE_SET "vrms-firmware"
+
 /* Returns whether this host has a record of the VM, which is so once it has been a resource. */
 bool vrms_firmware_is_kept(const char *uuid);
 
@@ -40,7 +43,8 @@ enum vrms_firmware_fetch {
  * doubt: receives a sentence if the state may be blank or old for a reason that no waiting removes.
  *        It may be NULL.
  * Returns -ESTALE if a host that is up may have a newer state and cannot be asked.  A start
- * gets a doubt instead if the VM has no TPM, or has run last on this host. */
+ * gets a doubt instead if the VM has no TPM, or has run last on this host.
+ * It also returns -ESTALE if the VM has had a TPM's state, and no host that answers has one. */
 VRMS_MUST_CHECK int vrms_firmware_fetch(const struct vrms_firmware_files *files,
 					enum vrms_firmware_fetch purpose, struct vrms_error *doubt,
 					struct vrms_error *error);
@@ -61,8 +65,9 @@ VRMS_MUST_CHECK int vrms_firmware_import(const char *xml, struct vrms_error *err
 VRMS_MUST_CHECK int vrms_firmware_remove(const char *uuid, const char *nvram,
 					 struct vrms_error *error);
 
-/* Brings all records to all hosts, and makes one for each VM of the CIB that lacks it.  A record
- * that fails does not keep the others from their turn.  `cib` may be NULL. */
+/* Brings all records to all hosts, and makes one for each VM of the CIB that lacks it.  It notes
+ * the TPMs in the CIB.  A record that fails does not keep the others from their turn.  `cib` may be
+ * NULL. */
 VRMS_MUST_CHECK int vrms_firmware_compare(const struct vrms_cib *cib, struct vrms_error *error);
 
 /* Returns -EXDEV if the target shares this host's directory of TPM states.  libvirt deletes one

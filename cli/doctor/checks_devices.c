@@ -390,8 +390,8 @@ const struct vrms_check vrms_checks_devices[] = {
      .device = failing},
     {"fence.not-installed", VRMS_ERROR, "cib fence_agents",
      "A host that may use a fence device lacks its agent. Pacemaker shows no failure as long as "
-     "the device runs on another host. The upgrade to Debian 13 removes fence_sbd, unless you "
-     "install the package fence-agents-sbd.",
+     "the device runs on another host. Debian 13 has fence_sbd in the package "
+     "fence-agents-sbd.",
      .device = not_installed, .verdict = not_installed},
     {"fence.unused", VRMS_WARNING, "cib",
      "The device could fence a host, but the host has fencing levels and none of them names it. "

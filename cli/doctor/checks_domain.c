@@ -5,6 +5,7 @@
 #include <inttypes.h>
 
 #include "cli/doctor/check.h"
+#include "common/format.h"
 #include "pacemaker/cib_allowed.h"
 
 enum { PAUSE_S = 3600 };
@@ -385,6 +386,21 @@ static void hardware(struct vrms_check_ctx *ctx)
 	report_lack(ctx, "addresses", "a network card has no fixed PCI address in");
 }
 
+static void internal_snapshots(struct vrms_check_ctx *ctx, const json_t *facts, const char *host)
+{
+	VRMS_EACH (domain, json_object_get(facts, "domains")) {
+		const char *name = vrms_field_text(domain, "name");
+
+		if (vrms_field_true(domain, "snapshot_beside_bitmap")) {
+			vrms_check_report(ctx, name,
+					  "\"virsh snapshot-revert\" on %s would switch %s off",
+					  host, name);
+			vrms_check_advise(ctx, "before a revert, on %s: vrms backup release %s",
+					  host, vrms_format_argument(name).text);
+		}
+	}
+}
+
 static void cannot_migrate(struct vrms_check_ctx *ctx, const json_t *facts, const char *host)
 {
 	VRMS_EACH (domain, json_object_get(facts, "domains")) {
@@ -506,6 +522,11 @@ const struct vrms_check vrms_checks_domain[] = {
      "cannot migrate, so vrms drain cannot move it live. Nor can a VM migrate to a host that "
      "lacks the image of its CD, although it starts there with an empty drive.",
      .host = cannot_migrate},
+    {"vm.internal-snapshot", VRMS_WARNING, "domains",
+     "The running VM has an internal snapshot of libvirt, and a disk with the bitmap of a backup. "
+     "QEMU refuses to revert such a disk, and the VM is off afterwards. Remove the bitmaps just "
+     "before a revert, or use vrms vm snapshot instead.",
+     .host = internal_snapshots},
     {"vm.fsync", VRMS_WARNING, "cib definitions",
      "A disk of the VM has cache='unsafe', so QEMU drops every flush. A power cut loses what the "
      "guest has committed, and can ruin a qcow2 image.",

@@ -46,6 +46,7 @@ static void failed(struct vrms_check_ctx *ctx, int node, const char *name)
 
 struct test {
 	int64_t time_s, digest, took_ms;
+	int64_t added_s; /* when the machine was added, if it has not been tested since */
 };
 
 static struct test test_of(const struct vrms_check_ctx *ctx, int node)
@@ -58,6 +59,7 @@ static struct test test_of(const struct vrms_check_ctx *ctx, int node)
 	test.time_s = vrms_value_number(strsep(&rest, " "), 0);
 	test.digest = vrms_value_number(strsep(&rest, " "), -1);
 	test.took_ms = vrms_value_number(strsep(&rest, " "), 0);
+	test.added_s = strcmp(copy, VRMS_DEVICES_ADDED) == 0 ? test.digest : 0;
 	return test;
 }
 
@@ -66,13 +68,13 @@ static void untested(struct vrms_check_ctx *ctx, int node, const char *name)
 	struct test test = test_of(ctx, node);
 	int64_t fenced_s =
 	    vrms_value_int(vrms_field_inner(ctx->cluster, "fences", name), "fenced_s");
-	int64_t last_s = fenced_s > test.time_s ? fenced_s : test.time_s;
+	int64_t last_s = fenced_s > test.time_s && fenced_s > test.added_s ? fenced_s : test.time_s;
 	int64_t days = (ctx->now_s - last_s) / VRMS_DAY_S;
 
 	if (vrms_devices_of(ctx->cib, node).count == 0) {
 		return;
 	}
-	if (test.time_s == 0 &&
+	if (test.time_s == 0 && test.added_s == 0 &&
 	    vrms_cib_node_attribute(ctx->cib, node, VRMS_DEVICES_TESTED) != NULL) {
 		vrms_check_report(ctx, name, "the last fence test of %s has not succeeded", name);
 	} else if (last_s == 0) {
@@ -337,7 +339,8 @@ const struct vrms_check vrms_checks_fence[] = {
      "The host was not fenced in the last 180 days, or its devices have changed since the last "
      "vrms fence test. A monitor operation only shows that a device answers. A wrong plug, or a "
      "user who may not switch the power, is noticed only at the first fence. A real fence counts "
-     "as a test for as long as Pacemaker remembers it.",
+     "as a test for as long as Pacemaker remembers it, unless vrms node add has brought in "
+     "the machine since.",
      .node = untested},
     {"fence.slow", VRMS_WARNING, "cib",
      "During vrms fence test, the fence took more than two thirds of the first device's time-out. "

@@ -237,6 +237,16 @@ static void boot(struct vrms_check_ctx *ctx, const json_t *facts, const char *na
 	}
 }
 
+static void crmsh(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
+{
+	if (vrms_field_true(facts, "crmsh_races")) {
+		vrms_check_report(
+		    ctx, name,
+		    "\"crm node standby\" and \"crm node online\" on %s can restart a VM", name);
+		vrms_check_advise(ctx, "use vrms drain or pcs, or upgrade crmsh on %s", name);
+	}
+}
+
 static void needrestart(struct vrms_check_ctx *ctx, const json_t *facts, const char *name)
 {
 	const json_t *conf = json_object_get(facts, "needrestart");
@@ -436,6 +446,11 @@ const struct vrms_check vrms_checks_host[] = {
      "exception for corosync and pacemaker. An unattended update then restarts them, which takes "
      "all VMs off the host. That may happen on all hosts in the same minute.",
      .host = needrestart},
+    {"host.crmsh", VRMS_NOTE, "crmsh_races",
+     "This crmsh reads the CIB twice when it begins or ends a standby, and undoes every change in "
+     "between. If a VM starts or migrates just then, Pacemaker can restart it. The fix is crmsh's "
+     "pull request 1203, which Debian 13 has and Debian 12 lacks.",
+     .host = crmsh},
     {"host.versions", VRMS_WARNING, "versions",
      "Another host has a newer corosync, Pacemaker, libvirt, QEMU or VRMS. Migrations to the older "
      "host may fail. During the first week of an upgrade this is a note.",

@@ -324,7 +324,7 @@ static void node_left(struct vrms_check_ctx *ctx, int node, const char *name)
 
 			last_s = stopped_s > last_s ? stopped_s : last_s;
 		}
-		vrms_check_report(ctx, name, "%s is drained and takes no VM", name);
+		vrms_check_report(ctx, name, "%s is in standby and takes no VM", name);
 		fix_attribute(ctx, node, "standby");
 		lower_if_recent(ctx, last_s);
 	}

@@ -53,7 +53,8 @@ VRMS_MUST_CHECK int vrms_probe_output(const struct vrms_probe_call *call, const 
 
 /* probe_system.c */
 vrms_probe_fn vrms_probe_units, vrms_probe_kernel, vrms_probe_needrestart, vrms_probe_versions,
-    vrms_probe_vrmsd, vrms_probe_luns, vrms_probe_remote_key, vrms_probe_reach, vrms_probe_apparmor;
+    vrms_probe_vrmsd, vrms_probe_luns, vrms_probe_remote_key, vrms_probe_reach, vrms_probe_apparmor,
+    vrms_probe_crmsh;
 /* probe_san.c */
 vrms_probe_fn vrms_probe_reservations, vrms_probe_mappings, vrms_probe_lvm_settings;
 /* probe_ring.c */

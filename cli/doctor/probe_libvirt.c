@@ -14,6 +14,7 @@
 #include <zlib.h>
 
 #include "agents/vm/vm_peers.h"
+#include "backup/disk/take.h"
 #include "cli/doctor/check.h"
 #include "cli/doctor/probe.h"
 #include "cli/domain/hardware.h"
@@ -153,6 +154,23 @@ static void describe_active(virDomainPtr domain, json_t *row)
 					      find_migration_blocker(&definition, domain)));
 }
 
+/* QEMU writes a bitmap into its image only when it ends, and the probe's connection cannot ask it.
+ */
+static bool has_snapshot_beside_bitmap(virDomainPtr domain)
+{
+	struct vrms_child_result result VRMS_CLEANUP(vrms_child_result_done) = {0};
+
+	if (virDomainSnapshotNum(domain, VIR_DOMAIN_SNAPSHOT_LIST_INTERNAL) <= 0) {
+		return false;
+	}
+	char *uri VRMS_CLEANUP(vrms_freep) = virConnectGetURI(virDomainGetConnect(domain));
+
+	return VRMS_CHILD_RUN(VRMS_PROBE_MS / 4, &result, NULL, "virsh", "--connect", uri ?: "",
+			      "qemu-monitor-command", "--domain", virDomainGetName(domain),
+			      "query-block") == 0 &&
+	       strstr(result.output, "\"name\":\"" VRMS_TAKE_BITMAP_PREFIX) != NULL;
+}
+
 static json_t *describe_domain(virDomainPtr domain)
 {
 	int state, reason, starts = 0;
@@ -182,6 +200,9 @@ static json_t *describe_domain(virDomainPtr domain)
 		struct vrms_start_mark mark;
 
 		describe_active(domain, row);
+		if (has_snapshot_beside_bitmap(domain)) {
+			vrms_field_set_bool(row, "snapshot_beside_bitmap", true);
+		}
 		if (is_paused || (vrms_start_mark_read(domain, &mark) == 0 && mark.since_ms != 0)) {
 			vrms_field_set_bool(row, "paused_or_booting", true);
 		}

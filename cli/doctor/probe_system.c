@@ -129,6 +129,25 @@ int vrms_probe_needrestart(const struct vrms_probe_call *call)
 	return 0;
 }
 
+/* Distributions may have the fix (crmsh's pull request 1203) in any version, so this looks for the
+ * second reading of the CIB in do_standby() and do_online(). */
+int vrms_probe_crmsh(const struct vrms_probe_call *call)
+{
+	glob_t found VRMS_CLEANUP(globfree) =
+	    vrms_glob(GLOB_BRACE, "/usr/lib/python3*/{dist,site}-packages/crmsh/ui_node.py");
+
+	vrms_field_set_bool(call->facts, "crmsh_races", false);
+	for (size_t i = 0; i < found.gl_pathc; i++) {
+		char *text VRMS_CLEANUP(vrms_freep) =
+		    vrms_file_load(1 << 20, "%s", found.gl_pathv[i]);
+
+		if (strstr(text ?: "", "orig_cib = xmlutil.cibdump2elem()") != NULL) {
+			vrms_field_set_bool(call->facts, "crmsh_races", true);
+		}
+	}
+	return 0;
+}
+
 /* libvirt makes the profile of each VM from the template (security_apparmor.c). */
 int vrms_probe_apparmor(const struct vrms_probe_call *call)
 {

@@ -10,6 +10,8 @@
 #include "cli/planning/reach.h"
 #include "cluster/devices.h"
 #include "cluster/value.h"
+#include "common/clock.h"
+#include "common/word_list.h"
 #include "common/alloc.h"
 #include "common/format.h"
 
@@ -330,14 +332,24 @@ static void set_standby(struct vrms_host_edit *host, xmlNode *node)
 	VRMS_HOST_CHANGE(host, "keep %s in standby until it is ready", host->host);
 }
 
-/* The test has proved the fence of the machine that is replaced. */
-static void forget_fence_test(struct vrms_host_edit *host, xmlNode *node)
+/* A test, or a fence in Pacemaker's history, has only proved the fence of an earlier machine. */
+static void forget_fences(struct vrms_host_edit *host, xmlNode *node, bool is_known,
+			  bool is_being_added)
 {
 	xmlNode *test = vrms_cib_edit_find_pair(node, "instance_attributes", VRMS_DEVICES_TESTED);
 
-	if (test != NULL) {
-		vrms_xml_remove(test);
-		VRMS_HOST_CHANGE(host, "forget the last fence test of %s", host->host);
+	/* The host is still being added, so this is a repetition of the command. */
+	if (is_being_added &&
+	    vrms_starts_with(vrms_xml_get(test, "value") ?: "", VRMS_DEVICES_ADDED)) {
+		return;
+	}
+	vrms_xml_remove(test);
+	vrms_cib_set_nvpair(
+	    vrms_xml_child(node, "instance_attributes"),
+	    vrms_format("nodes-%s-" VRMS_DEVICES_TESTED, host->id).text, VRMS_DEVICES_TESTED,
+	    vrms_format(VRMS_DEVICES_ADDED " %lld", (long long)vrms_clock_date_s()).text);
+	if (is_known) {
+		VRMS_HOST_CHANGE(host, "count no earlier fence of %s as a test", host->host);
 	}
 }
 
@@ -355,8 +367,13 @@ int vrms_cib_hosts_add(struct vrms_host_edit *host, struct vrms_error *error)
 				      host->host, host->id, vrms_cib_node(host->cib, known)->id);
 	}
 	if (known < 0 || !vrms_cib_node(host->cib, known)->is_online) {
+		bool is_being_added =
+		    vrms_cib_edit_begins(vrms_cib_edit_find_pair(node, "instance_attributes",
+								 "standby"),
+					 STANDBY_PREFIX);
+
 		set_standby(host, node);
-		forget_fence_test(host, node);
+		forget_fences(host, node, known >= 0, is_being_added);
 	}
 	for (xmlNode *at = resources; at != NULL; at = vrms_xml_walk(resources, at)) {
 		if (vrms_xml_is_named(at, "nvpair")) {

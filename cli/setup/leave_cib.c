@@ -6,6 +6,7 @@
 #include "cli/setup/ids.h"
 #include "cluster/value.h"
 #include "cli/planning/reach.h"
+#include "cluster/firmware_state.h"
 #include "common/alloc.h"
 #include "common/parse.h"
 #include "pacemaker/cib_allowed.h"
@@ -233,6 +234,7 @@ int vrms_leave_placement(struct vrms_cib_edit *edit, FILE *out, struct vrms_erro
 	    {"crm_config", "vrms-balance", "remove the balancer's settings\n"},
 	    {"crm_config", "vrms-roll", "remove the record of vrms roll\n"},
 	    {"crm_config", "vrms-doctor", "remove the doctor's mutes\n"},
+	    {"crm_config", VRMS_FIRMWARE_SET, "remove the list of the VMs with a TPM\n"},
 	    {"crm_config", VRMS_SETUP_CHANGE_OVER, "remove the record of the change-over\n"},
 	    {"crm_config", VRMS_SETUP_RECORD, "remove the record of vrms setup\n"},
 	};

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <limits.h>
 
+#include "cli/status/rows.h"
 #include "cli/status/commands.h"
 #include "cli/status/screen.h"
 #include "cli/status/snapshot.h"
@@ -95,7 +96,7 @@ static void print_host(const json_t *status, const json_t *host)
 		     *vms = json_object_get(host, "machines");
 
 	vrms_page_add(&page, VRMS_STYLE_HEAD, "%s: %s, %s%s%s", vrms_field_text(host, "name"),
-		      vrms_field_text(host, "state"),
+		      vrms_host_state_shown(host),
 		      vrms_format_vm_count(vrms_field_int(host, "vms")).text,
 		      vrms_field_true(host, "controller") ? ", the DC" : "",
 		      vrms_field_true(host, "remote") ? ", under pacemaker_remote" : "");

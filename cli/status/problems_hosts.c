@@ -150,7 +150,11 @@ static void add_host_state(json_t *found, const json_t *status,
 	} else if (is_drained && vrms_field_is(roll, "state", "running") &&
 		   vrms_field_is(roll, "host", host->name)) {
 		vrms_problem_add(found, host->name, "host.drained", "warning", "vrms roll --wait",
-				 "drained for the roll");
+				 "%s for the roll", host->vm_count > 0 ? "draining" : "drained");
+	} else if (is_drained && host->vm_count > 0) {
+		vrms_problem_add(found, host->name, "host.drained", "warning", "vrms drain ",
+				 "draining, and still runs %s",
+				 vrms_format_vm_count(host->vm_count).text);
 	} else {
 		vrms_problem_add_state(found, status, host->name, &host_kinds[host->state]);
 	}

@@ -35,6 +35,10 @@ const char *vrms_rows_vm_name(const struct vrms_overview *overview, const char *
 const char *vrms_host_state_name(enum vrms_status_host_state state);
 const char *vrms_vm_state_name(enum vrms_status_vm_state state);
 
+/* Returns the word that people get for the state in a host's JSON.  There, "drained" means that the
+ * host is in standby, even if it still runs VMs. */
+const char *vrms_host_state_shown(const json_t *host);
+
 /* These return a row as a new object, with the members that vrms-status(8) lists. */
 json_t *vrms_rows_host_json(const struct vrms_status_host *host);
 json_t *vrms_rows_vm_json(const struct vrms_overview *overview, const struct vrms_status_vm *vm);

@@ -16,6 +16,13 @@ const char *vrms_host_state_name(enum vrms_status_host_state state)
 	return names[state];
 }
 
+const char *vrms_host_state_shown(const json_t *host)
+{
+	return vrms_field_is(host, "state", "drained") && vrms_field_int(host, "vms") > 0
+		   ? "draining"
+		   : vrms_field_text(host, "state");
+}
+
 const char *vrms_vm_state_name(enum vrms_status_vm_state state)
 {
 	static const char *const names[] = {

@@ -2,6 +2,7 @@
 /* Renders the tables of hosts and of VMs. */
 #include <sys/param.h>
 
+#include "cli/status/rows.h"
 #include "cli/status/screen.h"
 #include "common/alloc.h"
 #include "common/columns.h"
@@ -57,8 +58,7 @@ static struct vrms_columns make_host_table(const struct vrms_page *page, const j
 	VRMS_EACH (host, hosts) {
 		const char *loss = vrms_field_text(json_object_get(host, "if_lost"), "text");
 
-		vrms_columns_add(&table, vrms_field_text(host, "name"),
-				 vrms_field_text(host, "state"),
+		vrms_columns_add(&table, vrms_field_text(host, "name"), vrms_host_state_shown(host),
 				 vrms_format("%lld", vrms_field_int(host, "vms")).text,
 				 vrms_format_percent(host, "memory").text,
 				 vrms_format_percent(host, "cpu").text,

@@ -37,6 +37,8 @@ function tellHost(host) {
 		return marked("error", "lost, not fenced yet");
 	if (host.state === "offline")
 		return marked("error", "offline", host.fenced ? ", fenced" : host.orderly ? ", shut down" : host.fenced === false && ", no fence on record");
+	if (host.state === "drained" && host.vms > 0)
+		return marked("warning", `draining, still runs ${counted(host.vms, "VM")}`);
 	if (host.state !== "online")
 		return marked(host.state === "joining" ? "busy" : "warning", HOST_STATES.get(host.state) ?? host.state);
 	return marked("ok", "online", loss?.survived === false &&

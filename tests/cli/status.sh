@@ -236,6 +236,14 @@ VRMS_BACKUP_REPOSITORY=$work PATH=$work/bin:$PATH holds '["vrms vm backup web3",
 	"on n2: vrms vm import loose", "on n2: vrms tune status", "on n2: vrms explain vm web5", "on n2: df",
 	"vrms undrain n3"] - [.problems[].mend] == []' vrms status --json
 
+# A host in standby is shown as drained only when it runs no VM, and the JSON keeps its word.
+cluster "$(transient 3 standby=on)" .
+holds '.hosts[2].state == "drained" and .hosts[2].vms == 3' vrms status --json
+expect 0 "draining, and still runs 3 VMs" -- vrms status
+expect 0 "draining" -- vrms node list
+lacks drained vrms node list
+lacks drained vrms node show n3
+
 # The doctor's findings of five minutes ago say their age, and yield to what is known now.
 stored() { # EPOCH ID=OBJECT...
 	jq -n --arg epoch "$1" --argjson now "$(python3 -c 'import time; print(int(1000 * time.monotonic()))')" \
@@ -304,7 +312,7 @@ shows() { # PATTERN
 cluster '/<node id="17"/s/"off"/"on"/' 'at("n2").load["-数据 库"].now = 950'
 terminal new-session -d -x 80 -y 24 'export TERM=screen; vrms status --follow; vrms top; vrms top --read-only'
 shows '^29 more  with 58 VMs; all online and healthy'
-shows '^n17  *drained'
+shows '^n17  *draining'
 shows '^-数据 库  running   n2      95 %'
 terminal resize-window -x 200 -y 60
 shows '^n30 .*▁▁▁'

@@ -12,6 +12,8 @@ a_new_cluster_lacks_a_fence_test() {
 	wait_until 60 "nothing else is found" finds_only fence.untested
 	same "hosts that answer a member of haclient" 3 "$(as_hacluster vrms doctor --json |
 		jq '[.findings[] | select(.id == "fence.untested")] + [.alone // empty] | length')"
+	same "the doctor names the crmsh of Debian 12" "$(dpkg-query -W crmsh 2>&1 | awk '{ print $2 ~ /^4\.4\./ ? "true" : "false" }')" \
+		"$(vrms doctor --json | jq 'any(.findings[]; .id == "host.crmsh")')"
 	contains "an order of haclient" "$(as_hacluster vrms drain node2 --reboot 2>&1)" "only root"
 }
 

@@ -56,6 +56,22 @@ newest_files_are_taken_up() {
 	has_mark node2 last
 }
 
+is_noted() { configuration | matches "vrms-tpm-$UUID"; }
+# Hosts that have been installed anew answer like this while all others are down.
+blank_tpm_is_refused() {
+	local host
+	wait_until 180 "the CIB knows that the VM has had a TPM's state" is_noted
+	vrms vm stop win
+	for host in node1 node2 node3; do
+		in_node "$host" sh -c "tar -cPf /srv/$host.tar $RECORD /var/lib/libvirt/swtpm && rm -rf ${TPM%/*/*}"
+	done
+	for host in node1 node2 node3; do in_node "$host" rm "$RECORD"; done
+	refused "no host that answers has the VM's TPM state" vrms firmware-step start /etc/vrms/vm/win.xml
+	for host in node1 node2 node3; do in_node "$host" tar -xPf "/srv/$host.tar"; done
+	vrms vm start win
+	has_mark node2 last
+}
+
 # The point has the mark "more", and the cluster has "last".
 old_point_replaces_nothing_unasked() {
 	local said
@@ -175,6 +191,7 @@ removal_reaches_all_hosts() {
 	for host in node1 node2 node3; do
 		wait_until 120 "$host has nothing of the state" has_nothing "$host"
 	done
+	lacks vrms-tpm- configuration
 }
 
 foreign_paths_are_not_touched() {
@@ -192,6 +209,7 @@ run_case set_up "a VM with UEFI and a TPM is added on a volume, without a warnin
 run_case changes_are_copied "each change reaches the other hosts, also after a migration"
 run_case stopped_vm_is_read_anywhere "a backup and a clone of the stopped VM have its state on any host"
 run_case newest_files_are_taken_up "a VM of an earlier release starts with the newest files of any host"
+run_case blank_tpm_is_refused "a VM that has had a TPM does not start with a blank one"
 run_case old_point_replaces_nothing_unasked "neither a restore nor a boot on another host replaces the state unasked"
 run_case silent_owner_prevents_a_start "a start is refused while the VM's last host cannot be asked"
 run_case force_allows_one_start "an administrator can allow one such start"

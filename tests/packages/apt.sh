@@ -61,5 +61,12 @@ cibadmin --empty | sed 's|<resources/>|<resources><primitive id="a" class="ocf" 
 refused 'vrms-agents is not removed' hook 'vrms-agents 1 > - **REMOVE**'
 hook 'vrms-agents 1 < 2 **CONFIGURE**'
 hook 'vrmsd 1 > - **REMOVE**'
+split='fence-agents 4.12.1-1 < 4.16.0-3 **CONFIGURE**'
+hook "$split"
+sed -i 's|</resources>|<primitive id="s" class="stonith" type="fence_sbd"/>&|' cib.xml
+refused 'would lose the cluster.s fence_sbd' hook "$split"
+hook "$split
+fence-agents-sbd - < 4.16.0-3 **CONFIGURE**"
+hook 'fence-agents 4.16.0-3 < 4.16.0-4 **CONFIGURE**'
 export VRMS_REMOVE_ANYWAY=yes
 hook 'vrms-agents 1 > - **REMOVE**'

@@ -214,7 +214,7 @@ def a_thousand_vms_begin_near_the_top():
     same(browser.texts(".chips")[1], "web1 web41 web81 web121 web161 20 more")
     photograph("large")
     vms_begin_above(900, 1600)
-    same([text for text in browser.texts(".tasks code") if "n17" in text], ["vrms undrain n17"])
+    same([text for text in browser.texts(".tasks code") if "n17" in text], ["vrms drain n17"])
     browser.use("#more button", "Show all 1,000")
     same(len(browser.texts("tr.vm")), 1000)
     browser.click(".tile", "n17")
