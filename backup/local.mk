@@ -118,6 +118,7 @@ backup_libvrms_backup_live_a_SOURCES = \
 	backup/vm/live_list.c backup/vm/live_list.h \
 	backup/vm/pairing.c backup/vm/pairing.h \
 	backup/vm/overlay.c backup/vm/overlay.h \
+	backup/vm/boot_copy.c backup/vm/boot_copy.h \
 	backup/vm/cleanup_job.c backup/vm/cleanup_job.h \
 	backup/vm/qemu_guest.c backup/vm/qemu_guest.h \
 	backup/vm/serve.c backup/vm/serve.h \

@@ -8,8 +8,10 @@
 #include "common/field.h"
 #include "common/text.h"
 #include "common/utf8.h"
+#include "common/xml_read.h"
 #include "hypervisor/domain_xml.h"
 #include "hypervisor/local_path.h"
+#include "hypervisor/move_record.h"
 #include "lvm/domain.h"
 
 /* An answer has a size limit, and nobody reads more conflicts than these. */
@@ -98,7 +100,15 @@ static int read_vm(const struct vrms_inventory_host *host, json_t *vm,
 		return -ENOENT;
 	}
 	const char *xml = text ?: json_string_value(json_object_get(vm, "xml"));
+	xmlDoc *moving VRMS_CLEANUP(xmlFreeDocp) =
+	    strstr(xml ?: "", VRMS_MOVE_SPACE) == NULL ? NULL : vrms_xml_parse(xml);
+	const char *copy =
+	    vrms_move_record_copy(vrms_move_record_find(xmlDocGetRootElement(moving)));
 
+	/* The inventory lacks the new image of a move, because no start needs it. */
+	if (copy != NULL && vrms_inventory_read_image(inventory, copy, "raw") < 0) {
+		vrms_out_of_memory();
+	}
 	return xml == NULL ? 0 : vrms_inventory_read(inventory, xml, "definition", host, NULL);
 }
 

@@ -8,6 +8,7 @@
 #include <sys/param.h>
 
 #include "common/log.h"
+#include "hypervisor/move_record.h"
 
 enum {
 	CALL_MS_MAX = 10000,
@@ -31,7 +32,7 @@ void vrms_journey_limit_call(const struct vrms_vm *vm, struct vrms_hypervisor *h
 }
 
 /* A machine that libvirt had defined arrives transient, and its next stop would delete the state of
- * its TPM.  NULL: it can travel as it runs. */
+ * its TPM.  The UEFI variables may be moving to another file.  NULL: it can travel as it runs. */
 static char *describe_for_target(struct vrms_journey *journey)
 {
 	struct vrms_vm *vm = journey->vm;
@@ -39,7 +40,7 @@ static char *describe_for_target(struct vrms_journey *journey)
 	char *text VRMS_CLEANUP(vrms_freep) = NULL, *changed = NULL;
 	struct vrms_error error = {.text = ""};
 
-	if (vm->xml != NULL && !vm->xml->has_tpm) {
+	if (vm->xml != NULL && !vm->xml->has_tpm && strstr(vm->xml_text, VRMS_MOVE_SPACE) == NULL) {
 		return NULL;
 	}
 	vrms_journey_limit_call(vm, vm->hypervisor);
@@ -53,7 +54,13 @@ static char *describe_for_target(struct vrms_journey *journey)
 		vrms_log(LOG_WARNING, "%s: may lose the state of its TPM: %s", journey->id->name,
 			 error.text);
 	}
-	return changed;
+	char *redirected = vrms_move_record_redirect_nvram(changed ?: text, vm->xml_text);
+
+	if (redirected == NULL) {
+		return changed;
+	}
+	free(changed);
+	return redirected;
 }
 
 static int begin(struct vrms_journey *journey, struct vrms_error *error)

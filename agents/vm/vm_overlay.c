@@ -310,6 +310,7 @@ static void note_moved(struct vrms_vm *vm, const struct vrms_drift *drift,
 	if (!vrms_drift_has_left(drift, part)) {
 		return;
 	}
+	vrms_move_record_announce(vm->call->instance); /* vrmsd takes it into the definition. */
 	if (!find_image(vm, named, &image) || !S_ISREG(image.status.st_mode)) {
 		/* A file that was deleted needs no record, which would bar its restored copy. */
 		if (strcmp(named->type, "file") != 0) {
@@ -326,9 +327,9 @@ static void note_moved(struct vrms_vm *vm, const struct vrms_drift *drift,
 	}
 }
 
-/* A move has the domain on the image below `config` at two times, and a start from `config` is
- * right at both.  At first the overlay is empty.  At the end of the way back the guest is paused,
- * unless a stop resumes it for its shutdown. */
+/* At the end of a move the domain is on another image than `config` names, and a start from either
+ * is right while the guest is paused.  A stop resumes it for its shutdown.  A move of release 0.4
+ * begins with an empty overlay in `config`. */
 static bool is_switching(const struct vrms_vm *vm, const struct vrms_drift *drift,
 			 const struct vrms_domain_view *domain, const char *target)
 {
@@ -337,8 +338,9 @@ static bool is_switching(const struct vrms_vm *vm, const struct vrms_drift *drif
 	const struct vrms_drift_part *part = vrms_drift_find_disk(drift, target);
 
 	return vrms_xml_has(move, "disk", target) && part != NULL &&
-	       ((part->state == VRMS_DRIFT_WAITING && !vrms_xml_has(move, "phase", "end")) ||
-		(vrms_xml_has(move, "phase", "back") && domain->state == VIR_DOMAIN_PAUSED &&
+	       !vrms_xml_has(move, "phase", "end") &&
+	       ((part->state == VRMS_DRIFT_WAITING && vrms_move_record_has_overlay(move)) ||
+		(!vrms_xml_has(move, "phase", "pull") && domain->state == VIR_DOMAIN_PAUSED &&
 		 strcmp(vm->call->action, "stop") != 0));
 }
 

@@ -4,6 +4,7 @@
  */
 #include <errno.h>
 #include <inttypes.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,22 +12,22 @@
 
 #include "backup/command/cli.h"
 #include "backup/command/command_cluster.h"
+#include "backup/vm/boot_copy.h"
 #include "backup/vm/restored_vm.h"
 #include "backup/vm/overlay.h"
 #include "backup/vm/qemu_guest.h"
 #include "backup/disk/space.h"
 #include "cluster/firmware_state.h"
+#include "common/alloc.h"
+#include "common/array.h"
 #include "common/clock.h"
 #include "common/file.h"
 #include "common/fork.h"
 #include "common/progress.h"
 #include "hypervisor/local_path.h"
 #include "hypervisor/restore_record.h"
-#include "common/xml.h"
-#include "common/xml_read.h"
-#include "hypervisor/block_jobs.h"
 
-enum { LOOK_MS = 200, STAGGER_MS = 2000, SOCKET_POLL_MS = 10 };
+enum { LOOK_MS = 200, SOCKET_POLL_MS = 10 };
 
 static const char *disk_of(const struct vrms_cli *cli)
 {
@@ -328,113 +329,74 @@ static int start_vm(struct boot *boot, struct vrms_error *error)
 	return 0;
 }
 
-static int not_copied(const char *disk, int rc, struct vrms_error *error)
+/* Shows the copy's progress until its process has written something. */
+static void await_copy(const struct boot *boot, const char *disk, int fd)
 {
-	return vrms_error_wrap(error, rc, "disk '%s' still needs the repository (virsh blockpull)",
-			       disk);
-}
+	virDomainBlockJobInfo shown = {0}, job;
 
-static int flush_disk(const struct boot *boot, const char *disk, struct vrms_error *error)
-{
-	char *xml VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = vrms_live_xml(boot->live, false, &xml, error);
-	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_parse(xml);
-	const xmlNode *devices = vrms_xml_child(xmlDocGetRootElement(document), "devices");
-	const xmlNode *target = vrms_xml_search(devices, "target", "dev", disk);
-
-	return target == NULL
-		   ? rc
-		   : vrms_block_jobs_flush(vrms_live_domain(boot->live), target->parent, error);
-}
-
-static int wait_copied(struct boot *boot, const char *disk, struct vrms_error *error)
-{
-	uint64_t left = 1;
-	int rc = vrms_live_pull_left(boot->live, disk, &left, error);
-
-	vrms_progress_expect(left);
-	while (rc == 0 && left > 0) {
-		uint64_t before = left;
-
-		if (atomic_load(boot->cli->stop)) {
-			printf("%s: QEMU goes on copying\n", disk);
-			return 0;
+	while (!atomic_load(boot->cli->stop) &&
+	       poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, LOOK_MS) <= 0) {
+		if (virDomainGetBlockJobInfo(vrms_live_domain(boot->live), disk, &job, 0) == 1 &&
+		    job.end >= shown.end && job.cur >= shown.cur) {
+			vrms_progress_expect(job.end - shown.end);
+			vrms_progress_add(job.cur - shown.cur);
+			shown = job;
 		}
-		vrms_sleep_ms(LOOK_MS);
-		rc = vrms_live_pull_left(boot->live, disk, &left, error);
-		vrms_progress_expect(left > before ? left - before : 0);
-		vrms_progress_add(left < before ? before - left : 0);
 	}
+	vrms_progress_add(shown.end - shown.cur);
 	vrms_progress_clear();
-	if (rc == 0) {
-		rc = flush_disk(boot, disk, error);
-	}
-	if (rc == 0) {
-		printf("%s: copied after %.1f s\n", disk, seconds_since(boot->start_ms));
-		fflush(stdout);
-	}
-	return rc < 0 ? not_copied(disk, rc, error) : 0;
-}
-
-/* A copy that failed in QEMU looks ended, too: does an image still stand on the server? */
-static int check_copied(const struct boot *boot, struct vrms_error *error)
-{
-	char *xml VRMS_CLEANUP(vrms_freep) = NULL;
-	int rc = vrms_live_xml(boot->live, false, &xml, error);
-
-	if (rc == 0 && vrms_qemu_uses_socket(xml, boot->overlays.serve.socket)) {
-		rc = vrms_error_set(error, -EIO,
-				    "QEMU did not copy all: VM '%s' still needs the repository "
-				    "(virsh blockpull)",
-				    boot->name);
-	}
-	return rc;
-}
-
-/* QEMU 7.2 crashes in bdrv_refresh_filename() if libvirt asks for its nodes after one pull while
- * another one has ended and is not yet dismissed.  Disks of the same size would end together. */
-static void stagger(const struct boot *boot, const char *disk)
-{
-	const struct vrms_deadline deadline = vrms_deadline_in(NULL, STAGGER_MS);
-	uint64_t left = 0;
-
-	while (vrms_live_pull_left(boot->live, disk, &left, NULL) == 0 && left > 0 &&
-	       vrms_deadline_pause(&deadline, LOOK_MS)) {
-	}
 }
 
 static int copy_disks(struct boot *boot, struct vrms_error *error)
 {
-	virDomainPtr domain = vrms_live_domain(boot->live);
-	int rc = 0;
+	const struct vrms_boot_copy copy = {boot->cli->connect, boot->name, &boot->overlays,
+					    boot->folder, boot->cli->rate_bytes};
+	int fd VRMS_CLEANUP(vrms_closep) = -1;
 
-	if (!vrms_block_jobs_is_pull_safe(virDomainGetConnect(domain), domain)) {
-		vrms_cli_warn("this QEMU can crash if a program asks about its disks just as a "
-			      "copy ends, so stop monitoring such as \"virsh domstats\" or a "
-			      "libvirt exporter until the disks are copied");
+	vrms_progress_end(); /* It has a thread. */
+	if (vrms_boot_copy_start(&copy, &fd, error) < 0) {
+		return -EIO;
 	}
-	/* The pulls run side by side, so that QEMU goes on with each of them without us. */
-	for (size_t i = 0; i < boot->overlays.count; i++) {
-		const char *disk = boot->overlays.moves[i].target;
-		uint64_t rate = boot->cli->rate_bytes / boot->overlays.count;
-		uint64_t rate_mib = (rate + (1 << 20) - 1) >> 20;
+	vrms_progress_begin("boot");
+	VRMS_EACH_IN (disk, boot->overlays.moves, boot->overlays.count) {
+		char text[sizeof(error->text)] = "";
 
-		if (i > 0) {
-			stagger(boot, boot->overlays.moves[i - 1].target);
+		await_copy(boot, disk->target, fd);
+		if (atomic_load(boot->cli->stop)) {
+			printf("%s: QEMU goes on copying\n", disk->target);
+			continue;
 		}
-		while ((rc = vrms_live_pull(boot->live, disk, rate_mib, error)) == -EAGAIN &&
-		       !atomic_load(boot->cli->stop)) {
-			vrms_sleep_ms(LOOK_MS);
+		if (read(fd, text, 1) != 1 || text[0] != '\n') {
+			(void)!read(fd, text + 1, sizeof(text) - 2);
+			return vrms_error_set(
+			    error, -EIO,
+			    "disk '%s' still needs the repository (virsh blockcopy): %s",
+			    disk->target, text[0] != '\0' ? text : "its copy has ended");
 		}
-		if (rc < 0) {
-			return not_copied(disk, rc, error);
-		}
+		printf("%s: copied after %.1f s\n", disk->target, seconds_since(boot->start_ms));
+		fflush(stdout);
 	}
+	return 0;
+}
 
-	for (size_t i = 0; i < boot->overlays.count && rc == 0; i++) {
-		rc = wait_copied(boot, boot->overlays.moves[i].target, error);
+/* The images get their usual names from the copy, and the overlays have those only without one. */
+static int make_overlays(struct boot *boot, struct vrms_error *error)
+{
+	const struct vrms_cli *cli = boot->cli;
+	const struct vrms_serve serve = vrms_cli_serve(cli, &boot->point);
+	char *name VRMS_CLEANUP(vrms_freep) =
+	    vrms_xasprintf("%s%s", cli->no_copy ? "" : "overlay-", boot->name);
+	const struct vrms_overlays_place place = {boot->folder, name, boot->name, cli->connect};
+
+	VRMS_EACH_IN (part, boot->point.parts, boot->point.part_count) {
+		char *path VRMS_CLEANUP(vrms_freep) = VRMS_ALLOCATED(
+		    vrms_point_part_path(boot->folder, boot->name, part->name, ".qcow2"));
+
+		if (part->is_disk && access(path, F_OK) == 0) {
+			return vrms_error_set(error, -EEXIST, "'%s' exists", path);
+		}
 	}
-	return rc == 0 && !atomic_load(boot->cli->stop) ? check_copied(boot, error) : rc;
+	return vrms_overlays_make(&boot->point, &serve, &place, &boot->overlays, error);
 }
 
 int vrms_command_boot(const struct vrms_cli *cli, struct vrms_error *error)
@@ -444,8 +406,6 @@ int vrms_command_boot(const struct vrms_cli *cli, struct vrms_error *error)
 	    .cli = cli,
 	    .start_ms = vrms_now_ms(),
 	};
-	struct vrms_serve serve;
-	struct vrms_overlays_place place;
 	int rc = vrms_open_point(cli, "boot", cli->arguments[0], &open, &boot.point, error);
 
 	boot.name = cli->name != NULL ? cli->name : boot.point.vm;
@@ -468,10 +428,7 @@ int vrms_command_boot(const struct vrms_cli *cli, struct vrms_error *error)
 		rc = vrms_space_check_folder(open.repository, &boot.point, boot.folder, error);
 	}
 	if (rc == 0) {
-		serve = vrms_cli_serve(cli, &boot.point);
-		place =
-		    (struct vrms_overlays_place){boot.folder, boot.name, boot.name, cli->connect};
-		rc = vrms_overlays_make(&boot.point, &serve, &place, &boot.overlays, error);
+		rc = make_overlays(&boot, error);
 	}
 	if (rc == 0) {
 		rc = start_vm(&boot, error);

@@ -11,6 +11,7 @@
 #include "backup/command/command_take.h"
 #include "backup/policy/schedule_facts.h"
 #include "backup/repository/status_record.h"
+#include "backup/vm/live.h"
 #include "cluster/announce.h"
 #include "common/alloc.h"
 #include "common/clock.h"
@@ -18,6 +19,7 @@
 #include "common/fork.h"
 #include "common/format.h"
 #include "common/progress.h"
+#include "hypervisor/block_copy.h"
 
 enum {
 	POLL_MS = 20,
@@ -117,6 +119,20 @@ static int finish(struct vrms_hooked *hooked, int rc, struct vrms_error *error)
 	return rc;
 }
 
+/* A backup would make the copy begin anew, so one that is longer than the backups' interval would
+ * never end.  The status warns as usual when the backup is overdue. */
+static bool waits_for_move(const struct vrms_cli *cli, const char *vm)
+{
+	struct vrms_live *live VRMS_CLEANUP(vrms_live_closep) = NULL;
+
+	if (vrms_live_open(cli->connect, vm, &live, NULL) < 0 ||
+	    !vrms_block_copy_is_under_way(vrms_live_domain(live))) {
+		return false;
+	}
+	VRMS_CLI_SAY("the backup of '%s' waits until a disk of that VM has moved\n", vm);
+	return true;
+}
+
 /* The lock may have been waited for: what another node did meanwhile is not done again. */
 static int take_if_still_due(const struct vrms_policy_world *world, const char *vm,
 			     struct vrms_error *error)
@@ -136,7 +152,7 @@ static int take_if_still_due(const struct vrms_policy_world *world, const char *
 	if (rc == 0) {
 		rc = vrms_schedule_judge(world, open.repository, vm, &decision, error);
 	}
-	if (rc < 0 || decision.hold != VRMS_SCHEDULE_GO) {
+	if (rc < 0 || decision.hold != VRMS_SCHEDULE_GO || waits_for_move(cli, vm)) {
 		return rc;
 	}
 	const struct vrms_take request = {

@@ -15,6 +15,7 @@
 #include "common/child.h"
 #include "common/progress.h"
 #include "common/xml_read.h"
+#include "hypervisor/block_copy.h"
 #include "hypervisor/block_jobs.h"
 
 #define CONVERT_MS (30 * 86400000LL)
@@ -397,7 +398,7 @@ static int move_live(struct vrms_workspace *workspace, virDomainPtr domain, size
 	if (!vrms_workspace_is_moved(workspace, disk)) {
 		return vrms_error_set(error, -EIO, "QEMU has not switched to the copy");
 	}
-	return 0;
+	return vrms_block_copy_allow(domain, workspace->vm->disks[disk].path, error);
 }
 
 static int move_offline(struct vrms_workspace *workspace, size_t disk, struct vrms_error *error)

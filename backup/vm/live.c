@@ -17,7 +17,6 @@
 #include "common/alloc.h"
 #include "common/field.h"
 #include "common/word_list.h"
-#include "hypervisor/block_jobs.h"
 #include "hypervisor/libvirt_connect.h"
 #include "hypervisor/libvirt_versions.h"
 
@@ -434,34 +433,4 @@ int vrms_live_ping(struct vrms_live *live, int wait_s, struct vrms_error *error)
 	    virDomainQemuAgentCommand(live->domain, "{\"execute\":\"guest-ping\"}", wait_s, 0);
 
 	return answer == NULL ? fail(error) : 0;
-}
-
-int vrms_live_pull(struct vrms_live *live, const char *disk, uint64_t rate_mib,
-		   struct vrms_error *error)
-{
-	int lock VRMS_CLEANUP(vrms_block_jobs_unlock) = -1;
-
-	if (vrms_block_jobs_resume(live->domain, &lock, error) == -EBUSY) {
-		return -EAGAIN;
-	}
-	return virDomainBlockPull(live->domain, disk, rate_mib, 0) < 0 ? fail(error) : 0;
-}
-
-int vrms_live_pull_left(struct vrms_live *live, const char *disk, uint64_t *ret_bytes,
-			struct vrms_error *error)
-{
-	int lock VRMS_CLEANUP(vrms_block_jobs_unlock) = -1;
-	virDomainBlockJobInfo info;
-
-	if (vrms_block_jobs_resume(live->domain, &lock, NULL) == -EBUSY) {
-		return 0;
-	}
-	int found = virDomainGetBlockJobInfo(live->domain, disk, &info, 0);
-
-	if (found < 0) {
-		return fail(error);
-	}
-	/* A job that is about to end has nothing left, but is still there. */
-	*ret_bytes = found == 0 ? 0 : info.end > info.cur ? info.end - info.cur : 1;
-	return 0;
 }

@@ -120,13 +120,4 @@ VRMS_MUST_CHECK int vrms_live_destroy(struct vrms_live *live, struct vrms_error 
 /* 0 when the guest's agent answers within wait_s. */
 VRMS_MUST_CHECK int vrms_live_ping(struct vrms_live *live, int wait_s, struct vrms_error *error);
 
-/* Copies what a disk has below its top image into it, while it runs.
- * rate_mib: per second; 0: no limit.  Returns -EAGAIN during a backup or a migration. */
-VRMS_MUST_CHECK int vrms_live_pull(struct vrms_live *live, const char *disk, uint64_t rate_mib,
-				   struct vrms_error *error);
-/* How much of it is left, as QEMU counts it; 0: done, or there is none.  *ret_bytes stays as it is
- * while the pull is interrupted. */
-VRMS_MUST_CHECK int vrms_live_pull_left(struct vrms_live *live, const char *disk,
-					uint64_t *ret_bytes, struct vrms_error *error);
-
 #endif

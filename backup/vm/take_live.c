@@ -21,6 +21,7 @@
 #include "common/clock.h"
 #include "common/file.h"
 #include "hypervisor/backup_job.h"
+#include "hypervisor/block_copy.h"
 #include "hypervisor/block_jobs.h"
 #include "common/alloc.h"
 
@@ -571,6 +572,9 @@ int vrms_take_live(struct vrms_repository *repository, const struct vrms_take_li
 	}
 	if (rc == 0) { /* The guard starts the block jobs again if this process dies. */
 		vrms_block_jobs_interrupt(vrms_live_domain(request->live), &run.block_jobs_lock);
+		rc = vrms_block_copy_refuse_pivoting(vrms_live_domain(request->live), error);
+	}
+	if (rc == 0) {
 		rc = vrms_live_bases_find(request->live, run.vm, &run.points, run.bases, error);
 	}
 	for (size_t i = 0; i < run.vm->drive_count && rc == 0; i++) {

@@ -373,7 +373,10 @@ int vrms_task_call(struct vrms_task *task, const char *const *argv)
 }
 
 /* The loop calls waitpid() itself, because it has to pass each signal on to the program. */
-int vrms_task_spawn(struct vrms_task *task, const char *const *argv)
+enum { SPAWN_POLL_MS = 20, POLLS_PER_CHECK = 50 };
+
+int vrms_task_spawn_while(struct vrms_task *task, const char *const *argv,
+			  int (*check)(struct vrms_task *task, void *context), void *context)
 {
 	const struct vrms_child_spec spec = {.argv = argv,
 					     .group = VRMS_CHILD_FOREGROUND,
@@ -393,11 +396,22 @@ int vrms_task_spawn(struct vrms_task *task, const char *const *argv)
 	if (rc < 0) {
 		return vrms_error_errno(task->error, rc, "%s", argv[0]);
 	}
-	while (waitpid(pid, &status, 0) < 0 && errno == EINTR) {
+	for (int polls = 1; check != NULL && rc == 0 && waitpid(pid, &status, WNOHANG) == 0;
+	     polls++) {
+		vrms_sleep_ms(SPAWN_POLL_MS);
+		rc = vrms_task_sleep(task, 0);
+		if (rc == 0 && polls % POLLS_PER_CHECK == 0) {
+			rc = check(task, context);
+		}
+	}
+	if (rc < 0) {
+		kill(pid, SIGKILL);
+	}
+	while (status == -1 && waitpid(pid, &status, 0) < 0 && errno == EINTR) {
 		kill(pid, SIGINT);
 	}
-	if (status == 0) {
-		return 0;
+	if (rc < 0 || status == 0) {
+		return rc;
 	}
 	rc = vrms_task_sleep(task, 0);
 	if (rc < 0) {

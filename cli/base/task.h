@@ -190,8 +190,15 @@ VRMS_MUST_CHECK int vrms_task_await_change(struct vrms_task *task, int64_t ms);
 
 /* Runs a program at the administrator's terminal without a time limit, and passes signals on to it.
  * With --dry-run it prints the command line instead.  Returns -EIO when the program has failed; the
- * program has then printed the reason itself. */
-VRMS_MUST_CHECK int vrms_task_spawn(struct vrms_task *task, const char *const *argv);
+ * program has then printed the reason itself.  check(), which may be NULL, is called each second,
+ * and an error from it kills the program. */
+VRMS_MUST_CHECK int vrms_task_spawn_while(struct vrms_task *task, const char *const *argv,
+					  int (*check)(struct vrms_task *task, void *context),
+					  void *context);
+VRMS_MUST_CHECK static inline int vrms_task_spawn(struct vrms_task *task, const char *const *argv)
+{
+	return vrms_task_spawn_while(task, argv, NULL, NULL);
+}
 /* Runs a short program whose output is of no interest.  With --dry-run it prints the command line
  * instead. */
 VRMS_MUST_CHECK int vrms_task_call(struct vrms_task *task, const char *const *argv);

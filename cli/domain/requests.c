@@ -336,19 +336,14 @@ static int report_move(struct vrms_request_call *call)
 {
 	const char *id = vrms_field_text(call->request, "resource");
 
+	vrms_field_set_bool(call->answer, "copies",
+			    true); /* Release 0.4 knows only a block pull. */
 	if (id[0] != '\0' && strchr(id, '/') == NULL) {
 		vrms_move_record_announce(id);
 		json_object_update_new(call->answer,
 				       json_load_file(vrms_format(VRMS_MOVE_PROGRESS_PATH, id).text,
 						      0, NULL));
 	}
-	return 0;
-}
-
-static int check_pull(struct vrms_request_call *call)
-{
-	vrms_field_set_bool(call->answer, "safe",
-			    vrms_block_jobs_is_pull_safe(call->connection, call->domain));
 	return 0;
 }
 
@@ -398,7 +393,6 @@ static const struct handler {
     {"model", LIBVIRT, vrms_request_model},
     {"define", LIBVIRT, define},
     {"state", ANY_DOMAIN, report_uuid},
-    {"check-pull", ANY_DOMAIN, check_pull},
     {"look", DOMAIN, inspect},
     {"drift", DOMAIN, report_drift},
     {"job", DOMAIN, report_job},

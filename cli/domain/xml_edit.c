@@ -12,6 +12,7 @@
 #include "common/utf8.h"
 #include "common/xml_read.h"
 #include "common/alloc.h"
+#include "common/word_list.h"
 #include "hypervisor/disk_identity.h"
 #include "hypervisor/drift.h"
 #include "hypervisor/move_record.h"
@@ -127,45 +128,63 @@ static void copy_chain(xmlNode *to, const xmlNode *from)
 	}
 }
 
-xmlNode *vrms_xml_edit_begin_move(struct vrms_xml_edit *definition, const char *target,
-				  const char *from, const struct vrms_xml_edit_disk *overlay)
+/* libvirt's pivot has changed the source in a persistent definition already. */
+static void remove_overlay(xmlNode *disk, const xmlNode *record)
 {
-	xmlNode *disk = vrms_hardware_find_disk(definition->devices, target);
-	const xmlNode *driver = vrms_xml_child(disk, "driver");
-	xmlNode *record = vrms_move_record_add(definition->root, target, from, overlay->path);
-	xmlNode *old = vrms_xml_add(definition->root, "backingStore", NULL);
+	xmlNode *driver = vrms_xml_child(disk, "driver"),
+		*old = vrms_xml_child(disk, "backingStore");
 
-	vrms_xml_set(record, "cache", vrms_xml_get(driver, "cache"));
-	vrms_xml_set(record, "discard", vrms_xml_get(driver, "discard"));
-	vrms_xml_add(old, "format", "type", vrms_xml_get(driver, "type") ?: "raw", NULL);
-	copy_chain(old, disk);
-	vrms_disk_identity_note_move(disk, overlay->path);
-	vrms_xml_edit_move_disk(definition, target, overlay);
-	vrms_xml_add_copy(disk, old);
-	vrms_xml_remove(old);
-	return record;
+	vrms_xml_set(driver, "cache", vrms_xml_get(record, "cache"));
+	vrms_xml_set(driver, "discard", vrms_xml_get(record, "discard"));
+	if (vrms_xml_has(record, "to", vrms_move_record_name(disk))) {
+		vrms_xml_set(driver, "type", vrms_xml_get(vrms_xml_child(old, "format"), "type"));
+		vrms_xml_remove(vrms_xml_child(disk, "source"));
+		copy_chain(disk, old);
+		vrms_xml_remove(old);
+	}
+}
+
+/* The old source is put back first, because libvirt's pivot changes a persistent definition. */
+static void put_copy(struct vrms_xml_edit *definition, xmlNode *disk, const xmlNode *record)
+{
+	const char *to = vrms_xml_get(record, "to");
+	xmlNode *source = vrms_xml_child(disk, "source");
+
+	if (vrms_xml_has(record, "to", vrms_move_record_name(disk))) {
+		const char *from = vrms_xml_get(record, "from");
+		bool was_device = vrms_starts_with(from, "/dev/");
+
+		vrms_xml_remove(source);
+		vrms_xml_set(disk, "type", was_device ? "block" : "file");
+		vrms_xml_add(disk, "source", was_device ? "dev" : "file", from, NULL);
+	}
+	vrms_disk_identity_note_move(disk, to);
+	vrms_xml_edit_move_disk(definition, vrms_xml_get(record, "disk"),
+				&(struct vrms_xml_edit_disk){to, "qcow2",
+							     vrms_starts_with(to, "/dev/")});
 }
 
 void vrms_xml_edit_end_move(struct vrms_xml_edit *definition, bool is_back)
 {
-	const xmlNode *record = vrms_move_record_find(definition->root);
+	xmlNode *record = vrms_move_record_find(definition->root);
 	xmlNode *disk = vrms_hardware_find_disk(definition->devices, vrms_xml_get(record, "disk"));
-	xmlNode *driver = vrms_xml_child(disk, "driver"), *source = vrms_xml_child(disk, "source"),
-		*old = vrms_xml_child(disk, "backingStore");
+	bool copies_again = is_back && vrms_xml_has(record, "phase", "pull");
 
-	if (is_back) {
-		vrms_xml_set(driver, "cache", vrms_xml_get(record, "cache"));
-		vrms_xml_set(driver, "discard", vrms_xml_get(record, "discard"));
-		/* libvirt's pivot has changed the source in a persistent definition already. */
-		if (!vrms_xml_has(record, "to",
-				  vrms_xml_get(source, "file") ?: vrms_xml_get(source, "dev"))) {
-			return;
-		}
-		vrms_xml_set(driver, "type", vrms_xml_get(vrms_xml_child(old, "format"), "type"));
-		vrms_xml_remove(source);
-		copy_chain(disk, old);
+	if (vrms_move_record_has_overlay(record) && is_back) {
+		remove_overlay(disk, record);
+	} else if (vrms_move_record_has_overlay(record)) {
+		vrms_xml_remove(vrms_xml_child(disk, "backingStore"));
+	} else if (!is_back && vrms_xml_has(record, "disk", "nvram")) {
+		vrms_xml_edit_move_nvram(definition, vrms_xml_get(record, "to"));
+	} else if (!is_back && disk != NULL) {
+		put_copy(definition, disk, record);
 	}
-	vrms_xml_remove(old);
+	vrms_xml_set(record, "phase", copies_again ? "copy" : "end");
+	if (copies_again) {
+		vrms_xml_set(record, "source", vrms_move_record_name(disk));
+	} else if (is_back) {
+		vrms_xml_set(record, "delete", vrms_xml_get(record, "to"));
+	}
 }
 
 static xmlNode *set_memory(xmlNode *root, const char *name, uint64_t mib)

@@ -61,13 +61,9 @@ void vrms_xml_edit_move_disk(struct vrms_xml_edit *definition, const char *targe
 			     const struct vrms_xml_edit_disk *disk);
 void vrms_xml_edit_move_nvram(struct vrms_xml_edit *definition, const char *path);
 
-/* Puts an overlay above the disk's image `from`, and returns the new record of that move
- * (hypervisor/move_record.h). */
-xmlNode *vrms_xml_edit_begin_move(struct vrms_xml_edit *definition, const char *target,
-				  const char *from, const struct vrms_xml_edit_disk *overlay);
-
-/* Leaves the recorded disk with only the overlay, or with `is_back` as it was.  The record stays.
- */
+/* Gives the disk of the recorded move (hypervisor/move_record.h) only its new image, or with
+ * `is_back` only its old one.  The record stays, in the phase "end".  A block pull that is to go on
+ * from the old image gets the phase "copy" instead. */
 void vrms_xml_edit_end_move(struct vrms_xml_edit *definition, bool is_back);
 
 /* Returns whether the drive is a disk that only this VM writes to. */

@@ -445,36 +445,20 @@ static int create_file(struct vrms_task *task, const char *path)
 	return 0;
 }
 
-const char *vrms_disks_cache_mode(const char *path)
+static int fill(struct vrms_task *task, const char *path, const json_t *entry,
+		struct vrms_managed_vm *original)
 {
-	struct stat status;
-
-	return stat(path, &status) == 0 && S_ISBLK(status.st_mode) ? "none" : "writeback";
-}
-
-/* "qemu-img convert" flushes its output only if it is given a cache mode.  The flush is needed,
- * because another host may start the VM. */
-static int fill(struct vrms_task *task, const char *path, const json_t *entry)
-{
-	const char *format = vrms_field_text(entry, "format"),
-		   *from = vrms_field_text(entry, "from");
-	const char *new_format = json_string_value(json_object_get(entry, "new_format")) ?: format;
 	const char *bytes = vrms_task_text(task, "%lld", vrms_field_int(entry, "bytes"));
 
-	if (!vrms_field_has(entry, "from")) {
-		return vrms_task_call(task, VRMS_ARGV("qemu-img", "create", "-q", "-f", format,
-						      path, bytes));
+	if (vrms_field_has(entry, "from")) {
+		return vrms_disks_convert(task, path, entry, original);
 	}
-	return vrms_task_spawn(task,
-			       VRMS_ARGV("qemu-img", "convert", isatty(STDOUT_FILENO) ? "-p" : "-q",
-					 "-T", vrms_disks_cache_mode(from), "-t", "writeback", "-f",
-					 format, "-O", new_format, from, path,
-					 vrms_field_true(entry, "in_use")
-					     ? "-U"
-					     : vrms_disks_rate_option(task, entry)));
+	return vrms_task_call(task, VRMS_ARGV("qemu-img", "create", "-q", "-f",
+					      vrms_field_text(entry, "format"), path, bytes));
 }
 
-static int make_one(struct vrms_task *task, const char *path, const json_t *entry, bool uses_backup)
+static int make_one(struct vrms_task *task, const char *path, const json_t *entry,
+		    struct vrms_managed_vm *original, bool uses_backup)
 {
 	struct vrms_lv_use source VRMS_CLEANUP(vrms_lv_use_done) = {0};
 	int rc = 0;
@@ -488,13 +472,13 @@ static int make_one(struct vrms_task *task, const char *path, const json_t *entr
 		return rc;
 	}
 	if (vrms_lv_is(path)) {
-		return vrms_disks_make_volume(task, path, entry, uses_backup);
+		return vrms_disks_make_volume(task, path, entry, original, uses_backup);
 	}
 	rc = vrms_field_true(entry, "blank") ? 0 : create_file(task, path);
-	return rc < 0 || uses_backup ? rc : fill(task, path, entry);
+	return rc < 0 || uses_backup ? rc : fill(task, path, entry, original);
 }
 
-int vrms_disks_make(struct vrms_task *task, json_t *plan, const struct vrms_managed_vm *original)
+int vrms_disks_make(struct vrms_task *task, json_t *plan, struct vrms_managed_vm *original)
 {
 	bool uses_backup = original != NULL && !vrms_managed_vm_is(original, "stopped") &&
 			   json_object_size(plan) > 0;
@@ -508,7 +492,7 @@ int vrms_disks_make(struct vrms_task *task, json_t *plan, const struct vrms_mana
 		return rc;
 	}
 	VRMS_EACH_MEMBER (path, entry, plan) {
-		rc = make_one(task, path, entry, uses_backup);
+		rc = make_one(task, path, entry, original, uses_backup);
 		if (rc < 0) {
 			return rc;
 		}

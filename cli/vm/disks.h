@@ -37,10 +37,15 @@ VRMS_MUST_CHECK int vrms_disks_plan_copies(struct vrms_task *task, struct vrms_x
 					   const struct vrms_managed_vm *original, const char *stem,
 					   json_t *plan);
 
-/* Creates the planned disks and registers an undo for each.  `original` is the VM that is cloned,
+/* Creates the planned disks and registers an undo for each.  `original` is the VM that is copied,
  * or NULL.  A running original is copied through a restore point. */
 VRMS_MUST_CHECK int vrms_disks_make(struct vrms_task *task, json_t *plan,
-				    const struct vrms_managed_vm *original);
+				    struct vrms_managed_vm *original);
+
+/* Fills a planned disk from its "from".  A stopped `original`, which may be NULL, can start at any
+ * time, and the copy then ends with -EBUSY. */
+VRMS_MUST_CHECK int vrms_disks_convert(struct vrms_task *task, const char *path,
+				       const json_t *entry, struct vrms_managed_vm *original);
 
 /* In the next functions, items are those of vrms_users_list_items(). */
 

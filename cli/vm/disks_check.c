@@ -188,6 +188,11 @@ int vrms_disks_plan_deletion(struct vrms_task *task, const struct vrms_xml_edit 
 	VRMS_EACH (item, items) {
 		consider(task, definition, item, candidates);
 	}
+	const char *copy = vrms_move_record_copy(vrms_move_record_find(definition->root));
+
+	if (copy != NULL && !vrms_field_lists(candidates, copy)) {
+		vrms_field_append(candidates, copy);
+	}
 	const struct vrms_users users =
 	    vrms_users_of_paths(task, candidates, definition->domain->name);
 	const char *unknown = users.unknown ?: users.silent;

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <unistd.h>
 
+#include "cli/vm/disks.h"
 #include "cli/vm/users.h"
 #include "cli/volume/volumes.h"
 #include "cli/domain/commit.h"
@@ -16,13 +17,6 @@
 const char *vrms_disks_format(const struct vrms_domain_drive *drive)
 {
 	return drive->format[0] != '\0' ? drive->format : "raw";
-}
-
-const char *vrms_disks_rate_option(struct vrms_task *task, const json_t *entry)
-{
-	const char *rate = vrms_field_text(entry, "rate");
-
-	return rate[0] == '\0' ? NULL : vrms_task_text(task, "-r%s", rate);
 }
 
 int vrms_disks_parse_request(struct vrms_task *task, const char *text,
@@ -87,7 +81,7 @@ int vrms_disks_delete_volume(struct vrms_task *task, const char *path, const cha
 }
 
 int vrms_disks_make_volume(struct vrms_task *task, const char *path, const json_t *entry,
-			   bool is_filled_later)
+			   struct vrms_managed_vm *original, bool is_filled_later)
 {
 	struct vrms_lv_use use VRMS_CLEANUP(vrms_lv_use_done) = {0};
 	const char *from = vrms_field_text(entry, "from"),
@@ -112,11 +106,7 @@ int vrms_disks_make_volume(struct vrms_task *task, const char *path, const json_
 	vrms_task_push_undo(task, vrms_disks_delete_volume, path, NULL, "vrms storage delete %s",
 			    path);
 	if (from[0] != '\0' && !is_filled_later) {
-		rc = vrms_task_spawn(task, VRMS_ARGV("qemu-img", "convert",
-						     isatty(STDOUT_FILENO) ? "-p" : "-q", "-n",
-						     "--target-is-zero", "-t", "none", "-f", format,
-						     "-O", "qcow2", from, path,
-						     vrms_disks_rate_option(task, entry)));
+		rc = vrms_disks_convert(task, path, entry, original);
 	}
 	return rc < 0 || task->options.dry_run ? rc : vrms_volumes_mark_ready(task, path);
 }

@@ -28,16 +28,14 @@ VRMS_MUST_CHECK int vrms_disks_name_volume(struct vrms_task *task, const char *g
 /* Creates the volume for an entry of a plan, and registers its undo.  With is_filled_later a copy
  * is left empty. */
 VRMS_MUST_CHECK int vrms_disks_make_volume(struct vrms_task *task, const char *path,
-					   const json_t *entry, bool is_filled_later);
+					   const json_t *entry, struct vrms_managed_vm *original,
+					   bool is_filled_later);
 VRMS_MUST_CHECK int vrms_disks_delete_volume(struct vrms_task *task, const char *path,
 					     const char *unused);
 
 /* Makes a volume or an image file larger, also while the guest runs.  This cannot be undone. */
 VRMS_MUST_CHECK int vrms_disks_grow(struct vrms_task *task, struct vrms_managed_vm *vm,
 				    const struct vrms_domain_drive *drive, uint64_t bytes);
-
-/* Returns the option of "qemu-img convert" for the "rate" of a plan's entry, or NULL. */
-const char *vrms_disks_rate_option(struct vrms_task *task, const json_t *entry);
 
 /* Returns the drive's format.  As for libvirt, that is "raw" when the definition names none. */
 const char *vrms_disks_format(const struct vrms_domain_drive *drive);

@@ -16,6 +16,7 @@
 #include "cli/vm/start_order.h"
 #include "cli/vm/sync.h"
 #include "cli/vm/users.h"
+#include "common/word_list.h"
 #include "hypervisor/domain_identity.h"
 #include "common/file.h"
 #include "common/alloc.h"
@@ -295,7 +296,7 @@ static int check_definition(struct vrms_task *task, struct vrms_revision *revisi
 	return vrms_fit_check_schema(task, &revision->old, &revision->new);
 }
 
-/* A disk that is being moved keeps its size, its two images and its record.  --from-running may
+/* A disk that is being moved keeps its size, its images and its record.  --from-running may
  * take another image, which ends the move. */
 static int check_move(struct vrms_task *task, const struct vrms_revision *revision)
 {
@@ -304,14 +305,15 @@ static int check_move(struct vrms_task *task, const struct vrms_revision *revisi
 	bool is_kept = revision->new.root == NULL || vrms_vm_options(task)->from_running;
 
 	if (record != NULL && !is_kept) {
-		const struct vrms_domain_drive *drive =
-		    vrms_xml_edit_find_own(&revision->new, target);
+		const xmlNode *old = vrms_hardware_find_disk(revision->old.devices, target),
+			      *new = vrms_hardware_find_disk(revision->new.devices, target);
 
-		is_kept =
-		    drive != NULL &&
-		    vrms_xml_has(vrms_move_record_find(revision->new.root), "to", drive->path) &&
-		    vrms_xml_child(vrms_hardware_find_disk(revision->new.devices, target),
-				   "backingStore") != NULL;
+		is_kept = vrms_xml_has(vrms_move_record_find(revision->new.root), "to",
+				       vrms_xml_get(record, "to")) &&
+			  vrms_text_is(vrms_move_record_name(new) ?: "",
+				       vrms_move_record_name(old) ?: "") &&
+			  (vrms_xml_child(new, "backingStore") != NULL ||
+			   !vrms_move_record_has_overlay(record));
 		is_kept |= vrms_vm_options(task)->force && revision->editor_file != NULL;
 	}
 	if (!is_kept || vrms_field_has(revision->growth, target)) {
@@ -364,7 +366,7 @@ static bool adds_to_size(const struct vrms_vm_options *options)
 	return adds;
 }
 
-int vrms_work_edit(struct vrms_task *task)
+static int edit_once(struct vrms_task *task)
 {
 	struct vrms_revision revision VRMS_CLEANUP(
 	    revision_done) = {.plan = vrms_task_own(task, json_object()),
@@ -394,6 +396,19 @@ int vrms_work_edit(struct vrms_task *task)
 		VRMS_SAY(task, "your text is kept in %s", revision.editor_file);
 	} else if (revision.editor_file != NULL) {
 		unlink(revision.editor_file);
+	}
+	return rc;
+}
+
+/* vrmsd takes a pivot into the definition too, and may just have done so. */
+int vrms_work_edit(struct vrms_task *task)
+{
+	int rc = edit_once(task);
+
+	if (vrms_vm_options(task)->from_running && (rc == -ESTALE || rc == -EAGAIN)) {
+		task->vms = NULL;
+		task->domains = (struct vrms_replies){0};
+		rc = edit_once(task);
 	}
 	return rc;
 }

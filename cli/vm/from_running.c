@@ -3,7 +3,13 @@
 
 #include "cli/domain/hardware.h"
 #include "cli/domain/hosts.h"
-#include "hypervisor/drift.h"
+#include "cli/vm/config_file.h"
+#include "cli/vm/fit.h"
+#include "cli/vm/sync.h"
+#include "cli/vm/users.h"
+#include "common/word_list.h"
+#include "hypervisor/disk_identity.h"
+#include "hypervisor/move_record.h"
 
 static bool runs_in_cluster(const struct vrms_managed_vm *vm)
 {
@@ -147,4 +153,52 @@ int vrms_from_running_take(struct vrms_task *task, const struct vrms_managed_vm 
 				    VRMS_XML_INDENT | VRMS_XML_UTF8);
 
 	return vrms_xml_edit_open(new, VRMS_ALLOCATED(text), "the new definition", task->error);
+}
+
+/* ---- pivots */
+
+bool vrms_from_running_has_pivoted(const struct vrms_managed_vm *vm, const struct vrms_drift *drift,
+				   const struct vrms_drift_part *part)
+{
+	const char *old = vrms_move_record_name(part->elements[VRMS_DRIFT_DEFINED]);
+
+	for (const xmlNode *at = part->elements[VRMS_DRIFT_LIVE]; at != NULL && old != NULL;
+	     at = vrms_xml_child(at, "backingStore")) {
+		if (vrms_text_is(vrms_move_record_name(at), old)) {
+			return false;
+		}
+	}
+	return vrms_drift_has_left(drift, part) && vrms_vm_sync_keeps(vm->config);
+}
+
+int vrms_from_running_take_pivot(struct vrms_task *task, struct vrms_managed_vm *vm,
+				 const struct vrms_drift_part *part,
+				 struct vrms_xml_edit *definition)
+{
+	const xmlNode *live = part->elements[VRMS_DRIFT_LIVE];
+	int rc = vrms_managed_vm_read(task, vm, definition);
+
+	if (rc < 0) {
+		return rc;
+	}
+	const char *old = vrms_task_text(task, "%s", definition->text);
+	xmlNode *disk =
+	    vrms_hardware_find_disk(definition->devices,
+				    vrms_xml_get(vrms_xml_child(live, "target"), "dev"));
+
+	if (disk == NULL || vrms_move_record_name(live) == NULL ||
+	    !vrms_text_is(vrms_move_record_name(disk),
+			  vrms_move_record_name(part->elements[VRMS_DRIFT_DEFINED]) ?: "")) {
+		return vrms_error_set(task->error, -EPERM, "%s is no file or device", part->name);
+	}
+	vrms_disk_identity_note_move(disk, vrms_move_record_name(live));
+	take_source(disk, live);
+	vrms_xml_remove_all(disk, "backingStore");
+	vrms_xml_set(vrms_xml_child(disk, "source"), "index", NULL);
+	if (vrms_xml_edit_serialize(definition, task->error) < 0 ||
+	    vrms_users_check_definition(task, vm, definition->text, old) < 0 ||
+	    vrms_fit_check(task, vm, definition, NULL, VRMS_FIT_MOVED) < 0) {
+		return -EPERM;
+	}
+	return vrms_config_commit(task, vm, definition->text, old);
 }

@@ -7,6 +7,7 @@
 #define VRMS_CLI_VM_FROM_RUNNING_H
 
 #include "cli/domain/lookup.h"
+#include "hypervisor/drift.h"
 
 /* Opens `new` as the old definition with the running domain's changes, and prints each difference.
  * `new` stays empty if there is nothing to take.  Changes that wait for the next start are kept.
@@ -24,5 +25,17 @@ VRMS_MUST_CHECK int vrms_from_running_take(struct vrms_task *task, const struct 
  * even if no monitor has seen the preceding change. */
 json_t *vrms_from_running_ask(struct vrms_task *task, const struct vrms_managed_vm *vm,
 			      const char *defined, bool marks);
+
+/* Returns whether the part is a disk that has left its image for good, as by a pivot, and vrmsd
+ * keeps the definition.  An external snapshot does not count, because a backup tool soon ends it.
+ */
+bool vrms_from_running_has_pivoted(const struct vrms_managed_vm *vm, const struct vrms_drift *drift,
+				   const struct vrms_drift_part *part);
+
+/* Stores that disk's new image in the definition.  Returns -EPERM if a host lacks it, or another VM
+ * uses it. */
+VRMS_MUST_CHECK int vrms_from_running_take_pivot(struct vrms_task *task, struct vrms_managed_vm *vm,
+						 const struct vrms_drift_part *part,
+						 struct vrms_xml_edit *definition);
 
 #endif

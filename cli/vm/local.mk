@@ -37,9 +37,12 @@ vrms_SOURCES += \
 	cli/domain/disk_guard.c cli/domain/disk_guard.h \
 	cli/domain/lookup.c cli/domain/lookup.h \
 	cli/vm/migrate.c \
+	cli/vm/disks_copy.c \
 	cli/vm/move_disk.c \
+	cli/vm/move_disk_end.c cli/vm/move_disk_end.h \
 	cli/vm/move_disk_job.c cli/vm/move_disk_job.h \
 	cli/vm/move_disk_plan.c cli/vm/move_disk_plan.h \
+	cli/vm/move_disk_watch.c cli/vm/move_disk_watch.h \
 	cli/vm/stray.c cli/vm/stray.h \
 	cli/domain/move.c cli/domain/move.h cli/domain/move_checks.c \
 	cli/vm/power.c \

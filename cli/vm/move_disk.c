@@ -1,19 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The command "vrms vm move-disk".  It copies the disk of a stopped VM.  For a running one it
- * writes the record of a move, and then watches the steps of move_disk_job.h. */
+ * writes the record of a move, and then watches it (move_disk_watch.h). */
 #include <fcntl.h>
-#include <sys/param.h>
 #include <unistd.h>
 
 #include "cli/domain/disk_guard.h"
 #include "cli/domain/hardware.h"
-#include "cli/domain/hosts.h"
 #include "cli/vm/commands.h"
 #include "cli/vm/config_file.h"
 #include "cli/vm/disks.h"
 #include "cli/vm/fit.h"
-#include "cli/vm/move_disk_job.h"
+#include "cli/vm/move_disk_end.h"
 #include "cli/vm/move_disk_plan.h"
+#include "cli/vm/move_disk_watch.h"
 #include "cli/vm/users.h"
 #include "cli/volume/volumes.h"
 #include "cluster/firmware_state.h"
@@ -23,59 +22,19 @@
 #include "hypervisor/overlay.h"
 #include "lvm/domain.h"
 #include "lvm/group.h"
-#include "pacemaker/cib_definition.h"
 
-enum { POLLS_PER_REQUEST = 10, MIGRATION_POLL_MS = 1000 };
-
-struct move {
-	struct vrms_task *task;
-	struct vrms_managed_vm *vm;
-	struct vrms_xml_edit definition;
-	const char *part, *from, *to;
-	bool waits, deletes, is_back;
-};
-
-static void move_done(struct move *move)
+static void move_done(struct vrms_disk_move *move)
 {
 	vrms_xml_edit_done(&move->definition);
 }
 
-/* Refreshes the VM's state.  A change of the CIB could make Pacemaker restart a VM that migrates.
- */
-static int await_migrations(const struct move *move)
-{
-	struct vrms_task *task = move->task;
-	int rc = vrms_managed_vm_refresh(task, move->vm);
-
-	while (rc == 0 && move->vm->id != NULL) {
-		if (vrms_cib_definition_disturbs_migration(task->cib)) {
-			vrms_task_progress(task, "waiting for the end of a migration");
-			rc = vrms_task_await_change(task, MIGRATION_POLL_MS);
-		} else if (vrms_cib_follower_confirm(&task->follower)) {
-			break;
-		}
-		if (rc == 0) {
-			rc = vrms_managed_vm_follow(task, move->vm);
-		}
-	}
-	return rc;
-}
-
-/* Pacemaker leaves a held VM alone, so one that is meant to be off stays off. */
-static bool stays_off(const struct move *move)
-{
-	int resource = vrms_managed_vm_resource(move->task, move->vm);
-
-	return vrms_managed_vm_is(move->vm, "stopped") &&
-	       (resource < 0 || vrms_cib_is_stopped(move->task->cib, resource));
-}
-
 /* Does the work while Pacemaker cannot start the VM, if that has been off since `calls`. */
-static int while_held(struct move *move, uint64_t calls, int (*work)(struct move *move))
+static int while_held(struct vrms_disk_move *move, uint64_t calls,
+		      int (*work)(struct vrms_disk_move *move))
 {
 	struct vrms_task *task = move->task;
 	const char *id = move->vm->id;
-	int rc = await_migrations(move);
+	int rc = vrms_disk_move_await_migrations(move);
 
 	vrms_interrupt_defer();
 	if (rc == 0 && id != NULL) {
@@ -85,7 +44,7 @@ static int while_held(struct move *move, uint64_t calls, int (*work)(struct move
 		return rc;
 	}
 	rc = vrms_managed_vm_check_stayed_off(task, move->vm, calls);
-	if (rc == 0 && !stays_off(move)) {
+	if (rc == 0 && !vrms_disk_move_stays_off(move)) {
 		rc = vrms_error_set(task->error, -EBUSY, "%s is about to start", move->vm->name);
 	}
 	if (rc == 0) {
@@ -94,151 +53,10 @@ static int while_held(struct move *move, uint64_t calls, int (*work)(struct move
 	return id == NULL ? rc : vrms_commit_release(task, id, rc);
 }
 
-/* ---- watching */
-
-/* The process that ends a move deletes the image.  If that was vrmsd's job, the administrator has
- * not seen why the image stays. */
-static int report_result(const struct move *move, bool is_by_vrmsd)
-{
-	struct vrms_task *task = move->task;
-	const struct vrms_domain_drive *drive =
-	    vrms_xml_edit_find_own(&move->definition, move->part);
-	bool is_back = drive != NULL && strcmp(drive->path, move->to) != 0;
-
-	if (drive == NULL && strcmp(move->part, "nvram") != 0) {
-		return vrms_error_set(
-		    task->error, VRMS_TASK_NOT_SO,
-		    "%s was detached during its move; keep both %s and its backing file %s",
-		    move->part, move->to, move->from);
-	}
-	vrms_managed_vm_report(task, move->vm,
-			       vrms_task_text(task, "has %s %son %s", move->part,
-					      is_back ? "back " : "",
-					      is_back ? move->from : move->to));
-	if (is_back != move->is_back) {
-		return vrms_error_set(task->error, VRMS_TASK_NOT_SO, "the move %s",
-				      is_back ? "was turned back" : "had finished already");
-	}
-	const char *unused = is_back ? move->to : move->from;
-
-	if (!is_back && !move->deletes) {
-		VRMS_SAY(task, "%s stays, and is outdated from now on", unused);
-	} else if (is_by_vrmsd && vrms_move_disk_may_delete(task, unused)) {
-		VRMS_SAY(task, "%s stays: vrmsd could not delete it, but no VM uses it", unused);
-	}
-	return 0;
-}
-
-/* A host that does not answer may have died, and the move then goes on elsewhere. */
-static int ask_host(const struct move *move, json_t *progress)
-{
-	struct vrms_managed_vm *vm = move->vm;
-	json_t *answer = NULL;
-
-	json_object_clear(progress);
-	if (!vrms_managed_vm_is(vm, "running")) {
-		vrms_field_set_text(progress, "text", vm->state);
-	} else if (vrms_hosts_ask(move->task, vm, vm->host,
-				  json_pack("{ss ss}", "verb", "move-disk", "resource", vm->id),
-				  &answer) == 0) {
-		json_object_update(progress, answer);
-	} else {
-		vrms_field_set_text(progress, "text", move->task->error->text);
-	}
-	return vrms_managed_vm_refresh(move->task, vm);
-}
-
-/* Returns 1 when the definition no longer has the record. */
-static int poll_move(struct move *move, json_t *progress, bool asks)
-{
-	struct vrms_task *task = move->task;
-	int rc = 0;
-
-	if (move->vm->id == NULL) {
-		if (vrms_move_disk_step(task, move->vm, progress)) {
-			return 0;
-		}
-		rc = vrms_managed_vm_refresh(task, move->vm);
-	} else if (asks) {
-		rc = ask_host(move, progress);
-	}
-	vrms_xml_edit_done(&move->definition);
-	if (rc < 0 || vrms_managed_vm_read(task, move->vm, &move->definition) < 0) {
-		return -EIO;
-	}
-	if (!vrms_xml_has(vrms_move_record_find(move->definition.root), "to", move->to)) {
-		return 1;
-	}
-	if (stays_off(move)) {
-		return vrms_error_set(task->error, VRMS_TASK_NOT_SO, "%s has been stopped",
-				      move->vm->name);
-	}
-	return 0;
-}
-
-/* libvirt takes the old image out of its own definition at the end of a pull, and nobody would
- * flush the new one (vrms_block_jobs_flush()).  The second step is for a pull that ends during the
- * first. */
-static void pause_unwatched(const struct move *move)
-{
-	const struct vrms_error cause = *move->task->error;
-
-	for (int i = 0; i < 2; i++) {
-		json_auto_t *progress = json_pack("{sb}", "paused", true);
-
-		vrms_move_disk_step(move->task, move->vm, progress);
-	}
-	*move->task->error = cause;
-}
-
-static int watch(struct move *move)
-{
-	struct vrms_task *task = move->task;
-	json_auto_t *progress = json_object();
-	json_int_t fewest_tries = INT32_MAX;
-	bool has_cause = false;
-
-	vrms_interrupt_defer();
-	int rc = poll_move(move, progress, true);
-
-	for (int polls = 1; rc == 0 && move->waits; polls++) {
-		json_int_t tries = vrms_field_int(progress, "tries");
-		const char *text =
-		    json_string_value(json_object_get(progress, "text")) ?: "waiting";
-
-		if (!has_cause && vrms_field_has(progress, "cause")) {
-			has_cause = true;
-			VRMS_SAY(task, "%s", vrms_field_text(progress, "cause"));
-		}
-		fewest_tries = MIN(fewest_tries, tries);
-		vrms_task_progress(task, "%s: %s", move->vm->name, text);
-		rc = vrms_task_sleep(task, VRMS_MOVE_DISK_POLL_MS);
-		if (tries - fewest_tries >= VRMS_MOVE_DISK_STUCK_TRIES) {
-			rc = vrms_error_set(task->error, VRMS_TASK_NOT_SO, "%s", text);
-		} else if (rc == 0) {
-			rc = poll_move(move, progress, polls % POLLS_PER_REQUEST == 0);
-		}
-	}
-	if (rc > 0) {
-		return report_result(move, move->vm->id != NULL);
-	}
-	if (move->vm->id == NULL) {
-		pause_unwatched(move);
-	}
-	bool is_paused = vrms_vm_options(task)->pause || move->vm->id == NULL;
-
-	vrms_task_print(task, "results", "%s: the move of %s %s; \"vrms vm move-disk %s\" %s it",
-			move->vm->name, move->part,
-			is_paused ? "is paused" : "goes on while the VM runs",
-			vrms_task_argument(task, move->vm->name),
-			is_paused || stays_off(move) ? "finishes" : "watches");
-	return rc;
-}
-
-/* ---- a move that has begun */
+/* ---- the images of a stopped VM */
 
 /* The overlay's header may have lost the old image in a crash at the end of the pull. */
-static int name_backing_file(const struct move *move, struct vrms_lv_use *use)
+static int name_backing_file(const struct vrms_disk_move *move, struct vrms_lv_use *use)
 {
 	const xmlNode *old =
 	    vrms_xml_child(vrms_hardware_find_disk(move->definition.devices, move->part),
@@ -254,7 +72,7 @@ static int name_backing_file(const struct move *move, struct vrms_lv_use *use)
 }
 
 /* Maps the disk's images, and checks that qemu-img finds all that the definition names. */
-static int open_chain(const struct move *move, const char *path, const char *format,
+static int open_chain(const struct vrms_disk_move *move, const char *path, const char *format,
 		      struct vrms_lv_use *use)
 {
 	const struct vrms_domain_drive *drive =
@@ -272,8 +90,9 @@ static int open_chain(const struct move *move, const char *path, const char *for
 	return vrms_disks_check_chain(move->task, items, drive);
 }
 
-/* Neither command changes what the chain reads like, so both can be interrupted and repeated. */
-static int merge_stopped(struct move *move)
+/* Ends a move of release 0.4.  Neither command changes what the chain reads like, so both can be
+ * interrupted and repeated. */
+static int merge_stopped(struct vrms_disk_move *move)
 {
 	struct vrms_task *task = move->task;
 	struct vrms_lv_use use VRMS_CLEANUP(vrms_lv_use_done) = {0};
@@ -291,77 +110,54 @@ static int merge_stopped(struct move *move)
 	return rc < 0 ? rc : vrms_move_disk_conclude(task, move->vm, &move->definition, is_back);
 }
 
-static int finish_stopped(struct move *move, const xmlNode *record)
-{
-	struct vrms_task *task = move->task;
-	const struct vrms_domain_drive *drive =
-	    vrms_xml_edit_find_own(&move->definition, move->part);
-	int rc = vrms_move_plan_check_vm(task, move->vm);
-
-	if (rc == 0 && !vrms_xml_has(record, "phase", "end") && drive != NULL &&
-	    strcmp(drive->path, move->to) == 0) {
-		rc = while_held(move, vrms_managed_vm_sum_calls(task, move->vm), merge_stopped);
-	}
-	if (rc == 0) {
-		rc = vrms_move_disk_end(task, move->vm, &move->definition);
-	}
-	return rc < 0 ? rc : report_result(move, false);
-}
-
-static void apply_options(struct move *move, xmlNode *record)
+static void apply_options(struct vrms_disk_move *move, xmlNode *record)
 {
 	const struct vrms_vm_options *options = vrms_vm_options(move->task);
+	bool is_pull = vrms_xml_has(record, "phase", "pull");
 
-	if (vrms_xml_has(record, "phase", "pull") && (options->back || options->delete_old)) {
-		vrms_xml_set(record, "phase", options->back ? "back" : "pull");
-		vrms_xml_set(record, "delete", options->back ? NULL : move->from);
+	if ((is_pull || vrms_xml_has(record, "phase", "copy")) && options->back) {
+		vrms_xml_set(record, "phase", is_pull ? "back" : "cancel");
+		vrms_xml_set(record, "delete", NULL);
+	} else if ((is_pull || vrms_xml_has(record, "phase", "copy")) && options->delete_old) {
+		vrms_xml_set(record, "delete", move->from);
 	}
 	if (options->rate != NULL) {
 		vrms_xml_set(record, "rate", options->rate);
 	}
 	vrms_xml_set(record, "paused", options->pause ? "yes" : NULL);
 	move->deletes = vrms_xml_has(record, "delete", move->from);
+	move->rate = vrms_task_text(move->task, "%s", vrms_xml_get(record, "rate") ?: "");
 	move->is_back = options->back || vrms_xml_has(record, "phase", "back") ||
+			vrms_xml_has(record, "phase", "cancel") ||
 			vrms_xml_has(record, "delete", move->to);
-}
-
-static int go_on(struct move *move)
-{
-	struct vrms_task *task = move->task;
-	xmlNode *record = vrms_move_record_find(move->definition.root);
-
-	if (record == NULL && vrms_vm_options(task)->to == NULL) {
-		return vrms_error_set(task->error, -ENOENT,
-				      "no disk of %s is being moved; --to begins a move",
-				      move->vm->name);
-	}
-	if (record == NULL || task->options.dry_run) {
-		return 0;
-	}
-	move->part = vrms_task_text(task, "%s", vrms_xml_get(record, "disk"));
-	move->from = vrms_task_text(task, "%s", vrms_xml_get(record, "from"));
-	move->to = vrms_task_text(task, "%s", vrms_xml_get(record, "to"));
-	char *before VRMS_CLEANUP(vrms_freep) = vrms_xml_print(record, 0);
-
-	apply_options(move, record);
-	char *after VRMS_CLEANUP(vrms_freep) = vrms_xml_print(record, 0);
-
-	if (!vrms_text_is(before, after ?: "") &&
-	    vrms_move_disk_store(task, move->vm, &move->definition) < 0) {
-		return -EIO;
-	}
-	return stays_off(move) && move->waits ? finish_stopped(move, record) : watch(move);
 }
 
 /* ---- a new move */
 
-static int check_reach(struct move *move, json_t *planned)
+static void put_image(const struct vrms_disk_move *move, struct vrms_xml_edit *definition,
+		      const char *format)
+{
+	const struct vrms_xml_edit_disk image = {move->to, format, vrms_lv_is(move->to)};
+
+	if (vrms_disk_move_is_of_nvram(move)) {
+		vrms_xml_edit_move_nvram(definition, move->to);
+		return;
+	}
+	vrms_disk_identity_note_move(vrms_hardware_find_disk(definition->devices, move->part),
+				     move->to);
+	vrms_xml_edit_move_disk(definition, move->part, &image);
+}
+
+static int check_reach(struct vrms_disk_move *move, const char *format, json_t *planned)
 {
 	struct vrms_task *task = move->task;
 	struct vrms_xml_edit new VRMS_CLEANUP(vrms_xml_edit_done) = {0};
-	char *text VRMS_CLEANUP(vrms_freep) = vrms_xml_print(move->definition.root, 0);
-	int rc = vrms_xml_edit_open(&new, text ?: "", move->vm->name, task->error);
+	int rc = vrms_xml_edit_open(&new, move->definition.text, move->vm->name, task->error);
 
+	if (rc == 0) {
+		put_image(move, &new, format);
+		rc = vrms_xml_edit_serialize(&new, task->error);
+	}
 	if (rc == 0 && vrms_fit_check(task, move->vm, &new, planned, VRMS_FIT_MOVED) < 0) {
 		return vrms_error_set(task->error, -ENODEV, "not every host could start %s on %s",
 				      move->vm->name, move->to);
@@ -371,7 +167,7 @@ static int check_reach(struct move *move, json_t *planned)
 
 /* libvirt does not give a file to QEMU's user if dynamic_ownership is off, as it often is with NFS.
  */
-static void copy_owner(const struct move *move)
+static void copy_owner(const struct vrms_disk_move *move)
 {
 	struct stat old;
 
@@ -384,7 +180,8 @@ static void copy_owner(const struct move *move)
 
 /* Creates the new image, which is empty if `copy` is NULL.  A file is created before the hosts are
  * asked, because a directory that all of them have may not be the same one. */
-static int create_image(struct move *move, const json_t *disk, const char *format, json_t *copy)
+static int create_image(struct vrms_disk_move *move, const json_t *disk, const char *format,
+			json_t *copy)
 {
 	json_t *plan = vrms_task_own(move->task, json_object()); /* The undo borrows its key. */
 	json_t *entry =
@@ -400,17 +197,18 @@ static int create_image(struct move *move, const json_t *disk, const char *forma
 		copy_owner(move);
 	}
 	if (rc == 0) {
-		rc = check_reach(move, is_file ? NULL : plan);
+		rc = check_reach(move, format, is_file ? NULL : plan);
 	}
 	if (rc < 0 || (is_file && copy == NULL)) {
 		return rc;
 	}
 	json_object_update(entry, copy);
-	return vrms_disks_make(move->task, plan, NULL);
+	return vrms_disks_make(move->task, plan,
+			       vrms_managed_vm_is(move->vm, "stopped") ? move->vm : NULL);
 }
 
 /* The agent would take an earlier snapshot of the disk for one that lies above the new image. */
-static int forget_overlays(const struct move *move)
+static int forget_overlays(const struct vrms_disk_move *move)
 {
 	struct vrms_task *task = move->task;
 	const char *all = vrms_cib_meta(task->cib, vrms_managed_vm_resource(task, move->vm),
@@ -436,9 +234,9 @@ static int forget_overlays(const struct move *move)
 	return vrms_commit(task, &deltas);
 }
 
-/* Nothing is undone once a host may have the new definition, because the guest may write to the new
+/* Nothing is undone once a host may have the new definition, because that host may use the new
  * image from then on. */
-static int redefine(struct move *move)
+static int redefine(struct vrms_disk_move *move)
 {
 	int rc = vrms_config_check_shared(move->task, move->vm, move->definition.text);
 
@@ -456,74 +254,154 @@ static int redefine(struct move *move)
 	return rc;
 }
 
-static int copy_stopped(struct move *move, const json_t *disk, const char *format)
+static int copy_stopped(struct vrms_disk_move *move, const json_t *disk, const char *format)
 {
 	struct vrms_task *task = move->task;
 	struct vrms_lv_use use VRMS_CLEANUP(vrms_lv_use_done) = {0};
-	const struct vrms_xml_edit_disk image = {move->to, format, vrms_lv_is(move->to)};
 	uint64_t calls = vrms_managed_vm_sum_calls(task, move->vm);
-	json_auto_t *copy = json_pack("{ss sb ss*}", "new_format", format, "blank", true, "rate",
-				      vrms_vm_options(task)->rate);
+	json_auto_t *copy =
+	    json_pack("{ss sb ss*}", "new_format", format, "blank", true, "rate", move->rate);
 	int rc = open_chain(move, move->from, vrms_field_text(disk, "format"), &use);
 
 	if (rc < 0) {
 		return rc;
 	}
 	VRMS_FIELD_COPY(copy, disk, "from", "format");
-	if (strcmp(move->part, "nvram") == 0) {
-		vrms_xml_edit_move_nvram(&move->definition, move->to);
-	} else {
-		vrms_disk_identity_note_move(vrms_hardware_find_disk(move->definition.devices,
-								     move->part),
-					     move->to);
-		vrms_xml_edit_move_disk(&move->definition, move->part, &image);
-	}
-	move->deletes = vrms_vm_options(task)->delete_old;
+	put_image(move, &move->definition, format);
 	rc = create_image(move, disk, format, copy);
-	return rc < 0 ? rc : while_held(move, calls, redefine);
+	if (rc == 0) {
+		rc = while_held(move, calls, redefine);
+	}
+	vrms_lv_use_done(&use);
+	if (rc == 0 && move->deletes) {
+		vrms_move_disk_delete(task, move->from);
+	}
+	return rc < 0 ? rc : vrms_disk_move_report(move, false);
 }
 
-static int add_overlay(struct move *move, const json_t *disk)
+/* QEMU on the target of a migration writes all variables into its file (postload_update_cb() in
+ * hw/block/pflash_cfi01.c), which needs the right size for that. */
+static int add_record(struct vrms_disk_move *move, const json_t *disk, const char *format)
 {
-	struct vrms_lv_use use VRMS_CLEANUP(vrms_lv_use_done) = {0};
-	const struct vrms_xml_edit_disk overlay = {move->to, "qcow2", vrms_lv_is(move->to)};
-	int rc = vrms_move_plan_check_running(move->task, move->vm, move->definition.text, disk);
+	json_auto_t *copy = vrms_disk_move_is_of_nvram(move)
+				? json_pack("{sb sb}", "blank", true, "in_use", true)
+				: NULL;
+	int rc = copy != NULL ? 0
+			      : vrms_move_plan_check_running(move->task, move->vm,
+							     move->definition.text, disk);
 
 	if (rc < 0) {
 		return rc;
 	}
-	apply_options(move, vrms_xml_edit_begin_move(&move->definition, move->part, move->from,
-						     &overlay));
-	rc = create_image(move, disk, "qcow2", NULL);
-	if (rc == 0) {
-		rc = name_backing_file(move, &use);
+	if (copy != NULL) {
+		VRMS_FIELD_COPY(copy, disk, "from", "format");
 	}
-	vrms_lv_use_done(&use);
+	apply_options(move, vrms_move_record_add(move->definition.root, move->part, move->from,
+						 move->to));
+	rc = create_image(move, disk, format, copy);
 	return rc < 0 ? rc : redefine(move);
 }
 
-static int begin(struct move *move, const struct vrms_move_plan *plan, const json_t *disk)
+static int begin(struct vrms_disk_move *move, const struct vrms_move_plan *plan, const json_t *disk)
 {
 	bool is_stopped = vrms_managed_vm_is(move->vm, "stopped");
-	const char *format =
-	    is_stopped && plan->to[0] == '/' && vrms_field_is(disk, "format", "raw") ? "raw"
-										     : "qcow2";
+
+	move->part = vrms_field_text(disk, "part");
+	move->from = vrms_field_text(disk, "from");
+	const char *format = (is_stopped || vrms_disk_move_is_of_nvram(move)) &&
+				     plan->to[0] == '/' && vrms_field_is(disk, "format", "raw")
+				 ? "raw"
+				 : "qcow2";
 	int rc = vrms_move_plan_name(move->task, plan, disk, format, &move->to);
 
 	if (rc < 0) {
 		return rc;
 	}
-	move->part = vrms_field_text(disk, "part");
-	move->from = vrms_field_text(disk, "from");
 	if (is_stopped) {
-		rc = copy_stopped(move, disk, format);
-		if (rc == 0 && move->deletes) {
-			vrms_move_disk_delete(move->task, move->from);
-		}
-		return rc < 0 ? rc : report_result(move, false);
+		return copy_stopped(move, disk, format);
 	}
-	rc = add_overlay(move, disk);
-	return rc < 0 ? rc : watch(move);
+	rc = add_record(move, disk, format);
+	return rc < 0 ? rc : vrms_disk_move_follow(move);
+}
+
+/* ---- a move that has begun */
+
+/* The copy of a stopped VM gets a new image, which a start of the VM knows nothing about. */
+static int begin_again(struct vrms_disk_move *move)
+{
+	struct vrms_task *task = move->task;
+	const char *place = vrms_task_slice(task, move->to, strrchr(move->to, '/'));
+	const struct vrms_move_plan plan = {.to = vrms_lv_is(move->to) ? basename(place) : place};
+	json_t *disk = NULL;
+
+	vrms_xml_edit_done(&move->definition); /* libvirt formats what it has been given anew. */
+	int rc = vrms_managed_vm_read(task, move->vm, &move->definition);
+
+	if (rc == 0) {
+		rc = vrms_move_plan_measure(task, move->vm, move->definition.text, move->part,
+					    &disk);
+	}
+	return rc < 0 ? rc : begin(move, &plan, disk);
+}
+
+/* If the definition has the new image already, libvirt or an administrator has put it there. */
+static int drop_copy(struct vrms_disk_move *move)
+{
+	move->deletes &= !vrms_text_is(vrms_disk_move_defined_image(move), move->to);
+	vrms_xml_set(vrms_move_record_find(move->definition.root), "delete", NULL);
+	return vrms_move_disk_conclude(move->task, move->vm, &move->definition,
+				       !vrms_text_is(vrms_disk_move_defined_image(move), move->to));
+}
+
+static int finish_stopped(struct vrms_disk_move *move, const xmlNode *record)
+{
+	struct vrms_task *task = move->task;
+	bool is_on_new = vrms_text_is(vrms_disk_move_defined_image(move), move->to);
+	bool has_copy = vrms_move_record_copy(record) != NULL;
+	bool copies =
+	    has_copy && !is_on_new && !move->is_back && vrms_disk_move_defined_image(move) != NULL;
+	int rc = vrms_move_plan_check_vm(task, move->vm);
+
+	if (rc == 0 && (has_copy || (is_on_new && vrms_move_record_has_overlay(record)))) {
+		rc = while_held(move, vrms_managed_vm_sum_calls(task, move->vm),
+				has_copy ? drop_copy : merge_stopped);
+	}
+	if (rc == 0) {
+		rc = vrms_move_disk_end(task, move->vm, &move->definition);
+	}
+	if (rc < 0) {
+		return rc;
+	}
+	return copies ? begin_again(move) : vrms_disk_move_report(move, false);
+}
+
+static int go_on(struct vrms_disk_move *move)
+{
+	struct vrms_task *task = move->task;
+	xmlNode *record = vrms_move_record_find(move->definition.root);
+
+	if (record == NULL && vrms_vm_options(task)->to == NULL) {
+		return vrms_error_set(task->error, -ENOENT,
+				      "no disk of %s is being moved; --to begins a move",
+				      move->vm->name);
+	}
+	if (record == NULL || task->options.dry_run) {
+		return 0;
+	}
+	move->part = vrms_task_text(task, "%s", vrms_xml_get(record, "disk"));
+	move->from = vrms_task_text(task, "%s", vrms_xml_get(record, "from"));
+	move->to = vrms_task_text(task, "%s", vrms_xml_get(record, "to"));
+	char *before VRMS_CLEANUP(vrms_freep) = vrms_xml_print(record, 0);
+
+	apply_options(move, record);
+	char *after VRMS_CLEANUP(vrms_freep) = vrms_xml_print(record, 0);
+
+	if (!vrms_text_is(before, after ?: "") &&
+	    vrms_move_disk_store(task, move->vm, &move->definition) < 0) {
+		return -EIO;
+	}
+	return vrms_disk_move_stays_off(move) && move->waits ? finish_stopped(move, record)
+							     : vrms_disk_move_follow(move);
 }
 
 /* ---- the command */
@@ -532,8 +410,10 @@ static int begin(struct move *move, const struct vrms_move_plan *plan, const jso
 static int move_one(struct vrms_task *task, struct vrms_managed_vm *vm,
 		    const struct vrms_move_plan *plan, json_t *disk, bool waits)
 {
-	struct move move VRMS_CLEANUP(move_done) = {task, vm, .waits = waits};
-	int rc = await_migrations(&move);
+	struct vrms_disk_move move VRMS_CLEANUP(
+	    move_done) = {task, vm, .rate = vrms_vm_options(task)->rate, .waits = waits,
+			  .deletes = vrms_vm_options(task)->delete_old};
+	int rc = vrms_disk_move_await_migrations(&move);
 
 	if (rc < 0) {
 		return rc;

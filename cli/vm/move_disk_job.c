@@ -1,27 +1,25 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/vm/move_disk_job.h"
 
-#include <fcntl.h>
 #include <libvirt/virterror.h>
-#include <sys/stat.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "cli/domain/hosts.h"
 #include "cli/vm/config_file.h"
-#include "cli/vm/disks.h"
-#include "cli/vm/users.h"
+#include "cli/vm/from_running.h"
+#include "cli/vm/move_disk_end.h"
 #include "cluster/gather.h"
-#include "common/bytes.h"
 #include "common/clock.h"
 #include "common/file.h"
 #include "common/host.h"
 #include "common/parse.h"
 #include "common/progress.h"
 #include "common/word_list.h"
+#include "hypervisor/block_copy.h"
 #include "hypervisor/block_jobs.h"
+#include "hypervisor/disk_identity.h"
 #include "hypervisor/drift.h"
-#include "hypervisor/drift_libvirt.h"
-#include "hypervisor/image_header.h"
 #include "hypervisor/libvirt_connect.h"
 #include "hypervisor/move_record.h"
 #include "lvm/domain.h"
@@ -29,110 +27,14 @@
 #include "pacemaker/cib_definition.h"
 
 enum { RETRY_MS = 5000, WAIT_MS = 1000, SAMPLE_MS = 1000, RUN_MS = 60000, LIMIT_S = 15 * 60 };
+enum {
+	REST_MS_MAX = 15 * 60 * 1000, /* The backup timer elapses every ten minutes. */
+	GAIN_BYTES = 64 << 20, /* A job that gets so much further than all before it works. */
+};
 enum { NO_MOVE = 1 }; /* a result of take_step() */
 
 VRMS_DEFINE_CLEANUP(virConnectPtr, virConnectClose);
 VRMS_DEFINE_CLEANUP(virDomainPtr, virDomainFree);
-
-/* ---- the definition */
-
-int vrms_move_disk_store(struct vrms_task *task, const struct vrms_managed_vm *vm,
-			 struct vrms_xml_edit *definition)
-{
-	const char *old = vrms_task_text(task, "%s", definition->text);
-	int rc = vrms_xml_edit_serialize(definition, task->error);
-
-	return rc < 0 ? rc : vrms_config_commit(task, vm, definition->text, old);
-}
-
-int vrms_move_disk_conclude(struct vrms_task *task, const struct vrms_managed_vm *vm,
-			    struct vrms_xml_edit *definition, bool is_back)
-{
-	xmlNode *record = vrms_move_record_find(definition->root);
-
-	vrms_xml_edit_end_move(definition, is_back);
-	vrms_xml_set(record, "phase", "end");
-	if (is_back) {
-		vrms_xml_set(record, "delete", vrms_xml_get(record, "to"));
-	} else if (vrms_xml_get(record, "delete") == NULL) {
-		vrms_xml_remove(record);
-	}
-	return vrms_move_disk_store(task, vm, definition);
-}
-
-/* The header's nb_snapshots is at byte 60 (QEMU's docs/interop/qcow2.txt). */
-static int check_no_snapshots(const char *path, struct vrms_error *error)
-{
-	struct vrms_lv_use use VRMS_CLEANUP(vrms_lv_use_done) = {0};
-	uint8_t head[64] = {0};
-	int rc = vrms_lv_use_image(&use, path, "raw", error);
-
-	if (rc < 0) {
-		return rc;
-	}
-	int fd VRMS_CLEANUP(vrms_closep) = open(path, O_RDONLY | O_CLOEXEC);
-
-	if (fd < 0 || read(fd, head, sizeof(head)) < 0) {
-		return vrms_error_errno(error, -errno, "it cannot be read");
-	}
-	if (vrms_text_is(vrms_image_header_recognize(head, sizeof(head)), "qcow2") &&
-	    vrms_be_get(head + 60, 4) > 0) {
-		return vrms_error_set(error, -ENOTEMPTY, "its internal snapshots have not moved");
-	}
-	return 0;
-}
-
-bool vrms_move_disk_may_delete(struct vrms_task *task, const char *path)
-{
-	json_auto_t *paths = json_pack("[s]", path);
-	struct stat status = {.st_mode = S_IFREG};
-
-	if (!vrms_lv_is(path) && lstat(path, &status) < 0 && errno == ENOENT) {
-		return false;
-	}
-	const struct vrms_users users = vrms_users_of_paths(task, paths, "");
-	const char *unknown = users.unknown ?: users.silent;
-
-	if (!S_ISREG(status.st_mode)) {
-		VRMS_SAY(task, "%s stays: it is neither a plain file nor a volume", path);
-	} else if (vrms_field_has(users.of_path, path)) {
-		VRMS_SAY(task, "%s stays: %s uses it", path, vrms_field_text(users.of_path, path));
-	} else if (unknown != NULL) {
-		VRMS_SAY(task, "%s stays: it is not known which disks %s uses", path, unknown);
-	} else {
-		int rc = check_no_snapshots(path, task->error);
-
-		if (rc < 0 && rc != -ENOENT) { /* vrmsd may have deleted the volume already. */
-			VRMS_SAY(task, "%s stays: %s", path, task->error->text);
-		}
-		return rc == 0;
-	}
-	return false;
-}
-
-void vrms_move_disk_delete(struct vrms_task *task, const char *path)
-{
-	json_auto_t *paths = json_pack("[s]", path);
-
-	if (vrms_move_disk_may_delete(task, path) && vrms_disks_delete(task, paths) < 0) {
-		VRMS_SAY(task, "%s", task->error->text);
-	}
-}
-
-int vrms_move_disk_end(struct vrms_task *task, const struct vrms_managed_vm *vm,
-		       struct vrms_xml_edit *definition)
-{
-	xmlNode *record = vrms_move_record_find(definition->root);
-
-	if (record == NULL) {
-		return 0;
-	}
-	if (vrms_xml_has(record, "phase", "end") && vrms_xml_get(record, "delete") != NULL) {
-		vrms_move_disk_delete(task, vrms_xml_get(record, "delete"));
-	}
-	vrms_xml_remove(record);
-	return vrms_move_disk_store(task, vm, definition);
-}
 
 /* ---- the running domain */
 
@@ -147,7 +49,6 @@ struct step {
 	const char *target;
 	const xmlNode *live; /* the running domain's <disk> */
 	unsigned long rate;
-	bool is_back;
 };
 
 static void step_done(struct step *step)
@@ -173,11 +74,9 @@ static void report(const struct step *step, const char *state)
 					      state));
 }
 
-/* An image is a <disk> or a <backingStore>. */
-static const char *name_of(const xmlNode *image)
+static bool is_in_phase(const struct step *step, const char *phase)
 {
-	return vrms_block_jobs_path(image)
-		   ?: vrms_xml_get(vrms_xml_child(image, "source"), "volume");
+	return vrms_xml_has(step->record, "phase", phase);
 }
 
 /* Returns -EBUSY while a new version of the definition would disturb Pacemaker. */
@@ -202,100 +101,154 @@ static int confirm_definition(const struct step *step)
 				  step->definition.text);
 }
 
-/* Resumes a guest that pivot() has paused. */
+/* Release 0.4 has noted in the record that it has paused the guest. */
 static int resume(const struct step *step)
 {
-	int state = 0;
-
-	return check_libvirt(step, vrms_xml_get(step->record, "resume") == NULL ||
-				       (virDomainGetState(step->domain, &state, NULL, 0) == 0 &&
-					state != VIR_DOMAIN_PAUSED) ||
-				       virDomainResume(step->domain) == 0);
+	if (vrms_xml_get(step->record, "resume") != NULL) {
+		(void)virDomainResume(step->domain);
+	}
+	return vrms_block_copy_resume(step->domain, step->task->error);
 }
 
-static int conclude(struct step *step, const xmlNode *image, bool is_back)
+/* A backup saves the running domain's XML, by which a restore recognizes a disk that has moved. */
+static void copy_identities(const struct step *step, const struct vrms_xml_edit *definition)
 {
-	const char *from = vrms_xml_get(step->record, "from");
-	int rc = vrms_block_jobs_flush(step->domain, image, step->task->error);
+	char *record VRMS_CLEANUP(vrms_freep) = vrms_disk_identity_print(definition->root);
+
+	(void)virDomainSetMetadata(step->domain, VIR_DOMAIN_METADATA_ELEMENT, record, "vrms-disks",
+				   VRMS_DISKS_SPACE, VIR_DOMAIN_AFFECT_LIVE);
+}
+
+static int end(struct step *step)
+{
+	const char *to = vrms_xml_get(step->record, "to");
+	bool is_on_new = step->live != NULL && !vrms_xml_has(step->record, "delete", to);
+
+	if (resume(step) < 0 ||
+	    vrms_block_copy_allow(step->domain, is_on_new ? to : NULL, step->task->error) < 0 ||
+	    vrms_block_copy_end(step->domain, step->task->error) < 0) {
+		return -EIO;
+	}
+	copy_identities(step, &step->definition);
+	int rc = check_calm(step);
 
 	if (rc < 0) {
 		return rc;
 	}
-	if (!is_back && vrms_lv_is(from)) {
-		(void)!vrms_lv_unmap(from, VRMS_LV_UNMAP_MS, NULL); /* A mapping does no harm. */
+	/* A volume that is open stays mapped, and a mapping does no harm. */
+	if (vrms_lv_is(vrms_xml_get(step->record, "from"))) {
+		(void)!vrms_lv_unmap(vrms_xml_get(step->record, "from"), VRMS_LV_UNMAP_MS, NULL);
 	}
-	rc = vrms_move_disk_conclude(step->task, step->vm, &step->definition, is_back);
-	step->record = vrms_move_record_find(step->definition.root);
-	return rc < 0 ? rc : resume(step);
+	vrms_block_jobs_unlock(&step->lock);
+	step->record = NULL;
+	return vrms_move_disk_end(step->task, step->vm, &step->definition);
 }
 
-/* The guest's first write to the old image outdates the overlay.  So the guest is paused until the
- * definition has changed, and both images are right if the host dies meanwhile. */
-static int pivot(struct step *step)
+static int conclude(struct step *step, bool is_back)
 {
-	int state = 0, rc = check_calm(step);
+	int rc = vrms_move_disk_conclude(step->task, step->vm, &step->definition, is_back);
+
+	return rc < 0 || !is_in_phase(step, "end") ? rc : end(step);
+}
+
+/* The guest's first write after the pivot outdates the other image.  So the guest is paused until
+ * the definition has changed, and the pause begins only if a change can be stored now. */
+static int pivot(struct step *step, const xmlNode *mirror)
+{
+	int rc = check_calm(step);
 
 	if (rc == 0) {
-		rc = check_libvirt(step, virDomainGetState(step->domain, &state, NULL, 0) == 0);
+		rc = confirm_definition(step);
 	}
-	if (rc == 0 && state == VIR_DOMAIN_RUNNING) {
-		vrms_xml_set(step->record, "resume", "yes");
-		rc = vrms_move_disk_store(step->task, step->vm, &step->definition);
+	if (rc == 0) {
+		rc = vrms_block_copy_pivot(step->domain, step->target, mirror, step->task->error);
 	}
-	if (rc < 0) {
-		return rc;
-	}
-	if (virDomainSuspend(step->domain) < 0 ||
-	    virDomainBlockJobAbort(step->domain, step->target, VIR_DOMAIN_BLOCK_JOB_ABORT_PIVOT) <
-		0) {
-		return check_libvirt(step, false);
-	}
-	return conclude(step, vrms_xml_child(step->live, "backingStore"), true);
+	return rc < 0 ? rc : conclude(step, is_in_phase(step, "back"));
 }
 
 static bool is_paused(const struct step *step)
 {
-	return vrms_xml_get(step->record, "paused") != NULL ||
-	       vrms_field_true(step->progress, "paused");
+	return step->rate == VRMS_BLOCK_COPY_PAUSED;
+}
+
+/* AppArmor forbids the commit once libvirt has written the VM's profile anew, as it does for a
+ * backup or a migration.  The move can then only go on to its new place. */
+static int start_job_of_overlay(struct step *step)
+{
+	const unsigned int flags = VIR_DOMAIN_BLOCK_COMMIT_ACTIVE |
+				   VIR_DOMAIN_BLOCK_COMMIT_SHALLOW |
+				   VIR_DOMAIN_BLOCK_COMMIT_BANDWIDTH_BYTES;
+
+	if (is_in_phase(step, "pull")) {
+		return check_libvirt(step,
+				     virDomainBlockPull(step->domain, step->target, step->rate,
+							VIR_DOMAIN_BLOCK_PULL_BANDWIDTH_BYTES) ==
+					 0);
+	}
+	if (virDomainBlockCommit(step->domain, step->target, NULL, NULL, step->rate, flags) == 0) {
+		return 0;
+	}
+	if (strstr(virGetLastErrorMessage(), "Permission denied") == NULL) {
+		return check_libvirt(step, false);
+	}
+	vrms_xml_set(step->record, "phase", "pull");
+	return check_calm(step) < 0 ? -EBUSY
+				    : vrms_move_disk_store(step->task, step->vm, &step->definition);
 }
 
 /* libvirt tells why a job has failed only in its log. */
-static int start_job(const struct step *step)
+static int start_job(struct step *step)
 {
-	if (is_paused(step)) {
-		report(step, "paused");
-		return 0;
-	}
-	if (vrms_now_ms() < vrms_field_int(step->progress, "start_ms")) {
-		return 0;
-	}
-	report(step, vrms_field_int(step->progress, "tries") == 0
+	struct vrms_lv_use use VRMS_CLEANUP(vrms_lv_use_leave) = {0};
+	const char *to = vrms_xml_get(step->record, "to");
+	json_t *progress = step->progress;
+
+	report(step, is_paused(step) ? "paused"
+		     : vrms_field_int(progress, "tries") == 0
 			 ? "the copy begins"
 			 : "the copy has broken off; the storage may be full or failing");
-	vrms_field_add(step->progress, "tries", 1);
-	vrms_field_set_int(step->progress, "first_bytes", 0);
-	vrms_field_set_int(step->progress, "start_ms", vrms_now_ms() + RETRY_MS);
-	if (step->is_back) {
-		const unsigned int flags = VIR_DOMAIN_BLOCK_COMMIT_ACTIVE |
-					   VIR_DOMAIN_BLOCK_COMMIT_SHALLOW |
-					   VIR_DOMAIN_BLOCK_COMMIT_BANDWIDTH_BYTES;
-
-		return check_libvirt(step, virDomainBlockCommit(step->domain, step->target, NULL,
-								NULL, step->rate, flags) == 0);
+	if (is_paused(step) || vrms_now_ms() < vrms_field_int(progress, "start_ms")) {
+		return 0;
 	}
-	return check_libvirt(step, virDomainBlockPull(step->domain, step->target, step->rate,
-						      VIR_DOMAIN_BLOCK_PULL_BANDWIDTH_BYTES) == 0);
+	vrms_field_add(progress, "tries", 1);
+	vrms_field_set_int(progress, "first_bytes", 0);
+	vrms_field_set_int(progress, "began_ms", vrms_now_ms());
+	vrms_field_set_int(progress, "start_ms", vrms_now_ms() + RETRY_MS);
+	if (vrms_move_record_has_overlay(step->record)) {
+		return start_job_of_overlay(step);
+	}
+	if (confirm_definition(step) < 0 ||
+	    vrms_lv_use_image(&use, to, "raw", step->task->error) < 0) {
+		return -EIO;
+	}
+	return vrms_block_copy_start(step->domain, step->target, to, step->rate, step->task->error);
 }
 
-/* The speed is a moving average, because a job skips holes and what has been copied before. */
+/* The speed is a moving average, because a job skips holes.  If this job fails, the next one waits
+ * for as long as this one has run, so that scheduled backups get their turn. */
 static void measure(const struct step *step, const virDomainBlockJobInfo *job)
 {
 	json_t *progress = step->progress;
 	json_int_t now_ms = vrms_now_ms(), last_ms = vrms_field_int(progress, "sample_ms"),
-		   bytes = (json_int_t)job->cur - vrms_field_int(progress, "done_bytes");
+		   bytes = (json_int_t)job->cur - vrms_field_int(progress, "done_bytes"),
+		   ran_ms = now_ms - (vrms_field_int(progress, "began_ms") ?: now_ms);
 	char text[80];
 
-	if (now_ms - last_ms < SAMPLE_MS || bytes == 0) {
+	vrms_field_set_int(progress, "start_ms", now_ms + MAX(RETRY_MS, MIN(ran_ms, REST_MS_MAX)));
+	if ((json_int_t)job->cur > vrms_field_int(progress, "most_bytes") + GAIN_BYTES) {
+		vrms_field_set_int(progress, "most_bytes", (json_int_t)job->cur);
+		vrms_field_set_int(progress, "tries", 1);
+	}
+	if (job->cur / VRMS_BLOCK_COPY_PASSES_MAX >
+	    (unsigned long long)MAX(vrms_field_int(progress, "first_bytes") ?: LLONG_MAX,
+				    GAIN_BYTES)) {
+		vrms_field_set_bool(progress, "is_outrun", true);
+	}
+	if (vrms_field_true(progress, "is_outrun")) {
+		report(step, "the guest writes faster than the copy can follow");
+		return;
+	}
+	if (now_ms - last_ms < SAMPLE_MS) {
 		return;
 	}
 	if (last_ms > 0 && bytes > 0) {
@@ -303,70 +256,65 @@ static void measure(const struct step *step, const virDomainBlockJobInfo *job)
 
 		speed = (speed + 3 * (vrms_field_real(progress, "bytes_per_ms") ?: speed)) / 4;
 		json_object_set_new(progress, "bytes_per_ms", json_real(speed));
-		vrms_field_set_int(progress, "tries", 0);
-		vrms_progress_print(job->cur, job->end, (int64_t)((double)job->cur / speed), text);
-		report(step, text);
 	}
-	vrms_field_set_int(progress, "sample_ms", now_ms);
-	vrms_field_set_int(progress, "done_bytes", (json_int_t)job->cur);
+	const double speed =
+	    vrms_field_real(progress, "bytes_per_ms") ?: (double)job->bandwidth / 1000;
+
+	vrms_progress_print(job->cur, job->end, speed > 0 ? (int64_t)((double)job->cur / speed) : 0,
+			    text);
+	report(step, job->type == VIR_DOMAIN_BLOCK_JOB_TYPE_COPY
+			 ? vrms_format("%s; scheduled backups wait", text).text
+			 : text);
+	if (bytes != 0) {
+		vrms_field_set_int(progress, "sample_ms", now_ms);
+		vrms_field_set_int(progress, "done_bytes", (json_int_t)job->cur);
+	}
 }
 
-/* An active commit also copies what the guest writes meanwhile, and becomes ready only when nothing
- * is left (mirror_run() in QEMU's block/mirror.c).  It would never end if the guest wrote faster
- * than the rate allows, so the rate doubles each time that the job has copied its first size. */
-static unsigned long next_rate(const struct step *step, const virDomainBlockJobInfo *job)
+/* Another job of the disk is cancelled.  So is a paused pull, which keeps what it has copied. */
+static bool is_wanted(const struct step *step, const virDomainBlockJobInfo *job,
+		      const xmlNode *mirror)
 {
-	unsigned long rate = step->rate;
+	const char *goal = vrms_move_record_name(mirror);
 
-	/* libvirt gives the size 1 while QEMU still scans the image (qemuBlockJobInfoTranslate()).
-	 */
-	if (!step->is_back || job->cur == 0 || job->end == 0) {
-		return rate;
+	if (is_in_phase(step, "pull")) {
+		return job->type == VIR_DOMAIN_BLOCK_JOB_TYPE_PULL && !is_paused(step);
 	}
-	const unsigned long long first =
-	    (unsigned long long)vrms_field_int(step->progress, "first_bytes") ?: job->end;
-
-	vrms_field_set_int(step->progress, "first_bytes", (json_int_t)first);
-	for (unsigned long long passes = job->cur / first; passes > 0 && rate > 0; passes--) {
-		rate = rate > LONG_MAX / 2 ? 0 : 2 * rate;
-	}
-	return rate;
+	return vrms_text_is(goal,
+			    is_in_phase(step, "back")
+				? vrms_move_record_name(vrms_xml_child(step->live, "backingStore"))
+				: vrms_xml_get(step->record, "to"));
 }
 
 static int steer_job(struct step *step, const virDomainBlockJobInfo *job)
 {
-	int wanted = step->is_back ? VIR_DOMAIN_BLOCK_JOB_TYPE_ACTIVE_COMMIT
-				   : VIR_DOMAIN_BLOCK_JOB_TYPE_PULL;
 	const xmlNode *mirror = vrms_xml_child(step->live, "mirror");
+	int64_t first_bytes = vrms_field_int(step->progress, "first_bytes");
 
-	/* An administrator's commit may lead to a lower image than the old one. */
-	if (job->type != wanted || is_paused(step) ||
-	    (mirror != NULL &&
-	     !vrms_text_is(name_of(mirror), name_of(vrms_xml_child(step->live, "backingStore"))))) {
+	if (!is_wanted(step, job, mirror)) {
 		json_object_clear(step->progress);
 		return check_libvirt(step,
 				     virDomainBlockJobAbort(step->domain, step->target, 0) == 0);
 	}
-	if (vrms_xml_has(mirror, "ready", "yes")) {
-		return pivot(step);
+	if (is_paused(step)) {
+		report(step, "paused");
+	} else if (vrms_xml_has(mirror, "ready", "yes")) {
+		return pivot(step, mirror);
+	} else {
+		measure(step, job);
 	}
-	measure(step, job);
-	const unsigned long rate = next_rate(step, job);
+	int rc = vrms_block_copy_steer(step->domain, step->target, job, step->rate, &first_bytes,
+				       step->task->error);
 
-	return check_libvirt(
-	    step, job->bandwidth == rate ||
-		      virDomainBlockJobSetSpeed(step->domain, step->target, rate,
-						VIR_DOMAIN_BLOCK_JOB_SPEED_BANDWIDTH_BYTES) == 0);
+	vrms_field_set_int(step->progress, "first_bytes", first_bytes);
+	return rc;
 }
 
 static int copy(struct step *step)
 {
 	virDomainBlockJobInfo job;
 
-	/* A killed process may have left a pivot under way, or the guest paused before one. */
-	if (vrms_xml_has(vrms_xml_child(step->live, "mirror"), "ready", "pivot")) {
-		return 0;
-	}
+	/* A killed process may have left the guest paused before a pivot. */
 	if (resume(step) < 0) {
 		return -EIO;
 	}
@@ -379,104 +327,113 @@ static int copy(struct step *step)
 	return start_job(step);
 }
 
-/* A VM could not start from an overlay that QEMU cannot open, so the second failure turns the move
- * back.  That is safe even if the domain has switched after all. */
-static int fail_switch(struct step *step)
+/* The domain is on the image that the move leads to.  Its guest is paused, or a stop has resumed it
+ * and it outdates the other image, so this does not wait for Pacemaker. */
+static int follow_domain(struct step *step, bool is_back)
 {
-	int rc = check_libvirt(step, false);
-
-	vrms_field_add(step->progress, "switches", 1);
-	vrms_field_set_text(step->progress, "cause", step->task->error->text);
-	if (vrms_field_int(step->progress, "switches") < 2 || check_calm(step) < 0) {
-		return rc;
-	}
-	vrms_xml_set(step->record, "phase", "back");
-	return vrms_move_disk_store(step->task, step->vm, &step->definition);
-}
-
-static int switch_to_overlay(struct step *step, const xmlNode *defined)
-{
-	struct vrms_lv_use use VRMS_CLEANUP(vrms_lv_use_leave) = {0};
-	xmlDoc *snapshot VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_new("domainsnapshot");
-	xmlNode *disks = vrms_xml_add(xmlDocGetRootElement(snapshot), "disks", NULL);
-
-	VRMS_XML_FOR_EACH (disk, step->live->parent, "disk") {
-		xmlNode *row =
-		    vrms_xml_add(disks, "disk", "name",
-				 vrms_xml_get(vrms_xml_child(disk, "target"), "dev"), "snapshot",
-				 disk == step->live ? "external" : "no", NULL);
-
-		if (disk == step->live) {
-			vrms_xml_set(row, "type", vrms_xml_get(defined, "type"));
-			vrms_xml_add(row, "driver", "type", "qcow2", NULL);
-			vrms_xml_add_copy(row, vrms_xml_child(defined, "source"));
-		}
-	}
-	if (confirm_definition(step) < 0 ||
-	    vrms_lv_use_image(&use, name_of(defined), "raw", step->task->error) < 0) {
-		return -EIO;
-	}
-	virDomainSnapshotPtr made = virDomainSnapshotCreateXML(
-	    step->domain, vrms_task_adopt(step->task, vrms_xml_print_document(snapshot, 0)),
-	    VIR_DOMAIN_SNAPSHOT_CREATE_DISK_ONLY | VIR_DOMAIN_SNAPSHOT_CREATE_REUSE_EXT |
-		VIR_DOMAIN_SNAPSHOT_CREATE_NO_METADATA);
-
-	if (made == NULL) {
-		return fail_switch(step);
-	}
-	virDomainSnapshotFree(made);
-	/* The new mark shows that the overlay is no longer empty. */
-	json_decref(vrms_drift_query(virDomainGetConnect(step->domain), step->vm->name, "",
-				     step->definition.text, true));
-	return start_job(step);
-}
-
-static int end(struct step *step)
-{
-	if (confirm_definition(step) < 0 || resume(step) < 0) {
-		return -EIO;
-	}
-	vrms_block_jobs_unlock(&step->lock);
-	step->record = NULL;
-	return vrms_move_disk_end(step->task, step->vm, &step->definition);
-}
-
-static int decide(struct step *step, const struct vrms_drift_part *disk)
-{
-	const xmlNode *defined = disk->elements[VRMS_DRIFT_DEFINED];
-	const char *old = name_of(vrms_xml_child(defined, "backingStore"));
-	bool is_same = disk->state == VRMS_DRIFT_SAME,
-	     is_on_old =
-		 vrms_text_is(name_of(step->live), old ?: vrms_xml_get(step->record, "from")),
-	     is_on_new = is_same && vrms_xml_has(step->record, "to", name_of(step->live));
-
-	if (is_on_new && name_of(vrms_xml_child(step->live, "backingStore")) != NULL) {
-		return copy(step);
-	}
-	if (is_on_old && !step->is_back && disk->state == VRMS_DRIFT_WAITING) {
-		return switch_to_overlay(step, defined);
-	}
-	if (!is_same && !(is_on_old && step->is_back)) {
-		return vrms_error_set(step->task->error, -ESTALE,
-				      "the disk was changed outside VRMS%s",
-				      is_on_old ? "; \"vrms vm move-disk --back\" accepts that"
-						: "");
-	}
 	int rc = check_calm(step);
-	/* After a pivot the guest is paused, or a stop has resumed it and it outdates the overlay.
-	 */
-	bool has_pivoted = is_on_old && (vrms_xml_get(step->record, "resume") != NULL ||
-					 (step->is_back && disk->state != VRMS_DRIFT_WAITING));
-	bool is_urgent =
-	    has_pivoted && strcasecmp(step->vm->host ?: "", vrms_hosts_here(step->task)) == 0;
 
-	if (rc < 0 && !(rc == -EBUSY && is_urgent)) {
+	if (rc < 0 &&
+	    (rc != -EBUSY || strcasecmp(step->vm->host ?: "", vrms_hosts_here(step->task)) != 0)) {
 		return rc;
 	}
-	if (vrms_xml_has(step->record, "phase", "end") || !(is_on_old || is_on_new)) {
-		return end(step);
+	if (step->live != NULL &&
+	    vrms_block_jobs_flush(step->domain, step->live, step->task->error) < 0) {
+		return -EIO;
 	}
-	return conclude(step, step->live, is_on_old);
+	/* An administrator may have put an unfinished copy into the definition. */
+	if (step->live != NULL && !vrms_move_record_has_overlay(step->record) &&
+	    !vrms_block_copy_is_pivoting(step->domain)) {
+		vrms_xml_set(step->record, "delete", NULL);
+	}
+	return conclude(step, is_back);
+}
+
+static int cancel(struct step *step)
+{
+	const xmlNode *mirror = vrms_xml_child(step->live, "mirror");
+
+	if (vrms_xml_has(step->record, "to", vrms_move_record_name(mirror) ?: "") &&
+	    virDomainBlockJobAbort(step->domain, step->target, 0) < 0) {
+		return check_libvirt(step, false);
+	}
+	int rc = resume(step);
+
+	if (rc == 0) {
+		rc = check_calm(step);
+	}
+	return rc < 0 ? rc : conclude(step, true);
+}
+
+static int refuse_change(const struct step *step)
+{
+	return vrms_error_set(step->task->error, -ESTALE,
+			      "the disk was changed outside VRMS; \"vrms vm edit --from-running\" "
+			      "accepts that");
+}
+
+/* A move of release 0.4 whose domain is still or again on the old image becomes a block copy. */
+static int decide_for_overlay(struct step *step, const xmlNode *defined)
+{
+	const char *live = vrms_move_record_name(step->live),
+		   *old = vrms_move_record_name(vrms_xml_child(defined, "backingStore"));
+
+	if (vrms_xml_has(step->record, "to", live)) {
+		return vrms_move_record_name(vrms_xml_child(step->live, "backingStore")) != NULL
+			   ? copy(step)
+			   : follow_domain(step, false);
+	}
+	if (vrms_text_is(live, old ?: vrms_xml_get(step->record, "from"))) {
+		return follow_domain(step, true);
+	}
+	if (!vrms_text_is(live, vrms_move_record_name(defined))) {
+		return refuse_change(step);
+	}
+	return end(step);
+}
+
+/* The variables move in a live migration, which the agent redirects. */
+static int decide_for_nvram(struct step *step, const xmlNode *live_root)
+{
+	if (vrms_xml_has(step->record, "to", vrms_move_record_nvram(live_root) ?: "")) {
+		return follow_domain(step, false);
+	}
+	if (is_in_phase(step, "cancel")) {
+		return cancel(step);
+	}
+	report(step, "waiting for a live migration");
+	return 0;
+}
+
+static int decide(struct step *step, const struct vrms_drift *drift)
+{
+	const struct vrms_drift_part *disk = vrms_drift_find_disk(drift, step->target);
+	const xmlNode *defined = disk == NULL ? NULL : disk->elements[VRMS_DRIFT_DEFINED];
+
+	step->live = disk == NULL ? NULL : disk->elements[VRMS_DRIFT_LIVE];
+	/* A killed process may have left a pivot under way. */
+	if (vrms_xml_has(vrms_xml_child(step->live, "mirror"), "ready", "pivot")) {
+		return 0;
+	}
+	if (is_in_phase(step, "end")) {
+		return confirm_definition(step) < 0 ? -EIO : end(step);
+	}
+	if (strcmp(step->target, "nvram") == 0) {
+		return decide_for_nvram(step,
+					xmlDocGetRootElement(drift->documents[VRMS_DRIFT_LIVE]));
+	}
+	if (vrms_move_record_has_overlay(step->record)) {
+		return disk == NULL ? end(step) : decide_for_overlay(step, defined);
+	}
+	if (defined != NULL &&
+	    vrms_xml_has(step->record, "to", vrms_move_record_name(step->live) ?: "")) {
+		return follow_domain(step, false);
+	}
+	if (is_in_phase(step, "cancel") || step->live == NULL ||
+	    !vrms_xml_has(step->record, "source", vrms_move_record_name(defined) ?: "")) {
+		return cancel(step);
+	}
+	return disk->state == VRMS_DRIFT_SAME ? copy(step) : refuse_change(step);
 }
 
 static int read_definition(struct step *step)
@@ -490,6 +447,38 @@ static int read_definition(struct step *step)
 	return vrms_xml_edit_open(&step->definition, text ?: "", "libvirt", step->task->error);
 }
 
+/* Takes the disks that have pivoted outside a move into the definition, if all hosts reach them. */
+static int follow_pivots(struct step *step, const struct vrms_drift *drift)
+{
+	VRMS_EACH_PART (disk, drift) {
+		if (!vrms_from_running_has_pivoted(step->vm, drift, disk)) {
+			continue;
+		}
+		struct vrms_xml_edit taken VRMS_CLEANUP(vrms_xml_edit_done) = {0};
+		const xmlNode *live = disk->elements[VRMS_DRIFT_LIVE];
+		int rc = check_calm(step);
+
+		if (rc == 0) {
+			rc = vrms_block_copy_allow(step->domain, vrms_block_jobs_path(live),
+						   step->task->error);
+		}
+		if (rc == 0) {
+			rc = vrms_block_jobs_flush(step->domain, live, step->task->error);
+		}
+		if (rc == 0) {
+			rc = vrms_from_running_take_pivot(step->task, step->vm, disk, &taken);
+		}
+		if (rc == 0) {
+			copy_identities(step, &taken);
+		}
+		/* After a refusal the status reports the drift, and a later monitor asks again. */
+		if (rc < 0 && rc != -EPERM) {
+			return rc;
+		}
+	}
+	return NO_MOVE;
+}
+
 static int take_step(struct step *step, virConnectPtr connection)
 {
 	struct vrms_error *error = step->task->error;
@@ -501,10 +490,11 @@ static int take_step(struct step *step, virConnectPtr connection)
 	int rc = (int)virDomainGetID(step->domain) < 0 ? NO_MOVE : read_definition(step);
 
 	step->record = vrms_move_record_find(step->definition.root);
-	if (rc != 0 || step->record == NULL) {
+	if (rc != 0 || (step->record == NULL && step->vm->id == NULL)) {
 		return rc < 0 ? rc : NO_MOVE;
 	}
-	if (vrms_block_jobs_resume(step->domain, &step->lock, error) == -EBUSY) {
+	if (step->record != NULL &&
+	    vrms_block_jobs_resume(step->domain, &step->lock, error) == -EBUSY) {
 		return -EBUSY;
 	}
 	char *live VRMS_CLEANUP(vrms_freep) = virDomainGetXMLDesc(step->domain, 0);
@@ -514,17 +504,16 @@ static int take_step(struct step *step, virConnectPtr connection)
 	if (check_libvirt(step, live != NULL) < 0 || vrms_drift_compare(&drift, error) < 0) {
 		return -EIO;
 	}
-	step->target = vrms_xml_get(step->record, "disk");
-	step->is_back = vrms_xml_has(step->record, "phase", "back");
-	step->rate =
-	    (unsigned long)vrms_int_or(vrms_xml_get(step->record, "rate") ?: "", 0, LONG_MAX, 0);
-	const struct vrms_drift_part *disk = vrms_drift_find_disk(&drift, step->target);
-
-	if (disk == NULL) {
-		return end(step);
+	if (step->record == NULL) {
+		return follow_pivots(step, &drift);
 	}
-	step->live = disk->elements[VRMS_DRIFT_LIVE];
-	return decide(step, disk);
+	step->target = vrms_task_text(step->task, "%s", vrms_xml_get(step->record, "disk"));
+	step->rate = vrms_xml_get(step->record, "paused") != NULL ||
+			     vrms_field_true(step->progress, "paused")
+			 ? VRMS_BLOCK_COPY_PAUSED
+			 : (unsigned long)vrms_int_or(vrms_xml_get(step->record, "rate") ?: "", 0,
+						      LONG_MAX, 0);
+	return decide(step, &drift);
 }
 
 bool vrms_move_disk_step(struct vrms_task *task, struct vrms_managed_vm *vm, json_t *progress)
@@ -539,12 +528,20 @@ bool vrms_move_disk_step(struct vrms_task *task, struct vrms_managed_vm *vm, jso
 	int rc = connection == NULL ? check_libvirt(&step, false) : take_step(&step, connection);
 
 	if (rc < 0) {
-		report(&step, task->error->text);
-		vrms_field_add(progress, "tries", rc != -EBUSY);
-		vrms_field_set_int(progress, "step_ms",
-				   vrms_now_ms() + (rc == -EBUSY ? WAIT_MS : RETRY_MS));
+		bool is_urgent = step.domain != NULL && vrms_block_copy_is_pivoting(step.domain);
+
+		if (step.record != NULL || rc != -EBUSY) {
+			report(&step, task->error->text);
+		}
+		vrms_field_add(progress, "tries", rc != -EBUSY && rc != -EAGAIN);
+		int64_t wait_ms = rc == -EBUSY || rc == -EAGAIN ? WAIT_MS
+				  : rc == -ETIMEDOUT            ? VRMS_BLOCK_COPY_REST_MS
+								: RETRY_MS;
+
+		vrms_field_set_int(progress, "step_ms", vrms_now_ms() + (is_urgent ? 0 : wait_ms));
 	}
-	bool is_stuck = vrms_field_int(progress, "tries") >= VRMS_MOVE_DISK_STUCK_TRIES;
+	bool is_stuck = vrms_field_int(progress, "tries") >= VRMS_MOVE_DISK_STUCK_TRIES ||
+			vrms_field_true(progress, "is_outrun");
 
 	vrms_field_set_text(progress, "level", is_stuck ? "warning" : "note");
 	return rc < 0 || step.record != NULL;

@@ -6,8 +6,7 @@
  *
  * The progress is a JSON object that begins empty.  It has a "text" for the administrator, its
  * "level" in the status, and the number of "tries" since the move has last got further.  A caller
- * that puts "paused" into it pauses the move for one step.  "cause" says why the domain could
- * not switch to the overlay.
+ * that puts "paused" into it pauses the move for one step.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -19,28 +18,10 @@
 enum { VRMS_MOVE_DISK_POLL_MS = 200, VRMS_MOVE_DISK_STUCK_TRIES = 3 };
 
 /* Takes the next step for a VM of this host.  A failure goes into the progress, and a later step
- * tries again.  Returns false if the VM has no record or does not run here. */
+ * tries again.  Returns false if the VM has no record or does not run here.
+ *
+ * A resource without a record gets the disks into its definition that have pivoted by virsh. */
 bool vrms_move_disk_step(struct vrms_task *task, struct vrms_managed_vm *vm, json_t *progress);
-
-/* Serializes the changed tree, and stores it by vrms_config_commit(). */
-VRMS_MUST_CHECK int vrms_move_disk_store(struct vrms_task *task, const struct vrms_managed_vm *vm,
-					 struct vrms_xml_edit *definition);
-
-/* Stores the definition with only the new image, or with `is_back` only the old one.  That image
- * must have all data.  The record stays in the phase "end" if it has an image to delete. */
-VRMS_MUST_CHECK int vrms_move_disk_conclude(struct vrms_task *task,
-					    const struct vrms_managed_vm *vm,
-					    struct vrms_xml_edit *definition, bool is_back);
-
-/* Deletes that image, and removes the record if there still is one. */
-VRMS_MUST_CHECK int vrms_move_disk_end(struct vrms_task *task, const struct vrms_managed_vm *vm,
-				       struct vrms_xml_edit *definition);
-
-/* Returns whether a file or a volume exists and no VM uses it.  It prints why an image stays. */
-bool vrms_move_disk_may_delete(struct vrms_task *task, const char *path);
-
-/* Deletes such an image.  Otherwise it prints why the image stays. */
-void vrms_move_disk_delete(struct vrms_task *task, const char *path);
 
 /* Takes the steps of all announced moves for a minute. */
 vrms_task_work vrms_command_move_disks;

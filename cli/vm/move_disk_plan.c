@@ -182,12 +182,15 @@ static int check_hosts(struct vrms_task *task, const struct vrms_managed_vm *vm)
 	const struct vrms_replies replies = vrms_hosts_ask_all(task, vm, VRMS_REQUEST("move-disk"));
 
 	VRMS_EACH_REPLY (reply, &replies) {
-		if ((reply->failure != NULL || reply->is_direct) &&
+		if ((reply->is_direct || !vrms_field_true(reply->answer, "copies")) &&
 		    may_host(task, vm, reply->host)) {
 			return vrms_error_set(
 			    task->error, -ENOTSUP,
 			    "%s needs vrmsd of this release to move a disk while %s runs (%s)",
-			    reply->host, vm->name, reply->failure ?: "vrmsd does not answer");
+			    reply->host, vm->name,
+			    reply->failure
+				?: reply->is_direct ? "vrmsd does not answer"
+						    : "it has an older one");
 		}
 	}
 	return 0;
@@ -264,9 +267,12 @@ static const char *find_obstacle(const struct vrms_managed_vm *vm,
 	const xmlNode *disk = vrms_hardware_find_disk(definition->devices, part);
 
 	if (strcmp(part, "nvram") == 0) {
-		return vrms_managed_vm_is(vm, "stopped") && plan->to[0] == '/'
+		if (plan->to[0] != '/') {
+			return "UEFI variables move only to a directory";
+		}
+		return vrms_managed_vm_is(vm, "stopped") || vm->id != NULL
 			   ? NULL
-			   : "UEFI variables move only to a directory, while the VM is stopped";
+			   : "UEFI variables move only in a cluster, or while the VM is stopped";
 	}
 	if (drive == NULL) {
 		return "it is not a disk; copy it, and name the copy with \"vrms vm edit\"";
@@ -391,12 +397,30 @@ int vrms_move_plan_renew(struct vrms_task *task, struct vrms_managed_vm *vm,
 	return 0;
 }
 
+int vrms_move_plan_measure(struct vrms_task *task, const struct vrms_managed_vm *vm,
+			   const char *xml, const char *part, json_t **ret_disk)
+{
+	json_t *items = NULL, *disks = vrms_task_own(task, json_array());
+	bool is_nvram = strcmp(part, "nvram") == 0;
+	int rc = vrms_users_list_items(task, xml, &items);
+
+	if (rc == 0) {
+		rc = add_disk(task, vm,
+			      vrms_users_find_item(items,
+						   is_nvram ? VRMS_ITEM_NVRAM : VRMS_ITEM_DISK,
+						   is_nvram ? NULL : part),
+			      disks);
+	}
+	*ret_disk = json_array_get(disks, 0);
+	return rc;
+}
+
 int vrms_move_plan_check_running(struct vrms_task *task, const struct vrms_managed_vm *vm,
 				 const char *xml, const json_t *disk)
 {
 	const char *part = vrms_field_text(disk, "part");
-	json_t *answer = NULL, *request = json_pack("{ss ss ss sb}", "verb", "drift", "disk", part,
-						    "xml", xml, "marks", true);
+	json_t *answer = NULL,
+	       *request = json_pack("{ss ss ss}", "verb", "drift", "disk", part, "xml", xml);
 	int rc = vrms_hosts_ask(task, vm, vm->host, request, &answer);
 	const json_t *row = vrms_field_find(json_object_get(answer, "drift"), "part",
 					    vrms_format("disk %s", part).text);
@@ -418,27 +442,6 @@ int vrms_move_plan_check_running(struct vrms_task *task, const struct vrms_manag
 	return rc;
 }
 
-/* The pull can end on any host to which the VM may go.  A silent host counts as unsafe. */
-static bool may_crash(struct vrms_task *task, const struct vrms_managed_vm *vm)
-{
-	json_t *answer = NULL;
-
-	if (vm->id == NULL) {
-		int rc = vrms_hosts_ask(task, vm, vm->host, VRMS_REQUEST("check-pull"), &answer);
-
-		return rc < 0 || !vrms_field_true(answer, "safe");
-	}
-	const struct vrms_replies replies =
-	    vrms_hosts_ask_all(task, vm, VRMS_REQUEST("check-pull"));
-
-	VRMS_EACH_REPLY (reply, &replies) {
-		if (!vrms_field_true(reply->answer, "safe") && may_host(task, vm, reply->host)) {
-			return true;
-		}
-	}
-	return false;
-}
-
 static int plan_vm(struct vrms_task *task, struct vrms_managed_vm *vm,
 		   const struct vrms_move_plan *plan)
 {
@@ -447,8 +450,9 @@ static int plan_vm(struct vrms_task *task, struct vrms_managed_vm *vm,
 	int rc = vrms_vm_sync_read(task, vm, &definition);
 	const xmlNode *record = vrms_move_record_find(definition.root);
 
-	if (record != NULL && (vrms_xml_has(record, "phase", "back") ||
-			       find_in(task, vrms_xml_get(record, "to"), plan->to) == NULL)) {
+	if (record != NULL &&
+	    (vrms_xml_has(record, "phase", "back") || vrms_xml_has(record, "phase", "cancel") ||
+	     find_in(task, vrms_xml_get(record, "to"), plan->to) == NULL)) {
 		return vrms_move_record_refuse(definition.root, task->error);
 	}
 	if (rc == 0) {
@@ -465,10 +469,6 @@ static int plan_vm(struct vrms_task *task, struct vrms_managed_vm *vm,
 	}
 	vrms_field_set_text(json_array_get(disks, 0), "xml", definition.text);
 	vrms_field_set_text(json_array_get(disks, 0), "state", vm->state);
-	if (json_array_size(disks) > 0 && !vrms_managed_vm_is(vm, "stopped") &&
-	    !task->options.yes && !task->options.dry_run && may_crash(task, vm)) {
-		vrms_field_append(plan->at_risk, vm->name);
-	}
 	json_array_extend(plan->disks, disks);
 	return 0;
 }
@@ -480,7 +480,6 @@ int vrms_move_plan_make(struct vrms_task *task, struct vrms_managed_vm *vm,
 
 	plan->disks = vrms_task_own(task, json_array());
 	plan->left = vrms_task_own(task, json_array());
-	plan->at_risk = vrms_task_own(task, json_array());
 	if (read_place(task, options->to, &plan->to) < 0 || check_fenced(task, plan->to) < 0 ||
 	    (options->from != NULL && read_place(task, options->from, &plan->from) < 0)) {
 		return -ENOENT;
@@ -538,12 +537,5 @@ int vrms_move_plan_show(struct vrms_task *task, const struct vrms_move_plan *pla
 		vrms_task_print(task, "results", "there is no disk to move to %s", plan->to);
 	}
 	vrms_task_print_all(task, "reasons", plan->left);
-	if (json_array_size(plan->at_risk) > 0) {
-		return vrms_task_confirm(task,
-					 "the QEMU of %s can crash if a program asks about its "
-					 "disks just as a move ends, so stop monitoring such as "
-					 "\"virsh domstats\" or a libvirt exporter first",
-					 vrms_format_list(plan->at_risk, 3).text);
-	}
 	return asks ? vrms_task_confirm(task, "this would move these disks, one at a time") : 0;
 }

@@ -14,8 +14,7 @@ struct vrms_move_plan {
 	/* Each disk has the "vm", its target or "nvram" in "part", and the image's path in "from"
 	 * with its "format" and "bytes".  A move that is under way already has only the "vm". */
 	json_t *disks;
-	json_t *left;    /* a sentence for each thing that stays behind */
-	json_t *at_risk; /* the VMs whose QEMU can crash at the end of a pull */
+	json_t *left; /* a sentence for each thing that stays behind */
 };
 
 /* Refuses options that contradict each other, and converts the text of --rate to bytes. */
@@ -25,8 +24,7 @@ VRMS_MUST_CHECK int vrms_move_plan_check_options(struct vrms_task *task);
 VRMS_MUST_CHECK int vrms_move_plan_make(struct vrms_task *task, struct vrms_managed_vm *vm,
 					struct vrms_move_plan *plan);
 
-/* Prints what stays behind.  With --all it lists the disks too.  Then, or if a VM is at
- * risk, it asks whether to go on. */
+/* Prints what stays behind.  With --all it lists the disks too, and asks whether to go on. */
 VRMS_MUST_CHECK int vrms_move_plan_show(struct vrms_task *task, const struct vrms_move_plan *plan);
 
 /* Checks and measures a planned disk again, because the disks before it may have taken hours. */
@@ -34,8 +32,12 @@ VRMS_MUST_CHECK int vrms_move_plan_renew(struct vrms_task *task, struct vrms_man
 					 const struct vrms_xml_edit *definition,
 					 const struct vrms_move_plan *plan, json_t *disk);
 
+/* Describes one disk of the definition `xml` as the plan does.  The task owns the result. */
+VRMS_MUST_CHECK int vrms_move_plan_measure(struct vrms_task *task, const struct vrms_managed_vm *vm,
+					   const char *xml, const char *part, json_t **ret_disk);
+
 /* Refuses a running disk that has a block job, or differs from the definition `xml` or the plan.
- * It also marks the domain, so that the overlay counts as a change that waits. */
+ */
 VRMS_MUST_CHECK int vrms_move_plan_check_running(struct vrms_task *task,
 						 const struct vrms_managed_vm *vm, const char *xml,
 						 const json_t *disk);

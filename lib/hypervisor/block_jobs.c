@@ -260,23 +260,6 @@ int vrms_block_jobs_query_disk(virDomainPtr domain, const char *disk, virDomainB
 	return rc;
 }
 
-/* Until libvirt dismisses an ended pull, the job keeps a filter without a child, on which
- * bdrv_refresh_filename() crashes.  QEMU's commit 9dbfd4e28d mends that in 10.2 and 10.0.10. */
-bool vrms_block_jobs_is_pull_safe(virConnectPtr connection, virDomainPtr domain)
-{
-	char *answer VRMS_CLEANUP(vrms_freep) = NULL;
-	unsigned long version = 0, major, minor, micro;
-
-	if (domain == NULL || virDomainIsActive(domain) == 0) {
-		(void)virConnectGetVersion(connection, &version);
-	} else if (virDomainQemuMonitorCommand(domain, "info version", &answer,
-					       VIR_DOMAIN_QEMU_MONITOR_COMMAND_HMP) == 0 &&
-		   sscanf(answer, "%3lu.%3lu.%3lu", &major, &minor, &micro) == 3) {
-		version = major * 1000000 + minor * 1000 + micro;
-	}
-	return version >= 10002000 || (version >= 10000010 && version < 10000050);
-}
-
 bool vrms_block_jobs_exist(virDomainPtr domain)
 {
 	char *text VRMS_CLEANUP(vrms_freep) = virDomainGetXMLDesc(domain, 0);

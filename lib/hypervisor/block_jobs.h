@@ -43,10 +43,6 @@ int vrms_block_jobs_release(virDomainPtr domain, int *lock, struct vrms_error *e
  * error is that of the query. */
 int vrms_block_jobs_query_disk(virDomainPtr domain, const char *disk, virDomainBlockInfo *ret_info);
 
-/* Returns whether QEMU survives a query at the end of a pull.  It asks the domain's process, which
- * may be older than the installed QEMU.  That one counts if the domain is NULL or does not run. */
-bool vrms_block_jobs_is_pull_safe(virConnectPtr connection, virDomainPtr domain);
-
 /* Returns whether a disk has a job.  This also works for a domain on another host. */
 bool vrms_block_jobs_exist(virDomainPtr domain);
 
@@ -58,7 +54,7 @@ struct _xmlNode;
 /* Returns the file or device of a <disk>, <backingStore> or <mirror>, or NULL. */
 const char *vrms_block_jobs_path(const struct _xmlNode *image);
 
-/* Flushes an image, which is a <disk> or a <backingStore> of the running domain.  QEMU ends a pull,
+/* Flushes an image, which is a <disk> or a <mirror> of the running domain.  QEMU ends a pull,
  * and drops the backing file from the header, while the tables for the copied data are still in its
  * memory (stream_prepare() in block/stream.c).  A crash before this call loses that data, unless
  * the definition names the backing file.  Returns 0 or -EIO. */

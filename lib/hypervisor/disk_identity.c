@@ -44,6 +44,18 @@ const char *vrms_disk_identity_first(const xmlNode *domain, const char *path)
 	return vrms_xml_get(vrms_xml_find(find_record(domain), "disk", "path", path), "first");
 }
 
+char *vrms_disk_identity_print(const xmlNode *domain)
+{
+	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_new("disks");
+	xmlNode *root = xmlDocGetRootElement(document);
+
+	VRMS_XML_FOR_EACH (row, find_record(domain), "disk") {
+		vrms_xml_add(root, "disk", "path", vrms_xml_get(row, "path"), "first",
+			     vrms_xml_get(row, "first"), NULL);
+	}
+	return find_record(domain) == NULL ? NULL : vrms_xml_print(root, 0);
+}
+
 static bool has_image(const xmlNode *domain, const char *path)
 {
 	const xmlNode *devices = vrms_xml_child(domain, "devices");

@@ -25,6 +25,9 @@ bool vrms_disk_identity_is_drawn(const char *serial);
 /* Returns the first path of the disk that is at `path` now, or NULL if it has not moved. */
 const char *vrms_disk_identity_first(const xmlNode *domain, const char *path);
 
+/* Returns the record as virDomainSetMetadata() takes it, or NULL.  The caller frees it. */
+char *vrms_disk_identity_print(const xmlNode *domain);
+
 /* Returns whether `first`, which may be NULL, is that path with any mark. */
 bool vrms_disk_identity_began_at(const char *first, const char *path);
 

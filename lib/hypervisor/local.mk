@@ -46,6 +46,7 @@ DEFINITION_LIBS = lib/hypervisor/libvrms-definition.a $(XXHASH_LIBS)
 noinst_LIBRARIES += lib/hypervisor/libvrms-libvirt.a
 lib_hypervisor_libvrms_libvirt_a_SOURCES = \
 	lib/hypervisor/backup_job.c lib/hypervisor/backup_job.h \
+	lib/hypervisor/block_copy.c lib/hypervisor/block_copy.h \
 	lib/hypervisor/block_jobs.c lib/hypervisor/block_jobs.h \
 	lib/hypervisor/boot_log.c lib/hypervisor/boot_log.h \
 	lib/hypervisor/domain_stats.c lib/hypervisor/domain_stats.h \

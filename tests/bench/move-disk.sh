@@ -6,7 +6,7 @@
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/../lab/lib.sh"
 
-ROUNDS=${ROUNDS:-3} MIB=${MIB:-3072} RATIO_MAX=1.15
+ROUNDS=${ROUNDS:-3} MIB=${MIB:-3072} RATIO_MAX=1.1 PAUSE_MS_MAX=1000
 trap 'take_down >&2' EXIT
 
 on_host() { in_node node1 "$@" || fail "$* has failed"; }
@@ -19,6 +19,8 @@ measure() { # CASE COMMAND...
 	say "$1: $(tail -n 1 "$DIR/$1.ms") ms"
 }
 middle() { sort -n "$DIR/$1.ms" | sed -n "$(((ROUNDS + 1) / 2))p"; } # CASE
+time_of() { date -d "$(sed -n "s/: event .*: $1 .*//p" "$DIR/events" | head -n 1)" +%s%3N; } # EVENT
+range() { sort -n "$DIR/$1.ms" | sed -n '1p; $p' | xargs | sed 's/ / to /'; } # CASE
 clear_new() { rm -rf "$SAN/new" && mkdir "$SAN/new" && sync -f "$SAN"; }
 
 # Stretches of 64 MiB of random data alternate with holes.
@@ -44,7 +46,11 @@ round() { # VM
 	clear_new
 	measure virsh virsh -q blockcopy "$1" vda /srv/new/copy --wait --finish
 	clear_new
+	in_node node1 stdbuf -oL virsh event "$1" lifecycle --loop --timestamp >"$DIR/events" &
 	measure vrms vrms vm move-disk --yes "$1" vda --to /srv/new
+	on_host pkill -f "virsh event $1"
+	wait $!
+	echo $(($(time_of Resumed) - $(time_of Suspended))) >>"$DIR/pause.ms"
 	on_host vrms vm stop --yes "$1"
 }
 
@@ -55,7 +61,7 @@ round() { # VM
 	qemu-img compare -q "$SAN/disk.qcow2" "$SAN"/new/*.qcow2 || fail "the moved disk differs"
 } >&2
 if [ "$*" = --json ]; then
-	echo "{\"mib\": $MIB, \"virsh_ms\": $(middle virsh), \"move_ms\": $(middle vrms)}"
+	echo "{\"mib\": $MIB, \"virsh_ms\": $(middle virsh), \"move_ms\": $(middle vrms), \"pause_ms\": $(middle pause)}"
 	exit
 fi
 echo "$MIB MiB of data take $(<"$DIR/virsh.mib") MiB in the copy and $(<"$DIR/vrms.mib") MiB after the move;" \
@@ -64,3 +70,6 @@ awk -v virsh="$(middle virsh)" -v move="$(middle vrms)" -v most=$RATIO_MAX 'BEGI
 	printf "virsh blockcopy %.1f s, vrms vm move-disk %.1f s: %.2f times\n", virsh / 1000, move / 1000, move / virsh
 	printf "asked: at most %.2f times: %s\n", most, (move > most * virsh ? "NOT REACHED" : "reached")
 }'
+echo "in ms, virsh takes $(range virsh), and vrms $(range vrms)"
+echo "the guest is paused for $(middle pause) ms ($(range pause)); asked: at most $PAUSE_MS_MAX ms:" \
+	"$( (($(middle pause) > PAUSE_MS_MAX)) && echo NOT REACHED || echo reached)"

@@ -218,8 +218,13 @@ a_move_turns_back_after_a_backup() {
 	on node1 'mkdir /srv/new; vrms vm move-disk db1 --to /srv/new --rate 64K --yes --no-wait'
 	await "the copy has begun" ask node1 'grep "<blockjob " /run/libvirt/qemu/db1.xml'
 	on node1 'vrms vm backup db1'
-	known_fault "after a backup, AppArmor forbids the block commit that turns a move back" "block-commit.*Permission denied" \
-		node1 'vrms vm move-disk db1 --back --rate 0 --yes --timeout 20s'
+	FIND='has vda back on' on node1 'vrms vm move-disk db1 --back --timeout 120s'
+	on node1 'vrms vm move-disk db1 --to /srv/new --rate 64K --no-wait'
+	await "the copy has begun" ask node1 'grep "<blockjob " /run/libvirt/qemu/db1.xml'
+	on node1 'vrms vm backup db1'
+	FIND='has vda on /srv/new' on node1 'vrms vm move-disk db1 --rate 0 --timeout 300s'
+	has_pattern db1 vda 3
+	on node1 'grep /srv/new/db1-vda.qcow2 /etc/apparmor.d/libvirt/libvirt-$(virsh -q domuuid db1).files'
 	on node1 'vrms vm stop --force db1'
 }
 

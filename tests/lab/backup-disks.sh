@@ -85,9 +85,13 @@ deleted() {
 	took "full (the disk has no good bitmap"
 }
 
+doctor_sees_both() { vm_exec vrms answer facts <<<'{}' | jq '.answer.domains[] | select(.name == "bk") | has("snapshot_beside_bitmap")'; }
+
 internal() {
 	change "write -P 14 64M 1M"
+	same "the doctor's fact without a snapshot" false "$(doctor_sees_both)"
 	vm_exec virsh -q snapshot-create-as bk inside >/dev/null
+	same "the doctor's fact with a snapshot" true "$(doctor_sees_both)"
 	remember
 	change "write -P 15 66M 1M"
 	took "incremental, read"
@@ -111,6 +115,7 @@ good_bitmaps() {
 released() {
 	change "write -P 17 70M 1M"
 	backup release bk | sed 's/^/# /'
+	same "the doctor's fact without a bitmap" false "$(doctor_sees_both)"
 	vm_exec virsh -q snapshot-revert bk inside
 	recall
 	is_running bk

@@ -166,10 +166,13 @@ for name in 'R&D' 'Windows Server 2019' 'Сервер бухгалтерии и 
 	expect 0 -- vrms-backup take "$name"
 	virsh -q destroy "$name"
 	expect 1 "did not appear" -- vrms-backup test-restore "$name" --scratch $work --wait-for up --timeout 1ms
+	touch polls
+	while [ -e polls ]; do echo 'domstats --block'; done | virsh -q >/dev/null 2>&1 &
 	expect 0 "vda: copied" -- vrms-backup boot "$name" --output booted
-	if [[ $(virsh version) == *"hypervisor: QEMU "[6-9].* ]]; then
-		grep -q "warning: this QEMU can crash" "$work/output" || fail "boot does not warn"
-	fi
+	rm polls
+	wait $!
+	expect 0 running -- virsh domstate "$name"
+	prints_nothing find booted -name 'overlay-*'
 	virsh -q destroy "$name"
 	holds "$name" vda "booted/$name-vda.qcow2"
 done

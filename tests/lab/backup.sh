@@ -196,7 +196,7 @@ tried() {
 	nobody_serves || fail "nbdkit still serves"
 }
 
-copies() { vm_exec virsh blockjob bk vdb --info 2>&1 | matches 'Block Pull'; }
+copies() { vm_exec virsh blockjob bk vdb --info 2>&1 | matches 'Block Copy'; }
 booted() {
 	local at pid
 	host=node2
@@ -216,12 +216,11 @@ booted() {
 	wait_until 20 "the server has ended with its last client" nobody_serves
 	rm -r "$SAN/quick"
 
-	# Killed while it copies: QEMU goes on by itself, and the server until then.  The two disks
-	# share the rate, so the copy of vdb takes 16 s.
-	(trap - ERR; backup boot bk@4 --output /srv/quick --rate 32M >"$DIR/words" 2>&1) &
+	# Killed while it copies: the copy goes on by itself, and the server until then.  The copy of vdb takes 16 s.
+	(trap - ERR; backup boot bk@4 --output /srv/quick --rate 16M >"$DIR/words" 2>&1) &
 	wait_until 60 "QEMU copies" copies
-	backup take bk >/dev/null # The pull steps aside, and boot goes on waiting for it.
-	pid=$(vm_exec pgrep -f 'vrms-backup boot bk' | tail -n 1)
+	backup take bk >/dev/null # The copy steps aside, and boot goes on waiting for it.
+	pid=$(vm_exec pgrep -f 'vrms-backup boot bk' | tail -n 2 | head -n 1) # The last one makes the copy.
 	vm_exec kill -KILL "$pid"
 	wait || :
 	copies || fail "the copy was over before the kill"

@@ -152,13 +152,17 @@ other_destination() {
 newest() { backup list db --json | jq '[.. | .sequence? | numbers] | max'; }
 has_moved() (lacks urn:vrms:move-disk in_node node1 cat /etc/vrms/vm/db.xml)
 move() {
-	give_to_qemu "$SAN/b" # QEMU opens the image again as a backing file.
 	backup_is_right
 	newest >"$DIR/before"
 	cp "$SAN/model" "$SAN/before"
 	vrms vm move-disk --yes db --to san --rate 64K --no-wait
-	wait_until 120 "the pull runs" job_is "Block Pull 65536"
-	steps_aside "Block Pull" 9 65536
+	wait_until 120 "the copy runs" job_is "Block Copy 65536"
+	change 9
+	backup_is_right
+	migrate
+	give_to_qemu "$SAN/b" # QEMU opens the old image again at the pivot.
+	wait_until 120 "the copy runs on the other host" job_is "Block Copy 65536"
+	change 10
 	backup_is_right
 	vrms vm move-disk db --rate 1G
 	change 11
@@ -178,11 +182,19 @@ restore_follows() {
 	backup_is_right
 }
 
+# Starts the VM in a move of release 0.4, whose definition has an overlay.
+begin_old_move() { # DIRECTORY
+	mkdir "$SAN/$1"
+	cp "$(dirname "$0")/helpers/old_move.py" "$SAN"
+	in_node "$(host_of db)" /srv/old_move.py /etc/vrms/vm/db.xml vda "/srv/$1/db-vda.qcow2" rate=65536
+	vrms vm sync db
+	vrms vm restart --yes db
+	wait_until 120 "the pull runs" job_is "Block Pull 65536"
+}
+
 # QEMU 7.2 removes the name of the backing file before it has flushed what it has pulled.
 half_moved_and_off() {
-	mkdir "$SAN/c"
-	vrms vm move-disk --yes db --to /srv/c --rate 64K --no-wait
-	wait_until 120 "the pull runs" job_is "Block Pull 65536"
+	begin_old_move c
 	change 13
 	vrms vm restart --yes db
 	backup_is_right
@@ -201,8 +213,7 @@ restore_ends_the_move() {
 }
 
 old_storage_dies_half_way() {
-	mkdir "$SAN/d"
-	vrms vm move-disk --yes db --to /srv/d --rate 64K --no-wait
+	begin_old_move d
 	vrms vm stop --yes db
 	rm -r "$SAN/c"
 	qemu-img rebase -u -b "" "$SAN/d/db-vda.qcow2"

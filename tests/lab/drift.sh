@@ -71,13 +71,22 @@ virsh_edit_is_reported() {
 	contains "the disks" "$(virsh domblklist web1)" extra
 }
 
+is_defined_on() { in_node node1 grep -q "<source file=.$1./>" /etc/vrms/vm/web1.xml; } # IMAGE
+# vrmsd's job cannot take a pivot into the definition until /srv/held is removed or the host dies.
+hold_job() {
+	in_node "$(host)" flock /run/vrms/move-disks.lock sh -c ': >/srv/held; while [ -e /srv/held ]; do sleep 0.2; done' 2>/dev/null &
+	wait_until 120 "the job is held" test -e "$SAN/held"
+}
+
 a_snapshot_and_its_commit_are_kept() {
+	hold_job
 	virsh snapshot-create-as web1 --disk-only --no-metadata --diskspec vda,file=/srv/disk/top --diskspec vdb,snapshot=no
 	vrms vm edit web1 --from-running
 	virsh blockcommit web1 vda --active --pivot --wait
 	wait_until 60 "the commit is recorded" test -L "$SAN/disk/top.vrms-overlay"
 	contains "a restart" "$(vrms vm restart --yes web1 2>&1)" "is outdated"
-	vrms vm edit web1 --from-running
+	rm "$SAN/held"
+	wait_until 60 "the definition follows the commit" is_defined_on /srv/disk/old
 }
 
 a_conflict_is_asked_about() {
@@ -92,6 +101,7 @@ a_conflict_is_asked_about() {
 
 a_pivot_outlasts_a_power_cut() {
 	[ "$(host)" != node1 ] || vrms vm migrate --yes web1 node3
+	hold_job
 	virsh blockcopy web1 vda /srv/disk/new --format raw --wait --pivot
 	wait_until 60 "the pivot is recorded" test -L "$SAN/disk/old.vrms-overlay"
 	lab power off "$(host)"
@@ -103,6 +113,27 @@ a_pivot_outlasts_a_power_cut() {
 	contains "the disks" "$(virsh domblklist web1)" /srv/disk/new
 	contains "an edit back" "$(in_node node1 env VISUAL="sed -i 's|disk/new|disk/old|; 0,/raw/s//qcow2/'" vrms vm edit web1)" \
 		"its next start would fail: the disk has moved"
+}
+
+runs_off() { [ -n "$(host)" ] && [ "$(host)" != "$1" ]; } # HOST
+a_pivot_to_shared_storage_fails_over() {
+	local node
+	for node in node2 node3; do ! is_off $node || lab power on $node; done
+	online 300
+	in_node node1 env VISUAL="sed -i 's|disk/old|disk/new|; 0,/qcow2/s//raw/'" vrms vm edit web1
+	[ "$(host)" != node1 ] || vrms vm migrate --yes web1 node3
+	node=$(host)
+	virsh blockcopy web1 vda /var/lib/libvirt/local --format raw --wait --pivot
+	wait_until 60 "the pivot is recorded" test -L "$SAN/disk/new.vrms-overlay"
+	wait_until 60 "vrmsd's job has looked at it" in_node "$node" test ! -e /run/vrms/move-disk-web1.json
+	is_defined_on /srv/disk/new
+	virsh blockcopy web1 vda /srv/disk/newest --format qcow2 --wait --pivot
+	virsh qemu-monitor-command --hmp web1 'qemu-io -d /machine/peripheral/virtio-disk0/virtio-backend "write -f -P 7 1M 4k"'
+	wait_until 60 "the definition follows" is_defined_on /srv/disk/newest
+	lab power off "$node"
+	wait_until 180 "the VM fails over" runs_off "$node"
+	contains "the disks" "$(virsh domblklist web1)" /srv/disk/newest
+	qemu-io -r -U -c 'read -q -P 7 1M 4k' "$SAN/disk/newest"
 }
 
 a_missing_comparison_is_told() {
@@ -120,5 +151,6 @@ run_case virsh_edit_is_reported "virsh edit is reported"
 run_case a_snapshot_and_its_commit_are_kept "the definition follows a snapshot and its commit"
 run_case a_conflict_is_asked_about "--from-running asks before it overwrites an edit"
 run_case a_pivot_outlasts_a_power_cut "no host starts the VM from the disk that it left before a power cut"
+run_case a_pivot_to_shared_storage_fails_over "the definition follows a pivot if all hosts reach the disk, and the VM fails over"
 run_case a_missing_comparison_is_told "the status says when it cannot compare"
 finish

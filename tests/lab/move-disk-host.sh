@@ -2,6 +2,7 @@
 # "vrms vm move-disk" moves files under a real QEMU without a cluster, and refuses what it cannot move.
 # The VMs have no operating system, so no guest ever flushes a disk.
 # SPDX-License-Identifier: GPL-2.0-or-later
+old_move=$(realpath "$(dirname "$0")/helpers/old_move.py")
 # shellcheck source=tests/lab/helpers/lone-host.sh
 . "$(dirname "$0")/helpers/lone-host.sh"
 
@@ -17,13 +18,19 @@ write() { # BYTE OFFSET [LENGTH]: to the running VM and to the expected image
 is_only_on() { # IMAGE
 	expect 0 "$work/$1" -- virsh domblklist --inactive web
 	expect 0 -- qemu-img compare -U "$1" expected
-	expect 1 -- grep -e 'backing file' -e urn:vrms:move <(qemu-img info -U "$1"; virsh dumpxml --inactive web)
+	expect 1 -- grep -e 'backing file' -e urn:vrms:move <(qemu-img info -U "$1"; virsh dumpxml --inactive web; virsh dumpxml web)
 }
 is_thin() { expect 0 -- test "$(du -m "$1" | cut -f1)" -le 12; }
 is_off() { [ "$(virsh domstate web)" = "shut off" ]; }
 crash() { kill -KILL "$(cat /run/libvirt/qemu/web.pid)" && soon is_off; }
 has_no_job() { virsh blockjob web vda | grep 'No current'; }
 begin() { expect 2 "not done within" -- move web --rate 64K --timeout 1s "$@"; }
+begin_old() { # OVERLAY [NAME=VALUE]...: as release 0.4 did
+	virsh dumpxml --inactive web >web.xml
+	"$old_move" web.xml vda "$work/$1" rate=65536 "${@:2}"
+	virsh -q define web.xml
+}
+restart() { virsh -q "destroy web; start web"; }
 exec </dev/null
 mkdir a b "c & <d>" small
 mount -t tmpfs -o size=4m none small
@@ -49,34 +56,66 @@ virsh -q blockjob web vda --abort
 truncate -s 32M a/web.raw # A LUN that has grown looks like this on a host that has not rescanned it.
 expect 1 "is smaller on this host" -- move web --to ./b
 truncate -s 64M a/web.raw
-if [[ $(virsh version) == *"hypervisor: QEMU "[6-9].* ]]; then
-	expect 1 "the QEMU of web can crash" "--yes goes on" -- vrms vm move-disk web --to ./b
-fi
 prints_nothing find b small -type f
 
 echo "a move pauses, keeps other commands away, and turns back with the guest's writes"
 begin --to ./b --delete-old
 write 1 7M
 expect 0 "is paused" -- move web --pause
-expect 0 -- has_no_job
+expect 0 "bandwidth=1" -- virsh blockjob web vda --raw --bytes
 expect 0 "vda is being moved to" -- vrms vm show web
 expect 1 "is being moved" -- vrms vm edit web --disk vda=1G
 expect 1 "is being moved" -- move web --to ./small
 expect 0 -- vrms vm edit web --no-watchdog
+expect 1 "is used by web" -- vrms vm add thief --virt-type qemu --backup no --memory 32M --disk b/web-vda.qcow2
 expect 0 "has vda back on $work/a/web.raw" -- move web --back --rate 0
 expect 0 running -- virsh domstate web
 write 2 6M
 is_only_on a/web.raw
 prints_nothing ls b
 
-echo "the way back ends although the guest writes faster than the rate allows"
-begin --to ./b
+echo "a move ends although the guest writes faster than the rate allows, and monitoring does not crash it"
 touch busy
+pid=$(cat /run/libvirt/qemu/web.pid)
 while [ -e busy ]; do write 5 4M 512k; done >/dev/null &
-expect 0 "has vda back on" -- move web --back --timeout 60s
+writer=$!
+while [ -e busy ]; do echo 'domstats --block'; done | virsh -q >/dev/null &
+expect 0 "has vda on" -- vrms vm move-disk web --to ./b --rate 2M --timeout 120s --delete-old
+for place in a b a; do
+	expect 0 "has vda on" -- vrms vm move-disk web --to ./$place --delete-old
+done
 rm busy
-wait $!
-is_only_on a/web.raw
+wait $writer $!
+expect 0 "$pid" -- cat /run/libvirt/qemu/web.pid
+is_only_on a/web-vda.qcow2
+prints_nothing ls b
+
+echo "a scheduled backup waits for the copy and says so, unless that is paused"
+vrms-backup init >/dev/null
+printf '[vm web]\nincremental = hourly\n' >backup.conf
+begin --to ./b
+expect 0 "waits until a disk of that VM has moved" -- vrms-backup schedule run --config backup.conf
+expect 1 -- vrms-backup show web@1
+move web --pause
+expect 0 -- vrms-backup schedule run --config backup.conf
+expect 0 -- vrms-backup show web@1
+expect 0 "has vda back on" -- move web --back
+
+echo "a guest that a killed command has left paused goes on, before the pivot and after it"
+for pivot in "" "blockjob web vda --pivot"; do
+	begin --to ./b --delete-old
+	virsh -q blockjob web vda --bandwidth 0
+	soon grep -q "<mirror.*ready='yes'" /run/libvirt/qemu/web.xml
+	virsh -q "metadata web urn:vrms:move-disk --live --key m --set '<move disk=\"vda\" pivot=\"yes\" resume=\"yes\"/>'; suspend web; $pivot"
+	expect 0 "has vda on" -- move web
+	expect 0 running -- virsh domstate web
+	is_only_on b/web-vda.qcow2
+	prints_nothing ls a
+	virsh -q suspend web
+	expect 0 "has vda on" -- move web --to ./a --delete-old
+	expect 0 paused -- virsh domstate web
+	virsh -q resume web
+done
 
 echo "a stopped VM turns back too"
 begin --to ./b
@@ -84,33 +123,66 @@ write 3 5M
 crash
 expect 1 "is being moved" -- vrms vm clone web other
 expect 0 "has vda back on" -- move web --back
-is_only_on a/web.raw
+is_only_on a/web-vda.qcow2
+prints_nothing ls b
 
-echo "an overlay that a commit with virsh has outdated is not used again"
+echo "the copy of a stopped VM lets it start at once, and ends"
+vrms vm move-disk web --to ./b --rate 64K >said 2>&1 &
+soon pgrep -f "qemu-img convert"
+expect 0 -- virsh start web
+! wait $! || fail "the move has succeeded"
+expect 0 "was started while" -- cat said
+is_only_on a/web-vda.qcow2
+prints_nothing ls b
+
+echo "a move of release 0.4 ends, whether the domain has switched to the overlay or not"
+begin_old b/web-vda.qcow2 "delete=$work/a/web-vda.qcow2"
+write 6 1M
+expect 0 "has vda on" -- move web --rate 0
+is_only_on b/web-vda.qcow2
+begin_old a/web-vda.qcow2 "delete=$work/b/web-vda.qcow2"
+restart
+write 7 2M
+expect 0 "is paused" -- move web --no-wait
+expect 0 -- has_no_job # Nobody would flush the end of that pull.
+expect 0 "has vda on" -- move web --rate 0
+crash
+is_only_on a/web-vda.qcow2
+prints_nothing ls b
+
+echo "such a move turns back, and a stopped VM ends it in both ways"
+begin_old b/web-vda.qcow2
 virsh -q start web
-begin --to ./b
-move web --pause
-virsh -q blockcommit web vda --active --pivot
-write 4 0
-expect 2 "was turned back" -- move web
-is_only_on a/web.raw
-
-echo "no pull ends without the command, which has to flush it"
-expect 0 "is paused" -- move web --to ./b --rate 64K --no-wait
-expect 0 -- has_no_job
+write 8 3M
 expect 0 "has vda back on" -- move web --back --rate 0
+expect 0 running -- virsh domstate web
+is_only_on a/web-vda.qcow2
+for way in "back on:--back" "on:--delete-old"; do
+	begin_old b/web-vda.qcow2
+	restart
+	write ${#way} 3M
+	crash
+	expect 0 "has vda ${way%:*}" -- move web "${way#*:}"
+	virsh -q start web
+done
+is_only_on b/web-vda.qcow2
+move web --to ./a --delete-old
 
 echo "a move to a directory that QEMU may not enter is refused before any change"
 mkdir -m 700 shut
 expect 1 "QEMU's user may not enter" "not every host could start web" -- move web --to ./shut
-is_only_on a/web.raw
+is_only_on a/web-vda.qcow2
 prints_nothing ls shut
 
 echo "a full target stops the copy, which goes on when there is room; its end outlasts a crash"
 mount -o remount,size=12m small
 begin --to ./small --delete-old
+virsh -q blockjob web vda --abort
+truncate -s 0 small/web-vda.qcow2
 mount -o remount,size=4m small
 expect 2 "the storage may be full" -- move web --rate 0
+expect 0 running -- virsh domstate web
+write 9 0
 mount -o remount,size=12m small
 expect 0 "has vda on" -- move web
 crash
@@ -146,19 +218,20 @@ virsh -q destroy full
 expect 0 "has nvram on $work/a/" -- move full nvram --to ./a
 virsh -q start full
 expect 1 "vdx of full cannot be moved: it is shareable" -- move full vdx --to ./b
-expect 2 "it is a CD" "UEFI variables move only" "a is still needed" -- move --all --from ./a --to ./b --delete-old
+expect 2 "it is a CD" "UEFI variables move only in a cluster" "a is still needed" -- move --all --from ./a --to ./b --delete-old
 virsh -q destroy full
 expect 2 "has nvram on" -- move full --from ./a --to ./b --delete-old
 expect 0 -- test "$(echo a/*)" = "a/cd.iso a/shared.raw"
 expect 0 -- virsh start full
 
-echo "a disk that is detached half way keeps both images"
+echo "a disk that is detached half way keeps its old image"
 cp expected a/gone.raw
 add gone --disk a/gone.raw
 expect 2 "not done within" -- move gone --to ./b --rate 64K --timeout 1s --delete-old
 virsh -q "destroy gone; detach-disk gone vda --config"
 expect 2 "was detached" -- move gone
-expect 0 -- qemu-img compare b/gone-vda.qcow2 expected
+expect 0 -- cmp a/gone.raw expected
+expect 1 -- test -e b/gone-vda.qcow2
 
 echo "internal snapshots that libvirt does not know are not deleted"
 qemu-img create -q -f qcow2 a/kept.qcow2 8M
@@ -172,7 +245,7 @@ echo "a file keeps its owner"
 virsh -q destroy kept
 chown 107:108 b/kept-vda.qcow2
 chmod 660 b/kept-vda.qcow2
-expect 0 -- vrms vm move-disk kept --to ./a # A stopped VM needs no --yes.
+expect 0 -- vrms vm move-disk kept --to ./a
 expect 0 "107:108 660" -- stat -c '%u:%g %a' a/kept-vda.qcow2
 
 echo "no pull can end while QEMU is asked for the size of another disk"
