@@ -155,11 +155,8 @@ static int call_heartbeats(struct vrms_notify_records *records, const json_t *ta
 		const json_t *before = vrms_notify_heartbeat_failure(records->all, name);
 		struct vrms_error why = {"the heartbeat is withheld while no message gets out"};
 
-		/* Release 0.3 accepted targets to which nothing is sent any more.  They are noted
-		 * here too, so that the admin learns of them before a message is lost. */
-		if (vrms_notify_check_target(target, &why) == 0 &&
-		    (!vrms_field_is(target, "kind", "heartbeat") ||
-		     (!is_withheld && send_from_any(records, target, NULL, &why) == 0))) {
+		if (!vrms_field_is(target, "kind", "heartbeat") ||
+		    (!is_withheld && send_from_any(records, target, NULL, &why) == 0)) {
 			continue;
 		}
 		json_t *failure =

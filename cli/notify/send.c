@@ -103,11 +103,6 @@ static int check_tls(const json_t *target, const char *scheme, struct vrms_error
 	if (strcmp(scheme, "http") == 0 && names_certificate(target)) {
 		return vrms_error_set(error, -EINVAL, "--ca-file and --tls-name need https://");
 	}
-	if (vrms_notify_is_plain_http(target) && has_login(target)) {
-		return vrms_error_set(error, -EINVAL,
-				      "a login needs https://, because http:// would show the "
-				      "password to the network");
-	}
 	return 0;
 }
 

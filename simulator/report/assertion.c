@@ -146,7 +146,8 @@ static void add_test(json_t *figures, const struct vrms_sim_assertion *assertion
 				  is_met ? NULL : message.text));
 }
 
-static void add_own_tests(json_t *figures, bool tests_input)
+/* `asserted` has the paths of the user's assertions, which decide alone about their rules. */
+static void add_own_tests(json_t *figures, const json_t *asserted, bool tests_input)
 {
 	static const struct vrms_sim_assertion fails = {"input.traced_faults", ">", 0};
 	static const struct vrms_sim_assertion runs = {"input.running_vms", ">", 0};
@@ -155,8 +156,11 @@ static void add_own_tests(json_t *figures, bool tests_input)
 		struct vrms_sim_assertion kept = {"", "==", 0};
 
 		snprintf(kept.path, sizeof(kept.path), "rules.%s", vrms_sim_rule_word(rule));
-		add_test(figures, &kept, vrms_sim_figure(figures, kept.path),
-			 vrms_sim_rule_text(rule));
+		if (!vrms_field_has(asserted, kept.path) &&
+		    !vrms_field_has(asserted, "violations")) {
+			add_test(figures, &kept, vrms_sim_figure(figures, kept.path),
+				 vrms_sim_rule_text(rule));
+		}
 	}
 	if (tests_input) {
 		add_test(figures, &fails, vrms_sim_figure(figures, fails.path),
@@ -169,6 +173,8 @@ static void add_own_tests(json_t *figures, bool tests_input)
 int vrms_sim_tests_add(json_t *figures, const struct vrms_texts *assertions, bool tests_input,
 		       double wall_s, struct vrms_error *error)
 {
+	json_auto_t *asserted = json_object();
+
 	for (size_t i = 0; i < assertions->count; i++) {
 		struct vrms_sim_assertion assertion;
 		int rc = vrms_sim_assertion_parse(assertions->rows[i], &assertion, error);
@@ -191,8 +197,9 @@ int vrms_sim_tests_add(json_t *figures, const struct vrms_texts *assertions, boo
 			figure = json_number_value(value);
 		}
 		add_test(figures, &assertion, figure, NULL);
+		vrms_field_set_bool(asserted, path, true);
 	}
-	add_own_tests(figures, tests_input);
+	add_own_tests(figures, asserted, tests_input);
 	return 0;
 }
 

@@ -72,8 +72,7 @@ expect 2 "SSL connect error" -- try "${broken[@]}" "${trusted[@]}"
 expect 0 ": sent" -- try "${login[@]}" "${trusted[@]}"
 holds logins 'length == 1'
 expect 0 ": sent" -- try webhook https://$HOST:8443/ "${trusted[@]}"
-expect 1 "a login needs https://" -- vrms notify add webhook $URL --login-file "$work/login"
-expect 1 "a login needs https://" -- vrms notify add heartbeat http://:token@$HOST:8080
+expect 0 "use https:// for a login" ": sent" -- try webhook $URL --login-file "$work/login"
 expect 1 "need https://" -- vrms notify add webhook $URL "${trusted[@]}"
 expect 1 "no private key" -- vrms notify add "${relay[@]}" --ca-file "$work/relay.key"
 expect 1 "--tls-name must be" -- vrms notify add "${relay[@]}" --tls-name relay:25
@@ -87,16 +86,12 @@ expect 2 "code 503: ****** is [1m closed ?" -- try webhook $URL/token
 # A token cannot be told from other text, so http:// gets a warning.
 expect 0 "http:// is not encrypted" -- vrms notify add webhook $URL/token --template <(echo '["key", "{{text}}"]')
 
-# Release 0.3 took a login for http://.  The status shows such a target before a message is lost.
+# A target of release 0.3 with a login for http:// gets its messages.
 start_afresh
 old=$(add webhook $URL/old)
-sed -i 's/"kind"/"login": "ops", &/' $STATE
-echo '[]' >"$work/backups"
-vrms notify run
-expect 0 "a login needs https://" -- vrms notify list
-pass 300
-holds http 'length == 0'
-soon status_has "any(.problems[]; .names == [\"$old\"] and (.what | contains(\"a login needs https://\")))"
+sed -i 's/"kind"/"login": "ops", "password": "secret", &/' $STATE
+expect 0 ": sent" -- vrms notify test "$old"
+holds http 'length == 1'
 
 # A wrong template is refused when it is added, even if only an all-clear would show the mistake.
 wrong() { expect 1 "$2" -- vrms notify add webhook $URL --template <(echo "$1") "${@:3}"; } # TEMPLATE ERROR OPTION...
