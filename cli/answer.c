@@ -12,6 +12,7 @@
 #include "cli/base/command.h"
 #include "cli/doctor/checkup.h"
 #include "cli/domain/requests.h"
+#include "cli/domain/turn.h"
 #include "cli/hosts/member.h"
 #include "cli/maintenance/host_restart.h"
 #include "cli/maintenance/remote_host.h"

@@ -9,7 +9,7 @@ vrms_SOURCES = \
 	cli/main.c \
 	cli/relay.c \
 	cli/san.c
-vrms_LDADD  = backup/libvrms-backup-hosts.a $(CLUSTER_LIBS) $(PLACEMENT_IO_LIBS) $(COMMON_LIBS) $(XML_LIBS) $(JANSSON_LIBS) $(QB_LIBS)
+vrms_LDADD  = backup/libvrms-backup-hosts.a $(CLUSTER_LIBS) $(PLACEMENT_IO_LIBS) $(COMMON_LIBS) $(XML_LIBS) $(JANSSON_LIBS) $(CPG_LIBS) $(QB_LIBS)
 dist_man_MANS += cli/vrms.8 cli/vrms-plan.8 cli/vrms-drain.8 cli/vrms-balancer.8
 dist_man_MANS += cli/vrms-leave.8
 

@@ -3,6 +3,7 @@
 #include "cli/sickness/jobs.h"
 #include "cli/maintenance/roll_job.h"
 #include "cli/notify/commands.h"
+#include "cli/vm/apply.h"
 #include "cluster/audit.h"
 #include "cluster/gather.h"
 #include "config.h"
@@ -119,6 +120,7 @@ int main(int argc, char **argv)
 	    .words = words,
 	};
 
+	vrms_definitions_check_edits_with(vrms_apply_check_edit);
 	vrms_gather_use_own_program();
 	vrms_command_use_frame(vrms_audit_frame);
 	return vrms_program_run(&program, argc, argv);

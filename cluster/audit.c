@@ -11,6 +11,7 @@
 #include "common/alloc.h"
 #include "common/field.h"
 #include "common/format.h"
+#include "common/json_output.h"
 #include "common/parse.h"
 #include "common/process.h"
 #include "common/secret.h"
@@ -45,11 +46,10 @@ static bool has_option(const struct vrms_call *call, const char *pattern)
 	return false;
 }
 
-static bool is_recorded(const struct vrms_call *call, const char *line)
+static bool can_change(const struct vrms_call *call, const char *line)
 {
-	if (call->command->summary == NULL || getenv(VRMS_IPC_INTERNAL) != NULL ||
-	    getenv("OCF_RESOURCE_INSTANCE") != NULL ||
-	    has_option(call, "@(dry-run*|state=*|facts-from=*|status|history*)")) {
+	if (call->command->summary == NULL ||
+	    has_option(call, "@(state=*|facts-from=*|status|history*)")) {
 		return false;
 	}
 	for (size_t i = 0; i < VRMS_COUNT_OF(unrecorded); i++) {
@@ -58,6 +58,30 @@ static bool is_recorded(const struct vrms_call *call, const char *line)
 		}
 	}
 	return true;
+}
+
+static bool is_recorded(const struct vrms_call *call, const char *line)
+{
+	return can_change(call, line) && getenv(VRMS_IPC_INTERNAL) == NULL &&
+	       getenv("OCF_RESOURCE_INSTANCE") == NULL && !has_option(call, "dry-run*");
+}
+
+/* These commands succeed also if they find nothing to do, so they note their changes themselves.
+ * The success of any other one counts as a change. */
+static int run(const struct vrms_call *call, const char *line, struct vrms_error *error)
+{
+	static const char *const idempotent =
+	    "@(vrms @(drain|undrain|rebalance|place|plan|setup|doctor)|"
+	    "vrms vm @(start|stop|pause|resume|migrate|edit|apply|rename|sync|move-disk)|"
+	    "vrms-backup @(prune|rename)) *";
+	int rc = call->command->run(call, error);
+
+	if (can_change(call, line) || matches("vrms-backup schedule run*", line)) {
+		vrms_json_output_add_changed(rc == 0 &&
+					     (has_option(call, "reboot") ||
+					      !matches(idempotent, vrms_format("%s ", line).text)));
+	}
+	return rc;
 }
 
 static void add_word(struct vrms_format *line, const char *dashes, const char *word)
@@ -158,7 +182,7 @@ int vrms_audit_frame(const struct vrms_call *call, struct vrms_error *error)
 		setenv(VRMS_IPC_INTERNAL, "1", 1);
 	}
 	if (!records) {
-		return call->command->run(call, error);
+		return run(call, line.text, error);
 	}
 	const struct vrms_format user = find_user(), origin = find_origin();
 	json_auto_t *request = json_pack("{ss ss ss ss si}", "command", "record", "user", user.text,
@@ -169,7 +193,7 @@ int vrms_audit_frame(const struct vrms_call *call, struct vrms_error *error)
 	closelog();
 	(void)!vrms_ipc_ask(json_incref(request), &reply, NULL);
 	open_record = json_incref(request);
-	int rc = call->command->run(call, error);
+	int rc = run(call, line.text, error);
 
 	vrms_audit_end(rc < 0 ? EXIT_FAILURE : rc);
 	return rc;

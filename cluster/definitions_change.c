@@ -8,6 +8,15 @@
 #include "common/cleanup.h"
 #include "common/clock.h"
 #include "common/field.h"
+#include "common/json_output.h"
+#include "common/utf8.h"
+
+static vrms_definition_check *check_edit;
+
+void vrms_definitions_check_edits_with(vrms_definition_check *check)
+{
+	check_edit = check;
+}
 
 enum { SETTLE_ROUNDS_MAX = 8 };
 
@@ -185,13 +194,15 @@ static int count_answers(const struct vrms_sync *peers, const json_t *record, co
 			      name);
 }
 
-/* `edited_on` is NULL, or has the hosts on which the XML was written by hand.
+/* `edited_on` is NULL, or has the hosts on which the XML was written by hand.  `remarks` is NULL,
+ * or has further members of the record.
  *
  * The number of a command's change is the time, as in the first releases.  An edit by hand only
  * gets the next number, so that a command prevails where both were made to one version while the
  * hosts could not hear each other. */
 static int send_change(const struct vrms_sync *peers, struct vrms_shared_definition *definition,
-		       const char *xml, json_t *edited_on, struct vrms_error *error)
+		       const char *xml, json_t *edited_on, json_t *remarks,
+		       struct vrms_error *error)
 {
 	const struct vrms_version base = vrms_record_version(definition->record);
 	const struct vrms_version history = vrms_version_after(&base);
@@ -204,6 +215,7 @@ static int send_change(const struct vrms_sync *peers, struct vrms_shared_definit
 	if (rc < 0) {
 		return rc;
 	}
+	json_object_update(record, remarks);
 	json_auto_t *change =
 	    json_pack("{s:[O], s:b, s:O*}", "records", record, "change", 1, "edited_on", edited_on);
 
@@ -218,6 +230,10 @@ static int send_change(const struct vrms_sync *peers, struct vrms_shared_definit
 	if (peers->pass_on != NULL) {
 		peers->pass_on(change);
 	}
+	if (!json_equal(json_object_get(record, "xml"),
+			json_object_get(definition->record, "xml"))) {
+		vrms_json_output_note_change();
+	}
 	json_decref(definition->record);
 	definition->record = VRMS_TAKE(record);
 	return 0;
@@ -227,7 +243,7 @@ int vrms_shared_definition_send(const struct vrms_sync *peers,
 				struct vrms_shared_definition *definition, const char *xml,
 				struct vrms_error *error)
 {
-	return send_change(peers, definition, xml, NULL, error);
+	return send_change(peers, definition, xml, NULL, NULL, error);
 }
 
 /* ---- finding the current version */
@@ -304,6 +320,29 @@ static int check_all_answer(const struct vrms_shared_definition *definition,
 	return 0;
 }
 
+/* A refused edit is answered with a version that has the old XML, which sets the edit aside. */
+static int take_up(const struct vrms_sync *peers, struct vrms_shared_definition *definition,
+		   const char *edit, json_t *edited_on, struct vrms_error *error)
+{
+	const char *old = json_string_value(json_object_get(definition->record, "xml"));
+	json_auto_t *remarks = json_pack("{ss}", "edit", vrms_record_stamp_of(0, edit).text);
+	char *xml VRMS_CLEANUP(vrms_freep) = NULL;
+	struct vrms_error why;
+	int rc = old == NULL || check_edit == NULL
+		     ? 0
+		     : check_edit(definition->name, old, edit, &xml, &why);
+
+	if (rc == -EAGAIN) {
+		return vrms_error_set(error, -EIO, "the edit of \"%s\" cannot be checked: %s",
+				      definition->name, why.text);
+	}
+	if (rc < 0) {
+		vrms_utf8_mend(why.text);
+		vrms_field_set_text(remarks, "refused", why.text);
+	}
+	return send_change(peers, definition, rc < 0 ? old : xml ?: edit, edited_on, remarks, error);
+}
+
 /* Returns 1 if it has changed something, so that the hosts have to be asked again. */
 static int settle_once(const struct vrms_sync *peers, struct vrms_shared_definition *definition,
 		       struct vrms_error *error)
@@ -342,7 +381,8 @@ static int settle_once(const struct vrms_sync *peers, struct vrms_shared_definit
 	if (rc < 0) {
 		return rc;
 	}
-	rc = send_change(peers, definition, xml, edited_on, error);
+	rc = edit != NULL ? take_up(peers, definition, edit, edited_on, error)
+			  : send_change(peers, definition, xml, edited_on, NULL, error);
 	return rc < 0 ? rc : 1;
 }
 

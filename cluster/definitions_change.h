@@ -13,6 +13,15 @@
 #include "cluster/definitions_sync.h"
 #include "hypervisor/definition_record.h"
 
+/* Checks an edit by hand of the XML `old`.  ret_xml is the edit with what it has left open, which
+ * the caller frees.  Returns -EAGAIN if it cannot tell now, and another negative errno as a
+ * refusal. */
+typedef int vrms_definition_check(const char *name, const char *old, const char *edit,
+				  char **ret_xml, struct vrms_error *error);
+
+/* Names the check for the whole process.  Without one every edit is accepted. */
+void vrms_definitions_check_edits_with(vrms_definition_check *check);
+
 /* One definition as the cluster has it.  The caller sets the first four members. */
 struct vrms_shared_definition {
 	const char *name;
@@ -26,7 +35,8 @@ struct vrms_shared_definition {
 void vrms_shared_definition_done(struct vrms_shared_definition *definition);
 
 /* Finds the current version, brings it to all hosts that can store it, and takes up an edit that
- * was made by hand on a current copy.  Every other edit becomes a conflict on its host.
+ * was made by hand on a current copy.  Every other edit becomes a conflict on its host, and so does
+ * one that the check refuses.
  *
  * Returns 0, -ESTALE if the current version may be on a host that does not answer, -EAGAIN if
  * others keep changing the definition, -EIO if this host cannot read its store, or an error of the

@@ -12,6 +12,7 @@
 #include "cluster/cache.h"
 #include "common/field.h"
 #include "common/file.h"
+#include "common/word_list.h"
 #include "hypervisor/domain_xml.h"
 
 enum { NAME_BYTES = 200, ALL_PARTS = -1, CONFLICTS_MAX = 100 };
@@ -46,6 +47,20 @@ static struct path conflict_of(const char *folder, const char *name, const char 
 	snprintf(path.text, sizeof(path.text), "%s/%s" CONFLICT "%016llx", folder, name,
 		 (unsigned long long)XXH64(xml, strlen(xml), 0));
 	return path;
+}
+
+static struct path refused_of(const char *folder, const char *name)
+{
+	struct path path;
+
+	snprintf(path.text, sizeof(path.text), "%s/%s" VRMS_STORE_REFUSED, folder, name);
+	return path;
+}
+
+bool vrms_store_is_refused(const char *folder, const char *path)
+{
+	return vrms_starts_with(path, folder) &&
+	       vrms_text_is(strrchr(path, '.'), VRMS_STORE_REFUSED);
 }
 
 int vrms_store_part_of(const char *name)
@@ -155,6 +170,12 @@ static int set_aside(const char *folder, const json_t *record, const char *xml,
 				    xml, 0600, error);
 }
 
+/* Returns whether the record is the answer to this very edit, which may be NULL. */
+static bool answers(const json_t *record, const char *edit)
+{
+	return edit != NULL && vrms_field_is(record, "edit", vrms_record_stamp_of(0, edit).text);
+}
+
 /* Applies the pending record, if there is one. */
 static int finish_pending(const char *folder, const char *name, struct vrms_error *error)
 {
@@ -165,7 +186,17 @@ static int finish_pending(const char *folder, const char *name, struct vrms_erro
 	}
 	json_auto_t *own = read_record(folder, name, ".json");
 	char *edit VRMS_CLEANUP(vrms_freep) = read_edit(folder, name, own);
-	int rc = set_aside(folder, record, edit, error);
+	int rc = 0;
+
+	if (!answers(record, edit)) {
+		rc = set_aside(folder, record, edit, error);
+	} else if (vrms_field_has(record, "refused")) {
+		rc = vrms_file_write_text(refused_of(folder, name).text, edit, 0600, error);
+	}
+	if (!vrms_field_has(record, "xml") ||
+	    (vrms_field_has(record, "edit") && !vrms_field_has(record, "refused"))) {
+		(void)unlink(refused_of(folder, name).text);
+	}
 
 	if (rc < 0) {
 		return rc;
@@ -293,7 +324,8 @@ static int replace(const char *folder, const json_t *own, const json_t *record, 
 {
 	const char *name = vrms_field_text(record, "name");
 	char *edit VRMS_CLEANUP(vrms_freep) = is_own_edit ? read_edit(folder, name, own) : NULL;
-	struct path path = state_of(folder, name, edit != NULL ? ".json" : ".new");
+	bool is_edited_again = edit != NULL && !answers(record, edit);
+	struct path path = state_of(folder, name, is_edited_again ? ".json" : ".new");
 	int rc = vrms_cache_save(path.text, record, error);
 
 	if (rc < 0) {
@@ -337,6 +369,22 @@ int vrms_store_take(const char *folder, const json_t *record, enum vrms_store_or
 		*ret_stamp = step == VRMS_VERSION_REFUSE ? has.stamp : gets.stamp;
 	}
 	return rc;
+}
+
+int vrms_store_refuse_unreadable(const char *folder, const char *name, struct vrms_error *error)
+{
+	int lock_fd VRMS_CLEANUP(vrms_closep) = lock(folder, NULL);
+	json_auto_t *record = lock_fd < 0 ? NULL : read_record(folder, name, ".json");
+	json_auto_t *edits = json_object();
+	char *edit VRMS_CLEANUP(vrms_freep) = read_edit(folder, name, record);
+
+	add_edit(folder, name, record, edits);
+	if (edit == NULL || json_object_size(edits) > 0 || !vrms_field_has(record, "xml")) {
+		return 0;
+	}
+	int rc = vrms_file_rename(file_of(folder, name).text, refused_of(folder, name).text, error);
+
+	return rc < 0 ? rc : write_file(folder, record, error) ?: 1;
 }
 
 json_t *vrms_store_conflicts(const char *folder, const char *name)

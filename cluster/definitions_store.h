@@ -3,6 +3,7 @@
  *
  *   FOLDER/NAME.xml             the definition that the resource agent starts
  *   FOLDER/NAME.conflict-HASH   XML that had to make way for a version that was not based on it
+ *   FOLDER/NAME.conflict-refused  the last edit that has failed its checks
  *   FOLDER/.state/NAME.json     the record of the version that the host has taken last
  *   FOLDER/.state/NAME.new      a pending record; after a power cut the next reader applies it
  *   FOLDER/.state/NAME.old      the definition before the last change
@@ -16,6 +17,8 @@
 #define VRMS_CLUSTER_DEFINITIONS_STORE_H
 
 #include "hypervisor/definition_record.h"
+
+#define VRMS_STORE_REFUSED ".conflict-refused"
 
 enum {
 	/* A hash divides the names into parts, so that the index of one part fits into a message.
@@ -52,6 +55,14 @@ enum vrms_store_origin {
 VRMS_MUST_CHECK int vrms_store_take(const char *folder, const json_t *record,
 				    enum vrms_store_origin origin, struct vrms_stamp *ret_stamp,
 				    struct vrms_error *error);
+
+/* Sets an edit aside that is no domain's XML, and restores the file.  Returns 1 if there was one.
+ * Only a command may call this, because vrmsd may see a file that is half written. */
+VRMS_MUST_CHECK int vrms_store_refuse_unreadable(const char *folder, const char *name,
+						 struct vrms_error *error);
+
+/* Returns whether the path is that of a refused edit. */
+bool vrms_store_is_refused(const char *folder, const char *path);
 
 /* Returns a new array with the paths of the files NAME.conflict-HASH, of all names if name is NULL.
  */

@@ -149,6 +149,7 @@ int vrms_command_verify(const struct vrms_cli *cli, struct vrms_error *error);
 int vrms_command_check(const struct vrms_cli *cli, struct vrms_error *error);
 int vrms_command_repair(const struct vrms_cli *cli, struct vrms_error *error);
 int vrms_command_prune(const struct vrms_cli *cli, struct vrms_error *error);
+int vrms_command_rename(const struct vrms_cli *cli, struct vrms_error *error);
 int vrms_command_keep(const struct vrms_cli *cli, struct vrms_error *error);
 int vrms_command_remove(const struct vrms_cli *cli, struct vrms_error *error);
 int vrms_command_stats(const struct vrms_cli *cli, struct vrms_error *error);

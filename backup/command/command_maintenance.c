@@ -20,6 +20,7 @@
 #include "backup/repository/sweep.h"
 #include "backup/repository/verify.h"
 #include "backup/site/site.h"
+#include "common/json_output.h"
 #include "common/array.h"
 #include "common/field.h"
 #include "common/local_time.h"
@@ -328,7 +329,10 @@ static int remove_points(const struct vrms_cli *cli, struct vrms_repository *rep
 		if (!removes[i]) {
 			list->points[i] = list->points[kept];
 			list->points[kept++] = moved;
-		} else if (!cli->dry_run) {
+			continue;
+		}
+		vrms_json_output_note_change();
+		if (!cli->dry_run) {
 			/* The rules always keep a VM's newest point. */
 			rc = vrms_point_remove_older(repository, &list->points[i], error);
 		}

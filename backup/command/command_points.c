@@ -1,4 +1,4 @@
-/* command_points.c - keep, remove: the commands for points that the admin names.
+/* command_points.c - keep, rename, remove: the commands for points that the admin names.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -8,8 +8,10 @@
 #include <unistd.h>
 
 #include "backup/command/cli.h"
+#include "common/array.h"
 #include "common/confirm.h"
 #include "common/format.h"
+#include "common/json_output.h"
 #include "common/printable.h"
 
 /* The flag is in the point's own document, where the prune of every release finds it. */
@@ -49,6 +51,85 @@ int vrms_command_keep(const struct vrms_cli *cli, struct vrms_error *error)
 		vrms_cli_report_point(cli, &point);
 		printf("%s@%" PRIu64 " is kept until you remove it\n", point.vm, point.sequence);
 	}
+	return rc;
+}
+
+/* The point is written under its new name first, so an interruption loses nothing. */
+static int rename_point(struct vrms_repository *repository, const struct vrms_point *point,
+			const char *name, struct vrms_error *error)
+{
+	struct vrms_point renamed = *point;
+
+	renamed.vm = (char *)name;
+	renamed.taken_as = point->taken_as ?: point->vm;
+	vrms_json_output_note_change();
+	int rc = vrms_point_commit(repository, &renamed, error);
+
+	if (rc == 0 && point->trial.time_s != 0) {
+		rc = vrms_trial_write(repository, &renamed, &point->trial, error);
+	}
+	return rc < 0 ? rc : vrms_point_remove(repository, point, error);
+}
+
+/* A point with the same number and time is from an interrupted run. */
+static int check_target(const struct vrms_point_list *from, const struct vrms_point_list *to,
+			const char *uuid, struct vrms_error *error)
+{
+	VRMS_EACH_IN (there, to->points, to->count) {
+		bool clashes = !vrms_point_is_backup("", there->uuid, uuid);
+
+		VRMS_EACH_IN (point, from->points, from->count) {
+			clashes |= point->sequence == there->sequence &&
+				   point->time_s != there->time_s &&
+				   vrms_point_is_backup("", point->uuid, uuid);
+		}
+		if (clashes) {
+			return vrms_error_set(error, -EEXIST,
+					      "the restore point %s@%" PRIu64
+					      " is in the way; give its VM's "
+					      "points another name with \"vrms backup rename\"",
+					      there->vm, there->sequence);
+		}
+	}
+	return 0;
+}
+
+/* The points of an earlier VM with that name stay. */
+int vrms_command_rename(const struct vrms_cli *cli, struct vrms_error *error)
+{
+	struct vrms_open open VRMS_CLEANUP(vrms_open_done) = {0};
+	struct vrms_point_list from VRMS_CLEANUP(vrms_point_list_done) = {0};
+	struct vrms_point_list to VRMS_CLEANUP(vrms_point_list_done) = {0};
+	const char *old = cli->arguments[0], *name = cli->arguments[1];
+	json_auto_t *sequences = json_array();
+
+	if (strcmp(old, name) == 0 || strchr(old, '/') != NULL || strchr(name, '/') != NULL) {
+		return vrms_error_set(error, -EINVAL,
+				      "the two names have to differ, and have no '/'");
+	}
+	if (vrms_open_repository(cli, VRMS_LOCK_EXCLUSIVE, "rename", &open, error) < 0 ||
+	    vrms_points_read(open.repository, old, &from, error) < 0 ||
+	    vrms_points_read(open.repository, name, &to, error) < 0) {
+		return -EIO;
+	}
+	if (from.count == 0) {
+		return vrms_error_set(error, -ENOENT, "no backup of VM '%s'", old);
+	}
+	const char *uuid = from.points[from.count - 1].uuid;
+	int rc = check_target(&from, &to, uuid, error);
+
+	VRMS_EACH_IN (point, from.points, from.count) {
+		if (rc == 0 && vrms_point_is_backup("", point->uuid, uuid)) {
+			rc = rename_point(open.repository, point, name, error);
+			json_array_append_new(sequences, json_integer((json_int_t)point->sequence));
+		}
+	}
+	if (rc == 0) {
+		vrms_cli_report(cli, json_pack("{s:s, s:O}", "vm", name, "sequences", sequences));
+		printf("%s has the %zu restore points of %s\n", vrms_printable(name).text,
+		       json_array_size(sequences), vrms_printable(old).text);
+	}
+	vrms_cli_tell_damaged(&from);
 	return rc;
 }
 

@@ -338,6 +338,7 @@ COMMAND(check, vrms_run_plain);
 COMMAND(repair, vrms_run_reporting);
 COMMAND(prune, vrms_run_plain);
 COMMAND(keep, vrms_run_reporting);
+COMMAND(rename, vrms_run_reporting);
 COMMAND(remove, vrms_run_reporting);
 COMMAND(stats, vrms_run_plain);
 COMMAND(rekey, vrms_run_reporting);
@@ -403,6 +404,8 @@ static const struct vrms_command commands[] = {
      EXAMPLE("prune --keep-daily 7 --keep-weekly 4 --dry-run")},
     {"keep", "POINT", "protect a restore point from every prune", .run = run_keep,
      OPTIONS("note json"), EXAMPLE("keep web1@3 --note audit-2026")},
+    {"rename", "VM NEW", "give the restore points of a VM its new name", .run = run_rename,
+     OPTIONS("json"), EXAMPLE("rename mail1 mail2")},
     {"remove", "POINT", "remove one restore point, or all of a VM; the next prune frees the space",
      .run = run_remove, OPTIONS("all yes dry-run json"), EXAMPLE("remove web1@3")},
     {"release", "VM", "remove the backup's bitmaps before a libvirt snapshot is reverted",
@@ -507,8 +510,8 @@ int main(int argc, char **argv)
 	static const struct vrms_command_group groups[] = {
 	    {"Every day", "status list show take schedule"},
 	    {"Restoring", "restore files extract boot serve export test-restore diff recover"},
-	    {"Looking after the repository",
-	     "init prune keep remove copy verify check repair sheet stats rekey unlock release"},
+	    {"Looking after the repository", "init prune keep rename remove copy verify check "
+					     "repair sheet stats rekey unlock release"},
 	    {NULL},
 	};
 

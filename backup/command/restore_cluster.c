@@ -169,10 +169,15 @@ static int adapt_config(const struct vrms_restore_request *request, char **saved
 			struct vrms_error *error)
 {
 	const struct vrms_cluster *cluster = request->restored_vm->cluster;
+	const struct vrms_point *point = request->point;
+	const char *own = vrms_cluster_resource(cluster, point->vm);
 	int rc = 0;
 
-	if (vrms_cluster_resource(cluster, request->point->vm) == NULL) {
-		rc = adopt_constraints(request->repository, request->point, saved, error);
+	if (point->taken_as != NULL) {
+		vrms_cluster_config_follow_rename(saved, point->taken_as, point->vm, own);
+	}
+	if (own == NULL) {
+		rc = adopt_constraints(request->repository, point, saved, error);
 	}
 	if (rc < 0) {
 		return rc;

@@ -97,6 +97,7 @@ void vrms_point_done(struct vrms_point *point)
 	free(point->host);
 	free(point->note);
 	free(point->checkpoint);
+	free(point->taken_as);
 	memset(point, 0, sizeof(*point));
 }
 
@@ -205,6 +206,10 @@ json_t *vrms_point_encode(const struct vrms_point *point)
 	}
 	if (point->full_count > 0) {
 		vrms_field_set_int(value, "full_count", point->full_count);
+	}
+	if (point->taken_as != NULL &&
+	    json_object_set_new(value, "taken_as", json_string(point->taken_as)) != 0) {
+		return NULL;
 	}
 	if (point->fetched_s > 0 &&
 	    (json_object_set_new(value, "fetched", json_integer(point->fetched_s)) != 0 ||
@@ -329,6 +334,10 @@ static int decode(json_t *value, struct vrms_point *point, struct vrms_error *er
 	point->full_count = (uint16_t)vrms_field_int(value, "full_count");
 	point->is_kept = vrms_field_true(value, "keep");
 	snprintf(point->origin, sizeof(point->origin), "%s", vrms_field_text(value, "origin"));
+	if (vrms_field_has(value, "taken_as") &&
+	    vrms_point_set_text(&point->taken_as, vrms_field_text(value, "taken_as")) < 0) {
+		return vrms_error_set(error, -ENOMEM, "out of memory");
+	}
 	VRMS_EACH (part, parts) {
 		if (rc == 0) {
 			rc = decode_part(part, point, error);

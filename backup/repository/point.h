@@ -78,7 +78,8 @@ struct vrms_trial {
 
 struct vrms_point {
 	char *vm;
-	char *uuid; /* "" if it is unknown, or if the VM gets another one at each start */
+	char *taken_as; /* the name in its domain.xml if the VM was renamed since, or else NULL */
+	char *uuid;     /* "" if it is unknown, or if the VM gets another one at each start */
 	uint64_t sequence;
 	int64_t time_s;      /* since 1970, as the host believed */
 	uint32_t generation; /* whose packs hold everything the point needs */

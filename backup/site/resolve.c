@@ -262,6 +262,7 @@ static int read_saved_domain(const struct vrms_recovery *recovery,
 	if (rc < 0) {
 		return rc;
 	}
+	vrms_definition_follow_rename(&saved, vm->point.taken_as, vm->point.vm);
 	if (recovery->site.point != NULL &&
 	    vrms_saved_site_read_file(recovery->repository, recovery->site.point, name, &configured,
 				      NULL) == 0) {

@@ -6,11 +6,14 @@
 #include <string.h>
 
 #include "backup/vm/cluster.h"
+#include "cluster/definitions.h"
 #include "common/alloc.h"
+#include "common/format.h"
 #include "common/word_list.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
 #include "pacemaker/cib_edit.h"
+#include "pacemaker/cib_references.h"
 #include "pacemaker/cib_sick.h"
 
 static const char *const constraints[] = {"rsc_location", "rsc_colocation", "rsc_order",
@@ -229,6 +232,32 @@ void vrms_cluster_config_adopt(char **config, const char *other)
 		    vrms_xml_search(to, (const char *)at->name, "id", vrms_xml_get(at, "id")) ==
 			NULL) {
 			vrms_xml_add_copy(to, at);
+		}
+	}
+	free(*config);
+	*config = VRMS_ALLOCATED(vrms_xml_print(root, VRMS_XML_INDENT));
+}
+
+void vrms_cluster_config_follow_rename(char **config, const char *taken_as, const char *vm,
+				       const char *id)
+{
+	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_parse(*config);
+	xmlNode *root = xmlDocGetRootElement(document);
+
+	if (id == NULL && vrms_xml_has(root, "resource", taken_as) &&
+	    xmlValidateNCName((const xmlChar *)vm, 0) == 0) {
+		id = vm;
+	}
+	if (id == NULL || vrms_xml_get(root, "resource") == NULL) {
+		return;
+	}
+	vrms_cib_rename(root, vrms_xml_get(root, "resource"), id);
+	vrms_xml_set(root, "resource", id);
+	for (xmlNode *at = root; at != NULL; at = vrms_xml_walk(root, at)) {
+		if (vrms_xml_has(at, "value",
+				 vrms_format(VRMS_DEFINITIONS_FOLDER "/%s.xml", taken_as).text)) {
+			vrms_xml_set(at, "value",
+				     vrms_format(VRMS_DEFINITIONS_FOLDER "/%s.xml", id).text);
 		}
 	}
 	free(*config);

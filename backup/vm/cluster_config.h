@@ -33,4 +33,9 @@ const char *vrms_cluster_config_missing_resource(const struct vrms_cib *cib,
  * configuration of another VM, that name its resource.  After any failure *config is unchanged. */
 void vrms_cluster_config_adopt(char **config, const char *other);
 
+/* Makes a configuration that was saved under the VM's earlier name follow "vrms vm rename".  `id`
+ * is the resource that the VM has now, or NULL. */
+void vrms_cluster_config_follow_rename(char **config, const char *taken_as, const char *vm,
+				       const char *id);
+
 #endif

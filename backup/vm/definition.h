@@ -61,4 +61,8 @@ VRMS_MUST_CHECK int vrms_definition_for_test(const char *saved,
 					     const char *console, char **ret_text,
 					     struct vrms_error *error);
 
+/* Gives a saved definition the name that its VM has got since, and leaves any other text as it is.
+ * `taken_as` is that member of the point. */
+void vrms_definition_follow_rename(char **text, const char *taken_as, const char *vm);
+
 #endif

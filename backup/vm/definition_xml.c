@@ -29,6 +29,19 @@ char *vrms_definition_print(const xmlDoc *document)
 	return VRMS_ALLOCATED(vrms_xml_print_document(document, VRMS_XML_INDENT));
 }
 
+void vrms_definition_follow_rename(char **text, const char *taken_as, const char *vm)
+{
+	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) =
+	    taken_as == NULL ? NULL : vrms_xml_parse(*text);
+	xmlNode *name = vrms_xml_child(xmlDocGetRootElement(document), "name");
+
+	if (name != NULL && vrms_text_is(vrms_xml_text(name), taken_as)) {
+		vrms_xml_set_text(name, vm);
+		free(*text);
+		*text = vrms_definition_print(document);
+	}
+}
+
 const char *vrms_definition_target(const xmlNode *disk)
 {
 	return vrms_xml_get(vrms_xml_child(disk, "target"), "dev");

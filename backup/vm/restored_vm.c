@@ -242,6 +242,7 @@ int vrms_restored_vm_plan(struct vrms_restored_vm *restored_vm, struct vrms_repo
 	restored_vm->repository = repository;
 	restored_vm->point = point;
 	restored_vm->saved = (char *)text;
+	vrms_definition_follow_rename(&restored_vm->saved, point->taken_as, point->vm);
 	if (strchr(restored_vm->vm, '/') != NULL) {
 		return vrms_error_set(error, -EINVAL, "'%s' cannot be a VM's name",
 				      restored_vm->vm);

@@ -2,7 +2,7 @@
 #include "cli/doctor/unfit.h"
 
 #include "cli/doctor/check.h"
-#include "cli/planning/relocate.h"
+#include "cli/planning/batch_turn.h"
 #include "common/word_list.h"
 #include "pacemaker/cib_change.h"
 #include "pacemaker/cib_definition.h"
@@ -89,8 +89,7 @@ static int replace_record(void *unfit, const char *before, char **ret_after,
 	}
 	const struct vrms_cib_facts now = vrms_cib_facts_read(cib);
 
-	if (vrms_cib_definition_disturbs_migration(cib) ||
-	    vrms_relocate_check_free(&now, NULL) < 0) {
+	if (vrms_cib_definition_disturbs_migration(cib) || vrms_moves_are_under_way(&now)) {
 		vrms_ipc_ask_for_checkup();
 		return VRMS_CIB_SKIP;
 	}

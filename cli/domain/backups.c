@@ -12,6 +12,8 @@
 #include "cluster/vm_users.h"
 #include "common/child.h"
 #include "common/file.h"
+#include "common/ini.h"
+#include "common/word_list.h"
 #include "common/text.h"
 #include "pacemaker/cib_vm_settings.h"
 #include "quorum/api/gather.h"
@@ -302,7 +304,9 @@ int vrms_backups_run(struct vrms_task *task, const struct vrms_managed_vm *vm, c
 	}
 	add(&command_line, VRMS_ARGV("--lock-wait", "10min"));
 	add(&command_line, options);
-	add(&command_line, VRMS_ARGV("--", point));
+	if (point != NULL) {
+		add(&command_line, VRMS_ARGV("--", point));
+	}
 	if (command_line.count == ARGS_MAX) {
 		return vrms_error_set(task->error, -E2BIG, "%s has too many disks", point);
 	}
@@ -390,4 +394,54 @@ int vrms_backups_set_policy(struct vrms_task *task, const char *vm, const char *
 	}
 	vrms_interrupt_defer();
 	return vrms_file_write_text(POLICIES, text, status.st_mode & 0777, task->error);
+}
+
+static int rename_section(struct vrms_task *task, const char *old, const char *name)
+{
+	char *text VRMS_CLEANUP(vrms_freep) = vrms_file_load(POLICIES_BYTES_MAX, POLICIES);
+	const char *header = vrms_task_text(task, "[vm \"%s\"]", old),
+		   *plain = vrms_task_text(task, "[vm %s]", old);
+	const char *found = strstr(text ?: "", header) ?: strstr(text ?: "", plain);
+	char quoted[1024];
+	struct stat status;
+
+	if (found == NULL || stat(POLICIES, &status) < 0) {
+		if (vrms_backups_has_section(task, old) && !vrms_backups_has_section(task, name)) {
+			VRMS_SAY(task, "the section of backup.conf that fits %s does not fit %s",
+				 old, name);
+		}
+		return 0;
+	}
+	const char *changed =
+	    vrms_task_text(task, "%.*s[vm %s]%s", (int)(found - text), text,
+			   vrms_ini_quote(name, quoted, sizeof(quoted)),
+			   found + strlen(vrms_starts_with(found, header) ? header : plain));
+
+	if (task->options.dry_run) {
+		vrms_script_write(task, POLICIES, changed, false);
+	} else if (vrms_file_write_text(POLICIES, changed, status.st_mode & 0777, task->error) <
+		   0) {
+		return -EIO;
+	}
+	return vrms_task_call(task, VRMS_ARGV("vrms-backup", "schedule", "sync"));
+}
+
+int vrms_backups_rename(struct vrms_task *task, const char *old, const char *name, const char *uuid)
+{
+	json_t *points = NULL;
+
+	if (vrms_backups_check(task) < 0) {
+		vrms_error_clear(task->error);
+		return 0;
+	}
+	int rc = vrms_backups_query(task, "list", NULL, VRMS_BACKUPS_LIST_MS, &points);
+	const char *last = NULL;
+
+	VRMS_EACH (point, points) {
+		last = vrms_field_is(point, "vm", old) ? vrms_field_text(point, "uuid") : last;
+	}
+	if (rc == 0 && last != NULL && (last[0] == '\0' || strcasecmp(last, uuid) == 0)) {
+		rc = vrms_backups_run(task, NULL, "rename", VRMS_ARGV("--", old, name), NULL, NULL);
+	}
+	return rc < 0 ? rc : rename_section(task, old, name);
 }

@@ -46,7 +46,8 @@ VRMS_MUST_CHECK int vrms_backups_pair(struct vrms_task *task, const struct vrms_
 				      const json_t *point, json_t **ret_pairs);
 
 /* Runs a command of vrms-backup for a point at the terminal.  `targets` is {part: path} for its
- * --disk.  It and `vm`, whose libvirt is meant, may be NULL. */
+ * --disk.  It and `vm`, whose libvirt is meant, may be NULL.  So may `point`, if the options end
+ * with the arguments. */
 VRMS_MUST_CHECK int vrms_backups_run(struct vrms_task *task, const struct vrms_managed_vm *vm,
 				     const char *command, const char *const *options,
 				     json_t *targets, const char *point);
@@ -54,6 +55,11 @@ VRMS_MUST_CHECK int vrms_backups_run(struct vrms_task *task, const struct vrms_m
 /* Restores disks and files of a point, and overwrites what is there.  `targets` is {part: path}. */
 VRMS_MUST_CHECK int vrms_backups_restore(struct vrms_task *task, const struct vrms_managed_vm *vm,
 					 const json_t *point, json_t *targets);
+
+/* Gives the new name to the restore points of the VM with that UUID, and to its section in
+ * backup.conf.  Without a repository there is nothing to do. */
+VRMS_MUST_CHECK int vrms_backups_rename(struct vrms_task *task, const char *old, const char *name,
+					const char *uuid);
 
 /* Returns whether this host's backup.conf has a policy for the VM. */
 bool vrms_backups_has_policy(struct vrms_task *task, const char *vm);

@@ -2,6 +2,7 @@
 #include "cli/domain/commit.h"
 
 #include "cli/domain/explain.h"
+#include "cli/domain/turn.h"
 #include "pacemaker/cib_change.h"
 #include "common/alloc.h"
 #include "common/printable.h"
@@ -210,6 +211,34 @@ int vrms_commit_await(struct vrms_task *task, struct vrms_managed_vm *vm, const 
 			return vrms_error_wrap(task->error, rc, "Pacemaker goes on %s %s", what,
 					       vm->name);
 		}
+		if (rc < 0) {
+			return rc;
+		}
+	}
+}
+
+static bool is_under_way(const struct vrms_task *task, const struct vrms_managed_vm *vm)
+{
+	return vrms_managed_vm_is(vm, "migrating") || vrms_managed_vm_is(vm, "changing") ||
+	       (vrms_delta_find(task->cib, VRMS_CIB_MOVE_PREFIX, vm->id) != NULL &&
+		!vrms_commit_is_idle(task));
+}
+
+/* The turn is given up while the VM is busy, because a stop can take long. */
+int vrms_commit_take_moves(struct vrms_task *task, struct vrms_managed_vm *vm, bool is_narrow)
+{
+	for (;;) {
+		int rc = vrms_turn_take_one(task, VRMS_TURN_MOVES, vm->id, is_narrow);
+
+		if (rc == 0) {
+			rc = vrms_managed_vm_refresh(task, vm);
+		}
+		if (rc < 0 || task->options.dry_run || !is_under_way(task, vm)) {
+			return rc;
+		}
+		vrms_turn_end(VRMS_TURN_MOVES);
+		vrms_task_progress(task, "%s: waiting for Pacemaker", vm->name);
+		rc = vrms_task_sleep(task, POLL_MS_MAX);
 		if (rc < 0) {
 			return rc;
 		}

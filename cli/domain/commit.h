@@ -50,6 +50,11 @@ typedef int vrms_commit_test(struct vrms_task *task, struct vrms_managed_vm *vm,
 VRMS_MUST_CHECK int vrms_commit_await(struct vrms_task *task, struct vrms_managed_vm *vm,
 				      const char *what, vrms_commit_test *test, void *context);
 
+/* Takes the turn of the moves (turn.h) and refreshes the resource.  It first waits for an operation
+ * that a killed command or Pacemaker has begun.  Restarts are narrow, and so run side by side. */
+VRMS_MUST_CHECK int vrms_commit_take_moves(struct vrms_task *task, struct vrms_managed_vm *vm,
+					   bool is_narrow);
+
 /* Returns whether Pacemaker's controller has nothing to do. */
 bool vrms_commit_is_idle(const struct vrms_task *task);
 

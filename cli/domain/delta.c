@@ -5,18 +5,20 @@
 #include <assert.h>
 
 #include "cli/domain/explain.h"
+#include "cli/domain/inherit.h"
+#include "common/alloc.h"
+#include "common/child.h"
+#include "common/field.h"
 #include "common/format.h"
 #include "pacemaker/cib_allowed.h"
 #include "pacemaker/cib_definition.h"
 #include "pacemaker/cib_edit.h"
 #include "pacemaker/cib_in_force.h"
+#include "pacemaker/cib_references.h"
 #include "pacemaker/cib_start_order.h"
 #include "placement/io/cib_exclusive.h"
 #include "placement/io/cib_moves.h"
 #include "common/array.h"
-
-#define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
-#define DIGITS  "0123456789"
 
 void vrms_deltas_add(struct vrms_deltas *deltas, struct vrms_delta delta)
 {
@@ -29,49 +31,14 @@ void vrms_deltas_done(struct vrms_deltas *deltas)
 	*deltas = (struct vrms_deltas){0};
 }
 
-bool vrms_delta_is_storable(const char *text)
-{
-	while (*text != '\0' && (*text & 0x80) == 0) {
-		text++;
-	}
-	return strpbrk(text, "\"<&") == NULL;
-}
-
-void vrms_delta_id_of(const char *name, char ret_id[VRMS_DELTA_ID_BYTES])
-{
-	size_t length = strlen(name), used = strlen(strcpy(ret_id, "vm-"));
-	uint32_t hash = 2166136261U; /* FNV-1a */
-
-	if (length < VRMS_DELTA_ID_BYTES && strspn(name, LETTERS) > 0 &&
-	    strspn(name, LETTERS DIGITS "-_.") == length) {
-		strcpy(ret_id, name);
-		return;
-	}
-	for (size_t i = 0; i <= length; i++) {
-		bool is_plain = i < length && used < VRMS_DELTA_ID_BYTES / 2 &&
-				strchr(LETTERS DIGITS, name[i]) != NULL;
-
-		if (is_plain || ret_id[used - 1] != '-') {
-			ret_id[used++] = is_plain ? name[i] : '-';
-		}
-		hash = (hash ^ (unsigned char)name[i]) * 16777619U;
-	}
-	snprintf(ret_id + used, VRMS_DELTA_ID_BYTES - used, "%08x", hash);
-}
-
 /* ---- finding */
-
-static bool is_reference(const xmlNode *element)
-{
-	return vrms_xml_is_named(element, "resource_ref") || vrms_xml_is_named(element, "obj_ref");
-}
 
 /* Finds the element with this id.  Nodes are skipped, because a node's id may equal any other id.
  */
 static xmlNode *find_id(const xmlNode *root, const char *id)
 {
 	for (const xmlNode *at = root; at != NULL; at = vrms_xml_walk(root, at)) {
-		if (vrms_xml_has(at, "id", id) && !is_reference(at) &&
+		if (vrms_xml_has(at, "id", id) && !vrms_cib_is_reference(at) &&
 		    !vrms_xml_is_named(at, "node")) {
 			return (xmlNode *)at;
 		}
@@ -86,20 +53,6 @@ const xmlNode *vrms_delta_find(const struct vrms_cib *cib, const char *prefix, c
 	const xmlNode *own = index < 0 ? NULL : vrms_cib_resource(cib, index)->element;
 
 	return find_id(own, id.text) ?: find_id(vrms_cib_section(cib, "constraints"), id.text);
-}
-
-/* Returns whether the element itself refers to the id.  The names are the attributes of type IDREF
- * in Pacemaker's schemas for constraints, tags and ACLs. */
-static bool refers_to(const xmlNode *element, const char *id)
-{
-	static const char *const names[] = {"rsc", "with-rsc", "first", "then", "reference"};
-
-	for (size_t i = 0; i < VRMS_COUNT_OF(names); i++) {
-		if (vrms_xml_has(element, names[i], id)) {
-			return true;
-		}
-	}
-	return is_reference(element) && vrms_xml_has(element, "id", id);
 }
 
 /* ---- removing */
@@ -133,7 +86,7 @@ static void drop(struct vrms_cib_edit *edit, xmlNode *element)
 		return;
 	}
 	xmlNode *parent = element->parent;
-	const char *id = is_reference(element) ? NULL : vrms_xml_get(element, "id");
+	const char *id = vrms_cib_is_reference(element) ? NULL : vrms_xml_get(element, "id");
 	const xmlNode *at = edit->configuration;
 
 	xmlUnlinkNode(element);
@@ -142,7 +95,7 @@ static void drop(struct vrms_cib_edit *edit, xmlNode *element)
 		drop(edit, parent);
 	}
 	while (id != NULL && (at = vrms_xml_walk(edit->configuration, at)) != NULL) {
-		if (refers_to(at, id)) {
+		if (vrms_cib_refers_to(at, id) != NULL) {
 			drop(edit, (xmlNode *)at);
 			at = edit->configuration;
 		}
@@ -393,6 +346,11 @@ static void change(struct vrms_cib_edit *edit, xmlNode *resource, const struct v
 	case VRMS_DELTA_DELETE:
 		drop(edit, resource);
 		break;
+	case VRMS_DELTA_RENAME:
+		vrms_cib_definition_forget(resource);
+		vrms_cib_rename(edit->configuration, delta->resource, delta->name);
+		edit->changed = true;
+		break;
 	case VRMS_DELTA_HOLD:
 		hold(edit, resource, delta);
 		break;
@@ -422,7 +380,7 @@ static void change(struct vrms_cib_edit *edit, xmlNode *resource, const struct v
 			drop(edit, vrms_cib_nvpair(at, delta->name));
 		}
 		break;
-	case VRMS_DELTA_UNAFTER:
+	case VRMS_DELTA_UNCONSTRAIN:
 		drop(edit, find_id(edit->configuration, delta->value));
 		break;
 	case VRMS_DELTA_UNHOLD:
@@ -503,12 +461,15 @@ static int apply_one(struct vrms_cib_edit *edit, const struct vrms_delta *delta,
 		    "%s=%s: Pacemaker cannot keep \", < or & behind a character that is not ASCII",
 		    delta->name, delta->value);
 	}
+	const char *new_id = delta->kind == VRMS_DELTA_CREATE   ? delta->resource
+			     : delta->kind == VRMS_DELTA_RENAME ? delta->name
+								: NULL;
+
+	if (new_id != NULL && find_id(edit->configuration, new_id) != NULL) {
+		return vrms_error_set(error, -EEXIST,
+				      "the CIB has something with the id '%s' already", new_id);
+	}
 	if (delta->kind == VRMS_DELTA_CREATE) {
-		if (find_id(edit->configuration, delta->resource) != NULL) {
-			return vrms_error_set(error, -EEXIST,
-					      "the CIB has something with the id '%s' already",
-					      delta->resource);
-		}
 		vrms_xml_add(resources, "primitive", "id", delta->resource, NULL);
 	}
 	xmlNode *resource = find_id(resources, delta->resource);
@@ -534,6 +495,37 @@ static int apply_one(struct vrms_cib_edit *edit, const struct vrms_delta *delta,
 	return rc;
 }
 
+/* Returns {id: text} for the resources and the constraints.  A constraint that is written again
+ * changes its place and the fail-over lists, and neither counts. */
+static json_t *list_settings(const struct vrms_cib_edit *edit)
+{
+	json_t *texts = json_object();
+
+	for (const char *const *name = VRMS_ARGV("resources", "constraints"); *name != NULL;
+	     name++) {
+		VRMS_XML_FOR_EACH (at, vrms_xml_child(edit->configuration, *name), NULL) {
+			char *text VRMS_CLEANUP(vrms_freep) =
+			    vrms_cib_edit_begins(at, VRMS_CIB_LIST_PREFIX)
+				? NULL
+				: vrms_inherit_outline(at);
+
+			json_object_set_new(texts, vrms_xml_get(at, "id"), json_string(text));
+		}
+	}
+	return texts;
+}
+
+static bool rewrites_constraint(const struct vrms_deltas *deltas)
+{
+	VRMS_EACH_IN (delta, deltas->rows, deltas->count) {
+		if (delta->kind == VRMS_DELTA_ONLY || delta->kind == VRMS_DELTA_PREFER ||
+		    delta->kind == VRMS_DELTA_WITH || delta->kind == VRMS_DELTA_AFTER) {
+			return true;
+		}
+	}
+	return false;
+}
+
 int vrms_deltas_apply(const struct vrms_deltas *deltas, const char *before, char **ret_after,
 		      struct vrms_error *error)
 {
@@ -543,6 +535,7 @@ int vrms_deltas_apply(const struct vrms_deltas *deltas, const char *before, char
 	size_t count = 0;
 	const struct vrms_delta *move = NULL;
 	int rc = vrms_cib_edit_open(&edit, before, error);
+	json_auto_t *old = rc == 0 && rewrites_constraint(deltas) ? list_settings(&edit) : NULL;
 
 	for (size_t i = 0; rc == 0 && i < deltas->count; i++) {
 		rc = apply_one(&edit, &deltas->rows[i], error);
@@ -555,6 +548,9 @@ int vrms_deltas_apply(const struct vrms_deltas *deltas, const char *before, char
 	if (rc < 0) {
 		return rc;
 	}
+	json_auto_t *new = old != NULL ? list_settings(&edit) : NULL;
+
+	edit.changed &= !json_equal(old, new);
 	rc = vrms_cib_edit_text(&edit, move == NULL ? ret_after : &after, error);
 	if (rc < 0 || move == NULL) {
 		return rc;
@@ -563,7 +559,8 @@ int vrms_deltas_apply(const struct vrms_deltas *deltas, const char *before, char
 	const struct vrms_cib_moves moves = {.moves = rows,
 					     .move_count = (int)count,
 					     .until = move->until,
-					     .mover = deltas->mover};
+					     .mover = deltas->mover,
+					     .keeps_others = true};
 	char *moved = NULL;
 
 	rc = vrms_cib_write_moves(after ?: before, &moves, &moved, error);

@@ -53,9 +53,10 @@ enum vrms_delta_kind {
 	/* Adds an optional ordering constraint with the id `value`: the resource `name` is first.
 	 */
 	VRMS_DELTA_AFTER,
-	VRMS_DELTA_UNAFTER, /* removes the constraint with the id `value` */
-	VRMS_DELTA_UNPARAM, /* removes the parameter `name` */
-	VRMS_DELTA_UNMETA,  /* removes the meta attribute `name` */
+	VRMS_DELTA_UNCONSTRAIN, /* removes the constraint with the id `value` */
+	VRMS_DELTA_UNPARAM,     /* removes the parameter `name` */
+	VRMS_DELTA_UNMETA,      /* removes the meta attribute `name` */
+	VRMS_DELTA_RENAME, /* gives the resource the id `name`, also in all that refers to it */
 };
 
 struct vrms_delta {
@@ -67,9 +68,7 @@ struct vrms_delta {
 struct vrms_deltas {
 	struct vrms_delta *rows;
 	size_t count;
-	/* The node that is registered as the owner of the move (cli/planning/move_owner.h), or
-	 * NULL. */
-	const char *mover;
+	const char *mover; /* as in placement/io/cib_moves.h */
 };
 
 void vrms_deltas_add(struct vrms_deltas *deltas, struct vrms_delta delta);

@@ -44,8 +44,9 @@ static const char *const lines[][2] = {
 			 "%r--%n"},
     [VRMS_DELTA_AFTER] = {"crm configure order %v Optional: %n %r",
 			  "pcs constraint order %n then %r kind=Optional id=%v"},
-    [VRMS_DELTA_UNAFTER] = {"crm configure delete %v", "pcs constraint delete %v"},
+    [VRMS_DELTA_UNCONSTRAIN] = {"crm configure delete %v", "pcs constraint delete %v"},
     [VRMS_DELTA_UNPARAM] = {"crm resource param %r delete %n", "pcs resource update %r %n="},
+    [VRMS_DELTA_RENAME] = {"crm configure rename %r %n", "crm configure rename %r %n # not in pcs"},
     [VRMS_DELTA_UNMETA] = {"crm resource meta %r delete %n", "pcs resource meta %r %n="},
 };
 

@@ -2,6 +2,7 @@
 #include "cli/domain/hosts.h"
 
 #include "common/command_parts.h"
+#include "common/json_output.h"
 #include "common/word_list.h"
 
 /* A command may end without the answer to these requests (cli/domain/requests.c). */
@@ -198,12 +199,16 @@ int vrms_hosts_act(struct vrms_task *task, struct vrms_managed_vm *vm, const cha
 	int rc;
 
 	if (task->options.dry_run && strcmp(verb, "state") != 0) {
+		vrms_json_output_note_change();
 		rc = vrms_hosts_virsh(task, vm, verb, argv);
 		return rc < 0 ? rc : vrms_task_call(task, argv);
 	}
 	rc = vrms_hosts_ask(task, vm, vm->host, VRMS_REQUEST(verb), &answer);
 	if (rc < 0) {
 		return vrms_error_wrap(task->error, rc, "%s", vm->name);
+	}
+	if (strcmp(verb, "state") != 0 && !vrms_text_is(vm->state, vrms_hosts_state(answer))) {
+		vrms_json_output_note_change();
 	}
 	vm->state = vrms_hosts_state(answer);
 	return 0;

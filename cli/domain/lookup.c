@@ -6,6 +6,7 @@
 #include "cli/domain/explain.h"
 #include "cli/domain/delta.h"
 #include "cli/domain/hosts.h"
+#include "cli/domain/turn.h"
 #include "common/command_parts.h"
 #include "common/remote_hosts.h"
 #include "common/text.h"
@@ -131,6 +132,8 @@ int vrms_managed_vms_open(struct vrms_task *task)
 	struct vrms_cib *saved VRMS_CLEANUP(vrms_cib_freep) = NULL;
 	int rc = vrms_task_refresh(task);
 
+	task->vms = NULL;
+	task->domains = (struct vrms_replies){0};
 	if (rc == -ENOTCONN && vrms_remote_is_this_host()) {
 		return vrms_error_set(
 		    task->error, rc,
@@ -264,11 +267,39 @@ int vrms_managed_vm_find(struct vrms_task *task, const char *word,
 	return vrms_error_set(task->error, rc, "unknown VM '%s'%s", word, hint);
 }
 
+/* If the command has a turn that lacks one of these VMs, it takes another one and looks again. */
+static int extend_turn(struct vrms_task *task, struct vrms_managed_vm *first)
+{
+	json_auto_t *ids = json_array();
+	bool is_covered = true;
+
+	for (const struct vrms_managed_vm *at = first; at != NULL; at = at->next_selected) {
+		is_covered &= at->id == NULL || vrms_turn_is_held(VRMS_TURN_VMS, at->id);
+		vrms_field_append(ids, at->id);
+	}
+	if (is_covered || !vrms_turn_is_held(VRMS_TURN_VMS, NULL)) {
+		return 0;
+	}
+	int rc = vrms_turn_take(task, &(struct vrms_turn_wish){VRMS_TURN_VMS, ids});
+
+	rc = rc < 0 ? rc : vrms_task_refresh(task);
+	for (struct vrms_managed_vm *at = first; rc == 0 && at != NULL; at = at->next_selected) {
+		vrms_managed_vm_locate(task, at);
+	}
+	return rc;
+}
+
+/* The turn of a clone is that of the new VM, because its original may start at any time. */
 int vrms_managed_vm_open(struct vrms_task *task, struct vrms_managed_vm **ret_vm)
 {
+	char id[VRMS_DELTA_ID_BYTES];
 	int rc = vrms_managed_vms_open(task);
 
-	return rc < 0 ? rc : vrms_managed_vm_find(task, task->args[0], ret_vm);
+	if (rc == 0) {
+		rc = vrms_managed_vm_find(task, task->args[0], ret_vm);
+	}
+	vrms_delta_id_of(task->args[0], id);
+	return rc < 0 || !vrms_turn_is_held(VRMS_TURN_VMS, id) ? rc : extend_turn(task, *ret_vm);
 }
 
 static int mark_matches(struct vrms_task *task, const char *pattern)
@@ -351,12 +382,13 @@ int vrms_managed_vms_select(struct vrms_task *task, const char *verb,
 				      on ?: "any host");
 	}
 	if (is_typed || count == 1) {
-		return 0;
+		return extend_turn(task, *ret_first);
 	}
 	for (const struct vrms_managed_vm *at = *ret_first; at != NULL; at = at->next_selected) {
 		vrms_task_print(task, "chosen", "%s", at->name);
 	}
-	return vrms_task_confirm(task, "this would %s %d VMs", verb, count);
+	rc = vrms_task_confirm(task, "this would %s %d VMs", verb, count);
+	return rc < 0 ? rc : extend_turn(task, *ret_first);
 }
 
 int vrms_managed_vm_check_managed(struct vrms_task *task, const struct vrms_managed_vm *vm)

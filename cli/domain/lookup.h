@@ -46,9 +46,9 @@ struct vrms_managed_vm {
 	struct vrms_managed_vm_shutdown shutdown;
 };
 
-/* Reads the CIB and adds its VMs to the task.  If Pacemaker does not answer, it adds those of the
- * CIB that Pacemaker has saved on disk.  Looking one of those up fails, because it may run on
- * another host.  A remote host has no saved CIB, and gets -ENOTCONN then. */
+/* Reads the CIB and makes its VMs those of the task.  If Pacemaker does not answer, it adds those
+ * of the CIB that Pacemaker has saved on disk.  Looking one of those up fails, because it may run
+ * on another host.  A remote host has no saved CIB, and gets -ENOTCONN then. */
 VRMS_MUST_CHECK int vrms_managed_vms_open(struct vrms_task *task);
 
 /* Adds the domains of all hosts that are not resources.  Only the first call asks the hosts. */

@@ -3,6 +3,7 @@
 #include "cli/domain/hosts.h"
 #include "cli/domain/move.h"
 #include "cli/domain/requests.h"
+#include "cli/domain/turn.h"
 #include "common/word_list.h"
 #include "hypervisor/migrate_options.h"
 #include "pacemaker/cib_vm_settings.h"
@@ -39,6 +40,7 @@ int vrms_vm_move_await_job(struct vrms_task *task, const struct vrms_vm_move *mo
 
 	for (; (kind = vrms_vm_move_query_job(task, move)) != NULL; polls++) {
 		if (polls == 0) {
+			vrms_turn_end(VRMS_TURN_MOVES);
 			VRMS_SAY(task, "%s: waiting for the end of its %s; --force does not wait",
 				 name, kind);
 		}

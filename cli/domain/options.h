@@ -26,6 +26,8 @@ struct vrms_vm_options {
 	struct vrms_vm_size memory;
 	int64_t cpu_count;
 	bool tpm, no_watchdog, no_agent, no_start, running, virtio, no_virtio, from_running;
+	bool replace_disks;
+	bool is_applied; /* The command is apply, whose --apart and --together name all partners. */
 
 	/* They take these for the resource.  `priority` is -1 when it is not given. */
 	const char *only, *prefer, *backup, *balance, *ready;

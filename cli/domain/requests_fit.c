@@ -11,6 +11,7 @@
 #include "cli/domain/writers.h"
 #include "cluster/vm_fit.h"
 #include "common/alloc.h"
+#include "common/child.h"
 #include "common/entropy.h"
 #include "common/file.h"
 #include "common/format.h"
@@ -197,11 +198,55 @@ int vrms_request_undefine(virDomainPtr domain)
 						      : 0);
 }
 
+/* libvirt passes any model of a card on to QEMU (qemuBuildNicDevProps()), which fails at the start.
+ * Returns such a model, or NULL. */
+static const char *find_unknown_card(const struct vrms_xml_edit *definition)
+{
+	const struct vrms_child_spec spec = {.argv =
+						 VRMS_ARGV("qemu-system-x86_64", "-device", "help"),
+					     .timeout_ms = 5000};
+	struct vrms_child_result devices VRMS_CLEANUP(vrms_child_result_done) = {0};
+	const char *emulator = vrms_xml_text(vrms_xml_child(definition->devices, "emulator")),
+		   *arch =
+		       vrms_xml_get(vrms_xml_child(vrms_xml_child(definition->root, "os"), "type"),
+				    "arch");
+
+	if (!vrms_text_has_word("kvm qemu", " ", vrms_xml_get(definition->root, "type") ?: "") ||
+	    !vrms_text_has_word("x86_64 i686", " ", arch ?: "x86_64") ||
+	    !vrms_starts_with(emulator ?: "/usr/bin/", "/usr/bin/")) {
+		return NULL;
+	}
+	VRMS_XML_FOR_EACH (card, definition->devices, "interface") {
+		const char *model = vrms_xml_get(vrms_xml_child(card, "model"), "type");
+
+		if (strcasecmp(model ?: "virtio", "virtio") == 0 ||
+		    strcasecmp(model, "virtio-transitional") == 0 ||
+		    strcasecmp(model, "virtio-non-transitional") == 0 ||
+		    vrms_xml_has(card, "type", "hostdev")) {
+			continue;
+		}
+		if ((devices.output != NULL || vrms_child_run(&spec, &devices, NULL) == 0) &&
+		    strstr(devices.output, "\"virtio-net-pci\"") != NULL &&
+		    strcasestr(devices.output, vrms_format("\"%s\"", model).text) == NULL) {
+			return model;
+		}
+	}
+	return NULL;
+}
+
 /* libvirt has no call that only validates.  But it refuses a line feed in a domain's name only
  * after it has parsed and validated all the rest (qemuDomainDefineXMLFlags() of 9.0 and 11.3), so
  * such a name gets the checks of "virsh define" without defining anything. */
 static void validate(struct vrms_request_call *call, struct vrms_xml_edit *definition)
 {
+	const char *model = find_unknown_card(definition);
+
+	if (model != NULL) {
+		json_object_set_new(call->answer, "invalid",
+				    vrms_json_message("QEMU has no network card of the model '%s'",
+						      model));
+		return;
+	}
 	vrms_xml_set_text(vrms_xml_child(definition->root, "name"), "vrms\nvalidation");
 	char *text VRMS_CLEANUP(vrms_freep) =
 	    VRMS_ALLOCATED(vrms_xml_print_document(definition->document, VRMS_XML_UTF8));

@@ -6,7 +6,7 @@
 #include "cli/domain/move.h"
 #include "cli/maintenance/balance.h"
 #include "cli/maintenance/balance_input.h"
-#include "cli/planning/batch.h"
+#include "cli/planning/batch_turn.h"
 #include "cli/planning/relocate.h"
 #include "cli/status/rows.h"
 #include "cluster/roll_record.h"
@@ -178,7 +178,7 @@ static int check_quiet(const struct vrms_planning *planning, struct vrms_error *
 	if (!planning->facts.has_quorum) {
 		return vrms_error_set(error, -EBUSY, "this partition has no quorum");
 	}
-	if (vrms_relocate_check_free(&planning->facts, NULL) < 0) {
+	if (vrms_moves_are_under_way(&planning->facts)) {
 		return vrms_error_set(error, -EBUSY, "a drain or another command is moving VMs");
 	}
 	int rc = vrms_controller_is_idle(planning->facts.controller, VRMS_CONTROLLER_ASK_MS,

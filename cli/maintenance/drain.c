@@ -7,11 +7,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cli/domain/turn.h"
 #include "cli/maintenance/balance.h"
+#include "cli/maintenance/drained.h"
 #include "cli/maintenance/host_restart.h"
 #include "cli/maintenance/remote_host.h"
 #include "cli/planning/barred.h"
-#include "cli/planning/batch.h"
+#include "cli/planning/batch_turn.h"
 #include "cli/planning/proof.h"
 #include "cli/planning/reach.h"
 #include "cli/planning/relocate.h"
@@ -20,11 +22,12 @@
 #include "common/alloc.h"
 #include "common/field.h"
 #include "common/format.h"
+#include "common/json_output.h"
 #include "common/parse.h"
 #include "common/printable.h"
 #include "placement/io/cib_unfit.h"
 
-enum { PARALLEL = 2, REBALANCE_MOVES = 20, REHEARSALS = 6, NAMES_SHOWN = 5 };
+enum { PARALLEL = 2, REBALANCE_MOVES = 20, REHEARSALS = 6 };
 
 /* What a move of mean cost must gain; see vrms_rebalance_config. */
 static const double GAIN_MIN = 0.2;
@@ -231,7 +234,8 @@ static int rehearse(struct vrms_planning *planning, const struct job *job,
 	const struct vrms_relocation steer = relocation_of(job, options);
 	int rc = -ECANCELED;
 
-	if (vrms_relocate_check_free(&planning->facts, error) < 0) {
+	if (vrms_turn_is_held(VRMS_TURN_MOVES, NULL) &&
+	    vrms_moves_check_known(planning->live, error) < 0) {
 		return -EBUSY;
 	}
 	for (int tries = 0; ahead->holds && rc == -ECANCELED && tries < REHEARSALS; tries++) {
@@ -328,6 +332,13 @@ static void note_limit(struct vrms_planning *planning, const struct vrms_plannin
 	}
 }
 
+static bool would_change(const struct job *job, const struct vrms_planning *planning)
+{
+	return planning->outcome->move_count > 0 ||
+	       (job->closes &&
+		vrms_model_node_state(planning->model, planning->indices[0]) == VRMS_NODE_ONLINE);
+}
+
 /* Plans on the cluster as it is, and shows that. */
 static int preview(const struct job *job, const struct vrms_planning_options *options,
 		   struct course_ahead *ahead, struct vrms_error *error)
@@ -370,6 +381,9 @@ static int preview(const struct job *job, const struct vrms_planning_options *op
 		rc = vrms_planning_show(options, &report, error);
 		fflush(stdout);
 	}
+	if (rc == 0 && options->common.dry_run && would_change(job, &planning)) {
+		vrms_json_output_note_change();
+	}
 	if (rc == 0 && job->closes && options->state == NULL) {
 		vrms_restart_warn_of_split(planning.live, options->names[0]);
 	}
@@ -393,63 +407,14 @@ static json_t *measure(void)
 	return vrms_rows_load(&overview);
 }
 
-/* The admin may switch the host off next, so the last line names the VMs that are still there,
- * such as those outside the cluster. */
-static void print_drained(struct vrms_task *task, const char *host)
-{
-	struct vrms_overview overview VRMS_CLEANUP(vrms_overview_done) = {0};
-	json_auto_t *left = json_array();
-	struct vrms_error error;
-	struct vrms_format result = vrms_format("%s is drained", host);
-	bool is_known = vrms_overview_read(&overview, NULL, &error) == 0 &&
-			vrms_field_has(json_object_get(overview.answers, host), "domains");
-
-	VRMS_EACH_VM_ROW (vm, &overview) {
-		if (strcmp(vm->host, host) == 0 && vm->state != VRMS_VM_STOPPED) {
-			vrms_field_append(left, vm->name);
-		}
-	}
-	if (json_array_size(left) > 0) {
-		vrms_format_append(&result, ", but it still has %s",
-				   vrms_format_list(left, NAMES_SHOWN).text);
-	} else {
-		vrms_format_append(&result, " and runs no VM%s", is_known ? "" : " of the cluster");
-	}
-	VRMS_SAY(task, "%s.", result.text);
-}
-
 static void print_done(struct vrms_task *task, const struct job *job)
 {
 	if (job->closes) {
-		print_drained(task, task->args[0]);
+		vrms_drained_print(task, task->args[0]);
 	} else {
 		puts(job->question == VRMS_REPORT_PLACE ? "The VMs are placed."
 							: "Rebalancing is done.");
 	}
-}
-
-/* The host is drained even if it has to stay connected, so that is only a warning. */
-static int park(struct vrms_task *task, const char *host)
-{
-	int rc = vrms_remote_host_park(host, task->error);
-
-	if (rc == -EBUSY) {
-		fprintf(stderr,
-			"%s, so Pacemaker stays connected to it; a reboot or an upgrade would get "
-			"it fenced\n",
-			vrms_printable(task->error->text).text);
-		return 0;
-	}
-	if (rc < 0) {
-		return vrms_error_wrap(task->error, rc, "do not reboot or upgrade %s yet", host);
-	}
-	if (rc > 0) {
-		VRMS_SAY(task,
-			 "%s is disconnected until \"vrms undrain %s\", and may be upgraded or "
-			 "rebooted.",
-			 host, host);
-	}
-	return 0;
 }
 
 static int run(struct vrms_task *task, const struct job *job)
@@ -457,10 +422,18 @@ static int run(struct vrms_task *task, const struct job *job)
 	struct vrms_planning_options *options = vrms_planning_options_of(task);
 	struct course_ahead ahead = {0};
 
+	int rc = options->state != NULL
+		     ? 0
+		     : vrms_batch_turn_take_plan(task, job->decide != place,
+						 job->closes ? options->names[0] : NULL);
+
+	if (rc < 0) {
+		return vrms_planning_conclude(rc, false, task->error);
+	}
 	options->load = job->decide == rebalance && options->state == NULL
 			    ? vrms_task_own(task, measure())
 			    : NULL;
-	int rc = preview(job, options, &ahead, task->error);
+	rc = preview(job, options, &ahead, task->error);
 
 	vrms_dry_run_done(&ahead.cluster);
 	if (rc == 0 && is_carried_out(options, &ahead)) {
@@ -477,7 +450,7 @@ static int run(struct vrms_task *task, const struct job *job)
 		print_done(task, job);
 	}
 	if (rc == 0 && is_carried_out(options, &ahead) && job->closes && !options->stay_connected) {
-		rc = park(task, options->names[0]);
+		rc = vrms_drained_park(task, options->names[0]);
 	}
 	return vrms_planning_conclude(rc, ahead.holds, task->error);
 }
@@ -550,15 +523,18 @@ int vrms_drain_carry_out(const struct vrms_planning_options *options,
 			 void *context, struct vrms_error *error)
 {
 	struct vrms_relocation steer = relocation_of(&drain_job, options);
-	int rc = forecast->by_itself
-		     ? vrms_batch_check_plan(&forecast->planning, options, NULL, error)
-		     : 0;
+	int rc = vrms_batch_turn_try_plan(&steer, error);
 
+	if (rc == 0 && forecast->by_itself) {
+		rc = vrms_batch_check_plan(&forecast->planning, options, NULL, error);
+	}
 	steer.decide = forecast->by_itself ? NULL : drain;
 	steer.check = check_live;
 	steer.go_on = go_on;
 	steer.context = context;
-	return rc < 0 ? rc : vrms_relocate_run(&steer, error);
+	rc = rc < 0 ? rc : vrms_relocate_run(&steer, error);
+	vrms_turn_end(VRMS_TURN_PLAN);
+	return rc;
 }
 
 int vrms_command_drain(struct vrms_task *task)

@@ -5,6 +5,7 @@ vrms_SOURCES += \
 	cli/maintenance/balance_input.c cli/maintenance/balance_input.h \
 	cli/maintenance/balance_once.c \
 	cli/maintenance/drain.c cli/maintenance/drain.h \
+	cli/maintenance/drained.c cli/maintenance/drained.h \
 	cli/maintenance/fence_luns.c cli/maintenance/fence_luns.h \
 	cli/maintenance/unfence.c cli/maintenance/unfence.h \
 	cli/maintenance/fence_test.c \

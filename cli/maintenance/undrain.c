@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The command "vrms undrain". */
 #include "cli/domain/explain.h"
+#include "cli/domain/turn.h"
 #include "cli/maintenance/remote_host.h"
 #include "cli/planning/lists_write.h"
 #include "cli/planning/relocate.h"
@@ -92,8 +93,11 @@ int vrms_command_undrain(struct vrms_task *task)
 	const struct vrms_planning_options *options = vrms_planning_options_of(task);
 	const struct vrms_relocation steer = {.options = options, .reopen = options->names[0]};
 	struct vrms_planning before VRMS_CLEANUP(vrms_planning_close) = {0};
-	int rc = options->common.dry_run ? 0 : vrms_remote_host_unpark(steer.reopen, task->error);
+	int rc = vrms_turn_take_one(task, VRMS_TURN_PLAN, steer.reopen, true);
 
+	if (rc == 0 && !options->common.dry_run) {
+		rc = vrms_remote_host_unpark(steer.reopen, task->error);
+	}
 	if (rc >= 0) {
 		rc = vrms_planning_open(&before, options, task->error);
 	}

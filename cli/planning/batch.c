@@ -13,6 +13,25 @@ const char *vrms_planned_host(const struct vrms_model *model, int node)
 	return node < 0 ? "" : vrms_model_node_name(model, node);
 }
 
+const char *vrms_planned_vm_on(const struct vrms_model *model, const char *host)
+{
+	int node = vrms_model_find_node(model, host);
+
+	for (int vm = 0; node >= 0 && vm < vrms_model_vm_count(model); vm++) {
+		if (vrms_model_vm_host(model, vm) == node) {
+			return vrms_model_vm_name(model, vm);
+		}
+	}
+	return NULL;
+}
+
+bool vrms_planned_move_is_done(const struct vrms_planned_move *move, const struct vrms_model *model)
+{
+	int vm = vrms_model_find_vm(model, move->vm);
+
+	return vm < 0 || vrms_model_vm_host(model, vm) == vrms_model_find_node(model, move->to);
+}
+
 struct vrms_planned_move *vrms_planned_moves_new(const struct vrms_planning *planning)
 {
 	const struct vrms_model *model = planning->model;

@@ -23,6 +23,13 @@ struct vrms_planned_move {
 /* Returns the name of the node, or "" for none. */
 const char *vrms_planned_host(const struct vrms_model *model, int node);
 
+/* Returns the name of some VM that runs on the host, or NULL. */
+const char *vrms_planned_vm_on(const struct vrms_model *model, const char *host);
+
+/* A VM that was deleted meanwhile has nowhere to arrive, so its move counts as done. */
+bool vrms_planned_move_is_done(const struct vrms_planned_move *move,
+			       const struct vrms_model *model);
+
 /* Returns a copy of the moves of planning->outcome.  There are outcome->move_count of them. */
 struct vrms_planned_move *vrms_planned_moves_new(const struct vrms_planning *planning);
 void vrms_planned_moves_free(struct vrms_planned_move *moves, int count);

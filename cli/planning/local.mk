@@ -3,12 +3,12 @@
 # vrms plan, and the planned moves that drain, rebalance and place carry out.
 vrms_SOURCES += \
 	cli/planning/barred.c cli/planning/barred.h \
+	cli/planning/batch_turn.c cli/planning/batch_turn.h \
 	cli/planning/batch.c cli/planning/batch.h \
 	cli/planning/context.c cli/planning/context.h \
 	cli/planning/dry_run.c cli/planning/dry_run.h \
 	cli/planning/lists_write.c cli/planning/lists_write.h \
 	cli/planning/make_room.c cli/planning/make_room.h \
-	cli/planning/move_owner.c cli/planning/move_owner.h \
 	cli/planning/plan.c \
 	cli/planning/proof.c cli/planning/proof.h \
 	cli/planning/reach.c cli/planning/reach.h \

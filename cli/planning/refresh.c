@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "cli/planning/batch_turn.h"
 #include "cli/planning/lists_write.h"
 #include "cli/planning/make_room.h"
 #include "cli/planning/proof.h"
@@ -35,7 +36,7 @@ static int check_frozen(const struct vrms_planning *planning, struct finding *fi
 	int rc = vrms_controller_is_idle(planning->facts.controller, VRMS_CONTROLLER_ASK_MS, &idle,
 					 error);
 	bool is_going_off = vrms_cib_site_is_going_off(planning->live);
-	bool is_moving = vrms_relocate_check_free(&planning->facts, NULL) < 0;
+	bool is_moving = vrms_moves_are_under_way(&planning->facts);
 	const char *why = !planning->facts.has_quorum ? "no quorum"
 			  : is_going_off              ? "the site is going off"
 			  : is_moving                 ? "VMs are being moved"

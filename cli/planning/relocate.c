@@ -10,9 +10,10 @@
 #include "cli/domain/commit.h"
 #include "cli/domain/explain.h"
 #include "cli/domain/move.h"
+#include "cli/domain/turn.h"
 #include "cli/planning/batch.h"
+#include "cli/planning/batch_turn.h"
 #include "cli/planning/lists_write.h"
-#include "cli/planning/move_owner.h"
 #include "cli/planning/reach.h"
 #include "cluster/cib_query.h"
 #include "common/array.h"
@@ -48,19 +49,6 @@ struct course {
 	int done;              /* moves so far */
 	char until[32];        /* "": nothing of ours is in the CIB */
 };
-
-int vrms_relocate_check_free(const struct vrms_cib_facts *facts, struct vrms_error *error)
-{
-	if (strcmp(facts->until, vrms_utc_date_in(0).text) <= 0 ||
-	    (facts->mover[0] != '\0' && vrms_move_owner_is_gone(facts->mover))) {
-		return 0;
-	}
-	return vrms_error_set(error, -EBUSY,
-			      "VMs are being moved already (until %s at most); if nobody waits for "
-			      "that any more: cibadmin --delete-all --force --xpath "
-			      "\"//rsc_location[starts-with(@id,'" VRMS_CIB_MOVE_PREFIX "')]\"",
-			      facts->until);
-}
 
 static void forget(struct course *course)
 {
@@ -111,23 +99,16 @@ static bool have_arrived(const struct course *course, const struct vrms_planning
 			 struct vrms_format *why)
 {
 	const struct vrms_model *model = now->model;
-	int closed =
-	    course->empty == NULL ? VRMS_NODE_NONE : vrms_model_find_node(model, course->empty);
+	const char *left = course->empty == NULL ? NULL : vrms_planned_vm_on(model, course->empty);
 
-	for (int vm = 0; closed >= 0 && vm < vrms_model_vm_count(model); vm++) {
-		if (vrms_model_vm_host(model, vm) == closed) {
-			*why =
-			    vrms_explain_not_moved(now->live, vrms_model_vm_name(model, vm), NULL);
-			return false;
-		}
+	if (left != NULL) {
+		*why = vrms_explain_not_moved(now->live, left, NULL);
+		return false;
 	}
 	for (int i = course->first; i < course->end; i++) {
 		const struct vrms_planned_move *leg = &course->legs[i];
-		int vm = vrms_model_find_vm(model, leg->vm);
 
-		/* A VM that was deleted meanwhile has nowhere to arrive. */
-		if (vm >= 0 &&
-		    vrms_model_vm_host(model, vm) != vrms_model_find_node(model, leg->to)) {
+		if (!vrms_planned_move_is_done(leg, model)) {
 			*why = vrms_explain_not_moved(now->live, leg->vm, leg->to);
 			return false;
 		}
@@ -266,8 +247,7 @@ static int write_batch(const struct vrms_planning *planning, struct course *cour
 {
 	const struct vrms_quantity until = vrms_utc_date_in(VRMS_MOVE_LIFE_S);
 	struct vrms_cib_move *moves VRMS_CLEANUP(vrms_freep) = NULL;
-	char *mover VRMS_CLEANUP(vrms_freep) =
-	    course->cluster->cib == NULL ? vrms_move_owner_register() : NULL;
+	const char *mover = course->cluster->cib == NULL ? vrms_moves_mover(planning->live) : NULL;
 	int count = 0;
 
 	VRMS_EACH_IN (leg, course->legs + course->first, course->end - course->first) {
@@ -291,8 +271,8 @@ static int check_peace(const struct vrms_planning *planning, const struct course
 		return vrms_error_set(error, -ENOTCONN,
 				      "this partition has no quorum: nothing is changed");
 	}
-	if (strcmp(planning->facts.until, course->until) != 0 &&
-	    vrms_relocate_check_free(&planning->facts, error) < 0) {
+	if (course->cluster->cib == NULL && strcmp(planning->facts.until, course->until) != 0 &&
+	    vrms_moves_check_known(planning->live, error) < 0) {
 		return -EBUSY;
 	}
 	return check_members(course, planning, error);
@@ -382,11 +362,17 @@ static int run_batch(const struct vrms_planning *planning, struct course *course
 	    vrms_batch_done) = {steer, course->legs + course->first, course->end - course->first,
 				course->online};
 	bool is_live = course->cluster->cib == NULL;
-	int rc = is_live ? vrms_batch_open(&batch, error) : 0;
+	int rc = is_live ? vrms_batch_turn_take_vms(&batch, error) : 0;
 
+	if (rc == 0 && is_live) {
+		rc = vrms_batch_open(&batch, error);
+	}
 	if (rc == 0 && is_live && course->checked < course->end) {
 		rc = vrms_batch_check(&batch, planning->model);
 		course->checked = course->end;
+	}
+	if (rc == 0 && is_live && !vrms_turn_is_held(VRMS_TURN_MOVES, NULL)) {
+		rc = vrms_error_set(error, -EAGAIN, "others have had their turn during a backup");
 	}
 	if (rc == 0) {
 		begin_change(course);
@@ -401,6 +387,14 @@ static int run_batch(const struct vrms_planning *planning, struct course *course
 	course->needs_constraints = batch.needs_constraints;
 	course->done += batch.count - batch.undone;
 	return rc;
+}
+
+/* Lets the commands that wait go first.  One of them may have been killed in a migration. */
+static int take_turn(const struct course *course, struct vrms_error *error)
+{
+	int rc = course->cluster->cib != NULL ? 0 : vrms_batch_turn_take(course->steer, error);
+
+	return rc > 0 ? wait_for(&(struct course){course->steer, course->cluster}, error) : rc;
 }
 
 /* Carries out one batch; *ret_done: there was nothing to do. */
@@ -427,6 +421,9 @@ static int withdraw(struct course *course, struct vrms_error *error)
 	if (course->until[0] == '\0' || course->cluster->cib != NULL) {
 		return 0;
 	}
+	if (!vrms_turn_is_held(VRMS_TURN_MOVES, NULL)) {
+		return vrms_error_set(error, -EBUSY, "another command has its turn");
+	}
 	if (course->needs_constraints) {
 		return vrms_error_set(error, -EBUSY, "a migration may still be under way");
 	}
@@ -451,6 +448,7 @@ static int yield_to_failover(struct course *course, struct vrms_error *error)
 	course->has_lost_host = true;
 	int rc = withdraw(course, error);
 
+	vrms_batch_turn_end();
 	return rc < 0 ? rc : wait_for(course, error);
 }
 
@@ -461,10 +459,11 @@ static int do_moves(struct course *course, struct vrms_error *error)
 	bool done = steer->decide == NULL;
 
 	/* A fail-over under way comes first. */
-	rc = done ? 0 : wait_for(course, error);
+	rc = !done ? wait_for(course, error) : steer->close != NULL ? take_turn(course, error) : 0;
 	for (int round = 0; rc == 0 && !done && round < ROUNDS_MAX; round++) {
 		rc = vrms_task_pause(0, error); /* the last one may not have had to wait */
 		rc = rc < 0 || steer->go_on == NULL ? rc : steer->go_on(steer->context, error);
+		rc = rc < 0 || stale > 0 ? rc : take_turn(course, error);
 		rc = rc < 0 ? rc : go_round(course, &done, error);
 		stale = rc == -ESTALE ? stale + 1 : 0;
 		if (rc == -ESTALE && stale <= VRMS_PLANNING_TRIES) {
@@ -511,7 +510,9 @@ static int steer_connections(const struct course *course, const struct vrms_cib_
 static int finish(struct course *course, struct vrms_error *error)
 {
 	const struct vrms_relocation *steer = course->steer;
-	const struct vrms_cib_moves end = {.close = steer->close, .reopen = steer->reopen};
+	const struct vrms_cib_moves end = {.close = steer->close,
+					   .reopen = steer->reopen,
+					   .keeps_others = steer->reopen != NULL};
 	struct vrms_batch rest VRMS_CLEANUP(vrms_batch_done) = {steer, .online = course->online};
 	bool follows = steer->close != NULL && course->cluster->cib == NULL;
 	int rc = steer_connections(course, &end, error);
@@ -527,6 +528,9 @@ static int finish(struct course *course, struct vrms_error *error)
 	}
 	course->until[0] = '\0';
 	course->empty = steer->close;
+	if (course->cluster->cib == NULL) {
+		vrms_batch_turn_end();
+	}
 	rc = follows ? vrms_batch_follow(&rest) : 0;
 	if (rc < 0) {
 		return vrms_error_wrap(error, rc, "%s stays in standby", steer->close);
@@ -568,6 +572,7 @@ int vrms_relocate_run(const struct vrms_relocation *steer, struct vrms_error *er
 		vrms_task_hold_signals();
 	}
 	rc = carry_out(steer, &course, error);
+	vrms_batch_turn_end();
 	vrms_task_hold_signals();
 	return rc < 0 ? rc : vrms_planning_refresh_lists(steer->options, error);
 }

@@ -5,6 +5,8 @@
  * constraints are taken out at the end, also after a failure or a signal, and expire if
  * this process cannot do that.
  *
+ * Between two batches other commands get their turn (cli/planning/batch_turn.h).
+ *
  * A move that its check refuses (cli/planning/batch.h) is avoided by a new plan.  When a host
  * leaves, the constraints are taken out, and the rest is planned again after the fail-over.
  *
@@ -59,8 +61,5 @@ VRMS_MUST_CHECK int vrms_relocate_run(const struct vrms_relocation *steer,
 VRMS_MUST_CHECK int vrms_relocate_simulate(const struct vrms_relocation *steer, const char *cib,
 					   struct vrms_dry_run *cluster, json_t *strays,
 					   struct vrms_error *error);
-
-/* Returns -EBUSY, and says how to go on, if somebody is moving VMs right now. */
-int vrms_relocate_check_free(const struct vrms_cib_facts *facts, struct vrms_error *error);
 
 #endif

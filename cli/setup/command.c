@@ -16,6 +16,7 @@
 #include "common/divert.h"
 #include "common/file.h"
 #include "common/format.h"
+#include "common/json_output.h"
 #include "common/printable.h"
 #include "common/remote_hosts.h"
 #include "common/units.h"
@@ -243,6 +244,9 @@ static int propose(struct vrms_setup *setup, const struct settings *settings)
 	json_array_extend(json_object_get(task->result, "steps"), setup->steps);
 	json_array_extend(json_object_get(task->result, "notes"), setup->notes);
 	json_object_update(json_object_get(task->result, "effects"), setup->effects);
+	if (json_array_size(setup->steps) > 0) {
+		vrms_json_output_note_change();
+	}
 	if (task->options.dry_run) {
 		if (settings->write == NULL) {
 			return 0;
@@ -497,6 +501,9 @@ static int set_up(struct vrms_task *task, const struct settings *settings)
 
 	if (misuse != NULL) {
 		return vrms_error_set(task->error, -EINVAL, "%s", misuse);
+	}
+	if (task->options.yes && !task->options.dry_run) {
+		vrms_setup_await_turn();
 	}
 	setup.overcommit = settings->overcommit;
 	setup.observe_only = settings->observe;

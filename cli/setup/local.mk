@@ -7,6 +7,7 @@ vrms_SOURCES += \
 	cli/setup/beats_move.c cli/setup/beats_move.h \
 	cli/setup/change_over.c \
 	cli/setup/offers.c \
+	cli/setup/queue.c \
 	cli/setup/replan.c \
 	cli/setup/safety.c \
 	cli/setup/plan_devices.c \

@@ -212,4 +212,7 @@ VRMS_MUST_CHECK int vrms_setup_save_areas(struct vrms_setup *setup, const char *
  */
 VRMS_MUST_CHECK int vrms_setup_forget_host(struct vrms_task *task);
 
+/* queue.c */
+void vrms_setup_await_turn(void);
+
 #endif

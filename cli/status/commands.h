@@ -17,7 +17,6 @@ struct vrms_status_options {
 };
 
 vrms_task_work vrms_command_status, vrms_command_failovers, vrms_command_node_list,
-    vrms_command_node_show, vrms_command_top, vrms_command_checkup,
-    vrms_command_compare_definitions, vrms_command_take_up_edits;
+    vrms_command_node_show, vrms_command_top, vrms_command_checkup;
 
 #endif

@@ -5,7 +5,6 @@ vrms_SOURCES += \
 	cli/status/answers.c cli/status/answers.h \
 	cli/status/balancer_status.c cli/status/balancer_status.h \
 	cli/status/commands.h \
-	cli/status/definitions_jobs.c \
 	cli/status/equipment.c cli/status/equipment.h \
 	cli/status/failovers.c \
 	cli/status/feed.c cli/status/feed.h \

@@ -4,6 +4,7 @@
 #include "cli/status/problem_list.h"
 #include "cli/status/rows.h"
 #include "cluster/definitions.h"
+#include "cluster/definitions_store.h"
 #include "common/field.h"
 #include "common/units.h"
 #include "pacemaker/cib_definition.h"
@@ -98,10 +99,15 @@ static void add_definitions(json_t *found, const struct vrms_cib *cib, const cha
 	const json_t *copies = json_object_get(answer, "copies");
 
 	VRMS_EACH (path, json_object_get(answer, "conflicts")) {
-		vrms_problem_add(
-		    found, host, "definitions.conflict", "warning", "",
-		    "the edit in %s conflicts with the current definition: merge it, and delete it",
-		    json_string_value(path) ?: "?");
+		const char *file = json_string_value(path) ?: "?";
+
+		vrms_problem_add(found, host, "definitions.conflict", "warning", "",
+				 vrms_store_is_refused("", file)
+				     ? "the edit in %s has failed its checks: correct it and use "
+				       "\"vrms vm apply\", or delete it"
+				     : "the edit in %s conflicts with the current definition: "
+				       "merge it, and delete it",
+				 file);
 	}
 	for (int i = 0; cib != NULL && copies != NULL && i < vrms_cib_resource_count(cib); i++) {
 		const char *path = vrms_cib_definition_path(cib, i);

@@ -73,8 +73,6 @@ const struct vrms_command *vrms_status_rows(void)
 	     VRMS_PLAIN_TASK(vrms_command_failovers), OPTIONS("since file json"),
 	     .example = "vrms failovers --since 7d"},
 	    {"checkup", "", VRMS_PLAIN_TASK(vrms_command_checkup)},
-	    {"compare-definitions", "", VRMS_PLAIN_TASK(vrms_command_compare_definitions)},
-	    {"take-up-edits", "", VRMS_PLAIN_TASK(vrms_command_take_up_edits)},
 	    {NULL},
 	};
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The commands "vrms vm add", "clone" and "import".  Each makes all checks first, and then creates
+/* The commands "vrms vm add" and "clone".  Each makes all checks first, and then creates
  * the disks, the definition and the resource. */
 #include "cli/vm/add.h"
 
@@ -8,6 +8,7 @@
 #include "cli/domain/hardware.h"
 #include "cli/domain/hosts.h"
 #include "cli/domain/pci.h"
+#include "cli/domain/turn.h"
 #include "cli/vm/commands.h"
 #include "cli/vm/config_file.h"
 #include "cli/vm/disks.h"
@@ -17,6 +18,7 @@
 #include "cli/vm/start_order.h"
 #include "cli/vm/sync.h"
 #include "cli/vm/users.h"
+#include "cli/vm/leftovers.h"
 #include "cluster/definitions.h"
 #include "common/printable.h"
 #include "common/word_list.h"
@@ -203,7 +205,7 @@ static int undo_create(struct vrms_task *task, const char *name, const char *old
 	return vrms_commit_one(task, VRMS_DELTA_DELETE, vm->id);
 }
 
-static void report_created(struct vrms_task *task, const struct vrms_new_vm *new_vm)
+void vrms_new_vm_report(struct vrms_task *task, const struct vrms_new_vm *new_vm)
 {
 	const struct vrms_managed_vm *vm = new_vm->vm;
 	const struct vrms_domain_xml *domain = new_vm->definition.domain;
@@ -254,11 +256,15 @@ int vrms_new_vm_make_disks(struct vrms_task *task, struct vrms_new_vm *new_vm)
 			      VRMS_FIT_AGAIN);
 }
 
-static int define_vm(struct vrms_task *task, const struct vrms_new_vm *new_vm, bool is_held)
+int vrms_new_vm_define(struct vrms_task *task, const struct vrms_new_vm *new_vm, bool is_held)
 {
 	const struct vrms_managed_vm *vm = new_vm->vm;
 	struct vrms_deltas deltas = {0};
-	int rc = vrms_config_put(task, vm, new_vm->definition.text, NULL);
+
+	if (vm->id != NULL && vrms_vm_sync_keeps(vm->config) && access(vm->config, F_OK) < 0) {
+		vrms_leftovers_note(task, vm->config);
+	}
+	int rc = vrms_config_put(task, vm, new_vm->definition.text, new_vm->present);
 
 	if (rc < 0 || vm->id == NULL) {
 		return rc;
@@ -269,7 +275,11 @@ static int define_vm(struct vrms_task *task, const struct vrms_new_vm *new_vm, b
 	if (is_held) {
 		VRMS_DELTA(&deltas, HOLD, vm->id);
 	}
-	return vrms_preview_commit(task, &deltas);
+	rc = vrms_preview_commit(task, &deltas);
+	if (rc == 0) {
+		vrms_leftovers_forget();
+	}
+	return rc;
 }
 
 int vrms_new_vm_start(struct vrms_task *task, struct vrms_new_vm *new_vm)
@@ -296,7 +306,7 @@ int vrms_new_vm_start(struct vrms_task *task, struct vrms_new_vm *new_vm)
 	if (rc < 0) {
 		return rc;
 	}
-	rc = define_vm(task, new_vm, false);
+	rc = vrms_new_vm_define(task, new_vm, false);
 	if (rc < 0) {
 		return rc;
 	}
@@ -306,7 +316,7 @@ int vrms_new_vm_start(struct vrms_task *task, struct vrms_new_vm *new_vm)
 	    (vm->id != NULL ? vrms_power_await(task, vm) : vrms_hosts_act(task, vm, "start")) < 0) {
 		return vrms_error_wrap(task->error, -EIO, "%s is not added", vm->name);
 	}
-	report_created(task, new_vm);
+	vrms_new_vm_report(task, new_vm);
 	return 0;
 }
 
@@ -362,30 +372,30 @@ static int build_definition(struct vrms_task *task, const char *name,
 		      : vrms_machine_open(task, vrms_machine_from_options(task, name), definition);
 }
 
-int vrms_work_add(struct vrms_task *task)
+/* A playbook may have written the file to where the definition is kept. */
+static const char *find_present(struct vrms_task *task, const struct vrms_new_vm *new_vm,
+				const char *text)
+{
+	const char *config = new_vm->vm->config;
+
+	return vrms_text_is(config, vrms_task_path(task, task->args[0])) &&
+		       !vrms_config_is_used(task, config)
+		   ? text
+		   : NULL;
+}
+
+/* `text` is that of the file, or NULL for a VM that the options describe. */
+static int add(struct vrms_task *task, struct vrms_new_vm *new_vm, const char *text)
 {
 	const struct vrms_texts *nets = &vrms_vm_options(task)->nets;
-	struct vrms_new_vm new_vm VRMS_CLEANUP(vrms_new_vm_done) = {
-	    .plan = vrms_task_own(task, json_object())};
-	struct vrms_xml_edit *definition = &new_vm.definition;
-	const char *word = task->args[0];
-	bool is_file =
-	    strchr(word, '/') != NULL || strcasecmp(strrchr(word, '.') ?: "", ".xml") == 0;
+	struct vrms_xml_edit *definition = &new_vm->definition;
 	bool is_windows = vrms_machine_os_is(task, "win");
-	int rc = vrms_managed_vms_open(task);
 
-	if (rc < 0) {
-		return rc;
-	}
-	rc = is_file ? read_definition(task, word, definition)
-		     : build_definition(task, word, definition);
-	if (rc < 0) {
-		return rc;
-	}
 	if (vrms_new_vm_confirm_standalone(task) < 0) {
 		return -ECANCELED;
 	}
-	rc = vrms_disks_plan_new(task, definition, is_windows, new_vm.plan);
+	int rc = vrms_disks_plan_new(task, definition, is_windows, new_vm->plan);
+
 	for (size_t i = 0; rc == 0 && i < nets->count; i++) {
 		rc = vrms_builder_connect_card(vrms_builder_add_card(definition, is_windows),
 					       nets->rows[i], task->error);
@@ -394,10 +404,55 @@ int vrms_work_add(struct vrms_task *task)
 		return rc;
 	}
 	vrms_machine_add_devices(task, definition);
-	if (!is_file) {
+	if (text == NULL) {
 		vrms_pci_place_all(definition);
 	}
-	return create_vm(task, &new_vm);
+	rc = vrms_new_vm_check(task, new_vm);
+	if (rc < 0) {
+		return rc;
+	}
+	new_vm->present = find_present(task, new_vm, text);
+	rc = vrms_new_vm_make_disks(task, new_vm);
+	return rc < 0 ? rc : vrms_new_vm_start(task, new_vm);
+}
+
+int vrms_add_file(struct vrms_task *task, struct vrms_xml_edit *definition)
+{
+	struct vrms_new_vm new_vm VRMS_CLEANUP(
+	    vrms_new_vm_done) = {*definition, vrms_task_own(task, json_object())};
+
+	*definition = (struct vrms_xml_edit){0};
+	return add(task, &new_vm, vrms_task_text(task, "%s", new_vm.definition.text));
+}
+
+int vrms_work_add(struct vrms_task *task)
+{
+	struct vrms_new_vm new_vm VRMS_CLEANUP(vrms_new_vm_done) = {
+	    .plan = vrms_task_own(task, json_object())};
+	const char *word = task->args[0];
+	bool is_file =
+	    strchr(word, '/') != NULL || strcasecmp(strrchr(word, '.') ?: "", ".xml") == 0;
+	int rc = is_file ? 0 : vrms_managed_vms_open(task);
+
+	if (rc < 0) {
+		return rc;
+	}
+	rc = is_file ? read_definition(task, word, &new_vm.definition)
+		     : build_definition(task, word, &new_vm.definition);
+	if (rc < 0) {
+		return rc;
+	}
+	if (!is_file) {
+		return add(task, &new_vm, NULL);
+	}
+	char id[VRMS_DELTA_ID_BYTES];
+
+	vrms_delta_id_of(new_vm.definition.domain->name, id);
+	rc = vrms_turn_take_one(task, VRMS_TURN_VMS, id, false);
+	if (rc == 0) {
+		rc = vrms_managed_vms_open(task);
+	}
+	return rc < 0 ? rc : vrms_add_file(task, &new_vm.definition);
 }
 
 /* ---- clone */
@@ -455,135 +510,4 @@ int vrms_work_clone(struct vrms_task *task)
 	}
 	vrms_domain_identity_renew(new_vm.definition.root, name, NULL);
 	return create_vm(task, &new_vm);
-}
-
-/* ---- import */
-
-static int release_imported(struct vrms_task *task, struct vrms_managed_vm *vm)
-{
-	struct vrms_deltas deltas = {0};
-	int rc = vrms_commit_await(task, vm, "looking for", vrms_commit_is_settled, NULL);
-
-	if (rc < 0) {
-		return rc;
-	}
-	/* The administrator is also asked if Pacemaker would move this VM. */
-	vm->is_selected = false;
-	VRMS_DELTA(&deltas, UNHOLD, vm->id);
-	return task->options.dry_run ? vrms_commit(task, &deltas)
-				     : vrms_preview_commit(task, &deltas);
-}
-
-/* The resource is held until Pacemaker has found the VM running and is known to leave it so.  This
- * step has no undo, because Pacemaker stops a resource that is deleted. */
-static int create_for_import(struct vrms_task *task, const struct vrms_new_vm *new_vm)
-{
-	struct vrms_managed_vm *vm = new_vm->vm;
-	bool runs = !vrms_vm_options(task)->no_start;
-	int rc = define_vm(task, new_vm, runs);
-
-	if (rc < 0 || !runs) {
-		return rc;
-	}
-	task->undo_count = 0;
-	rc = release_imported(task, vm);
-	if (rc < 0) {
-		return vrms_error_wrap(task->error, rc,
-				       "%s keeps running, but its resource is in maintenance until "
-				       "\"vrms vm resume %s\"",
-				       vm->name, vm->id);
-	}
-	return 0;
-}
-
-/* A VM from "vrms-backup boot" reads from a server on this host until its copy is complete. */
-static int refuse_served(struct vrms_task *task, const char *name, const char *live_xml)
-{
-	json_t *items = NULL;
-	int rc = vrms_vm_options(task)->force ? 0 : vrms_users_list_items(task, live_xml, &items);
-
-	VRMS_EACH (item, items) {
-		if (vrms_field_int(item, "kind") == VRMS_ITEM_BACKING &&
-		    vrms_starts_with(vrms_field_text(item, "name"), "nbd+unix:")) {
-			return vrms_error_set(
-			    task->error, -EBUSY,
-			    "%s could not start on another host, because its disk %s "
-			    "still reads from a server on this one; complete the copy "
-			    "as vrms-backup(8) says under \"boot\", or use --force",
-			    name, vrms_field_text(item, "target"));
-		}
-	}
-	return rc;
-}
-
-static int read_imported(struct vrms_task *task, struct vrms_new_vm *new_vm, json_t **ret_info)
-{
-	const struct vrms_managed_vm *old = new_vm->imported;
-
-	if (task->cib == NULL || old->id != NULL) {
-		return vrms_error_set(task->error, -EINVAL, "%s: %s", old->name,
-				      old->id != NULL ? "the VM is a resource already"
-						      : "no cluster runs here that could take it");
-	}
-	int rc = vrms_managed_vm_check_host(task, old);
-
-	if (rc < 0) {
-		return rc;
-	}
-	rc = vrms_hosts_ask(task, old, NULL, VRMS_REQUEST("look"), ret_info);
-	if (rc < 0) {
-		return rc;
-	}
-	if (vrms_field_true(*ret_info, "saved") || vrms_field_int(*ret_info, "snapshots") > 0) {
-		return vrms_error_set(
-		    task->error, -EBUSY,
-		    "libvirt has saved memory or snapshots of %s, which a cluster would lose: "
-		    "start it, or delete them (virsh snapshot-delete)",
-		    old->name);
-	}
-	rc = refuse_served(task, old->name, vrms_field_text(*ret_info, "live"));
-	if (rc < 0) {
-		return rc;
-	}
-	vrms_vm_options(task)->no_start = vrms_managed_vm_is(old, "stopped");
-	return vrms_xml_edit_open(&new_vm->definition, vrms_field_text(*ret_info, "definition"),
-				  old->name, task->error);
-}
-
-int vrms_new_vm_adopt(struct vrms_task *task)
-{
-	struct vrms_new_vm new_vm VRMS_CLEANUP(vrms_new_vm_done) = {
-	    .plan = vrms_task_own(task, json_object())};
-	json_t *info = NULL;
-	int rc = vrms_managed_vm_open(task, &new_vm.imported);
-
-	if (rc < 0) {
-		return rc;
-	}
-	rc = read_imported(task, &new_vm, &info);
-	if (rc < 0) {
-		return rc;
-	}
-	rc = vrms_new_vm_check(task, &new_vm);
-	if (rc < 0) {
-		return rc;
-	}
-	rc = vrms_new_vm_make_disks(task, &new_vm);
-	if (rc < 0) {
-		return rc;
-	}
-	rc = create_for_import(task, &new_vm);
-	if (rc < 0) {
-		return rc;
-	}
-	/* libvirt deletes the TPM's state when a transient domain ends, unless the definition says
-	 * to keep it.  Such a domain stays defined here, and the agent undefines it before its next
-	 * start. */
-	if (vrms_field_true(info, "persistent") && !new_vm.definition.domain->loses_tpm_state &&
-	    vrms_hosts_act(task, new_vm.imported, "undefine") < 0) {
-		VRMS_SAY(task, "libvirt's own definition stays; never start it by virsh: %s",
-			 task->error->text);
-	}
-	report_created(task, &new_vm);
-	return 0;
 }

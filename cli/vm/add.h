@@ -14,6 +14,8 @@ struct vrms_new_vm {
 	json_t *plan;
 	struct vrms_seed seed;
 	bool had_seed; /* The VM that is cloned has one. */
+	const char
+	    *present; /* the text of the given file, if that is where the definition is kept */
 	struct vrms_managed_vm *vm;
 	struct vrms_managed_vm *original; /* the VM that is cloned, or NULL */
 	uint64_t original_calls;          /* vrms_managed_vm_sum_calls() before the copy */
@@ -34,6 +36,12 @@ VRMS_MUST_CHECK int vrms_new_vm_check_name(struct vrms_task *task, const char *n
 VRMS_MUST_CHECK int vrms_new_vm_check(struct vrms_task *task, struct vrms_new_vm *new_vm);
 VRMS_MUST_CHECK int vrms_new_vm_make_disks(struct vrms_task *task, struct vrms_new_vm *new_vm);
 VRMS_MUST_CHECK int vrms_new_vm_start(struct vrms_task *task, struct vrms_new_vm *new_vm);
+
+/* These are parts of the third step.  The first stores the definition and creates the resource,
+ * which may be put into maintenance.  The second prints the result. */
+VRMS_MUST_CHECK int vrms_new_vm_define(struct vrms_task *task, const struct vrms_new_vm *new_vm,
+				       bool is_held);
+void vrms_new_vm_report(struct vrms_task *task, const struct vrms_new_vm *new_vm);
 
 /* Takes the VM of this host's libvirt that the task's first argument names into the cluster. */
 vrms_task_work vrms_new_vm_adopt;

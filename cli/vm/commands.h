@@ -42,9 +42,14 @@ vrms_task_work vrms_work_list, vrms_work_migrate, vrms_work_console, vrms_work_e
     vrms_work_remove, vrms_work_sync, vrms_work_firmware_state;
 vrms_task_work vrms_work_show, vrms_work_log;  /* show.c */
 vrms_task_work vrms_work_add, vrms_work_clone; /* add.c */
+vrms_task_work vrms_work_apply, vrms_work_rename;
+vrms_task_work vrms_command_compare_definitions, vrms_command_take_up_edits;
 vrms_task_work vrms_work_backup, vrms_work_export, vrms_work_move_disk;
 vrms_task_work vrms_work_import; /* cli/import/import.c */
 vrms_task_work vrms_work_snapshot, vrms_work_snapshots, vrms_work_points, vrms_work_remove_snapshot;
 vrms_task_work vrms_work_restore;
+
+/* Does "vrms vm add" for the file that the first argument names.  It takes its definition over. */
+VRMS_MUST_CHECK int vrms_add_file(struct vrms_task *task, struct vrms_xml_edit *definition);
 
 #endif

@@ -12,6 +12,7 @@
 #include "cli/vm/sync.h"
 #include "common/alloc.h"
 #include "common/file.h"
+#include "common/json_output.h"
 #include "common/text.h"
 
 /* Checks that a file, whose content is `present` or NULL, is what the command has read. */
@@ -262,6 +263,7 @@ int vrms_config_put(struct vrms_task *task, const struct vrms_managed_vm *vm, co
 	if (vm->id != NULL && old == NULL && access(path, F_OK) == 0) {
 		return check_unchanged(task, path, "", NULL);
 	}
+	vrms_json_output_note_change();
 	if (task->options.dry_run) {
 		return print_put(task, vm, xml, old == NULL);
 	}
@@ -286,6 +288,9 @@ int vrms_config_commit(struct vrms_task *task, const struct vrms_managed_vm *vm,
 {
 	bool is_same = strcmp(xml, old) == 0;
 
+	if (!is_same) {
+		vrms_json_output_note_change();
+	}
 	if (vm->id == NULL) {
 		return is_same ? 0 : vrms_config_put(task, vm, xml, old);
 	}

@@ -12,6 +12,7 @@
 #include "cli/domain/hardware.h"
 #include "cli/vm/users.h"
 #include "cli/volume/volumes.h"
+#include "cli/vm/leftovers.h"
 #include "cluster/firmware_state.h"
 #include "common/word_list.h"
 #include "hypervisor/disk_identity.h"
@@ -363,6 +364,17 @@ int vrms_disks_plan_nvram(struct vrms_task *task, struct vrms_xml_edit *definiti
 					   definition->domain->name, nvram);
 		}
 	}
+	/* A VM that has been renamed keeps its file. */
+	if (path != NULL && is_in_libvirts_folder(nvram) && access(path, F_OK) == 0 &&
+	    vrms_field_has(vrms_users_of_paths(task, vrms_task_own(task, json_pack("[s]", path)),
+					       definition->domain->name)
+			       .of_path,
+			   path)) {
+		path = place_nvram(task, path,
+				   vrms_task_text(task, "%s-%.8s", definition->domain->name,
+						  definition->domain->uuid),
+				   nvram);
+	}
 	/* Nobody can tell which of two existing files has the VM's variables. */
 	if (!is_in_libvirts_folder(nvram) || path == NULL || vrms_field_has(plan, from) ||
 	    (exists && access(path, F_OK) == 0)) {
@@ -441,6 +453,7 @@ static int create_file(struct vrms_task *task, const char *path)
 	if (fd < 0) {
 		return vrms_error_errno(task->error, -errno, "%s", path);
 	}
+	vrms_leftovers_note(task, path);
 	vrms_task_push_undo(task, delete_file, path, NULL, "rm %s", vrms_task_quote(task, path));
 	return 0;
 }

@@ -10,6 +10,7 @@
 #include "cli/volume/volumes.h"
 #include "cli/domain/commit.h"
 #include "cli/domain/hosts.h"
+#include "cli/vm/leftovers.h"
 #include "common/entropy.h"
 #include "lvm/domain.h"
 #include "lvm/group.h"
@@ -98,6 +99,7 @@ int vrms_disks_make_volume(struct vrms_task *task, const char *path, const json_
 		vrms_task_print_command(task, VRMS_ARGV("vrms", "storage", "activate", path,
 							vrms_lv_is(from) ? from : NULL));
 	} else {
+		vrms_leftovers_note(task, path);
 		rc = vrms_volumes_create(task, path, bytes, &use);
 		if (rc < 0) {
 			return rc;

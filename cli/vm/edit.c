@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The command "vrms vm edit".  This file makes the new definition and checks it. */
+#include "cli/vm/edit.h"
+
 #include <unistd.h>
 
 #include "cli/vm/commands.h"
@@ -7,7 +9,7 @@
 #include "cli/domain/hardware.h"
 #include "cli/domain/hosts.h"
 #include "cli/domain/pci.h"
-#include "cli/vm/edit_apply.h"
+#include "cli/domain/turn.h"
 #include "cli/vm/edit_devices.h"
 #include "cli/vm/fit.h"
 #include "cli/vm/from_running.h"
@@ -22,7 +24,16 @@
 #include "common/alloc.h"
 #include "hypervisor/move_record.h"
 
-static void revision_done(struct vrms_revision *revision)
+void vrms_revision_begin(struct vrms_task *task, struct vrms_revision *revision,
+			 struct vrms_managed_vm *vm)
+{
+	revision->vm = vm;
+	revision->plan = vrms_task_own(task, json_object());
+	revision->growth = vrms_task_own(task, json_object());
+	revision->plug = (struct vrms_plug){vm, vrms_task_own(task, json_array())};
+}
+
+void vrms_revision_done(struct vrms_revision *revision)
 {
 	vrms_xml_edit_done(&revision->old);
 	vrms_xml_edit_done(&revision->new);
@@ -35,6 +46,7 @@ static void revision_done(struct vrms_revision *revision)
 static int run_editor(struct vrms_task *task, struct vrms_revision *revision)
 {
 	vrms_interrupt_defer();
+	vrms_turn_end(VRMS_TURN_VMS); /* An editor may stay open for days. */
 	const char *editor = "eval \"${VISUAL:-${EDITOR:-vi}}\" '\"$1\"'",
 		   *old = revision->old.text;
 	char *path = vrms_task_adopt(task, vrms_xasprintf("%s/vrms-vm-XXXXXX.xml",
@@ -45,6 +57,7 @@ static int run_editor(struct vrms_task *task, struct vrms_revision *revision)
 		return vrms_error_errno(task->error, -errno, "%s", path);
 	}
 	revision->editor_file = path;
+	revision->is_written = true;
 	int rc = vrms_file_write_text(path, old, 0600, task->error);
 
 	if (rc < 0) {
@@ -219,6 +232,7 @@ static int revise(struct vrms_task *task, struct vrms_revision *revision)
 	}
 	if (!has_options && !options->from_running &&
 	    (requested.count > 0 || options->backup != NULL || options->prefer != NULL ||
+	     options->only != NULL || options->apart.count + options->together.count > 0 ||
 	     vrms_start_order_is_asked(options))) {
 		return 0;
 	}
@@ -248,7 +262,13 @@ static int check_edited(struct vrms_task *task, struct vrms_revision *revision)
 	}
 	int rc = vrms_disks_check_formats(task, new, old);
 
-	if (rc == 0 && revision->vm->id != NULL &&
+	/* An editor only gets a warning, because it is also a step in discarding a snapshot. */
+	if (rc == 0 && revision->is_written && revision->editor_file == NULL &&
+	    !vrms_vm_options(task)->force &&
+	    vrms_users_refuse_bases(task, revision->vm, old) == 0) {
+		rc = vrms_users_refuse_bases(task, revision->vm, new);
+	}
+	if (rc == 0 && revision->vm->id != NULL && !revision->is_by_hand &&
 	    vrms_users_find_item(old, VRMS_ITEM_NVRAM, NULL) == NULL) {
 		rc = vrms_disks_plan_nvram(task, &revision->new, new, revision->plan);
 	}
@@ -259,9 +279,8 @@ static int check_edited(struct vrms_task *task, struct vrms_revision *revision)
 					   revision->old.text);
 }
 
-static int check_definition(struct vrms_task *task, struct vrms_revision *revision)
+int vrms_edit_check_identity(struct vrms_task *task, const struct vrms_revision *revision)
 {
-	const struct vrms_managed_vm *vm = revision->vm;
 	const struct vrms_domain_xml *old = revision->old.domain, *new = revision->new.domain;
 
 	if (strcmp(old->name, new->name) != 0 ||
@@ -269,7 +288,17 @@ static int check_definition(struct vrms_task *task, struct vrms_revision *revisi
 		return vrms_error_set(
 		    task->error, -EINVAL,
 		    "the name and the UUID have to stay, because hosts and backups know the VM by "
-		    "them; see \"Renaming a VM\" in vrms-vm(8)");
+		    "them; \"vrms vm rename\" changes the name");
+	}
+	return 0;
+}
+
+static int check_definition(struct vrms_task *task, struct vrms_revision *revision)
+{
+	const struct vrms_managed_vm *vm = revision->vm;
+
+	if (vrms_edit_check_identity(task, revision) < 0) {
+		return -EINVAL;
 	}
 	if (vm->host != NULL &&
 	    (vrms_cib_is_true(vrms_hosts_param(task, vm, "save_config_on_stop"), false) ||
@@ -281,7 +310,7 @@ static int check_definition(struct vrms_task *task, struct vrms_revision *revisi
 	}
 	int rc = complete(task, vm, &revision->new);
 
-	if (rc == 0 && (revision->editor_file != NULL || vrms_vm_options(task)->from_running ||
+	if (rc == 0 && (revision->is_written || vrms_vm_options(task)->from_running ||
 			vrms_vm_options(task)->tpm || vrms_vm_options(task)->firmware != NULL ||
 			json_array_size(revision->plug.devices) > 0)) {
 		rc = check_edited(task, revision);
@@ -290,7 +319,7 @@ static int check_definition(struct vrms_task *task, struct vrms_revision *revisi
 		return rc;
 	}
 	rc = vrms_fit_check(task, vm, &revision->new, revision->plan, VRMS_FIT_EDITED);
-	if (rc < 0 || revision->editor_file == NULL) {
+	if (rc < 0 || !revision->is_written) {
 		return rc;
 	}
 	return vrms_fit_check_schema(task, &revision->old, &revision->new);
@@ -314,7 +343,8 @@ static int check_move(struct vrms_task *task, const struct vrms_revision *revisi
 				       vrms_move_record_name(old) ?: "") &&
 			  (vrms_xml_child(new, "backingStore") != NULL ||
 			   !vrms_move_record_has_overlay(record));
-		is_kept |= vrms_vm_options(task)->force && revision->editor_file != NULL;
+		is_kept |= (vrms_vm_options(task)->force || vrms_vm_options(task)->replace_disks) &&
+			   revision->is_written;
 	}
 	if (!is_kept || vrms_field_has(revision->growth, target)) {
 		return vrms_move_record_refuse(revision->old.root, task->error);
@@ -322,7 +352,14 @@ static int check_move(struct vrms_task *task, const struct vrms_revision *revisi
 	return 0;
 }
 
-static int edit(struct vrms_task *task, struct vrms_revision *revision)
+int vrms_edit_check(struct vrms_task *task, struct vrms_revision *revision)
+{
+	int rc = check_move(task, revision);
+
+	return rc < 0 || revision->new.text == NULL ? rc : check_definition(task, revision);
+}
+
+int vrms_edit_vm(struct vrms_task *task, struct vrms_revision *revision)
 {
 	struct vrms_xml_edit unchanged VRMS_CLEANUP(vrms_xml_edit_done) = {0};
 
@@ -339,17 +376,13 @@ static int edit(struct vrms_task *task, struct vrms_revision *revision)
 	if (rc < 0) {
 		return rc;
 	}
-	rc = revise(task, revision);
+	rc = revision->is_written ? 0 : revise(task, revision);
 	if (rc == 0) {
-		rc = check_move(task, revision);
+		rc = vrms_edit_check(task, revision);
 	}
-	if (rc < 0) {
-		return rc;
-	}
-	if (revision->new.text != NULL) {
-		rc = check_definition(task, revision);
-	} else if (vrms_vm_options(task)->only != NULL &&
-		   vrms_managed_vm_read(task, revision->vm, &unchanged) == 0) {
+	if (rc == 0 && revision->new.text == NULL &&
+	    vrms_vm_options(task)->only !=
+		NULL &&vrms_managed_vm_read(task, revision->vm, &unchanged) == 0) {
 		/* --only may allow hosts that have never been checked. */
 		rc = vrms_fit_check(task, revision->vm, &unchanged, NULL, VRMS_FIT_AGAIN);
 	}
@@ -368,18 +401,17 @@ static bool adds_to_size(const struct vrms_vm_options *options)
 
 static int edit_once(struct vrms_task *task)
 {
-	struct vrms_revision revision VRMS_CLEANUP(
-	    revision_done) = {.plan = vrms_task_own(task, json_object()),
-			      .growth = vrms_task_own(task, json_object())};
-	int rc = vrms_managed_vm_open(task, &revision.vm);
+	struct vrms_revision revision VRMS_CLEANUP(vrms_revision_done) = {0};
+	struct vrms_managed_vm *vm = NULL;
+	int rc = vrms_managed_vm_open(task, &vm);
 
 	if (rc < 0) {
 		return rc;
 	}
-	revision.plug = (struct vrms_plug){revision.vm, vrms_task_own(task, json_array())};
+	vrms_revision_begin(task, &revision, vm);
 	bool adds = adds_to_size(vrms_vm_options(task));
 
-	rc = edit(task, &revision);
+	rc = vrms_edit_vm(task, &revision);
 	if (rc < 0 && adds &&
 	    (revision.new.text != NULL || json_object_size(revision.growth) > 0)) {
 		VRMS_SAY(task, "repeat the command only with the sizes above, because a + may add "

@@ -12,6 +12,8 @@
 #include "cli/vm/from_running.h"
 #include "cli/vm/preview.h"
 #include "cli/vm/resource.h"
+#include "cli/vm/leftovers.h"
+#include "common/json_output.h"
 #include "pacemaker/cib_migration.h"
 
 static bool asks_for_size(const struct vrms_vm_options *options)
@@ -111,6 +113,13 @@ static int plan_resource(struct vrms_task *task, struct vrms_revision *revision)
 	}
 	vrms_resource_change(task, revision->vm, is_resized ? &revision->counted : NULL,
 			     &revision->deltas);
+	char *after VRMS_CLEANUP(vrms_freep) = NULL;
+
+	if (vrms_deltas_apply(&revision->deltas, task->cib_text, &after, task->error) == 0 &&
+	    after == NULL) {
+		vrms_deltas_done(&revision->deltas);
+		return 0;
+	}
 	if (!needs_more || revision->vm->host == NULL) {
 		return 0;
 	}
@@ -145,6 +154,13 @@ static int undo_reserve(struct vrms_task *task, const char *word, const char *un
 	return vrms_commit(task, &deltas);
 }
 
+static int has_room(struct vrms_task *task, struct vrms_managed_vm *vm, void *context)
+{
+	(void)vm;
+	(void)context;
+	return getenv("CIB_file") != NULL || vrms_commit_is_idle(task);
+}
+
 /* The utilization grows before the definition and shrinks after it, so that no crash in between
  * lets a VM start that is larger than Pacemaker believes. */
 static int reserve(struct vrms_task *task, const struct vrms_revision *revision)
@@ -157,15 +173,16 @@ static int reserve(struct vrms_task *task, const struct vrms_revision *revision)
 		return 0;
 	}
 	vrms_resource_set_sizes(task, revision->vm, &larger, &deltas);
-	int rc = vrms_preview_commit_harmless(
-	    task, &deltas,
-	    "the new size would make Pacemaker stop or move a VM; make room with \"vrms vm "
-	    "migrate\" first, or stop this VM");
+	int rc = vrms_preview_commit(task, &deltas);
 
 	if (rc == 0) {
-		vrms_task_push_undo(task, undo_reserve, task->args[0], NULL,
+		vrms_task_push_undo(task, undo_reserve, revision->vm->id, NULL,
 				    "vrms vm edit --cpus %lld %s", (long long)old->cpu_count,
 				    revision->vm->id);
+	}
+	/* The VM gets its memory only when Pacemaker has made the room. */
+	if (rc == 0 && vrms_field_has(task->report, "effects") && revision->vm->host != NULL) {
+		rc = vrms_commit_await(task, revision->vm, "making room", has_room, NULL);
 	}
 	return rc;
 }
@@ -217,6 +234,7 @@ static int change_running(struct vrms_task *task, struct vrms_revision *revision
 	}
 	const char *recorded = vrms_task_text(task, "%s", now.text);
 
+	revision->has_finished = true;
 	rc = vrms_xml_edit_serialize(&now, task->error);
 	return rc < 0 ? rc : vrms_config_put(task, revision->vm, now.text, recorded);
 }
@@ -226,7 +244,8 @@ static const char *describe_result(const struct vrms_revision *revision, bool ha
 	const struct vrms_plug *plug = &revision->plug;
 
 	if (!plug->waits && (revision->new.text == NULL || plug->live.root != NULL)) {
-		return has_settings || plug->has_changed || revision->new.text != NULL
+		return has_settings || plug->has_changed || revision->has_finished ||
+			       revision->new.text != NULL
 			   ? "is changed"
 			   : "is unchanged";
 	}
@@ -258,6 +277,7 @@ static int apply(struct vrms_task *task, struct vrms_revision *revision)
 	if (rc < 0) {
 		return rc;
 	}
+	vrms_leftovers_forget();
 	rc = vrms_preview_commit(task, &revision->deltas);
 	if (rc < 0) {
 		return rc;
@@ -278,8 +298,13 @@ static int apply(struct vrms_task *task, struct vrms_revision *revision)
 			 "overrules it",
 			 options->backup, vm->name);
 	}
+	if (has_settings || revision->plug.has_changed) {
+		vrms_json_output_note_change();
+	}
 	vrms_managed_vm_report(task, vm, describe_result(revision, has_settings));
-	vrms_preview_update_lists(task);
+	if (has_settings || revision->new.text != NULL || !revision->is_written) {
+		vrms_preview_update_lists(task);
+	}
 	return 0;
 }
 

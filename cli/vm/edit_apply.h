@@ -20,6 +20,9 @@ struct vrms_revision {
 	json_t *growth; /* {target: bytes} */
 	struct vrms_plug plug;
 	const char *editor_file;
+	bool has_finished; /* The record of unfinished steps has left the definition. */
+	bool is_written;   /* Somebody has written the whole text of `new`. */
+	bool is_by_hand;   /* That was in vrmsd's file, so nothing else can be created for it. */
 };
 
 /* Checks the capacity, takes those steps, and prints the result. */

@@ -30,7 +30,9 @@ bool vrms_fit_may_run_on(struct vrms_task *task, const struct vrms_managed_vm *v
 		return strcmp(host, vm->host) == 0;
 	}
 	if (vrms_vm_options(task)->only != NULL) {
-		return vrms_text_has_word(vrms_vm_options(task)->only, ",", host);
+		return vrms_vm_options(task)->only[0] == '\0'
+			   ? !vrms_host_only_votes(task->cib, host)
+			   : vrms_text_has_word(vrms_vm_options(task)->only, ",", host);
 	}
 	return !vrms_fit_is_banned(task, vm, host);
 }

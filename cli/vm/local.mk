@@ -6,15 +6,16 @@ cli_libvrms_vm_core_a_SOURCES = \
 	cli/domain/xml_edit.c cli/domain/xml_edit.h \
 	cli/domain/builder.c cli/domain/builder.h \
 	cli/domain/pci.c cli/domain/pci.h \
-	cli/domain/delta.c cli/domain/delta.h cli/domain/delta_print.c \
+	cli/domain/delta.c cli/domain/delta.h cli/domain/delta_id.c cli/domain/delta_print.c \
 	cli/domain/hardware.c cli/domain/hardware.h \
+	cli/domain/inherit.c cli/domain/inherit.h \
 	cli/domain/options.c cli/domain/options.h \
 	cli/domain/ovf_write.c cli/domain/ovf_write.h \
 	cli/domain/explain.c cli/domain/explain.h
 CLI_VM_LIBS = cli/libvrms-vm-core.a $(PLACEMENT_IO_LIBS) $(DOMAIN_XML_LIBS) $(JANSSON_LIBS) $(QB_LIBS)
 
 vrms_SOURCES += \
-	cli/vm/add.c cli/vm/add.h \
+	cli/vm/add.c cli/vm/add.h cli/vm/adopt.c \
 	cli/domain/backups.c cli/domain/backups.h \
 	cli/domain/commit.c cli/domain/commit.h \
 	cli/vm/preview.c cli/vm/preview.h \
@@ -23,7 +24,9 @@ vrms_SOURCES += \
 	cli/vm/disks.c cli/vm/disks.h \
 	cli/vm/disks_lvm.c cli/vm/disks_lvm.h \
 	cli/vm/disks_check.c \
-	cli/vm/edit.c \
+	cli/vm/apply.c cli/vm/apply.h \
+	cli/vm/definitions_jobs.c \
+	cli/vm/edit.c cli/vm/edit.h \
 	cli/vm/edit_apply.c cli/vm/edit_apply.h \
 	cli/vm/edit_devices.c cli/vm/edit_devices.h \
 	cli/vm/plug.c cli/vm/plug.h \
@@ -32,6 +35,8 @@ vrms_SOURCES += \
 	cli/vm/firmware_state.c \
 	cli/vm/fit.c cli/vm/fit.h \
 	cli/domain/hosts.c cli/domain/hosts.h \
+	cli/vm/leftovers.c cli/vm/leftovers.h cli/vm/leftovers_note.c \
+	cli/domain/turn.c cli/domain/turn.h \
 	cli/vm/list.c \
 	cli/vm/machine.c cli/vm/machine.h \
 	cli/domain/disk_guard.c cli/domain/disk_guard.h \
@@ -49,6 +54,7 @@ vrms_SOURCES += \
 	cli/vm/shutdown.c cli/vm/shutdown.h \
 	cli/vm/start_order.c cli/vm/start_order.h \
 	cli/vm/remove.c \
+	cli/vm/rename.c \
 	cli/vm/resource.c cli/vm/resource.h \
 	cli/vm/restart.c \
 	cli/vm/resume.c cli/vm/resume.h \

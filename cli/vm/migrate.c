@@ -3,7 +3,10 @@
 #include "cli/vm/commands.h"
 #include "cli/domain/hosts.h"
 #include "cli/domain/move.h"
+#include "cli/domain/turn.h"
 #include "cli/domain/explain.h"
+#include "cli/vm/leftovers.h"
+#include "common/json_output.h"
 #include "common/word_list.h"
 #include "pacemaker/cib_change.h"
 
@@ -223,12 +226,13 @@ static int migrate_standalone(struct vrms_task *task, struct vrms_vm_move *move)
 	if (rc < 0) {
 		return rc;
 	}
+	vrms_json_output_note_change();
 	rc = vrms_task_spawn(task, argv);
 	move->vm->host = rc < 0 ? move->from : move->to;
 	return rc;
 }
 
-static int check_request(struct vrms_task *task, const struct vrms_managed_vm *vm, const char *to)
+static int check_request(struct vrms_task *task, struct vrms_managed_vm *vm, const char *to)
 {
 	if (vm->id == NULL && (to == NULL || vrms_vm_options(task)->cold)) {
 		return vrms_error_set(
@@ -243,7 +247,7 @@ static int check_request(struct vrms_task *task, const struct vrms_managed_vm *v
 				      "--prefer\" chooses where it starts",
 				      vm->name, vm->state);
 	}
-	return vrms_managed_vm_check_managed(task, vm);
+	return vrms_leftovers_take_over(task, vm);
 }
 
 static int prepare(struct vrms_task *task, struct vrms_vm_move *move)
@@ -256,6 +260,9 @@ static int prepare(struct vrms_task *task, struct vrms_vm_move *move)
 	move->brings_storage = move->is_cold && vrms_cib_resource(task->cib, resource)->parent >= 0;
 	int rc = waits ? vrms_vm_move_await_job(task, move, online) : 0;
 
+	if (rc > 0 && move->vm->id != NULL) {
+		rc = vrms_turn_take_one(task, VRMS_TURN_MOVES, NULL, false);
+	}
 	return rc < 0 ? rc : choose_host(task, move);
 }
 
@@ -315,6 +322,18 @@ static int take_target(struct vrms_task *task, const char **ret_to)
 	return task->cib == NULL ? 0 : vrms_hosts_find(task, last, ret_to);
 }
 
+/* Other commands get their turn between two VMs.  A live migration with --force does not wait for
+ * the VM's backup. */
+static int take_turn(struct vrms_task *task, struct vrms_managed_vm *vm)
+{
+	vrms_turn_end(VRMS_TURN_MOVES);
+	int rc = vrms_vm_options(task)->force && !vrms_vm_options(task)->cold
+		     ? 0
+		     : vrms_turn_take_one(task, VRMS_TURN_VMS, vm->id, false);
+
+	return rc < 0 ? rc : vrms_commit_take_moves(task, vm, false);
+}
+
 int vrms_work_migrate(struct vrms_task *task)
 {
 	struct vrms_managed_vm *first = NULL;
@@ -330,13 +349,14 @@ int vrms_work_migrate(struct vrms_task *task)
 	}
 	rc = vrms_managed_vms_select(task, "migrate", &first);
 	for (struct vrms_managed_vm *at = first; rc == 0 && at != NULL; at = at->next_selected) {
-		rc = at == first || at->id == NULL ? 0 : vrms_managed_vm_refresh(task, at);
+		rc = at->id == NULL ? 0 : take_turn(task, at);
 		if (first->next_selected != NULL && vrms_managed_vm_is(at, "stopped")) {
 			vrms_managed_vm_report(task, at, NULL);
 		} else if (rc == 0) {
 			rc = migrate(task, at, to);
 		}
 	}
+	vrms_turn_end(VRMS_TURN_MOVES);
 	if (rc == 0) {
 		vrms_preview_update_lists_later(task);
 	}

@@ -4,6 +4,7 @@
 
 #include "cli/vm/commands.h"
 #include "cli/domain/hosts.h"
+#include "cli/vm/leftovers.h"
 #include "cli/vm/resume.h"
 #include "cli/vm/shutdown.h"
 #include "cli/vm/start_order.h"
@@ -184,7 +185,10 @@ int vrms_power_on(struct vrms_task *task, struct vrms_managed_vm *first)
 		if (rc < 0) {
 			return rc;
 		}
-		rc = vrms_managed_vm_check_managed(task, at);
+		/* In a change of its own, the hold's end would let a killed stop go on. */
+		rc = vrms_leftovers_add_release(task, at, &deltas)
+			 ? 0
+			 : vrms_managed_vm_check_managed(task, at);
 		if (rc < 0) {
 			return rc;
 		}

@@ -3,11 +3,11 @@
 
 #include <unistd.h>
 
+#include "cli/planning/batch_turn.h"
 #include "cli/planning/lists_write.h"
-#include "cli/planning/move_owner.h"
 #include "cli/planning/proof.h"
-#include "cli/planning/relocate.h"
 #include "cli/domain/explain.h"
+#include "cli/domain/turn.h"
 #include "cli/status/answers.h"
 #include "common/array.h"
 #include "common/clock.h"
@@ -202,10 +202,25 @@ int vrms_preview_check_capacity(struct vrms_task *task, const struct vrms_deltas
 	return rc < 0 ? rc : check_survival(task, cib);
 }
 
-/* `reported` has the effects that an earlier attempt has shown.  With a `refusal`, that is the
- * error, and nobody is asked. */
+/* No other command's moves wait for the answer.  A change in the meantime makes the patch stale. */
+static int ask_about_effects(struct vrms_task *task)
+{
+	bool gives_up = vrms_task_is_interactive(task) && vrms_turn_is_held(VRMS_TURN_MOVES, NULL);
+
+	if (gives_up) {
+		vrms_turn_end(VRMS_TURN_MOVES);
+	}
+	if (vrms_task_confirm(task, "the change would stop or move the resources listed above") <
+	    0) {
+		return -ECANCELED;
+	}
+	return gives_up ? vrms_turn_take_one(task, VRMS_TURN_MOVES, NULL, false)
+			: vrms_task_sleep(task, 0);
+}
+
+/* `reported` has the effects that an earlier attempt has shown. */
 static int confirm_effects(struct vrms_task *task, const struct vrms_deltas *deltas,
-			   json_t *reported, const char *refusal)
+			   json_t *reported)
 {
 	const struct vrms_effect_policy policy = {is_expected, .context = task,
 						  .depth = VRMS_SCHEDULER_STEP};
@@ -241,26 +256,18 @@ static int confirm_effects(struct vrms_task *task, const struct vrms_deltas *del
 			vrms_task_print(task, "effects", "%s", text);
 		}
 	}
-	if (effects.count > 0 && refusal != NULL) {
-		return vrms_error_set(task->error, -ENOSPC, "%s", refusal);
-	}
-	if (json_object_size(reported) > known &&
-	    vrms_task_confirm(task, "the change would stop or move the resources listed above") <
-		0) {
-		return -ECANCELED;
-	}
-	return vrms_task_sleep(task, 0);
+	return json_object_size(reported) > known ? ask_about_effects(task)
+						  : vrms_task_sleep(task, 0);
 }
 
 int vrms_preview_confirm(struct vrms_task *task, const struct vrms_deltas *deltas)
 {
-	return confirm_effects(task, deltas, vrms_task_own(task, json_object()), NULL);
+	return confirm_effects(task, deltas, vrms_task_own(task, json_object()));
 }
 
 /* ---- the change */
 
-/* Only one command at a time may move VMs.  If the list has a move, this refuses it while another
- * command is moving some, and otherwise registers this process as the owner. */
+/* If the list has a move, this names its host.  The caller has the turn of the moves. */
 static int claim_moves(struct vrms_task *task, struct vrms_deltas *deltas)
 {
 	size_t i = 0;
@@ -271,22 +278,19 @@ static int claim_moves(struct vrms_task *task, struct vrms_deltas *deltas)
 	if (i == deltas->count) {
 		return 0;
 	}
-	const struct vrms_cib_facts facts = vrms_cib_facts_read(task->cib);
+	if (task->options.dry_run) {
+		return 0;
+	}
+	const char *mover = vrms_moves_mover(task->cib);
 
-	if (vrms_relocate_check_free(&facts, task->error) < 0) {
-		return -EBUSY;
-	}
-	if (deltas->mover == NULL && !task->options.dry_run) {
-		deltas->mover = vrms_task_adopt(task, vrms_move_owner_register());
-	}
-	return 0;
+	deltas->mover = mover == NULL ? NULL : vrms_task_text(task, "%s", mover);
+	return vrms_moves_check_known(task->cib, task->error);
 }
 
 /* What the administrator has confirmed in earlier attempts of one commit. */
 struct confirmed {
 	json_t *effects;
 	const char *epoch; /* of the CIB that was simulated last */
-	const char *refusal;
 };
 
 /* Each result of an operation makes a patch stale.  The scheduler is asked again only when the
@@ -302,20 +306,12 @@ static int check_attempt(struct vrms_task *task, struct vrms_deltas *deltas, voi
 		return rc;
 	}
 	confirmed->epoch = vrms_task_text(task, "%s", vrms_xml_get(root, "epoch") ?: "");
-	return confirm_effects(task, deltas, confirmed->effects, confirmed->refusal);
+	return confirm_effects(task, deltas, confirmed->effects);
 }
 
 int vrms_preview_commit(struct vrms_task *task, struct vrms_deltas *deltas)
 {
 	struct confirmed confirmed = {.effects = vrms_task_own(task, json_object())};
-
-	return vrms_commit_checked(task, deltas, false, check_attempt, &confirmed);
-}
-
-int vrms_preview_commit_harmless(struct vrms_task *task, struct vrms_deltas *deltas,
-				 const char *refusal)
-{
-	struct confirmed confirmed = {vrms_task_own(task, json_object()), .refusal = refusal};
 
 	return vrms_commit_checked(task, deltas, false, check_attempt, &confirmed);
 }

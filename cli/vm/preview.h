@@ -15,18 +15,13 @@
  * are any.  It sets task->simulated_cib and changes nothing.  Returns -ECANCELED on a refusal. */
 VRMS_MUST_CHECK int vrms_preview_confirm(struct vrms_task *task, const struct vrms_deltas *deltas);
 
-/* Asks as vrms_preview_confirm() does, and then commits as vrms_commit() does.  Returns -EBUSY when
- * the list contains a move and another command is moving VMs. */
+/* Asks as vrms_preview_confirm() does, and then commits as vrms_commit() does.  A list with a move
+ * needs the turn of the moves, and may get -EBUSY from vrms_moves_check_known(). */
 VRMS_MUST_CHECK int vrms_preview_commit(struct vrms_task *task, struct vrms_deltas *deltas);
 
 /* Does the same without asking, for a caller that has called vrms_preview_confirm() itself. */
 VRMS_MUST_CHECK int vrms_preview_commit_confirmed(struct vrms_task *task,
 						  struct vrms_deltas *deltas);
-
-/* Commits only a change that stops and moves nothing.  Otherwise it reports the effects, and
- * returns -ENOSPC with the message `refusal`, also with --yes. */
-VRMS_MUST_CHECK int vrms_preview_commit_harmless(struct vrms_task *task, struct vrms_deltas *deltas,
-						 const char *refusal);
 
 /* Applies the change to the CIB text in *cib, and simulates until the cluster is stable.  *cib is
  * the task's CIB or an earlier result, and is replaced by the new result. */

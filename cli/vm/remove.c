@@ -16,6 +16,7 @@
 #include "cli/vm/start_order.h"
 #include "cli/vm/sync.h"
 #include "cli/vm/users.h"
+#include "cli/vm/leftovers.h"
 #include "cluster/firmware_state.h"
 #include "common/file.h"
 
@@ -146,7 +147,18 @@ static int plan(struct vrms_task *task, struct vrms_managed_vm *vm,
 	return rc < 0 ? rc : ask_for_name(task, vm, paths);
 }
 
-static int remove_vm(struct vrms_task *task, struct vrms_managed_vm *vm)
+static void note_rest(const struct vrms_task *task, const struct vrms_managed_vm *vm,
+		      const json_t *paths)
+{
+	VRMS_EACH (path, paths) {
+		vrms_leftovers_note(task, json_string_value(path));
+	}
+	if (vrms_vm_sync_keeps(vm->config)) {
+		vrms_leftovers_note(task, vm->config);
+	}
+}
+
+static int remove_vm(struct vrms_task *task, struct vrms_managed_vm *vm, const json_t *paths)
 {
 	struct vrms_deltas deltas = {0};
 	int rc = vrms_managed_vm_check_persistent(task, vm);
@@ -176,6 +188,7 @@ static int remove_vm(struct vrms_task *task, struct vrms_managed_vm *vm)
 	}
 	vrms_start_order_forget(task, vm->id, &deltas);
 	VRMS_DELTA(&deltas, DELETE, vm->id);
+	note_rest(task, vm, paths);
 	rc = vrms_preview_commit(task, &deltas);
 	if (rc < 0) {
 		return vrms_error_wrap(task->error, rc, "%s is stopped, and not removed", vm->name);
@@ -237,7 +250,7 @@ static int carry_out(struct vrms_task *task, struct vrms_managed_vm *vm,
 	if (rc < 0) {
 		return rc;
 	}
-	rc = remove_vm(task, vm);
+	rc = remove_vm(task, vm, paths);
 	if (rc < 0) {
 		return rc;
 	}

@@ -53,6 +53,10 @@ static int find_partners(struct vrms_task *task, struct vrms_texts *names)
 {
 	for (size_t i = 0; i < names->count; i++) {
 		struct vrms_managed_vm *partner = NULL;
+
+		if (names->rows[i][0] == '\0') {
+			continue;
+		}
 		int rc = vrms_managed_vm_find(task, names->rows[i], &partner);
 
 		if (rc < 0) {
@@ -146,7 +150,8 @@ int vrms_resource_check_options(struct vrms_task *task, const struct vrms_manage
 	}
 	if ((options->prefer != NULL && options->prefer[0] != '\0' &&
 	     vrms_hosts_find(task, options->prefer, &options->prefer) < 0) ||
-	    (options->only != NULL && find_nodes(task, &options->only) < 0)) {
+	    (options->only != NULL && options->only[0] != '\0' &&
+	     find_nodes(task, &options->only) < 0)) {
 		return -ENOENT;
 	}
 	int rc = find_partners(task, &options->apart);
@@ -285,6 +290,43 @@ static bool can_reload_settings(struct vrms_task *task, const struct vrms_manage
 	return vrms_preview_can_reload(task, vrms_managed_vm_resource(task, vm), &deltas);
 }
 
+static bool is_named(const struct vrms_texts *names, const char *name)
+{
+	for (size_t i = 0; i < names->count; i++) {
+		if (vrms_text_is(name, names->rows[i])) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/* An empty name deletes the other constraints with that score which the option has given to this
+ * VM, and so does any name with apply. */
+static void drop_partners(struct vrms_task *task, const char *id, const struct vrms_texts *names,
+			  const char *score, struct vrms_deltas *deltas)
+{
+	bool replaces = vrms_vm_options(task)->is_applied ? names->count > 0 : is_named(names, "");
+
+	VRMS_XML_FOR_EACH (at, vrms_cib_section(task->cib, "constraints"), "rsc_colocation") {
+		if (replaces && vrms_cib_edit_begins(at, VRMS_DELTA_WITH_PREFIX) &&
+		    vrms_xml_has(at, "score", score) && vrms_xml_has(at, "rsc", id) &&
+		    !is_named(names, vrms_xml_get(at, "with-rsc"))) {
+			VRMS_DELTA(deltas, UNCONSTRAIN, id, NULL,
+				   vrms_task_text(task, "%s", vrms_xml_get(at, "id")));
+		}
+	}
+}
+
+static void add_partners(const char *id, const struct vrms_texts *names, const char *score,
+			 struct vrms_deltas *deltas)
+{
+	for (size_t i = 0; i < names->count; i++) {
+		if (names->rows[i][0] != '\0') {
+			VRMS_DELTA(deltas, WITH, id, names->rows[i], score);
+		}
+	}
+}
+
 static void add_options(struct vrms_task *task, const struct vrms_managed_vm *vm,
 			const struct vrms_xml_edit *resized, struct vrms_deltas *deltas)
 {
@@ -305,15 +347,18 @@ static void add_options(struct vrms_task *task, const struct vrms_managed_vm *vm
 	if (options->prefer != NULL && options->prefer[0] != '\0') {
 		VRMS_DELTA(deltas, PREFER, id, options->prefer, PREFER_SCORE);
 	}
-	if (options->only != NULL) {
+	if (options->only != NULL && options->only[0] != '\0') {
 		VRMS_DELTA(deltas, ONLY, id, options->only);
+	} else if (options->only != NULL &&
+		   vrms_delta_find(task->cib, VRMS_DELTA_ONLY_PREFIX, id) != NULL) {
+		VRMS_DELTA(deltas, UNCONSTRAIN, id, NULL,
+			   vrms_task_text(task, VRMS_DELTA_ONLY_PREFIX "%s", id));
 	}
-	for (size_t i = 0; i < options->apart.count; i++) {
-		VRMS_DELTA(deltas, WITH, id, options->apart.rows[i], "-INFINITY");
-	}
-	for (size_t i = 0; i < options->together.count; i++) {
-		VRMS_DELTA(deltas, WITH, id, options->together.rows[i], "INFINITY");
-	}
+	/* A pair of VMs has the same constraint's id with both options. */
+	drop_partners(task, id, &options->apart, "-INFINITY", deltas);
+	drop_partners(task, id, &options->together, "INFINITY", deltas);
+	add_partners(id, &options->apart, "-INFINITY", deltas);
+	add_partners(id, &options->together, "INFINITY", deltas);
 }
 
 void vrms_resource_create(struct vrms_task *task, const struct vrms_managed_vm *vm,

@@ -4,6 +4,7 @@
 #include "cli/domain/hosts.h"
 #include "cli/vm/commands.h"
 #include "cli/vm/fit.h"
+#include "cli/vm/leftovers.h"
 #include "cli/vm/shutdown.h"
 #include "cli/vm/start_order.h"
 #include "cli/vm/sync.h"
@@ -136,7 +137,7 @@ static int restart_batch(struct vrms_task *task, struct vrms_managed_vm *first)
 	bool force = vrms_vm_options(task)->force;
 
 	for (struct vrms_managed_vm *at = first; at != NULL; at = at->next_selected) {
-		int rc = at->id != NULL ? vrms_managed_vm_check_managed(task, at)
+		int rc = at->id != NULL ? vrms_leftovers_take_over(task, at)
 					: vrms_managed_vm_check_persistent(task, at);
 
 		if (rc == 0) {
@@ -173,6 +174,10 @@ int vrms_work_restart(struct vrms_task *task)
 
 	for (size_t left = total; rc == 0 && left > 0; left -= count, vms += count) {
 		count = vrms_start_order_take_tied(task, vms, left);
+		rc = vms[0]->id == NULL ? 0 : vrms_commit_take_moves(task, vms[0], true);
+		if (rc < 0) {
+			return rc;
+		}
 		for (size_t i = 0; i < count; i++) {
 			vms[i]->next_selected = i + 1 < count ? vms[i + 1] : NULL;
 			vrms_managed_vm_locate(task, vms[i]);

@@ -138,7 +138,8 @@ static int revert(struct vrms_task *task, struct vrms_managed_vm *vm,
 
 /* Scripts of release 0.3 restore a running VM without --yes, also from a terminal.  So only a
  * command that was typed asks, which a shell makes the leader of the terminal's foreground process
- * group.  --force already says that the VM is to be switched off. */
+ * group.  Under "ssh -tt" the command leads the session too.  --force already says that the VM is
+ * to be switched off. */
 static int confirm_restore(struct vrms_task *task, const struct vrms_managed_vm *vm,
 			   const json_t *point)
 {
@@ -150,7 +151,7 @@ static int confirm_restore(struct vrms_task *task, const struct vrms_managed_vm 
 					 runs ? "VM would be stopped, and the " : "");
 	}
 	if (!runs || options->force || !vrms_task_is_interactive(task) ||
-	    tcgetpgrp(STDERR_FILENO) != getpid()) {
+	    tcgetpgrp(STDERR_FILENO) != getpid() || getsid(0) == getpid()) {
 		return 0;
 	}
 	return vrms_task_confirm(task, "%s would be shut down, and get its disks of %s back",

@@ -5,6 +5,7 @@
 
 #include "cli/domain/hosts.h"
 #include "cli/domain/explain.h"
+#include "cli/planning/batch_turn.h"
 #include "cli/vm/preview.h"
 #include "common/alloc.h"
 #include "common/units.h"
@@ -404,6 +405,7 @@ static void renew(struct vrms_task *task, const struct vrms_managed_vm *first)
 
 	add_holds(task, first, &deltas);
 	vrms_shutdown_add_cycle(task, first, &deltas);
+	deltas.mover = vrms_moves_mover(NULL);
 	if (vrms_commit(task, &deltas) < 0) {
 		VRMS_SAY(task, "the maintenance of the VMs was not extended: %s",
 			 task->error->text);

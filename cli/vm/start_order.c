@@ -193,7 +193,7 @@ static void change_awaited(struct vrms_task *task, const char *id, int resource,
 	VRMS_XML_FOR_EACH (order, vrms_cib_section(task->cib, "constraints"), "rsc_order") {
 		if (vrms_cib_holds_back(task->cib, order, resource) &&
 		    !keep_constraint(task->cib, order, wanted, missing)) {
-			VRMS_DELTA(deltas, UNAFTER, id,
+			VRMS_DELTA(deltas, UNCONSTRAIN, id,
 				   .value = vrms_task_text(task, "%s", vrms_xml_get(order, "id")));
 		}
 	}

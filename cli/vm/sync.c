@@ -82,6 +82,7 @@ static int settle(struct vrms_task *task, const char *path, bool gives_up_record
 				 json_string_value(file) ?: "?");
 		}
 	}
+	VRMS_FIELD_COPY(task->report, definition.record, "refused");
 	if (ret_stamp != NULL) {
 		*ret_stamp = vrms_record_stamp(definition.record);
 	}
@@ -218,15 +219,32 @@ int vrms_work_sync(struct vrms_task *task)
 	}
 	const struct vrms_definition_copy copy = vrms_record_read_copy(path);
 
+	rc = vrms_store_refuse_unreadable(VRMS_DEFINITIONS_FOLDER, vrms_definitions_name(path).text,
+					  task->error);
+	if (rc < 0) {
+		return rc;
+	}
 	if (!vrms_stamp_is_set(copy.taken) || access(path, F_OK) < 0 ||
 	    !vrms_stamp_has_same_xml(copy.file, copy.taken)) {
 		return vrms_error_set(
 		    task->error, -EINVAL,
-		    "%s is missing, or no domain's XML in UTF-8 of at most 256 KiB", path);
+		    "%s is missing, or no domain's XML in UTF-8 of at most 256 KiB%s", path,
+		    rc > 0 ? "; the file has its last version again, and the edit is kept beside it"
+			   : "");
 	}
 	json_auto_t *conflicts =
 	    vrms_store_conflicts(VRMS_DEFINITIONS_FOLDER, vrms_definitions_name(path).text);
 
+	VRMS_EACH (file, conflicts) {
+		if (vrms_store_is_refused(VRMS_DEFINITIONS_FOLDER, json_string_value(file))) {
+			return vrms_error_set(task->error, VRMS_TASK_NOT_SO,
+					      "the edit that is kept as %s was refused: %s",
+					      json_string_value(file),
+					      json_string_value(
+						  json_object_get(task->report, "refused"))
+						  ?: "\"vrms vm apply\" says why");
+		}
+	}
 	if (json_array_size(conflicts) > 0) {
 		return vrms_error_set(
 		    task->error, VRMS_TASK_NOT_SO,

@@ -5,7 +5,9 @@
 
 #include "common/printable.h"
 #include "cli/domain/backups.h"
+#include "cli/domain/turn.h"
 #include "cli/vm/commands.h"
+#include "cli/vm/leftovers.h"
 #include "cli/vm/move_disk_job.h"
 #include "cli/vm/stray.h"
 #include "common/utf8.h"
@@ -102,6 +104,8 @@ static const struct vrms_param options[] = {
      .shortdesc = "the hypervisor, by default kvm if this host has it"},
     {"no-watchdog", FLAG(no_watchdog), .shortdesc = "leave the watchdog device out"},
     {"no-agent", FLAG(no_agent), .shortdesc = "leave the channel for the QEMU guest agent out"},
+    {"replace-disks", FLAG(replace_disks),
+     .shortdesc = "let a file take a disk or the TPM from its VM"},
     {"no-start", FLAG(no_start), .shortdesc = "leave the VM stopped"},
     {"backup", TEXT(backup, "WHEN"), .choices = policies,
      .shortdesc = "how often the VM is backed up, by default daily for a new VM"},
@@ -111,9 +115,11 @@ static const struct vrms_param options[] = {
      .shortdesc = "when not all VMs fit, those with a higher priority run"},
     {"prefer", TEXT(prefer, "HOST"),
      .shortdesc = "the host where the VM starts if possible; '' for none"},
-    {"only", TEXT(only, "HOST,..."), .shortdesc = "run the VM only on these hosts"},
-    {"apart", LIST(apart, "VM"), .shortdesc = "never run the VM on the same host as that VM"},
-    {"together", LIST(together, "VM"), .shortdesc = "run the VM only on the host of that VM"},
+    {"only", TEXT(only, "HOST,..."), .shortdesc = "run the VM only on these hosts; '' for all"},
+    {"apart", LIST(apart, "VM"),
+     .shortdesc = "never run the VM on the same host as that VM; '' for none"},
+    {"together", LIST(together, "VM"),
+     .shortdesc = "run the VM only on the host of that VM; '' for none"},
     {"after", LIST(after, "VM"),
      .shortdesc = "boot the guest only when that VM is ready; '' for none"},
     {"ready", TEXT(ready, "TEST"),
@@ -179,11 +185,48 @@ static int check_text(const struct vrms_param *option, const char *text, struct 
 	return 0;
 }
 
+/* The turn is taken before the CIB is read, so the arguments have to stand for the resources.
+ * cli/domain/lookup.c corrects that where they do not.  A stop with --force or --no-wait overtakes
+ * the command that it would otherwise wait for. */
+static int take_turn(struct vrms_task *task)
+{
+	const char *command = task->call->command->name;
+	json_auto_t *ids = json_array();
+	bool names_one =
+	    vrms_text_has_word("edit remove restore revert backup snapshot", " ", command);
+
+	if (!names_one &&
+	    !vrms_text_has_word("start stop restart add clone rename", " ", command)) {
+		return 0;
+	}
+	if (vrms_text_has_word("start stop", " ", command) &&
+	    (task->options.no_wait || vrms_vm_options(task)->force)) {
+		return 0;
+	}
+	if (vrms_vm_options(task)->name != NULL) { /* A restore to another name spares its VM. */
+		char id[VRMS_DELTA_ID_BYTES];
+
+		vrms_delta_id_of(vrms_vm_options(task)->name, id);
+		return vrms_turn_take_one(task, VRMS_TURN_VMS, id, false);
+	}
+	for (int i = 0; i < task->arg_count && (i == 0 || !names_one); i++) {
+		char id[VRMS_DELTA_ID_BYTES];
+
+		vrms_delta_id_of(vrms_task_slice(task, task->args[i],
+						 strchrnul(task->args[i], '@')),
+				 id);
+		vrms_field_append(ids, i == 0 && strcmp(command, "clone") == 0 ? NULL : id);
+	}
+	return vrms_turn_take(task, &(struct vrms_turn_wish){VRMS_TURN_VMS, ids});
+}
+
 static int work(struct vrms_task *task)
 {
 	task->vm_options = task->settings;
 	vrms_interrupt_at_once(task->call);
-	return task->call->command->work(task);
+	int rc = take_turn(task);
+
+	return rc < 0 ? rc : task->call->command->work(task);
 }
 
 /* Checks all text options first, because they are written into XML and JSON. */
@@ -204,7 +247,10 @@ static int run(const struct vrms_call *call, struct vrms_error *error)
 			}
 		}
 	}
-	return vrms_task_run(call, work, error);
+	int rc = vrms_task_run(call, work, error);
+
+	vrms_leftovers_forget();
+	return rc;
 }
 
 #define ASKS   " yes dry-run"
@@ -275,6 +321,15 @@ static const struct vrms_command commands[] = {
 	"\"vrms vm add\". --iso changes the CD, and --iso '' ejects it. If no option is given, the "
 	"definition is opened in $EDITOR.\n" OVERRULES,
 	"vrms vm edit web1 --memory 8G --disk vda=80G"),
+    ROW(apply, "FILE.xml...", "replace-disks no-watchdog no-agent no-start config-folder" RESOURCE WAITS,
+	"add or change VMs, so that they are as their files and the options say",
+	"A VM keeps what VRMS has filled in and the file leaves open, such as its UUID and its MAC "
+	"addresses. A second run changes nothing. With --force the command "
+	"goes on although a host lacks something that the VM needs.",
+	"vrms vm apply vms/*.xml --dry-run\nvrms vm apply vms/web1.xml --backup daily --after db1"),
+    ROW(rename, "VM NEW", "force" POINTS WAITS,
+	"give a VM another name; its rules, its TPM and its backups follow",
+	"A running VM is restarted. " SWITCHES_OFF, "vrms vm rename mail1 mail2"),
     {"move-disk", "[VM] [DISK]...", "move the disks of running or stopped VMs to other storage",
      "DISK is a target such as vda, or nvram; by default all disks move. The move of a running "
      "resource's disk goes on after Ctrl-C, a migration or a fail-over. Without --to the command "
@@ -341,7 +396,7 @@ const struct vrms_command *vrms_vm_rows(void)
 	    {"Look at VMs", "list show log console"},
 	    {"Run VMs", "start stop restart migrate pause resume"},
 	    {"Create, change and remove VMs",
-	     "add import export clone edit move-disk sync firmware-state remove"},
+	     "add import export clone edit apply rename move-disk sync firmware-state remove"},
 	    {"Restore points", "backup points restore snapshot snapshots remove-snapshot"},
 	    {NULL},
 	};
@@ -352,6 +407,9 @@ const struct vrms_command *vrms_vm_rows(void)
 	     .parts = parts, .groups = groups,
 	     .example = "vrms vm list\nvrms vm migrate web1 kvm2"},
 	    {"move-disks", "", VRMS_PLAIN_TASK(vrms_command_move_disks)},
+	    {"clear-leftovers", "", VRMS_PLAIN_TASK(vrms_command_clear_leftovers)},
+	    {"compare-definitions", "", VRMS_PLAIN_TASK(vrms_command_compare_definitions)},
+	    {"take-up-edits", "", VRMS_PLAIN_TASK(vrms_command_take_up_edits)},
 	    {"find-domain", "NAME UUID|any [URI]", .run = vrms_command_find_domain},
 	    {NULL},
 	};

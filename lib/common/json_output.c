@@ -16,6 +16,7 @@
 
 static const int fatal_signals[] = {SIGINT, SIGTERM, SIGHUP, SIGABRT, SIGSEGV, SIGBUS};
 static atomic_int real_fd = -1;
+static atomic_bool is_change_noted;
 
 int vrms_json_output_take(void)
 {
@@ -101,6 +102,38 @@ static void copy(int held, FILE *out)
 	     at += size) {
 		fwrite(buffer, 1, (size_t)size, out);
 	}
+}
+
+void vrms_json_output_note_change(void)
+{
+	is_change_noted = true;
+}
+
+/* The member takes the place of the last brace, so that the layout of the rest stays. */
+void vrms_json_output_add_changed(bool has_changed)
+{
+	char last = '\0';
+
+	if (real_fd < 0 || fflush(stdout) != 0) {
+		return;
+	}
+	off_t end = lseek(STDOUT_FILENO, 0, SEEK_CUR), at = end;
+	json_auto_t *printed =
+	    lseek(STDOUT_FILENO, 0, SEEK_SET) == 0 ? json_loadfd(STDOUT_FILENO, 0, NULL) : NULL;
+
+	lseek(STDOUT_FILENO, end, SEEK_SET);
+	if (!json_is_object(printed) || json_object_get(printed, "changed") != NULL) {
+		return;
+	}
+	while (last != '}' && pread(STDOUT_FILENO, &last, 1, --at) == 1) {
+	}
+	while (pread(STDOUT_FILENO, &last, 1, at - 1) == 1 && (last == '\n' || last == ' ')) {
+		at--;
+	}
+	lseek(STDOUT_FILENO, at, SEEK_SET);
+	dprintf(STDOUT_FILENO, "%s%s\"changed\": %s%s}\n", last == '{' ? "" : ",",
+		end - at > 2 ? "\n " : " ", has_changed || is_change_noted ? "true" : "false",
+		end - at > 2 ? "\n" : "");
 }
 
 void vrms_json_output_release(void)

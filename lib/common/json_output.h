@@ -8,6 +8,8 @@
 #ifndef VRMS_COMMON_JSON_OUTPUT_H
 #define VRMS_COMMON_JSON_OUTPUT_H
 
+#include <stdbool.h>
+
 /* Collects what this process and its children print.  If the system has no descriptor for that, the
  * output passes unchanged.  The command must not close descriptors that it has not opened. */
 void vrms_json_output_hold(void);
@@ -15,6 +17,13 @@ void vrms_json_output_hold(void);
 /* Prints what was collected, and ends the collecting.  A command that prints one object on each
  * line calls this before the first, and its failure then becomes the last line. */
 void vrms_json_output_release(void);
+
+/* Notes that the command has changed something, or would without --dry-run. */
+void vrms_json_output_note_change(void);
+
+/* Gives the collected object the member "changed", unless it has one.  That is true after a note,
+ * or if the caller says so. */
+void vrms_json_output_add_changed(bool has_changed);
 
 /* Prints the object that was collected, or a new one, with this text as its "error" unless it has
  * one.  An array stays as it is, because scripts need the rows of "vrms-backup list" most when some

@@ -1,9 +1,10 @@
 /* definition_record.h - reads what a host has stored about its copy of a VM's definition.
  *
  * A record is the JSON object {name, version, replaces: [stamp], xml}.  It lacks "xml" after a
- * removal, and "replaces" if one of the first releases has made it.  The record of FOLDER/NAME.xml
- * is in FOLDER/.state/NAME.json.  Only cluster/definitions_store.h writes these files; the
- * resource agent reads them here, without a lock.
+ * removal, and "replaces" if one of the first releases has made it.  The answer to an edit by hand
+ * has that text's stamp as "edit", and the reason as "refused" if the XML has stayed.  The record
+ * of FOLDER/NAME.xml is in FOLDER/.state/NAME.json.  Only cluster/definitions_store.h writes these
+ * files; the resource agent reads them here, without a lock.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */

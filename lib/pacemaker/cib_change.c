@@ -8,6 +8,7 @@
 
 #include "common/clock.h"
 #include "common/file.h"
+#include "common/json_output.h"
 #include "pacemaker/cib_send.h"
 
 enum {
@@ -143,11 +144,14 @@ static int try_commit(const struct vrms_cib_commit *commit, const char *before, 
 	if (rc == 0 && after != NULL && commit->policy != NULL) {
 		rc = vrms_effects_check(before, after, commit->policy, error);
 	}
-	if (rc != 0 || commit->is_dry_run) {
+	if (rc != 0) {
 		return rc == VRMS_CIB_SKIP ? 0 : rc;
 	}
-	rc = write_change(before, after, error);
+	rc = commit->is_dry_run ? 0 : write_change(before, after, error);
 	*ret_is_stale = rc == -ESTALE;
+	if (rc == 0 && after != NULL) {
+		vrms_json_output_note_change();
+	}
 	return rc;
 }
 

@@ -19,6 +19,7 @@ lib_pacemaker_libvrms_pacemaker_a_SOURCES = \
 	lib/pacemaker/cib_off.c lib/pacemaker/cib_off.h \
 	lib/pacemaker/cib_ops.c lib/pacemaker/cib_ops.h \
 	lib/pacemaker/cib_pairs.c \
+	lib/pacemaker/cib_references.c lib/pacemaker/cib_references.h \
 	lib/pacemaker/cib_resources.c \
 	lib/pacemaker/cib_rules.c \
 	lib/pacemaker/cib_runs.c \

@@ -38,6 +38,7 @@ enum vrms_question_access {
 	X("site", VRMS_ACCESS_ROOT, vrms_site_answer)                     \
 	X("storage", VRMS_ACCESS_ROOT, vrms_peers_answer)                 \
 	X("trial", VRMS_ACCESS_CLIENTS, vrms_setup_report_answer)         \
+	X("turns", VRMS_ACCESS_CLIENTS, vrms_turn_answer)                 \
 	X("vm", VRMS_ACCESS_ROOT, vrms_requests_answer)                   \
 	X("volume", VRMS_ACCESS_ROOT, vrms_volumes_answer)
 

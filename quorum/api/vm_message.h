@@ -103,6 +103,10 @@ struct vrms_vm_message {
 
 /* vm-watch creates this file when "vrms retry" may have work, and that job deletes it. */
 #define VRMS_RETRY_MARK "/run/vrms/retry-due"
+/* It creates this one while the CIB has a move constraint, for "vrms clear-leftovers".  That job
+ * also runs while the folder has a note (cli/vm/leftovers.h). */
+#define VRMS_LEFTOVER_MARK  "/run/vrms/leftovers-due"
+#define VRMS_LEFTOVER_NOTES VRMS_STATEDIR "/leftovers"
 /* The same holds for "vrms cure-hosts". */
 #define VRMS_CURE_MARK "/run/vrms/cure-due"
 /* This file exists from a change of the CIB until vm-watch has seen that the DC has scheduled. */

@@ -2,6 +2,7 @@
 #include "quorum/watch/hold_watch.h"
 
 #include <fnmatch.h>
+#include <unistd.h>
 
 #include "common/child.h"
 #include "common/file.h"
@@ -225,6 +226,12 @@ bool vrms_hold_watch_sweep(const xmlNode *root, const char *node)
 	delete_probe_copies(cib);
 	if (may_need_retry(cib)) {
 		(void)!vrms_file_write(VRMS_RETRY_MARK, "", 0, 0644, NULL);
+	}
+	VRMS_XML_FOR_EACH (at, vrms_cib_section(cib, "constraints"), "rsc_location") {
+		if (vrms_starts_with(vrms_xml_get(at, "id") ?: "", VRMS_CIB_MOVE_PREFIX) &&
+		    access(VRMS_LEFTOVER_MARK, F_OK) < 0) {
+			(void)!vrms_file_write(VRMS_LEFTOVER_MARK, "", 0, 0644, NULL);
+		}
 	}
 	if (vrms_cib_sick_has_any(cib)) {
 		(void)!vrms_file_write(VRMS_CURE_MARK, "", 0, 0644, NULL);

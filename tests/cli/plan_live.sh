@@ -45,11 +45,7 @@ cat >"$work/bin/crmadmin" <<'END'
 }
 [ -e "$IDLE" ] && echo "Controller on $2 in state S_IDLE: ok" || echo "Controller on $2 in state S_TRANSITION_ENGINE: ok"
 END
-cat >"$work/bin/attrd_updater" <<'END'
-#!/bin/sh
-[ "$3" != --node ] || [ "$4" = localhost ] || cat "$CIB.vouched" || { echo "attribute does not exist" >&2; exit 78; }
-END
-chmod +x "$work/bin/attrd_updater" "$work/bin/cibadmin" "$work/bin/crmadmin"
+chmod +x "$work/bin/cibadmin" "$work/bin/crmadmin"
 PATH="$work/bin:$PATH"
 
 # Three nodes of 100, six VMs of 20, two on each node.
@@ -280,11 +276,10 @@ make_cib 1
 sed -i 's|</constraints>|<rsc_location id="vrms-move-vm1" rsc="vm1"><rule id="rr" score="INFINITY"><expression id="ee" attribute="#uname" operation="eq" value="n1"/><date_expression id="dd" operation="lt" end="2999-01-01T00:00:00Z"/></rule></rsc_location></constraints>|' "$CIB"
 expect 1 'being moved already' -- "$vrms" drain n2
 expect 0 'being moved' -- "$vrms" plan --keep
-# They bar nobody once the host that vouched for them has left.
+# They bar nobody once their host has left.  This id is that of release 0.4.
 sed -i 's/id="rr"/id="vrms-mover-0-n1"/' "$CIB"
-echo 'name="vrms-mover" host="n1" value="77"' >"$CIB.vouched"
 expect 1 'being moved already' -- "$vrms" drain n2
-rm "$CIB.vouched"
+sed -i 's/id="vrms-mover-0-n1"/id="vrms-move-vm1-by-gone"/' "$CIB"
 cp "$CIB" "$CIB.moving"
 expect 0 -- "$vrms" drain n2
 cib_has 0 vrms-move-

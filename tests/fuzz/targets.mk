@@ -78,7 +78,7 @@ parsers.host_files        = agents/health/node_health_sample agents/vm/vm_overla
 	backup/site/recovery cli/hosts/member* lib/common/process lib/common/remote_hosts lib/hypervisor/qemu_process lib/hypervisor/start_mark \
 	cli/events lib/hypervisor/overlay_record quorum/fencing/storage_route
 parsers.tool_output       = $(addprefix cli/doctor/probe_,cluster devices ring san system) agents/san/san_cluster \
-	cli/maintenance/host_restart cli/planning/move_owner lib/pacemaker/scheduler cli/status/answers lib/pacemaker/controller \
+	cli/maintenance/host_restart lib/pacemaker/scheduler cli/status/answers lib/pacemaker/controller \
 	agents/drbd/drbd_node quorum/verdict/fence_query
 parsers.arguments         = $(addprefix cli/,doctor/mentions doctor/mute hosts/arguments notify/send vm/disks vm/disks_lvm \
 	vm/resource) agents/power/fence_libvirt backup/remote/remote quorum/fencing/guest_nets simulator/command/command_sweep

@@ -17,7 +17,6 @@
 #include "cli/doctor/probe_san.c"
 #include "cli/doctor/probe_system.c"
 #include "cli/maintenance/host_restart.c"
-#include "cli/planning/move_owner.c"
 #include "quorum/verdict/fence_query.c"
 
 bool __wrap_vrms_host_has_systemd(void)
@@ -68,8 +67,6 @@ FUZZ(tool_output)
 	run_probes(in->text);
 	fuzz_ok(vrms_answer_links(NULL, &links, &fuzz_error));
 	fuzz_ok(vrms_controller_is_idle(NULL, 1000, &(bool){false}, &fuzz_error));
-	free(vrms_move_owner_register());
-	find_owner("a");
 	fuzz_ok(
 	    look_at_proc(&drbd, "version: 8.4.11\n", &(struct vrms_drbd_resource){0}, &fuzz_error));
 	last_words(strdupa(in->text));

@@ -118,7 +118,7 @@ a_pivot_outlasts_a_power_cut() {
 runs_off() { [ -n "$(host)" ] && [ "$(host)" != "$1" ]; } # HOST
 a_pivot_to_shared_storage_fails_over() {
 	local node
-	for node in node2 node3; do ! is_off $node || lab power on $node; done
+	for node in node2 node3; do ! is_off "$node" || lab power on "$node"; done
 	online 300
 	in_node node1 env VISUAL="sed -i 's|disk/old|disk/new|; 0,/qcow2/s//raw/'" vrms vm edit web1
 	[ "$(host)" != node1 ] || vrms vm migrate --yes web1 node3

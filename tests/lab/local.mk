@@ -3,7 +3,7 @@
 # Real clusters in namespaces; root.  What is tested is a staged install, which the nodes see
 # over their own /usr.  The file "schedule" lists the tests.
 
-EXTRA_DIST += tests/page tests/model tests/lab/helpers tests/lab/schedule tests/lab/schedule.py tests/lab/manual.py tests/lab/manual.unrun \
+EXTRA_DIST += tests/page tests/model tests/lab/helpers tests/lab/released tests/lab/schedule tests/lab/schedule.py tests/lab/manual.py tests/lab/manual.unrun \
 	$(patsubst $(top_srcdir)/%,%,$(wildcard $(top_srcdir)/tests/lab/*.sh))
 
 LAB_STAGE = $(abs_builddir)/stage

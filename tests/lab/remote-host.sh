@@ -130,12 +130,11 @@ failed_migration() {
 	local source pid mover
 	source=$(host_of web)
 	pid=$(qemu_pid web "$source")
-	in_node node1 attrd_updater --name vrms-mover --private --update 1 --node "$(holder_of "$source")"
 	slow_down "$source"
 	on "$source" vm migrate --yes web "$(other_than "$source")" &
 	mover=$!
 	wait_until 120 "the migration has begun" is_migrating "$source"
-	contains "the owner of the move" "$(in_node node1 cibadmin --query --scope constraints)" "vrms-mover-0-$source"
+	contains "the owner of the move" "$(in_node node1 cibadmin --query --scope constraints)" "vrms-move-web-by-$source"
 	in_node "$source" virsh domjobabort web
 	! wait "$mover" || fail "the command has succeeded"
 	speed_up "$source"

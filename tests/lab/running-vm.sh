@@ -193,7 +193,7 @@ no_room() {
 	done
 	in_node node1 crm_attribute --name placement-strategy --update utilization
 	at_rest
-	ends_with 1 "would make Pacemaker stop or move a VM" vrms vm edit --yes web --memory 512M
+	ends_with 1 "would stop or move" vrms vm edit web --memory 512M
 	state_is 384 "384 2 1" "384 2 1"
 }
 
@@ -216,7 +216,7 @@ run_case old_definition "the devices of a definition without addresses stay in p
 run_case interrupted "a command that fails or is killed after a step is finished by its repetition"
 run_case shrinks "the utilization shrinks only after the domain"
 run_case interrupted_removal "a removal that is killed after the unplugging is finished by its repetition"
-run_case no_room "a growth that would move the VM is refused in spite of --yes"
+run_case no_room "a growth that would move the VM is refused without --yes"
 run_case beside_jobs "a change waits for a backup, and is not lost in a migration"
 run_case guest_sees_devices "a guest on a remote host sees a plugged volume, card, CD, processor and memory"
 run_case migrates_and_is_backed_up "the changed VM migrates, and its backup has the new disk"

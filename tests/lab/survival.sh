@@ -27,7 +27,10 @@ set_up() {
 
 # A command may refuse its change.
 edit() { vrms vm edit web --yes --timeout 5s "$@" || say "refused"; }
-rewrite() { in_node "$ASK" sed -i "s|$1|$2|" "$DEFINITION" && vrms vm sync web; }
+rewrite() {
+	in_node "$ASK" sed -i "s|$1|$2|" "$DEFINITION"
+	vrms vm sync web || in_node "$ASK" rm -v "${DEFINITION%.xml}.conflict-refused"
+}
 
 # Each row is a change and its opposite.  @ stands for a host.
 changes=(

@@ -6,13 +6,12 @@
 #include <string.h>
 
 #include "common/alloc.h"
+#include "common/format.h"
+#include "common/word_list.h"
 #include "pacemaker/cib.h"
 #include "pacemaker/cib_edit.h"
 #include "placement/io/cib_exclusive.h"
 #include "placement/io/cib_write.h"
-
-/* The rule of a move that is vouched for has the id PREFIX NUMBER-NODE. */
-#define MOVER_PREFIX "vrms-mover-"
 
 xmlNode *vrms_cib_add_move(xmlNode *constraints, const struct vrms_cib_move *move,
 			   const struct vrms_cib_moves *steering)
@@ -23,11 +22,8 @@ xmlNode *vrms_cib_add_move(xmlNode *constraints, const struct vrms_cib_move *mov
 	xmlNode *location =
 	    vrms_xml_add(constraints, "rsc_location", "id", id, "rsc", move->vm, NULL);
 
-	snprintf(id, sizeof(id), "%s%s-rule", VRMS_CIB_MOVE_PREFIX, move->vm);
-	if (steering->mover != NULL) {
-		snprintf(id, sizeof(id), MOVER_PREFIX "%td-%s", move - steering->moves,
-			 steering->mover);
-	}
+	snprintf(id, sizeof(id), "%s%s-%s%s", VRMS_CIB_MOVE_PREFIX, move->vm,
+		 steering->mover != NULL ? "by-" : "rule", steering->mover ?: "");
 	xmlNode *rule = vrms_xml_add(location, "rule", "id", id, "score", "INFINITY", "boolean-op",
 				     "and", NULL);
 
@@ -105,10 +101,15 @@ static void write_moves(struct vrms_cib_edit *edit, const struct vrms_cib_moves 
 	char *before VRMS_CLEANUP(vrms_freep) =
 	    VRMS_ALLOCATED(vrms_cib_edit_text_of(constraints, VRMS_CIB_MOVE_PREFIX));
 
-	vrms_cib_edit_remove(constraints, VRMS_CIB_MOVE_PREFIX);
+	if (!steering->keeps_others) {
+		vrms_cib_edit_remove(constraints, VRMS_CIB_MOVE_PREFIX);
+	}
 	for (int i = 0; i < steering->move_count; i++) {
 		const struct vrms_cib_move *move = &steering->moves[i];
 
+		vrms_xml_remove(
+		    vrms_xml_find(constraints, "rsc_location", "id",
+				  vrms_format(VRMS_CIB_MOVE_PREFIX "%s", move->vm).text));
 		edit->changed = vrms_cib_admit(constraints, move->vm, move->node) || edit->changed;
 		vrms_cib_add_move(constraints, move, steering);
 	}
@@ -135,6 +136,21 @@ int vrms_cib_write_moves(const char *cib_text, const struct vrms_cib_moves *stee
 
 /* ---- what it says */
 
+/* Release 0.4 has written the id vrms-mover-NUMBER-NODE, and takes ours for one without an owner.
+ */
+const char *vrms_cib_mover(const xmlNode *location)
+{
+	const char *rule = vrms_xml_get(vrms_xml_child(location, "rule"), "id") ?: "";
+	const struct vrms_format prefix = vrms_format("%s-by-", vrms_xml_get(location, "id"));
+	int length = 0;
+
+	if (vrms_starts_with(rule, prefix.text)) {
+		return rule + strlen(prefix.text);
+	}
+	(void)sscanf(rule, "vrms-mover-%*d-%n", &length);
+	return length > 0 ? rule + length : NULL;
+}
+
 static void read_location(const xmlNode *location, struct vrms_cib_facts *facts)
 {
 	const char *until =
@@ -151,11 +167,6 @@ static void read_location(const xmlNode *location, struct vrms_cib_facts *facts)
 	facts->moves++;
 	if (until != NULL && strcmp(until, facts->until) > 0) {
 		snprintf(facts->until, sizeof(facts->until), "%s", until);
-		const char *rule = vrms_xml_get(vrms_xml_child(location, "rule"), "id");
-
-		if (rule == NULL || sscanf(rule, MOVER_PREFIX "%*d-%255s", facts->mover) != 1) {
-			facts->mover[0] = '\0';
-		}
 	}
 }
 

@@ -20,14 +20,14 @@ struct vrms_cib_move {
 struct vrms_cib_moves {
 	const struct vrms_cib_move *moves; /* all there are to be; those of before are taken out */
 	int move_count;
-	const char *until; /* ISO 8601 with zone: when the moves end by themselves */
-	const char
-	    *mover; /* node that vouches for the moves (cli/planning/move_owner.h); NULL: none */
+	const char *until;  /* ISO 8601 with zone: when the moves end by themselves */
+	const char *mover;  /* the node on which the command runs, or NULL */
 	const char *close;  /* node that goes into standby, or NULL */
 	const char *reopen; /* node that leaves it, or NULL */
 	/* The agent refuses these moves during a backup.  It knows them by the id of the rule's
 	 * expression, which ends in "-auto" (agents/vm/vm_cluster.c). */
 	bool is_automatic;
+	bool keeps_others; /* The moves of other VMs stay. */
 };
 
 /* ret_text: the CIB with the changes, to be freed; NULL when it says so already.
@@ -42,6 +42,9 @@ VRMS_MUST_CHECK int vrms_cib_write_moves(const char *cib_text,
 xmlNode *vrms_cib_add_move(xmlNode *constraints, const struct vrms_cib_move *move,
 			   const struct vrms_cib_moves *steering);
 
+/* Returns the node of the command that has written this move constraint, or NULL. */
+const char *vrms_cib_mover(const xmlNode *location);
+
 /* What a CIB says about itself, besides its nodes and resources. */
 struct vrms_cib_facts {
 	bool has_quorum;
@@ -49,7 +52,6 @@ struct vrms_cib_facts {
 	bool has_exclusive;  /* written with `exclusive` */
 	int moves;           /* move constraints in it */
 	char until[32];      /* when the last of them ends; "" when there are none */
-	char mover[256];     /* as in struct vrms_cib_moves; "" when there is none */
 	char controller[64]; /* uname of the designated controller; "" when there is none */
 };
 

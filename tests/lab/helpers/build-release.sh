@@ -1,13 +1,13 @@
 #!/bin/sh
 # build-release.sh COMMIT - prints the path of a staged install of that commit, for "vrms-lab up --stage-of".
 # The first call builds it without optimization into /var/cache/vrms-lab, which takes about a
-# minute.  The stage has the programs that a host runs, and neither vrms-sim nor vrms-lab.
+# minute.  The stage has the programs that a host runs, and the one in VRMS_ALSO_BUILD, such as vrms-sim.
 # Exit status 77 means that there is no git history with this commit.
 # SPDX-License-Identifier: GPL-2.0-or-later
 set -eu
 [ $# = 1 ] || { echo "usage: build-release.sh COMMIT" >&2; exit 2; }
 top=$(cd "$(dirname "$0")/../../.." && pwd)
-stage=/var/cache/vrms-lab/release-$1
+stage=/var/cache/vrms-lab/release-$1${VRMS_ALSO_BUILD:+-$VRMS_ALSO_BUILD}
 
 # Git must not search for the repository: a tarball may be unpacked inside another one.
 in_history() { git --git-dir "$top/.git" "$@"; }
@@ -19,7 +19,7 @@ build() { # COMMIT
 	./autogen.sh
 	./configure --prefix=/usr --sysconfdir=/etc --localstatedir=/var --disable-werror \
 		--disable-dependency-tracking CFLAGS=-O0
-	make -j "$(nproc)" DESTDIR="$work/stage" fencedir=/usr/sbin bin_PROGRAMS="vrms vrms-backup" \
+	make -j "$(nproc)" DESTDIR="$work/stage" fencedir=/usr/sbin bin_PROGRAMS="vrms vrms-backup ${VRMS_ALSO_BUILD:-}" \
 		install-binPROGRAMS install-sbinPROGRAMS install-fencePROGRAMS install-vrmsagentPROGRAMS \
 		install-vrmslibexecPROGRAMS
 }

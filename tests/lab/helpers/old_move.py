@@ -27,7 +27,8 @@ def add(parent, name, attributes):
 
 
 root = document.documentElement
-disk = next(at for at in root.getElementsByTagName("disk") if find(at, "target") and find(at, "target").getAttribute("dev") == target)
+disk = next(at for at in root.getElementsByTagName("disk")
+            if find(at, "target") and find(at, "target").getAttribute("dev") == target)
 driver, source = find(disk, "driver"), find(disk, "source")
 old, old_format = source.getAttribute("file") or source.getAttribute("dev"), driver.getAttribute("type")
 subprocess.run(["qemu-img", "create", "-q", "-f", "qcow2", "-b", old, "-F", old_format, overlay], check=True)

@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "backup/vm/policy_hosts.h"
-#include "cli/status/commands.h"
+#include "cli/vm/commands.h"
 #include "cluster/cib_query.h"
 #include "cluster/definitions.h"
 #include "cluster/definitions_store.h"

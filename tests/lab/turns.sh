@@ -1,0 +1,165 @@
+#!/bin/bash
+# Commands that conflict wait for each other, and a killed one leaves nothing behind.
+#
+# VRMS_COMMANDS is the number of commands in the storm, and VRMS_SEED chooses them.
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck disable=SC2016 # These lines are for jq and for other shells.
+# shellcheck source=tests/lab/lib.sh
+. "$(dirname "$0")/lib.sh"
+
+HOSTS=(node1 node2 node3 node4)
+LAB_PARAMS=(--param migration_transport=tcp --param migrate_options=--unsafe --param force_stop=true)
+ASK=node4 # It stays up.
+
+host_of() { in_node "$ASK" crm_resource --locate --quiet --resource "$1"; }
+boot_count() { awk '/^-name guest=/ { n++ } /^-incoming/ { n-- } END { print n + 0 }' "$DIR"/nodes/*/var/log/libvirt/qemu/"$1".log; }
+# begin NAME HOST WORD...: runs vrms in the background.  Its process id and its output are in $SAN/NAME.pid and NAME.said.
+declare -A jobs_by_name
+begin() {
+	in_node "$2" sh -c 'echo $$ >"/srv/$0.pid" && exec vrms "$@"' "$1" "${@:3}" >"$SAN/$1.said" 2>&1 </dev/null &
+	jobs_by_name[$1]=$!
+}
+succeeds() { wait "${jobs_by_name[$1]}" || fail "$1 has failed: $(<"$SAN/$1.said")"; }
+kill_it() { in_node "$2" kill -KILL "$(<"$SAN/$1.pid")" && ! wait "${jobs_by_name[$1]}"; } # NAME HOST
+says() { matches "$2" "$SAN/$1.said"; }
+is_migrating() { in_node "$2" virsh domjobinfo "$1" | matches 'Outgoing migration'; }
+narrow() {
+	in_node "$1" nft "table inet narrow { chain out { type filter hook output priority 0;
+		tcp dport 49152-49215 limit rate over 6 kbytes/second burst 64 kbytes drop; }; }"
+}
+widen() { in_node "$1" nft delete table inet narrow; }
+leftovers() {
+	in_node "$ASK" cibadmin --query --scope configuration | grep_or_none -oE '<(rsc_location|meta_attributes) id="vrms-(move|off|hold)-[^"]*'
+	find "$DIR"/nodes/*/var/lib/vrms -path '*/leftovers/*'
+}
+is_clean() (prints_nothing leftovers)
+put_on() { # HOST VM...
+	local vm
+	for vm in "${@:2}"; do vrms vm migrate "$vm" "$1" >/dev/null; done
+}
+
+set_up() {
+	local host vm
+	for host in "${HOSTS[@]}"; do
+		begin "$host" "$host" setup --yes --beats /srv/beats --plan keep --backups /srv/backup --tuning no
+	done
+	for host in "${HOSTS[@]}"; do succeeds "$host"; done
+	same "the hosts that are left" '[]' "$(vrms setup --yes --json | jq -c .left)"
+	for vm in run{1..6} idle{1..2}; do
+		lab vm add "$vm" --files-only
+		begin "$vm" node1 vm add "/srv/vm/$vm.xml" --yes --backup no "${LAB_PARAMS[@]}"
+	done
+	for vm in run{1..6} idle{1..2}; do succeeds "$vm"; done
+}
+
+others_go_between_the_steps_of_a_drain() {
+	local boots
+	put_on node1 run1 run2 run3
+	put_on node2 run4
+	boots=$(boot_count run4)
+	narrow node1
+	begin drain node3 drain node1 --parallel 1
+	wait_until 120 "the drain has begun" says drain ' -> '
+	vrms undrain node2
+	begin second node2 rebalance
+	begin restart node2 vm restart run4
+	wait_until 60 "the second plan waits" says second 'waiting for "vrms drain node1" (process [0-9]* on node3)'
+	wait_until 60 "the restart waits" says restart 'waiting for "vrms drain node1"'
+	refused 'waiting for "vrms vm restart run4"' vrms vm stop run4 --timeout 1s
+	# The drain is held at its next step, so the restart cannot have waited for its end.
+	in_node node1 sh -c 'for vm in $(virsh -q list --name); do virsh domjobinfo "$vm" | grep Outgoing >/dev/null ||
+		virsh -q migrate-setspeed "$vm" 1; done'
+	widen node1
+	succeeds restart
+	differs "the VMs on node1 after the restart" "" "$(in_node node1 virsh -q list --name)"
+	same "the boots of run4" $((boots + 1)) "$(boot_count run4)"
+	succeeds drain
+	succeeds second
+	vrms undrain node1
+}
+
+a_turn_ends_with_its_process() {
+	local boots
+	put_on node1 run1
+	boots=$(boot_count run1)
+	narrow node1
+	begin first node3 vm migrate run1 node2
+	wait_until 120 "the migration has begun" is_migrating run1 node1
+	begin second node2 vm migrate run1 node3
+	wait_until 60 "the second command waits" says second 'waiting for "vrms vm migrate run1 node2"'
+	kill_it first node3
+	widen node1
+	succeeds second
+	same "the host and the boots of run1" "node3 $boots" "$(host_of run1) $(boot_count run1)"
+	wait_until 60 "nothing is left" is_clean
+}
+
+has_constraint() { leftovers | matches "$1"; }
+a_killed_restart_leaves_no_vm_down() {
+	begin restart node3 vm restart run2
+	PROMPT=1 wait_until 60 "the restart has begun" has_constraint vrms-off-run2
+	kill_it restart node3
+	wait_until 60 "nothing is left" is_clean
+	wait_until 120 "run2 runs" vm_is run2 "" Started
+}
+
+# The hosts are asked again after the disk is made, and cibadmin hangs from then on.
+begin_add_that_hangs() { # HOST
+	mkdir -p "$SAN/slow"
+	rm -f "$SAN/slow/hangs"
+	printf '#!/bin/sh\n[ "$1" != --patch ] || { : >/srv/slow/hangs; sleep 600; }\nexec /usr/sbin/cibadmin "$@"\n' >"$SAN/slow/cibadmin"
+	chmod +x "$SAN/slow/cibadmin"
+	in_node "$1" sh -c 'echo $$ >/srv/add.pid; PATH=/srv/slow:$PATH exec vrms vm add half --yes --memory 32M --virt-type qemu \
+		--disk /srv/disk/half.qcow2,size=8M' >/dev/null 2>&1 &
+	jobs_by_name[add]=$!
+	wait_until 120 "the disk and the definition exist" test -e "$SAN/slow/hangs"
+	test -e "$SAN/disk/half.qcow2" -a -e "$DIR/nodes/$ASK/etc/vrms/vm/half.xml"
+}
+half_is_gone() { is_clean && test ! -e "$SAN/disk/half.qcow2" -a ! -e "$DIR/nodes/$ASK/etc/vrms/vm/half.xml"; }
+a_killed_add_leaves_no_disk() {
+	begin_add_that_hangs node3
+	kill_it add node3
+	wait_until 60 "the disk and the definition are deleted" half_is_gone
+	begin_add_that_hangs node3
+	begin second node2 vm remove half
+	wait_until 60 "the second command waits" says second 'waiting for "vrms vm add half"'
+	kill_it second node2
+	lab power off node3
+	wait_until 120 "the turn has ended with its host" exits_unknown
+	lab power on node3
+	wait_until 180 "the host has deleted them after its boot" half_is_gone
+	online 180 >/dev/null
+	at_rest
+}
+exits_unknown() { { vrms vm stop half --timeout 1s 2>&1 || :; } | matches "unknown VM"; }
+
+balancer_moves() { cat "$DIR"/nodes/*/var/log/vrms/journal.jsonl | grep_or_none -ac '"event":"balance".*"state":"moved"'; }
+storm() {
+	local vm
+	# Two guests spin, so that the balancer has something to do.
+	for vm in run1 run2; do
+		printf '\xeb\xfe' | dd of="$SAN/disk/$vm.raw" conv=notrunc,fsync status=none # jmp to itself
+		in_node "$(host_of "$vm")" virsh -q reset "$vm"
+	done
+	put_on node1 run1 run2
+	vrms rebalance --auto act --threshold 1 --rest 1s
+	"$(dirname "$0")/helpers/storm.py" "$PROGRAM" "$LAB" "${VRMS_COMMANDS:-40}" "${VRMS_SEED:-1}"
+	say "the balancer has moved $(balancer_moves) VMs"
+	vrms rebalance --auto off
+	wait_until 300 "no constraint or note is left" is_clean
+	at_rest
+	same "the disks" "$(vrms vm list --json | jq -r '.vms[].name' | sort)" "$(find "$SAN/disk" -name '*.raw' -o -name '*.qcow2' | sed 's|.*/||; s/\..*//' | sort)"
+	same "the definitions" "$(vrms vm list --json | jq -r '.vms[].name' | sort)" "$(find "$DIR/nodes/$ASK/etc/vrms/vm" -maxdepth 1 -type f | sed 's|.*/||; s/\.xml$//' | sort)"
+	for vm in "${HOSTS[@]}"; do
+		same "the claims on $vm" '[]' "$(in_node "$vm" vrms answer turns <<<'{}' | jq -c .answer.claims)"
+	done
+}
+
+lab_up --nodes 4 --token 10000 --boot-delay 1s
+run_case set_up "four hosts are set up at once, and get eight VMs at once"
+run_case others_go_between_the_steps_of_a_drain "a restart waits for one step of a drain, and a second plan for all of it"
+run_case a_turn_ends_with_its_process "a migration follows that of a killed command"
+run_case a_killed_restart_leaves_no_vm_down "the VM of a killed restart runs again"
+run_case a_killed_add_leaves_no_disk "an add that is killed or loses its host leaves neither a disk nor a turn"
+run_case storm "ten commands at a time succeed, while every twentieth is killed"
+finish
