@@ -258,10 +258,11 @@ int vrms_definition_amend(const char *present, const struct vrms_definition *wan
 			forget_old_image(disk, place);
 		}
 	}
-	/* A restored disk is whole, so its move has ended. */
+	/* A restored overlay is whole, so its move has ended.  A block copy just begins anew. */
 	xmlNode *move = vrms_move_record_find(root);
 
-	if (vrms_definition_find(wanted, vrms_xml_get(move, "disk")) != NULL) {
+	if (vrms_move_record_has_overlay(move) &&
+	    vrms_definition_find(wanted, vrms_xml_get(move, "disk")) != NULL) {
 		vrms_xml_remove(move);
 	}
 	char *after VRMS_CLEANUP(vrms_freep) =

@@ -45,7 +45,7 @@ vrms_SOURCES += \
 	cli/vm/disks_copy.c \
 	cli/vm/move_disk.c \
 	cli/vm/move_disk_end.c cli/vm/move_disk_end.h \
-	cli/vm/move_disk_job.c cli/vm/move_disk_job.h \
+	cli/vm/move_disk_job.c cli/vm/move_disk_job.h cli/vm/move_disks.c \
 	cli/vm/move_disk_plan.c cli/vm/move_disk_plan.h \
 	cli/vm/move_disk_watch.c cli/vm/move_disk_watch.h \
 	cli/vm/stray.c cli/vm/stray.h \

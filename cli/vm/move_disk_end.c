@@ -3,12 +3,14 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "cli/vm/config_file.h"
 #include "cli/vm/disks.h"
 #include "cli/vm/users.h"
 #include "common/bytes.h"
+#include "common/child.h"
 #include "common/file.h"
 #include "common/word_list.h"
 #include "hypervisor/image_header.h"
@@ -23,6 +25,34 @@ int vrms_move_disk_store(struct vrms_task *task, const struct vrms_managed_vm *v
 	int rc = vrms_xml_edit_serialize(definition, task->error);
 
 	return rc < 0 ? rc : vrms_config_commit(task, vm, definition->text, old);
+}
+
+int vrms_move_disk_make_room(const char *copy, json_t *progress, struct vrms_error *error)
+{
+	enum { EMPTY_BYTES = 1 << 20, CREATE_MS = 10000 };
+	struct statvfs storage;
+	struct stat file;
+
+	if (stat(copy, &file) < 0) {
+		return vrms_error_errno(error, -errno,
+					"this host may not have mounted the storage; if the copy "
+					"was deleted, use --back");
+	}
+	if (file.st_blocks * 512 > EMPTY_BYTES) {
+		vrms_field_set_int(progress, "needed_bytes", file.st_blocks * 512 + EMPTY_BYTES);
+		/* QEMU's lock makes this fail if the guest has just been pivoted to the image. */
+		if (VRMS_CHILD_CHECK(CREATE_MS, error, "qemu-img", "create", "-q", "-f", "qcow2",
+				     copy, "0") < 0) {
+			return -EIO;
+		}
+	}
+	if (statvfs(copy, &storage) == 0 && storage.f_blocks > 0 &&
+	    (int64_t)(storage.f_bavail * storage.f_frsize) <
+		vrms_field_int(progress, "needed_bytes")) {
+		return vrms_error_set(error, -ENOSPC,
+				      "the copy has broken off; the storage is too full for it");
+	}
+	return 0;
 }
 
 int vrms_move_disk_conclude(struct vrms_task *task, const struct vrms_managed_vm *vm,

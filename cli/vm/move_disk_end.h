@@ -1,4 +1,4 @@
-/* move_disk_end.h - stores the result of a disk's move, and deletes the image that is left over.
+/* move_disk_end.h - stores the result of a disk's move, and frees the images that are left over.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -10,6 +10,12 @@
 /* Serializes the changed tree, and stores it by vrms_config_commit(). */
 VRMS_MUST_CHECK int vrms_move_disk_store(struct vrms_task *task, const struct vrms_managed_vm *vm,
 					 struct vrms_xml_edit *definition);
+
+/* Empties the file of a copy that no job is filling, because other guests may need the room.
+ * Returns -ENOSPC while the storage has no more room than the last copy took, which `progress`
+ * keeps.  A missing file is an error too, because a new one might lie below a mount point. */
+VRMS_MUST_CHECK int vrms_move_disk_make_room(const char *copy, json_t *progress,
+					     struct vrms_error *error);
 
 /* Stores the result of vrms_xml_edit_end_move().  The image that stays must have all data. */
 VRMS_MUST_CHECK int vrms_move_disk_conclude(struct vrms_task *task,

@@ -3,7 +3,6 @@
 
 #include <libvirt/virterror.h>
 #include <sys/param.h>
-#include <unistd.h>
 
 #include "cli/domain/hosts.h"
 #include "cli/vm/config_file.h"
@@ -11,8 +10,6 @@
 #include "cli/vm/move_disk_end.h"
 #include "cluster/gather.h"
 #include "common/clock.h"
-#include "common/file.h"
-#include "common/host.h"
 #include "common/parse.h"
 #include "common/progress.h"
 #include "common/word_list.h"
@@ -26,17 +23,15 @@
 #include "lvm/group.h"
 #include "pacemaker/cib_definition.h"
 
-enum { RETRY_MS = 5000, WAIT_MS = 1000, SAMPLE_MS = 1000, RUN_MS = 60000, LIMIT_S = 15 * 60 };
+enum { RETRY_MS = 5000, WAIT_MS = 1000, SAMPLE_MS = 1000, FOLLOW_MS = 60000 };
 enum {
 	REST_MS_MAX = 15 * 60 * 1000, /* The backup timer elapses every ten minutes. */
-	GAIN_BYTES = 64 << 20, /* A job that gets so much further than all before it works. */
+	GAIN_BYTES = 64 << 20,  /* A job that gets so much further than all before it works. */
+	BURST_BYTES = 16 << 20, /* DEFAULT_MIRROR_BUF_SIZE in QEMU's block/mirror.c */
 };
-enum { NO_MOVE = 1 }; /* a result of take_step() */
 
 VRMS_DEFINE_CLEANUP(virConnectPtr, virConnectClose);
 VRMS_DEFINE_CLEANUP(virDomainPtr, virDomainFree);
-
-/* ---- the running domain */
 
 struct step {
 	struct vrms_task *task;
@@ -155,13 +150,22 @@ static int conclude(struct step *step, bool is_back)
  * the definition has changed, and the pause begins only if a change can be stored now. */
 static int pivot(struct step *step, const xmlNode *mirror)
 {
+	if (vrms_now_ms() < vrms_field_int(step->progress, "pivot_ms")) {
+		return 0;
+	}
 	int rc = check_calm(step);
 
-	if (rc == 0) {
-		rc = confirm_definition(step);
+	if (rc < 0 || confirm_definition(step) < 0) {
+		return rc < 0 ? rc : -EIO;
 	}
-	if (rc == 0) {
-		rc = vrms_block_copy_pivot(step->domain, step->target, mirror, step->task->error);
+	rc = vrms_block_copy_pivot(step->domain, step->target, mirror, step->task->error);
+	if (rc < 0 && rc != -EAGAIN) { /* Each pause in vain doubles the time until the next. */
+		int64_t rest_ms = MAX(2 * vrms_field_int(step->progress, "rest_ms"),
+				      rc == -ETIMEDOUT ? VRMS_BLOCK_COPY_REST_MS : RETRY_MS);
+
+		vrms_field_set_int(step->progress, "rest_ms", MIN(rest_ms, REST_MS_MAX));
+		vrms_field_set_int(step->progress, "pivot_ms",
+				   vrms_now_ms() + MIN(rest_ms, REST_MS_MAX));
 	}
 	return rc < 0 ? rc : conclude(step, is_in_phase(step, "back"));
 }
@@ -203,6 +207,10 @@ static int start_job(struct step *step)
 	const char *to = vrms_xml_get(step->record, "to");
 	json_t *progress = step->progress;
 
+	if (!vrms_move_record_has_overlay(step->record) && !vrms_lv_is(to) &&
+	    vrms_move_disk_make_room(to, progress, step->task->error) < 0) {
+		return -EIO;
+	}
 	report(step, is_paused(step) ? "paused"
 		     : vrms_field_int(progress, "tries") == 0
 			 ? "the copy begins"
@@ -251,15 +259,17 @@ static void measure(const struct step *step, const virDomainBlockJobInfo *job)
 	if (now_ms - last_ms < SAMPLE_MS) {
 		return;
 	}
+	double speed = vrms_field_real(progress, "bytes_per_ms");
+
 	if (last_ms > 0 && bytes > 0) {
-		double speed = (double)bytes / (double)(now_ms - last_ms);
+		double sample = (double)bytes / (double)(now_ms - last_ms);
 
-		speed = (speed + 3 * (vrms_field_real(progress, "bytes_per_ms") ?: speed)) / 4;
+		speed = (sample + 3 * (speed ?: sample)) / 4;
 		json_object_set_new(progress, "bytes_per_ms", json_real(speed));
+	} else if (last_ms > 0) {
+		speed = MIN(speed, (double)BURST_BYTES / (double)(now_ms - last_ms));
 	}
-	const double speed =
-	    vrms_field_real(progress, "bytes_per_ms") ?: (double)job->bandwidth / 1000;
-
+	speed = speed ?: (double)job->bandwidth / 1000;
 	vrms_progress_print(job->cur, job->end, speed > 0 ? (int64_t)((double)job->cur / speed) : 0,
 			    text);
 	report(step, job->type == VIR_DOMAIN_BLOCK_JOB_TYPE_COPY
@@ -447,36 +457,54 @@ static int read_definition(struct step *step)
 	return vrms_xml_edit_open(&step->definition, text ?: "", "libvirt", step->task->error);
 }
 
-/* Takes the disks that have pivoted outside a move into the definition, if all hosts reach them. */
+/* Takes a disk that has pivoted outside a move into the definition, if all hosts reach it. */
+static int follow_pivot(struct step *step, const struct vrms_drift_part *disk)
+{
+	struct vrms_xml_edit taken VRMS_CLEANUP(vrms_xml_edit_done) = {0};
+	const xmlNode *live = disk->elements[VRMS_DRIFT_LIVE];
+	struct vrms_error *error = step->task->error;
+	int rc = check_calm(step);
+
+	if (rc < 0) {
+		return rc;
+	}
+	vrms_field_set_int(step->progress, "follow_ms", vrms_now_ms() + FOLLOW_MS);
+	if (vrms_block_copy_allow(step->domain, vrms_block_jobs_path(live), error) < 0 ||
+	    vrms_block_jobs_flush(step->domain, live, error) < 0) {
+		return -EIO;
+	}
+	rc = vrms_from_running_take_pivot(step->task, step->vm, disk, &taken);
+	if (rc == 0) {
+		json_object_del(step->progress, "follow_ms");
+		copy_identities(step, &taken);
+	}
+	/* After a refusal the status reports the drift, and a later monitor asks again. */
+	return rc == -EPERM ? 0 : rc;
+}
+
+/* Returns how many disks it has tried, after which the step's definition may be outdated. */
 static int follow_pivots(struct step *step, const struct vrms_drift *drift)
 {
-	VRMS_EACH_PART (disk, drift) {
-		if (!vrms_from_running_has_pivoted(step->vm, drift, disk)) {
-			continue;
-		}
-		struct vrms_xml_edit taken VRMS_CLEANUP(vrms_xml_edit_done) = {0};
-		const xmlNode *live = disk->elements[VRMS_DRIFT_LIVE];
-		int rc = check_calm(step);
+	const struct vrms_drift_part *moved =
+	    step->record == NULL ? NULL : vrms_drift_find_disk(drift, step->target);
+	int count = 0;
 
-		if (rc == 0) {
-			rc = vrms_block_copy_allow(step->domain, vrms_block_jobs_path(live),
-						   step->task->error);
-		}
-		if (rc == 0) {
-			rc = vrms_block_jobs_flush(step->domain, live, step->task->error);
-		}
-		if (rc == 0) {
-			rc = vrms_from_running_take_pivot(step->task, step->vm, disk, &taken);
-		}
-		if (rc == 0) {
-			copy_identities(step, &taken);
-		}
-		/* After a refusal the status reports the drift, and a later monitor asks again. */
-		if (rc < 0 && rc != -EPERM) {
-			return rc;
+	if (step->record != NULL &&
+	    (step->vm->id == NULL || vrms_now_ms() < vrms_field_int(step->progress, "follow_ms") ||
+	     vrms_block_copy_is_pivoting(step->domain))) {
+		return 0;
+	}
+	VRMS_EACH_PART (disk, drift) {
+		if (disk != moved && vrms_from_running_has_pivoted(step->vm, drift, disk)) {
+			int rc = follow_pivot(step, disk);
+
+			if (rc < 0) {
+				return rc;
+			}
+			count++;
 		}
 	}
-	return NO_MOVE;
+	return count;
 }
 
 static int take_step(struct step *step, virConnectPtr connection)
@@ -487,11 +515,14 @@ static int take_step(struct step *step, virConnectPtr connection)
 	if (step->domain == NULL && virGetLastErrorCode() != VIR_ERR_NO_DOMAIN) {
 		return check_libvirt(step, false);
 	}
-	int rc = (int)virDomainGetID(step->domain) < 0 ? NO_MOVE : read_definition(step);
+	if ((int)virDomainGetID(step->domain) < 0) {
+		return 0;
+	}
+	int rc = read_definition(step);
 
 	step->record = vrms_move_record_find(step->definition.root);
-	if (rc != 0 || (step->record == NULL && step->vm->id == NULL)) {
-		return rc < 0 ? rc : NO_MOVE;
+	if (rc < 0 || (step->record == NULL && step->vm->id == NULL)) {
+		return rc;
 	}
 	if (step->record != NULL &&
 	    vrms_block_jobs_resume(step->domain, &step->lock, error) == -EBUSY) {
@@ -504,10 +535,11 @@ static int take_step(struct step *step, virConnectPtr connection)
 	if (check_libvirt(step, live != NULL) < 0 || vrms_drift_compare(&drift, error) < 0) {
 		return -EIO;
 	}
-	if (step->record == NULL) {
-		return follow_pivots(step, &drift);
+	step->target = vrms_task_text(step->task, "%s", vrms_xml_get(step->record, "disk") ?: "");
+	rc = follow_pivots(step, &drift);
+	if (rc != 0 || step->record == NULL) {
+		return MIN(rc, 0);
 	}
-	step->target = vrms_task_text(step->task, "%s", vrms_xml_get(step->record, "disk"));
 	step->rate = vrms_xml_get(step->record, "paused") != NULL ||
 			     vrms_field_true(step->progress, "paused")
 			 ? VRMS_BLOCK_COPY_PAUSED
@@ -534,9 +566,7 @@ bool vrms_move_disk_step(struct vrms_task *task, struct vrms_managed_vm *vm, jso
 			report(&step, task->error->text);
 		}
 		vrms_field_add(progress, "tries", rc != -EBUSY && rc != -EAGAIN);
-		int64_t wait_ms = rc == -EBUSY || rc == -EAGAIN ? WAIT_MS
-				  : rc == -ETIMEDOUT            ? VRMS_BLOCK_COPY_REST_MS
-								: RETRY_MS;
+		int64_t wait_ms = rc == -EBUSY || rc == -EAGAIN ? WAIT_MS : RETRY_MS;
 
 		vrms_field_set_int(progress, "step_ms", vrms_now_ms() + (is_urgent ? 0 : wait_ms));
 	}
@@ -545,50 +575,4 @@ bool vrms_move_disk_step(struct vrms_task *task, struct vrms_managed_vm *vm, jso
 
 	vrms_field_set_text(progress, "level", is_stuck ? "warning" : "note");
 	return rc < 0 || step.record != NULL;
-}
-
-/* ---- vrmsd's job */
-
-static void step_announced(struct vrms_task *task, const char *path, bool has_new_cib)
-{
-	json_auto_t *progress = json_load_file(path, 0, NULL) ?: json_object();
-	struct vrms_managed_vm *vm = task->vms;
-
-	while (vm != NULL && strcmp(vrms_format(VRMS_MOVE_PROGRESS_PATH, vm->id).text, path) != 0) {
-		vm = vm->next;
-	}
-	if (vm != NULL && vrms_move_disk_step(task, vm, progress)) {
-		char *text VRMS_CLEANUP(vrms_freep) = json_dumps(progress, 0);
-
-		(void)!vrms_file_write_text(path, text ?: "", 0644, NULL);
-	} else if (vm != NULL || has_new_cib) {
-		unlink(path);
-	}
-}
-
-int vrms_command_move_disks(struct vrms_task *task)
-{
-	/* In vrmsd's unit, /etc and /home are read-only, and a stop would kill this process while
-	 * it has a guest paused.  vrmsd's time limit does not reach the other unit. */
-	if (vrms_host_has_systemd() && getenv("VRMS_UNCONFINED") == NULL) {
-		return vrms_task_spawn(task, VRMS_ARGV(VRMS_UNCONFINED_VRMS, "move-disks"));
-	}
-	alarm(LIMIT_S);
-	int lock VRMS_CLEANUP(vrms_closep) =
-	    vrms_file_lock("/run/vrms/move-disks.lock", true, task->error);
-	int rc = lock < 0 ? lock : vrms_managed_vms_open(task);
-
-	for (bool is_first = true; rc == 0 && vrms_task_elapsed_ms(task) < RUN_MS;
-	     is_first = false) {
-		glob_t found VRMS_CLEANUP(globfree) = vrms_glob(0, VRMS_MOVE_PROGRESS_PATH, "*");
-
-		if (found.gl_pathc == 0 || task->cib == NULL) {
-			break;
-		}
-		for (size_t i = 0; i < found.gl_pathc; i++) {
-			step_announced(task, found.gl_pathv[i], is_first);
-		}
-		rc = vrms_task_sleep(task, VRMS_MOVE_DISK_POLL_MS);
-	}
-	return rc;
 }

@@ -5,6 +5,7 @@
 #include <libvirt/virterror.h>
 #include <limits.h>
 #include <sys/param.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/child.h"
@@ -188,6 +189,21 @@ static int pause_and_flush(virDomainPtr domain, const char *disk, const xmlNode 
 	return vrms_block_jobs_flush(domain, mirror, error);
 }
 
+/* QEMU opens the old image again when the pivot makes it read-only (raw_reconfigure_getfd() in
+ * block/file-posix.c).  But the source of a migration has given that file back to root, unless
+ * libvirt knows its file system as a shared one (virSecurityDACRestoreImageLabelSingle()). */
+static void return_old_image(const xmlNode *mirror)
+{
+	const char *path = vrms_block_jobs_path(mirror->parent);
+	struct stat old, new;
+
+	if (stat(path ?: "", &old) == 0 && S_ISREG(old.st_mode) && old.st_uid == 0 &&
+	    (old.st_mode & (S_IRGRP | S_IROTH)) == 0 &&
+	    stat(vrms_block_jobs_path(mirror) ?: "", &new) == 0 && new.st_uid != 0) {
+		(void)!chown(path, new.st_uid, new.st_gid);
+	}
+}
+
 int vrms_block_copy_pivot(virDomainPtr domain, const char *disk, const xmlNode *mirror,
 			  struct vrms_error *error)
 {
@@ -197,6 +213,7 @@ int vrms_block_copy_pivot(virDomainPtr domain, const char *disk, const xmlNode *
 	if (lags(domain, disk, LAG_BYTES_MAX)) {
 		return vrms_error_set(error, -EAGAIN, "the copy lags behind the guest");
 	}
+	return_old_image(mirror);
 	/* This flush takes the bulk of the data out of the pause. */
 	int rc = vrms_block_jobs_flush(domain, mirror, error);
 

@@ -160,7 +160,6 @@ move() {
 	change 9
 	backup_is_right
 	migrate
-	give_to_qemu "$SAN/b" # QEMU opens the old image again at the pivot.
 	wait_until 120 "the copy runs on the other host" job_is "Block Copy 65536"
 	change 10
 	backup_is_right
@@ -212,6 +211,17 @@ restore_ends_the_move() {
 	backup_is_right
 }
 
+restore_during_a_copy() {
+	mkdir "$SAN/e"
+	vrms vm move-disk --yes db --to /srv/e --rate 64K --no-wait
+	wait_until 120 "the copy runs" job_is "Block Copy 65536"
+	vrms vm restore --yes --no-save db "$(newest)"
+	wait_until 120 "the copy begins anew" job_is "Block Copy 65536"
+	vrms vm move-disk db --back
+	prints_nothing ls "$SAN/e"
+	backup_is_right
+}
+
 old_storage_dies_half_way() {
 	begin_old_move d
 	vrms vm stop --yes db
@@ -250,6 +260,7 @@ run_case move "backups during and after a move to a volume are right"
 run_case restore_follows "a point of a raw file is restored to the volume, without the old storage"
 run_case half_moved_and_off "the backup of a half-moved disk follows the definition"
 run_case restore_ends_the_move "a restore of a half-moved disk ends the move"
+run_case restore_during_a_copy "a move goes on after a restore of its disk"
 run_case old_storage_dies_half_way "a VM that has lost its old storage half way is not backed up, and can be restored"
 run_case saved_memory "a job steps aside for a stop that saves the memory"
 finish

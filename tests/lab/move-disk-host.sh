@@ -180,7 +180,13 @@ begin --to ./small --delete-old
 virsh -q blockjob web vda --abort
 truncate -s 0 small/web-vda.qcow2
 mount -o remount,size=4m small
-expect 2 "the storage may be full" -- move web --rate 0
+expect 2 "the storage is too full" -- move web --rate 0
+expect 0 -- test "$(stat -c %b small/web-vda.qcow2)" -lt 2048
+umount small
+expect 2 "may not have mounted the storage" -- move web
+prints_nothing ls small
+mount -t tmpfs -o size=4m none small
+: >small/web-vda.qcow2
 expect 0 running -- virsh domstate web
 write 9 0
 mount -o remount,size=12m small

@@ -128,6 +128,21 @@ turns_back() {
 	has_data
 }
 
+another_disk_pivots() {
+	vrms vm edit web --yes --disk /srv/a/second.qcow2,size=8M
+	begin --to /srv/b
+	on_host virsh -q blockcopy web "$(defined '//disk[2]/target/@dev')" /srv/a/third.qcow2 --transient-job --wait --pivot
+	note_disks
+	wait_until 120 "the definition follows the pivot" is_second /srv/a/third.qcow2
+	phase_is copy
+	move --back --rate 0
+	vrms vm stop web
+	vrms vm edit web --yes --remove "$(defined '//disk[2]/target/@dev')"
+	rm "$SAN"/a/{second,third}.qcow2*
+	vrms vm start web
+}
+is_second() { [ "$(defined '//disk[2]/source/@file')" = "$1" ]; }
+
 crash() {
 	local host pid
 	host=$(host_of "$VM") pid=$(qemu_pid "$VM" "$host")
@@ -378,6 +393,7 @@ run_case set_up "the cluster has two directories and two volume groups"
 run_case four_directions "a disk moves between files and volumes, on a remote host and while its VM is stopped"
 run_case unfenced_group "no disk moves to a LUN that the storage fence leaves out"
 run_case turns_back "the status shows a move, which pauses, and turns back on another host"
+run_case another_disk_pivots "the definition follows the pivot of another disk during a move"
 run_case outlasts_crashes "QEMU may die before the copy, and just after the pivot"
 run_case old_move_is_finished "vrmsd finishes a move that release 0.4 has begun"
 run_case pivot_is_interrupted "an interrupted pivot leaves the guest neither paused nor unable to start"
