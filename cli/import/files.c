@@ -117,7 +117,8 @@ static int examine_disk(struct import *import, struct vrms_import_disk *disk,
 			struct vrms_import_copy *copy)
 {
 	struct vrms_task *task = import->task;
-	const char *named = import->is_image ? import->job->source : find_named(task, disk->key);
+	bool is_source = import->is_image && disk != &import->job->vm.nvram;
+	const char *named = is_source ? import->job->source : find_named(task, disk->key);
 
 	copy->is_left_out = strcmp(named ?: "", "none") == 0;
 	if (copy->is_left_out || (named == NULL && disk->file[0] == '\0')) {

@@ -174,8 +174,8 @@ the_timer_runs_the_hooks_of_a_backup() {
 
 a_vm_has_a_seed_uefi_and_a_tpm() {
 	on node1 'qemu-img create -q -f qcow2 debian.qcow2 8M; cp .ssh/authorized_keys admin.pub'
-	known_fault "the import of a bare image with UEFI takes that image for the variables too" 'the disk nvram: .* is already the file' \
-		node1 'vrms vm import debian.qcow2 --name web3 --memory 64M --to /srv/disk --firmware uefi --no-start'
+	on node1 'vrms vm import debian.qcow2 --name web3 --memory 64M --to /srv/disk --firmware uefi --no-start &&
+		test -s /srv/disk/web3-nvram.raw && vrms vm remove --yes web3'
 	EDIT='s/2G/64M --no-start/; s/20G/16M/' typed node1 cloud-images.md 'vrms vm import'
 	on node1 'vrms vm edit web2 --firmware uefi --tpm && vrms vm start web2'
 	on node1 'virsh dumpxml web2 | grep "<nvram"; pgrep -x swtpm

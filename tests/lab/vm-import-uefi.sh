@@ -56,6 +56,8 @@ make_disk gpt '-F -c 1' centos/shimx64.efi almalinux/{shimx64,grubx64,mmx64}.efi
 expect 0 "would get the variables of" -- import $DISK --name vm --memory 64M --dry-run
 expect 0 'a boot entry for \EFI\almalinux\shimx64.efi' -- import $DISK --name vm --memory 64M
 has_variables "open almalinux/shimx64.efi centos/shimx64.efi"
+expect 0 -- import $DISK --name vm --memory 64M --firmware uefi
+has_variables "open almalinux/shimx64.efi centos/shimx64.efi"
 write_conf vm local:100/$DISK
 printf 'bios: ovmf\nmachine: q35\n' >>vm.conf
 make_disk dos '-c 2' Boot/bootx64.efi Microsoft/Boot/bootmgfw.efi systemd/systemd-bootx64.efi
