@@ -53,7 +53,7 @@ static const struct vrms_command_word words[] = {
     {VM("recover|cleanup"), "vm start", "; 'vrms vm show' says why a VM is down"},
     {VM("resize|blockresize"), "vm edit", " with --disk vda=+10G, --memory or --cpus"},
     {VM("set|setmem|setvcpus|change-media|@(at|de)tach-*"), "vm edit"},
-    {VM("rename|domrename"), "vm clone", " for a copy; see also \"Renaming a VM\" in vrms-vm(8)"},
+    {VM("rename|domrename"), "vm rename"},
     {VM("move_disk|blockcopy|disk move"), "vm move-disk"},
     {VM("terminal|vncdisplay|domdisplay"), "vm console"},
     {VM("importovf|importdisk"), "vm import"},

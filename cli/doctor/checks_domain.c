@@ -395,8 +395,8 @@ static void internal_snapshots(struct vrms_check_ctx *ctx, const json_t *facts, 
 			vrms_check_report(ctx, name,
 					  "\"virsh snapshot-revert\" on %s would switch %s off",
 					  host, name);
-			vrms_check_advise(ctx, "before a revert, on %s: vrms backup release %s",
-					  host, vrms_format_argument(name).text);
+			vrms_check_advise(ctx, "before a revert, on %s: vrms backup release -- %s",
+					  host, name);
 		}
 	}
 }

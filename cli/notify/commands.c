@@ -242,8 +242,7 @@ static int run_add(struct vrms_task *task)
 	rc = fill_target(target, task->call->command->name, address, task->settings, task->error);
 	if (rc == 0 && vrms_notify_is_plain_http(target)) {
 		fprintf(stderr, "warning: http:// is not encrypted; use https:// for a login, or "
-				"if the URL or a "
-				"template contains a token\n");
+				"if the URL or a template contains a token\n");
 	}
 	return rc < 0 ? rc : store_target(target, address, task->error);
 }

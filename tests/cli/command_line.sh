@@ -199,7 +199,7 @@ host:node
 node drain a:drain
 Host Standby a:drain
 vm resize a:vm edit
-vm rename a b:vm clone
+vm domrename a b:vm rename
 vm recover a:vm start
 shutdown a:vm stop
 resource move a:vm migrate

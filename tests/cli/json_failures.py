@@ -85,7 +85,7 @@ class Failures(unittest.TestCase):
         self.call("vrms-backup init")
         result = self.call("env -u CIB_file vrms-backup schedule run --config conf --dry-run",
                            "--connect=test:///default", "--json")
-        self.assertEqual(json.loads(result.stdout), {"holds": True})
+        self.assertEqual(json.loads(result.stdout), {"holds": True, "changed": True})
         self.assertIn("test: full is due", result.stderr)
 
     def test_a_signal_ends_a_command(self) -> None:

@@ -72,7 +72,8 @@ expect 2 "SSL connect error" -- try "${broken[@]}" "${trusted[@]}"
 expect 0 ": sent" -- try "${login[@]}" "${trusted[@]}"
 holds logins 'length == 1'
 expect 0 ": sent" -- try webhook https://$HOST:8443/ "${trusted[@]}"
-expect 0 "use https:// for a login" ": sent" -- try webhook $URL --login-file "$work/login"
+expect 0 ": sent" -- try webhook $URL --login-file "$work/login"
+expect 0 "use https:// for a login" -- vrms notify add webhook $URL/other --login-file "$work/login"
 expect 1 "need https://" -- vrms notify add webhook $URL "${trusted[@]}"
 expect 1 "no private key" -- vrms notify add "${relay[@]}" --ca-file "$work/relay.key"
 expect 1 "--tls-name must be" -- vrms notify add "${relay[@]}" --tls-name relay:25

@@ -125,7 +125,7 @@ expect 0 "VRMS OK" -- vrms status --nagios
 
 # Room is not all that a fail-over needs.
 cluster '/<node id="3"/s/"off"/"on"/; /<node id="1"/s/6144/5120/' .
-expect 0 "does not survive the loss of n2" "2 start again," "finds no room" "vrms undrain n3" -- vrms status
+expect 0 "does not survive the loss of n2" "2 start again," "finds no room" "vrms drain n3" -- vrms status
 cluster '/<node_state id="3"/s/"online" in_ccm="true"/"offline" in_ccm="false"/' 'del(.gathered.hosts.n3)'
 expect 0 "quorum 2 of 3, 6 of 9 VMs run, survives no loss" "n3: lost, and not fenced yet" \
 	"web3, web6, web9: on a lost host" "no quorum: nothing starts again" -- vrms status
@@ -234,7 +234,7 @@ cluster "$(transient 3 standby=on)" 'at("n2").domains.loose.state = "running" | 
 	machines: {vms: [{vm: "web5", limited_ms: 9000}]}, problems: [{level: "warning", text: "full", mend: "df"}]}'
 VRMS_BACKUP_REPOSITORY=$work PATH=$work/bin:$PATH holds '["vrms vm backup web3", "vrms vm backup web1",
 	"on n2: vrms vm import loose", "on n2: vrms tune status", "on n2: vrms explain vm web5", "on n2: df",
-	"vrms undrain n3"] - [.problems[].mend] == []' vrms status --json
+	"vrms drain n3"] - [.problems[].mend] == []' vrms status --json
 
 # A host in standby is shown as drained only when it runs no VM, and the JSON keeps its word.
 cluster "$(transient 3 standby=on)" .
@@ -243,6 +243,8 @@ expect 0 "draining, and still runs 3 VMs" -- vrms status
 expect 0 "draining" -- vrms node list
 lacks drained vrms node list
 lacks drained vrms node show n3
+cluster "$(transient 3 standby=on)"'; /<node_state id="3"/,/<\/node_state>/{/<lrm_resource /d}' 'at("n3").domains = {}'
+expect 0 "n3: drained" "vrms undrain n3" -- vrms status
 
 # The doctor's findings of five minutes ago say their age, and yield to what is known now.
 stored() { # EPOCH ID=OBJECT...

@@ -192,7 +192,8 @@ done
 # Only somebody who types the command is asked.  A script gets as far as the stop, which fails here.
 touch refuse
 echo n >answer
-expect 1 "would be shut down" "not done" -- script -qec "set -m; vrms vm restore --repository points -- '$WEB@1'" /dev/null <answer
+expect 1 "would be shut down" "not done" -- script -qec "set -m; vrms vm restore --repository points -- '$WEB@1'; exit" /dev/null <answer
+expect 1 "the change of the CIB has failed" -- script -qec "exec vrms vm restore --repository points -- '$WEB@1'" /dev/null
 expect 1 "the change of the CIB has failed" -- script -qec "vrms vm restore --repository points -- '$WEB@1'; exit" /dev/null
 expect 1 "the change of the CIB has failed" -- script -qec "exec vrms vm restore --json --repository points -- '$WEB@1'" /dev/null
 expect 1 "the change of the CIB has failed" -- vm restore --repository points -- "$WEB@1"
