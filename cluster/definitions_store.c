@@ -225,6 +225,28 @@ static void add_edit(const char *folder, const char *name, const json_t *record,
 	}
 }
 
+/* An editor or install(1) removes the file just before it writes the new one, which has to stay. */
+static int restore_file(const char *folder, const json_t *record, struct vrms_error *error)
+{
+	const char *name = vrms_field_text(record, "name"), *xml = vrms_field_text(record, "xml");
+	struct path file = file_of(folder, name), copy = state_of(folder, name, ".back");
+	struct stat status;
+
+	if (xml[0] == '\0' || access(file.text, F_OK) == 0) {
+		return 0;
+	}
+	if (lstat(file.text, &status) == 0 && S_ISLNK(status.st_mode)) {
+		return write_file(folder, record, error);
+	}
+	int rc = vrms_file_write_text(copy.text, xml, 0600, error);
+
+	if (rc == 0 && link(copy.text, file.text) < 0 && errno != EEXIST) {
+		rc = vrms_error_errno(error, -errno, "%s", file.text);
+	}
+	(void)unlink(copy.text);
+	return rc;
+}
+
 /* Returns a name's record, or NULL if it has none, after it has applied a pending record and
  * restored a missing file.  The caller holds the lock. */
 static int reconcile(const char *folder, const char *name, json_t **ret_record,
@@ -237,8 +259,8 @@ static int reconcile(const char *folder, const char *name, json_t **ret_record,
 	}
 	json_auto_t *record = read_record(folder, name, ".json");
 
-	if (record != NULL && access(file_of(folder, name).text, F_OK) < 0) {
-		rc = write_file(folder, record, error);
+	if (record != NULL) {
+		rc = restore_file(folder, record, error);
 	}
 	if (rc == 0) {
 		*ret_record = VRMS_TAKE(record);

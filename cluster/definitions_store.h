@@ -6,6 +6,7 @@
  *   FOLDER/NAME.conflict-refused  the last edit that has failed its checks
  *   FOLDER/.state/NAME.json     the record of the version that the host has taken last
  *   FOLDER/.state/NAME.new      a pending record; after a power cut the next reader applies it
+ *   FOLDER/.state/NAME.back     a missing file just before it is restored
  *   FOLDER/.state/NAME.old      the definition before the last change
  *
  * A file that differs from its record, or has none, was edited on this host.  The store only

@@ -170,6 +170,28 @@ START_TEST(an_edit_by_hand_spreads_unless_it_is_broken)
 }
 END_TEST
 
+/* The store's next flush takes so long that an editor writes this file meanwhile. */
+static const char *written_meanwhile;
+
+int fsync(int fd)
+{
+	const char *path = VRMS_TAKE(written_meanwhile);
+
+	if (path != NULL) {
+		edit(path, XML("2"));
+	}
+	return fdatasync(fd);
+}
+
+START_TEST(a_missing_file_is_not_restored_over_the_one_that_an_editor_writes)
+{
+	ck_assert(put("abc", "web", XML("1")) == 0 && unlink("b/web.xml") == 0);
+	written_meanwhile = "b/web.xml";
+	compare("abc");
+	ck_assert(written_meanwhile == NULL && all_have(XML("2")));
+}
+END_TEST
+
 START_TEST(a_file_that_was_copied_to_a_new_host_replaces_nothing)
 {
 	ck_assert(put("ab", "web", XML("new")) == 0 && mkdir("c", 0700) == 0);
@@ -430,6 +452,7 @@ UNIT_MAIN("cli_definitions_sync", a_host_that_was_away_gets_changes_and_removals
 	  an_edit_by_hand_spreads_unless_it_is_broken,
 	  a_file_that_was_copied_to_a_new_host_replaces_nothing,
 	  of_two_changes_at_once_the_second_is_refused_and_undoes_nothing,
+	  a_missing_file_is_not_restored_over_the_one_that_an_editor_writes,
 	  a_remote_host_gets_only_the_change_that_the_ring_has_taken,
 	  an_edit_of_an_outdated_copy_is_a_conflict_until_it_becomes_the_current_version,
 	  an_edit_is_taken_up_before_a_change_and_of_two_edits_none_is_lost,
