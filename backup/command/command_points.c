@@ -94,6 +94,23 @@ static int check_target(const struct vrms_point_list *from, const struct vrms_po
 	return 0;
 }
 
+/* Says for whom the command waits, if it has to. */
+static int open_for_rename(const struct vrms_cli *cli, struct vrms_open *ret_open,
+			   struct vrms_error *error)
+{
+	struct vrms_cli at_once = *cli;
+
+	at_once.lock_wait_ms = 0;
+	int rc = vrms_open_repository(&at_once, VRMS_LOCK_EXCLUSIVE, "rename", ret_open, error);
+
+	if (rc != -EBUSY || cli->lock_wait_ms == 0) {
+		return rc;
+	}
+	fprintf(stderr, "waiting for the %s\n", vrms_printable(error->text).text);
+	vrms_open_done(ret_open);
+	return vrms_open_repository(cli, VRMS_LOCK_EXCLUSIVE, "rename", ret_open, error);
+}
+
 /* The points of an earlier VM with that name stay. */
 int vrms_command_rename(const struct vrms_cli *cli, struct vrms_error *error)
 {
@@ -107,7 +124,7 @@ int vrms_command_rename(const struct vrms_cli *cli, struct vrms_error *error)
 		return vrms_error_set(error, -EINVAL,
 				      "the two names have to differ, and have no '/'");
 	}
-	if (vrms_open_repository(cli, VRMS_LOCK_EXCLUSIVE, "rename", &open, error) < 0 ||
+	if (open_for_rename(cli, &open, error) < 0 ||
 	    vrms_points_read(open.repository, old, &from, error) < 0 ||
 	    vrms_points_read(open.repository, name, &to, error) < 0) {
 		return -EIO;

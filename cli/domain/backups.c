@@ -23,6 +23,7 @@
 #define POLICIES VRMS_CONFDIR "/backup.conf"
 
 enum { POLICIES_BYTES_MAX = 1 << 20, OUTPUT_BYTES_MAX = 1 << 28, ARGS_MAX = 256 };
+enum { RENAME_WAIT_MS = 24 * 60 * 60 * 1000 };
 
 /* A command line of vrms-backup.  Some of its arguments point into the parsed backup.conf. */
 struct command_line {
@@ -302,7 +303,9 @@ int vrms_backups_run(struct vrms_task *task, const struct vrms_managed_vm *vm, c
 		add_option(&command_line, "--disk",
 			   vrms_task_text(task, "%s=%s", part, json_string_value(path)));
 	}
-	add(&command_line, VRMS_ARGV("--lock-wait", "10min"));
+	if (!vrms_text_is(options[0], "--lock-wait")) {
+		add(&command_line, VRMS_ARGV("--lock-wait", "10min"));
+	}
 	add(&command_line, options);
 	if (point != NULL) {
 		add(&command_line, VRMS_ARGV("--", point));
@@ -357,13 +360,32 @@ static const char *section_of(struct vrms_task *task, const char *vm, const char
 			      strcmp(how_often, "no") == 0 ? "backup" : "incremental", how_often);
 }
 
-int vrms_backups_set_policy(struct vrms_task *task, const char *vm, const char *how_often)
+/* Replaces backup.conf, unless the text would be refused there. */
+static int write_policies(struct vrms_task *task, const char *text)
 {
 	struct vrms_policies *policies VRMS_CLEANUP(vrms_policies_freep) = NULL;
-	char *old VRMS_CLEANUP(vrms_freep) = NULL;
 	struct stat status;
+	int rc = vrms_policies_parse(text, POLICIES, &policies, task->error);
 
+	if (rc < 0) {
+		return rc;
+	}
+	if (task->options.dry_run) {
+		vrms_script_write(task, POLICIES, text, false);
+		return 0;
+	}
 	if (stat(POLICIES, &status) < 0) {
+		return vrms_error_errno(task->error, -errno, POLICIES);
+	}
+	vrms_interrupt_defer();
+	return vrms_file_write_text(POLICIES, text, status.st_mode & 0777, task->error);
+}
+
+int vrms_backups_set_policy(struct vrms_task *task, const char *vm, const char *how_often)
+{
+	char *old VRMS_CLEANUP(vrms_freep) = NULL;
+
+	if (access(POLICIES, F_OK) < 0) {
 		return 0;
 	}
 	int rc = vrms_text_read(POLICIES, POLICIES_BYTES_MAX, &old, NULL, task->error);
@@ -382,66 +404,89 @@ int vrms_backups_set_policy(struct vrms_task *task, const char *vm, const char *
 	if (rc < 0 || (text == old && how_often == NULL)) {
 		return rc;
 	}
-	text = vrms_task_text(task, "%s%s", text,
-			      how_often == NULL ? "" : section_of(task, vm, how_often));
-	rc = vrms_policies_parse(text, POLICIES, &policies, task->error);
-	if (rc < 0) {
-		return rc;
-	}
-	if (task->options.dry_run) {
-		vrms_script_write(task, POLICIES, text, false);
-		return 0;
-	}
-	vrms_interrupt_defer();
-	return vrms_file_write_text(POLICIES, text, status.st_mode & 0777, task->error);
+	return write_policies(task,
+			      vrms_task_text(task, "%s%s", text,
+					     how_often == NULL ? ""
+							       : section_of(task, vm, how_often)));
 }
 
-static int rename_section(struct vrms_task *task, const char *old, const char *name)
+/* Returns the header with `name` added or taken out, or NULL if its section is not that of `vm`.
+ * `names` is the text between its brackets. */
+static const char *rewrite_header(struct vrms_task *task, char *names, const char *vm,
+				  const char *name, bool is_named)
 {
-	char *text VRMS_CLEANUP(vrms_freep) = vrms_file_load(POLICIES_BYTES_MAX, POLICIES);
-	const char *header = vrms_task_text(task, "[vm \"%s\"]", old),
-		   *plain = vrms_task_text(task, "[vm %s]", old);
-	const char *found = strstr(text ?: "", header) ?: strstr(text ?: "", plain);
-	char quoted[1024];
-	struct stat status;
+	char quoted[2 * VRMS_POLICY_NAME_BYTES + 4];
+	const char *header = "[vm";
+	bool has_vm = false, has_name = false;
 
-	if (found == NULL || stat(POLICIES, &status) < 0) {
-		if (vrms_backups_has_section(task, old) && !vrms_backups_has_section(task, name)) {
-			VRMS_SAY(task, "the section of backup.conf that fits %s does not fit %s",
-				 old, name);
+	if (strcasecmp(vrms_ini_word(&names, " \t") ?: "", "vm") != 0) {
+		return NULL;
+	}
+	for (const char *word; (word = vrms_ini_word(&names, " \t")) != NULL;) {
+		has_vm |= strcmp(word, vm) == 0;
+		has_name |= strcmp(word, name) == 0;
+		if (strcmp(word, name) != 0) {
+			header = vrms_task_text(task, "%s %s", header,
+						vrms_ini_quote(word, quoted, sizeof(quoted)));
 		}
-		return 0;
 	}
-	const char *changed =
-	    vrms_task_text(task, "%.*s[vm %s]%s", (int)(found - text), text,
-			   vrms_ini_quote(name, quoted, sizeof(quoted)),
-			   found + strlen(vrms_starts_with(found, header) ? header : plain));
+	if (!has_vm || has_name == is_named) {
+		return NULL;
+	}
+	return vrms_task_text(task, "%s%s%s]", header, is_named ? " " : "",
+			      is_named ? vrms_ini_quote(name, quoted, sizeof(quoted)) : "");
+}
 
-	if (task->options.dry_run) {
-		vrms_script_write(task, POLICIES, changed, false);
-	} else if (vrms_file_write_text(POLICIES, changed, status.st_mode & 0777, task->error) <
-		   0) {
-		return -EIO;
+int vrms_backups_name_in_section(struct vrms_task *task, const char *vm, const char *name,
+				 bool is_named)
+{
+	struct vrms_ini ini VRMS_CLEANUP(vrms_ini_done) = {0};
+	char *text VRMS_CLEANUP(vrms_freep) = NULL;
+	int rc = vrms_text_read(POLICIES, POLICIES_BYTES_MAX, &text, NULL, task->error);
+
+	if (rc < 0) {
+		return rc == -ENOENT ? 0 : rc;
 	}
-	return vrms_task_call(task, VRMS_ARGV("vrms-backup", "schedule", "sync"));
+	rc = vrms_ini_begin(&ini, POLICIES, text, task->error);
+	while (rc == 0 && vrms_ini_next(&ini)) {
+		const char *begin = text + (ini.text - ini.copy), *end = begin + strlen(ini.text);
+		char *names = NULL;
+
+		rc = vrms_ini_section(&ini, &names, task->error);
+		const char *header = rewrite_header(task, names, vm, name, is_named);
+
+		if (header != NULL) {
+			rc = write_policies(task,
+					    vrms_task_text(task, "%.*s%s%s", (int)(begin - text),
+							   text, header, end));
+			return rc < 0 ? rc
+				      : vrms_task_call(task, VRMS_ARGV("vrms-backup", "schedule",
+								       "sync"));
+		}
+	}
+	return rc < 0 ? vrms_ini_fail(&ini, rc, task->error) : 0;
 }
 
 int vrms_backups_rename(struct vrms_task *task, const char *old, const char *name, const char *uuid)
 {
-	json_t *points = NULL;
-
-	if (vrms_backups_check(task) < 0) {
-		vrms_error_clear(task->error);
-		return 0;
-	}
-	int rc = vrms_backups_query(task, "list", NULL, VRMS_BACKUPS_LIST_MS, &points);
 	const char *last = NULL;
+	json_t *points = NULL;
+	int rc = vrms_backups_check(task);
 
+	if (rc < 0) {
+		return rc == -ENOENT ? 0 : rc;
+	}
+	rc = vrms_backups_query(task, "list", NULL, VRMS_BACKUPS_LIST_MS, &points);
 	VRMS_EACH (point, points) {
 		last = vrms_field_is(point, "vm", old) ? vrms_field_text(point, "uuid") : last;
 	}
-	if (rc == 0 && last != NULL && (last[0] == '\0' || strcasecmp(last, uuid) == 0)) {
-		rc = vrms_backups_run(task, NULL, "rename", VRMS_ARGV("--", old, name), NULL, NULL);
+	if (rc < 0 || last == NULL || (last[0] != '\0' && strcasecmp(last, uuid) != 0)) {
+		return rc;
 	}
-	return rc < 0 ? rc : rename_section(task, old, name);
+	/* The rename waits for the backups of all VMs, which can take hours. */
+	const char *wait =
+	    vrms_task_text(task, "%lldms", (long long)(task->options.timeout_ms ?: RENAME_WAIT_MS));
+
+	return vrms_backups_run(task, NULL, "rename",
+				VRMS_ARGV("--lock-wait", wait, "--", old, name), NULL, NULL);
 }

@@ -47,7 +47,7 @@ VRMS_MUST_CHECK int vrms_backups_pair(struct vrms_task *task, const struct vrms_
 
 /* Runs a command of vrms-backup for a point at the terminal.  `targets` is {part: path} for its
  * --disk.  It and `vm`, whose libvirt is meant, may be NULL.  So may `point`, if the options end
- * with the arguments. */
+ * with the arguments.  They may begin with a --lock-wait in place of the usual ten minutes. */
 VRMS_MUST_CHECK int vrms_backups_run(struct vrms_task *task, const struct vrms_managed_vm *vm,
 				     const char *command, const char *const *options,
 				     json_t *targets, const char *point);
@@ -56,8 +56,14 @@ VRMS_MUST_CHECK int vrms_backups_run(struct vrms_task *task, const struct vrms_m
 VRMS_MUST_CHECK int vrms_backups_restore(struct vrms_task *task, const struct vrms_managed_vm *vm,
 					 const json_t *point, json_t *targets);
 
-/* Gives the new name to the restore points of the VM with that UUID, and to its section in
- * backup.conf.  Without a repository there is nothing to do. */
+/* Adds `name` to the section of backup.conf that names `vm`, or takes it out of that section, on
+ * all hosts.  Without such a section there is nothing to do.  Returns -EEXIST and changes nothing
+ * if another section has the name. */
+VRMS_MUST_CHECK int vrms_backups_name_in_section(struct vrms_task *task, const char *vm,
+						 const char *name, bool is_named);
+
+/* Gives the new name to the restore points of the VM with that UUID.  Without a repository there is
+ * nothing to do. */
 VRMS_MUST_CHECK int vrms_backups_rename(struct vrms_task *task, const char *old, const char *name,
 					const char *uuid);
 

@@ -132,6 +132,37 @@ static int undo_backups(struct vrms_task *task, const char *names, const char *o
 	return vrms_backups_rename(task, names, old, names + strlen(names) + 1);
 }
 
+static int undo_section(struct vrms_task *task, const char *old, const char *name)
+{
+	return vrms_backups_name_in_section(task, old, name, false);
+}
+
+/* The section of backup.conf has both names until the VM has its new one.  So no prune meets
+ * restore points without their policy, even if the command is killed. */
+static int rename_backups(struct vrms_task *task, const struct vrms_managed_vm *old,
+			  const char *name)
+{
+	if (vrms_backups_has_section(task, name) && !vrms_backups_has_section(task, old->name)) {
+		VRMS_SAY(task, "the VM gets the policy that backup.conf has for %s", name);
+	}
+	vrms_task_push_undo(task, undo_section, old->name, name,
+			    "editor " VRMS_CONFDIR "/backup.conf");
+	int rc = vrms_backups_name_in_section(task, old->name, name, true);
+
+	if (rc < 0) {
+		return vrms_error_wrap(task->error, rc, "the policy of %s cannot follow",
+				       old->name);
+	}
+	rc = vrms_backups_rename(task, old->name, name, old->uuid);
+	if (rc == 0) {
+		vrms_task_push_undo(task, undo_backups,
+				    vrms_task_text(task, "%s%c%s", name, '\0', old->uuid),
+				    old->name, "vrms backup rename -- %s %s",
+				    vrms_task_quote(task, name), vrms_task_quote(task, old->name));
+	}
+	return rc;
+}
+
 static int undo_stop(struct vrms_task *task, const char *id, const char *unused)
 {
 	struct vrms_managed_vm *vm = NULL;
@@ -200,6 +231,9 @@ static int switch_names(struct vrms_task *task, const struct renaming *renaming)
 	if (has_new_file && vrms_config_remove(task, old->config) < 0) {
 		VRMS_SAY(task, "%s stays: %s", old->config, task->error->text);
 	}
+	if (vrms_backups_name_in_section(task, new->name, old->name, false) < 0) {
+		VRMS_SAY(task, "backup.conf may still name %s: %s", old->name, task->error->text);
+	}
 	return 0;
 }
 
@@ -208,15 +242,11 @@ static int carry_out(struct vrms_task *task, struct renaming *renaming)
 	const struct vrms_managed_vm *old = renaming->old;
 	const char *name = renaming->new.name;
 	bool starts = !vrms_cib_is_stopped(task->cib, vrms_managed_vm_resource(task, old));
-	int rc = vrms_backups_rename(task, old->name, name, old->uuid);
+	int rc = rename_backups(task, old, name);
 
 	if (rc < 0) {
 		return rc;
 	}
-	vrms_task_push_undo(task, undo_backups,
-			    vrms_task_text(task, "%s%c%s", name, '\0', old->uuid), old->name,
-			    "vrms backup rename -- %s %s", vrms_task_quote(task, name),
-			    vrms_task_quote(task, old->name));
 	rc = stop(task, renaming, starts);
 	if (rc == 0) {
 		rc = switch_names(task, renaming);
