@@ -40,22 +40,53 @@ static void inherit_os(xmlNode *new, const xmlNode *old)
 	}
 }
 
-/* Cards that have no address are matched by their order later, which a new card would confuse. */
-static void inherit_mac(xmlNode *card, const xmlNode *old_devices)
+static bool have_same(const xmlNode *one, const xmlNode *other, const char *child)
 {
-	const xmlNode *source = vrms_xml_child(card, "source");
+	char *first VRMS_CLEANUP(vrms_freep) = vrms_inherit_outline(vrms_xml_child(one, child));
+	char *second VRMS_CLEANUP(vrms_freep) = vrms_inherit_outline(vrms_xml_child(other, child));
 
+	return strcmp(first, second) == 0;
+}
+
+enum likeness { UNLIKE, SAME_SOURCE, SAME_VLAN, SAME_MODEL };
+
+static enum likeness compare_cards(const xmlNode *card, const xmlNode *old)
+{
+	const xmlNode *source = vrms_xml_child(card, "source"),
+		      *old_source = vrms_xml_child(old, "source");
+
+	if (!vrms_xml_has(old_source, "bridge", vrms_xml_get(source, "bridge")) &&
+	    !vrms_xml_has(old_source, "network", vrms_xml_get(source, "network"))) {
+		return UNLIKE;
+	}
+	if (!have_same(card, old, "vlan") ||
+	    strcmp(vrms_xml_get(source, "portgroup") ?: "",
+		   vrms_xml_get(old_source, "portgroup") ?: "") != 0) {
+		return SAME_SOURCE;
+	}
+	return have_same(card, old, "model") ? SAME_MODEL : SAME_VLAN;
+}
+
+static void inherit_mac(xmlNode *card, const xmlNode *old_devices, enum likeness likeness)
+{
 	VRMS_XML_FOR_EACH (old, old_devices, "interface") {
-		const xmlNode *mac = vrms_xml_child(old, "mac"),
-			      *old_source = vrms_xml_child(old, "source");
+		const char *address = vrms_xml_get(vrms_xml_child(old, "mac"), "address");
 
 		if (vrms_xml_get(vrms_xml_child(card, "mac"), "address") == NULL &&
-		    (vrms_xml_has(old_source, "bridge", vrms_xml_get(source, "bridge")) ||
-		     vrms_xml_has(old_source, "network", vrms_xml_get(source, "network"))) &&
-		    vrms_xml_search(card->parent, "mac", "address", vrms_xml_get(mac, "address")) ==
-			NULL) {
-			vrms_xml_set(vrms_xml_ensure(card, "mac"), "address",
-				     vrms_xml_get(mac, "address"));
+		    compare_cards(card, old) == likeness &&
+		    vrms_xml_search(card->parent, "mac", "address", address) == NULL) {
+			vrms_xml_set(vrms_xml_ensure(card, "mac"), "address", address);
+		}
+	}
+}
+
+/* The cards that are most alike are paired first.  The remaining ones are paired by their order
+ * later, which a new or a removed card would confuse. */
+static void inherit_macs(xmlNode *devices, const xmlNode *old_devices)
+{
+	for (enum likeness likeness = SAME_MODEL; likeness > UNLIKE; likeness--) {
+		VRMS_XML_FOR_EACH (card, devices, "interface") {
+			inherit_mac(card, old_devices, likeness);
 		}
 	}
 }
@@ -152,9 +183,7 @@ void vrms_inherit_identity(struct vrms_xml_edit *new, const struct vrms_xml_edit
 		vrms_xml_set_text(generation, vrms_xml_text(vrms_xml_child(old->root, "genid")));
 	}
 	inherit_os(new->root, old->root);
-	VRMS_XML_FOR_EACH (card, new->devices, "interface") {
-		inherit_mac(card, old->devices);
-	}
+	inherit_macs(new->devices, old->devices);
 	inherit_addresses(new, old);
 	VRMS_XML_FOR_EACH (card, new->devices, "interface") {
 		inherit_port(card, old->devices);
@@ -237,7 +266,9 @@ char *vrms_inherit_outline(const xmlNode *root)
 	size_t size;
 	FILE *out = VRMS_ALLOCATED(open_memstream(&text, &size));
 
-	print_outline(root, 0, out);
+	if (root != NULL) {
+		print_outline(root, 0, out);
+	}
 	fclose(out);
 	return VRMS_ALLOCATED(text);
 }

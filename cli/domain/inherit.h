@@ -21,7 +21,8 @@ void vrms_inherit_devices(struct vrms_xml_edit *new, const struct vrms_xml_edit 
 			  bool keeps_watchdog, bool keeps_agent);
 
 /* Returns a text with one line for each element, which the caller frees.  It is the same for two
- * trees that differ only in comments, or in the order of attributes or of unlike elements. */
+ * trees that differ only in comments, or in the order of attributes or of unlike elements.  It is
+ * empty for NULL. */
 char *vrms_inherit_outline(const xmlNode *root);
 
 #endif

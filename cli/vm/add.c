@@ -20,6 +20,7 @@
 #include "cli/vm/users.h"
 #include "cli/vm/leftovers.h"
 #include "cluster/definitions.h"
+#include "common/array.h"
 #include "common/printable.h"
 #include "common/word_list.h"
 #include "hypervisor/domain_identity.h"
@@ -411,9 +412,32 @@ static int add(struct vrms_task *task, struct vrms_new_vm *new_vm, const char *t
 	if (rc < 0) {
 		return rc;
 	}
+	/* The released versions of add have taken such a file, so only apply refuses it. */
+	if (text != NULL && vrms_fit_check_schema(task, NULL, definition) < 0) {
+		if (vrms_vm_options(task)->is_applied) {
+			return -EINVAL;
+		}
+		VRMS_SAY(task, "%.*s", (int)strcspn(task->error->text, ";"), task->error->text);
+	}
 	new_vm->present = find_present(task, new_vm, text);
 	rc = vrms_new_vm_make_disks(task, new_vm);
 	return rc < 0 ? rc : vrms_new_vm_start(task, new_vm);
+}
+
+int vrms_add_take_turn(struct vrms_task *task, const char *id,
+		       const struct vrms_xml_edit *definition)
+{
+	json_auto_t *names = json_array();
+
+	VRMS_EACH_IN (drive, definition->domain->drives, definition->domain->drive_count) {
+		if (!drive->is_readonly && drive->path[0] != '\0') {
+			vrms_field_append(names, drive->path);
+		}
+	}
+	vrms_field_append(names, id);
+	int rc = vrms_turn_take(task, &(struct vrms_turn_wish){VRMS_TURN_VMS, names});
+
+	return rc < 0 ? rc : vrms_managed_vms_open(task);
 }
 
 int vrms_add_file(struct vrms_task *task, struct vrms_xml_edit *definition)
@@ -448,10 +472,7 @@ int vrms_work_add(struct vrms_task *task)
 	char id[VRMS_DELTA_ID_BYTES];
 
 	vrms_delta_id_of(new_vm.definition.domain->name, id);
-	rc = vrms_turn_take_one(task, VRMS_TURN_VMS, id, false);
-	if (rc == 0) {
-		rc = vrms_managed_vms_open(task);
-	}
+	rc = vrms_add_take_turn(task, id, &new_vm.definition);
 	return rc < 0 ? rc : vrms_add_file(task, &new_vm.definition);
 }
 

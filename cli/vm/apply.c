@@ -7,7 +7,6 @@
 #include "cli/domain/disk_guard.h"
 #include "cli/domain/hosts.h"
 #include "cli/domain/inherit.h"
-#include "cli/domain/turn.h"
 #include "cli/vm/commands.h"
 #include "cli/vm/disks.h"
 #include "cli/vm/edit.h"
@@ -235,15 +234,12 @@ static int change(struct vrms_task *task, struct vrms_managed_vm *vm,
 }
 
 /* Takes the turn of the resource with that id, and then looks for the VM. */
-static int find_in_turn(struct vrms_task *task, const char *id, const char *name,
-			struct vrms_managed_vm **ret_vm)
+static int find_in_turn(struct vrms_task *task, const char *id,
+			const struct vrms_xml_edit *definition, struct vrms_managed_vm **ret_vm)
 {
-	int rc = vrms_turn_take_one(task, VRMS_TURN_VMS, id, false);
+	int rc = vrms_add_take_turn(task, id, definition);
 
-	if (rc == 0) {
-		rc = vrms_managed_vms_open(task);
-	}
-	return rc < 0 ? rc : vrms_managed_vm_find(task, name, ret_vm);
+	return rc < 0 ? rc : vrms_managed_vm_find(task, definition->domain->name, ret_vm);
 }
 
 /* The file is the task's only argument.  `files` has the earlier ones by their VMs' names. */
@@ -266,9 +262,9 @@ static int apply_file(struct vrms_task *task, json_t *files)
 	}
 	vrms_field_set_text(files, name, task->args[0]);
 	vrms_delta_id_of(name, id);
-	rc = find_in_turn(task, id, name, &vm);
+	rc = find_in_turn(task, id, &revision.new, &vm);
 	if (rc == 0 && vm->id != NULL && strcmp(vm->id, id) != 0) {
-		rc = find_in_turn(task, vm->id, name, &vm);
+		rc = find_in_turn(task, vm->id, &revision.new, &vm);
 	}
 	if (rc == -ENOENT) {
 		vrms_error_clear(task->error);

@@ -49,6 +49,12 @@ vrms_task_work vrms_work_import; /* cli/import/import.c */
 vrms_task_work vrms_work_snapshot, vrms_work_snapshots, vrms_work_points, vrms_work_remove_snapshot;
 vrms_task_work vrms_work_restore;
 
+/* Takes the turn of the resource with that id and of the definition's writable disks, and then
+ * reads the VMs.  Of two commands that give one disk to different VMs, the second thus sees the
+ * first. */
+VRMS_MUST_CHECK int vrms_add_take_turn(struct vrms_task *task, const char *id,
+				       const struct vrms_xml_edit *definition);
+
 /* Does "vrms vm add" for the file that the first argument names.  It takes its definition over. */
 VRMS_MUST_CHECK int vrms_add_file(struct vrms_task *task, struct vrms_xml_edit *definition);
 

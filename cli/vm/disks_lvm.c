@@ -186,6 +186,7 @@ static int resize(struct vrms_task *task, struct vrms_managed_vm *vm,
 	return vrms_hosts_ask(task, vm, vm->host, request, NULL);
 }
 
+/* Returns 1 if the disk is smaller, and 0 if it has that size. */
 static int check_growth(struct vrms_task *task, const struct vrms_domain_drive *drive,
 			uint64_t bytes)
 {
@@ -200,7 +201,7 @@ static int check_growth(struct vrms_task *task, const struct vrms_domain_drive *
 	int rc = vrms_volumes_disk_bytes(task, drive->path, vrms_disks_format(drive), &old_bytes);
 
 	if (rc < 0 || bytes >= old_bytes) {
-		return rc;
+		return rc < 0 ? rc : bytes > old_bytes;
 	}
 	return vrms_error_set(task->error, -EINVAL,
 			      "the disk %s has %" PRIu64
@@ -217,8 +218,8 @@ int vrms_disks_grow(struct vrms_task *task, struct vrms_managed_vm *vm,
 		return rc;
 	}
 	rc = check_growth(task, drive, bytes);
-	if (rc < 0) {
-		return rc;
+	if (rc <= 0) {
+		return rc < 0 ? rc : -EALREADY;
 	}
 	if (task->options.dry_run) {
 		vrms_task_print(task, "effects", "%s would grow to %" PRIu64 " MiB", drive->path,

@@ -33,7 +33,8 @@ VRMS_MUST_CHECK int vrms_disks_make_volume(struct vrms_task *task, const char *p
 VRMS_MUST_CHECK int vrms_disks_delete_volume(struct vrms_task *task, const char *path,
 					     const char *unused);
 
-/* Makes a volume or an image file larger, also while the guest runs.  This cannot be undone. */
+/* Makes a volume or an image file larger, also while the guest runs.  This cannot be undone.
+ * Returns -EALREADY without a text if the disk has that size. */
 VRMS_MUST_CHECK int vrms_disks_grow(struct vrms_task *task, struct vrms_managed_vm *vm,
 				    const struct vrms_domain_drive *drive, uint64_t bytes);
 

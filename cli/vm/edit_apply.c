@@ -201,6 +201,8 @@ static int change_disks(struct vrms_task *task, struct vrms_revision *revision)
 			rc = vrms_disks_grow(task, revision->vm,
 					     vrms_xml_edit_find_own(&revision->old, target),
 					     (uint64_t)json_integer_value(bytes));
+			revision->has_grown |= rc == 0;
+			rc = rc == -EALREADY ? 0 : rc;
 		}
 	}
 	return rc;
@@ -262,8 +264,7 @@ static int apply(struct vrms_task *task, struct vrms_revision *revision)
 	const struct vrms_vm_options *options = vrms_vm_options(task);
 	const struct vrms_managed_vm *vm = revision->vm;
 	bool sets_policy = vm->id == NULL && options->backup != NULL;
-	bool has_settings =
-	    revision->deltas.count > 0 || json_object_size(revision->growth) > 0 || sets_policy;
+	bool has_settings = revision->deltas.count > 0 || sets_policy;
 	int rc = reserve(task, revision);
 
 	if (rc < 0) {
@@ -273,6 +274,7 @@ static int apply(struct vrms_task *task, struct vrms_revision *revision)
 	if (rc < 0) {
 		return rc;
 	}
+	has_settings |= revision->has_grown;
 	rc = redefine(task, revision);
 	if (rc < 0) {
 		return rc;

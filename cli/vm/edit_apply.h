@@ -20,6 +20,7 @@ struct vrms_revision {
 	json_t *growth; /* {target: bytes} */
 	struct vrms_plug plug;
 	const char *editor_file;
+	bool has_grown;
 	bool has_finished; /* The record of unfinished steps has left the definition. */
 	bool is_written;   /* Somebody has written the whole text of `new`. */
 	bool is_by_hand;   /* That was in vrmsd's file, so nothing else can be created for it. */

@@ -344,7 +344,7 @@ int vrms_fit_check_schema(struct vrms_task *task, const struct vrms_xml_edit *ol
 	    xmlRelaxNGNewValidCtxt(schema);
 
 	xmlRelaxNGSetValidErrors(validator, ignore_message, ignore_message, NULL);
-	if (xmlRelaxNGValidateDoc(validator, old->document) != 0 ||
+	if ((old != NULL && xmlRelaxNGValidateDoc(validator, old->document) != 0) ||
 	    xmlRelaxNGValidateDoc(validator, new->document) <= 0) {
 		return 0;
 	}

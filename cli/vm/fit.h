@@ -37,7 +37,8 @@ VRMS_MUST_CHECK int vrms_fit_check(struct vrms_task *task, const struct vrms_man
 VRMS_MUST_CHECK int vrms_fit_check_restart(struct vrms_task *task, struct vrms_managed_vm *vm);
 
 /* Returns -EINVAL when the new definition breaks libvirt's schema and the old one did not, unless
- * --force is given.  libvirt's parser drops a misspelled element without a word. */
+ * --force is given.  libvirt's parser drops a misspelled element without a word.  `old` is NULL for
+ * a new VM. */
 VRMS_MUST_CHECK int vrms_fit_check_schema(struct vrms_task *task, const struct vrms_xml_edit *old,
 					  const struct vrms_xml_edit *new);
 

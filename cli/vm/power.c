@@ -13,6 +13,7 @@
 #include "cli/vm/users.h"
 #include "cli/domain/explain.h"
 #include "common/format.h"
+#include "common/json_output.h"
 #include "common/units.h"
 #include "pacemaker/cib_change.h"
 #include "pacemaker/cib_allowed.h"
@@ -86,6 +87,7 @@ static int make_startable(struct vrms_task *task, struct vrms_managed_vm *vm)
 	if (vrms_cib_is_confined(task->cib, resource) && !is_barred(task, vm) &&
 	    !vrms_explain_lacks_capacity(task->cib, resource) &&
 	    vrms_task_spawn(task, VRMS_ARGV(program_invocation_name, "place", top)) == 0) {
+		vrms_json_output_note_change();
 		return 0;
 	}
 	vrms_preview_explain(task, cib, vm->id);
@@ -93,6 +95,7 @@ static int make_startable(struct vrms_task *task, struct vrms_managed_vm *vm)
 		VRMS_SAY(task,
 			 "%s: those failures are from earlier starts; clearing their fail counts",
 			 vm->name);
+		vrms_json_output_note_change();
 		return vrms_task_call(task,
 				      VRMS_ARGV("crm_resource", "--cleanup", "--resource", vm->id));
 	}
@@ -107,6 +110,7 @@ static int make_startable(struct vrms_task *task, struct vrms_managed_vm *vm)
 		return vrms_error_wrap(task->error, VRMS_TASK_NOT_SO, "%s waits for room",
 				       vm->name);
 	}
+	vrms_json_output_note_change();
 	return 0;
 }
 
@@ -360,6 +364,9 @@ int vrms_power_off(struct vrms_task *task, struct vrms_managed_vm *first, bool f
  * monitor_scripts would fail, so a resource that has them is held. */
 static int pause_one(struct vrms_task *task, struct vrms_managed_vm *vm)
 {
+	if (vrms_hosts_act(task, vm, "state") < 0) {
+		return -EIO;
+	}
 	if (vm->id == NULL || (vrms_hosts_param(task, vm, "monitor_scripts") ?: "")[0] == '\0') {
 		return vrms_hosts_act(task, vm, "suspend");
 	}

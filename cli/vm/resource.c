@@ -250,9 +250,15 @@ static void add_settings(struct vrms_task *task, const struct vrms_managed_vm *v
 	int resource = vrms_managed_vm_resource(task, vm);
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(names); i++) {
-		if (values[i] != NULL && !as_params) {
+		/* The form depends on which hosts answer, and is no reason for apply to write. */
+		if (values[i] == NULL ||
+		    (vrms_vm_options(task)->is_applied && resource >= 0 &&
+		     vrms_text_is(vrms_cib_vm_setting(task->cib, resource, names[i]), values[i]))) {
+			continue;
+		}
+		if (!as_params) {
 			VRMS_DELTA(deltas, META, vm->id, names[i], values[i]);
-		} else if (values[i] != NULL) {
+		} else {
 			VRMS_DELTA(deltas, PARAM, vm->id, VRMS_CIB_SETTING_PARAM(names[i]),
 				   values[i]);
 			if (resource >= 0 && vrms_cib_has_own_meta(task->cib, resource, names[i])) {
@@ -335,7 +341,8 @@ static void add_options(struct vrms_task *task, const struct vrms_managed_vm *vm
 
 	if (options->priority >= 0) {
 		VRMS_DELTA(deltas, META, id, "priority",
-			   vrms_task_text(task, "%lld", (long long)options->priority));
+			   vrms_task_text(task, "%lld",
+					  (long long)vrms_start_order_priority(task, vm)));
 	}
 	if (options->hang_timeout_ms >= 0) {
 		VRMS_DELTA(deltas, PARAM, id, "hang_timeout",

@@ -134,7 +134,8 @@ static bool needs_list(struct vrms_task *task, int resource)
 	return false;
 }
 
-/* Each --after adds a VM, and an empty one takes away those that the VM had. */
+/* Each --after adds a VM.  An empty one takes away those that the VM had, and so does any with
+ * apply. */
 static json_t *wanted_awaited(struct vrms_task *task, int resource)
 {
 	json_t *ids = read_awaited(task, resource), *named = vrms_task_own(task, json_object());
@@ -142,7 +143,8 @@ static json_t *wanted_awaited(struct vrms_task *task, int resource)
 	for (size_t i = 0; i < vrms_vm_options(task)->after.count; i++) {
 		vrms_field_set_bool(named, vrms_vm_options(task)->after.rows[i], true);
 	}
-	if (json_object_del(named, "") == 0) {
+	if (json_object_del(named, "") == 0 ||
+	    (vrms_vm_options(task)->is_applied && json_object_size(named) > 0)) {
 		return named;
 	}
 	json_object_update(ids, named);
@@ -227,6 +229,24 @@ static void raise_priorities(struct vrms_task *task, json_t *ids, int64_t priori
 		}
 		raise_priorities(task, read_awaited(task, resource), priority, seen, deltas);
 	}
+}
+
+int64_t vrms_start_order_priority(struct vrms_task *task, const struct vrms_managed_vm *vm)
+{
+	int resource = vrms_managed_vm_resource(task, vm);
+	int64_t priority = vrms_vm_options(task)->priority;
+
+	if (!vrms_vm_options(task)->is_applied) {
+		return priority;
+	}
+	VRMS_EACH_VM (later, task->cib) {
+		VRMS_EACH_AWAITED (first, task->cib, later) {
+			if (first == resource && priority_of(task->cib, later) > priority) {
+				priority = priority_of(task->cib, later);
+			}
+		}
+	}
+	return priority;
 }
 
 static void change_priorities(struct vrms_task *task, int resource, struct vrms_deltas *deltas)

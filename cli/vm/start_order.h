@@ -26,6 +26,10 @@ bool vrms_start_order_is_asked(const struct vrms_vm_options *options);
 void vrms_start_order_change(struct vrms_task *task, const struct vrms_managed_vm *vm,
 			     struct vrms_deltas *deltas);
 
+/* Returns the priority that --priority gives to the VM.  With apply it is at least that of each VM
+ * that starts after this one, because the apply of that VM would raise it again. */
+int64_t vrms_start_order_priority(struct vrms_task *task, const struct vrms_managed_vm *vm);
+
 /* Appends the changes that take a resource out of the lists of the VMs that start after it. */
 void vrms_start_order_forget(struct vrms_task *task, const char *id, struct vrms_deltas *deltas);
 

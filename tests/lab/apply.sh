@@ -65,6 +65,30 @@ a_second_run_changes_nothing() {
 	same "a command that only looks" null "$(vrms vm show web1 --json | jq .changed)"
 }
 
+repeats_settle() {
+	local round
+	for round in true false; do
+		changes "$round" vm apply /srv/git/db1.xml --yes --priority 10
+		changes "$round" vm apply /srv/git/web1.xml --yes --priority 20 --after db1
+		changes "$round" vm edit web1 --yes --disk vda=16M
+		changes "$round" vm pause web1
+	done
+	vrms vm resume web1
+	in_node node1 crm_resource --resource web1 --meta --set-parameter vrms-backup --parameter-value hourly
+	changes false vm apply /srv/git/web1.xml --backup hourly
+	vrms vm edit web1 --yes --backup daily
+}
+
+a_start_after_failures_is_a_change() {
+	local host
+	vrms vm stop web1
+	for host in node1 node2 node3; do
+		in_node node1 crm_attribute --node "$host" --lifetime reboot --name 'fail-count-web1#start_0' --update INFINITY
+	done
+	in_node node1 crm_resource --resource web1 --meta --set-parameter target-role --parameter-value Started
+	changes true vm start web1
+}
+
 empty_values_clear() {
 	vrms vm edit web1 --yes --apart db1 --only node1,node2 --prefer '' --after ''
 	same "the constraints" "vrms-only-web1 vrms-with-web1--db1" "$(constraints)"
@@ -92,6 +116,37 @@ a_change_keeps_the_identity() {
 	changes true vm apply /srv/git/web1.xml
 	same "a controller that the file no longer has" 0 "$(defined web1 'count(//controller[@type="scsi"])')"
 	sed -i "s|>48<|>32<|; s|<interface type='user'><model type='virtio'/></interface>||" "$SAN/git/web1.xml"
+}
+
+macs_of() { xmllint --xpath "//interface[$2]/mac/@address" "$DIR/nodes/node1$KEPT/$1.xml"; } # VM CONDITION
+cards_on_one_bridge_keep_their_addresses() {
+	local card="<interface type='bridge'><source bridge='guests'/><model type='e1000'/></interface>" before
+	write_template cards
+	sed -i "s|</devices>|$card\n&|" "$SAN/git/cards.xml"
+	vrms vm apply /srv/git/cards.xml --yes --no-start
+	before=$(macs_of cards 'model/@type="e1000"')
+	sed -i "/<model type='virtio'/d" "$SAN/git/cards.xml"
+	vrms vm apply /srv/git/cards.xml --yes
+	same "the address of the remaining card" "$before" "$(macs_of cards 'true()')"
+	vrms vm remove cards --yes
+}
+
+new_vms_pass_the_same_checks() {
+	local name jobs=() added=0
+	write_template twin1
+	sed 's|<genid/>|&<vcpus>4</vcpus>|' "$SAN/git/twin1.xml" >"$SAN/wrong.xml"
+	refused schema vrms vm apply /srv/wrong.xml --yes
+	vrms vm add /srv/wrong.xml --yes --dry-run 2>&1 | matches schema
+	sed 's|<name>twin1|<name>twin2|' "$SAN/git/twin1.xml" >"$SAN/git/twin2.xml"
+	for name in twin1 twin2; do
+		vrms vm apply "/srv/git/$name.xml" --yes --no-start &
+		jobs+=($!)
+	done
+	for name in twin1 twin2; do
+		! wait "${jobs[${name#twin} - 1]}" || added=$((added + 1))
+	done
+	same "the VMs that have got the one disk" 1 "$added"
+	vrms vm remove "$(vrms vm list --json | jq -r '.vms[].name' | grep ^twin)" --yes
 }
 
 wrong_files_are_refused() {
@@ -157,22 +212,41 @@ a_file_in_vrmsds_folder_becomes_a_vm() {
 	vrms vm apply /srv/git/new1.xml --yes --together web1 --apart ''
 	vrms vm apply /srv/git/new1.xml --yes --apart web1 --together ''
 	same "the partner that has changed its option" vrms-with-new1--web1 "$(constraints)"
+	vrms vm apply /srv/git/new1.xml --yes --after db1
+	vrms vm apply /srv/git/new1.xml --yes --after web1
+	same "the order that apply has replaced" "vrms-after-new1--web1 vrms-with-new1--web1" "$(constraints)"
 	vrms vm remove new1 --yes
 }
 
 points() { vrms backup list --json | jq -r '.[] | select(.vm | test("^site/") | not) | "\(.vm)@\(.sequence)"' | xargs; }
+sections() { grep '\[vm.*mail' "$DIR/nodes/node3/etc/vrms/backup.conf" | xargs; }
+is_locked() { find "$SAN/backup/locks" -type f | matches .; }
+beside_a_backup() { # COMMAND...
+	local status=0
+	head -c 64M /dev/urandom >"$SAN/slow.raw"
+	in_node node1 sh -c 'echo $$ >/run/backup && exec vrms backup take --rate 500K --image vda=/srv/slow.raw slow' &
+	wait_until 60 "the backup runs" is_locked
+	"$@" || status=$?
+	in_node node1 sh -c 'kill -TERM $(cat /run/backup)'
+	! wait $! || fail "the backup has ended too early"
+	return "$status"
+}
 rename_takes_everything_along() {
 	local before uuid
 	write_template mail1
 	vrms vm apply /srv/git/mail1.xml --yes "${LAB_PARAMS[@]}" --after db1 --apart db1 --only node1,node2,node3 --priority 7
 	vrms vm edit web1 --yes --after mail1
 	in_node node1 crm configure tag mail: mail1 web1
-	printf '[vm "mail1"]\nincremental = hourly\n' >>"$DIR/nodes/node1/etc/vrms/backup.conf"
+	printf '%s\n' '#[vm mail1]' '[vm other "mail1"] # two' 'incremental = hourly' '[vm taken]' 'backup = no' >>"$DIR/nodes/node1/etc/vrms/backup.conf"
 	vrms backup schedule sync
 	vrms vm snapshot mail1 first
 	before=$(identity mail1) uuid=$(defined mail1 //uuid)
 	refused "the name db1 is taken" vrms vm rename mail1 db1 --yes
 	refused "would be restarted" vrms vm rename mail1 mail2
+	refused "has a policy in line" vrms vm rename mail1 taken --yes
+	refused "waiting for the repository" beside_a_backup vrms vm rename mail1 mail2 --yes --timeout 2s
+	same "the policy after the refusals" '#[vm mail1] [vm other mail1] # two' "$(sections)"
+	contains "the points after the refusals" "$(points)" mail1@1
 	vrms vm rename mail1 mail2 --dry-run | matches "crm configure rename mail1 mail2"
 	KEYS=y typed node1 vms.md 'vrms vm rename'
 	same "the identity" "$before" "$(identity mail2)"
@@ -180,7 +254,7 @@ rename_takes_everything_along() {
 	contains "the constraints" "$(constraints)" "vrms-after-mail2--db1 vrms-after-web1--mail2 vrms-only-mail2 vrms-with-mail2--db1"
 	lacks '="mail1"|mail1\.xml' configuration
 	prints_nothing find "$DIR"/nodes/*"$KEPT" -name mail1.xml
-	contains "the policy" "$(<"$DIR/nodes/node3/etc/vrms/backup.conf")" '[vm mail2]'
+	same "the policy" '#[vm mail1] [vm other mail2] # two' "$(sections)"
 	contains "the points" "$(points)" mail2@1
 	lacks mail1 points
 	vrms vm restore mail2 first --yes
@@ -220,8 +294,12 @@ an_interrupted_rename_blocks_nothing() {
 lab_up --no-sizes --token 10000
 run_case set_up "two templates become VMs"
 run_case a_second_run_changes_nothing "a repeated command changes nothing, and its JSON says so"
+run_case repeats_settle "priorities, sizes and pauses that are in force count as no change"
+run_case a_start_after_failures_is_a_change "a start that clears fail counts is a change"
 run_case empty_values_clear "an empty value clears --apart and --only"
 run_case a_change_keeps_the_identity "a changed template keeps the UUID, the MAC address and the added devices"
+run_case cards_on_one_bridge_keep_their_addresses "a card keeps its MAC address when another one on its bridge goes"
+run_case new_vms_pass_the_same_checks "a new VM has to follow the schema, and two at once get no common disk"
 run_case wrong_files_are_refused "a wrong file is refused, also when it is written by hand"
 run_case an_edit_by_hand_keeps_the_identity "an edit by hand is completed, and ends the report of a refused one"
 run_case an_old_file_brings_no_old_disk_back "after a move, the file from git starts no VM on the outdated image"
