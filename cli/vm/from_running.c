@@ -9,6 +9,7 @@
 #include "cli/vm/users.h"
 #include "common/word_list.h"
 #include "hypervisor/disk_identity.h"
+#include "hypervisor/local_path.h"
 #include "hypervisor/move_record.h"
 
 static bool runs_in_cluster(const struct vrms_managed_vm *vm)
@@ -168,7 +169,7 @@ bool vrms_from_running_has_pivoted(const struct vrms_managed_vm *vm, const struc
 			return false;
 		}
 	}
-	return vrms_drift_has_left(drift, part) && vrms_vm_sync_keeps(vm->config);
+	return vrms_drift_has_left(drift, part) && !vrms_path_is_libvirt_definition(vm->config);
 }
 
 int vrms_from_running_take_pivot(struct vrms_task *task, struct vrms_managed_vm *vm,
@@ -197,7 +198,8 @@ int vrms_from_running_take_pivot(struct vrms_task *task, struct vrms_managed_vm 
 	vrms_xml_set(vrms_xml_child(disk, "source"), "index", NULL);
 	if (vrms_xml_edit_serialize(definition, task->error) < 0 ||
 	    vrms_users_check_definition(task, vm, definition->text, old) < 0 ||
-	    vrms_fit_check(task, vm, definition, NULL, VRMS_FIT_MOVED) < 0) {
+	    vrms_fit_check(task, vm, definition, NULL, VRMS_FIT_MOVED) < 0 ||
+	    vrms_config_check_shared(task, vm, old) < 0) {
 		return -EPERM;
 	}
 	return vrms_config_commit(task, vm, definition->text, old);

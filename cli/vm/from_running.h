@@ -26,14 +26,15 @@ VRMS_MUST_CHECK int vrms_from_running_take(struct vrms_task *task, const struct 
 json_t *vrms_from_running_ask(struct vrms_task *task, const struct vrms_managed_vm *vm,
 			      const char *defined, bool marks);
 
-/* Returns whether the part is a disk that has left its image for good, as by a pivot, and vrmsd
- * keeps the definition.  An external snapshot does not count, because a backup tool soon ends it.
+/* Returns whether the part is a disk that has left its image for good, as by a pivot, and the
+ * definition is not libvirt's own.  An external snapshot does not count, because a backup tool soon
+ * ends it.
  */
 bool vrms_from_running_has_pivoted(const struct vrms_managed_vm *vm, const struct vrms_drift *drift,
 				   const struct vrms_drift_part *part);
 
-/* Stores that disk's new image in the definition.  Returns -EPERM if a host lacks it, or another VM
- * uses it. */
+/* Stores that disk's new image in the definition.  Returns -EPERM if a host lacks it, another VM
+ * uses it, or the change would not reach all hosts. */
 VRMS_MUST_CHECK int vrms_from_running_take_pivot(struct vrms_task *task, struct vrms_managed_vm *vm,
 						 const struct vrms_drift_part *part,
 						 struct vrms_xml_edit *definition);
