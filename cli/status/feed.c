@@ -7,6 +7,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "cli/status/rows.h"
 #include "cli/status/snapshot.h"
 #include "common/clock.h"
 #include "common/field.h"
@@ -50,7 +51,7 @@ static json_t *describe_states(const json_t *status)
 	VRMS_EACH (row, rows) {
 		struct vrms_format description =
 		    vrms_format("%s is %s%s%s", vrms_field_text(row, "name"),
-				vrms_field_text(row, "state"),
+				vrms_host_state_shown(row),
 				vrms_field_has(row, "host") ? " on " : "",
 				vrms_field_text(row, "host"));
 

@@ -316,6 +316,8 @@ terminal new-session -d -x 80 -y 24 'export TERM=screen; vrms status --follow; v
 shows '^29 more  with 58 VMs; all online and healthy'
 shows '^n17  *draining'
 shows '^-数据 库  running   n2      95 %'
+cluster '/<node id="1[78]"/s/"off"/"on"/' 'at("n2").load["-数据 库"].now = 950'
+shows 'n18 is draining'
 terminal resize-window -x 200 -y 60
 shows '^n30 .*▁▁▁'
 terminal send-keys q
