@@ -153,6 +153,8 @@ static void edit_disks(xmlNode *devices, const struct vrms_definition *wanted)
 		if (place != NULL && wanted->pauses_on_error) {
 			vrms_xml_set(driver_of(disk), "error_policy", "stop");
 			vrms_xml_set(driver_of(disk), "rerror_policy", "stop");
+			/* See vrms_block_copy_has_filter(). */
+			vrms_xml_set(driver_of(disk), "copy_on_read", NULL);
 		}
 	}
 }

@@ -34,7 +34,7 @@ struct vrms_definition {
 	const struct vrms_definition_disk *disks; /* other disks keep their paths */
 	size_t disk_count;
 	/* An I/O error pauses the VM and is not reported to the guest.  This is for disks that are
-	 * read from a server which may be away for a while. */
+	 * read from a server which may be away for a while.  They also lose copy_on_read. */
 	bool pauses_on_error;
 	bool has_links_down; /* The network cards are there, but as without cables. */
 	const struct vrms_sanitizer *sanitizer; /* reports the devices that are lost; may be NULL */

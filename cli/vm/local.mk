@@ -47,6 +47,7 @@ vrms_SOURCES += \
 	cli/vm/move_disk_end.c cli/vm/move_disk_end.h \
 	cli/vm/move_disk_job.c cli/vm/move_disk_job.h cli/vm/move_disks.c \
 	cli/vm/move_disk_plan.c cli/vm/move_disk_plan.h \
+	cli/vm/move_disk_progress.c cli/vm/move_disk_progress.h \
 	cli/vm/move_disk_watch.c cli/vm/move_disk_watch.h \
 	cli/vm/stray.c cli/vm/stray.h \
 	cli/domain/move.c cli/domain/move.h cli/domain/move_checks.c \

@@ -8,10 +8,10 @@
 #include "cli/vm/config_file.h"
 #include "cli/vm/from_running.h"
 #include "cli/vm/move_disk_end.h"
+#include "cli/vm/move_disk_progress.h"
 #include "cluster/gather.h"
 #include "common/clock.h"
 #include "common/parse.h"
-#include "common/progress.h"
 #include "common/word_list.h"
 #include "hypervisor/block_copy.h"
 #include "hypervisor/block_jobs.h"
@@ -23,11 +23,10 @@
 #include "lvm/group.h"
 #include "pacemaker/cib_definition.h"
 
-enum { RETRY_MS = 5000, WAIT_MS = 1000, SAMPLE_MS = 1000, FOLLOW_MS = 60000 };
+enum { RETRY_MS = 5000, WAIT_MS = 1000, FOLLOW_MS = 60000 };
 enum {
+	SILENT_MS = 10000, /* A request for a definition waits twice as long for a silent host. */
 	REST_MS_MAX = 15 * 60 * 1000, /* The backup timer elapses every ten minutes. */
-	GAIN_BYTES = 64 << 20,  /* A job that gets so much further than all before it works. */
-	BURST_BYTES = 16 << 20, /* DEFAULT_MIRROR_BUF_SIZE in QEMU's block/mirror.c */
 };
 
 VRMS_DEFINE_CLEANUP(virConnectPtr, virConnectClose);
@@ -146,6 +145,23 @@ static int conclude(struct step *step, bool is_back)
 	return rc < 0 || !is_in_phase(step, "end") ? rc : end(step);
 }
 
+/* The change of the definition would wait for a silent host twice more, with the guest paused. */
+static int check_prompt_change(const struct step *step)
+{
+	int64_t began_ms = vrms_now_ms();
+
+	if (confirm_definition(step) < 0) {
+		return -EIO;
+	}
+	if (vrms_now_ms() - began_ms >= SILENT_MS) {
+		vrms_field_set_int(step->progress, "pivot_ms", vrms_now_ms() + SILENT_MS);
+		return vrms_error_set(
+		    step->task->error, -ETIMEDOUT,
+		    "the copy is ready, but waits until vrmsd answers on all hosts");
+	}
+	return 0;
+}
+
 /* The guest's first write after the pivot outdates the other image.  So the guest is paused until
  * the definition has changed, and the pause begins only if a change can be stored now. */
 static int pivot(struct step *step, const xmlNode *mirror)
@@ -155,8 +171,11 @@ static int pivot(struct step *step, const xmlNode *mirror)
 	}
 	int rc = check_calm(step);
 
-	if (rc < 0 || confirm_definition(step) < 0) {
-		return rc < 0 ? rc : -EIO;
+	if (rc == 0) {
+		rc = check_prompt_change(step);
+	}
+	if (rc < 0) {
+		return rc;
 	}
 	rc = vrms_block_copy_pivot(step->domain, step->target, mirror, step->task->error);
 	if (rc < 0 && rc != -EAGAIN) { /* Each pause in vain doubles the time until the next. */
@@ -232,52 +251,18 @@ static int start_job(struct step *step)
 	return vrms_block_copy_start(step->domain, step->target, to, step->rate, step->task->error);
 }
 
-/* The speed is a moving average, because a job skips holes.  If this job fails, the next one waits
- * for as long as this one has run, so that scheduled backups get their turn. */
+/* If this job fails, the next one waits for as long as this one has run, so that scheduled backups
+ * get their turn. */
 static void measure(const struct step *step, const virDomainBlockJobInfo *job)
 {
-	json_t *progress = step->progress;
-	json_int_t now_ms = vrms_now_ms(), last_ms = vrms_field_int(progress, "sample_ms"),
-		   bytes = (json_int_t)job->cur - vrms_field_int(progress, "done_bytes"),
-		   ran_ms = now_ms - (vrms_field_int(progress, "began_ms") ?: now_ms);
-	char text[80];
+	json_int_t now_ms = vrms_now_ms(),
+		   ran_ms = now_ms - (vrms_field_int(step->progress, "began_ms") ?: now_ms);
+	const struct vrms_format state = vrms_move_disk_measure(step->progress, job, now_ms);
 
-	vrms_field_set_int(progress, "start_ms", now_ms + MAX(RETRY_MS, MIN(ran_ms, REST_MS_MAX)));
-	if ((json_int_t)job->cur > vrms_field_int(progress, "most_bytes") + GAIN_BYTES) {
-		vrms_field_set_int(progress, "most_bytes", (json_int_t)job->cur);
-		vrms_field_set_int(progress, "tries", 1);
-	}
-	if (job->cur / VRMS_BLOCK_COPY_PASSES_MAX >
-	    (unsigned long long)MAX(vrms_field_int(progress, "first_bytes") ?: LLONG_MAX,
-				    GAIN_BYTES)) {
-		vrms_field_set_bool(progress, "is_outrun", true);
-	}
-	if (vrms_field_true(progress, "is_outrun")) {
-		report(step, "the guest writes faster than the copy can follow");
-		return;
-	}
-	if (now_ms - last_ms < SAMPLE_MS) {
-		return;
-	}
-	double speed = vrms_field_real(progress, "bytes_per_ms");
-
-	if (last_ms > 0 && bytes > 0) {
-		double sample = (double)bytes / (double)(now_ms - last_ms);
-
-		speed = (sample + 3 * (speed ?: sample)) / 4;
-		json_object_set_new(progress, "bytes_per_ms", json_real(speed));
-	} else if (last_ms > 0) {
-		speed = MIN(speed, (double)BURST_BYTES / (double)(now_ms - last_ms));
-	}
-	speed = speed ?: (double)job->bandwidth / 1000;
-	vrms_progress_print(job->cur, job->end, speed > 0 ? (int64_t)((double)job->cur / speed) : 0,
-			    text);
-	report(step, job->type == VIR_DOMAIN_BLOCK_JOB_TYPE_COPY
-			 ? vrms_format("%s; scheduled backups wait", text).text
-			 : text);
-	if (bytes != 0) {
-		vrms_field_set_int(progress, "sample_ms", now_ms);
-		vrms_field_set_int(progress, "done_bytes", (json_int_t)job->cur);
+	vrms_field_set_int(step->progress, "start_ms",
+			   now_ms + MAX(RETRY_MS, MIN(ran_ms, REST_MS_MAX)));
+	if (state.text[0] != '\0') {
+		report(step, state.text);
 	}
 }
 
@@ -308,7 +293,9 @@ static int steer_job(struct step *step, const virDomainBlockJobInfo *job)
 	}
 	if (is_paused(step)) {
 		report(step, "paused");
+		vrms_move_disk_note_rest(step->progress, vrms_now_ms());
 	} else if (vrms_xml_has(mirror, "ready", "yes")) {
+		vrms_move_disk_note_rest(step->progress, vrms_now_ms());
 		return pivot(step, mirror);
 	} else {
 		measure(step, job);
@@ -359,16 +346,21 @@ static int follow_domain(struct step *step, bool is_back)
 	return conclude(step, is_back);
 }
 
+/* A copy to storage that hangs ends only when that returns.  A call that waited for this would hold
+ * up the moves of the other VMs, and libvirt's other jobs for this one. */
 static int cancel(struct step *step)
 {
 	const xmlNode *mirror = vrms_xml_child(step->live, "mirror");
-
-	if (vrms_xml_has(step->record, "to", vrms_move_record_name(mirror) ?: "") &&
-	    virDomainBlockJobAbort(step->domain, step->target, 0) < 0) {
-		return check_libvirt(step, false);
-	}
 	int rc = resume(step);
 
+	if (rc == 0 && vrms_xml_has(step->record, "to", vrms_move_record_name(mirror) ?: "")) {
+		report(step, "waiting until the new storage has answered the last writes");
+		return check_libvirt(step,
+				     vrms_xml_has(mirror, "ready", "abort") ||
+					 virDomainBlockJobAbort(step->domain, step->target,
+								VIR_DOMAIN_BLOCK_JOB_ABORT_ASYNC) ==
+					     0);
+	}
 	if (rc == 0) {
 		rc = check_calm(step);
 	}
@@ -571,7 +563,7 @@ bool vrms_move_disk_step(struct vrms_task *task, struct vrms_managed_vm *vm, jso
 		vrms_field_set_int(progress, "step_ms", vrms_now_ms() + (is_urgent ? 0 : wait_ms));
 	}
 	bool is_stuck = vrms_field_int(progress, "tries") >= VRMS_MOVE_DISK_STUCK_TRIES ||
-			vrms_field_true(progress, "is_outrun");
+			vrms_move_disk_is_hopeless(progress);
 
 	vrms_field_set_text(progress, "level", is_stuck ? "warning" : "note");
 	return rc < 0 || step.record != NULL;

@@ -18,6 +18,7 @@
 #include "common/parse.h"
 #include "common/units.h"
 #include "common/word_list.h"
+#include "hypervisor/block_copy.h"
 #include "hypervisor/firmware_files.h"
 #include "hypervisor/move_record.h"
 #include "lvm/call.h"
@@ -289,6 +290,9 @@ static const char *find_obstacle(const struct vrms_managed_vm *vm,
 	if (vrms_field_text(item, "name")[0] != '/' ||
 	    vrms_xml_child(vrms_xml_child(disk, "source"), "slices") != NULL) {
 		return "it is not a whole file or block device";
+	}
+	if (!vrms_managed_vm_is(vm, "stopped") && vrms_block_copy_has_filter(disk)) {
+		return VRMS_BLOCK_COPY_FILTER_ADVICE;
 	}
 	return NULL;
 }

@@ -102,6 +102,27 @@ int vrms_block_copy_end(virDomainPtr domain, struct vrms_error *error)
 
 /* ---- the job */
 
+/* libvirt copies from the disk's copy-on-read filter (qemuDomainDiskGetTopNodename()).  A pivot
+ * leaves that filter on the old image, so the next copy would have the data of before the pivot. */
+static int refuse_filter(virDomainPtr domain, const char *disk, struct vrms_error *error)
+{
+	char *xml VRMS_CLEANUP(vrms_freep) = virDomainGetXMLDesc(domain, 0);
+	xmlDoc *document VRMS_CLEANUP(xmlFreeDocp) = vrms_xml_parse(xml);
+
+	VRMS_XML_FOR_EACH (at, vrms_xml_child(xmlDocGetRootElement(document), "devices"), "disk") {
+		if (vrms_xml_has(vrms_xml_child(at, "target"), "dev", disk) &&
+		    vrms_block_copy_has_filter(at)) {
+			return vrms_error_set(error, -EIO, VRMS_BLOCK_COPY_FILTER_ADVICE);
+		}
+	}
+	return check_libvirt(document != NULL, error);
+}
+
+bool vrms_block_copy_has_filter(const xmlNode *disk)
+{
+	return vrms_xml_has(vrms_xml_child(disk, "driver"), "copy_on_read", "on");
+}
+
 /* The image is made anew, because a power cut leaks the clusters of an unfinished copy, and the
  * next one would then outgrow a volume. */
 int vrms_block_copy_start(virDomainPtr domain, const char *disk, const char *path,
@@ -120,7 +141,8 @@ int vrms_block_copy_start(virDomainPtr domain, const char *disk, const char *pat
 	vrms_xml_add(to, "source", is_device ? "dev" : "file", path, NULL);
 	char *xml VRMS_CLEANUP(vrms_freep) = vrms_xml_print(to, 0);
 
-	if (check_libvirt(virDomainGetBlockInfo(domain, disk, &size, 0) == 0, error) < 0 ||
+	if (refuse_filter(domain, disk, error) < 0 ||
+	    check_libvirt(virDomainGetBlockInfo(domain, disk, &size, 0) == 0, error) < 0 ||
 	    VRMS_CHILD_CHECK(CREATE_MS, error, "qemu-img", "create", "-q", "-f", "qcow2", path,
 			     vrms_format("%llu", size.capacity).text) < 0 ||
 	    write_mark(domain, disk, false, false, error) < 0) {

@@ -30,7 +30,12 @@ enum { VRMS_BLOCK_COPY_PASSES_MAX = 4 };
 /* A pause that has not led to a pivot should be repeated only after this time. */
 enum { VRMS_BLOCK_COPY_REST_MS = 30000 };
 
-/* Empties the file or device at `path`, and starts the copy with `rate` bytes per second or 0. */
+/* Returns whether the <disk> has copy-on-read, with which a copy can lose the guest's writes. */
+bool vrms_block_copy_has_filter(const xmlNode *disk);
+#define VRMS_BLOCK_COPY_FILTER_ADVICE "it runs with copy_on_read, so stop the VM first"
+
+/* Empties the file or device at `path`, and starts the copy with `rate` bytes per second or 0.  A
+ * disk with copy-on-read is refused. */
 VRMS_MUST_CHECK int vrms_block_copy_start(virDomainPtr domain, const char *disk, const char *path,
 					  unsigned long rate, struct vrms_error *error);
 

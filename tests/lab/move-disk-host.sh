@@ -58,6 +58,17 @@ expect 1 "is smaller on this host" -- move web --to ./b
 truncate -s 64M a/web.raw
 prints_nothing find b small -type f
 
+echo "a disk with copy-on-read is not copied while it runs, also if only the running domain has that"
+virsh dumpxml --inactive web >plain.xml
+sed "s/<driver name='qemu'/& copy_on_read='on'/" plain.xml >filter.xml
+virsh -q define filter.xml
+restart
+expect 1 "runs with copy_on_read" -- move web --to ./b
+virsh -q define plain.xml
+expect 2 "runs with copy_on_read" -- move web --to ./b
+expect 0 "has vda back on" -- move web --back
+restart
+
 echo "a move pauses, keeps other commands away, and turns back with the guest's writes"
 begin --to ./b --delete-old
 write 1 7M

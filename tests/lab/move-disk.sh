@@ -128,6 +128,21 @@ turns_back() {
 	has_data
 }
 
+no_pause_waits_for_a_silent_host() {
+	local before
+	before=$(image)
+	begin --to /srv/b
+	in_node node3 pkill -STOP -x vrmsd
+	finish_copy
+	wait_until 120 "the move says why it waits" on_host grep "waits until vrmsd answers" /run/vrms/move-disk-web.json
+	same "the guest" "running (booted)" "$(on_host virsh -q domstate web --reason)"
+	in_node node3 pkill -CONT -x vrmsd
+	move --rate 0
+	rm "$before"
+	move --to /srv/a --delete-old
+	has_data
+}
+
 another_disk_pivots() {
 	vrms vm edit web --yes --disk /srv/a/second.qcow2,size=8M
 	begin --to /srv/b
@@ -393,6 +408,7 @@ run_case set_up "the cluster has two directories and two volume groups"
 run_case four_directions "a disk moves between files and volumes, on a remote host and while its VM is stopped"
 run_case unfenced_group "no disk moves to a LUN that the storage fence leaves out"
 run_case turns_back "the status shows a move, which pauses, and turns back on another host"
+run_case no_pause_waits_for_a_silent_host "the guest is not paused while a host's vrmsd is silent"
 run_case another_disk_pivots "the definition follows the pivot of another disk during a move"
 run_case outlasts_crashes "QEMU may die before the copy, and just after the pivot"
 run_case old_move_is_finished "vrmsd finishes a move that release 0.4 has begun"

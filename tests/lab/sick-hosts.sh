@@ -43,6 +43,23 @@ mounts_serve_migrations_and_backups() {
 	refused "Permission denied" in_node node1 runuser -u libvirt-qemu touch /srv/forbidden
 }
 
+move_says() { in_node node3 grep -E "$1" /run/vrms/move-disk-near.json; } # PATTERN
+a_move_to_hung_storage_is_reported() {
+	in_node node3 sh -c 'head -c 96M /dev/urandom >/var/lib/libvirt/near.raw'
+	ASK=node3 vrms vm add near --yes --memory 32M --disk /var/lib/libvirt/near.raw --virt-type qemu --backup no --only node3 \
+		--param force_stop=true
+	ASK=node3 vrms vm move-disk near --yes --to /srv/disk --rate 2M --no-wait
+	wait_until 60 "the copy runs" move_says "backups wait"
+	lab storage hang node3
+	wait_until 180 "the move warns" move_says 'makes no progress.*"level": "warning"'
+	vrms vm move-disk near --back --no-wait
+	wait_until 60 "the job has asked for the end" move_says "has answered the last writes"
+	in_node node3 timeout 30 virsh -q 'suspend near; resume near'
+	lab storage well
+	wait_until 120 "the move has turned back" test ! -e "$SAN/disk/near-vda.qcow2"
+	vrms vm remove near --yes
+}
+
 storage_fails_for_the_named_hosts() {
 	refused 'no node "node9"' lab storage fail node1 node9
 	can_write node1
@@ -133,6 +150,7 @@ run_case set_up "a VM with a network card runs"
 run_case settings_are_those_of_a_site "QEMU has its own user, and Pacemaker has setup's settings and its host's load"
 run_case migration_keeps_memory "the hosts' QEMU loses no write to memory in a migration"
 run_case mounts_serve_migrations_and_backups "the hosts' own mounts work as shared storage"
+run_case a_move_to_hung_storage_is_reported "a move to storage that hangs gets a warning, and turning it back blocks nothing"
 run_case storage_fails_for_the_named_hosts "the storage gives errors or hangs, for one host or for all"
 run_case hung_storage_is_seen "the observer reports a guest whose storage hangs"
 run_case lost_uplink_is_seen "the observer reports a guest without an uplink"
