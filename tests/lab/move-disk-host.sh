@@ -63,7 +63,7 @@ virsh dumpxml --inactive web >plain.xml
 sed "s/<driver name='qemu'/& copy_on_read='on'/" plain.xml >filter.xml
 virsh -q define filter.xml
 restart
-expect 1 "runs with copy_on_read" -- move web --to ./b
+expect 1 "runs with copy_on_read" -- move web vda --to ./b
 virsh -q define plain.xml
 expect 2 "runs with copy_on_read" -- move web --to ./b
 expect 0 "has vda back on" -- move web --back
@@ -211,7 +211,7 @@ virsh -q start web
 begin --to "./c & <d>"
 write 5 40M
 crash
-expect 0 "small/web-vda.qcow2 stays" -- move web
+expect 0 "small/web-vda.qcow2 stays" -- move web --rate 0
 is_only_on "c & <d>/web-vda.qcow2"
 is_thin "c & <d>/web-vda.qcow2"
 
