@@ -15,9 +15,11 @@ printf 'run_case %s "it"\n' one two three >"$work/tests/lab/a.sh"
 printf '%s\n' 'a.main | 1 | one four | always' 'a | 1 | two' 'b | 1 | all | check' 'b | 1 | all | check' \
 	>"$work/tests/lab/schedule"
 # shellcheck disable=SC2016 # Markdown
-printf '\n## The promises\n| a | b |\n|---|---|\n| x | `a:one`, `a:two` |\n| y | none |\n' >"$work/doc/internals/testing.md"
+printf '\n## The promises\n| a | b |\n|---|---|\n| x | `a:one`, `a:two` |\n| y | none |\n| z | `a:one` (shard), `a:two` (shard) |\n' \
+	>"$work/doc/internals/testing.md"
 check "$work" >"$work/self-test"
 diff - "$work/self-test" <<'END'
+a promise names a:one, which is not a test of the shards
 a promise names a:two, which does not run in every CI
 a promise names nothing, which does not run in every CI
 no row runs tests/lab/lost.sh

@@ -39,16 +39,26 @@ def check_tests(rows):
             yield f"no row runs the case {case} of {script}"
 
 
+def tests_of(chosen, rows):
+    return {f"{Path(row.script).stem}{case}" for row in chosen
+            for case in ["", ":set_up", *(f":{name}" for name in cases_run_by(row, rows))]}
+
+
+def is_file_outside_lab(test):
+    return "/" in test and not test.startswith("tests/lab/") and (TOP / test).exists()
+
+
 def check_promises(rows):
     table = re.search(r"(?s)\n## The promises.*?(?=\n## |$)", (TOP / "doc/internals/testing.md").read_text())[0]
     linked = set(re.findall(r"\]\(\.\./([\w.-]+)", table))
     for page in {path.name for path in TOP.glob("doc/*.md")} - NO_TASK_PAGES - linked:
         yield f"the table of promises lacks doc/{page}"
-    in_ci = {f"{Path(row.script).stem}{case}" for row in rows if row.when
-             for case in ["", ":set_up", *(f":{name}" for name in cases_run_by(row, rows))]}
+    in_ci, in_any = tests_of([row for row in rows if row.when], rows), tests_of(rows, rows)
     for line in re.findall(r"(?m)^\|.*\|(.*)\|$", table)[2:]:
-        for test in re.findall(r"`([^`]+)`", line) or ["nothing"]:
-            if test not in in_ci and not ("/" in test and not test.startswith("tests/lab/") and (TOP / test).exists()):
+        for test, mark in re.findall(r"`([^`]+)`( \(shard\))?", line) or [("nothing", "")]:
+            if mark and test not in in_any - in_ci:
+                yield f"a promise names {test}, which is not a test of the shards"
+            elif not mark and test not in in_ci and not is_file_outside_lab(test):
                 yield f"a promise names {test}, which does not run in every CI"
 
 

@@ -2,7 +2,6 @@
 # backup-files.sh - single files come out of ext4 on LVM, XFS and NTFS in an incremental restore point.
 #
 # The file systems are made on the host, so libguestfs boots only for the commands under test.
-# With VRMS_ONLY_EXTRACT set, the test ends after the first of its boots.
 # SPDX-License-Identifier: GPL-2.0-or-later
 set -euo pipefail
 tests=$(cd "$(dirname "$0")/.." && pwd)
@@ -134,7 +133,6 @@ facts=$(stat -c '%a %u:%g %h' got got/etc/shortcut/{data,program} got/srv/data |
 [ ! -e got/etc/shortcut/disk ] || fail "a device came out"
 
 [ "$failures" = 0 ] || exit 1
-[ -z "${VRMS_ONLY_EXTRACT:-}" ] || exit 0
 
 echo "a file system that cannot be mounted does not come out as an empty directory"
 expect 1 "cannot copy" "cannot be mounted" -- vrms-backup extract vm@2 /lost --output got-lost
