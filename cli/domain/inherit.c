@@ -67,27 +67,54 @@ static enum likeness compare_cards(const xmlNode *card, const xmlNode *old)
 	return have_same(card, old, "model") ? SAME_MODEL : SAME_VLAN;
 }
 
-static void inherit_mac(xmlNode *card, const xmlNode *old_devices, enum likeness likeness)
+static void inherit_mac(xmlNode *card, const xmlNode *old, enum likeness likeness)
 {
-	VRMS_XML_FOR_EACH (old, old_devices, "interface") {
-		const char *address = vrms_xml_get(vrms_xml_child(old, "mac"), "address");
+	const char *address = vrms_xml_get(vrms_xml_child(old, "mac"), "address");
 
-		if (vrms_xml_get(vrms_xml_child(card, "mac"), "address") == NULL &&
-		    compare_cards(card, old) == likeness &&
-		    vrms_xml_search(card->parent, "mac", "address", address) == NULL) {
-			vrms_xml_set(vrms_xml_ensure(card, "mac"), "address", address);
+	if (vrms_xml_get(vrms_xml_child(card, "mac"), "address") == NULL &&
+	    compare_cards(card, old) == likeness &&
+	    vrms_xml_search(card->parent, "mac", "address", address) == NULL) {
+		vrms_xml_set(vrms_xml_ensure(card, "mac"), "address", address);
+	}
+}
+
+/* Counts the cards before `end`, or all of them if that is NULL. */
+static int count_cards(const xmlNode *devices, const xmlNode *end)
+{
+	int count = 0;
+
+	VRMS_XML_FOR_EACH (card, devices, "interface") {
+		if (card == end) {
+			break;
+		}
+		count++;
+	}
+	return count;
+}
+
+static void pair_cards(xmlNode *devices, const xmlNode *old_devices, enum likeness likeness,
+		       bool by_position)
+{
+	VRMS_XML_FOR_EACH (card, devices, "interface") {
+		VRMS_XML_FOR_EACH (old, old_devices, "interface") {
+			if (!by_position ||
+			    count_cards(devices, card) == count_cards(old_devices, old)) {
+				inherit_mac(card, old, likeness);
+			}
 		}
 	}
 }
 
-/* The cards that are most alike are paired first.  The remaining ones are paired by their order
- * later, which a new or a removed card would confuse. */
+/* If the number of cards is the same, each unchanged card keeps its address.  Of the others, those
+ * that are most alike are paired first.  The remaining ones are paired by their order later, which
+ * a new or a removed card would confuse. */
 static void inherit_macs(xmlNode *devices, const xmlNode *old_devices)
 {
+	if (count_cards(devices, NULL) == count_cards(old_devices, NULL)) {
+		pair_cards(devices, old_devices, SAME_MODEL, true);
+	}
 	for (enum likeness likeness = SAME_MODEL; likeness > UNLIKE; likeness--) {
-		VRMS_XML_FOR_EACH (card, devices, "interface") {
-			inherit_mac(card, old_devices, likeness);
-		}
+		pair_cards(devices, old_devices, likeness, false);
 	}
 }
 

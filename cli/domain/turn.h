@@ -20,7 +20,8 @@ enum vrms_turn {
 	/* A command plans where all VMs are to run.  The names are those of the hosts whose standby
 	 * it changes. */
 	VRMS_TURN_PLAN,
-	VRMS_TURN_VMS,   /* It changes the resources with these ids, or gives out these disks. */
+	VRMS_TURN_VMS,   /* It changes the resources with these ids, or assigns these disks to a VM.
+			  */
 	VRMS_TURN_MOVES, /* It writes move constraints. */
 	VRMS_TURN_COUNT
 };

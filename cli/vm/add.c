@@ -412,7 +412,8 @@ static int add(struct vrms_task *task, struct vrms_new_vm *new_vm, const char *t
 	if (rc < 0) {
 		return rc;
 	}
-	/* The released versions of add have taken such a file, so only apply refuses it. */
+	/* The released versions of add accepted a file that breaks the schema, so only apply
+	 * refuses it. */
 	if (text != NULL && vrms_fit_check_schema(task, NULL, definition) < 0) {
 		if (vrms_vm_options(task)->is_applied) {
 			return -EINVAL;
@@ -424,10 +425,27 @@ static int add(struct vrms_task *task, struct vrms_new_vm *new_vm, const char *t
 	return rc < 0 ? rc : vrms_new_vm_start(task, new_vm);
 }
 
+json_t *vrms_add_named_disks(struct vrms_task *task)
+{
+	json_t *paths = json_array();
+
+	for (size_t i = 0; i < vrms_vm_options(task)->disks.count; i++) {
+		const char *text = vrms_vm_options(task)->disks.rows[i];
+
+		if (strchr(text, '/') != NULL) {
+			vrms_field_append(paths,
+					  vrms_task_path(task,
+							 vrms_task_slice(task, text,
+									 strchrnul(text, ','))));
+		}
+	}
+	return paths;
+}
+
 int vrms_add_take_turn(struct vrms_task *task, const char *id,
 		       const struct vrms_xml_edit *definition)
 {
-	json_auto_t *names = json_array();
+	json_auto_t *names = vrms_add_named_disks(task);
 
 	VRMS_EACH_IN (drive, definition->domain->drives, definition->domain->drive_count) {
 		if (!drive->is_readonly && drive->path[0] != '\0') {

@@ -49,6 +49,9 @@ vrms_task_work vrms_work_import; /* cli/import/import.c */
 vrms_task_work vrms_work_snapshot, vrms_work_snapshots, vrms_work_points, vrms_work_remove_snapshot;
 vrms_task_work vrms_work_restore;
 
+/* Returns a new array with the paths that --disk names, for a command's turn. */
+json_t *vrms_add_named_disks(struct vrms_task *task);
+
 /* Takes the turn of the resource with that id and of the definition's writable disks, and then
  * reads the VMs.  Of two commands that give one disk to different VMs, the second thus sees the
  * first. */

@@ -218,6 +218,11 @@ int vrms_disks_grow(struct vrms_task *task, struct vrms_managed_vm *vm,
 		return rc;
 	}
 	rc = check_growth(task, drive, bytes);
+	/* Another program may have enlarged the image, but not its volume or the guest's device. */
+	if (rc == 0 && !task->options.dry_run &&
+	    (vrms_lv_is(drive->path) || !vrms_managed_vm_is(vm, "stopped"))) {
+		rc = resize(task, vm, drive, bytes);
+	}
 	if (rc <= 0) {
 		return rc < 0 ? rc : -EALREADY;
 	}

@@ -34,7 +34,7 @@ VRMS_MUST_CHECK int vrms_disks_delete_volume(struct vrms_task *task, const char 
 					     const char *unused);
 
 /* Makes a volume or an image file larger, also while the guest runs.  This cannot be undone.
- * Returns -EALREADY without a text if the disk has that size. */
+ * Returns -EALREADY without a text if the image had that size before. */
 VRMS_MUST_CHECK int vrms_disks_grow(struct vrms_task *task, struct vrms_managed_vm *vm,
 				    const struct vrms_domain_drive *drive, uint64_t bytes);
 

@@ -169,7 +169,8 @@ bool vrms_from_running_has_pivoted(const struct vrms_managed_vm *vm, const struc
 			return false;
 		}
 	}
-	return vrms_drift_has_left(drift, part) && !vrms_path_is_libvirt_definition(vm->config);
+	return vrms_drift_has_left(drift, part) &&
+	       (vrms_vm_sync_keeps(vm->config) || !vrms_path_is_local(vm->config));
 }
 
 int vrms_from_running_take_pivot(struct vrms_task *task, struct vrms_managed_vm *vm,

@@ -27,9 +27,8 @@ json_t *vrms_from_running_ask(struct vrms_task *task, const struct vrms_managed_
 			      const char *defined, bool marks);
 
 /* Returns whether the part is a disk that has left its image for good, as by a pivot, and the
- * definition is not libvirt's own.  An external snapshot does not count, because a backup tool soon
- * ends it.
- */
+ * definition is kept by vrmsd or lies on a shared file system.  An external snapshot does not
+ * count, because a backup tool soon ends it. */
 bool vrms_from_running_has_pivoted(const struct vrms_managed_vm *vm, const struct vrms_drift *drift,
 				   const struct vrms_drift_part *part);
 

@@ -23,9 +23,9 @@
 #include "lvm/group.h"
 #include "pacemaker/cib_definition.h"
 
-enum { RETRY_MS = 5000, WAIT_MS = 1000, FOLLOW_MS = 60000 };
+enum { RETRY_MS = 5000, WAIT_MS = 1000, ABORT_MS = 3000, FOLLOW_MS = 60000 };
 enum {
-	SILENT_MS = 10000, /* A request for a definition waits twice as long for a silent host. */
+	SILENT_MS = 10000, /* cluster/definitions.c gives up on a silent host after 20 s. */
 	REST_MS_MAX = 15 * 60 * 1000, /* The backup timer elapses every ten minutes. */
 };
 
@@ -145,7 +145,8 @@ static int conclude(struct step *step, bool is_back)
 	return rc < 0 || !is_in_phase(step, "end") ? rc : end(step);
 }
 
-/* The change of the definition would wait for a silent host twice more, with the guest paused. */
+/* Storing the definition asks all hosts twice, so a silent host would keep the guest paused for
+ * 40 s. */
 static int check_prompt_change(const struct step *step)
 {
 	int64_t began_ms = vrms_now_ms();
@@ -346,25 +347,39 @@ static int follow_domain(struct step *step, bool is_back)
 	return conclude(step, is_back);
 }
 
-/* A copy to storage that hangs ends only when that returns.  A call that waited for this would hold
- * up the moves of the other VMs, and libvirt's other jobs for this one. */
+/* If the new storage hangs, the copy cannot end.  To wait for its end without a limit would hold up
+ * the moves of other VMs, and libvirt's other jobs for this VM.  Returns 1 if it has not ended. */
+static int abort_copy(const struct step *step, const xmlNode *mirror)
+{
+	bool is_asked = vrms_xml_has(mirror, "ready", "abort");
+	const struct vrms_deadline deadline = vrms_deadline_in(NULL, is_asked ? 0 : ABORT_MS);
+	virDomainBlockJobInfo job;
+
+	if (!is_asked && virDomainBlockJobAbort(step->domain, step->target,
+						VIR_DOMAIN_BLOCK_JOB_ABORT_ASYNC) < 0) {
+		return check_libvirt(step, false);
+	}
+	while (virDomainGetBlockJobInfo(step->domain, step->target, &job, 0) != 0) {
+		if (!vrms_deadline_pause(&deadline, VRMS_MOVE_DISK_POLL_MS / 10)) {
+			report(step, "waiting until the new storage has answered the last writes");
+			return 1;
+		}
+	}
+	return 0;
+}
+
 static int cancel(struct step *step)
 {
 	const xmlNode *mirror = vrms_xml_child(step->live, "mirror");
 	int rc = resume(step);
 
 	if (rc == 0 && vrms_xml_has(step->record, "to", vrms_move_record_name(mirror) ?: "")) {
-		report(step, "waiting until the new storage has answered the last writes");
-		return check_libvirt(step,
-				     vrms_xml_has(mirror, "ready", "abort") ||
-					 virDomainBlockJobAbort(step->domain, step->target,
-								VIR_DOMAIN_BLOCK_JOB_ABORT_ASYNC) ==
-					     0);
+		rc = abort_copy(step, mirror);
 	}
 	if (rc == 0) {
 		rc = check_calm(step);
 	}
-	return rc < 0 ? rc : conclude(step, true);
+	return rc != 0 ? MIN(rc, 0) : conclude(step, true);
 }
 
 static int refuse_change(const struct step *step)

@@ -10,11 +10,12 @@
 enum {
 	SAMPLE_MS = 1000,
 	STALL_MS = 60000,
+	SCAN_MS = 600000,
 	GAIN_BYTES = 64 << 20,  /* A job that gets so much further than all before it works. */
 	BURST_BYTES = 16 << 20, /* DEFAULT_MIRROR_BUF_SIZE in QEMU's block/mirror.c */
 };
 
-/* A job with a rate rests after each burst. */
+/* A job with a rate rests after each burst.  Before its first one, QEMU scans the whole image. */
 static bool has_stalled(const json_t *progress, const virDomainBlockJobInfo *job, int64_t now_ms)
 {
 	int64_t moved_ms =
@@ -23,7 +24,7 @@ static bool has_stalled(const json_t *progress, const virDomainBlockJobInfo *job
 	    job->bandwidth == 0 ? 0 : (int64_t)(2000ULL * BURST_BYTES / job->bandwidth);
 
 	return (json_int_t)job->cur == vrms_field_int(progress, "done_bytes") && moved_ms > 0 &&
-	       now_ms - moved_ms > STALL_MS + rest_ms;
+	       now_ms - moved_ms > (job->cur == 0 ? SCAN_MS : STALL_MS + rest_ms);
 }
 
 /* The speed is a moving average, because a job skips holes. */

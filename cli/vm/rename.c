@@ -153,14 +153,12 @@ static int rename_backups(struct vrms_task *task, const struct vrms_managed_vm *
 		return vrms_error_wrap(task->error, rc, "the policy of %s cannot follow",
 				       old->name);
 	}
-	rc = vrms_backups_rename(task, old->name, name, old->uuid);
-	if (rc == 0) {
-		vrms_task_push_undo(task, undo_backups,
-				    vrms_task_text(task, "%s%c%s", name, '\0', old->uuid),
-				    old->name, "vrms backup rename -- %s %s",
-				    vrms_task_quote(task, name), vrms_task_quote(task, old->name));
-	}
-	return rc;
+	/* The points move one by one, so a failure may leave some with the new name. */
+	vrms_task_push_undo(task, undo_backups,
+			    vrms_task_text(task, "%s%c%s", name, '\0', old->uuid), old->name,
+			    "vrms backup rename -- %s %s", vrms_task_quote(task, name),
+			    vrms_task_quote(task, old->name));
+	return vrms_backups_rename(task, old->name, name, old->uuid);
 }
 
 static int undo_stop(struct vrms_task *task, const char *id, const char *unused)

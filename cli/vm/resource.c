@@ -250,7 +250,8 @@ static void add_settings(struct vrms_task *task, const struct vrms_managed_vm *v
 	int resource = vrms_managed_vm_resource(task, vm);
 
 	for (size_t i = 0; i < VRMS_COUNT_OF(names); i++) {
-		/* The form depends on which hosts answer, and is no reason for apply to write. */
+		/* Whether a setting is a parameter or a meta attribute depends on which hosts
+		 * answer, so apply does not convert one whose value is right. */
 		if (values[i] == NULL ||
 		    (vrms_vm_options(task)->is_applied && resource >= 0 &&
 		     vrms_text_is(vrms_cib_vm_setting(task->cib, resource, names[i]), values[i]))) {

@@ -134,8 +134,8 @@ static bool needs_list(struct vrms_task *task, int resource)
 	return false;
 }
 
-/* Each --after adds a VM.  An empty one takes away those that the VM had, and so does any with
- * apply. */
+/* Each --after adds a VM, and an empty one takes away those that the VM had.  With apply, the named
+ * VMs replace the earlier ones. */
 static json_t *wanted_awaited(struct vrms_task *task, int resource)
 {
 	json_t *ids = read_awaited(task, resource), *named = vrms_task_own(task, json_object());

@@ -191,7 +191,7 @@ static int check_text(const struct vrms_param *option, const char *text, struct 
 static int take_turn(struct vrms_task *task)
 {
 	const char *command = task->call->command->name;
-	json_auto_t *ids = json_array();
+	json_auto_t *ids = vrms_add_named_disks(task);
 	bool names_one =
 	    vrms_text_has_word("edit remove restore revert backup snapshot", " ", command);
 

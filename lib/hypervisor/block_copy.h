@@ -32,7 +32,7 @@ enum { VRMS_BLOCK_COPY_REST_MS = 30000 };
 
 /* Returns whether the <disk> has copy-on-read, with which a copy can lose the guest's writes. */
 bool vrms_block_copy_has_filter(const xmlNode *disk);
-#define VRMS_BLOCK_COPY_FILTER_ADVICE "it runs with copy_on_read, so stop the VM first"
+#define VRMS_BLOCK_COPY_FILTER_ADVICE "a disk with copy_on_read moves only while its VM is stopped"
 
 /* Empties the file or device at `path`, and starts the copy with `rate` bytes per second or 0.  A
  * disk with copy-on-read is refused. */

@@ -125,28 +125,38 @@ cards_on_one_bridge_keep_their_addresses() {
 	sed -i "s|</devices>|$card\n&|" "$SAN/git/cards.xml"
 	vrms vm apply /srv/git/cards.xml --yes --no-start
 	before=$(macs_of cards 'model/@type="e1000"')
+	sed "s/type='virtio'/type='e1000'/" "$SAN/git/cards.xml" >"$SAN/alike.xml"
+	vrms vm apply /srv/alike.xml --yes
+	same "the address of the unchanged card" "$before" "$(macs_of cards 2)"
+	vrms vm apply /srv/git/cards.xml --yes
 	sed -i "/<model type='virtio'/d" "$SAN/git/cards.xml"
 	vrms vm apply /srv/git/cards.xml --yes
 	same "the address of the remaining card" "$before" "$(macs_of cards 'true()')"
 	vrms vm remove cards --yes
 }
 
+# Runs "vrms vm WORD..." twice at once, with twin1 and twin2 in place of TWIN.
+only_one_twin_is_added() {
+	local name added=0
+	local -A jobs
+	for name in twin1 twin2; do
+		vrms vm "${@//TWIN/$name}" --yes --no-start &
+		jobs[$name]=$!
+	done
+	for name in twin1 twin2; do
+		! wait "${jobs[$name]}" || added=$((added + 1))
+	done
+	same "the VMs that have got the one disk" 1 "$added"
+	vrms vm remove "$(vrms vm list --json | jq -r '.vms[].name' | grep ^twin)" --yes
+}
 new_vms_pass_the_same_checks() {
-	local name jobs=() added=0
 	write_template twin1
 	sed 's|<genid/>|&<vcpus>4</vcpus>|' "$SAN/git/twin1.xml" >"$SAN/wrong.xml"
 	refused schema vrms vm apply /srv/wrong.xml --yes
 	vrms vm add /srv/wrong.xml --yes --dry-run 2>&1 | matches schema
 	sed 's|<name>twin1|<name>twin2|' "$SAN/git/twin1.xml" >"$SAN/git/twin2.xml"
-	for name in twin1 twin2; do
-		vrms vm apply "/srv/git/$name.xml" --yes --no-start &
-		jobs+=($!)
-	done
-	for name in twin1 twin2; do
-		! wait "${jobs[${name#twin} - 1]}" || added=$((added + 1))
-	done
-	same "the VMs that have got the one disk" 1 "$added"
-	vrms vm remove "$(vrms vm list --json | jq -r '.vms[].name' | grep ^twin)" --yes
+	only_one_twin_is_added apply /srv/git/TWIN.xml
+	only_one_twin_is_added add TWIN --memory 32M --virt-type qemu --disk /srv/disk/twin1.raw
 }
 
 wrong_files_are_refused() {

@@ -156,6 +156,7 @@ echo "names in any script"
 for name in 'R&D' 'Windows Server 2019' 'Сервер бухгалтерии и кадров (тест)' 客户关系管理系统数据库服务器; do
 	describe "$name" "$(disk vda a)"
 	sed -i 's|<channel.*</channel>||' vm.xml # libvirt's path for it is too long with such names
+	sed -i "s/<driver /&copy_on_read='on' /" vm.xml
 	virsh -q create --paused vm.xml
 	vrms-backup take "$name" --rate 64K 2>/dev/null &
 	pid=$!
@@ -173,6 +174,7 @@ for name in 'R&D' 'Windows Server 2019' 'Сервер бухгалтерии и 
 	wait $!
 	expect 0 running -- virsh domstate "$name"
 	prints_nothing find booted -name 'overlay-*'
+	lacks copy_on_read virsh dumpxml "$name"
 	virsh -q destroy "$name"
 	holds "$name" vda "booted/$name-vda.qcow2"
 done

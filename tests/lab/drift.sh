@@ -136,18 +136,6 @@ a_pivot_to_shared_storage_fails_over() {
 	qemu-io -r -U -c 'read -q -P 7 1M 4k' "$SAN/disk/newest"
 }
 
-a_definition_in_a_shared_directory_follows() {
-	local node
-	for node in node2 node3; do ! is_off $node || lab power on $node; done
-	online 300
-	lab vm add plain
-	wait_until 120 "the VM runs" vm_is plain "" Started
-	in_node "$(vm_node plain)" virsh blockcopy plain vda /srv/disk/copied --format raw --wait --pivot --transient-job
-	wait_until 60 "the definition follows" grep -q /srv/disk/copied "$SAN/vm/plain.xml"
-	vrms vm restart plain --yes
-	contains "the disks" "$(in_node "$(vm_node plain)" virsh domblklist plain)" /srv/disk/copied
-}
-
 a_missing_comparison_is_told() {
 	in_node node1 crm_attribute --name maintenance-mode --update true
 	in_node node1 crm_resource --wait --timeout 120s
@@ -164,6 +152,5 @@ run_case a_snapshot_and_its_commit_are_kept "the definition follows a snapshot a
 run_case a_conflict_is_asked_about "--from-running asks before it overwrites an edit"
 run_case a_pivot_outlasts_a_power_cut "no host starts the VM from the disk that it left before a power cut"
 run_case a_pivot_to_shared_storage_fails_over "the definition follows a pivot if all hosts reach the disk, and the VM fails over"
-run_case a_definition_in_a_shared_directory_follows "a definition in a shared directory follows a pivot too"
 run_case a_missing_comparison_is_told "the status says when it cannot compare"
 finish

@@ -63,9 +63,9 @@ virsh dumpxml --inactive web >plain.xml
 sed "s/<driver name='qemu'/& copy_on_read='on'/" plain.xml >filter.xml
 virsh -q define filter.xml
 restart
-expect 1 "runs with copy_on_read" -- move web vda --to ./b
+expect 1 "a disk with copy_on_read" -- move web vda --to ./b
 virsh -q define plain.xml
-expect 2 "runs with copy_on_read" -- move web --to ./b
+expect 2 "a disk with copy_on_read" -- move web --to ./b
 expect 0 "has vda back on" -- move web --back
 restart
 
@@ -111,6 +111,9 @@ move web --pause
 expect 0 -- vrms-backup schedule run --config backup.conf
 expect 0 -- vrms-backup show web@1
 expect 0 "has vda back on" -- move web --back
+begin --to ./b
+expect 0 -- move web --back --no-wait
+prints_nothing ls b
 
 echo "a guest that a killed command has left paused goes on, before the pivot and after it"
 for pivot in "" "blockjob web vda --pivot"; do

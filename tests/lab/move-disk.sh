@@ -129,16 +129,13 @@ turns_back() {
 }
 
 no_pause_waits_for_a_silent_host() {
-	local before
-	before=$(image)
-	begin --to /srv/b
+	begin --to /srv/b --delete-old
 	in_node node3 pkill -STOP -x vrmsd
 	finish_copy
 	wait_until 120 "the move says why it waits" on_host grep "waits until vrmsd answers" /run/vrms/move-disk-web.json
 	same "the guest" "running (booted)" "$(on_host virsh -q domstate web --reason)"
 	in_node node3 pkill -CONT -x vrmsd
 	move --rate 0
-	rm "$before"
 	move --to /srv/a --delete-old
 	has_data
 }

@@ -43,6 +43,16 @@ mounts_serve_migrations_and_backups() {
 	refused "Permission denied" in_node node1 runuser -u libvirt-qemu touch /srv/forbidden
 }
 
+a_shared_definition_follows_a_pivot() {
+	lab vm add plain
+	wait_until 120 "the VM runs" vm_is plain "" Started
+	in_node "$(vm_node plain)" virsh blockcopy plain vda /srv/disk/copied --format raw --wait --pivot --transient-job
+	wait_until 60 "the definition follows" grep -q /srv/disk/copied "$SAN/vm/plain.xml"
+	vrms vm restart plain --yes
+	contains "the disks" "$(in_node "$(vm_node plain)" virsh domblklist plain)" /srv/disk/copied
+	vrms vm remove plain --yes --force
+}
+
 move_says() { in_node node3 grep -E "$1" /run/vrms/move-disk-near.json; } # PATTERN
 a_move_to_hung_storage_is_reported() {
 	in_node node3 sh -c 'head -c 96M /dev/urandom >/var/lib/libvirt/near.raw'
@@ -54,7 +64,7 @@ a_move_to_hung_storage_is_reported() {
 	wait_until 180 "the move warns" move_says 'makes no progress.*"level": "warning"'
 	vrms vm move-disk near --back --no-wait
 	wait_until 60 "the job has asked for the end" move_says "has answered the last writes"
-	in_node node3 timeout 30 virsh -q 'suspend near; resume near'
+	in_node node3 timeout 30 virsh -q blockjob near vda
 	lab storage well
 	wait_until 120 "the move has turned back" test ! -e "$SAN/disk/near-vda.qcow2"
 	vrms vm remove near --yes
@@ -150,6 +160,7 @@ run_case set_up "a VM with a network card runs"
 run_case settings_are_those_of_a_site "QEMU has its own user, and Pacemaker has setup's settings and its host's load"
 run_case migration_keeps_memory "the hosts' QEMU loses no write to memory in a migration"
 run_case mounts_serve_migrations_and_backups "the hosts' own mounts work as shared storage"
+run_case a_shared_definition_follows_a_pivot "a definition on the shared file system follows a pivot by virsh"
 run_case a_move_to_hung_storage_is_reported "a move to storage that hangs gets a warning, and turning it back blocks nothing"
 run_case storage_fails_for_the_named_hosts "the storage gives errors or hangs, for one host or for all"
 run_case hung_storage_is_seen "the observer reports a guest whose storage hangs"
