@@ -140,9 +140,14 @@ bool vrms_turn_is_held(enum vrms_turn turn, const char *name)
 	       (name == NULL || vrms_field_lists(json_object_get(own[turn].claim, "names"), name));
 }
 
+const json_t *vrms_turn_names(enum vrms_turn turn)
+{
+	return json_object_get(own[turn].claim, "names");
+}
+
 const char *vrms_turn_last_name(enum vrms_turn turn)
 {
-	const json_t *names = json_object_get(own[turn].claim, "names");
+	const json_t *names = vrms_turn_names(turn);
 
 	return json_string_value(json_array_get(names, json_array_size(names) - 1)) ?: "";
 }

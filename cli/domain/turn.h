@@ -54,6 +54,9 @@ void vrms_turn_end(enum vrms_turn turn);
 /* Returns whether this process has the turn, and with a name whether that is part of it. */
 bool vrms_turn_is_held(enum vrms_turn turn, const char *name);
 
+/* Returns the array with the names of this process's turn, or NULL. */
+const json_t *vrms_turn_names(enum vrms_turn turn);
+
 /* Returns the last name of this process's turn, or "". */
 const char *vrms_turn_last_name(enum vrms_turn turn);
 

@@ -42,7 +42,10 @@ int vrms_batch_turn_try_plan(const struct vrms_relocation *steer, struct vrms_er
 /* The balancer would fill a host that is being drained, so it looks at the plan's turn too. */
 int vrms_batch_turn_take(const struct vrms_relocation *steer, struct vrms_error *error)
 {
-	vrms_batch_turn_end();
+	/* Without the moves, the turn of the VMs is one that was won for the next batch. */
+	if (vrms_turn_is_held(VRMS_TURN_MOVES, NULL) || steer->options->is_automatic) {
+		vrms_batch_turn_end();
+	}
 	if (steer->options->is_automatic) {
 		if (vrms_batch_turn_try_plan(steer, error) < 0) {
 			return -EBUSY;
@@ -52,13 +55,20 @@ int vrms_batch_turn_take(const struct vrms_relocation *steer, struct vrms_error 
 	return take(steer, (struct vrms_turn_wish){VRMS_TURN_MOVES}, error);
 }
 
+/* The plan may have changed during a wait, so the claim grows until it covers a batch. */
 int vrms_batch_turn_take_vms(const struct vrms_batch *batch, struct vrms_error *error)
 {
 	const struct vrms_relocation *steer = batch->steer;
-	json_auto_t *names = json_array();
+	json_auto_t *names = json_deep_copy(vrms_turn_names(VRMS_TURN_VMS)) ?: json_array();
+	size_t held = json_array_size(names);
 
 	for (int i = 0; i < batch->count && !steer->is_recovery && !steer->options->force; i++) {
-		vrms_field_append(names, batch->moves[i].vm);
+		if (!vrms_field_lists(names, batch->moves[i].vm)) {
+			vrms_field_append(names, batch->moves[i].vm);
+		}
+	}
+	if (held > 0 && json_array_size(names) == held) {
+		return 0;
 	}
 	int rc =
 	    take(steer, (struct vrms_turn_wish){VRMS_TURN_VMS, names, .gives_way = true}, error);

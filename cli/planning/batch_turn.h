@@ -24,7 +24,8 @@ VRMS_MUST_CHECK int vrms_batch_turn_take(const struct vrms_relocation *steer,
 					 struct vrms_error *error);
 
 /* Adds the turn of the batch's VMs.  If a command has one of them, this gives up the moves, waits
- * for that command, and returns -EAGAIN.  The balancer gets -EBUSY. */
+ * for that command, and returns -EAGAIN.  It keeps the VMs for the next round then, or a stream of
+ * commands for them would hold the relocation up for ever.  The balancer gets -EBUSY. */
 VRMS_MUST_CHECK int vrms_batch_turn_take_vms(const struct vrms_batch *batch,
 					     struct vrms_error *error);
 

@@ -16,7 +16,8 @@ boot_count() { awk '/^-name guest=/ { n++ } /^-incoming/ { n-- } END { print n +
 # begin NAME HOST WORD...: runs vrms in the background.  Its process id and its output are in $SAN/NAME.pid and NAME.said.
 declare -A jobs_by_name
 begin() {
-	in_node "$2" sh -c 'echo $$ >"/srv/$0.pid" && exec vrms "$@"' "$1" "${@:3}" >"$SAN/$1.said" 2>&1 </dev/null &
+	in_node "$2" env "VISUAL=${EDIT_WITH:-false}" sh -c 'echo $$ >"/srv/$0.pid" && exec vrms "$@"' "$1" "${@:3}" \
+		>"$SAN/$1.said" 2>&1 </dev/null &
 	jobs_by_name[$1]=$!
 }
 succeeds() { wait "${jobs_by_name[$1]}" || fail "$1 has failed: $(<"$SAN/$1.said")"; }
@@ -75,6 +76,25 @@ others_go_between_the_steps_of_a_drain() {
 	same "the boots of run4" $((boots + 1)) "$(boot_count run4)"
 	succeeds drain
 	succeeds second
+	vrms undrain node1
+}
+
+# The first editor holds the turn of run1 until /srv/editing is removed.  The second one notes where run1 is.
+a_drain_keeps_its_place_in_the_line() {
+	put_on node1 run1
+	printf '#!/bin/sh\n: >/srv/editing\nwhile [ -e /srv/editing ]; do sleep 0.2; done\n' | install /dev/stdin "$SAN/first-editor"
+	printf '#!/bin/sh\ncrm_resource --locate --quiet --resource run1 >/srv/seen\n' | install /dev/stdin "$SAN/second-editor"
+	EDIT_WITH=/srv/first-editor begin first node2 vm edit run1
+	wait_until 60 "the first editor runs" test -e "$SAN/editing"
+	begin drain node3 drain node1
+	wait_until 120 "the drain waits" says drain 'waiting for "vrms vm edit run1"'
+	EDIT_WITH=/srv/second-editor begin second node4 vm edit run1
+	wait_until 60 "the second edit waits" says second 'waiting for'
+	rm "$SAN/editing"
+	succeeds first
+	succeeds second
+	succeeds drain
+	differs "the host of run1 during the later command" node1 "$(<"$SAN/seen")"
 	vrms undrain node1
 }
 
@@ -158,6 +178,7 @@ storm() {
 lab_up --nodes 4 --token 10000 --boot-delay 1s
 run_case set_up "four hosts are set up at once, and get eight VMs at once"
 run_case others_go_between_the_steps_of_a_drain "a restart waits for one step of a drain, and a second plan for all of it"
+run_case a_drain_keeps_its_place_in_the_line "a drain that has waited for a VM goes before a later command for it"
 run_case a_turn_ends_with_its_process "a migration follows that of a killed command"
 run_case a_killed_restart_leaves_no_vm_down "the VM of a killed restart runs again"
 run_case a_killed_add_leaves_no_disk "an add that is killed or loses its host leaves neither a disk nor a turn"
