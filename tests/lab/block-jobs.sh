@@ -185,9 +185,10 @@ restore_follows() {
 begin_old_move() { # DIRECTORY
 	mkdir "$SAN/$1"
 	cp "$(dirname "$0")/helpers/old_move.py" "$SAN"
-	in_node "$(host_of db)" /srv/old_move.py /etc/vrms/vm/db.xml vda "/srv/$1/db-vda.qcow2" rate=65536
+	vrms vm stop --yes db # vrmsd would make a block copy of the move while the VM runs on the old image.
+	in_node "$ASK" /srv/old_move.py /etc/vrms/vm/db.xml vda "/srv/$1/db-vda.qcow2" rate=65536
 	vrms vm sync db
-	vrms vm restart --yes db
+	vrms vm start db
 	wait_until 120 "the pull runs" job_is "Block Pull 65536"
 }
 

@@ -14,10 +14,10 @@ ASK=node4 # It stays up.
 host_of() { in_node "$ASK" crm_resource --locate --quiet --resource "$1"; }
 boot_count() { awk '/^-name guest=/ { n++ } /^-incoming/ { n-- } END { print n + 0 }' "$DIR"/nodes/*/var/log/libvirt/qemu/"$1".log; }
 # begin NAME HOST WORD...: runs vrms in the background.  Its process id and its output are in $SAN/NAME.pid and NAME.said.
+# It looks for programs in $SAN/NAME.bin first.
 declare -A jobs_by_name
 begin() {
-	in_node "$2" env "VISUAL=${EDIT_WITH:-false}" sh -c 'echo $$ >"/srv/$0.pid" && exec vrms "$@"' "$1" "${@:3}" \
-		>"$SAN/$1.said" 2>&1 </dev/null &
+	in_node "$2" sh -c 'echo $$ >"/srv/$0.pid" && PATH=/srv/$0.bin:$PATH exec vrms "$@"' "$1" "${@:3}" >"$SAN/$1.said" 2>&1 </dev/null &
 	jobs_by_name[$1]=$!
 }
 succeeds() { wait "${jobs_by_name[$1]}" || fail "$1 has failed: $(<"$SAN/$1.said")"; }
@@ -79,22 +79,24 @@ others_go_between_the_steps_of_a_drain() {
 	vrms undrain node1
 }
 
-# The first editor holds the turn of run1 until /srv/editing is removed.  The second one notes where run1 is.
+before_cibadmin() { # NAME LINE: that command runs the line before each cibadmin.
+	printf '#!/bin/sh\n%s\nexec /usr/sbin/cibadmin "$@"\n' "$2" | install -D /dev/stdin "$SAN/$1.bin/cibadmin"
+}
 a_drain_keeps_its_place_in_the_line() {
 	put_on node1 run1
-	printf '#!/bin/sh\n: >/srv/editing\nwhile [ -e /srv/editing ]; do sleep 0.2; done\n' | install /dev/stdin "$SAN/first-editor"
-	printf '#!/bin/sh\ncrm_resource --locate --quiet --resource run1 >/srv/seen\n' | install /dev/stdin "$SAN/second-editor"
-	EDIT_WITH=/srv/first-editor begin first node2 vm edit run1
-	wait_until 60 "the first editor runs" test -e "$SAN/editing"
+	before_cibadmin early '! mkdir /srv/reading 2>&- || until [ -e /srv/go-on ]; do sleep 0.2; done'
+	before_cibadmin late 'crm_resource --locate --quiet --resource run1 >>/srv/seen'
+	begin early node2 vm edit run1 --priority 1
+	wait_until 60 "the early edit has its turn" test -e "$SAN/reading"
 	begin drain node3 drain node1
 	wait_until 120 "the drain waits" says drain 'waiting for "vrms vm edit run1"'
-	EDIT_WITH=/srv/second-editor begin second node4 vm edit run1
-	wait_until 60 "the second edit waits" says second 'waiting for'
-	rm "$SAN/editing"
-	succeeds first
-	succeeds second
+	begin late node4 vm edit run1 --priority 0
+	wait_until 60 "the late edit waits" says late 'waiting for'
+	touch "$SAN/go-on"
+	succeeds early
+	succeeds late
 	succeeds drain
-	differs "the host of run1 during the later command" node1 "$(<"$SAN/seen")"
+	lacks node1 cat "$SAN/seen"
 	vrms undrain node1
 }
 
