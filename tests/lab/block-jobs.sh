@@ -183,10 +183,14 @@ restore_follows() {
 
 # Starts the VM in a move of release 0.4, whose definition has an overlay.
 begin_old_move() { # DIRECTORY
+	local old
+	old=$(chain)
 	mkdir "$SAN/$1"
 	cp "$(dirname "$0")/helpers/old_move.py" "$SAN"
 	vrms vm stop --yes db # vrmsd would make a block copy of the move while the VM runs on the old image.
+	[[ $old != /dev/* ]] || vrms storage activate "$old"
 	in_node "$ASK" /srv/old_move.py /etc/vrms/vm/db.xml vda "/srv/$1/db-vda.qcow2" rate=65536
+	[[ $old != /dev/* ]] || vrms storage deactivate "$old"
 	vrms vm sync db
 	vrms vm start db
 	wait_until 120 "the pull runs" job_is "Block Pull 65536"
