@@ -207,7 +207,7 @@ expect 0 "running on n1" -- vm show -- "$WEB"
 # ---- the lines of a dry run write the very file that the command writes, and run nothing of it
 # shellcheck disable=SC2016 # The backquotes are text.
 title=$(printf 'a\tb \\n\\c %%s\302\233\n\nEND OF TEXT\ntouch ran\n`touch ran`')
-domain odd | sed 's|</name>|&<uuid>0f0e0d0c-0b0a-4908-8706-050403020100</uuid><description>|; q' >odd.xml
+domain odd | sed 's|</name>.*|</name><uuid>0f0e0d0c-0b0a-4908-8706-050403020100</uuid><description>|; q' >odd.xml
 printf '%s</description><memory>1024</memory><os><type>hvm</type></os></domain>\n' "$title" >>odd.xml
 vm add odd.xml --config-folder vm --no-start --backup no --dry-run >lines
 (umask 022 && sed '/^crm/d' lines | sh -e)
