@@ -2,6 +2,7 @@
 #include "cluster/definitions.h"
 
 #include <errno.h>
+#include <string.h>
 
 #include "common/field.h"
 #include "common/host.h"
@@ -29,6 +30,12 @@ static int ask(const json_t *arguments, const char *host, struct vrms_replies *r
 						   is_ordered ? VRMS_VIA_RING : VRMS_VIA_VRMSD};
 	int rc = vrms_gather(&question, replies, error);
 
+	/* After the loss of a host, a ring with a long token delivers nothing for longer than
+	 * ANSWER_MS, not even to this host.  A request that arrives twice does no harm. */
+	if (rc == 0 && strstr(vrms_replies_find(replies, NULL)->failure ?: "", "in time") != NULL) {
+		vrms_replies_done(replies);
+		rc = vrms_gather(&question, replies, error);
+	}
 	if (replies->alone != NULL) {
 		rc = vrms_error_set(error, -ECONNREFUSED, "%s", replies->alone);
 		vrms_replies_done(replies);
