@@ -196,7 +196,7 @@ struct line {
 	json_int_t pid;
 	bool is_here;
 	int earlier;     /* the number of those that come first */
-	bool is_unknown; /* A vrmsd has had no room for the question. */
+	bool is_unknown; /* A vrmsd has had no room for the question, or the ring stands still. */
 };
 
 /* Asks all hosts, or only that of the command which was ahead in the line `last`. */
@@ -220,8 +220,14 @@ static struct line look(const json_t *claim, const struct line *last)
 		heard_hosts = json_array();
 	}
 	line.is_unknown = strstr(replies.alone ?: "", "too many") != NULL;
+	/* After the loss of a host, the ring may deliver nothing for longer than ANSWER_MS.  This
+	 * process then answers for its host, and the others' claims must not count as ended. */
+	bool is_ring_silent = replies.alone == NULL && vrms_replies_find(&replies, NULL)->is_direct;
+
 	VRMS_EACH_REPLY (reply, &replies) {
-		line.is_unknown |= strstr(reply->failure ?: "", "too many") != NULL;
+		line.is_unknown |=
+		    strstr(reply->failure ?: "", "too many") != NULL ||
+		    (is_ring_silent && strstr(reply->failure ?: "", "in time") != NULL);
 		vrms_field_append(heard_hosts,
 				  last == NULL && reply->answer != NULL ? reply->host : NULL);
 		VRMS_EACH (other, json_object_get(reply->answer, "claims")) {

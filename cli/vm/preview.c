@@ -32,12 +32,21 @@ static const char *affected_name(const struct vrms_task *task, const char *id)
 	return id;
 }
 
+/* Such a VM migrates anyway, and another command's change can only give it another target. */
+static bool leaves_standby(const struct vrms_task *task, const struct vrms_action *action)
+{
+	int node = vrms_cib_find_node(task->cib, action->host ?: "");
+
+	return node >= 0 && vrms_cib_node(task->cib, node)->is_standby;
+}
+
 /* It does not matter on which host a fence device is monitored.  The end of a maintenance makes
  * Pacemaker place the VMs anew in any case, so a live migration at that time is not reported. */
 static bool is_expected(void *task, const struct vrms_action *action)
 {
 	bool disturbs = action->kind == VRMS_ACTION_STOP || action->kind == VRMS_ACTION_DEMOTE ||
-			(action->kind == VRMS_ACTION_MIGRATE && !action->is_deferred);
+			(action->kind == VRMS_ACTION_MIGRATE && !action->is_deferred &&
+			 !leaves_standby(task, action));
 
 	return !disturbs || action->is_device || affected_name(task, action->instance) == NULL;
 }

@@ -155,11 +155,17 @@ a_killed_add_leaves_no_disk() {
 }
 exits_unknown() { { vrms vm stop half --timeout 1s 2>&1 || :; } | matches "unknown VM"; }
 
-# The ring needs 22 s to do without the host, and the command has just deleted the resource then.
+# The ring needs 22 s to do without the host, and the removal has just deleted the resource then.
 a_removal_outlasts_the_loss_of_another_host() {
 	local fences
 	vrms vm add brief --yes --memory 32M --virt-type qemu --backup no --disk /srv/disk/brief.qcow2,size=8M --no-start
 	fences=$(fence_count)
+	before_cibadmin holder '! mkdir /srv/holding 2>&- || until [ -e /srv/released ]; do sleep 0.2; done'
+	begin holder node2 vm edit idle1 --priority 1
+	wait_until 60 "an edit has its turn" test -e "$SAN/holding"
+	before_cibadmin waiter '[ -e /srv/released ] || : >/srv/overtaken'
+	begin waiter node1 vm edit idle1 --priority 0
+	wait_until 60 "another edit waits" says waiter 'waiting for "vrms vm edit idle1"'
 	before_cibadmin removal '[ "$1" = --patch ] || [ ! -e /srv/patched ] || ! mkdir /srv/deleted 2>&- ||
 		until [ -e /srv/cut ]; do sleep 0.1; done; [ "$1" != --patch ] || : >/srv/patched'
 	in_node node4 sh -c 'echo brief | PATH=/srv/removal.bin:$PATH vrms vm remove brief --yes --delete-disks' &
@@ -169,6 +175,10 @@ a_removal_outlasts_the_loss_of_another_host() {
 	wait $!
 	test ! -e "$SAN/disk/brief.qcow2"
 	wait_until 120 "node3 is fenced" has_more_fences "$fences"
+	touch "$SAN/released"
+	succeeds holder
+	succeeds waiter
+	test ! -e "$SAN/overtaken"
 	lab power on node3
 	online 180 >/dev/null
 	at_rest
@@ -204,6 +214,6 @@ run_case a_drain_keeps_its_place_in_the_line "a drain that has waited for a VM g
 run_case a_turn_ends_with_its_process "a migration follows that of a killed command"
 run_case a_killed_restart_leaves_no_vm_down "the VM of a killed restart runs again"
 run_case a_killed_add_leaves_no_disk "an add that is killed or loses its host leaves neither a disk nor a turn"
-run_case a_removal_outlasts_the_loss_of_another_host "a removal finishes although the ring stands still for a while"
+run_case a_removal_outlasts_the_loss_of_another_host "while the ring stands still, a removal does not fail and no turn is lost"
 run_case storm "ten commands at a time succeed, while every twentieth is killed"
 finish
