@@ -32,7 +32,7 @@ static int ask(const json_t *arguments, const char *host, struct vrms_replies *r
 
 	/* After the loss of a host, a ring with a long token delivers nothing for longer than
 	 * ANSWER_MS, not even to this host.  A request that arrives twice does no harm. */
-	if (rc == 0 && strstr(vrms_replies_find(replies, NULL)->failure ?: "", "in time") != NULL) {
+	if (rc == 0 && vrms_replies_find(replies, NULL)->is_late) {
 		vrms_replies_done(replies);
 		rc = vrms_gather(&question, replies, error);
 	}

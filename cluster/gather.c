@@ -127,6 +127,12 @@ static void call_here(const struct vrms_question *question, bool has_vrmsd_faile
 	reply->is_self = reply->is_direct = true;
 }
 
+static void set_alone(struct vrms_replies *replies, int rc, const char *why)
+{
+	replies->alone = vrms_replies_text(replies, why);
+	replies->is_busy = rc == -EBUSY || strstr(why, VRMS_GATHER_BUSY) != NULL;
+}
+
 /* Answers for this host alone.  `why` is the reason why vrmsd has not taken the request. */
 static void gather_alone(const struct vrms_question *question, struct vrms_error *why,
 			 struct vrms_replies *replies)
@@ -141,7 +147,7 @@ static void gather_alone(const struct vrms_question *question, struct vrms_error
 	}
 	struct vrms_reply *reply = ask_child(question, replies);
 
-	replies->alone = vrms_replies_text(replies, why->text);
+	set_alone(replies, 0, why->text);
 	/* Only vrmsd can answer such a question, so its absence is the error. */
 	if (reply->answer == NULL && reply->is_too_old) {
 		reply->failure = replies->alone;
@@ -264,7 +270,7 @@ static void ask_vrmsd_or_here(const struct vrms_question *question, struct vrms_
 	const struct vrms_reply *own = vrms_replies_find(replies, NULL);
 
 	if (rc < 0) {
-		replies->alone = vrms_replies_text(replies, why.text);
+		set_alone(replies, rc, why.text);
 	}
 	/* While the ring is broken, vrmsd does not deliver even this host's answer. */
 	if (replies->count == 0 ||

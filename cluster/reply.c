@@ -9,6 +9,7 @@
 #include "common/field.h"
 #include "common/printable.h"
 #include "common/utf8.h"
+#include "quorum/api/gather.h"
 
 void vrms_replies_done(struct vrms_replies *replies)
 {
@@ -95,6 +96,9 @@ static struct vrms_reply *set(struct vrms_replies *replies, const char *host,
 
 	*row = reply;
 	row->host = vrms_replies_text(replies, host);
+	/* Released hosts send the reason only as a text. */
+	row->is_late = strstr(reply.failure ?: "", VRMS_GATHER_LATE) != NULL;
+	row->is_busy = strstr(reply.failure ?: "", VRMS_GATHER_BUSY) != NULL;
 	return row;
 }
 

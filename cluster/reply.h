@@ -42,6 +42,8 @@ struct vrms_reply {
 	bool is_self;
 	bool is_direct;  /* This process or its child has answered, and no vrmsd. */
 	bool is_too_old; /* The host's release does not know the question or its verb. */
+	bool is_late;    /* The time limit of the question has ended the wait for this reply. */
+	bool is_busy;    /* A vrmsd has had no room for the question, which may be asked again. */
 	bool is_offline; /* See wants_offline in cluster/gather_vm.h. */
 };
 
@@ -50,6 +52,7 @@ struct vrms_replies {
 	struct vrms_reply *rows;
 	size_t count;
 	const char *alone; /* why no other host has been asked, or NULL */
+	bool is_busy;      /* That reason is that this host's vrmsd has had no room. */
 	json_t *owned;     /* holds the texts and the answers */
 };
 

@@ -219,15 +219,13 @@ static struct line look(const json_t *claim, const struct line *last)
 		json_decref(heard_hosts);
 		heard_hosts = json_array();
 	}
-	line.is_unknown = strstr(replies.alone ?: "", "too many") != NULL;
+	line.is_unknown = replies.is_busy;
 	/* After the loss of a host, the ring may deliver nothing for longer than ANSWER_MS.  This
 	 * process then answers for its host, and the others' claims must not count as ended. */
 	bool is_ring_silent = replies.alone == NULL && vrms_replies_find(&replies, NULL)->is_direct;
 
 	VRMS_EACH_REPLY (reply, &replies) {
-		line.is_unknown |=
-		    strstr(reply->failure ?: "", "too many") != NULL ||
-		    (is_ring_silent && strstr(reply->failure ?: "", "in time") != NULL);
+		line.is_unknown |= reply->is_busy || (is_ring_silent && reply->is_late);
 		vrms_field_append(heard_hosts,
 				  last == NULL && reply->answer != NULL ? reply->host : NULL);
 		VRMS_EACH (other, json_object_get(reply->answer, "claims")) {

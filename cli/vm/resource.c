@@ -133,6 +133,12 @@ int vrms_resource_check_options(struct vrms_task *task, const struct vrms_manage
 		    "--priority, --prefer, --only, --apart, --together, --stop-timeout, --param "
 		    "and --config-folder are for resources of a cluster");
 	}
+	if (options->stop_timeout_ms > 0 && options->stop_timeout_ms <= VRMS_CIB_TIMEOUT_MS) {
+		VRMS_SAY(task,
+			 "\"vrms doctor\" reports a stop time-out of %d s as an error, and \"vrms "
+			 "setup\" raises it",
+			 VRMS_CIB_TIMEOUT_MS / 1000);
+	}
 	if (options->balance != NULL && !is_resource) {
 		return vrms_error_set(task->error, -EINVAL, "--balance is for VMs of a cluster");
 	}

@@ -260,7 +260,7 @@ int vrms_gather_begin(struct vrms_gather *gather, const struct vrms_gather_reque
 	assert(host_count > 0);
 	if (why != NULL || open_request == NULL) {
 		return vrms_error_set(error, -EBUSY, "this host: %s",
-				      why != NULL ? why : "too many questions are open");
+				      why != NULL ? why : VRMS_GATHER_BUSY " are open");
 	}
 	struct slot *slots = calloc(host_count, sizeof(*slots));
 
@@ -348,8 +348,7 @@ void vrms_gather_tick(struct vrms_gather *gather, int64_t now_ms)
 		for (size_t i = 0; i < open_request->slot_count && now_ms >= open_request->until_ms;
 		     i++) {
 			if (waits(&open_request->slots[i])) {
-				open_request->slots[i].why_not =
-				    "the host has not answered in time";
+				open_request->slots[i].why_not = VRMS_GATHER_LATE;
 			}
 		}
 	}

@@ -25,6 +25,10 @@
 
 #include "common/error.h"
 
+/* Clients recognize these two failures by their words (cluster/reply.c). */
+#define VRMS_GATHER_LATE "the host has not answered in time"
+#define VRMS_GATHER_BUSY "too many questions"
+
 enum {
 	VRMS_GATHER_BYTES_MAX = 384 * 1024, /* of arguments and of an answer, as compact JSON */
 	VRMS_GATHER_TIMEOUT_MS_MAX = 24 * 3600000,

@@ -17,6 +17,7 @@
 #include "common/file.h"
 #include "common/remote_hosts.h"
 #include "common/utf8.h"
+#include "quorum/api/gather.h"
 #include "quorum/api/ipc.h"
 
 /* Only the key authenticates, and each connection has a secret of its own. */
@@ -239,7 +240,7 @@ static int open_link(struct link *link, unsigned side, struct vrms_error *error)
 
 	free(key.data);
 	if (code == GNUTLS_E_AGAIN) {
-		return vrms_error_set(error, -ENOTCONN, "the host has not answered in time");
+		return vrms_error_set(error, -ENOTCONN, VRMS_GATHER_LATE);
 	}
 	if (code != 0) {
 		return vrms_error_set(error, -ENOTCONN,
@@ -260,7 +261,7 @@ static int failure_of(ssize_t code)
 static int describe(int rc, struct vrms_error *error)
 {
 	return vrms_error_set(error, rc, "%s",
-			      rc == -ETIMEDOUT    ? "the host has not answered in time"
+			      rc == -ETIMEDOUT    ? VRMS_GATHER_LATE
 			      : rc == -ECONNRESET ? "the connection ended before the answer"
 						  : "the message is too long, or no JSON object");
 }

@@ -102,7 +102,7 @@ static void on_answered(struct vrms_child_job *job, int status, char *output)
 	(void)status;
 	if (why == NULL) {
 		why = strlen(output) == OUTPUT_BYTES_MAX ? "the answer is more than vrmsd carries"
-		      : job->is_cancelled                ? "the host has not answered in time"
+		      : job->is_cancelled                ? VRMS_GATHER_LATE
 					  : "\"vrms answer\" ended without an answer";
 	}
 	vrms_gather_reply(child->gather->core, child->ticket,
@@ -164,7 +164,7 @@ static int hand_to_child(struct vrms_daemon_gather *gather, const struct row *ro
 			return start_child(gather, &gather->children[i], &question, error);
 		}
 	}
-	return vrms_error_set(error, -EBUSY, "the host's vrmsd is busy with too many questions");
+	return vrms_error_set(error, -EBUSY, "the host's vrmsd is busy with " VRMS_GATHER_BUSY);
 }
 
 static void on_asked(void *context, const struct vrms_gather_request *request,

@@ -101,6 +101,20 @@ expect 1 "b would migrate to n2" -- "$vrms" vm migrate a n2
 expect 1 "b would migrate to n2" -- "$vrms" vm migrate a n2
 hosts_are "n1 n1 n1 n3"
 
+# ---- A VM that has to leave a host in standby may get another target, so that is no reason to refuse a migration.
+make_cluster 10
+sed -i "s|<node id=\"3\" uname=\"n3\">|&$(pair instance_attributes s standby on)|" cib.xml
+sed -i 's|\(id="u2-1" name="hv_memory" value="\)100|\125|' cib.xml
+constrain big n2 10
+: >each_run
+expect 0 -- "$vrms" vm migrate a n2
+hosts_are "n2 n1 n1 n1"
+
+# ---- A stop time-out that setup would raise again is taken with a warning.
+make_cluster 10
+expect 0 '"vrms setup" raises it' -- "$vrms" vm edit a --stop-timeout 20s --dry-run
+lacks 'raises it' "$vrms" vm edit a --stop-timeout 21s --dry-run || fail "a longer time-out gets the warning"
+
 # ---- A signal ends a command that has changed nothing, although its scheduler would never answer.
 make_cluster 10
 sed 's/>a</>new</' a.xml >new.xml

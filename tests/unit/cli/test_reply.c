@@ -24,7 +24,7 @@ START_TEST(each_form_is_unpacked)
 	static const struct {
 		const char *question, *body, *failure;
 		int rc;
-		bool has_answer, is_too_old;
+		bool has_answer, is_too_old, is_late, is_busy;
 	} rows[] = {
 	    {"vm", "{'answer': {}}", NULL, 0, true},
 	    {"vm", "{'error': 'no vrmsd runs there'}", "no vrmsd runs there", -EREMOTEIO},
@@ -41,6 +41,11 @@ START_TEST(each_form_is_unpacked)
 	     -EREMOTEIO, .is_too_old = true},
 	    {"vm", "{'answer': {'failure': 'does not know the request'}}",
 	     "does not know the request", -EREMOTEIO, true, true},
+	    {"turns", "{'error': 'the host has not answered in time'}",
+	     "the host has not answered in time", -EREMOTEIO, .is_late = true},
+	    {"turns", "{'error': 'too many questions are open'}", "too many questions are open",
+	     -EREMOTEIO, .is_busy = true},
+	    {"vm", "{'answer': {'failure': 'too many disks'}}", "too many disks", -EREMOTEIO, true},
 	    {"vm", "{'answer': []}", unread, -EREMOTEIO},
 	    {"vm", "{'answer': null, 'error': 1}", unread, -EREMOTEIO},
 	    {"vm", "[]", unread, -EREMOTEIO},
@@ -58,6 +63,8 @@ START_TEST(each_form_is_unpacked)
 		ck_assert_int_eq(reply->rc, rows[i].rc);
 		ck_assert_int_eq(reply->answer != NULL, rows[i].has_answer);
 		ck_assert_int_eq(reply->is_too_old, rows[i].is_too_old);
+		ck_assert_int_eq(reply->is_late, rows[i].is_late);
+		ck_assert_int_eq(reply->is_busy, rows[i].is_busy);
 	}
 	ck_assert_uint_eq(replies.count, 1);
 	ck_assert_str_eq(vrms_replies_find(&replies, "A")->host, "a");
