@@ -130,6 +130,7 @@ static void call_here(const struct vrms_question *question, bool has_vrmsd_faile
 static void set_alone(struct vrms_replies *replies, int rc, const char *why)
 {
 	replies->alone = vrms_replies_text(replies, why);
+	replies->is_late = rc == -ETIMEDOUT;
 	replies->is_busy = rc == -EBUSY || strstr(why, VRMS_GATHER_BUSY) != NULL;
 }
 

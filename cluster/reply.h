@@ -53,6 +53,7 @@ struct vrms_replies {
 	size_t count;
 	const char *alone; /* why no other host has been asked, or NULL */
 	bool is_busy;      /* That reason is that this host's vrmsd has had no room. */
+	bool is_late;      /* That reason is that this host's vrmsd has not answered in time. */
 	json_t *owned;     /* holds the texts and the answers */
 };
 

@@ -267,10 +267,10 @@ int vrms_managed_vm_find(struct vrms_task *task, const char *word,
 	return vrms_error_set(task->error, rc, "unknown VM '%s'%s", word, hint);
 }
 
-/* If the command has a turn that lacks one of these VMs, it takes another one and looks again. */
+/* If the command has a turn that lacks one of these VMs, it takes a wider one and looks again. */
 static int extend_turn(struct vrms_task *task, struct vrms_managed_vm *first)
 {
-	json_auto_t *ids = json_array();
+	json_auto_t *ids = json_deep_copy(vrms_turn_names(VRMS_TURN_VMS)) ?: json_array();
 	bool is_covered = true;
 
 	for (const struct vrms_managed_vm *at = first; at != NULL; at = at->next_selected) {

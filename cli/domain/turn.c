@@ -21,6 +21,7 @@
 enum { PUBLISHED_BYTE, RAISED_BYTE };
 enum {
 	ANSWER_MS = 10000,
+	PATIENCE_MS = 120000,
 	POLL_MS = 100,
 	RING_POLL_MS = 400,
 	SLOW_POLL_MS = 1500,
@@ -196,11 +197,13 @@ struct line {
 	json_int_t pid;
 	bool is_here;
 	int earlier;     /* the number of those that come first */
-	bool is_unknown; /* A vrmsd has had no room for the question, or the ring stands still. */
+	bool is_unknown; /* A vrmsd has had no room for the question, or an answer that matters is
+			    late. */
 };
 
-/* Asks all hosts, or only that of the command which was ahead in the line `last`. */
-static struct line look(const json_t *claim, const struct line *last)
+/* Asks all hosts, or only that of the command which was ahead in the line `last`.  If the host
+ * `awaited` is not "", its claims are unknown while it or this host's vrmsd is late. */
+static struct line look(const json_t *claim, const struct line *last, const char *awaited)
 {
 	const struct vrms_question question = {
 	    "turns",
@@ -219,7 +222,9 @@ static struct line look(const json_t *claim, const struct line *last)
 		json_decref(heard_hosts);
 		heard_hosts = json_array();
 	}
-	line.is_unknown = replies.is_busy;
+	line.is_unknown =
+	    replies.is_busy || (awaited[0] != '\0' &&
+				(replies.is_late || vrms_replies_find(&replies, awaited)->is_late));
 	/* After the loss of a host, the ring may deliver nothing for longer than ANSWER_MS.  This
 	 * process then answers for its host, and the others' claims must not count as ended. */
 	bool is_ring_silent = replies.alone == NULL && vrms_replies_find(&replies, NULL)->is_direct;
@@ -274,7 +279,7 @@ static int wait_in_line(struct vrms_task *task, const struct vrms_turn_wish *wis
 		}
 		rc = wish->go_on == NULL ? 0 : wish->go_on(wish->context, task->error);
 	} while (rc == 0 && line->ahead.text[0] != '\0' &&
-		 look(own[wish->turn].claim, line).pid == line->pid);
+		 look(own[wish->turn].claim, line, "").pid == line->pid);
 	return rc;
 }
 
@@ -288,6 +293,8 @@ static bool is_in_callers_turn(enum vrms_turn turn)
 int vrms_turn_take(struct vrms_task *task, const struct vrms_turn_wish *wish)
 {
 	json_auto_t *told = json_object();
+	struct vrms_format awaited = {""};
+	int64_t until_ms = 0;
 	bool is_raised = true;
 
 	vrms_turn_end(wish->turn);
@@ -296,7 +303,8 @@ int vrms_turn_take(struct vrms_task *task, const struct vrms_turn_wish *wish)
 	}
 	publish(wish);
 	for (;;) {
-		const struct line line = look(own[wish->turn].claim, NULL);
+		const struct line line =
+		    look(own[wish->turn].claim, NULL, vrms_now_ms() < until_ms ? awaited.text : "");
 		bool is_free = line.ahead.text[0] == '\0' && !line.is_unknown;
 
 		if (is_free && is_raised) {
@@ -309,6 +317,12 @@ int vrms_turn_take(struct vrms_task *task, const struct vrms_turn_wish *wish)
 		if (rc < 0) {
 			vrms_turn_end(wish->turn);
 			return rc;
+		}
+		/* A slow answer does not mean that the claim has ended.  But a vrmsd that hangs
+		 * must not hold up others for ever, nor a recovery at all. */
+		if (line.ahead.text[0] != '\0' && !line.is_here && !wish->is_urgent) {
+			awaited = line.host;
+			until_ms = vrms_now_ms() + PATIENCE_MS;
 		}
 	}
 }

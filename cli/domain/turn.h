@@ -7,7 +7,7 @@
  *
  * A command takes its turns in the order of enum vrms_turn, which rules out a deadlock.  Pacemaker
  * takes none, so no turn holds up a fail-over.  Without vrmsd the claims of other hosts are
- * unknown.
+ * unknown.  A command that waits for a host gives its vrmsd two minutes to answer again.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */

@@ -112,8 +112,11 @@ void vrms_gather_group_close(struct vrms_gather_group *group)
 int vrms_gather_group_send(struct vrms_gather_group *group, const char *message,
 			   struct vrms_error *error)
 {
-	if (!group->is_open || group->queue_count == VRMS_GATHER_QUEUE_MAX) {
+	if (!group->is_open) {
 		return vrms_error_set(error, -EAGAIN, "corosync takes no messages now");
+	}
+	if (group->queue_count == VRMS_GATHER_QUEUE_MAX) {
+		return vrms_error_set(error, -EAGAIN, VRMS_GATHER_BUSY " wait for corosync");
 	}
 	group->queue[group->queue_count] = strdup(message);
 	if (group->queue[group->queue_count] == NULL) {

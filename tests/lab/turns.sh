@@ -100,6 +100,37 @@ a_drain_keeps_its_place_in_the_line() {
 	vrms undrain node1
 }
 
+a_slow_answer_ends_no_turn() {
+	local host
+	before_cibadmin slow '! mkdir /srv/slow-holds 2>&- || until [ -e /srv/slow-released ]; do sleep 0.2; done'
+	begin slow node2 vm edit idle2 --priority 1
+	wait_until 60 "an edit has its turn" test -e "$SAN/slow-holds"
+	in_node node2 kill -STOP "$(<"$SAN/slow.pid")" # Otherwise it would give its cibadmin up.
+	before_cibadmin patient '[ -e /srv/slow-released ] || : >/srv/slow-overtaken'
+	begin patient node1 vm edit idle2 --priority 0
+	wait_until 60 "another edit waits" says patient 'waiting for "vrms vm edit idle2"'
+	for host in node2 node1; do
+		in_node "$host" pkill -STOP -o -x vrmsd
+		sleep 25 # Two questions in a row run into their time limit.
+		in_node "$host" pkill -CONT -o -x vrmsd
+	done
+	touch "$SAN/slow-released"
+	kill_it slow node2
+	succeeds patient
+	test ! -e "$SAN/slow-overtaken"
+}
+
+# The command learns the id of the resource only after it has taken its turn by the VM's name.
+a_wider_turn_keeps_its_names() {
+	vrms vm add odd --yes --memory 32M --virt-type qemu --backup no --disk /srv/disk/odd.qcow2,size=8M --no-start
+	in_node "$ASK" crm configure rename odd resource-of-odd
+	before_cibadmin renaming '[ "$1" != --patch ] || cat /run/vrms/turns/*.1 >>/srv/claims'
+	begin renaming node1 vm rename odd even --yes
+	succeeds renaming
+	jq -se 'length > 0 and all(.names | index("even") and index("resource-of-odd"))' "$SAN/claims"
+	echo even | vrms vm remove even --yes --delete-disks
+}
+
 a_turn_ends_with_its_process() {
 	local boots
 	put_on node1 run1
@@ -211,6 +242,8 @@ lab_up --nodes 4 --token 10000 --boot-delay 1s
 run_case set_up "four hosts are set up at once, and get eight VMs at once"
 run_case others_go_between_the_steps_of_a_drain "a restart waits for one step of a drain, and a second plan for all of it"
 run_case a_drain_keeps_its_place_in_the_line "a drain that has waited for a VM goes before a later command for it"
+run_case a_slow_answer_ends_no_turn "a command goes on waiting while its own vrmsd or that of the other command is slow"
+run_case a_wider_turn_keeps_its_names "a rename keeps its claim on the new name if the resource has another id"
 run_case a_turn_ends_with_its_process "a migration follows that of a killed command"
 run_case a_killed_restart_leaves_no_vm_down "the VM of a killed restart runs again"
 run_case a_killed_add_leaves_no_disk "an add that is killed or loses its host leaves neither a disk nor a turn"
