@@ -161,14 +161,19 @@ static int resize_held(struct vrms_task *task, struct vrms_managed_vm *vm,
 	return vrms_commit_release(task, vm->id, rc < 0 ? rc : resize_image(task, drive, bytes));
 }
 
+static int extend_volume(struct vrms_task *task, const struct vrms_domain_drive *drive,
+			 uint64_t bytes)
+{
+	return vrms_lv_is(drive->path)
+		   ? vrms_volumes_extend(task, drive->path, vrms_lv_bytes_for(bytes))
+		   : 0;
+}
+
 static int resize(struct vrms_task *task, struct vrms_managed_vm *vm,
 		  const struct vrms_domain_drive *drive, uint64_t bytes)
 {
-	int rc = 0;
+	int rc = extend_volume(task, drive, bytes);
 
-	if (vrms_lv_is(drive->path)) {
-		rc = vrms_volumes_extend(task, drive->path, vrms_lv_bytes_for(bytes));
-	}
 	if (rc < 0) {
 		return rc;
 	}
@@ -219,9 +224,9 @@ int vrms_disks_grow(struct vrms_task *task, struct vrms_managed_vm *vm,
 	}
 	rc = check_growth(task, drive, bytes);
 	/* Another program may have enlarged the image, but not its volume or the guest's device. */
-	if (rc == 0 && !task->options.dry_run &&
-	    (vrms_lv_is(drive->path) || !vrms_managed_vm_is(vm, "stopped"))) {
-		rc = resize(task, vm, drive, bytes);
+	if (rc == 0 && !task->options.dry_run) {
+		rc = vrms_managed_vm_is(vm, "stopped") ? extend_volume(task, drive, bytes)
+						       : resize(task, vm, drive, bytes);
 	}
 	if (rc <= 0) {
 		return rc < 0 ? rc : -EALREADY;

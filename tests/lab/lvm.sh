@@ -198,6 +198,7 @@ life() {
 	same "backup while it is off, on a third host" incremental "$(ASK=node3 mode_of_backup)"
 	vrms vm clone --no-start web copy | tail -n 1
 	vrms vm edit copy --disk vda=300M
+	same "the change by the same size again" false "$(vrms vm edit copy --disk vda=300M --json | jq .changed)"
 	holds "$(disk_of copy)" "1 1M 1M" "2 200M 1M" "0 299M 1M"
 	ASK=node2 backup restore --disk vda=/dev/san/restored web@2
 	holds /dev/san/restored "1 1M 1M" "2 200M 1M"
