@@ -116,15 +116,20 @@ another_host_takes_over() {
 	wait_until 60 "node2 decides" status_is '.decided_by == "node2" and .mode == "act" and .unmeasured == ["node1"]'
 }
 
+# The rule allows about three of eight equal VMs to move.  A VM without a sample counts as idle, and vm2 has had a whole
+# processor for a while.  Either could make the moves come one by one.
+are_measured() { balancer --history | awk -F, '$1 ~ /^vm[3-8]$/ && $NF > 0 { count++ } END { exit count != 6 }'; }
 several_vms_move() {
 	balancer --pause 1h
 	in_node node1 cibadmin --delete-all --force --xpath "//rsc_location[starts-with(@id,'vrms-move-')]"
 	start_vrmsd_again node1
 	in_node node1 crm_attribute --name migration-limit --update 2
+	in_node node1 vrms vm edit vm2 --balance no
 	spin_on_node1 vm{3..8}
+	wait_until 120 "the new VMs are measured" are_measured
 	balancer --pause 0
-	wait_until 300 "one decision has moved several VMs" \
-		status_is '[.moves[] | select(.text | test("with other VMs"))] | length > 1'
+	(wait_until 300 "one decision has moved several VMs" \
+		status_is '[.moves[] | select(.text | test("with other VMs"))] | length > 1') || fail "$(balancer --status)"
 	balancer --pause 1h
 	show balancer --status
 	for vm in $(balancer --status --json | jq -r '.moves[].vm'); do
