@@ -201,9 +201,9 @@ struct line {
 			    late. */
 };
 
-/* Asks all hosts, or only that of the command which was ahead in the line `last`.  If the host
- * `awaited` is not "", its claims are unknown while it or this host's vrmsd is late. */
-static struct line look(const json_t *claim, const struct line *last, const char *awaited)
+/* Asks all hosts, or only that of the command which was ahead in the line `last`.  With
+ * `is_patient`, each late answer makes the line unknown. */
+static struct line look(const json_t *claim, const struct line *last, bool is_patient)
 {
 	const struct vrms_question question = {
 	    "turns",
@@ -222,15 +222,14 @@ static struct line look(const json_t *claim, const struct line *last, const char
 		json_decref(heard_hosts);
 		heard_hosts = json_array();
 	}
-	line.is_unknown =
-	    replies.is_busy || (awaited[0] != '\0' &&
-				(replies.is_late || vrms_replies_find(&replies, awaited)->is_late));
+	line.is_unknown = replies.is_busy || (is_patient && replies.is_late);
 	/* After the loss of a host, the ring may deliver nothing for longer than ANSWER_MS.  This
 	 * process then answers for its host, and the others' claims must not count as ended. */
 	bool is_ring_silent = replies.alone == NULL && vrms_replies_find(&replies, NULL)->is_direct;
 
 	VRMS_EACH_REPLY (reply, &replies) {
-		line.is_unknown |= reply->is_busy || (is_ring_silent && reply->is_late);
+		line.is_unknown |=
+		    reply->is_busy || ((is_patient || is_ring_silent) && reply->is_late);
 		vrms_field_append(heard_hosts,
 				  last == NULL && reply->answer != NULL ? reply->host : NULL);
 		VRMS_EACH (other, json_object_get(reply->answer, "claims")) {
@@ -279,7 +278,7 @@ static int wait_in_line(struct vrms_task *task, const struct vrms_turn_wish *wis
 		}
 		rc = wish->go_on == NULL ? 0 : wish->go_on(wish->context, task->error);
 	} while (rc == 0 && line->ahead.text[0] != '\0' &&
-		 look(own[wish->turn].claim, line, "").pid == line->pid);
+		 look(own[wish->turn].claim, line, false).pid == line->pid);
 	return rc;
 }
 
@@ -293,7 +292,6 @@ static bool is_in_callers_turn(enum vrms_turn turn)
 int vrms_turn_take(struct vrms_task *task, const struct vrms_turn_wish *wish)
 {
 	json_auto_t *told = json_object();
-	struct vrms_format awaited = {""};
 	int64_t until_ms = 0;
 	bool is_raised = true;
 
@@ -304,13 +302,13 @@ int vrms_turn_take(struct vrms_task *task, const struct vrms_turn_wish *wish)
 	publish(wish);
 	for (;;) {
 		const struct line line =
-		    look(own[wish->turn].claim, NULL, vrms_now_ms() < until_ms ? awaited.text : "");
+		    look(own[wish->turn].claim, NULL, vrms_now_ms() < until_ms);
 		bool is_free = line.ahead.text[0] == '\0' && !line.is_unknown;
 
 		if (is_free && is_raised) {
 			return json_object_size(told) > 0;
 		}
-		is_raised = line.earlier == 0;
+		is_raised = line.earlier == 0 && !line.is_unknown;
 		set_lock(own[wish->turn].fd, RAISED_BYTE, is_raised);
 		int rc = is_free ? 0 : wait_in_line(task, wish, &line, told);
 
@@ -321,7 +319,6 @@ int vrms_turn_take(struct vrms_task *task, const struct vrms_turn_wish *wish)
 		/* A slow answer does not mean that the claim has ended.  But a vrmsd that hangs
 		 * must not hold up others for ever, nor a recovery at all. */
 		if (line.ahead.text[0] != '\0' && !line.is_here && !wish->is_urgent) {
-			awaited = line.host;
 			until_ms = vrms_now_ms() + PATIENCE_MS;
 		}
 	}

@@ -7,7 +7,9 @@
  *
  * A command takes its turns in the order of enum vrms_turn, which rules out a deadlock.  Pacemaker
  * takes none, so no turn holds up a fail-over.  Without vrmsd the claims of other hosts are
- * unknown.  A command that waits for a host gives its vrmsd two minutes to answer again.
+ * unknown.  A command that has waited for another host gives each vrmsd two minutes to answer.  Any
+ * other command waits only ten seconds, because one vrmsd that hangs would otherwise delay them
+ * all.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
