@@ -95,7 +95,8 @@ int vrms_lab_take_down(const struct vrms_lab *lab, bool keep, struct vrms_error 
 	if (rc < 0) {
 		return rc;
 	}
-	rc = stop_nodes(lab, error);
+	/* The kernel may be slow to end the first nodes while the others keep the machine busy. */
+	rc = stop_nodes(lab, NULL) < 0 ? stop_nodes(lab, error) : 0;
 	rc = rc < 0 ? rc : vrms_lab_iscsi_stop(lab, error);
 	rc = rc < 0 ? rc : vrms_lab_daemon_kill(lab, "qnetd", error);
 	if (rc < 0) {
