@@ -17,8 +17,8 @@
 #include "lab/node/storage.h"
 
 enum {
-	DEATH_TIMEOUT_MS = 15000, /* less than a fence agent waits for the answer (20 s) */
-	LOCK_TIMEOUT_MS = 60000,  /* a start that goes on is bounded by less */
+	DEATH_TIMEOUT_MS = 45000, /* A fence agent has its own limit for the answer. */
+	LOCK_TIMEOUT_MS = 60000,  /* A start or a death that goes on is bounded by less. */
 	FREEZE_ROUNDS_MAX = 50,
 	MOUNTS_WAIT_MS = 5000,
 	MOUNTS_POLL_MS = 10,

@@ -78,21 +78,27 @@ down_after_a_crash() {
 	rm -f "$seen"
 }
 
-# The pid 1 of a namespace ends only when all its other processes are reaped, and a stopped parent outside reaps none.
+# delay_end NODE SECONDS: the node cannot end before $! does.  The pid 1 of a namespace ends only when all its other
+# processes are reaped, and sleep, as a parent outside, reaps none.
+delay_end() {
+	# shellcheck disable=SC2016 # The other shell expands it.
+	nsenter --target "$(init_of "$1")" --pid --no-fork sh -c 'sleep 1000 & exec sleep "$0"' "$2" &
+	wait_until 60 "$1 has a process from outside" pgrep --parent $! --exact sleep
+}
 slow_node() {
-	local seen first second parent down
+	local seen second parent down
 	seen=$(mktemp)
-	lab up -n 2 --no-libvirt --token 1000
-	namespaces_of node1 node2 >"$seen"
-	first=$(init_of node1) second=$(init_of node2)
-	nsenter --target "$first" --pid sleep 1000 &
+	lab up -n 3 --no-libvirt --token 1000
+	namespaces_of node1 node2 node3 >"$seen"
+	delay_end node3 20
+	lab power off node3
+	second=$(init_of node2)
+	delay_end node1 120
 	parent=$!
-	wait_until 60 "node1 has a process from outside" pgrep --parent "$parent"
-	kill -STOP "$parent"
 	lab down &
 	down=$!
-	wait_until 120 "down has gone on to node2" test ! -e "/proc/$second/ns/net"
-	kill -CONT "$parent"
+	wait_until 100 "down has gone on to node2" test ! -e "/proc/$second/ns/net"
+	kill "$parent"
 	wait "$down"
 	nothing_is_left "$seen"
 	rm -f "$seen"
@@ -164,7 +170,7 @@ last_lab_down() {
 run_case last_lab_down "the last lab leaves the folder of all labs in place"
 run_case plain_down "down leaves no process, mount, namespace or folder"
 run_case down_after_a_crash "nor after its own processes were killed"
-run_case slow_node "nor when a node ends only after the others"
+run_case slow_node "nor when a node is slow to end, or ends only after the others"
 run_case up_killed "nor after up itself was killed"
 run_case up_interrupted "an interrupted up takes down what it started"
 run_case demo_interrupted "and so does an interrupted demo"
