@@ -22,6 +22,7 @@ enum { PUBLISHED_BYTE, RAISED_BYTE };
 enum {
 	ANSWER_MS = 10000,
 	PATIENCE_MS = 120000,
+	URGENT_PATIENCE_MS = 30000,
 	POLL_MS = 100,
 	RING_POLL_MS = 400,
 	SLOW_POLL_MS = 1500,
@@ -196,15 +197,45 @@ struct line {
 	struct vrms_format host;  /* of that command */
 	json_int_t pid;
 	bool is_here;
-	int earlier;     /* the number of those that come first */
-	bool is_unknown; /* A vrmsd has had no room for the question, or an answer that matters is
-			    late. */
+	int earlier;               /* the number of those that come first */
+	struct vrms_format silent; /* a host whose missing answer is worth waiting for, or "" */
 };
 
-/* Asks all hosts, or only that of the command which was ahead in the line `last`.  With
- * `is_patient`, each late answer makes the line unknown. */
-static struct line look(const json_t *claim, const struct line *last, bool is_patient)
+struct waiter {
+	const struct vrms_turn_wish *wish;
+	json_t *told;   /* has a key for all that the command has said it waits for */
+	json_t *rivals; /* has a key for each other host on which it has seen a conflicting claim */
+};
+
+/* A vrmsd that is slow or restarts has not ended the claims of its host.  But one that hangs or is
+ * missing must not delay all commands, so only those wait for it that know of a conflict. */
+static struct vrms_format find_silent_host(const struct waiter *waiter,
+					   const struct vrms_replies *replies)
 {
+	const struct vrms_reply *here = vrms_replies_find(replies, NULL);
+	/* After the loss of a host, the ring may deliver nothing for longer than ANSWER_MS.  This
+	 * process then answers for its host. */
+	bool is_ring_silent = replies->alone == NULL && here->is_direct;
+	bool is_patient = json_object_size(waiter->rivals) > 0;
+
+	if (replies->is_busy || (is_patient && replies->alone != NULL)) {
+		return vrms_format("%s", here->host ?: "this host");
+	}
+	VRMS_EACH_REPLY (reply, replies) {
+		bool is_gone = reply->answer == NULL && vrms_field_has(waiter->rivals, reply->host);
+
+		if (reply->is_busy || is_gone ||
+		    ((is_patient || is_ring_silent) && reply->is_late)) {
+			return vrms_format("%s", reply->host);
+		}
+	}
+	return vrms_format("%s", "");
+}
+
+/* Asks all hosts, or only that of the command which was ahead in the line `last`. */
+static struct line look(const struct waiter *waiter, const struct line *last)
+{
+	const json_t *claim = own[waiter->wish->turn].claim;
 	const struct vrms_question question = {
 	    "turns",
 	    NULL,
@@ -221,15 +252,9 @@ static struct line look(const json_t *claim, const struct line *last, bool is_pa
 		here = vrms_format("%s", vrms_replies_find(&replies, NULL)->host ?: "");
 		json_decref(heard_hosts);
 		heard_hosts = json_array();
+		line.silent = find_silent_host(waiter, &replies);
 	}
-	line.is_unknown = replies.is_busy || (is_patient && replies.is_late);
-	/* After the loss of a host, the ring may deliver nothing for longer than ANSWER_MS.  This
-	 * process then answers for its host, and the others' claims must not count as ended. */
-	bool is_ring_silent = replies.alone == NULL && vrms_replies_find(&replies, NULL)->is_direct;
-
 	VRMS_EACH_REPLY (reply, &replies) {
-		line.is_unknown |=
-		    reply->is_busy || ((is_patient || is_ring_silent) && reply->is_late);
 		vrms_field_append(heard_hosts,
 				  last == NULL && reply->answer != NULL ? reply->host : NULL);
 		VRMS_EACH (other, json_object_get(reply->answer, "claims")) {
@@ -240,6 +265,9 @@ static struct line look(const json_t *claim, const struct line *last, bool is_pa
 			bool is_first = is_earlier(other, reply->is_self ? here.text : reply->host,
 						   claim, here.text);
 
+			if (!reply->is_self) {
+				vrms_field_set_bool(waiter->rivals, reply->host, true);
+			}
 			line.earlier += is_first;
 			if (vrms_field_true(other, "raised") ||
 			    (is_first && line.ahead.text[0] == '\0')) {
@@ -256,17 +284,19 @@ static struct line look(const json_t *claim, const struct line *last, bool is_pa
 }
 
 /* Returns when another command is ahead, or none. */
-static int wait_in_line(struct vrms_task *task, const struct vrms_turn_wish *wish,
-			const struct line *line, json_t *told)
+static int wait_in_line(struct vrms_task *task, const struct waiter *waiter,
+			const struct line *line)
 {
-	const char *ahead = line->ahead.text[0] != '\0' ? line->ahead.text : "vrmsd";
+	const struct vrms_turn_wish *wish = waiter->wish;
+	const struct vrms_format daemon = vrms_format("vrmsd on %s", line->silent.text);
+	const char *ahead = line->ahead.text[0] != '\0' ? line->ahead.text : daemon.text;
 	int rc;
 
 	if (wish->gives_way) {
 		return vrms_error_set(task->error, -EBUSY, "%s comes first", ahead);
 	}
-	if (line->ahead.text[0] != '\0' && !vrms_field_has(told, ahead)) {
-		vrms_field_set_bool(told, ahead, true);
+	if (!vrms_field_has(waiter->told, ahead)) {
+		vrms_field_set_bool(waiter->told, ahead, true);
 		fprintf(stderr, "waiting for %s\n", vrms_printable(ahead).text);
 	}
 	do {
@@ -277,8 +307,7 @@ static int wait_in_line(struct vrms_task *task, const struct vrms_turn_wish *wis
 			return vrms_error_wrap(task->error, rc, "waiting for %s", ahead);
 		}
 		rc = wish->go_on == NULL ? 0 : wish->go_on(wish->context, task->error);
-	} while (rc == 0 && line->ahead.text[0] != '\0' &&
-		 look(own[wish->turn].claim, line, false).pid == line->pid);
+	} while (rc == 0 && line->ahead.text[0] != '\0' && look(waiter, line).pid == line->pid);
 	return rc;
 }
 
@@ -291,8 +320,10 @@ static bool is_in_callers_turn(enum vrms_turn turn)
 
 int vrms_turn_take(struct vrms_task *task, const struct vrms_turn_wish *wish)
 {
-	json_auto_t *told = json_object();
-	int64_t until_ms = 0;
+	json_auto_t *told = json_object(), *rivals = json_object();
+	const struct waiter waiter = {wish, told, rivals};
+	int64_t patience_ms = wish->is_urgent ? URGENT_PATIENCE_MS : PATIENCE_MS;
+	int64_t until_ms = vrms_now_ms() + patience_ms;
 	bool is_raised = true;
 
 	vrms_turn_end(wish->turn);
@@ -301,25 +332,24 @@ int vrms_turn_take(struct vrms_task *task, const struct vrms_turn_wish *wish)
 	}
 	publish(wish);
 	for (;;) {
-		const struct line line =
-		    look(own[wish->turn].claim, NULL, vrms_now_ms() < until_ms);
-		bool is_free = line.ahead.text[0] == '\0' && !line.is_unknown;
+		const struct line line = look(&waiter, NULL);
+		bool is_behind = line.ahead.text[0] != '\0';
+		bool is_unknown = line.silent.text[0] != '\0' && vrms_now_ms() < until_ms;
+		bool is_free = !is_behind && !is_unknown;
 
 		if (is_free && is_raised) {
 			return json_object_size(told) > 0;
 		}
-		is_raised = line.earlier == 0 && !line.is_unknown;
+		is_raised = line.earlier == 0 && !is_unknown;
 		set_lock(own[wish->turn].fd, RAISED_BYTE, is_raised);
-		int rc = is_free ? 0 : wait_in_line(task, wish, &line, told);
+		int rc = is_free ? 0 : wait_in_line(task, &waiter, &line);
 
 		if (rc < 0) {
 			vrms_turn_end(wish->turn);
 			return rc;
 		}
-		/* A slow answer does not mean that the claim has ended.  But a vrmsd that hangs
-		 * must not hold up others for ever, nor a recovery at all. */
-		if (line.ahead.text[0] != '\0' && !line.is_here && !wish->is_urgent) {
-			until_ms = vrms_now_ms() + PATIENCE_MS;
+		if (is_behind || line.silent.text[0] == '\0') {
+			until_ms = vrms_now_ms() + patience_ms;
 		}
 	}
 }

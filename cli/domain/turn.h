@@ -7,9 +7,7 @@
  *
  * A command takes its turns in the order of enum vrms_turn, which rules out a deadlock.  Pacemaker
  * takes none, so no turn holds up a fail-over.  Without vrmsd the claims of other hosts are
- * unknown.  A command that has waited for another host gives each vrmsd two minutes to answer.  Any
- * other command waits only ten seconds, because one vrmsd that hangs would otherwise delay them
- * all.
+ * unknown.  doc/ansible.md says how long a command waits for a vrmsd that does not answer.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */
@@ -35,7 +33,7 @@ struct vrms_turn_wish {
 	 * that is not narrow. */
 	bool is_narrow;
 	bool gives_way; /* The command does not wait, and gets -EBUSY. */
-	bool is_urgent; /* It goes before all others that wait. */
+	bool is_urgent; /* It goes before all others that wait, and waits less for a vrmsd. */
 	/* Is asked while the command waits, and may end the wait with an error.  It may be NULL. */
 	int (*go_on)(void *context, struct vrms_error *error);
 	void *context;

@@ -82,17 +82,20 @@ others_go_between_the_steps_of_a_drain() {
 before_cibadmin() { # NAME LINE: that command runs the line before each cibadmin.
 	printf '#!/bin/sh\n%s\nexec /usr/sbin/cibadmin "$@"\n' "$2" | install -D /dev/stdin "$SAN/$1.bin/cibadmin"
 }
+hold_turn() { # NAME VM: an edit on node2 keeps the VM's turn until $SAN/NAME.released exists.
+	before_cibadmin "$1" "! mkdir /srv/$1.holds 2>&- || until [ -e /srv/$1.released ]; do sleep 0.2; done"
+	begin "$1" node2 vm edit "$2" --priority 1
+	wait_until 60 "an edit of $2 has its turn" test -e "$SAN/$1.holds"
+}
 a_drain_keeps_its_place_in_the_line() {
 	put_on node1 run1
-	before_cibadmin early '! mkdir /srv/reading 2>&- || until [ -e /srv/go-on ]; do sleep 0.2; done'
 	before_cibadmin late 'crm_resource --locate --quiet --resource run1 >>/srv/seen'
-	begin early node2 vm edit run1 --priority 1
-	wait_until 60 "the early edit has its turn" test -e "$SAN/reading"
+	hold_turn early run1
 	begin drain node3 drain node1
 	wait_until 120 "the drain waits" says drain 'waiting for "vrms vm edit run1"'
 	begin late node4 vm edit run1 --priority 0
 	wait_until 60 "the late edit waits" says late 'waiting for'
-	touch "$SAN/go-on"
+	touch "$SAN/early.released"
 	succeeds early
 	succeeds late
 	succeeds drain
@@ -102,11 +105,9 @@ a_drain_keeps_its_place_in_the_line() {
 
 a_slow_answer_ends_no_turn() {
 	local host
-	before_cibadmin slow '! mkdir /srv/slow-holds 2>&- || until [ -e /srv/slow-released ]; do sleep 0.2; done'
-	begin slow node2 vm edit idle2 --priority 1
-	wait_until 60 "an edit has its turn" test -e "$SAN/slow-holds"
+	hold_turn slow idle2
 	in_node node2 kill -STOP "$(<"$SAN/slow.pid")" # Otherwise it would give its cibadmin up.
-	before_cibadmin patient '[ -e /srv/slow-released ] || : >/srv/slow-overtaken'
+	before_cibadmin patient '[ -e /srv/slow.released ] || : >/srv/slow-overtaken'
 	begin patient node1 vm edit idle2 --priority 0
 	wait_until 60 "another edit waits" says patient 'waiting for "vrms vm edit idle2"'
 	for host in node2 node1; do
@@ -114,7 +115,15 @@ a_slow_answer_ends_no_turn() {
 		sleep 25 # Two questions in a row run into their time limit.
 		in_node "$host" pkill -CONT -o -x vrmsd
 	done
-	touch "$SAN/slow-released"
+	for host in node2 node1; do
+		in_node "$host" pkill -TERM -o -x vrmsd
+		wait_until 60 "vrmsd of $host has ended" has_no_process "$host" -x vrmsd
+		sleep 5
+		in_node "$host" sh -c 'setsid vrmsd -c /etc/corosync/vrmsd.conf </dev/null >/dev/null 2>&1 &'
+		wait_until 60 "vrmsd of $host answers" in_node "$host" vrms tune status
+	done
+	says patient 'waiting for vrmsd on node2'
+	touch "$SAN/slow.released"
 	kill_it slow node2
 	succeeds patient
 	test ! -e "$SAN/slow-overtaken"
@@ -191,10 +200,8 @@ a_removal_outlasts_the_loss_of_another_host() {
 	local fences
 	vrms vm add brief --yes --memory 32M --virt-type qemu --backup no --disk /srv/disk/brief.qcow2,size=8M --no-start
 	fences=$(fence_count)
-	before_cibadmin holder '! mkdir /srv/holding 2>&- || until [ -e /srv/released ]; do sleep 0.2; done'
-	begin holder node2 vm edit idle1 --priority 1
-	wait_until 60 "an edit has its turn" test -e "$SAN/holding"
-	before_cibadmin waiter '[ -e /srv/released ] || : >/srv/overtaken'
+	hold_turn holder idle1
+	before_cibadmin waiter '[ -e /srv/holder.released ] || : >/srv/overtaken'
 	begin waiter node1 vm edit idle1 --priority 0
 	wait_until 60 "another edit waits" says waiter 'waiting for "vrms vm edit idle1"'
 	before_cibadmin removal '[ "$1" = --patch ] || [ ! -e /srv/patched ] || ! mkdir /srv/deleted 2>&- ||
@@ -206,7 +213,7 @@ a_removal_outlasts_the_loss_of_another_host() {
 	wait $!
 	test ! -e "$SAN/disk/brief.qcow2"
 	wait_until 120 "node3 is fenced" has_more_fences "$fences"
-	touch "$SAN/released"
+	touch "$SAN/holder.released"
 	succeeds holder
 	succeeds waiter
 	test ! -e "$SAN/overtaken"
@@ -216,7 +223,11 @@ a_removal_outlasts_the_loss_of_another_host() {
 }
 has_more_fences() { [ "$(fence_count)" -gt "$1" ]; }
 
-balancer_moves() { cat "$DIR"/nodes/*/var/log/vrms/journal.jsonl | grep_or_none -ac '"event":"balance".*"state":"moved"'; }
+# A power cut may leave a torn line in a journal.
+balancer_decisions() {
+	cat "$DIR"/nodes/*/var/log/vrms/journal.jsonl |
+		jq -Rr 'fromjson? | objects | select(.event == "balance") | "# the balancer, \(.state): \(.text)"'
+}
 storm() {
 	local vm
 	# Two guests spin, so that the balancer has something to do.
@@ -226,8 +237,9 @@ storm() {
 	done
 	put_on node1 run1 run2
 	vrms rebalance --auto act --threshold 1 --rest 1s
+	PROMPT=1 wait_until 300 "the balancer has begun a migration" has_constraint 'vrms-move-.*run[12]'
 	"$(dirname "$0")/helpers/storm.py" "$PROGRAM" "$LAB" "${VRMS_COMMANDS:-40}" "${VRMS_SEED:-1}"
-	say "the balancer has moved $(balancer_moves) VMs"
+	balancer_decisions
 	vrms rebalance --auto off
 	wait_until 300 "no constraint or note is left" is_clean
 	at_rest
@@ -242,7 +254,7 @@ lab_up --nodes 4 --token 10000 --boot-delay 1s
 run_case set_up "four hosts are set up at once, and get eight VMs at once"
 run_case others_go_between_the_steps_of_a_drain "a restart waits for one step of a drain, and a second plan for all of it"
 run_case a_drain_keeps_its_place_in_the_line "a drain that has waited for a VM goes before a later command for it"
-run_case a_slow_answer_ends_no_turn "a command goes on waiting while its own vrmsd or that of the other command is slow"
+run_case a_slow_answer_ends_no_turn "a command goes on waiting while its own vrmsd or that of the other command is slow or restarts"
 run_case a_wider_turn_keeps_its_names "a rename keeps its claim on the new name if the resource has another id"
 run_case a_turn_ends_with_its_process "a migration follows that of a killed command"
 run_case a_killed_restart_leaves_no_vm_down "the VM of a killed restart runs again"
