@@ -118,8 +118,11 @@ def play_kind(number: int, dice: random.Random, choice: tuple[str, str, str], en
 
 def is_hit(began: float, ended: float, host: str, line: str, said: str) -> bool:
     """A loss hits the commands on its host, those for its VMs, and those that name it as their reason."""
+    lines = said.splitlines()
+    # Before its last line, a command lists its reasons as "HOST: REASON".
+    reasons = " ".join(lines[-1:] + [text.split(": ")[0] for text in lines if text.split(": ")[0] in HOSTS])
     return any(outage.began < ended and began < outage.ended and
-               (host == outage.host or outage.host in said.splitlines()[-1] or set(line.split()) & set(outage.vms))
+               (host == outage.host or outage.host in reasons or set(line.split()) & set(outage.vms))
                for outage in outages)
 
 
