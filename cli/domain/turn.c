@@ -12,6 +12,7 @@
 #include "common/file.h"
 #include "common/format.h"
 #include "common/printable.h"
+#include "common/remote_hosts.h"
 #include "quorum/api/ipc.h"
 
 /* A claim is the file PID.TURN.  Its locks are those of a process, so no child inherits them. */
@@ -154,16 +155,6 @@ const char *vrms_turn_last_name(enum vrms_turn turn)
 	return json_string_value(json_array_get(names, json_array_size(names) - 1)) ?: "";
 }
 
-bool vrms_turn_has_heard(const struct vrms_cib *cib, const char *host)
-{
-	VRMS_EACH (name, heard_hosts) {
-		if (strcasecmp(vrms_node_name(cib, json_string_value(name)), host) == 0) {
-			return true;
-		}
-	}
-	return strcasecmp(vrms_own_name(cib), host) == 0;
-}
-
 /* ---- waiting */
 
 static bool conflicts(const json_t *one, const json_t *other)
@@ -180,6 +171,47 @@ static bool conflicts(const json_t *one, const json_t *other)
 		}
 	}
 	return turn == VRMS_TURN_PLAN ? narrow == 0 : turn == VRMS_TURN_MOVES && narrow < 2;
+}
+
+/* A host may have joined or left since the turn was taken, so the CIB may know more or less. */
+static bool has_no_rival_now(const struct vrms_cib *cib, const char *host)
+{
+	const struct vrms_question question = {"turns", NULL, ANSWER_MS, .cib = cib,
+					       .answer_here = vrms_turn_answer};
+	struct vrms_replies replies VRMS_CLEANUP(vrms_replies_done) = {0};
+
+	vrms_gather(&question, &replies, NULL);
+	const struct vrms_reply *reply = vrms_replies_find(&replies, host);
+
+	VRMS_EACH (other, json_object_get(reply->answer, "claims")) {
+		for (int turn = 0; turn < VRMS_TURN_COUNT; turn++) {
+			if (own[turn].claim != NULL && vrms_field_true(other, "raised") &&
+			    conflicts(own[turn].claim, other)) {
+				return false;
+			}
+		}
+	}
+	/* If all members of the ring have answered, a cluster node without a reply has left it.  A
+	 * remote host may merely be out of reach. */
+	int node = vrms_cib_find_node(cib, host);
+	bool has_left = replies.alone == NULL && !vrms_remote_is_this_host() && node >= 0 &&
+			vrms_cib_node(cib, node)->kind == VRMS_CIB_NODE_MEMBER;
+
+	VRMS_EACH_REPLY (each, &replies) {
+		has_left &= each->answer != NULL && !each->is_direct;
+	}
+	return reply->answer != NULL || has_left;
+}
+
+bool vrms_turn_has_heard(const struct vrms_cib *cib, const char *host)
+{
+	VRMS_EACH (name, heard_hosts) {
+		if (strcasecmp(vrms_node_name(cib, json_string_value(name)), host) == 0) {
+			return true;
+		}
+	}
+	return strcasecmp(vrms_own_name(cib), host) == 0 ||
+	       (heard_hosts != NULL && has_no_rival_now(cib, host));
 }
 
 /* Clocks that differ make the order unfair, and no less safe. */

@@ -60,7 +60,8 @@ const json_t *vrms_turn_names(enum vrms_turn turn);
 /* Returns the last name of this process's turn, or "". */
 const char *vrms_turn_last_name(enum vrms_turn turn);
 
-/* Returns whether the claims of that host were known when this process took its last turn. */
+/* Returns whether it is known that no command of that host has one of this process's turns.  It
+ * asks again if the host had not answered when this process took its last turn. */
 bool vrms_turn_has_heard(const struct vrms_cib *cib, const char *host);
 
 /* Answers "turns" with {claims: [{turn, names, narrow, since_ms, pid, command, raised}]}. */

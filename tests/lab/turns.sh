@@ -103,6 +103,14 @@ a_drain_keeps_its_place_in_the_line() {
 	vrms undrain node1
 }
 
+stop_daemon() { # HOST
+	in_node "$1" pkill -TERM -o -x vrmsd
+	wait_until 60 "vrmsd of $1 has ended" has_no_process "$1" -x vrmsd
+}
+start_daemon() { # HOST
+	in_node "$1" sh -c 'setsid vrmsd -c /etc/corosync/vrmsd.conf </dev/null >/dev/null 2>&1 &'
+	wait_until 60 "vrmsd of $1 answers" in_node "$1" vrms tune status
+}
 a_slow_answer_ends_no_turn() {
 	local host
 	hold_turn slow idle2
@@ -116,17 +124,35 @@ a_slow_answer_ends_no_turn() {
 		in_node "$host" pkill -CONT -o -x vrmsd
 	done
 	for host in node2 node1; do
-		in_node "$host" pkill -TERM -o -x vrmsd
-		wait_until 60 "vrmsd of $host has ended" has_no_process "$host" -x vrmsd
+		stop_daemon "$host"
 		sleep 5
-		in_node "$host" sh -c 'setsid vrmsd -c /etc/corosync/vrmsd.conf </dev/null >/dev/null 2>&1 &'
-		wait_until 60 "vrmsd of $host answers" in_node "$host" vrms tune status
+		start_daemon "$host"
 	done
 	says patient 'waiting for vrmsd on node2'
 	touch "$SAN/slow.released"
 	kill_it slow node2
 	succeeds patient
 	test ! -e "$SAN/slow-overtaken"
+}
+
+# The constraint stands for that of a command which has lost its host.  That host returns after the turn was taken.
+a_returning_host_bars_no_move() {
+	put_on node1 run1
+	stop_daemon node3
+	in_node "$ASK" cibadmin --create --scope constraints --xml-text '<rsc_location id="vrms-move-run2" rsc="run2">
+		<rule id="vrms-move-run2-by-node3" score="INFINITY">
+		<expression id="vrms-move-run2-node" attribute="#uname" operation="eq" value="'"$(host_of run2)"'"/>
+		<date_expression id="vrms-move-run2-end" operation="lt" end="2999-01-01T00:00:00Z"/></rule></rsc_location>'
+	refused 'being moved already' vrms vm migrate run1 node2
+	before_cibadmin mover '[ ! -e "/run/vrms/turns/$(cat /srv/mover.pid).2" ] || ! mkdir /srv/mover.holds 2>&- ||
+		until [ -e /srv/mover.released ]; do sleep 0.2; done'
+	begin mover node2 vm migrate run1 node2
+	wait_until 60 "the migration has its turn" test -e "$SAN/mover.holds"
+	start_daemon node3
+	sleep 2 # vrmsd joins the others meanwhile.
+	touch "$SAN/mover.released"
+	succeeds mover
+	wait_until 60 "nothing is left" is_clean
 }
 
 # The command learns the id of the resource only after it has taken its turn by the VM's name.
@@ -255,6 +281,7 @@ run_case set_up "four hosts are set up at once, and get eight VMs at once"
 run_case others_go_between_the_steps_of_a_drain "a restart waits for one step of a drain, and a second plan for all of it"
 run_case a_drain_keeps_its_place_in_the_line "a drain that has waited for a VM goes before a later command for it"
 run_case a_slow_answer_ends_no_turn "a command goes on waiting while its own vrmsd or that of the other command is slow or restarts"
+run_case a_returning_host_bars_no_move "an old constraint of a host whose vrmsd has just returned bars no migration"
 run_case a_wider_turn_keeps_its_names "a rename keeps its claim on the new name if the resource has another id"
 run_case a_turn_ends_with_its_process "a migration follows that of a killed command"
 run_case a_killed_restart_leaves_no_vm_down "the VM of a killed restart runs again"
