@@ -205,6 +205,8 @@ begin_add_that_hangs() { # HOST
 }
 half_is_gone() { is_clean && test ! -e "$SAN/disk/half.qcow2" -a ! -e "$DIR/nodes/$ASK/etc/vrms/vm/half.xml"; }
 a_killed_add_leaves_no_disk() {
+	local fences
+	fences=$(fence_count)
 	begin_add_that_hangs node3
 	kill_it add node3
 	wait_until 60 "the disk and the definition are deleted" half_is_gone
@@ -214,6 +216,7 @@ a_killed_add_leaves_no_disk() {
 	kill_it second node2
 	lab power off node3
 	wait_until 120 "the turn has ended with its host" exits_unknown
+	wait_until 120 "node3 is fenced" has_more_fences "$fences" # A later fence would switch it off again.
 	lab power on node3
 	wait_until 180 "the host has deleted them after its boot" half_is_gone
 	online 180 >/dev/null
