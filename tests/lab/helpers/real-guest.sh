@@ -30,9 +30,24 @@ need_real_guests() {
 	} 9>"$REAL_GUESTS/lock"
 }
 
+# libvirt also says "not running" while a guest is paused, as it is at the end of a disk's move.  It has then sent nothing
+# to the agent (qemuDomainAgentAvailable() in src/qemu/qemu_domain.c).
+ask_guest_agent() { # HOST VM JSON
+	local said
+	for _ in {1..10}; do
+		if said=$(in_node "$1" virsh -q qemu-agent-command --timeout 60 "$2" "$3" 2>&1); then
+			printf '%s\n' "$said"
+			return
+		fi
+		[[ $said == *"domain is not running"* && $(in_node "$1" virsh -q domid "$2") == [0-9]* ]] || break
+		sleep 0.5
+	done
+	printf '%s\n' "$said" >&2
+	return 1
+}
+
 # Prints the VM's host as Pacemaker on $ASK knows it.  GUEST_HOST names the host of a VM outside the cluster.
 guest_host() { echo "${GUEST_HOST:-$(in_node "$ASK" crm_resource --locate --quiet --resource "$1")}"; } # VM
-ask_guest_agent() { in_node "$1" virsh -q qemu-agent-command --timeout 60 "$2" "$3"; }                 # HOST VM JSON
 guest_answers() { ask_guest_agent "$(guest_host "$1")" "$1" '{"execute":"guest-ping"}'; }              # VM
 await_guest() { wait_until 600 "the guest agent of $1 answers" guest_answers "$1"; }                   # VM
 
