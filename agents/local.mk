@@ -4,7 +4,7 @@
 noinst_LIBRARIES += agents/libvrms-vmtable.a
 agents_libvrms_vmtable_a_SOURCES = \
 	agents/vm/vm_params.c agents/vm/vm_params.h \
-	agents/vm/vm_ready.c agents/vm/vm_ready.h \
+	agents/vm/ready.c agents/vm/ready.h \
 	agents/vm/vm_table.c agents/vm/vm_table.h
 VM_TABLE_LIBS = agents/libvrms-vmtable.a $(OCF_LIBS)
 
@@ -20,7 +20,7 @@ VM_HOST_LIBS = agents/libvrms-vmhost.a agents/libvrms-libexec.a $(HOST_LIBS)
 
 # The installed agent: links nothing but libc, or it would not be fast.
 vrmsagent_PROGRAMS += agents/VirtualMachine
-agents_VirtualMachine_SOURCES = agents/vm/vm_front.c
+agents_VirtualMachine_SOURCES = agents/vm/main/vm_front.c
 agents_VirtualMachine_LDADD = agents/libvrms-vmtable.a ocf/libvrms-ocf.a $(VM_HOST_LIBS) $(COMMON_LIBS)
 
 # The full agent's last step, where Pacemaker's libraries are needed.
@@ -28,64 +28,64 @@ noinst_LIBRARIES += agents/libvrms-vmutilization.a
 agents_libvrms_vmutilization_a_SOURCES = agents/vm/utilization_diff.c agents/vm/utilization_diff.h
 
 vrmslibexec_PROGRAMS += agents/vm-utilization
-agents_vm_utilization_SOURCES = agents/vm/vm_utilization.c
+agents_vm_utilization_SOURCES = agents/vm/main/vm_utilization.c
 agents_vm_utilization_LDADD = agents/libvrms-vmutilization.a $(VM_HOST_LIBS) $(COMMON_LIBS) \
 	$(PACEMAKER_LIBS) $(XML_LIBS) $(QB_LIBS)
 
 vrmslibexec_PROGRAMS += agents/vm-cib-status
-agents_vm_cib_status_SOURCES = agents/vm/vm_cib_status.c
+agents_vm_cib_status_SOURCES = agents/vm/main/vm_cib_status.c
 agents_vm_cib_status_LDADD = $(PACEMAKER_CIB_LIBS) $(PACEMAKER_LIBS) $(QB_LIBS)
 
 # What the full program adds: libvirt, libxml2 and the actions.
 noinst_LIBRARIES += agents/libvrms-vm.a
 agents_libvrms_vm_a_SOURCES = \
+	agents/vm/cluster.c agents/vm/cluster.h \
+	agents/vm/exit_status.c agents/vm/exit_status.h \
 	agents/vm/vm.c agents/vm/vm.h \
-	agents/vm/vm_arrive.c \
-	agents/vm/vm_base.c agents/vm/vm_base.h \
-	agents/vm/vm_cluster.c agents/vm/vm_cluster.h \
-	agents/vm/vm_config_file.c \
-	agents/vm/vm_current.c agents/vm/vm_current.h \
-	agents/vm/vm_destination.c agents/vm/vm_destination.h \
-	agents/vm/vm_devices.c agents/vm/vm_devices.h \
-	agents/vm/vm_firmware.c agents/vm/vm_firmware.h \
-	agents/vm/vm_exit.c agents/vm/vm_exit.h \
-	agents/vm/vm_frozen.c agents/vm/vm_frozen.h \
-	agents/vm/vm_hang.c agents/vm/vm_hang.h \
-	agents/vm/vm_stop_cause.c agents/vm/vm_stop_cause.h \
-	agents/vm/vm_crash_loop.c agents/vm/vm_crash_loop.h \
-	agents/vm/vm_cd.c agents/vm/vm_cd.h \
-	agents/vm/vm_image.c agents/vm/vm_image.h \
-	agents/vm/vm_migration_job.c agents/vm/vm_migration_job.h \
-	agents/vm/vm_record.c agents/vm/vm_record.h \
-	agents/vm/vm_migrate.c \
-	agents/vm/vm_migration_plan.c \
-	agents/vm/vm_convergence.c agents/vm/vm_convergence.h \
-	agents/vm/vm_monitor.c \
-	agents/vm/vm_order.c agents/vm/vm_order.h \
-	agents/vm/vm_drift.c agents/vm/vm_drift.h \
-	agents/vm/vm_overlay.c agents/vm/vm_overlay.h \
-	agents/vm/vm_overlay_record.c agents/vm/vm_overlay_record.h \
 	agents/vm/vm_peers.c agents/vm/vm_peers.h \
-	agents/vm/vm_refresh.c agents/vm/vm_refresh.h \
-	agents/vm/vm_retry.c agents/vm/vm_retry.h \
-	agents/vm/vm_saved.c agents/vm/vm_saved.h \
-	agents/vm/vm_scripts.c \
-	agents/vm/vm_start.c \
-	agents/vm/vm_stop.c \
-	agents/vm/vm_volumes.c agents/vm/vm_volumes.h \
-	agents/vm/vm_wait.c agents/vm/vm_wait.h \
-	agents/vm/vm_validate.c
+	agents/vm/vm_record.c agents/vm/vm_record.h \
+	agents/vm/actions/stop_cause.c agents/vm/actions/stop_cause.h \
+	agents/vm/actions/vm_arrive.c \
+	agents/vm/actions/vm_migrate.c \
+	agents/vm/actions/vm_monitor.c \
+	agents/vm/actions/vm_start.c \
+	agents/vm/actions/vm_stop.c \
+	agents/vm/actions/vm_validate.c \
+	agents/vm/definition/config_file.c \
+	agents/vm/definition/current.c agents/vm/definition/current.h \
+	agents/vm/definition/drift.c agents/vm/definition/drift.h \
+	agents/vm/disks/base.c agents/vm/disks/base.h \
+	agents/vm/disks/cd.c agents/vm/disks/cd.h \
+	agents/vm/disks/devices.c agents/vm/disks/devices.h \
+	agents/vm/disks/firmware.c agents/vm/disks/firmware.h \
+	agents/vm/disks/overlay.c agents/vm/disks/overlay.h \
+	agents/vm/disks/overlay_record.c agents/vm/disks/overlay_record.h \
+	agents/vm/disks/vm_image.c agents/vm/disks/vm_image.h \
+	agents/vm/disks/volumes.c agents/vm/disks/volumes.h \
+	agents/vm/guest/crash_loop.c agents/vm/guest/crash_loop.h \
+	agents/vm/guest/frozen.c agents/vm/guest/frozen.h \
+	agents/vm/guest/hang.c agents/vm/guest/hang.h \
+	agents/vm/guest/order.c agents/vm/guest/order.h \
+	agents/vm/guest/saved.c agents/vm/guest/saved.h \
+	agents/vm/guest/scripts.c \
+	agents/vm/guest/wait.c agents/vm/guest/wait.h \
+	agents/vm/migration/convergence.c agents/vm/migration/convergence.h \
+	agents/vm/migration/destination.c agents/vm/migration/destination.h \
+	agents/vm/migration/plan.c \
+	agents/vm/migration/refresh.c agents/vm/migration/refresh.h \
+	agents/vm/migration/retry.c agents/vm/migration/retry.h \
+	agents/vm/migration/vm_migration_job.c agents/vm/migration/vm_migration_job.h
 VM_LIBS = agents/libvrms-vm.a $(DEFINITION_LIBS) lib/pacemaker/libvrms-pacemaker.a $(LVM_LIBS) lib/hypervisor/libvrms-domain-xml.a $(VM_TABLE_LIBS) $(VM_HOST_LIBS) $(XML_LIBS) $(JANSSON_LIBS)
 
 # The full agent.
 vrmslibexec_PROGRAMS += agents/vm-agent
 OCF_AGENTS += agents/vm-agent
-agents_vm_agent_SOURCES = agents/vm/vm_agent_main.c
+agents_vm_agent_SOURCES = agents/vm/main/vm_agent_main.c
 agents_vm_agent_LDADD = agents/libvrms-vm.a $(LIBVIRT_ADAPTER_LIBS) $(VM_LIBS)
 
 # Resumes a guest when the VMs before it in the start order are ready.
 vrmslibexec_PROGRAMS += agents/vm-wait
-agents_vm_wait_SOURCES = agents/vm/vm_wait_main.c
+agents_vm_wait_SOURCES = agents/vm/main/vm_wait_main.c
 agents_vm_wait_LDADD = $(agents_vm_agent_LDADD)
 
 # A host that shuts down lets its machines leave first.  Empty without systemd.

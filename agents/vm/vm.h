@@ -44,9 +44,10 @@ struct vrms_vm {
 	bool
 	    may_be_starting; /* libvirt was told to start it here, and never said what came of it */
 
-	/* Filled by a start: the resources for which the guest is created paused (vm_order.h). */
+	/* Filled by a start: the resources for which the guest is created paused (guest/order.h).
+	 */
 	char awaited[VRMS_AWAITED_BYTES];
-	/* The VM's part in the start order, from its parameters and the CIB (vm_order.h). */
+	/* The VM's part in the start order, from its parameters and the CIB (guest/order.h). */
 	struct {
 		bool is_known, has_earlier;
 		char ready[512];

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "agents/vm/vm_params.h"
 
-#include "agents/vm/vm_ready.h"
+#include "agents/vm/ready.h"
 #include "agents/vm/vm_table.h"
 
 static const char *const on_io_error_choices[] = {"fail", "resume", "ignore", "wait", NULL};

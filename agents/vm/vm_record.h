@@ -31,13 +31,14 @@ enum { VRMS_VM_NO_NUMBER = -1 };
 int64_t vrms_vm_number_read(const char *instance, const char *kind);
 void vrms_vm_number_write(const char *instance, const char *kind, int64_t number);
 
-/* The numbers of these kinds end with each run of the VM.  The first four are those of vm_hang.c.
+/* The numbers of these kinds end with each run of the VM.  The first four are those of
+ * guest/hang.c.
  */
 #define VRMS_VM_UNASKED  "unasked"
 #define VRMS_VM_SILENT   "silent"
 #define VRMS_VM_WRITTEN  "written-bytes"
 #define VRMS_VM_WROTE_AT "wrote-at"
-/* These two are those of vm_frozen.c. */
+/* These two are those of guest/frozen.c. */
 #define VRMS_VM_STILL_SINCE "still-since"
 #define VRMS_VM_IO_BYTES    "io-bytes"
 /* This kind holds the time from which only a restart could have cured the guest's I/O errors. */

@@ -7,7 +7,7 @@
 
 #include "hypervisor/migrate_options.h"
 #include "agents/vm/vm_params.h"
-#include "agents/vm/vm_ready.h"
+#include "agents/vm/ready.h"
 
 /* A monitor at check level 10 has no row: pcs makes an operation of every row, and a machine
  * without guest agent would only get warnings.  The long description tells of it.

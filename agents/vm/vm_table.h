@@ -27,7 +27,7 @@ struct vrms_vm_config {
 	bool force_stop;
 	const char *migration_transport;
 	const char *migration_user;
-	int64_t migration_downtime_ms; /* 0: it grows (vm_convergence.h) */
+	int64_t migration_downtime_ms; /* 0: it grows (migration/convergence.h) */
 	int64_t migration_speed_mibs;  /* MiB/s; 0: no limit of ours */
 	const char *migration_network_suffix;
 	const char *migrateuri;
@@ -61,7 +61,7 @@ struct vrms_vm_config {
 	bool migration_post_copy;
 	const char *peers;        /* names of nodes to ask at a start */
 	const char *after;        /* ids of the resources that the guest waits for */
-	const char *ready;        /* see vm_ready.h */
+	const char *ready;        /* see ready.h */
 	int64_t ready_timeout_ms; /* 0: the default */
 	int64_t hang_timeout_ms;  /* 0: a hung guest is not restarted */
 
@@ -69,7 +69,7 @@ struct vrms_vm_config {
 	const char *backup, *balance; /* for other programs; see pacemaker/cib_vm_settings.h */
 };
 
-/* The kind (vrms_vm_cache_path()) of the file that the waiter of vm_order.h locks. */
+/* The kind (vrms_vm_cache_path()) of the file that the waiter of guest/order.h locks. */
 #define VRMS_VM_WAITER_FILE "waiter"
 
 /* The agent aborts a migration that stalls, so the time-out of migrate_to is only a last resort. */

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "agents/vm/vm_ready.h"
+#include "agents/vm/ready.h"
 #include "backup/disk/image.h"
 #include "backup/site/guest.h"
 #include "backup/site/resource.h"

@@ -149,7 +149,7 @@ static int plan_disk(struct run *run, size_t i, struct vrms_error *error)
 }
 
 /* Where QEMU can certainly write: beside the image, unless told otherwise.
- * The VM agent tells a scratch file from a snapshot by its name (agents/vm/vm_overlay.c). */
+ * The VM agent tells a scratch file from a snapshot by its name (agents/vm/disks/overlay.c). */
 static void name_scratch(struct run *run, size_t i)
 {
 	const struct vrms_domain_drive *disk = &run->vm->drives[i];

@@ -248,8 +248,8 @@ static const struct guard guards[] = {
      .text = "the VM starts elsewhere although it has not stopped"},
     {"vm.not-stopped", "multiple-active", "block", NULL, in_meta,
      .text = "Pacemaker leaves two copies of it running"},
-    /* A probe finds the VM after an irregular migration (agents/vm/vm_refresh.h) and after a new
-     * connection (quorum/verdict/reconnect.h). */
+    /* A probe finds the VM after an irregular migration (agents/vm/migration/refresh.h) and after a
+     * new connection (quorum/verdict/reconnect.h). */
     {"vm.not-probed", "enable-startup-probes", NULL, "true", in_property,
      .text = "enable-startup-probes is false, so Pacemaker starts VMs that may run already"},
     {"vm.not-probed", "resource-discovery", "never", NULL, in_locations,
@@ -259,7 +259,7 @@ static const struct guard guards[] = {
     /* quorum/fencing/remote_facts.c and pacemaker/cib_runs.c look for running actions. */
     {"vm.not-recorded", "record-pending", NULL, "true", in_operations,
      .text = "VRMS cannot see a start or a stop that is under way", .is_required = true},
-    /* agents/vm/vm_destination.h keeps the record of a migration in the CIB. */
+    /* agents/vm/migration/destination.h keeps the record of a migration in the CIB. */
     {"remote.acl", "enable-acl", "@(true|on|yes|y|1)", NULL, in_acls,
      .text = "a VM can start twice after an unfinished migration", .is_required = true},
 };

@@ -26,7 +26,7 @@ static bool is_on(const struct vrms_check_ctx *ctx, int vm, const char *param, b
 	return vrms_cib_is_true(vrms_check_param(ctx->cib, vm, param), fallback);
 }
 
-/* agents/vm/vm_migration_plan.c has the reason, and combines the settings in the same way. */
+/* agents/vm/migration/plan.c has the reason, and combines the settings in the same way. */
 static void tls_alone(struct vrms_check_ctx *ctx, int vm, const char *id)
 {
 	const char *text = vrms_cib_migration_setting(ctx->cib, vm, VRMS_MIGRATE_DEFAULTS);

@@ -6,7 +6,7 @@
 #include <sys/param.h>
 
 #include "agents/vm/vm_params.h"
-#include "agents/vm/vm_ready.h"
+#include "agents/vm/ready.h"
 #include "agents/vm/vm_table.h"
 #include "cli/doctor/check.h"
 #include "cli/domain/delta.h"

@@ -215,7 +215,8 @@ static void note_state(struct vrms_task *task, struct vrms_vm_moves *moves,
 			    strcmp(move->vm->host, move->from) != 0;
 	moves->is_ending |= move->failure != NULL || move->was_restarted;
 	moves->is_held |= find_old_hold(task, move) != NULL;
-	/* After its copy, migrate_to may wait for those of other VMs (agents/vm/vm_refresh.h). */
+	/* After its copy, migrate_to may wait for those of other VMs
+	 * (agents/vm/migration/refresh.h). */
 	move->is_copied = move->failure == NULL && vrms_xml_has(record, "copying", "false") &&
 			  !vrms_xml_has(record, "target", move->from);
 	if ((move->has_arrived || (move->is_copied && !was_copied)) && moves->step_ms > 0) {

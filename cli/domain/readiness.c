@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "agents/vm/vm_ready.h"
+#include "agents/vm/ready.h"
 #include "common/field.h"
 #include "common/port.h"
 #include "hypervisor/domain_xml.h"

@@ -1,4 +1,4 @@
-/* readiness.h - finds out why a VM's test of readiness (agents/vm/vm_ready.h) does not pass.
+/* readiness.h - finds out why a VM's test of readiness (agents/vm/ready.h) does not pass.
  *
  * Such a test makes no operation fail, but it keeps the later guests paused until its time-out
  * after each fail-over.  "vrms vm edit" and the doctor therefore try it beforehand.

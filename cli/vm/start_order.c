@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/vm/start_order.h"
 
-#include "agents/vm/vm_ready.h"
+#include "agents/vm/ready.h"
 #include "cli/domain/hosts.h"
 #include "cli/domain/readiness.h"
 #include "cli/vm/preview.h"

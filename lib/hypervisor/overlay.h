@@ -2,7 +2,8 @@
  * image, and the target of a block copy when it names only the original.
  *
  * The agent must not start a VM from that image, and a backup of it would lack what the guest has
- * written since.  agents/vm/vm_overlay.h describes the links that the agent leaves for this search.
+ * written since.  agents/vm/disks/overlay.h describes the links that the agent leaves for this
+ * search.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */

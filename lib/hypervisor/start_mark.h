@@ -1,4 +1,4 @@
-/* start_mark.h - the mark of a domain whose start is not complete (agents/vm/vm_order.h).
+/* start_mark.h - the mark of a domain whose start is not complete (agents/vm/guest/order.h).
  *
  * The mark is an element in the <metadata> of the live definition, so it outlasts a restart of
  * libvirtd, migrates with the domain and ends with it (formatdomain, "General metadata"):

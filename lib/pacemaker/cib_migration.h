@@ -1,5 +1,6 @@
 /* cib_migration.h - reads what the VM agent records about migrations in the CIB's status section,
- * and decides where Pacemaker may be made to forget a VM and to probe it (agents/vm/vm_refresh.h).
+ * and decides where Pacemaker may be made to forget a VM and to probe it
+ * (agents/vm/migration/refresh.h).
  *
  * There are two records for a VM.  Both lie outside the hosts' histories, so that neither a fence
  * nor a refresh erases them:

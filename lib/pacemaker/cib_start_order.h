@@ -1,9 +1,9 @@
 /* cib_start_order.h - reads from the CIB which VM starts after which.
  *
  * The start order is kept in the ordering constraints whose ids begin with VRMS_CIB_AFTER_PREFIX.
- * The guest in "then" waits for the VM in "first" (agents/vm/vm_order.h).  The rest of the id means
- * nothing, because "crm configure rename" changes only these two attributes.  Release 0.3 reads the
- * parameter "after" instead, so a guest also waits for the VMs in that list.
+ * The guest in "then" waits for the VM in "first" (agents/vm/guest/order.h).  The rest of the id
+ * means nothing, because "crm configure rename" changes only these two attributes.  Release 0.3
+ * reads the parameter "after" instead, so a guest also waits for the VMs in that list.
  *
  * Other ordering constraints and groups make no guest wait.  The searches follow them too, because
  * a circle through any of them keeps Pacemaker from starting the resources in it.

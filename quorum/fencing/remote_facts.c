@@ -14,7 +14,7 @@
 /* A fence that the scheduler has not asked for ends no pending operation, so all recovery would
  * wait for that operation's time-out.  The monitor's time-out ends it (lrm_state_disconnect()).
  * Such a fence also erases the history, which alone says that a migrating VM may run on its target
- * already (agents/vm/vm_destination.h), so Pacemaker would order a second copy. */
+ * already (agents/vm/migration/destination.h), so Pacemaker would order a second copy. */
 static bool has_unfinished_action(const struct vrms_cib *cib, int index)
 {
 	for (int i = 0; i < vrms_cib_resource_count(cib); i++) {

@@ -131,7 +131,8 @@ static void delete_probe_copies(const struct vrms_cib *cib)
 	}
 }
 
-/* Deletes the expired bans of agents/vm/vm_crash_loop.h, and returns whether there is any ban. */
+/* Deletes the expired bans of agents/vm/guest/crash_loop.h, and returns whether there is any ban.
+ */
 static bool sweep_crash_bans(const struct vrms_cib *cib)
 {
 	bool has_bans = false;

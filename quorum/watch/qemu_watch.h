@@ -2,7 +2,7 @@
  *
  * libvirt reports the state of a domain from its own memory, so a frozen QEMU counts as running.
  * But it also tells for how long a question has been unanswered.  This thread only provides that
- * question.  The agent's monitor judges the silence (agents/vm/vm_frozen.h).
+ * question.  The agent's monitor judges the silence (agents/vm/guest/frozen.h).
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */

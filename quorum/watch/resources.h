@@ -38,8 +38,8 @@ void vrms_resources_end(struct vrms_resources *resources);
 struct vrms_resource_row *vrms_resources_find(const struct vrms_resources *resources,
 					      const char *domain);
 
-/* Has the agent record the domain's disks in the background (agents/vm/vm_drift.h), also if its
- * resource is unmanaged.  Only the thread that makes the passes may call this. */
+/* Has the agent record the domain's disks in the background (agents/vm/definition/drift.h), also if
+ * its resource is unmanaged.  Only the thread that makes the passes may call this. */
 void vrms_resources_note_disks(const char *domain, const char *uri);
 
 /* Sends vrmsd a message, which is about no resource if `row` is NULL. */

@@ -1,6 +1,6 @@
 /* order.c - the start order: a guest stays paused until the VMs before it are ready.
  *
- * Source: vrms-vm(8), "Start order", and agents/vm/vm_wait.c.
+ * Source: vrms-vm(8), "Start order", and agents/vm/guest/wait.c.
  *
  * SPDX-License-Identifier: GPL-2.0-or-later
  */

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "agents/vm/vm_exit.h"
+#include "agents/vm/exit_status.h"
 
 void fake_append(char *buffer, size_t bytes, const char *first, const char *second)
 {

@@ -10,7 +10,7 @@
 #include "agents/vm/vm.h"
 #include "tests/fakes/hypervisor.h"
 
-/* A part of what the agent runs to record the VM's host (agents/vm/vm_destination.h). */
+/* A part of what the agent runs to record the VM's host (agents/vm/migration/destination.h). */
 #define FAKE_RECORDED(host) "id=\"vrms-migration-web\" source=\"node1\" target=\"" host "\""
 
 struct fake_world {

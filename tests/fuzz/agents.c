@@ -12,7 +12,7 @@
 #include "agents/drbd/drbd_judge.h"
 #include "agents/drbd/drbd_version.h"
 #include "agents/health/node_health_record.h"
-#include "agents/vm/vm_ready.h"
+#include "agents/vm/ready.h"
 #include "agents/vm/vm_table.h"
 #include "hypervisor/definition_record.h"
 #include "hypervisor/domain_xml.h"

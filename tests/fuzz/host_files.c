@@ -11,7 +11,7 @@
 #include "hypervisor/start_mark.h"
 
 /* Their readers are static, or the public functions would act on what they have read. */
-#include "agents/vm/vm_overlay_record.c"
+#include "agents/vm/disks/overlay_record.c"
 #include "cli/events.c"
 #include "cli/hosts/member.c"
 #include "common/remote_hosts.c"

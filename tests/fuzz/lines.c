@@ -13,7 +13,7 @@
 #include "quorum/daemon/pauses.h"
 
 /* Their readers are static. */
-#include "agents/vm/vm_devices.c"
+#include "agents/vm/disks/devices.c"
 #include "backup/site/site_save.c"
 
 /* The real function would open a path of the input. */

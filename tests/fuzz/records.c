@@ -6,7 +6,7 @@
 
 #include <ctype.h>
 
-#include "agents/vm/vm_cluster.h"
+#include "agents/vm/cluster.h"
 #include "cli/import/machine_type.h"
 #include "cluster/firmware_record.h"
 #include "cluster/reply.h"
@@ -15,7 +15,7 @@
 #include "lab/chaos/restarts.h"
 
 /* Their readers are static. */
-#include "agents/vm/vm_stop_cause.c"
+#include "agents/vm/actions/stop_cause.c"
 #include "quorum/verdict/reconnect.c"
 
 /* The real function names a file of libvirt. */

@@ -9,7 +9,7 @@ parsers.text              = lib/common/text lib/common/utf8 lib/common/printable
 parsers.ini               = lib/common/ini
 parsers.command_line      = lib/common/command_parse lib/common/command_complete
 parsers.fence_options     = ocf/fence_options
-parsers.vm_parameters     = agents/vm/vm_table agents/vm/vm_params agents/vm/vm_ready lib/hypervisor/migrate_options
+parsers.vm_parameters     = agents/vm/vm_table agents/vm/vm_params agents/vm/ready lib/hypervisor/migrate_options
 parsers.vm_cache          = lib/hypervisor/vm_cache
 parsers.drbd              = agents/drbd/drbd_events2 agents/drbd/drbd_json agents/drbd/drbd_proc agents/drbd/drbd_state \
 	agents/drbd/drbd_version agents/drbd/drbd_judge
@@ -74,7 +74,7 @@ parsers.index             = backup/repository/index_segment
 parsers.pack              = backup/repository/pack_read backup/repository/pack_window
 parsers.recovery_key      = backup/repository/recovery_key
 parsers.point_name        = backup/repository/point_name backup/repository/lock_holder
-parsers.host_files        = agents/health/node_health_sample agents/vm/vm_overlay_record agents/vm/vm_record backup/disk/chain \
+parsers.host_files        = agents/health/node_health_sample agents/vm/disks/overlay_record agents/vm/vm_record backup/disk/chain \
 	backup/site/recovery cli/hosts/member* lib/common/process lib/common/remote_hosts lib/hypervisor/qemu_process lib/hypervisor/start_mark \
 	cli/events lib/hypervisor/overlay_record quorum/fencing/storage_route
 parsers.tool_output       = $(addprefix cli/doctor/probe_,cluster devices ring san system) agents/san/san_cluster \
@@ -83,11 +83,11 @@ parsers.tool_output       = $(addprefix cli/doctor/probe_,cluster devices ring s
 parsers.arguments         = $(addprefix cli/,doctor/mentions doctor/mute hosts/arguments notify/send vm/disks vm/disks_lvm \
 	vm/resource) agents/power/fence_libvirt backup/remote/remote quorum/fencing/guest_nets simulator/command/command_sweep
 parsers.typed             = cli/domain/builder cli/hosts/fence_try cli/vm/seed lib/common/secret
-parsers.records           = agents/vm/vm_cluster agents/vm/vm_stop_cause cli/import/machine_type cluster/firmware_record cluster/reply \
+parsers.records           = agents/vm/cluster agents/vm/actions/stop_cause cli/import/machine_type cluster/firmware_record cluster/reply \
 	lab/chaos/restarts lib/hypervisor/boot_log lib/hypervisor/restore_record quorum/verdict/reconnect
 parsers.facts             = $(addprefix cli/doctor/,beat_place check checks_* facts_folder run_checks) cluster/devices \
 	cli/setup/leave_cib cli/setup/plan_undo
-parsers.lines             = agents/vm/vm_devices backup/site/site_save cli/doctor/probe_san cli/setup/report_journal quorum/daemon/pauses \
+parsers.lines             = agents/vm/disks/devices backup/site/site_save cli/doctor/probe_san cli/setup/report_journal quorum/daemon/pauses \
 	$(addprefix lab/,chaos/history command/log_line demo/timeline node/partition)
 
 # The parsers and these files are compiled with the sanitizers.  All others come from the archives of

@@ -18,7 +18,13 @@ web:
 hypervisor: common
 pacemaker: common
 agents: common ocf
-agents/vm: common lvm ocf hypervisor pacemaker agents
+agents/vm: common ocf hypervisor pacemaker agents
+agents/vm/disks: common lvm ocf hypervisor pacemaker agents agents/vm
+agents/vm/guest: common ocf hypervisor pacemaker agents agents/vm
+agents/vm/definition: common ocf hypervisor pacemaker agents/vm agents/vm/disks
+agents/vm/migration: common ocf hypervisor pacemaker agents agents/vm agents/vm/disks
+agents/vm/actions: common lvm ocf hypervisor pacemaker agents/vm agents/vm/disks agents/vm/guest agents/vm/definition agents/vm/migration
+agents/vm/main: common ocf hypervisor pacemaker agents agents/vm agents/vm/guest
 agents/power: common ocf hypervisor
 agents/drbd: common ocf agents
 agents/san: common lvm ocf pacemaker san

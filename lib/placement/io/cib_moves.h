@@ -25,7 +25,7 @@ struct vrms_cib_moves {
 	const char *close;  /* node that goes into standby, or NULL */
 	const char *reopen; /* node that leaves it, or NULL */
 	/* The agent refuses these moves during a backup.  It knows them by the id of the rule's
-	 * expression, which ends in "-auto" (agents/vm/vm_cluster.c). */
+	 * expression, which ends in "-auto" (agents/vm/cluster.c). */
 	bool is_automatic;
 	bool keeps_others; /* The moves of other VMs stay. */
 };

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "agents/vm/vm_convergence.h"
+#include "agents/vm/migration/convergence.h"
 
 #include "tests/unit/unit.h"
 

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "agents/vm/vm_exit.h"
+#include "agents/vm/exit_status.h"
 #include "common/child.h"
 #include "common/file.h"
 #include "hypervisor/libvirt_error.h"

@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "agents/vm/vm_crash_loop.h"
+#include "agents/vm/guest/crash_loop.h"
 #include "common/format.h"
 #include "tests/fakes/vm_world.h"
 #include "tests/unit/unit.h"

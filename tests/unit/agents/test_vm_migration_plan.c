@@ -3,7 +3,7 @@
 #include <limits.h>
 #include <string.h>
 
-#include "agents/vm/vm_migration_job.h"
+#include "agents/vm/migration/vm_migration_job.h"
 #include "common/xml.h"
 #include "common/xml_read.h"
 #include "tests/unit/unit.h"

@@ -6,8 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "agents/vm/vm_ready.h"
-#include "agents/vm/vm_wait.h"
+#include "agents/vm/ready.h"
+#include "agents/vm/guest/wait.h"
 #include "common/file.h"
 #include "tests/fakes/vm_world.h"
 #include "tests/unit/unit.h"

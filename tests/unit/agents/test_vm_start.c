@@ -6,7 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "agents/vm/vm_image.h"
+#include "agents/vm/disks/vm_image.h"
 #include "agents/vm/vm_record.h"
 #include "hypervisor/restore_record.h"
 #include "tests/fakes/vm_world.h"
